@@ -1,4 +1,5 @@
-// Command raftlab proves and measures raftbank: simulations, planted bugs, histories, benchmarks beside other systems.
+// Command raftlab tests and measures raftbank. It runs simulations, searches for planted bugs,
+// checks linearizability, and benchmarks raftbank against other systems.
 package main
 
 import (

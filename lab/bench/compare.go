@@ -12,12 +12,13 @@ import (
 	"raftbank/internal/frontend/report"
 )
 
-// fewestRuns is how many runs of each side it takes to call one better: three lie all on one side of three others by chance in one
-// of ten comparisons, single runs always do.
+// fewestRuns is the number of runs that each side needs before one can be called better. With three
+// runs each, two equal systems have disjoint ranges by chance in one comparison of ten. With one
+// run each, they always do.
 const fewestRuns = 3
 
-// Read reads a file that bench suite wrote, or a single run of raftbank bench, as a table of one row.
-// Errors: no such file; not such a file.
+// Read reads a result file of bench suite or of raftbank bench. A single run becomes a table with
+// one row. It fails if the file cannot be read or has neither format.
 func Read(name string) (*Suite, error) {
 	text, err := os.ReadFile(name)
 	if err != nil {
@@ -35,8 +36,9 @@ func Read(name string) (*Suite, error) {
 	return s, nil
 }
 
-// Compare prints the medians of the rows that two tables have in common, with the ratios of their other figures, and what makes the
-// two hard to compare. Error: no row in common.
+// Compare prints the medians of the rows that two tables have in common, and the ratios of their
+// other metrics. It then lists differences in load, machine and versions. It fails if the tables
+// have no row in common.
 func Compare(w io.Writer, a, b *Suite) error {
 	var rows [][]string
 	notes := map[string]bool{}
@@ -76,12 +78,13 @@ func ratioText(a, b float64) string {
 	return fmt.Sprintf("%.2f", b/a)
 }
 
-// better says which side is better: only if the ranges of its runs do not overlap.
+// better returns the better side, "a" or "b", if both have enough runs and their ranges do not
+// overlap. Otherwise it returns the reason why there is no verdict.
 func better(x, y *SuiteRow) string {
 	if min(len(x.Values), len(y.Values)) < fewestRuns {
 		return "too few runs"
 	}
-	low, high := "a", "b" // the better of small and of large figures
+	low, high := "a", "b" // the sides with the lower and the higher values
 	if slices.Min(x.Values) > slices.Max(y.Values) {
 		low, high = high, low
 	} else if slices.Max(x.Values) >= slices.Min(y.Values) {

@@ -10,7 +10,7 @@ import (
 	"raftbank/internal/frontend/report"
 )
 
-// table is a table with a row, as it is read from a file.
+// table returns a table with one row, after a round trip through a file.
 func table(t *testing.T, unit string, values ...float64) *Suite {
 	t.Helper()
 	run := report.Bench{TPS: 5, Config: report.BenchConfig{Clients: len(values)}}
@@ -29,7 +29,8 @@ func table(t *testing.T, unit string, values ...float64) *Suite {
 	return s
 }
 
-// TestCompare has medians that differ, and runs that do or do not overlap.
+// TestCompare checks that a side is called better only if there are enough runs, and their ranges
+// do not overlap.
 func TestCompare(t *testing.T) {
 	low, high := []float64{100, 130, 131}, []float64{140, 150, 160}
 	for _, test := range []struct {

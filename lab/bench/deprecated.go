@@ -61,8 +61,8 @@ type Results struct {
 	Suite *Suite
 }
 
-// ReadResults reads a file that bench or bench suite wrote.
-// Errors: no such file; not such a file.
+// ReadResults reads a result file of bench or bench suite. It fails if the file cannot be read or
+// has neither format.
 func ReadResults(name string) (Results, error) {
 	b, err := os.ReadFile(name)
 	if err != nil {
@@ -190,7 +190,8 @@ func (n *rowNotes) lines(all int) []string {
 // lessIsBetter reports whether a figure of a unit should be small.
 func lessIsBetter(unit string) bool { return unit == "us" || unit == "s" || unit == "bytes" }
 
-// ratiosOf compares single runs: nothing tells their difference from noise, so no side is called better.
+// ratiosOf compares single runs: nothing tells their difference from noise, so no side is called
+// better.
 func ratiosOf(a, b *report.Bench) []Ratio {
 	bytes := func(v *uint64) *float64 {
 		if v == nil {
@@ -222,7 +223,8 @@ func ratiosOf(a, b *report.Bench) []Ratio {
 	return out
 }
 
-// latencyRatios compares what was answered: a run that answered nothing has no latency, not one of 0.
+// latencyRatios compares what was answered: a run that answered nothing has no latency, not one of
+// 0.
 func latencyRatios(name string, x, y *report.LatencyUs) []Ratio {
 	us := func(l *report.LatencyUs, v float64) *float64 {
 		if l.Max == 0 {
@@ -243,7 +245,7 @@ func latencyRatios(name string, x, y *report.LatencyUs) []Ratio {
 	return out
 }
 
-// readsOf returns the figures of reads; zeros if there were none.
+// readsOf returns the metrics of a run's reads, or zeros if it had none.
 func readsOf(b *report.Bench) *report.KindPerformance {
 	for i := range b.Kinds {
 		if b.Kinds[i].Kind == "read" {

@@ -1,5 +1,5 @@
-// Package bench holds the tables of loads by which versions and systems are compared, and compares their results. The loads
-// themselves, and what is measured, are package loadtest's.
+// Package bench defines the tables of workloads that are used to compare versions and systems, and
+// compares their results. Package loadtest generates the load and takes the measurements.
 //
 // Read first: Standard, Growth, Compare.
 package bench

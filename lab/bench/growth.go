@@ -8,11 +8,11 @@ import (
 	"raftbank/internal/frontend/report"
 )
 
-// Windows is into how many windows the long run of the growth table is cut.
+// Windows is the number of equal periods into which the growth table's long run is divided.
 const Windows = 6
 
-// Growth returns the table of how cost grows: in every group one thing varies, and its first row is what the others are
-// held against. quick shortens every window, for a look.
+// Growth returns the table that shows how performance scales. Each group of rows varies one
+// parameter, and its first row is the baseline. quick shortens the runs, for a rough result.
 func Growth(quick bool, seed uint64) []Row {
 	warmup, duration := time.Second, 5*time.Second
 	if quick {
@@ -77,7 +77,8 @@ func Growth(quick bool, seed uint64) []Row {
 	return rows
 }
 
-// WindowTPS is the throughput of the n-th of the Windows of a run, from 1; 0 if its timeline does not reach there.
+// WindowTPS returns the throughput in window n of a run, counting from 1. It returns 0 if the
+// timeline has no sample in that window.
 func WindowTPS(b *report.Bench, n int) float64 {
 	length := b.Seconds * 1000 / Windows
 	from, to := float64(n-1)*length, float64(n)*length

@@ -12,7 +12,8 @@ import (
 	"raftbank/lab/fixtures/process"
 )
 
-// Measure runs the program raftbank with the arguments of its bench.
+// Measure runs the raftbank binary with args, which must be a bench command, and returns its
+// report.
 func Measure(ctx context.Context, raftbank string, args []string) (*report.Bench, error) {
 	cmd := exec.CommandContext(ctx, raftbank, append(args, "--quiet", "--output", "json")...)
 	cmd.Env, cmd.Stderr = process.CleanEnviron(), os.Stderr

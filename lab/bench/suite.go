@@ -9,30 +9,33 @@ import (
 	"raftbank/internal/frontend/report"
 )
 
-// Row is a load of the standard table, with the bank it wants.
+// Row describes one benchmark: a workload and the bank that it runs on.
 type Row struct {
 	Name, Load   string
 	Figure, Unit string
 	Shards       int
 	Options      loadtest.Options
 	HTTP         bool // through the HTTP API
-	// Restart is how many transfers a replica has when it is killed and started again; 0: a load.
+	// Restart, if not 0, makes the row measure the restart of a replica that has this many
+	// transfers.
 	Restart int
-	// Spread marks the row with one hot account: it is divided by the same load without it.
+	// Spread marks the row with one hot account. Its throughput is divided by that of the same
+	// workload without a hot account.
 	Spread bool
 
-	// Of the growth table: the rows that are held against the first of them; the bank's size, if it varies; the share of
-	// the first row's throughput that is due; which of the Windows of the first row's run this row is, from 1.
+	// The next five fields are for the growth table. The first row of a Group is its baseline.
+	// Share sets the request rate as a fraction of the baseline's throughput. Window selects one
+	// window of the baseline's run, counting from 1.
 	Group    string
-	Accounts uint64 // 0: the suite's
-	Replicas int    // 0: the suite's
+	Accounts uint64 // 0 means the default
+	Replicas int    // 0 means the default
 	Share    float64
 	Window   int
 
 	ServerProcs int // GOMAXPROCS of the servers; 0: the default of raftbank bench
 }
 
-// Units of the suite's figures.
+// Units of the suite's metrics.
 const (
 	unitRate    = "1/s"
 	unitUs      = "us"
@@ -40,7 +43,7 @@ const (
 	unitRatio   = "ratio"
 )
 
-// Restart loads of the suite, in transfers.
+// The number of transfers that the restart benchmark commits before it kills a replica.
 const (
 	restartTransfers      = 20_000_000
 	restartTransfersQuick = 200_000
@@ -49,8 +52,8 @@ const (
 // idsTransfers is the length of the runs that compare the forms of ids.
 const idsTransfers = 5_000_000
 
-// Standard returns the standard table: the loads by which versions are compared. quick shortens every
-// window, for a look.
+// Standard returns the standard table: the workloads that are used to compare versions. quick
+// shortens the runs, for a rough result.
 func Standard(quick bool, seed uint64) []Row {
 	row := func(name, load, figure, unit string, shards int, o loadtest.Options) Row {
 		o.Seed, o.Warmup, o.Duration = seed, 3*time.Second, 20*time.Second
@@ -102,7 +105,7 @@ func Standard(quick bool, seed uint64) []Row {
 	return rows
 }
 
-// Value picks the row's figure from a run of a load.
+// Value returns the row's main metric from the report of a run.
 func (r *Row) Value(b *report.Bench) float64 {
 	switch r.Figure {
 	case "latency, p50":
@@ -113,7 +116,7 @@ func (r *Row) Value(b *report.Bench) float64 {
 	return b.TPS
 }
 
-// Median returns the middle value, or the mean of the two in the middle; 0 of none.
+// Median returns the median of values, or 0 if there are none.
 func Median(values []float64) float64 {
 	s := slices.Sorted(slices.Values(values))
 	switch n := len(s); {
@@ -126,10 +129,12 @@ func Median(values []float64) float64 {
 	}
 }
 
-// MedianNames are the names of what Medians returns; those of numbers begin with ">".
+// MedianNames are the column headers for Medians. The prefix ">" makes Table align a column to the
+// right.
 var MedianNames = []string{">tps", ">p50 us", ">p99 us", ">servers' CPU us", ">client's CPU us", ">servers' MiB"}
 
-// Medians returns the medians of the figures of a row's runs, as far as they were measured; else 0.
+// Medians returns the median of each metric in MedianNames over a row's runs, or 0 for a metric
+// that was not measured.
 func (r *SuiteRow) Medians() []float64 {
 	values := make([][]float64, len(MedianNames))
 	for i := range r.Runs {
@@ -151,7 +156,7 @@ func (r *SuiteRow) Medians() []float64 {
 	return out
 }
 
-// Args are the arguments of raftbank that make a run of the row.
+// Args returns the arguments of raftbank for one run of the row.
 func (r *Row) Args() []string {
 	o := &r.Options
 	args := []string{"bench", "--spawn"}

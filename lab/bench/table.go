@@ -29,10 +29,10 @@ func Table(w io.Writer, header []string, rows [][]string) {
 		}
 		_, _ = fmt.Fprintln(t, strings.TrimRight(strings.Join(cells, "\t"), "\t "))
 	}
-	_ = t.Flush() // nobody reads it then
+	_ = t.Flush() // there is nowhere to report a failed write
 }
 
-// Thousands groups the digits of a whole number.
+// Thousands groups the digits of a whole number: "1234567" becomes "1,234,567".
 func Thousands(s string) string {
 	for i := len(s) - 3; i > 0; i -= 3 {
 		s = s[:i] + "," + s[i:]
@@ -40,7 +40,8 @@ func Thousands(s string) string {
 	return s
 }
 
-// Print prints the table. In the table of growth the first row of a group is what the others are held against.
+// Print prints the table. For the growth table, it also shows each row's ratio to the first row of
+// its group.
 func (s *Suite) Print(w io.Writer) {
 	var rows [][]string
 	first := map[string]float64{}
@@ -67,7 +68,8 @@ func (s *Suite) Print(w io.Writer) {
 	}
 }
 
-// FigureText prints a figure with as many digits as it deserves.
+// FigureText formats a measurement as a whole number from 100 up, and with three significant digits
+// below that.
 func FigureText(v float64) string {
 	if v >= 100 {
 		return Thousands(fmt.Sprintf("%.0f", v))

@@ -11,14 +11,14 @@ import (
 	"raftbank/lab/bench"
 )
 
-// App is what the commands share.
+// App holds the streams and settings that all commands share.
 type App struct {
 	In       io.Reader
 	Out, Err io.Writer
-	Quiet    bool // no notes on Err
+	Quiet    bool // suppresses progress notes on Err
 }
 
-// Exit codes, as those of raftbank.
+// Exit codes, with the same meanings as in raftbank.
 const (
 	exitInternal    = 1
 	exitUsage       = 2
@@ -27,7 +27,7 @@ const (
 	exitInterrupted = 130
 )
 
-// exitError is a failure with its exit code, and what to do next.
+// exitError is a failure with an exit code and an optional hint about what to do next.
 type exitError struct {
 	code       int
 	text, next string
@@ -53,7 +53,7 @@ func failure(code int, format string, args ...any) *exitError {
 
 func usageError(format string, args ...any) *exitError { return failure(exitUsage, format, args...) }
 
-// report tells a failure and returns the exit code.
+// report prints err, unless it has been printed already, and returns the exit code.
 func (a *App) report(err error) int {
 	if err == nil {
 		return 0
@@ -71,7 +71,7 @@ func (a *App) report(err error) int {
 	return exitInternal
 }
 
-// notef writes a line for people on Err, unless --quiet.
+// notef writes a progress note to Err, unless --quiet is set.
 func (a *App) notef(format string, args ...any) {
 	if !a.Quiet {
 		_, _ = fmt.Fprintf(a.Err, format+"\n", args...)
@@ -85,7 +85,7 @@ func plural(n int, thing string) string {
 	return bench.Thousands(fmt.Sprint(n)) + " " + thing
 }
 
-// writeJSON writes a value to a file, indented. An empty name is no file.
+// writeJSON writes v to a file as indented JSON. It does nothing if name is empty.
 func writeJSON(name string, v any) error {
 	if name == "" {
 		return nil

@@ -21,11 +21,12 @@ import (
 // its output.
 const workerCommand = "worker"
 
-// workerGCPercent lets a worker's heap grow to a multiple: a simulated bank is small and makes much garbage.
+// workerGCPercent makes workers collect garbage less often. A simulated bank has a small live heap
+// but allocates heavily.
 const workerGCPercent = 800
 
-// worker is a process of this program that runs simulations, one at a time: a simulation replaces what is global in its
-// process.
+// worker is a child process that runs simulations one at a time. Simulations cannot run
+// concurrently in one process, because each replaces global state.
 type worker struct {
 	cmd *exec.Cmd
 	in  io.WriteCloser
@@ -67,14 +68,15 @@ func (w *worker) run(j job) (*sim.Report, error) {
 	return r, nil
 }
 
-// end ends the worker. How it ends does not matter any more: every job was answered.
+// end stops the worker. It ignores the exit status, because run has already reported any failed
+// job.
 func (w *worker) end() {
 	_ = w.in.Close()
 	_ = w.cmd.Wait()
 }
 
-// inParallel calls do for every number below n, with as many workers as there are cores.
-// Errors: the first of do; the end of ctx.
+// inParallel calls do for every i in [0, n), with up to one worker per core. It stops at the first
+// error or when ctx is cancelled, and returns the cause.
 func (a *App) inParallel(ctx context.Context, n int, do func(w *worker, i int) error) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
@@ -99,7 +101,8 @@ func (a *App) inParallel(ctx context.Context, n int, do func(w *worker, i int) e
 	return context.Cause(ctx)
 }
 
-// work is what a worker does.
+// work is a worker's main loop. It reads one JSON job per line from In, and writes each report to
+// Out.
 func (a *App) work(ctx context.Context) error {
 	debug.SetGCPercent(workerGCPercent)
 	lines := bufio.NewScanner(a.In)
@@ -117,5 +120,5 @@ func (a *App) work(ctx context.Context) error {
 			return err
 		}
 	}
-	return nil // if it was interrupted, its parent says so
+	return nil // the parent process reports an interruption
 }

@@ -17,10 +17,10 @@ import (
 // command is one command of raftlab.
 type command struct {
 	name  string // one or two words
-	args  string // what follows the flags
-	about string // a line
-	more  string // what --help says beside it
-	// define defines the command's flags and returns what runs it.
+	args  string // the positional arguments, as shown in the usage line
+	about string // a one-line summary
+	more  string // further text for --help
+	// define registers the command's flags and returns the function that runs it.
 	define func(a *App, f *flag.FlagSet) func(ctx context.Context, args []string) error
 }
 
@@ -28,8 +28,8 @@ func commands() []command {
 	return []command{simCommand(), plantedCommand(), linearCommand(), suiteCommand(), searchCommand(), booksCommand(), compareCommand()}
 }
 
-// Main runs the command line and returns the exit code. The first interrupt ends the command in order; a second one
-// ends the process.
+// Main runs the command line and returns the exit code. The first interrupt stops the command
+// gracefully, and a second one kills the process.
 func Main(args []string, in io.Reader, out, err io.Writer) int {
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGINT, syscall.SIGTERM)
 	defer stop()
@@ -91,7 +91,7 @@ func (a *App) run(ctx context.Context, args []string) error {
 	return err
 }
 
-// after returns the arguments that follow the words, if they begin with them.
+// after returns args without the prefix words, and reports whether args has that prefix.
 func after(args, words []string) ([]string, bool) {
 	if len(args) < len(words) {
 		return nil, false

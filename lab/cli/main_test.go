@@ -9,7 +9,7 @@ import (
 	"raftbank/lab/planted"
 )
 
-// TestMain lets this binary be a worker of its own tests.
+// TestMain lets the tests start the test binary as a worker process.
 func TestMain(m *testing.M) {
 	if len(os.Args) == 2 && os.Args[1] == workerCommand {
 		os.Exit(Main(os.Args[1:], os.Stdin, os.Stdout, os.Stderr))
@@ -25,7 +25,7 @@ func run(args ...string) (code int, out, errs string) {
 	return code, o.String(), e.String()
 }
 
-// TestUsage: what would be ignored is refused.
+// TestUsage checks that invalid or conflicting arguments are reported instead of ignored.
 func TestUsage(t *testing.T) {
 	for line, want := range map[string]string{
 		"nonsense":                              `unknown command "nonsense"`,

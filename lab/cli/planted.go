@@ -22,7 +22,7 @@ const plantedMs = 20_000
 type plantedArgs struct {
 	bugs           []string
 	seeds          int
-	options        sim.Options // with the first seed
+	options        sim.Options // Seed is the first seed to try
 	record, replay string
 }
 
@@ -46,7 +46,8 @@ func plantedCommand() command {
 		}}
 }
 
-// plant looks for a seed for each bug, prints how it was caught, and keeps it.
+// plant searches for a seed that catches each bug, prints the results, and records them if
+// requested.
 func (a *App) plant(ctx context.Context, p *plantedArgs) error {
 	found, err := a.findCatches(ctx, p)
 	if err != nil {
@@ -112,7 +113,8 @@ func (p *plantedArgs) profiles() ([]profile, error) {
 	return profiles, nil
 }
 
-// simulatedBugs lists the bugs that have a profile, or need one because no package test catches them.
+// simulatedBugs lists the bugs that have a profile, or need one because no package test catches
+// them.
 func simulatedBugs(known map[string]profile) (names []string) {
 	for _, b := range planted.All() {
 		_, hasProfile := known[b.Name]
@@ -160,8 +162,9 @@ func (p *plantedArgs) keep(found []catch) error {
 	return nil
 }
 
-// uncaught lists the bugs that no seed caught and, if all were planted, the checkers that caught none. A checker that fires
-// beside others would fire alone: none changes what happens in a run.
+// uncaught lists the bugs that no seed caught and, if all bugs were planted, the checkers that
+// caught none. A checker counts even if others fired too: checkers do not affect a run, so it would
+// also have fired alone.
 func uncaught(found []catch, all bool) (missing []string) {
 	fired := map[string]bool{}
 	for _, c := range found {

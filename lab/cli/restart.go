@@ -13,11 +13,12 @@ import (
 	"raftbank/lab/fixtures/process"
 )
 
-// restartShare is how much of the machine's memory the servers may take while they are filled.
+// restartShare is the fraction of the machine's memory at which restartReplica stops adding
+// transfers.
 const restartShare = 0.4
 
-// restartReplica fills a bank of one shard with transfers, kills a follower and starts it again. It returns how long the
-// follower took until it had applied what was committed when it was started.
+// restartReplica fills a bank of one shard with transfers, kills a follower and restarts it. It
+// returns how long the follower took to apply everything that was committed before the restart.
 func restartReplica(ctx context.Context, raftbank string, row *bench.Row) (time.Duration, error) {
 	dir, err := os.MkdirTemp("", "raftlab-restart-")
 	if err != nil {
@@ -33,7 +34,7 @@ func restartReplica(ctx context.Context, raftbank string, row *bench.Row) (time.
 	if err != nil {
 		return 0, err
 	}
-	defer func() { _ = bank.Close() }() // nothing depends on it
+	defer func() { _ = bank.Close() }() // a failed cleanup does not affect the measurement
 	for id := range replicas {
 		if err := bank.Start(id + 1); err != nil {
 			return 0, err

@@ -22,9 +22,9 @@ import (
 // simArgs are the flags of sim.
 type simArgs struct {
 	seeds   int
-	options sim.Options // with the first seed
+	options sim.Options // Seed is the first seed to run
 	trace   bool
-	twice   uint // so many seeds run once more
+	twice   uint // how many seeds are run a second time, to check determinism
 }
 
 func simCommand() command {
@@ -85,7 +85,7 @@ type simOutcome struct {
 	last     *sim.Report
 }
 
-// simulate runs the seeds on all cores and prints what came out.
+// simulate runs the seeds and prints a summary.
 func (a *App) simulate(ctx context.Context, p simArgs) error {
 	if err := p.options.Validate(); err != nil {
 		return usageError("%v", err)
@@ -147,10 +147,10 @@ func (out *simOutcome) ending(p simArgs, interrupted bool) error {
 	return nil
 }
 
-// tell runs the seeds here, one after the other, and prints their stories.
+// runTraced runs the seeds one after another in this process, and prints their traces.
 func (a *App) tell(ctx context.Context, p simArgs, out *simOutcome) error {
 	story := bufio.NewWriter(a.Out)
-	defer func() { _ = story.Flush() }() // what is lost is a part of the story
+	defer func() { _ = story.Flush() }() // a failed write only truncates the trace
 	for i := 0; i < p.seeds && ctx.Err() == nil; i++ {
 		o := p.options
 		o.Seed += uint64(i)
@@ -160,7 +160,8 @@ func (a *App) tell(ctx context.Context, p simArgs, out *simOutcome) error {
 }
 
 // again runs a seed once more, in a new process and with tracing on. Another trace hash is a
-// violation: either tracing has an effect, or earlier seeds left something behind in the first process.
+// violation: either tracing has an effect, or earlier seeds left something behind in the first
+// process.
 func (a *App) again(ctx context.Context, o sim.Options, r *sim.Report) error {
 	other, err := a.startWorker(ctx)
 	if err != nil {
@@ -210,7 +211,7 @@ func (out *simOutcome) rows() (rows [][]string) {
 	return rows
 }
 
-// simTables prints the figures of a run.
+// simTables prints the counts of all seeds and a summary line.
 func (a *App) simTables(p simArgs, out *simOutcome, took time.Duration) {
 	bench.Table(a.Out, []string{"what", "item", ">count"}, out.rows())
 	_, _ = fmt.Fprintf(a.Out, "%s from %d, %d failed, in %.1f s: %.2f seeds/s\n",

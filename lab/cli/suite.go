@@ -18,7 +18,7 @@ import (
 type suiteArgs struct {
 	quick, growth bool
 	runs          int
-	rows          []string // names, or groups of the growth table; none: all
+	rows          []string // row names, or groups of the growth table; empty means all
 	seed          uint64
 	json          string
 }
@@ -44,16 +44,17 @@ func suiteCommand() command {
 type suite struct {
 	raftbank string // the program
 	rows     []bench.Row
-	out      bench.Suite // its rows are those of rows
+	out      bench.Suite // out.Rows[i] holds the results of rows[i]
 }
 
-// runSuite measures the table, and writes the file after each run: what fails late loses no earlier run.
+// runSuite measures the table. The result file is written after each run, so a late failure does
+// not lose earlier results.
 func (a *App) runSuite(ctx context.Context, p suiteArgs) error {
 	rows, err := chosenRows(p)
 	if err != nil {
 		return err
 	}
-	if err := writeJSON(p.json, bench.Suite{}); err != nil { // better now than after an hour
+	if err := writeJSON(p.json, bench.Suite{}); err != nil { // fail early if the file cannot be written
 		return err
 	}
 	dir, err := os.MkdirTemp("", "raftlab-")
@@ -118,7 +119,7 @@ func chosenRows(p suiteArgs) ([]bench.Row, error) {
 func (s *suite) run(ctx context.Context, i int) error {
 	row, out := s.rows[i], &s.out.Rows[i]
 	out.Name, out.Group, out.Load, out.Figure, out.Unit = row.Name, row.Group, row.Load, row.Figure, row.Unit
-	var base *bench.SuiteRow // the first of its group, measured just before
+	var base *bench.SuiteRow // the first row of the group, which has already been measured
 	if row.Share > 0 || row.Window > 1 {
 		base = &s.out.Rows[slices.IndexFunc(s.rows, func(r bench.Row) bool { return r.Group == row.Group })]
 	}
@@ -129,7 +130,7 @@ func (s *suite) run(ctx context.Context, i int) error {
 	out.Command = "raftbank " + strings.Join(args, " ")
 	var value float64
 	switch {
-	case row.Window > 1: // of the run of the group's first row
+	case row.Window > 1: // reuse the baseline's run
 		out.Command, value = base.Command, bench.WindowTPS(&base.Runs[len(base.Runs)-1], row.Window)
 	case row.Restart > 0:
 		out.Command = "raftlab bench suite --rows " + row.Name

@@ -1,9 +1,12 @@
-// Package linear checks the history of an account: is there one order of its transfers and strong reads that fits what clients
-// were told, and when? The search is Porcupine's; the model is here.
+// Package linear checks that the history of an account is linearizable: some order of its transfers
+// and strong reads must match the results that clients received, and their timing. This package
+// supplies the model, and Porcupine searches for the order.
 //
-// An account is two sums, credited and debited so far. A read shows both. A transfer adds to one of them at some instant between
-// its submission and the first answer that tells of it. Searches grow exponentially with what is under way at once, so a
-// history is cut where it exceeds the bounds. The same history gives the same verdict: steps are counted, not time.
+// The model of an account is two sums: total credits and total debits. A read returns both. A
+// transfer adds to one of them at some instant between its submission and the first report of its
+// outcome. The search is exponential in the number of concurrent operations, so a history is
+// truncated where it exceeds the limits. The search is limited by steps rather than time, so the
+// verdict is deterministic.
 //
 // The simulator, the chaos test and raftlab linearizability use it.
 package linear

@@ -13,59 +13,61 @@ import (
 	"raftbank/internal/core/shard"
 )
 
-// Bounds of a history that is searched.
+// Limits of the search.
 const (
 	maxOps   = 400
-	maxOpen  = 9       // transfers under way at once
-	maxSteps = 1 << 20 // of one search, about a second of it
+	maxOpen  = 9       // concurrent transfers
+	maxSteps = 1 << 20 // steps per search, which take about a second
 )
 
-// Never is the Return of a transfer that nobody saw end.
+// Never is the Return of a transfer whose outcome no client received.
 const Never = math.MaxInt64
 
-// Sums is an account as its readers see it: what was credited and debited so far, its opening included.
+// Sums holds an account's total credits and total debits, including its opening balance.
 type Sums struct {
 	In  ledger.Amount `json:"in"`
 	Out ledger.Amount `json:"out"`
 }
 
-// String returns "in 12 out 4".
+// String formats the sums, for example "in 12 out 4".
 func (s Sums) String() string { return fmt.Sprintf("in %s out %s", s.In, s.Out) }
 
 func (s Sums) plus(d Sums) Sums {
 	in, okIn := s.In.Add(d.In)
 	out, okOut := s.Out.Add(d.Out)
 	if !okIn || !okOut {
-		return Sums{} // beyond what the ledger allows: no read shows this
+		return Sums{} // beyond the ledger's limit, so no valid read matches
 	}
 	return Sums{In: in, Out: out}
 }
 
 func (s Sums) atLeast(d Sums) bool { return s.In.Cmp(d.In) >= 0 && s.Out.Cmp(d.Out) >= 0 }
 
-// Op is one operation on an account: a strong read, or one side of a transfer that may have been applied.
+// Op is one operation on an account: a strong read, or one side of a transfer that may have been
+// applied.
 type Op struct {
 	Client int    `json:"client"`
 	Name   string `json:"name,omitempty"` // a transfer's id
 	Call   int64  `json:"call"`           // in any unit; equal times count as concurrent
 	Return int64  `json:"return"`
 	Read   bool   `json:"read,omitempty"`
-	// Open says that the transfer may come at any time after Call, or never, and that the credits which pay for it may be
-	// missing here. Its Return is Never.
+	// Open marks a transfer that may take effect at any time after Call, or never. The credits that
+	// fund it may be missing from the history. Its Return is Never.
 	Open bool `json:"open,omitempty"`
 	// Sums are what a read saw, or what a transfer adds.
 	Sums
 }
 
-// History is what is known of one account from its opening on.
+// History holds the initial sums of one account and the operations observed on it.
 type History struct {
 	Account shard.Account `json:"account"`
 	Opening Sums          `json:"opening"`
 	Ops     []Op          `json:"ops"`
 }
 
-// Check reports whether one order explains the history. decided is how many of its first operations
-// were searched: fewer than there are if the search of all took too many steps. Reads that say nothing more do not count.
+// Check reports whether the history is linearizable. If the history exceeds the limits, only a
+// prefix is checked, which is halved until the search ends within maxSteps. decided is the number
+// of operations that were checked, not counting redundant reads.
 func (h History) Check() (ok bool, decided int) {
 	ops := h.searched()
 	for part := ops; ; part = endAt(ops, len(part)/2) {
@@ -77,7 +79,8 @@ func (h History) Check() (ok bool, decided int) {
 	}
 }
 
-// searched returns the operations in the order of their beginnings, within the bounds, and without reads that say nothing more.
+// searched returns the operations to search: sorted by Call, without redundant reads, and truncated
+// at maxOps or maxOpen.
 func (h History) searched() []Op {
 	ops := slices.Clone(h.Ops)
 	slices.SortStableFunc(ops, func(x, y Op) int { return cmp.Compare(x.Call, y.Call) })
@@ -96,10 +99,14 @@ func (h History) searched() []Op {
 	return ops
 }
 
-// fewerReads drops reads that say nothing more. Sums only grow, so that an account shows given ones in one stretch of time. It
-// has begun when the first read of them has ended, and not ended when the last one begins: then every other read of them meets it.
+// fewerReads drops redundant reads. Among reads with the same result, it keeps the first to return
+// and the last to begin.
+//
+// Sums only grow, so an account has given sums during a single interval. If both kept reads overlap
+// that interval, it starts before any of the reads returns and ends after all have begun. The
+// dropped reads then overlap it too.
 func fewerReads(ops []Op) []Op {
-	first, last := map[Sums]int{}, map[Sums]int{} // places of the first that ended, and of the last that began
+	first, last := map[Sums]int{}, map[Sums]int{} // indexes in ops of the reads to keep
 	for i, op := range ops {
 		if !op.Read {
 			continue
@@ -118,8 +125,8 @@ func fewerReads(ops []Op) []Op {
 	return kept
 }
 
-// endAt ends a history before its n-th operation begins. Transfers that have begun by then and not ended stay open; such reads
-// are left out, since they may have seen what is left out.
+// endAt truncates a history just before ops[n] begins. Transfers that are in flight at that time
+// become Open. Reads in flight are dropped, because they may have seen a dropped transfer.
 func endAt(ops []Op, n int) []Op {
 	if n >= len(ops) {
 		return ops
@@ -145,7 +152,8 @@ func operations(ops []Op) []porcupine.Operation {
 	return out
 }
 
-// model is the sequential specification of one account. It counts its steps, and takes none behind the bound.
+// model returns the sequential specification of one account. It counts its steps, and rejects every
+// step after maxSteps, which ends the search.
 func (h History) model(steps *int) porcupine.Model {
 	return porcupine.Model{
 		Init: func() any { return h.Opening },
@@ -158,7 +166,7 @@ func (h History) model(steps *int) porcupine.Model {
 				return s == op.Sums, s
 			}
 			after := s.plus(op.Sums)
-			return op.Open || after.In.Cmp(after.Out) >= 0, after // nobody pays out more than came in
+			return op.Open || after.In.Cmp(after.Out) >= 0, after // no overdrafts
 		},
 		DescribeOperation: func(input, _ any) string {
 			op := input.(Op)
@@ -171,8 +179,8 @@ func (h History) model(steps *int) porcupine.Model {
 	}
 }
 
-// Visualize writes a page that shows the history: who did what when, and how far an order was found.
-// Errors: those of the writer.
+// Visualize writes an HTML page with each client's operations on a timeline, and the longest
+// linearizations that were found. It returns any write error.
 func (h History) Visualize(w io.Writer) error {
 	ops := h.searched()
 	last := int64(0)
@@ -180,7 +188,7 @@ func (h History) Visualize(w io.Writer) error {
 		last = max(last, op.Call, op.Return%Never)
 	}
 	for i := range ops {
-		ops[i].Return = min(ops[i].Return, last+1) // a picture ends
+		ops[i].Return = min(ops[i].Return, last+1) // keep the timeline finite
 	}
 	steps := 0
 	m := h.model(&steps)
@@ -188,9 +196,9 @@ func (h History) Visualize(w io.Writer) error {
 	return porcupine.Visualize(m, info, w)
 }
 
-// Sessions looks at every client by itself: what it has read never goes back, and it reads what it was told as committed. It
-// returns a sentence for the first read that breaks this; "" if none does. No order explains such a history either, but this
-// is checked over any length.
+// Sessions checks two guarantees for each client: its reads never go backwards, and they include
+// its own committed transfers. It describes the first read that violates one, or returns "".
+// Linearizability implies both, but unlike Check, Sessions covers histories of any length.
 func (h History) Sessions() string {
 	for i, r := range h.Ops {
 		if !r.Read {

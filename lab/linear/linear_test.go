@@ -31,7 +31,7 @@ func open(op Op) Op {
 	return op
 }
 
-// TestCheck has histories of an account that opened with 10, good and bad.
+// TestCheck checks valid and invalid histories of an account with an opening balance of 10.
 func TestCheck(t *testing.T) {
 	for _, test := range []struct {
 		name string
@@ -66,8 +66,8 @@ func TestCheck(t *testing.T) {
 	}
 }
 
-// TestRandomHistories executes transfers and reads at instants inside their intervals: such histories hold, within
-// all bounds. Then one read is changed by one unit: that never holds, unless it was left out.
+// TestRandomHistories checks that histories which are linearizable by construction are accepted,
+// and are rejected once one of the searched reads is changed by one unit.
 func TestRandomHistories(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		seed := rapid.Uint64().Draw(t, "seed")
@@ -80,7 +80,7 @@ func TestRandomHistories(t *testing.T) {
 		h.Ops = h.searched()[:decided]
 		for i, op := range h.Ops {
 			if op.Read {
-				h.Ops[i].In, _ = op.In.Add(ledger.Units(1)) // nobody ever moves an odd amount
+				h.Ops[i].In, _ = op.In.Add(ledger.Units(1)) // all amounts are even, so an odd sum is impossible
 				if ok, _ := h.Check(); ok {
 					t.Fatal("a read of an odd sum has an order")
 				}
@@ -90,7 +90,8 @@ func TestRandomHistories(t *testing.T) {
 	})
 }
 
-// randomHistory draws operations with instants, executes them in that order, and lists them by their beginning.
+// randomHistory returns a linearizable history. It executes n random operations in order, and gives
+// each a random interval around the instant of its execution.
 func randomHistory(r *rand.Rand, n, atOnce int) History {
 	h := History{Account: 7, Opening: units(1_000_000, 0)}
 	state := h.Opening

@@ -57,7 +57,7 @@ var declared = sync.OnceValue(func() []Info {
 // All lists the planted bugs in order of number. It panics if a mutation file is invalid.
 func All() []Info { return slices.Clone(declared()) }
 
-// Named returns the bug with a name.
+// Named returns the bug with the given name, and reports whether it exists.
 func Named(name string) (Info, bool) {
 	for _, b := range declared() {
 		if b.Name == name {

@@ -20,8 +20,8 @@ func TestNamed(t *testing.T) {
 	}
 }
 
-// heldByTests are the faulty variants that no simulation meets often enough, since they need several rare faults at once. A test holds the line
-// that each of them would break.
+// coveredByTests lists the faulty model variants that simulations reach too rarely, because they
+// need several rare faults at once. It maps each to the test that guards the corresponding code.
 var heldByTests = map[string]string{
 	"all.pml BUG_BYCLIENT":        "TestTransferAllAcrossClusters",
 	"all.pml BUG_EARLY":           "TestTransferAllAcrossClusters",
@@ -69,7 +69,8 @@ var heldByTests = map[string]string{
 	"order.pml BUG_CREDITS":       "TestUndecidedTransfersAreNotAwaited",
 }
 
-// TestEveryFaultyModelIsPlanted: each faulty variant of the models is among the bugs, or a test holds its line.
+// TestEveryFaultyModelIsPlanted checks that each faulty variant of the models has a planted bug, or
+// an existing test in coveredByTests.
 func TestEveryFaultyModelIsPlanted(t *testing.T) {
 	tests := map[string]bool{}
 	for _, dir := range []string{"../../internal/server/replica", "../../internal/server/raftgroup", "../../internal/server/eventloop",
@@ -106,7 +107,8 @@ func TestEveryFaultyModelIsPlanted(t *testing.T) {
 			}
 		}
 	}
-	// A variant that is searched in two kinds of configuration, with and without RESOLVE, is two bugs.
+	// A variant that is model-checked both with and without RESOLVE needs a planted bug for each
+	// case.
 	cases, err := os.ReadFile("../../models/run.sh")
 	if err != nil {
 		t.Fatal(err)

@@ -12,20 +12,21 @@ import (
 	"raftbank/lab/linear"
 )
 
-// settleBound is how long the outcome of a transfer may take to be found out.
+// settleBound is the time limit for finding out the outcome of one transfer.
 const settleBound = 2 * time.Minute
 
-// Result is what a recording has shown.
+// Result holds the counts and violations of a recording.
 type Result struct {
-	Accounts, Reads, Unanswered int // reads; those without an answer
+	Accounts, Reads, Unanswered int // Unanswered counts the reads that failed
 	Transfers, Again            int
-	Outcomes                    map[string]int  // of the first calls, and how the unknown ones ended
-	Searched                    int             // operations of all histories that the search decided
-	Wrong                       []string        // what must not be
-	Bad                         *linear.History // the first without an order
+	Outcomes                    map[string]int  // transfers by first outcome, and final one if different
+	Searched                    int             // operations checked for linearizability
+	Wrong                       []string        // descriptions of the violations
+	Bad                         *linear.History // one of the histories that are not linearizable, or nil
 }
 
-// Check settles everything and compares it, when nobody works any more.
+// Check resolves every transfer, and then checks outcomes, balances and linearizability. Call it
+// after Stop.
 func (r *Recorder) Check() *Result {
 	v := &Result{Accounts: len(r.accounts), Outcomes: map[string]int{}, Transfers: len(r.order), Again: r.again, Unanswered: r.failed}
 	Parallel(len(r.order), func(i int) { r.agree(r.order[i]) })
@@ -38,7 +39,7 @@ func (r *Recorder) Check() *Result {
 	}
 	histories := r.Histories()
 	Parallel(len(histories), func(i int) { r.balance(&histories[i]) })
-	histories = r.Histories() // with the last reads
+	histories = r.Histories() // now including the reads of the final balances
 	var mu sync.Mutex         // guards v
 	Parallel(len(histories), func(i int) {
 		h := &histories[i]
@@ -64,7 +65,7 @@ func (r *Recorder) Check() *Result {
 	return v
 }
 
-// Committed returns what is committed, after Check.
+// Committed returns the committed transfers. Call it after Check.
 func (r *Recorder) Committed() (all []client.Transfer) {
 	for _, k := range r.order {
 		if k.settled == client.Committed {
@@ -74,8 +75,8 @@ func (r *Recorder) Committed() (all []client.Transfer) {
 	return all
 }
 
-// agree asks for a transfer again, as two clients: what was acknowledged is there, what was reported as failed is not, what was
-// unknown has one outcome, whoever asks.
+// agree resolves a transfer through two clients. Both must get the same definite outcome, which
+// must not contradict the outcome that was first reported.
 func (r *Recorder) agree(k *Told) {
 	for i := range min(2, len(r.clients)) {
 		if o := r.Ask(i, k); o != client.Committed && o != client.Aborted {
@@ -88,13 +89,14 @@ func (r *Recorder) agree(k *Told) {
 	}
 }
 
-// Ask finds out, as one client, what became of a transfer. An id that no shard knows is cancelled, so that the answer is final.
+// Ask resolves a transfer through client i. If no shard knows the id, Ask cancels it, so that the
+// outcome is final.
 func (r *Recorder) Ask(i int, k *Told) client.Outcome {
 	ctx, cancel := context.WithTimeout(context.Background(), settleBound)
 	defer cancel()
 	res, err := r.clients[i].Resolve(ctx, k.ID)
 	if errors.Is(err, client.ErrNotFound) {
-		res, _ = r.clients[i].Cancel(ctx, k.ID) // its outcome says all
+		res, _ = r.clients[i].Cancel(ctx, k.ID) // a failure shows in res.Outcome
 	}
 	r.Answer(k, res.Outcome)
 	return res.Outcome
@@ -114,7 +116,7 @@ func (r *Recorder) balance(h *linear.History) {
 	}
 }
 
-// Parallel calls f with every number below n, some at a time.
+// Parallel calls f for every number in [0, n), with bounded concurrency, and waits for all calls.
 func Parallel(n int, f func(int)) {
 	next := make(chan int)
 	var wait sync.WaitGroup

@@ -1,5 +1,6 @@
-// Package recorder lets many clients move money and read balances, keeps what each was told, and checks it in the end: every
-// transfer has one outcome, whoever asks; balances are what the committed ones make; every account's history has an order.
+// Package recorder runs concurrent clients that transfer money and read balances, and records their
+// results. It then checks that all clients get the same outcome for each transfer, that the
+// balances match the committed transfers, and that each account's history is linearizable.
 //
-// The chaos test and raftlab linearizability use it. Nobody else may use the accounts meanwhile.
+// The chaos test and raftlab linearizability use it. It needs exclusive use of the accounts.
 package recorder

@@ -15,30 +15,33 @@ import (
 )
 
 const (
-	// pause is how long a client rests between two operations: the load is for faults to happen under.
+	// pause is the interval between a client's operations. The load only has to keep requests in
+	// flight while faults happen, not to saturate the bank.
 	pause = 12 * time.Millisecond
-	// groupAccounts is how many accounts of each shard are used at a time, groupSpan for how long at least: histories stay
-	// short enough to be searched.
+	// The clients use groupAccounts accounts per shard for at least groupSpan, and then move on to
+	// the next group. This keeps each history short enough to search.
 	groupAccounts = 3
 	groupSpan     = 1500 * time.Millisecond
-	// spareAccounts at the end of each shard are never used.
+	// spareAccounts is the number of accounts at the end of each shard that New leaves out when it
+	// plans the groups.
 	spareAccounts = 20
-	// recent is from how many transfers one is drawn to be sent again.
+	// recent is the number of newest transfers from which a retry is drawn.
 	recent    = 256
 	readBound = 10 * time.Second
 )
 
-// Told is a transfer and what clients were told of it. Times are microseconds since the recording began.
+// Told is a transfer and the outcomes that clients received for it. Times are microseconds since
+// the recording began.
 type Told struct {
 	client.Transfer
 	client  int
 	call    int64
-	first   client.Outcome // of the first call
-	settled client.Outcome // the first definite answer of any call; "": none yet
-	known   int64          // when that came
+	first   client.Outcome // the outcome of the first call
+	settled client.Outcome // the first definite outcome of any call, or ""
+	known   int64          // when settled was received
 }
 
-// Recorder is clients at work, and the history of what they did.
+// Recorder runs the clients and records their operations.
 type Recorder struct {
 	topology *shard.Topology
 	clients  []*client.Client
@@ -50,7 +53,7 @@ type Recorder struct {
 
 	mu sync.Mutex
 	// guarded by mu
-	accounts map[shard.Account]*linear.History // with reads alone
+	accounts map[shard.Account]*linear.History // reads only; Histories adds the transfers
 	told     map[client.ID]*Told
 	order    []*Told
 	acked    map[shard.ID]time.Time // when a transfer within the shard was last acknowledged
@@ -59,7 +62,8 @@ type Recorder struct {
 	wrong    []string
 }
 
-// New returns a recorder with clients that are open; Close closes them. opening says what an account has before its first use.
+// New returns a recorder that takes ownership of the open clients. length is the planned duration
+// of the recording. opening returns an account's sums before its first use.
 func New(t *shard.Topology, clients []*client.Client, length time.Duration, opening func(shard.Account) (linear.Sums, error)) *Recorder {
 	groups := uint64(1 << 32)
 	for _, c := range t.Clusters {
@@ -88,7 +92,7 @@ func (r *Recorder) Run(seed uint64) {
 	}
 }
 
-// Stop ends the work and waits for its last answers.
+// Stop stops the clients and waits for the operations in flight.
 func (r *Recorder) Stop() {
 	close(r.stopped)
 	r.wait.Wait()
@@ -103,14 +107,15 @@ func (r *Recorder) Close() {
 
 func (r *Recorder) now() int64 { return time.Since(r.start).Microseconds() }
 
-// complain notes something that must not be.
+// complain records a violation.
 func (r *Recorder) complain(format string, args ...any) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.wrong = append(r.wrong, fmt.Sprintf(format, args...))
 }
 
-// group returns the accounts in use now, by cluster, and notes what they open with.
+// group returns the accounts that are currently in use, by cluster. It records the initial sums of
+// each account on first use.
 func (r *Recorder) group() [][]shard.Account {
 	g := shard.Account(time.Since(r.start) / r.span)
 	r.mu.Lock()
@@ -134,7 +139,8 @@ func (r *Recorder) group() [][]shard.Account {
 	return group
 }
 
-// Draw draws a transfer between accounts in use; cross: between two clusters, if there are two.
+// Draw draws a transfer between accounts that are in use. If cross is set and the bank has several
+// clusters, the accounts are on different ones.
 func (r *Recorder) Draw(random *rand.Rand, cross bool) client.Transfer {
 	group := r.group()
 	s := random.IntN(len(group))
@@ -149,7 +155,7 @@ func (r *Recorder) Draw(random *rand.Rand, cross bool) client.Transfer {
 	return client.Transfer{ID: client.NewID(), From: client.Account(from), To: client.Account(to), Amount: client.Units(1 + random.Uint64N(4))}
 }
 
-// step is one operation of one client.
+// step makes client i do one read, transfer or retry.
 func (r *Recorder) step(i int, random *rand.Rand) {
 	switch n := random.IntN(100); {
 	case n < 45:
@@ -166,14 +172,15 @@ func (r *Recorder) step(i int, random *rand.Rand) {
 			r.again++
 		}
 		r.mu.Unlock()
-		// One that surely was not applied may be, if it is sent again.
+		// Retry only transfers with a definite outcome. A retry could commit a transfer that was
+		// reported as unavailable, which Check would take for a violation.
 		if k != nil && k.settled != "" {
 			r.send(i, k)
 		}
 	}
 }
 
-// read is one strong read.
+// read makes a strong read through client i and records it.
 func (r *Recorder) read(i int, a shard.Account) (linear.Sums, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), readBound)
 	defer cancel()
@@ -191,7 +198,7 @@ func (r *Recorder) read(i int, a shard.Account) (linear.Sums, error) {
 	return op.Sums, nil
 }
 
-// Sums returns what a strong read has shown.
+// Sums returns the total credits and debits of a balance.
 func Sums(b client.AccountBalance) linear.Sums {
 	return linear.Sums{In: ledger.Amount(b.In), Out: ledger.Amount(b.Out)}
 }
@@ -206,17 +213,17 @@ func (r *Recorder) Sent(i int, t client.Transfer) *Told {
 	return k
 }
 
-// send sends a transfer, again perhaps: the same id must get the same outcome.
+// send submits or retries a transfer through client i, and records the outcome.
 func (r *Recorder) send(i int, k *Told) {
 	res, err := r.clients[i].Transfer(context.Background(), k.Transfer)
-	if res.Outcome == "" { // an error beside an outcome says that no money moved
+	if res.Outcome == "" { // an error is expected only together with an outcome
 		r.complain("transfer %s: %v", k.ID, err)
 		return
 	}
 	r.Answer(k, res.Outcome)
 }
 
-// Answer notes an answer about a transfer. Definite answers never differ.
+// Answer records an outcome of a transfer. Two different definite outcomes are a violation.
 func (r *Recorder) Answer(k *Told, o client.Outcome) {
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -16,15 +16,15 @@ import (
 	"raftbank/internal/serverapi/query"
 )
 
-// With Options.Books, clients are also accountants. They change the chart with package chart, as
-// package client does, and read trial balances. checkbooks.go has what must hold.
+// With Options.Books, clients also imitate the company's accountants. They change the chart through
+// package chart, as package client does, and read trial balances. The checks are in checkbooks.go.
 
-// accountants is what those clients do, and what they were told.
+// accountants holds the settings and the results of the bookkeeping workload.
 type accountants struct {
 	rng      random
-	share    float64         // of the clients' operations
-	accounts []shard.Account // whose opening has completed
-	trials   []*trial        // that were read to the end
+	share    float64         // fraction of the clients' operations
+	accounts []shard.Account // company accounts whose opening has completed
+	trials   []*trial        // trial balances that were read to the last page
 }
 
 // maxChartRounds is how often an accountant reads the charts for one task before it gives up.
@@ -42,7 +42,8 @@ func newAccountants(o Options) accountants {
 	return a
 }
 
-// keepBooks may begin a task of an accountant, and reports whether it did.
+// keepBooks may begin a trial balance or a chart update, and reports whether it did. Some updates
+// race with a second one.
 func (l *workload) keepBooks(c *clientProc) bool {
 	rng := l.accountants.rng
 	if !rng.chance(l.accountants.share) {
@@ -89,7 +90,8 @@ func (l *workload) drawChartEntry() ledger.ChartEntry {
 	return ledger.ChartEntry{Kind: ledger.ChartReopen, Day: pick(rng, []ledger.Day{0, firstDay - 3, firstDay - 2, firstDay - 1})}
 }
 
-// readCharts reads every shard's copy under the client's table. then gets nil if one has not answered.
+// readCharts reads the chart from every shard in the client's table, and passes the copies to then.
+// It passes nil if any of the reads fails.
 func (l *workload) readCharts(c *clientProc, finalNs int64, then func([]chart.Copy, shard.Version)) {
 	table, q := c.view().Map(), wire.QueryRequest{Kind: query.Chart.Number}
 	if finalNs != 0 {
@@ -116,8 +118,9 @@ func (l *workload) readCharts(c *clientProc, finalNs int64, then func([]chart.Co
 	}
 }
 
-// updateChart runs the next round of an update. Clients are killed too rarely to leave one at every
-// step, so some updates are simply abandoned.
+// updateChart runs one round of an update: it reads all copies of the chart and takes the step that
+// they call for. Clients are killed too rarely to interrupt updates at every step, so some updates
+// are abandoned at random.
 func (l *workload) updateChart(c *clientProc, u *chart.Update, finalNs int64, rounds int) {
 	rng := l.accountants.rng
 	if rounds == 0 || rng.chance(0.04) {
@@ -141,7 +144,7 @@ func (l *workload) updateChart(c *clientProc, u *chart.Update, finalNs int64, ro
 		case step.Waiting != 0:
 			l.w.count("books", "waits for a final time", 1)
 			again(400*millisecond, step.FinalNs)
-		default: // the copies may be old by the time that the step is sent
+		default: // sometimes delay the step, so that it is based on stale copies
 			if step.Adds && u.Entry.Kind == ledger.ChartLock && rng.chance(0.5) {
 				l.payAcrossLock(u.Entry.Day)
 			}
@@ -174,7 +177,8 @@ func (l *workload) sendStep(c *clientProc, u *chart.Update, step chart.Step, ver
 	}
 }
 
-// updated takes an update that has completed, and the chart that its client would return.
+// chartUpdated checks that a completed update has taken effect in result, the chart that package
+// client would return. A newly opened account becomes available for payments.
 func (l *workload) updated(u *chart.Update, result *ledger.Chart) {
 	if u.Refundable != nil {
 		l.w.count("books", "completed: refund setting", 1)
@@ -223,7 +227,8 @@ func (l *workload) beginTrial(c *clientProc, t *trial, rounds int) {
 	})
 }
 
-// readTrial reads the pages that are left, from a row of the first of the shards on.
+// readTrial reads the remaining pages of a trial balance, starting at row on the shard of left[0].
+// It abandons the trial balance if a page cannot be read.
 func (l *workload) readTrial(c *clientProc, t *trial, left []chart.Copy, version shard.Version, row uint64) {
 	if len(left) == 0 {
 		l.w.count("books", "trial balances", 1)

@@ -9,7 +9,7 @@ import (
 	"raftbank/internal/core/wire"
 )
 
-// token returns the name of the client's token, or "" in an open bank.
+// token returns the name of the client's token, or "" if the run does not use tokens.
 func (c *clientProc) token() string {
 	if !c.w.o.Actors {
 		return ""
@@ -17,10 +17,12 @@ func (c *clientProc) token() string {
 	return fmt.Sprint("token-", c.id)
 }
 
-// liar is the actor of the requests that bypass the clients. They can have any id.
+// bypassActor is the actor of requests that the workload sends directly to a server, without a
+// simulated client. Such requests may use any id.
 var liar = ledger.Actor{Via: "liar"}
 
-// fromLiar returns such a request as a server's transport hands it on.
+// withBypassActor attributes a request to bypassActor, as a server's transport does after it has
+// verified a token.
 func fromLiar(w *world, m wire.Message) wire.Message {
 	if w.o.Actors {
 		wire.Attribute(m, liar.Via)
@@ -36,14 +38,15 @@ func (c *clientProc) chooseCaller() {
 	}
 }
 
-// refActors is the reference model's part for the rows with names. No run is long enough to need a
+// refActors models the history rows that store the names of actors. No run is long enough to need a
 // second row for one actor.
 type refActors struct {
-	current func() ledger.Actor // of the item that is being applied
+	current func() ledger.Actor // returns the actor of the item that is being applied
 	named   []ledger.Actor
 }
 
-// nameActor must be called before an item writes a row.
+// nameActor counts the rows that store the current actor's name, if the actor is new. It must be
+// called before an item writes a row.
 func (s *refShard) nameActor() {
 	if a := s.actors.current(); a.Via != "" && !slices.Contains(s.actors.named, a) {
 		s.actors.named = append(s.actors.named, a)
@@ -58,12 +61,13 @@ func (s *refShard) noteRevocation() {
 	}
 }
 
-// actorChecker compares the recorded actors with who has sent each id.
+// actorChecker checks that the history attributes each operation to an actor that sent its id.
 type actorChecker struct {
 	senders map[ledger.TransferID][]ledger.Actor
 }
 
-// asked notes an operation that a client has just begun.
+// noteSubmissions records the actors that the history may show for operations that c has just
+// begun.
 func (k *actorChecker) asked(c *clientProc, subs []*submission) {
 	if !c.w.o.Actors {
 		return
@@ -73,14 +77,14 @@ func (k *actorChecker) asked(c *clientProc, subs []*submission) {
 	}
 	possible := []ledger.Actor{{Via: c.token(), By: c.caller}, liar}
 	if slices.ContainsFunc(c.w.check.shards, func(t *shardTruth) bool { return t.ref.actors.named == nil }) {
-		possible = append(possible, ledger.Actor{}) // a leader may still be below the format level
+		possible = append(possible, ledger.Actor{}) // a leader's format level may not record actors yet
 	}
 	for _, s := range subs {
 		k.senders[s.id] = append(k.senders[s.id], possible...)
 	}
 }
 
-// follow checks the first row of a payment, a hold or an adjustment.
+// checkRow checks the actor in the first row of a payment, a hold or an adjustment.
 func (k *actorChecker) follow(w *world, t *shardTruth, r *ledger.Row) {
 	senders := k.senders[r.Record.ID()]
 	if !r.Kind.BeginsOperation() || senders == nil {
@@ -95,8 +99,9 @@ func (k *actorChecker) follow(w *world, t *shardTruth, r *ledger.Row) {
 	}
 }
 
-// oneCounts checks that the readers of every shard get the same actor for a transfer. As for text,
-// transfers with a vote from below LevelFacts are exempt.
+// shardsAgree checks that readers get the same actor for a transfer on every shard: a shard either
+// stores the same actor as the text shard, or refers readers to that shard. Transfers with a vote
+// from below LevelFacts are exempt.
 func (*actorChecker) oneCounts(w *world) {
 	for _, c := range w.load.order {
 		for _, p := range c.parts {

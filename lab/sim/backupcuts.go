@@ -7,13 +7,15 @@ import (
 	"raftbank/internal/core/ledger"
 )
 
-// From ledger.LevelNames on, a shard remembers refAllCuts cuts, and refBackupCuts of them are for backups.
+// From ledger.LevelNames on, a shard keeps at most refAllCuts cuts. Limiting backups to
+// refBackupCuts of a full list keeps frequent backups from pushing out the cuts of audits.
 const (
 	refAllCuts    = 24
 	refBackupCuts = 4
 )
 
-// markBackup is the reference for ChangeBackupCut, and for that part of ChangeBackup.
+// markBackup marks a cut as belonging to a backup. It models ChangeBackupCut, and the same effect
+// of ChangeBackup.
 func (s *refShard) markBackup(number uint32) {
 	for i := range s.cuts {
 		if s.cuts[i].number == number && s.level >= ledger.LevelNames {
@@ -22,7 +24,8 @@ func (s *refShard) markBackup(number uint32) {
 	}
 }
 
-// forgetCut drops a cut if there is one too many.
+// forgetCut drops one cut if the shard has too many: the oldest backup cut if there are at least
+// refBackupCuts of them, and otherwise the oldest cut.
 func (s *refShard) forgetCut() {
 	if len(s.cuts) <= refCuts || s.level >= ledger.LevelNames && len(s.cuts) <= refAllCuts {
 		return
@@ -40,7 +43,7 @@ func (s *refShard) forgetCut() {
 	s.cuts = slices.Concat(s.cuts[:at], s.cuts[at+1:])
 }
 
-// backupEveryUs is the time between two backups, if that fault is named.
+// backupEveryUs is the minimum time between backups when Options.Faults names faultBackups.
 const backupEveryUs = 400 * millisecond
 
 // beginBackup begins the audit of a backup if one is due, and reports whether it did.
@@ -53,8 +56,8 @@ func (l *workload) beginBackup(c *clientProc) bool {
 	return true
 }
 
-// backUp treats most audits as backups if that fault is named, and marks their cuts. Some marks are
-// left out, as if the backup was killed.
+// backUp imitates frequent backups when Options.Faults names faultBackups: it marks the cuts of
+// most audits as backup cuts. It skips a few marks, as if the backup process had been killed.
 func (l *workload) backUp(c *clientProc, a *session.Audit) {
 	if l.w.calm || !slices.Contains(l.w.o.Faults, string(faultBackups)) {
 		return
@@ -72,7 +75,8 @@ func (l *workload) backUp(c *clientProc, a *session.Audit) {
 	}
 }
 
-// cutsAreRight checks the cuts of a server that is at the end of its log.
+// cutsAreRight checks that a server that has applied the whole log keeps the same cuts as the
+// model, with the same backup marks.
 func (k *checker) cutsAreRight(t *shardTruth, s *server) {
 	for number := range t.ref.epoch + 1 {
 		at := slices.IndexFunc(t.ref.cuts, func(c refCut) bool { return c.number == number })
@@ -87,5 +91,5 @@ func (k *checker) cutsAreRight(t *shardTruth, s *server) {
 	}
 }
 
-// cutsFull counts the servers that end with as many cuts as they may keep.
+// cutsFull names the count of servers that end the run with the maximum number of cuts.
 const cutsFull = "servers with all cuts in use"

@@ -10,11 +10,12 @@ import (
 	"raftbank/internal/server/replica"
 )
 
-// In some seeds the bank has a list bank_accounts, and servers are restarted with that list sorted.
-// Such a server must stop before it accepts an operation or sends anything that follows from the
-// recorded names. Its next start has the right list again.
+// faultReorder imitates an operator who sorts the list bank_accounts in a server's configuration,
+// which would give the company accounts different numbers. That server must accept no operation,
+// and must stop as soon as it has applied the recorded names. The mistake lasts for one start.
 
-// drawBankAccounts has a generator of its own: what the other parts of a plan draw does not change.
+// drawBankAccounts returns the run's list bank_accounts, or nil if it has none. It uses its own
+// random stream, so that it does not affect the rest of the plan.
 func drawBankAccounts(o Options) []string {
 	if !o.may(faultReorder) || len(o.Faults) == 0 && !newRandom(o.Seed, "bank accounts").chance(1.0/8) {
 		return nil
@@ -39,12 +40,13 @@ func (s *server) startingConfig() *shard.Topology {
 	return &sorted
 }
 
-// refusesNames reports whether an error is the right answer to a sorted list.
+// refusesNames reports whether err is the error expected from a server with a reordered list.
 func (s *server) refusesNames(err error) bool {
 	return s.reordered && errors.Is(err, shard.ErrOtherBankAccounts)
 }
 
-// keepsToTheNames checks a server with a sorted list before its output leaves.
+// reorderedServerStops checks that a server with a reordered list accepts no operation, and stops
+// once it knows the recorded names. It runs before the server's output is sent.
 func (k *checker) keepsToTheNames(s *server, out *replica.Output) {
 	if !s.reordered {
 		return
@@ -57,7 +59,8 @@ func (k *checker) keepsToTheNames(s *server, out *replica.Output) {
 	}
 }
 
-// namesAreRight checks the names of a server that is at the end of its log.
+// namesAreRight checks that a server that has applied the whole log has recorded bank_accounts in
+// the original order, if its format level records names.
 func (k *checker) namesAreRight(t *shardTruth, s *server) {
 	var want []string
 	if t.ref.level >= ledger.LevelNames {
@@ -68,7 +71,7 @@ func (k *checker) namesAreRight(t *shardTruth, s *server) {
 	}
 }
 
-// nameAccount is the reference for ChangeName.
+// nameAccount models ChangeName.
 func (s *refShard) nameAccount(c ledger.Change) verdict {
 	i, name := int(shard.Account(binary.LittleEndian.Uint64(c[1:]))-shard.Exchange-1), string(c[9:])
 	switch {

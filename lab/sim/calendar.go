@@ -7,16 +7,16 @@ import (
 	"raftbank/internal/core/ledger"
 )
 
-// Without Options.Books, wall clocks start at 0, where no effective date is plausible. With it, they
-// start shortly before the end of firstDay, so that the run crosses midnight.
+// Without Options.Books, wall clocks start at 0, where no effective date is plausible. With it,
+// they start shortly before the end of firstDay, so that the run crosses midnight.
 
 const (
 	firstDay ledger.Day = 20_000
 	dayUs               = 24 * 3600 * second
 )
 
-// zoneSeconds has the distances from UTC of the simulated time zones. They are so small that each
-// zone's midnight is in the run. The empty name is that of a bank without a zone.
+// zoneSeconds holds the UTC offsets of the simulated time zones. They are only seconds, so that
+// each zone's midnight falls within the run. The empty name stands for a bank without a zone.
 var zoneSeconds = map[string]int32{"": 0, "Sim/East": 2, "Sim/West": -2}
 
 // calendarPlan is how a run's clocks relate to the calendar.
@@ -41,15 +41,16 @@ func drawCalendar(o Options, durationUs int64) calendarPlan {
 // wallUs returns the true Unix time.
 func (w *world) wallUs() int64 { return w.plan.calendar.startUs + w.now }
 
-// dayIn returns the day of a time in a zone. Day 0 is no date, so times before day 1 count on it.
+// dayIn returns the day on which a time falls in a zone. Day 0 means "no date", so all times before
+// day 1 count as day 1.
 func dayIn(zone string, timeNs int64) ledger.Day { return dayAt(zoneSeconds[zone], timeNs) }
 
 func dayAt(offsetSeconds int32, timeNs int64) ledger.Day {
 	return ledger.Day(max(1, (timeNs/1e9+int64(offsetSeconds))/(dayUs/second)))
 }
 
-// zoneData is a server's view.ZoneData. Every fourth server has other data than the reports, which
-// must then not use its sums.
+// zoneData implements view.ZoneData for a server. Every fourth server imitates a different version
+// of the time zone database, so a report must not use the sums that this server has cached.
 func (s *server) zoneData(zone string, _ *ledger.RecordedOffsets, _ int64) ledger.Calendar {
 	seconds := zoneSeconds[zone]
 	if s.id%4 == 0 {
@@ -58,8 +59,9 @@ func (s *server) zoneData(zone string, _ *ledger.RecordedOffsets, _ int64) ledge
 	return ledger.Calendar{{Seconds: seconds}}
 }
 
-// setZone gives an update a client's zone data, and the end of its day. Every second client has other
-// data, unless the bank was founded at a level whose closes record no offsets.
+// setZone sets an update's zone data and the time at which its day ends. Every second client
+// imitates a different version of the time zone database, unless the bank was founded at an older
+// format level, where a close may record no offsets.
 func (l *workload) setZone(c *clientProc, u *chart.Update, longest *ledger.Chart) {
 	seconds := zoneSeconds[longest.Zone]
 	if l.clerks.upgrade.from == 0 && slices.Index(l.w.clients, c)%2 == 1 {

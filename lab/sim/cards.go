@@ -13,16 +13,17 @@ import (
 	"raftbank/internal/core/wire"
 )
 
-// cardNetwork sends the messages of card purchases to the clients, with Options.Cards. Each message
-// is one request under one id, and may arrive late and several times. The wallets are the clerks'
-// accounts, so that the clerks' own captures, releases, refunds and changes get in between.
+// cardNetwork imitates a card network, with Options.Cards: it sends the messages of card purchases
+// to the clients. Each message is one request under one id, and may arrive late and several times.
+// The wallets are the clerks' accounts, so the messages interleave with the clerks' own captures,
+// releases, refunds and changes.
 type cardNetwork struct {
 	*workload
 	rng   random
-	share float64 // of the clients' operations
+	share float64 // fraction of the clients' operations
 }
 
-// cardMessage lets a client book one copy of a message.
+// cardMessage makes a client process one copy of a message.
 type cardMessage func(*clientProc)
 
 func newCardNetwork(l *workload) *cardNetwork {
@@ -30,7 +31,7 @@ func newCardNetwork(l *workload) *cardNetwork {
 	return &cardNetwork{workload: l, rng: rng, share: pick(rng, []float64{0.2, 0.3, 0.5})}
 }
 
-// act may begin a purchase or something else that concerns a wallet, and reports whether it did.
+// act may begin a purchase or another operation on a wallet, and reports whether it did.
 func (n *cardNetwork) act() bool {
 	wallets := n.clerks.accounts
 	if !n.w.o.Cards || !n.rng.chance(n.share) {
@@ -66,7 +67,8 @@ func (n *cardNetwork) act() bool {
 }
 
 // deliver hands one to three copies of each message to random clients. The messages are sent in
-// order, and delayed by less or by much more than the time between them.
+// order, but each copy is delayed by up to ten times the gap between them, so they may be
+// reordered.
 func (n *cardNetwork) deliver(messages ...cardMessage) {
 	gapUs := pick(n.rng, []int64{2, 50, 300}) * millisecond
 	delayUs := pick(n.rng, []int64{1, 3, 10}) * gapUs
@@ -88,8 +90,9 @@ func (n *cardNetwork) request(op ledger.Operation) cardMessage {
 	return func(c *clientProc) { n.submit(c, n.content(op...)) }
 }
 
-// precedesItsLevel reports whether an operation needs ledger.LevelCorrections or more, and one of its
-// shards lacks that. Package client would not send it, but a faulty client may.
+// precedesItsLevel reports whether an operation needs ledger.LevelCorrections or higher, and one of
+// its shards is below the level that it needs. Package client would not send it, but a faulty
+// client may.
 func (k *checker) precedesItsLevel(c *content) bool {
 	lacks := func(id shard.ID) bool { return k.truth(id).ref.level < c.op.Level() }
 	return c.op.Level() >= ledger.LevelCorrections && slices.ContainsFunc(c.parts, lacks)
@@ -117,7 +120,8 @@ func (n *cardNetwork) credit(wallet ledger.Named) ledger.Transfer {
 	return t
 }
 
-// purchase sends an authorization and what follows it.
+// purchase sends an authorization, followed by a random selection of adjustments, a capture,
+// clearings, refunds and a reversal.
 func (n *cardNetwork) purchase(wallet ledger.Named) {
 	hold := n.payment(wallet)
 	hold.Kind = ledger.KindHold
@@ -135,7 +139,7 @@ func (n *cardNetwork) purchase(wallet ledger.Named) {
 	}
 	for range pick(n.rng, []int{0, 1, 1, 1, 2}) {
 		clearing := n.clearing(wallet, hold)
-		if n.rng.chance(0.3) { // after a short hold has expired
+		if n.rng.chance(0.3) { // deliver it after a short hold has expired
 			n.w.after(3*second, func() { n.deliver(n.request(clearing)) })
 			continue
 		}
@@ -150,7 +154,8 @@ func (n *cardNetwork) purchase(wallet ledger.Named) {
 	n.deliver(messages...)
 }
 
-// authorization draws an ordinary one, an advice, or one that allows a partial approval.
+// authorization returns a message that places a hold. It is an ordinary authorization, an advice (a
+// forced hold), or an authorization that allows partial approval.
 func (n *cardNetwork) authorization(hold ledger.Transfer) cardMessage {
 	hold.UpTo = n.rng.chance(0.35)
 	hold.Terms.Force = !hold.UpTo && n.rng.chance(0.5)
@@ -161,7 +166,8 @@ func (n *cardNetwork) authorization(hold ledger.Transfer) cardMessage {
 	if !hold.UpTo {
 		return n.request(op)
 	}
-	// Its row differs from the request, so it is not a content.
+	// The shard chooses the amount, so the stored row differs from the request. Such a hold is
+	// therefore not registered as a content.
 	return func(c *clientProc) {
 		n.begun(c, c.driver.Transfer(op, session.Generated), &submission{kind: askHold, id: hold.ID, answered: func(r *session.Result) {
 			n.w.check.cards.toldAmount(op, r)
@@ -180,8 +186,8 @@ func (n *cardNetwork) withText(op ledger.Operation) ledger.Operation {
 	return op.WithText("card ending in 4242")
 }
 
-// onHold returns a message whose record names the row of a hold. A copy that arrives before the
-// hold is not sent.
+// onHold returns a message that submits t with a reference to the hold's row. A copy that arrives
+// before the hold has been placed is dropped.
 func (n *cardNetwork) onHold(hold, t ledger.Transfer) cardMessage {
 	return func(c *clientProc) {
 		if row, placed := n.w.check.cards.placedAt[hold.ID]; placed {
@@ -201,8 +207,8 @@ func (n *cardNetwork) adjustment(hold ledger.Transfer) cardMessage {
 	return n.onHold(hold, t)
 }
 
-// capture draws one that is not forced, often for another payee than the hold's. Sometimes its
-// client dies after the payer's vote, so that later messages find a part of the hold reserved.
+// capture draws an unforced capture, often for a payee other than the hold's. Sometimes its client
+// dies after the payer's vote, so that later messages find part of the hold reserved.
 func (n *cardNetwork) capture(wallet ledger.Named, hold ledger.Transfer) cardMessage {
 	t := n.payment(wallet)
 	t.Kind = ledger.KindCapture
@@ -251,7 +257,8 @@ func (n *cardNetwork) refund(clearing ledger.Operation) cardMessage {
 	return n.request(op)
 }
 
-// reversal cancels a hold's id on its payer's shard and then releases the hold, as package client does.
+// reversal cancels a hold's id on its payer's shard and then releases the hold, as package client
+// does.
 func (n *cardNetwork) reversal(hold ledger.Transfer) cardMessage {
 	return func(c *clientProc) {
 		op := c.call(session.Call{Shard: c.home(hold.Debit), Build: func(h wire.Header) wire.Message {
@@ -283,7 +290,7 @@ func (n *cardNetwork) topUp(wallet ledger.Named) {
 	n.deliver(messages...)
 }
 
-// model returns a wallet as the reference model has it now.
+// model returns a wallet's shard and account in the reference model.
 func (n *cardNetwork) model(wallet ledger.Named) (*refShard, *refAccount) {
 	s := n.w.check.truth(n.w.home(wallet.Number)).ref
 	// The model lacks a wallet that was opened after a loss of data.
@@ -300,8 +307,9 @@ func (n *cardNetwork) payOff(wallet ledger.Named, debt int64) {
 	n.deliver(n.request(ledger.Operation{t.Record()}))
 }
 
-// abandonPayment leaves a credit or a clearing prepared on a wallet. Once it is decided, a payment
-// tests the wallet's limit, or a read or a backup has to count it in.
+// abandonPayment leaves a credit or a clearing prepared on a wallet. Once all shards have voted, it
+// sends a request that must take the outcome into account: a payment at the wallet's limit, a
+// strong read or an audit.
 func (n *cardNetwork) abandonPayment(wallet ledger.Named) {
 	op := ledger.Operation{n.credit(wallet).Record()}
 	probes := []cardMessage{n.exceedLimit(wallet, false)}
@@ -314,7 +322,8 @@ func (n *cardNetwork) abandonPayment(wallet ledger.Named) {
 	n.whenDecided(n.content(op...), pick(n.rng, probes))
 }
 
-// whenDecided sends a message once all shards have voted on a content, if that is within a second.
+// whenDecided delivers a message once all of k's shards have voted. It gives up one second after k
+// was created.
 func (n *cardNetwork) whenDecided(k *content, message cardMessage) {
 	switch {
 	case !slices.ContainsFunc(k.parts, func(id shard.ID) bool { return n.w.check.truth(id).ref.ids[k.ID] == nil }):
@@ -340,8 +349,8 @@ func (n *cardNetwork) exceedLimit(wallet ledger.Named, debit bool) cardMessage {
 	}
 }
 
-// leavePrepared plays a client that dies after asking the wallet's shard for its vote. Each other
-// shard is asked too, or aborts the operation, or hears nothing.
+// leavePrepared imitates a client that dies after sending PREPARE to the wallet's shard. Each other
+// participant gets a PREPARE, a poisoning inquiry, or no message.
 func (n *cardNetwork) leavePrepared(op ledger.Operation, wallet shard.Account) {
 	k := n.content(op...)
 	if len(k.parts) < 2 {
@@ -356,7 +365,8 @@ func (n *cardNetwork) leavePrepared(op ledger.Operation, wallet shard.Account) {
 	}
 }
 
-// openWallets opens a few wallets, half of them with a cap. Some exist already, with another cap.
+// openWallets opens a few wallets, about half of them with a cap. Names repeat, so some requests
+// name an existing wallet with a different cap.
 func (n *cardNetwork) openWallets() {
 	for range 4 {
 		name := fmt.Sprintf("holder-%d:card-%d", n.rng.IntN(4), n.rng.IntN(2))
@@ -369,7 +379,8 @@ func (n *cardNetwork) openWallets() {
 	}
 }
 
-// administer changes a wallet's cap or state. Some of support's freezes try to unfreeze or close it.
+// administer imitates support staff who change a wallet's cap or state. Some requests misuse a
+// freeze to try to unfreeze or close the wallet.
 func (n *cardNetwork) administer(wallet ledger.Named) {
 	now, _ := n.w.check.truth(n.w.home(wallet.Number)).state.Account(wallet.Number)
 	balance := ledger.Remaining(now.CreditsPosted, now.DebitsPosted)

@@ -13,28 +13,30 @@ import (
 	"raftbank/internal/core/wire"
 )
 
-// In half of the seeds some clients are clerks: they open accounts, change them, pay with fees, exchange, hold money and capture it, revoke
-// tokens, and erase text. All of that is in currencies of its own, so that the founding accounts stay what the other checkers know.
+// The clerks' workload imitates an application with named accounts. Clients open and change
+// accounts, pay with fees, exchange currencies, place and capture holds, revoke tokens and erase
+// text. It runs in half of the seeds, and whenever an option needs it. Its accounts have their own
+// currencies, so they do not disturb the checks on the founding accounts.
 
-// clerks is what the clerks do, and what they were told.
+// clerks holds the settings and the results of the clerks' workload.
 type clerks struct {
 	rng       random
-	share     float64 // of the clients' operations
-	holding   float64 // share of the clerks' payments that are about holds, beyond the usual
+	share     float64 // fraction of the clients' operations
+	holding   float64 // probability that a payment is drawn from deposits, holds and captures only
 	upgrade   upgrade
 	sweeps    []*sweep
 	sweepRng  random
 	accounts  []ledger.Named
 	holds     []heldMoney
-	revoked   []*submission       // acknowledged
+	revoked   []*submission       // acknowledged revocations
 	texts     []ledger.TransferID // operations that were sent with text
-	erased    []*submission       // acknowledged
+	erased    []*submission       // acknowledged erasures
 	sentTexts []sentText
 
 	backupAtUs int64 // when the next backup is due
 }
 
-// heldMoney is a hold that was placed.
+// placedHold is a hold that was reported as placed, with the position of its history row.
 type heldMoney struct {
 	ledger.Transfer
 	row uint64
@@ -53,7 +55,7 @@ var clerkCurrencies = func() (all []shard.Currency) {
 
 func newClerks(w *world) clerks {
 	c := clerks{rng: newRandom(w.o.Seed, "clerks"), sweepRng: newRandom(w.o.Seed, "sweeps")}
-	if slices.Contains(w.o.Faults, string(faultBriefJump)) { // it is about holds
+	if slices.Contains(w.o.Faults, string(faultBriefJump)) { // this fault needs many holds
 		c.share, c.holding, c.upgrade = 0.6, 0.7, drawUpgrade(w)
 	} else if c.rng.chance(0.5) {
 		c.holding = pick(c.rng, []float64{0, 0.7})
@@ -66,7 +68,7 @@ func newClerks(w *world) clerks {
 	return c
 }
 
-// clerk draws one operation of a clerk.
+// clerk starts one random operation of the clerks' workload.
 func (l *workload) clerk(c *clientProc) {
 	k := &l.clerks
 	switch n := k.rng.IntN(100); {
@@ -83,7 +85,7 @@ func (l *workload) clerk(c *clientProc) {
 		owner := k.rng.IntN(5)
 		o := ledger.Opening{Name: fmt.Sprintf("owner-%d:%d", owner, k.rng.IntN(3)), Currency: clerkCurrencies[owner%2], CreditLine: ledger.Units(uint64(owner % 3 * 10))}
 		if owner == 4 {
-			o.Name = strings.TrimPrefix(o.Name, "owner-") // allowed from ledger.LevelFacts on
+			o.Name = strings.TrimPrefix(o.Name, "owner-") // a leading digit needs ledger.LevelFacts
 		}
 		home := c.home(shard.InSeries(shard.SeriesOf(shard.OwnerOf(o.Name)), 1))
 		o.Metadata, _ = l.drawMetadata()
@@ -107,7 +109,7 @@ func (l *workload) clerk(c *clientProc) {
 			l.eraseText(c)
 		}
 	case n < 28 && len(k.holds) > 0:
-		// Nobody may end a hold as expired before its time.
+		// KindExpire tests that a client cannot expire a hold early.
 		l.endHold(c, pick(k.rng, k.holds), pick(k.rng, []ledger.Kind{ledger.KindRelease, ledger.KindRelease, ledger.KindExpire}))
 	case n < 36 && len(k.holds) > 0:
 		h := k.recentHold()
@@ -115,7 +117,8 @@ func (l *workload) clerk(c *clientProc) {
 	default:
 		op := l.withTerms(l.drawParts())
 		l.submit(c, l.content(op...))
-		if first := ledger.TransferOf(&op[0]); first.Kind == ledger.KindCapture && k.rng.chance(0.3) { // the hold's end is to wait
+		// Sometimes release a hold during its capture. The release must wait for the capture.
+		if first := ledger.TransferOf(&op[0]); first.Kind == ledger.KindCapture && k.rng.chance(0.3) {
 			for _, h := range k.holds {
 				if h.row+1 == first.UserData && h.Debit == first.Debit {
 					l.endHold(c, h, ledger.KindRelease)
@@ -125,7 +128,7 @@ func (l *workload) clerk(c *clientProc) {
 	}
 }
 
-// endHold asks for the end of a hold.
+// endHold sends a request to release or expire a hold.
 func (l *workload) endHold(c *clientProc, h heldMoney, kind ledger.Kind) {
 	l.changeHold(c, ledger.Transfer{ID: h.ID, Debit: h.Debit, Kind: kind})
 }
@@ -140,7 +143,8 @@ func (l *workload) changeHold(c *clientProc, t ledger.Transfer) {
 	l.begun(c, op, &submission{kind: askChange, shard: home})
 }
 
-// drawParts draws what a clerk books.
+// drawParts draws an operation on the clerks' accounts: a deposit, an exchange, a payment, a hold
+// or a capture.
 func (l *workload) drawParts() ledger.Operation {
 	k := &l.clerks
 	id, a, b := l.newID(), pick(k.rng, k.accounts), pick(k.rng, k.accounts)
@@ -154,7 +158,7 @@ func (l *workload) drawParts() ledger.Operation {
 		n = pick(k.rng, []int{0, 6, 6, 7, 7}) // deposit, hold, capture
 	}
 	switch {
-	case n < 3: // money comes from outside
+	case n < 3: // a deposit
 		op = ledger.Operation{part(shard.World, a.Number, a.Currency, 50).Record()}
 	case n == 3 && a.Currency != b.Currency: // an exchange
 		op = ledger.Operation{part(a.Number, shard.Exchange, a.Currency, 20).Record(), part(shard.Exchange, b.Number, b.Currency, 20).Record()}
@@ -189,7 +193,8 @@ func (l *workload) drawParts() ledger.Operation {
 	return ledger.Link(op...)
 }
 
-// tooMuch is a thief's payment: its parts come to 2^128 and a little, which 128 bits take for a little.
+// overflowingPayment imitates an attempt to create money. It adds three parts that total 2^128 to
+// pay, so that an unchecked 128-bit sum would charge the payer only the amount of pay.
 func tooMuch(pay ledger.Transfer) ledger.Operation {
 	const third = (1 << 64) / 3
 	op := ledger.Operation{pay.Record()}
@@ -212,7 +217,7 @@ func (l *workload) change(c *clientProc, s shard.ID, change ledger.Change) {
 	l.begun(c, op, &submission{kind: askChange, shard: s, change: change, version: c.view().Version()})
 }
 
-// changed takes the answer to a change.
+// noteChange records an acknowledged revocation, erasure or opening of an account.
 func (k *clerks) changed(s *submission, r *wire.Result) {
 	if r.Code != ledger.ResultChanged {
 		return
@@ -233,7 +238,7 @@ func (k *clerks) changed(s *submission, r *wire.Result) {
 	}
 }
 
-// told remembers a hold that was placed, and a text that was reported as the stored one.
+// noteOutcome records a hold that was placed, and a text that was confirmed as stored.
 func (k *clerks) told(c *content, r *session.Result) {
 	if r.Decision == txn.DecidedCommitted && r.CommitNs != 0 && r.Text == txn.TextSame && len(r.Operation) > 1 {
 		k.sentTexts = append(k.sentTexts, sentText{c, r.Operation.Text()})
@@ -243,15 +248,17 @@ func (k *clerks) told(c *content, r *session.Result) {
 	}
 }
 
-// timeIsOfAMajority: no entry says that it is later than a majority of its shard's clocks have ever said.
+// timeIsNotAheadOfMajority checks that a minority of fast clocks cannot advance a shard's time: an
+// entry's time must not be later than what a majority of the shard's clocks can have shown.
 func (k *checker) timeIsOfAMajority(t *shardTruth, e *ledger.Entry) {
 	if most := k.majorityTime(t, func(s *server) int64 { return s.aheadNs }); e.TimeNs > most {
 		k.w.fail(CheckModel, "an entry of %s is of %d s, and the clocks of a majority were never beyond %d s", t.id, e.TimeNs/1e9, most/1e9)
 	}
 }
 
-// clerksAreRight: what clerks were told stands on every server that is at the end of its shard's log, and all accounts are what the reference says.
-// No hold has outlived its end by much.
+// clerksAreRight runs the final checks of the clerks' workload. All accounts match the model,
+// acknowledged changes are present on every server that has applied the whole log, and expired
+// holds have ended.
 func (k *checker) clerksAreRight() {
 	k.oneTextCounts()
 	k.actors.oneCounts(k.w)
@@ -284,9 +291,11 @@ func (k *checker) clerksAreRight() {
 				}
 			}
 		}
-		right := 0 // clocks
+		// Holds must expire on time only if a majority of the servers have correct clocks, and have
+		// been serving long enough for the leader to learn their time.
+		right := 0
 		for _, s := range k.w.of(t.id) {
-			if s.up && s.machine != nil && s.clockNs == 0 && !s.bootedInJump && k.w.now-s.serving > second { // its leader has heard it
+			if s.up && s.machine != nil && s.clockNs == 0 && !s.bootedInJump && k.w.now-s.serving > second {
 				right++
 			}
 		}

@@ -27,7 +27,8 @@ func (l *workload) contestMovedParts() {
 	}
 }
 
-// contestCompanyPart may make a payment with a company part, for which refunds then compete.
+// contestCompanyPart may make a payment with a company part. If it commits, several clients race to
+// refund it.
 func (l *workload) contestCompanyPart(c *clientProc) {
 	rng := l.refunder.rng
 	if l.refunder.share == 0 || !rng.chance(0.6) {
@@ -65,8 +66,8 @@ func (l *workload) raceForCompanyPart(payment *content) {
 	}
 }
 
-// refundCompanyPart sends a refund of a payment's company part, of its other parts, or of both. Some
-// name a false anchor, and some reach a shard that is not upgraded yet.
+// refundCompanyPart sends a refund of a payment's company part, of its other parts, or of both.
+// Some name a false anchor, and some reach a shard that is not upgraded yet.
 func (l *workload) refundCompanyPart(c *clientProc, payment *content) {
 	rng := l.refunder.rng
 	amounts := pick(rng, []func(*content) []ledger.Amount{l.rest, l.partial})(payment)
@@ -90,8 +91,8 @@ func (l *workload) refundCompanyPart(c *clientProc, payment *content) {
 	}
 }
 
-// companyRefundFits checks a company refund at its commit point: the company parts of an exchange do
-// not go back before its other parts.
+// companyRefundFits checks, at a company refund's commit point, that the company parts of an
+// exchange are not refunded before its other parts.
 func (k *checker) companyRefundFits(refund, payment *content) {
 	k.w.count("refund", "with company parts", 1)
 	if home := k.w.home(shard.Account(refund.UserData)); home != 0 && !slices.Contains(k.w.founding.Map().Shards(), home) {

@@ -35,7 +35,8 @@ func (n *cardNetwork) sibling(wallet ledger.Named) (shard.Account, bool) {
 	return 0, false
 }
 
-// passThrough pays a wallet, which pays the same amount to a customer or a company account.
+// passThrough tries to move money through a frozen wallet. In one transfer, the wallet receives an
+// amount and pays the same amount to a customer or a company account.
 func (n *cardNetwork) passThrough(wallet ledger.Named) {
 	in := n.credit(wallet)
 	if sibling, ok := n.sibling(wallet); ok && n.rng.chance(0.5) {
@@ -49,7 +50,8 @@ func (n *cardNetwork) passThrough(wallet ledger.Named) {
 	n.deliver(n.request(ledger.Link(in.Record(), out.Record())))
 }
 
-// refundHalfACircle pays from a wallet and back in one transfer, and refunds only the first part.
+// refundHalfOfRoundTrip tries to exceed a wallet's cap. It pays from the wallet to its sibling and
+// back in one transfer, and then refunds only the first part.
 func (n *cardNetwork) refundHalfACircle(wallet ledger.Named, sibling shard.Account) {
 	out := ledger.Transfer{ID: n.newID(), Debit: wallet.Number, Credit: sibling, Currency: wallet.Currency, Amount: n.amount(60)}
 	back := out

@@ -25,7 +25,7 @@ func (s *refShard) endExpired(a *refAccount) {
 	s.actors.current = current
 }
 
-// endExpiredIfShort calls endExpired if a share would be refused for its funds.
+// endExpiredIfShort calls endExpired if a share would be refused for insufficient funds.
 func (s *refShard) endExpiredIfShort(h *refShare) {
 	if reason, _ := h.refuses(s.timeNs); reason == ledger.ReasonInsufficientFunds {
 		s.endExpired(h.account)
@@ -40,7 +40,7 @@ type expiries struct {
 	knownUs map[ledger.TransferID]int64
 }
 
-// leaderApplied notes the holds of a leader that has applied entries.
+// leaderApplied updates knownUs after a leader has applied entries.
 func (k *expiries) leaderApplied(t *shardTruth, s *server) {
 	for id := range t.ref.holds { // order does not matter: a map is filled
 		_, known := k.knownUs[id]
@@ -50,16 +50,19 @@ func (k *expiries) leaderApplied(t *shardTruth, s *server) {
 	}
 }
 
-// timeIsFresh checks an entry before it is applied.
+// timeIsFresh checks, before an entry is applied, that its time is not so old that an expired hold
+// would still count as active.
 func (k *expiries) timeIsFresh(w *world, t *shardTruth, e *ledger.Entry) {
 	askedUs := newestRequest(w, e)
 	behindNs := int64(0)
 	for _, s := range w.of(t.id) {
 		behindNs = min(behindNs, s.behindNs)
 	}
+	// passed is the earliest time, in seconds, that any of the shard's clocks can have shown when
+	// the newest request was made.
 	passed := ((w.plan.calendar.startUs+askedUs)*1000 + behindNs) / 1e9
 	now := max(e.TimeNs, t.ref.timeNs) / 1e9
-	for id, h := range t.ref.holds { // order does not matter, but in the text of a failure
+	for id, h := range t.ref.holds { // order affects only the text of a failure
 		if knownUs, known := k.knownUs[id]; known && knownUs < askedUs && now < h.end && h.end <= passed {
 			w.fail(CheckHolds, "an entry of %s has the time %d s, but hold %s expired at %d s, before one of its requests was made at %d s",
 				t.id, now, id, h.end, passed)
@@ -73,7 +76,8 @@ func newestRequest(w *world, e *ledger.Entry) (askedUs int64) {
 		for rest := e.Commands[i].Records; len(rest) > 0; {
 			var op ledger.Operation
 			op, rest = ledger.First(rest)
-			// A leader makes up expiries itself, possibly before a client does.
+			// Skip the ends of holds: a leader may have proposed the same expiry before a client
+			// did.
 			if c := w.load.contents[op.Digest()]; c != nil && !op.EndsHold() {
 				askedUs = max(askedUs, c.firstAsk)
 			}
@@ -99,7 +103,7 @@ func (n *cardNetwork) spendAtExpiry(wallet ledger.Named, hold ledger.Transfer) {
 	n.w.after(untilUs+n.rng.between(0, 200*millisecond), func() { n.arrive(spend) })
 }
 
-// pauseBank lets all servers stand still for the same time, as when their host stalls.
+// pauseBank pauses all running servers for us microseconds, as when their host stalls.
 func (n *nemesis) pauseBank(us int64) {
 	for _, s := range n.w.servers {
 		if s.up {

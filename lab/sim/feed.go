@@ -9,11 +9,12 @@ import (
 	"raftbank/internal/serverapi/query"
 )
 
-// feedReaders ask the servers for pages of events, in one seed of four. The pages are jobs, so
-// erasures, splits, elections and damage come between their snapshots and their replies.
+// feedReaders imitates consumers of the event feed, in one seed of four. A server builds each page
+// in a background job, so erasures, splits, elections and disk damage can happen between the page's
+// snapshot and its reply.
 type feedReaders struct {
 	rng   random
-	share float64 // of the clients' operations
+	share float64 // fraction of the clients' operations
 }
 
 func newFeedReaders(seed uint64) feedReaders {
@@ -37,7 +38,7 @@ func (l *workload) readFeed(c *clientProc) bool {
 		Limit:    pick(rng, []uint32{0, serverapi.BulkEvents}),
 		Encoding: pick(rng, []serverapi.EventEncoding{"", serverapi.CompactEvents}),
 	}
-	before, _ := eventsIn(t.state, q) // the row exists
+	before, _ := eventsIn(t.state, q) // cannot fail: the cursor is within the history
 	l.query(c, place{t.id, c.view().Version()}, *query.Events.With(q).Message(wire.Header{}, true), func(body []byte) {
 		if body == nil || !l.w.o.looks(CheckEvents) {
 			return
@@ -51,7 +52,9 @@ func (l *workload) readFeed(c *clientProc) bool {
 	return true
 }
 
-// judgePage compares a reply with the true pages at the times of its request and of its arrival.
+// checkEventPage checks that a page neither skips nor alters events, and has no text that was
+// erased before the request. before and after are the true pages when the request was sent and when
+// the reply arrived. It returns "" if the page is correct.
 func judgePage(body []byte, before, after *serverapi.Events) (problem string) {
 	var page serverapi.Events
 	if err := page.UnmarshalBinary(body); err != nil {
@@ -66,7 +69,9 @@ func judgePage(body []byte, before, after *serverapi.Events) (problem string) {
 	}
 	for i := range page.Entries {
 		got, want := takeTexts(&page.Entries[i]), takeTexts(&after.Entries[i])
-		earlier := got // of an event after the request, erased text is not known
+		// Text that was erased during the request may still appear. If the event is newer than the
+		// request, its original text is unknown, so any text is accepted in place of an erased one.
+		earlier := got
 		if i < len(before.Entries) {
 			earlier = takeTexts(&before.Entries[i])
 		}
@@ -82,7 +87,8 @@ func judgePage(body []byte, before, after *serverapi.Events) (problem string) {
 	return ""
 }
 
-// takeTexts removes what erasures and splits change in an event, and returns its texts.
+// takeTexts clears the fields of an event that erasures and splits can change, and returns the
+// texts that it has removed.
 func takeTexts(e *serverapi.Event) (texts [3]string) {
 	e.TextAt = 0
 	texts[0], e.Text = e.Text, ""

@@ -7,7 +7,7 @@ import (
 	"raftbank/internal/core/ledger"
 )
 
-// extendHold replays the extension of a hold.
+// extendHold models the extension of a hold.
 func (s *refShard) extendHold(t ledger.Transfer) verdict {
 	h := s.holds[t.ID]
 	switch {
@@ -33,11 +33,11 @@ func (s *refShard) endIfEmptied(h *refShare) {
 	}
 }
 
-// recentHold picks one of the last holds that were placed, which are mostly still active.
+// recentHold picks one of the three newest holds, which are likely to be still active.
 func (k *clerks) recentHold() heldMoney { return pick(k.rng, k.holds[max(0, len(k.holds)-3):]) }
 
-// holdsAreModelled: after each entry, the shard's active holds are those of the reference, with the
-// same rest and expiry, and each is listed for its payee.
+// holdsAreModelled checks, after each entry, that the clerks' holds match the model: the same ones
+// are active, with the same remaining amount and expiry, and each is listed for its payee.
 func (k *checker) holdsAreModelled(t *shardTruth) {
 	for _, placed := range k.w.load.clerks.holds {
 		want := t.ref.holds[placed.ID]
@@ -49,9 +49,10 @@ func (k *checker) holdsAreModelled(t *shardTruth) {
 	}
 }
 
-// sameHolds: a state that came from a checkpoint or a backup has the holds of the reference.
+// sameHolds checks that holds survive checkpoints and backups: state must contain every hold that
+// is active in the model.
 func (k *checker) sameHolds(t *shardTruth, state *ledger.State, whose string) {
-	for id := range t.ref.holds { // order does not matter, but in the text of a failure
+	for id := range t.ref.holds { // order affects only the text of a failure
 		want, _ := t.state.Hold(id)
 		if !slices.Contains(state.HoldsFor(want.Payee, math.MaxUint64, math.MaxInt), want) {
 			got, _ := state.Hold(id)

@@ -2,8 +2,8 @@ package sim
 
 import "slices"
 
-// marks are the rare lines (invariant.Sometimes) that a simulation can reach. A test keeps the list equal to
-// the source.
+// marks lists the rare code paths (calls of invariant.Sometimes) that a simulation can reach.
+// TestMarksMatchTheSource keeps the list complete.
 var marks = []string{
 	"ledger: a FINISH advanced the audit epoch",
 	"ledger: a higher number voided an audit",

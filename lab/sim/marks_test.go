@@ -14,13 +14,14 @@ import (
 	"raftbank/internal/support/invariant"
 )
 
-// guards are lines that no leader of this program reaches, sound or with a planted bug: a commit is a FINISH of votes by their rows, and
-// only a log of an earlier version has a FINISH(commit) by id, let alone one of a transfer that the shard does not know.
+// unreachableMarks lists the marks that no simulation reaches, even with a planted bug. Leaders
+// commit a transfer with a FINISH that names the row of its vote. Only logs written by earlier
+// versions contain a FINISH(commit) by id, which is needed to name an unknown transfer.
 var guards = []string{
 	"ledger: finish(commit) of an unknown transfer",
 }
 
-// TestGuards reaches them by hand, and shows that they guard: nothing changes.
+// TestCommitOfUnknownTransferChangesNothing reaches unreachableMarks by applying entries directly.
 func TestGuards(t *testing.T) {
 	bank := Options{Seed: 1, Shards: 2}
 	p := drawPlan(bank, newRandom(1, "plan"))
@@ -41,7 +42,7 @@ func TestGuards(t *testing.T) {
 	}
 }
 
-// TestMarksAreThoseOfTheSource keeps the list of marks equal to the calls of invariant.Sometimes.
+// TestMarksMatchTheSource keeps the list of marks equal to the calls of invariant.Sometimes.
 func TestMarksAreThoseOfTheSource(t *testing.T) {
 	call := regexp.MustCompile(`invariant\.Sometimes\("([^"]+)"\)`)
 	var found []string

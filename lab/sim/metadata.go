@@ -20,8 +20,8 @@ func (l *workload) drawMetadata() (text string, sets bool) {
 	return fmt.Sprintf(`{"n":"%s"}`, strings.Repeat("x", rng.IntN(150))), true
 }
 
-// eraseCopies follows a change of an account's metadata, as package client does: the other shards
-// erase the copy that a split has left them.
+// eraseCopies asks all shards to erase the copies of an account's metadata that splits have left
+// behind. Like package client, it does so after the metadata has been changed.
 func (l *workload) eraseCopies(c *clientProc, s *submission) {
 	if s.change.Kind() != ledger.ChangeSetWithMetadata || s.version == shard.FirstVersion {
 		return
@@ -42,13 +42,14 @@ func openedBy(c ledger.Change) (name, metadata string) {
 	return string(c[22:end]), string(c[end:])
 }
 
-// configure records the next version of an account. metadata is nil if it is kept.
+// configure records the next version of an account's settings. A nil metadata leaves the metadata
+// unchanged.
 func (s *refShard) configure(a *refAccount, metadata *string) {
 	s.nameActor()
 	rows := 1
 	if metadata != nil {
 		if a.metadata != "" {
-			s.rows++ // its erasure
+			s.rows++ // the row that erases the old metadata
 		}
 		a.metadata, rows = *metadata, len(ledger.Operation{ledger.Record{}}.WithText(*metadata))
 	}
@@ -57,8 +58,8 @@ func (s *refShard) configure(a *refAccount, metadata *string) {
 	s.rows += uint64(rows)
 }
 
-// metadataIsRight checks that a server has each account's current metadata, and no earlier one
-// anywhere in its history.
+// metadataIsRight checks that a server has each account's current metadata, and that all replaced
+// metadata has been erased from its history.
 func (k *checker) metadataIsRight(t *shardTruth, s *server) {
 	state, want := s.machine.State(), 0
 	for _, named := range state.List("", "", ledger.MaxAccountsScanned) {

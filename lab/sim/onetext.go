@@ -8,13 +8,14 @@ import (
 	"raftbank/internal/core/shard"
 )
 
-// sentText is the text of a submission that was reported as committed with that very text.
+// sentText is a text that a client sent with a transfer, and that the bank confirmed as stored.
 type sentText struct {
 	content *content
 	text    string
 }
 
-// sendTwins makes two clients send one transfer at about the same time, with different texts.
+// sendWithTwoTexts imitates a retry whose text has changed: it submits one transfer twice, usually
+// through different clients, with different texts.
 func (l *workload) sendTwins(c *clientProc) {
 	rng := l.clerks.rng
 	id := l.newID()
@@ -42,13 +43,13 @@ func (l *workload) sendTwins(c *clientProc) {
 	}
 }
 
-// textShard returns the shard whose text counts for a content.
+// textShard returns the shard that stores the authoritative text of a content.
 func (k *checker) textShard(c *content) shard.ID {
 	return (&refShard{smap: k.w.table}).sides(c.op)[0].home
 }
 
-// oneTextCounts checks that the readers of every shard get the same text for a transfer, and that a
-// sender who was not told of other text has sent that one. Transfers with a vote from below
+// shardsAgreeOnText checks that readers get the same text for a transfer on every shard, and that
+// every text that was confirmed to its sender is that text. Transfers with a vote from below
 // LevelFacts are exempt.
 func (k *checker) oneTextCounts() {
 	clerks := &k.w.load.clerks

@@ -10,18 +10,19 @@ import (
 	"raftbank/internal/core/wire"
 )
 
-// operator runs raftbank grow: a client process that drives package growth. It keeps no state but
-// its task, so after a kill it starts over.
+// operator imitates a person who runs raftbank grow. It is a client process that drives package
+// growth. The command's progress is not saved, so it starts over after a kill.
 type operator struct {
 	w          *world
 	proc       *clientProc
-	task       *expansion // nil: it is idle
+	task       *expansion // nil while idle
 	cancelling bool
-	cancelAtUs int64  // when it changes its mind; 0: never
-	last       string // what it was told last, for the text of a failure
+	cancelAtUs int64  // when to cancel the task; 0 means never
+	last       string // the latest progress or error, for the trace and for failure reports
 }
 
-// Pauses of an operator.
+// An operator waits growPollUs before it repeats a request, and growIdleUs before it looks for a
+// task again.
 const (
 	growPollUs = 50 * millisecond
 	growIdleUs = 500 * millisecond
@@ -102,7 +103,8 @@ func (o *operator) step(g *growth.Growth) {
 	}
 }
 
-// answered takes the result of a request, and goes on outside the client's own call.
+// answered handles the result of a request. It schedules the next step as a separate event, to
+// avoid re-entering the client.
 func (o *operator) answered(g *growth.Growth, r *session.Result) {
 	if r.Reply == nil {
 		o.last = fmt.Sprintf("%s: %s", r.Shard, r.Detail)
@@ -124,16 +126,16 @@ func (o *operator) answered(g *growth.Growth, r *session.Result) {
 	o.proc.after(pause, func() { o.step(g) })
 }
 
-// finished follows a command that has succeeded.
+// finished decides what to do after a grow or cancel command has succeeded.
 func (o *operator) finished() {
 	w, g := o.w, &o.w.growing
 	switch {
 	case !o.cancelling:
 		w.check.grewAsTold(o.proc.name(), o.task)
 		o.task = nil
-	case w.happened(o.task): // too late: the other clusters must get the table
+	case w.happened(o.task): // too late to cancel: finish the split, so that all clusters get the table
 		o.cancelling = false
-	case !w.calm && g.rng.chance(0.5): // once more, with the same servers
+	case !w.calm && g.rng.chance(0.5): // cancelled: try again with the same servers
 		o.cancelling = false
 	default:
 		o.task = nil
@@ -143,8 +145,8 @@ func (o *operator) finished() {
 	o.proc.after(w.healedBy(w.now+pause)-w.now, o.run)
 }
 
-// refused follows a command that has failed. The operator finishes the upgrade, if that is missing,
-// and tries again.
+// refused handles a failed command. The operator raises the format level of shards that are too old
+// to split, and tries again.
 func (o *operator) refused() {
 	w := o.w
 	w.say(o.proc.name(), "is refused: %s", o.last)

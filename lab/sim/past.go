@@ -13,15 +13,16 @@ import (
 	"raftbank/internal/serverapi/query"
 )
 
-// In two seeds of three, some clients read the past: audits, balances and statements of periods.
-// They record what they are told, and checkpast.go compares it with the model at the end.
+// In two seeds of three, clients imitate reporting jobs: they read audits and balances at past
+// times, and statements of periods. They record the results, which checkpast.go compares with the
+// model at the end of the run.
 
-// historians is what those clients do, and what they were told.
+// historians holds the settings and the results of the queries about the past.
 type historians struct {
 	rng        random
-	share      float64 // of the clients' operations
-	scanBudget int     // of the servers; 0 is the default, and a small one makes them answer in many pages
-	moments    []int64 // that were asked for, to be asked for again
+	share      float64 // fraction of the clients' operations
+	scanBudget int     // the servers' scan budget; 0 is the default, and a small one forces many pages
+	moments    []int64 // times that were queried, kept so that they can be queried again
 	audits     []pastAuditFact
 	balances   []pastBalanceFact
 	statements []*periodFact
@@ -44,7 +45,7 @@ type pastAudit struct {
 type pastAuditFact struct {
 	by     string
 	atNs   int64
-	result string // by auditText
+	result string // formatted by auditText
 }
 
 type pastBalanceFact struct {
@@ -103,8 +104,8 @@ func (l *workload) readPast(c *clientProc) bool {
 	return true
 }
 
-// moment draws a time: one that was asked for before, one about now, or that of a row, which is
-// where results change.
+// moment draws a time to query: one that was queried before, one near the present, or one at or
+// just before a row's time, where results change.
 func (h *historians) moment(t *shardTruth) int64 {
 	rows := t.state.RowCount()
 	back := h.rng.between(1, int64(rows))
@@ -121,7 +122,8 @@ func (h *historians) moment(t *shardTruth) int64 {
 	return h.moments[len(h.moments)-1]
 }
 
-// pastAccount draws an account of a shard: a founding one, a clerk's, or one of the bank's own.
+// pastAccount draws an account of a shard: a founding account, a clerk's account or a company
+// account.
 func (l *workload) pastAccount(c *clientProc, t *shardTruth) refKey {
 	h := &l.historians
 	if len(l.clerks.accounts) > 0 && h.rng.chance(0.5) {
@@ -149,14 +151,17 @@ func (l *workload) query(c *clientProc, at place, q wire.QueryRequest, then func
 	l.begun(c, op, &submission{kind: askPast, shard: at.shard, query: &q, then: then})
 }
 
-// queried continues after a query, outside the client's own call.
+// queried handles the result of a query. It schedules s.then as a separate event, to avoid
+// re-entering the client.
 func (l *workload) queried(c *clientProc, s *submission, r *session.Result) {
 	var body []byte
 	if r.Reply != nil && r.Reply.Status == wire.StatusOK {
 		body = r.Reply.Body
 	}
 	if r.Reply != nil && r.Reply.Status == wire.StatusBadRequest && !(s.query.Kind == query.Period.Number && s.query.Account.OfBank() && s.query.Cursor == "") {
-		l.w.fail(CheckPast, "%s: %s was refused: %s", c.name(), s.name(), r.Reply.Text) // only a share of the bank's may be missing
+		// All queries are valid. The only permitted refusal is for the first page of a company
+		// account's statement, because the shard may have no share of that account.
+		l.w.fail(CheckPast, "%s: %s was refused: %s", c.name(), s.name(), r.Reply.Text)
 	}
 	if !l.w.calm {
 		c.after(0, func() { s.then(body) })
@@ -187,7 +192,7 @@ func (l *workload) auditPast(c *clientProc, a *pastAudit, waits int) {
 	}
 }
 
-// balancesPast asks for balances at a time, and records them if they are said to be final.
+// balancesPast reads balances at a past time, and records them unless they are provisional.
 func (l *workload) balancesPast(c *clientProc, f pastBalanceFact, cursor string) {
 	q := wire.QueryRequest{Kind: query.PastAccounts.Number, Accounts: f.asked, Text: strconv.FormatInt(f.atNs, 10), Cursor: cursor}
 	l.query(c, f.place, q, func(body []byte) {
@@ -206,7 +211,7 @@ func (l *workload) balancesPast(c *clientProc, f pastBalanceFact, cursor string)
 	})
 }
 
-// statementPast reads the next page of the statement of a period, and records it once it is whole.
+// statementPast reads a period's statement from cursor on, and records it after the last page.
 func (l *workload) statementPast(c *clientProc, f *periodFact, cursor string) {
 	q := wire.QueryRequest{
 		Kind: query.Period.Number, Account: f.account.account, Currency: f.account.currency, Cursor: cursor,

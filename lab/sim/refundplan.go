@@ -11,21 +11,23 @@ import (
 	"raftbank/internal/core/wire"
 )
 
-// Clients carry out requests for refunds with the real planner, as package client does. Several
-// clients send copies of one request, while other refunds change what the copies come to.
+// This workload imitates an application that retries refund requests. Clients use the real planner,
+// as package client does. Several clients send copies of one request, while other refunds change
+// the amounts that the planner computes for each copy.
 
-// refundRequest is a request with what has become of its copies.
+// refundRequest is a refund request and the outcomes of its copies.
 type refundRequest struct {
 	refund.Request
 	payment   *content
-	copies    []*content // the different records that were sent
+	copies    []*content // the distinct contents that were sent
 	committed *content
-	refusedBy string // a client whose copy has ended with the bank's refusal
+	refusedBy string // a client whose copy the bank refused
 	overtaken bool
 	then      func() // called whenever a copy ends
 }
 
-// payApart makes a payment whose parts may have no shard in common, and then refunds it.
+// payWithDisjointParts makes a payment whose parts may have no shard in common, and then refunds
+// it.
 func (l *workload) payApart(c *clientProc) {
 	rng, id := l.refunder.rng, l.newID()
 	amount := ledger.Units(uint64(rng.between(4, 12)))
@@ -83,7 +85,7 @@ func (l *workload) planRefunds(payment *content) {
 	}
 }
 
-// paymentNow returns a payment as strong queries of its keepers would show it.
+// paymentNow returns a payment and its committed refunds, as strong queries would show them now.
 func (l *workload) paymentNow(payment *content) *refund.Payment {
 	k, p := l.w.check, &refund.Payment{ID: payment.ID}
 	committed := func(r *content) bool { return k.refunds.acceptedAt[r] != 0 }
@@ -111,7 +113,7 @@ type refundCopy struct {
 	request *refundRequest
 	pauseUs int64 // the longest pause between two steps
 	refused bool
-	level   uint32 // that its shards need
+	level   uint32 // the format level that its shards need
 }
 
 func (l *workload) beginCopy(c *clientProc, q *refundRequest, pauseUs int64) {
@@ -155,8 +157,8 @@ func (r *refundCopy) step() {
 	}
 }
 
-// overtake delays a copy that has its shares. Another client makes a small refund, and then sends a
-// copy that may come to other shares. The two copies race from there.
+// overtake delays a copy whose amounts are already computed. Meanwhile a client makes a small
+// refund, and then sends a second copy, which may get different amounts. The two copies then race.
 func (r *refundCopy) overtake() {
 	l, q := r.l, r.request
 	other := pick(l.refunder.rng, l.w.clients)
@@ -201,7 +203,8 @@ func (r *refundCopy) ask(m shard.Map, step refund.Step, answers []wire.Result) {
 	}})
 }
 
-// submitThen is submit for a transfer that may be pinned to a table, and passes its result on.
+// submitThen submits a transfer and passes its result to then. A nonzero pin ties the transfer to
+// that version of the placement table.
 func (l *workload) submitThen(c *clientProc, k *content, pin shard.Version, then func(*session.Result)) {
 	k.asks++
 	op := c.driver.Transfer(k.op, l.originOf(k.op))

@@ -10,17 +10,19 @@ import (
 	"raftbank/internal/serverapi/query"
 )
 
-// In most seeds, clients refund and reverse earlier payments: alone, racing each other, and with
-// records that do not mirror the payment.
+// In most seeds, clients imitate merchants who refund and reverse earlier payments. Some refunds
+// race with each other, and some misstate the payment. A keeper is the shard that tracks how much
+// of a leg has been refunded.
 
 // refunder holds the state of the clients' refunds.
 type refunder struct {
 	rng   random
-	share float64 // of the clients' operations
-	// payments have been refunded before. Clients return to them, also after restarts and checkpoints.
+	share float64 // fraction of the clients' operations
+	// payments were picked for a refund before. Clients pick them again, so that the refunds of one
+	// payment span restarts and checkpoints.
 	payments []*content
-	// planned: the clients make their ordinary refunds with package refund (refundplan.go). In other
-	// seeds they send amounts of their own, as any client may.
+	// planned is set if clients make their ordinary refunds with package refund (refundplan.go).
+	// Otherwise they compute the amounts themselves, as any client may.
 	planned  bool
 	requests map[ledger.TransferID]*refundRequest
 	// contested are the committed payments of contestCompanyPart.
@@ -36,7 +38,7 @@ func newRefunder(w *world) refunder {
 	return r
 }
 
-// drawRefund may send refunds of a payment or ask for them, and reports whether it did.
+// drawRefund may send or query refunds of a payment, and reports whether it did.
 func (l *workload) drawRefund(c *clientProc) bool {
 	l.contestMovedParts()
 	rng := l.refunder.rng
@@ -94,8 +96,8 @@ func (l *workload) drawPayment() *content {
 	return k
 }
 
-// refundForbidden tries to refund a committed refund or hold, or one leg of an exchange. It reports
-// whether there was one.
+// refundForbidden tries to refund a committed refund or hold, or one leg of an exchange, which the
+// bank must refuse. It reports whether it found such an operation.
 func (l *workload) refundForbidden(c *clientProc) bool {
 	exchange := l.refunder.rng.chance(0.5)
 	for _, k := range slices.Backward(l.order) {
@@ -107,7 +109,8 @@ func (l *workload) refundForbidden(c *clientProc) bool {
 	return false
 }
 
-// partial draws amounts for some legs of a payment.
+// partialAmounts draws refund amounts for at least one leg of a payment. An exchange is always
+// refunded in full.
 func (l *workload) partial(payment *content) []ledger.Amount {
 	rng, legs := l.refunder.rng, payment.op.Parts()
 	amounts := make([]ledger.Amount, len(legs))
@@ -123,7 +126,7 @@ func (l *workload) partial(payment *content) []ledger.Amount {
 	return amounts
 }
 
-// rest returns what committed refunds have left of each leg.
+// remainingAmounts returns what committed refunds have left of each leg.
 func (l *workload) rest(payment *content) []ledger.Amount {
 	amounts := make([]ledger.Amount, len(payment.op.Parts()))
 	for i := range amounts {
@@ -133,7 +136,7 @@ func (l *workload) rest(payment *content) []ledger.Amount {
 	return amounts
 }
 
-// refundOf registers a refund under a new id. It returns nil if there is no such refund.
+// refundOf registers a refund under a new id. It returns nil if ledger.NewRefund rejects it.
 func (l *workload) refundOf(payment ledger.Operation, amounts []ledger.Amount) *content {
 	op, reason := ledger.NewRefund(l.newID(), payment, amounts)
 	if reason != ledger.ReasonNone {
@@ -152,7 +155,8 @@ func (l *workload) submitRefund(c *clientProc, k *content) {
 	}
 }
 
-// smuggle sends a refund straight to one of its shards.
+// sendDirectly sends an operation straight to one of its shards, like a faulty client that does not
+// check format levels.
 func (l *workload) smuggle(k *content) {
 	if len(k.parts) > 1 {
 		l.half(k, pick(l.refunder.rng, k.parts))
@@ -196,7 +200,8 @@ func (l *workload) abandonRefund(payment *content) {
 	l.soon(c, second, func() { l.submitRefund(c, l.refundOf(payment.op, l.rest(payment))) })
 }
 
-// falseRefund returns a well-formed refund of a payment as a lying client describes it.
+// forgedRefund returns a well-formed refund that usually misstates the payment's kind, legs,
+// amounts, currency or accounts. It may return nil, like refundOf.
 func (l *workload) falseRefund(payment *content) *content {
 	rng := l.refunder.rng
 	var claimed ledger.Operation
@@ -238,8 +243,8 @@ func (l *workload) askRefunds(c *clientProc, payment *content) {
 	l.begun(c, op, &submission{kind: askRefunds, shard: s, id: payment.ID, version: c.view().Version()})
 }
 
-// contendRefunds lets up to three clients reverse one payment at once on a bank at rest. It picks the
-// payment with the most keepers among those whose reversal the accounts can afford.
+// contendRefunds submits up to three concurrent reversals of one payment on an idle bank. It picks
+// the reversible payment with the most participants.
 func (l *workload) contendRefunds() (rivals []*content) {
 	var best *content
 	for _, p := range l.order {

@@ -2,14 +2,15 @@ package sim
 
 import "slices"
 
-// returned are directories of servers that were replaced. Somebody may put one back, as it was before it broke: it belongs to
-// a member that was removed, and must be refused.
+// oldDirectories holds the settings of faultReturn, which imitates an operator who restores a
+// server's data directory from before the server was replaced. That directory belongs to a removed
+// member, so the cluster must refuse it.
 type returned struct {
 	rng    random
 	chance float64
 }
 
-// keepOld keeps a copy of a sound directory that is about to break.
+// saveOldDirectory may save a copy of an intact data directory that is about to be damaged.
 func (n *nemesis) keepOld(s *server) {
 	if n.returned.rng.chance(n.returned.chance) {
 		old := s.disk.copy()
@@ -17,7 +18,8 @@ func (n *nemesis) keepOld(s *server) {
 	}
 }
 
-// returnLater may put the old directory of a server that was replaced in place of the new one for a while.
+// restoreOldDirectoryLater schedules a swap of a replaced server's directory for the saved copy, if
+// there is one. The swap is skipped if the cluster cannot spare the server at that time.
 func (n *nemesis) returnLater(s *server) {
 	old := s.old
 	s.old = nil
@@ -41,7 +43,7 @@ func (n *nemesis) returnLater(s *server) {
 	})
 }
 
-// putRight puts the directory that counts in its place again, once the old one was refused.
+// restoreCurrentDirectory undoes the swap after the old directory has been refused.
 func (n *nemesis) putRight(s *server) {
 	if s.current == nil {
 		return
@@ -51,7 +53,8 @@ func (n *nemesis) putRight(s *server) {
 	s.current, s.lost, s.suspect = nil, false, ""
 }
 
-// removedStayOut: a directory that belongs to a removed member is refused as soon as a peer is reached.
+// removedMembersAreRefused checks, at the end of a run, that no server is still running with the
+// directory of a removed member.
 func (k *checker) removedStayOut() {
 	for _, s := range k.w.servers {
 		if s.suspect == string(faultReturn) && !s.lost {

@@ -8,8 +8,9 @@ import (
 // reuseShare is the share of the clients' operations that reuse an id, with Options.IDCheck.
 const reuseShare = 0.15
 
-// originOf says whether a client checks the id of an operation. Like package client, it leaves out
-// holds, and the second round of a transfer of everything available.
+// originOf returns session.Chosen if the client should check an operation's id for reuse. Like
+// package client, it skips the check for holds, and for the second round of a transfer of
+// everything available.
 func (l *workload) originOf(op ledger.Operation) session.Origin {
 	if !l.w.o.IDCheck || !isPayment(op) || !op.Same(op.Request()) {
 		return session.Generated
@@ -21,13 +22,14 @@ func isPayment(op ledger.Operation) bool {
 	return !op.PlacesHold() && !op.ChangesHold()
 }
 
-// reuseID may send other payments under an id, and reports whether it did.
+// reuseID imitates an application that uses one id for different payments. It reports whether it
+// sent or scheduled any.
 func (l *workload) reuseID(c *clientProc) bool {
 	rng := l.reuseRng
 	if !l.w.o.IDCheck || !rng.chance(reuseShare) {
 		return false
 	}
-	if known := l.recent(1); len(known) > 0 && rng.chance(0.5) { // in turn, mostly after another client
+	if known := l.recent(1); len(known) > 0 && rng.chance(0.5) { // reuse the id of a recent operation
 		l.submit(c, l.drawLocal(known[0].ID))
 		if rng.chance(0.3) && isPayment(known[0].op) && !l.w.check.belowLevel(known[0]) {
 			l.soon(c, second, func() { l.submit(c, known[0]) }) // must still get its first outcome
@@ -54,7 +56,8 @@ func (l *workload) reuseID(c *clientProc) bool {
 	return true
 }
 
-// drawLocal makes a transfer within one cluster, which has none in common with most others.
+// drawLocal makes a transfer within one random cluster, if that has two accounts. Two such
+// transfers often share no shard, so only the id check can notice that they have the same id.
 func (l *workload) drawLocal(id ledger.TransferID) *content {
 	r := pick(l.reuseRng, withAccounts(l.w.topology)).Range
 	t := ledger.Transfer{ID: id, Debit: l.inside(r), Credit: l.inside(r), Amount: ledger.Units(1)}

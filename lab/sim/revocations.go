@@ -11,8 +11,8 @@ import (
 	"raftbank/internal/core/wire"
 )
 
-// revocation returns the revocation of an id or a name for a random number. Names and requests are
-// few, so that both repeat.
+// revocation maps a random number to the revocation of a token id or a token name. It uses only a
+// few names and request numbers, so that both repeat.
 func revocation(n int) ledger.Change {
 	name, request := fmt.Sprintf("name-%d", n%4), uint64(n%3)
 	switch {
@@ -26,8 +26,9 @@ func revocation(n int) ledger.Change {
 
 func (w *world) changesKeys() bool { return slices.Contains(w.o.Faults, string(faultKeyFiles)) }
 
-// tokenKeys returns the keys with which a server starts this time. The bank gets a new key every
-// second, and a server may have a file from any step of any of these changes.
+// tokenKeys returns the token keys for this start of a server. faultKeyFiles imitates key rotation
+// with outdated key files: the bank gets a new key every second, and a server may start with a file
+// from any step of the last ten rotations.
 func (s *server) tokenKeys() ledger.KeyRange {
 	if !s.w.changesKeys() {
 		return ledger.KeyRange{}
@@ -63,7 +64,7 @@ func (l *workload) drawRevocations(c *clientProc) bool {
 	return true
 }
 
-// refRevocations is the reference for a shard's revocations.
+// refRevocations models a shard's revocations.
 type refRevocations struct {
 	list                map[string]refRevocation // by id or name
 	dropped             map[string]bool
@@ -76,7 +77,7 @@ type refRevocation struct {
 	lastKey int64
 }
 
-// revoke is the reference for the revocation of an id or a name.
+// revoke models the revocation of a token id or a token name.
 func (s *refShard) revoke(c ledger.Change) verdict {
 	r, subject, now := &s.revoked, string(c[9:]), s.timeNs/1e9
 	old, known := r.list[subject]
@@ -100,7 +101,8 @@ func (s *refShard) revoke(c ledger.Change) verdict {
 	return verdict{code: ledger.ResultChanged}
 }
 
-// noteKeys is the reference for ChangeKeys.
+// noteKeys models ChangeKeys. If the list is full, it drops the revocations that concern only keys
+// which are no longer in use, and retires those keys.
 func (r *refRevocations) noteKeys(c ledger.Change, now int64) {
 	oldest := int64(binary.LittleEndian.Uint32(c[1:]))
 	r.newestKey = max(r.newestKey, int64(binary.LittleEndian.Uint32(c[5:])))
@@ -132,8 +134,8 @@ func (r *refRevocations) drop(useless func(refRevocation) bool) (gone []refRevoc
 // retiredKeys counts the servers that have retired keys at the end of a run.
 const retiredKeys = "servers with retired keys"
 
-// revocationsAreRight checks that a server at the end of its log enforces the reference's
-// revocations and retired keys, and that it has forgotten none that was acknowledged.
+// revocationsAreRight checks that a server that has applied the whole log has the same revocations
+// and retired keys as the model, and has not lost an acknowledged revocation.
 func (k *checker) revocationsAreRight(t *shardTruth, s *server) {
 	want := &t.ref.revoked
 	cutoffs := map[string]int64{}

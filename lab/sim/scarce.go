@@ -2,10 +2,10 @@ package sim
 
 import "slices"
 
-// With the fault "scarce", servers have little memory for accounts and holds, and their disks are
-// nearly full at times. The fault happens only if it is named, so recorded seeds are not affected.
+// The fault "scarce" imitates undersized machines: servers have little memory for accounts and
+// holds, and their disks are sometimes nearly full. It happens only if Options.Faults names it.
 
-// scarceTurnUs is how long a disk stays as it is drawn.
+// scarceIntervalUs is the time between draws of whether a disk is nearly full.
 const scarceTurnUs = 3 * second
 
 // refusedForMemory is the count of the accounts and holds that a leader has refused.
@@ -13,7 +13,8 @@ const refusedForMemory = "refused for lack of memory"
 
 func (w *world) scarce() bool { return slices.Contains(w.o.Faults, string(faultScarce)) }
 
-// stateBytes returns the limit on accounts and holds: room for a few beside the founding accounts.
+// stateBytes returns the memory limit for accounts and holds, which fits the founding accounts and
+// a few more. It returns 0 without the fault.
 func (s *server) stateBytes() uint64 {
 	if !s.w.scarce() {
 		return 0
@@ -23,8 +24,8 @@ func (s *server) stateBytes() uint64 {
 	return founding*foundingBytes + 1000*uint64(1+newRandom(s.w.o.Seed, "memory").IntN(8))
 }
 
-// measureDisk tells the replica how full its disk is, as the daemon does, and collects its
-// count of refusals.
+// measureDisk reports the free disk space to the replica, as the daemon does, and collects the
+// replica's count of refusals for lack of memory.
 func (s *server) measureDisk() {
 	if !s.w.scarce() || s.machine == nil {
 		return

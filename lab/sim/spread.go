@@ -11,7 +11,7 @@ import (
 
 // This file draws operations that are spread over several shards, with payers on any of them.
 
-// net is what all parts of an operation together do to one account.
+// net is the combined effect of all parts of an operation on one account.
 type net struct {
 	account shard.Account
 	credit  bool
@@ -48,10 +48,10 @@ func netsOf(op ledger.Operation) []net {
 	return nets
 }
 
-// placed is where a content happens under one placement table.
+// placed lists the shards of a content under one placement table.
 type placed struct {
-	parts  []shard.ID // ascending
-	payers []shard.ID // those of parts on which a customer pays, in table order
+	parts  []shard.ID // the participants, in ascending order
+	payers []shard.ID // the payer shards, in table order
 }
 
 // placedBy returns the content's participants under a table.
@@ -96,7 +96,8 @@ func (k *content) payerShards(m shard.Map) []shard.ID {
 	return slices.Compact(payers)
 }
 
-// oldRefusal returns why shards below ledger.LevelFacts cannot take part in the content, if so.
+// refusalBelowLevelFacts returns why shards below ledger.LevelFacts cannot take part in the
+// content, or ReasonNone if they can.
 func (k placed) oldRefusal() ledger.Reason {
 	switch {
 	case len(k.parts) > 2:
@@ -107,7 +108,7 @@ func (k placed) oldRefusal() ledger.Reason {
 	return ledger.ReasonNone
 }
 
-// drawAny is draw, but now and then makes an operation of several parts.
+// drawAny is like draw, but sometimes makes an operation with several parts.
 func (l *workload) drawAny(id ledger.TransferID) *content {
 	if !l.rng.chance(l.w.plan.spread) {
 		return l.draw(id)
@@ -134,7 +135,7 @@ func (l *workload) drawSpread(id ledger.TransferID) *content {
 		}
 		accounts = append(accounts, a)
 	}
-	for len(accounts) < 3 || len(accounts) < 7 && l.rng.chance(0.2) { // several on one shard
+	for len(accounts) < 3 || len(accounts) < 7 && l.rng.chance(0.2) { // add accounts, which may share a shard
 		accounts = append(accounts, l.account())
 	}
 	var op ledger.Operation
@@ -156,9 +157,10 @@ func (l *workload) drawSpread(id ledger.TransferID) *content {
 	return l.content(ledger.Link(op...)...)
 }
 
-// abandon plays a client that dies in the middle of an operation over several shards: one payer
-// shard has its PREPARE, another shard its poison, and the rest have heard nothing. The reserved
-// money is free although those answer None. Others then read and spend it.
+// abandon imitates a client that dies during an operation on three or more shards. One payer shard
+// gets the PREPARE, a random participant is poisoned, and the rest get no message. A single no vote
+// must free the reserved money, even though the rest have not voted. Clients then read and spend
+// that money.
 func (l *workload) abandon() {
 	k := l.drawSpread(l.newID())
 	if len(k.parts) < 3 || len(k.payers) == 0 {
@@ -185,8 +187,8 @@ func (l *workload) abandon() {
 	}
 }
 
-// sharedParts draws parts between clerks' accounts, to be added to an operation. Their payers and
-// payees are on whatever shards their names give.
+// sharedParts draws extra parts between clerks' accounts, to be appended to an operation. The
+// accounts may be on any shards.
 func (l *workload) sharedParts(id ledger.TransferID) (parts ledger.Operation) {
 	k := &l.clerks
 	for range k.rng.between(1, 4) {
@@ -200,15 +202,16 @@ func (l *workload) sharedParts(id ledger.TransferID) (parts ledger.Operation) {
 	return parts
 }
 
-// contention is a set of operations on a bank at rest that each want all the money of the same
-// accounts on several shards.
+// contention is a set of concurrent operations on an idle bank. Each tries to spend all the money
+// of the same accounts on several shards.
 type contention struct {
 	rivals []*content
-	// reservations is how many operations had reserved money on each of the accounts before.
+	// reservations counts, for each payer, the operations that had reserved money before the race.
 	reservations map[shard.Account]int
 }
 
-// contend lets up to three clients submit such operations at once.
+// contend submits up to three such operations at once. It submits none if fewer than two shards
+// have a suitable payer, or if a slow or flapping server has been leader.
 func (l *workload) contend() contention {
 	race := contention{reservations: map[shard.Account]int{}}
 	var parts []ledger.Transfer

@@ -9,8 +9,9 @@ import (
 	"raftbank/internal/core/txn"
 )
 
-// Clerks also transfer everything available. Like package client, they first send the request to
-// the payer's shard, and then the transfer with the amount that it fixed.
+// A sweep transfers everything available, as when a customer empties an account. Like package
+// client, a clerk first sends the request to the payer's shard, which fixes the amount. The clerk
+// then submits the transfer with that amount.
 
 // sweepShare is the share of the clerks' operations that are such transfers, or retries of them.
 const sweepShare = 0.08
@@ -18,7 +19,7 @@ const sweepShare = 0.08
 // sweep is one request to transfer everything available.
 type sweep struct {
 	request ledger.Operation
-	amount  ledger.Amount // that the first answer had
+	amount  ledger.Amount // the amount that the payer's shard reported; zero until then
 }
 
 // drawSweep may send a new request or retry a recent one, and reports whether it did.
@@ -63,8 +64,8 @@ func (l *workload) sendSweep(c *clientProc, s *sweep) {
 	l.begun(c, c.driver.Transfer(s.request, l.originOf(s.request)), &submission{kind: askSweep, sweep: s, id: s.request.ID()})
 }
 
-// sweepAnswered checks the payer's answer against earlier ones and against its log, and sends the
-// fixed transfer if it has another participant.
+// sweepAnswered checks that the answer of the payer's shard matches that shard's log. If the
+// transfer has a second participant, it then submits the transfer with the fixed amount.
 func (l *workload) sweepAnswered(c *clientProc, asked *submission, r *session.Result) {
 	s := asked.sweep
 	l.w.say(c.name(), "%s: told %s %s, amount %s", asked.name(), r.Decision, reasonText(r.Reason), r.Available)
@@ -100,19 +101,22 @@ func (l *workload) sweepAnswered(c *clientProc, asked *submission, r *session.Re
 	}
 }
 
-// noteSweep registers the content of a transfer whose amount a shard has just fixed, since no client
-// may live to submit it. The request has caused it, so a client's own copy is not the only one.
+// noteSweep registers the content of a sweep as soon as a shard fixes its amount, because the
+// client may die before it submits that content. It sets copied, since the content has reached the
+// shard without a submission of its own.
 func (k *checker) noteSweep(t *shardTruth, r *ledger.Row) {
 	if ledger.TransferOf(&r.Record).All && r.State != ledger.Aborted && r.Kind != ledger.RowCommit {
 		k.w.load.content(t.state.OperationOf(r)...).copied = true
 	}
 }
 
-// submitAll is the reference for a request to transfer everything available, whose id is unused.
+// submitSweep models a request to transfer everything available under an unused id.
 func (s *refShard) submitAll(request ledger.Operation, settled shard.Account) verdict {
 	t := ledger.TransferOf(&request[0])
 	s.endExpired(s.accounts[keyOf(t.Debit, 0)])
-	amount := big.NewInt(1) // refused without the credit line, if that is all there is
+	// A sweep never uses the credit line. If the account has no money of its own, try one unit
+	// without the credit line, to get the right refusal.
+	amount := big.NewInt(1)
 	if a := s.accounts[keyOf(t.Debit, 0)]; a != nil {
 		own := new(big.Int).Sub(a.in, a.out)
 		own.Sub(own, a.reserved).Sub(own, a.held)

@@ -7,8 +7,9 @@ import (
 	"raftbank/internal/core/shard"
 )
 
-// With Options.Books, the clerks' payments have effective dates, overdraw their payers, and use the
-// company's accounts. The founding accounts take no part, since other checkers rely on their floor.
+// With Options.Books, the clerks' payments may have effective dates, overdraw their payers, and use
+// company accounts. Founding accounts are excluded, because other checks assume that they are never
+// overdrawn.
 
 // booksAreKept reports whether clients may use the books: package client does so only when every
 // shard has the format level for them.
@@ -16,7 +17,9 @@ func (l *workload) booksAreKept() bool {
 	return l.w.o.Books && !slices.ContainsFunc(l.w.check.shards, func(t *shardTruth) bool { return t.ref.level < ledger.LevelNames })
 }
 
-// withTerms may give terms to a clerk's operation that has none. It returns a copy then.
+// withTerms returns a copy of a clerk's operation with random terms: perhaps an effective date, and
+// perhaps permission to overdraw. It returns op unchanged for holds, for founding accounts, and
+// while the books are not in use.
 func (l *workload) withTerms(op ledger.Operation) ledger.Operation {
 	rng, first := l.accountants.rng, ledger.TransferOf(&op[0])
 	if !l.booksAreKept() || first.Currency == 0 || op.PlacesHold() {
@@ -41,7 +44,8 @@ func (l *workload) drawCompanyPayment(c *clientProc) bool {
 		return false
 	}
 	l.contestCompanyPart(c)
-	// Any client can send the number of an account that is still being opened, or that nobody has opened.
+	// A client can send any number, including that of an account whose opening is incomplete or has
+	// not begun.
 	own := shard.World + shard.Account(l.w.check.shards[0].ref.bankAccounts()-rng.IntN(2))
 	if len(a.accounts) > 0 && rng.chance(0.85) {
 		own = pick(rng, a.accounts)
@@ -60,8 +64,8 @@ func (l *workload) drawCompanyPayment(c *clientProc) bool {
 	return true
 }
 
-// payAcrossLock sends the votes of a dated payment between shards while a lock is on its way, and
-// leaves it to the shards to finish it. The close has to wait for that.
+// payAcrossLock sends the PREPAREs of a dated cross-shard payment while its day is being locked,
+// and leaves the shards to finish the payment. The close must wait until they have.
 func (l *workload) payAcrossLock(day ledger.Day) {
 	rng := l.accountants.rng
 	if len(l.clerks.accounts) < 2 || !l.booksAreKept() {

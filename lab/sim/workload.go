@@ -13,7 +13,7 @@ import (
 	"raftbank/internal/serverapi"
 )
 
-// kind tells what a client asked for.
+// kind is the type of a client's request.
 type kind uint8
 
 const (
@@ -39,25 +39,28 @@ const (
 type submission struct {
 	kind     kind
 	client   int
-	content  *content // of a transfer
+	content  *content // what a transfer submits
 	id       ledger.TransferID
-	shard    shard.ID        // of a read, or of a question for an audit's number
-	server   shard.ServerID  // the one that is asked; 0: the leader
-	account  []shard.Account // of a read
-	number   uint32          // of an audit
-	version  shard.Version   // by which shard was chosen
+	shard    shard.ID        // the target of a request to a single shard
+	server   shard.ServerID  // the target server; 0 means the leader
+	account  []shard.Account // the accounts to read
+	number   uint32          // the audit number to confirm
+	version  shard.Version   // the version of the table by which shard was chosen
 	change   ledger.Change
 	sweep    *sweep
 	query    *wire.QueryRequest
-	then     func(body []byte)     // continues after the query
-	answered func(*session.Result) // takes the result of an operator's request, or of a step of a refund or of the chart
-	over     bool                  // the shard had ended its withholding for that number before the question
-	// belowLevel: a shard of the transfer had not reached ledger.LevelFacts at the start.
+	then     func(body []byte)     // receives the reply to query
+	answered func(*session.Result) // receives the result, in workloads of several steps
+	over     bool                  // the shard was not withholding for audit number at the start
+	// belowLevel is set if, at the start, one of the transfer's shards was below the format level
+	// that checker.belowLevel requires.
 	belowLevel bool
 	start      int64
-	floor      uint64 // of a read: the last index that any replica of its shard had applied at the start
+	floor      uint64 // for a read, the highest index that any replica had applied at the start
 }
 
+// name describes the submission in the trace and in failure reports. The text is also part of the
+// trace hash.
 func (s *submission) name() string {
 	switch s.kind {
 	case askTransfer:
@@ -97,31 +100,33 @@ func (s *submission) name() string {
 	panic("unreachable: kind")
 }
 
-// content is one transfer as submitted. An id may be used for several contents: clients err, and lie.
+// content is one distinct operation that the workload has created, and what is known of its
+// outcome. Several contents may share an id, because clients may be faulty or malicious.
 type content struct {
 	ledger.Transfer
-	op     ledger.Operation // the same in its canonical form, with its other parts
+	op     ledger.Operation // all records; Transfer is the first of them, decoded
 	clerk  bool             // in a clerk's currency
-	placed                  // by the newest table
+	placed                  // its shards under the newest table
 	nets   []net
-	// abortedAt is when the first of its shards aborted it; 0: none has.
+	// abortedAt is when the first of its shards aborted it, or 0 if none has.
 	abortedAt int64
-	asks      int  // submissions of exactly this
-	copied    bool // it also reached a shard in another way than by a submission
-	// firstAsk is when it was made, and so not later than its first submission.
+	asks      int  // number of submissions of this content
+	copied    bool // it may also have reached a shard without a submission
+	// firstAsk is when the content was created, which is no later than its first submission.
 	firstAsk int64
-	// told is the definite outcome that somebody was told first, and by what.
+	// told is the first definite outcome that was reported. toldBy names the client that received
+	// it, and toldAt is the time.
 	told        txn.Decision
 	toldBy      string
 	toldAt      int64
-	toldReason  ledger.Reason // of the last answer to a submission
-	unavailable bool          // the only submission was answered: surely not applied
-	// judged: commitEpoch has found the epoch, and whether it is committed.
+	toldReason  ledger.Reason // the reason in the latest answer to a submission
+	unavailable bool          // its only submission was reported as certainly not applied
+	// epochComputed is set once commitEpoch has cached its results in committed and epoch.
 	judged, committed bool
 	epoch             uint32
 }
 
-// workload makes the clients' operations and keeps what they were told.
+// workload generates the clients' operations and records their results.
 type workload struct {
 	w           *world
 	rng         random
@@ -135,13 +140,13 @@ type workload struct {
 	order       []*content
 	byID        map[ledger.TransferID][]*content
 	nextID      uint64
-	blocks      []txn.Block      // certificates that went over the network, for liars
-	tables      []txn.Table      // likewise
-	plans       []serverapi.Plan // likewise
+	blocks      []txn.Block      // certificates seen on the network, for faulty clients to replay
+	tables      []txn.Table      // signed tables, for the same purpose
+	plans       []serverapi.Plan // certified split plans, for the same purpose
 	traps       map[ledger.TransferID]*trap
-	open        int // resolveAll: what is not resolved yet
+	open        int // unfinished resolves and audits of resolveAll
 	last        lastRound
-	// unaudited: the audit of resolveAll came to nothing, and is due again.
+	// unaudited is set if the audit of resolveAll failed and must be repeated.
 	unaudited bool
 	pending   []ledger.TransferID
 	accounts  []shard.Account
@@ -174,8 +179,8 @@ func newWorkload(w *world) *workload {
 	return l
 }
 
-// begin starts a client's stream of operations; a second incarnation first asks again for some of
-// what its predecessor asked.
+// begin starts a client's stream of operations. A restarted client first retries or resolves a few
+// recent operations of any client, like an application that recovers from a crash.
 func (l *workload) begin(c *clientProc) {
 	if c.boot > 1 && !l.w.calm {
 		for _, k := range l.recent(3) {
@@ -189,6 +194,8 @@ func (l *workload) begin(c *clientProc) {
 	l.next(c)
 }
 
+// next schedules a client's next operation after a random think time, until the liveness phase
+// begins. A client that has 8 or more requests in flight skips its turn.
 func (l *workload) next(c *clientProc) {
 	c.after(l.rng.between(0, 2*l.w.plan.thinkUs), func() {
 		if l.w.calm {
@@ -201,7 +208,7 @@ func (l *workload) next(c *clientProc) {
 	})
 }
 
-// recent returns up to n contents of the last few dozen.
+// recent draws up to n of the 24 newest contents, possibly with repeats.
 func (l *workload) recent(n int) []*content {
 	var out []*content
 	for range min(n, len(l.order)) {
@@ -211,7 +218,8 @@ func (l *workload) recent(n int) []*content {
 	return out
 }
 
-// operate draws one operation.
+// operate starts one random operation. Each specialized workload gets a chance first. If none takes
+// it, the client transfers between founding accounts, or retries, resolves or cancels.
 func (l *workload) operate(c *clientProc) {
 	if l.beginBackup(c) || l.reuseID(c) || l.readPast(c) || l.readFeed(c) || l.keepBooks(c) || l.cards.act() {
 		return
@@ -238,15 +246,15 @@ func (l *workload) operate(c *clientProc) {
 	case n < 76 || len(known) == 0:
 		l.submit(c, l.drawAny(ledger.TransferID{}))
 	case n < 85:
-		l.submit(c, known[0]) // the same again
+		l.submit(c, known[0]) // a retry
 	case n < 88:
-		l.submit(c, l.drawAny(known[0].ID)) // other content under a used id
+		l.submit(c, l.drawAny(known[0].ID)) // different content under a used id
 	case n < 91:
 		l.settle(c, askResolve, known[0].ID)
 	case n < 93:
 		id := known[0].ID
 		if l.rng.chance(0.3) {
-			id = l.newID() // one that nobody knows
+			id = l.newID() // an id that no shard knows
 		}
 		l.settle(c, askCancel, id)
 	case n < 97:
@@ -258,7 +266,8 @@ func (l *workload) operate(c *clientProc) {
 	}
 }
 
-// look draws a question that changes nothing.
+// drawRead starts a strong or stale read of random accounts. Some strong reads go to a random
+// server, which may not be the leader.
 func (l *workload) look(c *clientProc) {
 	server := shard.ServerID(0)
 	cluster := pick(l.rng, withAccounts(c.view()))
@@ -280,6 +289,8 @@ func (l *workload) look(c *clientProc) {
 	l.read(c, server, accounts...)
 }
 
+// newID returns an unused id. Like a ULID, it normally begins with the time. faultClientTime
+// imitates a client whose clock is up to ten years ahead.
 func (l *workload) newID() ledger.TransferID {
 	l.nextID++
 	var id ledger.TransferID
@@ -289,7 +300,7 @@ func (l *workload) newID() ledger.TransferID {
 		at += l.rng.between(0, 10*365*86400*second)
 	}
 	if n := l.w.o.Seed % 32; n == 7 || n == 11 || n == 16 {
-		at -= at % (20 * second) // ids that follow each other by one, as those of a busy client
+		at -= at % (20 * second) // consecutive ids, like those of a busy client
 	}
 	binary.BigEndian.PutUint64(id[:], uint64(at)<<8|1)
 	binary.BigEndian.PutUint64(id[8:], l.nextID)
@@ -305,14 +316,15 @@ func (l *workload) account() shard.Account {
 		i := l.rng.IntN(l.w.plan.shards) * l.w.plan.accounts
 		second := l.rng.IntN(min(2, l.w.plan.accounts))
 		if l.w.o.Splits {
-			second *= l.w.plan.accounts - 1 // the last account, which moves
+			second *= l.w.plan.accounts - 1 // the shard's last account, which a split moves
 		}
 		return l.accounts[i+second]
 	}
 	return pick(l.rng, l.accounts)
 }
 
-// draw makes a transfer, under a new id if none is given. Some are refused before any log.
+// draw makes a transfer between founding accounts, under a new id if id is zero. A few have an
+// unknown payee, a zero amount or an excessive amount.
 func (l *workload) draw(id ledger.TransferID) *content {
 	if id.IsZero() {
 		id = l.newID()
@@ -330,7 +342,7 @@ func (l *workload) draw(id ledger.TransferID) *content {
 		r.Credit = l.account()
 	}
 	switch n := l.rng.IntN(200); {
-	case n < 10: // more than the account can have, usually
+	case n < 10: // usually more than the payer has
 		r.Amount = ledger.Units(l.w.plan.opening*2 + 1)
 	case n == 10:
 		r.Credit = 999_999
@@ -342,7 +354,7 @@ func (l *workload) draw(id ledger.TransferID) *content {
 	return l.content(r.Record())
 }
 
-// content registers a transfer.
+// content returns the content with the given records, and registers it if it is new.
 func (l *workload) content(op ...ledger.Record) *content {
 	digest := ledger.DigestOf(op...)
 	if k := l.contents[digest]; k != nil {
@@ -361,6 +373,7 @@ func (l *workload) content(op ...ledger.Record) *content {
 	return k
 }
 
+// track records a request that a client has just started, so that its result is passed to done.
 func (l *workload) begun(c *clientProc, op session.OpID, s *submission) {
 	s.client, s.start = c.id, l.w.now
 	l.w.say(c.name(), "%s", s.name())
@@ -376,7 +389,8 @@ func (l *workload) submit(c *clientProc, k *content) {
 	l.begun(c, c.driver.Transfer(k.op, l.originOf(k.op)), &submission{kind: askTransfer, content: k, id: k.ID, belowLevel: l.w.check.belowLevel(k)})
 }
 
-// submitBatch submits some transfers as one batch, now and then with one that is known or the same one twice.
+// submitBatch submits two to five transfers as one batch. Sometimes the batch retries an earlier
+// transfer, or contains the same transfer twice.
 func (l *workload) submitBatch(c *clientProc, known []*content) {
 	var batch []*content
 	for range 2 + l.rng.IntN(4) {
@@ -416,10 +430,12 @@ func (l *workload) settle(c *clientProc, what kind, id ledger.TransferID) {
 	l.begun(c, op, &submission{kind: what, id: id})
 }
 
-// read reads accounts of one shard strongly; server, if not 0, is the only one that is asked, whether it leads or not.
+// read starts a strong read of accounts on one shard. If server is not 0, the request goes only to
+// that server, even if it is not the leader.
 func (l *workload) read(c *clientProc, server shard.ServerID, accounts ...shard.Account) {
 	s := c.home(accounts[0])
-	accounts = slices.DeleteFunc(slices.Clone(accounts), func(a shard.Account) bool { return c.home(a) != s }) // after a split
+	// Drop accounts that a split has separated from the first.
+	accounts = slices.DeleteFunc(slices.Clone(accounts), func(a shard.Account) bool { return c.home(a) != s })
 	op := c.call(session.Call{Shard: s, Server: server, Build: func(h wire.Header) wire.Message {
 		return &wire.BalanceRequest{Header: h, Strong: true, Accounts: accounts}
 	}})
@@ -427,7 +443,8 @@ func (l *workload) read(c *clientProc, server shard.ServerID, accounts ...shard.
 	l.begun(c, op, sub)
 }
 
-// confirm asks one server whether its shard withholds for an audit, as anybody may. Only a leader can know.
+// confirm asks one server whether its shard is still withholding replies for an audit. Any client
+// may ask any server, but only the leader can know the answer.
 func (l *workload) confirm(c *clientProc, s *server, number uint32) {
 	op := c.call(session.Call{Shard: s.shard, Server: s.id, Build: func(h wire.Header) wire.Message {
 		return &wire.AuditRequest{Header: h, Step: wire.AuditConfirm, Number: number}
@@ -446,7 +463,8 @@ func (l *workload) readStale(c *clientProc, a shard.Account) {
 	l.begun(c, op, &submission{kind: askStale, shard: s, server: server, account: []shard.Account{a}})
 }
 
-// audit takes the total of the whole bank at one cut. While it runs, and after, others are curious about it.
+// audit starts an audit of the whole bank. Half of the time, a client also asks every server to
+// confirm its shard's latest audit, during this audit or shortly after it.
 func (l *workload) audit(c *clientProc) {
 	l.begun(c, c.driver.Audit(), &submission{kind: askAudit})
 	if l.w.calm || l.rng.chance(0.5) {
@@ -465,7 +483,7 @@ func (l *workload) audit(c *clientProc) {
 	})
 }
 
-// audited takes an audit's outcome. On a healed bank it must be proven.
+// auditDone handles the result of an audit. The final audit, on a healed bank, must succeed.
 func (l *workload) audited(c *clientProc, s *submission, r *session.Result) {
 	if r.Audit == nil {
 		l.w.count("audit", "came to nothing", 1)
@@ -482,14 +500,15 @@ func (l *workload) audited(c *clientProc, s *submission, r *session.Result) {
 	}
 	l.open--
 	if l.unaudited = r.Audit == nil && l.w.nemesis.lateLeader(); l.unaudited {
-		return // a leader that is late by more than a shard's patience; when all are healed, another one
+		return // a slow leader can make the audit time out; askAgain repeats it
 	}
 	if r.Audit == nil {
 		l.w.fail(CheckProgress, "an audit of a healthy bank: %s %s", r.Shard, r.Detail)
 	}
 }
 
-// done takes an operation's outcome.
+// done adds a request's result to the trace hash, and passes it to the checks and to the workload
+// that made the request.
 func (l *workload) done(c *clientProc, s *submission, r *session.Result) {
 	l.w.note('d', uint64(c.id), uint64(r.Decision)<<8|uint64(r.Reason), []byte(s.name()))
 	switch s.kind {
@@ -564,7 +583,8 @@ func reasonText(r ledger.Reason) string {
 	return "(" + r.String() + ")"
 }
 
-// settled takes the outcome of a resolve or cancel, as far as it names a content.
+// resolveOrCancelDone handles the result of a resolve or cancel. If a definite outcome can be
+// attributed to a content, it must agree with all other outcomes reported for that content.
 func (l *workload) settled(c *clientProc, s *submission, r *session.Result) {
 	if l.w.calm {
 		l.resolvedOne(c, s, r)
@@ -576,11 +596,12 @@ func (l *workload) settled(c *clientProc, s *submission, r *session.Result) {
 		return
 	}
 	k := l.contents[r.Operation.Digest()]
+	// A result without records is unambiguous if the id has only one content.
 	if k == nil && ledger.TransferOf(&r.Operation[0]).Debit == 0 && len(l.byID[s.id]) == 1 {
 		k = l.byID[s.id][0]
 	}
 	if _, placed := l.w.check.cards.placedAt[s.id]; k == nil && placed && r.Operation.UpTo() {
-		return // such a hold is no content, but garbage may have its id
+		return // holds with partial approval are not contents, but a garbage request may share the id
 	}
 	if k == nil && r.Decision == txn.DecidedCommitted {
 		l.w.fail(CheckAgreement, "%s was told that %s committed, with a content that nobody submitted: %+v",
@@ -592,7 +613,8 @@ func (l *workload) settled(c *clientProc, s *submission, r *session.Result) {
 	}
 }
 
-// resolveAll lets the first client ask for every transfer: all of them must have an outcome.
+// resolveAll makes the first client audit the bank and resolve the id of every content. It checks
+// liveness: once the faults have stopped, each id must be committed, aborted or not found.
 func (l *workload) resolveAll() {
 	seen := map[ledger.TransferID]bool{}
 	for _, k := range l.order {
@@ -611,7 +633,8 @@ func (l *workload) resolveAll() {
 // resolvesAtOnce bounds the resolves in flight.
 const resolvesAtOnce = 64
 
-// slowResolveUs is how much longer the questions that are open may take if a slow server may lead.
+// slowResolveUs returns the extra time that the unfinished requests get if a slow server may be
+// leader.
 func (l *workload) slowResolveUs() int64 {
 	return slowResolveUs + int64((l.open+resolvesAtOnce-1)/resolvesAtOnce)*lateRoundUs
 }
@@ -632,7 +655,7 @@ func (l *workload) resolvedOne(c *clientProc, s *submission, r *session.Result) 
 	}
 	open := r.Decision == txn.DecidedUnknown || r.Decision == txn.DecidedUnavailable && !r.NotFound
 	if open && l.w.nemesis.lateLeader() {
-		l.pending = append(l.pending, s.id) // asked again
+		l.pending = append(l.pending, s.id) // try again later
 		l.resolveMore()
 		return
 	}

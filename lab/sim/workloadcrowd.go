@@ -8,10 +8,10 @@ import (
 	"raftbank/internal/core/wire"
 )
 
-// crowd lets clients meet on two accounts of a shard within a short time. Each account has a transfer with another
-// shard whose client sends one of its two PREPAREs and stalls before the other; the leader of one of these shards
-// may be out of reach meanwhile. Around them others transfer and read. So reads wait for several transfers, which are decided,
-// or found undecided and decided later, each in its own time.
+// crowd imitates a burst of activity on two accounts of one shard. Each account may get a
+// cross-shard transfer whose client sends one PREPARE and stalls before the second. Meanwhile the
+// other shard's leader may be unreachable, and clients transfer to and from the accounts and read
+// them. A strong read then has to wait for several transfers that are decided at different times.
 func (l *workload) crowd() {
 	clusters := withAccounts(l.w.topology)
 	home := pick(l.rng, clusters)
@@ -40,13 +40,13 @@ func (l *workload) crowd() {
 	}
 }
 
-// inside draws an account of a range.
+// accountIn draws an account of a range.
 func (l *workload) inside(r shard.Range) shard.Account {
 	return r.First + shard.Account(l.rng.IntN(int(r.Len())))
 }
 
-// between makes a transfer of a little money between two accounts, in either direction. If they are one, it goes to
-// another one.
+// transferBetween makes a small transfer between a and b, in a random direction. If they are the
+// same account, it replaces b.
 func (l *workload) between(a, b shard.Account) *content {
 	for a == b {
 		b = pick(l.rng, l.accounts)
@@ -60,7 +60,8 @@ func (l *workload) between(a, b shard.Account) *content {
 	}.Record())
 }
 
-// half sends a transfer's PREPARE to one of its shards.
+// sendPrepare sends a transfer's PREPARE directly to all servers of one shard, and ignores the
+// replies.
 func (l *workload) half(k *content, id shard.ID) {
 	k.copied = true
 	for _, s := range l.w.of(id) {
@@ -71,7 +72,8 @@ func (l *workload) half(k *content, id shard.ID) {
 	}
 }
 
-// race lets clients settle a transfer that one of them is just about to submit, or has just submitted.
+// race makes clients cancel or resolve a transfer at about the time that c submits it, like an
+// application that gives up on a request that is still in flight.
 func (l *workload) race(c *clientProc) {
 	k := l.drawAny(ledger.TransferID{})
 	within := pick(l.rng, []int64{5, 50, 500, 1500}) * millisecond
@@ -91,7 +93,8 @@ func (l *workload) race(c *clientProc) {
 	}
 }
 
-// soon lets a client do something within a time, if it lives and faults go on.
+// soon calls do after a random delay of up to us microseconds, unless the client is down or the
+// liveness phase has begun by then.
 func (l *workload) soon(c *clientProc, us int64, do func()) {
 	if !c.up {
 		return

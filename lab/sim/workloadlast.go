@@ -10,19 +10,20 @@ import (
 	"raftbank/internal/core/txn"
 )
 
-// lastUs bounds the last transfers: a client's deadline, and a little more.
+// lastUs is the time limit for lastTransfers: slightly more than a client's deadline.
 const lastUs = 5 * second
 
 // lastRound is the state of the last transfers.
 type lastRound struct {
 	sent    []*content
-	open    int                 // how many are not answered yet
-	unknown []ledger.TransferID // those whose outcome a late leader has left unknown
+	open    int                 // number of unanswered transfers
+	unknown []ledger.TransferID // transfers without a definite outcome because of a slow leader
 }
 
-// lastTransfers lets the first client spend the whole of one account in each shard, twice at once, on the bank
-// at rest. The second transfer has to be deferred until the first is settled; both must be answered by what the
-// accounts hold, and not by a deadline.
+// lastTransfers checks that deferred transfers make progress on an idle bank. On each shard, the
+// first client spends all the money of the richest account twice, concurrently. The second transfer
+// is deferred until the first is settled. Each must commit or be refused for insufficient funds,
+// and must not time out.
 func (l *workload) lastTransfers() {
 	c := l.w.clients[0]
 	shards := withAccounts(l.w.topology)
@@ -46,7 +47,7 @@ func (l *workload) lastTransfers() {
 	}
 }
 
-// richest returns the account of a shard that can spend most.
+// richest returns the founding account of a shard that can spend the most, and that amount.
 func (l *workload) richest(id shard.ID) (richest shard.Account, left ledger.Amount) {
 	r := l.w.topology.Cluster(id).Range
 	for a := r.First; a <= r.Last; a++ {
@@ -58,7 +59,7 @@ func (l *workload) richest(id shard.ID) (richest shard.Account, left ledger.Amou
 	return richest, left
 }
 
-// lastDone takes the outcome of one of the last transfers.
+// lastDone checks the outcome of a transfer of lastTransfers.
 func (l *workload) lastDone(s *submission, r *session.Result) {
 	if l.last.open == 0 {
 		return
@@ -68,7 +69,7 @@ func (l *workload) lastDone(s *submission, r *session.Result) {
 		if !definite(r) {
 			l.last.unknown = append(l.last.unknown, s.id)
 		}
-		return // whatever it is
+		return // with a slow leader, any outcome is acceptable
 	}
 	if r.Decision != txn.DecidedCommitted && (r.Decision != txn.DecidedAborted || r.Reason != ledger.ReasonInsufficientFunds) {
 		l.w.fail(CheckProgress, "%s on a bank at rest: told %s %s: %s", s.name(), r.Decision, reasonText(r.Reason), r.Detail)
@@ -76,8 +77,8 @@ func (l *workload) lastDone(s *submission, r *session.Result) {
 }
 
 // awaitedShards returns the shards whose answers one of the last transfers may wait for. If it is
-// deferred, those include the shards of the transfers that pay into its payer's account. The id check
-// asks every shard, for up to half of the deadline.
+// deferred, those include the shards of the transfers that pay into its payer's account. The id
+// check asks every shard, for up to half of the deadline.
 func (l *workload) awaitedShards(k *content) []shard.ID {
 	awaited := slices.Clone(k.parts)
 	for _, other := range l.last.sent {
@@ -93,13 +94,14 @@ func (l *workload) awaitedShards(k *content) []shard.ID {
 	return awaited
 }
 
-// definite says whether a result tells what became of a transfer.
+// definite reports whether a result is committed or aborted.
 func definite(r *session.Result) bool {
 	return r.Decision == txn.DecidedCommitted || r.Decision == txn.DecidedAborted
 }
 
-// askAgain asks, when nothing is in trouble any more, for what late leaders have left open: the outcomes of last transfers, and the
-// audit of resolveAll. Now a definite answer is demanded.
+// askAgain runs once all servers are healthy. It resolves the last transfers that slow leaders left
+// without an outcome, and repeats the audit of resolveAll if that failed. This time they must
+// succeed.
 func (l *workload) askAgain() {
 	l.open += len(l.last.unknown)
 	l.pending, l.last.unknown = append(l.pending, l.last.unknown...), nil

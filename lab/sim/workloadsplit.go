@@ -15,8 +15,9 @@ import (
 // busyRounds bounds the extra work that keepBusy makes for one plan.
 const busyRounds = 12
 
-// keepBusy makes work that is under way when a planned split happens: a vote on an account that
-// will move, which some client completes, resolves or cancels later, and a read that waits for it.
+// keepBusy creates work that is in flight when a planned split happens. It prepares a transfer on
+// one shard, often for an account that will move. Later, clients complete, resolve or cancel the
+// transfer, read the account, or audit the bank.
 func (l *workload) keepBusy(parent *shardTruth, rounds int) {
 	rng, r := l.w.growing.rng, l.w.topology.Cluster(parent.id).Range
 	if rounds == 0 || l.w.calm || r.Len() == 0 || parent.ref.handover == nil || parent.ref.stage != ledger.HandoverFollowing {
@@ -49,7 +50,7 @@ func (l *workload) keepBusy(parent *shardTruth, rounds int) {
 	}
 }
 
-// behindSplit sends requests of the old version to a leader that has just written SPLIT, so that
+// raceWithSplit sends requests of the old version to a leader that has just written SPLIT, so that
 // they are admitted before that entry is applied, and logged or answered after it.
 func (l *workload) behindSplit(leader *server) {
 	w, rng := l.w, l.w.growing.rng
@@ -72,8 +73,9 @@ func (l *workload) behindSplit(leader *server) {
 	}
 }
 
-// exploitSplit lets a liar ask a parent for tombstones of prepared transfers in which it no longer
-// takes part. Their certificates are real, and the participants may still have the old table.
+// exploitSplit imitates a malicious client that asks a parent shard for tombstones of prepared
+// transfers that have moved to its child. The certificates are valid, and the participants may
+// still have the old table, but they must not abort the transfers.
 func (l *workload) exploitSplit(parent, child shard.ID) {
 	if !l.w.plan.liars || l.w.calm {
 		return
@@ -87,14 +89,16 @@ func (l *workload) exploitSplit(parent, child shard.ID) {
 	}
 }
 
-// overhearTable keeps a signed table for liars.
+// recordTable saves a signed table for sendBadTables.
 func (l *workload) overhearTable(t txn.Table) {
 	if len(t.Splits) > 0 && !slices.ContainsFunc(l.tables, func(o txn.Table) bool { return o.MAC == t.MAC }) {
 		l.tables = append(l.tables, t)
 	}
 }
 
-// lieAboutTables sends tables to a shard: real ones, which may be stale, and forged ones.
+// sendBadTables imitates a malicious client that periodically sends placement tables to a shard.
+// They are genuine but possibly stale, or forged: altered, unsigned, signed for another bank, or
+// signed with an unknown key.
 func (l *workload) lieAboutTables() {
 	w, rng := l.w, l.w.growing.rng
 	if w.calm {
@@ -110,7 +114,7 @@ func (l *workload) lieAboutTables() {
 	switch n := rng.IntN(6); {
 	case n < 2 && len(l.tables) > 0:
 		table = pick(rng, l.tables)
-	case n < 3 && len(l.tables) > 0: // a real MAC
+	case n < 3 && len(l.tables) > 0: // the MAC of a different table
 		table = pick(rng, l.tables)
 		table.Splits = splits
 	case n < 4:
@@ -127,7 +131,7 @@ func (l *workload) lieAboutTables() {
 	}
 }
 
-// overhearPlans keeps the certified plans of a reply to an operator, for liars.
+// recordPlans saves the certified plans in a reply to an operator, for replayPlans.
 func (l *workload) overhearPlans(body []byte) {
 	var r serverapi.GrowReply
 	if json.Unmarshal(body, &r) != nil {
@@ -140,8 +144,8 @@ func (l *workload) overhearPlans(body []byte) {
 	}
 }
 
-// lieAboutPlans sends a plan that was opened or cancelled, maybe long ago, to be closed or
-// accepted, also under another number.
+// replayPlans imitates a malicious client that periodically asks a shard to close or accept a
+// recorded plan. The plan may have been cancelled long ago, and its number may be altered.
 func (l *workload) lieAboutPlans() {
 	rng := l.w.growing.rng
 	if l.w.calm {

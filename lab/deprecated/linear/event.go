@@ -51,7 +51,8 @@ type Event struct {
 	Term    uint64 `json:"term,omitempty"`
 	Applied uint64 `json:"applied,omitempty"`
 
-	// Of transfer; ID also of settled and foreign, Outcome also of settled, Reason also of settled and unasked.
+	// Of transfer; ID also of settled and foreign, Outcome also of settled, Reason also of settled
+	// and unasked.
 	ID      string `json:"id,omitempty"`
 	From    string `json:"from,omitempty"`
 	To      string `json:"to,omitempty"`
@@ -90,8 +91,7 @@ func ReadEvents(r io.Reader) ([]Event, error) {
 	return events, nil
 }
 
-// WriteEvents writes events, one line each.
-// Errors: those of the writer.
+// WriteEvents writes one line of JSON per event, and returns the first write error.
 func WriteEvents(w io.Writer, events []Event) error {
 	out := json.NewEncoder(w)
 	for i := range events {
@@ -115,9 +115,9 @@ type collector struct {
 	settled map[string]*Event // the first that tells, by id
 }
 
-// Collect returns the histories of a recording, by account and round, in the order of their openings. A transfer
-// is part of the histories that its round has for its accounts.
-// Errors: ErrHistory, with the number of the event.
+// Collect returns the histories of a recording, by account and round, in the order of their
+// openings. A transfer is part of the histories that its round has for its accounts. Errors:
+// ErrHistory, with the number of the event.
 func Collect(events []Event) ([]History, error) {
 	c := collector{at: map[key]int{}, settled: map[string]*Event{}}
 	for i := range events {

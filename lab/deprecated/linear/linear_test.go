@@ -32,13 +32,14 @@ func open(op Op) Op {
 	return op
 }
 
-// TestCheck has histories of an account that opened with 10, good and bad.
+// TestCheck checks valid and invalid histories of an account with an opening balance of 10.
 func TestCheck(t *testing.T) {
 	tests := []struct {
 		name string
 		ops  []Op
 		want Result
-		// evidence is a part of what is said of the first read of a violation; "none": no read is needed.
+		// evidence is a substring of the explanation of a violation's first read, or "none" if the
+		// violation involves no read.
 		evidence string
 	}{
 		{"nothing", nil, Holds, ""},
@@ -122,8 +123,8 @@ func TestEvidenceIsSmall(t *testing.T) {
 	}
 }
 
-// TestRandomHistories executes transfers and reads at instants inside their intervals: such histories hold, within
-// all bounds. Then one read is changed by one unit: that never holds, unless it was left out.
+// TestRandomHistories checks that histories which are linearizable by construction are accepted,
+// and are rejected once one of the searched reads is changed by one unit.
 func TestRandomHistories(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		seed := rapid.Uint64().Draw(t, "seed")
@@ -142,7 +143,7 @@ func TestRandomHistories(t *testing.T) {
 			}
 			bad := v.History
 			bad.Ops = append([]Op(nil), v.Ops...)
-			// Nobody ever moves an odd amount.
+			// All amounts are even, so an odd sum is impossible.
 			bad.Ops[i].In, _ = op.In.Add(ledger.Units(1))
 			if r := bad.Check(); r.Result != Violated || len(r.Evidence) != 1 {
 				t.Fatalf("a read of an odd sum: result %d, evidence %v", r.Result, r.Evidence)
@@ -152,7 +153,8 @@ func TestRandomHistories(t *testing.T) {
 	})
 }
 
-// randomHistory draws operations with instants, executes them in that order, and lists them by their beginning.
+// randomHistory returns a linearizable history. It executes n random operations in order, and gives
+// each a random interval around the instant of its execution.
 func randomHistory(r *rand.Rand, n, atOnce int) History {
 	h := History{Account: 7, Opening: units(1_000_000, 0)}
 	state := h.Opening
@@ -235,7 +237,7 @@ func TestSettledTransfersEndWhenTheyAreSettled(t *testing.T) {
 	if v := histories[1].Check(); v.Result != Violated {
 		t.Errorf("result %d", v.Result)
 	}
-	// Found nowhere: nobody can have seen it.
+	// No read may include a transfer that no shard has.
 	bad = strings.Replace(kept, `"in":"10","out":"7"`, `"in":"10","out":"8"`, 1)
 	if events, err = ReadEvents(strings.NewReader(bad)); err != nil {
 		t.Fatal(err)

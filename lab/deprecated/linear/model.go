@@ -27,13 +27,14 @@ const (
 // Never is the Return of an operation that nobody saw end.
 const Never = math.MaxInt64
 
-// Sums is an account as its readers see it: what was credited and debited so far, openings included.
+// Sums is an account as its readers see it: what was credited and debited so far, openings
+// included.
 type Sums struct{ In, Out ledger.Amount }
 
-// String returns "in 12 out 4".
+// String formats the sums, for example "in 12 out 4".
 func (s Sums) String() string { return fmt.Sprintf("in %s out %s", s.In, s.Out) }
 
-// plus adds; ok is false if a sum exceeds what the ledger allows, so no bank can have done it.
+// plus returns s+d. ok is false if a sum exceeds the ledger's limit, which no valid history does.
 func (s Sums) plus(d Sums) (sum Sums, ok bool) {
 	in, okIn := s.In.Add(d.In)
 	out, okOut := s.Out.Add(d.Out)
@@ -43,14 +44,16 @@ func (s Sums) plus(d Sums) (sum Sums, ok bool) {
 // atLeast reports whether both sums are at least d's.
 func (s Sums) atLeast(d Sums) bool { return s.In.Cmp(d.In) >= 0 && s.Out.Cmp(d.Out) >= 0 }
 
-// Op is one operation on one account: a strong read, or one side of a transfer that may have been applied.
+// Op is one operation on one account: a strong read, or one side of a transfer that may have been
+// applied.
 type Op struct {
 	Client       int
-	Name         string // for people: a transfer's id; of a read, who answered
+	Name         string // for display: a transfer's id, or the source of a read's answer
 	Call, Return int64  // in any unit; equal times count as concurrent
 	Read         bool
-	// Open says that nobody was told the outcome within the history: the transfer may come at any time after Call
-	// or never, and the credits that pay for it may be missing here. Its Return is Never.
+	// Open marks a transfer whose outcome was not reported within the history. It may take effect
+	// at any time after Call, or never, and the credits that fund it may be missing from the
+	// history. Its Return is Never.
 	Open bool
 	// Sums are what a read saw, or what a transfer adds.
 	Sums
@@ -96,9 +99,9 @@ func (h History) Check() Verdict {
 	return v
 }
 
-// Cut sorts the operations by their beginning and ends the history before there are too many, or too many
-// transfers at once. What began before the cut and ended after it stays open; such reads are left out, since
-// they may have seen what is left out.
+// Cut sorts the operations by their beginning and ends the history before there are too many, or
+// too many transfers at once. What began before the cut and ended after it stays open; such reads
+// are left out, since they may have seen what is left out.
 func (h History) Cut() History {
 	ops := slices.Clone(h.Ops)
 	slices.SortStableFunc(ops, func(x, y Op) int { return cmp.Compare(x.Call, y.Call) })
@@ -155,8 +158,8 @@ func (h History) operations() []porcupine.Operation {
 	return ops
 }
 
-// Visualize writes a page that shows the history: who did what when, and how far an order was found.
-// Errors: those of the writer.
+// Visualize writes an HTML page with each client's operations on a timeline, and the longest
+// linearizations that were found. It returns any write error.
 func (h History) Visualize(w io.Writer) error {
 	m := model(h.Opening)
 	_, info := porcupine.CheckOperationsVerbose(m, h.shown().operations(), searchNs)
