@@ -107,7 +107,7 @@ func (l *workload) readCharts(c *clientProc, finalNs int64, then func([]chart.Co
 				failed = true
 			} else if copies[i], err = chart.Read(s, answer, l.w.plan.bankAccounts); err != nil {
 				failed = true
-				l.w.fail(CheckBooks, "%s read the chart: %v", c.name(), err)
+				l.w.fail(CheckBooks, "%s read an invalid chart: %v", c.name(), err)
 			}
 			if open--; open == 0 && failed {
 				then(nil, 0)

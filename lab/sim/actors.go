@@ -118,7 +118,7 @@ func (*actorChecker) oneCounts(w *world) {
 			}
 			w.count("transfer", "with another actor than on the text shard", 1)
 			if state.TextAt(&state.Rows(o.FinalPos, 1)[0]) == 0 {
-				w.fail(CheckAgreement, "%s reports the actor %q for %s, but %q on %s counts", p, got, c.ID, want, home.id)
+				w.fail(CheckAgreement, "%s reports the actor %q for %s, but the authoritative actor is %q on %s", p, got, c.ID, want, home.id)
 				return
 			}
 		}

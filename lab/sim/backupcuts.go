@@ -82,7 +82,7 @@ func (k *checker) cutsAreRight(t *shardTruth, s *server) {
 		at := slices.IndexFunc(t.ref.cuts, func(c refCut) bool { return c.number == number })
 		cut, kept := s.machine.State().Cut(number)
 		if kept != (at >= 0) || kept && cut.Backup != t.ref.cuts[at].backup {
-			k.w.fail(CheckModel, "%s has %+v for cut %d, but the cuts must be %+v", s.name(), cut, number, t.ref.cuts)
+			k.w.fail(CheckModel, "%s has %+v for cut %d, but the model has the cuts %+v", s.name(), cut, number, t.ref.cuts)
 			return
 		}
 	}

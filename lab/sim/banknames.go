@@ -36,7 +36,7 @@ func (s *server) startingConfig() *shard.Topology {
 	sorted := *s.config
 	sorted.BankAccounts, s.reordered = slices.Sorted(slices.Values(sorted.BankAccounts)), true
 	w.struck(faultReorder)
-	w.say(s.name(), "has bank_accounts in another order")
+	w.say(s.name(), "starts with bank_accounts reordered")
 	return &sorted
 }
 
@@ -52,10 +52,10 @@ func (k *checker) keepsToTheNames(s *server, out *replica.Output) {
 		return
 	}
 	if counters := s.machine.Group.Counters; counters["transfers"]+counters["prepares"] > 0 {
-		k.w.fail(CheckModel, "%s has accepted an operation, though its bank_accounts are in another order", s.name())
+		k.w.fail(CheckModel, "%s has accepted an operation, although its bank_accounts are reordered", s.name())
 	}
 	if out.Fatal == nil && len(s.machine.State().BankAccounts()) > 0 {
-		k.w.fail(CheckModel, "%s keeps running, though it has applied other names than those of its configuration", s.name())
+		k.w.fail(CheckModel, "%s keeps running, although the recorded account names differ from its configuration", s.name())
 	}
 }
 

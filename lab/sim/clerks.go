@@ -252,7 +252,7 @@ func (k *clerks) told(c *content, r *session.Result) {
 // entry's time must not be later than what a majority of the shard's clocks can have shown.
 func (k *checker) timeIsOfAMajority(t *shardTruth, e *ledger.Entry) {
 	if most := k.majorityTime(t, func(s *server) int64 { return s.aheadNs }); e.TimeNs > most {
-		k.w.fail(CheckModel, "an entry of %s is of %d s, and the clocks of a majority were never beyond %d s", t.id, e.TimeNs/1e9, most/1e9)
+		k.w.fail(CheckModel, "an entry of %s has the time %d s, but no majority of its clocks has been past %d s", t.id, e.TimeNs/1e9, most/1e9)
 	}
 }
 
@@ -282,12 +282,12 @@ func (k *checker) clerksAreRight() {
 			k.cutsAreRight(t, s)
 			k.revocationsAreRight(t, s)
 			if noted := s.machine.State().Marks().Backup.Cut; noted != t.ref.backup {
-				k.w.fail(CheckModel, "%s says that the last backup stands at cut %d, it was noted at %d", s.name(), noted, t.ref.backup)
+				k.w.fail(CheckModel, "%s has the last backup at cut %d, but the model has it at cut %d", s.name(), noted, t.ref.backup)
 			}
 			for _, erasure := range k.w.load.clerks.erased {
 				id := ledger.TransferID(erasure.change[1:])
 				if o, ok := s.machine.State().Lookup(id); k.w.ancestor(t.id, erasure.version) == erasure.shard && (!ok || o.Operation().Text() != "") {
-					k.w.fail(CheckDurable, "%s still has the text of %s: %q", s.name(), id, o.Operation().Text())
+					k.w.fail(CheckDurable, "%s lacks %s, or still has its erased text: %q", s.name(), id, o.Operation().Text())
 				}
 			}
 		}
@@ -301,7 +301,7 @@ func (k *checker) clerksAreRight() {
 		}
 		due := t.state.DueHolds((k.w.wallUs()-lossNoticeUs)*1000, 1)
 		if len(due) > 0 && !k.w.plan.skew && right > len(k.w.of(t.id))/2 {
-			k.w.fail(CheckProgress, "a hold of %s has not ended %d s after its time: %s", t.id, lossNoticeUs/second, due[0].ID())
+			k.w.fail(CheckProgress, "a hold of %s is still active %d s after its expiry: %s", t.id, lossNoticeUs/second, due[0].ID())
 		}
 	}
 }

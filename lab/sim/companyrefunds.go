@@ -101,6 +101,6 @@ func (k *checker) companyRefundFits(refund, payment *content) {
 	if followsRest(refund.op, payment.op) && !slices.ContainsFunc(k.refunds.byPayment[payment.ID], func(r *content) bool {
 		return k.refunds.acceptedAt[r] != 0 && anchorOf(r.op) != 0
 	}) {
-		k.w.fail(CheckRefunds, "%s is committed before the rest of the exchange %s has gone back", operationText(refund.op), payment.ID)
+		k.w.fail(CheckRefunds, "%s is committed before the rest of the exchange %s has been refunded", operationText(refund.op), payment.ID)
 	}
 }

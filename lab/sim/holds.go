@@ -44,7 +44,7 @@ func (k *checker) holdsAreModelled(t *shardTruth) {
 		got, active := t.state.Hold(placed.ID)
 		listed := slices.Contains(t.state.HoldsFor(placed.Credit, math.MaxUint64, math.MaxInt), got)
 		if active != (want != nil) || active && (got.End != want.end || got.Rest != amountOf(want.rest)) || listed != active {
-			k.w.fail(CheckHolds, "hold %s of %s is %+v (active: %v, listed for its payee: %v), the model says %+v", placed.ID, t.id, got, active, listed, want)
+			k.w.fail(CheckHolds, "hold %s of %s is %+v (active: %v, listed for its payee: %v), but the model has %+v", placed.ID, t.id, got, active, listed, want)
 		}
 	}
 }
@@ -56,7 +56,7 @@ func (k *checker) sameHolds(t *shardTruth, state *ledger.State, whose string) {
 		want, _ := t.state.Hold(id)
 		if !slices.Contains(state.HoldsFor(want.Payee, math.MaxUint64, math.MaxInt), want) {
 			got, _ := state.Hold(id)
-			k.w.fail(CheckHolds, "%s has hold %s as %+v, the log says %+v", whose, id, got, want)
+			k.w.fail(CheckHolds, "%s has hold %s as %+v, but replaying the log gives %+v", whose, id, got, want)
 		}
 	}
 }

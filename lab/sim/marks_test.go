@@ -34,7 +34,7 @@ func TestGuards(t *testing.T) {
 		rows := state.RowCount()
 		r := state.Apply(uint64(i)+1, 1, &ledger.Entry{Commands: []ledger.Command{c}})
 		if c.Kind == ledger.CmdFinish && (r[0].Code != ledger.ResultUnknownHere || state.RowCount() != rows) {
-			t.Errorf("the commit of an unknown transfer: %+v, %d rows more", r[0], state.RowCount()-rows)
+			t.Errorf("committing an unknown transfer returned %+v and added %d rows, want ResultUnknownHere and no rows", r[0], state.RowCount()-rows)
 		}
 	}
 	if reached := invariant.Reached(); !slices.Equal(reached, guards) {
@@ -62,6 +62,6 @@ func TestMarksAreThoseOfTheSource(t *testing.T) {
 	slices.Sort(found)
 	listed := slices.Sorted(slices.Values(append(Marks(), guards...)))
 	if !slices.Equal(found, listed) {
-		t.Errorf("the source has the marks\n%s\nthe list\n%s", strings.Join(found, "\n"), strings.Join(listed, "\n"))
+		t.Errorf("the source has the marks\n%s\nbut the lists have\n%s", strings.Join(found, "\n"), strings.Join(listed, "\n"))
 	}
 }

@@ -65,7 +65,7 @@ func (k *checker) metadataIsRight(t *shardTruth, s *server) {
 	for _, named := range state.List("", "", ledger.MaxAccountsScanned) {
 		a := t.ref.accounts[keyOf(named.Number, 0)]
 		if got := state.MetadataOf(&named); a != nil && got != a.metadata {
-			k.w.fail(CheckModel, "%s has the metadata %q for %s, the model says %q", s.name(), got, named.Name, a.metadata)
+			k.w.fail(CheckModel, "%s has the metadata %q for %s, but the model has %q", s.name(), got, named.Name, a.metadata)
 			return
 		} else if got != "" {
 			want++
@@ -83,6 +83,6 @@ func (k *checker) metadataIsRight(t *shardTruth, s *server) {
 		}
 	}
 	if stored != want {
-		k.w.fail(CheckDurable, "%s has %d texts of metadata in its history, but only %d accounts have metadata here or had it when they moved away", s.name(), stored, want)
+		k.w.fail(CheckDurable, "%s has %d metadata texts in its history, but only %d accounts have metadata here or had it when they moved away", s.name(), stored, want)
 	}
 }

@@ -66,14 +66,14 @@ func (k *checker) oneTextCounts() {
 			}
 			own, at := state.StoredText(c.ID)
 			if want, same := counts(c, own.Text()); at == 0 && !same || at != 0 && at != k.w.ancestor(k.textShard(c), k.truth(p).version()) {
-				k.w.fail(CheckAgreement, "%s has the text %q for %s and sends its readers to shard %d, but %q on %s counts", p, own.Text(), c.ID, at, want, k.textShard(c))
+				k.w.fail(CheckAgreement, "%s has the text %q for %s and refers readers to shard %d, but the authoritative text is %q on %s", p, own.Text(), c.ID, at, want, k.textShard(c))
 				return
 			}
 		}
 	}
 	for _, sent := range clerks.sentTexts {
 		if want, same := counts(sent.content, sent.text); !same {
-			k.w.fail(CheckAgreement, "the sender of %s with the text %q was not told that %q counts", sent.content.ID, sent.text, want)
+			k.w.fail(CheckAgreement, "%s was confirmed with the text %q, but the stored text is %q", sent.content.ID, sent.text, want)
 			return
 		}
 	}

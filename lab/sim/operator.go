@@ -149,7 +149,7 @@ func (o *operator) finished() {
 // to split, and tries again.
 func (o *operator) refused() {
 	w := o.w
-	w.say(o.proc.name(), "is refused: %s", o.last)
+	w.say(o.proc.name(), "the command was refused: %s", o.last)
 	w.count("split", "commands refused", 1)
 	switch {
 	case w.happened(o.task):

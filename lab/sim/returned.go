@@ -34,7 +34,7 @@ func (n *nemesis) returnLater(s *server) {
 			return
 		}
 		s.suspect = string(faultReturn)
-		s.die(false, "its directory from before it was replaced is put back")
+		s.die(false, "restoring the directory from before its replacement")
 		current := s.disk.copy()
 		s.current, s.currentSynced = &current, s.synced
 		s.synced.terms = slices.Clone(s.synced.terms)

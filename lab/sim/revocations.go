@@ -159,7 +159,7 @@ func (k *checker) revocationsAreRight(t *shardTruth, s *server) {
 	for _, acked := range k.w.load.clerks.revoked {
 		subject := string(acked.change[9:])
 		if _, has := cutoffs[subject]; !has && !want.dropped[subject] && k.w.ancestor(t.id, acked.version) == acked.shard {
-			k.w.fail(CheckDurable, "%s has forgotten that %s was revoked", s.name(), subject)
+			k.w.fail(CheckDurable, "%s has lost the acknowledged revocation of %s", s.name(), subject)
 		}
 	}
 }

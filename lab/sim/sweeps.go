@@ -68,7 +68,7 @@ func (l *workload) sendSweep(c *clientProc, s *sweep) {
 // transfer has a second participant, it then submits the transfer with the fixed amount.
 func (l *workload) sweepAnswered(c *clientProc, asked *submission, r *session.Result) {
 	s := asked.sweep
-	l.w.say(c.name(), "%s: told %s %s, amount %s", asked.name(), r.Decision, reasonText(r.Reason), r.Available)
+	l.w.say(c.name(), "%s: outcome %s %s, amount %s", asked.name(), r.Decision, reasonText(r.Reason), r.Available)
 	l.w.count("transfer all", r.Decision.String(), 1)
 	if l.w.loss.struck {
 		return
@@ -81,7 +81,7 @@ func (l *workload) sweepAnswered(c *clientProc, asked *submission, r *session.Re
 		l.w.check.final.told(s.request, c.name())
 		// A payer that is still prepared cannot know of an abort, so it never reports one.
 		if accepted {
-			l.w.fail(CheckFailure, "%s was told that %s aborted; it is %s on %s", c.name(), asked.id, o.state, home)
+			l.w.fail(CheckFailure, "%s was told that %s aborted, but it is %s on %s", c.name(), asked.id, o.state, home)
 		}
 	case txn.DecidedCommitted:
 		fixed := s.request.WithAmount(r.Available)

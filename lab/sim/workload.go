@@ -487,7 +487,7 @@ func (l *workload) audit(c *clientProc) {
 func (l *workload) audited(c *clientProc, s *submission, r *session.Result) {
 	if r.Audit == nil {
 		l.w.count("audit", "came to nothing", 1)
-		l.w.say(c.name(), "audit: %s %s", r.Shard, r.Detail)
+		l.w.say(c.name(), "audit failed: %s %s", r.Shard, r.Detail)
 	} else {
 		l.w.count("audit", "proven", 1)
 		l.w.count("audit", "number that proved nothing", r.Audit.Retries)
@@ -503,7 +503,7 @@ func (l *workload) audited(c *clientProc, s *submission, r *session.Result) {
 		return // a slow leader can make the audit time out; askAgain repeats it
 	}
 	if r.Audit == nil {
-		l.w.fail(CheckProgress, "an audit of a healthy bank: %s %s", r.Shard, r.Detail)
+		l.w.fail(CheckProgress, "an audit failed on a healthy bank: %s %s", r.Shard, r.Detail)
 	}
 }
 
@@ -514,7 +514,7 @@ func (l *workload) done(c *clientProc, s *submission, r *session.Result) {
 	switch s.kind {
 	case askTransfer:
 		l.w.count("transfer", r.Decision.String(), 1)
-		l.w.say(c.name(), "%s: told %s %s", s.name(), r.Decision, reasonText(r.Reason))
+		l.w.say(c.name(), "%s: outcome %s %s", s.name(), r.Decision, reasonText(r.Reason))
 		s.content.toldReason = r.Reason
 		if r.Reason == ledger.ReasonTooManyShards || r.Reason == ledger.ReasonPayersApart {
 			l.w.check.refusedForLevel(s, c.name(), r.Reason)
@@ -537,7 +537,7 @@ func (l *workload) done(c *clientProc, s *submission, r *session.Result) {
 			s.answered(r)
 		}
 	case askResolve, askCancel:
-		l.w.say(c.name(), "%s: told %s %s (not found: %v)", s.name(), r.Decision, reasonText(r.Reason), r.NotFound)
+		l.w.say(c.name(), "%s: outcome %s %s (not found: %v)", s.name(), r.Decision, reasonText(r.Reason), r.NotFound)
 		l.w.count("resolve or cancel", r.Decision.String(), 1)
 		l.settled(c, s, r)
 	case askGrow, askRefundID, askChart, askHold, askWallet:
@@ -604,7 +604,7 @@ func (l *workload) settled(c *clientProc, s *submission, r *session.Result) {
 		return // holds with partial approval are not contents, but a garbage request may share the id
 	}
 	if k == nil && r.Decision == txn.DecidedCommitted {
-		l.w.fail(CheckAgreement, "%s was told that %s committed, with a content that nobody submitted: %+v",
+		l.w.fail(CheckAgreement, "%s was told that %s committed, with content that was never submitted: %+v",
 			c.name(), s.id, r.Operation)
 		return
 	}
@@ -660,7 +660,7 @@ func (l *workload) resolvedOne(c *clientProc, s *submission, r *session.Result) 
 		return
 	}
 	if open {
-		l.w.fail(CheckProgress, "%s on a healthy bank: told %s: %s", s.name(), r.Decision, r.Detail)
+		l.w.fail(CheckProgress, "%s got no definite outcome on a healthy bank: %s: %s", s.name(), r.Decision, r.Detail)
 		return
 	}
 	l.open--
@@ -670,5 +670,5 @@ func (l *workload) resolvedOne(c *clientProc, s *submission, r *session.Result) 
 func (l *workload) resolved() bool { return l.open == 0 }
 
 func (l *workload) unresolved() string {
-	return fmt.Sprintf("%d questions for the outcome of a transfer or the total are open", l.open)
+	return fmt.Sprintf("%d resolve or audit requests are unfinished", l.open)
 }

@@ -72,7 +72,7 @@ func (l *workload) lastDone(s *submission, r *session.Result) {
 		return // with a slow leader, any outcome is acceptable
 	}
 	if r.Decision != txn.DecidedCommitted && (r.Decision != txn.DecidedAborted || r.Reason != ledger.ReasonInsufficientFunds) {
-		l.w.fail(CheckProgress, "%s on a bank at rest: told %s %s: %s", s.name(), r.Decision, reasonText(r.Reason), r.Detail)
+		l.w.fail(CheckProgress, "%s must commit or lack funds on an idle bank, but its outcome is %s %s: %s", s.name(), r.Decision, reasonText(r.Reason), r.Detail)
 	}
 }
 
