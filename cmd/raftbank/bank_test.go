@@ -14,16 +14,17 @@ import (
 	"raftbank/internal/support/freeport"
 )
 
-// wait bounds what a test waits for; only a failing test reaches it.
+// wait is the timeout of every wait in these tests. Only a failing test reaches it.
 const wait = 30 * time.Second
 
-// network is a bank of one cluster whose servers have addresses that others could reach, as far as the program knows: a name
-// that is not written "localhost" may mean any machine.
+// network is a bank of one cluster whose servers are real processes. Their host is spelled
+// "LOCALHOST", which resolves to loopback, but which raftbank treats as reachable from other
+// machines.
 type network struct {
 	t       *testing.T
 	dir     string
-	config  string // of the next command
-	token   string // likewise; "": none
+	config  string // the configuration file for later commands
+	token   string // the token for later commands; "" means none
 	servers map[int]*exec.Cmd
 }
 
@@ -52,7 +53,7 @@ func newNetwork(t *testing.T) *network {
 	return n
 }
 
-// useLoopback gives the servers addresses that only this machine reaches.
+// useLoopback changes the servers' host to 127.0.0.1.
 func (n *network) useLoopback() {
 	path := filepath.Join(n.dir, "bank.toml")
 	text, err := os.ReadFile(path)
@@ -70,7 +71,7 @@ func (n *network) command(args ...string) *exec.Cmd {
 	return cmd
 }
 
-// run runs a command to its end and returns its exit code with all that it printed.
+// run runs a command and returns its exit code and combined output.
 func (n *network) run(args ...string) (int, string) {
 	cmd := n.command(args...)
 	cmd.WaitDelay = wait
@@ -82,7 +83,7 @@ func (n *network) run(args ...string) (int, string) {
 	return cmd.ProcessState.ExitCode(), string(out)
 }
 
-// takeToken makes a token, which the commands show from now on.
+// takeToken creates a token and uses it for later commands.
 func (n *network) takeToken(name, rights string) string {
 	n.t.Helper()
 	code, out := n.run("token", "create", name, "--rights", rights, "-q")
@@ -101,7 +102,7 @@ func (n *network) startAll() {
 	}
 }
 
-// start runs a server; it ends with the test's process.
+// start starts a server, which exits with the test process at the latest.
 func (n *network) start(id int) {
 	log, err := os.Create(filepath.Join(n.dir, fmt.Sprintf("%d.log", id)))
 	if err != nil {
@@ -110,7 +111,7 @@ func (n *network) start(id int) {
 	n.startTo(id, log)
 }
 
-// startTo runs a server that writes to a file, and closes that here.
+// startTo starts a server that writes to log, and closes this process's handle of log.
 func (n *network) startTo(id int, log *os.File, flags ...string) {
 	defer func() { _ = log.Close() }()
 	cmd := n.command(append([]string{"server", fmt.Sprint(id), "--exit-with-stdin"}, flags...)...)
@@ -156,14 +157,14 @@ func (n *network) wantSoon(text string, args ...string) {
 	}
 }
 
-// wantTransfer waits until the bank moves money.
+// wantTransfer retries a transfer until it commits.
 func (n *network) wantTransfer() {
 	n.t.Helper()
 	n.wantSoon("", "transfer", "1", "2", "1")
 }
 
-// TestInitOpensABankOnTheNetwork does what the messages say, from the first refusal to the first transfer, and again once the
-// key is lost.
+// TestInitOpensABankOnTheNetwork follows the advice in the messages, from a server that lacks a key
+// to the first transfer. It then deletes the key and recovers in the same way.
 func TestInitOpensABankOnTheNetwork(t *testing.T) {
 	n := newNetwork(t)
 	key := filepath.Join(n.dir, "raftbank-data", "bank.key")
@@ -198,7 +199,8 @@ func TestInitOpensABankOnTheNetwork(t *testing.T) {
 	n.want(0, []string{"balance", "2"}, "12")
 }
 
-// TestLostKeyOnLoopback: a server whose directory belongs to a bank made itself a new key, and was refused by the others.
+// TestServerDoesNotRegenerateALostKey covers a bank on loopback, where a new server creates the key
+// itself. A server with data must not, because its peers would reject the new key.
 func TestLostKeyOnLoopback(t *testing.T) {
 	n := newNetwork(t)
 	n.useLoopback()
@@ -221,13 +223,13 @@ func TestLostKeyOnLoopback(t *testing.T) {
 	n.wantTransfer()
 }
 
-// TestDataIsPrivate: every user of the machine could read the bank's data.
+// TestDataIsPrivate checks that only the owner can access the data directories.
 func TestDataIsPrivate(t *testing.T) {
 	if runtime.GOOS == "windows" {
 		t.Skip("files have no such mode")
 	}
 	n := newNetwork(t)
-	old := filepath.Join(n.dir, "raftbank-data", "1") // as an earlier version made it
+	old := filepath.Join(n.dir, "raftbank-data", "1") // an existing directory that all users can read
 	if err := os.MkdirAll(old, 0o755); err != nil {
 		t.Fatal(err)
 	}
@@ -260,15 +262,14 @@ func TestDataIsPrivate(t *testing.T) {
 	}
 }
 
-// TestReaderStandsStill: so did the servers.
 func TestReaderStandsStill(t *testing.T) {
 	testUnreadLog(t, func(r *os.File) { t.Cleanup(func() { _ = r.Close() }) })
 }
 
-// TestReaderIsGone: so were the servers.
 func TestReaderIsGone(t *testing.T) { testUnreadLog(t, func(r *os.File) { _ = r.Close() }) }
 
-// testUnreadLog runs a bank while nobody reads the logs. leave gets the reading ends.
+// testUnreadLog checks that a bank works while its servers log to pipes that are never read. leave
+// receives the read end of each pipe.
 func testUnreadLog(t *testing.T, leave func(*os.File)) {
 	n := newNetwork(t)
 	n.useLoopback()
@@ -277,7 +278,7 @@ func testUnreadLog(t *testing.T, leave func(*os.File)) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		// The pipe is full before the server begins, if it has a reader.
+		// Fill the pipe, so that the server's first write blocks if the read end is still open.
 		if err := w.SetWriteDeadline(time.Now().Add(10 * time.Millisecond)); err != nil {
 			t.Fatal(err)
 		}
@@ -293,7 +294,8 @@ func testUnreadLog(t *testing.T, leave func(*os.File)) {
 	}
 }
 
-// TestClientWithAnotherConfiguration: a client whose configuration had other ranges was told 0 for an account that held money.
+// TestClientWithAnotherConfigurationIsRefused guards against wrong answers: with other account
+// ranges, a client could read a balance of 0 for an account that has money.
 func TestClientWithAnotherConfiguration(t *testing.T) {
 	n := newNetwork(t)
 	n.useLoopback()
@@ -319,8 +321,8 @@ func TestClientWithAnotherConfiguration(t *testing.T) {
 	}
 }
 
-// TestMajorityOfDirectoriesLost: replace 2 said "run replace 3", and replace 3 said "run replace 2". It does what is said then: the
-// directories are put back.
+// TestLostMajorityIsAdvisedToRestoreDirectories removes two of three data directories, which
+// replace cannot repair. It checks the advice of each command, and then follows it.
 func TestMajorityOfDirectoriesLost(t *testing.T) {
 	n := newNetwork(t)
 	n.useLoopback()
@@ -355,7 +357,6 @@ func TestMajorityOfDirectoriesLost(t *testing.T) {
 	n.wantTransfer()
 }
 
-// TestSameIDAgain: a transfer that had committed before looked like a new one.
 func TestSameIDAgain(t *testing.T) {
 	n := newNetwork(t)
 	n.useLoopback()
@@ -366,7 +367,8 @@ func TestSameIDAgain(t *testing.T) {
 	n.want(0, again, "already COMMITTED at ", "this request moved no money")
 }
 
-// TestBankWithKeys: who has no token gets no answer, and who has one may do what it allows. The bank's key changes under way.
+// TestProtectedBankEnforcesTokensAcrossKeyRotation checks that commands need a token with the
+// proper rights, and then rotates the key of the running bank.
 func TestBankWithKeys(t *testing.T) {
 	n := newNetwork(t)
 	n.useLoopback()
@@ -398,7 +400,7 @@ func TestBankWithKeys(t *testing.T) {
 	n.want(6, []string{"file-transfer", "pay.txt"}, "token reader has the rights read")
 	n.want(0, []string{"token", "list"}, "operator", "reader")
 
-	// The same file goes to every server, one after the other, and the bank serves on.
+	// Rotate the key. After each step the servers restart one by one, and the bank keeps serving.
 	n.token = old
 	for step := 1; step <= 3; step++ {
 		n.want(0, []string{"key", "change"}, fmt.Sprintf("Step %d of 3", step))

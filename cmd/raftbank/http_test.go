@@ -16,7 +16,8 @@ import (
 	"raftbank/internal/support/freeport"
 )
 
-// serveHTTP starts a client server with the present token, on every interface, and returns its address when it serves.
+// serveHTTP starts a client server with the current token on every interface, waits until it is
+// ready, and returns its address.
 func (n *network) serveHTTP(flags ...string) (addr string) {
 	n.t.Helper()
 	port, err := freeport.Take(1)
@@ -67,7 +68,8 @@ func (n *network) wantPinned(token, addr string) {
 	}
 }
 
-// TestHTTPOfABankWithKeys: the port asks everybody for a token, and is known by the bank's key.
+// TestProtectedBankRequiresTokensOverHTTP also checks that callers can verify the client server's
+// certificate with the bank's key.
 func TestHTTPOfABankWithKeys(t *testing.T) {
 	n := newNetwork(t)
 	n.useLoopback()
@@ -107,7 +109,7 @@ func TestHTTPOfABankWithKeys(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			text, _ := io.ReadAll(a.Body) // for the message alone
+			text, _ := io.ReadAll(a.Body) // only for the failure message
 			_ = a.Body.Close()
 			if a.StatusCode != x.want {
 				t.Errorf("%s %s: %d, want %d: %s", x.method, url, a.StatusCode, x.want, text)
@@ -118,7 +120,9 @@ func TestHTTPOfABankWithKeys(t *testing.T) {
 	n.want(0, []string{"performance", "--client", secure}, "committed")
 	n.want(0, []string{"performance", "--client", "http://" + plain}, "committed")
 	good := n.token
-	for _, n.token = range []string{"", good + "A"} { // nothing would work, and the port would look like that of an open bank
+	// A client server without a valid token must not start. Every request would fail, and its port
+	// would look like that of an open bank.
+	for _, n.token = range []string{"", good + "A"} {
 		n.want(6, []string{"client", "--serve", "--port", "1", "--plain-http"}, "not authorised: ", "raftbank token create")
 	}
 	n.token = good

@@ -13,7 +13,7 @@ import (
 	"testing"
 )
 
-// asProgram makes this test binary the program itself.
+// asProgram is the environment variable that makes this test binary run as raftbank.
 const asProgram = "TEST_AS_RAFTBANK" // not RAFTBANK_...: the demo hides those from its servers
 
 func TestMain(m *testing.M) {
@@ -52,7 +52,7 @@ func TestExitCodes(t *testing.T) {
 	for _, c := range []struct {
 		line           string
 		code           int
-		stdout, stderr string // must be contained; "-" stands for nothing at all
+		stdout, stderr string // a substring of the output; "-" means no output
 	}{
 		{"version", 0, "raftbank ", "-"},
 		{"--version", 0, "raftbank ", "-"},
@@ -73,7 +73,7 @@ func TestExitCodes(t *testing.T) {
 		{"transfer -1 2 4", 3, "no_account", "raftbank: account -1 does not exist: this bank holds 1-20\n"},
 		{"balance 21", 3, "-", "raftbank: account 21 does not exist: this bank holds 1-20\n"},
 		{"transfer 1 2 -4 -o json", 3, `"error":{"code":"refused","message":"amount must be positive: -4"`, "-"},
-		// surely not applied
+		// definitely not applied
 		{"transfer 1 2 3", 4, "unavailable", "127.0.0.1:1"},
 		{"transfer 1 2 3 -o json", 4, `"outcome":"unavailable"`, "-"},
 		{"balance 1", 4, "", "127.0.0.1:1"},

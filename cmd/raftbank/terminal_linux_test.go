@@ -11,7 +11,8 @@ import (
 	"raftbank/lab/fixtures/process"
 )
 
-// TestDemoEndsWithItsTerminal: its directory stayed, with 73 MB. The terminal is closed while the servers start, and at the prompt.
+// TestDemoEndsWithItsTerminal closes the terminal while the servers start, and at the prompt. In
+// both cases the demo must exit and remove its temporary directory.
 func TestDemoEndsWithItsTerminal(t *testing.T) {
 	if testing.Short() {
 		t.Skip("starts real servers")
@@ -39,7 +40,7 @@ func TestDemoEndsWithItsTerminal(t *testing.T) {
 			said.WriteByte(b)
 		}
 		_ = user.Close()
-		_ = cmd.Wait() // how it ended is told to nobody
+		_ = cmd.Wait() // the exit status does not matter
 		if !late.Stop() {
 			t.Errorf("closed at %q, the demo ran on", until)
 		}

@@ -130,7 +130,7 @@ func newAccountCmd(a *App) *cobra.Command {
 	list.Flags().StringVar((*string)(&q.Sort), "sort", "", "rank the accounts in `ORDER`: balance for the most overdrawn first, or -balance for the largest first")
 	list.Flags().StringVar(&q.After, "after", "", "start after the account `NAME`, or at the cursor printed with the previous page")
 	list.Flags().IntVar(&q.Limit, "limit", 100, "list at most `N` accounts (default: 100 in table format or with --sort, otherwise all)")
-	list.Flag("limit").DefValue = "0" // the text says it
+	list.Flag("limit").DefValue = "0" // hides the default, which the usage text explains
 	list.Example = "  raftbank account list --owner user-42\n  raftbank account list --currency EUR --state frozen\n" +
 		"  raftbank account list --metadata crm=8841\n  raftbank account list --words mia.berg@example.com\n" +
 		"  raftbank account list --currency EUR --sort -balance --limit 10\n  raftbank account list --currency EUR --sort balance --overdrawn"
@@ -180,7 +180,7 @@ func find(ctx context.Context, c backend, text string) (client.Account, error) {
 // accountReader is bank.Accounts.Get or GetOrSettled.
 type accountReader func(bank.Accounts, context.Context, client.Account) (bank.Account, error)
 
-// accountDo does something to an account, and shows it as it is then.
+// accountDo runs do, then reads and prints the account that do returned.
 func (a *App) accountDo(ctx context.Context, word string, read accountReader, do func(backend) (client.Account, error)) error {
 	now, err := ask(ctx, a, func(c backend) (bank.Account, error) {
 		account, err := do(c)
@@ -232,7 +232,7 @@ func (a *App) accountDo(ctx context.Context, word string, read accountReader, do
 
 const accountColumns = "name account currency state #balance #available #held #credit_line #max_balance"
 
-// listAccounts prints accounts. given are the flags for the command that goes on.
+// listAccounts prints accounts. given has the flags to repeat in the command for the next page.
 func (a *App) listAccounts(ctx context.Context, q client.AccountQuery, given string) error {
 	if q.Limit <= 0 {
 		return exit.Usagef("--limit must be positive: %d", q.Limit)

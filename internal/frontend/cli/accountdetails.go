@@ -47,7 +47,7 @@ func newAccountChangesCmd(a *App) *cobra.Command {
 		})
 	cmd.Flags().StringVar(&q.After, "after", "", "list only the versions before `VERSION`")
 	cmd.Flags().IntVar(&q.Limit, "limit", 100, "list at most `N` changes (default: 100 in table format, otherwise all)")
-	cmd.Flag("limit").DefValue = "0" // the text says it
+	cmd.Flag("limit").DefValue = "0" // hides the default, which the usage text explains
 	cmd.Example = "  raftbank account changes user-42:eur"
 	return cmd
 }

@@ -25,10 +25,10 @@ import (
 	"raftbank/internal/text/safetext"
 )
 
-// importedAtOnce is how many lines of a book are carried out together.
+// importedAtOnce is how many lines of a file are imported together.
 const importedAtOnce = 10_000
 
-// bookLine is an account of a book that is taken over.
+// bookLine is one line of a book, which is a file of accounts to import.
 type bookLine struct {
 	bank.ImportLine
 	stated *big.Int // the balance in the file
@@ -103,7 +103,7 @@ func (a *App) printBookPreview(w io.Writer, v *report.Import) {
 	a.printTotals(w, v.Totals, "account")
 }
 
-// importAll carries out a checked book.
+// importAll imports a book that checkBook has accepted.
 func (a *App) importAll(ctx context.Context, k *importCheck, v *report.Import) error {
 	return k.inBatches(ctx, func(lines []bank.ImportLine) error {
 		err := k.imported.Add(ctx, lines)
@@ -117,7 +117,7 @@ func (a *App) importAll(ctx context.Context, k *importCheck, v *report.Import) e
 	})
 }
 
-// importAccounts takes over a book. Nothing is sent unless all of it can be read.
+// importAccounts imports a file of accounts. It checks the whole file before it sends anything.
 func (a *App) importAccounts(ctx context.Context, t tableArgs) error {
 	var v report.Import
 	var book *payfile.Accounts
@@ -162,7 +162,7 @@ func (a *App) importAccounts(ctx context.Context, t tableArgs) error {
 	})
 }
 
-// importError words an error of bank.Import.
+// importError turns an error of bank.Import into a message for the user.
 func (a *App) importError(err error) error {
 	e, ok := errors.AsType[*bank.ImportError](err)
 	if !ok {
@@ -257,7 +257,7 @@ func (a *App) bookLine(x payfile.Account) (l bookLine, err error) {
 	if l.Owes {
 		l.stated.Neg(l.stated)
 	}
-	if l.Account != 0 && !l.Account.OfBank() { // it has opened with a balance
+	if l.Account != 0 && !l.Account.OfBank() { // a founding account already has its opening balance
 		missing := new(big.Int).Sub(l.stated, new(big.Int).SetUint64(a.Topology.OpeningBalance))
 		l.Owes = missing.Sign() < 0
 		l.Amount, err = client.ParseAmount(missing.Abs(missing).String())

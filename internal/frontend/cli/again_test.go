@@ -5,14 +5,15 @@ import (
 	"testing"
 )
 
-// TestAmountsAgain runs files with euros a second time: amounts are told as in the first run.
+// TestRerunShowsAmountsInTheirCurrency runs a file in euros twice. The second run must format its
+// amounts like the first.
 func TestAmountsAgain(t *testing.T) {
 	c := newBank(t)
 	file := func(name, text string) string { return newFile(t, name, text) }
 	pay := file("pay.csv", "ann:eur,bob:eur,1.50\nann:eur,bob:eur,1000\n")
 	for _, x := range []struct {
 		line string
-		want string // words that follow each other
+		want string // a substring of the output, with white space collapsed
 	}{
 		{"account open ann:eur --currency EUR", ""},
 		{"account open bob:eur --currency EUR", ""},

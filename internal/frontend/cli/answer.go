@@ -28,8 +28,11 @@ func errOutput(err error) error {
 	return exit.Errorf(client.CodeInternal, "cannot write the output: %v", err)
 }
 
-// answer prints what a command has found, and returns how the command ends: by err, by an interruption, or well. v is a pointer.
-// field is where v tells a failure to programs. text prints v for people, and as plain rows; nil: there is nothing to show.
+// answer prints a command's result and returns its error, which reflects err, an interruption or a
+// failed write.
+//
+// The JSON formats print v, which must be a pointer; field points to its error field. The other
+// formats call text, unless it is nil.
 func (a *App) answer(v any, field **client.Error, err error, text func(w io.Writer)) error {
 	end := a.ending(field, err)
 	switch {
@@ -65,7 +68,7 @@ func (a *App) ending(field **client.Error, err error) *exit.Error {
 	return end
 }
 
-// checkedWriter remembers the first failure: half a statement must not look like a whole one.
+// checkedWriter remembers the first write error, so that a command with truncated output fails.
 type checkedWriter struct {
 	to  io.Writer
 	err error
@@ -77,7 +80,7 @@ func (w *checkedWriter) Write(b []byte) (int, error) {
 	return n, err
 }
 
-// ask puts a question to the bank: with the shell's client, or with one of its own.
+// ask runs call with a client from open, and reports the cause if the call has to wait.
 func ask[T any](ctx context.Context, a *App, call func(backend) (T, error)) (T, error) {
 	var none T
 	c, done, err := a.open(clienthook.Hook{})
@@ -89,13 +92,15 @@ func ask[T any](ctx context.Context, a *App, call func(backend) (T, error)) (T, 
 	return call(c)
 }
 
-// Bounds of what is said while a command waits.
+// A command that has waited for waitQuietly queries the servers' status to explain the delay.
+// waitLook is the timeout of that query.
 const (
 	waitQuietly = 700 * time.Millisecond
 	waitLook    = 500 * time.Millisecond
 )
 
-// tellWaiting says whom a command waits for, if its answer does not come soon. The function that it returns ends that.
+// tellWaiting prints which clusters a command is waiting for, unless end is called within
+// waitQuietly.
 func (a *App) tellWaiting(ctx context.Context, c backend) (end func()) {
 	if a.Quiet || a.Format.IsJSON() {
 		return func() {}
@@ -123,7 +128,7 @@ func (a *App) tellWaiting(ctx context.Context, c backend) (end func()) {
 	}
 }
 
-// missing says of every cluster that cannot serve why.
+// awaitedClusters describes what each unavailable cluster is waiting for, such as "a leader of C1".
 func missing(s client.Status) (texts []string) {
 	if text := awaitedFounders(s); text != "" {
 		return []string{text}
@@ -161,8 +166,8 @@ func serversText(ns []int) string {
 	return "servers " + human.Numbers(ns)
 }
 
-// open returns the client to use and what to call when done with it. The shell's client stays open. One that is
-// to crash is opened anew.
+// open returns a client and a function that releases it. In a shell, it returns the shared client,
+// which stays open. A hook with a crash point always gets a new client.
 func (a *App) open(h clienthook.Hook) (backend, func(), error) {
 	if a.Client != nil && h.CrashPoint == 0 {
 		return a.Client, func() {}, nil

@@ -31,22 +31,22 @@ type App struct {
 	Format     output.Format // how data is printed
 	Quiet      bool          // no notes and no progress on Err
 	NoColor    bool
-	ConfigPath string          // file of the configuration; "" means the default bank
-	TokenFile  string          // file with the token for the bank; "": see token
+	ConfigPath string          // the configuration file; "" means the default bank
+	TokenFile  string          // --token-file; if "", RAFTBANK_TOKEN is used
 	Topology   *shard.Topology // the configuration; loaded before a command runs
-	Storage    config.Storage  // likewise; zero: the defaults
+	Storage    config.Storage  // loaded with Topology; zero means the defaults
 
 	Client   backend      // the shell's client; nil: each command opens its own and closes it
 	Recorder *Recorder    // counts transfers of a session; nil in one-shot commands
 	Faults   demoControls // nil outside the demo
-	Files    string       // directory of the demo's own files of transfers; "" outside
-	InShell  bool         // advice speaks the shell's language: "Resolve ID", not "raftbank resolve ID"
+	Files    string       // directory of the demo's payment files; "" outside the demo
+	InShell  bool         // hints use shell syntax: "Resolve ID", not "raftbank resolve ID"
 
 	ids         *shownIDs
 	known       *bankDecimals   // of the running command; nil: the bank is not asked for decimal places
-	screen      io.Writer       // what Out was at first: the terminal, if there is one
-	streams     []*steadyWriter // Out and Err once nobody who reads them can stop this process; nil: they are plain
-	interrupted func() bool     // whether the user has ended the command
+	screen      io.Writer       // the original Out, which may be a terminal
+	streams     []*steadyWriter // the non-blocking Out and Err; nil before steadyStreams
+	interrupted func() bool     // reports whether the user has interrupted the command
 	hangups     *hangups        // nil: this App does not handle SIGHUP
 	warnExpiry  *sync.Once      // of the token; nil: no warning
 
@@ -110,7 +110,7 @@ func connect(h clienthook.Hook, o client.Options) (backend, error) {
 }
 
 // NewApp returns an App on the given streams with the process's environment. Its Format is plain
-// until a flag or a terminal says otherwise.
+// until main chooses one from the flags and the terminal.
 func NewApp(in io.Reader, out, err io.Writer) *App {
 	a := &App{
 		In: in, Out: out, Err: err, Getenv: os.Getenv, Format: output.Plain, ids: &shownIDs{}, screen: out,
@@ -123,27 +123,28 @@ func NewApp(in io.Reader, out, err io.Writer) *App {
 	return a
 }
 
-// notef writes a line for people on Err, unless --quiet.
+// notef writes a message to Err, unless --quiet is set.
 func (a *App) notef(format string, args ...any) {
 	if !a.Quiet {
 		a.tellf(format, args...)
 	}
 }
 
-// tellf writes a line for people on Err, also with --quiet: a payment that is not made, for example.
+// tellf writes a message to Err, even with --quiet. Use it for what the user must not miss, such as
+// a payment that was not made.
 func (a *App) tellf(format string, args ...any) {
 	_, _ = fmt.Fprintln(a.Err, a.localCommands(fmt.Sprintf(format, args...)))
 }
 
-// progress shows in one line of a terminal how far a command is; "" takes the line away. Elsewhere, and among data on the same
-// screen, nothing is shown.
+// progress overwrites the terminal's progress line with text; "" clears the line. It prints nothing
+// with --quiet, if Err is not a terminal, or if JSON is being printed on the terminal.
 func (a *App) progress(text string) {
 	if !a.Quiet && isTerminal(a.Err) && !(a.Format.IsJSON() && isTerminal(a.Out)) {
 		_, _ = fmt.Fprint(a.Err, "\r\x1b[K"+text)
 	}
 }
 
-// endLine leaves the line on which a terminal shows ^C.
+// endLine starts a new line after the ^C that a terminal echoes.
 func (a *App) endLine() {
 	if isTerminal(a.Err) {
 		_, _ = fmt.Fprintln(a.Err)

@@ -103,7 +103,7 @@ func (a *App) runBackup(ctx context.Context, store backup.Store, o client.Backup
 	})
 }
 
-// sizeText is a number of bytes for people.
+// sizeText formats a size in bytes, kB or MB.
 func sizeText(n int64) string {
 	switch {
 	case n < 10_000:
@@ -135,7 +135,7 @@ func pointsError(store backup.Store, err error) error {
 	return exit.Errorf(client.CodeInternal, "%v", err)
 }
 
-// earlier says what may help if a backup is not good.
+// earlierBackupHint returns the advice for a backup that cannot be used.
 func earlier(dir string) string {
 	return fmt.Sprintf("try an earlier backup with --point; to list the backups, run: raftbank backup list %s", safetext.ShellWord(dir))
 }
@@ -159,7 +159,7 @@ func (a *App) listBackups(ctx context.Context, store backup.Store) error {
 	})
 }
 
-// working shows how far a restore is.
+// restoreProgress returns a callback that shows the percentage done, at most once a second.
 func (a *App) working(doing string) restore.Progress {
 	var mu sync.Mutex
 	var last time.Time // guarded by mu

@@ -54,7 +54,8 @@ func runServers(t *testing.T, topology *shard.Topology, dir string, only ...shar
 	}
 }
 
-// TestBackup takes backups of a small bank, restores the first one, and makes yet another bank of what that one leaves.
+// TestBackup takes backups of a small bank and restores the first one. It then creates a third bank
+// from the restored bank's data directories.
 func TestBackup(t *testing.T) {
 	if testing.Short() {
 		t.Skip("waits for timers")

@@ -17,7 +17,7 @@ import (
 	"raftbank/lab/fixtures/sessiontest"
 )
 
-// staysOpen is a client that the commands of a test share.
+// staysOpen ignores Close, so that the commands of a test can share one client.
 type staysOpen struct{ backend }
 
 func (staysOpen) Close() error { return nil }
@@ -48,7 +48,7 @@ func runLine(t *testing.T, c backend, line string) (code int, text string) {
 	return code, out + errs
 }
 
-// newFile makes a file with a text, and returns its path.
+// newFile writes text to a temporary file and returns its path.
 func newFile(t *testing.T, name, text string) string {
 	t.Helper()
 	name = filepath.Join(t.TempDir(), name)
@@ -58,7 +58,7 @@ func newFile(t *testing.T, name, text string) string {
 	return name
 }
 
-// TestBank has a small shop's day on the command line: each command, and what it must show. FILE is a new file.
+// TestBank runs a shop's everyday commands on one bank, and checks each exit code and output.
 func TestBank(t *testing.T) {
 	c := newBank(t)
 	dir := t.TempDir()
@@ -74,7 +74,7 @@ func TestBank(t *testing.T) {
 	for _, x := range []struct {
 		line string
 		code int
-		want string // words that follow each other
+		want string // a substring of the output, with white space collapsed
 	}{
 		{"account open user-42:eur --currency EUR", 0, "user-42:eur 885000000000001 EUR open 0.00"},
 		{"account open user-42:eur --currency USD", 3, "already exists with currency \"EUR\", not \"USD\""},
@@ -165,7 +165,7 @@ func TestBank(t *testing.T) {
 	if code, text := run("account import " + own); code != 3 || !strings.Contains(text, "that did not come from an import") {
 		t.Errorf("a bank took over its own book: exit %d\n%s", code, text)
 	}
-	second := staysOpen{newBank(t)} // takes over the whole book, and then has the same one
+	second := staysOpen{newBank(t)} // imports all accounts, and must then export the same file
 	for range 2 {
 		if code, out, errs := runFake(second, "", nil, "account", "import", filepath.Join(dir, "closing.csv")); code != 0 {
 			t.Fatalf("exit %d: %s%s", code, out, errs)
@@ -180,7 +180,8 @@ func TestBank(t *testing.T) {
 	}
 }
 
-// TestAccountsOfAnOwner: page by page an owner finds his accounts, and never the name of another's, not even as the place to go on from.
+// TestOwnerListsOnlyOwnAccounts pages through an owner's accounts. Neither a page nor its cursor
+// may reveal the name of another owner's account.
 func TestAccountsOfAnOwner(t *testing.T) {
 	c := newBank(t)
 	for _, name := range []string{"ann", "ann:eur", "ann:usd", "ann-b:eur", "ann.c", "anna:eur", "bob:eur"} {
@@ -212,14 +213,14 @@ func TestAccountsOfAnOwner(t *testing.T) {
 	}
 }
 
-// TestMistakes makes the mistakes of a new user, and looks at what a stranger has written.
+// TestCommonMistakesAreExplained also checks that control characters in untrusted text are escaped.
 func TestMistakes(t *testing.T) {
 	c := newBank(t)
 	file := func(name, text string) string { return newFile(t, name, text) }
 	for _, x := range []struct {
 		line string
 		code int
-		want string // words that follow each other
+		want string // a substring of the output, with white space collapsed
 	}{
 		{"account open ann:eur --currency EUR", 0, "ann:eur"},
 		{"account open bob:eur --currency EUR", 0, "bob:eur"},
@@ -271,7 +272,7 @@ func TestMistakes(t *testing.T) {
 			t.Errorf("%s: exit %d, want %d with %q:\n%s", x.line, code, x.code, x.want, text)
 		}
 	}
-	// The number of an account means what its name means.
+	// An account's number can be used in place of its name.
 	numbers, err := c.FindAll(t.Context(), "ann:eur", "bob:eur")
 	if err != nil {
 		t.Fatal(err)
@@ -283,7 +284,8 @@ func TestMistakes(t *testing.T) {
 	}
 }
 
-// TestTextIsNoRow: the text beside a payment has a row of the history, of which a table of payments shows nothing.
+// TestDatastoreOmitsTextOnlyRows checks that the history row which stores a payment's reference is
+// not printed as another payment.
 func TestTextIsNoRow(t *testing.T) {
 	c := newBank(t)
 	_, text := runLine(t, c, "transfer 1 2 99999 --reference rent")
@@ -292,7 +294,8 @@ func TestTextIsNoRow(t *testing.T) {
 	}
 }
 
-// TestBookToStdout: what is there can be imported, so that the totals stand elsewhere.
+// TestAccountsOnStdoutMoveTotalsToStderr checks that stdout has only the accounts, so that it can
+// be imported.
 func TestBookToStdout(t *testing.T) {
 	code, out, errs := runFake(staysOpen{newBank(t)}, "", nil, "audit", "--accounts", "-", "-o", "csv")
 	if code != exit.OK || !strings.HasPrefix(out, "name,currency,") || strings.Contains(out, "cluster,") || !strings.Contains(errs, "cluster,currency,") {
@@ -306,7 +309,8 @@ func (brokenBook) Closing(_ context.Context, _ uint32, each func([]client.Accoun
 	return cmp.Or(each([]client.AccountInfo{{Account: "1"}}), error(&client.Error{Code: client.CodeUnavailable, Message: "it broke off"}))
 }
 
-// TestHalfBook: half a book would be imported like a small one.
+// TestFailedAccountExportLeavesNoFile guards against a partial file, which could be imported as if
+// it were complete.
 func TestHalfBook(t *testing.T) {
 	dir := t.TempDir()
 	code, _, errs := runFake(brokenBook{staysOpen{newBank(t)}}, "", nil, "audit", "--accounts", filepath.Join(dir, "book.csv"))
@@ -322,7 +326,8 @@ func (noRelease) ReleaseHoldFrom(context.Context, client.ID, client.Account) (cl
 	return client.HoldInfo{}, &client.Error{Code: client.CodeUnavailable, Message: "something is captured from it"}
 }
 
-// TestCaptureWithoutRelease: exit 4 said that nothing was paid, and who tried again paid twice.
+// TestFailedReleaseAfterCaptureReportsThePayment checks that the exit code is not "unavailable".
+// That code means that nothing was paid, so the user would retry and pay twice.
 func TestCaptureWithoutRelease(t *testing.T) {
 	c := noRelease{staysOpen{newBank(t)}}
 	if code, out, errs := runFake(c, "", nil, strings.Fields("hold 1 2 8 --until 2099-01-01 --id booking")...); code != exit.OK {
@@ -334,7 +339,8 @@ func TestCaptureWithoutRelease(t *testing.T) {
 	}
 }
 
-// TestOtherFormOfAnID: an id is shown in its 26-character form. Whoever repeats a payment with that one gets its outcome, not a conflict.
+// TestRetryByKeyMatchesTheTextID retries a payment under the 26-character key of its text id. The
+// retry must return the original outcome, not an id conflict.
 func TestOtherFormOfAnID(t *testing.T) {
 	c := newBank(t)
 	for word, to := range map[string]string{"pay-1": "4", "pay-2": "1004"} {
@@ -356,7 +362,8 @@ func TestOtherFormOfAnID(t *testing.T) {
 	}
 }
 
-// TestLineTakenOut: the lines behind it have moved, and none of them is paid once more.
+// TestRemovingALinePaysNothingTwice reruns a file without its first line, which moves a paid line
+// to another position.
 func TestLineTakenOut(t *testing.T) {
 	c, path := newBank(t), filepath.Join(t.TempDir(), "pay.csv")
 	for i, text := range []string{"5,9999,4\n1,9,3\n", "1,9,3\n", "1,9,3\n"} {
@@ -377,7 +384,8 @@ func TestLineTakenOut(t *testing.T) {
 	}
 }
 
-// TestRefusedLineTakenOut: the line behind it then stands where the refused one stood. It must not be told as refused, for it may be paid.
+// TestRemovingARefusedLineIsDetected moves a paid line to the position of a refused one. The paid
+// line must not be reported as refused.
 func TestRefusedLineTakenOut(t *testing.T) {
 	c, dir := newBank(t), t.TempDir()
 	path := filepath.Join(dir, "pay.csv")
@@ -392,7 +400,7 @@ func TestRefusedLineTakenOut(t *testing.T) {
 	}
 }
 
-// TestDigitsOfISO: everybody who is told amounts in the smallest unit means the one of ISO 4217.
+// TestDecimalPlacesFollowISO4217 matters because other systems read minor units by that standard.
 func TestDigitsOfISO(t *testing.T) {
 	for code, want := range map[client.Currency]int{"COP": 2, "IDR": 2, "IQD": 3, "JPY": 0, "KWD": 3, "EUR": 2, "XXL": 0, "XCG": 2, "DEM": 2} {
 		if got := digitsOf(&shard.Topology{}, code); got != want {
@@ -401,7 +409,8 @@ func TestDigitsOfISO(t *testing.T) {
 	}
 }
 
-// TestMendedTwice: a refused line that is mended in the old file and in that of --rejected is paid once.
+// TestLineFixedInBothFilesIsPaidOnce corrects a refused line in the original file and in the
+// --rejected file, and runs both.
 func TestMendedTwice(t *testing.T) {
 	c, dir := newBank(t), t.TempDir()
 	pay, rest := filepath.Join(dir, "pay.csv"), filepath.Join(dir, "rest.csv")

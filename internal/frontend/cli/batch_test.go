@@ -9,7 +9,8 @@ import (
 	"raftbank/internal/frontend/cli/exit"
 )
 
-// A file that is run twice without a --batch pays once. The second run says so, and how to go on: its commands do what they say.
+// A file that is run twice without --batch pays once. The second run explains this, and the
+// commands that it suggests work.
 func TestFileNamesItsBatch(t *testing.T) {
 	b := newFakeBank("")
 	dir := t.TempDir()
@@ -32,19 +33,21 @@ func TestFileNamesItsBatch(t *testing.T) {
 	errs = run(june, exit.OK, "new batch payroll.csv@", 12, strings.Fields(again)...)
 	run(june, exit.OK, "0 new, 2 already done", 12, path, "--batch", strings.Fields(errs)[2])
 
-	// One line more: the same month's, or the next month's payroll with somebody new.
+	// An added line is ambiguous: it may complete this month's payroll, or the file may be next
+	// month's.
 	run(june+"3,9,1\n", exit.Usage, "2 committed, 1 left; nothing was sent now.\nTo send the remaining lines, run: ", 12, path)
 	run(june+"3,9,1\n", exit.OK, "1 new, 2 already done", 13, path, "--batch", "payroll.csv")
 	run("1,9,4\n2,9,3\n", exit.Usage, path+":1: was 1 -> 9: 3, committed on ", 13, path, "--batch", "payroll.csv")
 
 	link := filepath.Join(dir, "latest.csv")
-	if err := os.Symlink(path, link); err == nil { // not every system lets everybody
+	if err := os.Symlink(path, link); err == nil { // some systems restrict symbolic links
 		run(june, exit.Usage, "payroll.csv was run before", 13, link)
 	}
 	run(june, exit.Usage, "standard input has no file name", 13, "-")
 }
 
-// With --unchanged a file is sent though a cluster does not say what it knows, and under its old ids: nothing is paid twice.
+// With --unchanged, a file is sent even if its earlier runs cannot be looked up. It keeps its ids,
+// so nothing is paid twice.
 func TestFileUnchanged(t *testing.T) {
 	b := newFakeBank("deaf")
 	path := filepath.Join(t.TempDir(), "may.csv")

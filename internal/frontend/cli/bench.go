@@ -24,7 +24,7 @@ import (
 	"raftbank/internal/text/human"
 )
 
-// benchDeadline is the deadline of a transfer, if none is asked for.
+// benchDeadline is the default of --deadline.
 const benchDeadline = 10 * time.Second
 
 // benchLongest is the duration of a run for which only a number of transfers is given.
@@ -36,17 +36,17 @@ type benchArgs struct {
 	Deadline time.Duration
 	Spawn    bool
 	Bank     benchBankArgs
-	Profile  string // directory for CPU profiles; "" none
+	Profile  string // directory for CPU profiles; "" disables them
 	HTTP     bool   // through a client server in this process
 	Restart  bool   // kill and restart the servers after the load
-	Drawn    bool   // the seed was drawn: it is told before the load
+	Drawn    bool   // the seed is random, so it is printed before the run
 }
 
-// benchBankArgs say what bank --spawn makes.
+// benchBankArgs describe the bank that --spawn starts.
 type benchBankArgs struct {
 	Shards, Replicas int
 	Accounts         uint64
-	DataDir          string // kept; "" is a temporary one, removed at the end
+	DataDir          string // kept after the run; "" means a temporary directory
 	ServerProcs      int    // GOMAXPROCS of a server; 0: chosen by the number of cores
 }
 
@@ -100,7 +100,7 @@ func newBenchCmd(a *App) *cobra.Command {
 		"  raftbank bench --spawn --shards 1 --batch 8190 --in-flight 4\n" +
 		"  raftbank bench --spawn --cross 100 --clients 16 -o json >cross.json\n" +
 		"  raftbank bench --spawn --clients 64 --rate 5000"
-	cmd.Annotations = map[string]string{needsNoConfig: ""} // with --spawn it brings its own
+	cmd.Annotations = map[string]string{needsNoConfig: ""} // runBench loads it, except with --spawn
 	f := cmd.Flags()
 	loadFlags(f, &p)
 	f.BoolVar(&p.Spawn, "spawn", false, "start a temporary bank and measure it instead of the running one")
@@ -178,8 +178,8 @@ func (a *App) benchOnce(ctx context.Context, p benchArgs) (result *report.Bench,
 	if err := p.Load.Validate(topology); err != nil {
 		return nil, exit.Usagef("%v", err)
 	}
-	p.Load.Drain = p.Deadline
-	if p.Deadline <= 0 { // what was due last has its whole time too
+	p.Load.Drain = p.Deadline // the last requests get their full deadline too
+	if p.Deadline <= 0 {
 		return nil, exit.Usagef("invalid --deadline %s: must be positive", p.Deadline)
 	}
 	if p.Drawn {
@@ -212,8 +212,8 @@ func (a *App) benchOnce(ctx context.Context, p benchArgs) (result *report.Bench,
 	return result, nil
 }
 
-// measure puts the load on a bank that runs, and checks the bank afterwards; what makes the result a failure
-// is its Error. own is nil if its servers are not this process's.
+// measure runs the load against a running bank, and then checks the bank. A failed check is
+// reported in the result's Error. own is nil unless this process spawned the bank.
 func (a *App) measure(ctx context.Context, p benchArgs, t *shard.Topology, own *sandbox.Bank) (*report.Bench, error) {
 	token := ""
 	if own == nil {
@@ -285,11 +285,11 @@ func startProfile(name string) (stop func(), err error) {
 	}
 	return func() {
 		pprof.StopCPUProfile()
-		_ = f.Close() // what is lost is a part of the profile
+		_ = f.Close() // a failure loses only part of the profile
 	}, nil
 }
 
-// benchProgress shows how far a load is.
+// benchProgress shows the progress of a run.
 func (a *App) benchProgress(p loadtest.Progress) {
 	done := p.Elapsed.Seconds() / p.Whole.Seconds()
 	if p.Transfers > 0 {

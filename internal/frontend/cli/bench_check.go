@@ -13,8 +13,9 @@ import (
 // benchCheckWait bounds the check after a run: replicas may still have a backlog.
 const benchCheckWait = 60 * time.Second
 
-// benchCheck checks the bank after a load, puts the verdict into the result, and says there what makes it a
-// failure. died tells a server of a spawned bank that has ended; nobody waits for its answer.
+// benchCheck checks the bank after a run, and stores the verdict and any failure in result. It
+// repeats an inconclusive check for up to benchCheckWait. died returns an error if a spawned server
+// has exited, in which case the check is not repeated.
 func (a *App) benchCheck(ctx context.Context, ask func(context.Context) (client.Check, error), result *report.Bench, died func() error) {
 	if ctx.Err() != nil {
 		result.CheckNote = noteInterrupted
@@ -35,7 +36,7 @@ func (a *App) benchCheck(ctx context.Context, ask func(context.Context) (client.
 		switch {
 		case err == nil:
 			loadtest.Checked(result, check)
-		case !looked: // what an earlier look found stays
+		case !looked: // a later error must not overwrite an earlier attempt's findings
 			loadtest.Checked(result, client.Check{Note: "not checked: " + err.Error()})
 		}
 		if ctx.Err() != nil && !proven(result) {
@@ -49,19 +50,19 @@ func (a *App) benchCheck(ctx context.Context, ask func(context.Context) (client.
 	}
 }
 
-// noteInterrupted stands in the place of a verdict.
+// noteInterrupted is the CheckNote of a run that was interrupted before its check ended.
 const noteInterrupted = "interrupted: not checked"
 
-// proven reports whether a check proved a violation.
+// foundViolation reports whether the check found a wrong total or replicas that differ.
 func proven(r *report.Bench) bool {
 	bad := func(ok *bool) bool { return ok != nil && !*ok }
 	return bad(r.ConservationOK) || bad(r.HashesOK)
 }
 
-// settled reports whether asking again would tell no more.
+// checkIsConclusive reports whether there is no need to repeat the check.
 func settled(r *report.Bench) bool {
 	if proven(r) {
-		return true // a proof stays one
+		return true // a later check cannot undo a violation
 	}
 	if !r.Config.Spawned {
 		return r.ConservationOK != nil
@@ -69,7 +70,8 @@ func settled(r *report.Bench) bool {
 	return incomplete(r) == ""
 }
 
-// incomplete says what the check of a spawned bank did not reach, though nobody else uses the bank; "": nothing.
+// incomplete returns what the check could not verify, or "". A spawned bank has no other users, so
+// its check is expected to be complete.
 func incomplete(r *report.Bench) string {
 	switch {
 	case r.ConservationOK == nil || r.CheckNote != "":
@@ -80,8 +82,8 @@ func incomplete(r *report.Bench) string {
 	return ""
 }
 
-// verdictOf is what makes a result a failure: a violation, a server that died, a spawned bank that could not be
-// checked to the end. nil: nothing does.
+// verdictOf returns why a run failed, or nil. A run fails on a violation, a server that exited, an
+// interruption, or an incomplete check of a spawned bank.
 func verdictOf(r *report.Bench, died error) *client.Error {
 	switch {
 	case proven(r):

@@ -12,7 +12,7 @@ import (
 	"raftbank/internal/text/human"
 )
 
-// benchTables prints a result for people, or one row per figure for programs.
+// benchTables prints a result in any format other than JSON.
 func (a *App) benchTables(w io.Writer, r *report.Bench) {
 	var rows [][]string
 	for _, k := range r.Kinds {
@@ -57,7 +57,8 @@ func stretchRows(stretches []report.BenchStretch) (rows [][]string) {
 	return rows
 }
 
-// benchFigures lists what a result has beside throughput and latency.
+// benchFigures returns a row of name, value and unit for each metric other than throughput and
+// latency.
 func benchFigures(r *report.Bench) [][]string {
 	var rows [][]string
 	number := func(name string, v *float64, format, unit string) {
@@ -107,7 +108,7 @@ func benchFigures(r *report.Bench) [][]string {
 	return rows
 }
 
-// loadText says a configuration in words.
+// loadText describes a load, such as "4 clients, batches of 100, 1 in flight each".
 func loadText(c *report.BenchConfig) string {
 	text := fmt.Sprintf("%s, batches of %d, %d in flight each", human.Plural(c.Clients, "client"), c.Batch, c.InFlight)
 	if loadtest.Workload(c.Workload).Named() {

@@ -18,7 +18,7 @@ import (
 	"raftbank/internal/text/human"
 )
 
-// spawnBank starts a bank of its own for a load. end stops it.
+// spawnBank starts a bank for one run. The caller must call end, even after an error.
 func (a *App) spawnBank(ctx context.Context, p benchArgs, t *shard.Topology) (b *sandbox.Bank, end func(), err error) {
 	b, end, err = sandbox.New(p.Bank.DataDir, t)
 	if err != nil {
@@ -51,7 +51,8 @@ func serverProcs(b benchBankArgs) int {
 	return cmp.Or(b.ServerProcs, supervisor.ServerProcs(b.Shards*b.Replicas))
 }
 
-// benchTopology returns a bank on free ports of this machine, with accounts dealt evenly.
+// benchTopology returns a bank on free local ports, with the accounts divided evenly among its
+// shards.
 func benchTopology(b benchBankArgs) (*shard.Topology, error) {
 	if b.ServerProcs < 0 {
 		return nil, exit.Usagef("invalid --server-procs %d: must be positive, or 0 for the default", b.ServerProcs)

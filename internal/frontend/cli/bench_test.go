@@ -132,7 +132,8 @@ func TestBenchVerdict(t *testing.T) {
 	}
 }
 
-// TestBenchCheckAsksAgain has a bank that needs two looks, and one of whose servers died.
+// TestBenchRepeatsAnIncompleteCheck also checks that it gives up if a server has died or the check
+// returns an error.
 func TestBenchCheckAsksAgain(t *testing.T) {
 	ok := true
 	whole := client.Check{OK: &ok, Shards: []client.ShardCheck{{HashesOK: &ok}}}
@@ -165,8 +166,8 @@ func TestBenchCheckAsksAgain(t *testing.T) {
 	}
 }
 
-// TestBenchCheckKeepsWhatItFound has a bank whose money is all there and whose replicas cannot all be compared, until the time
-// for looking is over in the middle of a look.
+// TestBenchCheckKeepsFindingsAfterATimeout has two attempts confirm the total without comparing the
+// replicas. The third times out, which must not discard the confirmed total.
 func TestBenchCheckKeepsWhatItFound(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ok, looks := true, 0

@@ -63,22 +63,24 @@ func newAuditCmd(a *App) *cobra.Command {
 	return cmd
 }
 
-// bankTotal is what check and audit tell people: a line for each cluster, then the sum and the verdict.
+// bankTotal is the summary that check and audit print in the table format: a line for each cluster,
+// then the sum and the verdict.
 type bankTotal struct {
 	ok              *bool // nil: not comparable; note says why
 	note            string
 	total, expected string
-	rows            [][3]string // cluster, total, what else is known
-	moving          string      // what was on its way
+	rows            [][3]string // cluster, total, remark
+	moving          string      // a sentence about the money in transit
 	currency        string      // of total and expected
 }
 
-// totalText prints it. While all is well no word reads like lost money.
+// totalText prints t. It shows the expected total only after a violation, so that a healthy bank
+// does not seem to have lost money.
 func (a *App) totalText(w io.Writer, t bankTotal) {
 	word, verdict := t.note, ""
 	switch {
 	case t.ok == nil:
-		t.total = "" // a part of the money would read like a loss
+		t.total = "" // a partial sum would look like a loss
 	case *t.ok:
 		word, verdict = "none lost, none added. "+t.moving, "OK"
 	default:
@@ -95,7 +97,8 @@ func (a *App) totalText(w io.Writer, t bankTotal) {
 	a.style().Spread(w, lines[len(lines)-1], verdict)
 }
 
-// judged is the failure that a check of the whole bank found; nil: none.
+// checkFailure returns the error of a check or an audit, or nil. It prefixes the message of a
+// violation with "VIOLATION".
 func judged(e *client.Error) error {
 	if e == nil {
 		return nil
@@ -115,7 +118,7 @@ func (a *App) runCheck(ctx context.Context) error {
 	return a.answer(&v, &v.Error, judged(v.Error), func(w io.Writer) { a.checkTable(w, v) })
 }
 
-// checkTable prints one row per replica for programs, one per cluster for people.
+// checkTable prints one row per cluster in the table format, and otherwise one per replica.
 func (a *App) checkTable(w io.Writer, v client.Check) {
 	t := bankTotal{ok: v.OK, total: v.Total, expected: v.Expected, note: v.Note, moving: "No money is in transit."}
 	t.lead(a.Topology, v.Totals)
@@ -177,7 +180,7 @@ func difference(a, b string) string {
 	return x.Sub(&x, &y).String()
 }
 
-// own returns the total in one currency, as people write it.
+// own returns the total in one currency, with decimal amounts.
 func (a *App) own(totals []client.Total, currency string) client.Total {
 	for _, t := range totals {
 		if t.Currency == currency {
@@ -188,8 +191,8 @@ func (a *App) own(totals []client.Total, currency string) client.Total {
 	return client.Total{}
 }
 
-// otherTotals tells what customers hold in other currencies. It names the leading one too, unless that
-// is the currency of the founding accounts.
+// otherTotals prints what customers hold in the currencies that the table omits. It also names the
+// table's currency, leading, unless that is the currency of the founding accounts.
 func (a *App) otherTotals(w io.Writer, totals []client.Total, leading string) {
 	if leading != a.Topology.Currency.String() {
 		_, _ = fmt.Fprintf(w, "  these amounts are in %s\n", leading)
@@ -201,7 +204,7 @@ func (a *App) otherTotals(w io.Writer, totals []client.Total, leading string) {
 	}
 }
 
-// numberWord writes a small number of replicas as a word.
+// replicaCountText formats a number of replicas, such as "three replicas".
 func numberWord(n int) string {
 	if words := []string{"no replicas", "one replica", "two replicas", "three replicas", "four replicas", "five replicas"}; n < len(words) {
 		return words[n]
@@ -209,7 +212,7 @@ func numberWord(n int) string {
 	return human.Plural(n, "replica")
 }
 
-// verdict words a three-valued answer.
+// verdict returns yes or no according to ok, or "not comparable" if ok is nil.
 func verdict(ok *bool, yes, no string) string {
 	switch {
 	case ok == nil:
@@ -240,7 +243,7 @@ func (a *App) runAudit(ctx context.Context, books string) error {
 	if v.OK == nil {
 		return a.answer(&v, &v.Error, err, nil)
 	}
-	if books == "-" { // one stream has one table
+	if books == "-" { // stdout has the accounts, so the totals go to stderr
 		own := *a
 		own.Out, a = a.Err, &own
 	}

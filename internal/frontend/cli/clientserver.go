@@ -32,7 +32,7 @@ type clientArgs struct {
 	Listen      string
 	StopOnError bool
 	SkipIDCheck bool
-	Serve       bool // no shell: serve the port until told to end
+	Serve       bool // serve HTTP without a shell, until a signal arrives
 	TLS         tlsArgs
 	SignOn      signOnArgs
 	KeyFile     func() string
@@ -137,7 +137,8 @@ func (a *App) runClient(ctx context.Context, c clientArgs) error {
 		return err
 	}
 	defer stop()
-	if err := a.checkAdmitted(ctx); err != nil { // a silent server delays it, and must not delay who uses the port
+	// An unresponsive server delays this check, so the port is already being served.
+	if err := a.checkAdmitted(ctx); err != nil {
 		return err
 	}
 	if err := port.Key.checkStart(token); err != nil {
@@ -176,8 +177,8 @@ func (a *App) runClient(ctx context.Context, c clientArgs) error {
 	return nil
 }
 
-// checkAdmitted fails if a server refuses this program's token, or asks for one that it does not have: nothing would work. Servers that
-// are down may come up later.
+// checkAdmitted fails if a server rejects the token, or requires one and none was given, because
+// every request would then fail. Servers that are down are not an error: they may start later.
 func (a *App) checkAdmitted(ctx context.Context) error {
 	c, done, err := a.open(clienthook.Hook{})
 	if err != nil {
@@ -260,7 +261,7 @@ func (a *App) serveClient(o portOptions) (server *clientServer, stop func(), err
 		return nil, nil, portError(o.Port, err)
 	}
 	options, token := client.Options{SkipIDCheck: o.SkipIDCheck}, &ownToken{latest: o.Latest, key: o.Key, log: a.Err}
-	if o.Token != "" { // an open bank takes no connection with one
+	if o.Token != "" { // an open bank refuses connections with a credential
 		if token.credential, err = client.NewCredential(o.Token); err != nil {
 			server.close()
 			return nil, nil, fmt.Errorf("cannot connect to the bank: %w", err)
@@ -318,7 +319,7 @@ func (a *App) serveClient(o portOptions) (server *clientServer, stop func(), err
 	}, nil
 }
 
-// portError says why a client server cannot have its port.
+// portError explains why a client server cannot listen on its port.
 func portError(port int, err error) error {
 	switch {
 	case !errors.Is(err, syscall.EADDRINUSE):

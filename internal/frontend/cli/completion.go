@@ -10,7 +10,7 @@ import (
 	"raftbank/internal/frontend/cli/output"
 )
 
-// flagValues are the values of the flags that take one of a few.
+// flagValues lists the completions of the flags that have a fixed set of values.
 var flagValues = map[string][]string{
 	"output":     {string(output.Table), string(output.Plain), string(output.CSV), string(output.XLSX), string(output.JSON), string(output.JSONL)},
 	"type":       accountTypes,
@@ -21,7 +21,7 @@ var flagValues = map[string][]string{
 	"log-format": {"text", "json"},
 }
 
-// namesFile reports whether a flag's value is a file or a directory, by the words of its help.
+// namesFile guesses from a flag's usage text whether its value is a file or a directory.
 func namesFile(f *pflag.Flag) bool {
 	return slices.ContainsFunc([]string{"`FILE`", "`DIR`", "this file", "a file", "directory"}, func(word string) bool {
 		return f.Value.Type() == "string" && strings.Contains(f.Usage, word)

@@ -47,14 +47,14 @@ func newDatastoreCmd(a *App) *cobra.Command {
 	f.IntVar(&server, "server", 0, "query only server `N` (default: all servers)")
 	f.BoolVar(&all, "all", false, "show all rows")
 	f.IntVar(&q.Limit, "limit", 50, "show the newest `N` rows per server (default: all in plain, CSV and xlsx output, otherwise 50)")
-	cmd.Flag("limit").DefValue = "0" // the text says it
+	cmd.Flag("limit").DefValue = "0" // hides the default, which the usage text explains
 	f.Uint64Var(&q.From, "from", 0, "show only rows at or after log `INDEX`")
 	f.StringVar(&q.ID, "id", "", "show only the rows of transfer `ID`")
 	f.StringVar(&q.Account, "account", "", "show only rows that involve `ACCOUNT`")
 	return cmd
 }
 
-// runDatastore prints what servers have committed; server 0: all of them.
+// runDatastore prints the committed rows of one server, or of all servers if server is 0.
 func (a *App) runDatastore(ctx context.Context, server int, q client.DatastoreQuery) error {
 	var v client.Datastore
 	var err error

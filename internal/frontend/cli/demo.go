@@ -21,7 +21,7 @@ import (
 
 // demoArgs are the arguments of demo.
 type demoArgs struct {
-	DataDir     string // "" is a temporary one, removed at the end
+	DataDir     string // "" means a temporary directory, removed at the end
 	Acts        bool
 	Marketplace bool
 	Accounts    int

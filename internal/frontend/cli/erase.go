@@ -46,7 +46,7 @@ func (a *App) erase(ctx context.Context, words, accounts []string, statementOnly
 	if (len(words) == 0) == (len(accounts) == 0) {
 		return exit.Usagef("specify either the ids to erase or --account ACCOUNT")
 	}
-	ids := make([][2]client.ID, len(words)) // a text names a transfer, or a hold
+	ids := make([][2]client.ID, len(words)) // each word as a transfer's id and as a hold's
 	for i, word := range words {
 		for j, kind := range []string{"transfer", "hold"} {
 			var err error

@@ -11,8 +11,8 @@ import (
 	"raftbank/internal/text/safetext"
 )
 
-// report tells a failure in the App's format, unless the command did, and returns the exit code.
-// nil is success.
+// report prints err in the App's format, unless the command has already printed it, and returns the
+// exit code. A nil err is success.
 func (a *App) report(err error) int {
 	e := exit.From(err)
 	if e == nil {
@@ -25,7 +25,7 @@ func (a *App) report(err error) int {
 	failed := struct {
 		Error *client.Error `json:"error"`
 	}{e.Err}
-	if a.Format.IsJSON() && a.print(failed) == nil { // else people read why
+	if a.Format.IsJSON() && a.print(failed) == nil { // if the write fails, fall back to text on Err
 		return e.Code
 	}
 	line := e.Err.Message
@@ -57,8 +57,8 @@ func (a *App) advise(e *client.Error) {
 	}
 }
 
-// localCommands gives the commands in a text the form in which they work here: "raftbank resolve ID" is "Resolve ID" in a shell, and
-// elsewhere it needs the configuration that this command was given.
+// localCommands rewrites the commands in a text so that the user can paste them. In a shell,
+// "raftbank resolve ID" becomes "Resolve ID". Elsewhere, commands get --config if they need it.
 func (a *App) localCommands(text string) string {
 	const program = "raftbank "
 	flag := a.configFlag(text)
@@ -84,7 +84,7 @@ func (a *App) configFlag(text string) string {
 	return "--config " + safetext.ShellWord(a.ConfigPath) + " "
 }
 
-// command returns how a user types a command here.
+// command formats a suggested command, with the same adjustments as localCommands.
 func (a *App) command(format string, args ...any) string {
 	line := fmt.Sprintf(format, args...)
 	if a.InShell {
@@ -93,7 +93,8 @@ func (a *App) command(format string, args ...any) string {
 	return "raftbank " + a.configFlag(line) + line
 }
 
-// noServerAtAll says that the whole bank is down; or why it cannot be asked, if that is what the client found.
+// noServerAtAll returns the error for a bank of which no server answers. If found, the client's
+// error, is about usage or authorisation, it returns that instead.
 func (a *App) noServerAtAll(found *client.Error) *exit.Error {
 	if found != nil && (found.Code == client.CodeUsage || found.Code == client.CodeUnauthorised) {
 		return exit.Wrap(found)

@@ -43,7 +43,7 @@ func newEventsCmd(a *App) *cobra.Command {
 	cmd.Flags().StringSliceVar(&types, "types", nil, "list the events of these comma-separated `TYPES` (default: committed)")
 	cmd.Flags().BoolVar(&q.AllowUnnamed, "allow-unnamed", false, "show an account by number if its cluster is down, instead of stopping before its event")
 	cmd.Flags().IntVar(&limit, "limit", 100, "list at most `N` events (default: 100 in table format, otherwise all)")
-	cmd.Flag("limit").DefValue = "0" // the text says it
+	cmd.Flag("limit").DefValue = "0" // hides the default, which the usage text explains
 	cmd.Example = "  raftbank events --types hold_placed,hold_ended"
 	return cmd
 }

@@ -20,7 +20,8 @@ import (
 	"raftbank/internal/server/daemon"
 )
 
-// TestTablesFitTheTerminal: 8 of 11 tables were wider than 80 columns. A wider terminal gets more.
+// TestTablesFitTheTerminal checks that tables fit 80 columns, and that a wide terminal shows full
+// ids.
 func TestTablesFitTheTerminal(t *testing.T) {
 	for _, line := range []string{"transfer 1 1002 3", "transfer 1 2 99", "file-transfer testdata/files/good.txt --batch x", "balance 1", "history 3",
 		"get-transfer " + fakeID, "datastore --server 3", "status", "check conservation", "audit", "in-doubt"} {
@@ -28,7 +29,7 @@ func TestTablesFitTheTerminal(t *testing.T) {
 		_, narrow, _ := runFake(newFakeBank(""), "", nil, args...)
 		_, wide, _ := runFake(newFakeBank(""), "", map[string]string{"COLUMNS": "200"}, args...)
 		for l := range strings.SplitSeq(narrow, "\n") {
-			if n := utf8.RuneCountInString(l); n > 80 && !strings.Contains(l, "raftbank file-transfer") { // a command is not cut
+			if n := utf8.RuneCountInString(l); n > 80 && !strings.Contains(l, "raftbank file-transfer") { // commands are never wrapped
 				t.Errorf("%s: %d columns: %s", line, n, l)
 			}
 		}
@@ -38,7 +39,7 @@ func TestTablesFitTheTerminal(t *testing.T) {
 	}
 }
 
-// TestShortIDs: every command takes the end of an id that was just shown, if it names one.
+// TestCommandsAcceptUniqueIDSuffixes refers to recently shown ids by their last characters.
 func TestShortIDs(t *testing.T) {
 	s, out, notes := scriptShell("History 3\nGetTransfer …9V1W3Y\nresolve ...9v1w3y\nCancel 9V1W3Z\nGetTransfer …ABCDEF\nGetTransfer V1W3\n")
 	s.Format = output.Table
@@ -59,7 +60,7 @@ func TestShortIDs(t *testing.T) {
 	}
 }
 
-// TestServerLogForPeople: a fact is told once, in a short line; details are not.
+// TestTerminalLogPrintsEachChangeOnce also checks that other info records are dropped.
 func TestServerLogForPeople(t *testing.T) {
 	var out bytes.Buffer
 	level, err := newLogger(&out, "info", "")
@@ -71,12 +72,12 @@ func TestServerLogForPeople(t *testing.T) {
 	for range 3 {
 		l.Info("server 1 is waiting for servers 2 and 3 of C1", daemon.EventKey, daemon.EventWaitingForPeer)
 	}
-	l.Info("any words", daemon.EventKey, daemon.EventPeerDown, "peer", 2, "err", "refused") // not away: it is waited for
+	l.Info("any words", daemon.EventKey, daemon.EventPeerDown, "peer", 2, "err", "refused") // not reported before joining
 	l.Info("any words", daemon.EventKey, daemon.EventPeerUp, "peer", 2)
 	l.Info("any words", daemon.EventKey, daemon.EventJoined, "members", "1, 2, 3")
 	l.Info("bank opened", "index", 2)
 	l.Info("any words", daemon.EventKey, daemon.EventElected, "term", 1)
-	l.Info("a query waits for a slot") // a detail, whatever words it has
+	l.Info("a query waits for a slot") // dropped, because it has no event key
 	l.Info("any words", daemon.EventKey, daemon.EventPeerDown, "peer", 7, "err", "refused")
 	l.Info("any words", daemon.EventKey, daemon.EventPeerDown, "peer", 3, "err", "refused")
 	l.Info("any words", daemon.EventKey, daemon.EventPeerDown, "peer", 3, "err", "timeout")
@@ -97,7 +98,6 @@ func TestServerLogForPeople(t *testing.T) {
 	}
 }
 
-// TestStatusOfWaitingServers: they were shown as down.
 func TestStatusOfWaitingServers(t *testing.T) {
 	_, out, _ := runFake(newFakeBank("waiting"), "", nil, "status", "-o", "table")
 	for _, want := range []string{"1 waiting, 2 waiting, 3 waiting", "server 1 is waiting for servers 7 and 8 of C1"} {
@@ -110,7 +110,8 @@ func TestStatusOfWaitingServers(t *testing.T) {
 	}
 }
 
-// TestCheckDoesNotAlarm: of a bank that is well, "total 9,975 expected 10,000" read like a loss.
+// TestHealthyCheckOmitsTheExpectedTotal guards against output such as "total 9,975 expected
+// 10,000", which looks like a loss.
 func TestCheckDoesNotAlarm(t *testing.T) {
 	for _, line := range []string{"check conservation", "audit"} {
 		_, out, _ := runFake(newFakeBank(""), "", nil, append(strings.Fields(line), "-o", "table")...)
@@ -120,7 +121,6 @@ func TestCheckDoesNotAlarm(t *testing.T) {
 	}
 }
 
-// TestSameIDAgain: it looked like a new transfer.
 func TestSameIDAgain(t *testing.T) {
 	b := newFakeBank("")
 	args := []string{"transfer", "1", "2", "3", "--id", fakeID, "-o", "table"}
@@ -134,7 +134,6 @@ func TestSameIDAgain(t *testing.T) {
 	}
 }
 
-// TestNobodyVotesWithinAShard: its refusal was shown as a vote.
 func TestNobodyVotesWithinAShard(t *testing.T) {
 	for to, want := range map[string]string{"2": "refused: insufficient_funds", "1002": "voted NO: insufficient_funds"} {
 		if _, out, _ := runFake(newFakeBank(""), "", nil, "transfer", "1", to, "99", "-o", "json"); !strings.Contains(out, want) {
@@ -146,7 +145,7 @@ func TestNobodyVotesWithinAShard(t *testing.T) {
 	}
 }
 
-// interruptingBank is interrupted while it is asked.
+// interruptingBank simulates Ctrl-C during a request.
 type interruptingBank struct {
 	*fakeBank
 	interrupt context.CancelFunc
@@ -174,7 +173,6 @@ func (b interruptingBank) Transfer(_ context.Context, t client.Transfer) (client
 	return client.Result{Transfer: t, Kind: client.Intra, Outcome: client.Unknown, Shard: 1}, nil
 }
 
-// TestInterruptedCommands: some ended with 4 and a wrong reason.
 func TestInterruptedCommands(t *testing.T) {
 	for _, line := range []string{"datastore --all", "check conservation", "balance 1", "transfer 1 2 3", "check conservation -o json"} {
 		ctx, cancel := context.WithCancel(t.Context())
@@ -189,7 +187,8 @@ func TestInterruptedCommands(t *testing.T) {
 	}
 }
 
-// TestTakenPortsHaveAWayOut: whoever had given --second was told to give --second.
+// TestPortInUseSuggestsAnotherPort checks that the hint omits --second, which helps only on the
+// default port.
 func TestTakenPortsHaveAWayOut(t *testing.T) {
 	l, err := net.Listen("tcp", localAddr(0))
 	if err != nil {
@@ -207,11 +206,10 @@ func TestTakenPortsHaveAWayOut(t *testing.T) {
 type slowBank struct{ *fakeBank }
 
 func (b slowBank) Replicas(ctx context.Context, a client.Account) (client.Balance, error) {
-	<-time.After(2 * time.Second) // of synctest: no test waits
+	<-time.After(2 * time.Second) // synctest's fake time
 	return b.fakeBank.Replicas(ctx, a)
 }
 
-// TestWaitingIsSaid: without a majority a command was silent for three seconds.
 func TestWaitingIsSaid(t *testing.T) {
 	for scenario, want := range map[string]string{"minority": "waiting for a majority of C1: servers 1 and 2 do not answer\n",
 		"": "the strong read includes log entries not yet applied by servers 2 and 3\n"} {
@@ -224,7 +222,8 @@ func TestWaitingIsSaid(t *testing.T) {
 	}
 }
 
-// TestAdviceWorksWhereItIsGiven: in the demo, a dead cluster's user was told to start servers by hand.
+// TestAdviceWorksWhereItIsGiven checks that hints use the shell's syntax in a shell, Restart in the
+// demo, and --config where it is needed.
 func TestAdviceWorksWhereItIsGiven(t *testing.T) {
 	for _, c := range []struct {
 		faults demoControls

@@ -13,19 +13,19 @@ import (
 	"raftbank/internal/core/shard"
 )
 
-// fakeBank is a bank in memory, with the default topology. Its transfers take 1.5 ms by their own
-// account and move money at once.
+// fakeBank is an in-memory bank with the default topology. Its transfers apply immediately, and
+// report a fixed latency.
 type fakeBank struct {
 	backend
 	replaced int             // calls of Replace
-	attempts map[uint64]bool // that they named
+	attempts map[uint64]bool // the attempt numbers of those calls
 	topology *shard.Topology
-	// scenario is "", or what is wrong with the bank: down, deaf (nobody looks ids up), minority, unknown, busy, violation,
-	// empty (nothing is known of any id), stale (strong reads show the opening), foreign (they show more than
-	// was moved, and the datastore another's transfer).
+	// scenario is "" for a healthy bank. The others are "down", "minority", "waiting", "upgrade",
+	// "unknown", "busy", "violation", "deaf" (id lookups fail), "empty" (no id is found), "stale"
+	// (reads return the opening balance) and "foreign" (reads include an extra credit).
 	scenario string
 
-	mu       sync.Mutex // guards what follows, but for sent and gate
+	mu       sync.Mutex // guards the fields below, except gate
 	balances map[client.Account]uint64
 	credited map[client.Account]uint64 // since the opening
 	debited  map[client.Account]uint64
@@ -51,7 +51,7 @@ func (b *fakeBank) DecimalPlaces(_ context.Context, code client.Currency) (int, 
 	return digits, nil
 }
 
-// FindAll knows no names.
+// FindAll resolves only account numbers.
 func (b *fakeBank) FindAll(_ context.Context, texts ...string) (found []client.Account, err error) {
 	for _, text := range texts {
 		a, err := client.ParseAccount(text)
@@ -123,7 +123,7 @@ func (b *fakeBank) EventsOf(_ context.Context, q client.EventQuery) (client.Even
 	return client.Events{Next: after}, nil
 }
 
-// noServer is what the client says of a silent cluster.
+// noServer returns the client's error for a cluster of which no server answers.
 func noServer(id int) *client.Error {
 	first := 3*id - 2
 	return &client.Error{Code: client.CodeUnavailable, Cause: client.CauseNoServer, Shard: id, Retryable: true,
@@ -131,7 +131,7 @@ func noServer(id int) *client.Error {
 		Hint:    fmt.Sprintf("start one: raftbank server %d, or try: raftbank demo", first)}
 }
 
-// fakePast is when the fake bank decided whatever it had decided before.
+// fakePast is the time that the fake bank reports for earlier outcomes.
 var fakePast = time.Date(2026, 5, 3, 16, 3, 7, 0, time.UTC)
 
 func (b *fakeBank) LookUp(_ context.Context, ts []client.Transfer) ([]client.Known, error) {
@@ -451,7 +451,8 @@ func (b *fakeBank) CheckConservation(context.Context) (client.Check, error) {
 	return v, nil
 }
 
-// fakeTotals are sums in the currency without a name: of customers, of the bank, and what was under way.
+// fakeTotals returns the totals of customer and company accounts in the unnamed currency. underWay
+// optionally has the incoming and outgoing amounts in transit.
 func fakeTotals(customers, bank string, underWay ...string) []client.Total {
 	t := client.Total{Customers: customers, Bank: bank}
 	if len(underWay) == 2 {
@@ -485,7 +486,7 @@ func (b *fakeBank) Replace(_ context.Context, q client.ReplaceRequest) (client.R
 	b.attempts[q.Attempt] = true
 	phases := []string{client.ReplaceWaiting, client.ReplaceRemoved, client.ReplaceStreaming, client.ReplaceLearner, client.ReplacePromoted}
 	if server == 9 {
-		if first { // it was not heard yet
+		if first { // the leader has not heard from the server yet
 			return client.ReplaceReply{Server: server, Leader: 1, Phase: client.ReplaceWaiting}, nil
 		}
 		return client.ReplaceReply{}, &client.Error{Code: client.CodeRefused, Message: "server 9 is alive and takes part: there is nothing to replace"}

@@ -54,7 +54,7 @@ func (b reversalBank) onTerminal(typed, line string) string {
 	_, _ = user.WriteString(typed)
 	a.main(b.Context(), strings.Fields(line))
 	_ = program.Close()
-	text, _ := io.ReadAll(user) // ends with an error, as terminals do
+	text, _ := io.ReadAll(user) // reading a closed terminal ends with an error
 	return string(text)
 }
 

@@ -26,13 +26,13 @@ type fileTransferArgs struct {
 	tableArgs
 	GlobalIDs   bool   // the id column holds bank-wide ids
 	EarlierIDs  bool   // lines count as sent under the ids that an earlier version read
-	Batch       string // "": the file's own name, for a file that was not run before
+	Batch       string // "" means the file's name, if the file has not been run before
 	Again       bool   // send the whole file as a new batch with a unique name
-	Unchanged   bool   // send the file though a cluster cannot be asked what earlier runs did
+	Unchanged   bool   // send the file even if its earlier runs cannot be looked up
 	Concurrency int    // transfers in flight
 	Unordered   bool   // do not preserve the order of lines that share an account
 	FailOnAbort bool   // exit 3 if any transfer aborted
-	Rejected    string // file to write what was refused to; "": none
+	Rejected    string // file that receives the refused lines; "" means none
 	SkipBad     bool   // the deprecated --on-error=skip
 }
 

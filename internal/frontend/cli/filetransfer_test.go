@@ -20,7 +20,7 @@ import (
 	"raftbank/internal/frontend/cli/exit"
 )
 
-// drawLines draws a file over few accounts, so that many lines depend on each other.
+// drawLines generates a payment file with few accounts, so that many lines depend on each other.
 func drawLines(t *rapid.T) string {
 	var b strings.Builder
 	account := rapid.IntRange(1, 6)
@@ -53,8 +53,8 @@ func TestFileTransferEqualsOneByOne(t *testing.T) {
 	})
 }
 
-// An employer's payments do not wait for each other if its account holds enough for all of them; else they do, for which of
-// them are refused depends on their order.
+// Payments from one account run in parallel if it has sufficient funds for all of them. Otherwise
+// they run one at a time, because their order decides which are refused.
 func TestPayrollRunsInParallel(t *testing.T) {
 	for _, x := range []struct{ amount, together int }{{1, 10}, {2, 1}} { // the account holds 10
 		b := newFakeBank("")
@@ -102,8 +102,8 @@ func TestScheduleRunsInParallel(t *testing.T) {
 	}
 }
 
-// An interruption stops the sending, waits for what is in flight and says how to go on; running
-// that command applies every line once.
+// An interrupted run stops sending, waits for the transfers in flight, and prints the command that
+// resumes it. After that command, every line has been applied once.
 func TestFileTransferInterrupted(t *testing.T) {
 	b := newFakeBank("")
 	ctx, cancel := context.WithCancel(context.Background())
@@ -135,8 +135,8 @@ func TestFileTransferInterrupted(t *testing.T) {
 	}
 }
 
-// What has no outcome may have been paid. So it does not stand in the file of --rejected, which is run under new ids; the file
-// says how many such lines there are, and how they are settled.
+// A line with an unknown outcome may have been paid, so it is left out of the --rejected file,
+// which runs under new ids. That file says how many such lines there are, and how to finish them.
 func TestRejectedWithOpenLines(t *testing.T) {
 	b := newFakeBank("unknown")
 	path := filepath.Join(t.TempDir(), "again.txt")

@@ -67,7 +67,7 @@ func newFindCmd(a *App) *cobra.Command {
 	f.BoolVar(&q.Declined, "declined", false, "find declined holds, or with --transfers declined transfers, with their reasons; --account and --owner then select the payer")
 	f.BoolVar(&flags.related, "related", false, "add the refunds of each payment and the captures of each hold, in table or JSON output")
 	f.IntVar(&q.Limit, "limit", client.DefaultSearchLimit, "show the newest `N` results (default: all in plain, CSV and xlsx output, otherwise 50)")
-	cmd.Flag("limit").DefValue = "0" // the text says it
+	cmd.Flag("limit").DefValue = "0" // hides the default, which the usage text explains
 	f.StringVar(&q.Cursor, "cursor", "", "continue from the `CURSOR` printed with the previous page")
 	return cmd
 }

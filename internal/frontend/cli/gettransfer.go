@@ -31,7 +31,8 @@ func newGetTransferCmd(a *App) *cobra.Command {
 	return cmd
 }
 
-// transferRecord is what the leaders know, and what every server has applied.
+// transferRecord is the result of get-transfer: the leaders' record of a transfer, and the entries
+// that each server has applied for it.
 type transferRecord struct {
 	client.TransferRecord
 	client.Explain
@@ -42,7 +43,7 @@ type transferRecord struct {
 	shown  report.Transfer // with the names of accounts
 }
 
-// runGetTransfer prints what the bank knows under an id.
+// runGetTransfer looks up a transfer by its id and prints it.
 func (a *App) runGetTransfer(ctx context.Context, word string) error {
 	v := transferRecord{TransferRecord: client.TransferRecord{ID: word}}
 	id, err := a.knownID("transfer", word)
@@ -110,8 +111,9 @@ func (a *App) partRows(v *transferRecord) (rows []lists.Row) {
 	return rows
 }
 
-// recordTable prints the transfer, and a row for each change of it. Times are the leaders' clocks, for display alone. In plain the
-// first rows are its payments, with bank as cluster.
+// recordTable prints the transfer, and a row for each of its events. The times come from the
+// leaders' clocks and are only for display. Except in the table format, the first rows are the
+// transfer's parts and refunds.
 func (a *App) recordTable(w io.Writer, v transferRecord) {
 	var rows [][]string
 	columns := lists.Timeline

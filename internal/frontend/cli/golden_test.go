@@ -25,7 +25,7 @@ func runFake(b backend, stdin string, env map[string]string, args ...string) (co
 	a.Getenv = func(name string) string { return env[name] }
 	a.connect = func(clienthook.Hook, client.Options) (backend, error) { return b, nil }
 	ticks := 0
-	a.now = func() time.Time { // every look is 250 ms after the one before
+	a.now = func() time.Time { // each call advances the clock by 250 ms
 		ticks++
 		return time.UnixMilli(int64(ticks) * 250)
 	}
@@ -33,7 +33,8 @@ func runFake(b backend, stdin string, env map[string]string, args ...string) (co
 	return code, stdout.String(), stderr.String()
 }
 
-// TestUnwritableOutput: a payment that nobody can read about in JSON ended with exit 1, and said nothing.
+// TestUnwritableOutputKeepsTheExitCode checks that a command whose JSON cannot be written still
+// reports its outcome, on stderr and in its exit code.
 func TestUnwritableOutput(t *testing.T) {
 	for line, want := range map[string]int{"transfer 1 2 3": exit.OK, "transfer 1 2 99": exit.Refused, "balance 9999": exit.Refused} {
 		var errs bytes.Buffer
@@ -84,7 +85,7 @@ func TestGolden(t *testing.T) {
 	})
 }
 
-// show is the text of a run in a golden file.
+// show formats a run for a golden file.
 func show(code int, out, errs string) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "exit %d\n", code)
@@ -96,7 +97,7 @@ func show(code int, out, errs string) string {
 	return b.String()
 }
 
-// checkJSON holds what -o json promises: exactly one value on stdout.
+// checkJSON checks that a command with -o json printed exactly one value on stdout.
 func checkJSON(t *testing.T, pos string, args []string, out string) {
 	line := strings.Join(args, " ")
 	if !strings.Contains(line, "-o json") || strings.Contains(line, "-o jsonl") || strings.Contains(line, "--help") {

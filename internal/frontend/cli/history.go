@@ -68,7 +68,7 @@ func newHistoryCmd(a *App) *cobra.Command {
 		"  raftbank history @vat --effective-from 2026-11-01 --effective-to 2026-11-30"
 	f := cmd.Flags()
 	f.IntVar(&o.Limit, "limit", client.DefaultHistoryLines, "show the newest `N` lines (default: all with --from or --effective-from and in plain, CSV and xlsx output, otherwise 50)")
-	cmd.Flag("limit").DefValue = "0" // the text says it
+	cmd.Flag("limit").DefValue = "0" // hides the default, which the usage text explains
 	f.StringVar(&o.Cursor, "cursor", "", "continue from the `CURSOR` printed with the previous page")
 	f.BoolVar(&o.Stale, "stale", false, "read from any replica, and report how far behind it is")
 	f.IntVar(&o.Server, "server", 0, "read from server `N`, and report how far behind it is")
@@ -82,7 +82,8 @@ func newHistoryCmd(a *App) *cobra.Command {
 	return cmd
 }
 
-// givenFlags returns those flags that a command was given, for the one that goes on.
+// givenFlags formats those of the named flags that were set, such as " --limit 5 --stale", for the
+// command that prints the next page.
 func givenFlags(cmd *cobra.Command, names ...string) (given string) {
 	for _, name := range names {
 		if f := cmd.Flag(name); f != nil && f.Changed {
@@ -191,7 +192,7 @@ func (a *App) exportStatement(ctx context.Context, c backend, s *statement, o cl
 	}
 }
 
-// freshText says who answered a read that was not strong, and how new the answer is.
+// freshText says which server answered a stale read, and how far behind it was.
 func freshText(f client.Freshness) string {
 	return fmt.Sprintf("stale read from server %d (%s) at index %d, %d behind the most up-to-date of %s that answered",
 		f.Server, f.Role, f.Applied, f.Behind, human.Plural(f.Heard, "replica"))

@@ -260,7 +260,7 @@ func (a *App) captureHold(ctx context.Context, args []string, o captureOptions) 
 		}
 		e := exit.Errorf(client.CodeUnknown, "the payment is committed, but the remainder may still be held: %v", err).
 			Hint("Do not pay again; run: raftbank hold release %s", which)
-		e.Printed = a.Format.IsJSON() // the outcome is the one value
+		e.Printed = a.Format.IsJSON() // stdout already has its one JSON value
 		if e.Printed {
 			a.tellf("%s. %s", e.Err.Message, e.Err.Hint)
 		}
@@ -275,7 +275,7 @@ func (a *App) holdRef(word, payer string) (bank.HoldRef, error) {
 	return bank.HoldRef{ID: cmp.Or(sentID(word, key), key.String()), From: payer}, err
 }
 
-// showHold does something with a hold, and shows it.
+// showHold runs do on the hold whose id is word, and prints the resulting hold.
 func (a *App) showHold(ctx context.Context, word, payer string, do func(*bank.Bank, context.Context, bank.Caller, bank.HoldRef) (bank.Hold, error)) error {
 	v := report.Hold{HoldInfo: client.HoldInfo{ID: word}}
 	var h bank.Hold

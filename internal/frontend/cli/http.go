@@ -25,7 +25,7 @@ const (
 	secondClientPort = 8999
 )
 
-// clientServer is the port of a client: the bank over HTTP, metrics, and the session's figures.
+// clientServer serves the HTTP API, the console, /metrics and /performance on one port.
 type clientServer struct {
 	listener  net.Listener
 	addr      string
@@ -50,7 +50,8 @@ type clientServer struct {
 	requests  *requestlog.Log // may be nil
 }
 
-// newClientServer returns a client server that reports what recorder counts; it serves nothing yet.
+// newClientServer returns a client server that reports recorder's measurements. Call listen and
+// serve to start it.
 func newClientServer(recorder *Recorder) *clientServer {
 	s := &clientServer{
 		recorder: recorder,
@@ -111,7 +112,7 @@ func (s *clientServer) responded(route string, status int, took time.Duration) {
 	s.responses.WithLabelValues(route, strconv.Itoa(status)).Observe(took.Seconds())
 }
 
-// handler serves the bank, and beside it this process's figures.
+// handler returns the HTTP API with added routes for /metrics, /performance and the console.
 func (s *clientServer) handler(bank httpapi.Bank) *httpapi.API {
 	api := httpapi.New(httpapi.Options{Bank: bank, Version: version, Listen: s.listener.Addr(), Verify: s.verify, OwnName: s.ownName, SignOn: s.signOn, Ready: s.ready, Observe: s.recorder.Observe,
 		Requests: s.requests, Responded: s.responded, Throttled: func(quota string) func() { return s.throttled.WithLabelValues(quota).Inc }})
@@ -120,7 +121,7 @@ func (s *clientServer) handler(bank httpapi.Bank) *httpapi.API {
 		p := s.recorder.Performance()
 		p.Client = s.addr
 		w.Header().Set("Content-Type", "application/json")
-		_ = json.NewEncoder(w).Encode(p) // a reader that went away is no error of ours
+		_ = json.NewEncoder(w).Encode(p) // the caller may have disconnected
 	})
 	pages := console.Files(s.label)
 	api.HandleFunc("GET /{$}", pages.ServeHTTP)
@@ -134,7 +135,7 @@ func (s *clientServer) handler(bank httpapi.Bank) *httpapi.API {
 	return api
 }
 
-// listen takes host:port. Who connects waits until serve. Error: the port is taken.
+// listen binds host:port. Incoming connections wait until serve is called.
 func (s *clientServer) listen(host string, port int) (err error) {
 	if s.listener, err = net.Listen("tcp", net.JoinHostPort(host, fmt.Sprint(port))); err != nil {
 		return err
@@ -149,7 +150,7 @@ type servedBank interface {
 	console.Bank
 }
 
-// serve answers until close.
+// serve handles requests in the background until close is called.
 func (s *clientServer) serve(bank servedBank) {
 	s.console.Bank = bank
 	s.api = s.handler(bank)

@@ -91,10 +91,11 @@ func TestClientServerPortInUse(t *testing.T) {
 		second.close()
 		t.Error("two client servers share a port")
 	}
-	second.close() // of one that never started
+	second.close() // safe even though it never started
 }
 
-// slowStatus is a bank with a silent server: its state takes time, in which the port has to be served.
+// slowStatus fetches url during a status query, to check that the port is served while a slow
+// server delays that query.
 type slowStatus struct {
 	*fakeBank
 	url string
@@ -123,7 +124,7 @@ func TestServe(t *testing.T) {
 	port := free[0]
 	b := &slowStatus{fakeBank: newFakeBank(""), url: fmt.Sprintf("http://127.0.0.1:%d/livez", port), err: errors.New("not asked")}
 	a.connect = func(clienthook.Hook, client.Options) (backend, error) {
-		stop() // as a signal would, once it serves
+		stop() // simulates a signal
 		return b, nil
 	}
 	if code := a.main(ctx, []string{"client", "--serve", "--port", fmt.Sprint(port), "--metrics", "127.0.0.1:0"}); code != 0 {

@@ -12,30 +12,31 @@ import (
 	"raftbank/internal/text/human"
 )
 
-// Bounds of short ids.
+// Limits for abbreviated ids.
 const (
-	shortID   = 6    // last characters that are shown, if they tell the ids apart
-	shortMin  = 4    // that name an id
+	shortID   = 6    // trailing characters shown, unless more are needed to distinguish ids
+	shortMin  = 4    // trailing characters that a user must type
 	shownMost = 2000 // ids that are remembered
 )
 
-// shownIDs remembers the ids that people saw last, so that the end of one is enough to name it. A shell keeps them in memory; for
-// single commands on a terminal they stand in a file.
+// shownIDs remembers recently printed ids, so that a user can refer to one by its suffix. A shell
+// keeps them in memory. One-shot commands on a terminal share them through a file.
 type shownIDs struct {
 	ids  []string // the newest last
 	file string   // "": none
 }
 
-// note remembers an id and returns it as people see it: …4PMQBF.
+// note remembers an id and returns its abbreviation, such as …4PMQBF.
 func (s *shownIDs) note(id string) string {
 	one := []string{id}
 	s.shorten(one)
 	return one[0]
 }
 
-// shorten shortens the ids of a table, as far as they can be told apart.
+// shorten remembers the ids in cells, and replaces them with suffixes that are long enough to be
+// distinct.
 func (s *shownIDs) shorten(cells []string) {
-	whole := func(id string) bool { // a user's own text is not cut
+	whole := func(id string) bool { // a text id is never abbreviated
 		_, err := client.ParseID(id)
 		return err != nil
 	}
@@ -61,7 +62,7 @@ func (s *shownIDs) shorten(cells []string) {
 	}
 }
 
-// find returns the ids that were shown and end so.
+// find returns the remembered ids that have the suffix end.
 func (s *shownIDs) find(end string) (ids []string) {
 	shown := s.ids
 	if text, err := os.ReadFile(s.file); err == nil {
@@ -75,7 +76,8 @@ func (s *shownIDs) find(end string) (ids []string) {
 	return ids
 }
 
-// save keeps what one command has shown for the next one. Without it people write whole ids.
+// save stores the ids for the next command. Errors are ignored, because the user can still type a
+// full id.
 func (s *shownIDs) save() {
 	if s.file == "" || len(s.ids) == 0 || os.MkdirAll(filepath.Dir(s.file), 0o700) != nil {
 		return
@@ -83,7 +85,7 @@ func (s *shownIDs) save() {
 	_ = os.WriteFile(s.file, []byte(strings.Join(s.ids, "\n")+"\n"), 0o600)
 }
 
-// cacheFile returns the path of a file that can be lost; "" if there is no place for it.
+// cacheFile returns a path in the user's cache directory, or "" if there is no such directory.
 func cacheFile(name string) string {
 	dir, err := os.UserCacheDir()
 	if err != nil {
@@ -92,7 +94,7 @@ func cacheFile(name string) string {
 	return filepath.Join(dir, "raftbank", name)
 }
 
-// parseID reads the id of a transfer, or the end of one that was just shown: …4PMQBF, or 4PMQBF.
+// parseID parses a full id, or the suffix of a recently shown one: …4PMQBF or 4PMQBF.
 func (a *App) parseID(word string) (client.ID, error) {
 	id, err := client.ParseID(word)
 	if err == nil {
@@ -113,16 +115,16 @@ func (a *App) parseID(word string) (client.ID, error) {
 	}
 }
 
-// dotted reports whether a word says that it is the end of an id.
+// dotted reports whether word starts with an ellipsis, which marks it as the suffix of an id.
 func dotted(word string) bool { return strings.HasPrefix(word, "…") || strings.HasPrefix(word, "..") }
 
-// endOfID reads what may be the end of an id that was shown.
+// endOfID returns word in upper case without leading dots, and whether that can be an id's suffix.
 func endOfID(word string) (end string, ok bool) {
 	end = strings.ToUpper(strings.TrimLeft(word, "….")) // three dots are easier to type
 	return end, len(end) >= shortMin && len(end) < 26 && strings.Trim(end, "0123456789ABCDEFGHJKMNPQRSTVWXYZ") == ""
 }
 
-// last returns the id that was shown last.
+// last returns the abbreviation of the most recently shown id, or "".
 func (s *shownIDs) last() string {
 	if len(s.ids) == 0 {
 		return ""

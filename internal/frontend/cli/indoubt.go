@@ -60,7 +60,8 @@ func (a *App) inDoubtTable(w io.Writer, v client.InDoubt) {
 	a.grid(w, "id cluster >from >to #amount #index #age_ms participants", "index id", rows)
 }
 
-// tellUnconfirmed says of which clusters the list may be old or short, and whether there is none.
+// tellUnconfirmed prints a note for each cluster whose list is missing, possibly stale or
+// truncated. It reports whether every cluster's leader confirmed its list.
 func (a *App) tellUnconfirmed(v client.InDoubt) (confirmed bool) {
 	confirmed = true
 	rows := map[int]int{}

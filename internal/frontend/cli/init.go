@@ -26,7 +26,8 @@ import (
 // defaultDataDir is where servers keep their directories.
 const defaultDataDir = "raftbank-data"
 
-// initArgs are the arguments of init. The key file is where a server with these flags looks for it.
+// initArgs are the arguments of init. KeyFile and DataDir locate the key file as they do for a
+// server.
 type initArgs struct {
 	Hosts            []string
 	Clusters         int
@@ -65,7 +66,7 @@ func newInitCmd(a *App) *cobra.Command {
 	return cmd
 }
 
-// runInit makes the files of a new bank and says what comes next.
+// runInit creates the files of a new bank and prints the next steps.
 func (a *App) runInit(i initArgs) (err error) {
 	if !i.LostKey {
 		a.Topology = a.Topology.Founding() // a new bank has not split
@@ -181,7 +182,7 @@ func (a *App) makeEmptyBank(i initArgs) (report.Init, error) {
 	return v, a.saveClusters(dataDir)
 }
 
-// makeKey makes the key file alone.
+// makeKey creates only the key file.
 func (a *App) makeKey(i initArgs) (report.Init, error) {
 	keyFile := i.KeyFile
 	if keyFile == "" {
@@ -211,7 +212,7 @@ func (i initArgs) serverDir(id string) string {
 	return filepath.Join(filepath.Dir(filepath.Clean(i.DataDir)), id)
 }
 
-// withFlags adds to a command the flags that this one was given.
+// withFlags appends --config, --data-dir and --key-file to a command line, if they have values.
 func (i initArgs) withFlags(line, config, dataDir string) string {
 	for _, f := range [][2]string{{"config", config}, {"data-dir", dataDir}, {"key-file", i.KeyFile}} {
 		if f[1] != "" {
@@ -221,7 +222,7 @@ func (i initArgs) withFlags(line, config, dataDir string) string {
 	return line
 }
 
-// keyText tells people which key was made, and how to start each server.
+// keyText describes the new key, and how to start each server.
 func (a *App) keyText(b *strings.Builder, v *report.Init, i initArgs) {
 	what := "a new bank"
 	if i.LostKey {
@@ -245,7 +246,8 @@ func (a *App) keyText(b *strings.Builder, v *report.Init, i initArgs) {
 	}
 }
 
-// firstSteps says how to make the first token, and to use the bank with it. An empty file is where commands look for it.
+// firstSteps explains how to create and use the first token. keyFile and config are "" for their
+// default locations.
 func firstSteps(b *strings.Builder, keyFile, config, token string) {
 	if keyFile != "" {
 		keyFile = " --key-file " + safetext.ShellWord(keyFile)
@@ -258,7 +260,7 @@ func firstSteps(b *strings.Builder, keyFile, config, token string) {
 		"  export %sRAFTBANK_TOKEN_FILE=%s\n  raftbank status --wait\n", keyFile, token, config, token)
 }
 
-// keyFailure says how to get a key file, if that is what err is about.
+// keyFailure returns an error with the message text, and advice that fits the key file problem err.
 func (a *App) keyFailure(err error, text string, i initArgs) *exit.Error {
 	command := i.withFlags("raftbank init", a.ConfigPath, i.DataDir)
 	switch {

@@ -16,7 +16,8 @@ import (
 	"raftbank/internal/frontend/cli/exit"
 )
 
-// TestInitHosts: each machine has one server of every cluster, and the configuration says what the given one said.
+// TestInitHosts checks that each machine gets one server of every cluster, and that the new
+// configuration keeps the settings of the given one.
 func TestInitHosts(t *testing.T) {
 	dir := t.TempDir()
 	out, given := filepath.Join(dir, "new", "bank"), filepath.Join(dir, "given.toml")
@@ -52,7 +53,7 @@ func TestInitHosts(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	// A configuration that names several machines is as good.
+	// A configuration with several machines works without --hosts.
 	code, text, errs = runFake(nil, "", nil, "init", "--config", filepath.Join(out, "bank.toml"), "--out", out+"-again", "-o", "json")
 	if code != exit.OK || !strings.Contains(text, `{"host":"fd00::1","servers":[2,5]}`) {
 		t.Errorf("from a configuration: exit %d, %s%s", code, text, errs)
@@ -65,7 +66,7 @@ func TestInitHosts(t *testing.T) {
 	}
 }
 
-// TestInitRefusesHosts: what cannot be a bank makes nothing, and says why.
+// TestInitRefusesInvalidHosts checks each error message, and that no files are created.
 func TestInitRefusesHosts(t *testing.T) {
 	out := filepath.Join(t.TempDir(), "bank")
 	for flags, want := range map[string]string{
@@ -95,7 +96,8 @@ func TestInitRefusesHosts(t *testing.T) {
 	}
 }
 
-// TestInitNamesKey: a token must not be made with another bank's key, which lies beside the configuration.
+// TestInitSuggestsKeyFileIfTheDefaultDiffers puts another bank's key next to the configuration. The
+// suggested command must not sign a token with that key.
 func TestInitNamesKey(t *testing.T) {
 	file := newFile(t, "bank.toml", config.Format(shard.DefaultTopology()))
 	dir := filepath.Dir(file)
@@ -117,7 +119,8 @@ func onMachines() *fakeBank {
 	return b
 }
 
-// TestSpare: whether a machine may be stopped follows from who could vote and hold the log at once.
+// TestMachineMayStopOnlyIfMajoritiesRemain checks that only healthy, caught-up voters count towards
+// a majority.
 func TestSpare(t *testing.T) {
 	const now = "Any one machine may be stopped now: "
 	for _, c := range []struct {
@@ -149,7 +152,7 @@ func TestSpare(t *testing.T) {
 	}
 }
 
-// recovering is a bank whose server 3 comes back at the third look.
+// recovering is a bank whose server 3 is back by the third status query.
 type recovering struct {
 	*fakeBank
 	looks int
@@ -162,7 +165,8 @@ func (b *recovering) Status(ctx context.Context) (client.Status, error) {
 	return v, err
 }
 
-// TestStatusWaits: status --wait ends when a machine may be stopped again, at once if there is never one to spare, and with its time.
+// TestStatusWaits checks the three ways in which status --wait ends: a machine may be stopped
+// again, the bank has no redundancy to wait for, or the timeout expires.
 func TestStatusWaits(t *testing.T) {
 	alone := newFakeBank("")
 	alone.topology.Place("a.example")

@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// TestMain makes the times that people see the same on every machine.
+// TestMain sets the local zone to UTC, so that printed times are the same on every machine.
 func TestMain(m *testing.M) {
 	time.Local = time.UTC
 	os.Exit(m.Run())

@@ -16,12 +16,12 @@ import (
 )
 
 const (
-	// metricsOffset leads from a process's port to that of --metrics HOST.
+	// metricsOffset is added to the process's port if --metrics gives only a host.
 	metricsOffset = 100
 	metricsUsage  = "serve /metrics, /livez and /readyz on `ADDR` over plain HTTP, without a token; give HOST:PORT, or only HOST to use this process's port + 100 (default: off)"
 )
 
-// newRegistry returns a registry with what every process shows of itself.
+// newRegistry returns a registry with the build, Go runtime and process metrics.
 func newRegistry() *prometheus.Registry {
 	r := prometheus.NewRegistry()
 	build := prometheus.NewGaugeVec(prometheus.GaugeOpts{Name: "raftbank_build_info", Help: "Version of this program, as a label."}, []string{"version"})
@@ -34,7 +34,7 @@ func metricsOf(r *prometheus.Registry) http.Handler {
 	return promhttp.HandlerFor(r, promhttp.HandlerOpts{MaxRequestsInFlight: 8})
 }
 
-// metricsAddr completes ADDR of --metrics for a process with a port.
+// metricsAddr returns the address for --metrics. If addr has no port, it uses port + metricsOffset.
 func metricsAddr(addr string, port int) string {
 	if _, _, err := net.SplitHostPort(addr); err == nil {
 		return addr
@@ -42,7 +42,8 @@ func metricsAddr(addr string, port int) string {
 	return net.JoinHostPort(strings.Trim(addr, "[]"), strconv.Itoa(port+metricsOffset))
 }
 
-// serveMetrics serves a registry on an address until stop. ready says why the process does not serve; nil: it does.
+// serveMetrics serves /metrics, /livez and /readyz on addr until stop is called. /readyz fails
+// while ready returns an error.
 func serveMetrics(addr string, r *prometheus.Registry, ready func() error) (url string, stop func(), err error) {
 	l, err := net.Listen("tcp", addr)
 	if err != nil {

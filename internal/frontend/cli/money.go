@@ -10,14 +10,15 @@ import (
 	"raftbank/internal/text/human"
 )
 
-// The bank counts in the smallest unit of a currency. People write 12.50: so do the command line, tables and CSV. JSON has the smallest unit.
+// The bank and its JSON count in minor units, such as 1250. Arguments, tables and CSV use decimal
+// amounts, such as 12.50.
 
-// decimals writes an amount as people do: 1250 cents are 12.50.
+// decimals formats minor units as a decimal amount: 1250 cents are 12.50.
 func (a *App) decimals(amount string, code client.Currency) string {
 	return human.Decimal(amount, a.digits(code))
 }
 
-// money is decimals with the currency's name.
+// money formats minor units with thousands separators and the currency: "1,012.50 EUR".
 func (a *App) money(amount string, code client.Currency) string {
 	return strings.TrimSpace(human.Thousands(a.decimals(amount, code)) + " " + string(code))
 }

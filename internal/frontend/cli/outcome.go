@@ -13,10 +13,10 @@ import (
 	"raftbank/internal/text/human"
 )
 
-// transferOf turns a result into what is printed.
+// transferOf converts a result for printing.
 func transferOf(r client.Result) report.Transfer {
 	t := report.Transfer{ID: r.Transfer.ID.String(), Kind: r.Kind, Outcome: r.Outcome, Detail: r.Detail, LatencyUs: r.Latency.Microseconds()}
-	if r.Transfer.From != 0 { // a tombstone knows no more than the id
+	if r.Transfer.From != 0 { // a tombstone has only an id
 		t.From, t.To, t.Amount = r.Transfer.From.String(), r.Transfer.To.String(), r.Transfer.Amount.String()
 	}
 	if t.All = r.Transfer.All; t.All && r.Transfer.Amount.IsZero() {
@@ -64,13 +64,13 @@ func (a *App) printTransfer(t report.Transfer) error {
 	if t.Error != nil {
 		a.advise(t.Error)
 		end = exit.Wrap(t.Error)
-		if a.interrupted() && end.Code != exit.Refused { // its outcome is told as far as it is known
+		if a.interrupted() && end.Code != exit.Refused { // the outcome is still printed
 			end.Code = exit.Interrupted
 		}
 	}
 	switch {
 	case a.Format.IsJSON():
-		if err := a.print(&t); err != nil { // the exit code says what became of the money, all the same
+		if err := a.print(&t); err != nil { // the exit code still reports the transfer's outcome
 			a.tellf("%v. Transfer %s: %s", err, t.ID, t.Outcome)
 		}
 	case a.Format != output.Table:
@@ -106,7 +106,7 @@ func (a *App) warnOtherText(t *report.Transfer) {
 	a.tellf("%s: reference %q", warning, t.Stored.Reference)
 }
 
-// outcomeText tells people a transfer's outcome: who voted, how it ended, and why.
+// outcomeText prints a transfer's votes, outcome and reason in the table format.
 func (a *App) outcomeText(w io.Writer, t report.Transfer) {
 	if t.Outcome == client.Committed && t.AlreadyNs != 0 {
 		_, _ = fmt.Fprintf(w, "  already %s at %s, this request moved no money\n", a.style().Color("COMMITTED"), a.clockText(t.AlreadyNs))
@@ -147,7 +147,7 @@ func (a *App) outcomeText(w io.Writer, t report.Transfer) {
 	}
 }
 
-// votes words the steps that are votes. The reason for a NO follows with the outcome.
+// votes has the text of each step that is a vote. The reason for a NO is printed with the outcome.
 var votes = map[client.StepKind]string{client.StepVotedYes: "voted YES", client.StepVotedNo: "voted NO"}
 
 // votesText says how the shards voted and when: "C2 voted YES after 2.0 ms, C1 after 2.2 ms".
@@ -169,12 +169,12 @@ func votesText(steps []report.Step) string {
 	return strings.Join(parts, ", ")
 }
 
-// stepsShown bounds how many steps of one sort in a row are listed: a client that retries for
-// seconds has more to do than to say.
+// stepsShown is how many steps foldSteps keeps of a long run. A client that retries for seconds
+// would otherwise flood the output.
 const stepsShown = 3
 
-// foldSteps keeps of many steps of one sort in a row, whichever server they went to, the first ones and says
-// how many followed, until when.
+// foldSteps shortens each long run of equal steps to its first stepsShown, followed by "repeated N
+// more times" with the time of the last one. Sends to different servers count as equal.
 func foldSteps(steps []client.Step) []report.Step {
 	sort := func(s client.Step) client.Step {
 		s.At = 0

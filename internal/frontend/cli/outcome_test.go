@@ -11,9 +11,9 @@ import (
 
 func TestLeaderOfIsTheNewest(t *testing.T) {
 	c := client.ShardStatus{Servers: []client.ServerStatus{
-		{Server: 1, Up: true, Role: "leader", Term: 2}, // cut off, does not know yet
+		{Server: 1, Up: true, Role: "leader", Term: 2}, // deposed, but has not noticed
 		{Server: 2, Up: true, Role: "leader", Term: 3},
-		{Server: 3, Role: "leader", Term: 9}, // down: its last words do not count
+		{Server: 3, Role: "leader", Term: 9}, // down, so its term is ignored
 	}}
 	if l := c.LeadingServer(); l == nil || l.Server != 2 {
 		t.Errorf("leader %+v, want server 2", l)

@@ -155,7 +155,7 @@ func (a *App) auditAt(ctx context.Context, text string, wait time.Duration, book
 	if err = cmp.Or(err, out.close(err == nil)); err != nil {
 		return a.answer(&failed, &failed.Error, err, nil)
 	}
-	if books == "-" { // one stream has one table
+	if books == "-" { // stdout has the accounts, so the totals go to stderr
 		own := *a
 		own.Out, a = a.Err, &own
 	}

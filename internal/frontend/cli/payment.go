@@ -23,7 +23,8 @@ import (
 	"raftbank/internal/text/safetext"
 )
 
-// simple reports whether a transfer is one between founding accounts, in a currency of whole numbers: nobody is asked before it is sent.
+// simple reports whether a transfer can be sent without any lookup: it has one part, between
+// founding accounts, in whole units, with no text or terms.
 func (a *App) simple(t *transferArgs) bool {
 	if t.Terms != (bank.Terms{}) || !a.wholeUnits() {
 		return false
@@ -43,15 +44,16 @@ func (a *App) simple(t *transferArgs) bool {
 // isAll reports whether a typed amount means everything available.
 func isAll(amount string) bool { return strings.EqualFold(amount, "all") }
 
-// noteFlags adds the flags of what is kept as text beside money.
+// noteFlags adds the flags --reference, --date and --metadata.
 func noteFlags(f *pflag.FlagSet, n *client.Note) {
 	f.StringVar(&n.Reference, "reference", "", fmt.Sprintf("reference `TEXT` shown in statements, at most %d characters", client.MaxReference))
 	f.StringVar(&n.Date, "date", "", "value `DATE` stored with the operation, such as 2026-12-31")
 	metadataVar(f, &n.Metadata, "metadata", "comma-separated `KEY=VALUE` pairs; at most 1,024 bytes together with reference and date")
 }
 
-// attemptID reads the id of an attempt: any text will do, and none lets the client draw one. Only with dots before it, it is the end of an id that was
-// shown: a new payment must not get an old one's id because both end with 4711.
+// attemptID parses the id of a new request. It may be a text id, or empty to let the client
+// generate one. Only a word with leading dots is read as the suffix of a recently shown id: the new
+// payment "4711" must not get the id of an old one that ends in 4711.
 func (a *App) attemptID(kind, word string) (bank.ID, error) {
 	if word == "" {
 		return bank.ID{}, nil
@@ -64,12 +66,14 @@ func (a *App) attemptID(kind, word string) (bank.ID, error) {
 	return bank.ID{Text: word, Key: key}, err
 }
 
-// knownID reads the id of a transfer or hold that was sent before. The end of one that was just shown needs no dots.
+// knownID parses the id of an existing transfer or hold. Unlike attemptID, it accepts the suffix of
+// a recently shown id without leading dots.
 func (a *App) knownID(kind, word string) (client.ID, error) {
 	if word == "" {
 		return client.ID{}, exit.Usagef("the id is empty")
 	}
-	if end, short := endOfID(word); short && strings.Trim(end, "0123456789") != "" && len(a.ids.find(end)) > 0 { // a number is rather the user's own id
+	// A word of digits only is more likely a text id than a suffix.
+	if end, short := endOfID(word); short && strings.Trim(end, "0123456789") != "" && len(a.ids.find(end)) > 0 {
 		return a.parseID(word)
 	}
 	id, err := a.attemptID(kind, word)
@@ -84,7 +88,7 @@ func sentID(word string, id client.ID) string {
 	return ""
 }
 
-// named puts the names of accounts in place of their numbers. What is no number stays.
+// numbersToNames replaces account numbers with their names in place. Other texts are unchanged.
 func named(ctx context.Context, c backend, texts ...*string) {
 	accounts := make([]client.Account, len(texts))
 	for i, text := range texts {
@@ -98,7 +102,8 @@ func named(ctx context.Context, c backend, texts ...*string) {
 	}
 }
 
-// runPayment carries out a transfer that names accounts, has several parts, or text.
+// runPayment sends a transfer that is not simple, such as one with account names, several parts or
+// a reference.
 func (a *App) runPayment(ctx context.Context, t transferArgs) error {
 	v := a.unsentReport(report.Transfer{ID: t.ID, From: t.From, To: t.To, Amount: t.Amount})
 	id, err := a.attemptID("transfer", t.ID)
@@ -186,7 +191,9 @@ func (a *App) printUnsent(v report.Transfer, r *client.Result, err error) error 
 	return a.answer(&v, &v.Error, e, nil)
 }
 
-// unsent says of an error that came before anything was sent that an earlier attempt under the same id may have been applied. look tells about it.
+// unsent adjusts an "unavailable" error that occurred before the request was sent. If the user
+// chose the id, an earlier attempt may have been applied, so the hint suggests checking with the
+// subcommand look.
 func unsent(err error, id, look string) error {
 	if id == "" || !errors.Is(err, client.ErrUnavailable) {
 		return err
@@ -196,16 +203,18 @@ func unsent(err error, id, look string) error {
 	return e.Hint("if you used this id before, check its outcome: raftbank %s %s", look, safetext.ShellWord(id))
 }
 
-// attemptNotApplied words an error for a user who gave the id: an earlier attempt may have been applied.
+// attemptNotApplied returns the message for a user who chose the id. It covers only this attempt,
+// because an earlier one may have been applied.
 func attemptNotApplied(e *client.Error) string {
 	return "this attempt was not applied: " + cmp.Or(e.Detail, e.Message)
 }
 
-// paymentOf is transferOf with the names of accounts, and amounts as people write them. id is as the user has written it.
+// paymentOf is like transferOf, but adds account names and uses decimal amounts in messages. id is
+// the id as the user typed it.
 func (a *App) paymentOf(ctx context.Context, c backend, r client.Result, id string) report.Transfer {
 	v, t := transferOf(r), &r.Transfer
 	v.SentID = sentID(cmp.Or(id, t.Note.ID), t.ID)
-	if t.From == 0 { // a tombstone knows no more than the id
+	if t.From == 0 { // a tombstone has only an id
 		return v
 	}
 	all := []client.Account{t.From, t.To, r.Account}
@@ -237,13 +246,13 @@ func (a *App) paymentOf(ctx context.Context, c backend, r client.Result, id stri
 		v.Error.Message = attemptNotApplied(v.Error)
 		v.Error.Hint = "if you used this id before, check its outcome: raftbank resolve " + v.ID
 	}
-	if id != "" && t.Note.ID != "" && v.Error != nil { // any text was the id, so the same command is the next step
+	if id != "" && t.Note.ID != "" && v.Error != nil { // show the user's text id instead of its key
 		v.Error.Hint = strings.ReplaceAll(v.Error.Hint, v.ID, t.Note.ID)
 	}
 	return v
 }
 
-// payments returns all that a transfer moves.
+// payments returns the parts of a transfer, even if it has only one.
 func payments(t *report.Transfer) []report.Part {
 	if t.Parts != nil {
 		return t.Parts
@@ -289,17 +298,17 @@ func reportParts(parts []bank.Part) (out []report.Part) {
 	return out
 }
 
-// partTexts words the parts of a transfer for people.
+// partTexts formats each part of a transfer, such as "ann:eur -> bob:eur: 1.50 EUR".
 func (a *App) partTexts(parts []report.Part) (texts []string) {
 	for _, p := range parts {
-		if p.From != "" { // a tombstone knows no more than the id
+		if p.From != "" { // a tombstone has only an id
 			texts = append(texts, human.Transfer(p.From, p.To, a.money(p.Amount, client.Currency(p.Currency))))
 		}
 	}
 	return texts
 }
 
-// moneyText words the total of a payment for people.
+// moneyText formats the total of a payment.
 func (a *App) moneyText(total []client.Money) string {
 	words := make([]string, len(total))
 	for i, m := range total {

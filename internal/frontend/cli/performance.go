@@ -54,7 +54,8 @@ func newPerformanceCmd(a *App) *cobra.Command {
 	return cmd
 }
 
-// runPerformance prints the figures of the running client servers.
+// runPerformance prints the measurements of the client server at addr, or of those on the two
+// default ports.
 func (a *App) runPerformance(ctx context.Context, addr string) error {
 	addrs := []string{addr}
 	if addr == "" {
@@ -69,7 +70,7 @@ func (a *App) runPerformance(ctx context.Context, addr string) error {
 	for _, addr := range addrs {
 		one, err := fetchPerformance(ctx, addr, token)
 		if err != nil {
-			if last == nil || !errors.Is(err, syscall.ECONNREFUSED) { // a server that runs has more to say
+			if last == nil || !errors.Is(err, syscall.ECONNREFUSED) { // prefer a running server's error
 				last = err
 			}
 			continue
@@ -86,7 +87,7 @@ func (a *App) runPerformance(ctx context.Context, addr string) error {
 		e := exit.Errorf(client.CodeUnavailable, "the client server has neither this bank's key nor a trusted certificate: %v", untrusted.Err)
 		return a.answer(&v, &v.Error, e.Hint("give a name from its certificate with --client HOST:PORT; for a private certificate authority, set SSL_CERT_FILE"), nil)
 	}
-	for errors.Unwrap(last) != nil { // the rest of the text repeats what was asked
+	for errors.Unwrap(last) != nil { // the wrapping errors only repeat the address
 		last = errors.Unwrap(last)
 	}
 	return a.answer(&v, &v.Error, exit.Errorf(client.CodeUnavailable, "no client server answers (%s): %v", strings.Join(addrs, ", "), last).
@@ -95,7 +96,7 @@ func (a *App) runPerformance(ctx context.Context, addr string) error {
 
 func localAddr(port int) string { return net.JoinHostPort("127.0.0.1", fmt.Sprint(port)) }
 
-// sessionPerformance prints, and with reset forgets, the figures of this session.
+// sessionPerformance prints this shell session's measurements, and clears them if reset is set.
 func (a *App) sessionPerformance(reset bool) error {
 	v := a.Recorder.Performance()
 	if reset {
@@ -152,7 +153,7 @@ func fetchPerformance(ctx context.Context, addr, token string) (v report.Perform
 	problem := struct{ Detail string }{"this bank requires a token: use --token-file FILE or set RAFTBANK_TOKEN"}
 	switch resp.StatusCode {
 	case http.StatusOK:
-	case http.StatusUnauthorized, http.StatusForbidden, http.StatusBadRequest: // the last one: it speaks TLS, and no token was given
+	case http.StatusUnauthorized, http.StatusForbidden, http.StatusBadRequest: // 400: a TLS port got plain HTTP, for lack of a token
 		_ = json.NewDecoder(io.LimitReader(resp.Body, 1<<20)).Decode(&problem)
 		return v, &client.Error{Code: client.CodeUnauthorised, Message: "not authorised: " + problem.Detail}
 	default:
@@ -165,7 +166,7 @@ func fetchPerformance(ctx context.Context, addr, token string) (v report.Perform
 	return v, nil
 }
 
-// kindColumns are the figures of one kind of transfer, as programs get them.
+// kindColumns are the columns for one kind of transfer, except in the table format.
 const kindColumns = "kind #committed #aborted #unavailable #unknown #mean_us #p50_us #p95_us #p99_us #p999_us #max_us"
 
 // kindRow has the cells of kindColumns.
@@ -175,8 +176,8 @@ func kindRow(k report.KindPerformance) []string {
 	return append(row, latencyCells(l, func(us float64) string { return fmt.Sprintf("%.0f", us) }, l.P50, l.P95, l.P99, l.P999, l.Max)...)
 }
 
-// latencyCells prints the mean and other figures of latencies; nothing if none was measured: what the rules refuse on the spot takes
-// no time.
+// latencyCells formats the mean of l, followed by figures. The cells are empty if no latency was
+// measured, as for transfers that were refused before they were sent.
 func latencyCells(l report.LatencyUs, text func(us float64) string, figures ...int64) []string {
 	cells := make([]string, len(figures)+1)
 	if l != (report.LatencyUs{}) {
@@ -188,10 +189,10 @@ func latencyCells(l report.LatencyUs, text func(us float64) string, figures ...i
 	return cells
 }
 
-// kindWords names kinds of transfers for people.
+// kindWords has the label of each kind of transfer in the table format.
 var kindWords = map[string]string{string(client.Intra): "intra", string(client.Cross): "cross", kindRefused: "not sent"}
 
-// performanceTables prints the figures of client servers or of this session.
+// performanceTables prints the measurements of client servers or of this shell session.
 func (a *App) performanceTables(w io.Writer, clients []report.Performance) {
 	var rows [][]string
 	for _, p := range clients {
@@ -224,7 +225,8 @@ func (a *App) performanceTables(w io.Writer, clients []report.Performance) {
 	_, _ = fmt.Fprintln(w, "  Only time with a transfer in flight counts. For the top rate, run: raftbank bench --spawn")
 }
 
-// peopleRow prints the figures of one kind for people, in milliseconds. What has no answer seldom happens, and is a column only then.
+// kindTableRow returns one kind's row in the table format, with latencies in milliseconds. A count
+// of zero unanswered transfers is left empty, so that the column appears only when it is needed.
 func peopleRow(word string, k report.KindPerformance) []string {
 	silent, l := "", k.LatencyUs
 	if n := k.Unavailable + k.Unknown; n > 0 {

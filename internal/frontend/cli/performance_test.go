@@ -83,7 +83,7 @@ func TestPerformanceWithoutAClientServer(t *testing.T) {
 	}
 }
 
-// --watch ends with the interruption, which is no failure.
+// Interrupting status --watch is the normal way to end it, so it exits with 0.
 func TestStatusWatchUntilInterrupted(t *testing.T) {
 	ctx, cancel := context.WithCancel(context.Background())
 	b := newFakeBank("")
@@ -101,7 +101,7 @@ func TestStatusWatchUntilInterrupted(t *testing.T) {
 	}
 }
 
-// endingBank ends the run while the first status is taken.
+// endingBank interrupts the command during the first status query.
 type endingBank struct {
 	*fakeBank
 	end context.CancelFunc

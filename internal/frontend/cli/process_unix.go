@@ -8,7 +8,8 @@ import (
 	"syscall"
 )
 
-// keepPrivate makes every file of this process readable by its owner alone: data directories, logs, recorded histories.
+// keepPrivate sets the umask so that only the owner can access the files that this process creates,
+// such as data directories and logs.
 func keepPrivate() { syscall.Umask(0o077) }
 
 // lockedByOther locks a file until it is closed, and reports whether another process has the lock.

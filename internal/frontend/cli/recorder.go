@@ -9,7 +9,7 @@ import (
 	"raftbank/internal/frontend/report"
 )
 
-// kindRefused is the kind of what the rules refuse before a server is asked.
+// kindRefused is the kind of a transfer that was refused before it was sent.
 const kindRefused = "refused"
 
 // Recorder counts the transfers of a session: outcomes per kind, latencies, and the time in which
@@ -17,15 +17,15 @@ const kindRefused = "refused"
 type Recorder struct {
 	// Now is the clock. Set before the first use.
 	Now func() time.Time
-	// Also is told every result that is observed; nil: nobody. Set before the first use.
+	// Also, unless it is nil, is called with every observed result. Set before the first use.
 	Also func(client.Result)
 
 	// mu guards everything below.
 	mu    sync.Mutex
 	since time.Time
-	kinds map[client.Kind]*loadtest.Figures // the empty kind is what never reached a server
+	kinds map[client.Kind]*loadtest.Figures // the kind "" counts transfers that were never sent
 	busy  time.Duration
-	until time.Time // up to which busy counts
+	until time.Time // the end of the period that busy covers
 }
 
 // NewRecorder returns a Recorder whose session starts now.
@@ -35,7 +35,7 @@ func NewRecorder() *Recorder {
 	return r
 }
 
-// Reset forgets what was counted and starts anew.
+// Reset clears the measurements and starts a new session.
 func (r *Recorder) Reset() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -43,7 +43,7 @@ func (r *Recorder) Reset() {
 	r.kinds = map[client.Kind]*loadtest.Figures{"": loadtest.NewFigures(), client.Intra: loadtest.NewFigures(), client.Cross: loadtest.NewFigures()}
 }
 
-// Observe counts one result, at the moment of its answer.
+// Observe counts one result. Call it as soon as the result arrives. A nil Recorder ignores it.
 func (r *Recorder) Observe(res client.Result) {
 	if r == nil {
 		return
@@ -57,7 +57,7 @@ func (r *Recorder) Observe(res client.Result) {
 func (r *Recorder) count(res client.Result) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if res.Kind != "" { // else it took no time worth measuring
+	if res.Kind != "" { // an unsent transfer adds no busy time
 		end := r.Now()
 		begin := end.Add(-res.Latency)
 		if begin.Before(r.until) {
@@ -69,8 +69,8 @@ func (r *Recorder) count(res client.Result) {
 	r.kinds[res.Kind].Add(res.Outcome, res.Reason, 1, res.Latency)
 }
 
-// Performance returns the figures since the last Reset. Throughput counts answered transfers, refusals
-// included, per second of busy time.
+// Performance returns the measurements since the last Reset. Throughput counts answered transfers,
+// including refusals, per second of busy time.
 func (r *Recorder) Performance() report.Performance {
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -31,7 +31,7 @@ func TestRecorderCountsByKindAndOutcome(t *testing.T) {
 	if intra.LatencyUs.Max != 10_000+7 && intra.LatencyUs.Max/10 != 1000 {
 		t.Errorf("max latency %d us, want about 10,000", intra.LatencyUs.Max)
 	}
-	if p.BusyMs != 55 { // what was answered late does not reach back
+	if p.BusyMs != 55 { // time before the previous answer is not added
 		t.Errorf("busy %d ms, want 55", p.BusyMs)
 	}
 	if told != 13 {

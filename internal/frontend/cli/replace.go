@@ -24,9 +24,10 @@ import (
 )
 
 const (
-	// replaceEvery is how often the next step is asked for.
+	// replaceEvery is the interval between the requests that drive a replacement.
 	replaceEvery = 200 * time.Millisecond
-	// replaceQuietly is how many of the first answers may say that a server is not there yet. One that is alive is soon known to be.
+	// replaceQuietly is the number of initial replies for which "waiting" is not printed. The
+	// leader needs a moment to notice that the server is running.
 	replaceQuietly = 5
 )
 
@@ -127,7 +128,8 @@ func (r replaceArgs) servers(t *shard.Topology) ([]int, error) {
 	return nil, exit.Usagef("unknown machine %s: the configuration lists %s", r.Host, human.List(hosts))
 }
 
-// replaceServer takes one step after the other, and tells of each, until the server takes part. One of a machine may never have been lost.
+// replaceServer drives the replacement of server n and prints each phase, until the server is a
+// voting member. With --host, a server that needs no replacement counts as done.
 func (a *App) replaceServer(ctx context.Context, c backend, n int, args replaceArgs) (client.ReplaceReply, error) {
 	ctx, cancel := context.WithTimeout(ctx, args.Timeout)
 	defer cancel()
@@ -221,13 +223,14 @@ func missingPartner(v *client.Status, n int) error {
 	return nil
 }
 
-// takesPart reports whether a server leads or follows: such a one is not lost.
+// isActiveVoter reports whether server n is a leader or follows one, and so needs no replacement.
 func takesPart(ctx context.Context, c backend, n int) bool {
 	s, _ := stateOf(ctx, c, n)
 	return s.Up && s.Leader != nil && (s.Role == "leader" || s.Role == "follower")
 }
 
-// tooOld says that a server's program cannot read what its cluster has. Version 0.1 does not notice, and fetches that for ever.
+// tooOld returns an error if server n runs a version that cannot read its cluster's format. Version
+// 0.1 does not detect this, and would fetch the checkpoint forever.
 func tooOld(ctx context.Context, c backend, n int) error {
 	s, level := stateOf(ctx, c, n)
 	if !s.Up || s.MaxLevel >= level {
@@ -237,9 +240,9 @@ func tooOld(ctx context.Context, c backend, n int) error {
 		Hint("start the newer raftbank on the same data directory, then run: raftbank replace %d", n)
 }
 
-// stateOf returns what a server says of itself, if it answers, and the level that its cluster uses.
+// stateOf returns the status of server n, and the highest format level in use in its cluster.
 func stateOf(ctx context.Context, c backend, n int) (s client.ServerStatus, level uint32) {
-	v, _ := c.Status(ctx) // whoever is silent has said nothing
+	v, _ := c.Status(ctx) // a partial status is enough
 	for _, cluster := range v.Shards {
 		i := slices.IndexFunc(cluster.Servers, func(s client.ServerStatus) bool { return s.Server == n })
 		if i < 0 {
@@ -262,7 +265,7 @@ func (a *App) replacedText(r client.ReplaceReply) string {
 	return phaseText(r)
 }
 
-// phaseText says how far a replacement is.
+// phaseText describes the current phase of a replacement.
 func phaseText(r client.ReplaceReply) string {
 	switch r.Phase {
 	case client.ReplaceWaiting:

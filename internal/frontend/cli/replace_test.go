@@ -12,13 +12,14 @@ import (
 	"raftbank/internal/frontend/cli/exit"
 )
 
-// TestReplace follows a replacement to its end, and tells a refusal, a wrong number and the end of its time.
+// TestReplace checks the output of a complete replacement, a refusal, an invalid server number and
+// a timeout.
 func TestReplace(t *testing.T) {
 	if testing.Short() {
 		t.Skip("waits for timers")
 	}
 	b := newFakeBank("")
-	b.replaced = -replaceQuietly // it waits for a while
+	b.replaced = -replaceQuietly // stay in the waiting phase until it is printed
 	code, out, errs := runFake(b, "", nil, "replace", "3")
 	if code != exit.OK || out != "server 3: it takes part\n" {
 		t.Errorf("exit %d, %q", code, out)
@@ -49,7 +50,7 @@ func TestReplace(t *testing.T) {
 	}
 }
 
-// upgraded is a bank whose clusters use what only the newer program reads. Server 3 runs the older one.
+// upgraded is a bank whose clusters use a format that the older version on server 3 cannot read.
 type upgraded struct{ *fakeBank }
 
 func (b upgraded) Status(ctx context.Context) (client.Status, error) {
@@ -58,7 +59,8 @@ func (b upgraded) Status(ctx context.Context) (client.Status, error) {
 	return v, err
 }
 
-// TestReplaceTooOld: a program of version 0.1 fetches for ever what it cannot read.
+// TestReplaceRefusesAnOutdatedServer covers version 0.1, which would otherwise keep fetching a
+// checkpoint that it cannot read.
 func TestReplaceTooOld(t *testing.T) {
 	if testing.Short() {
 		t.Skip("waits for timers")

@@ -176,7 +176,7 @@ type newBankNotes struct {
 	single *restore.Single // nil: all servers were written
 }
 
-// makeBank has a new bank written, and says how to start it.
+// makeBank calls write to create a new bank, and prints the result and how to start the bank.
 func (a *App) makeBank(v report.Restored, notes newBankNotes, write func() (restore.Restored, error)) error {
 	began := a.now()
 	r, err := write()
@@ -218,7 +218,7 @@ func (a *App) makeBank(v report.Restored, notes newBankNotes, write func() (rest
 		} else {
 			row := []string{v.Point, v.Bank, v.To, fmt.Sprint(v.ElapsedMs), fmt.Sprint(len(v.Overdue)), fmt.Sprint(len(v.Expiring))}
 			a.grid(w, "point bank to #elapsed_ms #overdue_holds #expiring_holds", "", [][]string{row})
-			w = a.Err // people read what comes next, also if the data goes elsewhere
+			w = a.Err // keep the instructions out of the data on stdout
 		}
 		var b strings.Builder
 		switch {
@@ -226,7 +226,7 @@ func (a *App) makeBank(v report.Restored, notes newBankNotes, write func() (rest
 			fmt.Fprintf(&b, "\nOnly server %s was restored. Restore all others in the same way before you start any.\n", notes.single.Server)
 		case !r.Open:
 			a.restoredText(&b, r.Topology, v.To)
-			firstSteps(&b, filepath.Join(v.To, "bank.key"), filepath.Join(v.To, "bank.toml"), "restored.token") // the old bank may still need its own
+			firstSteps(&b, filepath.Join(v.To, "bank.key"), filepath.Join(v.To, "bank.toml"), "restored.token") // the old bank may still need admin.token
 			fmt.Fprintf(&b, "\nThe bank has a new key. From now on, use the files in %s instead of the old bank's.\n", v.To)
 		default:
 			a.restoredText(&b, r.Topology, v.To)
@@ -268,7 +268,9 @@ func decimalsText(table map[string]int) string {
 	return strings.Join(entries, ", ")
 }
 
-// takeOver lets a machine take its part of a restored bank from standard input. What an earlier run has kept gets a number.
+// takeOver is a shell script that installs one machine's share of a restored bank from a tar
+// archive on stdin. It keeps the old data as raftbank.old, and gives an existing raftbank.old a
+// numbered name.
 const takeOver = `systemctl stop "raftbank@*"; cd /var/lib && mkdir -p raftbank && mv -T --backup=numbered raftbank raftbank.old && ` +
 	`mkdir -m 700 raftbank && cd raftbank && tar xo && mv bank.* /etc/raftbank/ && chown -R raftbank: .`
 
@@ -300,8 +302,8 @@ func (a *App) restoredText(w io.Writer, t *shard.Topology, to string) {
 	}
 }
 
-// dataDirs returns the servers' data directories that some paths are, or have: perhaps in a directory for each machine. without is a path that has
-// none; "": all have.
+// dataDirs finds servers' data directories in paths. It searches two levels deep, to allow for a
+// subdirectory per machine. without is a path that contains none, or "" if all contain some.
 func dataDirs(paths []string) (found []string, without string) {
 	for _, path := range paths {
 		inner := dataDirsIn(path, 2)
@@ -314,7 +316,7 @@ func dataDirs(paths []string) (found []string, without string) {
 }
 
 func dataDirsIn(path string, depth int) (found []string) {
-	entries, _ := os.ReadDir(path) // what cannot be read has none
+	entries, _ := os.ReadDir(path) // an unreadable path counts as empty
 	for _, e := range entries {
 		if depth > 0 {
 			found = append(found, dataDirsIn(filepath.Join(path, e.Name()), depth-1)...)
@@ -327,7 +329,7 @@ func dataDirsIn(path string, depth int) (found []string) {
 	return found
 }
 
-// restoreLeft makes a bank of the data directories that are left.
+// restoreSurvivors creates a new bank from the surviving data directories.
 func (a *App) restoreLeft(ctx context.Context, paths []string, o restoreArgs) error {
 	if err := a.loadConfig(); err != nil {
 		return err
@@ -368,10 +370,11 @@ func (a *App) confirmBank(ctx context.Context, id, given, to string) error {
 	return nil
 }
 
-// maxListed bounds the transfers that are told one by one.
+// maxListed limits how many transfers are listed individually.
 const maxListed = 20
 
-// leftText says what becomes of transfers between clusters, which may be many, and then what counts.
+// printSurvivors describes the surviving data. The cross-shard transfers that will be applied again
+// come first, so that a long list does not push the summary off the screen.
 func (a *App) leftText(left *restore.Survivors) {
 	say := func(format string, args ...any) { _, _ = fmt.Fprintf(a.Err, format+"\n", args...) }
 	for i, t := range left.OneSided {

@@ -24,12 +24,12 @@ import (
 // needsNoConfig marks commands that work without a configuration.
 const needsNoConfig = "needs-no-config"
 
-// negativeMark stands before a negative number on the command line, so that pflag does not take it
-// for a flag. No argument can hold it: the system ends arguments at NUL.
+// negativeMark is prefixed to a negative number on the command line, so that pflag does not parse
+// it as a flag. A real argument cannot contain NUL.
 const negativeMark = "\x00"
 
-// Main runs the command line and returns the exit code. The first interrupt ends the command in
-// order; a second one ends the process.
+// Main runs the command line and returns the exit code. The first interrupt cancels the command
+// gracefully; a second one kills the process.
 func Main(args []string, in io.Reader, out, err io.Writer) int {
 	keepPrivate()
 	a := NewApp(in, out, err)
@@ -44,7 +44,7 @@ func Main(args []string, in io.Reader, out, err io.Writer) int {
 
 // main runs one command line on the App.
 func (a *App) main(ctx context.Context, args []string) int {
-	// The format comes first, so that an error of the flags is told in it.
+	// Choose the format first, so that errors in the flags are printed in it.
 	a.Format = a.formatOf(args)
 	var line sync.Once
 	a.interrupted = func() bool {
@@ -129,7 +129,8 @@ func newRootCmd(a *App) *cobra.Command {
 	return root
 }
 
-// newCommand makes a command. use names its arguments, the optional ones in brackets.
+// newCommand builds a command that checks its number of arguments against use, such as "server ID
+// [PORT]". Optional arguments are in brackets. more follows short in the help.
 func (a *App) newCommand(use, short, more string, run func(ctx context.Context, args []string) error) *cobra.Command {
 	names := strings.Fields(use)[1:]
 	needed := len(slices.DeleteFunc(slices.Clone(names), func(name string) bool { return name[0] == '[' }))
@@ -158,8 +159,8 @@ func (a *App) newCommand(use, short, more string, run func(ctx context.Context, 
 	}
 }
 
-// prepareAll wraps every command: negative numbers lose their mark, errors get the exit code of
-// wrong usage, and the environment and the configuration are read before a command runs.
+// prepareAll wraps cmd and its subcommands. The wrappers remove negativeMark from the arguments,
+// turn invalid arguments into usage errors, and call prepare before a command runs.
 func (a *App) prepareAll(cmd *cobra.Command) {
 	for _, c := range cmd.Commands() {
 		a.prepareAll(c)
@@ -182,8 +183,9 @@ func (a *App) prepareAll(cmd *cobra.Command) {
 	}
 }
 
-// neverEmpty are flags without which a command does something else: it pays once more, or shows everybody's accounts. A script whose variable is empty
-// must not get that.
+// neverEmpty lists the flags that reject an empty value, which usually comes from an unset variable
+// in a script. Ignoring such a flag could pay twice (--id) or show every owner's accounts
+// (--owner).
 var neverEmpty = []string{"id", "batch", "owner", "account", "at", "from", "to", "hold", "refund-of",
 	"effective-date", "effective-from", "effective-to", "known-at", "month", "type"}
 
@@ -231,7 +233,7 @@ func (a *App) prepare(cmd *cobra.Command) error {
 	return a.loadConfig()
 }
 
-// loadConfig reads the configuration, if that was not done.
+// loadConfig reads the configuration, unless it is already loaded.
 func (a *App) loadConfig() error {
 	if a.Topology != nil {
 		return nil
@@ -244,7 +246,7 @@ func (a *App) loadConfig() error {
 	return nil
 }
 
-// applyEnv gives every flag that the command line left alone the value of its variable.
+// applyEnv sets each flag that is not on the command line from its environment variable.
 func (a *App) applyEnv(flags *pflag.FlagSet) error {
 	var failed error
 	flags.VisitAll(func(f *pflag.Flag) {
@@ -268,7 +270,8 @@ func envName(flag string) string {
 	return "RAFTBANK_" + strings.ToUpper(strings.ReplaceAll(flag, "-", "_"))
 }
 
-// formatOf finds the output format before the flags are parsed. A wrong one is told later.
+// formatOf finds the output format before the flags are parsed. It ignores an invalid format, which
+// prepare reports later.
 func (a *App) formatOf(args []string) output.Format {
 	value := a.Getenv(envName("output"))
 	for i, arg := range args {
@@ -290,7 +293,8 @@ func (a *App) formatOf(args []string) output.Format {
 	return output.Plain
 }
 
-// markNegatives marks the arguments that are negative numbers, or begin with one, but for the values of flags.
+// markNegatives prefixes negativeMark to each argument that begins with a negative number, unless
+// it may be the value of a flag.
 func markNegatives(args []string) []string {
 	marked := slices.Clone(args)
 	for i, arg := range args {
@@ -302,7 +306,7 @@ func markNegatives(args []string) []string {
 	return marked
 }
 
-// unmark takes the mark out of an argument or a message that quotes one.
+// unmark removes negativeMark from an argument, or from a message that quotes one.
 func unmark(s string) string {
 	return strings.ReplaceAll(strings.ReplaceAll(s, negativeMark, ""), `\x00`, "")
 }

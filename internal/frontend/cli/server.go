@@ -32,11 +32,11 @@ import (
 type serverArgs struct {
 	ID, Port            string // as typed; Port may be ""
 	LogLevel, LogFormat string
-	ExitWithStdin       bool // end at once when standard input closes: a child of the demo
+	ExitWithStdin       bool // exit as soon as stdin closes; set by a supervisor
 	CPUProfile          string
 	Metrics             string // address
 	RequestLog          requestLogArgs
-	daemon.Options      // flags fill in what they are about
+	daemon.Options      // some flags set these fields directly
 }
 
 // newServerCmd builds the command server.
@@ -95,7 +95,7 @@ func addFoundingFlag(f *pflag.FlagSet) *bool {
 	return f.Bool("allow-founding", true, "create a new bank if there is no data; in production, set RAFTBANK_ALLOW_FOUNDING=false after the first start")
 }
 
-// addStorageFlags defines a flag for each value of a server's storage.
+// addStorageFlags defines a flag for each storage setting.
 func addStorageFlags(f *pflag.FlagSet, s *config.Storage) {
 	*s = config.DefaultStorage()
 	for _, v := range s.Fields() {
@@ -121,7 +121,7 @@ func (a *App) effectiveStorage(f *pflag.FlagSet, given config.Storage) (config.S
 	return s, nil
 }
 
-// storageOf gives a server's storage the form of its node.
+// storageOf converts storage settings to the daemon's type, with sizes in bytes.
 func storageOf(s config.Storage) daemon.Storage {
 	return daemon.Storage{
 		LogBytes: s.LogMemoryMiB << 20, IndexWindow: int(s.IndexWindow), IndexBytes: s.IndexMemoryMiB << 20,
@@ -130,7 +130,7 @@ func storageOf(s config.Storage) daemon.Storage {
 	}
 }
 
-// runServer runs a server until it is told to end or cannot go on.
+// runServer runs a server until ctx ends or a fatal error occurs.
 func (a *App) runServer(ctx context.Context, s serverArgs) error {
 	a.findSplitOf(ctx, s)
 	me, cluster, err := a.findServer(s.ID, s.Port)
@@ -166,7 +166,7 @@ func (a *App) runServer(ctx context.Context, s serverArgs) error {
 		s.Logger.Warn(err.Error()) // the server may be a replacement in an existing bank
 	}
 	if s.KeyFile != "" {
-		keys.DataDir = s.DataDir // it does not lie beside the key file
+		keys.DataDir = s.DataDir // hints cannot derive it from the key file's location
 	}
 	if s.LogFormat == "" && isTerminal(a.Err) {
 		_, err := os.Stat(s.DataDir)
@@ -176,7 +176,7 @@ func (a *App) runServer(ctx context.Context, s serverArgs) error {
 		return err
 	}
 	defer s.Requests.Close()
-	context.AfterFunc(ctx, func() { a.interrupted() }) // leaves the line with ^C
+	context.AfterFunc(ctx, func() { a.interrupted() }) // starts a new line after ^C
 	if s.CPUProfile != "" {
 		stopProfile, err := startProfile(s.CPUProfile)
 		if err != nil {
@@ -208,7 +208,7 @@ func (a *App) runServer(ctx context.Context, s serverArgs) error {
 		a.tellSystemd()
 	}
 	err = daemon.Run(ctx, s.Options)
-	if daemon.Emptied(err) { // it takes no part until somebody replaces it
+	if daemon.Emptied(err) { // its data is gone: run again, and wait for raftbank replace
 		if !cluster.IsAdded(me.ID) { // otherwise it may be new, and soon logs what it waits for
 			s.Logger.Warn(err.Error())
 		}
@@ -277,11 +277,11 @@ func (a *App) findServer(id, port string) (shard.Server, *shard.Cluster, error) 
 	return me, cluster, nil
 }
 
-// exitWith ends the process when the stream does. Nothing needs cleaning up: a server may end at
-// any instruction.
+// exitWith exits the process when the reader reaches its end. No cleanup is needed, because a
+// server tolerates a crash at any point.
 func exitWith(in io.Reader) {
 	_, _ = io.Copy(io.Discard, in)
-	pprof.StopCPUProfile() // does nothing if there is none
+	pprof.StopCPUProfile() // does nothing unless a profile is running
 	os.Exit(exit.OK)
 }
 

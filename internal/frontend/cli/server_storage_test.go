@@ -9,7 +9,7 @@ import (
 	"raftbank/internal/config"
 )
 
-// TestStorageFlagsOverrideTheConfiguration wants a flag before the file, and the file before the default.
+// TestStorageFlagsOverrideTheConfiguration checks the precedence: flag, then file, then default.
 func TestStorageFlagsOverrideTheConfiguration(t *testing.T) {
 	_, file, err := config.Parse([]byte("[storage]\nlog_memory_mib = 7\nhistory_memory_mib = 9\n"), "bank.toml")
 	if err != nil {

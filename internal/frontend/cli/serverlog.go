@@ -15,7 +15,7 @@ import (
 	"raftbank/internal/text/human"
 )
 
-// newLogger builds the server's log for machines.
+// newLogger returns a structured logger for the values of --log-level and --log-format.
 func newLogger(w io.Writer, level, format string) (*slog.Logger, error) {
 	var l slog.Level
 	if err := l.UnmarshalText([]byte(level)); err != nil {
@@ -31,27 +31,29 @@ func newLogger(w io.Writer, level, format string) (*slog.Logger, error) {
 	return nil, exit.Usagef("--log-format must be text or json, got %q", format)
 }
 
-// peopleLog tells who sits before a server's terminal what happens to it: short lines, each fact once. Warnings and errors come as the
-// log has them. Everything else is detail, which --log-format text shows.
+// terminalLog is the log handler of a server that runs on a terminal. It prints one short line per
+// change of state, and passes on warnings and errors. Other records are dropped; --log-format text
+// shows them.
 type peopleLog struct {
-	slog.Handler // says what level is wanted
+	slog.Handler // decides which levels are enabled
 	to           io.Writer
 	me           shard.ServerID
 	cluster      *shard.Cluster
 	isNew        bool // the server has no data yet
 
 	mu sync.Mutex // guards what follows
-	// told has the last line about each subject.
+	// told has the last line printed on each subject, so that it is not repeated.
 	told   map[string]string
-	formed bool     // until then a silent server is waited for, not away
-	away   []string // servers
+	formed bool     // the server has joined; only then are unreachable peers reported
+	away   []string // the unreachable peers
 }
 
 func peopleLogger(to io.Writer, level slog.Handler, me shard.Server, cluster *shard.Cluster, isNew bool) *slog.Logger {
 	return slog.New(&peopleLog{Handler: level, to: to, me: me.ID, cluster: cluster, isNew: isNew, told: map[string]string{}})
 }
 
-// WithAttrs keeps the handler: the attributes of all lines say which server it is, and the first line on the terminal does.
+// WithAttrs drops the attributes. They identify the server, as the terminal's first line already
+// does.
 func (l *peopleLog) WithAttrs([]slog.Attr) slog.Handler { return l }
 
 // Handle implements slog.Handler.
@@ -77,7 +79,7 @@ func (l *peopleLog) Handle(_ context.Context, r slog.Record) error {
 	return err
 }
 
-// fact words a message for people, and says what it is about. Of a detail the text is empty.
+// fact returns the subject of a log record and the line to print for it, or "" to print none.
 func (l *peopleLog) fact(message string, values map[string]string) (subject, text string) {
 	switch values[daemon.EventKey] {
 	case daemon.EventWaitingForPeer:
@@ -112,12 +114,13 @@ func (l *peopleLog) fact(message string, values map[string]string) (subject, tex
 	return "", ""
 }
 
-// ours reports whether a server is of this cluster: the links to others are needed seldom.
+// ours reports whether a server belongs to this cluster. Links to other clusters are rarely needed,
+// so their state is not shown.
 func (l *peopleLog) ours(id string) bool {
 	return slices.ContainsFunc(l.cluster.Servers, func(s shard.Server) bool { return s.ID.String() == id })
 }
 
-// awayText says which servers of the cluster are away, and whether the others suffice.
+// awayText says which peers are unreachable, and whether the cluster still has a majority.
 func (l *peopleLog) awayText() string {
 	if !l.formed {
 		return ""

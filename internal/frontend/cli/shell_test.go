@@ -85,7 +85,7 @@ func TestScriptStopsOnError(t *testing.T) {
 
 func TestScriptEndsWhileItWaitsForALine(t *testing.T) {
 	s, out, _ := scriptShell("")
-	in, lines := io.Pipe() // stays open: no end of input ever comes
+	in, lines := io.Pipe() // stays open, so the script never reaches EOF
 	defer lines.Close()
 	s.In = in
 	ctx, interrupt := context.WithCancel(context.Background())
@@ -133,7 +133,7 @@ func TestPerformanceReset(t *testing.T) {
 	}
 }
 
-// fakeFaults notes what it is asked for.
+// fakeFaults records the calls that it receives.
 type fakeFaults struct {
 	demoControls
 	calls []string

@@ -20,7 +20,7 @@ import (
 	"raftbank/internal/text/human"
 )
 
-// watchEvery is the time between two looks of status --watch.
+// watchEvery is the refresh interval of status --watch.
 const watchEvery = time.Second
 
 func newStatusCmd(a *App) *cobra.Command {
@@ -56,7 +56,8 @@ func newStatusCmd(a *App) *cobra.Command {
 	return cmd
 }
 
-// waitForSpare returns once any one machine may be stopped, or all take part and there is none to spare. It fails if that takes longer than most.
+// waitForSpare waits until any one machine may be stopped, or until the bank is healthy but has too
+// few machines for that. most is the timeout.
 func (a *App) waitForSpare(ctx context.Context, most time.Duration) error {
 	c, done, err := a.open(clienthook.Hook{})
 	if err != nil {
@@ -80,7 +81,7 @@ func (a *App) waitForSpare(ctx context.Context, most time.Duration) error {
 			return nil
 		default:
 			a.progress(said)
-			if said != last && !isTerminal(a.Err) { // in a script it must not look like a hang
+			if said != last && !isTerminal(a.Err) { // without a progress line, the wait would look like a hang
 				a.notef("waiting. %s", strings.TrimSpace(said))
 			}
 			last = said
@@ -92,7 +93,7 @@ func (a *App) waitForSpare(ctx context.Context, most time.Duration) error {
 	}
 }
 
-// watchStatus prints the state of every server again and again until ctx ends, which is then success.
+// watchStatus prints the status repeatedly until ctx ends, which counts as success.
 func (a *App) watchStatus(ctx context.Context) error {
 	if a.Format == output.JSON {
 		return exit.Usagef("--watch cannot be used with -o json, which prints a single value").Hint("use -o jsonl")
@@ -106,7 +107,7 @@ func (a *App) watchStatus(ctx context.Context) error {
 		if ctx.Err() != nil && screen.Len() == 0 {
 			break
 		}
-		if isTerminal(out) && a.Format == output.Table { // each look takes the place of the one before
+		if isTerminal(out) && a.Format == output.Table { // clear the screen
 			_, _ = fmt.Fprint(out, "\x1b[H\x1b[2J")
 		}
 		_, _ = out.Write(screen.Bytes())
@@ -129,7 +130,7 @@ func (a *App) runStatus(ctx context.Context) error {
 	}
 	defer done()
 	v, err := c.Status(ctx)
-	if v.Error != nil && v.Error.Code == client.CodeUnauthorised { // nothing is known then, also not who is down
+	if v.Error != nil && v.Error.Code == client.CodeUnauthorised { // not even which servers are down is known
 		return v.Error
 	}
 	up, waiting := false, false
@@ -220,8 +221,8 @@ func (a *App) statusRows(w io.Writer, v client.Status) {
 	a.grid(w, "cluster accounts >server addr role #term #commit #applied #prepared note", "", rows)
 }
 
-// statusText prints one line per cluster: who leads, who follows, who does not; then what servers say.
-// complete says that every cluster has answered.
+// statusText prints one line per cluster with its leader, followers and other servers, and then the
+// servers' notes. complete says that every cluster has answered.
 func (a *App) statusText(w io.Writer, v client.Status, complete bool) {
 	var rows [][]string
 	var notes []string
@@ -245,7 +246,7 @@ func (a *App) statusText(w io.Writer, v client.Status, complete bool) {
 				away = append(away, fmt.Sprintf("%s in term %d", name, s.Term))
 			case s.Up && s.Role == "follower":
 				follow = append(follow, name)
-			case s.Up && s.Role == "leader": // cut off, and does not know it yet
+			case s.Up && s.Role == "leader": // a deposed leader that has not noticed yet
 				away = append(away, fmt.Sprintf("%s in term %d", name, s.Term))
 			case s.Up:
 				away = append(away, name+" "+s.Role)
@@ -292,9 +293,9 @@ func (a *App) statusText(w io.Writer, v client.Status, complete bool) {
 	}
 }
 
-// backupText says when the last backup was taken. A bank that has none may be one to play with.
+// backupText says when the last backup was taken.
 func (a *App) backupText(last time.Time) string {
-	if token, _ := a.token(); last.IsZero() && token == "" { // a bank to play with, as a rule
+	if token, _ := a.token(); last.IsZero() && token == "" { // an open bank is usually for testing
 		return ""
 	}
 	if last.IsZero() {
@@ -315,10 +316,11 @@ func (a *App) downFor(server int) string {
 	return ""
 }
 
-// mostBehind is how many entries a follower may lack and still be of use at once. Under load the answers of one look lie apart.
+// mostBehind is how many entries a follower may lag and still count as caught up. The servers
+// answer a status query at different moments, so under load their indexes differ.
 const mostBehind = 1000
 
-// lacks returns how many entries a follower is behind, if that is too many.
+// excessiveLag returns how many entries a follower is behind, or 0 if that is within mostBehind.
 func lacks(s client.ServerStatus, leader *client.ServerStatus) uint64 {
 	if leader == nil || s.Applied+mostBehind >= leader.Commit {
 		return 0
@@ -332,8 +334,9 @@ func spareText(v client.Status) string {
 	return text
 }
 
-// spare says whether the bank serves all accounts whichever machine is stopped now, or why not. Where all servers run on one
-// machine, each of them counts as one. settled: waiting cannot change the answer, since no cluster lacks a leader or a server that it needs.
+// spare says whether the bank would keep serving all accounts if any one machine stopped now, or
+// why not. If all servers share a machine, it considers single servers instead. settled means that
+// waiting cannot improve the answer.
 func spare(v client.Status) (text string, settled bool) {
 	hosts := map[string]bool{}
 	host := func(s client.ServerStatus) string { return s.Addr[:strings.LastIndexByte(s.Addr, ':')] }
@@ -357,7 +360,7 @@ func spare(v client.Status) (text string, settled bool) {
 		}
 		damaged = append(damaged, sh.AwaitingRepair()...)
 		var away []int
-		most, on := 0, map[string]int{} // servers that take part, by machine
+		most, on := 0, map[string]int{} // on counts healthy servers by machine; most is its maximum
 		for _, s := range sh.Servers {
 			if s.DiskNearlyFull { // it may not start again, so the answer is no whatever the others can do
 				full = append(full, s.Server)

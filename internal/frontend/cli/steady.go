@@ -11,15 +11,15 @@ import (
 )
 
 const (
-	steadyLines = 8192 // that wait for a reader that stands still
-	steadyLast  = 64   // more find room at the end
-	// lastWords is how long the end of a process waits for such a reader.
+	steadyLines = 8192 // lines that are queued while the reader is stalled
+	steadyLast  = 64   // extra capacity for the process's final messages
+	// exitFlushTimeout is how long an exiting process waits for a stalled reader.
 	lastWords = 2 * time.Second
 )
 
-// steadyWriter writes to a stream on a goroutine of its own, so that a reader that stands still (Ctrl-S, a full pipe, a slow
-// disk) or is gone never stops the process. Lines that find no room are lost; their number is told once the stream takes
-// something again.
+// steadyWriter writes to a stream from its own goroutine, so that a reader that has stalled
+// (Ctrl-S, a full pipe, a slow disk) or exited never blocks the process. It drops lines while its
+// queue is full, and reports their number once the stream accepts writes again.
 type steadyWriter struct {
 	to     io.Writer
 	tell   func(w io.Writer, lost int) // writes how many lines were lost
@@ -28,7 +28,8 @@ type steadyWriter struct {
 	ending atomic.Bool
 }
 
-// steadyLine is a line, or a mark: reached is closed when all before it was written.
+// steadyLine is a line of text or a flush marker. A marker's channel reached is closed once all
+// earlier lines have been written.
 type steadyLine struct {
 	text    []byte
 	reached chan struct{}
@@ -60,7 +61,8 @@ func (w *steadyWriter) add(l steadyLine) bool {
 	}
 }
 
-// run writes what waits, line by line, since other processes may write to the same stream. It ends with the process.
+// run writes the queued lines until the process exits. Each line is a separate write, because other
+// processes may share the stream.
 func (w *steadyWriter) run() {
 	for l := range w.lines {
 		if l.reached != nil {
@@ -99,7 +101,7 @@ func (a *App) steady(format string) {
 
 // steadyStreams keeps a reader of the App's output from stopping this process.
 func steadyStreams(a *App, format string) {
-	signal.Ignore(syscall.SIGPIPE) // else a reader that is gone would end the process
+	signal.Ignore(syscall.SIGPIPE) // otherwise a closed pipe would kill the process
 	tell := func(w io.Writer, lost int) {
 		if l, err := newLogger(w, "info", format); err == nil {
 			l.Warn("log lines were dropped because the output was not being read", "lines", lost)
@@ -109,12 +111,13 @@ func steadyStreams(a *App, format string) {
 	a.Out, a.Err, a.streams = out, errs, []*steadyWriter{out, errs}
 }
 
-// lastReport reports how a command has ended, and waits until that is read: not for ever, for perhaps nobody reads it.
+// lastReport reports a command's error, flushes the output for at most exitFlushTimeout, and
+// returns the exit code.
 func (a *App) lastReport(err error) int {
 	for _, s := range a.streams {
 		s.ending.Store(true)
 	}
-	a.interrupted() // leaves the line with ^C
+	a.interrupted() // starts a new line after ^C
 	code := a.report(err)
 	ctx, cancel := context.WithTimeout(context.Background(), lastWords)
 	defer cancel()

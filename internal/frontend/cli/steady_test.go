@@ -10,8 +10,8 @@ import (
 	"time"
 )
 
-// TestSteadyWriterNeverWaits writes more than there is room for while nobody reads, and then reads: what had room, how many lines
-// had none, and the last words.
+// TestSteadyWriterNeverWaits overfills the queue while the reader is stalled. The reader must then
+// get the queued lines, the number of dropped lines, and the final message.
 func TestSteadyWriterNeverWaits(t *testing.T) {
 	r, to := io.Pipe()
 	w := newSteadyWriter(to, func(w io.Writer, lost int) { _, _ = fmt.Fprintf(w, "lost %d\n", lost) })
@@ -26,7 +26,7 @@ func TestSteadyWriterNeverWaits(t *testing.T) {
 	_, _ = io.WriteString(w, "last words\n")
 	late, cancel := context.WithTimeout(t.Context(), time.Millisecond)
 	defer cancel()
-	w.flush(late) // nobody reads: it gives up
+	w.flush(late) // times out, because the reader is stalled
 	read, lost, last := 0, 0, false
 	for in := bufio.NewScanner(r); read+lost < lines || !last; {
 		if !in.Scan() {
@@ -51,7 +51,8 @@ func TestSteadyWriterNeverWaits(t *testing.T) {
 	w.flush(t.Context())
 }
 
-// TestSteadyWriterToNobody: a stream that fails is told of once it works again.
+// TestSteadyWriterReportsFailedWrites checks that lost lines are reported once the stream works
+// again.
 func TestSteadyWriterToNobody(t *testing.T) {
 	out := &failingWriter{fails: 3}
 	w := newSteadyWriter(out, func(w io.Writer, lost int) { _, _ = fmt.Fprintf(w, "lost %d\n", lost) })
@@ -59,7 +60,7 @@ func TestSteadyWriterToNobody(t *testing.T) {
 		_, _ = fmt.Fprintf(w, "%d\n", i)
 		w.flush(t.Context())
 	}
-	w.flush(t.Context()) // whatever was still to be told is told before this
+	w.flush(t.Context()) // waits for the report that follows the previous flush
 	got, told := out.String(), 0
 	for line := range strings.Lines(got) {
 		n := 1

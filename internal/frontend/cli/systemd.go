@@ -5,7 +5,8 @@ import (
 	"net"
 )
 
-// tellSystemd tells a systemd that waits for it (Type=notify) that this process has started. Without an answer systemd says so.
+// tellSystemd notifies systemd that this process is ready, if its unit has Type=notify. Errors are
+// ignored, because systemd reports a missing notification itself.
 func (a *App) tellSystemd() {
 	if socket := a.Getenv("NOTIFY_SOCKET"); socket != "" {
 		if c, err := net.Dial("unixgram", socket); err == nil {

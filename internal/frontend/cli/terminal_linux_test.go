@@ -13,7 +13,8 @@ import (
 	"raftbank/lab/fixtures/process"
 )
 
-// TestProgressIsNoData runs a file on a terminal: as JSON the progress stood between the lines, and its rate was nonsense at first.
+// TestProgressIsNotMixedIntoJSON runs a payment file on a terminal. The progress line must appear
+// with the table format, but not between lines of JSON.
 func TestProgressIsNoData(t *testing.T) {
 	var file strings.Builder
 	for i := range 500 {
@@ -33,7 +34,7 @@ func TestProgressIsNoData(t *testing.T) {
 		a.now = func() time.Time { looks++; return begin.Add(time.Duration(looks) * time.Second) }
 		read := make(chan string)
 		go func() {
-			text, _ := io.ReadAll(user) // ends with an error, as terminals do
+			text, _ := io.ReadAll(user) // reading a closed terminal ends with an error
 			read <- string(text)
 		}()
 		code := a.main(t.Context(), []string{"file-transfer", "-", "--batch", "x", "-o", format})

@@ -22,9 +22,9 @@ import (
 	"raftbank/internal/text/textenc"
 )
 
-// token returns the token for the bank, "" if none is given: from the file of --token-file, else from the variable. The demo's
-// bank wants none. If the token expires soon, the first call prints a warning, also with --quiet:
-// scheduled jobs use that flag, and need the warning most.
+// token returns the token from --token-file, or else from RAFTBANK_TOKEN. It returns "" if there is
+// none, and in the demo, whose bank is open. If the token expires soon, the first call prints a
+// warning, even with --quiet: scheduled jobs use that flag, and need the warning most.
 func (a *App) token() (string, error) {
 	token, err := a.readToken()
 	if warning := expiryWarning(token, time.Now()); warning != "" && a.warnExpiry != nil {
@@ -56,7 +56,7 @@ func readTokenFile(path string) (string, error) {
 	return strings.TrimSpace(string(text)), nil
 }
 
-// group makes a command that only has others below it.
+// group builds a command that only contains subcommands.
 func group(name, short string, commands ...*cobra.Command) *cobra.Command {
 	var there []string
 	for _, c := range commands {
@@ -73,7 +73,7 @@ func group(name, short string, commands ...*cobra.Command) *cobra.Command {
 	return g
 }
 
-// keyFileFlag adds the flag that names the key file. The function that it returns gives the file.
+// keyFileFlag adds --key-file, and returns a function that gives its value or the default path.
 func (a *App) keyFileFlag(f *pflag.FlagSet) func() string {
 	given := f.String("key-file", "", "`FILE` with the bank's key (default: bank.key next to the configuration if it exists, otherwise ./raftbank-data/bank.key)")
 	return func() string {
@@ -96,7 +96,7 @@ func (a *App) usualKeyFile() string {
 	return daemon.KeyFileOf(initArgs{}.serverDir("ID"))
 }
 
-// day is the unit of a token's age.
+// day is the unit of a token's lifetime.
 const day = 24 * time.Hour
 
 func newTokenCreateCmd(a *App) *cobra.Command {
@@ -262,7 +262,7 @@ func newKeyCmd(a *App) *cobra.Command {
 	return group("key", "Rotate the bank's key", change)
 }
 
-// keyChangeText says what a step did, and what comes next.
+// keyChangeText prints what a step of a key rotation did, and the next step.
 func (a *App) keyChangeText(w io.Writer, v *report.KeyChange, step daemon.KeyStep) {
 	did := map[daemon.KeyStep]string{
 		daemon.KeyAdded:   "a new key is accepted; the old one still signs",

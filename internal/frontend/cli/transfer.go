@@ -20,15 +20,16 @@ import (
 	"raftbank/internal/frontend/report"
 )
 
-// crashWait bounds the wait for a crash point that lies behind the outcome.
+// crashWait is how long the command waits for a crash point that comes after the outcome.
 const crashWait = time.Second
 
-// transferArgs are the arguments of transfer, as typed: what is wrong with them is an outcome.
+// transferArgs are the arguments of transfer. They are kept as typed, because an invalid account or
+// amount is reported as the transfer's outcome.
 type transferArgs struct {
 	From, To, Amount string
-	Also             []string // further payments, each with a + and three words
-	ID               string   // "" draws one
-	Currency         string   // where no customer's account says it
+	Also             []string // further parts, each as the four words + X Y AMT
+	ID               string   // "" generates one
+	Currency         string   // needed if no customer account determines it
 	Note             client.Note
 	Terms            bank.Terms
 	CrashPoint       int // hidden: kill this process at a crash point of docs/internals/protocol/invariants.md
@@ -99,7 +100,7 @@ func newTransferCmd(a *App) *cobra.Command {
 	return cmd
 }
 
-// afterPlus checks further payments: each is a + and X Y AMT.
+// checkExtraParts checks that each part after the first has the form + X Y AMT.
 func afterPlus(args []string) error {
 	for i := 0; i < len(args); i += 4 {
 		if args[i] != "+" {
@@ -158,12 +159,12 @@ func (a *App) runTransfer(ctx context.Context, t transferArgs) error {
 	a.Recorder.Observe(result)
 	shown := transferOf(result)
 	if t.ID != "" && result.Outcome == client.Unavailable {
-		// Of a given id only this attempt is known not to be applied.
+		// The user chose the id, so an earlier attempt may have been applied.
 		shown.Error.Message = attemptNotApplied(shown.Error)
 		shown.Error.Hint = "if you used this id before, check its outcome: raftbank resolve " + shown.ID
 	}
 	err = a.printTransfer(shown)
-	if t.CrashPoint != 0 { // the outcome is told; now the crash may come, if the point was reached
+	if t.CrashPoint != 0 { // the crash point may come after the outcome
 		select {
 		case <-time.After(crashWait):
 		case <-ctx.Done():
@@ -181,7 +182,7 @@ func killSelf() {
 	if err != nil {
 		panic("crash point: cannot kill this process: " + err.Error())
 	}
-	select {} // the kill arrives
+	select {} // wait for the signal
 }
 
 func newResolveCmd(a *App) *cobra.Command {
@@ -207,7 +208,7 @@ func newCancelCmd(a *App) *cobra.Command {
 		func(ctx context.Context, args []string) error {
 			return a.settle(ctx, args[0], bank.Transfers.Cancel, func(t *report.Transfer, r *client.Result) {
 				switch t.Outcome {
-				case client.Aborted: // as was asked for
+				case client.Aborted: // the cancellation succeeded
 					t.Error = nil
 				case client.Committed:
 					t.Error = &client.Error{Code: client.CodeRefused, Message: "too late to cancel: the transfer is committed", ID: t.ID}
@@ -220,7 +221,8 @@ func newCancelCmd(a *App) *cobra.Command {
 		})
 }
 
-// settle runs Resolve or Cancel on an id, and prints the outcome as judge sees it.
+// settle runs Resolve or Cancel on an id and prints the outcome. judge, unless it is nil, adjusts
+// the report first.
 func (a *App) settle(ctx context.Context, word string, do func(bank.Transfers, context.Context, client.ID) (client.Result, error), judge func(*report.Transfer, *client.Result)) error {
 	id, err := a.knownID("transfer", word)
 	t := report.Transfer{ID: word}
@@ -274,7 +276,7 @@ func (a *App) settle(ctx context.Context, word string, do func(bank.Transfers, c
 	return a.answer(&t, &t.Error, e, nil)
 }
 
-// holdInstead says that an id is not a transfer's.
+// holdInstead returns the error for a hold's id that was given as a transfer's.
 func holdInstead(word, status string) *exit.Error {
 	return exit.Errorf(client.CodeRefused, "%s is the id of a hold, not of a transfer; the hold's status is %s", word, status).Hint("to see the hold, run: raftbank hold show %s", word)
 }

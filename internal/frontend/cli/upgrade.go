@@ -48,7 +48,7 @@ func newUpgradeCmd(a *App) *cobra.Command {
 	return cmd
 }
 
-// runUpgrade shows what a call has found: a row for each version, and the next step.
+// runUpgrade runs call, and prints a row for each version in use and the next step.
 func (a *App) runUpgrade(ctx context.Context, call func(backend, context.Context) (client.Upgrade, error)) error {
 	u, err := ask(ctx, a, func(c backend) (client.Upgrade, error) { return call(c, ctx) })
 	if err == nil && len(u.Versions) == 0 {

@@ -10,10 +10,11 @@ func sum(counts map[string]int) int {
 	return total
 }
 
-// clockText tells people when something was: the time alone, if it was today.
+// clockText formats a time in Unix nanoseconds. It omits the date if that is today.
 func (a *App) clockText(ns int64) string { return a.timeText(time.Unix(0, ns)) }
 
-// timeText is clockText for any time: one of a hold may lie too far ahead for nanoseconds.
+// timeText is clockText for a time.Time. A hold's expiry can be beyond the range of Unix
+// nanoseconds.
 func (a *App) timeText(t time.Time) string {
 	if t.Format(time.DateOnly) == a.now().Format(time.DateOnly) {
 		return t.Format(time.TimeOnly)

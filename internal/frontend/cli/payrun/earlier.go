@@ -189,7 +189,7 @@ func (r *Run) lookUpGaps(ctx context.Context, numbers iter.Seq[int]) error {
 
 // lookUpFailed returns the error for a batch whose earlier runs could not be looked up.
 func (r *Run) lookUpFailed(e *exit.Error) error {
-	r.summary.AlreadyCommitted, r.summary.AlreadyAborted = 0, 0 // they were not all counted
+	r.summary.AlreadyCommitted, r.summary.AlreadyAborted = 0, 0 // the counts are incomplete
 	why := fmt.Sprintf("part of batch %s may already have been paid and this cannot be checked", r.batch.Name)
 	if r.o.Again {
 		why = "a new batch starts only if every cluster answers"

@@ -9,8 +9,8 @@ import (
 	"raftbank/client"
 )
 
-// A line that spends from an account is in flight together with no other that touches it, and comes in its order. There
-// are never more in flight than the concurrency allows.
+// If one line spends from an account that another line uses, the later of the two is sent only
+// after the earlier one has been answered.
 func TestScheduleKeepsOrder(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		account := rapid.IntRange(1, 8)
@@ -50,8 +50,8 @@ func TestScheduleKeepsOrder(t *testing.T) {
 	})
 }
 
-// Lines that pay into one account do not wait for each other. One that spends from it waits for all of them, and those
-// behind it wait for that one.
+// Lines that pay into one account do not wait for each other. A line that spends from the account
+// waits for all of them, and later lines wait for that line.
 func TestScheduleOfOnePayee(t *testing.T) {
 	jobs := []job{{from: 1, to: 9}, {from: 2, to: 9}, {from: 3, to: 9}, {from: 9, to: 4}, {from: 5, to: 9}, {from: 6, to: 9}}
 	s := newSchedule(jobs, false)

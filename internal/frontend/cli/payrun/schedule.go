@@ -21,7 +21,7 @@ type schedule struct {
 	ready   []int     // lines that may be sent, oldest first
 }
 
-// newSchedule builds the order. unordered lets every line go at once.
+// newSchedule computes which lines wait for which. If unordered is set, no line waits.
 func newSchedule(jobs []job, unordered bool) *schedule {
 	s := &schedule{waiters: make([][]int32, len(jobs)), waits: make([]int32, len(jobs))}
 	sequence := bank.Sequence{Capped: map[client.Account]bool{}}

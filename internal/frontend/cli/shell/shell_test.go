@@ -14,7 +14,7 @@ import (
 func TestParseShellLine(t *testing.T) {
 	for _, c := range []struct {
 		line string
-		want string // argv, joined; "" asks for nothing
+		want string // argv, joined; "" means no command
 	}{
 		{"", ""},
 		{"   ", ""},
@@ -52,7 +52,7 @@ func TestParseShellLine(t *testing.T) {
 		{"Replace 3", "replace 3"},
 		{"Leaders", "status"},
 		{"Status", "status"},
-		{"leader", "status"}, // as students type it
+		{"leader", "status"}, // an alias
 		{"explain X", "get-transfer X"},
 		{"check", "check conservation"},
 		{"Check Conservation -o json", "check conservation -o json"},
@@ -143,7 +143,7 @@ func TestShellCompletion(t *testing.T) {
 	}
 }
 
-// Every line of every lesson is one that the shell knows.
+// Every line of every lesson is valid shell syntax.
 func TestLessonsParse(t *testing.T) {
 	dir, err := examples.Files.ReadDir("lessons")
 	if err != nil || len(dir) != 6 {
