@@ -41,7 +41,7 @@ func (n *network) serveHTTP(flags ...string) (addr string) {
 			return fmt.Sprint("127.0.0.1:", port[0])
 		}
 		if time.Now().After(end) {
-			n.t.Fatalf("it does not serve: %s", text)
+			n.t.Fatalf("the client server did not become ready: %s", text)
 		}
 	}
 }

@@ -42,7 +42,7 @@ func TestDemoEndsWithItsTerminal(t *testing.T) {
 		_ = user.Close()
 		_ = cmd.Wait() // the exit status does not matter
 		if !late.Stop() {
-			t.Errorf("closed at %q, the demo ran on", until)
+			t.Errorf("the demo kept running after its terminal was closed at %q", until)
 		}
 		if left, err := os.ReadDir(dir); err != nil || len(left) > 0 {
 			t.Errorf("closed at %q, the demo left %v %v", until, left, err)

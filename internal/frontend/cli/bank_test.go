@@ -148,7 +148,7 @@ func TestBank(t *testing.T) {
 		}
 	}
 	if _, text := run("history user-42:eur -o csv"); !strings.Contains(text, "15.40") || strings.Contains(text, "night") || strings.Contains(text, "top-up") {
-		t.Errorf("a text that was erased is there:\n%s", text)
+		t.Errorf("the statement lacks the balance or still has erased text:\n%s", text)
 	}
 	closing, err := os.ReadFile(filepath.Join(dir, "closing.csv"))
 	for _, want := range []string{"name,currency,balance,credit_line,state,max_balance\n", "\nuser-42:eur,EUR,15.40,0.00,open,\n", "\nshop:eur,EUR,34.25,100.00,no_credits,\n",
@@ -163,7 +163,7 @@ func TestBank(t *testing.T) {
 		t.Fatal(err)
 	}
 	if code, text := run("account import " + own); code != 3 || !strings.Contains(text, "that did not come from an import") {
-		t.Errorf("a bank took over its own book: exit %d\n%s", code, text)
+		t.Errorf("importing a bank's own accounts was not refused: exit %d\n%s", code, text)
 	}
 	second := staysOpen{newBank(t)} // imports all accounts, and must then export the same file
 	for range 2 {

@@ -128,7 +128,7 @@ func TestBenchVerdict(t *testing.T) {
 	}
 	alone := &report.Bench{ConservationOK: &ok, Config: report.BenchConfig{Spawned: true, Replicas: 1}}
 	if e := verdictOf(alone, nil); e != nil {
-		t.Errorf("one replica has nobody to be compared with: %v", e)
+		t.Errorf("a single replica needs no comparison, but got %v", e)
 	}
 }
 
@@ -149,7 +149,7 @@ func TestBenchCheckAsksAgain(t *testing.T) {
 	r := &report.Bench{Config: report.BenchConfig{Spawned: true, Replicas: 3}}
 	a.benchCheck(t.Context(), ask, r, func() error { return nil })
 	if looks != 2 || r.Error != nil || !*r.HashesOK {
-		t.Errorf("%d looks, %+v", looks, r)
+		t.Errorf("%d checks, want 2 and success: %+v", looks, r)
 	}
 	if !strings.Contains(errs.String(), "checking that no money was lost") {
 		t.Errorf("the check said %q", errs.String())
@@ -157,7 +157,7 @@ func TestBenchCheckAsksAgain(t *testing.T) {
 	looks = 0
 	a.benchCheck(t.Context(), ask, r, func() error { return errors.New("server 3 ended") })
 	if looks != 1 || r.Error == nil {
-		t.Errorf("%d looks at a bank with a dead server, %v", looks, r.Error)
+		t.Errorf("with a dead server: %d checks and error %v, want 1 check and an error", looks, r.Error)
 	}
 	ask = func(context.Context) (client.Check, error) { return client.Check{}, errors.New("closed") }
 	a.benchCheck(t.Context(), ask, r, func() error { return nil })
@@ -181,7 +181,7 @@ func TestBenchCheckKeepsWhatItFound(t *testing.T) {
 		r := &report.Bench{Config: report.BenchConfig{Spawned: true, Replicas: 3}}
 		NewApp(nil, io.Discard, io.Discard).benchCheck(t.Context(), ask, r, func() error { return nil })
 		if looks != 3 || r.ConservationOK == nil || !*r.ConservationOK || r.CheckNote != "" {
-			t.Errorf("after %d looks: conservation %v, note %q", looks, r.ConservationOK, r.CheckNote)
+			t.Errorf("after %d checks: conservation %v, note %q", looks, r.ConservationOK, r.CheckNote)
 		}
 		if r.Error == nil || r.Error.Code != client.CodeUnavailable || !strings.Contains(r.Error.Message, "not all replicas could be compared") {
 			t.Errorf("got %v", r.Error)

@@ -56,7 +56,7 @@ func TestShortIDs(t *testing.T) {
 	cells := []string{"01J9ZQ6X3K4M8N2P5R7TX9V1W3", "01J9ZQ6X3K4M8N2P5R7TZ9V1W3", "", "01J9ZQ6X3K4M8N2P5R7TX9V1W3"}
 	(&shownIDs{}).shorten(cells)
 	if cells[0] == cells[1] || cells[0] != cells[3] || cells[2] != "" {
-		t.Errorf("short ids do not tell apart what differs: %q", cells)
+		t.Errorf("short ids must be equal exactly if the full ids are: %q", cells)
 	}
 }
 
@@ -94,7 +94,7 @@ func TestServerLogForPeople(t *testing.T) {
 		t.Errorf("got\n%s\nwant\n%s", strings.Join(got, "\n"), strings.Join(want, "\n"))
 	}
 	if l.Enabled(context.Background(), slog.LevelDebug) {
-		t.Error("details are asked for")
+		t.Error("debug logging is enabled at the level info")
 	}
 }
 

@@ -131,7 +131,7 @@ func TestFileTransferInterrupted(t *testing.T) {
 		t.Fatalf("exit %d: %s", code, errs)
 	}
 	if b.balances[1] != 0 || b.balances[2] != 20 {
-		t.Errorf("balances %d and %d after going on, want 0 and 20", b.balances[1], b.balances[2])
+		t.Errorf("balances %d and %d after resuming, want 0 and 20", b.balances[1], b.balances[2])
 	}
 }
 
@@ -162,6 +162,6 @@ func TestRejectedWithOpenLines(t *testing.T) {
 		t.Errorf("exit %d: %s", code, errs)
 	}
 	if _, err := os.Stat(path + "2"); !errors.Is(err, fs.ErrNotExist) {
-		t.Errorf("nothing was refused, and there is a file: %v", err)
+		t.Errorf("the --rejected file exists although no line was refused: %v", err)
 	}
 }

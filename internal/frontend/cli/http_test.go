@@ -131,7 +131,7 @@ func TestServe(t *testing.T) {
 		t.Errorf("exit %d", code)
 	}
 	if b.err != nil {
-		t.Errorf("not served while the bank is asked: %v", b.err)
+		t.Errorf("the port was not served during the status query: %v", b.err)
 	}
 	for _, want := range []string{fmt.Sprintf("client on port %d", port), "Metrics on http://127.0.0.1:"} {
 		if !strings.Contains(errs.String(), want) {
@@ -171,6 +171,6 @@ func TestServeMetrics(t *testing.T) {
 	get("/readyz", "hears no leader", 503)
 	get("/livez", "ok\n", 200)
 	if _, _, err := serveMetrics(strings.Trim(strings.TrimSuffix(url, "/metrics"), "htp:/"), newRegistry(), nil); exit.From(err) == nil || exit.From(err).Code != exit.Usage {
-		t.Errorf("a port that is taken: %v", err)
+		t.Errorf("port in use: got %v, want a usage error", err)
 	}
 }

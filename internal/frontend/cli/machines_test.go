@@ -92,7 +92,7 @@ func TestInitRefusesHosts(t *testing.T) {
 		}
 	}
 	if _, err := os.Stat(out); err == nil {
-		t.Error("something was made")
+		t.Error("a refused init created its output directory")
 	}
 }
 
@@ -177,7 +177,7 @@ func TestStatusWaits(t *testing.T) {
 	}
 	code, _, errs := runFake(newFakeBank("minority"), "", nil, "status", "--wait=300ms")
 	if code != exit.Unavailable || !strings.Contains(errs, "waited for 300ms. Any one server may be stopped now: no, C1 has no leader") {
-		t.Errorf("no time: exit %d, %s", code, errs)
+		t.Errorf("timeout: exit %d, %s", code, errs)
 	}
 }
 

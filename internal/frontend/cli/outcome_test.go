@@ -19,7 +19,7 @@ func TestLeaderOfIsTheNewest(t *testing.T) {
 		t.Errorf("leader %+v, want server 2", l)
 	}
 	if l := (client.ShardStatus{}).LeadingServer(); l != nil {
-		t.Errorf("leader of nobody: %+v", l)
+		t.Errorf("a cluster without servers has the leader %+v", l)
 	}
 }
 

@@ -97,7 +97,7 @@ func TestStatusWatchUntilInterrupted(t *testing.T) {
 		t.Errorf("exit %d", code)
 	}
 	if n := strings.Count(out.String(), "\n"); n != 1 {
-		t.Errorf("%d looks, want 1", n)
+		t.Errorf("printed %d statuses, want 1", n)
 	}
 }
 

@@ -35,7 +35,7 @@ func TestRecorderCountsByKindAndOutcome(t *testing.T) {
 		t.Errorf("busy %d ms, want 55", p.BusyMs)
 	}
 	if told != 13 {
-		t.Errorf("told of %d results, want 13", told)
+		t.Errorf("Also received %d results, want 13", told)
 	}
 	r.Reset()
 	if p := r.Performance(); p.Total.Committed != 0 || p.BusyMs != 0 {

@@ -36,17 +36,17 @@ func TestReplace(t *testing.T) {
 		t.Errorf("table: %q", out)
 	}
 	if len(b.attempts) != 2 {
-		t.Errorf("two commands, and %d attempts: each draws a number, and keeps it", len(b.attempts))
+		t.Errorf("two commands used %d attempt numbers, want one each", len(b.attempts))
 	}
 	if code, _, errs = runFake(b, "", nil, "replace", "9"); code != exit.Refused || !strings.Contains(errs, "nothing to replace") || strings.Contains(errs, "waiting") {
 		t.Errorf("a refusal: exit %d, %q", code, errs)
 	}
 	if code, _, errs = runFake(b, "", nil, "replace", "x"); code != exit.Usage {
-		t.Errorf("no number: exit %d, %q", code, errs)
+		t.Errorf("invalid server number: exit %d, %q", code, errs)
 	}
 	b.replaced = 0
 	if code, _, errs = runFake(b, "", nil, "replace", "3", "--timeout", "1ms"); code != exit.Unavailable || !strings.Contains(errs, "raftbank replace 3") {
-		t.Errorf("no time: exit %d, %q", code, errs)
+		t.Errorf("timeout: exit %d, %q", code, errs)
 	}
 }
 
@@ -106,6 +106,6 @@ func TestReplaceHost(t *testing.T) {
 	b.replaced = 0
 	if code, _, errs = runFake(b, "", nil, "replace", "--host", "c.example", "--config", file, "--timeout", "1ms"); code != exit.Unavailable ||
 		!strings.Contains(errs, "replace --host c.example") {
-		t.Errorf("no time: exit %d, %q", code, errs)
+		t.Errorf("timeout: exit %d, %q", code, errs)
 	}
 }

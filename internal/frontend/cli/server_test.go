@@ -72,6 +72,6 @@ func TestServerFailure(t *testing.T) {
 		}
 	}
 	if err := serverFailure(me, nil); err != nil {
-		t.Errorf("no error: %v", err)
+		t.Errorf("serverFailure(nil) = %v, want nil", err)
 	}
 }

@@ -121,7 +121,7 @@ func TestScriptInJSONPrintsValuesAlone(t *testing.T) {
 		}
 	}
 	if !strings.Contains(notes.String(), "> transfer 1 2 1") {
-		t.Errorf("the echo is not on the other stream: %s", notes)
+		t.Errorf("the echo is not on stderr: %s", notes)
 	}
 }
 

@@ -68,7 +68,7 @@ func TestSteadyWriterToNobody(t *testing.T) {
 		told += n
 	}
 	if told != 4 || !strings.Contains(got, "lost ") || !strings.Contains(got, "3\n") {
-		t.Errorf("of 4 lines it tells %d: %q", told, got)
+		t.Errorf("%d lines were written or reported lost, want 4: %q", told, got)
 	}
 }
 

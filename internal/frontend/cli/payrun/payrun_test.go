@@ -64,7 +64,7 @@ func TestScheduleOfOnePayee(t *testing.T) {
 	for _, want := range [][]int{{0, 1, 2}, {3}, {4, 5}} {
 		got := all()
 		if !slices.Equal(got, want) {
-			t.Fatalf("lines %v go together, want %v", got, want)
+			t.Fatalf("lines %v are ready together, want %v", got, want)
 		}
 		for _, i := range got {
 			s.answered(i)

@@ -67,6 +67,6 @@ func TestDescribeShards(t *testing.T) {
 		t.Errorf("%q, want %q", got, want)
 	}
 	if !unfinished(e) {
-		t.Error("C1 holds it, and yet nothing is prepared")
+		t.Error("a transfer that is prepared on C1 was reported as finished")
 	}
 }
