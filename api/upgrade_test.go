@@ -5,7 +5,8 @@ import (
 	"testing"
 )
 
-// TestUpgrade: whoever is old or silent comes before the finish, and a follower that lags behind is no reason for another one.
+// Servers that are old or unreachable must be dealt with before `upgrade finish` is advised. A
+// follower whose level lags behind is no reason to run that command again.
 func TestUpgrade(t *testing.T) {
 	server := func(n int, max, level uint32) ServerStatus {
 		return ServerStatus{Server: n, Up: true, Version: []string{"0.1.0", "0.2.0"}[max], MaxLevel: max, Level: level}
@@ -13,8 +14,8 @@ func TestUpgrade(t *testing.T) {
 	down := func(n int) ServerStatus { return ServerStatus{Server: n} }
 	for _, x := range []struct {
 		what    string
-		servers [4]ServerStatus // two of each cluster
-		want    string          // words of the next step; "": none
+		servers [4]ServerStatus // two servers per cluster
+		want    string          // a substring of the advice, or "" for no advice
 	}{
 		{"old bank", [4]ServerStatus{server(1, 0, 0), server(2, 0, 0), server(3, 0, 0), down(4)}, ""},
 		{"begun", [4]ServerStatus{server(1, 0, 0), server(2, 1, 0), down(3), server(4, 1, 0)}, "on servers 1, 3, one at a time, then"},

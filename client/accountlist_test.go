@@ -10,7 +10,7 @@ import (
 )
 
 // TestAccountFilters compares paged lists with the accounts that were opened. One cluster has more
-// accounts than it examines per request, so it stops at other names than the rest.
+// accounts than it examines per request, so its pages end at different names than the others'.
 func TestAccountFilters(t *testing.T) {
 	inBubble(t, Options{}, func(t *testing.T, _ *network, c *Client) {
 		var all []Opening

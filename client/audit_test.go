@@ -27,7 +27,7 @@ func TestAudit(t *testing.T) {
 	}
 }
 
-// TestAuditProvesAViolation: only a total at one cut that is not what was opened is one.
+// C2's reply is changed to report 103 instead of 100, so the totals at the cut do not add up.
 func TestAuditProvesAViolation(t *testing.T) {
 	n := newNetwork()
 	n.twist = func(_ shard.ServerID, r *wire.Reply) error {

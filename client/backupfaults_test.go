@@ -71,7 +71,7 @@ func TestBackupRecopiesExactlyTheDeletedRowsWithoutTheIdentity(t *testing.T) {
 			must(c.BackupTo(ctx, s, BackupOptions{}))
 		}
 		for _, f := range must(backup.ListRows(ctx, s)).Files() {
-			s.unlisted = f.Name // as beside a prune
+			s.unlisted = f.Name // as if a prune were running
 			if b := must(c.BackupTo(ctx, s, BackupOptions{})); b.New > 0 || b.Recopied > 0 {
 				t.Errorf("one listing missed %s: %+v", f.Name, b)
 			}

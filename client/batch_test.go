@@ -79,7 +79,8 @@ func TestTransferBatchOfAClosedClient(t *testing.T) {
 	})
 }
 
-// TestBatchAgainWithoutText: a payment that was sent with text, and comes again in a batch without it, is told as paid.
+// A retry that omits the payment's text is still the same payment. A retry with a different amount
+// is a conflict.
 func TestBatchAgainWithoutText(t *testing.T) {
 	inBubble(t, Options{}, func(t *testing.T, _ *network, c *Client) {
 		for _, to := range []Account{2, 11} {

@@ -17,7 +17,7 @@ import (
 // booksStart is when the tests of the books begin. It is later than the bank's founding.
 var booksStart = time.Date(2031, 3, 27, 12, 0, 0, 0, time.UTC)
 
-// withBooks runs a test on a bank at the newest level, whose clock stands at booksStart.
+// withBooks runs a test on a bank at the newest format level, with its clock set to booksStart.
 func withBooks(t *testing.T, f func(t *testing.T, n *network, c *Client)) {
 	t.Helper()
 	inBubble(t, Options{}, func(t *testing.T, n *network, c *Client) {

@@ -101,7 +101,7 @@ type sumsCheck struct {
 func (k *sumsCheck) compare(stage string, accounts []Account) {
 	s := k.cached.State
 	plain := &view.View{State: s}
-	// The offset changes in the middle of a block, and is no multiple of a quarter of an hour.
+	// The offset changes in the middle of a block, and is not a multiple of 15 minutes.
 	calendars := []ledger.Calendar{nil, {{Seconds: 20700}}, {{Seconds: 20700}, {SinceNs: k.someTime(), Seconds: -40001}}}
 	for range 20 {
 		q := serverapi.ReportQuery{End: s.RowCount() - k.random.Uint64N(20)}

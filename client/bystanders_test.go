@@ -24,7 +24,7 @@ func TestLookupDoesNotWaitForABystanderThatIsDown(t *testing.T) {
 			}
 		}
 		lookUp(conn.StragglerWait)
-		<-time.After(time.Second) // of the bubble
+		<-time.After(time.Second) // on the fake clock
 		lookUp(0)
 		<-time.After(time.Minute)
 		lookUp(0)

@@ -7,8 +7,8 @@ import (
 	"time"
 )
 
-// TestCancelSilent cancels an id while the only cluster that knows its payment is silent. Nobody may be told that it is never
-// applied, also if another cluster has refused another payment under the id.
+// The silent cluster has committed a payment under the id. Cancel must not promise that the id is
+// never applied, even if the other cluster has refused a different payment under it.
 func TestCancelSilent(t *testing.T) {
 	for _, twice := range []bool{false, true} {
 		inBubble(t, Options{}, func(t *testing.T, n *network, c *Client) {
@@ -35,7 +35,8 @@ func TestCancelSilent(t *testing.T) {
 	}
 }
 
-// TestCancelForGood cancels payments that the bank knows. What comes later under their ids is refused, on whatever cluster.
+// The test cancels a refused payment and a half-prepared one, both known only to C1. Later payments
+// under their ids must be refused on C2 as well.
 func TestCancelForGood(t *testing.T) {
 	inBubble(t, Options{}, func(t *testing.T, n *network, c *Client) {
 		refused := mustTransfer(t, c, 1, 2, 100).Transfer

@@ -6,8 +6,7 @@ import (
 	"testing"
 )
 
-// TestWordsDecideNothing: an error is classified by its cause, whatever its text says. A text may
-// quote user input or a server.
+// An error's text may quote user input or a server, so it must not affect the error's code.
 func TestWordsDecideNothing(t *testing.T) {
 	texts := []string{"any words", "not authorised: x", "the configurations differ: x", "no server of C1 answers", "C1 is busy: not authorised: x"}
 	for cause, want := range map[Cause]string{
@@ -24,7 +23,7 @@ func TestWordsDecideNothing(t *testing.T) {
 	}
 }
 
-// TestInputIsNoCause: a usage error that quotes its input was taken for a configuration mismatch.
+// An error that quotes its input must not be mistaken for a configuration mismatch.
 func TestInputIsNoCause(t *testing.T) {
 	inBubble(t, Options{}, func(t *testing.T, _ *network, c *Client) {
 		_, err := c.Events(t.Context(), "the configurations differ: x")
@@ -64,7 +63,7 @@ func TestStepsHaveKinds(t *testing.T) {
 	})
 }
 
-// TestNaming: every refusal that is about an account can name it.
+// Naming must replace the account's number in every refusal that is about an account.
 func TestNaming(t *testing.T) {
 	for _, reason := range []Reason{
 		ReasonInsufficientFunds, ReasonNoAccount, ReasonOverflow, ReasonAccountClosed, ReasonBadCurrency, ReasonNoDebits, ReasonNoCredits, ReasonFull,

@@ -20,7 +20,7 @@ func TestCheckIDs(t *testing.T) {
 		}
 		check := func(when, want string) {
 			t.Helper()
-			<-time.After(30 * time.Millisecond) // of the bubble's clock: FINISH travels within 20 ms
+			<-time.After(30 * time.Millisecond) // on the fake clock; FINISH is sent within 20 ms
 			v, err := c.CheckIDs(t.Context())
 			if got := fmt.Sprint(v.Payments, v.Reused); err != nil || got != want || v.More {
 				t.Errorf("%s: %s, more %t, error %v; want %s", when, got, v.More, err, want)

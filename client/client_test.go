@@ -16,7 +16,8 @@ import (
 	"raftbank/internal/core/wire"
 )
 
-// inBubble runs a test with a fake clock, a network and a client that it closes.
+// inBubble runs f in a synctest bubble, which has a fake clock, with an in-memory network and a
+// client. It closes the client afterwards.
 func inBubble(t *testing.T, o Options, f func(t *testing.T, n *network, c *Client)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
@@ -95,8 +96,8 @@ func TestSameIDIsAppliedOnce(t *testing.T) {
 	})
 }
 
-// TestRefusedBefore: an id stays refused, and its refusal is told as what it was then. The shard of the payee knows the
-// reason alone, and may answer first.
+// A refused id stays refused, and a retry reports the funds that were available at the first
+// attempt. The payee's shard knows only the reason, and may answer first.
 func TestRefusedBefore(t *testing.T) {
 	inBubble(t, Options{}, func(t *testing.T, n *network, c *Client) {
 		for _, x := range []Transfer{{From: 1, To: 2}, {From: 3, To: 13}, {From: 14, To: 4}} {
@@ -106,7 +107,7 @@ func TestRefusedBefore(t *testing.T) {
 			}
 			for range 2 {
 				mustTransfer(t, c, 5, uint64(x.From), 2)
-				<-time.After(30 * time.Millisecond) // of the bubble's clock: FINISH travels within 20 ms
+				<-time.After(30 * time.Millisecond) // on the fake clock; FINISH is sent within 20 ms
 				const want = "aborted: refused on 2023-11-14 at 22:13 UTC, when only 10 was available; use a new id to try again"
 				if r, _ := c.Transfer(t.Context(), x); r.Outcome != Aborted || r.Err().Error() != want {
 					t.Errorf("%s -> %s again: got %s, %v, want %q", x.From, x.To, r.Outcome, r.Err(), want)
@@ -119,8 +120,8 @@ func TestRefusedBefore(t *testing.T) {
 	})
 }
 
-// TestCommittedBefore: a transfer that is sent again says when it was committed, a new one does not. So it is between two shards
-// too, even if these have not heard of the outcome yet: both votes stand.
+// Result.Already is set for a retry, but not for the first attempt. The first retry comes before
+// FINISH has arrived, when the shards of a cross-shard transfer have only their YES votes.
 func TestCommittedBefore(t *testing.T) {
 	inBubble(t, Options{}, func(t *testing.T, n *network, c *Client) {
 		for _, x := range []Transfer{{From: 1, To: 2}, {From: 3, To: 13}} {
@@ -131,7 +132,7 @@ func TestCommittedBefore(t *testing.T) {
 					t.Errorf("%s -> %s, time %d: %s, already %s", x.From, x.To, i+1, r.Outcome, r.Already)
 				}
 				if i > 0 {
-					<-time.After(30 * time.Millisecond) // of the bubble's clock: FINISH travels within 20 ms
+					<-time.After(30 * time.Millisecond) // on the fake clock; FINISH is sent within 20 ms
 				}
 			}
 		}
@@ -294,7 +295,7 @@ func TestStatusAndExplain(t *testing.T) {
 			t.Errorf("got %+v", s)
 		}
 		x := mustTransfer(t, c, 1, 11, 2)
-		<-time.After(30 * time.Millisecond) // of the bubble's clock: FINISH travels within 20 ms
+		<-time.After(30 * time.Millisecond) // on the fake clock; FINISH is sent within 20 ms
 		e, err := c.Explain(t.Context(), x.Transfer.ID)
 		if err != nil || len(e.Servers) != 6 || e.Servers[5].Up || e.Servers[0].State != "committed" {
 			t.Fatalf("got %+v, %v", e, err)
@@ -314,7 +315,7 @@ func TestStatusAndExplain(t *testing.T) {
 	})
 }
 
-// twistCheck changes what servers say for the check.
+// editCheckReplies lets change edit each server's reply to CheckConservation.
 func twistCheck(n *network, change func(to shard.ServerID, v *ServerCheck)) {
 	n.set(func() {
 		n.twist = func(to shard.ServerID, r *wire.Reply) error {
@@ -529,7 +530,6 @@ func TestHooks(t *testing.T) {
 	}
 }
 
-// TestErrors holds what errors.Is and errors.As find.
 func TestErrors(t *testing.T) {
 	inBubble(t, Options{}, func(t *testing.T, n *network, c *Client) {
 		_, err := c.Transfer(t.Context(), Transfer{From: 1, To: 2, Amount: Units(15)})

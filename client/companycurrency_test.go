@@ -55,7 +55,7 @@ func TestCompanyPartDoesNotGuessItsCurrency(t *testing.T) {
 		feeLast.And[0].Currency = "USD"
 		s.must(c.Transfer(ctx, feeLast))
 
-		// These have only one reading.
+		// These are unambiguous.
 		s.must(c.Transfer(ctx, Transfer{From: Fees, To: World, Amount: Units(1), And: []Part{fee}}))
 		s.must(c.Transfer(ctx, Transfer{From: World, To: 1, Amount: Units(1), And: []Part{topUp, fee}}))
 	})

@@ -8,8 +8,8 @@ import (
 	"testing"
 )
 
-// netFigures lists the balances that are not zero: those of the accounts, and those at both ends of
-// some periods.
+// nonZeroBalances lists the current balances of the accounts, and those at both ends of some
+// periods. It omits balances of zero.
 func netFigures(t *testing.T, c *Client, accounts []Account) (figures []string) {
 	for _, a := range accounts {
 		figures = append(figures, fmt.Sprint(a, must(c.Balance(t.Context(), a)).Balance))

@@ -35,9 +35,9 @@ func TestCredentialRefused(t *testing.T) {
 		err     error
 		refused bool
 	}{
-		{"a", io.EOF, false}, // an outage is no refusal
+		{"a", io.EOF, false}, // an outage is not a refusal
 		{"a", nil, false},
-		{"b", revoked, false}, // nor is one server's opinion
+		{"b", revoked, false}, // one server's refusal is not enough
 		{"a", io.EOF, true},
 		{"b", io.EOF, true},
 		{"b", nil, false},

@@ -10,7 +10,8 @@ import (
 	"raftbank/internal/core/wire"
 )
 
-// page is what a server with six rows answers to its n-th question about them, two rows at a time.
+// page returns the n-th page (from 0) of a server with six rows. Pages have two rows each, and the
+// newest page comes first.
 func page(n int) ServerDatastore {
 	d := ServerDatastore{Up: true, Total: 6, FirstIndex: 1, Truncated: uint64(4 - 2*n), Next: uint64(4 - 2*n)}
 	for row := uint64(4 - 2*n); row < uint64(6-2*n); row++ {

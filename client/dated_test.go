@@ -9,8 +9,8 @@ import (
 	"raftbank/internal/core/shard"
 )
 
-// A statement stays that of its first page while backdated payments arrive, leaders with other
-// caches take over, and clusters split.
+// The later pages of a statement stay consistent with its first page while backdated payments
+// arrive, leaders with other caches take over, and clusters split.
 func TestDatedStatementOutlastsChanges(t *testing.T) {
 	for seed, name := range []string{"@vat", "@fees", "user-0:wallet", "user-1:promo"} {
 		withBooks(t, func(t *testing.T, n *network, c *Client) {

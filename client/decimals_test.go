@@ -48,7 +48,7 @@ func TestDecimalsPrecedeAccounts(t *testing.T) {
 	})
 }
 
-// TestMissingDecimalsNeedTheFirstLeader: that another replica has no entry proves nothing.
+// Only C1's leader can confirm that a currency has no entry, because another replica may be behind.
 func TestMissingDecimalsNeedTheFirstLeader(t *testing.T) {
 	inBubble(t, Options{}, func(t *testing.T, n *network, c *Client) {
 		n.confirmDecimals()

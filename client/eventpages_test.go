@@ -92,7 +92,7 @@ func TestBulkKeepsItsFirstPageIfTheNextFails(t *testing.T) {
 				t.Errorf("got %d events with %v silent, want %d with %v", len(first.Events), first.Silent, bulkPage, fault.silent)
 			}
 			n.set(func() { n.refuse, n.lose = nil, nil })
-			<-time.After(2 * time.Second) // of the bubble, in which the client finds the leader again
+			<-time.After(2 * time.Second) // lets the client find the leader again
 			rest := must(c.EventsOf(t.Context(), EventQuery{After: first.Next, Bulk: true}))
 			wantTopUps(t, append(first.Events, rest.Events...), payments)
 		}

@@ -9,7 +9,8 @@ import (
 	"raftbank/lab/fixtures/sessiontest"
 )
 
-// TestEvents: each transfer that committed comes once, whatever the position from which one goes on.
+// TestEventsReportEachCommitOnce reads from the beginning and from a saved position. It also checks
+// that invalid positions and those of another bank are rejected.
 func TestEvents(t *testing.T) {
 	bank, stop := sessiontest.Serve()
 	defer stop()
@@ -33,7 +34,7 @@ func TestEvents(t *testing.T) {
 	}
 	for _, start := range []string{"", now.Next} {
 		got, after := map[client.ID]bool{}, start
-		for len(got) < len(want) { // a cluster learns the end of a transfer after its payer
+		for len(got) < len(want) { // a cluster may learn an outcome later than the client
 			e, err := c.Events(t.Context(), after)
 			if err != nil {
 				t.Fatal(err)

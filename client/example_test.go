@@ -9,7 +9,8 @@ import (
 	"raftbank/client"
 )
 
-// One server that answers is enough to find the whole bank. The error is nil if and only if the money moved.
+// One reachable server is enough to discover the whole bank. A nil error from Transfer means that
+// the money has moved.
 func Example() {
 	ctx := context.Background()
 	bank, err := client.Open(ctx, servers) // "10.0.0.1:9001,10.0.0.2:9002"
@@ -60,7 +61,7 @@ func ExampleClient_Transfer() {
 	// 1 has 0 of 10
 }
 
-// A batch costs less than as many single transfers. Each of its transfers has an outcome of its own.
+// A batch is cheaper than sending its transfers one by one. Each transfer has its own outcome.
 func ExampleClient_TransferBatch() {
 	ctx := context.Background()
 	bank, err := client.Open(ctx, servers)
@@ -83,7 +84,8 @@ func ExampleClient_TransferBatch() {
 	// cross aborted
 }
 
-// Resolve settles a transfer whose outcome is unknown; Cancel makes sure that one never applies.
+// Resolve finds out the outcome of a transfer. Cancel makes sure that a transfer is never applied,
+// unless it already has been.
 func ExampleClient_Cancel() {
 	ctx := context.Background()
 	bank, err := client.Open(ctx, servers)
@@ -105,7 +107,7 @@ func ExampleClient_Cancel() {
 	// true
 }
 
-// Audit adds up the whole bank at one cut while transfers run.
+// Audit adds up a consistent snapshot of the whole bank while transfers continue.
 func ExampleClient_Audit() {
 	ctx := context.Background()
 	bank, err := client.Open(ctx, servers)
@@ -127,7 +129,7 @@ func ExampleClient_Audit() {
 	// true 20000 of 20000
 }
 
-// History reads a statement page by page; GetTransfer tells what became of one transfer.
+// History reads a statement page by page. GetTransfer returns the outcome of one transfer.
 func ExampleClient_History() {
 	ctx := context.Background()
 	bank, err := client.Open(ctx, servers)

@@ -75,8 +75,8 @@ func (s scene) capture(amount uint64) func() error {
 	}
 }
 
-// finalRefusals provoke each reason. They return the request, and what removes the cause, or nil if
-// only a later release could.
+// finalRefusals has a function that provokes each reason. It returns the request and a function
+// that removes the cause. The latter is nil if only a later release could remove it.
 var finalRefusals = []struct {
 	reason  Reason
 	provoke func(s scene) (send func() error, fix func())

@@ -189,8 +189,8 @@ func TestOpenAfterSplits(t *testing.T) {
 	}
 }
 
-// TestConfigurationIsNoAuthority: a split that is only in the file is not used. Once it has happened,
-// the file's addresses take precedence over the logged ones.
+// A split that is only in the configuration file is not used. Once it has happened, the file's
+// addresses take precedence over the logged ones.
 func TestConfigurationIsNoAuthority(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := newNetwork()
@@ -232,7 +232,7 @@ func TestSplitWhoseParentIsDown(t *testing.T) {
 	})
 }
 
-// TestTableThatDoesNotFit: a table that the client cannot adopt gives an error at once, not a loop.
+// A placement table that the client cannot adopt must not cause a retry loop.
 func TestTableThatDoesNotFit(t *testing.T) {
 	inBubble(t, Options{}, func(t *testing.T, n *network, c *Client) {
 		mustTransfer(t, c, 1, 2, 1)
@@ -279,7 +279,7 @@ func TestSplitsUnderLoad(t *testing.T) {
 					if _, reading := c.Balance(t.Context(), to); err != nil || reading != nil || r.Latency > election+100*time.Millisecond {
 						t.Errorf("%s -> %s after %v: %v, %v", from, to, r.Latency, err, reading)
 					}
-					<-time.After(200 * time.Millisecond) // of the bubble's clock
+					<-time.After(200 * time.Millisecond) // on the fake clock
 				}
 			})
 		}

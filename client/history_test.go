@@ -48,7 +48,7 @@ func TestHistoryInPages(t *testing.T) {
 	})
 }
 
-// TestOldLinesWhileNewOnesCome: a page of old lines ends where the next one begins, whatever is posted between two questions.
+// Each page must begin where the previous one ended, even if payments are posted between queries.
 func TestOldLinesWhileNewOnesCome(t *testing.T) {
 	inBubble(t, Options{}, func(t *testing.T, n *network, c *Client) {
 		for range 9 {
@@ -60,7 +60,7 @@ func TestOldLinesWhileNewOnesCome(t *testing.T) {
 		}
 		n.set(func() {
 			n.twist = func(_ shard.ServerID, r *wire.Reply) error {
-				for range min(2, len(r.Body)) { // after each answer to a question
+				for range min(2, len(r.Body)) { // two payments after each reply to a query
 					x := ledger.Transfer{ID: ledger.TransferID(NewID()), Debit: 2, Credit: 3, Amount: ledger.Units(1)}
 					n.bank.Handle(n.bank.Leaders[1], &wire.TransferRequest{Records: []ledger.Record{x.Record()}})
 				}
@@ -150,7 +150,7 @@ func TestHistoryThatBreaksOff(t *testing.T) {
 	})
 }
 
-// TestGetTransfer holds the outcome against what the shards hold.
+// TestGetTransfer checks the outcome that is derived from each combination of the shards' states.
 func TestGetTransfer(t *testing.T) {
 	inBubble(t, Options{}, func(t *testing.T, n *network, c *Client) {
 		want := func(what string, id ID, outcome Outcome, reason Reason) TransferRecord {
@@ -188,7 +188,7 @@ func TestGetTransfer(t *testing.T) {
 		})
 		want("a cancel that stopped half-way", half, "in-doubt", "cancelled")
 
-		// Two contents under one id, a vote for each: neither can commit.
+		// Two different transfers under one id have one vote each, so neither can commit.
 		for what, change := range map[string]func(*Transfer){
 			"two amounts": func(t *Transfer) { t.Amount = Units(2) },
 			"two codes":   func(t *Transfer) { t.Code = 2 },
@@ -203,11 +203,12 @@ func TestGetTransfer(t *testing.T) {
 	})
 }
 
-// TestGetTransferWithoutAShard: who takes no part need not answer, who does must.
+// A commit on C1 is reported without C2's answer. An id that C1 does not know is reported as
+// unavailable, because C2 may have it.
 func TestGetTransferWithoutAShard(t *testing.T) {
 	inBubble(t, Options{}, func(t *testing.T, n *network, c *Client) {
 		intra, cross := mustTransfer(t, c, 1, 2, 1), mustTransfer(t, c, 1, 11, 1)
-		<-time.After(30 * time.Millisecond) // of the bubble's clock: FINISH travels within 20 ms
+		<-time.After(30 * time.Millisecond) // on the fake clock; FINISH is sent within 20 ms
 		n.set(func() {
 			for s := shard.ServerID(4); s <= 6; s++ {
 				n.down[s] = true
@@ -236,12 +237,12 @@ func TestGetTransferWithoutAShard(t *testing.T) {
 	})
 }
 
-// TestGetTransferNamesNoBystander: a cluster that takes no part in a transfer is not waited for, so nothing can be said of
-// it; that it did not answer was said of clusters that were up.
+// GetTransfer does not wait for a cluster that takes no part in the transfer. It must not list that
+// cluster as down, because it may only be slow.
 func TestGetTransferNamesNoBystander(t *testing.T) {
 	inBubble(t, Options{}, func(t *testing.T, n *network, c *Client) {
 		intra, cross := mustTransfer(t, c, 1, 2, 1), mustTransfer(t, c, 1, 11, 1)
-		n.set(func() { n.mute[4], n.mute[5], n.mute[6] = true, true, true }) // up, and slower than C1
+		n.set(func() { n.mute[4], n.mute[5], n.mute[6] = true, true, true }) // up, but slower than C1
 		v, err := c.GetTransfer(t.Context(), intra.Transfer.ID)
 		if err != nil || v.Outcome != "committed" || len(v.Shards) != 1 || !v.Shards[0].Up || v.Shards[0].Shard != 1 {
 			t.Errorf("%+v, %v", v, err)

@@ -14,7 +14,7 @@ import (
 	"raftbank/internal/network/keys"
 )
 
-// TestVerify follows the bank's keys while they change, and while servers are down.
+// TestVerify checks tokens while servers are down, a token is revoked, and the bank's keys change.
 func TestVerify(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := newNetwork()
@@ -52,22 +52,22 @@ func TestVerify(t *testing.T) {
 		want(first, ErrUnavailable, "no server has sent its keys")
 		up = true
 		<-time.After(conn.DialTimeout)
-		for range 2 { // the second time it is known
+		for range 2 { // the second call is answered from the cache
 			want(first, nil, "read,transfer")
 		}
 		want(second, ErrUnauthorised, "no longer has")
 		if h, err := c.Verify(sign(old, "ann")); err != nil || h.Owner != "ann" {
 			t.Errorf("a token with an owner: %+v, %v", h, err)
 		}
-		synctest.Wait() // no server is asked any more
+		synctest.Wait() // lets any refresh of the keys finish
 		revoked = []string{"lost"}
 		want(lost, nil, "read,transfer")
 		<-time.After(keysRefreshEvery)
-		want(first, nil, "read,transfer") // and the servers are asked
+		want(first, nil, "read,transfer") // also starts a refresh in the background
 		synctest.Wait()
 		want(lost, ErrUnauthorised, "was revoked")
 		synctest.Wait()
-		revoked = nil // as a server says that is behind the others
+		revoked = nil // a lagging server must not undo the revocation
 		<-time.After(keysRefreshEvery)
 		want(lost, ErrUnauthorised, "was revoked")
 		synctest.Wait()

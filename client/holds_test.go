@@ -5,8 +5,8 @@ import (
 	"time"
 )
 
-// TestCaptureTellsHold: a capture tells of which hold it is, also if the payee is on another cluster. A transfer whose user data looks like a
-// capture's tells none.
+// GetTransfer names the hold of a capture, even if the payee is on another cluster. It names no
+// hold for an ordinary transfer with the same user data.
 func TestCaptureTellsHold(t *testing.T) {
 	inBubble(t, Options{}, func(t *testing.T, _ *network, c *Client) {
 		mustTransfer(t, c, 12, 13, 1) // so that a row of C2 has the number of the hold's row on C1

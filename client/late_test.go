@@ -12,7 +12,7 @@ import (
 	"raftbank/internal/core/wire"
 )
 
-// TestMixedClosedErrs closes a client in the middle of a batch, and asks every result for its error.
+// The client is closed in the middle of a batch that mixes transfers with and without text.
 func TestMixedClosedErrs(t *testing.T) {
 	inBubble(t, Options{}, func(t *testing.T, n *network, c *Client) {
 		mustTransfer(t, c, 13, 14, 1)
@@ -25,14 +25,14 @@ func TestMixedClosedErrs(t *testing.T) {
 		time.AfterFunc(time.Second, func() { c.Close() })
 		rs, _ := c.TransferBatch(t.Context(), ts)
 		for i := range rs {
-			if err := rs[i].Err(); rs[i].Outcome == "" && !errors.Is(err, ErrClosed) { // it panicked
+			if err := rs[i].Err(); rs[i].Outcome == "" && !errors.Is(err, ErrClosed) { // Err must not panic
 				t.Fatalf("%d: %v", i, err)
 			}
 		}
 	})
 }
 
-// farConn is a connection to a cluster that is far away.
+// farConn is a connection with a long round-trip time.
 type farConn struct{ *memoryConn }
 
 func (c farConn) Receive() (wire.Message, error) {
@@ -43,7 +43,7 @@ func (c farConn) Receive() (wire.Message, error) {
 	return m, err
 }
 
-// TestEventsOfAFarCluster reads the events of a cluster whose answers take a third of a second.
+// Each reply takes about a third of a second.
 func TestEventsOfAFarCluster(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := newNetwork()

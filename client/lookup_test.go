@@ -16,7 +16,7 @@ func TestLookUp(t *testing.T) {
 		}
 		half := Transfer{ID: NewID(), From: 8, To: 18, Amount: Units(1)}
 		n.prepare(1, half)
-		<-time.After(30 * time.Millisecond) // of the bubble's clock: FINISH travels within 20 ms
+		<-time.After(30 * time.Millisecond) // on the fake clock; FINISH is sent within 20 ms
 		as := func(x Transfer, from, to, amount uint64) Transfer {
 			return Transfer{ID: x.ID, From: Account(from), To: Account(to), Amount: Units(amount)}
 		}

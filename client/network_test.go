@@ -16,15 +16,15 @@ import (
 	"raftbank/lab/fixtures/sessiontest"
 )
 
-// network is a bank in memory behind the client's dial function.
+// network connects the client's dial function to an in-memory bank, and injects faults.
 type network struct {
 	hook clienthook.Hook
 	mu   sync.Mutex
 	// guarded by mu
 	bank  *sessiontest.Bank
 	down  map[shard.ServerID]bool                      // refuses connections
-	mute  map[shard.ServerID]bool                      // takes requests and answers nothing
-	named map[shard.ServerID]shard.ServerID            // says hello as another server
+	mute  map[shard.ServerID]bool                      // accepts connections, but drops requests
+	named map[shard.ServerID]shard.ServerID            // identifies itself as another server
 	twist func(to shard.ServerID, r *wire.Reply) error // changes replies
 	lose  func(wire.Message) bool                      // selects requests that never arrive
 	conns map[*memoryConn]bool
@@ -59,7 +59,7 @@ func newNetwork() *network {
 	}
 }
 
-// open returns a client of the bank; the test closes it.
+// open returns a client of the bank. The caller must close it.
 func (n *network) open(t *testing.T, o Options) *Client {
 	t.Helper()
 	o.dial, n.hook.Topology = n.dial, n.bank.Topology
@@ -70,7 +70,7 @@ func (n *network) open(t *testing.T, o Options) *Client {
 	return c
 }
 
-// prepare has one PREPARE of a transfer applied by a shard, as if its client had died after it.
+// prepare applies a transfer's PREPARE on one shard, as if its client had crashed after sending it.
 func (n *network) prepare(s shard.ID, x Transfer) {
 	r := ledger.Transfer{ID: ledger.TransferID(x.ID), Debit: shard.Account(x.From), Credit: shard.Account(x.To), Amount: ledger.Amount(x.Amount), UserData: x.UserData, Code: x.Code}.Record()
 	n.set(func() {
@@ -115,7 +115,7 @@ func (n *network) set(change func()) {
 	}
 }
 
-// memoryConn is one connection.
+// memoryConn is a connection to one server of a network. Send handles requests synchronously.
 type memoryConn struct {
 	n       *network
 	server  shard.ServerID

@@ -13,8 +13,8 @@ import (
 	"raftbank/internal/core/wire"
 )
 
-// outagesOfC2 are the ways in which the second cluster goes down. All times in this file are those of
-// a bubble.
+// outagesOfC2 are the ways in which the second cluster goes down. All times in this file are on
+// synctest's fake clock.
 var outagesOfC2 = map[string]func(*network){
 	"killed":     func(n *network) { n.down[4], n.down[5], n.down[6] = true, true, true },
 	"frozen":     func(n *network) { n.mute[4], n.mute[5], n.mute[6] = true, true, true },

@@ -12,7 +12,7 @@ import (
 	"raftbank/internal/frontend/tempbank"
 )
 
-// servers are those of the examples' bank. A real program names its own.
+// servers has the addresses of the bank that the examples use. TestMain sets it.
 var servers string
 
 func TestMain(m *testing.M) {
@@ -29,7 +29,8 @@ func TestMain(m *testing.M) {
 	os.Exit(code)
 }
 
-// TestExamplesCompileOutside compiles the examples in a module of somebody else, who cannot import anything internal.
+// TestExamplesCompileOutside compiles the examples in a separate module, which cannot import
+// internal packages.
 func TestExamplesCompileOutside(t *testing.T) {
 	if testing.Short() {
 		t.Skip("runs go vet")

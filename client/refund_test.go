@@ -151,9 +151,9 @@ func TestReversalOvertakenByItsCopy(t *testing.T) {
 	})
 }
 
-// TestReversalRefusedWhereItsCopyDoesNotGo lets a refund of the first part and a copy of the reversal
-// commit after the reversal has looked its id up. The copy needs only the second cluster, so the first
-// one finds no conflict: it refuses because its part is empty.
+// TestReversalRefusedOnAClusterThatItsCopySkips lets a refund of the first part and a copy of the
+// reversal commit after the reversal has looked its id up. The copy needs only the second cluster,
+// so the first one finds no conflict: it refuses because its part is empty.
 func TestReversalRefusedWhereItsCopyDoesNotGo(t *testing.T) {
 	inBubble(t, Options{}, func(t *testing.T, n *network, c *Client) {
 		raiseLevel(t, c)

@@ -16,7 +16,7 @@ func TestRetriedRefusalNamesAccount(t *testing.T) {
 				t.Fatal(err)
 			}
 			first, _ := c.Transfer(t.Context(), x)
-			<-time.After(time.Second) // of the bubble's clock: both clusters have the outcome
+			<-time.After(time.Second) // lets both clusters learn the outcome
 			again, _ := c.Transfer(t.Context(), x)
 			resolved, _ := c.Resolve(t.Context(), x.ID)
 			batch, _ := c.TransferBatch(t.Context(), []Transfer{x})

@@ -31,7 +31,7 @@ func (b *indexedBank) silence(s shard.ID, silent bool) {
 		}
 	})
 	if !silent {
-		<-time.After(2 * time.Second) // of the bubble, in which the client finds the leader again
+		<-time.After(2 * time.Second) // lets the client find the leader again
 	}
 }
 

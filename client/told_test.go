@@ -14,7 +14,7 @@ import (
 	"raftbank/lab/fixtures/sessiontest"
 )
 
-// TestGetTransferDeadline looks for a committed transfer while its cluster is silent, and gives up early.
+// The transfer has committed, but its cluster stays silent until the caller's context ends.
 func TestGetTransferDeadline(t *testing.T) {
 	inBubble(t, Options{}, func(t *testing.T, n *network, c *Client) {
 		r := mustTransfer(t, c, 11, 12, 1)
@@ -31,7 +31,8 @@ func TestGetTransferDeadline(t *testing.T) {
 	})
 }
 
-// TestCancelTwoContents cancels an id under which one payment was refused and another one has all its votes.
+// Two payments share an id. C1 has refused one, and the other has YES votes from C2 and C3. C3 is
+// silent during the cancellation.
 func TestCancelTwoContents(t *testing.T) {
 	inBubble(t, Options{}, func(t *testing.T, _ *network, _ *Client) {
 		top := smallTopology()
@@ -64,7 +65,8 @@ func TestCancelTwoContents(t *testing.T) {
 	})
 }
 
-// TestMixedClosed closes a client in the middle of a batch, of which some payments have committed.
+// Some payments of the batch have committed when the client is closed, so the caller needs the
+// results as well as the error.
 func TestMixedClosed(t *testing.T) {
 	inBubble(t, Options{}, func(t *testing.T, n *network, c *Client) {
 		mustTransfer(t, c, 1, 2, 1)
@@ -94,7 +96,6 @@ func TestMixedClosed(t *testing.T) {
 	})
 }
 
-// TestFindAllForgets asks for more names than the client remembers.
 func TestFindAllForgets(t *testing.T) {
 	inBubble(t, Options{}, func(t *testing.T, n *network, c *Client) {
 		var os []Opening
@@ -115,7 +116,8 @@ func TestFindAllForgets(t *testing.T) {
 	})
 }
 
-// TestAlreadyAborted loses the first answer to a payment that is refused: it was refused just now, not long ago.
+// The first reply to a refused payment is lost, and the client resends the payment. Result.Already
+// must stay zero, because the refusal happened during this call.
 func TestAlreadyAborted(t *testing.T) {
 	inBubble(t, Options{}, func(t *testing.T, n *network, c *Client) {
 		lose := func() {
@@ -144,7 +146,8 @@ func TestAlreadyAborted(t *testing.T) {
 	})
 }
 
-// TestBatchExpiresEarly has one payment of a batch refused for good: the others keep their time.
+// C2 rejects the first transfer as a bad request. The second must still wait for C1, which is
+// silent for 5 of the 30 seconds.
 func TestBatchExpiresEarly(t *testing.T) {
 	inBubble(t, Options{Deadline: 30 * time.Second}, func(t *testing.T, n *network, c *Client) {
 		mustTransfer(t, c, 1, 11, 1)
@@ -165,7 +168,6 @@ func TestBatchExpiresEarly(t *testing.T) {
 	})
 }
 
-// TestRefusalNames names the server that refused.
 func TestRefusalNames(t *testing.T) {
 	inBubble(t, Options{}, func(t *testing.T, n *network, c *Client) {
 		n.set(func() {
@@ -184,7 +186,7 @@ func TestRefusalNames(t *testing.T) {
 	})
 }
 
-// TestHistoryRepeats reads a statement between two times while a server fails now and then: no line comes twice.
+// Each round reads a statement up to a given time, and makes a different request fail.
 func TestHistoryRepeats(t *testing.T) {
 	inBubble(t, Options{}, func(t *testing.T, n *network, c *Client) {
 		for i := range 900 {
@@ -209,7 +211,7 @@ func TestHistoryRepeats(t *testing.T) {
 			for {
 				h, err := c.History(t.Context(), 1, o)
 				if err != nil || h.Error != nil {
-					break // told
+					break // the failure was reported
 				}
 				for _, l := range h.Lines {
 					if seen[l.Row] {

@@ -19,7 +19,7 @@ func raiseLevel(t *testing.T, c *Client) {
 	}
 }
 
-// The payer's cluster fixes the amount, and its vote alone is no success.
+// The payer's cluster fixes the amount, but its vote alone does not commit the transfer.
 func TestTransferAllAcrossClusters(t *testing.T) {
 	inBubble(t, Options{}, func(t *testing.T, _ *network, c *Client) {
 		ctx := t.Context()

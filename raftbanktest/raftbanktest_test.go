@@ -125,7 +125,7 @@ func TestBanksAreIndependent(t *testing.T) {
 	}
 }
 
-// TestLeavesNothing is not parallel, so no other bank runs meanwhile.
+// TestBankLeaksNoResources is not parallel, so no other bank runs meanwhile.
 func TestLeavesNothing(t *testing.T) {
 	dir := t.TempDir()
 	t.Chdir(dir)

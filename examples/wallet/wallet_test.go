@@ -8,7 +8,7 @@ import (
 	"raftbank/raftbanktest"
 )
 
-// TestWallet visits the shop in Go. lab/suites/clients visits the one in Python.
+// TestWallet tests the Go version of the shop. lab/suites/clients tests the Python version.
 func TestWallet(t *testing.T) {
 	bank, _ := raftbanktest.New(t)
 	s := httptest.NewServer(handler(bank))

@@ -12,7 +12,9 @@ import (
 	"raftbank/internal/core/shard"
 )
 
-// TestParse runs testdata/parse.txt: a configuration in, its effective form or its errors out.
+// TestParse runs testdata/parse.txt. Each case has a configuration as its input, and expects the
+// effective configuration or the errors. With the argument "summary", it expects only the shard
+// map.
 func TestParse(t *testing.T) {
 	datadriven.RunTest(t, "testdata/parse.txt", func(t *testing.T, d *datadriven.TestData) string {
 		topology, storage, err := Parse([]byte(d.Input), "bank.toml")

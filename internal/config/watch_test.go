@@ -11,7 +11,8 @@ import (
 	"raftbank/internal/core/shard"
 )
 
-// watchedBank returns a bank with one split, and a watcher whose file write replaces.
+// watchedBank returns a bank with one split, a watcher, and a function that replaces the watched
+// file.
 func watchedBank(t *testing.T) (bank *shard.Topology, w *Watcher, write func(text string)) {
 	bank = shard.DefaultTopology()
 	bank.Place("a.example", "b.example", "c.example")

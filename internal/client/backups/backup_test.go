@@ -16,7 +16,7 @@ import (
 	"raftbank/internal/storage/backup"
 )
 
-// TestInterruptedBackup ends a backup when one cluster is not copied, and another one is: that is no backup.
+// The context ends while C1 still has rows to copy. The copy must fail, although C2 is complete.
 func TestInterruptedBackup(t *testing.T) {
 	view, err := conn.Open(t.Context(), "", conn.Options{
 		Deadline: time.Second, Logger: slog.New(slog.DiscardHandler), Hook: clienthook.Hook{Topology: shard.DefaultTopology()},

@@ -1,4 +1,5 @@
 package clienthook
 
-// Forged is for the tests, which are in a package of their own because their bank imports this one.
+// Forged exports forged to the tests. They are in an external package to avoid an import cycle with
+// their test bank.
 var Forged = forged

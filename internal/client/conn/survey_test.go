@@ -9,7 +9,7 @@ import (
 	"raftbank/internal/core/wire"
 )
 
-// TestSilent: a refusal explains more than a cluster that is down.
+// A rejected token is more useful to report than a cluster that is down.
 func TestSilent(t *testing.T) {
 	bank := shard.DefaultTopology()
 	of := func(cluster int, err error) Answers[int] {

@@ -153,7 +153,8 @@ func TestTombstonesOnlyWhereACopyCouldCommit(t *testing.T) {
 	}
 }
 
-// TestRetryOfAnEarlierRelease stores what a release paid that read an amount as the first account's.
+// TestRetryOfAnEarlierRelease retries a refund that an earlier release has paid. That release
+// interpreted an amount as the first account's.
 func TestRetryOfAnEarlierRelease(t *testing.T) {
 	for _, payer := range []uint64{platform, annGift} { // ambiguous today, or divided differently
 		p, b := paymentOf(payer, shop, 20, annEUR, shop, 80), bank{}

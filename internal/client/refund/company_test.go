@@ -11,7 +11,7 @@ import (
 	"raftbank/internal/core/txn"
 )
 
-// With or without CompanyParts, a request's figure means the same, and a reversal takes the rest.
+// A requested amount means the same with or without CompanyParts, and a reversal takes the rest.
 func TestCompanyPartsDoNotChangeTheFigure(t *testing.T) {
 	for seed := range uint64(150) {
 		rng := rand.New(rand.NewPCG(seed, 4))

@@ -13,13 +13,15 @@ import (
 	"raftbank/internal/core/wire"
 )
 
-// benchBatch is the number of transfers of a batch that is measured.
+// benchBatch is the number of transfers in a benchmark's batch.
 const benchBatch = 4096
 
-// BenchmarkCrossBatch is what a batch of transfers between two shards costs its client: with engine the engine
-// alone, with wire also encoding what is sent and decoding what comes back. Both leaders vote YES, in a block each,
-// and take FINISH; with refusals the first shard refuses every second transfer. One iteration is one batch. What the
-// servers do is not measured.
+// BenchmarkCrossBatch measures the client's cost of a batch of cross-shard transfers, without the
+// servers' work. One iteration is one batch, for which each leader returns one block of votes.
+//
+//   - engine: only the engine, with YES votes on every transfer
+//   - refusals: the first shard refuses every second transfer
+//   - wire: like engine, but also encodes the requests and decodes the replies
 func BenchmarkCrossBatch(b *testing.B) {
 	b.Run("engine", func(b *testing.B) { benchCross(b, false, false) })
 	b.Run("refusals", func(b *testing.B) { benchCross(b, false, true) })
@@ -41,7 +43,7 @@ func benchCross(b *testing.B, encoded, refusals bool) {
 		c.e.TransferBatch(records, nil)
 		c.flush()
 		c.answer()
-		c.flush() // FINISH rides with the next batch
+		c.flush() // FINISH is sent with the next batch
 		c.e.Tick()
 	}
 	b.StopTimer()
@@ -58,18 +60,18 @@ func benchCross(b *testing.B, encoded, refusals bool) {
 	b.ReportMetric(float64(b.Elapsed().Nanoseconds())/float64(b.N*benchBatch), "ns/transfer")
 }
 
-// crossBench is an engine and servers that vote YES to everything and use their memory again: what is allocated is
-// the client's.
+// crossBench is an engine with fake servers. The servers reuse their buffers, so that the reported
+// allocations are the client's.
 type crossBench struct {
 	b        *testing.B
 	e        *Engine
 	encoded  bool
 	refusals bool
-	last     uint64 // id
-	ended    int    // committed
+	last     uint64 // the last id used
+	ended    int    // the number of committed transfers
 	sent     []inFlight
 	frame    []byte
-	answers  [7]benchServer // by id
+	answers  [7]benchServer // by server id
 }
 
 type benchServer struct {
@@ -109,7 +111,7 @@ func (c *crossBench) flush() {
 	}
 }
 
-// answer lets every server answer what was sent last. Only taking the answers is measured.
+// answer replies to every request that has been sent. Only the handling of the replies is timed.
 func (c *crossBench) answer() {
 	for _, s := range c.sent {
 		c.b.StopTimer()
@@ -139,7 +141,7 @@ func (c *crossBench) answer() {
 	c.sent = c.sent[:0]
 }
 
-// vote puts a vote on every transfer into the reply, as a server does: YES, or to every second one NO.
+// vote adds a YES vote on every transfer to the reply. With refusals, every second vote is a NO.
 func (a *benchServer) vote(p *wire.PrepareRequest, reply *wire.Reply, refusals bool) {
 	n := len(p.Records)
 	a.results, a.votes, a.runs = a.results[:0], slices.Grow(a.votes[:0], n)[:n], a.runs[:0]

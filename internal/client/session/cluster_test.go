@@ -7,8 +7,8 @@ import (
 	"raftbank/internal/core/shard"
 )
 
-// TestALoneSilentServerIsNotEnough: what is sent to the only server that is connected leaves nothing to be sent, and it may stand
-// still for long. The others must be dialled all the same.
+// The only connected server gets the request and stalls. The engine must dial the others, even
+// though it has nothing left to send.
 func TestALoneSilentServerIsNotEnough(t *testing.T) {
 	e := New(Options{Topology: smallBank()})
 	e.Transfer(ledger.Operation{record(nameID("a"), 1, 2, 3)}, Generated)

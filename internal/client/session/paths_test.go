@@ -9,12 +9,12 @@ import (
 	"raftbank/internal/core/wire"
 )
 
-// BenchmarkRoad is what a transfer costs its client's engine, by how it comes: in a batch of 4096 or alone, 256 of them
-// between two flushes; within a shard or between two. What the servers do is not measured.
+// BenchmarkRoad measures the engine's cost per transfer, without the servers' work. Transfers are
+// single-shard or cross-shard, and are submitted in batches of 4096 or one by one, 256 per flush.
 func BenchmarkRoad(b *testing.B) {
 	for _, x := range []struct {
 		name   string
-		credit uint64 // of the first transfer
+		credit uint64 // the first transfer's payee
 		batch  bool
 	}{{"intra/batch", 2, true}, {"intra/single", 2, false}, {"cross/batch", 11, true}, {"cross/single", 11, false}} {
 		b.Run(x.name, func(b *testing.B) { benchRoad(b, x.credit, x.batch) })
@@ -64,7 +64,7 @@ func benchRoad(b *testing.B, credit uint64, batch bool) {
 	b.ReportMetric(float64(b.Elapsed().Nanoseconds())/float64(b.N*size), "ns/transfer")
 }
 
-// commit lets every transfer of a request commit.
+// commit reports every transfer of a request as committed.
 func (a *benchServer) commit(m *wire.TransferRequest, reply *wire.Reply) {
 	a.runs = append(a.runs[:0], wire.Run{Count: uint32(len(m.Records))})
 	reply.Committed = a.runs

@@ -28,7 +28,7 @@ type chaos struct {
 	begunOps []begunOp
 }
 
-// begunOp is a transfer or a batch that a caller may leave.
+// begunOp is a submitted transfer or batch, which its caller may abandon.
 type begunOp struct {
 	client int
 	op     OpID
@@ -46,9 +46,9 @@ type chaosReply struct {
 	r      *wire.Reply
 }
 
-// TestRandomOrders checks what a caller may rely on, whatever the network does: no two different
-// definite outcomes of an id, no success that the bank does not hold, nothing applied that was
-// reported as aborted or unavailable, and no money lost.
+// TestOutcomesAreReliableOnAFaultyNetwork checks what a caller may rely on. An id never has two
+// different definite outcomes, every reported commit is in the bank, a transfer reported as aborted
+// or unavailable is not applied, and no money is lost.
 func TestRandomOrders(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		w := newWorld(t, Options{})

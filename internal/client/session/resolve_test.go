@@ -8,8 +8,8 @@ import (
 	"raftbank/internal/core/wire"
 )
 
-// TestTwoAnswersOfOneShardAreOneTombstone: a CANCEL that was slow goes out again, and both copies
-// are answered. The other cluster has no tombstone yet: the transfer could still be applied there.
+// A slow CANCEL is resent, and C1 answers both copies. The cancellation is not complete then: C2
+// has no tombstone yet, so it could still apply the transfer.
 func TestTwoAnswersOfOneShardAreOneTombstone(t *testing.T) {
 	w := newWorld(t, Options{})
 	w.ups(1, 4)
@@ -81,8 +81,8 @@ func TestDroppedDeferral(t *testing.T) {
 	}
 }
 
-// TestMovedVoteThatARestoreDiscarded: the parent still keeps the id of a vote that moved to its child.
-// That is no outcome, and the transfer can be sent again.
+// The parent still keeps the id of a vote that moved to its child. That is not an outcome, so the
+// transfer can be sent again.
 func TestMovedVoteThatARestoreDiscarded(t *testing.T) {
 	w := newWorld(t, Options{})
 	w.ups(1, 4)

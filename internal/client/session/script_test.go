@@ -36,7 +36,7 @@ func smallBank() *shard.Topology {
 	return t
 }
 
-// world is an engine, the bank, and what is on its way between them.
+// world is an engine, a test bank, and the messages in flight between them.
 type world struct {
 	t       *testing.T
 	bank    *sessiontest.Bank
@@ -67,7 +67,7 @@ func newWorld(t *testing.T, o Options) *world {
 	}
 }
 
-// warm makes an engine believe that every shard was seen to serve.
+// warm makes an engine assume that every shard is serving.
 func warm(e *Engine) *Engine {
 	for _, c := range e.clusters {
 		c.route.AssumeServing()
@@ -92,7 +92,8 @@ func record(id ledger.TransferID, from, to, amount uint64) ledger.Record {
 	}.Record()
 }
 
-// flush takes the engine's effects.
+// flush prints the engine's output and puts its messages in flight. It reports whether there were
+// any messages.
 func (w *world) flush() bool {
 	out := w.e.Flush()
 	for _, id := range out.Connects {
@@ -231,7 +232,8 @@ func (w *world) idNames(ids []ledger.TransferID) (s string) {
 	return s
 }
 
-// arrive lets the bank handle what is on its way to the servers (all of them if none is named).
+// arrive delivers the requests in flight to the given servers, or to all if none is given. Their
+// replies stay in flight until answer is called.
 func (w *world) arrive(servers ...shard.ServerID) {
 	var left []inFlight
 	for _, f := range w.sent {
@@ -244,7 +246,7 @@ func (w *world) arrive(servers ...shard.ServerID) {
 	w.sent = left
 }
 
-// answer steps the replies of the servers into the engine.
+// answer delivers the replies of the given servers to the engine, or all replies if none is given.
 func (w *world) answer(servers ...shard.ServerID) {
 	var left []answered
 	for _, a := range w.replies {
@@ -280,7 +282,7 @@ func wanted(s shard.ServerID, servers []shard.ServerID) bool {
 	return len(servers) == 0
 }
 
-// run flushes and delivers until nothing is on its way.
+// run flushes and delivers until no message is in flight, for at most 20 rounds.
 func (w *world) run() {
 	for range 20 {
 		if !w.flush() && len(w.sent)+len(w.replies) == 0 {
@@ -291,7 +293,7 @@ func (w *world) run() {
 	}
 }
 
-// live lets time pass on a network that delivers within a tick.
+// live advances the clock on a network that completes a round trip in each tick.
 func (w *world) live(ticks uint64) {
 	for range ticks {
 		w.flush()
@@ -309,30 +311,61 @@ func (w *world) ups(ids ...shard.ServerID) {
 	}
 }
 
-// TestScripts runs the stories of testdata. Commands, one a line:
+// TestScripts runs the scripts in testdata against smallBank. A script has one command per line,
+// and refers to ids and operations by short names such as "a".
 //
-//	new [crash=N] [trace] [cold]  a new engine and a new bank; cold: it knows of no shard that it serves
-//	restart                    a new engine on the same bank: the client's second incarnation
-//	up/down SERVERS|all        connections
-//	leader C SERVER            who leads; 0: nobody
-//	status C CODE              what every server of the cluster answers; 0: normal
-//	transfer NAME FROM TO AMT  and audit NAME, resolve NAME, cancel NAME, balance C, abandon NAME
-//	pay NAME ID FROM TO AMT    a transfer with a chosen id
-//	batch NAME TRANSFERS       a batch, each transfer as ID:FROM:TO:AMT
-//	life SERVERS               they say that they work at what they were asked, and lead
-//	tick N                     clock, with a flush after each tick
-//	live N, quiet N            clock and network together; quiet shows only how operations end
-//	flush                      show what the engine wants
-//	arrive/answer/lose [SERVERS]  the bank handles messages; the engine gets replies; both are dropped
-//	run                        flush and deliver until quiet
-//	void C                     the cluster loses patience with the audit that runs
-//	split C                    the bank splits the cluster; the other shards are not told
-//	spread                     every shard logs the newest table
-//	hello SERVER               the engine adopts that server's table, as from a new connection
-//	bystander SERVER           its pending votes become ABORTED, certified under its present table
-//	multi NAME PARTS           a transfer with several parts, each as FROM:TO:AMT
-//	recover                    what the servers do for silent clients
-//	bank NAMES                 what the shards hold
+// Setup and faults:
+//
+//	new                      create an engine and a bank
+//	new cold                 the same, but no shard is assumed to be serving
+//	new trace crash=2        set Options.Trace and CrashPoint; inflight=N sets MaxInFlight
+//	restart                  replace the engine, as after a crash of the client
+//	up 1 4                   connect servers 1 and 4; "all" names every server
+//	down 1                   disconnect server 1, and drop its messages in flight
+//	leader C1 2              make server 2 the leader of C1; 0 means no leader
+//	status C1 3              make C1 answer with wire.Status 3 (busy); 0 undoes that
+//
+// Operations:
+//
+//	transfer a 1 11 3        pay 3 from account 1 to account 11, under the generated id a
+//	pay p a 1 11 3           the same as operation p, under the caller's chosen id a
+//	multi a 1:11:2 1:6:3     send a transfer with several parts, each FROM:TO:AMOUNT
+//	batch x a:1:2:1 b:3:4:1  send a batch x of transfers, each ID:FROM:TO:AMOUNT
+//	resolve a                resolve the id a
+//	cancel a                 cancel the id a
+//	audit x                  start an audit named x
+//	balance C1               send a strong balance request to C1
+//	abandon a                stop waiting for operation a
+//
+// Time and delivery (arrive, answer and lose apply to all servers if none is given):
+//
+//	flush                    print the engine's output, and put its requests in flight
+//	arrive 1                 deliver the requests in flight to server 1
+//	answer 1                 deliver server 1's replies to the engine
+//	lose 1                   drop server 1's requests and replies
+//	life 1                   deliver a keepalive in which server 1 says that it leads
+//	run                      flush and deliver until no message is in flight
+//	tick 5                   advance 5 ticks and flush after each, without delivering
+//	live 5                   advance 5 ticks with a round trip in each
+//	quiet 5                  like live, but print only the results of operations
+//
+// The bank:
+//
+//	bank a b                 print the shards' states of the ids a and b, and the total
+//	recover                  finish prepared transfers, as servers do for a silent client
+//	void C2                  make C2 give up the running audit
+//	split C1                 split C1 without informing the other shards
+//	spread                   make every shard log the newest placement table
+//	hello 1                  make the engine adopt server 1's table, as on a new connection
+//	bystander 1              change the first vote in each of server 1's undelivered blocks
+//	                         to ABORTED (moved), certified under its current table
+//
+// Requests that bypass the engine, here for the id a and to server 4:
+//
+//	prepare a 4 1 11 3       a late PREPARE of 3 from account 1 to account 11
+//	poison a 4 1 11 3        an inquiry that poisons that transfer
+//	finish a 4               a FINISH with unsigned blocks
+//	rawcancel a 4            a CANCEL, without looking the id up first
 func TestScripts(t *testing.T) {
 	datadriven.Walk(t, "testdata", func(t *testing.T, path string) {
 		var w *world
@@ -404,7 +437,7 @@ func (w *world) command(cmd string, args []string) {
 		}
 	case "live":
 		w.live(number(args[0]))
-	case "quiet": // the same, showing only how operations end
+	case "quiet":
 		before := w.out.String()
 		w.out.Reset()
 		w.live(number(args[0]))
@@ -498,7 +531,7 @@ func (w *world) submit(cmd string, args []string) {
 				w.e.Abandon(op)
 			}
 		}
-	case "finish": // a FINISH whose blocks nobody signed
+	case "finish":
 		to := w.servers(args[1:])[0]
 		_, c, _ := w.bank.Topology.Server(to)
 		r := record(w.id(name), 1, 11, 1)
@@ -509,11 +542,11 @@ func (w *world) submit(cmd string, args []string) {
 			}})
 		}
 		w.bank.Handle(to, m)
-	case "rawcancel": // without asking what the shards hold
+	case "rawcancel":
 		to := w.servers(args[1:])[0]
 		_, c, _ := w.bank.Topology.Server(to)
 		w.bank.Handle(to, &wire.CancelRequest{Header: wire.Header{Shard: c.Shard}, IDs: []ledger.TransferID{w.id(name)}})
-	case "poison": // a tombstone of one content, on one shard alone
+	case "poison":
 		to := w.servers(args[1:2])[0]
 		_, c, _ := w.bank.Topology.Server(to)
 		r := record(w.id(name), number(args[2]), number(args[3]), number(args[4]))
@@ -521,7 +554,7 @@ func (w *world) submit(cmd string, args []string) {
 			Header: wire.Header{Shard: c.Shard}, Poison: true, Reason: ledger.ReasonTimedOut,
 			Items: []wire.Inquiry{{ID: r.ID(), Digest: ledger.DigestOf(r), Participants: []shard.ID{1, 2}}},
 		})
-	case "prepare": // a late copy, from nowhere
+	case "prepare":
 		to := w.servers(args[1:2])[0]
 		_, c, _ := w.bank.Topology.Server(to)
 		r := record(w.id(name), number(args[2]), number(args[3]), number(args[4]))

@@ -10,10 +10,11 @@ import (
 	"raftbank/internal/core/wire"
 )
 
-// shedBatch is the transfers of a batch in these tests.
+// shedBatch is the number of transfers per batch in these tests.
 const shedBatch = 1000
 
-// slowServer answers whole requests every 16 ticks, until it has done so many transfers.
+// slowServer answers queued requests every 16 ticks. It answers only whole requests, and on average
+// up to takes transfers each time.
 type slowServer struct {
 	e        *Engine
 	takes    int
@@ -24,8 +25,8 @@ type slowServer struct {
 	waiting  int // transfers in the queue
 	begun    map[OpID]uint64
 	outcomes map[txn.Decision]int
-	slowest  uint64 // ticks that a commit took
-	most     int    // transfers that were on their way at once, after the first 500 ticks
+	slowest  uint64 // the longest latency of a commit, in ticks
+	most     int    // the most transfers in the queue at once, after tick 500
 }
 
 func newSlowServer(takes int) *slowServer {
@@ -84,8 +85,9 @@ func (s *slowServer) tick(tick uint64) {
 	s.e.Tick()
 }
 
-// TestOverloadIsShed puts more on a slow server than it can take: what flies stays bounded, what waits for too long ends
-// as surely not applied, and what is accepted has not waited for long. With less load everything commits.
+// TestOverloadIsShed submits more transfers than a slow server can handle. The number in flight
+// must stay bounded, transfers that wait too long must end as unavailable, and the others must
+// commit quickly. Under a lighter load, every transfer must commit.
 func TestOverloadIsShed(t *testing.T) {
 	if testing.Short() {
 		t.Skip("simulates a long overload")
@@ -120,8 +122,9 @@ func TestOverloadIsShed(t *testing.T) {
 	}
 }
 
-// TestCrowd puts four times on a server what it answers, in small batches after a light load: once the queue that
-// the window was too wide for is gone, what is accepted is answered about as soon as ever, and the server is kept busy.
+// After a light load, small batches arrive at four times the server's capacity. The window is too
+// wide at first, so a queue builds up. Once that has drained, accepted transfers must commit
+// quickly, and the server must stay at least 90% busy.
 func TestCrowd(t *testing.T) {
 	if testing.Short() {
 		t.Skip("simulates a long overload")
@@ -129,7 +132,7 @@ func TestCrowd(t *testing.T) {
 	const (
 		size  = 50
 		ticks = 2000
-		takes = 8 // batches' worth of transfers that the server answers per tick
+		takes = 8 // the server's capacity, in batches per tick
 	)
 	e := warm(New(Options{Topology: smallBank()}))
 	for _, s := range smallBank().Servers() {
@@ -137,7 +140,7 @@ func TestCrowd(t *testing.T) {
 	}
 	begun := map[OpID]uint64{}
 	var queue []*wire.TransferRequest
-	var late []uint64 // ticks that commits took after the first 500 ticks
+	var late []uint64 // latencies in ticks of the commits from tick 500 on
 	n, room := 0, 0
 	for tick := uint64(0); tick < ticks; tick++ {
 		batches := 4 * takes
@@ -189,7 +192,8 @@ func TestCrowd(t *testing.T) {
 	}
 }
 
-// TestABulkLoadIsNotShed: a batch much larger than the window waits for nobody but itself.
+// A batch that is much larger than the window waits only for its own transfers, which does not
+// count as overload.
 func TestABulkLoadIsNotShed(t *testing.T) {
 	s := newSlowServer(4 * wire.MaxBatch)
 	s.submit(0, 16*wire.MaxBatch)
@@ -201,7 +205,8 @@ func TestABulkLoadIsNotShed(t *testing.T) {
 	}
 }
 
-// TestRequestsAreBoundedInRecords: a server refuses a request with too many records as a whole, however few transfers they are.
+// A server rejects a whole request that has too many records, so the engine must count records
+// instead of transfers.
 func TestRequestsAreBoundedInRecords(t *testing.T) {
 	const transfers = 700
 	for _, payee := range []uint64{2, 11} {

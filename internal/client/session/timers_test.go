@@ -2,7 +2,8 @@ package session
 
 import "testing"
 
-// TestTimersInOneEntry: timers that share an entry fire each for its own number, in their order, and for nothing else.
+// Timers with consecutive ids and the same deadline share one entry. They must not fire early, or
+// end the calls with neighbouring ids.
 func TestTimersInOneEntry(t *testing.T) {
 	e := New(Options{Topology: smallBank()})
 	var ids []OpID

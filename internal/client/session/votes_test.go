@@ -8,7 +8,8 @@ import (
 	"raftbank/internal/core/txn"
 )
 
-// TestVoteFinder asks for votes in the order of the items, with gaps, backwards, and for those that are not there.
+// TestVoteFinder looks votes up in order, with gaps, backwards and repeatedly. It also looks for
+// votes that the blocks do not contain.
 func TestVoteFinder(t *testing.T) {
 	vote := func(n byte) txn.Vote {
 		return txn.Vote{ID: ledger.TransferID{n}, Digest: ledger.Digest{n}, Fact: ledger.FactYes}

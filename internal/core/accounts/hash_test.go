@@ -6,7 +6,7 @@ import (
 	"raftbank/internal/core/shard"
 )
 
-// TestHashSeesEveryField: two states that differ in one field of one account differ in the hash.
+// Accounts that differ in a single field must have different hashes.
 func TestHashSeesEveryField(t *testing.T) {
 	seen := map[uint64]int{}
 	for i, a := range []Account{

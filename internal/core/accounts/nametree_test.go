@@ -66,7 +66,7 @@ func TestNamesAgreeWithAMap(t *testing.T) {
 	}
 }
 
-// TestAccountsCostTheCollectorLittle guards what lets a large server collect its garbage often.
+// A large server can collect garbage often only if its accounts add little work to a collection.
 func TestAccountsCostTheCollectorLittle(t *testing.T) {
 	const accounts = 8 * chunkSlots
 	measure := func() (live, scanned int) {

@@ -18,7 +18,7 @@ func TestGenesis(t *testing.T) {
 		t.Error("participants before genesis")
 	}
 	m := &machine{State: s, next: 1}
-	// Whatever comes before GENESIS has no effect.
+	// Commands before GENESIS have no effect.
 	r := testRecord(1, 11, 12, 1)
 	x := testRecord(2, 11, 1, 1)
 	for i, got := range []Result{
@@ -76,7 +76,7 @@ func TestLargestSums(t *testing.T) {
 	if got := m.prepare(testRecord(2, 11, 1, 1)); got.Reason != ReasonOverflow || got.Account != 1 {
 		t.Errorf("a unit more: %+v", got)
 	}
-	// The credits that an account ever had are bounded too.
+	// The limit applies to the sum of all credits, so paying money out does not make room.
 	back := edit(testRecord(3, 1, 2, 1), func(t *Transfer) { t.Amount = MaxMoved })
 	if got := m.transfer(back); got.State != Committed {
 		t.Errorf("the largest amount on: %+v", got)
@@ -90,7 +90,7 @@ func TestLargestSums(t *testing.T) {
 	}
 }
 
-// TestDebitOverflow: the debits of an account with much turnover are bounded as well.
+// The sum of an account's debits is limited to MaxAmount, like that of its credits.
 func TestDebitOverflow(t *testing.T) {
 	m := open(1, 10)
 	m.accounts.Edit(0).DebitsPosted = MaxAmount
@@ -134,11 +134,12 @@ func TestCreditLineAndClosed(t *testing.T) {
 	}
 }
 
-// TestLoweredUntilPaid: nothing leaves an account whose credit line was lowered below what is drawn, until enough has come in.
+// The account's credit line was lowered below what it has drawn. It can pay again once it has
+// received enough, which also clears Account.Lowered.
 func TestLoweredUntilPaid(t *testing.T) {
 	m := open(1, 10)
 	a := m.accounts.Edit(0)
-	a.DebitsPosted, a.Lowered = Units(15), true // 5 below
+	a.DebitsPosted, a.Lowered = Units(15), true // a balance of -5
 	m.accounts.CheckFloor(0)
 	for id, step := range []struct {
 		from, to shard.Account
@@ -154,7 +155,7 @@ func TestLoweredUntilPaid(t *testing.T) {
 
 func TestHashIsOfTheAccountsAlone(t *testing.T) {
 	a, b := open(1, 10), open(1, 10)
-	// The same money by other ways: equal accounts except for turnover.
+	// The same transfers in a different order give equal accounts, but different histories.
 	a.transfer(testRecord(1, 1, 2, 3))
 	a.transfer(testRecord(2, 3, 4, 3))
 	b.transfer(testRecord(2, 3, 4, 3))
@@ -216,7 +217,7 @@ func text(ids []shard.ID) string {
 	return s + "]"
 }
 
-// TestTimesNeverDecrease: a leader whose clock is behind stamps no row earlier than the last.
+// A row's time is never before that of the previous row, even if the leader's clock is behind.
 func TestTimesNeverDecrease(t *testing.T) {
 	s := New(1)
 	s.Apply(1, 1, &Entry{TimeNs: 100, Commands: []Command{{Kind: CmdGenesis, Genesis: testGenesis(1, 10)}}})
@@ -253,7 +254,8 @@ func TestOverdrawnAccountPanics(t *testing.T) {
 	m.accounts.CheckFloor(0)
 }
 
-// TestPreparedSetInAnyOrder takes transfers out of the middle and the ends of both lists.
+// TestPreparedSetInAnyOrder removes transfers from the middle and the ends of the shard's list of
+// prepared transfers, and of the accounts' lists.
 func TestPreparedSetInAnyOrder(t *testing.T) {
 	m := open(1, 1000)
 	var want []TransferID
@@ -285,7 +287,7 @@ func TestPreparedSetInAnyOrder(t *testing.T) {
 	}
 }
 
-// TestClosingIsBounded: a page reads so many rows, and not more.
+// A page of a closing reads at most MaxClosingRows rows, so it may end within an account's history.
 func TestClosingIsBounded(t *testing.T) {
 	m := open(1, 20)
 	m.do(Command{Kind: CmdAllocate, Numbers: []uint32{0}})
@@ -315,7 +317,7 @@ func TestClosingIsBounded(t *testing.T) {
 		}
 		list = append(list, more...)
 	}
-	if len(list) != 11 { // and @world
+	if len(list) != 11 { // ten customers and @world
 		t.Fatalf("%d accounts, want 11", len(list))
 	}
 	for _, a := range list[:10] {

@@ -14,7 +14,8 @@ import (
 	"raftbank/internal/core/shard"
 )
 
-// bank is three or four shards and what they must come to, worked out from the operations' records alone, with maps and big integers.
+// bank is three or four shards and a reference model of their accounts. The reference is computed
+// from the operations' records alone, with maps and big integers.
 type bank struct {
 	t         failer
 	ids       []shard.ID
@@ -28,11 +29,11 @@ type bank struct {
 	currency  map[shard.Account]shard.Currency
 	holds     map[TransferID]*Hold
 	placed    []TransferID
-	last      uint64 // id
-	until     int64  // no hold ends before, as in a restored bank
+	last      uint64 // the last id used
+	until     int64  // no hold expires before this time, as in a restored bank
 	pending   []sent
 	cuts      []cutBooks
-	between   func() // happens between the votes of two shards; nil: nothing
+	between   func() // runs between the votes of two shards; may be nil
 }
 
 // sent is an operation that every participant has voted for, and that is not finished.
@@ -72,7 +73,8 @@ func (b *bank) do(id shard.ID, c Command) Result {
 	return rs[0]
 }
 
-// erase blanks a text. Whoever asks for the operation gets none, and no other text changes.
+// erase erases an operation's text on every shard. It checks that a lookup no longer returns the
+// text, and that no other text has changed.
 func (b *bank) erase(id TransferID) {
 	texts := func(s *State) (all []string) {
 		for _, r := range s.Rows(0, int(s.RowCount())) {
@@ -109,7 +111,7 @@ func (b *bank) forgetLapsed(id shard.ID) {
 	})
 }
 
-// held returns what is set aside of an account.
+// held returns the sum that an account's holds have set aside in the reference.
 func (b *bank) held(a shard.Account) *big.Int {
 	sum := new(big.Int)
 	for _, h := range b.holds {
@@ -120,7 +122,8 @@ func (b *bank) held(a shard.Account) *big.Int {
 	return sum
 }
 
-// want says whether an operation must be carried out, if nothing else is under way. An account counts with its net.
+// shouldCommit reports whether the reference accepts an operation, provided that no other operation
+// is prepared. Funds are checked against each account's net amount over all parts.
 func (b *bank) want(op Operation) bool {
 	net, captured := map[shard.Account]*big.Int{}, map[shard.Account]bool{}
 	for i := range op.Parts() {
@@ -215,7 +218,8 @@ func (b *bank) byRow(payer shard.Account, row uint64) *Hold {
 	return nil
 }
 
-// commits does to the reference what the records say.
+// applyToReference applies a committed operation to the reference. row is the position of its row,
+// by which captures refer to a hold.
 func (b *bank) commits(op Operation, row uint64) {
 	for i := range op.Parts() {
 		r := TransferOf(&op[i])
@@ -235,7 +239,7 @@ func (b *bank) commits(op Operation, row uint64) {
 	}
 }
 
-// finishAll ends everything that is under way, as its votes say.
+// finishAll commits all pending operations.
 func (b *bank) finishAll() {
 	for _, p := range b.pending {
 		b.finish(p)
@@ -282,7 +286,8 @@ func (b *bank) refusedBelowLevel(op Operation, parts []shard.ID, reason Reason) 
 	}
 }
 
-// submit sends an operation the way a client does.
+// submit sends an operation to its participants as a client does, and compares their votes with the
+// reference. If later is set, an accepted cross-shard operation stays prepared until finishAll.
 func (b *bank) submit(op Operation, later bool) {
 	b.t.Helper()
 	route, no := Route(b.placement, op)
@@ -342,7 +347,8 @@ func (b *bank) submit(op Operation, later bool) {
 	}
 }
 
-// check compares every account with the reference, and the shards with what their checkpoints and statements say.
+// check finishes all operations and compares every account with the reference. It also checks that
+// each shard agrees with its statements and its checkpoint.
 func (b *bank) check() {
 	b.t.Helper()
 	b.finishAll()
@@ -381,6 +387,7 @@ func (b *bank) check() {
 				from = next
 			}
 		}
+		// The expiry heap must be in order, and contain every hold.
 		for i, d := range s.holds.due {
 			if h := s.holds.get(d.at); h.due != int32(i) || h.End != d.end || i > 0 && s.holds.due[(i-1)/2].end > d.end {
 				b.t.Fatalf("%s: hold %s stands at the wrong place of those that end", id, h.ID)
@@ -389,7 +396,7 @@ func (b *bank) check() {
 		if len(s.holds.due) != s.holds.byID.used {
 			b.t.Fatalf("%s: of %d holds %d end", id, s.holds.byID.used, len(s.holds.due))
 		}
-		for i, a := range s.accounts.All { // anybody can write a cursor: it may be wrong, but must not break anything
+		for i, a := range s.accounts.All { // a forged cursor must not cause a panic
 			row := 1 + (b.last*31+uint64(i))%s.RowCount()
 			c := Cursor{Account: s.accounts.Number(i), Currency: a.Currency, Row: row, Sums: Sums{Held: Units(1000), DebitsPosted: Units(1000), CreditsPosted: Units(1000)}}
 			lines, _, _ := s.Statement(c.Account, c.Currency, &c, 3)
@@ -413,7 +420,8 @@ func (b *bank) check() {
 	}
 }
 
-// TestBank draws all kinds of operations, some of which are under way for a while, and lets the shards and the reference carry them out.
+// TestRandomOperationsMatchTheReference applies operations of all kinds to both the shards and the
+// reference. Some stay prepared while others are applied.
 func TestBank(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		pick := func(n int) int { return rapid.IntRange(0, n-1).Draw(t, "pick") }
@@ -447,7 +455,7 @@ func TestBank(t *testing.T) {
 		for range rapid.IntRange(1, 60).Draw(t, "steps") {
 			b.last++
 			switch n := pick(16); {
-			case n < 3:
+			case n < 3: // open an account
 				o := Opening{Name: names[pick(len(names))], Currency: []shard.Currency{0, eur}[pick(2)], CreditLine: Units(uint64(pick(2) * 5))}
 				home, _ := b.placement.Shard(shard.InSeries(shard.SeriesOf(shard.OwnerOf(o.Name)), 1))
 				got := b.do(home, Command{Kind: CmdChange, Changes: []Change{o.Change()}})
@@ -461,7 +469,7 @@ func TestBank(t *testing.T) {
 					b.names = append(b.names, Named{Name: o.Name, Number: got.Account, Account: Account{Currency: o.Currency, CreditLine: o.CreditLine}})
 					b.currency[got.Account], b.line[got.Account] = o.Currency, o.CreditLine.Big()
 				}
-			case n == 3 && len(b.names) > 0:
+			case n == 3 && len(b.names) > 0: // change an account's settings
 				if pick(3) == 0 {
 					b.finishAll()
 				}
@@ -476,7 +484,7 @@ func TestBank(t *testing.T) {
 						t.Fatalf("%+v: %+v", v, got)
 					}
 				}
-			case n == 4 && len(b.placed) > 0:
+			case n == 4 && len(b.placed) > 0: // release or expire a hold
 				if pick(3) == 0 {
 					b.finishAll()
 				}
@@ -506,7 +514,7 @@ func TestBank(t *testing.T) {
 				b.swap()
 			case n == 6:
 				b.check()
-			case n < 9:
+			case n < 9: // place a hold
 				a, c := account()
 				payee, _ := account()
 				op := Operation{Transfer{ID: testID(b.last), Debit: a, Credit: payee, Amount: Units(uint64(pick(12) + 1)),
@@ -546,7 +554,8 @@ func TestBank(t *testing.T) {
 	})
 }
 
-// numberKey names an account; the bank's own are one for each currency.
+// numberKey returns an account's key in maps of balances. A company account has one key per
+// currency.
 func numberKey(a shard.Account, c shard.Currency) TransferID {
 	if !a.OfBank() {
 		c = 0

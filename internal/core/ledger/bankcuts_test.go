@@ -8,7 +8,7 @@ import (
 	"raftbank/internal/core/shard"
 )
 
-// cutBooks is what every account must have at an audit's cut.
+// cutBooks has the expected balance of every account at an audit's cut.
 type cutBooks struct {
 	number  uint32
 	balance map[TransferID]*big.Int // by numberKey
@@ -21,7 +21,8 @@ func epochsOf(votes []Result) (epochs []uint32) {
 	return epochs
 }
 
-// cut takes an audit's cut on all shards: what has all its votes is contained.
+// cut takes an audit's cut on all shards, and records the expected balances. They include the
+// pending operations, because those have all their votes.
 func (b *bank) cut() {
 	n := b.do(1, Command{Kind: CmdAllocate, Numbers: []uint32{0}}).Epoch
 	for _, id := range b.ids {
@@ -56,7 +57,8 @@ func (c *cutBooks) of(key TransferID) *big.Int {
 	return c.balance[key]
 }
 
-// swap goes on with what a checkpoint gives, whatever is under way.
+// restart replaces each shard with a copy restored from a checkpoint, without finishing prepared
+// operations first.
 func (b *bank) swap() {
 	for _, id := range b.ids {
 		m := b.shards[id]
@@ -74,7 +76,8 @@ func (b *bank) swap() {
 	}
 }
 
-// checkCuts closes the books at every cut: each account has what it had then, and all of a currency are zero together.
+// checkCuts checks that the closing of every recorded cut has the expected balances, and that the
+// balances in each currency add up to zero.
 func (b *bank) checkCuts() {
 	for _, c := range b.cuts {
 		closed, sums := cutBooks{balance: map[TransferID]*big.Int{}}, map[shard.Currency]*big.Int{}

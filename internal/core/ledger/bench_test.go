@@ -22,15 +22,15 @@ func benchState(b *testing.B) *State {
 	return s
 }
 
-// benchIDs gives ids as ULIDs are: time-ordered in front, random behind.
+// benchID returns an id that resembles a ULID: an increasing prefix and a pseudo-random suffix.
 func benchID(n uint64) TransferID {
 	id := testID(n * 0x9e3779b97f4a7c15)
 	id[0], id[1], id[2], id[3] = byte(n>>36), byte(n>>28), byte(n>>20), byte(n>>12)
 	return id
 }
 
-// BenchmarkApplyTransfers reports the time per transfer of applying batches of 1,000 inside one
-// shard, every id new, the history growing; and that of holds, which all stay.
+// BenchmarkApplyTransfers reports the time per single-shard transfer or hold, applied in batches of
+// 1,000. Every id is new, the history grows, and the holds are never released.
 func BenchmarkApplyTransfers(b *testing.B) {
 	b.Run("transfer", func(b *testing.B) { benchTransfers(b, KindTransfer) })
 	b.Run("hold", func(b *testing.B) { benchTransfers(b, KindHold) })
@@ -62,8 +62,8 @@ func benchTransfers(b *testing.B, kind Kind) {
 	b.ReportMetric(float64(b.Elapsed().Nanoseconds())/float64(n), "ns/transfer")
 }
 
-// BenchmarkApplyPrepareFinish reports the time per cross-shard transfer: one PREPARE and one FINISH, which names it
-// or is of all votes together.
+// BenchmarkApplyPrepareFinish reports the time per cross-shard transfer: one PREPARE and one
+// FINISH. The FINISH lists each transfer by id ("named"), or covers a run of votes ("votes").
 func BenchmarkApplyPrepareFinish(b *testing.B) {
 	b.Run("named", func(b *testing.B) { benchPrepareFinish(b, false) })
 	b.Run("votes", func(b *testing.B) { benchPrepareFinish(b, true) })

@@ -6,7 +6,8 @@ import (
 	"raftbank/internal/core/shard"
 )
 
-// TestRefusedPaymentLeavesNoAccount: whoever may pay could else make an account of the bank for every currency that he thinks of.
+// A refused payment must not create a company account in its currency. Otherwise any caller that
+// may pay could create one for every possible currency code.
 func TestRefusedPaymentLeavesNoAccount(t *testing.T) {
 	m := open(1, 20)
 	before := m.accounts.Len()
@@ -25,7 +26,7 @@ func TestRefusedPaymentLeavesNoAccount(t *testing.T) {
 	}
 }
 
-// TestHoldsOfOneAccount are bounded, and one that ends makes room.
+// The limit survives a checkpoint, and releasing a hold makes room for exactly one more.
 func TestHoldsOfOneAccount(t *testing.T) {
 	m := open(1, 1<<40)
 	hold := func(id uint64) Result {
@@ -49,7 +50,8 @@ func TestHoldsOfOneAccount(t *testing.T) {
 	}
 }
 
-// TestPreparedOnBankAccount: a statement of @fees settles what is under way, whatever the currency is.
+// PreparedOn must find a company account's prepared transfers in any currency, so that a statement
+// of @fees can settle them first.
 func TestPreparedOnBankAccount(t *testing.T) {
 	m := open(1, 20)
 	eur, _ := shard.ParseCurrency("EUR")

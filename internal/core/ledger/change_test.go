@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// TestRevocations: a token is revoked once, for ever, over checkpoints, and those that have ended make room.
+// A revocation is idempotent and survives a checkpoint. Expired ones make room in a full list.
 func TestRevocations(t *testing.T) {
 	m := open(1, 20)
 	revoke := func(token string, until int64) Result {
@@ -23,7 +23,7 @@ func TestRevocations(t *testing.T) {
 	if got := revoke("a", 5); got.Reason != ReasonFull || got.Code != ResultNoEffect {
 		t.Errorf("one too many: %+v", got)
 	}
-	m.Apply(m.next, 1, &Entry{TimeNs: 3e9}) // b has ended
+	m.Apply(m.next, 1, &Entry{TimeNs: 3e9}) // b has expired
 	m.next++
 	if got := revoke("a", 5); got.Code != ResultChanged {
 		t.Errorf("an ended token makes no room: %+v", got)

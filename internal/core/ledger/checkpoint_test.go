@@ -11,7 +11,7 @@ import (
 	"raftbank/internal/core/shard"
 )
 
-// wideMap has accounts of C1 on several pages of a checkpoint.
+// wideMap returns a map in which C1's accounts fill several pages of a checkpoint.
 func wideMap(t *testing.T) shard.Map {
 	t.Helper()
 	m, err := shard.NewMap([]shard.Assignment{
@@ -24,7 +24,8 @@ func wideMap(t *testing.T) shard.Map {
 	return m
 }
 
-// drawEntries returns entries that open C1 and then do everything that a log can.
+// drawEntries returns n entries: C1's GENESIS, then random transfers, prepares, finishes, poisons
+// and cancellations.
 func drawEntries(t *testing.T, rng *rand.Rand, n int) []*Entry {
 	entries := []*Entry{{Commands: []Command{{Kind: CmdGenesis, Genesis: &Genesis{Shard: 1, Map: wideMap(t), OpeningBalance: 50}}}}}
 	var open []Record
@@ -72,8 +73,8 @@ func (p pagesOfCheckpoints) take(f *Frozen) Saved {
 	return Saved{Head: slices.Clone(f.Head()), Page: func(n uint32) ([]byte, error) { return p[n], nil }}
 }
 
-// restoreFrom returns the state of a checkpoint with the history cut to its length, and an index that has kept
-// only what it was told before.
+// restoreFrom restores a checkpoint with the first rows of s as its history, and with indexes of
+// only those rows.
 func restoreFrom(t failer, s *State, rows uint64, c Saved) *State {
 	t.Helper()
 	h := &memoryHistory{}
@@ -96,8 +97,8 @@ func restoreFrom(t failer, s *State, rows uint64, c Saved) *State {
 	return restored
 }
 
-// TestCheckpointPlusTail takes checkpoints while entries are applied: each with the entries after it must
-// come to the same state, byte for byte, and to the same statements.
+// The checkpoints are taken in steps while entries are applied. Restoring any of them and applying
+// the later entries must give a byte-identical state, and the same statements.
 func TestCheckpointPlusTail(t *testing.T) {
 	for seed := range uint64(30) {
 		if testing.Short() && seed > 1 {
@@ -153,7 +154,8 @@ func TestCheckpointPlusTail(t *testing.T) {
 	}
 }
 
-// TestRestoreRefuses changes every byte of a checkpoint, and its history's length.
+// TestRestoreRejectsDamagedCheckpoints damages each byte of a checkpoint in turn. It also tries a
+// history that is too short, and the wrong shard.
 func TestRestoreRefuses(t *testing.T) {
 	if testing.Short() {
 		t.Skip("exhaustive")
@@ -170,7 +172,7 @@ func TestRestoreRefuses(t *testing.T) {
 	for i := range c.Head {
 		bad := Saved{Head: bytes.Clone(c.Head), Page: c.Page}
 		bad.Head[i] ^= 0x40
-		// A wrong byte of a hash or a time cannot be seen here; the database's checksums are for that.
+		// Restore cannot detect damage to a hash or a time. The database's checksums cover those.
 		want := ErrBadState
 		if i == len(checkpointMagic) {
 			want = ErrFormat

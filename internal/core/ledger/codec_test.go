@@ -12,7 +12,7 @@ import (
 	"raftbank/internal/core/shard"
 )
 
-// sampleEntry has every kind of command.
+// sampleEntry returns an entry with GENESIS and the commands for transfers and audits.
 func sampleEntry() *Entry {
 	a, b := testRecord(1, 1, 2, 3), testRecord(2, 1, 11, 4)
 	return &Entry{Proposer: 1<<32 | 9, Seq: 77, TimeNs: 1234567890, Commands: []Command{
@@ -73,7 +73,8 @@ func TestRecordLayout(t *testing.T) {
 	}
 }
 
-// mixed applies a fixed mixture of commands, several per entry.
+// applyMixedEntries passes GENESIS and then a fixed pseudo-random sequence of entries to apply.
+// Each entry has up to three commands.
 func mixed(entries int, apply func(index uint64, e *Entry)) {
 	seed := uint64(1)
 	choose := func(n int) int {
@@ -97,8 +98,8 @@ func mixed(entries int, apply func(index uint64, e *Entry)) {
 	}
 }
 
-// TestDeterminism: the same entries give the same state to the byte, also through the log's
-// encoding, and also to a replica that was restored half-way.
+// The same entries must give a byte-identical state, whether they are applied directly, after
+// encoding and decoding, or to a replica that was restored halfway.
 func TestDeterminism(t *testing.T) {
 	a, b, c := New(1), New(1), New(1)
 	mixed(500, func(index uint64, e *Entry) {
@@ -129,7 +130,7 @@ func TestDeterminism(t *testing.T) {
 	}
 }
 
-// TestChainTellsEntriesApart: whatever differs shows in the chain, an empty entry's term too.
+// Entries that differ in content, index or term give different chains, even if they are empty.
 func TestChainTellsEntriesApart(t *testing.T) {
 	e := sampleEntry()
 	other := sampleEntry()
@@ -181,7 +182,7 @@ func FuzzDecodeEntry(f *testing.F) {
 		if got := EncodeEntry(e); !bytes.Equal(got, data) {
 			t.Fatalf("re-encoded %x, want %x", got, data)
 		}
-		// Whatever decodes can be applied.
+		// Every entry that decodes can be applied.
 		s := New(1)
 		got := s.ApplyEncoded(1, 1, e, data)
 		if s.Negative() != 0 {
@@ -190,7 +191,8 @@ func FuzzDecodeEntry(f *testing.F) {
 	})
 }
 
-// FuzzRestore reads any bytes as the head of a checkpoint. What is read can be applied to, and has the same head again.
+// FuzzRestore uses arbitrary bytes as the head of a checkpoint. If Restore accepts them, the
+// restored state must encode to the same head.
 func FuzzRestore(f *testing.F) {
 	s := New(1)
 	mixed(20, func(index uint64, e *Entry) { s.Apply(index, 1, e) })

@@ -10,7 +10,6 @@ import (
 	"raftbank/internal/core/shard"
 )
 
-// randomBytes fills what has a fixed size.
 func randomBytes(rng *rand.Rand, b []byte) {
 	for i := range b {
 		b[i] = byte(rng.Uint32())
@@ -26,7 +25,7 @@ func randomFacts(rng *rand.Rand) []ShardFact {
 	return facts
 }
 
-// randomCommand is a command of a kind with n items; GENESIS always has one.
+// randomCommand returns a command with n random items. GENESIS always has one.
 func randomCommand(rng *rand.Rand, kind CommandKind, n int) Command {
 	c := Command{Kind: kind, Settled: shard.Account(rng.IntN(2))}
 	if kind == CmdGenesis {
@@ -76,7 +75,7 @@ func randomEntry(rng *rand.Rand) *Entry {
 	return e
 }
 
-// TestDecodeAgain decodes random entries into one that is used again, damaged ones between them: each is what a new one would be.
+// Random entries are decoded into the same Entry, with damaged ones in between.
 func TestDecodeAgain(t *testing.T) {
 	rng := rand.New(rand.NewPCG(3, 9))
 	var used Entry
@@ -101,12 +100,12 @@ func TestDecodeAgain(t *testing.T) {
 	}
 }
 
-// plain is an entry with its contents alone: no memory, and no list that is empty and not nil.
+// withoutBuffers returns an entry's contents in a form that reflect.DeepEqual can compare: without
+// the decoder's buffers, and with nil for an empty list of commands.
 func plain(e *Entry) Entry {
 	return Entry{Proposer: e.Proposer, Seq: e.Seq, TimeNs: e.TimeNs, Commands: append([]Command(nil), e.Commands...)}
 }
 
-// TestDecodeOfAnotherVersion: what the entry held before is gone.
 func TestDecodeOfAnotherVersion(t *testing.T) {
 	var e Entry
 	data := EncodeEntry(sampleEntry())
@@ -119,14 +118,14 @@ func TestDecodeOfAnotherVersion(t *testing.T) {
 	}
 }
 
-// TestDecodedItemsAreApart: who appends to a command's items does not write over those of the next.
+// Appending to one command's items must not overwrite those of the next command.
 func TestDecodedItemsAreApart(t *testing.T) {
 	a, b := testRecord(1, 1, 2, 3), testRecord(2, 2, 3, 4)
 	data := EncodeEntry(&Entry{Commands: []Command{
 		{Kind: CmdTransfer, Records: []Record{a}}, {Kind: CmdTransfer, Settled: 1, Records: []Record{b}},
 	}})
 	var e Entry
-	for range 3 { // the first time each has a piece of its own
+	for range 3 { // the commands share a buffer only once the entry is reused
 		if err := e.Decode(data); err != nil {
 			t.Fatal(err)
 		}
@@ -137,7 +136,7 @@ func TestDecodedItemsAreApart(t *testing.T) {
 	}
 }
 
-// heapBytes is what lives on the heap.
+// heapBytes returns the size of the live heap.
 func heapBytes() int {
 	runtime.GC()
 	runtime.GC()
@@ -146,8 +145,8 @@ func heapBytes() int {
 	return int(m.HeapAlloc)
 }
 
-// TestDecodeKeepsOneLargestEntry decodes entries whose large command stands at another position each time, for every kind of large
-// command: what is kept is bounded by the size of an entry, not by that of an entry for each position.
+// Each entry has one large command, of varying kind and position. The retained memory must be a
+// small multiple of the largest entry, instead of growing with the number of positions.
 func TestDecodeKeepsOneLargestEntry(t *testing.T) {
 	const positions, items = 60, 8190
 	rng := rand.New(rand.NewPCG(1, 1))
@@ -160,7 +159,7 @@ func TestDecodeKeepsOneLargestEntry(t *testing.T) {
 	}
 	var used Entry
 	before, largest := heapBytes(), 0
-	for position := positions - 1; position >= 0; position-- { // so that a large command's place is not written over
+	for position := positions - 1; position >= 0; position-- { // downwards, so that a large command's slot is not overwritten
 		for _, l := range large {
 			e := &Entry{}
 			for i := range positions {
@@ -183,7 +182,6 @@ func TestDecodeKeepsOneLargestEntry(t *testing.T) {
 	}
 }
 
-// TestDecodeAgainAllocatesNothing: for entry after entry of the same size, whatever the kind.
 func TestDecodeAgainAllocatesNothing(t *testing.T) {
 	rng := rand.New(rand.NewPCG(2, 2))
 	for kind := CmdTransfer; kind <= CmdFinishVotes; kind++ {

@@ -9,9 +9,10 @@ import (
 	"raftbank/internal/core/shard"
 )
 
-// TestFinishVotesIsManyFinishes gives one state a FINISH for a run of votes, and another one a FINISH of its own for every
-// transfer of them that is in P. Some votes of the run were refused, some have left P, some rows are no votes,
-// and sometimes the facts do not suffice. Results, rows, accounts and P must come to the same.
+// One state gets a single FINISH for a run of rows, and another gets a FINISH for each prepared
+// transfer in that run. The run also has refusals, finished votes and rows that are not votes, and
+// sometimes the facts are insufficient. Both states must end with the same results, rows, accounts
+// and prepared set.
 func TestFinishVotesIsManyFinishes(t *testing.T) {
 	finished, left := 0, 0
 	for seed := range uint64(300) {
@@ -80,7 +81,7 @@ func TestFinishVotesIsManyFinishes(t *testing.T) {
 		for i, r := range a.Rows(0, int(a.RowCount())) {
 			other := b.Rows(uint64(i), 1)[0]
 			r.Item, other.Item = 0, 0
-			if r != other { // items count the votes that have left P, too
+			if r != other { // except Item, which also counts the run's skipped rows
 				t.Fatalf("seed %d: row %d is %+v, want %+v", seed, i, r, other)
 			}
 		}
@@ -90,7 +91,8 @@ func TestFinishVotesIsManyFinishes(t *testing.T) {
 	}
 }
 
-// TestVotesInOrder takes votes out of P in any order, also while P is small against what has left it, and looks for each.
+// The test adds votes to the prepared set and removes them in random order. The set must compact
+// its cleared slots, and still find every remaining vote.
 func TestVotesInOrder(t *testing.T) {
 	rng := rand.New(rand.NewPCG(5, 5))
 	p := newPreparedSet()
@@ -132,9 +134,10 @@ func TestVotesInOrder(t *testing.T) {
 	}
 }
 
-// TestFinishVotesDecidesForEach gives one FinishVotes to votes with two participant sets in any order, and with cuts of
-// audits between them. What it decides for one vote holds for the next of the same set and epoch alone: each commits with
-// the highest epoch among its own participants' votes, or not at all if the facts are not its participants'.
+// One FinishVotes covers votes with two different sets of participants and various audit epochs. A
+// decision may be reused only for a vote with the same participants and epoch. Each transfer must
+// commit with the highest epoch of its own participants' votes, or stay prepared if the facts lack
+// one of them.
 func TestFinishVotesDecidesForEach(t *testing.T) {
 	type vote struct {
 		epoch uint32
@@ -146,7 +149,7 @@ func TestFinishVotesDecidesForEach(t *testing.T) {
 		m := open(1, 1000)
 		var votes []vote
 		var epoch uint32
-		// The run is of votes alone, so cuts come between, which write no row.
+		// Cuts write no rows, so the votes form one run even with cuts between them.
 		first := m.RowCount()
 		for n := range uint64(30) {
 			if rng.IntN(6) == 0 {

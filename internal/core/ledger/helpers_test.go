@@ -34,7 +34,7 @@ func testID(n uint64) TransferID {
 	return id
 }
 
-// edit returns the record of a changed transfer.
+// edit returns a copy of r with change applied to its fields.
 func edit(r Record, change func(*Transfer)) Record {
 	t := TransferOf(&r)
 	change(&t)
@@ -53,7 +53,7 @@ type machine struct {
 	version shard.Version // of its commands
 }
 
-// open returns a shard after GENESIS, every account with the balance.
+// open returns a shard of testMap after GENESIS, with the given balance in every account.
 func open(id shard.ID, balance uint64) *machine { return openIn(testMap(), id, balance) }
 
 // openIn is open for a bank with another map.
@@ -96,7 +96,7 @@ func (m *machine) cancel(id TransferID) Result {
 	return m.do(Command{Kind: CmdCancel, Cancels: []TransferID{id}})
 }
 
-// everything is all that a state holds, for comparing.
+// stateBytes encodes a state and its history, so that tests can compare states.
 func everything(s *State) []byte {
 	b := s.appendHead(nil, s.RowCount())
 	for i := range s.accounts.Len() {
@@ -112,7 +112,7 @@ func everything(s *State) []byte {
 	return b
 }
 
-// again returns the state that a checkpoint of s gives.
+// viaCheckpoint takes a full checkpoint of s, and returns the state restored from it.
 func again(t failer, s *State) *State {
 	t.Helper()
 	dirtyPages(s)

@@ -5,8 +5,9 @@ import (
 	"testing"
 )
 
-// TestIDHash: an id has one hash, whatever was hashed before it; ids that follow each other lie side by side; others anywhere,
-// and with different high bits, by which tables tell them apart.
+// An id's hash does not depend on what was hashed before. Consecutive ids of one group get
+// neighbouring slots, while groups are spread out. The high bits, which tables use as tags, differ
+// between almost all ids.
 func TestIDHash(t *testing.T) {
 	id := func(n uint64) (id TransferID) {
 		binary.BigEndian.PutUint64(id[8:], n)

@@ -6,7 +6,6 @@ import (
 	"testing"
 )
 
-// TestIDTableLikeMap puts, finds and deletes ids in a table and in a map: they always hold the same.
 func TestIDTableLikeMap(t *testing.T) {
 	for seed := range uint64(4) {
 		rng := rand.New(rand.NewPCG(seed, 1))
@@ -46,7 +45,7 @@ func TestIDTableLikeMap(t *testing.T) {
 	}
 }
 
-// TestFindHolds adds, finds and removes holds, in their table and in a map: both always hold the same.
+// TestHoldTableAgreesWithAMap also checks that the slots of removed holds are reused.
 func TestFindHolds(t *testing.T) {
 	rng := rand.New(rand.NewPCG(1, 1))
 	table, want := newHoldTable(), map[TransferID]uint64{}

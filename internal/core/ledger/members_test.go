@@ -5,8 +5,7 @@ import (
 	"testing"
 )
 
-// TestMembersSurviveACheckpoint: the membership is that of the last change, before and after a checkpoint; what is handed
-// out is a copy.
+// TestMembersSurviveACheckpoint also checks that Members returns a copy.
 func TestMembersSurviveACheckpoint(t *testing.T) {
 	s := New(1)
 	if _, ok := s.Members(); ok {

@@ -11,16 +11,16 @@ import (
 	"raftbank/internal/core/shard"
 )
 
-// naive is the reference: the transition table once more, with maps and big integers, written to be
-// read and not to be fast. It knows one shard of testMap.
+// naive is the reference model of one shard of testMap. It implements the ledger's transition table
+// a second time, with maps and big integers, for clarity instead of speed.
 type naive struct {
 	self shard.ID
 	acc  map[shard.Account]*naiveAccount
 	ids  map[TransferID]*naiveOutcome
-	// Of audits: the highest number given out, the epoch, and how each number stands.
+	// The state of audits: the highest allocated number, the epoch, and each number's status.
 	allocated, epoch uint32
 	numbers          map[uint32]ResultCode
-	rows             uint64                   // of history
+	rows             uint64                   // the length of the history
 	votes            map[uint64]*naiveOutcome // by the position of their rows
 }
 
@@ -64,7 +64,7 @@ func sumOf(ns ...*big.Int) *big.Int {
 	return s
 }
 
-// submit is CmdTransfer (digest nil) and CmdPrepare.
+// submit models CmdPrepare, or CmdTransfer if digest is nil.
 func (n *naive) submit(r Record, digest *Digest, settled bool) (ResultCode, *naiveOutcome) {
 	ds, cs := n.where(TransferOf(&r).Debit), n.where(TransferOf(&r).Credit)
 	local := 0
@@ -126,7 +126,7 @@ func (n *naive) submit(r Record, digest *Digest, settled bool) (ResultCode, *nai
 	return ResultState, o
 }
 
-// tombstone is CmdPoison and CmdCancel (isAny).
+// tombstone models CmdPoison, or CmdCancel if isAny is set.
 func (n *naive) tombstone(id TransferID, digest Digest, isAny bool, why Reason) (ResultCode, *naiveOutcome) {
 	if o := n.ids[id]; o != nil {
 		if !isAny && !o.isAny && o.digest != digest {
@@ -197,7 +197,7 @@ func (n *naive) finish(f *Finish) (ResultCode, *naiveOutcome) {
 	return ResultState, o
 }
 
-// cut is what a BARRIER or a FINISH from a later epoch does.
+// cut begins a new epoch, as a BARRIER or a FINISH from a later epoch does.
 func (n *naive) cut(number uint32, code ResultCode) {
 	if n.numbers[n.epoch] == ResultWithholding {
 		n.numbers[n.epoch] = ResultVoid
@@ -270,7 +270,7 @@ func (n *naive) compareAudits(t failer, s *State) {
 	}
 }
 
-// drawCommand makes a command with one item from choices in [0, n).
+// drawCommand returns a random command with one item. choose(n) must return a number in [0, n).
 func drawCommand(choose func(n int) int) Command {
 	accounts := []shard.Account{1, 2, 3, 10, 11, 12, 21, 30, 31, 0}
 	amounts := []Amount{Units(1), Units(2), Units(3), Units(5), Units(7), Units(10), Units(11), Units(100), {}, MaxMoved, {Hi: 1 << 32}}
@@ -326,7 +326,8 @@ func drawCommand(choose func(n int) int) Command {
 	return Command{Kind: CmdFinish, Finishes: []Finish{f}}
 }
 
-// aim makes a FINISH name the content that is known, so that more than conflicts is tried.
+// useKnownDigest gives a FINISH the digest that is stored under its id. Otherwise nearly every
+// random FINISH of a known id would be a conflict.
 func (n *naive) aim(c *Command) {
 	if c.Kind == CmdFinish {
 		if o := n.ids[c.Finishes[0].ID]; o != nil {
@@ -393,7 +394,7 @@ func (n *naive) compare(t failer, s *State, c *Command, got Result, code ResultC
 	if s.PreparedCount() != pending || s.Negative() != 0 || s.Total().Cmp(total) != 0 {
 		t.Fatalf("%+v: %d prepared, %d negative, total %s; want %d, 0, %s", c, s.PreparedCount(), s.Negative(), s.Total(), pending, total)
 	}
-	// Conservation: what is not as opened crossed the shard's border in a committed transfer.
+	// Conservation: only committed cross-shard transfers change the shard's opening total.
 	equity, _ := s.Account(shard.World)
 	expected := new(big.Int).Neg(equity.Balance())
 	for _, o := range n.ids {
@@ -410,8 +411,8 @@ func (n *naive) compare(t failer, s *State, c *Command, got Result, code ResultC
 	}
 }
 
-// runAgainstModel applies up to steps drawn commands to a State and to the reference, and compares
-// after each; at the end it reads a checkpoint.
+// runAgainstModel applies random commands to a State and to the reference, and compares them after
+// each. Finally it checks that the state survives a checkpoint.
 func runAgainstModel(t failer, steps int, choose func(n int) int) {
 	m, ref := open(1, 10), newNaive(1, 10)
 	for range steps {
@@ -435,7 +436,7 @@ func TestAgainstModel(t *testing.T) {
 	})
 }
 
-// FuzzAgainstModel takes the choices from bytes.
+// FuzzAgainstModel takes its random choices from the fuzzer's input.
 func FuzzAgainstModel(f *testing.F) {
 	f.Add([]byte{1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20})
 	f.Add(slices.Repeat([]byte{7, 3, 31, 200, 64, 5, 1}, 60))

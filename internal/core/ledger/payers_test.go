@@ -14,14 +14,14 @@ func parts(id uint64, sides ...shard.Account) Operation {
 	return Link(op...)
 }
 
-// TestRefusalNamesOnePayer: a leader has settled what was pending on one account that was short. Apply may then refuse for that one alone, and the
-// funds that it reckons with are that account's.
+// Two payers lack funds because of prepared transfers. Apply may refuse only for the account whose
+// transfers the leader has settled (Command.Settled), and must defer for the other.
 func TestRefusalNamesOnePayer(t *testing.T) {
 	m := open(1, 20)
 	first := testRecord(1, 1, 11, 15)
 	m.prepare(first)
 	m.prepare(testRecord(2, 2, 11, 15))
-	op := parts(3, 1, 3, 2, 3) // both pay 10, and have 5 each beside what is pending
+	op := parts(3, 1, 3, 2, 3) // each pays 10, but has only 5 available
 	if r := m.do(Command{Kind: CmdTransfer, Records: op}); r.Code != ResultDefer || r.Account != 1 {
 		t.Fatalf("with both short: %+v", r)
 	}
@@ -40,7 +40,8 @@ func TestRefusalNamesOnePayer(t *testing.T) {
 	}
 }
 
-// TestPartsDoNotWrap: 16 of the largest parts are still a number, and larger ones, which could come to 2^128 and a little, are refused.
+// The sum of 16 parts of MaxMoved fits in an Amount. Larger parts, whose sum could wrap around at
+// 2^128, are refused.
 func TestPartsDoNotWrap(t *testing.T) {
 	m := open(1, 20)
 	var op Operation

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// TestManyReplacements: a cluster whose servers were replaced very often goes on.
+// Each replacement of a server adds one removed member.
 func TestManyReplacements(t *testing.T) {
 	s, m := New(1), Members{Voters: []uint64{1<<32 | 1}}
 	for i := range uint64(5000) {

@@ -10,7 +10,7 @@ import (
 	"raftbank/internal/core/shard"
 )
 
-// onceIndex notices an id that is put twice, which the index on disk does not take.
+// onceIndex fails the test if an id is put twice, which the on-disk index does not allow.
 type onceIndex struct {
 	memoryIndex
 	t failer
@@ -23,12 +23,12 @@ func (x *onceIndex) Put(id TransferID, position uint64) {
 	x.memoryIndex.Put(id, position)
 }
 
-// replayed works out a shard from its first rows.
+// replayed rebuilds a shard from the first rows of its history.
 func replayed(t failer, s *State, rows uint64, lost ...Lost) *Replay {
 	t.Helper()
 	g := *s.genesis
 	g.Shard, g.Map = s.shard, s.Table()
-	g.Bank[0]++ // a restored bank is another one
+	g.Bank[0]++ // a restored bank has a new id
 	p := NewReplay(NewOn(s.shard, &memoryHistory{}, &onceIndex{memoryIndex{NewIDTable()}, t}), g)
 	p.SetLost(lost)
 	rest := make([]Row, rows)
@@ -58,7 +58,8 @@ func slotsOf(s *State) (b []byte) {
 	return b
 }
 
-// replay works every shard out from its rows, and the whole bank at each cut, as a restore does.
+// replay rebuilds every shard from its rows, and the whole bank at each cut, as a restore does. It
+// compares the results with the shards and the recorded cuts.
 func (b *bank) replay() {
 	b.t.Helper()
 	for _, id := range b.ids {
@@ -104,7 +105,8 @@ func (b *bank) replay() {
 	}
 }
 
-// totalsText leaves out currencies that came later.
+// totalsText formats totals without those that are zero, such as a currency first used after the
+// cut.
 func totalsText(totals []Total) (text string) {
 	for _, t := range totals {
 		if t.Customers.Sign() != 0 || t.Bank.Sign() != 0 {
@@ -114,7 +116,6 @@ func totalsText(totals []Total) (text string) {
 	return text
 }
 
-// TestReplayNotices changes each row of a history, or leaves it out.
 func TestReplayNotices(t *testing.T) {
 	m := open(1, 20)
 	m.transfer(testRecord(1, 1, 2, 5))
@@ -139,7 +140,7 @@ func TestReplayNotices(t *testing.T) {
 	}
 	for i := range rows {
 		if rows[i].State == Aborted {
-			continue // it has changed no account
+			continue // an aborted row changes no account
 		}
 		for name, change := range map[string]func(*Row){
 			"amount": func(r *Row) {
@@ -155,7 +156,7 @@ func TestReplayNotices(t *testing.T) {
 				t.Errorf("row %d with another %s: %v", i, name, err)
 			}
 		}
-		if i < len(rows)-1 { // a history may end anywhere
+		if i < len(rows)-1 { // a history without its last row is still valid
 			if err := run(append(append([]Row(nil), rows[:i]...), rows[i+1:]...)); err == nil {
 				t.Errorf("nobody missed row %d", i)
 			}
@@ -163,8 +164,8 @@ func TestReplayNotices(t *testing.T) {
 	}
 }
 
-// TestLostSide carries out again what another shard has committed: a payment into an account that is lost, too, and one by a customer who has spent
-// his money since.
+// The shard has lost its side of two transfers that another shard has committed. One pays an
+// account whose opening was lost too. The other's payer no longer has the money.
 func TestLostSide(t *testing.T) {
 	m := open(2, 20)
 	m.transfer(testRecord(1, 11, 12, 20))
@@ -199,8 +200,9 @@ func TestLostSide(t *testing.T) {
 	}
 }
 
-// TestLostBehindASplit rescues a shard from a server that was cut off before its majority was lost: it had refused what the majority then accepted. The
-// majority had also captured money from a hold.
+// C1 is rescued from a server that was cut off before the rest of its cluster was lost. It has
+// cancelled one id and prepared different content under another, although C2 has committed both
+// transfers. It has also missed the capture of a hold.
 func TestLostBehindASplit(t *testing.T) {
 	left, by := open(1, 20), open(2, 20)
 	hold := Transfer{ID: testID(1), Debit: 1, Credit: 11, Amount: Units(15), UserData: 1000, Kind: KindHold}.Record()

@@ -7,11 +7,13 @@ import (
 	"raftbank/internal/core/shard"
 )
 
-// rescue makes a bank of what is left when each shard has lost its newest rows: as many as pick says. One may have been cut off before, and have
-// cancelled what the others then carried out. Every transfer must be whole or gone, and every account must follow from its rows.
+// rescue rebuilds the bank after each shard has lost a random number of its newest rows. A shard
+// may also have cancelled ids that the others have committed. Afterwards every transfer must be
+// applied on all its shards or on none, and every account must agree with its rows.
 func (b *bank) rescue(pick func(n int) int) {
 	b.t.Helper()
 	left, lost, number := map[shard.ID]*machine{}, map[shard.ID][]Lost{}, uint32(0)
+	// Truncate each history between two operations, and cancel some random ids.
 	for _, id := range b.ids {
 		s := b.shards[id].State
 		rows := uint64(pick(int(s.RowCount()))) + 1
@@ -35,6 +37,7 @@ func (b *bank) rescue(pick func(n int) int) {
 			}
 		}
 	}
+	// Find the sides that each shard has lost, and replay the shard with them.
 	pairs(func(id shard.ID) *State { return left[id].State }, func(of, _ shard.ID, l []Lost) { lost[of] = append(lost[of], l...) })
 	saved, votes := map[shard.ID]*Replay{}, map[shard.ID][]Vote{}
 	for _, id := range b.ids {
@@ -45,6 +48,7 @@ func (b *bank) rescue(pick func(n int) int) {
 		o, _ := saved[id].state.Lookup(transfer)
 		return Commit{o.Digest, o.CommitEpoch, o.CertifiedNs()}, o.State == Committed
 	})
+	// Finish the prepared transfers, and check the rescued shards.
 	sums := map[shard.Currency]*big.Int{}
 	for _, id := range b.ids {
 		if err := saved[id].End(number, endings[id]); err != nil {

@@ -38,7 +38,7 @@ func TestRoute(t *testing.T) {
 	}{
 		{parts(1, 1, 2), "C1* | 1>1", ReasonNone},
 		{parts(1, 11, 1).WithText("rent"), "C1 C2* | 2>1", ReasonNone},
-		{parts(1, 1, 11, 11, shard.Fees), "C1* C2 | 1>2 2>2", ReasonNone}, // what comes in pays the fee
+		{parts(1, 1, 11, 11, shard.Fees), "C1* C2 | 1>2 2>2", ReasonNone}, // the payee pays the fee out of what it receives
 		{parts(1, shard.World, 1, shard.World, 11), "C1 C2 | 1>1 2>2", ReasonNone},
 		{parts(1, shard.World, shard.Fees), "C1 | 1>1", ReasonNone},
 		{parts(1, shard.World, shard.Fees, 21, 11), "C2 C3* | 3>3 3>2", ReasonNone},
@@ -122,8 +122,8 @@ func TestRouteMostShards(t *testing.T) {
 	}
 }
 
-// TestRescueWithThreeFates restores an operation that C1 and C4 committed, C2 still has prepared and
-// C3 has lost. It must end committed everywhere, and be carried out once on C3.
+// TestRescueCommitsPreparedAndLostSides restores an operation that C1 and C4 committed, C2 still
+// has prepared and C3 has lost. It must end committed everywhere, and be applied once on C3.
 func TestRescueWithThreeFates(t *testing.T) {
 	op := parts(1, 1, 11, 21, 31)
 	var shards []*machine

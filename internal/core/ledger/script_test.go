@@ -10,26 +10,36 @@ import (
 	"raftbank/internal/core/shard"
 )
 
-// TestScripts runs the protocol's stories in testdata/scripts, one command per entry:
+// TestScripts runs the scripts in testdata/scripts against one shard. Each command that changes the
+// ledger is applied as its own log entry.
 //
-//	open shard=1 balance=10 [shards=4]
-//	upgrade
-//	checkpoint
-//	transfer|prepare id=1 debit=1 credit=2 amount=3 [code=1] [settled]
-//	transfer|prepare id=1 parts=(1>11:3,21>@fees:1) [settled]
-//	finish id=1 commit|abort [facts=(2:yes,3:aborted)] [epochs=(4,5)] [code=1]
-//	poison id=1 [code=1]
-//	cancel id=1
-//	allocate | barrier number=1 | void number=1 | release number=1
-//	audit number=1
-//	account id=1
-//	lookup id=1
-//	rows
-//	prepared
+//	open shard=1 balance=10 [shards=4]       create C1, in a bank of 3 shards by default
+//	genesis                                  apply another GENESIS
+//	upgrade                                  raise the format level to the newest
+//	checkpoint                               restore the shard from a new checkpoint
+//	transfer id=1 debit=1 credit=2 amount=3  apply a single-shard transfer
+//	prepare id=1 debit=1 credit=11 amount=3  vote on a cross-shard transfer
+//	finish id=1 commit facts=(2:yes,3:yes)   commit it, with the votes of C2 and C3
+//	finish id=1 abort facts=(2:aborted)      abort it
+//	poison id=1                              abort it unless the shard has voted
+//	cancel id=1                              the same, for any content under the id
+//	allocate                                 allocate an audit number
+//	barrier number=1                         take that audit's cut
+//	release number=1                         release the audit's barrier
+//	void number=1                            give the audit up
+//	audit number=1                           print the totals at the cut
+//	account id=1                             print account 1
+//	lookup id=1                              print the state of a transfer
+//	rows                                     print the history
+//	prepared                                 print the ids of the prepared transfers
 //
-// The commands about splits are in scriptsplit_test.go.
+// transfer and prepare also accept amount=max and code=1, or several parts in the form
+// parts=(1>11:3,21>@fees:1). The argument "settled" sets Command.Settled to the first payer.
 //
-// finish and poison name the content that the script last sent under the id, with the given code.
+// finish and poison refer to the transfer that was last sent under the id, with its code replaced
+// by their own argument (code=1; 0 by default). For finish, epochs=(4,5) gives each fact an epoch.
+//
+// runSplit has the commands for splits.
 func TestScripts(t *testing.T) {
 	datadriven.Walk(t, "testdata/scripts", func(t *testing.T, path string) {
 		s := &script{records: map[uint64]Operation{}}

@@ -10,17 +10,20 @@ import (
 	"raftbank/internal/core/shard"
 )
 
-// runSplit runs the script commands about splits. A child has one server, with its own number.
+// runSplit runs the script commands for splits. A child has one server, whose id is the child's
+// number. "1>4" is the split of C1 that creates C4.
 //
-//	follow parent=1 child=4 balance=10   like open, on a new server of the child
-//	send version=2                       the version of the following commands
-//	table splits=(1>4,2>5)
-//	plan open|close|accept|cancel|split|finish [number=1] [version=2] [of=1>4]
-//	learners child=4
-//	hold id=1 debit=1 credit=2 amount=3
-//	due                                  the holds that would expire
-//	bank                                 this shard's shares of @world and @fees
-//	placement
+//	follow parent=1 child=4 balance=10   like open, but on a new server of the child
+//	send version=2                       set the placement version of later commands
+//	table splits=(1>4,2>5)               log a placement table with these splits
+//	plan open number=1 version=2 of=1>4  apply a step of a plan; these are the defaults
+//	learners child=4                     add the child's server as a learner
+//	hold id=1 debit=1 credit=2 amount=3  place a hold that expires at second 100
+//	due                                  print the holds that are due at second 100
+//	bank                                 print this shard's shares of @world and @fees
+//	placement                            print the table, plan, handover and origin
+//
+// The steps of a plan are open, close, accept, cancel, split and finish.
 func (s *script) runSplit(t *testing.T, d *datadriven.TestData) string {
 	var id, parent, child, balance uint64
 	d.MaybeScanArgs(t, "child", &child)

@@ -11,7 +11,8 @@ import (
 	"raftbank/internal/core/shard"
 )
 
-// replay keeps what every account's statement must say: a line whenever the reference's account changes.
+// replay records the expected statement of every account: one line for each change of the account
+// in the reference.
 type replay struct {
 	*naive
 	lines map[shard.Account][]replayLine // oldest first
@@ -51,7 +52,7 @@ func testAmount(text string) Amount {
 	return a
 }
 
-// idOf is asked before the command is applied.
+// idOf returns the id of the transfer that a command concerns. Call it before applying the command.
 func (r *replay) idOf(c *Command) TransferID {
 	switch c.Kind {
 	case CmdTransfer, CmdPrepare:
@@ -67,7 +68,7 @@ func (r *replay) idOf(c *Command) TransferID {
 	return TransferID{}
 }
 
-// statementOf reads a whole statement in pages of n lines; the cursors go through their text.
+// statementOf reads a whole statement in pages of n lines. It formats and parses each cursor.
 func statementOf(t *testing.T, s *State, a shard.Account, n int) []StatementLine {
 	t.Helper()
 	var all []StatementLine
@@ -111,8 +112,8 @@ func (r *replay) check(t *testing.T, s *State, n int) {
 	}
 }
 
-// TestStatementEqualsReplay applies drawn transfers of all kinds to a shard that is restarted and restored from
-// checkpoints all the while: every statement must be what the reference writes down as it goes.
+// TestStatementEqualsReplay applies random commands to a shard that is often restored from
+// checkpoints. Every statement must equal the one recorded from the reference.
 func TestStatementEqualsReplay(t *testing.T) {
 	cross, votes, aborted, restored := 0, 0, 0, 0
 	for seed := range uint64(60) {
@@ -171,7 +172,6 @@ func TestStatementEqualsReplay(t *testing.T) {
 	}
 }
 
-// TestCursorStaysGood reads a page, lets the account go on, and reads the next.
 func TestCursorStaysGood(t *testing.T) {
 	m := open(1, 100)
 	for i := range uint64(10) {
@@ -194,7 +194,6 @@ func TestCursorStaysGood(t *testing.T) {
 	}
 }
 
-// TestStatementRefuses gives cursors that fit no statement.
 func TestStatementRefuses(t *testing.T) {
 	m := open(1, 100)
 	m.transfer(testRecord(1, 1, 2, 10))
@@ -245,7 +244,7 @@ func TestStatementRefuses(t *testing.T) {
 	}
 }
 
-// FuzzCursor: any text either is refused or names a cursor that its own text names again.
+// FuzzCursor checks that every cursor that parses survives a round trip through its text.
 func FuzzCursor(f *testing.F) {
 	f.Add((&Cursor{Account: 7, Row: 3, Sums: Sums{CreditsPosted: MaxAmount, DebitsPending: Units(300)}}).String())
 	f.Add("AQ")
@@ -260,7 +259,8 @@ func FuzzCursor(f *testing.F) {
 	})
 }
 
-// TestForgedCursor takes the end of a hold for a row of the payee. Anybody who may read can write a cursor.
+// Any caller with read access can forge a cursor. This one points the payee's statement at the
+// release of a hold, which belongs only to the payer's statement.
 func TestForgedCursor(t *testing.T) {
 	m := open(1, 10)
 	m.transfer(Transfer{ID: testID(1), Debit: 1, Credit: shard.World, Amount: Units(3), UserData: 1 << 31, Kind: KindHold}.Record())
@@ -274,7 +274,7 @@ func TestForgedCursor(t *testing.T) {
 	}
 }
 
-// TestTextIsNoMoney audits a bank in which a payment's text looks like a payment.
+// The bytes of the payment's text record look like a debit of 5 from account 1.
 func TestTextIsNoMoney(t *testing.T) {
 	m := open(1, 10)
 	m.do(Command{Kind: CmdAllocate, Numbers: []uint32{0}})

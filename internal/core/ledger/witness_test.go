@@ -2,8 +2,8 @@ package ledger
 
 import "testing"
 
-// TestWitness: a greeting makes certificates of earlier terms worthless, and the entry by which a transfer was finished is remembered, whether it
-// committed or aborted.
+// After a greeting from another shard's leader, that shard's certificates of earlier terms have no
+// effect. The witness keeps its newest entry that has finished a transfer, by commit or by abort.
 func TestWitness(t *testing.T) {
 	m := open(1, 20)
 	greet := func(term uint64) ResultCode {
@@ -43,11 +43,11 @@ func TestWitness(t *testing.T) {
 	if got := m.finish(stranger, false, fact(FactAborted, 3, 20)); got.Code != ResultNoEffect {
 		t.Errorf("a tombstone by a certificate of an earlier term: %+v", got)
 	}
-	m.finish(stranger, false, fact(FactAborted, 6, 10)) // an older entry than is known
+	m.finish(stranger, false, fact(FactAborted, 6, 10)) // older than the entry that the witness has
 	want(5, 12, 6)
 }
 
-// TestTermAt: the state knows the term of every applied entry, as long as it remembers where the term began.
+// TermAt knows the terms of the applied entries, but only for the last keptTerms terms.
 func TestTermAt(t *testing.T) {
 	s := New(1)
 	for i := range uint64(10 * keptTerms) {

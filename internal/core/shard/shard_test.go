@@ -48,7 +48,8 @@ func TestDefaultTopology(t *testing.T) {
 	}
 }
 
-// TestNames: a name leads to the same number on every program, and so to the same shard.
+// TestNames pins a name's series, because every program must map a name to the same shard. It also
+// checks which names are valid.
 func TestNames(t *testing.T) {
 	if got := SeriesOf(OwnerOf("user-42:eur")); got != 885 || SeriesOf("user-42") != got {
 		t.Errorf("user-42 has series %d", got)
@@ -70,7 +71,7 @@ func TestNames(t *testing.T) {
 	}
 }
 
-// TestBankAccounts: the bank's own accounts are the same three in every bank, and those of the configuration.
+// Every bank has the same three built-in company accounts, followed by those of its configuration.
 func TestBankAccounts(t *testing.T) {
 	d := DefaultTopology()
 	d.BankAccounts = []string{"@salaries"}
@@ -103,7 +104,7 @@ func TestCurrency(t *testing.T) {
 	}
 }
 
-// valid is a small topology for the cases to spoil.
+// valid returns a small valid topology for test cases to modify.
 func valid() *Topology {
 	return &Topology{OpeningBalance: 10, Clusters: []Cluster{
 		{Shard: 1, Range: Range{1, 10}, Servers: []Server{{1, "a:1"}}},
@@ -229,7 +230,7 @@ func TestNewMapRefuses(t *testing.T) {
 	}
 }
 
-// TestValidTopologiesHaveMaps: whatever Validate accepts, Map accepts, and both route alike.
+// Every topology that passes Validate has a Map, which routes accounts as Topology.ShardOf does.
 func TestValidTopologiesHaveMaps(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		topology := &Topology{}

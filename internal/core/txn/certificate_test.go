@@ -29,7 +29,7 @@ func TestSignedBlockVerifies(t *testing.T) {
 	}
 }
 
-// A key that is being replaced still vouches for what it signed.
+// During a key rotation, blocks signed with the old key must still verify.
 func TestOldKeyIsAccepted(t *testing.T) {
 	old := &KeyRing{Bank: BankID{1}, Keys: ring().Keys[1:]}
 	b := old.Sign(1, Stamp{}, someVotes())
@@ -84,7 +84,7 @@ func FuzzDecodeVote(f *testing.F) {
 	})
 }
 
-// FuzzForgery: a block whose MAC a server did not make is refused, whatever it says.
+// FuzzForgery checks that a block with a forged MAC is rejected, whatever its content.
 func FuzzForgery(f *testing.F) {
 	b := ring().Sign(1, Stamp{}, someVotes())
 	f.Add(AppendVote(nil, &b.Votes[0]), b.MAC[:], uint32(1), uint32(2))

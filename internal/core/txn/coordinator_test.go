@@ -33,8 +33,17 @@ func coordinatorOf(recovery bool, parts ...string) *Coordinator {
 	return NewCoordinator(op, &routing)
 }
 
-// answerOf builds what a shard says: yes, no, committed, none, conflict, bare-no (without a
-// certificate), old-no (an earlier abort, of which it knows only the reason), other-content or bystander (certificates that must not count).
+// answerOf builds a shard's answer from its name in a script, such as "yes" in "C1 yes":
+//
+//	yes            a certified YES
+//	no             a certified refusal for insufficient funds
+//	old-no         an earlier refusal, of which the shard knows only the reason and time
+//	committed      a certified COMMITTED
+//	conflict       the id belongs to a different transfer
+//	none           the shard does not know the id
+//	bare-yes       a YES without a certificate; likewise bare-no and bare-committed
+//	other-content  a YES for a different digest, which must not count
+//	bystander      an ABORTED certified by a non-participant, which must not count
 func answerOf(c *Coordinator, s shard.ID, what string) *Answer {
 	v := Vote{ID: c.Operation().ID(), Digest: c.Digest()}
 	b := &Block{Shard: s}
@@ -93,8 +102,21 @@ func showActions(actions []Action) string {
 	return b.String()
 }
 
-// TestCoordinator runs testdata/coordinator.txt: new [intra|recovery|parts=(...)], then sent, refused, expire,
-// giveup, split (C4 takes over accounts 501-1000 from C1) and "C1 yes" (what a shard says), one a line.
+// TestCoordinator runs testdata/coordinator.txt. Each case creates a coordinator:
+//
+//	new                        for a transfer from C1 to C2
+//	new intra                  for a transfer within C1
+//	new recovery               to recover a transfer from C1 to C2
+//	new parts=(1>1001,1>2001)  for a transfer with these parts
+//
+// Each further line is an event:
+//
+//	C1 yes                     a shard answers (see answerOf)
+//	sent                       a copy of the transfer is handed to a connection
+//	refused                    a copy is rejected before it reaches a log
+//	expire                     the deadline passes, or the grace period after it
+//	giveup                     the caller stops waiting
+//	split                      C4 takes over accounts 501-1000 from C1
 func TestCoordinator(t *testing.T) {
 	if _, err := os.Stat("testdata/coordinator.txt"); err != nil {
 		t.Fatal(err)
@@ -132,8 +154,8 @@ func TestCoordinator(t *testing.T) {
 	})
 }
 
-// TestCoordinatorAnyOrder: whatever arrives in whatever order, the decision never changes, and
-// success needs a certified YES of every participant or a certified COMMITTED of one.
+// A decision never changes, and a commit requires a certified YES from every participant or a
+// certified COMMITTED from one.
 func TestCoordinatorAnyOrder(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		c := coordinatorOf(false, rapid.SampledFrom([][]string{{"1>1001"}, {"1>1001", "1>2001"}, {"1>2", "1001>2", "2001>2"}}).Draw(rt, "parts")...)
@@ -176,8 +198,9 @@ func TestCoordinatorAnyOrder(t *testing.T) {
 	})
 }
 
-// TestEarlierDecision: what was decided before the coordinator asked has its time, and what its own copies may have done has
-// none. Of an old refusal only the payer's shard knows the account: its answer is awaited, but for no longer than the deadline.
+// The explanation has a time only if the transfer was decided before this coordinator asked, and
+// not if one of its own copies may have decided it. Only the payer's shard knows the account of an
+// earlier refusal, so the coordinator waits for that shard until the deadline.
 func TestEarlierDecision(t *testing.T) {
 	old := &Answer{State: ledger.Committed, TimeNs: 7}
 	for _, x := range []struct {

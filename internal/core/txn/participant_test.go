@@ -22,7 +22,7 @@ func (n preparedLedger) Prepared() []ledger.TransferID {
 	return ids
 }
 
-// Lookup has the vote of the n-th id in row n.
+// Lookup reports the n-th id as prepared, with its vote in row n.
 func (preparedLedger) Lookup(id ledger.TransferID) (ledger.Outcome, bool) {
 	return ledger.Outcome{
 		State: ledger.Prepared, HasRecord: true, Record: ledger.Transfer{ID: id}.Record(), Digest: ledger.Digest{1},
@@ -56,8 +56,8 @@ func leaderOf(n int) *Participant {
 	return NewParticipant(ParticipantOptions{Shard: 1, Term: 1, Keys: ring(), State: preparedLedger(n), Timing: DefaultTiming})
 }
 
-// TestAsksAreSpread takes over more prepared transfers than one tick asks about: each is asked about once
-// before any is asked about again, and after t2 with poison.
+// A new leader takes over more prepared transfers than it may inquire about in one tick. It must
+// ask about each once before repeating any, and add poison after PoisonTicks.
 func TestAsksAreSpread(t *testing.T) {
 	const n = 3*maxAskPerTick + 10
 	p := leaderOf(n)
@@ -100,9 +100,10 @@ func TestAsksAreSpread(t *testing.T) {
 	}
 }
 
-// TestManyInquiriesAreForgottenSoon: each read of a busy account asks about all that is prepared there.
+// Each read of a busy account inquires about all of its prepared transfers, so the record of sent
+// inquiries could grow quickly.
 func TestManyInquiriesAreForgottenSoon(t *testing.T) {
-	const n, reads = 1000, 4 // in a tick
+	const n, reads = 1000, 4 // prepared transfers, and reads per tick
 	p, ids := leaderOf(n), preparedLedger(n).Prepared()
 	most := 0
 	for range sentTicks {
@@ -126,7 +127,7 @@ func TestManyInquiriesAreForgottenSoon(t *testing.T) {
 	}
 }
 
-// TestWithdrawnFinishIsProposedAgain checks that a FINISH that raft did not take comes with the next tick.
+// A FINISH that Raft has dropped is proposed again at the next tick, but one in flight is not.
 func TestWithdrawnFinishIsProposedAgain(t *testing.T) {
 	p := leaderOf(3)
 	p.OnBlocks([]Block{votesOf(2, ledger.FactAborted, 0, 1), votesOf(2, ledger.FactYes, 0, 2, 3)})
@@ -148,7 +149,7 @@ func TestWithdrawnFinishIsProposedAgain(t *testing.T) {
 	wantFinishes()
 }
 
-// votesOf is a block in which a shard says the same of the transfers of some rows.
+// votesOf returns a block in which a shard certifies the same fact for the transfers in some rows.
 func votesOf(from shard.ID, fact ledger.Fact, epoch uint32, rows ...uint64) Block {
 	var votes []Vote
 	for _, n := range rows {
@@ -158,7 +159,7 @@ func votesOf(from shard.ID, fact ledger.Fact, epoch uint32, rows ...uint64) Bloc
 	return ring().Sign(from, Stamp{}, votes)
 }
 
-// TestCommitsOfVotesTogether checks which commits are proposed together: votes that follow each other, with the same facts.
+// A run has votes in consecutive rows with the same facts, and at most MaxVotes of them.
 func TestCommitsOfVotesTogether(t *testing.T) {
 	p := leaderOf(3 * ledger.MaxVotes)
 	p.OnBlocks([]Block{votesOf(2, ledger.FactYes, 0, 1, 2, 3, 5, 4), votesOf(2, ledger.FactYes, 7, 6, 7), votesOf(2, ledger.FactCommitted, 7, 8)})
@@ -183,7 +184,7 @@ func TestCommitsOfVotesTogether(t *testing.T) {
 	}
 }
 
-// TestReaskedAtOnce checks that what a server that does not lead was asked is asked again with the next tick.
+// An inquiry that reached a follower must not wait for the usual interval.
 func TestReaskedAtOnce(t *testing.T) {
 	p := leaderOf(1)
 	var first []Ask
@@ -198,8 +199,8 @@ func TestReaskedAtOnce(t *testing.T) {
 	}
 }
 
-// BenchmarkSilentPeers reports the time per tick, on average and at most, of a leader that takes over n prepared
-// transfers and asks about them for 10 s without an answer.
+// BenchmarkSilentPeers reports the mean and the longest time per tick of a leader that takes over n
+// prepared transfers, and inquires about them for 10 s without an answer.
 func BenchmarkSilentPeers(b *testing.B) {
 	for _, n := range []int{10_000, 100_000, 1_000_000} {
 		b.Run(fmt.Sprint(n), func(b *testing.B) {

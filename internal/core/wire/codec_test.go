@@ -23,7 +23,7 @@ import (
 
 var rewrite = flag.Bool("rewrite", false, "rewrite testdata/golden.txt (a change of the wire format)")
 
-// allTypes are the types of every message, in the order of their numbers.
+// allTypes are the message types that golden.txt covers.
 var allTypes = []Type{
 	TypeHello, TypeHelloReply, TypeRaft, TypeProbe, TypeProbeReply, TypeProof, TypeCheckpoint,
 	TypeCheckpointAsk, TypeCheckpointPart, TypeGreet, TypeGreetReply,
@@ -31,7 +31,7 @@ var allTypes = []Type{
 	TypeAudit, TypeQuery,
 }
 
-// everyType adds the types that golden.txt, which has the frames of version 7, does not have.
+// everyType also has the types that are missing from golden.txt, which has frames of version 7.
 var everyType = append(slices.Clip(allTypes), TypeChange, TypeTable)
 
 func TestRoundTrip(t *testing.T) {
@@ -85,20 +85,21 @@ func TestRoundTrip(t *testing.T) {
 	}
 }
 
-// draw returns a message as an encoder may be given it.
+// draw returns a random message of type T that is valid to encode.
 func draw[T any](t *rapid.T) Message {
 	v := rapid.Make[T]().Draw(t, "message")
 	settle(reflect.ValueOf(&v).Elem())
 	return any(&v).(Message)
 }
 
-// onlySent reports whether a field holds nothing in a decoded message.
+// leftZero reports whether generated messages leave a field zero, because an arbitrary value in it
+// would not survive a round trip.
 func onlySent(f reflect.StructField) bool {
 	return f.Type == reflect.TypeFor[[][][]byte]() || f.Name == "Parent" || f.Name == "Added" || f.Name == "Restricted" || f.Name == "DigestsMatch" ||
 		f.Name == "Label" || f.Name == "Actors" // version9_test.go has valid ones
 }
 
-// isDetail reports whether a field is one that votes of 0.2.0 lack. The golden frames are without.
+// isDetail reports whether a field is one that votes of 0.2.0 lack. The golden frames omit these.
 func isDetail(of reflect.Type, field int) bool {
 	name := of.Field(field).Name
 	return of == reflect.TypeFor[txn.Vote]() && (name == "TimeNs" || name == "TextHash") ||
@@ -106,8 +107,8 @@ func isDetail(of reflect.Type, field int) bool {
 		of != reflect.TypeFor[TableRequest]() && name == "Table"
 }
 
-// settle makes a value one that decoding yields: nil for empty lists, parallel lists of one
-// length, no record where HasRecord is false.
+// normalize changes a value into a form that decoding can produce. For example, empty lists become
+// nil, and parallel lists get the same length.
 func settle(v reflect.Value) {
 	switch v.Kind() {
 	case reflect.Slice:
@@ -155,7 +156,7 @@ func settle(v reflect.Value) {
 	}
 }
 
-// orderly makes runs that a reply may have: not empty, ascending and apart.
+// validRuns makes runs valid for a reply: non-empty, ascending and not overlapping.
 func orderly(runs []Run) []Run {
 	end := uint32(0)
 	for i := range runs {
@@ -165,8 +166,8 @@ func orderly(runs []Run) []Run {
 	return runs
 }
 
-// TestGolden freezes the format: a difference means that old and new builds cannot talk, which
-// takes a new Version.
+// TestGolden pins the wire format. A difference means that old and new builds cannot communicate,
+// so it requires a new Version.
 func TestGolden(t *testing.T) {
 	var got strings.Builder
 	for _, typ := range allTypes {
@@ -217,7 +218,7 @@ func fill(v reflect.Value, n *uint64) {
 		v.Set(reflect.MakeSlice(v.Type(), 2, 2))
 		fill(v.Index(0), n)
 		fill(v.Index(1), n)
-	case reflect.Pointer: // the values stay those that they were when the fields stood in the struct itself
+	case reflect.Pointer: // the golden frames number these fields as if they were inline
 		*n -= 2
 		v.Set(reflect.New(v.Type().Elem()))
 		fill(v.Elem(), n)
@@ -236,7 +237,7 @@ func fill(v reflect.Value, n *uint64) {
 	}
 }
 
-// TestNewerHello: a newer program may say Hello, and learns from the answer which version to speak.
+// A newer program must be able to send Hello, because the reply says which version to use.
 func TestNewerHello(t *testing.T) {
 	frame := Append(nil, &Hello{Role: RoleClient, Token: "t"})
 	for version, want := range map[byte]error{Version: nil, ActorsVersion: nil, ActorsVersion + 1: nil, ActorsVersion + 2: ErrVersion, LegacyVersion: nil, LegacyVersion - 1: ErrVersion} {
@@ -255,7 +256,7 @@ func TestReadFrameErrors(t *testing.T) {
 		b[at] = to
 		return b
 	}
-	// resealed returns a frame with any body and a checksum that fits.
+	// resealed returns a frame with an arbitrary body and a valid checksum.
 	resealed := func(version, typ byte, payload ...byte) []byte {
 		b := Append(nil, &rawMessage{Type(typ), payload})
 		if version == LegacyVersion {
@@ -304,7 +305,7 @@ func TestReadFrameErrors(t *testing.T) {
 	}
 }
 
-// TestReadFrameGrows reads a frame that takes several steps of growth.
+// TestReadFrameGrows reads a frame for which the buffer must grow several times.
 func TestReadFrameGrows(t *testing.T) {
 	want := &AdminRequest{Kind: "status", Body: bytes.Repeat([]byte("raftbank"), 1<<16)}
 	got, err := ReadFrame(bufio.NewReader(bytes.NewReader(Append(nil, want))))
@@ -327,7 +328,7 @@ func (m *rawMessage) appendTo(b []byte) []byte { return append(b, m.payload...) 
 
 func crcOf(b []byte) uint32 { return crc32.Checksum(b, castagnoli) }
 
-// FuzzDecode: any payload either is refused or is the one encoding of its message.
+// FuzzDecode checks that every accepted payload is the canonical encoding of its message.
 func FuzzDecode(f *testing.F) {
 	seeds := samples8()
 	for _, typ := range everyType {
@@ -351,7 +352,7 @@ func FuzzDecode(f *testing.F) {
 	})
 }
 
-// FuzzReadFrame: any bytes are read to their end without panic.
+// FuzzReadFrame checks that arbitrary input causes no panic.
 func FuzzReadFrame(f *testing.F) {
 	for _, typ := range allTypes {
 		f.Add(Append(nil, sample(typ)))
@@ -369,7 +370,7 @@ func FuzzReadFrame(f *testing.F) {
 	})
 }
 
-// TestRaftDataFollowsItsMessage wants the parts of each message behind it, as one byte string.
+// The receiver must get each Raft message and its Data as one concatenated byte string.
 func TestRaftDataFollowsItsMessage(t *testing.T) {
 	sent := &Raft{Shard: 1, From: 2, To: 3, Messages: [][]byte{[]byte("a"), []byte("b"), []byte("c")},
 		Data: [][][]byte{{[]byte("1"), []byte("22")}, nil, {[]byte("333")}}}

@@ -9,7 +9,7 @@ import (
 	"raftbank/internal/core/txn"
 )
 
-// TestMemoryOf: whatever makes a message large counts, or a queue that is bounded by bytes would hold any number of them.
+// If MemoryOf missed a large field, a queue with a limit in bytes could far exceed that limit.
 func TestMemoryOf(t *testing.T) {
 	const large = 1 << 20
 	bytes, text := make([]byte, large), strings.Repeat("x", large)

@@ -10,7 +10,8 @@ import (
 	"testing"
 )
 
-// TestTake: ports are different, can be listened on, and are not those of outgoing connections; what does not exist is an error.
+// TestTake checks that the ports are distinct, free, and outside the range used for outgoing
+// connections. Asking for more ports than exist is an error.
 func TestTake(t *testing.T) {
 	ports, err := Take(200)
 	if err != nil {

@@ -25,7 +25,7 @@ func TestLine(t *testing.T) {
 	}
 }
 
-// disk takes room bytes, once stall is closed.
+// disk is a writer that blocks until stall is closed, and accepts up to room bytes.
 type disk struct {
 	stall chan struct{}
 	mu    sync.Mutex
