@@ -254,7 +254,7 @@ func TestResolveAndCancel(t *testing.T) {
 			t.Errorf("cancel of what is committed: %+v, %v", r, err)
 		}
 		if _, err := c.Resolve(t.Context(), ID{}); err == nil {
-			t.Error("a zero id was taken")
+			t.Error("a zero id was accepted")
 		}
 	})
 }
@@ -525,7 +525,7 @@ func TestOpenFindsTheBank(t *testing.T) {
 func TestHooks(t *testing.T) {
 	for _, h := range []clienthook.Hook{{CrashPoint: 9, Crash: func() {}}, {CrashPoint: 1}, {Topology: &shard.Topology{}}} {
 		if _, err := Open(clienthook.With(t.Context(), h), ""); err == nil {
-			t.Errorf("hook %+v was taken", h)
+			t.Errorf("hook %+v was accepted", h)
 		}
 	}
 }

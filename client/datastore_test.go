@@ -62,7 +62,7 @@ func TestDatastoreInPages(t *testing.T) {
 		clear(asked)
 		v, err = c.Datastore(t.Context(), 1, DatastoreQuery{Limit: 2})
 		if err != nil || len(v.Servers[0].Entries) != 2 || asked[1] != 1 {
-			t.Errorf("two rows took %d questions: %+v, %v", asked[1], v, err)
+			t.Errorf("two rows took %d queries: %+v, %v", asked[1], v, err)
 		}
 	})
 }

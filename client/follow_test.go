@@ -44,7 +44,7 @@ func TestFirstCallAfterSplit(t *testing.T) {
 		call       call
 	}{
 		{"transfer that moves", "committed intra", transfer(Transfer{From: 9, To: 10, Amount: one})},
-		{"transfer that is parted", "committed cross", transfer(Transfer{From: 1, To: 10, Amount: one})},
+		{"transfer that becomes cross-shard", "committed cross", transfer(Transfer{From: 1, To: 10, Amount: one})},
 		{"three clusters", "committed cross", transfer(Transfer{From: 1, To: 11, Amount: one, And: []Part{{From: 9, To: 11, Amount: one}}})},
 		{"retry", "true 9", func(ctx context.Context, c *Client) (any, error) {
 			r, err := c.Transfer(ctx, paid)

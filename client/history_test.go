@@ -253,7 +253,7 @@ func TestGetTransferNamesNoBystander(t *testing.T) {
 			parts int
 		}{{intra.Transfer.ID, 1}, {cross.Transfer.ID, 2}} {
 			if v, err := c.GetTransfer(t.Context(), x.id); err != nil || len(v.Shards) != x.parts {
-				t.Errorf("everybody answers: %+v, %v; want %d clusters", v, err, x.parts)
+				t.Errorf("with all clusters answering: %+v, %v; want %d clusters", v, err, x.parts)
 			}
 		}
 	})

@@ -72,6 +72,6 @@ func TestEventsOfAFarCluster(t *testing.T) {
 			after = e.Next
 			<-time.After(200 * time.Millisecond)
 		}
-		t.Error("after 100 questions the event has not come")
+		t.Error("no event after 100 queries")
 	})
 }

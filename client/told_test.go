@@ -26,7 +26,7 @@ func TestGetTransferDeadline(t *testing.T) {
 		defer cancel()
 		got, err := c.GetTransfer(ctx, r.Transfer.ID)
 		if err == nil && got.Error == nil && got.Outcome == NotFound {
-			t.Errorf("a committed transfer is told as %s, error %v, Error %v", got.Outcome, err, got.Error)
+			t.Errorf("a committed transfer is reported as %s, error %v, Error %v", got.Outcome, err, got.Error)
 		}
 	})
 }
@@ -91,7 +91,7 @@ func TestMixedClosed(t *testing.T) {
 		defer c2.Close()
 		b, _ := c2.Balance(t.Context(), 2)
 		if errors.Is(err, ErrClosed) && len(rs) == 0 && b.Balance == "16" {
-			t.Errorf("5 transfers have committed, and the caller is told %q and no results", err)
+			t.Errorf("5 transfers have committed, but the caller got %q and no results", err)
 		}
 	})
 }
@@ -215,7 +215,7 @@ func TestHistoryRepeats(t *testing.T) {
 				}
 				for _, l := range h.Lines {
 					if seen[l.Row] {
-						t.Fatalf("answer %d failed, nothing was told, and line %d comes twice", fail, l.Row)
+						t.Fatalf("request %d failed without an error, and line %d appears twice", fail, l.Row)
 					}
 					seen[l.Row] = true
 				}

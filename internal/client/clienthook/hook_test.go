@@ -39,20 +39,20 @@ func TestLie(t *testing.T) {
 		t.Fatal(report, err)
 	}
 	if report.Bank != bank.Keys.Bank {
-		t.Errorf("lies in the name of bank %x, not %x", report.Bank, bank.Keys.Bank)
+		t.Errorf("the forged blocks name bank %x, want %x", report.Bank, bank.Keys.Bank)
 	}
 	seen := txn.Block{Bank: report.Bank, KeyID: bank.Keys.Keys[0].ID}
 	lie := clienthook.Forged(seen, []shard.ID{1}, []ledger.Record{r}, ledger.FactYes)
 	if err := bank.Keys.Verify(&lie[0]); !errors.Is(err, txn.ErrForged) {
-		t.Errorf("a lie is refused with %v, want %v", err, txn.ErrForged)
+		t.Errorf("a forged block is refused with %v, want %v", err, txn.ErrForged)
 	}
 	for i := range report.After {
 		if report.Prepared[i].State != ledger.Prepared || report.After[i].State != ledger.Prepared {
-			t.Errorf("%s: before %s, after the lies %s, want prepared", report.After[i].Shard, report.Prepared[i].State, report.After[i].State)
+			t.Errorf("%s: before %s, after the forged blocks %s, want prepared", report.After[i].Shard, report.Prepared[i].State, report.After[i].State)
 		}
 	}
 	if _, err := clienthook.Lie(t.Context(), bank.Topology, record(3, 1, 2)); err == nil {
-		t.Error("a lie within one cluster was taken")
+		t.Error("Lie accepted a single-shard transfer")
 	}
 	if err := clienthook.Fault(t.Context(), bank.Topology, 1, transport.Faults{}); err == nil {
 		t.Error("a server without faults took one")

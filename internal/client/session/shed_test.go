@@ -116,7 +116,7 @@ func TestOverloadIsShed(t *testing.T) {
 				t.Errorf("only %d transfers committed", n)
 			}
 			if s.slowest > 150 || s.most > 20*shedBatch {
-				t.Errorf("the slowest commit took %d ticks, and up to %d transfers were on their way", s.slowest, s.most)
+				t.Errorf("the slowest commit took %d ticks, and up to %d transfers were in flight", s.slowest, s.most)
 			}
 		})
 	}

@@ -17,7 +17,7 @@ func TestHashSeesEveryField(t *testing.T) {
 		for id := shard.Account(1); id <= 100; id++ {
 			mix := hashAccount(id, &a)
 			if was, twice := seen[mix]; twice {
-				t.Errorf("account kind %d has the mix of kind %d", i, was)
+				t.Errorf("account kind %d has the same hash as kind %d", i, was)
 			}
 			seen[mix] = i
 		}

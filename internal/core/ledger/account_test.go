@@ -308,7 +308,7 @@ func TestClosingIsBounded(t *testing.T) {
 	forged := *next.Rest
 	forged.Sums = Sums{}
 	if _, _, ok := m.Closing(1, ClosingPlace{Slot: 8, Rest: &forged}, 30); ok {
-		t.Error("believed a cursor with other sums")
+		t.Error("accepted a cursor with forged sums")
 	}
 	for pages := 0; next != nil; pages++ {
 		var more []Named

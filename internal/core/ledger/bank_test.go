@@ -311,7 +311,7 @@ func (b *bank) submit(op Operation, later bool) {
 		}
 		if votes[i] = b.do(id, c); votes[i].Code == ResultDefer {
 			if alone {
-				b.t.Fatalf("deferred, though nothing is under way: %+v", votes[i])
+				b.t.Fatalf("deferred, although no operation is prepared: %+v", votes[i])
 			}
 			b.finishAll()
 			want = b.want(op)
@@ -390,11 +390,11 @@ func (b *bank) check() {
 		// The expiry heap must be in order, and contain every hold.
 		for i, d := range s.holds.due {
 			if h := s.holds.get(d.at); h.due != int32(i) || h.End != d.end || i > 0 && s.holds.due[(i-1)/2].end > d.end {
-				b.t.Fatalf("%s: hold %s stands at the wrong place of those that end", id, h.ID)
+				b.t.Fatalf("%s: hold %s is misplaced in the expiry heap", id, h.ID)
 			}
 		}
 		if len(s.holds.due) != s.holds.byID.used {
-			b.t.Fatalf("%s: of %d holds %d end", id, s.holds.byID.used, len(s.holds.due))
+			b.t.Fatalf("%s: %d holds, but %d in the expiry heap", id, s.holds.byID.used, len(s.holds.due))
 		}
 		for i, a := range s.accounts.All { // a forged cursor must not cause a panic
 			row := 1 + (b.last*31+uint64(i))%s.RowCount()
@@ -405,7 +405,7 @@ func (b *bank) check() {
 			}
 		}
 		if back := again(b.t, s); !bytes.Equal(everything(back), everything(s)) || back.Hash() != s.Hash() {
-			b.t.Fatalf("%s comes back from a checkpoint as another state", id)
+			b.t.Fatalf("%s differs after a restore from its checkpoint", id)
 		}
 	}
 	for key, want := range b.balance {

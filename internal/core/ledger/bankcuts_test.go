@@ -64,7 +64,7 @@ func (b *bank) swap() {
 		m := b.shards[id]
 		back := again(b.t, m.State)
 		if !bytes.Equal(everything(back), everything(m.State)) || back.Hash() != m.State.Hash() {
-			b.t.Fatalf("%s comes back from a checkpoint as another state", id)
+			b.t.Fatalf("%s differs after a restore from its checkpoint", id)
 		}
 		for a := range m.accounts.Len() {
 			was, is := m.prepared.ids(m.accounts.At(a).Prepared), back.prepared.ids(back.accounts.At(a).Prepared)

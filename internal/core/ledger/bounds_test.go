@@ -16,10 +16,10 @@ func TestRefusedPaymentLeavesNoAccount(t *testing.T) {
 		return m.do(Command{Kind: CmdTransfer, Records: []Record{edit(testRecord(id, from, shard.Fees, 1), func(t *Transfer) { t.Currency = c })}})
 	}
 	if r := pay(1, 1, xyz); r.Reason != ReasonBadCurrency || r.State != Aborted || m.accounts.Len() != before {
-		t.Errorf("in a currency that the payer has not: %+v, %d accounts more", r, m.accounts.Len()-before)
+		t.Errorf("in a currency other than the payer's: %+v, %d accounts more", r, m.accounts.Len()-before)
 	}
 	if r := pay(2, 1, 0xff000001); r.Reason != ReasonBadCurrency || r.Code != ResultNoEffect {
-		t.Errorf("in what is no currency: %+v", r)
+		t.Errorf("in an invalid currency: %+v", r)
 	}
 	if r := pay(3, shard.World, xyz); r.State != Committed || m.accounts.Len() != before+2 {
 		t.Errorf("from @world: %+v, %d accounts more", r, m.accounts.Len()-before)
@@ -70,6 +70,6 @@ func TestPreparedOnBankAccount(t *testing.T) {
 		t.Errorf("prepared on @fees: %v", ids)
 	}
 	if r := m.do(Command{Kind: CmdChange, Changes: []Change{Settings{Account: a, State: AccountClosed}.Change()}}); r.Reason != ReasonNotEmpty {
-		t.Errorf("closed while something is under way: %+v", r)
+		t.Errorf("closing an account with a prepared transfer: %+v", r)
 	}
 }

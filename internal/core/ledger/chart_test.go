@@ -64,7 +64,7 @@ func TestChartFollowsItsEntries(t *testing.T) {
 		"a second zone":           {Kind: ChartZone, Text: "UTC"},
 		"a lock that is not new":  {Kind: ChartLock, Day: 90},
 		"a reopening that locks":  {Kind: ChartReopen, Day: 91},
-		"a field that is not its": {Kind: ChartConfirm, Day: 1},
+		"a field of another kind": {Kind: ChartConfirm, Day: 1},
 		"an unknown kind":         {Kind: ChartAllowRefund + 1},
 	} {
 		if got := c.Refusal(e); got != ReasonSettings {

@@ -227,8 +227,8 @@ func TestCheckRecord(t *testing.T) {
 		{"zero amount", func(r *Transfer) { r.Amount = Amount{} }, ReasonBadAmount},
 		{"amount 2^96", func(r *Transfer) { r.Amount = Amount{Hi: 1 << 32} }, ReasonBadAmount},
 		{"same account", func(r *Transfer) { r.Credit = r.Debit }, ReasonSameAccount},
-		{"from nobody", func(r *Transfer) { r.Debit = 0 }, ReasonNoAccount},
-		{"to nobody", func(r *Transfer) { r.Credit = 0 }, ReasonNoAccount},
+		{"from account 0", func(r *Transfer) { r.Debit = 0 }, ReasonNoAccount},
+		{"to account 0", func(r *Transfer) { r.Credit = 0 }, ReasonNoAccount},
 		{"text", func(r *Transfer) { r.Kind = KindText }, ReasonBadFlags},
 	}
 	for _, c := range cases {

@@ -59,7 +59,7 @@ func TestFinishVotesIsManyFinishes(t *testing.T) {
 			if !ok {
 				left++
 				if got[i] != (Result{Code: ResultNoEffect}) {
-					t.Fatalf("seed %d: row %d is no vote in P, and answers %+v", seed, v.First+uint64(i), got[i])
+					t.Fatalf("seed %d: row %d is not a prepared vote, but has the result %+v", seed, v.First+uint64(i), got[i])
 				}
 				continue
 			}
@@ -87,7 +87,7 @@ func TestFinishVotesIsManyFinishes(t *testing.T) {
 		}
 	}
 	if finished < 1000 || left < 1000 {
-		t.Errorf("%d finished, %d were not in P: too few to say anything", finished, left)
+		t.Errorf("%d finished, %d were not prepared: too few to say anything", finished, left)
 	}
 }
 
@@ -107,7 +107,7 @@ func TestVotesInOrder(t *testing.T) {
 			p.add(&node{record: Transfer{ID: id}.Record(), position: position}, []posting{{slot: 0}}, &x)
 			in[position] = id
 			if p.cleared > len(p.votes)/2 {
-				t.Fatalf("%d of %d places are of votes that have left P", p.cleared, len(p.votes))
+				t.Fatalf("%d of %d slots belong to removed votes", p.cleared, len(p.votes))
 			}
 			continue
 		}

@@ -22,7 +22,7 @@ func TestIDHash(t *testing.T) {
 		places[first[n]&(1<<20-1)] = true
 		tags[first[n]>>40] = true
 		if g := id(n &^ (idGroup - 1)); h.Of(&g)^first[n] != n%idGroup|n%idGroup<<61 {
-			t.Fatalf("id %d does not lie beside the first of its group", n)
+			t.Fatalf("id %d is not hashed next to the first of its group", n)
 		}
 	}
 	for n := range uint64(4096) {

@@ -30,7 +30,7 @@ func TestRefusalNamesOnePayer(t *testing.T) {
 	}
 	m.finish(first, false, ShardFact{Shard: 2, Fact: FactAborted})
 	if first, second := m.FundsFor(op, 1), m.FundsFor(op, 2); first.Short() || !second.Short() {
-		t.Error("the funds of one payer are told as the other's")
+		t.Error("FundsFor confuses the two payers")
 	}
 	if r := m.do(Command{Kind: CmdTransfer, Records: op, Settled: 1}); r.Code != ResultDefer || r.Account != 2 {
 		t.Errorf("what was settled for account 1 refused account 2: %+v", r)

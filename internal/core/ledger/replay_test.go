@@ -89,7 +89,7 @@ func (b *bank) replay() {
 				sum.Add(sum, a.Balance())
 			}
 			if back := again(b.t, p.state); !bytes.Equal(everything(back), everything(p.state)) {
-				b.t.Fatalf("%s, restored at cut %d, comes back from a checkpoint as another state", id, c.number)
+				b.t.Fatalf("%s, restored at cut %d, differs after a restore from its checkpoint", id, c.number)
 			}
 			was, _ := b.shards[id].Snapshot(c.number)
 			is, _ := p.state.Snapshot(c.number)
@@ -158,7 +158,7 @@ func TestReplayNotices(t *testing.T) {
 		}
 		if i < len(rows)-1 { // a history without its last row is still valid
 			if err := run(append(append([]Row(nil), rows[:i]...), rows[i+1:]...)); err == nil {
-				t.Errorf("nobody missed row %d", i)
+				t.Errorf("the replay succeeded without row %d", i)
 			}
 		}
 	}
@@ -193,7 +193,7 @@ func TestLostSide(t *testing.T) {
 		t.Errorf("%d lines, %v", len(lines), err)
 	}
 	if back := again(t, s); !bytes.Equal(everything(back), everything(s)) {
-		t.Error("a checkpoint gives another state")
+		t.Error("the state differs after a restore from its checkpoint")
 	}
 	if again := replayed(t, s, s.RowCount()); !bytes.Equal(slotsOf(again.state), slotsOf(s)) {
 		t.Error("a backup of the restored bank leads to other accounts")
@@ -241,7 +241,7 @@ func TestLostBehindASplit(t *testing.T) {
 		}
 	}
 	if back := again(t, s); !bytes.Equal(everything(back), everything(s)) {
-		t.Error("a checkpoint gives another state")
+		t.Error("the state differs after a restore from its checkpoint")
 	}
 	if again := replayed(t, s, s.RowCount()); !bytes.Equal(slotsOf(again.state), slotsOf(s)) {
 		t.Error("a backup of the restored bank leads to other accounts")

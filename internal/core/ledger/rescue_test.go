@@ -65,7 +65,7 @@ func (b *bank) rescue(pick func(n int) int) {
 			}
 		}
 		if back := again(b.t, s); !bytes.Equal(everything(back), everything(s)) {
-			b.t.Fatalf("%s comes back from a checkpoint as another state", id)
+			b.t.Fatalf("%s differs after a restore from its checkpoint", id)
 		}
 		if p := replayed(b.t, s, s.RowCount()); !bytes.Equal(slotsOf(p.state), slotsOf(s)) {
 			b.t.Fatalf("a backup of %s leads to other accounts", id)

@@ -288,7 +288,7 @@ func (b *twins) compare() {
 		}
 		back := again(t, l.State)
 		if !bytes.Equal(everything(back), everything(l.State)) || back.Hash() != l.Hash() {
-			t.Fatalf("%s comes back from a checkpoint as another state", id)
+			t.Fatalf("%s differs after a restore from its checkpoint", id)
 		}
 		if b.rng.IntN(2) == 0 {
 			l.State = back

@@ -97,7 +97,7 @@ func TestReplayAppliesMissingSplits(t *testing.T) {
 		}
 		p.state.SetMarks(Marks{Level: Level})
 		if back := again(t, p.state); !bytes.Equal(everything(back), everything(p.state)) {
-			t.Errorf("the restored %s comes back from a checkpoint as another state", side.Shard())
+			t.Errorf("the restored %s differs after a restore from its checkpoint", side.Shard())
 		}
 	}
 }

@@ -83,7 +83,7 @@ func statementOf(t *testing.T, s *State, a shard.Account, n int) []StatementLine
 			return all
 		}
 		if len(lines) != n {
-			t.Fatalf("account %s: a page of %d lines, asked were %d, and there are more", a, len(lines), n)
+			t.Fatalf("account %s: a page of %d lines, want %d because more follow", a, len(lines), n)
 		}
 		if from, err = ParseCursor(next.String()); err != nil || *from != *next {
 			t.Fatalf("cursor %+v comes back as %+v (%v)", next, from, err)

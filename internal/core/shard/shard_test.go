@@ -82,7 +82,7 @@ func TestBankAccounts(t *testing.T) {
 		}
 	}
 	if _, ok := d.BankAccount("@other"); ok || d.NameOf(1) != "" || d.NameOf(World+4) != "" {
-		t.Error("an account has a name that nobody gave it")
+		t.Error("an account has a name that was not configured")
 	}
 }
 
@@ -144,7 +144,7 @@ func TestValidate(t *testing.T) {
 		}},
 		{"too many accounts", func(t *Topology) { t.Clusters[1].Range.Last = 1<<26 + 1 },
 			[]string{"too many accounts: 67108865, the limit is 67108864"}},
-		{"just not too many accounts", func(t *Topology) { t.Clusters[1].Range.Last = 1 << 26 }, nil},
+		{"the most accounts allowed", func(t *Topology) { t.Clusters[1].Range.Last = 1 << 26 }, nil},
 		{"opening balance", func(t *Topology) { t.OpeningBalance = 1 << 63 },
 			[]string{"opening balance 9223372036854775808 is too large: the limit is 9223372036854775807 per account"}},
 		{"largest opening balance", func(t *Topology) { t.OpeningBalance = 1<<63 - 1 }, nil},

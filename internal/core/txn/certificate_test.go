@@ -52,8 +52,8 @@ func TestForeignBlocksAreRefused(t *testing.T) {
 		"other epoch":          {func(b *Block) { b.Votes[0].Epoch++ }, ErrForged},
 		"other id":             {func(b *Block) { b.Votes[0].ID[15]++ }, ErrForged},
 		"other content":        {func(b *Block) { b.Votes[0].Digest[0]++ }, ErrForged},
-		"a vote less":          {func(b *Block) { b.Votes = b.Votes[:1] }, ErrForged},
-		"a vote more":          {func(b *Block) { b.Votes = append(b.Votes, Vote{}) }, ErrForged},
+		"a missing vote":       {func(b *Block) { b.Votes = b.Votes[:1] }, ErrForged},
+		"an extra vote":        {func(b *Block) { b.Votes = append(b.Votes, Vote{}) }, ErrForged},
 		"votes in other order": {func(b *Block) { b.Votes[0], b.Votes[1] = b.Votes[1], b.Votes[0] }, ErrForged},
 		"a version added":      {func(b *Block) { b.Placement = 2 }, ErrForged},
 		"no MAC":               {func(b *Block) { b.MAC = [32]byte{} }, ErrForged},
@@ -99,7 +99,7 @@ func FuzzForgery(f *testing.F) {
 			forged.Shard = 2
 		}
 		if ring().Verify(&forged) == nil {
-			t.Fatalf("accepted a block that nobody signed: %+v", forged)
+			t.Fatalf("accepted a forged block: %+v", forged)
 		}
 	})
 }

@@ -141,7 +141,7 @@ func TestWithdrawnFinishIsProposedAgain(t *testing.T) {
 	wantFinishes()
 	p.Tick()
 	if p.HasEffects() {
-		t.Fatal("what is on its way is proposed again")
+		t.Fatal("a FINISH in flight was proposed again")
 	}
 	p.ProposalDropped(preparedLedger(3).Prepared()[0])
 	p.CommitsDropped(&ledger.FinishVotes{First: 2, Count: 2})

@@ -23,15 +23,15 @@ func TestTableSignature(t *testing.T) {
 		change func(*Table)
 		want   error
 	}{
-		"unchanged":     {func(*Table) {}, nil},
-		"founding":      {func(t *Table) { *t = Table{} }, nil},
-		"a split less":  {func(t *Table) { t.Splits = t.Splits[:1] }, ErrForged},
-		"a split more":  {func(t *Table) { t.Splits = append(t.Splits, shard.Split{Parent: 2, Child: 6}) }, ErrForged},
-		"other parent":  {func(t *Table) { t.Splits[1].Parent = 2 }, ErrForged},
-		"other address": {func(t *Table) { t.Splits[0].Servers[0].Addr = "c:1" }, ErrForged},
-		"unknown key":   {func(t *Table) { t.KeyID = 9 }, ErrUnknownKey},
-		"older key":     {func(t *Table) { *t = (&KeyRing{Bank: ring().Bank, Keys: ring().Keys[1:]}).SignTable(t.Splits) }, nil},
-		"another bank":  {func(t *Table) { *t = (&KeyRing{Keys: ring().Keys}).SignTable(t.Splits) }, ErrForged},
+		"unchanged":       {func(*Table) {}, nil},
+		"founding":        {func(t *Table) { *t = Table{} }, nil},
+		"a missing split": {func(t *Table) { t.Splits = t.Splits[:1] }, ErrForged},
+		"an extra split":  {func(t *Table) { t.Splits = append(t.Splits, shard.Split{Parent: 2, Child: 6}) }, ErrForged},
+		"other parent":    {func(t *Table) { t.Splits[1].Parent = 2 }, ErrForged},
+		"other address":   {func(t *Table) { t.Splits[0].Servers[0].Addr = "c:1" }, ErrForged},
+		"unknown key":     {func(t *Table) { t.KeyID = 9 }, ErrUnknownKey},
+		"older key":       {func(t *Table) { *t = (&KeyRing{Bank: ring().Bank, Keys: ring().Keys[1:]}).SignTable(t.Splits) }, nil},
+		"another bank":    {func(t *Table) { *t = (&KeyRing{Keys: ring().Keys}).SignTable(t.Splits) }, ErrForged},
 	} {
 		table := ring().SignTable(twoSplits())
 		c.change(&table)

@@ -22,12 +22,12 @@ func TestVerdict(t *testing.T) {
 		{"the only participant votes yes", 1, facts{yes}, DecidedCommitted},
 		{"all vote yes", 3, facts{yes, yes, yes}, DecidedCommitted},
 		{"a majority is not enough", 3, facts{yes, yes, none}, Undecided},
-		{"a missing answer is no vote", 3, facts{yes, yes}, Undecided},
+		{"a missing answer is not a vote", 3, facts{yes, yes}, Undecided},
 		{"one abort outweighs the votes", 3, facts{yes, yes, aborted}, DecidedAborted},
 		{"one abort needs no other answer", 3, facts{aborted}, DecidedAborted},
 		{"one commit needs no other answer", 3, facts{committed}, DecidedCommitted},
 		{"an answer from before the commit", 2, facts{none, committed}, DecidedCommitted},
-		{"a commit stands although another shard has the id for something else", 2, facts{aborted, committed}, DecidedCommitted},
+		{"a commit outweighs another shard's abort under the same id", 2, facts{aborted, committed}, DecidedCommitted},
 	} {
 		for range 2 {
 			if got := Verdict(c.participants, c.facts); got != c.want {

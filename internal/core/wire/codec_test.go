@@ -291,7 +291,7 @@ func TestReadFrameErrors(t *testing.T) {
 		{"empty run", repliedRuns(Run{3, 0}), ErrMalformed},
 		{"runs that overlap", repliedRuns(Run{3, 2}, Run{4, 1}), ErrMalformed},
 		{"run beyond a batch", repliedRuns(Run{MaxBatch, 1}), ErrMalformed},
-		{"truth value 2", resealed(LegacyVersion, byte(TypeBalance), append(make([]byte, 16), 2, 0, 0, 0, 0)...), ErrMalformed},
+		{"boolean of 2", resealed(LegacyVersion, byte(TypeBalance), append(make([]byte, 16), 2, 0, 0, 0, 0)...), ErrMalformed},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			_, err := ReadFrame(bufio.NewReader(bytes.NewReader(c.input)))

@@ -22,12 +22,12 @@ func TestErrors(t *testing.T) {
 		read func(*Reader)
 		want error
 	}{
-		"short field":   {func(r *Reader) { r.Uint64() }, ErrTruncated},
-		"huge length":   {func(r *Reader) { r.Bytes(1 << 63) }, ErrTruncated},
-		"huge count":    {func(r *Reader) { r.Count(1) }, ErrTruncated},
-		"boolean":       {func(r *Reader) { r.Bool() }, ErrMalformed},
-		"endless digit": {func(r *Reader) { r.Uvarint() }, ErrMalformed},
-		"left over":     {func(r *Reader) { _ = r.End() }, ErrTrailing},
+		"short field":         {func(r *Reader) { r.Uint64() }, ErrTruncated},
+		"huge length":         {func(r *Reader) { r.Bytes(1 << 63) }, ErrTruncated},
+		"huge count":          {func(r *Reader) { r.Count(1) }, ErrTruncated},
+		"boolean":             {func(r *Reader) { r.Bool() }, ErrMalformed},
+		"unterminated varint": {func(r *Reader) { r.Uvarint() }, ErrMalformed},
+		"left over":           {func(r *Reader) { _ = r.End() }, ErrTrailing},
 	} {
 		r := NewReader([]byte{0xff, 0xff, 0xff, 0xff, 0xff})
 		c.read(r)

@@ -25,7 +25,7 @@ func TestTake(t *testing.T) {
 		}
 		defer l.Close()
 		if seen[p] || p < first || p >= end {
-			t.Errorf("port %d was drawn before, or lies outside", p)
+			t.Errorf("port %d is repeated or out of range", p)
 		}
 		seen[p] = true
 	}
