@@ -17,11 +17,15 @@ import (
 	"raftbank/internal/storage/store"
 )
 
-// checker knows what every shard has committed, what every client was told, and what must hold.
+// checker verifies the bank's promises during a run. It records what every shard has committed and
+// what every client has received, and compares both with models. checks.go lists the promises.
+//
+// Checks start from three places: observe, when a server has applied entries; hooks such as
+// noteOutcome and readEnds, when a reply is sent or received; and atEnd, when the run is over.
 type checker struct {
 	w        *world
-	shards   []*shardTruth // in the order of their ids
-	expected *big.Int
+	shards   []*shardTruth // sorted by id
+	expected *big.Int      // the sum of the founding accounts' opening balances
 	reads    []*readFact
 	audits   []*auditFact
 	refusals refusals
@@ -31,38 +35,43 @@ type checker struct {
 	final    *finalRefusals
 	actors   actorChecker
 	expiries expiries
-	// belowFloor has the accounts that have a reason to be below their floor.
+	// belowFloor marks the accounts that may be below their floor, because of a forced payment, an
+	// overdraw or a change of their credit line.
 	belowFloor map[shard.Account]bool
 }
 
-// shardTruth is a shard's committed log, applied once more on a state of its own that never crashes, and
-// an independent model of its accounts.
+// shardTruth is the checker's own copy of a shard, which no fault can reach. It keeps the committed
+// log and three views of it. state is the product's ledger, with which replicas are compared. ref
+// is the reference model, which predicts the result of each command. model has the sums of the
+// founding accounts at every log index, computed from the history rows.
 type shardTruth struct {
 	times   shardTimes
 	id      shard.ID
 	state   *ledger.State
 	entries []*raftpb.Entry
-	chains  [][32]byte // by index
-	rows    uint64     // of history that the model has seen
+	chains  [][32]byte // the hash chain, by log index
+	rows    uint64     // number of history rows checked so far
 	model   map[shard.Account]*modelAccount
 	leaders map[uint64]shard.ServerID // by term
 	ref     *refShard
-	ended   map[ledger.TransferID]ledger.TransferState // the newest row of each id
-	voted   map[ledger.TransferID]uint64               // the index of its first row
-	// appliedAt is when an index was first applied anywhere.
+	ended   map[ledger.TransferID]ledger.TransferState // the state in each id's newest row
+	voted   map[ledger.TransferID]uint64               // the log index of each id's first row
+	// appliedAt is, by log index, the time at which any replica first applied the entry.
 	appliedAt []int64
 	pauses    []pause       // for audits, oldest first
-	changes   []tableChange // the i-th made version i+2
-	founders  []uint64      // the log's first voters
+	changes   []tableChange // changes[i] created version i+2 of the placement table
+	founders  []uint64      // Raft ids of the initial voters
 }
 
-// modelAccount is an account by the naive model.
+// modelAccount has the posted (in, out) and pending (incoming, reserved) sums of a founding
+// account.
 type modelAccount struct {
 	in, out, reserved, incoming *big.Int
-	// points are the sums posted so far, by index, oldest first.
+	// points has the sums after each log entry that touched the account, oldest first.
 	points []point
 }
 
+// point is a snapshot of an account's sums after the log entry at index.
 type point struct {
 	index              uint64
 	in, out            ledger.Amount
@@ -92,7 +101,7 @@ func newChecker(w *world) *checker {
 	return k
 }
 
-// truth returns a shard's truth, or nil if no split has made the shard yet.
+// truth returns the checker's copy of a shard, or nil if no split has created the shard yet.
 func (k *checker) truth(id shard.ID) *shardTruth {
 	for _, t := range k.shards {
 		if t.id == id {
@@ -102,7 +111,8 @@ func (k *checker) truth(id shard.ID) *shardTruth {
 	return nil
 }
 
-// followed returns the truth of the log that a server has: that of its parent until its own shard exists.
+// truthFollowedBy returns the shard whose log s replicates. A server of a future shard follows the
+// parent until the split.
 func (k *checker) followed(s *server) *shardTruth {
 	if t := k.truth(s.shard); t != nil {
 		return t
@@ -113,10 +123,11 @@ func (k *checker) followed(s *server) *shardTruth {
 // version returns the version of the placement table that the shard has logged.
 func (t *shardTruth) version() shard.Version { return t.ref.smap.Version() }
 
-// observe looks at a server's replica after each half of its turn, before anything is disclosed.
+// observe checks the entries that s has applied since the last call, and the state that results. It
+// runs before the server sends its output, so the checker learns of an entry before any client can.
 func (k *checker) observe(s *server) {
 	if k.w.loss.struck {
-		return // what was committed is not known any more
+		return // after a majority's data is lost, the recorded log is no longer a valid reference
 	}
 	k.oneLeaderPerTerm(s)
 	applied, _ := s.machine.State().Applied()
@@ -145,7 +156,8 @@ func (k *checker) observe(s *server) {
 	k.equalStates(k.followed(s), s, applied)
 }
 
-// restored looks at the state that a checkpoint gave a server.
+// restoredStateIsRight checks that a checkpoint gives a server the same state and history as
+// replaying the log would.
 func (k *checker) restored(s *server) {
 	if k.w.loss.struck {
 		return
@@ -157,7 +169,7 @@ func (k *checker) restored(s *server) {
 	}
 	k.equalStates(t, s, s.checked)
 	got, from := s.machine.State(), uint64(0)
-	if s.mayHaveRot() { // the server must find its damage by itself
+	if s.mayHaveRot() { // bypass the store for full blocks: the server must find any damage itself
 		k.storedRowsAreRight(s)
 		from = got.RowCount() / store.BlockRows * store.BlockRows
 	}
@@ -167,7 +179,8 @@ func (k *checker) restored(s *server) {
 	}
 }
 
-// sameRow compares rows, one of which may lack a text that was erased.
+// sameRow reports whether two rows are equal apart from their text, which may be erased in only
+// one.
 func sameRow(a, b ledger.Row) bool {
 	if kind := ledger.KindText; a.Continuation && ledger.TransferOf(&a.Record).Kind == kind && ledger.TransferOf(&b.Record).Kind == kind {
 		ledger.EraseRow(a.Record[:])
@@ -176,7 +189,7 @@ func sameRow(a, b ledger.Row) bool {
 	return a == b
 }
 
-// oneLeaderPerTerm: two servers of a shard never lead in the same term.
+// oneLeaderPerTerm checks Raft's election safety: a shard has at most one leader in each term.
 func (k *checker) oneLeaderPerTerm(s *server) {
 	leads := s.machine.Group.IsLeader()
 	if !leads {
@@ -188,7 +201,7 @@ func (k *checker) oneLeaderPerTerm(s *server) {
 		k.w.fail(CheckLeader, "%s leads in term %d, but has not applied the split that makes %s", s.name(), term, s.shard)
 	}
 	if t == nil {
-		return // it has applied SPLIT in this very turn, and is looked at again in the next
+		return // s applied SPLIT in this turn; the next call will find the new shard
 	}
 	if other, ok := t.leaders[term]; ok && other != s.id {
 		k.w.fail(CheckLeader, "servers %s and %s both lead %s in term %d", other, s.id, t.id, term)
@@ -204,7 +217,8 @@ func (k *checker) oneLeaderPerTerm(s *server) {
 	s.ledLate = s.ledLate || s.trouble != ""
 }
 
-// committed: entries of one index are the same on every replica, for ever.
+// noteApplied handles an entry that s has applied. It checks that committed entries never change:
+// the first replica to apply an index defines its entry, and all others must apply the same one.
 func (k *checker) committed(t *shardTruth, s *server, e *raftpb.Entry) {
 	if i := e.GetIndex(); i <= uint64(len(t.entries)) {
 		first := t.entries[i-1]
@@ -220,7 +234,8 @@ func (k *checker) committed(t *shardTruth, s *server, e *raftpb.Entry) {
 	k.apply(t, e)
 }
 
-// equalStates: replicas at one index have the same state and the same history.
+// equalStates checks that replicas at the same log index have the same state. The chain is compared
+// at every index, the state hash and the times only at the newest.
 func (k *checker) equalStates(t *shardTruth, s *server, applied uint64) {
 	if _, sum := s.machine.State().Chain(); sum != t.chains[applied] {
 		k.w.fail(CheckChain, "%s at index %d of %s differs from the replica that applied it first", s.name(), applied, t.id)
@@ -234,8 +249,10 @@ func (k *checker) equalStates(t *shardTruth, s *server, applied uint64) {
 	}
 }
 
-// apply takes an entry that was applied for the first time anywhere.
+// apply adds a newly committed entry to the checker's copy of the shard, and checks its results and
+// the history rows that it writes.
 func (k *checker) apply(t *shardTruth, e *raftpb.Entry) {
+	// A child must discard whatever the parent's leader appended after SPLIT.
 	if o, ok := t.state.Origin(); ok && e.GetTerm() == o.Entry.Term {
 		k.w.fail(CheckLog, "%s commits entry %d, which the leader of %s wrote after SPLIT", t.id, e.GetIndex(), o.Parent)
 	}
@@ -280,13 +297,14 @@ func (k *checker) apply(t *shardTruth, e *raftpb.Entry) {
 	}
 }
 
-// noOutcome lists the kinds of rows that change the state of no id.
+// rowsWithoutOutcome lists the kinds of rows that do not change the state of any id.
 var noOutcome = []ledger.RowKind{
 	ledger.RowHoldLowered, ledger.RowResize, ledger.RowChart, ledger.RowOpen, ledger.RowSet, ledger.RowErase, ledger.RowExtend,
 	ledger.RowSplit, ledger.RowHandover, ledger.RowMoved, ledger.RowName, ledger.RowActor, ledger.RowRevoke,
 }
 
-// followRows takes the chain and the rows that the last entry has added.
+// followRows records the chain after the newest entry, checks each history row that the entry
+// added, and then checks the resulting balances.
 func (k *checker) followRows(t *shardTruth) {
 	_, sum := t.state.Chain()
 	t.chains = append(t.chains, sum)
@@ -314,7 +332,7 @@ func (k *checker) followRows(t *shardTruth) {
 			t.voted[rows[i].Record.ID()] = rows[i].Index
 		}
 		k.row(t, &rows[i])
-		// In this order: a refusal does not justify itself.
+		// Check a refusal before recording its effect, so that it cannot justify itself.
 		k.refusalIsJustified(t, &rows[i])
 		k.reconsider(rows[i].Record.ID())
 		k.followRefunds(t, &rows[i])
@@ -331,7 +349,8 @@ func (k *checker) followRows(t *shardTruth) {
 	}
 }
 
-// chainHolds: the chain after an entry is the hash of the chain before it, the entry and what came of it.
+// chainCoversEntry checks that the hash chain is unbroken. It recomputes the new link from the
+// previous link, the entry and the entry's results.
 func (k *checker) chainHolds(t *shardTruth, e *raftpb.Entry, data []byte, results []ledger.Result) {
 	if t.state.Marks().Level >= ledger.LevelSafeguards {
 		data = binary.LittleEndian.AppendUint64(nil, xxhash.Sum64(data))
@@ -346,7 +365,8 @@ func (k *checker) chainHolds(t *shardTruth, e *raftpb.Entry, data []byte, result
 	}
 }
 
-// row takes a new row of history into the model, and checks it against the other participants.
+// followRow applies a new history row to t.model, and checks that a commit or an abort agrees with
+// the other participants.
 func (k *checker) row(t *shardTruth, r *ledger.Row) {
 	switch r.Kind {
 	case ledger.RowGenesis:
@@ -377,13 +397,15 @@ func (k *checker) row(t *shardTruth, r *ledger.Row) {
 		k.abortIsLegal(t, r)
 	case ledger.RowTombstone:
 		k.abortIsLegal(t, r)
-	case ledger.RowHold, ledger.RowHoldEnd, ledger.RowAdjust: // refShard knows holds
+	case ledger.RowHold, ledger.RowHoldEnd, ledger.RowAdjust: // only refShard models holds
 	default:
 		panic("unreachable: row kind")
 	}
 }
 
-// move applies posted times the amount to the sums of the local accounts, and prepared times to what is pending.
+// move applies the net amounts of a row's operation to t.model. posted and prepared are the factors
+// for the posted and the pending sums: a yes vote is (0, +1), its commit (+1, -1), and its abort
+// (0, -1).
 func (t *shardTruth) move(r *ledger.Row, posted, prepared int64) {
 	for _, n := range netsOf(t.state.OperationOf(r)) {
 		a := t.model[n.account]
@@ -400,6 +422,7 @@ func (t *shardTruth) move(r *ledger.Row, posted, prepared int64) {
 	}
 }
 
+// note records the account's current sums as those at a log index.
 func (a *modelAccount) note(index uint64) {
 	p := point{index: index, in: amountOf(a.in), out: amountOf(a.out), incoming: amountOf(a.incoming), reserved: amountOf(a.reserved)}
 	if n := len(a.points); n > 0 && a.points[n-1].index == index {
@@ -414,7 +437,8 @@ func amountOf(n *big.Int) ledger.Amount {
 	return ledger.Amount{Lo: low.Uint64(), Hi: new(big.Int).Rsh(n, 64).Uint64()}
 }
 
-// others calls f with what each other participant of a row's transfer holds for its content.
+// eachOtherParticipant calls f for every participant of the row's transfer except t, with the state
+// that the transfer has there.
 func (k *checker) others(t *shardTruth, r *ledger.Row, f func(o *shardTruth, state ledger.TransferState)) {
 	c := k.contentOf(t, r)
 	if c == nil {
@@ -427,7 +451,8 @@ func (k *checker) others(t *shardTruth, r *ledger.Row, f func(o *shardTruth, sta
 	}
 }
 
-// contentOf returns the content of a row's operation; nil: it was not submitted, or the row has none.
+// contentOf returns the workload's record of a row's operation. It returns nil if the row has no
+// operation, or the workload has no such content.
 func (k *checker) contentOf(t *shardTruth, r *ledger.Row) *content {
 	if r.Kind == ledger.RowTombstone || r.Kind == ledger.RowHoldEnd || r.Kind == ledger.RowGenesis {
 		return nil
@@ -435,8 +460,8 @@ func (k *checker) contentOf(t *shardTruth, r *ledger.Row) *content {
 	return k.w.load.contents[t.state.OperationOf(r).Digest()]
 }
 
-// stateOf returns the state of one content at a shard: an id that is taken by other content counts as
-// aborted for this one.
+// stateOf returns the state of c on the shard. If different content has taken the id, c can never
+// commit and counts as aborted.
 func (t *shardTruth) stateOf(c *content) ledger.TransferState {
 	o, ok := t.state.Lookup(c.ID)
 	switch {
@@ -450,7 +475,7 @@ func (t *shardTruth) stateOf(c *content) ledger.TransferState {
 	return o.State
 }
 
-// commitIsLegal: a shard commits only when every participant has voted yes (atomicity).
+// commitIsLegal checks atomicity: a shard commits only after every participant has voted yes.
 func (k *checker) commitIsLegal(t *shardTruth, r *ledger.Row) {
 	k.others(t, r, func(o *shardTruth, state ledger.TransferState) {
 		if state != ledger.Prepared && state != ledger.Committed {
@@ -459,8 +484,8 @@ func (k *checker) commitIsLegal(t *shardTruth, r *ledger.Row) {
 	})
 }
 
-// abortIsLegal: a shard that enters A never stands beside one in C; and one that leaves P does so only
-// because another participant aborted.
+// abortIsLegal checks atomicity: no shard aborts a transfer that another has committed, and a shard
+// that voted yes aborts only after another participant has aborted.
 func (k *checker) abortIsLegal(t *shardTruth, r *ledger.Row) {
 	aborted := false
 	k.others(t, r, func(o *shardTruth, state ledger.TransferState) {
@@ -474,13 +499,14 @@ func (k *checker) abortIsLegal(t *shardTruth, r *ledger.Row) {
 	}
 }
 
-// noOverdraft: nobody's balance, less what is reserved, is below its floor.
+// noOverdraft checks that no account is overdrawn without permission, counting reserved money as
+// spent. It uses the ledger's own count for all accounts, and t.model for the founding accounts.
 func (k *checker) noOverdraft(t *shardTruth) {
 	if n := t.state.Negative(); n != 0 {
 		k.w.fail(CheckFloor, "%d accounts of %s are below their floor", n, t.id)
 	}
 	left := new(big.Int)
-	for a := range t.model { // order does not matter, but in the text of a failure
+	for a := range t.model { // order does not matter, except for which failure is reported
 		m := t.model[a]
 		left.Sub(m.in, m.out)
 		if left.Sub(left, m.reserved).Sign() < 0 {
@@ -489,7 +515,8 @@ func (k *checker) noOverdraft(t *shardTruth) {
 	}
 }
 
-// told takes a definite or indefinite outcome that an asker was told for a content.
+// noteOutcome records the outcome of c that the client named by has received. It checks agreement:
+// all clients that get a definite outcome get the same one.
 func (k *checker) told(c *content, d txn.Decision, by string) {
 	switch d {
 	case txn.DecidedUnavailable:
@@ -509,7 +536,8 @@ func (k *checker) told(c *content, d txn.Decision, by string) {
 	}
 }
 
-// notFound: nobody is told that an id is unknown after somebody was told that it committed.
+// notFoundIsJustified checks that an id is not reported as unknown if its commit was acknowledged
+// before the request began.
 func (k *checker) notFound(s *submission, by string) {
 	for _, c := range k.w.load.byID[s.id] {
 		if c.told == txn.DecidedCommitted && c.toldAt < s.start {

@@ -13,22 +13,23 @@ import (
 	"raftbank/internal/serverapi"
 )
 
-// auditFact is a finished audit that was proven.
+// auditFact records an audit that a client has completed and proven consistent.
 type auditFact struct {
 	by         string
 	start, end int64
 	number     uint32
 	version    shard.Version
-	parts      [][]byte
+	parts      [][]byte // each shard's subtotal: a serverapi.ShardAudit as JSON
 }
 
-// auditEnds takes the outcome of an audit.
+// auditEnds records a proven audit for the checks at the end, and checks the premise of its proof.
 func (k *checker) auditEnds(s *submission, by string, a *session.Audit) {
 	k.audits = append(k.audits, &auditFact{by: by, start: s.start, end: k.w.now, number: a.Number, version: a.Version, parts: a.Parts})
 	k.pausedTogether(by, a.Number, a.Version)
 }
 
-// confirmed: a shard that confirms that it withholds still did so when it was asked, or began to later.
+// confirmationIsFresh checks that a server does not confirm a pause that had ended before the
+// request was sent. An audit's proof relies on these confirmations.
 func (k *checker) confirmed(s *submission, by string, res *wire.Result) {
 	if s.over && res.Code == ledger.ResultWithholding {
 		k.w.fail(CheckSnapshot, "server %s told %s that %s withholds for audit %d, which had ended there before it was asked at %d ms",
@@ -36,8 +37,9 @@ func (k *checker) confirmed(s *submission, by string, res *wire.Result) {
 	}
 }
 
-// commitEpoch returns the commit epoch of a committed transfer by the second model: the highest epoch of its
-// votes. ok is false if it is committed nowhere. It is asked for at the end only, when both stand.
+// commitEpoch returns the highest epoch of a transfer's votes in the reference model. ok is false
+// if no shard has committed the transfer. The result is cached, so call it only at the end of the
+// run.
 func (k *checker) commitEpoch(c *content) (epoch uint32, ok bool) {
 	if c.judged {
 		return c.epoch, c.committed
@@ -54,15 +56,16 @@ func (k *checker) commitEpoch(c *content) (epoch uint32, ok bool) {
 	return epoch, ok
 }
 
-// contains says whether an audit's totals contain a transfer.
+// auditIncludes reports whether an audit's totals must include a transfer.
 func (k *checker) contains(a *auditFact, c *content) bool {
 	epoch, committed := k.commitEpoch(c)
 	return committed && epoch < a.number
 }
 
-// auditsAreRight: an audit's totals are those of exactly the transfers with a commit epoch below its number, so no
-// money is missing at the cut; and its place in the order of all operations, which the servers give, is
-// between its beginning and its end (docs/internals/protocol/audits.md).
+// auditsAreRight checks that every audit is a consistent snapshot
+// (docs/internals/protocol/audits.md). Its totals include exactly the transfers whose commit epoch
+// is below its number. It takes effect at one instant between its start and its end. Of two audits
+// that do not overlap, the later has the higher number.
 func (k *checker) auditsAreRight(known map[*content]int64) {
 	for i, a := range k.audits {
 		if !k.totalsAreRight(a) || !k.cutIsInOrder(a, known) {
@@ -77,13 +80,15 @@ func (k *checker) auditsAreRight(known map[*content]int64) {
 	}
 }
 
-// totalsAreRight compares each shard's part with the model.
+// totalsAreRight checks that each shard's subtotal matches the model, that every currency adds up
+// to zero, and that the founding accounts still have their opening total.
 func (k *checker) totalsAreRight(a *auditFact) bool {
 	want, topology := map[shard.ID]*big.Int{}, k.w.topology.At(a.version)
 	if len(a.parts) != len(topology.Clusters) {
 		k.w.fail(CheckSnapshot, "%s, audit %d: %d parts for %d shards", a.by, a.number, len(a.parts), len(topology.Clusters))
 		return false
 	}
+	// A shard's expected subtotal is its opening balances plus the included transfers.
 	for _, c := range topology.Clusters {
 		n := ledger.Units(c.Range.Len()).Big()
 		want[c.Shard] = n.Mul(n, new(big.Int).SetUint64(k.w.plan.opening))
@@ -126,7 +131,7 @@ func (k *checker) totalsAreRight(a *auditFact) bool {
 			}
 		}
 	}
-	for currency, sum := range zero { // order does not matter, but in the text of a failure
+	for currency, sum := range zero { // order does not matter, except for which failure is reported
 		if sum.Sign() != 0 {
 			k.w.fail(CheckSnapshot, "%s, audit %d: customers and bank together hold %s %q, not zero", a.by, a.number, sum, currency)
 			return false
@@ -140,8 +145,8 @@ func (k *checker) totalsAreRight(a *auditFact) bool {
 	return true
 }
 
-// bounds of an audit's place in the order: after the last contained transfer was asked for, and before the first
-// that is left out was known to be committed.
+// cutBounds limits the instant at which an audit took effect. That instant is after the last
+// included transfer was submitted, and before the first omitted transfer was known to be committed.
 type bounds struct {
 	latest, leftOut int64
 	late, early     *content
@@ -166,8 +171,9 @@ func (k *checker) boundsOf(a *auditFact, known map[*content]int64) bounds {
 	return b
 }
 
-// orderAudits makes known what audits make known: whatever one contains is visible to all that begins after the
-// audit's end, or after somebody knew of a transfer that it leaves out. It returns whether that adds anything.
+// addCommitsShownByAudits updates known with what the audits reveal. A transfer that an audit
+// includes had committed by the audit's end, and also by the time at which any omitted transfer was
+// known to be committed. It reports whether known has changed.
 func (k *checker) orderAudits(known map[*content]int64) (more bool) {
 	for _, a := range k.audits {
 		cut := min(a.end, k.boundsOf(a, known).leftOut)
@@ -180,8 +186,9 @@ func (k *checker) orderAudits(known map[*content]int64) (more bool) {
 	return more
 }
 
-// cutIsInOrder: an audit contains what was known to be committed before the audit began, nothing that was asked for
-// after it ended, and with a transfer also all that was known before that one was asked for.
+// cutIsInOrder checks that an audit respects real-time order. It must include every commit that was
+// known before it began, and no transfer submitted after it ended. If it includes a transfer, it
+// must include every commit that was known before that transfer was submitted.
 func (k *checker) cutIsInOrder(a *auditFact, known map[*content]int64) bool {
 	b := k.boundsOf(a, known)
 	switch {
@@ -198,7 +205,8 @@ func (k *checker) cutIsInOrder(a *auditFact, known map[*content]int64) bool {
 	return false
 }
 
-// withholds: while a server's shard withholds for an audit, no certificate of a vote from beyond the cut leaves it.
+// withholdsCertificate checks that a server that withholds for an audit sends no certificate for a
+// vote from after the cut. The audit's consistency depends on that.
 func (k *checker) withholds(s *server, v *txn.Vote) {
 	if s.machine == nil || v.Fact == ledger.FactNumber {
 		return

@@ -10,12 +10,13 @@ import (
 	"raftbank/internal/support/invariant"
 )
 
-// backupsAreRight takes a backup as of the last audit that was proven under each placement table, and restores it: the totals must be those of the audit. The whole history must
-// lead to the accounts that are there.
+// backupsAreRight checks that the bank can be rebuilt from its history. Replaying all rows must
+// reproduce the current accounts, and restoring at an audit's cut must reproduce that audit's
+// totals.
 func (k *checker) backupsAreRight() {
 	for _, t := range k.shards {
 		if t.state.Genesis() == nil {
-			return // another check tells it
+			return // the progress check reports a shard without GENESIS
 		}
 		p := k.replayed(t, t.state.RowCount(), t.state.Table())
 		if p == nil {
@@ -25,7 +26,7 @@ func (k *checker) backupsAreRight() {
 		k.cards.sameWallets(t, p.State(), "a backup")
 		k.sameChart(t, p.State(), "a backup")
 		k.refundIndexIsRight(t, p.State(), "a backup")
-		for key := range t.ref.accounts { // order does not matter, but in the text of a failure
+		for key := range t.ref.accounts { // order does not matter, except for which failure is reported
 			for _, want := range t.state.Shares(key.account) {
 				if got, _ := p.State().Share(key.account, want.Currency); got != want {
 					k.w.fail(CheckBackup, "account %d of %s is %+v, and its rows lead to %+v", key.account, t.id, want, got)
@@ -34,9 +35,11 @@ func (k *checker) backupsAreRight() {
 			}
 		}
 	}
+	// Restore at the last audit of each version of the placement table. With cards, also restore at
+	// the last four audits, because the very last one finds no payment in flight.
 	restored := map[shard.Version]bool{}
 	for i, a := range slices.Backward(k.audits) {
-		recent := k.w.o.Cards && i >= len(k.audits)-4 // the last one is of a bank at rest
+		recent := k.w.o.Cards && i >= len(k.audits)-4
 		if !restored[a.version] || recent {
 			restored[a.version] = true
 			k.backupAt(a)
@@ -44,11 +47,14 @@ func (k *checker) backupsAreRight() {
 	}
 }
 
-// replayed works a shard out from its first rows.
+// replayHistory rebuilds a shard from the given number of history rows, as a restore does. It
+// reports a violation and returns nil if a row is rejected.
 func (k *checker) replayed(t *shardTruth, rows uint64, table shard.Map) *ledger.Replay {
 	genesis := *t.state.Genesis()
 	genesis.Shard, genesis.Map = t.id, table
 	p := ledger.NewReplay(ledger.New(t.id), genesis)
+	// Collect the rows of one operation, and add them when the next operation or the end is
+	// reached.
 	var op []ledger.Row
 	for at, raw := uint64(0), t.state.RawRows(0, int(rows)); ; at, raw = at+1, raw[ledger.RowSize:] {
 		var row ledger.Row
@@ -73,9 +79,11 @@ func (k *checker) replayed(t *shardTruth, rows uint64, table shard.Map) *ledger.
 	}
 }
 
-// backupAt restores the bank as of an audit's cut.
+// restoreMatchesAudit restores the bank at an audit's cut, and checks that it has the audit's
+// totals. It does nothing if a shard no longer remembers the cut.
 func (k *checker) backupAt(a *auditFact) {
 	shards := k.shards[:len(a.parts)] // without those that were split off later
+	// Replay each shard up to its cut.
 	replays, votes := map[shard.ID]*ledger.Replay{}, map[shard.ID][]ledger.Vote{}
 	for _, t := range shards {
 		cut, known := t.state.Cut(a.number)
@@ -92,6 +100,7 @@ func (k *checker) backupAt(a *auditFact) {
 		states[t.id] = replays[t.id].State()
 	}
 	finalBeforeNs := finalBefore(states)
+	// Decide and finish the transfers that were prepared at the cut, then compare the totals.
 	endings := ledger.Endings(votes, func(s shard.ID, id ledger.TransferID) (ledger.Commit, bool) {
 		o, _ := replays[s].State().Lookup(id)
 		return ledger.Commit{Digest: o.Digest, Epoch: o.CommitEpoch, TimeNs: o.CertifiedNs()}, o.State == ledger.Committed
@@ -113,7 +122,7 @@ func (k *checker) backupAt(a *auditFact) {
 		holdsAreLowered()
 		var part serverapi.ShardAudit
 		if json.Unmarshal(a.parts[i], &part) != nil {
-			return // another check tells it
+			return // totalsAreRight reports this
 		}
 		for _, got := range replays[t.id].State().Totals() {
 			want := serverapi.Total{Customers: "0", Bank: "0"}
@@ -131,7 +140,7 @@ func (k *checker) backupAt(a *auditFact) {
 	if a.version > shard.FirstVersion {
 		invariant.Sometimes("sim: restored a bank that had split")
 	}
-	if len(shards) == len(k.shards) { // the model knows the past of the present shards only
+	if len(shards) == len(k.shards) { // the model of the past assumes the final set of shards
 		k.restoredPastIsRight(states, finalBeforeNs)
 	}
 }

@@ -8,7 +8,8 @@ import (
 	"raftbank/internal/core/shard"
 )
 
-// followBooks takes the first row of an operation or of a change.
+// followBooks runs the accounting checks for a new row, and records which accounts the row allows
+// to be below their floor. It ignores continuation rows.
 func (k *checker) followBooks(t *shardTruth, r *ledger.Row) {
 	if !r.Continuation && r.State != ledger.Aborted && r.Record.Forced() && !ledger.TransferOf(&r.Record).All {
 		for _, part := range t.state.OperationOf(r).Parts() {
@@ -42,8 +43,8 @@ func (k *checker) followBooks(t *shardTruth, r *ledger.Row) {
 	}
 }
 
-// chartsAgree: a shard's chart is a prefix of the first one's, and every shard has the accounts that
-// it calls usable.
+// chartsAgree checks that the bank has one chart of accounts: each shard's copy is a prefix of the
+// first shard's, and an account that is usable on t exists on every shard.
 func (k *checker) chartsAgree(t *shardTruth) {
 	own, first := &t.ref.chart, &k.truth(k.w.table.First()).ref.chart
 	if n := len(own.entries); n > len(first.entries) || !slices.Equal(own.entries, first.entries[:n]) {
@@ -57,8 +58,9 @@ func (k *checker) chartsAgree(t *shardTruth) {
 	k.sameChart(t, t.state, t.id.String())
 }
 
-// offsetsAgree: a shard's offsets are a prefix of the first one's. In a bank that was founded at the
-// newest level, they cover its locked days.
+// offsetsAgree checks that all shards agree on when a day ends: each shard's time zone offsets are
+// a prefix of the first shard's. In a bank that was founded at the newest format level, the offsets
+// must also cover all locked days.
 func (k *checker) offsetsAgree(t *shardTruth) {
 	own, first := &t.ref.chart, &k.truth(k.w.table.First()).ref.chart
 	if n := len(own.offsets); n > len(first.offsets) || !slices.Equal(own.offsets, first.offsets[:n]) {
@@ -70,8 +72,8 @@ func (k *checker) offsetsAgree(t *shardTruth) {
 	}
 }
 
-// sameChart: a state at the end of its shard's log has the chart of the reference, also if it came
-// from a checkpoint or a backup.
+// sameChart checks that state has the reference model's chart. state must be at the end of the
+// shard's log, and may come from a checkpoint or a backup. whose names it in a failure report.
 func (k *checker) sameChart(t *shardTruth, state *ledger.State, whose string) {
 	want, got := &t.ref.chart, state.Chart()
 	encoded, _ := state.EncodedChart()
@@ -85,8 +87,8 @@ func (k *checker) sameChart(t *shardTruth, state *ledger.State, whose string) {
 	}
 }
 
-// refundSettingsAreEverywhere: when a change of an account completes, every shard has the refund
-// settings that its client reports.
+// refundSettingsAreEverywhere checks that a client reports a change of refund settings as complete
+// only after every shard has it.
 func (k *checker) refundSettingsAreEverywhere(reported *ledger.Chart) {
 	var encoded []byte
 	for _, e := range reported.RefundSettings {
@@ -99,7 +101,8 @@ func (k *checker) refundSettingsAreEverywhere(reported *ledger.Chart) {
 	}
 }
 
-// closedStaysClosed: no shard posts a payment that counts on a day which the first shard calls closed.
+// closedStaysClosed checks that a closed period never changes: no shard posts a payment with an
+// effective date that the first shard has recorded as closed.
 func (k *checker) closedStaysClosed(t *shardTruth, r *ledger.Row, op ledger.Operation) {
 	first, day := &k.truth(k.w.table.First()).ref.chart, dateOfTerms(op)
 	if day == 0 {
@@ -116,8 +119,8 @@ func (k *checker) closedStaysClosed(t *shardTruth, r *ledger.Row, op ledger.Oper
 	}
 }
 
-// onlyOverdrawsGoBelow: an account is below its floor only if it was overdrawn or forced, or its
-// credit line was set, since it was last above it.
+// onlyOverdrawsGoBelow checks that a named account falls below its floor only through an overdraw,
+// a forced payment or a change of its credit line. The exemption ends when the account recovers.
 func (k *checker) onlyOverdrawsGoBelow(t *shardTruth) {
 	if !k.w.o.Books {
 		return
@@ -133,8 +136,8 @@ func (k *checker) onlyOverdrawsGoBelow(t *shardTruth) {
 	}
 }
 
-// trialsAreRight compares the trial balances that clients have read with the model of the whole
-// history. What was committed after a client had read one must therefore not change it.
+// trialsAreRight checks that the trial balances that clients have read are correct and final. The
+// model uses the whole history, so a later commit that changes one of them is a violation.
 func (k *checker) trialsAreRight() {
 	if !k.w.o.Books {
 		return
@@ -151,8 +154,8 @@ func (k *checker) trialsAreRight() {
 	}
 }
 
-// lastTrial reads a trial balance of all that is final, directly on the shards' states. It returns
-// nil if the bank cannot give one.
+// lastTrial computes a trial balance at the latest final moment, directly from the shards' states.
+// It returns nil if a shard's format level is too low or its placement table is out of date.
 func (k *checker) lastTrial() *trial {
 	states := map[shard.ID]*ledger.State{}
 	for _, t := range k.shards {
@@ -178,7 +181,8 @@ func (k *checker) lastTrial() *trial {
 	return t
 }
 
-// trialAddsUp: in each currency, the opening balances add up to zero, and the debits equal the credits.
+// trialAddsUp checks double-entry bookkeeping: in each currency, the opening balances add up to
+// zero and the debits equal the credits.
 func (k *checker) trialAddsUp(t *trial) {
 	if !t.lines.balanced() {
 		k.w.fail(CheckBooks, "%s, trial balance %+v does not add up to zero:\n%s", t.by, t.query, t.lines)

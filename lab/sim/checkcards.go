@@ -12,18 +12,20 @@ import (
 	"raftbank/internal/core/wire"
 )
 
-// cardChecker follows the wallets, with Options.Cards. A wallet is any account with a name.
+// cardChecker checks the promises of card payments and maximum balances (caps) in runs with
+// Options.Cards. A wallet is any named account, and a clearing is a forced capture of a hold.
 type cardChecker struct {
 	w         *world
 	shortages shortages
-	placedAt  map[ledger.TransferID]uint64 // the row of each hold
+	placedAt  map[ledger.TransferID]uint64 // the position of the row that placed each hold
 	wallets   map[shard.Account]*walletFacts
-	numbers   []shard.Account // of the wallets, oldest first
+	numbers   []shard.Account // the wallets' account numbers, oldest first
 }
 
-// walletFacts is what the checker knows of a wallet, on whichever shard it is.
+// walletFacts is the checker's record of a wallet. It stays valid when a split moves the wallet.
 type walletFacts struct {
-	// limit and highest come from the rows alone. highest is the balance with the prepared credits.
+	// limit is the cap, and highest is the balance plus the prepared credits. Both are computed
+	// from the history rows, independently of the reference model.
 	limit   ledger.Cap
 	highest big.Int
 	// points has the reference model's wallet after each entry that changed it.
@@ -39,7 +41,7 @@ type walletState struct {
 	sums     ledger.Sums
 	limit    ledger.Cap
 	prepared int
-	frees    ledger.Amount // of a hold, if the only prepared operation is a clearing
+	frees    ledger.Amount // how much of a hold the only prepared operation frees, if it is a clearing
 }
 
 func newCardChecker(w *world) *cardChecker {
@@ -49,7 +51,7 @@ func newCardChecker(w *world) *cardChecker {
 	}
 }
 
-// at returns the wallet after the entry with an index.
+// at returns the wallet's state after the log entry at index.
 func (f *walletFacts) at(index uint64) walletState {
 	i := sort.Search(len(f.points), func(i int) bool { return f.points[i].index > index })
 	if i == 0 {
@@ -58,7 +60,7 @@ func (f *walletFacts) at(index uint64) walletState {
 	return f.points[i-1].walletState
 }
 
-// follow takes the rows that an entry has added.
+// follow checks the rows that an entry has added, and records the new state of each changed wallet.
 func (k *cardChecker) follow(t *shardTruth, rows []ledger.Row) {
 	k.shortages.entryEnds(t)
 	if len(rows) == 0 {
@@ -81,6 +83,7 @@ func (k *cardChecker) follow(t *shardTruth, rows []ledger.Row) {
 	}
 }
 
+// wallet returns a snapshot of an account of the reference model.
 func (s *refShard) wallet(a *refAccount) walletState {
 	w := walletState{limit: a.limit, prepared: a.pending, sums: ledger.Sums{
 		CreditsPosted: amountOf(a.in), DebitsPosted: amountOf(a.out),
@@ -125,7 +128,9 @@ func (k *cardChecker) row(t *shardTruth, r *ledger.Row) {
 	}
 }
 
-// refused: nothing forced is refused for funds, a freeze or a cap, and no clearing for its hold.
+// refusalIsAllowed checks a refusal. A forced operation is never refused for a freeze or a cap, nor
+// for funds unless it is a sweep. A clearing is never refused because of its hold. A refusal for a
+// cap carries no amount, which would reveal the payee's balance.
 func (k *cardChecker) refused(r *ledger.Outcome, op ledger.Operation) {
 	k.shortages.refused(r, op)
 	skipped := []ledger.Reason{ledger.ReasonNoDebits, ledger.ReasonNoCredits, ledger.ReasonMaxBalance}
@@ -149,7 +154,8 @@ func (k *cardChecker) refused(r *ledger.Outcome, op ledger.Operation) {
 	}
 }
 
-// sparesForced: no timer of an honest client poisons a forced request that one shard has yet to decide.
+// forcedIsNotPoisoned checks that a timeout does not abort a forced single-shard request: an honest
+// client must not poison it while it is undecided.
 func (k *cardChecker) sparesForced(by string, m *wire.InquireRequest) {
 	for _, item := range m.Items {
 		c := k.w.load.contents[item.Digest]
@@ -162,8 +168,8 @@ func (k *cardChecker) sparesForced(by string, m *wire.InquireRequest) {
 	}
 }
 
-// staysUnderCaps: a credit is accepted only if the balance stays within the cap, however the
-// prepared operations end.
+// staysUnderCaps checks that a credit is accepted only if the balance stays within the cap,
+// whichever prepared operations commit. Refunds and forced operations are exempt.
 func (k *cardChecker) staysUnderCaps(t *shardTruth, r *ledger.Row, op ledger.Operation) {
 	for _, n := range netsOf(op) {
 		f := k.wallets[n.account]
@@ -180,8 +186,8 @@ func (k *cardChecker) staysUnderCaps(t *shardTruth, r *ledger.Row, op ledger.Ope
 	}
 }
 
-// sameWallets: a state at the end of its shard's log has the model's wallets, caps and holds, also
-// if it came from a checkpoint or a backup.
+// sameWallets checks that state has the reference model's wallets, caps and holds. state must be at
+// the end of the shard's log, and may come from a checkpoint or a backup.
 func (k *cardChecker) sameWallets(t *shardTruth, state *ledger.State, whose string) {
 	if !k.w.o.Cards {
 		return
@@ -198,7 +204,7 @@ func (k *cardChecker) sameWallets(t *shardTruth, state *ledger.State, whose stri
 			k.w.fail(CheckCaps, "%s has the cap %q for account %d, the model says %q", whose, got, number, a.limit)
 		}
 	}
-	for id, want := range t.ref.holds { // order does not matter, but in the text of a failure
+	for id, want := range t.ref.holds { // order does not matter, except for which failure is reported
 		got, _ := state.Hold(id)
 		if got.Amount != amountOf(want.amount) || got.Rest != amountOf(want.rest) || got.Reserved != amountOf(want.reserved) || got.End != want.end {
 			k.w.fail(CheckHolds, "%s has hold %s as %+v, the model says %s of %s, %s reserved, until %d", whose, id, got, want.rest, want.amount, want.reserved, want.end)
@@ -206,11 +212,11 @@ func (k *cardChecker) sameWallets(t *shardTruth, state *ledger.State, whose stri
 	}
 }
 
-// toldAmount: every copy of an adjustment or of a hold of up to an amount gets the first one's
-// outcome, with the amount that was applied.
+// reportedAmountIsRight checks that adjustments and partial approvals are idempotent: every retry
+// gets the original outcome, with the amount that was actually applied.
 func (k *cardChecker) toldAmount(request ledger.Operation, r *session.Result) {
 	var o *refOutcome
-	if t := k.w.check.truth(k.w.home(request[0].Debit())); t != nil { // garbage may name any account
+	if t := k.w.check.truth(k.w.home(request[0].Debit())); t != nil { // a malformed request may name any account
 		o = t.ref.ids[request.ID()]
 	}
 	accepted := o != nil && o.state == ledger.Committed && o.op.Same(request)
@@ -219,8 +225,9 @@ func (k *cardChecker) toldAmount(request ledger.Operation, r *session.Result) {
 	}
 }
 
-// readIsRight checks a strong read of a wallet. It may count in what was prepared at its read index,
-// which never raises the held amount. If it shows a clearing as paid, it shows the hold as lowered.
+// readIsRight checks a strong read of a wallet against the model at its read index. The read may
+// also include operations that were prepared at that index, but they never raise the held amount.
+// If it shows a clearing as paid, it must show the hold as lowered.
 func (k *cardChecker) readIsRight(reply *wire.Reply) {
 	got := &reply.Balances[0]
 	if k.w.loss.struck {
@@ -235,7 +242,8 @@ func (k *cardChecker) readIsRight(reply *wire.Reply) {
 	}
 }
 
-// statementsAreRight checks the statements of a server that is at the end of its shard's log.
+// statementsAreRight checks that the wallets' statements show the model's sums after every entry. s
+// must have applied the whole log.
 func (k *cardChecker) statementsAreRight(t *shardTruth, s *server) {
 	for _, number := range k.numbers {
 		if k.w.home(number) != t.id {
@@ -257,8 +265,9 @@ func (k *cardChecker) statementsAreRight(t *shardTruth, s *server) {
 	}
 }
 
-// bookedOnce compares a wallet's statement with the requests alone: each payment for which all
-// shards have voted is booked once and in full, whatever became of its hold, and nothing else is.
+// bookedOnce checks a wallet's statement against the submitted requests. Each payment on which all
+// participants voted yes must appear once and in full, whatever happened to its hold. No other
+// payment may appear.
 func (k *cardChecker) bookedOnce(t *shardTruth, wallet shard.Account, lines []ledger.StatementLine) {
 	booked := map[ledger.TransferID][]net{}
 	for i := range lines {
@@ -296,7 +305,7 @@ func (k *cardChecker) watchRestore(p *ledger.Replay, endings []ledger.Ending) fu
 		}
 	}
 	return func() {
-		for id, rest := range most { // order does not matter, but in the text of a failure
+		for id, rest := range most { // order does not matter, except for which failure is reported
 			if h, _ := p.State().Hold(id); h.Rest.Big().Cmp(rest) > 0 {
 				k.w.fail(CheckBackup, "a restore books a clearing, but leaves %s of its hold %s instead of at most %s", h.Rest, id, rest)
 			}

@@ -8,15 +8,18 @@ import (
 	"raftbank/internal/core/txn"
 )
 
-// settled reports whether the healed bank has come to rest.
+// settled reports whether the bank has recovered from the faults and has no work left.
 func (k *checker) settled() bool { return k.unsettled() == "" }
 
-// unsettled says what still moves, or is down.
+// unsettled describes what keeps the bank from being healthy and idle, or returns "" if nothing
+// does.
 func (k *checker) unsettled() string {
 	out := k.unfinishedGrowth()
 	say := func(format string, args ...any) { out = append(out, fmt.Sprintf(format, args...)) }
 	for _, t := range k.shards {
-		leaders, led := 0, false // by a healthy server, by one in trouble that is heard now and then
+		// leaders counts the healthy leaders. led is set if a slow or flapping server leads, which
+		// is acceptable when there is no healthy leader.
+		leaders, led := 0, false
 		for _, s := range k.w.of(t.id) {
 			switch {
 			case s.lost:
@@ -55,7 +58,7 @@ func (k *checker) unsettled() string {
 	return strings.Join(out, "; ")
 }
 
-// atEnd checks what holds when everything has settled.
+// atEnd runs the checks that need an idle bank or the record of the whole run.
 func (k *checker) atEnd() {
 	k.conservation()
 	k.removedStayOut()
@@ -75,6 +78,7 @@ func (k *checker) atEnd() {
 	k.readsAreRight(known, CheckReads)
 	k.readsHaveAnOrder()
 	k.auditsAreRight(known)
+	// Audits reveal commits too, and later reads must show those.
 	if len(k.audits) > 0 && k.orderAudits(known) {
 		k.readsAreRight(known, CheckSnapshot)
 	}
@@ -82,7 +86,8 @@ func (k *checker) atEnd() {
 	k.accountsAreLinear()
 }
 
-// modelAgrees: the ledger's accounts are what the naive model says, and nothing is reserved.
+// modelAgrees checks that the founding accounts match the reference model, and that no money stays
+// reserved in an idle bank.
 func (k *checker) modelAgrees() {
 	for _, t := range k.shards {
 		for _, a := range k.w.load.accounts {
@@ -102,13 +107,14 @@ func (k *checker) modelAgrees() {
 	}
 }
 
-// outcomeStands: what was acknowledged is committed everywhere, what was reported as failed nowhere, and a
-// transfer is whole.
+// outcomeIsAsReported checks atomicity and durability: a transfer is committed on all participants
+// or on none. If it was acknowledged it must be committed, and if it was reported as failed it must
+// not be.
 func (k *checker) outcomeStands(c *content) {
 	committed, prepared := 0, 0
 	for _, p := range c.parts {
 		if k.truth(p).stateOf(c) == ledger.Prepared {
-			prepared++ // beyond what is promised, a shard may stay unable to finish
+			prepared++ // after more damage than the bank tolerates, a shard may never finish
 		}
 		if o, ok := k.truth(p).state.Lookup(c.ID); ok && o.State == ledger.Committed && o.HasRecord && o.Operation().Same(c.op) {
 			committed++
@@ -129,9 +135,10 @@ func (k *checker) outcomeStands(c *content) {
 	}
 }
 
-// accountsAreModelled: all accounts of a shard are what the reference says. A violation is that of check.
+// accountsAreModelled reports whether all accounts of a shard match the reference model. A
+// difference is reported as a violation of check.
 func (k *checker) accountsAreModelled(t *shardTruth, check Check) bool {
-	for key, want := range t.ref.accounts { // order does not matter, but in the text of a failure
+	for key, want := range t.ref.accounts { // order does not matter, except for which failure is reported
 		got, _ := t.state.Share(key.account, want.currency)
 		if got.CreditsPosted != amountOf(want.in) || got.DebitsPosted != amountOf(want.out) || got.Held != amountOf(want.held) ||
 			got.CreditsPending != amountOf(want.incoming) || got.DebitsPending != amountOf(want.reserved) ||

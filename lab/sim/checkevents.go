@@ -11,13 +11,14 @@ import (
 	"raftbank/internal/serverapi/query"
 )
 
-// eventsComeOnce: the event streams of all shards together report every committed transfer, every
-// hold with its adjustments and its end, and every opened account exactly once. A transfer
-// that some shard has still prepared may be missing.
+// eventsComeOnce checks that the event streams of all shards together report each of these exactly
+// once: a committed transfer, a hold, an adjustment, the end of a hold, and an opened account. A
+// transfer that is still prepared on some shard may be missing.
 func (k *checker) eventsComeOnce() {
 	if !k.w.o.looks(CheckEvents) {
 		return
 	}
+	// Count the expected events from the reference model, then subtract those in the streams.
 	want, open := map[string]int{}, map[string]bool{}
 	counted := map[ledger.Digest]bool{} // an id may have been used for several contents
 	for _, t := range k.shards {
@@ -57,7 +58,8 @@ func (k *checker) eventsComeOnce() {
 	}
 }
 
-// eventsOf reads a shard's events from the beginning, and returns the type and the subject of each.
+// eventsOf reads all events of a shard. It returns each as "TYPE ID", or as "TYPE NAME" for an
+// account.
 func (k *checker) eventsOf(t *shardTruth) (keys []string) {
 	q := query.EventsArgs{Cursor: "0", Types: []string{serverapi.EventCommitted, serverapi.EventHoldPlaced, serverapi.EventHoldAdjusted, serverapi.EventHoldEnded, serverapi.EventAccountOpened}}
 	for more := t.ref.opened; more; {

@@ -2,8 +2,8 @@ package sim
 
 import "raftbank/internal/core/ledger"
 
-// finalRefusals checks that no request commits after a client was told that it is refused. Its caller
-// may have paid under another id by then.
+// finalRefusals checks that a refusal is final: no request commits after a client has reported it
+// as refused. The caller may have paid under another id by then, and would pay twice.
 type finalRefusals struct {
 	w    *world
 	rng  random
@@ -19,12 +19,13 @@ func newFinalRefusals(w *world) *finalRefusals {
 	return &finalRefusals{w: w, rng: newRandom(w.o.Seed, "refusals"), byID: map[ledger.TransferID][]finalRefusal{}}
 }
 
-// told takes a refusal that a client has reported.
+// noteRefusal records a refusal that a client has reported.
 func (f *finalRefusals) told(request ledger.Operation, by string) {
 	f.byID[request.ID()] = append(f.byID[request.ID()], finalRefusal{request, by})
 }
 
-// follow takes a new row. The ledger may have fixed its amount, so it need not equal its request.
+// follow checks that a new row does not commit a refused request. It compares with Matches, because
+// the ledger may have filled in the amount, so that the row differs from the request.
 func (f *finalRefusals) follow(t *shardTruth, r *ledger.Row) {
 	if r.State != ledger.Committed || r.Kind == ledger.RowHoldEnd {
 		return
@@ -36,7 +37,8 @@ func (f *finalRefusals) follow(t *shardTruth, r *ledger.Row) {
 	}
 }
 
-// sendAgain may let any client repeat a refused request seconds later, when the cause may be gone.
+// sendAgain, with the given probability, has a random client retry a refused request 1 to 8 s
+// later, when the cause of the refusal may be gone.
 func (f *finalRefusals) sendAgain(k *content, chance float64) {
 	if !f.rng.chance(chance) {
 		return

@@ -10,10 +10,11 @@ import (
 	"raftbank/internal/storage/store"
 )
 
-// repairUs is how long the scrub and the repairs may take in a bank at rest.
+// repairUs is how long an idle bank may take to find and repair all damage to its history.
 const repairUs = 30 * second
 
-// erasures returns, for each row whose text was erased, the position of the first row that says so.
+// erasures maps the position of each erased text row to the position of the first row that erased
+// it.
 func (t *shardTruth) erasures() map[uint64]uint64 {
 	by := map[uint64]uint64{}
 	raw := t.state.RawRows(0, int(t.state.RowCount()))
@@ -25,8 +26,9 @@ func (t *shardTruth) erasures() map[uint64]uint64 {
 	return by
 }
 
-// storedRowsAreRight: the intact blocks on a server's disk have the rows of its shard, without any
-// text that was erased before its checkpoint.
+// storedRowsAreRight checks that repairs neither corrupt the history nor undo an erasure. Every
+// intact block on the server's disk must contain its shard's rows, without any text that was erased
+// before the server's checkpoint.
 func (k *checker) storedRowsAreRight(s *server) {
 	t := k.followed(s)
 	for _, b := range s.storedBlocks() {
@@ -38,6 +40,7 @@ func (k *checker) storedRowsAreRight(s *server) {
 				continue
 			}
 			position := first + uint64(at/ledger.RowSize)
+			// The only allowed difference is that one copy has its text and the other is erased.
 			erasable := ledger.Erasable(want[:])
 			hasText, hadText := ledger.EraseRow(got[:]), ledger.EraseRow(want[:])
 			if !erasable || got != want || hasText == hadText {
@@ -49,7 +52,7 @@ func (k *checker) storedRowsAreRight(s *server) {
 	}
 }
 
-// unrepaired says what is damaged in a server's history; "": nothing.
+// unrepaired describes the first damage in a server's history, or returns "" if there is none.
 func (s *server) unrepaired() string {
 	if s.lost || s.retired || !s.mayHaveRot() {
 		return ""
@@ -71,8 +74,9 @@ func (s *server) unrepaired() string {
 // mayHaveRot reports whether a fault may have damaged the server's history.
 func (s *server) mayHaveRot() bool { return s.w.o.Rot || s.disk.historyHit }
 
-// awaitRepairs lets a bank at rest repair its history, and checks the disks. Beyond what is promised,
-// servers that stay damaged are switched off, because the last checkers read all rows.
+// awaitRepairs checks that an idle bank repairs its history within repairUs. In a run with more
+// damage than the bank tolerates, a repair may be impossible. Servers that stay damaged are
+// switched off, because the final checks read all rows.
 func (w *world) awaitRepairs() {
 	unrepaired := func() string {
 		var all strings.Builder
@@ -99,7 +103,8 @@ func (w *world) awaitRepairs() {
 	}
 }
 
-// keepsNoOldBlocks: a packed file has no second form of a block, whose text an erasure would miss.
+// keepsNoOldBlocks checks that a packed history file has only zeros between and after its blocks.
+// An erasure would miss the text in a leftover copy of a block.
 func (k *checker) keepsNoOldBlocks(s *server) {
 	for file := range slices.Chunk(s.storedBlocks(), int(k.w.plan.historyBytes/plainBlockBytes)) {
 		last := file[len(file)-1]
@@ -116,8 +121,8 @@ func (k *checker) keepsNoOldBlocks(s *server) {
 	}
 }
 
-// needsBackup reports whether a server without peers has stalled on a damaged block. No backup is
-// simulated, so it is switched off.
+// needsBackup reports whether a server without peers has stalled on a damaged block. Only a backup
+// could repair it, and the simulated servers have none.
 func (s *server) needsBackup() bool {
 	return s.mayHaveRot() && len(s.w.of(s.shard)) == 1 && s.life.Repairs().Stalled && s.hasDamagedBlock()
 }

@@ -10,9 +10,10 @@ import (
 	"raftbank/internal/core/wire"
 )
 
-// An id pays once (docs/internals/protocol/ids.md, "The id check"). A second payment can commit only if a client
-// sends it, so the checker fails as soon as one is sent outside the two exceptions. It judges from
-// the client's messages and the shards' logs, and asks the engine nothing.
+// These checks guard the promise that an id pays at most once (docs/internals/protocol/ids.md, "The
+// id check"). A second payment can commit only if a client sends it, so sending one is already a
+// violation, outside the two exceptions on that page. The checks use only the client's messages and
+// the shards' logs, never the client's internal state.
 
 // promptUs is just below the time after which a client may stop waiting for a cluster.
 const promptUs = 490 * millisecond
@@ -20,13 +21,14 @@ const promptUs = 490 * millisecond
 // payments has, by id, the payments that some shard has accepted.
 type payments map[ledger.TransferID][]*payment
 
-// payment is one of them.
+// payment is an operation that at least one shard has prepared or committed.
 type payment struct {
 	op          ledger.Operation
-	committedAt int64 // on the first shard; 0: not yet
+	committedAt int64 // when any shard first committed it, or 0
 }
 
-// notePayment takes a new row of history. An adjustment of a hold uses up its id as a payment does.
+// notePayment records the payment that a new row prepares or commits. An adjustment of a hold
+// counts too, because it uses up its id in the same way.
 func (k *checker) notePayment(t *shardTruth, r *ledger.Row) {
 	kinds := []ledger.RowKind{ledger.RowIntra, ledger.RowPrepare, ledger.RowCommit, ledger.RowAdjust}
 	if !k.w.o.IDCheck || r.State == ledger.Aborted || !slices.Contains(kinds, r.Kind) {
@@ -45,28 +47,28 @@ func (k *checker) notePayment(t *shardTruth, r *ledger.Row) {
 	}
 }
 
-// others returns the accepted payments under the id of a request, apart from its own.
+// others returns the accepted payments that have the id of request but different content.
 func (ps payments) others(request ledger.Operation) []*payment {
 	return slices.DeleteFunc(slices.Clone(ps[request.ID()]), func(p *payment) bool { return p.op.Request().Same(request) })
 }
 
-// idWatch follows one incarnation of a client.
+// idWatch observes the messages of one client process, from its start until it crashes.
 type idWatch struct {
 	c        *clientProc
-	open     map[ledger.TransferID][]*submission // those whose id is checked, oldest first
-	running  map[ledger.TransferID]sending       // the last one that was sent, until a submission of it ends
-	sending  []sending                           // in this flush
+	open     map[ledger.TransferID][]*submission // unfinished submissions that need the id check, oldest first
+	running  map[ledger.TransferID]sending       // the operation sent last, until a submission of it ends
+	sending  []sending                           // the operations sent in the current flush
 	statuses map[uint64]int64                    // when each STATUS request without a reply was sent
-	steady   map[shard.ID]span                   // when each cluster has last answered them without a break
+	steady   map[shard.ID]span                   // each cluster's latest unbroken run of prompt STATUS replies
 }
 
-// sending is a TRANSFER or PREPARE of one operation.
+// sentOperation is one operation in a TRANSFER or PREPARE request.
 type sending struct {
 	op      ledger.Operation
 	version shard.Version
 }
 
-// span is a time from one reply to another.
+// span has the arrival times of the first and the last of a run of replies.
 type span struct{ first, last int64 }
 
 func newIDWatch(c *clientProc) *idWatch {
@@ -76,7 +78,7 @@ func newIDWatch(c *clientProc) *idWatch {
 	}
 }
 
-// request returns the operation that a submission sends, or nil if it is no transfer.
+// request returns the operation that a submission sends, or nil if it is not a transfer or a sweep.
 func (s *submission) request() ledger.Operation {
 	switch s.kind {
 	case askTransfer:
@@ -88,6 +90,7 @@ func (s *submission) request() ledger.Operation {
 	}
 }
 
+// begun records the new submissions whose id the caller chose. Only those need the id check.
 func (w *idWatch) begun(subs []*submission) {
 	for _, s := range subs {
 		if op := s.request(); op != nil && w.c.w.load.originOf(op) == session.Chosen {
@@ -96,7 +99,8 @@ func (w *idWatch) begun(subs []*submission) {
 	}
 }
 
-// ended checks that an id is refused as reused only if another payment has had it.
+// ended removes a finished submission. It checks that an id is refused as reused only if a shard
+// has accepted another payment under it.
 func (w *idWatch) ended(s *submission, r *session.Result) {
 	i := slices.Index(w.open[s.id], s)
 	if i < 0 {
@@ -115,6 +119,7 @@ func (w *idWatch) ended(s *submission, r *session.Result) {
 	}
 }
 
+// sent records an outgoing request. flushed checks its operations later.
 func (w *idWatch) sent(m wire.Message) {
 	if !w.c.w.o.IDCheck {
 		return
@@ -135,6 +140,7 @@ func (w *idWatch) sent(m wire.Message) {
 	}
 }
 
+// received tracks how promptly a cluster answers STATUS requests.
 func (w *idWatch) received(from shard.ID, m wire.Message) {
 	reply, ok := m.(*wire.Reply)
 	if !ok {
@@ -142,7 +148,7 @@ func (w *idWatch) received(from shard.ID, m wire.Message) {
 	}
 	now := w.c.w.now
 	sentAt, asked := w.statuses[reply.Request]
-	prompt := asked && now-sentAt < promptUs // the client ignores a reply that it has given up
+	prompt := asked && now-sentAt < promptUs // the client ignores a reply after its timeout
 	if reply.Status != wire.StatusOK {
 		w.interrupted(from)
 	} else if prompt {
@@ -155,17 +161,19 @@ func (w *idWatch) received(from shard.ID, m wire.Message) {
 	delete(w.statuses, reply.Request)
 }
 
-// interrupted takes a refusal or a failed connection, after which the client may skip the cluster.
+// interrupted records an error reply or a failed connection, after which the client may skip the
+// cluster in its id check.
 func (w *idWatch) interrupted(id shard.ID) { delete(w.steady, id) }
 
-// answers reports whether a cluster has answered so well since a time that the client cannot have
-// skipped it, or given up waiting for it.
+// isResponsive reports whether a cluster has answered so promptly around the given time that the
+// client can neither have skipped it nor have timed out on it.
 func (w *idWatch) answers(id shard.ID, since int64) bool {
 	s, known := w.steady[id]
 	return known && s.first < since && w.c.w.now-min(since, s.last) < promptUs
 }
 
-// flushed judges what a flush has sent. It runs after the flush has reported its outcomes.
+// flushed checks the operations that a flush has sent: no other payment under the same id may be
+// committed, or be in flight from this client. It runs after the flush has reported its outcomes.
 func (w *idWatch) flushed() {
 	for _, s := range w.sending {
 		id := s.op.ID()
@@ -183,15 +191,17 @@ func (w *idWatch) flushed() {
 	w.sending = nil
 }
 
-// noPaymentBefore checks that a client sends no payment if another had committed under its id before
-// the request began, on a cluster that takes no part and that answers the client.
+// noPaymentBefore checks that a client does not send a payment if another had committed under the
+// same id before the request began. The client can know this only if that payment is on a
+// responsive cluster. Participants of the new payment are left out, because they detect the
+// conflict themselves.
 func (w *idWatch) noPaymentBefore(s *submission, version shard.Version) {
 	world := w.c.w
 	table := world.table.At(version)
 	own, _ := ledger.Route(table, s.request())
 	for _, p := range world.check.payments.others(s.request()) {
 		c := world.load.contents[p.op.Digest()]
-		told := c != nil && c.told == txn.DecidedCommitted && c.toldAt < s.start // it may be only prepared
+		told := c != nil && c.told == txn.DecidedCommitted && c.toldAt < s.start // acknowledged, but perhaps not finished yet
 		if !told && (p.committedAt == 0 || p.committedAt >= s.start) {
 			continue
 		}

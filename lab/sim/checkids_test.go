@@ -7,6 +7,7 @@ import (
 )
 
 func TestOnlyAPromptReplyEndsTheSkippingOfACluster(t *testing.T) {
+	// The two delays are on either side of promptUs.
 	for delayUs, want := range map[int64]bool{millisecond: true, 600 * millisecond: false} {
 		w := &world{o: Options{IDCheck: true}}
 		watch := newIDWatch(&clientProc{w: w})

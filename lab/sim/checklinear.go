@@ -6,8 +6,9 @@ import (
 	"raftbank/lab/linear"
 )
 
-// accountsAreLinear looks for an order of every account's history. A committed transfer takes effect between its submission and
-// the first answer that tells of it; if nobody was told, any time later.
+// accountsAreLinearizable checks with Porcupine that the reads and transfers of each founding
+// account are linearizable. A committed transfer takes effect between its first submission and its
+// first acknowledgement. If it was never acknowledged, it may take effect at any later time.
 func (k *checker) accountsAreLinear() {
 	if !k.w.o.looks(CheckLinear) {
 		return

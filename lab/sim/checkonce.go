@@ -8,9 +8,9 @@ import (
 	"raftbank/internal/core/shard"
 )
 
-// postedOnce: an id is posted at most once at a shard, and what it ended as stays.
+// postedOnce checks that a shard posts an id at most once, and never changes its outcome.
 func (k *checker) postedOnce(t *shardTruth, r *ledger.Row) {
-	if r.Kind == ledger.RowGenesis || r.Kind == ledger.RowHold { // its end is the last word
+	if r.Kind == ledger.RowGenesis || r.Kind == ledger.RowHold { // a hold is counted at the row that ends it
 		return
 	}
 	before, known := t.ended[r.Record.ID()]
@@ -23,9 +23,10 @@ func (k *checker) postedOnce(t *shardTruth, r *ledger.Row) {
 	t.ended[r.Record.ID()] = r.State
 }
 
-// answersAsModelled: each item answers what the naive model of the table says.
+// resultsMatchModel applies an entry to the reference model, and checks that the ledger gave the
+// same result for every item.
 func (k *checker) answersAsModelled(t *shardTruth, index uint64, entry *ledger.Entry, results []ledger.Result) {
-	t.ref.timeNs = max(t.ref.timeNs, entry.TimeNs) // also if the entry is empty
+	t.ref.timeNs = max(t.ref.timeNs, entry.TimeNs) // even if the entry has no commands
 	if got := t.state.TimeNs(); got != t.ref.timeNs {
 		k.w.fail(CheckTime, "holds of %s expire by the time %d, but its own entries have only reached %d", t.id, got, t.ref.timeNs)
 	}
@@ -46,8 +47,9 @@ func (k *checker) answersAsModelled(t *shardTruth, index uint64, entry *ledger.E
 	}
 }
 
-// conservation: the bank holds what it was opened with. What is committed at one shard and still prepared at
-// another counts as posted there.
+// conservation checks that money is neither created nor destroyed: the founding accounts always add
+// up to their opening total. A transfer that one shard has committed counts as posted on all
+// shards.
 func (k *checker) conservation() {
 	sum := new(big.Int)
 	for _, t := range k.shards {
@@ -64,7 +66,8 @@ func (k *checker) conservation() {
 	}
 }
 
-// addHalf counts a leg that is prepared at t as posted, if the transfer is committed elsewhere.
+// addIfCommittedElsewhere adds t's net amounts of a prepared transfer to sum, if another
+// participant has already committed the transfer.
 func (k *checker) addHalf(sum *big.Int, t *shardTruth, id ledger.TransferID) {
 	o, _ := t.state.Lookup(id)
 	c := k.w.load.contents[o.Operation().Digest()]

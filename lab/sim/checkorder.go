@@ -4,15 +4,17 @@ import (
 	"raftbank/internal/core/shard"
 )
 
-// A strong read of one or several accounts shows the shard as it is at one instant. So of two reads of a shard the later
-// one shows everything that the earlier one shows, on the accounts that both show. Porcupine searches for such an order
-// account by account, in histories that it can bear; this checker compares all reads of a shard, two at a time, by what
-// they must have shown for their sums to come about.
+// A strong read of one or several accounts promises the shard's state at a single instant. Of any
+// two reads of a shard, one must therefore include every transfer that the other includes, on the
+// accounts that they share. Porcupine (checklinear.go) sees only one account at a time. This file
+// compares all pairs of reads across accounts, and infers from their sums which transfers they
+// include.
 
-// readAnswer is the facts of one request: one point and one span of time.
+// readAnswer groups the accounts that one request has read. They share a read index.
 type readAnswer struct {
 	facts []*readFact
-	// early are the transfers that it shows though they were pending at its point.
+	// early lists the transfers that the reply includes although they were only prepared at its
+	// read index.
 	early []shownLeg
 }
 
@@ -22,16 +24,16 @@ type shownLeg struct {
 	leg     *postedLeg
 }
 
-// shows is what a read's sums say of a transfer.
+// visibility is what a read's sums reveal about whether the read includes a transfer.
 type shows uint8
 
 const (
-	showsEither shows = iota // the sums can come about with it and without it
+	showsEither shows = iota // the sums are possible both with and without the transfer
 	showsIt
 	showsNot
 )
 
-// showsLeg says whether a read shows a transfer on its account.
+// visibilityOf infers whether r includes l. legs lists all committed transfers of r's account.
 func (k *checker) showsLeg(r *readFact, legs []postedLeg, l *postedLeg) shows {
 	switch {
 	case l.index <= r.point:
@@ -46,7 +48,7 @@ func (k *checker) showsLeg(r *readFact, legs []postedLeg, l *postedLeg) shows {
 	return showsEither
 }
 
-// of returns the answer's fact of an account; nil: it does not show it.
+// of returns what the request read for an account, or nil if it did not read that account.
 func (g *readAnswer) of(a shard.Account) *readFact {
 	for _, r := range g.facts {
 		if r.account == a {
@@ -56,9 +58,11 @@ func (g *readAnswer) of(a shard.Account) *readFact {
 	return nil
 }
 
-// readsHaveAnOrder: no two reads of a shard each show a transfer that the other one does not.
+// readsHaveAnOrder checks that all reads of a shard agree on the order of transfers: no two reads
+// each include a transfer that the other omits.
 func (k *checker) readsHaveAnOrder() {
 	legs := k.postedLegs()
+	// Group the reads by founding shard and by request.
 	answers := make([][]*readAnswer, len(k.shards))
 	for i, r := range k.reads {
 		id, _ := k.w.founding.ShardOf(r.account) // a child continues its parent's indexes
@@ -74,6 +78,8 @@ func (k *checker) readsHaveAnOrder() {
 			}
 		}
 	}
+	// A read can be ahead of one with the same or a later read index only through its early
+	// transfers.
 	for _, of := range answers {
 		for _, g := range of {
 			for _, h := range of {
@@ -85,7 +91,8 @@ func (k *checker) readsHaveAnOrder() {
 	}
 }
 
-// ordered compares a read with one that has the same or a later read index.
+// readPairIsOrdered reports a violation and returns false if g and h each include a transfer that
+// the other omits. h's read index must not be below g's.
 func (k *checker) ordered(g, h *readAnswer, legs map[shard.Account][]postedLeg) bool {
 	for _, e := range g.early {
 		r := h.of(e.account)

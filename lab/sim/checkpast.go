@@ -17,8 +17,9 @@ import (
 	"raftbank/internal/support/invariant"
 )
 
-// pastIsRight compares what clients were told about past times with the model of the whole history.
-// The model does not depend on when a client asked, so equal queries must have had equal results.
+// pastIsRight checks that the audits, balances and statements of past moments are correct and do
+// not change once final. The model is built from the whole history and does not depend on when a
+// client asked, so equal queries must have had equal results.
 func (k *checker) pastIsRight() {
 	h := &k.w.load.historians
 	if h.share == 0 {
@@ -40,7 +41,8 @@ func (k *checker) pastIsRight() {
 	for _, t := range k.shards {
 		states[t.id] = t.state
 	}
-	if !slices.ContainsFunc(k.shards, func(t *shardTruth) bool { return t.version() != k.w.table.Version() }) { // or it is beyond the promise
+	// A shard's table can still be out of date only after more damage than the bank tolerates.
+	if !slices.ContainsFunc(k.shards, func(t *shardTruth) bool { return t.version() != k.w.table.Version() }) {
 		k.auditsRepeat(books, states, finalBefore(states), "at the end")
 	}
 }
@@ -54,11 +56,12 @@ func finalBefore(states map[shard.ID]*ledger.State) int64 {
 	return before
 }
 
-// repeatedAudits is how many moments auditsRepeat audits.
+// repeatedAudits is how many of the clients' moments auditsRepeat audits again.
 const repeatedAudits = 6
 
-// auditsRepeat audits some of the moments that clients have asked for, directly on the states of all
-// shards: the bank's own, or those of a restore. Those before beforeNs must give the model's result.
+// auditsRepeat checks that audits of final moments, those before beforeNs, are repeatable. It
+// audits the last moments that clients chose and the latest final one, directly on states, which
+// are the bank's own or those of a restore.
 func (k *checker) auditsRepeat(books *refBooks, states map[shard.ID]*ledger.State, beforeNs int64, when string) {
 	moments := slices.DeleteFunc(slices.Clone(k.w.load.historians.moments), func(atNs int64) bool { return atNs >= beforeNs })
 	for _, atNs := range append(moments[max(0, len(moments)-repeatedAudits):], beforeNs-1) {
@@ -121,7 +124,7 @@ func queryState(state *ledger.State, q *wire.QueryRequest) ([]byte, error) {
 	return view.Encode(answer), nil
 }
 
-// auditText describes an audit as refBooks.auditAt does.
+// auditText formats an audit as sorted lines, so that two results can be compared as strings.
 func auditText(r pastaudit.Result) string {
 	var lines []string
 	for _, s := range r.Shards {
@@ -141,8 +144,9 @@ func auditText(r pastaudit.Result) string {
 	return strings.Join(lines, "\n")
 }
 
-// keeperOf returns the shard in whose books the model has an account that was read on a shard. A
-// customer's past moves with the account, and that of the bank's own accounts stays.
+// shardWithPastOf returns the shard under which refBooks keeps the past of an account that was read
+// on the shard readOn. A customer's past moves with the account in a split. A company account's
+// share stays on its shard.
 func (k *checker) keeperOf(a shard.Account, readOn shard.ID) shard.ID {
 	if a.OfBank() {
 		return readOn
@@ -150,6 +154,8 @@ func (k *checker) keeperOf(a shard.Account, readOn shard.ID) shard.ID {
 	return k.w.home(a)
 }
 
+// pastBalancesAreRight checks the final balances and settings that a client has read for a past
+// moment.
 func (k *checker) pastBalancesAreRight(books *refBooks, f *pastBalanceFact) {
 	var got, want []string
 	unknown := map[string]bool{} // accounts whose settings the server has not indexed yet
@@ -157,6 +163,7 @@ func (k *checker) pastBalancesAreRight(books *refBooks, f *pastBalanceFact) {
 		unknown[a.Account] = a.State == ""
 		got = append(got, fmt.Sprint(a.Account, " ", a.Currency, " ", a.Balance, " ", a.Held, " ", a.PendingIn, " ", a.PendingOut, " ", a.CreditLine, " ", a.State, a.MaxBalance))
 	}
+	// Later splits may have spread the accounts over the descendants of the shard that answered.
 	accounts := map[refKey]*refThen{}
 	for _, id := range books.shards {
 		if k.w.ancestor(id, f.version) != f.shard {

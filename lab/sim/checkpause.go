@@ -8,8 +8,8 @@ import (
 	"raftbank/internal/core/wire"
 )
 
-// These checks test the two premises of an audit's proof (docs/internals/protocol/audits.md). A violation
-// shows in an audit's totals only if certain transfers happen to run at that moment.
+// These checks test the two premises of an audit's proof (docs/internals/protocol/audits.md). A
+// violation shows in an audit's totals only if certain transfers happen to run at that moment.
 
 // pause is the time during which a shard withheld its replies for an audit.
 type pause struct {

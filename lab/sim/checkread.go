@@ -12,14 +12,14 @@ import (
 // readFact is a finished strong read of one account.
 type readFact struct {
 	account shard.Account
-	ask     *submission // reads of one request have it in common
+	ask     *submission // shared by all accounts of one request
 	by      string
 	end     int64
-	point   uint64 // the read index that the answer names
+	point   uint64 // as given in the reply
 	in, out ledger.Amount
 }
 
-// readEnds takes the answer of a strong read: one fact for each account.
+// readEnds records the reply to a strong read, with one readFact for each account.
 func (k *checker) readEnds(s *submission, by string, reply *wire.Reply) {
 	for i := range reply.Balances {
 		b := &reply.Balances[i]
@@ -32,7 +32,8 @@ func (k *checker) readEnds(s *submission, by string, reply *wire.Reply) {
 	}
 }
 
-// staleIsExact: what one replica shows is the account as it was at the index that it names.
+// staleIsExact checks that a stale read shows the account exactly as it was at the log index in the
+// reply.
 func (k *checker) staleIsExact(by string, reply *wire.Reply) {
 	b := &reply.Balances[0]
 	if !b.Exists {
@@ -45,23 +46,23 @@ func (k *checker) staleIsExact(by string, reply *wire.Reply) {
 	}
 }
 
-// postedLeg is a committed transfer as one of its accounts has it.
+// postedLeg is the effect of a committed transfer on one account.
 type postedLeg struct {
 	content  *content
 	credit   bool
 	amount   ledger.Amount // net
-	voted    uint64        // at which the account's shard voted yes; an intra transfer's is that of its posting
-	index    uint64        // at which the account's shard entered C
+	voted    uint64        // log index of the shard's yes vote; equals index for a single-shard transfer
+	index    uint64        // log index at which the account's shard committed it
 	postedAt int64         // when that index was first applied anywhere
 }
 
-// openAt says whether a leg was pending at a read's point, and posted before its answer: the answer may show
-// it or not.
+// optionalFor reports whether the transfer was prepared at r's read index and posted before r
+// ended. The read index alone does not determine whether r includes such a transfer.
 func (l *postedLeg) openAt(r *readFact) bool {
 	return l.voted <= r.point && r.point < l.index && l.postedAt <= r.end
 }
 
-// knownCommits is when a transfer's commit was first known outside the servers, because somebody was told.
+// knownCommits returns, for each acknowledged transfer, when a client first learned of its commit.
 func (k *checker) knownCommits() map[*content]int64 {
 	known := map[*content]int64{}
 	for _, c := range k.w.load.order {
@@ -72,16 +73,20 @@ func (k *checker) knownCommits() map[*content]int64 {
 	return known
 }
 
-// readsAreRight: a strong read shows an account's sums at its read index, and some of the transfers that were pending
-// there and have been posted since; its read index is not before anything that was applied when it began; and it
-// shows every transfer that anybody was told to be committed, or that any finished read has shown on either of
-// its accounts, before it began, or before a transfer was asked for that it shows (docs/internals/protocol/reads.md).
+// readsAreRight checks the promises of a strong read (docs/internals/protocol/reads.md):
 //
-// known gets the transfers that reads make known; a violation is that of check.
+//   - Its read index is at least the highest index that was applied when it began.
+//   - It shows the account's sums at that index, plus some of the transfers that were prepared
+//     there and have been posted since.
+//   - It includes every commit that was known before the read began, or before any transfer that it
+//     includes was submitted.
+//
+// A commit is known once it is acknowledged, or a finished read has shown it on any account.
+// readsAreRight adds the latter to known. It reports violations under check.
 func (k *checker) readsAreRight(known map[*content]int64, check Check) {
 	legs := k.postedLegs()
 	latest := k.latestShown(legs)
-	for _, r := range k.reads { // by their ends: what a read learns of ended before it began
+	for _, r := range k.reads { // sorted by end time, so known already covers all earlier reads
 		if r.point < r.ask.floor {
 			k.w.fail(check, "%s read account %d at index %d, though index %d was applied before it began at %d ms",
 				r.by, r.account, r.point, r.ask.floor, r.ask.start/millisecond)
@@ -99,6 +104,7 @@ func (k *checker) readsAreRight(known map[*content]int64, check Check) {
 				r.by, r.in, r.out, r.account, r.point, before/millisecond)
 			return
 		}
+		// Every transfer that this read certainly includes is known from the read's end on.
 		for i := range legs[r.account] {
 			l := &legs[r.account][i]
 			if at, ok := known[l.content]; ok && at <= r.end {
@@ -111,7 +117,8 @@ func (k *checker) readsAreRight(known map[*content]int64, check Check) {
 	}
 }
 
-// latestShown is, for each request, when the newest transfer was asked for that its reads must have shown.
+// latestShown returns, for each read request, the latest submission time of the transfers that its
+// reply certainly includes.
 func (k *checker) latestShown(legs map[shard.Account][]postedLeg) map[*submission]int64 {
 	latest := map[*submission]int64{}
 	for _, r := range k.reads {
@@ -125,19 +132,25 @@ func (k *checker) latestShown(legs map[shard.Account][]postedLeg) map[*submissio
 	return latest
 }
 
-// explained reports whether a read's sums are those at its point plus some of the transfers that were pending
-// there, among them all that it must show; must nil: any.
+// sumsArePossible reports whether a read's sums equal the account's sums at the read index plus
+// some subset of the optional transfers (see optionalFor). The read has to include every transfer
+// that must selects. must may be nil.
+//
+// For example, with credits of 100 at the read index and optional credits of 5 and 7, a read may
+// show 100, 105, 107 or 112.
 func (k *checker) explained(r *readFact, legs []postedLeg, must func(*content) bool) bool {
 	return k.explainedWithout(r, legs, must, nil)
 }
 
-// explainedWithout is explained with one leg left out.
+// sumsArePossibleWithout is like sumsArePossible, but assumes that the read omits one transfer.
 func (k *checker) explainedWithout(r *readFact, legs []postedLeg, must func(*content) bool, without *postedLeg) bool {
 	at, ok := k.sumsAt(r.account, r.point)
 	in, out := at.in, at.out
 	if !ok || less(r.in, in) || less(r.out, out) || r.in.Hi != in.Hi || r.out.Hi != out.Hi {
 		return false
 	}
+	// left is what the read shows beyond the sums at its index. Subtract the required transfers,
+	// and try to make up the rest from the others, which free collects.
 	var left = [2]uint64{r.out.Lo - out.Lo, r.in.Lo - in.Lo} // debits, credits
 	var free [2][]uint64
 	for i := range legs {
@@ -147,7 +160,7 @@ func (k *checker) explainedWithout(r *readFact, legs []postedLeg, must func(*con
 			side = 1
 		}
 		if l.index <= r.point {
-			continue // in the sums at the point
+			continue // already in the sums at the read index
 		}
 		required := must != nil && must(l.content)
 		switch {
@@ -185,7 +198,7 @@ func subsetSum(amounts []uint64, sum uint64) bool {
 	return reached[sum]
 }
 
-// sumsAt returns an account's sums at an index.
+// sumsAt returns a founding account's sums at a log index, and false if that is before GENESIS.
 func (k *checker) sumsAt(a shard.Account, index uint64) (point, bool) {
 	id := k.w.home(a)
 	points := k.truth(id).model[a].points
@@ -196,7 +209,7 @@ func (k *checker) sumsAt(a shard.Account, index uint64) (point, bool) {
 	return points[i-1], true
 }
 
-// postedLegs lists the committed transfers of every account.
+// postedLegs lists the committed transfers of every founding account.
 func (k *checker) postedLegs() map[shard.Account][]postedLeg {
 	legs := map[shard.Account][]postedLeg{}
 	for _, c := range k.w.load.order {

@@ -14,9 +14,9 @@ import (
 
 // refundFacts is what the checker knows about refunds, across all shards.
 type refundFacts struct {
-	byPayment map[ledger.TransferID][]*content // every refund that was made, in that order
-	// acceptedAt is when an operation's last participant voted yes, abortedAt when its first one
-	// aborted it.
+	byPayment map[ledger.TransferID][]*content // all refunds that the workload created, oldest first
+	// acceptedAt is an operation's commit point: the time at which its last participant voted yes.
+	// abortedAt is the time at which a participant first aborted it.
 	acceptedAt, abortedAt map[*content]int64
 	votedYes              map[*content][]shard.ID
 }
@@ -28,7 +28,8 @@ func newRefundFacts() refundFacts {
 	}
 }
 
-// followRefunds takes the first row of a vote or an outcome, and checks it if it is a refund's.
+// followRefunds records the vote or abort in a new row, for any operation. It checks a refund when
+// a shard refuses it, or when it reaches its commit point.
 func (k *checker) followRefunds(t *shardTruth, r *ledger.Row) {
 	f := &k.refunds
 	for _, c := range k.w.load.byID[r.Record.ID()] {
@@ -70,7 +71,7 @@ func (k *checker) paymentOf(refund *content) *content {
 	return nil
 }
 
-// refunded adds up what some refunds of a payment return of one leg.
+// refunded returns how much of one leg of a payment is returned by the refunds that counts selects.
 func (k *checker) refunded(payment *content, leg int, counts func(*content) bool) *big.Int {
 	sum := new(big.Int)
 	for _, r := range k.refunds.byPayment[payment.ID] {
@@ -100,8 +101,9 @@ func (k *checker) refundFits(refund *content, id ledger.TransferID) {
 	}
 }
 
-// refundAnswersItsRequest checks a refund at its commit point if package refund has planned it. No
-// other copy of its request has committed or ended as refused, and it returns what was asked.
+// refundMatchesRequest checks that a refund request pays at most once, and pays the requested
+// amount. It runs at the commit point of a refund that package refund has planned. No other copy of
+// the request may have committed or been reported as refused.
 func (k *checker) refundAnswersItsRequest(c *content) {
 	q := k.w.load.refunder.requests[c.ID]
 	if q == nil || !slices.Contains(q.copies, c) {
@@ -115,7 +117,8 @@ func (k *checker) refundAnswersItsRequest(c *content) {
 	if q.refusedBy != "" {
 		k.w.fail(CheckRefunds, "%s is committed after %s was told that the request is refused", operationText(c.op), q.refusedBy)
 	}
-	// Simulated accounts have no owners, so the sources are the accounts that paid in net.
+	// Simulated accounts have no owners, so the sources are the accounts that paid more than they
+	// received. back is the net amount that the refund returns to them.
 	paid, back := map[shard.Account]*big.Int{}, new(big.Int)
 	for i := range q.payment.op.Parts() {
 		t := ledger.TransferOf(&q.payment.op[i])
@@ -139,7 +142,8 @@ func (k *checker) refundAnswersItsRequest(c *content) {
 	}
 }
 
-// refundIsRefused takes the refusal with which a copy of a request has ended.
+// noteRefundRefusal records that a client reported a refund request as refused, and checks that no
+// copy of the request has committed.
 func (k *checker) refundIsRefused(q *refundRequest, by string) {
 	q.refusedBy = by
 	if q.committed != nil {
@@ -147,8 +151,9 @@ func (k *checker) refundIsRefused(q *refundRequest, by string) {
 	}
 }
 
-// refundRefusalIsJustified checks that a keeper's reason could have been true after the refund was
-// first sent. Refunds that a shard had aborted before then do not count.
+// refundRefusalIsJustified checks that the reason for refusing a refund could have been true at
+// some time after the refund was first sent. Competing refunds that were aborted before then do not
+// count.
 func (k *checker) refundRefusalIsJustified(t *shardTruth, refund *content, reason ledger.Reason) {
 	f, payment := &k.refunds, k.paymentOf(refund)
 	switch {
@@ -168,7 +173,8 @@ func (k *checker) refundRefusalIsJustified(t *shardTruth, refund *content, reaso
 	}
 }
 
-// oneReversalWins checks that reversals which could each commit alone did not all refuse each other.
+// oneReversalWins checks that reversals which could each commit alone did not all refuse each
+// other.
 func (k *checker) oneReversalWins(rivals []*content) {
 	if len(rivals) < 2 {
 		return
@@ -179,8 +185,8 @@ func (k *checker) oneReversalWins(rivals []*content) {
 	}
 }
 
-// refundsAnswered checks that a strong query shows, as committed, the payment and the refunds that
-// were acknowledged before it began.
+// refundQueryIsFresh checks that a strong query shows a payment and its refunds as committed if
+// they were acknowledged before the query began.
 func (k *checker) refundsAnswered(s *submission, by string, body []byte) {
 	var answer serverapi.Refunds
 	if json.Unmarshal(body, &answer) != nil {
@@ -201,8 +207,9 @@ func (k *checker) refundsAnswered(s *submission, by string, body []byte) {
 	}
 }
 
-// refundIndexIsRight checks that a state at the end of its shard's log finds the refunds that the
-// reference model has.
+// refundIndexIsRight checks that state finds the same refunds of each payment as the reference
+// model. A missing one would allow a payment to be refunded twice. state must be at the end of the
+// shard's log.
 func (k *checker) refundIndexIsRight(t *shardTruth, state *ledger.State, name string) {
 	for _, c := range k.w.load.order {
 		payment, ok := c.op.RefundOf()

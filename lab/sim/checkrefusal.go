@@ -9,24 +9,27 @@ import (
 	"raftbank/internal/core/shard"
 )
 
-// spendable is what an account can truly spend from a time on: everything decided counts, whether its
-// FINISH has arrived or not, and so do the reservations of what is undecided.
+// spendable is the amount that an account can spend from a given time on, judged from the logs of
+// all shards. A decided transfer counts as finished even if its FINISH has not arrived. An
+// undecided transfer keeps its reservation.
 type spendable struct {
 	at    int64
 	units int64
 }
 
-// refusals holds every account's spendable sum over time.
+// refusals records each founding account's spendable amount over time, for refusalIsJustified.
 type refusals struct {
 	series map[shard.Account][]spendable
-	// effect is what a transfer does at present to the spendable sum of each account of its nets.
+	// effect is a transfer's current contribution to the spendable amounts, indexed like
+	// content.nets.
 	effect map[*content][]int64
 	// reserved lists the transfers that have ever lowered an account's spendable sum.
 	reserved map[shard.Account][]*content
 }
 
-// reconsider follows what a new row may have decided, for every content under its id. A vote
-// reserves until some shard aborts; a credit counts once every participant has voted yes.
+// updateSpendable updates the spendable amounts after a new row, for every content under the row's
+// id. A debit counts from the yes vote of its shard until any shard aborts. A credit counts once
+// every participant has voted yes.
 func (k *checker) reconsider(id ledger.TransferID) {
 	for _, c := range k.w.load.byID[id] {
 		if c.clerk {
@@ -75,14 +78,15 @@ func (k *checker) shift(a shard.Account, by int64) {
 	k.refusals.series[a] = append(s, spendable{at: k.w.now, units: last + by})
 }
 
-// refusalIsJustified: insufficient funds may be said only if the account was short at an instant since the refused
-// transfer was first asked for, with all that was decided counted in (docs/internals/protocol/refusals.md).
+// refusalIsJustified checks that a transfer is refused for insufficient funds only if the payer
+// really lacked them at some instant since the transfer was first submitted
+// (docs/internals/protocol/refusals.md).
 func (k *checker) refusalIsJustified(t *shardTruth, r *ledger.Row) {
 	c := k.contentOf(t, r)
 	if r.State != ledger.Aborted || r.Reason != ledger.ReasonInsufficientFunds || c == nil || c.clerk {
 		return
 	}
-	o, _ := t.state.Lookup(c.ID) // names the account if this shard refused, and none if another did
+	o, _ := t.state.Lookup(c.ID) // o.Account is the payer that lacked funds, unless another shard refused
 	for _, n := range c.nets {
 		if n.credit || r.Kind != ledger.RowAbort && n.account != o.Account {
 			continue
@@ -95,7 +99,8 @@ func (k *checker) refusalIsJustified(t *shardTruth, r *ledger.Row) {
 		operationText(c.op), o.Account, c.firstAsk/millisecond)
 }
 
-// leastSince returns the least that an account could truly spend since a time.
+// minSpendableSince returns the lowest spendable amount that an account has had since the given
+// time.
 func (k *checker) leastSince(a shard.Account, since int64) int64 {
 	s := k.refusals.series[a]
 	// The last change before that time gives what could be spent then.

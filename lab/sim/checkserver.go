@@ -9,8 +9,9 @@ import (
 	"go.etcd.io/raft/v3/raftpb"
 )
 
-// statesFacts: every certificate that leaves a server states what its shard has applied. It is looked at
-// after observe, so that what this very turn applied is known.
+// replyIsBackedByLog checks an outgoing reply. Its certificates and its placement table must state
+// only what the shard has applied, and it must disclose nothing that an audit withholds. Call it
+// after observe, so that the checker knows the entries applied in this turn.
 func (k *checker) statesFacts(s *server, r *wire.Reply) {
 	if k.w.loss.struck {
 		return
@@ -39,7 +40,8 @@ func (k *checker) statesFacts(s *server, r *wire.Reply) {
 	}
 }
 
-// holds returns the state of the content that a vote names, and whether the shard ever voted yes on it.
+// stateOfVote returns the state of the content that v names, and whether the shard ever voted yes
+// on it.
 func (t *shardTruth) holds(v *txn.Vote) (state ledger.TransferState, votedYes bool) {
 	o, ok := t.state.Lookup(v.ID)
 	switch {
@@ -49,11 +51,12 @@ func (t *shardTruth) holds(v *txn.Vote) (state ledger.TransferState, votedYes bo
 		!o.HasRecord && !o.Wildcard && o.Digest != v.Digest:
 		return ledger.Aborted, false // the id is taken by other content
 	}
-	// An abort after a vote has a row of its own.
+	// An abort after a yes vote has a row of its own, whereas a no vote is a single row.
 	return o.State, o.State != ledger.Aborted || o.FinalPos != o.VotePos && !o.Moved()
 }
 
-// supports: a replica that is behind may still state the yes of a transfer that was aborted since.
+// supportsFact reports whether a shard may certify f. YES stays valid after an abort, because a
+// lagging replica may still certify it.
 func supports(state ledger.TransferState, votedYes bool, f ledger.Fact) bool {
 	switch f {
 	case ledger.FactYes:
@@ -67,19 +70,23 @@ func supports(state ledger.TransferState, votedYes bool, f ledger.Fact) bool {
 	return false
 }
 
-// synced is what a server's disk has confirmed: what its log must hold at the next start.
+// synced records what a server has made durable, and must therefore still have after a restart.
 type synced struct {
 	term, vote uint64
-	commit     uint64   // which the disk knows at least
-	terms      []uint64 // of the entries, from index 1
+	commit     uint64   // a lower bound of the commit index on disk
+	terms      []uint64 // terms[i] is the term of entry i+1
 	checkpoint uint64   // index of the last durable checkpoint
-	// generation is that of the segment which the newest checkpoint names, durable or not: a start reads from there on, or earlier.
+	// generation identifies the log segment that the newest checkpoint names, even if that
+	// checkpoint is not durable yet. A restart reads the log from this segment or an earlier one.
 	generation uint64
-	// installing is the index, and its term, of a checkpoint of another replica that is being put on disk, or was; 0: none.
+	// installing and installingTerm are the index and term of a checkpoint that the server has
+	// begun to install from another replica, or 0.
 	installing, installingTerm uint64
-	// toldTerm and toldVote were synced when the server last sent messages, and must outlast lostBlock.
+	// sentTerm and sentVote were durable when the server last sent messages. Peers may rely on
+	// them, so they must survive even the loss of the log's last block.
 	toldTerm, toldVote uint64
-	// lostBlock says that the last block was damaged, and that the server's doubt has not ended.
+	// lostBlock is set from the time a fault damages the log's last block until the server is no
+	// longer in doubt. Synced entries may be missing meanwhile.
 	lostBlock bool
 }
 
@@ -102,8 +109,9 @@ func (y *synced) written(hs *raftpb.HardState, entries []*raftpb.Entry) {
 	}
 }
 
-// installed takes note that another replica's checkpoint has come on disk. What the log had before it does not count any more.
-// Nor does what the log had behind it, if that was another leader's.
+// installed completes a pending installation if kept, the index of the checkpoint on disk, has
+// reached it. If the log lacks the checkpoint's last entry or has it with another term, the log is
+// discarded, and the entries after the checkpoint are no longer expected.
 func (y *synced) installed(kept uint64) {
 	i := y.installing
 	if i == 0 || kept < i {
@@ -117,10 +125,11 @@ func (y *synced) installed(kept uint64) {
 	y.terms[i-1] = y.installingTerm
 }
 
-// recovered compares a log that was just opened with what its disk had confirmed.
+// keptSyncedData checks that a restarted server still has the term, Raft vote, checkpoint and log
+// entries that it had synced.
 func (k *checker) recovered(s *server, hs *raftpb.HardState) {
 	if s.suspect != "" || k.w.loss.struck {
-		return // an older log, or none
+		return // a fault has deliberately taken synced data from this disk
 	}
 	y := &s.synced
 	switch {
@@ -137,11 +146,11 @@ func (k *checker) recovered(s *server, hs *raftpb.HardState) {
 	}
 	for i, want := range y.terms {
 		if uint64(i)+1 < first {
-			continue // cut
+			continue // compacted
 		}
 		if got, err := s.log.Term(uint64(i) + 1); err != nil || got != want {
 			if err != nil && uint64(i) < kept && s.log.Damage() != "" && (s.disk.damaged() != nil || s.disk.misled) {
-				continue // this read has met damage, and the checkpoint has the entry
+				continue // the read hit injected damage, but the checkpoint covers the entry
 			}
 			if y.lostBlock {
 				y.terms = y.terms[:i]
@@ -154,17 +163,20 @@ func (k *checker) recovered(s *server, hs *raftpb.HardState) {
 	}
 }
 
-// refused: a server does not start on damage that it has read. This holds however many disks of its shard are damaged.
+// noStartOnDamage is called when a server has started, and checks that it has not ignored fatal
+// damage in a file that it read. This promise applies however many disks of the shard are damaged.
 func (k *checker) refused(s *server, fatal *damage) {
 	if fatal != nil {
 		k.w.fail(CheckRecovery, "%s starts, though %s shows damage: %s", s.name(), fatal.name, fatal.fault)
 	}
 }
 
-// mayTakePart: a server whose disk was emptied is not let into its group, and none starts that was told that it
-// once acknowledged more than its disk holds.
+// mayTakePart checks that a server that has lost data stays out of its Raft group. It must not join
+// with a wiped disk, or after a peer has replied that the server once acknowledged more than it now
+// has.
 func (k *checker) mayTakePart(s *server) {
-	if s.suspect == string(faultWipe) && k.truth(s.shard) != nil && !k.truth(s.shard).ref.members.Has(s.raftID()) { // a new server may become a learner again
+	// A wiped server of a future shard may be added as a learner again, under its new Raft id.
+	if s.suspect == string(faultWipe) && k.truth(s.shard) != nil && !k.truth(s.shard).ref.members.Has(s.raftID()) {
 		k.w.fail(CheckIdentity, "%s takes part with a disk that was emptied", s.name())
 	}
 	self := s.former.Self()
@@ -174,7 +186,7 @@ func (k *checker) mayTakePart(s *server) {
 	}
 }
 
-// nothingStaysPrepared: what is prepared when the faults end does not stay so.
+// nothingStaysPrepared sets a deadline for every transfer that is prepared when the faults end.
 func (k *checker) nothingStaysPrepared() {
 	for _, t := range k.shards {
 		for _, id := range t.state.Prepared() {
@@ -183,12 +195,16 @@ func (k *checker) nothingStaysPrepared() {
 	}
 }
 
-// staysNotPrepared: in the liveness phase a transfer is finished pendingUs after it was prepared, or after the shards became healthy.
+// expectFinishInTime checks, in the liveness phase, that recovery does not leave money reserved.
+// The transfer must be finished within pendingUs, counted from now or from when the shards should
+// be healthy, whichever is later.
 func (k *checker) staysNotPrepared(t *shardTruth, id ledger.TransferID) {
 	since := max(k.w.now, k.w.healed+healthyUs)
 	k.w.after(since+pendingUs-k.w.now, func() {
+		// The recovery timeout t2 is counted in the leader's ticks, and a slow leader gets few. The
+		// deadline does not apply then, but CheckProgress still does.
 		if k.w.nemesis.lateLeader(k.participants(t, id)...) {
-			return // t2 counts a leader's ticks, and one that starves has few; that the bank settles is demanded of it, too
+			return
 		}
 		if o, _ := t.state.Lookup(id); o.State == ledger.Prepared {
 			k.w.fail(CheckPendingAge, "%s has been prepared at %s for %d s on healthy shards", id, t.id, (k.w.now-since)/second)
@@ -196,7 +212,7 @@ func (k *checker) staysNotPrepared(t *shardTruth, id ledger.TransferID) {
 	})
 }
 
-// participants lists the shards of a transfer that one of them holds, of all contents under its id.
+// participants returns t and the participants of every content under id, possibly with duplicates.
 func (k *checker) participants(t *shardTruth, id ledger.TransferID) []shard.ID {
 	parts := []shard.ID{t.id}
 	for _, c := range k.w.load.byID[id] {

@@ -9,22 +9,24 @@ import (
 	"raftbank/internal/core/shard"
 )
 
-// shortages checks that a wallet's refusals for its funds or its cap are justified. The reference
-// model cannot: it believes a leader that calls an account settled. A shortage is real if it remains
-// with everything counted in that the other shards have decided at that instant.
+// shortages checks that a wallet's refusals for insufficient funds or for its cap are justified.
+// The reference model cannot check this, because it sees one shard and trusts the leader's claim to
+// have settled an account. A shortage is real if it remains after counting every transfer that is
+// decided at that instant.
 type shortages struct {
 	w       *world
 	inEntry []refShortage        // found in the entry that is being applied
-	real    map[refShortage]bool // without their amounts
+	real    map[refShortage]bool // the real shortages, with need set to zero
 }
 
-// found takes a shortage from the reference model.
+// found records a shortage that the reference model has just found.
 func (s *shortages) found(t *shardTruth, short refShortage) {
 	s.inEntry = append(s.inEntry, short)
 	s.judge(t, short)
 }
 
-// entryEnds judges the entry's shortages again, because a leader looks at the accounts only now.
+// entryEnds evaluates the entry's shortages again, because a leader looks at the accounts only
+// after it has applied the whole entry.
 func (s *shortages) entryEnds(t *shardTruth) {
 	for _, short := range s.inEntry {
 		s.judge(t, short)
@@ -47,7 +49,8 @@ func (s *shortages) judge(t *shardTruth, short refShortage) {
 	}
 }
 
-// decided returns an account's funds and room once the prepared operations that are decided finish.
+// fundsAndRoom returns how much an account could pay, and how much it could receive under its cap,
+// if all decided operations were finished.
 func (s *shortages) decided(t *shardTruth, a *refAccount) (funds, room *big.Int) {
 	funds, room = a.available(), a.room()
 	lowered := map[*refHold]bool{}
@@ -71,21 +74,22 @@ func (s *shortages) decided(t *shardTruth, a *refAccount) (funds, room *big.Int)
 		}
 		room.Add(room, h.captured)
 		if hold, freed := t.ref.lowers(vote.op, a); hold != nil && !lowered[hold] {
-			lowered[hold] = true // at least by this much
+			lowered[hold] = true // count one clearing per hold, which gives a lower bound
 			funds.Add(funds, freed)
 		}
 	}
 	return funds, room
 }
 
-// outcome returns what the participants' logs have decided for a vote, or Prepared.
+// outcome returns how the participants' votes have decided a transfer, or Prepared if it is
+// undecided.
 func (s *shortages) outcome(vote *refOutcome) ledger.TransferState {
 	c := s.w.load.contents[vote.digest]
 	some := func(state ledger.TransferState) bool {
 		return slices.ContainsFunc(c.parts, func(id shard.ID) bool { return s.w.check.truth(id).stateOf(c) == state })
 	}
 	switch {
-	case c == nil: // a transfer of everything available, whose amount this entry has fixed
+	case c == nil: // a sweep whose amount was determined only in this entry
 		return ledger.Prepared
 	case some(ledger.Aborted):
 		return ledger.Aborted
@@ -95,8 +99,8 @@ func (s *shortages) outcome(vote *refOutcome) ledger.TransferState {
 	return ledger.Committed
 }
 
-// refused checks a refusal. It leaves out captures and transfers of everything
-// available, which can be settled for one shortage and refused for another.
+// refusalIsJustified checks that a refusal for funds or a cap follows a real shortage. It skips
+// captures and sweeps, which can be settled for one shortage and then refused for another.
 func (s *shortages) refused(r *ledger.Outcome, op ledger.Operation) {
 	first := ledger.TransferOf(&op[0])
 	if r.Reason != ledger.ReasonInsufficientFunds && r.Reason != ledger.ReasonMaxBalance || first.All || first.Kind == ledger.KindCapture {

@@ -14,17 +14,19 @@ import (
 	"raftbank/internal/core/wire"
 )
 
-// A child's truth begins as a copy of its parent's, made when some server first applies SPLIT. From
-// then on the checkers look for an account, and for a transfer's participants, by the newest table,
-// whatever versions the shards have logged: an owner has all that its ancestors knew.
+// These checks guard the promise that a split neither loses nor duplicates an account or a vote.
+//
+// A child's shardTruth is built from its parent's log when any server first applies SPLIT. From
+// then on, the checkers find accounts and participants through the newest placement table, even if
+// some shards have not logged it yet. That works because a child inherits its ancestors' history.
 
-// tableChange is where a shard has logged the next version of the table: at a RowSplit.
+// tableChange locates the RowSplit with which a shard logged a new version of the placement table.
 type tableChange struct {
 	index, row uint64
 	timeNs     int64
 }
 
-// versionAt returns the shard's version after the entry with an index.
+// versionAt returns the version of the shard's placement table after the log entry at index.
 func (t *shardTruth) versionAt(index uint64) shard.Version {
 	v := shard.FirstVersion
 	for _, c := range t.changes {
@@ -60,8 +62,8 @@ func (t *shardTruth) skip(e *raftpb.Entry) {
 	t.state.ChangeMembers(e.GetIndex(), e.GetTerm(), *m)
 }
 
-// followSteps takes the placement steps of an entry that a shard has just applied. It returns the
-// child, if the entry was a SPLIT.
+// followSteps checks the placement steps of an entry that t has just applied. before is the model's
+// state before the entry. If the entry split the shard, followSteps returns the child.
 func (k *checker) followSteps(t *shardTruth, entry *ledger.Entry, before refPlacement) (child *shardTruth) {
 	if !slices.ContainsFunc(entry.Commands, func(c ledger.Command) bool { return c.Kind == ledger.CmdPlacement }) {
 		return nil
@@ -89,7 +91,8 @@ func (k *checker) followSteps(t *shardTruth, entry *ledger.Entry, before refPlac
 	return child
 }
 
-// wasOpened: a parent accepts only the plan that is open on the first shard.
+// planIsOpen checks that splits happen one at a time: a parent accepts only the plan that is open
+// on the first shard.
 func (k *checker) wasOpened(t *shardTruth, p ledger.Plan) {
 	open := k.shards[0].ref.open
 	if open == nil || open.Number != p.Number || open.Version != p.Version || !open.Split.Same(p.Split) {
@@ -97,8 +100,8 @@ func (k *checker) wasOpened(t *shardTruth, p ledger.Plan) {
 	}
 }
 
-// closedRightly: the first shard closes a plan only after it was carried out or cancelled for ever.
-// Otherwise two splits could make the same version.
+// planMayClose checks that the first shard closes a plan only after it was carried out or
+// permanently cancelled. Otherwise two splits could create the same version of the table.
 func (k *checker) closedRightly(first *shardTruth, p ledger.Plan) {
 	switch {
 	case first.ref.carriedOut(p):
@@ -109,7 +112,8 @@ func (k *checker) closedRightly(first *shardTruth, p ledger.Plan) {
 	}
 }
 
-// split makes the child's truth, when the parent's has applied SPLIT but not yet followed its rows.
+// split creates the child's shardTruth and checks both sides. It runs after the parent has applied
+// SPLIT, and before followRows has seen the rows of that entry.
 func (k *checker) split(parent *shardTruth, s shard.Split) *shardTruth {
 	w := k.w
 	if i := slices.IndexFunc(k.shards, func(t *shardTruth) bool { return t.ref.level < ledger.LevelFacts }); i >= 0 {
@@ -123,6 +127,7 @@ func (k *checker) split(parent *shardTruth, s shard.Split) *shardTruth {
 	w.say(parent.id.String(), "splits: %s", s)
 	child := k.inherit(parent, s.Child)
 	k.shards = append(k.shards, child)
+	// Route all transfers by the new table. The child inherits the parent's yes votes.
 	for _, c := range w.load.order {
 		c.placed = c.placedBy(w.table)
 		if voters := k.refunds.votedYes[c]; slices.Contains(voters, parent.id) {
@@ -131,7 +136,7 @@ func (k *checker) split(parent *shardTruth, s shard.Split) *shardTruth {
 	}
 	for _, server := range w.of(child.id) {
 		if server.suspect == string(faultWipe) && server.dir != nil && child.ref.members.Has(server.raftID()) {
-			server.suspect = "" // it was emptied, and has become a learner again
+			server.suspect = "" // it was wiped, but has been added as a learner again
 		}
 	}
 	k.sidesAgree(parent, child)
@@ -146,7 +151,8 @@ func (k *checker) split(parent *shardTruth, s shard.Split) *shardTruth {
 	return child
 }
 
-// inherit applies the parent's log once more, on a state and a model that take the child's side.
+// inherit builds a child's shardTruth by replaying the parent's log on a new ledger and a new
+// reference model, which both take the child's side at SPLIT.
 func (k *checker) inherit(parent *shardTruth, id shard.ID) *shardTruth {
 	lineage := ledger.Lineage(k.w.table, id)
 	t := &shardTruth{
@@ -181,8 +187,8 @@ func (k *checker) inherit(parent *shardTruth, id shard.ID) *shardTruth {
 	return t
 }
 
-// sidesAgree: at SPLIT, parent and child have the same chain and the same history, and each has
-// exactly the accounts and the votes that the model gives it.
+// sidesAgree checks that parent and child have the same chain and history up to SPLIT, and that
+// each keeps the accounts and votes that the reference model gives it.
 func (k *checker) sidesAgree(parent, child *shardTruth) {
 	_, left := parent.state.Chain()
 	_, right := child.state.Chain()
@@ -203,7 +209,8 @@ func (k *checker) sidesAgree(parent, child *shardTruth) {
 	k.accountsHaveOneOwner()
 }
 
-// accountsHaveOneOwner: a customer's account is on the shard that the table names, and on no other.
+// accountsHaveOneOwner checks that each customer account exists on the shard that the placement
+// table names, and on no other.
 func (k *checker) accountsHaveOneOwner() {
 	accounts := slices.Clone(k.w.load.accounts)
 	for _, a := range k.w.load.clerks.accounts {
@@ -241,8 +248,8 @@ func (k *checker) countSplit(parent, child *shardTruth) {
 	}
 }
 
-// joins takes a server that has applied an entry or a checkpoint. The first time that it has its
-// own shard's state is a moment for a fault.
+// noteSplitReached gives the nemesis a chance to strike when a server of a child has just passed
+// SPLIT, through an entry or a checkpoint. before is the server's previous applied index.
 func (k *checker) joins(s *server, before uint64) {
 	if split, since, ok := k.w.table.Origin(s.shard); ok {
 		if t := k.truth(s.shard); t.versionAt(before) < since && t.versionAt(s.checked) >= since {
@@ -251,7 +258,8 @@ func (k *checker) joins(s *server, before uint64) {
 	}
 }
 
-// ownerAnswered: a balance comes from the shard that held the account at the index of the reply.
+// ownerAnswered checks that a balance comes from the shard that owned the account at the reply's
+// log index.
 func (k *checker) ownerAnswered(s *submission, by string, reply *wire.Reply) {
 	table := k.w.table.At(k.truth(s.shard).versionAt(reply.Applied))
 	for _, a := range s.account {
@@ -261,8 +269,8 @@ func (k *checker) ownerAnswered(s *submission, by string, reply *wire.Reply) {
 	}
 }
 
-// statesTable: a server signs only a table that its shard has logged, and a new server gives no
-// answer from the state of its parent.
+// tableIsLogged checks that a server signs only a placement table that its shard has logged, and
+// that a server of a future shard does not answer from its copy of the parent's state.
 func (k *checker) statesTable(s *server, r *wire.Reply) {
 	t := k.followed(s)
 	if v := r.Table.Version(); v > t.version() || !slices.EqualFunc(r.Table.Splits, t.ref.smap.At(v).Splits(), shard.Split.Same) {
@@ -285,7 +293,8 @@ func (k *checker) voteHolder(signer *shardTruth, version shard.Version, v *txn.V
 	return signer
 }
 
-// grewAsTold: when grow succeeds, the split has happened and every shard has logged it.
+// growthIsComplete checks that grow reports success only after the split has happened and every
+// shard has logged it.
 func (k *checker) grewAsTold(by string, e *expansion) {
 	_, since, ok := k.w.table.Origin(e.split.Child)
 	if !ok || slices.ContainsFunc(k.shards, func(t *shardTruth) bool { return t.version() < since }) {
@@ -293,7 +302,8 @@ func (k *checker) grewAsTold(by string, e *expansion) {
 	}
 }
 
-// learnersAreRemoved: once a parent has finished its plans, only its own servers are members.
+// learnersAreRemoved checks that a split cleans up: once a parent has finished its plans, its Raft
+// group contains only its own servers.
 func (k *checker) learnersAreRemoved() {
 	for _, t := range k.shards {
 		for _, id := range t.ref.members.All() {

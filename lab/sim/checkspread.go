@@ -8,7 +8,8 @@ import (
 	"raftbank/internal/core/wire"
 )
 
-// belowLevel reports whether one of the content's shards has not reached ledger.LevelFacts.
+// belowLevel reports whether a participant of c is below ledger.LevelFacts, or below
+// ledger.LevelCorrections if c is a company refund.
 func (k *checker) belowLevel(c *content) bool {
 	need := ledger.LevelFacts
 	if c.op.IsCompanyRefund() {
@@ -17,9 +18,10 @@ func (k *checker) belowLevel(c *content) bool {
 	return slices.ContainsFunc(c.parts, func(id shard.ID) bool { return k.truth(id).ref.level < need })
 }
 
-// asksInOrder checks a PREPARE that an honest client sends. A payer shard is asked only after all
-// earlier payer shards have voted, and no shard is asked while another one's level is too low to
-// vote, because that would reserve money in vain.
+// preparesInOrder checks an honest client's PREPARE for a transfer with several payer shards or
+// more than two participants. A payer shard is asked only after all earlier ones have voted, so
+// that competing transfers cannot all refuse each other. No shard is asked while a participant's
+// format level is too low, because that would reserve money in vain.
 func (k *checker) asksInOrder(by string, m *wire.PrepareRequest) {
 	for _, digest := range m.Digests {
 		c := k.w.load.contents[digest]
@@ -41,7 +43,8 @@ func (k *checker) asksInOrder(by string, m *wire.PrepareRequest) {
 	}
 }
 
-// refusedForLevel checks an answer that says that the upgrade is not finished.
+// levelRefusalIsJustified checks that a transfer is refused for an unfinished upgrade only if it
+// needs the new format level, and a participant was still below that level.
 func (k *checker) refusedForLevel(s *submission, by string, reason ledger.Reason) {
 	k.w.count("transfer", "refused until the upgrade is finished", 1)
 	p := s.content.placedBy(k.w.founding.Map()) // a bank splits only when all its shards have the level
@@ -52,8 +55,8 @@ func (k *checker) refusedForLevel(s *submission, by string, reason ledger.Reason
 }
 
 // abortIsRecorded checks that a client reports an abort only after a shard has recorded it. Until
-// then, a retry could still ask the remaining payer shards and commit. An operation that is malformed,
-// or names an account of no shard, can never commit and is not sent.
+// then, a retry could still ask the remaining payer shards and commit. An operation that is
+// malformed, or names an account of no shard, can never commit and is not sent.
 func (k *checker) abortIsRecorded(c *content, by string) {
 	_, unroutable := ledger.Route(k.w.table, c.op)
 	if len(c.payers) > 1 && unroutable == ledger.ReasonNone && ledger.Check(c.op) == ledger.ReasonNone &&
@@ -71,7 +74,7 @@ func (k *checker) oneRivalIsPaid(race contention) {
 	k.w.count("bank", "races for the same money on several shards", 1)
 	for a, before := range race.reservations { // order does not matter: a disjunction
 		if slices.ContainsFunc(k.refusals.reserved[a][before:], func(c *content) bool { return !slices.Contains(race.rivals, c) }) {
-			return // a late copy of an earlier transfer came between
+			return // a delayed copy of an earlier transfer also competed for the money
 		}
 	}
 	if !slices.ContainsFunc(race.rivals, func(c *content) bool { return c.toldReason != ledger.ReasonInsufficientFunds }) {
@@ -79,8 +82,8 @@ func (k *checker) oneRivalIsPaid(race contention) {
 	}
 }
 
-// showsNoFreeMoneyAsReserved checks that a strong read counts as reserved only what no shard had
-// aborted when the read began.
+// showsNoFreeMoneyAsReserved checks that a strong read does not show money as reserved by a
+// transfer that any shard had aborted before the read began.
 func (k *checker) showsNoFreeMoneyAsReserved(s *submission, by string, b *wire.Balance, point uint64) {
 	if b.DebitsPending.IsZero() {
 		return
@@ -98,7 +101,8 @@ func (k *checker) showsNoFreeMoneyAsReserved(s *submission, by string, b *wire.B
 	}
 }
 
-// countSpread adds a committed content to the report.
+// countSpread counts a committed transfer in the report if it has more than two participants or
+// several payer shards.
 func (k *checker) countSpread(c *content) {
 	if len(c.parts) > 2 {
 		k.w.count("transfer", "committed on three or more shards", 1)

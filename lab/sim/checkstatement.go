@@ -5,8 +5,8 @@ import (
 	"raftbank/internal/core/shard"
 )
 
-// statementsAreRight: on every replica that is at the end of its shard's log, from its own disk, the statement of every
-// account that was used is what the model has written down on the way.
+// statementsAreRight checks that every up-to-date replica can produce complete and correct
+// statements from its own disk.
 func (k *checker) statementsAreRight() {
 	for _, t := range k.shards {
 		for _, s := range k.w.of(t.id) {
@@ -14,9 +14,9 @@ func (k *checker) statementsAreRight() {
 				continue
 			}
 			if applied, _ := s.machine.State().Applied(); applied != uint64(len(t.entries)) {
-				continue // beyond what is promised
+				continue // a replica may lag if it never recovered from a fault
 			}
-			s.do(func() { // as in a turn: a damaged block that nobody has read until now ends the server
+			s.do(func() { // run as a turn, so that reading a damaged block can stop the server
 				k.pastSettingsAreRight(t, s)
 				k.cards.statementsAreRight(t, s)
 				k.refundIndexIsRight(t, s.machine.State(), s.name())
@@ -30,9 +30,10 @@ func (k *checker) statementsAreRight() {
 	}
 }
 
-// statementIsRight reads a statement in pages, whose size depends on the account.
+// statementIsRight checks one account's statement against the model, newest line first. The page
+// size varies from 1 to 13 with the account number, to exercise the cursors.
 func (k *checker) statementIsRight(t *shardTruth, s *server, a shard.Account, m *modelAccount) {
-	left := m.points // what older lines must tell
+	left := m.points // the points that the remaining, older lines must match
 	last := uint64(0)
 	for from, n := (*ledger.Cursor)(nil), 1+int(a%13); ; {
 		lines, next, err := s.machine.State().Statement(a, 0, from, n)
@@ -47,7 +48,7 @@ func (k *checker) statementIsRight(t *shardTruth, s *server, a shard.Account, m 
 				return
 			}
 			if l.Row.Index == last {
-				continue // the model keeps the sums behind an entry
+				continue // the model has only the sums at the end of each log entry
 			}
 			last = l.Row.Index
 			now := l.After

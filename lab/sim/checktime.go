@@ -9,11 +9,11 @@ import (
 
 // shardTimes is what the checker remembers of the times in one shard's history.
 type shardTimes struct {
-	rowNs int64 // of the newest row
-	// finalBeforeNs and timesVotes describe the shard before the entry that is being checked.
+	rowNs int64 // the time of the newest row
+	// finalBeforeNs and votesAreTimed describe the shard before the entry that is being checked.
 	finalBeforeNs int64
 	timesVotes    bool
-	voteNs        map[ledger.TransferID]int64 // of YES votes; 0: not timed
+	voteNs        map[ledger.TransferID]int64 // the time of each yes vote, or 0 if it is not timed
 	// inheritedNs is the parent's lastingTime at the split that made the shard.
 	inheritedNs int64
 	arrivedNs   map[shard.Account]int64 // the latest date of a posted credit
@@ -23,8 +23,9 @@ func newShardTimes() shardTimes {
 	return shardTimes{voteNs: map[ledger.TransferID]int64{}, arrivedNs: map[shard.Account]int64{}}
 }
 
-// rowIsInTime checks the times of a new row: rows are in order, no payment is dated at a moment that
-// was final, a transfer has the same commit time on all shards, and no money is spent before it arrived.
+// rowTimesAreRight checks the promises about time for a new row: row times never decrease, no
+// payment is dated at a moment that was already final, a transfer has the same commit time on all
+// shards, and no money is spent before it arrived.
 func (k *checker) rowIsInTime(t *shardTruth, r *ledger.Row) {
 	times, id := &t.times, r.Record.ID()
 	if r.TimeNs < times.rowNs {
@@ -53,7 +54,9 @@ func (k *checker) rowIsInTime(t *shardTruth, r *ledger.Row) {
 	k.spendsWhatHasArrived(t, r)
 }
 
-// spendsWhatHasArrived: a debit is not dated before a credit that was posted when it was accepted.
+// spendsWhatHasArrived checks that a debit is not dated before any credit that was already posted
+// when the debit was accepted. Otherwise a past balance could show an overdraft that never
+// happened.
 func (k *checker) spendsWhatHasArrived(t *shardTruth, r *ledger.Row) {
 	for _, n := range netsOf(t.state.OperationOf(r)) {
 		arrivedNs := t.times.arrivedNs[n.account]
@@ -66,7 +69,8 @@ func (k *checker) spendsWhatHasArrived(t *shardTruth, r *ledger.Row) {
 	}
 }
 
-// commitTime returns the latest vote time of a transfer between shards, or 0 if a vote is not timed.
+// commitTime returns the latest vote time of a transfer between shards, or 0 if a vote is not
+// timed.
 func (k *checker) commitTime(op ledger.Operation) int64 {
 	route, _ := ledger.Route(k.w.table, op)
 	var votes []int64
@@ -79,7 +83,7 @@ func (k *checker) commitTime(op ledger.Operation) int64 {
 	return slices.Max(votes)
 }
 
-// finalStaysFinal notes what is final after an entry, which must include what was final before it.
+// finalStaysFinal checks after each entry that a moment that was final is still final.
 func (k *checker) finalStaysFinal(t *shardTruth) {
 	ns := t.state.FinalBeforeNs()
 	if ns < t.times.finalBeforeNs {
@@ -88,7 +92,8 @@ func (k *checker) finalStaysFinal(t *shardTruth) {
 	t.times.finalBeforeNs, t.times.timesVotes = ns, t.ref.level >= ledger.LevelFacts
 }
 
-// toldTheTime: a client that is told "committed" gets the commit time that the shards record.
+// reportedTimeIsRight checks that an acknowledgement carries the commit time that the shards
+// record.
 func (k *checker) toldTheTime(c *content, commitNs int64, by string) {
 	if len(c.parts) == 0 || c.op.ChangesHold() || c.op.AwaitsAmount() || k.w.loss.struck {
 		return
@@ -96,7 +101,7 @@ func (k *checker) toldTheTime(c *content, commitNs int64, by string) {
 	t := k.truth(c.parts[0])
 	o, _ := t.state.Lookup(c.ID)
 	want := o.DateNs
-	if intra := o.State == ledger.Committed && o.VotePos == o.FinalPos; len(c.parts) > 1 && !intra { // a split may have come since
+	if intra := o.State == ledger.Committed && o.VotePos == o.FinalPos; len(c.parts) > 1 && !intra { // a later split may have separated the accounts
 		want = k.commitTime(c.op)
 	}
 	if commitNs != want {
@@ -104,7 +109,8 @@ func (k *checker) toldTheTime(c *content, commitNs int64, by string) {
 	}
 }
 
-// endsInTime: a restore gives a transfer that was prepared the commit time that it has in the old bank.
+// restoredTimeIsRight checks that a restore gives a prepared transfer the same commit time as the
+// original bank did.
 func (k *checker) endsInTime(t *shardTruth, e ledger.Ending) {
 	o, _ := t.state.Lookup(e.ID)
 	if want := k.commitTime(o.Operation()); e.CommitNs != want {

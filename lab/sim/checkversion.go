@@ -5,10 +5,12 @@ import (
 	"raftbank/internal/core/wire"
 )
 
-// An answer under the wrong version does harm only if other messages come in a certain order. This
-// checker therefore tests the rule itself, on every reply.
+// A server may answer a request only under the version of the placement table by which the request
+// was routed. Breaking this rule does visible harm only if other messages arrive in a certain
+// order, so the rule itself is checked on every reply.
 
-// versions is what a process was asked, in a run with splits.
+// requestVersions records the table version of each request that a server process has received, in
+// a run with splits.
 type versions struct {
 	requests map[requestKey]shard.Version
 	// before is the version that the server had at its previous output. Replies that were made
@@ -23,7 +25,7 @@ type requestKey struct {
 	conn, request uint64
 }
 
-// asked notes the version of a request that only a shard of the same version may answer.
+// noteRequest records a request's version, if only a shard of the same version may answer it.
 func (v *versions) asked(in input) {
 	switch in.Message.(type) {
 	case *wire.TransferRequest, *wire.PrepareRequest, *wire.InquireRequest, *wire.StatusRequest, *wire.CancelRequest,
@@ -37,13 +39,14 @@ func (v *versions) asked(in input) {
 	h := wire.HeaderOf(in.Message)
 	key := requestKey{in.Peer, in.Conn, h.Request}
 	if earlier, ok := v.requests[key]; ok && earlier != h.Placement {
-		v.requests[key] = 0 // a restarted peer has used the number again
+		v.requests[key] = 0 // ambiguous, so not checked: a restarted peer has reused the number
 		return
 	}
 	v.requests[key] = h.Placement
 }
 
-// answersAtItsVersion: a server answers a request only under the table by which it was routed.
+// answersAtItsVersion checks that the server had the request's table version when it made the
+// reply.
 func (k *checker) answersAtItsVersion(s *server, to requestKey, r *wire.Reply) {
 	asked := s.versions.requests[to]
 	if asked == 0 || s.machine == nil || len(r.Committed)+len(r.Voted)+len(r.Results)+len(r.Balances)+len(r.Body) == 0 {

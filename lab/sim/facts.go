@@ -8,8 +8,8 @@ import (
 	"raftbank/internal/core/shard"
 )
 
-// recordDecimals asks a cluster to record a currency's decimal places, whatever its format level is.
-// Clerks disagree about the digits, so that some of their changes must be refused.
+// recordDecimals asks a random cluster to record a currency's decimal places, whatever its format
+// level is. The number of digits is random, so some requests conflict and must be refused.
 func (l *workload) recordDecimals(c *clientProc) {
 	rng := l.clerks.rng
 	d := shard.Decimals{Currency: pick(rng, clerkCurrencies), Digits: uint8(rng.IntN(3))}
@@ -24,6 +24,7 @@ func (s *refShard) recordDecimals(c ledger.Change) verdict {
 	}
 	table := map[string]int{}
 	maps.Copy(table, s.decimals)
+	// After the kind byte, each entry is a currency (4 bytes) and its number of digits (1 byte).
 	for b := c[1:]; len(b) > 0; b = b[5:] {
 		code := shard.Currency(binary.LittleEndian.Uint32(b)).String()
 		if digits, ok := table[code]; ok && digits != int(b[4]) {
@@ -35,7 +36,8 @@ func (s *refShard) recordDecimals(c ledger.Change) verdict {
 	return verdict{code: ledger.ResultChanged}
 }
 
-// factsAreRight checks the level, the names and the decimal places of a server that is at the end of its log.
+// factsAreRight checks that a server has the reference model's format level, names and decimal
+// places. s must have applied the whole log.
 func (k *checker) factsAreRight(t *shardTruth, s *server) {
 	state := s.machine.State()
 	if level := state.Marks().Level; level != t.ref.level {
@@ -56,8 +58,8 @@ type refSettings struct {
 	limit ledger.Cap
 }
 
-// pastSettingsAreRight checks that each line of a named account's statement has the credit line and
-// the state that the account had at that row.
+// pastSettingsAreRight checks that each line of a named account's statement shows the credit line,
+// state and cap that the account had at that row.
 func (k *checker) pastSettingsAreRight(t *shardTruth, s *server) {
 	s.store.Tick() // a server that has just started has not had its first tick
 	for _, named := range k.w.load.clerks.accounts {

@@ -8,20 +8,21 @@ import (
 	"raftbank/internal/core/shard"
 )
 
-// What an operation does to accounts, written down once more: by its records, side by side, with big numbers.
+// This file has the reference model's rules for what operations and changes do to accounts.
 
-// refSide is one side of one part of an operation.
+// refSide is the debit or the credit side of one part of an operation.
 type refSide struct {
 	ledger.Transfer
 	debit bool
-	home  shard.ID // 0: nowhere
+	home  shard.ID // the shard that applies this side, or 0 if there is none
 	of    shard.Account
 }
 
-// sides lists the sides that something happens to.
+// sides lists the debit and then the credit side of each part. Placing, changing or ending a hold
+// does not affect the payee, so those operations have only a debit side.
 func (s *refShard) sides(op ledger.Operation) []refSide {
 	var out []refSide
-	customer := shard.ID(0) // where the first one is
+	customer := shard.ID(0) // the shard of the operation's first customer account
 	for i := range op.Parts() {
 		t := ledger.TransferOf(&op[i])
 		for _, a := range []shard.Account{t.Debit, t.Credit} {
@@ -40,6 +41,9 @@ func (s *refShard) sides(op ledger.Operation) []refSide {
 					continue
 				}
 			}
+			// Every shard has a share of each company account. Use the shard of the part's
+			// customer, or else of the operation's first customer, or else the first shard. A
+			// company refund names its payment's customer in UserData.
 			home, _ := s.smap.Shard(a)
 			switch {
 			case a.OfBank() && !other.OfBank():
@@ -57,17 +61,19 @@ func (s *refShard) sides(op ledger.Operation) []refSide {
 	return out
 }
 
-// refShare is what an operation does to an account of this shard.
+// refEffect is the combined effect of an operation on one account of this shard.
 type refShare struct {
 	number              shard.Account
 	account             *refAccount
-	net, held, captured *big.Int // net above 0: comes in
+	net, held, captured *big.Int // net is positive for a credit, and excludes captured
 	hold                *refHold
-	end                 uint64 // of a hold that is placed
+	end                 uint64 // the expiry of a new hold, in Unix seconds
 	overdraw, forced    bool
 }
 
-// shares adds up what an operation does to each account here. reason: one does not exist, or has another currency.
+// effects adds up what an operation does to each account of this shard. mine and others count the
+// sides on this shard and on other shards. reason is set if an account does not exist or has
+// another currency. A company account's share in a currency is created on first use.
 func (s *refShard) shares(op ledger.Operation) (shares []*refShare, mine, others int, reason ledger.Reason) {
 	for _, side := range s.sides(op) {
 		switch {
@@ -125,7 +131,9 @@ func (s *refShard) shares(op ledger.Operation) (shares []*refShare, mine, others
 	return shares, mine, others, reason
 }
 
-// refuses says why an account cannot take its share, and whether that may change when what is pending is finished.
+// amountRefusal checks the effect against its hold, the account's funds and overflow. It returns
+// the reason for a refusal, if any, and whether finishing the account's prepared transfers could
+// change that.
 func (h *refShare) refuses(timeNs int64) (reason ledger.Reason, wait bool) {
 	a, highest := h.account, ledger.MaxAmount.Big()
 	leaves := new(big.Int).Set(h.held)
@@ -157,7 +165,7 @@ func (h *refShare) refuses(timeNs int64) (reason ledger.Reason, wait bool) {
 	return ledger.ReasonNone, false
 }
 
-// forbids says why an account's state does not allow its share.
+// stateRefusal returns the reason why a closed or frozen account refuses the effect, or ReasonNone.
 func (h *refShare) forbids() ledger.Reason {
 	switch state := h.account.state; {
 	case state == ledger.AccountClosed:
@@ -171,7 +179,9 @@ func (h *refShare) forbids() ledger.Reason {
 	return ledger.ReasonNone
 }
 
-// refusesShares says why the accounts refuse an operation, and whether that has to be deferred.
+// accountRefusal returns the first reason why an account refuses an operation, and whether to defer
+// the operation instead. It is not deferred for settled, the account whose prepared transfers the
+// leader has already settled.
 func (s *refShard) refusesShares(op ledger.Operation, shares []*refShare, settled shard.Account) (ledger.Reason, bool) {
 	for _, h := range shares {
 		if reason := h.forbids(); reason != ledger.ReasonNone {
@@ -194,7 +204,7 @@ func (s *refShard) refusesShares(op ledger.Operation, shares []*refShare, settle
 	return s.refusesParts(op, shares, settled)
 }
 
-// submit replays a TRANSFER, or a PREPARE if the operation has other participants.
+// submit applies one operation of a TRANSFER, or of a PREPARE if cross is set.
 func (s *refShard) submit(op ledger.Operation, cross bool, settled shard.Account) verdict {
 	if reason := ledger.Check(op); !s.opened || reason != ledger.ReasonNone {
 		return verdict{code: ledger.ResultNoEffect, reason: reason}
@@ -217,6 +227,7 @@ func (s *refShard) submit(op ledger.Operation, cross bool, settled shard.Account
 	if ledger.TransferOf(&op[0]).UpTo {
 		return s.submitUpTo(op, settled)
 	}
+	// Decide. A locked period takes precedence over the refund rules, and those over the accounts.
 	shares, mine, others, reason := s.shares(op)
 	if !cross && others > 0 || cross && (mine == 0 || others == 0 && reason != ledger.ReasonNoAccount) {
 		return verdict{code: ledger.ResultNoEffect}
@@ -234,6 +245,8 @@ func (s *refShard) submit(op ledger.Operation, cross bool, settled shard.Account
 			return verdict{code: ledger.ResultDefer, reason: reason}
 		}
 	}
+	// Record the outcome, even a refusal. An accepted operation then reserves its amounts, and
+	// posts them at once if this shard is its only participant.
 	o := &refOutcome{state: ledger.Committed, hasRecord: true, op: op, digest: op.Digest(), epoch: s.epoch}
 	if cross {
 		o.state = ledger.Prepared
@@ -267,7 +280,7 @@ func (s *refShard) submit(op ledger.Operation, cross bool, settled shard.Account
 	return o.known(true)
 }
 
-// reserve adds a share to what is pending; sign is -1 to take it back.
+// reserve adds the effect to the pending amounts, or subtracts it if sign is -1.
 func (h *refShare) reserve(sign int64) {
 	amount := new(big.Int).Mul(new(big.Int).Abs(h.net), big.NewInt(sign))
 	if h.net.Sign() < 0 {
@@ -280,7 +293,7 @@ func (h *refShare) reserve(sign int64) {
 	}
 }
 
-// finish takes a share out of what is pending, and posts it if it commits.
+// finish removes the effect from the pending amounts, and posts it if commit is set.
 func (h *refShare) finish(commit bool) {
 	a := h.account
 	a.pending--
@@ -300,7 +313,7 @@ func (h *refShare) finish(commit bool) {
 	}
 }
 
-// release takes a transfer out of P.
+// finishEffects commits or aborts a prepared transfer on each of its accounts on this shard.
 func (s *refShard) release(o *refOutcome, commit bool) {
 	shares, _, _, _ := s.shares(o.op)
 	for _, h := range shares {
@@ -311,7 +324,7 @@ func (s *refShard) release(o *refOutcome, commit bool) {
 	}
 }
 
-// endHold gives back what is left of a hold.
+// endHold releases or expires a hold. It defers while a capture of the hold is prepared.
 func (s *refShard) endHold(op ledger.Operation, expire bool) verdict {
 	t := ledger.TransferOf(&op[0])
 	h := s.holds[t.ID]
@@ -333,7 +346,8 @@ func (s *refShard) endHold(op ledger.Operation, expire bool) verdict {
 	return s.ids[t.ID].known(true)
 }
 
-// change replays what moves no money.
+// change applies a change: an item that moves no money, such as opening an account. It reads the
+// fields at their byte offsets, so that it does not depend on the ledger's decoder.
 func (s *refShard) change(c ledger.Change) verdict {
 	le, none := binary.LittleEndian, verdict{code: ledger.ResultNoEffect}
 	amount := func(b []byte) *big.Int { return ledger.Amount{Lo: le.Uint64(b), Hi: le.Uint64(b[8:])}.Big() }
@@ -415,7 +429,7 @@ func (s *refShard) change(c ledger.Change) verdict {
 		case a == nil:
 			return verdict{code: ledger.ResultNoEffect, reason: ledger.ReasonNoAccount}
 		case a.version == version+1 && a.line.Cmp(line) == 0 && a.state == state && metadata == nil && (limit == nil || *limit == a.limit):
-			return verdict{code: ledger.ResultChanged}
+			return verdict{code: ledger.ResultChanged} // a retry of the last change
 		case a.version != version:
 			return verdict{code: ledger.ResultConflict, reason: ledger.ReasonSettings}
 		case a.state == ledger.AccountClosed && state != ledger.AccountClosed:
@@ -432,6 +446,7 @@ func (s *refShard) change(c ledger.Change) verdict {
 	return verdict{code: ledger.ResultChanged}
 }
 
+// holdsOn reports whether an account is the payer of any open hold.
 func (s *refShard) holdsOn(a *refAccount) bool {
 	for _, h := range s.holds { // order does not matter
 		if h.payer == a {

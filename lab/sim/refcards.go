@@ -8,9 +8,10 @@ import (
 	"raftbank/internal/core/shard"
 )
 
-// The rules for forced operations, adjustments, partial approvals and caps, written down once more
-// for the reference model.
+// This file has the reference model's rules for forced operations, adjustments, partial approvals
+// and caps.
 
+// forces reports whether op has ledger.FlagForce. Byte 62 of a record contains the flags.
 func forces(op ledger.Operation) bool { return op[0][62]&32 != 0 }
 
 func adjusts(op ledger.Operation) bool {
@@ -43,9 +44,10 @@ func (a *refAccount) room() *big.Int {
 	return left.Add(left, a.out).Sub(left, a.in).Sub(left, a.incoming)
 }
 
+// unreserved returns what is left of the hold, minus its prepared captures.
 func (h *refHold) unreserved() *big.Int { return new(big.Int).Sub(h.rest, h.reserved) }
 
-// refShortage says that an operation has found too little money in an account, or too little room.
+// refShortage records that an account lacked the funds for an operation, or the room under its cap.
 type refShortage struct {
 	id      ledger.TransferID
 	account shard.Account
@@ -53,14 +55,14 @@ type refShortage struct {
 	need    ledger.Amount
 }
 
-// lacks reports a shortage at the instant at which the model finds it.
+// reportShortage passes a shortage to the checker at the instant at which the model finds it.
 func (s *refShard) lacks(short refShortage) {
 	if s.onShortage != nil {
 		s.onShortage(short)
 	}
 }
 
-// overCap returns the first share for which its account has no room, or nil.
+// overCap returns the first effect that would take its account above its cap, or nil.
 func (s *refShard) overCap(op ledger.Operation, shares []*refShare) *refShare {
 	for _, h := range shares {
 		credit := new(big.Int).Sub(h.net, h.captured)
@@ -72,7 +74,8 @@ func (s *refShard) overCap(op ledger.Operation, shares []*refShare) *refShare {
 	return nil
 }
 
-// clear applies a committed operation to its hold, if it is a forced capture of a payer of this shard.
+// applyClearing lowers or ends the hold that a committed forced capture names. It does nothing for
+// other operations, or if the payer is on another shard.
 func (s *refShard) clear(op ledger.Operation) {
 	link, linked := op.HoldLink()
 	payer := s.accounts[keyOf(op[0].Debit(), 0)]
@@ -80,12 +83,13 @@ func (s *refShard) clear(op ledger.Operation) {
 		return
 	}
 	if link.ReleaseRest {
-		s.cancel(link.Hold, ledger.ReasonCancelled)
+		s.cancel(link.Hold, ledger.ReasonCancelled) // if the hold has not arrived yet, it never will be placed
 	}
 	h, taken := s.lowers(op, payer)
 	if h == nil {
 		return
 	}
+	// A hold with a prepared capture cannot end yet, so its expiry is moved to now instead.
 	end := h.end
 	if link.ReleaseRest && h.reserved.Sign() > 0 {
 		h.end = min(end, max(1, s.timeNs/1e9))
@@ -101,8 +105,8 @@ func (s *refShard) clear(op ledger.Operation) {
 	}
 }
 
-// lowers returns the hold of an account that a forced capture would lower now, and by how much at
-// least. It returns nil for any other operation.
+// holdLoweredBy returns the hold of a that the forced capture op would lower now, and the least
+// amount by which it would. It returns nil if there is no such hold.
 func (s *refShard) lowers(op ledger.Operation, a *refAccount) (*refHold, *big.Int) {
 	link, _ := op.HoldLink()
 	h := s.holds[link.Hold]
@@ -112,7 +116,7 @@ func (s *refShard) lowers(op ledger.Operation, a *refAccount) (*refHold, *big.In
 	return h, smallerOf(op[0].Amount().Big(), h.unreserved())
 }
 
-// giveBack ends a hold.
+// removeHold ends a hold, and makes the rest of it available to the payer again.
 func (s *refShard) giveBack(h *refHold) {
 	h.payer.held.Sub(h.payer.held, h.rest)
 	delete(s.holds, h.id)
@@ -167,15 +171,16 @@ func (s *refShard) adjust(op ledger.Operation, settled shard.Account) verdict {
 		sum.Add(sum, by)
 	}
 	s.nameActor()
-	s.rows++ // the hold as it is now
+	s.rows++ // the row with the hold's new amounts
 	if h.rest.Sign() == 0 {
 		s.giveBack(h)
 	}
 	return o.known(true)
 }
 
-// submitUpTo is the reference for a hold of up to an amount, whose id is unused. It is an ordinary
-// hold of what is available, or of one unit if that is nothing.
+// submitUpTo is the reference for a partial approval whose id is unused. It places an ordinary hold
+// of the requested or the available amount, whichever is less. If nothing is available, it tries
+// one unit, which gives the right refusal.
 func (s *refShard) submitUpTo(request ledger.Operation, settled shard.Account) verdict {
 	t := ledger.TransferOf(&request[0])
 	t.UpTo = false
@@ -195,13 +200,14 @@ func (s *refShard) submitUpTo(request ledger.Operation, settled shard.Account) v
 	return v
 }
 
-// capIn reads a cap: an amount whose top bit says that there is one.
+// decodeCap decodes a cap: a 128-bit amount whose top bit is set if the account has a cap.
 func capIn(b []byte) ledger.Cap {
 	low, high := binary.LittleEndian.Uint64(b), binary.LittleEndian.Uint64(b[8:])
 	return ledger.Cap{Max: ledger.Amount{Lo: low, Hi: high &^ (1 << 63)}, Set: high>>63 == 1}
 }
 
-// unwrapCap returns the change in a ChangeCap and its cap, or any other change and nil.
+// unwrapCap returns the change that a ChangeCap wraps, and its cap. It returns any other change as
+// it is, with a nil cap.
 func unwrapCap(c ledger.Change) (ledger.Change, *ledger.Cap) {
 	if c.Kind() != ledger.ChangeCap {
 		return c, nil
@@ -209,7 +215,8 @@ func unwrapCap(c ledger.Change) (ledger.Change, *ledger.Cap) {
 	return c[17:], new(capIn(c[1:]))
 }
 
-// freeze is the reference for ChangeFreeze.
+// freeze is the reference for ChangeFreeze, which may add restrictions to an account but never lift
+// one or close the account.
 func (s *refShard) freeze(c ledger.Change) verdict {
 	le := binary.LittleEndian
 	v := ledger.Settings{Account: shard.Account(le.Uint64(c[1:])), Version: le.Uint32(c[9:]), State: ledger.AccountState(c[13])}

@@ -10,21 +10,23 @@ import (
 	"raftbank/internal/core/shard"
 )
 
-// The rules for the chart and for a payment's terms, written down once more for the reference model.
+// This file has the reference model's rules for the chart of accounts and for a payment's terms.
 
-// refChart is a shard's copy of the chart.
+// refChart is a shard's copy of the chart. It keeps entries in their encoded form: the kind at byte
+// 0, the account at 1, the account type at 9, the day at 10, and the text from 13 on.
 type refChart struct {
-	entries        []string // as in their changes
-	opened         []string // names, in the order of their numbers
-	confirmed      int      // how many of those every shard is said to have
+	entries        []string // all entries except offsets and refund settings
+	opened         []string // names of the added accounts, in the order of their numbers
+	confirmed      int      // how many of those are confirmed to exist on every shard
 	zone           string
 	zoneFixed      bool
 	locked, closed ledger.Day
-	offsets        []string // entries, which have their own indexes
-	refundSettings []string // likewise
+	offsets        []string // time zone offsets, indexed separately from entries
+	refundSettings []string // also indexed separately
 }
 
-// offsetAt returns the recorded offset of a time, or else that of the simulated zone.
+// offsetAt returns the UTC offset that the chart records for a time, or else that of the simulated
+// zone. An entry's text has seconds and Unix nanoseconds: "3600 until 1800000000000000000".
 func (c *refChart) offsetAt(timeNs int64) (seconds int32, recorded bool) {
 	for _, entry := range c.offsets {
 		first, second, _ := strings.Cut(entry[13:], " until ")
@@ -66,7 +68,7 @@ func (c *refChart) isPayoutAccount(a shard.Account) bool {
 	return c.typeOf(a) == ledger.TypeAsset || c.noRefund(a) && c.typeOf(a) != ledger.TypeRevenue
 }
 
-// dateOfTerms returns an operation's effective date, or 0.
+// dateOfTerms returns an operation's effective date, or 0 if it lacks ledger.FlagDated.
 func dateOfTerms(op ledger.Operation) ledger.Day {
 	if op[0][62]&8 == 0 {
 		return 0
@@ -74,18 +76,20 @@ func dateOfTerms(op ledger.Operation) ledger.Day {
 	return ledger.Day(binary.LittleEndian.Uint16(op[0][60:]))
 }
 
+// overdraws reports whether op has ledger.FlagOverdraw.
 func overdraws(op ledger.Operation) bool { return op[0][62]&16 != 0 }
 
-// inLockedPeriod reports whether the shard refuses an operation with an unused id for its date.
+// inLockedPeriod reports whether an operation has an explicit effective date in the locked period.
 func (s *refShard) inLockedPeriod(op ledger.Operation) bool {
 	day := dateOfTerms(op)
 	return day != 0 && day <= s.chart.locked
 }
 
-// bankAccounts returns how many accounts the bank itself has on this shard.
+// bankAccounts returns the number of company accounts that this shard knows.
 func (s *refShard) bankAccounts() int { return s.bank + len(s.chart.opened) }
 
-// lacksBankAccount reports whether a number is reserved for the bank, and not in use on this shard.
+// lacksBankAccount reports whether a is in the range of company accounts, but unknown to this
+// shard.
 func (s *refShard) lacksBankAccount(a shard.Account) bool {
 	return a.OfBank() && int(a-shard.World) >= s.bankAccounts()
 }
@@ -110,9 +114,9 @@ func (s *refShard) changeChart(change ledger.Change) verdict {
 		return unfit
 	case index < len(*list) && (*list)[index] != string(entry):
 		return verdict{code: ledger.ResultConflict, reason: ledger.ReasonSettings}
-	case index < len(*list):
+	case index < len(*list): // a retry
 		return verdict{code: ledger.ResultChanged}
-	case len(s.bankNames) < s.bank-int(shard.Exchange+1-shard.World):
+	case len(s.bankNames) < s.bank-int(shard.Exchange+1-shard.World): // the configured names must be recorded first
 		return unfit
 	case kind == ledger.ChartOpen && int(account-shard.World) == s.bankAccounts() && !slices.Contains(c.opened, text):
 		c.opened = append(c.opened, text)

@@ -8,10 +8,10 @@ import (
 	"raftbank/internal/core/shard"
 )
 
-// The rules that compare freezes and caps with single parts, written down once more for the
-// reference model.
+// This file has the reference model's rules that apply freezes and caps to individual parts. If
+// only net amounts were checked, a transfer of several parts could evade them.
 
-// flow returns the sum of the parts that a function selects.
+// sumOfParts adds up the amounts of the parts for which selects returns true.
 func flow(op ledger.Operation, selects func(ledger.Transfer) bool) *big.Int {
 	sum := new(big.Int)
 	for i := range op.Parts() {
@@ -37,7 +37,10 @@ func (s *refShard) fromOtherOwners(op ledger.Operation, a shard.Account) *big.In
 	return flow(op, func(t ledger.Transfer) bool { return t.Credit == a && s.ownerOf(t.Debit) != s.ownerOf(a) })
 }
 
-// evadesFreeze reports whether an account that may not pay has a part that it must not have.
+// evadesFreeze reports whether an operation moves money out of an account whose debits are frozen.
+// Such an account may only have a hold captured for the hold's payee, and pay fees to company
+// accounts out of what other owners pay it in the same operation. It may not cash out. Each rule
+// applies from its own format level on.
 func (s *refShard) evadesFreeze(op ledger.Operation, h *refShare) bool {
 	if h.forced || h.account.state&ledger.AccountNoDebits == 0 {
 		return false
@@ -53,7 +56,8 @@ func (s *refShard) evadesFreeze(op ledger.Operation, h *refShare) bool {
 		s.level >= ledger.LevelSafeguards && s.cashesOut(op, h.number)
 }
 
-// cashesOut reports whether an account's parts pay a payout account more than that pays back.
+// cashesOut reports whether a pays some payout account more than it gets back from that account in
+// the same operation. Captures do not count.
 func (s *refShard) cashesOut(op ledger.Operation, a shard.Account) bool {
 	for i := range s.bankAccounts() {
 		company := shard.World + shard.Account(i)
@@ -68,7 +72,8 @@ func (s *refShard) cashesOut(op ledger.Operation, a shard.Account) bool {
 	return false
 }
 
-// evadesCap reports whether the owner's own parts of a refund take an account above its cap.
+// evadesCap reports whether a refund takes an account above its cap with money from the same owner.
+// Only what other owners refund is exempt from the cap.
 func (s *refShard) evadesCap(op ledger.Operation, h *refShare) bool {
 	_, refund := op.RefundOf()
 	if !refund || h.forced || !h.account.limit.Set || s.level < ledger.LevelControls {
@@ -82,7 +87,8 @@ func (s *refShard) evadesCap(op ledger.Operation, h *refShare) bool {
 	return true
 }
 
-// refusesParts is the last step of refusesShares.
+// partRefusal is the last step of accountRefusal. It refuses an operation that evades a freeze or a
+// cap.
 func (s *refShard) refusesParts(op ledger.Operation, shares []*refShare, settled shard.Account) (ledger.Reason, bool) {
 	for _, h := range shares {
 		if s.evadesFreeze(op, h) {

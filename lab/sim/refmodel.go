@@ -8,43 +8,45 @@ import (
 	"raftbank/internal/core/shard"
 )
 
-// refShard is the transition table of docs/internals/protocol/messages.md, written down once more as naively as
-// possible: maps, big numbers, no reuse. It replays a shard's committed log and says what each item must answer.
+// refShard is the reference model: a second implementation of the transition table in
+// docs/internals/protocol/messages.md. It replays a shard's committed log and predicts the result
+// of each item. It uses plain maps and big integers, and none of the ledger's optimizations, so
+// that the two are unlikely to share a bug.
 type refShard struct {
 	id       shard.ID
-	opened   bool
+	opened   bool // GENESIS has been applied
 	smap     shard.Map
 	accounts map[refKey]*refAccount
 	names    map[string]shard.Account
-	given    map[uint32]uint64 // the last number of each series
+	given    map[uint32]uint64 // the last account number assigned in each series
 	holds    map[ledger.TransferID]*refHold
 	refunds  map[ledger.TransferID][]*refOutcome // by payment
 	revoked  refRevocations
 	decimals map[string]int // nil until a table is confirmed
-	backup   uint32         // the cut of the newest that was noted
+	backup   uint32         // the cut of the newest recorded backup
 	level    uint32
-	bank     int   // how many accounts the bank itself has
-	timeNs   int64 // of the newest entry
+	bank     int   // number of company accounts at GENESIS
+	timeNs   int64 // the latest time of any entry
 	ids      map[ledger.TransferID]*refOutcome
-	rows     uint64                 // of history
-	votes    map[uint64]*refOutcome // those in P, by the position of the vote's row
+	rows     uint64                 // number of history rows that the ledger must have
+	votes    map[uint64]*refOutcome // prepared transfers, by the position of the vote's row
 
-	bankNames []string // the recorded list bank_accounts
+	bankNames []string // the recorded names of the setting bank_accounts
 	chart     refChart
 	actors    refActors
 
-	// Audits (docs/internals/protocol/audits.md): the highest number given out, the newest cut's number, and how each
-	// of the newest cuts stands.
+	// allocated is the highest audit number handed out, epoch is the number of the newest cut, and
+	// cuts has the recent cuts (docs/internals/protocol/audits.md).
 	allocated, epoch uint32
 	cuts             []refCut
-	// asked is the newest term in which a leader of another shard has greeted this one
-	// (docs/internals/protocol/lost-data.md).
+	// greetedTerm is, for each other shard, the newest term in which its leader has greeted this
+	// shard (docs/internals/protocol/lost-data.md).
 	asked map[shard.ID]uint64
 	refPlacement
 	onShortage func(refShortage) // may be nil
 }
 
-// refCut is a cut of the log.
+// refCut is an audit's cut. code says whether it is withholding, released or void.
 type refCut struct {
 	number uint32
 	code   ledger.ResultCode
@@ -54,7 +56,7 @@ type refCut struct {
 // refCuts is how many cuts a shard below ledger.LevelNames remembers.
 const refCuts = 16
 
-// refKey names an account. The bank's own ones have a part for each currency.
+// refKey identifies a customer account, or a company account's share in one currency.
 type refKey struct {
 	account  shard.Account
 	currency shard.Currency
@@ -70,7 +72,7 @@ func keyOf(a shard.Account, c shard.Currency) refKey {
 // refAccount is an account; pending counts the prepared transfers on it.
 type refAccount struct {
 	in, out, reserved, incoming, held *big.Int
-	line, opened                      *big.Int // its credit line, now and at first
+	line, opened                      *big.Int // now, and when the account was opened
 	limit, firstLimit                 ledger.Cap
 	pending                           int
 	currency                          shard.Currency
@@ -92,14 +94,15 @@ func newRefAccount(c shard.Currency) *refAccount {
 type refHold struct {
 	id             ledger.TransferID
 	payer          *refAccount
-	number, payee  shard.Account
+	number, payee  shard.Account // number is the payer's account number
 	amount         *big.Int
 	row            uint64
-	rest, reserved *big.Int
-	end            int64
+	rest, reserved *big.Int // what is left, and how much of that prepared captures claim
+	end            int64    // the expiry, in Unix seconds
 }
 
-// refOutcome is what is known of an id.
+// refOutcome is the state of a used id. A tombstone has no record, and a wildcard tombstone matches
+// any content.
 type refOutcome struct {
 	state     ledger.TransferState
 	reason    ledger.Reason
@@ -107,13 +110,14 @@ type refOutcome struct {
 	hasRecord bool
 	op        ledger.Operation
 	digest    ledger.Digest
-	applied   ledger.Amount // by an adjustment, or granted to a hold of up to an amount
+	applied   ledger.Amount // the actual amount of an adjustment or a partial approval
 	ended     bool          // a hold that has ended
-	epoch     uint32        // of the vote
-	row       uint64        // likewise
+	epoch     uint32        // the epoch of the vote
+	row       uint64        // the position of the vote's row
 }
 
-// verdict is what an item must answer: the part of a result that the hash chain covers.
+// verdict is the expected result of an item: the fields of ledger.Result that the hash chain
+// covers.
 type verdict struct {
 	code   ledger.ResultCode
 	state  ledger.TransferState
@@ -202,7 +206,7 @@ func (s *refShard) greet(g ledger.Greeting) ledger.ResultCode {
 	return ledger.ResultGreeted
 }
 
-// valid returns the facts that were not certified before the last greeting of their shard.
+// validFacts drops the facts that were signed in an earlier term than their shard's last greeting.
 func (s *refShard) valid(facts []ledger.ShardFact) []ledger.ShardFact {
 	var out []ledger.ShardFact
 	for _, f := range facts {
@@ -213,7 +217,8 @@ func (s *refShard) valid(facts []ledger.ShardFact) []ledger.ShardFact {
 	return out
 }
 
-// audit replays a command of the audit.
+// audit applies an ALLOCATE, BARRIER, VOID or RELEASE. Only the first shard allocates audit
+// numbers.
 func (s *refShard) audit(kind ledger.CommandKind, number uint32) ledger.ResultCode {
 	first := s.opened && s.id == slices.Min(s.smap.Shards())
 	switch {
@@ -249,7 +254,7 @@ func (s *refShard) audit(kind ledger.CommandKind, number uint32) ledger.ResultCo
 	return ledger.ResultVoid
 }
 
-// withheld says how the cut of a number stands.
+// cutStatus returns the status of an audit's cut. An unknown cut is void.
 func (s *refShard) withheld(number uint32) ledger.ResultCode {
 	for i := range s.cuts {
 		if s.cuts[i].number == number {
@@ -259,7 +264,7 @@ func (s *refShard) withheld(number uint32) ledger.ResultCode {
 	return ledger.ResultVoid
 }
 
-// cut takes a cut; an older one that still withholds is void.
+// cut begins a new epoch, and voids an older cut that is still withholding.
 func (s *refShard) cut(number uint32, code ledger.ResultCode) {
 	s.endWithholding()
 	s.cuts = append(s.cuts, refCut{number: number, code: code})
@@ -290,7 +295,8 @@ func (s *refShard) genesis(g *ledger.Genesis) verdict {
 	return verdict{state: ledger.Committed}
 }
 
-// known answers for an id that is taken, by the same content or by other.
+// verdictFor returns the result of a request under o's id: the recorded outcome if the content is
+// the same, and otherwise a conflict.
 func (o *refOutcome) known(same bool) verdict {
 	if !same {
 		return conflict
@@ -309,7 +315,7 @@ func (o *refOutcome) sameDigest(d ledger.Digest) bool {
 	return o.wildcard || o.digest == d || o.hasRecord && o.op.Request().Digest() == d
 }
 
-// note writes down what is known of a new id.
+// note records the first state of an id, and counts the rows that the ledger writes for it.
 func (s *refShard) note(id ledger.TransferID, o *refOutcome) {
 	s.nameActor()
 	s.ids[id], o.row = o, s.rows
@@ -319,7 +325,8 @@ func (s *refShard) note(id ledger.TransferID, o *refOutcome) {
 	s.rows += uint64(max(1, len(o.op)))
 }
 
-// finishVote commits the transfer whose vote stands at a position, if it is in P.
+// finishVote commits the transfer whose vote is in the row at position, if it is still prepared and
+// the facts prove the commit.
 func (s *refShard) finishVote(position uint64, facts []ledger.ShardFact) verdict {
 	o := s.votes[position]
 	if o == nil {
@@ -328,6 +335,7 @@ func (s *refShard) finishVote(position uint64, facts []ledger.ShardFact) verdict
 	return s.finishPrepared(o, &ledger.Finish{Digest: o.digest, Commit: true, Facts: facts})
 }
 
+// finish applies a FINISH. A proven abort of an unknown id leaves a tombstone.
 func (s *refShard) finish(f *ledger.Finish) verdict {
 	o := s.ids[f.ID]
 	switch {
@@ -345,6 +353,8 @@ func (s *refShard) finish(f *ledger.Finish) verdict {
 	return s.tombstone(f.ID, f.Digest, f.Reason)
 }
 
+// finishPrepared finishes a prepared transfer if the facts prove the outcome. A commit needs YES
+// from every other participant or COMMITTED from one. An abort needs ABORTED from one.
 func (s *refShard) finishPrepared(o *refOutcome, f *ledger.Finish) verdict {
 	if o.digest != f.Digest {
 		return conflict
@@ -372,6 +382,7 @@ func (s *refShard) finishPrepared(o *refOutcome, f *ledger.Finish) verdict {
 	if f.Commit && !all && !committed || !f.Commit && !aborted {
 		return verdict{code: ledger.ResultNoEffect, state: ledger.Prepared}
 	}
+	// Another participant voted after a cut that this shard has not taken. Take it before posting.
 	if f.Commit && epoch > s.epoch {
 		s.cut(epoch, ledger.ResultVoid)
 	}
@@ -387,6 +398,7 @@ func (s *refShard) finishPrepared(o *refOutcome, f *ledger.Finish) verdict {
 	return o.known(true)
 }
 
+// poison writes a tombstone for one content if the id is unused.
 func (s *refShard) poison(p *ledger.Poison) verdict {
 	if !s.opened || p.ID.IsZero() {
 		return verdict{code: ledger.ResultNoEffect}
@@ -397,6 +409,7 @@ func (s *refShard) poison(p *ledger.Poison) verdict {
 	return s.tombstone(p.ID, p.Digest, p.Reason)
 }
 
+// cancel writes a wildcard tombstone if the id is unused.
 func (s *refShard) cancel(id ledger.TransferID, reason ledger.Reason) verdict {
 	if !s.opened || id.IsZero() {
 		return verdict{code: ledger.ResultNoEffect}

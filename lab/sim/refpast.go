@@ -12,14 +12,15 @@ import (
 	"raftbank/internal/core/shard"
 )
 
-// refBooks is the model of the past. It dates every change of every account by the rules, using only
-// the times of the votes, and adds them up from the beginning. The product goes the other way: it
-// stores commit times, and starts from the current balances.
+// refBooks is the reference model for queries about the past. It derives commit times from the
+// times of the votes, and adds up each account's changes from the beginning. The product works the
+// other way round: it stores commit times, and goes back from the current balances.
 type refBooks struct {
 	shards  []shard.ID
-	entries map[shard.ID][]*refEntry // by date; a customer's are all with the account's last owner
-	origins map[shard.ID]refOrigin   // of the children
-	// untimed has the date on each participant of the committed transfers without a commit time.
+	entries map[shard.ID][]*refEntry // sorted by date; a customer's are all under the account's final shard
+	origins map[shard.ID]refOrigin   // for the shards that a split created
+	// untimed has the committed transfers without a commit time. Each participant dates such a
+	// transfer by its own row, so its money can be in transit.
 	untimed map[ledger.Digest]*refUntimed
 }
 
@@ -35,19 +36,20 @@ type refUntimed struct {
 	dates  map[shard.ID]int64
 }
 
-// refEntry is a change of one account.
+// refEntry is a dated change of one account. balance, held, in and out are differences; the last
+// two apply to the pending amounts.
 type refEntry struct {
 	key                    refKey
 	currency               shard.Currency
 	dateNs                 int64
 	row                    uint64
 	balance, held, in, out *big.Int
-	line                   bool // it is an opening or a payment on a statement
+	line                   bool // it is an opening or a posted payment
 	opens, moves           bool
 	settings               *ledger.Settings
 }
 
-// refThen is an account at a time.
+// refPastAccount is the state of an account at a past moment.
 type refThen struct {
 	exists                               bool
 	currency                             shard.Currency
@@ -57,6 +59,7 @@ type refThen struct {
 	limit                                ledger.Cap
 }
 
+// books builds the model of the past from the history of all shards.
 func (k *checker) books() *refBooks {
 	b := &refBooks{entries: map[shard.ID][]*refEntry{}, origins: map[shard.ID]refOrigin{}, untimed: map[ledger.Digest]*refUntimed{}}
 	for _, t := range k.shards {
@@ -82,7 +85,8 @@ type rowEntries struct {
 	list   []*refEntry
 }
 
-// of returns the entry of an account, which the given part is the first to name if it is new.
+// of returns the entry of an account. If there is none yet, it creates one at the row of the given
+// part.
 func (r *rowEntries) of(a shard.Account, c shard.Currency, part int) *refEntry {
 	if i := slices.IndexFunc(r.list, func(e *refEntry) bool { return e.key == keyOf(a, c) }); i >= 0 {
 		return r.list[i]
@@ -93,8 +97,8 @@ func (r *rowEntries) of(a shard.Account, c shard.Currency, part int) *refEntry {
 	return e
 }
 
-// entriesOf returns what the operation of a row does to the accounts that its shard has in the end.
-// The bank's own accounts count only in the rows that the shard wrote itself.
+// entriesOf returns a row's changes to the accounts that t owns at the end of the run. A child's
+// shares of company accounts start at zero, so inherited rows do not count for them.
 func (k *checker) entriesOf(b *refBooks, t *shardTruth, r *ledger.Row) []*refEntry {
 	origin, isChild := b.origins[t.id]
 	return slices.DeleteFunc(k.writtenBy(b, t, r), func(e *refEntry) bool {
@@ -105,7 +109,8 @@ func (k *checker) entriesOf(b *refBooks, t *shardTruth, r *ledger.Row) []*refEnt
 	})
 }
 
-// writtenBy returns what the operation of a row did on the shard that wrote the row.
+// entriesAsWritten returns the changes that a row made on the shard that wrote it, which is t or an
+// ancestor of t.
 func (k *checker) writtenBy(b *refBooks, t *shardTruth, r *ledger.Row) []*refEntry {
 	entries, first := &rowEntries{row: r, dateNs: r.TimeNs}, ledger.TransferOf(&r.Record)
 	version := shard.FirstVersion
@@ -160,8 +165,8 @@ func (k *checker) writtenBy(b *refBooks, t *shardTruth, r *ledger.Row) []*refEnt
 	return entries.list
 }
 
-// post adds the sides of the row's operation that happen on a shard under a version of the table,
-// as a row of a kind would.
+// post adds the sides of the row's operation that belonged to t, or to its ancestor, under the
+// given version of the table. It treats the row as one of the given kind.
 func (k *checker) post(entries *rowEntries, t *shardTruth, version shard.Version, kind ledger.RowKind) []*refEntry {
 	for i, side := range (&refShard{smap: k.w.table.At(version)}).sides(t.state.OperationOf(entries.row)) {
 		if side.home != k.w.ancestor(t.id, version) {
@@ -182,7 +187,9 @@ func (k *checker) post(entries *rowEntries, t *shardTruth, version shard.Version
 	return entries.list
 }
 
-// settle turns the net effect of an operation into what a row of a kind does.
+// adaptToRowKind turns an operation's net effect into the effect of one row. A prepare adds a
+// pending amount, an abort removes it, a commit removes and posts it, and a single-shard transfer
+// only posts.
 func (e *refEntry) settle(kind ledger.RowKind) {
 	net := new(big.Int).Sub(e.balance, e.held) // what is captured is never pending
 	pending := e.in
@@ -216,7 +223,7 @@ func (k *checker) dateOf(b *refBooks, t *shardTruth, r *ledger.Row) int64 {
 	}
 	digest := t.state.OperationOf(r).Digest()
 	b.untimed[digest] = cmp.Or(b.untimed[digest], u)
-	if slices.Contains(u.shards, t.id) { // otherwise the accounts have moved on
+	if slices.Contains(u.shards, t.id) { // otherwise a split has put the accounts on another shard
 		b.untimed[digest].dates[t.id] = r.TimeNs
 	}
 	return r.TimeNs
@@ -246,7 +253,7 @@ func (b *refBooks) accountsAt(s shard.ID, atNs int64) map[refKey]*refThen {
 	return accounts
 }
 
-// shardAt returns the shard that had a shard's accounts at a time: itself, if it existed.
+// shardAt returns s if it existed at a time, and otherwise the ancestor that had its accounts then.
 func (b *refBooks) shardAt(s shard.ID, atNs int64) shard.ID {
 	if o, ok := b.origins[s]; ok && atNs < o.timeNs {
 		return b.shardAt(o.parent, atNs)
@@ -254,8 +261,8 @@ func (b *refBooks) shardAt(s shard.ID, atNs int64) shard.ID {
 	return s
 }
 
-// auditAt describes the audit of a time. Every currency must add up to zero, so it has no line that
-// says otherwise.
+// auditAt returns the expected audit of a time, formatted by auditText. It never has a line about a
+// currency that does not add up to zero, so such a line in the product's audit is a mismatch.
 func (b *refBooks) auditAt(atNs int64) string {
 	var r pastaudit.Result
 	byShard := map[shard.ID]map[shard.Currency]*pastaudit.Total{}

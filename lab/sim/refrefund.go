@@ -8,7 +8,8 @@ import (
 	"raftbank/internal/core/shard"
 )
 
-// The rules for refunds, written down once more for the reference model.
+// This file has the reference model's rules for refunds. A leg is a part of the original payment.
+// The shard that pays a leg back keeps that leg: it tracks how much of it has been refunded.
 
 // keptLegs returns the indexes of a refund's parts whose legs this shard keeps.
 func (s *refShard) keptLegs(refund ledger.Operation) (kept []int) {
@@ -20,7 +21,8 @@ func (s *refShard) keptLegs(refund ledger.Operation) (kept []int) {
 	return kept
 }
 
-// liveRefunds returns the committed and prepared refunds of a payment of which this shard keeps a leg.
+// liveRefunds returns the committed and prepared refunds of a payment of which this shard keeps a
+// leg.
 func (s *refShard) liveRefunds(payment ledger.TransferID) []*refOutcome {
 	return slices.DeleteFunc(slices.Clone(s.refunds[payment]), func(o *refOutcome) bool { return o.state == ledger.Aborted })
 }
@@ -32,8 +34,8 @@ func (s *refShard) noteRefund(o *refOutcome) {
 	}
 }
 
-// refusesRefund says why this shard refuses an operation as a refund, and whether that may change
-// when what is prepared is finished.
+// refundRefusal returns the reason why the refund rules refuse op on this shard, if any, and
+// whether finishing prepared transfers could change that.
 func (s *refShard) refusesRefund(op ledger.Operation) (reason ledger.Reason, wait bool) {
 	id, ok := op.RefundOf()
 	if !ok || len(s.keptLegs(op)) == 0 {
@@ -48,6 +50,7 @@ func (s *refShard) refusesRefund(op ledger.Operation) (reason ledger.Reason, wai
 	if reason := mismatch(op, payment.op); reason != ledger.ReasonNone {
 		return reason, wait && reason == ledger.ReasonPartialExchange && anchorOf(op) == 0
 	}
+	// The company parts of an exchange may be refunded only after its customer parts.
 	if followsRest(op, payment.op) && !slices.ContainsFunc(others, func(o *refOutcome) bool { return o.state == ledger.Committed && anchorOf(o.op) != 0 }) {
 		return ledger.ReasonPartialExchange, wait
 	}
@@ -64,13 +67,14 @@ func (s *refShard) refusesRefund(op ledger.Operation) (reason ledger.Reason, wai
 		}
 		final = final && left.Sign() == 0
 	}
+	// After 100 refunds, only one that returns all the rest of its legs is accepted.
 	if len(others) >= 100 && !final {
 		return ledger.ReasonTooManyRefunds, wait
 	}
 	return ledger.ReasonNone, false
 }
 
-// amountFor returns what a refund returns of one leg.
+// amountFor returns the amount that a refund pays back of one leg.
 func amountFor(refund ledger.Operation, leg int) *big.Int {
 	if part := slices.Index(refund.RefundedLegs(), leg); part >= 0 {
 		return ledger.TransferOf(&refund[part]).Amount.Big()
@@ -90,17 +94,22 @@ func anchorOf(op ledger.Operation) shard.Account {
 	return 0
 }
 
-// followsRest reports whether a refund has only the company parts of an exchange that has others.
+// refundsOnlyCompanyParts reports whether payment is an exchange that involves a customer, and
+// refund returns only its company parts.
 func followsRest(refund, payment ledger.Operation) bool {
 	return payment.IsExchange() && anchorOf(payment) != 0 && anchorOf(refund) == 0
 }
 
-// mismatch says why a refund is not one of a payment, whatever other refunds there are.
+// refundMismatch returns the reason why refund does not mirror payment, or ReasonNone. It does not
+// consider other refunds.
 func mismatch(refund, payment ledger.Operation) ledger.Reason {
 	_, isRefund := payment.RefundOf()
 	legs, first := payment.Parts(), ledger.TransferOf(&payment[0])
 	exchange, back := false, ledger.TransferOf(&refund[0])
-	named, short := map[bool]bool{}, map[bool]bool{} // of the company parts, and of the others
+	// The legs form two groups: company parts (true) and all others (false). A group is named if
+	// the refund touches it, and short if it is not refunded exactly in full. An exchange may be
+	// refunded only in whole groups.
+	named, short := map[bool]bool{}, map[bool]bool{}
 	for i := range legs {
 		leg := ledger.TransferOf(&legs[i])
 		exchange = exchange || leg.Currency != first.Currency

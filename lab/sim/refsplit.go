@@ -9,21 +9,22 @@ import (
 	"raftbank/internal/core/shard"
 )
 
-// The rules for plans, tables and SPLIT, written down once more for the reference model.
+// This file has the reference model's rules for split plans, placement tables and SPLIT.
 
 // refPlacement is what a shard knows of splits.
 type refPlacement struct {
 	// lineage lists the children whose side this model takes when it applies their SPLIT.
 	lineage []shard.ID
 	members ledger.Members
-	// plans are those that the first shard has opened, by their number less one.
+	// plans lists the plans that the first shard has opened. plans[i] has the number i+1.
 	plans []ledger.Plan
 	open  *ledger.Plan
 	// handover is the plan that the shard works on as the parent.
 	handover  *ledger.Plan
 	stage     ledger.HandoverStage
-	cancelled uint32 // the highest number
-	// copies has the accounts that have moved away with metadata, and whether this shard still has that text.
+	cancelled uint32 // the highest number of a cancelled plan
+	// copies has a key for each account that moved away with metadata. The value is true until this
+	// shard has erased its copy of the metadata.
 	copies map[shard.Account]bool
 }
 
@@ -36,7 +37,8 @@ func stepRefused(reason ledger.Reason) verdict {
 	return verdict{code: ledger.ResultConflict, reason: reason}
 }
 
-// outdated reports whether a command was made under another table than the shard's.
+// outdated reports whether a command was routed by a different version of the table than the
+// shard's.
 func (s *refShard) outdated(c *ledger.Command) bool {
 	anyVersion := c.Kind == ledger.CmdGenesis || c.Kind == ledger.CmdGreet || c.Kind == ledger.CmdPlacement
 	return !anyVersion && max(c.Version, 1) != s.smap.Version()
@@ -75,7 +77,8 @@ func (s *refShard) step(step *ledger.Step) verdict {
 	return stepDone
 }
 
-// fits says whether a plan can make the next version of the table.
+// fits returns stepDone if a plan can create the next version of the table, and otherwise the
+// result that rejects it.
 func (s *refShard) fits(p ledger.Plan) verdict {
 	if p.Version != s.smap.Version()+1 {
 		return verdict{code: ledger.ResultWrongShard}
@@ -139,7 +142,8 @@ func (s *refShard) cancelPlan(p ledger.Plan) verdict {
 	return stepDone
 }
 
-// canSplit reports whether the accepted plan can be carried out, with one learner on each of its servers.
+// canSplit reports whether the accepted plan can be carried out, with one learner on each of its
+// servers.
 func (s *refShard) canSplit(voters []uint64) bool {
 	return s.stage == ledger.HandoverFollowing && s.fits(*s.handover) == stepDone &&
 		slices.EqualFunc(voters, s.handover.Split.Servers, func(id uint64, on shard.Server) bool {
@@ -162,7 +166,8 @@ func (s *refShard) logTable(splits []shard.Split) verdict {
 	return stepDone
 }
 
-// logSplit goes on to the next version of the table. It ends an audit and the open plan.
+// logSplit advances to the next version of the table, which voids a running audit and closes the
+// plan for that version. If this shard is the parent, the model becomes one side of the split.
 func (s *refShard) logSplit(split shard.Split, voters []uint64) {
 	s.endWithholding()
 	next, _ := s.smap.Split(split)
@@ -174,7 +179,8 @@ func (s *refShard) logSplit(split shard.Split, voters []uint64) {
 		s.smap = next
 		return
 	}
-	onBank := map[*refOutcome]bool{} // the votes with something pending on the bank's own accounts
+	// Undo all reservations under the old table. They are made again under the new one below.
+	onBank := map[*refOutcome]bool{} // the votes with a pending amount on a company account
 	for _, o := range s.votes {      // order does not matter: sums
 		onBank[o] = s.reserveVote(o, -1)
 	}
@@ -183,7 +189,7 @@ func (s *refShard) logSplit(split shard.Split, voters []uint64) {
 		s.id, s.allocated = split.Child, 0
 		s.refPlacement = refPlacement{lineage: s.lineage, copies: s.copies, members: ledger.Members{Voters: voters}}
 	} else {
-		s.rows++ // marks the parent's side
+		s.rows++ // the row that marks the parent's side
 	}
 	s.smap = next
 	s.keepAccounts(child)
@@ -201,8 +207,8 @@ func (s *refShard) logSplit(split shard.Split, voters []uint64) {
 	}
 }
 
-// reserveVote adds a vote's amounts to what is pending here, or takes them back with a sign of -1.
-// It reports whether one of the bank's own accounts is among them.
+// reserveVote adds a vote's amounts to the pending amounts on this shard, or subtracts them if sign
+// is -1. It reports whether a company account is affected.
 func (s *refShard) reserveVote(o *refOutcome, sign int64) (onBank bool) {
 	shares, _, _, _ := s.shares(o.op)
 	for _, h := range shares {
@@ -213,7 +219,8 @@ func (s *refShard) reserveVote(o *refOutcome, sign int64) (onBank bool) {
 	return onBank
 }
 
-// keepAccounts drops the accounts, names and holds of the other side.
+// dropMovedAccounts drops the accounts, names and holds that belong to the other side of a split.
+// The shares of company accounts stay with the parent.
 func (s *refShard) keepAccounts(child bool) {
 	moved := func(a shard.Account) bool {
 		home, _ := s.smap.Shard(a)
@@ -236,7 +243,8 @@ func (s *refShard) keepAccounts(child bool) {
 	}
 }
 
-// keepID replaces what has moved to the other side by a tombstone. Its rows stay, with their text.
+// leaveMovedTombstone replaces a vote or a hold that has moved to the other side with a tombstone.
+// Its rows stay in this shard's history, with their text.
 func (s *refShard) keepID(id ledger.TransferID, digest ledger.Digest) {
 	s.ids[id] = &refOutcome{state: ledger.Aborted, reason: ledger.ReasonMoved, digest: digest, op: s.ids[id].op, row: s.rows}
 	s.rows++
