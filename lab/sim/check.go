@@ -138,7 +138,7 @@ func (k *checker) observe(s *server) {
 	for s.checked < applied {
 		entries, err := s.log.Entries(s.checked+1, applied+1, math.MaxUint64)
 		if err != nil || len(entries) == 0 {
-			k.w.fail(CheckLog, "%s applied %d, but its log gives %d entries after %d: %v",
+			k.w.fail(CheckLog, "%s has applied index %d, but its log returns %d entries after index %d: %v",
 				s.name(), applied, len(entries), s.checked, err)
 			return
 		}
@@ -164,7 +164,7 @@ func (k *checker) restored(s *server) {
 	}
 	t := k.followed(s)
 	if s.checked >= uint64(len(t.chains)) {
-		k.w.fail(CheckChain, "%s restores a checkpoint at %d of %s, which nobody has applied", s.name(), s.checked, t.id)
+		k.w.fail(CheckChain, "%s restored a checkpoint at index %d of %s, but no replica has applied that index", s.name(), s.checked, t.id)
 		return
 	}
 	k.equalStates(t, s, s.checked)
@@ -175,7 +175,7 @@ func (k *checker) restored(s *server) {
 	}
 	n := int(got.RowCount() - from)
 	if !slices.EqualFunc(got.Rows(from, n), t.state.Rows(from, n), sameRow) {
-		k.w.fail(CheckReplay, "%s restores a checkpoint at %d of %s whose history is another one than the log makes", s.name(), s.checked, t.id)
+		k.w.fail(CheckReplay, "%s restored a checkpoint at index %d of %s whose history differs from a replay of the log", s.name(), s.checked, t.id)
 	}
 }
 
@@ -238,14 +238,14 @@ func (k *checker) committed(t *shardTruth, s *server, e *raftpb.Entry) {
 // at every index, the state hash and the times only at the newest.
 func (k *checker) equalStates(t *shardTruth, s *server, applied uint64) {
 	if _, sum := s.machine.State().Chain(); sum != t.chains[applied] {
-		k.w.fail(CheckChain, "%s at index %d of %s differs from the replica that applied it first", s.name(), applied, t.id)
+		k.w.fail(CheckChain, "%s at index %d of %s has a different hash chain than the replica that applied it first", s.name(), applied, t.id)
 	}
 	if a, _ := t.state.Applied(); a == applied && s.machine.State().Hash() != t.state.Hash() {
-		k.w.fail(CheckHash, "%s at index %d of %s has other balances", s.name(), applied, t.id)
+		k.w.fail(CheckHash, "%s at index %d of %s has a different state hash than a replay of the log", s.name(), applied, t.id)
 	}
 	state := s.machine.State()
 	if a, _ := t.state.Applied(); a == applied && (state.BookNs() != t.state.BookNs() || state.FinalBeforeNs() != t.state.FinalBeforeNs()) {
-		k.w.fail(CheckTime, "%s at index %d of %s has another book time, or other final moments", s.name(), applied, t.id)
+		k.w.fail(CheckTime, "%s at index %d of %s has a different book time or final time than a replay of the log", s.name(), applied, t.id)
 	}
 }
 
@@ -495,7 +495,7 @@ func (k *checker) abortIsLegal(t *shardTruth, r *ledger.Row) {
 		}
 	})
 	if r.Kind == ledger.RowAbort && !aborted {
-		k.w.fail(CheckAtomicity, "%s aborts %s, for which it had voted yes, though nobody voted no", t.id, r.Record.ID())
+		k.w.fail(CheckAtomicity, "%s aborts %s after voting yes, but no other participant has aborted it", t.id, r.Record.ID())
 	}
 }
 
@@ -503,14 +503,14 @@ func (k *checker) abortIsLegal(t *shardTruth, r *ledger.Row) {
 // spent. It uses the ledger's own count for all accounts, and t.model for the founding accounts.
 func (k *checker) noOverdraft(t *shardTruth) {
 	if n := t.state.Negative(); n != 0 {
-		k.w.fail(CheckFloor, "%d accounts of %s are below their floor", n, t.id)
+		k.w.fail(CheckFloor, "%d accounts of %s are below their floor without the Lowered flag, or have the flag without being below it", n, t.id)
 	}
 	left := new(big.Int)
 	for a := range t.model { // order does not matter, except for which failure is reported
 		m := t.model[a]
 		left.Sub(m.in, m.out)
 		if left.Sub(left, m.reserved).Sign() < 0 {
-			k.w.fail(CheckFloor, "account %d of %s can spend %s", a, t.id, left)
+			k.w.fail(CheckFloor, "account %d of %s is overdrawn: its balance minus reservations is %s", a, t.id, left)
 		}
 	}
 }
@@ -529,7 +529,7 @@ func (k *checker) told(c *content, d txn.Decision, by string) {
 		return
 	}
 	if c.told != txn.Undecided && c.told != d {
-		k.w.fail(CheckAgreement, "%s: %s was told %s, %s is told %s", c.ID, c.toldBy, c.told, by, d)
+		k.w.fail(CheckAgreement, "conflicting outcomes for %s: %s received %s, but %s received %s", c.ID, c.toldBy, c.told, by, d)
 	}
 	if c.told == txn.Undecided {
 		c.told, c.toldBy, c.toldAt = d, by, k.w.now
@@ -541,7 +541,7 @@ func (k *checker) told(c *content, d txn.Decision, by string) {
 func (k *checker) notFound(s *submission, by string) {
 	for _, c := range k.w.load.byID[s.id] {
 		if c.told == txn.DecidedCommitted && c.toldAt < s.start {
-			k.w.fail(CheckAgreement, "%s asked for %s and was told that nobody knows it, though %s was told before that it committed", by, s.id, c.toldBy)
+			k.w.fail(CheckAgreement, "%s was told that %s is unknown, but its commit had already been acknowledged to %s", by, s.id, c.toldBy)
 		}
 	}
 }

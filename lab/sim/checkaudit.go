@@ -32,7 +32,7 @@ func (k *checker) auditEnds(s *submission, by string, a *session.Audit) {
 // request was sent. An audit's proof relies on these confirmations.
 func (k *checker) confirmed(s *submission, by string, res *wire.Result) {
 	if s.over && res.Code == ledger.ResultWithholding {
-		k.w.fail(CheckSnapshot, "server %s told %s that %s withholds for audit %d, which had ended there before it was asked at %d ms",
+		k.w.fail(CheckSnapshot, "server %s confirmed to %s that %s withholds for audit %d, but that pause had ended before the request at %d ms",
 			s.server, by, s.shard, s.number, s.start/millisecond)
 	}
 }
@@ -73,7 +73,7 @@ func (k *checker) auditsAreRight(known map[*content]int64) {
 		}
 		for _, b := range k.audits[:i] {
 			if b.end < a.start && b.number >= a.number || a.end < b.start && a.number >= b.number {
-				k.w.fail(CheckSnapshot, "%s got number %d, though number %d was proven at another time", a.by, a.number, b.number)
+				k.w.fail(CheckSnapshot, "%s proved audit %d, which did not overlap audit %d, but the later one does not have the higher number", a.by, a.number, b.number)
 				return
 			}
 		}
@@ -85,7 +85,7 @@ func (k *checker) auditsAreRight(known map[*content]int64) {
 func (k *checker) totalsAreRight(a *auditFact) bool {
 	want, topology := map[shard.ID]*big.Int{}, k.w.topology.At(a.version)
 	if len(a.parts) != len(topology.Clusters) {
-		k.w.fail(CheckSnapshot, "%s, audit %d: %d parts for %d shards", a.by, a.number, len(a.parts), len(topology.Clusters))
+		k.w.fail(CheckSnapshot, "%s, audit %d: %d subtotals for %d shards", a.by, a.number, len(a.parts), len(topology.Clusters))
 		return false
 	}
 	// A shard's expected subtotal is its opening balances plus the included transfers.
@@ -107,7 +107,7 @@ func (k *checker) totalsAreRight(a *auditFact) bool {
 	for i, raw := range a.parts {
 		var part serverapi.ShardAudit
 		if err := json.Unmarshal(raw, &part); err != nil {
-			k.w.fail(CheckSnapshot, "%s, audit %d: part %d cannot be read: %v", a.by, a.number, i, err)
+			k.w.fail(CheckSnapshot, "%s, audit %d: cannot decode subtotal %d: %v", a.by, a.number, i, err)
 			return false
 		}
 		got, ok := new(big.Int), true // a child may have no account in the founding currency
@@ -116,7 +116,7 @@ func (k *checker) totalsAreRight(a *auditFact) bool {
 		}
 		id := topology.Clusters[i].Shard
 		if !ok || part.Shard != int(id) || got.Cmp(want[id]) != 0 {
-			k.w.fail(CheckSnapshot, "%s, audit %d: %s holds %+v, the model says %s",
+			k.w.fail(CheckSnapshot, "%s, audit %d: %s reports the totals %+v, the model says %s",
 				a.by, a.number, id, part.Totals, want[id])
 			return false
 		}
@@ -133,12 +133,12 @@ func (k *checker) totalsAreRight(a *auditFact) bool {
 	}
 	for currency, sum := range zero { // order does not matter, except for which failure is reported
 		if sum.Sign() != 0 {
-			k.w.fail(CheckSnapshot, "%s, audit %d: customers and bank together hold %s %q, not zero", a.by, a.number, sum, currency)
+			k.w.fail(CheckSnapshot, "%s, audit %d: customer and company accounts add up to %s %q, not zero", a.by, a.number, sum, currency)
 			return false
 		}
 	}
 	if sum.Cmp(k.expected) != 0 {
-		k.w.fail(CheckSnapshot, "%s, audit %d: %d parts hold %s, and the bank was opened with %s",
+		k.w.fail(CheckSnapshot, "%s, audit %d: the %d subtotals add up to %s, but the bank was opened with %s",
 			a.by, a.number, len(a.parts), sum, k.expected)
 		return false
 	}
@@ -193,11 +193,11 @@ func (k *checker) cutIsInOrder(a *auditFact, known map[*content]int64) bool {
 	b := k.boundsOf(a, known)
 	switch {
 	case b.latest > a.end:
-		k.w.fail(CheckSnapshot, "%s, audit %d contains %s, which was asked for after it ended", a.by, a.number, b.late.ID)
+		k.w.fail(CheckSnapshot, "%s, audit %d includes %s, which was submitted after the audit ended", a.by, a.number, b.late.ID)
 	case b.leftOut < a.start:
-		k.w.fail(CheckSnapshot, "%s, audit %d lacks %s, whose commit was known before it began", a.by, a.number, b.early.ID)
+		k.w.fail(CheckSnapshot, "%s, audit %d omits %s, whose commit was known before the audit began", a.by, a.number, b.early.ID)
 	case b.latest > b.leftOut:
-		k.w.fail(CheckSnapshot, "%s, audit %d contains %s, but not %s, whose commit was known before that was asked for",
+		k.w.fail(CheckSnapshot, "%s, audit %d includes %s but omits %s, whose commit was known before the former was submitted",
 			a.by, a.number, b.late.ID, b.early.ID)
 	default:
 		return true
@@ -212,6 +212,6 @@ func (k *checker) withholds(s *server, v *txn.Vote) {
 		return
 	}
 	if n := s.machine.State().Withholding(); n != 0 && v.Epoch >= n {
-		k.w.fail(CheckSnapshot, "%s withholds for audit %d, but states fact %d about %s, of epoch %d", s.name(), n, v.Fact, v.ID, v.Epoch)
+		k.w.fail(CheckSnapshot, "%s withholds for audit %d, but certifies fact %d about %s from epoch %d", s.name(), n, v.Fact, v.ID, v.Epoch)
 	}
 }

@@ -29,7 +29,7 @@ func (k *checker) backupsAreRight() {
 		for key := range t.ref.accounts { // order does not matter, except for which failure is reported
 			for _, want := range t.state.Shares(key.account) {
 				if got, _ := p.State().Share(key.account, want.Currency); got != want {
-					k.w.fail(CheckBackup, "account %d of %s is %+v, and its rows lead to %+v", key.account, t.id, want, got)
+					k.w.fail(CheckBackup, "account %d of %s is %+v, but replaying the history gives %+v", key.account, t.id, want, got)
 					return
 				}
 			}
@@ -132,7 +132,7 @@ func (k *checker) backupAt(a *auditFact) {
 				}
 			}
 			if got.Customers.String() != want.Customers || got.Bank.String() != want.Bank {
-				k.w.fail(CheckBackup, "restored at cut %d, %s has %s and %s in %q, the audit says %s and %s", a.number, t.id, got.Customers, got.Bank, got.Currency, want.Customers, want.Bank)
+				k.w.fail(CheckBackup, "after a restore at cut %d, %s has the customer total %s and the company total %s in %q, but the audit has %s and %s", a.number, t.id, got.Customers, got.Bank, got.Currency, want.Customers, want.Bank)
 				return
 			}
 		}

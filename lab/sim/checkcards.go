@@ -141,7 +141,7 @@ func (k *cardChecker) refused(r *ledger.Outcome, op ledger.Operation) {
 		skipped = append(skipped, ledger.ReasonNoHold, ledger.ReasonHoldExceeded)
 	}
 	if forces(op) && slices.Contains(skipped, r.Reason) {
-		k.w.fail(CheckCards, "%s was refused as %s", operationText(op), r.Reason)
+		k.w.fail(CheckCards, "the forced operation %s was refused as %s", operationText(op), r.Reason)
 	}
 	if r.Reason == ledger.ReasonMaxBalance {
 		k.w.count("cards", "refused for a cap", 1)
@@ -149,7 +149,7 @@ func (k *cardChecker) refused(r *ledger.Outcome, op ledger.Operation) {
 			k.w.count("cards", "refunds refused for a cap", 1)
 		}
 		if !r.Available.IsZero() {
-			k.w.fail(CheckCaps, "%s was refused for a cap, with the figure %s", operationText(op), r.Available)
+			k.w.fail(CheckCaps, "%s was refused for a cap, and the refusal reveals the amount %s", operationText(op), r.Available)
 		}
 	}
 }
@@ -163,7 +163,7 @@ func (k *cardChecker) sparesForced(by string, m *wire.InquireRequest) {
 			continue
 		}
 		if k.w.check.truth(c.parts[0]).stateOf(c) == ledger.None {
-			k.w.fail(CheckCards, "%s poisons %s at its deadline", by, operationText(c.op))
+			k.w.fail(CheckCards, "%s poisons the forced operation %s at its deadline", by, operationText(c.op))
 		}
 	}
 }
@@ -282,7 +282,7 @@ func (k *cardChecker) bookedOnce(t *shardTruth, wallet shard.Account, lines []le
 			continue
 		}
 		if !slices.Equal(booked[c.ID], c.nets[i:i+1]) {
-			k.w.fail(CheckCards, "%s is booked on account %d as %+v", operationText(c.op), wallet, booked[c.ID])
+			k.w.fail(CheckCards, "%s must be booked once and in full, but account %d has %+v", operationText(c.op), wallet, booked[c.ID])
 		}
 		delete(booked, c.ID)
 	}

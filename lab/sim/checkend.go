@@ -28,7 +28,7 @@ func (k *checker) unsettled() string {
 				led = led || s.trouble.late() && s.machine != nil && s.machine.Group.IsLeader()
 				continue
 			case !s.up || s.machine == nil:
-				say("%s of %s does not serve", s.name(), t.id)
+				say("%s of %s is not serving", s.name(), t.id)
 				continue
 			}
 			if s.machine.Group.IsLeader() {
@@ -42,10 +42,10 @@ func (k *checker) unsettled() string {
 			say("%s has %d leaders", t.id, leaders)
 		}
 		if t.state.Genesis() == nil {
-			say("%s is not open", t.id)
+			say("%s has not applied GENESIS", t.id)
 		}
 		if n := t.state.PreparedCount(); n > 0 {
-			say("%s holds %d prepared transfers, first %s", t.id, n, t.state.Prepared()[0])
+			say("%s has %d prepared transfers, the first of them %s", t.id, n, t.state.Prepared()[0])
 		}
 	}
 	for _, c := range k.w.clients {
@@ -97,7 +97,7 @@ func (k *checker) modelAgrees() {
 			}
 			got, _ := t.state.Account(a)
 			if m.reserved.Sign() != 0 || m.incoming.Sign() != 0 || !got.DebitsPending.IsZero() || !got.CreditsPending.IsZero() {
-				k.w.fail(CheckReservations, "account %d: reserved %s, incoming %s", a, got.DebitsPending, got.CreditsPending)
+				k.w.fail(CheckReservations, "account %d still has pending amounts in the ledger or the model; the ledger has %s reserved and %s incoming", a, got.DebitsPending, got.CreditsPending)
 			}
 			if got.CreditsPosted != amountOf(m.in) || got.DebitsPosted != amountOf(m.out) {
 				k.w.fail(CheckModel, "account %d: +%s -%s, the model says +%s -%s",
@@ -127,11 +127,11 @@ func (k *checker) outcomeStands(c *content) {
 	case committed != 0 && committed+prepared != len(c.parts):
 		k.w.fail(CheckAtomicity, "%s is committed on %d of %d participants", c.ID, committed, len(c.parts))
 	case c.told == txn.DecidedCommitted && committed+prepared != len(c.parts):
-		k.w.fail(CheckDurable, "%s was told that %s committed; it did not", c.toldBy, c.ID)
+		k.w.fail(CheckDurable, "%s was told that %s committed, but it is not committed", c.toldBy, c.ID)
 	case c.told == txn.DecidedAborted && committed != 0:
-		k.w.fail(CheckFailure, "%s was told that %s aborted; it is committed", c.toldBy, c.ID)
+		k.w.fail(CheckFailure, "%s was told that %s aborted, but it is committed", c.toldBy, c.ID)
 	case c.unavailable && committed != 0 && c.asks == 1 && !c.copied:
-		k.w.fail(CheckFailure, "%s was told to be surely not applied; it is committed", c.ID)
+		k.w.fail(CheckFailure, "%s was reported as unavailable (certainly not applied), but it is committed", c.ID)
 	}
 }
 

@@ -52,7 +52,7 @@ func (k *checker) eventsComeOnce() {
 	}
 	for _, key := range slices.Sorted(maps.Keys(want)) {
 		if n := want[key]; n < 0 || n > 0 && !open[key] {
-			k.w.fail(CheckEvents, "the event %q is reported %+d times more often than it happened", key, -n)
+			k.w.fail(CheckEvents, "the count of the event %q in the streams is off by %+d", key, -n)
 			return
 		}
 	}

@@ -32,7 +32,7 @@ func (f *finalRefusals) follow(t *shardTruth, r *ledger.Row) {
 	}
 	for _, refused := range f.byID[r.Record.ID()] {
 		if o, _ := t.state.Lookup(r.Record.ID()); o.Matches(refused.request.Digest()) {
-			f.w.fail(CheckFinal, "%s was told that %s is refused, and %s commits it", refused.by, operationText(refused.request), t.id)
+			f.w.fail(CheckFinal, "%s was told that %s was refused, but %s commits it", refused.by, operationText(refused.request), t.id)
 		}
 	}
 }

@@ -46,7 +46,7 @@ func (k *checker) storedRowsAreRight(s *server) {
 			if !erasable || got != want || hasText == hadText {
 				k.w.fail(CheckHistory, "%s has a wrong row %d in %s", s.name(), position, b.name)
 			} else if hasText && t.erasures()[position] < s.checkpointRows() {
-				k.w.fail(CheckHistory, "%s has the erased text of row %d in %s", s.name(), position, b.name)
+				k.w.fail(CheckHistory, "%s still stores the erased text of row %d in %s", s.name(), position, b.name)
 			}
 		}
 	}
@@ -87,7 +87,7 @@ func (w *world) awaitRepairs() {
 	}
 	done := func() bool { return unrepaired() == "" && w.check.settled() }
 	if unrepaired() != "" && !w.until(w.now+repairUs, done) && !w.plan.beyond {
-		w.fail(CheckHistory, "%d s after the bank came to rest: %s%s", repairUs/second, unrepaired(), w.check.unsettled())
+		w.fail(CheckHistory, "repairs are incomplete %d s after the bank became idle: %s%s", repairUs/second, unrepaired(), w.check.unsettled())
 	}
 	for _, s := range w.servers {
 		if s.lost || s.retired || !s.mayHaveRot() {

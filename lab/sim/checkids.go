@@ -208,7 +208,7 @@ func (w *idWatch) noPaymentBefore(s *submission, version shard.Version) {
 		route, _ := ledger.Route(table, p.op)
 		for _, id := range route.Shards() {
 			if !own.Has(id) && w.answers(id, s.start) {
-				world.fail(CheckIDs, "%s sends %s, although %s had committed and %s answers", w.c.name(), s.name(), operationText(p.op), id)
+				world.fail(CheckIDs, "%s sends %s, although %s had committed under the same id and %s is responsive", w.c.name(), s.name(), operationText(p.op), id)
 			}
 		}
 	}

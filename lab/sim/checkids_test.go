@@ -16,7 +16,7 @@ func TestOnlyAPromptReplyEndsTheSkippingOfACluster(t *testing.T) {
 		watch.received(1, &wire.Reply{Request: 1, Status: wire.StatusOK})
 		w.now += millisecond
 		if got := watch.answers(1, w.now); got != want {
-			t.Errorf("after a reply that took %d µs, the cluster counts as answering: %t", delayUs, got)
+			t.Errorf("after a reply that took %d µs, the cluster counts as responsive: %t, want the opposite", delayUs, got)
 		}
 	}
 }

@@ -36,7 +36,7 @@ func (k *checker) accountsAreLinear() {
 			h.Ops = append(h.Ops, op)
 		}
 		if ok, decided := h.Check(); !ok {
-			k.w.fail(CheckLinear, "the history of account %d, %d operations, is not linearizable", a, decided)
+			k.w.fail(CheckLinear, "the history of account %d (%d operations checked) is not linearizable", a, decided)
 			return
 		}
 	}

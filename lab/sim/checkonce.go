@@ -18,7 +18,7 @@ func (k *checker) postedOnce(t *shardTruth, r *ledger.Row) {
 	case known && before == ledger.Committed && r.State == ledger.Committed:
 		k.w.fail(CheckOnce, "%s posts %s a second time, at index %d", t.id, r.Record.ID(), r.Index)
 	case known && before != ledger.Prepared && before != r.State:
-		k.w.fail(CheckOnce, "%s turns %s from %s to %s at index %d", t.id, r.Record.ID(), before, r.State, r.Index)
+		k.w.fail(CheckOnce, "%s changes the outcome of %s from %s to %s at index %d", t.id, r.Record.ID(), before, r.State, r.Index)
 	}
 	t.ended[r.Record.ID()] = r.State
 }
@@ -28,7 +28,7 @@ func (k *checker) postedOnce(t *shardTruth, r *ledger.Row) {
 func (k *checker) answersAsModelled(t *shardTruth, index uint64, entry *ledger.Entry, results []ledger.Result) {
 	t.ref.timeNs = max(t.ref.timeNs, entry.TimeNs) // even if the entry has no commands
 	if got := t.state.TimeNs(); got != t.ref.timeNs {
-		k.w.fail(CheckTime, "holds of %s expire by the time %d, but its own entries have only reached %d", t.id, got, t.ref.timeNs)
+		k.w.fail(CheckTime, "%s uses the time %d to expire holds, but the latest time in its log is %d", t.id, got, t.ref.timeNs)
 	}
 	if k.w.o.Cards {
 		t.ref.onShortage = func(short refShortage) { k.cards.shortages.found(t, short) }
@@ -62,7 +62,7 @@ func (k *checker) conservation() {
 		}
 	}
 	if sum.Cmp(k.expected) != 0 {
-		k.w.fail(CheckConservation, "the bank holds %s, and was opened with %s", sum, k.expected)
+		k.w.fail(CheckConservation, "the balances add up to %s, but the bank was opened with %s", sum, k.expected)
 	}
 }
 

@@ -106,7 +106,7 @@ func (k *checker) ordered(g, h *readAnswer, legs map[shard.Account][]postedLeg) 
 				if first == nil || k.showsLeg(r, legs[r.account], l) != showsIt || k.showsLeg(first, legs[r.account], l) != showsNot {
 					continue
 				}
-				k.w.fail(CheckReads, "%s read account %d at index %d with %s, and account %d without %s; %s read them at index %d, the first without, the second with",
+				k.w.fail(CheckReads, "two reads disagree on the order of transfers: %s read account %d at index %d with %s, and account %d without %s; %s at index %d saw only the second transfer",
 					first.by, e.account, first.point, e.leg.content.ID, r.account, l.content.ID, r.by, r.point)
 				return false
 			}

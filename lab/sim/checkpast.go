@@ -205,12 +205,12 @@ func (k *checker) periodIsRight(books *refBooks, f *periodFact) {
 			got = append(got, l.Row)
 		}
 		if l.Balance != balance.String() {
-			k.w.fail(CheckPast, "%s: row %d has the balance %s, but the lines up to it make %s", what, l.Row, l.Balance, balance)
+			k.w.fail(CheckPast, "%s: row %d has the balance %s, but the lines up to it add up to %s", what, l.Row, l.Balance, balance)
 			return
 		}
 	}
 	if balance.String() != f.closing {
-		k.w.fail(CheckPast, "%s: it closes with %s, but its lines make %s", what, f.closing, balance)
+		k.w.fail(CheckPast, "%s: the closing balance is %s, but the lines add up to %s", what, f.closing, balance)
 	}
 	if f.provisional {
 		return

@@ -23,7 +23,7 @@ type readFact struct {
 func (k *checker) readEnds(s *submission, by string, reply *wire.Reply) {
 	for i := range reply.Balances {
 		b := &reply.Balances[i]
-		k.w.say(by, "%s: told +%s -%s on %d at index %d", s.name(), b.CreditsPosted, b.DebitsPosted, b.Account, reply.Applied)
+		k.w.say(by, "%s: read +%s -%s on account %d at index %d", s.name(), b.CreditsPosted, b.DebitsPosted, b.Account, reply.Applied)
 		k.showsNoFreeMoneyAsReserved(s, by, b, reply.Applied)
 		k.reads = append(k.reads, &readFact{
 			account: b.Account, ask: s, by: by, end: k.w.now, point: reply.Applied,
@@ -41,7 +41,7 @@ func (k *checker) staleIsExact(by string, reply *wire.Reply) {
 	}
 	if p, ok := k.sumsAt(b.Account, reply.Applied); !ok || p.in != b.CreditsPosted || p.out != b.DebitsPosted ||
 		p.reserved != b.DebitsPending || p.incoming != b.CreditsPending {
-		k.w.fail(CheckReads, "%s read account %d of one replica as +%s -%s, pending +%s -%s; at index %d it was +%s -%s, pending +%s -%s", by, b.Account,
+		k.w.fail(CheckReads, "%s got a stale read of account %d as +%s -%s, pending +%s -%s; at index %d it was +%s -%s, pending +%s -%s", by, b.Account,
 			b.CreditsPosted, b.DebitsPosted, b.CreditsPending, b.DebitsPending, reply.Applied, p.in, p.out, p.incoming, p.reserved)
 	}
 }
@@ -88,19 +88,19 @@ func (k *checker) readsAreRight(known map[*content]int64, check Check) {
 	latest := k.latestShown(legs)
 	for _, r := range k.reads { // sorted by end time, so known already covers all earlier reads
 		if r.point < r.ask.floor {
-			k.w.fail(check, "%s read account %d at index %d, though index %d was applied before it began at %d ms",
+			k.w.fail(check, "%s read account %d at index %d, but index %d was applied before the read began at %d ms",
 				r.by, r.account, r.point, r.ask.floor, r.ask.start/millisecond)
 			return
 		}
 		if !k.explained(r, legs[r.account], nil) {
-			k.w.fail(check, "%s read +%s -%s on account %d at index %d: it holds nothing of the kind there, whatever was pending",
+			k.w.fail(check, "%s read +%s -%s on account %d at index %d, but no subset of the transfers prepared at that index gives these sums",
 				r.by, r.in, r.out, r.account, r.point)
 			return
 		}
 		before := max(r.ask.start, latest[r.ask])
 		must := func(c *content) bool { at, ok := known[c]; return ok && at < before }
 		if !k.explained(r, legs[r.account], must) {
-			k.w.fail(check, "%s read +%s -%s on account %d at index %d: what was known to be committed is missing, at %d ms, before it or something that it shows was asked for",
+			k.w.fail(check, "%s read +%s -%s on account %d at index %d, which omits a commit known before %d ms, when the read or a transfer that it includes was submitted",
 				r.by, r.in, r.out, r.account, r.point, before/millisecond)
 			return
 		}

@@ -96,7 +96,7 @@ func (k *checker) refundFits(refund *content, id ledger.TransferID) {
 	for _, leg := range refund.op.RefundedLegs() {
 		sum := k.refunded(payment, leg, func(r *content) bool { return k.refunds.acceptedAt[r] != 0 })
 		if sum.Cmp(ledger.TransferOf(&payment.op[leg]).Amount.Big()) > 0 {
-			k.w.fail(CheckRefunds, "%s of leg %d of %s is refunded, last by %s", sum, leg+1, operationText(payment.op), refund.ID)
+			k.w.fail(CheckRefunds, "too much is refunded: %s of leg %d of %s, most recently by %s", sum, leg+1, operationText(payment.op), refund.ID)
 		}
 	}
 }
@@ -138,7 +138,7 @@ func (k *checker) refundAnswersItsRequest(c *content) {
 		}
 	}
 	if !q.Total.IsZero() && back.Cmp(q.Total.Big()) != 0 {
-		k.w.fail(CheckRefunds, "%s returns %s to the sources of %s, but %s was asked", operationText(c.op), back, operationText(q.payment.op), q.Total)
+		k.w.fail(CheckRefunds, "%s returns %s to the sources of %s, but %s was requested", operationText(c.op), back, operationText(q.payment.op), q.Total)
 	}
 }
 
@@ -159,7 +159,7 @@ func (k *checker) refundRefusalIsJustified(t *shardTruth, refund *content, reaso
 	switch {
 	case payment == nil:
 	case reason == ledger.ReasonNoPayment && f.acceptedAt[payment] < refund.firstAsk:
-		k.w.fail(CheckRefunds, "%s found no payment for %s, but %s was committed before", t.id, refund.ID, payment.ID)
+		k.w.fail(CheckRefunds, "%s found no payment for the refund %s, but %s had committed before the refund was sent", t.id, refund.ID, payment.ID)
 	case reason == ledger.ReasonRefundExceeded:
 		for _, leg := range refund.op.RefundedLegs() {
 			sum := k.refunded(payment, leg, func(r *content) bool {
@@ -169,7 +169,7 @@ func (k *checker) refundRefusalIsJustified(t *shardTruth, refund *content, reaso
 				return
 			}
 		}
-		k.w.fail(CheckRefunds, "%s refused %s, which has fitted %s since it was first sent", t.id, operationText(refund.op), payment.ID)
+		k.w.fail(CheckRefunds, "%s refused %s as too large, but enough of %s was refundable ever since the refund was first sent", t.id, operationText(refund.op), payment.ID)
 	}
 }
 

@@ -95,7 +95,7 @@ func (k *checker) refusalIsJustified(t *shardTruth, r *ledger.Row) {
 			return
 		}
 	}
-	k.w.fail(CheckRefusal, "%s was refused for account %d, which could pay at every instant since %d ms, when it was first asked for",
+	k.w.fail(CheckRefusal, "%s was refused for insufficient funds, but account %d could pay at every instant since the first submission at %d ms",
 		operationText(c.op), o.Account, c.firstAsk/millisecond)
 }
 

@@ -26,7 +26,7 @@ func (k *checker) statesFacts(s *server, r *wire.Reply) {
 			k.withholds(s, v)
 			if v.Fact == ledger.FactNumber {
 				if v.Epoch == 0 || v.Epoch > t.ref.allocated {
-					k.w.fail(CheckCertificates, "%s certifies audit number %d, which %s has not given out", s.name(), v.Epoch, s.shard)
+					k.w.fail(CheckCertificates, "%s certifies audit number %d, which %s has not allocated", s.name(), v.Epoch, s.shard)
 				}
 				continue
 			}
@@ -134,14 +134,14 @@ func (k *checker) recovered(s *server, hs *raftpb.HardState) {
 	y := &s.synced
 	switch {
 	case hs.GetTerm() < y.term, hs.GetTerm() == y.term && y.vote != 0 && hs.GetVote() != y.vote:
-		k.w.fail(CheckRecovery, "%s comes back with term %d, vote %x; it had synced term %d, vote %x",
+		k.w.fail(CheckRecovery, "%s restarted with term %d, vote %x, but had synced term %d, vote %x",
 			s.name(), hs.GetTerm(), hs.GetVote(), y.term, y.vote)
 	}
 	kept := s.store.Last().Index
 	y.installed(kept)
 	first, _ := s.log.FirstIndex()
 	if kept < y.checkpoint || first > kept+1 {
-		k.w.fail(CheckRecovery, "%s comes back with a checkpoint at %d and a log from %d on; it had a durable one at %d",
+		k.w.fail(CheckRecovery, "%s restarted with a checkpoint at index %d and a log that begins at %d; its durable checkpoint was at %d",
 			s.name(), kept, first, y.checkpoint)
 	}
 	for i, want := range y.terms {
@@ -156,7 +156,7 @@ func (k *checker) recovered(s *server, hs *raftpb.HardState) {
 				y.terms = y.terms[:i]
 				return
 			}
-			k.w.fail(CheckRecovery, "%s comes back with term %d at index %d (%v); it had synced %d entries, that one of term %d",
+			k.w.fail(CheckRecovery, "%s restarted with term %d at index %d (error: %v), but had synced %d entries, with term %d at that index",
 				s.name(), got, i+1, err, len(y.terms), want)
 			return
 		}
@@ -167,7 +167,7 @@ func (k *checker) recovered(s *server, hs *raftpb.HardState) {
 // damage in a file that it read. This promise applies however many disks of the shard are damaged.
 func (k *checker) refused(s *server, fatal *damage) {
 	if fatal != nil {
-		k.w.fail(CheckRecovery, "%s starts, though %s shows damage: %s", s.name(), fatal.name, fatal.fault)
+		k.w.fail(CheckRecovery, "%s started although %s is damaged: %s", s.name(), fatal.name, fatal.fault)
 	}
 }
 
@@ -177,11 +177,11 @@ func (k *checker) refused(s *server, fatal *damage) {
 func (k *checker) mayTakePart(s *server) {
 	// A wiped server of a future shard may be added as a learner again, under its new Raft id.
 	if s.suspect == string(faultWipe) && k.truth(s.shard) != nil && !k.truth(s.shard).ref.members.Has(s.raftID()) {
-		k.w.fail(CheckIdentity, "%s takes part with a disk that was emptied", s.name())
+		k.w.fail(CheckIdentity, "%s joined its cluster with a wiped disk", s.name())
 	}
 	self := s.former.Self()
 	if s.outdated != 0 {
-		k.w.fail(CheckIdentity, "%s takes part with term %d and last index %d, though server %s remembers that it acknowledged more",
+		k.w.fail(CheckIdentity, "%s joined its cluster with term %d and last index %d, but server %s remembers that it acknowledged more",
 			s.name(), self.Term, self.LastIndex, s.outdated)
 	}
 }

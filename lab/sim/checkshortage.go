@@ -107,6 +107,6 @@ func (s *shortages) refused(r *ledger.Outcome, op ledger.Operation) {
 		return
 	}
 	if !s.real[refShortage{id: op.ID(), account: r.Account, reason: r.Reason}] {
-		s.w.fail(CheckRefusal, "%s was refused as %s for account %d, which had enough with all decided transfers counted in", operationText(op), r.Reason, r.Account)
+		s.w.fail(CheckRefusal, "%s was refused as %s, but account %d had enough funds or room once all decided transfers are counted", operationText(op), r.Reason, r.Account)
 	}
 }

@@ -85,7 +85,7 @@ func (k *checker) followSteps(t *shardTruth, entry *ledger.Entry, before refPlac
 		w.fail(CheckSnapshot, "%s still withholds for audit %d, which began under an older table", t.id, n)
 	}
 	if !t.state.Table().Equal(t.ref.smap) || !t.ref.smap.Equal(w.table.At(t.version())) {
-		w.violated(CheckPlacement, "%s has logged the splits %v, but the bank has had %v", t.id, t.state.Table().Splits(), w.table.Splits())
+		w.violated(CheckPlacement, "%s has logged the splits %v, but the bank's splits are %v", t.id, t.state.Table().Splits(), w.table.Splits())
 		w.stopped = true // no checker can follow a shard that does not exist
 	}
 	return child
@@ -120,7 +120,7 @@ func (k *checker) split(parent *shardTruth, s shard.Split) *shardTruth {
 		w.fail(CheckPlacement, "%s splits, but %s is at format level %d", parent.id, k.shards[i].id, k.shards[i].ref.level)
 	}
 	if parent.version() != w.table.Version()+1 || w.grown(s) != nil {
-		w.violated(CheckPlacement, "%s makes version %d by the split %s, but the bank has had %v", parent.id, parent.version(), s, w.table.Splits())
+		w.violated(CheckPlacement, "%s creates version %d with the split %s, which cannot follow the bank's splits %v", parent.id, parent.version(), s, w.table.Splits())
 		w.stopped = true
 		return nil
 	}
@@ -219,7 +219,7 @@ func (k *checker) accountsHaveOneOwner() {
 	for _, t := range k.shards {
 		for _, a := range accounts {
 			if _, has := t.state.Account(a); has != (k.w.home(a) == t.id) && t.ref.opened {
-				k.w.fail(CheckPlacement, "account %d belongs to %s, and %s has it: %t", a, k.w.home(a), t.id, has)
+				k.w.fail(CheckPlacement, "account %d belongs on %s only; present on %s: %t", a, k.w.home(a), t.id, has)
 				return
 			}
 		}

@@ -65,6 +65,6 @@ func (k *checker) statementIsRight(t *shardTruth, s *server, a shard.Account, m 
 		}
 	}
 	if len(left) > 0 {
-		k.w.fail(CheckModel, "%s, statement of account %s: it lacks %d entries, the newest %+v", s.name(), a, len(left), left[len(left)-1])
+		k.w.fail(CheckModel, "%s, statement of account %s: %d entries are missing, the newest of them %+v", s.name(), a, len(left), left[len(left)-1])
 	}
 }

@@ -38,7 +38,7 @@ func (k *checker) rowIsInTime(t *shardTruth, r *ledger.Row) {
 	switch {
 	case r.Kind == ledger.RowPrepare && r.State == ledger.Prepared:
 		if r.Timed && t.ref.level < ledger.LevelFacts || !r.Timed && times.timesVotes && r.TimeNs > 0 {
-			k.w.fail(CheckTime, "%s is at format level %d, and its vote on %s is timed: %t", t.id, t.ref.level, id, r.Timed)
+			k.w.fail(CheckTime, "%s is at format level %d, but its vote on %s has Timed=%t", t.id, t.ref.level, id, r.Timed)
 		}
 		times.voteNs[id] = 0
 		if r.Timed {
@@ -87,7 +87,7 @@ func (k *checker) commitTime(op ledger.Operation) int64 {
 func (k *checker) finalStaysFinal(t *shardTruth) {
 	ns := t.state.FinalBeforeNs()
 	if ns < t.times.finalBeforeNs {
-		k.w.fail(CheckTime, "%s was final before %d, and now is only before %d", t.id, t.times.finalBeforeNs, ns)
+		k.w.fail(CheckTime, "the final time of %s moved back from %d to %d", t.id, t.times.finalBeforeNs, ns)
 	}
 	t.times.finalBeforeNs, t.times.timesVotes = ns, t.ref.level >= ledger.LevelFacts
 }
