@@ -13,24 +13,26 @@ import (
 
 const clientTickUs = 10 * millisecond
 
-// clientProc is one client: an engine, its connections, and a journal that survives its death.
+// clientProc is one client process: a session.Driver and its connections. The workload's record of
+// what the client has submitted survives a crash, like a journal.
 type clientProc struct {
 	w          *world
-	id         int // from 1
+	id         int // numbered from 1
 	rng        random
 	up         bool
-	boot       uint64 // how often it has started or died: what was planned before does not happen
+	boot       uint64 // counts starts and deaths, to cancel the events of earlier processes
 	driver     *session.Driver[*conn, *asked]
 	flushDue   bool
 	busy       int       // operations of the workload in flight
-	readsAt    int64     // a slow reader: when it reads again
-	crashPoint int       // of this incarnation, 0: none
+	readsAt    int64     // when a slow reader resumes reading
+	crashPoint int       // where the current process is to crash, or 0
 	operator   *operator // nil for a client of the workload
-	ids        *idWatch  // of this incarnation
-	caller     string    // for whom the next operation is begun
+	ids        *idWatch  // watches the id checks of the current process
+	caller     string    // the caller on whose behalf the next operation is sent
 }
 
-// asked is an operation of the workload: one submission, or those of a batch by their places. nil: answered.
+// awaitedOp is an operation in flight: one submission, or those of a batch in order. An element
+// becomes nil when its outcome arrives.
 type asked []*submission
 
 func newClientProc(w *world, id int) *clientProc {
@@ -41,12 +43,13 @@ func (c *clientProc) name() string { return fmt.Sprintf("client %d", c.id) }
 
 func (c *clientProc) alive(boot uint64) bool { return c.up && c.boot == boot }
 
-// after plans something for this incarnation alone.
+// after schedules an event that is dropped if the current process dies first.
 func (c *clientProc) after(us int64, do func()) {
 	c.w.push(us, event{do: do, client: c, boot: c.boot})
 }
 
-// start begins an incarnation; crashPoint is 0, or where it is to die (docs/internals/protocol/invariants.md).
+// start starts a process, unless one is running. crashPoint is the step of a transfer at which it
+// is to crash (docs/internals/protocol/invariants.md), or 0.
 func (c *clientProc) start(crashPoint int) {
 	if c.up {
 		return
@@ -75,7 +78,7 @@ func (c *clientProc) tick() {
 	c.flush()
 }
 
-// soon plans a Flush: what happens until then is taken together.
+// scheduleFlush flushes the driver after a short delay, so that work until then forms one batch.
 func (c *clientProc) soon() {
 	if !c.flushDue {
 		c.flushDue = true
@@ -89,7 +92,7 @@ func (c *clientProc) flush() {
 	c.ids.flushed()
 }
 
-// ask begins to wait for an operation.
+// ask registers an operation that the driver has begun, so that its outcomes reach ended.
 func (c *clientProc) ask(op session.OpID, subs ...*submission) {
 	c.driver.Await(op, len(subs), (*asked)(&subs))
 	c.ids.begun(subs)
@@ -109,7 +112,7 @@ func (c *clientProc) home(a shard.Account) shard.ID {
 	return id
 }
 
-// call sends a request whose shard was chosen by the client's present table, unless it names another.
+// call sends a request. Its placement version defaults to that of the client's current table.
 func (c *clientProc) call(call session.Call) session.OpID {
 	call.Version = cmp.Or(call.Version, c.view().Version())
 	return c.driver.Call(call)
@@ -151,7 +154,7 @@ func (c *clientProc) Committed(a *asked, r *session.Committed, last bool) {
 // Done implements session.Host.
 func (c *clientProc) Done(a *asked, d *session.Done, last bool) { c.ended(a, d.Place, &d.Result, last) }
 
-// ended takes one outcome: there is one for each submission.
+// ended passes an outcome to the workload. It checks that no submission gets two outcomes.
 func (c *clientProc) ended(a *asked, place uint32, r *session.Result, last bool) {
 	sub := (*a)[place]
 	if sub == nil {
@@ -172,13 +175,14 @@ func (c *clientProc) Crash(bool) {
 	c.die("at its crash point")
 }
 
-// readLater lets the client read no answers for a while.
+// readLater stops the client from reading replies for a while, like an overloaded application.
 func (c *clientProc) readLater(us int64) {
 	c.readsAt = c.w.healedBy(c.w.now + us)
 	c.w.say(c.name(), "does not read until %d ms", c.readsAt/millisecond)
 }
 
-// die ends the incarnation, if there is one: its answers are never known, and its journal remains.
+// die ends the process, if there is one, and schedules a restart. The client never receives the
+// outcomes of its operations in flight.
 func (c *clientProc) die(how string) {
 	if !c.up {
 		return
@@ -202,7 +206,7 @@ func (c *clientProc) disarm() {
 	}
 }
 
-// connected, down and receive hand over what happens to a connection.
+// connected, down and receive pass the events of a connection to the driver.
 func (c *clientProc) connected(k *conn) {
 	if m := k.server.machine; m != nil && c.w.growing.hello {
 		c.driver.Adopt(c.w.keys.SignTable(m.State().Table().Splits()))

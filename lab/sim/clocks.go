@@ -16,17 +16,19 @@ const (
 	minQuietUs = 5 * second
 )
 
-// wallClock is a machine's wall clock, as its distance from true time.
+// wallClock is a machine's wall clock, described by its offsets from true time.
 type wallClock struct {
-	clockNs int64 // of the last lasting jump
-	briefNs int64 // of a jump that is about to be undone
-	// aheadNs is how far the clock was ever ahead, and lastingNs the same without the brief jumps
-	// that the server had to ignore.
+	clockNs int64 // the offset from the latest lasting jump
+	briefNs int64 // the offset from a brief jump in progress
+	// aheadNs is the furthest that the clock has ever been ahead. lastingNs is the same without the
+	// brief jumps that the server must ignore.
 	aheadNs, lastingNs int64
-	behindNs           int64 // the lowest distance ever, or 0
-	// offsetNs is what the server has saved for its next process; a loss of power makes it useless.
+	behindNs           int64 // the most negative offset so far, or 0
+	// offsetNs is the trusted offset that the server saved for its next start. A power failure
+	// resets it to nil.
 	offsetNs *int64
-	// bootedInJump: the server once started during a brief jump without a saved offset.
+	// bootedInJump is set if the server ever started during a brief jump without a saved offset,
+	// and so could not detect the jump.
 	bootedInJump bool
 }
 
@@ -49,7 +51,8 @@ func (s *server) saveClock() {
 	*s.offsetNs = s.life.ClockOffset()
 }
 
-// planBriefJumps lets wall clocks jump and return throughout the safety phase, in half of the seeds.
+// planBriefJumps lets wall clocks jump and return throughout the safety phase, in half of the
+// seeds.
 func (w *world) planBriefJumps() {
 	rng := newRandom(w.o.Seed, "brief jumps")
 	if !w.o.may(faultBriefJump) || len(w.o.Faults) == 0 && rng.chance(0.5) {
@@ -104,8 +107,9 @@ func (k *checker) lastingTime(t *shardTruth) int64 {
 	return max(t.times.inheritedNs, k.majorityTime(t, func(s *server) int64 { return s.lastingNs }))
 }
 
-// holdKeepsItsTime: no hold expires, and no hold or capture is refused as too late, before the
-// hold's expiry by the clocks of a majority, with their brief jumps left out.
+// holdDoesNotExpireEarly checks the promise that a brief clock jump does not shorten a hold. No
+// hold may expire, and no hold or capture may be refused as too late, until a majority's clocks
+// have reached the expiry without their brief jumps.
 func (k *checker) holdKeepsItsTime(t *shardTruth, r *ledger.Row) {
 	record, what, end := ledger.TransferOf(&r.Record), "", int64(0)
 	switch {

@@ -14,74 +14,78 @@ import (
 	"raftbank/internal/storage/store"
 )
 
-// sectorBytes is what a disk writes whole or not at all.
+// sectorBytes is the unit that a disk writes atomically.
 const sectorBytes = 512
 
-// What a failing disk answers.
+// These errors imitate EIO, ENOSPC and EMFILE.
 var (
 	errIO      = errors.New("simulated input/output error")
 	errFull    = errors.New("simulated disk is full")
 	errNoFiles = errors.New("simulated process has too many open files")
 )
 
-// crashSignal is thrown by a disk operation at which its process is to die.
+// crashSignal is the panic value of an injected crash. server.do recovers it.
 type crashSignal struct {
 	power bool
 	where string
 }
 
-// inode is a file: what its readers see, and what a power failure would make of it.
+// inode is a file. data is what readers see through the page cache. The other fields describe the
+// platter, that is, what is certain to survive a power failure.
 type inode struct {
 	data []byte
-	// old holds, for every sector that was written and not synced, what the platter has.
+	// old has the durable content of each sector that was written and not yet synced.
 	old map[int64][]byte
-	// lost holds the same for sectors whose sync failed: the cache calls them clean, so a later sync
-	// does not write them. Only writing them again does.
+	// lost has the same for sectors whose sync failed. As on Linux, the cache marks them clean, so
+	// a later sync skips them unless they are written again.
 	lost    map[int64][]byte
-	durable int64 // size on the platter
+	durable int64 // the file's size on the platter
 	// badSectors cannot be read until they are written as a whole.
 	badSectors []int64
 }
 
-// nameOp is a change of names that no sync has made durable: file appears at name, or nil removes it.
-// A rename is one operation on two names.
+// nameOp is an atomic change to directory entries: names[i] now refers to files[i], or is removed
+// if that is nil. A rename from a to b is {names: {a, b}, files: {nil, file}}.
 type nameOp struct {
 	names []string
 	files []*inode
 }
 
-// disk is one server's disk and file system, a vfs.FS. It is deterministic. What was not synced may
-// be lost at a power failure: every sector by itself, and names from some operation on.
+// disk is one server's disk and file system, a deterministic vfs.FS. A power failure keeps or loses
+// each unsynced sector independently, and keeps a prefix of the unsynced directory changes.
 type disk struct {
-	vfs.FS  // nil: what is not defined below is never called
-	rng     random
-	note    diskNote
-	names   map[string]*inode // files by path; directories are in dirs
+	vfs.FS // nil, so a call of an unimplemented method panics
+	rng    random
+	note   diskNote
+	names  map[string]*inode // files by path; directories are in dirs
+	// platter is the durable version of names, and pending has the changes that it lacks.
 	platter map[string]*inode
 	pending []nameOp
 	dirs    map[string]bool
 	locked  bool
 	tables  map[string]*store.MemoryTable // by path
 
-	// dieAfter counts down with every changing operation; at 0 the process dies. 0: never.
+	// dieAfter, if not 0, counts down the modifying operations until the process crashes. With
+	// diePower, that crash is a power failure.
 	dieAfter int
 	diePower bool
 	// failSyncs makes that many of the next syncs fail.
 	failSyncs int
-	// failReadAt and failWriteAt count down; the read or write at 0 fails. 0: never.
+	// failReadAt and failWriteAt, if not 0, count down to the read or write that fails.
 	failReadAt, failWriteAt int
 	full, noFiles           bool
 	damages                 []*damage
 	// historyHit says that damageFile has struck a history file, which the server can repair.
 	historyHit bool
-	// misread makes the next reading of a segment give a wrong sector; misled says that it did, in this process.
+	// misread makes the next read of a whole log segment return a wrong sector. didMisread records
+	// that this has happened to the current process.
 	misread, misled bool
 }
 
-// diskNote is told of every read and change: what, the file, and for a read or write where and how much.
+// diskNote is called for every read and change, to add it to the trace hash.
 type diskNote func(op byte, name string, offset int64, size int)
 
-// The operations of a disk, in the trace hash.
+// These codes identify disk operations in the trace hash.
 const (
 	opCreate    = 'c'
 	opLink      = 'l'
@@ -91,7 +95,7 @@ const (
 	opRead      = 'R'
 	opWrite     = 'w'
 	opSync      = 's'
-	opApply     = 'A' // of the table, with what is not flushed
+	opApply     = 'A' // this and the following are operations of a table
 	opIngest    = 'I'
 	opFlush     = 'F'
 	opStage     = 'G'
@@ -103,7 +107,7 @@ func newDisk(rng random, note diskNote) *disk {
 		tables: map[string]*store.MemoryTable{}}
 }
 
-// step is called before every operation that changes something.
+// step crashes the process if dieAfter runs out. Modifying operations call it first.
 func (d *disk) step() {
 	if d.dieAfter == 0 {
 		return
@@ -113,7 +117,8 @@ func (d *disk) step() {
 	}
 }
 
-// release is what the end of a process does: its lock goes, and what it had in memory.
+// release cleans up after a process has ended: it frees the lock, cancels the faults aimed at that
+// process, and drops some of the tables' unflushed writes.
 func (d *disk) release() {
 	d.locked, d.dieAfter, d.failSyncs, d.failReadAt, d.failWriteAt = false, 0, 0, 0, 0
 	d.misread, d.misled = false, false
@@ -125,12 +130,12 @@ func (d *disk) release() {
 	}
 }
 
-// heal ends every fault that is not damage.
+// heal ends the disk's transient faults. Damaged content stays damaged.
 func (d *disk) heal() {
 	d.dieAfter, d.failSyncs, d.failReadAt, d.failWriteAt, d.full, d.noFiles, d.misread = 0, 0, 0, 0, false, false, false
 }
 
-// syncFails says whether this sync is to fail.
+// syncFails reports whether the current sync must fail, and uses up that failure.
 func (d *disk) syncFails() bool {
 	if d.failSyncs == 0 {
 		return false
@@ -139,7 +144,7 @@ func (d *disk) syncFails() bool {
 	return true
 }
 
-// due counts down to the operation that is to fail.
+// due decrements a countdown and reports whether it has just reached 0. At 0 it is inactive.
 func due(countdown *int) bool {
 	if *countdown == 0 {
 		return false
@@ -148,7 +153,7 @@ func due(countdown *int) bool {
 	return *countdown == 0
 }
 
-// crash is a power failure.
+// crash imitates a power failure: a random part of the unsynced changes is lost.
 func (d *disk) crash() {
 	d.release()
 	keep := 0
@@ -163,7 +168,8 @@ func (d *disk) crash() {
 	loss := pick(d.rng, []float64{0.5, 0.5, 0.05})
 	for _, name := range slices.Sorted(maps.Keys(d.names)) {
 		d.names[name].crash(d.rng, loss)
-		_ = d.MkdirAll(path.Dir(name), 0) // it never fails; a directory whose removal was lost is there again
+		// Bring back a directory if the removal of its files was lost. This never fails.
+		_ = d.MkdirAll(path.Dir(name), 0)
 	}
 }
 
@@ -177,14 +183,14 @@ func (d *disk) write(to map[string]*inode, op nameOp) {
 	}
 }
 
-// change carries out a change of names, which is durable once the directory is synced.
+// change applies a nameOp, which becomes durable at the next sync of a directory.
 func (d *disk) change(names []string, files []*inode) {
 	op := nameOp{names: names, files: files}
 	d.write(d.names, op)
 	d.pending = append(d.pending, op)
 }
 
-// crash loses each sector that was not synced with a probability: half of them, or few.
+// crash reverts each unsynced sector, and any unsynced growth of the file, with probability loss.
 func (n *inode) crash(rng random, loss float64) {
 	for _, set := range []map[int64][]byte{n.old, n.lost} {
 		for _, s := range slices.Sorted(maps.Keys(set)) {
@@ -233,7 +239,7 @@ func (n *inode) writeAt(p []byte, off int64) {
 
 func (n *inode) sync() { n.old, n.durable = nil, int64(len(n.data)) }
 
-// failSync is a sync that reports an error: the cache forgets that the sectors were never written.
+// failSync imitates a failed fsync: the dirty sectors are marked clean without being written.
 func (n *inode) failSync() {
 	if n.lost == nil {
 		n.lost = map[int64][]byte{}
@@ -334,7 +340,7 @@ func (d *disk) RemoveAll(dir string) error {
 			d.change([]string{name}, []*inode{nil})
 		}
 	}
-	// order does not matter: what is within goes, the rest stays
+	// order does not matter: each name is tested independently
 	maps.DeleteFunc(d.dirs, func(name string, _ bool) bool { return within(name) })
 	maps.DeleteFunc(d.tables, func(name string, _ *store.MemoryTable) bool { return within(name) }) // order does not matter: likewise
 	return nil
@@ -353,7 +359,7 @@ func (d *disk) Rename(oldname, newname string) error {
 	return nil
 }
 
-// MkdirAll implements vfs.FS. Directories are durable at once: what counts is in them.
+// MkdirAll implements vfs.FS. Directories are durable at once; only their files can be lost.
 func (d *disk) MkdirAll(dir string, _ fs.FileMode) error {
 	for p := dir; !d.dirs[p]; p = path.Dir(p) {
 		d.dirs[p] = true

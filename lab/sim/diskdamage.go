@@ -14,7 +14,7 @@ import (
 	"raftbank/internal/storage/store"
 )
 
-// wipe empties the disk, as a new one in place of a broken one.
+// wipe empties the disk, as if it had been swapped for a new one.
 func (d *disk) wipe() {
 	d.release()
 	d.names, d.platter, d.pending = map[string]*inode{}, map[string]*inode{}, nil
@@ -26,46 +26,47 @@ func (d *disk) wipe() {
 // diskCopy is a copy of a data directory.
 type diskCopy struct {
 	files  map[string][]byte
-	dirs   map[string]bool // those without files too
+	dirs   map[string]bool // includes empty directories
 	tables map[string]*store.MemoryTable
 }
 
-// copy returns the files as they are, as if all had been synced. A table is copied as its last flush left it.
+// copy returns the current files, including unsynced writes, and the tables as last flushed.
 func (d *disk) copy() diskCopy {
 	files := map[string][]byte{}
-	for name, n := range d.names { // order does not matter: a map again
+	for name, n := range d.names { // order does not matter: it fills a map
 		files[name] = bytes.Clone(n.data)
 	}
 	tables := map[string]*store.MemoryTable{}
-	for name, t := range d.tables { // order does not matter: a map again
+	for name, t := range d.tables { // order does not matter: it fills a map
 		tables[name] = t.Flushed()
 	}
 	return diskCopy{files, maps.Clone(d.dirs), tables}
 }
 
-// restore puts a copy in place of what is there.
+// restore replaces the disk's content with a copy.
 func (d *disk) restore(c diskCopy) {
 	d.wipe()
 	d.tables, d.dirs = c.tables, maps.Clone(c.dirs)
-	for name, data := range c.files { // order does not matter: a map again
+	for name, data := range c.files { // order does not matter: it fills maps
 		n := &inode{data: data, durable: int64(len(data))}
 		d.names[name], d.platter[name] = n, n
 	}
 }
 
-// damage is what a fault has done to a file.
+// damage records what a fault did to a file, so that the checkers can tell whether a server may, or
+// must, refuse its disk.
 type damage struct {
 	fault         fault
 	name          string
-	node          *inode // nil: the file is gone
-	before, after []byte // its content
-	// fatal says that every start reads what is damaged, and that its checksum, or that it is missing, shows it: a server that
-	// starts on it must refuse.
+	node          *inode // nil if the file was deleted
+	before, after []byte // the file's content
+	// fatal is set if every start reads the damaged part and can detect the damage. The server must
+	// then refuse to start.
 	fatal bool
 }
 
-// damaged returns damage that the disk still has, nil if none: a server may refuse it. What has been written again, or
-// given up, is no damage any more.
+// damaged returns damage that is still on the disk, or nil. A server may refuse such a disk. Damage
+// ends when the data is durably overwritten or removed.
 func (d *disk) damaged() *damage {
 	for _, x := range d.damages {
 		if d.shows(x) {
@@ -75,7 +76,7 @@ func (d *disk) damaged() *damage {
 	return nil
 }
 
-// fatal returns damage that every start must refuse, nil if none.
+// fatal returns damage because of which the server must refuse to start, or nil.
 func (d *disk) fatal() *damage {
 	for _, x := range d.damages {
 		if x.fatal && d.shows(x) {
@@ -85,9 +86,12 @@ func (d *disk) fatal() *damage {
 	return nil
 }
 
-// opened is told that a start has opened state and log. It has read, or made anew, what it needs, so that a file that is missing is not
-// missed any more: a segment before the checkpoint is cut, history behind it is written again. States before the one that counts
-// are removed, and never read again. One that comes after it is being fetched, and may be read yet.
+// opened forgets the damage that no longer justifies a refusal once a server has opened its state
+// and its log.
+//
+// A missing file was either not needed (a segment before the checkpoint) or is written again
+// (history after it). State directories older than the current one are removed unread. Damage in a
+// newer one is kept: that state is being fetched, and may still be read.
 func (d *disk) opened() {
 	current := d.currentState()
 	d.damages = slices.DeleteFunc(d.damages, func(x *damage) bool {
@@ -96,7 +100,7 @@ func (d *disk) opened() {
 	})
 }
 
-// stateOf returns the directory of the state that a file belongs to, "" if to none.
+// stateOf returns the state directory that contains a file, or "" for a top-level file.
 func stateOf(name string) string {
 	if dir := path.Dir(name); dir != dataDir {
 		return dir
@@ -104,14 +108,15 @@ func stateOf(name string) string {
 	return ""
 }
 
-// stateBefore says whether one directory of a state is older than another: the first has no number.
+// stateBefore reports whether state directory a is older than b. The first is named "state", and
+// later ones have a number, as in "state-0000000003".
 func stateBefore(a, b string) bool { return len(a) < len(b) || len(a) == len(b) && a < b }
 
-// shows says whether damage is there, or would be after a power failure.
+// stillHas reports whether the damage is on the disk, or could return after a power failure.
 func (d *disk) shows(x *damage) bool {
 	n := d.names[x.name]
 	if x.node == nil {
-		// A start may make a new file and then find that it is empty.
+		// A start may recreate the missing file, and only then fail because it is empty.
 		return d.dirs[path.Dir(x.name)] && (n == nil || len(n.data) == 0)
 	}
 	if n != x.node && d.platter[x.name] != x.node {
@@ -128,7 +133,7 @@ func (d *disk) shows(x *damage) bool {
 	return false
 }
 
-// mayBe says whether a byte has a value, or would have it after a power failure.
+// mayHaveByte reports whether byte i has the value now, or could have it after a power failure.
 func (n *inode) mayBe(i int, value byte) bool {
 	sector, within := int64(i/sectorBytes), i%sectorBytes
 	old, written := n.old[sector]
@@ -136,7 +141,7 @@ func (n *inode) mayBe(i int, value byte) bool {
 	return at(n.data, i) == value || written && at(old, within) == value || failed && at(lost, within) == value
 }
 
-// at returns a byte, 0 behind the end.
+// at returns b[i], or 0 if i is past the end.
 func at(b []byte, i int) byte {
 	if i < len(b) {
 		return b[i]
@@ -144,8 +149,9 @@ func at(b []byte, i int) byte {
 	return 0
 }
 
-// damageLog changes something in a block of the log that a later one shows to have been synced. Segments from generation on are
-// read by every start; those before it only for peers that lag behind, and are damaged now and then.
+// damageLog damages one of the log's provenBlocks. It prefers the segments from generation on,
+// which every start reads. Older segments are read only for lagging peers, so damage to them is not
+// fatal.
 func (d *disk) damageLog(f fault, generation uint64) {
 	var read, others []string
 	for _, name := range slices.Sorted(maps.Keys(d.names)) {
@@ -173,8 +179,8 @@ func (d *disk) damageLog(f fault, generation uint64) {
 	}
 }
 
-// damageIn is damageLog for what one segment holds, or gives to its reader. It reports whether a block has changed, and not only
-// what fills up its last sector.
+// damageIn applies f to a proven block in data, which is the content of segment n or a reader's
+// copy of it. It reports whether the block itself has changed; its padding does not count.
 func (d *disk) damageIn(data []byte, n *inode, f fault) bool {
 	blocks := provenBlocks(data, n)
 	if len(blocks) == 0 {
@@ -201,7 +207,7 @@ func (d *disk) damageIn(data []byte, n *inode, f fault) bool {
 	return !bytes.Equal(sector[:end], before[:end])
 }
 
-// segmentOf returns the generation in the name of a segment of the log.
+// segmentOf returns the generation of a log segment: 7 for "log-0000000007.seg".
 func segmentOf(name string) (generation uint64, ok bool) {
 	digits, ok := strings.CutPrefix(path.Base(name), "log-")
 	if !ok {
@@ -214,11 +220,12 @@ func segmentOf(name string) (generation uint64, ok bool) {
 	return generation, err == nil
 }
 
-// block is where a block of a segment lies, without what fills up its last sector, and up to where it says that all was synced.
+// block is the byte range [from, to) of a block in a segment, without the padding of its last
+// sector. synced is the offset up to which the segment was synced, according to the block's header.
 type block struct{ from, to, synced int }
 
-// The format of the log, as package raftlog has it: a segment's header names the directory, whose checksum starts that of
-// every block.
+// These constants mirror the format of package raftlog. A segment's header contains the identity of
+// the data directory, and the checksum of that identity seeds the checksum of every block.
 const (
 	blockMagic      = "RBLK"
 	blockHeadBytes  = 40
@@ -230,8 +237,9 @@ const (
 	generationBytes = 8
 )
 
-// provenBlocks lists the blocks of a segment that a later one, itself on the platter, shows to have been synced. Damage to the last
-// block is a fault of its own (lastblock.go); a block that no sync has confirmed may be torn already, and proves nothing.
+// provenBlocks returns the blocks that a later durable block proves to have been synced. A server
+// can tell damage to these from a torn write. An unsynced block may itself be torn, so it proves
+// nothing. Damage to the last block is a separate fault (lastblock.go).
 func provenBlocks(segment []byte, n *inode) []block {
 	blocks := durableBlocks(segment, n)
 	if len(blocks) == 0 {
@@ -241,7 +249,7 @@ func provenBlocks(segment []byte, n *inode) []block {
 	return slices.DeleteFunc(blocks, func(b block) bool { return b.from >= proven })
 }
 
-// durableBlocks lists the intact blocks of a segment, as far as they are on the platter.
+// durableBlocks returns a segment's blocks up to the first that is damaged or not durable.
 func durableBlocks(segment []byte, n *inode) []block {
 	if len(segment) < 2*sectorBytes {
 		return nil
@@ -266,7 +274,7 @@ func durableBlocks(segment []byte, n *inode) []block {
 	return blocks
 }
 
-// durableFrom says whether all sectors from one offset to another are on the platter.
+// durableFrom reports whether all sectors of the byte range [from, to) are durable.
 func (n *inode) durableFrom(from, to int) bool {
 	for s := int64(from / sectorBytes); s*sectorBytes < int64(to); s++ {
 		_, unsynced := n.old[s]
@@ -278,8 +286,8 @@ func (n *inode) durableFrom(from, to int) bool {
 	return true
 }
 
-// damageFile damages a whole file: it is cut short, full of zeros, or gone. What is half made is left alone: a start
-// removes it.
+// damageFile truncates, zeroes or deletes a random file. It skips temporary files, which a start
+// removes anyway.
 func (d *disk) damageFile(f fault, generation uint64) {
 	names := slices.DeleteFunc(slices.Sorted(maps.Keys(d.names)), func(name string) bool { return strings.HasSuffix(name, ".tmp") })
 	name := pick(d.rng, names)
@@ -305,9 +313,9 @@ func (d *disk) damageFile(f fault, generation uint64) {
 	}
 }
 
-// fatalIn says whether every start must refuse a directory of which that file is damaged: those that say whose it is, the one that
-// names the state that counts, the one that says which checkpoint that state holds at least, and the segments from generation on, but
-// for an unused one that is gone.
+// fatalIn reports whether fault f in the named file must prevent every start. That is so for
+// IDENTITY, MEMBERS, CURRENT, the current state's CHECKPOINT, and the segments from generation on.
+// A start need not notice the absence of CURRENT, CHECKPOINT or a segment without proven blocks.
 func (d *disk) fatalIn(name string, f fault, generation uint64) bool {
 	g, segment := segmentOf(name)
 	switch {

@@ -36,7 +36,7 @@ func diskWith(t *testing.T, name string, data []byte) (*disk, vfs.File) {
 	return d, f
 }
 
-// TestDamageWithoutEffectIsNone: an empty file cannot be cut, nor zeros cleared.
+// Truncating an empty file or zeroing a file of zeros changes nothing.
 func TestDamageWithoutEffectIsNone(t *testing.T) {
 	for f, data := range map[fault][]byte{faultTruncate: nil, faultZero: make([]byte, 600)} {
 		d, _ := diskWith(t, dataDir+"/MEMBERS", data)
@@ -47,7 +47,7 @@ func TestDamageWithoutEffectIsNone(t *testing.T) {
 	}
 }
 
-// TestDamageEndsWhenItIsWrittenAgain, and that is certain when it is synced.
+// Overwriting ends the damage only once the write is synced.
 func TestDamageEndsWhenItIsWrittenAgain(t *testing.T) {
 	data := []byte("what the checksum covers")
 	d, f := diskWith(t, dataDir+"/history", data)
@@ -69,7 +69,6 @@ func TestDamageEndsWhenItIsWrittenAgain(t *testing.T) {
 	}
 }
 
-// TestDamageGoesWithItsFile: nobody reads what has been removed for good.
 func TestDamageGoesWithItsFile(t *testing.T) {
 	d, _ := diskWith(t, dataDir+"/MEMBERS", []byte("members"))
 	d.damageFile(faultTruncate, 0)
@@ -94,7 +93,6 @@ func TestDamageGoesWithItsFile(t *testing.T) {
 	}
 }
 
-// TestDamageGoesWithItsDisk: an empty one in its place has none.
 func TestDamageGoesWithItsDisk(t *testing.T) {
 	d, _ := diskWith(t, dataDir+"/MEMBERS", []byte("members"))
 	d.damageFile(faultTruncate, 0)
@@ -108,7 +106,6 @@ func TestDamageGoesWithItsDisk(t *testing.T) {
 	}
 }
 
-// TestDamageToTheLog is to blocks that a later one proves, and is fatal where every start reads it.
 func TestDamageToTheLog(t *testing.T) {
 	found, fatal := 0, 0
 	for seed := range uint64(4) {
@@ -126,7 +123,7 @@ func TestDamageToTheLog(t *testing.T) {
 	}
 }
 
-// TestDamageToTheCheckpoint: a start reads the file CHECKPOINT of the state that counts, and no other.
+// A start reads only the CHECKPOINT file of the state that CURRENT names.
 func TestDamageToTheCheckpoint(t *testing.T) {
 	current := append(make([]byte, generationAt), 3, 0, 0, 0, 0, 0, 0, 0)
 	for _, c := range []struct {
@@ -152,7 +149,8 @@ func TestDamageToTheCheckpoint(t *testing.T) {
 	}
 }
 
-// TestDamageToPaddingIsNone: nobody reads what fills up the last sector of a block, and a sector of zeros cannot be cleared.
+// A fault counts as damage only if it changes a block. It may instead change only the padding,
+// which is never read, or clear a sector that was all zeros.
 func TestDamageToPaddingIsNone(t *testing.T) {
 	missed := 0
 	for seed := range uint64(20) {
@@ -182,7 +180,8 @@ func TestDamageToPaddingIsNone(t *testing.T) {
 	}
 }
 
-// segmentWith returns a segment of generation 1 with blocks of zeros of those lengths, each of which says that those before it were synced.
+// segmentWith returns a segment of generation 1 with zero-filled blocks of the given lengths. Each
+// block records that all earlier ones were synced.
 func segmentWith(t *testing.T, lengths ...int) []byte {
 	t.Helper()
 	le, table := binary.LittleEndian, crc32.MakeTable(crc32.Castagnoli)
@@ -203,7 +202,8 @@ func segmentWith(t *testing.T, lengths ...int) []byte {
 	return segment
 }
 
-// TestMissingEndsWithAStart: a server that has opened its state and its log does without what was missing.
+// A server that has opened its state and its log does not need the files that were missing, except
+// in a state that it is still fetching.
 func TestMissingEndsWithAStart(t *testing.T) {
 	for name, ended := range map[string]bool{
 		"log-0000000001.seg": true, "state/history-0000000000.seg": true, "state-0000000002/history-0000000000.seg": false,
@@ -223,8 +223,8 @@ func TestMissingEndsWithAStart(t *testing.T) {
 	}
 }
 
-// TestCopyKeepsEmptyDirectories: a directory without a file is part of a server's directory too. Without the first state, whose files are
-// not written yet, a server that fetches another one finds that a file is missing.
+// The first state directory may have no files yet. If a copy left it out, a server that fetches
+// another state would report a missing file.
 func TestCopyKeepsEmptyDirectories(t *testing.T) {
 	d, _ := diskWith(t, dataDir+"/IDENTITY", []byte("identity"))
 	_ = d.MkdirAll(dataDir+"/state", 0) // it never fails

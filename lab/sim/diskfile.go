@@ -11,7 +11,7 @@ import (
 
 // file is an open file, or a directory if node is nil.
 type file struct {
-	vfs.File // nil: what is not defined below is never called
+	vfs.File // nil, so a call of an unimplemented method panics
 	disk     *disk
 	name     string
 	node     *inode
@@ -62,13 +62,13 @@ func (f *file) Write(p []byte) (int, error) {
 	return n, err
 }
 
-// write puts bytes into the cache.
+// write writes to the page cache. The data is not durable until Sync.
 func (f *file) write(p []byte, off int64) {
 	f.disk.note(opWrite, f.name, off, len(p))
 	f.node.writeAt(p, off)
 }
 
-// WriteAt implements vfs.File. A process can die with a part of its write in the cache.
+// WriteAt implements vfs.File. A crash or an I/O error can leave a prefix of p written.
 func (f *file) WriteAt(p []byte, off int64) (int, error) {
 	if f.disk.dieAfter == 1 && f.disk.rng.chance(0.5) {
 		f.write(p[:f.disk.rng.IntN(len(p)+1)], off)
@@ -106,7 +106,7 @@ func (f *file) Sync() error {
 		f.node.sync()
 		return nil
 	}
-	// One journal holds the names of all directories, as ext4 and xfs have it.
+	// Syncing one directory syncs them all, because they share a journal as in ext4 and XFS.
 	for _, op := range d.pending {
 		d.write(d.platter, op)
 	}
@@ -125,7 +125,7 @@ func (f *file) Fd() uintptr { return vfs.InvalidFd }
 
 // info describes a file.
 type info struct {
-	vfs.FileInfo // nil: likewise
+	vfs.FileInfo // nil, so a call of an unimplemented method panics
 	name         string
 	size         int64
 	dir          bool
@@ -140,5 +140,5 @@ func (i info) Size() int64 { return i.size }
 // IsDir implements fs.FileInfo.
 func (i info) IsDir() bool { return i.dir }
 
-// Sys implements fs.FileInfo. Simulated files have no numbers.
+// Sys implements fs.FileInfo. Simulated files have no inode numbers.
 func (i info) Sys() any { return nil }

@@ -1,32 +1,77 @@
-// Package sim runs whole banks in one goroutine from a seed: servers, clients, network, disks and
-// clocks, with faults, many times faster than real time. The code under test is the code that the
-// server runs: ledger, txn, replica, storage, session and wire, unchanged.
+// Package sim tests raftbank by deterministic simulation. It runs a whole bank in one goroutine,
+// injects faults, and checks the bank's promises at every applied entry and every reply. A seed
+// decides everything, so any failure can be repeated and traced:
 //
-// A run has a safety phase, in which faults drawn from the seed strike, and a liveness phase, in which
-// they stop, everything that is not lost for good is started again, in half of the seeds but for a minority
-// of each shard, and the bank must settle in bounded simulated time. Checkers look at every applied entry and every answer; the first
-// violation ends the run and names the checker.
+//	raftlab sim --seed 42 --seeds 1 --trace
 //
-// Invariants of the simulator itself:
+// # What is real
 //
-//   - The same seed and options give the same trace hash, in every process. Nothing reads a clock,
-//     and no map is walked where its order could show.
-//   - raft draws election jitter from crypto/rand.Reader, which Run replaces while it runs: one
-//     simulation at a time per process.
-//   - Messages pass through their encoding, so that nobody shares memory.
-//   - A process that crashes leaves nothing behind but its disk, and of that what disk.crash keeps.
+// The code under test is the production code: the server's event loop, Raft, the ledger, the
+// cross-shard protocol, the log and history files, the wire encoding and the client's session.
+// The network, the file system, the clocks and the scheduling are simulated, and a table in memory
+// replaces Pebble. The simulator therefore cannot find data races, or bugs in the TCP transport,
+// package daemon, the HTTP API or Pebble. For those, see docs/internals/testing/real-processes.md.
 //
-// With Options.Splits the bank grows while it runs: grow.go has the new servers, operator.go drives
-// the split, and checksplit.go lets the checkers follow it. A run without that option draws nothing for
-// splits, so that a change to them leaves the other runs as they were. The same holds for
-// Options.IDCheck, whose workload is in reuse.go and whose checker is in checkids.go, and for
-// Options.Books: accountant.go, terms.go and checkbooks.go, for Options.Cards: cards.go and
-// checkcards.go, and for Options.Rot: rot.go, historyfiles.go and checkhistory.go.
+// # A run
 //
-// A scenario scripts its faults instead of drawing them: see steadybank_test.go.
+//  1. The seed determines a plan: the bank's size, the load, and the kinds and rates of faults.
+//  2. In the safety phase, clients work while the nemesis injects faults. The bank may be
+//     unavailable, but must never give a wrong answer.
+//  3. In the liveness phase, the faults stop, and the bank must settle within a time limit. In half
+//     of the seeds, a minority of each shard may stay faulty until it has.
+//  4. The final checks examine the whole history.
 //
-// What a fault may do follows docs/internals/protocol.md: at most a minority of a shard's replicas loses its
-// disk, each block of its history stays intact on one replica, and everything else may happen to everybody.
+// The first violation ends the run and names its checker. docs/internals/testing/checkers.md lists
+// the promise that each checker guards.
 //
-// Read first: Run in world.go, then server.go (a process), then check.go (what must hold).
+// # The fault model
+//
+// At most a minority of a shard's replicas lose their disks, and each block of the history stays
+// intact on at least one replica (docs/internals/testing/simulation.md). Crashes, power failures,
+// partitions and wrong clocks may hit any number of servers.
+//
+// Some seeds exceed this model on purpose. With plan.beyond, the bank may stop but must stay
+// correct. loss.go destroys committed data, and every server with evidence of that must detect it.
+//
+// # How the simulator is tested
+//
+// Package planted has deliberate bugs that the checkers must catch. marks.go lists rare paths of
+// the product that some seed must reach. Tests compare the trace hashes of repeated runs; a trace
+// hash covers the messages, the disk operations and the results of applied entries.
+//
+// # Invariants of the simulator
+//
+//   - The same seed and options give the same trace hash in every process. No code reads a real
+//     clock or depends on the order of a map.
+//   - Raft draws its election timeouts from crypto/rand.Reader, which Run replaces. A process can
+//     therefore run only one simulation at a time.
+//   - Messages on the network are encoded and decoded, so simulated processes share no memory.
+//   - A server that crashes loses its memory. A power failure may also lose unsynced writes.
+//   - An option that is off, such as Options.Splits, draws no random numbers, so a change to its
+//     code does not affect the runs without it.
+//
+// # Files
+//
+// Read Run in world.go first, then server.go, faults.go and check.go.
+//
+//	The run         world.go, plan.go, random.go, topology.go, report.go, story.go (--trace)
+//	Processes       server.go, clientproc.go
+//	Environment     network.go, disk.go, diskfile.go, store.go, clocks.go
+//	Faults          faults.go (the list), nemesis*.go, linger.go, install.go, slow*.go
+//	Damaged data    diskdamage.go, lastblock.go, loss.go
+//	Faulty clients  liar.go, garbage.go
+//	Operations      replace.go, returned.go, levels.go (upgrades)
+//	Workload        workload*.go, clerks.go, and a file per feature, such as refunds.go
+//	Checkers        checks.go (the list), check*.go
+//	Model           ref*.go, except refund*.go: an independent ledger to compare results with
+//	Scenarios       steadybank_test.go, scenarios_test.go: scripted faults instead of random ones
+//
+// The optional parts of a run are in these files:
+//
+//	Options.Splits   grow.go, operator.go, nemesissplit.go, checksplit.go
+//	Options.IDCheck  reuse.go, checkids.go
+//	Options.Rot      rot.go, historyfiles.go, checkhistory.go
+//	Options.Books    accountant.go, terms.go, trial.go, checkbooks.go
+//	Options.Cards    cards.go, checkcards.go
+//	Options.Actors   actors.go
 package sim

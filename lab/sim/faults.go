@@ -4,87 +4,89 @@ import (
 	"slices"
 )
 
-// fault is a kind of fault, by the name that people enable it with.
+// fault is a kind of fault. Its value is the name that --faults accepts.
 type fault string
 
+// Each comment names the real event that the fault imitates. Faults describes what it does.
 const (
-	faultKill       fault = "kill"
-	faultPower      fault = "power"
-	faultStop       fault = "stop"
-	faultPause      fault = "pause"
-	faultLeaders    fault = "leaders-pause"
-	faultBankPause  fault = "bank-pause"
-	faultStarve     fault = "starve"
-	faultDiskCrash  fault = "crash-io"
-	faultStep       fault = "crash-step"
-	faultShardKill  fault = "shard-kill"
-	faultShard      fault = "shard-power"
-	faultBankKill   fault = "bank-kill"
-	faultBank       fault = "bank-power"
-	faultFetch      fault = "fetch-kill"
-	faultHandOver   fault = "hand-over"
-	faultLoss       fault = "loss"
-	faultDelay      fault = "delay"
-	faultDuplicate  fault = "duplicate"
-	faultCorrupt    fault = "corrupt"
-	faultReset      fault = "reset"
-	faultPartition  fault = "partition"
-	faultOneWay     fault = "one-way"
-	faultIsolate    fault = "isolate"
-	faultStrand     fault = "strand"
-	faultRing       fault = "ring"
-	faultBridge     fault = "bridge"
-	faultFlap       fault = "flap"
-	faultSwizzle    fault = "swizzle"
-	faultClog       fault = "clog"
-	faultFsync      fault = "fsync-error"
-	faultSlowFsync  fault = "slow-fsync"
-	faultSlowDisk   fault = "slow-disk"
-	faultRead       fault = "read-error"
-	faultWrite      fault = "write-error"
-	faultFull       fault = "disk-full"
-	faultScarce     fault = "scarce"
-	faultNoFiles    fault = "no-files"
-	faultBitFlip    fault = "bit-flip"
-	faultLastBlock  fault = "last-block"
-	faultTruncate   fault = "truncate"
-	faultZero       fault = "zero"
-	faultMissing    fault = "missing"
-	faultMisdirect  fault = "misdirect"
-	faultStale      fault = "stale"
-	faultMisread    fault = "misread"
-	faultRollback   fault = "rollback"
-	faultWipe       fault = "wipe"
-	faultReplace    fault = "replace"
-	faultReturn     fault = "return"
-	faultMissed     fault = "missed-replace"
-	faultReorder    fault = "reorder"
-	faultSkew       fault = "skew"
-	faultClock      fault = "clock-jump"
-	faultBriefJump  fault = "brief-jump"
-	faultClient     fault = "client-kill"
-	faultCrashPoint fault = "crash-point"
-	faultClientTime fault = "client-clock"
-	faultSlowReader fault = "slow-reader"
-	faultLies       fault = "lies"
-	faultGarbage    fault = "garbage"
-	faultLinger     fault = "linger"
-	faultBeyond     fault = "beyond"
-	faultPutBack    fault = "put-back"
-	faultTorn       fault = "torn-copy"
-	faultEmptied    fault = "emptied"
-	faultAimed      fault = "at-split"
-	faultBackups    fault = "backups"
-	faultRot        fault = "rot"
-	faultSlowJobs   fault = "slow-jobs"
-	faultKeyFiles   fault = "key-files"
+	faultKill       fault = "kill"           // kill -9, or the kernel's OOM killer
+	faultPower      fault = "power"          // a power failure or a kernel panic
+	faultStop       fault = "stop"           // a planned restart
+	faultPause      fault = "pause"          // a suspended or migrating virtual machine
+	faultLeaders    fault = "leaders-pause"  // a stall of the busiest processes
+	faultBankPause  fault = "bank-pause"     // a freeze of a host that runs all servers
+	faultStarve     fault = "starve"         // an overloaded CPU
+	faultDiskCrash  fault = "crash-io"       // a crash in the middle of a write or a sync
+	faultStep       fault = "crash-step"     // a crash between, say, a write and its reply
+	faultShardKill  fault = "shard-kill"     // a forced restart of one cluster
+	faultShard      fault = "shard-power"    // a power failure in one rack
+	faultBankKill   fault = "bank-kill"      // a forced restart of all servers
+	faultBank       fault = "bank-power"     // a power failure in the data centre
+	faultFetch      fault = "fetch-kill"     // a crash while a replica catches up
+	faultHandOver   fault = "hand-over"      // a change of leader before maintenance
+	faultLoss       fault = "loss"           // full send queues and dropped connections
+	faultDelay      fault = "delay"          // congestion and retransmission
+	faultDuplicate  fault = "duplicate"      // a message that is sent again
+	faultCorrupt    fault = "corrupt"        // a faulty network card or faulty memory
+	faultReset      fault = "reset"          // a proxy or firewall that drops a connection
+	faultPartition  fault = "partition"      // a failed link between two sites
+	faultOneWay     fault = "one-way"        // a firewall rule that blocks one direction
+	faultIsolate    fault = "isolate"        // an unplugged cable
+	faultStrand     fault = "strand"         // a failure of a cluster's internal network
+	faultRing       fault = "ring"           // broken routes: each server sees other peers
+	faultBridge     fault = "bridge"         // a partial partition
+	faultFlap       fault = "flap"           // a loose cable or an unstable route
+	faultSwizzle    fault = "swizzle"        // switches that restart one after another
+	faultClog       fault = "clog"           // a saturated link
+	faultFsync      fault = "fsync-error"    // a failed writeback, which Linux reports once
+	faultSlowFsync  fault = "slow-fsync"     // a stalled disk or network volume
+	faultSlowDisk   fault = "slow-disk"      // a worn or throttled disk
+	faultRead       fault = "read-error"     // a transient device error during a read
+	faultWrite      fault = "write-error"    // a transient device error during a write
+	faultFull       fault = "disk-full"      // another program that fills the disk
+	faultScarce     fault = "scarce"         // a bank that outgrows its machines
+	faultNoFiles    fault = "no-files"       // exhausted file descriptors
+	faultBitFlip    fault = "bit-flip"       // silent corruption of the medium
+	faultLastBlock  fault = "last-block"     // corruption that looks like a torn write
+	faultTruncate   fault = "truncate"       // an interrupted copy or a file system repair
+	faultZero       fault = "zero"           // a file system that loses a file's blocks
+	faultMissing    fault = "missing"        // a file that is deleted by mistake
+	faultMisdirect  fault = "misdirect"      // firmware that writes to the wrong sector
+	faultStale      fault = "stale"          // firmware that acknowledges a write and drops it
+	faultMisread    fault = "misread"        // firmware that reads the wrong sector
+	faultRollback   fault = "rollback"       // a machine that is restored from a snapshot
+	faultWipe       fault = "wipe"           // a swapped disk, or a volume that is not mounted
+	faultReplace    fault = "replace"        // an operator who replaces a failed server
+	faultReturn     fault = "return"         // an old disk that is mounted again by mistake
+	faultMissed     fault = "missed-replace" // an outage during a change of membership
+	faultReorder    fault = "reorder"        // a careless edit of the configuration
+	faultSkew       fault = "skew"           // clocks that are not synchronized
+	faultClock      fault = "clock-jump"     // a clock that is set to the wrong date
+	faultBriefJump  fault = "brief-jump"     // a bad time source that is soon corrected
+	faultClient     fault = "client-kill"    // an application that crashes
+	faultCrashPoint fault = "crash-point"    // the same, at a chosen step of the protocol
+	faultClientTime fault = "client-clock"   // a wrong date on an application's machine
+	faultSlowReader fault = "slow-reader"    // an overloaded application
+	faultLies       fault = "lies"           // a buggy or malicious client
+	faultGarbage    fault = "garbage"        // a port scanner or a broken client
+	faultLinger     fault = "linger"         // an outage that is not fixed soon
+	faultBeyond     fault = "beyond"         // a bad batch of disks
+	faultPutBack    fault = "put-back"       // a cluster that is restored from disk snapshots
+	faultTorn       fault = "torn-copy"      // a restore from file copies of a running bank
+	faultEmptied    fault = "emptied"        // a cluster that is redeployed without its volumes
+	faultAimed      fault = "at-split"       // a failure at the worst moment of a split
+	faultBackups    fault = "backups"        // frequent backups under load
+	faultRot        fault = "rot"            // ageing disks
+	faultSlowJobs   fault = "slow-jobs"      // queries over a long history
+	faultKeyFiles   fault = "key-files"      // a key rotation that has reached only some servers
 )
 
 // FaultInfo describes a kind of fault.
 type FaultInfo struct {
 	Name string
 	What string
-	// strikes says that the nemesis causes it now and then; the others are there all the time, or never.
+	// strikes is set if nemesis.strike injects the fault at random times. The other faults apply
+	// throughout a run, or have their own schedule.
 	strikes bool
 }
 
@@ -164,7 +166,8 @@ func Faults() []FaultInfo {
 	}
 }
 
-// visible says whether a fault leaves a disk with content that a checksum shows to be wrong.
+// isDetectableDamage reports whether f damages files in a way that a server can detect without its
+// peers, unlike a wipe or a rollback.
 func visible(f fault) bool {
 	switch f {
 	case faultBitFlip, faultTruncate, faultZero, faultMissing, faultMisdirect, faultStale:
@@ -173,16 +176,16 @@ func visible(f fault) bool {
 	return false
 }
 
-// noFaults names, alone, no fault at all.
+// noFaults disables all faults if it is the only element of Options.Faults.
 const noFaults = "none"
 
-// may says whether a kind of fault may happen.
+// allowsFault reports whether the options permit a kind of fault.
 func (o *Options) may(f fault) bool {
 	return len(o.Faults) == 0 || slices.Contains(o.Faults, string(f))
 }
 
-// struck counts a fault.
+// countFault counts one occurrence of a fault in the report.
 func (w *world) struck(f fault) { w.count("fault", string(f), 1) }
 
-// recovery counts how a server ended or came back after a fault.
+// countRecovery counts one reaction to a fault in the report, such as "restored a checkpoint".
 func (w *world) recovery(what string) { w.count("recovery", what, 1) }

@@ -11,14 +11,17 @@ import (
 	"raftbank/internal/serverapi/query"
 )
 
-// Bytes of a frame before its body: length, checksum, version, type.
+// Offsets in a frame: a 4-byte length and a 4-byte checksum are followed by the checksummed bytes,
+// which are the version, the type and, from frameHead on, the message.
 const (
 	frameSumAt  = 4
 	frameBodyAt = 8
 	frameHead   = 10
 )
 
-// litter sends something that no client of this program sends.
+// sendGarbage imitates a port scanner or a broken client, and schedules its next call. Random bytes
+// and oversized frames go straight to the decoder, which must reject them. Scrambled requests and
+// floods of queries go to a server.
 func (l *workload) litter() {
 	if l.w.calm {
 		return
@@ -43,7 +46,8 @@ func (l *workload) litter() {
 	}
 }
 
-// pester asks a server for more than it answers at once: what waits must not be in the way of anything, whatever happens to the server.
+// floodWithQueries sends a server more queries than it answers at once. The queued ones must not
+// block other work, whatever happens to the server next.
 func (l *workload) pester() {
 	s := pick(l.rng, l.w.servers)
 	if !s.up {
@@ -59,7 +63,7 @@ func (l *workload) pester() {
 	}
 }
 
-// scramble sends a request with some wrong bytes under a checksum that is right.
+// sendScrambledRequest sends a request with a few random bytes changed and a valid checksum.
 func (l *workload) scramble() {
 	known := l.recent(1)
 	if len(known) == 0 {
@@ -83,7 +87,7 @@ func (l *workload) scramble() {
 	binary.LittleEndian.PutUint32(frame[frameSumAt:], crc32.Checksum(frame[frameBodyAt:], crc32.MakeTable(crc32.Castagnoli)))
 	m, err := wire.ReadFrame(bufio.NewReader(bytes.NewReader(frame)))
 	if err != nil {
-		return // the server closes the connection
+		return // a real server would close the connection
 	}
 	l.registerRecords(m)
 	l.w.after(l.rng.between(0, second), func() {
@@ -94,8 +98,8 @@ func (l *workload) scramble() {
 	})
 }
 
-// registerRecords makes the transfers of a stranger's message known to the checkers: a server may well carry
-// them out.
+// registerRecords registers the transfers of a scrambled request with the checkers, because they
+// may still be valid and commit.
 func (l *workload) registerRecords(m wire.Message) {
 	var records []ledger.Record
 	switch m := m.(type) {

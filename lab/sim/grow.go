@@ -9,7 +9,7 @@ import (
 )
 
 // With Options.Splits, one or two operators grow the bank while it runs (operator.go). This file
-// has the clusters that they want to add, and the servers of those.
+// creates and retires the clusters that they want to add.
 
 // growing is the state of the bank's growth.
 type growing struct {
@@ -19,15 +19,15 @@ type growing struct {
 	wanted     int     // splits that are still to be begun
 	cancels    float64 // share of the expansions that their operator tries to cancel
 	aimed      float64 // chance of a fault at each moment of a split (nemesissplit.go)
-	// hello: clients get a server's table when they connect, as real ones do. Without it, they meet
-	// WRONG_SHARD after every restart.
+	// hello gives clients a server's placement table when they connect, as in production. Without
+	// it, they run into WRONG_SHARD after every restart.
 	hello bool
 }
 
 // expansion is a cluster that an operator wants to add.
 type expansion struct {
 	split   shard.Split
-	retired bool // it was given up, and its servers are switched off
+	retired bool // it was abandoned, and its servers are switched off
 }
 
 // growUs is how long a split may take in the liveness phase, before the time to settle begins.
@@ -124,7 +124,8 @@ func (w *world) grown(split shard.Split) error {
 // happened reports whether an expansion's split has been applied.
 func (w *world) happened(e *expansion) bool { return w.table.Position(e.split.Child) >= 0 }
 
-// overtaken reports whether an expansion has become impossible: a cluster with a higher id came first.
+// overtaken reports whether an expansion has become impossible: a cluster with a higher id came
+// first.
 func (w *world) overtaken(e *expansion) bool {
 	return !w.happened(e) && slices.Max(w.table.Shards()) > e.split.Child
 }
@@ -148,7 +149,8 @@ func (w *world) retireUnused() {
 	}
 }
 
-// unfinishedGrowth lists what is left to do of the splits that were begun.
+// unfinishedGrowth describes the splits that have begun and not ended. The promise of progress
+// requires that none remains.
 func (k *checker) unfinishedGrowth() (out []string) {
 	for _, o := range k.w.growing.operators {
 		if o.task != nil {

@@ -15,8 +15,9 @@ import (
 	"raftbank/internal/storage/store"
 )
 
-// This file reads the history from a disk as docs/internals/formats/storage.md describes it. It does not use
-// package store for that, because a read through the store would tell the server of its damage.
+// This file reads the history from a disk as docs/internals/formats/storage.md describes it. It
+// does not use package store for that, because a read through the store would tell the server of
+// its damage.
 
 const (
 	plainBlockBytes  = 4096
@@ -32,12 +33,12 @@ var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 type storedBlock struct {
 	number uint64
 	name   string
-	node   *inode // nil: the file is missing
-	rows   []byte // nil: the block is damaged
+	node   *inode // nil if the file is missing
+	rows   []byte // nil if the block is damaged
 
-	// These are set if it is intact.
-	from, to int  // its place in the file
-	extentAt int  // 0 in a plain file
+	// The remaining fields are set only if the block is intact.
+	from, to int  // its byte range in the file
+	extentAt int  // the offset of its extent in a packed file, or 0 in a plain file
 	durable  bool // a power failure would keep it
 }
 
@@ -75,6 +76,7 @@ func (s *server) hasDamagedBlock() bool {
 	return slices.ContainsFunc(s.storedBlocks(), func(b storedBlock) bool { return b.rows == nil })
 }
 
+// blocksIn returns the full blocks of a history with that many rows in a state directory.
 func (s *server) blocksIn(state string, rows uint64) []storedBlock {
 	d := s.disk
 	identity := d.names[dataDir+"/IDENTITY"]
@@ -97,6 +99,7 @@ func (s *server) blocksIn(state string, rows uint64) []storedBlock {
 	return blocks
 }
 
+// readPlain fills b from the block at index in of a plain file, and reports whether it is intact.
 func (b *storedBlock) readPlain(seed uint32, in int) bool {
 	le, from := binary.LittleEndian, (1+in)*plainBlockBytes
 	raw := b.node.read(from, plainBlockBytes)
@@ -109,6 +112,8 @@ func (b *storedBlock) readPlain(seed uint32, in int) bool {
 	return true
 }
 
+// readPacked is readPlain for a packed file. There, an extent locates each compressed block: its
+// upper 48 bits are the offset, and its lower 16 bits the length.
 func (b *storedBlock) readPacked(seed uint32, in int) bool {
 	le, extentAt := binary.LittleEndian, plainBlockBytes+in*extentBytes
 	extent := b.node.read(extentAt, extentBytes)
@@ -148,7 +153,7 @@ func (n *inode) read(from, size int) []byte {
 	return n.data[from : from+size]
 }
 
-// readable reports whether some bytes of a file are in no bad sector.
+// readable reports whether a byte range is free of bad sectors.
 func (n *inode) readable(from int64, size int) bool {
 	return !slices.ContainsFunc(n.badSectors, func(s int64) bool {
 		return s*sectorBytes < from+int64(size) && from < (s+1)*sectorBytes

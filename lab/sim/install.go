@@ -7,15 +7,15 @@ import (
 	"raftbank/internal/server/replica"
 )
 
-// fetchPlan is how replicas fetch checkpoints, and when they have to.
+// fetchPlan has the parameters that decide when and how a lagging replica fetches a checkpoint.
 type fetchPlan struct {
-	logBytes     int64 // MaxLogBytes
+	logBytes     int64 // store.CheckpointerOptions.MaxLogBytes
 	progressRows uint64
 	limits       replica.Limits
-	kill         float64 // per part that is sent
+	kill         float64 // chance of a crash for each part that is sent
 }
 
-// drawFetches has a generator of its own: what the other parts of a plan draw does not change.
+// drawFetches draws a fetchPlan from its own random stream, so other draws are unaffected.
 func drawFetches(o Options, segmentBytes int64) fetchPlan {
 	rng := newRandom(o.Seed, "snapshots")
 	p := fetchPlan{
@@ -37,7 +37,7 @@ func drawFetches(o Options, segmentBytes int64) fetchPlan {
 	return p
 }
 
-// partSent notes where a server's checkpoint comes from. It may let one of the two servers die between which a part of a checkpoint travels.
+// partSent records the source of a checkpoint part, and may crash its receiver or its sender.
 func (n *network) partSent(from, to *server) {
 	to.partFrom = from
 	if !n.chance(n.w.plan.fetches.kill) || n.shielded(to.id) {
@@ -57,7 +57,8 @@ func (n *network) partSent(from, to *server) {
 	})
 }
 
-// partDamaged may change a bit of a part in the sender's memory, before the frame has its checksum.
+// partDamaged imitates faulty memory in the sender. It may flip a bit of a checkpoint part before
+// the frame is encoded, so the frame's checksum does not reveal it.
 func (n *network) partDamaged(p *wire.CheckpointPart) wire.Message {
 	if !n.chance(4 * n.w.plan.corrupt) {
 		return p

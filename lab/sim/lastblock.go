@@ -8,14 +8,15 @@ import (
 	"raftbank/internal/core/shard"
 )
 
-// The kind of a block, as package raftlog has it.
+// The offset of the kind in a block's header, and the kind of a reset block, as in package raftlog.
 const (
 	blockKindAt = 36
 	resetBlock  = 4
 )
 
-// planLastBlock lets a third of the seeds damage the last blocks of logs. It draws from its own
-// generator, so the other seeds are unaffected.
+// planLastBlock schedules damage to the last block of a log in a third of the seeds. A server
+// cannot tell such damage from a torn write, although it may have acknowledged the block's entries.
+// The fault has its own random stream, so the other seeds are unaffected.
 func (n *nemesis) planLastBlock() {
 	rng, chance := drawChance(n.w, faultLastBlock, "last block", 0, 0, 1)
 	if chance == 0 && !slices.Contains(n.w.o.Faults, string(faultLastBlock)) || n.w.loss.kind != "" {
@@ -68,7 +69,8 @@ func (n *nemesis) damageLastBlock(s *server) bool {
 		return false
 	}
 	n.w.struck(faultLastBlock)
-	if learner { // it has no doubt, and stops if the parent's leader remembers the block
+	// A learner is never in doubt. It stops if the parent's leader remembers the block.
+	if learner {
 		s.suspect = string(faultLastBlock)
 	}
 	s.synced.lostBlock = true
@@ -108,8 +110,9 @@ func (d *disk) flipLastBlock() bool {
 	return false
 }
 
-// watchDoubt counts the waits of a server in doubt, and plays the operator: once the faults are over,
-// it brings back the awaited servers, or abandons and replaces them if they have lost their disks.
+// watchDoubt counts the waits of a server in doubt, and plays the operator: once the faults are
+// over, it brings back the awaited servers, or abandons and replaces them if they have lost their
+// disks.
 func (s *server) watchDoubt() {
 	if s.machine == nil || !s.waiting || s.paused {
 		return
@@ -135,6 +138,8 @@ func (s *server) doubtCause() string {
 	return "after a torn write"
 }
 
+// endWait imitates an operator whose cluster waits for absent servers. It brings back those that
+// still have their data. If all have lost their disks, it abandons and replaces them.
 func (n *nemesis) endWait(id shard.ID, awaited []shard.ServerID) {
 	allLost := true
 	for _, server := range awaited {

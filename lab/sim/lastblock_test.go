@@ -6,7 +6,8 @@ import (
 	"raftbank/internal/core/shard"
 )
 
-// The leader and one follower have a payment. The follower loses it, and meets the third server first.
+// Only the leader and one follower have a payment. The follower loses it with its last block, and
+// must wait for the leader instead of forming a majority with the third server.
 func TestScenarioDamagedLastBlock(t *testing.T) {
 	b := newSteadyBank(t, millisecond)
 	behind := b.follower(1)

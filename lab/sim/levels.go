@@ -7,10 +7,11 @@ import (
 )
 
 // upgrade describes a bank that is founded at the format level of an earlier release, and whose
-// clusters are raised one by one while it runs. The zero value is a bank founded at the newest level.
+// clusters are raised one by one while it runs. The zero value is a bank founded at the newest
+// level.
 type upgrade struct {
 	from uint32
-	atUs int64 // from when on clerks ask for the newest level
+	atUs int64 // when clerks begin to request the newest level
 }
 
 func drawUpgrade(w *world) upgrade {
@@ -42,8 +43,9 @@ func (l *workload) raiseLevel(c *clientProc) bool {
 	return true
 }
 
-// keepsToItsLevel: a log contains nothing that programs of the shard's format level cannot read. It
-// is called before the entry is applied.
+// entryFitsFormatLevel checks the promise that an upgrade can be rolled back until it is finished:
+// a log contains nothing that a release of the shard's format level cannot read. It is called
+// before the entry is applied.
 func (k *checker) keepsToItsLevel(t *shardTruth, e *ledger.Entry) {
 	for i := range e.Commands {
 		c := &e.Commands[i]
@@ -64,7 +66,8 @@ func (k *checker) keepsToItsLevel(t *shardTruth, e *ledger.Entry) {
 		}
 		for _, change := range c.Changes {
 			if level, ok := change.Raises(); ok && level >= ledger.LevelNames {
-				break // older programs stop here, so what follows in the command may have the new level
+				// Older releases stop here, so the rest of the command may have the new level.
+				break
 			}
 			need = max(need, change.Level())
 		}

@@ -10,13 +10,18 @@ import (
 	"raftbank/internal/core/wire"
 )
 
-// liarConn is the connection of strangers. Nobody reads what comes back.
+// The fault "lies" imitates a buggy or malicious client. Clients carry certificates between shards,
+// but are not trusted: no forged, altered, replayed or misdirected message may break a transfer's
+// atomicity.
+
+// liarConn is the connection id of requests that bypass the clients. Replies to it are dropped.
 const liarConn = 1 << 62
 
-// maxOverheard bounds the certificates that liars remember.
+// maxCollected bounds the number of certificate blocks that are kept for replay.
 const maxOverheard = 64
 
-// overhear keeps certificates of replies, for liars to send where they do not belong.
+// collectCertificates keeps a sample of the certificates in replies, to replay them later. It also
+// completes a trap that waits for a bystander's certificate.
 func (l *workload) overhear(r *wire.Reply) {
 	l.overhearTable(r.Table)
 	for i := range r.Blocks {
@@ -36,7 +41,7 @@ func (l *workload) overhear(r *wire.Reply) {
 	}
 }
 
-// lie sends something that a client must not be able to do harm with.
+// lie sends one dishonest request, which must do no harm, and schedules the next.
 func (l *workload) lie() {
 	if l.w.calm {
 		return
@@ -63,14 +68,15 @@ func (l *workload) lie() {
 		}
 		m = &wire.FinishRequest{Header: h, Blocks: l.misled()}
 	case 2:
-		// A copy of a PREPARE or TRANSFER that comes late, or to somebody it is not for.
+		// A copy of a PREPARE or TRANSFER that arrives late or at the wrong shard.
 		k.copied = true
 		m = &wire.PrepareRequest{Header: h, Records: k.op, Digests: []ledger.Digest{k.op.Digest()}}
 		if len(k.parts) == 1 {
 			m = &wire.TransferRequest{Header: h, Records: k.op}
 		}
 	case 3:
-		// An inquiry with wrong participants. Poison is anybody's right, and at a bystander it is harmless.
+		// An inquiry with the wrong participants. Any client may poison a transfer, and doing so at
+		// a bystander must have no effect on it.
 		m = &wire.InquireRequest{Header: h, Poison: l.rng.chance(0.5), Reason: ledger.ReasonTimedOut, Items: []wire.Inquiry{{
 			ID: k.ID, Digest: k.op.Digest(), Participants: []shard.ID{s.shard},
 		}}}
@@ -78,13 +84,14 @@ func (l *workload) lie() {
 	l.send(s, l.rng.between(0, 2*second), m)
 }
 
-// send hands a liar's message to a server after a while.
+// sendLie calls sendRaw and counts the fault.
 func (l *workload) send(s *server, us int64, m wire.Message) {
 	l.w.struck(faultLies)
 	l.stranger(s, us, m)
 }
 
-// stranger sends a message of somebody who is none of the clients. Nobody reads the answer.
+// sendRaw delivers a request to a server after us microseconds, bypassing the clients and the
+// network's faults. The reply is dropped.
 func (l *workload) stranger(s *server, us int64, m wire.Message) {
 	frame := wire.Append(nil, m)
 	l.w.after(us, func() {
@@ -95,8 +102,9 @@ func (l *workload) stranger(s *server, us int64, m wire.Message) {
 	})
 }
 
-// collude lets a bystander write a tombstone for a transfer that is about to begin, and shows its real
-// certificate to the participants while they hold the transfer prepared. It must not undo a vote.
+// setBystanderTrap makes a bystander write a tombstone for a transfer, and then starts the
+// transfer. The participants later get the bystander's genuine certificate while the transfer is
+// prepared. It must not undo their votes.
 func (l *workload) collude() {
 	k := l.drawAny(ledger.TransferID{})
 	bystander := pick(l.rng, l.w.servers).shard
@@ -114,7 +122,7 @@ func (l *workload) collude() {
 	}
 }
 
-// tombstoneOf lets a shard write a tombstone for a transfer, whether it takes part in it or not.
+// requestTombstone poisons a transfer at a shard, whether or not the shard is a participant.
 func (l *workload) tombstoneOf(id shard.ID, k *content, us int64) {
 	q := wire.Inquiry{ID: k.ID, Digest: k.op.Digest(), Participants: []shard.ID{id}}
 	for _, s := range l.w.of(id) {
@@ -128,12 +136,12 @@ func (l *workload) tombstoneOf(id shard.ID, k *content, us int64) {
 // trap is a transfer for which a bystander has written a tombstone.
 type trap struct {
 	content *content
-	block   *txn.Block // the bystander's certificate, once it has come
+	block   *txn.Block // the bystander's certificate, or nil until it arrives
 	voted   bool       // a participant had voted yes before the tombstone
 }
 
-// spring shows a bystander's certificate to the participants once one of them has voted yes; before that it
-// would only write a tombstone, which is anybody's right.
+// sendBystanderCertificate sends a trap's certificate to the participants. It is called once one of
+// them has voted yes. Any earlier, it could only cause a tombstone, which any client may do.
 func (l *workload) spring(id ledger.TransferID) {
 	t := l.traps[id]
 	if t == nil || t.block == nil {
@@ -151,7 +159,8 @@ func (l *workload) spring(id ledger.TransferID) {
 	}
 }
 
-// tempt shows the participants of a transfer that was just voted on what another one is said to have done.
+// sendCounterfeits is called after a yes vote. It sometimes sends each participant a counterfeit
+// certificate which claims that another participant has committed or aborted the transfer.
 func (l *workload) tempt(t *shardTruth, r *ledger.Row) {
 	k := l.w.check.contentOf(t, r)
 	if k == nil || !l.w.plan.liars || l.w.calm || !l.rng.chance(0.05) {
@@ -167,8 +176,8 @@ func (l *workload) tempt(t *shardTruth, r *ledger.Row) {
 	}
 }
 
-// counterfeit is a certificate in the name of a shard: with a MAC that is none, under a key that is not in the key
-// file, or of another bank that has the same key.
+// counterfeit returns an invalid certificate in the name of shard by. It has a random MAC, or is
+// signed with an unknown key, or comes from another bank that has the same key.
 func (l *workload) counterfeit(k *content, by shard.ID) txn.Block {
 	votes := []txn.Vote{{
 		ID: k.ID, Digest: k.op.Digest(), Fact: pick(l.rng, []ledger.Fact{ledger.FactAborted, ledger.FactCommitted}),
@@ -187,7 +196,7 @@ func (l *workload) counterfeit(k *content, by shard.ID) txn.Block {
 	return keys.Sign(by, txn.Stamp{Term: math.MaxUint64}, votes)
 }
 
-// forged is a certificate that nobody stated.
+// forged returns a certificate with a random shard, fact and MAC.
 func (l *workload) forged(k *content) txn.Block {
 	fact := pick(l.rng, []ledger.Fact{ledger.FactYes, ledger.FactAborted, ledger.FactCommitted})
 	b := txn.Block{
@@ -198,7 +207,8 @@ func (l *workload) forged(k *content) txn.Block {
 	return b
 }
 
-// misled is real certificates: as they are, or changed.
+// replayedCertificates returns two collected certificate blocks. The first may have an altered
+// fact, and the second an altered placement version.
 func (l *workload) misled() []txn.Block {
 	blocks := []txn.Block{pick(l.rng, l.blocks), pick(l.rng, l.blocks)}
 	if l.rng.chance(0.5) && len(blocks[0].Votes) > 0 {
@@ -207,7 +217,7 @@ func (l *workload) misled() []txn.Block {
 		blocks[0].Votes = votes
 	}
 	if rng := l.w.growing.rng; l.w.o.Splits && rng.chance(0.3) {
-		blocks[1].Placement = pick(rng, []shard.Version{0, 2, 3}) // 0 is the first
+		blocks[1].Placement = pick(rng, []shard.Version{0, 2, 3}) // 0 encodes version 1
 	}
 	return blocks
 }

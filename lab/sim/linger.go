@@ -6,24 +6,25 @@ import (
 	"raftbank/internal/core/shard"
 )
 
-// trouble is what a server may be in while the rest of its shard is healthy. The zero value: none.
+// trouble is a lasting fault of one server whose shard is otherwise healthy, or "" for none.
 type trouble string
 
 const (
 	troubleDown   trouble = "down"
 	troublePaused trouble = "paused"
-	// A server that is cut off reaches nobody; one that is deaf to its peers is still reached by clients.
+	// troubleCut cuts all of a server's links. troublePeer cuts only those within its shard.
 	troubleCut  trouble = "cut off"
 	troublePeer trouble = "cut off from its peers"
 	troubleFlap trouble = "reached now and then"
 	troubleSlow trouble = "slow"
 )
 
-// lingerEveryUs is how often trouble that lasts is brought about again: a fault that ends may take it away.
+// lingerEveryUs is how often trouble is reapplied, because the end of another fault may undo it.
 const lingerEveryUs = 250 * millisecond
 
-// linger leaves a drawn minority of each shard in trouble, lost disks counted in. The others must do without them. A cluster that has
-// not opened yet waits for all of its founders, so it is left alone.
+// linger imitates outages that are not fixed soon, to test the promise that a majority is enough
+// for progress. It keeps up to a minority of each shard faulty, including the servers with lost
+// disks. It skips a cluster that is not founded yet, because founding needs all servers.
 func (n *nemesis) linger() {
 	rng := newRandom(n.w.o.Seed, "linger")
 	if !n.w.plan.linger {
@@ -61,15 +62,16 @@ func (n *nemesis) troubled(id shard.ID) int {
 	return count
 }
 
-// lateLeader says whether, in what is left of trouble, a server of one of some shards has led that is late, or only reached now and
-// then; no shards: of any.
+// hadSlowLeader reports whether a server that is still slow or flapping has led one of the given
+// shards in that state. Without arguments, it considers all shards. Such a leader excuses a missed
+// time limit.
 func (n *nemesis) lateLeader(of ...shard.ID) bool {
 	return slices.ContainsFunc(n.w.servers, func(s *server) bool {
 		return s.trouble.late() && s.ledLate && (len(of) == 0 || slices.Contains(of, s.shard))
 	})
 }
 
-// late says whether a server in that trouble may lead all the same.
+// canLead reports whether a server with this trouble can still act as a leader, if slowly.
 func (t trouble) late() bool { return t == troubleSlow || t == troubleFlap }
 
 // keepCutOff restores the lasting cuts that the end of a partition has removed. A server that
@@ -85,12 +87,12 @@ func (n *nemesis) keepCutOff() {
 	}
 }
 
-// keepTrouble brings a server's trouble about, again and again.
+// keepTrouble applies a server's trouble, and repeats that until the trouble is cleared.
 func (n *nemesis) keepTrouble(s *server, rng random) {
 	again := lingerEveryUs
 	switch s.trouble {
 	case "":
-		return // it is over
+		return // the trouble has ended
 	case troubleDown:
 	case troublePaused:
 		s.paused = true
@@ -115,7 +117,7 @@ func (n *nemesis) keepTrouble(s *server, rng random) {
 	n.w.after(again, func() { n.keepTrouble(s, rng) })
 }
 
-// fromAll is what cuts a server off from everybody.
+// fromAll returns the links between s and all other endpoints, in both directions.
 func (n *nemesis) fromAll(s *server) cuts {
 	var c cuts
 	for _, e := range n.ends() {
@@ -126,7 +128,7 @@ func (n *nemesis) fromAll(s *server) cuts {
 	return c
 }
 
-// fromPeers is what cuts a server off from its peers alone.
+// fromPeers returns the links between s and the other servers of its shard, in both directions.
 func (n *nemesis) fromPeers(s *server) cuts {
 	var c cuts
 	for _, t := range n.w.of(s.shard) {
@@ -137,7 +139,7 @@ func (n *nemesis) fromPeers(s *server) cuts {
 	return c
 }
 
-// release ends all trouble. It reports whether there was any.
+// endLingering ends the trouble of all servers, and reports whether there was any.
 func (n *nemesis) release() bool {
 	any := false
 	for _, s := range n.w.servers {

@@ -8,7 +8,7 @@ import (
 	"raftbank/internal/core/txn"
 )
 
-// TestLateLeaderExcusesItsShardAlone, and only one that has led late does.
+// A server excuses a delay only if it is slow or flapping, and has been leader in that state.
 func TestLateLeaderExcusesItsShardAlone(t *testing.T) {
 	late := &server{shard: 2, trouble: troubleSlow, ledLate: true}
 	n := &nemesis{w: &world{servers: []*server{{shard: 1}, late, {shard: 3, trouble: troubleFlap}, {shard: 4, trouble: troubleCut, ledLate: true}}}}
@@ -24,7 +24,6 @@ func TestLateLeaderExcusesItsShardAlone(t *testing.T) {
 	}
 }
 
-// TestSlowSourceHasLongerForAPart, and no other has: not a slow server that sends nothing, nor a source in other trouble.
 func TestSlowSourceHasLongerForAPart(t *testing.T) {
 	to, slow, flapping := &server{}, &server{trouble: troubleSlow}, &server{trouble: troubleFlap}
 	for from, want := range map[*server]int64{nil: tickUs + millisecond, slow: latePartUs, flapping: tickUs + millisecond} {
@@ -35,7 +34,7 @@ func TestSlowSourceHasLongerForAPart(t *testing.T) {
 	}
 }
 
-// TestQuestionsToASlowLeaderHaveTheirRounds has a bound that grows with what is open alone.
+// Each round resolves up to 64 transfers (resolvesAtOnce).
 func TestQuestionsToASlowLeaderHaveTheirRounds(t *testing.T) {
 	for open, rounds := range map[int]int64{0: 0, 1: 1, 64: 1, 65: 2, 6400: 100} {
 		if got := (&workload{open: open}).slowResolveUs(); got != slowResolveUs+rounds*lateRoundUs {
@@ -44,7 +43,8 @@ func TestQuestionsToASlowLeaderHaveTheirRounds(t *testing.T) {
 	}
 }
 
-// The last transfers go round the shards: the first one is from C1 to C2, and C4 pays into its account.
+// The last transfers form a ring over the shards. The first goes from C1 to C2, and a transfer from
+// C4 pays its payer. It depends on C3 only through the id check.
 func TestLateLeaderExcusesOnlyTheTransfersThatWaitForIt(t *testing.T) {
 	for _, tc := range []struct {
 		late             shard.ID

@@ -12,39 +12,43 @@ import (
 	"raftbank/internal/server/replica"
 )
 
-// In some seeds more is lost than a shard can bear. The directories of a majority are put back to earlier moments, or those of the whole bank to
-// copies that were taken one after the other, or all directories of a shard are emptied. Money is gone then, and no rule brings it back. But
-// every server that has evidence of the loss must detect it (docs/internals/protocol/lost-data.md).
-// From that moment on, only CheckLoss runs.
+// Some seeds imitate a disaster that replication cannot survive: a majority of a shard's
+// directories is restored from older copies ("put-back"), the whole bank is restored from copies of
+// different moments ("torn-copy"), or all directories of a shard are wiped ("emptied").
+//
+// Committed payments may then be gone. The remaining promise is that every server with evidence of
+// the loss detects it (docs/internals/protocol/lost-data.md). After the loss, only CheckLoss and
+// CheckPanic apply.
 
-// loss is what a seed loses, and what is known of it.
+// loss describes a run's loss of data, and the evidence that survives it.
 type loss struct {
 	rng    random
-	kind   fault // "": nothing
+	kind   fault // "" if the run has no loss
 	at     int64
 	victim shard.ID // 0 until it is chosen
-	// copies are taken before the loss, in place of which they are put.
+	// copies are taken shortly before the loss, and replace the victims' directories.
 	copies  map[*server]lossCopy
 	struck  bool
-	damaged map[shard.ID]bool // shards whose disks are not as they were
-	// known is the highest index that a disk or a running server of a shard still knows as committed.
+	damaged map[shard.ID]bool // the shards with a restored or wiped disk
+	// known is the highest index that a disk or a running server of a shard still knows as
+	// committed.
 	known map[shard.ID]uint64
-	// remembered: another shard knows the one that was emptied, and is in its configuration.
+	// remembered is set if a shard in the wiped shard's configuration has a witness of it.
 	remembered bool
 }
 
-// lossCopy is a data directory as it once was.
+// lossCopy is an earlier copy of a data directory.
 type lossCopy struct {
 	disk   diskCopy
-	commit uint64 // which it knows
+	commit uint64 // the commit index that the copy has synced
 }
 
-// Times of a loss.
+// The timeline of a run with a loss.
 const (
-	lossCopiesUs = 4 * second  // copies are up to so much older than the loss
-	lossWorkUs   = 12 * second // the bank works on after it
-	lossNoticeUs = 5 * second  // then all servers reach each other, and so long nobody may have noticed
-	lossSettleUs = 30 * second // and so long the bank may take to come to rest
+	lossCopiesUs = 4 * second  // the maximum age of a copy at the loss
+	lossWorkUs   = 12 * second // how long the workload continues after the loss
+	lossNoticeUs = 5 * second  // the time to detect the loss once the network is healed
+	lossSettleUs = 30 * second // the further time for the bank to settle
 )
 
 func newLoss(w *world) loss {
@@ -58,10 +62,10 @@ func newLoss(w *world) loss {
 	return l
 }
 
-// lose runs a seed with a loss to its end.
+// runWithLoss replaces the two usual phases in a run with a loss.
 func (w *world) lose() {
 	l := &w.loss
-	if w.o.Splits { // a child can be the victim too
+	if w.o.Splits { // choose the victim late, so that it can be a split's child
 		w.until(max(0, l.at-lossCopiesUs), func() bool { return false })
 	}
 	l.victim = w.check.shards[l.rng.between(0, int64(len(w.check.shards))-1)].id
@@ -74,6 +78,7 @@ func (w *world) lose() {
 		l.rng.Shuffle(len(victims), func(i, j int) { victims[i], victims[j] = victims[j], victims[i] })
 		victims = victims[:l.rng.between(int64(len(victims)/2+1), int64(len(victims)))]
 	}
+	// Copy each victim's directory at a different moment before the loss.
 	if l.kind != faultEmptied {
 		for _, s := range victims {
 			w.after(l.at-w.now-l.rng.between(0, min(lossCopiesUs, l.at)), func() {
@@ -84,7 +89,7 @@ func (w *world) lose() {
 		}
 	}
 	if l.rng.chance(0.5) {
-		// What is lost then has an election in it.
+		// Kill the leader, so that the lost part of the log can include an election.
 		w.after(l.at-w.now-l.rng.between(second, 2*second), func() {
 			for _, s := range w.of(victims[0].shard) {
 				if s.machine != nil && s.machine.Group.IsLeader() {
@@ -96,7 +101,7 @@ func (w *world) lose() {
 	w.until(l.at, func() bool { return false })
 	for _, s := range victims {
 		if _, ok := l.copies[s]; !ok && l.kind != faultEmptied || s.broken() || !s.joined {
-			// Its disk was gone before: the seed goes on as any other.
+			// A victim has already lost its disk or never joined, so continue as an ordinary run.
 			w.until(w.plan.durationUs, func() bool { return false })
 			w.rest()
 			return
@@ -105,18 +110,21 @@ func (w *world) lose() {
 	if w.stopped {
 		return
 	}
+	// Lose the data, keep the clients working for a while, and then heal the network.
 	w.struck(l.kind)
 	w.strikeLoss(victims)
 	w.until(w.now+lossWorkUs, func() bool { return false })
 	w.calm = true
 	w.nemesis.heal()
 	w.until(w.now+lossNoticeUs, func() bool { return false })
+	// By now, a shard must have stopped serving if its own servers have evidence of the loss.
 	for _, t := range w.check.shards {
 		if leader := w.check.leaderOf(t.id); leader != nil && w.check.lacksKnown(t.id, leader) {
 			w.fail(CheckLoss, "%d s after a loss (%s), %s still serves without an entry that one of its disks knew as committed",
 				lossNoticeUs/second, l.kind, t.id)
 		}
 	}
+	// Evidence from other shards may take longer to arrive.
 	w.deliverTable()
 	w.until(w.now+lossSettleUs, func() bool { return w.check.lossText() == "" })
 	if why := w.check.lossText(); why != "" {
@@ -124,8 +132,8 @@ func (w *world) lose() {
 	}
 }
 
-// deliverTable plays a client that has the newest table. A parent that knows no other shard cannot
-// notice a lost SPLIT before that.
+// deliverTable imitates a client that sends the newest placement table every second. A parent that
+// knows no other shard has no other way to notice that it has lost a SPLIT.
 func (w *world) deliverTable() {
 	if w.table.Version() == shard.FirstVersion {
 		return
@@ -136,17 +144,20 @@ func (w *world) deliverTable() {
 	w.after(second, w.deliverTable)
 }
 
-// aftermath is what happens to the servers of a damaged shard whose directories are whole.
+// aftermath is what happens to those servers of a damaged shard whose directories are intact.
 type aftermath int
 
 const (
-	startedAgain aftermath = iota // at once, with the others
-	startedLater                  // they remember, and refuse those that were put back, until somebody starts them all again
-	cutOff                        // for a while: the others elect a leader without them
+	// They restart together with the victims.
+	startedAgain aftermath = iota
+	// They keep running and reject the victims, until the whole shard is restarted.
+	startedLater
+	// They are cut off for a while, so the victims elect a leader without them.
+	cutOff
 	aftermaths
 )
 
-// strikeLoss puts the copies in place.
+// strikeLoss kills the victims, restores or wipes their directories, and applies an aftermath.
 func (w *world) strikeLoss(victims []*server) {
 	l := &w.loss
 	then := aftermath(l.rng.IntN(int(aftermaths)))
@@ -173,7 +184,8 @@ func (w *world) strikeLoss(victims []*server) {
 		}
 	}
 	if l.kind == faultPutBack && l.rng.chance(0.5) {
-		// Only clients reach both this shard and the others for a while: what they carry must not hide the loss.
+		// For a while, only clients connect this shard with the others. The certificates that they
+		// carry must not hide the loss.
 		var c cuts
 		for _, s := range w.of(victims[0].shard) {
 			for _, o := range w.servers {
@@ -197,7 +209,7 @@ func (w *world) strikeLoss(victims []*server) {
 	})
 }
 
-// remember notes what somebody still knows when the copies are in place.
+// recordEvidence sets known and remembered to the evidence that will survive the loss.
 func (l *loss) remember(w *world, victims []*server, then aftermath) {
 	for _, s := range w.servers {
 		known := s.synced.commit
@@ -216,12 +228,14 @@ func (l *loss) remember(w *world, victims []*server, then aftermath) {
 	}
 }
 
-// refusesLoss says whether an error is what a server of a damaged shard may end with.
+// refusesLoss reports whether the loss justifies a server's exit with err.
 func (l *loss) refusesLoss(s *server, err error) bool {
 	return l.struck && l.damaged[s.shard] && (refusesDisk(err) || errors.Is(err, raftgroup.ErrGone) || errors.Is(err, raftgroup.ErrLost) || errors.Is(err, raftgroup.ErrForeign))
 }
 
-// lossText says what is wrong after a loss, "" if nothing.
+// problemAfterLoss describes how the bank has failed to handle the loss, or returns "". Each shard
+// must pass shardAfterLoss, no parent may serve without its split, and a transfer whose
+// participants all serve must still be atomic.
 func (k *checker) lossText() string {
 	leaders, table := map[shard.ID]*replica.Replica{}, k.w.table
 	for _, t := range k.shards {
@@ -231,7 +245,7 @@ func (k *checker) lossText() string {
 		}
 		leaders[t.id] = leader
 		if leader != nil && leader.State().Version() > table.Version() {
-			table = leader.State().Table() // of a split since the loss
+			table = leader.State().Table() // a split has happened since the loss
 		}
 	}
 	for _, id := range table.Shards() {
@@ -266,7 +280,9 @@ func (k *checker) lossText() string {
 	return ""
 }
 
-// lossIn says what is wrong with a shard, and returns its leader if it serves.
+// shardAfterLoss checks that an undamaged shard still serves, and that a damaged one has stopped if
+// there is evidence of its loss. It returns the problem or "", and the leader of a shard that still
+// serves its original log.
 func (k *checker) lossIn(id shard.ID) (why string, leader *replica.Replica) {
 	l := &k.w.loss
 	alarms, open := 0, 0
@@ -280,7 +296,8 @@ func (k *checker) lossIn(id shard.ID) (why string, leader *replica.Replica) {
 	}
 	leader = k.leaderOf(id)
 	switch {
-	case !l.damaged[id] && alarms > 0 && !k.orphaned(id): // an orphan's servers are learners, and may notice the parent's loss
+	// An orphan's servers are still learners of the parent, and may notice the parent's loss.
+	case !l.damaged[id] && alarms > 0 && !k.orphaned(id):
 		return "shows an alarm, though its disks are whole", nil
 	case !l.damaged[id] && (k.cannotBeFounded(id) || k.orphaned(id)):
 		return "", nil
@@ -293,19 +310,19 @@ func (k *checker) lossIn(id shard.ID) (why string, leader *replica.Replica) {
 		if leader != nil && slices.ContainsFunc(k.w.table.Splits(), func(s shard.Split) bool { return s.Parent == id && k.leaderOf(s.Child) != nil }) {
 			return "was opened anew beside its child, and shows no alarm", nil
 		}
-		return "", nil // nobody knows of what it lost, and its new log has nothing to do with the old one
+		return "", nil // no evidence remains, and its new log is unrelated to the old one
 	case alarms > 0 && (leader != nil || alarms < open):
 		return "goes on in part, though one of its servers shows an alarm", nil
 	case leader == nil:
-		return "", nil // refused, or alarmed
+		return "", nil // its servers have refused their disks or raised the alarm
 	case k.lacksKnown(id, leader):
 		return "serves without an entry that one of its disks knew as committed", leader
 	}
 	return "", leader
 }
 
-// cannotBeFounded reports whether a shard has no log yet and waits for one that the loss has stopped.
-// A new cluster starts only when the others confirm that they have no record of it.
+// cannotBeFounded reports whether a shard has no log yet and waits for one that the loss has
+// stopped. A new cluster starts only when the others confirm that they have no record of it.
 func (k *checker) cannotBeFounded(id shard.ID) bool {
 	applied, _ := k.truth(id).state.Applied()
 	return applied == 0 && slices.ContainsFunc(k.shards, func(t *shardTruth) bool {
@@ -321,7 +338,7 @@ func (k *checker) orphaned(id shard.ID) bool {
 	return ok && k.w.loss.damaged[origin.Parent] && origin.Entry.Index == uint64(len(t.entries))
 }
 
-// leaderOf returns the leader of a shard, nil if it has none.
+// leaderOf returns the leader of a shard, or nil.
 func (k *checker) leaderOf(id shard.ID) *replica.Replica {
 	for _, s := range k.w.of(id) {
 		if s.up && s.machine != nil && s.machine.Group.IsLeader() {
@@ -331,7 +348,8 @@ func (k *checker) leaderOf(id shard.ID) *replica.Replica {
 	return nil
 }
 
-// lacksKnown says whether a leader lacks a row that a disk of its shard knew as committed after the loss, or has another one in its place.
+// lacksCommittedRow reports whether the leader's history lacks or contradicts a row that, by the
+// evidence in loss.known, was committed.
 func (k *checker) lacksKnown(id shard.ID, leader *replica.Replica) bool {
 	l := &k.w.loss
 	if l.kind == faultEmptied {

@@ -4,16 +4,17 @@ import (
 	"raftbank/internal/core/shard"
 )
 
-// nemesis causes faults and ends them.
+// nemesis injects faults and ends them. The name comes from Jepsen.
 type nemesis struct {
 	w   *world
 	rng random
-	// shielded is a shard whose servers are left alone until a time: one of them is rolled back, and that is
-	// noticed only by others that live (docs/internals/protocol/lost-data.md has the promise).
+	// shielded is a shard that is exempt from faults until shieldUntil, because one of its servers
+	// is being rolled back. Detection of a rollback is promised only while the other servers keep
+	// running (docs/internals/protocol/lost-data.md).
 	shielded    shard.ID
 	shieldUntil int64
-	rolledBack  bool // once a run
-	// atBarrier is a shard whose leader is to be stranded when it cuts its log for an audit; 0: none.
+	rolledBack  bool // a run has at most one rollback
+	// atBarrier is a shard whose leader will be stranded at its next audit barrier, or 0.
 	atBarrier shard.ID
 	replacing replacing
 	returned  returned
@@ -26,7 +27,8 @@ func newNemesis(w *world) *nemesis {
 	return n
 }
 
-// strike causes one fault and plans the next.
+// strike injects a random fault of the plan, and schedules the next strike. While a shard is
+// shielded, it injects only the faults of clients.
 func (n *nemesis) strike() {
 	if n.w.calm || n.w.loss.struck {
 		return
@@ -43,7 +45,7 @@ func (n *nemesis) strike() {
 	n.cause(f, s)
 }
 
-// cause lets a fault happen to a server, if it can happen there now.
+// cause injects fault f, if that is possible now. Faults that need a target hit s or its shard.
 func (n *nemesis) cause(f fault, s *server) {
 	switch f {
 	case faultPartition, faultOneWay, faultIsolate, faultRing, faultBridge, faultFlap, faultSwizzle, faultClog:
@@ -81,7 +83,7 @@ func dieTogether(servers []*server, power bool, how string) {
 	}
 }
 
-// barrier is told that a shard has cut its log for an audit.
+// barrier is called when a shard applies an audit's barrier, and strands its leader if planned.
 func (n *nemesis) barrier(id shard.ID) {
 	if n.atBarrier != id || n.w.calm || n.w.now < n.shieldUntil {
 		return
@@ -99,7 +101,7 @@ func (n *nemesis) strandSoon(id shard.ID) {
 	})
 }
 
-// disturbServer lets a fault happen to one process.
+// disturbServer injects a fault that affects one server's process or clock.
 func (n *nemesis) disturbServer(f fault, s *server) {
 	switch f {
 	case faultKill:
@@ -141,7 +143,7 @@ func (n *nemesis) disturbServer(f fault, s *server) {
 	}
 }
 
-// pauseLeaders lets every leader stand still for a while of its own.
+// pauseLeaders pauses all leaders at once, each for a different time.
 func (n *nemesis) pauseLeaders() {
 	for _, s := range n.w.servers {
 		if s.up && s.machine != nil && s.machine.Group.IsLeader() {
@@ -152,7 +154,7 @@ func (n *nemesis) pauseLeaders() {
 	}
 }
 
-// pauseLeadersIn does so in a while.
+// pauseLeadersIn schedules pauseLeaders.
 func (n *nemesis) pauseLeadersIn(us int64) {
 	n.w.after(us, func() {
 		if !n.w.calm && n.w.now >= n.shieldUntil {
@@ -161,12 +163,12 @@ func (n *nemesis) pauseLeadersIn(us int64) {
 	})
 }
 
-// end plans the end of a fault.
+// scheduleEnd schedules f, which ends a fault, at a random time within 10 s.
 func (n *nemesis) end(f func()) {
 	n.w.after(n.rng.between(50*millisecond, 10*second), f)
 }
 
-// disturbClient lets a fault happen to a client.
+// disturbClient injects a fault into a random client.
 func (n *nemesis) disturbClient(f fault) {
 	c := pick(n.rng, n.w.clients)
 	switch f {
@@ -181,7 +183,8 @@ func (n *nemesis) disturbClient(f fault) {
 	}
 }
 
-// died plans the restart of a server.
+// died schedules a server's restart, as a service manager would. A server that has refused its disk
+// may get another one.
 func (n *nemesis) died(s *server) {
 	switch {
 	case s.lost && s.suspect == string(faultReturn):
@@ -198,7 +201,8 @@ func (n *nemesis) died(s *server) {
 	n.w.after(wait, s.start)
 }
 
-// heal ends every fault and starts what is down.
+// heal ends the transient faults, and starts the servers and clients that are down. Damaged disks
+// and wrong clocks stay as they are.
 func (n *nemesis) heal() {
 	n.w.net.healed = true
 	n.w.net.heal()

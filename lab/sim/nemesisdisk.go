@@ -4,7 +4,7 @@ import (
 	"raftbank/internal/core/shard"
 )
 
-// failDisk lets a disk fail for a moment, without damage to what it holds.
+// failDisk injects a transient I/O fault, which leaves synced data intact.
 func (n *nemesis) failDisk(f fault, s *server) {
 	d := s.disk
 	n.w.say(s.name(), "%s", f)
@@ -14,7 +14,7 @@ func (n *nemesis) failDisk(f fault, s *server) {
 	case faultSlowFsync:
 		s.slowSyncUntil = n.w.now + n.rng.between(100*millisecond, 10*second)
 	case faultRead:
-		// The log is read when a process starts.
+		// Force a restart, because that is when the log is read.
 		s.die(false, "to read its disk again")
 		d.failReadAt = 1 + n.rng.IntN(6)
 	case faultMisread:
@@ -33,8 +33,9 @@ func (n *nemesis) failDisk(f fault, s *server) {
 	}
 }
 
-// breakDisk damages a server's disk while it is down, if a majority of sound ones remains or the seed goes
-// beyond what is promised. An emptied majority is never drawn: nobody could tell it from a new bank.
+// breakDisk kills a server and damages or wipes its disk. A majority of the shard's disks must
+// remain healthy, unless the run exceeds the fault model. Even then it never wipes a majority,
+// which would look like a new bank.
 func (n *nemesis) breakDisk(f fault, s *server) {
 	if s.broken() || !n.w.mayDoWithout(s) || n.broken(s.shard) >= n.w.minority(s.shard) && (!n.w.plan.beyond || f == faultWipe) {
 		return
@@ -57,8 +58,8 @@ func (n *nemesis) breakDisk(f fault, s *server) {
 	}
 }
 
-// broken counts a shard's servers whose disk is damaged, emptied or rolled back, or is about to be: never more than a minority, unless
-// the seed goes beyond what is promised.
+// brokenCount returns how many of a shard's disks count as lost. Within the fault model, they are
+// at most a minority.
 func (n *nemesis) broken(id shard.ID) int {
 	count := 0
 	for _, s := range n.w.of(id) {
@@ -69,8 +70,9 @@ func (n *nemesis) broken(id shard.ID) int {
 	return count
 }
 
-// rollBack puts an older copy of its data directory in place of a server's. The promise holds while the other
-// servers of the shard live, so nothing else happens to them meanwhile.
+// rollBack imitates the restore of one machine from a snapshot: it copies the data directory now,
+// and puts the copy back some seconds later. Detection is promised only while the shard's other
+// servers keep running, so the shard is shielded from other faults meanwhile.
 func (n *nemesis) rollBack(s *server) {
 	if n.rolledBack || n.w.plan.beyond || !n.w.mayDoWithout(s) || s.broken() || n.broken(s.shard) >= n.w.minority(s.shard) {
 		return
@@ -99,7 +101,7 @@ func (n *nemesis) rollBack(s *server) {
 		s.suspect = string(faultRollback)
 		s.die(false, "its directory is rolled back")
 		s.disk.restore(old)
-		// Until it starts, what it sent has arrived: putting a copy in place takes a while.
+		// A real restore takes long enough for the old process's messages to arrive first.
 		s.notBefore = n.w.now + 3*second
 	})
 }

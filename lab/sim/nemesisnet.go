@@ -5,10 +5,10 @@ import (
 	"slices"
 )
 
-// cuts are directed pairs of ends of which the second does not hear the first.
+// cuts is a list of directed links {from, to} between the network's endpoints.
 type cuts [][2]int
 
-// disturb lets a fault of the network happen, with s in its middle.
+// disturbNetwork injects a network fault and schedules its end. s is the target, if f needs one.
 func (n *nemesis) disturb(f fault, s *server) {
 	switch f {
 	case faultClog:
@@ -43,7 +43,7 @@ func (n *nemesis) mend(c cuts) {
 	}
 }
 
-// ends lists the servers, then the clients.
+// endpoints returns the network's endpoints: servers, clients and operators.
 func (n *nemesis) ends() []int {
 	var ends []int
 	for _, t := range n.w.servers {
@@ -58,7 +58,9 @@ func (n *nemesis) ends() []int {
 	return ends
 }
 
-// split draws who does not hear whom.
+// drawPartition returns the links that a partition of kind f cuts. Except in a ring, it divides the
+// endpoints into two sides. s is alone on its side for "isolate", and reaches both sides for
+// "bridge".
 func (n *nemesis) split(f fault, s *server) cuts {
 	if f == faultRing {
 		return n.ring()
@@ -84,9 +86,10 @@ func (n *nemesis) split(f fault, s *server) cuts {
 	return c
 }
 
-// strand cuts a leader off from its peers, while clients still reach it. Before it has noticed, the others may have a
-// leader of their own; one that stands still or starves meanwhile notices late. Sometimes only raft's messages are lost,
-// so that what peers say beside raft comes before the new leader's first word.
+// strand cuts a server, usually the leader of s's shard, off from its peers while clients still
+// reach it. This provokes stale reads: the peers may elect a new leader before the old one notices,
+// especially if it is also paused or starved. Sometimes only Raft's messages are dropped, so that
+// the peers' other messages reach the old leader before it learns of the new term.
 func (n *nemesis) strand(s *server) {
 	if n.rng.chance(0.9) {
 		for _, t := range n.w.of(s.shard) {
@@ -122,7 +125,7 @@ func (n *nemesis) strand(s *server) {
 	}
 }
 
-// ring lets every server hear only its neighbours.
+// ring returns the cuts that leave each server connected to only its two neighbours by id.
 func (n *nemesis) ring() cuts {
 	var c cuts
 	count := len(n.w.servers)
@@ -137,7 +140,7 @@ func (n *nemesis) ring() cuts {
 	return c
 }
 
-// flap lets a partition come and go some times more.
+// flap cuts and restores the links c the given number of times.
 func (n *nemesis) flap(c cuts, times int) {
 	if times == 0 || n.w.calm {
 		return
@@ -149,7 +152,7 @@ func (n *nemesis) flap(c cuts, times int) {
 	})
 }
 
-// swizzle cuts some servers off one after the other, and lets them come back in another order.
+// swizzle isolates some servers one after another, and reconnects them in a random order.
 func (n *nemesis) swizzle() {
 	var chosen []cuts
 	for _, s := range n.w.servers {

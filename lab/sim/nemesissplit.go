@@ -9,17 +9,19 @@ import (
 	"raftbank/internal/core/shard"
 )
 
-// A split has short critical moments, which faults at random times rarely hit: the plan is logged, a
-// learner is added or removed, SPLIT is written, the first server applies it, a new server applies
-// it, and the child gets a leader. At each of them, a fault may be aimed at the servers concerned.
+// A split has short critical moments, which faults at random times rarely hit: the plan is logged,
+// a learner is added or removed, SPLIT is written, the first server applies it, a new server
+// applies it, and the child gets a leader. At each of them, a fault may be aimed at the servers
+// concerned.
 
-// aimedFaults are the kinds that are aimed.
+// aimedFaults are the faults that aim picks from. Repeated ones are more likely.
 var aimedFaults = []fault{
 	faultKill, faultPower, faultStep, faultStep, faultDiskCrash, faultDiskCrash, faultPause, faultStop, faultHandOver, faultShardKill, faultShard,
 	faultBank, faultIsolate, faultIsolate, faultStrand, faultPartition, faultOneWay, faultFsync, faultSlowFsync, faultWrite, faultWipe, faultBitFlip,
 }
 
-// aim may cause a fault for a moment of a split. at is the server at which the moment came, or nil.
+// aim may inject a fault at a critical moment of a split. at is the server that has reached that
+// moment, or nil. The fault most often hits at or the parent's leader.
 func (n *nemesis) aim(split shard.Split, at *server) {
 	w, g := n.w, &n.w.growing
 	if !g.rng.chance(g.aimed) {
@@ -61,7 +63,8 @@ func (n *nemesis) separate(split shard.Split) {
 	n.end(func() { n.mend(c) })
 }
 
-// writes is told of the entries that a server writes to its log, committed or not.
+// aimAtSplitWrite is called with the entries that a server writes to its log, committed or not. It
+// may inject a fault if SPLIT is among them.
 func (n *nemesis) writes(s *server, entries []*raftpb.Entry) {
 	plan := n.w.check.followed(s).ref.handover
 	if plan == nil {
@@ -77,8 +80,9 @@ func (n *nemesis) writes(s *server, entries []*raftpb.Entry) {
 	}
 }
 
-// emptyLater may give a new server that has lost its disk an empty one. Before SPLIT, the parent's
-// leader takes it as a learner without being asked. Otherwise the operator cancels the plan.
+// emptyLater may give an empty disk to a planned child's server that has lost its own. Before
+// SPLIT, the parent's leader adds it as a learner automatically. If the server gets no disk, the
+// operator cancels the plan.
 func (n *nemesis) emptyLater(s *server) {
 	rng := n.w.growing.rng
 	if !rng.chance(0.7) {

@@ -10,35 +10,39 @@ import (
 	"raftbank/internal/core/wire"
 )
 
-// network carries messages. Between servers every message may be lost, doubled, delayed, overtaken
-// or corrupted by itself. A client's connection is a stream, as TCP has it: in order, or broken.
+// network carries messages. Between servers, each frame may be lost, duplicated, delayed, reordered
+// or corrupted independently. A client's connection behaves like TCP: it delivers in order, or it
+// breaks.
+//
+// An endpoint is a server's id or a client's negated id: {-2, 5} is the link from client 2 to
+// server 5.
 type network struct {
 	w   *world
 	rng random
-	// cut holds directed pairs of ends that do not hear each other. Servers have their id, clients
-	// minus their number.
+	// cut has the links {from, to} that drop all messages.
 	cut map[[2]int]bool
-	// mute holds, likewise, servers that hear nothing of raft from each other, and the rest.
+	// mute has the links between servers that drop only Raft's messages.
 	mute map[[2]int]bool
-	// clogged ends are slow.
+	// clogged has the endpoints whose messages are slow in both directions.
 	clogged map[int]bool
 	conns   map[uint64]*conn
 	next    uint64
 	healed  bool
-	// reader reads bytes, one frame after the other.
+	// reader and bytes are reused to decode every frame.
 	reader   *bufio.Reader
 	bytes    bytes.Reader
 	sent     int // bytes that servers have sent each other since sentFrom
 	sentFrom int64
 }
 
-// stormBytes ends a run: servers that send so much in stormUs answer each other without end, and not only the run would never be over.
+// Servers that send each other more than stormBytes within stormUs are in a message storm: they
+// reply to each other endlessly. That is a bug, and it would also keep the run from finishing.
 const (
 	stormBytes = 1 << 30
 	stormUs    = DefaultMs * millisecond
 )
 
-// conn is one connection of a client to a server. Its two ends learn of its end by themselves.
+// conn is a client's connection to a server. Each end notices a break independently.
 type conn struct {
 	id         uint64
 	client     *clientProc
@@ -47,8 +51,10 @@ type conn struct {
 	serverBoot uint64
 	clientOpen bool
 	serverOpen bool
-	toServer   int64 // when the last message that was sent arrives
-	toClient   int64
+	// toServer and toClient are the arrival times of the latest message in each direction. Later
+	// messages arrive after them.
+	toServer int64
+	toClient int64
 }
 
 func newNetwork(w *world) *network {
@@ -58,7 +64,7 @@ func newNetwork(w *world) *network {
 	}
 }
 
-// delay draws how long a message is on its way.
+// delay draws the latency of one message.
 func (n *network) delay(from, to int) int64 {
 	p := &n.w.plan
 	d := n.rng.between(p.delayMinUs, p.delayMaxUs)
@@ -72,15 +78,17 @@ func (n *network) delay(from, to int) int64 {
 	return d
 }
 
+// chance returns true with probability p, but never after the network has been healed.
 func (n *network) chance(p float64) bool { return !n.healed && n.rng.chance(p) }
 
 // splitBytes is the size up to which raft messages share a frame, as in package transport.
 const splitBytes = wire.MaxFrameBytes / 2
 
-// encoded returns a message's frame, in memory that most frames fit in.
+// encoded returns a message's frame. The initial capacity is enough for most frames.
 func encoded(m wire.Message) []byte { return wire.Append(make([]byte, 0, 192), m) }
 
-// peer sends a message from one server to another.
+// sendToPeer sends a message from one server to another. A large batch of Raft messages is split
+// into several frames.
 func (n *network) peer(from, to shard.ServerID, m wire.Message) {
 	if p, ok := m.(*wire.CheckpointPart); ok && len(p.Data) > 0 {
 		n.partSent(n.w.server(from), n.w.server(to))
@@ -105,7 +113,7 @@ func (n *network) peer(from, to shard.ServerID, m wire.Message) {
 	}
 }
 
-// frame sends one frame from one server to another.
+// sendFrame sends a frame from one server to another, subject to the network's faults.
 func (n *network) frame(from, to shard.ServerID, frame []byte) {
 	if n.cut[[2]int{int(from), int(to)}] {
 		return
@@ -137,8 +145,9 @@ func (n *network) frame(from, to shard.ServerID, frame []byte) {
 	}
 }
 
-// storms ends the run if servers have sent too much, these bytes counted in. That is a failure whatever is promised, for the run ends
-// without its last checks. A long run is counted in parts; what comes after the faults belongs to the last.
+// checkStorm counts sent bytes, and ends the run if there is a message storm. That is a violation
+// even beyond the fault model, because the run skips its final checks. The count restarts every
+// stormUs, except in the liveness phase, which extends the last window.
 func (n *network) storms(bytes int) {
 	if n.w.now >= n.sentFrom+stormUs && !n.w.calm {
 		n.sent, n.sentFrom = 0, n.w.now
@@ -149,7 +158,7 @@ func (n *network) storms(bytes int) {
 	}
 }
 
-// shielded says whether a server belongs to a shard that is left alone at present.
+// shielded reports whether the server's shard is exempt from faults now (see nemesis.shielded).
 func (n *network) shielded(id shard.ServerID) bool {
 	m := n.w.nemesis
 	return n.w.now < m.shieldUntil && n.w.server(id).shard == m.shielded
@@ -163,7 +172,8 @@ func (n *network) corrupted(frame []byte) []byte {
 	return bad
 }
 
-// received decodes a frame; nil if it is dropped.
+// decodeFrame returns a frame's message, or nil if the frame is rejected. It checks the promise
+// that a damaged frame is always rejected and an intact one always accepted.
 func (n *network) received(frame []byte, damaged bool) wire.Message {
 	n.bytes.Reset(frame)
 	n.reader.Reset(&n.bytes)
@@ -251,7 +261,8 @@ func (n *network) answer(s *server, id uint64, m wire.Message) {
 	})
 }
 
-// breaks says whether a client's connection breaks: where there is a cut, which is counted as what has brought it about, or by chance.
+// breaks reports whether a client's connection breaks now, because its link is cut or by chance.
+// Only the second counts as the fault "reset": a cut belongs to the fault that made it.
 func (n *network) breaks(from, to int) bool {
 	if n.cut[[2]int{from, to}] {
 		return true
@@ -263,8 +274,8 @@ func (n *network) breaks(from, to int) bool {
 	return reset
 }
 
-// breakConn ends a connection, with a frame that arrives damaged or in part. Each end notices by itself, and what
-// is on its way may still arrive.
+// breakConn breaks a connection with a frame that is corrupted, if damaged is set, or else
+// truncated. Each end notices after its own delay, and messages in flight may still arrive.
 func (n *network) breakConn(k *conn, frame []byte, damaged bool) {
 	if damaged {
 		n.received(n.corrupted(frame), true)
@@ -301,7 +312,8 @@ func (n *network) forget(k *conn) {
 	}
 }
 
-// serverDied breaks a server's connections; after a power failure nobody tells the clients.
+// serverDied breaks a server's connections. After a power failure the clients notice later, because
+// the machine sends no TCP reset.
 func (n *network) serverDied(s *server, power bool) {
 	for _, id := range slices.Sorted(maps.Keys(n.conns)) {
 		k := n.conns[id]
@@ -329,7 +341,7 @@ func (n *network) clientDied(c *clientProc) {
 	}
 }
 
-// heal ends every cut and clog.
+// heal restores all links that are cut, muted or clogged.
 func (n *network) heal() {
 	clear(n.cut)
 	clear(n.mute)

@@ -2,14 +2,15 @@ package sim
 
 import "testing"
 
-// networkAlone returns a network without a bank, of a run that promises as little, and looks at as little, as there is.
+// networkAlone returns a network without servers. Its run exceeds the fault model, so ordinary
+// violations of progress are ignored.
 func networkAlone(durationUs int64) *network {
 	w := &world{report: &Report{Counts: Counts{}}, fired: map[Check]bool{}, plan: plan{beyond: true, durationUs: durationUs}}
 	w.net = newNetwork(w)
 	return w.net
 }
 
-// TestStormIsAFailure, also beyond what is promised, and with the checker of progress off.
+// A message storm fails even a run in which progress is not promised.
 func TestStormIsAFailure(t *testing.T) {
 	n := networkAlone(60 * second)
 	n.frame(1, 2, make([]byte, 1<<20))
@@ -23,7 +24,7 @@ func TestStormIsAFailure(t *testing.T) {
 	}
 }
 
-// TestLongRunIsNoStorm: its heartbeats alone come to more than a storm in the end.
+// Over a long run, the heartbeats alone add up to more than stormBytes.
 func TestLongRunIsNoStorm(t *testing.T) {
 	n := networkAlone(600 * second)
 	for range 10 {
@@ -41,7 +42,7 @@ func TestLongRunIsNoStorm(t *testing.T) {
 	}
 }
 
-// TestCutsAreNoResets: with nothing but what lingers, no connection is said to have broken by chance, nor a server to have starved.
+// Lingering cuts links and slows servers, but must not count as the faults "reset" and "starve".
 func TestCutsAreNoResets(t *testing.T) {
 	struck := 0
 	for seed := range uint64(8) {

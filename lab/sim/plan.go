@@ -10,35 +10,37 @@ import (
 	"raftbank/lab/planted"
 )
 
-// Options of one run. Zero sizes are drawn from the seed.
+// Options configures one run. Sizes that are zero are drawn from the seed.
 type Options struct {
 	Seed                      uint64
 	Shards, Replicas, Clients int
-	// DurationMs is the length of the safety phase in simulated milliseconds; 0: 60,000.
+	// DurationMs is the length of the safety phase in simulated milliseconds. 0 means DefaultMs.
 	DurationMs int64
-	// Faults names the kinds of faults that may happen; empty: all; "none" alone: none.
+	// Faults names the faults to enable. If it is empty, the seed chooses them. The single name
+	// "none" disables all faults.
 	Faults []string
-	// Checkers names those that look; none: all.
+	// Checkers names the checkers to enable. If it is empty, all are enabled.
 	Checkers []string
-	// Splits lets operators grow the bank while it runs. Without it, a seed draws nothing for splits.
+	// Splits lets operators add shards while the bank runs.
 	Splits bool
-	// IDCheck lets the clients check their ids, and reuse more of them. Without it, a seed draws nothing for that.
+	// IDCheck turns on the clients' id check, and makes them reuse more ids.
 	IDCheck bool
-	// Pack lets servers pack their full history files, which are small then. Without it, they pack none.
+	// Pack lets servers pack their full history files, and keeps those files small.
 	Pack bool
-	// Rot damages the history on all replicas, and implies Pack. Without it, a seed draws nothing for that.
+	// Rot damages the history on all replicas. It implies Pack.
 	Rot bool
-	// Books lets clients keep the company's books. Without it, a seed draws nothing for them.
+	// Books lets clients keep the company's books.
 	Books bool
-	// Cards lets clients book the messages of a card network. Without it, a seed draws nothing for them.
+	// Cards lets clients book the messages of a card network.
 	Cards bool
 	// Actors gives the clients tokens and callers. Without it, the bank is open.
 	Actors bool
-	// Choose lets the seed add any of the options from Splits to Actors, and choose a missing DurationMs.
+	// Choose lets the seed add any of the options from Splits to Actors, and choose a missing
+	// DurationMs.
 	Choose bool
-	// KeepGoing gathers every checker that fires, instead of ending the run at the first violation.
+	// KeepGoing records the first violation of every checker instead of ending the run at once.
 	KeepGoing bool
-	// Planted names a bug of package planted that the run has; empty: none.
+	// Planted, if set, names a bug of package planted to switch on.
 	Planted string
 }
 
@@ -63,7 +65,7 @@ func (o Options) chosen() Options {
 	return o
 }
 
-// Validate says whether the options are in range.
+// Validate returns an error if an option is out of range or has an unknown name.
 func (o Options) Validate() error {
 	switch {
 	case o.Shards < 0 || o.Shards > 8:
@@ -98,7 +100,7 @@ func (o Options) Validate() error {
 	}
 }
 
-// firstUnknown returns the first of some names that is not known; "": none.
+// firstUnknown returns the first of names that is not in known, or "".
 func firstUnknown(names, known []string) string {
 	for _, n := range names {
 		if !slices.Contains(known, n) {
@@ -108,18 +110,18 @@ func firstUnknown(names, known []string) string {
 	return ""
 }
 
-// Microseconds in longer units.
+// Simulated time is measured in microseconds.
 const (
 	millisecond int64 = 1000
 	second            = 1000 * millisecond
 )
 
-// plan is what a run is made of: every parameter is drawn from the seed, so that seeds differ in kind
-// and not only in order (swarm testing).
+// plan has the parameters of a run. They are drawn from the seed, so that seeds differ in their
+// sizes, load and mix of faults, and not only in the order of events (swarm testing).
 type plan struct {
 	shards, replicas, clients int
 	accounts                  int // per shard
-	stride                    int // from one shard's first account to the next one's
+	stride                    int // distance between the first accounts of consecutive shards
 	opening                   uint64
 	durationUs                int64
 	segmentBytes              int64
@@ -127,34 +129,37 @@ type plan struct {
 	logMemory, historyBytes   int64
 	ids                       idPlan
 	fetches                   fetchPlan
-	prepareCrash              float64 // per segment of the log that is made
+	prepareCrash              float64 // chance of a crash while a log segment is prepared
 
-	loss, duplicate, corrupt, reset float64 // per message
+	loss, duplicate, corrupt, reset float64 // chances per message
 	delayMinUs, delayMaxUs          int64
-	slow                            float64 // share of messages that take up to 500 ms
+	slow                            float64 // share of the messages that are delayed by up to 3 s
 	fsyncUs                         int64
 
 	faultEveryUs int64
 	faults       []fault
-	thinkUs      int64 // between a client's operations, on average
+	thinkUs      int64 // mean pause between a client's operations
 	hot          float64
 	cross        float64
 	spread       float64 // share of the transfers that have several parts, on several shards
 
 	audits float64 // share of a client's operations
-	reads  float64 // share of the others
-	many   float64 // share of the reads that take several accounts of a shard
+	reads  float64 // share of the operations other than audits
+	many   float64 // share of the reads that cover several accounts of a shard
 
 	skew, clientTime, liars, garbage bool
-	// beyond: more damage than what is promised to be survived. Only safety holds.
+	// beyond lets the run exceed the fault model: any number of disks may be damaged. The bank may
+	// then become unavailable, but must still give no wrong answer.
 	beyond bool
-	// linger: a minority of each shard is not healed before the others have settled.
+	// linger keeps a minority of each shard faulty until the other servers have settled.
 	linger bool
 	// bankAccounts is the configuration's list bank_accounts.
 	bankAccounts []string
 	calendar     calendarPlan
 }
 
+// drawPlan draws a run's parameters. Sizes that o specifies override the drawn ones afterwards, so
+// they do not shift the other draws. A value that a list repeats is more likely.
 func drawPlan(o Options, rng random) plan {
 	p := plan{
 		shards:       pick(rng, []int{1, 2, 3, 3, 3, 3, 4, 5}),
@@ -172,15 +177,16 @@ func drawPlan(o Options, rng random) plan {
 		audits:       pick(rng, []float64{0, 0, 0.005, 0.02, 0.1}),
 		durationUs:   o.DurationMs * millisecond,
 	}
-	if p.accounts == 11 { // those that clerks open fill another page of the checkpoint
+	if p.accounts == 11 { // with 60, newly opened accounts reach another checkpoint page
 		p.accounts = 60
 	}
 	p.stride = 1000
-	if o.Splits { // only a valid topology can grow, and that has no gaps
+	if o.Splits { // a topology with gaps is invalid and cannot grow
 		p.stride = p.accounts
 	}
 	p.delayMaxUs = p.delayMinUs + rng.between(50, 20_000)
-	if distance := newRandom(o.Seed, "distance"); distance.chance(0.3) { // several entries in flight
+	// On a distant network, leaders keep several entries in flight.
+	if distance := newRandom(o.Seed, "distance"); distance.chance(0.3) {
 		p.delayMinUs = distance.between(6, 15) * millisecond
 		p.delayMaxUs = max(p.delayMaxUs, p.delayMinUs+50)
 	}
@@ -201,7 +207,7 @@ func drawPlan(o Options, rng random) plan {
 	p.linger, p.bankAccounts = drawLinger(o), drawBankAccounts(o)
 	p.spread = pick(rng, []float64{0, 0.05, 0.2, 0.2, 0.4, 0.4, 0.8})
 	if p.shards > 3 {
-		p.replicas = pick(rng, []int{1, 3}) // or the seed would take too long
+		p.replicas = pick(rng, []int{1, 3}) // five would make the run too slow
 	}
 	if o.Rot {
 		p.fitRot()
@@ -222,12 +228,13 @@ func drawPlan(o Options, rng random) plan {
 	return p
 }
 
-// drawLinger has a generator of its own: what the other parts of a plan draw does not change.
+// drawLinger draws plan.linger from its own random stream, so other draws are unaffected.
 func drawLinger(o Options) bool {
 	return o.may(faultLinger) && (len(o.Faults) > 0 || newRandom(o.Seed, "lingers").chance(0.5))
 }
 
-// drawFaults draws which faults happen, and how often. What is named by the options happens for sure.
+// drawFaults draws which faults are enabled, and their rates. A fault that o.Faults names is always
+// enabled.
 func (p *plan) drawFaults(o Options, rng random) {
 	has := func(f fault, chance float64) bool { return (rng.chance(chance) || len(o.Faults) > 0) && o.may(f) }
 	upTo := func(f fault, most float64) float64 {
@@ -243,6 +250,7 @@ func (p *plan) drawFaults(o Options, rng random) {
 	p.skew, p.clientTime = has(faultSkew, 0.8), has(faultClientTime, 0.5)
 	p.beyond = has(faultBeyond, 1.0/16)
 	for _, f := range Faults() {
+		// The nemesis picks uniformly from p.faults, so repeating a fault makes it more frequent.
 		if p.beyond && visible(fault(f.Name)) {
 			p.faults = append(p.faults, fault(f.Name), fault(f.Name))
 		}
@@ -252,7 +260,7 @@ func (p *plan) drawFaults(o Options, rng random) {
 	}
 }
 
-// topology returns the bank of a plan. Addresses are only names here.
+// topology returns the founding topology. Its addresses are only labels and are never dialled.
 func (p *plan) topology() *shard.Topology {
 	t := &shard.Topology{OpeningBalance: p.opening, BankAccounts: p.bankAccounts}
 	server := shard.ServerID(1)

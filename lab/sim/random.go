@@ -10,17 +10,18 @@ type random struct {
 	*rand.Rand
 }
 
-// newRandom returns a stream that depends on the seed and its own name alone.
+// newRandom returns a stream that depends only on the seed and the stream's name. Drawing from one
+// stream does not affect any other.
 func newRandom(seed uint64, stream string) random {
 	h := fnv.New64a()
 	_, _ = h.Write([]byte(stream))
 	return random{rand.New(rand.NewPCG(seed, h.Sum64()))}
 }
 
-// chance is true with probability p.
+// chance returns true with probability p.
 func (r random) chance(p float64) bool { return r.Float64() < p }
 
-// between returns a number of lo..hi, both included.
+// between returns a random number in [lo, hi].
 func (r random) between(lo, hi int64) int64 { return lo + r.Int64N(hi-lo+1) }
 
 // Read fills b, so that a stream can stand in for crypto/rand.Reader.
@@ -31,5 +32,5 @@ func (r random) Read(b []byte) (int, error) {
 	return len(b), nil
 }
 
-// pick returns one of the items.
+// pick returns a random element of items.
 func pick[T any](r random, items []T) T { return items[r.IntN(len(items))] }

@@ -14,22 +14,23 @@ import (
 	"raftbank/internal/serverapi"
 )
 
-// operatorConn is the connection of whoever replaces servers; it is never lost.
+// operatorConn is the connection id of the operator who replaces servers. It never breaks.
 const operatorConn = ^uint64(0)
 
 // askEveryUs is how often the operator asks for the next step.
 const askEveryUs = 250 * millisecond
 
-// replacing are the servers that are being replaced.
+// replacing is the state of the simulated operator who replaces servers with lost disks.
 type replacing struct {
 	rng     random
 	chance  float64
-	servers []*server // in the order in which they began
-	attempt uint64    // that began last
-	absent  *server   // cut off until the first of servers is replaced; nil: none
+	servers []*server // the replacements in progress, oldest first
+	attempt uint64    // the number of the latest attempt
+	absent  *server   // the server that missReplacement has cut off, or nil
 }
 
-// drawChance draws how often a fault follows upon another one, and returns the generator, which it has alone.
+// drawChance returns a separate random stream for fault f, and one of chances as its probability in
+// this run. The probability is 0 if f is disabled or the run exceeds the fault model.
 func drawChance(w *world, f fault, stream string, chances ...float64) (random, float64) {
 	rng := newRandom(w.o.Seed, stream)
 	chance := pick(rng, chances)
@@ -56,7 +57,7 @@ func (n *nemesis) replaceLater(s *server) {
 	})
 }
 
-// replace gives a stopped server an empty disk, and asks its cluster to take it in.
+// replace gives a stopped server an empty disk, and asks its cluster to add it again.
 func (n *nemesis) replace(s *server) {
 	r := &n.replacing
 	n.w.struck(faultReplace)
@@ -72,7 +73,8 @@ func (n *nemesis) replace(s *server) {
 	}
 }
 
-// askToReplace asks every server of the shards concerned for the next step; the leader takes it.
+// askToReplace requests the next step of each replacement, and repeats that until all are done. It
+// asks every server of the shard, and only the leader acts.
 func (n *nemesis) askToReplace() {
 	r := &n.replacing
 	if len(r.servers) == 0 {
@@ -93,7 +95,8 @@ func (n *nemesis) askToReplace() {
 	n.w.after(askEveryUs, n.askToReplace)
 }
 
-// replaceAnswered takes a leader's answer. What is replaced may break again.
+// replaceAnswered handles a reply to askToReplace. Once a replacement is reported as done, the
+// cluster must survive the loss of another disk, so the leader's may be wiped at once.
 func (n *nemesis) replaceAnswered(id shard.ID, m wire.Message) {
 	r := &n.replacing
 	reply, ok := m.(*wire.Reply)
@@ -103,7 +106,7 @@ func (n *nemesis) replaceAnswered(id shard.ID, m wire.Message) {
 	}
 	at := slices.IndexFunc(r.servers, func(s *server) bool { return s.attempt == reply.Request })
 	if at < 0 {
-		return // an answer to an earlier question
+		return // this replacement has already ended
 	}
 	s := r.servers[at]
 	r.servers = slices.Delete(r.servers, at, at+1)
@@ -119,7 +122,7 @@ func (n *nemesis) replaceAnswered(id shard.ID, m wire.Message) {
 	n.w.say(fmt.Sprint(id), "server %d is replaced", v.Server)
 }
 
-// breakNext empties the disk of the leader that has said that a replacement is done, at once: that is what the operator may rely on.
+// wipeSoon wipes a server's disk right after the current event, if the fault model allows it.
 func (n *nemesis) breakNext(leader *server) {
 	n.w.after(0, func() {
 		if !n.w.calm && n.w.now >= n.shieldUntil {
@@ -146,8 +149,9 @@ func (n *nemesis) missReplacement(s *server) {
 	})
 }
 
-// breakBehind empties the disks of the leader and of one more server, and reconnects the server that
-// missed the replacement. Three voters still have their data, but by its log only two do.
+// wipeTwoAndReconnect wipes the disks of the leader and one more server, and reconnects the server
+// that missed the replacement. Three voters still have their data, but according to that server's
+// outdated log only two do.
 func (n *nemesis) breakBehind(leader, replaced *server) {
 	absent := n.replacing.absent
 	n.breakNext(leader)
@@ -160,11 +164,12 @@ func (n *nemesis) breakBehind(leader, replaced *server) {
 	n.mend(n.fromPeers(absent))
 }
 
-// promotionSlack is how many entries a new voter may lack when the entry that makes it one is first applied: what replica
-// allows, and what came in between.
+// promotionSlack is how many entries a new voter may lack when its promotion is first applied: the
+// lag that the leader allows, plus a margin for entries appended in the meantime.
 const promotionSlack = 16 + 32
 
-// promoted: a server that is made a voter holds about what the others hold, or it would be a vote less where one is needed.
+// newVoterIsCaughtUp checks that a learner is promoted only when it has nearly the whole log. A
+// voter that lags would count towards the quorum's size without being able to help commit.
 func (k *checker) promoted(e *raftpb.Entry) {
 	var cc raftpb.ConfChange
 	if err := proto.Unmarshal(e.GetData(), &cc); err != nil || cc.GetType() != raftpb.ConfChangeAddNode {
@@ -179,7 +184,7 @@ func (k *checker) promoted(e *raftpb.Entry) {
 	}
 }
 
-// majorityKept: no server reports a lost majority unless the seed damages more than a minority.
+// majorityKept checks that no server reports a lost majority in a run within the fault model.
 func (k *checker) majorityKept(s *server, e *raftgroup.Event) {
 	if slices.Contains(e.Attrs, any(raftgroup.EventLostMajority)) && !k.w.plan.beyond && !k.w.loss.struck {
 		k.w.fail(CheckIdentity, "%s reports a lost majority, but only a minority of %s is damaged: %s", s.name(), s.shard, e.Text)

@@ -5,10 +5,10 @@ import (
 	"strings"
 )
 
-// Violation is what a checker found.
+// Violation is a broken promise that a checker found.
 type Violation struct {
 	Check Check  `json:"check"` // the checker's name
-	AtMs  int64  `json:"at_ms"` // simulated
+	AtMs  int64  `json:"at_ms"` // simulated time
 	Text  string `json:"text"`
 }
 
@@ -16,19 +16,20 @@ type Violation struct {
 type Report struct {
 	Seed      uint64
 	Shape     string       // the size of the bank, in words
-	Events    uint64       // steps of the simulation
-	Violation *Violation   // the first
-	Fired     []*Violation // the first of each checker, in order
+	Events    uint64       // the number of events that ran
+	Violation *Violation   // the first violation, or nil
+	Fired     []*Violation // the first violation of each checker, in order
 	TraceHash string
 	Counts    Counts
-	Repeat    string   // the line that runs this again
-	Marks     []string // rare lines that were reached
+	Repeat    string   // the command that repeats the run
+	Marks     []string // the invariant.Sometimes marks that were reached
 }
 
-// Counts say how often what has happened: a fault, a recovery, an outcome of transfers, and more.
+// Counts records how often things happened, by category and item. For example, c["fault"]["kill"]
+// or c["transfer"]["committed"].
 type Counts map[string]map[string]int
 
-// Add adds counts.
+// Add adds the counts of more to c.
 func (c Counts) Add(more Counts) {
 	for what, items := range more { // order does not matter in sums
 		for item, n := range items { // order does not matter in sums
@@ -44,7 +45,7 @@ func (c Counts) add(what, item string, n int) {
 	c[what][item] += n
 }
 
-// count counts something that has happened.
+// count adds n to one of the report's Counts.
 func (w *world) count(what, item string, n int) { w.report.Counts.add(what, item, n) }
 
 // Line returns the command that repeats a run.

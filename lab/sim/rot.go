@@ -13,15 +13,16 @@ import (
 	"raftbank/internal/storage/store"
 )
 
-// rot damages the history of all replicas of a shard, whether they run or not (Options.Rot). Unless
-// the seed goes beyond what is promised, each block stays intact on one of them.
+// rot imitates ageing disks (Options.Rot). It damages the history on all replicas of a shard,
+// running or not. Within the fault model, each block stays intact on at least one replica, from
+// which the others must repair it.
 type rot struct {
 	w       *world
 	rng     random
 	everyUs int64
 }
 
-// planRot begins the damage, if the run has any.
+// planRot schedules the first damage if Options.Rot is set.
 func (w *world) planRot() {
 	if !w.o.Rot {
 		return
@@ -39,7 +40,8 @@ func (p *plan) fitRot() {
 	p.thinkUs = min(p.thinkUs, int64(p.clients)*40*millisecond)
 }
 
-// scrubOptions returns nil unless the server may have damage to find, so that other seeds keep their traces.
+// scrubOptions returns nil unless the server may have damage to find, so that other seeds keep
+// their traces.
 func (s *server) scrubOptions() *eventloop.ScrubOptions {
 	if !s.mayHaveRot() {
 		return nil
@@ -50,7 +52,7 @@ func (s *server) scrubOptions() *eventloop.ScrubOptions {
 	}}
 }
 
-// strike damages every server of one shard, and plans the next time.
+// strike damages every server of a random shard, and schedules the next strike.
 func (r *rot) strike() {
 	w := r.w
 	if w.calm {
@@ -73,19 +75,20 @@ func (r *rot) strike() {
 	}
 }
 
-// damageLog flips a bit in the log of a running server, whose disk counts as lost until it has moved
-// past the damage.
+// damageLog flips a bit in the log of a running server, whose disk counts as lost until it has
+// moved past the damage.
 func (r *rot) damageLog(s *server) {
 	if s.machine == nil || !r.w.nemesis.mayBreak(s) || !r.w.o.may(faultBitFlip) {
 		return
 	}
 	r.w.say(s.name(), "a bit of its log flips")
 	r.w.count("rot", "logs damaged under a running server", 1)
-	s.disk.damageLog(faultBitFlip, math.MaxUint64) // by the next start, a checkpoint may follow any segment
+	// The damage is never fatal: by the next start, a checkpoint may have superseded any segment.
+	s.disk.damageLog(faultBitFlip, math.MaxUint64)
 }
 
-// holdBack cuts a follower off from its leader for a while. It still sends copies to the other
-// followers, and these lack the latest erasures.
+// holdBack cuts a follower off from its leader for a while. The blocks that it sends to repair
+// other followers then lack the latest erasures.
 func (r *rot) holdBack(s *server) {
 	for _, leader := range r.w.of(s.shard) {
 		if leader.leads && leader != s {
@@ -109,7 +112,7 @@ func (r *rot) damageAll(servers []*server) {
 	}
 }
 
-// damage damages one file of a server, unless that would break the promise.
+// damage damages one history file of a server, and undoes that if it exceeds the fault model.
 func (r *rot) damage(s *server) {
 	b, ok := r.drawBlock(s)
 	if !ok {
@@ -131,8 +134,9 @@ func (r *rot) damage(s *server) {
 	r.w.say(s.name(), "rot in block %d of the history, in %s: %s", b.number, b.name, what)
 }
 
-// drawBlock draws an intact block. It prefers the newest ones, which apply and a start read, and the
-// one with the latest erasure, which a peer may lack.
+// drawBlock draws a block, and reports whether it is intact and durable. It prefers the newest
+// block, which is read at a start and when entries are applied, and the block with the latest
+// erasure, which a peer may not have applied yet.
 func (r *rot) drawBlock(s *server) (storedBlock, bool) {
 	blocks := s.fetchedBlocks()
 	if len(blocks) == 0 || r.rng.chance(0.5) {
@@ -156,7 +160,8 @@ func (r *rot) drawBlock(s *server) (storedBlock, bool) {
 	return b, b.durable
 }
 
-// change damages a block, its extent, its header or its whole file, and says how.
+// change damages a block, its extent, its file's header or the whole file. It returns a description
+// of the damage.
 func (r *rot) change(s *server, b storedBlock) string {
 	n := b.node
 	at, where := b.from+r.rng.IntN(b.to-b.from), "a plain block"
@@ -192,11 +197,13 @@ func (r *rot) change(s *server, b storedBlock) string {
 	return "flipped bit in " + where
 }
 
-// mayDoWithout reports whether a server may lose its disk or stay away: it has no block's last copy.
+// mayDoWithout reports whether a server may lose its disk or stay down without taking away the last
+// copy of a history block.
 func (w *world) mayDoWithout(s *server) bool { return !w.o.Rot || w.keepsEveryBlock(s.shard, s) }
 
-// keepsEveryBlock reports whether each block that is damaged on a shard's servers is durable on a
-// healthy one, or need not be. The server without does not count as healthy.
+// keepsEveryBlock reports whether each block that is damaged on one of a shard's servers is durable
+// on a healthy one. The argument without, if not nil, is a server to treat as unhealthy. Beyond the
+// fault model, the result is always true.
 func (w *world) keepsEveryBlock(id shard.ID, without *server) bool {
 	if w.plan.beyond {
 		return true

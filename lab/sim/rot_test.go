@@ -6,7 +6,8 @@ import "testing"
 func TestSeedsWithRot(t *testing.T) {
 	totals := Counts{}
 	damagedAll := func() bool { return totals["rot"]["all replicas damaged at once"] > 0 }
-	// Any change of timing gives a seed another run, so further seeds run until one reaches that case.
+	// Any change of timing gives a seed another run, so further seeds run until one reaches that
+	// case.
 	for seed := uint64(0); seed < 3 || seed < 30 && !damagedAll(); seed++ {
 		r := Run(Options{Seed: seed, DurationMs: shortMs, Splits: seed == 2, Rot: true}, nil)
 		totals.Add(r.Counts)

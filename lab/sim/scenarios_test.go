@@ -5,7 +5,8 @@ import (
 	"testing"
 )
 
-// smallFiles gives each block of the history a file, and soon takes checkpoints and cuts the log.
+// smallFiles gives each history block its own file, and makes servers take checkpoints and truncate
+// their logs early.
 func smallFiles(p *plan) {
 	p.historyBytes = plainBlockBytes
 	p.checkpointBytes = 1 << 10

@@ -20,87 +20,92 @@ const (
 	dataDir = "/data"
 )
 
-// input is one thing that arrived at a process.
+// input is a message, or the end of a connection, that has arrived at a server.
 type input = eventloop.Input
 
-// server is one server process, its disk, and what is left of them after a crash. It carries out the steps of a
-// life, as package daemon does, without goroutines.
+// server is one simulated machine: its disk, its clock and, while it is up, a server process. It
+// carries out the steps of an eventloop.Server as package daemon does, but without goroutines.
 type server struct {
 	w     *world
 	id    shard.ServerID
 	shard shard.ID
 	rng   random
 	disk  *disk
-	// config is its configuration file, but see startingConfig.
+	// config is the server's configuration file. startingConfig may alter it for one start.
 	config *shard.Topology
 
 	up, paused bool
-	boot       uint64 // how often it has started or died: what was planned before does not happen
-	// suspect says that the disk was emptied or rolled back, and lost that the server refused it: it never comes back.
-	// What else is wrong with a disk, the disk knows.
+	boot       uint64 // counts starts and deaths, to cancel the events of earlier processes
+	// suspect names a fault that made the disk forget data, such as a wipe or a rollback, or is "".
+	// Damage to single files is recorded in disk.damages instead.
 	suspect string
+	// lost is set when the server has refused its disk. It stays down until it gets another.
 	lost    bool
-	retired bool // its cluster was planned and given up
+	retired bool // its cluster was planned and then abandoned
 	copied  bool // its disk is about to be rolled back
 	trouble trouble
-	ledLate bool // while it was in trouble
-	joined  bool // it has been a member of its group
-	// replacing: its disk is a new one, and it waits to be taken into its group again.
+	ledLate bool // it was leader while trouble was set
+	joined  bool // it has served as a member of its group
+	// replacing is set while the server has a new disk and waits to become a voter again.
 	replacing bool
-	attempt   uint64 // of the operator to replace it
-	// old is what its disk held before it broke, and current what counts while the old is in its place; nil: nothing.
+	attempt   uint64 // identifies the operator's latest attempt to replace it
+	// old is a copy of the disk from before it broke. While the fault "return" has put that copy
+	// back, current keeps the up-to-date directory. Either may be nil.
 	old, current  *diskCopy
 	currentSynced synced
 	synced        synced
-	notBefore     int64 // when it may start
+	notBefore     int64 // the earliest time at which it may start
 	wallClock
-	// slowSyncUntil and starvedUntil are when its disk and its processor are at their usual speed again.
+	// slowSyncUntil and starvedUntil are when its disk and its CPU return to normal speed.
 	slowSyncUntil, starvedUntil int64
 	process
 }
 
-// process is what dies with a crash.
+// process is the part of a server that a crash discards.
 type process struct {
 	dir  *datadir.Dir
 	life *eventloop.Server
-	// What life holds at present, for the checkers. former is nil once the server serves, the others before.
+	// These are the event loop's current components, for the checkers. bootstrapper is nil once the
+	// server serves, and machine and intake are nil until then.
 	former  *raftgroup.Bootstrapper
 	log     *raftlog.Log
 	store   *store.Store
 	intake  *store.Intake
 	machine *replica.Replica
-	serving int64 // since when there is one
-	// fatal is damage with which the process must not start; nil: none.
+	serving int64 // when machine became non-nil
+	// fatal is damage because of which this process must refuse to start, or nil.
 	fatal    *damage
-	partFrom *server // who sent the last part of a checkpoint
-	// outdated is a peer that remembers more of this server than its disk holds; 0: none.
+	partFrom *server // the sender of the latest checkpoint part
+	// outdatedBy is a peer that remembers a later term or index of this server than its disk has,
+	// or 0.
 	outdated shard.ServerID
 	arrived
 	versions versions
-	waiting  bool // life waits for what arrives
-	writing  bool // a write is under way; life waits for it
+	waiting  bool // the event loop waits for input
+	writing  bool // the event loop waits for a synced write
 	woken    bool
 	leads    bool
-	checked  uint64 // applied index up to which the checker has looked
-	skewNs   int64  // of the wall clock
-	driftUs  int64  // of a tick
-	// dieSteps counts down the steps of life; at 0 the process dies. 0: never.
+	checked  uint64 // the last applied index that the checker has seen
+	skewNs   int64  // the wall clock's offset from true time
+	driftUs  int64  // added to the length of each tick
+	// dieSteps, if not 0, counts down the calls of crashIfDue until the process crashes. With
+	// stepPower, that crash is a power failure.
 	dieSteps  int
 	stepPower bool
-	dieInJob  bool // in the next checkpoint's job
+	dieInJob  bool // it is to crash while it saves its next checkpoint
 	awaited   bool // it has waited in doubt for an absent server
-	stopping  bool // in an orderly way
+	stopping  bool // a graceful shutdown has begun
 	reordered bool // it was started with bank_accounts in another order
-	// possibleLoss is what it has reported, or nil.
+	// possibleLoss is the process's warning that payments may be lost, or nil.
 	possibleLoss *raftgroup.PossibleLoss
 }
 
-// arrived is what the process has yet to take.
+// arrived is the input that has not been delivered to the event loop yet.
 type arrived struct {
 	inbox []input
-	// tickDue holds one tick at most: after a pause the replica's time goes on where it stood.
+	// tickDue queues at most one tick, so the ticks missed during a pause are dropped.
 	tickDue bool
-	saved   bool // a checkpoint is durable
+	saved   bool // a checkpoint job has finished
 	worked  []*replica.Job
 }
 
@@ -117,18 +122,19 @@ func newServer(w *world, id shard.ServerID, s shard.ID, config *shard.Topology) 
 	return v
 }
 
-// suspected says what is wrong with the disk, so that the server may refuse it; "": nothing.
+// diskFault names the fault that entitles the server to refuse its disk, or returns "".
 func (s *server) suspected() string {
 	if x := s.disk.damaged(); x != nil && s.suspect == "" {
 		return string(x.fault)
 	}
-	if s.suspect == "" && s.disk.historyHit && s.hasDamagedBlock() { // a start replaces a missing file with an empty one
+	// A start replaces a missing history file with an empty one, so look at the blocks as well.
+	if s.suspect == "" && s.disk.historyHit && s.hasDamagedBlock() {
 		return string(faultMissing)
 	}
 	return s.suspect
 }
 
-// broken says whether the server counts as one that has lost its disk.
+// broken reports whether the fault model counts the server's disk as lost.
 func (s *server) broken() bool {
 	return s.lost || s.replacing || s.copied || s.synced.lostBlock || s.suspected() != ""
 }
@@ -138,12 +144,13 @@ func (s *server) raftID() uint64 { return raftgroup.RaftID(s.id, s.dir.Identity(
 
 func (s *server) name() string { return fmt.Sprintf("server %d", s.id) }
 
-// after plans something for this process alone.
+// after schedules an event that is dropped if the current process dies first.
 func (s *server) after(us int64, do func()) {
 	s.w.push(us, event{do: do, server: s, boot: s.boot})
 }
 
-// do runs a part of the process; the disk may let it die in the middle.
+// do runs f as code of the process, and turns a panic into the process's end. A crashSignal is an
+// injected crash, a datadir.ReadError is an exit, and any other panic is a violation.
 func (s *server) do(f func()) {
 	defer func() {
 		if v := recover(); v != nil {
@@ -164,7 +171,7 @@ func (s *server) do(f func()) {
 	f()
 }
 
-// start starts the process, unless it runs.
+// start starts a process, unless one is running or the server must stay down.
 func (s *server) start() {
 	if s.up || s.lost || s.retired || s.trouble == troubleDown {
 		return
@@ -186,7 +193,7 @@ func (s *server) start() {
 	s.after(s.rng.between(0, tickUs), s.tick)
 }
 
-// open opens the directory and begins a life on it.
+// open opens the data directory, creates the event loop and runs its first steps.
 func (s *server) open() {
 	s.fatal = s.disk.fatal()
 	incarnation := s.rng.Uint32() | 1
@@ -225,7 +232,7 @@ func (s *server) open() {
 	s.live()
 }
 
-// tick is the process's ticker.
+// tick queues a tick and schedules the next one.
 func (s *server) tick() {
 	s.after(tickUs+s.driftUs, s.tick)
 	s.tickDue = true
@@ -233,7 +240,7 @@ func (s *server) tick() {
 	s.wake()
 }
 
-// receive takes a message from the network.
+// receive queues input from the network. It is dropped if the server is down.
 func (s *server) receive(in input) {
 	if !s.up {
 		return
@@ -245,14 +252,15 @@ func (s *server) receive(in input) {
 	s.wake()
 }
 
-// wake plans a turn of the loop. What arrives until then is taken together.
+// wake schedules a turn of the event loop. All input that arrives until then forms one batch.
 func (s *server) wake() {
 	if s.woken || s.writing || s.paused {
 		return
 	}
 	s.woken = true
 	delay := s.rng.between(0, 100)
-	if s.machine != nil && s.machine.Counting() { // a slice of a large bank takes milliseconds
+	// In a large bank, counting one slice of the accounts takes milliseconds.
+	if s.machine != nil && s.machine.Counting() {
 		delay *= 100
 	}
 	if s.w.now < s.starvedUntil {
@@ -261,7 +269,7 @@ func (s *server) wake() {
 	s.after(delay, s.loop)
 }
 
-// loop hands over what has arrived, if life waits for that, and goes on.
+// loop resumes the event loop, and first delivers the queued input if the loop waits for it.
 func (s *server) loop() {
 	s.woken = false
 	if s.paused || s.writing {
@@ -303,7 +311,8 @@ func (s *server) handOver() error {
 	return nil
 }
 
-// overhear looks for peers that remember more of this server than it says of itself.
+// watchProbeReplies sets outdatedBy if a peer remembers a later term or index of this server than
+// the server has. The server then has evidence of a rollback, and must not join its group.
 func (s *server) overhear(inputs []input) {
 	self := s.former.Self()
 	for _, in := range inputs {
@@ -314,7 +323,8 @@ func (s *server) overhear(inputs []input) {
 	}
 }
 
-// live carries out steps until the server waits. The process may be told to die between any two of them.
+// runSteps carries out the event loop's steps until it waits for input or for a write. An injected
+// crash can come before or after each step.
 func (s *server) live() {
 	s.waiting = false
 	for s.up && !s.waiting && !s.writing && !s.w.stopped {
@@ -334,13 +344,14 @@ func (s *server) live() {
 	}
 }
 
-// pass is a point between two steps, at which the process may be told to die.
+// crashIfDue crashes the process if the countdown of the fault "crash-step" ends here.
 func (s *server) pass() {
 	if due(&s.dieSteps) {
 		panic(crashSignal{power: s.stepPower, where: "between two steps"})
 	}
 }
 
+// carryOut does the I/O that a step asks for, or records the change that it announces.
 func (s *server) carryOut(step *eventloop.Step) error {
 	switch step.Do {
 	case eventloop.Wait:
@@ -380,7 +391,8 @@ func (s *server) carryOut(step *eventloop.Step) error {
 	return nil
 }
 
-// write writes to the log. That a synced write is done, the process learns later. It may die in between.
+// write appends to the log. A synced write is durable at once, but the process resumes only after
+// the sync's latency, so it can crash with entries that it has never acknowledged.
 func (s *server) write(out *replica.Output) error {
 	s.synced.writing(out.Entries)
 	s.w.nemesis.writes(s, out.Entries)
@@ -397,13 +409,13 @@ func (s *server) write(out *replica.Output) error {
 	return nil
 }
 
-// written goes on after a write, unless the process stands still.
+// written resumes the event loop after a synced write, unless the process is paused.
 func (s *server) written() {
 	s.writing = false
 	s.loop()
 }
 
-// opened compares what was opened with what the disk had confirmed.
+// opened checks that the log that was just opened has everything that the server had synced.
 func (s *server) opened() error {
 	s.log, s.store = s.life.Log(), s.life.Store()
 	s.disk.opened()
@@ -415,7 +427,7 @@ func (s *server) opened() error {
 	return err
 }
 
-// serves looks at a replica that is new.
+// beganServing records and checks a new replica, after a start or an installed checkpoint.
 func (s *server) serves() {
 	if s.machine == nil {
 		s.w.check.mayTakePart(s)
@@ -440,7 +452,7 @@ func (s *server) serves() {
 	}
 }
 
-// unloaded forgets a replica that has met a damaged block. The next one starts as after a crash.
+// unloaded forgets a replica that ran into a damaged block. The next one starts as after a crash.
 func (s *server) unloaded() {
 	s.w.recovery("paused for a repair")
 	s.machine, s.former = nil, nil
@@ -449,14 +461,15 @@ func (s *server) unloaded() {
 	s.versions = versions{}
 }
 
-// installs notes what a checkpoint that goes on disk now will change.
+// noteInstall records that a fetched checkpoint is about to replace the state and the log, so that
+// the recovery checker accepts either version after a crash.
 func (s *server) installs() {
 	target := s.intake.Target()
 	s.synced.installing, s.synced.installingTerm = target.Index, target.Term
 	s.synced.generation = max(s.synced.generation, s.log.SegmentFor(target.Index))
 }
 
-// save runs a part of a checkpoint a little later.
+// save runs a checkpoint job after a short delay, as a background goroutine would.
 func (s *server) save(job *store.Job) {
 	s.synced.generation = max(s.synced.generation, job.Checkpoint().Segment)
 	s.after(s.rng.between(0, 4*s.w.plan.fsyncUs), func() {
@@ -485,18 +498,19 @@ func (s *server) work(job *replica.Job) {
 	})
 }
 
-// prepare makes the log's next segment a little later.
+// prepare creates the log's next segment after a short delay, and may inject a crash into that.
 func (s *server) prepare(next raftlog.Task) {
 	s.after(s.rng.between(0, 4*s.w.plan.fsyncUs), func() {
 		if s.w.net.chance(s.w.plan.prepareCrash) && !s.w.net.shielded(s.id) {
-			// Counted when it dies: the preparation may be over before that.
+			// The crash is counted when it happens, which may be after the segment is ready.
 			s.disk.dieAfter, s.disk.diePower = 1+s.rng.IntN(5), s.rng.chance(0.7)
 		}
 		next.Run()
 	})
 }
 
-// send looks at the replica before anything is disclosed, then sends.
+// send sends a step's messages. The checkers observe the replica first, so that they know every
+// entry that the messages can reveal.
 func (s *server) send(out *replica.Output) {
 	if s.machine != nil && out.Fatal == nil {
 		s.synced.toldTerm, s.synced.toldVote = s.synced.term, s.synced.vote
@@ -524,7 +538,7 @@ func (s *server) send(out *replica.Output) {
 	}
 }
 
-// alarmed judges an alarm.
+// alarmed checks that the alarm for lost data is raised only in runs that exceed the fault model.
 func (s *server) alarmed(text string) {
 	s.w.recovery("raised the alarm of lost data")
 	if !s.w.plan.beyond && !s.w.loss.struck {
@@ -532,6 +546,7 @@ func (s *server) alarmed(text string) {
 	}
 }
 
+// emit checks each outgoing reply, and routes the messages to peers, the operator or clients.
 func (s *server) emit(sends []raftgroup.Send) {
 	for i := range sends {
 		m := &sends[i]
@@ -557,8 +572,8 @@ func (s *server) emit(sends []raftgroup.Send) {
 	}
 }
 
-// exit is the process ending by itself, with an error. Which ones are right depends on what happened
-// to its disk.
+// exit ends a process that has failed with an error. It checks the promise that a server never
+// stops without cause: an injected fault must explain the error.
 func (s *server) exit(err error) {
 	s.w.say(s.name(), "stops: %v", err)
 	s.w.note('x', uint64(s.id), 0, []byte(err.Error()))
@@ -582,8 +597,8 @@ func (s *server) exit(err error) {
 	s.die(false, "by itself")
 }
 
-// mayRefuse says whether an error is what a server answers to what is wrong with its disk: to damage, that it is damage; to a disk
-// that is another one than it left, whatever shows that.
+// mayRefuse reports whether the state of the disk justifies err. A damaged file justifies only
+// ErrDamaged. A wiped or rolled-back disk can be detected in several ways, so any refusal will do.
 func (s *server) mayRefuse(err error) bool {
 	if s.suspect != "" {
 		allDisksLost := s.w.nemesis.broken(s.shard) == len(s.w.of(s.shard))
@@ -594,7 +609,7 @@ func (s *server) mayRefuse(err error) bool {
 	return damaged && errors.Is(err, datadir.ErrDamaged)
 }
 
-// refusesDisk says whether an error is what a server answers to a disk that cannot be its own as it left it.
+// refusesDisk reports whether err says that the data directory is not as the server left it.
 func refusesDisk(err error) bool {
 	for _, e := range []error{
 		datadir.ErrDamaged, datadir.ErrMembersSet, datadir.ErrForeignDir, datadir.ErrNewerFormat,
@@ -607,7 +622,7 @@ func refusesDisk(err error) bool {
 	return false
 }
 
-// stop begins an orderly end, if the process can take a signal now.
+// stop begins a graceful shutdown, as SIGTERM does, if the process can handle a signal now.
 func (s *server) stop() {
 	if !s.up || s.machine == nil || s.paused || !s.waiting || s.stopping {
 		return
@@ -618,7 +633,8 @@ func (s *server) stop() {
 	s.wake()
 }
 
-// die ends the process, if there is one; with power, its disk loses what was not synced.
+// die ends the process, if there is one. If power is set, the machine loses power too, and may lose
+// unsynced writes. how is the cause for the trace.
 func (s *server) die(power bool, how string) {
 	if !s.up {
 		return
@@ -636,8 +652,9 @@ func (s *server) die(power bool, how string) {
 	s.w.nemesis.died(s)
 }
 
-// resume lets a process that stood still go on. What came meanwhile waits in its connections, and in which order it
-// reads those is chance: it may hear clients before its peers tell it what has happened.
+// resume ends a pause. A real process reads its waiting connections in any order, so half of the
+// time the peers' messages are delayed. A deposed leader then sees its clients' requests before it
+// learns of the new term.
 func (s *server) resume() {
 	if !s.paused || s.trouble == troublePaused {
 		return

@@ -10,7 +10,7 @@ import (
 	"testing"
 )
 
-// shortMs keeps a run of the ordinary tests small.
+// shortMs is a length of the safety phase that keeps these tests fast.
 const shortMs = 10_000
 
 func TestMain(m *testing.M) {
@@ -18,7 +18,8 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// TestSeeds is a smoke test. CI runs more and longer seeds with raftlab sim.
+// TestSeeds and the TestSeedsWith tests are smoke tests. CI runs more and longer seeds with raftlab
+// sim.
 func TestSeeds(t *testing.T) {
 	totals, seeds := Counts{}, uint64(20)
 	if testing.Short() {
@@ -37,7 +38,6 @@ func TestSeeds(t *testing.T) {
 	t.Logf("%+v", totals)
 }
 
-// TestSeedsWithSplits is a smoke test too.
 func TestSeedsWithSplits(t *testing.T) {
 	totals := Counts{}
 	for seed := range uint64(4) {
@@ -56,7 +56,6 @@ func TestSeedsWithSplits(t *testing.T) {
 	}
 }
 
-// TestSeedsWithIDCheck is a smoke test too.
 func TestSeedsWithIDCheck(t *testing.T) {
 	totals := Counts{}
 	for seed := range uint64(3) {
@@ -71,7 +70,6 @@ func TestSeedsWithIDCheck(t *testing.T) {
 	}
 }
 
-// TestSeedsWithPacking is a smoke test too.
 func TestSeedsWithPacking(t *testing.T) {
 	totals := Counts{}
 	for seed := range uint64(3) {
@@ -86,7 +84,6 @@ func TestSeedsWithPacking(t *testing.T) {
 	}
 }
 
-// TestSeedsWithBooks is a smoke test too.
 func TestSeedsWithBooks(t *testing.T) {
 	totals := Counts{}
 	for seed := range uint64(3) {
@@ -135,7 +132,6 @@ func TestPanicOutsideAnEventIsAViolation(t *testing.T) {
 	}
 }
 
-// TestDocumentsNameCheckers keeps the table of the documents complete.
 func TestDocumentsNameCheckers(t *testing.T) {
 	text, err := os.ReadFile("../../docs/internals/testing/checkers.md")
 	if err != nil {
@@ -148,10 +144,11 @@ func TestDocumentsNameCheckers(t *testing.T) {
 	}
 }
 
-// hashesEnv makes TestSameSeedSameTrace print hashes for its other half, in another process.
+// hashesEnv marks the child process of TestSameSeedSameTraceInAnotherProcess, which only prints its
+// hashes.
 const hashesEnv = "RAFTBANK_SIM_HASHES"
 
-// traceHashes are those of some seeds, one a line.
+// traceHashes runs five seeds and returns their trace hashes, one per line.
 func traceHashes() string {
 	var b strings.Builder
 	for seed := range uint64(5) {
@@ -183,7 +180,7 @@ func TestSameSeedSameTraceInAnotherProcess(t *testing.T) {
 func TestSameSeedSameTrace(t *testing.T) {
 	for seed := range uint64(5) {
 		o := Options{Seed: seed, DurationMs: 5_000}
-		// The story must not change what happens.
+		// Tracing must not change the run.
 		a, b := Run(o, nil), Run(o, io.Discard)
 		if a.TraceHash != b.TraceHash {
 			t.Errorf("seed %d: trace hash %s, then %s", seed, a.TraceHash, b.TraceHash)

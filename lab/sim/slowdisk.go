@@ -6,17 +6,18 @@ import (
 	"raftbank/internal/core/shard"
 )
 
-// With the fault "slow-disk", every sync of some servers is slow, but too fast to cause an election.
-// The fault happens only if it is named, so recorded seeds are not affected.
+// With the fault "slow-disk", every sync of some servers is slow, but too fast to cause an
+// election. The fault happens only if it is named, so recorded seeds are not affected.
 
-// slowDiskHandovers is the count of the leaders that have tried to hand over because of their disks.
+// slowDiskHandovers is the count of the leaders that have tried to hand over because of their
+// disks.
 const slowDiskHandovers = "handovers from a slow disk"
 
 // spreadingHandovers is the count of those that have tried to hand over to a preferred leader.
 const spreadingHandovers = "handovers to a preferred leader"
 
-// preferredLeader gives each cluster a preferred leader if disks may be slow, so that both kinds of
-// handover meet.
+// preferredLeader gives each cluster a preferred leader if disks may be slow, so that the two kinds
+// of handover interact.
 func (s *server) preferredLeader(t *shard.Topology, id shard.ID) shard.ServerID {
 	if !slices.Contains(s.w.o.Faults, string(faultSlowDisk)) {
 		return 0

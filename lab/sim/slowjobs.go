@@ -2,8 +2,8 @@ package sim
 
 import "slices"
 
-// jobUs draws the duration of a job. A slow one can outlast a client's patience with a silent
-// server, and even its deadline.
+// jobUs draws the duration of a background job. With the fault "slow-jobs", it can exceed a
+// client's timeout for a silent server, and even the request's deadline.
 func (s *server) jobUs() int64 {
 	if s.w.calm || !slices.Contains(s.w.o.Faults, string(faultSlowJobs)) || s.rng.chance(0.7) {
 		return s.rng.between(0, 4*s.w.plan.fsyncUs)

@@ -78,8 +78,8 @@ func (b *steadyBank) runUntil(what string, done func() bool) {
 	}
 }
 
-// runUntilMark waits for a line with invariant.Sometimes. It counts if it was reached after the
-// scenario's previous mark.
+// runUntilMark runs until the invariant.Sometimes call with this mark is reached. It returns at
+// once if that has already happened since the scenario's previous mark.
 func (b *steadyBank) runUntilMark(mark string) {
 	b.t.Helper()
 	if !slices.Contains(marks, mark) {
@@ -129,7 +129,8 @@ func (b *steadyBank) kill(s *server) {
 	s.die(false, "killed")
 }
 
-// killForDiskLoss kills a server whose disk is about to be lost. The checkers allow that for a minority.
+// killForDiskLoss kills a server whose disk is about to be lost. The checkers allow that for a
+// minority.
 func (b *steadyBank) killForDiskLoss(s *server) {
 	if !s.broken() && !b.plan.beyond && b.nemesis.broken(s.shard) >= b.minority(s.shard) {
 		b.t.Fatalf("a majority of %s would lose its disks, which exceeds the fault model: set plan.beyond", s.shard)
@@ -180,14 +181,15 @@ func (b *steadyBank) payUntil(what string, done func() bool) {
 	b.runUntil(what, func() bool { return stopped })
 }
 
-// pay is transfer between two random accounts.
+// pay calls transfer with two random accounts.
 func (b *steadyBank) pay(then func()) {
 	accounts := b.load.accounts
 	order := b.load.rng.Perm(len(accounts))
 	b.transfer(accounts[order[0]], accounts[order[1]], then)
 }
 
-// transfer starts a payment of one unit, which must commit. then, if not nil, runs after its answer.
+// transfer starts a payment of one unit, which must commit. then, if not nil, runs after its
+// answer.
 func (b *steadyBank) transfer(from, to shard.Account, then func()) {
 	l, c := b.load, b.clients[0]
 	k := l.content(ledger.Transfer{ID: l.newID(), Debit: from, Credit: to, Amount: ledger.Units(1)}.Record())

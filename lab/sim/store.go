@@ -15,7 +15,7 @@ type idPlan struct {
 	scattered   bool // most ids look like hashes instead of timestamps
 }
 
-// drawIDs has a generator of its own, so that the other parts of a plan do not change.
+// drawIDs draws an idPlan from its own random stream, so other draws are unaffected.
 func drawIDs(o Options, window int) idPlan {
 	rng := newRandom(o.Seed, "ids")
 	return idPlan{
@@ -26,8 +26,8 @@ func drawIDs(o Options, window int) idPlan {
 	}
 }
 
-// checkpointJobBytes returns store.Options.JobBytes. A simulated bank's checkpoint fits into one job
-// of the default size, so some seeds give each page a job of its own.
+// checkpointJobBytes returns store.Options.JobBytes. A simulated bank's checkpoint fits into one
+// job of the default size, so some seeds give each page a job of its own.
 func checkpointJobBytes(seed uint64) int {
 	if seed%10 == 7 {
 		return 1
@@ -35,9 +35,9 @@ func checkpointJobBytes(seed uint64) int {
 	return 0
 }
 
-// table is the id index and the checkpoints of a server: as pebble with its log off, it keeps, when the process
-// ends, some of what was written since the last flush. Its own files are not simulated; that it dies between
-// them is.
+// table stores a server's id index and checkpoints. It imitates Pebble without a write-ahead log:
+// when the process ends, only some of the writes since the last flush survive. Pebble's files are
+// not simulated, but the process can crash before any write, and syncs can fail.
 type table struct {
 	*store.MemoryTable
 	disk *disk
@@ -93,7 +93,7 @@ func (t table) Flush() error {
 	return t.MemoryTable.Flush()
 }
 
-// openTable opens the table of a path.
+// openTable opens the table at a path, and creates it if necessary.
 func (d *disk) openTable(path string) (store.Table, error) {
 	if d.tables[path] == nil {
 		d.tables[path] = store.NewMemoryTable()

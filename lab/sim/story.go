@@ -8,7 +8,7 @@ import (
 	"raftbank/internal/core/ledger"
 )
 
-// storyOf describes each item of an entry for --trace.
+// traceEntry writes a line of --trace for each item of an applied entry.
 func (k *checker) storyOf(t *shardTruth, e *raftpb.Entry, entry *ledger.Entry, results []ledger.Result) {
 	if k.w.story == nil {
 		return
@@ -45,6 +45,7 @@ func operationText(op ledger.Operation) string {
 	return text
 }
 
+// itemText describes item i of a command.
 func itemText(c *ledger.Command, i int) string {
 	switch c.Kind {
 	case ledger.CmdTransfer, ledger.CmdPrepare:

@@ -14,22 +14,23 @@ func (w *world) addServer(id shard.ServerID, of shard.ID, config *shard.Topology
 	return s
 }
 
-// server returns a server by its id: they are numbered from 1 without gaps.
+// server returns the server with an id. Servers are numbered from 1 without gaps.
 func (w *world) server(id shard.ServerID) *server { return w.servers[id-1] }
 
-// of lists the servers of a shard, which may be one that is only planned.
+// serversOf returns the servers of a shard, even if the shard is only planned so far.
 func (w *world) of(id shard.ID) []*server { return w.groups[id] }
 
-// minority is how many servers a shard can do without.
+// minority returns how many servers a shard can lose and still have a majority.
 func (w *world) minority(id shard.ID) int { return (len(w.of(id)) - 1) / 2 }
 
-// home returns the shard that holds an account now, or 0.
+// home returns the shard that stores an account now, or 0.
 func (w *world) home(a shard.Account) shard.ID {
 	id, _ := w.table.Shard(a)
 	return id
 }
 
-// ancestor returns the shard that held a shard's accounts at a version: itself, if it existed then.
+// ancestor returns the shard that stored the accounts of shard id at version v of the placement
+// table. That is id itself if it existed then.
 func (w *world) ancestor(id shard.ID, v shard.Version) shard.ID {
 	if s, since, ok := w.table.Origin(id); ok && since > v {
 		return w.ancestor(s.Parent, v)
@@ -37,13 +38,13 @@ func (w *world) ancestor(id shard.ID, v shard.Version) shard.ID {
 	return id
 }
 
-// withAccounts lists the clusters that have founding accounts. A split may leave its child without.
+// withAccounts returns the clusters that have founding accounts. A split's child may have none.
 func withAccounts(t *shard.Topology) []shard.Cluster {
 	return slices.DeleteFunc(slices.Clone(t.Clusters), func(c shard.Cluster) bool { return c.Range.Len() == 0 })
 }
 
-// header returns the header of a request that no client's session sends. It has the shard's own
-// version, but now and then any other, up to one that does not exist yet.
+// header returns a header for a request that bypasses the clients. It normally has the shard's
+// placement version. With splits, it sometimes has a random one, which may not exist yet.
 func (w *world) header(request uint64, id shard.ID) wire.Header {
 	h := wire.Header{Request: request, Shard: id, Placement: w.check.followed(w.of(id)[0]).version()}
 	if rng := w.growing.rng; w.o.Splits && rng.chance(0.15) {

@@ -38,7 +38,8 @@ func (t *trial) request(row, end uint64) wire.QueryRequest {
 	return wire.QueryRequest{Kind: query.TrialBalance.Number, Text: string(view.Encode(q))}
 }
 
-// take adds a page, and returns the row of the next one. ok is false if the query has failed.
+// addPage adds a page's sums, and returns the row at which the next page begins. ok is false if
+// body is not a page, as when the query has failed.
 func (t *trial) take(body []byte) (next uint64, ok bool) {
 	var page serverapi.TrialPage
 	if json.Unmarshal(body, &page) != nil {
@@ -65,6 +66,8 @@ func (lines trialLines) of(key serverapi.TrialKey) *trialLine {
 	return lines[key]
 }
 
+// balanced reports whether, in each currency, the opening balances sum to zero and the debits equal
+// the credits.
 func (lines trialLines) balanced() bool {
 	totals := trialLines{}
 	for key, l := range lines { // order does not matter in sums
@@ -87,18 +90,20 @@ func (lines trialLines) String() string {
 	return strings.Join(text, "\n")
 }
 
-// bookedSide is a side of a committed payment in the model.
+// bookedSide is one debit or credit of a committed payment in the model.
 type bookedSide struct {
-	key      serverapi.TrialKey // without the group; with no account and no name, it is money in transit
-	name     string             // of a customer's account
-	day      ledger.Day         // the effective date, or 0
+	// key has no group yet. A side with neither key.Account nor name is money in transit.
+	key      serverapi.TrialKey
+	name     string     // of a customer's account
+	day      ledger.Day // the effective date, or 0
 	commitNs int64
 	debit    bool
 	amount   *big.Int
 }
 
-// bookedSides returns all sides of all committed payments. The model takes each from the shard that
-// posted it. The product takes a customer's from the shard that has the account now.
+// bookedSides returns the debits and credits of all committed payments. The model takes each from
+// the shard that posted it, whereas the product takes a customer's from the shard that stores the
+// account now.
 func (k *checker) bookedSides() (sides []bookedSide) {
 	names := map[shard.Account]string{}
 	for _, t := range k.shards {
@@ -140,7 +145,7 @@ func (k *checker) bookedSides() (sides []bookedSide) {
 	return sides
 }
 
-// on returns the same amount as a side of an account.
+// on returns a copy of b with the account and the direction of s.
 func (b bookedSide) on(s refSide, names map[shard.Account]string) bookedSide {
 	b.debit = s.debit
 	if s.of.OfBank() {

@@ -22,16 +22,17 @@ import (
 // event is something that happens at a simulated time.
 type event struct {
 	at  int64
-	seq uint64 // events of one time happen in the order in which they were planned
+	seq uint64 // orders events with the same time: first scheduled, first run
 	do  func()
-	// server or client, if set, is the process whose part this is: it happens only until that one dies.
+	// server or client, if set, is the process that owns the event, and boot is its boot counter
+	// when the event was scheduled. The event is dropped if the process has died since.
 	server *server
 	client *clientProc
 	boot   uint64
 }
 
-// eventQueue is a binary heap. It is written out because it is the simulator's innermost loop: container/heap
-// allocates for every event.
+// eventQueue is a binary heap of events, earliest first. It does not use container/heap, which
+// would allocate for every event in the simulator's innermost loop.
 type eventQueue []event
 
 func (e *event) before(o *event) bool { return e.at < o.at || e.at == o.at && e.seq < o.seq }
@@ -51,7 +52,7 @@ func (q *eventQueue) push(e event) {
 	*q = h
 }
 
-// pop takes the first event out of a queue that is not empty.
+// pop removes and returns the earliest event. The queue must not be empty.
 func (q *eventQueue) pop() event {
 	h := *q
 	first, last := h[0], h[len(h)-1]
@@ -85,8 +86,8 @@ type world struct {
 	o        Options
 	plan     plan
 	founding *shard.Topology // the configuration of the first servers and of all clients
-	topology *shard.Topology // with every split that some server has applied
-	table    shard.Map       // of topology
+	topology *shard.Topology // includes every split that some server has applied
+	table    shard.Map       // the placement table of topology
 	keys     *txn.KeyRing
 	rng      random
 
@@ -103,19 +104,19 @@ type world struct {
 	check   *checker
 	loss    loss
 	growing growing
-	calm    bool  // the liveness phase: no new faults, no new transfers
-	healed  int64 // when it began
+	calm    bool  // set after the safety phase: no new faults or random transfers
+	healed  int64 // when the liveness phase began
 
 	report  *Report
 	fired   map[Check]bool
 	hash    hash.Hash
-	noted   []byte    // what note writes
-	story   io.Writer // --trace; nil: none
+	noted   []byte    // scratch space for the input of hash
+	story   io.Writer // receives the lines of --trace, or is nil
 	stopped bool
 }
 
-// Run simulates one bank and reports what it found. story, if not nil, gets one line per happening.
-// It replaces crypto/rand.Reader while it runs.
+// Run simulates one bank and reports what it found. If trace is not nil, it receives a readable log
+// of the run. Run replaces crypto/rand.Reader, so calls must not overlap.
 func Run(o Options, story io.Writer) *Report {
 	defer seedElections(o.Seed)()
 	bug, _ := planted.Named(o.Planted)
@@ -156,7 +157,7 @@ func newWorld(o Options, p plan, story io.Writer) *world {
 	return w
 }
 
-// build makes the bank's parts and starts them.
+// build creates the network, checkers, servers and clients, and schedules their first events.
 func (w *world) build() {
 	w.net = newNetwork(w)
 	w.check = newChecker(w)
@@ -185,10 +186,11 @@ func (w *world) build() {
 	}
 }
 
-// healedBy cuts the end of what a fault has made slow: the liveness phase finds nothing slow any more.
+// capAtFaultsEnd limits the time t at which a delay ends to the end of the safety phase, so that
+// the delay does not count against the liveness phase. The result is never in the past.
 func (w *world) healedBy(t int64) int64 { return max(w.now, min(t, w.plan.durationUs)) }
 
-// run is the safety phase, then the liveness phase.
+// run runs the safety phase and then the liveness phase.
 func (w *world) run() {
 	// The final checkers run outside any event, and a faulty bank can make them panic.
 	defer func() {
@@ -205,10 +207,12 @@ func (w *world) run() {
 	w.rest()
 }
 
-// rest is the liveness phase.
+// runLivenessPhase stops the faults and checks the promise of progress: the bank recovers, gives
+// every transfer an outcome and accepts new ones, each within a time limit.
 func (w *world) rest() {
 	w.calm, w.healed = true, w.now
 	w.say("world", "faults stop, everything is started again")
+	// Heal everything, except for a minority that may linger, and wait for the bank to settle.
 	w.nemesis.heal()
 	w.nemesis.linger()
 	w.check.nothingStaysPrepared()
@@ -218,6 +222,7 @@ func (w *world) rest() {
 	if !w.settles() {
 		w.fail(CheckProgress, "%d s after the last fault: %s", (w.now-w.healed)/second, w.check.unsettled())
 	}
+	// Resolve the transfers whose outcomes are still open. A slow leader gets more time.
 	w.load.resolveAll()
 	if !w.until(w.now+resolveUs, w.load.resolved) && !(w.nemesis.lateLeader() && w.until(w.now+w.load.slowResolveUs(), w.load.resolved)) {
 		w.fail(CheckProgress, "%d s after the bank settled: %s", resolveUs/second, w.load.unresolved())
@@ -225,6 +230,8 @@ func (w *world) rest() {
 	if !w.until(w.now+settleUs, w.check.settled) {
 		w.fail(CheckProgress, "after everything was resolved: %s", w.check.unsettled())
 	}
+	// Let requests compete: first reversals of one payment, then transfers of the same money. In
+	// each race, one must win.
 	reversals := w.load.contendRefunds()
 	if !w.until(w.now+settleUs, w.check.settled) {
 		w.fail(CheckProgress, "after a race of reversals: %s", w.check.unsettled())
@@ -235,6 +242,7 @@ func (w *world) rest() {
 		w.fail(CheckProgress, "after a race for the same money: %s", w.check.unsettled())
 	}
 	w.check.oneRivalIsPaid(race)
+	// The bank must still carry out new transfers.
 	w.load.lastTransfers()
 	if !w.until(w.now+lastUs, w.load.lastEnded) {
 		w.fail(CheckProgress, "%d s after the bank was at rest: %s", lastUs/second, w.load.lastOpen())
@@ -242,6 +250,7 @@ func (w *world) rest() {
 	if !w.until(w.now+settleUs, w.check.settled) {
 		w.fail(CheckProgress, "after the last transfers: %s", w.check.unsettled())
 	}
+	// Heal the lingering servers too, then run the checks that need the whole run.
 	if w.nemesis.release() {
 		w.healLast()
 	}
@@ -251,7 +260,8 @@ func (w *world) rest() {
 	}
 }
 
-// healLast lets the bank settle once more, when those are healed that were left in trouble.
+// settleAfterLingering waits for the bank to settle after the lingering servers were healed, and
+// then requires the answers that a slow leader was excused from giving.
 func (w *world) healLast() {
 	if !w.settles() {
 		w.fail(CheckProgress, "when the last servers were healed: %s", w.check.unsettled())
@@ -262,26 +272,33 @@ func (w *world) healLast() {
 	}
 }
 
-// Bounds of the liveness phase. A transfer is poisoned after 5 s in P, and may need 5 s more
-// (docs/internals/protocol/outcome.md); elections and restarts come before that.
+// Time limits of the liveness phase. A transfer is poisoned after it has been prepared for 5 s, and
+// may need 5 s more to finish (docs/internals/protocol/outcome.md). Restarts and elections come
+// before that.
 const (
-	settleUs  = 20 * second
-	healthyUs = 2 * second  // after the last fault every shard has restarted what it needs, and has a leader that knows what is prepared
-	pendingUs = 10 * second // t2 and 5 s more
+	settleUs = 20 * second
+	// healthyUs is the time after the last fault by which every shard has restarted enough servers,
+	// and has a leader that knows the prepared transfers.
+	healthyUs = 2 * second
+	pendingUs = 10 * second // the longest stay in the prepared state: t2 plus 5 s
 	resolveUs = 20 * second
-	// slowResolveUs is how much longer what is in doubt may take if a slow server may lead, and lateRoundUs what a round of
-	// questions takes on average then: four messages, to the leader, from there to a majority and back, of 210 ms, and two
-	// turns of 100.
+	// slowResolveUs is the extra time for resolving transfers if a slow server has been leader, and
+	// slowRoundUs is added for each round of requests. On average, a round takes four messages of
+	// 210 ms (client to leader to followers, and back) and two turns of 100 ms.
 	slowResolveUs = 100 * second
 	lateRoundUs   = 1050 * millisecond
-	installUs     = 2 * second // a replica restarts with a checkpoint that it fetched, and gets the entries behind it
-	// latePartUs is how long a part of a checkpoint may take from a source in troubleSlow: the question 400 ms, the source's
-	// tick and turn 250 and 200, the answer 400. The next is asked for when it has come.
+	// installUs is the time for a replica to restart from a fetched checkpoint and receive the
+	// entries that follow it.
+	installUs = 2 * second
+	// slowPartUs is the time to fetch one part of a checkpoint from a source in troubleSlow: 400 ms
+	// for the request, 250 and 200 ms for the source's tick and turn, and 400 ms for the reply. The
+	// next part is requested only when this one has arrived.
 	latePartUs = 1250 * millisecond
 )
 
-// settles runs events until the healed bank has come to rest. Where servers send checkpoints as slowly as a plan may have it, 80 kB
-// a second, a large one takes longer than the rest: what is missing of it when the time is over has the time that its bytes take.
+// settles runs events until the bank has settled, and reports whether it did so in time. A plan may
+// limit the sending of checkpoints to 80 kB/s, so a large one can outlast settleUs. The limit is
+// then extended once, by the time that the remaining bytes need.
 func (w *world) settles() bool {
 	if w.until(w.now+settleUs, w.check.settled) {
 		return true
@@ -294,8 +311,9 @@ func (w *world) settles() bool {
 	return true
 }
 
-// fetchUs is how long it takes to send what servers lack of the checkpoints that they fetch: in every tick of a source at least one
-// part leaves, unless the source is slow. All servers of a shard may have the same source. 0 if none fetches.
+// fetchUs returns the time needed to complete the checkpoint fetches in progress, or 0 if there are
+// none. A source sends at least one part per tick unless it is slow. The fetches of one shard add
+// up, because they may have the same source.
 func (w *world) fetchUs() int64 {
 	missing, each := map[shard.ID]uint64{}, map[shard.ID]int64{}
 	for _, s := range w.servers {
@@ -307,21 +325,22 @@ func (w *world) fetchUs() int64 {
 	}
 	var most int64
 	part := uint64(w.plan.fetches.limits.PartBytes)
-	for id, n := range missing { // order does not matter: the largest of them
+	for id, n := range missing { // order does not matter for a maximum
 		most = max(most, int64((n+part-1)/part)*each[id])
 	}
 	return most
 }
 
-// partUs is how long a part of a checkpoint that the server fetches may take.
+// partUs returns how long the server may take to fetch one part of a checkpoint.
 func (s *server) partUs() int64 {
 	if s.partFrom != nil && s.partFrom.trouble == troubleSlow {
 		return latePartUs
 	}
-	return tickUs + millisecond // the slowest clock
+	return tickUs + millisecond // one tick of the slowest clock
 }
 
-// until runs events up to a time, or until done. It asks done ten times per simulated second.
+// until runs events until done returns true, polling it ten times per simulated second. It returns
+// false if the time end comes first. If a violation has stopped the run, it returns true.
 func (w *world) until(end int64, done func() bool) bool {
 	next := w.now
 	for !w.stopped {
@@ -369,7 +388,7 @@ func (w *world) step(e event) {
 	}
 }
 
-// shortStack names the functions on the stack below the panic, the simulator's own left out.
+// shortStack returns the innermost 16 stack frames that belong to this module or to Raft.
 func shortStack() string {
 	var kept []string
 	lines := strings.Split(string(debug.Stack()), "\n")
@@ -383,7 +402,7 @@ func shortStack() string {
 	return strings.Join(kept[:min(len(kept), 16)], "\n")
 }
 
-// after plans an event.
+// after schedules do to run in us simulated microseconds.
 func (w *world) after(us int64, do func()) { w.push(us, event{do: do}) }
 
 func (w *world) push(us int64, e event) {
@@ -392,7 +411,7 @@ func (w *world) push(us int64, e event) {
 	w.queue.push(e)
 }
 
-// say adds a line to the story.
+// tracef writes a line of --trace. These lines are not part of the trace hash.
 func (w *world) say(actor, format string, args ...any) {
 	if w.story == nil {
 		return
@@ -400,7 +419,8 @@ func (w *world) say(actor, format string, args ...any) {
 	_, _ = fmt.Fprintf(w.story, "%4d.%06d  %-9s  %s\n", w.now/second, w.now%second, actor, fmt.Sprintf(format, args...))
 }
 
-// note adds something to the trace hash.
+// hashEvent adds an event and the current time to the trace hash. The meaning of a and b depends on
+// kind: for a message between servers, they are the sender and the receiver.
 func (w *world) note(kind byte, a, b uint64, data []byte) {
 	w.noted = append(w.noteHead(kind, a, b, len(data)), data...)
 	w.hash.Write(w.noted)
@@ -414,7 +434,7 @@ func (w *world) noteHead(kind byte, a, b uint64, size int) []byte {
 	return head
 }
 
-// noteResults adds what came of an entry.
+// hashResults adds the results of an applied entry to the trace hash.
 func (w *world) noteResults(id shard.ID, index uint64, results []ledger.Result) {
 	h := w.noteHead('r', uint64(id), index, len(results))
 	for i := range results {
@@ -427,7 +447,8 @@ func (w *world) noteResults(id shard.ID, index uint64, results []ledger.Result) 
 	w.hash.Write(h)
 }
 
-// noteDisk adds an operation of a server's disk. Reads count too, because a read can meet damage.
+// hashDiskOp adds a disk operation to the trace hash. Reads count too, because a read can run into
+// damage.
 func (w *world) noteDisk(id shard.ServerID, op byte, name string, offset int64, size int) {
 	h := w.noteHead(op, uint64(id), uint64(offset), size)
 	w.noted = append(h, name...)
