@@ -158,7 +158,7 @@ func (c *clientProc) Done(a *asked, d *session.Done, last bool) { c.ended(a, d.P
 func (c *clientProc) ended(a *asked, place uint32, r *session.Result, last bool) {
 	sub := (*a)[place]
 	if sub == nil {
-		c.w.fail(CheckAgreement, "%s was told of transfer %d of a batch, which has ended", c.name(), place)
+		c.w.fail(CheckAgreement, "%s received a second outcome for transfer %d of a batch", c.name(), place)
 		return
 	}
 	(*a)[place] = nil
@@ -178,7 +178,7 @@ func (c *clientProc) Crash(bool) {
 // readLater stops the client from reading replies for a while, like an overloaded application.
 func (c *clientProc) readLater(us int64) {
 	c.readsAt = c.w.healedBy(c.w.now + us)
-	c.w.say(c.name(), "does not read until %d ms", c.readsAt/millisecond)
+	c.w.say(c.name(), "stops reading replies until %d ms", c.readsAt/millisecond)
 }
 
 // die ends the process, if there is one, and schedules a restart. The client never receives the
@@ -201,7 +201,7 @@ func (c *clientProc) die(how string) {
 // disarm restarts the client if it is to die at a crash point.
 func (c *clientProc) disarm() {
 	if c.crashPoint != 0 {
-		c.die("so that its successor has no crash point")
+		c.die("to restart without a crash point")
 		c.start(0)
 	}
 }

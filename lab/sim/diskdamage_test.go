@@ -53,19 +53,19 @@ func TestDamageEndsWhenItIsWrittenAgain(t *testing.T) {
 	d, f := diskWith(t, dataDir+"/history", data)
 	d.damageFile(faultZero, 0)
 	if d.damaged() == nil || d.fatal() != nil {
-		t.Fatalf("damage %+v, fatal %+v: want damage that a start may not read", d.damaged(), d.fatal())
+		t.Fatalf("damage %+v, fatal %+v: want damage that is not fatal", d.damaged(), d.fatal())
 	}
 	if _, err := f.WriteAt(data, 0); err != nil {
 		t.Fatal(err)
 	}
 	if d.damaged() == nil {
-		t.Error("a power failure would bring the damage back, and the disk says that there is none")
+		t.Error("the disk reports no damage, but a power failure could undo the unsynced overwrite")
 	}
 	if err := f.Sync(); err != nil {
 		t.Fatal(err)
 	}
 	if x := d.damaged(); x != nil {
-		t.Errorf("the file is whole again, and the disk says %s", x.fault)
+		t.Errorf("the file was overwritten and synced, but the disk still reports %s", x.fault)
 	}
 }
 
@@ -73,13 +73,13 @@ func TestDamageGoesWithItsFile(t *testing.T) {
 	d, _ := diskWith(t, dataDir+"/MEMBERS", []byte("members"))
 	d.damageFile(faultTruncate, 0)
 	if d.fatal() == nil {
-		t.Fatal("a start goes on with a MEMBERS file that was cut")
+		t.Fatal("a truncated MEMBERS file does not count as fatal damage")
 	}
 	if err := d.Remove(dataDir + "/MEMBERS"); err != nil {
 		t.Fatal(err)
 	}
 	if d.damaged() == nil {
-		t.Error("the removal is not durable, and the damage is gone")
+		t.Error("the disk reports no damage before the removal is durable")
 	}
 	dir, err := d.OpenDir(dataDir)
 	if err != nil {
@@ -89,7 +89,7 @@ func TestDamageGoesWithItsFile(t *testing.T) {
 		t.Fatal(err)
 	}
 	if x := d.damaged(); x != nil {
-		t.Errorf("the removal is durable, and the disk says %s", x.fault)
+		t.Errorf("the removal is durable, but the disk still reports %s", x.fault)
 	}
 }
 
@@ -97,12 +97,12 @@ func TestDamageGoesWithItsDisk(t *testing.T) {
 	d, _ := diskWith(t, dataDir+"/MEMBERS", []byte("members"))
 	d.damageFile(faultTruncate, 0)
 	if d.damaged() == nil {
-		t.Fatal("a file that was cut counts as whole")
+		t.Fatal("a truncated file does not count as damaged")
 	}
 	d.crash()
 	d.wipe()
 	if d.damaged() != nil {
-		t.Error("an emptied disk has the damage of the one before it")
+		t.Error("a wiped disk still reports its earlier damage")
 	}
 }
 
@@ -176,7 +176,7 @@ func TestDamageToPaddingIsNone(t *testing.T) {
 		_ = f.Close()
 	}
 	if missed == 0 {
-		t.Error("no seed hit what cannot be damaged")
+		t.Error("every seed changed a block, so the harmless case was not tested")
 	}
 }
 
@@ -214,7 +214,7 @@ func TestMissingEndsWithAStart(t *testing.T) {
 		}
 		d.damages = []*damage{{fault: faultMissing, name: dataDir + "/" + name}}
 		if d.damaged() == nil {
-			t.Errorf("%s is missing, and that is no damage", name)
+			t.Errorf("%s is missing, but the disk reports no damage", name)
 		}
 		d.opened()
 		if (d.damaged() == nil) != ended {

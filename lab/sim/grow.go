@@ -115,7 +115,7 @@ func (w *world) grown(split shard.Split) error {
 		}
 		for _, s := range w.of(e.split.Child) {
 			s.config = config
-			w.after(0, func() { s.die(false, "to read its new configuration") })
+			w.after(0, func() { s.die(false, "restarted with a new configuration") })
 		}
 	}
 	return nil
@@ -160,11 +160,11 @@ func (k *checker) unfinishedGrowth() (out []string) {
 	for _, t := range k.shards {
 		switch {
 		case t.ref.open != nil:
-			out = append(out, fmt.Sprintf("%s has the open plan %d", t.id, t.ref.open.Number))
+			out = append(out, fmt.Sprintf("%s still has plan %d open", t.id, t.ref.open.Number))
 		case t.ref.handover != nil:
 			out = append(out, fmt.Sprintf("%s has not finished plan %d", t.id, t.ref.handover.Number))
 		case t.version() != k.w.table.Version():
-			out = append(out, fmt.Sprintf("%s has version %d of the table", t.id, t.version()))
+			out = append(out, fmt.Sprintf("%s still has version %d of the placement table", t.id, t.version()))
 		}
 	}
 	return out

@@ -53,7 +53,7 @@ func (n *network) partSent(from, to *server) {
 			victim.disk.dieAfter, victim.disk.diePower = 1+n.rng.IntN(12), power
 			return
 		}
-		victim.die(power, "while a checkpoint is fetched")
+		victim.die(power, "crash during a checkpoint fetch")
 	})
 }
 

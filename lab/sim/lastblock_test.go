@@ -74,7 +74,7 @@ func TestScenarioLastBlockDamagedOnAMajority(t *testing.T) {
 		t.Fatal("the payment has survived")
 	}
 	if since := b.lossReported(1); since == 0 || since >= paidNs {
-		t.Errorf("a payment of %d is lost, and a loss is reported since %d", paidNs, since)
+		t.Errorf("a payment at time %d is lost, but the reported loss begins at %d (0 means no report)", paidNs, since)
 	}
 }
 

@@ -15,7 +15,7 @@ const (
 	// troubleCut cuts all of a server's links. troublePeer cuts only those within its shard.
 	troubleCut  trouble = "cut off"
 	troublePeer trouble = "cut off from its peers"
-	troubleFlap trouble = "reached now and then"
+	troubleFlap trouble = "intermittently reachable"
 	troubleSlow trouble = "slow"
 )
 
@@ -42,9 +42,9 @@ func (n *nemesis) linger() {
 			}
 			s.trouble = pick(rng, []trouble{troubleDown, troublePaused, troubleCut, troublePeer, troubleFlap, troubleSlow})
 			n.w.struck(faultLinger)
-			n.w.say(s.name(), "stays in trouble: %s", s.trouble)
+			n.w.say(s.name(), "stays faulty in the liveness phase: %s", s.trouble)
 			if s.trouble == troubleDown {
-				s.die(rng.chance(0.5), "for the rest of the run")
+				s.die(rng.chance(0.5), "kept down until the other servers have settled")
 			}
 			n.keepTrouble(s, rng)
 		}
@@ -147,7 +147,7 @@ func (n *nemesis) release() bool {
 		s.trouble, s.ledLate = "", false
 	}
 	if any {
-		n.w.say("world", "nothing is in trouble any more")
+		n.w.say("world", "the lingering servers are healed")
 		n.heal()
 	}
 	return any

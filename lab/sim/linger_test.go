@@ -13,14 +13,14 @@ func TestLateLeaderExcusesItsShardAlone(t *testing.T) {
 	late := &server{shard: 2, trouble: troubleSlow, ledLate: true}
 	n := &nemesis{w: &world{servers: []*server{{shard: 1}, late, {shard: 3, trouble: troubleFlap}, {shard: 4, trouble: troubleCut, ledLate: true}}}}
 	if !n.lateLeader() || !n.lateLeader(2) || !n.lateLeader(1, 2) {
-		t.Error("a late leader excuses nothing")
+		t.Error("a slow leader does not excuse its own shard")
 	}
 	if n.lateLeader(1) || n.lateLeader(1, 3, 4) {
-		t.Error("a late leader excuses other shards")
+		t.Error("a slow leader excuses other shards")
 	}
 	late.ledLate = false
 	if n.lateLeader() {
-		t.Error("one that has not led excuses something")
+		t.Error("a slow server that was never leader excuses a delay")
 	}
 }
 

@@ -93,7 +93,7 @@ func (w *world) lose() {
 		w.after(l.at-w.now-l.rng.between(second, 2*second), func() {
 			for _, s := range w.of(victims[0].shard) {
 				if s.machine != nil && s.machine.Group.IsLeader() {
-					s.die(false, "killed, since it leads")
+					s.die(false, "killed to force an election")
 				}
 			}
 		})
@@ -120,7 +120,7 @@ func (w *world) lose() {
 	// By now, a shard must have stopped serving if its own servers have evidence of the loss.
 	for _, t := range w.check.shards {
 		if leader := w.check.leaderOf(t.id); leader != nil && w.check.lacksKnown(t.id, leader) {
-			w.fail(CheckLoss, "%d s after a loss (%s), %s still serves without an entry that one of its disks knew as committed",
+			w.fail(CheckLoss, "%d s after a loss (%s), %s still serves without an entry that one of its servers had recorded as committed",
 				lossNoticeUs/second, l.kind, t.id)
 		}
 	}
@@ -176,7 +176,7 @@ func (w *world) strikeLoss(victims []*server) {
 				s.disk.restore(l.copies[s].disk)
 			}
 		case l.damaged[s.shard] && then == startedAgain:
-			s.die(false, "killed with the others of its shard")
+			s.die(false, "killed with the rest of its shard")
 		case l.damaged[s.shard] && then == cutOff:
 			c := w.nemesis.fromAll(s)
 			w.nemesis.cut(c)
@@ -203,7 +203,7 @@ func (w *world) strikeLoss(victims []*server) {
 	w.after(l.rng.between(second, lossWorkUs/2), func() {
 		for _, s := range w.servers {
 			if l.damaged[s.shard] {
-				s.die(false, "killed with the others of its shard")
+				s.die(false, "killed with the rest of its shard")
 			}
 		}
 	})
@@ -274,7 +274,7 @@ func (k *checker) lossText() string {
 			}
 		}
 		if committed > 0 && aborted > 0 {
-			return c.ID.String() + " is committed on one side alone, and nobody shows an alarm"
+			return c.ID.String() + " is committed on only some of its shards, and no server raises an alarm"
 		}
 	}
 	return ""
@@ -298,25 +298,25 @@ func (k *checker) lossIn(id shard.ID) (why string, leader *replica.Replica) {
 	switch {
 	// An orphan's servers are still learners of the parent, and may notice the parent's loss.
 	case !l.damaged[id] && alarms > 0 && !k.orphaned(id):
-		return "shows an alarm, though its disks are whole", nil
+		return "raises an alarm, although its disks are intact", nil
 	case !l.damaged[id] && (k.cannotBeFounded(id) || k.orphaned(id)):
 		return "", nil
 	case !l.damaged[id] && leader == nil:
-		return "does not serve, though its disks are whole", nil
+		return "has no leader, although its disks are intact", nil
 	case l.kind == faultEmptied && l.damaged[id]:
 		if open > 0 && l.remembered {
-			return "was opened anew beside a shard that remembers it", nil
+			return "was founded again, although another shard has a witness of its old log", nil
 		}
 		if leader != nil && slices.ContainsFunc(k.w.table.Splits(), func(s shard.Split) bool { return s.Parent == id && k.leaderOf(s.Child) != nil }) {
-			return "was opened anew beside its child, and shows no alarm", nil
+			return "was founded again while its child serves, and raises no alarm", nil
 		}
 		return "", nil // no evidence remains, and its new log is unrelated to the old one
 	case alarms > 0 && (leader != nil || alarms < open):
-		return "goes on in part, though one of its servers shows an alarm", nil
+		return "has not stopped on all servers, although one of them raises an alarm", nil
 	case leader == nil:
 		return "", nil // its servers have refused their disks or raised the alarm
 	case k.lacksKnown(id, leader):
-		return "serves without an entry that one of its disks knew as committed", leader
+		return "serves without an entry that one of its servers had recorded as committed", leader
 	}
 	return "", leader
 }

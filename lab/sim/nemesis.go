@@ -110,11 +110,11 @@ func (n *nemesis) disturbServer(f fault, s *server) {
 		s.die(true, "power failure")
 	case faultDiskCrash:
 		if s.dieInJob = n.rng.chance(0.5); s.dieInJob {
-			n.w.say(s.name(), "will die while it makes its next checkpoint")
+			n.w.say(s.name(), "will crash while it saves its next checkpoint")
 			return
 		}
 		s.disk.dieAfter, s.disk.diePower = 1+n.rng.IntN(12), n.rng.chance(0.7)
-		n.w.say(s.name(), "will die at disk operation %d", s.disk.dieAfter)
+		n.w.say(s.name(), "will crash at disk operation %d", s.disk.dieAfter)
 	case faultStep:
 		s.dieSteps, s.stepPower = 1+n.rng.IntN(40), n.rng.chance(0.5)
 	case faultStop:
@@ -125,7 +125,7 @@ func (n *nemesis) disturbServer(f fault, s *server) {
 		s.paused = true
 	case faultStarve:
 		s.starvedUntil = n.w.now + n.rng.between(second, 10*second)
-		n.w.say(s.name(), "starves")
+		n.w.say(s.name(), "is starved of CPU time")
 	case faultHandOver:
 		if s.machine != nil && !s.paused && s.waiting {
 			s.machine.Group.TransferLeadership()
@@ -173,11 +173,11 @@ func (n *nemesis) disturbClient(f fault) {
 	c := pick(n.rng, n.w.clients)
 	switch f {
 	case faultClient:
-		c.die("by a kill")
+		c.die("because it is killed")
 	case faultSlowReader:
 		c.readLater(n.rng.between(100*millisecond, 10*second))
 	default:
-		c.die("to come back with a crash point")
+		c.die("to restart with a crash point")
 		point := 1 + n.rng.IntN(8)
 		n.w.after(n.rng.between(0, second), func() { c.start(point) })
 	}

@@ -15,10 +15,10 @@ func (n *nemesis) failDisk(f fault, s *server) {
 		s.slowSyncUntil = n.w.now + n.rng.between(100*millisecond, 10*second)
 	case faultRead:
 		// Force a restart, because that is when the log is read.
-		s.die(false, "to read its disk again")
+		s.die(false, "killed to inject a read error at its next start")
 		d.failReadAt = 1 + n.rng.IntN(6)
 	case faultMisread:
-		s.die(false, "to misread its log")
+		s.die(false, "killed to inject a misread at its next start")
 		d.misread = true
 	case faultWrite:
 		d.failWriteAt = 1 + n.rng.IntN(6)

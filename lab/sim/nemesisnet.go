@@ -13,7 +13,7 @@ func (n *nemesis) disturb(f fault, s *server) {
 	switch f {
 	case faultClog:
 		n.w.net.clogged[int(s.id)] = true
-		n.w.say(s.name(), "clogged")
+		n.w.say(s.name(), "its network links become slow")
 		n.end(func() { delete(n.w.net.clogged, int(s.id)) })
 	case faultFlap:
 		n.flap(n.split(faultPartition, s), 4+n.rng.IntN(12))
@@ -103,7 +103,7 @@ func (n *nemesis) strand(s *server) {
 		return
 	}
 	if n.rng.chance(0.25) {
-		n.w.say(s.name(), "hears nothing of raft from its peers")
+		n.w.say(s.name(), "loses all Raft messages to and from its peers")
 		for _, pair := range c {
 			n.w.net.mute[pair] = true
 		}
@@ -114,7 +114,7 @@ func (n *nemesis) strand(s *server) {
 	lasts := n.rng.between(500*millisecond, 6*second)
 	n.w.after(lasts, func() {
 		n.mend(c)
-		n.w.say(s.name(), "is not cut off from its peers any more")
+		n.w.say(s.name(), "is reconnected to its peers")
 	})
 	switch n.rng.IntN(3) {
 	case 0:

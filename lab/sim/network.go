@@ -153,7 +153,7 @@ func (n *network) storms(bytes int) {
 		n.sent, n.sentFrom = 0, n.w.now
 	}
 	if n.sent += bytes; n.sent > stormBytes {
-		n.w.violated(CheckProgress, "the servers have sent each other more than %d bytes since %d ms", stormBytes, n.sentFrom/millisecond)
+		n.w.violated(CheckProgress, "message storm: the servers have sent each other more than %d bytes since %d ms", stormBytes, n.sentFrom/millisecond)
 		n.w.stopped = true
 	}
 }
@@ -180,9 +180,9 @@ func (n *network) received(frame []byte, damaged bool) wire.Message {
 	m, err := wire.ReadFrame(n.reader)
 	switch {
 	case err == nil && damaged:
-		n.w.fail(CheckFrames, "a frame with a wrong byte was read as %s", wire.TypeOf(m))
+		n.w.fail(CheckFrames, "a damaged frame was accepted as %s", wire.TypeOf(m))
 	case err != nil && !damaged:
-		n.w.fail(CheckFrames, "a whole frame cannot be read: %v", err)
+		n.w.fail(CheckFrames, "an intact frame was rejected: %v", err)
 	case err == nil:
 		return m
 	}

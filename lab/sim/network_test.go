@@ -15,7 +15,7 @@ func TestStormIsAFailure(t *testing.T) {
 	n := networkAlone(60 * second)
 	n.frame(1, 2, make([]byte, 1<<20))
 	if n.w.stopped || n.w.report.Violation != nil {
-		t.Fatal("one frame is a storm")
+		t.Fatal("a single frame was reported as a message storm")
 	}
 	n.sent = stormBytes
 	n.frame(1, 2, make([]byte, 1<<20))
@@ -38,7 +38,7 @@ func TestLongRunIsNoStorm(t *testing.T) {
 	n.w.now, n.w.calm, n.sent = n.w.now+stormUs, true, stormBytes
 	n.frame(1, 2, make([]byte, 1))
 	if !n.w.stopped {
-		t.Error("no storm ends the time to heal")
+		t.Error("a message storm in the liveness phase did not stop the run")
 	}
 }
 
@@ -53,11 +53,11 @@ func TestCutsAreNoResets(t *testing.T) {
 		struck += r.Counts["fault"][string(faultLinger)]
 		for _, f := range []fault{faultReset, faultStarve} {
 			if n := r.Counts["fault"][string(f)]; n > 0 {
-				t.Errorf("seed %d: %d of %s", seed, n, f)
+				t.Errorf("seed %d: counted %d faults of kind %s, want 0", seed, n, f)
 			}
 		}
 	}
 	if struck == 0 {
-		t.Error("nothing lingered")
+		t.Error("no seed had a lingering server")
 	}
 }

@@ -61,7 +61,7 @@ func (n *nemesis) replaceLater(s *server) {
 func (n *nemesis) replace(s *server) {
 	r := &n.replacing
 	n.w.struck(faultReplace)
-	n.w.say(s.name(), "gets an empty disk, to be replaced")
+	n.w.say(s.name(), "gets an empty disk, and its replacement begins")
 	s.disk.wipe()
 	r.attempt++
 	s.lost, s.suspect, s.replacing, s.attempt, s.synced = false, "", true, r.attempt, synced{}
@@ -180,7 +180,7 @@ func (k *checker) promoted(e *raftpb.Entry) {
 		return
 	}
 	if last, err := s.log.LastIndex(); err != nil || last+promotionSlack < e.GetIndex() {
-		k.w.fail(CheckIdentity, "%s votes from entry %d on, and its log ends with entry %d (%v)", s.name(), e.GetIndex(), last, err)
+		k.w.fail(CheckIdentity, "%s becomes a voter at entry %d, but its log ends at entry %d (%v)", s.name(), e.GetIndex(), last, err)
 	}
 }
 

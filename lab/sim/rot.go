@@ -71,7 +71,7 @@ func (r *rot) strike() {
 		r.damageLog(pick(r.rng, servers))
 	}
 	if r.rng.chance(0.04) {
-		dieTogether(servers, r.rng.chance(0.5), "to start on damaged history")
+		dieTogether(servers, r.rng.chance(0.5), "killed to restart with damaged history")
 	}
 }
 

@@ -161,7 +161,7 @@ func (s *server) do(f func()) {
 			signal, ok := v.(crashSignal)
 			if !ok {
 				s.w.fail(CheckPanic, "%s: %v\n%s", s.name(), v, shortStack())
-				s.die(false, "of a failed assertion")
+				s.die(false, "panic")
 				return
 			}
 			s.w.recovery("died " + signal.where)
@@ -386,7 +386,7 @@ func (s *server) carryOut(step *eventloop.Step) error {
 		}
 		s.die(false, "stopped")
 	default:
-		panic("unreachable: what a step wants done")
+		panic("unreachable: step kind")
 	}
 	return nil
 }
@@ -542,7 +542,7 @@ func (s *server) send(out *replica.Output) {
 func (s *server) alarmed(text string) {
 	s.w.recovery("raised the alarm of lost data")
 	if !s.w.plan.beyond && !s.w.loss.struck {
-		s.w.fail(CheckDurable, "%s raises the alarm: %s", s.name(), text)
+		s.w.fail(CheckDurable, "%s raises the lost-data alarm in a run within the fault model: %s", s.name(), text)
 	}
 }
 
@@ -590,11 +590,11 @@ func (s *server) exit(err error) {
 		s.w.recovery("refused a disk: " + s.suspected())
 		s.lost = true
 	case s.w.loss.struck:
-		s.w.fail(CheckLoss, "%s stops: %v", s.name(), err)
+		s.w.fail(CheckLoss, "%s exits with an error that the loss of data does not explain: %v", s.name(), err)
 	default:
-		s.w.fail(CheckStop, "%s stops, though its disk is sound: %v", s.name(), err)
+		s.w.fail(CheckStop, "%s exits with an error that no injected fault explains: %v", s.name(), err)
 	}
-	s.die(false, "by itself")
+	s.die(false, "exited with an error")
 }
 
 // mayRefuse reports whether the state of the disk justifies err. A damaged file justifies only
@@ -627,7 +627,7 @@ func (s *server) stop() {
 	if !s.up || s.machine == nil || s.paused || !s.waiting || s.stopping {
 		return
 	}
-	s.w.say(s.name(), "stops in an orderly way")
+	s.w.say(s.name(), "begins a graceful shutdown")
 	s.stopping = true
 	s.life.Stop()
 	s.wake()

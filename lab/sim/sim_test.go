@@ -33,7 +33,7 @@ func TestSeeds(t *testing.T) {
 		}
 	}
 	if totals["transfer"]["committed"] == 0 || totals["bank"]["elections"] == 0 {
-		t.Errorf("nothing happened: %+v", totals)
+		t.Errorf("no transfer committed, or no leader was elected: %+v", totals)
 	}
 	t.Logf("%+v", totals)
 }
@@ -48,7 +48,7 @@ func TestSeedsWithSplits(t *testing.T) {
 			t.Errorf("seed %d: %s at %d ms: %s\nrepeat: %s --trace", seed, v.Check, v.AtMs, v.Text, r.Repeat)
 		}
 		if seed == 1 && Run(o, io.Discard).TraceHash != r.TraceHash {
-			t.Errorf("seed %d has another trace hash in a second run", seed)
+			t.Errorf("seed %d has a different trace hash in a second run", seed)
 		}
 	}
 	if totals["split"]["splits"] == 0 {
@@ -139,7 +139,7 @@ func TestDocumentsNameCheckers(t *testing.T) {
 	}
 	for _, c := range Checks() {
 		if !strings.Contains(string(text), "| `"+string(c)+"` | ") {
-			t.Errorf("docs/internals/testing/checkers.md lacks a line of %s", c)
+			t.Errorf("docs/internals/testing/checkers.md has no row for the checker %s", c)
 		}
 	}
 }
@@ -173,7 +173,7 @@ func TestSameSeedSameTraceInAnotherProcess(t *testing.T) {
 		t.Fatalf("%v\n%s", err, out)
 	}
 	if want := traceHashes(); !strings.Contains(string(out), want) {
-		t.Errorf("this process has\n%sthe other\n%s", want, out)
+		t.Errorf("the trace hashes differ; this process:\n%sthe child process:\n%s", want, out)
 	}
 }
 

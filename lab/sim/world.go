@@ -211,7 +211,7 @@ func (w *world) run() {
 // every transfer an outcome and accepts new ones, each within a time limit.
 func (w *world) rest() {
 	w.calm, w.healed = true, w.now
-	w.say("world", "faults stop, everything is started again")
+	w.say("world", "the liveness phase begins: faults stop and processes restart")
 	// Heal everything, except for a minority that may linger, and wait for the bank to settle.
 	w.nemesis.heal()
 	w.nemesis.linger()
@@ -220,35 +220,35 @@ func (w *world) rest() {
 		w.until(w.now+growUs, func() bool { return len(w.check.unfinishedGrowth()) == 0 })
 	}
 	if !w.settles() {
-		w.fail(CheckProgress, "%d s after the last fault: %s", (w.now-w.healed)/second, w.check.unsettled())
+		w.fail(CheckProgress, "the bank has not settled %d s after the last fault: %s", (w.now-w.healed)/second, w.check.unsettled())
 	}
 	// Resolve the transfers whose outcomes are still open. A slow leader gets more time.
 	w.load.resolveAll()
 	if !w.until(w.now+resolveUs, w.load.resolved) && !(w.nemesis.lateLeader() && w.until(w.now+w.load.slowResolveUs(), w.load.resolved)) {
-		w.fail(CheckProgress, "%d s after the bank settled: %s", resolveUs/second, w.load.unresolved())
+		w.fail(CheckProgress, "requests are still unresolved %d s after the bank settled: %s", resolveUs/second, w.load.unresolved())
 	}
 	if !w.until(w.now+settleUs, w.check.settled) {
-		w.fail(CheckProgress, "after everything was resolved: %s", w.check.unsettled())
+		w.fail(CheckProgress, "the bank has not settled after all transfers were resolved: %s", w.check.unsettled())
 	}
 	// Let requests compete: first reversals of one payment, then transfers of the same money. In
 	// each race, one must win.
 	reversals := w.load.contendRefunds()
 	if !w.until(w.now+settleUs, w.check.settled) {
-		w.fail(CheckProgress, "after a race of reversals: %s", w.check.unsettled())
+		w.fail(CheckProgress, "the bank has not settled after competing reversals: %s", w.check.unsettled())
 	}
 	w.check.oneReversalWins(reversals)
 	race := w.load.contend()
 	if !w.until(w.now+settleUs, w.check.settled) {
-		w.fail(CheckProgress, "after a race for the same money: %s", w.check.unsettled())
+		w.fail(CheckProgress, "the bank has not settled after transfers competed for the same money: %s", w.check.unsettled())
 	}
 	w.check.oneRivalIsPaid(race)
 	// The bank must still carry out new transfers.
 	w.load.lastTransfers()
 	if !w.until(w.now+lastUs, w.load.lastEnded) {
-		w.fail(CheckProgress, "%d s after the bank was at rest: %s", lastUs/second, w.load.lastOpen())
+		w.fail(CheckProgress, "the last transfers have not ended after %d s on a settled bank: %s", lastUs/second, w.load.lastOpen())
 	}
 	if !w.until(w.now+settleUs, w.check.settled) {
-		w.fail(CheckProgress, "after the last transfers: %s", w.check.unsettled())
+		w.fail(CheckProgress, "the bank has not settled after the last transfers: %s", w.check.unsettled())
 	}
 	// Heal the lingering servers too, then run the checks that need the whole run.
 	if w.nemesis.release() {
@@ -264,11 +264,11 @@ func (w *world) rest() {
 // then requires the answers that a slow leader was excused from giving.
 func (w *world) healLast() {
 	if !w.settles() {
-		w.fail(CheckProgress, "when the last servers were healed: %s", w.check.unsettled())
+		w.fail(CheckProgress, "the bank has not settled after the lingering servers were healed: %s", w.check.unsettled())
 	}
 	w.load.askAgain()
 	if !w.until(w.now+resolveUs, w.load.resolved) || !w.until(w.now+settleUs, w.check.settled) {
-		w.fail(CheckProgress, "%d s after the last servers were healed: %s; %s", resolveUs/second, w.load.unresolved(), w.check.unsettled())
+		w.fail(CheckProgress, "work remains %d s after the lingering servers were healed: %s; %s", resolveUs/second, w.load.unresolved(), w.check.unsettled())
 	}
 }
 
