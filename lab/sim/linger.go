@@ -141,14 +141,14 @@ func (n *nemesis) fromPeers(s *server) cuts {
 
 // endLingering ends the trouble of all servers, and reports whether there was any.
 func (n *nemesis) release() bool {
-	any := false
+	lingered := false
 	for _, s := range n.w.servers {
-		any = any || s.trouble != ""
+		lingered = lingered || s.trouble != ""
 		s.trouble, s.ledLate = "", false
 	}
-	if any {
+	if lingered {
 		n.w.say("world", "the lingering servers are healed")
 		n.heal()
 	}
-	return any
+	return lingered
 }

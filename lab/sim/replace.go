@@ -123,10 +123,10 @@ func (n *nemesis) replaceAnswered(id shard.ID, m wire.Message) {
 }
 
 // wipeSoon wipes a server's disk right after the current event, if the fault model allows it.
-func (n *nemesis) breakNext(leader *server) {
+func (n *nemesis) breakNext(s *server) {
 	n.w.after(0, func() {
 		if !n.w.calm && n.w.now >= n.shieldUntil {
-			n.breakDisk(faultWipe, leader)
+			n.breakDisk(faultWipe, s)
 		}
 	})
 }

@@ -42,11 +42,11 @@ func newSteadyBank(t *testing.T, roundTripUs int64, changes ...func(*plan)) *ste
 	}
 	o.Seed = *scenarioSeed
 	t.Cleanup(seedElections(o.Seed))
-	var story io.Writer
+	var trace io.Writer
 	if *scenarioTrace {
-		story = t.Output()
+		trace = t.Output()
 	}
-	b := &steadyBank{world: newWorld(o, p, story), t: t}
+	b := &steadyBank{world: newWorld(o, p, trace), t: t}
 	b.build()
 	b.runFor(8 * second)
 	invariant.Forget()

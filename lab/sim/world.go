@@ -117,7 +117,7 @@ type world struct {
 
 // Run simulates one bank and reports what it found. If trace is not nil, it receives a readable log
 // of the run. Run replaces crypto/rand.Reader, so calls must not overlap.
-func Run(o Options, story io.Writer) *Report {
+func Run(o Options, trace io.Writer) *Report {
 	defer seedElections(o.Seed)()
 	bug, _ := planted.Named(o.Planted)
 	planted.Plant(bug.Bug)
@@ -128,7 +128,7 @@ func Run(o Options, story io.Writer) *Report {
 	}
 	o.Rot = o.Rot || slices.Contains(o.Faults, string(faultRot))
 	o.Pack = o.Pack || o.Rot
-	w := newWorld(o, drawPlan(o, newRandom(o.Seed, "plan")), story)
+	w := newWorld(o, drawPlan(o, newRandom(o.Seed, "plan")), trace)
 	w.build()
 	w.run()
 	w.report.Marks = invariant.Reached()
@@ -145,8 +145,8 @@ func seedElections(seed uint64) (restore func()) {
 }
 
 // newWorld returns a bank that is not built yet.
-func newWorld(o Options, p plan, story io.Writer) *world {
-	w := &world{o: o, plan: p, rng: newRandom(o.Seed, "world"), hash: sha256.New(), story: story, fired: map[Check]bool{}}
+func newWorld(o Options, p plan, trace io.Writer) *world {
+	w := &world{o: o, plan: p, rng: newRandom(o.Seed, "world"), hash: sha256.New(), story: trace, fired: map[Check]bool{}}
 	w.founding, w.groups = w.plan.topology(), map[shard.ID][]*server{}
 	w.topology, w.table = w.founding, w.founding.Map()
 	w.keys = &txn.KeyRing{Bank: txn.BankID{1, 2, 3}, Keys: []txn.Key{{ID: 1, Secret: [32]byte{7}}}}
