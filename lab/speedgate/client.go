@@ -12,7 +12,7 @@ import (
 )
 
 // driver is the process that runs the Go client. It sends one batch at a time, and tells the replica
-// when time passes. Its own clock stands still, because the client always waits for its socket.
+// when time passes. Its own clock never advances, because the client always waits for its socket.
 type driver struct {
 	client   *client.Client
 	bank     *shard.Topology

@@ -16,7 +16,7 @@ var (
 )
 
 // A measure is one count of a cost, with its limit. It may rise by percent or by slack, whichever is
-// more. The slack keeps a count that is nearly zero from failing for a rise that nobody could notice.
+// more. The slack keeps a count that is nearly zero from failing for a negligible rise.
 type measure struct {
 	name    string
 	of      func(*cost) float64

@@ -7,11 +7,13 @@ import (
 	"testing"
 )
 
-// orderMark is what a comment says, with the reason, on a walk over a map that is harmless, or on the line above it.
+// orderMark exempts an iteration over a map. It must be in a comment on the same line or directly
+// above, together with the reason.
 const orderMark = "order does not matter"
 
-// mapOrder type-checks the packages whose walks over maps must not show, and finds those that do not say why: a range over a map, or
-// an iterator of package maps that is not sorted at once.
+// mapOrder checks that Pure and Ordered packages do not depend on the iteration order of maps. It
+// reports each range over a map, and each iterator of package maps that is not sorted at once,
+// unless it has orderMark.
 func (t *tree) mapOrder(tt *testing.T) {
 	tt.Helper()
 	ordered := func(dir string) bool { return layers[dir].Pure || layers[dir].Ordered }
@@ -21,9 +23,9 @@ func (t *tree) mapOrder(tt *testing.T) {
 	}
 }
 
-// walks finds the unexplained walks over maps in one file.
+// checkMapIterations applies the rule of mapOrder to one file.
 func (t *tree) walks(f *ast.File, info *types.Info) {
-	marks := map[int]bool{} // lines with the mark, and after a comment with it
+	marks := map[int]bool{} // the lines that orderMark exempts
 	for _, g := range f.Comments {
 		if strings.Contains(strings.ReplaceAll(g.Text(), "\n", " "), orderMark) {
 			marks[t.line(g.Pos())], marks[t.line(g.End())+1] = true, true

@@ -10,19 +10,21 @@ import (
 type layer struct {
 	// Pure packages do no I/O, read no clock, draw no randomness, start no goroutine and take no lock.
 	Pure bool
-	// Ordered packages may do I/O, but walk no map where the order could show, as pure ones.
+	// Ordered packages may do I/O but, like pure ones, must not depend on the iteration order of
+	// maps.
 	Ordered bool
 	// Own lists the packages of this module that it may import, as directories.
 	Own []string
-	// Outside lists prefixes of third-party imports. Only pure packages are held to it.
+	// Outside lists the prefixes of allowed third-party imports. It is enforced only for pure
+	// packages.
 	Outside []string
-	// Allow lists imports that a pure package may have all the same.
+	// Allow lists the impure imports that a pure package may have as exceptions.
 	Allow []string
 }
 
-// layers is the picture of docs/internals/architecture.md: arrows point inward only. Tests are free.
+// layers is the dependency graph of docs/internals/architecture.md. Test files are exempt from it.
 var layers = map[string]layer{
-	"internal/support/invariant": {Pure: true, Allow: []string{"sync/atomic"}}, // the register of reached lines
+	"internal/support/invariant": {Pure: true, Allow: []string{"sync/atomic"}}, // to record which marked lines were reached
 	"api":                        {Pure: true, Own: own("core/shard", "core/ledger", "text/iso4217"), Allow: []string{"time"}},
 	"internal/serverapi/errcode": {Pure: true},
 	"internal/serverapi":         {Pure: true, Own: append(own("support/codec", "core/shard", "core/ledger"), "api")},
@@ -80,7 +82,7 @@ var layers = map[string]layer{
 	"internal/client/admin":     {Own: append(own("serverapi", "client/conn", "client/decimals", "client/growth", "client/inspect", "client/session", "core/ledger", "core/shard", "core/wire", "network/keys", "text/excerpt"), "api")},
 	"internal/client/repairer":  {Own: own("serverapi", "core/ledger", "storage/backup")},
 	"internal/client/backups":   {Own: append(own("serverapi", "serverapi/query", "client/repairer", "client/inspect", "client/audit", "client/conn", "client/decimals", "client/session", "core/ledger", "core/shard", "core/wire", "storage/backup", "storage/proof", "config"), "api")},
-	// What tests, the demo and the command line may do with a client, and others may not.
+	// Access to the client's internals for tests, the demo and the command line.
 	"internal/client/clienthook": {Own: own("core/shard", "core/ledger", "core/txn", "core/wire", "serverapi", "network/transport")},
 	// The rules of payments, between the frontends and the public client.
 	"internal/bank": {Own: append(own("support/missingnames", "core/shard"), "client")},
@@ -112,9 +114,9 @@ var layers = map[string]layer{
 	// A bank in one process, for users' tests.
 	"internal/frontend/tempbank": {Own: append(own("client/clienthook", "core/shard", "server/daemon", "storage/datadir", "support/buildinfo"), "client")},
 	"raftbanktest":               {Own: append(own("core/shard", "frontend/httpapi", "frontend/tempbank", "support/buildinfo"), "client")},
-	// The bank in a browser.
+	// The web console.
 	"internal/frontend/console": {Own: []string{"client", "internal/bank"}},
-	// What commands print beside the client's own answers.
+	// The JSON output of commands, where package client has no type for it.
 	"internal/frontend/report": {Own: append(own("bank", "serverapi", "storage/restore", "storage/proof"), "client")},
 	// The columns and rows that the command line and HTTP export.
 	"internal/frontend/lists": {Own: append(own("bank", "text/human", "text/safetext"), "client")},
@@ -150,8 +152,9 @@ var layers = map[string]layer{
 	"internal/support/buildinfo": {},
 	"packaging/version":          {Own: own("support/buildinfo")},
 
-	// The laboratory may import the whole product; nothing of the product imports it. The search is Porcupine's: it starts
-	// goroutines and looks at the time, its verdict does not depend on either.
+	// Packages in lab may import the whole product, but the product must not import them.
+	// lab/linear counts as pure: Porcupine starts goroutines and reads the clock, but its verdict
+	// depends on neither.
 	"lab/linear":               {Pure: true, Own: []string{"client"}, Outside: []string{"github.com/anishathalye/porcupine"}},
 	"lab/fixtures/sessiontest": {},
 	"lab/fixtures/wallettest":  {},
@@ -194,7 +197,7 @@ var folders = []string{
 	"packaging",
 }
 
-// TestFoldersPointOneWay checks that the table of layers allows no import from a higher folder.
+// TestNoPackageMayImportAHigherFolder compares the table of layers with the order of folders.
 func TestFoldersPointOneWay(t *testing.T) {
 	height := func(dir string) int {
 		return slices.IndexFunc(folders, func(f string) bool { return strings.HasPrefix(dir+"/", f+"/") })
@@ -225,7 +228,8 @@ func own(names ...string) []string {
 	return dirs
 }
 
-// impure lists what a pure package must not import. An entry stands for everything below it too.
+// impure lists the packages that a pure package must not import. Each entry includes its
+// subpackages.
 var impure = []string{
 	"time", "os", "net", "sync", "context", "log", "math/rand", "crypto/rand", "hash/maphash",
 	"syscall", "unsafe", "runtime", "embed",

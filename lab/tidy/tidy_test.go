@@ -26,7 +26,7 @@ type file struct {
 	lines     []string
 }
 
-// tree is a module's source, and what is wrong with it: "file:line: rule: what".
+// tree is a module's source and the problems found in it, each as "file:line: rule: message".
 type tree struct {
 	root     string
 	fset     *token.FileSet
@@ -36,8 +36,8 @@ type tree struct {
 	problems []string
 }
 
-// load parses every Go file of the module at root, but for testdata, hidden directories and other modules, and calls document with
-// every Markdown file.
+// load parses every Go file of the module at root, and calls document for every Markdown file. It
+// skips testdata, node_modules, other modules, and hidden directories other than .ci.
 func load(t *testing.T, root string, document func(name, text string)) *tree {
 	t.Helper()
 	all := &tree{root: root, fset: token.NewFileSet(), others: map[string]string{}}
@@ -91,13 +91,13 @@ func load(t *testing.T, root string, document func(name, text string)) *tree {
 
 func (t *tree) line(pos token.Pos) int { return t.fset.Position(pos).Line }
 
-// say notes a problem at a position.
+// reportf records a violation of a rule at a position.
 func (t *tree) say(pos token.Pos, rule, format string, args ...any) {
 	p := t.fset.Position(pos)
 	t.problems = append(t.problems, fmt.Sprintf("%s:%d: %s: %s", p.Filename, p.Line, rule, fmt.Sprintf(format, args...)))
 }
 
-// check holds a tree to every rule.
+// check loads the module at root and applies every rule to it.
 func check(t *testing.T, root, commandLine string, allowed []allowance) *tree {
 	t.Helper()
 	documents := map[string]string{}
@@ -145,7 +145,7 @@ func check(t *testing.T, root, commandLine string, allowed []allowance) *tree {
 // clock matches what a pure package must not use even if it may import package time for its types.
 var clock = regexp.MustCompile(`^time\.(Now|Since|Until|After|AfterFunc|Sleep|Tick|NewTicker|NewTimer)$`)
 
-// imports checks the arrows between packages, and the purity of a pure one.
+// imports checks a file's imports against its layer, and the rules of purity if the layer is pure.
 func (t *tree) imports(f *file, l layer) {
 	for _, spec := range f.Imports {
 		name, _ := strconv.Unquote(spec.Path.Value)
@@ -178,7 +178,8 @@ func (t *tree) imports(f *file, l layer) {
 	})
 }
 
-// docstrings checks that every exported name says what it means. A comment on a group documents its members.
+// docstrings checks that every exported name has a doc comment. A comment on a group documents its
+// members.
 func (t *tree) docstrings(f *file) {
 	want := func(name *ast.Ident, docs ...*ast.CommentGroup) {
 		if name.IsExported() && f.Name.Name != "main" && !slices.ContainsFunc(docs, func(d *ast.CommentGroup) bool { return d != nil }) {
@@ -206,7 +207,7 @@ func (t *tree) docstrings(f *file) {
 	}
 }
 
-// typeText is the beginning of a receiver's type.
+// typeText returns the name of a receiver's type: "T" for *T or T[K].
 func typeText(e ast.Expr) string {
 	switch x := e.(type) {
 	case *ast.StarExpr:
@@ -219,16 +220,17 @@ func typeText(e ast.Expr) string {
 	return ""
 }
 
-// unfinished matches the marks of work that is left to do, emptyName package names that say nothing.
+// unfinished matches markers of unfinished work, and emptyName matches meaningless package names.
 var (
 	unfinished = regexp.MustCompile(`\b(TO` + `DO|FIX` + `ME|XXX|HACK)\b`)
 	emptyName  = regexp.MustCompile(`^(utils?|common|manager|helpers?|misc|base)(_test)?$`)
 )
 
-// maxFileLines is where a file is one that nobody reads in one sitting.
+// maxFileLines keeps each file short enough to read in one sitting.
 const maxFileLines = 800
 
-// words checks names, comments and lengths, and that tests wait for what they need instead of sleeping.
+// words checks a file's package name and length, that no comment marks unfinished work, and that
+// tests do not call Sleep.
 func (t *tree) words(f *file) {
 	if emptyName.MatchString(f.Name.Name) {
 		t.say(f.Name.Pos(), "name", "package %s does not say what is inside", f.Name.Name)
@@ -294,14 +296,15 @@ func (t *tree) commands(document string) {
 	}
 }
 
-// TestRepository holds this repository to every rule.
+// TestRepository applies every rule to this repository.
 func TestRepository(t *testing.T) {
 	for _, p := range check(t, "../..", "", allowedCalls).problems {
 		t.Error(p)
 	}
 }
 
-// TestRulesFire shows that each rule finds exactly what is planted for it: where a comment says "want" with the rule.
+// TestRulesFire checks that the rules report exactly the violations in testdata/planted. Most are
+// marked there by a comment with "want" and the rule's name.
 func TestRulesFire(t *testing.T) {
 	all := check(t, "testdata/planted", "`raftbank known --known-flag`; secret", []allowance{
 		{why: "used", calls: "Client.Status"},
@@ -313,7 +316,7 @@ func TestRulesFire(t *testing.T) {
 		"guide.md:5: link", "guide.md:5: link", "guide.md:6: link", "guide.md:6: link",
 		"alerts.yml:4: link", "alerts.yml:5: link", "alerts.yml:6: link", "alerts.yml:8: link",
 		"Client.Transfer: layer",
-		// A mark beside these would be their docstring.
+		// These lines cannot have a "want" comment, which would count as their doc comment.
 		"internal/core/shard/bad.go:24: doc", "internal/core/shard/bad.go:33: doc",
 	}
 	for _, f := range all.files {

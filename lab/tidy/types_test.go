@@ -37,7 +37,7 @@ func (t *tree) typeCheck(tt *testing.T, wanted func(dir string) bool) typedFiles
 			}
 		}
 	}
-	// The compiled form of what the packages import comes from the build cache: this is quick after a build.
+	// Load the imports' export data from the build cache, which is quick after a build.
 	out, err := exec.Command("go", append([]string{"list", "-e", "-export", "-deps", "-f", "{{.ImportPath}}={{.Export}}", "--"}, paths...)...).Output()
 	if err != nil {
 		tt.Fatal(err)
@@ -51,7 +51,7 @@ func (t *tree) typeCheck(tt *testing.T, wanted func(dir string) bool) typedFiles
 	typed := typedFiles{importer: imp, info: &types.Info{Types: map[ast.Expr]types.TypeAndValue{}, Uses: map[*ast.Ident]types.Object{}}}
 	for dir, list := range files {
 		conf := types.Config{Importer: imp, Error: func(err error) { tt.Errorf("type-check %s: %v", dir, err) }}
-		_, _ = conf.Check("raftbank/"+dir, t.fset, list, typed.info) // Error has it
+		_, _ = conf.Check("raftbank/"+dir, t.fset, list, typed.info) // conf.Error receives the errors
 		typed.files = append(typed.files, list...)
 	}
 	return typed

@@ -38,7 +38,7 @@ type tick struct {
 
 // chart is a drawing with positions from 0 to 1 on both axes.
 type chart struct {
-	label  string // what a reader that cannot see it is told
+	label  string // the description for screen readers
 	lines  []line
 	xTicks []tick
 	yTicks []tick

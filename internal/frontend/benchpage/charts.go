@@ -16,7 +16,7 @@ type figure struct {
 	Note  string
 }
 
-// sort is what a result has of transfers, or of reads.
+// sort is the part of a result that covers one kind of request: transfers or reads.
 type sort struct {
 	what         string // transfers, reads
 	class, tail  string // colours of throughput and median, and of the tail
@@ -43,7 +43,7 @@ var readSort = sort{
 	distribution: func(r *report.Bench) []report.BenchQuantile { return r.ReadDistribution },
 }
 
-// sortsOf returns what the load was of: transfers, reads, or both.
+// sortsOf returns the kinds of requests in the load: transfers, reads, or both.
 func sortsOf(r *report.Bench) []sort {
 	switch {
 	case r.Config.ReadsPercent == 100:
@@ -89,7 +89,7 @@ func timeAxis(r *report.Bench) (x []float64, ticks []tick) {
 	return x, ticks
 }
 
-// rates returns what a count of every slice is per second, and the largest.
+// rates converts a count of each slice to a rate per second. It also returns the highest rate.
 func rates(r *report.Bench, count func(*report.BenchSlice) int) (perSecond []float64, top float64) {
 	before := int64(0)
 	for i := range r.Timeline {
@@ -101,7 +101,7 @@ func rates(r *report.Bench, count func(*report.BenchSlice) int) (perSecond []flo
 	return perSecond, top
 }
 
-// until says until when a slice went.
+// until returns a label for the end of a slice.
 func until(s *report.BenchSlice) string { return fmt.Sprintf("until %.1f s: ", float64(s.AtMs)/1000) }
 
 // throughputChart is nil if nothing was done.
@@ -184,8 +184,8 @@ func latencyChart(r *report.Bench, of *sort) *chart {
 	return c
 }
 
-// distributionChart shows which share took how long; every step to the right is a tail ten times as thin. nil if nothing
-// was answered.
+// distributionChart plots latency by percentile. Each step to the right covers a tenth as many
+// requests: 90%, 99%, 99.9%. It returns nil if no request was answered.
 func distributionChart(r *report.Bench, sorts []sort) *chart {
 	c := &chart{label: "latency by percentile"}
 	place := func(percent float64) float64 {
@@ -212,7 +212,7 @@ func distributionChart(r *report.Bench, sorts []sort) *chart {
 		}
 		for _, q := range sorts[i].distribution(r) {
 			if q.Percent > worstPercentShown {
-				continue // the maximum stands in the table
+				continue // the table shows the maximum
 			}
 			l.x, l.y = append(l.x, place(q.Percent)), append(l.y, scale.place(q.Us))
 			l.tips = append(l.tips, fmt.Sprintf("%s %% of the %s within %s", trimFloat(q.Percent), sorts[i].what, durationText(float64(q.Us))))

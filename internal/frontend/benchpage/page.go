@@ -22,7 +22,7 @@ var reportTemplate = template.Must(template.New("report").Parse(reportText))
 // page is what the template shows.
 type page struct {
 	Title, Subtitle string
-	Failure         string // why these figures do not count; "": they do
+	Failure         string // why the measurements are invalid; "" if they are valid
 	Tiles           []tile
 	Figures         []figure
 	Kinds           []kindLine
@@ -62,7 +62,7 @@ func Report(r *report.Bench) ([]byte, error) {
 	return b.Bytes(), nil
 }
 
-// tiles are the figures that are looked at first.
+// tiles returns the headline metrics of the page.
 func tiles(r *report.Bench) []tile {
 	var out []tile
 	for _, of := range sortsOf(r) {
@@ -247,7 +247,7 @@ func plural(n int, noun string) string {
 	return grouped(float64(n)) + " " + noun + "s"
 }
 
-// readsOf returns the figures of reads; zeros if there were none.
+// readsOf returns the metrics of reads, or zeros if there were none.
 func readsOf(b *report.Bench) *report.KindPerformance {
 	for i := range b.Kinds {
 		if b.Kinds[i].Kind == "read" {

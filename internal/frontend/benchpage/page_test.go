@@ -59,7 +59,8 @@ func TestReport(t *testing.T) {
 	}
 }
 
-// TestReportShowsWhatTheLoadWas has loads of reads, of both, one with failures, and one without any answer.
+// TestReportShowsWhatTheLoadWas renders loads with only reads, with reads and transfers, with
+// failures, and without any response.
 func TestReportShowsWhatTheLoadWas(t *testing.T) {
 	reads := func(b *report.Bench, percent int) {
 		b.Config.ReadsPercent = percent
@@ -111,7 +112,7 @@ func TestReportShowsWhatTheLoadWas(t *testing.T) {
 	}
 }
 
-// drawn checks every chart of a page.
+// checkCharts checks that every chart of a page is well-formed XML.
 func drawn(t *testing.T, text string) {
 	t.Helper()
 	for strings.Contains(text, "<svg") {

@@ -31,16 +31,16 @@ const (
 	maxTraces  = 2048 // transfers whose steps are kept
 	// maxLatencyUs is recorded for everything that takes longer.
 	maxLatencyUs = 60_000_000
-	// policy lets the pages load what comes from this server, and nothing else.
+	// policy is the Content-Security-Policy: pages may load resources only from this server.
 	policy = "default-src 'self'; frame-ancestors 'none'; base-uri 'none'; form-action 'self'"
 )
 
-// second is what ended within one second.
+// second has the metrics of the transfers that ended within one second.
 type second struct {
 	At        int64 `json:"at"` // Unix time
 	Committed int   `json:"committed"`
 	Refused   int   `json:"refused"`
-	Between   int   `json:"between"` // of both, transfers between two clusters
+	Between   int   `json:"between"` // cross-cluster transfers, committed or refused
 	P50Us     int64 `json:"p50_us"`
 }
 
@@ -64,7 +64,8 @@ type step struct {
 	Text  string `json:"text"`
 }
 
-// Console remembers what went through this server. It is safe for concurrent use.
+// Console keeps metrics, traces and failures of the recent transfers that went through this server.
+// It is safe for concurrent use.
 type Console struct {
 	// Bank must be set before a request is served.
 	Bank Bank
@@ -73,14 +74,14 @@ type Console struct {
 
 	mu sync.Mutex
 	// guarded by mu
-	seconds []second // oldest first; the last one is not over
+	seconds []second // oldest first; the last one is still in progress
 	latency *hdrhistogram.Histogram
 	traces  map[client.ID][]step
 	traced  []client.ID // the keys of traces, oldest first
 	failed  []failure   // oldest first
 }
 
-// New returns a console that has seen nothing. now is its clock.
+// New returns an empty console that reads the time from now.
 func New(now func() time.Time) *Console {
 	return &Console{now: now, latency: hdrhistogram.New(1, maxLatencyUs, 3), traces: map[client.ID][]step{}}
 }
@@ -131,7 +132,7 @@ func (c *Console) trace(r *client.Result) {
 	}
 }
 
-// count adds a result to the figures of its second. The caller holds mu.
+// count adds a result to the metrics of the current second. The caller holds mu.
 func (c *Console) count(at time.Time, r *client.Result) {
 	c.advance(at)
 	s := &c.seconds[len(c.seconds)-1]
@@ -141,22 +142,23 @@ func (c *Console) count(at time.Time, r *client.Result) {
 	case client.Aborted:
 		s.Refused++
 	default:
-		return // no answer, no latency
+		return // an unanswered transfer has no latency
 	}
 	if r.Kind == client.Cross {
 		s.Between++
 	}
-	if r.Kind != "" { // else no server was asked
+	if r.Kind != "" { // a transfer without a kind was never sent to a server
 		_ = c.latency.RecordValue(min(r.Latency.Microseconds(), maxLatencyUs)) // in range
 	}
 }
 
-// advance begins the seconds up to a time. The caller holds mu.
+// advance completes the current second, appends an empty entry for each later second up to at, and
+// drops the entries older than maxSeconds. The caller holds mu.
 func (c *Console) advance(at time.Time) {
 	now := at.Unix()
 	if n := len(c.seconds); n > 0 {
 		if c.seconds[n-1].At >= now {
-			return // a clock that was set back counts as standing still
+			return // still the same second, or the clock was set back
 		}
 		c.seconds[n-1].P50Us = c.latency.ValueAtQuantile(50)
 		c.latency.Reset()
@@ -173,7 +175,7 @@ func (c *Console) advance(at time.Time) {
 
 // live is the response of Live.
 type live struct {
-	Seconds []second  `json:"seconds"` // those that are over, oldest first
+	Seconds []second  `json:"seconds"` // completed seconds, oldest first
 	Failed  []failure `json:"failed"`  // newest first
 }
 

@@ -53,7 +53,7 @@ func TestLive(t *testing.T) {
 	if got, want := v.Seconds[maxSeconds-3], (second{At: 1000, Committed: 3, Refused: 1, Between: 3, P50Us: 2000}); got != want {
 		t.Errorf("the second has %+v, want %+v", got, want)
 	}
-	c.at = c.at.Add(-time.Hour) // a clock that was set back counts as standing still
+	c.at = c.at.Add(-time.Hour) // results count in the latest second if the clock goes back
 	s.Observe(result(client.Committed, client.Intra, time.Millisecond))
 	c.at = c.at.Add(time.Hour + time.Second)
 	if v := look(t, s); v.Seconds[maxSeconds-1].Committed != 1 || len(v.Seconds) != maxSeconds {
@@ -61,8 +61,8 @@ func TestLive(t *testing.T) {
 	}
 }
 
-// TestFailures: no failure is dropped because others came in the same second, and a retry that
-// commits removes its earlier attempt.
+// A failure is not dropped because others came in the same second, and a retry that commits removes
+// its earlier attempt.
 func TestFailures(t *testing.T) {
 	s := New((&clock{time.Unix(1000, 0)}).now)
 	poor := result(client.Aborted, client.Intra, time.Millisecond)
@@ -117,7 +117,8 @@ func TestTraces(t *testing.T) {
 	}
 }
 
-// TestPages: every file that a page names is there, nothing comes from elsewhere, and no stored text becomes HTML.
+// Every file that a page refers to must exist on this server, and no script may insert stored text
+// as HTML.
 func TestPages(t *testing.T) {
 	get := func(path string) *httptest.ResponseRecorder {
 		w := httptest.NewRecorder()

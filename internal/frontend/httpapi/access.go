@@ -14,14 +14,15 @@ import (
 	"raftbank/client"
 )
 
-// lookAgainEvery is how long a request can go on with a token that was revoked.
+// tokenRecheckInterval bounds how long a request continues after this server has learned that its
+// token is revoked.
 const lookAgainEvery = 5 * time.Second
 
-// right is what a route asks of its caller's token: the name of a right that it must have.
+// right is the name of the right that a route requires of its caller's token.
 type right string
 
 const (
-	open     right = "" // anybody: the answer tells nothing about the bank
+	open     right = "" // needs no token: the response reveals no data of the bank
 	read     right = "read"
 	refund   right = "refund"
 	transfer right = "transfer"
@@ -50,7 +51,8 @@ func (r right) heldBy(h client.Holder) bool {
 	return slices.ContainsFunc(r.alternatives(), func(name string) bool { return slices.Contains(h.Rights, name) })
 }
 
-// forOwners are the routes that a token with an owner can use: they hold it to the owner's accounts.
+// forOwners are the routes that a token with an owner can use. Their handlers restrict it to the
+// owner's accounts.
 var forOwners = map[string]bool{
 	"GET /console/login":                          true,
 	"GET /console/order":                          true,
@@ -93,13 +95,13 @@ var forOutages = map[string]bool{
 	"GET /console/login": true, "POST /console/login": true,
 }
 
-// rights has every route of the port. What is not in it cannot be registered.
+// rights has the required right of every route. HandleFunc panics for a route that is not listed.
 var rights = map[string]right{
-	"/":                                           open, // the answer for every other path
+	"/":                                           open, // the fallback for unknown paths
 	"GET /{$}":                                    open,
 	"GET /console":                                open, // redirects to the console
-	"GET /console/":                               open, // pages; what they show they ask for
-	"GET /console/login":                          read, // tells who is logged in
+	"GET /console/":                               open, // static files, which fetch their data from other routes
+	"GET /console/login":                          read, // returns the signed-in user
 	"POST /console/login":                         open,
 	"POST /console/logout":                        open,
 	"GET /console/live":                           read,
@@ -172,10 +174,13 @@ var rights = map[string]right{
 	"GET /v1/audits/{audit}/balances":             operate,
 }
 
-// admit finds out who sends a request and whether they may; no Problem: they may, until the token ends. In an open bank it is nobody.
+// admit authenticates a request and checks that its caller has the right need. It returns the
+// token's holder, or the Problem with which to refuse the request. The holder is zero on an open
+// route and in an open bank.
 func (a *API) admit(r *http.Request, need right) (client.Holder, *Problem) {
 	nobody := client.Holder{}
-	// Nothing that changes something comes from a page of another site: neither a payment with our cookie, nor a login with its token.
+	// Prevent cross-site request forgery. A page of another site must neither pay with the user's
+	// cookie nor sign the user in with that site's token.
 	if err := a.checkOrigin(r); err != nil {
 		return nobody, forbiddenForAnyToken("a page from another origin may not send this request: %v", err)
 	}
@@ -228,21 +233,22 @@ func (a *API) verifyFor(r *http.Request, token string) (client.Holder, error) {
 	return holder, err
 }
 
-// admitLocal decides for an open bank: whoever can reach a loopback address of this machine may do everything, and nobody else
-// anything.
+// admitLocal authorizes a request to an open bank, which has no tokens. Everything is allowed, but
+// only if the server listens on a loopback address and the Host header is local.
 func (a *API) admitLocal(r *http.Request) *Problem {
 	if !a.local {
 		return forbiddenForAnyToken("an open bank has no authentication, so it is served only on a loopback address: " +
 			"restart this server with --listen 127.0.0.1, or create a protected bank with raftbank init")
 	}
-	// A page of a stranger can give its own name the address 127.0.0.1. Its requests then come from this machine.
+	// Prevent DNS rebinding: a hostile site can resolve its own name to 127.0.0.1, so that a
+	// browser on this machine sends its requests here.
 	if !localName(r.Host) {
 		return forbiddenForAnyToken("the host %q is not allowed: an open bank accepts only localhost or a loopback address in the Host header", r.Host)
 	}
 	return nil
 }
 
-// refusedToken tells why a token was not taken.
+// refusedToken converts an error from verifying a token to a Problem.
 func refusedToken(err error) *Problem {
 	if errors.Is(err, client.ErrUnauthorised) {
 		return newProblem(codeUnauthorized, "%v", err)
@@ -250,7 +256,7 @@ func refusedToken(err error) *Problem {
 	return problemOf(err)
 }
 
-// localName reports whether a Host header names this machine and nothing else.
+// localName reports whether a Host header is localhost or a loopback address.
 func localName(host string) bool {
 	if name, _, err := net.SplitHostPort(host); err == nil {
 		host = name
@@ -262,7 +268,8 @@ func localName(host string) bool {
 	return err == nil && addr.Unmap().IsLoopback()
 }
 
-// HandleFunc adds a route with its right. A route that the table lacks is a bug.
+// HandleFunc registers a route behind the checks of its right and of the request quotas. It panics
+// if the pattern is not in rights.
 func (a *API) HandleFunc(pattern string, serve func(http.ResponseWriter, *http.Request)) {
 	need, ok := rights[pattern]
 	if !ok {
@@ -300,7 +307,7 @@ func (a *API) HandleFunc(pattern string, serve func(http.ResponseWriter, *http.R
 			noteAdmitted(r.Context())
 			r = a.withCaller(r, holder)
 		}
-		if !holder.Until.IsZero() { // a stream of events ends with its token
+		if !holder.Until.IsZero() { // an event stream must end when its token expires
 			ctx, cancel := context.WithDeadline(r.Context(), holder.Until)
 			defer cancel()
 			defer a.lookAgain(ctx, cancel, tokenOf(r)).Stop()
@@ -328,7 +335,8 @@ func (a *API) HandleFunc(pattern string, serve func(http.ResponseWriter, *http.R
 	})
 }
 
-// lookAgain ends a request that lasts when its token is revoked.
+// watchRevocation verifies the token of a long request periodically, and cancels the request once
+// the token is rejected.
 func (a *API) lookAgain(ctx context.Context, cancel func(), token string) *time.Timer {
 	return time.AfterFunc(lookAgainEvery, func() {
 		if _, err := a.verify(token); errors.Is(err, client.ErrUnauthorised) {
@@ -339,7 +347,7 @@ func (a *API) lookAgain(ctx context.Context, cancel func(), token string) *time.
 	})
 }
 
-// Headers of every answer.
+// Header values that every response has.
 var noStore, noSniff = []string{"no-store"}, []string{"nosniff"}
 
 // dispatch passes a request to its route.
@@ -353,7 +361,7 @@ func (a *API) dispatch(w http.ResponseWriter, r *http.Request) {
 	if a.signOn != nil {
 		a.signOn.announce(w, r)
 	}
-	if r.ContentLength != 0 { // Go's server waits for a body also if nobody reads it
+	if r.ContentLength != 0 { // net/http waits for a body even if the handler does not read it
 		_ = http.NewResponseController(w).SetReadDeadline(time.Now().Add(strangerTimeout))
 	}
 	// The library compares media types literally, but case and spaces before parameters do not
@@ -365,13 +373,14 @@ func (a *API) dispatch(w http.ResponseWriter, r *http.Request) {
 	if p := checkHeaderSize(r, a.signOn != nil); p != nil {
 		p.write(w)
 	} else if clean := path.Clean(r.URL.Path); clean != r.URL.Path && clean+"/" != r.URL.Path {
-		newProblem(codeNoRoute, "the path %s is not in canonical form; use %s", r.URL.Path, clean).write(w) // the mux would send a payment elsewhere
+		newProblem(codeNoRoute, "the path %s is not in canonical form; use %s", r.URL.Path, clean).write(w) // the mux would redirect a payment to another path
 	} else {
 		a.mux.ServeHTTP(w, r)
 	}
 }
 
-// nothing answers for paths that do not exist, and for methods that a path does not have.
+// serveUnmatched responds with 404 to an unknown path, and with 405 to a method that the path does
+// not support.
 func (a *API) nothing(w http.ResponseWriter, r *http.Request) {
 	var allow []string
 	for _, method := range []string{"GET", "PUT", "PATCH", "POST", "DELETE"} {
@@ -389,12 +398,12 @@ func (a *API) nothing(w http.ResponseWriter, r *http.Request) {
 	p.write(w)
 }
 
-// write answers with the problem.
+// write sends the problem as the response.
 func (p *Problem) write(w http.ResponseWriter) {
 	for name, values := range p.GetHeaders() {
 		w.Header()[name] = values
 	}
 	w.Header().Set("Content-Type", problemContentType)
 	w.WriteHeader(p.Status)
-	_ = newEncoder(w).Encode(p) // a reader who went away is no error of ours
+	_ = newEncoder(w).Encode(p) // the caller may have disconnected
 }

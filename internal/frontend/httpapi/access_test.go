@@ -15,12 +15,13 @@ import (
 	"raftbank/internal/network/keys"
 )
 
-// others are the routes that the program adds to the port.
+// externalRoutes are the routes that other packages add with HandleFunc.
 var others = []string{"GET /{$}", "GET /metrics", "GET /performance",
 	"GET /console", "GET /console/", "GET /console/live", "GET /console/in-doubt", "GET /console/owed", "GET /console/activity", "GET /console/seen/{id}", "GET /demo", "POST /demo/faults",
 	"GET /demo/consensus", "POST /demo/marketplace"}
 
-// TestEveryRouteHasARight: a route without one cannot be registered, and the table has no other.
+// TestEveryRouteHasARight checks that every entry of rights is served, and that a route without an
+// entry cannot be registered.
 func TestEveryRouteHasARight(t *testing.T) {
 	api := newAPI(&fake{})
 	for _, pattern := range others {
@@ -43,7 +44,8 @@ func TestEveryRouteHasARight(t *testing.T) {
 	api.HandleFunc("GET /v1/secrets", func(http.ResponseWriter, *http.Request) {})
 }
 
-// TestWhoMayAsk: an open bank serves only this machine, by a name that is its own, and no page of another site.
+// An open bank requires a loopback address and a local Host header, and refuses changes that come
+// from a page of another site.
 func TestWhoMayAsk(t *testing.T) {
 	for _, x := range []struct {
 		listen  string
@@ -78,7 +80,8 @@ func TestWhoMayAsk(t *testing.T) {
 	}
 }
 
-// withKeys is the API of a bank with keys, with all routes of the program. sign makes tokens, and foreign those of another bank.
+// newProtectedAPI returns the API of a protected bank, with all routes of the program. sign creates
+// tokens of this bank, and foreign those of another bank. A token expires at now plus age.
 func withKeys(t *testing.T, b Bank) (api *API, sign, foreign func(rights string, age time.Duration) string) {
 	t.Helper()
 	authority := func(bank byte) (*keys.Authority, func(string, time.Duration) string) {
@@ -112,11 +115,11 @@ func withKeys(t *testing.T, b Bank) (api *API, sign, foreign func(rights string,
 	return api, sign, foreign
 }
 
-// TestEveryRouteAsksForAToken sends every route what must not open it, and then what does.
+// Each route gets missing, invalid and insufficient tokens, and then a valid one.
 func TestEveryRouteAsksForAToken(t *testing.T) {
 	b := &fake{}
 	api, sign, foreign := withKeys(t, b)
-	// A right that each one lacks; nothing lacks "read".
+	// For each required right, another right that does not include it. Every right includes "read".
 	without := map[right]string{refund: "operate", transfer: "refund", operate: "accounts", accounts: "support", release: "refund", freeze: "transfer"}
 	for pattern, need := range rights {
 		method, path, _ := strings.Cut(pattern, " ")
@@ -167,7 +170,8 @@ func TestEveryRouteAsksForAToken(t *testing.T) {
 	}
 }
 
-// TestLogin trades a token for a cookie, which opens as much as the token, and nothing for other sites.
+// TestLogin exchanges a token for a cookie.
+// The cookie must grant the same rights as the token, and other sites must not be able to use it.
 func TestLogin(t *testing.T) {
 	b := &fake{}
 	api, sign, foreign := withKeys(t, b)
@@ -185,7 +189,7 @@ func TestLogin(t *testing.T) {
 	}{
 		{"", "", 401}, {"eyJ", "", 401}, {foreign("read", time.Hour), "", 401}, {sign("read", -time.Hour), "", 401},
 		{strings.Repeat("a", maxLoginBytes), "", 400},
-		{sign("read", time.Hour), "Origin: https://evil.example", 403}, // it would see what the user does next
+		{sign("read", time.Hour), "Origin: https://evil.example", 403}, // that site could watch what the user does with its token
 		{sign("read", time.Hour), "Sec-Fetch-Site: same-site", 403},
 	} {
 		if c, w := login(x.token, cmp.Or(x.header, "X: y")); c != nil || w.Code != x.want {
@@ -206,7 +210,7 @@ func TestLogin(t *testing.T) {
 		want                       int
 	}{
 		{"GET", "/v1/accounts/1", "", "X: y", 200},
-		{"GET", "/v1/accounts/1", "", "Authorization: Bearer eyJ", 401}, // what a program says counts alone
+		{"GET", "/v1/accounts/1", "", "Authorization: Bearer eyJ", 401}, // the header takes precedence over the cookie
 		{"POST", "/v1/audits", "", "X: y", 403},
 		{"PUT", "/v1/transfers/" + idA, five, "Origin: https://evil.example", 403},
 		{"PUT", "/v1/transfers/" + idA, five, "Sec-Fetch-Site: cross-site", 403},
@@ -227,7 +231,7 @@ func TestLogin(t *testing.T) {
 	}
 }
 
-// TestStreamEndsWithItsToken: whoever reads events would read them for ever.
+// An open stream must not give access to events beyond the token's lifetime.
 func TestStreamEndsWithItsToken(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		api, sign, _ := withKeys(t, &fake{})

@@ -17,7 +17,7 @@ type AccountPath struct {
 	Account string `path:"account" maxLength:"64" example:"user-42:eur" doc:"The account's name or number."`
 }
 
-// opening says which account is wanted.
+// opening is the body of a request to open an account.
 type opening struct {
 	_          struct{}         `additionalProperties:"false"`
 	Currency   *client.Currency `json:"currency" minLength:"1" maxLength:"4" example:"EUR" doc:"The account's currency: an ISO 4217 code, or one that the bank has defined. It cannot be changed later."`
@@ -26,7 +26,7 @@ type opening struct {
 	Metadata   *client.Metadata `json:"metadata,omitempty"`
 }
 
-// settings are what is to be changed of an account.
+// settings is the body of a request to change an account.
 type settings struct {
 	_          struct{}             `additionalProperties:"false"`
 	Version    *uint32              `json:"version" doc:"The version of the account when you read it. If the account has changed since, the request is refused with 409."`
@@ -38,7 +38,7 @@ type settings struct {
 	merge *client.AccountPatch // replaces the other fields but MaxBalance if the body is a merge patch
 }
 
-// accountAnswer is an account, as it is or was.
+// accountAnswer is the state of an account, now or at a past time.
 type accountAnswer struct {
 	Account     client.Account      `json:"account" doc:"The account number."`
 	Name        string              `json:"name,omitempty" doc:"The account name. Founding accounts have none."`
@@ -68,7 +68,7 @@ type accountsAnswer struct {
 	Next     string               `json:"next,omitempty" doc:"Pass it as 'after' to get the next page. It is absent on the last page. With currency, state, q or metadata, a short or empty page is not necessarily the last."`
 }
 
-// entriesRequest chooses a page.
+// entriesRequest selects a page of an account's statement.
 type entriesRequest struct {
 	AccountPath
 	Limit    int       `query:"limit" default:"50" minimum:"1" maximum:"1000" doc:"The maximum number of entries per page."`
@@ -227,7 +227,7 @@ func (a *API) listAccounts(ctx context.Context, in *accountsRequest) (*body[acco
 	return answer(accountsAnswer{Accounts: list, Next: next})
 }
 
-// readProblem is problemOf for questions about an account: that it does not exist is another status there.
+// readProblem is problemOf for reads of an account, where a missing account is 404 instead of 422.
 func readProblem(err error) *Problem {
 	if errors.Is(err, client.ErrNoAccount) {
 		return newProblem(codeNoAccount, "%v", err)

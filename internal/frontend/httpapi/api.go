@@ -18,7 +18,7 @@ import (
 	"raftbank/internal/support/requestlog"
 )
 
-// Bank is what the API needs of a client. *client.Client is one.
+// Bank is what the API needs of a client. *client.Client implements it.
 type Bank interface {
 	bank.Client
 
@@ -37,24 +37,25 @@ type Bank interface {
 
 var _ Bank = (*client.Client)(nil)
 
-// Options say what an API serves, and where.
+// Options configure an API.
 type Options struct {
 	Bank    Bank
 	Version string   // of this program
-	Listen  net.Addr // an open bank is served on a loopback address alone
-	// Verify checks a token, as client.Client does. nil: the bank is open, and nobody needs one.
+	Listen  net.Addr // an open bank is served only on a loopback address
+	// Verify checks a token, as client.Client does. If it is nil, the bank is open and requires no
+	// tokens.
 	Verify func(token string) (client.Holder, error)
 	// OwnName returns the name of the token with which Bank reaches the servers. May be nil.
 	OwnName func() string
 	// SignOn adds single sign-on to Verify, which must then be set. May be nil.
 	SignOn *SignOn
-	// Observe is told every transfer's result; nil: nobody is. It is called by many goroutines.
+	// Observe receives the result of every transfer. Many goroutines call it. May be nil.
 	Observe func(client.Result)
 	// Throttled returns the function that counts the requests which a quota delays or refuses. Many
 	// goroutines call that function. nil: they are not counted.
 	Throttled func(quota string) func()
-	// Responded is told of every response when it has ended. The route is a pattern, never a path.
-	// Many goroutines call it. May be nil.
+	// Responded is called after every response. The route is a pattern, never a path. Many
+	// goroutines call it. May be nil.
 	Responded func(route string, status int, took time.Duration)
 	// Ready returns why this client server cannot serve although others might. nil: it always can.
 	Ready func() error
@@ -62,14 +63,14 @@ type Options struct {
 	Requests *requestlog.Log
 }
 
-// API is the handler of the port.
+// API is the http.Handler of a client server.
 type API struct {
 	bank     Bank // for status, audits, names and currencies
 	payments *bank.Bank
 	verify   func(token string) (client.Holder, error) // nil: the bank is open
 	ownName  func() string                             // may be nil
 	signOn   *SignOn                                   // may be nil
-	local    bool                                      // every client is on this machine
+	local    bool                                      // the server listens on a loopback address
 	mux      *http.ServeMux
 	origins  *http.CrossOriginProtection
 	limits   limiters
@@ -100,12 +101,12 @@ func New(o Options) *API {
 	config := huma.DefaultConfig("raftbank", o.Version)
 	config.Components.Schemas = huma.NewMapRegistry(schemaPrefix, schemaName)
 	config.Components.Schemas.RegisterTypeAlias(reflect.TypeFor[bank.Payment](), reflect.TypeFor[transferAnswer]())
-	config.CreateHooks = nil                     // they put a $schema into every answer
-	config.DocsPath, config.SchemasPath = "", "" // its page loads from the internet; documentation.go has our own
+	config.CreateHooks = nil                     // the default hooks add $schema to every response
+	config.DocsPath, config.SchemasPath = "", "" // huma's page loads from the internet; see documentation.go
 	config.OpenAPIPath = ""
 	config.Formats = map[string]huma.Format{"application/json": format, "json": format, mergePatchKey: mergePatchFormat}
 	config.RejectUnknownQueryParameters = true
-	config.AllowAdditionalPropertiesByDefault = true // answers will have more fields one day; what is sent to us says no itself
+	config.AllowAdditionalPropertiesByDefault = true // responses may gain fields; request types opt out with a tag
 	api := huma.NewAPI(config, humago.NewAdapter(a, ""))
 	api.UseMiddleware(a.serveExport)
 	a.accountRoutes(api)
@@ -120,8 +121,9 @@ func New(o Options) *API {
 	a.eventRoute(api)
 	a.document(api)
 	alive := func(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(w, "ok\n") }
-	// These two have no bound: strangers must not make a supervisor or a balancer believe that this process is ill. It is about this process alone: if
-	// one cluster is down, every client server is as good as the others.
+	// The health checks bypass the quotas, so that unauthenticated clients cannot make a supervisor
+	// or load balancer consider this process unhealthy. They describe only this process: an outage
+	// of a cluster affects all client servers equally.
 	a.mux.HandleFunc("GET /livez", alive)
 	a.mux.HandleFunc("GET /readyz", func(w http.ResponseWriter, r *http.Request) {
 		if o.Ready != nil {
@@ -139,7 +141,8 @@ func New(o Options) *API {
 	return a
 }
 
-// route registers one request with the problems that it has beyond the common ones (see answers). One that has a body says how large it may be.
+// route registers an operation. codes are its error codes beyond the common ones (see answers). An
+// operation that accepts a body must set op.MaxBodyBytes.
 func route[I, O any](api huma.API, op huma.Operation, codes []string, serve func(context.Context, *I) (*O, error)) {
 	op.Responses = answers(api, &op, codes)
 	op.Middlewares = append(op.Middlewares, func(ctx huma.Context, next func(huma.Context)) {
@@ -156,8 +159,9 @@ func route[I, O any](api huma.API, op huma.Operation, codes []string, serve func
 	huma.Register(api, op, exporting(serve))
 }
 
-// unread refuses what the library would pass over in silence: a body that nobody reads, and parameters that are empty, given twice or
-// broken. Any of them may say "dry_run".
+// refuseIgnoredInput refuses input that huma would silently ignore: an unexpected body, and query
+// parameters that are empty, repeated or malformed. Such input could contain an instruction such as
+// "dry_run", on which the caller relies.
 func unread(r *http.Request, hasBody bool) *Problem {
 	if !hasBody && r.ContentLength != 0 && !emptyBody(r.Body) {
 		return invalid("%s %s does not accept a request body", r.Method, r.URL.Path)
@@ -173,7 +177,7 @@ func unread(r *http.Request, hasBody bool) *Problem {
 		switch {
 		case len(values) > 1:
 			return invalid("query.%s: given more than once", name)
-		case values[0] == "" && name != "after": // the first page is after nothing
+		case values[0] == "" && name != "after": // an empty cursor selects the first page
 			return invalid("query.%s: must not be empty", name)
 		}
 	}
@@ -189,7 +193,7 @@ func emptyBody(body io.Reader) bool {
 	return err == nil && len(text) <= maxBytes && (content == "" || content == "{}")
 }
 
-// body is an answer that is only a body.
+// body wraps a value for huma as a response without headers of its own.
 type body[T any] struct{ Body T }
 
 func answer[T any](v T) (*body[T], error) { return &body[T]{v}, nil }

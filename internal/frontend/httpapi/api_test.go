@@ -15,7 +15,6 @@ import (
 	"raftbank/lab/fixtures/clienttest"
 )
 
-// TestWrongRequests sends what is refused before the bank is asked.
 func TestWrongRequests(t *testing.T) {
 	b := &fake{}
 	api := newAPI(b)
@@ -102,7 +101,8 @@ func TestWrongRequests(t *testing.T) {
 	}
 }
 
-// TestErrorsOfTheBank has every error of the client, and what a caller is told of it.
+// Each error of the client must give the right HTTP status and the right fields "applied" and
+// "retry".
 func TestErrorsOfTheBank(t *testing.T) {
 	refused := func(r client.Reason) error {
 		return &client.Error{Code: client.CodeRefused, Message: "why", Reason: r, Account: 1, Available: client.Units(3)}
@@ -111,7 +111,7 @@ func TestErrorsOfTheBank(t *testing.T) {
 		err            error
 		status         int
 		applied, retry string
-		read           int // status of a question about an account
+		read           int // the status if a read of an account fails with err
 	}{
 		{refused(client.ReasonInsufficientFunds), 422, "no", "new_id", 422},
 		{refused(client.ReasonNoAccount), 422, "no", "new_id", 404},
@@ -124,7 +124,8 @@ func TestErrorsOfTheBank(t *testing.T) {
 		{refused(client.ReasonIDConflict), 409, "no", "no", 409},
 		{refused("a reason of a later version"), 500, "unknown", "same_id", 500},
 		{refused(""), 400, "no", "no", 400},
-		// The client says "surely not applied", of this call alone. An earlier copy of the request may have been.
+		// ErrUnavailable means only that this call was not applied. An earlier attempt may have
+		// been.
 		{client.ErrUnavailable, 503, "unknown", "same_id", 503},
 		{client.ErrUnknownOutcome, 504, "unknown", "same_id", 504},
 		{client.ErrClosed, 503, "unknown", "same_id", 503},
@@ -161,7 +162,6 @@ func TestErrorsOfTheBank(t *testing.T) {
 	}
 }
 
-// TestUnseenTransfer: 404 needs an answer of every cluster.
 func TestUnseenTransfer(t *testing.T) {
 	for _, x := range []struct {
 		record client.TransferRecord
@@ -178,7 +178,7 @@ func TestUnseenTransfer(t *testing.T) {
 	}
 }
 
-// TestBatchAnswers: a line for each, in their order, and an open outcome is never told as a failure.
+// An unknown outcome must never be reported as a failure.
 func TestBatchAnswers(t *testing.T) {
 	text := `{"id":"` + idB + `",` + five[1:] + "\r\n\n" + `{"parts":[{"amount":"7","to":"3","from":"2"}],"id":"` + idA + `"}`
 	for _, x := range []struct {
@@ -205,8 +205,8 @@ func TestBatchAnswers(t *testing.T) {
 	}
 }
 
-// TestUnlistedAccount: what this server's configuration alone refuses may have been paid through another server. The bank is asked
-// before anybody is told that no money moved.
+// A transfer to an account that this server's configuration lacks may have been paid through
+// another server. The API must look it up before it reports that no money moved.
 func TestUnlistedAccount(t *testing.T) {
 	order := `{"parts":[{"from":"20","to":"2600","amount":"5"}]}`
 	id, err := client.ParseID(idA)
@@ -245,7 +245,7 @@ func TestUnlistedAccount(t *testing.T) {
 	}
 }
 
-// TestBounds: what takes much is bounded, and says so at once.
+// An exhausted quota refuses only its own kind of request, and never a health check.
 func TestBounds(t *testing.T) {
 	b := &fake{wait: make(chan struct{})}
 	api := newAPI(b)
@@ -283,7 +283,6 @@ func TestBounds(t *testing.T) {
 	}
 }
 
-// TestStatus: whether a machine may be stopped is worked out from who could take over.
 func TestStatus(t *testing.T) {
 	one := 1
 	servers := func(change func(*client.ServerStatus)) client.Status {
@@ -321,7 +320,7 @@ func TestClusters(t *testing.T) {
 	}
 }
 
-// TestClosing: a book that is not whole does not look like one.
+// A truncated list of balances must not look like a complete one.
 func TestClosing(t *testing.T) {
 	if status, text, _ := send(t, newAPI(&fake{}), request("GET", "/v1/audits/3/accounts", "")); status != 200 || text != `{"account":"1","balance":"7","state":"open"}`+"\n" {
 		t.Errorf("%d %s", status, text)
@@ -338,7 +337,6 @@ func TestClosing(t *testing.T) {
 	send(t, broken, request("GET", "/v1/audits/1/accounts", ""))
 }
 
-// TestDocumentation: the page stands alone, and has every request and code.
 func TestDocumentation(t *testing.T) {
 	_, page, _ := send(t, newAPI(&fake{}), request("GET", "/docs", ""))
 	for _, bad := range []string{"<script", "<link", "<img", "@import", "url(", "https:", "http:"} {
@@ -353,7 +351,7 @@ func TestDocumentation(t *testing.T) {
 	}
 }
 
-// TestWithRealClient moves money through the client: twice the same, and once another transfer under the same id.
+// A retry must get the same response, and a different transfer with the same id must get 409.
 func TestWithRealClient(t *testing.T) {
 	c := clienttest.Open(t)
 	key, err := client.ParseID(idB)

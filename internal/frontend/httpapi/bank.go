@@ -9,7 +9,7 @@ import (
 	"raftbank/client"
 )
 
-// statusAnswer is the whole bank, and what an operator wants to know of it first.
+// statusAnswer is the status of every server, preceded by a summary for operators.
 type statusAnswer struct {
 	AnyMayStop bool                    `json:"any_server_may_stop" doc:"True if any single server can be stopped now without making an account unavailable."`
 	Problems   []string                `json:"problems" nullable:"false" doc:"Descriptions of current problems. Empty if the bank is healthy."`
@@ -78,7 +78,7 @@ func (a *API) postAudit(ctx context.Context, _ *struct{}) (*body[client.Audit], 
 	}
 	defer audit.release()
 	v, err := a.bank.Audit(ctx)
-	if err == nil && v.OK == nil && v.Error != nil { // no cut could be had
+	if err == nil && v.OK == nil && v.Error != nil { // the audit failed before it reached a verdict
 		err = v.Error
 	}
 	if err != nil {

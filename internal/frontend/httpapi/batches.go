@@ -24,7 +24,7 @@ const (
 	maxLines         = 10_000
 	maxBatchBytes    = 16 << 20 // maxLines transfers with several parts and the longest text
 	batchReadTimeout = time.Minute
-	maxLinesNamed    = 10 // in the answer to a batch with mistakes
+	maxLinesNamed    = 10 // the most invalid lines that an error lists
 	linesContentType = "application/x-ndjson"
 )
 

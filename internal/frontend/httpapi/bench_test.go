@@ -10,7 +10,8 @@ import (
 	"raftbank/client"
 )
 
-// BenchmarkTransfer is what one request costs beside the bank, on one connection.
+// BenchmarkTransfer measures the HTTP overhead of one transfer on one connection, with a bank that
+// does no work.
 func BenchmarkTransfer(b *testing.B) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -36,7 +37,7 @@ func BenchmarkTransfer(b *testing.B) {
 	}
 }
 
-// BenchmarkBatch is what the lines of a batch cost beside the bank.
+// BenchmarkBatch measures the HTTP overhead per line of a full batch.
 func BenchmarkBatch(b *testing.B) {
 	api := newAPI(instant{})
 	var text bytes.Buffer

@@ -16,7 +16,7 @@ import (
 // in reports.go.
 type books struct{ bank *bank.Bank }
 
-// companyOpening says which company account is wanted.
+// companyOpening is the body of a request to open a company account.
 type companyOpening struct {
 	_          struct{}           `additionalProperties:"false"`
 	Name       string             `json:"name" maxLength:"64" example:"@vat" doc:"It begins with @ and a letter, and can have segments, as in @revenue:usage."`
@@ -24,7 +24,7 @@ type companyOpening struct {
 	Refundable *bool              `json:"refundable,omitempty" doc:"False keeps the right refund from paying from the account, also if it exists already. Opening an account again never undoes that: with true, the response is then 409."`
 }
 
-// companySettings are what is to be changed of a company account.
+// companySettings is the body of a request to change a company account.
 type companySettings struct {
 	_          struct{}           `additionalProperties:"false"`
 	Type       client.AccountType `json:"type,omitempty"`

@@ -16,7 +16,7 @@ import (
 	"raftbank/internal/bank"
 )
 
-// Days of the tests. The clock of a marketplace stands in November 2023.
+// Days of the tests. The clock of a marketplace is fixed in November 2023.
 const (
 	paidIn = "2023-09-20"
 	sold   = "2023-10-05"

@@ -19,7 +19,7 @@ type AuditPath struct {
 	Audit uint32 `path:"audit" example:"7" doc:"The audit's number: 'epoch' in the response to POST /v1/audits."`
 }
 
-// closedAccount is an account of a closing.
+// closedAccount is an account in a closing, the list of all balances at an audit.
 type closedAccount struct {
 	Account    string              `json:"account" doc:"The account number."`
 	Name       string              `json:"name,omitempty"`
@@ -89,7 +89,7 @@ func (a *API) getClosing(ctx context.Context, in *AuditPath) (*body[func(huma.Co
 			if r.Method == http.MethodHead {
 				return io.EOF // the headers are known: do not read the remaining accounts
 			}
-			_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(answerTimeout)) // a book may take long
+			_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(answerTimeout)) // renewed for each page of a long download
 			for _, x := range accounts {
 				if err := lines.Encode(closedAccountOf(x)); err != nil {
 					return err
@@ -100,7 +100,7 @@ func (a *API) getClosing(ctx context.Context, in *AuditPath) (*body[func(huma.Co
 		switch {
 		case begun && r.Method == http.MethodHead:
 		case err != nil && begun:
-			panic(http.ErrAbortHandler) // half a book must not look like a whole one
+			panic(http.ErrAbortHandler) // a truncated list must not look complete
 		case err != nil:
 			closingProblem(err, in.Audit).write(w)
 		}

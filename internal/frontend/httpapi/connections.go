@@ -8,14 +8,15 @@ import (
 	"sync"
 )
 
-// crowd closes the connection that has been without a request for longest when there are more than limit.
+// connTracker tracks the open connections. When there are more than limit, it closes the one that
+// has been idle longest.
 type crowd struct {
 	limit int
 
 	mu sync.Mutex
 	// guarded by mu
-	all     map[net.Conn]*list.Element // nil: a request is under way
-	resting list.List                  // those without a request, the oldest first
+	all     map[net.Conn]*list.Element // each connection's element of idle; nil during a request
+	resting list.List                  // connections without a request, longest idle first
 	// net/http reports an HTTP/2 connection as idle before its last response has been sent, so a
 	// shutdown leaves those for it to close.
 	http2  map[net.Conn]bool
@@ -26,7 +27,7 @@ func newCrowd() *crowd {
 	return &crowd{limit: connLimit(openFileLimit()), all: map[net.Conn]*list.Element{}, http2: map[net.Conn]bool{}}
 }
 
-// state notes what a connection does. It is the ConnState hook of net/http.
+// state records a connection's new state. It is the ConnState hook of net/http.
 func (c *crowd) state(conn net.Conn, s http.ConnState) {
 	http2 := s == http.StateActive && speaksHTTP2(conn)
 	c.mu.Lock()
@@ -59,7 +60,8 @@ func (c *crowd) state(conn net.Conn, s http.ConnState) {
 	}
 }
 
-// dismiss closes the connections without a request, now and from now on, and perhaps the others.
+// dismiss closes idle connections, now and from now on, except for those that use HTTP/2. If others
+// is set, it closes every open connection.
 func (c *crowd) dismiss(others bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -72,13 +74,15 @@ func (c *crowd) dismiss(others bool) {
 	}
 }
 
-// speaksHTTP2 reports whether a connection does. It waits for a handshake that is in progress.
+// speaksHTTP2 reports whether a connection uses HTTP/2. It waits for a handshake that is in
+// progress.
 func speaksHTTP2(conn net.Conn) bool {
 	t, ok := conn.(*tls.Conn)
 	return ok && t.ConnectionState().NegotiatedProtocol == "h2"
 }
 
-// cut closes a connection without the goodbye of TLS. If the other side reads nothing, that takes 5 seconds, and everybody would wait.
+// cut closes a connection without sending the TLS close_notify alert. Sending it can block for 5
+// seconds if the peer does not read, and other connections would wait for the tracker's lock.
 func cut(conn net.Conn) { _ = rawConn(conn).Close() }
 
 // rawConn returns the connection below TLS, or conn itself.

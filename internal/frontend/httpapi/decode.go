@@ -17,7 +17,7 @@ import (
 	"raftbank/internal/bank"
 )
 
-// order is what a transfer moves, as it is asked for.
+// order is the body of a request to send a transfer.
 type order struct {
 	_         struct{}          `additionalProperties:"false"`
 	Parts     []bank.Part       `json:"parts" minItems:"1" maxItems:"16" doc:"The movements of money, 1 to 16. They are applied atomically: all or none."`
@@ -70,7 +70,8 @@ func checkCounts(text []byte) error {
 	}
 }
 
-// decode reads JSON as money wants it: unknown fields and fields that stand twice are errors, and "AMOUNT" is not "amount".
+// decode parses JSON strictly. Unknown fields, duplicate fields and null are errors, and names are
+// case-sensitive: "AMOUNT" is not "amount".
 func decode(text []byte, v any) error {
 	_, erasure := v.(*erasureRequest) // its list is not of parts, and maxBodyBytes bounds its memory
 	if len(text) > smallTextBytes && !erasure {
@@ -128,7 +129,8 @@ func explain(err error) error {
 	return err
 }
 
-// noNull refuses null: who sends "credit_line": null may mean none, or may mean that it stays.
+// noNull refuses null, because it is ambiguous: "credit_line": null could mean either to remove the
+// credit line or to leave it unchanged.
 func noNull(text []byte) error {
 	for d := jsontext.NewDecoder(bytes.NewReader(text)); ; {
 		token, err := d.ReadToken()
@@ -167,7 +169,7 @@ func (w lossyWriter) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// checkParts says what is wrong with parts before anybody is asked.
+// checkParts validates the parts of a transfer without contacting the bank.
 func checkParts(parts []bank.Part) error {
 	if len(parts) == 0 {
 		return invalid("parts: a transfer needs at least one part")

@@ -23,7 +23,7 @@ var docsText string
 
 var docsPage = template.Must(template.New("docs").Parse(docsText))
 
-// documented is what the page shows of one request.
+// documented is one operation on the documentation page.
 type documented struct {
 	*huma.Operation
 	Right             right
@@ -31,10 +31,10 @@ type documented struct {
 	Request, Response string // of its example
 }
 
-// field is one value that is sent or answered.
+// field is a parameter, or a field of a request or response.
 type field struct{ Name, Type, Doc string }
 
-// document serves the description of all requests, for programs and for people.
+// document adds the routes that serve the OpenAPI document and its HTML page.
 func (a *API) document(api huma.API) {
 	doc := api.OpenAPI()
 	schemas := doc.Components.Schemas
@@ -100,7 +100,8 @@ func contentFields(schemas huma.Registry, content map[string]*huma.MediaType, se
 	return nil
 }
 
-// schemaFields lists the values below a schema, each with its place: "parts[].amount".
+// schemaFields lists the fields of a schema recursively, each named by its path, such as
+// "parts[].amount".
 func schemaFields(schemas huma.Registry, s *huma.Schema, at string, sent bool) (list []field) {
 	if s.Ref != "" {
 		s = schemas.SchemaFromRef(s.Ref)
@@ -123,7 +124,7 @@ func schemaFields(schemas huma.Registry, s *huma.Schema, at string, sent bool) (
 	return list
 }
 
-// bounds says in words what a schema asks of a value.
+// bounds describes a schema's constraints, such as " Default: 50. Range: 1 to 1000.".
 func bounds(s *huma.Schema, needed bool) string {
 	var text strings.Builder
 	if needed {

@@ -16,8 +16,8 @@ import (
 
 // Bounds of events.
 const (
-	streamWait   = 15 * time.Second // then a stream says that it is alive
-	writeTimeout = 10 * time.Second // for a reader who does not read
+	streamWait   = 15 * time.Second // between the keep-alive messages of an idle stream
+	writeTimeout = 10 * time.Second // after which a stalled reader is disconnected
 	streamType   = "text/event-stream"
 )
 

@@ -18,7 +18,6 @@ func oneEvent(position string) client.Events {
 	return client.Events{Next: position + "+", Events: []client.Event{{After: position, ID: client.ID{1}, From: 1, To: 2, Amount: client.Units(5), Time: at(0)}}}
 }
 
-// TestPageOfEvents: a page waits for its first event, and half a minute at most.
 func TestPageOfEvents(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		for _, x := range []struct {
@@ -63,7 +62,7 @@ func TestTheFeedReturnsNowAsAPositionWithoutEvents(t *testing.T) {
 	}
 }
 
-// TestStreamOfEvents: every event has its position, and the stream goes on until the bank or the reader ends it.
+// When the bank ends the stream, the reader's quota must be released.
 func TestStreamOfEvents(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := &fake{events: []client.Events{oneEvent("a"), {Next: "b"}, oneEvent("c")}, ended: make(chan struct{})}
@@ -73,7 +72,7 @@ func TestStreamOfEvents(t *testing.T) {
 			defer close(done)
 			api.ServeHTTP(w, request("GET", "/v1/events", "", "Last-Event-ID: x"))
 		}()
-		<-time.After(streamWait + time.Second) // of the bubble
+		<-time.After(streamWait + time.Second) // on synctest's fake clock
 		close(b.ended)
 		<-done
 		text := w.Body.String()
@@ -110,7 +109,6 @@ func TestPositionAfterTheBackupSaysWhereToResume(t *testing.T) {
 	}
 }
 
-// TestReaderIsNamed: the place is taken in the name of the token that the request shows.
 func TestReaderIsNamed(t *testing.T) {
 	api, sign, _ := withKeys(t, &fake{events: []client.Events{oneEvent("a")}})
 	useShare(api.limits.readers, "tester")

@@ -53,12 +53,12 @@ func (p *Problem) writeRetry(w http.ResponseWriter) error {
 
 // flushText sends a piece of an event stream at once.
 func flushText(w http.ResponseWriter, text string) error {
-	w.Header().Set("X-Accel-Buffering", "no") // else nginx waits until its buffer is full
+	w.Header().Set("X-Accel-Buffering", "no") // otherwise nginx buffers the stream
 	control := http.NewResponseController(w)
-	_ = control.SetWriteDeadline(time.Now().Add(writeTimeout)) // without one, a dead reader is noticed later
+	_ = control.SetWriteDeadline(time.Now().Add(writeTimeout)) // if this fails, a dead reader is only detected later
 	_, err := io.WriteString(w, text)
 	err = cmp.Or(err, control.Flush())
-	_ = control.SetWriteDeadline(time.Time{}) // in HTTP/2 it would end the stream while nothing is written
+	_ = control.SetWriteDeadline(time.Time{}) // HTTP/2 would end an idle stream at the deadline
 	return err
 }
 

@@ -44,8 +44,9 @@ type eventStream struct {
 	wantsBulk bool
 }
 
-// stream sends events, starting with a page, until the reader goes away or in.Limit events have
-// been sent. A limit of 0 is none. After an error, the next connection is told the cause.
+// stream sends events, starting with a page, until the reader disconnects or in.Limit events have
+// been sent. A limit of 0 means no limit. An error ends the stream, and the reader learns the cause
+// when it reconnects.
 func (a *API) stream(ctx context.Context, w http.ResponseWriter, first bank.Events, in *eventsRequest) {
 	s := eventStream{w: w}
 	sendNext := func() error {
@@ -92,13 +93,14 @@ func (s *eventStream) write(page bank.Events) error {
 		}
 		fmt.Fprintf(&text, "id: %s\ndata: %s\n\n", x.After, safetext.JSON(data))
 	}
-	for _, cluster := range page.Silent { // a comment, which browsers pass over
+	for _, cluster := range page.Silent { // sent as a comment, which browsers ignore
 		fmt.Fprintf(&text, ": %s does not answer\n", cluster)
 	}
 	for _, wait := range page.Waiting {
 		fmt.Fprintf(&text, ": %s\n", wait)
 	}
-	// An id alone is no event. It moves the position past rows that tell nothing, and shows that the stream is alive.
+	// An id without data dispatches no event. It advances the reader's position past rows without
+	// events, and serves as a keep-alive.
 	fmt.Fprintf(&text, "id: %s\n\n", page.Next)
 	s.after = page.Next
 	s.sent += len(page.Events)

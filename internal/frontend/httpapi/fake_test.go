@@ -29,19 +29,19 @@ const (
 // unlisted is an account that this server's configuration lacks.
 const unlisted client.Account = 2600
 
-// fake is a bank that answers as a test wants. Every transfer commits unless err is set.
+// fake is a Bank with canned responses. Every transfer commits unless err is set.
 type fake struct {
 	Bank // nil: for the methods that only commands call
 
-	err    error                 // of everything
+	err    error                 // the error with which calls fail
 	record client.TransferRecord // of GetTransfer
 	lines  []client.HistoryLine  // newest first; a cursor is the number of lines before a page
 	status client.Status
 	audit  client.Audit
-	events []client.Events // an answer each; then nothing happens
-	ended  chan struct{}   // closed once the bank ends its events; nil: never
-	known  []client.Known  // of LookUp, for the transfers to unlisted; nil: nobody answers
-	wait   chan struct{}   // batches and audits wait for it; nil: they do not
+	events []client.Events // one page per call, followed by empty pages
+	ended  chan struct{}   // closing it ends the event feed; may be nil
+	known  []client.Known  // the result of LookUp, which fails if this is nil
+	wait   chan struct{}   // if not nil, batches and audits block on it
 	sent   []client.Transfer
 }
 
@@ -108,7 +108,7 @@ func (b *fake) History(_ context.Context, _ client.Account, o client.HistoryOpti
 	return h, b.err
 }
 
-// FindAll knows every number, and the names of ann and bob.
+// FindAll resolves any account number, @world and fakeNames.
 func (b *fake) FindAll(_ context.Context, texts ...string) (found []client.Account, err error) {
 	for _, text := range texts {
 		n, err := client.ParseAccount(text)
@@ -199,7 +199,7 @@ func (b *fake) ClosingAt(context.Context, time.Time, string) ([]client.AccountIn
 	return nil, "", b.err
 }
 
-// fakeHold is money of ann that is held for bob.
+// fakeHold returns a hold of ann's money for bob.
 func (b *fake) fakeHold() (client.HoldInfo, error) {
 	return client.HoldInfo{ID: idA, From: fakeAccount(0).String(), To: fakeAccount(2).String(), Amount: "5", Rest: "5", Status: "held"}, b.err
 }
@@ -313,7 +313,7 @@ var loopback = &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1), Port: 9000}
 
 func newAPI(b Bank) *API { return New(Options{Bank: b, Version: "test", Listen: loopback}) }
 
-// request builds a request as somebody on this machine sends it. headers: "Name: value".
+// request builds a request to localhost. Each header has the form "Name: value".
 func request(method, path, body string, headers ...string) *http.Request {
 	r := httptest.NewRequest(method, "http://localhost:9000"+path, strings.NewReader(body))
 	if body != "" {
@@ -330,7 +330,8 @@ func request(method, path, body string, headers ...string) *http.Request {
 	return r
 }
 
-// send sends a request, and holds the answer to what holds for all of them. It returns the problem, if it is one.
+// send serves a request and checks the rules that apply to every response. It returns the status,
+// the body, and the Problem if the status is an error.
 func send(t *testing.T, api *API, r *http.Request) (int, string, *Problem) {
 	t.Helper()
 	w := httptest.NewRecorder()
@@ -375,7 +376,8 @@ type parsedDocument struct {
 // parsing take much longer than a request.
 var parsedDocuments sync.Map
 
-// documentedAt returns the statuses that the description has for a request; nil if it does not have the request.
+// documentedAt returns the statuses that the OpenAPI document lists for a request's route, or nil
+// if the route is not documented.
 func documentedAt(api *API, r *http.Request) (statuses []string) {
 	_, pattern := api.mux.Handler(r)
 	method, path, _ := strings.Cut(pattern, " ")
@@ -399,12 +401,12 @@ func documentedAt(api *API, r *http.Request) (statuses []string) {
 	return statuses
 }
 
-// at is a moment of 2026, in minutes after noon.
+// at returns the time that is the given number of minutes after noon on 2026-05-03, in UTC.
 func at(minute int) time.Time {
 	return time.Date(2026, 5, 3, 12, minute, 0, 0, time.UTC)
 }
 
-// instant is a bank without a bank: every transfer commits at once.
+// instantBank is a stateless Bank in which every transfer commits at once.
 type instant struct{ Bank }
 
 func (instant) FindAll(ctx context.Context, texts ...string) ([]client.Account, error) {
@@ -423,7 +425,7 @@ func (instant) TransferBatch(_ context.Context, ts []client.Transfer) ([]client.
 	return rs, nil
 }
 
-// nowhere takes an answer and forgets it.
+// discardResponse is an http.ResponseWriter that discards the response.
 type nowhere struct{}
 
 func (nowhere) Header() http.Header         { return http.Header{} }

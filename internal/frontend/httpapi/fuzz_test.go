@@ -11,7 +11,7 @@ import (
 	"raftbank/internal/bank"
 )
 
-// FuzzOrder: whatever our reader takes, every other reader of JSON understands in the same way.
+// FuzzOrder checks that encoding/json reads the same order from any text that decode accepts.
 func FuzzOrder(f *testing.F) {
 	for _, s := range []string{five, " { \"parts\" :\t[ {\"to\":\"2\",\"amount\":\"\\u0035\",\"from\":\"1\"} ] }\r\n", `{"parts":[{"from":"1","to":"1001","amount":"5",}]}`,
 		`{"parts":[{"from":"1","to":"2","amount":"5"},{}],"metadata":{"a":"b"}}`, `{"parts":null}`, `{"p\u0061rts":[]}`, "{\"parts\"", `{"parts":[{"from":"\`} {
@@ -33,7 +33,7 @@ func FuzzOrder(f *testing.F) {
 	})
 }
 
-// FuzzBatch: a batch is read whole or not at all.
+// FuzzBatch checks that readBatch returns either all transfers of a batch or an error.
 func FuzzBatch(f *testing.F) {
 	one := `{"id":"` + idA + `",` + five[1:]
 	for _, s := range []string{one, one + "\n" + strings.Replace(one, "AB", "AC", 1) + "\r\n", one + one, "\n", one + "\n" + one, listed(one), listed(one, one), listed(one) + one} {

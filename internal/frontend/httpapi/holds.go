@@ -13,7 +13,7 @@ import (
 	"raftbank/internal/bank"
 )
 
-// holdOrder sets money aside.
+// holdOrder is the body of a request to place a hold.
 type holdOrder struct {
 	_         struct{}          `additionalProperties:"false"`
 	From      string            `json:"from" minLength:"1" maxLength:"64" example:"user-42:eur" doc:"The payer: the account whose money is set aside."`
@@ -27,7 +27,7 @@ type holdOrder struct {
 	UpTo      bool              `json:"up_to,omitempty" doc:"If true, as much of the amount as is available is set aside, and the hold is refused only if that is nothing. It cannot be combined with force."`
 }
 
-// captureOrder pays out of a hold.
+// captureOrder is the body of a request to capture a hold.
 type captureOrder struct {
 	_         struct{}          `additionalProperties:"false"`
 	Amount    client.Amount     `json:"amount" pattern:"^[1-9][0-9]*$" maxLength:"39" example:"6200" doc:"The amount to pay from the hold, in minor units."`
@@ -174,7 +174,7 @@ func (a *API) listHolds(ctx context.Context, in *struct {
 	AccountPath
 	After string `query:"after" pattern:"^[0-9]{0,18}$" doc:"The 'next' value of the previous page."`
 }) (*body[holdsAnswer], error) {
-	before, _ := strconv.ParseUint(in.After, 10, 64) // "": the first page
+	before, _ := strconv.ParseUint(in.After, 10, 64) // an empty cursor gives 0, the first page
 	holds, next, err := a.payments.Holds(ctx, callerOf(ctx), in.Account, before)
 	out := holdsAnswer{Holds: holds}
 	if next > 0 {

@@ -100,7 +100,7 @@ func TestTokenAtItsShareDoesNotStopOthers(t *testing.T) {
 	}
 }
 
-// TestStreamEndsWhenItsTokenIsRevoked: a thief who has a stream open would read on.
+// Revoking a stolen token must also end the streams that are already open.
 func TestStreamEndsWhenItsTokenIsRevoked(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		api, sign, _ := withKeys(t, &fake{})
@@ -118,7 +118,7 @@ func TestStreamEndsWhenItsTokenIsRevoked(t *testing.T) {
 	})
 }
 
-// TestUploadsOfOneToken: unfinished batches take memory, so one token has a few at a time.
+// Unfinished uploads take memory, so a token may use only its share of their quota.
 func TestUploadsOfOneToken(t *testing.T) {
 	api, sign, _ := withKeys(t, &fake{})
 	useShare(api.limits.uploads, "tester")
@@ -138,7 +138,8 @@ func (c *fakeConn) Close() error {
 	return nil
 }
 
-// TestStrangersDoNotFillThePort: whoever opens connections and keeps them loses the oldest one, and nobody's request is cut off.
+// Idle connections must not lock other callers out, and a connection with a request in progress
+// must stay open.
 func TestStrangersDoNotFillThePort(t *testing.T) {
 	c := newCrowd()
 	c.limit = maxConns // whatever the open file limit of this machine is
@@ -167,9 +168,9 @@ func TestStrangersDoNotFillThePort(t *testing.T) {
 	}
 }
 
-// TestNobodyWaitsForGoodbyes: TLS says goodbye when it closes, and a stranger may not read it.
+// An orderly TLS close sends close_notify, which blocks if the peer does not read.
 func TestNobodyWaitsForGoodbyes(t *testing.T) {
-	other := httptest.NewTLSServer(nil) // its certificate is what is wanted of it
+	other := httptest.NewTLSServer(nil) // started only for its certificate
 	defer other.Close()
 	synctest.Test(t, func(t *testing.T) {
 		near, far := net.Pipe()
@@ -189,7 +190,7 @@ func TestNobodyWaitsForGoodbyes(t *testing.T) {
 	})
 }
 
-// waitingBatches is a bank whose batches wait.
+// waitingBatches is a Bank whose batches block until wait is closed.
 type waitingBatches struct {
 	instant
 	wait chan struct{}
@@ -230,7 +231,6 @@ func TestSmallBatchesRunTogether(t *testing.T) {
 	})
 }
 
-// TestBatchesOfOneToken: whoever sends batches without end leaves places for others.
 func TestBatchesOfOneToken(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := waitingBatches{wait: make(chan struct{})}

@@ -25,7 +25,7 @@ const (
 	bodyReadTimeout = 15 * time.Second
 	idleTimeout     = 2 * time.Minute  // of a connection without a request
 	strangerTimeout = 15 * time.Second // to send a body or read a response without a valid token
-	answerTimeout   = 2 * time.Minute  // to read a response with one; what lasts longer sets its own
+	answerTimeout   = 2 * time.Minute  // to read a response with a valid token; long routes extend it
 	workTimeout     = 30 * time.Minute // to compute a report or one page of an export, or to run an ordered batch
 )
 

@@ -10,16 +10,18 @@ import (
 )
 
 const (
-	// cookieName makes browsers hold the cookie to this host, and to TLS. On localhost they take plain HTTP for as good.
+	// cookieName has the prefix __Host-, with which browsers restrict the cookie to this host and
+	// to TLS. They treat plain HTTP on localhost as secure too.
 	cookieName = "__Host-raftbank"
 	// prefixCookieName is for a console below a path prefix, where other applications on the host must
 	// not get the cookie. Browsers accept a __Host- cookie only for the path /.
 	prefixCookieName = "__Secure-raftbank"
-	// maxLoginBytes bounds a login: a token has 2 KiB at most.
+	// maxLoginBytes limits the body of a login. A token has at most 2 KiB.
 	maxLoginBytes = 4 << 10
 )
 
-// tokenOf returns the token that comes with a request; "": none does. Programs send it themselves, browsers in the cookie of login.
+// tokenOf returns the token of a request, or "" if it has none. Programs send it in the
+// Authorization header, which takes precedence, and browsers in the login cookie.
 func tokenOf(r *http.Request) string {
 	if h := r.Header.Get("Authorization"); h != "" {
 		if scheme, token, _ := strings.Cut(h, " "); strings.EqualFold(scheme, "Bearer") {
@@ -51,7 +53,8 @@ type consoleUser struct {
 	Via string `json:"via,omitempty"`
 }
 
-// loginRoutes let a browser trade a token for a cookie that no page can read.
+// loginRoutes adds the routes with which a browser exchanges a token for an HttpOnly cookie, and
+// signs out.
 func (a *API) loginRoutes() {
 	a.HandleFunc("GET /console/login", func(w http.ResponseWriter, r *http.Request) {
 		if a.verify == nil {
@@ -59,7 +62,7 @@ func (a *API) loginRoutes() {
 			return
 		}
 		holder, err := a.verifyFor(r, tokenOf(r))
-		if err != nil { // it ended a moment ago
+		if err != nil { // the token may have expired since admit checked it
 			refusedToken(err).write(w)
 			return
 		}
@@ -110,5 +113,5 @@ func setCookie(w http.ResponseWriter, path string, c *http.Cookie) {
 
 func writeUser(w http.ResponseWriter, user consoleUser) {
 	w.Header().Set("Content-Type", "application/json")
-	_ = json.NewEncoder(w).Encode(user) // a reader who went away is no error of ours
+	_ = json.NewEncoder(w).Encode(user) // the caller may have disconnected
 }

@@ -18,7 +18,7 @@ const about = `raftbank is a replicated ledger of accounts, transfers and holds.
 	`Only an error with "applied": "no" guarantees that the request moved no money. Account numbers and amounts are strings, and amounts are in minor units, such as cents. ` +
 	`Unknown fields and query parameters are rejected. Responses can gain fields and values in later versions. Times are in RFC 3339 format and are returned in UTC.`
 
-// bearer is the name of tokens in the description.
+// bearer is the name of the security scheme in the OpenAPI document.
 const bearer = "token"
 
 // tags are the groups of operations. Generators make a class or a module of each.
@@ -53,7 +53,7 @@ func (a *API) describe(doc *huma.OpenAPI) (list []*huma.Operation) {
 				op.Security = append(op.Security, map[string][]string{bearer: {name}})
 			}
 			if a.verify == nil {
-				op.Security = append(op.Security, map[string][]string{}) // or nothing
+				op.Security = append(op.Security, map[string][]string{}) // an empty requirement makes the token optional
 			}
 			describeParameters(op)
 			addExample(op)
@@ -74,7 +74,7 @@ func describeParameters(op *huma.Operation) {
 		if s.Type == huma.TypeString && s.Format == "" {
 			s.Pattern = cmp.Or(s.Pattern, parameterPatterns[op.OperationID+"."+in.Name], parameterPatterns[in.Name])
 		}
-		if s.Type == huma.TypeObject { // no value in a query may be empty; see unread
+		if s.Type == huma.TypeObject { // no value in a query may be empty; see refuseIgnoredInput
 			s.AdditionalProperties = &huma.Schema{Type: huma.TypeString, MinLength: new(1)}
 		}
 		if len(s.Examples) > 0 {

@@ -12,14 +12,15 @@ import (
 	"raftbank/lab/fixtures/clienttest"
 )
 
-// as is the API as the holder of an owner's token finds it.
+// apiForOwner returns an API that treats every token as restricted to owner.
 func as(b Bank, owner string) *API {
 	return New(Options{Bank: b, Listen: loopback, Verify: func(string) (client.Holder, error) {
 		return client.Holder{Name: "app", Rights: []string{"read", "transfer"}, Owner: owner, Until: time.Now().Add(time.Hour)}, nil
 	}})
 }
 
-// TestOwners: a token with an owner pays from his accounts alone, and sees them and what touched them.
+// A token with an owner pays only from the owner's accounts, and sees only those accounts and their
+// transfers.
 func TestOwners(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow")
@@ -82,7 +83,7 @@ func TestOwners(t *testing.T) {
 		}
 	}
 
-	// The same text is another id for everybody.
+	// The same text id gives a different key for each owner.
 	b := &fake{}
 	send(t, as(b, "ann"), request("PUT", "/v1/transfers/"+idA, order("ann:eur", "1"), "Authorization: Bearer x"))
 	send(t, as(b, "bob"), request("PUT", "/v1/transfers/"+idA, order("bob:eur", "1"), "Authorization: Bearer x"))
@@ -91,7 +92,7 @@ func TestOwners(t *testing.T) {
 		t.Errorf("two owners meet under one id: %v", b.sent)
 	}
 
-	// Of a transfer with several parts each sees his own.
+	// Each owner sees only its own parts of a transfer.
 	parts := []client.Part{{From: fakeAccount(0), To: fakeAccount(2), Amount: client.Units(5)}, {From: fakeAccount(2), To: client.Fees, Amount: client.Units(1)}}
 	for owner, want := range map[string]int{"ann": 1, "bob": 2, "carl": 0} {
 		b := &fake{record: client.TransferRecord{Outcome: client.Committed, Parts: parts}}
@@ -101,7 +102,7 @@ func TestOwners(t *testing.T) {
 		}
 		b = &fake{events: []client.Events{{Events: []client.Event{{Parts: parts}}, Next: "n"}}}
 		gone, leave := context.WithCancel(t.Context())
-		leave() // else a page waits for an event that he may see
+		leave() // otherwise the request would wait for an event that the owner may see
 		_, text, _ = send(t, as(b, owner), request("GET", "/v1/events", "", "Authorization: Bearer x", "Accept: application/json").WithContext(gone))
 		if got := strings.Count(text, `"from"`); got != want {
 			t.Errorf("%s hears of %d parts, want %d: %s", owner, got, want, text)
@@ -109,7 +110,7 @@ func TestOwners(t *testing.T) {
 	}
 }
 
-// TestWhatAPayeeSees asks as a payee for operations of somebody else, whose keys he knows.
+// The payee looks up another owner's operations by their keys.
 func TestWhatAPayeeSees(t *testing.T) {
 	parts := []client.Part{{From: fakeAccount(0), To: fakeAccount(2), Amount: client.Units(5)}} // ann pays bob
 	key, err := client.ParseID(idA)
@@ -136,7 +137,8 @@ func TestWhatAPayeeSees(t *testing.T) {
 	}
 }
 
-// TestWhoGivesUp: a payer sees what others take from his account, and must not stop it between two clusters.
+// A payer can see a charge that another caller makes to its account, but must not be able to cancel
+// it while it is in doubt between two clusters.
 func TestWhoGivesUp(t *testing.T) {
 	key, err := client.TextID("transfer", "ann", "rent")
 	if err != nil {
@@ -150,7 +152,8 @@ func TestWhoGivesUp(t *testing.T) {
 	}
 }
 
-// twoKeys knows a transfer by its key alone, not by what the key's text means as an id of the caller's own.
+// singleTransferBank has a transfer only under key. A lookup that takes the key's text for one of
+// the caller's own text ids finds nothing.
 type twoKeys struct {
 	fake
 	key client.ID
@@ -163,7 +166,7 @@ func (b *twoKeys) GetTransfer(_ context.Context, id client.ID) (client.TransferR
 	return b.record, nil
 }
 
-// TestDeleteByKey: an owner who names a payment by the key that he was shown means that payment.
+// The key in a DELETE must refer to the existing payment, and not be taken for a new text id.
 func TestDeleteByKey(t *testing.T) {
 	c := clienttest.Open(t)
 	accounts, err := c.OpenAccounts(t.Context(), client.Opening{Name: "ann:a"}, client.Opening{Name: "bob:a"})
@@ -192,14 +195,15 @@ func TestDeleteByKey(t *testing.T) {
 	}
 }
 
-// unsettled is a bank that cannot promise that an id is used up.
+// cannotRefuse is a Bank that cannot confirm that an id is used up: Refuse has an unknown outcome.
 type unsettled struct{ *fake }
 
 func (unsettled) Refuse(_ context.Context, id client.ID, _ client.Reason) (client.Result, error) {
 	return client.Result{Transfer: client.Transfer{ID: id}, Outcome: client.Unknown}, client.ErrUnknownOutcome
 }
 
-// TestHoldForAnUnlistedAccount: what this server's configuration alone refuses may have been placed through another one.
+// A hold for an account that this server's configuration lacks may have been placed through another
+// server. Its outcome is unknown until the bank has recorded the refusal.
 func TestHoldForAnUnlistedAccount(t *testing.T) {
 	const order = `{"from":"20","to":"2600","amount":"5","expires_at":"2030-01-01T00:00:00Z"}`
 	if _, text, p := send(t, newAPI(unsettled{&fake{}}), request("PUT", "/v1/holds/h", order)); p == nil || p.Applied != errcode.AppliedUnknown {

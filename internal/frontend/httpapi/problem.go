@@ -52,7 +52,7 @@ const (
 	maxProblemsInDetail  = 5
 )
 
-// Problem is an error as RFC 9457 has it.
+// Problem is an error response in the format of RFC 9457.
 type Problem struct {
 	Title   string `json:"title" doc:"A short description of the code. The wording can change."`
 	Status  int    `json:"status" doc:"The HTTP status code."`
@@ -61,18 +61,19 @@ type Problem struct {
 	Applied string `json:"applied" enum:"no,yes,unknown" doc:"Whether the request moved money. no: it did not and never will. yes: the transfer has committed. unknown: this request, or an earlier copy of it, may have been applied."`
 	Retry   string `json:"retry" enum:"same_id,new_id,no" doc:"What to do next. same_id: retry the same request. new_id: the refusal is final, and another attempt needs a new id; make none after the code cancelled, because it would undo the cancellation. no: the request will fail again until you fix the cause."`
 	ID      string `json:"id,omitempty" doc:"The id of the transfer or hold, as you sent it."`
-	// Numbers of the moment at which a transfer was refused.
+	// Details of a refusal, as of the time when the transfer was refused.
 	Account    string `json:"account,omitempty" doc:"The account that caused the refusal."`
 	Available  string `json:"available,omitempty" doc:"With insufficient_funds, the amount that the account had available when the transfer was refused."`
 	Refundable string `json:"refundable,omitempty" doc:"With refund_exceeded, what is left to refund: to the payer, or of the part that the detail names if the request has amounts."`
 
 	Resume string `json:"resume,omitempty" doc:"With other_bank, if this bank was restored from the position's bank: the position from which to continue without missing an event."`
 
-	allow    string // methods that a path has
+	allow    string // the Allow header of a 405
 	anyToken bool   // a 403 that the caller would get with any other token too
 }
 
-// newProblem makes the problem of a code.
+// newProblem returns a Problem with the title, status and retry advice of code. It panics if the
+// code is unknown.
 func newProblem(code, format string, args ...any) *Problem {
 	m := errcode.Of(code)
 	if !m.Known() {
@@ -88,10 +89,10 @@ func forbiddenForAnyToken(format string, args ...any) *Problem {
 	return p
 }
 
-// invalid says what is wrong with a request.
+// invalid returns the Problem for a malformed request.
 func invalid(format string, args ...any) *Problem { return newProblem(codeInvalid, format, args...) }
 
-// problemOf tells an error of the client in the terms of HTTP.
+// problemOf converts an error of package client or bank to a Problem.
 func problemOf(err error) *Problem {
 	e, p := (*client.Error)(nil), (*Problem)(nil)
 	switch {
@@ -112,7 +113,7 @@ func problemOf(err error) *Problem {
 	}
 	p = newProblem(codeOf(e), "%s", e.Message)
 	if e.Detail != "" && (e.Code == client.CodeUnavailable || e.Code == client.CodeUsage) {
-		p.Detail = excerpt.Message(e.Detail) // without "not applied", which is true of this attempt alone: an earlier one may have been
+		p.Detail = excerpt.Message(e.Detail) // omits "not applied": an earlier attempt may have been applied
 	}
 	if e.Code == client.CodeUnknown && e.Shard != 0 && !strings.Contains(e.Message, e.Detail) {
 		p.Detail = excerpt.Message("outcome unknown: " + e.Detail + "; to find out, repeat the request")
@@ -143,7 +144,7 @@ func problemOf(err error) *Problem {
 	return p
 }
 
-// codeOf gives the client's codes their names here.
+// codeOf returns the problem code for an error of the client.
 func codeOf(e *client.Error) string {
 	switch e.Code {
 	case client.CodeUnavailable:
@@ -159,7 +160,7 @@ func codeOf(e *client.Error) string {
 		}
 		return codeInvalid
 	case client.CodeUnauthorised:
-		return codeForbidden // it is about this server's own token
+		return codeForbidden // the bank rejected this server's own token, not the caller's
 	case client.CodeViolation:
 		return codeMoneyIsMissing
 	case client.CodeRefused:
@@ -200,7 +201,8 @@ func (p *Problem) GetHeaders() http.Header {
 	return h
 }
 
-// speakOurWay makes the library answer its own errors as problems. It has one place for that, for the whole process.
+// configureHuma makes huma report its own errors as Problems, and describe arrays as not nullable.
+// Both settings are global, so it runs once per process.
 var speakOurWay = sync.OnceFunc(func() {
 	huma.DefaultArrayNullable = false
 	huma.NewError = func(status int, text string, errs ...error) huma.StatusError {
@@ -217,7 +219,7 @@ var speakOurWay = sync.OnceFunc(func() {
 		for _, err := range errs {
 			d := (*huma.ErrorDetail)(nil)
 			if !errors.As(err, &d) {
-				continue // a reader who went away, for example
+				continue // such as a read error after the caller has disconnected
 			}
 			if strings.HasPrefix(d.Message, huma.ErrUnknownContentType.Error()) {
 				return newProblem(codeMediaType, "send the body as JSON, with the header Content-Type: application/json")

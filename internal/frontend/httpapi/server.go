@@ -50,7 +50,8 @@ func (s *Server) Serve(l net.Listener) error {
 	return s.http.Serve(l)
 }
 
-// faults writes the server's faults to standard error, but not the handshakes that strangers break off: each of them could fill a log.
+// errorLogWriter writes the error log of net/http to standard error. It drops failed TLS
+// handshakes, with which any unauthenticated client could flood the log.
 type faults struct{}
 
 func (faults) Write(line []byte) (int, error) {

@@ -19,7 +19,7 @@ import (
 	"raftbank/client"
 )
 
-// talk sends bytes and returns the answers, without what differs from one moment to the next.
+// sendRaw writes text to a new connection, and returns all responses without their Date headers.
 func talk(t testing.TB, addr string, text []byte) string {
 	c, err := net.Dial("tcp", addr)
 	if err != nil {
@@ -37,7 +37,7 @@ func talk(t testing.TB, addr string, text []byte) string {
 			return told.String()
 		}
 		body, err := io.ReadAll(a.Body)
-		if errors.Is(err, syscall.ECONNRESET) { // who refuses a request may leave the rest of it unread
+		if errors.Is(err, syscall.ECONNRESET) { // the server closed the connection with unread input
 			err = nil
 		}
 		a.Header.Del("Date")
@@ -50,7 +50,8 @@ func payment(path, body string, headers ...string) string {
 	return strings.Join(head, "\r\n") + "\r\n\r\n" + body
 }
 
-// slow is a bank whose transfers wait for an answer, or fail.
+// blockingBank is a Bank whose Transfer signals asked and then waits for answer. It panics if
+// answer is closed.
 type slow struct {
 	instant
 	asked, answer chan struct{}
@@ -64,7 +65,8 @@ func (b slow) Transfer(ctx context.Context, t client.Transfer) (client.Result, e
 	return b.instant.Transfer(ctx, t)
 }
 
-// serveSlow serves a slow bank, and returns connections to it.
+// serveBlockingBank starts a server for a blockingBank. ended receives the result of Serve, and
+// dial opens a connection.
 func serveSlow(t *testing.T) (bank slow, s *Server, ended chan error, dial func() net.Conn) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -93,7 +95,6 @@ func answerOn(c net.Conn) (status int, err error) {
 	return a.StatusCode, err
 }
 
-// TestShutdown: who waits for an answer gets it, who does not is told that there will be none.
 func TestShutdown(t *testing.T) {
 	bank, s, ended, dial := serveSlow(t)
 	resting, waiting := dial(), dial()
@@ -126,7 +127,8 @@ func TestShutdown(t *testing.T) {
 	<-over
 }
 
-// TestShutdownBeginsNothing: of two payments that came together, the second must not begin when nobody can get its answer any more.
+// The second of two pipelined payments must not start during a shutdown, because its response could
+// not be delivered.
 func TestShutdownBeginsNothing(t *testing.T) {
 	bank, s, ended, dial := serveSlow(t)
 	c := dial()
@@ -147,9 +149,8 @@ func TestShutdownBeginsNothing(t *testing.T) {
 	}
 }
 
-// TestShutdownHTTP2: who waits for an answer gets it there too.
 func TestShutdownHTTP2(t *testing.T) {
-	other := httptest.NewUnstartedServer(nil) // its certificate and its client are what is wanted of it
+	other := httptest.NewUnstartedServer(nil) // started only for its certificate and client
 	other.EnableHTTP2 = true
 	other.StartTLS()
 	defer other.Close()
@@ -180,7 +181,7 @@ func TestShutdownHTTP2(t *testing.T) {
 	}
 }
 
-// TestShutdownAtOnce ends servers that have hardly begun. The race detector looks on.
+// Serve and Shutdown run concurrently, so that the race detector can check them.
 func TestShutdownAtOnce(t *testing.T) {
 	api := newAPI(instant{})
 	for range 100 {
@@ -195,7 +196,7 @@ func TestShutdownAtOnce(t *testing.T) {
 	}
 }
 
-// TestShutdownDoesNotWaitForEver ends while the bank is silent.
+// Shutdown must return even though a request is still waiting for the bank.
 func TestShutdownDoesNotWaitForEver(t *testing.T) {
 	bank, s, ended, dial := serveSlow(t)
 	waiting := dial()
@@ -211,7 +212,6 @@ func TestShutdownDoesNotWaitForEver(t *testing.T) {
 	bank.answer <- struct{}{}
 }
 
-// TestPanic: a fault in one request costs its connection alone.
 func TestPanic(t *testing.T) {
 	bank, s, ended, dial := serveSlow(t)
 	unlucky := dial()
@@ -230,7 +230,7 @@ func TestPanic(t *testing.T) {
 	<-ended
 }
 
-// pipes is a listener for connections of a bubble.
+// pipes is an in-memory net.Listener, for tests under synctest.
 type pipes chan net.Conn
 
 func (p pipes) Accept() (net.Conn, error) {
@@ -244,7 +244,8 @@ func (p pipes) Accept() (net.Conn, error) {
 func (p pipes) Close() error { close(p); return nil }
 func (pipes) Addr() net.Addr { return &net.TCPAddr{} }
 
-// TestBodiesThatNeverCome: a stranger who promises a body, where nobody reads one, loses his connection all the same.
+// A client that announces a body and never sends it must be disconnected, even on routes that read
+// no body.
 func TestBodiesThatNeverCome(t *testing.T) {
 	for _, first := range []string{"GET //x", "OPTIONS *", "GET /console", "GET /v1/status", "GET /livez", "PUT /v1/transfers/a", "POST /v1/batches"} {
 		synctest.Test(t, func(t *testing.T) {
@@ -270,7 +271,7 @@ func TestBodiesThatNeverCome(t *testing.T) {
 	}
 }
 
-// TestRestingConnectionsAreSmall: a stranger can have thousands.
+// An unauthenticated client can keep thousands of connections open.
 func TestRestingConnectionsAreSmall(t *testing.T) {
 	_, s, ended, dial := serveSlow(t)
 	const conns, most = 200, 16 << 10
@@ -279,7 +280,7 @@ func TestRestingConnectionsAreSmall(t *testing.T) {
 	runtime.ReadMemStats(&before)
 	for range conns {
 		c := dial()
-		_, _ = io.WriteString(c, payment("/"+strings.Repeat("<", 4000), "")) // the answer is six times as long
+		_, _ = io.WriteString(c, payment("/"+strings.Repeat("<", 4000), "")) // JSON escapes each < as six bytes in the response
 		if status, err := answerOn(c); status != 404 {
 			t.Fatal(status, err)
 		}
@@ -293,9 +294,9 @@ func TestRestingConnectionsAreSmall(t *testing.T) {
 	<-ended
 }
 
-// TestTLS speaks HTTP/1.1 and HTTP/2 on one port, and says what is wrong to who speaks neither.
+// A client that does not use TLS must get the status 400.
 func TestTLS(t *testing.T) {
-	other := httptest.NewTLSServer(nil) // its certificate and its client are what is wanted of it
+	other := httptest.NewTLSServer(nil) // started only for its certificate and client
 	defer other.Close()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {

@@ -24,12 +24,12 @@ type transferPath struct {
 	ID string `path:"id" maxLength:"64" example:"order-4711:1" doc:"The transfer's id (1 to 64 letters, digits and . _ - : @) or its key."`
 }
 
-// transferRoutes adds what concerns one transfer.
+// transferRoutes adds the routes that send, look up and cancel a transfer, and erase its text.
 func (a *API) transferRoutes(api huma.API) {
 	route(api, huma.Operation{
 		OperationID: "transfer", Method: http.MethodPut, Path: "/v1/transfers/{id}", Summary: "Send a transfer",
 		Description: "Moves money between accounts atomically. If the outcome is unknown, retry the same request with the same id: the money moves at most once.",
-		// The body has a stricter reader (decode.go).
+		// decode validates the body more strictly than huma would.
 		SkipValidateBody: true, MaxBodyBytes: maxBodyBytes, BodyReadTimeout: bodyReadTimeout,
 	}, append(refusals(), codeIDConflict, codeTooLarge, codeMediaType, codeSlow, codeBusy, codeUnavailable, codeConfigurations, codeOutcomeUnknown), a.putTransfer)
 	route(api, huma.Operation{
@@ -51,7 +51,7 @@ func (a *API) transferRoutes(api huma.API) {
 const eraseDescription = "Permanently erases the reference, date and metadata. The text of the id is erased too, so lists show the key instead, but the id still works for lookups and retries. The amounts and accounts are kept. Earlier backups still contain the erased fields. " +
 	"It reads the history since then, which takes long in a large bank. After an error, repeat the request."
 
-// refusals are the codes with which the bank refuses a transfer for good.
+// refusals returns the codes with which the bank refuses a transfer permanently.
 func refusals() (list []string) {
 	for _, code := range errcode.Codes() {
 		if errcode.Of(code).Final() {
@@ -76,8 +76,8 @@ func (a *API) putTransfer(ctx context.Context, in *transferOrder) (*body[bank.Pa
 	if err != nil {
 		return nil, err
 	}
-	// A caller who goes away does not stop the transfer halfway: the clusters would have to finish it. The client's deadline
-	// bounds it.
+	// The transfer continues if the caller disconnects, because the clusters would otherwise have
+	// to recover it. The client's deadline still limits it.
 	p, err := a.payments.Pay(context.WithoutCancel(ctx), who, bank.Order{ID: id, Parts: b.Parts, Note: noteOf(b.Reference, b.Date, b.Metadata),
 		Terms: bank.Terms{EffectiveDate: b.EffectiveDate, Overdraw: b.Overdraw, Forced: b.Force}})
 	return answerFor(in.ID, p, err)

@@ -22,24 +22,27 @@ type Bank struct {
 	token    string
 	deadline time.Duration
 	o        Options
-	control  *client.Client                  // asks for figures, beside the load
+	control  *client.Client                  // for status queries and checks; it carries no load
 	latest   *atomic.Pointer[shard.Topology] // what control has learned from the servers
 	misses   *atomic.Uint64                  // names that the load's clients did not find in their caches
 
 	opener             *client.Client // that OpenShop has used, or nil
 	openerSkipsIDCheck bool
 
-	// Processes are the servers' processes, if they run on this machine and are known: the kernel then
-	// answers at once what a loaded server answers late. Set before the first use.
+	// Processes are the servers' process ids, if they are known and local. Usage reads their
+	// resource use from the kernel, which responds at once even if a server is overloaded. Set
+	// before the first use.
 	Processes []int
 	// Dirs are the servers' data directories, if they are known. Set before the first use.
 	Dirs []string
 }
 
-// statusTries is how often servers are asked for their figures: a saturated one answers late.
+// statusTries is the number of attempts to read the servers' counters. A saturated server may not
+// respond in time.
 const statusTries = 8
 
-// OpenBank returns a bank as a target for a load. Close it. An open bank needs no token.
+// OpenBank returns a running bank as a Target. The caller must close it. An open bank needs no
+// token.
 // Errors: those of client.Open.
 func OpenBank(t *shard.Topology, token string, o Options, deadline time.Duration) (*Bank, error) {
 	hook := clienthook.Hook{Topology: t, Latest: new(atomic.Pointer[shard.Topology])}
@@ -81,8 +84,8 @@ func (b *Bank) Close() error {
 	return b.control.Close()
 }
 
-// Connect implements Target. It reads a balance of every cluster, so that the connections stand and the
-// leaders are known.
+// Connect implements Target. It reads a balance from every cluster, so that the connections are
+// open and the leaders are known before the load starts.
 func (b *Bank) Connect(ctx context.Context, n int) (Session, error) {
 	c, release, err := b.Client(ctx, n)
 	if err != nil {
@@ -96,8 +99,9 @@ func (b *Bank) Connect(ctx context.Context, n int) (Session, error) {
 	return &bankSession{c, release}, nil
 }
 
-// Usage implements Target from the counters of status, and from the kernel for processes that are known.
-// Servers that do not answer are an error: half of a bank's CPU time would look like a fast bank.
+// Usage implements Target with the servers' status counters, and with the kernel's for b.Processes.
+// A server that does not respond is an error, because a partial sum of CPU time would make the bank
+// look faster than it is.
 func (b *Bank) Usage(ctx context.Context) (map[string]uint64, error) {
 	var local map[string]uint64
 	var localErr error
@@ -161,7 +165,7 @@ func (b *Bank) counters(ctx context.Context) (map[string]uint64, error) {
 	return nil, last
 }
 
-// SumUsage adds the figures of several servers. A figure that one of them lacks is left out.
+// SumUsage adds up the counters of several servers. It omits a counter that any of them lacks.
 func SumUsage(all []map[string]uint64) map[string]uint64 {
 	out := map[string]uint64{}
 	for _, name := range usageNames {
@@ -189,7 +193,8 @@ func (b *Bank) Check(ctx context.Context) (client.Check, error) {
 	return b.control.CheckConservation(ctx)
 }
 
-// Versions returns the program versions that servers report, joined; "" if none does.
+// Versions returns the program version that the servers report, or "" if none does. If they differ,
+// it returns the first two as "A and B".
 func (b *Bank) Versions(ctx context.Context) (string, error) {
 	status, err := b.control.Status(ctx)
 	if err != nil {
@@ -214,7 +219,8 @@ type bankSession struct {
 	release func() error
 }
 
-// Transfer implements Session. One transfer takes the way that a caller with one transfer would.
+// Transfer implements Session. It sends a single transfer with client.Transfer, as an application
+// would, and several with TransferMany.
 func (s *bankSession) Transfer(ctx context.Context, ts []client.Transfer) (client.Tally, error) {
 	if len(ts) > 1 {
 		tally, err := s.c.TransferMany(ctx, ts)
@@ -227,7 +233,8 @@ func (s *bankSession) Transfer(ctx context.Context, ts []client.Transfer) (clien
 	return client.Tally{Others: []client.Other{{Result: r}}}, ending(err)
 }
 
-// ending leaves of an error what ends a run: that a transfer did not commit is an outcome like others.
+// fatalOnly returns err if it must end the run, and nil otherwise. A transfer that did not commit
+// is only counted.
 func ending(err error) error {
 	if errors.Is(err, client.ErrClosed) || errors.Is(err, client.ErrUnauthorised) {
 		return err

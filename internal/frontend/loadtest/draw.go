@@ -7,7 +7,7 @@ import (
 	"raftbank/internal/core/shard"
 )
 
-// accounts is what generators share: it does not change.
+// accounts describes the accounts to draw from. All generators of a run share it.
 type accounts struct {
 	ranges []shard.Range // by cluster
 	total  uint64
@@ -66,7 +66,8 @@ func (g *Generator) Fill(ts []client.Transfer) {
 	}
 }
 
-// pair draws two accounts. With hot accounts one of the two is hot, payer or payee by turns of chance.
+// pair draws two different accounts. If there are hot accounts, at least one of the two is hot, and
+// it is equally likely to be the payer or the payee.
 func (g *Generator) pair() (from, to client.Account) {
 	var home int
 	if g.a.o.Hot > 0 {
@@ -100,7 +101,7 @@ func (g *Generator) partner(home int) int {
 	return other
 }
 
-// cluster draws a cluster by its number of accounts.
+// cluster draws a cluster with a probability proportional to its number of accounts.
 func (g *Generator) cluster() int {
 	n := g.rng.Uint64N(g.a.total)
 	for i, r := range g.a.ranges {
@@ -121,7 +122,7 @@ func (g *Generator) in(cluster int) client.Account {
 	return client.Account(uint64(r.First) + g.rng.Uint64N(r.Len()))
 }
 
-// hot draws one of the hot accounts, which are dealt to the clusters in turn.
+// hot draws one of the hot accounts, which are assigned to the clusters round-robin.
 func (g *Generator) hot() (cluster int, a client.Account) {
 	i := g.rng.IntN(g.a.o.Hot)
 	cluster = i % len(g.a.ranges)

@@ -13,7 +13,8 @@ import (
 	"raftbank/internal/core/shard"
 )
 
-// testTopology has clusters of one server each; accounts are per cluster.
+// testTopology returns a topology in which each cluster has one server and the given number of
+// accounts.
 func testTopology(clusters int, accounts uint64) *shard.Topology {
 	t := &shard.Topology{OpeningBalance: 100}
 	for i := range clusters {

@@ -13,22 +13,23 @@ import (
 const (
 	maxUs       = int64(10 * time.Minute / time.Microsecond)
 	digits      = 3
-	sliceDigits = 2 // of the many histograms of the timeline
+	sliceDigits = 2 // significant digits in the timeline, which has many histograms
 )
 
-// Figures count what became of requests of one kind.
+// Figures has the outcomes and latencies of one kind of request.
 type Figures struct {
 	committed, unavailable, unknown int
 	aborted                         map[client.Reason]int
-	latency                         *hdrhistogram.Histogram // of answered ones, in microseconds
+	latency                         *hdrhistogram.Histogram // of answered requests, in microseconds
 }
 
-// NewFigures returns figures of nothing.
+// NewFigures returns empty Figures.
 func NewFigures() *Figures {
 	return &Figures{aborted: map[client.Reason]int{}, latency: hdrhistogram.New(1, maxUs, digits)}
 }
 
-// Add counts n requests that ended alike, and their latency if they were answered; 0: it took no time worth measuring.
+// Add counts n requests with the same outcome. It records their latency if they committed or
+// aborted, unless it is 0.
 func (f *Figures) Add(o client.Outcome, reason client.Reason, n int, latency time.Duration) {
 	switch o {
 	case client.Committed:
@@ -37,7 +38,7 @@ func (f *Figures) Add(o client.Outcome, reason client.Reason, n int, latency tim
 		f.aborted[reason] += n
 	case client.Unavailable:
 		f.unavailable += n
-		return // no answer, no latency
+		return // an unanswered request has no latency
 	case client.Unknown:
 		f.unknown += n
 		return
@@ -49,12 +50,12 @@ func (f *Figures) Add(o client.Outcome, reason client.Reason, n int, latency tim
 	}
 }
 
-// record adds a latency n times: at least 1 us.
+// record adds a latency n times, clamped to between 1 and maxUs microseconds.
 func record(h *hdrhistogram.Histogram, latency time.Duration, n int) {
 	_ = h.RecordValues(min(max(latency.Microseconds(), 1), maxUs), int64(n)) // in range
 }
 
-// Merge adds other figures.
+// Merge adds the counts and latencies of o to f.
 func (f *Figures) Merge(o *Figures) {
 	f.committed += o.committed
 	f.unavailable += o.unavailable
@@ -74,7 +75,7 @@ func (f *Figures) Answered() int {
 	return n
 }
 
-// Performance returns the figures as they are reported; throughput is left to the caller.
+// Performance converts f for a report. The caller fills in the throughput.
 func (f *Figures) Performance(kind string) report.KindPerformance {
 	k := report.KindPerformance{
 		Kind: kind, Committed: f.committed, Aborted: map[string]int{}, Unavailable: f.unavailable, Unknown: f.unknown, LatencyUs: latencyOf(f.latency),

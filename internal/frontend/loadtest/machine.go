@@ -9,7 +9,7 @@ import (
 	"raftbank/internal/frontend/report"
 )
 
-// Machine describes this machine, as far as it tells.
+// Machine describes the hardware and operating system. Some of the details need /proc.
 func Machine() report.BenchMachine {
 	m := report.BenchMachine{CPU: "unknown", Cores: runtime.NumCPU(), System: runtime.GOOS + " " + runtime.GOARCH, Load1m: loadAverage()}
 	if name, ok := fieldOf("/proc/cpuinfo", "model name"); ok {

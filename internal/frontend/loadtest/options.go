@@ -9,7 +9,8 @@ import (
 	"raftbank/internal/core/shard"
 )
 
-// AsPairsFall is the value of Options.Cross for uniform pairs over the whole bank.
+// AsPairsFall is the value of Options.Cross that draws both accounts independently from the whole
+// bank, without a fixed share of cross-shard transfers.
 const AsPairsFall = -1
 
 // maxAmount is the largest amount of a transfer; the smallest is 1.
@@ -19,19 +20,21 @@ const maxAmount = 10
 type Options struct {
 	Clients  int           // independent clients with connections of their own, at least 1
 	Batch    int           // transfers per request, 1 to 8190
-	InFlight int           // requests that each client has open at a time, at least 1
+	InFlight int           // concurrent requests per client, at least 1
 	Warmup   time.Duration // load before the window, not measured
 	Duration time.Duration // of the measured window
 	Cross    int           // percent of transfers between two shards, or AsPairsFall
 	Skew     float64       // exponent of Zipf's law by which accounts are chosen; 0: uniform
-	Hot      int           // this many hot accounts; every transfer touches one; 0: none
-	Reads    int           // percent of requests that read one balance strongly
+	Hot      int           // number of hot accounts, one of which every transfer touches; 0: none
+	Reads    int           // percent of requests that are strong reads of one balance
 	Rate     float64       // transfers and reads due per second, open loop; 0: closed loop
-	// Queue is how many requests of an open loop wait while each of its Clients*InFlight callers has one open; what is due
-	// beyond them is shed: it ends as unavailable at once, as with a caller that gives up. 0: all wait, however many.
+	// Queue is how many requests of an open loop may wait while all Clients*InFlight slots are
+	// busy. Further requests are shed: they count as unavailable without being sent. 0 means no
+	// limit.
 	Queue int
-	// Drain is how long after the window requests that were due in it may still be sent and answered; then what waits
-	// ends as unavailable, and what is open as the target says, unknown as a rule. 0: 10 s.
+	// Drain is how long after the window its requests may still be sent and answered. After that,
+	// queued requests count as unavailable, and those in flight are cancelled, usually with an
+	// unknown outcome. 0 means 10 s.
 	Drain time.Duration
 	Seed  uint64
 
@@ -101,11 +104,11 @@ func (o *Options) validateWorkload() error {
 	return nil
 }
 
-// defaultDrain is that of Options that name none.
+// defaultDrain applies if Options.Drain is 0.
 const defaultDrain = 10 * time.Second
 
-// Rates of an open loop, in transfers per second: a lower one is due less than once in a quarter of an hour, a higher one is
-// more than this program can count.
+// Limits of Options.Rate, in transfers per second. minRate is about one transfer in 17 minutes, and
+// this program could not keep up with more than maxRate.
 const (
 	minRate = 0.001
 	maxRate = 1e7
@@ -153,7 +156,7 @@ func (o *Options) Validate(t *shard.Topology) error {
 		errs = append(errs, errors.New("too much concurrency: the limits are 4096 clients and 65536 requests in flight per client"))
 	case o.Cross > 0 && len(t.Clusters) < 2:
 		errs = append(errs, errors.New("invalid cross: a bank with one shard has no transfers between shards"))
-	case !(o.Skew >= 0 && o.Skew <= 5): // nor a NaN
+	case !(o.Skew >= 0 && o.Skew <= 5): // negated so that NaN is refused too
 		errs = append(errs, fmt.Errorf("invalid skew %g: must be from 0 (uniform) to 5", o.Skew))
 	case o.Skew > 0 && o.Hot > 0:
 		errs = append(errs, errors.New("skew and hot cannot be combined"))

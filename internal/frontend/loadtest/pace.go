@@ -8,25 +8,27 @@ import (
 	"time"
 )
 
-// dueBacklog is how many due requests wait without holding up the pacer. It loses nothing when it is
-// held up: the times are computed, not looked up.
+// dueBacklog is how many due requests can wait before the pacer blocks. Blocking loses no request,
+// because due times are computed and not read from the clock.
 const dueBacklog = 1 << 16
 
 // longestSleep bounds how late a pacer with a low rate sees the end of ctx.
 const longestSleep = 100 * time.Millisecond
 
-// pacer sends the times at which requests are due, as chance spreads independent callers (a Poisson
-// process).
+// pacer sends the times at which requests are due. They form a Poisson process, like the requests
+// of many independent callers.
 type pacer struct {
 	due        chan time.Time
 	seed       uint64
 	perSecond  float64
 	start, end time.Time
-	ramp       time.Duration // from the start on, in which the rate rises to perSecond
+	ramp       time.Duration // the time after start during which the rate rises to perSecond
 	sleep      func(time.Duration)
-	// shed is told the time of each request that finds the channel full; nil: the pacer waits.
+	// shed is called with the due time of each request that finds the channel full. If it is nil,
+	// the pacer blocks instead.
 	shed func(time.Time)
-	// late is told the times of the requests that are left when ctx ends, until it returns false.
+	// late is called with the due time of each request that remains when ctx ends, until it returns
+	// false.
 	late func(time.Time) bool
 }
 
@@ -41,7 +43,7 @@ func (p *pacer) ramped(steadySeconds float64) time.Duration {
 	return time.Duration(seconds * float64(time.Second))
 }
 
-// run sends until the end, or that of ctx; then it closes the channel.
+// run sends due times until p.end or until ctx ends, and then closes p.due.
 func (p *pacer) run(ctx context.Context) {
 	runtime.LockOSThread() // its sleep should not wait for another goroutine's system call
 	defer runtime.UnlockOSThread()

@@ -14,14 +14,14 @@ import (
 	"time"
 )
 
-// sleep is nanosleep: the runtime's timers are late by up to a millisecond when nothing else runs.
+// sleep uses nanosleep, because Go's timers fire up to a millisecond late in an idle process.
 func sleep(d time.Duration) {
 	left := syscall.NsecToTimespec(d.Nanoseconds())
 	for errors.Is(syscall.Nanosleep(&left, &left), syscall.EINTR) {
 	}
 }
 
-// ownUsage returns what this process has used so far.
+// ownUsage returns the CPU time and resident memory of this process.
 func ownUsage() map[string]uint64 {
 	m := map[string]uint64{}
 	var u syscall.Rusage
@@ -54,11 +54,11 @@ const clockTicks = 100
 // process is a line of /proc/PID/stat.
 type process struct {
 	parent int
-	cpuUs  uint64 // with that of children that have ended and were waited for
+	cpuUs  uint64 // includes children that have exited and been waited for
 }
 
 func parseStat(text string) (process, error) {
-	// The name stands in parentheses and may contain anything.
+	// Skip the command name, which is in parentheses and may contain any character.
 	_, rest, ok := strings.Cut(text[strings.LastIndexByte(text, ')')+1:], " ")
 	f := strings.Fields(rest)
 	if !ok || len(f) < 15 {
@@ -80,8 +80,9 @@ func parseStat(text string) (process, error) {
 	return p, nil
 }
 
-// ProcessUsage returns what processes and all their descendants have used. Errors: a process that is
-// not there or belongs to someone else.
+// ProcessUsage returns the total CPU time, resident memory and disk writes of some processes and
+// all their descendants.
+// Errors: a process does not exist, or /proc cannot be read.
 func ProcessUsage(pids ...int) (map[string]uint64, error) {
 	tree, err := processTree(pids)
 	if err != nil {
@@ -153,7 +154,7 @@ func addMemoryAndDisk(m map[string]uint64, pid string) {
 	}
 	b, err := os.ReadFile(filepath.Join("/proc", pid, "io"))
 	if err != nil {
-		return // of another user, or gone: what is left is a lower bound
+		return // the process has exited or is another user's, so the total is a lower bound
 	}
 	for line := range bytes.Lines(b) {
 		var n uint64

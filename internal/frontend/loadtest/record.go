@@ -10,7 +10,7 @@ import (
 	"raftbank/client"
 )
 
-// Kinds that a recorder tells apart, in the order of the output.
+// The kinds of requests that a recorder counts separately, in the order of the output.
 const (
 	kindIntra = iota
 	kindCross
@@ -24,15 +24,15 @@ const KindRead = "read"
 
 var kindNames = [kinds]string{string(client.Intra), string(client.Cross), KindRead, "authorization"}
 
-// window is the measured stretch of a run, cut into slices.
+// window is the measured period of a run, divided into slices for the timeline.
 type window struct {
 	start    time.Time // of the warm-up
 	from, to time.Time
 	slice    time.Duration
-	open     bool // open loop: what was due in the window counts, else what was answered in it
+	open     bool // an open loop counts requests by due time, a closed loop by response time
 }
 
-// slices of the timeline are at least this long and at most this many.
+// The minimum length and the maximum number of the timeline's slices.
 const (
 	minSlice  = 100 * time.Millisecond
 	maxSlices = 120
@@ -50,7 +50,7 @@ func newWindow(start time.Time, o *Options) window {
 
 func (w *window) contains(t time.Time) bool { return !t.Before(w.from) && t.Before(w.to) }
 
-// phase returns what a run does at a time.
+// phase returns the phase of the run at t.
 func (w *window) phase(t time.Time) Phase {
 	switch {
 	case t.Before(w.from):
@@ -61,7 +61,7 @@ func (w *window) phase(t time.Time) Phase {
 	return Draining
 }
 
-// counts reports whether a request counts that was due and answered at these times.
+// counts reports whether a request that was due at due and ended at end belongs to the measurement.
 func (w *window) counts(due, end time.Time) bool {
 	if w.open {
 		return w.contains(due)
@@ -69,10 +69,10 @@ func (w *window) counts(due, end time.Time) bool {
 	return w.contains(end)
 }
 
-// figures is what is counted of one kind.
+// figures has a recorder's measurements for one kind of request.
 type figures struct {
 	*Figures
-	inWindow int // of committed: answered in the window
+	inWindow int // committed requests that were answered within the window
 }
 
 // slice is a part of the timeline.
@@ -83,7 +83,8 @@ type slice struct {
 	readLatency        *hdrhistogram.Histogram // nil: none was answered
 }
 
-// recorder counts for some slots. Many slots share few recorders, for histograms are large.
+// recorder collects the measurements of several slots. Slots share recorders because histograms are
+// large.
 type recorder struct {
 	w *window
 
@@ -92,10 +93,10 @@ type recorder struct {
 	kinds     [kinds]figures
 	slices    []slice
 	committed int // in the whole run, warm-up included
-	// Transfers that were due in the window and never sent, which unsent counts: those that found all callers and the queue
-	// taken, and those that still waited when the drain ended.
+	// Transfers that were due in the window but never sent (see unsent). shed counts those that
+	// found the queue full, and late those that were still queued when the drain ended.
 	shed, late int
-	cut        int // transfers that were open when the drain ended, and have no answer
+	cut        int // transfers that were in flight and unanswered when the drain ended
 }
 
 func newRecorder(w *window) *recorder {
@@ -106,8 +107,8 @@ func newRecorder(w *window) *recorder {
 	return r
 }
 
-// transfers counts what became of a request that was due and sent at these times. A latency
-// begins when the request was due. cut: the drain ended before the request did.
+// transfers records the outcomes of one request. Latency is measured from due, not from sent. cut
+// is true if the drain ended while the request was in flight.
 func (r *recorder) transfers(due, sent time.Time, tally *client.Tally, cut bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -217,7 +218,7 @@ func (r *recorder) total() int {
 	return r.committed
 }
 
-// merge adds another recorder's figures. Nobody may use either meanwhile.
+// merge adds the measurements of o to r. It takes no lock, so neither may be in use.
 func (r *recorder) merge(o *recorder) {
 	r.committed += o.committed
 	r.shed += o.shed

@@ -40,7 +40,8 @@ func ConfigOf(t *shard.Topology, o Options, deadline time.Duration) report.Bench
 	return c
 }
 
-// Versions returns the versions of this program, of Go and of what else the build knows of itself.
+// Versions returns the versions of this program and of Go, and the source revision if the build has
+// one.
 func Versions(program string) map[string]string {
 	v := map[string]string{"raftbank": program, "go": runtime.Version()}
 	if revision := buildinfo.Revision(); revision != "" {
@@ -49,7 +50,8 @@ func Versions(program string) map[string]string {
 	return v
 }
 
-// Result makes figures of what was counted. System, Config, Versions and the check are the caller's.
+// Result converts the measurements to a report. The caller fills in System, Config, Versions and
+// the result of the conservation check.
 func (m *Measured) Result() report.Bench {
 	window := m.recorder.w.to.Sub(m.recorder.w.from)
 	out := report.Bench{
@@ -85,7 +87,7 @@ func (m *Measured) Result() report.Bench {
 	return out
 }
 
-// distributionOf returns the points of a distribution; none of an empty one.
+// distributionOf returns the latency at each of quantiles, or nil for an empty histogram.
 func distributionOf(h *hdrhistogram.Histogram) []report.BenchQuantile {
 	if h.TotalCount() == 0 {
 		return nil

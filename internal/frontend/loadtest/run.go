@@ -14,22 +14,22 @@ import (
 	"raftbank/internal/core/shard"
 )
 
-// progressEvery is how often Run tells how far it is.
+// progressEvery is how often Run reports its progress.
 const progressEvery = 500 * time.Millisecond
 
-// What an interrupted run still does.
+// Limits for an interrupted run.
 const (
-	shortestWindow = minSlice        // less is no measurement
-	lastLook       = 2 * time.Second // for the servers' figures at its end
+	shortestWindow = minSlice        // a shorter window gives no result
+	lastLook       = 2 * time.Second // for reading the servers' usage at the end
 )
 
-// Progress is how far a run is.
+// Progress is a periodic report on a run.
 type Progress struct {
 	Elapsed, Whole time.Duration // warm-up included
 	Committed      int           // so far, warm-up included
-	TPS            float64       // since the last one
+	TPS            float64       // since the previous report
 	Phase          Phase
-	Left           time.Duration // of the drain, at most
+	Left           time.Duration // the time until the drain's deadline
 	Transfers      int           // Options.Transfers
 }
 
@@ -40,23 +40,25 @@ type Phase int
 const (
 	WarmingUp Phase = iota
 	Measuring
-	Draining // the window is over, but not all that was due in it is answered
+	Draining // the window has ended, but some of its requests are still unanswered
 )
 
 // String returns the phase's name.
 func (p Phase) String() string { return [...]string{"warm-up", "measuring", "draining"}[p] }
 
-// Measured is what a run counted. Result makes figures of it.
+// Measured has the raw measurements of a run. Result converts them to a report.
 type Measured struct {
 	started       time.Time
 	recorder      *recorder
 	stretches     *stretches
 	before, after map[string]uint64 // servers' usage at the ends of the window
 	own           [2]map[string]uint64
-	load          *float64 // load average before
-	// UsageError says why figures of the servers are missing; nil: none is.
+	load          *float64 // load average before the run
+	// UsageError says why some of the servers' usage is missing. It is nil if the usage is
+	// complete.
 	UsageError error
-	// Interrupted says that ctx ended within the window: what was measured until then is a run of that length.
+	// Interrupted is true if ctx ended during the measurement. The result covers the time until
+	// then.
 	Interrupted bool
 }
 
@@ -69,20 +71,21 @@ type run struct {
 	due       chan time.Time // open loop
 	sleep     func(time.Duration)
 	progress  func(Progress) // may be nil
-	unsent    *unsent        // of an open loop: what no caller took
+	unsent    *unsent        // counts the requests of an open loop that were never sent
 	stretches *stretches
 	taken     atomic.Int64 // transfers that slots have taken of Options.Transfers
 
 	ctx  context.Context
 	stop context.CancelCauseFunc
-	// sending ends with ctx, or with the drain: what is open then is cut off, and counts.
+	// sending is the context of requests. It ends with ctx or at the drain's deadline. Requests
+	// that the deadline cancels are still counted.
 	sending context.Context
 	cut     context.CancelFunc
 }
 
 // Run puts the load on the target and measures it. The options must be valid for the topology. progress
 // may be nil; it is called from Run's goroutine.
-// Errors: the end of ctx before the window; a session that failed for good.
+// Errors: ctx ended before anything was measured; a session failed permanently.
 func Run(ctx context.Context, target Target, t *shard.Topology, o Options, progress func(Progress)) (*Measured, error) {
 	r := &run{o: o, target: target, sleep: sleep, progress: progress}
 	return r.run(ctx, t)
@@ -93,7 +96,7 @@ func (r *run) run(ctx context.Context, t *shard.Topology) (*Measured, error) {
 	sessions, err := connect(ctx, target, o.Clients)
 	defer func() {
 		for _, s := range sessions {
-			_ = s.Close() // the load is over: nothing depends on it
+			_ = s.Close() // an error cannot affect the result
 		}
 	}()
 	if err != nil {
@@ -144,8 +147,8 @@ func connect(ctx context.Context, target Target, n int) ([]Session, error) {
 	return sessions, nil
 }
 
-// slots starts a goroutine per request in flight, and the pacer of an open loop. The channel is closed when all have
-// ended.
+// startSlots starts one goroutine for each slot, and the pacer of an open loop. The returned
+// channel is closed when all of them have ended.
 func (r *run) slots(sessions []Session, a *accounts) <-chan struct{} {
 	var running sync.WaitGroup
 	if p := r.pacer(); p != nil {
@@ -171,7 +174,8 @@ func (r *run) slots(sessions []Session, a *accounts) <-chan struct{} {
 	return done
 }
 
-// pacer returns what says when requests are due, and makes its channel; nil in a closed loop.
+// pacer sets up r.due and r.unsent for an open loop, and returns the pacer that feeds them. It
+// returns nil for a closed loop.
 func (r *run) pacer() *pacer {
 	if r.o.Rate == 0 {
 		return nil
@@ -188,7 +192,8 @@ func (r *run) pacer() *pacer {
 	return p
 }
 
-// late counts a request that was still waiting when the drain ended; false: the run itself has ended.
+// late counts a request that was still queued when the drain ended. It returns false, without
+// counting, if the whole run has been stopped.
 func (r *run) late(due time.Time) bool {
 	if r.ctx.Err() != nil {
 		return false
@@ -197,7 +202,7 @@ func (r *run) late(due time.Time) bool {
 	return true
 }
 
-// next returns when the slot's next request is due; false: no more.
+// next returns the due time of a slot's next request, or false if there are no more.
 func (r *run) next() (time.Time, bool) {
 	if r.due == nil {
 		now := time.Now()
@@ -238,10 +243,10 @@ func (r *run) slot(s Session, rec *recorder, g *Generator) error {
 		cut := r.sending.Err() != nil
 		switch {
 		case err != nil && cut && r.ctx.Err() == nil:
-			return nil // it ended with the drain
+			return nil // the end of the drain cancelled the request
 		case err != nil:
 			return err
-		case r.ctx.Err() == nil: // else the outcomes are of the run's end, not of the system
+		case r.ctx.Err() == nil: // failures that stopping the run has caused do not count
 			rec.transfers(due, sent, &tally, cut)
 			if end := time.Now(); r.w.counts(due, end) {
 				r.stretches.add(due, end, &tally)
@@ -288,8 +293,8 @@ func (r *run) requests(s Session, rec *recorder, g *Generator) func(n int) reque
 	}
 }
 
-// watch takes the servers' figures at the ends of the window and tells how far the run is, until all
-// slots have ended.
+// watch samples the resource usage at both ends of the window, enforces the drain's deadline and
+// reports progress, until all slots have ended.
 func (r *run) watch(ctx context.Context, m *Measured, done <-chan struct{}) error {
 	begins, ends := time.NewTimer(time.Until(r.w.from)), time.NewTimer(time.Until(r.w.to))
 	defer begins.Stop()
@@ -304,7 +309,7 @@ func (r *run) watch(ctx context.Context, m *Measured, done <-chan struct{}) erro
 	for done != nil || stopped != nil && m.after == nil {
 		select {
 		case <-done:
-			done = nil // a slow open loop is done before its window
+			done = nil // at a low rate, the slots can finish before the window ends
 			if now := time.Now(); r.o.Transfers > 0 && r.ctx.Err() == nil && now.Before(r.w.to) {
 				r.w.to = now
 				r.sample(ctx, m, &m.after, 1)
@@ -343,8 +348,9 @@ func (r *run) watch(ctx context.Context, m *Measured, done <-chan struct{}) erro
 	return r.interrupted(ctx, m, stoppedAt)
 }
 
-// interrupted ends the window at a time, if it had begun. Nothing runs any more.
-// Errors: that of ctx if there is nothing to show.
+// interrupted shortens the window to end at the time of the interruption. All slots must have
+// ended.
+// Errors: that of ctx if less than shortestWindow was measured.
 func (r *run) interrupted(ctx context.Context, m *Measured, at time.Time) error {
 	if at.Sub(r.w.from) < shortestWindow {
 		return ctx.Err()
@@ -361,7 +367,8 @@ func (r *run) interrupted(ctx context.Context, m *Measured, at time.Time) error 
 	return nil
 }
 
-// sample takes the figures at one end of the window.
+// sample reads the servers' usage into *into, and this process's into m.own[own]. own is 0 at the
+// start of the window and 1 at its end.
 func (r *run) sample(ctx context.Context, m *Measured, into *map[string]uint64, own int) {
 	m.own[own] = ownUsage()
 	usage, err := r.target.Usage(ctx)

@@ -12,17 +12,17 @@ import (
 	"raftbank/internal/frontend/report"
 )
 
-// fakeSystem answers every request after a fixed time, but for a stall.
+// fakeSystem is a Target that answers every request after a fixed time, except during a stall.
 type fakeSystem struct {
 	took    time.Duration
 	started time.Time
-	// From stallFrom on, for stall, nothing is answered.
+	// No request is answered between stallFrom and stallFrom+stall.
 	stallFrom, stall time.Duration
 	result           client.Result
 	failAfter        int64 // requests; 0: never
 	noReads          bool
-	hears            bool                // the end of the context ends a request, as unknown
-	usage            []map[string]uint64 // one per look
+	hears            bool                // a request ends with its context, with an unknown outcome
+	usage            []map[string]uint64 // one result for each call of Usage
 
 	requests, looks atomic.Int64
 }
@@ -44,7 +44,7 @@ func (f *fakeSystem) Usage(context.Context) (map[string]uint64, error) {
 	return f.usage[n], nil
 }
 
-// wait reports whether the request has an answer.
+// wait blocks for the duration of a request. It returns false if the request was cancelled.
 func (f *fakeSystem) wait(ctx context.Context) bool {
 	d := f.took
 	if at := time.Since(f.started); f.stall > 0 && at+d > f.stallFrom && at < f.stallFrom+f.stall {
@@ -88,7 +88,7 @@ func (f *fakeSystem) Read(ctx context.Context, _ client.Account) error {
 
 func (f *fakeSystem) Close() error { return nil }
 
-// runFake runs a load in a bubble with a clock of its own.
+// runFake runs a load with a sleep function that follows synctest's fake clock.
 func runFake(ctx context.Context, f *fakeSystem, o Options, progress func(Progress)) (*Measured, error) {
 	r := &run{o: o, target: f, progress: progress, sleep: func(d time.Duration) { <-time.After(d) }}
 	return r.run(ctx, testTopology(1, 100))
@@ -175,13 +175,14 @@ func TestOpenLoopShowsAStall(t *testing.T) {
 	}
 }
 
-// TestOpenLoopSheds puts four times as much on a system as it takes: with a bound on what waits, the rest ends as
-// unavailable, all that was due is accounted for, and what is accepted has waited for the bound's length at most.
+// The load is four times the system's capacity. The excess must count as unavailable, every due
+// request must be accounted for, and the queue's length must bound the latency of the accepted
+// ones.
 func TestOpenLoopSheds(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := &fakeSystem{took: 10 * time.Millisecond, result: committed}
 		m, err := runFake(t.Context(), f, load(func(o *Options) {
-			o.Clients, o.InFlight, o.Batch, o.Queue = 2, 2, 5, 4 // 400 requests a second
+			o.Clients, o.InFlight, o.Batch, o.Queue = 2, 2, 5, 4 // capacity: 400 requests a second
 			o.Rate = 4 * 400 * 5
 			o.Warmup, o.Duration = time.Second, 5*time.Second
 		}), nil)
@@ -201,8 +202,8 @@ func TestOpenLoopSheds(t *testing.T) {
 	})
 }
 
-// TestUnsentReads puts ten times as many requests on a system as it takes, of which most are reads, or all: of those that
-// are never sent, shed or late, a read counts as one read without an answer, and a request of transfers as its transfers.
+// The load is ten times the system's capacity, and mostly or only reads. A read that is never sent,
+// whether shed or late, counts as one failed read. An unsent batch counts as all its transfers.
 func TestUnsentReads(t *testing.T) {
 	if testing.Short() {
 		t.Skip("simulates long runs")
@@ -211,7 +212,7 @@ func TestUnsentReads(t *testing.T) {
 		for _, queue := range []int{4, 0} {
 			synctest.Test(t, func(t *testing.T) {
 				m, err := runFake(t.Context(), &fakeSystem{took: 10 * time.Millisecond, result: committed}, load(func(o *Options) {
-					o.Batch, o.Reads, o.Queue, o.Rate = 5, reads, queue, 5*1000 // takes 100 requests a second
+					o.Batch, o.Reads, o.Queue, o.Rate = 5, reads, queue, 5*1000 // capacity: 100 requests a second
 					o.Warmup, o.Duration, o.Drain = 0, 10*time.Second, time.Second
 				}), nil)
 				if err != nil {
@@ -236,8 +237,8 @@ func TestUnsentReads(t *testing.T) {
 	}
 }
 
-// TestDrainIsBounded puts ten times as much on a system as it takes, and one that answers nothing after the window: all
-// that was due is accounted for, and the run ends with the drain.
+// TestDrainIsBounded overloads a slow system, and one that stops responding. The run must end at
+// the drain's deadline, with every due request accounted for.
 func TestDrainIsBounded(t *testing.T) {
 	if testing.Short() {
 		t.Skip("simulates long runs")
@@ -248,14 +249,14 @@ func TestDrainIsBounded(t *testing.T) {
 		queue int
 		secs  int
 	}{
-		{"slow", &fakeSystem{took: 10 * time.Millisecond, result: committed}, 0, 18}, // more than the channel holds
+		{"slow", &fakeSystem{took: 10 * time.Millisecond, result: committed}, 0, 18}, // long enough to exceed dueBacklog
 		{"deaf", &fakeSystem{took: 10 * time.Millisecond, result: committed, stallFrom: time.Second, stall: time.Hour, hears: true}, 0, 2},
 		{"deaf, with a queue", &fakeSystem{took: 10 * time.Millisecond, result: committed, stallFrom: time.Second, stall: time.Hour, hears: true}, 4, 2},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			began, draining := time.Now(), false
 			m, err := runFake(t.Context(), test.f, load(func(o *Options) {
-				o.Clients, o.Batch, o.Rate, o.Queue = 2, 5, 20_000, test.queue // takes 1000
+				o.Clients, o.Batch, o.Rate, o.Queue = 2, 5, 20_000, test.queue // capacity: 1,000 transfers a second
 				o.Warmup, o.Duration, o.Drain = 0, time.Duration(test.secs)*time.Second, 3*time.Second
 			}), func(p Progress) { draining = draining || p.Phase == Draining })
 			if err != nil {
@@ -339,8 +340,8 @@ func TestRunEnds(t *testing.T) {
 	})
 }
 
-// TestInterruptedRunKeepsItsPart ends closed and open loops after a quarter of the window, one of them with requests
-// that are due in minutes.
+// Closed and open loops are interrupted after a quarter of the window. At the lowest rate, the
+// pacer is then waiting for a request that is due much later.
 func TestInterruptedRunKeepsItsPart(t *testing.T) {
 	for _, rate := range []float64{0, 1000, 0.01} {
 		synctest.Test(t, func(t *testing.T) {
@@ -375,7 +376,7 @@ func TestSumUsage(t *testing.T) {
 	}
 }
 
-// readsOf returns the figures of reads; zeros if there were none.
+// readsOf returns the metrics of reads, or zeros if there were none.
 func readsOf(b *report.Bench) *report.KindPerformance {
 	for i := range b.Kinds {
 		if b.Kinds[i].Kind == KindRead {

@@ -6,32 +6,32 @@ import (
 	"raftbank/client"
 )
 
-// Target is a system that load is put on.
+// Target is a system under test.
 type Target interface {
 	// Connect opens the n-th client, with connections of its own.
 	Connect(ctx context.Context, n int) (Session, error)
-	// Usage returns what the system's servers have used since they started, summed over all of them,
-	// under the names of the Usage constants. What some server does not tell is missing; an error says
-	// why, beside what there is.
+	// Usage returns the resources that the system's servers have used since they started, summed
+	// over all servers and keyed by the Usage constants. A counter that any server does not report
+	// is omitted. A partial result may come with an error that explains it.
 	Usage(ctx context.Context) (map[string]uint64, error)
 }
 
 // Session is one client of a Target. Its methods may be called concurrently.
 type Session interface {
-	// Transfer carries out transfers and returns what became of them; each Latency runs to the end of its own
-	// transfer. An error means that the run cannot go on; everything else is an outcome.
+	// Transfer sends transfers and returns their outcomes. Each Latency ends when its own transfer
+	// does. An error means that the run cannot continue; other failures are outcomes in the Tally.
 	Transfer(ctx context.Context, ts []client.Transfer) (client.Tally, error)
-	// Read reads one balance that is not stale. An error is an unanswered read.
+	// Read makes a strong read of one balance. An error counts as an unanswered read.
 	Read(ctx context.Context, a client.Account) error
 	Close() error
 }
 
-// Names of what servers use.
+// The keys of the result of Target.Usage.
 const (
 	UsageCPU  = "cpu_us"     // CPU time in microseconds
 	UsageRSS  = "rss_bytes"  // resident memory now
-	UsageDisk = "disk_bytes" // bytes written, by the kernel's account
-	UsageLog  = "log_bytes"  // bytes given to the log
+	UsageDisk = "disk_bytes" // bytes written to disk, as the kernel counts them
+	UsageLog  = "log_bytes"  // bytes appended to the log
 	UsageSync = "log_syncs"  // fsync and fdatasync calls
 
 	UsageStored = "stored_bytes"   // size of the stored state, without the log
@@ -40,10 +40,10 @@ const (
 	UsageNameMisses = "name_misses" // names that the clients did not find in their caches
 )
 
-// usageNames lists what a result shows.
+// usageNames lists the counters that SumUsage adds up.
 var usageNames = []string{UsageCPU, UsageRSS, UsageDisk, UsageLog, UsageSync}
 
-// TallyOf counts results, for a Session that has one of each transfer.
+// TallyOf builds a Tally for a Session that gets a separate result for each transfer.
 func TallyOf(results []client.Result) client.Tally {
 	var t client.Tally
 	for i := range results {

@@ -6,11 +6,12 @@ import (
 	"raftbank/internal/core/shard"
 )
 
-// Opening is the opening balance of a bank that is made for a load: far more than a run can take from an account.
+// Opening is the opening balance of each account in a benchmark. It is far more than a run can
+// spend.
 const Opening = 1_000_000_000_000
 
-// Topology returns a bank for a load: accounts are dealt evenly, servers listen on the ports of this machine, of which there
-// must be one for each.
+// Topology returns the layout of a bank for a benchmark, with one server on each of the loopback
+// ports. Accounts and servers are divided evenly among the shards.
 func Topology(shards int, accounts uint64, ports []int) *shard.Topology {
 	t := &shard.Topology{OpeningBalance: Opening}
 	first, replicas := shard.Account(1), len(ports)/shards

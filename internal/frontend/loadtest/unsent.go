@@ -5,12 +5,13 @@ import (
 	"time"
 )
 
-// unsentStream is the stream of a seed from which unsent draws: no slot's, and not the pacer's.
+// unsentStream selects the random stream of unsent, which differs from those of the slots and the
+// pacer.
 const unsentStream = 1<<63 | 1
 
-// unsent counts the requests of an open loop that no caller took. Whether such a request would have been a read is drawn
-// here, in the share of reads: the generators of the slots draw for what is carried out alone, so that a seed gives the
-// same transfers however much is shed.
+// unsent counts the requests of an open loop that were never sent. It uses its own random stream to
+// decide which of them would have been reads. The slots' generators advance only for requests that
+// are sent, so a seed gives the same transfers however many are shed.
 type unsent struct {
 	*recorder
 	reads int // percent
@@ -22,13 +23,14 @@ func newUnsent(w *window, o *Options) *unsent {
 	return &unsent{recorder: newRecorder(w), reads: o.Reads, batch: o.Batch, rng: rand.New(rand.NewPCG(o.Seed, unsentStream))}
 }
 
-// shedAt counts a request that was due at a time and found every caller and the queue taken.
+// shedAt counts a request that was dropped because all slots were busy and the queue was full.
 func (u *unsent) shedAt(due time.Time) { u.count(due, &u.shed) }
 
-// lateAt counts a request that was due at a time and still waited when the drain ended.
+// lateAt counts a request that was still queued when the drain ended.
 func (u *unsent) lateAt(due time.Time) { u.count(due, &u.late) }
 
-// count adds a request to those transfers, or to the reads without an answer.
+// count records a request either as a failed read or as a batch, whose size it adds to *transfers.
+// It ignores requests that were due outside the window.
 func (u *unsent) count(due time.Time, transfers *int) {
 	u.mu.Lock()
 	defer u.mu.Unlock()

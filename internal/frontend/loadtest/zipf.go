@@ -9,8 +9,8 @@ import (
 // constant time and memory: rejection-inversion (W. Hörmann, G. Derflinger, 1996).
 type zipf struct {
 	s, n      float64
-	low, high float64 // of the integral, over the drawn range
-	sure      float64 // a value this close below its rank needs no test
+	low, high float64 // the range of integral's values from which draw samples
+	sure      float64 // a sample at most this far below its rank skips the rejection test
 }
 
 func newZipf(s float64, n uint64) *zipf {
@@ -21,7 +21,7 @@ func newZipf(s float64, n uint64) *zipf {
 	return z
 }
 
-// integral is that of x^-s.
+// integral is an antiderivative of x^-s.
 func (z *zipf) integral(x float64) float64 {
 	if math.Abs(z.s-1) < 1e-9 {
 		return math.Log(x)
@@ -29,7 +29,7 @@ func (z *zipf) integral(x float64) float64 {
 	return (math.Pow(x, 1-z.s) - 1) / (1 - z.s)
 }
 
-// inverse is that of integral.
+// inverse is the inverse function of integral.
 func (z *zipf) inverse(u float64) float64 {
 	if math.Abs(z.s-1) < 1e-9 {
 		return math.Exp(u)

@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-// said reads a payment file and returns one phrase for each thing that it found.
+// describePayments reads a payment file and returns one phrase for each thing that it found.
 func said(in io.Reader, o Options) string {
 	f, err := ReadPayments(context.Background(), in, o)
 	if err != nil {

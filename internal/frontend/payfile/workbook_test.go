@@ -53,7 +53,8 @@ func allEdits(edits ...bookEdit) bookEdit {
 	}
 }
 
-// checkEdits reads a sheet of two payments after each edit. The keys begin what said returns.
+// checkEdits reads a sheet of two payments after each edit. Each key is the expected prefix of
+// the result of describePayments.
 func checkEdits(t *testing.T, edits map[string][]bookEdit) {
 	t.Helper()
 	for want, all := range edits {

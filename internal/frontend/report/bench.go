@@ -2,7 +2,7 @@ package report
 
 import "raftbank/client"
 
-// Bench is what one benchmark run measured. A pointer that is null was not measured.
+// Bench is the result of one benchmark run. A nil pointer means that the value was not measured.
 type Bench struct {
 	System   string            `json:"system"` // raftbank, or a peer
 	Started  string            `json:"started"`
@@ -51,7 +51,7 @@ type Bench struct {
 	Error *client.Error `json:"error,omitempty"`
 }
 
-// BenchConfig is the load and the bank that it was put on.
+// BenchConfig describes the load and the bank under test.
 type BenchConfig struct {
 	Clients      int     `json:"clients"`
 	Batch        int     `json:"batch"`
@@ -84,7 +84,7 @@ type BenchConfig struct {
 	LogSegmentMiB  int    `json:"log_segment_mib"` // size of a spawned server's log files; 0: not known
 }
 
-// BenchMachine is where it ran.
+// BenchMachine describes the machine on which the benchmark ran.
 type BenchMachine struct {
 	CPU         string   `json:"cpu"`
 	Cores       int      `json:"cores"`

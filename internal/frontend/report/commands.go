@@ -8,7 +8,7 @@ import (
 	"raftbank/internal/storage/proof"
 )
 
-// Step is one part of a transfer's latency, counted from the client's initiation.
+// Step is one event in the trace of a transfer.
 type Step struct {
 	AtUs  int64  `json:"at_us"` // since the client began
 	Actor string `json:"actor"` // "client", "C1"
@@ -108,7 +108,7 @@ type FileTransfer struct {
 	Totals  []CurrencyTotal   `json:"totals,omitempty"`  // of the lines that would be sent
 }
 
-// KindPerformance is the figures of one kind of transfer.
+// KindPerformance has the metrics of one kind of request.
 type KindPerformance struct {
 	Kind        string         `json:"kind"`
 	Committed   int            `json:"committed"`
@@ -137,7 +137,7 @@ type Performances struct {
 	Error   *client.Error `json:"error,omitempty"`
 }
 
-// Version says what program this is.
+// Version identifies the build of this program.
 type Version struct {
 	Version  string `json:"version"`
 	Go       string `json:"go"`
@@ -162,7 +162,7 @@ type Config struct {
 	Label          string          `json:"label,omitempty"`
 }
 
-// Init is what init made, and how to start the bank's servers.
+// Init describes the bank that init has created, and how to start its servers.
 type Init struct {
 	Bank     string        `json:"bank"` // its id
 	KeyFile  string        `json:"key_file"`
@@ -188,13 +188,13 @@ type Abandoned struct {
 	Servers []int `json:"servers"`
 }
 
-// Replaced is a machine whose servers all take part again.
+// Replaced describes a replaced machine whose servers have all rejoined their clusters.
 type Replaced struct {
 	Host    string                `json:"host"`
 	Servers []client.ReplaceReply `json:"servers"`
 }
 
-// Token is a token that was made. Only the command that makes it has its text.
+// Token describes an access token. Only the command that creates it prints the token itself.
 type Token struct {
 	Token  string   `json:"token,omitempty"` // only when it is created
 	Name   string   `json:"name"`
@@ -210,21 +210,21 @@ type Token struct {
 	UpTo     string `json:"up_to,omitempty"`     // the limit of one such transfer, such as 20.00 EUR
 }
 
-// Tokens are those that were made where the key file lies.
+// Tokens lists tokens that were created on the machine with the key file.
 type Tokens struct {
 	Tokens []Token `json:"tokens"`
 	// Cutoff is set by token revoke --all: the name's tokens that are created before it are revoked.
 	Cutoff string `json:"cutoff,omitempty"`
 }
 
-// KeyChange is how far the change of a bank's key is.
+// KeyChange is the progress of a rotation of the bank's key.
 type KeyChange struct {
 	KeyFile string `json:"key_file"`
 	Step    int    `json:"step"`   // 1: a new key is accepted; 2: it signs; 3: the old one is gone
 	Silent  []int  `json:"silent"` // servers that did not answer, and need the file before they start
 }
 
-// Account is an account as it is.
+// Account is the current state of an account.
 type Account struct {
 	client.AccountBalance
 	Metadata    *client.Metadata `json:"metadata,omitempty"`
@@ -239,7 +239,7 @@ type AccountRefusal struct {
 	Reason client.Reason `json:"reason,omitempty"` // if the bank has refused it
 }
 
-// Accounts are a list of accounts.
+// Accounts is a page of accounts.
 type Accounts struct {
 	Accounts    []client.AccountInfo `json:"accounts"`
 	Next        string               `json:"next,omitempty"`        // the name behind which the next page begins
@@ -247,7 +247,7 @@ type Accounts struct {
 	Error       *client.Error        `json:"error,omitempty"`
 }
 
-// Import is what became of a book that was taken over.
+// Import is the result of importing a file of accounts and balances.
 type Import struct {
 	Accounts  int           `json:"accounts"` // how many exist now
 	Deposits  int           `json:"deposits"` // including those of earlier runs, even if they were reversed
@@ -271,7 +271,7 @@ type Hold struct {
 	Error           *client.Error     `json:"error,omitempty"`
 }
 
-// Erased says of how many operations the text was erased.
+// Erased counts the operations whose text was erased.
 type Erased struct {
 	Erased          int           `json:"erased"`                     // the number of ids, or of the accounts' operations
 	Related         int           `json:"related,omitempty"`          // further captures and refunds
@@ -279,7 +279,7 @@ type Erased struct {
 	Error           *client.Error `json:"error,omitempty"`
 }
 
-// Holds are those of an account.
+// Holds is a page of an account's holds.
 type Holds struct {
 	Account string            `json:"account"`
 	Holds   []client.HoldInfo `json:"holds"`
@@ -287,7 +287,7 @@ type Holds struct {
 	Error   *client.Error     `json:"error,omitempty"`
 }
 
-// BalanceThen is what an account had at a time.
+// BalanceThen is an account's balance at a past time.
 type BalanceThen struct {
 	Account   string `json:"account"`
 	At        string `json:"at"`
@@ -311,14 +311,14 @@ type Backup struct {
 	Error     *client.Error `json:"error,omitempty"`
 }
 
-// Backups lists those of a directory.
+// Backups lists the backups in one location.
 type Backups struct {
 	Dir    string        `json:"dir"`
 	Points []BackupPoint `json:"points"`
 	Error  *client.Error `json:"error,omitempty"`
 }
 
-// BackupPoint is one of them.
+// BackupPoint is one entry of Backups.
 type BackupPoint struct {
 	Point string    `json:"point"` // its name
 	Time  time.Time `json:"time"`  // of the cut
@@ -327,7 +327,7 @@ type BackupPoint struct {
 	Rows  uint64    `json:"rows"`
 }
 
-// Verified says whether a backup is good.
+// Verified is the result of verifying a backup.
 type Verified struct {
 	Point     string        `json:"point"`
 	OK        bool          `json:"ok"`
@@ -355,7 +355,7 @@ type SigningKey struct {
 	Error      *client.Error `json:"error,omitempty"`
 }
 
-// Restored is a bank that was made of a backup.
+// Restored describes a bank that was restored from a backup.
 type Restored struct {
 	Point     string        `json:"point"`
 	Bank      string        `json:"bank"`                     // the new one's id

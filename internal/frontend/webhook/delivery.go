@@ -15,7 +15,7 @@ import (
 )
 
 const (
-	feedWait     = 5 * time.Second // for the first event of a page
+	feedWait     = 5 * time.Second // how long a read of the feed waits for an event
 	firstBackoff = time.Second
 	maxBackoff   = 5 * time.Minute
 	// maxFeedBackoff is lower, because a bank that is back should not wait for its own webhooks.
@@ -32,7 +32,7 @@ type delivery struct {
 	log       *slog.Logger
 
 	// Owned by the goroutine that calls run.
-	position        string             // as saved; "": none is
+	position        string             // the saved position; "" if none has been saved yet
 	incompleteSince time.Time          // when the feed began to fail or to lack a cluster; zero: it is complete
 	waits           []client.EventWait // of the last page
 
