@@ -122,7 +122,7 @@ func drawn(t *testing.T, text string) {
 		text = next
 	}
 	if strings.Contains(text, "NaN") {
-		t.Error("a figure is none")
+		t.Error("the page contains NaN")
 	}
 }
 

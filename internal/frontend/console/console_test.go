@@ -46,7 +46,7 @@ func TestLive(t *testing.T) {
 	s.Observe(result(client.Aborted, client.Intra, time.Millisecond))
 	s.Observe(result(client.Unknown, client.Cross, time.Second)) // without an answer there is no latency
 	if v := look(t, s); v.Seconds[maxSeconds-1].Committed != 0 {
-		t.Error("a second is told before it is over")
+		t.Error("the current second is reported before it has ended")
 	}
 	c.at = c.at.Add(3 * time.Second)
 	v := look(t, s)
@@ -150,7 +150,7 @@ func TestPages(t *testing.T) {
 		}
 	}
 	if len(done) < 10 {
-		t.Errorf("only %d files are named: %v", len(done), done)
+		t.Errorf("the pages refer to only %d files: %v", len(done), done)
 	}
 	if code := get("/console/nothing.js").Code; code != http.StatusNotFound {
 		t.Errorf("a file that does not exist: %d", code)

@@ -162,7 +162,7 @@ func TestEveryRouteAsksForAToken(t *testing.T) {
 	_, text, _ := send(t, api, request("GET", "/v1/openapi.json", ""))
 	for _, want := range []string{`"securitySchemes":{"token":{`, `"scheme":"bearer"`, `"security":[{"token":["transfer"]}]`} {
 		if !strings.Contains(text, want) {
-			t.Errorf("the description lacks %s", want)
+			t.Errorf("the OpenAPI document lacks %s", want)
 		}
 	}
 	if status, _, _ := send(t, api, request("GET", "/livez", "")); status != 200 {
@@ -203,7 +203,7 @@ func TestLogin(t *testing.T) {
 	}
 	cookie := "Cookie: " + c.Name + "=" + c.Value
 	if _, text, _ := send(t, api, request("GET", "/console/login", "", cookie)); !strings.Contains(text, `"name":"tester","rights":["read","transfer"]`) {
-		t.Errorf("who is logged in: %s", text)
+		t.Errorf("wrong signed-in user: %s", text)
 	}
 	for _, x := range []struct {
 		method, path, body, header string
@@ -238,7 +238,7 @@ func TestStreamEndsWithItsToken(t *testing.T) {
 		start := time.Now()
 		send(t, api, request("GET", "/v1/events", "", "Authorization: Bearer "+sign("read", time.Minute)))
 		if took := time.Since(start); took != time.Minute {
-			t.Errorf("it ended after %s, and the token after a minute", took)
+			t.Errorf("the stream ended after %s, but its token expired after a minute", took)
 		}
 	})
 }

@@ -95,7 +95,7 @@ func TestWrongRequests(t *testing.T) {
 				t.Errorf("want %s with %q, got %s", x.code, x.detail, text)
 			}
 			if b.sent != nil {
-				t.Errorf("the bank was asked for %v", b.sent)
+				t.Errorf("invalid requests sent transfers: %v", b.sent)
 			}
 		})
 	}
@@ -140,7 +140,7 @@ func TestErrorsOfTheBank(t *testing.T) {
 			t.Errorf("%v: %+v", x.err, p)
 		}
 		if got := readProblem(x.err).Status; got != x.read {
-			t.Errorf("%v, of a question: %d", x.err, got)
+			t.Errorf("%v: reading an account gave status %d", x.err, got)
 		}
 		if again := p.GetHeaders().Get("Retry-After"); (again != "") != (x.status == 503 || x.status == 504) {
 			t.Errorf("%v: Retry-After %q", x.err, again)
@@ -151,11 +151,11 @@ func TestErrorsOfTheBank(t *testing.T) {
 	}
 	down := client.Result{Outcome: client.Unavailable, Detail: "C2 has no leader"}
 	if p := problemOf(down.Err()); p.Applied != errcode.AppliedUnknown || p.Detail != "C2 has no leader" {
-		t.Errorf("the detail says more than the field: %+v", p)
+		t.Errorf("want applied=unknown and only the cause as the detail: %+v", p)
 	}
 	_, text, p := send(t, newAPI(&fake{err: refused(client.ReasonInsufficientFunds)}), request("PUT", "/v1/transfers/"+idB, five))
 	if p == nil || p.ID != idB || p.Account != "1" || p.Available != "3" {
-		t.Errorf("a refusal with its numbers: %s", text)
+		t.Errorf("the refusal lacks its id, account or available amount: %s", text)
 	}
 	if _, _, p := send(t, newAPI(&fake{err: client.ErrCommitted}), request("DELETE", "/v1/transfers/"+idA, "")); p.Status != 409 || p.Applied != "yes" {
 		t.Errorf("too late to cancel: %+v", p)
@@ -258,28 +258,28 @@ func TestBounds(t *testing.T) {
 	}
 	exhaust(api.limits.requests)
 	if _, text, p := send(t, api, request("GET", "/v1/accounts/1", "")); p == nil || p.Code != codeBusy {
-		t.Errorf("one request more than the most: %s", text)
+		t.Errorf("a request beyond the quota was not refused as busy: %s", text)
 	}
 	exhaust(api.limits.anonymous)
 	for _, path := range []string{"/livez", "/readyz", "/healthz"} {
 		if status, text, _ := send(t, api, request("GET", path, "")); status != 200 {
-			t.Errorf("%s of a crowded port: %d %s", path, status, text)
+			t.Errorf("%s with exhausted quotas: %d %s", path, status, text)
 		}
 	}
 	api = newAPI(&fake{})
 	exhaust(api.limits.reads)
 	if _, text, p := send(t, api, request("GET", "/v1/accounts/1", "")); p == nil || p.Code != codeBusy {
-		t.Errorf("one question more than the most: %s", text)
+		t.Errorf("a read beyond the quota was not refused as busy: %s", text)
 	}
 	if status, text, _ := send(t, api, request("PUT", "/v1/transfers/"+idA, five)); status != 200 {
-		t.Errorf("questions hold up a payment: %s", text)
+		t.Errorf("the exhausted read quota blocked a payment: %s", text)
 	}
 	var lines strings.Builder
 	for range maxLines + 1 {
 		fmt.Fprintf(&lines, `{"id":"%s",%s`+"\n", client.NewID(), five[1:])
 	}
 	if _, err := readBatch(bank.Caller{}, []byte(lines.String())); err == nil || err.(*Problem).Code != codeTooLarge {
-		t.Errorf("a line more than the most: %v", err)
+		t.Errorf("a batch with too many lines was not refused as too large: %v", err)
 	}
 }
 
@@ -331,7 +331,7 @@ func TestClosing(t *testing.T) {
 	}
 	defer func() {
 		if recover() != http.ErrAbortHandler {
-			t.Error("a book that broke off ended like a whole one")
+			t.Error("an incomplete download was not aborted")
 		}
 	}()
 	send(t, broken, request("GET", "/v1/audits/1/accounts", ""))
@@ -363,7 +363,7 @@ func TestWithRealClient(t *testing.T) {
 	path := "/v1/transfers/" + idA
 	_, first, _ := send(t, api, request("PUT", path, five))
 	if _, second, _ := send(t, api, request("PUT", path, five)); second != first || !strings.Contains(first, `"status":"committed"`) {
-		t.Errorf("the same request has two answers:\n%s%s", first, second)
+		t.Errorf("a retry got a different response:\n%s%s", first, second)
 	}
 	if status, text, _ := send(t, api, request("PUT", path, strings.Replace(five, "5", "6", 1))); status != 409 {
 		t.Errorf("another transfer under the same id: %s", text)
@@ -391,7 +391,7 @@ func TestWithRealClient(t *testing.T) {
 		t.Errorf("an account that no shard has: %s", text)
 	}
 	if results != 5 {
-		t.Errorf("%d results were told, want 5", results)
+		t.Errorf("Observe got %d results, want 5", results)
 	}
 }
 

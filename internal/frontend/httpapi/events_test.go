@@ -82,7 +82,7 @@ func TestStreamOfEvents(t *testing.T) {
 			}
 		}
 		if used(api.limits.readers) != 0 {
-			t.Error("the reader's place is not free again")
+			t.Error("the reader's quota was not released")
 		}
 	})
 	if status, _, p := send(t, newAPI(&fake{err: client.ErrOtherBank}), request("GET", "/v1/events?after=x", "")); status != 410 || p.Code != codeOtherBank {

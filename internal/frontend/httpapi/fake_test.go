@@ -359,7 +359,7 @@ func send(t *testing.T, api *API, r *http.Request) (int, string, *Problem) {
 		m = m.Overtaken()
 	}
 	if p.Status != a.StatusCode || p.Status != m.Status || p.Title != m.Title || p.Applied != m.Applied || p.Retry != m.Retry {
-		t.Errorf("%s %s: status %d, and not what the table has for its code: %s", r.Method, r.URL, a.StatusCode, text)
+		t.Errorf("%s %s: status %d, but the problem does not match its code in errcode: %s", r.Method, r.URL, a.StatusCode, text)
 	}
 	if op := documentedAt(api, r); op != nil && p.Code != codeNoRoute && !slices.Contains(op, strconv.Itoa(p.Status)) {
 		t.Errorf("%s %s: status %d is not documented: %v", r.Method, r.URL, p.Status, op)

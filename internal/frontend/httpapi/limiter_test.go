@@ -113,7 +113,7 @@ func TestStreamEndsWhenItsTokenIsRevoked(t *testing.T) {
 		}
 		send(t, api, request("GET", "/v1/events", "", "Authorization: Bearer "+sign("read", time.Hour)))
 		if took := time.Since(start); took < time.Minute || took > time.Minute+2*lookAgainEvery {
-			t.Errorf("it ended after %s, and the token was revoked after a minute", took)
+			t.Errorf("the stream ended after %s, but the token was revoked after a minute", took)
 		}
 	})
 }
@@ -159,12 +159,12 @@ func TestStrangersDoNotFillThePort(t *testing.T) {
 	}
 	for i, conn := range idle {
 		if conn.closed != (i < 100) {
-			t.Fatalf("of %d connections that rest, number %d is closed: %t", len(idle), i, conn.closed)
+			t.Fatalf("of %d idle connections, number %d is closed: %t", len(idle), i, conn.closed)
 		}
 		c.state(conn, http.StateClosed)
 	}
 	if len(c.all) != 1 || c.resting.Len() != 0 {
-		t.Errorf("%d connections are left, %d of them rest", len(c.all), c.resting.Len())
+		t.Errorf("%d connections are left, %d of them idle", len(c.all), c.resting.Len())
 	}
 }
 
@@ -185,7 +185,7 @@ func TestNobodyWaitsForGoodbyes(t *testing.T) {
 			c.state(&fakeConn{}, http.StateNew)
 		}
 		if took := time.Since(start); took > 0 {
-			t.Errorf("everybody waited for %s", took)
+			t.Errorf("closing a TLS connection blocked for %s", took)
 		}
 	})
 }
@@ -250,7 +250,7 @@ func TestBatchesOfOneToken(t *testing.T) {
 		synctest.Wait()
 		close(b.wait)
 		if p := <-told; p != nil {
-			t.Errorf("one token has all places: %v", p)
+			t.Errorf("one token has used the whole quota: %v", p)
 		}
 	})
 }

@@ -89,7 +89,7 @@ func TestOwners(t *testing.T) {
 	send(t, as(b, "bob"), request("PUT", "/v1/transfers/"+idA, order("bob:eur", "1"), "Authorization: Bearer x"))
 	send(t, newAPI(b), request("PUT", "/v1/transfers/"+idA, order("bob:eur", "1")))
 	if b.sent[0].ID == b.sent[1].ID || b.sent[2].ID == b.sent[1].ID || b.sent[2].ID.String() != idA {
-		t.Errorf("two owners meet under one id: %v", b.sent)
+		t.Errorf("the same text id must give each caller a different key: %v", b.sent)
 	}
 
 	// Each owner sees only its own parts of a transfer.
@@ -105,7 +105,7 @@ func TestOwners(t *testing.T) {
 		leave() // otherwise the request would wait for an event that the owner may see
 		_, text, _ = send(t, as(b, owner), request("GET", "/v1/events", "", "Authorization: Bearer x", "Accept: application/json").WithContext(gone))
 		if got := strings.Count(text, `"from"`); got != want {
-			t.Errorf("%s hears of %d parts, want %d: %s", owner, got, want, text)
+			t.Errorf("%s gets events with %d parts, want %d: %s", owner, got, want, text)
 		}
 	}
 }
@@ -125,9 +125,9 @@ func TestWhatAPayeeSees(t *testing.T) {
 		record client.TransferRecord
 		want   int
 	}{
-		{"a payment to him", of(client.Committed, "intra"), 200},
-		{"one that failed", of(client.Aborted, "intra"), 404},
-		{"a hold, which is no payment", of(client.Committed, "hold"), 404},
+		{"committed payment", of(client.Committed, "intra"), 200},
+		{"aborted payment", of(client.Aborted, "intra"), 404},
+		{"committed hold", of(client.Committed, "hold"), 404},
 	} {
 		b := &twoKeys{fake: fake{record: x.record}, key: key}
 		status, text, _ := send(t, as(b, "bob"), request("GET", "/v1/transfers/"+idA, "", "Authorization: Bearer x"))
@@ -187,10 +187,10 @@ func TestDeleteByKey(t *testing.T) {
 	}
 	for _, owner := range []string{"bob", "ann"} {
 		if status, text := do(owner, "DELETE", paid.Key.String(), ""); status != 409 {
-			t.Errorf("%s gives a committed payment up: %d %s", owner, status, text)
+			t.Errorf("%s cancels a committed payment: want 409, got %d %s", owner, status, text)
 		}
 		if _, text := do(owner, "GET", paid.Key.String(), ""); !strings.Contains(text, `"status":"committed"`) {
-			t.Errorf("%s is told %s", owner, text)
+			t.Errorf("%s does not see the payment as committed: %s", owner, text)
 		}
 	}
 }
@@ -207,6 +207,6 @@ func (unsettled) Refuse(_ context.Context, id client.ID, _ client.Reason) (clien
 func TestHoldForAnUnlistedAccount(t *testing.T) {
 	const order = `{"from":"20","to":"2600","amount":"5","expires_at":"2030-01-01T00:00:00Z"}`
 	if _, text, p := send(t, newAPI(unsettled{&fake{}}), request("PUT", "/v1/holds/h", order)); p == nil || p.Applied != errcode.AppliedUnknown {
-		t.Errorf("nobody was asked: %s", text)
+		t.Errorf("want applied=unknown for an unconfirmed refusal: %s", text)
 	}
 }

@@ -60,7 +60,7 @@ type slow struct {
 func (b slow) Transfer(ctx context.Context, t client.Transfer) (client.Result, error) {
 	b.asked <- struct{}{}
 	if _, ok := <-b.answer; !ok {
-		panic("a fault of this test")
+		panic("panic injected by the test")
 	}
 	return b.instant.Transfer(ctx, t)
 }
@@ -113,11 +113,11 @@ func TestShutdown(t *testing.T) {
 		t.Error(err)
 	}
 	if status, err := answerOn(resting); err == nil {
-		t.Errorf("a connection without a request got the answer %d", status)
+		t.Errorf("an idle connection was not closed: got status %d", status)
 	}
 	select {
 	case <-over:
-		t.Error("the end did not wait for an answer")
+		t.Error("Shutdown returned while a request was in progress")
 	default:
 	}
 	bank.answer <- struct{}{}
@@ -207,7 +207,7 @@ func TestShutdownDoesNotWaitForEver(t *testing.T) {
 	s.Shutdown(ctx)
 	<-ended
 	if status, err := answerOn(waiting); err == nil {
-		t.Errorf("got the answer %d", status)
+		t.Errorf("got status %d, want a closed connection", status)
 	}
 	bank.answer <- struct{}{}
 }
@@ -219,7 +219,7 @@ func TestPanic(t *testing.T) {
 	<-bank.asked
 	close(bank.answer)
 	if status, err := answerOn(unlucky); err == nil {
-		t.Errorf("got the answer %d", status)
+		t.Errorf("got status %d, want a closed connection", status)
 	}
 	other := dial()
 	_, _ = io.WriteString(other, payment("/v1/nothing", ""))
@@ -288,7 +288,7 @@ func TestRestingConnectionsAreSmall(t *testing.T) {
 	runtime.GC()
 	runtime.ReadMemStats(&after)
 	if each := (int64(after.HeapAlloc) - int64(before.HeapAlloc)) / conns; each > most {
-		t.Errorf("each takes %d bytes, want at most %d", each, most)
+		t.Errorf("each idle connection takes %d bytes, want at most %d", each, most)
 	}
 	s.Shutdown(t.Context())
 	<-ended

@@ -126,7 +126,7 @@ func TestClosedLoop(t *testing.T) {
 			t.Errorf("usage %v %v %v", *r.CPUUsPerTransfer.Servers, *r.RSSBytes, *r.LogBytesPerTransfer)
 		}
 		if r.SyncsPerTransfer != nil || r.DiskBytesPerTransfer != nil {
-			t.Error("what was not measured is shown as a figure")
+			t.Error("a metric that was not measured has a value")
 		}
 		sum := 0
 		for _, s := range r.Timeline {
@@ -153,18 +153,18 @@ func TestOpenLoopShowsAStall(t *testing.T) {
 				t.Fatal(err)
 			}
 			if m.UsageError == nil {
-				t.Error("missing figures of the servers are not told")
+				t.Error("UsageError is nil although the servers' usage is missing")
 			}
 			r := m.Result()
 			p95, committedTransfers = r.LatencyUs.P95, r.Committed
 			if r.CPUUsPerTransfer.Servers != nil {
-				t.Error("a figure that could not be had is shown")
+				t.Error("the servers' CPU time is reported although it was not measured")
 			}
 		})
 		return p95, committedTransfers
 	}
 	if p95, _ := stall(0); p95 > 2000 {
-		t.Errorf("closed loop: p95 is %d us; the stall should have hidden there", p95)
+		t.Errorf("closed loop: p95 is %d us; the stall should not affect it", p95)
 	}
 	p95, n := stall(100)
 	if n < 400 || n > 600 {
@@ -250,8 +250,8 @@ func TestDrainIsBounded(t *testing.T) {
 		secs  int
 	}{
 		{"slow", &fakeSystem{took: 10 * time.Millisecond, result: committed}, 0, 18}, // long enough to exceed dueBacklog
-		{"deaf", &fakeSystem{took: 10 * time.Millisecond, result: committed, stallFrom: time.Second, stall: time.Hour, hears: true}, 0, 2},
-		{"deaf, with a queue", &fakeSystem{took: 10 * time.Millisecond, result: committed, stallFrom: time.Second, stall: time.Hour, hears: true}, 4, 2},
+		{"stalled", &fakeSystem{took: 10 * time.Millisecond, result: committed, stallFrom: time.Second, stall: time.Hour, hears: true}, 0, 2},
+		{"stalled, with a queue", &fakeSystem{took: 10 * time.Millisecond, result: committed, stallFrom: time.Second, stall: time.Hour, hears: true}, 4, 2},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			began, draining := time.Now(), false
@@ -372,7 +372,7 @@ func TestSumUsage(t *testing.T) {
 		t.Errorf("got %v, want the CPU time alone", got)
 	}
 	if got := SumUsage(nil); len(got) != 0 {
-		t.Errorf("of no servers: %v", got)
+		t.Errorf("sum over no servers: %v", got)
 	}
 }
 
