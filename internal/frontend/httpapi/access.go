@@ -178,32 +178,32 @@ var rights = map[string]right{
 // token's holder, or the Problem with which to refuse the request. The holder is zero on an open
 // route and in an open bank.
 func (a *API) admit(r *http.Request, need right) (client.Holder, *Problem) {
-	nobody := client.Holder{}
+	noHolder := client.Holder{}
 	// Prevent cross-site request forgery. A page of another site must neither pay with the user's
 	// cookie nor sign the user in with that site's token.
 	if err := a.checkOrigin(r); err != nil {
-		return nobody, forbiddenForAnyToken("a page from another origin may not send this request: %v", err)
+		return noHolder, forbiddenForAnyToken("a page from another origin may not send this request: %v", err)
 	}
 	switch {
 	case need == open:
-		return nobody, nil
+		return noHolder, nil
 	case a.verify == nil:
-		return nobody, a.admitLocal(r)
+		return noHolder, a.admitLocal(r)
 	}
 	token := tokenOf(r)
 	if token == "" {
-		return nobody, newProblem(codeUnauthorized, "this bank requires a token: send the header Authorization: Bearer TOKEN. "+
+		return noHolder, newProblem(codeUnauthorized, "this bank requires a token: send the header Authorization: Bearer TOKEN. "+
 			"Create one on a machine that has bank.key: raftbank token create NAME --rights %s", need.alternatives()[0])
 	}
 	holder, err := a.verifyFor(r, token)
 	switch {
 	case err != nil:
-		return nobody, refusedToken(err)
+		return noHolder, refusedToken(err)
 	case signedOn(holder):
 		return a.admitUser(r, holder, need)
 	case holder.PaysFrom != "" && forLimitedPayers[r.Pattern]:
 	case !need.heldBy(holder):
-		return nobody, newProblem(codeForbidden, "token %s has the rights %s, but %s %s requires the right %s%s",
+		return noHolder, newProblem(codeForbidden, "token %s has the rights %s, but %s %s requires the right %s%s",
 			holder.Name, strings.Join(holder.Rights, ","), r.Method, r.URL.Path, need, adviceFor(holder, need))
 	}
 	return holder, nil

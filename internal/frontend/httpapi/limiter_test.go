@@ -175,12 +175,12 @@ func TestNobodyWaitsForGoodbyes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		near, far := net.Pipe()
 		go func() { _ = tls.Client(far, &tls.Config{InsecureSkipVerify: true}).Handshake() }()
-		deaf := tls.Server(near, other.TLS)
-		if err := deaf.Handshake(); err != nil {
+		stalledConn := tls.Server(near, other.TLS)
+		if err := stalledConn.Handshake(); err != nil {
 			t.Fatal(err)
 		}
 		c, start := newCrowd(), time.Now()
-		c.state(deaf, http.StateNew)
+		c.state(stalledConn, http.StateNew)
 		for range maxConns {
 			c.state(&fakeConn{}, http.StateNew)
 		}
@@ -245,11 +245,11 @@ func TestBatchesOfOneToken(t *testing.T) {
 			go post("greedy")
 		}
 		synctest.Wait()
-		told := make(chan *Problem, 1)
-		go func() { told <- post("other") }()
+		refusal := make(chan *Problem, 1)
+		go func() { refusal <- post("other") }()
 		synctest.Wait()
 		close(b.wait)
-		if p := <-told; p != nil {
+		if p := <-refusal; p != nil {
 			t.Errorf("one token has used the whole quota: %v", p)
 		}
 	})

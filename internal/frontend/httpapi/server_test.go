@@ -30,18 +30,18 @@ func talk(t testing.TB, addr string, text []byte) string {
 		t.Fatal(err)
 	}
 	_ = c.(*net.TCPConn).CloseWrite()
-	var told strings.Builder
+	var responses strings.Builder
 	for in := bufio.NewReader(c); ; {
 		a, err := http.ReadResponse(in, &http.Request{Method: "PUT"})
 		if err != nil {
-			return told.String()
+			return responses.String()
 		}
 		body, err := io.ReadAll(a.Body)
 		if errors.Is(err, syscall.ECONNRESET) { // the server closed the connection with unread input
 			err = nil
 		}
 		a.Header.Del("Date")
-		fmt.Fprintln(&told, a.Status, a.Proto, a.Header, a.Close, string(body), err)
+		fmt.Fprintln(&responses, a.Status, a.Proto, a.Header, a.Close, string(body), err)
 	}
 }
 
@@ -97,9 +97,9 @@ func answerOn(c net.Conn) (status int, err error) {
 
 func TestShutdown(t *testing.T) {
 	bank, s, ended, dial := serveSlow(t)
-	resting, waiting := dial(), dial()
-	_, _ = io.WriteString(resting, payment("/v1/nothing", ""))
-	if status, err := answerOn(resting); status != 404 {
+	idle, waiting := dial(), dial()
+	_, _ = io.WriteString(idle, payment("/v1/nothing", ""))
+	if status, err := answerOn(idle); status != 404 {
 		t.Fatal(status, err)
 	}
 	_, _ = io.WriteString(waiting, payment("/v1/transfers/"+idA, five))
@@ -112,7 +112,7 @@ func TestShutdown(t *testing.T) {
 	if err := <-ended; err != http.ErrServerClosed {
 		t.Error(err)
 	}
-	if status, err := answerOn(resting); err == nil {
+	if status, err := answerOn(idle); err == nil {
 		t.Errorf("an idle connection was not closed: got status %d", status)
 	}
 	select {
@@ -327,7 +327,7 @@ func TestTLS(t *testing.T) {
 		}
 		transport.CloseIdleConnections()
 	}
-	if told := talk(t, l.Addr().String(), []byte(payment("/v1/transfers/"+idA, five))); !strings.Contains(told, "400 Bad Request HTTP/1.0") {
-		t.Errorf("plain HTTP got %q", told)
+	if responses := talk(t, l.Addr().String(), []byte(payment("/v1/transfers/"+idA, five))); !strings.Contains(responses, "400 Bad Request HTTP/1.0") {
+		t.Errorf("plain HTTP got %q", responses)
 	}
 }
