@@ -32,7 +32,7 @@ func signed(t testing.TB, a *Authority, token Token) string {
 	return text
 }
 
-// TestVectors: what is derived and signed must stay, or every token ends with an upgrade.
+// Key derivation and signing must never change, or an upgrade would invalidate every token.
 func TestVectors(t *testing.T) {
 	if got, want := pin(bank.Keys[0].Servers).String(), "6qkG261tziXptoZ7fxjF5RVIHEZPPPastAbt6UOTBsc="; got != want {
 		t.Errorf("pin %s, want %s", got, want)
@@ -167,13 +167,13 @@ func TestRights(t *testing.T) {
 	}
 }
 
-// shake lets a client and a server greet each other, and returns what the client makes of it.
+// handshake runs a TLS handshake over a pipe, and returns the client's error.
 func shake(t *testing.T, client, server *tls.Config) error {
 	t.Helper()
 	near, far := net.Pipe()
 	defer near.Close()
 	defer far.Close()
-	go func() { _ = tls.Server(far, server).HandshakeContext(t.Context()) }() // the client tells
+	go func() { _ = tls.Server(far, server).HandshakeContext(t.Context()) }() // only the client's error matters
 	return tls.Client(bufferedConn{near, bufio.NewReader(near)}, client).HandshakeContext(t.Context())
 }
 
@@ -186,7 +186,8 @@ type bufferedConn struct {
 
 func (c bufferedConn) Read(b []byte) (int, error) { return c.r.Read(b) }
 
-// TestKeysChange follows clients and servers through a change of the bank's key.
+// TestKeyRotation tries every pair of the four steps of a rotation. Servers that are at most one
+// step apart must connect. A token must work exactly on the servers that have its key.
 func TestKeysChange(t *testing.T) {
 	one, two := ring.Keys[0], txn.Key{ID: 2, Secret: [32]byte{2}}
 	with := func(keys ...txn.Key) *Authority { return New(&txn.KeyRing{Bank: ring.Bank, Keys: keys}) }
@@ -230,7 +231,7 @@ func TestClientRefusesTokenWithoutPin(t *testing.T) {
 	}
 }
 
-// FuzzCheck: whatever is taken was signed by the bank, so its content is what Sign makes, byte for byte.
+// FuzzCheck checks that any accepted token is byte for byte what Sign produces for its content.
 func FuzzCheck(f *testing.F) {
 	good := signed(f, bank, shop)
 	for _, seed := range []string{"", good, good[:50], header, header + ".", strings.ToUpper(good), good + "=", crafted(header, "{}"), crafted(header, "null")} {

@@ -9,8 +9,8 @@ import (
 	"raftbank/internal/network/keys"
 )
 
-// TestClientsShareABudget lets two clients read nothing, within their own bounds. Together they are
-// over the server's: the one that holds more goes, the other and a reader stay.
+// Two clients do not read their replies. Each stays within its own limit, but together they exceed
+// the server's. Only the one that uses more memory is disconnected.
 func TestClientsShareABudget(t *testing.T) {
 	const mib = 1 << 20
 	s := start(t, 1, func(o *Options) { o.QueueBytes, o.ClientsBytes = 64*mib, 24*mib })
@@ -24,7 +24,8 @@ func TestClientsShareABudget(t *testing.T) {
 		clients, conns = append(clients, c), append(conns, s.in.next(t).conn)
 	}
 	reply := &wire.Reply{Body: make([]byte, mib)}
-	// The kernel takes a few MiB of each connection; 11 of the first stay under the budget.
+	// The first client's 11 MiB fit the budget. The second one's 40 MiB exceed it, even though the
+	// kernel buffers a few MiB per connection.
 	for range 11 {
 		s.Send(Envelope{Conn: conns[0], Message: reply})
 	}
@@ -101,8 +102,8 @@ func TestLimitsCloseConnectionsOfTheHeaviestToken(t *testing.T) {
 	}
 }
 
-// TestHalfRequestsShareTheBudget lets clients send the most part of large requests and then stop. Memory for
-// them is bounded, the others stay, and what is whole is not counted.
+// Three clients each send most of a large request and then pause, which exceeds the memory budget.
+// One is disconnected and the others can finish. Complete requests no longer count.
 func TestHalfRequestsShareTheBudget(t *testing.T) {
 	const mib = 1 << 20
 	s := start(t, 1, func(o *Options) { o.ClientsBytes = 16 * mib })
@@ -118,7 +119,8 @@ func TestHalfRequestsShareTheBudget(t *testing.T) {
 		if _, err := nc.Write(wire.Append(nil, &wire.Hello{Role: wire.RoleClient})); err != nil {
 			t.Fatal(err)
 		}
-		// While the third one sends, the one that holds most is ended. That is the third itself if the server has read less of the others by then.
+		// While the third client sends, the server closes the connection that uses the most memory.
+		// That may be the third one itself, if the server has read less from the others by then.
 		if _, err := nc.Write(large[:len(large)-(3-i)*mib/2]); err != nil && i < 2 {
 			t.Fatal(err)
 		}
@@ -150,8 +152,8 @@ func TestHalfRequestsShareTheBudget(t *testing.T) {
 	}
 }
 
-// TestSilentConnectionsMakeRoom takes every place for a handshake and says nothing; a newcomer gets
-// through at once, and the oldest silent one is closed.
+// Connections that send nothing fill every handshake slot. A new client must connect without delay,
+// and the oldest idle connection is closed.
 func TestSilentConnectionsMakeRoom(t *testing.T) {
 	s := start(t, 1, nil)
 	var silent []net.Conn

@@ -7,7 +7,7 @@ import (
 	"raftbank/internal/core/wire"
 )
 
-// The client's own claim counts for nothing.
+// The server ignores the client's own claim that the digests match.
 func TestDigestsAreCheckedBeforeTheEventLoop(t *testing.T) {
 	s := start(t, 1, nil)
 	c := dialClient(t, s)

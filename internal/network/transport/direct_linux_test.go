@@ -38,7 +38,7 @@ func socketPair(t *testing.T) (near, far net.Conn) {
 	return near, far
 }
 
-// TestSendWritesItself sends on a connection whose writer was never started.
+// TestSendWritesDirectlyToTheSocket sends on a connection whose writer was never started.
 func TestSendWritesItself(t *testing.T) {
 	near, far := socketPair(t)
 	c := newConn(near, bufio.NewReader(near), 1<<20)
@@ -59,8 +59,8 @@ func TestSendWritesItself(t *testing.T) {
 	}
 }
 
-// TestWriterWritesTheRest fills a socket that nobody reads: Send returns all the same, what did not fit is counted,
-// and everything arrives in order once the other side reads.
+// TestWriterWritesTheRest fills a socket that is not being read. Send must not block, the queued
+// bytes must be counted, and everything must arrive in order once the other side reads.
 func TestWriterWritesTheRest(t *testing.T) {
 	near, far := socketPair(t)
 	c := newConn(near, bufio.NewReader(near), 256<<20)
@@ -92,8 +92,8 @@ func TestWriterWritesTheRest(t *testing.T) {
 	}
 }
 
-// TestRestIsNotOverwritten sends large replies with different content while nobody reads. What a direct write left keeps its
-// buffer until the writer has written it, whatever is queued meanwhile; then its buffer is used again.
+// The test sends large, distinct replies to a socket that is not being read. The buffer with the
+// remainder of a partial direct write must not be reused until the writer has sent it.
 func TestRestIsNotOverwritten(t *testing.T) {
 	near, far := socketPair(t)
 	c := newConn(near, bufio.NewReader(near), 256<<20)
@@ -108,7 +108,7 @@ func TestRestIsNotOverwritten(t *testing.T) {
 		}
 	}
 	for round := range 3 {
-		for left = 0; left == 0; { // the writer, if it runs, waits for the socket as long
+		for left = 0; left == 0; { // send until bytes are queued or the writer is busy
 			send()
 			c.mu.Lock()
 			left = len(c.queued) + len(c.unwritten)
@@ -138,7 +138,6 @@ func TestRestIsNotOverwritten(t *testing.T) {
 	c.Close()
 }
 
-// TestReaderOfSocket reads what came, what comes later, and the ends of a connection.
 func TestReaderOfSocket(t *testing.T) {
 	near, far := socketPair(t)
 	r := newReader(near)
@@ -164,7 +163,8 @@ func TestReaderOfSocket(t *testing.T) {
 	}
 }
 
-// TestReaderOfSocketFails reads past a deadline, from a connection that was reset, and from one that is closed here.
+// TestSocketReaderReturnsErrors reads after a deadline, after a reset by the peer, and after a
+// local Close.
 func TestReaderOfSocketFails(t *testing.T) {
 	near, far := socketPair(t)
 	r := newReader(near)
@@ -177,7 +177,7 @@ func TestReaderOfSocketFails(t *testing.T) {
 	if err := far.(*net.TCPConn).SetLinger(0); err != nil {
 		t.Fatal(err)
 	}
-	far.Close() // without lingering: a reset
+	far.Close() // with a linger time of 0, this sends a reset
 	if n, err := r.Read(b); n != 0 || !errors.Is(err, syscall.ECONNRESET) {
 		t.Errorf("after a reset: %d, %v", n, err)
 	}

@@ -11,7 +11,7 @@ import (
 	"raftbank/internal/core/wire"
 )
 
-// finish returns a FINISH of about so many bytes, with content that depends on seed.
+// finish returns a FINISH of roughly the given size, with content that depends on seed.
 func finish(bytes int, seed byte) *wire.FinishRequest {
 	votes := make([]txn.Vote, bytes/txn.VoteSize)
 	for i := range votes {
@@ -20,7 +20,7 @@ func finish(bytes int, seed byte) *wire.FinishRequest {
 	return &wire.FinishRequest{Header: wire.Header{Request: uint64(seed)}, Blocks: []txn.Block{{Bank: txn.BankID{seed}, Shard: 1, Votes: votes}}}
 }
 
-// prepare returns a PREPARE of about so many bytes, with content that depends on seed.
+// prepare returns a PREPARE of roughly size bytes, with content that depends on seed.
 func prepare(size int, seed byte) *wire.PrepareRequest {
 	m := &wire.PrepareRequest{Header: wire.Header{Request: uint64(seed)}}
 	for i := range size / (ledger.RecordSize + len(ledger.Digest{})) {
@@ -30,7 +30,8 @@ func prepare(size int, seed byte) *wire.PrepareRequest {
 	return m
 }
 
-// mixedRequests returns requests of both sizes: some hold a part of their frame, and some do not.
+// mixedRequests returns requests that are smaller and larger than keptBufferBytes. Once decoded,
+// some point into their frame's buffer and some do not.
 func mixedRequests(seed byte) (ms []wire.Message) {
 	for _, size := range []int{200, 3 * keptBufferBytes} {
 		ms = append(ms, prepare(size, seed), finish(size, seed),
@@ -49,7 +50,7 @@ func mixedReplies(seed byte) (ms []wire.Message) {
 	return ms
 }
 
-// wantSame compares what arrived with what was sent, made anew.
+// wantSame compares the received messages with freshly generated copies of those that were sent.
 func wantSame(t *testing.T, got []wire.Message, made func(seed byte) []wire.Message) {
 	t.Helper()
 	var want []wire.Message
@@ -63,15 +64,15 @@ func wantSame(t *testing.T, got []wire.Message, made func(seed byte) []wire.Mess
 	}
 }
 
-// TestMessagesOutliveTheirFrames sends messages one after the other over one connection, in both directions, each time with
-// other content. What arrived first is still good after what arrived last.
+// TestMessagesOutliveTheirFrames sends distinct messages over one connection in both directions.
+// Reusing buffers for later frames must not corrupt the messages that arrived earlier.
 func TestMessagesOutliveTheirFrames(t *testing.T) {
 	t.Run("one by one", func(t *testing.T) { messagesOutliveTheirFrames(t, 1) })
 	// Frames follow each other within the reader's buffer, and share writes.
 	t.Run("together", func(t *testing.T) { messagesOutliveTheirFrames(t, 100) })
 }
 
-// messagesOutliveTheirFrames sends so many messages at once before it waits for them.
+// messagesOutliveTheirFrames sends atOnce messages at a time before it waits for them to arrive.
 func messagesOutliveTheirFrames(t *testing.T, atOnce int) {
 	s := start(t, 1, nil)
 	c := dialClient(t, s)

@@ -20,7 +20,7 @@ import (
 	"raftbank/internal/serverapi/query"
 )
 
-// underTLS says that the tests' servers have an authority.
+// underTLS makes the test servers use TLS and require tokens.
 var underTLS bool
 
 // TestUnderTLS repeats the tests of connections for a bank with keys.
@@ -48,7 +48,7 @@ func TestUnderTLS(t *testing.T) {
 	}
 }
 
-// token makes a token that is good until some time from now, or ended that long ago.
+// token returns a token that expires after end. A negative end gives an expired token.
 func token(t testing.TB, a *keys.Authority, r keys.Rights, end time.Duration) string {
 	t.Helper()
 	until := time.Now().Add(end)
@@ -59,7 +59,7 @@ func token(t testing.TB, a *keys.Authority, r keys.Rights, end time.Duration) st
 	return text
 }
 
-// requests returns one request of every kind that there is.
+// requests returns one request of every kind.
 func requests() (all []wire.Message) {
 	for i := range 256 {
 		if m := wire.New(wire.Type(i)); m != nil && wire.TypeOf(m) != wire.TypeAdmin && wire.TypeOf(m) != wire.TypeChange && wire.HeaderOf(m) != nil {
@@ -73,7 +73,7 @@ func requests() (all []wire.Message) {
 	for kind := range changeRights {
 		all = append(all, &wire.ChangeRequest{Changes: []ledger.Change{{byte(kind)}}})
 	}
-	// Money out of nothing, in any part of a transfer.
+	// A debit of @world creates money. It must be noticed even if it is not the first record.
 	payment := ledger.Transfer{ID: ledger.TransferID{1}, Debit: 1, Credit: 2, Amount: ledger.Units(1)}
 	deposit := ledger.Transfer{ID: ledger.TransferID{1}, Debit: shard.World, Credit: 2, Amount: ledger.Units(1)}
 	made := []ledger.Record{payment.Record(), deposit.Record()}
@@ -81,7 +81,8 @@ func requests() (all []wire.Message) {
 	return append(all, &wire.AdminRequest{Kind: "unheard-of"}, &wire.ChangeRequest{}, &wire.ChangeRequest{Changes: []ledger.Change{{0xff}}})
 }
 
-// shown connects past what a client of ours refuses by itself, and shows any token. The answer may be a refusal.
+// dialWithToken presents any token to a server, bypassing the checks that Dial makes on the client
+// side. The reply may be a refusal.
 func shown(t *testing.T, s *testServer, token string) (net.Conn, *bufio.Reader, *wire.HelloReply) {
 	t.Helper()
 	nc, err := tls.Dial("tcp", s.Addr(), &tls.Config{InsecureSkipVerify: true})
@@ -99,7 +100,8 @@ func shown(t *testing.T, s *testServer, token string) (net.Conn, *bufio.Reader, 
 	return nc, r, m.(*wire.HelloReply)
 }
 
-// TestEveryRequestNeedsItsRight tries all requests with every right, and with tokens that are none.
+// TestEveryRequestNeedsItsRight sends every kind of request with invalid tokens, and then with each
+// of the rights read, transfer, accounts and operate.
 func TestEveryRequestNeedsItsRight(t *testing.T) {
 	own := keys.New(testKeys)
 	s := start(t, 1, func(o *Options) { o.Authority = own })
@@ -171,13 +173,13 @@ func TestEveryRequestNeedsItsRight(t *testing.T) {
 			t.Fatalf("%s: got %+v", right, a)
 		}
 	}
-	// Written down a second time: who changes the table changes this too.
+	// These counts deliberately duplicate the table of rights, so that an accidental change fails.
 	if want := map[keys.Rights]int{keys.Read: 10, keys.Transfer: 16, keys.Accounts: 28, keys.Operate: 28}; !reflect.DeepEqual(allowed, want) {
 		t.Errorf("requests that each right allows: %v, want %v", allowed, want)
 	}
 }
 
-// TestClientKnowsTheServer: a token is never shown to a server that does not hold the bank's key.
+// A client never sends its token to a server that lacks the bank's key.
 func TestClientKnowsTheServer(t *testing.T) {
 	own := keys.New(testKeys)
 	stranger := start(t, 1, func(o *Options) {
@@ -193,7 +195,7 @@ func TestClientKnowsTheServer(t *testing.T) {
 		t.Fatal(err)
 	}
 	c.Close()
-	verifier := keys.Verifier{Bank: reply.Bank, Keys: reply.Keys} // as a process in front of the bank has it
+	verifier := keys.Verifier{Bank: reply.Bank, Keys: reply.Keys} // as a client server builds it
 	if _, err := verifier.Check(text, time.Now()); err != nil {
 		t.Errorf("what a server told does not verify its token: %v", err)
 	}
@@ -208,7 +210,8 @@ func TestClientKnowsTheServer(t *testing.T) {
 	}
 }
 
-// TestTokenForAnOpenBank: it looked like an outage to the client, and like a huge frame to the server.
+// A client with a token uses TLS, which an open bank does not. Both sides must report that, rather
+// than an outage or an oversized frame.
 func TestTokenForAnOpenBank(t *testing.T) {
 	s := start(t, 1, nil)
 	_, _, err := Dial(t.Context(), s.Addr(), wire.Hello{Token: token(t, keys.New(testKeys), keys.Read, time.Hour)})
@@ -216,14 +219,13 @@ func TestTokenForAnOpenBank(t *testing.T) {
 		t.Errorf("got %v, want %q", err, takesNoToken)
 	}
 	s.log.await(t, "the client uses TLS, as clients with a token do, but "+takesNoToken)
-	dialClient(t, s) // without one
+	dialClient(t, s) // a client without a token can connect
 }
 
-// TestTokenEndsInMidConnection: a connection lasts no longer than its token.
 func TestTokenEndsInMidConnection(t *testing.T) {
 	own := keys.New(testKeys)
 	s := start(t, 1, func(o *Options) { o.Authority = own })
-	until := time.Now().Truncate(time.Second).Add(2 * time.Second) // tokens count in seconds
+	until := time.Now().Truncate(time.Second).Add(2 * time.Second) // a token's times are whole seconds
 	text, err := own.Sign(keys.Token{Name: "short", Rights: keys.Read, From: until.Add(-time.Minute), Until: until})
 	if err != nil {
 		t.Fatal(err)
@@ -241,7 +243,8 @@ func TestTokenEndsInMidConnection(t *testing.T) {
 	}
 }
 
-// TestRevokedInMidConnection: a connection is of no use any more once its token is revoked.
+// Once a token is revoked, its open connections deliver no more requests. New clients learn of the
+// revocation in their handshake.
 func TestRevokedInMidConnection(t *testing.T) {
 	own := keys.New(testKeys)
 	s := start(t, 1, func(o *Options) { o.Authority = own })
@@ -271,7 +274,7 @@ func TestRevokedInMidConnection(t *testing.T) {
 	other.Close()
 }
 
-// TestSealedFrames writes frames of all sizes both ways at once.
+// TestFramesOfAllSizesPassThroughTLS sends frames in both directions at once.
 func TestSealedFrames(t *testing.T) {
 	underTLS = true
 	defer func() { underTLS = false }()
@@ -307,7 +310,8 @@ func TestSealedFrames(t *testing.T) {
 	}
 }
 
-// BenchmarkRoundTrip is a request and its answer, of the size that one transfer has. Twice that is what a transfer waits for.
+// BenchmarkRoundTrip measures one request and its reply, of about the size of one transfer. A
+// transfer waits for two such round trips.
 func BenchmarkRoundTrip(b *testing.B) {
 	for _, secure := range []bool{false, true} {
 		b.Run(map[bool]string{false: "open", true: "tls"}[secure], func(b *testing.B) {

@@ -23,7 +23,7 @@ import (
 	"raftbank/internal/network/keys"
 )
 
-// wait bounds what a test waits for; only a failing test reaches it.
+// wait is the timeout for everything that a test waits for. Only a failing test reaches it.
 const wait = 10 * time.Second
 
 var testKeys = &txn.KeyRing{Bank: txn.BankID{1}, Keys: []txn.Key{{ID: 7, Secret: [32]byte{1, 2, 3}}}}
@@ -123,8 +123,9 @@ func start(t *testing.T, id shard.ServerID, change func(*Options)) *testServer {
 	return ts
 }
 
-// pair returns servers 1 and 2; 1 reaches 2, which knows 1 at an address where nobody listens. Without a change of 1 its
-// link is up.
+// pair starts servers 1 and 2. Server 1 can dial server 2, but server 2 has an unreachable address
+// for server 1. change modifies the options of server 1; if it is nil, pair waits until the link is
+// up.
 func pair(t *testing.T, change func(*Options)) (*testServer, *testServer) {
 	two := start(t, 2, func(o *Options) { o.Peers = []shard.Server{{ID: 1, Addr: "127.0.0.1:1"}} })
 	one := start(t, 1, func(o *Options) {
@@ -222,7 +223,7 @@ func TestPeersThatDoNotBelong(t *testing.T) {
 	}
 }
 
-// rawPeer speaks the dialling peer's side by hand, with a key of the test's choice.
+// rawPeer connects as server 1, and performs the peer handshake manually with the given key.
 func rawPeer(t *testing.T, addr string, key *txn.Key) net.Conn {
 	t.Helper()
 	h := &wire.Hello{Role: wire.RolePeer, Bank: testKeys.Bank, KeyID: 7, Server: 1, Nonce: nonce()}
@@ -310,7 +311,7 @@ func TestClientAsksAndIsAnswered(t *testing.T) {
 	if m, err := c.Receive(); err != nil || !reflect.DeepEqual(m, answer) {
 		t.Fatalf("got %+v, %v", m, err)
 	}
-	// An answer that no frame can hold is replaced by one that says so.
+	// A reply that is too large for a frame is replaced by an error.
 	s.Send(Envelope{Conn: a.conn, Message: &wire.Reply{Request: 3, Body: make([]byte, wire.MaxFrameBytes)}})
 	if m, err := c.Receive(); err != nil || m.(*wire.Reply).Status != wire.StatusBadRequest {
 		t.Fatalf("got %+v, %v", m, err)
@@ -389,7 +390,7 @@ func TestClientThatDoesNotRead(t *testing.T) {
 	}
 	conn := s.in.next(t).conn
 	reply := &wire.Reply{Body: make([]byte, 256<<10)}
-	// What the kernel holds for a connection is bounded as well.
+	// Send far more than the queue and the kernel's buffers can hold together.
 	for range 1000 {
 		s.Send(Envelope{Conn: conn, Message: reply})
 	}
@@ -400,7 +401,7 @@ func TestClientThatDoesNotRead(t *testing.T) {
 }
 
 func TestClientQueueIsBounded(t *testing.T) {
-	near, far := net.Pipe() // nobody reads
+	near, far := net.Pipe() // the far end is never read
 	defer far.Close()
 	c := newConn(near, bufio.NewReader(near), 1000)
 	go c.writeLoop()
@@ -420,8 +421,8 @@ func TestClientQueueIsBounded(t *testing.T) {
 	c.closeWithin(0)
 }
 
-// TestSilentClientsMakeRoom: all places are taken by clients that said hello and nothing more. Newcomers get in. Who has asked
-// something keeps its place for longer, and so does who waits for an answer.
+// When all client slots are taken, a new client evicts one that has only sent its hello. Clients
+// that have made a request, or are waiting for a reply, stay connected.
 func TestSilentClientsMakeRoom(t *testing.T) {
 	s := start(t, 1, func(o *Options) { o.MaxClients = 4 })
 	enter := func() *Conn {
@@ -499,7 +500,9 @@ func TestFaults(t *testing.T) {
 	set(two, Faults{Block: []shard.ServerID{1}})
 	one.Send(toPeer(2, probe(5))...)
 	nc := rawPeer(t, two.Addr(), &testKeys.Keys[0])
-	send(t, nc, probe(6), &wire.TransferRequest{}) // the second closes the link: both were read
+	// A peer may not send the second message, so the server closes the link. That proves that it
+	// has read the probe.
+	send(t, nc, probe(6), &wire.TransferRequest{})
 	wantClosed(t, nc)
 	if len(two.in) > 0 {
 		t.Errorf("a blocked message came through: %+v", (<-two.in).m)
@@ -512,7 +515,8 @@ func TestFaults(t *testing.T) {
 	}
 }
 
-// TestFaultsOfOneDirection cuts one direction of two, doubles frames and breaks links in the middle of one.
+// BlockIn and BlockOut each affect only their own direction. DuplicatePercent delivers frames
+// twice.
 func TestFaultsOfOneDirection(t *testing.T) {
 	one, two := pair(t, nil)
 	set := func(s *testServer, f Faults) {
@@ -521,7 +525,7 @@ func TestFaultsOfOneDirection(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	set(one, Faults{BlockIn: []shard.ServerID{2}, DuplicatePercent: 100}) // a cut of the other direction
+	set(one, Faults{BlockIn: []shard.ServerID{2}, DuplicatePercent: 100}) // blocks only the opposite direction
 	one.Send(toPeer(2, probe(3))...)
 	for range 2 {
 		if a := two.in.next(t); !reflect.DeepEqual(a.m, probe(3)) {
@@ -538,14 +542,15 @@ func TestFaultsOfOneDirection(t *testing.T) {
 	}
 	set(two, Faults{BlockIn: []shard.ServerID{1}})
 	nc := rawPeer(t, two.Addr(), &testKeys.Keys[0])
-	send(t, nc, probe(6), &wire.TransferRequest{}) // the second closes the link: both were read
+	// A peer may not send the second message, so the server closes the link. That proves that it
+	// has read the probe.
+	send(t, nc, probe(6), &wire.TransferRequest{})
 	wantClosed(t, nc)
 	if len(two.in) > 0 {
 		t.Errorf("a blocked message came through: %+v", (<-two.in).m)
 	}
 }
 
-// TestSever breaks a connection in the middle of its second frame.
 func TestSever(t *testing.T) {
 	here, there := net.Pipe()
 	c := newConn(here, bufio.NewReader(here), 1<<20)
@@ -567,7 +572,7 @@ func TestSever(t *testing.T) {
 	}
 }
 
-// TestResetLinksComeBack breaks the link of two servers again and again: it is dialled again.
+// Half of all sends reset the link between two servers. Messages must still get through.
 func TestResetLinksComeBack(t *testing.T) {
 	one, two := pair(t, nil)
 	if err := one.SetFaults(Faults{ResetPercent: 50}); err != nil {
@@ -593,7 +598,7 @@ func TestPortInUse(t *testing.T) {
 	if !errors.Is(err, ErrPortInUse) || !strings.Contains(err.Error(), s.Addr()) {
 		t.Errorf("got %v", err)
 	}
-	_, err = Listen(Options{Listen: "192.0.2.1:0", Keys: testKeys, Logger: slog.New(slog.DiscardHandler)}) // nobody's address
+	_, err = Listen(Options{Listen: "192.0.2.1:0", Keys: testKeys, Logger: slog.New(slog.DiscardHandler)}) // not a local address
 	if !errors.Is(err, ErrListen) {
 		t.Errorf("got %v, want %v", err, ErrListen)
 	}

@@ -29,8 +29,8 @@ func TestNoAllocationPerTransfer(t *testing.T) {
 	}
 	const (
 		batch   = 4096
-		warm    = 20 // batches until buffers have grown
-		batches = 40 // in a round
+		warm    = 20 // warm-up batches, which let the buffers grow
+		batches = 40 // batches per round
 		rounds  = 10
 
 		lineBound = 0.2
@@ -48,7 +48,7 @@ func TestNoAllocationPerTransfer(t *testing.T) {
 	defer cl.Close()
 	for _, kind := range []struct {
 		name   string
-		credit client.Account // of the first transfer
+		credit client.Account // the payee of the first transfer
 	}{{"intra", 2}, {"cross", 11}} {
 		ts := make([]client.Transfer, batch)
 		for i := range ts {

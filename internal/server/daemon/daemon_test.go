@@ -32,7 +32,7 @@ import (
 	"raftbank/internal/support/freeport"
 )
 
-// wait bounds what a test waits for; only a failing test reaches it.
+// wait is the timeout for everything that a test waits for. Only a failing test reaches it.
 const wait = 30 * time.Second
 
 // cluster is a bank in this process, on free ports.
@@ -46,10 +46,10 @@ type cluster struct {
 	storage     Storage
 	silentAfter time.Duration
 	replace     map[shard.ServerID]bool // start with Options.Replace
-	attempt     uint64                  // of an operator to replace a server
+	attempt     uint64                  // identifies the operator's current attempt to replace a server
 	monitors    map[shard.ServerID]*Monitor
 	files       map[shard.ServerID]*shard.Topology // configurations that differ from topology
-	token       string                             // of ask
+	token       string                             // the token that ask connects with
 }
 
 // process is one run of a node.
@@ -57,7 +57,7 @@ type process struct {
 	cancel context.CancelFunc
 	done   chan error
 	disk   atomic.Bool // fsync fails
-	full   atomic.Bool // little is free
+	full   atomic.Bool // the disk reports that it is nearly full
 	log    safeBuffer
 }
 
@@ -129,7 +129,7 @@ func (c *cluster) start(id shard.ServerID) *process {
 
 var errDisk = errors.New("injected: the disk does not sync")
 
-// ended waits for a server's end and returns its error.
+// waitForExit waits until a server exits, and returns its error.
 func (c *cluster) ended(id shard.ServerID) error {
 	c.t.Helper()
 	s := c.running[id]
@@ -156,7 +156,8 @@ func (c *cluster) stopAll() {
 	}
 }
 
-// ask sends one request on a raw connection and returns the reply; an error if the server is down.
+// ask sends one request on a new connection and returns the reply. It returns an error if the
+// server is down.
 func (c *cluster) ask(id shard.ServerID, m wire.Message) (*wire.Reply, error) {
 	c.t.Helper()
 	server, part, _ := c.topology.Server(id)
@@ -181,7 +182,8 @@ func (c *cluster) ask(id shard.ServerID, m wire.Message) (*wire.Reply, error) {
 	return reply.(*wire.Reply), nil
 }
 
-// askLeader repeats a request at all servers until one takes it, and returns which did.
+// askLeader sends a request to each server of the first cluster in turn, until one accepts it. It
+// returns that server and its reply.
 func (c *cluster) askLeader(m wire.Message) (shard.ServerID, *wire.Reply) {
 	c.t.Helper()
 	var last string
@@ -220,7 +222,7 @@ func (c *cluster) transfer(id byte, amount uint64) shard.ServerID {
 	return leader
 }
 
-// wantBalance checks account 1 at one server, as it has applied, once it has caught up.
+// wantBalance waits until a stale read at one server shows the given posted debits for account 1.
 func (c *cluster) wantBalance(id shard.ServerID, debits uint64) {
 	c.t.Helper()
 	var last string
@@ -242,7 +244,7 @@ func TestClusterCommitsThroughFailures(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t)
 	c.start(2)
-	// Alone, it waits for the others and says so.
+	// A server that starts alone reports which servers it is waiting for.
 	c.waitFor("not ready", func() (bool, string) {
 		reply, err := c.ask(2, &wire.StatusRequest{})
 		if err != nil {
@@ -254,7 +256,7 @@ func TestClusterCommitsThroughFailures(t *testing.T) {
 	c.start(3)
 	leader := c.transfer(1, 10)
 
-	// The leader's disk stops to sync: the process ends, the others go on.
+	// Syncs start to fail on the leader's disk. The leader exits, and the other servers continue.
 	c.running[leader].disk.Store(true)
 	if _, err := c.ask(leader, &wire.CancelRequest{IDs: []ledger.TransferID{{99}}}); err == nil {
 		t.Error("a server without a disk answers")
@@ -280,7 +282,7 @@ func TestClusterCommitsThroughFailures(t *testing.T) {
 	started = time.Now()
 	c.transfer(4, 10)
 	t.Logf("committed again %v after a graceful stop", time.Since(started))
-	// The same id again is answered alike and applied once.
+	// A retry with the same id gets the same answer, and is not applied again.
 	c.transfer(4, 10)
 	c.start(second)
 	for _, s := range c.topology.Clusters[0].Servers {
@@ -300,8 +302,8 @@ func (c *cluster) waitFor(what string, ok func() (bool, string)) {
 	c.t.Fatalf("%s: last: %s", what, last)
 }
 
-// TestAbandonedTransferIsSettled lets a client die after it has asked one of two shards to prepare:
-// that shard's leader asks the other one, over the link between servers of different shards.
+// A client prepares a transfer on only one of its two shards and then disappears. That shard's
+// leader must contact the other shard directly, and both must abort the transfer.
 func TestAbandonedTransferIsSettled(t *testing.T) {
 	t.Parallel()
 	c := newBank(t, 2, 1)
@@ -362,7 +364,7 @@ func TestForcedGroup(t *testing.T) {
 	if log := c.running[1].log.String() + c.running[2].log.String(); !strings.Contains(log, "formed by force") {
 		t.Errorf("no warning in the log:\n%s", log)
 	}
-	// The one who was left out is refused, with force or without.
+	// The server that was left out is refused, even with --force-bootstrap.
 	c.start(3)
 	if err := c.ended(3); !errors.Is(err, raftgroup.ErrEmptied) {
 		t.Errorf("got %v, want %v", err, raftgroup.ErrEmptied)

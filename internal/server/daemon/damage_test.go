@@ -11,8 +11,8 @@ import (
 	"raftbank/internal/storage/datadir"
 )
 
-// TestDamagedTableStopsTheServer flips a byte of every table of a stopped server's applied state: started again, it ends by
-// itself with words that say what is damaged, while the others serve.
+// TestDamagedTableStopsTheServer flips a bit in every Pebble table of a stopped server. After a
+// restart, the server must exit with an error that names the damaged file. The others keep serving.
 func TestDamagedTableStopsTheServer(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t)

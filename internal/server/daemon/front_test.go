@@ -26,7 +26,7 @@ func TestInboxIsBounded(t *testing.T) {
 	if b.putClient(1025, "other", quarter) {
 		t.Error("the inbox holds more than its size")
 	}
-	// A peer waits, and goes on when the loop has taken what was there.
+	// When the inbox is full, a peer blocks until the event loop has emptied it.
 	large := &wire.Raft{Messages: [][]byte{make([]byte, peerInboxBytes)}}
 	b.putPeer(2, large)
 	done := make(chan struct{})
@@ -39,12 +39,13 @@ func TestInboxIsBounded(t *testing.T) {
 	}
 	<-done
 	go func() { b.close() }()
-	b.putPeer(2, large) // returns because of close
+	b.putPeer(2, large) // close unblocks this call
 	b.putPeer(2, large)
 }
 
-// TestInboxTakesFewQuestionsOfAConnection: who asks more waits until the loop has taken them, and who was refused until the next tick.
-// Other connections do not wait, and a pause does not hold back transfers.
+// A connection with windowQueries queries in the inbox blocks until the event loop takes them. The
+// queries of a paused connection block until resume, but its transfers do not. Other connections
+// are unaffected in both cases.
 func TestInboxTakesFewQuestionsOfAConnection(t *testing.T) {
 	b := newInbox()
 	ask := func(conn uint64, n int) <-chan struct{} {
@@ -147,7 +148,7 @@ func TestFrontAnswersWhatNeedsNoReplica(t *testing.T) {
 	}
 }
 
-// replyNet keeps the replies that are sent, and the faults that are set.
+// replyNet is a fake network that records the replies sent and the faults set.
 type replyNet struct {
 	faults  transport.Faults
 	replies *[]*wire.Reply

@@ -14,8 +14,9 @@ import (
 	"raftbank/internal/serverapi"
 )
 
-// load moves an amount of 0 debits net: n requests of 1,000 transfers between accounts 3 and 4, in both directions. Ids go
-// on from first.
+// load grows the log without changing any balance. It sends n requests of 1,000 transfers that go
+// back and forth between accounts 3 and 4. The requests are numbered from first, and each number
+// gives a distinct set of ids.
 func (c *cluster) load(first, n int) {
 	c.t.Helper()
 	for k := range n {
@@ -31,8 +32,9 @@ func (c *cluster) load(first, n int) {
 	}
 }
 
-// TestFetchesCheckpoint lets a server be away until the others have cut their logs, and come back: it fetches a checkpoint
-// while the others serve, and counts again: with it the group goes on without another one.
+// A server stays down until the others have compacted their logs. When it returns, it fetches a
+// checkpoint while they keep serving. It then counts towards the majority again, so the cluster
+// survives the loss of another server.
 func TestFetchesCheckpoint(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t)
@@ -72,7 +74,7 @@ func TestFetchesCheckpoint(t *testing.T) {
 	}
 	c.transfer(3, 10)
 	c.wantBalance(away, 30)
-	// What was fetched survives a restart, and both have the same state.
+	// The fetched state survives a restart, and equals that of the other running server.
 	c.running[away].cancel()
 	if err := c.ended(away); err != nil {
 		t.Fatal(err)

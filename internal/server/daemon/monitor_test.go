@@ -18,7 +18,7 @@ import (
 	"raftbank/internal/core/wire"
 )
 
-// fullDisk says that its disk is nearly full, if it is told to.
+// fullDisk is a file system that reports a nearly full disk while full is set.
 type fullDisk struct {
 	vfs.FS
 	full *atomic.Bool
@@ -31,7 +31,8 @@ func (d fullDisk) GetDiskUsage(path string) (vfs.DiskUsage, error) {
 	return vfs.DiskUsage{AvailBytes: 1 << 30, TotalBytes: 1 << 30}, nil
 }
 
-// values returns what a server shows, by name and labels.
+// metricValues returns a server's metrics. A key is the name followed by the label values, such as
+// "raftbank_server_alarm lost_data". The value of a histogram is its number of samples.
 func values(t *testing.T, m *Monitor) map[string]float64 {
 	t.Helper()
 	r := prometheus.NewPedanticRegistry()
@@ -53,7 +54,8 @@ func values(t *testing.T, m *Monitor) map[string]float64 {
 	return all
 }
 
-// TestMetrics looks at a running bank: what alerts and documents name is there, and a full disk and a stopped peer are noticed.
+// A running server must export every metric that the alerts and the docs name. Its metrics must
+// also show a full disk and a stopped peer.
 func TestMetrics(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t)
@@ -160,7 +162,7 @@ func wantDocumented(t *testing.T, m *Monitor) {
 	}
 }
 
-// TestMonitorOfNobody: a server that does not answer is not ready, and says nothing else.
+// The monitor of a server that does not respond reports that it is not ready and not serving.
 func TestMonitorOfNobody(t *testing.T) {
 	t.Parallel()
 	m := NewMonitor()

@@ -33,7 +33,8 @@ func (c *cluster) grow(step string, plan serverapi.Plan) (reply serverapi.GrowRe
 	return reply
 }
 
-// shows waits until a server's metrics have these values. -1 stands for a metric that is absent.
+// waitForMetrics waits until a server's metrics have these values. -1 stands for a metric that is
+// absent.
 func (c *cluster) shows(id shard.ServerID, want map[string]float64) {
 	c.t.Helper()
 	c.waitFor(fmt.Sprintf("server %s to show %v", id, want), func() (bool, string) {
@@ -197,7 +198,8 @@ func TestSplitOfAProtectedBank(t *testing.T) {
 }
 
 // TestEmptiedParentLearnsOfItsChild starts the only founding cluster with an empty directory and a
-// configuration without its child. It has nobody to ask, and the child's leader does not greet again.
+// configuration without its child. It therefore knows no other cluster to ask, and the child's
+// leader does not greet it again.
 func TestEmptiedParentLearnsOfItsChild(t *testing.T) {
 	t.Parallel()
 	c := newBank(t, 1, 1)

@@ -2,5 +2,5 @@
 
 package daemon
 
-// underRace says that the race detector looks.
+// underRace reports whether the race detector is enabled.
 const underRace = false

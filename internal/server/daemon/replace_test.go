@@ -15,7 +15,8 @@ import (
 	"raftbank/internal/serverapi"
 )
 
-// step asks every other server for the next step of replacing one.
+// replaceStep asks the other running servers to take the next step of replacing server id. It
+// returns the first reply that has a phase, or the first refusal.
 func (c *cluster) step(id shard.ServerID, force bool) (reply serverapi.ReplaceReply, refusal string) {
 	c.t.Helper()
 	body, err := json.Marshal(serverapi.ReplaceRequest{Server: int(id), Attempt: c.attempt, Force: force})
@@ -50,7 +51,7 @@ func (c *cluster) wipe(id shard.ServerID) {
 			c.t.Fatal(err)
 		}
 	}
-	c.attempt++ // of an operator who sees that it is gone
+	c.attempt++ // replacing the server is now a new attempt
 	if err := os.RemoveAll(filepath.Join(c.dir, id.String())); err != nil {
 		c.t.Fatal(err)
 	}
@@ -63,7 +64,7 @@ func (c *cluster) replaced(id shard.ServerID) (phases []string) {
 	c.waitFor("replaced", func() (bool, string) {
 		r, refusal := c.step(id, false)
 		if strings.Contains(refusal, "nothing to replace") {
-			return false, refusal // it died a moment ago
+			return false, refusal // the leader has not yet noticed that the server is down
 		}
 		if refusal != "" {
 			c.t.Fatalf("refused: %s", refusal)
@@ -76,9 +77,9 @@ func (c *cluster) replaced(id shard.ServerID) (phases []string) {
 	return phases
 }
 
-// TestReplace lets servers lose their directories, one after the other, until no founding member is left, and replaces
-// each: from the log, and by a checkpoint where the others have cut it. A group of replaced servers starts again, and goes
-// on without any one of them.
+// TestAllFoundingServersCanBeReplaced wipes and replaces each server in turn. The first replacement
+// catches up from the log, and the second needs a checkpoint because the logs have been compacted.
+// The resulting cluster must survive a full restart and the loss of its leader.
 func TestReplace(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t)
@@ -143,7 +144,8 @@ func TestReplace(t *testing.T) {
 	}
 }
 
-// TestReplaceRefused: without a majority of the others nothing is removed; and two replacements do not run at once.
+// Two of five servers are wiped. While one is being replaced, replacing the other is refused. It
+// succeeds afterwards.
 func TestReplaceRefused(t *testing.T) {
 	t.Parallel()
 	c := newBank(t, 1, 5)

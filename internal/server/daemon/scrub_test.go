@@ -20,7 +20,7 @@ import (
 	"raftbank/internal/serverapi"
 )
 
-// outcome is what check storage makes of a flipped bit.
+// outcome is the result of running check storage after a bit was flipped.
 type outcome string
 
 const (

@@ -11,8 +11,9 @@ import (
 	"raftbank/internal/storage/datadir"
 )
 
-// TestVanishedFilesStopTheServer takes away what a running server writes to: it went on acknowledging into files that had no
-// name any more. Once everything is back where it was, the server goes on.
+// TestVanishedFilesStopTheServer moves or swaps the files of a running server. The server must
+// exit, or it would acknowledge writes to files that a restart will not find. It must start again
+// once the files are back.
 func TestVanishedFilesStopTheServer(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t)
@@ -24,7 +25,7 @@ func TestVanishedFilesStopTheServer(t *testing.T) {
 	segment := filepath.Join(dir, "log-0000000001.seg")
 	for i, test := range []struct {
 		name, path string
-		inPlace    func(path, away string) error // what stands there instead; nil: nothing
+		inPlace    func(path, away string) error // creates a substitute at path; may be nil
 	}{
 		{"the directory", dir, nil},
 		{"an empty directory in its place", dir, func(path, _ string) error { return os.Mkdir(path, 0o700) }},

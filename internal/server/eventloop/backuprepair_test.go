@@ -44,7 +44,7 @@ func (s *agedSite) askRepair(_ context.Context, q serverapi.RepairRequest) (repl
 	return reply, err
 }
 
-// lose damages the blocks of some rows on all servers, and lets them know.
+// lose damages the blocks of some rows on all servers, and makes each server detect the damage.
 func (s *agedSite) lose(rows ...uint64) {
 	for _, id := range s.servers(1) {
 		for _, row := range rows {

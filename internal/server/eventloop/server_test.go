@@ -21,13 +21,13 @@ import (
 	"raftbank/internal/storage/store"
 )
 
-// host carries out the steps of one server, and writes them down.
+// host executes and records the steps of one server.
 type host struct {
 	t       *testing.T
 	server  *Server
 	inbox   []Input
-	waiting bool // for input
-	due     bool // to go on without any
+	waiting bool // the server waits for input
+	due     bool // the server should run again even without input
 	ended   bool
 	steps   []string
 }
@@ -61,7 +61,7 @@ func newBank(t *testing.T, servers int) bank {
 	return b
 }
 
-// run lets every server live until all wait and nothing is on its way.
+// run runs the servers until all are waiting and no message is in flight.
 func (b bank) run() {
 	for moved := true; moved; {
 		moved = false
@@ -84,7 +84,7 @@ func (b bank) run() {
 	}
 }
 
-// received returns a message as it arrives: the sender may use its memory again.
+// received copies a message by encoding and decoding it, because the sender may reuse its memory.
 func received(t *testing.T, m wire.Message) wire.Message {
 	m, err := wire.ReadFrame(bufio.NewReader(bytes.NewReader(wire.Append(nil, m))))
 	if err != nil {
@@ -119,7 +119,7 @@ func (b bank) leader() *host {
 	panic("nobody leads")
 }
 
-// live carries out steps until the server waits.
+// runSteps executes the server's steps until it waits or stops.
 func (h *host) live(send func(raftgroup.Send)) {
 	for h.waiting = false; !h.waiting && !h.ended; {
 		step, err := h.server.Next(ClockReading{WallNs: 1})
@@ -173,7 +173,8 @@ func (h *host) want(want ...string) {
 	h.steps = nil
 }
 
-// TestLife follows a server that is alone: it founds its group, serves a transfer, whose answer comes after the write, and stops.
+// A single server founds its cluster, serves a transfer and stops. It must send the transfer's
+// reply only after the synced write.
 func TestLife(t *testing.T) {
 	b := newBank(t, 1)
 	h := b[1]
@@ -193,7 +194,8 @@ func TestLife(t *testing.T) {
 	h.want("stop")
 }
 
-// TestStopHandsOver: a leader stops once another one leads, or after a while if there is none.
+// A stopping leader exits as soon as another server has taken over. If none can, it gives up within
+// handoverTicks.
 func TestStopHandsOver(t *testing.T) {
 	b := newBank(t, 3)
 	first := b.leader()

@@ -103,7 +103,7 @@ func (n *node) lastIndex() uint64 {
 // split reports whether a new server is running and has applied its SPLIT.
 func (n *node) split() bool { return n.serves() && !n.group().Status().Learner }
 
-// says returns the server's note, or what its start waits for.
+// statusText returns the server's note, or what its start waits for.
 func (n *node) says() string {
 	switch {
 	case n.server == nil:
@@ -186,7 +186,7 @@ func (s *site) empty(id shard.ServerID) {
 	s.nodes[id] = &node{id: id, topology: s.topology, fs: vfs.NewCrashableMem(), tables: map[string]*store.MemoryTable{}}
 }
 
-// live carries out a server's steps until it waits or dies.
+// runSteps executes a server's steps until it waits or crashes.
 func (s *site) live(n *node) {
 	for {
 		step, err := n.server.Next(ClockReading{WallNs: 1 + n.aheadNs})
@@ -264,7 +264,7 @@ func hasServer(split shard.Split, id shard.ServerID) bool {
 	return slices.ContainsFunc(split.Servers, func(s shard.Server) bool { return s.ID == id })
 }
 
-// run delivers messages until nothing moves.
+// run delivers messages until all servers are idle.
 func (s *site) run() {
 	ids := slices.Sorted(maps.Keys(s.nodes))
 	for range 10_000 {
@@ -297,7 +297,7 @@ func (s *site) tick(ticks int) {
 	}
 }
 
-// until ticks, with a payment in every cluster and tick, until something holds.
+// until ticks until a condition holds. Each cluster gets one payment per tick.
 func (s *site) until(what string, holds func() bool) {
 	s.t.Helper()
 	for range 400 {

@@ -260,7 +260,8 @@ func TestLaggingLearnerFollowsTheChild(t *testing.T) {
 	}
 }
 
-// The child's only other living server has not applied SPLIT, and the parent is gone. It votes all the same.
+// The child's only other running server has not applied SPLIT, and the parent is down. That server
+// must still vote in the child's election.
 func TestLaggingLearnerVotes(t *testing.T) {
 	s := newSite(t, 1, 1)
 	s.begin(1, 3)

@@ -11,7 +11,7 @@ import (
 	"raftbank/internal/core/wire"
 )
 
-// known gives a Bootstrapper a log whose last entry is known as committed.
+// withCommittedLog gives a Bootstrapper a log whose last entry is known to be committed.
 func known(last uint64, term uint64) func(*BootstrapOptions) {
 	return func(o *BootstrapOptions) {
 		l := newMemoryLog()
@@ -28,7 +28,7 @@ func known(last uint64, term uint64) func(*BootstrapOptions) {
 
 func TestStartAsksForWhatIsKnown(t *testing.T) {
 	for name, c := range map[string]struct {
-		second, third uint64 // entries of the others; 0: the server is silent
+		second, third uint64 // the last index of servers 2 and 3; 0: the server is down
 		want          bool
 	}{
 		"all whole":            {9, 9, false},
@@ -59,7 +59,8 @@ func TestStartAsksForWhatIsKnown(t *testing.T) {
 	}
 }
 
-// TestReplacedServerLacksNothing: a server that has taken the place of one that could vote on an entry does not count.
+// A server that has replaced a voter never acknowledged that voter's entries, so its shorter log is
+// no evidence of lost data.
 func TestReplacedServerLacksNothing(t *testing.T) {
 	fs := forming{
 		1: former(1, 11, founding, known(9, 3)),
@@ -72,7 +73,8 @@ func TestReplacedServerLacksNothing(t *testing.T) {
 	}
 }
 
-// others makes an empty former ask cluster 2, which servers 4 to 6 hold.
+// withOtherCluster adds cluster C2, on servers 4 to 6. An empty Bootstrapper must ask it before
+// founding its own cluster.
 func others(o *BootstrapOptions) {
 	o.Others = []shard.Cluster{{Shard: 2, Servers: []shard.Server{{ID: 4}, {ID: 5}, {ID: 6}}}}
 }
@@ -118,7 +120,8 @@ func TestEmptyClusterAsksTheOthers(t *testing.T) {
 	}
 }
 
-// TestForceDoesNotOverrideAClusterThatRemembers: --force-bootstrap is for others that are silent.
+// --force-bootstrap skips other clusters that do not answer. It does not overrule one that
+// remembers this cluster.
 func TestForceDoesNotOverrideAClusterThatRemembers(t *testing.T) {
 	for name, knows := range map[string]bool{"silent": false, "remembers": true} {
 		force := func(o *BootstrapOptions) { others(o); o.Force = true }
@@ -135,7 +138,7 @@ func TestForceDoesNotOverrideAClusterThatRemembers(t *testing.T) {
 	}
 }
 
-// TestCutLogStillTells: where the log is cut, the applied state still knows the terms.
+// The applied state still has the terms of the entries that were compacted out of the log.
 func TestCutLogStillTells(t *testing.T) {
 	l, s := newMemoryLog(), ledger.New(1)
 	var entries []*raftpb.Entry

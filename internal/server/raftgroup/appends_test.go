@@ -10,7 +10,7 @@ import (
 	"raftbank/internal/core/wire"
 )
 
-// entriesTo counts the entries that leave for a server in one turn.
+// entriesTo runs one turn of a member, and returns how many entries it sends to a server.
 func (c *cluster) entriesTo(from *member, to shard.ServerID) (n int) {
 	c.t.Helper()
 	from.Turn(from.apply)
@@ -29,7 +29,8 @@ func (c *cluster) entriesTo(from *member, to shard.ServerID) (n int) {
 	return n
 }
 
-// TestPausedFollower: a follower that was paused answers all heartbeats of that time at once, and gets what it lacks once, not once for each.
+// A follower that was paused answers all its queued heartbeats at once. The leader must send the
+// missing entries once per tick, not once per response.
 func TestPausedFollower(t *testing.T) {
 	b := newCluster(t, 3).boot()
 	paused := b.leader()
@@ -43,7 +44,7 @@ func TestPausedFollower(t *testing.T) {
 	leader := b.members[b.leader()]
 	answer, _ := encodeRaft(&raftpb.Message{Type: raftpb.MsgHeartbeatResp.Enum(), From: &id, To: &leader.id, Term: new(leader.Term())})
 	frame := &wire.Raft{Shard: 1, From: id, To: leader.id, Messages: slices.Repeat([][]byte{answer}, 1000)}
-	for tick := range 3 { // what was sent may be lost, and leaves again
+	for tick := range 3 { // each tick resends, because the entries may have been lost
 		leader.Tick()
 		for turn, want := range []int{entries, 0} {
 			leader.Step(paused, frame)
@@ -57,7 +58,7 @@ func TestPausedFollower(t *testing.T) {
 	b.wantWhole()
 }
 
-// TestFollowerFarBehind: what a follower lacks leaves in parts that a link can hold.
+// In one turn, a follower that is far behind is sent at most inflightBytes plus one message.
 func TestFollowerFarBehind(t *testing.T) {
 	b := newCluster(t, 3).boot()
 	behind := b.leader()%3 + 1
@@ -77,7 +78,7 @@ func TestFollowerFarBehind(t *testing.T) {
 			}
 		}
 		most = max(most, size)
-		return size > wire.MaxFrameBytes // there is nobody here who would split it
+		return size > wire.MaxFrameBytes // this test has no transport to split large frames
 	}
 	b.start(behind)
 	b.tick(3)

@@ -14,7 +14,7 @@ import (
 	"raftbank/internal/core/wire"
 )
 
-// forming is a set of Formers that exchange messages; nil entries are down.
+// bootstrappers is a set of Bootstrappers that exchange messages. A server without one is down.
 type forming map[shard.ServerID]*Bootstrapper
 
 func former(s shard.ServerID, incarnation uint32, members []uint64, change func(*BootstrapOptions)) *Bootstrapper {
@@ -93,8 +93,9 @@ func TestEmptyFounderJoinsTheGroupFormedWithIt(t *testing.T) {
 	}
 }
 
-// TestNewMemberRemembersTheFounders: a new member that died before it had written who founded its group, and came back as an
-// empty one, wrote the present members, and was refused as foreign at its next start.
+// A replacement that crashes before it has recorded the founders restarts with an empty directory.
+// It must record the founders rather than the current members, or its next start would be refused
+// as foreign.
 func TestNewMemberRemembersTheFounders(t *testing.T) {
 	f := former(2, 99, nil, nil)
 	f.Step(1, &wire.ProbeReply{Shard: 1, Server: 1, Incarnation: 11, State: wire.ReplicaInitialised, About: RaftID(2, 99), Verdict: wire.VerdictOK,
@@ -176,8 +177,8 @@ func TestRolledBackDirectoryIsRefused(t *testing.T) {
 	})
 }
 
-// TestHeartbeatShowsRollBack: a leader that lets a replica commit more than it holds has its acknowledgement: the replica stops
-// and says why.
+// A heartbeat's commit index never exceeds what the follower has acknowledged. If it is beyond the
+// follower's log, that log was rolled back, and the follower must stop with ErrRolledBack.
 func TestHeartbeatShowsRollBack(t *testing.T) {
 	b := newCluster(t, 3).boot()
 	leader := b.leader()
@@ -202,7 +203,8 @@ func TestHeartbeatShowsRollBack(t *testing.T) {
 	}
 }
 
-// wantRolledBackRefused lets a server come back with less than it acknowledged: the witness must know.
+// wantRolledBackRefused makes server back probe with a shorter log than it had acknowledged, and
+// checks that the witness refuses it.
 func (b *cluster) wantRolledBackRefused(back, witness shard.ServerID) {
 	t := b.t
 	t.Helper()
@@ -232,7 +234,7 @@ func TestStaleProbeDoesNotBanAHealthyPeer(t *testing.T) {
 		b.commit()
 	}
 	b.tick(3)
-	// A copy of a probe from before those transfers arrives late.
+	// A probe from before those commits arrives late.
 	b.members[lead].Step(follower, &wire.Probe{Shard: 1, Server: follower, Incarnation: 100 + uint32(follower),
 		State: wire.ReplicaInitialised, Term: 1, LastIndex: 1, Founding: b.founders()})
 	b.tick(5)
@@ -256,7 +258,7 @@ func TestProbeSpeaksForItselfAlone(t *testing.T) {
 	if r.peers.refused[banned] == nil {
 		t.Fatal("an emptied directory is not refused")
 	}
-	r.Step(third, old) // in another's name
+	r.Step(third, old) // sent in the follower's name
 	if r.peers.refused[banned] == nil {
 		t.Error("a probe in another server's name lifts the verdict on it")
 	}

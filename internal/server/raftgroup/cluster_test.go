@@ -15,7 +15,7 @@ import (
 	"raftbank/internal/core/wire"
 )
 
-// memoryLog is a log in memory: what Append was given survives a restart.
+// memoryLog is an in-memory log. Everything that was appended survives a simulated restart.
 type memoryLog struct {
 	*raft.MemoryStorage
 }
@@ -50,15 +50,15 @@ type cluster struct {
 	shard    *shard.Cluster
 	members  map[shard.ServerID]*member // nil: down
 	logs     map[shard.ServerID]*memoryLog
-	cut      map[shard.ServerID]bool   // no messages in or out
+	cut      map[shard.ServerID]bool   // servers that are cut off from the network
 	doubts   map[shard.ServerID]uint64 // Options.DoubtTerm
 	warned   []shard.ServerID          // those that have raised Output.PossibleLoss
 	bus      []letter
 	fatal    map[shard.ServerID]error
 	drop     func(letter) bool
-	installs []shard.ServerID // those that have fetched a checkpoint
+	installs []shard.ServerID // servers that have fetched a checkpoint
 	silent   int              // Options.SilentTicks
-	entries  int              // that commit has proposed
+	entries  int              // number of entries that commit has proposed
 }
 
 type letter struct {
@@ -120,7 +120,7 @@ func (c *cluster) up() []shard.ServerID {
 	return ids
 }
 
-// settle runs turns and delivers messages until nothing moves.
+// settle runs turns and delivers messages until all servers are idle.
 func (c *cluster) settle() {
 	c.t.Helper()
 	for range 10_000 {
@@ -153,7 +153,7 @@ func (c *cluster) settle() {
 	c.t.Fatal("the cluster does not come to rest")
 }
 
-// copied passes a message through its encoding.
+// copied returns a copy of a message, made by encoding and decoding it.
 func (c *cluster) copied(m wire.Message) wire.Message {
 	c.t.Helper()
 	out, err := wire.ReadFrame(bufio.NewReader(bytes.NewReader(wire.Append(nil, m))))
@@ -182,7 +182,7 @@ func (c *cluster) take(from shard.ServerID, out Output) {
 	}
 }
 
-// answer returns what a member sends a server at once for a message of it.
+// answer delivers a message to member at, and returns its immediate replies to the sender.
 func (c *cluster) answer(at, from shard.ServerID, m wire.Message) []wire.Message {
 	c.members[at].Step(from, m)
 	var answers []wire.Message
@@ -240,7 +240,7 @@ func (c *cluster) commit() {
 	}
 }
 
-// wantWhole wants everything that was committed, once, at every server.
+// wantAppliedOnce checks that every running server has applied each committed entry exactly once.
 func (c *cluster) wantWhole() {
 	c.t.Helper()
 	for _, s := range c.up() {

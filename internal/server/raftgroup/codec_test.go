@@ -10,7 +10,7 @@ import (
 	"raftbank/internal/core/wire"
 )
 
-// raftMessages are messages as the library makes them.
+// raftMessages returns sample messages in the form that the Raft library produces.
 func raftMessages() []*raftpb.Message {
 	entry := func(index uint64, data string) *raftpb.Entry {
 		e := &raftpb.Entry{Term: new(uint64(7)), Index: new(index)}
@@ -50,7 +50,8 @@ func TestRaftMessagesSurviveTheirEncoding(t *testing.T) {
 			t.Errorf("%s: from %d in a frame from 3", m.GetType(), got.GetFrom())
 		}
 		for n := range len(sent) - 1 {
-			// The library's encoding may end early between two fields; its sender is then none.
+			// Only the append form must detect every truncation. The library's protobuf encoding
+			// can still be decoded if it is cut between two fields.
 			if short, err := decodeRaft(sent[:n], 1, 2); err == nil && head[0] == formAppend {
 				t.Errorf("%s cut to %d of %d bytes is taken: %v", m.GetType(), n, len(sent), short)
 			}
@@ -66,7 +67,7 @@ func TestRaftMessagesSurviveTheirEncoding(t *testing.T) {
 	}
 }
 
-// TestFollowersShareTheData wants one copy of an entry in the messages to all followers: its own.
+// The messages to all followers must point to the entry's own data.
 func TestFollowersShareTheData(t *testing.T) {
 	m := raftMessages()[2]
 	_, one := encodeRaft(m)
@@ -76,7 +77,8 @@ func TestFollowersShareTheData(t *testing.T) {
 	}
 }
 
-// FuzzRaftMessage wants an error or a message that encodes to the same bytes.
+// FuzzRaftMessage checks that decoding never panics, and that a decoded append encodes to the same
+// bytes.
 func FuzzRaftMessage(f *testing.F) {
 	for _, m := range raftMessages() {
 		head, data := encodeRaft(m)

@@ -8,7 +8,8 @@ import (
 	"raftbank/internal/core/wire"
 )
 
-// TestStatesAreCompared: replicas with equal states find nothing; one that is told of another state by one member shows it, and by a majority stops.
+// Replicas compare their state hashes. A replica reports a mismatch with one member in its status,
+// and stops if it differs from the majority.
 func TestStatesAreCompared(t *testing.T) {
 	b := newCluster(t, 3).boot()
 	for range 80 {

@@ -10,7 +10,8 @@ import (
 	"raftbank/internal/core/wire"
 )
 
-// TestMajorityLost: two of three servers come back empty. The third says so to all who ask, until one has its data again.
+// Two of three servers return with empty directories. The third reports the loss to starting
+// servers, to Replace and in its status, until one of them has its data again.
 func TestMajorityLost(t *testing.T) {
 	b := newCluster(t, 3).boot()
 	left := b.leader()
@@ -19,7 +20,7 @@ func TestMajorityLost(t *testing.T) {
 	b.tick(2)
 	b.kill(first)
 	b.kill(second)
-	// probe returns what the survivor tells a server that starts.
+	// probe returns the survivor's reply to a starting server.
 	probe := func(from shard.ServerID, incarnation uint32, state wire.ReplicaState) *wire.ProbeReply {
 		for _, m := range b.answer(left, from, &wire.Probe{Shard: 1, Server: from, Incarnation: incarnation, State: state}) {
 			if m, ok := m.(*wire.ProbeReply); ok {
@@ -49,13 +50,14 @@ func TestMajorityLost(t *testing.T) {
 		t.Errorf("status says %q", note)
 	}
 	id, _ := r.members.of(first)
-	probe(first, uint32(id), wire.ReplicaInitialised) // its directory was put back
+	probe(first, uint32(id), wire.ReplicaInitialised) // its directory was restored
 	if lost := r.members.lost(); lost != nil {
 		t.Errorf("still lost: %x", lost)
 	}
 }
 
-// TestNewVoterCounts: of two servers one is lost, which is no majority. Once the log names a third voter, it may be one: the others can have committed that.
+// Losing one of two servers loses the majority. Once the log adds a third voter, the survivor must
+// stop reporting that, because the change may have been committed without its knowledge.
 func TestNewVoterCounts(t *testing.T) {
 	b := newCluster(t, 2).boot()
 	left := b.leader()
@@ -74,8 +76,9 @@ func TestNewVoterCounts(t *testing.T) {
 	}
 }
 
-// TestSecondProcessLosesNothing: a process with an empty directory and the number of a server that speaks is a mistake, and no loss.
-// Of five servers a follower does not hear the other three.
+// A process that starts with an empty directory and the number of a live server is an operator's
+// mistake, not lost data. The test uses five servers because a follower then has three peers, a
+// majority, from which it gets no Raft messages.
 func TestSecondProcessLosesNothing(t *testing.T) {
 	b := newCluster(t, 5).boot()
 	c := b.shard
@@ -92,7 +95,8 @@ func TestSecondProcessLosesNothing(t *testing.T) {
 	}
 }
 
-// emptied kills servers, and lets them appear with empty directories at all that still run.
+// emptied kills some servers, and probes all running ones as if those had restarted with empty
+// directories.
 func (c *cluster) emptied(servers ...shard.ServerID) {
 	for _, s := range servers {
 		c.kill(s)

@@ -13,8 +13,8 @@ import (
 	"raftbank/internal/core/wire"
 )
 
-// TestRemovedMemberStops: a server that is removed while it runs stops and says why, also if it was cut off when it was
-// removed; what it sends counts no more, and it does not start again.
+// A running server that is removed from the cluster stops with ErrReplaced, even if it was cut off
+// at the time. Its next start is refused.
 func TestRemovedMemberStops(t *testing.T) {
 	for _, cut := range []bool{false, true} {
 		b := newCluster(t, 3).boot()
@@ -52,7 +52,8 @@ func (b *cluster) asProbe(s shard.ServerID) *wire.Probe {
 	return &wire.Probe{Shard: 1, Server: s, Incarnation: 100 + uint32(s), State: wire.ReplicaInitialised, Term: 1 << 20, LastIndex: 1 << 20}
 }
 
-// TestReplaceNeedsAMajority: nothing is removed if those that remain alive would be no majority, nor a server that speaks.
+// A replacement does not remove a member if the remaining live members would not form a majority,
+// or if the member itself is still alive.
 func TestReplaceNeedsAMajority(t *testing.T) {
 	b := newCluster(t, 3).boot()
 	leader := b.leader()
@@ -69,7 +70,8 @@ func TestReplaceNeedsAMajority(t *testing.T) {
 		t.Errorf("with nobody else alive: %v", err)
 	}
 	b.tick(2)
-	// A process that waits, while the member speaks: two say that they are this server.
+	// A new process waits to join while the old member is alive, so two processes claim to be this
+	// server.
 	b.kill(lost)
 	join := b.asProbe(lost)
 	join.State, join.Incarnation = wire.ReplicaJoining, 7
@@ -101,15 +103,15 @@ func TestReplaceNeedsAMajority(t *testing.T) {
 	}
 }
 
-// TestReplacedAndLostAgain: the answer that a replacement is done stands for the member that was made a voter. A new attempt,
-// begun when that one has just died, hears nothing of done, however late the dead one's messages come.
+// A replacement is promoted and then dies. A new attempt to replace that server must not report
+// Promoted, however late the dead server's messages arrive.
 func TestReplacedAndLostAgain(t *testing.T) {
 	for _, late := range []bool{false, true} {
 		b := newCluster(t, 3).boot()
 		leader := b.leader()
 		lost := leader%3 + 1
 		r := b.members[leader]
-		r.options.Founders = nil // as if none were a founding member: all have been replaced before
+		r.options.Founders = nil // as if every founder had already been replaced
 		ask := func(number uint64) string {
 			phase, _, err := r.replacement.step(attempt{lost, number}, false)
 			if err != nil {
@@ -157,7 +159,6 @@ func TestReplacedAndLostAgain(t *testing.T) {
 	}
 }
 
-// TestAttemptsAreForgotten: attempts that nobody goes on with are not kept.
 func TestAttemptsAreForgotten(t *testing.T) {
 	b := newCluster(t, 3).boot()
 	r := b.members[b.leader()]

@@ -10,8 +10,7 @@ import (
 	"raftbank/internal/core/wire"
 )
 
-// replacing is a server of the first shard that is replaced in a bank whose processes die: who says that it waits, until
-// it is a member, and how often an operator has asked.
+// replacementRun is a cluster in which one server is being replaced by a new incarnation.
 type replacing struct {
 	*cluster
 	server      shard.ServerID
@@ -19,7 +18,7 @@ type replacing struct {
 	began       bool
 }
 
-// newReplacing returns a bank of which a follower has lost its directory, and is gone.
+// newReplacementRun returns a cluster in which one follower is down and has missed 20 entries.
 func newReplacing(t *testing.T) *replacing {
 	b := newCluster(t, 3).boot()
 	r := &replacing{cluster: b, server: b.leader()%3 + 1, incarnation: 7}
@@ -32,7 +31,7 @@ func newReplacing(t *testing.T) *replacing {
 
 func (r *replacing) id() uint64 { return RaftID(r.server, r.incarnation) }
 
-// startNew starts the new incarnation, whose log is its own; it knows the group by those who founded it.
+// startNew starts the new incarnation. The first call gives it an empty log.
 func (r *replacing) startNew() {
 	if !r.began {
 		r.began, r.logs[r.server] = true, newMemoryLog()
@@ -40,7 +39,8 @@ func (r *replacing) startNew() {
 	r.startAs(r.server, r.incarnation)
 }
 
-// ask is an operator's question to whoever leads, and a tick. The new process says that it waits until it is a member; then it runs.
+// ask sends the operator's replace request to the leader, if there is one, and then ticks once. The
+// new incarnation only sends probes until it has been added as a member, and is then started.
 func (r *replacing) ask() (phase string) {
 	r.t.Helper()
 	if r.members[r.server] == nil {
@@ -84,7 +84,7 @@ func (r *replacing) conf() []ledger.Members {
 	return all
 }
 
-// restart starts a member of the first shard that was killed.
+// restart starts a server that was killed.
 func (r *replacing) restart(s shard.ServerID) {
 	if s == r.server {
 		r.startNew()
@@ -93,7 +93,8 @@ func (r *replacing) restart(s shard.ServerID) {
 	r.start(s)
 }
 
-// victim returns the server that plays a part now; 0: none does.
+// victim returns the server that currently has the role "leader", "new" or "other", or 0 if there
+// is none.
 func (r *replacing) victim(part string) shard.ServerID {
 	leader := r.leader()
 	switch part {
@@ -113,11 +114,13 @@ func (r *replacing) victim(part string) shard.ServerID {
 	return 0
 }
 
-// TestKillAtEveryStepOfAReplacement kills the leader, the new server or the other one after each question of a replacement, for a while
-// or for long: the replacement comes to its end, the bank with it, and what was committed is there.
+// TestKillAtEveryStepOfAReplacement kills the leader, the new server or the third server after each
+// step of a replacement, for a short or a long time. The replacement must still finish, and no
+// committed entry may be lost.
 func TestKillAtEveryStepOfAReplacement(t *testing.T) {
 	plain := newReplacing(t)
-	// How far it was after each question; most of them are waiting for the old incarnation's silence.
+	// Record the phase after each step of a run without faults. Most steps only wait for the old
+	// incarnation to time out, so only every tenth of those is tested.
 	var was []string
 	for len(was) == 0 || was[len(was)-1] != Promoted {
 		if was = append(was, plain.ask()); len(was) > 200 {
@@ -144,7 +147,8 @@ func TestKillAtEveryStepOfAReplacement(t *testing.T) {
 	}
 }
 
-// killAndFinish returns in which phase it has killed.
+// killAndFinish takes at steps, kills the server with the role part for away ticks, and finishes
+// the replacement. It returns the phase at the time of the kill.
 func killAndFinish(t *testing.T, part string, at, away int) (phase string) {
 	r := newReplacing(t)
 	for range at {
@@ -175,7 +179,7 @@ func killAndFinish(t *testing.T, part string, at, away int) (phase string) {
 		}
 	}
 	r.wantWhole()
-	// The new voter counts: with it, and without the other one, the cluster goes on.
+	// The new voter counts towards the majority: the cluster commits without the third server.
 	other := r.victim("other")
 	r.kill(other)
 	r.waitLeader()
@@ -183,8 +187,8 @@ func killAndFinish(t *testing.T, part string, at, away int) (phase string) {
 	return phase
 }
 
-// TestDoneOnceTheOthersKnow keeps from one of the others, for a while, that the last change of a replacement is committed: until they
-// know it, nobody is told that it is done, since without the leader they would count by the membership before it.
+// One follower learns late that the promotion is committed. The replacement must not be reported as
+// done before then: if the leader failed, that follower would still use the old membership.
 func TestDoneOnceTheOthersKnow(t *testing.T) {
 	r := newReplacing(t)
 	deaf := 0

@@ -28,7 +28,7 @@ func (s *fakeSource) Part(kind wire.PartKind, position uint64, _ int) ([]byte, b
 
 func (s *fakeSource) Unpin() error { return nil }
 
-// fakeIntake takes a head alone.
+// fakeIntake receives a checkpoint that consists only of a head.
 type fakeIntake struct {
 	target wire.Manifest
 	head   []byte
@@ -67,7 +67,8 @@ func (i *fakeIntake) Drop() error {
 	return nil
 }
 
-// behind returns a bank whose first shard's leader has cut its log beyond a follower that comes back.
+// newClusterWithLaggingFollower returns a cluster with a restarted follower whose missing entries
+// the leader has already compacted.
 func behind(t *testing.T) (b *cluster, leader, follower shard.ServerID, source *fakeSource, intake *fakeIntake) {
 	b = newCluster(t, 3).boot()
 	leader = b.leader()
@@ -89,8 +90,9 @@ func behind(t *testing.T) (b *cluster, leader, follower shard.ServerID, source *
 	return b, leader, follower, source, intake
 }
 
-// TestFetchesByParts: a follower whose next entry is gone asks for one part after the other, and says so when it has all;
-// copies and damaged parts change nothing. The leader cuts no further meanwhile.
+// A follower whose next entry has been compacted fetches a checkpoint part by part and installs it,
+// despite duplicated and damaged parts. Meanwhile the leader must keep the log after that
+// checkpoint.
 func TestFetchesByParts(t *testing.T) {
 	b, leader, follower, source, intake := behind(t)
 	copies, damaged := 0, false
@@ -126,7 +128,8 @@ func TestFetchesByParts(t *testing.T) {
 	}
 }
 
-// TestSnapshotMessageLost: nobody asks, so raft sends its message again.
+// A follower whose requests for a checkpoint are dropped keeps asking, and completes the fetch once
+// they get through.
 func TestSnapshotMessageLost(t *testing.T) {
 	b, _, _, _, intake := behind(t)
 	asks := 0
@@ -153,8 +156,7 @@ func TestSnapshotMessageLost(t *testing.T) {
 	}
 }
 
-// TestSilentMemberDoesNotCount: the log may be cut without a member that has told nothing for Limits.SilentTicks, and not
-// before.
+// A member no longer holds back compaction once it has been silent for Options.SilentTicks.
 func TestSilentMemberDoesNotCount(t *testing.T) {
 	b := newCluster(t, 3)
 	b.silent = 50
@@ -185,8 +187,9 @@ func TestSilentMemberDoesNotCount(t *testing.T) {
 	}
 }
 
-// TestCheckpointOfAnotherTerm: a leader that was deposed and does not know it hears how far a member's checkpoint reaches. It
-// pins another entry there, which that checkpoint does not acknowledge; where the entries are the same, it does.
+// A leader that is cut off learns the index of a member's checkpoint. That acknowledges the
+// leader's entry at this index only if the terms match. Otherwise the checkpoint covers a different
+// entry.
 func TestCheckpointOfAnotherTerm(t *testing.T) {
 	for _, same := range []bool{false, true} {
 		b := newCluster(t, 3).boot()

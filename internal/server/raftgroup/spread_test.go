@@ -10,7 +10,9 @@ import (
 )
 
 func TestPreferredLeadersSpreadOverSharedHosts(t *testing.T) {
-	for layout, want := range map[string][]shard.ServerID{ // a word is a cluster, and a letter a host
+	// In a layout, each word is a cluster and each letter is the host of one of its servers. For
+	// example, "abc def" is two clusters of three servers on six hosts.
+	for layout, want := range map[string][]shard.ServerID{
 		"abc abc abc":     {1, 5, 9},
 		"abc abc abc abc": {1, 5, 9, 10},
 		"abc cAb bca":     {1, 4, 7},

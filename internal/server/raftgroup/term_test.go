@@ -5,8 +5,8 @@ import (
 	"testing"
 )
 
-// TestFreshTerms: a fresh term is above all that are known and goes on counting elections; and however often servers start, terms do not
-// run out.
+// A fresh term is higher than all known terms and preserves the count of elections. Terms must not
+// overflow within 50 million starts, even if each takes the largest possible step.
 func TestFreshTerms(t *testing.T) {
 	old := uint64(5)<<electionBits | 7
 	stale := uint64(2)<<electionBits | 9

@@ -9,8 +9,8 @@ import (
 	"raftbank/internal/server/raftgroup"
 )
 
-// TestCommitIndexRidesWithTheNextAppend wants one message to each follower for a transfer, and followers that learn
-// of its commit with the next one, or at the next tick.
+// The leader sends each follower one message per transfer. Followers learn of the commit with the
+// next append, or at the next tick.
 func TestCommitIndexRidesWithTheNextAppend(t *testing.T) {
 	b := newBank(t).boot()
 	lead := b.leader(1)
@@ -42,7 +42,7 @@ func TestCommitIndexRidesWithTheNextAppend(t *testing.T) {
 	b.wantWhole()
 }
 
-// TestHeldAppendsEndWithLeadership lets a leader lose its place while an append waits.
+// TestHeldAppendsEndWithLeadership deposes a leader while it holds back an append.
 func TestHeldAppendsEndWithLeadership(t *testing.T) {
 	b := newBank(t).boot()
 	lead := b.leader(1)
@@ -62,8 +62,8 @@ func TestHeldAppendsEndWithLeadership(t *testing.T) {
 	b.wantBalances(map[shard.Account]string{1: "8", 2: "12"})
 }
 
-// TestSmallProposalsWaitForTheOneBefore wants one entry for everything that comes while an entry is on its way, and
-// no wait for a proposal that is large.
+// Proposals that arrive while an entry is in flight are batched into the next entry. A large
+// proposal is appended without waiting.
 func TestSmallProposalsWaitForTheOneBefore(t *testing.T) {
 	b := newBank(t).boot()
 	lead := b.leader(1)

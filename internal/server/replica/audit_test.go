@@ -13,7 +13,8 @@ import (
 	"raftbank/internal/serverapi"
 )
 
-// auditStep asks a shard's leader for a step of an audit; the answer comes at once, whatever is withheld.
+// auditStep sends one step of an audit to a shard's leader, which replies even while it withholds
+// other results. RELEASE and VOID get the number's certificate by default.
 func (b *bank) auditStep(s shard.ID, step wire.AuditStep, number uint32, blocks ...txn.Block) *wire.Reply {
 	b.t.Helper()
 	if blocks == nil && (step == wire.AuditRelease || step == wire.AuditVoid) {
@@ -30,7 +31,7 @@ func (b *bank) wantAudit(r *wire.Reply, want ledger.ResultCode) {
 	}
 }
 
-// allocate gets a number with its certificate, once the bank has had a rest from the last audit.
+// allocate returns a new audit number and its certificate. It waits out the pause between audits.
 func (b *bank) allocate() (uint32, txn.Block) {
 	b.t.Helper()
 	r := b.auditStep(1, wire.AuditAllocate, 0)
@@ -45,7 +46,7 @@ func (b *bank) allocate() (uint32, txn.Block) {
 	return r.Results[0].Epoch, r.Blocks[0]
 }
 
-// barrier withholds on shards for a new number.
+// barrier allocates an audit number, and makes the given shards withhold their results for it.
 func (b *bank) barrier(shards ...shard.ID) uint32 {
 	b.t.Helper()
 	number, cert := b.allocate()
@@ -88,7 +89,7 @@ func (b *bank) finish(s shard.ID, blocks ...txn.Block) {
 	b.ask(b.leader(s), &wire.FinishRequest{Blocks: blocks})
 }
 
-// wantSilence checks that a request has no answer yet.
+// wantNoReply checks that a request has no answer yet.
 func (b *bank) wantSilence(what string, n uint64) {
 	b.t.Helper()
 	if len(b.replies[n]) != 0 {
@@ -114,9 +115,9 @@ func TestAuditWithHalfFinishedTransfers(t *testing.T) {
 		g, _ := b.topology.ShardOf(to)
 		return append(b.prepare(f, rec).Blocks, b.prepare(g, rec).Blocks...)
 	}
-	b.finish(1, votes(1, 1, 1001)...)    // finished where the debit is
-	b.finish(3, votes(2, 1002, 2001)...) // finished where the credit is
-	votes(3, 2003, 3)                    // both voted, nobody finished
+	b.finish(1, votes(1, 1, 1001)...)    // finished only on the payer's shard
+	b.finish(3, votes(2, 1002, 2001)...) // finished only on the payee's shard
+	votes(3, 2003, 3)                    // both shards have voted, neither has finished
 	half := record(4, 4, 1004, 4)        // one side's vote comes after its cut
 	b.prepare(1, half)
 	b.prepare(1, record(5, 5, 1005, 5)) // one side never votes
@@ -148,7 +149,7 @@ func TestAuditWithHalfFinishedTransfers(t *testing.T) {
 			t.Errorf("%s: %s, of the bank %s, want %s", s, got, n.Bank, want)
 		}
 	}
-	// The late vote's transfer commits after all, and is in nobody's part.
+	// The transfer with the late vote commits, but no shard's subtotal includes it.
 	b.tick(int(txn.DefaultTiming.InquireTicks) + 5)
 	b.wantBalances(map[shard.Account]string{4: "6", 1004: "14"})
 	b.wantTotal(b.collect(number, all...))
@@ -157,13 +158,14 @@ func TestAuditWithHalfFinishedTransfers(t *testing.T) {
 	b.wantWhole()
 }
 
-// allocateFrom makes the certificate of a number that was given out before.
+// auditCertificate returns an audit number together with a certificate for it, signed as C1 would
+// sign it.
 func (b *bank) allocateFrom(number uint32) (uint32, txn.Block) {
 	return number, b.keys.Sign(1, latest, []txn.Vote{{Fact: ledger.FactNumber, Epoch: number}})
 }
 
-// TestWithholding checks that nothing about a later entry, and no read, leaves any replica between
-// BARRIER and RELEASE, and that all of it leaves then, in order.
+// After BARRIER, no replica may answer a read or reveal anything about a later entry. All those
+// replies are sent after RELEASE or VOID.
 func TestWithholding(t *testing.T) {
 	for name, end := range map[string]wire.AuditStep{"release": wire.AuditRelease, "void": wire.AuditVoid} {
 		t.Run(name, func(t *testing.T) {
@@ -220,7 +222,8 @@ func TestWithholding(t *testing.T) {
 			if peerAnswers != 0 {
 				t.Error("a follower answered another shard's inquiry")
 			}
-			// What says nothing about entries is answered, and the log goes on.
+			// Replies that reveal nothing about entries are still sent, and entries are still
+			// applied.
 			if r := b.ask(follower, &wire.TransferRequest{Records: []ledger.Record{rec}}); r.Status != wire.StatusNotLeader {
 				t.Errorf("status %d, want NOT_LEADER", r.Status)
 			}
@@ -248,8 +251,8 @@ func TestWithholding(t *testing.T) {
 	}
 }
 
-// TestRefusalWaitsBehindWithheldResults: a status speaks of the items of a request that are then still open, so
-// it must not overtake results of the same request.
+// An error status applies to all items of a request that are still unanswered, so it must not
+// overtake withheld results of the same request.
 func TestRefusalWaitsBehindWithheldResults(t *testing.T) {
 	b := newBank(t).boot()
 	b.prepare(1, record(1, 3, 1003, 10))
@@ -287,7 +290,7 @@ func TestAuditIsVoidAfterPatience(t *testing.T) {
 	b.wantAudit(b.auditStep(1, wire.AuditBarrier, number, cert), ledger.ResultVoid)
 	b.wantAudit(b.auditStep(1, wire.AuditRelease, number), ledger.ResultVoid)
 	wantResult(t, b.transfer(record(2, 1, 2, 3)), "committed")
-	// The next number proves something.
+	// The next audit succeeds.
 	number = b.barrier(all...)
 	for _, s := range all {
 		b.wantAudit(b.auditStep(s, wire.AuditConfirm, number), ledger.ResultWithholding)
@@ -296,7 +299,8 @@ func TestAuditIsVoidAfterPatience(t *testing.T) {
 	b.wantTotal(b.collect(number, all...))
 }
 
-// TestCutOffLeaderKeepsWithholding: a leader's patience ends with a log entry or not at all.
+// An audit's timeout takes effect only through a log entry, which a leader that is cut off cannot
+// commit.
 func TestCutOffLeaderKeepsWithholding(t *testing.T) {
 	b := newBank(t).boot()
 	number := b.barrier(1)
@@ -305,7 +309,7 @@ func TestCutOffLeaderKeepsWithholding(t *testing.T) {
 	n := b.send(old, &wire.TransferRequest{Records: []ledger.Record{rec}})
 	b.cut[old] = true
 	stale := b.send(old, &wire.BalanceRequest{Accounts: []shard.Account{1}})
-	// The next leader withholds too, from its election on with patience of its own.
+	// The next leader withholds too. Its timeout starts at its election.
 	for b.leader(1) == 0 {
 		b.tick(1)
 	}
@@ -325,7 +329,7 @@ func TestCutOffLeaderKeepsWithholding(t *testing.T) {
 	b.wantWhole()
 }
 
-// TestAuditSurvivesALeaderChange: numbers, cuts and withholding are in the log, so the next leader goes on.
+// The audit's number, cut and withholding are all in the log, so the next leader continues it.
 func TestAuditSurvivesALeaderChange(t *testing.T) {
 	b := newBank(t).boot()
 	rec := record(1, 3, 1003, 4)
@@ -335,7 +339,7 @@ func TestAuditSurvivesALeaderChange(t *testing.T) {
 	b.kill(b.leader(1))
 	for b.leader(1) == 0 {
 		b.tick(1)
-		for _, s := range []shard.ID{2, 3} { // their own patience is not what is tested
+		for _, s := range []shard.ID{2, 3} { // keep the audit from timing out on these shards
 			b.replicas[b.leader(s)].lead.auditTimer = auditTimer{}
 		}
 	}
@@ -381,7 +385,8 @@ func TestRestartedReplicasWithhold(t *testing.T) {
 	b.wantBalances(map[shard.Account]string{1: "7"})
 }
 
-// TestFinishAdvancesTheEpoch: after a void, certificates from beyond a cut reach a shard that has not cut.
+// After an audit is voided, a certificate from after one shard's cut can reach a shard that has not
+// made the cut. That shard must make it before it applies the FINISH.
 func TestFinishAdvancesTheEpoch(t *testing.T) {
 	b := newBank(t).boot()
 	number := b.barrier(1)
@@ -433,7 +438,7 @@ func TestAuditRefusals(t *testing.T) {
 	b.wantAudit(b.auditStep(2, wire.AuditAllocate, 0), ledger.ResultNoEffect)
 	b.wantAudit(b.auditStep(1, wire.AuditConfirm, number), ledger.ResultNoEffect)
 	b.wantAudit(b.auditStep(1, wire.AuditCollect, number), ledger.ResultNoEffect)
-	// While one audit runs, no number is given out that would void it.
+	// No new number is allocated during an audit, because it would void that audit.
 	b.wantAudit(b.auditStep(1, wire.AuditBarrier, number, cert), ledger.ResultWithholding)
 	b.wantAudit(b.auditStep(1, wire.AuditAllocate, 0), ledger.ResultDefer)
 	b.wantAudit(b.auditStep(1, wire.AuditVoid, number), ledger.ResultVoid)
@@ -442,7 +447,7 @@ func TestAuditRefusals(t *testing.T) {
 	}
 }
 
-// TestWithheldRepliesHaveABound: over it the leader gives the audit up, and takes nothing new until then.
+// When the withheld replies exceed Limits.WithheldBytes, the leader voids the audit.
 func TestWithheldRepliesHaveABound(t *testing.T) {
 	b := newBank(t)
 	b.limits.WithheldBytes = 2000
@@ -459,7 +464,7 @@ func TestWithheldRepliesHaveABound(t *testing.T) {
 	}
 	b.wantAudit(b.auditStep(1, wire.AuditConfirm, number), ledger.ResultVoid)
 
-	// A follower cannot give up: it refuses what is new.
+	// A follower cannot void the audit, so it refuses new requests instead.
 	b.barrier(1)
 	follower := lead%3 + 1
 	b.tick(1)
@@ -472,7 +477,7 @@ func TestWithheldRepliesHaveABound(t *testing.T) {
 	if r := b.ask(follower, &wire.AdminRequest{Kind: wire.AdminStatus}); r.Status != wire.StatusBusy {
 		t.Errorf("status %d for a question over the bound, want BUSY", r.Status)
 	}
-	// A client that goes takes along what it waited for.
+	// Closing a connection frees its withheld replies.
 	b.replicas[follower].CloseConn(1)
 	if h := &b.replicas[follower].withheld; h.bytes != 0 || len(h.replies) != 0 || len(h.calls) != 0 {
 		t.Errorf("after its client went: %+v", h)
@@ -481,7 +486,7 @@ func TestWithheldRepliesHaveABound(t *testing.T) {
 	b.wantSilence("a client that has gone", first)
 }
 
-// TestCollectThatWaitedForLong: while a transfer was settled, the cut became too old.
+// While a COLLECT waits for a transfer to be settled, more than Limits.CutRows rows are written.
 func TestCollectThatWaitedForLong(t *testing.T) {
 	b := newBank(t)
 	b.limits.CutRows = 100

@@ -8,7 +8,7 @@ import (
 	"raftbank/internal/core/wire"
 )
 
-// auditorOn takes steps of audits over a connection of its own.
+// auditorOn is an auditor that uses its own connection.
 type auditorOn struct {
 	b    *bank
 	conn uint64
@@ -23,7 +23,8 @@ func (a auditorOn) step(s shard.ID, m wire.AuditRequest) *wire.Reply {
 	return a.b.one(m.Request)
 }
 
-// begin lets every shard withhold for a new number, if it gets one.
+// begin allocates a number and sends BARRIER to every shard. It reports whether all steps
+// succeeded.
 func (a auditorOn) begin() (uint32, bool) {
 	r := a.step(1, wire.AuditRequest{Step: wire.AuditAllocate})
 	if len(r.Results) != 1 || r.Results[0].Code != ledger.ResultAllocated {
@@ -37,8 +38,8 @@ func (a auditorOn) begin() (uint32, bool) {
 	return r.Results[0].Epoch, true
 }
 
-// TestAuditsLeaveTimeForOthers: clients begin audits all the time and never end them. The shards withhold for a tenth of the time at most,
-// and an honest auditor gets its turn.
+// Three clients keep starting audits and never end them. The shards must withhold results for at
+// most a tenth of the time, and a well-behaved auditor must still get its turn.
 func TestAuditsLeaveTimeForOthers(t *testing.T) {
 	b := newBank(t).boot()
 	const ticks = 1200
@@ -76,12 +77,12 @@ func TestAuditsLeaveTimeForOthers(t *testing.T) {
 	}
 }
 
-// TestNobodyEndsAnothersAudit: VOID and RELEASE need the certificate that the auditor got with its number, and a higher number does
-// not void the audit that runs.
+// VOID and RELEASE need the certificate that was issued with the audit's number. A BARRIER with a
+// higher number does not void a running audit.
 func TestNobodyEndsAnothersAudit(t *testing.T) {
 	b := newBank(t).boot()
 	old, oldCert := b.allocate()
-	b.tick(auditTimeoutTicks) // given up: the next one is given out
+	b.tick(auditTimeoutTicks) // the first number times out, so another can be allocated
 	number := b.barrier(all...)
 	for _, step := range []wire.AuditStep{wire.AuditVoid, wire.AuditRelease} {
 		if r := b.auditStep(2, step, number, oldCert); r.Status != wire.StatusBadRequest {

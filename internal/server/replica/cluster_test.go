@@ -24,7 +24,7 @@ import (
 // latest is the stamp of a certificate that no greeting has made outdated.
 var latest = txn.Stamp{Term: math.MaxUint64}
 
-// memoryLog is a Log in memory: what Append was given survives a restart.
+// memoryLog is an in-memory Log. Everything that was appended survives a simulated restart.
 type memoryLog struct {
 	*raft.MemoryStorage
 	voters []uint64
@@ -56,7 +56,7 @@ type bank struct {
 	keys     *txn.KeyRing
 	replicas map[shard.ServerID]*Replica // nil: down
 	logs     map[shard.ServerID]*memoryLog
-	cut      map[shard.ServerID]bool // no messages in or out
+	cut      map[shard.ServerID]bool // servers that are cut off from the network
 	bus      []letter
 	clockNs  int64 // added to the time of every server
 	nextCall uint64
@@ -67,7 +67,7 @@ type bank struct {
 	fatal    map[shard.ServerID]error
 	alarms   map[shard.ServerID]string // kept over restarts
 	drop     func(letter) bool
-	installs []shard.ServerID // those that have fetched a checkpoint
+	installs []shard.ServerID // servers that have fetched a checkpoint
 
 	holdPages bool                     // the test runs the jobs of event pages itself
 	aheadNs   map[shard.ServerID]int64 // added to the time of single servers
@@ -145,7 +145,7 @@ func (b *bank) servers() []shard.ServerID {
 	return ids
 }
 
-// settle runs turns and delivers messages until nothing moves.
+// settle runs turns and delivers messages until all servers are idle.
 func (b *bank) settle() {
 	b.t.Helper()
 	for range 10_000 {
@@ -184,7 +184,7 @@ func (b *bank) settle() {
 	b.t.Fatal("the bank does not come to rest")
 }
 
-// copied passes a message through its encoding.
+// copied returns a copy of a message, made by encoding and decoding it.
 func (b *bank) copied(m wire.Message) wire.Message {
 	b.t.Helper()
 	out, err := wire.ReadFrame(bufio.NewReader(bytes.NewReader(wire.Append(nil, m))))
@@ -264,16 +264,16 @@ func (b *bank) call(s shard.ServerID, m wire.Message) uint64 {
 	return b.nextCall
 }
 
-// ask is call and settle; it wants exactly one reply.
+// ask sends a request, runs the bank until it is answered, and returns its only reply.
 func (b *bank) ask(s shard.ServerID, m wire.Message) *wire.Reply {
 	b.t.Helper()
 	n := b.call(s, m)
 	b.settle()
 	if r := b.replicas[s]; r != nil && wire.TypeOf(m) == wire.TypeFinish {
-		r.queue.releaseFinishes() // or a test that it has no effect could not fail
+		r.queue.releaseFinishes() // otherwise a check that FINISH has no effect could not fail
 		b.settle()
 	}
-	for range 100 { // a dear question may have to wait for its share of the time
+	for range 100 { // an expensive query may be rate limited
 		if len(b.replies[n]) > 0 {
 			break
 		}
@@ -311,7 +311,8 @@ func (b *bank) prepare(s shard.ID, op ...ledger.Record) *wire.Reply {
 	return b.ask(b.leader(s), prepareOf(op...))
 }
 
-// balanceAt is an account as a server has applied it.
+// balanceAt formats an account's balance on one server. For example, "10 out 4 in 2" is a balance
+// of 10 with 4 pending out and 2 pending in.
 func (b *bank) balanceAt(s shard.ServerID, a shard.Account) string {
 	acc, ok := b.replicas[s].state.Account(a)
 	if !ok {
@@ -342,7 +343,7 @@ func (b *bank) wantBalances(want map[shard.Account]string) {
 	}
 }
 
-// wantWhole checks that no money appeared or vanished and that replicas agree.
+// wantConsistent checks that no money appeared or vanished and that replicas agree.
 func (b *bank) wantWhole() {
 	b.t.Helper()
 	total := uint64(0)

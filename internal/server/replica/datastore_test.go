@@ -12,7 +12,8 @@ import (
 	"raftbank/internal/serverapi"
 )
 
-// TestLongQuestion: to read 80 KB of JSON takes as long as a thousand transfers.
+// Admin requests are limited in size, because parsing 80 KB of JSON takes as long as a thousand
+// transfers.
 func TestLongQuestion(t *testing.T) {
 	b := newBank(t).boot()
 	long := append([]byte(`{"id":"`), bytes.Repeat([]byte("x"), 80<<10)...)
@@ -21,15 +22,15 @@ func TestLongQuestion(t *testing.T) {
 	}
 }
 
-// TestDatastoreIsPaged reads histories longer than one request may look at: page by page every row comes once,
-// newest first, and no page looks at more than its bound.
+// TestDatastoreIsPaged reads a history that is longer than one request may scan. The pages must
+// return every row once, newest page first, and each must stay within the scan limit.
 func TestDatastoreIsPaged(t *testing.T) {
 	b := newBank(t).boot()
 	const n = 2*view.MaxScanned + 100
 	for sent := 0; sent < n; {
 		m := &wire.TransferRequest{}
 		for ; len(m.Records) < wire.MaxBatch && sent < n; sent++ {
-			r := record(0, 1, 2, 1_000_000) // refused: a row all the same
+			r := record(0, 1, 2, 1_000_000) // refused, but it still writes a row
 			if sent == 10 {
 				r = record(0, 7, 8, 1_000_000)
 			}
@@ -63,7 +64,7 @@ func TestDatastoreIsPaged(t *testing.T) {
 		}
 	}
 	rows, pages, first := count(serverapi.DatastoreQuery{})
-	if rows != n+1 || pages != (n+1)/view.MaxRows+1 || first.Total != n+1 || first.Truncated != n+1-view.MaxRows { // and genesis
+	if rows != n+1 || pages != (n+1)/view.MaxRows+1 || first.Total != n+1 || first.Truncated != n+1-view.MaxRows { // the extra row is GENESIS
 		t.Errorf("%d rows in %d pages, %d in all, %d left out of the first", rows, pages, first.Total, first.Truncated)
 	}
 	rows, pages, first = count(serverapi.DatastoreQuery{Account: "7"})

@@ -12,7 +12,7 @@ import (
 
 const gib = 1 << 30
 
-// fill lets servers have free bytes of a disk of 10 GiB.
+// setFreeSpace makes servers report that free bytes are left on a disk of 10 GiB.
 func (b *bank) fill(free uint64, servers ...shard.ServerID) {
 	for _, s := range servers {
 		b.replicas[s].Group.SetDisk(free, 10*gib)
@@ -20,13 +20,14 @@ func (b *bank) fill(free uint64, servers ...shard.ServerID) {
 	b.settle()
 }
 
-// TestFullDisks: a shard whose majority has no room takes nothing new, and ends what is under way.
+// A shard refuses new work unless a majority of its servers is up and has disk space. It still
+// finishes prepared transfers, answers retries and revokes tokens.
 func TestFullDisks(t *testing.T) {
 	b := newBank(t).boot()
 	lead := b.leader(1)
 	one, other := lead%3+1, (lead+1)%3+1
 	b.transfer(record(1, 1, 2, 3))
-	for _, s := range []shard.ID{1, 2} { // its client goes away
+	for _, s := range []shard.ID{1, 2} { // the client never finishes this transfer
 		b.prepare(s, record(2, 3, 1003, 4))
 	}
 	takes := func(n byte, when string, want bool) {
@@ -66,16 +67,16 @@ func TestFullDisks(t *testing.T) {
 	b.wantBalances(map[shard.Account]string{3: "6", 1003: "14"})
 
 	b.fill(gib, one)
-	b.tick(3 * 40) // until its word is forgotten
+	b.tick(3 * 40) // until the server's report of a full disk expires
 	takes(5, "when a majority has room again", true)
 	b.wantWhole()
 }
 
-// TestEndsAreCounted once, on every replica, and not again when a log is replayed.
+// Every replica counts each outcome once. Retries and log replays are not counted.
 func TestEndsAreCounted(t *testing.T) {
 	b := newBank(t).boot()
 	b.transfer(record(1, 1, 2, 3))
-	b.transfer(record(1, 1, 2, 3)) // the same
+	b.transfer(record(1, 1, 2, 3)) // a retry
 	b.transfer(record(2, 1, 2, 99))
 	b.prepare(1, record(3, 3, 1003, 4))
 	b.prepare(2, record(3, 3, 1003, 4))

@@ -13,7 +13,7 @@ import (
 	"raftbank/internal/server/raftgroup"
 )
 
-// copyOf returns a copy of a log, to be put back later.
+// copyOf returns a copy of a log, to which a test can later roll the server back.
 func copyOf(t *testing.T, l *memoryLog) *memoryLog {
 	t.Helper()
 	c := newMemoryLog(l.voters)
@@ -33,7 +33,7 @@ func copyOf(t *testing.T, l *memoryLog) *memoryLog {
 	return c
 }
 
-// begin is what a server's start does beside New: it raises the term.
+// startWithFreshTerm raises a server's term, as a real start does, and then starts the server.
 func (b *bank) begin(s shard.ServerID, random uint64) {
 	b.t.Helper()
 	hs, _, _ := b.logs[s].InitialState()
@@ -53,11 +53,11 @@ func (b *bank) wantAlarm(id shard.ID, want bool) {
 	}
 }
 
-// TestFollowerNoticesWhatItsLeaderLacks: two of three directories are put back while the third server is cut off. When it is back, the cluster
-// stops; it must not become a follower whose acknowledgements count.
+// Two of three servers are rolled back while the third is cut off. When the third reconnects, it
+// must raise the alarm and stop the cluster, rather than acknowledge the new leader's entries.
 func TestFollowerNoticesWhatItsLeaderLacks(t *testing.T) {
 	b := newBank(t).boot()
-	follower := shard.ServerID(3) // a leader that was cut off would tell the others at once what they lack
+	follower := shard.ServerID(3) // not the leader, whose own messages would reveal the loss at once
 	if b.leader(1) == follower {
 		follower = 2
 	}
@@ -80,7 +80,7 @@ func TestFollowerNoticesWhatItsLeaderLacks(t *testing.T) {
 	for b.leader(1) == 0 {
 		b.tick(1)
 	}
-	wantResult(t, b.transfer(record(9, 5, 6, 1)), "committed") // nobody who is there knows better
+	wantResult(t, b.transfer(record(9, 5, 6, 1)), "committed") // neither server can know of the loss
 	b.cut[follower] = false
 	b.tick(3 * raftgroup.ElectionTicks)
 	b.wantAlarm(1, true)
@@ -90,7 +90,7 @@ func TestFollowerNoticesWhatItsLeaderLacks(t *testing.T) {
 	}
 }
 
-// TestOtherShardsNoticeALoss: all directories of a shard are put back to before a transfer that the other shard has finished.
+// All servers of a shard are rolled back to before a transfer that another shard has finished.
 func TestOtherShardsNoticeALoss(t *testing.T) {
 	for name, lost := range map[string]bool{"put back": true, "whole": false} {
 		t.Run(name, func(t *testing.T) {
@@ -181,8 +181,8 @@ func TestNewCertificatesHideNoLoss(t *testing.T) {
 	}
 }
 
-// TestVotesWaitForGreetings: until another shard has answered, a new leader writes no vote and no tombstone for transfers with it. All else
-// goes on.
+// Until another shard has answered its greeting, a new leader writes no vote and no tombstone for
+// transfers with that shard. Other transfers are unaffected.
 func TestVotesWaitForGreetings(t *testing.T) {
 	b := newBank(t).boot()
 	for s := shard.ServerID(4); s <= 6; s++ {
@@ -211,7 +211,7 @@ func TestVotesWaitForGreetings(t *testing.T) {
 	wantResult(t, b.prepare(1, silent), "prepared")
 }
 
-// TestDeposedLeaderAnswersNoGreeting: the answer is an entry of the log, so a leader that is cut off cannot give it.
+// Answering a greeting requires committing a log entry, which a leader that is cut off cannot do.
 func TestDeposedLeaderAnswersNoGreeting(t *testing.T) {
 	b := newBank(t).boot()
 	old := b.leader(2)
@@ -235,8 +235,8 @@ func TestDeposedLeaderAnswersNoGreeting(t *testing.T) {
 	}
 }
 
-// TestNewerShardTellsOlderOnes: all are put back to one moment and work on; then one shard alone gets newer directories. It knows entries that the
-// other one lacks, and says so when it begins.
+// All shards are rolled back to the same moment, which raises no alarm. C1 then gets its newer logs
+// back. They refer to entries that C2 has lost, so C1's greeting must raise the alarm on C2.
 func TestNewerShardTellsOlderOnes(t *testing.T) {
 	b := newBank(t).boot()
 	old, newer := map[shard.ServerID]*memoryLog{}, map[shard.ServerID]*memoryLog{}

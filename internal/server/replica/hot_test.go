@@ -9,7 +9,7 @@ import (
 	"raftbank/internal/core/wire"
 )
 
-// many returns n transfers with ids from first on.
+// manyTransfers returns n transfers with consecutive ids, starting at first.
 func many(first, n int, from, to shard.Account, amount uint64) (recs []ledger.Record) {
 	for i := range n {
 		var id ledger.TransferID
@@ -19,7 +19,8 @@ func many(first, n int, from, to shard.Account, amount uint64) (recs []ledger.Re
 	return recs
 }
 
-// hotBank returns a bank in which n credits of account 3 are prepared, and the cluster that they come from is silent.
+// hotBank returns a bank and the leader of C1, on which n transfers from C2 to account 3 are
+// prepared. C2 is cut off, so they cannot be settled.
 func hotBank(t *testing.T, n int) (*bank, *Replica) {
 	b := newBank(t).boot()
 	for first := 1000; first < 1000+n; first += 2000 {
@@ -35,7 +36,8 @@ func hotBank(t *testing.T, n int) (*bank, *Replica) {
 	return b, b.replicas[b.leader(1)]
 }
 
-// TestManyShortOnAHotAccount: what deferred transfers wait for does not grow with the square of a batch.
+// A batch of 4,000 transfers lacks funds on an account with 4,000 prepared credits. The leader must
+// not track every pair of a deferred transfer and a credit.
 func TestManyShortOnAHotAccount(t *testing.T) {
 	b, lead := hotBank(t, 4000)
 	b.call(b.leader(1), &wire.TransferRequest{Records: many(1<<30, 4000, 3, 4, 100)})
@@ -49,7 +51,8 @@ func TestManyShortOnAHotAccount(t *testing.T) {
 	}
 }
 
-// TestWithheldSurvivesACheckpoint: a replica that withholds and goes on behind a fetched checkpoint answers in the end.
+// A replica that resumes from a fetched checkpoint during an audit still answers the requests whose
+// replies it was withholding.
 func TestWithheldSurvivesACheckpoint(t *testing.T) {
 	b := newBank(t).boot()
 	b.barrier(1)

@@ -49,12 +49,13 @@ func TestFinishHasABound(t *testing.T) {
 	rec := record(1, 3, 1003, 4)
 	v1, v2 := b.prepare(1, rec), b.prepare(2, rec)
 	lead := b.replicas[b.leader(1)]
-	lead.queue.bytes += 2<<10 + 1 // as if so much were on its way
+	lead.queue.bytes += 2<<10 + 1 // pretend that more than twice the limit is in flight
 	m := &wire.FinishRequest{Blocks: []txn.Block{v1.Blocks[0], v2.Blocks[0]}}
 	if r := b.ask(b.leader(1), m); r.Status != wire.StatusBusy {
 		t.Fatalf("got %s, want BUSY", resultText(r))
 	}
-	// Nobody sends it again: recovery ends the transfer, although the log is still as full.
+	// The client does not retry. Recovery finishes the transfer, although the limit is still
+	// exceeded.
 	b.tick(int(txn.DefaultTiming.InquireTicks) + 5)
 	b.wantBalances(map[shard.Account]string{3: "6", 1003: "14"})
 }
@@ -69,7 +70,7 @@ func TestLostDataAlarmOutlivesItsLeader(t *testing.T) {
 	b.ask(lead, &wire.FinishRequest{Blocks: []txn.Block{b.keys.Sign(1, latest, yes), b.keys.Sign(2, latest, yes)}})
 	b.tick(1)
 	b.kill(lead)
-	b.start(late) // was down when the others were told
+	b.start(late) // it was down when the alarm was raised
 	b.tick(21)
 	for _, s := range b.topology.Cluster(1).Servers {
 		if r := b.replicas[s.ID]; r != nil && !strings.Contains(r.status().Note, "lost data") {
@@ -93,7 +94,7 @@ func TestLostDataAlarmOutlivesItsLeader(t *testing.T) {
 	// Another shard's server cannot stop this one.
 	b.replicas[b.leader(2)].StepPeer(lead, &wire.Reply{Status: wire.StatusNotReady, Text: "lost data: not yours"})
 	wantResult(t, b.transfer(record(4, 1001, 1002, 1)), "committed")
-	// A process that is given what a former one was to keep serves nothing either.
+	// The alarm is saved on disk, so it survives a restart.
 	if b.alarms[late] == "" || b.alarms[late] != b.alarms[lead] {
 		t.Errorf("to be kept on disk: %q at server %d, %q at server %d", b.alarms[lead], lead, b.alarms[late], late)
 	}

@@ -7,7 +7,7 @@ import (
 	"raftbank/internal/core/wire"
 )
 
-// TestALeaderThatWorksShowsLife: whoever waits for a proposal is told that the log moves, and not that it does not.
+// A client that waits for a proposal gets keepalives only while the leader keeps applying entries.
 func TestALeaderThatWorksShowsLife(t *testing.T) {
 	b := newBank(t).boot()
 	s := b.leader(1)
@@ -24,7 +24,7 @@ func TestALeaderThatWorksShowsLife(t *testing.T) {
 	if n := len(b.replies[0]); n != 0 {
 		t.Fatalf("%d signs of life of a leader whose log stands still", n)
 	}
-	b.replicas[s].keepaliveIndex-- // as if an entry had been applied since the last look
+	b.replicas[s].keepaliveIndex-- // as if an entry had been applied since the last check
 	b.tick(keepaliveTicks)
 	if rs := b.replies[0]; len(rs) != 1 || rs[0].Leader != s || rs[0].Status != wire.StatusOK {
 		t.Fatalf("want one sign of life of leader %s, got %+v", s, rs)
@@ -34,7 +34,8 @@ func TestALeaderThatWorksShowsLife(t *testing.T) {
 	wantResult(t, b.one(n), "committed")
 }
 
-// TestWhoWaitsForASettlementIsToldSo: the leader does its work, another shard is slow.
+// A client whose transfer waits for a slow shard gets keepalives, because its own leader is
+// healthy.
 func TestWhoWaitsForASettlementIsToldSo(t *testing.T) {
 	b := newBank(t).boot()
 	b.prepare(1, record(1, 3, 1003, 10))

@@ -21,8 +21,8 @@ func (b *bank) cutOff(id shard.ID, cut bool) {
 	}
 }
 
-// TestOneNoneIsNotUndecided: C2 has not voted, but C3 has refused, so the reserved money is free.
-// Neither a refusal nor a read may rest on the answer of C2 alone.
+// TestOneMissingVoteDoesNotProveATransferUndecided: C2 has not voted, but C3 has refused, so the
+// reserved money is free. Neither a refusal nor a read may rest on the answer of C2 alone.
 func TestOneNoneIsNotUndecided(t *testing.T) {
 	b := newBank(t).boot()
 	b.prepare(1, overThreeShards()...)

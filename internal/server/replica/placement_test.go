@@ -39,7 +39,8 @@ func (b *bank) proposeSplit() {
 	b.t.Fatal("SPLIT was not proposed")
 }
 
-// patientBank returns a bank whose recovery does not act by its timers during a test.
+// newBankWithoutRecoveryTimers returns a bank whose recovery does not act by its timers during a
+// test.
 func patientBank(t *testing.T) *bank {
 	b := newBank(t)
 	b.timing.InquireTicks, b.timing.PoisonTicks = 1000, 2000

@@ -9,12 +9,12 @@ import (
 	"raftbank/internal/serverapi/query"
 )
 
-// asker puts questions to one replica over several connections and counts what comes back.
+// asker sends queries to one replica over several connections, and counts the replies.
 type asker struct {
 	b       *bank
 	r       *Replica
-	ok      map[uint64]int // answers by connection
-	refused map[uint64]int // BUSY likewise
+	ok      map[uint64]int // OK replies by connection
+	refused map[uint64]int // BUSY replies by connection
 }
 
 func newAsker(b *bank, s shard.ServerID) *asker {
@@ -30,7 +30,7 @@ func (a *asker) ask(conn uint64, n int, m wire.Message) {
 	}
 }
 
-// turn runs one turn and returns how many bytes of answers it made.
+// turn runs one turn, and returns the size of the messages that it sent.
 func (a *asker) turn() (bytes int) {
 	a.b.t.Helper()
 	first := a.r.Turn(0)
@@ -55,7 +55,7 @@ func (a *asker) turn() (bytes int) {
 	return bytes
 }
 
-// rows gives a shard a history.
+// addRows adds n transfers to the history of the first shard.
 func (b *bank) rows(n int) {
 	b.t.Helper()
 	m := &wire.TransferRequest{}
@@ -68,8 +68,9 @@ func (b *bank) rows(n int) {
 	b.tick(6)
 }
 
-// TestDearQuestionsAreRationed: one connection asks 2,000 times for thousands of rows. No turn is long, a cheap question of another
-// connection is answered in the next one, and so is a dear one of somebody who has asked for little.
+// One connection sends 2,000 queries for thousands of rows each. The output of a turn must stay
+// bounded. Another connection's cheap query is answered in the next turn, and a third connection's
+// single expensive query within five ticks.
 func TestDearQuestionsAreRationed(t *testing.T) {
 	b := newBank(t).boot()
 	b.rows(8000)
@@ -96,7 +97,7 @@ func TestDearQuestionsAreRationed(t *testing.T) {
 		if a.ok[1] > 20 || a.ok[1] == 0 || a.refused[1] < 1900 {
 			t.Errorf("%s: %d dear questions of one connection answered within 5 ticks, %d refused", name, a.ok[1], a.refused[1])
 		}
-		// What a closed connection asked is dropped.
+		// The queued queries of a closed connection are dropped.
 		answered := a.ok[1]
 		a.r.CloseConn(1)
 		for range 50 {
@@ -109,7 +110,8 @@ func TestDearQuestionsAreRationed(t *testing.T) {
 	}
 }
 
-// TestManyQuestionsTakeTurns: however many cheap questions of every kind arrive at once, a turn answers few, and nothing is lost.
+// Thousands of cheap queries arrive at once. Each turn answers a bounded number, and all are
+// answered eventually.
 func TestManyQuestionsTakeTurns(t *testing.T) {
 	b := newBank(t).boot()
 	a := newAsker(b, b.leader(1))
@@ -138,7 +140,8 @@ func TestManyQuestionsTakeTurns(t *testing.T) {
 	}
 }
 
-// TestLongListsAreRefused: an item of a question may cost a read from the disk, so a list has a smaller bound than transfers have.
+// Each item of a query may cost a disk read, so queries have a lower limit on items than batches of
+// transfers.
 func TestLongListsAreRefused(t *testing.T) {
 	b := newBank(t).boot()
 	long := make([]ledger.TransferID, 1100)
@@ -155,7 +158,8 @@ func TestLongListsAreRefused(t *testing.T) {
 	}
 }
 
-// TestCancelsOfUnknownIDsHaveABound: each is a row for ever. Ids that are known are no new rows, and another connection still gets in.
+// Cancelling an unknown id writes a permanent row, so it is rate limited. Known ids write no row
+// and are exempt, and one connection cannot use up the whole rate.
 func TestCancelsOfUnknownIDsHaveABound(t *testing.T) {
 	b := newBank(t).boot()
 	lead := b.leader(1)
@@ -196,8 +200,8 @@ func TestCancelsOfUnknownIDsHaveABound(t *testing.T) {
 	}
 }
 
-// TestReadsOfABusyAccountAreBounded: money is announced to one account thousands of times and never sent. Each strong read of it would
-// settle all of that.
+// An account has 6,000 prepared credits that are not finished. Each strong read has to settle all
+// of them, so the leader admits only some reads and answers the rest with BUSY.
 func TestReadsOfABusyAccountAreBounded(t *testing.T) {
 	b := newBank(t).boot()
 	lead := b.leader(1)

@@ -18,7 +18,7 @@ import (
 
 func queried[T any](b *bank, s shard.ServerID, m *wire.QueryRequest) (v T) {
 	b.t.Helper()
-	m.Header = wire.Header{} // of this server's shard
+	m.Header = wire.Header{} // so that call fills in this server's shard
 	r := b.ask(s, m)
 	if r.Status != wire.StatusOK {
 		b.t.Fatalf("%+v: status %d: %s", m, r.Status, r.Text)
@@ -29,7 +29,7 @@ func queried[T any](b *bank, s shard.ServerID, m *wire.QueryRequest) (v T) {
 	return v
 }
 
-// pagesOf reads a statement in pages of n lines, each from the next of the servers given.
+// pagesOf reads a whole statement in pages of n lines, rotating through the given servers.
 func (b *bank) pagesOf(a shard.Account, strong bool, n uint32, servers ...shard.ServerID) []serverapi.HistoryLine {
 	b.t.Helper()
 	m := &wire.QueryRequest{Kind: query.Statement.Number, Strong: strong, Account: a, Limit: n}
@@ -55,12 +55,13 @@ func linesText(lines []serverapi.HistoryLine) string {
 	return strings.Join(s, ", ")
 }
 
-// TestStatement reads one account's statement: strongly, from each replica, and in pages from all of them in turn.
+// TestStatementIsTheSameOnAllReplicas compares stale reads from each replica, pages read from the
+// replicas in rotation, and a strong read.
 func TestStatement(t *testing.T) {
 	b := newBank(t).boot()
 	b.transfer(record(1, 3, 4, 2))
 	b.transfer(record(2, 4, 3, 5))
-	b.transfer(record(3, 3, 4, 100)) // refused: not a line
+	b.transfer(record(3, 3, 4, 100)) // refused, so it is not in the statement
 	kept, given := record(4, 3, 1003, 6), record(5, 3, 2003, 1)
 	for _, s := range []shard.ID{1, 2} {
 		b.prepare(s, kept)
@@ -96,8 +97,8 @@ func TestStatement(t *testing.T) {
 	}
 }
 
-// TestStrongStatementSettles: a transfer that its client knows to be committed is told as posted, though no
-// participant has heard so yet.
+// A strong statement shows a transfer as posted once all participants have voted yes, even if none
+// had finished it when the read began.
 func TestStrongStatementSettles(t *testing.T) {
 	b := newBank(t).boot()
 	rec := record(1, 3, 1003, 4)
@@ -122,7 +123,8 @@ func TestStrongStatementSettles(t *testing.T) {
 	}
 }
 
-// TestShardTransfer asks for an id on every replica, before and after.
+// TestTransferQueryShowsEachShardsState looks up an id before it is used, and on every replica
+// after it has committed.
 func TestShardTransfer(t *testing.T) {
 	b := newBank(t).boot()
 	plain := record(1, 3, 1003, 4)
@@ -155,7 +157,6 @@ func TestShardTransfer(t *testing.T) {
 	}
 }
 
-// TestQueriesAreRefused puts questions that cannot be answered.
 func TestQueriesAreRefused(t *testing.T) {
 	b := newBank(t).boot()
 	b.transfer(record(1, 3, 4, 2))
@@ -182,7 +183,6 @@ func TestQueriesAreRefused(t *testing.T) {
 	}
 }
 
-// TestQueriesAreBounded: a page has its bound.
 func TestQueriesAreBounded(t *testing.T) {
 	b := newBank(t).boot()
 	m := &wire.TransferRequest{}
@@ -192,7 +192,7 @@ func TestQueriesAreBounded(t *testing.T) {
 		m.Records = append(m.Records, r)
 	}
 	b.ask(b.leader(1), m)
-	b.tick(6) // a follower hears of the commit with a later message
+	b.tick(6) // followers learn of the commit from a later message
 	page := queried[serverapi.History](b, 2, &wire.QueryRequest{Kind: query.Statement.Number, Account: 1, Limit: 1 << 30})
 	if len(page.Lines) != view.MaxLines || page.Next == "" {
 		t.Errorf("a page of %d lines, next %q", len(page.Lines), page.Next)

@@ -31,7 +31,7 @@ func (b *bank) acknowledge(op ledger.Operation) {
 	wantResult(b.t, b.prepare(2, op...), "prepared")
 }
 
-// doom leaves an operation prepared on C1, and aborted on C2.
+// prepareAborted leaves an operation prepared on C1, and aborted on C2.
 func (b *bank) doom(op ledger.Operation) {
 	b.t.Helper()
 	wantResult(b.t, b.prepare(1, op...), "prepared")

@@ -12,8 +12,9 @@ import (
 	"raftbank/internal/core/wire"
 )
 
-// wantNoSureRefusal: a status holds for every open item, so none that means "surely not appended"
-// may be sent while the leader still holds another item of the request.
+// wantNoDefiniteRefusal checks that no reply has a status that means "definitely not appended". A
+// status applies to every unanswered item of a request, so that would be false while the leader may
+// still propose one of them.
 func wantNoSureRefusal(t *testing.T, replies []*wire.Reply) {
 	t.Helper()
 	for _, r := range replies {
@@ -77,8 +78,9 @@ func TestStrongReadOfOneAccountManyTimes(t *testing.T) {
 	}
 }
 
-// After its settlement a deferred transfer has the money; another debit, aborted elsewhere before it came, then takes the
-// reservation. Nobody else ever had a claim on the money, so the transfer must not be refused (models/justify.pml, BUG_ONCE).
+// Settling frees the funds for a deferred transfer. Before it is proposed again, a second debit
+// reserves them, although another shard has already aborted that debit. The funds were never really
+// unavailable, so the transfer must not be refused (models/justify.pml, BUG_ONCE).
 func TestAbortedDebitThatCameMeanwhileJustifiesNoRefusal(t *testing.T) {
 	b := newBank(t).boot()
 	lead := b.leader(1)
@@ -92,8 +94,8 @@ func TestAbortedDebitThatCameMeanwhileJustifiesNoRefusal(t *testing.T) {
 	if len(b.replies[n]) != 0 {
 		t.Fatalf("not deferred: %s", resultText(b.replies[n][0]))
 	}
-	// While the first debit's FINISH is on its way to the followers, the second one comes: it stands in the log
-	// before the transfer that is proposed again.
+	// The second debit arrives while the first one's FINISH is being replicated, so it enters the
+	// log before the deferred transfer is proposed again.
 	no := txn.Vote{ID: first.ID(), Digest: ledger.DigestOf(first), Fact: ledger.FactAborted}
 	b.call(lead, &wire.FinishRequest{Blocks: []txn.Block{b.keys.Sign(2, latest, []txn.Vote{no})}})
 	inquiries, came := b.drop, false
@@ -126,14 +128,15 @@ func TestDeferralsOfOneRequestAreBounded(t *testing.T) {
 	}
 }
 
-// As TestDroppedReproposalDoesNotRefuseTheOthers, but the first item has its money by now, so it is proposed again without the mark "settled".
+// This is like TestDroppedReproposalDoesNotRefuseTheOthers, but settling frees the first item's
+// funds, so it is proposed again without being marked as settled.
 func TestDroppedReproposalOfTheFunded(t *testing.T) {
 	b := newBank(t).boot()
 	lead := b.leader(1)
 	b.prepare(1, record(1, 3, 1003, 10))
 	b.prepare(1, record(2, 7, 2007, 10))
-	b.ask(b.leader(2), &wire.CancelRequest{IDs: []ledger.TransferID{id(1)}}) // 3 gets its money back
-	b.ask(b.leader(3), &wire.CancelRequest{IDs: []ledger.TransferID{id(2)}}) // and 7 its own
+	b.ask(b.leader(2), &wire.CancelRequest{IDs: []ledger.TransferID{id(1)}}) // aborts the debit of account 3
+	b.ask(b.leader(3), &wire.CancelRequest{IDs: []ledger.TransferID{id(2)}}) // aborts the debit of account 7
 	b.drop = func(l letter) bool { _, ok := l.m.(*wire.InquireRequest); return ok }
 	n := b.call(lead, &wire.TransferRequest{Records: []ledger.Record{record(3, 3, 4, 1), record(4, 7, 8, 1)}})
 	b.settle()
@@ -146,9 +149,9 @@ func TestDroppedReproposalOfTheFunded(t *testing.T) {
 			for _, raw := range m.Messages {
 				var msg raftpb.Message
 				if raw[0] == 1 && proto.Unmarshal(raw[1:], &msg) == nil && msg.GetType() == raftpb.MsgTimeoutNow {
-					return true // the other one takes a while
+					return true // keeps the leadership transfer pending
 				}
-				if raw[0] == 2 && heard && !moved { // the FINISH is on its way
+				if raw[0] == 2 && heard && !moved { // an append, which carries the FINISH
 					moved = true
 					b.replicas[lead].Group.TransferLeadership()
 				}

@@ -120,7 +120,7 @@ func TestForgedAndForeignCertificatesChangeNothing(t *testing.T) {
 		stranger.Sign(2, latest, yes), stranger.Sign(2, latest, no),
 		b.keys.Sign(3, latest, no),           // a bystander
 		b.keys.Sign(2, latest, otherContent), // about other content
-		v1.Blocks[0],                         // this shard's own vote is no other's
+		v1.Blocks[0],                         // this shard's own vote cannot stand in for C2's
 	}
 	for i := range lies {
 		b.ask(b.leader(1), &wire.FinishRequest{Blocks: lies[i : i+1]})
@@ -147,7 +147,7 @@ func TestRecoveryAbortsWhenAShardNeverVoted(t *testing.T) {
 	b.wantBalances(map[shard.Account]string{3: "10 out 4"})
 	b.tick(int(txn.DefaultTiming.InquireTicks) + 15)
 	b.wantBalances(map[shard.Account]string{3: "10", 1003: "10"})
-	// The late copy of PREPARE meets the tombstone.
+	// A late PREPARE finds the tombstone.
 	wantResult(t, b.prepare(2, rec), "aborted(timed_out)")
 	b.wantWhole()
 }
@@ -172,7 +172,7 @@ func TestInquiry(t *testing.T) {
 	wantResult(t, b.ask(b.leader(1), &wire.InquireRequest{Items: []wire.Inquiry{q}}), "none")
 	b.prepare(1, rec)
 	b.tick(1)
-	for _, s := range []shard.ServerID{1, 2, 3} { // any replica may answer what is permanent
+	for _, s := range []shard.ServerID{1, 2, 3} { // a vote never changes, so any replica may report it
 		r := b.ask(s, &wire.InquireRequest{Items: []wire.Inquiry{q}})
 		wantResult(t, r, "prepared")
 		if len(r.Blocks) != 1 || r.Blocks[0].Votes[0].Fact != ledger.FactYes {
@@ -213,7 +213,8 @@ func TestStrongReadWaitsForWhatIsDecided(t *testing.T) {
 	}
 }
 
-// TestStrongReadSettlesAllParts: what a transfer does to an account is what all its parts do together (models/parts.pml, BUG_READ).
+// A strong read must apply the net amount of all parts of a transfer to the account
+// (models/parts.pml, BUG_READ).
 func TestStrongReadSettlesAllParts(t *testing.T) {
 	b := newBank(t).boot()
 	op := ledger.Link(record(1, 3, 1003, 4), record(1, 1003, 1004, 3), record(1, 3, 1003, 2))
@@ -229,8 +230,8 @@ func TestStrongReadSettlesAllParts(t *testing.T) {
 	}
 }
 
-// Found by the simulator (raftlab sim --seed 1035): an abort of other content under the same id, proposed
-// before the vote was applied, made the leader forget the vote, and with it recovery and the read rule.
+// An abort of other content under the same id is proposed before the vote is applied. The leader
+// must keep tracking the vote, because recovery and strong reads depend on that.
 func TestFinishOfOtherContentDoesNotForgetTheVote(t *testing.T) {
 	b := newBank(t).boot()
 	rec, other := record(1, 3, 1003, 4), record(1, 1005, 5, 2)
@@ -245,8 +246,8 @@ func TestFinishOfOtherContentDoesNotForgetTheVote(t *testing.T) {
 	}
 }
 
-// Found by the simulator (raftlab sim --seed 59): raft answers a ReadIndex in a group of one before the
-// leader has committed in its own term, and the commit index on disk may be older than what was acknowledged.
+// In a cluster of one, Raft answers a ReadIndex before the leader has committed an entry in its own
+// term. After a restart, that index may be older than a write that was acknowledged.
 func TestNoStaleReadAfterARestartAlone(t *testing.T) {
 	b := newBank(t)
 	b.topology.Clusters[0].Servers = b.topology.Clusters[0].Servers[:1]
@@ -289,7 +290,7 @@ func TestNoStaleReadAfterARestartAlone(t *testing.T) {
 	}
 }
 
-// Found by the simulator (raftlab sim --seed 1006).
+// A replica that has not applied GENESIS has no accounts yet, so it must refuse even stale reads.
 func TestNoBalanceBeforeTheBankIsOpen(t *testing.T) {
 	b := newBank(t)
 	for _, s := range b.topology.Cluster(1).Servers {
@@ -324,7 +325,7 @@ func TestDeferredRefusalFreesAbortedReservations(t *testing.T) {
 	b := newBank(t).boot()
 	debit := record(1, 3, 1003, 10)
 	b.prepare(1, debit)
-	b.ask(b.leader(2), &wire.CancelRequest{IDs: []ledger.TransferID{debit.ID()}}) // aborted, 3 still holds the reservation
+	b.ask(b.leader(2), &wire.CancelRequest{IDs: []ledger.TransferID{debit.ID()}}) // aborted, but the funds are still reserved
 	wantResult(t, b.transfer(record(2, 3, 4, 10)), "committed")
 	wantResult(t, b.transfer(record(3, 3, 4, 1)), "aborted(insufficient_funds)")
 }

@@ -8,7 +8,8 @@ import (
 	"raftbank/internal/core/wire"
 )
 
-// noInquiries keeps every settlement waiting, except with the shards given.
+// dropInquiries drops all inquiries except those to the given shards, so that settlements have to
+// wait.
 func (b *bank) noInquiries(but ...shard.ID) {
 	b.drop = func(l letter) bool {
 		m, ok := l.m.(*wire.InquireRequest)
@@ -44,8 +45,8 @@ func wantRead(t *testing.T, r *wire.Reply, in, out, pendingIn, pendingOut uint64
 	}
 }
 
-// A transfer that was acknowledged during the read is still prepared when a later one, which knows of it, is
-// posted: a read that showed all that is posted would show the later one alone.
+// While a read waits, one transfer is acknowledged but stays prepared, and a later one is posted. A
+// read that returned the current balance would show the later transfer without the earlier one.
 func TestStrongReadShowsItsReadPoint(t *testing.T) {
 	for _, decided := range []bool{false, true} {
 		b := newBank(t).boot()
@@ -77,8 +78,8 @@ func TestStrongReadShowsItsReadPoint(t *testing.T) {
 	}
 }
 
-// What a read has found undecided it does not show, though it is posted before the read ends: a later read
-// has been answered without it.
+// A read must leave out a transfer that it found undecided, even if that transfer is posted before
+// the read ends. A read with a later read index has already been answered without it.
 func TestStrongReadKeepsWhatItFoundUndecided(t *testing.T) {
 	b := newBank(t).boot()
 	undecided, other := record(1, 3, 1003, 1), record(2, 5, 2005, 1)
@@ -92,7 +93,7 @@ func TestStrongReadKeepsWhatItFoundUndecided(t *testing.T) {
 	wantRead(t, later, 10, 2, 0, 1)
 
 	b.prepare(2, undecided)
-	b.tick(25) // t1: the participants finish it
+	b.tick(25) // after the timeout t1, recovery finishes it
 	b.wantBalances(map[shard.Account]string{3: "7"})
 	if len(b.replies[n]) != 0 {
 		t.Fatalf("the read did not wait for the other account: %+v", b.replies[n][0])
@@ -122,7 +123,8 @@ func TestStrongReadIsGivenUp(t *testing.T) {
 	}
 }
 
-// Whoever names the account of the other side too, which this shard does not hold, gets an answer all the same.
+// A read that names both accounts of a cross-shard transfer is answered. The other shard's account
+// is reported as not existing.
 func TestStrongReadOfBothSides(t *testing.T) {
 	b := newBank(t).boot()
 	first := record(1, 3, 1003, 1)
@@ -139,12 +141,12 @@ func TestStrongReadOfBothSides(t *testing.T) {
 	}
 }
 
-// TestReadOfBankAccount: a strong read reckons with what a transfer does to an account, and that of the bank's own accounts depends on the others. A
-// server that tried would stop.
+// A strong read needs the effect of each prepared transfer on the account. For a company account
+// that depends on the transfer's other accounts, so a balance request that names one is refused.
 func TestReadOfBankAccount(t *testing.T) {
 	b := newBank(t).boot()
 	b.transfer(record(3, 2, shard.Fees, 1))
-	op := ledger.Link(record(1, 1, 1001, 1), record(1, 1001, shard.Fees, 1)) // @fees gets it on shard 2 alone
+	op := ledger.Link(record(1, 1, 1001, 1), record(1, 1001, shard.Fees, 1)) // only C2's share of @fees is credited
 	for s := shard.ID(1); s <= 2; s++ {
 		wantResult(t, b.ask(b.leader(s), &wire.PrepareRequest{Records: op, Digests: []ledger.Digest{op.Digest()}}), "prepared")
 	}

@@ -12,7 +12,8 @@ import (
 	"raftbank/internal/core/wire"
 )
 
-// oldLogs gives a cluster logs of version 0.1, in which the bank was opened and nothing is known to be committed.
+// startFromOldLogs starts a cluster from logs at the format level of version 0.1. They contain
+// GENESIS, and their commit index is 0.
 func (b *bank) oldLogs(id shard.ID) {
 	members := b.members(id)
 	genesis := &ledger.Genesis{Bank: b.keys.Bank, Shard: id, Map: b.topology.Map(), Members: members, OpeningBalance: b.topology.OpeningBalance, BankAccounts: len(b.topology.BankNames())}
@@ -27,7 +28,8 @@ func (b *bank) oldLogs(id shard.ID) {
 	}
 }
 
-// TestUpgrade: an old bank gets what belongs to a level only after somebody has raised it, and no level that this program does not know.
+// An old bank accepts a change only after its format level has been raised far enough. It refuses a
+// level that this version does not know.
 func TestUpgrade(t *testing.T) {
 	b := newBank(t)
 	b.oldLogs(1)
@@ -41,7 +43,7 @@ func TestUpgrade(t *testing.T) {
 	backup := ledger.Backup{Cut: 1, TimeNs: 1}.Change()
 	for _, x := range []struct {
 		change ledger.Change
-		want   string // words of the refusal; "": it is taken
+		want   string // part of the refusal's text; empty if the change is accepted
 	}{
 		{backup, "raftbank upgrade finish"}, {ledger.RaiseLevel(ledger.LevelMarks), ""},
 		{ledger.RefuseID(id(1), ledger.ReasonNoAccount), "raftbank upgrade finish"}, {ledger.RaiseLevel(ledger.Level), ""},
@@ -55,7 +57,7 @@ func TestUpgrade(t *testing.T) {
 		}
 	}
 
-	// A newer leader would have taken it.
+	// A leader of a newer version would log that level. A server that applies the entry must stop.
 	leader := b.leader(1)
 	if err := b.replicas[leader].Group.Propose(ledger.EncodeEntry(&ledger.Entry{Commands: []ledger.Command{{Kind: ledger.CmdChange, Changes: []ledger.Change{ledger.RaiseLevel(ledger.Level + 1)}}}})); err != nil {
 		t.Fatal(err)

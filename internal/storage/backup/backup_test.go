@@ -19,7 +19,7 @@ func row(n uint64) []byte {
 	return bytes.Repeat([]byte{byte(n), byte(n >> 8), byte(n >> 16), 7}, rowSize/4)
 }
 
-// write adds rows from first up to end.
+// write backs up the rows in [first, end).
 func write(t *testing.T, dir string, first, end uint64) {
 	t.Helper()
 	w := NewWriter(Dir(dir), testBank, 1, first)
@@ -44,7 +44,7 @@ func listed(t *testing.T, dir string) *Rows {
 	return rows
 }
 
-// readBack reads rows and says how many were right.
+// readBack reads the rows in [from, to), and returns how many were correct before any error.
 func readBack(t *testing.T, dir, bank string, from, to uint64) (n uint64, err error) {
 	err = listed(t, dir).Read(t.Context(), &Point{Bank: bank, Shards: []Shard{{Shard: 1}}}, Range{1, from, to}, func(raw []byte) error {
 		for ; len(raw) > 0; raw = raw[rowSize:] {
@@ -65,7 +65,7 @@ func TestRows(t *testing.T) {
 	}
 	write(t, dir, 0, 10_000)
 	write(t, dir, 10_000, 10_001)
-	write(t, dir, 5, 20_000) // of a backup that ran at the same time
+	write(t, dir, 5, 20_000) // overlaps the others, as a concurrent backup would
 	write(t, dir, 30_000, 30_100)
 	if have := listed(t, dir).Have(&Shard{Shard: 1}); have != 20_000 {
 		t.Errorf("%d rows", have)
@@ -87,7 +87,8 @@ func TestRows(t *testing.T) {
 	}
 }
 
-// TestDamagedRows changes and cuts a file at every place: it must never give other rows.
+// TestDamagedFileNeverYieldsWrongRows flips a bit in, and truncates, a file at every byte. A read
+// must either fail or return the original rows.
 func TestDamagedRows(t *testing.T) {
 	if testing.Short() {
 		t.Skip("exhaustive")
@@ -134,7 +135,7 @@ func TestPoints(t *testing.T) {
 		}
 	}
 	late := Point{Bank: testBank, Time: at.Add(-time.Hour), Cut: 4, Shards: []Shard{{Shard: 1, Rows: 5, Totals: totals}}}
-	if err := Add(t.Context(), Dir(dir), late); err != nil { // the clock was put back
+	if err := Add(t.Context(), Dir(dir), late); err != nil { // as if the clock had been set back
 		t.Fatal(err)
 	}
 	if points, err := Points(t.Context(), Dir(dir)); err != nil || points[3].Cut != 4 {

@@ -59,7 +59,8 @@ func TestIdentityErrors(t *testing.T) {
 	}
 }
 
-// TestEmptyDirTakesAnotherBank: a server that was started with a key of its own by mistake can join its bank.
+// A server that was started with the wrong key by mistake can still join its bank, as long as it
+// has recorded no members.
 func TestEmptyDirTakesAnotherBank(t *testing.T) {
 	mem := vfs.NewMem()
 	must(t, mustDir(t, mem).Close())
@@ -124,7 +125,8 @@ func TestMembers(t *testing.T) {
 	}
 }
 
-// TestIdentityDamage flips every bit of the identity and members files and cuts them at every byte.
+// TestDamagedIdentityOrMembersIsRefused flips every bit of both files, and truncates them at every
+// byte.
 func TestIdentityDamage(t *testing.T) {
 	mem := vfs.NewMem()
 	d := mustDir(t, mem)

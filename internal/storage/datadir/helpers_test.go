@@ -39,5 +39,5 @@ func readAll(tb testing.TB, fsys vfs.FS, name string) []byte {
 
 func overwrite(tb testing.TB, fsys vfs.FS, name string, data []byte) {
 	tb.Helper()
-	must(tb, writeNew(fsys, name, append([]byte(nil), data...))) // vfs may change what it is given
+	must(tb, writeNew(fsys, name, append([]byte(nil), data...))) // vfs may modify the buffer
 }

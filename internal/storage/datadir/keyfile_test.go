@@ -96,7 +96,8 @@ func TestKeyFileErrors(t *testing.T) {
 	}
 }
 
-// TestLostKey wants no new key where a directory belongs to a bank, whoever's it is and wherever it lies.
+// No new key is created if the server's data directory, or any data directory next to the key file,
+// already belongs to a bank.
 func TestLostKey(t *testing.T) {
 	const lost = "key file /data/bank.key is missing, but data directory /data/2 already belongs to bank aa0102030405060708090a0b0c0d0ebb: copy the key file from another server of that bank"
 	for _, c := range []struct {
@@ -184,7 +185,8 @@ func TestKeyFileOpenToOthers(t *testing.T) {
 	}
 }
 
-// TestKeyFileBitFlips flips every bit behind the comment: the same keys or a refusal.
+// TestKeyFileBitFlipsNeverYieldOtherKeys flips every bit after the file's leading comment. Decoding
+// must either fail or return the same keys.
 func TestKeyFileBitFlips(t *testing.T) {
 	good := encodeKeyFile(testRing())
 	for i := bytes.Index(good, []byte("format")); i < len(good); i++ {

@@ -15,7 +15,8 @@ import (
 	"raftbank/internal/storage/datadir"
 )
 
-// cutRun drives a log that is trimmed and cut, beside the list of all entries that it was ever given.
+// compactionRun applies random appends, trims and compactions to a log, and keeps all of its
+// entries for comparison.
 type cutRun struct {
 	t         *testing.T
 	rng       *rand.Rand
@@ -69,7 +70,7 @@ func (r *cutRun) step() {
 	case k < 18:
 		r.log.Trim(r.hs.commit)
 	case r.hs.commit > r.saved.Index && k == 18:
-		// A checkpoint, with its marker of where the log goes on.
+		// Take a checkpoint, which records the segment where recovery starts.
 		must(r.t, r.log.Append(hard(r.hs.term, 1, r.hs.commit), nil, true))
 		g := r.log.SegmentFor(r.hs.commit)
 		r.saved = Start{Index: r.hs.commit, Term: r.entries[r.hs.commit-1].GetTerm(), Segment: g}
@@ -78,7 +79,8 @@ func (r *cutRun) step() {
 	}
 }
 
-// check reads everything that the log says it has, in parts as raft does.
+// check reads all entries of the log in batches, as Raft does, and compares them and the HardState
+// with the expected ones.
 func (r *cutRun) check() {
 	r.t.Helper()
 	first, _ := r.log.FirstIndex()
@@ -113,8 +115,8 @@ func (r *cutRun) check() {
 	}
 }
 
-// TestCutAndTrim trims, cuts, crashes and opens a log at its checkpoint: it always holds what it says it
-// has, and everything after the checkpoint.
+// The log is trimmed, compacted, crashed and reopened at random. Every entry from FirstIndex on
+// must be readable, and that range must include all entries after the checkpoint.
 func TestCutAndTrim(t *testing.T) {
 	for seed := range uint64(15) {
 		if testing.Short() && seed > 1 {
@@ -131,7 +133,7 @@ func TestCutAndTrim(t *testing.T) {
 					r.check()
 				}
 			}
-			// Everything was synced but for a HardState that needs none.
+			// Sync the commit index, which is the only thing that may still be unsynced.
 			must(t, r.log.Append(hard(r.hs.term, 1, r.hs.commit), nil, true))
 			if round%2 == 0 {
 				must(t, r.log.Close())
@@ -151,7 +153,8 @@ func TestCutAndTrim(t *testing.T) {
 	}
 }
 
-// TestReset opens a log that ends before the checkpoint: it goes on behind a marker, over restarts.
+// Opening a log that ends before the checkpoint resets it to continue after the checkpoint. The
+// test crashes at each write of that reset, and then restarts twice.
 func TestReset(t *testing.T) {
 	for at := 1; ; at++ {
 		mem := vfs.NewCrashableMem()
@@ -204,7 +207,8 @@ func TestReset(t *testing.T) {
 	}
 }
 
-// TestLogMustReachTheCheckpoint loses segments that the checkpoint relies on.
+// TestLogMustReachTheCheckpoint removes a segment that the checkpoint needs. Open must report
+// damage.
 func TestLogMustReachTheCheckpoint(t *testing.T) {
 	mem := vfs.NewMem()
 	d := mustDir(t, mem)
@@ -225,8 +229,8 @@ func TestLogMustReachTheCheckpoint(t *testing.T) {
 	}
 }
 
-// TestUnusedSegmentIsNoLog loses the only segment that was used: the one that was made in advance is not taken for a log that
-// ends at the checkpoint.
+// The only segment with entries is removed. The empty spare segment must not be mistaken for a log
+// that ends at the checkpoint.
 func TestUnusedSegmentIsNoLog(t *testing.T) {
 	mem := vfs.NewMem()
 	d := mustDir(t, mem)
@@ -253,8 +257,8 @@ func TestUnusedSegmentIsNoLog(t *testing.T) {
 	must(t, d.Close())
 }
 
-// TestOldBlockInAnothersPlace reads entries that are in memory no more from a segment in which the disk put a sound
-// block in another one's place: no wrong entry may come out of it.
+// A valid block is copied over another one, as by a misdirected write. Reading evicted entries from
+// that segment must report damage rather than return wrong entries.
 func TestOldBlockInAnothersPlace(t *testing.T) {
 	for from := range 3 {
 		for to := range 3 {
@@ -294,8 +298,8 @@ func readOldEntries(l *Log, lo uint64) ([]*raftpb.Entry, error) {
 	return got, err
 }
 
-// TestCheckpointBehindReset opens a log at a checkpoint whose segment lies behind that in which the log began anew: what
-// the earlier segment held before that is gone.
+// The log is opened at a checkpoint in a later segment than its reset. The entries from before the
+// reset must stay discarded.
 func TestCheckpointBehindReset(t *testing.T) {
 	dir := mustDir(t, vfs.NewMem())
 	l := mustLog(t, dir, 4096)
@@ -359,14 +363,15 @@ func TestResetNearTheFirstEntry(t *testing.T) {
 	}
 }
 
-// TestNothingComesBackFromBeforeAReset lets power fail when a log has begun anew and goes on in the segment that was ready
-// before: what it had given up does not come back, not even for a start that no longer reads the segment of the reset.
+// Power fails after a log was reset and has moved on to a spare segment that was prepared before
+// the reset. The discarded entries must not reappear, even though recovery no longer reads the
+// segment of the reset.
 func TestNothingComesBackFromBeforeAReset(t *testing.T) {
 	for _, percent := range []int{0, 50, 100} {
 		mem := vfs.NewCrashableMem()
 		d := mustDir(t, mem)
 		l := mustLog(t, d, 4096)
-		for fill(t, l, 30); l.segment.off > 4096/2; { // so that there is room for the block that begins it anew
+		for fill(t, l, 30); l.segment.off > 4096/2; { // leave room for the reset's block
 			fill(t, l, 1)
 		}
 		for prepare(t, l) == nil {
@@ -394,8 +399,9 @@ func TestNothingComesBackFromBeforeAReset(t *testing.T) {
 	}
 }
 
-// TestSealOfAnEmptySegment: power fails when a segment has begun and holds nothing yet, and the next block is too large for it. So the seal is its first
-// block, and a log that begins there must still know the HardState: that from before the block, whose entries are not there.
+// A power failure leaves the current segment empty, and the next block is too large for it, so the
+// seal becomes the segment's first block. Recovery that starts there needs a HardState. The seal
+// must carry the one from before the large block, whose entries are in the next segment.
 func TestSealOfAnEmptySegment(t *testing.T) {
 	mem := vfs.NewCrashableMem()
 	d := mustDir(t, mem)

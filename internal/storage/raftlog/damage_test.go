@@ -15,17 +15,19 @@ import (
 	"raftbank/internal/storage/datadir"
 )
 
-// damageRecords is how many records the logs of the exhaustive tests have: enough for two segments. Their time grows
-// with its square, so .ci/run full gives 200 in a stage of its own.
+// damageRecords is the number of records in the logs of the exhaustive tests. The default is enough
+// for two segments. The running time is quadratic, so .ci/run tests longer logs in a separate
+// stage.
 var damageRecords = flag.Int("damage-records", 40, "records in the logs that are damaged at every bit and byte")
 
-// damageLog is a closed log of small records, as bytes, with what it holds.
+// damageLog has the raw segments of a log of small records, and the content that recovery should
+// find in them.
 type damageLog struct {
 	dir    *datadir.Dir
 	images []segmentSource
 	raws   [][]byte
 	full   *scanner
-	before *scanner // without the last block
+	before *scanner // the content without the last block
 	// lastStart and lastEnd bound the last block, in the last segment that holds one.
 	lastSegment        int
 	lastStart, lastEnd int64
@@ -79,7 +81,8 @@ func (d *damageLog) inLast(segment int, off int64) bool {
 	return segment == d.lastSegment && off >= d.lastStart && off < d.lastEnd
 }
 
-// check recovers: the full content, a refusal, or, if only the last block was touched, the log without it.
+// check runs recovery, which must either return the full content or refuse the log. If mayCut is
+// set, it may also drop the last block.
 func (d *damageLog) check(t *testing.T, mayCut bool, format string, args ...any) (cut, refused bool) {
 	s, err := scanLog(d.images, d.dir.Identity().Seed(), Start{Segment: 1})
 	if err != nil {
@@ -112,7 +115,7 @@ func TestEveryBitFlip(t *testing.T) {
 	for seg, raw := range d.raws {
 		for i := range raw {
 			bits := 8
-			if raw[i] == 0 && i%blockAlign > 100 { // filling: no block of this log reaches there
+			if raw[i] == 0 && i%blockAlign > 100 { // padding: all blocks of this log are shorter
 				bits = 1
 				if testing.Short() && i%16 != 0 {
 					continue
@@ -140,8 +143,8 @@ func TestEveryBitFlip(t *testing.T) {
 	}
 }
 
-// TestEveryTruncation cuts every segment file at every byte: a segment is never short after a
-// crash, so it is always damage.
+// TestEveryTruncationIsRefused truncates each segment at every byte. A crash never shortens a
+// segment, so a short one is always damage.
 func TestEveryTruncation(t *testing.T) {
 	if testing.Short() {
 		t.Skip("exhaustive")
@@ -158,8 +161,8 @@ func TestEveryTruncation(t *testing.T) {
 	}
 }
 
-// TestEveryTornTail leaves the last block's write incomplete at every byte, from the front and from the
-// back: it is there whole or it is cut.
+// TestEveryTornTailIsRecovered zeroes every prefix and every suffix of the last block. Recovery
+// must keep the whole block or drop it, and never refuse the log.
 func TestEveryTornTail(t *testing.T) {
 	d := newDamageLog(t, *damageRecords)
 	raw := d.raws[d.lastSegment]
@@ -175,7 +178,8 @@ func TestEveryTornTail(t *testing.T) {
 	}
 }
 
-// TestMissingAndSwappedPieces removes, zeroes and exchanges whole blocks and segments.
+// TestMissingSegmentsAndSwappedSectorsAreRefused removes and zeroes each segment, and swaps each
+// pair of adjacent sectors.
 func TestMissingAndSwappedPieces(t *testing.T) {
 	d := newDamageLog(t, *damageRecords)
 	refuse := func(what string, images []segmentSource) {
@@ -201,7 +205,8 @@ func TestMissingAndSwappedPieces(t *testing.T) {
 			copy(swapped[off:], raw[off+blockAlign:off+2*blockAlign])
 			copy(swapped[off+blockAlign:], raw[off:off+blockAlign])
 			d.raws[seg] = swapped
-			// Two equal sectors, behind the end, may be exchanged; so may nothing else.
+			// A swap is harmless only if the sectors are equal, as they are after the end of the
+			// log.
 			if _, refused := d.check(t, false, "segment %d: sectors at %d exchanged", seg, off); !refused && !slices.Equal(swapped, raw) {
 				t.Fatalf("segment %d: sectors at %d exchanged: accepted", seg, off)
 			}
@@ -233,7 +238,7 @@ func TestDamageMessage(t *testing.T) {
 	if !slices.Equal(readAll(t, mem, name), raw) {
 		t.Fatal("a damaged log was changed")
 	}
-	// The last block but the mark: damage too, thanks to the mark.
+	// The mark that follows the last data block shows that this is damage, not a torn tail.
 	raw[1024+45] ^= 1
 	raw[1536+45] ^= 1
 	overwrite(t, mem, name, raw)
@@ -270,8 +275,8 @@ func TestSegmentOfAnotherServer(t *testing.T) {
 	}
 }
 
-// TestTornTailNeverComesBack leaves two unsynced blocks of which the first was lost, recovers, appends a
-// block that fits exactly before the second, and recovers again: the second must be gone.
+// Of two unsynced blocks, only the second reaches the disk. After recovery, a new block exactly
+// fills the gap before it. The next recovery must not take the stale block for part of the log.
 func TestTornTailNeverComesBack(t *testing.T) {
 	mem := vfs.NewMem()
 	d := mustDir(t, mem)

@@ -11,7 +11,7 @@ import (
 	"raftbank/internal/storage/datadir"
 )
 
-// TestMembersFileLostThoughLogIsThere: without its members a directory would pass for a new one, and a new group could form.
+// Without MEMBERS, a directory that has a log would look new, and could found a second cluster.
 func TestMembersFileLostThoughLogIsThere(t *testing.T) {
 	mem := vfs.NewMem()
 	d := mustDir(t, mem)
@@ -23,15 +23,16 @@ func TestMembersFileLostThoughLogIsThere(t *testing.T) {
 	}
 }
 
-// TestLogNeedsMembers: no log is made before the founding members are on disk.
+// A log cannot be created until the founding members are on disk.
 func TestLogNeedsMembers(t *testing.T) {
 	if _, err := Open(mustDir(t, vfs.NewMem()), Options{}); err == nil || !strings.Contains(err.Error(), "SetMembers") {
 		t.Fatalf("got %v", err)
 	}
 }
 
-// TestFoundingCrash crashes before every operation of the first start, with nothing, some or all of the
-// unsynced data kept. The directory must open, with the identity once OpenDir has returned.
+// The test crashes before every disk operation of the first start, and keeps none, some or all of
+// the unsynced data. The directory must always open. Its identity must be durable once datadir.Open
+// has returned, and its members once SetMembers has.
 func TestFoundingCrash(t *testing.T) {
 	for _, percent := range []int{0, 50, 100} {
 		mem := vfs.NewCrashableMem()

@@ -15,7 +15,7 @@ func FuzzDecodeBlock(f *testing.F) {
 	f.Add(block[blockHeaderSize:], true)
 	f.Fuzz(func(t *testing.T, raw []byte, payload bool) {
 		if payload && len(raw) < 1<<20 {
-			// Give the payload decoder what a checksum would keep from it.
+			// Add a valid header and checksum, so that the input reaches the payload decoder.
 			b := append(make([]byte, blockHeaderSize), raw...)
 			finishBlock(b, seed, blockMeta{kind: blockData, segment: 1, number: 7, syncedEnd: 512})
 			raw = b

@@ -50,7 +50,7 @@ func mustLog(tb testing.TB, d *datadir.Dir, segmentBytes int64) *Log {
 	return l
 }
 
-// openLog opens a log, in a directory with founding members, which it must have.
+// openLog opens a log. If necessary, it first records the founding members that a log requires.
 func openLog(d *datadir.Dir, o Options) (*Log, error) {
 	if _, ok := d.Members(); !ok {
 		if err := d.SetMembers([]uint64{1, 2, 3}); err != nil {
@@ -67,7 +67,7 @@ func must(tb testing.TB, err error) {
 	}
 }
 
-// modelState is what a log should hold: the naive model of all tests.
+// modelState is the reference model of the tests: the expected content of a log.
 type modelState struct {
 	hs      hardState
 	entries []string // "index/term/type/data"
@@ -141,10 +141,10 @@ func overwrite(tb testing.TB, fsys vfs.FS, name string, data []byte) {
 	tb.Helper()
 	f, err := fsys.Create(name, vfs.WriteCategoryUnspecified)
 	must(tb, err)
-	_, err = f.Write(bytes.Clone(data)) // vfs may change what it is given
+	_, err = f.Write(bytes.Clone(data)) // vfs may modify the buffer
 	must(tb, err)
 	must(tb, f.Close())
 }
 
-// otherFS is a file system that can be replaced under an open directory.
+// swappableFS is a file system that can be replaced under an open directory.
 type otherFS struct{ vfs.FS }

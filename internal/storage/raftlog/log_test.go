@@ -134,9 +134,10 @@ func TestAppendPanicsOnImpossibleInput(t *testing.T) {
 	}
 }
 
-// TestFailureIsForEver fails each write and sync in turn: the append fails, and so does every later one, though
-// the disk works again. A new process then finds every acknowledged entry, and what it finds and adds
-// survives a crash, though the old process's last bytes were never synced.
+// TestWriteFailureIsPermanent fails each write and sync in turn. That append and all later ones
+// must fail, although the disk works again. A new process must find every acknowledged entry. What
+// it recovers and appends must survive a crash, although the old process never synced its last
+// bytes.
 func TestFailureIsForEver(t *testing.T) {
 	boom := errors.New("boom")
 	for at := 0; ; at++ {
@@ -244,12 +245,12 @@ func (m *logMachine) step(t *rapid.T, l *Log) {
 
 func (m *logMachine) settle() { m.durable, m.since = m.model, nil }
 
-// allows says whether a recovered state is one that a crash may leave.
+// allows reports whether a crash may leave the log in state s.
 func (m *logMachine) allows(s modelState) bool {
 	return s.equal(m.durable) || slices.ContainsFunc(m.since, s.equal)
 }
 
-// recovered takes over what a crash left: from then on it is durable.
+// recovered checks the state that recovery found, and makes it the model's durable state.
 func (m *logMachine) recovered(t *rapid.T, got modelState) {
 	if !m.allows(got) {
 		t.Fatalf("after a crash: %v\ndurable: %v\nlater: %v", got, m.durable, m.since)
@@ -343,7 +344,8 @@ func TestCrashAtEveryOperation(t *testing.T) {
 			if !m.allows(first) {
 				t.Fatalf("image %d (%v): %v\ndurable %v\nlater %v", images, op.Kind, first, m.durable, m.since)
 			}
-			// What one recovery returned is promised: the next one, after another crash, must agree.
+			// A recovered state must be durable: recovery after a second crash must return the same
+			// one.
 			again := clone.CrashClone(vfs.CrashCloneCfg{})
 			if second := stateOf(t, mustLog(t, mustDir(t, again), 4096)); !second.equal(first) {
 				t.Fatalf("image %d: recovered twice: %v, then %v", images, first, second)
@@ -391,7 +393,8 @@ func BenchmarkAppend(b *testing.B) {
 	}
 }
 
-// An entry of the current segment is read back, another one behind it is replaced, and then read back.
+// Reading an evicted entry caches the current segment. Entries of that segment that are replaced
+// afterwards must not be read from the stale cache.
 func TestReplacedEntryIsForgotten(t *testing.T) {
 	d := mustDir(t, vfs.NewMem())
 	l, err := openLog(d, Options{SegmentBytes: 64 << 10, Voters: []uint64{1, 2, 3}, MemoryBytes: 200})
@@ -402,7 +405,7 @@ func TestReplacedEntryIsForgotten(t *testing.T) {
 	}
 	must(t, l.Append(hard(1, 1, 8), nil, true)) // 9 and 10 are not committed
 	l.Trim(8)
-	if _, err := l.Entries(2, 4, 1<<20); err != nil { // a follower lags behind
+	if _, err := l.Entries(2, 4, 1<<20); err != nil { // as for a lagging follower
 		t.Fatal(err)
 	}
 	// Another leader replaces 9 and 10.

@@ -14,7 +14,7 @@ import (
 	"raftbank/internal/storage/datadir"
 )
 
-// fill appends entries of 200 bytes, from the next index on, and commits them.
+// fill appends n entries of 200 bytes. Each append commits the previous entry.
 func fill(t *testing.T, l *Log, n int) {
 	t.Helper()
 	for range n {
@@ -70,8 +70,8 @@ func TestPrepareTheNextSegment(t *testing.T) {
 	wantFilled(t, mustLog(t, mustDir(t, l.dir.FS()), 4096), 1, 10)
 }
 
-// TestAppendsOvertakeThePreparation fills a segment before anything was prepared, and ends a log with a preparation
-// that nobody runs any more.
+// TestAppendsOvertakeThePreparation fills a segment before the preparation of the next one has run.
+// It then closes the log before another preparation has run. Running either late must be harmless.
 func TestAppendsOvertakeThePreparation(t *testing.T) {
 	l := mustLog(t, mustDir(t, vfs.NewMem()), 4096)
 	fill(t, l, 3)
@@ -115,7 +115,8 @@ func TestFailedPreparationIsFatal(t *testing.T) {
 	}
 }
 
-// TestSegmentsAreUsedAgain wants a log that is cut as it grows to fill no segment anew, and old bytes that never count.
+// A log that is compacted as it grows stops creating files. Recovery must ignore the stale bytes in
+// the reused segments.
 func TestSegmentsAreUsedAgain(t *testing.T) {
 	mem := vfs.NewMem()
 	created := 0
@@ -183,8 +184,9 @@ func TestKeepForReuse(t *testing.T) {
 	must(t, l.Close())
 }
 
-// TestCrashAtEveryStepOfReuse takes a crash image before every operation on the disk while a log grows, is cut and
-// uses its segments again, and recovers from each: nothing that was synced is lost, and nothing old comes back.
+// TestCrashAtEveryStepOfReuse takes a crash image before every write operation while a log grows,
+// is compacted and reuses its segments. Recovery from each image must find every synced entry and
+// no stale one.
 func TestCrashAtEveryStepOfReuse(t *testing.T) {
 	for _, percent := range []int{0, 40, 100} {
 		mem := vfs.NewCrashableMem()
@@ -257,7 +259,7 @@ func wantOwnHeaders(t *testing.T, d *datadir.Dir) {
 	}
 }
 
-// TestClosedLogLeavesSegmentsAlone closes a log while a preparation waits: no file that was to be used again is left.
+// Close removes the files that were kept for reuse, including the one of a pending preparation.
 func TestClosedLogLeavesSegmentsAlone(t *testing.T) {
 	mem := vfs.NewMem()
 	l := mustLog(t, mustDir(t, mem), 4096)

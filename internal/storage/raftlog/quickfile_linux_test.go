@@ -15,7 +15,7 @@ import (
 	"raftbank/internal/storage/datadir"
 )
 
-// TestQuickFileWrites checks that small and large writes, between syncs of both kinds, stand where they belong.
+// TestQuickFileWritesAtTheRightOffsets mixes small and large writes with quick and slow syncs.
 func TestQuickFileWrites(t *testing.T) {
 	name := filepath.Join(t.TempDir(), "f")
 	f, err := vfs.Default.Create(name, vfs.WriteCategoryUnspecified)
@@ -53,7 +53,7 @@ func TestQuickFileWrites(t *testing.T) {
 	}
 }
 
-// TestQuickFileFails checks that errors of the system calls come back, of the quick ones and of the others.
+// Errors of system calls must be returned on both the quick and the ordinary path.
 func TestQuickFileFails(t *testing.T) {
 	f, err := vfs.Default.OpenReadWrite("/dev/full", vfs.WriteCategoryUnspecified)
 	if err != nil {
@@ -71,7 +71,7 @@ func TestQuickFileFails(t *testing.T) {
 	}
 }
 
-// TestLogIsQuickOnDiskAlone checks that a layer above the disk sees every call.
+// A quickFile makes system calls directly, so it would bypass a file system that wraps the disk.
 func TestLogIsQuickOnDiskAlone(t *testing.T) {
 	for _, c := range []struct {
 		name string

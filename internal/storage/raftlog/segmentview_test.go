@@ -9,7 +9,8 @@ import (
 	"go.etcd.io/raft/v3/raftpb"
 )
 
-// TestStartReadsInParts opens a log whose segment is far larger than its content.
+// TestOpenDoesNotLoadAWholeSegment measures the memory needed to open a log whose segment is far
+// larger than its content.
 func TestStartReadsInParts(t *testing.T) {
 	const segment = 32 << 20
 	dir := mustDir(t, vfs.NewMem())
@@ -30,7 +31,8 @@ func TestStartReadsInParts(t *testing.T) {
 	must(t, l.Close())
 }
 
-// TestOldEntriesOfCurrentSegment reads what left memory back from the segment that still grows, and reads it once.
+// Evicted entries are read back from the segment that is still growing. Appends between the reads
+// must not cause the segment to be scanned again each time.
 func TestOldEntriesOfCurrentSegment(t *testing.T) {
 	dir := mustDir(t, vfs.NewMem())
 	l, err := openLog(dir, Options{SegmentBytes: 64 << 20, MemoryBytes: 1 << 20})
@@ -54,7 +56,7 @@ func TestOldEntriesOfCurrentSegment(t *testing.T) {
 		i += uint64(len(got))
 		must(t, l.Append(nil, []*raftpb.Entry{ent(l.last()+1, 1, "goes on")}, true))
 	}
-	if len(parts) > 2 { // once before the last entry left memory
+	if len(parts) > 2 { // parts has one element per scan of the segment
 		t.Errorf("read %d times", len(parts))
 	}
 	must(t, l.Close())

@@ -19,7 +19,8 @@ func TestWritten(t *testing.T) {
 		t.Fatalf("an append without sync made %+v of %+v", w, first)
 	}
 	must(t, l.Append(nil, []*raftpb.Entry{ent(3, 1, string(make([]byte, 3500)))}, true))
-	// The block needed a new segment (zeros, file and directory synced) and a seal.
+	// The syncs are: the first append, the new segment's file and directory, the old segment's
+	// seal, and this append.
 	if w := l.Written(); w.Syncs != 1+2+1+1 || w.Bytes < 4096+3500 {
 		t.Fatalf("a change of segment made %+v", w)
 	}

@@ -17,7 +17,8 @@ import (
 	"raftbank/internal/storage/raftlog"
 )
 
-// TestWrongClock: a number that the clock of a restore makes must lie in its series.
+// A restore derives the first new account number from the clock. It must refuse a time that would
+// put the number outside its series, and use the newest row's time if the clock is behind that.
 func TestWrongClock(t *testing.T) {
 	b := &books{point: &backup.Point{}}
 	for _, now := range []time.Time{time.Unix(0, 0), time.Date(2025, 6, 1, 0, 0, 0, 0, time.UTC), time.Date(2099, 1, 1, 0, 0, 0, 0, time.UTC)} {
@@ -27,7 +28,7 @@ func TestWrongClock(t *testing.T) {
 	}
 	newest := time.Date(2026, 12, 24, 0, 0, 0, 0, time.UTC)
 	b.newest = newest.UnixNano()
-	b.point.Time = newest.AddDate(40, 0, 0) // by the clock of whoever took the backup
+	b.point.Time = newest.AddDate(40, 0, 0) // the backup was taken with a clock far ahead
 	begun := map[uint64]bool{}
 	for range 3 { // three banks from one backup, on a machine whose clock is behind
 		if err := b.setMarks(time.Unix(0, 0)); err != nil || b.marks.NumbersFrom < uint64(newest.Sub(numbersSince).Milliseconds()) {
@@ -46,7 +47,8 @@ func TestWrongClock(t *testing.T) {
 	}
 }
 
-// TestDecimalsStay: 12 points of a bank that writes 12.50 are not 12 hundredths of one.
+// Amounts are stored in minor units, so restoring a currency with other decimal places would turn
+// 12.50 points into 1250.
 func TestDecimalsStay(t *testing.T) {
 	points, err := shard.ParseCurrency("PTS")
 	if err != nil {
@@ -59,7 +61,8 @@ func TestDecimalsStay(t *testing.T) {
 	}
 }
 
-// TestLeftAndPutBack: two of three servers were put back to an earlier moment and have elected since. What the third one knows is not thrown away.
+// Server 1 was rolled back and has since logged a higher term, so its log looks newer. The restore
+// must fail rather than discard the entries that server 3 knows to be committed.
 func TestLeftAndPutBack(t *testing.T) {
 	members, paths := []uint64{1<<32 | 7, 3<<32 | 7}, []string(nil)
 	for _, x := range []struct {
@@ -94,7 +97,7 @@ func TestLeftAndPutBack(t *testing.T) {
 	}
 }
 
-// TestParentNotReadable: whoever may write a directory may restore into it.
+// Write access to the target directory is enough, even if its parent cannot be listed.
 func TestParentNotReadable(t *testing.T) {
 	if os.Getuid() == 0 {
 		t.Skip("root reads everything")

@@ -12,9 +12,9 @@ import (
 	"raftbank/internal/storage/datadir"
 )
 
-// BenchmarkApply measures a transfer through the ledger, in entries of 8190, with history and index in memory
-// and on disk. The ids are ordered by time but for a spread of a hundred thousand, as many clients make them, or
-// random. Checkpoints are made as a server makes them, with the disk's work in the background.
+// BenchmarkApply measures applying one transfer, in entries of 8,190, with the history and the
+// index in memory or on disk. The ids are either random, or ordered by time with a jitter of
+// 100,000, as from many clients. Checkpoints are written in the background, as on a server.
 func BenchmarkApply(b *testing.B) {
 	for _, c := range []struct {
 		name         string
@@ -153,7 +153,8 @@ func BenchmarkApplyCross(b *testing.B) {
 	}
 }
 
-// BenchmarkIngest measures an id of a run of 262,144 that is sorted and taken in by pebble.
+// BenchmarkIngest measures the cost per id of sorting a full window of ids and ingesting it into
+// Pebble.
 func BenchmarkIngest(b *testing.B) {
 	p, err := OpenPebble(vfs.Default, b.TempDir(), PebbleOptions{})
 	must(b, err)

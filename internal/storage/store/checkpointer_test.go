@@ -6,7 +6,8 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
 
-// awaitJob appends, applies and lets the keeper step until a job is there.
+// awaitJob writes entries and steps the checkpointer until it returns a job. No member needs the
+// entries up to needless.
 func (r *replicaRun) awaitJob(k *Checkpointer, needless uint64) *Job {
 	r.t.Helper()
 	for range 200 {
@@ -27,8 +28,8 @@ func newKeeperRun(t *testing.T) *replicaRun {
 	return r
 }
 
-// TestKeeperCutsBehindDurableCheckpoints: nothing is cut before a checkpoint is durable, whoever says that it is needless, and
-// nothing behind what another member needs.
+// The log is not compacted until a checkpoint is durable, even if no member needs its entries.
+// After that, it still keeps the entries that another member needs.
 func TestKeeperCutsBehindDurableCheckpoints(t *testing.T) {
 	r := newKeeperRun(t)
 	first := func() uint64 { i, _ := r.log.FirstIndex(); return i }
@@ -59,7 +60,7 @@ func TestKeeperCutsBehindDurableCheckpoints(t *testing.T) {
 	}
 }
 
-// TestKeeperWritesNoMoreThanTheLog: after a checkpoint of many accounts the next one waits for as much log.
+// After a large checkpoint, the next one waits for at least four times the usual amount of log.
 func TestKeeperWritesNoMoreThanTheLog(t *testing.T) {
 	r := newKeeperRun(t)
 	j := r.awaitJob(r.keeper, 0)
@@ -84,7 +85,7 @@ func TestKeeperWritesNoMoreThanTheLog(t *testing.T) {
 	t.Error("no other checkpoint in 1000 entries")
 }
 
-// TestKeeperAndTheSilentMember: what a silent member alone needs is kept up to a bound of the log's size.
+// Entries that only a silent member needs are kept until the log exceeds its size limit.
 func TestKeeperAndTheSilentMember(t *testing.T) {
 	r := newKeeperRun(t)
 	j := r.awaitJob(r.keeper, 0)
@@ -111,7 +112,7 @@ func TestKeeperAndTheSilentMember(t *testing.T) {
 	}
 }
 
-// TestKeepersTakeTurns: the replicas of a shard see the same log, and do not all begin their checkpoints at one place of it.
+// The replicas of a shard have the same log, but must begin their checkpoints at different indexes.
 func TestKeepersTakeTurns(t *testing.T) {
 	var at []uint64
 	for place := range 3 {
@@ -148,7 +149,8 @@ func TestLargeCheckpointsTakeTurns(t *testing.T) {
 	}
 }
 
-// TestKeeperOfARestlessServer: a server that starts again and again makes its checkpoint all the same. Else each start would read a longer log.
+// A server that keeps restarting must still take checkpoints, or each start would replay a longer
+// log.
 func TestKeeperOfARestlessServer(t *testing.T) {
 	const every = 6000
 	r := newKeeperRun(t)
@@ -165,7 +167,8 @@ func TestKeeperOfARestlessServer(t *testing.T) {
 	t.Errorf("no checkpoint after %d bytes of log; one is due after %d", r.log.Appended(), every)
 }
 
-// TestKeeperWaitsForTheReplay: a checkpoint that began while a start still reads what was committed would save little of it.
+// No checkpoint begins while a start is still replaying committed entries, because it would cover
+// few of them.
 func TestKeeperWaitsForTheReplay(t *testing.T) {
 	const every = 3000
 	r := newKeeperRun(t)

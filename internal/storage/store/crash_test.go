@@ -14,14 +14,14 @@ import (
 	"raftbank/internal/storage/raftlog"
 )
 
-// replicaRun is the disk of one replica as package daemon uses it: log, store and keeper together. Entries are drawn as a
-// storeRun draws them; they count once the log has them.
+// replicaRun drives the log, store and checkpointer of one replica together, as a server does. Its
+// random entries come from storeRun, and are added to the reference ledger once the log has them.
 type replicaRun struct {
 	*storeRun
 	log       *raftlog.Log
 	keeper    *Checkpointer
 	preparing *raftlog.Preparation
-	writing   *ledger.Entry // is given to the log, and may be in it
+	writing   *ledger.Entry // being appended, so the log may have it after a crash
 	turns     int
 	did       map[string]int
 }
@@ -33,10 +33,10 @@ func newReplicaRun(t *testing.T, fs vfs.FS, seed uint64, did map[string]int) *re
 	return r
 }
 
-// text is what stands in the log for an entry.
+// text returns the placeholder data that the log stores for entry i.
 func (r *replicaRun) text(i uint64) string { return fmt.Sprintf("entry %d %0*d", i, int(i%5)*60, 0) }
 
-// start opens the disk as package daemon does it, and goes through what comes after the checkpoint.
+// start opens the store and the log as a server does, and replays the entries after the checkpoint.
 func (r *replicaRun) start(fs *dyingFS) {
 	r.t.Helper()
 	var err error
@@ -59,7 +59,8 @@ func (r *replicaRun) start(fs *dyingFS) {
 	r.job, r.preparing = nil, nil
 }
 
-// replay applies what the log has behind a checkpoint. The entry that was being written when the process died may be there.
+// replay checks the log, and applies its entries after a checkpoint. They may include the entry
+// that was being appended when the process crashed.
 func (r *replicaRun) replay(at Checkpoint) {
 	r.t.Helper()
 	first, _ := r.log.FirstIndex()
@@ -71,7 +72,7 @@ func (r *replicaRun) replay(at Checkpoint) {
 	if last == written+1 {
 		r.wrote()
 	}
-	for i := first; i <= last; i++ { // every entry that the log says it has
+	for i := first; i <= last; i++ { // entries before the checkpoint must be readable too
 		got, err := r.log.Entries(i, i+1, 1)
 		if err != nil || show(got[0]) != show(ent(i, 1, r.text(i))) {
 			r.t.Fatalf("entry %d is %v, %v", i, got, err)
@@ -82,7 +83,7 @@ func (r *replicaRun) replay(at Checkpoint) {
 	}
 }
 
-// wrote takes note that the log has the entry that was being written.
+// wrote records that the pending entry is in the log, and applies it to the reference ledger.
 func (r *replicaRun) wrote() {
 	r.entries = append(r.entries, r.writing)
 	r.writing = nil
@@ -103,7 +104,8 @@ func (r *replicaRun) write() (index uint64) {
 	return i
 }
 
-// turn is a turn of the loop: an entry is written and applied, then the keeper has its step.
+// turn imitates a turn of the event loop: it writes and applies an entry, steps the checkpointer
+// and prepares the next segment.
 func (r *replicaRun) turn() {
 	r.t.Helper()
 	r.turns++
@@ -121,7 +123,8 @@ func (r *replicaRun) turn() {
 	}
 }
 
-// keep is the keeper's step. A job runs some turns after it was made; a member of the group is silent for long.
+// stepCheckpointer steps the checkpointer, and runs its job a few turns later. For about a third of
+// the turns, it pretends that a silent member holds back compaction.
 func (r *replicaRun) keep(applied uint64) {
 	r.t.Helper()
 	needless := applied - min(applied, 3)
@@ -138,7 +141,7 @@ func (r *replicaRun) keep(applied uint64) {
 		return
 	}
 	must(r.t, r.job.Run())
-	// Whether or not the loop still hears of it: it is durable.
+	// The checkpoint is durable now, even if the process crashes before Done.
 	r.durable = r.job.Checkpoint()
 	if got := r.keeper.Done(r.job); got != r.store.Last() {
 		r.t.Fatalf("the checkpoint is at %+v, the store says %+v", got, r.store.Last())
@@ -147,18 +150,18 @@ func (r *replicaRun) keep(applied uint64) {
 	r.did["checkpoints"]++
 }
 
-// turnsToDie are enough for a few checkpoints and cuts.
+// crashRunTurns is the length of a run: enough for a few checkpoints and compactions.
 const turnsToDie = 75
 
-// death says how a process dies: at which operation, and what the crash leaves.
+// crashPoint specifies at which operation a process crashes, and how much unsynced data survives.
 type death struct {
 	seed    uint64
 	at      int
-	percent int // of what the file system had not synced
+	percent int // share of the unsynced data that survives
 }
 
-// dieAndComeBack lets a replica's process die, its next one sometimes die too while it starts, and looks at what comes back. It
-// reports whether the run was long enough to die.
+// crashAndRecover crashes a replica, sometimes crashes it again during its restart, and checks the
+// recovered state. It returns false if the run ended before the crash point.
 func dieAndComeBack(t *testing.T, d death, did map[string]int) (died bool) {
 	mem := vfs.NewCrashableMem()
 	r := newReplicaRun(t, mem, d.seed, did)
@@ -196,10 +199,9 @@ func dieAndComeBack(t *testing.T, d death, did map[string]int) (died bool) {
 	return true
 }
 
-// TestCrashAtEveryStep lets a replica's process die at every operation on its files and on its table, with power lost, while it
-// writes its log, makes checkpoints, cuts the log behind them and uses segments again.
-// Every restart comes to the same state as a ledger that never died, and the log has all that it
-// had synced.
+// TestCrashAtEveryStep cuts a replica's power at every operation on its files and its table, while
+// it appends, takes checkpoints, compacts its log and reuses segments. Each restart must find every
+// synced entry, and reach the state of a ledger that never crashed.
 func TestCrashAtEveryStep(t *testing.T) {
 	if testing.Short() {
 		t.Skip("exhaustive")
@@ -214,7 +216,7 @@ func TestCrashAtEveryStep(t *testing.T) {
 		}
 	}
 	if underRace {
-		return // one goroutine does it all
+		return // the test has one goroutine, so more runs would find no race
 	}
 	for seed := range uint64(3) {
 		for at := 1 + int(seed); dieAndComeBack(t, death{seed: 7 + seed, at: at, percent: at * 7 % 101}, did); at += 9 {

@@ -7,10 +7,10 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
 
-// cutOff is the panic of a file system at which the process dies.
+// simulatedCrash is the panic value with which dyingFS ends the simulated process.
 type cutOff struct{}
 
-// untilDeath runs f and reports whether the process died in it.
+// runUntilCrash runs f, and reports whether a simulated crash ended it.
 func untilDeath(f func()) (died bool) {
 	defer func() {
 		if v := recover(); v != nil {
@@ -24,8 +24,8 @@ func untilDeath(f func()) (died bool) {
 	return false
 }
 
-// dyingFS lets the process die at the n-th operation that changes something: before it, or in the middle of
-// a write.
+// dyingFS counts mutating operations down from left, and simulates a crash at the last one: before
+// the operation, or in the middle of a write. If left is 0, it never crashes.
 type dyingFS struct {
 	vfs.FS
 	left int
@@ -58,7 +58,8 @@ func (d *dyingFS) Remove(name string) error {
 	return d.FS.Remove(name)
 }
 
-// RemoveAll removes one name after the other, as an operating system does, and in an order that nobody can rely on.
+// RemoveAll removes one name at a time, as a real system does, so a crash can interrupt it. It uses
+// reverse order to catch code that relies on the order.
 func (d *dyingFS) RemoveAll(name string) error {
 	if names, err := d.FS.List(name); err == nil {
 		slices.Sort(names)
@@ -109,7 +110,7 @@ func (f dyingFile) SyncData() error {
 	return f.File.SyncData()
 }
 
-// dyingTable lets the process die before every operation of a table in memory too, and so after each.
+// dyingTable adds a crash point of its dyingFS before every write to an in-memory table.
 type dyingTable struct {
 	*MemoryTable
 	fs *dyingFS
@@ -145,7 +146,7 @@ func (t dyingTable) Flush() error {
 	return t.MemoryTable.Flush()
 }
 
-// TestDyingFS counts the steps of a removal: one for each name.
+// RemoveAll counts as one operation for each name that it removes.
 func TestDyingFS(t *testing.T) {
 	mem := vfs.NewMem()
 	must(t, mem.MkdirAll("/a/b", 0o755))

@@ -9,7 +9,8 @@ import (
 	"raftbank/internal/core/ledger"
 )
 
-// TestErasureTorn lets power fail while a block is written again without a text, so that half of it is new. The next start mends it.
+// An erasure rewrites a block in place. The test zeroes half of that block, as a power failure
+// might tear it, and the next start must repair it.
 func TestErasureTorn(t *testing.T) {
 	r := newStoreRun(t, vfs.NewMem(), NewMemoryTable(), 3)
 	r.start()
@@ -17,7 +18,7 @@ func TestErasureTorn(t *testing.T) {
 		must(t, r.step())
 	}
 	full := r.durable.Rows / blockRows * blockRows
-	var text ledger.Row // one that is in a file
+	var text ledger.Row // a text row that has been written to a file
 	for _, row := range r.state.Rows(0, int(full)) {
 		if ledger.TransferOf(&row.Record).Kind == ledger.KindText && !bytes.Equal(row.Record[:32], make([]byte, 32)) {
 			text = row

@@ -42,7 +42,7 @@ func mustDir(tb testing.TB, fsys vfs.FS) *datadir.Dir {
 	return d
 }
 
-// openLog opens a log, in a directory with founding members, which it must have.
+// openLog opens a log. If necessary, it first records the founding members that a log requires.
 func openLog(d *datadir.Dir, o raftlog.Options) (*raftlog.Log, error) {
 	if _, ok := d.Members(); !ok {
 		if err := d.SetMembers([]uint64{1, 2, 3}); err != nil {
@@ -59,7 +59,7 @@ func mustLog(tb testing.TB, d *datadir.Dir) *raftlog.Log {
 	return l
 }
 
-// otherFS is a file system that can be replaced under an open directory.
+// swappableFS is a file system that can be replaced under an open directory.
 type otherFS struct{ vfs.FS }
 
 func must(tb testing.TB, err error) {
@@ -83,13 +83,13 @@ func overwrite(tb testing.TB, fsys vfs.FS, name string, data []byte) {
 	tb.Helper()
 	f, err := fsys.Create(name, vfs.WriteCategoryUnspecified)
 	must(tb, err)
-	_, err = f.Write(bytes.Clone(data)) // vfs may change what it is given
+	_, err = f.Write(bytes.Clone(data)) // vfs may modify the buffer
 	must(tb, err)
 	must(tb, f.Sync())
 	must(tb, f.Close())
 }
 
-// unlessRace returns n, or what the race detector leaves time for.
+// unlessRace returns n, or the cheaper value race if the race detector is enabled.
 func unlessRace(n, race int) int {
 	if underRace {
 		return race

@@ -7,15 +7,16 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
 
-// imagesFS calls a function before every operation that changes something, and lets one go on at a time. Goroutines of pebble
-// may use it: nothing panics in them, and the function may look at the file system below as a crash would leave it.
+// imagesFS serializes mutating operations and calls before ahead of each, so that a test can take a
+// crash image of the underlying file system. Unlike dyingFS it never panics, so Pebble's goroutines
+// can use it.
 type imagesFS struct {
 	vfs.FS
 	mu     sync.Mutex
 	before func(op, name string)
 }
 
-// step calls before, and is one operation until what it returns is called.
+// step begins an operation and calls before. Other operations block until end is called.
 func (i *imagesFS) step(op, name string) (end func()) {
 	i.mu.Lock()
 	if i.before != nil {

@@ -12,7 +12,7 @@ import (
 	"raftbank/internal/core/ledger"
 )
 
-// idKinds draw the n-th id of a sequence, as clients make them.
+// idKinds has a generator for each pattern of ids that clients use. Each returns the nth id.
 var idKinds = map[string]func(rng *rand.Rand, n int) ledger.TransferID{
 	"ordered": func(_ *rand.Rand, n int) ledger.TransferID { return testID(uint64(n)<<20, 1) },
 	"a little late": func(rng *rand.Rand, n int) ledger.TransferID {
@@ -69,8 +69,9 @@ func TestSortIDs(t *testing.T) {
 	}
 }
 
-// TestIndexKeepsEveryID puts ids of every kind into an index on each table: at any time each is found, with
-// its own position, an id that was not put is not, and an id lies in the table once.
+// TestIndexKeepsEveryID adds ids of every pattern to an index, in memory and on Pebble. An id must
+// not be found before it is added, and must be found at its position ever after. The index may
+// write no more keys than it has ids.
 func TestIndexKeepsEveryID(t *testing.T) {
 	for name, draw := range idKinds {
 		for _, onDisk := range []bool{false, true} {
@@ -119,7 +120,7 @@ func TestIndexKeepsEveryID(t *testing.T) {
 	}
 }
 
-// countingTable counts the keys of the runs.
+// countingTable counts the keys that are ingested.
 type countingTable struct {
 	Table
 	keys int
@@ -136,7 +137,8 @@ func (c *countingTable) Ingest(r Run) error {
 	})
 }
 
-// TestIDGroups writes groups of ids, whole and in parts, and finds every id of every run at the position that came last.
+// TestIDGroupsKeepTheLatestPosition ingests runs whose groups of ids overlap. Every id must be
+// found at the position that was written last, and a truncated group must be an error.
 func TestIDGroups(t *testing.T) {
 	rng := rand.New(rand.NewPCG(5, 6))
 	table := NewMemoryTable()
@@ -156,7 +158,7 @@ func TestIDGroups(t *testing.T) {
 			ids = append(ids, windowEntry{id: id, position: position})
 		}
 		slices.SortFunc(ids, func(a, b windowEntry) int { return a.id.Compare(b.id) })
-		if rng.IntN(2) == 0 { // as they were counted
+		if rng.IntN(2) == 0 { // consecutive positions, as for ids from a counter
 			for i := range ids {
 				ids[i].position = position + uint64(i)
 			}
@@ -197,7 +199,8 @@ func TestIDGroups(t *testing.T) {
 	}
 }
 
-// TestRangesCover puts stretches of ids into ranges, among single ones, and finds each id of them, within few ranges.
+// TestIDRangesHaveNoFalseNegatives adds random intervals to an idRanges. Every added id must be
+// covered. Other ids may be covered only once maxRanges has been reached.
 func TestRangesCover(t *testing.T) {
 	rng := rand.New(rand.NewPCG(7, 8))
 	for range unlessRace(200, 20) {

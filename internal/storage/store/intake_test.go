@@ -20,18 +20,19 @@ type fetchRun struct {
 	rng    *rand.Rand
 	from   *storeRun
 	mem    *vfs.MemFS
-	tables map[string]*MemoryTable // by path; nil: pebble
-	disk   *otherFS                // of dir
+	tables map[string]*MemoryTable // by path; nil if the run uses Pebble
+	disk   *otherFS                // the file system of dir
 	dir    *datadir.Dir
 	store  *Store
 	state  *ledger.State
 	log    *raftlog.Log
 	intake *Intake
 	did    map[string]int
-	still  bool // the other makes no new checkpoint
+	still  bool // the source takes no new checkpoints
 }
 
-// own is the identity of the replica that fetches: blocks of the other's would not be valid in its directory.
+// identity returns the identity of the fetching replica. It differs from the source's, so blocks
+// that were copied verbatim would be invalid in its directory.
 func (r *fetchRun) own() datadir.Identity {
 	id := testIdentity()
 	id.Server, id.Incarnation = 3, 78
@@ -46,7 +47,7 @@ func (r *fetchRun) open(fs vfs.FS) {
 	must(r.t, err)
 	must(r.t, r.dir.SetMembers([]uint64{1, 2, 3}))
 	o := Options{Window: 8, CacheBytes: 8192, HistoryBytes: 3 * historyBlock}
-	// Pebble has goroutines of its own: it must not be there that the process dies.
+	// Pebble bypasses r.disk, because a simulated crash must not panic on one of its goroutines.
 	o.Table = func(path string) (Table, error) { return OpenPebble(fs, path, PebbleOptions{MemTableBytes: 64 << 10}) }
 	if r.tables != nil {
 		o.Table = func(path string) (Table, error) {
@@ -68,7 +69,7 @@ func (r *fetchRun) open(fs vfs.FS) {
 	r.intake = r.store.NewIntake(IntakeOptions{ProgressRows: 2 * blockRows})
 }
 
-// follow applies the other's first entries; a checkpoint is made in between.
+// follow applies the source's first n entries, and takes a checkpoint halfway.
 func (r *fetchRun) follow(n int) {
 	r.t.Helper()
 	at, _ := r.state.Applied()
@@ -87,7 +88,8 @@ func (r *fetchRun) follow(n int) {
 	}
 }
 
-// step fetches one part, or lets something come in between. It reports whether a checkpoint was installed.
+// step fetches one part, which it sometimes damages, or lets the source advance instead. It reports
+// whether a checkpoint was installed.
 func (r *fetchRun) step() bool {
 	r.t.Helper()
 	m, ok, err := r.from.store.Pin()
@@ -98,7 +100,7 @@ func (r *fetchRun) step() bool {
 	if ok, err := r.intake.Aim(m); err != nil || !ok {
 		r.t.Fatalf("aim: %v %v", ok, err)
 	}
-	if !r.still && r.rng.IntN(40) == 0 { // the other makes a new checkpoint, and forgets the old one
+	if !r.still && r.rng.IntN(40) == 0 { // the source unpins its checkpoint and moves on
 		must(r.t, r.from.store.Unpin())
 		for range 40 {
 			must(r.t, r.from.step())
@@ -140,7 +142,7 @@ func (r *fetchRun) step() bool {
 	return false
 }
 
-// check applies what comes after the checkpoint and compares with the other.
+// check applies the remaining entries, and compares the state with the source's reference ledger.
 func (r *fetchRun) check() {
 	r.t.Helper()
 	at, _ := r.state.Applied()
@@ -152,8 +154,8 @@ func (r *fetchRun) check() {
 	other.check()
 }
 
-// fetchCrash lets the replica that fetches die at the at-th operation on its disk, with power lost, and come back. It
-// reports whether it died.
+// fetchCrash cuts the fetching replica's power at disk operation number at, restarts it and checks
+// its state. It returns false if the fetch finished before that operation.
 func fetchCrash(t *testing.T, seed uint64, at int, pebble bool, did map[string]int) (died bool) {
 	from := newStoreRun(t, vfs.NewMem(), NewMemoryTable(), seed)
 	from.start()
@@ -174,9 +176,9 @@ func fetchCrash(t *testing.T, seed uint64, at int, pebble bool, did map[string]i
 			installed = r.step()
 		}
 	})
-	fs.left = 0 // never
+	fs.left = 0 // no further crashes
 	if died {
-		for _, table := range r.tables { // order does not matter but in what is drawn
+		for _, table := range r.tables { // map order affects only the random draws
 			if table.Pending() > 0 {
 				did["before a flush"]++
 			}
@@ -221,9 +223,9 @@ func (r *fetchRun) peekProgress() (uint64, bool) {
 	return end.rows, err == nil && end.rows > 0
 }
 
-// TestFetchCrashAtEveryStep fetches a checkpoint with damaged parts and newer checkpoints in between, and lets the
-// replica that fetches die at every operation on its disk in turn: it comes back with its old state or with the one
-// that was fetched, whole, and in the end has what a replica has that was never behind.
+// TestFetchCrashAtEveryStep crashes a replica at each disk operation of a fetch, during which parts
+// are damaged and the source takes newer checkpoints. The replica must restart with either its old
+// state or the complete new one, and end up equal to a replica that never fell behind.
 func TestFetchCrashAtEveryStep(t *testing.T) {
 	if testing.Short() {
 		t.Skip("exhaustive")
@@ -256,7 +258,7 @@ func TestFetchOnPebble(t *testing.T) {
 	}
 }
 
-// TestPinAfterAccountsWereOpened fetches a checkpoint from a server on which accounts have filled new pages since.
+// New accounts fill more pages after a checkpoint. Pin must offer only the checkpoint's own pages.
 func TestPinAfterAccountsWereOpened(t *testing.T) {
 	r := newStoreRun(t, vfs.NewMem(), NewMemoryTable(), 1)
 	r.start()

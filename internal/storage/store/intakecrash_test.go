@@ -12,7 +12,8 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
 
-// newFetchRun returns a replica that has nothing and begins to fetch from one with some blocks of rows.
+// newFetchRun returns an empty replica whose source has a checkpoint and at least nine blocks of
+// rows.
 func newFetchRun(t *testing.T, seed uint64, pebble bool) *fetchRun {
 	from := newStoreRun(t, vfs.NewMem(), NewMemoryTable(), seed)
 	from.start()
@@ -27,8 +28,8 @@ func newFetchRun(t *testing.T, seed uint64, pebble bool) *fetchRun {
 	return r
 }
 
-// TestProgressCountsDurableRows looks at the disk before every operation of a fetch, as a power failure would leave it: each row that
-// PROGRESS counts is there, and so is its id.
+// TestProgressCountsDurableRows takes a crash image before every disk operation of a fetch. Each
+// row that the PROGRESS file counts must be in the image, and so must its id.
 func TestProgressCountsDurableRows(t *testing.T) {
 	r := newFetchRun(t, 1, false)
 	looked := map[uint64]bool{}
@@ -45,7 +46,7 @@ func TestProgressCountsDurableRows(t *testing.T) {
 	}
 }
 
-// rowsKept opens what a power failure now would leave of a fetch, and returns how many rows of it count.
+// rowsKept takes a crash image, checks the rows that PROGRESS counts, and returns their number.
 func rowsKept(r *fetchRun) uint64 {
 	r.t.Helper()
 	clone := r.mem.CrashClone(vfs.CrashCloneCfg{})
@@ -80,8 +81,8 @@ func rowsKept(r *fetchRun) uint64 {
 	return end.rows
 }
 
-// TestDropAtEveryStep kills a replica at every step while it removes what it has fetched, on pebble: what remains does not count, or
-// is whole.
+// A replica on Pebble is killed at each step of removing a partial fetch. The files that remain
+// must be either ignored or intact, so that the next fetch succeeds.
 func TestDropAtEveryStep(t *testing.T) {
 	if testing.Short() {
 		t.Skip("exhaustive")
@@ -99,7 +100,7 @@ func TestDropAtEveryStep(t *testing.T) {
 		must(t, r.log.Close())
 		must(t, r.store.Close())
 		must(t, r.dir.Close())
-		r.open(r.mem) // a kill: the operating system goes on
+		r.open(r.mem) // only the process was killed, so unsynced data survives
 		if _, ok := r.peekProgress(); ok && died {
 			r.did["kept"]++
 		}
@@ -122,8 +123,8 @@ func TestDropAtEveryStep(t *testing.T) {
 	}
 }
 
-// TestHistoryBehindTheCheckpointGoes: files of history that lie wholly behind the checkpoint are gone after a start. They take room,
-// and nothing counts on them.
+// History files that have only rows after the checkpoint waste space, because replaying the log
+// writes those rows again.
 func TestHistoryBehindTheCheckpointGoes(t *testing.T) {
 	mem := vfs.NewMem()
 	r := newStoreRun(t, mem, NewMemoryTable(), 3)

@@ -13,7 +13,8 @@ import (
 	"raftbank/internal/storage/datadir"
 )
 
-// unsyncedFS refuses the n-th sync of a directory, and those after it.
+// failingDirSyncFS counts the syncs of dir down from left. It fails the last one, and all later
+// ones.
 type unsyncedFS struct {
 	vfs.FS
 	dir  string
@@ -40,8 +41,8 @@ func (d unsyncedDir) Sync() error {
 	return d.File.Sync()
 }
 
-// TestDirectoryOfATableCannotBeSynced refuses every sync of a table's directory in turn, whoever wants it: pebble's
-// opening, a marker, a flush, a run. The call that needs it returns with the cause, and nothing panics.
+// The test fails each sync of a table's directory in turn: while opening, moving a marker, flushing
+// and ingesting. The affected call must return the I/O error rather than panic or report damage.
 func TestDirectoryOfATableCannotBeSynced(t *testing.T) {
 	refused := 0
 	for n := int64(1); ; n++ {
@@ -77,10 +78,10 @@ func useTable(fs vfs.FS) error {
 	return nil
 }
 
-// TestMarkerCannotBeSynced moves a marker as pebble does when it begins a new MANIFEST.
+// TestFailedMarkerSyncFailsTheTable moves a marker as Pebble does when it begins a new MANIFEST.
 func TestMarkerCannotBeSynced(t *testing.T) {
 	fs := &unsyncedFS{FS: vfs.NewMem(), dir: "/t"}
-	fs.left.Store(2) // the first is that of what is before the marker
+	fs.left.Store(2) // the first sync comes before the marker is created
 	must(t, fs.MkdirAll("/t", 0o755))
 	p := &pebbleTable{path: "/t", failure: newPebbleFailure("/t")}
 	marker, _, err := atomicfs.LocateMarker(markersFS{fs, p.failure}, "/t", "manifest")
@@ -90,8 +91,8 @@ func TestMarkerCannotBeSynced(t *testing.T) {
 	}
 }
 
-// TestMarkersAreNeverLost follows the order of a table's names: what a marker follows is synced before it is created, and a
-// marker is removed only once the one that follows it is.
+// TestMarkersAreNeverLost checks the order of directory operations. A MANIFEST must be durable
+// before its marker is created, and a new marker before the old one is removed.
 func TestMarkersAreNeverLost(t *testing.T) {
 	var unsynced []string // names that were created since the last sync
 	created, removed := 0, 0

@@ -11,12 +11,13 @@ import (
 	"raftbank/internal/storage/datadir"
 )
 
-// backwards is a run whose keys descend: a bug of ours.
+// descendingRun yields keys in the wrong order, as only a bug in raftbank would.
 func backwards(yield func(key, value []byte) bool) {
 	_ = yield([]byte("b"), nil) && yield([]byte("a"), nil)
 }
 
-// mustBePlain wants an error that says no word of damage: nobody must replace a server for it.
+// wantErrorNotDamage checks that err stops the server but is not ErrDamaged, which would make the
+// operator replace the server.
 func mustBePlain(t *testing.T, what string, err error) {
 	t.Helper()
 	if err == nil || errors.Is(err, datadir.ErrDamaged) || !strings.Contains(err.Error(), "/t") || !strings.Contains(err.Error(), "this server must stop") {
@@ -24,8 +25,8 @@ func mustBePlain(t *testing.T, what string, err error) {
 	}
 }
 
-// TestBugsAreNotDamage lets this program do wrong, and pebble find a bug of its own: neither is a reason to replace a
-// server. What a file holds, or that it is missing, is.
+// A bug in raftbank or a failed assertion in Pebble is no reason to replace a server, so it must
+// not be reported as damage. A corrupt file must be.
 func TestBugsAreNotDamage(t *testing.T) {
 	dir := t.TempDir() + "/t"
 	table, err := OpenPebble(vfs.Default, dir, PebbleOptions{})
@@ -38,7 +39,8 @@ func TestBugsAreNotDamage(t *testing.T) {
 		t.Errorf("corruption: %v", err)
 	}
 	must(t, table.Close())
-	dir += "-empty" // one with files would miss them too, now and then before the run
+	// Use an empty table. Otherwise Pebble might notice its missing files first, and report damage.
+	dir += "-empty"
 	if table, err = OpenPebble(vfs.Default, dir, PebbleOptions{}); err != nil {
 		t.Fatal(err)
 	}

@@ -14,15 +14,15 @@ import (
 
 var crashEvery = flag.Int("crash-every", unlessRace(41, 97), "at which of pebble's operations on its files, every so many, a crash is looked at; 1: at each")
 
-// image is what a crash leaves.
+// image is a copy of the disk as a crash would leave it.
 type image struct {
 	mem     *vfs.MemFS
 	at      string
-	durable uint64 // index of the checkpoint that counted
+	durable uint64 // index of the last durable checkpoint
 }
 
-// crashImages are taken before operations on files of pebble's, whichever goroutine does them: in the middle of a flush, of a run that
-// is taken in, of a compaction.
+// crashImages collects images before Pebble's file operations on any goroutine, including those in
+// the middle of a flush, an ingestion or a compaction.
 type crashImages struct {
 	fs      *imagesFS
 	durable atomic.Uint64
@@ -47,7 +47,8 @@ func takeImages(mem *vfs.MemFS, seed uint64) *crashImages {
 	return c
 }
 
-// stop ends the taking of images: pebble closes its files.
+// stop stops taking images. It checks that Pebble has done every kind of operation, and that the
+// images were sampled from atLeast operations or more.
 func (c *crashImages) stop(t *testing.T, atLeast int) {
 	t.Helper()
 	c.fs.mu.Lock()
@@ -64,8 +65,9 @@ func (c *crashImages) stop(t *testing.T, atLeast int) {
 	t.Logf("%d images of %v operations", len(c.taken), c.ops)
 }
 
-// TestCrashInPebble makes checkpoints on pebble and lets power fail in the midst of its own work: every restart has
-// the last checkpoint that counted, or a later one, and comes to the state of a ledger that never died.
+// TestCrashInPebble takes checkpoints on Pebble, and cuts the power during Pebble's own file
+// operations. Each restart must find the last durable checkpoint or a later one, and reach the
+// state of a ledger that never crashed.
 func TestCrashInPebble(t *testing.T) {
 	if testing.Short() {
 		t.Skip("exhaustive")
@@ -93,8 +95,9 @@ func TestCrashInPebble(t *testing.T) {
 	}
 }
 
-// TestFetchCrashInPebble fetches a checkpoint into pebble and lets power fail in the midst of its own work: the replica that comes back
-// has the old state or the new one, whole, and can fetch again.
+// TestFetchCrashInPebble fetches a checkpoint, and cuts the power during Pebble's own file
+// operations. The replica must restart with the complete new state, or with the old one and then
+// fetch again.
 func TestFetchCrashInPebble(t *testing.T) {
 	if underRace {
 		t.Skip("too long under the race detector; the ordinary run has it")
@@ -135,13 +138,14 @@ func TestFetchCrashInPebble(t *testing.T) {
 	}
 }
 
-// TestCrashWhilePebbleIsOpened lets power fail at every operation of a table's first opening, and of the next, and the file
-// system keep whichever names it likes: the table can be opened, and holds what was flushed.
+// TestCrashWhilePebbleIsOpened opens a table three times, and cuts the power at every operation. A
+// random half of the unsynced data and directory entries survives. The table must still open, and
+// contain what was flushed.
 func TestCrashWhilePebbleIsOpened(t *testing.T) {
 	if testing.Short() {
 		t.Skip("exhaustive")
 	}
-	for round := range 10 { // the choice of names differs from one to the next
+	for round := range 10 { // different files survive in each round
 		mem := vfs.NewCrashableMem()
 		var images []*vfs.MemFS
 		flushed := 0 // how many images were taken before the first flush had ended

@@ -2,5 +2,5 @@
 
 package store
 
-// underRace says that the race detector looks.
+// underRace reports whether the race detector is enabled.
 const underRace = false

@@ -2,5 +2,6 @@
 
 package store
 
-// underRace says that the race detector looks: one goroutine's work is then many times slower, and gains nothing from it.
+// underRace reports whether the race detector is enabled. Tests with a single goroutine then do
+// less work, because it slows them down many times and can find no race in them.
 const underRace = true

@@ -15,11 +15,12 @@ import (
 	"raftbank/internal/storage/datadir"
 )
 
-// fullFS refuses writes of tables as a full disk does, each one once it is let go.
+// fullFS imitates a full disk. A write to a table file blocks until gate is closed, and then fails
+// if full is set.
 type fullFS struct {
 	vfs.FS
 	full atomic.Bool
-	gate chan struct{} // closed: writes go on
+	gate chan struct{} // closed to release the blocked writes
 }
 
 func (f *fullFS) Create(name string, c vfs.DiskWriteCategory) (vfs.File, error) {
@@ -43,7 +44,8 @@ func (f fullFile) Write(p []byte) (int, error) {
 	return f.File.Write(p)
 }
 
-// stalledTable is a table whose memory is full and whose flush stands still until the disk says that it is full too.
+// stalledTable is a table whose memtables are full and whose flush is blocked. Closing fs.gate
+// makes the flush fail with ENOSPC.
 type stalledTable struct {
 	*pebbleTable
 	fs      *fullFS
@@ -70,18 +72,18 @@ func bigBatch(size int) Batch {
 // oneRun is a run of one key.
 func oneRun(yield func(key, value []byte) bool) { yield([]byte("k"), nil) }
 
-// end lets the disk be full, or not, and then lets pebble come to an end.
+// end frees the disk again, and waits until the table has closed.
 func (s *stalledTable) end() {
 	s.fs.full.Store(false)
-	for closed := false; !closed; runtime.Gosched() { // Close goes on, which waits for the calls
+	for closed := false; !closed; runtime.Gosched() { // Close finishes in the background
 		s.use.Lock()
 		closed = s.closed
 		s.use.Unlock()
 	}
 }
 
-// TestFullDiskInAStall lets the disk be full while a checkpoint larger than pebble's memory is flushed: pebble tries again
-// for ever, and every writer waits. All calls return with the cause, Close too.
+// The disk fills up while a checkpoint larger than Pebble's memory is being flushed. Pebble retries
+// forever and blocks all writers, but every call, including Close, must return ENOSPC.
 func TestFullDiskInAStall(t *testing.T) {
 	flush := func(s *stalledTable) error { return s.Flush() }
 	apply := func(s *stalledTable) error { return s.Apply(bigBatch(1 << 20)) }
@@ -111,7 +113,7 @@ func TestFullDiskInAStall(t *testing.T) {
 	}
 }
 
-// TestCloseInAStall closes a table while a writer waits, and only then lets the disk be full.
+// Close is called while a writer is stalled, and the disk then fills up. Both calls must return.
 func TestCloseInAStall(t *testing.T) {
 	s := newStalledTable(t)
 	flushed := make(chan error, 1)
@@ -128,7 +130,7 @@ func TestCloseInAStall(t *testing.T) {
 	s.end()
 }
 
-// TestCloseAfterAFailure closes a table that has failed while nobody waits for it: its directory can be opened anew.
+// Closing a failed table that has no calls in progress releases its directory.
 func TestCloseAfterAFailure(t *testing.T) {
 	mem := vfs.NewMem()
 	for range 2 {
@@ -142,7 +144,7 @@ func TestCloseAfterAFailure(t *testing.T) {
 	}
 }
 
-// TestWriteAfterClose lets a checkpoint that nobody waited for come too late: it is told so.
+// An abandoned checkpoint may still write after Close. It must get an error rather than panic.
 func TestWriteAfterClose(t *testing.T) {
 	table, err := OpenPebble(vfs.NewMem(), "/t", PebbleOptions{})
 	must(t, err)

@@ -15,14 +15,14 @@ import (
 	"raftbank/internal/storage/datadir"
 )
 
-// storeRun drives a store with entries that it draws, and a ledger in memory beside it.
+// storeRun applies random entries both to a store and to a reference ledger in memory.
 type storeRun struct {
 	t       *testing.T
 	fs      vfs.FS
 	table   *MemoryTable // nil: pebble
 	rng     *rand.Rand
 	entries []*ledger.Entry
-	truth   *ledger.State // has applied all entries
+	truth   *ledger.State // the reference ledger, which has applied all entries
 	dir     *datadir.Dir
 	store   *Store
 	state   *ledger.State
@@ -57,7 +57,7 @@ func newStoreRun(t *testing.T, fs vfs.FS, table *MemoryTable, seed uint64) *stor
 	return r
 }
 
-// start opens the store and applies what the checkpoint lacks.
+// start opens the store, and replays the entries after its checkpoint.
 func (r *storeRun) start() {
 	r.t.Helper()
 	var err error
@@ -84,7 +84,8 @@ func (r *storeRun) start() {
 	r.job = nil
 }
 
-// draw returns an entry with a few commands; ids are random, so old ones come in between.
+// draw returns an entry with one random command. By default ids are random too, so new ids sort
+// among the old ones.
 func (r *storeRun) draw() *ledger.Entry {
 	var records []ledger.Record
 	for range 1 + r.rng.IntN(12) {
@@ -131,7 +132,8 @@ func (r *storeRun) draw() *ledger.Entry {
 	return &ledger.Entry{Commands: []ledger.Command{{Kind: ledger.CmdTransfer, Records: records}}}
 }
 
-// step does one thing. Anything may fail once the disk fails.
+// step takes one random action: it begins or advances a checkpoint, or applies an entry. It returns
+// any error of the checkpoint.
 func (r *storeRun) step() error {
 	switch k := r.rng.IntN(10); {
 	case k == 0 && !r.store.Busy():
@@ -156,7 +158,7 @@ func (r *storeRun) step() error {
 	return nil
 }
 
-// check compares the state on disk with the one in memory: sums, every row, every id.
+// check compares the store with the reference ledger: the state hash, rows, ids and statements.
 func (r *storeRun) check() {
 	r.t.Helper()
 	if a, b := r.truth.Hash(), r.state.Hash(); a != b {
@@ -206,8 +208,8 @@ func (r *storeRun) checkIDs() {
 	}
 }
 
-// TestPebbleLikeMemory runs the same story on pebble and on the table in memory, with crashes in between: both
-// come to the state of a ledger that never died.
+// The same random workload runs on Pebble and on the in-memory table, with crashes in between. Both
+// must reach the state of a ledger that never crashed.
 func TestPebbleLikeMemory(t *testing.T) {
 	if testing.Short() {
 		t.Skip("exhaustive")
@@ -230,7 +232,8 @@ func TestPebbleLikeMemory(t *testing.T) {
 					}
 					next := mem.CrashClone(vfs.CrashCloneCfg{UnsyncedDataPercent: 50, RNG: crash})
 					if table == nil {
-						// The old process' goroutines must not go on; what they write now is lost.
+						// Stop the goroutines of the crashed store. Their writes no longer reach
+						// the crash image.
 						must(t, r.store.Close())
 					}
 					mem, r.fs = next, next
@@ -246,8 +249,9 @@ func TestPebbleLikeMemory(t *testing.T) {
 	}
 }
 
-// TestTableMetamorphic gives the same batches to pebble and to the table in memory: without a crash they answer
-// alike, and after one pebble holds what the other holds for some number of batches kept.
+// TestTableMetamorphic applies the same batches to Pebble and to the in-memory table, which must
+// then be equal. After a crash, Pebble must contain all flushed batches and a prefix of the later
+// ones.
 func TestTableMetamorphic(t *testing.T) {
 	if testing.Short() {
 		t.Skip("exhaustive")
@@ -266,7 +270,7 @@ func TestTableMetamorphic(t *testing.T) {
 				since = nil
 			}
 			if rng.IntN(8) == 0 {
-				// It is durable at once, whatever becomes of the batches before it.
+				// An ingested run is durable at once, even if earlier batches are lost.
 				var ids []windowEntry
 				for i := range 1 + rng.IntN(10) {
 					ids = append(ids, windowEntry{id: testID(rng.Uint64N(8), uint64(i)), position: rng.Uint64()})
@@ -333,7 +337,8 @@ func equalTables(m *MemoryTable, p Table) bool {
 	return true
 }
 
-// TestDamagedHistory flips bytes of history files that a checkpoint counts on: a read of the block is refused.
+// Reading a history block with a flipped bit must fail. The missing blocks of a truncated file must
+// be reported as damage when the store is opened.
 func TestDamagedHistory(t *testing.T) {
 	mem := vfs.NewMem()
 	r := newStoreRun(t, mem, NewMemoryTable(), 1)

@@ -18,22 +18,24 @@ import (
 	"raftbank/internal/storage/raftlog"
 )
 
-// tableDamageStride is at how many bytes of the files of an applied state one is damaged. Full CI uses 307 in a
-// stage of its own; 1 takes some minutes.
+// tableDamageStride is the distance in bytes between the positions that TestDamagedTable damages.
+// Full CI uses a smaller stride in a separate stage. A stride of 1 takes several minutes.
 var tableDamageStride = flag.Int("table-damage-stride", 1009, "bytes from one damaged byte of the id index to the next")
 
-// damagedState is the directory of a closed server as bytes, and what it must come back with.
+// damagedState has the files of a stopped server, and the state that a start must recover from
+// them.
 type damagedState struct {
 	t     *testing.T
 	run   *storeRun
 	files map[string][]byte
-	// noticed and served count what became of the damage, by its kind.
+	// noticed and served count the refused and the successful starts, by kind of damage.
 	noticed, served map[string]int
-	current         string // what is damaged now
-	version         bool   // it is the version in a header of ours
+	current         string // describes the damage under test
+	version         bool   // the damage is in the version field of a raftbank header
 }
 
-// newDamagedState runs a server through checkpoints on pebble. If cut, its log is cut behind the last one but one.
+// newDamagedState applies 180 entries on Pebble, with a checkpoint after every 50. If cut is set,
+// the log is compacted up to the second-to-last checkpoint.
 func newDamagedState(t *testing.T, cut bool) *damagedState {
 	mem := vfs.NewMem()
 	r := newStoreRun(t, mem, nil, 3)
@@ -84,7 +86,7 @@ func checkpointNow(t *testing.T, s *Store, log *raftlog.Log, at uint64) {
 	}
 }
 
-// of lists the files of the applied state whose path holds a text.
+// stateFiles lists the files of the applied state whose path contains text.
 func (d *damagedState) of(text string) []string {
 	var names []string
 	for _, name := range slices.Sorted(maps.Keys(d.files)) {
@@ -95,7 +97,8 @@ func (d *damagedState) of(text string) []string {
 	return names
 }
 
-// disk makes a disk of the files but for one, which has other content; nil: it is missing.
+// disk returns a disk with all the files, where the file changed has the given content. If content
+// is nil, that file is missing.
 func (d *damagedState) disk(changed string, content []byte) *vfs.MemFS {
 	mem := vfs.NewMem()
 	must(d.t, mem.MkdirAll(testDir+"/state/index", 0o755))
@@ -110,7 +113,8 @@ func (d *damagedState) disk(changed string, content []byte) *vfs.MemFS {
 	return mem
 }
 
-// start does what a start does, and reads everything. It returns why it was refused, if it was.
+// start opens the directory as a server does, replays the log and checks the whole state. It
+// returns the error that would stop the server, if any.
 func (d *damagedState) start(mem vfs.FS) (err error) {
 	d.t.Helper()
 	dir, err := datadir.Open(mem, testDir, testIdentity())
@@ -130,7 +134,8 @@ func (d *damagedState) start(mem vfs.FS) (err error) {
 			}
 			err = failure.Err
 		}
-		// Pebble looks at tables by itself, until it is closed.
+		// Pebble reads tables in the background, so it may find damage at any time until it is
+		// closed.
 		closed := s.Close()
 		if err == nil {
 			err = errors.Join(closed, s.Health())
@@ -158,7 +163,8 @@ func (d *damagedState) start(mem vfs.FS) (err error) {
 	return nil
 }
 
-// try starts on a disk with one file changed: everything is there, or the start says what is damaged.
+// try starts from a disk with one changed file. The start must either recover everything, or report
+// what is damaged.
 func (d *damagedState) try(kind, file string, content []byte, format string, args ...any) {
 	d.t.Helper()
 	what := fmt.Sprintf("%s: %s", file, fmt.Sprintf(format, args...))
@@ -171,7 +177,7 @@ func (d *damagedState) try(kind, file string, content []byte, format string, arg
 	}
 	d.noticed[kind]++
 	if d.version && errors.Is(err, datadir.ErrNewerFormat) && strings.Contains(err.Error(), testDir) {
-		return // the version is judged before the checksum
+		return // the version is checked before the checksum
 	}
 	advised := isHistoryDamage(err) || strings.Contains(err.Error(), "run raftbank replace with its number")
 	if !errors.Is(err, datadir.ErrDamaged) || !strings.Contains(err.Error(), testDir) || !advised || strings.Contains(err.Error(), "\n") {
@@ -182,7 +188,7 @@ func (d *damagedState) try(kind, file string, content []byte, format string, arg
 	}
 }
 
-// kindOf names the kinds of pebble's files, and our own.
+// kindOf classifies a file of Pebble or of the store by its name.
 func kindOf(file string) string {
 	for _, k := range []string{".sst", "marker.manifest", "marker.format", "MANIFEST", "OPTIONS", ".log", "LOCK", historyFiles.Prefix, durableName} {
 		if strings.Contains(file, k) {
@@ -192,7 +198,8 @@ func kindOf(file string) string {
 	return "other"
 }
 
-// flips damages bytes of a file, one bit or all bits of a byte; more of them where every byte has its own meaning.
+// flips damages one byte of a file at a time, by flipping one bit or all bits. It uses a smaller
+// stride for metadata, where every byte has a different meaning.
 func (d *damagedState) flips(file string) {
 	raw := d.files[file]
 	kind, stride := kindOf(file), *tableDamageStride
@@ -201,7 +208,7 @@ func (d *damagedState) flips(file string) {
 		if footer := kind == ".sst" && len(raw)-i <= 60; footer || kind == "MANIFEST" || kind == durableName {
 			at = 1 + stride/25
 			if n := len(raw) - i; kind == ".sst" && n <= 12 && n > 8 {
-				at = 1 // the version, which nothing guards
+				at = 1 // the format version, which no checksum covers
 			}
 		}
 		if (i+7)%at != 0 {
@@ -209,7 +216,7 @@ func (d *damagedState) flips(file string) {
 		}
 		for _, mask := range []byte{1 << (i % 8), 0xff} {
 			if kind == ".sst" && mask == 0xff && i%4 != 0 {
-				continue // pebble looks for the bit that was flipped, and finds none after long
+				continue // slow, because Pebble searches in vain for a single flipped bit
 			}
 			d.version = (kind == durableName || kind == historyFiles.Prefix) && i >= 8 && i < 12
 			bad := slices.Clone(raw)
@@ -234,9 +241,10 @@ func (d *damagedState) cuts(file string) {
 	}
 }
 
-// TestDamagedTable damages every file of the applied state of a server whose log was cut, and of one whose log is whole:
-// flipped bytes, short files, sectors of zeros, missing files. A start then serves everything that was acknowledged, or
-// refuses with words that say what is damaged and what to do. Nothing panics on a goroutine of pebble's.
+// TestDamagedTable damages every file of a server's applied state, with and without a compacted
+// log. It flips bytes, truncates files, zeroes sectors and removes files. A start must either
+// recover everything that was acknowledged, or fail with an error that says what is damaged and
+// what to do. None of Pebble's goroutines may panic.
 func TestDamagedTable(t *testing.T) {
 	if testing.Short() {
 		t.Skip("exhaustive")
@@ -255,7 +263,9 @@ func TestDamagedTable(t *testing.T) {
 			t.Fatal(err)
 		}
 		for _, file := range d.of("") {
-			if kind := kindOf(file); cut || kind != ".sst" && kind != historyFiles.Prefix { // these do not care for the log
+			// Damage to tables and history files does not depend on the log, so it is tested only
+			// once.
+			if kind := kindOf(file); cut || kind != ".sst" && kind != historyFiles.Prefix {
 				d.flips(file)
 				d.cuts(file)
 			}
@@ -279,8 +289,9 @@ func TestDamagedTable(t *testing.T) {
 	}
 }
 
-// TestLostCheckpoint removes whole parts of an applied state whose log was cut: none passes for a server that never made
-// a checkpoint, not even if CHECKPOINT is gone with them.
+// TestLostCheckpointIsDamage empties whole directories of the applied state after the log was
+// compacted. The server must not be mistaken for one that never took a checkpoint, even if the
+// CHECKPOINT file is gone too.
 func TestLostCheckpoint(t *testing.T) {
 	d := newDamagedState(t, true)
 	for _, c := range []struct{ gone, want string }{
@@ -306,8 +317,8 @@ func TestLostCheckpoint(t *testing.T) {
 	}
 }
 
-// TestFatalPebble lets pebble end for good on a goroutine of its own, and in a call: every call returns with the failure,
-// as does Health, and nothing panics.
+// Pebble reports a fatal error, first during a call and then on a background goroutine. Later
+// writes, View and Health must return the first error, and nothing may panic. Get still works.
 func TestFatalPebble(t *testing.T) {
 	table, err := OpenPebble(vfs.NewMem(), "/t", PebbleOptions{})
 	must(t, err)
@@ -331,11 +342,11 @@ func TestFatalPebble(t *testing.T) {
 	if v, ok, err := table.Get([]byte("k"), nil); string(v) != "v" || !ok || err != nil {
 		t.Errorf("get: %q %v %v", v, ok, err)
 	}
-	_ = table.Close() // it may end, or not
+	_ = table.Close() // either result is acceptable after a fatal error
 }
 
-// TestDamageWhileARunIsWritten finds a damaged block of history at a start, while ids that were read before are on their
-// way into the table on another goroutine: that ends before the table is closed.
+// A start finds a damaged history block while another goroutine is writing earlier ids to the
+// table. That write must finish before the table is closed.
 func TestDamageWhileARunIsWritten(t *testing.T) {
 	mem := vfs.NewMem()
 	dir := mustDir(t, mem)
@@ -367,8 +378,7 @@ func TestDamageWhileARunIsWritten(t *testing.T) {
 	}
 }
 
-// TestSmallFilesThatAreLarge lets each small file of a directory be far longer than anything that was written there: that is
-// damage, with words.
+// A small file such as IDENTITY that exceeds 64 KiB is reported as damaged, by name.
 func TestSmallFilesThatAreLarge(t *testing.T) {
 	d := newDamagedState(t, true)
 	for _, name := range []string{"IDENTITY", "MEMBERS", currentName, "state/" + durableName} {

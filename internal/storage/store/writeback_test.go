@@ -20,7 +20,8 @@ func (f *slowFile) SyncTo(offset int64) (bool, error) {
 	return false, <-f.results
 }
 
-// TestWriteBack writes back after every 4 MiB, once at a time, and keeps the first error for ever.
+// A write-back starts after every writeBackBytes, and only one runs at a time. Its first error is
+// permanent.
 func TestWriteBack(t *testing.T) {
 	f := &slowFile{calls: make(chan int64, 9), results: make(chan error)}
 	var w writeBack
