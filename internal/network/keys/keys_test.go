@@ -243,10 +243,10 @@ func FuzzCheck(f *testing.F) {
 			t.Fatalf("got %+v and %v", got, err)
 		}
 		if err == nil && signed(t, bank, *got) != text {
-			t.Errorf("%q is taken as %+v", text, got)
+			t.Errorf("%q was accepted as %+v", text, got)
 		}
 		if _, err := ClientTLS(text); err == nil && !strings.HasPrefix(text, header) {
-			t.Errorf("%q has another header, and is taken", text)
+			t.Errorf("%q has another header, but was accepted", text)
 		}
 	})
 }

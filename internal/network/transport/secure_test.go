@@ -33,7 +33,7 @@ func TestUnderTLS(t *testing.T) {
 	}{
 		{"peers keep order", TestPeersKeepOrder},
 		{"peer comes back", TestPeerComesBack},
-		{"peers that do not belong", TestPeersThatDoNotBelong},
+		{"mismatched peers", TestPeersThatDoNotBelong},
 		{"dialler without key", TestDiallerWithoutKey},
 		{"peers' messages only", TestPeerMaySendPeersMessagesOnly},
 		{"leaving during the handshake", TestLeavingDuringHandshakeIsNoWarning},
@@ -42,7 +42,7 @@ func TestUnderTLS(t *testing.T) {
 		{"client asks", TestClientAsksAndIsAnswered},
 		{"close sends the rest", TestCloseSendsWhatIsQueued},
 		{"client that does not read", TestClientThatDoesNotRead},
-		{"silent clients make room", TestSilentClientsMakeRoom},
+		{"idle clients are evicted", TestSilentClientsMakeRoom},
 	} {
 		t.Run(c.name, c.test)
 	}
@@ -197,7 +197,7 @@ func TestClientKnowsTheServer(t *testing.T) {
 	c.Close()
 	verifier := keys.Verifier{Bank: reply.Bank, Keys: reply.Keys} // as a client server builds it
 	if _, err := verifier.Check(text, time.Now()); err != nil {
-		t.Errorf("what a server told does not verify its token: %v", err)
+		t.Errorf("the keys from the handshake do not verify the token: %v", err)
 	}
 	if a := s.in.next(t); !a.closed {
 		t.Fatalf("got %+v", a)
@@ -269,7 +269,7 @@ func TestRevokedInMidConnection(t *testing.T) {
 	}
 	other, reply, err := Dial(t.Context(), s.Addr(), wire.Hello{Token: token(t, own, keys.Read, time.Hour)})
 	if err != nil || !slices.Equal(reply.Revoked, []string{"stolen"}) {
-		t.Fatalf("told %q, %v", reply.Revoked, err)
+		t.Fatalf("revoked tokens in the handshake: %q, %v", reply.Revoked, err)
 	}
 	other.Close()
 }
@@ -300,12 +300,12 @@ func TestSealedFrames(t *testing.T) {
 	for _, m := range want {
 		a := s.in.next(t)
 		if !reflect.DeepEqual(a.m, m) {
-			t.Fatalf("request %d is another one", wire.HeaderOf(m).Request)
+			t.Fatalf("request %d differs from what was sent", wire.HeaderOf(m).Request)
 		}
 		answer := &wire.Reply{Request: wire.HeaderOf(m).Request, Status: wire.StatusOK, Body: m.(*wire.AdminRequest).Body}
 		s.Send(Envelope{Conn: a.conn, Message: answer})
 		if got, err := c.Receive(); err != nil || !reflect.DeepEqual(got, answer) {
-			t.Fatalf("answer %d is another one: %v", answer.Request, err)
+			t.Fatalf("answer %d differs from what was sent: %v", answer.Request, err)
 		}
 	}
 }

@@ -508,10 +508,10 @@ func TestFaults(t *testing.T) {
 		t.Errorf("a blocked message came through: %+v", (<-two.in).m)
 	}
 	if err := one.SetFaults(Faults{DropPercent: 101}); err == nil {
-		t.Error("101 percent is taken")
+		t.Error("a drop rate of 101 percent was accepted")
 	}
 	if err := start(t, 3, func(o *Options) { o.AllowFaults = false }).SetFaults(Faults{}); !errors.Is(err, ErrFaultsForbidden) {
-		t.Errorf("without leave: %v", err)
+		t.Errorf("without AllowFaults: %v", err)
 	}
 }
 

@@ -237,7 +237,7 @@ func (c *cluster) wantBalance(id shard.ServerID, debits uint64) {
 		}
 		last = fmt.Sprintf("%+v", reply)
 	}
-	c.t.Fatalf("server %s: account 1 has not debits %d; last: %s", id, debits, last)
+	c.t.Fatalf("server %s: account 1 never showed debits of %d; last: %s", id, debits, last)
 }
 
 func TestClusterCommitsThroughFailures(t *testing.T) {

@@ -83,7 +83,7 @@ func TestInboxTakesFewQuestionsOfAConnection(t *testing.T) {
 	waits := ask(1, 1)
 	<-ask(2, 1)
 	if n := count(1); n != 0 {
-		t.Errorf("%d questions of a connection that is paused", n)
+		t.Errorf("%d queries of a paused connection were accepted", n)
 	}
 	if !b.putClient(1, "", &wire.TransferRequest{}) || count(1) != 1 {
 		t.Error("a transfer of a paused connection did not get through")
@@ -91,7 +91,7 @@ func TestInboxTakesFewQuestionsOfAConnection(t *testing.T) {
 	b.resume()
 	<-waits
 	if n := count(1); n != 1 {
-		t.Errorf("%d questions after the pause, want 1", n)
+		t.Errorf("%d queries after the pause, want 1", n)
 	}
 	b.pause([]uint64{1})
 	waits = ask(1, 1)

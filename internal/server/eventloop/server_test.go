@@ -116,7 +116,7 @@ func (b bank) leader() *host {
 			}
 		}
 	}
-	panic("nobody leads")
+	panic("no leader was elected")
 }
 
 // runSteps executes the server's steps until it waits or stops.

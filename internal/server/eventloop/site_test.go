@@ -280,7 +280,7 @@ func (s *site) run() {
 			return
 		}
 	}
-	s.t.Fatal("the servers do not come to rest")
+	s.t.Fatal("the servers never become idle")
 }
 
 func (s *site) tick(ticks int) {

@@ -31,11 +31,11 @@ func TestStartAsksForWhatIsKnown(t *testing.T) {
 		second, third uint64 // the last index of servers 2 and 3; 0: the server is down
 		want          bool
 	}{
-		"all whole":            {9, 9, false},
-		"one behind":           {9, 5, false},
-		"two behind":           {5, 6, true},
-		"one behind, a silent": {5, 0, false},
-		"both silent":          {0, 0, false},
+		"all up to date":         {9, 9, false},
+		"one behind":             {9, 5, false},
+		"two behind":             {5, 6, true},
+		"one behind, one silent": {5, 0, false},
+		"both silent":            {0, 0, false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			fs := forming{1: former(1, 11, founding, known(9, 3))}
@@ -89,13 +89,13 @@ func TestEmptyClusterAsksTheOthers(t *testing.T) {
 		opens   bool
 		refused bool
 	}{
-		"silence":                {nil, false, false},
-		"one is empty":           {map[shard.ServerID]*wire.GreetReply{4: empty()}, false, false},
-		"a majority is empty":    {map[shard.ServerID]*wire.GreetReply{4: empty(), 6: empty()}, true, false},
-		"its leader knows us":    {map[shard.ServerID]*wire.GreetReply{5: answer(ledger.Witness{Shard: 1, GreetedIn: 7})}, false, true},
-		"it knows an entry":      {map[shard.ServerID]*wire.GreetReply{5: answer(ledger.Witness{Shard: 1, Newest: ledger.EntryID{Index: 3, Term: 1}})}, false, true},
-		"its leader does not":    {map[shard.ServerID]*wire.GreetReply{5: answer(ledger.Witness{Shard: 1})}, true, false},
-		"one that leads no more": {map[shard.ServerID]*wire.GreetReply{5: {Shard: 2, State: wire.GreetNotLeader, Leader: 6}}, false, false},
+		"silence":                     {nil, false, false},
+		"one is empty":                {map[shard.ServerID]*wire.GreetReply{4: empty()}, false, false},
+		"a majority is empty":         {map[shard.ServerID]*wire.GreetReply{4: empty(), 6: empty()}, true, false},
+		"leader remembers a greeting": {map[shard.ServerID]*wire.GreetReply{5: answer(ledger.Witness{Shard: 1, GreetedIn: 7})}, false, true},
+		"leader remembers an entry":   {map[shard.ServerID]*wire.GreetReply{5: answer(ledger.Witness{Shard: 1, Newest: ledger.EntryID{Index: 3, Term: 1}})}, false, true},
+		"leader has no record":        {map[shard.ServerID]*wire.GreetReply{5: answer(ledger.Witness{Shard: 1})}, true, false},
+		"reply from a follower":       {map[shard.ServerID]*wire.GreetReply{5: {Shard: 2, State: wire.GreetNotLeader, Leader: 6}}, false, false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			fs := forming{1: former(1, 11, nil, others), 2: former(2, 12, nil, others), 3: former(3, 13, nil, others)}

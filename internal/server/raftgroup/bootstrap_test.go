@@ -165,12 +165,12 @@ func TestWrongShardIsToldSo(t *testing.T) {
 }
 
 func TestRolledBackDirectoryIsRefused(t *testing.T) {
-	t.Run("a follower's, by the leader", func(t *testing.T) {
+	t.Run("leader refuses a follower", func(t *testing.T) {
 		b := newCluster(t, 3).boot()
 		lead := b.leader()
 		b.wantRolledBackRefused(lead%3+1, lead)
 	})
-	t.Run("the leader's, by a follower", func(t *testing.T) {
+	t.Run("follower refuses the leader", func(t *testing.T) {
 		b := newCluster(t, 3).boot()
 		lead := b.leader()
 		b.wantRolledBackRefused(lead, lead%3+1)

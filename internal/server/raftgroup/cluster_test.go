@@ -150,7 +150,7 @@ func (c *cluster) settle() {
 			return
 		}
 	}
-	c.t.Fatal("the cluster does not come to rest")
+	c.t.Fatal("the cluster never becomes idle")
 }
 
 // copied returns a copy of a message, made by encoding and decoding it.

@@ -53,16 +53,16 @@ func TestRaftMessagesSurviveTheirEncoding(t *testing.T) {
 			// Only the append form must detect every truncation. The library's protobuf encoding
 			// can still be decoded if it is cut between two fields.
 			if short, err := decodeRaft(sent[:n], 1, 2); err == nil && head[0] == formAppend {
-				t.Errorf("%s cut to %d of %d bytes is taken: %v", m.GetType(), n, len(sent), short)
+				t.Errorf("%s cut to %d of %d bytes was accepted: %v", m.GetType(), n, len(sent), short)
 			}
 		}
 		if _, err := decodeRaft(append(bytes.Clone(sent), 0), 1, 2); err == nil {
-			t.Errorf("%s with a byte behind it is taken", m.GetType())
+			t.Errorf("%s with a trailing byte was accepted", m.GetType())
 		}
 	}
 	for _, b := range [][]byte{nil, {0}, {3, 1}} {
 		if _, err := decodeRaft(b, 1, 2); err == nil {
-			t.Errorf("% x is taken", b)
+			t.Errorf("% x was accepted", b)
 		}
 	}
 }

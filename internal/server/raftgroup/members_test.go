@@ -67,7 +67,7 @@ func TestReplaceNeedsAMajority(t *testing.T) {
 	otherID, _ := r.members.of(other)
 	delete(r.members.heard, otherID)
 	if err := r.replacement.keepsQuorum(id); err == nil || !strings.Contains(err.Error(), "would not form a majority") {
-		t.Errorf("with nobody else alive: %v", err)
+		t.Errorf("with only the leader alive: %v", err)
 	}
 	b.tick(2)
 	// A new process waits to join while the old member is alive, so two processes claim to be this
@@ -85,7 +85,7 @@ func TestReplaceNeedsAMajority(t *testing.T) {
 		b.tick(1)
 	}
 	if refused == nil || !strings.Contains(refused.Error(), "two processes") {
-		t.Errorf("a server that speaks: %v", refused)
+		t.Errorf("replacing a live server: %v", refused)
 	}
 	if _, voter := r.members.of(lost); !voter {
 		t.Error("it was removed")

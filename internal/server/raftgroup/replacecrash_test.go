@@ -73,7 +73,7 @@ func (r *replacing) finish() {
 			return
 		}
 	}
-	r.t.Fatalf("not done after 600 questions: leader %d, members %v", r.leader(), r.conf())
+	r.t.Fatalf("not done after 600 requests: leader %d, members %v", r.leader(), r.conf())
 }
 
 func (r *replacing) conf() []ledger.Members {
@@ -142,7 +142,7 @@ func TestKillAtEveryStepOfAReplacement(t *testing.T) {
 	}
 	for _, p := range []string{Waiting, Removed, Learner} {
 		if !phases[p] {
-			t.Errorf("nobody was killed in phase %q: %v", p, phases)
+			t.Errorf("no server was killed in phase %q: %v", p, phases)
 		}
 	}
 }

@@ -152,7 +152,7 @@ func TestSnapshotMessageLost(t *testing.T) {
 	b.drop = nil
 	b.tick(60)
 	if !intake.Complete() {
-		t.Error("not fetched when questions arrive again")
+		t.Error("the fetch did not finish once requests got through")
 	}
 }
 

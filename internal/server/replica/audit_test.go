@@ -198,7 +198,7 @@ func TestWithholding(t *testing.T) {
 				{"a status", b.send(lead, &wire.StatusRequest{IDs: []ledger.TransferID{rec.ID()}})},
 				{"an inquiry", b.send(lead, inquire(cross, false))},
 				{"an inquiry at a follower", b.send(follower, inquire(cross, false))},
-				{"an inquiry for none", b.send(lead, inquire(record(9, 4, 1004, 1), false))},
+				{"an inquiry about an unknown id", b.send(lead, inquire(record(9, 4, 1004, 1), false))},
 				{"a poisoned inquiry", b.send(lead, inquire(record(8, 4, 1004, 1), true))},
 				{"a cancel", b.send(lead, &wire.CancelRequest{IDs: []ledger.TransferID{id(7)}})},
 				{"the history", b.send(follower, &wire.AdminRequest{Kind: wire.AdminDatastore, Body: []byte("{}")})},
@@ -475,7 +475,7 @@ func TestWithheldRepliesHaveABound(t *testing.T) {
 		t.Errorf("status %d over the bound, want BUSY", r.Status)
 	}
 	if r := b.ask(follower, &wire.AdminRequest{Kind: wire.AdminStatus}); r.Status != wire.StatusBusy {
-		t.Errorf("status %d for a question over the bound, want BUSY", r.Status)
+		t.Errorf("status %d for a query over the limit, want BUSY", r.Status)
 	}
 	// Closing a connection frees its withheld replies.
 	b.replicas[follower].CloseConn(1)

@@ -181,7 +181,7 @@ func (b *bank) settle() {
 			return
 		}
 	}
-	b.t.Fatal("the bank does not come to rest")
+	b.t.Fatal("the bank never becomes idle")
 }
 
 // copied returns a copy of a message, made by encoding and decoding it.

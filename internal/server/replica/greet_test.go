@@ -92,7 +92,7 @@ func TestFollowerNoticesWhatItsLeaderLacks(t *testing.T) {
 
 // All servers of a shard are rolled back to before a transfer that another shard has finished.
 func TestOtherShardsNoticeALoss(t *testing.T) {
-	for name, lost := range map[string]bool{"put back": true, "whole": false} {
+	for name, lost := range map[string]bool{"rolled back": true, "intact": false} {
 		t.Run(name, func(t *testing.T) {
 			b := newBank(t).boot()
 			old := map[shard.ServerID]*memoryLog{}

@@ -13,7 +13,7 @@ func TestALeaderThatWorksShowsLife(t *testing.T) {
 	s := b.leader(1)
 	b.tick(4)
 	if n := len(b.replies[0]); n != 0 {
-		t.Fatalf("%d signs of life, though nobody waits", n)
+		t.Fatalf("%d keepalives, although no client is waiting", n)
 	}
 	for _, other := range b.topology.Cluster(1).Servers {
 		b.cut[other.ID] = other.ID != s
@@ -22,12 +22,12 @@ func TestALeaderThatWorksShowsLife(t *testing.T) {
 	b.settle()
 	b.tick(4)
 	if n := len(b.replies[0]); n != 0 {
-		t.Fatalf("%d signs of life of a leader whose log stands still", n)
+		t.Fatalf("%d keepalives from a leader whose log is not advancing", n)
 	}
 	b.replicas[s].keepaliveIndex-- // as if an entry had been applied since the last check
 	b.tick(keepaliveTicks)
 	if rs := b.replies[0]; len(rs) != 1 || rs[0].Leader != s || rs[0].Status != wire.StatusOK {
-		t.Fatalf("want one sign of life of leader %s, got %+v", s, rs)
+		t.Fatalf("want one keepalive from leader %s, got %+v", s, rs)
 	}
 	clear(b.cut)
 	b.tick(4)
@@ -44,7 +44,7 @@ func TestWhoWaitsForASettlementIsToldSo(t *testing.T) {
 	b.settle()
 	b.tick(3 * keepaliveTicks)
 	if got := len(b.replies[0]); got < 2 {
-		t.Errorf("%d signs of life in %d ticks", got, 3*keepaliveTicks)
+		t.Errorf("%d keepalives in %d ticks", got, 3*keepaliveTicks)
 	}
 	if got := b.replies[n]; len(got) != 0 {
 		t.Errorf("answered too early: %+v", got)

@@ -84,7 +84,7 @@ func TestDearQuestionsAreRationed(t *testing.T) {
 		a.ask(2, 1, &wire.BalanceRequest{Accounts: []shard.Account{1}})
 		a.turn()
 		if a.ok[2] != 1 {
-			t.Errorf("%s: a cheap question waits behind another connection's dear ones", name)
+			t.Errorf("%s: a cheap query waits behind another connection's expensive ones", name)
 		}
 		a.ask(3, 1, dear)
 		for range 5 {
@@ -92,10 +92,10 @@ func TestDearQuestionsAreRationed(t *testing.T) {
 			a.turn()
 		}
 		if a.ok[3] != 1 {
-			t.Errorf("%s: who asks once waits behind who asks 2,000 times", name)
+			t.Errorf("%s: a single query waits behind another connection's 2,000", name)
 		}
 		if a.ok[1] > 20 || a.ok[1] == 0 || a.refused[1] < 1900 {
-			t.Errorf("%s: %d dear questions of one connection answered within 5 ticks, %d refused", name, a.ok[1], a.refused[1])
+			t.Errorf("%s: %d expensive queries of one connection answered within 5 ticks, %d refused", name, a.ok[1], a.refused[1])
 		}
 		// The queued queries of a closed connection are dropped.
 		answered := a.ok[1]
@@ -130,12 +130,12 @@ func TestManyQuestionsTakeTurns(t *testing.T) {
 		before := a.ok[1] + a.ok[2] + a.ok[3] + a.ok[4]
 		a.turn()
 		if n := a.ok[1] + a.ok[2] + a.ok[3] + a.ok[4] - before; n > 1000 {
-			t.Fatalf("%d questions answered in one turn", n)
+			t.Fatalf("%d queries answered in one turn", n)
 		}
 	}
 	for i := range kinds {
 		if n := a.ok[uint64(i+1)]; n != each {
-			t.Errorf("question %d: %d of %d answered, %d refused", i, n, each, a.refused[uint64(i+1)])
+			t.Errorf("query kind %d: %d of %d answered, %d refused", i, n, each, a.refused[uint64(i+1)])
 		}
 	}
 }

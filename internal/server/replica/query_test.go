@@ -171,10 +171,10 @@ func TestQueriesAreRefused(t *testing.T) {
 	}{
 		{"an unknown kind", lead, wire.QueryRequest{Kind: 9}, wire.StatusBadRequest},
 		{"another shard's account", lead, wire.QueryRequest{Kind: query.Statement.Number, Account: 1003}, wire.StatusBadRequest},
-		{"no cursor", lead, wire.QueryRequest{Kind: query.Statement.Number, Account: 3, Cursor: "x"}, wire.StatusBadRequest},
+		{"an invalid cursor", lead, wire.QueryRequest{Kind: query.Statement.Number, Account: 3, Cursor: "x"}, wire.StatusBadRequest},
 		{"another account's cursor", lead, wire.QueryRequest{Kind: query.Statement.Number, Account: 4, Cursor: page.Next}, wire.StatusBadRequest},
-		{"strong, of a follower", follower, wire.QueryRequest{Kind: query.Statement.Number, Account: 3, Strong: true}, wire.StatusNotLeader},
-		{"a transfer, strong, of a follower", follower, wire.QueryRequest{Kind: query.Transfer.Number, Strong: true}, wire.StatusNotLeader},
+		{"a strong statement at a follower", follower, wire.QueryRequest{Kind: query.Statement.Number, Account: 3, Strong: true}, wire.StatusNotLeader},
+		{"a strong transfer query at a follower", follower, wire.QueryRequest{Kind: query.Transfer.Number, Strong: true}, wire.StatusNotLeader},
 		{"another shard", lead, wire.QueryRequest{Header: wire.Header{Shard: 2}, Kind: query.Transfer.Number}, wire.StatusWrongShard},
 	} {
 		if r := b.ask(c.server, &c.m); r.Status != c.want || len(r.Body) != 0 {

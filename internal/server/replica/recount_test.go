@@ -73,7 +73,7 @@ func TestAuditOutlastsPayments(t *testing.T) {
 	b.replies[0] = nil
 	b.tick(keepaliveTicks)
 	if len(b.replies[0]) == 0 {
-		t.Error("the auditor gets no sign of life, so it would repeat its request")
+		t.Error("the auditor gets no keepalive, so it would repeat its request")
 	}
 	check := b.send(b.leader(1), &wire.AdminRequest{Kind: wire.AdminCheck})
 	applied, _ := r.state.Applied()

@@ -161,7 +161,7 @@ func TestDroppedReproposalOfTheFunded(t *testing.T) {
 	}
 	b.tick(5)
 	if !moved {
-		t.Fatal("nobody was asked to take over")
+		t.Fatal("the leadership transfer never started")
 	}
 	wantNoSureRefusal(t, b.replies[n])
 }

@@ -20,7 +20,7 @@ func TestTransferInsideAShard(t *testing.T) {
 	again := b.transfer(record(1, 1, 2, 3))
 	wantResult(t, again, "committed")
 	if len(again.Results) != 1 || again.Results[0].TimeNs == 0 {
-		t.Errorf("a transfer that had committed before is told without its time: %+v", again)
+		t.Errorf("the reply to a repeated transfer has no time: %+v", again)
 	}
 	wantResult(t, b.transfer(record(2, 1, 2, 8)), "aborted(insufficient_funds)")
 	wantResult(t, b.transfer(record(1, 1, 2, 4)), "conflict")
@@ -37,15 +37,15 @@ func TestRefusalsBeforeTheLog(t *testing.T) {
 		m    wire.Message
 		want wire.Status
 	}{
-		"another shard":    {&wire.TransferRequest{Records: []ledger.Record{record(1, 1001, 1002, 1)}}, wire.StatusWrongShard},
-		"cross as intra":   {&wire.TransferRequest{Records: []ledger.Record{record(1, 1, 1002, 1)}}, wire.StatusWrongShard},
-		"intra as cross":   {prepareOf(record(1, 1, 2, 1)), wire.StatusWrongShard},
-		"zero":             {&wire.TransferRequest{Records: []ledger.Record{record(1, 1, 2, 0)}}, wire.StatusBadRequest},
-		"no such account":  {&wire.TransferRequest{Records: []ledger.Record{record(1, 1, 9999, 1)}}, wire.StatusBadRequest},
-		"no bank account":  {&wire.TransferRequest{Records: []ledger.Record{record(1, shard.World+5000, 1, 1)}}, wire.StatusBadRequest},
-		"forged digest":    {&wire.PrepareRequest{Records: []ledger.Record{record(1, 1, 1001, 1)}, Digests: []ledger.Digest{{1}}}, wire.StatusBadRequest},
-		"bystander poison": {&wire.InquireRequest{Poison: true, Items: []wire.Inquiry{{ID: id(1), Participants: []shard.ID{2, 3}}}}, wire.StatusBadRequest},
-		"other map":        {&wire.TransferRequest{Header: wire.Header{Shard: 2}, Records: []ledger.Record{record(1, 1, 2, 1)}}, wire.StatusWrongShard},
+		"another shard":           {&wire.TransferRequest{Records: []ledger.Record{record(1, 1001, 1002, 1)}}, wire.StatusWrongShard},
+		"cross as intra":          {&wire.TransferRequest{Records: []ledger.Record{record(1, 1, 1002, 1)}}, wire.StatusWrongShard},
+		"intra as cross":          {prepareOf(record(1, 1, 2, 1)), wire.StatusWrongShard},
+		"zero":                    {&wire.TransferRequest{Records: []ledger.Record{record(1, 1, 2, 0)}}, wire.StatusBadRequest},
+		"no such account":         {&wire.TransferRequest{Records: []ledger.Record{record(1, 1, 9999, 1)}}, wire.StatusBadRequest},
+		"no such company account": {&wire.TransferRequest{Records: []ledger.Record{record(1, shard.World+5000, 1, 1)}}, wire.StatusBadRequest},
+		"forged digest":           {&wire.PrepareRequest{Records: []ledger.Record{record(1, 1, 1001, 1)}, Digests: []ledger.Digest{{1}}}, wire.StatusBadRequest},
+		"bystander poison":        {&wire.InquireRequest{Poison: true, Items: []wire.Inquiry{{ID: id(1), Participants: []shard.ID{2, 3}}}}, wire.StatusBadRequest},
+		"wrong shard in header":   {&wire.TransferRequest{Header: wire.Header{Shard: 2}, Records: []ledger.Record{record(1, 1, 2, 1)}}, wire.StatusWrongShard},
 	} {
 		if r := b.ask(lead, c.m); r.Status != c.want {
 			t.Errorf("%s: status %d %s, want %d", name, r.Status, r.Text, c.want)
@@ -76,7 +76,7 @@ func TestCrossShardCommit(t *testing.T) {
 	b.tick(1)
 	b.wantBalances(map[shard.Account]string{3: "10 out 4", 1003: "10 in 4"})
 	if again := b.prepare(1, rec); len(again.Results) != 1 || again.Results[0].TimeNs == 0 || len(v1.Results) != 0 {
-		t.Errorf("a vote that stood before is told without its time: %+v", again)
+		t.Errorf("the reply to a repeated PREPARE has no time: %+v", again)
 	}
 	blocks := append(v1.Blocks, v2.Blocks...)
 	if len(blocks) != 2 || b.keys.Verify(&blocks[0]) != nil || b.keys.Verify(&blocks[1]) != nil {

@@ -49,7 +49,7 @@ func readBack(t *testing.T, dir, bank string, from, to uint64) (n uint64, err er
 	err = listed(t, dir).Read(t.Context(), &Point{Bank: bank, Shards: []Shard{{Shard: 1}}}, Range{1, from, to}, func(raw []byte) error {
 		for ; len(raw) > 0; raw = raw[rowSize:] {
 			if !bytes.Equal(raw[:rowSize], row(from+n)) {
-				return fmt.Errorf("row %d is another one", from+n)
+				return fmt.Errorf("row %d has the wrong content", from+n)
 			}
 			n++
 		}
@@ -105,8 +105,8 @@ func TestDamagedRows(t *testing.T) {
 			t.Fatal(err)
 		}
 		if n, err := readBack(t, dir, testBank, 0, 300); err == nil && n != 300 {
-			t.Errorf("%s: nobody noticed, %d rows", what, n)
-		} else if err != nil && strings.Contains(err.Error(), "is another one") {
+			t.Errorf("%s: no error, but only %d rows", what, n)
+		} else if err != nil && strings.Contains(err.Error(), "has the wrong content") {
 			t.Errorf("%s: %v", what, err)
 		}
 	}
@@ -139,7 +139,7 @@ func TestPoints(t *testing.T) {
 		t.Fatal(err)
 	}
 	if points, err := Points(t.Context(), Dir(dir)); err != nil || points[3].Cut != 4 {
-		t.Errorf("the newest backup is another one: %+v, %v", points, err)
+		t.Errorf("the wrong backup is listed last: %+v, %v", points, err)
 	}
 	if err := os.Remove(filepath.Join(dir, late.Name()+pointSuffix)); err != nil {
 		t.Fatal(err)

@@ -111,7 +111,7 @@ func TestMembers(t *testing.T) {
 	d := mustDir(t, mem)
 	ids := []uint64{1<<32 | 5, 2<<32 | 77, 3<<32 | 9}
 	if err := d.SetMembers(nil); err == nil {
-		t.Fatal("no members are members")
+		t.Fatal("an empty list of members was accepted")
 	}
 	must(t, d.SetMembers(ids))
 	must(t, d.SetMembers(ids))

@@ -108,7 +108,7 @@ func TestLostKey(t *testing.T) {
 		text          string
 	}{
 		{"own directory", "/data/bank.key", "/data/2", nil, ErrKeyLost, lost},
-		{"another server's beside it", "/data/bank.key", "/data/3", nil, ErrKeyLost, lost},
+		{"another server's directory next to the key", "/data/bank.key", "/data/3", nil, ErrKeyLost, lost},
 		{"own directory elsewhere", "/etc/bank.key", "/data/2", nil, ErrKeyLost, strings.Replace(lost, "/data/bank.key", "/etc/bank.key", 1)},
 		{"without its identity", "/data/bank.key", "/data/2", func(t *testing.T, fs vfs.FS) { must(t, fs.Remove("/data/2/"+identityName)) },
 			ErrKeyLost, strings.Replace(lost, "bank aa0102030405060708090a0b0c0d0ebb", "an unknown bank (its IDENTITY file is damaged)", 1)},
@@ -168,7 +168,7 @@ func TestRenewKeyFile(t *testing.T) {
 
 func TestKeyFileOpenToOthers(t *testing.T) {
 	if runtime.GOOS != "linux" {
-		t.Skip("file modes are a matter of unix")
+		t.Skip("needs Linux file modes")
 	}
 	path := vfs.Default.PathJoin(t.TempDir(), "bank.key")
 	must(t, os.WriteFile(path, encodeKeyFile(testRing()), 0o600))

@@ -393,7 +393,7 @@ func TestNothingComesBackFromBeforeAReset(t *testing.T) {
 		must(t, err)
 		first, _ := l.FirstIndex()
 		if first <= 500 || first > start.Index+1 || l.last() != start.Index {
-			t.Errorf("%d %%: the log claims entries %d to %d; it began anew behind 500 and had come to %d", percent, first, l.last(), start.Index)
+			t.Errorf("%d %%: the log claims entries %d to %d; it was reset to 500 and had reached %d", percent, first, l.last(), start.Index)
 		}
 		wantFilled(t, l, first, start.Index)
 	}

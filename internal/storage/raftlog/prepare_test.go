@@ -143,7 +143,7 @@ func TestSegmentsAreUsedAgain(t *testing.T) {
 	grow()
 	grow()
 	if created != before || l.segment.number < 12 {
-		t.Errorf("%d segments were filled anew, up to number %d", created-before, l.segment.number)
+		t.Errorf("%d segments were created instead of reused, up to number %d", created-before, l.segment.number)
 	}
 	must(t, l.Close())
 	must(t, d.Close())
@@ -276,6 +276,6 @@ func TestClosedLogLeavesSegmentsAlone(t *testing.T) {
 	names, err := mem.List(testDir)
 	must(t, err)
 	if slices.ContainsFunc(names, func(n string) bool { return strings.HasSuffix(n, datadir.TempSuffix) }) {
-		t.Errorf("left are %v", names)
+		t.Errorf("temporary files remain: %v", names)
 	}
 }

@@ -158,6 +158,6 @@ func TestDyingFS(t *testing.T) {
 		t.Fatal("it did not die")
 	}
 	if names, err := mem.List("/a"); err != nil || !slices.Equal(names, []string{"1"}) {
-		t.Errorf("left are %v (%v), want the first name alone", names, err)
+		t.Errorf("%v remain (%v), want only the first name", names, err)
 	}
 }

@@ -105,7 +105,7 @@ func (r *fetchRun) step() bool {
 		for range 40 {
 			must(r.t, r.from.step())
 		}
-		r.did["aimed anew"]++
+		r.did["source advanced"]++
 		return false
 	}
 	must(r.t, r.intake.Work(1+r.rng.IntN(40)))
@@ -240,7 +240,7 @@ func TestFetchCrashAtEveryStep(t *testing.T) {
 			t.Errorf("only %d operations", at)
 		}
 	}
-	for _, what := range []string{"aimed anew", "damaged", "fetched after a crash", "with rows kept", "before a flush"} {
+	for _, what := range []string{"source advanced", "damaged", "fetched after a crash", "with rows kept", "before a flush"} {
 		if did[what] == 0 {
 			t.Errorf("never %s: %v", what, did)
 		}

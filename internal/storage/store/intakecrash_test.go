@@ -42,7 +42,7 @@ func TestProgressCountsDurableRows(t *testing.T) {
 	for !r.step() {
 	}
 	if len(looked) < 5 {
-		t.Errorf("PROGRESS stood at %v", looked)
+		t.Errorf("PROGRESS had too few distinct values: %v", looked)
 	}
 }
 
@@ -151,6 +151,6 @@ func TestHistoryBehindTheCheckpointGoes(t *testing.T) {
 	names = slices.DeleteFunc(names, func(name string) bool { return !strings.HasPrefix(name, historyFiles.Prefix) })
 	want := int((r.durable.Rows/blockRows + 2) / 3)
 	if len(names) != want || want >= was {
-		t.Errorf("there were %d files; left are %v, want %d", was, names, want)
+		t.Errorf("there were %d files; %v remain, want %d", was, names, want)
 	}
 }

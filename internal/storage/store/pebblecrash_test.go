@@ -12,7 +12,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
 
-var crashEvery = flag.Int("crash-every", unlessRace(41, 97), "at which of pebble's operations on its files, every so many, a crash is looked at; 1: at each")
+var crashEvery = flag.Int("crash-every", unlessRace(41, 97), "test a crash at every Nth file operation of Pebble")
 
 // image is a copy of the disk as a crash would leave it.
 type image struct {
