@@ -191,14 +191,14 @@ func killAndFinish(t *testing.T, part string, at, away int) (phase string) {
 // done before then: if the leader failed, that follower would still use the old membership.
 func TestDoneOnceTheOthersKnow(t *testing.T) {
 	r := newReplacing(t)
-	deaf := 0
+	delayedTicks := 0
 	knows := func(s shard.ServerID) bool { return slices.Contains(r.members[s].Members().Voters, r.id()) }
 	other := r.victim("other")
-	r.drop = func(l letter) bool { return deaf < 5 && l.to == other && knows(l.from) }
+	r.drop = func(l letter) bool { return delayedTicks < 5 && l.to == other && knows(l.from) }
 	for range 600 {
 		phase := r.ask()
 		if knows(r.leader()) {
-			deaf++
+			delayedTicks++
 		}
 		if phase != Promoted {
 			continue
@@ -208,7 +208,7 @@ func TestDoneOnceTheOthersKnow(t *testing.T) {
 				t.Errorf("it is done, and server %s does not know of it", s.ID)
 			}
 		}
-		if deaf < 5 {
+		if delayedTicks < 5 {
 			t.Error("it was done before the other one heard anything")
 		}
 		return

@@ -76,8 +76,8 @@ func TestDearQuestionsAreRationed(t *testing.T) {
 	b.rows(8000)
 	for name, s := range map[string]shard.ServerID{"the leader": b.leader(1), "a follower": b.leader(1)%3 + 1} {
 		a := newAsker(b, s)
-		dear := &wire.AdminRequest{Kind: wire.AdminDatastore, Body: []byte("{}")}
-		a.ask(1, 2000, dear)
+		expensive := &wire.AdminRequest{Kind: wire.AdminDatastore, Body: []byte("{}")}
+		a.ask(1, 2000, expensive)
 		if n := a.turn(); n > 4<<20 {
 			t.Errorf("%s makes %d bytes of answers in one turn", name, n)
 		}
@@ -86,7 +86,7 @@ func TestDearQuestionsAreRationed(t *testing.T) {
 		if a.ok[2] != 1 {
 			t.Errorf("%s: a cheap query waits behind another connection's expensive ones", name)
 		}
-		a.ask(3, 1, dear)
+		a.ask(3, 1, expensive)
 		for range 5 {
 			a.r.Tick()
 			a.turn()
