@@ -7,7 +7,7 @@ import (
 
 // Servers that are old or unreachable must be dealt with before `upgrade finish` is advised. A
 // follower whose level lags behind is no reason to run that command again.
-func TestUpgrade(t *testing.T) {
+func TestUpgradeAdvisesTheNextStep(t *testing.T) {
 	server := func(n int, max, level uint32) ServerStatus {
 		return ServerStatus{Server: n, Up: true, Version: []string{"0.1.0", "0.2.0"}[max], MaxLevel: max, Level: level}
 	}

@@ -28,9 +28,9 @@ func TestAudit(t *testing.T) {
 }
 
 // C2's reply is changed to report 103 instead of 100, so the totals at the cut do not add up.
-func TestAuditProvesAViolation(t *testing.T) {
+func TestAuditReportsAWrongTotalAsAViolation(t *testing.T) {
 	n := newNetwork()
-	n.twist = func(_ shard.ServerID, r *wire.Reply) error {
+	n.editReply = func(_ shard.ServerID, r *wire.Reply) error {
 		if len(r.Body) == 0 {
 			return nil
 		}

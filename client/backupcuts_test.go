@@ -34,7 +34,7 @@ func TestAnAuditOutlastsBackups(t *testing.T) {
 		if err != nil || a.Error != nil {
 			t.Fatal(err, a.Error)
 		}
-		n.set(func() { n.twist = voidEvenNumbers }) // each backup needs two attempts
+		n.set(func() { n.editReply = voidEvenNumbers }) // each backup needs two attempts
 		dir := t.TempDir()
 		for range 40 {
 			if _, err := c.Backup(t.Context(), dir, BackupOptions{}); err != nil {

@@ -37,7 +37,7 @@ func TestBackupReadsOnlyNewRowsInGrowingPages(t *testing.T) {
 		}
 		var rows, largest int
 		b.set(func() {
-			b.twist = func(_ shard.ServerID, r *wire.Reply) error {
+			b.editReply = func(_ shard.ServerID, r *wire.Reply) error {
 				if len(r.Body)%ledger.RowSize == 0 && !strings.HasPrefix(string(r.Body), `{"`) {
 					rows += len(r.Body) / ledger.RowSize
 					largest = max(largest, len(r.Body)/ledger.RowSize)

@@ -81,7 +81,7 @@ func TestTransferBatchOfAClosedClient(t *testing.T) {
 
 // A retry that omits the payment's text is still the same payment. A retry with a different amount
 // is a conflict.
-func TestBatchAgainWithoutText(t *testing.T) {
+func TestBatchRetryWithoutTextIsReportedAsCommitted(t *testing.T) {
 	inBubble(t, Options{}, func(t *testing.T, _ *network, c *Client) {
 		for _, to := range []Account{2, 11} {
 			x := Transfer{ID: NewID(), From: 1, To: to, Amount: Units(1), Note: Note{Reference: "rent"}}

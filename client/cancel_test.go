@@ -9,7 +9,7 @@ import (
 
 // The silent cluster has committed a payment under the id. Cancel must not promise that the id is
 // never applied, even if the other cluster has refused a different payment under it.
-func TestCancelSilent(t *testing.T) {
+func TestCancelIsUnknownWhileAClusterIsSilent(t *testing.T) {
 	for _, twice := range []bool{false, true} {
 		inBubble(t, Options{}, func(t *testing.T, n *network, c *Client) {
 			id := NewID()
@@ -37,7 +37,7 @@ func TestCancelSilent(t *testing.T) {
 
 // The test cancels a refused payment and a half-prepared one, both known only to C1. Later payments
 // under their ids must be refused on C2 as well.
-func TestCancelForGood(t *testing.T) {
+func TestCancelledIDIsRefusedOnEveryCluster(t *testing.T) {
 	inBubble(t, Options{}, func(t *testing.T, n *network, c *Client) {
 		refused := mustTransfer(t, c, 1, 2, 100).Transfer
 		half := Transfer{ID: NewID(), From: 3, To: 13, Amount: Units(1)}

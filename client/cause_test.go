@@ -7,7 +7,7 @@ import (
 )
 
 // An error's text may quote user input or a server, so it must not affect the error's code.
-func TestWordsDecideNothing(t *testing.T) {
+func TestErrorsAreClassifiedByCauseNotText(t *testing.T) {
 	texts := []string{"any words", "not authorised: x", "the configurations differ: x", "no server of C1 answers", "C1 is busy: not authorised: x"}
 	for cause, want := range map[Cause]string{
 		"": CodeUnavailable, CauseNoServer: CodeUnavailable, CauseOtherConfiguration: CodeUsage, CauseUnauthorised: CodeUnauthorised,
@@ -24,7 +24,7 @@ func TestWordsDecideNothing(t *testing.T) {
 }
 
 // An error that quotes its input must not be mistaken for a configuration mismatch.
-func TestInputIsNoCause(t *testing.T) {
+func TestQuotedInputDoesNotChangeAnErrorsCause(t *testing.T) {
 	inBubble(t, Options{}, func(t *testing.T, _ *network, c *Client) {
 		_, err := c.Events(t.Context(), "the configurations differ: x")
 		if e := (*Error)(nil); !errors.As(err, &e) || !strings.Contains(e.Message, "the configurations differ: ") || e.OtherConfiguration() {
@@ -35,7 +35,7 @@ func TestInputIsNoCause(t *testing.T) {
 
 func TestStatusHasCauses(t *testing.T) {
 	inBubble(t, Options{}, func(t *testing.T, n *network, c *Client) {
-		n.set(func() { n.named[1] = 7 })
+		n.set(func() { n.helloAs[1] = 7 })
 		v, err := c.Status(t.Context())
 		if err != nil || v.Shards[0].Servers[0].Cause != CauseOtherConfiguration || v.Shards[0].Servers[1].Cause != "" {
 			t.Errorf("a server with another configuration: %+v, %v", v, err)
@@ -64,7 +64,7 @@ func TestStepsHaveKinds(t *testing.T) {
 }
 
 // Naming must replace the account's number in every refusal that is about an account.
-func TestNaming(t *testing.T) {
+func TestRefusalsCanShowTheAccountName(t *testing.T) {
 	for _, reason := range []Reason{
 		ReasonInsufficientFunds, ReasonNoAccount, ReasonOverflow, ReasonAccountClosed, ReasonBadCurrency, ReasonNoDebits, ReasonNoCredits, ReasonFull,
 	} {

@@ -98,7 +98,7 @@ func TestSameIDIsAppliedOnce(t *testing.T) {
 
 // A refused id stays refused, and a retry reports the funds that were available at the first
 // attempt. The payee's shard knows only the reason, and may answer first.
-func TestRefusedBefore(t *testing.T) {
+func TestRetryReportsTheOriginalRefusal(t *testing.T) {
 	inBubble(t, Options{}, func(t *testing.T, n *network, c *Client) {
 		for _, x := range []Transfer{{From: 1, To: 2}, {From: 3, To: 13}, {From: 14, To: 4}} {
 			x.ID, x.Amount = NewID(), Units(15)
@@ -122,7 +122,7 @@ func TestRefusedBefore(t *testing.T) {
 
 // Result.Already is set for a retry, but not for the first attempt. The first retry comes before
 // FINISH has arrived, when the shards of a cross-shard transfer have only their YES votes.
-func TestCommittedBefore(t *testing.T) {
+func TestRetryReportsTheEarlierCommit(t *testing.T) {
 	inBubble(t, Options{}, func(t *testing.T, n *network, c *Client) {
 		for _, x := range []Transfer{{From: 1, To: 2}, {From: 3, To: 13}} {
 			x.ID, x.Amount = NewID(), Units(5)
@@ -153,7 +153,7 @@ func TestConcurrentCallers(t *testing.T) {
 	})
 }
 
-func TestNobodyAnswers(t *testing.T) {
+func TestClusterThatIsDownIsReportedAsUnavailable(t *testing.T) {
 	inBubble(t, Options{}, func(t *testing.T, n *network, c *Client) {
 		n.set(func() { n.down[1], n.down[2], n.down[3] = true, true, true })
 		r := mustTransfer(t, c, 1, 11, 1)
@@ -206,7 +206,7 @@ func TestUnknownAndResolve(t *testing.T) {
 	})
 }
 
-func TestContextEnds(t *testing.T) {
+func TestTransferEndsWithItsContext(t *testing.T) {
 	inBubble(t, Options{}, func(t *testing.T, n *network, c *Client) {
 		n.set(func() { n.mute[1] = true })
 		ctx, cancel := context.WithTimeout(t.Context(), 100*time.Millisecond)
@@ -224,7 +224,7 @@ func TestContextEnds(t *testing.T) {
 	})
 }
 
-func TestLeaderDies(t *testing.T) {
+func TestTransferCommitsSoonAfterALeaderChange(t *testing.T) {
 	inBubble(t, Options{}, func(t *testing.T, n *network, c *Client) {
 		mustTransfer(t, c, 1, 2, 1)
 		n.set(func() { n.down[1], n.bank.Leaders[1] = true, 0 })
@@ -316,9 +316,9 @@ func TestStatusAndExplain(t *testing.T) {
 }
 
 // editCheckReplies lets change edit each server's reply to CheckConservation.
-func twistCheck(n *network, change func(to shard.ServerID, v *ServerCheck)) {
+func editCheckReplies(n *network, change func(to shard.ServerID, v *ServerCheck)) {
 	n.set(func() {
-		n.twist = func(to shard.ServerID, r *wire.Reply) error {
+		n.editReply = func(to shard.ServerID, r *wire.Reply) error {
 			var v ServerCheck
 			if len(r.Body) == 0 || json.Unmarshal(r.Body, &v) != nil || len(v.Totals) == 0 {
 				return nil
@@ -345,29 +345,29 @@ func TestCheckConservation(t *testing.T) {
 			"no server of C2 answers (127.0.0.1:9004, 9005, 9006)"},
 		{"no leader", func(n *network) { n.set(func() { n.bank.Leaders[1] = 0 }) }, "null", "cannot compare totals: C1 has no leader"},
 		{"prepared", func(n *network) {
-			twistCheck(n, func(to shard.ServerID, v *ServerCheck) { v.Prepared = 1 })
+			editCheckReplies(n, func(to shard.ServerID, v *ServerCheck) { v.Prepared = 1 })
 		}, "null", "cannot compare totals while transfers are running"},
 		{"wrong total", func(n *network) {
-			twistCheck(n, func(to shard.ServerID, v *ServerCheck) {
+			editCheckReplies(n, func(to shard.ServerID, v *ServerCheck) {
 				if to == 1 {
 					v.Totals[0].Customers = "99"
 				}
 			})
 		}, "false", "customer accounts hold 199, but the company accounts show 200"},
 		{"overdraft", func(n *network) {
-			twistCheck(n, func(to shard.ServerID, v *ServerCheck) {
+			editCheckReplies(n, func(to shard.ServerID, v *ServerCheck) {
 				if to == 5 {
 					v.Negative = 2
 				}
 			})
 		}, "false", "server 5 of C2: 2 accounts have exceeded their credit line at index 1"},
 		{"hashes differ", func(n *network) {
-			twistCheck(n, func(to shard.ServerID, v *ServerCheck) {
+			editCheckReplies(n, func(to shard.ServerID, v *ServerCheck) {
 				v.Hash = hash(1, map[bool]string{true: "x", false: "s"}[to == 3])
 			})
 		}, "false", "servers 1 and 3 of C1 differ at index 1: state s and x"},
 		{"a lagging server, equal at a common index", func(n *network) {
-			twistCheck(n, func(to shard.ServerID, v *ServerCheck) {
+			editCheckReplies(n, func(to shard.ServerID, v *ServerCheck) {
 				v.Hashes = []HashAt{hash(64, "y")}
 				v.Hash = hash(70, "s")
 				if to == 3 {
@@ -376,7 +376,7 @@ func TestCheckConservation(t *testing.T) {
 			})
 		}, "true", ""},
 		{"a lagging server, different at a common index", func(n *network) {
-			twistCheck(n, func(to shard.ServerID, v *ServerCheck) {
+			editCheckReplies(n, func(to shard.ServerID, v *ServerCheck) {
 				v.Hashes = []HashAt{hash(64, "y")}
 				v.Hash = hash(70, "s")
 				if to == 3 {
@@ -443,7 +443,7 @@ func TestTraceAndCrash(t *testing.T) {
 func TestSilentClusterOfAnotherBank(t *testing.T) {
 	inBubble(t, Options{}, func(t *testing.T, n *network, c *Client) {
 		n.set(func() {
-			n.named[1], n.named[2], n.named[3] = 7, 8, 9
+			n.helloAs[1], n.helloAs[2], n.helloAs[3] = 7, 8, 9
 			for server := range shard.ServerID(6) {
 				n.down[4+server] = true
 			}
@@ -459,7 +459,7 @@ func TestSilentClusterOfAnotherBank(t *testing.T) {
 
 func TestWrongServerAtAddress(t *testing.T) {
 	inBubble(t, Options{}, func(t *testing.T, n *network, c *Client) {
-		n.set(func() { n.named[1] = 7 })
+		n.set(func() { n.helloAs[1] = 7 })
 		_, err := c.BalanceAt(t.Context(), 1, 1)
 		e := apiError(t, err, "usage")
 		if !strings.Contains(e.Message, "the configurations differ: 127.0.0.1:9001 is server 7 of C1, not server 1 of C1") {
@@ -522,7 +522,7 @@ func TestOpenFindsTheBank(t *testing.T) {
 	})
 }
 
-func TestHooks(t *testing.T) {
+func TestInvalidHooksAreRejected(t *testing.T) {
 	for _, h := range []clienthook.Hook{{CrashPoint: 9, Crash: func() {}}, {CrashPoint: 1}, {Topology: &shard.Topology{}}} {
 		if _, err := Open(clienthook.With(t.Context(), h), ""); err == nil {
 			t.Errorf("hook %+v was accepted", h)
@@ -530,7 +530,7 @@ func TestHooks(t *testing.T) {
 	}
 }
 
-func TestErrors(t *testing.T) {
+func TestRefusalSupportsErrorsIsAndAs(t *testing.T) {
 	inBubble(t, Options{}, func(t *testing.T, n *network, c *Client) {
 		_, err := c.Transfer(t.Context(), Transfer{From: 1, To: 2, Amount: Units(15)})
 		var e *Error

@@ -10,7 +10,7 @@ import (
 
 // nonZeroBalances lists the current balances of the accounts, and those at both ends of some
 // periods. It omits balances of zero.
-func netFigures(t *testing.T, c *Client, accounts []Account) (figures []string) {
+func nonZeroBalances(t *testing.T, c *Client, accounts []Account) (figures []string) {
 	for _, a := range accounts {
 		figures = append(figures, fmt.Sprint(a, must(c.Balance(t.Context(), a)).Balance))
 	}
@@ -50,9 +50,9 @@ func TestReversalWithCompanyPartsUndoesAnyPayment(t *testing.T) {
 			if round%7 == 0 { // one that stays
 				must(c.Transfer(ctx, payment))
 			}
-			before := netFigures(t, c, customers)
+			before := nonZeroBalances(t, c, customers)
 			q := Refund{Payment: must(c.Transfer(ctx, payment)).Transfer.ID, EffectiveDate: date, Overdraw: true}
-			if slices.Equal(netFigures(t, c, customers), before) {
+			if slices.Equal(nonZeroBalances(t, c, customers), before) {
 				t.Fatalf("%v has changed no figure", parts)
 			}
 			q.CompanyParts = rng.IntN(3) > 0
@@ -62,7 +62,7 @@ func TestReversalWithCompanyPartsUndoesAnyPayment(t *testing.T) {
 			if _, err := c.Reverse(ctx, q); res.NotRefunded != nil && err != nil || res.NotRefunded == nil && !errors.Is(err, ErrRefundExceeded) {
 				t.Fatalf("the second reversal of %v, with %v left: %v", parts, res.NotRefunded, err)
 			}
-			if after := netFigures(t, c, customers); !slices.Equal(after, before) {
+			if after := nonZeroBalances(t, c, customers); !slices.Equal(after, before) {
 				t.Fatalf("%v and its reversal change\n%v to\n%v", parts, before, after)
 			}
 		}

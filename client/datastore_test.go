@@ -24,7 +24,7 @@ func TestDatastoreInPages(t *testing.T) {
 	inBubble(t, Options{}, func(t *testing.T, n *network, c *Client) {
 		asked := map[shard.ServerID]int{}
 		n.set(func() {
-			n.twist = func(to shard.ServerID, r *wire.Reply) error {
+			n.editReply = func(to shard.ServerID, r *wire.Reply) error {
 				if to == 2 && asked[to] == 2 {
 					return errors.New("killed between two pages")
 				}

@@ -30,7 +30,7 @@ func TestDecimalsPrecedeAccounts(t *testing.T) {
 		}
 		founding, opened := n.bank.State(2).Customers(), false
 		n.set(func() {
-			n.twist = func(shard.ServerID, *wire.Reply) error {
+			n.editReply = func(shard.ServerID, *wire.Reply) error {
 				first, _ := n.bank.State(1).Decimals()
 				home, _ := n.bank.State(2).Decimals()
 				if opened = n.bank.State(2).Customers() > founding; len(home) > len(first) || opened && len(home) == 0 {

@@ -31,7 +31,7 @@ func TestInterruptedErasureIsCompletedByARepeat(t *testing.T) {
 				orderAcrossClusters(t, c)
 				left := replies
 				b.set(func() {
-					b.twist = func(shard.ServerID, *wire.Reply) error {
+					b.editReply = func(shard.ServerID, *wire.Reply) error {
 						if left--; left == 0 {
 							b.mute[4], b.mute[5], b.mute[6] = true, true, true
 						}
@@ -39,7 +39,7 @@ func TestInterruptedErasureIsCompletedByARepeat(t *testing.T) {
 					}
 				})
 				_, err := c.Erase(t.Context(), q)
-				b.set(func() { finished, b.twist = left > 0, nil })
+				b.set(func() { finished, b.editReply = left > 0, nil })
 				b.silence(2, false)
 				if err != nil {
 					if !errors.Is(err, ErrUnavailable) || !strings.Contains(err.Error(), "C2") {
@@ -55,7 +55,7 @@ func TestInterruptedErasureIsCompletedByARepeat(t *testing.T) {
 				orderAcrossClusters(t, c)
 				b.splitAfter(replies, 1, false)
 				done := must(c.Erase(t.Context(), q))
-				b.set(func() { b.twist = nil })
+				b.set(func() { b.editReply = nil })
 				if text := b.storedText(); strings.Contains(text, "secret") || done.Operations != 1 || done.Related != 2 {
 					t.Errorf("%+v, split after %d replies: %+v, and the clusters have %s", q, replies, done, text)
 				}
@@ -93,7 +93,7 @@ func TestErasureReadsLongHistories(t *testing.T) {
 			must(c.TransferBatch(t.Context(), ts))
 			refusals := 0
 			b.set(func() {
-				b.twist = func(_ shard.ServerID, r *wire.Reply) error {
+				b.editReply = func(_ shard.ServerID, r *wire.Reply) error {
 					if earlier && strings.HasPrefix(string(r.Body), `{"found"`) {
 						r.Status, r.Text, r.Body, refusals = wire.StatusBadRequest, "unknown query", nil, refusals+1
 					}
@@ -127,7 +127,7 @@ func TestErasureContinuesAfterTheMetadataHasFailed(t *testing.T) {
 		orderAcrossClusters(t, c)
 		failed := false
 		b.set(func() {
-			b.twist = func(_ shard.ServerID, r *wire.Reply) error {
+			b.editReply = func(_ shard.ServerID, r *wire.Reply) error {
 				if !failed && strings.HasPrefix(string(r.Body), `{"accounts"`) {
 					r.Body, failed = []byte("{"), true
 				}

@@ -37,7 +37,7 @@ func TestErasureOfManyAccountsEqualsErasingEach(t *testing.T) {
 			orderAcrossClusters(t, c)
 			payInACircle(t, c)
 			b.set(func() {
-				b.twist = func(_ shard.ServerID, r *wire.Reply) error {
+				b.editReply = func(_ shard.ServerID, r *wire.Reply) error {
 					var page serverapi.RelatedPage
 					if !strings.HasPrefix(string(r.Body), `{"found"`) || json.Unmarshal(r.Body, &page) != nil {
 						return nil

@@ -23,7 +23,7 @@ func erasureEvents(t *testing.T, c *Client) (ids []string, subjects string) {
 	return ids, strings.Join(list, ", ")
 }
 
-func TestEachErasureHasOneEventForThoseWhoAsk(t *testing.T) {
+func TestEachErasureHasOneOptInEvent(t *testing.T) {
 	for _, splitFirst := range []bool{false, true} {
 		inIndexedBank(t, func(t *testing.T, b *indexedBank, c *Client) {
 			ctx := t.Context()
@@ -81,7 +81,7 @@ func TestErasureHasAnEventIfOnlyThePayersClusterHasText(t *testing.T) {
 func TestErasureEventsAreRefusedIfALeaderWouldIgnoreThem(t *testing.T) {
 	inIndexedBank(t, func(t *testing.T, b *indexedBank, c *Client) {
 		b.set(func() {
-			b.twist = func(_ shard.ServerID, r *wire.Reply) error {
+			b.editReply = func(_ shard.ServerID, r *wire.Reply) error {
 				var page serverapi.Events
 				if page.UnmarshalBinary(r.Body) == nil && page.Erasures {
 					page.Erasures = false

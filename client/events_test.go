@@ -11,7 +11,7 @@ import (
 
 // TestEventsReportEachCommitOnce reads from the beginning and from a saved position. It also checks
 // that invalid positions and those of another bank are rejected.
-func TestEvents(t *testing.T) {
+func TestEventsReportEachCommitOnce(t *testing.T) {
 	bank, stop := sessiontest.Serve()
 	defer stop()
 	c, err := client.Open(t.Context(), bank.Topology.Clusters[0].Servers[0].Addr)

@@ -191,7 +191,7 @@ func TestOpenAfterSplits(t *testing.T) {
 
 // A split that is only in the configuration file is not used. Once it has happened, the file's
 // addresses take precedence over the logged ones.
-func TestConfigurationIsNoAuthority(t *testing.T) {
+func TestConfiguredSplitIsIgnoredUntilItHappens(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := newNetwork()
 		file, err := n.bank.Topology.Grow(n.bank.Topology.NextSplit(1, "moved", "moved", "moved"))
@@ -233,11 +233,11 @@ func TestSplitWhoseParentIsDown(t *testing.T) {
 }
 
 // A placement table that the client cannot adopt must not cause a retry loop.
-func TestTableThatDoesNotFit(t *testing.T) {
+func TestIncompatibleTableFailsAtOnce(t *testing.T) {
 	inBubble(t, Options{}, func(t *testing.T, n *network, c *Client) {
 		mustTransfer(t, c, 1, 2, 1)
 		n.set(func() {
-			n.twist = func(_ shard.ServerID, r *wire.Reply) error {
+			n.editReply = func(_ shard.ServerID, r *wire.Reply) error {
 				r.Status, r.Table.Splits = wire.StatusWrongShard, []shard.Split{{Parent: 9, Child: 10}}
 				return nil
 			}

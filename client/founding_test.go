@@ -84,11 +84,11 @@ func TestPaymentSentToTheLostBankStaysUnknown(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := newNetwork()
 		n.founding = foundedAt(1)
-		n.twist = func(_ shard.ServerID, r *wire.Reply) error {
+		n.editReply = func(_ shard.ServerID, r *wire.Reply) error {
 			if r.Status != wire.StatusOK {
 				return nil
 			}
-			n.twist = nil
+			n.editReply = nil
 			n.restartEmpty(foundedAt(2))
 			return io.ErrClosedPipe // the payment has committed, and its reply is lost
 		}

@@ -98,7 +98,7 @@ func TestGrowRefusals(t *testing.T) {
 		{CodeUsage, "127.0.0.1:9001", func(_ *network, s *Split) { s.Servers[0].Addr = "127.0.0.1:9001" }},
 		{CodeUnavailable, "C2 has no leader", func(n *network, s *Split) { s.Parent, n.bank.Leaders[2] = 1, 0 }},
 		{CodeRefused, "C2 is at format level", func(n *network, s *Split) {
-			s.Parent, n.twist = 1, func(to shard.ServerID, r *wire.Reply) error {
+			s.Parent, n.editReply = 1, func(to shard.ServerID, r *wire.Reply) error {
 				if to == 4 && len(r.Results) == 1 {
 					r.SetLevel(ledger.LevelFirst)
 				}

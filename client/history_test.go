@@ -49,7 +49,7 @@ func TestHistoryInPages(t *testing.T) {
 }
 
 // Each page must begin where the previous one ended, even if payments are posted between queries.
-func TestOldLinesWhileNewOnesCome(t *testing.T) {
+func TestHistoryPagesAreStableDuringNewPayments(t *testing.T) {
 	inBubble(t, Options{}, func(t *testing.T, n *network, c *Client) {
 		for range 9 {
 			mustTransfer(t, c, 1, 2, 1)
@@ -59,7 +59,7 @@ func TestOldLinesWhileNewOnesCome(t *testing.T) {
 			t.Fatal(err)
 		}
 		n.set(func() {
-			n.twist = func(_ shard.ServerID, r *wire.Reply) error {
+			n.editReply = func(_ shard.ServerID, r *wire.Reply) error {
 				for range min(2, len(r.Body)) { // two payments after each reply to a query
 					x := ledger.Transfer{ID: ledger.TransferID(NewID()), Debit: 2, Credit: 3, Amount: ledger.Units(1)}
 					n.bank.Handle(n.bank.Leaders[1], &wire.TransferRequest{Records: []ledger.Record{x.Record()}})
@@ -85,12 +85,12 @@ func TestOldLinesWhileNewOnesCome(t *testing.T) {
 	})
 }
 
-func TestHistorySaysHowOldItIs(t *testing.T) {
+func TestStaleHistoryReportsItsLag(t *testing.T) {
 	inBubble(t, Options{}, func(t *testing.T, n *network, c *Client) {
 		mustTransfer(t, c, 1, 2, 1)
 		n.set(func() {
 			n.down[3] = true
-			n.twist = func(to shard.ServerID, r *wire.Reply) error {
+			n.editReply = func(to shard.ServerID, r *wire.Reply) error {
 				if to == 1 && len(r.Body) > 0 {
 					r.Body = []byte(`{"server":1,"commit":50,"applied":40}`)
 				}
@@ -101,7 +101,7 @@ func TestHistorySaysHowOldItIs(t *testing.T) {
 		if err != nil || h.Strong || h.Server != 2 || h.Heard != 2 || h.Applied != 2 || h.Behind != 48 {
 			t.Errorf("%+v, %v", h, err)
 		}
-		n.set(func() { n.down[1], n.twist = true, nil })
+		n.set(func() { n.down[1], n.editReply = true, nil })
 		for range 5 {
 			h, err = c.History(t.Context(), 1, HistoryOptions{Stale: true})
 			if err != nil || h.Server != 2 || h.Heard != 1 || h.Behind != 0 || len(h.Lines) != 2 {
@@ -115,14 +115,14 @@ func TestHistorySaysHowOldItIs(t *testing.T) {
 	})
 }
 
-func TestHistoryThatBreaksOff(t *testing.T) {
+func TestInterruptedHistoryResumesFromItsCursor(t *testing.T) {
 	inBubble(t, Options{}, func(t *testing.T, n *network, c *Client) {
 		for range 10 {
 			mustTransfer(t, c, 1, 2, 1)
 		}
 		pages := 0
 		n.set(func() {
-			n.twist = func(_ shard.ServerID, r *wire.Reply) error {
+			n.editReply = func(_ shard.ServerID, r *wire.Reply) error {
 				if pages++; pages == 3 {
 					r.Status, r.Text, r.Body = wire.StatusBadRequest, "out of paper", nil
 				}
@@ -205,7 +205,7 @@ func TestGetTransfer(t *testing.T) {
 
 // A commit on C1 is reported without C2's answer. An id that C1 does not know is reported as
 // unavailable, because C2 may have it.
-func TestGetTransferWithoutAShard(t *testing.T) {
+func TestGetTransferWhileAClusterIsDown(t *testing.T) {
 	inBubble(t, Options{}, func(t *testing.T, n *network, c *Client) {
 		intra, cross := mustTransfer(t, c, 1, 2, 1), mustTransfer(t, c, 1, 11, 1)
 		<-time.After(30 * time.Millisecond) // on the fake clock; FINISH is sent within 20 ms
@@ -239,7 +239,7 @@ func TestGetTransferWithoutAShard(t *testing.T) {
 
 // GetTransfer does not wait for a cluster that takes no part in the transfer. It must not list that
 // cluster as down, because it may only be slow.
-func TestGetTransferNamesNoBystander(t *testing.T) {
+func TestGetTransferListsOnlyParticipants(t *testing.T) {
 	inBubble(t, Options{}, func(t *testing.T, n *network, c *Client) {
 		intra, cross := mustTransfer(t, c, 1, 2, 1), mustTransfer(t, c, 1, 11, 1)
 		n.set(func() { n.mute[4], n.mute[5], n.mute[6] = true, true, true }) // up, but slower than C1

@@ -52,7 +52,7 @@ func TestHoldRetryThatCannotBeChecked(t *testing.T) {
 		_, err := c.PlaceHold(t.Context(), h)
 		wantError(t, "first request", err, nil)
 		n.set(func() {
-			n.twist = func(_ shard.ServerID, r *wire.Reply) error {
+			n.editReply = func(_ shard.ServerID, r *wire.Reply) error {
 				if len(r.Body) > 0 && len(r.Results) == 0 { // of a query
 					r.Status, r.Body = wire.StatusBusy, nil
 				}

@@ -7,7 +7,7 @@ import (
 
 // GetTransfer names the hold of a capture, even if the payee is on another cluster. It names no
 // hold for an ordinary transfer with the same user data.
-func TestCaptureTellsHold(t *testing.T) {
+func TestCaptureReportsItsHold(t *testing.T) {
 	inBubble(t, Options{}, func(t *testing.T, _ *network, c *Client) {
 		mustTransfer(t, c, 12, 13, 1) // so that a row of C2 has the number of the hold's row on C1
 		for _, to := range []Account{2, 11} {

@@ -13,7 +13,7 @@ import (
 )
 
 // The client is closed in the middle of a batch that mixes transfers with and without text.
-func TestMixedClosedErrs(t *testing.T) {
+func TestUnfinishedResultsOfAClosedBatchReportErrClosed(t *testing.T) {
 	inBubble(t, Options{}, func(t *testing.T, n *network, c *Client) {
 		mustTransfer(t, c, 13, 14, 1)
 		var ts []Transfer
@@ -44,7 +44,7 @@ func (c farConn) Receive() (wire.Message, error) {
 }
 
 // Each reply takes about a third of a second.
-func TestEventsOfAFarCluster(t *testing.T) {
+func TestEventsArriveFromADistantCluster(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := newNetwork()
 		n.hook.Topology = n.bank.Topology

@@ -17,7 +17,7 @@ func TestLackOfMemoryIsNoFinalRefusal(t *testing.T) {
 		full := wire.Result{Code: ledger.ResultDefer, Reason: ledger.ReasonFull}
 		requests := 0
 		n.set(func() {
-			n.twist = func(_ shard.ServerID, r *wire.Reply) error {
+			n.editReply = func(_ shard.ServerID, r *wire.Reply) error {
 				requests++
 				*r = wire.Reply{Request: r.Request, Status: wire.StatusOK, Results: []wire.Result{full}}
 				return nil

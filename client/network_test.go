@@ -21,13 +21,13 @@ type network struct {
 	hook clienthook.Hook
 	mu   sync.Mutex
 	// guarded by mu
-	bank  *sessiontest.Bank
-	down  map[shard.ServerID]bool                      // refuses connections
-	mute  map[shard.ServerID]bool                      // accepts connections, but drops requests
-	named map[shard.ServerID]shard.ServerID            // identifies itself as another server
-	twist func(to shard.ServerID, r *wire.Reply) error // changes replies
-	lose  func(wire.Message) bool                      // selects requests that never arrive
-	conns map[*memoryConn]bool
+	bank      *sessiontest.Bank
+	down      map[shard.ServerID]bool                      // refuses connections
+	mute      map[shard.ServerID]bool                      // accepts connections, but drops requests
+	helloAs   map[shard.ServerID]shard.ServerID            // identifies itself as another server
+	editReply func(to shard.ServerID, r *wire.Reply) error // changes replies
+	lose      func(wire.Message) bool                      // selects requests that never arrive
+	conns     map[*memoryConn]bool
 	// founding changes the answer to the query with which a connection begins.
 	founding func(*wire.Reply)
 	// refuse returns the text with which a server rejects a request, or "".
@@ -55,7 +55,7 @@ func smallTopology() *shard.Topology {
 func newNetwork() *network {
 	return &network{
 		bank: sessiontest.New(smallTopology()), down: map[shard.ServerID]bool{}, mute: map[shard.ServerID]bool{},
-		named: map[shard.ServerID]shard.ServerID{}, conns: map[*memoryConn]bool{},
+		helloAs: map[shard.ServerID]shard.ServerID{}, conns: map[*memoryConn]bool{},
 	}
 }
 
@@ -91,7 +91,7 @@ func (n *network) dial(ctx context.Context, addr string) (conn.Link, wire.HelloR
 		c := &memoryConn{n: n, server: s.ID, replies: make(chan wire.Message, 1<<16), closed: make(chan struct{})}
 		n.conns[c] = true
 		hello := n.bank.Hello(s.ID)
-		if other := n.named[s.ID]; other != 0 {
+		if other := n.helloAs[s.ID]; other != 0 {
 			hello.Server = other
 		}
 		return c, hello, nil
@@ -144,8 +144,8 @@ func (c *memoryConn) Send(ms ...wire.Message) error {
 		if isFounding(r) && c.n.founding != nil {
 			c.n.founding(r)
 		}
-		if !isFounding(r) && c.n.twist != nil {
-			if err := c.n.twist(c.server, r); err != nil {
+		if !isFounding(r) && c.n.editReply != nil {
+			if err := c.n.editReply(c.server, r); err != nil {
 				return err
 			}
 		}

@@ -124,7 +124,7 @@ func TestSlowClusterIsNotDown(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			inBubble(t, Options{FailFast: true}, func(t *testing.T, n *network, c *Client) {
 				n.set(func() {
-					n.twist = func(to shard.ServerID, r *wire.Reply) error {
+					n.editReply = func(to shard.ServerID, r *wire.Reply) error {
 						if to == 4 {
 							instead(r)
 						}
@@ -158,7 +158,7 @@ func TestTransferInDoubtBlamesTheOtherCluster(t *testing.T) {
 	for failFast, wait := range map[bool]time.Duration{true: 0, false: 5 * time.Second} {
 		inBubble(t, Options{FailFast: failFast}, func(t *testing.T, n *network, c *Client) {
 			takeOutC2(t, n, c, outagesOfC2["killed"])
-			n.set(func() { n.twist = waitForC2 })
+			n.set(func() { n.editReply = waitForC2 })
 			began := time.Now()
 			_, err := c.Balance(t.Context(), 1)
 			wantBlamesC2(t, "a read", err)

@@ -110,7 +110,7 @@ func TestAuditAtNamesTheClusterThatItWaitsFor(t *testing.T) {
 			t.Errorf("%+v, %v", v, err)
 		}
 		n.set(func() {
-			n.twist = func(_ shard.ServerID, r *wire.Reply) error {
+			n.editReply = func(_ shard.ServerID, r *wire.Reply) error {
 				r.Status, r.Text, r.Body = wire.StatusBadRequest, "unknown query", nil
 				return nil
 			}

@@ -154,7 +154,7 @@ func TestReversalOvertakenByItsCopy(t *testing.T) {
 // TestReversalRefusedOnAClusterThatItsCopySkips lets a refund of the first part and a copy of the
 // reversal commit after the reversal has looked its id up. The copy needs only the second cluster,
 // so the first one finds no conflict: it refuses because its part is empty.
-func TestReversalRefusedWhereItsCopyDoesNotGo(t *testing.T) {
+func TestReversalRefusedOnAClusterThatItsCopySkips(t *testing.T) {
 	inBubble(t, Options{}, func(t *testing.T, n *network, c *Client) {
 		raiseLevel(t, c)
 		q := Refund{ID: NewID(), Payment: pay(t, c, ID{}, 1, 2, 3, 11, 12, 4)}
@@ -164,9 +164,9 @@ func TestReversalRefusedWhereItsCopyDoesNotGo(t *testing.T) {
 		partial, _ := ledger.NewRefund(ledger.TransferID(NewID()), paid, []ledger.Amount{ledger.Units(3)})
 		rest, _ := ledger.NewRefund(ledger.TransferID(q.ID), paid, []ledger.Amount{{}, ledger.Units(4)})
 		n.set(func() {
-			n.twist = func(to shard.ServerID, r *wire.Reply) error {
+			n.editReply = func(to shard.ServerID, r *wire.Reply) error {
 				if to == n.bank.Leaders[2] && r.Level() >= ledger.LevelFacts { // the last answer to the lookup
-					n.twist = nil
+					n.editReply = nil
 					n.bank.Handle(n.bank.Leaders[1], &wire.TransferRequest{Records: partial})
 					n.bank.Handle(n.bank.Leaders[2], &wire.TransferRequest{Records: rest.AsReversal()})
 				}

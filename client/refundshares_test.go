@@ -123,9 +123,9 @@ func TestCopyOnAnotherCluster(t *testing.T) {
 			last, _ := b.bank.Topology.ShardOf(shard.Account(other))
 			q.Allow = func(Account) error {
 				b.set(func() {
-					b.twist = func(to shard.ServerID, r *wire.Reply) error {
+					b.editReply = func(to shard.ServerID, r *wire.Reply) error {
 						if to == b.bank.Leaders[last] && r.Level() >= ledger.LevelFacts && len(r.Results) == 1 {
-							b.twist = nil
+							b.editReply = nil
 							if last == 1 {
 								last = b.bank.Split(1)
 							}

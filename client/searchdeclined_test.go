@@ -63,7 +63,7 @@ func TestDeclinedHoldsAreListed(t *testing.T) {
 		expect(ofPayer, "9000003", "9000002", "9000001")
 
 		b.set(func() {
-			b.twist = func(_ shard.ServerID, r *wire.Reply) error {
+			b.editReply = func(_ shard.ServerID, r *wire.Reply) error {
 				r.Body = bytes.ReplaceAll(r.Body, []byte(`,"declined":true`), nil)
 				return nil
 			}
@@ -173,7 +173,7 @@ func TestDeclinedTransfersAreListed(t *testing.T) {
 		}
 
 		b.set(func() { // as release 0.5.0 answers
-			b.twist = func(_ shard.ServerID, r *wire.Reply) error {
+			b.editReply = func(_ shard.ServerID, r *wire.Reply) error {
 				r.Body = bytes.ReplaceAll(r.Body, []byte(`,"declined_transfers":true`), nil)
 				return nil
 			}

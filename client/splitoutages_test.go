@@ -164,7 +164,7 @@ func TestClosingCrossesASplit(t *testing.T) {
 	})
 }
 
-func TestABystanderDecidesNothing(t *testing.T) {
+func TestParentsTombstoneDoesNotDecideAMovedTransfer(t *testing.T) {
 	inIndexedBank(t, func(t *testing.T, b *indexedBank, c *Client) {
 		ctx, id := t.Context(), ID{1}
 		op := ledger.Operation{ledger.Transfer{ID: ledger.TransferID(id), Debit: 9, Credit: 11, Amount: ledger.Units(1)}.Record()}

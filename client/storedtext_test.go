@@ -67,7 +67,7 @@ func referencesOf(t *testing.T, c *Client, id ID) map[string]int {
 	return seen
 }
 
-func TestOneTextCounts(t *testing.T) {
+func TestAllReadersSeeTheSameText(t *testing.T) {
 	inBubble(t, Options{}, func(t *testing.T, n *network, c *Client) {
 		n.atLevelFacts()
 		id := NewID()

@@ -15,7 +15,7 @@ import (
 )
 
 // The transfer has committed, but its cluster stays silent until the caller's context ends.
-func TestGetTransferDeadline(t *testing.T) {
+func TestTimedOutLookupIsNotReportedAsNotFound(t *testing.T) {
 	inBubble(t, Options{}, func(t *testing.T, n *network, c *Client) {
 		r := mustTransfer(t, c, 11, 12, 1)
 		if r.Outcome != Committed {
@@ -33,7 +33,7 @@ func TestGetTransferDeadline(t *testing.T) {
 
 // Two payments share an id. C1 has refused one, and the other has YES votes from C2 and C3. C3 is
 // silent during the cancellation.
-func TestCancelTwoContents(t *testing.T) {
+func TestCancelFailsIfAnotherPaymentMayHaveCommitted(t *testing.T) {
 	inBubble(t, Options{}, func(t *testing.T, _ *network, _ *Client) {
 		top := smallTopology()
 		third := shard.Cluster{Shard: 3, Range: shard.Range{First: 21, Last: 30}}
@@ -67,7 +67,7 @@ func TestCancelTwoContents(t *testing.T) {
 
 // Some payments of the batch have committed when the client is closed, so the caller needs the
 // results as well as the error.
-func TestMixedClosed(t *testing.T) {
+func TestCloseDuringABatchKeepsItsResults(t *testing.T) {
 	inBubble(t, Options{}, func(t *testing.T, n *network, c *Client) {
 		mustTransfer(t, c, 1, 2, 1)
 		mustTransfer(t, c, 13, 14, 1)
@@ -96,7 +96,7 @@ func TestMixedClosed(t *testing.T) {
 	})
 }
 
-func TestFindAllForgets(t *testing.T) {
+func TestFindAllResolvesMoreNamesThanItCaches(t *testing.T) {
 	inBubble(t, Options{}, func(t *testing.T, n *network, c *Client) {
 		var os []Opening
 		var names []string
@@ -118,12 +118,12 @@ func TestFindAllForgets(t *testing.T) {
 
 // The first reply to a refused payment is lost, and the client resends the payment. Result.Already
 // must stay zero, because the refusal happened during this call.
-func TestAlreadyAborted(t *testing.T) {
+func TestResentRefusalIsNotReportedAsEarlier(t *testing.T) {
 	inBubble(t, Options{}, func(t *testing.T, n *network, c *Client) {
 		lose := func() {
 			once := false
 			n.set(func() {
-				n.twist = func(to shard.ServerID, r *wire.Reply) error {
+				n.editReply = func(to shard.ServerID, r *wire.Reply) error {
 					if len(r.Results) == 1 && r.Results[0].State == ledger.Aborted && !once {
 						once = true
 						return errors.New("connection broke")
@@ -148,7 +148,7 @@ func TestAlreadyAborted(t *testing.T) {
 
 // C2 rejects the first transfer as a bad request. The second must still wait for C1, which is
 // silent for 5 of the 30 seconds.
-func TestBatchExpiresEarly(t *testing.T) {
+func TestRejectedTransferDoesNotShortenOtherDeadlines(t *testing.T) {
 	inBubble(t, Options{Deadline: 30 * time.Second}, func(t *testing.T, n *network, c *Client) {
 		mustTransfer(t, c, 1, 11, 1)
 		<-time.After(100 * time.Millisecond)
@@ -168,11 +168,11 @@ func TestBatchExpiresEarly(t *testing.T) {
 	})
 }
 
-func TestRefusalNames(t *testing.T) {
+func TestRejectedRequestNamesTheServer(t *testing.T) {
 	inBubble(t, Options{}, func(t *testing.T, n *network, c *Client) {
 		n.set(func() {
 			n.bank.Leaders[1] = 2
-			n.twist = func(to shard.ServerID, r *wire.Reply) error {
+			n.editReply = func(to shard.ServerID, r *wire.Reply) error {
 				if to == 2 {
 					*r = wire.Reply{Request: r.Request, Status: wire.StatusBadRequest, Text: "no", Leader: 2}
 				}
@@ -187,7 +187,7 @@ func TestRefusalNames(t *testing.T) {
 }
 
 // Each round reads a statement up to a given time, and makes a different request fail.
-func TestHistoryRepeats(t *testing.T) {
+func TestHistoryRepeatsNoLineAfterAFailedRequest(t *testing.T) {
 	inBubble(t, Options{}, func(t *testing.T, n *network, c *Client) {
 		for i := range 900 {
 			from, to := uint64(1), uint64(2)
@@ -199,7 +199,7 @@ func TestHistoryRepeats(t *testing.T) {
 		for fail := 220; fail < 420; fail += 20 {
 			asked := 0
 			n.set(func() {
-				n.twist = func(to shard.ServerID, r *wire.Reply) error {
+				n.editReply = func(to shard.ServerID, r *wire.Reply) error {
 					if asked++; asked == fail {
 						*r = wire.Reply{Request: r.Request, Status: wire.StatusBadRequest, Text: "no"}
 					}

@@ -65,7 +65,7 @@ func (b *indexedBank) split(parent shard.ID, asLearner bool) {
 // splitAfter splits a cluster in the middle of a call: when the bank has sent some more replies.
 func (b *indexedBank) splitAfter(replies int, parent shard.ID, asLearner bool) {
 	b.set(func() {
-		b.twist = func(shard.ServerID, *wire.Reply) error {
+		b.editReply = func(shard.ServerID, *wire.Reply) error {
 			if replies--; replies == 0 {
 				b.split(parent, asLearner)
 			}

@@ -16,7 +16,7 @@ func TestUpgradeBeginsWithTheFirstCluster(t *testing.T) {
 	inBubble(t, Options{}, func(t *testing.T, n *network, c *Client) {
 		confirms := false
 		n.set(func() {
-			n.twist = func(to shard.ServerID, r *wire.Reply) error {
+			n.editReply = func(to shard.ServerID, r *wire.Reply) error {
 				r.Body = bytes.Replace(r.Body, []byte(`"up":true`), []byte(`"up":true,"max_level":3`), 1)
 				if to == n.bank.Leaders[1] && len(r.Results) > 0 && !confirms {
 					r.Status, r.Results = wire.StatusLost, nil

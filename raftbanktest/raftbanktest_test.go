@@ -126,7 +126,7 @@ func TestBanksAreIndependent(t *testing.T) {
 }
 
 // TestBankLeaksNoResources is not parallel, so no other bank runs meanwhile.
-func TestLeavesNothing(t *testing.T) {
+func TestBankLeaksNoResources(t *testing.T) {
 	dir := t.TempDir()
 	t.Chdir(dir)
 	for _, name := range []string{"TMPDIR", "HOME", "RAFTBANK_DATA_DIR", "RAFTBANK_CONFIG", "RAFTBANK_TOKEN"} {

@@ -201,7 +201,7 @@ func TestInitOpensABankOnTheNetwork(t *testing.T) {
 
 // TestServerDoesNotRegenerateALostKey covers a bank on loopback, where a new server creates the key
 // itself. A server with data must not, because its peers would reject the new key.
-func TestLostKeyOnLoopback(t *testing.T) {
+func TestServerDoesNotRegenerateALostKey(t *testing.T) {
 	n := newNetwork(t)
 	n.useLoopback()
 	n.startAll()
@@ -262,11 +262,13 @@ func TestDataIsPrivate(t *testing.T) {
 	}
 }
 
-func TestReaderStandsStill(t *testing.T) {
+func TestServersSurviveAStalledLogReader(t *testing.T) {
 	testUnreadLog(t, func(r *os.File) { t.Cleanup(func() { _ = r.Close() }) })
 }
 
-func TestReaderIsGone(t *testing.T) { testUnreadLog(t, func(r *os.File) { _ = r.Close() }) }
+func TestServersSurviveAClosedLogPipe(t *testing.T) {
+	testUnreadLog(t, func(r *os.File) { _ = r.Close() })
+}
 
 // testUnreadLog checks that a bank works while its servers log to pipes that are never read. leave
 // receives the read end of each pipe.
@@ -296,7 +298,7 @@ func testUnreadLog(t *testing.T, leave func(*os.File)) {
 
 // TestClientWithAnotherConfigurationIsRefused guards against wrong answers: with other account
 // ranges, a client could read a balance of 0 for an account that has money.
-func TestClientWithAnotherConfiguration(t *testing.T) {
+func TestClientWithAnotherConfigurationIsRefused(t *testing.T) {
 	n := newNetwork(t)
 	n.useLoopback()
 	n.startAll()
@@ -323,7 +325,7 @@ func TestClientWithAnotherConfiguration(t *testing.T) {
 
 // TestLostMajorityIsAdvisedToRestoreDirectories removes two of three data directories, which
 // replace cannot repair. It checks the advice of each command, and then follows it.
-func TestMajorityOfDirectoriesLost(t *testing.T) {
+func TestLostMajorityIsAdvisedToRestoreDirectories(t *testing.T) {
 	n := newNetwork(t)
 	n.useLoopback()
 	n.startAll()
@@ -357,7 +359,7 @@ func TestMajorityOfDirectoriesLost(t *testing.T) {
 	n.wantTransfer()
 }
 
-func TestSameIDAgain(t *testing.T) {
+func TestRetryIsShownAsAlreadyCommitted(t *testing.T) {
 	n := newNetwork(t)
 	n.useLoopback()
 	n.startAll()
@@ -369,7 +371,7 @@ func TestSameIDAgain(t *testing.T) {
 
 // TestProtectedBankEnforcesTokensAcrossKeyRotation checks that commands need a token with the
 // proper rights, and then rotates the key of the running bank.
-func TestBankWithKeys(t *testing.T) {
+func TestProtectedBankEnforcesTokensAcrossKeyRotation(t *testing.T) {
 	n := newNetwork(t)
 	n.useLoopback()
 	n.want(0, []string{"init"}, "raftbank token create admin --rights accounts,operate > admin.token")

@@ -70,7 +70,7 @@ func (n *network) wantPinned(token, addr string) {
 
 // TestProtectedBankRequiresTokensOverHTTP also checks that callers can verify the client server's
 // certificate with the bank's key.
-func TestHTTPOfABankWithKeys(t *testing.T) {
+func TestProtectedBankRequiresTokensOverHTTP(t *testing.T) {
 	n := newNetwork(t)
 	n.useLoopback()
 	n.want(0, []string{"init"}, "Created")

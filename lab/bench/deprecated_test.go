@@ -105,8 +105,8 @@ func TestRatiosRuns(t *testing.T) {
 	}
 }
 
-// TestRatiosLooksAtTheRuns has medians that differ, and runs that do or do not overlap.
-func TestRatiosLooksAtTheRuns(t *testing.T) {
+// TestRatiosNeedEnoughDisjointRuns has medians that differ, and runs that do or do not overlap.
+func TestRatiosNeedEnoughDisjointRuns(t *testing.T) {
 	row := func(unit string, values ...float64) *SuiteRow {
 		return &SuiteRow{Unit: unit, Values: values, Median: Median(values)}
 	}
@@ -161,7 +161,7 @@ func TestRatiosSuites(t *testing.T) {
 	}
 }
 
-func TestReadResultsRefuses(t *testing.T) {
+func TestReadResultsRefusesInvalidFiles(t *testing.T) {
 	if _, err := ReadResults(filepath.Join(t.TempDir(), "none.json")); err == nil {
 		t.Error("a file that is not there was read")
 	}

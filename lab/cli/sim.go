@@ -116,7 +116,7 @@ func (a *App) simulate(ctx context.Context, p simArgs) error {
 func (a *App) runSeeds(ctx context.Context, p simArgs) (out *simOutcome, err error) {
 	out = &simOutcome{counts: sim.Counts{}, reached: map[string]bool{}}
 	if p.trace {
-		err = a.tell(ctx, p, out)
+		err = a.runTraced(ctx, p, out)
 	} else {
 		err = a.inParallel(ctx, p.seeds, func(w *worker, i int) error {
 			o := p.options
@@ -148,7 +148,7 @@ func (out *simOutcome) ending(p simArgs, interrupted bool) error {
 }
 
 // runTraced runs the seeds one after another in this process, and prints their traces.
-func (a *App) tell(ctx context.Context, p simArgs, out *simOutcome) error {
+func (a *App) runTraced(ctx context.Context, p simArgs, out *simOutcome) error {
 	story := bufio.NewWriter(a.Out)
 	defer func() { _ = story.Flush() }() // a failed write only truncates the trace
 	for i := 0; i < p.seeds && ctx.Err() == nil; i++ {

@@ -22,33 +22,33 @@ func TestNamed(t *testing.T) {
 
 // coveredByTests lists the faulty model variants that simulations reach too rarely, because they
 // need several rare faults at once. It maps each to the test that guards the corresponding code.
-var heldByTests = map[string]string{
+var coveredByTests = map[string]string{
 	"all.pml BUG_BYCLIENT":        "TestTransferAllAcrossClusters",
 	"all.pml BUG_EARLY":           "TestTransferAllAcrossClusters",
 	"refund.pml BUG_COUNTER":      "TestRefundKeysAheadOfTheCheckpoint",
 	"refund.pml BUG_ONCE":         "TestRefundIsDeferredAgain",
 	"refund.pml BUG_PARALLEL":     "TestKeepersArePayerShards",
 	"refund.pml BUG_NOFINAL":      "TestFinalRefundIsAlwaysAllowed",
-	"cancel.pml BUG_ONECONTENT":   "TestCancelForGood",
+	"cancel.pml BUG_ONECONTENT":   "TestCancelledIDIsRefusedOnEveryCluster",
 	"reason.pml BUG_OWNREASON":    "TestRefuseKeepsFirstAnswer",
 	"decimals.pml BUG_HOMEONLY":   "TestDecimalsPrecedeAccounts",
 	"decimals.pml BUG_OPENFIRST":  "TestDecimalsPrecedeAccounts",
 	"decimals.pml BUG_STALE":      "TestMissingDecimalsNeedTheFirstLeader",
 	"time.pml BUG_RESUME":         "TestRestoreKeepsCommitTimes",
 	"restorepoint.pml BUG_SILENT": "TestMixedRestoresUnderFaults",
-	"text.pml BUG_SILENT":         "TestOneTextCounts",
-	"torn.pml BUG_LEARNER":        "TestReplacedServerLacksNothing",
-	"torn.pml BUG_CUT":            "TestCutLogStillTells",
+	"text.pml BUG_SILENT":         "TestAllReadersSeeTheSameText",
+	"torn.pml BUG_LEARNER":        "TestReplacementDoesNotCountAsLackingAnEntry",
+	"torn.pml BUG_CUT":            "TestMissingEntriesAreDetectedAfterCompaction",
 	"greet.pml BUG_COMMITS":       "TestWitness",
 	"greet.pml BUG_NEWEST":        "TestNewCertificatesHideNoLoss",
 	"greet.pml BUG_CONFLICT":      "TestNewCertificatesHideNoLoss",
 	"greet.pml BUG_STALE":         "TestDeposedLeaderAnswersNoGreeting",
 	"greet.pml BUG_FOUND":         "TestEmptyClusterAsksTheOthers",
-	"hold.pml BUG_ENDPART":        "TestBank",
-	"parts.pml BUG_STEPS":         "TestBank",
+	"hold.pml BUG_ENDPART":        "TestRandomOperationsMatchTheReference",
+	"parts.pml BUG_STEPS":         "TestRandomOperationsMatchTheReference",
 	"parts.pml BUG_READ":          "TestStrongReadSettlesAllParts",
-	"payers.pml BUG_MARKALL":      "TestRefusalNamesOnePayer",
-	"payers.pml BUG_SUM":          "TestRefusalNamesOnePayer",
+	"payers.pml BUG_MARKALL":      "TestOnlyTheSettledPayerIsRefusedForFunds",
+	"payers.pml BUG_SUM":          "TestOnlyTheSettledPayerIsRefusedForFunds",
 	"order.pml BUG_DESCEND":       "TestCoordinator",
 	"handover.pml BUG_FORGET":     "TestFenceSurvivesARestart",
 	"handover.pml BUG_REPLAY":     "TestReplayTakesNothingFromTheParent",
@@ -102,7 +102,7 @@ func TestEveryFaultyModelIsPlanted(t *testing.T) {
 			t.Fatal(err)
 		}
 		for _, v := range variant.FindAllString(string(text), -1) {
-			if !slices.Contains(planted, model+" "+v) && !tests[heldByTests[model+" "+v]] {
+			if !slices.Contains(planted, model+" "+v) && !tests[coveredByTests[model+" "+v]] {
 				t.Errorf("%s %s is not planted", model, v)
 			}
 		}

@@ -140,7 +140,7 @@ func (l *workload) updateChart(c *clientProc, u *chart.Update, finalNs int64, ro
 		case err != nil:
 			l.w.count("books", "updates refused", 1)
 		case step.Done():
-			l.updated(u, copies[0].Chart)
+			l.chartUpdated(u, copies[0].Chart)
 		case step.Waiting != 0:
 			l.w.count("books", "waits for a final time", 1)
 			again(400*millisecond, step.FinalNs)
@@ -160,7 +160,7 @@ func (l *workload) sendStep(c *clientProc, u *chart.Update, step chart.Step, ver
 		op := c.call(session.Call{Shard: s.Shard, Version: version, Build: func(h wire.Header) wire.Message {
 			return &wire.ChangeRequest{Header: h, Changes: s.Changes}
 		}})
-		l.begun(c, op, &submission{kind: askChart, shard: s.Shard, change: s.Changes[0], answered: func(r *session.Result) {
+		l.track(c, op, &submission{kind: askChart, shard: s.Shard, change: s.Changes[0], answered: func(r *session.Result) {
 			if r.Reply != nil && len(r.Reply.Results) > 0 {
 				code := r.Reply.Results[0].Code
 				if code == ledger.ResultChanged {
@@ -170,7 +170,7 @@ func (l *workload) sendStep(c *clientProc, u *chart.Update, step chart.Step, ver
 					l.w.count("books", "entries that lost a race", 1)
 				}
 			}
-			if open--; open == 0 && !l.w.calm {
+			if open--; open == 0 && !l.w.faultsStopped {
 				then()
 			}
 		}})
@@ -179,7 +179,7 @@ func (l *workload) sendStep(c *clientProc, u *chart.Update, step chart.Step, ver
 
 // chartUpdated checks that a completed update has taken effect in result, the chart that package
 // client would return. A newly opened account becomes available for payments.
-func (l *workload) updated(u *chart.Update, result *ledger.Chart) {
+func (l *workload) chartUpdated(u *chart.Update, result *ledger.Chart) {
 	if u.Refundable != nil {
 		l.w.count("books", "completed: refund setting", 1)
 		l.w.check.refundSettingsAreEverywhere(result)
@@ -237,7 +237,7 @@ func (l *workload) readTrial(c *clientProc, t *trial, left []chart.Copy, version
 		return
 	}
 	l.query(c, place{left[0].Shard, version}, t.request(row, left[0].Rows), func(body []byte) {
-		next, ok := t.take(body)
+		next, ok := t.addPage(body)
 		if ok && next == 0 {
 			left = left[1:]
 		}

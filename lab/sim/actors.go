@@ -19,13 +19,13 @@ func (c *clientProc) token() string {
 
 // bypassActor is the actor of requests that the workload sends directly to a server, without a
 // simulated client. Such requests may use any id.
-var liar = ledger.Actor{Via: "liar"}
+var bypassActor = ledger.Actor{Via: "liar"}
 
 // withBypassActor attributes a request to bypassActor, as a server's transport does after it has
 // verified a token.
-func fromLiar(w *world, m wire.Message) wire.Message {
+func withBypassActor(w *world, m wire.Message) wire.Message {
 	if w.o.Actors {
-		wire.Attribute(m, liar.Via)
+		wire.Attribute(m, bypassActor.Via)
 	}
 	return m
 }
@@ -68,14 +68,14 @@ type actorChecker struct {
 
 // noteSubmissions records the actors that the history may show for operations that c has just
 // begun.
-func (k *actorChecker) asked(c *clientProc, subs []*submission) {
+func (k *actorChecker) noteSubmissions(c *clientProc, subs []*submission) {
 	if !c.w.o.Actors {
 		return
 	}
 	if k.senders == nil {
 		k.senders = map[ledger.TransferID][]ledger.Actor{}
 	}
-	possible := []ledger.Actor{{Via: c.token(), By: c.caller}, liar}
+	possible := []ledger.Actor{{Via: c.token(), By: c.caller}, bypassActor}
 	if slices.ContainsFunc(c.w.check.shards, func(t *shardTruth) bool { return t.ref.actors.named == nil }) {
 		possible = append(possible, ledger.Actor{}) // a leader's format level may not record actors yet
 	}
@@ -85,7 +85,7 @@ func (k *actorChecker) asked(c *clientProc, subs []*submission) {
 }
 
 // checkRow checks the actor in the first row of a payment, a hold or an adjustment.
-func (k *actorChecker) follow(w *world, t *shardTruth, r *ledger.Row) {
+func (k *actorChecker) checkRow(w *world, t *shardTruth, r *ledger.Row) {
 	senders := k.senders[r.Record.ID()]
 	if !r.Kind.BeginsOperation() || senders == nil {
 		return
@@ -102,7 +102,7 @@ func (k *actorChecker) follow(w *world, t *shardTruth, r *ledger.Row) {
 // shardsAgree checks that readers get the same actor for a transfer on every shard: a shard either
 // stores the same actor as the text shard, or refers readers to that shard. Transfers with a vote
 // from below LevelFacts are exempt.
-func (*actorChecker) oneCounts(w *world) {
+func (*actorChecker) shardsAgree(w *world) {
 	for _, c := range w.load.order {
 		for _, p := range c.parts {
 			state := w.check.truth(p).state

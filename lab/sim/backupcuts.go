@@ -52,19 +52,19 @@ func (l *workload) beginBackup(c *clientProc) bool {
 		return false
 	}
 	l.clerks.backupAtUs = l.w.now + backupEveryUs
-	l.begun(c, c.driver.Audit(), &submission{kind: askAudit})
+	l.track(c, c.driver.Audit(), &submission{kind: askAudit})
 	return true
 }
 
 // backUp imitates frequent backups when Options.Faults names faultBackups: it marks the cuts of
 // most audits as backup cuts. It skips a few marks, as if the backup process had been killed.
 func (l *workload) backUp(c *clientProc, a *session.Audit) {
-	if l.w.calm || !slices.Contains(l.w.o.Faults, string(faultBackups)) {
+	if l.w.faultsStopped || !slices.Contains(l.w.o.Faults, string(faultBackups)) {
 		return
 	}
 	rng := newRandom(l.w.o.Seed<<32^uint64(a.Number), "backups")
 	if rng.chance(0.7) {
-		l.w.struck(faultBackups)
+		l.w.countFault(faultBackups)
 		for _, number := range append([]uint32{a.Number}, a.Abandoned...) {
 			for _, cluster := range c.view().Clusters {
 				if rng.chance(0.95) {

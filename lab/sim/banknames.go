@@ -17,7 +17,7 @@ import (
 // drawBankAccounts returns the run's list bank_accounts, or nil if it has none. It uses its own
 // random stream, so that it does not affect the rest of the plan.
 func drawBankAccounts(o Options) []string {
-	if !o.may(faultReorder) || len(o.Faults) == 0 && !newRandom(o.Seed, "bank accounts").chance(1.0/8) {
+	if !o.allowsFault(faultReorder) || len(o.Faults) == 0 && !newRandom(o.Seed, "bank accounts").chance(1.0/8) {
 		return nil
 	}
 	return []string{"@tax", "@escrow", "@revenue:a-name-that-does-not-fit-into-one-record-of-text-at-all"}
@@ -27,16 +27,16 @@ func drawBankAccounts(o Options) []string {
 // sorted once the cluster has recorded it: before that, no server can know that it is wrong.
 func (s *server) startingConfig() *shard.Topology {
 	w := s.w
-	if len(w.plan.bankAccounts) == 0 || w.calm || w.plan.beyond || w.loss.kind != "" || w.now < w.nemesis.shieldUntil {
+	if len(w.plan.bankAccounts) == 0 || w.faultsStopped || w.plan.beyond || w.loss.kind != "" || w.now < w.nemesis.shieldUntil {
 		return s.config
 	}
-	if t := w.check.followed(s); t == nil || len(t.ref.bankNames) == 0 || !s.rng.chance(0.4) {
+	if t := w.check.truthFollowedBy(s); t == nil || len(t.ref.bankNames) == 0 || !s.rng.chance(0.4) {
 		return s.config
 	}
 	sorted := *s.config
 	sorted.BankAccounts, s.reordered = slices.Sorted(slices.Values(sorted.BankAccounts)), true
-	w.struck(faultReorder)
-	w.say(s.name(), "starts with bank_accounts reordered")
+	w.countFault(faultReorder)
+	w.tracef(s.name(), "starts with bank_accounts reordered")
 	return &sorted
 }
 
@@ -47,7 +47,7 @@ func (s *server) refusesNames(err error) bool {
 
 // reorderedServerStops checks that a server with a reordered list accepts no operation, and stops
 // once it knows the recorded names. It runs before the server's output is sent.
-func (k *checker) keepsToTheNames(s *server, out *replica.Output) {
+func (k *checker) reorderedServerStops(s *server, out *replica.Output) {
 	if !s.reordered {
 		return
 	}

@@ -80,7 +80,7 @@ func (n *cardNetwork) deliver(messages ...cardMessage) {
 }
 
 func (n *cardNetwork) arrive(book cardMessage) {
-	if c := pick(n.rng, n.w.clients); c.up && !n.w.calm {
+	if c := pick(n.rng, n.w.clients); c.up && !n.w.faultsStopped {
 		book(c)
 	}
 }
@@ -169,10 +169,10 @@ func (n *cardNetwork) authorization(hold ledger.Transfer) cardMessage {
 	// The shard chooses the amount, so the stored row differs from the request. Such a hold is
 	// therefore not registered as a content.
 	return func(c *clientProc) {
-		n.begun(c, c.driver.Transfer(op, session.Generated), &submission{kind: askHold, id: hold.ID, answered: func(r *session.Result) {
-			n.w.check.cards.toldAmount(op, r)
+		n.track(c, c.driver.Transfer(op, session.Generated), &submission{kind: askHold, id: hold.ID, answered: func(r *session.Result) {
+			n.w.check.cards.reportedAmountIsRight(op, r)
 			if r.Decision == txn.DecidedAborted {
-				n.w.check.final.told(op, c.name())
+				n.w.check.final.noteRefusal(op, c.name())
 			}
 		}})
 	}
@@ -264,8 +264,8 @@ func (n *cardNetwork) reversal(hold ledger.Transfer) cardMessage {
 		op := c.call(session.Call{Shard: c.home(hold.Debit), Build: func(h wire.Header) wire.Message {
 			return &wire.CancelRequest{Header: h, IDs: []ledger.TransferID{hold.ID}}
 		}})
-		n.begun(c, op, &submission{kind: askHold, id: hold.ID, answered: func(*session.Result) {
-			n.soon(c, millisecond, func() { n.endHold(c, heldMoney{Transfer: hold}, ledger.KindRelease) })
+		n.track(c, op, &submission{kind: askHold, id: hold.ID, answered: func(*session.Result) {
+			n.soon(c, millisecond, func() { n.endHold(c, placedHold{Transfer: hold}, ledger.KindRelease) })
 		}})
 	}
 }
@@ -358,9 +358,9 @@ func (n *cardNetwork) leavePrepared(op ledger.Operation, wallet shard.Account) {
 	}
 	for _, id := range k.parts {
 		if id == n.w.home(wallet) || n.rng.chance(0.6) {
-			n.half(k, id)
+			n.sendPrepare(k, id)
 		} else if n.rng.chance(0.7) {
-			n.tombstoneOf(id, k, 0)
+			n.requestTombstone(id, k, 0)
 		}
 	}
 }
@@ -406,7 +406,7 @@ func (n *cardNetwork) readWallet(wallet shard.Account) cardMessage {
 		op := c.call(session.Call{Shard: c.home(wallet), Build: func(h wire.Header) wire.Message {
 			return &wire.BalanceRequest{Header: h, Strong: true, Accounts: []shard.Account{wallet}}
 		}})
-		n.begun(c, op, &submission{kind: askWallet, account: []shard.Account{wallet}, answered: func(r *session.Result) {
+		n.track(c, op, &submission{kind: askWallet, account: []shard.Account{wallet}, answered: func(r *session.Result) {
 			if r.Reply != nil && len(r.Reply.Balances) == 1 {
 				n.w.check.cards.readIsRight(r.Reply)
 			}

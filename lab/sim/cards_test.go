@@ -27,9 +27,9 @@ func TestSeedsWithCardsAdjustClearAndMeetCaps(t *testing.T) {
 func TestCheckerExpectsARefusalOfAnAdjustmentWithoutAShard(t *testing.T) {
 	b := newSteadyBank(t, millisecond)
 	op := ledger.Operation{ledger.Transfer{ID: b.load.newID(), Kind: ledger.KindIncrease, Debit: 999_999, Credit: 1}.Record()}
-	b.check.cards.toldAmount(op, &session.Result{Decision: txn.DecidedAborted})
+	b.check.cards.reportedAmountIsRight(op, &session.Result{Decision: txn.DecidedAborted})
 	b.requireNoViolation()
-	b.check.cards.toldAmount(op, &session.Result{Decision: txn.DecidedCommitted})
+	b.check.cards.reportedAmountIsRight(op, &session.Result{Decision: txn.DecidedCommitted})
 	if !b.fired[CheckCards] {
 		t.Error("the checker accepted a commit")
 	}
@@ -39,6 +39,6 @@ func TestCheckerAcceptsTheResolutionOfAPartialApproval(t *testing.T) {
 	b := newSteadyBank(t, millisecond)
 	op := ledger.Operation{ledger.Transfer{ID: b.load.newID(), Kind: ledger.KindHold, UpTo: true, Debit: 1, Credit: 2}.Record()}
 	b.check.cards.placedAt[op.ID()] = 1
-	b.load.settled(b.clients[0], &submission{kind: askResolve, id: op.ID()}, &session.Result{Decision: txn.DecidedCommitted, Operation: op})
+	b.load.resolveOrCancelDone(b.clients[0], &submission{kind: askResolve, id: op.ID()}, &session.Result{Decision: txn.DecidedCommitted, Operation: op})
 	b.requireNoViolation()
 }

@@ -113,7 +113,7 @@ func (k *checker) truth(id shard.ID) *shardTruth {
 
 // truthFollowedBy returns the shard whose log s replicates. A server of a future shard follows the
 // parent until the split.
-func (k *checker) followed(s *server) *shardTruth {
+func (k *checker) truthFollowedBy(s *server) *shardTruth {
 	if t := k.truth(s.shard); t != nil {
 		return t
 	}
@@ -134,7 +134,7 @@ func (k *checker) observe(s *server) {
 	if applied == s.checked {
 		return
 	}
-	defer k.joins(s, s.checked)
+	defer k.noteSplitReached(s, s.checked)
 	for s.checked < applied {
 		entries, err := s.log.Entries(s.checked+1, applied+1, math.MaxUint64)
 		if err != nil || len(entries) == 0 {
@@ -143,7 +143,7 @@ func (k *checker) observe(s *server) {
 			return
 		}
 		for _, e := range entries {
-			k.committed(k.followed(s), s, e)
+			k.noteApplied(k.truthFollowedBy(s), s, e)
 			if k.w.stopped {
 				return
 			}
@@ -151,18 +151,18 @@ func (k *checker) observe(s *server) {
 		}
 	}
 	if s.leads {
-		k.expiries.leaderApplied(k.followed(s), s)
+		k.expiries.leaderApplied(k.truthFollowedBy(s), s)
 	}
-	k.equalStates(k.followed(s), s, applied)
+	k.equalStates(k.truthFollowedBy(s), s, applied)
 }
 
 // restoredStateIsRight checks that a checkpoint gives a server the same state and history as
 // replaying the log would.
-func (k *checker) restored(s *server) {
+func (k *checker) restoredStateIsRight(s *server) {
 	if k.w.loss.struck {
 		return
 	}
-	t := k.followed(s)
+	t := k.truthFollowedBy(s)
 	if s.checked >= uint64(len(t.chains)) {
 		k.w.fail(CheckChain, "%s restored a checkpoint at index %d of %s, but no replica has applied that index", s.name(), s.checked, t.id)
 		return
@@ -214,12 +214,12 @@ func (k *checker) oneLeaderPerTerm(s *server) {
 		}
 	}
 	s.leads = true
-	s.ledLate = s.ledLate || s.trouble != ""
+	s.ledInTrouble = s.ledInTrouble || s.trouble != ""
 }
 
 // noteApplied handles an entry that s has applied. It checks that committed entries never change:
 // the first replica to apply an index defines its entry, and all others must apply the same one.
-func (k *checker) committed(t *shardTruth, s *server, e *raftpb.Entry) {
+func (k *checker) noteApplied(t *shardTruth, s *server, e *raftpb.Entry) {
 	if i := e.GetIndex(); i <= uint64(len(t.entries)) {
 		first := t.entries[i-1]
 		if first.GetTerm() != e.GetTerm() || first.GetType() != e.GetType() || !bytes.Equal(first.GetData(), e.GetData()) {
@@ -259,36 +259,36 @@ func (k *checker) apply(t *shardTruth, e *raftpb.Entry) {
 	t.entries = append(t.entries, e)
 	t.appliedAt = append(t.appliedAt, k.w.now)
 	k.w.count("bank", "log entries", 1)
-	k.w.note('e', uint64(t.id), e.GetIndex(), e.GetData())
+	k.w.hashEvent('e', uint64(t.id), e.GetIndex(), e.GetData())
 	var child *shardTruth
 	if e.GetType() != raftpb.EntryNormal || len(e.GetData()) == 0 {
 		t.skip(e)
 		if e.GetType() == raftpb.EntryConfChange {
-			k.promoted(e)
+			k.newVoterIsCaughtUp(e)
 			if t.ref.handover != nil {
 				k.w.nemesis.aim(t.ref.handover.Split, nil)
 			}
 		}
-		k.chainHolds(t, e, nil, nil)
+		k.chainCoversEntry(t, e, nil, nil)
 	} else {
 		entry, err := ledger.DecodeEntry(e.GetData())
 		if err != nil {
 			k.w.fail(CheckLog, "entry %d of %s: %v", e.GetIndex(), t.id, err)
 			return
 		}
-		k.timeIsOfAMajority(t, entry)
+		k.timeIsNotAheadOfMajority(t, entry)
 		k.expiries.timeIsFresh(k.w, t, entry)
-		k.keepsToItsLevel(t, entry)
+		k.entryFitsFormatLevel(t, entry)
 		results := t.state.Apply(e.GetIndex(), e.GetTerm(), entry)
-		k.w.noteResults(t.id, e.GetIndex(), results)
+		k.w.hashResults(t.id, e.GetIndex(), results)
 		t.notePause(e.GetIndex(), k.w.now)
 		if slices.ContainsFunc(entry.Commands, func(c ledger.Command) bool { return c.Kind == ledger.CmdBarrier }) {
 			k.w.nemesis.barrier(t.id)
 		}
-		k.storyOf(t, e, entry, results)
+		k.traceEntry(t, e, entry, results)
 		before := t.ref.refPlacement
-		k.answersAsModelled(t, e.GetIndex(), entry, results)
-		k.chainHolds(t, e, e.GetData(), results)
+		k.resultsMatchModel(t, e.GetIndex(), entry, results)
+		k.chainCoversEntry(t, e, e.GetData(), results)
 		child = k.followSteps(t, entry, before)
 	}
 	k.followRows(t)
@@ -298,7 +298,7 @@ func (k *checker) apply(t *shardTruth, e *raftpb.Entry) {
 }
 
 // rowsWithoutOutcome lists the kinds of rows that do not change the state of any id.
-var noOutcome = []ledger.RowKind{
+var rowsWithoutOutcome = []ledger.RowKind{
 	ledger.RowHoldLowered, ledger.RowResize, ledger.RowChart, ledger.RowOpen, ledger.RowSet, ledger.RowErase, ledger.RowExtend,
 	ledger.RowSplit, ledger.RowHandover, ledger.RowMoved, ledger.RowName, ledger.RowActor, ledger.RowRevoke,
 }
@@ -318,23 +318,23 @@ func (k *checker) followRows(t *shardTruth) {
 			k.w.count("split", "votes with amounts on the company accounts", 1)
 		}
 		k.followBooks(t, &rows[i])
-		if rows[i].Continuation || slices.Contains(noOutcome, rows[i].Kind) {
+		if rows[i].Continuation || slices.Contains(rowsWithoutOutcome, rows[i].Kind) {
 			continue
 		}
 		k.noteSweep(t, &rows[i])
-		k.rowIsInTime(t, &rows[i])
-		k.holdKeepsItsTime(t, &rows[i])
+		k.rowTimesAreRight(t, &rows[i])
+		k.holdDoesNotExpireEarly(t, &rows[i])
 		k.postedOnce(t, &rows[i])
-		k.actors.follow(k.w, t, &rows[i])
+		k.actors.checkRow(k.w, t, &rows[i])
 		k.final.follow(t, &rows[i])
 		k.notePayment(t, &rows[i])
 		if _, known := t.voted[rows[i].Record.ID()]; !known {
 			t.voted[rows[i].Record.ID()] = rows[i].Index
 		}
-		k.row(t, &rows[i])
+		k.followRow(t, &rows[i])
 		// Check a refusal before recording its effect, so that it cannot justify itself.
 		k.refusalIsJustified(t, &rows[i])
-		k.reconsider(rows[i].Record.ID())
+		k.updateSpendable(rows[i].Record.ID())
 		k.followRefunds(t, &rows[i])
 	}
 	k.finalStaysFinal(t)
@@ -351,7 +351,7 @@ func (k *checker) followRows(t *shardTruth) {
 
 // chainCoversEntry checks that the hash chain is unbroken. It recomputes the new link from the
 // previous link, the entry and the entry's results.
-func (k *checker) chainHolds(t *shardTruth, e *raftpb.Entry, data []byte, results []ledger.Result) {
+func (k *checker) chainCoversEntry(t *shardTruth, e *raftpb.Entry, data []byte, results []ledger.Result) {
 	if t.state.Marks().Level >= ledger.LevelSafeguards {
 		data = binary.LittleEndian.AppendUint64(nil, xxhash.Sum64(data))
 	}
@@ -367,7 +367,7 @@ func (k *checker) chainHolds(t *shardTruth, e *raftpb.Entry, data []byte, result
 
 // followRow applies a new history row to t.model, and checks that a commit or an abort agrees with
 // the other participants.
-func (k *checker) row(t *shardTruth, r *ledger.Row) {
+func (k *checker) followRow(t *shardTruth, r *ledger.Row) {
 	switch r.Kind {
 	case ledger.RowGenesis:
 		for a := range t.model { // order does not matter: all get the same
@@ -381,11 +381,11 @@ func (k *checker) row(t *shardTruth, r *ledger.Row) {
 	case ledger.RowPrepare:
 		if r.State == ledger.Prepared {
 			t.move(r, 0, +1)
-			if k.w.calm {
-				k.staysNotPrepared(t, r.Record.ID())
+			if k.w.faultsStopped {
+				k.expectFinishInTime(t, r.Record.ID())
 			}
-			k.w.load.spring(r.Record.ID())
-			k.w.load.tempt(t, r)
+			k.w.load.sendBystanderCertificate(r.Record.ID())
+			k.w.load.sendCounterfeits(t, r)
 		} else {
 			k.abortIsLegal(t, r)
 		}
@@ -439,7 +439,7 @@ func amountOf(n *big.Int) ledger.Amount {
 
 // eachOtherParticipant calls f for every participant of the row's transfer except t, with the state
 // that the transfer has there.
-func (k *checker) others(t *shardTruth, r *ledger.Row, f func(o *shardTruth, state ledger.TransferState)) {
+func (k *checker) eachOtherParticipant(t *shardTruth, r *ledger.Row, f func(o *shardTruth, state ledger.TransferState)) {
 	c := k.contentOf(t, r)
 	if c == nil {
 		return
@@ -477,7 +477,7 @@ func (t *shardTruth) stateOf(c *content) ledger.TransferState {
 
 // commitIsLegal checks atomicity: a shard commits only after every participant has voted yes.
 func (k *checker) commitIsLegal(t *shardTruth, r *ledger.Row) {
-	k.others(t, r, func(o *shardTruth, state ledger.TransferState) {
+	k.eachOtherParticipant(t, r, func(o *shardTruth, state ledger.TransferState) {
 		if state != ledger.Prepared && state != ledger.Committed {
 			k.w.fail(CheckAtomicity, "%s commits %s, but at %s it is %s", t.id, r.Record.ID(), o.id, state)
 		}
@@ -488,7 +488,7 @@ func (k *checker) commitIsLegal(t *shardTruth, r *ledger.Row) {
 // that voted yes aborts only after another participant has aborted.
 func (k *checker) abortIsLegal(t *shardTruth, r *ledger.Row) {
 	aborted := false
-	k.others(t, r, func(o *shardTruth, state ledger.TransferState) {
+	k.eachOtherParticipant(t, r, func(o *shardTruth, state ledger.TransferState) {
 		aborted = aborted || state == ledger.Aborted
 		if state == ledger.Committed {
 			k.w.fail(CheckAtomicity, "%s aborts %s, but at %s it is committed", t.id, r.Record.ID(), o.id)
@@ -517,13 +517,13 @@ func (k *checker) noOverdraft(t *shardTruth) {
 
 // noteOutcome records the outcome of c that the client named by has received. It checks agreement:
 // all clients that get a definite outcome get the same one.
-func (k *checker) told(c *content, d txn.Decision, by string) {
+func (k *checker) noteOutcome(c *content, d txn.Decision, by string) {
 	switch d {
 	case txn.DecidedUnavailable:
 		c.unavailable = true
 		return
 	case txn.DecidedAborted:
-		k.final.told(c.op, by)
+		k.final.noteRefusal(c.op, by)
 	case txn.DecidedCommitted:
 	default:
 		return
@@ -538,7 +538,7 @@ func (k *checker) told(c *content, d txn.Decision, by string) {
 
 // notFoundIsJustified checks that an id is not reported as unknown if its commit was acknowledged
 // before the request began.
-func (k *checker) notFound(s *submission, by string) {
+func (k *checker) notFoundIsJustified(s *submission, by string) {
 	for _, c := range k.w.load.byID[s.id] {
 		if c.told == txn.DecidedCommitted && c.toldAt < s.start {
 			k.w.fail(CheckAgreement, "%s was told that %s is unknown, but its commit had already been acknowledged to %s", by, s.id, c.toldBy)

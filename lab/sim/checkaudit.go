@@ -30,8 +30,8 @@ func (k *checker) auditEnds(s *submission, by string, a *session.Audit) {
 
 // confirmationIsFresh checks that a server does not confirm a pause that had ended before the
 // request was sent. An audit's proof relies on these confirmations.
-func (k *checker) confirmed(s *submission, by string, res *wire.Result) {
-	if s.over && res.Code == ledger.ResultWithholding {
+func (k *checker) confirmationIsFresh(s *submission, by string, res *wire.Result) {
+	if s.pauseEnded && res.Code == ledger.ResultWithholding {
 		k.w.fail(CheckSnapshot, "server %s confirmed to %s that %s withholds for audit %d, but that pause had ended before the request at %d ms",
 			s.server, by, s.shard, s.number, s.start/millisecond)
 	}
@@ -41,10 +41,10 @@ func (k *checker) confirmed(s *submission, by string, res *wire.Result) {
 // if no shard has committed the transfer. The result is cached, so call it only at the end of the
 // run.
 func (k *checker) commitEpoch(c *content) (epoch uint32, ok bool) {
-	if c.judged {
+	if c.epochComputed {
 		return c.epoch, c.committed
 	}
-	defer func() { c.judged, c.epoch, c.committed = true, epoch, ok }()
+	defer func() { c.epochComputed, c.epoch, c.committed = true, epoch, ok }()
 	for _, p := range c.parts {
 		o := k.truth(p).ref.ids[c.ID]
 		if o == nil || !o.hasRecord || !o.op.Same(c.op) {
@@ -57,7 +57,7 @@ func (k *checker) commitEpoch(c *content) (epoch uint32, ok bool) {
 }
 
 // auditIncludes reports whether an audit's totals must include a transfer.
-func (k *checker) contains(a *auditFact, c *content) bool {
+func (k *checker) auditIncludes(a *auditFact, c *content) bool {
 	epoch, committed := k.commitEpoch(c)
 	return committed && epoch < a.number
 }
@@ -94,7 +94,7 @@ func (k *checker) totalsAreRight(a *auditFact) bool {
 		want[c.Shard] = n.Mul(n, new(big.Int).SetUint64(k.w.plan.opening))
 	}
 	for _, c := range k.w.load.order {
-		if c.clerk || !k.contains(a, c) {
+		if c.clerk || !k.auditIncludes(a, c) {
 			continue
 		}
 		for _, n := range c.nets {
@@ -147,25 +147,25 @@ func (k *checker) totalsAreRight(a *auditFact) bool {
 
 // cutBounds limits the instant at which an audit took effect. That instant is after the last
 // included transfer was submitted, and before the first omitted transfer was known to be committed.
-type bounds struct {
-	latest, leftOut int64
-	late, early     *content
+type cutBounds struct {
+	lastIncludedAt, firstOmittedAt int64
+	lastIncluded, firstOmitted     *content
 }
 
-func (k *checker) boundsOf(a *auditFact, known map[*content]int64) bounds {
-	b := bounds{latest: math.MinInt64, leftOut: math.MaxInt64}
+func (k *checker) boundsOf(a *auditFact, known map[*content]int64) cutBounds {
+	b := cutBounds{lastIncludedAt: math.MinInt64, firstOmittedAt: math.MaxInt64}
 	for _, c := range k.w.load.order {
-		if k.contains(a, c) {
-			if c.firstAsk > b.latest {
-				b.latest, b.late = c.firstAsk, c
+		if k.auditIncludes(a, c) {
+			if c.firstAsk > b.lastIncludedAt {
+				b.lastIncludedAt, b.lastIncluded = c.firstAsk, c
 			}
 			continue
 		}
 		if _, committed := k.commitEpoch(c); !committed {
 			continue
 		}
-		if at, ok := known[c]; ok && at < b.leftOut {
-			b.leftOut, b.early = at, c
+		if at, ok := known[c]; ok && at < b.firstOmittedAt {
+			b.firstOmittedAt, b.firstOmitted = at, c
 		}
 	}
 	return b
@@ -174,11 +174,11 @@ func (k *checker) boundsOf(a *auditFact, known map[*content]int64) bounds {
 // addCommitsShownByAudits updates known with what the audits reveal. A transfer that an audit
 // includes had committed by the audit's end, and also by the time at which any omitted transfer was
 // known to be committed. It reports whether known has changed.
-func (k *checker) orderAudits(known map[*content]int64) (more bool) {
+func (k *checker) addCommitsShownByAudits(known map[*content]int64) (more bool) {
 	for _, a := range k.audits {
-		cut := min(a.end, k.boundsOf(a, known).leftOut)
+		cut := min(a.end, k.boundsOf(a, known).firstOmittedAt)
 		for _, c := range k.w.load.order {
-			if at, ok := known[c]; k.contains(a, c) && (!ok || cut < at) {
+			if at, ok := known[c]; k.auditIncludes(a, c) && (!ok || cut < at) {
 				known[c], more = cut, true
 			}
 		}
@@ -192,13 +192,13 @@ func (k *checker) orderAudits(known map[*content]int64) (more bool) {
 func (k *checker) cutIsInOrder(a *auditFact, known map[*content]int64) bool {
 	b := k.boundsOf(a, known)
 	switch {
-	case b.latest > a.end:
-		k.w.fail(CheckSnapshot, "%s, audit %d includes %s, which was submitted after the audit ended", a.by, a.number, b.late.ID)
-	case b.leftOut < a.start:
-		k.w.fail(CheckSnapshot, "%s, audit %d omits %s, whose commit was known before the audit began", a.by, a.number, b.early.ID)
-	case b.latest > b.leftOut:
+	case b.lastIncludedAt > a.end:
+		k.w.fail(CheckSnapshot, "%s, audit %d includes %s, which was submitted after the audit ended", a.by, a.number, b.lastIncluded.ID)
+	case b.firstOmittedAt < a.start:
+		k.w.fail(CheckSnapshot, "%s, audit %d omits %s, whose commit was known before the audit began", a.by, a.number, b.firstOmitted.ID)
+	case b.lastIncludedAt > b.firstOmittedAt:
 		k.w.fail(CheckSnapshot, "%s, audit %d includes %s but omits %s, whose commit was known before the former was submitted",
-			a.by, a.number, b.late.ID, b.early.ID)
+			a.by, a.number, b.lastIncluded.ID, b.firstOmitted.ID)
 	default:
 		return true
 	}
@@ -207,7 +207,7 @@ func (k *checker) cutIsInOrder(a *auditFact, known map[*content]int64) bool {
 
 // withholdsCertificate checks that a server that withholds for an audit sends no certificate for a
 // vote from after the cut. The audit's consistency depends on that.
-func (k *checker) withholds(s *server, v *txn.Vote) {
+func (k *checker) withholdsCertificate(s *server, v *txn.Vote) {
 	if s.machine == nil || v.Fact == ledger.FactNumber {
 		return
 	}

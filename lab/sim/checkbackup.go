@@ -18,7 +18,7 @@ func (k *checker) backupsAreRight() {
 		if t.state.Genesis() == nil {
 			return // the progress check reports a shard without GENESIS
 		}
-		p := k.replayed(t, t.state.RowCount(), t.state.Table())
+		p := k.replayHistory(t, t.state.RowCount(), t.state.Table())
 		if p == nil {
 			return
 		}
@@ -42,14 +42,14 @@ func (k *checker) backupsAreRight() {
 		recent := k.w.o.Cards && i >= len(k.audits)-4
 		if !restored[a.version] || recent {
 			restored[a.version] = true
-			k.backupAt(a)
+			k.restoreMatchesAudit(a)
 		}
 	}
 }
 
 // replayHistory rebuilds a shard from the given number of history rows, as a restore does. It
 // reports a violation and returns nil if a row is rejected.
-func (k *checker) replayed(t *shardTruth, rows uint64, table shard.Map) *ledger.Replay {
+func (k *checker) replayHistory(t *shardTruth, rows uint64, table shard.Map) *ledger.Replay {
 	genesis := *t.state.Genesis()
 	genesis.Shard, genesis.Map = t.id, table
 	p := ledger.NewReplay(ledger.New(t.id), genesis)
@@ -81,7 +81,7 @@ func (k *checker) replayed(t *shardTruth, rows uint64, table shard.Map) *ledger.
 
 // restoreMatchesAudit restores the bank at an audit's cut, and checks that it has the audit's
 // totals. It does nothing if a shard no longer remembers the cut.
-func (k *checker) backupAt(a *auditFact) {
+func (k *checker) restoreMatchesAudit(a *auditFact) {
 	shards := k.shards[:len(a.parts)] // without those that were split off later
 	// Replay each shard up to its cut.
 	replays, votes := map[shard.ID]*ledger.Replay{}, map[shard.ID][]ledger.Vote{}
@@ -90,7 +90,7 @@ func (k *checker) backupAt(a *auditFact) {
 		if !known {
 			return
 		}
-		if replays[t.id] = k.replayed(t, cut.Rows, k.w.table.At(a.version)); replays[t.id] == nil {
+		if replays[t.id] = k.replayHistory(t, cut.Rows, k.w.table.At(a.version)); replays[t.id] == nil {
 			return
 		}
 		votes[t.id] = replays[t.id].Votes()
@@ -108,7 +108,7 @@ func (k *checker) backupAt(a *auditFact) {
 	for i, t := range shards {
 		for _, e := range endings[t.id] {
 			if e.Commit {
-				k.endsInTime(t, e)
+				k.restoredTimeIsRight(t, e)
 				invariant.Sometimes("ledger: a restore committed what was prepared at the cut")
 			} else {
 				invariant.Sometimes("ledger: a restore left out what was prepared at the cut")

@@ -174,7 +174,7 @@ func (k *checker) lastTrial() *trial {
 			if err != nil {
 				k.w.fail(CheckBooks, "the trial balance of %s at the end: %v", s.id, err)
 			}
-			row, _ = t.take(body)
+			row, _ = t.addPage(body)
 		}
 	}
 	k.trialAddsUp(t)

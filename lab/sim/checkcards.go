@@ -68,7 +68,7 @@ func (k *cardChecker) follow(t *shardTruth, rows []ledger.Row) {
 	}
 	for i := range rows {
 		if r := &rows[i]; !r.Continuation && ledger.TransferOf(&r.Record).Currency != 0 {
-			k.row(t, r)
+			k.followRow(t, r)
 		}
 	}
 	k.sameWallets(t, t.state, t.id.String())
@@ -93,20 +93,20 @@ func (s *refShard) wallet(a *refAccount) walletState {
 		return w
 	}
 	for _, vote := range s.votes { // order does not matter: only one is on the account
-		if h, freed := s.lowers(vote.op, a); h != nil {
+		if h, freed := s.holdLoweredBy(vote.op, a); h != nil {
 			w.frees = amountOf(freed)
 		}
 	}
 	return w
 }
 
-func (k *cardChecker) row(t *shardTruth, r *ledger.Row) {
+func (k *cardChecker) followRow(t *shardTruth, r *ledger.Row) {
 	switch r.Kind {
 	case ledger.RowOpen:
 		k.numbers = append(k.numbers, r.Record.Credit())
-		k.wallets[r.Record.Credit()] = &walletFacts{limit: capIn(r.Record[:])}
+		k.wallets[r.Record.Credit()] = &walletFacts{limit: decodeCap(r.Record[:])}
 	case ledger.RowSet:
-		k.wallets[r.Record.Credit()].limit = capIn(r.Record[:])
+		k.wallets[r.Record.Credit()].limit = decodeCap(r.Record[:])
 	case ledger.RowHold:
 		k.placedAt[r.Record.ID()] = r.Position
 		if r.Available.Cmp(r.Record.Amount()) > 0 {
@@ -120,7 +120,7 @@ func (k *cardChecker) row(t *shardTruth, r *ledger.Row) {
 		op := t.state.OperationOf(r)
 		if r.State == ledger.Aborted && r.Kind != ledger.RowAbort {
 			o, _ := t.state.Lookup(op.ID()) // the first row alone may lack the account
-			k.refused(&o, op)
+			k.refusalIsAllowed(&o, op)
 		} else {
 			k.staysUnderCaps(t, r, op)
 		}
@@ -131,8 +131,8 @@ func (k *cardChecker) row(t *shardTruth, r *ledger.Row) {
 // refusalIsAllowed checks a refusal. A forced operation is never refused for a freeze or a cap, nor
 // for funds unless it is a sweep. A clearing is never refused because of its hold. A refusal for a
 // cap carries no amount, which would reveal the payee's balance.
-func (k *cardChecker) refused(r *ledger.Outcome, op ledger.Operation) {
-	k.shortages.refused(r, op)
+func (k *cardChecker) refusalIsAllowed(r *ledger.Outcome, op ledger.Operation) {
+	k.shortages.refusalIsJustified(r, op)
 	skipped := []ledger.Reason{ledger.ReasonNoDebits, ledger.ReasonNoCredits, ledger.ReasonMaxBalance}
 	if !ledger.TransferOf(&op[0]).All {
 		skipped = append(skipped, ledger.ReasonInsufficientFunds)
@@ -156,7 +156,7 @@ func (k *cardChecker) refused(r *ledger.Outcome, op ledger.Operation) {
 
 // forcedIsNotPoisoned checks that a timeout does not abort a forced single-shard request: an honest
 // client must not poison it while it is undecided.
-func (k *cardChecker) sparesForced(by string, m *wire.InquireRequest) {
+func (k *cardChecker) forcedIsNotPoisoned(by string, m *wire.InquireRequest) {
 	for _, item := range m.Items {
 		c := k.w.load.contents[item.Digest]
 		if c == nil || !forces(c.op) || len(c.parts) != 1 || !m.Poison || m.Reason != ledger.ReasonTimedOut {
@@ -197,7 +197,7 @@ func (k *cardChecker) sameWallets(t *shardTruth, state *ledger.State, whose stri
 		if a == nil {
 			continue
 		}
-		if got, _ := state.Account(number); got.Sums != t.ref.wallet(a).sums || got.State != a.state || got.CreditLine != amountOf(a.line) {
+		if got, _ := state.Account(number); got.Sums != t.ref.wallet(a).sums || got.State != a.state || got.CreditLine != amountOf(a.creditLine) {
 			k.w.fail(CheckCards, "%s has account %d as %+v, the model says %+v", whose, number, got, a)
 		}
 		if got := state.CapOf(number); got != a.limit {
@@ -214,7 +214,7 @@ func (k *cardChecker) sameWallets(t *shardTruth, state *ledger.State, whose stri
 
 // reportedAmountIsRight checks that adjustments and partial approvals are idempotent: every retry
 // gets the original outcome, with the amount that was actually applied.
-func (k *cardChecker) toldAmount(request ledger.Operation, r *session.Result) {
+func (k *cardChecker) reportedAmountIsRight(request ledger.Operation, r *session.Result) {
 	var o *refOutcome
 	if t := k.w.check.truth(k.w.home(request[0].Debit())); t != nil { // a malformed request may name any account
 		o = t.ref.ids[request.ID()]

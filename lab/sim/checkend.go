@@ -20,12 +20,12 @@ func (k *checker) unsettled() string {
 		// leaders counts the healthy leaders. led is set if a slow or flapping server leads, which
 		// is acceptable when there is no healthy leader.
 		leaders, led := 0, false
-		for _, s := range k.w.of(t.id) {
+		for _, s := range k.w.serversOf(t.id) {
 			switch {
 			case s.lost:
 				continue
 			case s.trouble != "":
-				led = led || s.trouble.late() && s.machine != nil && s.machine.Group.IsLeader()
+				led = led || s.trouble.canLead() && s.machine != nil && s.machine.Group.IsLeader()
 				continue
 			case !s.up || s.machine == nil:
 				say("%s of %s is not serving", s.name(), t.id)
@@ -61,7 +61,7 @@ func (k *checker) unsettled() string {
 // atEnd runs the checks that need an idle bank or the record of the whole run.
 func (k *checker) atEnd() {
 	k.conservation()
-	k.removedStayOut()
+	k.removedMembersAreRefused()
 	k.learnersAreRemoved()
 	k.accountsHaveOneOwner()
 	k.eventsComeOnce()
@@ -72,18 +72,18 @@ func (k *checker) atEnd() {
 	k.trialsAreRight()
 	k.backupsAreRight()
 	for _, c := range k.w.load.order {
-		k.outcomeStands(c)
+		k.outcomeIsAsReported(c)
 	}
 	known := k.knownCommits()
 	k.readsAreRight(known, CheckReads)
 	k.readsHaveAnOrder()
 	k.auditsAreRight(known)
 	// Audits reveal commits too, and later reads must show those.
-	if len(k.audits) > 0 && k.orderAudits(known) {
+	if len(k.audits) > 0 && k.addCommitsShownByAudits(known) {
 		k.readsAreRight(known, CheckSnapshot)
 	}
 	k.sessionsAreRight()
-	k.accountsAreLinear()
+	k.accountsAreLinearizable()
 }
 
 // modelAgrees checks that the founding accounts match the reference model, and that no money stays
@@ -110,7 +110,7 @@ func (k *checker) modelAgrees() {
 // outcomeIsAsReported checks atomicity and durability: a transfer is committed on all participants
 // or on none. If it was acknowledged it must be committed, and if it was reported as failed it must
 // not be.
-func (k *checker) outcomeStands(c *content) {
+func (k *checker) outcomeIsAsReported(c *content) {
 	committed, prepared := 0, 0
 	for _, p := range c.parts {
 		if k.truth(p).stateOf(c) == ledger.Prepared {
@@ -130,7 +130,7 @@ func (k *checker) outcomeStands(c *content) {
 		k.w.fail(CheckDurable, "%s was told that %s committed, but it is not committed", c.toldBy, c.ID)
 	case c.told == txn.DecidedAborted && committed != 0:
 		k.w.fail(CheckFailure, "%s was told that %s aborted, but it is committed", c.toldBy, c.ID)
-	case c.unavailable && committed != 0 && c.asks == 1 && !c.copied:
+	case c.unavailable && committed != 0 && c.asks == 1 && !c.sentDirectly:
 		k.w.fail(CheckFailure, "%s was reported as unavailable (certainly not applied), but it is committed", c.ID)
 	}
 }
@@ -142,7 +142,7 @@ func (k *checker) accountsAreModelled(t *shardTruth, check Check) bool {
 		got, _ := t.state.Share(key.account, want.currency)
 		if got.CreditsPosted != amountOf(want.in) || got.DebitsPosted != amountOf(want.out) || got.Held != amountOf(want.held) ||
 			got.CreditsPending != amountOf(want.incoming) || got.DebitsPending != amountOf(want.reserved) ||
-			got.CreditLine != amountOf(want.line) || got.State != want.state {
+			got.CreditLine != amountOf(want.creditLine) || got.State != want.state {
 			k.w.fail(check, "account %d of %s is %+v, the model says %+v", key.account, t.id, got, want)
 			return false
 		}

@@ -15,7 +15,7 @@ import (
 // once: a committed transfer, a hold, an adjustment, the end of a hold, and an opened account. A
 // transfer that is still prepared on some shard may be missing.
 func (k *checker) eventsComeOnce() {
-	if !k.w.o.looks(CheckEvents) {
+	if !k.w.o.checkEnabled(CheckEvents) {
 		return
 	}
 	// Count the expected events from the reference model, then subtract those in the streams.

@@ -20,7 +20,7 @@ func newFinalRefusals(w *world) *finalRefusals {
 }
 
 // noteRefusal records a refusal that a client has reported.
-func (f *finalRefusals) told(request ledger.Operation, by string) {
+func (f *finalRefusals) noteRefusal(request ledger.Operation, by string) {
 	f.byID[request.ID()] = append(f.byID[request.ID()], finalRefusal{request, by})
 }
 
@@ -44,7 +44,7 @@ func (f *finalRefusals) sendAgain(k *content, chance float64) {
 		return
 	}
 	f.w.after(f.rng.between(second, 8*second), func() {
-		if c := pick(f.rng, f.w.clients); c.up && !f.w.calm {
+		if c := pick(f.rng, f.w.clients); c.up && !f.w.faultsStopped {
 			f.w.count("transfer", "sent again after its refusal", 1)
 			f.w.load.submit(c, k)
 		}

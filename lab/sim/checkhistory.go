@@ -30,7 +30,7 @@ func (t *shardTruth) erasures() map[uint64]uint64 {
 // intact block on the server's disk must contain its shard's rows, without any text that was erased
 // before the server's checkpoint.
 func (k *checker) storedRowsAreRight(s *server) {
-	t := k.followed(s)
+	t := k.truthFollowedBy(s)
 	for _, b := range s.storedBlocks() {
 		first := b.number * store.BlockRows
 		rows := t.state.RawRows(first, store.BlockRows)
@@ -124,5 +124,5 @@ func (k *checker) keepsNoOldBlocks(s *server) {
 // needsBackup reports whether a server without peers has stalled on a damaged block. Only a backup
 // could repair it, and the simulated servers have none.
 func (s *server) needsBackup() bool {
-	return s.mayHaveRot() && len(s.w.of(s.shard)) == 1 && s.life.Repairs().Stalled && s.hasDamagedBlock()
+	return s.mayHaveRot() && len(s.w.serversOf(s.shard)) == 1 && s.eventLoop.Repairs().Stalled && s.hasDamagedBlock()
 }

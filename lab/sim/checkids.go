@@ -56,14 +56,14 @@ func (ps payments) others(request ledger.Operation) []*payment {
 type idWatch struct {
 	c        *clientProc
 	open     map[ledger.TransferID][]*submission // unfinished submissions that need the id check, oldest first
-	running  map[ledger.TransferID]sending       // the operation sent last, until a submission of it ends
-	sending  []sending                           // the operations sent in the current flush
+	running  map[ledger.TransferID]sentOperation // the operation sent last, until a submission of it ends
+	sending  []sentOperation                     // the operations sent in the current flush
 	statuses map[uint64]int64                    // when each STATUS request without a reply was sent
 	steady   map[shard.ID]span                   // each cluster's latest unbroken run of prompt STATUS replies
 }
 
 // sentOperation is one operation in a TRANSFER or PREPARE request.
-type sending struct {
+type sentOperation struct {
 	op      ledger.Operation
 	version shard.Version
 }
@@ -73,7 +73,7 @@ type span struct{ first, last int64 }
 
 func newIDWatch(c *clientProc) *idWatch {
 	return &idWatch{
-		c: c, open: map[ledger.TransferID][]*submission{}, running: map[ledger.TransferID]sending{},
+		c: c, open: map[ledger.TransferID][]*submission{}, running: map[ledger.TransferID]sentOperation{},
 		statuses: map[uint64]int64{}, steady: map[shard.ID]span{},
 	}
 }
@@ -134,7 +134,7 @@ func (w *idWatch) sent(m wire.Message) {
 		records = m.Records
 	}
 	for len(records) > 0 {
-		s := sending{version: wire.HeaderOf(m).Placement}
+		s := sentOperation{version: wire.HeaderOf(m).Placement}
 		s.op, records = ledger.First(records)
 		w.sending = append(w.sending, s)
 	}
@@ -167,7 +167,7 @@ func (w *idWatch) interrupted(id shard.ID) { delete(w.steady, id) }
 
 // isResponsive reports whether a cluster has answered so promptly around the given time that the
 // client can neither have skipped it nor have timed out on it.
-func (w *idWatch) answers(id shard.ID, since int64) bool {
+func (w *idWatch) isResponsive(id shard.ID, since int64) bool {
 	s, known := w.steady[id]
 	return known && s.first < since && w.c.w.now-min(since, s.last) < promptUs
 }
@@ -207,7 +207,7 @@ func (w *idWatch) noPaymentBefore(s *submission, version shard.Version) {
 		}
 		route, _ := ledger.Route(table, p.op)
 		for _, id := range route.Shards() {
-			if !own.Has(id) && w.answers(id, s.start) {
+			if !own.Has(id) && w.isResponsive(id, s.start) {
 				world.fail(CheckIDs, "%s sends %s, although %s had committed under the same id and %s is responsive", w.c.name(), s.name(), operationText(p.op), id)
 			}
 		}

@@ -6,7 +6,7 @@ import (
 	"raftbank/internal/core/wire"
 )
 
-func TestOnlyAPromptReplyEndsTheSkippingOfACluster(t *testing.T) {
+func TestOnlyPromptRepliesMakeAClusterResponsive(t *testing.T) {
 	// The two delays are on either side of promptUs.
 	for delayUs, want := range map[int64]bool{millisecond: true, 600 * millisecond: false} {
 		w := &world{o: Options{IDCheck: true}}
@@ -15,7 +15,7 @@ func TestOnlyAPromptReplyEndsTheSkippingOfACluster(t *testing.T) {
 		w.now += delayUs
 		watch.received(1, &wire.Reply{Request: 1, Status: wire.StatusOK})
 		w.now += millisecond
-		if got := watch.answers(1, w.now); got != want {
+		if got := watch.isResponsive(1, w.now); got != want {
 			t.Errorf("after a reply that took %d µs, the cluster counts as responsive: %t, want the opposite", delayUs, got)
 		}
 	}

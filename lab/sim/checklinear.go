@@ -9,8 +9,8 @@ import (
 // accountsAreLinearizable checks with Porcupine that the reads and transfers of each founding
 // account are linearizable. A committed transfer takes effect between its first submission and its
 // first acknowledgement. If it was never acknowledged, it may take effect at any later time.
-func (k *checker) accountsAreLinear() {
-	if !k.w.o.looks(CheckLinear) {
+func (k *checker) accountsAreLinearizable() {
+	if !k.w.o.checkEnabled(CheckLinear) {
 		return
 	}
 	legs := k.postedLegs()
@@ -18,7 +18,7 @@ func (k *checker) accountsAreLinear() {
 		h := linear.History{Account: a, Opening: linear.Sums{In: ledger.Units(k.w.plan.opening)}}
 		for _, r := range k.reads {
 			if r.account == a {
-				h.Ops = append(h.Ops, linear.Op{Call: r.ask.start, Return: r.end, Read: true, Sums: linear.Sums{In: r.in, Out: r.out}})
+				h.Ops = append(h.Ops, linear.Op{Call: r.request.start, Return: r.end, Read: true, Sums: linear.Sums{In: r.in, Out: r.out}})
 			}
 		}
 		if len(h.Ops) == 0 {

@@ -25,7 +25,7 @@ func (k *checker) postedOnce(t *shardTruth, r *ledger.Row) {
 
 // resultsMatchModel applies an entry to the reference model, and checks that the ledger gave the
 // same result for every item.
-func (k *checker) answersAsModelled(t *shardTruth, index uint64, entry *ledger.Entry, results []ledger.Result) {
+func (k *checker) resultsMatchModel(t *shardTruth, index uint64, entry *ledger.Entry, results []ledger.Result) {
 	t.ref.timeNs = max(t.ref.timeNs, entry.TimeNs) // even if the entry has no commands
 	if got := t.state.TimeNs(); got != t.ref.timeNs {
 		k.w.fail(CheckTime, "%s uses the time %d to expire holds, but the latest time in its log is %d", t.id, got, t.ref.timeNs)
@@ -58,7 +58,7 @@ func (k *checker) conservation() {
 		}
 		sum.Add(sum, t.state.Total())
 		for _, id := range t.state.Prepared() {
-			k.addHalf(sum, t, id)
+			k.addIfCommittedElsewhere(sum, t, id)
 		}
 	}
 	if sum.Cmp(k.expected) != 0 {
@@ -68,7 +68,7 @@ func (k *checker) conservation() {
 
 // addIfCommittedElsewhere adds t's net amounts of a prepared transfer to sum, if another
 // participant has already committed the transfer.
-func (k *checker) addHalf(sum *big.Int, t *shardTruth, id ledger.TransferID) {
+func (k *checker) addIfCommittedElsewhere(sum *big.Int, t *shardTruth, id ledger.TransferID) {
 	o, _ := t.state.Lookup(id)
 	c := k.w.load.contents[o.Operation().Digest()]
 	if c == nil || c.clerk {

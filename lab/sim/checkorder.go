@@ -25,27 +25,27 @@ type shownLeg struct {
 }
 
 // visibility is what a read's sums reveal about whether the read includes a transfer.
-type shows uint8
+type visibility uint8
 
 const (
-	showsEither shows = iota // the sums are possible both with and without the transfer
-	showsIt
-	showsNot
+	legAmbiguous visibility = iota // the sums are possible both with and without the transfer
+	legShown
+	legNotShown
 )
 
 // visibilityOf infers whether r includes l. legs lists all committed transfers of r's account.
-func (k *checker) showsLeg(r *readFact, legs []postedLeg, l *postedLeg) shows {
+func (k *checker) visibilityOf(r *readFact, legs []postedLeg, l *postedLeg) visibility {
 	switch {
-	case l.index <= r.point:
-		return showsIt
-	case !l.openAt(r):
-		return showsNot
-	case !k.explainedWithout(r, legs, nil, l):
-		return showsIt
-	case !k.explained(r, legs, func(c *content) bool { return c == l.content }):
-		return showsNot
+	case l.index <= r.readIndex:
+		return legShown
+	case !l.optionalFor(r):
+		return legNotShown
+	case !k.sumsArePossibleWithout(r, legs, nil, l):
+		return legShown
+	case !k.sumsArePossible(r, legs, func(c *content) bool { return c == l.content }):
+		return legNotShown
 	}
-	return showsEither
+	return legAmbiguous
 }
 
 // of returns what the request read for an account, or nil if it did not read that account.
@@ -66,14 +66,14 @@ func (k *checker) readsHaveAnOrder() {
 	answers := make([][]*readAnswer, len(k.shards))
 	for i, r := range k.reads {
 		id, _ := k.w.founding.ShardOf(r.account) // a child continues its parent's indexes
-		if i == 0 || k.reads[i-1].ask != r.ask {
+		if i == 0 || k.reads[i-1].request != r.request {
 			answers[id-1] = append(answers[id-1], &readAnswer{})
 		}
 		of := answers[id-1]
 		g := of[len(of)-1]
 		g.facts = append(g.facts, r)
 		for j := range legs[r.account] {
-			if l := &legs[r.account][j]; l.openAt(r) && k.showsLeg(r, legs[r.account], l) == showsIt {
+			if l := &legs[r.account][j]; l.optionalFor(r) && k.visibilityOf(r, legs[r.account], l) == legShown {
 				g.early = append(g.early, shownLeg{r.account, l})
 			}
 		}
@@ -83,7 +83,7 @@ func (k *checker) readsHaveAnOrder() {
 	for _, of := range answers {
 		for _, g := range of {
 			for _, h := range of {
-				if len(g.early) > 0 && g.facts[0].point <= h.facts[0].point && !k.ordered(g, h, legs) {
+				if len(g.early) > 0 && g.facts[0].readIndex <= h.facts[0].readIndex && !k.readPairIsOrdered(g, h, legs) {
 					return
 				}
 			}
@@ -93,21 +93,21 @@ func (k *checker) readsHaveAnOrder() {
 
 // readPairIsOrdered reports a violation and returns false if g and h each include a transfer that
 // the other omits. h's read index must not be below g's.
-func (k *checker) ordered(g, h *readAnswer, legs map[shard.Account][]postedLeg) bool {
+func (k *checker) readPairIsOrdered(g, h *readAnswer, legs map[shard.Account][]postedLeg) bool {
 	for _, e := range g.early {
 		r := h.of(e.account)
-		if r == nil || k.showsLeg(r, legs[e.account], e.leg) != showsNot {
+		if r == nil || k.visibilityOf(r, legs[e.account], e.leg) != legNotShown {
 			continue
 		}
 		for _, r := range h.facts {
 			first := g.of(r.account)
 			for i := range legs[r.account] {
 				l := &legs[r.account][i]
-				if first == nil || k.showsLeg(r, legs[r.account], l) != showsIt || k.showsLeg(first, legs[r.account], l) != showsNot {
+				if first == nil || k.visibilityOf(r, legs[r.account], l) != legShown || k.visibilityOf(first, legs[r.account], l) != legNotShown {
 					continue
 				}
 				k.w.fail(CheckReads, "two reads disagree on the order of transfers: %s read account %d at index %d with %s, and account %d without %s; %s at index %d saw only the second transfer",
-					first.by, e.account, first.point, e.leg.content.ID, r.account, l.content.ID, r.by, r.point)
+					first.by, e.account, first.readIndex, e.leg.content.ID, r.account, l.content.ID, r.by, r.readIndex)
 				return false
 			}
 		}

@@ -147,7 +147,7 @@ func auditText(r pastaudit.Result) string {
 // shardWithPastOf returns the shard under which refBooks keeps the past of an account that was read
 // on the shard readOn. A customer's past moves with the account in a split. A company account's
 // share stays on its shard.
-func (k *checker) keeperOf(a shard.Account, readOn shard.ID) shard.ID {
+func (k *checker) shardWithPastOf(a shard.Account, readOn shard.ID) shard.ID {
 	if a.OfBank() {
 		return readOn
 	}
@@ -164,13 +164,13 @@ func (k *checker) pastBalancesAreRight(books *refBooks, f *pastBalanceFact) {
 		got = append(got, fmt.Sprint(a.Account, " ", a.Currency, " ", a.Balance, " ", a.Held, " ", a.PendingIn, " ", a.PendingOut, " ", a.CreditLine, " ", a.State, a.MaxBalance))
 	}
 	// Later splits may have spread the accounts over the descendants of the shard that answered.
-	accounts := map[refKey]*refThen{}
+	accounts := map[refKey]*refPastAccount{}
 	for _, id := range books.shards {
 		if k.w.ancestor(id, f.version) != f.shard {
 			continue
 		}
 		for key, a := range books.accountsAt(id, f.atNs) { // order does not matter
-			if id == k.keeperOf(key.account, f.shard) {
+			if id == k.shardWithPastOf(key.account, f.shard) {
 				accounts[key] = a
 			}
 		}
@@ -216,9 +216,9 @@ func (k *checker) periodIsRight(books *refBooks, f *periodFact) {
 		return
 	}
 	opening := new(big.Int)
-	for _, e := range books.entries[k.keeperOf(f.account.account, f.shard)] {
+	for _, e := range books.entries[k.shardWithPastOf(f.account.account, f.shard)] {
 		switch {
-		case e.key != f.account || !e.line || e.dateNs >= f.toNs:
+		case e.key != f.account || !e.onStatement || e.dateNs >= f.toNs:
 		case e.dateNs < f.fromNs:
 			opening.Add(opening, e.balance)
 		default:

@@ -68,7 +68,7 @@ func (k *checker) withholdsBalances(s *server, r *wire.Reply) {
 	if s.machine == nil || len(r.Balances) == 0 {
 		return
 	}
-	p, ok := k.followed(s).pauseFor(s.machine.State().Withholding())
+	p, ok := k.truthFollowedBy(s).pauseFor(s.machine.State().Withholding())
 	if ok && r.Applied > p.index {
 		k.w.fail(CheckSnapshot, "%s withholds for audit %d from entry %d on, but sends a balance as of entry %d",
 			s.name(), p.number, p.index, r.Applied)

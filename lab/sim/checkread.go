@@ -11,22 +11,22 @@ import (
 
 // readFact is a finished strong read of one account.
 type readFact struct {
-	account shard.Account
-	ask     *submission // shared by all accounts of one request
-	by      string
-	end     int64
-	point   uint64 // as given in the reply
-	in, out ledger.Amount
+	account   shard.Account
+	request   *submission // shared by all accounts of one request
+	by        string
+	end       int64
+	readIndex uint64 // as given in the reply
+	in, out   ledger.Amount
 }
 
 // readEnds records the reply to a strong read, with one readFact for each account.
 func (k *checker) readEnds(s *submission, by string, reply *wire.Reply) {
 	for i := range reply.Balances {
 		b := &reply.Balances[i]
-		k.w.say(by, "%s: read +%s -%s on account %d at index %d", s.name(), b.CreditsPosted, b.DebitsPosted, b.Account, reply.Applied)
+		k.w.tracef(by, "%s: read +%s -%s on account %d at index %d", s.name(), b.CreditsPosted, b.DebitsPosted, b.Account, reply.Applied)
 		k.showsNoFreeMoneyAsReserved(s, by, b, reply.Applied)
 		k.reads = append(k.reads, &readFact{
-			account: b.Account, ask: s, by: by, end: k.w.now, point: reply.Applied,
+			account: b.Account, request: s, by: by, end: k.w.now, readIndex: reply.Applied,
 			in: b.CreditsPosted, out: b.DebitsPosted,
 		})
 	}
@@ -58,8 +58,8 @@ type postedLeg struct {
 
 // optionalFor reports whether the transfer was prepared at r's read index and posted before r
 // ended. The read index alone does not determine whether r includes such a transfer.
-func (l *postedLeg) openAt(r *readFact) bool {
-	return l.voted <= r.point && r.point < l.index && l.postedAt <= r.end
+func (l *postedLeg) optionalFor(r *readFact) bool {
+	return l.voted <= r.readIndex && r.readIndex < l.index && l.postedAt <= r.end
 }
 
 // knownCommits returns, for each acknowledged transfer, when a client first learned of its commit.
@@ -87,21 +87,21 @@ func (k *checker) readsAreRight(known map[*content]int64, check Check) {
 	legs := k.postedLegs()
 	latest := k.latestShown(legs)
 	for _, r := range k.reads { // sorted by end time, so known already covers all earlier reads
-		if r.point < r.ask.floor {
+		if r.readIndex < r.request.floor {
 			k.w.fail(check, "%s read account %d at index %d, but index %d was applied before the read began at %d ms",
-				r.by, r.account, r.point, r.ask.floor, r.ask.start/millisecond)
+				r.by, r.account, r.readIndex, r.request.floor, r.request.start/millisecond)
 			return
 		}
-		if !k.explained(r, legs[r.account], nil) {
+		if !k.sumsArePossible(r, legs[r.account], nil) {
 			k.w.fail(check, "%s read +%s -%s on account %d at index %d, but no subset of the transfers prepared at that index gives these sums",
-				r.by, r.in, r.out, r.account, r.point)
+				r.by, r.in, r.out, r.account, r.readIndex)
 			return
 		}
-		before := max(r.ask.start, latest[r.ask])
+		before := max(r.request.start, latest[r.request])
 		must := func(c *content) bool { at, ok := known[c]; return ok && at < before }
-		if !k.explained(r, legs[r.account], must) {
+		if !k.sumsArePossible(r, legs[r.account], must) {
 			k.w.fail(check, "%s read +%s -%s on account %d at index %d, which omits a commit known before %d ms, when the read or a transfer that it includes was submitted",
-				r.by, r.in, r.out, r.account, r.point, before/millisecond)
+				r.by, r.in, r.out, r.account, r.readIndex, before/millisecond)
 			return
 		}
 		// Every transfer that this read certainly includes is known from the read's end on.
@@ -110,7 +110,7 @@ func (k *checker) readsAreRight(known map[*content]int64, check Check) {
 			if at, ok := known[l.content]; ok && at <= r.end {
 				continue
 			}
-			if l.index <= r.point || l.openAt(r) && !k.explainedWithout(r, legs[r.account], must, l) {
+			if l.index <= r.readIndex || l.optionalFor(r) && !k.sumsArePossibleWithout(r, legs[r.account], must, l) {
 				known[l.content] = r.end
 			}
 		}
@@ -124,8 +124,8 @@ func (k *checker) latestShown(legs map[shard.Account][]postedLeg) map[*submissio
 	for _, r := range k.reads {
 		for i := range legs[r.account] {
 			l := &legs[r.account][i]
-			if l.content.firstAsk > latest[r.ask] && k.showsLeg(r, legs[r.account], l) == showsIt {
-				latest[r.ask] = l.content.firstAsk
+			if l.content.firstAsk > latest[r.request] && k.visibilityOf(r, legs[r.account], l) == legShown {
+				latest[r.request] = l.content.firstAsk
 			}
 		}
 	}
@@ -138,13 +138,13 @@ func (k *checker) latestShown(legs map[shard.Account][]postedLeg) map[*submissio
 //
 // For example, with credits of 100 at the read index and optional credits of 5 and 7, a read may
 // show 100, 105, 107 or 112.
-func (k *checker) explained(r *readFact, legs []postedLeg, must func(*content) bool) bool {
-	return k.explainedWithout(r, legs, must, nil)
+func (k *checker) sumsArePossible(r *readFact, legs []postedLeg, must func(*content) bool) bool {
+	return k.sumsArePossibleWithout(r, legs, must, nil)
 }
 
 // sumsArePossibleWithout is like sumsArePossible, but assumes that the read omits one transfer.
-func (k *checker) explainedWithout(r *readFact, legs []postedLeg, must func(*content) bool, without *postedLeg) bool {
-	at, ok := k.sumsAt(r.account, r.point)
+func (k *checker) sumsArePossibleWithout(r *readFact, legs []postedLeg, must func(*content) bool, without *postedLeg) bool {
+	at, ok := k.sumsAt(r.account, r.readIndex)
 	in, out := at.in, at.out
 	if !ok || less(r.in, in) || less(r.out, out) || r.in.Hi != in.Hi || r.out.Hi != out.Hi {
 		return false
@@ -159,12 +159,12 @@ func (k *checker) explainedWithout(r *readFact, legs []postedLeg, must func(*con
 		if l.credit {
 			side = 1
 		}
-		if l.index <= r.point {
+		if l.index <= r.readIndex {
 			continue // already in the sums at the read index
 		}
 		required := must != nil && must(l.content)
 		switch {
-		case l == without || !l.openAt(r):
+		case l == without || !l.optionalFor(r):
 			if required && l != without {
 				return false
 			}

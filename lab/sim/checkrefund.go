@@ -55,7 +55,7 @@ func (k *checker) followRefunds(t *shardTruth, r *ledger.Row) {
 		if isRefund {
 			k.w.count("refund", "committed", 1)
 			k.refundFits(c, payment)
-			k.refundAnswersItsRequest(c)
+			k.refundMatchesRequest(c)
 		}
 	}
 }
@@ -64,7 +64,7 @@ func (k *checker) followRefunds(t *shardTruth, r *ledger.Row) {
 func (k *checker) paymentOf(refund *content) *content {
 	id, _ := refund.op.RefundOf()
 	for _, p := range k.w.load.byID[id] {
-		if k.refunds.acceptedAt[p] != 0 && mismatch(refund.op, p.op) == ledger.ReasonNone {
+		if k.refunds.acceptedAt[p] != 0 && refundMismatch(refund.op, p.op) == ledger.ReasonNone {
 			return p
 		}
 	}
@@ -104,7 +104,7 @@ func (k *checker) refundFits(refund *content, id ledger.TransferID) {
 // refundMatchesRequest checks that a refund request pays at most once, and pays the requested
 // amount. It runs at the commit point of a refund that package refund has planned. No other copy of
 // the request may have committed or been reported as refused.
-func (k *checker) refundAnswersItsRequest(c *content) {
+func (k *checker) refundMatchesRequest(c *content) {
 	q := k.w.load.refunder.requests[c.ID]
 	if q == nil || !slices.Contains(q.copies, c) {
 		return
@@ -144,7 +144,7 @@ func (k *checker) refundAnswersItsRequest(c *content) {
 
 // noteRefundRefusal records that a client reported a refund request as refused, and checks that no
 // copy of the request has committed.
-func (k *checker) refundIsRefused(q *refundRequest, by string) {
+func (k *checker) noteRefundRefusal(q *refundRequest, by string) {
 	q.refusedBy = by
 	if q.committed != nil {
 		k.w.fail(CheckRefunds, "%s was told that a request is refused, but its copy %s is committed", by, operationText(q.committed.op))
@@ -187,7 +187,7 @@ func (k *checker) oneReversalWins(rivals []*content) {
 
 // refundQueryIsFresh checks that a strong query shows a payment and its refunds as committed if
 // they were acknowledged before the query began.
-func (k *checker) refundsAnswered(s *submission, by string, body []byte) {
+func (k *checker) refundQueryIsFresh(s *submission, by string, body []byte) {
 	var answer serverapi.Refunds
 	if json.Unmarshal(body, &answer) != nil {
 		return // the query was rejected

@@ -30,7 +30,7 @@ type refusals struct {
 // updateSpendable updates the spendable amounts after a new row, for every content under the row's
 // id. A debit counts from the yes vote of its shard until any shard aborts. A credit counts once
 // every participant has voted yes.
-func (k *checker) reconsider(id ledger.TransferID) {
+func (k *checker) updateSpendable(id ledger.TransferID) {
 	for _, c := range k.w.load.byID[id] {
 		if c.clerk {
 			continue
@@ -60,13 +60,13 @@ func (k *checker) reconsider(id ledger.TransferID) {
 			if want < 0 && *have == 0 {
 				k.refusals.reserved[n.account] = append(k.refusals.reserved[n.account], c)
 			}
-			k.shift(n.account, want-*have)
+			k.addSpendable(n.account, want-*have)
 			*have = want
 		}
 	}
 }
 
-func (k *checker) shift(a shard.Account, by int64) {
+func (k *checker) addSpendable(a shard.Account, by int64) {
 	if by == 0 {
 		return
 	}
@@ -91,7 +91,7 @@ func (k *checker) refusalIsJustified(t *shardTruth, r *ledger.Row) {
 		if n.credit || r.Kind != ledger.RowAbort && n.account != o.Account {
 			continue
 		}
-		if least := k.leastSince(n.account, c.firstAsk); n.amount.Hi != 0 || least < 0 || uint64(least) < n.amount.Lo {
+		if least := k.minSpendableSince(n.account, c.firstAsk); n.amount.Hi != 0 || least < 0 || uint64(least) < n.amount.Lo {
 			return
 		}
 	}
@@ -101,7 +101,7 @@ func (k *checker) refusalIsJustified(t *shardTruth, r *ledger.Row) {
 
 // minSpendableSince returns the lowest spendable amount that an account has had since the given
 // time.
-func (k *checker) leastSince(a shard.Account, since int64) int64 {
+func (k *checker) minSpendableSince(a shard.Account, since int64) int64 {
 	s := k.refusals.series[a]
 	// The last change before that time gives what could be spent then.
 	i := sort.Search(len(s), func(i int) bool { return s[i].at >= since })

@@ -66,13 +66,13 @@ func Checks() []Check {
 }
 
 // checkEnabled reports whether the options select a checker. By default they select all.
-func (o *Options) looks(c Check) bool {
+func (o *Options) checkEnabled(c Check) bool {
 	return len(o.Checkers) == 0 || slices.Contains(o.Checkers, string(c))
 }
 
 // needsAvailability reports whether a checker requires the bank to make progress. After more damage
 // than it tolerates, the bank may be unavailable, but must still never give a wrong answer.
-func notPromised(c Check) bool {
+func needsAvailability(c Check) bool {
 	return c == CheckProgress || c == CheckPendingAge || c == CheckReservations
 }
 
@@ -82,7 +82,7 @@ func (w *world) fail(check Check, format string, args ...any) {
 	if w.loss.struck && check != CheckLoss && check != CheckPanic {
 		return
 	}
-	if w.o.looks(check) && (!w.plan.beyond || !notPromised(check)) {
+	if w.o.checkEnabled(check) && (!w.plan.beyond || !needsAvailability(check)) {
 		w.violated(check, format, args...)
 	}
 }
@@ -95,7 +95,7 @@ func (w *world) violated(check Check, format string, args ...any) {
 	}
 	w.fired[check] = true
 	v := &Violation{Check: check, AtMs: w.now / millisecond, Text: fmt.Sprintf(format, args...)}
-	w.say("VIOLATION", "%s: %s", check, v.Text)
+	w.tracef("VIOLATION", "%s: %s", check, v.Text)
 	w.report.Fired = append(w.report.Fired, v)
 	if w.report.Violation == nil {
 		w.report.Violation = v

@@ -12,18 +12,18 @@ import (
 // replyIsBackedByLog checks an outgoing reply. Its certificates and its placement table must state
 // only what the shard has applied, and it must disclose nothing that an audit withholds. Call it
 // after observe, so that the checker knows the entries applied in this turn.
-func (k *checker) statesFacts(s *server, r *wire.Reply) {
+func (k *checker) replyIsBackedByLog(s *server, r *wire.Reply) {
 	if k.w.loss.struck {
 		return
 	}
 	k.withholdsBalances(s, r)
-	k.statesTable(s, r)
-	t := k.followed(s)
+	k.tableIsLogged(s, r)
+	t := k.truthFollowedBy(s)
 	for i := range r.Blocks {
 		b := &r.Blocks[i]
 		for j := range b.Votes {
 			v := &b.Votes[j]
-			k.withholds(s, v)
+			k.withholdsCertificate(s, v)
 			if v.Fact == ledger.FactNumber {
 				if v.Epoch == 0 || v.Epoch > t.ref.allocated {
 					k.w.fail(CheckCertificates, "%s certifies audit number %d, which %s has not allocated", s.name(), v.Epoch, s.shard)
@@ -33,7 +33,7 @@ func (k *checker) statesFacts(s *server, r *wire.Reply) {
 			if b.Version() < t.versionAt(t.voted[v.ID]) || b.Version() > t.version() {
 				k.w.fail(CheckCertificates, "%s certifies a fact about %s with version %d, which %s did not have then", s.name(), v.ID, b.Version(), s.shard)
 			}
-			if state, voted := k.voteHolder(t, b.Version(), v).holds(v); !supports(state, voted, v.Fact) {
+			if state, voted := k.voteHolder(t, b.Version(), v).stateOfVote(v); !supportsFact(state, voted, v.Fact) {
 				k.w.fail(CheckCertificates, "%s certifies fact %d about %s, which at %s is %s", s.name(), v.Fact, v.ID, s.shard, state)
 			}
 		}
@@ -42,7 +42,7 @@ func (k *checker) statesFacts(s *server, r *wire.Reply) {
 
 // stateOfVote returns the state of the content that v names, and whether the shard ever voted yes
 // on it.
-func (t *shardTruth) holds(v *txn.Vote) (state ledger.TransferState, votedYes bool) {
+func (t *shardTruth) stateOfVote(v *txn.Vote) (state ledger.TransferState, votedYes bool) {
 	o, ok := t.state.Lookup(v.ID)
 	switch {
 	case !ok:
@@ -57,7 +57,7 @@ func (t *shardTruth) holds(v *txn.Vote) (state ledger.TransferState, votedYes bo
 
 // supportsFact reports whether a shard may certify f. YES stays valid after an abort, because a
 // lagging replica may still certify it.
-func supports(state ledger.TransferState, votedYes bool, f ledger.Fact) bool {
+func supportsFact(state ledger.TransferState, votedYes bool, f ledger.Fact) bool {
 	switch f {
 	case ledger.FactYes:
 		return votedYes
@@ -84,7 +84,7 @@ type synced struct {
 	installing, installingTerm uint64
 	// sentTerm and sentVote were durable when the server last sent messages. Peers may rely on
 	// them, so they must survive even the loss of the log's last block.
-	toldTerm, toldVote uint64
+	sentTerm, sentVote uint64
 	// lostBlock is set from the time a fault damages the log's last block until the server is no
 	// longer in doubt. Synced entries may be missing meanwhile.
 	lostBlock bool
@@ -127,7 +127,7 @@ func (y *synced) installed(kept uint64) {
 
 // keptSyncedData checks that a restarted server still has the term, Raft vote, checkpoint and log
 // entries that it had synced.
-func (k *checker) recovered(s *server, hs *raftpb.HardState) {
+func (k *checker) keptSyncedData(s *server, hs *raftpb.HardState) {
 	if s.suspect != "" || k.w.loss.struck {
 		return // a fault has deliberately taken synced data from this disk
 	}
@@ -149,7 +149,7 @@ func (k *checker) recovered(s *server, hs *raftpb.HardState) {
 			continue // compacted
 		}
 		if got, err := s.log.Term(uint64(i) + 1); err != nil || got != want {
-			if err != nil && uint64(i) < kept && s.log.Damage() != "" && (s.disk.damaged() != nil || s.disk.misled) {
+			if err != nil && uint64(i) < kept && s.log.Damage() != "" && (s.disk.damaged() != nil || s.disk.didMisread) {
 				continue // the read hit injected damage, but the checkpoint covers the entry
 			}
 			if y.lostBlock {
@@ -165,7 +165,7 @@ func (k *checker) recovered(s *server, hs *raftpb.HardState) {
 
 // noStartOnDamage is called when a server has started, and checks that it has not ignored fatal
 // damage in a file that it read. This promise applies however many disks of the shard are damaged.
-func (k *checker) refused(s *server, fatal *damage) {
+func (k *checker) noStartOnDamage(s *server, fatal *damage) {
 	if fatal != nil {
 		k.w.fail(CheckRecovery, "%s started although %s is damaged: %s", s.name(), fatal.name, fatal.fault)
 	}
@@ -179,10 +179,10 @@ func (k *checker) mayTakePart(s *server) {
 	if s.suspect == string(faultWipe) && k.truth(s.shard) != nil && !k.truth(s.shard).ref.members.Has(s.raftID()) {
 		k.w.fail(CheckIdentity, "%s joined its cluster with a wiped disk", s.name())
 	}
-	self := s.former.Self()
-	if s.outdated != 0 {
+	self := s.bootstrapper.Self()
+	if s.outdatedBy != 0 {
 		k.w.fail(CheckIdentity, "%s joined its cluster with term %d and last index %d, but server %s remembers that it acknowledged more",
-			s.name(), self.Term, self.LastIndex, s.outdated)
+			s.name(), self.Term, self.LastIndex, s.outdatedBy)
 	}
 }
 
@@ -190,7 +190,7 @@ func (k *checker) mayTakePart(s *server) {
 func (k *checker) nothingStaysPrepared() {
 	for _, t := range k.shards {
 		for _, id := range t.state.Prepared() {
-			k.staysNotPrepared(t, id)
+			k.expectFinishInTime(t, id)
 		}
 	}
 }
@@ -198,12 +198,12 @@ func (k *checker) nothingStaysPrepared() {
 // expectFinishInTime checks, in the liveness phase, that recovery does not leave money reserved.
 // The transfer must be finished within pendingUs, counted from now or from when the shards should
 // be healthy, whichever is later.
-func (k *checker) staysNotPrepared(t *shardTruth, id ledger.TransferID) {
-	since := max(k.w.now, k.w.healed+healthyUs)
+func (k *checker) expectFinishInTime(t *shardTruth, id ledger.TransferID) {
+	since := max(k.w.now, k.w.healedAtUs+healthyUs)
 	k.w.after(since+pendingUs-k.w.now, func() {
 		// The recovery timeout t2 is counted in the leader's ticks, and a slow leader gets few. The
 		// deadline does not apply then, but CheckProgress still does.
-		if k.w.nemesis.lateLeader(k.participants(t, id)...) {
+		if k.w.nemesis.hadSlowLeader(k.participants(t, id)...) {
 			return
 		}
 		if o, _ := t.state.Lookup(id); o.State == ledger.Prepared {

@@ -22,24 +22,24 @@ type shortages struct {
 // found records a shortage that the reference model has just found.
 func (s *shortages) found(t *shardTruth, short refShortage) {
 	s.inEntry = append(s.inEntry, short)
-	s.judge(t, short)
+	s.markIfReal(t, short)
 }
 
 // entryEnds evaluates the entry's shortages again, because a leader looks at the accounts only
 // after it has applied the whole entry.
 func (s *shortages) entryEnds(t *shardTruth) {
 	for _, short := range s.inEntry {
-		s.judge(t, short)
+		s.markIfReal(t, short)
 	}
 	s.inEntry = nil
 }
 
-func (s *shortages) judge(t *shardTruth, short refShortage) {
+func (s *shortages) markIfReal(t *shardTruth, short refShortage) {
 	a := t.ref.accounts[keyOf(short.account, 0)]
 	if a == nil || a.currency == 0 {
 		return
 	}
-	has, room := s.decided(t, a)
+	has, room := s.fundsAndRoom(t, a)
 	if short.reason == ledger.ReasonMaxBalance {
 		has = room
 	}
@@ -51,13 +51,13 @@ func (s *shortages) judge(t *shardTruth, short refShortage) {
 
 // fundsAndRoom returns how much an account could pay, and how much it could receive under its cap,
 // if all decided operations were finished.
-func (s *shortages) decided(t *shardTruth, a *refAccount) (funds, room *big.Int) {
+func (s *shortages) fundsAndRoom(t *shardTruth, a *refAccount) (funds, room *big.Int) {
 	funds, room = a.available(), a.room()
 	lowered := map[*refHold]bool{}
 	for _, row := range slices.Sorted(maps.Keys(t.ref.votes)) {
 		vote := t.ref.votes[row]
-		shares, _, _, _ := t.ref.shares(vote.op)
-		i := slices.IndexFunc(shares, func(h *refShare) bool { return h.account == a })
+		shares, _, _, _ := t.ref.effects(vote.op)
+		i := slices.IndexFunc(shares, func(h *refEffect) bool { return h.account == a })
 		if i < 0 {
 			continue
 		}
@@ -73,7 +73,7 @@ func (s *shortages) decided(t *shardTruth, a *refAccount) (funds, room *big.Int)
 			continue
 		}
 		room.Add(room, h.captured)
-		if hold, freed := t.ref.lowers(vote.op, a); hold != nil && !lowered[hold] {
+		if hold, freed := t.ref.holdLoweredBy(vote.op, a); hold != nil && !lowered[hold] {
 			lowered[hold] = true // count one clearing per hold, which gives a lower bound
 			funds.Add(funds, freed)
 		}
@@ -101,7 +101,7 @@ func (s *shortages) outcome(vote *refOutcome) ledger.TransferState {
 
 // refusalIsJustified checks that a refusal for funds or a cap follows a real shortage. It skips
 // captures and sweeps, which can be settled for one shortage and then refused for another.
-func (s *shortages) refused(r *ledger.Outcome, op ledger.Operation) {
+func (s *shortages) refusalIsJustified(r *ledger.Outcome, op ledger.Operation) {
 	first := ledger.TransferOf(&op[0])
 	if r.Reason != ledger.ReasonInsufficientFunds && r.Reason != ledger.ReasonMaxBalance || first.All || first.Kind == ledger.KindCapture {
 		return

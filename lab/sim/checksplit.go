@@ -70,18 +70,18 @@ func (k *checker) followSteps(t *shardTruth, entry *ledger.Entry, before refPlac
 	}
 	w, now := k.w, &t.ref.refPlacement
 	if before.open != nil && now.open != before.open {
-		k.closedRightly(t, *before.open)
+		k.planMayClose(t, *before.open)
 	}
 	switch {
 	case now.handover == nil || now.handover == before.handover && now.stage == before.stage:
 	case now.stage == ledger.HandoverSplit:
 		child = k.split(t, now.handover.Split)
 	case now.handover != before.handover:
-		k.wasOpened(t, *now.handover)
+		k.planIsOpen(t, *now.handover)
 		w.nemesis.aim(now.handover.Split, nil)
 		w.after(0, func() { w.load.keepBusy(t, busyRounds) })
 	}
-	if n := t.state.Withholding(); n != 0 && t.ref.withheld(n) != ledger.ResultWithholding {
+	if n := t.state.Withholding(); n != 0 && t.ref.cutStatus(n) != ledger.ResultWithholding {
 		w.fail(CheckSnapshot, "%s still withholds for audit %d, which began under an older table", t.id, n)
 	}
 	if !t.state.Table().Equal(t.ref.smap) || !t.ref.smap.Equal(w.table.At(t.version())) {
@@ -93,7 +93,7 @@ func (k *checker) followSteps(t *shardTruth, entry *ledger.Entry, before refPlac
 
 // planIsOpen checks that splits happen one at a time: a parent accepts only the plan that is open
 // on the first shard.
-func (k *checker) wasOpened(t *shardTruth, p ledger.Plan) {
+func (k *checker) planIsOpen(t *shardTruth, p ledger.Plan) {
 	open := k.shards[0].ref.open
 	if open == nil || open.Number != p.Number || open.Version != p.Version || !open.Split.Same(p.Split) {
 		k.w.fail(CheckPlacement, "%s accepts the plan %+v, but the open plan is %+v", t.id, p, open)
@@ -102,7 +102,7 @@ func (k *checker) wasOpened(t *shardTruth, p ledger.Plan) {
 
 // planMayClose checks that the first shard closes a plan only after it was carried out or
 // permanently cancelled. Otherwise two splits could create the same version of the table.
-func (k *checker) closedRightly(first *shardTruth, p ledger.Plan) {
+func (k *checker) planMayClose(first *shardTruth, p ledger.Plan) {
 	switch {
 	case first.ref.carriedOut(p):
 	case k.truth(p.Split.Parent).ref.cancelled >= p.Number:
@@ -124,7 +124,7 @@ func (k *checker) split(parent *shardTruth, s shard.Split) *shardTruth {
 		w.stopped = true
 		return nil
 	}
-	w.say(parent.id.String(), "splits: %s", s)
+	w.tracef(parent.id.String(), "splits: %s", s)
 	child := k.inherit(parent, s.Child)
 	k.shards = append(k.shards, child)
 	// Route all transfers by the new table. The child inherits the parent's yes votes.
@@ -134,7 +134,7 @@ func (k *checker) split(parent *shardTruth, s shard.Split) *shardTruth {
 			k.refunds.votedYes[c] = append(voters, child.id)
 		}
 	}
-	for _, server := range w.of(child.id) {
+	for _, server := range w.serversOf(child.id) {
 		if server.suspect == string(faultWipe) && server.dir != nil && child.ref.members.Has(server.raftID()) {
 			server.suspect = "" // it was wiped, but has been added as a learner again
 		}
@@ -144,8 +144,8 @@ func (k *checker) split(parent *shardTruth, s shard.Split) *shardTruth {
 	w.nemesis.aim(s, nil)
 	w.after(0, func() { w.load.exploitSplit(parent.id, child.id) })
 	for _, id := range child.state.Prepared() {
-		if w.calm {
-			k.staysNotPrepared(child, id)
+		if w.faultsStopped {
+			k.expectFinishInTime(child, id)
 		}
 	}
 	return child
@@ -250,7 +250,7 @@ func (k *checker) countSplit(parent, child *shardTruth) {
 
 // noteSplitReached gives the nemesis a chance to strike when a server of a child has just passed
 // SPLIT, through an entry or a checkpoint. before is the server's previous applied index.
-func (k *checker) joins(s *server, before uint64) {
+func (k *checker) noteSplitReached(s *server, before uint64) {
 	if split, since, ok := k.w.table.Origin(s.shard); ok {
 		if t := k.truth(s.shard); t.versionAt(before) < since && t.versionAt(s.checked) >= since {
 			k.w.nemesis.aim(split, s)
@@ -271,8 +271,8 @@ func (k *checker) ownerAnswered(s *submission, by string, reply *wire.Reply) {
 
 // tableIsLogged checks that a server signs only a placement table that its shard has logged, and
 // that a server of a future shard does not answer from its copy of the parent's state.
-func (k *checker) statesTable(s *server, r *wire.Reply) {
-	t := k.followed(s)
+func (k *checker) tableIsLogged(s *server, r *wire.Reply) {
+	t := k.truthFollowedBy(s)
 	if v := r.Table.Version(); v > t.version() || !slices.EqualFunc(r.Table.Splits, t.ref.smap.At(v).Splits(), shard.Split.Same) {
 		k.w.fail(CheckPlacement, "%s signs a table with the splits %v, but %s has logged %v", s.name(), r.Table.Splits, t.id, t.ref.smap.Splits())
 	}
@@ -295,7 +295,7 @@ func (k *checker) voteHolder(signer *shardTruth, version shard.Version, v *txn.V
 
 // growthIsComplete checks that grow reports success only after the split has happened and every
 // shard has logged it.
-func (k *checker) grewAsTold(by string, e *expansion) {
+func (k *checker) growthIsComplete(by string, e *expansion) {
 	_, since, ok := k.w.table.Origin(e.split.Child)
 	if !ok || slices.ContainsFunc(k.shards, func(t *shardTruth) bool { return t.version() < since }) {
 		k.w.fail(CheckPlacement, "%s was told that the split %s is done, but not every shard has logged it", by, e.split)

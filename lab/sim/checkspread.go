@@ -22,14 +22,14 @@ func (k *checker) belowLevel(c *content) bool {
 // more than two participants. A payer shard is asked only after all earlier ones have voted, so
 // that competing transfers cannot all refuse each other. No shard is asked while a participant's
 // format level is too low, because that would reserve money in vain.
-func (k *checker) asksInOrder(by string, m *wire.PrepareRequest) {
+func (k *checker) preparesInOrder(by string, m *wire.PrepareRequest) {
 	for _, digest := range m.Digests {
 		c := k.w.load.contents[digest]
 		if c == nil {
 			continue
 		}
 		p := c.placedBy(k.w.table.At(m.Placement))
-		if p.oldRefusal() == ledger.ReasonNone {
+		if p.refusalBelowLevelFacts() == ledger.ReasonNone {
 			continue
 		}
 		if k.belowLevel(c) {
@@ -45,10 +45,10 @@ func (k *checker) asksInOrder(by string, m *wire.PrepareRequest) {
 
 // levelRefusalIsJustified checks that a transfer is refused for an unfinished upgrade only if it
 // needs the new format level, and a participant was still below that level.
-func (k *checker) refusedForLevel(s *submission, by string, reason ledger.Reason) {
+func (k *checker) levelRefusalIsJustified(s *submission, by string, reason ledger.Reason) {
 	k.w.count("transfer", "refused until the upgrade is finished", 1)
 	p := s.content.placedBy(k.w.founding.Map()) // a bank splits only when all its shards have the level
-	if reason != p.oldRefusal() || !s.belowLevel || k.w.load.clerks.upgrade.from == 0 {
+	if reason != p.refusalBelowLevelFacts() || !s.belowLevel || k.w.load.clerks.upgrade.from == 0 {
 		k.w.fail(CheckRefusal, "%s was told %s for %s, with participants %v and payers on %v (one was below the level: %t)",
 			by, reason, s.id, p.parts, p.payers, s.belowLevel)
 	}

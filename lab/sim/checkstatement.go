@@ -9,7 +9,7 @@ import (
 // statements from its own disk.
 func (k *checker) statementsAreRight() {
 	for _, t := range k.shards {
-		for _, s := range k.w.of(t.id) {
+		for _, s := range k.w.serversOf(t.id) {
 			if s.lost || !s.up || s.machine == nil {
 				continue
 			}

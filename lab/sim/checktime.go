@@ -12,7 +12,7 @@ type shardTimes struct {
 	rowNs int64 // the time of the newest row
 	// finalBeforeNs and votesAreTimed describe the shard before the entry that is being checked.
 	finalBeforeNs int64
-	timesVotes    bool
+	votesAreTimed bool
 	voteNs        map[ledger.TransferID]int64 // the time of each yes vote, or 0 if it is not timed
 	// inheritedNs is the parent's lastingTime at the split that made the shard.
 	inheritedNs int64
@@ -26,7 +26,7 @@ func newShardTimes() shardTimes {
 // rowTimesAreRight checks the promises about time for a new row: row times never decrease, no
 // payment is dated at a moment that was already final, a transfer has the same commit time on all
 // shards, and no money is spent before it arrived.
-func (k *checker) rowIsInTime(t *shardTruth, r *ledger.Row) {
+func (k *checker) rowTimesAreRight(t *shardTruth, r *ledger.Row) {
 	times, id := &t.times, r.Record.ID()
 	if r.TimeNs < times.rowNs {
 		k.w.fail(CheckTime, "row %d of %s has the time %d, but the row before it has %d", r.Position, t.id, r.TimeNs, times.rowNs)
@@ -37,7 +37,7 @@ func (k *checker) rowIsInTime(t *shardTruth, r *ledger.Row) {
 	}
 	switch {
 	case r.Kind == ledger.RowPrepare && r.State == ledger.Prepared:
-		if r.Timed && t.ref.level < ledger.LevelFacts || !r.Timed && times.timesVotes && r.TimeNs > 0 {
+		if r.Timed && t.ref.level < ledger.LevelFacts || !r.Timed && times.votesAreTimed && r.TimeNs > 0 {
 			k.w.fail(CheckTime, "%s is at format level %d, but its vote on %s has Timed=%t", t.id, t.ref.level, id, r.Timed)
 		}
 		times.voteNs[id] = 0
@@ -89,12 +89,12 @@ func (k *checker) finalStaysFinal(t *shardTruth) {
 	if ns < t.times.finalBeforeNs {
 		k.w.fail(CheckTime, "the final time of %s moved back from %d to %d", t.id, t.times.finalBeforeNs, ns)
 	}
-	t.times.finalBeforeNs, t.times.timesVotes = ns, t.ref.level >= ledger.LevelFacts
+	t.times.finalBeforeNs, t.times.votesAreTimed = ns, t.ref.level >= ledger.LevelFacts
 }
 
 // reportedTimeIsRight checks that an acknowledgement carries the commit time that the shards
 // record.
-func (k *checker) toldTheTime(c *content, commitNs int64, by string) {
+func (k *checker) reportedTimeIsRight(c *content, commitNs int64, by string) {
 	if len(c.parts) == 0 || c.op.ChangesHold() || c.op.AwaitsAmount() || k.w.loss.struck {
 		return
 	}
@@ -111,7 +111,7 @@ func (k *checker) toldTheTime(c *content, commitNs int64, by string) {
 
 // restoredTimeIsRight checks that a restore gives a prepared transfer the same commit time as the
 // original bank did.
-func (k *checker) endsInTime(t *shardTruth, e ledger.Ending) {
+func (k *checker) restoredTimeIsRight(t *shardTruth, e ledger.Ending) {
 	o, _ := t.state.Lookup(e.ID)
 	if want := k.commitTime(o.Operation()); e.CommitNs != want {
 		k.w.fail(CheckTime, "a restore gives %s the commit time %d at %s, but its votes give %d", e.ID, e.CommitNs, t.id, want)

@@ -11,7 +11,7 @@ import (
 
 // requestVersions records the table version of each request that a server process has received, in
 // a run with splits.
-type versions struct {
+type requestVersions struct {
 	requests map[requestKey]shard.Version
 	// before is the version that the server had at its previous output. Replies that were made
 	// before a table change may still leave with the output of that change, or when an audit
@@ -26,7 +26,7 @@ type requestKey struct {
 }
 
 // noteRequest records a request's version, if only a shard of the same version may answer it.
-func (v *versions) asked(in input) {
+func (v *requestVersions) noteRequest(in input) {
 	switch in.Message.(type) {
 	case *wire.TransferRequest, *wire.PrepareRequest, *wire.InquireRequest, *wire.StatusRequest, *wire.CancelRequest,
 		*wire.BalanceRequest, *wire.QueryRequest, *wire.AuditRequest, *wire.ChangeRequest:

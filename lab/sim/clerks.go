@@ -27,7 +27,7 @@ type clerks struct {
 	sweeps    []*sweep
 	sweepRng  random
 	accounts  []ledger.Named
-	holds     []heldMoney
+	holds     []placedHold
 	revoked   []*submission       // acknowledged revocations
 	texts     []ledger.TransferID // operations that were sent with text
 	erased    []*submission       // acknowledged erasures
@@ -37,7 +37,7 @@ type clerks struct {
 }
 
 // placedHold is a hold that was reported as placed, with the position of its history row.
-type heldMoney struct {
+type placedHold struct {
 	ledger.Transfer
 	row uint64
 }
@@ -80,7 +80,7 @@ func (l *workload) clerk(c *clientProc) {
 	case n >= 97:
 		l.recordDecimals(c)
 	case n >= 82:
-		l.sendTwins(c)
+		l.sendWithTwoTexts(c)
 	case n < 12 || len(k.accounts) < 2:
 		owner := k.rng.IntN(5)
 		o := ledger.Opening{Name: fmt.Sprintf("owner-%d:%d", owner, k.rng.IntN(3)), Currency: clerkCurrencies[owner%2], CreditLine: ledger.Units(uint64(owner % 3 * 10))}
@@ -129,7 +129,7 @@ func (l *workload) clerk(c *clientProc) {
 }
 
 // endHold sends a request to release or expire a hold.
-func (l *workload) endHold(c *clientProc, h heldMoney, kind ledger.Kind) {
+func (l *workload) endHold(c *clientProc, h placedHold, kind ledger.Kind) {
 	l.changeHold(c, ledger.Transfer{ID: h.ID, Debit: h.Debit, Kind: kind})
 }
 
@@ -140,7 +140,7 @@ func (l *workload) changeHold(c *clientProc, t ledger.Transfer) {
 	op := c.call(session.Call{Shard: home, Build: func(hd wire.Header) wire.Message {
 		return &wire.TransferRequest{Header: hd, Again: true, Records: []ledger.Record{r}}
 	}})
-	l.begun(c, op, &submission{kind: askChange, shard: home})
+	l.track(c, op, &submission{kind: askChange, shard: home})
 }
 
 // drawParts draws an operation on the clerks' accounts: a deposit, an exchange, a payment, a hold
@@ -179,7 +179,7 @@ func (l *workload) drawParts() ledger.Operation {
 			op = append(op, part(h.Credit, shard.Fees, h.Currency, 2).Record())
 		}
 	case k.rng.chance(0.1):
-		op = tooMuch(part(a.Number, b.Number, a.Currency, 9))
+		op = overflowingPayment(part(a.Number, b.Number, a.Currency, 9))
 	default:
 		op = ledger.Operation{pay.Record()}
 	}
@@ -195,7 +195,7 @@ func (l *workload) drawParts() ledger.Operation {
 
 // overflowingPayment imitates an attempt to create money. It adds three parts that total 2^128 to
 // pay, so that an unchecked 128-bit sum would charge the payer only the amount of pay.
-func tooMuch(pay ledger.Transfer) ledger.Operation {
+func overflowingPayment(pay ledger.Transfer) ledger.Operation {
 	const third = (1 << 64) / 3
 	op := ledger.Operation{pay.Record()}
 	for i, own := range []shard.Account{shard.World, shard.Fees, shard.Exchange} {
@@ -214,11 +214,11 @@ func (l *workload) change(c *clientProc, s shard.ID, change ledger.Change) {
 	op := c.call(session.Call{Shard: s, Build: func(h wire.Header) wire.Message {
 		return &wire.ChangeRequest{Header: h, Changes: []ledger.Change{change}}
 	}})
-	l.begun(c, op, &submission{kind: askChange, shard: s, change: change, version: c.view().Version()})
+	l.track(c, op, &submission{kind: askChange, shard: s, change: change, version: c.view().Version()})
 }
 
 // noteChange records an acknowledged revocation, erasure or opening of an account.
-func (k *clerks) changed(s *submission, r *wire.Result) {
+func (k *clerks) noteChange(s *submission, r *wire.Result) {
 	if r.Code != ledger.ResultChanged {
 		return
 	}
@@ -239,18 +239,18 @@ func (k *clerks) changed(s *submission, r *wire.Result) {
 }
 
 // noteOutcome records a hold that was placed, and a text that was confirmed as stored.
-func (k *clerks) told(c *content, r *session.Result) {
+func (k *clerks) noteOutcome(c *content, r *session.Result) {
 	if r.Decision == txn.DecidedCommitted && r.CommitNs != 0 && r.Text == txn.TextSame && len(r.Operation) > 1 {
 		k.sentTexts = append(k.sentTexts, sentText{c, r.Operation.Text()})
 	}
 	if c.Kind == ledger.KindHold && r.Decision == txn.DecidedCommitted {
-		k.holds = append(k.holds, heldMoney{c.Transfer, r.Row})
+		k.holds = append(k.holds, placedHold{c.Transfer, r.Row})
 	}
 }
 
 // timeIsNotAheadOfMajority checks that a minority of fast clocks cannot advance a shard's time: an
 // entry's time must not be later than what a majority of the shard's clocks can have shown.
-func (k *checker) timeIsOfAMajority(t *shardTruth, e *ledger.Entry) {
+func (k *checker) timeIsNotAheadOfMajority(t *shardTruth, e *ledger.Entry) {
 	if most := k.majorityTime(t, func(s *server) int64 { return s.aheadNs }); e.TimeNs > most {
 		k.w.fail(CheckModel, "an entry of %s has the time %d s, but no majority of its clocks has been past %d s", t.id, e.TimeNs/1e9, most/1e9)
 	}
@@ -260,14 +260,14 @@ func (k *checker) timeIsOfAMajority(t *shardTruth, e *ledger.Entry) {
 // acknowledged changes are present on every server that has applied the whole log, and expired
 // holds have ended.
 func (k *checker) clerksAreRight() {
-	k.oneTextCounts()
-	k.actors.oneCounts(k.w)
+	k.shardsAgreeOnText()
+	k.actors.shardsAgree(k.w)
 	for _, t := range k.shards {
 		if !k.accountsAreModelled(t, CheckModel) {
 			return
 		}
 		now, _ := t.state.Applied()
-		for _, s := range k.w.of(t.id) {
+		for _, s := range k.w.serversOf(t.id) {
 			if s.lost || !s.up || s.machine == nil {
 				continue
 			}
@@ -294,13 +294,13 @@ func (k *checker) clerksAreRight() {
 		// Holds must expire on time only if a majority of the servers have correct clocks, and have
 		// been serving long enough for the leader to learn their time.
 		right := 0
-		for _, s := range k.w.of(t.id) {
-			if s.up && s.machine != nil && s.clockNs == 0 && !s.bootedInJump && k.w.now-s.serving > second {
+		for _, s := range k.w.serversOf(t.id) {
+			if s.up && s.machine != nil && s.clockNs == 0 && !s.bootedInJump && k.w.now-s.servingSinceUs > second {
 				right++
 			}
 		}
 		due := t.state.DueHolds((k.w.wallUs()-lossNoticeUs)*1000, 1)
-		if len(due) > 0 && !k.w.plan.skew && right > len(k.w.of(t.id))/2 {
+		if len(due) > 0 && !k.w.plan.skew && right > len(k.w.serversOf(t.id))/2 {
 			k.w.fail(CheckProgress, "a hold of %s is still active %d s after its expiry: %s", t.id, lossNoticeUs/second, due[0].ID())
 		}
 	}

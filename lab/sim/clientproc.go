@@ -21,7 +21,7 @@ type clientProc struct {
 	rng        random
 	up         bool
 	boot       uint64 // counts starts and deaths, to cancel the events of earlier processes
-	driver     *session.Driver[*conn, *asked]
+	driver     *session.Driver[*conn, *awaitedOp]
 	flushDue   bool
 	busy       int       // operations of the workload in flight
 	readsAt    int64     // when a slow reader resumes reading
@@ -33,7 +33,7 @@ type clientProc struct {
 
 // awaitedOp is an operation in flight: one submission, or those of a batch in order. An element
 // becomes nil when its outcome arrives.
-type asked []*submission
+type awaitedOp []*submission
 
 func newClientProc(w *world, id int) *clientProc {
 	return &clientProc{w: w, id: id, rng: newRandom(w.o.Seed, fmt.Sprintf("client %d", id))}
@@ -54,16 +54,16 @@ func (c *clientProc) start(crashPoint int) {
 	if c.up {
 		return
 	}
-	if c.w.calm {
+	if c.w.faultsStopped {
 		crashPoint = 0
 	}
 	c.boot++
 	c.up, c.crashPoint = true, crashPoint
 	failFast := c.operator == nil && c.id%2 == 0 // like a client server
-	c.driver = session.NewDriver(session.Options{Topology: c.w.founding, CrashPoint: crashPoint, Trace: c.w.story != nil, FailFast: failFast}, c)
+	c.driver = session.NewDriver(session.Options{Topology: c.w.founding, CrashPoint: crashPoint, Trace: c.w.traceOut != nil, FailFast: failFast}, c)
 	c.flushDue, c.busy, c.ids = false, 0, newIDWatch(c)
 	c.chooseCaller()
-	c.w.say(c.name(), "starts, crash point %d", crashPoint)
+	c.w.tracef(c.name(), "starts, crash point %d", crashPoint)
 	c.after(c.rng.between(0, clientTickUs), c.tick)
 	if c.operator != nil {
 		c.operator.run()
@@ -79,7 +79,7 @@ func (c *clientProc) tick() {
 }
 
 // scheduleFlush flushes the driver after a short delay, so that work until then forms one batch.
-func (c *clientProc) soon() {
+func (c *clientProc) scheduleFlush() {
 	if !c.flushDue {
 		c.flushDue = true
 		c.after(c.rng.between(0, 50), c.flush)
@@ -94,12 +94,12 @@ func (c *clientProc) flush() {
 
 // ask registers an operation that the driver has begun, so that its outcomes reach ended.
 func (c *clientProc) ask(op session.OpID, subs ...*submission) {
-	c.driver.Await(op, len(subs), (*asked)(&subs))
+	c.driver.Await(op, len(subs), (*awaitedOp)(&subs))
 	c.ids.begun(subs)
-	c.w.check.actors.asked(c, subs)
+	c.w.check.actors.noteSubmissions(c, subs)
 	c.chooseCaller()
 	c.busy++
-	c.soon()
+	c.scheduleFlush()
 }
 
 // view returns the topology that the client knows, which lacks the splits that it has not met yet.
@@ -126,9 +126,9 @@ func (c *clientProc) Send(k *conn, ms []wire.Message) {
 	for _, m := range ms {
 		switch m := m.(type) {
 		case *wire.PrepareRequest:
-			c.w.check.asksInOrder(c.name(), m)
+			c.w.check.preparesInOrder(c.name(), m)
 		case *wire.InquireRequest:
-			c.w.check.cards.sparesForced(c.name(), m)
+			c.w.check.cards.forcedIsNotPoisoned(c.name(), m)
 		}
 		c.ids.sent(m)
 		c.w.net.request(k, m)
@@ -136,26 +136,28 @@ func (c *clientProc) Send(k *conn, ms []wire.Message) {
 }
 
 // Step implements session.Host.
-func (c *clientProc) Step(a *asked, st *session.Step) {
+func (c *clientProc) Step(a *awaitedOp, st *session.Step) {
 	actor := ""
 	if st.Actor != 0 {
 		actor = st.Actor.String()
 	}
-	c.w.say(c.name(), "%s: %s %s", (*a)[0].name(), actor, st.Text)
+	c.w.tracef(c.name(), "%s: %s %s", (*a)[0].name(), actor, st.Text)
 }
 
 // Committed implements session.Host.
-func (c *clientProc) Committed(a *asked, r *session.Committed, last bool) {
+func (c *clientProc) Committed(a *awaitedOp, r *session.Committed, last bool) {
 	for n := range r.Count {
 		c.ended(a, r.Place(n), &session.Result{Decision: txn.DecidedCommitted, Explanation: txn.Explanation{CommitNs: r.CommitNs}}, last && n+1 == r.Count)
 	}
 }
 
 // Done implements session.Host.
-func (c *clientProc) Done(a *asked, d *session.Done, last bool) { c.ended(a, d.Place, &d.Result, last) }
+func (c *clientProc) Done(a *awaitedOp, d *session.Done, last bool) {
+	c.ended(a, d.Place, &d.Result, last)
+}
 
 // ended passes an outcome to the workload. It checks that no submission gets two outcomes.
-func (c *clientProc) ended(a *asked, place uint32, r *session.Result, last bool) {
+func (c *clientProc) ended(a *awaitedOp, place uint32, r *session.Result, last bool) {
 	sub := (*a)[place]
 	if sub == nil {
 		c.w.fail(CheckAgreement, "%s received a second outcome for transfer %d of a batch", c.name(), place)
@@ -171,14 +173,14 @@ func (c *clientProc) ended(a *asked, place uint32, r *session.Result, last bool)
 
 // Crash implements session.Host.
 func (c *clientProc) Crash(bool) {
-	c.w.recovery("client died at a crash point")
+	c.w.countRecovery("client died at a crash point")
 	c.die("at its crash point")
 }
 
 // readLater stops the client from reading replies for a while, like an overloaded application.
 func (c *clientProc) readLater(us int64) {
-	c.readsAt = c.w.healedBy(c.w.now + us)
-	c.w.say(c.name(), "stops reading replies until %d ms", c.readsAt/millisecond)
+	c.readsAt = c.w.capAtFaultsEnd(c.w.now + us)
+	c.w.tracef(c.name(), "stops reading replies until %d ms", c.readsAt/millisecond)
 }
 
 // die ends the process, if there is one, and schedules a restart. The client never receives the
@@ -189,10 +191,10 @@ func (c *clientProc) die(how string) {
 	}
 	c.up = false
 	c.boot++
-	c.w.say(c.name(), "dies %s", how)
+	c.w.tracef(c.name(), "dies %s", how)
 	c.w.net.clientDied(c)
 	wait := c.rng.between(0, 8*second)
-	if c.w.calm {
+	if c.w.faultsStopped {
 		wait = 0
 	}
 	c.w.after(wait, func() { c.start(0) })
@@ -212,17 +214,17 @@ func (c *clientProc) connected(k *conn) {
 		c.driver.Adopt(c.w.keys.SignTable(m.State().Table().Splits()))
 	}
 	c.driver.Up(k.server.id, k)
-	c.soon()
+	c.scheduleFlush()
 }
 
 func (c *clientProc) down(k *conn, why string) {
 	c.ids.interrupted(k.server.shard)
 	c.driver.Down(k.server.id, k, route.CauseOther, why)
-	c.soon()
+	c.scheduleFlush()
 }
 
 func (c *clientProc) receive(k *conn, m wire.Message) {
 	c.ids.received(k.server.shard, m)
 	c.driver.Receive(k.server.id, k, m)
-	c.soon()
+	c.scheduleFlush()
 }

@@ -48,14 +48,14 @@ func (s *server) saveClock() {
 	if s.offsetNs == nil {
 		s.offsetNs = new(int64)
 	}
-	*s.offsetNs = s.life.ClockOffset()
+	*s.offsetNs = s.eventLoop.ClockOffset()
 }
 
 // planBriefJumps lets wall clocks jump and return throughout the safety phase, in half of the
 // seeds.
 func (w *world) planBriefJumps() {
 	rng := newRandom(w.o.Seed, "brief jumps")
-	if !w.o.may(faultBriefJump) || len(w.o.Faults) == 0 && rng.chance(0.5) {
+	if !w.o.allowsFault(faultBriefJump) || len(w.o.Faults) == 0 && rng.chance(0.5) {
 		return
 	}
 	for at := rng.between(second, minQuietUs); at+maxBriefUs < w.plan.durationUs; at += maxBriefUs + minQuietUs + rng.between(0, 2*second) {
@@ -67,7 +67,7 @@ func (w *world) planBriefJumps() {
 func (w *world) jumpBriefly(rng random) {
 	servers, which := w.servers, "all servers"
 	if n := rng.IntN(3); n > 0 {
-		servers = slices.Clone(w.of(pick(rng, w.servers).shard))
+		servers = slices.Clone(w.serversOf(pick(rng, w.servers).shard))
 		rng.Shuffle(len(servers), func(i, j int) { servers[i], servers[j] = servers[j], servers[i] })
 		servers = servers[:min(n, len(servers))]
 		which = []string{"one server", "two servers"}[len(servers)-1]
@@ -76,13 +76,13 @@ func (w *world) jumpBriefly(rng random) {
 	if rng.chance(0.35) {
 		jumpNs, direction = -jumpNs, "back"
 	}
-	w.struck(faultBriefJump)
-	if slices.ContainsFunc(servers, func(s *server) bool { return len(w.check.followed(s).ref.holds) > 0 }) {
+	w.countFault(faultBriefJump)
+	if slices.ContainsFunc(servers, func(s *server) bool { return len(w.check.truthFollowedBy(s).ref.holds) > 0 }) {
 		w.count("bank", "brief jumps "+direction+" with open holds, "+which, 1)
 	}
 	for _, s := range servers {
 		s.briefNs = jumpNs
-		w.say(s.name(), "its clock jumps by %d s for a moment", jumpNs/1e9)
+		w.tracef(s.name(), "its clock jumps by %d s for a moment", jumpNs/1e9)
 	}
 	w.after(rng.between(100*millisecond, maxBriefUs), func() {
 		for _, s := range servers {
@@ -95,7 +95,7 @@ func (w *world) jumpBriefly(rng random) {
 // given how far each was ahead.
 func (k *checker) majorityTime(t *shardTruth, aheadNs func(*server) int64) int64 {
 	var latest []int64
-	for _, s := range k.w.of(t.id) {
+	for _, s := range k.w.serversOf(t.id) {
 		latest = append(latest, k.w.wallUs()*1000+aheadNs(s))
 	}
 	slices.Sort(latest)
@@ -110,7 +110,7 @@ func (k *checker) lastingTime(t *shardTruth) int64 {
 // holdDoesNotExpireEarly checks the promise that a brief clock jump does not shorten a hold. No
 // hold may expire, and no hold or capture may be refused as too late, until a majority's clocks
 // have reached the expiry without their brief jumps.
-func (k *checker) holdKeepsItsTime(t *shardTruth, r *ledger.Row) {
+func (k *checker) holdDoesNotExpireEarly(t *shardTruth, r *ledger.Row) {
 	record, what, end := ledger.TransferOf(&r.Record), "", int64(0)
 	switch {
 	case r.Kind == ledger.RowHoldEnd && record.Kind == ledger.KindExpire:

@@ -70,7 +70,7 @@ func (l *workload) raceForCompanyPart(payment *content) {
 // Some name a false anchor, and some reach a shard that is not upgraded yet.
 func (l *workload) refundCompanyPart(c *clientProc, payment *content) {
 	rng := l.refunder.rng
-	amounts := pick(rng, []func(*content) []ledger.Amount{l.rest, l.partial})(payment)
+	amounts := pick(rng, []func(*content) []ledger.Amount{l.remainingAmounts, l.partialAmounts})(payment)
 	claimed, n := slices.Clone(payment.op), rng.IntN(4)
 	for i := range amounts {
 		if company := claimed[i].IsCompanyPart(); n == 0 && company || n == 1 && !company {
@@ -85,7 +85,7 @@ func (l *workload) refundCompanyPart(c *clientProc, payment *content) {
 	switch k := l.refundOf(ledger.Link(claimed...), amounts); {
 	case k == nil:
 	case l.w.check.belowLevel(k):
-		l.smuggle(k)
+		l.sendDirectly(k)
 	default:
 		l.submit(c, k)
 	}
@@ -98,7 +98,7 @@ func (k *checker) companyRefundFits(refund, payment *content) {
 	if home := k.w.home(shard.Account(refund.UserData)); home != 0 && !slices.Contains(k.w.founding.Map().Shards(), home) {
 		k.w.count("refund", "with company parts that a new cluster keeps", 1)
 	}
-	if followsRest(refund.op, payment.op) && !slices.ContainsFunc(k.refunds.byPayment[payment.ID], func(r *content) bool {
+	if refundsOnlyCompanyParts(refund.op, payment.op) && !slices.ContainsFunc(k.refunds.byPayment[payment.ID], func(r *content) bool {
 		return k.refunds.acceptedAt[r] != 0 && anchorOf(r.op) != 0
 	}) {
 		k.w.fail(CheckRefunds, "%s is committed before the rest of the exchange %s has been refunded", operationText(refund.op), payment.ID)

@@ -79,7 +79,7 @@ type disk struct {
 	historyHit bool
 	// misread makes the next read of a whole log segment return a wrong sector. didMisread records
 	// that this has happened to the current process.
-	misread, misled bool
+	misread, didMisread bool
 }
 
 // diskNote is called for every read and change, to add it to the trace hash.
@@ -121,7 +121,7 @@ func (d *disk) step() {
 // process, and drops some of the tables' unflushed writes.
 func (d *disk) release() {
 	d.locked, d.dieAfter, d.failSyncs, d.failReadAt, d.failWriteAt = false, 0, 0, 0, 0
-	d.misread, d.misled = false, false
+	d.misread, d.didMisread = false, false
 	for _, name := range slices.Sorted(maps.Keys(d.tables)) {
 		if n := d.tables[name].Pending(); n > 0 {
 			d.tables[name].Crash(d.rng.IntN(n + 1))

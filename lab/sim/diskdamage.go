@@ -69,7 +69,7 @@ type damage struct {
 // ends when the data is durably overwritten or removed.
 func (d *disk) damaged() *damage {
 	for _, x := range d.damages {
-		if d.shows(x) {
+		if d.stillHas(x) {
 			return x
 		}
 	}
@@ -79,7 +79,7 @@ func (d *disk) damaged() *damage {
 // fatal returns damage because of which the server must refuse to start, or nil.
 func (d *disk) fatal() *damage {
 	for _, x := range d.damages {
-		if x.fatal && d.shows(x) {
+		if x.fatal && d.stillHas(x) {
 			return x
 		}
 	}
@@ -113,7 +113,7 @@ func stateOf(name string) string {
 func stateBefore(a, b string) bool { return len(a) < len(b) || len(a) == len(b) && a < b }
 
 // stillHas reports whether the damage is on the disk, or could return after a power failure.
-func (d *disk) shows(x *damage) bool {
+func (d *disk) stillHas(x *damage) bool {
 	n := d.names[x.name]
 	if x.node == nil {
 		// A start may recreate the missing file, and only then fail because it is empty.
@@ -126,7 +126,7 @@ func (d *disk) shows(x *damage) bool {
 		return true
 	}
 	for i, was := range x.before {
-		if bad := at(x.after, i); bad != was && x.node.mayBe(i, bad) {
+		if bad := at(x.after, i); bad != was && x.node.mayHaveByte(i, bad) {
 			return true
 		}
 	}
@@ -134,7 +134,7 @@ func (d *disk) shows(x *damage) bool {
 }
 
 // mayHaveByte reports whether byte i has the value now, or could have it after a power failure.
-func (n *inode) mayBe(i int, value byte) bool {
+func (n *inode) mayHaveByte(i int, value byte) bool {
 	sector, within := int64(i/sectorBytes), i%sectorBytes
 	old, written := n.old[sector]
 	lost, failed := n.lost[sector]

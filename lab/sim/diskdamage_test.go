@@ -37,7 +37,7 @@ func diskWith(t *testing.T, name string, data []byte) (*disk, vfs.File) {
 }
 
 // Truncating an empty file or zeroing a file of zeros changes nothing.
-func TestDamageWithoutEffectIsNone(t *testing.T) {
+func TestUnchangedFileIsNotDamaged(t *testing.T) {
 	for f, data := range map[fault][]byte{faultTruncate: nil, faultZero: make([]byte, 600)} {
 		d, _ := diskWith(t, dataDir+"/MEMBERS", data)
 		d.damageFile(f, 0)
@@ -69,7 +69,7 @@ func TestDamageEndsWhenItIsWrittenAgain(t *testing.T) {
 	}
 }
 
-func TestDamageGoesWithItsFile(t *testing.T) {
+func TestDurableRemovalEndsDamage(t *testing.T) {
 	d, _ := diskWith(t, dataDir+"/MEMBERS", []byte("members"))
 	d.damageFile(faultTruncate, 0)
 	if d.fatal() == nil {
@@ -93,7 +93,7 @@ func TestDamageGoesWithItsFile(t *testing.T) {
 	}
 }
 
-func TestDamageGoesWithItsDisk(t *testing.T) {
+func TestWipeEndsDamage(t *testing.T) {
 	d, _ := diskWith(t, dataDir+"/MEMBERS", []byte("members"))
 	d.damageFile(faultTruncate, 0)
 	if d.damaged() == nil {
@@ -106,7 +106,7 @@ func TestDamageGoesWithItsDisk(t *testing.T) {
 	}
 }
 
-func TestDamageToTheLog(t *testing.T) {
+func TestServersRefuseDamagedLogs(t *testing.T) {
 	found, fatal := 0, 0
 	for seed := range uint64(4) {
 		w := Run(Options{Seed: seed, DurationMs: shortMs, Faults: []string{"bit-flip", "misdirect", "stale", "replace"}}, nil)
@@ -124,7 +124,7 @@ func TestDamageToTheLog(t *testing.T) {
 }
 
 // A start reads only the CHECKPOINT file of the state that CURRENT names.
-func TestDamageToTheCheckpoint(t *testing.T) {
+func TestOnlyDamageToTheCurrentCheckpointIsFatal(t *testing.T) {
 	current := append(make([]byte, generationAt), 3, 0, 0, 0, 0, 0, 0, 0)
 	for _, c := range []struct {
 		name    string
@@ -151,7 +151,7 @@ func TestDamageToTheCheckpoint(t *testing.T) {
 
 // A fault counts as damage only if it changes a block. It may instead change only the padding,
 // which is never read, or clear a sector that was all zeros.
-func TestDamageToPaddingIsNone(t *testing.T) {
+func TestChangedPaddingIsNotDamage(t *testing.T) {
 	missed := 0
 	for seed := range uint64(20) {
 		d, f := diskWith(t, dataDir+"/log-0000000001.seg", segmentWith(t, 300, 700, 100))
@@ -204,7 +204,7 @@ func segmentWith(t *testing.T, lengths ...int) []byte {
 
 // A server that has opened its state and its log does not need the files that were missing, except
 // in a state that it is still fetching.
-func TestMissingEndsWithAStart(t *testing.T) {
+func TestSuccessfulStartForgetsMissingFiles(t *testing.T) {
 	for name, ended := range map[string]bool{
 		"log-0000000001.seg": true, "state/history-0000000000.seg": true, "state-0000000002/history-0000000000.seg": false,
 	} {

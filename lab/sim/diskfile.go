@@ -46,7 +46,7 @@ func (f *file) ReadAt(p []byte, off int64) (int, error) {
 	n := copy(p, f.node.data[off:])
 	if f.disk.misread && off == 0 && n == len(f.node.data) {
 		if _, ok := segmentOf(f.name); ok && f.disk.damageIn(p, f.node, faultMisdirect) {
-			f.disk.misread, f.disk.misled = false, true
+			f.disk.misread, f.disk.didMisread = false, true
 		}
 	}
 	if n < len(p) {

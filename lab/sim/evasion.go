@@ -18,7 +18,7 @@ func (n *cardNetwork) evade() {
 			n.passThrough(wallets[i])
 			return
 		case a.limit.Set && ok:
-			n.refundHalfACircle(wallets[i], sibling)
+			n.refundHalfOfRoundTrip(wallets[i], sibling)
 			return
 		}
 	}
@@ -52,7 +52,7 @@ func (n *cardNetwork) passThrough(wallet ledger.Named) {
 
 // refundHalfOfRoundTrip tries to exceed a wallet's cap. It pays from the wallet to its sibling and
 // back in one transfer, and then refunds only the first part.
-func (n *cardNetwork) refundHalfACircle(wallet ledger.Named, sibling shard.Account) {
+func (n *cardNetwork) refundHalfOfRoundTrip(wallet ledger.Named, sibling shard.Account) {
 	out := ledger.Transfer{ID: n.newID(), Debit: wallet.Number, Credit: sibling, Currency: wallet.Currency, Amount: n.amount(60)}
 	back := out
 	back.Debit, back.Credit = out.Credit, out.Debit

@@ -19,15 +19,15 @@ func (s *refShard) endExpired(a *refAccount) {
 	s.actors.current = func() ledger.Actor { return ledger.Actor{} }
 	for _, h := range s.holds { // order does not matter: the model only counts rows
 		if h.payer == a && h.end <= s.timeNs/1e9 && h.reserved.Sign() == 0 {
-			s.giveBack(h)
+			s.removeHold(h)
 		}
 	}
 	s.actors.current = current
 }
 
 // endExpiredIfShort calls endExpired if a share would be refused for insufficient funds.
-func (s *refShard) endExpiredIfShort(h *refShare) {
-	if reason, _ := h.refuses(s.timeNs); reason == ledger.ReasonInsufficientFunds {
+func (s *refShard) endExpiredIfShort(h *refEffect) {
+	if reason, _ := h.amountRefusal(s.timeNs); reason == ledger.ReasonInsufficientFunds {
 		s.endExpired(h.account)
 	}
 }
@@ -55,7 +55,7 @@ func (k *expiries) leaderApplied(t *shardTruth, s *server) {
 func (k *expiries) timeIsFresh(w *world, t *shardTruth, e *ledger.Entry) {
 	askedUs := newestRequest(w, e)
 	behindNs := int64(0)
-	for _, s := range w.of(t.id) {
+	for _, s := range w.serversOf(t.id) {
 		behindNs = min(behindNs, s.behindNs)
 	}
 	// passed is the earliest time, in seconds, that any of the shard's clocks can have shown when
@@ -108,7 +108,7 @@ func (n *nemesis) pauseBank(us int64) {
 	for _, s := range n.w.servers {
 		if s.up {
 			s.paused = true
-			n.w.say(s.name(), "paused")
+			n.w.tracef(s.name(), "paused")
 			n.w.after(us, s.resume)
 		}
 	}

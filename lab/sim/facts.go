@@ -72,7 +72,7 @@ func (k *checker) pastSettingsAreRight(t *shardTruth, s *server) {
 			k.w.fail(CheckModel, "%s, statement of account %s: %v", s.name(), named.Name, err)
 		}
 		for i := range lines {
-			l, want := &lines[i], refSettings{line: amountOf(a.opened), limit: a.firstLimit}
+			l, want := &lines[i], refSettings{line: amountOf(a.firstCreditLine), limit: a.firstLimit}
 			for _, change := range a.changes {
 				if change.row < l.Row.Position {
 					want = change

@@ -168,7 +168,7 @@ func Faults() []FaultInfo {
 
 // isDetectableDamage reports whether f damages files in a way that a server can detect without its
 // peers, unlike a wipe or a rollback.
-func visible(f fault) bool {
+func isDetectableDamage(f fault) bool {
 	switch f {
 	case faultBitFlip, faultTruncate, faultZero, faultMissing, faultMisdirect, faultStale:
 		return true
@@ -180,12 +180,12 @@ func visible(f fault) bool {
 const noFaults = "none"
 
 // allowsFault reports whether the options permit a kind of fault.
-func (o *Options) may(f fault) bool {
+func (o *Options) allowsFault(f fault) bool {
 	return len(o.Faults) == 0 || slices.Contains(o.Faults, string(f))
 }
 
 // countFault counts one occurrence of a fault in the report.
-func (w *world) struck(f fault) { w.count("fault", string(f), 1) }
+func (w *world) countFault(f fault) { w.count("fault", string(f), 1) }
 
 // countRecovery counts one reaction to a fault in the report, such as "restored a checkpoint".
-func (w *world) recovery(what string) { w.count("recovery", what, 1) }
+func (w *world) countRecovery(what string) { w.count("recovery", what, 1) }

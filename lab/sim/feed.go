@@ -40,12 +40,12 @@ func (l *workload) readFeed(c *clientProc) bool {
 	}
 	before, _ := eventsIn(t.state, q) // cannot fail: the cursor is within the history
 	l.query(c, place{t.id, c.view().Version()}, *query.Events.With(q).Message(wire.Header{}, true), func(body []byte) {
-		if body == nil || !l.w.o.looks(CheckEvents) {
+		if body == nil || !l.w.o.checkEnabled(CheckEvents) {
 			return
 		}
 		l.w.count("past", "pages of events", 1)
 		after, _ := eventsIn(t.state, q)
-		if problem := judgePage(body, &before, &after); problem != "" {
+		if problem := checkEventPage(body, &before, &after); problem != "" {
 			l.w.fail(CheckEvents, "%s: the page of %s from row %s %s", c.name(), t.id, q.Cursor, problem)
 		}
 	})
@@ -55,7 +55,7 @@ func (l *workload) readFeed(c *clientProc) bool {
 // checkEventPage checks that a page neither skips nor alters events, and has no text that was
 // erased before the request. before and after are the true pages when the request was sent and when
 // the reply arrived. It returns "" if the page is correct.
-func judgePage(body []byte, before, after *serverapi.Events) (problem string) {
+func checkEventPage(body []byte, before, after *serverapi.Events) (problem string) {
 	var page serverapi.Events
 	if err := page.UnmarshalBinary(body); err != nil {
 		return "is invalid: " + err.Error()

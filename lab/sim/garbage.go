@@ -22,39 +22,39 @@ const (
 // sendGarbage imitates a port scanner or a broken client, and schedules its next call. Random bytes
 // and oversized frames go straight to the decoder, which must reject them. Scrambled requests and
 // floods of queries go to a server.
-func (l *workload) litter() {
-	if l.w.calm {
+func (l *workload) sendGarbage() {
+	if l.w.faultsStopped {
 		return
 	}
-	l.w.after(l.rng.between(0, second), l.litter)
-	l.w.struck(faultGarbage)
+	l.w.after(l.rng.between(0, second), l.sendGarbage)
+	l.w.countFault(faultGarbage)
 	var junk []byte
 	switch l.rng.IntN(4) {
 	case 0:
 		junk = make([]byte, l.rng.between(1, 400))
 		_, _ = l.rng.Read(junk)
-		l.w.net.received(junk, true)
+		l.w.net.decodeFrame(junk, true)
 	case 1:
 		junk = binary.LittleEndian.AppendUint32(nil, uint32(l.rng.between(wire.MaxFrameBytes+1, 1<<32-1)))
-		l.w.net.received(append(junk, make([]byte, l.rng.between(4, 64))...), true)
+		l.w.net.decodeFrame(append(junk, make([]byte, l.rng.between(4, 64))...), true)
 	default:
 		if l.rng.chance(0.1) {
-			l.pester()
+			l.floodWithQueries()
 			return
 		}
-		l.scramble()
+		l.sendScrambledRequest()
 	}
 }
 
 // floodWithQueries sends a server more queries than it answers at once. The queued ones must not
 // block other work, whatever happens to the server next.
-func (l *workload) pester() {
+func (l *workload) floodWithQueries() {
 	s := pick(l.rng, l.w.servers)
 	if !s.up {
 		return
 	}
 	h := l.w.header(l.rng.Uint64(), s.shard)
-	l.w.note('c', uint64(s.id), h.Request, nil)
+	l.w.hashEvent('c', uint64(s.id), h.Request, nil)
 	for range 100 {
 		h.Request++
 		s.receive(input{Conn: liarConn, Message: &wire.QueryRequest{
@@ -64,7 +64,7 @@ func (l *workload) pester() {
 }
 
 // sendScrambledRequest sends a request with a few random bytes changed and a valid checksum.
-func (l *workload) scramble() {
+func (l *workload) sendScrambledRequest() {
 	known := l.recent(1)
 	if len(known) == 0 {
 		return
@@ -92,8 +92,8 @@ func (l *workload) scramble() {
 	l.registerRecords(m)
 	l.w.after(l.rng.between(0, second), func() {
 		if s.up {
-			l.w.note('g', uint64(s.id), 0, frame)
-			s.receive(input{Conn: liarConn, Message: fromLiar(l.w, m)})
+			l.w.hashEvent('g', uint64(s.id), 0, frame)
+			s.receive(input{Conn: liarConn, Message: withBypassActor(l.w, m)})
 		}
 	})
 }
@@ -110,6 +110,6 @@ func (l *workload) registerRecords(m wire.Message) {
 	}
 	for len(records) > 0 {
 		op, rest := ledger.First(records)
-		l.content(op...).copied, records = true, rest
+		l.content(op...).sentDirectly, records = true, rest
 	}
 }

@@ -42,7 +42,7 @@ func (w *world) planGrowth() {
 	}
 	g.wanted, g.cancels = pick(g.rng, []int{1, 2, 2}), pick(g.rng, []float64{0, 0, 0.5})
 	g.hello = g.rng.chance(0.5)
-	if w.o.may(faultAimed) {
+	if w.o.allowsFault(faultAimed) {
 		g.aimed = pick(g.rng, []float64{0, 0.1, 0.3, 0.6})
 	}
 	beginUs := g.rng.between(0, w.plan.durationUs*6/10)
@@ -60,7 +60,7 @@ func (w *world) planGrowth() {
 // operator is working on.
 func (w *world) nextExpansion() *expansion {
 	g := &w.growing
-	if w.calm || w.loss.struck {
+	if w.faultsStopped || w.loss.struck {
 		return nil
 	}
 	for _, o := range g.operators {
@@ -113,7 +113,7 @@ func (w *world) grown(split shard.Split) error {
 		if e.retired || err != nil {
 			continue
 		}
-		for _, s := range w.of(e.split.Child) {
+		for _, s := range w.serversOf(e.split.Child) {
 			s.config = config
 			w.after(0, func() { s.die(false, "restarted with a new configuration") })
 		}
@@ -140,7 +140,7 @@ func (w *world) retireUnused() {
 			continue
 		}
 		e.retired = true
-		for _, s := range w.of(e.split.Child) {
+		for _, s := range w.serversOf(e.split.Child) {
 			w.after(w.growing.rng.between(0, 5*second), func() {
 				s.retired = true
 				s.die(false, "switched off")

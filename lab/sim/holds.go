@@ -27,14 +27,14 @@ func (s *refShard) extendHold(t ledger.Transfer) verdict {
 }
 
 // endIfEmptied ends the hold from which a committed share has captured the last unit.
-func (s *refShard) endIfEmptied(h *refShare) {
+func (s *refShard) endIfEmptied(h *refEffect) {
 	if h.captured.Sign() > 0 && h.hold.rest.Sign() == 0 && s.level >= ledger.LevelFacts {
-		s.giveBack(h.hold)
+		s.removeHold(h.hold)
 	}
 }
 
 // recentHold picks one of the three newest holds, which are likely to be still active.
-func (k *clerks) recentHold() heldMoney { return pick(k.rng, k.holds[max(0, len(k.holds)-3):]) }
+func (k *clerks) recentHold() placedHold { return pick(k.rng, k.holds[max(0, len(k.holds)-3):]) }
 
 // holdsAreModelled checks, after each entry, that the clerks' holds match the model: the same ones
 // are active, with the same remaining amount and expiry, and each is listed for its payee.

@@ -31,7 +31,7 @@ func drawFetches(o Options, segmentBytes int64) fetchPlan {
 	// With small slices, entries are applied during counts and during a leader's takeover.
 	p.limits.CountSlice = pick(rng, []int{1, 1, 3})
 	p.limits.LoadPerTick = pick(rng, []int{2, 16, 0})
-	if !o.may(faultFetch) {
+	if !o.allowsFault(faultFetch) {
 		p.kill = 0
 	}
 	return p
@@ -47,7 +47,7 @@ func (n *network) partSent(from, to *server) {
 	if n.rng.chance(0.2) {
 		victim = from
 	}
-	n.w.struck(faultFetch)
+	n.w.countFault(faultFetch)
 	n.w.after(n.rng.between(0, 20*millisecond), func() {
 		if victim == to && victim.up && n.rng.chance(0.5) {
 			victim.disk.dieAfter, victim.disk.diePower = 1+n.rng.IntN(12), power
@@ -63,7 +63,7 @@ func (n *network) partDamaged(p *wire.CheckpointPart) wire.Message {
 	if !n.chance(4 * n.w.plan.corrupt) {
 		return p
 	}
-	n.w.struck(faultCorrupt)
+	n.w.countFault(faultCorrupt)
 	bad := *p
 	bad.Data = bytes.Clone(p.Data)
 	bad.Data[n.rng.IntN(len(bad.Data))] ^= 1 << n.rng.IntN(8)

@@ -31,7 +31,7 @@ func (n *nemesis) planLastBlock() {
 // one server of that majority, or all, and damages the last block of one. The others return late.
 func (n *nemesis) aimAtLastBlock(rng random) {
 	w := n.w
-	servers := slices.Clone(w.of(pick(rng, w.servers).shard))
+	servers := slices.Clone(w.serversOf(pick(rng, w.servers).shard))
 	if len(servers) < 3 || w.now < n.shieldUntil {
 		return
 	}
@@ -41,18 +41,18 @@ func (n *nemesis) aimAtLastBlock(rng random) {
 		n.cut(n.fromPeers(s))
 	}
 	w.after(rng.between(0, 1500*millisecond), func() {
-		if w.calm {
+		if w.faultsStopped {
 			return
 		}
 		for _, s := range behind {
-			n.mend(n.fromPeers(s))
+			n.reconnect(n.fromPeers(s))
 		}
 		if w.now < n.shieldUntil || !n.damageLastBlock(ahead[0]) || rng.chance(0.3) {
 			return
 		}
 		for _, s := range ahead[1:] {
 			s.die(false, "killed")
-			s.notBefore = max(s.notBefore, w.healedBy(w.now+rng.between(0, 5*second)))
+			s.notBefore = max(s.notBefore, w.capAtFaultsEnd(w.now+rng.between(0, 5*second)))
 		}
 	})
 }
@@ -68,21 +68,21 @@ func (n *nemesis) damageLastBlock(s *server) bool {
 	if !s.disk.flipLastBlock() {
 		return false
 	}
-	n.w.struck(faultLastBlock)
+	n.w.countFault(faultLastBlock)
 	// A learner is never in doubt. It stops if the parent's leader remembers the block.
 	if learner {
 		s.suspect = string(faultLastBlock)
 	}
 	s.synced.lostBlock = true
-	s.synced.term, s.synced.vote = s.synced.toldTerm, s.synced.toldVote
+	s.synced.term, s.synced.vote = s.synced.sentTerm, s.synced.sentVote
 	n.w.after(100*millisecond, s.start)
 	return true
 }
 
 // mayBreak reports whether the fault model allows the loss of a server's disk now.
 func (n *nemesis) mayBreak(s *server) bool {
-	forming := slices.ContainsFunc(n.w.of(s.shard), func(t *server) bool { return !t.joined })
-	return !forming && !s.broken() && n.w.mayDoWithout(s) && n.broken(s.shard) < n.w.minority(s.shard)
+	forming := slices.ContainsFunc(n.w.serversOf(s.shard), func(t *server) bool { return !t.joined })
+	return !forming && !s.broken() && n.w.mayDoWithout(s) && n.brokenCount(s.shard) < n.w.minority(s.shard)
 }
 
 // flipLastBlock flips a bit in the log's last block, unless a write is still unsynced.
@@ -124,9 +124,9 @@ func (s *server) watchDoubt() {
 	}
 	if !s.awaited {
 		s.awaited = true
-		s.w.recovery("waited for an absent server " + s.doubtCause())
+		s.w.countRecovery("waited for an absent server " + s.doubtCause())
 	}
-	if s.w.calm {
+	if s.w.faultsStopped {
 		s.w.nemesis.endWait(s.shard, awaited)
 	}
 }
@@ -145,15 +145,15 @@ func (n *nemesis) endWait(id shard.ID, awaited []shard.ServerID) {
 	for _, server := range awaited {
 		s := n.w.server(server)
 		if s.lost && s.suspect == string(faultReturn) {
-			n.w.say(s.name(), "gets its directory back, because its cluster waits for it")
-			n.putRight(s)
+			n.w.tracef(s.name(), "gets its directory back, because its cluster waits for it")
+			n.restoreCurrentDirectory(s)
 			s.start()
 		}
 		allLost = allLost && (s.lost || s.replacing) && s.suspect != string(faultReturn)
-		if s.trouble != "" && !s.trouble.late() {
-			n.w.say(s.name(), "is brought back, because its cluster waits for it")
+		if s.trouble != "" && !s.trouble.canLead() {
+			n.w.tracef(s.name(), "is brought back, because its cluster waits for it")
 			s.trouble = ""
-			n.mend(n.fromAll(s))
+			n.reconnect(n.fromAll(s))
 			n.keepCutOff()
 			s.resume()
 			s.start()
@@ -162,10 +162,10 @@ func (n *nemesis) endWait(id shard.ID, awaited []shard.ServerID) {
 	if !allLost {
 		return
 	}
-	for _, s := range n.w.of(id) {
+	for _, s := range n.w.serversOf(id) {
 		switch {
 		case s.lost:
-			n.w.recovery("abandoned a server")
+			n.w.countRecovery("abandoned a server")
 			n.replace(s)
 		case s.machine != nil && s.waiting:
 			s.machine.Group.Abandon(awaited)

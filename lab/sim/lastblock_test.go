@@ -41,7 +41,7 @@ func TestScenarioDamagedLastBlock(t *testing.T) {
 // lossReported returns the earliest time since which a running server of a shard has reported a
 // possible loss, or 0.
 func (b *steadyBank) lossReported(id shard.ID) (sinceNs int64) {
-	for _, s := range b.of(id) {
+	for _, s := range b.serversOf(id) {
 		if s.possibleLoss != nil && (sinceNs == 0 || s.possibleLoss.SinceNs < sinceNs) {
 			sinceNs = s.possibleLoss.SinceNs
 		}
@@ -67,7 +67,7 @@ func TestScenarioLastBlockDamagedOnAMajority(t *testing.T) {
 			t.Fatal("no block was damaged")
 		}
 	}
-	for _, s := range b.of(1) {
+	for _, s := range b.serversOf(1) {
 		b.heal(s)
 	}
 	if b.leader(1).machine.State().TimeNs() >= paidNs {
@@ -83,7 +83,7 @@ func TestScenarioLastBlockDamagedAfterAVote(t *testing.T) {
 	leader, voter := b.leader(1), b.follower(1)
 	term := voter.synced.term
 	b.kill(leader)
-	b.runUntil("a vote", func() bool { return voter.synced.toldTerm > term && voter.synced.toldVote != 0 })
+	b.runUntil("a vote", func() bool { return voter.synced.sentTerm > term && voter.synced.sentVote != 0 })
 	if !b.nemesis.damageLastBlock(voter) {
 		t.Fatal("no block was damaged")
 	}

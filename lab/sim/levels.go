@@ -46,12 +46,12 @@ func (l *workload) raiseLevel(c *clientProc) bool {
 // entryFitsFormatLevel checks the promise that an upgrade can be rolled back until it is finished:
 // a log contains nothing that a release of the shard's format level cannot read. It is called
 // before the entry is applied.
-func (k *checker) keepsToItsLevel(t *shardTruth, e *ledger.Entry) {
+func (k *checker) entryFitsFormatLevel(t *shardTruth, e *ledger.Entry) {
 	for i := range e.Commands {
 		c := &e.Commands[i]
 		need := ledger.Operation(c.Records).Level()
 		for _, digest := range c.Digests {
-			if known := k.w.load.contents[digest]; known != nil && known.oldRefusal() != ledger.ReasonNone {
+			if known := k.w.load.contents[digest]; known != nil && known.refusalBelowLevelFacts() != ledger.ReasonNone {
 				need = max(need, ledger.LevelFacts)
 			}
 		}

@@ -18,32 +18,32 @@ import (
 const liarConn = 1 << 62
 
 // maxCollected bounds the number of certificate blocks that are kept for replay.
-const maxOverheard = 64
+const maxCollected = 64
 
 // collectCertificates keeps a sample of the certificates in replies, to replay them later. It also
 // completes a trap that waits for a bystander's certificate.
-func (l *workload) overhear(r *wire.Reply) {
-	l.overhearTable(r.Table)
+func (l *workload) collectCertificates(r *wire.Reply) {
+	l.recordTable(r.Table)
 	for i := range r.Blocks {
 		if b := &r.Blocks[i]; len(b.Votes) == 1 {
 			if t := l.traps[b.Votes[0].ID]; t != nil && !slices.Contains(t.content.parts, b.Shard) {
 				t.block = b
 				if t.voted {
-					l.spring(t.content.ID)
+					l.sendBystanderCertificate(t.content.ID)
 				}
 			}
 		}
-		if len(l.blocks) < maxOverheard {
+		if len(l.blocks) < maxCollected {
 			l.blocks = append(l.blocks, r.Blocks[i])
 		} else if l.rng.chance(0.2) {
-			l.blocks[l.rng.IntN(maxOverheard)] = r.Blocks[i]
+			l.blocks[l.rng.IntN(maxCollected)] = r.Blocks[i]
 		}
 	}
 }
 
 // lie sends one dishonest request, which must do no harm, and schedules the next.
 func (l *workload) lie() {
-	if l.w.calm {
+	if l.w.faultsStopped {
 		return
 	}
 	l.w.after(l.rng.between(0, 500*millisecond), l.lie)
@@ -52,7 +52,7 @@ func (l *workload) lie() {
 		return
 	}
 	if l.rng.chance(0.2) {
-		l.collude()
+		l.setBystanderTrap()
 		return
 	}
 	k := known[0]
@@ -66,10 +66,10 @@ func (l *workload) lie() {
 		if len(l.blocks) == 0 {
 			return
 		}
-		m = &wire.FinishRequest{Header: h, Blocks: l.misled()}
+		m = &wire.FinishRequest{Header: h, Blocks: l.replayedCertificates()}
 	case 2:
 		// A copy of a PREPARE or TRANSFER that arrives late or at the wrong shard.
-		k.copied = true
+		k.sentDirectly = true
 		m = &wire.PrepareRequest{Header: h, Records: k.op, Digests: []ledger.Digest{k.op.Digest()}}
 		if len(k.parts) == 1 {
 			m = &wire.TransferRequest{Header: h, Records: k.op}
@@ -81,23 +81,23 @@ func (l *workload) lie() {
 			ID: k.ID, Digest: k.op.Digest(), Participants: []shard.ID{s.shard},
 		}}}
 	}
-	l.send(s, l.rng.between(0, 2*second), m)
+	l.sendLie(s, l.rng.between(0, 2*second), m)
 }
 
 // sendLie calls sendRaw and counts the fault.
-func (l *workload) send(s *server, us int64, m wire.Message) {
-	l.w.struck(faultLies)
-	l.stranger(s, us, m)
+func (l *workload) sendLie(s *server, us int64, m wire.Message) {
+	l.w.countFault(faultLies)
+	l.sendRaw(s, us, m)
 }
 
 // sendRaw delivers a request to a server after us microseconds, bypassing the clients and the
 // network's faults. The reply is dropped.
-func (l *workload) stranger(s *server, us int64, m wire.Message) {
+func (l *workload) sendRaw(s *server, us int64, m wire.Message) {
 	frame := wire.Append(nil, m)
 	l.w.after(us, func() {
 		if s.up {
-			l.w.note('l', uint64(s.id), 0, frame)
-			s.receive(input{Conn: liarConn, Message: fromLiar(l.w, l.w.net.received(frame, false))})
+			l.w.hashEvent('l', uint64(s.id), 0, frame)
+			s.receive(input{Conn: liarConn, Message: withBypassActor(l.w, l.w.net.decodeFrame(frame, false))})
 		}
 	})
 }
@@ -105,17 +105,17 @@ func (l *workload) stranger(s *server, us int64, m wire.Message) {
 // setBystanderTrap makes a bystander write a tombstone for a transfer, and then starts the
 // transfer. The participants later get the bystander's genuine certificate while the transfer is
 // prepared. It must not undo their votes.
-func (l *workload) collude() {
+func (l *workload) setBystanderTrap() {
 	k := l.drawAny(ledger.TransferID{})
 	bystander := pick(l.rng, l.w.servers).shard
 	if len(k.parts) < 2 || slices.Contains(k.parts, bystander) {
 		return
 	}
-	l.tombstoneOf(bystander, k, 0)
+	l.requestTombstone(bystander, k, 0)
 	l.traps[k.ID] = &trap{content: k}
 	if c := pick(l.rng, l.w.clients); c.up {
 		c.after(l.rng.between(50*millisecond, 500*millisecond), func() {
-			if !l.w.calm {
+			if !l.w.faultsStopped {
 				l.submit(c, k)
 			}
 		})
@@ -123,10 +123,10 @@ func (l *workload) collude() {
 }
 
 // requestTombstone poisons a transfer at a shard, whether or not the shard is a participant.
-func (l *workload) tombstoneOf(id shard.ID, k *content, us int64) {
+func (l *workload) requestTombstone(id shard.ID, k *content, us int64) {
 	q := wire.Inquiry{ID: k.ID, Digest: k.op.Digest(), Participants: []shard.ID{id}}
-	for _, s := range l.w.of(id) {
-		l.send(s, us, &wire.InquireRequest{
+	for _, s := range l.w.serversOf(id) {
+		l.sendLie(s, us, &wire.InquireRequest{
 			Header: l.w.header(l.rng.Uint64(), id),
 			Poison: true, Reason: ledger.ReasonTimedOut, Items: []wire.Inquiry{q},
 		})
@@ -142,16 +142,16 @@ type trap struct {
 
 // sendBystanderCertificate sends a trap's certificate to the participants. It is called once one of
 // them has voted yes. Any earlier, it could only cause a tombstone, which any client may do.
-func (l *workload) spring(id ledger.TransferID) {
+func (l *workload) sendBystanderCertificate(id ledger.TransferID) {
 	t := l.traps[id]
 	if t == nil || t.block == nil {
 		return
 	}
 	delete(l.traps, id)
 	for _, p := range t.content.parts {
-		for _, s := range l.w.of(p) {
+		for _, s := range l.w.serversOf(p) {
 			for range 3 {
-				l.send(s, l.rng.between(0, 50*millisecond), &wire.FinishRequest{
+				l.sendLie(s, l.rng.between(0, 50*millisecond), &wire.FinishRequest{
 					Header: l.w.header(l.rng.Uint64(), p), Blocks: []txn.Block{*t.block},
 				})
 			}
@@ -161,15 +161,15 @@ func (l *workload) spring(id ledger.TransferID) {
 
 // sendCounterfeits is called after a yes vote. It sometimes sends each participant a counterfeit
 // certificate which claims that another participant has committed or aborted the transfer.
-func (l *workload) tempt(t *shardTruth, r *ledger.Row) {
+func (l *workload) sendCounterfeits(t *shardTruth, r *ledger.Row) {
 	k := l.w.check.contentOf(t, r)
-	if k == nil || !l.w.plan.liars || l.w.calm || !l.rng.chance(0.05) {
+	if k == nil || !l.w.plan.liars || l.w.faultsStopped || !l.rng.chance(0.05) {
 		return
 	}
 	for i, p := range k.parts {
 		b := l.counterfeit(k, k.parts[(i+1)%len(k.parts)])
-		for _, s := range l.w.of(p) {
-			l.send(s, l.rng.between(0, 20*millisecond), &wire.FinishRequest{
+		for _, s := range l.w.serversOf(p) {
+			l.sendLie(s, l.rng.between(0, 20*millisecond), &wire.FinishRequest{
 				Header: l.w.header(l.rng.Uint64(), p), Blocks: []txn.Block{b},
 			})
 		}
@@ -209,7 +209,7 @@ func (l *workload) forged(k *content) txn.Block {
 
 // replayedCertificates returns two collected certificate blocks. The first may have an altered
 // fact, and the second an altered placement version.
-func (l *workload) misled() []txn.Block {
+func (l *workload) replayedCertificates() []txn.Block {
 	blocks := []txn.Block{pick(l.rng, l.blocks), pick(l.rng, l.blocks)}
 	if l.rng.chance(0.5) && len(blocks[0].Votes) > 0 {
 		votes := slices.Clone(blocks[0].Votes)

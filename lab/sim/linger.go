@@ -34,15 +34,15 @@ func (n *nemesis) linger() {
 		if n.w.check.truth(c.Shard).state.Genesis() == nil {
 			continue
 		}
-		of := n.w.of(c.Shard)
+		of := n.w.serversOf(c.Shard)
 		for range rng.between(0, int64(n.w.minority(c.Shard))) {
 			s := pick(rng, of)
-			if s.broken() || !n.w.mayDoWithout(s) || s.trouble != "" || n.broken(c.Shard)+n.troubled(c.Shard) >= n.w.minority(c.Shard) {
+			if s.broken() || !n.w.mayDoWithout(s) || s.trouble != "" || n.brokenCount(c.Shard)+n.troubled(c.Shard) >= n.w.minority(c.Shard) {
 				continue
 			}
 			s.trouble = pick(rng, []trouble{troubleDown, troublePaused, troubleCut, troublePeer, troubleFlap, troubleSlow})
-			n.w.struck(faultLinger)
-			n.w.say(s.name(), "stays faulty in the liveness phase: %s", s.trouble)
+			n.w.countFault(faultLinger)
+			n.w.tracef(s.name(), "stays faulty in the liveness phase: %s", s.trouble)
 			if s.trouble == troubleDown {
 				s.die(rng.chance(0.5), "kept down until the other servers have settled")
 			}
@@ -54,7 +54,7 @@ func (n *nemesis) linger() {
 // troubled counts the servers of a shard that are in trouble.
 func (n *nemesis) troubled(id shard.ID) int {
 	count := 0
-	for _, s := range n.w.of(id) {
+	for _, s := range n.w.serversOf(id) {
 		if s.trouble != "" {
 			count++
 		}
@@ -65,14 +65,14 @@ func (n *nemesis) troubled(id shard.ID) int {
 // hadSlowLeader reports whether a server that is still slow or flapping has led one of the given
 // shards in that state. Without arguments, it considers all shards. Such a leader excuses a missed
 // time limit.
-func (n *nemesis) lateLeader(of ...shard.ID) bool {
+func (n *nemesis) hadSlowLeader(of ...shard.ID) bool {
 	return slices.ContainsFunc(n.w.servers, func(s *server) bool {
-		return s.trouble.late() && s.ledLate && (len(of) == 0 || slices.Contains(of, s.shard))
+		return s.trouble.canLead() && s.ledInTrouble && (len(of) == 0 || slices.Contains(of, s.shard))
 	})
 }
 
 // canLead reports whether a server with this trouble can still act as a leader, if slowly.
-func (t trouble) late() bool { return t == troubleSlow || t == troubleFlap }
+func (t trouble) canLead() bool { return t == troubleSlow || t == troubleFlap }
 
 // keepCutOff restores the lasting cuts that the end of a partition has removed. A server that
 // returned for a moment could depose its leader, which would be a new fault after the last one.
@@ -105,7 +105,7 @@ func (n *nemesis) keepTrouble(s *server, rng random) {
 		if rng.chance(0.5) {
 			n.cut(c)
 		} else {
-			n.mend(c)
+			n.reconnect(c)
 		}
 		again = rng.between(20*millisecond, 3*second)
 	case troubleSlow:
@@ -120,7 +120,7 @@ func (n *nemesis) keepTrouble(s *server, rng random) {
 // fromAll returns the links between s and all other endpoints, in both directions.
 func (n *nemesis) fromAll(s *server) cuts {
 	var c cuts
-	for _, e := range n.ends() {
+	for _, e := range n.endpoints() {
 		if e != int(s.id) {
 			c = append(c, [2]int{int(s.id), e}, [2]int{e, int(s.id)})
 		}
@@ -131,7 +131,7 @@ func (n *nemesis) fromAll(s *server) cuts {
 // fromPeers returns the links between s and the other servers of its shard, in both directions.
 func (n *nemesis) fromPeers(s *server) cuts {
 	var c cuts
-	for _, t := range n.w.of(s.shard) {
+	for _, t := range n.w.serversOf(s.shard) {
 		if t != s {
 			c = append(c, [2]int{int(s.id), int(t.id)}, [2]int{int(t.id), int(s.id)})
 		}
@@ -140,14 +140,14 @@ func (n *nemesis) fromPeers(s *server) cuts {
 }
 
 // endLingering ends the trouble of all servers, and reports whether there was any.
-func (n *nemesis) release() bool {
+func (n *nemesis) endLingering() bool {
 	lingered := false
 	for _, s := range n.w.servers {
 		lingered = lingered || s.trouble != ""
-		s.trouble, s.ledLate = "", false
+		s.trouble, s.ledInTrouble = "", false
 	}
 	if lingered {
-		n.w.say("world", "the lingering servers are healed")
+		n.w.tracef("world", "the lingering servers are healed")
 		n.heal()
 	}
 	return lingered

@@ -9,24 +9,24 @@ import (
 )
 
 // A server excuses a delay only if it is slow or flapping, and has been leader in that state.
-func TestLateLeaderExcusesItsShardAlone(t *testing.T) {
-	late := &server{shard: 2, trouble: troubleSlow, ledLate: true}
-	n := &nemesis{w: &world{servers: []*server{{shard: 1}, late, {shard: 3, trouble: troubleFlap}, {shard: 4, trouble: troubleCut, ledLate: true}}}}
-	if !n.lateLeader() || !n.lateLeader(2) || !n.lateLeader(1, 2) {
+func TestSlowLeaderExcusesOnlyItsOwnShard(t *testing.T) {
+	late := &server{shard: 2, trouble: troubleSlow, ledInTrouble: true}
+	n := &nemesis{w: &world{servers: []*server{{shard: 1}, late, {shard: 3, trouble: troubleFlap}, {shard: 4, trouble: troubleCut, ledInTrouble: true}}}}
+	if !n.hadSlowLeader() || !n.hadSlowLeader(2) || !n.hadSlowLeader(1, 2) {
 		t.Error("a slow leader does not excuse its own shard")
 	}
-	if n.lateLeader(1) || n.lateLeader(1, 3, 4) {
+	if n.hadSlowLeader(1) || n.hadSlowLeader(1, 3, 4) {
 		t.Error("a slow leader excuses other shards")
 	}
-	late.ledLate = false
-	if n.lateLeader() {
+	late.ledInTrouble = false
+	if n.hadSlowLeader() {
 		t.Error("a slow server that was never leader excuses a delay")
 	}
 }
 
-func TestSlowSourceHasLongerForAPart(t *testing.T) {
+func TestOnlyASlowSourceGetsMoreTimePerCheckpointPart(t *testing.T) {
 	to, slow, flapping := &server{}, &server{trouble: troubleSlow}, &server{trouble: troubleFlap}
-	for from, want := range map[*server]int64{nil: tickUs + millisecond, slow: latePartUs, flapping: tickUs + millisecond} {
+	for from, want := range map[*server]int64{nil: tickUs + millisecond, slow: slowPartUs, flapping: tickUs + millisecond} {
 		to.partFrom = from
 		if to.partUs() != want {
 			t.Errorf("%+v: %d us", from, to.partUs())
@@ -35,9 +35,9 @@ func TestSlowSourceHasLongerForAPart(t *testing.T) {
 }
 
 // Each round resolves up to 64 transfers (resolvesAtOnce).
-func TestQuestionsToASlowLeaderHaveTheirRounds(t *testing.T) {
+func TestSlowResolveLimitGrowsWithOpenRequests(t *testing.T) {
 	for open, rounds := range map[int]int64{0: 0, 1: 1, 64: 1, 65: 2, 6400: 100} {
-		if got := (&workload{open: open}).slowResolveUs(); got != slowResolveUs+rounds*lateRoundUs {
+		if got := (&workload{open: open}).slowResolveUs(); got != slowResolveUs+rounds*slowRoundUs {
 			t.Errorf("%d open: %d us", open, got)
 		}
 	}
@@ -45,7 +45,7 @@ func TestQuestionsToASlowLeaderHaveTheirRounds(t *testing.T) {
 
 // The last transfers form a ring over the shards. The first goes from C1 to C2, and a transfer from
 // C4 pays its payer. It depends on C3 only through the id check.
-func TestLateLeaderExcusesOnlyTheTransfersThatWaitForIt(t *testing.T) {
+func TestSlowLeaderExcusesOnlyTheTransfersThatWaitForIt(t *testing.T) {
 	for _, tc := range []struct {
 		late             shard.ID
 		idCheck, excused bool
@@ -55,7 +55,7 @@ func TestLateLeaderExcusesOnlyTheTransfersThatWaitForIt(t *testing.T) {
 		b.load.lastTransfers()
 		leader := b.leader(tc.late)
 		leader.trouble = troubleSlow
-		leader.ledLate = true
+		leader.ledInTrouble = true
 		first := &submission{kind: askTransfer, content: b.load.last.sent[0]}
 		b.load.lastDone(first, &session.Result{Decision: txn.DecidedUnknown})
 		if b.fired[CheckProgress] == tc.excused {

@@ -53,7 +53,7 @@ const (
 
 func newLoss(w *world) loss {
 	l := loss{rng: newRandom(w.o.Seed, "loss"), copies: map[*server]lossCopy{}, damaged: map[shard.ID]bool{}, known: map[shard.ID]uint64{}}
-	kinds := slices.DeleteFunc([]fault{faultPutBack, faultTorn, faultEmptied}, func(f fault) bool { return !w.o.may(f) })
+	kinds := slices.DeleteFunc([]fault{faultPutBack, faultTorn, faultEmptied}, func(f fault) bool { return !w.o.allowsFault(f) })
 	if len(kinds) == 0 || w.plan.beyond || w.o.Rot || len(w.o.Faults) == 0 && !l.rng.chance(1.0/8) {
 		return l
 	}
@@ -63,13 +63,13 @@ func newLoss(w *world) loss {
 }
 
 // runWithLoss replaces the two usual phases in a run with a loss.
-func (w *world) lose() {
+func (w *world) runWithLoss() {
 	l := &w.loss
 	if w.o.Splits { // choose the victim late, so that it can be a split's child
 		w.until(max(0, l.at-lossCopiesUs), func() bool { return false })
 	}
 	l.victim = w.check.shards[l.rng.between(0, int64(len(w.check.shards))-1)].id
-	victims := w.of(l.victim)
+	victims := w.serversOf(l.victim)
 	switch l.kind {
 	case faultTorn:
 		victims = slices.DeleteFunc(slices.Clone(w.servers), func(s *server) bool { return w.check.truth(s.shard) == nil && !s.joined })
@@ -91,7 +91,7 @@ func (w *world) lose() {
 	if l.rng.chance(0.5) {
 		// Kill the leader, so that the lost part of the log can include an election.
 		w.after(l.at-w.now-l.rng.between(second, 2*second), func() {
-			for _, s := range w.of(victims[0].shard) {
+			for _, s := range w.serversOf(victims[0].shard) {
 				if s.machine != nil && s.machine.Group.IsLeader() {
 					s.die(false, "killed to force an election")
 				}
@@ -103,7 +103,7 @@ func (w *world) lose() {
 		if _, ok := l.copies[s]; !ok && l.kind != faultEmptied || s.broken() || !s.joined {
 			// A victim has already lost its disk or never joined, so continue as an ordinary run.
 			w.until(w.plan.durationUs, func() bool { return false })
-			w.rest()
+			w.runLivenessPhase()
 			return
 		}
 	}
@@ -111,23 +111,23 @@ func (w *world) lose() {
 		return
 	}
 	// Lose the data, keep the clients working for a while, and then heal the network.
-	w.struck(l.kind)
+	w.countFault(l.kind)
 	w.strikeLoss(victims)
 	w.until(w.now+lossWorkUs, func() bool { return false })
-	w.calm = true
+	w.faultsStopped = true
 	w.nemesis.heal()
 	w.until(w.now+lossNoticeUs, func() bool { return false })
 	// By now, a shard must have stopped serving if its own servers have evidence of the loss.
 	for _, t := range w.check.shards {
-		if leader := w.check.leaderOf(t.id); leader != nil && w.check.lacksKnown(t.id, leader) {
+		if leader := w.check.leaderOf(t.id); leader != nil && w.check.lacksCommittedRow(t.id, leader) {
 			w.fail(CheckLoss, "%d s after a loss (%s), %s still serves without an entry that one of its servers had recorded as committed",
 				lossNoticeUs/second, l.kind, t.id)
 		}
 	}
 	// Evidence from other shards may take longer to arrive.
 	w.deliverTable()
-	w.until(w.now+lossSettleUs, func() bool { return w.check.lossText() == "" })
-	if why := w.check.lossText(); why != "" {
+	w.until(w.now+lossSettleUs, func() bool { return w.check.problemAfterLoss() == "" })
+	if why := w.check.problemAfterLoss(); why != "" {
 		w.fail(CheckLoss, "%d s after a loss (%s): %s", lossSettleUs/second, l.kind, why)
 	}
 }
@@ -139,7 +139,7 @@ func (w *world) deliverTable() {
 		return
 	}
 	for _, s := range w.servers {
-		w.load.stranger(s, 0, &wire.TableRequest{Header: w.header(1, s.shard), Table: w.keys.SignTable(w.table.Splits())})
+		w.load.sendRaw(s, 0, &wire.TableRequest{Header: w.header(1, s.shard), Table: w.keys.SignTable(w.table.Splits())})
 	}
 	w.after(second, w.deliverTable)
 }
@@ -164,7 +164,7 @@ func (w *world) strikeLoss(victims []*server) {
 	for _, s := range victims {
 		l.damaged[s.shard] = true
 	}
-	l.remember(w, victims, then)
+	l.recordEvidence(w, victims, then)
 	l.struck = true
 	w.nemesis.heal()
 	for _, s := range w.servers {
@@ -180,14 +180,14 @@ func (w *world) strikeLoss(victims []*server) {
 		case l.damaged[s.shard] && then == cutOff:
 			c := w.nemesis.fromAll(s)
 			w.nemesis.cut(c)
-			w.after(l.rng.between(4*second, lossWorkUs), func() { w.nemesis.mend(c) })
+			w.after(l.rng.between(4*second, lossWorkUs), func() { w.nemesis.reconnect(c) })
 		}
 	}
 	if l.kind == faultPutBack && l.rng.chance(0.5) {
 		// For a while, only clients connect this shard with the others. The certificates that they
 		// carry must not hide the loss.
 		var c cuts
-		for _, s := range w.of(victims[0].shard) {
+		for _, s := range w.serversOf(victims[0].shard) {
 			for _, o := range w.servers {
 				if o.shard != s.shard {
 					c = append(c, [2]int{int(s.id), int(o.id)}, [2]int{int(o.id), int(s.id)})
@@ -195,7 +195,7 @@ func (w *world) strikeLoss(victims []*server) {
 			}
 		}
 		w.nemesis.cut(c)
-		w.after(l.rng.between(4*second, lossWorkUs), func() { w.nemesis.mend(c) })
+		w.after(l.rng.between(4*second, lossWorkUs), func() { w.nemesis.reconnect(c) })
 	}
 	if then != startedLater {
 		return
@@ -210,7 +210,7 @@ func (w *world) strikeLoss(victims []*server) {
 }
 
 // recordEvidence sets known and remembered to the evidence that will survive the loss.
-func (l *loss) remember(w *world, victims []*server, then aftermath) {
+func (l *loss) recordEvidence(w *world, victims []*server, then aftermath) {
 	for _, s := range w.servers {
 		known := s.synced.commit
 		if slices.Contains(victims, s) {
@@ -236,10 +236,10 @@ func (l *loss) refusesLoss(s *server, err error) bool {
 // problemAfterLoss describes how the bank has failed to handle the loss, or returns "". Each shard
 // must pass shardAfterLoss, no parent may serve without its split, and a transfer whose
 // participants all serve must still be atomic.
-func (k *checker) lossText() string {
+func (k *checker) problemAfterLoss() string {
 	leaders, table := map[shard.ID]*replica.Replica{}, k.w.table
 	for _, t := range k.shards {
-		why, leader := k.lossIn(t.id)
+		why, leader := k.shardAfterLoss(t.id)
 		if why != "" {
 			return t.id.String() + ": " + why
 		}
@@ -283,10 +283,10 @@ func (k *checker) lossText() string {
 // shardAfterLoss checks that an undamaged shard still serves, and that a damaged one has stopped if
 // there is evidence of its loss. It returns the problem or "", and the leader of a shard that still
 // serves its original log.
-func (k *checker) lossIn(id shard.ID) (why string, leader *replica.Replica) {
+func (k *checker) shardAfterLoss(id shard.ID) (why string, leader *replica.Replica) {
 	l := &k.w.loss
 	alarms, open := 0, 0
-	for _, s := range k.w.of(id) {
+	for _, s := range k.w.serversOf(id) {
 		if s.up && s.machine != nil {
 			open++
 			if s.machine.Group.Alarm() != "" {
@@ -315,7 +315,7 @@ func (k *checker) lossIn(id shard.ID) (why string, leader *replica.Replica) {
 		return "has not stopped on all servers, although one of them raises an alarm", nil
 	case leader == nil:
 		return "", nil // its servers have refused their disks or raised the alarm
-	case k.lacksKnown(id, leader):
+	case k.lacksCommittedRow(id, leader):
 		return "serves without an entry that one of its servers had recorded as committed", leader
 	}
 	return "", leader
@@ -340,7 +340,7 @@ func (k *checker) orphaned(id shard.ID) bool {
 
 // leaderOf returns the leader of a shard, or nil.
 func (k *checker) leaderOf(id shard.ID) *replica.Replica {
-	for _, s := range k.w.of(id) {
+	for _, s := range k.w.serversOf(id) {
 		if s.up && s.machine != nil && s.machine.Group.IsLeader() {
 			return s.machine
 		}
@@ -350,7 +350,7 @@ func (k *checker) leaderOf(id shard.ID) *replica.Replica {
 
 // lacksCommittedRow reports whether the leader's history lacks or contradicts a row that, by the
 // evidence in loss.known, was committed.
-func (k *checker) lacksKnown(id shard.ID, leader *replica.Replica) bool {
+func (k *checker) lacksCommittedRow(id shard.ID, leader *replica.Replica) bool {
 	l := &k.w.loss
 	if l.kind == faultEmptied {
 		return false

@@ -17,12 +17,12 @@ import (
 // unreachableMarks lists the marks that no simulation reaches, even with a planted bug. Leaders
 // commit a transfer with a FINISH that names the row of its vote. Only logs written by earlier
 // versions contain a FINISH(commit) by id, which is needed to name an unknown transfer.
-var guards = []string{
+var unreachableMarks = []string{
 	"ledger: finish(commit) of an unknown transfer",
 }
 
 // TestCommitOfUnknownTransferChangesNothing reaches unreachableMarks by applying entries directly.
-func TestGuards(t *testing.T) {
+func TestCommitOfUnknownTransferChangesNothing(t *testing.T) {
 	bank := Options{Seed: 1, Shards: 2}
 	p := drawPlan(bank, newRandom(1, "plan"))
 	state := ledger.New(1)
@@ -37,13 +37,13 @@ func TestGuards(t *testing.T) {
 			t.Errorf("committing an unknown transfer returned %+v and added %d rows, want ResultUnknownHere and no rows", r[0], state.RowCount()-rows)
 		}
 	}
-	if reached := invariant.Reached(); !slices.Equal(reached, guards) {
-		t.Errorf("reached %q, want %q", reached, guards)
+	if reached := invariant.Reached(); !slices.Equal(reached, unreachableMarks) {
+		t.Errorf("reached %q, want %q", reached, unreachableMarks)
 	}
 }
 
 // TestMarksMatchTheSource keeps the list of marks equal to the calls of invariant.Sometimes.
-func TestMarksAreThoseOfTheSource(t *testing.T) {
+func TestMarksMatchTheSource(t *testing.T) {
 	call := regexp.MustCompile(`invariant\.Sometimes\("([^"]+)"\)`)
 	var found []string
 	collect := func(path string, _ fs.DirEntry, err error) error {
@@ -60,7 +60,7 @@ func TestMarksAreThoseOfTheSource(t *testing.T) {
 		t.Fatal(err)
 	}
 	slices.Sort(found)
-	listed := slices.Sorted(slices.Values(append(Marks(), guards...)))
+	listed := slices.Sorted(slices.Values(append(Marks(), unreachableMarks...)))
 	if !slices.Equal(found, listed) {
 		t.Errorf("the source has the marks\n%s\nbut the lists have\n%s", strings.Join(found, "\n"), strings.Join(listed, "\n"))
 	}

@@ -54,7 +54,7 @@ func (s *refShard) configure(a *refAccount, metadata *string) {
 		a.metadata, rows = *metadata, len(ledger.Operation{ledger.Record{}}.WithText(*metadata))
 	}
 	a.version++
-	a.changes = append(a.changes, refSettings{s.rows, amountOf(a.line), a.state, a.limit})
+	a.changes = append(a.changes, refSettings{s.rows, amountOf(a.creditLine), a.state, a.limit})
 	s.rows += uint64(rows)
 }
 

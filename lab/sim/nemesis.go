@@ -17,7 +17,7 @@ type nemesis struct {
 	// atBarrier is a shard whose leader will be stranded at its next audit barrier, or 0.
 	atBarrier shard.ID
 	replacing replacing
-	returned  returned
+	returned  oldDirectories
 }
 
 func newNemesis(w *world) *nemesis {
@@ -30,7 +30,7 @@ func newNemesis(w *world) *nemesis {
 // strike injects a random fault of the plan, and schedules the next strike. While a shard is
 // shielded, it injects only the faults of clients.
 func (n *nemesis) strike() {
-	if n.w.calm || n.w.loss.struck {
+	if n.w.faultsStopped || n.w.loss.struck {
 		return
 	}
 	n.w.after(n.rng.between(0, 2*n.w.plan.faultEveryUs), n.strike)
@@ -41,7 +41,7 @@ func (n *nemesis) strike() {
 	if n.w.now < n.shieldUntil && f != faultClient && f != faultCrashPoint && f != faultSlowReader {
 		return
 	}
-	n.w.struck(f)
+	n.w.countFault(f)
 	n.cause(f, s)
 }
 
@@ -49,7 +49,7 @@ func (n *nemesis) strike() {
 func (n *nemesis) cause(f fault, s *server) {
 	switch f {
 	case faultPartition, faultOneWay, faultIsolate, faultRing, faultBridge, faultFlap, faultSwizzle, faultClog:
-		n.disturb(f, s)
+		n.disturbNetwork(f, s)
 	case faultBitFlip, faultTruncate, faultZero, faultMissing, faultMisdirect, faultStale, faultWipe:
 		n.breakDisk(f, s)
 	case faultRollback:
@@ -67,7 +67,7 @@ func (n *nemesis) cause(f fault, s *server) {
 	case faultBankPause:
 		n.pauseBank(n.rng.between(second, 5*second))
 	case faultShardKill, faultShard:
-		dieTogether(n.w.of(s.shard), f == faultShard, "whole shard")
+		dieTogether(n.w.serversOf(s.shard), f == faultShard, "whole shard")
 	case faultBankKill, faultBank:
 		dieTogether(n.w.servers, f == faultBank, "whole bank")
 	case faultClient, faultCrashPoint, faultSlowReader:
@@ -85,7 +85,7 @@ func dieTogether(servers []*server, power bool, how string) {
 
 // barrier is called when a shard applies an audit's barrier, and strands its leader if planned.
 func (n *nemesis) barrier(id shard.ID) {
-	if n.atBarrier != id || n.w.calm || n.w.now < n.shieldUntil {
+	if n.atBarrier != id || n.w.faultsStopped || n.w.now < n.shieldUntil {
 		return
 	}
 	n.atBarrier = 0
@@ -95,8 +95,8 @@ func (n *nemesis) barrier(id shard.ID) {
 // strandSoon strands a shard's leader when the present event is over.
 func (n *nemesis) strandSoon(id shard.ID) {
 	n.w.after(0, func() {
-		if !n.w.calm && n.w.now >= n.shieldUntil {
-			n.strand(n.w.of(id)[0])
+		if !n.w.faultsStopped && n.w.now >= n.shieldUntil {
+			n.strand(n.w.serversOf(id)[0])
 		}
 	})
 }
@@ -110,22 +110,22 @@ func (n *nemesis) disturbServer(f fault, s *server) {
 		s.die(true, "power failure")
 	case faultDiskCrash:
 		if s.dieInJob = n.rng.chance(0.5); s.dieInJob {
-			n.w.say(s.name(), "will crash while it saves its next checkpoint")
+			n.w.tracef(s.name(), "will crash while it saves its next checkpoint")
 			return
 		}
 		s.disk.dieAfter, s.disk.diePower = 1+n.rng.IntN(12), n.rng.chance(0.7)
-		n.w.say(s.name(), "will crash at disk operation %d", s.disk.dieAfter)
+		n.w.tracef(s.name(), "will crash at disk operation %d", s.disk.dieAfter)
 	case faultStep:
 		s.dieSteps, s.stepPower = 1+n.rng.IntN(40), n.rng.chance(0.5)
 	case faultStop:
 		s.stop()
 	case faultPause:
-		n.w.say(s.name(), "paused")
-		n.end(s.resume)
+		n.w.tracef(s.name(), "paused")
+		n.scheduleEnd(s.resume)
 		s.paused = true
 	case faultStarve:
 		s.starvedUntil = n.w.now + n.rng.between(second, 10*second)
-		n.w.say(s.name(), "is starved of CPU time")
+		n.w.tracef(s.name(), "is starved of CPU time")
 	case faultHandOver:
 		if s.machine != nil && !s.paused && s.waiting {
 			s.machine.Group.TransferLeadership()
@@ -137,7 +137,7 @@ func (n *nemesis) disturbServer(f fault, s *server) {
 			jump = -jump
 		}
 		s.clockNs = jump
-		n.w.say(s.name(), "its clock is off by %d s", jump/1e9)
+		n.w.tracef(s.name(), "its clock is off by %d s", jump/1e9)
 	default:
 		panic("unreachable: fault kind " + f)
 	}
@@ -148,7 +148,7 @@ func (n *nemesis) pauseLeaders() {
 	for _, s := range n.w.servers {
 		if s.up && s.machine != nil && s.machine.Group.IsLeader() {
 			s.paused = true
-			n.w.say(s.name(), "paused")
+			n.w.tracef(s.name(), "paused")
 			n.w.after(n.rng.between(200*millisecond, 1200*millisecond), s.resume)
 		}
 	}
@@ -157,14 +157,14 @@ func (n *nemesis) pauseLeaders() {
 // pauseLeadersIn schedules pauseLeaders.
 func (n *nemesis) pauseLeadersIn(us int64) {
 	n.w.after(us, func() {
-		if !n.w.calm && n.w.now >= n.shieldUntil {
+		if !n.w.faultsStopped && n.w.now >= n.shieldUntil {
 			n.pauseLeaders()
 		}
 	})
 }
 
 // scheduleEnd schedules f, which ends a fault, at a random time within 10 s.
-func (n *nemesis) end(f func()) {
+func (n *nemesis) scheduleEnd(f func()) {
 	n.w.after(n.rng.between(50*millisecond, 10*second), f)
 }
 
@@ -188,14 +188,14 @@ func (n *nemesis) disturbClient(f fault) {
 func (n *nemesis) died(s *server) {
 	switch {
 	case s.lost && s.suspect == string(faultReturn):
-		if !n.w.calm {
-			n.putRight(s)
+		if !n.w.faultsStopped {
+			n.restoreCurrentDirectory(s)
 		}
 	case s.lost:
 		n.replaceLater(s)
 	}
 	wait := n.rng.between(0, 6*second)
-	if n.w.calm || n.rng.chance(0.3) {
+	if n.w.faultsStopped || n.rng.chance(0.3) {
 		wait = n.rng.between(0, 200*millisecond)
 	}
 	n.w.after(wait, s.start)

@@ -7,7 +7,7 @@ import (
 // failDisk injects a transient I/O fault, which leaves synced data intact.
 func (n *nemesis) failDisk(f fault, s *server) {
 	d := s.disk
-	n.w.say(s.name(), "%s", f)
+	n.w.tracef(s.name(), "%s", f)
 	switch f {
 	case faultFsync:
 		d.failSyncs = 1
@@ -24,10 +24,10 @@ func (n *nemesis) failDisk(f fault, s *server) {
 		d.failWriteAt = 1 + n.rng.IntN(6)
 	case faultFull:
 		d.full = true
-		n.end(func() { d.full = false })
+		n.scheduleEnd(func() { d.full = false })
 	case faultNoFiles:
 		d.noFiles = true
-		n.end(func() { d.noFiles = false })
+		n.scheduleEnd(func() { d.noFiles = false })
 	default:
 		panic("unreachable: fault kind " + f)
 	}
@@ -37,16 +37,16 @@ func (n *nemesis) failDisk(f fault, s *server) {
 // remain healthy, unless the run exceeds the fault model. Even then it never wipes a majority,
 // which would look like a new bank.
 func (n *nemesis) breakDisk(f fault, s *server) {
-	if s.broken() || !n.w.mayDoWithout(s) || n.broken(s.shard) >= n.w.minority(s.shard) && (!n.w.plan.beyond || f == faultWipe) {
+	if s.broken() || !n.w.mayDoWithout(s) || n.brokenCount(s.shard) >= n.w.minority(s.shard) && (!n.w.plan.beyond || f == faultWipe) {
 		return
 	}
-	for _, t := range n.w.of(s.shard) {
+	for _, t := range n.w.serversOf(s.shard) {
 		if !t.joined {
 			return
 		}
 	}
 	s.die(false, "its disk breaks: "+string(f))
-	n.keepOld(s)
+	n.saveOldDirectory(s)
 	switch f {
 	case faultWipe:
 		s.suspect = string(f)
@@ -60,9 +60,9 @@ func (n *nemesis) breakDisk(f fault, s *server) {
 
 // brokenCount returns how many of a shard's disks count as lost. Within the fault model, they are
 // at most a minority.
-func (n *nemesis) broken(id shard.ID) int {
+func (n *nemesis) brokenCount(id shard.ID) int {
 	count := 0
-	for _, s := range n.w.of(id) {
+	for _, s := range n.w.serversOf(id) {
 		if s.broken() {
 			count++
 		}
@@ -74,16 +74,16 @@ func (n *nemesis) broken(id shard.ID) int {
 // and puts the copy back some seconds later. Detection is promised only while the shard's other
 // servers keep running, so the shard is shielded from other faults meanwhile.
 func (n *nemesis) rollBack(s *server) {
-	if n.rolledBack || n.w.plan.beyond || !n.w.mayDoWithout(s) || s.broken() || n.broken(s.shard) >= n.w.minority(s.shard) {
+	if n.rolledBack || n.w.plan.beyond || !n.w.mayDoWithout(s) || s.broken() || n.brokenCount(s.shard) >= n.w.minority(s.shard) {
 		return
 	}
-	for _, t := range n.w.of(s.shard) {
+	for _, t := range n.w.serversOf(s.shard) {
 		if !t.up || t.paused || t.machine == nil || t.reordered {
 			return
 		}
 	}
 	n.rolledBack, s.copied = true, true
-	for _, t := range n.w.of(s.shard) {
+	for _, t := range n.w.serversOf(s.shard) {
 		t.disk.heal()
 		t.dieInJob = false
 		t.dieSteps, t.starvedUntil, t.slowSyncUntil = 0, 0, 0
@@ -92,10 +92,10 @@ func (n *nemesis) rollBack(s *server) {
 	later := n.rng.between(second, 8*second)
 	n.shielded, n.shieldUntil = s.shard, n.w.now+later+12*second
 	old := s.disk.copy()
-	n.w.say(s.name(), "its directory is copied")
+	n.w.tracef(s.name(), "its directory is copied")
 	n.w.after(later, func() {
 		s.copied = false
-		if n.w.calm || !s.up {
+		if n.w.faultsStopped || !s.up {
 			return
 		}
 		s.suspect = string(faultRollback)

@@ -9,23 +9,23 @@ import (
 type cuts [][2]int
 
 // disturbNetwork injects a network fault and schedules its end. s is the target, if f needs one.
-func (n *nemesis) disturb(f fault, s *server) {
+func (n *nemesis) disturbNetwork(f fault, s *server) {
 	switch f {
 	case faultClog:
 		n.w.net.clogged[int(s.id)] = true
-		n.w.say(s.name(), "its network links become slow")
-		n.end(func() { delete(n.w.net.clogged, int(s.id)) })
+		n.w.tracef(s.name(), "its network links become slow")
+		n.scheduleEnd(func() { delete(n.w.net.clogged, int(s.id)) })
 	case faultFlap:
-		n.flap(n.split(faultPartition, s), 4+n.rng.IntN(12))
+		n.flap(n.drawPartition(faultPartition, s), 4+n.rng.IntN(12))
 	case faultSwizzle:
 		n.swizzle()
 	default:
-		c := n.split(f, s)
+		c := n.drawPartition(f, s)
 		n.cut(c)
-		n.end(func() {
-			n.mend(c)
+		n.scheduleEnd(func() {
+			n.reconnect(c)
 			n.keepCutOff()
-			n.w.say("network", "%s ends", f)
+			n.w.tracef("network", "%s ends", f)
 		})
 	}
 }
@@ -36,7 +36,7 @@ func (n *nemesis) cut(c cuts) {
 	}
 }
 
-func (n *nemesis) mend(c cuts) {
+func (n *nemesis) reconnect(c cuts) {
 	for _, pair := range c {
 		delete(n.w.net.cut, pair)
 		delete(n.w.net.mute, pair)
@@ -44,7 +44,7 @@ func (n *nemesis) mend(c cuts) {
 }
 
 // endpoints returns the network's endpoints: servers, clients and operators.
-func (n *nemesis) ends() []int {
+func (n *nemesis) endpoints() []int {
 	var ends []int
 	for _, t := range n.w.servers {
 		ends = append(ends, int(t.id))
@@ -61,12 +61,12 @@ func (n *nemesis) ends() []int {
 // drawPartition returns the links that a partition of kind f cuts. Except in a ring, it divides the
 // endpoints into two sides. s is alone on its side for "isolate", and reaches both sides for
 // "bridge".
-func (n *nemesis) split(f fault, s *server) cuts {
+func (n *nemesis) drawPartition(f fault, s *server) cuts {
 	if f == faultRing {
 		return n.ring()
 	}
 	side := map[int]bool{}
-	ends := n.ends()
+	ends := n.endpoints()
 	for _, e := range ends {
 		side[e] = f != faultIsolate && n.rng.chance(0.5) || e == int(s.id)
 	}
@@ -82,7 +82,7 @@ func (n *nemesis) split(f fault, s *server) cuts {
 			}
 		}
 	}
-	n.w.say("network", "%s: %v", f, cutText(ends, side))
+	n.w.tracef("network", "%s: %v", f, cutText(ends, side))
 	return c
 }
 
@@ -92,7 +92,7 @@ func (n *nemesis) split(f fault, s *server) cuts {
 // the peers' other messages reach the old leader before it learns of the new term.
 func (n *nemesis) strand(s *server) {
 	if n.rng.chance(0.9) {
-		for _, t := range n.w.of(s.shard) {
+		for _, t := range n.w.serversOf(s.shard) {
 			if t.up && t.machine != nil && t.machine.Group.IsLeader() {
 				s = t
 			}
@@ -103,18 +103,18 @@ func (n *nemesis) strand(s *server) {
 		return
 	}
 	if n.rng.chance(0.25) {
-		n.w.say(s.name(), "loses all Raft messages to and from its peers")
+		n.w.tracef(s.name(), "loses all Raft messages to and from its peers")
 		for _, pair := range c {
 			n.w.net.mute[pair] = true
 		}
 	} else {
-		n.w.say(s.name(), "is cut off from its peers")
+		n.w.tracef(s.name(), "is cut off from its peers")
 		n.cut(c)
 	}
 	lasts := n.rng.between(500*millisecond, 6*second)
 	n.w.after(lasts, func() {
-		n.mend(c)
-		n.w.say(s.name(), "is reconnected to its peers")
+		n.reconnect(c)
+		n.w.tracef(s.name(), "is reconnected to its peers")
 	})
 	switch n.rng.IntN(3) {
 	case 0:
@@ -136,18 +136,18 @@ func (n *nemesis) ring() cuts {
 			}
 		}
 	}
-	n.w.say("network", "ring")
+	n.w.tracef("network", "ring")
 	return c
 }
 
 // flap cuts and restores the links c the given number of times.
 func (n *nemesis) flap(c cuts, times int) {
-	if times == 0 || n.w.calm {
+	if times == 0 || n.w.faultsStopped {
 		return
 	}
 	n.cut(c)
 	n.w.after(n.rng.between(20*millisecond, 800*millisecond), func() {
-		n.mend(c)
+		n.reconnect(c)
 		n.w.after(n.rng.between(20*millisecond, 800*millisecond), func() { n.flap(c, times-1) })
 	})
 }
@@ -157,16 +157,16 @@ func (n *nemesis) swizzle() {
 	var chosen []cuts
 	for _, s := range n.w.servers {
 		if n.rng.chance(0.5) {
-			chosen = append(chosen, n.split(faultIsolate, s))
+			chosen = append(chosen, n.drawPartition(faultIsolate, s))
 		}
 	}
 	at := int64(0)
-	for _, round := range []func(cuts){n.cut, n.mend} {
+	for _, round := range []func(cuts){n.cut, n.reconnect} {
 		n.rng.Shuffle(len(chosen), func(i, j int) { chosen[i], chosen[j] = chosen[j], chosen[i] })
 		for _, c := range slices.Clone(chosen) {
 			at += n.rng.between(0, 500*millisecond)
 			n.w.after(at, func() {
-				if !n.w.calm {
+				if !n.w.faultsStopped {
 					round(c)
 				}
 			})

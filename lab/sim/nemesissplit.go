@@ -28,20 +28,20 @@ func (n *nemesis) aim(split shard.Split, at *server) {
 		return
 	}
 	f := pick(g.rng, aimedFaults)
-	s := pick(g.rng, w.of(pick(g.rng, []shard.ID{split.Parent, split.Child})))
-	if leader := slices.IndexFunc(w.of(split.Parent), func(s *server) bool { return s.leads }); leader >= 0 && g.rng.chance(0.3) {
-		s = w.of(split.Parent)[leader]
+	s := pick(g.rng, w.serversOf(pick(g.rng, []shard.ID{split.Parent, split.Child})))
+	if leader := slices.IndexFunc(w.serversOf(split.Parent), func(s *server) bool { return s.leads }); leader >= 0 && g.rng.chance(0.3) {
+		s = w.serversOf(split.Parent)[leader]
 	} else if at != nil && g.rng.chance(0.6) {
 		s = at
 	}
 	w.after(g.rng.between(0, pick(g.rng, []int64{0, 0, 5 * millisecond, 300 * millisecond})), func() {
-		if w.calm || w.loss.struck || w.now < n.shieldUntil {
+		if w.faultsStopped || w.loss.struck || w.now < n.shieldUntil {
 			return
 		}
-		w.struck(faultAimed)
+		w.countFault(faultAimed)
 		if g.rng.chance(0.15) {
 			n.separate(split)
-		} else if w.o.may(f) {
+		} else if w.o.allowsFault(f) {
 			n.cause(f, s)
 		}
 	})
@@ -50,23 +50,23 @@ func (n *nemesis) aim(split shard.Split, at *server) {
 // separate cuts some or all of a child's servers off from their parent.
 func (n *nemesis) separate(split shard.Split) {
 	var c cuts
-	for _, s := range n.w.of(split.Child) {
+	for _, s := range n.w.serversOf(split.Child) {
 		if n.w.growing.rng.chance(0.3) {
 			continue
 		}
-		n.w.say(s.name(), "is cut off from %s", split.Parent)
-		for _, p := range n.w.of(split.Parent) {
+		n.w.tracef(s.name(), "is cut off from %s", split.Parent)
+		for _, p := range n.w.serversOf(split.Parent) {
 			c = append(c, [2]int{int(s.id), int(p.id)}, [2]int{int(p.id), int(s.id)})
 		}
 	}
 	n.cut(c)
-	n.end(func() { n.mend(c) })
+	n.scheduleEnd(func() { n.reconnect(c) })
 }
 
 // aimAtSplitWrite is called with the entries that a server writes to its log, committed or not. It
 // may inject a fault if SPLIT is among them.
-func (n *nemesis) writes(s *server, entries []*raftpb.Entry) {
-	plan := n.w.check.followed(s).ref.handover
+func (n *nemesis) aimAtSplitWrite(s *server, entries []*raftpb.Entry) {
+	plan := n.w.check.truthFollowedBy(s).ref.handover
 	if plan == nil {
 		return
 	}
@@ -75,7 +75,7 @@ func (n *nemesis) writes(s *server, entries []*raftpb.Entry) {
 	}) {
 		n.aim(plan.Split, s)
 		if s.leads {
-			n.w.load.behindSplit(s)
+			n.w.load.raceWithSplit(s)
 		}
 	}
 }
@@ -92,7 +92,7 @@ func (n *nemesis) emptyLater(s *server) {
 		if !s.lost {
 			return
 		}
-		n.w.say(s.name(), "gets an empty disk")
+		n.w.tracef(s.name(), "gets an empty disk")
 		n.w.count("split", "learners that started over with an empty disk", 1)
 		s.disk.wipe()
 		s.lost, s.suspect, s.synced = false, string(faultWipe), synced{}

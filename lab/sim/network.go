@@ -69,8 +69,8 @@ func (n *network) delay(from, to int) int64 {
 	p := &n.w.plan
 	d := n.rng.between(p.delayMinUs, p.delayMaxUs)
 	if n.chance(p.slow) {
-		n.w.struck(faultDelay)
-		d = n.w.healedBy(n.w.now+d+n.rng.between(0, pick(n.rng, []int64{500, 500, 3000})*millisecond)) - n.w.now
+		n.w.countFault(faultDelay)
+		d = n.w.capAtFaultsEnd(n.w.now+d+n.rng.between(0, pick(n.rng, []int64{500, 500, 3000})*millisecond)) - n.w.now
 	}
 	if n.clogged[from] || n.clogged[to] {
 		d += n.rng.between(20*millisecond, 400*millisecond)
@@ -89,14 +89,14 @@ func encoded(m wire.Message) []byte { return wire.Append(make([]byte, 0, 192), m
 
 // sendToPeer sends a message from one server to another. A large batch of Raft messages is split
 // into several frames.
-func (n *network) peer(from, to shard.ServerID, m wire.Message) {
+func (n *network) sendToPeer(from, to shard.ServerID, m wire.Message) {
 	if p, ok := m.(*wire.CheckpointPart); ok && len(p.Data) > 0 {
 		n.partSent(n.w.server(from), n.w.server(to))
 		m = n.partDamaged(p)
 	}
 	r, ok := m.(*wire.Raft)
 	if !ok {
-		n.frame(from, to, encoded(m))
+		n.sendFrame(from, to, encoded(m))
 		return
 	}
 	if n.mute[[2]int{int(from), int(to)}] {
@@ -108,24 +108,24 @@ func (n *network) peer(from, to shard.ServerID, m wire.Message) {
 			size += r.Size(j)
 			j++
 		}
-		n.frame(from, to, encoded(r.Slice(i, j)))
+		n.sendFrame(from, to, encoded(r.Slice(i, j)))
 		i = j
 	}
 }
 
 // sendFrame sends a frame from one server to another, subject to the network's faults.
-func (n *network) frame(from, to shard.ServerID, frame []byte) {
+func (n *network) sendFrame(from, to shard.ServerID, frame []byte) {
 	if n.cut[[2]int{int(from), int(to)}] {
 		return
 	}
-	n.storms(len(frame))
+	n.checkStorm(len(frame))
 	if n.chance(n.w.plan.loss) && !n.shielded(to) {
-		n.w.struck(faultLoss)
+		n.w.countFault(faultLoss)
 		return
 	}
 	copies := 1
 	if n.chance(n.w.plan.duplicate) {
-		n.w.struck(faultDuplicate)
+		n.w.countFault(faultDuplicate)
 		copies = 2 + n.rng.IntN(2)
 	}
 	for range copies {
@@ -137,8 +137,8 @@ func (n *network) frame(from, to shard.ServerID, frame []byte) {
 			if n.cut[[2]int{int(from), int(to)}] {
 				return
 			}
-			if m := n.received(sent, &frame[0] != &sent[0]); m != nil {
-				n.w.note('p', uint64(from), uint64(to), sent)
+			if m := n.decodeFrame(sent, &frame[0] != &sent[0]); m != nil {
+				n.w.hashEvent('p', uint64(from), uint64(to), sent)
 				n.w.server(to).receive(input{Peer: from, Message: m})
 			}
 		})
@@ -148,8 +148,8 @@ func (n *network) frame(from, to shard.ServerID, frame []byte) {
 // checkStorm counts sent bytes, and ends the run if there is a message storm. That is a violation
 // even beyond the fault model, because the run skips its final checks. The count restarts every
 // stormUs, except in the liveness phase, which extends the last window.
-func (n *network) storms(bytes int) {
-	if n.w.now >= n.sentFrom+stormUs && !n.w.calm {
+func (n *network) checkStorm(bytes int) {
+	if n.w.now >= n.sentFrom+stormUs && !n.w.faultsStopped {
 		n.sent, n.sentFrom = 0, n.w.now
 	}
 	if n.sent += bytes; n.sent > stormBytes {
@@ -166,7 +166,7 @@ func (n *network) shielded(id shard.ServerID) bool {
 
 // corrupted returns a copy with one wrong byte.
 func (n *network) corrupted(frame []byte) []byte {
-	n.w.struck(faultCorrupt)
+	n.w.countFault(faultCorrupt)
 	bad := bytes.Clone(frame)
 	bad[n.rng.IntN(len(bad))] ^= byte(1 + n.rng.IntN(255))
 	return bad
@@ -174,7 +174,7 @@ func (n *network) corrupted(frame []byte) []byte {
 
 // decodeFrame returns a frame's message, or nil if the frame is rejected. It checks the promise
 // that a damaged frame is always rejected and an intact one always accepted.
-func (n *network) received(frame []byte, damaged bool) wire.Message {
+func (n *network) decodeFrame(frame []byte, damaged bool) wire.Message {
 	n.bytes.Reset(frame)
 	n.reader.Reset(&n.bytes)
 	m, err := wire.ReadFrame(n.reader)
@@ -231,8 +231,8 @@ func (n *network) request(k *conn, m wire.Message) {
 		if !k.serverOpen || k.server.boot != k.serverBoot || n.cut[[2]int{from, to}] {
 			return
 		}
-		n.w.note('q', k.id, uint64(to), frame)
-		m := n.received(frame, false)
+		n.w.hashEvent('q', k.id, uint64(to), frame)
+		m := n.decodeFrame(frame, false)
 		wire.Attribute(m, k.client.token())
 		k.server.receive(input{Conn: k.id, Message: m})
 	})
@@ -256,8 +256,8 @@ func (n *network) answer(s *server, id uint64, m wire.Message) {
 		if !k.clientOpen || !k.client.alive(k.clientBoot) || n.cut[[2]int{from, to}] {
 			return
 		}
-		n.w.note('a', k.id, uint64(from), frame)
-		k.client.receive(k, n.received(frame, false))
+		n.w.hashEvent('a', k.id, uint64(from), frame)
+		k.client.receive(k, n.decodeFrame(frame, false))
 	})
 }
 
@@ -269,7 +269,7 @@ func (n *network) breaks(from, to int) bool {
 	}
 	reset := n.chance(n.w.plan.reset)
 	if reset {
-		n.w.struck(faultReset)
+		n.w.countFault(faultReset)
 	}
 	return reset
 }
@@ -278,9 +278,9 @@ func (n *network) breaks(from, to int) bool {
 // truncated. Each end notices after its own delay, and messages in flight may still arrive.
 func (n *network) breakConn(k *conn, frame []byte, damaged bool) {
 	if damaged {
-		n.received(n.corrupted(frame), true)
+		n.decodeFrame(n.corrupted(frame), true)
 	} else {
-		n.received(frame[:n.rng.IntN(len(frame))], true)
+		n.decodeFrame(frame[:n.rng.IntN(len(frame))], true)
 	}
 	n.w.after(n.rng.between(0, 300*millisecond), func() { n.closeClientEnd(k, "connection reset") })
 	n.w.after(n.rng.between(0, 2*second), func() { n.closeServerEnd(k) })

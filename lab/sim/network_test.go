@@ -13,37 +13,37 @@ func networkAlone(durationUs int64) *network {
 // A message storm fails even a run in which progress is not promised.
 func TestStormIsAFailure(t *testing.T) {
 	n := networkAlone(60 * second)
-	n.frame(1, 2, make([]byte, 1<<20))
+	n.sendFrame(1, 2, make([]byte, 1<<20))
 	if n.w.stopped || n.w.report.Violation != nil {
 		t.Fatal("a single frame was reported as a message storm")
 	}
 	n.sent = stormBytes
-	n.frame(1, 2, make([]byte, 1<<20))
+	n.sendFrame(1, 2, make([]byte, 1<<20))
 	if !n.w.stopped || n.w.report.Violation == nil {
 		t.Errorf("stopped %v, violation %v", n.w.stopped, n.w.report.Violation)
 	}
 }
 
 // Over a long run, the heartbeats alone add up to more than stormBytes.
-func TestLongRunIsNoStorm(t *testing.T) {
+func TestStormLimitAppliesPerWindow(t *testing.T) {
 	n := networkAlone(600 * second)
 	for range 10 {
 		n.sent = stormBytes - 1
 		n.w.now += stormUs
-		n.frame(1, 2, make([]byte, 1<<20))
+		n.sendFrame(1, 2, make([]byte, 1<<20))
 	}
 	if n.w.stopped || n.sent != 1<<20 {
 		t.Errorf("stopped %v, %d bytes counted", n.w.stopped, n.sent)
 	}
-	n.w.now, n.w.calm, n.sent = n.w.now+stormUs, true, stormBytes
-	n.frame(1, 2, make([]byte, 1))
+	n.w.now, n.w.faultsStopped, n.sent = n.w.now+stormUs, true, stormBytes
+	n.sendFrame(1, 2, make([]byte, 1))
 	if !n.w.stopped {
 		t.Error("a message storm in the liveness phase did not stop the run")
 	}
 }
 
 // Lingering cuts links and slows servers, but must not count as the faults "reset" and "starve".
-func TestCutsAreNoResets(t *testing.T) {
+func TestLingeringIsNotCountedAsOtherFaults(t *testing.T) {
 	struck := 0
 	for seed := range uint64(8) {
 		r := Run(Options{Seed: seed, DurationMs: 5_000, Faults: []string{string(faultLinger)}}, nil)

@@ -16,7 +16,7 @@ type sentText struct {
 
 // sendWithTwoTexts imitates a retry whose text has changed: it submits one transfer twice, usually
 // through different clients, with different texts.
-func (l *workload) sendTwins(c *clientProc) {
+func (l *workload) sendWithTwoTexts(c *clientProc) {
 	rng := l.clerks.rng
 	id := l.newID()
 	var parts []ledger.Record
@@ -36,7 +36,7 @@ func (l *workload) sendTwins(c *clientProc) {
 	other := pick(rng, l.w.clients)
 	l.soon(other, pick(rng, []int64{100, millisecond, 50 * millisecond, 2 * second}), func() {
 		k.asks++
-		l.begun(other, other.driver.Transfer(withText(2), l.originOf(k.op)), &submission{kind: askTransfer, content: k, id: id, belowLevel: l.w.check.belowLevel(k)})
+		l.track(other, other.driver.Transfer(withText(2), l.originOf(k.op)), &submission{kind: askTransfer, content: k, id: id, belowLevel: l.w.check.belowLevel(k)})
 	})
 	if rng.chance(0.2) {
 		l.clerks.texts = append(l.clerks.texts, id) // it may be erased
@@ -51,7 +51,7 @@ func (k *checker) textShard(c *content) shard.ID {
 // shardsAgreeOnText checks that readers get the same text for a transfer on every shard, and that
 // every text that was confirmed to its sender is that text. Transfers with a vote from below
 // LevelFacts are exempt.
-func (k *checker) oneTextCounts() {
+func (k *checker) shardsAgreeOnText() {
 	clerks := &k.w.load.clerks
 	counts := func(c *content, text string) (string, bool) {
 		stored, _ := k.truth(k.textShard(c)).state.StoredText(c.ID)

@@ -45,9 +45,9 @@ func (o *operator) run() {
 		o.proc.after(growIdleUs, o.run)
 		return
 	}
-	if !w.calm && w.o.may(faultClient) && rng.chance(0.3) {
+	if !w.faultsStopped && w.o.allowsFault(faultClient) && rng.chance(0.3) {
 		o.proc.after(rng.between(0, pick(rng, []int64{100 * millisecond, 3 * second})), func() {
-			if !w.calm {
+			if !w.faultsStopped {
 				w.count("split", "operators killed", 1)
 				o.proc.die("by a kill")
 			}
@@ -55,11 +55,11 @@ func (o *operator) run() {
 	}
 	table := o.proc.view().Map()
 	if o.cancelling {
-		w.say(o.proc.name(), "cancels the open plan")
+		w.tracef(o.proc.name(), "cancels the open plan")
 		o.step(growth.NewCancel(table))
 		return
 	}
-	w.say(o.proc.name(), "grows the bank: %s", o.task.split)
+	w.tracef(o.proc.name(), "grows the bank: %s", o.task.split)
 	o.step(growth.New(table, o.task.split))
 }
 
@@ -74,7 +74,7 @@ func (o *operator) chooseTask() {
 		}
 		return
 	}
-	if plan := w.check.shards[0].ref.open; w.calm && plan != nil && !slices.ContainsFunc(g.operators, func(o *operator) bool { return o.task != nil }) {
+	if plan := w.check.shards[0].ref.open; w.faultsStopped && plan != nil && !slices.ContainsFunc(g.operators, func(o *operator) bool { return o.task != nil }) {
 		o.task = g.expansions[slices.IndexFunc(g.expansions, func(e *expansion) bool { return e.split.Same(plan.Split) })]
 		o.cancelling = true
 	}
@@ -83,7 +83,7 @@ func (o *operator) chooseTask() {
 // givesUp reports whether the operator now wants to cancel: by its own choice, or because the split
 // waits for a new server that has lost its disk.
 func (o *operator) givesUp() bool {
-	stuck := !o.w.happened(o.task) && slices.ContainsFunc(o.w.of(o.task.split.Child), func(s *server) bool { return s.lost })
+	stuck := !o.w.happened(o.task) && slices.ContainsFunc(o.w.serversOf(o.task.split.Child), func(s *server) bool { return s.lost })
 	return !o.cancelling && (stuck || o.cancelAtUs != 0 && o.w.now >= o.cancelAtUs)
 }
 
@@ -111,14 +111,14 @@ func (o *operator) answered(g *growth.Growth, r *session.Result) {
 		o.proc.after(growPollUs, func() { o.step(g) })
 		return
 	}
-	o.w.load.overhearPlans(r.Reply.Body)
+	o.w.load.recordPlans(r.Reply.Body)
 	if err := g.Take(r.Reply); err != nil {
 		o.last = err.Error()
 		o.proc.after(0, o.refused)
 		return
 	}
 	o.last = fmt.Sprintf("%+v", g.Progress())
-	o.w.say(o.proc.name(), "%s", o.last)
+	o.w.tracef(o.proc.name(), "%s", o.last)
 	pause := int64(0)
 	if g.Waiting() {
 		pause = growPollUs
@@ -131,25 +131,25 @@ func (o *operator) finished() {
 	w, g := o.w, &o.w.growing
 	switch {
 	case !o.cancelling:
-		w.check.grewAsTold(o.proc.name(), o.task)
+		w.check.growthIsComplete(o.proc.name(), o.task)
 		o.task = nil
 	case w.happened(o.task): // too late to cancel: finish the split, so that all clusters get the table
 		o.cancelling = false
-	case !w.calm && g.rng.chance(0.5): // cancelled: try again with the same servers
+	case !w.faultsStopped && g.rng.chance(0.5): // cancelled: try again with the same servers
 		o.cancelling = false
 	default:
 		o.task = nil
 		g.wanted = max(g.wanted, 1)
 	}
 	pause := g.rng.between(0, pick(g.rng, []int64{millisecond, second, w.plan.durationUs / 4}))
-	o.proc.after(w.healedBy(w.now+pause)-w.now, o.run)
+	o.proc.after(w.capAtFaultsEnd(w.now+pause)-w.now, o.run)
 }
 
 // refused handles a failed command. The operator raises the format level of shards that are too old
 // to split, and tries again.
 func (o *operator) refused() {
 	w := o.w
-	w.say(o.proc.name(), "the command was refused: %s", o.last)
+	w.tracef(o.proc.name(), "the command was refused: %s", o.last)
 	w.count("split", "commands refused", 1)
 	switch {
 	case w.happened(o.task):

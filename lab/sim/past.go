@@ -148,7 +148,7 @@ func (l *workload) query(c *clientProc, at place, q wire.QueryRequest, then func
 		m.Header, m.Strong = h, true
 		return &m
 	}})
-	l.begun(c, op, &submission{kind: askPast, shard: at.shard, query: &q, then: then})
+	l.track(c, op, &submission{kind: askPast, shard: at.shard, query: &q, then: then})
 }
 
 // queried handles the result of a query. It schedules s.then as a separate event, to avoid
@@ -163,7 +163,7 @@ func (l *workload) queried(c *clientProc, s *submission, r *session.Result) {
 		// account's statement, because the shard may have no share of that account.
 		l.w.fail(CheckPast, "%s: %s was refused: %s", c.name(), s.name(), r.Reply.Text)
 	}
-	if !l.w.calm {
+	if !l.w.faultsStopped {
 		c.after(0, func() { s.then(body) })
 	}
 }

@@ -230,13 +230,15 @@ func drawPlan(o Options, rng random) plan {
 
 // drawLinger draws plan.linger from its own random stream, so other draws are unaffected.
 func drawLinger(o Options) bool {
-	return o.may(faultLinger) && (len(o.Faults) > 0 || newRandom(o.Seed, "lingers").chance(0.5))
+	return o.allowsFault(faultLinger) && (len(o.Faults) > 0 || newRandom(o.Seed, "lingers").chance(0.5))
 }
 
 // drawFaults draws which faults are enabled, and their rates. A fault that o.Faults names is always
 // enabled.
 func (p *plan) drawFaults(o Options, rng random) {
-	has := func(f fault, chance float64) bool { return (rng.chance(chance) || len(o.Faults) > 0) && o.may(f) }
+	has := func(f fault, chance float64) bool {
+		return (rng.chance(chance) || len(o.Faults) > 0) && o.allowsFault(f)
+	}
 	upTo := func(f fault, most float64) float64 {
 		x := rng.Float64() * most
 		if has(f, 0.6) {
@@ -251,7 +253,7 @@ func (p *plan) drawFaults(o Options, rng random) {
 	p.beyond = has(faultBeyond, 1.0/16)
 	for _, f := range Faults() {
 		// The nemesis picks uniformly from p.faults, so repeating a fault makes it more frequent.
-		if p.beyond && visible(fault(f.Name)) {
+		if p.beyond && isDetectableDamage(fault(f.Name)) {
 			p.faults = append(p.faults, fault(f.Name), fault(f.Name))
 		}
 		if f.strikes && has(fault(f.Name), 0.5) {

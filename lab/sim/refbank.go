@@ -13,9 +13,9 @@ import (
 // refSide is the debit or the credit side of one part of an operation.
 type refSide struct {
 	ledger.Transfer
-	debit bool
-	home  shard.ID // the shard that applies this side, or 0 if there is none
-	of    shard.Account
+	debit   bool
+	home    shard.ID // the shard that applies this side, or 0 if there is none
+	account shard.Account
 }
 
 // sides lists the debit and then the credit side of each part. Placing, changing or ending a hold
@@ -62,7 +62,7 @@ func (s *refShard) sides(op ledger.Operation) []refSide {
 }
 
 // refEffect is the combined effect of an operation on one account of this shard.
-type refShare struct {
+type refEffect struct {
 	number              shard.Account
 	account             *refAccount
 	net, held, captured *big.Int // net is positive for a credit, and excludes captured
@@ -74,21 +74,21 @@ type refShare struct {
 // effects adds up what an operation does to each account of this shard. mine and others count the
 // sides on this shard and on other shards. reason is set if an account does not exist or has
 // another currency. A company account's share in a currency is created on first use.
-func (s *refShard) shares(op ledger.Operation) (shares []*refShare, mine, others int, reason ledger.Reason) {
+func (s *refShard) effects(op ledger.Operation) (shares []*refEffect, mine, others int, reason ledger.Reason) {
 	for _, side := range s.sides(op) {
 		switch {
 		case side.home != 0 && side.home != s.id:
 			others++
-			if s.lacksBankAccount(side.of) {
+			if s.lacksBankAccount(side.account) {
 				reason = ledger.ReasonNoAccount
 			}
 			continue
 		case side.home == s.id:
 			mine++
 		}
-		key := keyOf(side.of, side.Currency)
+		key := keyOf(side.account, side.Currency)
 		a := s.accounts[key]
-		if a == nil && side.home == s.id && side.of.OfBank() && !s.lacksBankAccount(side.of) {
+		if a == nil && side.home == s.id && side.account.OfBank() && !s.lacksBankAccount(side.account) {
 			a = newRefAccount(side.Currency)
 			a.bank = true
 			s.accounts[key] = a
@@ -100,14 +100,14 @@ func (s *refShard) shares(op ledger.Operation) (shares []*refShare, mine, others
 		case a.currency != side.Currency && reason == ledger.ReasonNone:
 			reason = ledger.ReasonBadCurrency
 		}
-		var share *refShare
+		var share *refEffect
 		for _, h := range shares {
 			if h.account == a {
 				share = h
 			}
 		}
 		if share == nil {
-			share = &refShare{number: side.of, account: a, net: new(big.Int), held: new(big.Int), captured: new(big.Int), forced: forces(op)}
+			share = &refEffect{number: side.account, account: a, net: new(big.Int), held: new(big.Int), captured: new(big.Int), forced: forces(op)}
 			share.overdraw = overdraws(op) || forces(op) && !side.All
 			shares = append(shares, share)
 		}
@@ -134,7 +134,7 @@ func (s *refShard) shares(op ledger.Operation) (shares []*refShare, mine, others
 // amountRefusal checks the effect against its hold, the account's funds and overflow. It returns
 // the reason for a refusal, if any, and whether finishing the account's prepared transfers could
 // change that.
-func (h *refShare) refuses(timeNs int64) (reason ledger.Reason, wait bool) {
+func (h *refEffect) amountRefusal(timeNs int64) (reason ledger.Reason, wait bool) {
 	a, highest := h.account, ledger.MaxAmount.Big()
 	leaves := new(big.Int).Set(h.held)
 	if h.net.Sign() < 0 {
@@ -166,7 +166,7 @@ func (h *refShare) refuses(timeNs int64) (reason ledger.Reason, wait bool) {
 }
 
 // stateRefusal returns the reason why a closed or frozen account refuses the effect, or ReasonNone.
-func (h *refShare) forbids() ledger.Reason {
+func (h *refEffect) stateRefusal() ledger.Reason {
 	switch state := h.account.state; {
 	case state == ledger.AccountClosed:
 		return ledger.ReasonAccountClosed
@@ -182,17 +182,17 @@ func (h *refShare) forbids() ledger.Reason {
 // accountRefusal returns the first reason why an account refuses an operation, and whether to defer
 // the operation instead. It is not deferred for settled, the account whose prepared transfers the
 // leader has already settled.
-func (s *refShard) refusesShares(op ledger.Operation, shares []*refShare, settled shard.Account) (ledger.Reason, bool) {
+func (s *refShard) accountRefusal(op ledger.Operation, shares []*refEffect, settled shard.Account) (ledger.Reason, bool) {
 	for _, h := range shares {
-		if reason := h.forbids(); reason != ledger.ReasonNone {
+		if reason := h.stateRefusal(); reason != ledger.ReasonNone {
 			return reason, false
 		}
 	}
 	for _, h := range shares {
 		s.endExpiredIfShort(h)
-		reason, wait := h.refuses(s.timeNs)
+		reason, wait := h.amountRefusal(s.timeNs)
 		if reason == ledger.ReasonInsufficientFunds {
-			s.lacks(refShortage{op.ID(), h.number, reason, amountOf(new(big.Int).Sub(h.held, h.net))})
+			s.reportShortage(refShortage{op.ID(), h.number, reason, amountOf(new(big.Int).Sub(h.held, h.net))})
 		}
 		if reason != ledger.ReasonNone {
 			return reason, wait && settled != h.number
@@ -201,7 +201,7 @@ func (s *refShard) refusesShares(op ledger.Operation, shares []*refShare, settle
 	if h := s.overCap(op, shares); h != nil {
 		return ledger.ReasonMaxBalance, h.account.pending > 0 && settled != h.number
 	}
-	return s.refusesParts(op, shares, settled)
+	return s.partRefusal(op, shares, settled)
 }
 
 // submit applies one operation of a TRANSFER, or of a PREPARE if cross is set.
@@ -216,10 +216,10 @@ func (s *refShard) submit(op ledger.Operation, cross bool, settled shard.Account
 		return s.extendHold(t)
 	}
 	if o := s.ids[op.ID()]; o != nil {
-		return o.known(o.sameOperation(op))
+		return o.verdictFor(o.sameOperation(op))
 	}
 	if op.AwaitsAmount() {
-		return s.submitAll(op, settled)
+		return s.submitSweep(op, settled)
 	}
 	if adjusts(op) {
 		return s.adjust(op, settled)
@@ -228,20 +228,20 @@ func (s *refShard) submit(op ledger.Operation, cross bool, settled shard.Account
 		return s.submitUpTo(op, settled)
 	}
 	// Decide. A locked period takes precedence over the refund rules, and those over the accounts.
-	shares, mine, others, reason := s.shares(op)
+	shares, mine, others, reason := s.effects(op)
 	if !cross && others > 0 || cross && (mine == 0 || others == 0 && reason != ledger.ReasonNoAccount) {
 		return verdict{code: ledger.ResultNoEffect}
 	}
 	if s.inLockedPeriod(op) {
 		reason = ledger.ReasonPeriodLocked
-	} else if unfit, wait := s.refusesRefund(op); wait && settled != ledger.SettledFor(unfit) {
+	} else if unfit, wait := s.refundRefusal(op); wait && settled != ledger.SettledFor(unfit) {
 		return verdict{code: ledger.ResultDefer, reason: unfit}
 	} else if unfit != ledger.ReasonNone {
 		reason = unfit
 	}
 	if reason == ledger.ReasonNone {
 		wait := false
-		if reason, wait = s.refusesShares(op, shares, settled); wait {
+		if reason, wait = s.accountRefusal(op, shares, settled); wait {
 			return verdict{code: ledger.ResultDefer, reason: reason}
 		}
 	}
@@ -256,7 +256,7 @@ func (s *refShard) submit(op ledger.Operation, cross bool, settled shard.Account
 	}
 	s.note(op.ID(), o)
 	if reason != ledger.ReasonNone {
-		return o.known(true)
+		return o.verdictFor(true)
 	}
 	s.noteRefund(o)
 	for _, h := range shares {
@@ -275,13 +275,13 @@ func (s *refShard) submit(op ledger.Operation, cross bool, settled shard.Account
 		}
 	}
 	if !cross {
-		s.clear(op)
+		s.applyClearing(op)
 	}
-	return o.known(true)
+	return o.verdictFor(true)
 }
 
 // reserve adds the effect to the pending amounts, or subtracts it if sign is -1.
-func (h *refShare) reserve(sign int64) {
+func (h *refEffect) reserve(sign int64) {
 	amount := new(big.Int).Mul(new(big.Int).Abs(h.net), big.NewInt(sign))
 	if h.net.Sign() < 0 {
 		h.account.reserved.Add(h.account.reserved, amount)
@@ -294,7 +294,7 @@ func (h *refShare) reserve(sign int64) {
 }
 
 // finish removes the effect from the pending amounts, and posts it if commit is set.
-func (h *refShare) finish(commit bool) {
+func (h *refEffect) finish(commit bool) {
 	a := h.account
 	a.pending--
 	h.reserve(-1)
@@ -314,8 +314,8 @@ func (h *refShare) finish(commit bool) {
 }
 
 // finishEffects commits or aborts a prepared transfer on each of its accounts on this shard.
-func (s *refShard) release(o *refOutcome, commit bool) {
-	shares, _, _, _ := s.shares(o.op)
+func (s *refShard) finishEffects(o *refOutcome, commit bool) {
+	shares, _, _, _ := s.effects(o.op)
 	for _, h := range shares {
 		h.finish(commit)
 		if commit {
@@ -330,7 +330,7 @@ func (s *refShard) endHold(op ledger.Operation, expire bool) verdict {
 	h := s.holds[t.ID]
 	if h == nil {
 		if o := s.ids[t.ID]; o != nil && o.ended {
-			return o.known(ledger.TransferOf(&o.op[0]).Debit == t.Debit)
+			return o.verdictFor(ledger.TransferOf(&o.op[0]).Debit == t.Debit)
 		}
 		return verdict{code: ledger.ResultNoEffect, reason: ledger.ReasonNoHold}
 	}
@@ -342,8 +342,8 @@ func (s *refShard) endHold(op ledger.Operation, expire bool) verdict {
 	case h.reserved.Sign() > 0:
 		return verdict{code: ledger.ResultDefer, reason: ledger.ReasonHoldExceeded}
 	}
-	s.giveBack(h)
-	return s.ids[t.ID].known(true)
+	s.removeHold(h)
+	return s.ids[t.ID].verdictFor(true)
 }
 
 // change applies a change: an item that moves no money, such as opening an account. It reads the
@@ -400,15 +400,15 @@ func (s *refShard) change(c ledger.Change) verdict {
 		}
 		if s.names[name] != 0 {
 			a := s.accounts[keyOf(s.names[name], 0)]
-			if a.currency != currency || a.opened.Cmp(line) != 0 || limit != nil && *limit != a.firstLimit {
+			if a.currency != currency || a.firstCreditLine.Cmp(line) != 0 || limit != nil && *limit != a.firstLimit {
 				return verdict{code: ledger.ResultConflict, reason: ledger.ReasonSettings}
 			}
 			break
 		}
-		s.given[series]++
-		number := shard.InSeries(series, s.given[series])
+		s.lastInSeries[series]++
+		number := shard.InSeries(series, s.lastInSeries[series])
 		a := newRefAccount(currency)
-		a.line, a.opened = line, new(big.Int).Set(line)
+		a.creditLine, a.firstCreditLine = line, new(big.Int).Set(line)
 		if limit != nil {
 			a.limit, a.firstLimit = *limit, *limit
 		}
@@ -428,7 +428,7 @@ func (s *refShard) change(c ledger.Change) verdict {
 		switch {
 		case a == nil:
 			return verdict{code: ledger.ResultNoEffect, reason: ledger.ReasonNoAccount}
-		case a.version == version+1 && a.line.Cmp(line) == 0 && a.state == state && metadata == nil && (limit == nil || *limit == a.limit):
+		case a.version == version+1 && a.creditLine.Cmp(line) == 0 && a.state == state && metadata == nil && (limit == nil || *limit == a.limit):
 			return verdict{code: ledger.ResultChanged} // a retry of the last change
 		case a.version != version:
 			return verdict{code: ledger.ResultConflict, reason: ledger.ReasonSettings}
@@ -437,7 +437,7 @@ func (s *refShard) change(c ledger.Change) verdict {
 		case state == ledger.AccountClosed && (a.in.Cmp(a.out) != 0 || a.reserved.Sign()+a.incoming.Sign() != 0 || s.holdsOn(a)):
 			return verdict{code: ledger.ResultConflict, reason: ledger.ReasonNotEmpty}
 		}
-		a.line, a.state = line, state
+		a.creditLine, a.state = line, state
 		if limit != nil {
 			a.limit = *limit
 		}

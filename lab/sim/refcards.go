@@ -35,7 +35,7 @@ func smallerOf(a, b *big.Int) *big.Int {
 // available returns what an account can spend. It is negative below the floor.
 func (a *refAccount) available() *big.Int {
 	left := new(big.Int).Sub(a.in, a.out)
-	return left.Sub(left, a.reserved).Sub(left, a.held).Add(left, a.line)
+	return left.Sub(left, a.reserved).Sub(left, a.held).Add(left, a.creditLine)
 }
 
 // room returns how much an account with a cap can still receive.
@@ -56,18 +56,18 @@ type refShortage struct {
 }
 
 // reportShortage passes a shortage to the checker at the instant at which the model finds it.
-func (s *refShard) lacks(short refShortage) {
+func (s *refShard) reportShortage(short refShortage) {
 	if s.onShortage != nil {
 		s.onShortage(short)
 	}
 }
 
 // overCap returns the first effect that would take its account above its cap, or nil.
-func (s *refShard) overCap(op ledger.Operation, shares []*refShare) *refShare {
+func (s *refShard) overCap(op ledger.Operation, shares []*refEffect) *refEffect {
 	for _, h := range shares {
 		credit := new(big.Int).Sub(h.net, h.captured)
 		if obeysCaps(op) && h.account.limit.Set && credit.Sign() > 0 && credit.Cmp(h.account.room()) > 0 {
-			s.lacks(refShortage{op.ID(), h.number, ledger.ReasonMaxBalance, amountOf(credit)})
+			s.reportShortage(refShortage{op.ID(), h.number, ledger.ReasonMaxBalance, amountOf(credit)})
 			return h
 		}
 	}
@@ -76,7 +76,7 @@ func (s *refShard) overCap(op ledger.Operation, shares []*refShare) *refShare {
 
 // applyClearing lowers or ends the hold that a committed forced capture names. It does nothing for
 // other operations, or if the payer is on another shard.
-func (s *refShard) clear(op ledger.Operation) {
+func (s *refShard) applyClearing(op ledger.Operation) {
 	link, linked := op.HoldLink()
 	payer := s.accounts[keyOf(op[0].Debit(), 0)]
 	if !linked || payer == nil {
@@ -85,7 +85,7 @@ func (s *refShard) clear(op ledger.Operation) {
 	if link.ReleaseRest {
 		s.cancel(link.Hold, ledger.ReasonCancelled) // if the hold has not arrived yet, it never will be placed
 	}
-	h, taken := s.lowers(op, payer)
+	h, taken := s.holdLoweredBy(op, payer)
 	if h == nil {
 		return
 	}
@@ -101,13 +101,13 @@ func (s *refShard) clear(op ledger.Operation) {
 	h.rest.Sub(h.rest, taken)
 	payer.held.Sub(payer.held, taken)
 	if h.rest.Sign() == 0 || link.ReleaseRest && h.reserved.Sign() == 0 {
-		s.giveBack(h)
+		s.removeHold(h)
 	}
 }
 
 // holdLoweredBy returns the hold of a that the forced capture op would lower now, and the least
 // amount by which it would. It returns nil if there is no such hold.
-func (s *refShard) lowers(op ledger.Operation, a *refAccount) (*refHold, *big.Int) {
+func (s *refShard) holdLoweredBy(op ledger.Operation, a *refAccount) (*refHold, *big.Int) {
 	link, _ := op.HoldLink()
 	h := s.holds[link.Hold]
 	if h == nil || h.payer != a || h.number != op[0].Debit() {
@@ -117,7 +117,7 @@ func (s *refShard) lowers(op ledger.Operation, a *refAccount) (*refHold, *big.In
 }
 
 // removeHold ends a hold, and makes the rest of it available to the payer again.
-func (s *refShard) giveBack(h *refHold) {
+func (s *refShard) removeHold(h *refHold) {
 	h.payer.held.Sub(h.payer.held, h.rest)
 	delete(s.holds, h.id)
 	s.ids[h.id].ended = true
@@ -156,14 +156,14 @@ func (s *refShard) adjust(op ledger.Operation, settled shard.Account) verdict {
 			break
 		}
 		o.reason = ledger.ReasonInsufficientFunds
-		s.lacks(refShortage{t.ID, t.Debit, o.reason, t.Amount})
+		s.reportShortage(refShortage{t.ID, t.Debit, o.reason, t.Amount})
 		if h.payer.pending > 0 && settled != t.Debit {
 			return verdict{code: ledger.ResultDefer, reason: o.reason}
 		}
 	}
 	s.note(t.ID, o)
 	if o.reason != ledger.ReasonNone {
-		return o.known(true)
+		return o.verdictFor(true)
 	}
 	o.state = ledger.Committed
 	o.applied = amountOf(new(big.Int).Abs(by))
@@ -173,9 +173,9 @@ func (s *refShard) adjust(op ledger.Operation, settled shard.Account) verdict {
 	s.nameActor()
 	s.rows++ // the row with the hold's new amounts
 	if h.rest.Sign() == 0 {
-		s.giveBack(h)
+		s.removeHold(h)
 	}
-	return o.known(true)
+	return o.verdictFor(true)
 }
 
 // submitUpTo is the reference for a partial approval whose id is unused. It places an ordinary hold
@@ -201,7 +201,7 @@ func (s *refShard) submitUpTo(request ledger.Operation, settled shard.Account) v
 }
 
 // decodeCap decodes a cap: a 128-bit amount whose top bit is set if the account has a cap.
-func capIn(b []byte) ledger.Cap {
+func decodeCap(b []byte) ledger.Cap {
 	low, high := binary.LittleEndian.Uint64(b), binary.LittleEndian.Uint64(b[8:])
 	return ledger.Cap{Max: ledger.Amount{Lo: low, Hi: high &^ (1 << 63)}, Set: high>>63 == 1}
 }
@@ -212,7 +212,7 @@ func unwrapCap(c ledger.Change) (ledger.Change, *ledger.Cap) {
 	if c.Kind() != ledger.ChangeCap {
 		return c, nil
 	}
-	return c[17:], new(capIn(c[1:]))
+	return c[17:], new(decodeCap(c[1:]))
 }
 
 // freeze is the reference for ChangeFreeze, which may add restrictions to an account but never lift
@@ -222,7 +222,7 @@ func (s *refShard) freeze(c ledger.Change) verdict {
 	v := ledger.Settings{Account: shard.Account(le.Uint64(c[1:])), Version: le.Uint32(c[9:]), State: ledger.AccountState(c[13])}
 	old := ledger.AccountOpen
 	if a := s.accounts[keyOf(v.Account, 0)]; a != nil {
-		old, v.CreditLine = a.state, amountOf(a.line)
+		old, v.CreditLine = a.state, amountOf(a.creditLine)
 	}
 	keepsBlocks := old == ledger.AccountOpen || old == v.State || old != ledger.AccountClosed && v.State == ledger.AccountFrozen
 	if !keepsBlocks || v.State == ledger.AccountOpen || v.State == ledger.AccountClosed {

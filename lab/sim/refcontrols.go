@@ -12,7 +12,7 @@ import (
 // only net amounts were checked, a transfer of several parts could evade them.
 
 // sumOfParts adds up the amounts of the parts for which selects returns true.
-func flow(op ledger.Operation, selects func(ledger.Transfer) bool) *big.Int {
+func sumOfParts(op ledger.Operation, selects func(ledger.Transfer) bool) *big.Int {
 	sum := new(big.Int)
 	for i := range op.Parts() {
 		if t := ledger.TransferOf(&op[i]); selects(t) {
@@ -34,25 +34,25 @@ func (s *refShard) ownerOf(a shard.Account) string {
 
 // fromOtherOwners returns what an account of this shard receives from other owners.
 func (s *refShard) fromOtherOwners(op ledger.Operation, a shard.Account) *big.Int {
-	return flow(op, func(t ledger.Transfer) bool { return t.Credit == a && s.ownerOf(t.Debit) != s.ownerOf(a) })
+	return sumOfParts(op, func(t ledger.Transfer) bool { return t.Credit == a && s.ownerOf(t.Debit) != s.ownerOf(a) })
 }
 
 // evadesFreeze reports whether an operation moves money out of an account whose debits are frozen.
 // Such an account may only have a hold captured for the hold's payee, and pay fees to company
 // accounts out of what other owners pay it in the same operation. It may not cash out. Each rule
 // applies from its own format level on.
-func (s *refShard) evadesFreeze(op ledger.Operation, h *refShare) bool {
+func (s *refShard) evadesFreeze(op ledger.Operation, h *refEffect) bool {
 	if h.forced || h.account.state&ledger.AccountNoDebits == 0 {
 		return false
 	}
-	diverted := flow(op, func(t ledger.Transfer) bool {
+	diverted := sumOfParts(op, func(t ledger.Transfer) bool {
 		return h.hold != nil && t.Kind == ledger.KindCapture && t.Credit != h.hold.payee
 	})
 	pays := func(t ledger.Transfer) bool { return t.Debit == h.number && t.Kind != ledger.KindCapture }
-	fees := flow(op, func(t ledger.Transfer) bool { return pays(t) && t.Credit.OfBank() })
+	fees := sumOfParts(op, func(t ledger.Transfer) bool { return pays(t) && t.Credit.OfBank() })
 	allowed := smallerOf(fees, s.fromOtherOwners(op, h.number))
 	return s.level >= ledger.LevelCorrections && diverted.Sign() > 0 ||
-		s.level >= ledger.LevelControls && flow(op, pays).Cmp(allowed) > 0 ||
+		s.level >= ledger.LevelControls && sumOfParts(op, pays).Cmp(allowed) > 0 ||
 		s.level >= ledger.LevelSafeguards && s.cashesOut(op, h.number)
 }
 
@@ -61,10 +61,10 @@ func (s *refShard) evadesFreeze(op ledger.Operation, h *refShare) bool {
 func (s *refShard) cashesOut(op ledger.Operation, a shard.Account) bool {
 	for i := range s.bankAccounts() {
 		company := shard.World + shard.Account(i)
-		out := flow(op, func(t ledger.Transfer) bool {
+		out := sumOfParts(op, func(t ledger.Transfer) bool {
 			return t.Debit == a && t.Credit == company && t.Kind != ledger.KindCapture
 		})
-		back := flow(op, func(t ledger.Transfer) bool { return t.Debit == company && t.Credit == a })
+		back := sumOfParts(op, func(t ledger.Transfer) bool { return t.Debit == company && t.Credit == a })
 		if s.chart.isPayoutAccount(company) && out.Cmp(back) > 0 {
 			return true
 		}
@@ -74,7 +74,7 @@ func (s *refShard) cashesOut(op ledger.Operation, a shard.Account) bool {
 
 // evadesCap reports whether a refund takes an account above its cap with money from the same owner.
 // Only what other owners refund is exempt from the cap.
-func (s *refShard) evadesCap(op ledger.Operation, h *refShare) bool {
+func (s *refShard) evadesCap(op ledger.Operation, h *refEffect) bool {
 	_, refund := op.RefundOf()
 	if !refund || h.forced || !h.account.limit.Set || s.level < ledger.LevelControls {
 		return false
@@ -83,13 +83,13 @@ func (s *refShard) evadesCap(op ledger.Operation, h *refShare) bool {
 	if credit.Sign() <= 0 || credit.Cmp(h.account.room()) <= 0 {
 		return false
 	}
-	s.lacks(refShortage{op.ID(), h.number, ledger.ReasonMaxBalance, amountOf(credit)})
+	s.reportShortage(refShortage{op.ID(), h.number, ledger.ReasonMaxBalance, amountOf(credit)})
 	return true
 }
 
 // partRefusal is the last step of accountRefusal. It refuses an operation that evades a freeze or a
 // cap.
-func (s *refShard) refusesParts(op ledger.Operation, shares []*refShare, settled shard.Account) (ledger.Reason, bool) {
+func (s *refShard) partRefusal(op ledger.Operation, shares []*refEffect, settled shard.Account) (ledger.Reason, bool) {
 	for _, h := range shares {
 		if s.evadesFreeze(op, h) {
 			return ledger.ReasonNoDebits, false

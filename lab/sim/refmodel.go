@@ -13,23 +13,23 @@ import (
 // of each item. It uses plain maps and big integers, and none of the ledger's optimizations, so
 // that the two are unlikely to share a bug.
 type refShard struct {
-	id       shard.ID
-	opened   bool // GENESIS has been applied
-	smap     shard.Map
-	accounts map[refKey]*refAccount
-	names    map[string]shard.Account
-	given    map[uint32]uint64 // the last account number assigned in each series
-	holds    map[ledger.TransferID]*refHold
-	refunds  map[ledger.TransferID][]*refOutcome // by payment
-	revoked  refRevocations
-	decimals map[string]int // nil until a table is confirmed
-	backup   uint32         // the cut of the newest recorded backup
-	level    uint32
-	bank     int   // number of company accounts at GENESIS
-	timeNs   int64 // the latest time of any entry
-	ids      map[ledger.TransferID]*refOutcome
-	rows     uint64                 // number of history rows that the ledger must have
-	votes    map[uint64]*refOutcome // prepared transfers, by the position of the vote's row
+	id           shard.ID
+	opened       bool // GENESIS has been applied
+	smap         shard.Map
+	accounts     map[refKey]*refAccount
+	names        map[string]shard.Account
+	lastInSeries map[uint32]uint64 // the last account number assigned in each series
+	holds        map[ledger.TransferID]*refHold
+	refunds      map[ledger.TransferID][]*refOutcome // by payment
+	revoked      refRevocations
+	decimals     map[string]int // nil until a table is confirmed
+	backup       uint32         // the cut of the newest recorded backup
+	level        uint32
+	bank         int   // number of company accounts at GENESIS
+	timeNs       int64 // the latest time of any entry
+	ids          map[ledger.TransferID]*refOutcome
+	rows         uint64                 // number of history rows that the ledger must have
+	votes        map[uint64]*refOutcome // prepared transfers, by the position of the vote's row
 
 	bankNames []string // the recorded names of the setting bank_accounts
 	chart     refChart
@@ -41,7 +41,7 @@ type refShard struct {
 	cuts             []refCut
 	// greetedTerm is, for each other shard, the newest term in which its leader has greeted this
 	// shard (docs/internals/protocol/lost-data.md).
-	asked map[shard.ID]uint64
+	greetedTerm map[shard.ID]uint64
 	refPlacement
 	onShortage func(refShortage) // may be nil
 }
@@ -72,7 +72,7 @@ func keyOf(a shard.Account, c shard.Currency) refKey {
 // refAccount is an account; pending counts the prepared transfers on it.
 type refAccount struct {
 	in, out, reserved, incoming, held *big.Int
-	line, opened                      *big.Int // now, and when the account was opened
+	creditLine, firstCreditLine       *big.Int // now, and when the account was opened
 	limit, firstLimit                 ledger.Cap
 	pending                           int
 	currency                          shard.Currency
@@ -86,7 +86,7 @@ type refAccount struct {
 func newRefAccount(c shard.Currency) *refAccount {
 	return &refAccount{
 		in: new(big.Int), out: new(big.Int), reserved: new(big.Int), incoming: new(big.Int), held: new(big.Int),
-		line: new(big.Int), opened: new(big.Int), currency: c,
+		creditLine: new(big.Int), firstCreditLine: new(big.Int), currency: c,
 	}
 }
 
@@ -126,9 +126,9 @@ type verdict struct {
 
 func newRefShard(id shard.ID) *refShard {
 	return &refShard{
-		id: id, accounts: map[refKey]*refAccount{}, names: map[string]shard.Account{}, given: map[uint32]uint64{},
+		id: id, accounts: map[refKey]*refAccount{}, names: map[string]shard.Account{}, lastInSeries: map[uint32]uint64{},
 		holds: map[ledger.TransferID]*refHold{}, ids: map[ledger.TransferID]*refOutcome{}, votes: map[uint64]*refOutcome{},
-		asked: map[shard.ID]uint64{}, refunds: map[ledger.TransferID][]*refOutcome{},
+		greetedTerm: map[shard.ID]uint64{}, refunds: map[ledger.TransferID][]*refOutcome{},
 		revoked:      refRevocations{list: map[string]refRevocation{}, dropped: map[string]bool{}},
 		refPlacement: refPlacement{copies: map[shard.Account]bool{}},
 	}
@@ -199,18 +199,18 @@ func (s *refShard) apply(timeNs int64, c *ledger.Command) []verdict {
 
 // greet replays a greeting.
 func (s *refShard) greet(g ledger.Greeting) ledger.ResultCode {
-	if !s.opened || g.Shard == s.id || s.smap.Position(g.Shard) < 0 || g.Term < s.asked[g.Shard] {
+	if !s.opened || g.Shard == s.id || s.smap.Position(g.Shard) < 0 || g.Term < s.greetedTerm[g.Shard] {
 		return ledger.ResultNoEffect
 	}
-	s.asked[g.Shard] = g.Term
+	s.greetedTerm[g.Shard] = g.Term
 	return ledger.ResultGreeted
 }
 
 // validFacts drops the facts that were signed in an earlier term than their shard's last greeting.
-func (s *refShard) valid(facts []ledger.ShardFact) []ledger.ShardFact {
+func (s *refShard) validFacts(facts []ledger.ShardFact) []ledger.ShardFact {
 	var out []ledger.ShardFact
 	for _, f := range facts {
-		if f.SignedTerm >= s.asked[f.Shard] {
+		if f.SignedTerm >= s.greetedTerm[f.Shard] {
 			out = append(out, f)
 		}
 	}
@@ -255,7 +255,7 @@ func (s *refShard) audit(kind ledger.CommandKind, number uint32) ledger.ResultCo
 }
 
 // cutStatus returns the status of an audit's cut. An unknown cut is void.
-func (s *refShard) withheld(number uint32) ledger.ResultCode {
+func (s *refShard) cutStatus(number uint32) ledger.ResultCode {
 	for i := range s.cuts {
 		if s.cuts[i].number == number {
 			return s.cuts[i].code
@@ -297,7 +297,7 @@ func (s *refShard) genesis(g *ledger.Genesis) verdict {
 
 // verdictFor returns the result of a request under o's id: the recorded outcome if the content is
 // the same, and otherwise a conflict.
-func (o *refOutcome) known(same bool) verdict {
+func (o *refOutcome) verdictFor(same bool) verdict {
 	if !same {
 		return conflict
 	}
@@ -344,10 +344,10 @@ func (s *refShard) finish(f *ledger.Finish) verdict {
 	case o != nil && o.state == ledger.Prepared:
 		return s.finishPrepared(o, f)
 	case o != nil:
-		return o.known(o.sameDigest(f.Digest))
+		return o.verdictFor(o.sameDigest(f.Digest))
 	case f.Commit:
 		return verdict{code: ledger.ResultUnknownHere}
-	case !slices.ContainsFunc(s.valid(f.Facts), func(x ledger.ShardFact) bool { return x.Fact == ledger.FactAborted }):
+	case !slices.ContainsFunc(s.validFacts(f.Facts), func(x ledger.ShardFact) bool { return x.Fact == ledger.FactAborted }):
 		return verdict{code: ledger.ResultNoEffect}
 	}
 	return s.tombstone(f.ID, f.Digest, f.Reason)
@@ -365,7 +365,7 @@ func (s *refShard) finishPrepared(o *refOutcome, f *ledger.Finish) verdict {
 	}
 	yes, committed, aborted := map[shard.ID]bool{s.id: true}, false, false
 	epoch := o.epoch
-	for _, x := range s.valid(f.Facts) {
+	for _, x := range s.validFacts(f.Facts) {
 		if parts[x.Shard] {
 			yes[x.Shard] = yes[x.Shard] || x.Fact == ledger.FactYes || x.Fact == ledger.FactCommitted
 			committed = committed || x.Fact == ledger.FactCommitted
@@ -386,16 +386,16 @@ func (s *refShard) finishPrepared(o *refOutcome, f *ledger.Finish) verdict {
 	if f.Commit && epoch > s.epoch {
 		s.cut(epoch, ledger.ResultVoid)
 	}
-	s.release(o, f.Commit)
+	s.finishEffects(o, f.Commit)
 	delete(s.votes, o.row)
 	s.rows += uint64(len(o.op.WithoutText()))
 	o.state = ledger.Committed
 	if !f.Commit {
 		o.state, o.reason = ledger.Aborted, f.Reason
 	} else {
-		s.clear(o.op)
+		s.applyClearing(o.op)
 	}
-	return o.known(true)
+	return o.verdictFor(true)
 }
 
 // poison writes a tombstone for one content if the id is unused.
@@ -404,7 +404,7 @@ func (s *refShard) poison(p *ledger.Poison) verdict {
 		return verdict{code: ledger.ResultNoEffect}
 	}
 	if o := s.ids[p.ID]; o != nil {
-		return o.known(o.sameDigest(p.Digest))
+		return o.verdictFor(o.sameDigest(p.Digest))
 	}
 	return s.tombstone(p.ID, p.Digest, p.Reason)
 }
@@ -419,11 +419,11 @@ func (s *refShard) cancel(id ledger.TransferID, reason ledger.Reason) verdict {
 		o = &refOutcome{state: ledger.Aborted, reason: reason, wildcard: true}
 		s.note(id, o)
 	}
-	return o.known(true)
+	return o.verdictFor(true)
 }
 
 func (s *refShard) tombstone(id ledger.TransferID, d ledger.Digest, reason ledger.Reason) verdict {
 	o := &refOutcome{state: ledger.Aborted, reason: reason, digest: d}
 	s.note(id, o)
-	return o.known(true)
+	return o.verdictFor(true)
 }

@@ -44,13 +44,13 @@ type refEntry struct {
 	dateNs                 int64
 	row                    uint64
 	balance, held, in, out *big.Int
-	line                   bool // it is an opening or a posted payment
+	onStatement            bool // it is an opening or a posted payment
 	opens, moves           bool
 	settings               *ledger.Settings
 }
 
 // refPastAccount is the state of an account at a past moment.
-type refThen struct {
+type refPastAccount struct {
 	exists                               bool
 	currency                             shard.Currency
 	balance, held, pendingIn, pendingOut big.Int
@@ -101,7 +101,7 @@ func (r *rowEntries) of(a shard.Account, c shard.Currency, part int) *refEntry {
 // shares of company accounts start at zero, so inherited rows do not count for them.
 func (k *checker) entriesOf(b *refBooks, t *shardTruth, r *ledger.Row) []*refEntry {
 	origin, isChild := b.origins[t.id]
-	return slices.DeleteFunc(k.writtenBy(b, t, r), func(e *refEntry) bool {
+	return slices.DeleteFunc(k.entriesAsWritten(b, t, r), func(e *refEntry) bool {
 		if e.key.account.OfBank() {
 			return isChild && r.Position <= origin.row
 		}
@@ -111,7 +111,7 @@ func (k *checker) entriesOf(b *refBooks, t *shardTruth, r *ledger.Row) []*refEnt
 
 // entriesAsWritten returns the changes that a row made on the shard that wrote it, which is t or an
 // ancestor of t.
-func (k *checker) writtenBy(b *refBooks, t *shardTruth, r *ledger.Row) []*refEntry {
+func (k *checker) entriesAsWritten(b *refBooks, t *shardTruth, r *ledger.Row) []*refEntry {
 	entries, first := &rowEntries{row: r, dateNs: r.TimeNs}, ledger.TransferOf(&r.Record)
 	version := shard.FirstVersion
 	for _, c := range t.changes {
@@ -124,16 +124,16 @@ func (k *checker) writtenBy(b *refBooks, t *shardTruth, r *ledger.Row) []*refEnt
 		founding := k.w.founding.Cluster(k.w.ancestor(t.id, version)).Range
 		for a := founding.First; a <= founding.Last; a++ {
 			e := entries.of(a, first.Currency, 0)
-			e.opens, e.line, e.balance = true, true, new(big.Int).SetUint64(k.w.plan.opening)
+			e.opens, e.onStatement, e.balance = true, true, new(big.Int).SetUint64(k.w.plan.opening)
 		}
 		e := entries.of(shard.World, first.Currency, 0)
-		e.moves, e.line = true, true
+		e.moves, e.onStatement = true, true
 		e.balance.Neg(first.Amount.Big())
 	case ledger.RowOpen, ledger.RowSet:
 		e := entries.of(first.Credit, first.Currency, 0)
 		e.opens = true
-		e.line = r.Kind == ledger.RowOpen
-		e.settings = &ledger.Settings{CreditLine: first.Amount, State: ledger.AccountState(first.Code), Cap: capIn(r.Record[:])}
+		e.onStatement = r.Kind == ledger.RowOpen
+		e.settings = &ledger.Settings{CreditLine: first.Amount, State: ledger.AccountState(first.Code), Cap: decodeCap(r.Record[:])}
 	case ledger.RowHold:
 		entries.of(first.Debit, first.Currency, 0).held = first.Amount.Big()
 	case ledger.RowAdjust:
@@ -172,7 +172,7 @@ func (k *checker) post(entries *rowEntries, t *shardTruth, version shard.Version
 		if side.home != k.w.ancestor(t.id, version) {
 			continue
 		}
-		e, amount := entries.of(side.of, side.Currency, i/2), side.Amount.Big()
+		e, amount := entries.of(side.account, side.Currency, i/2), side.Amount.Big()
 		if side.debit {
 			amount.Neg(amount)
 		}
@@ -182,7 +182,7 @@ func (k *checker) post(entries *rowEntries, t *shardTruth, version shard.Version
 		}
 	}
 	for _, e := range entries.list {
-		e.settle(kind)
+		e.adaptToRowKind(kind)
 	}
 	return entries.list
 }
@@ -190,7 +190,7 @@ func (k *checker) post(entries *rowEntries, t *shardTruth, version shard.Version
 // adaptToRowKind turns an operation's net effect into the effect of one row. A prepare adds a
 // pending amount, an abort removes it, a commit removes and posts it, and a single-shard transfer
 // only posts.
-func (e *refEntry) settle(kind ledger.RowKind) {
+func (e *refEntry) adaptToRowKind(kind ledger.RowKind) {
 	net := new(big.Int).Sub(e.balance, e.held) // what is captured is never pending
 	pending := e.in
 	if net.Sign() < 0 {
@@ -202,7 +202,7 @@ func (e *refEntry) settle(kind ledger.RowKind) {
 	if kind != ledger.RowPrepare {
 		pending.Neg(pending)
 	}
-	if e.line = kind == ledger.RowIntra || kind == ledger.RowCommit; !e.line {
+	if e.onStatement = kind == ledger.RowIntra || kind == ledger.RowCommit; !e.onStatement {
 		e.balance, e.held = new(big.Int), new(big.Int)
 	}
 	e.moves = e.balance.Sign() != 0
@@ -230,14 +230,14 @@ func (k *checker) dateOf(b *refBooks, t *shardTruth, r *ledger.Row) int64 {
 }
 
 // accountsAt adds up the entries of a shard that are dated at or before a time.
-func (b *refBooks) accountsAt(s shard.ID, atNs int64) map[refKey]*refThen {
-	accounts := map[refKey]*refThen{}
+func (b *refBooks) accountsAt(s shard.ID, atNs int64) map[refKey]*refPastAccount {
+	accounts := map[refKey]*refPastAccount{}
 	for _, e := range b.entries[s] {
 		if e.dateNs > atNs {
 			break
 		}
 		if accounts[e.key] == nil {
-			accounts[e.key] = &refThen{currency: e.currency}
+			accounts[e.key] = &refPastAccount{currency: e.currency}
 		}
 		a := accounts[e.key]
 		a.exists = a.exists || e.opens || e.moves

@@ -36,7 +36,7 @@ func (s *refShard) noteRefund(o *refOutcome) {
 
 // refundRefusal returns the reason why the refund rules refuse op on this shard, if any, and
 // whether finishing prepared transfers could change that.
-func (s *refShard) refusesRefund(op ledger.Operation) (reason ledger.Reason, wait bool) {
+func (s *refShard) refundRefusal(op ledger.Operation) (reason ledger.Reason, wait bool) {
 	id, ok := op.RefundOf()
 	if !ok || len(s.keptLegs(op)) == 0 {
 		return ledger.ReasonNone, false
@@ -47,11 +47,11 @@ func (s *refShard) refusesRefund(op ledger.Operation) (reason ledger.Reason, wai
 	}
 	others := s.liveRefunds(id)
 	wait = slices.ContainsFunc(others, func(o *refOutcome) bool { return o.state == ledger.Prepared })
-	if reason := mismatch(op, payment.op); reason != ledger.ReasonNone {
+	if reason := refundMismatch(op, payment.op); reason != ledger.ReasonNone {
 		return reason, wait && reason == ledger.ReasonPartialExchange && anchorOf(op) == 0
 	}
 	// The company parts of an exchange may be refunded only after its customer parts.
-	if followsRest(op, payment.op) && !slices.ContainsFunc(others, func(o *refOutcome) bool { return o.state == ledger.Committed && anchorOf(o.op) != 0 }) {
+	if refundsOnlyCompanyParts(op, payment.op) && !slices.ContainsFunc(others, func(o *refOutcome) bool { return o.state == ledger.Committed && anchorOf(o.op) != 0 }) {
 		return ledger.ReasonPartialExchange, wait
 	}
 	final := true
@@ -96,13 +96,13 @@ func anchorOf(op ledger.Operation) shard.Account {
 
 // refundsOnlyCompanyParts reports whether payment is an exchange that involves a customer, and
 // refund returns only its company parts.
-func followsRest(refund, payment ledger.Operation) bool {
+func refundsOnlyCompanyParts(refund, payment ledger.Operation) bool {
 	return payment.IsExchange() && anchorOf(payment) != 0 && anchorOf(refund) == 0
 }
 
 // refundMismatch returns the reason why refund does not mirror payment, or ReasonNone. It does not
 // consider other refunds.
-func mismatch(refund, payment ledger.Operation) ledger.Reason {
+func refundMismatch(refund, payment ledger.Operation) ledger.Reason {
 	_, isRefund := payment.RefundOf()
 	legs, first := payment.Parts(), ledger.TransferOf(&payment[0])
 	exchange, back := false, ledger.TransferOf(&refund[0])

@@ -192,7 +192,7 @@ func (s *refShard) logSplit(split shard.Split, voters []uint64) {
 		s.rows++ // the row that marks the parent's side
 	}
 	s.smap = next
-	s.keepAccounts(child)
+	s.dropMovedAccounts(child)
 	for row, o := range s.votes { // order does not matter: sums
 		if now := s.reserveVote(o, +1); now || !child && onBank[o] {
 			s.rows += uint64(len(o.op.WithoutText()))
@@ -200,9 +200,9 @@ func (s *refShard) logSplit(split shard.Split, voters []uint64) {
 		if payment, ok := o.op.RefundOf(); ok && len(s.keptLegs(o.op)) == 0 {
 			s.refunds[payment] = slices.DeleteFunc(s.refunds[payment], func(r *refOutcome) bool { return r == o })
 		}
-		if _, mine, _, _ := s.shares(o.op); mine == 0 {
+		if _, mine, _, _ := s.effects(o.op); mine == 0 {
 			delete(s.votes, row)
-			s.keepID(o.op.ID(), o.digest)
+			s.leaveMovedTombstone(o.op.ID(), o.digest)
 		}
 	}
 }
@@ -210,7 +210,7 @@ func (s *refShard) logSplit(split shard.Split, voters []uint64) {
 // reserveVote adds a vote's amounts to the pending amounts on this shard, or subtracts them if sign
 // is -1. It reports whether a company account is affected.
 func (s *refShard) reserveVote(o *refOutcome, sign int64) (onBank bool) {
-	shares, _, _, _ := s.shares(o.op)
+	shares, _, _, _ := s.effects(o.op)
 	for _, h := range shares {
 		h.account.pending += int(sign)
 		h.reserve(sign)
@@ -221,7 +221,7 @@ func (s *refShard) reserveVote(o *refOutcome, sign int64) (onBank bool) {
 
 // dropMovedAccounts drops the accounts, names and holds that belong to the other side of a split.
 // The shares of company accounts stay with the parent.
-func (s *refShard) keepAccounts(child bool) {
+func (s *refShard) dropMovedAccounts(child bool) {
 	moved := func(a shard.Account) bool {
 		home, _ := s.smap.Shard(a)
 		return a.OfBank() && child || !a.OfBank() && home != s.id
@@ -238,14 +238,14 @@ func (s *refShard) keepAccounts(child bool) {
 	for id, h := range s.holds {                                                       // order does not matter
 		if moved(h.number) {
 			delete(s.holds, id)
-			s.keepID(id, ledger.Digest{})
+			s.leaveMovedTombstone(id, ledger.Digest{})
 		}
 	}
 }
 
 // leaveMovedTombstone replaces a vote or a hold that has moved to the other side with a tombstone.
 // Its rows stay in this shard's history, with their text.
-func (s *refShard) keepID(id ledger.TransferID, digest ledger.Digest) {
+func (s *refShard) leaveMovedTombstone(id ledger.TransferID, digest ledger.Digest) {
 	s.ids[id] = &refOutcome{state: ledger.Aborted, reason: ledger.ReasonMoved, digest: digest, op: s.ids[id].op, row: s.rows}
 	s.rows++
 }

@@ -28,14 +28,14 @@ type refundRequest struct {
 
 // payWithDisjointParts makes a payment whose parts may have no shard in common, and then refunds
 // it.
-func (l *workload) payApart(c *clientProc) {
+func (l *workload) payWithDisjointParts(c *clientProc) {
 	rng, id := l.refunder.rng, l.newID()
 	amount := ledger.Units(uint64(rng.between(4, 12)))
 	var op ledger.Operation
 	clusters := withAccounts(c.view())
 	first := rng.IntN(len(clusters))
 	for i := range rng.between(2, 3) {
-		from := l.inside(clusters[(first+int(i))%len(clusters)].Range)
+		from := l.accountIn(clusters[(first+int(i))%len(clusters)].Range)
 		to := pick(rng, l.accounts)
 		for try := 0; try < 20 && (to == from || c.home(to) != c.home(from)); try++ {
 			to = pick(rng, l.accounts)
@@ -74,7 +74,7 @@ func (l *workload) planRefunds(payment *content) {
 		case n < 9:
 			q.All = true
 		default:
-			q.Amounts = l.partial(payment)
+			q.Amounts = l.partialAmounts(payment)
 		}
 		q.CompanyParts = l.w.o.Books && rng.chance(0.7)
 		l.refunder.requests[q.ID] = q
@@ -134,7 +134,7 @@ func (r *refundCopy) step() {
 	switch {
 	case !ok:
 		if r.refused && r.Err() == nil {
-			r.l.w.check.refundIsRefused(r.request, r.c.name())
+			r.l.w.check.noteRefundRefusal(r.request, r.c.name())
 		}
 		if r.request.then != nil {
 			r.request.then()
@@ -188,7 +188,7 @@ func (r *refundCopy) ask(m shard.Map, step refund.Step, answers []wire.Result) {
 	if cancel {
 		call.Shard, call.Build = step.Tombstone[0], func(h wire.Header) wire.Message { return &wire.CancelRequest{Header: h, IDs: ids} }
 	}
-	r.l.begun(r.c, r.c.call(call), &submission{kind: askRefundID, shard: call.Shard, id: ids[0], answered: func(res *session.Result) {
+	r.l.track(r.c, r.c.call(call), &submission{kind: askRefundID, shard: call.Shard, id: ids[0], answered: func(res *session.Result) {
 		switch {
 		case res.Outdated:
 			r.proceed()
@@ -211,5 +211,5 @@ func (l *workload) submitThen(c *clientProc, k *content, pin shard.Version, then
 	if pin != 0 {
 		c.driver.Pin(op, pin)
 	}
-	l.begun(c, op, &submission{kind: askTransfer, content: k, id: k.ID, belowLevel: l.w.check.belowLevel(k), answered: then})
+	l.track(c, op, &submission{kind: askTransfer, content: k, id: k.ID, belowLevel: l.w.check.belowLevel(k), answered: then})
 }

@@ -53,8 +53,8 @@ func (l *workload) drawRefund(c *clientProc) bool {
 		return false
 	}
 	if l.w.check.belowLevel(payment) { // package client would not send it, but a faulty client may
-		if k := l.refundOf(payment.op, l.partial(payment)); k != nil && len(k.parts) > 0 {
-			l.smuggle(k)
+		if k := l.refundOf(payment.op, l.partialAmounts(payment)); k != nil && len(k.parts) > 0 {
+			l.sendDirectly(k)
 		}
 		return false
 	}
@@ -62,17 +62,17 @@ func (l *workload) drawRefund(c *clientProc) bool {
 	case n < 30 && l.refunder.planned:
 		l.planRefunds(payment)
 	case n < 60 && l.refunder.planned:
-		l.payApart(c)
+		l.payWithDisjointParts(c)
 	case n < 30:
-		l.submitRefund(c, l.refundOf(payment.op, l.partial(payment)))
+		l.submitRefund(c, l.refundOf(payment.op, l.partialAmounts(payment)))
 	case n < 40:
-		l.submitRefund(c, l.refundOf(payment.op, l.rest(payment)))
+		l.submitRefund(c, l.refundOf(payment.op, l.remainingAmounts(payment)))
 	case n < 60:
 		l.raceRefunds(payment)
 	case n < 70:
 		l.abandonRefund(payment)
 	case n < 85:
-		l.submitRefund(c, l.falseRefund(payment))
+		l.submitRefund(c, l.forgedRefund(payment))
 	default:
 		l.askRefunds(c, payment)
 	}
@@ -102,7 +102,7 @@ func (l *workload) refundForbidden(c *clientProc) bool {
 	exchange := l.refunder.rng.chance(0.5)
 	for _, k := range slices.Backward(l.order) {
 		if k.told == txn.DecidedCommitted && k.op.IsExchange() == exchange && (exchange || k.op.Refundable() != ledger.ReasonNone) {
-			l.submitRefund(c, l.falseRefund(k))
+			l.submitRefund(c, l.forgedRefund(k))
 			return true
 		}
 	}
@@ -111,7 +111,7 @@ func (l *workload) refundForbidden(c *clientProc) bool {
 
 // partialAmounts draws refund amounts for at least one leg of a payment. An exchange is always
 // refunded in full.
-func (l *workload) partial(payment *content) []ledger.Amount {
+func (l *workload) partialAmounts(payment *content) []ledger.Amount {
 	rng, legs := l.refunder.rng, payment.op.Parts()
 	amounts := make([]ledger.Amount, len(legs))
 	always := rng.IntN(len(legs))
@@ -127,7 +127,7 @@ func (l *workload) partial(payment *content) []ledger.Amount {
 }
 
 // remainingAmounts returns what committed refunds have left of each leg.
-func (l *workload) rest(payment *content) []ledger.Amount {
+func (l *workload) remainingAmounts(payment *content) []ledger.Amount {
 	amounts := make([]ledger.Amount, len(payment.op.Parts()))
 	for i := range amounts {
 		refunded := l.w.check.refunded(payment, i, func(r *content) bool { return l.w.check.refunds.acceptedAt[r] != 0 })
@@ -157,22 +157,22 @@ func (l *workload) submitRefund(c *clientProc, k *content) {
 
 // sendDirectly sends an operation straight to one of its shards, like a faulty client that does not
 // check format levels.
-func (l *workload) smuggle(k *content) {
+func (l *workload) sendDirectly(k *content) {
 	if len(k.parts) > 1 {
-		l.half(k, pick(l.refunder.rng, k.parts))
+		l.sendPrepare(k, pick(l.refunder.rng, k.parts))
 		return
 	}
-	k.copied = true
-	for _, s := range l.w.of(k.parts[0]) {
+	k.sentDirectly = true
+	for _, s := range l.w.serversOf(k.parts[0]) {
 		h := l.w.header(l.refunder.rng.Uint64(), s.shard)
-		l.stranger(s, 0, &wire.TransferRequest{Header: h, Records: k.op})
+		l.sendRaw(s, 0, &wire.TransferRequest{Header: h, Records: k.op})
 	}
 }
 
 // raceRefunds lets several clients refund or reverse one payment at about the same time.
 func (l *workload) raceRefunds(payment *content) {
 	rng := l.refunder.rng
-	within, draw := pick(rng, []int64{1, 20, 200})*millisecond, pick(rng, []func(*content) []ledger.Amount{l.rest, l.partial})
+	within, draw := pick(rng, []int64{1, 20, 200})*millisecond, pick(rng, []func(*content) []ledger.Amount{l.remainingAmounts, l.partialAmounts})
 	for range rng.between(2, 3) {
 		c := pick(rng, l.w.clients)
 		l.soon(c, within, func() { l.submitRefund(c, l.refundOf(payment.op, draw(payment))) })
@@ -182,27 +182,27 @@ func (l *workload) raceRefunds(payment *content) {
 // abandonRefund leaves a reversal prepared on a keeper after another shard has aborted it. A second
 // reversal follows, and must not be refused because of the first.
 func (l *workload) abandonRefund(payment *content) {
-	rng, k := l.refunder.rng, l.refundOf(payment.op, l.rest(payment))
+	rng, k := l.refunder.rng, l.refundOf(payment.op, l.remainingAmounts(payment))
 	if k == nil || len(k.parts) < 2 || len(k.payers) == 0 {
 		return
 	}
 	keeper := pick(rng, k.payers)
-	l.half(k, keeper)
+	l.sendPrepare(k, keeper)
 	other := k.parts[(slices.Index(k.parts, keeper)+1)%len(k.parts)]
-	for _, s := range l.w.of(other) {
-		l.stranger(s, 0, &wire.InquireRequest{
+	for _, s := range l.w.serversOf(other) {
+		l.sendRaw(s, 0, &wire.InquireRequest{
 			Header: l.w.header(rng.Uint64(), other),
 			Poison: true, Reason: ledger.ReasonTimedOut,
 			Items: []wire.Inquiry{{ID: k.ID, Digest: k.op.Digest(), Participants: k.parts}},
 		})
 	}
 	c := pick(rng, l.w.clients)
-	l.soon(c, second, func() { l.submitRefund(c, l.refundOf(payment.op, l.rest(payment))) })
+	l.soon(c, second, func() { l.submitRefund(c, l.refundOf(payment.op, l.remainingAmounts(payment))) })
 }
 
 // forgedRefund returns a well-formed refund that usually misstates the payment's kind, legs,
 // amounts, currency or accounts. It may return nil, like refundOf.
-func (l *workload) falseRefund(payment *content) *content {
+func (l *workload) forgedRefund(payment *content) *content {
 	rng := l.refunder.rng
 	var claimed ledger.Operation
 	var amounts []ledger.Amount
@@ -240,7 +240,7 @@ func (l *workload) askRefunds(c *clientProc, payment *content) {
 	op := c.call(session.Call{Shard: s, Build: func(h wire.Header) wire.Message {
 		return &wire.QueryRequest{Header: h, Kind: query.Refunds.Number, Strong: true, ID: payment.ID}
 	}})
-	l.begun(c, op, &submission{kind: askRefunds, shard: s, id: payment.ID, version: c.view().Version()})
+	l.track(c, op, &submission{kind: askRefunds, shard: s, id: payment.ID, version: c.view().Version()})
 }
 
 // contendRefunds submits up to three concurrent reversals of one payment on an idle bank. It picks
@@ -252,13 +252,13 @@ func (l *workload) contendRefunds() (rivals []*content) {
 			best = p
 		}
 	}
-	if best == nil || l.refunder.share == 0 || l.w.nemesis.lateLeader() {
+	if best == nil || l.refunder.share == 0 || l.w.nemesis.hadSlowLeader() {
 		return nil
 	}
 	for i := range 3 {
 		if c := l.w.clients[i%len(l.w.clients)]; c.up {
 			c.disarm()
-			rivals = append(rivals, l.refundOf(best.op, l.rest(best)))
+			rivals = append(rivals, l.refundOf(best.op, l.remainingAmounts(best)))
 			l.submit(c, rivals[len(rivals)-1])
 		}
 	}

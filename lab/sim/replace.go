@@ -34,7 +34,7 @@ type replacing struct {
 func drawChance(w *world, f fault, stream string, chances ...float64) (random, float64) {
 	rng := newRandom(w.o.Seed, stream)
 	chance := pick(rng, chances)
-	if !w.o.may(f) || w.plan.beyond {
+	if !w.o.allowsFault(f) || w.plan.beyond {
 		chance = 0
 	}
 	return rng, chance
@@ -47,11 +47,11 @@ func (n *nemesis) replaceLater(s *server) {
 		n.emptyLater(s)
 		return
 	}
-	if n.w.calm || len(n.w.of(s.shard)) == 1 || !r.rng.chance(r.chance) {
+	if n.w.faultsStopped || len(n.w.serversOf(s.shard)) == 1 || !r.rng.chance(r.chance) {
 		return
 	}
 	n.w.after(r.rng.between(0, 8*second), func() {
-		if !n.w.calm {
+		if !n.w.faultsStopped {
 			n.replace(s)
 		}
 	})
@@ -60,8 +60,8 @@ func (n *nemesis) replaceLater(s *server) {
 // replace gives a stopped server an empty disk, and asks its cluster to add it again.
 func (n *nemesis) replace(s *server) {
 	r := &n.replacing
-	n.w.struck(faultReplace)
-	n.w.say(s.name(), "gets an empty disk, and its replacement begins")
+	n.w.countFault(faultReplace)
+	n.w.tracef(s.name(), "gets an empty disk, and its replacement begins")
 	s.disk.wipe()
 	r.attempt++
 	s.lost, s.suspect, s.replacing, s.attempt, s.synced = false, "", true, r.attempt, synced{}
@@ -85,9 +85,9 @@ func (n *nemesis) askToReplace() {
 		if err != nil {
 			panic(err) // numbers always marshal
 		}
-		for _, t := range n.w.of(s.shard) {
+		for _, t := range n.w.serversOf(s.shard) {
 			t.receive(input{Conn: operatorConn, Message: &wire.AdminRequest{
-				Header: wire.Header{Request: s.attempt, Shard: s.shard, Placement: n.w.check.followed(t).version()},
+				Header: wire.Header{Request: s.attempt, Shard: s.shard, Placement: n.w.check.truthFollowedBy(t).version()},
 				Kind:   wire.AdminReplace, Body: body,
 			}})
 		}
@@ -111,21 +111,21 @@ func (n *nemesis) replaceAnswered(id shard.ID, m wire.Message) {
 	s := r.servers[at]
 	r.servers = slices.Delete(r.servers, at, at+1)
 	s.replacing = false
-	n.returnLater(s)
+	n.restoreOldDirectoryLater(s)
 	leader := n.w.server(shard.ServerID(v.Leader))
 	if r.absent != nil && r.absent.shard == id {
-		n.breakBehind(leader, s)
+		n.wipeTwoAndReconnect(leader, s)
 	} else if r.rng.chance(r.chance / 4) {
-		n.breakNext(leader)
+		n.wipeSoon(leader)
 	}
-	n.w.recovery("replaced a server")
-	n.w.say(fmt.Sprint(id), "server %d is replaced", v.Server)
+	n.w.countRecovery("replaced a server")
+	n.w.tracef(fmt.Sprint(id), "server %d is replaced", v.Server)
 }
 
 // wipeSoon wipes a server's disk right after the current event, if the fault model allows it.
-func (n *nemesis) breakNext(s *server) {
+func (n *nemesis) wipeSoon(s *server) {
 	n.w.after(0, func() {
-		if !n.w.calm && n.w.now >= n.shieldUntil {
+		if !n.w.faultsStopped && n.w.now >= n.shieldUntil {
 			n.breakDisk(faultWipe, s)
 		}
 	})
@@ -134,17 +134,17 @@ func (n *nemesis) breakNext(s *server) {
 // missReplacement may cut a third server off while s is replaced. The other three are enough to
 // replace s only in a cluster of five.
 func (n *nemesis) missReplacement(s *server) {
-	r, peers := &n.replacing, n.w.of(s.shard)
+	r, peers := &n.replacing, n.w.serversOf(s.shard)
 	absent := pick(r.rng, peers)
-	if n.w.calm || len(peers) < 5 || !n.w.o.may(faultMissed) || r.absent != nil || absent == s || n.broken(s.shard) > 1 || n.w.now < n.shieldUntil {
+	if n.w.faultsStopped || len(peers) < 5 || !n.w.o.allowsFault(faultMissed) || r.absent != nil || absent == s || n.brokenCount(s.shard) > 1 || n.w.now < n.shieldUntil {
 		return
 	}
 	r.absent = absent
-	n.w.struck(faultMissed)
-	n.w.say(absent.name(), "is cut off while %s is replaced", s.name())
+	n.w.countFault(faultMissed)
+	n.w.tracef(absent.name(), "is cut off while %s is replaced", s.name())
 	n.cut(n.fromPeers(absent))
 	n.w.after(10*second, func() {
-		n.mend(n.fromPeers(absent))
+		n.reconnect(n.fromPeers(absent))
 		r.absent = nil
 	})
 }
@@ -152,16 +152,16 @@ func (n *nemesis) missReplacement(s *server) {
 // wipeTwoAndReconnect wipes the disks of the leader and one more server, and reconnects the server
 // that missed the replacement. Three voters still have their data, but according to that server's
 // outdated log only two do.
-func (n *nemesis) breakBehind(leader, replaced *server) {
+func (n *nemesis) wipeTwoAndReconnect(leader, replaced *server) {
 	absent := n.replacing.absent
-	n.breakNext(leader)
-	for _, t := range n.w.of(leader.shard) {
+	n.wipeSoon(leader)
+	for _, t := range n.w.serversOf(leader.shard) {
 		if t != leader && t != replaced && t != absent {
-			n.breakNext(t)
+			n.wipeSoon(t)
 			break
 		}
 	}
-	n.mend(n.fromPeers(absent))
+	n.reconnect(n.fromPeers(absent))
 }
 
 // promotionSlack is how many entries a new voter may lack when its promotion is first applied: the
@@ -170,7 +170,7 @@ const promotionSlack = 16 + 32
 
 // newVoterIsCaughtUp checks that a learner is promoted only when it has nearly the whole log. A
 // voter that lags would count towards the quorum's size without being able to help commit.
-func (k *checker) promoted(e *raftpb.Entry) {
+func (k *checker) newVoterIsCaughtUp(e *raftpb.Entry) {
 	var cc raftpb.ConfChange
 	if err := proto.Unmarshal(e.GetData(), &cc); err != nil || cc.GetType() != raftpb.ConfChangeAddNode {
 		return

@@ -60,9 +60,9 @@ func (l *workload) reuseID(c *clientProc) bool {
 // transfers often share no shard, so only the id check can notice that they have the same id.
 func (l *workload) drawLocal(id ledger.TransferID) *content {
 	r := pick(l.reuseRng, withAccounts(l.w.topology)).Range
-	t := ledger.Transfer{ID: id, Debit: l.inside(r), Credit: l.inside(r), Amount: ledger.Units(1)}
+	t := ledger.Transfer{ID: id, Debit: l.accountIn(r), Credit: l.accountIn(r), Amount: ledger.Units(1)}
 	for t.Credit == t.Debit {
-		t.Credit = l.inside(r)
+		t.Credit = l.accountIn(r)
 		if r.Len() == 1 {
 			t.Credit = pick(l.reuseRng, l.accounts)
 		}

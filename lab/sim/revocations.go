@@ -36,7 +36,7 @@ func (s *server) tokenKeys() ledger.KeyRange {
 	newest := uint32(s.w.wallUs() / second)
 	if s.rng.chance(0.3) {
 		newest -= uint32(s.rng.between(1, 10))
-		s.w.struck(faultKeyFiles)
+		s.w.countFault(faultKeyFiles)
 	}
 	return ledger.KeyRange{Oldest: newest - uint32(s.rng.IntN(2)), Newest: newest}
 }
@@ -60,7 +60,7 @@ func (l *workload) drawRevocations(c *clientProc) bool {
 	op := c.call(session.Call{Shard: t.id, Build: func(h wire.Header) wire.Message {
 		return &wire.ChangeRequest{Header: h, Changes: changes}
 	}})
-	l.begun(c, op, &submission{kind: askChange, shard: t.id})
+	l.track(c, op, &submission{kind: askChange, shard: t.id})
 	return true
 }
 

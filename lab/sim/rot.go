@@ -55,14 +55,14 @@ func (s *server) scrubOptions() *eventloop.ScrubOptions {
 // strike damages every server of a random shard, and schedules the next strike.
 func (r *rot) strike() {
 	w := r.w
-	if w.calm {
+	if w.faultsStopped {
 		return
 	}
 	w.after(r.rng.between(0, 2*r.everyUs), r.strike)
 	if w.now < w.nemesis.shieldUntil {
 		return
 	}
-	servers := w.of(pick(r.rng, w.servers).shard)
+	servers := w.serversOf(pick(r.rng, w.servers).shard)
 	r.damageAll(servers)
 	if r.rng.chance(0.1) {
 		r.holdBack(pick(r.rng, servers))
@@ -78,10 +78,10 @@ func (r *rot) strike() {
 // damageLog flips a bit in the log of a running server, whose disk counts as lost until it has
 // moved past the damage.
 func (r *rot) damageLog(s *server) {
-	if s.machine == nil || !r.w.nemesis.mayBreak(s) || !r.w.o.may(faultBitFlip) {
+	if s.machine == nil || !r.w.nemesis.mayBreak(s) || !r.w.o.allowsFault(faultBitFlip) {
 		return
 	}
-	r.w.say(s.name(), "a bit of its log flips")
+	r.w.tracef(s.name(), "a bit of its log flips")
 	r.w.count("rot", "logs damaged under a running server", 1)
 	// The damage is never fatal: by the next start, a checkpoint may have superseded any segment.
 	s.disk.damageLog(faultBitFlip, math.MaxUint64)
@@ -90,19 +90,19 @@ func (r *rot) damageLog(s *server) {
 // holdBack cuts a follower off from its leader for a while. The blocks that it sends to repair
 // other followers then lack the latest erasures.
 func (r *rot) holdBack(s *server) {
-	for _, leader := range r.w.of(s.shard) {
+	for _, leader := range r.w.serversOf(s.shard) {
 		if leader.leads && leader != s {
 			link := cuts{{int(leader.id), int(s.id)}, {int(s.id), int(leader.id)}}
-			r.w.say(s.name(), "is cut off from its leader")
+			r.w.tracef(s.name(), "is cut off from its leader")
 			r.w.nemesis.cut(link)
-			r.w.after(r.rng.between(3*second, 10*second), func() { r.w.nemesis.mend(link) })
+			r.w.after(r.rng.between(3*second, 10*second), func() { r.w.nemesis.reconnect(link) })
 		}
 	}
 }
 
 func (r *rot) damageAll(servers []*server) {
 	for _, i := range r.rng.Perm(len(servers)) {
-		if s := servers[i]; !s.lost && !s.retired && s.suspected() == "" {
+		if s := servers[i]; !s.lost && !s.retired && s.diskFault() == "" {
 			r.w.check.storedRowsAreRight(s)
 			r.damage(s)
 		}
@@ -129,9 +129,9 @@ func (r *rot) damage(s *server) {
 		s.disk.names[b.name], s.disk.platter[b.name] = b.node, b.node
 		return
 	}
-	r.w.struck(faultRot)
+	r.w.countFault(faultRot)
 	r.w.count("rot", what, 1)
-	r.w.say(s.name(), "rot in block %d of the history, in %s: %s", b.number, b.name, what)
+	r.w.tracef(s.name(), "rot in block %d of the history, in %s: %s", b.number, b.name, what)
 }
 
 // drawBlock draws a block, and reports whether it is intact and durable. It prefers the newest
@@ -150,7 +150,7 @@ func (r *rot) drawBlock(s *server) (storedBlock, bool) {
 	case 0:
 		b = blocks[len(blocks)-1]
 	case 1:
-		erasures, latest := r.w.check.followed(s).erasures(), uint64(0)
+		erasures, latest := r.w.check.truthFollowedBy(s).erasures(), uint64(0)
 		for _, text := range slices.Sorted(maps.Keys(erasures)) {
 			if n := int(text / store.BlockRows); n < len(blocks) && erasures[text] > latest {
 				b, latest = blocks[n], erasures[text]
@@ -210,7 +210,7 @@ func (w *world) keepsEveryBlock(id shard.ID, without *server) bool {
 	}
 	var needed []uint64
 	kept := map[uint64]bool{}
-	for _, s := range w.of(id) {
+	for _, s := range w.serversOf(id) {
 		if s.lost {
 			continue
 		}

@@ -6,7 +6,7 @@ import "slices"
 // holds, and their disks are sometimes nearly full. It happens only if Options.Faults names it.
 
 // scarceIntervalUs is the time between draws of whether a disk is nearly full.
-const scarceTurnUs = 3 * second
+const scarceIntervalUs = 3 * second
 
 // refusedForMemory is the count of the accounts and holds that a leader has refused.
 const refusedForMemory = "refused for lack of memory"
@@ -36,11 +36,11 @@ func (s *server) measureDisk() {
 	}
 	const size = 1 << 30
 	free := uint64(size / 2)
-	turn := s.w.o.Seed<<24 ^ uint64(s.w.now/scarceTurnUs)<<8 ^ uint64(s.id)
-	if !s.w.calm && newRandom(turn, "disk").chance(0.3) {
+	turn := s.w.o.Seed<<24 ^ uint64(s.w.now/scarceIntervalUs)<<8 ^ uint64(s.id)
+	if !s.w.faultsStopped && newRandom(turn, "disk").chance(0.3) {
 		free = size / 100
 		if !s.machine.Group.DiskNearlyFull() {
-			s.w.struck(faultScarce)
+			s.w.countFault(faultScarce)
 		}
 	}
 	s.machine.Group.SetDisk(free, size)

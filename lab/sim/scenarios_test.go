@@ -38,7 +38,7 @@ func TestScenarioDamagedHeaderAndUnreadableBlock(t *testing.T) {
 
 func TestScenarioEveryServerHasAnotherDamagedBlock(t *testing.T) {
 	b := newSteadyBank(t, millisecond, smallFiles)
-	servers := b.of(1)
+	servers := b.serversOf(1)
 	lacksBlocks := func(s *server) bool { return len(s.storedBlocks()) < len(servers) }
 	b.payUntil("a block for each server", func() bool { return !slices.ContainsFunc(servers, lacksBlocks) })
 	for i, s := range servers {
@@ -129,7 +129,7 @@ func TestScenarioFollowerIsCutOffUntilTheLogIsGone(t *testing.T) {
 		first, err := peer.log.FirstIndex()
 		return peer != s && (err != nil || first <= next)
 	}
-	b.payUntil("both peers cut their logs", func() bool { return !slices.ContainsFunc(b.of(1), hasNext) })
+	b.payUntil("both peers cut their logs", func() bool { return !slices.ContainsFunc(b.serversOf(1), hasNext) })
 	b.heal(s)
 	b.runUntilMark("storage: installed another replica's checkpoint")
 	b.finish()

@@ -40,12 +40,12 @@ type server struct {
 	// Damage to single files is recorded in disk.damages instead.
 	suspect string
 	// lost is set when the server has refused its disk. It stays down until it gets another.
-	lost    bool
-	retired bool // its cluster was planned and then abandoned
-	copied  bool // its disk is about to be rolled back
-	trouble trouble
-	ledLate bool // it was leader while trouble was set
-	joined  bool // it has served as a member of its group
+	lost         bool
+	retired      bool // its cluster was planned and then abandoned
+	copied       bool // its disk is about to be rolled back
+	trouble      trouble
+	ledInTrouble bool // it was leader while trouble was set
+	joined       bool // it has served as a member of its group
 	// replacing is set while the server has a new disk and waits to become a voter again.
 	replacing bool
 	attempt   uint64 // identifies the operator's latest attempt to replace it
@@ -63,24 +63,24 @@ type server struct {
 
 // process is the part of a server that a crash discards.
 type process struct {
-	dir  *datadir.Dir
-	life *eventloop.Server
+	dir       *datadir.Dir
+	eventLoop *eventloop.Server
 	// These are the event loop's current components, for the checkers. bootstrapper is nil once the
 	// server serves, and machine and intake are nil until then.
-	former  *raftgroup.Bootstrapper
-	log     *raftlog.Log
-	store   *store.Store
-	intake  *store.Intake
-	machine *replica.Replica
-	serving int64 // when machine became non-nil
+	bootstrapper   *raftgroup.Bootstrapper
+	log            *raftlog.Log
+	store          *store.Store
+	intake         *store.Intake
+	machine        *replica.Replica
+	servingSinceUs int64 // when machine became non-nil
 	// fatal is damage because of which this process must refuse to start, or nil.
 	fatal    *damage
 	partFrom *server // the sender of the latest checkpoint part
 	// outdatedBy is a peer that remembers a later term or index of this server than its disk has,
 	// or 0.
-	outdated shard.ServerID
+	outdatedBy shard.ServerID
 	arrived
-	versions versions
+	versions requestVersions
 	waiting  bool // the event loop waits for input
 	writing  bool // the event loop waits for a synced write
 	woken    bool
@@ -104,9 +104,9 @@ type process struct {
 type arrived struct {
 	inbox []input
 	// tickDue queues at most one tick, so the ticks missed during a pause are dropped.
-	tickDue bool
-	saved   bool // a checkpoint job has finished
-	worked  []*replica.Job
+	tickDue      bool
+	saved        bool // a checkpoint job has finished
+	finishedJobs []*replica.Job
 }
 
 func newServer(w *world, id shard.ServerID, s shard.ID, config *shard.Topology) *server {
@@ -114,7 +114,7 @@ func newServer(w *world, id shard.ServerID, s shard.ID, config *shard.Topology) 
 		w: w, id: id, shard: s, config: config, rng: newRandom(w.o.Seed, fmt.Sprintf("server %d", id)),
 	}
 	v.disk = newDisk(newRandom(w.o.Seed, fmt.Sprintf("disk %d", id)), func(op byte, name string, offset int64, size int) {
-		w.noteDisk(id, op, name, offset, size)
+		w.hashDiskOp(id, op, name, offset, size)
 		if op == opRename && path.Base(name) == "PACKING.tmp" {
 			w.count("bank", "history files packed", 1)
 		}
@@ -123,7 +123,7 @@ func newServer(w *world, id shard.ServerID, s shard.ID, config *shard.Topology) 
 }
 
 // diskFault names the fault that entitles the server to refuse its disk, or returns "".
-func (s *server) suspected() string {
+func (s *server) diskFault() string {
 	if x := s.disk.damaged(); x != nil && s.suspect == "" {
 		return string(x.fault)
 	}
@@ -136,7 +136,7 @@ func (s *server) suspected() string {
 
 // broken reports whether the fault model counts the server's disk as lost.
 func (s *server) broken() bool {
-	return s.lost || s.replacing || s.copied || s.synced.lostBlock || s.suspected() != ""
+	return s.lost || s.replacing || s.copied || s.synced.lostBlock || s.diskFault() != ""
 }
 
 // raftID returns the id with which a running server takes part in its group.
@@ -164,7 +164,7 @@ func (s *server) do(f func()) {
 				s.die(false, "panic")
 				return
 			}
-			s.w.recovery("died " + signal.where)
+			s.w.countRecovery("died " + signal.where)
 			s.die(signal.power, signal.where)
 		}
 	}()
@@ -185,10 +185,10 @@ func (s *server) start() {
 	s.process = process{}
 	if s.w.plan.skew {
 		s.skewNs, s.driftUs = s.rng.between(-10, 10)*s.w.plan.calendar.skewUnitNs, s.rng.between(-millisecond, millisecond)
-		s.w.struck(faultSkew)
+		s.w.countFault(faultSkew)
 	}
 	s.w.count("bank", "starts of servers", 1)
-	s.w.say(s.name(), "starts (%s)", s.shard)
+	s.w.tracef(s.name(), "starts (%s)", s.shard)
 	s.do(s.open)
 	s.after(s.rng.between(0, tickUs), s.tick)
 }
@@ -207,7 +207,7 @@ func (s *server) open() {
 	}
 	p, limits := &s.w.plan, s.w.plan.fetches.limits
 	limits.ScanBudget, limits.StateBytes = s.w.load.historians.scanBudget, s.stateBytes()
-	s.life, err = eventloop.New(eventloop.Options{
+	s.eventLoop, err = eventloop.New(eventloop.Options{
 		Dir: s.dir, Replace: s.replacing, Random: s.rng.Uint64(),
 		Clock: eventloop.ClockOptions{LastsNs: jumpLastsUs * 1000, OffsetNs: s.offsetNs},
 		Store: store.Options{
@@ -220,7 +220,7 @@ func (s *server) open() {
 		Scrub:        s.scrubOptions(),
 		Intake:       store.IntakeOptions{ProgressRows: p.fetches.progressRows},
 		Replica: replica.Options{
-			Server: s.id, Topology: s.startingConfig(), Keys: s.w.keys, Version: "sim", Debug: s.w.story != nil, Limits: limits,
+			Server: s.id, Topology: s.startingConfig(), Keys: s.w.keys, Version: "sim", Debug: s.w.traceOut != nil, Limits: limits,
 			FoundingLevel: s.w.load.clerks.upgrade.from, PreferredLeader: s.preferredLeader, Zones: s.zoneData,
 			TokenKeys: s.tokenKeys(),
 		},
@@ -229,7 +229,7 @@ func (s *server) open() {
 		s.exit(err)
 		return
 	}
-	s.live()
+	s.runSteps()
 }
 
 // tick queues a tick and schedules the next one.
@@ -246,7 +246,7 @@ func (s *server) receive(in input) {
 		return
 	}
 	if s.w.o.Splits {
-		s.versions.asked(in)
+		s.versions.noteRequest(in)
 	}
 	s.inbox = append(s.inbox, in)
 	s.wake()
@@ -276,76 +276,76 @@ func (s *server) loop() {
 		return
 	}
 	if s.waiting {
-		if err := s.handOver(); err != nil {
+		if err := s.deliverInputs(); err != nil {
 			s.exit(err)
 			return
 		}
 	}
-	s.live()
+	s.runSteps()
 }
 
-func (s *server) handOver() error {
+func (s *server) deliverInputs() error {
 	inputs := s.inbox
 	s.inbox = nil
 	if s.tickDue {
 		s.tickDue = false
 		s.measureDisk()
-		if err := s.life.Tick(); err != nil {
+		if err := s.eventLoop.Tick(); err != nil {
 			return err
 		}
 	}
 	if s.saved {
 		s.saved = false
-		if err := s.life.Saved(nil); err != nil {
+		if err := s.eventLoop.Saved(nil); err != nil {
 			return err
 		}
 	}
-	for _, job := range s.worked {
-		s.life.Worked(job)
+	for _, job := range s.finishedJobs {
+		s.eventLoop.Worked(job)
 	}
-	s.worked = nil
-	if s.former != nil {
-		s.overhear(inputs)
+	s.finishedJobs = nil
+	if s.bootstrapper != nil {
+		s.watchProbeReplies(inputs)
 	}
-	s.life.Take(inputs)
+	s.eventLoop.Take(inputs)
 	return nil
 }
 
 // watchProbeReplies sets outdatedBy if a peer remembers a later term or index of this server than
 // the server has. The server then has evidence of a rollback, and must not join its group.
-func (s *server) overhear(inputs []input) {
-	self := s.former.Self()
+func (s *server) watchProbeReplies(inputs []input) {
+	self := s.bootstrapper.Self()
 	for _, in := range inputs {
 		if m, ok := in.Message.(*wire.ProbeReply); ok && in.Peer != 0 && m.About == raftgroup.RaftID(s.id, self.Incarnation) &&
 			(m.RememberedTerm > self.Term || m.RememberedIndex > self.LastIndex) {
-			s.outdated = in.Peer
+			s.outdatedBy = in.Peer
 		}
 	}
 }
 
 // runSteps carries out the event loop's steps until it waits for input or for a write. An injected
 // crash can come before or after each step.
-func (s *server) live() {
+func (s *server) runSteps() {
 	s.waiting = false
 	for s.up && !s.waiting && !s.writing && !s.w.stopped {
-		step, err := s.life.Next(s.readClocks())
+		step, err := s.eventLoop.Next(s.readClocks())
 		s.saveClock()
 		if err != nil {
 			s.exit(err)
 			return
 		}
-		s.w.check.refused(s, s.fatal)
-		s.pass()
+		s.w.check.noStartOnDamage(s, s.fatal)
+		s.crashIfDue()
 		if err := s.carryOut(&step); err != nil {
 			s.exit(err)
 			return
 		}
-		s.pass()
+		s.crashIfDue()
 	}
 }
 
 // crashIfDue crashes the process if the countdown of the fault "crash-step" ends here.
-func (s *server) pass() {
+func (s *server) crashIfDue() {
 	if due(&s.dieSteps) {
 		panic(crashSignal{power: s.stepPower, where: "between two steps"})
 	}
@@ -356,10 +356,10 @@ func (s *server) carryOut(step *eventloop.Step) error {
 	switch step.Do {
 	case eventloop.Wait:
 		if s.needsBackup() {
-			return datadir.Explain(datadir.ErrDamaged, "%s", s.life.Repairs().Text)
+			return datadir.Explain(datadir.ErrDamaged, "%s", s.eventLoop.Repairs().Text)
 		}
 		s.waiting = true
-		if step.Busy || len(s.inbox) > 0 || s.tickDue || s.saved || len(s.worked) > 0 {
+		if step.Busy || len(s.inbox) > 0 || s.tickDue || s.saved || len(s.finishedJobs) > 0 {
 			s.wake()
 		}
 	case eventloop.Send:
@@ -375,13 +375,13 @@ func (s *server) carryOut(step *eventloop.Step) error {
 	case eventloop.Opened:
 		return s.opened()
 	case eventloop.Serve:
-		s.serves()
+		s.beganServing()
 	case eventloop.Unloaded:
 		s.unloaded()
 	case eventloop.Install:
-		s.installs()
+		s.noteInstall()
 	case eventloop.Stop:
-		if err := s.life.Close(); err != nil {
+		if err := s.eventLoop.Close(); err != nil {
 			return err
 		}
 		s.die(false, "stopped")
@@ -395,7 +395,7 @@ func (s *server) carryOut(step *eventloop.Step) error {
 // the sync's latency, so it can crash with entries that it has never acknowledged.
 func (s *server) write(out *replica.Output) error {
 	s.synced.writing(out.Entries)
-	s.w.nemesis.writes(s, out.Entries)
+	s.w.nemesis.aimAtSplitWrite(s, out.Entries)
 	if err := s.log.Append(out.HardState, out.Entries, out.Sync); err != nil || !out.Sync {
 		return err
 	}
@@ -403,7 +403,7 @@ func (s *server) write(out *replica.Output) error {
 	s.writing = true
 	delay := s.rng.between(s.w.plan.fsyncUs/4, s.w.plan.fsyncUs) + s.slowDiskUs()
 	if s.w.now < s.slowSyncUntil {
-		delay = s.w.healedBy(s.w.now+s.rng.between(100*millisecond, 10*second)) - s.w.now
+		delay = s.w.capAtFaultsEnd(s.w.now+s.rng.between(100*millisecond, 10*second)) - s.w.now
 	}
 	s.after(delay, s.written)
 	return nil
@@ -417,53 +417,53 @@ func (s *server) written() {
 
 // opened checks that the log that was just opened has everything that the server had synced.
 func (s *server) opened() error {
-	s.log, s.store = s.life.Log(), s.life.Store()
+	s.log, s.store = s.eventLoop.Log(), s.eventLoop.Store()
 	s.disk.opened()
 	if s.log.Doubt().Term != 0 {
-		s.w.recovery("started in doubt " + s.doubtCause())
+		s.w.countRecovery("started in doubt " + s.doubtCause())
 	}
 	hs, _, err := s.log.InitialState()
-	s.w.check.recovered(s, hs)
+	s.w.check.keptSyncedData(s, hs)
 	return err
 }
 
 // beganServing records and checks a new replica, after a start or an installed checkpoint.
-func (s *server) serves() {
+func (s *server) beganServing() {
 	if s.machine == nil {
 		s.w.check.mayTakePart(s)
-		s.former, s.joined = nil, true
+		s.bootstrapper, s.joined = nil, true
 	} else {
-		s.w.recovery("installed a checkpoint of another replica")
+		s.w.countRecovery("installed a checkpoint of another replica")
 		if s.machine.State().Following() {
 			s.w.count("split", "checkpoints that learners installed", 1)
 		}
 	}
-	if s.machine == nil && s.life.Replica() != nil {
-		s.serving = s.w.now
+	if s.machine == nil && s.eventLoop.Replica() != nil {
+		s.servingSinceUs = s.w.now
 	}
-	s.machine, s.intake = s.life.Replica(), s.life.Intake()
+	s.machine, s.intake = s.eventLoop.Replica(), s.eventLoop.Intake()
 	if alarm := s.machine.Group.Alarm(); alarm != "" {
 		s.alarmed(alarm)
 	}
 	if c := s.store.Last(); c.Index > 0 {
-		s.w.recovery("restored a checkpoint")
+		s.w.countRecovery("restored a checkpoint")
 		s.checked = c.Index
-		s.w.check.restored(s)
+		s.w.check.restoredStateIsRight(s)
 	}
 }
 
 // unloaded forgets a replica that ran into a damaged block. The next one starts as after a crash.
 func (s *server) unloaded() {
-	s.w.recovery("paused for a repair")
-	s.machine, s.former = nil, nil
+	s.w.countRecovery("paused for a repair")
+	s.machine, s.bootstrapper = nil, nil
 	s.leads = false
 	s.checked = 0
-	s.versions = versions{}
+	s.versions = requestVersions{}
 }
 
 // noteInstall records that a fetched checkpoint is about to replace the state and the log, so that
 // the recovery checker accepts either version after a crash.
-func (s *server) installs() {
+func (s *server) noteInstall() {
 	target := s.intake.Target()
 	s.synced.installing, s.synced.installingTerm = target.Index, target.Term
 	s.synced.generation = max(s.synced.generation, s.log.SegmentFor(target.Index))
@@ -493,7 +493,7 @@ func (s *server) save(job *store.Job) {
 func (s *server) work(job *replica.Job) {
 	s.after(s.jobUs(), func() {
 		job.Run()
-		s.worked = append(s.worked, job)
+		s.finishedJobs = append(s.finishedJobs, job)
 		s.wake()
 	})
 }
@@ -513,20 +513,20 @@ func (s *server) prepare(next raftlog.Task) {
 // entry that the messages can reveal.
 func (s *server) send(out *replica.Output) {
 	if s.machine != nil && out.Fatal == nil {
-		s.synced.toldTerm, s.synced.toldVote = s.synced.term, s.synced.vote
+		s.synced.sentTerm, s.synced.sentVote = s.synced.term, s.synced.vote
 	}
 	if s.machine != nil {
 		s.w.check.observe(s)
-		s.w.check.keepsToTheNames(s, out)
+		s.w.check.reorderedServerStops(s, out)
 	} else {
-		s.former = s.life.Bootstrapper()
+		s.bootstrapper = s.eventLoop.Bootstrapper()
 	}
 	for i := range out.Events {
-		s.w.say(s.name(), "%s %s", out.Events[i].Text, attrs(out.Events[i].Attrs))
+		s.w.tracef(s.name(), "%s %s", out.Events[i].Text, attrs(out.Events[i].Attrs))
 		s.w.check.majorityKept(s, &out.Events[i])
 	}
 	if out.PossibleLoss != nil {
-		s.w.say(s.name(), "reports that payments may be lost")
+		s.w.tracef(s.name(), "reports that payments may be lost")
 		s.possibleLoss = out.PossibleLoss
 	}
 	if out.Alarm != "" {
@@ -540,7 +540,7 @@ func (s *server) send(out *replica.Output) {
 
 // alarmed checks that the alarm for lost data is raised only in runs that exceed the fault model.
 func (s *server) alarmed(text string) {
-	s.w.recovery("raised the alarm of lost data")
+	s.w.countRecovery("raised the alarm of lost data")
 	if !s.w.plan.beyond && !s.w.loss.struck {
 		s.w.fail(CheckDurable, "%s raises the lost-data alarm in a run within the fault model: %s", s.name(), text)
 	}
@@ -555,9 +555,9 @@ func (s *server) emit(sends []raftgroup.Send) {
 		}
 		if m.Server != 0 {
 			if r, ok := m.Message.(*wire.Reply); ok {
-				s.w.check.statesFacts(s, r)
+				s.w.check.replyIsBackedByLog(s, r)
 			}
-			s.w.net.peer(s.id, m.Server, m.Message)
+			s.w.net.sendToPeer(s.id, m.Server, m.Message)
 			continue
 		}
 		if m.Conn == operatorConn {
@@ -565,8 +565,8 @@ func (s *server) emit(sends []raftgroup.Send) {
 			continue
 		}
 		if r, ok := m.Message.(*wire.Reply); ok {
-			s.w.load.overhear(r)
-			s.w.check.statesFacts(s, r)
+			s.w.load.collectCertificates(r)
+			s.w.check.replyIsBackedByLog(s, r)
 		}
 		s.w.net.answer(s, m.Conn, m.Message)
 	}
@@ -575,19 +575,19 @@ func (s *server) emit(sends []raftgroup.Send) {
 // exit ends a process that has failed with an error. It checks the promise that a server never
 // stops without cause: an injected fault must explain the error.
 func (s *server) exit(err error) {
-	s.w.say(s.name(), "stops: %v", err)
-	s.w.note('x', uint64(s.id), 0, []byte(err.Error()))
+	s.w.tracef(s.name(), "stops: %v", err)
+	s.w.hashEvent('x', uint64(s.id), 0, []byte(err.Error()))
 	switch {
 	case errors.Is(err, errIO), errors.Is(err, errFull), errors.Is(err, errNoFiles):
-		s.w.recovery("stopped at a failed disk operation")
+		s.w.countRecovery("stopped at a failed disk operation")
 	case s.refusesNames(err):
-		s.w.recovery("refused a reordered bank_accounts")
+		s.w.countRecovery("refused a reordered bank_accounts")
 	case s.w.loss.refusesLoss(s, err):
-		s.w.recovery("refused after a loss")
-	case s.disk.misled && errors.Is(err, datadir.ErrDamaged):
-		s.w.recovery("refused what it had misread")
+		s.w.countRecovery("refused after a loss")
+	case s.disk.didMisread && errors.Is(err, datadir.ErrDamaged):
+		s.w.countRecovery("refused what it had misread")
 	case s.mayRefuse(err):
-		s.w.recovery("refused a disk: " + s.suspected())
+		s.w.countRecovery("refused a disk: " + s.diskFault())
 		s.lost = true
 	case s.w.loss.struck:
 		s.w.fail(CheckLoss, "%s exits with an error that the loss of data does not explain: %v", s.name(), err)
@@ -601,10 +601,10 @@ func (s *server) exit(err error) {
 // ErrDamaged. A wiped or rolled-back disk can be detected in several ways, so any refusal will do.
 func (s *server) mayRefuse(err error) bool {
 	if s.suspect != "" {
-		allDisksLost := s.w.nemesis.broken(s.shard) == len(s.w.of(s.shard))
+		allDisksLost := s.w.nemesis.brokenCount(s.shard) == len(s.w.serversOf(s.shard))
 		return refusesDisk(err) || allDisksLost && errors.Is(err, raftgroup.ErrGone)
 	}
-	withoutPeers := len(s.w.of(s.shard)) == 1
+	withoutPeers := len(s.w.serversOf(s.shard)) == 1
 	damaged := s.disk.damaged() != nil || withoutPeers && s.mayHaveRot() && s.hasDamagedBlock()
 	return damaged && errors.Is(err, datadir.ErrDamaged)
 }
@@ -627,9 +627,9 @@ func (s *server) stop() {
 	if !s.up || s.machine == nil || s.paused || !s.waiting || s.stopping {
 		return
 	}
-	s.w.say(s.name(), "begins a graceful shutdown")
+	s.w.tracef(s.name(), "begins a graceful shutdown")
 	s.stopping = true
-	s.life.Stop()
+	s.eventLoop.Stop()
 	s.wake()
 }
 
@@ -647,7 +647,7 @@ func (s *server) die(power bool, how string) {
 		s.disk.crash()
 		s.offsetNs = nil
 	}
-	s.w.say(s.name(), "dies (%s, power lost: %v)", how, power)
+	s.w.tracef(s.name(), "dies (%s, power lost: %v)", how, power)
 	s.w.net.serverDied(s, power)
 	s.w.nemesis.died(s)
 }

@@ -132,7 +132,7 @@ func TestPanicOutsideAnEventIsAViolation(t *testing.T) {
 	}
 }
 
-func TestDocumentsNameCheckers(t *testing.T) {
+func TestDocsListEveryChecker(t *testing.T) {
 	text, err := os.ReadFile("../../docs/internals/testing/checkers.md")
 	if err != nil {
 		t.Fatal(err)

@@ -43,9 +43,9 @@ func (s *server) slowDiskUs() int64 {
 	s.collectCounter("spreading_handovers", spreadingHandovers)
 	const lastsUs = 15 * second
 	turn := s.w.o.Seed<<24 ^ uint64(s.w.now/lastsUs)<<8 ^ uint64(s.id)
-	if s.w.calm || !newRandom(turn, "slow disk").chance(0.4) {
+	if s.w.faultsStopped || !newRandom(turn, "slow disk").chance(0.4) {
 		return 0
 	}
-	s.w.struck(faultSlowDisk)
+	s.w.countFault(faultSlowDisk)
 	return s.rng.between(100*millisecond, 250*millisecond)
 }

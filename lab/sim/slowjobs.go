@@ -5,9 +5,9 @@ import "slices"
 // jobUs draws the duration of a background job. With the fault "slow-jobs", it can exceed a
 // client's timeout for a silent server, and even the request's deadline.
 func (s *server) jobUs() int64 {
-	if s.w.calm || !slices.Contains(s.w.o.Faults, string(faultSlowJobs)) || s.rng.chance(0.7) {
+	if s.w.faultsStopped || !slices.Contains(s.w.o.Faults, string(faultSlowJobs)) || s.rng.chance(0.7) {
 		return s.rng.between(0, 4*s.w.plan.fsyncUs)
 	}
-	s.w.struck(faultSlowJobs)
-	return max(0, s.w.healedBy(s.w.now+s.rng.between(500*millisecond, 4*second))-s.w.now)
+	s.w.countFault(faultSlowJobs)
+	return max(0, s.w.capAtFaultsEnd(s.w.now+s.rng.between(500*millisecond, 4*second))-s.w.now)
 }

@@ -98,7 +98,7 @@ func (k *content) payerShards(m shard.Map) []shard.ID {
 
 // refusalBelowLevelFacts returns why shards below ledger.LevelFacts cannot take part in the
 // content, or ReasonNone if they can.
-func (k placed) oldRefusal() ledger.Reason {
+func (k placed) refusalBelowLevelFacts() ledger.Reason {
 	switch {
 	case len(k.parts) > 2:
 		return ledger.ReasonTooManyShards
@@ -129,7 +129,7 @@ func (l *workload) drawSpread(id ledger.TransferID) *content {
 	}
 	var accounts []shard.Account
 	for _, i := range l.rng.Perm(len(clusters))[:count] {
-		a := l.inside(clusters[i].Range)
+		a := l.accountIn(clusters[i].Range)
 		if l.rng.chance(l.w.plan.hot) {
 			a = clusters[i].Range.First
 		}
@@ -167,9 +167,9 @@ func (l *workload) abandon() {
 		return
 	}
 	home, refuses := pick(l.rng, k.payers), pick(l.rng, k.parts)
-	l.half(k, home)
-	for _, s := range l.w.of(refuses) {
-		l.stranger(s, l.rng.between(0, 20*millisecond), &wire.InquireRequest{
+	l.sendPrepare(k, home)
+	for _, s := range l.w.serversOf(refuses) {
+		l.sendRaw(s, l.rng.between(0, 20*millisecond), &wire.InquireRequest{
 			Header: l.w.header(l.rng.Uint64(), refuses),
 			Poison: true, Reason: ledger.ReasonTimedOut,
 			Items: []wire.Inquiry{{ID: k.ID, Digest: k.op.Digest(), Participants: k.parts}},
@@ -230,7 +230,7 @@ func (l *workload) contend() contention {
 		parts = append(parts, ledger.Transfer{Debit: from, Credit: to, Amount: all})
 		race.reservations[from] = len(l.w.check.refusals.reserved[from])
 	}
-	if len(parts) < 2 || l.w.nemesis.lateLeader() {
+	if len(parts) < 2 || l.w.nemesis.hadSlowLeader() {
 		return contention{}
 	}
 	for i := range 3 {

@@ -92,8 +92,8 @@ func (b *steadyBank) runUntilMark(mark string) {
 // finish heals the bank, lets it settle, and runs the checkers that look at a whole run.
 func (b *steadyBank) finish() {
 	b.t.Helper()
-	b.nemesis.release()
-	b.rest()
+	b.nemesis.endLingering()
+	b.runLivenessPhase()
 	b.requireNoViolation()
 }
 
@@ -101,7 +101,7 @@ func (b *steadyBank) finish() {
 func (b *steadyBank) leader(id shard.ID) *server {
 	b.t.Helper()
 	leads := func(s *server) bool { return s.trouble == "" && s.machine != nil && s.machine.Group.IsLeader() }
-	servers := b.of(id)
+	servers := b.serversOf(id)
 	b.runUntil("a leader of "+id.String(), func() bool { return slices.ContainsFunc(servers, leads) })
 	return servers[slices.IndexFunc(servers, leads)]
 }
@@ -109,7 +109,7 @@ func (b *steadyBank) leader(id shard.ID) *server {
 // follower returns a running server of a shard that is neither its leader nor cut off.
 func (b *steadyBank) follower(id shard.ID) *server {
 	b.t.Helper()
-	leader, servers := b.leader(id), b.of(id)
+	leader, servers := b.leader(id), b.serversOf(id)
 	at := slices.IndexFunc(servers, func(s *server) bool { return s != leader && s.up && s.trouble == "" })
 	if at < 0 {
 		b.t.Fatalf("%s has no healthy follower", id)
@@ -132,7 +132,7 @@ func (b *steadyBank) kill(s *server) {
 // killForDiskLoss kills a server whose disk is about to be lost. The checkers allow that for a
 // minority.
 func (b *steadyBank) killForDiskLoss(s *server) {
-	if !s.broken() && !b.plan.beyond && b.nemesis.broken(s.shard) >= b.minority(s.shard) {
+	if !s.broken() && !b.plan.beyond && b.nemesis.brokenCount(s.shard) >= b.minority(s.shard) {
 		b.t.Fatalf("a majority of %s would lose its disks, which exceeds the fault model: set plan.beyond", s.shard)
 	}
 	b.kill(s)
@@ -161,7 +161,7 @@ func (b *steadyBank) damageHistory(s *server, block int, change func(storedBlock
 // heal reconnects a server, and starts it if it is down. Its disk stays as it is.
 func (b *steadyBank) heal(s *server) {
 	s.trouble = ""
-	b.nemesis.mend(b.nemesis.fromPeers(s))
+	b.nemesis.reconnect(b.nemesis.fromPeers(s))
 	b.nemesis.keepCutOff()
 	s.start()
 }
@@ -204,5 +204,5 @@ func (b *steadyBank) transfer(from, to shard.Account, then func()) {
 			b.after(0, then)
 		}
 	}
-	l.begun(c, c.driver.Transfer(k.op, session.Chosen), s)
+	l.track(c, c.driver.Transfer(k.op, session.Chosen), s)
 }

@@ -9,15 +9,15 @@ import (
 )
 
 // traceEntry writes a line of --trace for each item of an applied entry.
-func (k *checker) storyOf(t *shardTruth, e *raftpb.Entry, entry *ledger.Entry, results []ledger.Result) {
-	if k.w.story == nil {
+func (k *checker) traceEntry(t *shardTruth, e *raftpb.Entry, entry *ledger.Entry, results []ledger.Result) {
+	if k.w.traceOut == nil {
 		return
 	}
 	n := 0
 	for i := range entry.Commands {
 		c := &entry.Commands[i]
 		for j := range c.Items() {
-			k.w.say(t.id.String(), "entry %d: %s: code %d, %s %s", e.GetIndex(), itemText(c, j),
+			k.w.tracef(t.id.String(), "entry %d: %s: code %d, %s %s", e.GetIndex(), itemText(c, j),
 				results[n].Code, results[n].State, reasonText(results[n].Reason))
 			n++
 		}

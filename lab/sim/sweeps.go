@@ -61,14 +61,14 @@ func (l *workload) drawSweep(c *clientProc) bool {
 }
 
 func (l *workload) sendSweep(c *clientProc, s *sweep) {
-	l.begun(c, c.driver.Transfer(s.request, l.originOf(s.request)), &submission{kind: askSweep, sweep: s, id: s.request.ID()})
+	l.track(c, c.driver.Transfer(s.request, l.originOf(s.request)), &submission{kind: askSweep, sweep: s, id: s.request.ID()})
 }
 
 // sweepAnswered checks that the answer of the payer's shard matches that shard's log. If the
 // transfer has a second participant, it then submits the transfer with the fixed amount.
 func (l *workload) sweepAnswered(c *clientProc, asked *submission, r *session.Result) {
 	s := asked.sweep
-	l.w.say(c.name(), "%s: outcome %s %s, amount %s", asked.name(), r.Decision, reasonText(r.Reason), r.Available)
+	l.w.tracef(c.name(), "%s: outcome %s %s, amount %s", asked.name(), r.Decision, reasonText(r.Reason), r.Available)
 	l.w.count("transfer all", r.Decision.String(), 1)
 	if l.w.loss.struck {
 		return
@@ -78,7 +78,7 @@ func (l *workload) sweepAnswered(c *clientProc, asked *submission, r *session.Re
 	accepted := o != nil && o.hasRecord && o.state != ledger.Aborted && o.op.Request().Same(s.request)
 	switch r.Decision {
 	case txn.DecidedAborted:
-		l.w.check.final.told(s.request, c.name())
+		l.w.check.final.noteRefusal(s.request, c.name())
 		// A payer that is still prepared cannot know of an abort, so it never reports one.
 		if accepted {
 			l.w.fail(CheckFailure, "%s was told that %s aborted, but it is %s on %s", c.name(), asked.id, o.state, home)
@@ -94,7 +94,7 @@ func (l *workload) sweepAnswered(c *clientProc, asked *submission, r *session.Re
 		}
 		s.amount = r.Available
 		if k := l.content(fixed...); len(k.parts) == 1 {
-			l.w.check.told(k, txn.DecidedCommitted, c.name())
+			l.w.check.noteOutcome(k, txn.DecidedCommitted, c.name())
 		} else if !l.w.check.belowLevel(k) { // package client checks the payee's level first
 			l.soon(c, millisecond, func() { l.submit(c, k) })
 		}
@@ -106,12 +106,12 @@ func (l *workload) sweepAnswered(c *clientProc, asked *submission, r *session.Re
 // shard without a submission of its own.
 func (k *checker) noteSweep(t *shardTruth, r *ledger.Row) {
 	if ledger.TransferOf(&r.Record).All && r.State != ledger.Aborted && r.Kind != ledger.RowCommit {
-		k.w.load.content(t.state.OperationOf(r)...).copied = true
+		k.w.load.content(t.state.OperationOf(r)...).sentDirectly = true
 	}
 }
 
 // submitSweep models a request to transfer everything available under an unused id.
-func (s *refShard) submitAll(request ledger.Operation, settled shard.Account) verdict {
+func (s *refShard) submitSweep(request ledger.Operation, settled shard.Account) verdict {
 	t := ledger.TransferOf(&request[0])
 	s.endExpired(s.accounts[keyOf(t.Debit, 0)])
 	// A sweep never uses the credit line. If the account has no money of its own, try one unit
@@ -123,15 +123,15 @@ func (s *refShard) submitAll(request ledger.Operation, settled shard.Account) ve
 		if own.Sign() > 0 {
 			amount = own
 		}
-		line := a.line
-		a.line = new(big.Int)
-		defer func() { a.line = line }()
+		line := a.creditLine
+		a.creditLine = new(big.Int)
+		defer func() { a.creditLine = line }()
 	}
 	op := request.WithAmount(amountOf(amount))
-	shares, _, others, reason := s.shares(op)
+	shares, _, others, reason := s.effects(op)
 	for _, h := range shares {
 		if reason == ledger.ReasonNone {
-			reason = h.forbids()
+			reason = h.stateRefusal()
 		}
 	}
 	if reason == ledger.ReasonNone && !s.inLockedPeriod(op) && settled == 0 && shares[0].account.pending > 0 {

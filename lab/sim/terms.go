@@ -81,7 +81,7 @@ func (l *workload) payAcrossLock(day ledger.Day) {
 			Terms: ledger.Terms{Day: day, Overdraw: true},
 		}.Record())
 		for _, s := range k.parts {
-			l.half(k, s)
+			l.sendPrepare(k, s)
 		}
 		return
 	}

@@ -18,10 +18,10 @@ func (w *world) addServer(id shard.ServerID, of shard.ID, config *shard.Topology
 func (w *world) server(id shard.ServerID) *server { return w.servers[id-1] }
 
 // serversOf returns the servers of a shard, even if the shard is only planned so far.
-func (w *world) of(id shard.ID) []*server { return w.groups[id] }
+func (w *world) serversOf(id shard.ID) []*server { return w.groups[id] }
 
 // minority returns how many servers a shard can lose and still have a majority.
-func (w *world) minority(id shard.ID) int { return (len(w.of(id)) - 1) / 2 }
+func (w *world) minority(id shard.ID) int { return (len(w.serversOf(id)) - 1) / 2 }
 
 // home returns the shard that stores an account now, or 0.
 func (w *world) home(a shard.Account) shard.ID {
@@ -46,7 +46,7 @@ func withAccounts(t *shard.Topology) []shard.Cluster {
 // header returns a header for a request that bypasses the clients. It normally has the shard's
 // placement version. With splits, it sometimes has a random one, which may not exist yet.
 func (w *world) header(request uint64, id shard.ID) wire.Header {
-	h := wire.Header{Request: request, Shard: id, Placement: w.check.followed(w.of(id)[0]).version()}
+	h := wire.Header{Request: request, Shard: id, Placement: w.check.truthFollowedBy(w.serversOf(id)[0]).version()}
 	if rng := w.growing.rng; w.o.Splits && rng.chance(0.15) {
 		h.Placement = shard.Version(rng.between(1, int64(w.table.Version())+1))
 	}

@@ -40,7 +40,7 @@ func (t *trial) request(row, end uint64) wire.QueryRequest {
 
 // addPage adds a page's sums, and returns the row at which the next page begins. ok is false if
 // body is not a page, as when the query has failed.
-func (t *trial) take(body []byte) (next uint64, ok bool) {
+func (t *trial) addPage(body []byte) (next uint64, ok bool) {
 	var page serverapi.TrialPage
 	if json.Unmarshal(body, &page) != nil {
 		return 0, false
@@ -148,10 +148,10 @@ func (k *checker) bookedSides() (sides []bookedSide) {
 // on returns a copy of b with the account and the direction of s.
 func (b bookedSide) on(s refSide, names map[shard.Account]string) bookedSide {
 	b.debit = s.debit
-	if s.of.OfBank() {
-		b.key.Account = s.of
+	if s.account.OfBank() {
+		b.key.Account = s.account
 	} else {
-		b.name = cmp.Or(names[s.of], shard.GroupNumbered)
+		b.name = cmp.Or(names[s.account], shard.GroupNumbered)
 	}
 	return b
 }

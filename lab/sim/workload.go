@@ -37,21 +37,21 @@ const (
 
 // submission is one call of one client.
 type submission struct {
-	kind     kind
-	client   int
-	content  *content // what a transfer submits
-	id       ledger.TransferID
-	shard    shard.ID        // the target of a request to a single shard
-	server   shard.ServerID  // the target server; 0 means the leader
-	account  []shard.Account // the accounts to read
-	number   uint32          // the audit number to confirm
-	version  shard.Version   // the version of the table by which shard was chosen
-	change   ledger.Change
-	sweep    *sweep
-	query    *wire.QueryRequest
-	then     func(body []byte)     // receives the reply to query
-	answered func(*session.Result) // receives the result, in workloads of several steps
-	over     bool                  // the shard was not withholding for audit number at the start
+	kind       kind
+	client     int
+	content    *content // what a transfer submits
+	id         ledger.TransferID
+	shard      shard.ID        // the target of a request to a single shard
+	server     shard.ServerID  // the target server; 0 means the leader
+	account    []shard.Account // the accounts to read
+	number     uint32          // the audit number to confirm
+	version    shard.Version   // the version of the table by which shard was chosen
+	change     ledger.Change
+	sweep      *sweep
+	query      *wire.QueryRequest
+	then       func(body []byte)     // receives the reply to query
+	answered   func(*session.Result) // receives the result, in workloads of several steps
+	pauseEnded bool                  // the shard was not withholding for audit number at the start
 	// belowLevel is set if, at the start, one of the transfer's shards was below the format level
 	// that checker.belowLevel requires.
 	belowLevel bool
@@ -109,9 +109,9 @@ type content struct {
 	placed                  // its shards under the newest table
 	nets   []net
 	// abortedAt is when the first of its shards aborted it, or 0 if none has.
-	abortedAt int64
-	asks      int  // number of submissions of this content
-	copied    bool // it may also have reached a shard without a submission
+	abortedAt    int64
+	asks         int  // number of submissions of this content
+	sentDirectly bool // it may also have reached a shard without a submission
 	// firstAsk is when the content was created, which is no later than its first submission.
 	firstAsk int64
 	// told is the first definite outcome that was reported. toldBy names the client that received
@@ -122,8 +122,8 @@ type content struct {
 	toldReason  ledger.Reason // the reason in the latest answer to a submission
 	unavailable bool          // its only submission was reported as certainly not applied
 	// epochComputed is set once commitEpoch has cached its results in committed and epoch.
-	judged, committed bool
-	epoch             uint32
+	epochComputed, committed bool
+	epoch                    uint32
 }
 
 // workload generates the clients' operations and records their results.
@@ -170,11 +170,11 @@ func newWorkload(w *world) *workload {
 		w.after(3*second, l.lie)
 	}
 	if w.plan.liars && w.o.Splits {
-		w.after(3*second, l.lieAboutTables)
-		w.after(3*second, l.lieAboutPlans)
+		w.after(3*second, l.sendBadTables)
+		w.after(3*second, l.replayPlans)
 	}
 	if w.plan.garbage {
-		w.after(3*second, l.litter)
+		w.after(3*second, l.sendGarbage)
 	}
 	return l
 }
@@ -182,12 +182,12 @@ func newWorkload(w *world) *workload {
 // begin starts a client's stream of operations. A restarted client first retries or resolves a few
 // recent operations of any client, like an application that recovers from a crash.
 func (l *workload) begin(c *clientProc) {
-	if c.boot > 1 && !l.w.calm {
+	if c.boot > 1 && !l.w.faultsStopped {
 		for _, k := range l.recent(3) {
 			if l.rng.chance(0.5) {
 				l.submit(c, k)
 			} else {
-				l.settle(c, askResolve, k.ID)
+				l.resolveOrCancel(c, askResolve, k.ID)
 			}
 		}
 	}
@@ -198,7 +198,7 @@ func (l *workload) begin(c *clientProc) {
 // begins. A client that has 8 or more requests in flight skips its turn.
 func (l *workload) next(c *clientProc) {
 	c.after(l.rng.between(0, 2*l.w.plan.thinkUs), func() {
-		if l.w.calm {
+		if l.w.faultsStopped {
 			return
 		}
 		if c.busy < 8 {
@@ -229,7 +229,7 @@ func (l *workload) operate(c *clientProc) {
 		return
 	}
 	if l.rng.chance(l.w.plan.reads) {
-		l.look(c)
+		l.drawRead(c)
 		return
 	}
 	if l.drawRefund(c) {
@@ -250,13 +250,13 @@ func (l *workload) operate(c *clientProc) {
 	case n < 88:
 		l.submit(c, l.drawAny(known[0].ID)) // different content under a used id
 	case n < 91:
-		l.settle(c, askResolve, known[0].ID)
+		l.resolveOrCancel(c, askResolve, known[0].ID)
 	case n < 93:
 		id := known[0].ID
 		if l.rng.chance(0.3) {
 			id = l.newID() // an id that no shard knows
 		}
-		l.settle(c, askCancel, id)
+		l.resolveOrCancel(c, askCancel, id)
 	case n < 97:
 		l.race(c)
 	case l.rng.chance(l.w.plan.spread):
@@ -268,23 +268,23 @@ func (l *workload) operate(c *clientProc) {
 
 // drawRead starts a strong or stale read of random accounts. Some strong reads go to a random
 // server, which may not be the leader.
-func (l *workload) look(c *clientProc) {
+func (l *workload) drawRead(c *clientProc) {
 	server := shard.ServerID(0)
 	cluster := pick(l.rng, withAccounts(c.view()))
 	if l.rng.chance(0.3) {
-		server = pick(l.rng, l.w.of(cluster.Shard)).id
+		server = pick(l.rng, l.w.serversOf(cluster.Shard)).id
 	}
 	if l.rng.chance(0.1) {
 		l.readStale(c, pick(l.rng, l.accounts))
 		return
 	}
 	r := cluster.Range
-	accounts := []shard.Account{l.inside(r)}
+	accounts := []shard.Account{l.accountIn(r)}
 	if l.rng.chance(l.w.plan.hot) {
 		accounts[0] = r.First
 	}
 	for l.rng.chance(l.w.plan.many) && len(accounts) < 4 {
-		accounts = append(accounts, l.inside(r))
+		accounts = append(accounts, l.accountIn(r))
 	}
 	l.read(c, server, accounts...)
 }
@@ -296,7 +296,7 @@ func (l *workload) newID() ledger.TransferID {
 	var id ledger.TransferID
 	at := l.w.now
 	if l.w.plan.clientTime && l.rng.chance(0.3) {
-		l.w.struck(faultClientTime)
+		l.w.countFault(faultClientTime)
 		at += l.rng.between(0, 10*365*86400*second)
 	}
 	if n := l.w.o.Seed % 32; n == 7 || n == 11 || n == 16 {
@@ -374,19 +374,19 @@ func (l *workload) content(op ...ledger.Record) *content {
 }
 
 // track records a request that a client has just started, so that its result is passed to done.
-func (l *workload) begun(c *clientProc, op session.OpID, s *submission) {
+func (l *workload) track(c *clientProc, op session.OpID, s *submission) {
 	s.client, s.start = c.id, l.w.now
-	l.w.say(c.name(), "%s", s.name())
+	l.w.tracef(c.name(), "%s", s.name())
 	c.ask(op, s)
 }
 
 func (l *workload) submit(c *clientProc, k *content) {
 	if l.w.check.precedesItsLevel(k) {
-		l.smuggle(k)
+		l.sendDirectly(k)
 		return
 	}
 	k.asks++
-	l.begun(c, c.driver.Transfer(k.op, l.originOf(k.op)), &submission{kind: askTransfer, content: k, id: k.ID, belowLevel: l.w.check.belowLevel(k)})
+	l.track(c, c.driver.Transfer(k.op, l.originOf(k.op)), &submission{kind: askTransfer, content: k, id: k.ID, belowLevel: l.w.check.belowLevel(k)})
 }
 
 // submitBatch submits two to five transfers as one batch. Sometimes the batch retries an earlier
@@ -415,19 +415,19 @@ func (l *workload) submitAll(c *clientProc, batch []*content) {
 		k.asks++
 		s := &submission{kind: askTransfer, content: k, id: k.ID, client: c.id, start: l.w.now}
 		subs, records, origins = append(subs, s), append(records, k.op...), append(origins, l.originOf(k.op))
-		l.w.say(c.name(), "in a batch: %s", s.name())
+		l.w.tracef(c.name(), "in a batch: %s", s.name())
 	}
 	c.ask(c.driver.TransferBatch(records, origins), subs...)
 }
 
-func (l *workload) settle(c *clientProc, what kind, id ledger.TransferID) {
+func (l *workload) resolveOrCancel(c *clientProc, what kind, id ledger.TransferID) {
 	op := session.OpID(0)
 	if what == askCancel {
 		op = c.driver.Refuse(id, pick(l.rng, []ledger.Reason{ledger.ReasonCancelled, ledger.ReasonCancelled, ledger.ReasonNoAccount, ledger.ReasonNoHold}))
 	} else {
 		op = c.driver.Resolve(id)
 	}
-	l.begun(c, op, &submission{kind: what, id: id})
+	l.track(c, op, &submission{kind: what, id: id})
 }
 
 // read starts a strong read of accounts on one shard. If server is not 0, the request goes only to
@@ -440,7 +440,7 @@ func (l *workload) read(c *clientProc, server shard.ServerID, accounts ...shard.
 		return &wire.BalanceRequest{Header: h, Strong: true, Accounts: accounts}
 	}})
 	sub := &submission{kind: askRead, shard: s, server: server, account: accounts, floor: uint64(len(l.w.check.truth(s).entries))}
-	l.begun(c, op, sub)
+	l.track(c, op, sub)
 }
 
 // confirm asks one server whether its shard is still withholding replies for an audit. Any client
@@ -449,25 +449,25 @@ func (l *workload) confirm(c *clientProc, s *server, number uint32) {
 	op := c.call(session.Call{Shard: s.shard, Server: s.id, Build: func(h wire.Header) wire.Message {
 		return &wire.AuditRequest{Header: h, Step: wire.AuditConfirm, Number: number}
 	}})
-	over := l.w.check.truth(s.shard).ref.withheld(number) != ledger.ResultWithholding
-	l.begun(c, op, &submission{kind: askConfirm, shard: s.shard, server: s.id, number: number, over: over})
+	over := l.w.check.truth(s.shard).ref.cutStatus(number) != ledger.ResultWithholding
+	l.track(c, op, &submission{kind: askConfirm, shard: s.shard, server: s.id, number: number, pauseEnded: over})
 }
 
 // readStale reads one account from one replica, whatever it has applied.
 func (l *workload) readStale(c *clientProc, a shard.Account) {
 	s := c.home(a)
-	server := pick(l.rng, l.w.of(s)).id
+	server := pick(l.rng, l.w.serversOf(s)).id
 	op := c.call(session.Call{Shard: s, Server: server, Build: func(h wire.Header) wire.Message {
 		return &wire.BalanceRequest{Header: h, Accounts: []shard.Account{a}}
 	}})
-	l.begun(c, op, &submission{kind: askStale, shard: s, server: server, account: []shard.Account{a}})
+	l.track(c, op, &submission{kind: askStale, shard: s, server: server, account: []shard.Account{a}})
 }
 
 // audit starts an audit of the whole bank. Half of the time, a client also asks every server to
 // confirm its shard's latest audit, during this audit or shortly after it.
 func (l *workload) audit(c *clientProc) {
-	l.begun(c, c.driver.Audit(), &submission{kind: askAudit})
-	if l.w.calm || l.rng.chance(0.5) {
+	l.track(c, c.driver.Audit(), &submission{kind: askAudit})
+	if l.w.faultsStopped || l.rng.chance(0.5) {
 		return
 	}
 	other := pick(l.rng, l.w.clients)
@@ -484,22 +484,22 @@ func (l *workload) audit(c *clientProc) {
 }
 
 // auditDone handles the result of an audit. The final audit, on a healed bank, must succeed.
-func (l *workload) audited(c *clientProc, s *submission, r *session.Result) {
+func (l *workload) auditDone(c *clientProc, s *submission, r *session.Result) {
 	if r.Audit == nil {
 		l.w.count("audit", "came to nothing", 1)
-		l.w.say(c.name(), "audit failed: %s %s", r.Shard, r.Detail)
+		l.w.tracef(c.name(), "audit failed: %s %s", r.Shard, r.Detail)
 	} else {
 		l.w.count("audit", "proven", 1)
 		l.w.count("audit", "number that proved nothing", r.Audit.Retries)
-		l.w.say(c.name(), "audit: number %d: %s", r.Audit.Number, r.Audit.Parts)
+		l.w.tracef(c.name(), "audit: number %d: %s", r.Audit.Number, r.Audit.Parts)
 		l.w.check.auditEnds(s, c.name(), r.Audit)
 		l.backUp(c, r.Audit)
 	}
-	if l.open == 0 || !l.w.calm {
+	if l.open == 0 || !l.w.faultsStopped {
 		return
 	}
 	l.open--
-	if l.unaudited = r.Audit == nil && l.w.nemesis.lateLeader(); l.unaudited {
+	if l.unaudited = r.Audit == nil && l.w.nemesis.hadSlowLeader(); l.unaudited {
 		return // a slow leader can make the audit time out; askAgain repeats it
 	}
 	if r.Audit == nil {
@@ -510,14 +510,14 @@ func (l *workload) audited(c *clientProc, s *submission, r *session.Result) {
 // done adds a request's result to the trace hash, and passes it to the checks and to the workload
 // that made the request.
 func (l *workload) done(c *clientProc, s *submission, r *session.Result) {
-	l.w.note('d', uint64(c.id), uint64(r.Decision)<<8|uint64(r.Reason), []byte(s.name()))
+	l.w.hashEvent('d', uint64(c.id), uint64(r.Decision)<<8|uint64(r.Reason), []byte(s.name()))
 	switch s.kind {
 	case askTransfer:
 		l.w.count("transfer", r.Decision.String(), 1)
-		l.w.say(c.name(), "%s: outcome %s %s", s.name(), r.Decision, reasonText(r.Reason))
+		l.w.tracef(c.name(), "%s: outcome %s %s", s.name(), r.Decision, reasonText(r.Reason))
 		s.content.toldReason = r.Reason
 		if r.Reason == ledger.ReasonTooManyShards || r.Reason == ledger.ReasonPayersApart {
-			l.w.check.refusedForLevel(s, c.name(), r.Reason)
+			l.w.check.levelRefusalIsJustified(s, c.name(), r.Reason)
 			l.w.check.final.sendAgain(s.content, 0.8)
 		}
 		if r.Decision == txn.DecidedAborted {
@@ -525,30 +525,30 @@ func (l *workload) done(c *clientProc, s *submission, r *session.Result) {
 			l.w.check.final.sendAgain(s.content, 0.05)
 		}
 		if r.Decision == txn.DecidedCommitted {
-			l.w.check.toldTheTime(s.content, r.CommitNs, c.name())
+			l.w.check.reportedTimeIsRight(s.content, r.CommitNs, c.name())
 		}
-		l.w.check.told(s.content, r.Decision, c.name())
+		l.w.check.noteOutcome(s.content, r.Decision, c.name())
 		if adjusts(s.content.op) {
-			l.w.check.cards.toldAmount(s.content.op, r)
+			l.w.check.cards.reportedAmountIsRight(s.content.op, r)
 		}
-		l.clerks.told(s.content, r)
+		l.clerks.noteOutcome(s.content, r)
 		l.lastDone(s, r)
 		if s.answered != nil {
 			s.answered(r)
 		}
 	case askResolve, askCancel:
-		l.w.say(c.name(), "%s: outcome %s %s (not found: %v)", s.name(), r.Decision, reasonText(r.Reason), r.NotFound)
+		l.w.tracef(c.name(), "%s: outcome %s %s (not found: %v)", s.name(), r.Decision, reasonText(r.Reason), r.NotFound)
 		l.w.count("resolve or cancel", r.Decision.String(), 1)
-		l.settled(c, s, r)
+		l.resolveOrCancelDone(c, s, r)
 	case askGrow, askRefundID, askChart, askHold, askWallet:
 		s.answered(r)
 	case askSweep:
 		l.sweepAnswered(c, s, r)
 	case askAudit:
-		l.audited(c, s, r)
+		l.auditDone(c, s, r)
 	case askRefunds:
 		if r.Reply != nil {
-			l.w.check.refundsAnswered(s, c.name(), r.Reply.Body)
+			l.w.check.refundQueryIsFresh(s, c.name(), r.Reply.Body)
 		}
 	case askPast:
 		l.queried(c, s, r)
@@ -564,14 +564,14 @@ func (l *workload) done(c *clientProc, s *submission, r *session.Result) {
 		}
 	case askChange:
 		if r.Reply != nil && len(r.Reply.Results) == 1 {
-			l.clerks.changed(s, &r.Reply.Results[0])
+			l.clerks.noteChange(s, &r.Reply.Results[0])
 			if r.Reply.Results[0].Code == ledger.ResultChanged {
 				l.eraseCopies(c, s)
 			}
 		}
 	case askConfirm:
 		if r.Reply != nil && len(r.Reply.Results) == 1 {
-			l.w.check.confirmed(s, c.name(), &r.Reply.Results[0])
+			l.w.check.confirmationIsFresh(s, c.name(), &r.Reply.Results[0])
 		}
 	}
 }
@@ -585,12 +585,12 @@ func reasonText(r ledger.Reason) string {
 
 // resolveOrCancelDone handles the result of a resolve or cancel. If a definite outcome can be
 // attributed to a content, it must agree with all other outcomes reported for that content.
-func (l *workload) settled(c *clientProc, s *submission, r *session.Result) {
-	if l.w.calm {
+func (l *workload) resolveOrCancelDone(c *clientProc, s *submission, r *session.Result) {
+	if l.w.faultsStopped {
 		l.resolvedOne(c, s, r)
 	}
 	if r.NotFound {
-		l.w.check.notFound(s, c.name())
+		l.w.check.notFoundIsJustified(s, c.name())
 	}
 	if r.Decision != txn.DecidedCommitted && r.Decision != txn.DecidedAborted {
 		return
@@ -609,7 +609,7 @@ func (l *workload) settled(c *clientProc, s *submission, r *session.Result) {
 		return
 	}
 	if k != nil {
-		l.w.check.told(k, r.Decision, c.name()+", "+s.name())
+		l.w.check.noteOutcome(k, r.Decision, c.name()+", "+s.name())
 	}
 }
 
@@ -636,7 +636,7 @@ const resolvesAtOnce = 64
 // slowResolveUs returns the extra time that the unfinished requests get if a slow server may be
 // leader.
 func (l *workload) slowResolveUs() int64 {
-	return slowResolveUs + int64((l.open+resolvesAtOnce-1)/resolvesAtOnce)*lateRoundUs
+	return slowResolveUs + int64((l.open+resolvesAtOnce-1)/resolvesAtOnce)*slowRoundUs
 }
 
 // resolveMore keeps a bounded number of resolves in flight.
@@ -645,7 +645,7 @@ func (l *workload) resolveMore() {
 	for c.up && c.busy < resolvesAtOnce && len(l.pending) > 0 {
 		id := l.pending[0]
 		l.pending = l.pending[1:]
-		l.settle(c, askResolve, id)
+		l.resolveOrCancel(c, askResolve, id)
 	}
 }
 
@@ -654,7 +654,7 @@ func (l *workload) resolvedOne(c *clientProc, s *submission, r *session.Result) 
 		return
 	}
 	open := r.Decision == txn.DecidedUnknown || r.Decision == txn.DecidedUnavailable && !r.NotFound
-	if open && l.w.nemesis.lateLeader() {
+	if open && l.w.nemesis.hadSlowLeader() {
 		l.pending = append(l.pending, s.id) // try again later
 		l.resolveMore()
 		return

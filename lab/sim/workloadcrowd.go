@@ -16,14 +16,14 @@ func (l *workload) crowd() {
 	clusters := withAccounts(l.w.topology)
 	home := pick(l.rng, clusters)
 	within := l.rng.between(100*millisecond, 2*second)
-	a := []shard.Account{l.inside(home.Range), l.inside(home.Range)}
+	a := []shard.Account{l.accountIn(home.Range), l.accountIn(home.Range)}
 	for i := range a {
 		away := pick(l.rng, clusters)
 		if away.Shard == home.Shard {
 			continue
 		}
-		k := l.between(a[i], l.inside(away.Range))
-		l.half(k, home.Shard)
+		k := l.transferBetween(a[i], l.accountIn(away.Range))
+		l.sendPrepare(k, home.Shard)
 		c := pick(l.rng, l.w.clients)
 		l.soon(c, within, func() { l.submit(c, k) })
 		if i == 0 && slices.Contains(l.w.plan.faults, faultStrand) && l.rng.chance(0.2) {
@@ -31,7 +31,7 @@ func (l *workload) crowd() {
 		}
 	}
 	for range l.rng.between(2, 4) {
-		c, k := pick(l.rng, l.w.clients), l.between(pick(l.rng, a), l.inside(pick(l.rng, clusters).Range))
+		c, k := pick(l.rng, l.w.clients), l.transferBetween(pick(l.rng, a), l.accountIn(pick(l.rng, clusters).Range))
 		l.soon(c, within, func() { l.submit(c, k) })
 	}
 	for range l.rng.between(3, 8) {
@@ -41,13 +41,13 @@ func (l *workload) crowd() {
 }
 
 // accountIn draws an account of a range.
-func (l *workload) inside(r shard.Range) shard.Account {
+func (l *workload) accountIn(r shard.Range) shard.Account {
 	return r.First + shard.Account(l.rng.IntN(int(r.Len())))
 }
 
 // transferBetween makes a small transfer between a and b, in a random direction. If they are the
 // same account, it replaces b.
-func (l *workload) between(a, b shard.Account) *content {
+func (l *workload) transferBetween(a, b shard.Account) *content {
 	for a == b {
 		b = pick(l.rng, l.accounts)
 	}
@@ -62,10 +62,10 @@ func (l *workload) between(a, b shard.Account) *content {
 
 // sendPrepare sends a transfer's PREPARE directly to all servers of one shard, and ignores the
 // replies.
-func (l *workload) half(k *content, id shard.ID) {
-	k.copied = true
-	for _, s := range l.w.of(id) {
-		l.stranger(s, l.rng.between(0, 20*millisecond), &wire.PrepareRequest{
+func (l *workload) sendPrepare(k *content, id shard.ID) {
+	k.sentDirectly = true
+	for _, s := range l.w.serversOf(id) {
+		l.sendRaw(s, l.rng.between(0, 20*millisecond), &wire.PrepareRequest{
 			Header:  l.w.header(l.rng.Uint64(), id),
 			Records: k.op, Digests: []ledger.Digest{k.op.Digest()},
 		})
@@ -78,7 +78,7 @@ func (l *workload) race(c *clientProc) {
 	k := l.drawAny(ledger.TransferID{})
 	within := pick(l.rng, []int64{5, 50, 500, 1500}) * millisecond
 	if l.w.plan.liars && l.rng.chance(0.3) {
-		l.tombstoneOf(pick(l.rng, l.w.topology.Clusters).Shard, k, l.rng.between(0, within))
+		l.requestTombstone(pick(l.rng, l.w.topology.Clusters).Shard, k, l.rng.between(0, within))
 	}
 	l.soon(c, within, func() { l.submit(c, k) })
 	if slices.Contains(l.w.plan.faults, faultLeaders) && l.rng.chance(0.1) {
@@ -86,7 +86,7 @@ func (l *workload) race(c *clientProc) {
 	}
 	for range l.rng.between(1, 2) {
 		other, what := pick(l.rng, l.w.clients), pick(l.rng, []kind{askCancel, askCancel, askResolve})
-		l.soon(other, within, func() { l.settle(other, what, k.ID) })
+		l.soon(other, within, func() { l.resolveOrCancel(other, what, k.ID) })
 		if slices.Contains(l.w.plan.faults, faultSlowReader) && l.rng.chance(0.1) {
 			l.soon(other, 2*within, func() { other.readLater(l.rng.between(500*millisecond, 4*second)) })
 		}
@@ -100,7 +100,7 @@ func (l *workload) soon(c *clientProc, us int64, do func()) {
 		return
 	}
 	c.after(l.rng.between(0, us), func() {
-		if !l.w.calm {
+		if !l.w.faultsStopped {
 			do()
 		}
 	})

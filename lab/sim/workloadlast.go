@@ -65,7 +65,7 @@ func (l *workload) lastDone(s *submission, r *session.Result) {
 		return
 	}
 	l.last.open--
-	if l.w.nemesis.lateLeader(l.awaitedShards(s.content)...) {
+	if l.w.nemesis.hadSlowLeader(l.awaitedShards(s.content)...) {
 		if !definite(r) {
 			l.last.unknown = append(l.last.unknown, s.id)
 		}

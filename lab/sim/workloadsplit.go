@@ -20,18 +20,18 @@ const busyRounds = 12
 // transfer, read the account, or audit the bank.
 func (l *workload) keepBusy(parent *shardTruth, rounds int) {
 	rng, r := l.w.growing.rng, l.w.topology.Cluster(parent.id).Range
-	if rounds == 0 || l.w.calm || r.Len() == 0 || parent.ref.handover == nil || parent.ref.stage != ledger.HandoverFollowing {
+	if rounds == 0 || l.w.faultsStopped || r.Len() == 0 || parent.ref.handover == nil || parent.ref.stage != ledger.HandoverFollowing {
 		return
 	}
 	l.w.after(rng.between(0, pick(rng, []int64{50 * millisecond, second})), func() { l.keepBusy(parent, rounds-1) })
-	k := l.between(r.Last, pick(rng, l.accounts))
+	k := l.transferBetween(r.Last, pick(rng, l.accounts))
 	if len(l.clerks.accounts) > 1 && rng.chance(0.6) { // with fees, holds and captures
 		k = l.content(l.drawParts()...)
 	} else if rng.chance(0.4) {
 		k = l.drawSpread(l.newID())
 	}
 	if len(k.parts) > 1 {
-		l.half(k, pick(rng, k.parts))
+		l.sendPrepare(k, pick(rng, k.parts))
 	}
 	for range rng.between(1, 3) {
 		c, n := pick(rng, l.w.clients), rng.IntN(10)
@@ -40,7 +40,7 @@ func (l *workload) keepBusy(parent *shardTruth, rounds int) {
 			case n < 5:
 				l.submit(c, k)
 			case n < 7:
-				l.settle(c, pick(rng, []kind{askCancel, askResolve}), k.ID)
+				l.resolveOrCancel(c, pick(rng, []kind{askCancel, askResolve}), k.ID)
 			case n < 9:
 				l.read(c, 0, r.Last)
 			default:
@@ -52,18 +52,18 @@ func (l *workload) keepBusy(parent *shardTruth, rounds int) {
 
 // raceWithSplit sends requests of the old version to a leader that has just written SPLIT, so that
 // they are admitted before that entry is applied, and logged or answered after it.
-func (l *workload) behindSplit(leader *server) {
+func (l *workload) raceWithSplit(leader *server) {
 	w, rng := l.w, l.w.growing.rng
 	r := w.topology.Cluster(leader.shard).Range
-	if w.calm || w.loss.struck || r.Len() == 0 {
+	if w.faultsStopped || w.loss.struck || r.Len() == 0 {
 		return
 	}
 	header := func() wire.Header { return w.header(rng.Uint64(), leader.shard) }
-	k := l.between(r.Last, pick(rng, l.accounts))
-	k.copied = true
+	k := l.transferBetween(r.Last, pick(rng, l.accounts))
+	k.sentDirectly = true
 	inquiry := []wire.Inquiry{{ID: k.ID, Digest: k.op.Digest(), Participants: k.parts}}
 	for range 3 {
-		l.stranger(leader, rng.between(0, w.plan.delayMaxUs), pick(rng, []wire.Message{
+		l.sendRaw(leader, rng.between(0, w.plan.delayMaxUs), pick(rng, []wire.Message{
 			&wire.PrepareRequest{Header: header(), Records: k.op, Digests: []ledger.Digest{k.op.Digest()}},
 			&wire.CancelRequest{Header: header(), IDs: []ledger.TransferID{k.ID}},
 			&wire.StatusRequest{Header: header(), IDs: []ledger.TransferID{k.ID}},
@@ -77,20 +77,20 @@ func (l *workload) behindSplit(leader *server) {
 // transfers that have moved to its child. The certificates are valid, and the participants may
 // still have the old table, but they must not abort the transfers.
 func (l *workload) exploitSplit(parent, child shard.ID) {
-	if !l.w.plan.liars || l.w.calm {
+	if !l.w.plan.liars || l.w.faultsStopped {
 		return
 	}
 	for _, k := range l.order {
 		prepared := slices.ContainsFunc(k.parts, func(p shard.ID) bool { return l.w.check.truth(p).stateOf(k) == ledger.Prepared })
 		if prepared && slices.Contains(k.parts, child) && !slices.Contains(k.parts, parent) {
 			l.traps[k.ID] = &trap{content: k, voted: true}
-			l.tombstoneOf(parent, k, l.w.growing.rng.between(0, 10*millisecond))
+			l.requestTombstone(parent, k, l.w.growing.rng.between(0, 10*millisecond))
 		}
 	}
 }
 
 // recordTable saves a signed table for sendBadTables.
-func (l *workload) overhearTable(t txn.Table) {
+func (l *workload) recordTable(t txn.Table) {
 	if len(t.Splits) > 0 && !slices.ContainsFunc(l.tables, func(o txn.Table) bool { return o.MAC == t.MAC }) {
 		l.tables = append(l.tables, t)
 	}
@@ -99,12 +99,12 @@ func (l *workload) overhearTable(t txn.Table) {
 // sendBadTables imitates a malicious client that periodically sends placement tables to a shard.
 // They are genuine but possibly stale, or forged: altered, unsigned, signed for another bank, or
 // signed with an unknown key.
-func (l *workload) lieAboutTables() {
+func (l *workload) sendBadTables() {
 	w, rng := l.w, l.w.growing.rng
-	if w.calm {
+	if w.faultsStopped {
 		return
 	}
-	w.after(rng.between(0, 2*second), l.lieAboutTables)
+	w.after(rng.between(0, 2*second), l.sendBadTables)
 	invented := w.topology.NextSplit(pick(rng, w.topology.Clusters).Shard, "10.9.9.9")
 	if n := len(w.growing.expansions); n > 0 && !w.happened(w.growing.expansions[n-1]) && rng.chance(0.7) {
 		invented = w.growing.expansions[n-1].split // planned, but not made yet
@@ -126,13 +126,13 @@ func (l *workload) lieAboutTables() {
 		keys.Keys = []txn.Key{{ID: 77, Secret: [32]byte{77}}}
 		table = keys.SignTable(splits)
 	}
-	for _, s := range w.of(pick(rng, w.servers).shard) {
-		l.send(s, rng.between(0, second), &wire.TableRequest{Header: w.header(rng.Uint64(), s.shard), Table: table})
+	for _, s := range w.serversOf(pick(rng, w.servers).shard) {
+		l.sendLie(s, rng.between(0, second), &wire.TableRequest{Header: w.header(rng.Uint64(), s.shard), Table: table})
 	}
 }
 
 // recordPlans saves the certified plans in a reply to an operator, for replayPlans.
-func (l *workload) overhearPlans(body []byte) {
+func (l *workload) recordPlans(body []byte) {
 	var r serverapi.GrowReply
 	if json.Unmarshal(body, &r) != nil {
 		return
@@ -146,12 +146,12 @@ func (l *workload) overhearPlans(body []byte) {
 
 // replayPlans imitates a malicious client that periodically asks a shard to close or accept a
 // recorded plan. The plan may have been cancelled long ago, and its number may be altered.
-func (l *workload) lieAboutPlans() {
+func (l *workload) replayPlans() {
 	rng := l.w.growing.rng
-	if l.w.calm {
+	if l.w.faultsStopped {
 		return
 	}
-	l.w.after(rng.between(0, 500*millisecond), l.lieAboutPlans)
+	l.w.after(rng.between(0, 500*millisecond), l.replayPlans)
 	if len(l.plans) == 0 {
 		return
 	}
@@ -165,7 +165,7 @@ func (l *workload) lieAboutPlans() {
 	if err != nil {
 		panic(err) // numbers and strings always marshal
 	}
-	for _, s := range l.w.of(to) {
-		l.send(s, rng.between(0, 100*millisecond), &wire.AdminRequest{Header: l.w.header(rng.Uint64(), to), Kind: wire.AdminGrow, Body: body})
+	for _, s := range l.w.serversOf(to) {
+		l.sendLie(s, rng.between(0, 100*millisecond), &wire.AdminRequest{Header: l.w.header(rng.Uint64(), to), Kind: wire.AdminGrow, Body: body})
 	}
 }

@@ -95,24 +95,24 @@ type world struct {
 	seq   uint64
 	queue eventQueue
 
-	net     *network
-	servers []*server // sorted by id
-	groups  map[shard.ID][]*server
-	clients []*clientProc
-	load    *workload
-	nemesis *nemesis
-	check   *checker
-	loss    loss
-	growing growing
-	calm    bool  // set after the safety phase: no new faults or random transfers
-	healed  int64 // when the liveness phase began
+	net           *network
+	servers       []*server // sorted by id
+	groups        map[shard.ID][]*server
+	clients       []*clientProc
+	load          *workload
+	nemesis       *nemesis
+	check         *checker
+	loss          loss
+	growing       growing
+	faultsStopped bool  // set after the safety phase: no new faults or random transfers
+	healedAtUs    int64 // when the liveness phase began
 
-	report  *Report
-	fired   map[Check]bool
-	hash    hash.Hash
-	noted   []byte    // scratch space for the input of hash
-	story   io.Writer // receives the lines of --trace, or is nil
-	stopped bool
+	report   *Report
+	fired    map[Check]bool
+	hash     hash.Hash
+	hashBuf  []byte    // scratch space for the input of hash
+	traceOut io.Writer // receives the lines of --trace, or is nil
+	stopped  bool
 }
 
 // Run simulates one bank and reports what it found. If trace is not nil, it receives a readable log
@@ -146,7 +146,7 @@ func seedElections(seed uint64) (restore func()) {
 
 // newWorld returns a bank that is not built yet.
 func newWorld(o Options, p plan, trace io.Writer) *world {
-	w := &world{o: o, plan: p, rng: newRandom(o.Seed, "world"), hash: sha256.New(), story: trace, fired: map[Check]bool{}}
+	w := &world{o: o, plan: p, rng: newRandom(o.Seed, "world"), hash: sha256.New(), traceOut: trace, fired: map[Check]bool{}}
 	w.founding, w.groups = w.plan.topology(), map[shard.ID][]*server{}
 	w.topology, w.table = w.founding, w.founding.Map()
 	w.keys = &txn.KeyRing{Bank: txn.BankID{1, 2, 3}, Keys: []txn.Key{{ID: 1, Secret: [32]byte{7}}}}
@@ -182,13 +182,13 @@ func (w *world) build() {
 	w.planRot()
 	w.nemesis.planLastBlock()
 	if w.plan.beyond {
-		w.struck(faultBeyond)
+		w.countFault(faultBeyond)
 	}
 }
 
 // capAtFaultsEnd limits the time t at which a delay ends to the end of the safety phase, so that
 // the delay does not count against the liveness phase. The result is never in the past.
-func (w *world) healedBy(t int64) int64 { return max(w.now, min(t, w.plan.durationUs)) }
+func (w *world) capAtFaultsEnd(t int64) int64 { return max(w.now, min(t, w.plan.durationUs)) }
 
 // run runs the safety phase and then the liveness phase.
 func (w *world) run() {
@@ -200,18 +200,18 @@ func (w *world) run() {
 	}()
 	w.after(w.rng.between(200*millisecond, 2*second), w.nemesis.strike)
 	if w.loss.kind != "" {
-		w.lose()
+		w.runWithLoss()
 		return
 	}
 	w.until(w.plan.durationUs, func() bool { return false })
-	w.rest()
+	w.runLivenessPhase()
 }
 
 // runLivenessPhase stops the faults and checks the promise of progress: the bank recovers, gives
 // every transfer an outcome and accepts new ones, each within a time limit.
-func (w *world) rest() {
-	w.calm, w.healed = true, w.now
-	w.say("world", "the liveness phase begins: faults stop and processes restart")
+func (w *world) runLivenessPhase() {
+	w.faultsStopped, w.healedAtUs = true, w.now
+	w.tracef("world", "the liveness phase begins: faults stop and processes restart")
 	// Heal everything, except for a minority that may linger, and wait for the bank to settle.
 	w.nemesis.heal()
 	w.nemesis.linger()
@@ -220,11 +220,11 @@ func (w *world) rest() {
 		w.until(w.now+growUs, func() bool { return len(w.check.unfinishedGrowth()) == 0 })
 	}
 	if !w.settles() {
-		w.fail(CheckProgress, "the bank has not settled %d s after the last fault: %s", (w.now-w.healed)/second, w.check.unsettled())
+		w.fail(CheckProgress, "the bank has not settled %d s after the last fault: %s", (w.now-w.healedAtUs)/second, w.check.unsettled())
 	}
 	// Resolve the transfers whose outcomes are still open. A slow leader gets more time.
 	w.load.resolveAll()
-	if !w.until(w.now+resolveUs, w.load.resolved) && !(w.nemesis.lateLeader() && w.until(w.now+w.load.slowResolveUs(), w.load.resolved)) {
+	if !w.until(w.now+resolveUs, w.load.resolved) && !(w.nemesis.hadSlowLeader() && w.until(w.now+w.load.slowResolveUs(), w.load.resolved)) {
 		w.fail(CheckProgress, "requests are still unresolved %d s after the bank settled: %s", resolveUs/second, w.load.unresolved())
 	}
 	if !w.until(w.now+settleUs, w.check.settled) {
@@ -251,8 +251,8 @@ func (w *world) rest() {
 		w.fail(CheckProgress, "the bank has not settled after the last transfers: %s", w.check.unsettled())
 	}
 	// Heal the lingering servers too, then run the checks that need the whole run.
-	if w.nemesis.release() {
-		w.healLast()
+	if w.nemesis.endLingering() {
+		w.settleAfterLingering()
 	}
 	w.awaitRepairs()
 	if !w.stopped {
@@ -262,7 +262,7 @@ func (w *world) rest() {
 
 // settleAfterLingering waits for the bank to settle after the lingering servers were healed, and
 // then requires the answers that a slow leader was excused from giving.
-func (w *world) healLast() {
+func (w *world) settleAfterLingering() {
 	if !w.settles() {
 		w.fail(CheckProgress, "the bank has not settled after the lingering servers were healed: %s", w.check.unsettled())
 	}
@@ -286,14 +286,14 @@ const (
 	// slowRoundUs is added for each round of requests. On average, a round takes four messages of
 	// 210 ms (client to leader to followers, and back) and two turns of 100 ms.
 	slowResolveUs = 100 * second
-	lateRoundUs   = 1050 * millisecond
+	slowRoundUs   = 1050 * millisecond
 	// installUs is the time for a replica to restart from a fetched checkpoint and receive the
 	// entries that follow it.
 	installUs = 2 * second
 	// slowPartUs is the time to fetch one part of a checkpoint from a source in troubleSlow: 400 ms
 	// for the request, 250 and 200 ms for the source's tick and turn, and 400 ms for the reply. The
 	// next part is requested only when this one has arrived.
-	latePartUs = 1250 * millisecond
+	slowPartUs = 1250 * millisecond
 )
 
 // settles runs events until the bank has settled, and reports whether it did so in time. A plan may
@@ -307,7 +307,7 @@ func (w *world) settles() bool {
 	if more == 0 || !w.until(w.now+more+installUs, w.check.settled) {
 		return false
 	}
-	w.recovery("came to rest later, since a checkpoint was fetched slowly")
+	w.countRecovery("came to rest later, since a checkpoint was fetched slowly")
 	return true
 }
 
@@ -334,7 +334,7 @@ func (w *world) fetchUs() int64 {
 // partUs returns how long the server may take to fetch one part of a checkpoint.
 func (s *server) partUs() int64 {
 	if s.partFrom != nil && s.partFrom.trouble == troubleSlow {
-		return latePartUs
+		return slowPartUs
 	}
 	return tickUs + millisecond // one tick of the slowest clock
 }
@@ -412,22 +412,22 @@ func (w *world) push(us int64, e event) {
 }
 
 // tracef writes a line of --trace. These lines are not part of the trace hash.
-func (w *world) say(actor, format string, args ...any) {
-	if w.story == nil {
+func (w *world) tracef(actor, format string, args ...any) {
+	if w.traceOut == nil {
 		return
 	}
-	_, _ = fmt.Fprintf(w.story, "%4d.%06d  %-9s  %s\n", w.now/second, w.now%second, actor, fmt.Sprintf(format, args...))
+	_, _ = fmt.Fprintf(w.traceOut, "%4d.%06d  %-9s  %s\n", w.now/second, w.now%second, actor, fmt.Sprintf(format, args...))
 }
 
 // hashEvent adds an event and the current time to the trace hash. The meaning of a and b depends on
 // kind: for a message between servers, they are the sender and the receiver.
-func (w *world) note(kind byte, a, b uint64, data []byte) {
-	w.noted = append(w.noteHead(kind, a, b, len(data)), data...)
-	w.hash.Write(w.noted)
+func (w *world) hashEvent(kind byte, a, b uint64, data []byte) {
+	w.hashBuf = append(w.hashHeader(kind, a, b, len(data)), data...)
+	w.hash.Write(w.hashBuf)
 }
 
-func (w *world) noteHead(kind byte, a, b uint64, size int) []byte {
-	le, head := binary.LittleEndian, append(w.noted[:0], kind)
+func (w *world) hashHeader(kind byte, a, b uint64, size int) []byte {
+	le, head := binary.LittleEndian, append(w.hashBuf[:0], kind)
 	for _, v := range [...]uint64{uint64(w.now), a, b, uint64(size)} {
 		head = le.AppendUint64(head, v)
 	}
@@ -435,22 +435,22 @@ func (w *world) noteHead(kind byte, a, b uint64, size int) []byte {
 }
 
 // hashResults adds the results of an applied entry to the trace hash.
-func (w *world) noteResults(id shard.ID, index uint64, results []ledger.Result) {
-	h := w.noteHead('r', uint64(id), index, len(results))
+func (w *world) hashResults(id shard.ID, index uint64, results []ledger.Result) {
+	h := w.hashHeader('r', uint64(id), index, len(results))
 	for i := range results {
 		r := &results[i]
 		h = append(h, byte(r.Code), byte(r.State), byte(r.Reason))
 		h = binary.LittleEndian.AppendUint32(h, r.Epoch)
 		h = binary.LittleEndian.AppendUint64(h, r.Row)
 	}
-	w.noted = h
+	w.hashBuf = h
 	w.hash.Write(h)
 }
 
 // hashDiskOp adds a disk operation to the trace hash. Reads count too, because a read can run into
 // damage.
-func (w *world) noteDisk(id shard.ServerID, op byte, name string, offset int64, size int) {
-	h := w.noteHead(op, uint64(id), uint64(offset), size)
-	w.noted = append(h, name...)
-	w.hash.Write(w.noted)
+func (w *world) hashDiskOp(id shard.ServerID, op byte, name string, offset int64, size int) {
+	h := w.hashHeader(op, uint64(id), uint64(offset), size)
+	w.hashBuf = append(h, name...)
+	w.hash.Write(w.hashBuf)
 }

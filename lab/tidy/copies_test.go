@@ -44,7 +44,7 @@ func (t *tree) copies() {
 		if first[shape] == "" {
 			first[shape] = name
 		} else {
-			t.say(d.Pos(), "copy", "%s is identical to %s; declare it once and use an alias", d.Name.Name, first[shape])
+			t.reportf(d.Pos(), "copy", "%s is identical to %s; declare it once and use an alias", d.Name.Name, first[shape])
 		}
 	}
 }

@@ -38,7 +38,7 @@ func (t *tree) layer(tt *testing.T, allowed []allowance) {
 			return strings.HasPrefix(file, frontends+a.where) && slices.Contains(strings.Fields(a.calls), call)
 		})
 		if i < 0 {
-			t.say(name.Pos(), "layer", "a frontend must not use %s; call internal/bank, or give a reason in lab/tidy/allowed_test.go", call)
+			t.reportf(name.Pos(), "layer", "a frontend must not use %s; call internal/bank, or give a reason in lab/tidy/allowed_test.go", call)
 			continue
 		}
 		used[i] = append(used[i], call)

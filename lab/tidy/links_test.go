@@ -107,14 +107,14 @@ func (t *tree) index(f *file) {
 		item, _, _ = strings.Cut(item, "\n\n")
 		places := indexPlace.FindAllStringSubmatch(item, -1)
 		if len(places) == 0 {
-			t.say(f.Name.Pos(), "link", "the item %q names no place", item)
+			t.reportf(f.Name.Pos(), "link", "the item %q names no place", item)
 		}
 		for _, m := range places {
 			name, target := m[1], m[2]
 			if !slices.ContainsFunc(t.files, func(g *file) bool {
 				return (g.path == target || g.path == path.Join(f.dir, target)) && g.declares(name)
 			}) {
-				t.say(f.Name.Pos(), "link", "%s does not declare %s", target, name)
+				t.reportf(f.Name.Pos(), "link", "%s does not declare %s", target, name)
 			}
 		}
 	}

@@ -19,12 +19,12 @@ func (t *tree) mapOrder(tt *testing.T) {
 	ordered := func(dir string) bool { return layers[dir].Pure || layers[dir].Ordered }
 	typed := t.typeCheck(tt, ordered)
 	for _, f := range typed.files {
-		t.walks(f, typed.info)
+		t.checkMapIterations(f, typed.info)
 	}
 }
 
 // checkMapIterations applies the rule of mapOrder to one file.
-func (t *tree) walks(f *ast.File, info *types.Info) {
+func (t *tree) checkMapIterations(f *ast.File, info *types.Info) {
 	marks := map[int]bool{} // the lines that orderMark exempts
 	for _, g := range f.Comments {
 		if strings.Contains(strings.ReplaceAll(g.Text(), "\n", " "), orderMark) {
@@ -33,7 +33,7 @@ func (t *tree) walks(f *ast.File, info *types.Info) {
 	}
 	say := func(n ast.Node, what string) {
 		if !marks[t.line(n.Pos())] {
-			t.say(n.Pos(), "map-order", "%s: sort the keys, or say why in a comment: // %s: ...", what, orderMark)
+			t.reportf(n.Pos(), "map-order", "%s: sort the keys, or say why in a comment: // %s: ...", what, orderMark)
 		}
 	}
 	sorted := map[ast.Node]bool{}

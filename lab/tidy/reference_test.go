@@ -135,7 +135,7 @@ func storageTable() string {
 var metricCall = regexp.MustCompile(`^(?:prometheus\.New(Counter|Gauge|Histogram|Summary)(?:Vec|Func)?|s\.(counter|gauge))$`)
 
 // metricRows returns a sorted table row for every metric of the product. It reads the source, because
-// no process registers them all. TestMetrics compares the rows with the registry of a running server.
+// no process registers them all. TestMetricsMatchTheDocsAndShowFaults compares the rows with the registry of a running server.
 func (t *tree) metricRows() (rows []string) {
 	for _, f := range t.files {
 		if f.test || isLab(f.dir) {

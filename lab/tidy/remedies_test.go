@@ -24,20 +24,20 @@ var remedies = map[string]string{
 	// A server has lost its data.
 	"run raftbank replace with its number":                "e2e.TestReplaceDamagedServer",
 	"already has a log: restore its directory":            "e2e.TestServerReplaceFlag",
-	"Nothing is lost while a majority":                    "daemon.TestReplace",
+	"Nothing is lost while a majority":                    "daemon.TestAllFoundingServersCanBeReplaced",
 	"unmounted while the server was running":              "e2e.TestRemediesOfOneOfThreeServers e2e.TestRemediesOfASingleServer",
 	"it lacks log entries that it acknowledged":           "e2e.TestRemediesOfOneOfThreeServers",
 	"its id index is damaged":                             "e2e.TestRemediesOfOneOfThreeServers e2e.TestRemediesOfASingleServer",
 	"an incarnation that is no longer a member":           "e2e.TestDamagedLastBlock",
-	"differs from that of the majority":                   "raftgroup.TestStatesAreCompared e2e.TestReplaceDamagedServer",
+	"differs from that of the majority":                   "raftgroup.TestDivergedStateIsDetected e2e.TestReplaceDamagedServer",
 	"%s. Start server %s with an empty data directory":    "e2e.TestRestoreFromMixedBackups",
-	"finish that replacement first":                       "daemon.TestReplaceRefused",
+	"finish that replacement first":                       "daemon.TestReplacementsRunOneAtATime",
 	"and then run again: raftbank replace":                "eventloop.TestReplacementSaysThatTheCopyDoesNotFit",
 	"to resume, run: raftbank replace":                    "e2e.TestAServerMovesWithoutRestarts",
-	"start the newer raftbank on the same data directory": "cli.TestReplaceTooOld",
+	"start the newer raftbank on the same data directory": "cli.TestReplaceRefusesAnOutdatedServer",
 
 	// A cluster has lost its data.
-	"which raftbank replace cannot repair":    "e2e.TestRemediesOfOneOfThreeServers raftbank.TestMajorityOfDirectoriesLost",
+	"which raftbank replace cannot repair":    "e2e.TestRemediesOfOneOfThreeServers raftbank.TestLostMajorityIsAdvisedToRestoreDirectories",
 	"refuses all requests to prevent further": "e2e.TestRemediesOfALostCluster",
 	"so it cannot start as a new cluster":     "e2e.TestRemediesOfALostCluster",
 	"may not found a new bank":                "e2e.TestRemediesOfASingleServer",
@@ -94,8 +94,8 @@ var remedies = map[string]string{
 	// These commands do the same wherever they are named.
 	"raftbank upgrade finish": "upgrade.TestUpgrade upgrade.TestControlsWaitForTheUpgrade",
 	"raftbank resolve":        "e2e.TestClusterWithoutMajority",
-	"raftbank token create":   "raftbank.TestBankWithKeys raftbank.TestOwnTokenOfAClientServer",
-	"raftbank key change":     "raftbank.TestBankWithKeys",
+	"raftbank token create":   "raftbank.TestProtectedBankEnforcesTokensAcrossKeyRotation raftbank.TestOwnTokenOfAClientServer",
+	"raftbank key change":     "raftbank.TestProtectedBankEnforcesTokensAcrossKeyRotation",
 }
 
 // notRemedies are the words of texts that name such a command, although nothing has failed.

@@ -198,7 +198,7 @@ var folders = []string{
 }
 
 // TestNoPackageMayImportAHigherFolder compares the table of layers with the order of folders.
-func TestFoldersPointOneWay(t *testing.T) {
+func TestNoPackageMayImportAHigherFolder(t *testing.T) {
 	height := func(dir string) int {
 		return slices.IndexFunc(folders, func(f string) bool { return strings.HasPrefix(dir+"/", f+"/") })
 	}

@@ -12,7 +12,7 @@ func (t *tree) hiddenStatements(f *file) {
 	ast.Inspect(f.File, func(n ast.Node) bool {
 		s, ok := n.(*ast.IfStmt)
 		if ok && s.Init != nil && !readsAny(s.Cond, targets(s.Init)) {
-			t.say(s.Pos(), "statement", "the condition reads nothing that the statement before it sets; give that statement its own line")
+			t.reportf(s.Pos(), "statement", "the condition reads nothing that the statement before it sets; give that statement its own line")
 		}
 		return true
 	})

@@ -92,7 +92,7 @@ func load(t *testing.T, root string, document func(name, text string)) *tree {
 func (t *tree) line(pos token.Pos) int { return t.fset.Position(pos).Line }
 
 // reportf records a violation of a rule at a position.
-func (t *tree) say(pos token.Pos, rule, format string, args ...any) {
+func (t *tree) reportf(pos token.Pos, rule, format string, args ...any) {
 	p := t.fset.Position(pos)
 	t.problems = append(t.problems, fmt.Sprintf("%s:%d: %s: %s", p.Filename, p.Line, rule, fmt.Sprintf(format, args...)))
 }
@@ -155,23 +155,23 @@ func (t *tree) imports(f *file, l layer) {
 		switch {
 		case inside && isLab(f.dir):
 		case inside && isLab(dir), inside && !slices.Contains(l.Own, dir):
-			t.say(spec.Pos(), "dependency", "%s must not import %s", f.dir, dir)
+			t.reportf(spec.Pos(), "dependency", "%s must not import %s", f.dir, dir)
 		case inside || !l.Pure:
 		case strings.Contains(first, ".") && !slices.ContainsFunc(l.Outside, func(s string) bool { return strings.HasPrefix(name, s) }):
-			t.say(spec.Pos(), "dependency", "%s is pure and must not import %s", f.dir, name)
+			t.reportf(spec.Pos(), "dependency", "%s is pure and must not import %s", f.dir, name)
 		case slices.ContainsFunc(impure, under) && !slices.Contains(l.Allow, name):
-			t.say(spec.Pos(), "purity", "%s is pure and must not import %s", f.dir, name)
+			t.reportf(spec.Pos(), "purity", "%s is pure and must not import %s", f.dir, name)
 		}
 	}
 	ast.Inspect(f.File, func(n ast.Node) bool {
 		switch n := n.(type) {
 		case *ast.SelectorExpr:
 			if l.Pure && clock.MatchString(types.ExprString(n)) {
-				t.say(n.Pos(), "purity", "%s is pure and must not read the clock", f.dir)
+				t.reportf(n.Pos(), "purity", "%s is pure and must not read the clock", f.dir)
 			}
 		case *ast.GoStmt, *ast.SelectStmt:
 			if l.Pure {
-				t.say(n.Pos(), "purity", "%s is pure and must neither start a goroutine nor select", f.dir)
+				t.reportf(n.Pos(), "purity", "%s is pure and must neither start a goroutine nor select", f.dir)
 			}
 		}
 		return true
@@ -183,7 +183,7 @@ func (t *tree) imports(f *file, l layer) {
 func (t *tree) docstrings(f *file) {
 	want := func(name *ast.Ident, docs ...*ast.CommentGroup) {
 		if name.IsExported() && f.Name.Name != "main" && !slices.ContainsFunc(docs, func(d *ast.CommentGroup) bool { return d != nil }) {
-			t.say(name.Pos(), "doc", "exported %s has no docstring", name.Name)
+			t.reportf(name.Pos(), "doc", "exported %s has no docstring", name.Name)
 		}
 	}
 	for _, d := range f.Decls {
@@ -233,21 +233,21 @@ const maxFileLines = 800
 // tests do not call Sleep.
 func (t *tree) words(f *file) {
 	if emptyName.MatchString(f.Name.Name) {
-		t.say(f.Name.Pos(), "name", "package %s does not say what is inside", f.Name.Name)
+		t.reportf(f.Name.Pos(), "name", "package %s does not say what is inside", f.Name.Name)
 	}
 	if len(f.lines) > maxFileLines {
-		t.say(f.Name.Pos(), "size", "has %d lines; split it", len(f.lines))
+		t.reportf(f.Name.Pos(), "size", "has %d lines; split it", len(f.lines))
 	}
 	for _, g := range f.Comments {
 		for _, c := range g.List {
 			if m := unfinished.FindString(c.Text); m != "" {
-				t.say(c.Pos(), "unfinished", "%s: do it, or say in the documents what is missing", m)
+				t.reportf(c.Pos(), "unfinished", "%s: do it, or say in the documents what is missing", m)
 			}
 		}
 	}
 	ast.Inspect(f.File, func(n ast.Node) bool {
 		if s, ok := n.(*ast.SelectorExpr); ok && f.test && s.Sel.Name == "Sleep" {
-			t.say(s.Pos(), "sleep", "wait for the condition, or use ticks or testing/synctest")
+			t.reportf(s.Pos(), "sleep", "wait for the condition, or use ticks or testing/synctest")
 		}
 		return true
 	})
@@ -266,7 +266,7 @@ func (t *tree) commands(document string) {
 		if l, ok := e.(*ast.BasicLit); ok && l.Kind == token.STRING {
 			s, _ := strconv.Unquote(l.Value)
 			if words := strings.Fields(s); len(words) > 0 && !named[words[0]] {
-				t.say(pos, "command", "%s is in neither docs/reference/commands.md nor docs/reference/cli.md", words[0])
+				t.reportf(pos, "command", "%s is in neither docs/reference/commands.md nor docs/reference/cli.md", words[0])
 			}
 		}
 	}

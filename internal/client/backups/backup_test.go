@@ -17,7 +17,7 @@ import (
 )
 
 // The context ends while C1 still has rows to copy. The copy must fail, although C2 is complete.
-func TestInterruptedBackup(t *testing.T) {
+func TestInterruptedCopyFailsTheBackup(t *testing.T) {
 	view, err := conn.Open(t.Context(), "", conn.Options{
 		Deadline: time.Second, Logger: slog.New(slog.DiscardHandler), Hook: clienthook.Hook{Topology: shard.DefaultTopology()},
 		Dial: func(context.Context, string) (conn.Link, wire.HelloReply, error) {

@@ -36,7 +36,7 @@ func (b *bank) wantRefundable(want int) {
 	}
 }
 
-func TestAccountIsNeverRefundableOnTheWay(t *testing.T) {
+func TestInterruptedUpdateDoesNotLeaveAnAccountRefundable(t *testing.T) {
 	for _, kind := range []ledger.ChartKind{ledger.ChartOpen, ledger.ChartType} {
 		for steps := range 7 {
 			b := upgradedBank(t)

@@ -17,7 +17,7 @@ func record(id byte, from, to shard.Account) ledger.Record {
 	return ledger.Transfer{ID: ledger.TransferID{id}, Debit: from, Credit: to, Amount: ledger.Units(1)}.Record()
 }
 
-func TestLatePrepare(t *testing.T) {
+func TestLatePrepareOfACancelledIDIsRefused(t *testing.T) {
 	bank, stop := sessiontest.Serve()
 	defer stop()
 	late := record(1, 1, 1001)
@@ -30,7 +30,7 @@ func TestLatePrepare(t *testing.T) {
 	}
 }
 
-func TestLie(t *testing.T) {
+func TestForgedCertificatesDoNotFinishATransfer(t *testing.T) {
 	bank, stop := sessiontest.Serve()
 	defer stop()
 	r := record(2, 1, 1001)

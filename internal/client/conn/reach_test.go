@@ -109,7 +109,7 @@ func TestReachFallsBackOnLearnedAddresses(t *testing.T) {
 	}
 }
 
-func TestLookupsAreRare(t *testing.T) {
+func TestAddressLookupsAreRateLimited(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := &movedBank{moved: 3, newAddr: "g.example:9003"} // an open bank's client does not go there
 		v, old := b.open(t, false)

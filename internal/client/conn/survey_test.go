@@ -10,7 +10,7 @@ import (
 )
 
 // A rejected token is more useful to report than a cluster that is down.
-func TestSilent(t *testing.T) {
+func TestSilentPrefersAnAuthorisationError(t *testing.T) {
 	bank := shard.DefaultTopology()
 	of := func(cluster int, err error) Answers[int] {
 		return Answers[int]{&bank.Clusters[cluster], []Answer[int]{{Err: err}, {Err: ErrUnavailable}}}

@@ -69,7 +69,7 @@ func checkSettled(t rapid.TB, b *sessiontest.Bank, want shard.Version) {
 	}
 }
 
-func TestStages(t *testing.T) {
+func TestSplitReportsItsStagesInOrder(t *testing.T) {
 	b := newBank()
 	g, stages := New(b.Topology.Map(), nextSplit(b, 2)), []Stage{}
 	for ended := false; !ended; {

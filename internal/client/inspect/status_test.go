@@ -7,7 +7,7 @@ import (
 	"raftbank/api"
 )
 
-func TestZeroCounters(t *testing.T) {
+func TestMissingCountersAreReportedAsZero(t *testing.T) {
 	counters := map[string]uint64{"reads": 3}
 	addZeroCounters(counters)
 	addZeroCounters(nil)

@@ -12,7 +12,7 @@ import (
 )
 
 // A requested amount means the same with or without CompanyParts, and a reversal takes the rest.
-func TestCompanyPartsDoNotChangeTheFigure(t *testing.T) {
+func TestCompanyPartsDoNotChangeTheRequestedAmount(t *testing.T) {
 	for seed := range uint64(150) {
 		rng := rand.New(rand.NewPCG(seed, 4))
 		p, company := randomPayment(rng), shard.Account(rng.IntN(12))

@@ -9,7 +9,7 @@ import (
 
 // The only connected server gets the request and stalls. The engine must dial the others, even
 // though it has nothing left to send.
-func TestALoneSilentServerIsNotEnough(t *testing.T) {
+func TestOtherServersAreDialledWhileTheConnectedOneIsSilent(t *testing.T) {
 	e := New(Options{Topology: smallBank()})
 	e.Transfer(ledger.Operation{record(nameID("a"), 1, 2, 3)}, Generated)
 	first := smallBank().Clusters[0].Servers

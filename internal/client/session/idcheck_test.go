@@ -42,7 +42,7 @@ func TestIsOtherPayment(t *testing.T) {
 func TestBatchUnderOneID(t *testing.T) {
 	const size = 20_000
 	w := newWorld(t, Options{})
-	w.ups(1, 4)
+	w.connect(1, 4)
 	records, origins := make([]ledger.Record, size), make([]Origin, size)
 	for i := range records {
 		from := uint64(1 + i%2*10)
@@ -66,7 +66,7 @@ func TestBatchUnderOneID(t *testing.T) {
 // one must still wait for every cluster.
 func TestIDHandedOnAtASplit(t *testing.T) {
 	w := newWorld(t, Options{})
-	w.ups(1, 4)
+	w.connect(1, 4)
 	w.e.Pin(w.e.Transfer(ledger.Operation{record(w.id("a"), 3, 4, 1)}, Chosen), w.e.placement.Version())
 	w.ops[w.e.Transfer(ledger.Operation{record(w.id("a"), 1, 2, 1)}, Chosen)] = "next"
 	for _, line := range []string{"split C1", "spread", "hello 1", "live 5"} {
@@ -76,7 +76,7 @@ func TestIDHandedOnAtASplit(t *testing.T) {
 	if out := w.out.String(); !strings.Contains(out, "LOOKUP a (v2)") || strings.Contains(out, "TRANSFER") {
 		t.Fatalf("while C3 is not connected:\n%s", out)
 	}
-	w.ups(7, 8, 9)
+	w.connect(7, 8, 9)
 	w.live(5)
 	if !strings.Contains(w.out.String(), "done next committed") {
 		t.Fatalf("after C3 has answered:\n%s", &w.out)

@@ -30,7 +30,7 @@ func TestLevelsDoNotShareARequest(t *testing.T) {
 // payersApart returns a world with all connections up, and a transfer in which both clusters pay.
 func payersApart(t *testing.T, o Options) (*world, ledger.Operation) {
 	w := newWorld(t, o)
-	w.ups(1, 2, 3, 4, 5, 6)
+	w.connect(1, 2, 3, 4, 5, 6)
 	return w, ledger.Link(record(w.id("a"), 11, 2, 1), record(w.id("a"), 1, 2, 1))
 }
 

@@ -17,11 +17,11 @@ func BenchmarkRoad(b *testing.B) {
 		credit uint64 // the first transfer's payee
 		batch  bool
 	}{{"intra/batch", 2, true}, {"intra/single", 2, false}, {"cross/batch", 11, true}, {"cross/single", 11, false}} {
-		b.Run(x.name, func(b *testing.B) { benchRoad(b, x.credit, x.batch) })
+		b.Run(x.name, func(b *testing.B) { benchSubmission(b, x.credit, x.batch) })
 	}
 }
 
-func benchRoad(b *testing.B, credit uint64, batch bool) {
+func benchSubmission(b *testing.B, credit uint64, batch bool) {
 	c := &crossBench{b: b, e: warm(New(Options{Topology: smallBank()}))}
 	for id := shard.ServerID(1); id <= 6; id++ {
 		c.e.ConnUp(id)

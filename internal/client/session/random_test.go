@@ -49,7 +49,7 @@ type chaosReply struct {
 // TestOutcomesAreReliableOnAFaultyNetwork checks what a caller may rely on. An id never has two
 // different definite outcomes, every reported commit is in the bank, a transfer reported as aborted
 // or unavailable is not applied, and no money is lost.
-func TestRandomOrders(t *testing.T) {
+func TestOutcomesAreReliableOnAFaultyNetwork(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		w := newWorld(t, Options{})
 		c := &chaos{rt: rt, w: w, outcomes: map[ledger.TransferID][]Result{}}

@@ -12,7 +12,7 @@ import (
 // has no tombstone yet, so it could still apply the transfer.
 func TestTwoAnswersOfOneShardAreOneTombstone(t *testing.T) {
 	w := newWorld(t, Options{})
-	w.ups(1, 4)
+	w.connect(1, 4)
 	w.ops[w.e.Cancel(w.id("a"))] = "a"
 	w.flush()
 	w.arrive()
@@ -49,7 +49,7 @@ func (w *world) answerSent(reply wire.Reply) {
 
 func TestRefuseCancelsBeforeTheUpgrade(t *testing.T) {
 	w := newWorld(t, Options{})
-	w.ups(1, 4)
+	w.connect(1, 4)
 	w.ops[w.e.Refuse(w.id("a"), ledger.ReasonNoAccount)] = "a"
 	w.flush()
 	w.arrive()
@@ -67,7 +67,7 @@ func TestRefuseCancelsBeforeTheUpgrade(t *testing.T) {
 func TestDroppedDeferral(t *testing.T) {
 	for deadline, want := range map[uint64]string{300: "done a unavailable", 1000: "done a committed"} {
 		w := newWorld(t, Options{DeadlineTicks: deadline, AnswerTicks: 1000})
-		w.ups(1, 4)
+		w.connect(1, 4)
 		w.ops[w.e.Transfer(ledger.Operation{record(w.id("a"), 1, 2, 1)}, Generated)] = "a"
 		w.flush()
 		for range wire.DeferMs / 10 {
@@ -85,7 +85,7 @@ func TestDroppedDeferral(t *testing.T) {
 // transfer can be sent again.
 func TestMovedVoteThatARestoreDiscarded(t *testing.T) {
 	w := newWorld(t, Options{})
-	w.ups(1, 4)
+	w.connect(1, 4)
 	w.ops[w.e.Resolve(w.id("a"))] = "a"
 	w.flush()
 	for _, f := range w.sent {

@@ -305,7 +305,7 @@ func (w *world) live(ticks uint64) {
 	w.flush()
 }
 
-func (w *world) ups(ids ...shard.ServerID) {
+func (w *world) connect(ids ...shard.ServerID) {
 	for _, s := range ids {
 		w.e.ConnUp(s)
 	}
@@ -420,7 +420,7 @@ func (w *world) command(cmd string, args []string) {
 		w.e = warm(New(Options{Topology: w.bank.Topology}))
 		w.sent, w.replies = nil, nil
 	case "up":
-		w.ups(w.servers(args)...)
+		w.connect(w.servers(args)...)
 	case "down":
 		for _, s := range w.servers(args) {
 			w.lose(s)

@@ -125,7 +125,7 @@ func TestOverloadIsShed(t *testing.T) {
 // After a light load, small batches arrive at four times the server's capacity. The window is too
 // wide at first, so a queue builds up. Once that has drained, accepted transfers must commit
 // quickly, and the server must stay at least 90% busy.
-func TestCrowd(t *testing.T) {
+func TestLatencyStaysLowUnderOverload(t *testing.T) {
 	if testing.Short() {
 		t.Skip("simulates a long overload")
 	}

@@ -4,7 +4,7 @@ import "testing"
 
 // Timers with consecutive ids and the same deadline share one entry. They must not fire early, or
 // end the calls with neighbouring ids.
-func TestTimersInOneEntry(t *testing.T) {
+func TestTimersThatShareAnEntryFireInOrder(t *testing.T) {
 	e := New(Options{Topology: smallBank()})
 	var ids []OpID
 	for range 5 { // calls to a server that is not connected: only their timer can end them

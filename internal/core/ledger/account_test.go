@@ -63,7 +63,7 @@ func TestGenesis(t *testing.T) {
 	}
 }
 
-func TestLargestSums(t *testing.T) {
+func TestCreditsCannotOverflow(t *testing.T) {
 	m := open(1, 0)
 	m.accounts.Edit(0).CreditsPosted, _ = MaxAmount.Sub(MaxMoved) // after 2^31 payments of the largest amount
 	big := edit(testRecord(1, 11, 1, 1), func(t *Transfer) { t.Amount = MaxMoved })
@@ -128,7 +128,7 @@ func TestCreditLineAndClosed(t *testing.T) {
 	if got := m.transfer(edit(testRecord(5, 4, 2, 1), func(t *Transfer) { t.Currency = 'X' })); got.Reason != ReasonBadCurrency || got.Account != 4 {
 		t.Errorf("currency: %+v", got)
 	}
-	back := again(t, m.State)
+	back := viaCheckpoint(t, m.State)
 	if a, _ := back.Account(3); a.State != AccountClosed || back.Hash() != m.Hash() {
 		t.Errorf("decoded %+v", a)
 	}
@@ -136,7 +136,7 @@ func TestCreditLineAndClosed(t *testing.T) {
 
 // The account's credit line was lowered below what it has drawn. It can pay again once it has
 // received enough, which also clears Account.Lowered.
-func TestLoweredUntilPaid(t *testing.T) {
+func TestAccountBelowALoweredCreditLineCannotPay(t *testing.T) {
 	m := open(1, 10)
 	a := m.accounts.Edit(0)
 	a.DebitsPosted, a.Lowered = Units(15), true // a balance of -5
@@ -153,7 +153,7 @@ func TestLoweredUntilPaid(t *testing.T) {
 	}
 }
 
-func TestHashIsOfTheAccountsAlone(t *testing.T) {
+func TestHashDependsOnlyOnTheAccounts(t *testing.T) {
 	a, b := open(1, 10), open(1, 10)
 	// The same transfers in a different order give equal accounts, but different histories.
 	a.transfer(testRecord(1, 1, 2, 3))

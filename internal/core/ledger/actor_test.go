@@ -45,7 +45,7 @@ func TestFirstSenderIsTheActor(t *testing.T) {
 		t.Error("a retry has written rows")
 	}
 	m.transfer(testRecord(9, 1, 2, 1))
-	for _, s := range []*State{m.State, again(t, m.State), replayed(t, m.State, m.RowCount()).State()} {
+	for _, s := range []*State{m.State, viaCheckpoint(t, m.State), replayed(t, m.State, m.RowCount()).State()} {
 		for i, by := range callers {
 			wantActor(t, s, uint64(i+1), viaWeb(by))
 		}
@@ -68,7 +68,7 @@ func TestActorsAreWrittenAgainWhenOutOfReach(t *testing.T) {
 	for first := 0; first < len(callers); first += 100 {
 		m.payAs(uint64(first+1), callers[first:min(first+100, len(callers))]...)
 	}
-	restarted := &machine{State: again(t, m.State), next: m.next}
+	restarted := &machine{State: viaCheckpoint(t, m.State), next: m.next}
 	for _, replica := range []*machine{m, restarted} {
 		replica.payAs(uint64(len(callers)+1), "user 0", "ann")
 	}

@@ -201,7 +201,7 @@ func TestAdjustedHoldsSurviveEveryReader(t *testing.T) {
 		c.wantReplayable(t)
 		c.wantPast(held)
 		live, _ := c.Hold(testID(1))
-		if saved, _ := again(t, c.State).Hold(testID(1)); saved != live {
+		if saved, _ := viaCheckpoint(t, c.State).Hold(testID(1)); saved != live {
 			rt.Fatalf("a checkpoint has %+v, want %+v", saved, live)
 		}
 	})

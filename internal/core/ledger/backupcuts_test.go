@@ -27,7 +27,7 @@ func TestBackupsKeepAudits(t *testing.T) {
 				}
 			}
 		}
-		loaded := again(t, s)
+		loaded := viaCheckpoint(t, s)
 		for n := uint32(15); n <= 30; n++ {
 			if list, _, ok := loaded.Closing(n, ClosingPlace{}, 10); !ok || len(list) != 3 {
 				t.Errorf("%s: audit %d has the closing balances %v", name, n, list)

@@ -17,23 +17,23 @@ import (
 // bank is three or four shards and a reference model of their accounts. The reference is computed
 // from the operations' records alone, with maps and big integers.
 type bank struct {
-	t         failer
-	ids       []shard.ID
-	placement shard.Map
-	shards    map[shard.ID]*machine
-	now       int64 // Unix seconds
-	names     []Named
-	balance   map[TransferID]*big.Int // by numberKey
-	line      map[shard.Account]*big.Int
-	state     map[shard.Account]AccountState
-	currency  map[shard.Account]shard.Currency
-	holds     map[TransferID]*Hold
-	placed    []TransferID
-	last      uint64 // the last id used
-	until     int64  // no hold expires before this time, as in a restored bank
-	pending   []sent
-	cuts      []cutBooks
-	between   func() // runs between the votes of two shards; may be nil
+	t            failer
+	ids          []shard.ID
+	placement    shard.Map
+	shards       map[shard.ID]*machine
+	now          int64 // Unix seconds
+	names        []Named
+	balance      map[TransferID]*big.Int // by numberKey
+	line         map[shard.Account]*big.Int
+	state        map[shard.Account]AccountState
+	currency     map[shard.Account]shard.Currency
+	holds        map[TransferID]*Hold
+	placed       []TransferID
+	last         uint64 // the last id used
+	holdsUntil   int64  // no hold expires before this time, as in a restored bank
+	pending      []sent
+	cuts         []cutBooks
+	betweenVotes func() // runs between the votes of two shards; may be nil
 }
 
 // sent is an operation that every participant has voted for, and that is not finished.
@@ -51,14 +51,14 @@ func newBank(t failer, shards int) *bank {
 	for id := shard.ID(1); id <= shard.ID(shards); id++ {
 		b.ids, b.shards[id] = append(b.ids, id), openIn(b.placement, id, 20)
 		for a := shard.Account(id)*10 - 9; a <= shard.Account(id)*10; a++ {
-			b.of(a, 0).SetInt64(20)
-			b.of(shard.World, 0).Sub(b.of(shard.World, 0), big.NewInt(20))
+			b.balanceOf(a, 0).SetInt64(20)
+			b.balanceOf(shard.World, 0).Sub(b.balanceOf(shard.World, 0), big.NewInt(20))
 		}
 	}
 	return b
 }
 
-func (b *bank) of(a shard.Account, c shard.Currency) *big.Int {
+func (b *bank) balanceOf(a shard.Account, c shard.Currency) *big.Int {
 	key := numberKey(a, c)
 	if b.balance[key] == nil {
 		b.balance[key] = new(big.Int)
@@ -96,11 +96,11 @@ func (b *bank) erase(id TransferID) {
 	}
 }
 
-func (b *bank) past(end int64) bool { return max(end, b.until) <= b.now }
+func (b *bank) isDue(end int64) bool { return max(end, b.holdsUntil) <= b.now }
 
 // lapsed reports whether a hold no longer counts against a payment.
 func (b *bank) lapsed(h *Hold) bool {
-	return b.past(h.End) && b.shards[1].Marks().Level >= LevelSafeguards
+	return b.isDue(h.End) && b.shards[1].Marks().Level >= LevelSafeguards
 }
 
 // forgetLapsed removes the lapsed holds that a payment has ended.
@@ -124,11 +124,11 @@ func (b *bank) held(a shard.Account) *big.Int {
 
 // shouldCommit reports whether the reference accepts an operation, provided that no other operation
 // is prepared. Funds are checked against each account's net amount over all parts.
-func (b *bank) want(op Operation) bool {
+func (b *bank) shouldCommit(op Operation) bool {
 	net, captured := map[shard.Account]*big.Int{}, map[shard.Account]bool{}
 	for i := range op.Parts() {
 		r := TransferOf(&op[i])
-		if r.Kind == KindHold && b.past(int64(r.UserData)) {
+		if r.Kind == KindHold && b.isDue(int64(r.UserData)) {
 			return false
 		}
 		for side, a := range op[i].Accounts() {
@@ -147,7 +147,7 @@ func (b *bank) want(op Operation) bool {
 			case r.Kind == KindCapture:
 				captured[a] = true
 				h := b.byRow(a, r.UserData-1)
-				if h == nil || b.past(h.End) || r.Amount.Cmp(h.Rest) > 0 {
+				if h == nil || b.isDue(h.End) || r.Amount.Cmp(h.Rest) > 0 {
 					return false
 				}
 			default:
@@ -163,7 +163,7 @@ func (b *bank) want(op Operation) bool {
 		if state&AccountNoDebits != 0 && b.shards[1].Marks().Level == Level && !b.frozenMayPay(op, a) {
 			return false
 		}
-		left := new(big.Int).Add(b.of(a, b.currency[a]), n)
+		left := new(big.Int).Add(b.balanceOf(a, b.currency[a]), n)
 		left.Sub(left, b.held(a))
 		for _, h := range b.holds {
 			if h.Payer == a && b.lapsed(h) {
@@ -220,7 +220,7 @@ func (b *bank) byRow(payer shard.Account, row uint64) *Hold {
 
 // applyToReference applies a committed operation to the reference. row is the position of its row,
 // by which captures refer to a hold.
-func (b *bank) commits(op Operation, row uint64) {
+func (b *bank) applyToReference(op Operation, row uint64) {
 	for i := range op.Parts() {
 		r := TransferOf(&op[i])
 		switch r.Kind {
@@ -234,8 +234,8 @@ func (b *bank) commits(op Operation, row uint64) {
 				delete(b.holds, h.ID)
 			}
 		}
-		b.of(r.Debit, r.Currency).Sub(b.of(r.Debit, r.Currency), r.Amount.Big())
-		b.of(r.Credit, r.Currency).Add(b.of(r.Credit, r.Currency), r.Amount.Big())
+		b.balanceOf(r.Debit, r.Currency).Sub(b.balanceOf(r.Debit, r.Currency), r.Amount.Big())
+		b.balanceOf(r.Credit, r.Currency).Add(b.balanceOf(r.Credit, r.Currency), r.Amount.Big())
 	}
 }
 
@@ -272,7 +272,7 @@ func (b *bank) finish(p sent) {
 			b.t.Fatalf("finish on %s: %+v, want committed in epoch %d", id, got, epoch)
 		}
 	}
-	b.commits(p.op, 0)
+	b.applyToReference(p.op, 0)
 }
 
 // refusedBelowLevel checks that every participant refuses an operation without using up its id.
@@ -299,11 +299,11 @@ func (b *bank) submit(op Operation, later bool) {
 		b.refusedBelowLevel(op, parts, reason)
 		return
 	}
-	alone, want := len(b.pending) == 0, b.want(op)
+	alone, want := len(b.pending) == 0, b.shouldCommit(op)
 	votes := make([]Result, len(parts))
 	for i, id := range parts {
-		if i > 0 && b.between != nil {
-			b.between()
+		if i > 0 && b.betweenVotes != nil {
+			b.betweenVotes()
 		}
 		c := Command{Kind: CmdTransfer, Records: op}
 		if len(parts) > 1 {
@@ -314,7 +314,7 @@ func (b *bank) submit(op Operation, later bool) {
 				b.t.Fatalf("deferred, although no operation is prepared: %+v", votes[i])
 			}
 			b.finishAll()
-			want = b.want(op)
+			want = b.shouldCommit(op)
 			c.Settled, alone = votes[i].Account, true
 			votes[i] = b.do(id, c)
 		}
@@ -329,7 +329,7 @@ func (b *bank) submit(op Operation, later bool) {
 	}
 	switch {
 	case len(parts) == 1 && yes:
-		b.commits(op, votes[0].Row)
+		b.applyToReference(op, votes[0].Row)
 	case yes && later:
 		b.pending = append(b.pending, sent{op, parts, epochsOf(votes)})
 	case yes:
@@ -404,7 +404,7 @@ func (b *bank) check() {
 				s.TextOf(&l.Row)
 			}
 		}
-		if back := again(b.t, s); !bytes.Equal(everything(back), everything(s)) || back.Hash() != s.Hash() {
+		if back := viaCheckpoint(b.t, s); !bytes.Equal(stateBytes(back), stateBytes(s)) || back.Hash() != s.Hash() {
 			b.t.Fatalf("%s differs after a restore from its checkpoint", id)
 		}
 	}
@@ -422,22 +422,22 @@ func (b *bank) check() {
 
 // TestRandomOperationsMatchTheReference applies operations of all kinds to both the shards and the
 // reference. Some stay prepared while others are applied.
-func TestBank(t *testing.T) {
+func TestRandomOperationsMatchTheReference(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		pick := func(n int) int { return rapid.IntRange(0, n-1).Draw(t, "pick") }
 		b := newBank(t, 3+pick(2))
 		if pick(3) < 2 {
-			b.until = int64(pick(2)) * (b.now + int64(pick(300)))
+			b.holdsUntil = int64(pick(2)) * (b.now + int64(pick(300)))
 			for _, m := range b.shards {
-				m.SetMarks(Marks{Level: Level, HoldsUntil: b.until})
+				m.SetMarks(Marks{Level: Level, HoldsUntil: b.holdsUntil})
 			}
 		}
-		b.between = func() {
+		b.betweenVotes = func() {
 			switch pick(12) {
 			case 0:
 				b.cut()
 			case 1:
-				b.swap()
+				b.restart()
 			}
 		}
 		eur, _ := shard.ParseCurrency("EUR")
@@ -496,7 +496,7 @@ func TestBank(t *testing.T) {
 				}
 				home, _ := b.placement.Shard(h.Payer)
 				got := b.do(home, Command{Kind: CmdTransfer, Records: []Record{Transfer{ID: id, Debit: h.Payer, Kind: kind}.Record()}})
-				ends := kind == KindRelease || b.past(h.End)
+				ends := kind == KindRelease || b.isDue(h.End)
 				if got.Code == ResultDefer && len(b.pending) > 0 {
 					continue
 				} else if ends != (got.State == Committed) {
@@ -511,7 +511,7 @@ func TestBank(t *testing.T) {
 			case n == 6 && pick(2) == 0:
 				b.cut()
 			case n == 6 && pick(2) == 0:
-				b.swap()
+				b.restart()
 			case n == 6:
 				b.check()
 			case n < 9: // place a hold

@@ -59,11 +59,11 @@ func (c *cutBooks) of(key TransferID) *big.Int {
 
 // restart replaces each shard with a copy restored from a checkpoint, without finishing prepared
 // operations first.
-func (b *bank) swap() {
+func (b *bank) restart() {
 	for _, id := range b.ids {
 		m := b.shards[id]
-		back := again(b.t, m.State)
-		if !bytes.Equal(everything(back), everything(m.State)) || back.Hash() != m.State.Hash() {
+		back := viaCheckpoint(b.t, m.State)
+		if !bytes.Equal(stateBytes(back), stateBytes(m.State)) || back.Hash() != m.State.Hash() {
 			b.t.Fatalf("%s differs after a restore from its checkpoint", id)
 		}
 		for a := range m.accounts.Len() {

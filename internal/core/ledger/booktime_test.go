@@ -74,7 +74,7 @@ func TestCommitTime(t *testing.T) {
 					t.Errorf("commit time %d in a row of %d, want %d and %d", r.CommitNs, r.TimeNs, c.commitNs, c.wantBook)
 				}
 			}
-			if back := again(t, m.State); back.BookNs() != c.wantBook || back.TimeNs() != 500 {
+			if back := viaCheckpoint(t, m.State); back.BookNs() != c.wantBook || back.TimeNs() != 500 {
 				t.Errorf("book time %d and clock %d, want %d and 500", back.BookNs(), back.TimeNs(), c.wantBook)
 			}
 			if spent := m.at(501, Command{Kind: CmdTransfer, Records: []Record{testRecord(2, 1, 2, 1)}})[0]; spent.DateNs != max(501, c.wantBook) {
@@ -88,7 +88,7 @@ func TestVoteBeforeTheUpgradeIsNotTimed(t *testing.T) {
 	m, r := open(1, 10), testRecord(1, 1, 11, 1)
 	m.voteAt(500, r)
 	m.at(600, Command{Kind: CmdChange, Changes: []Change{RaiseLevel(LevelFacts)}})
-	m.State = again(t, m.State)
+	m.State = viaCheckpoint(t, m.State)
 	if row := m.commitWith(t, Operation{r}, ShardFact{Shard: 2, Fact: FactYes, TimeNs: 900})[0]; row.CommitNs != 0 || row.DateNs() != 600 {
 		t.Errorf("commit time %d and date %d, want none and 600", row.CommitNs, row.DateNs())
 	}
@@ -98,7 +98,7 @@ func TestFinalMoments(t *testing.T) {
 	m, r := timedShard(1), testRecord(1, 1, 11, 1)
 	want := func(what string, ns int64) {
 		t.Helper()
-		for _, s := range []*State{m.State, again(t, m.State)} {
+		for _, s := range []*State{m.State, viaCheckpoint(t, m.State)} {
 			if !s.Final(ns-1) || s.Final(ns) {
 				t.Errorf("%s: final before %d, want %d", what, s.FinalBeforeNs(), ns)
 			}

@@ -27,7 +27,7 @@ func TestRefusedPaymentLeavesNoAccount(t *testing.T) {
 }
 
 // The limit survives a checkpoint, and releasing a hold makes room for exactly one more.
-func TestHoldsOfOneAccount(t *testing.T) {
+func TestHoldsPerAccountAreLimited(t *testing.T) {
 	m := open(1, 1<<40)
 	hold := func(id uint64) Result {
 		return m.do(Command{Kind: CmdTransfer, Records: []Record{Transfer{ID: testID(id), Debit: 1, Credit: 2, Amount: Units(1), UserData: MaxHoldEnd, Kind: KindHold}.Record()}})
@@ -40,7 +40,7 @@ func TestHoldsOfOneAccount(t *testing.T) {
 	if r := hold(MaxHolds + 1); r.Reason != ReasonFull || r.Account != 1 {
 		t.Errorf("one more: %+v", r)
 	}
-	m.State = again(t, m.State)
+	m.State = viaCheckpoint(t, m.State)
 	m.do(Command{Kind: CmdTransfer, Records: []Record{Transfer{ID: testID(7), Debit: 1, Kind: KindRelease}.Record()}})
 	if r := hold(MaxHolds + 2); r.State != Committed {
 		t.Errorf("after one has ended: %+v", r)

@@ -197,7 +197,7 @@ func TestCapsSurviveSplitsCheckpointsAndReplays(t *testing.T) {
 		if got := s.CapOf(a); got != limit {
 			t.Fatalf("account %s has the cap %q, want %q", a, got, limit)
 		}
-		for _, other := range []*State{again(t, s), replayed(t, s, s.RowCount()).State()} {
+		for _, other := range []*State{viaCheckpoint(t, s), replayed(t, s, s.RowCount()).State()} {
 			if other.CapOf(a) != limit || !bytes.Equal(slotsOf(other), slotsOf(s)) {
 				t.Errorf("a copy of account %s has the cap %q, want %q", a, other.CapOf(a), limit)
 			}

@@ -31,7 +31,7 @@ func TestRevocations(t *testing.T) {
 	if got := m.Revoked(); len(got) != MaxRevoked || got[0] != (Revocation{Token: "a", Until: 5}) || got[1].Token != "t0000" {
 		t.Errorf("%d are revoked: %+v", len(got), got[:2])
 	}
-	if back := again(t, m.State); !slices.Equal(back.Revoked(), m.Revoked()) {
+	if back := viaCheckpoint(t, m.State); !slices.Equal(back.Revoked(), m.Revoked()) {
 		t.Error("a checkpoint has other revoked tokens")
 	}
 	if got := revoke("", 5); got.Reason != ReasonBadID {

@@ -104,7 +104,7 @@ func TestChartSurvivesCheckpointAndReplay(t *testing.T) {
 	m.addEntries(t, testEntries...)
 	wantState(t, "after the opening", m.transfer(testRecord(2, 1, testVAT, 2)), Committed, ReasonNone)
 	_, want := m.EncodedChart()
-	for whose, s := range map[string]*State{"a checkpoint": again(t, m.State), "a replay": replayed(t, m.State, m.RowCount()).State()} {
+	for whose, s := range map[string]*State{"a checkpoint": viaCheckpoint(t, m.State), "a replay": replayed(t, m.State, m.RowCount()).State()} {
 		wantChart(t, whose, s, m.Chart())
 		if _, times := s.EncodedChart(); !slices.Equal(times, want) {
 			t.Errorf("%s has the times %v, want %v", whose, times, want)

@@ -33,7 +33,7 @@ func TestInvalidRefundSettingsHaveNoEffect(t *testing.T) {
 
 func TestRefundSettingsAreKeptOutsideTheReleasedLists(t *testing.T) {
 	m := withRefundSettings(t, feesNoRefund)
-	for whose, s := range map[string]*State{"a checkpoint": again(t, m.State), "a replay": replayed(t, m.State, m.RowCount()).State()} {
+	for whose, s := range map[string]*State{"a checkpoint": viaCheckpoint(t, m.State), "a replay": replayed(t, m.State, m.RowCount()).State()} {
 		entries, timesNs := s.EncodedChart()
 		if s.Chart().Refundable(shard.Fees) || len(entries)+len(timesNs)+len(s.EncodedList(OffsetList)) > 0 {
 			t.Errorf("%s has the chart %+v", whose, s.Chart())

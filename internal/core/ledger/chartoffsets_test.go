@@ -32,7 +32,7 @@ func TestOffsetsAreKeptOutsideTheReleasedEntries(t *testing.T) {
 		t.Fatal(err)
 	}
 	released, _ := withChart(t, testEntries...).EncodedChart()
-	for whose, s := range map[string]*State{"a checkpoint": again(t, m.State), "a replay": replayed(t, m.State, m.RowCount()).State(), "a restore": lost.State()} {
+	for whose, s := range map[string]*State{"a checkpoint": viaCheckpoint(t, m.State), "a replay": replayed(t, m.State, m.RowCount()).State(), "a restore": lost.State()} {
 		if entries, _ := s.EncodedChart(); !bytes.Equal(entries, released) || !reflect.DeepEqual(s.Chart(), m.Chart()) {
 			t.Errorf("%s has the chart %+v, want %+v", whose, s.Chart(), m.Chart())
 		}

@@ -99,7 +99,7 @@ func restoreFrom(t failer, s *State, rows uint64, c Saved) *State {
 
 // The checkpoints are taken in steps while entries are applied. Restoring any of them and applying
 // the later entries must give a byte-identical state, and the same statements.
-func TestCheckpointPlusTail(t *testing.T) {
+func TestCheckpointAndLaterEntriesGiveTheSameState(t *testing.T) {
 	for seed := range uint64(30) {
 		if testing.Short() && seed > 1 {
 			break
@@ -131,7 +131,7 @@ func TestCheckpointPlusTail(t *testing.T) {
 		if len(points) < 3 {
 			t.Fatalf("seed %d: %d checkpoints", seed, len(points))
 		}
-		want := everything(s)
+		want := stateBytes(s)
 		for _, p := range points {
 			again := restoreFrom(t, s, p.rows, p.saved)
 			if i, _ := again.Applied(); i != p.index {
@@ -140,7 +140,7 @@ func TestCheckpointPlusTail(t *testing.T) {
 			for i := p.index; i < uint64(len(entries)); i++ {
 				again.Apply(i+1, 1, entries[i])
 			}
-			if !bytes.Equal(everything(again), want) {
+			if !bytes.Equal(stateBytes(again), want) {
 				t.Fatalf("seed %d: the checkpoint at %d and the entries after it come to another state", seed, p.index)
 			}
 			for a := shard.Account(1); a <= 300; a++ {
@@ -156,7 +156,7 @@ func TestCheckpointPlusTail(t *testing.T) {
 
 // TestRestoreRejectsDamagedCheckpoints damages each byte of a checkpoint in turn. It also tries a
 // history that is too short, and the wrong shard.
-func TestRestoreRefuses(t *testing.T) {
+func TestRestoreRejectsDamagedCheckpoints(t *testing.T) {
 	if testing.Short() {
 		t.Skip("exhaustive")
 	}

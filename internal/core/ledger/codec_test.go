@@ -75,7 +75,7 @@ func TestRecordLayout(t *testing.T) {
 
 // applyMixedEntries passes GENESIS and then a fixed pseudo-random sequence of entries to apply.
 // Each entry has up to three commands.
-func mixed(entries int, apply func(index uint64, e *Entry)) {
+func applyMixedEntries(entries int, apply func(index uint64, e *Entry)) {
 	seed := uint64(1)
 	choose := func(n int) int {
 		seed = seed*6364136223846793005 + 1442695040888963407
@@ -102,7 +102,7 @@ func mixed(entries int, apply func(index uint64, e *Entry)) {
 // encoding and decoding, or to a replica that was restored halfway.
 func TestDeterminism(t *testing.T) {
 	a, b, c := New(1), New(1), New(1)
-	mixed(500, func(index uint64, e *Entry) {
+	applyMixedEntries(500, func(index uint64, e *Entry) {
 		want := a.Apply(index, 2, e)
 		data := EncodeEntry(e)
 		decoded, err := DecodeEntry(data)
@@ -113,7 +113,7 @@ func TestDeterminism(t *testing.T) {
 			t.Fatalf("index %d: results %+v and %+v", index, got, want)
 		}
 		if index == 250 {
-			c = again(t, a)
+			c = viaCheckpoint(t, a)
 		} else if got := c.Apply(index, 2, e); index > 250 && !slices.Equal(got, want) {
 			t.Fatalf("restored, index %d: results %+v and %+v", index, got, want)
 		}
@@ -124,7 +124,7 @@ func TestDeterminism(t *testing.T) {
 		if a.Hash() != s.Hash() || crcA != crcB || sumA != sumB || !slices.Equal(a.Hashes(), s.Hashes()) {
 			t.Errorf("hash %x, chain %x; want %x, %x", s.Hash(), sumB, a.Hash(), sumA)
 		}
-		if !bytes.Equal(everything(a), everything(s)) {
+		if !bytes.Equal(stateBytes(a), stateBytes(s)) {
 			t.Error("states differ")
 		}
 	}
@@ -163,7 +163,7 @@ func TestHashPoints(t *testing.T) {
 	if len(points) != 1024 || points[0].Index != 64*1977 || points[1023].Index != 64*3000 {
 		t.Errorf("%d points, %d to %d", len(points), points[0].Index, points[len(points)-1].Index)
 	}
-	if !slices.Equal(again(t, s).Hashes(), points) {
+	if !slices.Equal(viaCheckpoint(t, s).Hashes(), points) {
 		t.Error("a checkpoint has other points")
 	}
 }
@@ -195,7 +195,7 @@ func FuzzDecodeEntry(f *testing.F) {
 // restored state must encode to the same head.
 func FuzzRestore(f *testing.F) {
 	s := New(1)
-	mixed(20, func(index uint64, e *Entry) { s.Apply(index, 1, e) })
+	applyMixedEntries(20, func(index uint64, e *Entry) { s.Apply(index, 1, e) })
 	frozen := s.Freeze()
 	frozen.Step(100)
 	saved := pagesOfCheckpoints{}.take(frozen)

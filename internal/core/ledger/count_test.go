@@ -30,7 +30,7 @@ func TestSlicedCountEqualsWholeCount(t *testing.T) {
 			for step := 0; !walk.Step(b.rng.IntN(2)); step++ {
 				b.step()
 				if step == 2 {
-					again(t, s)
+					viaCheckpoint(t, s)
 				}
 				if step == 4 && splits {
 					b.grown.split(id)

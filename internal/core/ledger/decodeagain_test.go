@@ -76,7 +76,7 @@ func randomEntry(rng *rand.Rand) *Entry {
 }
 
 // Random entries are decoded into the same Entry, with damaged ones in between.
-func TestDecodeAgain(t *testing.T) {
+func TestReusedEntryDecodesLikeANewOne(t *testing.T) {
 	rng := rand.New(rand.NewPCG(3, 9))
 	var used Entry
 	for n := range 3000 {
@@ -94,7 +94,7 @@ func TestDecodeAgain(t *testing.T) {
 		if err := used.Decode(data); err != nil {
 			t.Fatalf("entry %d, again: %v", n, err)
 		}
-		if got := plain(&used); !reflect.DeepEqual(got, plain(fresh)) || !reflect.DeepEqual(got, plain(want)) {
+		if got := withoutBuffers(&used); !reflect.DeepEqual(got, withoutBuffers(fresh)) || !reflect.DeepEqual(got, withoutBuffers(want)) {
 			t.Fatalf("entry %d decoded to\n%+v, new to\n%+v, want\n%+v", n, got, fresh, want)
 		}
 	}
@@ -102,11 +102,11 @@ func TestDecodeAgain(t *testing.T) {
 
 // withoutBuffers returns an entry's contents in a form that reflect.DeepEqual can compare: without
 // the decoder's buffers, and with nil for an empty list of commands.
-func plain(e *Entry) Entry {
+func withoutBuffers(e *Entry) Entry {
 	return Entry{Proposer: e.Proposer, Seq: e.Seq, TimeNs: e.TimeNs, Commands: append([]Command(nil), e.Commands...)}
 }
 
-func TestDecodeOfAnotherVersion(t *testing.T) {
+func TestDecodeOfAnUnknownVersionClearsTheEntry(t *testing.T) {
 	var e Entry
 	data := EncodeEntry(sampleEntry())
 	if err := e.Decode(data); err != nil {
@@ -119,7 +119,7 @@ func TestDecodeOfAnotherVersion(t *testing.T) {
 }
 
 // Appending to one command's items must not overwrite those of the next command.
-func TestDecodedItemsAreApart(t *testing.T) {
+func TestDecodedCommandsDoNotOverlap(t *testing.T) {
 	a, b := testRecord(1, 1, 2, 3), testRecord(2, 2, 3, 4)
 	data := EncodeEntry(&Entry{Commands: []Command{
 		{Kind: CmdTransfer, Records: []Record{a}}, {Kind: CmdTransfer, Settled: 1, Records: []Record{b}},
@@ -147,7 +147,7 @@ func heapBytes() int {
 
 // Each entry has one large command, of varying kind and position. The retained memory must be a
 // small multiple of the largest entry, instead of growing with the number of positions.
-func TestDecodeKeepsOneLargestEntry(t *testing.T) {
+func TestReusedEntryRetainsBoundedMemory(t *testing.T) {
 	const positions, items = 60, 8190
 	rng := rand.New(rand.NewPCG(1, 1))
 	small := [2]Command{randomCommand(rng, CmdCancel, 1), randomCommand(rng, CmdTransfer, 1)}
@@ -182,7 +182,7 @@ func TestDecodeKeepsOneLargestEntry(t *testing.T) {
 	}
 }
 
-func TestDecodeAgainAllocatesNothing(t *testing.T) {
+func TestReusedEntryDecodesWithoutAllocating(t *testing.T) {
 	rng := rand.New(rand.NewPCG(2, 2))
 	for kind := CmdTransfer; kind <= CmdFinishVotes; kind++ {
 		var used Entry

@@ -13,7 +13,7 @@ import (
 // transfer in that run. The run also has refusals, finished votes and rows that are not votes, and
 // sometimes the facts are insufficient. Both states must end with the same results, rows, accounts
 // and prepared set.
-func TestFinishVotesIsManyFinishes(t *testing.T) {
+func TestFinishVotesEqualsIndividualFinishes(t *testing.T) {
 	finished, left := 0, 0
 	for seed := range uint64(300) {
 		rng := rand.New(rand.NewPCG(seed, 11))
@@ -93,7 +93,7 @@ func TestFinishVotesIsManyFinishes(t *testing.T) {
 
 // The test adds votes to the prepared set and removes them in random order. The set must compact
 // its cleared slots, and still find every remaining vote.
-func TestVotesInOrder(t *testing.T) {
+func TestPreparedVotesStaySortedAfterRemovals(t *testing.T) {
 	rng := rand.New(rand.NewPCG(5, 5))
 	p := newPreparedSet()
 	var x accounts.Table
@@ -138,7 +138,7 @@ func TestVotesInOrder(t *testing.T) {
 // decision may be reused only for a vote with the same participants and epoch. Each transfer must
 // commit with the highest epoch of its own participants' votes, or stay prepared if the facts lack
 // one of them.
-func TestFinishVotesDecidesForEach(t *testing.T) {
+func TestFinishVotesDecidesEachVoteSeparately(t *testing.T) {
 	type vote struct {
 		epoch uint32
 		other shard.ID

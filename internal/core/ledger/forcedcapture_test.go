@@ -37,7 +37,7 @@ func forcingShard(id shard.ID) *machine {
 // wantWallet checks account 1, and that its statement, a checkpoint and a replay agree with it.
 func wantWallet(t *testing.T, s *State, balance int64, held uint64) {
 	t.Helper()
-	for _, s := range []*State{s, again(t, s), replayed(t, s, s.RowCount()).State()} {
+	for _, s := range []*State{s, viaCheckpoint(t, s), replayed(t, s, s.RowCount()).State()} {
 		if a, _ := s.Account(1); a.Balance().Int64() != balance || a.Held != Units(held) {
 			t.Fatalf("balance %s with %s held, want %d with %d", a.Balance(), a.Held, balance, held)
 		}
@@ -96,7 +96,7 @@ func TestForcedCaptureBooksTheSameWhateverItsHold(t *testing.T) {
 				}
 				for range 2 {
 					m.send(op, 0)
-					m.State = again(t, m.State)
+					m.State = viaCheckpoint(t, m.State)
 					m.decideBy(op, 2, FactCommitted)
 				}
 				m.transfer(authorize(1, 2))

@@ -97,7 +97,7 @@ func (m *machine) cancel(id TransferID) Result {
 }
 
 // stateBytes encodes a state and its history, so that tests can compare states.
-func everything(s *State) []byte {
+func stateBytes(s *State) []byte {
 	b := s.appendHead(nil, s.RowCount())
 	for i := range s.accounts.Len() {
 		b = s.holds.AppendTo(s.accounts.AppendSlot(b, i), i)
@@ -113,7 +113,7 @@ func everything(s *State) []byte {
 }
 
 // viaCheckpoint takes a full checkpoint of s, and returns the state restored from it.
-func again(t failer, s *State) *State {
+func viaCheckpoint(t failer, s *State) *State {
 	t.Helper()
 	dirtyPages(s)
 	f := s.Freeze()

@@ -76,7 +76,7 @@ func TestEmptyHoldsAreReleasedAfterTheUpgrade(t *testing.T) {
 		t.Fatal("an empty hold ends below LevelFacts, where servers of 0.2.0 keep it")
 	}
 	m.raiseToFacts()
-	for _, s := range []*State{m.State, again(t, m.State)} {
+	for _, s := range []*State{m.State, viaCheckpoint(t, m.State)} {
 		if due := s.DueHolds(0, 9); len(due) != 1 || due[0].ID() != testID(1) {
 			t.Fatalf("due: %v, want the empty hold", due)
 		}
@@ -112,7 +112,7 @@ func TestExtendHold(t *testing.T) {
 		if h, _ := m.Hold(testID(1)); r.Reason != step.reason || h.End != step.end || len(m.DueHolds((step.end-1)*1e9, 1)) > 0 {
 			t.Fatalf("step %d: %+v, hold %+v", i, r, h)
 		}
-		m.State = again(t, m.State)
+		m.State = viaCheckpoint(t, m.State)
 		m.wantReplayable(t)
 	}
 	m.transfer(m.DueHolds(m.timeNs, 1)[0])

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-func TestIDTableLikeMap(t *testing.T) {
+func TestIDTableAgreesWithAMap(t *testing.T) {
 	for seed := range uint64(4) {
 		rng := rand.New(rand.NewPCG(seed, 1))
 		table, want := NewIDTable(), map[TransferID]int32{}
@@ -46,7 +46,7 @@ func TestIDTableLikeMap(t *testing.T) {
 }
 
 // TestHoldTableAgreesWithAMap also checks that the slots of removed holds are reused.
-func TestFindHolds(t *testing.T) {
+func TestHoldTableAgreesWithAMap(t *testing.T) {
 	rng := rand.New(rand.NewPCG(1, 1))
 	table, want := newHoldTable(), map[TransferID]uint64{}
 	for row := range uint64(20_000) {

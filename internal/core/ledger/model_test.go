@@ -328,7 +328,7 @@ func drawCommand(choose func(n int) int) Command {
 
 // useKnownDigest gives a FINISH the digest that is stored under its id. Otherwise nearly every
 // random FINISH of a known id would be a conflict.
-func (n *naive) aim(c *Command) {
+func (n *naive) useKnownDigest(c *Command) {
 	if c.Kind == CmdFinish {
 		if o := n.ids[c.Finishes[0].ID]; o != nil {
 			c.Finishes[0].Digest = o.digest
@@ -418,13 +418,13 @@ func runAgainstModel(t failer, steps int, choose func(n int) int) {
 	for range steps {
 		c := drawCommand(choose)
 		if choose(8) > 0 {
-			ref.aim(&c)
+			ref.useKnownDigest(&c)
 		}
 		got := m.do(c)
 		code, want := ref.apply(&c)
 		ref.compare(t, m.State, &c, got, code, want)
 	}
-	if back := again(t, m.State); !bytes.Equal(everything(back), everything(m.State)) {
+	if back := viaCheckpoint(t, m.State); !bytes.Equal(stateBytes(back), stateBytes(m.State)) {
 		t.Fatalf("the state of a checkpoint differs")
 	}
 }

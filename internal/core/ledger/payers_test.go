@@ -16,7 +16,7 @@ func parts(id uint64, sides ...shard.Account) Operation {
 
 // Two payers lack funds because of prepared transfers. Apply may refuse only for the account whose
 // transfers the leader has settled (Command.Settled), and must defer for the other.
-func TestRefusalNamesOnePayer(t *testing.T) {
+func TestOnlyTheSettledPayerIsRefusedForFunds(t *testing.T) {
 	m := open(1, 20)
 	first := testRecord(1, 1, 11, 15)
 	m.prepare(first)
@@ -42,7 +42,7 @@ func TestRefusalNamesOnePayer(t *testing.T) {
 
 // The sum of 16 parts of MaxMoved fits in an Amount. Larger parts, whose sum could wrap around at
 // 2^128, are refused.
-func TestPartsDoNotWrap(t *testing.T) {
+func TestSumOfPartsCannotOverflow(t *testing.T) {
 	m := open(1, 20)
 	var op Operation
 	for range MaxParts {

@@ -224,7 +224,7 @@ func TestReversalOfTheLargestPayment(t *testing.T) {
 	m.decideBy(payment, 2, FactCommitted)
 	reversal := mustRefund(t, 2, payment, units...).WithText(string(slices.Repeat([]byte{'x'}, MaxText)))
 	wantOutcome(t, m.send(reversal, 0), ResultState, Prepared, ReasonNone)
-	m.State = again(t, m.State)
+	m.State = viaCheckpoint(t, m.State)
 	wantOutcome(t, m.send(mustRefund(t, 3, payment, 0, 1), 0), ResultDefer, None, ReasonRefundExceeded)
 	m.decideBy(reversal, 2, FactCommitted)
 	wantAccount(t, m.State, 1, 1000, 1000, 0, 0)
@@ -318,7 +318,7 @@ func TestRefundsAgainstModel(t *testing.T) {
 				}
 			},
 			"checkpoint": func(t *rapid.T) {
-				m.State = again(t, m.State)
+				m.State = viaCheckpoint(t, m.State)
 			},
 		})
 	})

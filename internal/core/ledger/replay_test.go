@@ -88,7 +88,7 @@ func (b *bank) replay() {
 				sum := restored.of(numberKey(p.state.accounts.Number(i), a.Currency))
 				sum.Add(sum, a.Balance())
 			}
-			if back := again(b.t, p.state); !bytes.Equal(everything(back), everything(p.state)) {
+			if back := viaCheckpoint(b.t, p.state); !bytes.Equal(stateBytes(back), stateBytes(p.state)) {
 				b.t.Fatalf("%s, restored at cut %d, differs after a restore from its checkpoint", id, c.number)
 			}
 			was, _ := b.shards[id].Snapshot(c.number)
@@ -116,7 +116,7 @@ func totalsText(totals []Total) (text string) {
 	return text
 }
 
-func TestReplayNotices(t *testing.T) {
+func TestReplayDetectsChangedAndMissingRows(t *testing.T) {
 	m := open(1, 20)
 	m.transfer(testRecord(1, 1, 2, 5))
 	m.transfer(testRecord(2, 2, 3, 25))
@@ -166,7 +166,7 @@ func TestReplayNotices(t *testing.T) {
 
 // The shard has lost its side of two transfers that another shard has committed. One pays an
 // account whose opening was lost too. The other's payer no longer has the money.
-func TestLostSide(t *testing.T) {
+func TestReplayReappliesLostSides(t *testing.T) {
 	m := open(2, 20)
 	m.transfer(testRecord(1, 11, 12, 20))
 	lost := shard.InSeries(shard.Series/2, 7)
@@ -192,7 +192,7 @@ func TestLostSide(t *testing.T) {
 	if lines, _, err := s.Statement(11, 0, nil, 9); err != nil || len(lines) != 3 {
 		t.Errorf("%d lines, %v", len(lines), err)
 	}
-	if back := again(t, s); !bytes.Equal(everything(back), everything(s)) {
+	if back := viaCheckpoint(t, s); !bytes.Equal(stateBytes(back), stateBytes(s)) {
 		t.Error("the state differs after a restore from its checkpoint")
 	}
 	if again := replayed(t, s, s.RowCount()); !bytes.Equal(slotsOf(again.state), slotsOf(s)) {
@@ -203,7 +203,7 @@ func TestLostSide(t *testing.T) {
 // C1 is rescued from a server that was cut off before the rest of its cluster was lost. It has
 // cancelled one id and prepared different content under another, although C2 has committed both
 // transfers. It has also missed the capture of a hold.
-func TestLostBehindASplit(t *testing.T) {
+func TestRescueFromAPartitionedServer(t *testing.T) {
 	left, by := open(1, 20), open(2, 20)
 	hold := Transfer{ID: testID(1), Debit: 1, Credit: 11, Amount: Units(15), UserData: 1000, Kind: KindHold}.Record()
 	row := left.transfer(hold).Row
@@ -240,7 +240,7 @@ func TestLostBehindASplit(t *testing.T) {
 			t.Errorf("%s is %+v", op.ID(), o)
 		}
 	}
-	if back := again(t, s); !bytes.Equal(everything(back), everything(s)) {
+	if back := viaCheckpoint(t, s); !bytes.Equal(stateBytes(back), stateBytes(s)) {
 		t.Error("the state differs after a restore from its checkpoint")
 	}
 	if again := replayed(t, s, s.RowCount()); !bytes.Equal(slotsOf(again.state), slotsOf(s)) {

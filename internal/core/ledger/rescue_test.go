@@ -64,7 +64,7 @@ func (b *bank) rescue(pick func(n int) int) {
 				b.t.Fatalf("statement of %d: %v", s.accounts.Number(i), err)
 			}
 		}
-		if back := again(b.t, s); !bytes.Equal(everything(back), everything(s)) {
+		if back := viaCheckpoint(b.t, s); !bytes.Equal(stateBytes(back), stateBytes(s)) {
 			b.t.Fatalf("%s differs after a restore from its checkpoint", id)
 		}
 		if p := replayed(b.t, s, s.RowCount()); !bytes.Equal(slotsOf(p.state), slotsOf(s)) {

@@ -55,7 +55,7 @@ func TestKeyChangeFreesRevocations(t *testing.T) {
 		if got := m.changeAt(700, both, revokeID("next")); got.Reason != ReasonFull {
 			t.Errorf("%s: while the old key is accepted: %+v", x.what, got)
 		}
-		m.State = again(t, m.State)
+		m.State = viaCheckpoint(t, m.State)
 		inUse := m.RevocationsInUse(KeyRange{500, 500})
 		if got := m.changeAt(700, replaced, revokeID("next")); got.Code != ResultChanged {
 			t.Errorf("%s: after the change: %+v", x.what, got)
@@ -66,7 +66,7 @@ func TestKeyChangeFreesRevocations(t *testing.T) {
 			t.Errorf("%s: %d were in use, and the list is now %v", x.what, inUse, m.Revoked())
 		}
 		m.changeAt(800, old)
-		if first := firstKeyOf(again(t, m.State)); first != 101 {
+		if first := firstKeyOf(viaCheckpoint(t, m.State)); first != 101 {
 			t.Errorf("%s: the first key is %d", x.what, first)
 		}
 	}

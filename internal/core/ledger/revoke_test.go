@@ -43,7 +43,7 @@ func TestRevokeName(t *testing.T) {
 			t.Errorf("%s: got %+v", x.what, got)
 		}
 	}
-	if back := again(t, m.State); !slices.Equal(back.Revoked(), m.Revoked()) {
+	if back := viaCheckpoint(t, m.State); !slices.Equal(back.Revoked(), m.Revoked()) {
 		t.Error("a checkpoint has other revocations")
 	}
 }

@@ -124,7 +124,7 @@ func TestRouteMostShards(t *testing.T) {
 
 // TestRescueCommitsPreparedAndLostSides restores an operation that C1 and C4 committed, C2 still
 // has prepared and C3 has lost. It must end committed everywhere, and be applied once on C3.
-func TestRescueWithThreeFates(t *testing.T) {
+func TestRescueCommitsPreparedAndLostSides(t *testing.T) {
 	op := parts(1, 1, 11, 21, 31)
 	var shards []*machine
 	for id := shard.ID(1); id <= 4; id++ {

@@ -67,7 +67,7 @@ func (s *script) run(t *testing.T, d *datadriven.TestData) string {
 	case "upgrade":
 		return show(s.m.do(Command{Kind: CmdChange, Changes: []Change{RaiseLevel(Level)}}))
 	case "checkpoint":
-		s.m.State = again(t, s.m.State)
+		s.m.State = viaCheckpoint(t, s.m.State)
 		return "restored\n"
 	case "genesis":
 		return show(s.m.do(Command{Kind: CmdGenesis, Genesis: testGenesis(s.m.Shard(), 1000)}))

@@ -286,8 +286,8 @@ func (b *twins) compare() {
 		if p := replayed(t, l.State, l.RowCount()); !bytes.Equal(slotsOf(p.state), slotsOf(l.State)) || p.state.RowCount() != l.RowCount() {
 			t.Fatalf("the rows of %s lead to another state", id)
 		}
-		back := again(t, l.State)
-		if !bytes.Equal(everything(back), everything(l.State)) || back.Hash() != l.Hash() {
+		back := viaCheckpoint(t, l.State)
+		if !bytes.Equal(stateBytes(back), stateBytes(l.State)) || back.Hash() != l.Hash() {
 			t.Fatalf("%s differs after a restore from its checkpoint", id)
 		}
 		if b.rng.IntN(2) == 0 {

@@ -96,7 +96,7 @@ func TestReplayAppliesMissingSplits(t *testing.T) {
 			t.Fatal(err)
 		}
 		p.state.SetMarks(Marks{Level: Level})
-		if back := again(t, p.state); !bytes.Equal(everything(back), everything(p.state)) {
+		if back := viaCheckpoint(t, p.state); !bytes.Equal(stateBytes(back), stateBytes(p.state)) {
 			t.Errorf("the restored %s differs after a restore from its checkpoint", side.Shard())
 		}
 	}

@@ -133,7 +133,7 @@ func TestStatementEqualsReplay(t *testing.T) {
 				if open := m.Prepared(); len(open) > 0 {
 					c.Finishes[0].ID = open[rng.IntN(len(open))]
 				}
-				ref.aim(&c)
+				ref.useKnownDigest(&c)
 			}
 			if open := m.Prepared(); c.Kind == CmdFinishVotes && rng.IntN(8) > 0 && len(open) > 0 {
 				o, _ := m.Lookup(open[rng.IntN(len(open))])
@@ -154,7 +154,7 @@ func TestStatementEqualsReplay(t *testing.T) {
 			}
 			switch rng.IntN(60) {
 			case 0:
-				m.State = again(t, m.State)
+				m.State = viaCheckpoint(t, m.State)
 			case 1:
 				f := m.Freeze()
 				for !f.Step(1) {
@@ -172,7 +172,7 @@ func TestStatementEqualsReplay(t *testing.T) {
 	}
 }
 
-func TestCursorStaysGood(t *testing.T) {
+func TestCursorStaysValidAfterNewTransfers(t *testing.T) {
 	m := open(1, 100)
 	for i := range uint64(10) {
 		m.transfer(testRecord(i+1, 1, 2, i+1))
@@ -194,7 +194,7 @@ func TestCursorStaysGood(t *testing.T) {
 	}
 }
 
-func TestStatementRefuses(t *testing.T) {
+func TestStatementRejectsInvalidCursors(t *testing.T) {
 	m := open(1, 100)
 	m.transfer(testRecord(1, 1, 2, 10))
 	m.transfer(testRecord(2, 3, 4, 10))
@@ -275,7 +275,7 @@ func TestForgedCursor(t *testing.T) {
 }
 
 // The bytes of the payment's text record look like a debit of 5 from account 1.
-func TestTextIsNoMoney(t *testing.T) {
+func TestAuditDoesNotCountTextAsMoney(t *testing.T) {
 	m := open(1, 10)
 	m.do(Command{Kind: CmdAllocate, Numbers: []uint32{0}})
 	m.do(Command{Kind: CmdBarrier, Numbers: []uint32{1}})

@@ -107,7 +107,7 @@ func TestOverdrawSkipsOnlyTheFunds(t *testing.T) {
 	wantState(t, "an overdraw", m.transfer(overdraw(4, 1, 2)), Committed, ReasonNone)
 	wantState(t, "an overdraw to another shard", m.prepare(overdraw(5, 4, 11)), Prepared, ReasonNone)
 
-	m.State = again(t, m.State)
+	m.State = viaCheckpoint(t, m.State)
 	wantAccount(t, m.State, 1, -15, 0, 0, 0)
 	wantAccount(t, m.State, 4, 10, 0, 25, 0)
 	wantState(t, "below the floor", m.transfer(testRecord(6, 1, 2, 1)), Aborted, ReasonInsufficientFunds)

@@ -21,7 +21,7 @@ func TestAccountStateNames(t *testing.T) {
 	}
 }
 
-func TestTexts(t *testing.T) {
+func TestEnumNames(t *testing.T) {
 	seen := map[string]bool{"": true}
 	for r, name := range reasonNames {
 		if seen[name] || Reason(r).String() != name {

@@ -227,7 +227,7 @@ func (w *world) split(id shard.ID) {
 			w.t.Fatalf("%s: following before SPLIT %t, and after it %t", side.Shard(), back.Following(), side.Following())
 		}
 		parent.log[len(parent.log)-1](back)
-		if !bytes.Equal(everything(back), everything(side.State)) || back.Hash() != side.Hash() {
+		if !bytes.Equal(stateBytes(back), stateBytes(side.State)) || back.Hash() != side.Hash() {
 			w.t.Fatalf("%s differs between a replica with a checkpoint and one with the log", side.Shard())
 		}
 		for _, id := range ids {

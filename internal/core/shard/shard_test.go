@@ -271,7 +271,7 @@ func TestValidTopologiesHaveMaps(t *testing.T) {
 	})
 }
 
-func TestAccountsOfNothing(t *testing.T) {
+func TestEmptyTopologyHasNoAccounts(t *testing.T) {
 	if got := (&Topology{}).Accounts(); got != "no accounts" {
 		t.Errorf("%q", got)
 	}

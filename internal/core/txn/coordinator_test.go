@@ -156,7 +156,7 @@ func TestCoordinator(t *testing.T) {
 
 // A decision never changes, and a commit requires a certified YES from every participant or a
 // certified COMMITTED from one.
-func TestCoordinatorAnyOrder(t *testing.T) {
+func TestDecisionIsSafeInAnyOrderOfAnswers(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		c := coordinatorOf(false, rapid.SampledFrom([][]string{{"1>1001"}, {"1>1001", "1>2001"}, {"1>2", "1001>2", "2001>2"}}).Draw(rt, "parts")...)
 		c.Start(nil)
@@ -201,7 +201,7 @@ func TestCoordinatorAnyOrder(t *testing.T) {
 // The explanation has a time only if the transfer was decided before this coordinator asked, and
 // not if one of its own copies may have decided it. Only the payer's shard knows the account of an
 // earlier refusal, so the coordinator waits for that shard until the deadline.
-func TestEarlierDecision(t *testing.T) {
+func TestEarlierDecisionIsReportedWithItsTime(t *testing.T) {
 	old := &Answer{State: ledger.Committed, TimeNs: 7}
 	for _, x := range []struct {
 		name    string

@@ -58,7 +58,7 @@ func leaderOf(n int) *Participant {
 
 // A new leader takes over more prepared transfers than it may inquire about in one tick. It must
 // ask about each once before repeating any, and add poison after PoisonTicks.
-func TestAsksAreSpread(t *testing.T) {
+func TestInquiriesAreSpreadOverTicks(t *testing.T) {
 	const n = 3*maxAskPerTick + 10
 	p := leaderOf(n)
 	asked := map[ledger.TransferID]int{}
@@ -102,7 +102,7 @@ func TestAsksAreSpread(t *testing.T) {
 
 // Each read of a busy account inquires about all of its prepared transfers, so the record of sent
 // inquiries could grow quickly.
-func TestManyInquiriesAreForgottenSoon(t *testing.T) {
+func TestRememberedInquiriesAreBounded(t *testing.T) {
 	const n, reads = 1000, 4 // prepared transfers, and reads per tick
 	p, ids := leaderOf(n), preparedLedger(n).Prepared()
 	most := 0
@@ -160,7 +160,7 @@ func votesOf(from shard.ID, fact ledger.Fact, epoch uint32, rows ...uint64) Bloc
 }
 
 // A run has votes in consecutive rows with the same facts, and at most MaxVotes of them.
-func TestCommitsOfVotesTogether(t *testing.T) {
+func TestConsecutiveVotesCommitAsOneRun(t *testing.T) {
 	p := leaderOf(3 * ledger.MaxVotes)
 	p.OnBlocks([]Block{votesOf(2, ledger.FactYes, 0, 1, 2, 3, 5, 4), votesOf(2, ledger.FactYes, 7, 6, 7), votesOf(2, ledger.FactCommitted, 7, 8)})
 	yes := func(epoch uint32) []ledger.ShardFact {
@@ -185,7 +185,7 @@ func TestCommitsOfVotesTogether(t *testing.T) {
 }
 
 // An inquiry that reached a follower must not wait for the usual interval.
-func TestReaskedAtOnce(t *testing.T) {
+func TestReaskRepeatsAnInquiryAtTheNextTick(t *testing.T) {
 	p := leaderOf(1)
 	var first []Ask
 	for len(first) == 0 {

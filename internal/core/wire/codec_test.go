@@ -88,13 +88,13 @@ func TestRoundTrip(t *testing.T) {
 // draw returns a random message of type T that is valid to encode.
 func draw[T any](t *rapid.T) Message {
 	v := rapid.Make[T]().Draw(t, "message")
-	settle(reflect.ValueOf(&v).Elem())
+	normalize(reflect.ValueOf(&v).Elem())
 	return any(&v).(Message)
 }
 
 // leftZero reports whether generated messages leave a field zero, because an arbitrary value in it
 // would not survive a round trip.
-func onlySent(f reflect.StructField) bool {
+func leftZero(f reflect.StructField) bool {
 	return f.Type == reflect.TypeFor[[][][]byte]() || f.Name == "Parent" || f.Name == "Added" || f.Name == "Restricted" || f.Name == "DigestsMatch" ||
 		f.Name == "Label" || f.Name == "Actors" // version9_test.go has valid ones
 }
@@ -109,26 +109,26 @@ func isDetail(of reflect.Type, field int) bool {
 
 // normalize changes a value into a form that decoding can produce. For example, empty lists become
 // nil, and parallel lists get the same length.
-func settle(v reflect.Value) {
+func normalize(v reflect.Value) {
 	switch v.Kind() {
 	case reflect.Slice:
 		if v.Len() == 0 {
 			v.SetZero()
 		}
 		for i := range v.Len() {
-			settle(v.Index(i))
+			normalize(v.Index(i))
 		}
 	case reflect.Pointer:
 		if !v.IsNil() {
-			settle(v.Elem())
+			normalize(v.Elem())
 		}
 	case reflect.Struct:
 		for i := range v.NumField() {
-			if onlySent(v.Type().Field(i)) {
+			if leftZero(v.Type().Field(i)) {
 				v.Field(i).SetZero()
 				continue
 			}
-			settle(v.Field(i))
+			normalize(v.Field(i))
 		}
 		switch m := v.Addr().Interface().(type) {
 		case *txn.Block:
@@ -143,7 +143,7 @@ func settle(v reflect.Value) {
 				m.Digests = append(m.Digests, ledger.Digest{byte(i)})
 			}
 		case *Reply:
-			m.Committed, m.Voted = orderly(m.Committed), orderly(m.Voted)
+			m.Committed, m.Voted = validRuns(m.Committed), validRuns(m.Voted)
 		case *txn.Table:
 			if len(m.Splits) == 0 {
 				*m = txn.Table{}
@@ -157,7 +157,7 @@ func settle(v reflect.Value) {
 }
 
 // validRuns makes runs valid for a reply: non-empty, ascending and not overlapping.
-func orderly(runs []Run) []Run {
+func validRuns(runs []Run) []Run {
 	end := uint32(0)
 	for i := range runs {
 		runs[i] = Run{First: end + runs[i].First%5, Count: 1 + runs[i].Count%5}
@@ -198,7 +198,7 @@ func sample(typ Type) Message {
 	n := uint64(0)
 	fill(reflect.ValueOf(m).Elem(), &n)
 	if r, ok := m.(*Reply); ok {
-		r.Committed, r.Voted = orderly(r.Committed), orderly(r.Voted)
+		r.Committed, r.Voted = validRuns(r.Committed), validRuns(r.Voted)
 	}
 	return m
 }
@@ -228,7 +228,7 @@ func fill(v reflect.Value, n *uint64) {
 		}
 	case reflect.Struct:
 		for i := range v.NumField() {
-			if !onlySent(v.Type().Field(i)) && !isDetail(v.Type(), i) {
+			if !leftZero(v.Type().Field(i)) && !isDetail(v.Type(), i) {
 				fill(v.Field(i), n)
 			}
 		}
@@ -238,7 +238,7 @@ func fill(v reflect.Value, n *uint64) {
 }
 
 // A newer program must be able to send Hello, because the reply says which version to use.
-func TestNewerHello(t *testing.T) {
+func TestHelloOfTheNextVersionIsAccepted(t *testing.T) {
 	frame := Append(nil, &Hello{Role: RoleClient, Token: "t"})
 	for version, want := range map[byte]error{Version: nil, ActorsVersion: nil, ActorsVersion + 1: nil, ActorsVersion + 2: ErrVersion, LegacyVersion: nil, LegacyVersion - 1: ErrVersion} {
 		frame[8] = version

@@ -10,7 +10,7 @@ import (
 )
 
 // If MemoryOf missed a large field, a queue with a limit in bytes could far exceed that limit.
-func TestMemoryOf(t *testing.T) {
+func TestMemoryOfCountsEveryLargeField(t *testing.T) {
 	const large = 1 << 20
 	bytes, text := make([]byte, large), strings.Repeat("x", large)
 	for _, m := range []Message{

@@ -45,7 +45,7 @@ func TestReport(t *testing.T) {
 	if n := strings.Count(text, "<svg"); n != 3 {
 		t.Errorf("%d charts, want 3", n)
 	}
-	drawn(t, text)
+	checkCharts(t, text)
 	if strings.Contains(text, "The run failed") {
 		t.Error("a whole run is shown as a failed one")
 	}
@@ -108,12 +108,12 @@ func TestReportShowsWhatTheLoadWas(t *testing.T) {
 				t.Errorf("%s: the page holds %q", test.name, lack)
 			}
 		}
-		drawn(t, text)
+		checkCharts(t, text)
 	}
 }
 
 // checkCharts checks that every chart of a page is well-formed XML.
-func drawn(t *testing.T, text string) {
+func checkCharts(t *testing.T, text string) {
 	t.Helper()
 	for strings.Contains(text, "<svg") {
 		_, after, _ := strings.Cut(text, "<svg")

@@ -145,7 +145,7 @@ func (f *addFinish) isAdded(server int) bool {
 // the leader removes it, which makes it pending again. A server that is only starting stays.
 func (f *addFinish) replaceIfEmpty(ctx context.Context, s *client.ServerStatus) (string, error) {
 	_, err := f.client.Replace(ctx, client.ReplaceRequest{Server: s.Server, Attempt: f.attempt})
-	if errors.Is(err, client.ErrRefused) && !takesPart(ctx, f.client, s.Server) {
+	if errors.Is(err, client.ErrRefused) && !isActiveVoter(ctx, f.client, s.Server) {
 		return "", err
 	}
 	return fmt.Sprintf("waiting for server %d, which does not serve. If it has lost its data, it is being replaced; otherwise see raftbank status", s.Server), nil

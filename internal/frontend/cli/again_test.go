@@ -7,7 +7,7 @@ import (
 
 // TestRerunShowsAmountsInTheirCurrency runs a file in euros twice. The second run must format its
 // amounts like the first.
-func TestAmountsAgain(t *testing.T) {
+func TestRerunShowsAmountsInTheirCurrency(t *testing.T) {
 	c := newBank(t)
 	file := func(name, text string) string { return newFile(t, name, text) }
 	pay := file("pay.csv", "ann:eur,bob:eur,1.50\nann:eur,bob:eur,1000\n")

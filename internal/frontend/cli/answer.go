@@ -117,7 +117,7 @@ func (a *App) tellWaiting(ctx context.Context, c backend) (end func()) {
 		look, done := context.WithTimeout(ctx, waitLook)
 		defer done()
 		if s, err := c.Status(look); err == nil && ctx.Err() == nil {
-			for _, text := range missing(s) {
+			for _, text := range awaitedClusters(s) {
 				a.notef("waiting for %s", text)
 			}
 		}
@@ -129,7 +129,7 @@ func (a *App) tellWaiting(ctx context.Context, c backend) (end func()) {
 }
 
 // awaitedClusters describes what each unavailable cluster is waiting for, such as "a leader of C1".
-func missing(s client.Status) (texts []string) {
+func awaitedClusters(s client.Status) (texts []string) {
 	if text := awaitedFounders(s); text != "" {
 		return []string{text}
 	}

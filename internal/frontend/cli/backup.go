@@ -136,7 +136,7 @@ func pointsError(store backup.Store, err error) error {
 }
 
 // earlierBackupHint returns the advice for a backup that cannot be used.
-func earlier(dir string) string {
+func earlierBackupHint(dir string) string {
 	return fmt.Sprintf("try an earlier backup with --point; to list the backups, run: raftbank backup list %s", safetext.ShellWord(dir))
 }
 
@@ -160,7 +160,7 @@ func (a *App) listBackups(ctx context.Context, store backup.Store) error {
 }
 
 // restoreProgress returns a callback that shows the percentage done, at most once a second.
-func (a *App) working(doing string) restore.Progress {
+func (a *App) restoreProgress(doing string) restore.Progress {
 	var mu sync.Mutex
 	var last time.Time // guarded by mu
 	return func(done, of uint64) {

@@ -106,7 +106,7 @@ func TestBackupServiceExitsOnSettingsThatCannotWork(t *testing.T) {
 	o.run(1, file, "backup", file, "--every=1m")
 }
 
-func TestRestoreReportsTheClosedDateAndQuestionsAChangedBackup(t *testing.T) {
+func TestRestoreReportsTheClosedDateAndAChangedBackup(t *testing.T) {
 	o := newBackupOperator(t)
 	o.run(0, "", "books", "close", "2025-10-31")
 	o.run(0, "", "backup", o.dir)

@@ -24,7 +24,7 @@ import (
 func newPruneCmd(a *App) *cobra.Command {
 	var where storeFlags
 	var within string
-	o := prune.Options{Progress: a.working}
+	o := prune.Options{Progress: a.restoreProgress}
 	cmd := a.newCommand("prune DIR", "Remove old backups and erased text, and merge small files",
 		"Keeps the newest backup and each one that any --keep flag selects. Without such a flag, it keeps all of them. "+
 			"Hours, days, weeks, months and years are in UTC, and only those that have a backup count.\n\n"+
@@ -163,7 +163,7 @@ func newRedactCmd(a *App) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			c := prune.Copy{From: source, Progress: a.working("copying")}
+			c := prune.Copy{From: source, Progress: a.restoreProgress("copying")}
 			if c.To, err = to.open(a, args[1]); err != nil {
 				return err
 			}

@@ -52,14 +52,14 @@ func (a *App) verifyBackup(ctx context.Context, store backup.Store, name string,
 	}
 	v, began := report.Verified{Point: p.Name(), Rows: p.Rows()}, a.now()
 	if checkpoints != nil {
-		v.History, err = checkpoints.Verify(ctx, store, p, a.working("comparing with the checkpoints"))
+		v.History, err = checkpoints.Verify(ctx, store, p, a.restoreProgress("comparing with the checkpoints"))
 		if err = verifyError(store, p, err); err == nil {
 			err = historyError(p, v.History)
 		}
 	}
 	if err == nil {
 		var warnings restore.Warnings
-		warnings, err = restore.Inspect(ctx, store, p, a.working("verifying"))
+		warnings, err = restore.Inspect(ctx, store, p, a.restoreProgress("verifying"))
 		v.WarningCount = warnings.Count
 		for _, w := range warnings.List {
 			v.Warnings = append(v.Warnings, report.Warning{Kind: string(w.Kind), ID: w.ID, Message: w.Message})
@@ -102,5 +102,5 @@ func verifyError(store backup.Store, p *backup.Point, err error) error {
 	case errors.Is(err, proof.ErrNoCheckpoints):
 		return exit.Usagef("--checkpoints: %v", err).Hint("ask the operator for the checkpoints of all clusters")
 	}
-	return exit.Errorf(client.CodeViolation, "backup %s failed verification: %v", p.Name(), err).Hint("%s", earlier(store.String()))
+	return exit.Errorf(client.CodeViolation, "backup %s failed verification: %v", p.Name(), err).Hint("%s", earlierBackupHint(store.String()))
 }

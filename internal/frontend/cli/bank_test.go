@@ -182,7 +182,7 @@ func TestBank(t *testing.T) {
 
 // TestOwnerListsOnlyOwnAccounts pages through an owner's accounts. Neither a page nor its cursor
 // may reveal the name of another owner's account.
-func TestAccountsOfAnOwner(t *testing.T) {
+func TestOwnerListsOnlyOwnAccounts(t *testing.T) {
 	c := newBank(t)
 	for _, name := range []string{"ann", "ann:eur", "ann:usd", "ann-b:eur", "ann.c", "anna:eur", "bob:eur"} {
 		if _, err := c.OpenAccount(t.Context(), client.Opening{Name: name, Currency: "EUR"}); err != nil {
@@ -214,7 +214,7 @@ func TestAccountsOfAnOwner(t *testing.T) {
 }
 
 // TestCommonMistakesAreExplained also checks that control characters in untrusted text are escaped.
-func TestMistakes(t *testing.T) {
+func TestCommonMistakesAreExplained(t *testing.T) {
 	c := newBank(t)
 	file := func(name, text string) string { return newFile(t, name, text) }
 	for _, x := range []struct {
@@ -286,7 +286,7 @@ func TestMistakes(t *testing.T) {
 
 // TestDatastoreOmitsTextOnlyRows checks that the history row which stores a payment's reference is
 // not printed as another payment.
-func TestTextIsNoRow(t *testing.T) {
+func TestDatastoreOmitsTextOnlyRows(t *testing.T) {
 	c := newBank(t)
 	_, text := runLine(t, c, "transfer 1 2 99999 --reference rent")
 	if _, rows := runLine(t, c, "datastore -o csv"); !strings.Contains(rows, ",99999,aborted,") || strings.Contains(rows, ",intra,,") {
@@ -296,40 +296,40 @@ func TestTextIsNoRow(t *testing.T) {
 
 // TestAccountsOnStdoutMoveTotalsToStderr checks that stdout has only the accounts, so that it can
 // be imported.
-func TestBookToStdout(t *testing.T) {
+func TestAccountsOnStdoutMoveTotalsToStderr(t *testing.T) {
 	code, out, errs := runFake(staysOpen{newBank(t)}, "", nil, "audit", "--accounts", "-", "-o", "csv")
 	if code != exit.OK || !strings.HasPrefix(out, "name,currency,") || strings.Contains(out, "cluster,") || !strings.Contains(errs, "cluster,currency,") {
 		t.Errorf("exit %d\n%.200s...\n%s", code, out, errs)
 	}
 }
 
-type brokenBook struct{ staysOpen }
+type failingClosing struct{ staysOpen }
 
-func (brokenBook) Closing(_ context.Context, _ uint32, each func([]client.AccountInfo) error) error {
+func (failingClosing) Closing(_ context.Context, _ uint32, each func([]client.AccountInfo) error) error {
 	return cmp.Or(each([]client.AccountInfo{{Account: "1"}}), error(&client.Error{Code: client.CodeUnavailable, Message: "it broke off"}))
 }
 
 // TestFailedAccountExportLeavesNoFile guards against a partial file, which could be imported as if
 // it were complete.
-func TestHalfBook(t *testing.T) {
+func TestFailedAccountExportLeavesNoFile(t *testing.T) {
 	dir := t.TempDir()
-	code, _, errs := runFake(brokenBook{staysOpen{newBank(t)}}, "", nil, "audit", "--accounts", filepath.Join(dir, "book.csv"))
+	code, _, errs := runFake(failingClosing{staysOpen{newBank(t)}}, "", nil, "audit", "--accounts", filepath.Join(dir, "book.csv"))
 	left, err := os.ReadDir(dir)
 	if code != exit.Unavailable || err != nil || len(left) != 0 {
 		t.Errorf("exit %d, left %v, %v: %s", code, left, err, errs)
 	}
 }
 
-type noRelease struct{ staysOpen }
+type failingRelease struct{ staysOpen }
 
-func (noRelease) ReleaseHoldFrom(context.Context, client.ID, client.Account) (client.HoldInfo, error) {
+func (failingRelease) ReleaseHoldFrom(context.Context, client.ID, client.Account) (client.HoldInfo, error) {
 	return client.HoldInfo{}, &client.Error{Code: client.CodeUnavailable, Message: "something is captured from it"}
 }
 
 // TestFailedReleaseAfterCaptureReportsThePayment checks that the exit code is not "unavailable".
 // That code means that nothing was paid, so the user would retry and pay twice.
-func TestCaptureWithoutRelease(t *testing.T) {
-	c := noRelease{staysOpen{newBank(t)}}
+func TestFailedReleaseAfterCaptureReportsThePayment(t *testing.T) {
+	c := failingRelease{staysOpen{newBank(t)}}
 	if code, out, errs := runFake(c, "", nil, strings.Fields("hold 1 2 8 --until 2099-01-01 --id booking")...); code != exit.OK {
 		t.Fatalf("exit %d\n%s%s", code, out, errs)
 	}
@@ -341,7 +341,7 @@ func TestCaptureWithoutRelease(t *testing.T) {
 
 // TestRetryByKeyMatchesTheTextID retries a payment under the 26-character key of its text id. The
 // retry must return the original outcome, not an id conflict.
-func TestOtherFormOfAnID(t *testing.T) {
+func TestRetryByKeyMatchesTheTextID(t *testing.T) {
 	c := newBank(t)
 	for word, to := range map[string]string{"pay-1": "4", "pay-2": "1004"} {
 		id, err := client.TransferID(word)
@@ -364,7 +364,7 @@ func TestOtherFormOfAnID(t *testing.T) {
 
 // TestRemovingALinePaysNothingTwice reruns a file without its first line, which moves a paid line
 // to another position.
-func TestLineTakenOut(t *testing.T) {
+func TestRemovingALinePaysNothingTwice(t *testing.T) {
 	c, path := newBank(t), filepath.Join(t.TempDir(), "pay.csv")
 	for i, text := range []string{"5,9999,4\n1,9,3\n", "1,9,3\n", "1,9,3\n"} {
 		if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
@@ -386,7 +386,7 @@ func TestLineTakenOut(t *testing.T) {
 
 // TestRemovingARefusedLineIsDetected moves a paid line to the position of a refused one. The paid
 // line must not be reported as refused.
-func TestRefusedLineTakenOut(t *testing.T) {
+func TestRemovingARefusedLineIsDetected(t *testing.T) {
 	c, dir := newBank(t), t.TempDir()
 	path := filepath.Join(dir, "pay.csv")
 	for i, text := range []string{"5,9999,4\n1,9,3\n", "1,9,3\n"} {
@@ -401,7 +401,7 @@ func TestRefusedLineTakenOut(t *testing.T) {
 }
 
 // TestDecimalPlacesFollowISO4217 matters because other systems read minor units by that standard.
-func TestDigitsOfISO(t *testing.T) {
+func TestDecimalPlacesFollowISO4217(t *testing.T) {
 	for code, want := range map[client.Currency]int{"COP": 2, "IDR": 2, "IQD": 3, "JPY": 0, "KWD": 3, "EUR": 2, "XXL": 0, "XCG": 2, "DEM": 2} {
 		if got := digitsOf(&shard.Topology{}, code); got != want {
 			t.Errorf("%s has %d digits, want %d", code, got, want)
@@ -411,7 +411,7 @@ func TestDigitsOfISO(t *testing.T) {
 
 // TestLineFixedInBothFilesIsPaidOnce corrects a refused line in the original file and in the
 // --rejected file, and runs both.
-func TestMendedTwice(t *testing.T) {
+func TestLineFixedInBothFilesIsPaidOnce(t *testing.T) {
 	c, dir := newBank(t), t.TempDir()
 	pay, rest := filepath.Join(dir, "pay.csv"), filepath.Join(dir, "rest.csv")
 	for _, x := range [][3]string{{pay, "5,9999,4\n", "--batch may --rejected " + rest}, {rest, "5,9,4\n", "--batch may-again"}, {pay, "5,9,4\n1,2,1\n", "--batch may"}} {

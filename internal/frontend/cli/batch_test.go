@@ -11,7 +11,7 @@ import (
 
 // A file that is run twice without --batch pays once. The second run explains this, and the
 // commands that it suggests work.
-func TestFileNamesItsBatch(t *testing.T) {
+func TestFileNameIsTheDefaultBatch(t *testing.T) {
 	b := newFakeBank("")
 	dir := t.TempDir()
 	path := filepath.Join(dir, "payroll.csv")
@@ -48,7 +48,7 @@ func TestFileNamesItsBatch(t *testing.T) {
 
 // With --unchanged, a file is sent even if its earlier runs cannot be looked up. It keeps its ids,
 // so nothing is paid twice.
-func TestFileUnchanged(t *testing.T) {
+func TestUnchangedFileIsSentWithoutALookup(t *testing.T) {
 	b := newFakeBank("deaf")
 	path := filepath.Join(t.TempDir(), "may.csv")
 	if err := os.WriteFile(path, []byte("1,9,3\n"), 0o600); err != nil {

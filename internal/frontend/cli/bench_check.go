@@ -39,11 +39,11 @@ func (a *App) benchCheck(ctx context.Context, ask func(context.Context) (client.
 		case !looked: // a later error must not overwrite an earlier attempt's findings
 			loadtest.Checked(result, client.Check{Note: "not checked: " + err.Error()})
 		}
-		if ctx.Err() != nil && !proven(result) {
+		if ctx.Err() != nil && !foundViolation(result) {
 			result.ConservationOK, result.HashesOK, result.CheckNote = nil, nil, noteInterrupted
 		}
 		dead := died()
-		if err != nil || dead != nil || within.Err() != nil || settled(result) {
+		if err != nil || dead != nil || within.Err() != nil || checkIsConclusive(result) {
 			result.Error = verdictOf(result, dead)
 			return
 		}
@@ -54,14 +54,14 @@ func (a *App) benchCheck(ctx context.Context, ask func(context.Context) (client.
 const noteInterrupted = "interrupted: not checked"
 
 // foundViolation reports whether the check found a wrong total or replicas that differ.
-func proven(r *report.Bench) bool {
+func foundViolation(r *report.Bench) bool {
 	bad := func(ok *bool) bool { return ok != nil && !*ok }
 	return bad(r.ConservationOK) || bad(r.HashesOK)
 }
 
 // checkIsConclusive reports whether there is no need to repeat the check.
-func settled(r *report.Bench) bool {
-	if proven(r) {
+func checkIsConclusive(r *report.Bench) bool {
+	if foundViolation(r) {
 		return true // a later check cannot undo a violation
 	}
 	if !r.Config.Spawned {
@@ -86,7 +86,7 @@ func incomplete(r *report.Bench) string {
 // interruption, or an incomplete check of a spawned bank.
 func verdictOf(r *report.Bench, died error) *client.Error {
 	switch {
-	case proven(r):
+	case foundViolation(r):
 		return exit.Errorf(client.CodeViolation, "the check after the load failed: %s", r.CheckNote).Hint("for details, run: raftbank check conservation").Err
 	case died != nil:
 		return exit.Errorf(client.CodeInternal, "the result is invalid because a server exited during the run: %v", died).

@@ -18,7 +18,7 @@ func (a *App) benchTables(w io.Writer, r *report.Bench) {
 	for _, k := range r.Kinds {
 		row := kindRow(k)
 		if a.Format == output.Table {
-			row = peopleRow(k.Kind, k)
+			row = kindTableRow(k.Kind, k)
 		}
 		rows = append(rows, slices.Insert(row, 1, fmt.Sprintf("%.0f", k.TPS)))
 	}

@@ -14,7 +14,7 @@ import (
 	"raftbank/internal/frontend/report"
 )
 
-func TestBenchRefuses(t *testing.T) {
+func TestBenchRefusesInvalidFlags(t *testing.T) {
 	for _, test := range []struct{ args, want string }{
 		{"bench --spawn --batch 0", "invalid batch 0: must be at least 1"},
 		{"bench --spawn --shards 0", "a bank has 1 to 1024 shards"},
@@ -134,7 +134,7 @@ func TestBenchVerdict(t *testing.T) {
 
 // TestBenchRepeatsAnIncompleteCheck also checks that it gives up if a server has died or the check
 // returns an error.
-func TestBenchCheckAsksAgain(t *testing.T) {
+func TestBenchRepeatsAnIncompleteCheck(t *testing.T) {
 	ok := true
 	whole := client.Check{OK: &ok, Shards: []client.ShardCheck{{HashesOK: &ok}}}
 	var errs strings.Builder
@@ -168,7 +168,7 @@ func TestBenchCheckAsksAgain(t *testing.T) {
 
 // TestBenchCheckKeepsFindingsAfterATimeout has two attempts confirm the total without comparing the
 // replicas. The third times out, which must not discard the confirmed total.
-func TestBenchCheckKeepsWhatItFound(t *testing.T) {
+func TestBenchCheckKeepsFindingsAfterATimeout(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ok, looks := true, 0
 		ask := func(ctx context.Context) (client.Check, error) {

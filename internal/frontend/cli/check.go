@@ -99,7 +99,7 @@ func (a *App) totalText(w io.Writer, t bankTotal) {
 
 // checkFailure returns the error of a check or an audit, or nil. It prefixes the message of a
 // violation with "VIOLATION".
-func judged(e *client.Error) error {
+func checkFailure(e *client.Error) error {
 	if e == nil {
 		return nil
 	}
@@ -115,7 +115,7 @@ func (a *App) runCheck(ctx context.Context) error {
 	if err != nil {
 		return a.answer(&v, &v.Error, err, nil)
 	}
-	return a.answer(&v, &v.Error, judged(v.Error), func(w io.Writer) { a.checkTable(w, v) })
+	return a.answer(&v, &v.Error, checkFailure(v.Error), func(w io.Writer) { a.checkTable(w, v) })
 }
 
 // checkTable prints one row per cluster in the table format, and otherwise one per replica.
@@ -137,7 +137,7 @@ func (a *App) checkTable(w io.Writer, v client.Check) {
 			}
 			rows = append(rows, row)
 		}
-		text := verdict(sh.HashesOK, numberWord(up)+" agree", "replicas DIFFER")
+		text := verdict(sh.HashesOK, replicaCountText(up)+" agree", "replicas DIFFER")
 		if up == 1 && len(sh.Servers) == 1 {
 			text = "one replica"
 		}
@@ -205,7 +205,7 @@ func (a *App) otherTotals(w io.Writer, totals []client.Total, leading string) {
 }
 
 // replicaCountText formats a number of replicas, such as "three replicas".
-func numberWord(n int) string {
+func replicaCountText(n int) string {
 	if words := []string{"no replicas", "one replica", "two replicas", "three replicas", "four replicas", "five replicas"}; n < len(words) {
 		return words[n]
 	}
@@ -238,7 +238,7 @@ func (a *App) runAudit(ctx context.Context, books string) error {
 	})
 	err = cmp.Or(err, out.close(err == nil && v.OK != nil))
 	if err == nil {
-		err = judged(v.Error)
+		err = checkFailure(v.Error)
 	}
 	if v.OK == nil {
 		return a.answer(&v, &v.Error, err, nil)

@@ -214,7 +214,7 @@ func (e *export) entryCells(ctx context.Context, c backend, s *client.ServerData
 		names[i] = [2]string{entries[i].From, entries[i].To}
 		texts = append(texts, &names[i][0], &names[i][1])
 	}
-	named(ctx, c, texts...)
+	numbersToNames(ctx, c, texts...)
 	for i := range entries {
 		x := &entries[i]
 		if x.Later && x.From == "" {

@@ -182,7 +182,7 @@ func TestDatastoreIsPrintedPageByPage(t *testing.T) {
 	}
 }
 
-func TestExportThatBreaksOffSaysSo(t *testing.T) {
+func TestFailedExportIsMarkedIncomplete(t *testing.T) {
 	for _, line := range []string{"datastore --server 1 --all", "history 1 --limit 100000"} {
 		b := &pagedBank{staysOpen: staysOpen{longHistory{newFakeBank("")}}, failAt: 4}
 		code := b.run(t, line+" -o json")

@@ -40,7 +40,7 @@ func TestTablesFitTheTerminal(t *testing.T) {
 }
 
 // TestCommandsAcceptUniqueIDSuffixes refers to recently shown ids by their last characters.
-func TestShortIDs(t *testing.T) {
+func TestCommandsAcceptUniqueIDSuffixes(t *testing.T) {
 	s, out, notes := scriptShell("History 3\nGetTransfer …9V1W3Y\nresolve ...9v1w3y\nCancel 9V1W3Z\nGetTransfer …ABCDEF\nGetTransfer V1W3\n")
 	s.Format = output.Table
 	s.ids.shorten([]string{"01J9ZQ6X3K4M8N2P5R7T9AV1W3", "01J9ZQ6X3K4M8N2P5R7T9BV1W3"})
@@ -61,14 +61,14 @@ func TestShortIDs(t *testing.T) {
 }
 
 // TestTerminalLogPrintsEachChangeOnce also checks that other info records are dropped.
-func TestServerLogForPeople(t *testing.T) {
+func TestTerminalLogPrintsEachChangeOnce(t *testing.T) {
 	var out bytes.Buffer
 	level, err := newLogger(&out, "info", "")
 	if err != nil {
 		t.Fatal(err)
 	}
 	c := shard.DefaultTopology().Clusters[0]
-	l := peopleLogger(&out, level.Handler(), c.Servers[0], &c, true).With("node", 1)
+	l := newTerminalLogger(&out, level.Handler(), c.Servers[0], &c, true).With("node", 1)
 	for range 3 {
 		l.Info("server 1 is waiting for servers 2 and 3 of C1", daemon.EventKey, daemon.EventWaitingForPeer)
 	}
@@ -98,7 +98,7 @@ func TestServerLogForPeople(t *testing.T) {
 	}
 }
 
-func TestStatusOfWaitingServers(t *testing.T) {
+func TestWaitingServersAreNotShownAsDown(t *testing.T) {
 	_, out, _ := runFake(newFakeBank("waiting"), "", nil, "status", "-o", "table")
 	for _, want := range []string{"1 waiting, 2 waiting, 3 waiting", "server 1 is waiting for servers 7 and 8 of C1"} {
 		if !strings.Contains(out, want) {
@@ -112,7 +112,7 @@ func TestStatusOfWaitingServers(t *testing.T) {
 
 // TestHealthyCheckOmitsTheExpectedTotal guards against output such as "total 9,975 expected
 // 10,000", which looks like a loss.
-func TestCheckDoesNotAlarm(t *testing.T) {
+func TestHealthyCheckOmitsTheExpectedTotal(t *testing.T) {
 	for _, line := range []string{"check conservation", "audit"} {
 		_, out, _ := runFake(newFakeBank(""), "", nil, append(strings.Fields(line), "-o", "table")...)
 		if strings.Contains(out, "expected") || !strings.Contains(out, "none lost, none added") || !strings.Contains(out, " OK\n") {
@@ -121,7 +121,7 @@ func TestCheckDoesNotAlarm(t *testing.T) {
 	}
 }
 
-func TestSameIDAgain(t *testing.T) {
+func TestRetryIsShownAsAlreadyCommitted(t *testing.T) {
 	b := newFakeBank("")
 	args := []string{"transfer", "1", "2", "3", "--id", fakeID, "-o", "table"}
 	runFake(b, "", nil, args...)
@@ -134,7 +134,7 @@ func TestSameIDAgain(t *testing.T) {
 	}
 }
 
-func TestNobodyVotesWithinAShard(t *testing.T) {
+func TestIntraShardRefusalIsNotShownAsAVote(t *testing.T) {
 	for to, want := range map[string]string{"2": "refused: insufficient_funds", "1002": "voted NO: insufficient_funds"} {
 		if _, out, _ := runFake(newFakeBank(""), "", nil, "transfer", "1", to, "99", "-o", "json"); !strings.Contains(out, want) {
 			t.Errorf("to %s: no %q in %s", to, want, out)
@@ -173,7 +173,7 @@ func (b interruptingBank) Transfer(_ context.Context, t client.Transfer) (client
 	return client.Result{Transfer: t, Kind: client.Intra, Outcome: client.Unknown, Shard: 1}, nil
 }
 
-func TestInterruptedCommands(t *testing.T) {
+func TestInterruptedCommandsExitAsInterrupted(t *testing.T) {
 	for _, line := range []string{"datastore --all", "check conservation", "balance 1", "transfer 1 2 3", "check conservation -o json"} {
 		ctx, cancel := context.WithCancel(t.Context())
 		a := NewApp(strings.NewReader(""), &bytes.Buffer{}, &bytes.Buffer{})
@@ -189,7 +189,7 @@ func TestInterruptedCommands(t *testing.T) {
 
 // TestPortInUseSuggestsAnotherPort checks that the hint omits --second, which helps only on the
 // default port.
-func TestTakenPortsHaveAWayOut(t *testing.T) {
+func TestPortInUseSuggestsAnotherPort(t *testing.T) {
 	l, err := net.Listen("tcp", localAddr(0))
 	if err != nil {
 		t.Fatal(err)
@@ -210,7 +210,7 @@ func (b slowBank) Replicas(ctx context.Context, a client.Account) (client.Balanc
 	return b.fakeBank.Replicas(ctx, a)
 }
 
-func TestWaitingIsSaid(t *testing.T) {
+func TestSlowCommandSaysWhatItWaitsFor(t *testing.T) {
 	for scenario, want := range map[string]string{"minority": "waiting for a majority of C1: servers 1 and 2 do not answer\n",
 		"": "the strong read includes log entries not yet applied by servers 2 and 3\n"} {
 		synctest.Test(t, func(t *testing.T) {

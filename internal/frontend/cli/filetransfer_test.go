@@ -31,7 +31,7 @@ func drawLines(t *rapid.T) string {
 }
 
 // The scheduler has the same outcomes and balances as running the lines one by one.
-func TestFileTransferEqualsOneByOne(t *testing.T) {
+func TestConcurrentFileRunMatchesSequentialRun(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		file := drawLines(t)
 		concurrency := rapid.IntRange(2, 32).Draw(t, "concurrency")
@@ -137,7 +137,7 @@ func TestFileTransferInterrupted(t *testing.T) {
 
 // A line with an unknown outcome may have been paid, so it is left out of the --rejected file,
 // which runs under new ids. That file says how many such lines there are, and how to finish them.
-func TestRejectedWithOpenLines(t *testing.T) {
+func TestRejectedFileOmitsUnknownOutcomes(t *testing.T) {
 	b := newFakeBank("unknown")
 	path := filepath.Join(t.TempDir(), "again.txt")
 	code, _, errs := runFake(b, "1,2,3\n7,7,1 # who?\n", nil, "file-transfer", "-", "--batch", "may", "--rejected", path)

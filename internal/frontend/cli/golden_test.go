@@ -35,7 +35,7 @@ func runFake(b backend, stdin string, env map[string]string, args ...string) (co
 
 // TestUnwritableOutputKeepsTheExitCode checks that a command whose JSON cannot be written still
 // reports its outcome, on stderr and in its exit code.
-func TestUnwritableOutput(t *testing.T) {
+func TestUnwritableOutputKeepsTheExitCode(t *testing.T) {
 	for line, want := range map[string]int{"transfer 1 2 3": exit.OK, "transfer 1 2 99": exit.Refused, "balance 9999": exit.Refused} {
 		var errs bytes.Buffer
 		a := NewApp(strings.NewReader(""), &failingWriter{fails: 9}, &errs)

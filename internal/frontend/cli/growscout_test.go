@@ -14,7 +14,7 @@ import (
 	"raftbank/internal/network/transport"
 )
 
-func TestScout(t *testing.T) {
+func TestScoutIdentifiesWhatAnswersAtAnAddress(t *testing.T) {
 	own := txn.BankID{1}
 	split := shard.Split{Servers: []shard.Server{{ID: 10, Addr: "d:1"}}}
 	for _, c := range []struct {

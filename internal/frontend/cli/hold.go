@@ -75,7 +75,7 @@ func newHoldCmd(a *App) *cobra.Command {
 		case own > 3:
 			return fmt.Errorf("too many arguments: unexpected %q", strings.Join(args[3:own], " "))
 		default:
-			return afterPlus(rest)
+			return checkExtraParts(rest)
 		}
 	}
 	capture.Example = "  raftbank hold capture booking-12 62.00 --release-rest\n  raftbank hold capture booking-12 62.00 + hotel:eur @fees 1.30"

@@ -53,7 +53,7 @@ func TestHoldCommandsReportTheAppliedAmounts(t *testing.T) {
 	}
 }
 
-func TestListsTellHeldMoneyFromPaidMoney(t *testing.T) {
+func TestListsDistinguishHeldMoneyFromPaidMoney(t *testing.T) {
 	c := clientOf(t, searchableBank(t))
 	runBooksSteps(t, c, []booksStep{
 		{"hold 1 2 50 --up-to --id a --for 29000d", exit.OK, ""},

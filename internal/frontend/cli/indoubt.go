@@ -23,7 +23,7 @@ func newInDoubtCmd(a *App) *cobra.Command {
 			v, err := ask(ctx, a, func(c backend) (client.InDoubt, error) {
 				v, err := c.InDoubt(ctx)
 				for i := range v.Transfers {
-					named(ctx, c, &v.Transfers[i].From, &v.Transfers[i].To)
+					numbersToNames(ctx, c, &v.Transfers[i].From, &v.Transfers[i].To)
 				}
 				return v, err
 			})

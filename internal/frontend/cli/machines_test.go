@@ -67,7 +67,7 @@ func TestInitHosts(t *testing.T) {
 }
 
 // TestInitRefusesInvalidHosts checks each error message, and that no files are created.
-func TestInitRefusesHosts(t *testing.T) {
+func TestInitRefusesInvalidHosts(t *testing.T) {
 	out := filepath.Join(t.TempDir(), "bank")
 	for flags, want := range map[string]string{
 		"--hosts=a,b":                     "2 machines: give 3 or 5",
@@ -98,7 +98,7 @@ func TestInitRefusesHosts(t *testing.T) {
 
 // TestInitSuggestsKeyFileIfTheDefaultDiffers puts another bank's key next to the configuration. The
 // suggested command must not sign a token with that key.
-func TestInitNamesKey(t *testing.T) {
+func TestInitSuggestsKeyFileIfTheDefaultDiffers(t *testing.T) {
 	file := newFile(t, "bank.toml", config.Format(shard.DefaultTopology()))
 	dir := filepath.Dir(file)
 	t.Chdir(t.TempDir())
@@ -121,7 +121,7 @@ func onMachines() *fakeBank {
 
 // TestMachineMayStopOnlyIfMajoritiesRemain checks that only healthy, caught-up voters count towards
 // a majority.
-func TestSpare(t *testing.T) {
+func TestMachineMayStopOnlyIfMajoritiesRemain(t *testing.T) {
 	const now = "Any one machine may be stopped now: "
 	for _, c := range []struct {
 		want   string

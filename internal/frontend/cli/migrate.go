@@ -70,7 +70,7 @@ func (a *App) migrate(ctx context.Context, paths []string, o restoreArgs) error 
 		},
 	}, func() (restore.Restored, error) {
 		return restore.Migrate(ctx, restore.MigrateOptions{
-			From: paths, To: to, Topology: a.Topology, Choices: o.Choices, Confirm: confirm, Progress: a.working("migrating"),
+			From: paths, To: to, Topology: a.Topology, Choices: o.Choices, Confirm: confirm, Progress: a.restoreProgress("migrating"),
 		})
 	})
 }

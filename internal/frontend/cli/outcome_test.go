@@ -9,7 +9,7 @@ import (
 	"raftbank/internal/frontend/report"
 )
 
-func TestLeaderOfIsTheNewest(t *testing.T) {
+func TestLeadingServerHasTheHighestLiveTerm(t *testing.T) {
 	c := client.ShardStatus{Servers: []client.ServerStatus{
 		{Server: 1, Up: true, Role: "leader", Term: 2}, // deposed, but has not noticed
 		{Server: 2, Up: true, Role: "leader", Term: 3},

@@ -159,7 +159,7 @@ func (a *App) auditAt(ctx context.Context, text string, wait time.Duration, book
 		own := *a
 		own.Out, a = a.Err, &own
 	}
-	return a.answer(&v, &v.Error, judged(v.Error), func(w io.Writer) { a.pastAuditTable(w, &v) })
+	return a.answer(&v, &v.Error, checkFailure(v.Error), func(w io.Writer) { a.pastAuditTable(w, &v) })
 }
 
 // inTransitShown is how many transfers in transit the formats other than JSON name.

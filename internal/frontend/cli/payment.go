@@ -89,7 +89,7 @@ func sentID(word string, id client.ID) string {
 }
 
 // numbersToNames replaces account numbers with their names in place. Other texts are unchanged.
-func named(ctx context.Context, c backend, texts ...*string) {
+func numbersToNames(ctx context.Context, c backend, texts ...*string) {
 	accounts := make([]client.Account, len(texts))
 	for i, text := range texts {
 		accounts[i], _ = client.ParseAccount(*text)

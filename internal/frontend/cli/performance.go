@@ -201,7 +201,7 @@ func (a *App) performanceTables(w io.Writer, clients []report.Performance) {
 			row := kindRow(k)
 			rows = append(rows, append([]string{p.Client, p.Loop, fmt.Sprintf("%.1f", k.TPS)}, row...))
 			if word := kindWords[k.Kind]; word != "" {
-				shown = append(shown, peopleRow(word, k))
+				shown = append(shown, kindTableRow(word, k))
 			}
 		}
 		if a.Format != output.Table {
@@ -227,7 +227,7 @@ func (a *App) performanceTables(w io.Writer, clients []report.Performance) {
 
 // kindTableRow returns one kind's row in the table format, with latencies in milliseconds. A count
 // of zero unanswered transfers is left empty, so that the column appears only when it is needed.
-func peopleRow(word string, k report.KindPerformance) []string {
+func kindTableRow(word string, k report.KindPerformance) []string {
 	silent, l := "", k.LatencyUs
 	if n := k.Unavailable + k.Unknown; n > 0 {
 		silent = fmt.Sprint(n)

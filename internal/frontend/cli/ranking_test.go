@@ -86,7 +86,7 @@ func TestRankingEqualsTheExport(t *testing.T) {
 	}
 }
 
-func TestRankingSaysWhatItIsNot(t *testing.T) {
+func TestRankingExplainsItsLimits(t *testing.T) {
 	c := newBank(t)
 	for _, x := range []struct {
 		flags string

@@ -145,7 +145,7 @@ func (a *App) replaceServer(ctx context.Context, c backend, n int, args replaceA
 		case ctx.Err() != nil:
 		case errors.As(err, &e) && e.Retryable:
 			doing = e.Message
-		case args.Host != "" && e != nil && e.Code == client.CodeRefused && takesPart(ctx, c, n):
+		case args.Host != "" && e != nil && e.Code == client.CodeRefused && isActiveVoter(ctx, c, n):
 			return client.ReplaceReply{Server: n, Phase: client.ReplacePromoted, Percent: 100}, nil
 		case err != nil:
 			return r, exit.From(err)
@@ -224,7 +224,7 @@ func missingPartner(v *client.Status, n int) error {
 }
 
 // isActiveVoter reports whether server n is a leader or follows one, and so needs no replacement.
-func takesPart(ctx context.Context, c backend, n int) bool {
+func isActiveVoter(ctx context.Context, c backend, n int) bool {
 	s, _ := stateOf(ctx, c, n)
 	return s.Up && s.Leader != nil && (s.Role == "leader" || s.Role == "follower")
 }

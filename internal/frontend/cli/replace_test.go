@@ -61,7 +61,7 @@ func (b upgraded) Status(ctx context.Context) (client.Status, error) {
 
 // TestReplaceRefusesAnOutdatedServer covers version 0.1, which would otherwise keep fetching a
 // checkpoint that it cannot read.
-func TestReplaceTooOld(t *testing.T) {
+func TestReplaceRefusesAnOutdatedServer(t *testing.T) {
 	if testing.Short() {
 		t.Skip("waits for timers")
 	}

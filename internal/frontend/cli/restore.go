@@ -107,7 +107,7 @@ func newRestoreCmd(a *App) *cobra.Command {
 				return a.migrate(ctx, left, o)
 			case len(left) > 0 && without == "":
 				a.findLocalBank(filepath.Dir(filepath.Clean(left[0])))
-				return a.restoreLeft(ctx, left, o)
+				return a.restoreSurvivors(ctx, left, o)
 			case len(args) > 1:
 				return exit.Usagef("%s contains no readable server data: specify either one backup directory or only data directories", without)
 			}
@@ -157,13 +157,13 @@ func (a *App) runRestore(ctx context.Context, store backup.Store, o restoreArgs)
 	}
 	return a.makeBank(report.Restored{Point: p.Name(), To: o.To}, newBankNotes{source: "backup " + p.Name(), single: o.single}, func() (restore.Restored, error) {
 		r, err := restore.Restore(ctx, restore.Options{
-			From: store, Point: p, To: o.To, Topology: other, Choices: o.Choices, BookTime: o.BookTime, Single: o.single, Progress: a.working("restoring"),
+			From: store, Point: p, To: o.To, Topology: other, Choices: o.Choices, BookTime: o.BookTime, Single: o.single, Progress: a.restoreProgress("restoring"),
 		})
 		if denied := accessError(err); denied != nil {
 			return r, denied
 		}
 		if err != nil && !errors.Is(err, context.Canceled) && !errors.As(err, &restore.MismatchError{}) && !errors.As(err, &restore.InputError{}) {
-			err = fmt.Errorf("%w. If the backup is damaged, %s", err, earlier(dir))
+			err = fmt.Errorf("%w. If the backup is damaged, %s", err, earlierBackupHint(dir))
 		}
 		return r, err
 	})
@@ -330,7 +330,7 @@ func dataDirsIn(path string, depth int) (found []string) {
 }
 
 // restoreSurvivors creates a new bank from the surviving data directories.
-func (a *App) restoreLeft(ctx context.Context, paths []string, o restoreArgs) error {
+func (a *App) restoreSurvivors(ctx context.Context, paths []string, o restoreArgs) error {
 	if err := a.loadConfig(); err != nil {
 		return err
 	}
@@ -341,12 +341,12 @@ func (a *App) restoreLeft(ctx context.Context, paths []string, o restoreArgs) er
 	}
 	defer func() { _ = left.Close() }() // they were only read
 	left.Choices = o.Choices
-	a.leftText(left)
+	a.printSurvivors(left)
 	if err := a.confirmBank(ctx, left.Bank(), o.Bank, o.To); err != nil {
 		return err
 	}
 	return a.makeBank(report.Restored{To: o.To}, newBankNotes{source: "the surviving data"}, func() (restore.Restored, error) {
-		return left.Restore(ctx, o.To, a.working("restoring"))
+		return left.Restore(ctx, o.To, a.restoreProgress("restoring"))
 	})
 }
 
@@ -375,7 +375,7 @@ const maxListed = 20
 
 // printSurvivors describes the surviving data. The cross-shard transfers that will be applied again
 // come first, so that a long list does not push the summary off the screen.
-func (a *App) leftText(left *restore.Survivors) {
+func (a *App) printSurvivors(left *restore.Survivors) {
 	say := func(format string, args ...any) { _, _ = fmt.Fprintf(a.Err, format+"\n", args...) }
 	for i, t := range left.OneSided {
 		if i == maxListed {

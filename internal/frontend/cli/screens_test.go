@@ -53,7 +53,7 @@ func TestNewBankNamesTheServersToStart(t *testing.T) {
 			}
 		}
 	}
-	if got := missing(v); !slices.Equal(got, []string{"the rest of the bank: start servers 4 to 9"}) {
+	if got := awaitedClusters(v); !slices.Equal(got, []string{"the rest of the bank: start servers 4 to 9"}) {
 		t.Errorf("the command waits for %q", got)
 	}
 }

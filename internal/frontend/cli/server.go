@@ -170,7 +170,7 @@ func (a *App) runServer(ctx context.Context, s serverArgs) error {
 	}
 	if s.LogFormat == "" && isTerminal(a.Err) {
 		_, err := os.Stat(s.DataDir)
-		s.Logger = peopleLogger(a.Err, s.Logger.Handler(), me, cluster, errors.Is(err, fs.ErrNotExist))
+		s.Logger = newTerminalLogger(a.Err, s.Logger.Handler(), me, cluster, errors.Is(err, fs.ErrNotExist))
 	}
 	if s.Requests, err = s.RequestLog.open(filepath.Join(s.DataDir, requestlog.FileName), stderr, logLostRequests(s.Logger)); err != nil {
 		return err

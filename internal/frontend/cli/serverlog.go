@@ -34,7 +34,7 @@ func newLogger(w io.Writer, level, format string) (*slog.Logger, error) {
 // terminalLog is the log handler of a server that runs on a terminal. It prints one short line per
 // change of state, and passes on warnings and errors. Other records are dropped; --log-format text
 // shows them.
-type peopleLog struct {
+type terminalLog struct {
 	slog.Handler // decides which levels are enabled
 	to           io.Writer
 	me           shard.ServerID
@@ -48,16 +48,16 @@ type peopleLog struct {
 	away   []string // the unreachable peers
 }
 
-func peopleLogger(to io.Writer, level slog.Handler, me shard.Server, cluster *shard.Cluster, isNew bool) *slog.Logger {
-	return slog.New(&peopleLog{Handler: level, to: to, me: me.ID, cluster: cluster, isNew: isNew, told: map[string]string{}})
+func newTerminalLogger(to io.Writer, level slog.Handler, me shard.Server, cluster *shard.Cluster, isNew bool) *slog.Logger {
+	return slog.New(&terminalLog{Handler: level, to: to, me: me.ID, cluster: cluster, isNew: isNew, told: map[string]string{}})
 }
 
 // WithAttrs drops the attributes. They identify the server, as the terminal's first line already
 // does.
-func (l *peopleLog) WithAttrs([]slog.Attr) slog.Handler { return l }
+func (l *terminalLog) WithAttrs([]slog.Attr) slog.Handler { return l }
 
 // Handle implements slog.Handler.
-func (l *peopleLog) Handle(_ context.Context, r slog.Record) error {
+func (l *terminalLog) Handle(_ context.Context, r slog.Record) error {
 	values := map[string]string{}
 	details := ""
 	r.Attrs(func(a slog.Attr) bool {
@@ -80,7 +80,7 @@ func (l *peopleLog) Handle(_ context.Context, r slog.Record) error {
 }
 
 // fact returns the subject of a log record and the line to print for it, or "" to print none.
-func (l *peopleLog) fact(message string, values map[string]string) (subject, text string) {
+func (l *terminalLog) fact(message string, values map[string]string) (subject, text string) {
 	switch values[daemon.EventKey] {
 	case daemon.EventWaitingForPeer:
 		if l.isNew {
@@ -116,12 +116,12 @@ func (l *peopleLog) fact(message string, values map[string]string) (subject, tex
 
 // ours reports whether a server belongs to this cluster. Links to other clusters are rarely needed,
 // so their state is not shown.
-func (l *peopleLog) ours(id string) bool {
+func (l *terminalLog) ours(id string) bool {
 	return slices.ContainsFunc(l.cluster.Servers, func(s shard.Server) bool { return s.ID.String() == id })
 }
 
 // awayText says which peers are unreachable, and whether the cluster still has a majority.
-func (l *peopleLog) awayText() string {
+func (l *terminalLog) awayText() string {
 	if !l.formed {
 		return ""
 	}

@@ -29,7 +29,7 @@ func scriptShell(script string) (a *App, out, notes *bytes.Buffer) {
 	return a, out, notes
 }
 
-func TestScriptEchoesAndGoesOnAfterFailures(t *testing.T) {
+func TestScriptEchoesAndContinuesAfterFailures(t *testing.T) {
 	s, out, notes := scriptShell(`# first
 Transfer 1 2 3
 
@@ -98,7 +98,7 @@ func TestScriptEndsWhileItWaitsForALine(t *testing.T) {
 	}
 }
 
-func TestScriptLineFlagsHoldForTheLine(t *testing.T) {
+func TestScriptFlagsApplyOnlyToTheirLine(t *testing.T) {
 	s, out, _ := scriptShell("transfer 1 2 1 -o json\nPerformance\n")
 	s.runShell(context.Background(), false)
 	lines := strings.SplitN(out.String(), "\n", 4)
@@ -111,7 +111,7 @@ func TestScriptLineFlagsHoldForTheLine(t *testing.T) {
 	}
 }
 
-func TestScriptInJSONPrintsValuesAlone(t *testing.T) {
+func TestScriptInJSONPrintsOnlyJSONOnStdout(t *testing.T) {
 	s, out, notes := scriptShell("# note\ntransfer 1 2 1\nnonsense\n")
 	s.Format = output.JSON
 	s.runShell(context.Background(), false)

@@ -240,8 +240,8 @@ func (a *App) statusText(w io.Writer, v client.Status, complete bool) {
 			case leader != nil && s.Server == leader.Server:
 			case s.Up && slices.Contains(sh.Pending(), s.Server):
 				away = append(away, name+" learner")
-			case s.Up && s.Role == "follower" && lacks(s, leader) > 0:
-				away = append(away, name+" is "+human.Count(lacks(s, leader))+" entries behind")
+			case s.Up && s.Role == "follower" && excessiveLag(s, leader) > 0:
+				away = append(away, name+" is "+human.Count(excessiveLag(s, leader))+" entries behind")
 			case s.Up && s.Role == "follower" && leader != nil && s.Term < leader.Term:
 				away = append(away, fmt.Sprintf("%s in term %d", name, s.Term))
 			case s.Up && s.Role == "follower":
@@ -321,7 +321,7 @@ func (a *App) downFor(server int) string {
 const mostBehind = 1000
 
 // excessiveLag returns how many entries a follower is behind, or 0 if that is within mostBehind.
-func lacks(s client.ServerStatus, leader *client.ServerStatus) uint64 {
+func excessiveLag(s client.ServerStatus, leader *client.ServerStatus) uint64 {
 	if leader == nil || s.Applied+mostBehind >= leader.Commit {
 		return 0
 	}
@@ -364,7 +364,7 @@ func spare(v client.Status) (text string, settled bool) {
 		for _, s := range sh.Servers {
 			if s.DiskNearlyFull { // it may not start again, so the answer is no whatever the others can do
 				full = append(full, s.Server)
-			} else if s.Note != "" || s.Server != leader.Server && (!s.Up || s.Role != "follower" || s.Leader == nil || lacks(s, leader) > 0) {
+			} else if s.Note != "" || s.Server != leader.Server && (!s.Up || s.Role != "follower" || s.Leader == nil || excessiveLag(s, leader) > 0) {
 				away = append(away, s.Server)
 				continue
 			}

@@ -14,7 +14,7 @@ const (
 	steadyLines = 8192 // lines that are queued while the reader is stalled
 	steadyLast  = 64   // extra capacity for the process's final messages
 	// exitFlushTimeout is how long an exiting process waits for a stalled reader.
-	lastWords = 2 * time.Second
+	exitFlushTimeout = 2 * time.Second
 )
 
 // steadyWriter writes to a stream from its own goroutine, so that a reader that has stalled
@@ -119,7 +119,7 @@ func (a *App) lastReport(err error) int {
 	}
 	a.interrupted() // starts a new line after ^C
 	code := a.report(err)
-	ctx, cancel := context.WithTimeout(context.Background(), lastWords)
+	ctx, cancel := context.WithTimeout(context.Background(), exitFlushTimeout)
 	defer cancel()
 	for _, s := range a.streams {
 		s.flush(ctx)

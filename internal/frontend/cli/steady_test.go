@@ -53,7 +53,7 @@ func TestSteadyWriterNeverWaits(t *testing.T) {
 
 // TestSteadyWriterReportsFailedWrites checks that lost lines are reported once the stream works
 // again.
-func TestSteadyWriterToNobody(t *testing.T) {
+func TestSteadyWriterReportsFailedWrites(t *testing.T) {
 	out := &failingWriter{fails: 3}
 	w := newSteadyWriter(out, func(w io.Writer, lost int) { _, _ = fmt.Fprintf(w, "lost %d\n", lost) })
 	for i := range 4 {

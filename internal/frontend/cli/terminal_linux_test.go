@@ -15,7 +15,7 @@ import (
 
 // TestProgressIsNotMixedIntoJSON runs a payment file on a terminal. The progress line must appear
 // with the table format, but not between lines of JSON.
-func TestProgressIsNoData(t *testing.T) {
+func TestProgressIsNotMixedIntoJSON(t *testing.T) {
 	var file strings.Builder
 	for i := range 500 {
 		fmt.Fprintf(&file, "%d %d 1\n", 2*i+1, 2*i+2)

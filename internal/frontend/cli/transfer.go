@@ -83,7 +83,7 @@ func newTransferCmd(a *App) *cobra.Command {
 		case len(args) < 3:
 			return fmt.Errorf("missing %s", strings.Join([]string{"X", "Y", "AMT"}[len(args):], " "))
 		}
-		return afterPlus(args[3:])
+		return checkExtraParts(args[3:])
 	}
 	cmd.Example = "  raftbank transfer 3 1003 4\n" +
 		"  raftbank transfer alice:eur shop:eur 12.50 --id order-7 --reference Books\n" +
@@ -101,7 +101,7 @@ func newTransferCmd(a *App) *cobra.Command {
 }
 
 // checkExtraParts checks that each part after the first has the form + X Y AMT.
-func afterPlus(args []string) error {
+func checkExtraParts(args []string) error {
 	for i := 0; i < len(args); i += 4 {
 		if args[i] != "+" {
 			return fmt.Errorf("too many arguments: unexpected %q; separate the parts of a transfer with +", strings.Join(args[i:], " "))

@@ -23,7 +23,7 @@ func result(outcome client.Outcome, kind client.Kind, latency time.Duration) cli
 		Transfer: client.Transfer{ID: client.NewID(), From: 1, To: 1001, Amount: client.Units(3)}}
 }
 
-func look(t *testing.T, c *Console) (v live) {
+func getLive(t *testing.T, c *Console) (v live) {
 	t.Helper()
 	w := httptest.NewRecorder()
 	c.Bank = fakeBank{}
@@ -34,10 +34,10 @@ func look(t *testing.T, c *Console) (v live) {
 	return v
 }
 
-func TestLive(t *testing.T) {
+func TestLiveReportsCompletedSeconds(t *testing.T) {
 	c := &clock{time.Unix(1000, 0)}
 	s := New(c.now)
-	if v := look(t, s); len(v.Seconds) != maxSeconds || len(v.Failed) != 0 {
+	if v := getLive(t, s); len(v.Seconds) != maxSeconds || len(v.Failed) != 0 {
 		t.Errorf("at first: %+v", v)
 	}
 	for range 3 {
@@ -45,25 +45,25 @@ func TestLive(t *testing.T) {
 	}
 	s.Observe(result(client.Aborted, client.Intra, time.Millisecond))
 	s.Observe(result(client.Unknown, client.Cross, time.Second)) // without an answer there is no latency
-	if v := look(t, s); v.Seconds[maxSeconds-1].Committed != 0 {
+	if v := getLive(t, s); v.Seconds[maxSeconds-1].Committed != 0 {
 		t.Error("the current second is reported before it has ended")
 	}
 	c.at = c.at.Add(3 * time.Second)
-	v := look(t, s)
+	v := getLive(t, s)
 	if got, want := v.Seconds[maxSeconds-3], (second{At: 1000, Committed: 3, Refused: 1, Between: 3, P50Us: 2000}); got != want {
 		t.Errorf("the second has %+v, want %+v", got, want)
 	}
 	c.at = c.at.Add(-time.Hour) // results count in the latest second if the clock goes back
 	s.Observe(result(client.Committed, client.Intra, time.Millisecond))
 	c.at = c.at.Add(time.Hour + time.Second)
-	if v := look(t, s); v.Seconds[maxSeconds-1].Committed != 1 || len(v.Seconds) != maxSeconds {
+	if v := getLive(t, s); v.Seconds[maxSeconds-1].Committed != 1 || len(v.Seconds) != maxSeconds {
 		t.Errorf("after the clock was set back: %+v", v.Seconds[maxSeconds-3:])
 	}
 }
 
 // A failure is not dropped because others came in the same second, and a retry that commits removes
 // its earlier attempt.
-func TestFailures(t *testing.T) {
+func TestFailuresAreListedUntilARetryCommits(t *testing.T) {
 	s := New((&clock{time.Unix(1000, 0)}).now)
 	poor := result(client.Aborted, client.Intra, time.Millisecond)
 	poor.Reason, poor.Account, poor.Available = client.ReasonInsufficientFunds, 1, client.Units(2)
@@ -71,22 +71,22 @@ func TestFailures(t *testing.T) {
 		poor.Transfer.ID = client.NewID()
 		s.Observe(poor)
 	}
-	if v := look(t, s); len(v.Failed) != maxFailed || v.Failed[0].ID != poor.Transfer.ID || v.Failed[0].Available != "2" || v.Failed[0].From != "name-1" {
+	if v := getLive(t, s); len(v.Failed) != maxFailed || v.Failed[0].ID != poor.Transfer.ID || v.Failed[0].Available != "2" || v.Failed[0].From != "name-1" {
 		t.Errorf("after %d refusals: %+v", maxFailed+1, v.Failed)
 	}
 	retried := result(client.Unknown, client.Cross, time.Second)
 	s.Observe(retried)
-	if v := look(t, s); v.Failed[0].Outcome != client.Unknown {
+	if v := getLive(t, s); v.Failed[0].Outcome != client.Unknown {
 		t.Errorf("an unknown outcome is not listed: %+v", v.Failed[0])
 	}
 	retried.Outcome = client.Committed
 	s.Observe(retried)
-	if v := look(t, s); v.Failed[0].ID != poor.Transfer.ID {
+	if v := getLive(t, s); v.Failed[0].ID != poor.Transfer.ID {
 		t.Errorf("a committed transfer is still listed: %+v", v.Failed[0])
 	}
 }
 
-func TestTraces(t *testing.T) {
+func TestOnlyRecentTracesAreKept(t *testing.T) {
 	s := New((&clock{time.Unix(1000, 0)}).now)
 	get := func(id string) []step {
 		w, r := httptest.NewRecorder(), httptest.NewRequest("GET", "/", nil)
@@ -119,7 +119,7 @@ func TestTraces(t *testing.T) {
 
 // Every file that a page refers to must exist on this server, and no script may insert stored text
 // as HTML.
-func TestPages(t *testing.T) {
+func TestPagesAreSelfContainedAndInjectNoHTML(t *testing.T) {
 	get := func(path string) *httptest.ResponseRecorder {
 		w := httptest.NewRecorder()
 		Files("").ServeHTTP(w, httptest.NewRequest("GET", path, nil))

@@ -26,7 +26,7 @@ func totalsOf(periods ...client.PeriodTotal) *client.PaymentTotals {
 	return &client.PaymentTotals{Totals: periods}
 }
 
-func TestFiguresFitTheBusiness(t *testing.T) {
+func TestOverviewMetricsDependOnTheKindOfBusiness(t *testing.T) {
 	type sums = client.TypeTotals
 	for _, c := range []struct {
 		business, paid, fees string

@@ -16,7 +16,7 @@ import (
 
 // tokenRecheckInterval bounds how long a request continues after this server has learned that its
 // token is revoked.
-const lookAgainEvery = 5 * time.Second
+const tokenRecheckInterval = 5 * time.Second
 
 // right is the name of the right that a route requires of its caller's token.
 type right string
@@ -292,7 +292,7 @@ func (a *API) HandleFunc(pattern string, serve func(http.ResponseWriter, *http.R
 		requests := a.limits.requests
 		if p != nil || need == open { // an unauthenticated client that stalls must not delay the others
 			requests = a.limits.anonymous
-			_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(strangerTimeout))
+			_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(anonymousTimeout))
 		}
 		request, full := requests.take(r.Context(), holder.Name, 1)
 		defer request.release()
@@ -310,7 +310,7 @@ func (a *API) HandleFunc(pattern string, serve func(http.ResponseWriter, *http.R
 		if !holder.Until.IsZero() { // an event stream must end when its token expires
 			ctx, cancel := context.WithDeadline(r.Context(), holder.Until)
 			defer cancel()
-			defer a.lookAgain(ctx, cancel, tokenOf(r)).Stop()
+			defer a.watchRevocation(ctx, cancel, tokenOf(r)).Stop()
 			r = r.WithContext(ctx)
 		}
 		if need == read {
@@ -337,12 +337,12 @@ func (a *API) HandleFunc(pattern string, serve func(http.ResponseWriter, *http.R
 
 // watchRevocation verifies the token of a long request periodically, and cancels the request once
 // the token is rejected.
-func (a *API) lookAgain(ctx context.Context, cancel func(), token string) *time.Timer {
-	return time.AfterFunc(lookAgainEvery, func() {
+func (a *API) watchRevocation(ctx context.Context, cancel func(), token string) *time.Timer {
+	return time.AfterFunc(tokenRecheckInterval, func() {
 		if _, err := a.verify(token); errors.Is(err, client.ErrUnauthorised) {
 			cancel()
 		} else if ctx.Err() == nil {
-			a.lookAgain(ctx, cancel, token)
+			a.watchRevocation(ctx, cancel, token)
 		}
 	})
 }
@@ -362,7 +362,7 @@ func (a *API) dispatch(w http.ResponseWriter, r *http.Request) {
 		a.signOn.announce(w, r)
 	}
 	if r.ContentLength != 0 { // net/http waits for a body even if the handler does not read it
-		_ = http.NewResponseController(w).SetReadDeadline(time.Now().Add(strangerTimeout))
+		_ = http.NewResponseController(w).SetReadDeadline(time.Now().Add(anonymousTimeout))
 	}
 	// The library compares media types literally, but case and spaces before parameters do not
 	// count (RFC 9110, 8.3.1). No route uses a parameter.
@@ -381,7 +381,7 @@ func (a *API) dispatch(w http.ResponseWriter, r *http.Request) {
 
 // serveUnmatched responds with 404 to an unknown path, and with 405 to a method that the path does
 // not support.
-func (a *API) nothing(w http.ResponseWriter, r *http.Request) {
+func (a *API) serveUnmatched(w http.ResponseWriter, r *http.Request) {
 	var allow []string
 	for _, method := range []string{"GET", "PUT", "PATCH", "POST", "DELETE"} {
 		other := &http.Request{Method: method, URL: r.URL, Host: r.Host}

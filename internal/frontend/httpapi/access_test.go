@@ -16,7 +16,7 @@ import (
 )
 
 // externalRoutes are the routes that other packages add with HandleFunc.
-var others = []string{"GET /{$}", "GET /metrics", "GET /performance",
+var externalRoutes = []string{"GET /{$}", "GET /metrics", "GET /performance",
 	"GET /console", "GET /console/", "GET /console/live", "GET /console/in-doubt", "GET /console/owed", "GET /console/activity", "GET /console/seen/{id}", "GET /demo", "POST /demo/faults",
 	"GET /demo/consensus", "POST /demo/marketplace"}
 
@@ -24,7 +24,7 @@ var others = []string{"GET /{$}", "GET /metrics", "GET /performance",
 // entry cannot be registered.
 func TestEveryRouteHasARight(t *testing.T) {
 	api := newAPI(&fake{})
-	for _, pattern := range others {
+	for _, pattern := range externalRoutes {
 		api.HandleFunc(pattern, func(http.ResponseWriter, *http.Request) {})
 	}
 	for pattern := range rights {
@@ -46,7 +46,7 @@ func TestEveryRouteHasARight(t *testing.T) {
 
 // An open bank requires a loopback address and a local Host header, and refuses changes that come
 // from a page of another site.
-func TestWhoMayAsk(t *testing.T) {
+func TestOpenBankServesOnlyLocalCallers(t *testing.T) {
 	for _, x := range []struct {
 		listen  string
 		headers []string
@@ -82,7 +82,7 @@ func TestWhoMayAsk(t *testing.T) {
 
 // newProtectedAPI returns the API of a protected bank, with all routes of the program. sign creates
 // tokens of this bank, and foreign those of another bank. A token expires at now plus age.
-func withKeys(t *testing.T, b Bank) (api *API, sign, foreign func(rights string, age time.Duration) string) {
+func newProtectedAPI(t *testing.T, b Bank) (api *API, sign, foreign func(rights string, age time.Duration) string) {
 	t.Helper()
 	authority := func(bank byte) (*keys.Authority, func(string, time.Duration) string) {
 		a := keys.New(&txn.KeyRing{Bank: txn.BankID{bank}, Keys: []txn.Key{{ID: 1, Secret: [32]byte{bank}}}})
@@ -109,16 +109,16 @@ func withKeys(t *testing.T, b Bank) (api *API, sign, foreign func(rights string,
 		return client.Holder{Name: k.Name, Rights: k.Rights.Names(), Until: k.Until}, nil
 	}
 	api = New(Options{Bank: b, Listen: &net.TCPAddr{IP: net.IPv4zero}, Verify: verify})
-	for _, pattern := range others {
+	for _, pattern := range externalRoutes {
 		api.HandleFunc(pattern, func(http.ResponseWriter, *http.Request) {})
 	}
 	return api, sign, foreign
 }
 
 // Each route gets missing, invalid and insufficient tokens, and then a valid one.
-func TestEveryRouteAsksForAToken(t *testing.T) {
+func TestProtectedRoutesRequireATokenWithTheirRight(t *testing.T) {
 	b := &fake{}
-	api, sign, foreign := withKeys(t, b)
+	api, sign, foreign := newProtectedAPI(t, b)
 	// For each required right, another right that does not include it. Every right includes "read".
 	without := map[right]string{refund: "operate", transfer: "refund", operate: "accounts", accounts: "support", release: "refund", freeze: "transfer"}
 	for pattern, need := range rights {
@@ -174,7 +174,7 @@ func TestEveryRouteAsksForAToken(t *testing.T) {
 // The cookie must grant the same rights as the token, and other sites must not be able to use it.
 func TestLogin(t *testing.T) {
 	b := &fake{}
-	api, sign, foreign := withKeys(t, b)
+	api, sign, foreign := newProtectedAPI(t, b)
 	login := func(token string, headers ...string) (*http.Cookie, *httptest.ResponseRecorder) {
 		w := httptest.NewRecorder()
 		api.ServeHTTP(w, request("POST", "/console/login", `{"token":"`+token+`"}`, headers...))
@@ -232,9 +232,9 @@ func TestLogin(t *testing.T) {
 }
 
 // An open stream must not give access to events beyond the token's lifetime.
-func TestStreamEndsWithItsToken(t *testing.T) {
+func TestStreamEndsWhenItsTokenExpires(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		api, sign, _ := withKeys(t, &fake{})
+		api, sign, _ := newProtectedAPI(t, &fake{})
 		start := time.Now()
 		send(t, api, request("GET", "/v1/events", "", "Authorization: Bearer "+sign("read", time.Minute)))
 		if took := time.Since(start); took != time.Minute {

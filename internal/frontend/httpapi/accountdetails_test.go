@@ -47,7 +47,7 @@ func expect(t *testing.T, api *API, line string, status int, texts ...string) st
 
 func TestAccountMetadataAndChanges(t *testing.T) {
 	c, _ := upgradedBank(t)
-	api, ann := newAPI(c), as(c, "ann")
+	api, ann := newAPI(c), apiForOwner(c, "ann")
 	expect(t, api, `PUT /v1/accounts/ann:eur {"currency":"EUR","metadata":{"crm":"42"}}`, 200, `"metadata":{"crm":"42"}`, `"version":1`)
 	expect(t, api, `PUT /v1/accounts/ann:eur {"currency":"EUR","metadata":{"crm":"43"}}`, 200, `"crm":"42"`, `"version":1`)
 	expect(t, api, `PUT /v1/accounts/bob:usd {"currency":"USD"}`, 200, "!metadata", `"version":0`)
@@ -98,8 +98,8 @@ func TestEventTypesAreOptIn(t *testing.T) {
 		{api, "?types=hold_placed,hold_ended", "hold_ended h1 20 released, hold_ended h2 0 captured, hold_placed h1 30, hold_placed h2 30"},
 		{api, "?types=hold_extended,account_changed", "account_changed ann:eur state, hold_extended h1 30"},
 		{api, "?types=committed,account_opened", "account_opened ann:eur, account_opened bob:eur, account_opened eve:eur, committed c1, committed c2"},
-		{as(c, "eve"), all, "account_opened eve:eur"},
-		{as(c, "bob"), "?types=account_changed,account_opened", "account_opened bob:eur"},
+		{apiForOwner(c, "eve"), all, "account_opened eve:eur"},
+		{apiForOwner(c, "bob"), "?types=account_changed,account_opened", "account_opened bob:eur"},
 	} {
 		var page bank.Events
 		if err := json.Unmarshal([]byte(expect(t, x.api, "GET /v1/events/page"+x.query, 200)), &page); err != nil {
@@ -127,7 +127,7 @@ func TestEventTypesAreOptIn(t *testing.T) {
 			t.Errorf("%s: got %q, want %s", x.query, got, x.want)
 		}
 	}
-	expect(t, as(c, "bob"), "GET /v1/events/page?types=hold_ended", 200, `"reference":"room"`, `"expires_at":"3000-01-01T00:00:00Z"`, `!"transfer"`)
+	expect(t, apiForOwner(c, "bob"), "GET /v1/events/page?types=hold_ended", 200, `"reference":"room"`, `"expires_at":"3000-01-01T00:00:00Z"`, `!"transfer"`)
 	expect(t, api, "GET /v1/events/page?types=refused", 400)
 	if _, text, _ := send(t, api, request("GET", "/v1/events?after=now&wait=0", "", "Accept: application/json")); !strings.HasPrefix(text, `{"events":[]`) {
 		t.Errorf("an empty page: %s", text)

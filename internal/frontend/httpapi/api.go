@@ -85,7 +85,7 @@ var problemType = reflect.TypeFor[Problem]()
 
 // New returns the API of a bank. Other routes of the same port are added with HandleFunc.
 func New(o Options) *API {
-	speakOurWay()
+	configureHuma()
 	a := &API{bank: o.Bank, payments: bank.New(o.Bank, o.Observe), verify: o.Verify, mux: http.NewServeMux(), origins: http.NewCrossOriginProtection(),
 		limits: newLimiters(), drain: newDrain(), requests: o.Requests, responded: o.Responded, ownName: o.OwnName}
 	if o.Throttled != nil {
@@ -137,7 +137,7 @@ func New(o Options) *API {
 	a.mux.HandleFunc("GET /healthz", alive) // deprecated: the name of /livez in version 0.1.0
 	a.loginRoutes()
 	a.consoleSumRoutes()
-	a.HandleFunc("/", a.nothing)
+	a.HandleFunc("/", a.serveUnmatched)
 	return a
 }
 
@@ -147,7 +147,7 @@ func route[I, O any](api huma.API, op huma.Operation, codes []string, serve func
 	op.Responses = answers(api, &op, codes)
 	op.Middlewares = append(op.Middlewares, func(ctx huma.Context, next func(huma.Context)) {
 		r, w := humago.Unwrap(ctx)
-		if p := unread(r, op.MaxBodyBytes > 0); p != nil {
+		if p := refuseIgnoredInput(r, op.MaxBodyBytes > 0); p != nil {
 			p.write(w)
 			return
 		}
@@ -162,7 +162,7 @@ func route[I, O any](api huma.API, op huma.Operation, codes []string, serve func
 // refuseIgnoredInput refuses input that huma would silently ignore: an unexpected body, and query
 // parameters that are empty, repeated or malformed. Such input could contain an instruction such as
 // "dry_run", on which the caller relies.
-func unread(r *http.Request, hasBody bool) *Problem {
+func refuseIgnoredInput(r *http.Request, hasBody bool) *Problem {
 	if !hasBody && r.ContentLength != 0 && !emptyBody(r.Body) {
 		return invalid("%s %s does not accept a request body", r.Method, r.URL.Path)
 	}

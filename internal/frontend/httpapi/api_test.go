@@ -15,7 +15,7 @@ import (
 	"raftbank/lab/fixtures/clienttest"
 )
 
-func TestWrongRequests(t *testing.T) {
+func TestInvalidRequestsAreRefusedBeforeAnyTransfer(t *testing.T) {
 	b := &fake{}
 	api := newAPI(b)
 	put := "/v1/transfers/" + idA
@@ -103,7 +103,7 @@ func TestWrongRequests(t *testing.T) {
 
 // Each error of the client must give the right HTTP status and the right fields "applied" and
 // "retry".
-func TestErrorsOfTheBank(t *testing.T) {
+func TestClientErrorsBecomeProblems(t *testing.T) {
 	refused := func(r client.Reason) error {
 		return &client.Error{Code: client.CodeRefused, Message: "why", Reason: r, Account: 1, Available: client.Units(3)}
 	}
@@ -162,7 +162,7 @@ func TestErrorsOfTheBank(t *testing.T) {
 	}
 }
 
-func TestUnseenTransfer(t *testing.T) {
+func TestTransferIs404OnlyIfEveryClusterResponds(t *testing.T) {
 	for _, x := range []struct {
 		record client.TransferRecord
 		want   int
@@ -179,7 +179,7 @@ func TestUnseenTransfer(t *testing.T) {
 }
 
 // An unknown outcome must never be reported as a failure.
-func TestBatchAnswers(t *testing.T) {
+func TestBatchReturnsOneResultPerLineInOrder(t *testing.T) {
 	text := `{"id":"` + idB + `",` + five[1:] + "\r\n\n" + `{"parts":[{"amount":"7","to":"3","from":"2"}],"id":"` + idA + `"}`
 	for _, x := range []struct {
 		err    error
@@ -207,7 +207,7 @@ func TestBatchAnswers(t *testing.T) {
 
 // A transfer to an account that this server's configuration lacks may have been paid through
 // another server. The API must look it up before it reports that no money moved.
-func TestUnlistedAccount(t *testing.T) {
+func TestTransferToAnUnlistedAccountIsLookedUpFirst(t *testing.T) {
 	order := `{"parts":[{"from":"20","to":"2600","amount":"5"}]}`
 	id, err := client.ParseID(idA)
 	if err != nil {
@@ -246,7 +246,7 @@ func TestUnlistedAccount(t *testing.T) {
 }
 
 // An exhausted quota refuses only its own kind of request, and never a health check.
-func TestBounds(t *testing.T) {
+func TestRequestsBeyondALimitAreRefused(t *testing.T) {
 	b := &fake{wait: make(chan struct{})}
 	api := newAPI(b)
 	exhaust(api.limits.uploads)
@@ -283,7 +283,7 @@ func TestBounds(t *testing.T) {
 	}
 }
 
-func TestStatus(t *testing.T) {
+func TestAnyServerMayStopOnlyIfAllAreUpAndCaughtUp(t *testing.T) {
 	one := 1
 	servers := func(change func(*client.ServerStatus)) client.Status {
 		s := client.ShardStatus{Cluster: "C1", Leader: &one}
@@ -309,7 +309,7 @@ func TestStatus(t *testing.T) {
 	}
 }
 
-func TestClusters(t *testing.T) {
+func TestClusterListFailsIfAClusterIsDown(t *testing.T) {
 	const want = `{"placement_version":2,"clusters":[{"shard":4,"cluster":"C4","parent":1,"accounts":500,`
 	if status, text, _ := send(t, newAPI(&fake{}), request("GET", "/v1/clusters", "")); status != 200 || !strings.HasPrefix(text, want) {
 		t.Errorf("%d %s", status, text)
@@ -321,7 +321,7 @@ func TestClusters(t *testing.T) {
 }
 
 // A truncated list of balances must not look like a complete one.
-func TestClosing(t *testing.T) {
+func TestIncompleteClosingDownloadIsAborted(t *testing.T) {
 	if status, text, _ := send(t, newAPI(&fake{}), request("GET", "/v1/audits/3/accounts", "")); status != 200 || text != `{"account":"1","balance":"7","state":"open"}`+"\n" {
 		t.Errorf("%d %s", status, text)
 	}
@@ -337,7 +337,7 @@ func TestClosing(t *testing.T) {
 	send(t, broken, request("GET", "/v1/audits/1/accounts", ""))
 }
 
-func TestDocumentation(t *testing.T) {
+func TestDocsPageIsSelfContainedAndListsEveryCode(t *testing.T) {
 	_, page, _ := send(t, newAPI(&fake{}), request("GET", "/docs", ""))
 	for _, bad := range []string{"<script", "<link", "<img", "@import", "url(", "https:", "http:"} {
 		if strings.Contains(page, bad) {
@@ -352,7 +352,7 @@ func TestDocumentation(t *testing.T) {
 }
 
 // A retry must get the same response, and a different transfer with the same id must get 409.
-func TestWithRealClient(t *testing.T) {
+func TestTransfersAndHoldsThroughARealClient(t *testing.T) {
 	c := clienttest.Open(t)
 	key, err := client.ParseID(idB)
 	if err != nil {

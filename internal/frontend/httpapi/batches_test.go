@@ -129,7 +129,7 @@ func TestLimitsWhileReading(t *testing.T) {
 
 // stalled is a caller that reads its response only when wait is closed.
 type stalled struct {
-	nowhere
+	discardResponse
 	wait chan struct{}
 }
 
@@ -140,7 +140,7 @@ func (s stalled) Write(b []byte) (int, error) {
 
 func TestUnreadBatchAnswersAreBounded(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		api, line := newAPI(instant{}), batchLine("a", "1", "2")
+		api, line := newAPI(instantBank{}), batchLine("a", "1", "2")
 		post := func(w http.ResponseWriter) error {
 			ctx := humago.NewContext(&huma.Operation{}, request("POST", "/v1/batches", line), w)
 			answer, err := api.postBatch(context.WithValue(t.Context(), callerKey{}, bank.Unrestricted()), &batchRequest{ctx: ctx})
@@ -154,12 +154,12 @@ func TestUnreadBatchAnswersAreBounded(t *testing.T) {
 		var wg sync.WaitGroup
 		wg.Go(func() { _ = post(slow) })
 		synctest.Wait()
-		if err := post(nowhere{}); err == nil || problemOf(err).Code != codeBusy {
+		if err := post(discardResponse{}); err == nil || problemOf(err).Code != codeBusy {
 			t.Errorf("beyond the limit: %v", err)
 		}
 		close(slow.wait)
 		wg.Wait()
-		if err := post(nowhere{}); err != nil {
+		if err := post(discardResponse{}); err != nil {
 			t.Errorf("after the response was read: %v", err)
 		}
 	})

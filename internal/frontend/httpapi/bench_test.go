@@ -17,7 +17,7 @@ func BenchmarkTransfer(b *testing.B) {
 	if err != nil {
 		b.Fatal(err)
 	}
-	server := newAPI(instant{}).Server(nil)
+	server := newAPI(instantBank{}).Server(nil)
 	go func() { _ = server.Serve(l) }()
 	defer server.Shutdown(b.Context())
 	c, err := net.Dial("tcp", l.Addr().String())
@@ -39,14 +39,14 @@ func BenchmarkTransfer(b *testing.B) {
 
 // BenchmarkBatch measures the HTTP overhead per line of a full batch.
 func BenchmarkBatch(b *testing.B) {
-	api := newAPI(instant{})
+	api := newAPI(instantBank{})
 	var text bytes.Buffer
 	for range maxLines {
 		fmt.Fprintf(&text, `{"id":"%s",%s`+"\n", client.NewID(), five[1:])
 	}
 	b.ReportAllocs()
 	for b.Loop() {
-		api.ServeHTTP(nowhere{}, request(http.MethodPost, "/v1/batches", text.String()))
+		api.ServeHTTP(discardResponse{}, request(http.MethodPost, "/v1/batches", text.String()))
 	}
 	b.ReportMetric(float64(b.Elapsed().Nanoseconds())/float64(b.N*maxLines), "ns/line")
 }

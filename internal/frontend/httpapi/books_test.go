@@ -193,7 +193,7 @@ func TestReadsByEffectiveDate(t *testing.T) {
 	c.want("clerk", "GET /v1/accounts/@vat/entries", "", 400, "choose one of EUR, USD with the query parameter currency")
 }
 
-func TestTermsNeedTheRightAccounts(t *testing.T) {
+func TestEffectiveDateAndOverdrawRequireTheAccountsRight(t *testing.T) {
 	t.Parallel()
 	c := newCompany(t)
 	end := time.Now().Add(time.Hour).Format(time.RFC3339)
@@ -220,7 +220,7 @@ func TestTermsNeedTheRightAccounts(t *testing.T) {
 	c.want("platform", "PUT /v1/holds/h/captures/x", `{"amount":"1","overdraw":true}`, 400, "unknown field")
 }
 
-func TestTheRightRefund(t *testing.T) {
+func TestRefundRightAllowsOnlyRefundsAndReads(t *testing.T) {
 	t.Parallel()
 	c := newCompany(t)
 	c.want("support", "GET /console/login", "", 200, `"refund"`)

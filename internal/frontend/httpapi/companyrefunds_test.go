@@ -11,7 +11,7 @@ func (m marketplace) payInEuros(id string, parts ...string) (refund string) {
 	return "PUT /v1/transfers/" + id + "/refunds/"
 }
 
-func TestCompanyPartsGoBackOnRequest(t *testing.T) {
+func TestCompanyPartsAreRefundedOnRequest(t *testing.T) {
 	m := newMarketplace(t)
 	m.payInEuros("more", "@world ann:eur 1900")
 	refund := m.payInEuros("sale", "ann:eur @fees 11900", "@fees @world 1900")
@@ -30,7 +30,7 @@ func TestCompanyPartsGoBackOnRequest(t *testing.T) {
 	m.want("platform", refund+"f", `{"all":true,"company_parts":true}`, 422, "refunded in full")
 }
 
-func TestCompanyPartsNeedTheRightAccounts(t *testing.T) {
+func TestCompanyPartsRequireTheAccountsRight(t *testing.T) {
 	m := newMarketplace(t)
 	refund := m.payInEuros("entry", "@world @fees 95")
 	m.want("support", refund+"a", `{"all":true}`, 403, "between two company accounts")

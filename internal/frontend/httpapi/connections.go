@@ -10,31 +10,31 @@ import (
 
 // connTracker tracks the open connections. When there are more than limit, it closes the one that
 // has been idle longest.
-type crowd struct {
+type connTracker struct {
 	limit int
 
 	mu sync.Mutex
 	// guarded by mu
-	all     map[net.Conn]*list.Element // each connection's element of idle; nil during a request
-	resting list.List                  // connections without a request, longest idle first
+	all  map[net.Conn]*list.Element // each connection's element of idle; nil during a request
+	idle list.List                  // connections without a request, longest idle first
 	// net/http reports an HTTP/2 connection as idle before its last response has been sent, so a
 	// shutdown leaves those for it to close.
 	http2  map[net.Conn]bool
 	ending bool
 }
 
-func newCrowd() *crowd {
-	return &crowd{limit: connLimit(openFileLimit()), all: map[net.Conn]*list.Element{}, http2: map[net.Conn]bool{}}
+func newConnTracker() *connTracker {
+	return &connTracker{limit: connLimit(openFileLimit()), all: map[net.Conn]*list.Element{}, http2: map[net.Conn]bool{}}
 }
 
 // state records a connection's new state. It is the ConnState hook of net/http.
-func (c *crowd) state(conn net.Conn, s http.ConnState) {
+func (c *connTracker) state(conn net.Conn, s http.ConnState) {
 	http2 := s == http.StateActive && speaksHTTP2(conn)
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	e, open := c.all[conn]
 	if e != nil {
-		c.resting.Remove(e)
+		c.idle.Remove(e)
 	}
 	switch s {
 	case http.StateNew, http.StateIdle:
@@ -43,7 +43,7 @@ func (c *crowd) state(conn net.Conn, s http.ConnState) {
 			cut(conn)
 			return
 		}
-		c.all[conn] = c.resting.PushBack(conn)
+		c.all[conn] = c.idle.PushBack(conn)
 	case http.StateActive:
 		if open {
 			c.all[conn] = nil
@@ -53,8 +53,8 @@ func (c *crowd) state(conn net.Conn, s http.ConnState) {
 		delete(c.all, conn)
 		delete(c.http2, conn)
 	}
-	if len(c.all) > c.limit && c.resting.Len() > 0 {
-		oldest := c.resting.Remove(c.resting.Front()).(net.Conn)
+	if len(c.all) > c.limit && c.idle.Len() > 0 {
+		oldest := c.idle.Remove(c.idle.Front()).(net.Conn)
 		delete(c.all, oldest)
 		cut(oldest)
 	}
@@ -62,7 +62,7 @@ func (c *crowd) state(conn net.Conn, s http.ConnState) {
 
 // dismiss closes idle connections, now and from now on, except for those that use HTTP/2. If others
 // is set, it closes every open connection.
-func (c *crowd) dismiss(others bool) {
+func (c *connTracker) dismiss(others bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.ending = true

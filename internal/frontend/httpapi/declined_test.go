@@ -26,7 +26,7 @@ func TestOwnerDoesNotLearnWhyAnotherPartyCouldNotPay(t *testing.T) {
 		expect(t, api, "PUT /v1/accounts/"+name+` {"currency":"EUR","credit_line":"100"}`, 200)
 	}
 	expect(t, api, "PATCH /v1/accounts/"+frozen+` {"version":0,"state":"frozen"}`, 200)
-	own := as(c, shop)
+	own := apiForOwner(c, shop)
 	send := func(id, other string, shopPays, otherPays int, reason string) string {
 		expect(t, api, fmt.Sprintf(`PUT /v1/transfers/%s {"parts":[{"from":%q,"to":"@fees","amount":"%d"},{"from":%q,"to":"@fees","amount":"%d"}]}`,
 			id, shop, shopPays, other, otherPays), 422, reason)
@@ -38,11 +38,11 @@ func TestOwnerDoesNotLearnWhyAnotherPartyCouldNotPay(t *testing.T) {
 	expect(t, own, "GET "+send("a", near, 1, 101, "insufficient_funds"), 200, declined, "!insufficient")
 	path := send("b", far, 1, 101, "insufficient_funds")
 	expect(t, own, "GET "+path, 200, declined, "!insufficient")
-	expect(t, as(c, far), "GET "+path, 200, `"reason":"insufficient_funds"`)
+	expect(t, apiForOwner(c, far), "GET "+path, 200, `"reason":"insufficient_funds"`)
 	expect(t, own, "GET "+send("c", frozen, 1, 1, "no_debits"), 200, declined, "!no_debits") // or declined would mean a lack of funds
 	path = send("d", near, 101, 1, "insufficient_funds")
 	expect(t, own, "GET "+path, 200, `"reason":"insufficient_funds"`)
-	expect(t, as(c, near), "GET "+path, 200, declined)
+	expect(t, apiForOwner(c, near), "GET "+path, 200, declined)
 
 	// A back end can send a transfer under an owner's id, which the owner can then cancel or reuse.
 	id, _ := client.TextID("transfer", shop, "e")

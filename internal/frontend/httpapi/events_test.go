@@ -18,7 +18,7 @@ func oneEvent(position string) client.Events {
 	return client.Events{Next: position + "+", Events: []client.Event{{After: position, ID: client.ID{1}, From: 1, To: 2, Amount: client.Units(5), Time: at(0)}}}
 }
 
-func TestPageOfEvents(t *testing.T) {
+func TestEventPollWaitsUpTo30SecondsForAnEvent(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		for _, x := range []struct {
 			events []client.Events
@@ -63,7 +63,7 @@ func TestTheFeedReturnsNowAsAPositionWithoutEvents(t *testing.T) {
 }
 
 // When the bank ends the stream, the reader's quota must be released.
-func TestStreamOfEvents(t *testing.T) {
+func TestEventStreamSendsAPositionWithEachEvent(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := &fake{events: []client.Events{oneEvent("a"), {Next: "b"}, oneEvent("c")}, ended: make(chan struct{})}
 		api, w := newAPI(b), httptest.NewRecorder()
@@ -109,8 +109,8 @@ func TestPositionAfterTheBackupSaysWhereToResume(t *testing.T) {
 	}
 }
 
-func TestReaderIsNamed(t *testing.T) {
-	api, sign, _ := withKeys(t, &fake{events: []client.Events{oneEvent("a")}})
+func TestEventReaderCountsAgainstItsTokensShare(t *testing.T) {
+	api, sign, _ := newProtectedAPI(t, &fake{events: []client.Events{oneEvent("a")}})
 	useShare(api.limits.readers, "tester")
 	r := request("GET", "/v1/events", "", "Accept: application/json", "Authorization: Bearer "+sign("read", time.Hour))
 	if _, text, p := send(t, api, r); p == nil || p.Code != codeBusy || !strings.Contains(p.Detail, "token tester") {

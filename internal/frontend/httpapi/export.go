@@ -173,7 +173,7 @@ func exporting[I, O any](serve func(context.Context, *I) (*O, error)) func(conte
 
 // firstQuery returns the query of the first page.
 func (e *export) firstQuery() (url.Values, *Problem) {
-	if p := unread(e.request, false); p != nil {
+	if p := refuseIgnoredInput(e.request, false); p != nil {
 		return nil, p
 	}
 	query := e.request.URL.Query()

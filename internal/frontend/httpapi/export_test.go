@@ -168,9 +168,9 @@ func TestExportFailsAsAWhole(t *testing.T) {
 		{small, annsStatement + "?time_zone=Local", codeInvalid, "query.time_zone: unknown time zone"},
 		{small, annsStatement + "?format=xml", codeInvalid, "query.format: must be csv"},
 		{small, annsStatement + "?form=2026-01-01T00:00:00Z", codeInvalid, "query.form"},
-		{as(statementOf(1), "bob"), annsStatement, codeNoAccount, "there is no account ann:eur"},
-		{as(&fake{}, "bob"), "/v1/accounts/ann:eur/holds", codeNoAccount, "there is no account ann:eur"},
-		{as(&fake{}, "bob"), "/v1/audits/1/balances", codeForbidden, "operate"},
+		{apiForOwner(statementOf(1), "bob"), annsStatement, codeNoAccount, "there is no account ann:eur"},
+		{apiForOwner(&fake{}, "bob"), "/v1/accounts/ann:eur/holds", codeNoAccount, "there is no account ann:eur"},
+		{apiForOwner(&fake{}, "bob"), "/v1/audits/1/balances", codeForbidden, "operate"},
 	} {
 		_, text, p := send(t, x.api, request("GET", x.path, "", "Accept: text/csv", "Authorization: Bearer x"))
 		if p == nil || p.Code != x.code || !strings.Contains(p.Detail, x.detail) {

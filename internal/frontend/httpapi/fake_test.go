@@ -407,17 +407,17 @@ func at(minute int) time.Time {
 }
 
 // instantBank is a stateless Bank in which every transfer commits at once.
-type instant struct{ Bank }
+type instantBank struct{ Bank }
 
-func (instant) FindAll(ctx context.Context, texts ...string) ([]client.Account, error) {
+func (instantBank) FindAll(ctx context.Context, texts ...string) ([]client.Account, error) {
 	return (&fake{}).FindAll(ctx, texts...)
 }
 
-func (instant) Transfer(_ context.Context, t client.Transfer) (client.Result, error) {
+func (instantBank) Transfer(_ context.Context, t client.Transfer) (client.Result, error) {
 	return client.Result{Transfer: t, Kind: client.Cross, Outcome: client.Committed}, nil
 }
 
-func (instant) TransferBatch(_ context.Context, ts []client.Transfer) ([]client.Result, error) {
+func (instantBank) TransferBatch(_ context.Context, ts []client.Transfer) ([]client.Result, error) {
 	rs := make([]client.Result, len(ts))
 	for i := range ts {
 		rs[i] = client.Result{Transfer: ts[i], Kind: client.Cross, Outcome: client.Committed}
@@ -426,11 +426,11 @@ func (instant) TransferBatch(_ context.Context, ts []client.Transfer) ([]client.
 }
 
 // discardResponse is an http.ResponseWriter that discards the response.
-type nowhere struct{}
+type discardResponse struct{}
 
-func (nowhere) Header() http.Header         { return http.Header{} }
-func (nowhere) Write(b []byte) (int, error) { return len(b), nil }
-func (nowhere) WriteHeader(int)             {}
+func (discardResponse) Header() http.Header         { return http.Header{} }
+func (discardResponse) Write(b []byte) (int, error) { return len(b), nil }
+func (discardResponse) WriteHeader(int)             {}
 
 func (b *fake) Refund(ctx context.Context, q client.Refund) (client.Result, error) {
 	r, err := b.Transfer(ctx, client.Transfer{ID: q.ID, From: 1001, To: 1, Amount: client.Units(5), Note: q.Note})

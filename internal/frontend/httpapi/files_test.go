@@ -8,7 +8,7 @@ import (
 
 func TestConnectionsFitTheOpenFileLimit(t *testing.T) {
 	for files, want := range map[uint64]int{0: 4096, 1 << 20: 4096, 4096: 3584, 1024: 512, 256: 128} {
-		c := newCrowd()
+		c := newConnTracker()
 		c.limit = connLimit(files)
 		for range maxConns + 1 {
 			conn, _ := net.Pipe()

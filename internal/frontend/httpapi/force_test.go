@@ -12,7 +12,7 @@ const (
 
 func withForce(object string) string { return withFields(object, `"force":true`) }
 
-func TestOnlyTheRightAccountsForces(t *testing.T) {
+func TestForceRequiresTheAccountsRight(t *testing.T) {
 	t.Parallel()
 	m := newMarketplace(t)
 	m.want("platform", "PATCH /v1/accounts/ann:eur", `{"state":"frozen","version":0}`, 200)

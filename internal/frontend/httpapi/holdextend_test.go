@@ -44,7 +44,7 @@ func TestOwnersExtendAndListHolds(t *testing.T) {
 	} {
 		api, headers := newAPI(c), []string(nil)
 		if step.owner != "" {
-			api, headers = as(c, step.owner), []string{"Authorization: Bearer x"}
+			api, headers = apiForOwner(c, step.owner), []string{"Authorization: Bearer x"}
 		}
 		method, path, _ := strings.Cut(step.line, " ")
 		status, text, _ := send(t, api, request(method, path, step.body, headers...))

@@ -41,7 +41,7 @@ func TestHoldIDOnTwoClusters(t *testing.T) {
 		t.Helper()
 		api, headers := newAPI(c), []string(nil)
 		if owner != "" {
-			api, headers = as(c, owner), []string{"Authorization: Bearer x"}
+			api, headers = apiForOwner(c, owner), []string{"Authorization: Bearer x"}
 		}
 		method, path, _ := strings.Cut(line, " ")
 		status, text, _ := send(t, api, request(method, path, body, headers...))

@@ -66,7 +66,7 @@ func TestLimiter(t *testing.T) {
 
 func TestRefusalsAreCountedByQuota(t *testing.T) {
 	counts := map[string]int{}
-	api := New(Options{Bank: instant{}, Listen: loopback, Throttled: func(quota string) func() {
+	api := New(Options{Bank: instantBank{}, Listen: loopback, Throttled: func(quota string) func() {
 		return func() { counts[quota]++ }
 	}})
 	for range 35 {
@@ -79,7 +79,7 @@ func TestRefusalsAreCountedByQuota(t *testing.T) {
 
 // TestTokenAtItsShareDoesNotStopOthers checks each quota that payments depend on.
 func TestTokenAtItsShareDoesNotStopOthers(t *testing.T) {
-	api := New(Options{Bank: instant{}, Listen: loopback, Verify: func(token string) (client.Holder, error) {
+	api := New(Options{Bank: instantBank{}, Listen: loopback, Verify: func(token string) (client.Holder, error) {
 		return client.Holder{Name: token, Rights: []string{"read", "transfer"}, Until: time.Now().Add(time.Hour)}, nil
 	}})
 	for _, x := range []struct {
@@ -103,7 +103,7 @@ func TestTokenAtItsShareDoesNotStopOthers(t *testing.T) {
 // Revoking a stolen token must also end the streams that are already open.
 func TestStreamEndsWhenItsTokenIsRevoked(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		api, sign, _ := withKeys(t, &fake{})
+		api, sign, _ := newProtectedAPI(t, &fake{})
 		good, start := api.verify, time.Now()
 		api.verify = func(token string) (client.Holder, error) {
 			if time.Since(start) > time.Minute {
@@ -112,15 +112,15 @@ func TestStreamEndsWhenItsTokenIsRevoked(t *testing.T) {
 			return good(token)
 		}
 		send(t, api, request("GET", "/v1/events", "", "Authorization: Bearer "+sign("read", time.Hour)))
-		if took := time.Since(start); took < time.Minute || took > time.Minute+2*lookAgainEvery {
+		if took := time.Since(start); took < time.Minute || took > time.Minute+2*tokenRecheckInterval {
 			t.Errorf("the stream ended after %s, but the token was revoked after a minute", took)
 		}
 	})
 }
 
 // Unfinished uploads take memory, so a token may use only its share of their quota.
-func TestUploadsOfOneToken(t *testing.T) {
-	api, sign, _ := withKeys(t, &fake{})
+func TestUploadsAreLimitedPerToken(t *testing.T) {
+	api, sign, _ := newProtectedAPI(t, &fake{})
 	useShare(api.limits.uploads, "tester")
 	r := request("POST", "/v1/batches", five, "Authorization: Bearer "+sign("transfer", time.Hour))
 	if _, text, p := send(t, api, r); p == nil || p.Code != codeBusy {
@@ -140,8 +140,8 @@ func (c *fakeConn) Close() error {
 
 // Idle connections must not lock other callers out, and a connection with a request in progress
 // must stay open.
-func TestStrangersDoNotFillThePort(t *testing.T) {
-	c := newCrowd()
+func TestConnectionLimitClosesTheOldestIdleConnections(t *testing.T) {
+	c := newConnTracker()
 	c.limit = maxConns // whatever the open file limit of this machine is
 	busy := &fakeConn{}
 	c.state(busy, http.StateNew)
@@ -163,13 +163,13 @@ func TestStrangersDoNotFillThePort(t *testing.T) {
 		}
 		c.state(conn, http.StateClosed)
 	}
-	if len(c.all) != 1 || c.resting.Len() != 0 {
-		t.Errorf("%d connections are left, %d of them idle", len(c.all), c.resting.Len())
+	if len(c.all) != 1 || c.idle.Len() != 0 {
+		t.Errorf("%d connections are left, %d of them idle", len(c.all), c.idle.Len())
 	}
 }
 
 // An orderly TLS close sends close_notify, which blocks if the peer does not read.
-func TestNobodyWaitsForGoodbyes(t *testing.T) {
+func TestClosingATLSConnectionDoesNotBlock(t *testing.T) {
 	other := httptest.NewTLSServer(nil) // started only for its certificate
 	defer other.Close()
 	synctest.Test(t, func(t *testing.T) {
@@ -179,7 +179,7 @@ func TestNobodyWaitsForGoodbyes(t *testing.T) {
 		if err := stalledConn.Handshake(); err != nil {
 			t.Fatal(err)
 		}
-		c, start := newCrowd(), time.Now()
+		c, start := newConnTracker(), time.Now()
 		c.state(stalledConn, http.StateNew)
 		for range maxConns {
 			c.state(&fakeConn{}, http.StateNew)
@@ -192,13 +192,13 @@ func TestNobodyWaitsForGoodbyes(t *testing.T) {
 
 // waitingBatches is a Bank whose batches block until wait is closed.
 type waitingBatches struct {
-	instant
+	instantBank
 	wait chan struct{}
 }
 
 func (b waitingBatches) TransferBatch(ctx context.Context, ts []client.Transfer) ([]client.Result, error) {
 	<-b.wait
-	return b.instant.TransferBatch(ctx, ts)
+	return b.instantBank.TransferBatch(ctx, ts)
 }
 
 func batchOfSize(bytes int) string {
@@ -231,7 +231,7 @@ func TestSmallBatchesRunTogether(t *testing.T) {
 	})
 }
 
-func TestBatchesOfOneToken(t *testing.T) {
+func TestBatchesOfOneTokenLeaveRoomForOthers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := waitingBatches{wait: make(chan struct{})}
 		api := New(Options{Bank: b, Listen: loopback, Verify: func(token string) (client.Holder, error) {

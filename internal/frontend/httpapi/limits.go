@@ -21,12 +21,12 @@ const (
 	maxStreams         = 250      // requests at once on one HTTP/2 connection
 	maxFrameBytes      = 16 << 10 // of HTTP/2, which allocates a frame before it has arrived
 
-	headerTimeout   = 10 * time.Second
-	bodyReadTimeout = 15 * time.Second
-	idleTimeout     = 2 * time.Minute  // of a connection without a request
-	strangerTimeout = 15 * time.Second // to send a body or read a response without a valid token
-	answerTimeout   = 2 * time.Minute  // to read a response with a valid token; long routes extend it
-	workTimeout     = 30 * time.Minute // to compute a report or one page of an export, or to run an ordered batch
+	headerTimeout    = 10 * time.Second
+	bodyReadTimeout  = 15 * time.Second
+	idleTimeout      = 2 * time.Minute  // of a connection without a request
+	anonymousTimeout = 15 * time.Second // to send a body or read a response without a valid token
+	answerTimeout    = 2 * time.Minute  // to read a response with a valid token; long routes extend it
+	workTimeout      = 30 * time.Minute // to compute a report or one page of an export, or to run an ordered batch
 )
 
 // allowWorkTime postpones the write deadline, at which HTTP/2 ends a response even before its first byte.

@@ -73,7 +73,7 @@ func TestReferenceLimits(t *testing.T) {
 		row("| Batch | %d transfers and %d MiB |", maxLines, maxBatchBytes>>20),
 		row("| Time to send the headers | %.0f s |", headerTimeout.Seconds()),
 		row("| Time to send a body | %.0f s; %.0f s for a batch |", bodyReadTimeout.Seconds(), batchReadTimeout.Seconds()),
-		row("| Time to read a response | %.0f s; %.0f s without a token; %.0f s for each piece of an event stream |", answerTimeout.Seconds(), strangerTimeout.Seconds(), writeTimeout.Seconds()),
+		row("| Time to read a response | %.0f s; %.0f s without a token; %.0f s for each piece of an event stream |", answerTimeout.Seconds(), anonymousTimeout.Seconds(), writeTimeout.Seconds()),
 		row("| Time without a request on a connection | %.0f s |", idleTimeout.Seconds()),
 		row("| Open connections | %d |", maxConns),
 		row("| Concurrent requests on one HTTP/2 connection | %d |", maxStreams),
@@ -97,7 +97,7 @@ func TestReferenceLimits(t *testing.T) {
 
 // TestBatchSizes sends bodies around each size at which the buffer grows, with and without a length.
 func TestBatchSizes(t *testing.T) {
-	api, line := newAPI(instant{}), batchLine("a", "1", "2")
+	api, line := newAPI(instantBank{}), batchLine("a", "1", "2")
 	for _, size := range []int{maxBodyBytes, maxBodyBytes + 1, maxBodyBytes + 2, maxBatchBytes, maxBatchBytes + 1} {
 		body := strings.Repeat(" ", size-len(line)-1) + "\n" + line
 		for _, length := range []int64{int64(size), -1} {
@@ -184,7 +184,7 @@ func TestTimeLimits(t *testing.T) {
 		{"GET /livez" + head + "\r\n", true, idleTimeout},
 		{"PUT /v1/transfers/a" + head + "Content-Length: 9\r\n\r\n", true, bodyReadTimeout},
 		{"POST /v1/batches" + head + "Content-Length: 9\r\n\r\n", true, batchReadTimeout},
-		{"GET /docs" + head + "\r\n", false, strangerTimeout},
+		{"GET /docs" + head + "\r\n", false, anonymousTimeout},
 		{"GET /v1/status" + head + "\r\n", false, answerTimeout},
 		{"GET /v1/events" + head + "\r\n", false, writeTimeout},
 	} {

@@ -13,7 +13,7 @@ import (
 )
 
 // apiForOwner returns an API that treats every token as restricted to owner.
-func as(b Bank, owner string) *API {
+func apiForOwner(b Bank, owner string) *API {
 	return New(Options{Bank: b, Listen: loopback, Verify: func(string) (client.Holder, error) {
 		return client.Holder{Name: "app", Rights: []string{"read", "transfer"}, Owner: owner, Until: time.Now().Add(time.Hour)}, nil
 	}})
@@ -21,7 +21,7 @@ func as(b Bank, owner string) *API {
 
 // A token with an owner pays only from the owner's accounts, and sees only those accounts and their
 // transfers.
-func TestOwners(t *testing.T) {
+func TestOwnerTokenIsRestrictedToItsAccounts(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow")
 	}
@@ -74,7 +74,7 @@ func TestOwners(t *testing.T) {
 		{"bob", "PUT", "/v1/holds/h/captures/c", `{"amount":"5",` + order("ann:eur", "bob:eur")[1:], 403, ""},
 	} {
 		b := &fake{}
-		status, text, _ := send(t, as(b, x.owner), request(x.method, x.path, x.body, "Authorization: Bearer x"))
+		status, text, _ := send(t, apiForOwner(b, x.owner), request(x.method, x.path, x.body, "Authorization: Bearer x"))
 		if status != x.want || !strings.Contains(text, x.has) {
 			t.Errorf("%s: %s %s %s: %d, want %d with %q: %s", x.owner, x.method, x.path, x.body, status, x.want, x.has, text)
 		}
@@ -85,8 +85,8 @@ func TestOwners(t *testing.T) {
 
 	// The same text id gives a different key for each owner.
 	b := &fake{}
-	send(t, as(b, "ann"), request("PUT", "/v1/transfers/"+idA, order("ann:eur", "1"), "Authorization: Bearer x"))
-	send(t, as(b, "bob"), request("PUT", "/v1/transfers/"+idA, order("bob:eur", "1"), "Authorization: Bearer x"))
+	send(t, apiForOwner(b, "ann"), request("PUT", "/v1/transfers/"+idA, order("ann:eur", "1"), "Authorization: Bearer x"))
+	send(t, apiForOwner(b, "bob"), request("PUT", "/v1/transfers/"+idA, order("bob:eur", "1"), "Authorization: Bearer x"))
 	send(t, newAPI(b), request("PUT", "/v1/transfers/"+idA, order("bob:eur", "1")))
 	if b.sent[0].ID == b.sent[1].ID || b.sent[2].ID == b.sent[1].ID || b.sent[2].ID.String() != idA {
 		t.Errorf("the same text id must give each caller a different key: %v", b.sent)
@@ -96,14 +96,14 @@ func TestOwners(t *testing.T) {
 	parts := []client.Part{{From: fakeAccount(0), To: fakeAccount(2), Amount: client.Units(5)}, {From: fakeAccount(2), To: client.Fees, Amount: client.Units(1)}}
 	for owner, want := range map[string]int{"ann": 1, "bob": 2, "carl": 0} {
 		b := &fake{record: client.TransferRecord{Outcome: client.Committed, Parts: parts}}
-		_, text, p := send(t, as(b, owner), request("GET", "/v1/transfers/x", "", "Authorization: Bearer x"))
+		_, text, p := send(t, apiForOwner(b, owner), request("GET", "/v1/transfers/x", "", "Authorization: Bearer x"))
 		if got := strings.Count(text, `"from"`); got != want || (p != nil) != (want == 0) {
 			t.Errorf("%s sees %d parts, want %d: %s", owner, got, want, text)
 		}
 		b = &fake{events: []client.Events{{Events: []client.Event{{Parts: parts}}, Next: "n"}}}
 		gone, leave := context.WithCancel(t.Context())
 		leave() // otherwise the request would wait for an event that the owner may see
-		_, text, _ = send(t, as(b, owner), request("GET", "/v1/events", "", "Authorization: Bearer x", "Accept: application/json").WithContext(gone))
+		_, text, _ = send(t, apiForOwner(b, owner), request("GET", "/v1/events", "", "Authorization: Bearer x", "Accept: application/json").WithContext(gone))
 		if got := strings.Count(text, `"from"`); got != want {
 			t.Errorf("%s gets events with %d parts, want %d: %s", owner, got, want, text)
 		}
@@ -111,7 +111,7 @@ func TestOwners(t *testing.T) {
 }
 
 // The payee looks up another owner's operations by their keys.
-func TestWhatAPayeeSees(t *testing.T) {
+func TestPayeeSeesOnlyCommittedPayments(t *testing.T) {
 	parts := []client.Part{{From: fakeAccount(0), To: fakeAccount(2), Amount: client.Units(5)}} // ann pays bob
 	key, err := client.ParseID(idA)
 	if err != nil {
@@ -129,8 +129,8 @@ func TestWhatAPayeeSees(t *testing.T) {
 		{"aborted payment", of(client.Aborted, "intra"), 404},
 		{"committed hold", of(client.Committed, "hold"), 404},
 	} {
-		b := &twoKeys{fake: fake{record: x.record}, key: key}
-		status, text, _ := send(t, as(b, "bob"), request("GET", "/v1/transfers/"+idA, "", "Authorization: Bearer x"))
+		b := &singleTransferBank{fake: fake{record: x.record}, key: key}
+		status, text, _ := send(t, apiForOwner(b, "bob"), request("GET", "/v1/transfers/"+idA, "", "Authorization: Bearer x"))
 		if status != x.want {
 			t.Errorf("%s: %d, want %d: %s", x.what, status, x.want, text)
 		}
@@ -139,14 +139,14 @@ func TestWhatAPayeeSees(t *testing.T) {
 
 // A payer can see a charge that another caller makes to its account, but must not be able to cancel
 // it while it is in doubt between two clusters.
-func TestWhoGivesUp(t *testing.T) {
+func TestOwnerCancelsOnlyTransfersThatItSent(t *testing.T) {
 	key, err := client.TextID("transfer", "ann", "rent")
 	if err != nil {
 		t.Fatal(err)
 	}
 	for text, want := range map[string]int{`{"id":"charge-1"}`: 403, "": 403, `{"id":"rent"}`: 200} {
-		b := &twoKeys{fake: fake{record: client.TransferRecord{Outcome: "in-doubt", Text: text, Parts: []client.Part{{From: fakeAccount(0), To: fakeAccount(2), Amount: client.Units(5)}}}}, key: key}
-		if status, body, _ := send(t, as(b, "ann"), request("DELETE", "/v1/transfers/"+key.String(), "", "Authorization: Bearer x")); status != want {
+		b := &singleTransferBank{fake: fake{record: client.TransferRecord{Outcome: "in-doubt", Text: text, Parts: []client.Part{{From: fakeAccount(0), To: fakeAccount(2), Amount: client.Units(5)}}}}, key: key}
+		if status, body, _ := send(t, apiForOwner(b, "ann"), request("DELETE", "/v1/transfers/"+key.String(), "", "Authorization: Bearer x")); status != want {
 			t.Errorf("%s: %d, want %d: %s", text, status, want, body)
 		}
 	}
@@ -154,12 +154,12 @@ func TestWhoGivesUp(t *testing.T) {
 
 // singleTransferBank has a transfer only under key. A lookup that takes the key's text for one of
 // the caller's own text ids finds nothing.
-type twoKeys struct {
+type singleTransferBank struct {
 	fake
 	key client.ID
 }
 
-func (b *twoKeys) GetTransfer(_ context.Context, id client.ID) (client.TransferRecord, error) {
+func (b *singleTransferBank) GetTransfer(_ context.Context, id client.ID) (client.TransferRecord, error) {
 	if id != b.key {
 		return client.TransferRecord{Outcome: client.NotFound}, nil
 	}
@@ -167,7 +167,7 @@ func (b *twoKeys) GetTransfer(_ context.Context, id client.ID) (client.TransferR
 }
 
 // The key in a DELETE must refer to the existing payment, and not be taken for a new text id.
-func TestDeleteByKey(t *testing.T) {
+func TestOwnerCancelByKeyFindsTheCommittedPayment(t *testing.T) {
 	c := clienttest.Open(t)
 	accounts, err := c.OpenAccounts(t.Context(), client.Opening{Name: "ann:a"}, client.Opening{Name: "bob:a"})
 	if err != nil {
@@ -177,7 +177,7 @@ func TestDeleteByKey(t *testing.T) {
 		t.Fatal(err)
 	}
 	do := func(owner, method, id, body string) (int, string) {
-		status, text, _ := send(t, as(c, owner), request(method, "/v1/transfers/"+id, body, "Authorization: Bearer x"))
+		status, text, _ := send(t, apiForOwner(c, owner), request(method, "/v1/transfers/"+id, body, "Authorization: Bearer x"))
 		return status, text
 	}
 	_, text := do("ann", "PUT", "rent", `{"parts":[{"from":"ann:a","to":"bob:a","amount":"1"}]}`)
@@ -196,17 +196,17 @@ func TestDeleteByKey(t *testing.T) {
 }
 
 // cannotRefuse is a Bank that cannot confirm that an id is used up: Refuse has an unknown outcome.
-type unsettled struct{ *fake }
+type cannotRefuse struct{ *fake }
 
-func (unsettled) Refuse(_ context.Context, id client.ID, _ client.Reason) (client.Result, error) {
+func (cannotRefuse) Refuse(_ context.Context, id client.ID, _ client.Reason) (client.Result, error) {
 	return client.Result{Transfer: client.Transfer{ID: id}, Outcome: client.Unknown}, client.ErrUnknownOutcome
 }
 
 // A hold for an account that this server's configuration lacks may have been placed through another
 // server. Its outcome is unknown until the bank has recorded the refusal.
-func TestHoldForAnUnlistedAccount(t *testing.T) {
+func TestHoldForAnUnlistedAccountMayHaveBeenApplied(t *testing.T) {
 	const order = `{"from":"20","to":"2600","amount":"5","expires_at":"2030-01-01T00:00:00Z"}`
-	if _, text, p := send(t, newAPI(unsettled{&fake{}}), request("PUT", "/v1/holds/h", order)); p == nil || p.Applied != errcode.AppliedUnknown {
+	if _, text, p := send(t, newAPI(cannotRefuse{&fake{}}), request("PUT", "/v1/holds/h", order)); p == nil || p.Applied != errcode.AppliedUnknown {
 		t.Errorf("want applied=unknown for an unconfirmed refusal: %s", text)
 	}
 }

@@ -203,7 +203,7 @@ func (p *Problem) GetHeaders() http.Header {
 
 // configureHuma makes huma report its own errors as Problems, and describe arrays as not nullable.
 // Both settings are global, so it runs once per process.
-var speakOurWay = sync.OnceFunc(func() {
+var configureHuma = sync.OnceFunc(func() {
 	huma.DefaultArrayNullable = false
 	huma.NewError = func(status int, text string, errs ...error) huma.StatusError {
 		code := codeInternal

@@ -12,14 +12,14 @@ import (
 // Server serves an API on a port with net/http, within limits of time, size and connections.
 type Server struct {
 	http  *http.Server
-	crowd *crowd
+	crowd *connTracker
 	drain *drain
 	guard *memoryGuard // nil: LimitMemory was not called
 }
 
 // Server returns a server for the API. Its port uses TLS if config is not nil.
 func (a *API) Server(config *tls.Config) *Server {
-	s := &Server{crowd: newCrowd(), drain: a.drain}
+	s := &Server{crowd: newConnTracker(), drain: a.drain}
 	if config != nil {
 		config = config.Clone()
 		config.NextProtos = []string{"h2", "http/1.1"}
@@ -34,7 +34,7 @@ func (a *API) Server(config *tls.Config) *Server {
 		HTTP2:                        &http.HTTP2Config{MaxConcurrentStreams: maxStreams, MaxReadFrameSize: maxFrameBytes},
 		DisableGeneralOptionsHandler: true,
 		ConnState:                    s.crowd.state,
-		ErrorLog:                     log.New(faults{}, "", log.LstdFlags),
+		ErrorLog:                     log.New(errorLogWriter{}, "", log.LstdFlags),
 	}
 	return s
 }
@@ -52,9 +52,9 @@ func (s *Server) Serve(l net.Listener) error {
 
 // errorLogWriter writes the error log of net/http to standard error. It drops failed TLS
 // handshakes, with which any unauthenticated client could flood the log.
-type faults struct{}
+type errorLogWriter struct{}
 
-func (faults) Write(line []byte) (int, error) {
+func (errorLogWriter) Write(line []byte) (int, error) {
 	if bytes.Contains(line, []byte("TLS handshake error")) {
 		return len(line), nil
 	}

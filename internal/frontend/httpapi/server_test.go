@@ -20,7 +20,7 @@ import (
 )
 
 // sendRaw writes text to a new connection, and returns all responses without their Date headers.
-func talk(t testing.TB, addr string, text []byte) string {
+func sendRaw(t testing.TB, addr string, text []byte) string {
 	c, err := net.Dial("tcp", addr)
 	if err != nil {
 		t.Fatal(err)
@@ -52,27 +52,27 @@ func payment(path, body string, headers ...string) string {
 
 // blockingBank is a Bank whose Transfer signals asked and then waits for answer. It panics if
 // answer is closed.
-type slow struct {
-	instant
+type blockingBank struct {
+	instantBank
 	asked, answer chan struct{}
 }
 
-func (b slow) Transfer(ctx context.Context, t client.Transfer) (client.Result, error) {
+func (b blockingBank) Transfer(ctx context.Context, t client.Transfer) (client.Result, error) {
 	b.asked <- struct{}{}
 	if _, ok := <-b.answer; !ok {
 		panic("panic injected by the test")
 	}
-	return b.instant.Transfer(ctx, t)
+	return b.instantBank.Transfer(ctx, t)
 }
 
 // serveBlockingBank starts a server for a blockingBank. ended receives the result of Serve, and
 // dial opens a connection.
-func serveSlow(t *testing.T) (bank slow, s *Server, ended chan error, dial func() net.Conn) {
+func serveBlockingBank(t *testing.T) (bank blockingBank, s *Server, ended chan error, dial func() net.Conn) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}
-	bank = slow{asked: make(chan struct{}), answer: make(chan struct{})}
+	bank = blockingBank{asked: make(chan struct{}), answer: make(chan struct{})}
 	s, ended = newAPI(bank).Server(nil), make(chan error)
 	s.http.ErrorLog.SetOutput(io.Discard)
 	go func() { ended <- s.Serve(l) }()
@@ -95,8 +95,8 @@ func answerOn(c net.Conn) (status int, err error) {
 	return a.StatusCode, err
 }
 
-func TestShutdown(t *testing.T) {
-	bank, s, ended, dial := serveSlow(t)
+func TestShutdownClosesIdleConnectionsAndAwaitsActiveOnes(t *testing.T) {
+	bank, s, ended, dial := serveBlockingBank(t)
 	idle, waiting := dial(), dial()
 	_, _ = io.WriteString(idle, payment("/v1/nothing", ""))
 	if status, err := answerOn(idle); status != 404 {
@@ -129,8 +129,8 @@ func TestShutdown(t *testing.T) {
 
 // The second of two pipelined payments must not start during a shutdown, because its response could
 // not be delivered.
-func TestShutdownBeginsNothing(t *testing.T) {
-	bank, s, ended, dial := serveSlow(t)
+func TestShutdownStartsNoPipelinedRequest(t *testing.T) {
+	bank, s, ended, dial := serveBlockingBank(t)
 	c := dial()
 	_, _ = io.WriteString(c, payment("/v1/transfers/"+idA, five)+payment("/v1/transfers/"+idB, five))
 	<-bank.asked
@@ -149,7 +149,7 @@ func TestShutdownBeginsNothing(t *testing.T) {
 	}
 }
 
-func TestShutdownHTTP2(t *testing.T) {
+func TestShutdownCompletesHTTP2Requests(t *testing.T) {
 	other := httptest.NewUnstartedServer(nil) // started only for its certificate and client
 	other.EnableHTTP2 = true
 	other.StartTLS()
@@ -158,7 +158,7 @@ func TestShutdownHTTP2(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	bank := slow{asked: make(chan struct{}), answer: make(chan struct{})}
+	bank := blockingBank{asked: make(chan struct{}), answer: make(chan struct{})}
 	s, ended := newAPI(bank).Server(other.TLS), make(chan error)
 	go func() { ended <- s.Serve(l) }()
 	go func() {
@@ -182,8 +182,8 @@ func TestShutdownHTTP2(t *testing.T) {
 }
 
 // Serve and Shutdown run concurrently, so that the race detector can check them.
-func TestShutdownAtOnce(t *testing.T) {
-	api := newAPI(instant{})
+func TestShutdownDuringStartup(t *testing.T) {
+	api := newAPI(instantBank{})
 	for range 100 {
 		l, err := net.Listen("tcp", "127.0.0.1:0")
 		if err != nil {
@@ -197,8 +197,8 @@ func TestShutdownAtOnce(t *testing.T) {
 }
 
 // Shutdown must return even though a request is still waiting for the bank.
-func TestShutdownDoesNotWaitForEver(t *testing.T) {
-	bank, s, ended, dial := serveSlow(t)
+func TestShutdownEndsWithItsContext(t *testing.T) {
+	bank, s, ended, dial := serveBlockingBank(t)
 	waiting := dial()
 	_, _ = io.WriteString(waiting, payment("/v1/transfers/"+idA, five))
 	<-bank.asked
@@ -212,8 +212,8 @@ func TestShutdownDoesNotWaitForEver(t *testing.T) {
 	bank.answer <- struct{}{}
 }
 
-func TestPanic(t *testing.T) {
-	bank, s, ended, dial := serveSlow(t)
+func TestHandlerPanicClosesOnlyItsConnection(t *testing.T) {
+	bank, s, ended, dial := serveBlockingBank(t)
 	unlucky := dial()
 	_, _ = io.WriteString(unlucky, payment("/v1/transfers/"+idA, five))
 	<-bank.asked
@@ -246,17 +246,17 @@ func (pipes) Addr() net.Addr { return &net.TCPAddr{} }
 
 // A client that announces a body and never sends it must be disconnected, even on routes that read
 // no body.
-func TestBodiesThatNeverCome(t *testing.T) {
+func TestMissingBodyTimesOut(t *testing.T) {
 	for _, first := range []string{"GET //x", "OPTIONS *", "GET /console", "GET /v1/status", "GET /livez", "PUT /v1/transfers/a", "POST /v1/batches"} {
 		synctest.Test(t, func(t *testing.T) {
-			s, l, ended := newAPI(instant{}).Server(nil), make(pipes), make(chan error)
+			s, l, ended := newAPI(instantBank{}).Server(nil), make(pipes), make(chan error)
 			go func() { ended <- s.Serve(l) }()
 			near, far := net.Pipe()
 			l <- near
 			begun := time.Now()
 			_, _ = io.WriteString(far, first+" HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\nContent-Length: 1\r\n\r\n")
 			_, _ = io.Copy(io.Discard, far)
-			limit := 2 * strangerTimeout
+			limit := 2 * anonymousTimeout
 			if first == "POST /v1/batches" { // in an open bank this caller is admitted
 				const linger = 500 * time.Millisecond // of net/http since Go 1.27, so that the response arrives
 				limit = batchReadTimeout + linger
@@ -272,8 +272,8 @@ func TestBodiesThatNeverCome(t *testing.T) {
 }
 
 // An unauthenticated client can keep thousands of connections open.
-func TestRestingConnectionsAreSmall(t *testing.T) {
-	_, s, ended, dial := serveSlow(t)
+func TestIdleConnectionsUseLittleMemory(t *testing.T) {
+	_, s, ended, dial := serveBlockingBank(t)
 	const conns, most = 200, 16 << 10
 	var before, after runtime.MemStats
 	runtime.GC()
@@ -295,14 +295,14 @@ func TestRestingConnectionsAreSmall(t *testing.T) {
 }
 
 // A client that does not use TLS must get the status 400.
-func TestTLS(t *testing.T) {
+func TestTLSPortServesHTTP1AndHTTP2(t *testing.T) {
 	other := httptest.NewTLSServer(nil) // started only for its certificate and client
 	defer other.Close()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}
-	s := newAPI(instant{}).Server(other.TLS)
+	s := newAPI(instantBank{}).Server(other.TLS)
 	go func() { _ = s.Serve(l) }()
 	defer s.Shutdown(t.Context())
 	for _, proto := range []string{"HTTP/1.1", "HTTP/2.0"} {
@@ -327,7 +327,7 @@ func TestTLS(t *testing.T) {
 		}
 		transport.CloseIdleConnections()
 	}
-	if responses := talk(t, l.Addr().String(), []byte(payment("/v1/transfers/"+idA, five))); !strings.Contains(responses, "400 Bad Request HTTP/1.0") {
+	if responses := sendRaw(t, l.Addr().String(), []byte(payment("/v1/transfers/"+idA, five))); !strings.Contains(responses, "400 Bad Request HTTP/1.0") {
 		t.Errorf("plain HTTP got %q", responses)
 	}
 }

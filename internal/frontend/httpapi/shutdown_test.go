@@ -13,13 +13,13 @@ import (
 
 // lateBank has no events, and answers a transfer after a delay.
 type lateBank struct {
-	instant
+	instantBank
 	delay time.Duration
 }
 
 func (b lateBank) Transfer(ctx context.Context, t client.Transfer) (client.Result, error) {
 	<-time.After(b.delay)
-	return b.instant.Transfer(ctx, t)
+	return b.instantBank.Transfer(ctx, t)
 }
 
 func (lateBank) EventsOf(context.Context, client.EventQuery) (client.Events, error) {

@@ -99,7 +99,7 @@ func TestHeadOfEventsEnds(t *testing.T) {
 	})
 }
 
-func TestEmptyObjectIsNoBody(t *testing.T) {
+func TestEmptyObjectCountsAsAnAbsentBody(t *testing.T) {
 	for _, target := range [][2]string{{"PUT", "/v1/holds/" + idA + "/release"}, {"POST", "/v1/audits"}, {"DELETE", "/v1/transfers/" + idA}} {
 		status := func(body string) int { return record(newAPI(&fake{}), request(target[0], target[1], body)).Code }
 		without := status("")
@@ -141,7 +141,7 @@ func TestIfMatch(t *testing.T) {
 }
 
 func TestForbiddenChallenge(t *testing.T) {
-	api, sign, _ := withKeys(t, &fake{})
+	api, sign, _ := newProtectedAPI(t, &fake{})
 	for header, want := range map[string]string{
 		"Authorization: Bearer " + sign("read", time.Hour): `Bearer error="insufficient_scope"`,
 		"Sec-Fetch-Site: cross-site":                       "",

@@ -13,7 +13,7 @@ const (
 	saysNo      = `"applied":"no"`
 )
 
-func TestOvertakenChanges(t *testing.T) {
+func TestRetryOfASupersededChangeReportsAppliedUnknown(t *testing.T) {
 	c, _ := upgradedBank(t)
 	api := newAPI(c)
 	changes := []string{`"state":"frozen"`, `"credit_line":"5"`, `"max_balance":"9"`, `"metadata":{"a":"1"}`}
@@ -51,7 +51,7 @@ func TestOvertakenChanges(t *testing.T) {
 	expect(t, api, fmt.Sprintf(extend, 2104), 422, saysNo)
 }
 
-func TestCancelledTransferIsNoHold(t *testing.T) {
+func TestCancelledTransferIsNotReportedAsAHold(t *testing.T) {
 	c, _ := upgradedBank(t)
 	api := newAPI(c)
 	const transfer = "6f1e0b5c-3a57-4d0e-9c55-0d7a1b2c3d4e"

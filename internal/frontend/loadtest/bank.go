@@ -224,18 +224,18 @@ type bankSession struct {
 func (s *bankSession) Transfer(ctx context.Context, ts []client.Transfer) (client.Tally, error) {
 	if len(ts) > 1 {
 		tally, err := s.c.TransferMany(ctx, ts)
-		return tally, ending(err)
+		return tally, fatalOnly(err)
 	}
 	r, err := s.c.Transfer(ctx, ts[0])
 	if err == nil {
 		return client.Tally{Committed: []client.Commits{{Kind: r.Kind, Count: 1, Latency: r.Latency}}}, nil
 	}
-	return client.Tally{Others: []client.Other{{Result: r}}}, ending(err)
+	return client.Tally{Others: []client.Other{{Result: r}}}, fatalOnly(err)
 }
 
 // fatalOnly returns err if it must end the run, and nil otherwise. A transfer that did not commit
 // is only counted.
-func ending(err error) error {
+func fatalOnly(err error) error {
 	if errors.Is(err, client.ErrClosed) || errors.Is(err, client.ErrUnauthorised) {
 		return err
 	}

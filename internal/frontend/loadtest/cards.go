@@ -95,7 +95,7 @@ func (s *bankSession) withWallet(ctx context.Context, p *purchase, send func(cli
 		return client.Result{}, fmt.Errorf("look up %s: %w", p.customer, err)
 	}
 	res, err := send(wallet)
-	return res, ending(err)
+	return res, fatalOnly(err)
 }
 
 func (s *bankSession) authorize(ctx context.Context, p *purchase) (client.Result, error) {

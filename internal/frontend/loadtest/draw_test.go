@@ -27,7 +27,7 @@ func testTopology(clusters int, accounts uint64) *shard.Topology {
 	return t
 }
 
-func load(change func(*Options)) Options {
+func testOptions(change func(*Options)) Options {
 	o := Options{Clients: 1, Batch: 1, InFlight: 1, Duration: time.Second, Cross: AsPairsFall, Seed: 1}
 	if change != nil {
 		change(&o)
@@ -41,17 +41,17 @@ func draw(t *shard.Topology, o Options, n int) []client.Transfer {
 	return ts
 }
 
-func TestGeneratorRepeatsItsSeed(t *testing.T) {
+func TestSameSeedGeneratesSameTransfers(t *testing.T) {
 	bank := testTopology(3, 1000)
-	a, b := draw(bank, load(nil), 1000), draw(bank, load(nil), 1000)
+	a, b := draw(bank, testOptions(nil), 1000), draw(bank, testOptions(nil), 1000)
 	if !reflect.DeepEqual(a, b) {
 		t.Error("the same seed drew other transfers")
 	}
-	if c := draw(bank, load(func(o *Options) { o.Seed = 2 }), 1000); reflect.DeepEqual(a, c) {
+	if c := draw(bank, testOptions(func(o *Options) { o.Seed = 2 }), 1000); reflect.DeepEqual(a, c) {
 		t.Error("another seed drew the same transfers")
 	}
 	other := make([]client.Transfer, 1000)
-	NewGenerator(bank, load(nil), 0, 1).Fill(other)
+	NewGenerator(bank, testOptions(nil), 0, 1).Fill(other)
 	if reflect.DeepEqual(a, other) {
 		t.Error("another slot drew the same transfers")
 	}
@@ -74,7 +74,7 @@ func TestCrossShare(t *testing.T) {
 		want  float64
 	}{{0, 0}, {30, 0.3}, {100, 1}, {AsPairsFall, 2.0 / 3}} {
 		crossing := 0
-		for _, x := range draw(bank, load(func(o *Options) { o.Cross = test.cross }), n) {
+		for _, x := range draw(bank, testOptions(func(o *Options) { o.Cross = test.cross }), n) {
 			from, _ := bank.ShardOf(shard.Account(x.From))
 			to, _ := bank.ShardOf(shard.Account(x.To))
 			if from != to {
@@ -90,7 +90,7 @@ func TestCrossShare(t *testing.T) {
 func TestHotAccounts(t *testing.T) {
 	bank := testTopology(2, 100)
 	hot := []client.Account{1, 101, 2}
-	o := load(func(o *Options) { o.Hot = 3 })
+	o := testOptions(func(o *Options) { o.Hot = 3 })
 	payer := 0
 	for i, x := range draw(bank, o, 3000) {
 		from, to := slices.Contains(hot, x.From), slices.Contains(hot, x.To)
@@ -132,7 +132,7 @@ func TestZipf(t *testing.T) {
 }
 
 func TestReadsShare(t *testing.T) {
-	g := NewGenerator(testTopology(1, 10), load(func(o *Options) { o.Reads = 25 }), 0, 0)
+	g := NewGenerator(testTopology(1, 10), testOptions(func(o *Options) { o.Reads = 25 }), 0, 0)
 	reads := 0
 	for range 10_000 {
 		if g.IsRead() {
@@ -173,7 +173,7 @@ func TestValidate(t *testing.T) {
 		{func(o *Options) { o.Drain = -1 }, "drain must not be negative"},
 		{func(o *Options) { o.Duration = 0 }, "duration"},
 	} {
-		o := load(test.change)
+		o := testOptions(test.change)
 		err := o.Validate(testTopology(1, 10))
 		switch {
 		case test.want == "" && err != nil:
@@ -182,7 +182,7 @@ func TestValidate(t *testing.T) {
 			t.Errorf("%+v: got %v, want %q", o, err, test.want)
 		}
 	}
-	o := load(nil)
+	o := testOptions(nil)
 	if err := o.Validate(testTopology(2, 1)); err == nil || !strings.Contains(err.Error(), "C1 has only 1 account: the load needs at least 2") {
 		t.Errorf("clusters of one account: %v", err)
 	}

@@ -19,8 +19,8 @@ const progressEvery = 500 * time.Millisecond
 
 // Limits for an interrupted run.
 const (
-	shortestWindow = minSlice        // a shorter window gives no result
-	lastLook       = 2 * time.Second // for reading the servers' usage at the end
+	shortestWindow     = minSlice        // a shorter window gives no result
+	finalSampleTimeout = 2 * time.Second // for reading the servers' usage at the end
 )
 
 // Progress is a periodic report on a run.
@@ -123,7 +123,7 @@ func (r *run) run(ctx context.Context, t *shard.Topology) (*Measured, error) {
 	for range min(o.Clients*o.InFlight, 2*runtime.GOMAXPROCS(0)) {
 		r.recorders = append(r.recorders, newRecorder(&r.w))
 	}
-	done := r.slots(sessions, drawn)
+	done := r.startSlots(sessions, drawn)
 	if err := r.watch(ctx, m, done); err != nil {
 		return nil, err
 	}
@@ -149,7 +149,7 @@ func connect(ctx context.Context, target Target, n int) ([]Session, error) {
 
 // startSlots starts one goroutine for each slot, and the pacer of an open loop. The returned
 // channel is closed when all of them have ended.
-func (r *run) slots(sessions []Session, a *accounts) <-chan struct{} {
+func (r *run) startSlots(sessions []Session, a *accounts) <-chan struct{} {
 	var running sync.WaitGroup
 	if p := r.pacer(); p != nil {
 		running.Go(func() { p.run(r.sending) })
@@ -360,7 +360,7 @@ func (r *run) interrupted(ctx context.Context, m *Measured, at time.Time) error 
 		r.w.to = at
 	}
 	if m.after == nil {
-		asked, cancel := context.WithTimeout(context.WithoutCancel(ctx), lastLook)
+		asked, cancel := context.WithTimeout(context.WithoutCancel(ctx), finalSampleTimeout)
 		defer cancel()
 		r.sample(asked, m, &m.after, 1)
 	}

@@ -21,10 +21,10 @@ type fakeSystem struct {
 	result           client.Result
 	failAfter        int64 // requests; 0: never
 	noReads          bool
-	hears            bool                // a request ends with its context, with an unknown outcome
+	cancellable      bool                // a request ends with its context, with an unknown outcome
 	usage            []map[string]uint64 // one result for each call of Usage
 
-	requests, looks atomic.Int64
+	requests, usageCalls atomic.Int64
 }
 
 var errBroken = errors.New("the system is broken")
@@ -37,7 +37,7 @@ func (f *fakeSystem) Connect(context.Context, int) (Session, error) {
 }
 
 func (f *fakeSystem) Usage(context.Context) (map[string]uint64, error) {
-	n := int(f.looks.Add(1)) - 1
+	n := int(f.usageCalls.Add(1)) - 1
 	if n >= len(f.usage) {
 		return nil, errBroken
 	}
@@ -50,7 +50,7 @@ func (f *fakeSystem) wait(ctx context.Context) bool {
 	if at := time.Since(f.started); f.stall > 0 && at+d > f.stallFrom && at < f.stallFrom+f.stall {
 		d += f.stallFrom + f.stall - at
 	}
-	if !f.hears {
+	if !f.cancellable {
 		ctx = context.Background()
 	}
 	select {
@@ -102,7 +102,7 @@ func TestClosedLoop(t *testing.T) {
 			{UsageCPU: 1000, UsageRSS: 5, UsageLog: 100}, {UsageCPU: 13_000, UsageRSS: 7, UsageLog: 100},
 		}}
 		seen := 0
-		m, err := runFake(t.Context(), f, load(func(o *Options) {
+		m, err := runFake(t.Context(), f, testOptions(func(o *Options) {
 			o.Clients, o.InFlight, o.Batch = 2, 3, 2
 			o.Warmup, o.Duration = time.Second, time.Second
 		}), func(p Progress) {
@@ -145,7 +145,7 @@ func TestOpenLoopShowsAStall(t *testing.T) {
 		var committedTransfers int
 		synctest.Test(t, func(t *testing.T) {
 			f := &fakeSystem{took: time.Millisecond, result: committed, stallFrom: 2 * time.Second, stall: time.Second}
-			m, err := runFake(t.Context(), f, load(func(o *Options) {
+			m, err := runFake(t.Context(), f, testOptions(func(o *Options) {
 				o.Clients, o.Rate = 4, rate
 				o.Warmup, o.Duration = time.Second, 5*time.Second
 			}), nil)
@@ -178,10 +178,10 @@ func TestOpenLoopShowsAStall(t *testing.T) {
 // The load is four times the system's capacity. The excess must count as unavailable, every due
 // request must be accounted for, and the queue's length must bound the latency of the accepted
 // ones.
-func TestOpenLoopSheds(t *testing.T) {
+func TestOpenLoopShedsRequestsBeyondItsQueue(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := &fakeSystem{took: 10 * time.Millisecond, result: committed}
-		m, err := runFake(t.Context(), f, load(func(o *Options) {
+		m, err := runFake(t.Context(), f, testOptions(func(o *Options) {
 			o.Clients, o.InFlight, o.Batch, o.Queue = 2, 2, 5, 4 // capacity: 400 requests a second
 			o.Rate = 4 * 400 * 5
 			o.Warmup, o.Duration = time.Second, 5*time.Second
@@ -204,14 +204,14 @@ func TestOpenLoopSheds(t *testing.T) {
 
 // The load is ten times the system's capacity, and mostly or only reads. A read that is never sent,
 // whether shed or late, counts as one failed read. An unsent batch counts as all its transfers.
-func TestUnsentReads(t *testing.T) {
+func TestUnsentReadsAreNotCountedAsTransfers(t *testing.T) {
 	if testing.Short() {
 		t.Skip("simulates long runs")
 	}
 	for _, reads := range []int{100, 90} {
 		for _, queue := range []int{4, 0} {
 			synctest.Test(t, func(t *testing.T) {
-				m, err := runFake(t.Context(), &fakeSystem{took: 10 * time.Millisecond, result: committed}, load(func(o *Options) {
+				m, err := runFake(t.Context(), &fakeSystem{took: 10 * time.Millisecond, result: committed}, testOptions(func(o *Options) {
 					o.Batch, o.Reads, o.Queue, o.Rate = 5, reads, queue, 5*1000 // capacity: 100 requests a second
 					o.Warmup, o.Duration, o.Drain = 0, 10*time.Second, time.Second
 				}), nil)
@@ -250,12 +250,12 @@ func TestDrainIsBounded(t *testing.T) {
 		secs  int
 	}{
 		{"slow", &fakeSystem{took: 10 * time.Millisecond, result: committed}, 0, 18}, // long enough to exceed dueBacklog
-		{"stalled", &fakeSystem{took: 10 * time.Millisecond, result: committed, stallFrom: time.Second, stall: time.Hour, hears: true}, 0, 2},
-		{"stalled, with a queue", &fakeSystem{took: 10 * time.Millisecond, result: committed, stallFrom: time.Second, stall: time.Hour, hears: true}, 4, 2},
+		{"stalled", &fakeSystem{took: 10 * time.Millisecond, result: committed, stallFrom: time.Second, stall: time.Hour, cancellable: true}, 0, 2},
+		{"stalled, with a queue", &fakeSystem{took: 10 * time.Millisecond, result: committed, stallFrom: time.Second, stall: time.Hour, cancellable: true}, 4, 2},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			began, draining := time.Now(), false
-			m, err := runFake(t.Context(), test.f, load(func(o *Options) {
+			m, err := runFake(t.Context(), test.f, testOptions(func(o *Options) {
 				o.Clients, o.Batch, o.Rate, o.Queue = 2, 5, 20_000, test.queue // capacity: 1,000 transfers a second
 				o.Warmup, o.Duration, o.Drain = 0, time.Duration(test.secs)*time.Second, 3*time.Second
 			}), func(p Progress) { draining = draining || p.Phase == Draining })
@@ -274,7 +274,7 @@ func TestDrainIsBounded(t *testing.T) {
 			if due := r.Committed + r.Unavailable + r.Unknown; due < want*95/100 || due > want*105/100 {
 				t.Errorf("%s: %d of %d transfers accounted for", test.name, due, want)
 			}
-			if r.Undrained == 0 || r.Undrained != r.Unavailable+r.Unknown-r.Shed || (test.f.hears && r.Unknown == 0) || sum < want*9/10 {
+			if r.Undrained == 0 || r.Undrained != r.Unavailable+r.Unknown-r.Shed || (test.f.cancellable && r.Unknown == 0) || sum < want*9/10 {
 				t.Errorf("%s: undrained %d, unavailable %d, unknown %d, shed %d; in the timeline %d", test.name, r.Undrained, r.Unavailable, r.Unknown, r.Shed, sum)
 			}
 		})
@@ -294,7 +294,7 @@ func TestOutcomesAndReads(t *testing.T) {
 			{client.Result{Kind: client.Cross, Outcome: client.Unknown},
 				func(unavailable, unknown, aborted int) bool { return unknown > 80 && aborted+unavailable == 0 }},
 		} {
-			m, err := runFake(t.Context(), &fakeSystem{took: 10 * time.Millisecond, result: test.result}, load(nil), nil)
+			m, err := runFake(t.Context(), &fakeSystem{took: 10 * time.Millisecond, result: test.result}, testOptions(nil), nil)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -303,7 +303,7 @@ func TestOutcomesAndReads(t *testing.T) {
 				t.Errorf("%s: %+v", test.result.Outcome, r)
 			}
 		}
-		reads := load(func(o *Options) { o.Reads = 100 })
+		reads := testOptions(func(o *Options) { o.Reads = 100 })
 		m, err := runFake(t.Context(), &fakeSystem{took: 10 * time.Millisecond}, reads, nil)
 		if err != nil {
 			t.Fatal(err)
@@ -325,16 +325,16 @@ func TestOutcomesAndReads(t *testing.T) {
 	})
 }
 
-func TestRunEnds(t *testing.T) {
+func TestRunFailsOnASessionErrorOrCancelledWarmUp(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := &fakeSystem{took: time.Millisecond, result: committed, failAfter: 10}
-		if _, err := runFake(t.Context(), f, load(nil), nil); !errors.Is(err, errBroken) {
+		if _, err := runFake(t.Context(), f, testOptions(nil), nil); !errors.Is(err, errBroken) {
 			t.Errorf("got %v, want the session's error", err)
 		}
 		ctx, cancel := context.WithCancel(t.Context())
 		time.AfterFunc(100*time.Millisecond, cancel)
 		f = &fakeSystem{took: time.Millisecond, result: committed}
-		if _, err := runFake(ctx, f, load(func(o *Options) { o.Warmup = time.Second }), nil); !errors.Is(err, context.Canceled) {
+		if _, err := runFake(ctx, f, testOptions(func(o *Options) { o.Warmup = time.Second }), nil); !errors.Is(err, context.Canceled) {
 			t.Errorf("got %v, want the end of the context", err)
 		}
 	})
@@ -342,14 +342,14 @@ func TestRunEnds(t *testing.T) {
 
 // Closed and open loops are interrupted after a quarter of the window. At the lowest rate, the
 // pacer is then waiting for a request that is due much later.
-func TestInterruptedRunKeepsItsPart(t *testing.T) {
+func TestInterruptedRunReportsAPartialResult(t *testing.T) {
 	for _, rate := range []float64{0, 1000, 0.01} {
 		synctest.Test(t, func(t *testing.T) {
 			ctx, cancel := context.WithCancel(t.Context())
 			time.AfterFunc(1500*time.Millisecond, cancel)
 			usage := map[string]uint64{UsageRSS: 7}
 			f := &fakeSystem{took: time.Millisecond, result: committed, usage: []map[string]uint64{usage, usage}}
-			m, err := runFake(ctx, f, load(func(o *Options) {
+			m, err := runFake(ctx, f, testOptions(func(o *Options) {
 				o.Warmup, o.Duration, o.Rate = time.Second, 2*time.Second, rate
 			}), nil)
 			if err != nil {

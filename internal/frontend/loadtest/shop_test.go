@@ -31,7 +31,7 @@ func TestFixedNumberOfTransfers(t *testing.T) {
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			f := &fakeSystem{took: 10 * time.Millisecond, result: test.result}
-			m, err := runFake(t.Context(), f, load(func(o *Options) {
+			m, err := runFake(t.Context(), f, testOptions(func(o *Options) {
 				o.Clients, o.InFlight, o.Batch, o.Transfers, o.Stretch = 1, 2, 10, 1005, 400
 				o.Warmup, o.Duration = 0, time.Hour
 			}), nil)
@@ -123,12 +123,12 @@ func TestInvalidWorkloads(t *testing.T) {
 		"invalid transfers":  func(o *Options) { o.Transfers = -1 },
 		"with a rate":        func(o *Options) { o.Transfers, o.Rate = 5, 5 },
 	} {
-		o := load(change)
+		o := testOptions(change)
 		if err := o.Validate(testTopology(1, 100)); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want %q", err, want)
 		}
 	}
-	o := load(func(o *Options) { o.Workload = Shop })
+	o := testOptions(func(o *Options) { o.Workload = Shop })
 	if _, err := runFake(t.Context(), &fakeSystem{}, o, nil); !errors.Is(err, errors.ErrUnsupported) {
 		t.Errorf("a system without payments: %v", err)
 	}

@@ -9,7 +9,7 @@ import (
 
 const oneLineFile = "from;to;amount\na:x;b:x;7,50\n"
 
-func TestDoubtsAreRefused(t *testing.T) {
+func TestAmbiguousFilesAreRefused(t *testing.T) {
 	for _, c := range [][2]string{
 		{"from;to;Beleg;Bruttobetrag\na:x;b:x;881;7,50", `--columns amount=D for "Bruttobetrag"`},
 		{"from;to;Staff no;Gross\na:x;b:x;881;7,50", `--columns amount=D for "Gross"`},
@@ -36,7 +36,7 @@ func TestDoubtsAreRefused(t *testing.T) {
 		{"payee;amount\nb:x;1", "--from ACCOUNT"},
 		{"from;to;amount\na:x;zoë:x;1", "contains 'ë'"},
 	} {
-		if got := said(strings.NewReader(c[0]), Options{}); !strings.Contains(got, c[1]) {
+		if got := describePayments(strings.NewReader(c[0]), Options{}); !strings.Contains(got, c[1]) {
 			t.Errorf("%q\n got %s\nwant %s", c[0], got, c[1])
 		}
 	}
@@ -88,7 +88,7 @@ func TestRemarksAndOtherColumnsAreRead(t *testing.T) {
 		{oneLineFile, Options{From: "a:x"}, one},
 		{oneLineFile, Options{From: "c:x"}, "bad line 2: the file names the payer a:x, but --from gives c:x: correct one of them"},
 	} {
-		if got := said(strings.NewReader(c.text), c.o); got != c.want {
+		if got := describePayments(strings.NewReader(c.text), c.o); got != c.want {
 			t.Errorf("%q\n got %s\nwant %s", c.text, got, c.want)
 		}
 	}
@@ -100,7 +100,7 @@ func TestStruckRowsAndSheetNames(t *testing.T) {
 		_ = f.SetCellStyle("Sheet1", "B3", "B3", style)
 		_ = f.SetSheetName("Sheet1", "May CHF")
 	})
-	if got := said(in, Options{}); !strings.HasPrefix(got, "a:x>b:x 1 CHF; bad line 3: the row has struck-through text") {
+	if got := describePayments(in, Options{}); !strings.HasPrefix(got, "a:x>b:x 1 CHF; bad line 3: the row has struck-through text") {
 		t.Error(got)
 	}
 }
@@ -136,7 +136,7 @@ func TestFilesOfTheLastReleaseAreRead(t *testing.T) {
 		}
 	}
 	for _, text := range []string{"from,to,amount,reference\n1,2,3,", "to,from,amount,note\n1,2,3,"} {
-		if got := said(strings.NewReader(text+long), Options{}); !strings.Contains(got, "the limit is 140") {
+		if got := describePayments(strings.NewReader(text+long), Options{}); !strings.Contains(got, "the limit is 140") {
 			t.Errorf("%q: got %s, want a refusal", text, got)
 		}
 	}

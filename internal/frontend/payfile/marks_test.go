@@ -35,7 +35,7 @@ func TestLinesThatMayNotCountAreRefused(t *testing.T) {
 		cases = append(cases, [2]string{withColumns("Status", status), "the line is marked"})
 	}
 	for _, c := range cases {
-		if got := said(strings.NewReader(c[0]), Options{From: "a:x"}); !strings.Contains(got, c[1]) {
+		if got := describePayments(strings.NewReader(c[0]), Options{From: "a:x"}); !strings.Contains(got, c[1]) {
 			t.Errorf("%q\n got %s\nwant %s", c[0], got, c[1])
 		}
 	}
@@ -52,7 +52,7 @@ func TestOrdinaryColumnsAreIgnored(t *testing.T) {
 		"Memo,Payee,Amount\n# checked on 3 May, twice, by hand\n// old,b:x,5\n,b:x,100",
 		"Bénéficiaire;Salaire brut;Net imposable;Net à payer\nb:x;130,00;104,50;100",
 	} {
-		if got := said(strings.NewReader(text), Options{From: "a:x"}); got == "" || strings.Trim(strings.ReplaceAll(got, "a:x>b:x 100", ""), "; ") != "" {
+		if got := describePayments(strings.NewReader(text), Options{From: "a:x"}); got == "" || strings.Trim(strings.ReplaceAll(got, "a:x>b:x 100", ""), "; ") != "" {
 			t.Errorf("%q: %s", text, got)
 		}
 	}
@@ -101,7 +101,7 @@ func TestFormatsOfSheets(t *testing.T) {
 		{4.455, format("C2", "0.00"), nil, "a:x>b:x 4.455 #"},
 	} {
 		in := workbookOf(t, [][]any{{"Memo", "Payee", "Amount", "Extra"}, {"# 7 rent", "b:x", c.amount, 8}}, c.edit)
-		if got := said(in, Options{From: "a:x", Columns: c.columns}); !strings.HasPrefix(got, c.want) {
+		if got := describePayments(in, Options{From: "a:x", Columns: c.columns}); !strings.HasPrefix(got, c.want) {
 			t.Errorf("got %s\nwant %s", got, c.want)
 		}
 	}

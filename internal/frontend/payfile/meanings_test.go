@@ -8,7 +8,7 @@ import (
 // wantEach reads a file once for each of some texts in the place of its *.
 func wantEach(t *testing.T, o Options, file, texts, want string) {
 	t.Helper()
-	read := said
+	read := describePayments
 	if strings.HasPrefix(file, "name,") {
 		read = imported
 	}

@@ -71,7 +71,7 @@ func TestAmountIsPaidWhateverTheNumbersBesideIt(t *testing.T) {
 func TestDebitPaysCreditAndBuyerPaysSeller(t *testing.T) {
 	for _, header := range []string{"Cr Account,Dr Account,Amount", "Cr A/c,Dr A/c,Amount", "Cr. Acct No,Dr. Acct No,Amount", "Cr,Dr,Amount",
 		"Account (Cr),Account (Dr),Amount", "Avere,Dare,Importo", "Haben,Soll,Betrag", "Seller,Buyer,Price"} {
-		if got := said(strings.NewReader(header+"\na:x,b:x,3"), Options{}); strings.TrimSuffix(got, "; guess") != "b:x>a:x 3" {
+		if got := describePayments(strings.NewReader(header+"\na:x,b:x,3"), Options{}); strings.TrimSuffix(got, "; guess") != "b:x>a:x 3" {
 			t.Errorf("%s: %s", header, got)
 		}
 	}
@@ -100,7 +100,7 @@ func TestPostingsGetOneMessage(t *testing.T) {
 		"Datum;Konto;Betrag;S/H\n05.01.2024;4210;8,00;S\n05.01.2024;1200;8,00;H",
 	} {
 		for _, o := range []Options{{}, fromShop} {
-			if got := said(strings.NewReader(text), o); !strings.HasPrefix(got, "error: line 1: this looks like a journal with one posting per row") {
+			if got := describePayments(strings.NewReader(text), o); !strings.HasPrefix(got, "error: line 1: this looks like a journal with one posting per row") {
 				t.Errorf("%q: %s", text, got)
 			}
 		}

@@ -9,7 +9,7 @@ import (
 )
 
 // describePayments reads a payment file and returns one phrase for each thing that it found.
-func said(in io.Reader, o Options) string {
+func describePayments(in io.Reader, o Options) string {
 	f, err := ReadPayments(context.Background(), in, o)
 	if err != nil {
 		return "error: " + err.Error()
@@ -39,7 +39,7 @@ func said(in io.Reader, o Options) string {
 	return strings.Join(out, "; ")
 }
 
-func TestAccepted(t *testing.T) {
+func TestValidPaymentFilesAreRead(t *testing.T) {
 	const one = "a:x>b:x 12.50"
 	long := strings.Repeat("x", 2*MaxLineBytes)
 	for _, c := range [][2]string{
@@ -97,13 +97,13 @@ func TestAccepted(t *testing.T) {
 			"step{[1 2] 0 0 }; 1>2 3; step{[] 3 0 }; step{[] 0 0 7}; step{[] 0 0 7}; step{[] 0 0 7}; step{[] 0 0 }; 4>5 6; step{[] 0 3 }"},
 		{"1,\"(3, 7, 2)\",\"[S1, S2]\",\"[S1]\"\n,\"(5, 6, 3)\",,\n3 (1, 2, 3) [S1]", "step{[1 2] 0 0 }; 3>7 2; 5>6 3; step{[1] 0 0 }; 1>2 3"},
 	} {
-		if got := said(strings.NewReader(c[0]), Options{}); got != c[1] {
+		if got := describePayments(strings.NewReader(c[0]), Options{}); got != c[1] {
 			t.Errorf("%.200q\n got %s\nwant %s", c[0], got, c[1])
 		}
 	}
 }
 
-func TestRefused(t *testing.T) {
+func TestInvalidPaymentFilesAreRefused(t *testing.T) {
 	for _, c := range [][2]string{
 		{"from,to,amount\na:x,b:x,\na:x,b:x,1", `line 2: column C ("amount"): the amount is empty`},
 		{"a:x,b:x,\na:x,b:x,1", "line 1: the amount is empty"},
@@ -154,7 +154,7 @@ func TestRefused(t *testing.T) {
 		{"\xd0\xcf\x11\xe0\xa1\xb1\x1a\xe1", ".xls"},
 		{"<?xml version", "XML"},
 	} {
-		if got := said(strings.NewReader(c[0]), Options{}); !strings.Contains(got, c[1]) {
+		if got := describePayments(strings.NewReader(c[0]), Options{}); !strings.Contains(got, c[1]) {
 			t.Errorf("%q\n got %s\nwant %s", c[0], got, c[1])
 		}
 	}
@@ -173,7 +173,7 @@ func TestOptions(t *testing.T) {
 		{"1;2;1.234", Options{DecimalMark: ','}, "1>2 1234"},
 		{"from,to,amount,date\n1,2,3,01/02/2026", Options{DateOrder: DayFirst}, "1>2 3 2026-02-01"},
 	} {
-		if got := said(strings.NewReader(c.text), c.o); got != c.want {
+		if got := describePayments(strings.NewReader(c.text), c.o); got != c.want {
 			t.Errorf("%q with %+v: got %s, want %s", c.text, c.o, got, c.want)
 		}
 	}
@@ -280,7 +280,7 @@ func FuzzRead(f *testing.F) {
 			}
 			p.Reference, p.ID = "", ""
 			want := p.From + ">" + p.To + " " + p.Amount.String()
-			if got := said(strings.NewReader(Header+"\n"+p.Row()), Options{}); !strings.HasPrefix(got, want) {
+			if got := describePayments(strings.NewReader(Header+"\n"+p.Row()), Options{}); !strings.HasPrefix(got, want) {
 				t.Fatalf("%q reads back as %s, want %s", p.Row(), got, want)
 			}
 		}

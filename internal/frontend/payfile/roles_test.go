@@ -37,7 +37,7 @@ func imported(in io.Reader, o Options) string {
 func wantRead(t *testing.T, o Options, cases [][2]string) {
 	t.Helper()
 	for _, c := range cases {
-		if got := said(strings.NewReader(c[0]), o); got != c[1] {
+		if got := describePayments(strings.NewReader(c[0]), o); got != c[1] {
 			t.Errorf("%q\n got %s\nwant %s", c[0], got, c[1])
 		}
 	}
@@ -50,12 +50,12 @@ var offered = regexp.MustCompile(`--columns (\w+=[A-Z](,\w+=[A-Z])*)`)
 func wantChoice(t *testing.T, o Options, cases [][]string) {
 	t.Helper()
 	for _, c := range cases {
-		refusal := said(strings.NewReader(c[0]), o)
+		refusal := describePayments(strings.NewReader(c[0]), o)
 		var got []string
 		for _, m := range offered.FindAllStringSubmatch(refusal, -1) {
 			with := o
 			with.Columns = strings.Split(m[1], ",")
-			got = append(got, strings.TrimSuffix(said(strings.NewReader(c[0]), with), "; guess"))
+			got = append(got, strings.TrimSuffix(describePayments(strings.NewReader(c[0]), with), "; guess"))
 		}
 		if fmt.Sprintf("%q", got) != fmt.Sprintf("%q", c[1:]) {
 			t.Errorf("%q: %s\n got %q\nwant %q", c[0], refusal, got, c[1:])
@@ -100,7 +100,7 @@ func TestNumberOfAPayeeIsNotTakenForItsAccount(t *testing.T) {
 		{"Payee,Amount,Account\n17,5,4400", "1>17 5"},
 	})
 	wantRead(t, Options{}, [][2]string{{"payer_id,payee_id,amount,account\n1,2,5,costs:eur", "1>2 5"}})
-	if got := said(strings.NewReader("Payee ID,Account Number,Amount\n17,1005,5"), Options{}); !strings.Contains(got, "--from ACCOUNT and --columns to=B") {
+	if got := describePayments(strings.NewReader("Payee ID,Account Number,Amount\n17,1005,5"), Options{}); !strings.Contains(got, "--from ACCOUNT and --columns to=B") {
 		t.Errorf("without a payer: %s", got)
 	}
 }
@@ -196,7 +196,7 @@ func TestAccountBesideANameIsPaid(t *testing.T) {
 		"Payee,Account,Amount\nAnna Weber,a:x,5":                "--from ACCOUNT",
 		"from,to,amount,tag\n1,Anna,5,costs:x\n1,Ben,5,costs:x": "no capital letters",
 	} {
-		if got := said(strings.NewReader(text), Options{}); !strings.Contains(got, want) {
+		if got := describePayments(strings.NewReader(text), Options{}); !strings.Contains(got, want) {
 			t.Errorf("%q\n got %s\nwant %s", text, got, want)
 		}
 	}
@@ -227,7 +227,7 @@ func TestSheetWithoutMoneyIsNotATable(t *testing.T) {
 			_ = f.SetSheetRow("Other", "A1", &[]any{"Name", "Konto", third[0]})
 			_ = f.SetSheetRow("Other", "A2", &[]any{"Anna", "a:x", third[1]})
 		})
-		if got := said(in, Options{}); !strings.Contains(got, want) {
+		if got := describePayments(in, Options{}); !strings.Contains(got, want) {
 			t.Errorf("%v: got %s, want %s", third, got, want)
 		}
 	}

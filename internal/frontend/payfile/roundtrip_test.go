@@ -132,7 +132,7 @@ func TestWorkbooks(t *testing.T) {
 			_ = f.SetCellFormula("Sheet1", "C2", "1+1")
 		}, "never calculated"},
 	} {
-		if got := said(workbookOf(t, [][]any{{"from", "to", "amount"}, {1, 2, 1234.5}}, c.edit), Options{}); !strings.Contains(got, c.want) {
+		if got := describePayments(workbookOf(t, [][]any{{"from", "to", "amount"}, {1, 2, 1234.5}}, c.edit), Options{}); !strings.Contains(got, c.want) {
 			t.Errorf("got %s, want %s", got, c.want)
 		}
 	}
@@ -149,7 +149,7 @@ func TestOtherArchives(t *testing.T) {
 		part, _ := w.CreateRaw(&zip.FileHeader{Name: c.name, UncompressedSize64: c.size, CompressedSize64: 5})
 		_, _ = part.Write([]byte("<row>"))
 		_ = w.Close()
-		if got := said(&b, Options{}); !strings.Contains(got, c.want) {
+		if got := describePayments(&b, Options{}); !strings.Contains(got, c.want) {
 			t.Errorf("%s: got %s, want %s", c.name, got, c.want)
 		}
 	}

@@ -24,7 +24,7 @@ func TestTerms(t *testing.T) {
 		{"overdraw" + line + "TRUE" + line + "no" + line + "0" + line, "", "a:x>b:x 1 overdraw; a:x>b:x 1; a:x>b:x 1; a:x>b:x 1"},
 		{"overdraw" + line + "500", "", `invalid value "500": write yes or no`},
 	} {
-		got := said(strings.NewReader(head+c.text), Options{Columns: strings.Fields(c.columns)})
+		got := describePayments(strings.NewReader(head+c.text), Options{Columns: strings.Fields(c.columns)})
 		if isResult := strings.HasPrefix(c.want, "a:x"); got != c.want && (isResult || !strings.Contains(got, c.want)) {
 			t.Errorf("%q: got %s, want %s", c.text, got, c.want)
 		}
@@ -41,7 +41,7 @@ func TestTermsInAWorkbook(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if got, want := said(saved, Options{}), "a:x>b:x 1 effective 2026-01-31 overdraw; a:x>b:x 2 effective 2026-01-31"; got != want {
+	if got, want := describePayments(saved, Options{}), "a:x>b:x 1 effective 2026-01-31 overdraw; a:x>b:x 2 effective 2026-01-31"; got != want {
 		t.Errorf("got %s, want %s", got, want)
 	}
 }

@@ -60,7 +60,7 @@ func checkEdits(t *testing.T, edits map[string][]bookEdit) {
 	for want, all := range edits {
 		for i, edit := range all {
 			rows := [][]any{{"from", "to", "amount", "id", "department"}, {"a:x", "b:x", 5, "p", "x"}, {"a:x", "b:x", 7, "q"}}
-			if got := said(workbookOf(t, rows, edit), Options{}) + "."; !strings.HasPrefix(got, want) {
+			if got := describePayments(workbookOf(t, rows, edit), Options{}) + "."; !strings.HasPrefix(got, want) {
 				t.Errorf("edit %d: got %s\nwant %s", i, got, want)
 			}
 		}
@@ -89,7 +89,7 @@ func TestWhatASheetStrikesOrHidesIsRefused(t *testing.T) {
 			strikeIf("A2:E3", `NOT(ISBLANK($F2))`), strikeIf("A2:E3", `ISNUMBER($F2)`), strikeIf("A2:E3", `ISBLANK($B2)`)},
 	})
 	hidden := workbookOf(t, [][]any{{}, {"a:x", "b:x", 5}, {"a:x", "b:x", 7}}, func(f *excelize.File) { _ = f.SetRowVisible("Sheet1", 2, false) })
-	if got := said(hidden, Options{}); !strings.HasPrefix(got, "a:x>b:x 7; bad line 2: the row is hidden") {
+	if got := describePayments(hidden, Options{}); !strings.HasPrefix(got, "a:x>b:x 7; bad line 2: the row is hidden") {
 		t.Error(got)
 	}
 }
@@ -164,7 +164,7 @@ func TestBuiltInAccountingFormatNamesNoCurrency(t *testing.T) {
 
 func TestSheetWithoutAHeaderIsRead(t *testing.T) {
 	in := workbookOf(t, [][]any{{"b:x", 1250.5}, {"c:x", 80}}, allEdits(setFormat("B1", `#\ ##0.00`)))
-	if got := said(in, Options{From: "a:x"}); got != "a:x>b:x 1250.5; a:x>c:x 80" {
+	if got := describePayments(in, Options{From: "a:x"}); got != "a:x>b:x 1250.5; a:x>c:x 80" {
 		t.Error(got)
 	}
 }

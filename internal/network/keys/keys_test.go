@@ -33,7 +33,7 @@ func signed(t testing.TB, a *Authority, token Token) string {
 }
 
 // Key derivation and signing must never change, or an upgrade would invalidate every token.
-func TestVectors(t *testing.T) {
+func TestKeysAndTokensMatchKnownVectors(t *testing.T) {
 	if got, want := pin(bank.Keys[0].Servers).String(), "6qkG261tziXptoZ7fxjF5RVIHEZPPPastAbt6UOTBsc="; got != want {
 		t.Errorf("pin %s, want %s", got, want)
 	}
@@ -55,7 +55,7 @@ func TestVectors(t *testing.T) {
 	}
 }
 
-func TestTokenComesBack(t *testing.T) {
+func TestTokenRoundTrip(t *testing.T) {
 	for _, token := range []Token{shop, {Name: "a@b.c_d-1", ID: "02", Rights: Accounts | Operate, From: now, Until: now.Add(MaxAge), Owner: "user-42"}} {
 		got, err := bank.Check(signed(t, bank, token), now)
 		token.SignedBy = bank.Keys[0].ID
@@ -70,7 +70,7 @@ func crafted(head, payload string) string {
 	return sign(bank.secret[0].tokens, head, []byte(payload))
 }
 
-func TestWrongTokens(t *testing.T) {
+func TestInvalidTokensAreRefused(t *testing.T) {
 	good := signed(t, bank, shop)
 	parts := strings.Split(good, ".")
 	raw, err := base64.RawURLEncoding.DecodeString(parts[1])
@@ -124,7 +124,7 @@ func TestWrongTokens(t *testing.T) {
 	}
 }
 
-func TestTokensThatAreNotMade(t *testing.T) {
+func TestSignRefusesInvalidClaims(t *testing.T) {
 	for _, change := range []func(*Token){
 		func(t *Token) { t.Name = "" },
 		func(t *Token) { t.Name = "a b" },
@@ -145,7 +145,7 @@ func TestTokensThatAreNotMade(t *testing.T) {
 	}
 }
 
-func TestRights(t *testing.T) {
+func TestRightsIncludeTheWeakerOnes(t *testing.T) {
 	for _, c := range []struct {
 		names string
 		want  Rights
@@ -168,7 +168,7 @@ func TestRights(t *testing.T) {
 }
 
 // handshake runs a TLS handshake over a pipe, and returns the client's error.
-func shake(t *testing.T, client, server *tls.Config) error {
+func handshake(t *testing.T, client, server *tls.Config) error {
 	t.Helper()
 	near, far := net.Pipe()
 	defer near.Close()
@@ -188,7 +188,7 @@ func (c bufferedConn) Read(b []byte) (int, error) { return c.r.Read(b) }
 
 // TestKeyRotation tries every pair of the four steps of a rotation. Servers that are at most one
 // step apart must connect. A token must work exactly on the servers that have its key.
-func TestKeysChange(t *testing.T) {
+func TestKeyRotation(t *testing.T) {
 	one, two := ring.Keys[0], txn.Key{ID: 2, Secret: [32]byte{2}}
 	with := func(keys ...txn.Key) *Authority { return New(&txn.KeyRing{Bank: ring.Bank, Keys: keys}) }
 	steps := []*Authority{with(one), with(one, two), with(two, one), with(two)}
@@ -200,11 +200,11 @@ func TestKeysChange(t *testing.T) {
 		}
 		for j, server := range steps {
 			near := j == i || j == i+1 || j == i-1
-			if err := shake(t, client.PeerTLS(), server.ServerTLS()); near && err != nil {
+			if err := handshake(t, client.PeerTLS(), server.ServerTLS()); near && err != nil {
 				t.Errorf("a server at step %d calls one at step %d: %v", i, j, err)
 			}
 			known := i < 2 && j < 3 || i >= 2 && j > 0
-			if err := shake(t, config, server.ServerTLS()); known != (err == nil) || !known && !errors.Is(err, ErrUnknownServer) {
+			if err := handshake(t, config, server.ServerTLS()); known != (err == nil) || !known && !errors.Is(err, ErrUnknownServer) {
 				t.Errorf("a token of step %d meets a server at step %d: %v", i, j, err)
 			}
 			if _, err := server.Check(token, now); known != (err == nil) {

@@ -69,7 +69,7 @@ func TestLimitsCloseConnectionsOfTheHeaviestToken(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		nc, _, _ := shown(t, s, text)
+		nc, _, _ := dialWithToken(t, s, text)
 		send(t, nc, &wire.StatusRequest{})
 		a := s.in.next(t)
 		for ; a.closed; a = s.in.next(t) {
@@ -104,7 +104,7 @@ func TestLimitsCloseConnectionsOfTheHeaviestToken(t *testing.T) {
 
 // Three clients each send most of a large request and then pause, which exceeds the memory budget.
 // One is disconnected and the others can finish. Complete requests no longer count.
-func TestHalfRequestsShareTheBudget(t *testing.T) {
+func TestPartialRequestsShareTheBudget(t *testing.T) {
 	const mib = 1 << 20
 	s := start(t, 1, func(o *Options) { o.ClientsBytes = 16 * mib })
 	large := wire.Append(nil, &wire.AdminRequest{Body: make([]byte, 7*mib)})
@@ -154,7 +154,7 @@ func TestHalfRequestsShareTheBudget(t *testing.T) {
 
 // Connections that send nothing fill every handshake slot. A new client must connect without delay,
 // and the oldest idle connection is closed.
-func TestSilentConnectionsMakeRoom(t *testing.T) {
+func TestIdleHandshakesAreEvicted(t *testing.T) {
 	s := start(t, 1, nil)
 	var silent []net.Conn
 	for range maxHandshakes {

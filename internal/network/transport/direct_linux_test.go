@@ -39,7 +39,7 @@ func socketPair(t *testing.T) (near, far net.Conn) {
 }
 
 // TestSendWritesDirectlyToTheSocket sends on a connection whose writer was never started.
-func TestSendWritesItself(t *testing.T) {
+func TestSendWritesDirectlyToTheSocket(t *testing.T) {
 	near, far := socketPair(t)
 	c := newConn(near, bufio.NewReader(near), 1<<20)
 	for i := range uint64(3) {
@@ -94,7 +94,7 @@ func TestWriterWritesTheRest(t *testing.T) {
 
 // The test sends large, distinct replies to a socket that is not being read. The buffer with the
 // remainder of a partial direct write must not be reused until the writer has sent it.
-func TestRestIsNotOverwritten(t *testing.T) {
+func TestUnwrittenBytesAreNotOverwritten(t *testing.T) {
 	near, far := socketPair(t)
 	c := newConn(near, bufio.NewReader(near), 256<<20)
 	r := bufio.NewReader(far)
@@ -138,7 +138,7 @@ func TestRestIsNotOverwritten(t *testing.T) {
 	c.Close()
 }
 
-func TestReaderOfSocket(t *testing.T) {
+func TestSocketReaderReadsUntilEOF(t *testing.T) {
 	near, far := socketPair(t)
 	r := newReader(near)
 	if _, ok := r.(readerFunc); !ok {
@@ -165,7 +165,7 @@ func TestReaderOfSocket(t *testing.T) {
 
 // TestSocketReaderReturnsErrors reads after a deadline, after a reset by the peer, and after a
 // local Close.
-func TestReaderOfSocketFails(t *testing.T) {
+func TestSocketReaderReturnsErrors(t *testing.T) {
 	near, far := socketPair(t)
 	r := newReader(near)
 	b := make([]byte, 10)

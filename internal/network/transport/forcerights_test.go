@@ -32,11 +32,11 @@ func forcedRequests() (all []wire.Message) {
 	return all
 }
 
-func TestServersLetOnlyTheRightAccountsForce(t *testing.T) {
+func TestForcingNeedsTheAccountsRight(t *testing.T) {
 	own := keys.New(testKeys)
 	s := start(t, 1, func(o *Options) { o.Authority = own })
 	for _, held := range []keys.Rights{keys.Transfer, keys.Refund, keys.Support, keys.Transfer | keys.Refund | keys.Support | keys.Operate} {
-		nc, r, _ := shown(t, s, token(t, own, held, time.Hour))
+		nc, r, _ := dialWithToken(t, s, token(t, own, held, time.Hour))
 		for i, m := range forcedRequests() {
 			send(t, nc, m)
 			got, err := wire.ReadFrame(r)
@@ -45,7 +45,7 @@ func TestServersLetOnlyTheRightAccountsForce(t *testing.T) {
 			}
 		}
 	}
-	nc, _, _ := shown(t, s, token(t, own, keys.Accounts, time.Hour))
+	nc, _, _ := dialWithToken(t, s, token(t, own, keys.Accounts, time.Hour))
 	for _, m := range forcedRequests() {
 		send(t, nc, m)
 		if got := s.in.next(t); wire.TypeOf(got.m) != wire.TypeOf(m) {
@@ -56,7 +56,7 @@ func TestServersLetOnlyTheRightAccountsForce(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, _, reply := shown(t, s, owned); !strings.Contains(reply.Refuse, "restricted") {
+	if _, _, reply := dialWithToken(t, s, owned); !strings.Contains(reply.Refuse, "restricted") {
 		t.Errorf("an owner's token: got %+v", reply)
 	}
 }

@@ -28,7 +28,7 @@ func TestLeavingDuringHandshakeIsNoWarning(t *testing.T) {
 	s.log.await(t, `level=DEBUG msg="connection closed during the handshake"`)
 }
 
-func TestWentAway(t *testing.T) {
+func TestDisconnectIsDistinguishedFromRefusal(t *testing.T) {
 	for _, err := range []error{io.ErrUnexpectedEOF, syscall.ECONNRESET, syscall.EPIPE} {
 		if !wentAway(fmt.Errorf("TLS: %w", err)) {
 			t.Errorf("%v would be a warning", err)

@@ -136,7 +136,7 @@ func dialAs(t *testing.T, s *testServer, legacy bool) (*Conn, wire.HelloReply, e
 	return c, reply, err
 }
 
-func TestOldClientsEndWithASplit(t *testing.T) {
+func TestOldClientsAreDisconnectedByASplit(t *testing.T) {
 	s, table := start(t, 1, nil), tableWith(splitAt(nowhere))
 	old, reply, err := dialAs(t, s, true)
 	if err != nil || !reply.Legacy {

@@ -32,17 +32,17 @@ func TestUnderTLS(t *testing.T) {
 		test func(*testing.T)
 	}{
 		{"peers keep order", TestPeersKeepOrder},
-		{"peer comes back", TestPeerComesBack},
-		{"mismatched peers", TestPeersThatDoNotBelong},
-		{"dialler without key", TestDiallerWithoutKey},
+		{"peer comes back", TestRestartedPeerIsReconnected},
+		{"mismatched peers", TestMismatchedPeersAreRefused},
+		{"dialler without key", TestPeerWithoutTheKeyIsRefused},
 		{"peers' messages only", TestPeerMaySendPeersMessagesOnly},
 		{"leaving during the handshake", TestLeavingDuringHandshakeIsNoWarning},
 		{"new server is answered", TestNewServerIsAnswered},
-		{"old clients end with a split", TestOldClientsEndWithASplit},
+		{"old clients end with a split", TestOldClientsAreDisconnectedByASplit},
 		{"client asks", TestClientAsksAndIsAnswered},
 		{"close sends the rest", TestCloseSendsWhatIsQueued},
-		{"client that does not read", TestClientThatDoesNotRead},
-		{"idle clients are evicted", TestSilentClientsMakeRoom},
+		{"client that does not read", TestClientThatDoesNotReadIsDisconnected},
+		{"idle clients are evicted", TestIdleClientsAreEvictedFirst},
 	} {
 		t.Run(c.name, c.test)
 	}
@@ -83,7 +83,7 @@ func requests() (all []wire.Message) {
 
 // dialWithToken presents any token to a server, bypassing the checks that Dial makes on the client
 // side. The reply may be a refusal.
-func shown(t *testing.T, s *testServer, token string) (net.Conn, *bufio.Reader, *wire.HelloReply) {
+func dialWithToken(t *testing.T, s *testServer, token string) (net.Conn, *bufio.Reader, *wire.HelloReply) {
 	t.Helper()
 	nc, err := tls.Dial("tcp", s.Addr(), &tls.Config{InsecureSkipVerify: true})
 	if err != nil {
@@ -124,7 +124,7 @@ func TestEveryRequestNeedsItsRight(t *testing.T) {
 		{"revoked", lost, "was revoked. Create a new token"},
 	} {
 		for _, m := range requests() {
-			nc, _, reply := shown(t, s, c.token)
+			nc, _, reply := dialWithToken(t, s, c.token)
 			if !strings.Contains(reply.Refuse, c.want) || !reflect.DeepEqual(reply, &wire.HelloReply{Refuse: reply.Refuse}) {
 				t.Fatalf("%s: got %+v, want a refusal with %q and nothing else", c.name, reply, c.want)
 			}
@@ -137,7 +137,7 @@ func TestEveryRequestNeedsItsRight(t *testing.T) {
 	}
 	allowed := map[keys.Rights]int{}
 	for _, right := range []keys.Rights{keys.Read, keys.Transfer, keys.Accounts, keys.Operate} {
-		nc, r, reply := shown(t, s, token(t, own, right, time.Hour))
+		nc, r, reply := dialWithToken(t, s, token(t, own, right, time.Hour))
 		if reply.Refuse != "" {
 			t.Fatal(reply.Refuse)
 		}
@@ -180,7 +180,7 @@ func TestEveryRequestNeedsItsRight(t *testing.T) {
 }
 
 // A client never sends its token to a server that lacks the bank's key.
-func TestClientKnowsTheServer(t *testing.T) {
+func TestClientAuthenticatesTheServer(t *testing.T) {
 	own := keys.New(testKeys)
 	stranger := start(t, 1, func(o *Options) {
 		o.Authority = keys.New(&txn.KeyRing{Bank: testKeys.Bank, Keys: []txn.Key{{ID: 7, Secret: [32]byte{9}}}})
@@ -212,7 +212,7 @@ func TestClientKnowsTheServer(t *testing.T) {
 
 // A client with a token uses TLS, which an open bank does not. Both sides must report that, rather
 // than an outage or an oversized frame.
-func TestTokenForAnOpenBank(t *testing.T) {
+func TestTokenForAnOpenBankIsExplained(t *testing.T) {
 	s := start(t, 1, nil)
 	_, _, err := Dial(t.Context(), s.Addr(), wire.Hello{Token: token(t, keys.New(testKeys), keys.Read, time.Hour)})
 	if !errors.Is(err, ErrRefused) || !strings.Contains(err.Error(), takesNoToken) {
@@ -222,7 +222,7 @@ func TestTokenForAnOpenBank(t *testing.T) {
 	dialClient(t, s) // a client without a token can connect
 }
 
-func TestTokenEndsInMidConnection(t *testing.T) {
+func TestConnectionClosesWhenItsTokenExpires(t *testing.T) {
 	own := keys.New(testKeys)
 	s := start(t, 1, func(o *Options) { o.Authority = own })
 	until := time.Now().Truncate(time.Second).Add(2 * time.Second) // a token's times are whole seconds
@@ -245,7 +245,7 @@ func TestTokenEndsInMidConnection(t *testing.T) {
 
 // Once a token is revoked, its open connections deliver no more requests. New clients learn of the
 // revocation in their handshake.
-func TestRevokedInMidConnection(t *testing.T) {
+func TestConnectionClosesWhenItsTokenIsRevoked(t *testing.T) {
 	own := keys.New(testKeys)
 	s := start(t, 1, func(o *Options) { o.Authority = own })
 	text, err := own.Sign(keys.Token{Name: "lost", ID: "stolen", Rights: keys.Read, From: time.Now(), Until: time.Now().Add(time.Hour)})
@@ -275,7 +275,7 @@ func TestRevokedInMidConnection(t *testing.T) {
 }
 
 // TestFramesOfAllSizesPassThroughTLS sends frames in both directions at once.
-func TestSealedFrames(t *testing.T) {
+func TestFramesOfAllSizesPassThroughTLS(t *testing.T) {
 	underTLS = true
 	defer func() { underTLS = false }()
 	s := start(t, 1, nil)

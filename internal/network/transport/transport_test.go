@@ -167,7 +167,7 @@ func TestPeersKeepOrder(t *testing.T) {
 	one.Send(toPeer(1, probe(1))...)
 }
 
-func TestPeerComesBack(t *testing.T) {
+func TestRestartedPeerIsReconnected(t *testing.T) {
 	one, two := pair(t, nil)
 	one.Send(toPeer(2, probe(1))...)
 	two.in.next(t)
@@ -193,7 +193,7 @@ func TestPeerComesBack(t *testing.T) {
 	}
 }
 
-func TestPeersThatDoNotBelong(t *testing.T) {
+func TestMismatchedPeersAreRefused(t *testing.T) {
 	for _, c := range []struct {
 		name   string
 		change func(*Options)
@@ -263,7 +263,7 @@ func wantClosed(t *testing.T, nc net.Conn) {
 	}
 }
 
-func TestDiallerWithoutKey(t *testing.T) {
+func TestPeerWithoutTheKeyIsRefused(t *testing.T) {
 	_, two := pair(t, nil)
 	wantClosed(t, rawPeer(t, two.Addr(), &txn.Key{ID: 7}))
 	two.log.await(t, "server 1 does not hold key 7")
@@ -342,7 +342,7 @@ func TestCloseSendsWhatIsQueued(t *testing.T) {
 	}
 }
 
-func TestClientsThatMisbehave(t *testing.T) {
+func TestProtocolViolationsCloseTheConnection(t *testing.T) {
 	hello := wire.Append(nil, &wire.Hello{Role: wire.RoleClient})
 	damaged := wire.Append(nil, &wire.StatusRequest{})
 	damaged[len(damaged)-1] ^= 1
@@ -382,7 +382,7 @@ func TestClientsThatMisbehave(t *testing.T) {
 	}
 }
 
-func TestClientThatDoesNotRead(t *testing.T) {
+func TestClientThatDoesNotReadIsDisconnected(t *testing.T) {
 	s := start(t, 1, func(o *Options) { o.QueueBytes = 1 << 20 })
 	c := dialClient(t, s)
 	if err := c.Send(&wire.StatusRequest{}); err != nil {
@@ -423,7 +423,7 @@ func TestClientQueueIsBounded(t *testing.T) {
 
 // When all client slots are taken, a new client evicts one that has only sent its hello. Clients
 // that have made a request, or are waiting for a reply, stay connected.
-func TestSilentClientsMakeRoom(t *testing.T) {
+func TestIdleClientsAreEvictedFirst(t *testing.T) {
 	s := start(t, 1, func(o *Options) { o.MaxClients = 4 })
 	enter := func() *Conn {
 		t.Helper()
@@ -474,7 +474,7 @@ func TestSilentClientsMakeRoom(t *testing.T) {
 	}
 }
 
-func TestFaults(t *testing.T) {
+func TestFaultsBlockDropAndDelayMessages(t *testing.T) {
 	one, two := pair(t, nil)
 	set := func(s *testServer, f Faults) {
 		t.Helper()
@@ -517,7 +517,7 @@ func TestFaults(t *testing.T) {
 
 // BlockIn and BlockOut each affect only their own direction. DuplicatePercent delivers frames
 // twice.
-func TestFaultsOfOneDirection(t *testing.T) {
+func TestFaultsBlockOneDirectionAndDuplicate(t *testing.T) {
 	one, two := pair(t, nil)
 	set := func(s *testServer, f Faults) {
 		t.Helper()
@@ -551,7 +551,7 @@ func TestFaultsOfOneDirection(t *testing.T) {
 	}
 }
 
-func TestSever(t *testing.T) {
+func TestSeverEndsAConnectionMidFrame(t *testing.T) {
 	here, there := net.Pipe()
 	c := newConn(here, bufio.NewReader(here), 1<<20)
 	if err := c.queue(probe(1)); err != nil {
@@ -573,7 +573,7 @@ func TestSever(t *testing.T) {
 }
 
 // Half of all sends reset the link between two servers. Messages must still get through.
-func TestResetLinksComeBack(t *testing.T) {
+func TestResetLinksReconnect(t *testing.T) {
 	one, two := pair(t, nil)
 	if err := one.SetFaults(Faults{ResetPercent: 50}); err != nil {
 		t.Fatal(err)
@@ -604,7 +604,7 @@ func TestPortInUse(t *testing.T) {
 	}
 }
 
-func TestSplit(t *testing.T) {
+func TestLargeRaftBatchIsSplitIntoFrames(t *testing.T) {
 	large := &wire.Raft{Shard: 1, From: 2, To: 3}
 	for i := range 6 {
 		large.Messages = append(large.Messages, bytes.Repeat([]byte{byte(i)}, wire.MaxFrameBytes/5))

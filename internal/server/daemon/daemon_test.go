@@ -130,7 +130,7 @@ func (c *cluster) start(id shard.ServerID) *process {
 var errDisk = errors.New("injected: the disk does not sync")
 
 // waitForExit waits until a server exits, and returns its error.
-func (c *cluster) ended(id shard.ServerID) error {
+func (c *cluster) waitForExit(id shard.ServerID) error {
 	c.t.Helper()
 	s := c.running[id]
 	delete(c.running, id)
@@ -147,7 +147,7 @@ func (c *cluster) ended(id shard.ServerID) error {
 func (c *cluster) stopAll() {
 	for id, s := range c.running {
 		s.cancel()
-		if err := c.ended(id); err != nil {
+		if err := c.waitForExit(id); err != nil {
 			c.t.Errorf("server %s: %v", id, err)
 		}
 		if c.t.Failed() {
@@ -261,7 +261,7 @@ func TestClusterCommitsThroughFailures(t *testing.T) {
 	if _, err := c.ask(leader, &wire.CancelRequest{IDs: []ledger.TransferID{{99}}}); err == nil {
 		t.Error("a server without a disk answers")
 	}
-	if err := c.ended(leader); !errors.Is(err, errDisk) {
+	if err := c.waitForExit(leader); !errors.Is(err, errDisk) {
 		t.Fatalf("got %v, want %v", err, errDisk)
 	}
 	started := time.Now()
@@ -276,7 +276,7 @@ func TestClusterCommitsThroughFailures(t *testing.T) {
 	// A graceful stop hands over leadership.
 	second = c.transfer(3, 10)
 	c.running[second].cancel()
-	if err := c.ended(second); err != nil {
+	if err := c.waitForExit(second); err != nil {
 		t.Fatal(err)
 	}
 	started = time.Now()
@@ -304,7 +304,7 @@ func (c *cluster) waitFor(what string, ok func() (bool, string)) {
 
 // A client prepares a transfer on only one of its two shards and then disappears. That shard's
 // leader must contact the other shard directly, and both must abort the transfer.
-func TestAbandonedTransferIsSettled(t *testing.T) {
+func TestAbandonedTransferIsAbortedByRecovery(t *testing.T) {
 	t.Parallel()
 	c := newBank(t, 2, 1)
 	c.start(1)
@@ -340,21 +340,21 @@ func TestEmptiedDirectoryIsRefused(t *testing.T) {
 	leader := c.transfer(1, 10)
 	victim := leader%3 + 1
 	c.running[victim].cancel()
-	if err := c.ended(victim); err != nil {
+	if err := c.waitForExit(victim); err != nil {
 		t.Fatal(err)
 	}
 	if err := os.RemoveAll(filepath.Join(c.dir, victim.String())); err != nil {
 		t.Fatal(err)
 	}
 	c.start(victim)
-	err := c.ended(victim)
+	err := c.waitForExit(victim)
 	if !errors.Is(err, raftgroup.ErrEmptied) || !strings.Contains(err.Error(), "data directory is empty, but C1 already has a log (term ") {
 		t.Fatalf("got %v", err)
 	}
 	c.transfer(2, 10)
 }
 
-func TestForcedGroup(t *testing.T) {
+func TestForcedBootstrapExcludesAbsentServers(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t)
 	c.force = true
@@ -366,7 +366,7 @@ func TestForcedGroup(t *testing.T) {
 	}
 	// The server that was left out is refused, even with --force-bootstrap.
 	c.start(3)
-	if err := c.ended(3); !errors.Is(err, raftgroup.ErrEmptied) {
+	if err := c.waitForExit(3); !errors.Is(err, raftgroup.ErrEmptied) {
 		t.Errorf("got %v, want %v", err, raftgroup.ErrEmptied)
 	}
 }
@@ -377,12 +377,12 @@ func TestChangedConfigurationIsRefused(t *testing.T) {
 	c.start(1)
 	c.transfer(1, 10)
 	c.running[1].cancel()
-	if err := c.ended(1); err != nil {
+	if err := c.waitForExit(1); err != nil {
 		t.Fatal(err)
 	}
 	c.topology.OpeningBalance = 101
 	c.start(1)
-	if err := c.ended(1); err == nil || !strings.Contains(err.Error(), "101") || !strings.Contains(err.Error(), "100") {
+	if err := c.waitForExit(1); err == nil || !strings.Contains(err.Error(), "101") || !strings.Contains(err.Error(), "100") {
 		t.Errorf("got %v, want both opening balances", err)
 	}
 	c.topology.OpeningBalance = 100
@@ -390,7 +390,7 @@ func TestChangedConfigurationIsRefused(t *testing.T) {
 	c.wantBalance(1, 10)
 }
 
-func TestRunRefuses(t *testing.T) {
+func TestRunRefusesBadOptions(t *testing.T) {
 	c := newCluster(t)
 	busy, err := net.Listen("tcp", c.topology.Clusters[0].Servers[2].Addr)
 	if err != nil {
@@ -419,7 +419,7 @@ func TestRunRefuses(t *testing.T) {
 				c.start(2)
 				c.waitFor("server 2 to open", func() (bool, string) { _, err := c.ask(2, &wire.StatusRequest{}); return err == nil, "" })
 				c.running[2].cancel()
-				if err := c.ended(2); err != nil {
+				if err := c.waitForExit(2); err != nil {
 					t.Fatal(err)
 				}
 			}

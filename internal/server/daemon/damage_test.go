@@ -30,7 +30,7 @@ func TestDamagedTableStopsTheServer(t *testing.T) {
 		return err != nil, ""
 	})
 	c.running[damaged].cancel()
-	if err := c.ended(damaged); err != nil {
+	if err := c.waitForExit(damaged); err != nil {
 		t.Fatal(err)
 	}
 	tables, err := filepath.Glob(filepath.Join(c.dir, damaged.String(), "state", "index", "*.sst"))
@@ -48,7 +48,7 @@ func TestDamagedTableStopsTheServer(t *testing.T) {
 		}
 	}
 	c.start(damaged)
-	if err := c.ended(damaged); !errors.Is(err, datadir.ErrDamaged) || !strings.Contains(err.Error(), ".sst is damaged") {
+	if err := c.waitForExit(damaged); !errors.Is(err, datadir.ErrDamaged) || !strings.Contains(err.Error(), ".sst is damaged") {
 		t.Fatalf("ended with %v", err)
 	}
 	c.transfer(3, 10)

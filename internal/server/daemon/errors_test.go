@@ -10,7 +10,7 @@ import (
 
 // TestOtherFormatIsABadDirectoryButDamageIsNot checks that data in another version's format counts
 // as a wrong directory, which is left untouched, and that damage does not.
-func TestBadDirectory(t *testing.T) {
+func TestOtherFormatIsABadDirectoryButDamageIsNot(t *testing.T) {
 	_, oldEntry := ledger.DecodeEntry([]byte{1})
 	for _, c := range []struct {
 		err  error

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestClientPlacesFitTheLimitOfOpenFiles(t *testing.T) {
+func TestClientLimitFitsTheOpenFileLimit(t *testing.T) {
 	for _, c := range []struct {
 		limit         uint64
 		places        int

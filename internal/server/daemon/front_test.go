@@ -46,7 +46,7 @@ func TestInboxIsBounded(t *testing.T) {
 // A connection with windowQueries queries in the inbox blocks until the event loop takes them. The
 // queries of a paused connection block until resume, but its transfers do not. Other connections
 // are unaffected in both cases.
-func TestInboxTakesFewQuestionsOfAConnection(t *testing.T) {
+func TestInboxLimitsQueriesPerConnection(t *testing.T) {
 	b := newInbox()
 	ask := func(conn uint64, n int) <-chan struct{} {
 		done := make(chan struct{})

@@ -35,7 +35,7 @@ func (c *cluster) load(first, n int) {
 // A server stays down until the others have compacted their logs. When it returns, it fetches a
 // checkpoint while they keep serving. It then counts towards the majority again, so the cluster
 // survives the loss of another server.
-func TestFetchesCheckpoint(t *testing.T) {
+func TestLaggingServerFetchesACheckpoint(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t)
 	c.storage, c.silentAfter = Storage{SegmentSize: 128 << 10, CheckpointSize: 128 << 10, MaxLogSize: 1}, 200*time.Millisecond
@@ -46,7 +46,7 @@ func TestFetchesCheckpoint(t *testing.T) {
 	away := leader%3 + 1
 	c.load(1, 1)
 	c.running[away].cancel()
-	if err := c.ended(away); err != nil {
+	if err := c.waitForExit(away); err != nil {
 		t.Fatal(err)
 	}
 	other := 6 - leader - away
@@ -69,14 +69,14 @@ func TestFetchesCheckpoint(t *testing.T) {
 		t.Errorf("the server has not fetched a checkpoint; its log:\n%s", s.log.String())
 	}
 	c.running[leader].cancel()
-	if err := c.ended(leader); err != nil {
+	if err := c.waitForExit(leader); err != nil {
 		t.Fatal(err)
 	}
 	c.transfer(3, 10)
 	c.wantBalance(away, 30)
 	// The fetched state survives a restart, and equals that of the other running server.
 	c.running[away].cancel()
-	if err := c.ended(away); err != nil {
+	if err := c.waitForExit(away); err != nil {
 		t.Fatal(err)
 	}
 	c.start(away)

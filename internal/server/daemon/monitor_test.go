@@ -33,7 +33,7 @@ func (d fullDisk) GetDiskUsage(path string) (vfs.DiskUsage, error) {
 
 // metricValues returns a server's metrics. A key is the name followed by the label values, such as
 // "raftbank_server_alarm lost_data". The value of a histogram is its number of samples.
-func values(t *testing.T, m *Monitor) map[string]float64 {
+func metricValues(t *testing.T, m *Monitor) map[string]float64 {
 	t.Helper()
 	r := prometheus.NewPedanticRegistry()
 	r.MustRegister(m)
@@ -56,7 +56,7 @@ func values(t *testing.T, m *Monitor) map[string]float64 {
 
 // A running server must export every metric that the alerts and the docs name. Its metrics must
 // also show a full disk and a stopped peer.
-func TestMetrics(t *testing.T) {
+func TestMetricsMatchTheDocsAndShowFaults(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t)
 	c.monitors = map[shard.ServerID]*Monitor{}
@@ -67,7 +67,7 @@ func TestMetrics(t *testing.T) {
 	leader := c.transfer(1, 10)
 	var shown map[string]float64
 	c.waitFor("the disk and the followers to be seen", func() (bool, string) {
-		shown = values(t, c.monitors[leader])
+		shown = metricValues(t, c.monitors[leader])
 		clocks := 0
 		for name := range shown {
 			if strings.HasPrefix(name, "raftbank_server_clock_ahead_seconds ") {
@@ -104,14 +104,14 @@ func TestMetrics(t *testing.T) {
 		return err == nil && reply.Status == wire.StatusBusy && strings.Contains(reply.Text, "has only 1 of 1024 MiB free"), ""
 	})
 	c.waitFor("the alarm, while the server serves on", func() (bool, string) {
-		v := values(t, c.monitors[leader])
+		v := metricValues(t, c.monitors[leader])
 		return v["raftbank_server_alarm disk_nearly_full"] == 1 && v["raftbank_server_serving"] == 1, fmt.Sprint(v)
 	})
 
 	follower := leader%3 + 1
 	c.wipe(follower)
 	c.waitFor("the stopped follower to be unreachable", func() (bool, string) {
-		v := values(t, c.monitors[leader])
+		v := metricValues(t, c.monitors[leader])
 		maps.Copy(shown, v)
 		return slices.ContainsFunc(slices.Collect(maps.Keys(v)), func(name string) bool {
 			return strings.HasPrefix(name, "raftbank_server_peer_unreachable_seconds ") && strings.HasSuffix(name, " "+follower.String())
@@ -163,13 +163,13 @@ func wantDocumented(t *testing.T, m *Monitor) {
 }
 
 // The monitor of a server that does not respond reports that it is not ready and not serving.
-func TestMonitorOfNobody(t *testing.T) {
+func TestUnresponsiveServerIsNotReady(t *testing.T) {
 	t.Parallel()
 	m := NewMonitor()
 	if err := m.Ready(); err == nil || !strings.Contains(err.Error(), "has not responded for 2s") {
 		t.Error(err)
 	}
-	if v := values(t, m); len(v) != 2 || v["raftbank_server_serving"] != 0 {
+	if v := metricValues(t, m); len(v) != 2 || v["raftbank_server_serving"] != 0 {
 		t.Errorf("%v", v)
 	}
 }

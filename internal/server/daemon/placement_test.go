@@ -35,10 +35,10 @@ func (c *cluster) grow(step string, plan serverapi.Plan) (reply serverapi.GrowRe
 
 // waitForMetrics waits until a server's metrics have these values. -1 stands for a metric that is
 // absent.
-func (c *cluster) shows(id shard.ServerID, want map[string]float64) {
+func (c *cluster) waitForMetrics(id shard.ServerID, want map[string]float64) {
 	c.t.Helper()
 	c.waitFor(fmt.Sprintf("server %s to show %v", id, want), func() (bool, string) {
-		shown := values(c.t, c.monitors[id])
+		shown := metricValues(c.t, c.monitors[id])
 		for name, value := range want {
 			if got, ok := shown["raftbank_server_"+name]; ok != (value >= 0) || ok && got != value {
 				return false, fmt.Sprintf("%s is %v (present: %t)", name, got, ok)
@@ -69,14 +69,14 @@ func (c *cluster) restart(ids ...shard.ServerID) {
 	for _, id := range ids {
 		if p := c.running[id]; p != nil {
 			p.cancel()
-			if err := c.ended(id); err != nil {
+			if err := c.waitForExit(id); err != nil {
 				c.t.Fatal(err)
 			}
 		}
 		c.start(id)
 	}
 	for _, id := range ids {
-		c.shows(id, map[string]float64{"serving": 1})
+		c.waitForMetrics(id, map[string]float64{"serving": 1})
 	}
 }
 
@@ -92,7 +92,7 @@ func (c *cluster) payFromChild() {
 		})
 	}
 	for _, id := range []shard.ServerID{3, 2} {
-		c.shows(id, map[string]float64{"prepared_transfers": 0})
+		c.waitForMetrics(id, map[string]float64{"prepared_transfers": 0})
 	}
 }
 
@@ -108,22 +108,22 @@ func TestSplitWithoutReconfiguring(t *testing.T) {
 	c.transfer(1, 10)
 
 	plan = *c.grow(serverapi.GrowOpen, plan).Open
-	c.shows(1, map[string]float64{"split planned": 1, "placement_version": 1, "accounts": 10, "learner": 0})
+	c.waitForMetrics(1, map[string]float64{"split planned": 1, "placement_version": 1, "accounts": 10, "learner": 0})
 	c.start(3)
-	c.shows(3, map[string]float64{"learner": 1, "serving": 0, "has_leader": -1})
+	c.waitForMetrics(3, map[string]float64{"learner": 1, "serving": 0, "has_leader": -1})
 	if err := c.monitors[3].Ready(); err == nil || !strings.Contains(err.Error(), "raftbank grow") {
 		t.Errorf("the readiness of a server that waits for its split: %v", err)
 	}
 	c.running[3].cancel()
-	if err := c.ended(3); err != nil {
+	if err := c.waitForExit(3); err != nil {
 		t.Fatal(err)
 	}
 	c.grow(serverapi.GrowAccept, plan)
-	c.shows(1, map[string]float64{"split planned": 0, "split copying": 1, "split_progress_ratio": 0})
+	c.waitForMetrics(1, map[string]float64{"split planned": 0, "split copying": 1, "split_progress_ratio": 0})
 	c.start(3)
-	c.shows(3, map[string]float64{"learner": 0, "serving": 1, "has_leader": 1, "placement_version": 2, "accounts": 5})
-	c.shows(1, map[string]float64{"split copying": 0, "split handover": 0, "placement_version": 2, "accounts": 5})
-	c.shows(2, map[string]float64{"placement_version": 2, "accounts": 10})
+	c.waitForMetrics(3, map[string]float64{"learner": 0, "serving": 1, "has_leader": 1, "placement_version": 2, "accounts": 5})
+	c.waitForMetrics(1, map[string]float64{"split copying": 0, "split handover": 0, "placement_version": 2, "accounts": 5})
+	c.waitForMetrics(2, map[string]float64{"placement_version": 2, "accounts": 10})
 	c.waitFor("each step in the log", func() (bool, string) {
 		log := c.running[1].log.String()
 		return regexp.MustCompile(`(?s)split planned.*split started.*split logged.*"split finished" .* parent=C1 child=C3`).MatchString(log), log
@@ -177,7 +177,7 @@ func TestSplitOfAProtectedBank(t *testing.T) {
 	plan = *c.grow(serverapi.GrowOpen, plan).Open
 	c.grow(serverapi.GrowAccept, plan)
 	c.restart(3)
-	c.shows(2, map[string]float64{"placement_version": 2})
+	c.waitForMetrics(2, map[string]float64{"placement_version": 2})
 	c.topology = grown
 	wantAtChild := func(token, want string) {
 		t.Helper()
@@ -213,7 +213,7 @@ func TestEmptiedParentLearnsOfItsChild(t *testing.T) {
 		return strings.Contains(log, "split finished"), log
 	})
 	c.running[1].cancel()
-	if err := errors.Join(c.ended(1), os.RemoveAll(c.options(1).DataDir)); err != nil {
+	if err := errors.Join(c.waitForExit(1), os.RemoveAll(c.options(1).DataDir)); err != nil {
 		t.Fatal(err)
 	}
 	p := c.start(1)

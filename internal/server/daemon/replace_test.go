@@ -17,7 +17,7 @@ import (
 
 // replaceStep asks the other running servers to take the next step of replacing server id. It
 // returns the first reply that has a phase, or the first refusal.
-func (c *cluster) step(id shard.ServerID, force bool) (reply serverapi.ReplaceReply, refusal string) {
+func (c *cluster) replaceStep(id shard.ServerID, force bool) (reply serverapi.ReplaceReply, refusal string) {
 	c.t.Helper()
 	body, err := json.Marshal(serverapi.ReplaceRequest{Server: int(id), Attempt: c.attempt, Force: force})
 	if err != nil {
@@ -47,7 +47,7 @@ func (c *cluster) wipe(id shard.ServerID) {
 	c.t.Helper()
 	if c.running[id] != nil {
 		c.running[id].cancel()
-		if err := c.ended(id); err != nil {
+		if err := c.waitForExit(id); err != nil {
 			c.t.Fatal(err)
 		}
 	}
@@ -57,12 +57,12 @@ func (c *cluster) wipe(id shard.ServerID) {
 	}
 }
 
-func (c *cluster) replaced(id shard.ServerID) (phases []string) {
+func (c *cluster) runReplacement(id shard.ServerID) (phases []string) {
 	c.t.Helper()
 	c.replace = map[shard.ServerID]bool{id: true}
 	c.start(id)
 	c.waitFor("replaced", func() (bool, string) {
-		r, refusal := c.step(id, false)
+		r, refusal := c.replaceStep(id, false)
 		if strings.Contains(refusal, "nothing to replace") {
 			return false, refusal // the leader has not yet noticed that the server is down
 		}
@@ -80,7 +80,7 @@ func (c *cluster) replaced(id shard.ServerID) (phases []string) {
 // TestAllFoundingServersCanBeReplaced wipes and replaces each server in turn. The first replacement
 // catches up from the log, and the second needs a checkpoint because the logs have been compacted.
 // The resulting cluster must survive a full restart and the loss of its leader.
-func TestReplace(t *testing.T) {
+func TestAllFoundingServersCanBeReplaced(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t)
 	c.storage, c.silentAfter = Storage{SegmentSize: 128 << 10, CheckpointSize: 128 << 10, MaxLogSize: 1}, 200*time.Millisecond
@@ -89,19 +89,19 @@ func TestReplace(t *testing.T) {
 	}
 	leader := c.transfer(1, 10)
 	c.waitFor("a healthy server is not replaced", func() (bool, string) {
-		r, refusal := c.step(leader%3+1, false)
+		r, refusal := c.replaceStep(leader%3+1, false)
 		return strings.Contains(refusal, "nothing to replace"), r.Phase
 	})
 	c.wipe(3)
 	s := c.start(3)
-	if err := c.ended(3); !errors.Is(err, raftgroup.ErrEmptied) || !strings.Contains(err.Error(), "raftbank replace 3") {
+	if err := c.waitForExit(3); !errors.Is(err, raftgroup.ErrEmptied) || !strings.Contains(err.Error(), "raftbank replace 3") {
 		t.Fatalf("an emptied directory: %v; log %s", err, s.log.String())
 	}
 	c.waitFor("it waits for the process", func() (bool, string) {
-		r, refusal := c.step(3, false)
+		r, refusal := c.replaceStep(3, false)
 		return r.Phase == raftgroup.Waiting, refusal
 	})
-	t.Logf("from the log: %v", c.replaced(3))
+	t.Logf("from the log: %v", c.runReplacement(3))
 	c.transfer(2, 10)
 	c.wantBalance(3, 20)
 
@@ -114,17 +114,17 @@ func TestReplace(t *testing.T) {
 		b, _ := filepath.Glob(filepath.Join(c.dir, "3", "log-0000000001.seg"))
 		return len(a)+len(b) == 0, strings.Join(append(a, b...), " ")
 	})
-	t.Logf("by a checkpoint: %v", c.replaced(1))
+	t.Logf("by a checkpoint: %v", c.runReplacement(1))
 	if !strings.Contains(c.running[1].log.String(), "resumed from another replica's checkpoint") {
 		t.Error("no checkpoint was fetched")
 	}
 	c.wipe(2)
-	t.Logf("the last founder: %v", c.replaced(2))
+	t.Logf("the last founder: %v", c.runReplacement(2))
 	c.transfer(3, 10)
 
 	for _, id := range []shard.ServerID{1, 2, 3} {
 		c.running[id].cancel()
-		if err := c.ended(id); err != nil {
+		if err := c.waitForExit(id); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -134,7 +134,7 @@ func TestReplace(t *testing.T) {
 	}
 	leader = c.transfer(4, 10)
 	c.running[leader].cancel()
-	if err := c.ended(leader); err != nil {
+	if err := c.waitForExit(leader); err != nil {
 		t.Fatal(err)
 	}
 	c.transfer(5, 10)
@@ -146,7 +146,7 @@ func TestReplace(t *testing.T) {
 
 // Two of five servers are wiped. While one is being replaced, replacing the other is refused. It
 // succeeds afterwards.
-func TestReplaceRefused(t *testing.T) {
+func TestReplacementsRunOneAtATime(t *testing.T) {
 	t.Parallel()
 	c := newBank(t, 1, 5)
 	for _, s := range c.topology.Clusters[0].Servers {
@@ -161,19 +161,19 @@ func TestReplaceRefused(t *testing.T) {
 		if c.running[5] == nil {
 			c.start(5)
 		}
-		r, refusal := c.step(5, false)
+		r, refusal := c.replaceStep(5, false)
 		return r.Phase == raftgroup.Removed || r.Phase == raftgroup.Learner, r.Phase + refusal
 	})
 	c.waitFor("the other one is refused or has to wait", func() (bool, string) {
-		r, refusal := c.step(4, false)
+		r, refusal := c.replaceStep(4, false)
 		return strings.Contains(refusal, "raftbank replace 5"), r.Phase + refusal
 	})
 	c.waitFor("5 is replaced", func() (bool, string) {
-		r, refusal := c.step(5, false)
+		r, refusal := c.replaceStep(5, false)
 		return r.Phase == raftgroup.Promoted, r.Phase + refusal
 	})
 	c.waitFor("4 is replaced", func() (bool, string) {
-		r, refusal := c.step(4, false)
+		r, refusal := c.replaceStep(4, false)
 		return r.Phase == raftgroup.Promoted, r.Phase + refusal
 	})
 	c.transfer(2, 10)

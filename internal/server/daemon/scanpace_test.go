@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-func TestScansRestOnlyBesidePayments(t *testing.T) {
+func TestScansPauseOnlyDuringPayments(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var p scanPace
 		pause := p.pauses(10)

@@ -144,7 +144,7 @@ func newScrubbedCluster(t *testing.T, pace ScrubPace) (c *cluster, next int) {
 func (c *cluster) restartUntilReady(id shard.ServerID) {
 	c.t.Helper()
 	c.running[id].cancel()
-	c.must(c.ended(id))
+	c.must(c.waitForExit(id))
 	c.start(id)
 	c.waitFor("the server is ready again", func() (bool, string) {
 		err := c.monitors[id].Ready()
@@ -164,7 +164,7 @@ func TestDamageToAnyKindOfFileIsHarmlessRepairedOrReported(t *testing.T) {
 	t.Parallel()
 	c, next := newScrubbedCluster(t, ScrubPace{})
 	c.wipe(3)
-	c.replaced(3) // a fetched checkpoint adds kinds of files
+	c.runReplacement(3) // a fetched checkpoint adds kinds of files
 	for _, kind := range slices.Sorted(maps.Keys(fileKinds)) {
 		if kind == "clock" && bootID() == "" {
 			continue
@@ -230,7 +230,7 @@ func TestTwoServersWithDamagedIndexesServeAndAreReplaced(t *testing.T) {
 	}
 	for _, id := range []shard.ServerID{follower, leader} {
 		c.wipe(id)
-		c.replaced(id)
+		c.runReplacement(id)
 		c.wantBalance(id, 20)
 	}
 }
@@ -243,7 +243,7 @@ func TestLeaderMeetsDamageInTheCheckpointThatItSends(t *testing.T) {
 	c.wipe(lost)
 	c.checkStorage(leader) // meanwhile, its last checkpoint ends
 	c.flip(c.filesByKind(leader)["state/index/N.sst"])
-	c.replaced(lost)
+	c.runReplacement(lost)
 	c.transfer(3, 10)
 	c.wantBalance(leader, 30)
 }

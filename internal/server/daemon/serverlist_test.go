@@ -25,7 +25,7 @@ func TestServerWithAnotherListOfServersDoesNotStart(t *testing.T) {
 	c.transfer(1, 10)
 	c.wantBalance(1, 10)
 	c.running[1].cancel()
-	if err := c.ended(1); err != nil {
+	if err := c.waitForExit(1); err != nil {
 		t.Fatal(err)
 	}
 	for i := range five { // its own cluster, and another
@@ -34,7 +34,7 @@ func TestServerWithAnotherListOfServersDoesNotStart(t *testing.T) {
 		changed.Clusters[i] = five[i]
 		c.files = map[shard.ServerID]*shard.Topology{1: &changed}
 		c.start(1)
-		if err := c.ended(1); !errors.Is(err, ErrOtherServers) || !strings.Contains(err.Error(), "raftbank add-servers prepare") {
+		if err := c.waitForExit(1); !errors.Is(err, ErrOtherServers) || !strings.Contains(err.Error(), "raftbank add-servers prepare") {
 			t.Errorf("with five servers in %s: %v", five[i].Shard, err)
 		}
 	}
@@ -45,7 +45,7 @@ func TestServerWithAnotherListOfServersDoesNotStart(t *testing.T) {
 	}
 	c.files[1] = prepared
 	c.start(1)
-	if err := c.ended(1); !errors.Is(err, ErrOtherServers) {
+	if err := c.waitForExit(1); !errors.Is(err, ErrOtherServers) {
 		t.Errorf("with added servers: %v", err)
 	}
 	c.files = nil

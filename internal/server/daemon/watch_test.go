@@ -51,7 +51,7 @@ func TestVanishedFilesStopTheServer(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		err := c.ended(3)
+		err := c.waitForExit(3)
 		if !Gone(err) || !strings.Contains(err.Error(), test.path) || !strings.Contains(err.Error(), "raftbank replace 3") {
 			t.Fatalf("%s: got %v, want %v", test.name, err, datadir.ErrGone)
 		}

@@ -44,7 +44,7 @@ func (s *site) revive(ids ...shard.ServerID) {
 		}
 		s.start(id)
 		if n := s.nodes[id]; n.serves() && n.group().Alarms()["lost_data"] {
-			s.t.Fatalf("server %s: %s", id, n.says())
+			s.t.Fatalf("server %s: %s", id, n.statusText())
 		}
 	}
 }
@@ -151,7 +151,7 @@ func TestCrashAtEveryStepOfAnAddition(t *testing.T) {
 	}
 }
 
-func TestAddedServersNeverFound(t *testing.T) {
+func TestAddedServersNeverBootstrap(t *testing.T) {
 	s := newSite(t, 1, 1)
 	s.enlarge(3)
 	s.empty(1) // its volume is not mounted

@@ -202,7 +202,7 @@ func TestInvalidRepairRequestsHarmNothing(t *testing.T) {
 }
 
 // The server with the newest checkpoint needs a block that its peers write only after their own repair.
-func TestStartingPeerIsNoLoss(t *testing.T) {
+func TestBlockIsNotLostWhileAPeerIsStarting(t *testing.T) {
 	s := newAgedSite(t, 3, 0)
 	ids := s.servers(1)
 	saved := func(id shard.ServerID) uint64 { return s.nodes[id].server.store.Last().Rows }
@@ -227,7 +227,7 @@ func TestStartingPeerIsNoLoss(t *testing.T) {
 	}
 	s.tick(30)
 	s.wantStalled(ids...)
-	s.wantSays(ids[2], "waiting for another server to catch up")
+	s.wantStatusText(ids[2], "waiting for another server to catch up")
 	s.drop = nil
 	s.checkBank()
 	s.wantRows()

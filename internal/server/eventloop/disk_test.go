@@ -19,7 +19,7 @@ func stalledCopy(t *testing.T) *site {
 		return ok && part.Kind != wire.PartNone
 	}
 	s.begin(1, 1)
-	s.until("the new server fetches", func() bool { return strings.Contains(s.nodes[4].says(), "is fetching") })
+	s.until("the new server fetches", func() bool { return strings.Contains(s.nodes[4].statusText(), "is fetching") })
 	return s
 }
 

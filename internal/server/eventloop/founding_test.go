@@ -21,7 +21,7 @@ func TestEmptyServersFoundNoBankIfOneMayNot(t *testing.T) {
 		}
 		s.tick(100)
 		for _, id := range s.servers(1) {
-			s.wantSays(id, "may not found a new bank")
+			s.wantStatusText(id, "may not found a new bank")
 		}
 	}
 }

@@ -18,7 +18,7 @@ func TestLearnerThatMissedItsSplitIsReplaced(t *testing.T) {
 	s.drop = func(from, to shard.ServerID, _ wire.Message) bool { return from > 3 && to == 6 }
 	s.start(6)
 	s.until("server 6 advises a replacement", func() bool {
-		return strings.Contains(s.nodes[6].says(), "start this server with an empty data directory and run: raftbank replace 6")
+		return strings.Contains(s.nodes[6].statusText(), "start this server with an empty data directory and run: raftbank replace 6")
 	})
 	s.drop = nil
 	s.replace(6)

@@ -279,8 +279,8 @@ func TestSingleServerNamesTheRowsThatItCannotApplyWithout(t *testing.T) {
 	s := newAgedSite(t, 1, 0)
 	s.damageRow(1, s.rowOf(20))
 	s.erase(20)
-	s.wantSays(1, "has paused: rows 31 to 61")
-	s.wantSays(1, "raftbank repair")
+	s.wantStatusText(1, "has paused: rows 31 to 61")
+	s.wantStatusText(1, "raftbank repair")
 	s.damageRow(1, s.rowOf(20)) // the bit flips back
 	s.checkBank()
 	s.wantRows()

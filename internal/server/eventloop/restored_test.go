@@ -121,12 +121,12 @@ func (s *restoredSite) wantServing(want ...shard.ServerID) {
 func TestClustersFromDifferentBackupsWait(t *testing.T) {
 	s := newRestoredSite(t, 1, "AAABBB")
 	s.launch(1, 2, 3)
-	s.wantSays(1, "restored from backup A of bank 09000000, and is waiting for C2")
+	s.wantStatusText(1, "restored from backup A of bank 09000000, and is waiting for C2")
 	s.killAll()
 	s.launch(1, 2, 3, 4, 5, 6)
 	s.wantServing()
-	s.wantSays(1, "server 4 has backup B")
-	s.wantSays(4, "restore them again")
+	s.wantStatusText(1, "server 4 has backup B")
+	s.wantStatusText(4, "restore them again")
 	for _, id := range s.servers(2) {
 		s.restore(id, 'A')
 	}
@@ -140,18 +140,18 @@ func TestMinorityDoesNotConfirmABackup(t *testing.T) {
 	s.wantServing()
 }
 
-func TestWronglyRestoredServerEndsNoOther(t *testing.T) {
+func TestWronglyRestoredServerDoesNotStopOthers(t *testing.T) {
 	for backups, note := range map[string]string{"AABAAA": "server 1 has backup A", "AAaAAA": "another --restore-time"} {
 		s := newRestoredSite(t, 1, backups)
 		s.launch(3, 4, 5, 6)
 		s.launch(1)
-		s.wantSays(1, "waiting for C1 to confirm it: server 3")
+		s.wantStatusText(1, "waiting for C1 to confirm it: server 3")
 		s.launch(2)
 		s.kill(1)
 		s.launch(1)
 		s.wantServing(1, 2, 4, 5, 6)
-		s.wantSays(3, note)
-		s.wantSays(3, "raftbank replace 3")
+		s.wantStatusText(3, note)
+		s.wantStatusText(3, "raftbank replace 3")
 		s.replace(3)
 		s.checkBank()
 	}

@@ -75,7 +75,7 @@ func (b bank) run() {
 				h.server.Take(h.inbox)
 				h.inbox = nil
 			}
-			h.live(func(s raftgroup.Send) {
+			h.runSteps(func(s raftgroup.Send) {
 				if to := b[s.Server]; to != nil && !to.ended {
 					to.inbox = append(to.inbox, Input{Peer: id + 1, Message: received(h.t, s.Message)})
 				}
@@ -120,7 +120,7 @@ func (b bank) leader() *host {
 }
 
 // runSteps executes the server's steps until it waits or stops.
-func (h *host) live(send func(raftgroup.Send)) {
+func (h *host) runSteps(send func(raftgroup.Send)) {
 	for h.waiting = false; !h.waiting && !h.ended; {
 		step, err := h.server.Next(ClockReading{WallNs: 1})
 		if err != nil {
@@ -175,10 +175,10 @@ func (h *host) want(want ...string) {
 
 // A single server founds its cluster, serves a transfer and stops. It must send the transfer's
 // reply only after the synced write.
-func TestLife(t *testing.T) {
+func TestSingleServerStepsFromStartToStop(t *testing.T) {
 	b := newBank(t, 1)
 	h := b[1]
-	h.live(func(raftgroup.Send) {})
+	h.runSteps(func(raftgroup.Send) {})
 	h.want("opened", "write 0, sync true", "serve")
 	b.leader()
 	h.steps = nil
@@ -247,10 +247,10 @@ func TestStopHandsOverAfterQuorumCheck(t *testing.T) {
 func TestClientsAreToldWhatAStartWaitsFor(t *testing.T) {
 	b := newBank(t, 3)
 	h := b[1]
-	h.live(func(raftgroup.Send) {})
+	h.runSteps(func(raftgroup.Send) {})
 	h.server.Take([]Input{{Conn: 7, Message: &wire.StatusRequest{Header: wire.Header{Request: 9}}}})
 	var got *wire.Reply
-	h.live(func(s raftgroup.Send) {
+	h.runSteps(func(s raftgroup.Send) {
 		if s.Conn == 7 {
 			got = s.Message.(*wire.Reply)
 		}
@@ -289,7 +289,7 @@ func TestFatalOutputSendsNothing(t *testing.T) {
 	}
 }
 
-func TestAlarmIsKeptBeforeItIsTold(t *testing.T) {
+func TestAlarmIsSavedBeforeItIsSent(t *testing.T) {
 	s := newBank(t, 1)[1].server
 	s.out = replica.Output{Sends: []raftgroup.Send{{Server: 2}}, Alarm: "lost data"}
 	if _, err := s.flush((*Server).write); err != nil {

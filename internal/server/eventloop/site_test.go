@@ -104,7 +104,7 @@ func (n *node) lastIndex() uint64 {
 func (n *node) split() bool { return n.serves() && !n.group().Status().Learner }
 
 // statusText returns the server's note, or what its start waits for.
-func (n *node) says() string {
+func (n *node) statusText() string {
 	switch {
 	case n.server == nil:
 		return fmt.Sprintf("down: %v", n.failed)
@@ -114,9 +114,9 @@ func (n *node) says() string {
 	return n.server.Waiting().String()
 }
 
-func (s *site) wantSays(id shard.ServerID, want string) {
+func (s *site) wantStatusText(id shard.ServerID, want string) {
 	s.t.Helper()
-	if got := s.nodes[id].says(); !strings.Contains(got, want) {
+	if got := s.nodes[id].statusText(); !strings.Contains(got, want) {
 		s.t.Errorf("server %s says %q, want %q", id, got, want)
 	}
 }
@@ -159,7 +159,7 @@ func (s *site) start(id shard.ServerID) {
 		Replica:      replica.Options{Server: id, Topology: n.topology, Keys: s.keys, Limits: replica.Limits{PartBytes: 8 << 10, PartBytesPerTick: 64 << 10}},
 	})
 	if n.failed == nil {
-		s.live(n)
+		s.runSteps(n)
 	}
 }
 
@@ -187,7 +187,7 @@ func (s *site) empty(id shard.ServerID) {
 }
 
 // runSteps executes a server's steps until it waits or crashes.
-func (s *site) live(n *node) {
+func (s *site) runSteps(n *node) {
 	for {
 		step, err := n.server.Next(ClockReading{WallNs: 1 + n.aheadNs})
 		switch step.Do {
@@ -273,7 +273,7 @@ func (s *site) run() {
 			if n := s.nodes[id]; n.server != nil && (n.due || len(n.inbox) > 0) {
 				n.server.Take(n.inbox)
 				n.inbox, moved = nil, true
-				s.live(n)
+				s.runSteps(n)
 			}
 		}
 		if !moved {
@@ -307,7 +307,7 @@ func (s *site) until(what string, holds func() bool) {
 		s.pay(1)
 	}
 	for _, id := range slices.Sorted(maps.Keys(s.nodes)) {
-		s.t.Logf("server %s: %s", id, s.nodes[id].says())
+		s.t.Logf("server %s: %s", id, s.nodes[id].statusText())
 	}
 	s.t.Fatalf("waited in vain until %s", what)
 }
@@ -412,7 +412,7 @@ func (s *site) checkBank() {
 	s.t.Helper()
 	for _, c := range s.topology.Clusters {
 		s.until(fmt.Sprintf("all servers of %s serve", c.Shard), func() bool {
-			return s.leader(c.Shard) != nil && !slices.ContainsFunc(s.servers(c.Shard), func(id shard.ServerID) bool { return s.nodes[id].says() != "" })
+			return s.leader(c.Shard) != nil && !slices.ContainsFunc(s.servers(c.Shard), func(id shard.ServerID) bool { return s.nodes[id].statusText() != "" })
 		})
 	}
 	before := len(s.paid)

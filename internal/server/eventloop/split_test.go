@@ -66,7 +66,7 @@ func TestSplit(t *testing.T) {
 	}
 }
 
-func TestNewServersWaitAndNeverFound(t *testing.T) {
+func TestNewServersWaitAndNeverBootstrap(t *testing.T) {
 	s := newSite(t, 1, 3)
 	s.configure(1, 3)
 	s.drop = func(from, to shard.ServerID, _ wire.Message) bool { return from <= 3 != (to <= 3) }
@@ -76,10 +76,10 @@ func TestNewServersWaitAndNeverFound(t *testing.T) {
 		s.start(id)
 	}
 	s.tick(100)
-	s.wantSays(4, "is waiting to hear from the leader of C1")
+	s.wantStatusText(4, "is waiting to hear from the leader of C1")
 	s.drop = nil
 	s.tick(5)
-	s.wantSays(4, "is waiting for the split of C1 to be planned: run raftbank grow C1")
+	s.wantStatusText(4, "is waiting for the split of C1 to be planned: run raftbank grow C1")
 	s.log(ledger.StepAccept)
 	s.finish()
 }
@@ -112,7 +112,7 @@ func TestLearnersFetchACheckpointAndShowProgress(t *testing.T) {
 	if st := s.leader(1).group().Learners()[2]; st.Phase != raftgroup.Waiting || s.stage() != ledger.HandoverFollowing {
 		t.Errorf("without server 6: stage %d, %+v", s.stage(), st)
 	}
-	s.wantSays(4, "has caught up with C1 and is waiting for the split")
+	s.wantStatusText(4, "has caught up with C1 and is waiting for the split")
 	if _, err := s.nodes[4].group().Replace(6, 1, false); err == nil || !strings.Contains(err.Error(), "has not been split from C1 yet") {
 		t.Errorf("replace before the split: %v", err)
 	}
@@ -168,7 +168,7 @@ func TestCrashAtEveryStep(t *testing.T) {
 }
 
 // A learner gets SPLIT together with later entries of the parent, and a commit index beyond them.
-func TestLearnerStoresNothingBehindSplit(t *testing.T) {
+func TestLearnerStoresNothingAfterSplit(t *testing.T) {
 	s := newSite(t, 1, 3)
 	s.begin(1, 1)
 	s.cutAtSplit(4)
@@ -306,7 +306,7 @@ func TestParentFeedsUntilTheChildHasALeader(t *testing.T) {
 	s.until("SPLIT is applied", s.isSplit)
 	h, _ := s.leader(1).state().Handover()
 	s.pay(250)
-	s.wantSays(1, "C1 is waiting for C2 to elect a leader")
+	s.wantStatusText(1, "C1 is waiting for C2 to elect a leader")
 	late := s.leader(1).id%3 + 1
 	s.replace(late)
 	for _, id := range s.servers(1) {
@@ -396,7 +396,7 @@ func TestCancelAndPlanAgain(t *testing.T) {
 	s.until("the learners are removed", s.finished)
 	s.pay(10)
 	for _, id := range s.servers(2) {
-		s.wantSays(id, "the split was cancelled. Stop it and delete its data directory")
+		s.wantStatusText(id, "the split was cancelled. Stop it and delete its data directory")
 	}
 	if v := leader.state().Version(); v != shard.FirstVersion {
 		t.Fatalf("version %d", v)
@@ -455,7 +455,7 @@ func TestRolledBackLearnerStops(t *testing.T) {
 	s.finish()
 }
 
-func TestEmptiedAfterSplit(t *testing.T) {
+func TestEmptiedChildIsRefusedAfterSplit(t *testing.T) {
 	s := newSite(t, 1, 1)
 	s.begin(1, 3)
 	s.finish()
@@ -464,12 +464,12 @@ func TestEmptiedAfterSplit(t *testing.T) {
 	}
 	s.start(2)
 	s.tick(50)
-	s.wantSays(2, "C2 has already been split from C1: restore its directory")
+	s.wantStatusText(2, "C2 has already been split from C1: restore its directory")
 	s.startAll(2)
 	s.tick(50)
 	for _, id := range s.servers(2) {
 		if err := s.nodes[id].failed; !errors.Is(err, raftgroup.ErrGone) {
-			t.Errorf("server %s: %s", id, s.nodes[id].says())
+			t.Errorf("server %s: %s", id, s.nodes[id].statusText())
 		}
 	}
 }

@@ -91,7 +91,7 @@ func TestEmptiedParentDoesNotFoundAgain(t *testing.T) {
 	s.start(1)
 	s.tick(60)
 	if n := s.nodes[1]; !errors.Is(n.failed, raftgroup.ErrGone) {
-		t.Errorf("server 1: %s", n.says())
+		t.Errorf("server 1: %s", n.statusText())
 	}
 }
 
@@ -113,7 +113,7 @@ func TestNoSplitOntoLearnersOfAnotherCluster(t *testing.T) {
 		if s.stage() != ledger.HandoverFollowing {
 			t.Fatalf("stage %d", s.stage())
 		}
-		s.wantSays(2, "is configured for C2, but the planned split makes it a server of C7")
+		s.wantStatusText(2, "is configured for C2, but the planned split makes it a server of C7")
 		s.topology, _ = founding.Grow(s.plan.Split)
 		s.empty(2)
 		s.finish()

@@ -8,8 +8,8 @@ import (
 )
 
 func TestEmptyAddedServersDoNotShowThatTheirClusterIsNew(t *testing.T) {
-	f := former(1, 11, nil, func(o *BootstrapOptions) {
-		others(o)
+	f := newTestBootstrapper(1, 11, nil, func(o *BootstrapOptions) {
+		withOtherCluster(o)
 		o.Others[0].Added = []shard.ServerID{5, 6}
 	})
 	f.Step(5, &wire.GreetReply{Shard: 2, State: wire.GreetEmpty})
@@ -21,7 +21,7 @@ func TestEmptyAddedServersDoNotShowThatTheirClusterIsNew(t *testing.T) {
 
 // The only voter can elect itself, so its learners do not keep it from using a term twice.
 func TestPendingServersDoNotVouchForATerm(t *testing.T) {
-	f := former(1, 11, founding[:1], func(o *BootstrapOptions) { o.Added = []shard.ServerID{2, 3} })
+	f := newTestBootstrapper(1, 11, founding[:1], func(o *BootstrapOptions) { o.Added = []shard.ServerID{2, 3} })
 	for _, s := range f.options.Added {
 		f.Step(s, &wire.ProbeReply{Shard: 1, Server: s, State: wire.ReplicaInitialised, About: founding[0], Verdict: wire.VerdictOK, Lead: founding[0], Term: 5})
 	}

@@ -12,7 +12,7 @@ import (
 )
 
 // withCommittedLog gives a Bootstrapper a log whose last entry is known to be committed.
-func known(last uint64, term uint64) func(*BootstrapOptions) {
+func withCommittedLog(last uint64, term uint64) func(*BootstrapOptions) {
 	return func(o *BootstrapOptions) {
 		l := newMemoryLog()
 		var entries []*raftpb.Entry
@@ -26,7 +26,7 @@ func known(last uint64, term uint64) func(*BootstrapOptions) {
 	}
 }
 
-func TestStartAsksForWhatIsKnown(t *testing.T) {
+func TestStartRaisesAlarmIfAMajorityLacksCommittedEntries(t *testing.T) {
 	for name, c := range map[string]struct {
 		second, third uint64 // the last index of servers 2 and 3; 0: the server is down
 		want          bool
@@ -38,12 +38,12 @@ func TestStartAsksForWhatIsKnown(t *testing.T) {
 		"both silent":            {0, 0, false},
 	} {
 		t.Run(name, func(t *testing.T) {
-			fs := forming{1: former(1, 11, founding, known(9, 3))}
+			fs := bootstrappers{1: newTestBootstrapper(1, 11, founding, withCommittedLog(9, 3))}
 			if c.second > 0 {
-				fs[2] = former(2, 12, founding, known(c.second, 3))
+				fs[2] = newTestBootstrapper(2, 12, founding, withCommittedLog(c.second, 3))
 			}
 			if c.third > 0 {
-				fs[3] = former(3, 13, founding, known(c.third, 3))
+				fs[3] = newTestBootstrapper(3, 13, founding, withCommittedLog(c.third, 3))
 			}
 			fs.tick(verdictTicks + 1)
 			if _, ok := fs[1].Done(); !ok {
@@ -61,11 +61,11 @@ func TestStartAsksForWhatIsKnown(t *testing.T) {
 
 // A server that has replaced a voter never acknowledged that voter's entries, so its shorter log is
 // no evidence of lost data.
-func TestReplacedServerLacksNothing(t *testing.T) {
-	fs := forming{
-		1: former(1, 11, founding, known(9, 3)),
-		2: former(2, 12, founding, known(5, 3)),
-		3: former(3, 99, founding, known(5, 3)), // server 3 voted as incarnation 13
+func TestReplacementDoesNotCountAsLackingAnEntry(t *testing.T) {
+	fs := bootstrappers{
+		1: newTestBootstrapper(1, 11, founding, withCommittedLog(9, 3)),
+		2: newTestBootstrapper(2, 12, founding, withCommittedLog(5, 3)),
+		3: newTestBootstrapper(3, 99, founding, withCommittedLog(5, 3)), // server 3 voted as incarnation 13
 	}
 	fs.tick(verdictTicks + 1)
 	if got := fs[1].Alarm(); got != "" {
@@ -75,7 +75,7 @@ func TestReplacedServerLacksNothing(t *testing.T) {
 
 // withOtherCluster adds cluster C2, on servers 4 to 6. An empty Bootstrapper must ask it before
 // founding its own cluster.
-func others(o *BootstrapOptions) {
+func withOtherCluster(o *BootstrapOptions) {
 	o.Others = []shard.Cluster{{Shard: 2, Servers: []shard.Server{{ID: 4}, {ID: 5}, {ID: 6}}}}
 }
 
@@ -98,7 +98,7 @@ func TestEmptyClusterAsksTheOthers(t *testing.T) {
 		"reply from a follower":       {map[shard.ServerID]*wire.GreetReply{5: {Shard: 2, State: wire.GreetNotLeader, Leader: 6}}, false, false},
 	} {
 		t.Run(name, func(t *testing.T) {
-			fs := forming{1: former(1, 11, nil, others), 2: former(2, 12, nil, others), 3: former(3, 13, nil, others)}
+			fs := bootstrappers{1: newTestBootstrapper(1, 11, nil, withOtherCluster), 2: newTestBootstrapper(2, 12, nil, withOtherCluster), 3: newTestBootstrapper(3, 13, nil, withOtherCluster)}
 			for range 2 * lossTicks {
 				for from, m := range c.replies {
 					for _, f := range fs {
@@ -124,8 +124,8 @@ func TestEmptyClusterAsksTheOthers(t *testing.T) {
 // remembers this cluster.
 func TestForceDoesNotOverrideAClusterThatRemembers(t *testing.T) {
 	for name, knows := range map[string]bool{"silent": false, "remembers": true} {
-		force := func(o *BootstrapOptions) { others(o); o.Force = true }
-		fs := forming{1: former(1, 11, nil, force)}
+		force := func(o *BootstrapOptions) { withOtherCluster(o); o.Force = true }
+		fs := bootstrappers{1: newTestBootstrapper(1, 11, nil, force)}
 		for range forceTicks + lossTicks + 5 {
 			if knows {
 				fs[1].Step(5, &wire.GreetReply{Shard: 2, State: wire.GreetAnswered, Witness: ledger.Witness{Shard: 1, GreetedIn: 7}})
@@ -139,7 +139,7 @@ func TestForceDoesNotOverrideAClusterThatRemembers(t *testing.T) {
 }
 
 // The applied state still has the terms of the entries that were compacted out of the log.
-func TestCutLogStillTells(t *testing.T) {
+func TestMissingEntriesAreDetectedAfterCompaction(t *testing.T) {
 	l, s := newMemoryLog(), ledger.New(1)
 	var entries []*raftpb.Entry
 	for i := range uint64(20) {

@@ -31,7 +31,7 @@ func (c *cluster) entriesTo(from *member, to shard.ServerID) (n int) {
 
 // A follower that was paused answers all its queued heartbeats at once. The leader must send the
 // missing entries once per tick, not once per response.
-func TestPausedFollower(t *testing.T) {
+func TestHeartbeatResponsesCauseOneResendPerTick(t *testing.T) {
 	b := newCluster(t, 3).boot()
 	paused := b.leader()
 	id := b.members[paused].id
@@ -55,11 +55,11 @@ func TestPausedFollower(t *testing.T) {
 	}
 	b.start(paused)
 	b.tick(3)
-	b.wantWhole()
+	b.wantAppliedOnce()
 }
 
 // In one turn, a follower that is far behind is sent at most inflightBytes plus one message.
-func TestFollowerFarBehind(t *testing.T) {
+func TestCatchUpIsLimitedToInflightBytes(t *testing.T) {
 	b := newCluster(t, 3).boot()
 	behind := b.leader()%3 + 1
 	b.kill(behind)
@@ -70,7 +70,7 @@ func TestFollowerFarBehind(t *testing.T) {
 		b.settle()
 	}
 	most := 0
-	b.drop = func(l letter) bool {
+	b.drop = func(l envelope) bool {
 		size := 0
 		if m, ok := l.m.(*wire.Raft); ok {
 			for i := range m.Messages {

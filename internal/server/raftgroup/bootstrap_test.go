@@ -15,9 +15,9 @@ import (
 )
 
 // bootstrappers is a set of Bootstrappers that exchange messages. A server without one is down.
-type forming map[shard.ServerID]*Bootstrapper
+type bootstrappers map[shard.ServerID]*Bootstrapper
 
-func former(s shard.ServerID, incarnation uint32, members []uint64, change func(*BootstrapOptions)) *Bootstrapper {
+func newTestBootstrapper(s shard.ServerID, incarnation uint32, members []uint64, change func(*BootstrapOptions)) *Bootstrapper {
 	state := wire.ReplicaEmpty
 	if members != nil {
 		state = wire.ReplicaInitialised
@@ -37,7 +37,7 @@ func former(s shard.ServerID, incarnation uint32, members []uint64, change func(
 	return NewBootstrapper(o)
 }
 
-func (fs forming) tick(n int) {
+func (fs bootstrappers) tick(n int) {
 	for range n {
 		for s := shard.ServerID(1); s <= 3; s++ {
 			if f := fs[s]; f != nil {
@@ -48,7 +48,7 @@ func (fs forming) tick(n int) {
 	}
 }
 
-func (fs forming) deliver() {
+func (fs bootstrappers) deliver() {
 	for moved := true; moved; {
 		moved = false
 		for s := shard.ServerID(1); s <= 3; s++ {
@@ -68,7 +68,7 @@ func (fs forming) deliver() {
 var founding = []uint64{RaftID(1, 11), RaftID(2, 12), RaftID(3, 13)}
 
 func TestAllEmptyFormTheGroup(t *testing.T) {
-	fs := forming{1: former(1, 11, nil, nil), 2: former(2, 12, nil, nil)}
+	fs := bootstrappers{1: newTestBootstrapper(1, 11, nil, nil), 2: newTestBootstrapper(2, 12, nil, nil)}
 	fs.tick(200)
 	if _, ok := fs[1].Done(); ok {
 		t.Fatal("formed without hearing server 3")
@@ -76,7 +76,7 @@ func TestAllEmptyFormTheGroup(t *testing.T) {
 	if w := fs[1].WaitingFor(); !slices.Equal(w, []shard.ServerID{3}) {
 		t.Errorf("waits for %v, want 3", w)
 	}
-	fs[3] = former(3, 13, nil, nil)
+	fs[3] = newTestBootstrapper(3, 13, nil, nil)
 	fs.tick(10)
 	for s, f := range fs {
 		if m, ok := f.Done(); !ok || !slices.Equal(m, founding) {
@@ -86,7 +86,7 @@ func TestAllEmptyFormTheGroup(t *testing.T) {
 }
 
 func TestEmptyFounderJoinsTheGroupFormedWithIt(t *testing.T) {
-	fs := forming{1: former(1, 11, founding, nil), 2: former(2, 12, nil, nil)}
+	fs := bootstrappers{1: newTestBootstrapper(1, 11, founding, nil), 2: newTestBootstrapper(2, 12, nil, nil)}
 	fs.tick(5)
 	if m, ok := fs[2].Done(); !ok || !slices.Equal(m, founding) {
 		t.Errorf("members %x %v", m, ok)
@@ -97,7 +97,7 @@ func TestEmptyFounderJoinsTheGroupFormedWithIt(t *testing.T) {
 // It must record the founders rather than the current members, or its next start would be refused
 // as foreign.
 func TestNewMemberRemembersTheFounders(t *testing.T) {
-	f := former(2, 99, nil, nil)
+	f := newTestBootstrapper(2, 99, nil, nil)
 	f.Step(1, &wire.ProbeReply{Shard: 1, Server: 1, Incarnation: 11, State: wire.ReplicaInitialised, About: RaftID(2, 99), Verdict: wire.VerdictOK,
 		Members: []uint64{founding[0], founding[2], RaftID(2, 99)}, Founding: founding})
 	if m, ok := f.Done(); !ok || !slices.Equal(m, founding) {
@@ -106,7 +106,7 @@ func TestNewMemberRemembersTheFounders(t *testing.T) {
 }
 
 func TestEmptiedDirectoryIsRefused(t *testing.T) {
-	fs := forming{1: former(1, 11, founding, nil), 2: former(2, 99, nil, nil), 3: former(3, 13, founding, nil)}
+	fs := bootstrappers{1: newTestBootstrapper(1, 11, founding, nil), 2: newTestBootstrapper(2, 99, nil, nil), 3: newTestBootstrapper(3, 13, founding, nil)}
 	fs.tick(5)
 	if err := fs[2].Refused(); !errors.Is(err, ErrEmptied) {
 		t.Errorf("got %v", err)
@@ -116,9 +116,9 @@ func TestEmptiedDirectoryIsRefused(t *testing.T) {
 	}
 }
 
-func TestForceFormsWithThoseWhoAnswer(t *testing.T) {
+func TestForceBootstrapsWithTheReachableServers(t *testing.T) {
 	force := func(o *BootstrapOptions) { o.Force = true }
-	fs := forming{1: former(1, 11, nil, force), 2: former(2, 12, nil, nil)}
+	fs := bootstrappers{1: newTestBootstrapper(1, 11, nil, force), 2: newTestBootstrapper(2, 12, nil, nil)}
 	fs.tick(forceTicks - 1)
 	if _, ok := fs[1].Done(); ok {
 		t.Error("formed before the wait was over")
@@ -133,7 +133,7 @@ func TestForceFormsWithThoseWhoAnswer(t *testing.T) {
 
 func TestForceDoesNotOverrideAnExistingGroup(t *testing.T) {
 	force := func(o *BootstrapOptions) { o.Force = true }
-	fs := forming{1: former(1, 11, founding, nil), 2: former(2, 99, nil, force)}
+	fs := bootstrappers{1: newTestBootstrapper(1, 11, founding, nil), 2: newTestBootstrapper(2, 99, nil, force)}
 	fs.tick(forceTicks + 10)
 	if err := fs[2].Refused(); !errors.Is(err, ErrEmptied) {
 		t.Errorf("got %v", err)
@@ -141,8 +141,8 @@ func TestForceDoesNotOverrideAnExistingGroup(t *testing.T) {
 }
 
 func TestInitialisedWaitsForVerdictsThenStarts(t *testing.T) {
-	f := former(1, 11, founding, nil)
-	fs := forming{1: f}
+	f := newTestBootstrapper(1, 11, founding, nil)
+	fs := bootstrappers{1: f}
 	fs.tick(verdictTicks - 1)
 	if _, ok := f.Done(); ok {
 		t.Error("started before the wait for verdicts was over")
@@ -153,10 +153,10 @@ func TestInitialisedWaitsForVerdictsThenStarts(t *testing.T) {
 	}
 }
 
-func TestWrongShardIsToldSo(t *testing.T) {
-	fs := forming{
-		1: former(1, 11, founding, nil),
-		2: former(2, 12, nil, func(o *BootstrapOptions) { o.Self.Shard = 2 }),
+func TestServerOfAnotherShardIsRefused(t *testing.T) {
+	fs := bootstrappers{
+		1: newTestBootstrapper(1, 11, founding, nil),
+		2: newTestBootstrapper(2, 12, nil, func(o *BootstrapOptions) { o.Self.Shard = 2 }),
 	}
 	fs.tick(5)
 	if err := fs[2].Refused(); !errors.Is(err, ErrForeign) {
@@ -243,10 +243,10 @@ func TestStaleProbeDoesNotBanAHealthyPeer(t *testing.T) {
 	}
 	b.commit()
 	b.tick(3)
-	b.wantWhole()
+	b.wantAppliedOnce()
 }
 
-func TestProbeSpeaksForItselfAlone(t *testing.T) {
+func TestProbeInAnotherServersNameIsIgnored(t *testing.T) {
 	b := newCluster(t, 3).boot()
 	lead := b.leader()
 	r := b.members[lead]

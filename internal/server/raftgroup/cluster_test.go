@@ -53,15 +53,15 @@ type cluster struct {
 	cut      map[shard.ServerID]bool   // servers that are cut off from the network
 	doubts   map[shard.ServerID]uint64 // Options.DoubtTerm
 	warned   []shard.ServerID          // those that have raised Output.PossibleLoss
-	bus      []letter
+	bus      []envelope
 	fatal    map[shard.ServerID]error
-	drop     func(letter) bool
+	drop     func(envelope) bool
 	installs []shard.ServerID // servers that have fetched a checkpoint
 	silent   int              // Options.SilentTicks
 	entries  int              // number of entries that commit has proposed
 }
 
-type letter struct {
+type envelope struct {
 	from, to shard.ServerID
 	m        wire.Message
 }
@@ -174,7 +174,7 @@ func (c *cluster) take(from shard.ServerID, out Output) {
 		c.installs = append(c.installs, from)
 	}
 	for _, s := range out.Sends {
-		c.bus = append(c.bus, letter{from: from, to: s.Server, m: s.Message})
+		c.bus = append(c.bus, envelope{from: from, to: s.Server, m: s.Message})
 	}
 	if out.Fatal != nil {
 		c.fatal[from] = out.Fatal
@@ -241,7 +241,7 @@ func (c *cluster) commit() {
 }
 
 // wantAppliedOnce checks that every running server has applied each committed entry exactly once.
-func (c *cluster) wantWhole() {
+func (c *cluster) wantAppliedOnce() {
 	c.t.Helper()
 	for _, s := range c.up() {
 		for n := range c.entries {

@@ -68,7 +68,7 @@ func TestRaftMessagesSurviveTheirEncoding(t *testing.T) {
 }
 
 // The messages to all followers must point to the entry's own data.
-func TestFollowersShareTheData(t *testing.T) {
+func TestEncodingDoesNotCopyEntryData(t *testing.T) {
 	m := raftMessages()[2]
 	_, one := encodeRaft(m)
 	_, two := encodeRaft(m)

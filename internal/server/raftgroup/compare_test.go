@@ -10,7 +10,7 @@ import (
 
 // Replicas compare their state hashes. A replica reports a mismatch with one member in its status,
 // and stops if it differs from the majority.
-func TestStatesAreCompared(t *testing.T) {
+func TestDivergedStateIsDetected(t *testing.T) {
 	b := newCluster(t, 3).boot()
 	for range 80 {
 		b.commit()

@@ -7,8 +7,8 @@ import (
 )
 
 func TestFetchingVoterDoesNotStandInForAFullDisk(t *testing.T) {
-	b, leader, follower, _, _ := behind(t)
-	b.drop = func(l letter) bool {
+	b, leader, follower, _, _ := newClusterWithLaggingFollower(t)
+	b.drop = func(l envelope) bool {
 		_, part := l.m.(*wire.CheckpointPart)
 		return part
 	}

@@ -8,7 +8,7 @@ func (c *cluster) measure(ticks int, tripMs, busyMs int64) {
 	leader := c.members[s]
 	for range ticks {
 		answered := false
-		c.drop = func(l letter) bool {
+		c.drop = func(l envelope) bool {
 			if l.to == s && !answered {
 				answered = true
 				leader.SetClock(leader.clocks[s] + tripMs*1e6)

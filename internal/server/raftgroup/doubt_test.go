@@ -32,7 +32,7 @@ func (c *cluster) discard(s shard.ServerID, lost uint64) {
 	c.start(s)
 	for _, peer := range c.up() {
 		if peer != s {
-			c.bus = append(c.bus, letter{s, peer, c.members[s].probe()})
+			c.bus = append(c.bus, envelope{s, peer, c.members[s].probe()})
 		}
 	}
 }
@@ -44,7 +44,7 @@ func (c *cluster) wantRecovered() {
 	c.waitLeader()
 	c.commit()
 	c.tick(3)
-	c.wantWhole()
+	c.wantAppliedOnce()
 	for _, s := range c.up() {
 		if note := c.members[s].Note(); note != "" {
 			c.t.Errorf("server %s %s", s, note)
@@ -92,7 +92,7 @@ func TestClusterWaitsForTheLastCopy(t *testing.T) {
 	}
 }
 
-func TestAllLogsTorn(t *testing.T) {
+func TestClusterRecoversWhenAllLogsAreTorn(t *testing.T) {
 	for _, servers := range []int{1, 3, 5} {
 		c := newCluster(t, servers).boot()
 		c.commit()
@@ -143,7 +143,7 @@ func TestSurvivingLeaderNeedsNoThirdServer(t *testing.T) {
 func TestDoubtEndsWithoutAnswersToItsRequests(t *testing.T) {
 	for torn := 1; torn <= 2; torn++ {
 		c := newCluster(t, 3).boot()
-		c.drop = func(l letter) bool {
+		c.drop = func(l envelope) bool {
 			frame, ok := c.copied(l.m).(*wire.Raft)
 			if !ok {
 				return false
@@ -187,7 +187,7 @@ func TestDoubtWaitsForTheVotersOfTheNewestLog(t *testing.T) {
 	}
 }
 
-func TestAbandon(t *testing.T) {
+func TestAbandonRemovesAbsentVoters(t *testing.T) {
 	for _, servers := range []int{3, 5} {
 		c, _, absent := loseLastCopy(t, servers, 1)
 		c.tick(2 * doubtTicks)

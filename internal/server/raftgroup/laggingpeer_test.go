@@ -9,7 +9,7 @@ import (
 // TestPeerBehindTheFirstEntryIsNotRolledBack: where a log begins proves nothing about what the
 // other servers have acknowledged. It may have been cut without them, or have lost a segment.
 func TestPeerBehindTheFirstEntryIsNotRolledBack(t *testing.T) {
-	c, leader, follower, _, _ := behind(t)
+	c, leader, follower, _, _ := newClusterWithLaggingFollower(t)
 	for _, m := range c.answer(leader, follower, c.members[follower].probe()) {
 		if reply, ok := m.(*wire.ProbeReply); ok {
 			if reply.Verdict != wire.VerdictOK {

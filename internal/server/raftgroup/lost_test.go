@@ -12,7 +12,7 @@ import (
 
 // Two of three servers return with empty directories. The third reports the loss to starting
 // servers, to Replace and in its status, until one of them has its data again.
-func TestMajorityLost(t *testing.T) {
+func TestLostMajorityIsReported(t *testing.T) {
 	b := newCluster(t, 3).boot()
 	left := b.leader()
 	r := b.members[left]
@@ -58,7 +58,7 @@ func TestMajorityLost(t *testing.T) {
 
 // Losing one of two servers loses the majority. Once the log adds a third voter, the survivor must
 // stop reporting that, because the change may have been committed without its knowledge.
-func TestNewVoterCounts(t *testing.T) {
+func TestUncommittedVoterCountsTowardsTheMajority(t *testing.T) {
 	b := newCluster(t, 2).boot()
 	left := b.leader()
 	r, other := b.members[left], 3-left
@@ -79,7 +79,7 @@ func TestNewVoterCounts(t *testing.T) {
 // A process that starts with an empty directory and the number of a live server is an operator's
 // mistake, not lost data. The test uses five servers because a follower then has three peers, a
 // majority, from which it gets no Raft messages.
-func TestSecondProcessLosesNothing(t *testing.T) {
+func TestDuplicateEmptyProcessIsNotALoss(t *testing.T) {
 	b := newCluster(t, 5).boot()
 	c := b.shard
 	for _, at := range c.Servers {
@@ -149,7 +149,7 @@ func TestTwoOfFiveLostDuringReplacement(t *testing.T) {
 	}
 }
 
-func TestThreeOfFiveLost(t *testing.T) {
+func TestLossOfThreeOfFiveIsReported(t *testing.T) {
 	b := newCluster(t, 5).boot()
 	b.emptied(1, 2, 3)
 	b.tick(5 * ElectionTicks)

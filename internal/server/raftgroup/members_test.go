@@ -105,7 +105,7 @@ func TestReplaceNeedsAMajority(t *testing.T) {
 
 // A replacement is promoted and then dies. A new attempt to replace that server must not report
 // Promoted, however late the dead server's messages arrive.
-func TestReplacedAndLostAgain(t *testing.T) {
+func TestNewAttemptIgnoresAnEarlierPromotion(t *testing.T) {
 	for _, late := range []bool{false, true} {
 		b := newCluster(t, 3).boot()
 		leader := b.leader()
@@ -126,7 +126,7 @@ func TestReplacedAndLostAgain(t *testing.T) {
 			b.tick(1)
 		}
 		var said []wire.Message
-		b.drop = func(l letter) bool {
+		b.drop = func(l envelope) bool {
 			if l.from == lost && l.to == leader {
 				said = append(said, l.m)
 			}
@@ -159,7 +159,7 @@ func TestReplacedAndLostAgain(t *testing.T) {
 	}
 }
 
-func TestAttemptsAreForgotten(t *testing.T) {
+func TestAbandonedReplaceAttemptsExpire(t *testing.T) {
 	b := newCluster(t, 3).boot()
 	r := b.members[b.leader()]
 	for n := range uint64(100) {

@@ -9,8 +9,8 @@ func TestEarlierConfirmationDoesNotServeALaterRead(t *testing.T) {
 	id := c.leader()
 	leader := c.members[id]
 
-	var delayed []letter
-	c.drop = func(l letter) bool {
+	var delayed []envelope
+	c.drop = func(l envelope) bool {
 		if l.to == id {
 			delayed = append(delayed, l)
 		}
@@ -19,7 +19,7 @@ func TestEarlierConfirmationDoesNotServeALaterRead(t *testing.T) {
 	earlier := leader.ReadIndex()
 	c.settle()
 
-	c.drop = func(l letter) bool { return l.from == id }
+	c.drop = func(l envelope) bool { return l.from == id }
 	later := leader.ReadIndex()
 	c.bus = delayed
 	c.settle()

@@ -11,7 +11,7 @@ import (
 )
 
 // replacementRun is a cluster in which one server is being replaced by a new incarnation.
-type replacing struct {
+type replacementRun struct {
 	*cluster
 	server      shard.ServerID
 	incarnation uint32
@@ -19,9 +19,9 @@ type replacing struct {
 }
 
 // newReplacementRun returns a cluster in which one follower is down and has missed 20 entries.
-func newReplacing(t *testing.T) *replacing {
+func newReplacementRun(t *testing.T) *replacementRun {
 	b := newCluster(t, 3).boot()
-	r := &replacing{cluster: b, server: b.leader()%3 + 1, incarnation: 7}
+	r := &replacementRun{cluster: b, server: b.leader()%3 + 1, incarnation: 7}
 	b.kill(r.server)
 	for range 20 {
 		r.commit()
@@ -29,10 +29,10 @@ func newReplacing(t *testing.T) *replacing {
 	return r
 }
 
-func (r *replacing) id() uint64 { return RaftID(r.server, r.incarnation) }
+func (r *replacementRun) id() uint64 { return RaftID(r.server, r.incarnation) }
 
 // startNew starts the new incarnation. The first call gives it an empty log.
-func (r *replacing) startNew() {
+func (r *replacementRun) startNew() {
 	if !r.began {
 		r.began, r.logs[r.server] = true, newMemoryLog()
 	}
@@ -41,7 +41,7 @@ func (r *replacing) startNew() {
 
 // ask sends the operator's replace request to the leader, if there is one, and then ticks once. The
 // new incarnation only sends probes until it has been added as a member, and is then started.
-func (r *replacing) ask() (phase string) {
+func (r *replacementRun) ask() (phase string) {
 	r.t.Helper()
 	if r.members[r.server] == nil {
 		for _, s := range r.up() {
@@ -66,7 +66,7 @@ func (r *replacing) ask() (phase string) {
 }
 
 // finish asks until the replacement is done.
-func (r *replacing) finish() {
+func (r *replacementRun) finish() {
 	r.t.Helper()
 	for range 600 {
 		if r.ask() == Promoted {
@@ -76,7 +76,7 @@ func (r *replacing) finish() {
 	r.t.Fatalf("not done after 600 requests: leader %d, members %v", r.leader(), r.conf())
 }
 
-func (r *replacing) conf() []ledger.Members {
+func (r *replacementRun) conf() []ledger.Members {
 	var all []ledger.Members
 	for _, s := range r.up() {
 		all = append(all, r.members[s].Members())
@@ -85,7 +85,7 @@ func (r *replacing) conf() []ledger.Members {
 }
 
 // restart starts a server that was killed.
-func (r *replacing) restart(s shard.ServerID) {
+func (r *replacementRun) restart(s shard.ServerID) {
 	if s == r.server {
 		r.startNew()
 		return
@@ -95,7 +95,7 @@ func (r *replacing) restart(s shard.ServerID) {
 
 // victim returns the server that currently has the role "leader", "new" or "other", or 0 if there
 // is none.
-func (r *replacing) victim(part string) shard.ServerID {
+func (r *replacementRun) victim(part string) shard.ServerID {
 	leader := r.leader()
 	switch part {
 	case "leader":
@@ -118,7 +118,7 @@ func (r *replacing) victim(part string) shard.ServerID {
 // step of a replacement, for a short or a long time. The replacement must still finish, and no
 // committed entry may be lost.
 func TestKillAtEveryStepOfAReplacement(t *testing.T) {
-	plain := newReplacing(t)
+	plain := newReplacementRun(t)
 	// Record the phase after each step of a run without faults. Most steps only wait for the old
 	// incarnation to time out, so only every tenth of those is tested.
 	var was []string
@@ -150,7 +150,7 @@ func TestKillAtEveryStepOfAReplacement(t *testing.T) {
 // killAndFinish takes at steps, kills the server with the role part for away ticks, and finishes
 // the replacement. It returns the phase at the time of the kill.
 func killAndFinish(t *testing.T, part string, at, away int) (phase string) {
-	r := newReplacing(t)
+	r := newReplacementRun(t)
 	for range at {
 		phase = r.ask()
 	}
@@ -178,7 +178,7 @@ func killAndFinish(t *testing.T, part string, at, away int) (phase string) {
 			t.Errorf("voters %x, learners %x; want voters %x alone", m.Voters, m.Learners, want)
 		}
 	}
-	r.wantWhole()
+	r.wantAppliedOnce()
 	// The new voter counts towards the majority: the cluster commits without the third server.
 	other := r.victim("other")
 	r.kill(other)
@@ -189,12 +189,12 @@ func killAndFinish(t *testing.T, part string, at, away int) (phase string) {
 
 // One follower learns late that the promotion is committed. The replacement must not be reported as
 // done before then: if the leader failed, that follower would still use the old membership.
-func TestDoneOnceTheOthersKnow(t *testing.T) {
-	r := newReplacing(t)
+func TestPromotionIsReportedOnceAllMembersKnowIt(t *testing.T) {
+	r := newReplacementRun(t)
 	delayedTicks := 0
 	knows := func(s shard.ServerID) bool { return slices.Contains(r.members[s].Members().Voters, r.id()) }
 	other := r.victim("other")
-	r.drop = func(l letter) bool { return delayedTicks < 5 && l.to == other && knows(l.from) }
+	r.drop = func(l envelope) bool { return delayedTicks < 5 && l.to == other && knows(l.from) }
 	for range 600 {
 		phase := r.ask()
 		if knows(r.leader()) {

@@ -69,7 +69,7 @@ func (i *fakeIntake) Drop() error {
 
 // newClusterWithLaggingFollower returns a cluster with a restarted follower whose missing entries
 // the leader has already compacted.
-func behind(t *testing.T) (b *cluster, leader, follower shard.ServerID, source *fakeSource, intake *fakeIntake) {
+func newClusterWithLaggingFollower(t *testing.T) (b *cluster, leader, follower shard.ServerID, source *fakeSource, intake *fakeIntake) {
 	b = newCluster(t, 3).boot()
 	leader = b.leader()
 	follower = leader%3 + 1
@@ -93,10 +93,10 @@ func behind(t *testing.T) (b *cluster, leader, follower shard.ServerID, source *
 // A follower whose next entry has been compacted fetches a checkpoint part by part and installs it,
 // despite duplicated and damaged parts. Meanwhile the leader must keep the log after that
 // checkpoint.
-func TestFetchesByParts(t *testing.T) {
-	b, leader, follower, source, intake := behind(t)
+func TestCheckpointIsFetchedInParts(t *testing.T) {
+	b, leader, follower, source, intake := newClusterWithLaggingFollower(t)
 	copies, damaged := 0, false
-	b.drop = func(l letter) bool {
+	b.drop = func(l envelope) bool {
 		m, ok := l.m.(*wire.CheckpointPart)
 		if !ok {
 			return false
@@ -130,10 +130,10 @@ func TestFetchesByParts(t *testing.T) {
 
 // A follower whose requests for a checkpoint are dropped keeps asking, and completes the fetch once
 // they get through.
-func TestSnapshotMessageLost(t *testing.T) {
-	b, _, _, _, intake := behind(t)
+func TestLostCheckpointRequestsAreRetried(t *testing.T) {
+	b, _, _, _, intake := newClusterWithLaggingFollower(t)
 	asks := 0
-	b.drop = func(l letter) bool {
+	b.drop = func(l envelope) bool {
 		if _, ok := l.m.(*wire.CheckpointAsk); ok {
 			asks++
 			return true
@@ -157,7 +157,7 @@ func TestSnapshotMessageLost(t *testing.T) {
 }
 
 // A member no longer holds back compaction once it has been silent for Options.SilentTicks.
-func TestSilentMemberDoesNotCount(t *testing.T) {
+func TestSilentMemberStopsBlockingCompaction(t *testing.T) {
 	b := newCluster(t, 3)
 	b.silent = 50
 	b.boot()
@@ -190,7 +190,7 @@ func TestSilentMemberDoesNotCount(t *testing.T) {
 // A leader that is cut off learns the index of a member's checkpoint. That acknowledges the
 // leader's entry at this index only if the terms match. Otherwise the checkpoint covers a different
 // entry.
-func TestCheckpointOfAnotherTerm(t *testing.T) {
+func TestCheckpointOfAnotherTermAcknowledgesNothing(t *testing.T) {
 	for _, same := range []bool{false, true} {
 		b := newCluster(t, 3).boot()
 		old := b.leader()

@@ -15,10 +15,10 @@ type link func(parts []*wire.CheckpointPart, wanted uint64) []*wire.CheckpointPa
 // fetchOver copies a checkpoint with a round trip of one tick. It returns the number of round trips
 // and of parts sent.
 func fetchOver(t *testing.T, arrive link) (trips int, sent uint64) {
-	c, leader, follower, source, intake := behind(t)
+	c, leader, follower, source, intake := newClusterWithLaggingFollower(t)
 	source.manifest.HeadBytes = streamedParts
 	var parts []*wire.CheckpointPart
-	c.drop = func(l letter) bool {
+	c.drop = func(l envelope) bool {
 		p, ok := l.m.(*wire.CheckpointPart)
 		if ok {
 			parts = append(parts, p)
@@ -76,9 +76,9 @@ func TestOldReceiverPausesOnceForALostPart(t *testing.T) {
 
 // Sources of earlier releases keep one request per member, and send only that part.
 func TestOldSourceGetsOneRequestAtATime(t *testing.T) {
-	c, leader, follower, source, intake := behind(t)
+	c, leader, follower, source, intake := newClusterWithLaggingFollower(t)
 	var asked []uint64
-	c.drop = func(l letter) bool {
+	c.drop = func(l envelope) bool {
 		ask, ok := l.m.(*wire.CheckpointAsk)
 		if !ok {
 			return false
@@ -88,7 +88,7 @@ func TestOldSourceGetsOneRequestAtATime(t *testing.T) {
 		}
 		asked = append(asked, ask.Position)
 		data, _, _ := source.Part(ask.Kind, ask.Position, 1)
-		c.bus = append(c.bus, letter{from: leader, to: follower, m: &wire.CheckpointPart{
+		c.bus = append(c.bus, envelope{from: leader, to: follower, m: &wire.CheckpointPart{
 			Shard: 1, From: c.members[leader].id, Manifest: source.manifest,
 			Kind: ask.Kind, Position: ask.Position, Data: data, Sum: wire.PartChecksum(data),
 		}})

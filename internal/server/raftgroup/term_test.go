@@ -7,7 +7,7 @@ import (
 
 // A fresh term is higher than all known terms and preserves the count of elections. Terms must not
 // overflow within 50 million starts, even if each takes the largest possible step.
-func TestFreshTerms(t *testing.T) {
+func TestFreshTermsIncreaseWithoutOverflow(t *testing.T) {
 	old := uint64(5)<<electionBits | 7
 	stale := uint64(2)<<electionBits | 9
 	seen := map[uint64]bool{}

@@ -15,10 +15,10 @@ import (
 
 // One token keeps long reads of every kind waiting on many connections. Another one pays 40,000 times
 // a second, and reads the events and the rows one page after the other. It never waits for a tick.
-func TestGreedyReaderStarvesNobody(t *testing.T) {
+func TestGreedyReaderDoesNotStarveOthers(t *testing.T) {
 	const perTick = 2000
 	b := newBank(t).boot()
-	b.rows(4000)
+	b.addRows(4000)
 	b.makeBusy()
 	lead := b.leader(1)
 	r := b.replicas[lead]
@@ -77,7 +77,7 @@ func TestGreedyReaderStarvesNobody(t *testing.T) {
 func TestSizeOfEventPages(t *testing.T) {
 	b := newBank(t).boot()
 	first := b.replicas[b.leader(1)].state.RowCount()
-	b.rows(1300)
+	b.addRows(1300)
 	for limit, want := range map[uint32][]int{
 		0:       {512, 512, 276}, // a released client
 		1:       {512, 512, 276},

@@ -15,7 +15,7 @@ func TestCommitIndexRidesWithTheNextAppend(t *testing.T) {
 	b := newBank(t).boot()
 	lead := b.leader(1)
 	appends := 0
-	b.drop = func(l letter) bool {
+	b.drop = func(l envelope) bool {
 		if _, isRaft := l.m.(*wire.Raft); isRaft && l.from == lead {
 			appends++
 		}
@@ -39,7 +39,7 @@ func TestCommitIndexRidesWithTheNextAppend(t *testing.T) {
 	}
 	b.tick(1)
 	wantApplied(0)
-	b.wantWhole()
+	b.wantConsistent()
 }
 
 // TestHeldAppendsEndWithLeadership deposes a leader while it holds back an append.
@@ -105,8 +105,8 @@ func TestSmallProposalsWaitForTheOneBefore(t *testing.T) {
 	}
 	b.settle()
 	for _, n := range calls {
-		if b.one(n).Status != wire.StatusOK {
-			t.Errorf("call %d: %s", n, resultText(b.one(n)))
+		if b.onlyReply(n).Status != wire.StatusOK {
+			t.Errorf("call %d: %s", n, resultText(b.onlyReply(n)))
 		}
 	}
 }

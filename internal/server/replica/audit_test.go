@@ -18,7 +18,7 @@ import (
 func (b *bank) auditStep(s shard.ID, step wire.AuditStep, number uint32, blocks ...txn.Block) *wire.Reply {
 	b.t.Helper()
 	if blocks == nil && (step == wire.AuditRelease || step == wire.AuditVoid) {
-		_, cert := b.allocateFrom(number)
+		_, cert := b.auditCertificate(number)
 		blocks = append(blocks, cert)
 	}
 	return b.ask(b.leader(s), &wire.AuditRequest{Step: step, Number: number, Blocks: blocks})
@@ -90,7 +90,7 @@ func (b *bank) finish(s shard.ID, blocks ...txn.Block) {
 }
 
 // wantNoReply checks that a request has no answer yet.
-func (b *bank) wantSilence(what string, n uint64) {
+func (b *bank) wantNoReply(what string, n uint64) {
 	b.t.Helper()
 	if len(b.replies[n]) != 0 {
 		b.t.Errorf("%s was answered: %+v", what, b.replies[n][0])
@@ -130,16 +130,16 @@ func TestAuditWithHalfFinishedTransfers(t *testing.T) {
 	later := record(7, 1007, 2007, 7)
 	b.send(b.leader(2), prepareOf(later))
 	b.wantAudit(b.auditStep(1, wire.AuditConfirm, number), ledger.ResultWithholding)
-	_, cert := b.allocateFrom(number)
+	_, cert := b.auditCertificate(number)
 	b.wantAudit(b.auditStep(3, wire.AuditBarrier, number, cert), ledger.ResultWithholding)
-	b.wantSilence("a vote from beyond the cut", late)
+	b.wantNoReply("a vote from beyond the cut", late)
 	for _, s := range all {
 		b.wantAudit(b.auditStep(s, wire.AuditConfirm, number), ledger.ResultWithholding)
 	}
 	for _, s := range all {
 		b.wantAudit(b.auditStep(s, wire.AuditRelease, number), ledger.ResultReleased)
 	}
-	wantResult(t, b.one(late), "prepared")
+	wantResult(t, b.onlyReply(late), "prepared")
 	parts := b.collect(number, all...)
 	b.wantTotal(parts)
 	for s, want := range map[shard.ID]string{1: "10002 +3 -0, 1 of 1000", 2: "9999 +1 -2, 2 of 1000", 3: "9999 +0 -3, 1 of 1000"} {
@@ -155,18 +155,18 @@ func TestAuditWithHalfFinishedTransfers(t *testing.T) {
 	b.wantTotal(b.collect(number, all...))
 	b.tick(int(txn.DefaultTiming.PoisonTicks) + 50)
 	b.wantTotal(b.collect(number, all...))
-	b.wantWhole()
+	b.wantConsistent()
 }
 
 // auditCertificate returns an audit number together with a certificate for it, signed as C1 would
 // sign it.
-func (b *bank) allocateFrom(number uint32) (uint32, txn.Block) {
+func (b *bank) auditCertificate(number uint32) (uint32, txn.Block) {
 	return number, b.keys.Sign(1, latest, []txn.Vote{{Fact: ledger.FactNumber, Epoch: number}})
 }
 
 // After BARRIER, no replica may answer a read or reveal anything about a later entry. All those
 // replies are sent after RELEASE or VOID.
-func TestWithholding(t *testing.T) {
+func TestRepliesAreWithheldDuringAnAudit(t *testing.T) {
 	for name, end := range map[string]wire.AuditStep{"release": wire.AuditRelease, "void": wire.AuditVoid} {
 		t.Run(name, func(t *testing.T) {
 			b := newBank(t).boot()
@@ -209,7 +209,7 @@ func TestWithholding(t *testing.T) {
 				Header: wire.Header{Request: 77, Shard: 1, Placement: 1}, Items: []wire.Inquiry{inquiryOf(cross, 1, 2)},
 			}))
 			peerAnswers := 0
-			b.drop = func(l letter) bool {
+			b.drop = func(l envelope) bool {
 				if m, ok := l.m.(*wire.Reply); ok && m.Request == 77 {
 					peerAnswers++
 				}
@@ -217,7 +217,7 @@ func TestWithholding(t *testing.T) {
 			}
 			b.tick(1)
 			for _, a := range asked {
-				b.wantSilence(a.what, a.n)
+				b.wantNoReply(a.what, a.n)
 			}
 			if peerAnswers != 0 {
 				t.Error("a follower answered another shard's inquiry")
@@ -257,7 +257,7 @@ func TestRefusalWaitsBehindWithheldResults(t *testing.T) {
 	b := newBank(t).boot()
 	b.prepare(1, record(1, 3, 1003, 10))
 	b.barrier(1)
-	b.drop = func(l letter) bool { _, is := l.m.(*wire.InquireRequest); return is }
+	b.drop = func(l envelope) bool { _, is := l.m.(*wire.InquireRequest); return is }
 	old := b.leader(1)
 	n := b.send(old, &wire.TransferRequest{Records: []ledger.Record{record(2, 1, 2, 1), record(3, 3, 4, 5)}})
 	b.cut[old] = true
@@ -266,7 +266,7 @@ func TestRefusalWaitsBehindWithheldResults(t *testing.T) {
 	}
 	b.cut[old] = false
 	b.tick(3)
-	b.wantSilence("a request of which results are withheld", n)
+	b.wantNoReply("a request of which results are withheld", n)
 	if b.replicas[old].Group.IsLeader() {
 		t.Fatal("the old leader still leads")
 	}
@@ -276,17 +276,17 @@ func TestRefusalWaitsBehindWithheldResults(t *testing.T) {
 	}
 }
 
-func TestAuditIsVoidAfterPatience(t *testing.T) {
+func TestAuditIsVoidAfterItsTimeout(t *testing.T) {
 	b := newBank(t).boot()
 	number := b.barrier(1, 2)
 	n := b.send(b.leader(1), &wire.TransferRequest{Records: []ledger.Record{record(1, 1, 2, 3)}})
 	b.tick(auditTimeoutTicks - 1)
-	b.wantSilence("a transfer", n)
+	b.wantNoReply("a transfer", n)
 	b.wantAudit(b.auditStep(1, wire.AuditConfirm, number), ledger.ResultWithholding)
 	b.tick(3)
-	wantResult(t, b.one(n), "committed")
+	wantResult(t, b.onlyReply(n), "committed")
 	b.wantAudit(b.auditStep(1, wire.AuditConfirm, number), ledger.ResultVoid)
-	_, cert := b.allocateFrom(number)
+	_, cert := b.auditCertificate(number)
 	b.wantAudit(b.auditStep(1, wire.AuditBarrier, number, cert), ledger.ResultVoid)
 	b.wantAudit(b.auditStep(1, wire.AuditRelease, number), ledger.ResultVoid)
 	wantResult(t, b.transfer(record(2, 1, 2, 3)), "committed")
@@ -316,17 +316,17 @@ func TestCutOffLeaderKeepsWithholding(t *testing.T) {
 	b.tick(1)
 	b.wantAudit(b.auditStep(1, wire.AuditConfirm, number), ledger.ResultWithholding)
 	again := b.send(b.leader(1), &wire.TransferRequest{Records: []ledger.Record{rec}})
-	b.wantSilence("a transfer at the next leader", again)
+	b.wantNoReply("a transfer at the next leader", again)
 	b.tick(auditTimeoutTicks + 3)
-	wantResult(t, b.one(again), "committed")
+	wantResult(t, b.onlyReply(again), "committed")
 	b.wantAudit(b.auditStep(1, wire.AuditConfirm, number), ledger.ResultVoid)
-	b.wantSilence("a transfer at the leader that was cut off", n)
-	b.wantSilence("a stale read of the leader that was cut off", stale)
+	b.wantNoReply("a transfer at the leader that was cut off", n)
+	b.wantNoReply("a stale read of the leader that was cut off", stale)
 	b.cut[old] = false
 	b.tick(20)
-	wantResult(t, b.one(n), "committed")
-	b.one(stale)
-	b.wantWhole()
+	wantResult(t, b.onlyReply(n), "committed")
+	b.onlyReply(stale)
+	b.wantConsistent()
 }
 
 // The audit's number, cut and withholding are all in the log, so the next leader continues it.
@@ -375,12 +375,12 @@ func TestRestartedReplicasWithhold(t *testing.T) {
 			t.Fatalf("server %d: replaying %t, withholding %d", s, b.replicas[s].Group.Replaying(), b.replicas[s].state.Withholding())
 		}
 		stale = append(stale, b.send(s, &wire.BalanceRequest{Accounts: []shard.Account{1}}))
-		b.wantSilence("a stale read", stale[s-1])
+		b.wantNoReply("a stale read", stale[s-1])
 	}
 	b.waitLeaders(1)
 	b.tick(auditTimeoutTicks + 3)
 	for _, n := range stale {
-		b.one(n)
+		b.onlyReply(n)
 	}
 	b.wantBalances(map[shard.Account]string{1: "7"})
 }
@@ -394,7 +394,7 @@ func TestFinishAdvancesTheEpoch(t *testing.T) {
 	n := b.send(b.leader(1), prepareOf(rec))
 	v2 := b.prepare(2, rec)
 	b.tick(auditTimeoutTicks + 2)
-	v1 := b.one(n)
+	v1 := b.onlyReply(n)
 	if v1.Blocks[0].Votes[0].Epoch != number || v2.Blocks[0].Votes[0].Epoch != 0 {
 		t.Fatalf("votes %+v and %+v, want epochs %d and 0", v1.Blocks[0].Votes, v2.Blocks[0].Votes, number)
 	}
@@ -406,13 +406,13 @@ func TestFinishAdvancesTheEpoch(t *testing.T) {
 	if e := b.replicas[b.leader(2)].state.Epoch(); e != number {
 		t.Errorf("epoch %d after a FINISH with %d", e, number)
 	}
-	_, cert := b.allocateFrom(number)
+	_, cert := b.auditCertificate(number)
 	b.wantAudit(b.auditStep(2, wire.AuditBarrier, number, cert), ledger.ResultVoid)
 	b.wantAudit(b.auditStep(2, wire.AuditConfirm, number), ledger.ResultVoid)
 	if got := b.collect(number, 2)[2]; got.Totals[0].Customers != "10000" {
 		t.Errorf("the cut is not before the FINISH: %+v", got)
 	}
-	b.wantWhole()
+	b.wantConsistent()
 }
 
 func TestAuditRefusals(t *testing.T) {
@@ -460,7 +460,7 @@ func TestWithheldRepliesHaveABound(t *testing.T) {
 	}
 	b.settle()
 	for _, n := range asked {
-		wantResult(t, b.one(n), "committed")
+		wantResult(t, b.onlyReply(n), "committed")
 	}
 	b.wantAudit(b.auditStep(1, wire.AuditConfirm, number), ledger.ResultVoid)
 
@@ -470,7 +470,7 @@ func TestWithheldRepliesHaveABound(t *testing.T) {
 	b.tick(1)
 	stale := &wire.BalanceRequest{Accounts: []shard.Account{1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20}}
 	first := b.send(follower, stale)
-	b.wantSilence("a stale read", first)
+	b.wantNoReply("a stale read", first)
 	if r := b.ask(follower, stale); r.Status != wire.StatusBusy {
 		t.Errorf("status %d over the bound, want BUSY", r.Status)
 	}
@@ -483,11 +483,11 @@ func TestWithheldRepliesHaveABound(t *testing.T) {
 		t.Errorf("after its client went: %+v", h)
 	}
 	b.tick(auditTimeoutTicks + 3)
-	b.wantSilence("a client that has gone", first)
+	b.wantNoReply("a client that has gone", first)
 }
 
 // While a COLLECT waits for a transfer to be settled, more than Limits.CutRows rows are written.
-func TestCollectThatWaitedForLong(t *testing.T) {
+func TestCollectIsVoidIfTheCutBecomesTooOld(t *testing.T) {
 	b := newBank(t)
 	b.limits.CutRows = 100
 	b.boot()
@@ -496,12 +496,12 @@ func TestCollectThatWaitedForLong(t *testing.T) {
 	for s := shard.ID(1); s <= 3; s++ {
 		b.wantAudit(b.auditStep(s, wire.AuditRelease, number), ledger.ResultReleased)
 	}
-	b.noInquiries()
+	b.dropInquiries()
 	n := b.call(b.leader(1), &wire.AuditRequest{Step: wire.AuditCollect, Number: number})
 	b.settle()
-	b.wantSilence("a part that is being settled", n)
-	b.ask(b.leader(1), &wire.TransferRequest{Records: many(1<<20, 101, 1, 2, 100)}) // refusals are rows too
+	b.wantNoReply("a part that is being settled", n)
+	b.ask(b.leader(1), &wire.TransferRequest{Records: manyTransfers(1<<20, 101, 1, 2, 100)}) // refusals are rows too
 	b.drop = nil
 	b.tick(6)
-	b.wantAudit(b.one(n), ledger.ResultVoid)
+	b.wantAudit(b.onlyReply(n), ledger.ResultVoid)
 }

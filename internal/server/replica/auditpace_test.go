@@ -20,7 +20,7 @@ func (a auditorOn) step(s shard.ID, m wire.AuditRequest) *wire.Reply {
 	m.Header = wire.Header{Request: a.b.nextCall, Shard: s, Placement: 1}
 	a.b.replicas[a.b.leader(s)].StepClient(a.conn, a.b.copied(&m))
 	a.b.settle()
-	return a.b.one(m.Request)
+	return a.b.onlyReply(m.Request)
 }
 
 // begin allocates a number and sends BARRIER to every shard. It reports whether all steps
@@ -52,7 +52,7 @@ func TestAuditsLeaveTimeForOthers(t *testing.T) {
 		}
 		if number, ok := (auditorOn{b, 9}).begin(); ok {
 			honest++
-			_, cert := b.allocateFrom(number)
+			_, cert := b.auditCertificate(number)
 			for _, s := range all {
 				if r := b.auditStep(s, wire.AuditConfirm, number); r.Results[0].Code != ledger.ResultWithholding {
 					t.Errorf("%s does not confirm: %s", s, r.Results[0].Code)
@@ -79,7 +79,7 @@ func TestAuditsLeaveTimeForOthers(t *testing.T) {
 
 // VOID and RELEASE need the certificate that was issued with the audit's number. A BARRIER with a
 // higher number does not void a running audit.
-func TestNobodyEndsAnothersAudit(t *testing.T) {
+func TestOnlyItsAuditorCanEndAnAudit(t *testing.T) {
 	b := newBank(t).boot()
 	old, oldCert := b.allocate()
 	b.tick(auditTimeoutTicks) // the first number times out, so another can be allocated
@@ -89,7 +89,7 @@ func TestNobodyEndsAnothersAudit(t *testing.T) {
 			t.Errorf("step %d with the certificate of number %d: status %d, want BAD_REQUEST", step, old, r.Status)
 		}
 	}
-	_, higher := b.allocateFrom(number + 1)
+	_, higher := b.auditCertificate(number + 1)
 	b.wantAudit(b.auditStep(2, wire.AuditBarrier, number+1, higher), ledger.ResultDefer)
 	for _, s := range all {
 		b.wantAudit(b.auditStep(s, wire.AuditConfirm, number), ledger.ResultWithholding)

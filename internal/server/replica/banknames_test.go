@@ -69,7 +69,7 @@ func TestLongestListIsFoundedAtOnce(t *testing.T) {
 func TestUpgradeRecordsBankNames(t *testing.T) {
 	b := newBank(t)
 	b.topology.BankAccounts = []string{"@tax", "@escrow"}
-	b.oldLogs(1)
+	b.startFromOldLogs(1)
 	b.waitLeaders(1)
 	raise := func(level uint32) {
 		r := b.ask(b.leader(1), &wire.ChangeRequest{Changes: []ledger.Change{ledger.RaiseLevel(level)}})
@@ -104,14 +104,14 @@ func TestUpgradeRecordsBankNames(t *testing.T) {
 	}
 	b.restartWith("@escrow", "@tax")
 	var payment uint64
-	b.drop = func(l letter) bool { // a leader's first message is on its way, so it has not applied its log
+	b.drop = func(l envelope) bool { // a leader's first message is on its way, so it has not applied its log
 		if r := b.replicas[l.from]; payment == 0 && r != nil && r.lead.participant != nil {
 			payment = b.call(l.from, &wire.TransferRequest{Records: []ledger.Record{record(1, 1, shard.Exchange+1, 1)}})
 		}
 		return false
 	}
 	b.tick(200)
-	if r := b.one(payment); r.Status != wire.StatusBusy || len(b.fatal) == 0 {
+	if r := b.onlyReply(payment); r.Status != wire.StatusBusy || len(b.fatal) == 0 {
 		t.Errorf("a payment under the sorted list has status %d, and %d servers have stopped", r.Status, len(b.fatal))
 	}
 

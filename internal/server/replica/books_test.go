@@ -38,7 +38,7 @@ func (b *bank) askLocally(m wire.Message) *wire.Reply {
 	*wire.HeaderOf(m) = wire.Header{Request: b.nextCall, Shard: 1, Placement: b.version}
 	b.replicas[b.leader(1)].StepClient(1, m)
 	b.settle()
-	return b.one(b.nextCall)
+	return b.onlyReply(b.nextCall)
 }
 
 func TestRestrictedRequestDebitsNoAsset(t *testing.T) {

@@ -51,7 +51,7 @@ func TestPreparedVoteKeepsAMomentOpen(t *testing.T) {
 	}
 	end = awaitFinal(r, r.timeNs+finalAheadNs/2)
 	b.take(r.options.Server, r.Retire())
-	if reply := b.one(1 << 20); reply.Status != wire.StatusNotLeader || *end != "waiting" {
+	if reply := b.onlyReply(1 << 20); reply.Status != wire.StatusNotLeader || *end != "waiting" {
 		t.Errorf("a leader that steps down answers with status %d, and the moment is %s", reply.Status, *end)
 	}
 }

@@ -8,7 +8,7 @@ import (
 
 func TestLeaderReportsTimeAhead(t *testing.T) {
 	b := newBank(t)
-	b.oldLogs(1)
+	b.startFromOldLogs(1)
 	b.waitLeaders(1)
 	leader := b.replicas[b.leader(1)]
 	if s := leader.status(); s.TimeAheadNs != 0 || s.ClockJumpNs != 0 {

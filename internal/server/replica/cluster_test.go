@@ -57,7 +57,7 @@ type bank struct {
 	replicas map[shard.ServerID]*Replica // nil: down
 	logs     map[shard.ServerID]*memoryLog
 	cut      map[shard.ServerID]bool // servers that are cut off from the network
-	bus      []letter
+	bus      []envelope
 	clockNs  int64 // added to the time of every server
 	nextCall uint64
 	replies  map[uint64][]*wire.Reply
@@ -66,14 +66,14 @@ type bank struct {
 	events   []raftgroup.Event
 	fatal    map[shard.ServerID]error
 	alarms   map[shard.ServerID]string // kept over restarts
-	drop     func(letter) bool
+	drop     func(envelope) bool
 	installs []shard.ServerID // servers that have fetched a checkpoint
 
 	holdPages bool                     // the test runs the jobs of event pages itself
 	aheadNs   map[shard.ServerID]int64 // added to the time of single servers
 }
 
-type letter struct {
+type envelope struct {
 	from, to shard.ServerID
 	m        wire.Message
 }
@@ -204,7 +204,7 @@ func (b *bank) take(from shard.ServerID, out Output) {
 	}
 	for _, s := range out.Sends {
 		if s.Server != 0 {
-			b.bus = append(b.bus, letter{from: from, to: s.Server, m: s.Message})
+			b.bus = append(b.bus, envelope{from: from, to: s.Server, m: s.Message})
 			continue
 		}
 		reply := b.copied(s.Message).(*wire.Reply)
@@ -279,10 +279,10 @@ func (b *bank) ask(s shard.ServerID, m wire.Message) *wire.Reply {
 		}
 		b.tick(1)
 	}
-	return b.one(n)
+	return b.onlyReply(n)
 }
 
-func (b *bank) one(n uint64) *wire.Reply {
+func (b *bank) onlyReply(n uint64) *wire.Reply {
 	b.t.Helper()
 	if len(b.replies[n]) != 1 {
 		b.t.Fatalf("request %d: %d replies, want 1: %+v", n, len(b.replies[n]), b.replies[n])
@@ -344,7 +344,7 @@ func (b *bank) wantBalances(want map[shard.Account]string) {
 }
 
 // wantConsistent checks that no money appeared or vanished and that replicas agree.
-func (b *bank) wantWhole() {
+func (b *bank) wantConsistent() {
 	b.t.Helper()
 	total := uint64(0)
 	for _, c := range b.topology.Clusters {

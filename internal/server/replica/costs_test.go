@@ -53,7 +53,7 @@ func rowPage(cursor string) *wire.QueryRequest {
 // Events and backups outrun the payments on a machine of any speed, also beside a greedy token.
 func TestReadersOfTheHistoryOutrunAnyLoad(t *testing.T) {
 	b := newBank(t).boot()
-	b.rows(4000)
+	b.addRows(4000)
 	r := b.replicas[b.leader(1)]
 	for _, w := range []workload{{5, 1, 4}, {1000, 1, 4}, {12_000, 8000, 4}, {35_000, 1000, 4}, {35_000, 100, 20}, {2_000_000, 8000, 1}} {
 		for _, x := range []struct {
@@ -78,7 +78,7 @@ func TestReadersOfTheHistoryOutrunAnyLoad(t *testing.T) {
 // Each kind of read keeps its idle rate beside a few payments, and a useful one at any load.
 func TestRatesOfReads(t *testing.T) {
 	b := newBank(t).boot()
-	b.rows(4000)
+	b.addRows(4000)
 	r := b.replicas[b.leader(1)]
 	for _, x := range []struct {
 		name  string
@@ -116,7 +116,7 @@ func TestRatesOfReads(t *testing.T) {
 func TestStatementsAreChargedByTheirLines(t *testing.T) {
 	for account, want := range map[shard.Account]int{1: 5, 3: 19} { // full pages, and empty ones
 		b := newBank(t).boot()
-		b.rows(300)
+		b.addRows(300)
 		b.makeBusy()
 		var requests []uint64
 		for range 30 {

@@ -14,7 +14,7 @@ import (
 
 // Admin requests are limited in size, because parsing 80 KB of JSON takes as long as a thousand
 // transfers.
-func TestLongQuestion(t *testing.T) {
+func TestOversizedAdminRequestIsRefused(t *testing.T) {
 	b := newBank(t).boot()
 	long := append([]byte(`{"id":"`), bytes.Repeat([]byte("x"), 80<<10)...)
 	if r := b.ask(b.leader(1), &wire.AdminRequest{Kind: wire.AdminExplain, Body: long}); r.Status != wire.StatusBadRequest || !strings.Contains(r.Text, "the limit is 4096") {

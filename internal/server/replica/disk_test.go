@@ -13,7 +13,7 @@ import (
 const gib = 1 << 30
 
 // setFreeSpace makes servers report that free bytes are left on a disk of 10 GiB.
-func (b *bank) fill(free uint64, servers ...shard.ServerID) {
+func (b *bank) setFreeSpace(free uint64, servers ...shard.ServerID) {
 	for _, s := range servers {
 		b.replicas[s].Group.SetDisk(free, 10*gib)
 	}
@@ -22,7 +22,7 @@ func (b *bank) fill(free uint64, servers ...shard.ServerID) {
 
 // A shard refuses new work unless a majority of its servers is up and has disk space. It still
 // finishes prepared transfers, answers retries and revokes tokens.
-func TestFullDisks(t *testing.T) {
+func TestFullDisksRefuseOnlyNewWork(t *testing.T) {
 	b := newBank(t).boot()
 	lead := b.leader(1)
 	one, other := lead%3+1, (lead+1)%3+1
@@ -37,7 +37,7 @@ func TestFullDisks(t *testing.T) {
 			t.Errorf("a transfer %s: %s: %q", when, resultText(r), r.Text)
 		}
 	}
-	b.fill(400<<20, lead)
+	b.setFreeSpace(400<<20, lead)
 	takes(3, "while only the leader's disk is nearly full", true)
 	b.kill(other)
 	b.tick(60)
@@ -45,7 +45,7 @@ func TestFullDisks(t *testing.T) {
 	b.start(other)
 	b.tick(20)
 	takes(4, "when another server is back", true)
-	b.fill(400<<20, one)
+	b.setFreeSpace(400<<20, one)
 	takes(5, "while two disks are nearly full", false)
 
 	if r := b.prepare(1, record(6, 1, 1001, 1)); r.Status != wire.StatusBusy {
@@ -66,14 +66,14 @@ func TestFullDisks(t *testing.T) {
 	b.tick(200)
 	b.wantBalances(map[shard.Account]string{3: "6", 1003: "14"})
 
-	b.fill(gib, one)
+	b.setFreeSpace(gib, one)
 	b.tick(3 * 40) // until the server's report of a full disk expires
 	takes(5, "when a majority has room again", true)
-	b.wantWhole()
+	b.wantConsistent()
 }
 
 // Every replica counts each outcome once. Retries and log replays are not counted.
-func TestEndsAreCounted(t *testing.T) {
+func TestOutcomesAreCountedOnce(t *testing.T) {
 	b := newBank(t).boot()
 	b.transfer(record(1, 1, 2, 3))
 	b.transfer(record(1, 1, 2, 3)) // a retry

@@ -41,13 +41,13 @@ func (b *bank) builtPage() (finish func() *wire.Reply) {
 	return func() *wire.Reply {
 		r.JobDone(job)
 		b.tick(1)
-		return b.one(n)
+		return b.onlyReply(n)
 	}
 }
 
 func TestPageWaitsForNoScan(t *testing.T) {
 	b := newBank(t).boot()
-	b.rows(100)
+	b.addRows(100)
 	r := b.replicas[b.leader(1)]
 	r.Background(func(*ledger.Archive) {}, func() {})
 	for i := range shard.Account(maxQueuedScans / 2) { // all of the caller's quota
@@ -63,7 +63,7 @@ func TestPageWaitsForNoScan(t *testing.T) {
 
 func TestPollNeedsNoJob(t *testing.T) {
 	b := newBank(t).boot()
-	b.rows(100)
+	b.addRows(100)
 	b.holdPages = true
 	if got := b.pageSizes(b.replicas[b.leader(1)].state.RowCount()-5, serverapi.BulkEvents); !slices.Equal(got, []int{5}) {
 		t.Errorf("pages of %v events", got)
@@ -72,7 +72,7 @@ func TestPollNeedsNoJob(t *testing.T) {
 
 func TestPageWaitsForItsConnection(t *testing.T) {
 	b := newBank(t).boot()
-	b.rows(100)
+	b.addRows(100)
 	b.holdPages = true
 	r := b.replicas[b.leader(1)]
 	b.call(b.leader(1), eventPage("0"))
@@ -87,7 +87,7 @@ func TestPageWaitsForItsConnection(t *testing.T) {
 
 func TestPageDoesNotCrossASplit(t *testing.T) {
 	b := newBank(t).boot()
-	b.rows(100)
+	b.addRows(100)
 	finish := b.builtPage()
 	b.split(1)
 	b.wantWrongShard("the page", finish(), 2)
@@ -95,7 +95,7 @@ func TestPageDoesNotCrossASplit(t *testing.T) {
 
 func TestPageLacksTextErasedMeanwhile(t *testing.T) {
 	b := newBank(t).boot()
-	b.rows(100)
+	b.addRows(100)
 	for n := range byte(3) {
 		op := ledger.Operation{record(1+n, 3, 4, 1)}.WithText(strings.Repeat(fmt.Sprint("note-", 1+n), 20))
 		b.ask(b.leader(1), &wire.TransferRequest{Records: op})

@@ -21,8 +21,8 @@ func spendEverything(n byte) *wire.TransferRequest {
 }
 
 // delayTo returns the messages that are sent to a server during a step, instead of delivering them.
-func (b *bank) delayTo(s shard.ServerID, step func()) (late []letter) {
-	b.drop = func(l letter) bool {
+func (b *bank) delayTo(s shard.ServerID, step func()) (late []envelope) {
+	b.drop = func(l envelope) bool {
 		if l.to == s {
 			late = append(late, l)
 		}
@@ -56,8 +56,8 @@ func TestClocksFromBeforeAStallDoNotCount(t *testing.T) {
 	second := b.call(leader, spendEverything(4))
 	b.bus = late
 	b.settle()
-	wantResult(t, b.one(first), "committed")
-	wantResult(t, b.one(second), "committed")
+	wantResult(t, b.onlyReply(first), "committed")
+	wantResult(t, b.onlyReply(second), "committed")
 }
 
 func TestLeadersOwnClockEndsNoHold(t *testing.T) {

@@ -34,7 +34,7 @@ func copyOf(t *testing.T, l *memoryLog) *memoryLog {
 }
 
 // startWithFreshTerm raises a server's term, as a real start does, and then starts the server.
-func (b *bank) begin(s shard.ServerID, random uint64) {
+func (b *bank) startWithFreshTerm(s shard.ServerID, random uint64) {
 	b.t.Helper()
 	hs, _, _ := b.logs[s].InitialState()
 	next := &raftpb.HardState{Term: new(hs.GetTerm() + (1+random)<<24), Vote: new(uint64(0)), Commit: new(hs.GetCommit())}
@@ -75,7 +75,7 @@ func TestFollowerNoticesWhatItsLeaderLacks(t *testing.T) {
 	for s, l := range old {
 		b.kill(s)
 		b.logs[s] = l
-		b.begin(s, uint64(s))
+		b.startWithFreshTerm(s, uint64(s))
 	}
 	for b.leader(1) == 0 {
 		b.tick(1)
@@ -109,7 +109,7 @@ func TestOtherShardsNoticeALoss(t *testing.T) {
 				if lost {
 					b.logs[s] = old[s]
 				}
-				b.begin(s, uint64(s))
+				b.startWithFreshTerm(s, uint64(s))
 			}
 			b.tick(6 * raftgroup.ElectionTicks)
 			b.wantAlarm(1, lost)
@@ -153,9 +153,9 @@ func TestNewCertificatesHideNoLoss(t *testing.T) {
 			for s := shard.ServerID(1); s <= 3; s++ {
 				b.kill(s)
 				b.logs[s] = old[s]
-				b.begin(s, uint64(s))
+				b.startWithFreshTerm(s, uint64(s))
 			}
-			b.drop = func(l letter) bool { return (l.from-1)/3+(l.to-1)/3 == 1 } // between C1 and C2
+			b.drop = func(l envelope) bool { return (l.from-1)/3+(l.to-1)/3 == 1 } // between C1 and C2
 			b.waitLeaders(1)
 			b.tick(2 * greetEveryTicks)
 			for n := byte(10); n < 20; n++ {
@@ -237,7 +237,7 @@ func TestDeposedLeaderAnswersNoGreeting(t *testing.T) {
 
 // All shards are rolled back to the same moment, which raises no alarm. C1 then gets its newer logs
 // back. They refer to entries that C2 has lost, so C1's greeting must raise the alarm on C2.
-func TestNewerShardTellsOlderOnes(t *testing.T) {
+func TestNewerShardRevealsAnotherShardsRollback(t *testing.T) {
 	b := newBank(t).boot()
 	old, newer := map[shard.ServerID]*memoryLog{}, map[shard.ServerID]*memoryLog{}
 	for s := range b.logs {
@@ -255,7 +255,7 @@ func TestNewerShardTellsOlderOnes(t *testing.T) {
 		for s := range logs {
 			b.kill(s)
 			b.logs[s] = logs[s]
-			b.begin(s, uint64(s))
+			b.startWithFreshTerm(s, uint64(s))
 		}
 		b.tick(6 * raftgroup.ElectionTicks)
 	}

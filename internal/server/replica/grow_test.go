@@ -127,8 +127,8 @@ func TestOnePlanAtATime(t *testing.T) {
 	first := b.call(b.leader(1), growRequest(serverapi.GrowOpen, b.nextPlan(2)))
 	second := b.call(b.leader(1), growRequest(serverapi.GrowOpen, b.nextPlan(3))) // it passes the leader's check too
 	b.tick(2)
-	if b.one(first).Status != wire.StatusOK || b.one(second).Status != wire.StatusBusy {
-		t.Errorf("two plans at once: %+v and %+v", b.one(first), b.one(second))
+	if b.onlyReply(first).Status != wire.StatusOK || b.onlyReply(second).Status != wire.StatusBusy {
+		t.Errorf("two plans at once: %+v and %+v", b.onlyReply(first), b.onlyReply(second))
 	}
 	b.wantRefusal(1, serverapi.GrowOpen, b.nextPlan(3), wire.StatusBadRequest, "C4 from C2 (servers 10, 11, 12) is under way")
 }
@@ -176,7 +176,7 @@ func TestCancelledPlanStaysCancelled(t *testing.T) {
 		t.Errorf("the certificate of plan 1 closed plan %d: %+v", open.Number, r)
 	}
 	b.endSplit(3)
-	b.wantWhole()
+	b.wantConsistent()
 }
 
 func TestImpossiblePlansAreRefused(t *testing.T) {
@@ -205,7 +205,7 @@ func TestImpossiblePlansAreRefused(t *testing.T) {
 	replaced := 4 + (b.leader(2)-3)%3 // a follower
 	b.kill(replaced)
 	b.until("the old server is removed", 100, func() bool {
-		b.bus = append(b.bus, letter{replaced, b.leader(2), &wire.Probe{Shard: 2, Server: replaced, Incarnation: 7, State: wire.ReplicaJoining}})
+		b.bus = append(b.bus, envelope{replaced, b.leader(2), &wire.Probe{Shard: 2, Server: replaced, Incarnation: 7, State: wire.ReplicaJoining}})
 		b.admin(b.leader(2), wire.AdminReplace, serverapi.ReplaceRequest{Server: int(replaced), Attempt: 1, Force: true}, &serverapi.ReplaceReply{})
 		return b.replicas[b.leader(2)].replacing() != 0
 	})
@@ -214,7 +214,7 @@ func TestImpossiblePlansAreRefused(t *testing.T) {
 
 func TestPlansAndTablesNeedTheLevel(t *testing.T) {
 	b := newBank(t)
-	b.oldLogs(1)
+	b.startFromOldLogs(1)
 	b.waitLeaders(1)
 	b.wantRefusal(1, serverapi.GrowOpen, b.nextPlan(1), wire.StatusBadRequest, "raftbank upgrade finish")
 	table := b.keys.SignTable([]shard.Split{b.topology.NextSplit(2, "a")})

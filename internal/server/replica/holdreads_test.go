@@ -27,7 +27,7 @@ func TestStrongReadsLowerTheHoldOfAnAcknowledgedCapture(t *testing.T) {
 		}
 	}
 	b.acknowledge(forcedCaptureOfHold(2, false))
-	b.doom(forcedCaptureOfHold(3, true))
+	b.prepareAborted(forcedCaptureOfHold(3, true))
 	wantHeld(7)
 	b.acknowledge(forcedCaptureOfHold(4, false))
 	hold := b.ask(b.leader(1), &wire.QueryRequest{Kind: query.Holds.Number, Strong: true, ID: id(1)}).Body
@@ -44,5 +44,5 @@ func TestForcedCaptureNeedsItsOwnPrepareOnEveryShard(t *testing.T) {
 	wantResult(t, b.prepare(2, op...), "prepared")
 	b.tick(100)
 	wantResult(t, b.prepare(1, op...), "aborted(timed_out)")
-	b.wantWhole()
+	b.wantConsistent()
 }

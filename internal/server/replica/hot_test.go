@@ -10,7 +10,7 @@ import (
 )
 
 // manyTransfers returns n transfers with consecutive ids, starting at first.
-func many(first, n int, from, to shard.Account, amount uint64) (recs []ledger.Record) {
+func manyTransfers(first, n int, from, to shard.Account, amount uint64) (recs []ledger.Record) {
 	for i := range n {
 		var id ledger.TransferID
 		binary.BigEndian.PutUint32(id[12:], uint32(first+i))
@@ -24,7 +24,7 @@ func many(first, n int, from, to shard.Account, amount uint64) (recs []ledger.Re
 func hotBank(t *testing.T, n int) (*bank, *Replica) {
 	b := newBank(t).boot()
 	for first := 1000; first < 1000+n; first += 2000 {
-		m := &wire.PrepareRequest{Records: many(first, 2000, 1003, 3, 1)}
+		m := &wire.PrepareRequest{Records: manyTransfers(first, 2000, 1003, 3, 1)}
 		for i := range m.Records {
 			m.Digests = append(m.Digests, ledger.DigestOf(m.Records[i]))
 		}
@@ -38,9 +38,9 @@ func hotBank(t *testing.T, n int) (*bank, *Replica) {
 
 // A batch of 4,000 transfers lacks funds on an account with 4,000 prepared credits. The leader must
 // not track every pair of a deferred transfer and a credit.
-func TestManyShortOnAHotAccount(t *testing.T) {
+func TestDeferralsOnAHotAccountAreNotQuadratic(t *testing.T) {
 	b, lead := hotBank(t, 4000)
-	b.call(b.leader(1), &wire.TransferRequest{Records: many(1<<30, 4000, 3, 4, 100)})
+	b.call(b.leader(1), &wire.TransferRequest{Records: manyTransfers(1<<30, 4000, 3, 4, 100)})
 	b.settle()
 	pairs := 0
 	for s := range lead.settling.waits {
@@ -53,18 +53,18 @@ func TestManyShortOnAHotAccount(t *testing.T) {
 
 // A replica that resumes from a fetched checkpoint during an audit still answers the requests whose
 // replies it was withholding.
-func TestWithheldSurvivesACheckpoint(t *testing.T) {
+func TestWithheldRepliesSurviveACheckpointInstall(t *testing.T) {
 	b := newBank(t).boot()
 	b.barrier(1)
 	b.tick(1)
 	follower := b.leader(1)%3 + 1
 	n := b.call(follower, &wire.BalanceRequest{Accounts: []shard.Account{3}})
 	b.settle()
-	b.wantSilence("a read while an audit runs", n)
+	b.wantNoReply("a read while an audit runs", n)
 	old := b.replicas[follower]
 	b.take(follower, old.Retire())
 	b.start(follower)
 	b.replicas[follower].InheritFrom(old)
 	b.tick(200)
-	b.one(n)
+	b.onlyReply(n)
 }

@@ -22,7 +22,7 @@ func TestBadPoisonRefusesTheWholeRequest(t *testing.T) {
 		inquiryOf(good, 1, 2), inquiryOf(bad, 2, 3),
 	}})
 	b.settle()
-	if r := b.one(n); r.Status != wire.StatusBadRequest {
+	if r := b.onlyReply(n); r.Status != wire.StatusBadRequest {
 		t.Fatalf("got %s, want BAD_REQUEST", resultText(r))
 	}
 	if _, known := b.replicas[b.leader(1)].state.Lookup(good.ID()); known {
@@ -42,7 +42,7 @@ func TestPoisonedInquiriesShareNoBlock(t *testing.T) {
 	}
 }
 
-func TestFinishHasABound(t *testing.T) {
+func TestFinishIsRefusedOverTheInflightLimit(t *testing.T) {
 	b := newBank(t)
 	b.limits.InflightBytes = 1 << 10
 	b.boot()

@@ -50,5 +50,5 @@ func TestScanDoesNotCrossASplit(t *testing.T) {
 	job.Run()
 	b.replicas[leader].JobDone(job)
 	b.tick(1)
-	b.wantWrongShard("the scan", b.one(n), 2)
+	b.wantWrongShard("the scan", b.onlyReply(n), 2)
 }

@@ -8,7 +8,7 @@ import (
 )
 
 // A client that waits for a proposal gets keepalives only while the leader keeps applying entries.
-func TestALeaderThatWorksShowsLife(t *testing.T) {
+func TestKeepalivesAreSentOnlyWhileTheLogAdvances(t *testing.T) {
 	b := newBank(t).boot()
 	s := b.leader(1)
 	b.tick(4)
@@ -31,15 +31,15 @@ func TestALeaderThatWorksShowsLife(t *testing.T) {
 	}
 	clear(b.cut)
 	b.tick(4)
-	wantResult(t, b.one(n), "committed")
+	wantResult(t, b.onlyReply(n), "committed")
 }
 
 // A client whose transfer waits for a slow shard gets keepalives, because its own leader is
 // healthy.
-func TestWhoWaitsForASettlementIsToldSo(t *testing.T) {
+func TestKeepalivesAreSentDuringASettlement(t *testing.T) {
 	b := newBank(t).boot()
 	b.prepare(1, record(1, 3, 1003, 10))
-	b.drop = func(l letter) bool { _, ok := l.m.(*wire.InquireRequest); return ok }
+	b.drop = func(l envelope) bool { _, ok := l.m.(*wire.InquireRequest); return ok }
 	n := b.call(b.leader(1), &wire.TransferRequest{Records: []ledger.Record{record(2, 3, 4, 1)}})
 	b.settle()
 	b.tick(3 * keepaliveTicks)

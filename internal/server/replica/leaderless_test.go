@@ -14,7 +14,7 @@ func TestStatusIsSentIfNoLeaderCanEndAnAudit(t *testing.T) {
 	b.tick(1)
 	leader := b.leader(1)
 	left := leader%3 + 1
-	b.wantSilence("the status beside a leader", b.send(left, &wire.AdminRequest{Kind: wire.AdminStatus}))
+	b.wantNoReply("the status beside a leader", b.send(left, &wire.AdminRequest{Kind: wire.AdminStatus}))
 	b.kill(leader)
 	b.kill(left%3 + 1)
 	b.until("the leader is missed", 200, func() bool { return b.replicas[left].Group.Leader() == 0 })
@@ -24,5 +24,5 @@ func TestStatusIsSentIfNoLeaderCanEndAnAudit(t *testing.T) {
 	if !s.Up || s.Server != int(left) || s.Hash != "" || s.Counters != nil || s.Accounts != 0 {
 		t.Errorf("got %+v", s)
 	}
-	b.wantSilence("a stale read", b.send(left, &wire.BalanceRequest{Accounts: []shard.Account{1}}))
+	b.wantNoReply("a stale read", b.send(left, &wire.BalanceRequest{Accounts: []shard.Account{1}}))
 }

@@ -70,7 +70,7 @@ func TestLookupsHaveTheirOwnAllowance(t *testing.T) {
 	}
 }
 
-func TestFloodOfLookupsStarvesNobody(t *testing.T) {
+func TestFloodOfLookupsDoesNotStarveOthers(t *testing.T) {
 	t.Run("ids", func(t *testing.T) { testFlood(t, 2000, func() wire.Message { return fullLookup() }) })
 	t.Run("names", func(t *testing.T) { testFlood(t, 1000, func() wire.Message { return fullNameLookup() }) })
 }
@@ -96,7 +96,7 @@ func testFlood(t *testing.T, n uint64, lookup func() wire.Message) {
 	payment := send(2, "other", &wire.TransferRequest{Records: []ledger.Record{record(1, 1, 2, 1)}})
 	lookups := []uint64{send(2, "other", lookup()), send(2, "other", lookup()), send(2, "other", lookup())}
 	b.settle()
-	if got := b.one(payment); len(got.Committed) != 1 {
+	if got := b.onlyReply(payment); len(got.Committed) != 1 {
 		t.Errorf("a payment during the flood: %+v", got)
 	}
 	b.tick(1)

@@ -23,11 +23,11 @@ func (b *bank) cutOff(id shard.ID, cut bool) {
 
 // TestOneMissingVoteDoesNotProveATransferUndecided: C2 has not voted, but C3 has refused, so the
 // reserved money is free. Neither a refusal nor a read may rest on the answer of C2 alone.
-func TestOneNoneIsNotUndecided(t *testing.T) {
+func TestOneMissingVoteDoesNotProveATransferUndecided(t *testing.T) {
 	b := newBank(t).boot()
 	b.prepare(1, overThreeShards()...)
 	b.ask(b.leader(3), &wire.CancelRequest{IDs: []ledger.TransferID{id(1)}})
-	b.noInquiries(2)
+	b.dropInquiries(2)
 	read := b.call(b.leader(1), &wire.BalanceRequest{Strong: true, Accounts: []shard.Account{3}})
 	pay := b.call(b.leader(1), &wire.TransferRequest{Records: []ledger.Record{record(2, 3, 4, 10)}})
 	b.tick(10)
@@ -36,10 +36,10 @@ func TestOneNoneIsNotUndecided(t *testing.T) {
 	}
 	b.drop = nil
 	b.tick(6)
-	if reserved := b.one(read).Balances[0].DebitsPending; !reserved.IsZero() {
+	if reserved := b.onlyReply(read).Balances[0].DebitsPending; !reserved.IsZero() {
 		t.Errorf("the read shows %s as reserved", reserved)
 	}
-	wantResult(t, b.one(pay), "committed")
+	wantResult(t, b.onlyReply(pay), "committed")
 }
 
 // TestUndecidedTransfersAreNotAwaited: a None and a YES, in either order, show that a transfer is
@@ -50,14 +50,14 @@ func TestUndecidedTransfersAreNotAwaited(t *testing.T) {
 		op := ledger.Link(record(1, 3, 1003, 10), record(1, 2003, 4, 5))
 		b.prepare(1, op...)
 		b.prepare(2, op...)
-		b.noInquiries(first)
+		b.dropInquiries(first)
 		debited := b.call(b.leader(1), &wire.TransferRequest{Records: []ledger.Record{record(2, 3, 5, 1)}})
 		credited := b.call(b.leader(1), &wire.TransferRequest{Records: []ledger.Record{record(3, 4, 5, 11)}})
 		b.tick(2)
-		b.noInquiries(5 - first)
+		b.dropInquiries(5 - first)
 		b.tick(6)
-		wantResult(t, b.one(debited), "aborted(insufficient_funds)")
-		wantResult(t, b.one(credited), "aborted(insufficient_funds)")
+		wantResult(t, b.onlyReply(debited), "aborted(insufficient_funds)")
+		wantResult(t, b.onlyReply(credited), "aborted(insufficient_funds)")
 	}
 }
 
@@ -106,7 +106,7 @@ func TestVotesWaitForEveryGreeting(t *testing.T) {
 func TestManyShardsWaitForTheLevel(t *testing.T) {
 	b := newBank(t)
 	for _, c := range b.topology.Clusters {
-		b.oldLogs(c.Shard)
+		b.startFromOldLogs(c.Shard)
 	}
 	b.waitLeaders()
 	b.tick(10)

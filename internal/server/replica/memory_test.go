@@ -54,7 +54,7 @@ func TestNewAccountsAreRefusedAtTheMemoryLimit(t *testing.T) {
 	// Both requests arrive before anything is applied.
 	first, second := b.call(s, &wire.ChangeRequest{Changes: all[:2]}), b.call(s, &wire.ChangeRequest{Changes: all[2:]})
 	b.settle()
-	if got := codes(t, b.one(first)) + codes(t, b.one(second)); got != "yyynn" {
+	if got := codes(t, b.onlyReply(first)) + codes(t, b.onlyReply(second)); got != "yyynn" {
 		t.Errorf("five openings with room for three: %s", got)
 	}
 	if got, want := leader.state.Footprint().Total(), leader.options.Limits.StateBytes; got != want {
@@ -73,7 +73,7 @@ func TestNewAccountsAreRefusedAtTheMemoryLimit(t *testing.T) {
 	if got := codes(t, b.ask(s, &wire.ChangeRequest{Changes: all})); got != "yyyyy" {
 		t.Errorf("with more memory: %s", got)
 	}
-	b.wantWhole()
+	b.wantConsistent()
 }
 
 func TestNewHoldsAreRefusedAtTheMemoryLimit(t *testing.T) {
@@ -92,5 +92,5 @@ func TestNewHoldsAreRefusedAtTheMemoryLimit(t *testing.T) {
 	if got := place(4); got != "y" {
 		t.Errorf("the refused id after a release: %s", got)
 	}
-	b.wantWhole()
+	b.wantConsistent()
 }

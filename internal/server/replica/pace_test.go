@@ -67,7 +67,7 @@ func TestFinishIsProposedAtOnceIfAnAnswerWaits(t *testing.T) {
 func distantBank(t *testing.T) (*bank, *Replica) {
 	b := newBank(t).boot()
 	s := b.leader(1)
-	b.drop = func(l letter) bool {
+	b.drop = func(l envelope) bool {
 		if l.to == s {
 			b.clockNs += 15e6
 		}
@@ -100,11 +100,11 @@ func TestEntriesInFlightAreSpacedAndBounded(t *testing.T) {
 	b.cut[s] = false
 	b.tick(3)
 	for i, n := range calls {
-		if committed := len(b.one(n).Committed) == 1; committed != (i < 10) {
-			t.Errorf("payment %d from a balance of 10: %s", i+1, resultText(b.one(n)))
+		if committed := len(b.onlyReply(n).Committed) == 1; committed != (i < 10) {
+			t.Errorf("payment %d from a balance of 10: %s", i+1, resultText(b.onlyReply(n)))
 		}
 	}
-	b.wantWhole()
+	b.wantConsistent()
 }
 
 func TestEveryEntryInFlightIsLostWithLeadership(t *testing.T) {
@@ -118,7 +118,7 @@ func TestEveryEntryInFlightIsLostWithLeadership(t *testing.T) {
 	}
 	b.tick(30)
 	for _, n := range calls {
-		if r := b.one(n); r.Status != wire.StatusLost {
+		if r := b.onlyReply(n); r.Status != wire.StatusLost {
 			t.Errorf("a payment that may still commit: %s", resultText(r))
 		}
 	}

@@ -16,7 +16,7 @@ import (
 
 // keepTablesFrom loses the greetings that would bring a table to some shards.
 func (b *bank) keepTablesFrom(ids ...shard.ID) {
-	b.drop = func(l letter) bool {
+	b.drop = func(l envelope) bool {
 		_, to, _ := b.topology.Server(l.to)
 		greeting := wire.TypeOf(l.m) == wire.TypeGreet || wire.TypeOf(l.m) == wire.TypeGreetReply
 		return greeting && slices.Contains(ids, to.Shard)
@@ -41,7 +41,7 @@ func (b *bank) proposeSplit() {
 
 // newBankWithoutRecoveryTimers returns a bank whose recovery does not act by its timers during a
 // test.
-func patientBank(t *testing.T) *bank {
+func newBankWithoutRecoveryTimers(t *testing.T) *bank {
 	b := newBank(t)
 	b.timing.InquireTicks, b.timing.PoisonTicks = 1000, 2000
 	return b.boot()
@@ -91,7 +91,7 @@ func TestOldRequestsHaveNoEffect(t *testing.T) {
 	}
 	b.tick(2)
 	for i, m := range requestsOfEveryKind() {
-		b.wantWrongShard(wire.TypeOf(m).String()+" behind SPLIT", b.one(calls[i]), 2)
+		b.wantWrongShard(wire.TypeOf(m).String()+" behind SPLIT", b.onlyReply(calls[i]), 2)
 		for s := shard.ServerID(1); s <= 3; s++ {
 			b.wantWrongShard(wire.TypeOf(m).String()+" after SPLIT", b.ask(s, m), 2)
 		}
@@ -102,14 +102,14 @@ func TestOldRequestsHaveNoEffect(t *testing.T) {
 		b.wantUnknown(4, n)
 	}
 	wantResult(t, b.transfer(record(1, 600, 601, 1)), "committed")
-	b.wantWhole()
+	b.wantConsistent()
 }
 
 // TestWaitsEndAtSplit: a read, a deferral and a wait for finality all concern an account that moves.
 func TestWaitsEndAtSplit(t *testing.T) {
-	b := patientBank(t)
+	b := newBankWithoutRecoveryTimers(t)
 	b.prepare(1, record(1, 1001, 600, 5))
-	b.noInquiries()
+	b.dropInquiries()
 	b.proposeSplit()
 	leader := b.replicas[b.leader(1)]
 	split := leader.queue.open // held back until the others wait
@@ -120,17 +120,17 @@ func TestWaitsEndAtSplit(t *testing.T) {
 		"final":    1 << 20,
 	}
 	awaitFinal(leader, leader.state.BookNs())
-	b.wantSilence("the deferral", calls["deferral"])
+	b.wantNoReply("the deferral", calls["deferral"])
 	leader.queue.open = split
 	b.settle()
 	for what, n := range calls {
-		b.wantWrongShard(what, b.one(n), 2)
+		b.wantWrongShard(what, b.onlyReply(n), 2)
 	}
 	b.drop = nil
 	b.endSplit(1)
 	b.tick(deferTicks)
 	for _, n := range calls {
-		b.one(n)
+		b.onlyReply(n)
 	}
 	b.wantUnknown(1, 2)
 	b.wantUnknown(4, 2)
@@ -138,7 +138,7 @@ func TestWaitsEndAtSplit(t *testing.T) {
 
 // TestCertificateKeepsItsVersion: a vote that is applied in the same turn as SPLIT was cast under the old table.
 func TestCertificateKeepsItsVersion(t *testing.T) {
-	b := patientBank(t)
+	b := newBankWithoutRecoveryTimers(t)
 	b.proposeSplit()
 	leader, rec := b.replicas[b.leader(1)], record(1, 600, 1001, 1)
 	split := leader.queue.open
@@ -146,7 +146,7 @@ func TestCertificateKeepsItsVersion(t *testing.T) {
 	n := b.call(b.leader(1), prepareOf(rec))
 	leader.queue.open = append(leader.queue.open, split...)
 	b.settle()
-	if r := b.one(n); len(r.Blocks) != 1 || r.Blocks[0].Version() != 1 || leader.smap.Version() != 2 {
+	if r := b.onlyReply(n); len(r.Blocks) != 1 || r.Blocks[0].Version() != 1 || leader.smap.Version() != 2 {
 		t.Fatalf("the vote before SPLIT: %+v", r)
 	}
 	b.endSplit(1)
@@ -161,7 +161,7 @@ func TestCertificateKeepsItsVersion(t *testing.T) {
 // TestNewerCertificateIsIgnored: after the split, the parent writes a tombstone for a transfer on the
 // child's account. A dishonest client shows it to C2, by whose table the parent still takes part.
 func TestNewerCertificateIsIgnored(t *testing.T) {
-	b, rec := patientBank(t), record(1, 1001, 600, 5)
+	b, rec := newBankWithoutRecoveryTimers(t), record(1, 1001, 600, 5)
 	yes := b.prepare(2, rec).Blocks
 	b.keepTablesFrom(2)
 	b.split(1)
@@ -190,7 +190,7 @@ func TestNewerCertificateIsIgnored(t *testing.T) {
 // TestInheritedVotesFinishPromptly: the client finishes nothing, and no timer of recovery expires.
 func TestInheritedVotesFinishPromptly(t *testing.T) {
 	for _, greetings := range []bool{true, false} { // without them, the table has to travel with the inquiries
-		b := patientBank(t)
+		b := newBankWithoutRecoveryTimers(t)
 		for _, op := range []ledger.Operation{
 			{record(1, 600, 1001, 1)}, {record(2, 1002, 2, 2)}, ledger.Link(record(3, 3, 1003, 3), record(3, 603, 1003, 4)),
 		} {
@@ -206,7 +206,7 @@ func TestInheritedVotesFinishPromptly(t *testing.T) {
 		b.split(1)
 		b.tick(2)
 		b.wantBalances(map[shard.Account]string{600: "9", 1001: "11", 1002: "8", 2: "12", 3: "7", 603: "6", 1003: "17", 604: "10"})
-		b.wantWhole()
+		b.wantConsistent()
 	}
 }
 
@@ -219,7 +219,7 @@ func TestRecoveryAcrossSplits(t *testing.T) {
 
 func recoverAcrossSplits(t *testing.T, secondParent shard.ID) {
 	b := newBank(t).boot()
-	b.noInquiries()
+	b.dropInquiries()
 	voted, half := record(1, 2001, 900, 1), record(2, 2002, 901, 2)
 	b.prepare(3, voted)
 	b.prepare(1, voted)
@@ -236,7 +236,7 @@ func recoverAcrossSplits(t *testing.T, secondParent shard.ID) {
 	for id := shard.ID(1); id <= 5; id++ {
 		b.wantAlarm(id, false)
 	}
-	b.wantWhole()
+	b.wantConsistent()
 }
 
 // TestInquiryFetchesTheTable: C2 learns the table from the parent's WRONG_SHARD alone.
@@ -297,7 +297,7 @@ func TestLearnerAnswersOnlyStatus(t *testing.T) {
 
 // TestNewTableEndsAnAudit covers the parent, the child and a shard that only logs the table.
 func TestNewTableEndsAnAudit(t *testing.T) {
-	b := patientBank(t)
+	b := newBankWithoutRecoveryTimers(t)
 	b.cut[12] = true
 	b.beginSplit(1)
 	released := b.barrier(all...)
@@ -314,9 +314,9 @@ func TestNewTableEndsAnAudit(t *testing.T) {
 		b.wantAudit(b.auditStep(s, wire.AuditBarrier, number, cert), ledger.ResultWithholding)
 	}
 	held := b.send(b.leader(2), &wire.TransferRequest{Records: []ledger.Record{record(1, 1001, 1002, 1)}})
-	b.wantSilence("a transfer during the audit", held)
+	b.wantNoReply("a transfer during the audit", held)
 	b.until("C2 has the table", auditTimeoutTicks-1, func() bool { return b.versionOf(2) == 2 })
-	wantResult(t, b.one(held), "committed")
+	wantResult(t, b.onlyReply(held), "committed")
 	b.wantWrongShard("the old auditor", b.auditStep(1, wire.AuditConfirm, number), 2)
 	b.endSplit(1)
 	for s := shard.ID(1); s <= 4; s++ {
@@ -338,7 +338,7 @@ func (b *bank) restartFrom(id shard.ID, logs map[shard.ServerID]*memoryLog) {
 		if logs != nil {
 			b.logs[s.ID] = logs[s.ID]
 		}
-		b.begin(s.ID, uint64(s.ID))
+		b.startWithFreshTerm(s.ID, uint64(s.ID))
 	}
 }
 
@@ -386,7 +386,7 @@ func TestDeposedParentRaisesNoAlarm(t *testing.T) {
 	b.cut[old] = false
 	b.tick(5)
 	b.wantAlarm(1, false)
-	if r := b.one(n); r.Status != wire.StatusNotLeader {
+	if r := b.onlyReply(n); r.Status != wire.StatusNotLeader {
 		t.Errorf("got %+v", r)
 	}
 }

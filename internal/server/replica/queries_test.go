@@ -56,7 +56,7 @@ func (a *asker) turn() (bytes int) {
 }
 
 // addRows adds n transfers to the history of the first shard.
-func (b *bank) rows(n int) {
+func (b *bank) addRows(n int) {
 	b.t.Helper()
 	m := &wire.TransferRequest{}
 	for i := range n {
@@ -71,9 +71,9 @@ func (b *bank) rows(n int) {
 // One connection sends 2,000 queries for thousands of rows each. The output of a turn must stay
 // bounded. Another connection's cheap query is answered in the next turn, and a third connection's
 // single expensive query within five ticks.
-func TestDearQuestionsAreRationed(t *testing.T) {
+func TestExpensiveQueriesAreRateLimited(t *testing.T) {
 	b := newBank(t).boot()
-	b.rows(8000)
+	b.addRows(8000)
 	for name, s := range map[string]shard.ServerID{"the leader": b.leader(1), "a follower": b.leader(1)%3 + 1} {
 		a := newAsker(b, s)
 		expensive := &wire.AdminRequest{Kind: wire.AdminDatastore, Body: []byte("{}")}
@@ -112,7 +112,7 @@ func TestDearQuestionsAreRationed(t *testing.T) {
 
 // Thousands of cheap queries arrive at once. Each turn answers a bounded number, and all are
 // answered eventually.
-func TestManyQuestionsTakeTurns(t *testing.T) {
+func TestCheapQueriesAreSpreadOverTurns(t *testing.T) {
 	b := newBank(t).boot()
 	a := newAsker(b, b.leader(1))
 	const each = 3000
@@ -160,7 +160,7 @@ func TestLongListsAreRefused(t *testing.T) {
 
 // Cancelling an unknown id writes a permanent row, so it is rate limited. Known ids write no row
 // and are exempt, and one connection cannot use up the whole rate.
-func TestCancelsOfUnknownIDsHaveABound(t *testing.T) {
+func TestCancelsOfUnknownIDsAreRateLimited(t *testing.T) {
 	b := newBank(t).boot()
 	lead := b.leader(1)
 	rows := func() uint64 { return b.replicas[lead].state.RowCount() }
@@ -175,7 +175,7 @@ func TestCancelsOfUnknownIDsHaveABound(t *testing.T) {
 		m.Request = b.nextCall
 		b.replicas[lead].StepClient(conn, m)
 		b.settle()
-		return b.one(m.Request).Status
+		return b.onlyReply(m.Request).Status
 	}
 	b.tick(40)
 	taken := 0
@@ -212,7 +212,7 @@ func TestReadsOfABusyAccountAreBounded(t *testing.T) {
 		m.Records, m.Digests = append(m.Records, r), append(m.Digests, ledger.DigestOf(r))
 	}
 	b.ask(lead, m)
-	b.drop = func(l letter) bool { _, is := l.m.(*wire.InquireRequest); return is }
+	b.drop = func(l envelope) bool { _, is := l.m.(*wire.InquireRequest); return is }
 	var reads []uint64
 	for range 100 {
 		reads = append(reads, b.call(lead, &wire.BalanceRequest{Strong: true, Accounts: []shard.Account{1}}))

@@ -57,7 +57,7 @@ func linesText(lines []serverapi.HistoryLine) string {
 
 // TestStatementIsTheSameOnAllReplicas compares stale reads from each replica, pages read from the
 // replicas in rotation, and a strong read.
-func TestStatement(t *testing.T) {
+func TestStatementIsTheSameOnAllReplicas(t *testing.T) {
 	b := newBank(t).boot()
 	b.transfer(record(1, 3, 4, 2))
 	b.transfer(record(2, 4, 3, 5))
@@ -111,7 +111,7 @@ func TestStrongStatementSettles(t *testing.T) {
 	n := b.call(b.leader(1), &wire.QueryRequest{Kind: query.Statement.Number, Strong: true, Account: 3})
 	b.tick(6)
 	var strong serverapi.History
-	if err := json.Unmarshal(b.one(n).Body, &strong); err != nil {
+	if err := json.Unmarshal(b.onlyReply(n).Body, &strong); err != nil {
 		t.Fatal(err)
 	}
 	if got := linesText(strong.Lines); got != "posted -4 1003 = 6/6, reserved -4 1003 = 10/6, opening 10  = 10/10" || !strong.Strong {
@@ -125,7 +125,7 @@ func TestStrongStatementSettles(t *testing.T) {
 
 // TestTransferQueryShowsEachShardsState looks up an id before it is used, and on every replica
 // after it has committed.
-func TestShardTransfer(t *testing.T) {
+func TestTransferQueryShowsEachShardsState(t *testing.T) {
 	b := newBank(t).boot()
 	plain := record(1, 3, 1003, 4)
 	t4 := ledger.TransferOf(&plain)
@@ -157,7 +157,7 @@ func TestShardTransfer(t *testing.T) {
 	}
 }
 
-func TestQueriesAreRefused(t *testing.T) {
+func TestInvalidQueriesAreRefused(t *testing.T) {
 	b := newBank(t).boot()
 	b.transfer(record(1, 3, 4, 2))
 	lead := b.leader(1)
@@ -183,7 +183,7 @@ func TestQueriesAreRefused(t *testing.T) {
 	}
 }
 
-func TestQueriesAreBounded(t *testing.T) {
+func TestStatementPageSizeIsLimited(t *testing.T) {
 	b := newBank(t).boot()
 	m := &wire.TransferRequest{}
 	for i := range uint64(2 * view.MaxLines) {

@@ -69,7 +69,7 @@ func TestAccountsAreCountedInSlices(t *testing.T) {
 // Payments before and during the count neither void an admitted audit nor change its result.
 func TestAuditOutlastsPayments(t *testing.T) {
 	b, r, n := waitingAudit(t)
-	b.ask(b.leader(1), &wire.TransferRequest{Records: many(1<<20, 50, shard.World, 1, 1)})
+	b.ask(b.leader(1), &wire.TransferRequest{Records: manyTransfers(1<<20, 50, shard.World, 1, 1)})
 	b.replies[0] = nil
 	b.tick(keepaliveTicks)
 	if len(b.replies[0]) == 0 {
@@ -80,13 +80,13 @@ func TestAuditOutlastsPayments(t *testing.T) {
 	r.options.Limits.CountSlice = 100
 	r.recounts.pauseUntil = 0
 	newAsker(b, b.leader(1)).turn()
-	deposit := ledger.Command{Kind: ledger.CmdTransfer, Records: many(1<<21, 50, shard.World, 2, 1)}
+	deposit := ledger.Command{Kind: ledger.CmdTransfer, Records: manyTransfers(1<<21, 50, shard.World, 2, 1)}
 	r.state.Apply(applied+1, r.Group.Term(), &ledger.Entry{Commands: []ledger.Command{deposit}})
 	later := b.send(b.leader(1), &wire.AdminRequest{Kind: wire.AdminCheck})
 
-	audit := decodeBody[serverapi.ShardAudit](t, b.one(n))
-	first := decodeBody[serverapi.ServerCheck](t, b.one(check))
-	second := decodeBody[serverapi.ServerCheck](t, b.one(later))
+	audit := decodeBody[serverapi.ShardAudit](t, b.onlyReply(n))
+	first := decodeBody[serverapi.ServerCheck](t, b.onlyReply(check))
+	second := decodeBody[serverapi.ServerCheck](t, b.onlyReply(later))
 	var got []string
 	for _, total := range slices.Concat(audit.Totals, first.Totals, second.Totals) {
 		got = append(got, total.Customers+total.Bank)
@@ -105,19 +105,19 @@ func TestAuditEndsWithItsState(t *testing.T) {
 		b.split(1)
 		r.recounts.pauseUntil = 0
 		b.settle()
-		b.wantWrongShard("the audit", b.one(n), 2)
+		b.wantWrongShard("the audit", b.onlyReply(n), 2)
 	})
 	t.Run("installed checkpoint", func(t *testing.T) {
 		b, r, n := waitingAudit(t)
 		b.take(b.leader(1), r.Retire())
-		if reply := b.one(n); reply.Status != wire.StatusBusy {
+		if reply := b.onlyReply(n); reply.Status != wire.StatusBusy {
 			t.Errorf("got %+v, want BUSY", reply)
 		}
 	})
 }
 
 // One caller cannot fill the queue, and cannot keep a large shard counting.
-func TestCountsAreRationed(t *testing.T) {
+func TestAccountCountsAreRateLimited(t *testing.T) {
 	b, r, _ := waitingAudit(t)
 	a := newAsker(b, b.leader(1))
 	r.CloseConn(1)
@@ -148,7 +148,7 @@ func TestCorruptedBalanceIsCounted(t *testing.T) {
 	r.options.Limits.CountSlice = 64
 	r.recounts.pauseUntil = 0
 	check := decodeBody[serverapi.ServerCheck](t, b.ask(b.leader(1), &wire.AdminRequest{Kind: wire.AdminCheck}))
-	audit := decodeBody[serverapi.ShardAudit](t, b.one(n))
+	audit := decodeBody[serverapi.ShardAudit](t, b.onlyReply(n))
 	for _, total := range []serverapi.Total{check.Totals[0], audit.Totals[0]} {
 		if total.Customers != "10001" || total.Bank != "-10000" {
 			t.Errorf("got %+v, want one unit too many", total)

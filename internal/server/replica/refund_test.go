@@ -32,7 +32,7 @@ func (b *bank) acknowledge(op ledger.Operation) {
 }
 
 // prepareAborted leaves an operation prepared on C1, and aborted on C2.
-func (b *bank) doom(op ledger.Operation) {
+func (b *bank) prepareAborted(op ledger.Operation) {
 	b.t.Helper()
 	wantResult(b.t, b.prepare(1, op...), "prepared")
 	b.ask(b.leader(2), &wire.CancelRequest{IDs: []ledger.TransferID{op.ID()}})
@@ -52,21 +52,21 @@ func TestRefundOfAPreparedPayment(t *testing.T) {
 func TestRefundIsDeferredAgain(t *testing.T) {
 	b := newBank(t).boot()
 	b.acknowledge(paymentToRefund())
-	b.doom(refundOf(t, 2, 5))
-	b.noInquiries()
+	b.prepareAborted(refundOf(t, 2, 5))
+	b.dropInquiries()
 	reversal := b.call(b.leader(1), prepareOf(refundOf(t, 3, 10)...))
 	b.settle()
-	b.doom(refundOf(t, 4, 5))
+	b.prepareAborted(refundOf(t, 4, 5))
 	b.drop = nil
 	b.tick(12)
-	wantResult(t, b.one(reversal), "prepared")
+	wantResult(t, b.onlyReply(reversal), "prepared")
 }
 
 func TestQueryShowsAcknowledgedRefunds(t *testing.T) {
 	b := newBank(t).boot()
 	b.acknowledge(paymentToRefund())
 	b.acknowledge(refundOf(t, 2, 3).WithText("damaged"))
-	b.doom(refundOf(t, 3, 1))
+	b.prepareAborted(refundOf(t, 3, 1))
 	b.prepare(1, refundOf(t, 4, 2)...)
 	var keeper, other serverapi.Refunds
 	for s, into := range []*serverapi.Refunds{&keeper, &other} {

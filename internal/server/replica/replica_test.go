@@ -26,10 +26,10 @@ func TestTransferInsideAShard(t *testing.T) {
 	wantResult(t, b.transfer(record(1, 1, 2, 4)), "conflict")
 	b.tick(2)
 	b.wantBalances(map[shard.Account]string{1: "7", 2: "13"})
-	b.wantWhole()
+	b.wantConsistent()
 }
 
-func TestRefusalsBeforeTheLog(t *testing.T) {
+func TestInvalidRequestsWriteNoLogEntry(t *testing.T) {
 	b := newBank(t).boot()
 	lead := b.leader(1)
 	before, _ := b.replicas[lead].state.Applied()
@@ -57,7 +57,7 @@ func TestRefusalsBeforeTheLog(t *testing.T) {
 	}
 }
 
-func TestFollowerSendsToTheLeader(t *testing.T) {
+func TestFollowerRedirectsToTheLeader(t *testing.T) {
 	b := newBank(t).boot()
 	lead := b.leader(1)
 	follower := lead%3 + 1
@@ -88,7 +88,7 @@ func TestCrossShardCommit(t *testing.T) {
 	b.tick(1)
 	b.wantBalances(map[shard.Account]string{3: "6", 1003: "14"})
 	wantResult(t, b.prepare(1, rec), "committed")
-	b.wantWhole()
+	b.wantConsistent()
 }
 
 func TestRefusalOfOneShardUndoesTheOther(t *testing.T) {
@@ -136,7 +136,7 @@ func TestRecoveryCommitsWhenAllVoted(t *testing.T) {
 	b.prepare(2, rec)
 	b.tick(int(txn.DefaultTiming.InquireTicks) + 5)
 	b.wantBalances(map[shard.Account]string{3: "6", 1003: "14"})
-	b.wantWhole()
+	b.wantConsistent()
 }
 
 func TestRecoveryAbortsWhenAShardNeverVoted(t *testing.T) {
@@ -149,7 +149,7 @@ func TestRecoveryAbortsWhenAShardNeverVoted(t *testing.T) {
 	b.wantBalances(map[shard.Account]string{3: "10", 1003: "10"})
 	// A late PREPARE finds the tombstone.
 	wantResult(t, b.prepare(2, rec), "aborted(timed_out)")
-	b.wantWhole()
+	b.wantConsistent()
 }
 
 func TestRecoverySurvivesLeaderChangesOfBoth(t *testing.T) {
@@ -162,10 +162,10 @@ func TestRecoverySurvivesLeaderChangesOfBoth(t *testing.T) {
 	b.waitLeaders(1, 2)
 	b.tick(30)
 	b.wantBalances(map[shard.Account]string{3: "6", 1003: "14"})
-	b.wantWhole()
+	b.wantConsistent()
 }
 
-func TestInquiry(t *testing.T) {
+func TestInquiryReportsNoneVoteOrConflict(t *testing.T) {
 	b := newBank(t).boot()
 	rec := record(1, 3, 1003, 4)
 	q := wire.Inquiry{ID: rec.ID(), Digest: ledger.DigestOf(rec), Participants: []shard.ID{1, 2}}
@@ -248,7 +248,7 @@ func TestFinishOfOtherContentDoesNotForgetTheVote(t *testing.T) {
 
 // In a cluster of one, Raft answers a ReadIndex before the leader has committed an entry in its own
 // term. After a restart, that index may be older than a write that was acknowledged.
-func TestNoStaleReadAfterARestartAlone(t *testing.T) {
+func TestNoStaleReadAfterASingleServerRestarts(t *testing.T) {
 	b := newBank(t)
 	b.topology.Clusters[0].Servers = b.topology.Clusters[0].Servers[:1]
 	b.boot()
@@ -285,7 +285,7 @@ func TestNoStaleReadAfterARestartAlone(t *testing.T) {
 			}
 		}
 	}
-	if got := b.one(asked).Balances[0]; got.CreditsPosted != ledger.Units(13) {
+	if got := b.onlyReply(asked).Balances[0]; got.CreditsPosted != ledger.Units(13) {
 		t.Errorf("credits posted %s, want 13", got.CreditsPosted)
 	}
 }
@@ -339,10 +339,10 @@ func TestUndecidedReservationJustifiesARefusal(t *testing.T) {
 func TestDeferredItemLeavesItsBatch(t *testing.T) {
 	b := newBank(t).boot()
 	b.prepare(1, record(1, 3, 1003, 10))
-	b.drop = func(l letter) bool { _, ok := l.m.(*wire.InquireRequest); return ok }
+	b.drop = func(l envelope) bool { _, ok := l.m.(*wire.InquireRequest); return ok }
 	n := b.call(b.leader(1), &wire.TransferRequest{Records: []ledger.Record{record(2, 3, 4, 1), record(3, 5, 6, 1)}})
 	b.settle()
-	if r := b.one(n); len(r.Results) != 0 || !slices.Equal(r.Committed, []wire.Run{{First: 1, Count: 1}}) {
+	if r := b.onlyReply(n); len(r.Results) != 0 || !slices.Equal(r.Committed, []wire.Run{{First: 1, Count: 1}}) {
 		t.Fatalf("want only item 1 answered, got %+v", r)
 	}
 	b.drop = nil
@@ -361,10 +361,10 @@ func TestLostLeadershipLeavesTheOutcomeOpen(t *testing.T) {
 	gathered := b.call(old, &wire.TransferRequest{Records: []ledger.Record{record(2, 1, 2, 1)}})
 	b.settle()
 	b.tick(2 * raftgroup.ElectionTicks)
-	if r := b.one(n); r.Status != wire.StatusLost {
+	if r := b.onlyReply(n); r.Status != wire.StatusLost {
 		t.Errorf("status %d, want LOST: the entry may survive", r.Status)
 	}
-	if r := b.one(gathered); r.Status != wire.StatusNotLeader {
+	if r := b.onlyReply(gathered); r.Status != wire.StatusNotLeader {
 		t.Errorf("status %d of what waited for that entry, want NOT_LEADER: it was never proposed", r.Status)
 	}
 	b.waitLeaders(1)
@@ -373,7 +373,7 @@ func TestLostLeadershipLeavesTheOutcomeOpen(t *testing.T) {
 	b.tick(10)
 	wantResult(t, b.transfer(record(1, 1, 2, 3)), "committed")
 	b.wantBalances(map[shard.Account]string{1: "7", 2: "13"})
-	b.wantWhole()
+	b.wantConsistent()
 }
 
 func TestNoStaleReadFromADeposedLeader(t *testing.T) {
@@ -413,7 +413,7 @@ func TestRestartReplaysTheLog(t *testing.T) {
 	wantResult(t, b.transfer(record(1, 1, 2, 3)), "committed")
 	b.tick(130)
 	b.wantBalances(map[shard.Account]string{1: "7", 2: "13", 3: "10"})
-	b.wantWhole()
+	b.wantConsistent()
 }
 
 func TestOtherConfigurationIsRefused(t *testing.T) {
@@ -427,7 +427,7 @@ func TestOtherConfigurationIsRefused(t *testing.T) {
 	}
 }
 
-func TestBusyTakesNothing(t *testing.T) {
+func TestBusyRefusalLeavesNoTrace(t *testing.T) {
 	b := newBank(t)
 	b.limits.Prepared = 2
 	b.boot()
@@ -471,7 +471,7 @@ func TestLeaderTransfer(t *testing.T) {
 	}
 }
 
-func TestAdmin(t *testing.T) {
+func TestAdminQueriesReportTheShardsState(t *testing.T) {
 	b := newBank(t).boot()
 	b.transfer(record(1, 1, 2, 3))
 	b.transfer(record(2, 1, 2, 99))

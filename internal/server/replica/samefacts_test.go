@@ -45,7 +45,7 @@ func (b *bank) payWithText(firstID byte) (logged int) {
 func TestFactsAreLoggedOnceOnlyAfterTheUpgrade(t *testing.T) {
 	b := newBank(t)
 	for id := range shard.ID(3) {
-		b.oldLogs(id + 1)
+		b.startFromOldLogs(id + 1)
 	}
 	b.waitLeaders()
 	b.tick(20)

@@ -90,7 +90,7 @@ func TestCopiesOfAQueryShareAScan(t *testing.T) {
 		t.Errorf("%d scans ran, want 3", n)
 	}
 	for request, balance := range want {
-		page, err := view.Decode[serverapi.Period](s.one(request).Body)
+		page, err := view.Decode[serverapi.Period](s.onlyReply(request).Body)
 		if err != nil || page.ClosingBalance != balance {
 			t.Errorf("request %d: balance %q, want %s: %v", request, page.ClosingBalance, balance, err)
 		}
@@ -121,7 +121,7 @@ func TestQueuedScansExpire(t *testing.T) {
 	running := s.r.NextJob()
 	second := s.statement(2)
 	s.tick(scanTimeoutTicks)
-	if n := s.finish(running); n != 1 || s.one(first).Status != wire.StatusOK || s.one(second).Status != wire.StatusBusy {
-		t.Errorf("%d scans ran, with the replies %+v and %+v", n, s.one(first), s.one(second))
+	if n := s.finish(running); n != 1 || s.onlyReply(first).Status != wire.StatusOK || s.onlyReply(second).Status != wire.StatusBusy {
+		t.Errorf("%d scans ran, with the replies %+v and %+v", n, s.onlyReply(first), s.onlyReply(second))
 	}
 }

@@ -45,8 +45,8 @@ func askIndex[T any](b *bank, kind wire.QueryKind, query any) (answer T) {
 		r.JobDone(j)
 	}
 	b.tick(1)
-	if err := json.Unmarshal(b.one(n).Body, &answer); err != nil {
-		b.t.Fatalf("%+v: %v", b.one(n), err)
+	if err := json.Unmarshal(b.onlyReply(n).Body, &answer); err != nil {
+		b.t.Fatalf("%+v: %v", b.onlyReply(n), err)
 	}
 	return answer
 }
@@ -55,7 +55,7 @@ func askIndex[T any](b *bank, kind wire.QueryKind, query any) (answer T) {
 // shard cannot finish it.
 func TestSearchesAndTotalsDoNotHideAnUnfinishedTransfer(t *testing.T) {
 	b := newBank(t).boot()
-	b.noInquiries()
+	b.dropInquiries()
 	b.prepare(1, record(1, 3, 1003, 1))
 	s := b.replicas[b.leader(1)].state
 	voteNs := s.Rows(s.OldestVoteRow(), 1)[0].TimeNs

@@ -28,15 +28,15 @@ func (b *bank) sendRead(a shard.Account) uint64 {
 
 func TestRequestsDoNotWaitForASilentShard(t *testing.T) {
 	b := inDoubt(t)
-	b.noInquiries()
+	b.dropInquiries()
 	waiting := b.startRead(3)
 	b.tick(untilSilentTicks)
 	for name, n := range map[string]uint64{"a waiting read": waiting, "a new read": b.sendRead(3)} {
-		if r := b.one(n); r.Status != wire.StatusBusy || r.Awaited() != 2 || !strings.Contains(r.Text, "waits for C2") {
+		if r := b.onlyReply(n); r.Status != wire.StatusBusy || r.Awaited() != 2 || !strings.Contains(r.Text, "waits for C2") {
 			t.Errorf("%s: %+v", name, r)
 		}
 	}
-	if r := b.one(b.sendRead(4)); r.Status != wire.StatusOK {
+	if r := b.onlyReply(b.sendRead(4)); r.Status != wire.StatusOK {
 		t.Errorf("a read of another account: %+v", r)
 	}
 	r := b.transfer(record(2, 3, 4, 1))
@@ -46,7 +46,7 @@ func TestRequestsDoNotWaitForASilentShard(t *testing.T) {
 	b.drop = nil
 	b.tick(giveUpEveryTicks)
 	b.sendRead(3) // asks C2 again, before the transfer's timer does
-	if r := b.one(b.sendRead(3)); r.Status != wire.StatusOK {
+	if r := b.onlyReply(b.sendRead(3)); r.Status != wire.StatusOK {
 		t.Errorf("a read after the outage: %+v", r)
 	}
 	b.tick(200)
@@ -56,7 +56,7 @@ func TestRequestsDoNotWaitForASilentShard(t *testing.T) {
 func TestShardThatHasNotVotedIsNotSilent(t *testing.T) {
 	b := inDoubt(t)
 	b.tick(untilSilentTicks)
-	if r := b.one(b.sendRead(3)); r.Status != wire.StatusOK {
+	if r := b.onlyReply(b.sendRead(3)); r.Status != wire.StatusOK {
 		t.Errorf("got %+v", r)
 	}
 }

@@ -13,7 +13,7 @@ import (
 // TestTransferAcrossASplitHasOneEvent commits a transfer on C2 before a split, and on C4 after it.
 // C2 has left the event to C1, so C1's child must report it although its id is higher than C2's.
 func TestTransferAcrossASplitHasOneEvent(t *testing.T) {
-	b := patientBank(t)
+	b := newBankWithoutRecoveryTimers(t)
 	rec := record(1, 600, 1001, 4)
 	votes := b.prepare(1, rec).Blocks
 	votes = append(votes, b.prepare(2, rec).Blocks...)

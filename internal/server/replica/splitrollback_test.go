@@ -12,7 +12,7 @@ import (
 // shardBelowTheLevel starts only C1, from logs whose format level is too low for a table.
 func shardBelowTheLevel(t *testing.T) (*bank, *Replica) {
 	b := newBank(t)
-	b.oldLogs(1)
+	b.startFromOldLogs(1)
 	b.waitLeaders(1)
 	return b, b.replicas[b.leader(1)]
 }

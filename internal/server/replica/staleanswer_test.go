@@ -10,11 +10,11 @@ import (
 // TestEarlierNoneDoesNotServeALaterRead delays C2's answer that it has not voted. C2 then votes, so
 // the transfer is committed before a second read begins, and that read must show it.
 func TestEarlierNoneDoesNotServeALaterRead(t *testing.T) {
-	b := patientBank(t)
+	b := newBankWithoutRecoveryTimers(t)
 	rec := record(1, 3, 1003, 1)
 	b.prepare(1, rec)
-	var delayed []letter
-	b.drop = func(l letter) bool {
+	var delayed []envelope
+	b.drop = func(l envelope) bool {
 		reply, ok := l.m.(*wire.Reply)
 		if !ok || len(reply.Results) == 0 {
 			return false
@@ -25,16 +25,16 @@ func TestEarlierNoneDoesNotServeALaterRead(t *testing.T) {
 	earlier := b.startRead(3)
 	b.until("C2 has answered", 20, func() bool { return len(delayed) > 0 })
 
-	b.noInquiries()
+	b.dropInquiries()
 	wantResult(t, b.prepare(2, rec), "prepared")
 	later := b.startRead(3)
 	b.bus = append(b.bus, delayed...)
 	b.settle()
-	wantRead(t, b.one(earlier), 10, 0, 0, 1)
+	wantRead(t, b.onlyReply(earlier), 10, 0, 0, 1)
 
 	b.drop = nil
 	b.until("the later read is answered", 50, func() bool { return len(b.replies[later]) > 0 })
-	wantRead(t, b.one(later), 10, 1, 0, 0)
+	wantRead(t, b.onlyReply(later), 10, 1, 0, 0)
 }
 
 // TestDeposedLeaderConfirmsNoAudit pauses a leader that withholds results. Its successor voids the
@@ -59,11 +59,11 @@ func TestDeposedLeaderConfirmsNoAudit(t *testing.T) {
 // TestUnconfirmedLeaderRaisesNoAlarm answers a new leader's greeting with an entry that it has not
 // applied yet. No data is lost: the leader catches up once it reaches its followers.
 func TestUnconfirmedLeaderRaisesNoAlarm(t *testing.T) {
-	b := patientBank(t)
+	b := newBankWithoutRecoveryTimers(t)
 	rec := record(1, 3, 1003, 1)
 	old := b.leader(1)
 	// The followers log the vote, but do not learn that it is committed.
-	b.drop = func(l letter) bool {
+	b.drop = func(l envelope) bool {
 		_, voted := b.replicas[old].state.Lookup(rec.ID())
 		return voted && l.from == old
 	}
@@ -73,7 +73,7 @@ func TestUnconfirmedLeaderRaisesNoAlarm(t *testing.T) {
 	b.kill(old)
 
 	var known ledger.EntryID
-	b.drop = func(l letter) bool {
+	b.drop = func(l envelope) bool {
 		m, ok := l.m.(*wire.GreetReply)
 		if ok && m.Shard == 2 && m.State == wire.GreetAnswered {
 			known = m.Witness.Newest

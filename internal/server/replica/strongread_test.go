@@ -10,8 +10,8 @@ import (
 
 // dropInquiries drops all inquiries except those to the given shards, so that settlements have to
 // wait.
-func (b *bank) noInquiries(but ...shard.ID) {
-	b.drop = func(l letter) bool {
+func (b *bank) dropInquiries(but ...shard.ID) {
+	b.drop = func(l envelope) bool {
 		m, ok := l.m.(*wire.InquireRequest)
 		for _, s := range but {
 			if ok && m.Shard == s {
@@ -47,12 +47,12 @@ func wantRead(t *testing.T, r *wire.Reply, in, out, pendingIn, pendingOut uint64
 
 // While a read waits, one transfer is acknowledged but stays prepared, and a later one is posted. A
 // read that returned the current balance would show the later transfer without the earlier one.
-func TestStrongReadShowsItsReadPoint(t *testing.T) {
+func TestStrongReadShowsTheStateAtItsReadIndex(t *testing.T) {
 	for _, decided := range []bool{false, true} {
 		b := newBank(t).boot()
 		first := record(1, 3, 1003, 1)
 		b.prepare(1, first)
-		b.noInquiries()
+		b.dropInquiries()
 		n := b.startRead(3)
 		point, _ := b.replicas[b.leader(1)].state.Applied()
 
@@ -66,7 +66,7 @@ func TestStrongReadShowsItsReadPoint(t *testing.T) {
 		b.drop = nil
 		b.tick(6)
 
-		r := b.one(n)
+		r := b.onlyReply(n)
 		if r.Applied != point {
 			t.Errorf("decided %v: read at index %d, want the read index %d", decided, r.Applied, point)
 		}
@@ -85,7 +85,7 @@ func TestStrongReadKeepsWhatItFoundUndecided(t *testing.T) {
 	undecided, other := record(1, 3, 1003, 1), record(2, 5, 2005, 1)
 	b.prepare(1, undecided)
 	b.prepare(1, other)
-	b.noInquiries(2)
+	b.dropInquiries(2)
 	n := b.startRead(3, 5)
 
 	b.transfer(record(3, 3, 4, 2))
@@ -100,16 +100,16 @@ func TestStrongReadKeepsWhatItFoundUndecided(t *testing.T) {
 	}
 	b.drop = nil
 	b.tick(6)
-	wantRead(t, b.one(n), 10, 0, 0, 1)
+	wantRead(t, b.onlyReply(n), 10, 0, 0, 1)
 }
 
-func TestStrongReadIsGivenUp(t *testing.T) {
+func TestStrongReadTimesOutWithBusy(t *testing.T) {
 	b := newBank(t).boot()
 	b.prepare(1, record(1, 3, 1003, 1))
-	b.noInquiries()
+	b.dropInquiries()
 	n := b.startRead(3)
 	b.tick(2 * settleReadTicks)
-	if r := b.one(n); r.Status != wire.StatusBusy {
+	if r := b.onlyReply(n); r.Status != wire.StatusBusy {
 		t.Errorf("status %d (%s), want BUSY", r.Status, r.Text)
 	}
 	lead := b.replicas[b.leader(1)]
@@ -125,16 +125,16 @@ func TestStrongReadIsGivenUp(t *testing.T) {
 
 // A read that names both accounts of a cross-shard transfer is answered. The other shard's account
 // is reported as not existing.
-func TestStrongReadOfBothSides(t *testing.T) {
+func TestStrongReadToleratesAnotherShardsAccount(t *testing.T) {
 	b := newBank(t).boot()
 	first := record(1, 3, 1003, 1)
 	b.prepare(1, first)
-	b.noInquiries()
+	b.dropInquiries()
 	n := b.startRead(3, 1003)
 	b.prepare(2, first)
 	b.drop = nil
 	b.tick(6)
-	r := b.one(n)
+	r := b.onlyReply(n)
 	wantRead(t, r, 10, 1, 0, 0)
 	if len(r.Balances) != 2 || r.Balances[1].Exists {
 		t.Errorf("an account of another shard: %+v", r.Balances)
@@ -143,7 +143,7 @@ func TestStrongReadOfBothSides(t *testing.T) {
 
 // A strong read needs the effect of each prepared transfer on the account. For a company account
 // that depends on the transfer's other accounts, so a balance request that names one is refused.
-func TestReadOfBankAccount(t *testing.T) {
+func TestStrongReadOfACompanyAccountIsRefused(t *testing.T) {
 	b := newBank(t).boot()
 	b.transfer(record(3, 2, shard.Fees, 1))
 	op := ledger.Link(record(1, 1, 1001, 1), record(1, 1001, shard.Fees, 1)) // only C2's share of @fees is credited

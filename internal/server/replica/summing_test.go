@@ -33,7 +33,7 @@ func (s scanner) jobsIn(ticks int) (n int) {
 	return n
 }
 
-func TestBackgroundSumsRestOnlyBesidePayments(t *testing.T) {
+func TestBackgroundSumsPauseOnlyDuringPayments(t *testing.T) {
 	s := newSummingScanner(t)
 	id := byte(100)
 	for i, step := range []struct{ payments, ticks, jobs int }{
@@ -77,7 +77,7 @@ func TestBackgroundSumsDoNotCrossASplit(t *testing.T) {
 	firstBlock := func() []byte {
 		n := s.call(s.r.options.Server, &wire.QueryRequest{Kind: query.TrialBalance.Number, Text: string(view.Encode(q))})
 		s.jobsIn(1)
-		reply := s.one(n)
+		reply := s.onlyReply(n)
 		if reply.Status != wire.StatusOK {
 			t.Fatalf("the report: %+v", reply)
 		}

@@ -14,7 +14,7 @@ import (
 
 // startFromOldLogs starts a cluster from logs at the format level of version 0.1. They contain
 // GENESIS, and their commit index is 0.
-func (b *bank) oldLogs(id shard.ID) {
+func (b *bank) startFromOldLogs(id shard.ID) {
 	members := b.members(id)
 	genesis := &ledger.Genesis{Bank: b.keys.Bank, Shard: id, Map: b.topology.Map(), Members: members, OpeningBalance: b.topology.OpeningBalance, BankAccounts: len(b.topology.BankNames())}
 	data := ledger.EncodeEntry(&ledger.Entry{Proposer: members[0], Seq: 1, Commands: []ledger.Command{{Kind: ledger.CmdGenesis, Genesis: genesis}}})
@@ -30,9 +30,9 @@ func (b *bank) oldLogs(id shard.ID) {
 
 // An old bank accepts a change only after its format level has been raised far enough. It refuses a
 // level that this version does not know.
-func TestUpgrade(t *testing.T) {
+func TestChangesWaitForTheirFormatLevel(t *testing.T) {
 	b := newBank(t)
-	b.oldLogs(1)
+	b.startFromOldLogs(1)
 	b.waitLeaders(1)
 	change := func(c ledger.Change) *wire.Reply {
 		return b.ask(b.leader(1), &wire.ChangeRequest{Changes: []ledger.Change{c}})
@@ -71,7 +71,7 @@ func TestUpgrade(t *testing.T) {
 // TestRecordKindWaitsForItsLevel: a follower of the older release would stop at an extension.
 func TestRecordKindWaitsForItsLevel(t *testing.T) {
 	b := newBank(t)
-	b.oldLogs(1)
+	b.startFromOldLogs(1)
 	b.waitLeaders(1)
 	extension := ledger.Transfer{ID: id(1), Debit: 1, UserData: ledger.MaxHoldEnd, Kind: ledger.KindExtend}.Record()
 	for _, level := range []uint32{ledger.LevelMarks, ledger.LevelFacts} {

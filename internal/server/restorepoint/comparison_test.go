@@ -13,7 +13,7 @@ func point(name string, bank byte, rows ...uint64) Point {
 	return Point{Name: name, Ancestor: ledger.Ancestor{Bank: [16]byte{bank}, Rows: rows}}
 }
 
-func TestWaiting(t *testing.T) {
+func TestWaitingNamesUnconfirmedClusters(t *testing.T) {
 	own := point("monday", 1, 5, 6)
 	for _, x := range []struct {
 		other Point

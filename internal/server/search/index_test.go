@@ -275,7 +275,7 @@ func TestErasedWordsAreHiddenAtOnceAndThenLeaveTheDisk(t *testing.T) {
 	b.expect(serverapi.SearchQuery{Account: uint64(mia)}, kept, erased)
 }
 
-func TestRebuild(t *testing.T) {
+func TestDamagedOrMismatchedIndexIsRebuilt(t *testing.T) {
 	overwrite := func(b *testBank, name string, content []byte) {
 		f, _ := b.options.FS.Create(name, vfs.WriteCategoryUnspecified)
 		_, _ = f.Write(content)
@@ -338,7 +338,7 @@ func TestAHistoryThatIsStillReplayedKeepsTheIndex(t *testing.T) {
 	}
 }
 
-func TestAFullDiskMakesAnswersBehind(t *testing.T) {
+func TestAFullDiskMakesTheIndexLag(t *testing.T) {
 	b := newTestBank(t)
 	b.catchUp()
 	b.index.SetDiskFull(true)

@@ -46,7 +46,7 @@ func (b *summedBank) wantSummed(when string, want int) {
 
 func (b *summedBank) blocks() int { return int(b.State.RowCount() / feeBankBlock) }
 
-func TestSummerFollowsTheCalendar(t *testing.T) {
+func TestWarmerFollowsTheCalendar(t *testing.T) {
 	b := newSummedBank(t)
 	for _, c := range []struct {
 		seconds int32
@@ -63,7 +63,7 @@ func TestSummerFollowsTheCalendar(t *testing.T) {
 	}
 }
 
-func TestSummerReadsNoBlockTwice(t *testing.T) {
+func TestWarmerReadsNoBlockTwice(t *testing.T) {
 	b := newSummedBank(t)
 	b.trial(b.firstDays(1))
 	b.wantSummed("after a report", 0)
@@ -79,7 +79,7 @@ func TestSummerReadsNoBlockTwice(t *testing.T) {
 	}
 }
 
-func TestSummerPassesADamagedBlock(t *testing.T) {
+func TestWarmerSkipsADamagedBlock(t *testing.T) {
 	b := newSummedBank(t)
 	j, a := b.next(), b.State.Archive()
 	a.Pause = func() { panic("damaged") }
@@ -94,7 +94,7 @@ func TestSummerPassesADamagedBlock(t *testing.T) {
 	}
 }
 
-func TestSummerStopsIfReportsNeedPatterns(t *testing.T) {
+func TestWarmerStopsIfReportsNeedPatterns(t *testing.T) {
 	b := newSummedBank(t)
 	for i := range 2 * serverapi.MaxGroups {
 		b.open(fmt.Sprintf("user:%d", i))
@@ -107,7 +107,7 @@ func TestSummerStopsIfReportsNeedPatterns(t *testing.T) {
 	}
 }
 
-func TestSummerReadsNoRowsNewerThanItsNames(t *testing.T) {
+func TestWarmerReadsNoRowsNewerThanItsNames(t *testing.T) {
 	b := newSummedBank(t)
 	b.trial(b.firstDays(1))
 	j := b.next()

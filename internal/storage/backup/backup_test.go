@@ -58,7 +58,7 @@ func readBack(t *testing.T, dir, bank string, from, to uint64) (n uint64, err er
 	return n, err
 }
 
-func TestRows(t *testing.T) {
+func TestRowsAreReadAcrossOverlappingFiles(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "a [strange] name*")
 	if err := Dir(dir).Make(); err != nil {
 		t.Fatal(err)
@@ -89,7 +89,7 @@ func TestRows(t *testing.T) {
 
 // TestDamagedFileNeverYieldsWrongRows flips a bit in, and truncates, a file at every byte. A read
 // must either fail or return the original rows.
-func TestDamagedRows(t *testing.T) {
+func TestDamagedFileNeverYieldsWrongRows(t *testing.T) {
 	if testing.Short() {
 		t.Skip("exhaustive")
 	}
@@ -118,7 +118,7 @@ func TestDamagedRows(t *testing.T) {
 	}
 }
 
-func TestPoints(t *testing.T) {
+func TestPointsAreOrderedAndValidated(t *testing.T) {
 	dir := t.TempDir()
 	if _, err := Points(t.Context(), Dir(dir)); !errors.Is(err, ErrNone) {
 		t.Errorf("an empty directory: %v", err)

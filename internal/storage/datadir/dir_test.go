@@ -61,7 +61,7 @@ func TestIdentityErrors(t *testing.T) {
 
 // A server that was started with the wrong key by mistake can still join its bank, as long as it
 // has recorded no members.
-func TestEmptyDirTakesAnotherBank(t *testing.T) {
+func TestEmptyDirCanJoinAnotherBank(t *testing.T) {
 	mem := vfs.NewMem()
 	must(t, mustDir(t, mem).Close())
 	want := testIdentity()
@@ -73,7 +73,7 @@ func TestEmptyDirTakesAnotherBank(t *testing.T) {
 	}
 }
 
-func TestNewerFormat(t *testing.T) {
+func TestNewerIdentityFormatIsRefused(t *testing.T) {
 	mem := vfs.NewMem()
 	must(t, mustDir(t, mem).Close())
 	name := testDir + "/" + identityName
@@ -87,7 +87,7 @@ func TestNewerFormat(t *testing.T) {
 	}
 }
 
-func TestLock(t *testing.T) {
+func TestOpenDirectoryIsLocked(t *testing.T) {
 	for name, fsys := range map[string]vfs.FS{"memory": vfs.NewMem(), "disk": vfs.Default} {
 		t.Run(name, func(t *testing.T) {
 			path := fsys.PathJoin(t.TempDir(), "a", "b")
@@ -106,7 +106,7 @@ func TestLock(t *testing.T) {
 	}
 }
 
-func TestMembers(t *testing.T) {
+func TestMembersAreSetOnceAndDurable(t *testing.T) {
 	mem := vfs.NewCrashableMem()
 	d := mustDir(t, mem)
 	ids := []uint64{1<<32 | 5, 2<<32 | 77, 3<<32 | 9}
@@ -127,7 +127,7 @@ func TestMembers(t *testing.T) {
 
 // TestDamagedIdentityOrMembersIsRefused flips every bit of both files, and truncates them at every
 // byte.
-func TestIdentityDamage(t *testing.T) {
+func TestDamagedIdentityOrMembersIsRefused(t *testing.T) {
 	mem := vfs.NewMem()
 	d := mustDir(t, mem)
 	must(t, d.SetMembers([]uint64{1, 2, 3}))

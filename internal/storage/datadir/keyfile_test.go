@@ -24,7 +24,7 @@ func testRing() *txn.KeyRing {
 
 func source(seed byte) *rand.ChaCha8 { return rand.NewChaCha8([32]byte{seed}) }
 
-func TestKeyFileRace(t *testing.T) {
+func TestConcurrentServersCreateOneKeyFile(t *testing.T) {
 	path := vfs.Default.PathJoin(t.TempDir(), "data", "bank.key")
 	rings := make([]*txn.KeyRing, 9)
 	errs := make([]error, len(rings))
@@ -98,7 +98,7 @@ func TestKeyFileErrors(t *testing.T) {
 
 // No new key is created if the server's data directory, or any data directory next to the key file,
 // already belongs to a bank.
-func TestLostKey(t *testing.T) {
+func TestLostKeyIsNotSilentlyReplaced(t *testing.T) {
 	const lost = "key file /data/bank.key is missing, but data directory /data/2 already belongs to bank aa0102030405060708090a0b0c0d0ebb: copy the key file from another server of that bank"
 	for _, c := range []struct {
 		name          string
@@ -166,7 +166,7 @@ func TestRenewKeyFile(t *testing.T) {
 	}
 }
 
-func TestKeyFileOpenToOthers(t *testing.T) {
+func TestKeyFileReadableByOthersIsRefused(t *testing.T) {
 	if runtime.GOOS != "linux" {
 		t.Skip("needs Linux file modes")
 	}
@@ -187,7 +187,7 @@ func TestKeyFileOpenToOthers(t *testing.T) {
 
 // TestKeyFileBitFlipsNeverYieldOtherKeys flips every bit after the file's leading comment. Decoding
 // must either fail or return the same keys.
-func TestKeyFileBitFlips(t *testing.T) {
+func TestKeyFileBitFlipsNeverYieldOtherKeys(t *testing.T) {
 	good := encodeKeyFile(testRing())
 	for i := bytes.Index(good, []byte("format")); i < len(good); i++ {
 		for bit := range 8 {

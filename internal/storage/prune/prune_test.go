@@ -327,7 +327,7 @@ func TestCopyHasNamesButNoTextAndTheSameRoots(t *testing.T) {
 	}
 }
 
-func TestRule(t *testing.T) {
+func TestRuleSelectsExpiredBackups(t *testing.T) {
 	var points []backup.Point
 	for i, at := range []string{"2025-06-01T00:00", "2025-12-31T23:59", "2026-11-29T10:00", "2026-11-30T10:00", "2026-12-01T09:00", "2026-12-01T09:59", "2026-12-01T10:00", "2026-12-01T10:01"} {
 		points = append(points, backup.Point{Cut: uint32(i), Time: must(time.Parse("2006-01-02T15:04", at))})

@@ -17,7 +17,7 @@ import (
 
 // compactionRun applies random appends, trims and compactions to a log, and keeps all of its
 // entries for comparison.
-type cutRun struct {
+type compactionRun struct {
 	t         *testing.T
 	rng       *rand.Rand
 	fs        vfs.FS
@@ -30,7 +30,7 @@ type cutRun struct {
 	saved Start
 }
 
-func (r *cutRun) open() {
+func (r *compactionRun) open() {
 	r.t.Helper()
 	r.dir, r.preparing = mustDir(r.t, r.fs), nil
 	var err error
@@ -38,9 +38,9 @@ func (r *cutRun) open() {
 	must(r.t, err)
 }
 
-func (r *cutRun) last() uint64 { return uint64(len(r.entries)) }
+func (r *compactionRun) last() uint64 { return uint64(len(r.entries)) }
 
-func (r *cutRun) step() {
+func (r *compactionRun) step() {
 	switch k := r.rng.IntN(20); {
 	case k < 12:
 		back := uint64(0)
@@ -81,7 +81,7 @@ func (r *cutRun) step() {
 
 // check reads all entries of the log in batches, as Raft does, and compares them and the HardState
 // with the expected ones.
-func (r *cutRun) check() {
+func (r *compactionRun) check() {
 	r.t.Helper()
 	first, _ := r.log.FirstIndex()
 	last, _ := r.log.LastIndex()
@@ -117,14 +117,14 @@ func (r *cutRun) check() {
 
 // The log is trimmed, compacted, crashed and reopened at random. Every entry from FirstIndex on
 // must be readable, and that range must include all entries after the checkpoint.
-func TestCutAndTrim(t *testing.T) {
+func TestCompactionKeepsEntriesAfterTheCheckpoint(t *testing.T) {
 	for seed := range uint64(15) {
 		if testing.Short() && seed > 1 {
 			break
 		}
 		rng := rand.New(rand.NewPCG(seed, 2))
 		mem := vfs.NewCrashableMem()
-		r := &cutRun{t: t, rng: rng, fs: mem, hs: hardState{term: 1, vote: 1}}
+		r := &compactionRun{t: t, rng: rng, fs: mem, hs: hardState{term: 1, vote: 1}}
 		r.open()
 		for round := range 12 {
 			for range 60 {
@@ -155,7 +155,7 @@ func TestCutAndTrim(t *testing.T) {
 
 // Opening a log that ends before the checkpoint resets it to continue after the checkpoint. The
 // test crashes at each write of that reset, and then restarts twice.
-func TestReset(t *testing.T) {
+func TestResetSurvivesACrashAtEveryStep(t *testing.T) {
 	for at := 1; ; at++ {
 		mem := vfs.NewCrashableMem()
 		l := mustLog(t, mustDir(t, mem), 4096)
@@ -164,7 +164,7 @@ func TestReset(t *testing.T) {
 		}
 		start := Start{Index: 500, Term: 4, Segment: l.segment.number}
 		clone := mem.CrashClone(vfs.CrashCloneCfg{})
-		disk := &otherFS{FS: clone}
+		disk := &swappableFS{FS: clone}
 		d := mustDir(t, disk)
 		left, died := at, false
 		disk.FS = errorfs.Wrap(clone, errorfs.InjectorFunc(func(op errorfs.Op) error {
@@ -231,7 +231,7 @@ func TestLogMustReachTheCheckpoint(t *testing.T) {
 
 // The only segment with entries is removed. The empty spare segment must not be mistaken for a log
 // that ends at the checkpoint.
-func TestUnusedSegmentIsNoLog(t *testing.T) {
+func TestSpareSegmentDoesNotHideALostOne(t *testing.T) {
 	mem := vfs.NewMem()
 	d := mustDir(t, mem)
 	l := mustLog(t, d, 4096)
@@ -259,7 +259,7 @@ func TestUnusedSegmentIsNoLog(t *testing.T) {
 
 // A valid block is copied over another one, as by a misdirected write. Reading evicted entries from
 // that segment must report damage rather than return wrong entries.
-func TestOldBlockInAnothersPlace(t *testing.T) {
+func TestMisplacedBlockIsDetectedWhenReadingOldEntries(t *testing.T) {
 	for from := range 3 {
 		for to := range 3 {
 			mem := vfs.NewMem()
@@ -300,7 +300,7 @@ func readOldEntries(l *Log, lo uint64) ([]*raftpb.Entry, error) {
 
 // The log is opened at a checkpoint in a later segment than its reset. The entries from before the
 // reset must stay discarded.
-func TestCheckpointBehindReset(t *testing.T) {
+func TestCheckpointAfterAResetExcludesDiscardedEntries(t *testing.T) {
 	dir := mustDir(t, vfs.NewMem())
 	l := mustLog(t, dir, 4096)
 	for i := range uint64(3) {
@@ -402,7 +402,7 @@ func TestNothingComesBackFromBeforeAReset(t *testing.T) {
 // A power failure leaves the current segment empty, and the next block is too large for it, so the
 // seal becomes the segment's first block. Recovery that starts there needs a HardState. The seal
 // must carry the one from before the large block, whose entries are in the next segment.
-func TestSealOfAnEmptySegment(t *testing.T) {
+func TestSealOfAnEmptySegmentKeepsTheHardState(t *testing.T) {
 	mem := vfs.NewCrashableMem()
 	d := mustDir(t, mem)
 	l := mustLog(t, d, 4096)

@@ -145,7 +145,7 @@ func TestEveryBitFlip(t *testing.T) {
 
 // TestEveryTruncationIsRefused truncates each segment at every byte. A crash never shortens a
 // segment, so a short one is always damage.
-func TestEveryTruncation(t *testing.T) {
+func TestEveryTruncationIsRefused(t *testing.T) {
 	if testing.Short() {
 		t.Skip("exhaustive")
 	}
@@ -163,7 +163,7 @@ func TestEveryTruncation(t *testing.T) {
 
 // TestEveryTornTailIsRecovered zeroes every prefix and every suffix of the last block. Recovery
 // must keep the whole block or drop it, and never refuse the log.
-func TestEveryTornTail(t *testing.T) {
+func TestEveryTornTailIsRecovered(t *testing.T) {
 	d := newDamageLog(t, *damageRecords)
 	raw := d.raws[d.lastSegment]
 	for i := d.lastStart; i <= d.lastEnd; i++ {
@@ -180,7 +180,7 @@ func TestEveryTornTail(t *testing.T) {
 
 // TestMissingSegmentsAndSwappedSectorsAreRefused removes and zeroes each segment, and swaps each
 // pair of adjacent sectors.
-func TestMissingAndSwappedPieces(t *testing.T) {
+func TestMissingSegmentsAndSwappedSectorsAreRefused(t *testing.T) {
 	d := newDamageLog(t, *damageRecords)
 	refuse := func(what string, images []segmentSource) {
 		t.Helper()
@@ -247,7 +247,7 @@ func TestDamageMessage(t *testing.T) {
 	}
 }
 
-func TestAllSegmentsGone(t *testing.T) {
+func TestLosingAllSegmentsIsDamage(t *testing.T) {
 	mem := vfs.NewMem()
 	d := mustDir(t, mem)
 	must(t, mustLog(t, d, 4096).Close())
@@ -258,7 +258,7 @@ func TestAllSegmentsGone(t *testing.T) {
 	}
 }
 
-func TestSegmentOfAnotherServer(t *testing.T) {
+func TestSegmentOfAnotherServerIsRefused(t *testing.T) {
 	mem := vfs.NewMem()
 	other := testIdentity()
 	other.Server, other.Incarnation = 3, 5

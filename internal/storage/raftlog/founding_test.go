@@ -12,7 +12,7 @@ import (
 )
 
 // Without MEMBERS, a directory that has a log would look new, and could found a second cluster.
-func TestMembersFileLostThoughLogIsThere(t *testing.T) {
+func TestMissingMembersFileIsDamage(t *testing.T) {
 	mem := vfs.NewMem()
 	d := mustDir(t, mem)
 	must(t, mustLog(t, d, 4096).Close())
@@ -33,7 +33,7 @@ func TestLogNeedsMembers(t *testing.T) {
 // The test crashes before every disk operation of the first start, and keeps none, some or all of
 // the unsynced data. The directory must always open. Its identity must be durable once datadir.Open
 // has returned, and its members once SetMembers has.
-func TestFoundingCrash(t *testing.T) {
+func TestFirstStartSurvivesACrashAtEveryStep(t *testing.T) {
 	for _, percent := range []int{0, 50, 100} {
 		mem := vfs.NewCrashableMem()
 		founded, withMembers := false, false
@@ -65,7 +65,7 @@ func TestFoundingCrash(t *testing.T) {
 	}
 }
 
-func TestIdentityMissingThoughLogIsThere(t *testing.T) {
+func TestMissingIdentityFileIsDamage(t *testing.T) {
 	mem := vfs.NewMem()
 	d := mustDir(t, mem)
 	must(t, mustLog(t, d, 4096).Close())

@@ -147,4 +147,4 @@ func overwrite(tb testing.TB, fsys vfs.FS, name string, data []byte) {
 }
 
 // swappableFS is a file system that can be replaced under an open directory.
-type otherFS struct{ vfs.FS }
+type swappableFS struct{ vfs.FS }

@@ -40,7 +40,7 @@ func TestEmptyLogAsRaftStorage(t *testing.T) {
 	}
 }
 
-func TestEntriesAreProtected(t *testing.T) {
+func TestReturnedEntriesAreIsolatedFromAppends(t *testing.T) {
 	l := mustLog(t, mustDir(t, vfs.NewMem()), 4096)
 	must(t, l.Append(hard(1, 1, 0), []*raftpb.Entry{ent(1, 1, "a"), ent(2, 1, "b"), ent(3, 1, "c")}, true))
 	got, err := l.Entries(1, 3, math.MaxUint64)
@@ -138,7 +138,7 @@ func TestAppendPanicsOnImpossibleInput(t *testing.T) {
 // must fail, although the disk works again. A new process must find every acknowledged entry. What
 // it recovers and appends must survive a crash, although the old process never synced its last
 // bytes.
-func TestFailureIsForEver(t *testing.T) {
+func TestWriteFailureIsPermanent(t *testing.T) {
 	boom := errors.New("boom")
 	for at := 0; ; at++ {
 		mem := vfs.NewCrashableMem()
@@ -395,7 +395,7 @@ func BenchmarkAppend(b *testing.B) {
 
 // Reading an evicted entry caches the current segment. Entries of that segment that are replaced
 // afterwards must not be read from the stale cache.
-func TestReplacedEntryIsForgotten(t *testing.T) {
+func TestReplacedEntryIsNotServedFromTheCache(t *testing.T) {
 	d := mustDir(t, vfs.NewMem())
 	l, err := openLog(d, Options{SegmentBytes: 64 << 10, Voters: []uint64{1, 2, 3}, MemoryBytes: 200})
 	must(t, err)

@@ -96,7 +96,7 @@ func TestAppendsOvertakeThePreparation(t *testing.T) {
 
 func TestFailedPreparationIsFatal(t *testing.T) {
 	mem := vfs.NewMem()
-	disk := &otherFS{mem}
+	disk := &swappableFS{mem}
 	l := mustLog(t, mustDir(t, disk), 4096)
 	fill(t, l, 3)
 	cause := errors.New("no space left")
@@ -117,7 +117,7 @@ func TestFailedPreparationIsFatal(t *testing.T) {
 
 // A log that is compacted as it grows stops creating files. Recovery must ignore the stale bytes in
 // the reused segments.
-func TestSegmentsAreUsedAgain(t *testing.T) {
+func TestSegmentsAreReused(t *testing.T) {
 	mem := vfs.NewMem()
 	created := 0
 	fsys := errorfs.Wrap(mem, errorfs.InjectorFunc(func(op errorfs.Op) error {
@@ -260,7 +260,7 @@ func wantOwnHeaders(t *testing.T, d *datadir.Dir) {
 }
 
 // Close removes the files that were kept for reuse, including the one of a pending preparation.
-func TestClosedLogLeavesSegmentsAlone(t *testing.T) {
+func TestCloseRemovesFilesKeptForReuse(t *testing.T) {
 	mem := vfs.NewMem()
 	l := mustLog(t, mustDir(t, mem), 4096)
 	fill(t, l, 40)

@@ -16,7 +16,7 @@ import (
 )
 
 // TestQuickFileWritesAtTheRightOffsets mixes small and large writes with quick and slow syncs.
-func TestQuickFileWrites(t *testing.T) {
+func TestQuickFileWritesAtTheRightOffsets(t *testing.T) {
 	name := filepath.Join(t.TempDir(), "f")
 	f, err := vfs.Default.Create(name, vfs.WriteCategoryUnspecified)
 	if err != nil {
@@ -54,7 +54,7 @@ func TestQuickFileWrites(t *testing.T) {
 }
 
 // Errors of system calls must be returned on both the quick and the ordinary path.
-func TestQuickFileFails(t *testing.T) {
+func TestQuickFileReturnsErrors(t *testing.T) {
 	f, err := vfs.Default.OpenReadWrite("/dev/full", vfs.WriteCategoryUnspecified)
 	if err != nil {
 		t.Skip("this machine has no /dev/full: ", err)
@@ -72,7 +72,7 @@ func TestQuickFileFails(t *testing.T) {
 }
 
 // A quickFile makes system calls directly, so it would bypass a file system that wraps the disk.
-func TestLogIsQuickOnDiskAlone(t *testing.T) {
+func TestQuickFileIsUsedOnlyOnTheRealDisk(t *testing.T) {
 	for _, c := range []struct {
 		name string
 		fs   vfs.FS

@@ -13,7 +13,7 @@ import (
 // cutMany cuts more segments than the pool takes, and returns their removal. removing is called
 // before each file is deleted.
 func cutMany(t *testing.T, mem vfs.FS, removing func(Start) error) (*Log, Task) {
-	disk := &otherFS{mem}
+	disk := &swappableFS{mem}
 	l := mustLog(t, mustDir(t, disk), 4096)
 	fill(t, l, 100)
 	start, cut := Start{Index: 95, Term: 1, Segment: l.SegmentFor(95)}, false

@@ -11,7 +11,7 @@ import (
 
 // TestOpenDoesNotLoadAWholeSegment measures the memory needed to open a log whose segment is far
 // larger than its content.
-func TestStartReadsInParts(t *testing.T) {
+func TestOpenDoesNotLoadAWholeSegment(t *testing.T) {
 	const segment = 32 << 20
 	dir := mustDir(t, vfs.NewMem())
 	l := mustLog(t, dir, segment)
@@ -33,7 +33,7 @@ func TestStartReadsInParts(t *testing.T) {
 
 // Evicted entries are read back from the segment that is still growing. Appends between the reads
 // must not cause the segment to be scanned again each time.
-func TestOldEntriesOfCurrentSegment(t *testing.T) {
+func TestEvictedEntriesOfTheCurrentSegmentAreCached(t *testing.T) {
 	dir := mustDir(t, vfs.NewMem())
 	l, err := openLog(dir, Options{SegmentBytes: 64 << 20, MemoryBytes: 1 << 20})
 	must(t, err)

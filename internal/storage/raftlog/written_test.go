@@ -7,7 +7,7 @@ import (
 	"go.etcd.io/raft/v3/raftpb"
 )
 
-func TestWritten(t *testing.T) {
+func TestWrittenCountsBytesAndSyncs(t *testing.T) {
 	l := mustLog(t, mustDir(t, vfs.NewMem()), 4096)
 	must(t, l.Append(hard(1, 1, 0), []*raftpb.Entry{ent(1, 1, "a")}, true))
 	first := l.Written()

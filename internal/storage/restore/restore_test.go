@@ -19,7 +19,7 @@ import (
 
 // A restore derives the first new account number from the clock. It must refuse a time that would
 // put the number outside its series, and use the newest row's time if the clock is behind that.
-func TestWrongClock(t *testing.T) {
+func TestRestoreHandlesAWrongClock(t *testing.T) {
 	b := &books{point: &backup.Point{}}
 	for _, now := range []time.Time{time.Unix(0, 0), time.Date(2025, 6, 1, 0, 0, 0, 0, time.UTC), time.Date(2099, 1, 1, 0, 0, 0, 0, time.UTC)} {
 		if b.setMarks(now) == nil {
@@ -49,7 +49,7 @@ func TestWrongClock(t *testing.T) {
 
 // Amounts are stored in minor units, so restoring a currency with other decimal places would turn
 // 12.50 points into 1250.
-func TestDecimalsStay(t *testing.T) {
+func TestRestoreRefusesDifferentDecimals(t *testing.T) {
 	points, err := shard.ParseCurrency("PTS")
 	if err != nil {
 		t.Fatal(err)
@@ -63,7 +63,7 @@ func TestDecimalsStay(t *testing.T) {
 
 // Server 1 was rolled back and has since logged a higher term, so its log looks newer. The restore
 // must fail rather than discard the entries that server 3 knows to be committed.
-func TestLeftAndPutBack(t *testing.T) {
+func TestRolledBackSurvivorCannotDiscardCommittedEntries(t *testing.T) {
 	members, paths := []uint64{1<<32 | 7, 3<<32 | 7}, []string(nil)
 	for _, x := range []struct {
 		server shard.ServerID
@@ -98,7 +98,7 @@ func TestLeftAndPutBack(t *testing.T) {
 }
 
 // Write access to the target directory is enough, even if its parent cannot be listed.
-func TestParentNotReadable(t *testing.T) {
+func TestRestoreDoesNotNeedAReadableParent(t *testing.T) {
 	if os.Getuid() == 0 {
 		t.Skip("root reads everything")
 	}

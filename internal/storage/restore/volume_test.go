@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-func TestIntoANewVolume(t *testing.T) {
+func TestRestoreIntoANewVolume(t *testing.T) {
 	volume := t.TempDir()
 	if err := os.Mkdir(filepath.Join(volume, "lost+found"), 0o700); err != nil {
 		t.Fatal(err)

@@ -22,7 +22,7 @@ func (r *replicaRun) awaitJob(k *Checkpointer, needless uint64) *Job {
 	return nil
 }
 
-func newKeeperRun(t *testing.T) *replicaRun {
+func newCheckpointerRun(t *testing.T) *replicaRun {
 	r := newReplicaRun(t, vfs.NewMem(), 5, map[string]int{})
 	r.start(&dyingFS{FS: r.fs})
 	return r
@@ -30,13 +30,13 @@ func newKeeperRun(t *testing.T) *replicaRun {
 
 // The log is not compacted until a checkpoint is durable, even if no member needs its entries.
 // After that, it still keeps the entries that another member needs.
-func TestKeeperCutsBehindDurableCheckpoints(t *testing.T) {
-	r := newKeeperRun(t)
+func TestCheckpointerCompactsOnlyAfterADurableCheckpoint(t *testing.T) {
+	r := newCheckpointerRun(t)
 	first := func() uint64 { i, _ := r.log.FirstIndex(); return i }
-	j := r.awaitJob(r.keeper, 1<<40)
+	j := r.awaitJob(r.checkpointer, 1<<40)
 	for range 40 {
 		r.write()
-		if again, err := r.keeper.Step(1<<40, 1<<40); err != nil || again != nil {
+		if again, err := r.checkpointer.Step(1<<40, 1<<40); err != nil || again != nil {
 			t.Fatalf("a second checkpoint, %v, while one is under way (%v)", again, err)
 		}
 	}
@@ -44,16 +44,16 @@ func TestKeeperCutsBehindDurableCheckpoints(t *testing.T) {
 	if first() != 1 || len(r.log.Files())-1 < 4 {
 		t.Fatalf("the log begins with entry %d in %d segments, before a checkpoint counts", first(), len(r.log.Files())-1)
 	}
-	c := r.keeper.Done(j)
+	c := r.checkpointer.Done(j)
 	if c != r.store.Last() || c.Index == 0 || c.Index != j.Checkpoint().Index {
 		t.Fatalf("the checkpoint is at %+v, the store's last at %+v", c, r.store.Last())
 	}
-	_, err := r.keeper.Step(c.Index/2, c.Index/2)
+	_, err := r.checkpointer.Step(c.Index/2, c.Index/2)
 	must(t, err)
 	if got := first(); got > c.Index/2+1 {
 		t.Errorf("the log begins with entry %d, and a member needs it from %d on", got, c.Index/2+1)
 	}
-	_, err = r.keeper.Step(1<<40, 1<<40)
+	_, err = r.checkpointer.Step(1<<40, 1<<40)
 	must(t, err)
 	if got := first(); got == 1 || got > c.Index+1 {
 		t.Errorf("the log begins with entry %d, behind a checkpoint at %d that every member has", got, c.Index)
@@ -61,22 +61,22 @@ func TestKeeperCutsBehindDurableCheckpoints(t *testing.T) {
 }
 
 // After a large checkpoint, the next one waits for at least four times the usual amount of log.
-func TestKeeperWritesNoMoreThanTheLog(t *testing.T) {
-	r := newKeeperRun(t)
-	j := r.awaitJob(r.keeper, 0)
+func TestLargeCheckpointDelaysTheNextOne(t *testing.T) {
+	r := newCheckpointerRun(t)
+	j := r.awaitJob(r.checkpointer, 0)
 	must(t, j.Run())
 	if j.bytes == 0 {
 		t.Fatal("a checkpoint wrote nothing")
 	}
-	began, want := r.keeper.began, 4*uint64(r.keeper.every)
+	began, want := r.checkpointer.began, 4*uint64(r.checkpointer.every)
 	j.bytes = largeCheckpointBytes + 1
-	r.keeper.Done(j)
+	r.checkpointer.Done(j)
 	for range 1000 {
 		r.write()
-		_, err := r.keeper.Step(0, 0)
+		_, err := r.checkpointer.Step(0, 0)
 		must(t, err)
 		if r.store.Busy() {
-			if log := r.keeper.began - began; log < want {
+			if log := r.checkpointer.began - began; log < want {
 				t.Errorf("the next one began after %d bytes of log, want %d", log, want)
 			}
 			return
@@ -86,15 +86,15 @@ func TestKeeperWritesNoMoreThanTheLog(t *testing.T) {
 }
 
 // Entries that only a silent member needs are kept until the log exceeds its size limit.
-func TestKeeperAndTheSilentMember(t *testing.T) {
-	r := newKeeperRun(t)
-	j := r.awaitJob(r.keeper, 0)
+func TestLogIsKeptForASilentMemberUpToALimit(t *testing.T) {
+	r := newCheckpointerRun(t)
+	j := r.awaitJob(r.checkpointer, 0)
 	must(t, j.Run())
-	at := r.keeper.Done(j).Index
+	at := r.checkpointer.Done(j).Index
 	for {
 		r.write()
 		bytes := r.log.BytesFrom(0)
-		j, err := r.keeper.Step(0, at)
+		j, err := r.checkpointer.Step(0, at)
 		must(t, err)
 		if bytes > 3*4096 {
 			break
@@ -104,7 +104,7 @@ func TestKeeperAndTheSilentMember(t *testing.T) {
 		}
 		if j != nil {
 			must(t, j.Run())
-			at = r.keeper.Done(j).Index
+			at = r.checkpointer.Done(j).Index
 		}
 	}
 	if first, _ := r.log.FirstIndex(); first == 1 || first > at+1 {
@@ -113,17 +113,17 @@ func TestKeeperAndTheSilentMember(t *testing.T) {
 }
 
 // The replicas of a shard have the same log, but must begin their checkpoints at different indexes.
-func TestKeepersTakeTurns(t *testing.T) {
+func TestReplicasStaggerTheirCheckpoints(t *testing.T) {
 	var at []uint64
 	for place := range 3 {
-		r := newKeeperRun(t)
+		r := newCheckpointerRun(t)
 		k := NewCheckpointer(r.store, r.log, CheckpointerOptions{EveryBytes: 6000, Place: place, Places: 3})
 		at = append(at, r.awaitJob(k, 0).Checkpoint().Index)
 	}
 	if at[0] >= at[1] || at[1] >= at[2] {
 		t.Errorf("checkpoints at %v, want one after the other", at)
 	}
-	if k := NewCheckpointer(newKeeperRun(t).store, newKeeperRun(t).log, CheckpointerOptions{}); k.every != defaultCheckpointBytes || k.maxLogBytes != defaultMaxLogBytes {
+	if k := NewCheckpointer(newCheckpointerRun(t).store, newCheckpointerRun(t).log, CheckpointerOptions{}); k.every != defaultCheckpointBytes || k.maxLogBytes != defaultMaxLogBytes {
 		t.Errorf("without options: every %d bytes, at most %d", k.every, k.maxLogBytes)
 	}
 }
@@ -132,7 +132,7 @@ func TestKeepersTakeTurns(t *testing.T) {
 func TestLargeCheckpointsTakeTurns(t *testing.T) {
 	const every = 3000
 	for place, want := range [][2]uint64{{4000, 12000}, {8000, 12000}, {12000, 12000}} {
-		r := newKeeperRun(t)
+		r := newCheckpointerRun(t)
 		k := NewCheckpointer(r.store, r.log, CheckpointerOptions{EveryBytes: every, Place: place, Places: 3})
 		k.Schedule(false, 1)
 		var waits [2]uint64
@@ -151,9 +151,9 @@ func TestLargeCheckpointsTakeTurns(t *testing.T) {
 
 // A server that keeps restarting must still take checkpoints, or each start would replay a longer
 // log.
-func TestKeeperOfARestlessServer(t *testing.T) {
+func TestFrequentRestartsDoNotPreventCheckpoints(t *testing.T) {
 	const every = 6000
-	r := newKeeperRun(t)
+	r := newCheckpointerRun(t)
 	for r.log.Appended() < 3*every {
 		k := NewCheckpointer(r.store, r.log, CheckpointerOptions{EveryBytes: every, Place: 2, Places: 3})
 		for was := r.log.Appended(); r.log.Appended() < was+every/4; {
@@ -169,9 +169,9 @@ func TestKeeperOfARestlessServer(t *testing.T) {
 
 // No checkpoint begins while a start is still replaying committed entries, because it would cover
 // few of them.
-func TestKeeperWaitsForTheReplay(t *testing.T) {
+func TestCheckpointerWaitsForTheReplay(t *testing.T) {
 	const every = 3000
-	r := newKeeperRun(t)
+	r := newCheckpointerRun(t)
 	for r.log.Appended() < 2*every {
 		r.write()
 	}

@@ -18,12 +18,12 @@ import (
 // random entries come from storeRun, and are added to the reference ledger once the log has them.
 type replicaRun struct {
 	*storeRun
-	log       *raftlog.Log
-	keeper    *Checkpointer
-	preparing *raftlog.Preparation
-	writing   *ledger.Entry // being appended, so the log may have it after a crash
-	turns     int
-	did       map[string]int
+	log          *raftlog.Log
+	checkpointer *Checkpointer
+	preparing    *raftlog.Preparation
+	writing      *ledger.Entry // being appended, so the log may have it after a crash
+	turns        int
+	did          map[string]int
 }
 
 func newReplicaRun(t *testing.T, fs vfs.FS, seed uint64, did map[string]int) *replicaRun {
@@ -55,7 +55,7 @@ func (r *replicaRun) start(fs *dyingFS) {
 	r.state, err = r.store.State(1)
 	must(r.t, err)
 	r.replay(at)
-	r.keeper = NewCheckpointer(r.store, r.log, CheckpointerOptions{EveryBytes: 3000, MaxLogBytes: 3 * 4096})
+	r.checkpointer = NewCheckpointer(r.store, r.log, CheckpointerOptions{EveryBytes: 3000, MaxLogBytes: 3 * 4096})
 	r.job, r.preparing = nil, nil
 }
 
@@ -109,7 +109,7 @@ func (r *replicaRun) write() (index uint64) {
 func (r *replicaRun) turn() {
 	r.t.Helper()
 	r.turns++
-	r.keep(r.write())
+	r.stepCheckpointer(r.write())
 	p, err := r.log.Prepare()
 	must(r.t, err)
 	if p != nil {
@@ -125,13 +125,13 @@ func (r *replicaRun) turn() {
 
 // stepCheckpointer steps the checkpointer, and runs its job a few turns later. For about a third of
 // the turns, it pretends that a silent member holds back compaction.
-func (r *replicaRun) keep(applied uint64) {
+func (r *replicaRun) stepCheckpointer(applied uint64) {
 	r.t.Helper()
 	needless := applied - min(applied, 3)
 	if r.turns%60 > 40 {
-		needless = r.keeper.compactedTo
+		needless = r.checkpointer.compactedTo
 	}
-	job, err := r.keeper.Step(needless, applied-min(applied, 5))
+	job, err := r.checkpointer.Step(needless, applied-min(applied, 5))
 	must(r.t, err)
 	if job != nil {
 		r.job = job
@@ -143,7 +143,7 @@ func (r *replicaRun) keep(applied uint64) {
 	must(r.t, r.job.Run())
 	// The checkpoint is durable now, even if the process crashes before Done.
 	r.durable = r.job.Checkpoint()
-	if got := r.keeper.Done(r.job); got != r.store.Last() {
+	if got := r.checkpointer.Done(r.job); got != r.store.Last() {
 		r.t.Fatalf("the checkpoint is at %+v, the store says %+v", got, r.store.Last())
 	}
 	r.job = nil
@@ -151,10 +151,10 @@ func (r *replicaRun) keep(applied uint64) {
 }
 
 // crashRunTurns is the length of a run: enough for a few checkpoints and compactions.
-const turnsToDie = 75
+const crashRunTurns = 75
 
 // crashPoint specifies at which operation a process crashes, and how much unsynced data survives.
-type death struct {
+type crashPoint struct {
 	seed    uint64
 	at      int
 	percent int // share of the unsynced data that survives
@@ -162,7 +162,7 @@ type death struct {
 
 // crashAndRecover crashes a replica, sometimes crashes it again during its restart, and checks the
 // recovered state. It returns false if the run ended before the crash point.
-func dieAndComeBack(t *testing.T, d death, did map[string]int) (died bool) {
+func crashAndRecover(t *testing.T, d crashPoint, did map[string]int) (died bool) {
 	mem := vfs.NewCrashableMem()
 	r := newReplicaRun(t, mem, d.seed, did)
 	rng := rand.New(rand.NewPCG(d.seed, uint64(d.at)))
@@ -173,9 +173,9 @@ func dieAndComeBack(t *testing.T, d death, did map[string]int) (died bool) {
 		r.table.Crash(0)
 		mem = mem.CrashClone(vfs.CrashCloneCfg{UnsyncedDataPercent: d.percent, RNG: rng})
 	}
-	died = untilDeath(func() {
+	died = runUntilCrash(func() {
 		r.start(&dyingFS{FS: mem, left: d.at})
-		for range turnsToDie {
+		for range crashRunTurns {
 			r.turn()
 		}
 	})
@@ -184,7 +184,7 @@ func dieAndComeBack(t *testing.T, d death, did map[string]int) (died bool) {
 		return false
 	}
 	crash()
-	if again := 1 + d.at%40; untilDeath(func() { r.start(&dyingFS{FS: mem, left: again}) }) {
+	if again := 1 + d.at%40; runUntilCrash(func() { r.start(&dyingFS{FS: mem, left: again}) }) {
 		did["deaths while it started"]++
 		crash()
 	} else {
@@ -209,8 +209,8 @@ func TestCrashAtEveryStep(t *testing.T) {
 	did := map[string]int{}
 	last := unlessRace(math.MaxInt, 30)
 	for at := 1; at <= last; at++ {
-		d := death{seed: 1, at: at, percent: 30 * (at % 4)}
-		if !dieAndComeBack(t, d, did) {
+		d := crashPoint{seed: 1, at: at, percent: 30 * (at % 4)}
+		if !crashAndRecover(t, d, did) {
 			did["operations"] = at - 1
 			break
 		}
@@ -219,7 +219,7 @@ func TestCrashAtEveryStep(t *testing.T) {
 		return // the test has one goroutine, so more runs would find no race
 	}
 	for seed := range uint64(3) {
-		for at := 1 + int(seed); dieAndComeBack(t, death{seed: 7 + seed, at: at, percent: at * 7 % 101}, did); at += 9 {
+		for at := 1 + int(seed); crashAndRecover(t, crashPoint{seed: 7 + seed, at: at, percent: at * 7 % 101}, did); at += 9 {
 		}
 	}
 	for what, atLeast := range map[string]int{

@@ -8,13 +8,13 @@ import (
 )
 
 // simulatedCrash is the panic value with which dyingFS ends the simulated process.
-type cutOff struct{}
+type simulatedCrash struct{}
 
 // runUntilCrash runs f, and reports whether a simulated crash ended it.
-func untilDeath(f func()) (died bool) {
+func runUntilCrash(f func()) (died bool) {
 	defer func() {
 		if v := recover(); v != nil {
-			if _, ok := v.(cutOff); !ok {
+			if _, ok := v.(simulatedCrash); !ok {
 				panic(v)
 			}
 			died = true
@@ -33,7 +33,7 @@ type dyingFS struct {
 
 func (d *dyingFS) die() {
 	if d.left--; d.left == 0 {
-		panic(cutOff{})
+		panic(simulatedCrash{})
 	}
 }
 
@@ -147,14 +147,14 @@ func (t dyingTable) Flush() error {
 }
 
 // RemoveAll counts as one operation for each name that it removes.
-func TestDyingFS(t *testing.T) {
+func TestDyingFSCanInterruptRemoveAll(t *testing.T) {
 	mem := vfs.NewMem()
 	must(t, mem.MkdirAll("/a/b", 0o755))
 	for _, name := range []string{"/a/1", "/a/2", "/a/b/3"} {
 		overwrite(t, mem, name, nil)
 	}
 	fs := &dyingFS{FS: mem, left: 4}
-	if !untilDeath(func() { must(t, fs.RemoveAll("/a")) }) {
+	if !runUntilCrash(func() { must(t, fs.RemoveAll("/a")) }) {
 		t.Fatal("it did not die")
 	}
 	if names, err := mem.List("/a"); err != nil || !slices.Equal(names, []string{"1"}) {

@@ -11,7 +11,7 @@ import (
 
 // An erasure rewrites a block in place. The test zeroes half of that block, as a power failure
 // might tear it, and the next start must repair it.
-func TestErasureTorn(t *testing.T) {
+func TestTornErasureIsRepairedAtStart(t *testing.T) {
 	r := newStoreRun(t, vfs.NewMem(), NewMemoryTable(), 3)
 	r.start()
 	for r.durable.Rows < 5*blockRows || len(r.texts) == 0 {

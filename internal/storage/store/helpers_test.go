@@ -60,7 +60,7 @@ func mustLog(tb testing.TB, d *datadir.Dir) *raftlog.Log {
 }
 
 // swappableFS is a file system that can be replaced under an open directory.
-type otherFS struct{ vfs.FS }
+type swappableFS struct{ vfs.FS }
 
 func must(tb testing.TB, err error) {
 	tb.Helper()

@@ -139,7 +139,7 @@ func (c *countingTable) Ingest(r Run) error {
 
 // TestIDGroupsKeepTheLatestPosition ingests runs whose groups of ids overlap. Every id must be
 // found at the position that was written last, and a truncated group must be an error.
-func TestIDGroups(t *testing.T) {
+func TestIDGroupsKeepTheLatestPosition(t *testing.T) {
 	rng := rand.New(rand.NewPCG(5, 6))
 	table := NewMemoryTable()
 	want := map[ledger.TransferID]uint64{}
@@ -201,7 +201,7 @@ func TestIDGroups(t *testing.T) {
 
 // TestIDRangesHaveNoFalseNegatives adds random intervals to an idRanges. Every added id must be
 // covered. Other ids may be covered only once maxRanges has been reached.
-func TestRangesCover(t *testing.T) {
+func TestIDRangesHaveNoFalseNegatives(t *testing.T) {
 	rng := rand.New(rand.NewPCG(7, 8))
 	for range unlessRace(200, 20) {
 		var x idRanges

@@ -21,7 +21,7 @@ type fetchRun struct {
 	from   *storeRun
 	mem    *vfs.MemFS
 	tables map[string]*MemoryTable // by path; nil if the run uses Pebble
-	disk   *otherFS                // the file system of dir
+	disk   *swappableFS            // the file system of dir
 	dir    *datadir.Dir
 	store  *Store
 	state  *ledger.State
@@ -33,7 +33,7 @@ type fetchRun struct {
 
 // identity returns the identity of the fetching replica. It differs from the source's, so blocks
 // that were copied verbatim would be invalid in its directory.
-func (r *fetchRun) own() datadir.Identity {
+func (r *fetchRun) identity() datadir.Identity {
 	id := testIdentity()
 	id.Server, id.Incarnation = 3, 78
 	return id
@@ -42,8 +42,8 @@ func (r *fetchRun) own() datadir.Identity {
 func (r *fetchRun) open(fs vfs.FS) {
 	r.t.Helper()
 	var err error
-	r.disk = &otherFS{fs}
-	r.dir, err = datadir.Open(r.disk, "/data/3", r.own())
+	r.disk = &swappableFS{fs}
+	r.dir, err = datadir.Open(r.disk, "/data/3", r.identity())
 	must(r.t, err)
 	must(r.t, r.dir.SetMembers([]uint64{1, 2, 3}))
 	o := Options{Window: 8, CacheBytes: 8192, HistoryBytes: 3 * historyBlock}
@@ -171,7 +171,7 @@ func fetchCrash(t *testing.T, seed uint64, at int, pebble bool, did map[string]i
 	installed := false
 	fs := &dyingFS{FS: r.mem, left: at}
 	r.disk.FS = fs
-	died = untilDeath(func() {
+	died = runUntilCrash(func() {
 		for !installed {
 			installed = r.step()
 		}
@@ -259,7 +259,7 @@ func TestFetchOnPebble(t *testing.T) {
 }
 
 // New accounts fill more pages after a checkpoint. Pin must offer only the checkpoint's own pages.
-func TestPinAfterAccountsWereOpened(t *testing.T) {
+func TestPinnedCheckpointExcludesNewerPages(t *testing.T) {
 	r := newStoreRun(t, vfs.NewMem(), NewMemoryTable(), 1)
 	r.start()
 	must(t, r.store.Begin(1))

@@ -51,7 +51,7 @@ func rowsKept(r *fetchRun) uint64 {
 	r.t.Helper()
 	clone := r.mem.CrashClone(vfs.CrashCloneCfg{})
 	path := r.dir.File(generationName(2))
-	dir, err := datadir.Open(clone, r.dir.Path(), r.own())
+	dir, err := datadir.Open(clone, r.dir.Path(), r.identity())
 	must(r.t, err)
 	at := &Intake{store: &Store{dir: dir}}
 	end, ids, err := at.readProgress(clone.PathJoin(generationName(2), progressName))
@@ -83,7 +83,7 @@ func rowsKept(r *fetchRun) uint64 {
 
 // A replica on Pebble is killed at each step of removing a partial fetch. The files that remain
 // must be either ignored or intact, so that the next fetch succeeds.
-func TestDropAtEveryStep(t *testing.T) {
+func TestKillAtEveryStepOfDroppingAFetch(t *testing.T) {
 	if testing.Short() {
 		t.Skip("exhaustive")
 	}
@@ -96,7 +96,7 @@ func TestDropAtEveryStep(t *testing.T) {
 		}
 		must(t, r.intake.Close())
 		r.disk.FS = &dyingFS{FS: r.mem, left: at}
-		died := untilDeath(func() { must(t, r.intake.Drop()) })
+		died := runUntilCrash(func() { must(t, r.intake.Drop()) })
 		must(t, r.log.Close())
 		must(t, r.store.Close())
 		must(t, r.dir.Close())
@@ -125,7 +125,7 @@ func TestDropAtEveryStep(t *testing.T) {
 
 // History files that have only rows after the checkpoint waste space, because replaying the log
 // writes those rows again.
-func TestHistoryBehindTheCheckpointGoes(t *testing.T) {
+func TestStartRemovesHistoryFilesAfterTheCheckpoint(t *testing.T) {
 	mem := vfs.NewMem()
 	r := newStoreRun(t, mem, NewMemoryTable(), 3)
 	r.start()

@@ -15,26 +15,26 @@ import (
 
 // failingDirSyncFS counts the syncs of dir down from left. It fails the last one, and all later
 // ones.
-type unsyncedFS struct {
+type failingDirSyncFS struct {
 	vfs.FS
 	dir  string
 	left atomic.Int64
 }
 
-func (u *unsyncedFS) OpenDir(name string) (vfs.File, error) {
+func (u *failingDirSyncFS) OpenDir(name string) (vfs.File, error) {
 	f, err := u.FS.OpenDir(name)
 	if name == u.dir {
-		f = unsyncedDir{f, u}
+		f = failingSyncDir{f, u}
 	}
 	return f, err
 }
 
-type unsyncedDir struct {
+type failingSyncDir struct {
 	vfs.File
-	fs *unsyncedFS
+	fs *failingDirSyncFS
 }
 
-func (d unsyncedDir) Sync() error {
+func (d failingSyncDir) Sync() error {
 	if d.fs.left.Add(-1) <= 0 {
 		return syscall.EIO
 	}
@@ -43,10 +43,10 @@ func (d unsyncedDir) Sync() error {
 
 // The test fails each sync of a table's directory in turn: while opening, moving a marker, flushing
 // and ingesting. The affected call must return the I/O error rather than panic or report damage.
-func TestDirectoryOfATableCannotBeSynced(t *testing.T) {
+func TestFailedDirectorySyncReturnsItsCause(t *testing.T) {
 	refused := 0
 	for n := int64(1); ; n++ {
-		fs := &unsyncedFS{FS: vfs.NewMem(), dir: "/t"}
+		fs := &failingDirSyncFS{FS: vfs.NewMem(), dir: "/t"}
 		fs.left.Store(n)
 		err := useTable(fs)
 		if fs.left.Load() > 0 {
@@ -79,8 +79,8 @@ func useTable(fs vfs.FS) error {
 }
 
 // TestFailedMarkerSyncFailsTheTable moves a marker as Pebble does when it begins a new MANIFEST.
-func TestMarkerCannotBeSynced(t *testing.T) {
-	fs := &unsyncedFS{FS: vfs.NewMem(), dir: "/t"}
+func TestFailedMarkerSyncFailsTheTable(t *testing.T) {
+	fs := &failingDirSyncFS{FS: vfs.NewMem(), dir: "/t"}
 	fs.left.Store(2) // the first sync comes before the marker is created
 	must(t, fs.MkdirAll("/t", 0o755))
 	p := &pebbleTable{path: "/t", failure: newPebbleFailure("/t")}

@@ -12,13 +12,13 @@ import (
 )
 
 // descendingRun yields keys in the wrong order, as only a bug in raftbank would.
-func backwards(yield func(key, value []byte) bool) {
+func descendingRun(yield func(key, value []byte) bool) {
 	_ = yield([]byte("b"), nil) && yield([]byte("a"), nil)
 }
 
 // wantErrorNotDamage checks that err stops the server but is not ErrDamaged, which would make the
 // operator replace the server.
-func mustBePlain(t *testing.T, what string, err error) {
+func wantErrorNotDamage(t *testing.T, what string, err error) {
 	t.Helper()
 	if err == nil || errors.Is(err, datadir.ErrDamaged) || !strings.Contains(err.Error(), "/t") || !strings.Contains(err.Error(), "this server must stop") {
 		t.Errorf("%s: %v", what, err)
@@ -31,10 +31,10 @@ func TestBugsAreNotDamage(t *testing.T) {
 	dir := t.TempDir() + "/t"
 	table, err := OpenPebble(vfs.Default, dir, PebbleOptions{})
 	must(t, err)
-	mustBePlain(t, "keys out of order", table.Ingest(backwards))
+	wantErrorNotDamage(t, "keys out of order", table.Ingest(descendingRun))
 	must(t, table.Ingest(oneRun))
 	p := table.(*pebbleTable)
-	mustBePlain(t, "a bug", p.call("test", func() error { return errors.New("an assertion has failed") }))
+	wantErrorNotDamage(t, "a bug", p.call("test", func() error { return errors.New("an assertion has failed") }))
 	if err := p.call("test", func() error { return pebble.ErrCorruption }); !errors.Is(err, datadir.ErrDamaged) {
 		t.Errorf("corruption: %v", err)
 	}
@@ -45,6 +45,6 @@ func TestBugsAreNotDamage(t *testing.T) {
 		t.Fatal(err)
 	}
 	must(t, vfs.Default.RemoveAll(dir))
-	mustBePlain(t, "no directory for a run", table.Ingest(oneRun))
+	wantErrorNotDamage(t, "no directory for a run", table.Ingest(oneRun))
 	must(t, table.Close())
 }

@@ -209,7 +209,7 @@ func TestCrashAtEveryStepOfPacking(t *testing.T) {
 			disk := &dyingFS{FS: mem}
 			r := newPackRun(t, disk)
 			disk.left = at
-			if !untilDeath(func() { r.story(func() {}) }) {
+			if !runUntilCrash(func() { r.story(func() {}) }) {
 				if at < 70 {
 					t.Errorf("the story has only %d operations", at)
 				}
@@ -217,7 +217,7 @@ func TestCrashAtEveryStepOfPacking(t *testing.T) {
 			}
 			crash := vfs.CrashCloneCfg{UnsyncedDataPercent: percent, RNG: testRNG(at)}
 			mem = mem.CrashClone(crash)
-			untilDeath(func() { r.open(&dyingFS{FS: mem, left: 1 + at%8}, packRows) })
+			runUntilCrash(func() { r.open(&dyingFS{FS: mem, left: 1 + at%8}, packRows) })
 			r.open(mem.CrashClone(crash), packRows)
 			r.check()
 			r.erase(slices.Clone(r.erasing)...) // as the log would
@@ -311,7 +311,7 @@ func (noSpaceFS) Create(string, vfs.DiskWriteCategory) (vfs.File, error) { retur
 
 func TestPackingWaitsForDiskSpace(t *testing.T) {
 	mem := vfs.NewMem()
-	disk := &otherFS{mem}
+	disk := &swappableFS{mem}
 	r := newPackRun(t, disk)
 	disk.FS = noSpaceFS{mem}
 	r.packer.tick()
@@ -336,7 +336,7 @@ func TestPackingFollowsLevelAndCheckpoints(t *testing.T) {
 		for range ticks {
 			r.store.Tick()
 			r.turns++
-			r.keep(uint64(len(r.entries)))
+			r.stepCheckpointer(uint64(len(r.entries)))
 			if lost := watch.Check(r.store.Files()[1:]); lost != "" {
 				t.Fatalf("%s is lost", lost)
 			}
@@ -353,14 +353,14 @@ func TestPackingFollowsLevelAndCheckpoints(t *testing.T) {
 	if packed, waiting := idle(3 * idleTicks); packed+waiting > 0 || r.store.Last().Rows < 3*blockRows {
 		t.Fatalf("below the level, %d files are packed and %d wait", packed, waiting)
 	}
-	r.keeper.next = 1 << 60 // the log brings no more checkpoints
+	r.checkpointer.next = 1 << 60 // the log brings no more checkpoints
 	r.writing = &ledger.Entry{Commands: []ledger.Command{{Kind: ledger.CmdChange, Changes: []ledger.Change{ledger.RaiseLevel(packLevel)}}}}
 	r.write()
 	r.store.packer.idle = 0
 	if packed, waiting := idle(idleTicks - 1); packed != 4 || waiting != 0 {
 		t.Fatalf("after the upgrade, %d files are packed and %d wait", packed, waiting)
 	}
-	r.keeper.next = 1 << 60
+	r.checkpointer.next = 1 << 60
 	fill(6)
 	if packed, waiting := idle(idleTicks / 2); packed != 4 || waiting != 2 {
 		t.Fatalf("before a checkpoint, %d files are packed and %d wait", packed, waiting)

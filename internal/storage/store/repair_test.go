@@ -178,7 +178,7 @@ func TestCrashAtEveryStepOfARepair(t *testing.T) {
 				}
 				disk.left = at
 				repaired := 0
-				died = untilDeath(func() {
+				died = runUntilCrash(func() {
 					checkAll(t, r.h)
 					for _, n := range broken {
 						must(t, r.repair(blockRange(n, n+1)))
@@ -236,7 +236,7 @@ func TestPackingWaitsForARepair(t *testing.T) {
 
 func TestRepairWaitsForDiskSpace(t *testing.T) {
 	mem := vfs.NewMem()
-	disk := &otherFS{mem}
+	disk := &swappableFS{mem}
 	r := newPackRun(t, disk)
 	r.packAll()
 	breakBlock(t, r.h, 1)

@@ -84,7 +84,7 @@ func (s *stalledTable) end() {
 
 // The disk fills up while a checkpoint larger than Pebble's memory is being flushed. Pebble retries
 // forever and blocks all writers, but every call, including Close, must return ENOSPC.
-func TestFullDiskInAStall(t *testing.T) {
+func TestFullDiskFailsStalledWrites(t *testing.T) {
 	flush := func(s *stalledTable) error { return s.Flush() }
 	apply := func(s *stalledTable) error { return s.Apply(bigBatch(1 << 20)) }
 	ingest := func(s *stalledTable) error { <-s.stalled; return s.Ingest(oneRun) } // behind another writer
@@ -114,7 +114,7 @@ func TestFullDiskInAStall(t *testing.T) {
 }
 
 // Close is called while a writer is stalled, and the disk then fills up. Both calls must return.
-func TestCloseInAStall(t *testing.T) {
+func TestFullDiskFailsAStalledClose(t *testing.T) {
 	s := newStalledTable(t)
 	flushed := make(chan error, 1)
 	go func() { flushed <- s.Flush() }()
@@ -131,7 +131,7 @@ func TestCloseInAStall(t *testing.T) {
 }
 
 // Closing a failed table that has no calls in progress releases its directory.
-func TestCloseAfterAFailure(t *testing.T) {
+func TestFailedTableCanBeClosedAndReopened(t *testing.T) {
 	mem := vfs.NewMem()
 	for range 2 {
 		table, err := OpenPebble(mem, "/t", PebbleOptions{})
@@ -145,7 +145,7 @@ func TestCloseAfterAFailure(t *testing.T) {
 }
 
 // An abandoned checkpoint may still write after Close. It must get an error rather than panic.
-func TestWriteAfterClose(t *testing.T) {
+func TestWriteAfterCloseFails(t *testing.T) {
 	table, err := OpenPebble(vfs.NewMem(), "/t", PebbleOptions{})
 	must(t, err)
 	must(t, table.Close())

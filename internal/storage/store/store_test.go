@@ -210,7 +210,7 @@ func (r *storeRun) checkIDs() {
 
 // The same random workload runs on Pebble and on the in-memory table, with crashes in between. Both
 // must reach the state of a ledger that never crashed.
-func TestPebbleLikeMemory(t *testing.T) {
+func TestBothTablesRecoverTheReferenceState(t *testing.T) {
 	if testing.Short() {
 		t.Skip("exhaustive")
 	}
@@ -339,7 +339,7 @@ func equalTables(m *MemoryTable, p Table) bool {
 
 // Reading a history block with a flipped bit must fail. The missing blocks of a truncated file must
 // be reported as damage when the store is opened.
-func TestDamagedHistory(t *testing.T) {
+func TestDamagedHistoryIsDetected(t *testing.T) {
 	mem := vfs.NewMem()
 	r := newStoreRun(t, mem, NewMemoryTable(), 1)
 	r.start()

@@ -87,7 +87,7 @@ func checkpointNow(t *testing.T, s *Store, log *raftlog.Log, at uint64) {
 }
 
 // stateFiles lists the files of the applied state whose path contains text.
-func (d *damagedState) of(text string) []string {
+func (d *damagedState) stateFiles(text string) []string {
 	var names []string
 	for _, name := range slices.Sorted(maps.Keys(d.files)) {
 		if strings.Contains(name, "/state/") && strings.Contains(name, text) {
@@ -262,7 +262,7 @@ func TestDamagedTable(t *testing.T) {
 		if err := d.start(d.disk("", nil)); err != nil {
 			t.Fatal(err)
 		}
-		for _, file := range d.of("") {
+		for _, file := range d.stateFiles("") {
 			// Damage to tables and history files does not depend on the log, so it is tested only
 			// once.
 			if kind := kindOf(file); cut || kind != ".sst" && kind != historyFiles.Prefix {
@@ -292,7 +292,7 @@ func TestDamagedTable(t *testing.T) {
 // TestLostCheckpointIsDamage empties whole directories of the applied state after the log was
 // compacted. The server must not be mistaken for one that never took a checkpoint, even if the
 // CHECKPOINT file is gone too.
-func TestLostCheckpoint(t *testing.T) {
+func TestLostCheckpointIsDamage(t *testing.T) {
 	d := newDamagedState(t, true)
 	for _, c := range []struct{ gone, want string }{
 		{"/state/index/", "contains no checkpoint, but CHECKPOINT records one at index 150"},
@@ -319,7 +319,7 @@ func TestLostCheckpoint(t *testing.T) {
 
 // Pebble reports a fatal error, first during a call and then on a background goroutine. Later
 // writes, View and Health must return the first error, and nothing may panic. Get still works.
-func TestFatalPebble(t *testing.T) {
+func TestFatalPebbleErrorIsReturned(t *testing.T) {
 	table, err := OpenPebble(vfs.NewMem(), "/t", PebbleOptions{})
 	must(t, err)
 	p := table.(*pebbleTable)
@@ -347,7 +347,7 @@ func TestFatalPebble(t *testing.T) {
 
 // A start finds a damaged history block while another goroutine is writing earlier ids to the
 // table. That write must finish before the table is closed.
-func TestDamageWhileARunIsWritten(t *testing.T) {
+func TestFailedStartWaitsForTheIndexWriter(t *testing.T) {
 	mem := vfs.NewMem()
 	dir := mustDir(t, mem)
 	h, err := openHistory(dir, "/h", historyEnd{}, Options{CacheBytes: historyBlock})
@@ -379,7 +379,7 @@ func TestDamageWhileARunIsWritten(t *testing.T) {
 }
 
 // A small file such as IDENTITY that exceeds 64 KiB is reported as damaged, by name.
-func TestSmallFilesThatAreLarge(t *testing.T) {
+func TestOversizedSmallFilesAreDamage(t *testing.T) {
 	d := newDamagedState(t, true)
 	for _, name := range []string{"IDENTITY", "MEMBERS", currentName, "state/" + durableName} {
 		file := testDir + "/" + name

@@ -22,7 +22,7 @@ func (f *slowFile) SyncTo(offset int64) (bool, error) {
 
 // A write-back starts after every writeBackBytes, and only one runs at a time. Its first error is
 // permanent.
-func TestWriteBack(t *testing.T) {
+func TestWriteBackIsPacedAndKeepsItsError(t *testing.T) {
 	f := &slowFile{calls: make(chan int64, 9), results: make(chan error)}
 	var w writeBack
 	w.step(writeBackBytes-1, f, 1)

@@ -45,7 +45,7 @@ func (d *disk) Write(b []byte) (int, error) {
 	return n, nil
 }
 
-func TestASlowDestinationDelaysNobodyAndLossesAreCounted(t *testing.T) {
+func TestASlowDestinationDoesNotBlockAndLossesAreCounted(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		d, warned := &disk{stall: make(chan struct{}), room: 1 << 30}, 0
 		l := New(d, func(lost int, _ error) { warned += lost })

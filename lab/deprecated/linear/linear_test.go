@@ -195,7 +195,7 @@ const kept = `{"kind":"opening","round":1,"account":"5","in":"10","out":"0","cal
 {"kind":"read","round":1,"client":2,"account":"1005","in":"17","out":"0","server":4,"term":1,"applied":9,"call_us":81,"return_us":90}
 `
 
-func TestKeptHistory(t *testing.T) {
+func TestRecordedHistoryRoundTrips(t *testing.T) {
 	events, err := ReadEvents(strings.NewReader(kept))
 	if err != nil {
 		t.Fatal(err)
@@ -223,7 +223,7 @@ func TestKeptHistory(t *testing.T) {
 	}
 }
 
-func TestSettledTransfersEndWhenTheyAreSettled(t *testing.T) {
+func TestReadsMustMatchResolvedOutcomes(t *testing.T) {
 	// Settled as committed at 80: a read that begins later must see it.
 	bad := strings.Replace(kept, `"in":"17","out":"0"`, `"in":"14","out":"0"`, 1)
 	events, err := ReadEvents(strings.NewReader(bad))
@@ -250,7 +250,7 @@ func TestSettledTransfersEndWhenTheyAreSettled(t *testing.T) {
 	}
 }
 
-func TestSessionsCanFail(t *testing.T) {
+func TestSessionViolationsAreDetected(t *testing.T) {
 	const opening = `{"kind":"opening","round":1,"account":"5","in":"10","out":"0"}` + "\n"
 	tests := []struct{ name, lines, want string }{
 		{"goes back", `{"kind":"read","round":1,"client":1,"account":"5","in":"15","out":"0","call_us":1,"return_us":2}

@@ -52,7 +52,7 @@ func TestScheduleKeepsOrder(t *testing.T) {
 
 // Lines that pay into one account do not wait for each other. A line that spends from the account
 // waits for all of them, and later lines wait for that line.
-func TestScheduleOfOnePayee(t *testing.T) {
+func TestCreditsToOnePayeeRunInParallel(t *testing.T) {
 	jobs := []job{{from: 1, to: 9}, {from: 2, to: 9}, {from: 3, to: 9}, {from: 9, to: 4}, {from: 5, to: 9}, {from: 6, to: 9}}
 	s := newSchedule(jobs, false)
 	all := func() (lines []int) {

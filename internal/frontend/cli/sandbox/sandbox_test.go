@@ -37,7 +37,7 @@ func FuzzParseGroups(f *testing.F) {
 	})
 }
 
-func TestMostServersThatSeeEachOther(t *testing.T) {
+func TestLargestGroupUnderPartitions(t *testing.T) {
 	b := &Bank{running: func(int) bool { return true }}
 	b.topology.Store(shard.DefaultTopology())
 	for _, c := range []struct {

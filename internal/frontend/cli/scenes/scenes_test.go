@@ -141,7 +141,7 @@ func TestEventsAreCollectedBeforeAKill(t *testing.T) {
 	})
 }
 
-func TestEverySceneInAGapSaysSo(t *testing.T) {
+func TestEverySceneInAGapReportsMissingEvents(t *testing.T) {
 	onStage(t, func(s *stage) {
 		for _, id := range []string{"overwritten", "kept"} {
 			end := s.Begin(Action{Pays: true})

@@ -81,7 +81,7 @@ func TestParseShellLine(t *testing.T) {
 	}
 }
 
-func TestParseShellLineRefuses(t *testing.T) {
+func TestParseRefusesInvalidShellLines(t *testing.T) {
 	for _, c := range []struct{ line, message, hint string }{
 		{"Trasnfer 1 2 3", `unknown command "Trasnfer"`, "did you mean Transfer?"},
 		{"printbal 1", `unknown command "printbal"`, "did you mean PrintBalance?"},
