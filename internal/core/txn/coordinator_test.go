@@ -156,7 +156,7 @@ func TestCoordinator(t *testing.T) {
 
 // A decision never changes, and a commit requires a certified YES from every participant or a
 // certified COMMITTED from one.
-func TestDecisionIsSafeInAnyOrderOfAnswers(t *testing.T) {
+func TestCoordinatorDecidesSafelyInAnyOrder(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		c := coordinatorOf(false, rapid.SampledFrom([][]string{{"1>1001"}, {"1>1001", "1>2001"}, {"1>2", "1001>2", "2001>2"}}).Draw(rt, "parts")...)
 		c.Start(nil)
