@@ -90,7 +90,10 @@ func TestCloseDuringABatchKeepsItsResults(t *testing.T) {
 		c2 := n.open(t, Options{})
 		defer c2.Close()
 		b, _ := c2.Balance(t.Context(), 2)
-		if errors.Is(err, ErrClosed) && len(rs) == 0 && b.Balance == "16" {
+		if b.Balance != "16" {
+			t.Fatalf("the balance is %q, want 16 after the first 5 transfers", b.Balance)
+		}
+		if errors.Is(err, ErrClosed) && len(rs) == 0 {
 			t.Errorf("5 transfers have committed, but the caller got %q and no results", err)
 		}
 	})
@@ -196,7 +199,7 @@ func TestHistoryRepeatsNoLineAfterAFailedRequest(t *testing.T) {
 			}
 			mustTransfer(t, c, from, to, 1)
 		}
-		for fail := 220; fail < 420; fail += 20 {
+		for fail := 20; fail <= 220; fail += 20 {
 			asked := 0
 			n.set(func() {
 				n.editReply = func(to shard.ServerID, r *wire.Reply) error {
@@ -224,6 +227,11 @@ func TestHistoryRepeatsNoLineAfterAFailedRequest(t *testing.T) {
 					break
 				}
 			}
+			n.set(func() {
+				if asked < fail {
+					t.Errorf("the statement needed only %d requests, so request %d never failed", asked, fail)
+				}
+			})
 		}
 	})
 }

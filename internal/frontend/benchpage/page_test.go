@@ -115,14 +115,14 @@ func TestReportShowsWhatTheLoadWas(t *testing.T) {
 // checkCharts checks that every chart of a page is well-formed XML.
 func checkCharts(t *testing.T, text string) {
 	t.Helper()
+	if strings.Contains(text, "NaN") {
+		t.Error("the page contains NaN")
+	}
 	for strings.Contains(text, "<svg") {
 		_, after, _ := strings.Cut(text, "<svg")
 		svg, next, _ := strings.Cut(after, "</svg>")
 		wellFormed(t, "<svg"+svg+"</svg>")
 		text = next
-	}
-	if strings.Contains(text, "NaN") {
-		t.Error("the page contains NaN")
 	}
 }
 

@@ -33,8 +33,8 @@ func TestTablesFitTheTerminal(t *testing.T) {
 				t.Errorf("%s: %d columns: %s", line, n, l)
 			}
 		}
-		if strings.Contains(narrow, "…") && !strings.Contains(line, "file") && !strings.Contains(wide, fakeID[:10]) && !strings.Contains(wide, "01") {
-			t.Errorf("%s: no whole id on a wide terminal:\n%s", line, wide)
+		if strings.Contains(narrow, "…") && !strings.Contains(line, "file") && strings.Contains(wide, "…") {
+			t.Errorf("%s: a shortened id on a wide terminal:\n%s", line, wide)
 		}
 	}
 }
