@@ -171,10 +171,11 @@ func (r *Recorder) step(i int, random *rand.Rand) {
 			k = last[random.IntN(len(last))]
 			r.again++
 		}
+		settled := k != nil && k.settled != ""
 		r.mu.Unlock()
 		// Retry only transfers with a definite outcome. A retry could commit a transfer that was
 		// reported as unavailable, which Check would take for a violation.
-		if k != nil && k.settled != "" {
+		if settled {
 			r.send(i, k)
 		}
 	}
