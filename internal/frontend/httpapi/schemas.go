@@ -98,8 +98,6 @@ var schemaNames = map[reflect.Type]struct{ name, doc string }{
 	reflect.TypeFor[closingAnswer]():          {"ClosingBalancePage", "A page of the closing balances of an audit."},
 	reflect.TypeFor[statusAnswer]():           {"BankStatus", "The state of all clusters and servers."},
 	reflect.TypeFor[client.ShardStatus]():     {"ClusterStatus", "The state of one cluster."},
-	reflect.TypeFor[client.Forecast]():        {"Forecast", "What a split would give, assuming payments in batches and new machines for the new cluster."},
-	reflect.TypeFor[client.SplitForecast]():   {"SplitForecast", "The whole bank after a split."},
 	reflect.TypeFor[client.ServerStatus]():    {"ServerStatus", "The state of one server."},
 	reflect.TypeFor[client.StorageStatus]():   {"StorageStatus", "Damage to one server's data, and the progress of its scrub."},
 	reflect.TypeFor[client.RowRange]():        {"RowRange", "Consecutive rows of a cluster's history."},
