@@ -22,7 +22,6 @@ type scaledLoad struct {
 // clusters measures the CPU time of both workloads by number of clusters, and checks the forecast.
 func (s *sitting) clusters(ctx context.Context) error {
 	shop, sales := &scaledLoad{name: "Shop"}, &scaledLoad{name: "Sales accounts"}
-	var unchecked *contender // of the largest bank
 	for _, clusters := range scaledClusters {
 		n := float64(clusters)
 		load := shopLoad(s.o, shopBatch, int(math.Round(shopBatchesInFlight*n*n/(2*n-1))))
@@ -43,10 +42,11 @@ func (s *sitting) clusters(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		load.SkipIDCheck = true
-		unchecked = b.contender(sales.name+", "+clustersText(clusters)+", without the id check", load, false)
 	}
-	s.alternate(ctx, s.o.runs, slices.Concat(shop.loads, sales.loads, []*contender{unchecked})...)
+	// A server packs its history only when a file is full, which with 12 clusters takes several runs.
+	// If the workloads took turns on a bank, one could do all of that work for the other.
+	s.alternate(ctx, s.o.runs, sales.loads...)
+	s.alternate(ctx, s.o.runs, shop.loads...)
 	t := newTable("CPU time by number of clusters", "Load", ">CPU time per payment in us, all servers", ">Against one cluster",
 		">Capacity, estimated from the busiest server")
 	forecasts := newTable("Capacity after splitting every cluster", "Load", ">Forecast", ">Estimated from the busiest server")
@@ -54,17 +54,24 @@ func (s *sitting) clusters(ctx context.Context) error {
 		for i, c := range l.loads {
 			l.addRow(t, c)
 			if doubled := slices.Index(scaledClusters, 2*scaledClusters[i]); doubled >= 0 {
-				forecasts.add(c.Name, fmt.Sprintf("%.2f", l.forecasts[i]), ratio(l.loads[doubled], c, (*result).estimatedRate))
+				forecasts.add(c.Name, fmt.Sprintf("%.2f", l.forecasts[i]), capacityRatio(l.loads[doubled], c))
 			}
 		}
 	}
-	sales.addRow(t, unchecked)
 	s.print(t, forecasts)
 	return nil
 }
 
 func (l *scaledLoad) addRow(t *table, c *contender) {
-	t.add(c.Name, number(c.serverUs()), ratio(c, l.loads[0], (*result).serverUs), ratio(c, l.loads[0], (*result).estimatedRate))
+	one := l.loads[0]
+	cpuRatio := fmt.Sprintf("%.2f; by pair %s", c.serverUs()/one.serverUs(), ratio(c, one, (*result).serverUs))
+	t.add(c.Name, number(c.serverUs()), cpuRatio, capacityRatio(c, one))
+}
+
+// capacityRatio compares the estimated capacities of two loads over all their runs, and by pair.
+func capacityRatio(a, b *contender) string {
+	rate := (*result).estimatedRate
+	return fmt.Sprintf("%.2f; by pair %s", a.overall(rate)/b.overall(rate), ratio(a, b, rate))
 }
 
 // add makes a first run on a bank, which warms it up and gives the forecast its sample.
