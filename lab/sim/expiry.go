@@ -62,7 +62,7 @@ func (k *expiries) timeIsFresh(w *world, t *shardTruth, e *ledger.Entry) {
 	// the newest request was made.
 	passed := ((w.plan.calendar.startUs+askedUs)*1000 + behindNs) / 1e9
 	now := max(e.TimeNs, t.ref.timeNs) / 1e9
-	for id, h := range t.ref.holds { // order affects only the text of a failure
+	for id, h := range t.ref.holds { // order does not matter: it affects only the text of a failure
 		if knownUs, known := k.knownUs[id]; known && knownUs < askedUs && now < h.end && h.end <= passed {
 			w.fail(CheckHolds, "an entry of %s has the time %d s, but hold %s expired at %d s, before one of its requests was made at %d s",
 				t.id, now, id, h.end, passed)

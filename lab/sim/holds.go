@@ -52,7 +52,7 @@ func (k *checker) holdsAreModelled(t *shardTruth) {
 // sameHolds checks that holds survive checkpoints and backups: state must contain every hold that
 // is active in the model.
 func (k *checker) sameHolds(t *shardTruth, state *ledger.State, whose string) {
-	for id := range t.ref.holds { // order affects only the text of a failure
+	for id := range t.ref.holds { // order does not matter: it affects only the text of a failure
 		want, _ := t.state.Hold(id)
 		if !slices.Contains(state.HoldsFor(want.Payee, math.MaxUint64, math.MaxInt), want) {
 			got, _ := state.Hold(id)

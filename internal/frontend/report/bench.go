@@ -45,7 +45,7 @@ type Bench struct {
 	Stretches    []BenchStretch  `json:"stretches"` // one for every --stretch committed transfers
 	Timeline     []BenchSlice    `json:"timeline"`
 	Distribution []BenchQuantile `json:"distribution"` // of transfers
-	// ReadDistribution is that of reads.
+	// ReadDistribution is the distribution of the latency of reads.
 	ReadDistribution []BenchQuantile `json:"read_distribution,omitempty"`
 
 	Error *client.Error `json:"error,omitempty"`

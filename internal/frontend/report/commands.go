@@ -36,7 +36,7 @@ type Transfer struct {
 	Parts     []Part         `json:"parts,omitempty"`   // of a transfer with several
 	Total     []client.Money `json:"total,omitempty"`   // for a committed payment with several parts, what its accounts pay net, by currency
 	Kind      client.Kind    `json:"kind"`              // intra within a cluster, cross between clusters, or refused by the client
-	Outcome   client.Outcome `json:"outcome,omitempty"` // absent: there is none to tell, Error says why
+	Outcome   client.Outcome `json:"outcome,omitempty"` // absent if there is none; Error then says why
 	Reason    client.Reason  `json:"reason,omitempty"`
 	Detail    string         `json:"detail,omitempty"` // the reason as a sentence with its numbers
 	Available string         `json:"available,omitempty"`
@@ -242,7 +242,7 @@ type AccountRefusal struct {
 // Accounts is a page of accounts.
 type Accounts struct {
 	Accounts    []client.AccountInfo `json:"accounts"`
-	Next        string               `json:"next,omitempty"`        // the name behind which the next page begins
+	Next        string               `json:"next,omitempty"`        // the name after which the next page begins
 	Provisional bool                 `json:"provisional,omitempty"` // of a company account with --at: that time is not final
 	Error       *client.Error        `json:"error,omitempty"`
 }
