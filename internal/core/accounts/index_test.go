@@ -7,7 +7,8 @@ import (
 	"raftbank/internal/core/shard"
 )
 
-// TestNumbersInAnyOrder adds accounts as a restore does, in the order in which other clusters name them.
+// TestNumbersInAnyOrder checks that accounts are found even if they are not added in ascending
+// order. A restore adds them in the order in which other clusters refer to them.
 func TestNumbersInAnyOrder(t *testing.T) {
 	x := NewTable()
 	for i, n := range []uint64{1, 2, 12, 11, 13, 5} {

@@ -24,7 +24,7 @@ func TestGenesis(t *testing.T) {
 	for i, got := range []Result{
 		m.transfer(r), m.prepare(x), m.poison(x, ReasonTimedOut), m.cancel(x.ID()),
 		m.finish(x, false, ShardFact{Shard: 1, Fact: FactAborted}),
-		m.do(Command{Kind: CmdGenesis, Genesis: testGenesis(1, 10)}), // another shard's
+		m.do(Command{Kind: CmdGenesis, Genesis: testGenesis(1, 10)}), // GENESIS of another shard
 	} {
 		if got != (Result{Code: ResultNoEffect}) {
 			t.Errorf("command %d before genesis: %+v", i, got)

@@ -186,7 +186,7 @@ func TestAdjustedHoldsSurviveEveryReader(t *testing.T) {
 		c := newCard(rt)
 		c.hold = Transfer{ID: testID(1), Debit: 1, Credit: 11, Amount: MaxMoved, UserData: 100, Kind: KindHold, UpTo: true}.Record()
 		c.row = c.transfer(c.hold).Row
-		held := []uint64{100} // by the second
+		held := []uint64{100} // the amount held at each second
 		for now := int64(1); now < 6 && held[now-1] > 0; now++ {
 			n, rest := rapid.Uint64Range(1, 120).Draw(rt, "amount"), held[now-1]
 			op, after := Operation{c.forcedIncrease(n)}, rest+n

@@ -40,7 +40,7 @@ type bank struct {
 type sent struct {
 	op     Operation
 	parts  []shard.ID
-	epochs []uint32 // of the votes
+	epochs []uint32 // the audit epoch of each vote
 }
 
 func newBank(t failer, shards int) *bank {
@@ -247,8 +247,8 @@ func (b *bank) finishAll() {
 	b.pending = nil
 }
 
-// finish commits an operation on every participant, with the YES of all others. For every second id,
-// the later participants get only the first one's COMMITTED.
+// finish commits an operation on every participant, with the YES votes of all other participants.
+// For every second id, the later participants get only the first participant's COMMITTED instead.
 func (b *bank) finish(p sent) {
 	epoch := slices.Max(p.epochs)
 	for i, id := range p.parts {

@@ -34,7 +34,8 @@ func (noIndex) Put(TransferID, uint64)        {}
 // shopShard is the first shard of a bank whose customers pay shops, with a fee and text.
 type shopShard struct {
 	*State
-	customers []shard.Account // of all shards; the first hundredth are the shops
+	// customers has the accounts of all shards. The first 1% of them are the shops.
+	customers []shard.Account
 	rng       *rand.Rand
 	payments  uint64
 }
@@ -57,10 +58,11 @@ func newShopShard(shards, customers int) *shopShard {
 	return s
 }
 
-// draw draws the bank's next batch, and returns the commands that this shard gets for it.
+// draw generates the bank's next batch of random payments, and returns the commands that this shard
+// receives for the batch.
 func (s *shopShard) draw() []Command {
 	intra, cross := Command{Kind: CmdTransfer}, Command{Kind: CmdPrepare}
-	votes := make([][]FinishVotes, len(s.Table().Shards())+1) // by the other shard
+	votes := make([][]FinishVotes, len(s.Table().Shards())+1) // indexed by the other participant
 	for range benchBatch {
 		s.payments++
 		shops := len(s.customers) / 100

@@ -51,7 +51,7 @@ func TestCommitTime(t *testing.T) {
 	yes := func(s shard.ID, ns int64) ShardFact { return ShardFact{Shard: s, Fact: FactYes, TimeNs: ns} }
 	committed := func(s shard.ID, ns int64) ShardFact { return ShardFact{Shard: s, Fact: FactCommitted, TimeNs: ns} }
 	for name, c := range map[string]struct {
-		untimed            bool // this shard's vote, which is at 500
+		untimed            bool // this shard's vote has no time; otherwise its time is 500
 		facts              []ShardFact
 		commitNs, wantBook int64
 	}{

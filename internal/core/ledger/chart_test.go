@@ -134,7 +134,8 @@ func TestReplayCompletesTheChart(t *testing.T) {
 	}
 }
 
-// TestBooksSurviveASplit also checks that the shards together report each side of a payment once.
+// TestBooksSurviveASplit checks that the child inherits the chart and its period lock, and that the
+// shards together report each side of a payment once.
 func TestBooksSurviveASplit(t *testing.T) {
 	w := newWorld(t)
 	w.everywhere(RaiseLevel(LevelNames))

@@ -38,7 +38,7 @@ func TestCompanyPartHasOneKeeper(t *testing.T) {
 		}
 	}
 
-	// Shard 1 has the payment too, but not the refunds of its company part.
+	// Shard 1 stores the payment too, but does not track the refunds of its company part.
 	m.send(payment, 0)
 	m.decideBy(payment, 2, FactCommitted)
 	for i, claimed := range []Operation{Link(payment[0]), Link(payment[0], payment[2])} {

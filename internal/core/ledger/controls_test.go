@@ -32,7 +32,8 @@ func (o *owners) nextID() uint64 {
 	return o.lastID
 }
 
-// operation reads "FROM TO AMOUNT, ...". For a part that ends with "held", it places a hold to capture.
+// operation parses parts of the form "FROM TO AMOUNT", separated by commas. If a part ends with
+// "held", it places a hold and makes the part a capture of that hold.
 func (o *owners) operation(text string) (op Operation) {
 	id := testID(o.nextID())
 	for part := range strings.SplitSeq(text, ",") {
@@ -106,7 +107,7 @@ func (o *owners) openCompanyAccounts(t *testing.T) {
 			o.addEntries(t, ChartEntry{Kind: ChartNoRefund, Account: number})
 		}
 	}
-	// These two count by their numbers, whatever their types.
+	// @world and @fx are recognized by their account numbers, whatever types they have.
 	o.addEntries(t, ChartEntry{Kind: ChartType, Account: shard.World, Type: TypeEquity})
 	o.addEntries(t, ChartEntry{Kind: ChartType, Account: shard.Exchange, Type: TypeRevenue})
 }

@@ -9,8 +9,9 @@ import (
 	"raftbank/internal/core/shard"
 )
 
-// A count in slices equals the whole count at its first entry, whatever is applied meanwhile:
-// payments, votes, holds, refunds, new accounts, checkpoints and splits.
+// Counting the accounts in slices must give the same result as counting them all at the moment when
+// the count began, whatever is applied in between: payments, votes, holds, refunds, new accounts,
+// checkpoints and splits.
 func TestSlicedCountEqualsWholeCount(t *testing.T) {
 	for seed := range uint64(30) {
 		b := &twins{t: t, rng: rand.New(rand.NewPCG(seed, 56)), whole: newWorld(t), grown: newWorld(t), metadata: map[shard.Account]string{}}

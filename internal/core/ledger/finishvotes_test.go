@@ -37,7 +37,7 @@ func TestFinishVotesEqualsIndividualFinishes(t *testing.T) {
 		}
 		v := FinishVotes{First: uint64(rng.IntN(70)), Count: uint32(rng.IntN(70) + 1), Facts: []ShardFact{{Shard: 2, Fact: FactYes}}}
 		if rng.IntN(10) == 0 {
-			v.Facts[0].Shard = 3 // a bystander
+			v.Facts[0].Shard = 3 // a shard that is not a participant
 		}
 		single := Command{Kind: CmdFinish}
 		var in []bool
@@ -222,7 +222,7 @@ func TestFinishVotesOfSeveralParts(t *testing.T) {
 				if rng.IntN(3) == 0 {
 					at = rng.IntN(perRound)
 				}
-				voter := shard.ID(2 + rng.IntN(2)) // 3 is a bystander
+				voter := shard.ID(2 + rng.IntN(2)) // shard 3 is not a participant
 				runs[i] = FinishVotes{First: positions[at], Count: 1, Facts: []ShardFact{{Shard: voter, Fact: FactYes}}}
 			}
 			results := s.Apply(s.next, 1, &Entry{Commands: []Command{{Kind: CmdFinishVotes, Votes: runs}}})

@@ -145,8 +145,8 @@ func wantAccount(t *testing.T, s *State, a shard.Account, balance int64, spendab
 	}
 }
 
-// Sizes in bytes of a founding account in a page: its fields, and those with its last row and its
-// number of holds.
+// accountSize is the size in bytes of a founding account's fields in a checkpoint page. slotSize
+// also includes the account's last row and its number of holds.
 const accountSize, slotSize = 106, 118
 
 // lostBy is LostBy for a shard of which all rows have survived.

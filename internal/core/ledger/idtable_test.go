@@ -45,7 +45,8 @@ func TestIDTableAgreesWithAMap(t *testing.T) {
 	}
 }
 
-// TestHoldTableAgreesWithAMap also checks that the slots of removed holds are reused.
+// TestHoldTableAgreesWithAMap adds and removes random holds, and compares lookups with a map. It
+// also checks that the slots of removed holds are reused.
 func TestHoldTableAgreesWithAMap(t *testing.T) {
 	rng := rand.New(rand.NewPCG(1, 1))
 	table, want := newHoldTable(), map[TransferID]uint64{}

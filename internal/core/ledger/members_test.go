@@ -5,7 +5,8 @@ import (
 	"testing"
 )
 
-// TestMembersSurviveACheckpoint also checks that Members returns a copy.
+// TestMembersSurviveACheckpoint checks that voters, learners and removed members are restored, and
+// that Members returns a copy.
 func TestMembersSurviveACheckpoint(t *testing.T) {
 	s := New(1)
 	if _, ok := s.Members(); ok {

@@ -37,7 +37,7 @@ type naiveOutcome struct {
 	reason                  Reason
 	account                 shard.Account
 	available               *big.Int
-	epoch                   uint32 // of the vote, then of the commit
+	epoch                   uint32 // the audit epoch of the vote, and later of the commit
 }
 
 func newNaive(self shard.ID, balance int64) *naive {
@@ -274,7 +274,8 @@ func (n *naive) compareAudits(t failer, s *State) {
 func drawCommand(choose func(n int) int) Command {
 	accounts := []shard.Account{1, 2, 3, 10, 11, 12, 21, 30, 31, 0}
 	amounts := []Amount{Units(1), Units(2), Units(3), Units(5), Units(7), Units(10), Units(11), Units(100), {}, MaxMoved, {Hi: 1 << 32}}
-	pick := func(common, all int) int { // mostly the common ones
+	// pick returns an index below all, and usually below common.
+	pick := func(common, all int) int {
 		if choose(8) > 0 {
 			return choose(common)
 		}

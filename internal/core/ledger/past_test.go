@@ -50,7 +50,8 @@ func balanceAt(payments []dated, atNs int64) *big.Int {
 	return big.NewInt(sum)
 }
 
-// rewound returns an account at a time, passing through the text of a cursor after every request.
+// rewound returns the state of accounts a and 2 at the past time atNs. Between requests it formats
+// and parses the cursor, so the cursor's text must hold all the progress.
 func rewound(t *testing.T, s *State, a shard.Account, atNs int64) []PastAccount {
 	t.Helper()
 	for w := s.Rewind([]shard.Account{a, 2}); ; {
@@ -103,7 +104,8 @@ func TestPastBalancesCountCommitsThatFinishedLater(t *testing.T) {
 }
 
 func TestPeriodsAreSortedByDateAcrossPages(t *testing.T) {
-	for _, votes := range []int{5, 3 * maxWaiting} { // more commits can wait than a cursor names
+	// In the second case, more commits wait to be listed than a cursor can hold (maxWaiting).
+	for _, votes := range []int{5, 3 * maxWaiting} {
 		m, all := lateCommits(votes)
 		for _, q := range []Period{
 			{FromNs: 2, ToNs: math.MaxInt64, Lines: 7, Budget: 1},
@@ -124,7 +126,9 @@ func TestPeriodsAreSortedByDateAcrossPages(t *testing.T) {
 	}
 }
 
-// A restore writes a lost side again, with a vote that is later than the commit time.
+// If a shard has lost its side of a committed transfer, a restore writes that side again, with a
+// vote that is later than the commit time. Past balances and statements must still show the
+// transfer at its commit time.
 func TestPastOfALostSide(t *testing.T) {
 	m := open(1, 1000)
 	m.next = 50

@@ -273,15 +273,17 @@ func TestRefundsOfTwoPaymentsWithOneID(t *testing.T) {
 	two.wantCommitted(t, mustRefund(t, 5, second, 70))
 }
 
-// TestRefundsAgainstModel sends random refunds of one payment to the keeper of two of its three legs,
-// and finishes them in any order, with checkpoints in between.
+// TestRefundsAgainstModel sends random refunds of one payment to the keeper of two of its three
+// legs, and finishes them in any order, with checkpoints in between. A leg's keeper is the shard
+// that tracks how much of the leg has been refunded.
 func TestRefundsAgainstModel(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		m, id := upgraded(1), uint64(1)
 		payment := Link(testRecord(1, 11, 1, 9), testRecord(1, 2, shard.Fees, 9), testRecord(1, 1, 12, 9))
 		m.send(payment, 0)
 		m.decideBy(payment, 2, FactCommitted)
-		var taken [3]uint64 // by committed and prepared refunds
+		// taken is the amount of each leg that committed and prepared refunds have used.
+		var taken [3]uint64
 		var prepared []Operation
 		keeps := func(op Operation) bool { return op.RefundedLegs()[0] < 2 }
 		t.Repeat(map[string]func(*rapid.T){

@@ -81,8 +81,8 @@ func TestKeysAreRetiredOnlyByAFullList(t *testing.T) {
 	}
 }
 
-// TestRevocationsFromBeforeTheUpgrade: nothing is known about their keys, so they stay until the
-// first key change after the upgrade.
+// TestRevocationsFromBeforeTheUpgrade checks that such revocations stay until the first key change
+// after the upgrade, because the ledger does not know which keys signed their tokens.
 func TestRevocationsFromBeforeTheUpgrade(t *testing.T) {
 	m := openAtLevel(1, LevelControls)
 	m.fillRevocations(100)

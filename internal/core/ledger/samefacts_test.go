@@ -6,7 +6,8 @@ import (
 	"testing"
 )
 
-// singleVotes returns runs of one vote each. Each perBlock of them have the same facts.
+// singleVotes returns n runs of one vote each. Each group of perBlock consecutive runs has the same
+// facts.
 func singleVotes(n, perBlock int) (runs []FinishVotes) {
 	for i := range n {
 		fact := ShardFact{Shard: 2, Fact: FactYes, TimeNs: int64(1 + i/perBlock)}

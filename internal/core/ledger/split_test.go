@@ -20,7 +20,7 @@ type twins struct {
 	rng          *rand.Rand
 	whole, grown *world
 	customers    []shard.Account
-	last         uint64 // id
+	last         uint64 // the last id used
 	holds        []Record
 	payments     []Operation
 	metadata     map[shard.Account]string
@@ -144,7 +144,8 @@ func (b *twins) openOrChange() {
 	})
 }
 
-// netSums adds up sums in the forms that do not depend on how parts are netted on each shard.
+// netSums holds net amounts. Unlike the separate sums of debits and credits, they do not depend on
+// how an operation's parts are divided among shards.
 type netSums struct{ balance, pending, held int64 }
 
 func (n *netSums) add(s Sums) {
@@ -153,7 +154,8 @@ func (n *netSums) add(s Sums) {
 	n.held += int64(s.Held.Lo)
 }
 
-// describeAccount returns what all shards of a bank together say of an account, now and at a past time.
+// describeAccount describes an account, now and at the past time atNs, by combining the data of all
+// shards.
 func (w *world) describeAccount(a shard.Account, atNs int64) string {
 	var now, then netSums
 	var named Named
@@ -212,7 +214,8 @@ func (w *world) closingBalance(s *State, a shard.Account, atNs int64) *big.Int {
 	}
 }
 
-// pastTotals returns the accounts, the customers' money and the bank's at a past time.
+// pastTotals returns the number of accounts, the sum of customer balances and the sum of company
+// balances at the past time atNs.
 func (w *world) pastTotals(atNs int64) (sum [3]int64) {
 	for _, id := range w.table.Shards() {
 		s := w.shard(id)
@@ -249,7 +252,8 @@ func (w *world) closing(number uint32) map[shard.Account]int64 {
 	return balances
 }
 
-// finish ends what is open, and compares the banks at the end and at their cuts.
+// finish finishes all open operations. It then compares the two banks' current state, and their
+// balances at each audit cut.
 func (b *twins) finish(cuts uint32) {
 	for _, id := range b.whole.openIDs() {
 		b.both(func(w *world) {
@@ -301,8 +305,9 @@ func (b *twins) compare() {
 	}
 }
 
-// TestSplitBankEqualsWholeBank splits at random moments, also the same shard twice and a child, while
-// transfers are prepared. No account may differ from that of a bank that never split.
+// TestSplitBankEqualsWholeBank splits shards at random moments while transfers are prepared. A
+// shard may split twice, and a child may split too. Every account must equal the same account in a
+// bank that never split.
 func TestSplitBankEqualsWholeBank(t *testing.T) {
 	seeds := uint64(100)
 	if testing.Short() {

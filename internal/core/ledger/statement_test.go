@@ -19,7 +19,7 @@ type replay struct {
 }
 
 type replayLine struct {
-	id   TransferID // zero: the opening
+	id   TransferID // zero for the account's opening
 	sums Sums
 }
 
@@ -129,7 +129,8 @@ func TestStatementEqualsReplay(t *testing.T) {
 					c.Digests[0] = DigestOf(c.Records[0])
 				}
 			}
-			if c.Kind == CmdFinish && rng.IntN(8) > 0 { // most finish something
+			// Make most FINISH commands refer to an existing transfer.
+			if c.Kind == CmdFinish && rng.IntN(8) > 0 {
 				if open := m.Prepared(); len(open) > 0 {
 					c.Finishes[0].ID = open[rng.IntN(len(open))]
 				}

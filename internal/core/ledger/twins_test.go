@@ -9,7 +9,7 @@ import (
 	"raftbank/internal/core/shard"
 )
 
-// logged is a shard with its log, from which new servers can be made.
+// loggedShard is a shard that keeps its log, so that a test can replay the log on a new server.
 type logged struct {
 	*State
 	log []func(*State) []Result
@@ -20,7 +20,8 @@ func (l *logged) append(entry func(*State) []Result) []Result {
 	return entry(l.State)
 }
 
-// at applies one command at a time in seconds, and returns its first result.
+// at applies a command in an entry whose time is now, in Unix seconds. It returns the command's
+// first result.
 func (l *logged) at(now int64, c Command) Result {
 	index := uint64(len(l.log) + 1)
 	e, err := DecodeEntry(EncodeEntry(&Entry{TimeNs: now * 1e9, Commands: []Command{c}}))
@@ -42,14 +43,17 @@ func stepCommand(s Step) Command { return Command{Kind: CmdPlacement, Steps: []S
 
 func changeCommand(c Change) Command { return Command{Kind: CmdChange, Changes: []Change{c}} }
 
-// testPlan returns the plan that splits a parent next. The child has one server with its own number.
+// testPlan returns a plan for the next split of parent, and the Raft ids of the child's voters. The
+// child has one server, whose id equals the child's shard id.
 func testPlan(table shard.Map, number uint32, parent shard.ID) (p Plan, voters []uint64) {
 	child := slices.Max(table.Shards()) + 1
 	split := shard.Split{Parent: parent, Child: child, Servers: []shard.Server{{ID: shard.ServerID(child), Addr: "new:1"}}}
 	return Plan{Number: number, Version: table.Version() + 1, Split: split}, []uint64{uint64(child)<<32 | 1}
 }
 
-// world is a bank of two founding shards. A family is a founding shard with its descendants.
+// world is a bank that begins with two shards and can split. The type twins in split_test.go
+// compares two worlds. A family is a founding shard together with all shards that descend from it,
+// and is identified by the founding shard's id.
 type world struct {
 	t      *testing.T
 	now    int64 // Unix seconds
@@ -69,7 +73,7 @@ func newWorld(t *testing.T) *world {
 	return w
 }
 
-// shard returns a shard after it has logged the newest table.
+// shard returns a shard, after making it log the newest placement table if necessary.
 func (w *world) shard(id shard.ID) *logged {
 	l := w.shards[id]
 	if l.Version() < w.table.Version() {
@@ -83,7 +87,8 @@ func (w *world) home(a shard.Account) *logged {
 	return w.shard(id)
 }
 
-// do applies a command. Before that, a copy of the previous version must change nothing.
+// do applies a command under the current placement version. If the bank has split, it first checks
+// that the same command is refused without effect under the previous version.
 func (w *world) do(id shard.ID, c Command) Result {
 	l := w.shard(id)
 	if c.Version = w.table.Version() - 1; c.Version > 0 {
@@ -102,7 +107,8 @@ func (w *world) everywhere(c Change) {
 	}
 }
 
-// participants returns those of one family, or all for family 0.
+// participants returns the participants of op that belong to a family, or all participants if
+// family is 0.
 func (w *world) participants(op Operation, family shard.ID) []shard.ID {
 	route, _ := Route(w.table, op)
 	return slices.DeleteFunc(slices.Clone(route.Shards()), func(id shard.ID) bool {
@@ -110,7 +116,8 @@ func (w *world) participants(op Operation, family shard.ID) []shard.ID {
 	})
 }
 
-// ask sends an operation to one shard, and does not let it be deferred.
+// ask sends an operation to one shard. If the shard defers it, ask resends it marked as settled,
+// which forces a decision.
 func (w *world) ask(id shard.ID, op Operation) Result {
 	c := Command{Kind: CmdTransfer, Records: op}
 	if len(w.participants(op, 0)) > 1 {
@@ -127,8 +134,10 @@ func (w *world) ask(id shard.ID, op Operation) Result {
 	return res
 }
 
-// advance lets a family vote, or else finish if all have voted. A refusal aborts everywhere at once.
-// Only this order of events has the same effect however a family is divided.
+// advance takes an operation's next step on one family. The family's participants vote if they have
+// not yet, and commit once every participant has voted. If both families take part, voting and
+// committing need separate calls. A refusal aborts the operation on all shards at once. Moving a
+// whole family at a time makes the outcome independent of how the family has split.
 func (w *world) advance(id TransferID, family shard.ID) {
 	op, voted := w.open[id], false
 	for _, p := range w.participants(op, family) {

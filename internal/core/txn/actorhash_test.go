@@ -6,7 +6,7 @@ import (
 	"raftbank/internal/core/ledger"
 )
 
-// testActors are by link.
+// testActors is indexed by ledger.ActorLink.
 var testActors = []ledger.Actor{{}, {Via: "web"}, {Via: "web", By: "ann"}, {Via: "we", By: "bann"}}
 
 type attributedLedger struct{ preparedLedger }

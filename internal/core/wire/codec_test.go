@@ -96,7 +96,7 @@ func draw[T any](t *rapid.T) Message {
 // would not survive a round trip.
 func leftZero(f reflect.StructField) bool {
 	return f.Type == reflect.TypeFor[[][][]byte]() || f.Name == "Parent" || f.Name == "Added" || f.Name == "Restricted" || f.Name == "DigestsMatch" ||
-		f.Name == "Label" || f.Name == "Actors" // version9_test.go has valid ones
+		f.Name == "Label" || f.Name == "Actors" // version9_test.go tests these fields
 }
 
 // isDetail reports whether a field is one that votes of 0.2.0 lack. The golden frames omit these.

@@ -22,7 +22,7 @@ import (
 	"raftbank/internal/support/freeport"
 )
 
-// grow takes a step of a split at the leader of C1.
+// grow asks the leader of C1 to perform one step of a split.
 func (c *cluster) grow(step string, plan serverapi.Plan) (reply serverapi.GrowReply) {
 	c.t.Helper()
 	body, _ := json.Marshal(serverapi.GrowRequest{Step: step, Plan: plan})
@@ -63,7 +63,7 @@ func (c *cluster) prepareSplit() (grown *shard.Topology, plan serverapi.Plan) {
 	return grown, serverapi.Plan{Version: 2, Parent: 1, Child: 3, Servers: []serverapi.PlanServer{{ID: 3, Addr: addr}}}
 }
 
-// restart stops those of the servers that run, and starts them all.
+// restart starts the given servers, after stopping any of them that are running.
 func (c *cluster) restart(ids ...shard.ServerID) {
 	c.t.Helper()
 	for _, id := range ids {

@@ -79,7 +79,8 @@ func (c *cluster) filesByKind(id shard.ServerID) map[string][]string {
 	return files
 }
 
-// flip changes a bit in each file that has any, and returns those. A second call undoes it.
+// flip flips one bit in each file that has data, and returns the changed files. A second call
+// undoes the change.
 func (c *cluster) flip(files []string) (flipped []string) {
 	for _, name := range files {
 		f, err := os.OpenFile(name, os.O_RDWR, 0)
@@ -104,7 +105,7 @@ func (c *cluster) flip(files []string) (flipped []string) {
 	return flipped
 }
 
-// checkStorage does for one server what the command does.
+// checkStorage runs the equivalent of "raftbank check storage" on one server.
 func (c *cluster) checkStorage(id shard.ServerID) serverapi.StorageStatus {
 	c.t.Helper()
 	var last serverapi.ScrubReply
@@ -121,7 +122,8 @@ func (c *cluster) checkStorage(id shard.ServerID) serverapi.StorageStatus {
 	return last.Storage
 }
 
-// newScrubbedCluster returns a cluster that has cut its logs, and the next number for load.
+// newScrubbedCluster returns a cluster that has compacted its logs, and the next unused request
+// number for cluster.load.
 func newScrubbedCluster(t *testing.T, pace ScrubPace) (c *cluster, next int) {
 	c = newCluster(t)
 	c.storage = Storage{SegmentSize: 128 << 10, CheckpointSize: 128 << 10, MaxLogSize: 1, SearchBytes: 64 << 10, Scrub: pace}
@@ -152,7 +154,7 @@ func (c *cluster) restartUntilReady(id shard.ServerID) {
 	})
 }
 
-// eraseText makes a payment with a text, and erases that once it is in a history file.
+// eraseText makes a payment with text, and erases the text once it is in a history file.
 func (c *cluster) eraseText(load int) {
 	payment := ledger.Transfer{ID: ledger.TransferID{9, byte(load)}, Debit: 5, Credit: 6, Amount: ledger.Units(1)}
 	c.askLeader(&wire.TransferRequest{Records: ledger.Operation{payment.Record()}.WithText("private")})
@@ -192,7 +194,8 @@ func TestDamageToAnyKindOfFileIsHarmlessRepairedOrReported(t *testing.T) {
 	c.wantBalance(3, 20)
 }
 
-// damageAndRestart restarts a server after a flipped bit. If that was reported, it is undone instead.
+// damageAndRestart flips a bit in each file, runs a storage check and restarts the server. If the
+// check reports that a restart is unsafe, the damage is undone before the restart.
 func (c *cluster) damageAndRestart(id shard.ServerID, files []string) outcome {
 	files = c.flip(files)
 	if len(files) == 0 {
@@ -211,7 +214,8 @@ func (c *cluster) damageAndRestart(id shard.ServerID, files []string) outcome {
 	return restarts
 }
 
-// The scrub never pauses here, so it also meets checkpoints, cuts, compactions and replacements.
+// The scrub never pauses in this test, so it overlaps with checkpoints, log and table compactions,
+// and server replacements.
 func TestTwoServersWithDamagedIndexesServeAndAreReplaced(t *testing.T) {
 	t.Parallel()
 	c, next := newScrubbedCluster(t, ScrubPace{BytesPerSecond: 160 << 20})

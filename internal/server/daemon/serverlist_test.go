@@ -28,7 +28,7 @@ func TestServerWithAnotherListOfServersDoesNotStart(t *testing.T) {
 	if err := c.waitForExit(1); err != nil {
 		t.Fatal(err)
 	}
-	for i := range five { // its own cluster, and another
+	for i := range five { // change the server's own cluster, and then another cluster
 		changed := *c.topology
 		changed.Clusters = slices.Clone(changed.Clusters)
 		changed.Clusters[i] = five[i]
@@ -38,7 +38,8 @@ func TestServerWithAnotherListOfServersDoesNotStart(t *testing.T) {
 			t.Errorf("with five servers in %s: %v", five[i].Shard, err)
 		}
 	}
-	// It must not be the only one with added servers, nor record them when it refuses.
+	// The server must refuse to start if only its own configuration has added servers. The refused
+	// start must not record those servers.
 	prepared, err := c.topology.WithAdded([]shard.AddedServer{{Shard: 1, Server: five[0].Servers[3]}, {Shard: 1, Server: five[0].Servers[4]}})
 	if err != nil {
 		t.Fatal(err)

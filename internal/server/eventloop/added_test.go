@@ -14,7 +14,7 @@ import (
 
 var additionStride = flag.Int("addition-stride", 13, "crash an addition of servers at every Nth step")
 
-// enlarge stops C1 and gives its servers a configuration with more of them.
+// enlarge stops C1 and gives its servers a configuration with more servers.
 func (s *site) enlarge(size int) {
 	s.t.Helper()
 	var added []shard.AddedServer
@@ -32,7 +32,8 @@ func (s *site) enlarge(size int) {
 	}
 }
 
-// revive starts servers as the command line does: an empty one that was refused then waits to join.
+// revive starts servers as the command line does. A server that was refused because its directory
+// is empty is restarted as a replacement, and waits to join.
 func (s *site) revive(ids ...shard.ServerID) {
 	s.t.Helper()
 	for _, id := range ids {
@@ -49,7 +50,8 @@ func (s *site) revive(ids ...shard.ServerID) {
 	}
 }
 
-// askFor takes one step for some servers, as a command that has just begun, and returns the last answer.
+// askFor asks the leader for the next step of adding each given server, as a newly started command
+// would. It returns the last answer.
 func (s *site) askFor(ids ...int) (r raftgroup.Replacement) {
 	s.t.Helper()
 	leader := s.leader(1)
@@ -79,8 +81,8 @@ func (s *site) addAll() {
 	})
 }
 
-// withOneLearner returns a single server that has two added ones. Server 2 has caught up, and
-// server 3 has not been started.
+// withOneLearner returns a cluster of one voter to which servers 2 and 3 are being added. Server 2
+// has caught up, and server 3 has not been started.
 func withOneLearner(t *testing.T) *site {
 	s := newSite(t, 1, 1)
 	s.enlarge(3)

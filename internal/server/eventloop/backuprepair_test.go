@@ -72,7 +72,7 @@ func TestBackupRepairsALostBlock(t *testing.T) {
 	for name, strike := range map[string]func(*agedSite){
 		"running": func(s *agedSite) { s.lose(0, s.rowOf(20), s.rowOf(400)) },
 		"stalled within an erasure": func(s *agedSite) {
-			s.history() // which replaces the cached block
+			s.history() // this read evicts the cached block
 			for _, id := range s.servers(1) {
 				s.damageRow(id, s.rowOf(21))
 			}
@@ -105,7 +105,8 @@ func TestBackupRepairsALostBlock(t *testing.T) {
 	}
 }
 
-// The backup has the erasure. The server has it only in its log.
+// A missing history file is restored from a backup. The backup already contains an erasure that the
+// server has only in its log.
 func TestBackupRepairsAMissingFile(t *testing.T) {
 	s := newAgedSite(t, 1, 0)
 	s.erase(0)
@@ -130,7 +131,8 @@ func TestErasureDuringARepairFromABackup(t *testing.T) {
 	target := s.backUp(t.TempDir(), s.rows)
 	s.lose(s.rowOf(20))
 	target.Ask = func(ctx context.Context, q serverapi.RepairRequest) (serverapi.RepairReply, error) {
-		if q.Write != nil { // it is delayed, while the block is repaired, erased and lost again
+		// Delay the write until the block has been repaired, erased and damaged again.
+		if q.Write != nil {
 			s.wantRepair(s.backUp(t.TempDir(), s.rows))
 			s.erase(20)
 			s.lose(s.rowOf(20))
@@ -179,7 +181,7 @@ func TestUnfitBackupRepairsNothing(t *testing.T) {
 	}
 	wantRefusal(target, ".rows is damaged")
 
-	s.lose(1000) // it may have an erasure
+	s.lose(1000) // the lost block might contain an erasure
 	wantRefusal(s.backUp(t.TempDir(), s.rows[:500*ledger.RowSize]), "rows 992 to 1022 of C1 remain damaged")
 	s.wantRepair(s.backUp(t.TempDir(), s.rows))
 }

@@ -7,7 +7,8 @@ import (
 
 func TestSteadyClock(t *testing.T) {
 	const s, h, epoch = time.Second, time.Hour, 1_800_000_000 * time.Second
-	// During a phase the wall clock is off by wall, and the server's time must be off by want.
+	// A phase is a period during which the wall clock is off by the duration wall. The server's
+	// time must then be off by the duration want.
 	type phase struct{ length, wall, want, every time.Duration }
 	settled := phase{length: 70 * s}
 	for name, c := range map[string]struct {

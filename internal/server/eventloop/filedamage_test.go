@@ -27,7 +27,8 @@ func (s *site) damageLog(id shard.ServerID, index uint64) {
 func TestIdleServersMovePastLogDamage(t *testing.T) {
 	for _, servers := range []int{1, 3} {
 		s := newScrubbedSite(t, servers, scrub.Options{})
-		for round := range uint64(2) { // in the second one, the checkpoint has every entry already
+		// In the second round, the checkpoint already covers every entry.
+		for round := range uint64(2) {
 			for id, n := range s.nodes {
 				s.damageLog(id, n.lastIndex())
 				n.server.hurryScrub(serverapi.ScrubRequest{})

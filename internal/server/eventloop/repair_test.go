@@ -16,7 +16,8 @@ import (
 	"raftbank/internal/storage/store"
 )
 
-// agedSite is a cluster whose first payments are behind every checkpoint and window of ids.
+// agedSite is a cluster whose first payments are older than every checkpoint, and have left the
+// in-memory window of recent ids.
 type agedSite struct {
 	*site
 	rows []byte // the history before any damage
@@ -150,7 +151,7 @@ func TestReadsWaitForTheRepair(t *testing.T) {
 		&wire.CancelRequest{IDs: []ledger.TransferID{id}},
 	} {
 		t.Logf("%T %+v", m, m)
-		n.state().Rows(500, 1) // which replaces the cached block
+		n.state().Rows(500, 1) // this read evicts the cached block
 		s.damageRow(n.id, s.rowOf(20))
 		s.replies = 0
 		s.wantReply(s.ask(n, m), wire.StatusBusy, "rows 31 to 61 of the history of C1 are damaged")

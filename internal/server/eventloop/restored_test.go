@@ -22,10 +22,11 @@ import (
 // restoredSite has two clusters of three servers that were restored one by one.
 type restoredSite struct {
 	*site
-	unmarked bool // restores from now on ask for no comparison
+	unmarked bool // later restores do not mark their directories as unconfirmed
 }
 
-// newRestoredSite restores each server from the backup that a letter names, and starts none.
+// newRestoredSite restores the servers without starting them. backups has one letter per server,
+// which names the backup that the server is restored from.
 func newRestoredSite(t *testing.T, seed uint64, backups string) *restoredSite {
 	cryptotest.SetGlobalRandom(t, seed)
 	s := &restoredSite{site: &site{
@@ -47,8 +48,8 @@ func (s *restoredSite) must(err error) {
 	}
 }
 
-// restore writes a directory as package restore does. A lower-case letter stands for the same backup
-// as its capital, but for another time of the restore.
+// restore writes a server's directory as package restore does. The letters 'a' and 'A' mean the
+// same backup, restored at different times.
 func (s *restoredSite) restore(id shard.ServerID, backup rune) {
 	s.empty(id)
 	n := s.nodes[id]
@@ -98,7 +99,8 @@ func (s *restoredSite) killAll() {
 	}
 }
 
-// serving lists the servers that take part in their clusters. None may have ended by itself.
+// serving lists the servers that take part in their clusters. It fails if a server has exited on
+// its own.
 func (s *restoredSite) serving() (ids []shard.ServerID) {
 	s.t.Helper()
 	for _, server := range s.topology.Servers() {
@@ -181,7 +183,7 @@ func TestReplacedServerConfirmsALateOne(t *testing.T) {
 	s.launch(1, 2, 4, 5, 6)
 	s.kill(1)
 	s.kill(2)
-	s.replace(6) // it does not wait for C1
+	s.replace(6) // the replacement does not wait for C1
 	s.kill(4)
 	s.kill(5)
 	s.launch(2, 3)
@@ -198,8 +200,8 @@ func TestEmptyServerFoundsNoClusterBesideWaitingOnes(t *testing.T) {
 	}
 }
 
-// Every mix of two backups runs with lost messages and power cuts after any step. Exactly those
-// servers must serve whose backup has a majority in both clusters.
+// Every mix of two backups runs with lost messages and power cuts after any step. A server must
+// serve if and only if its backup has a majority in both clusters.
 func TestMixedRestoresUnderFaults(t *testing.T) {
 	for mix := range uint64(32) { // the other half is symmetric
 		backups := fmt.Sprintf("%06b", mix)

@@ -37,15 +37,16 @@ type site struct {
 	nodes    map[shard.ServerID]*node
 	random   *rand.Rand
 	plan     ledger.Plan
-	// drop says which messages are lost, and crash after which steps a server loses power.
+	// drop selects the messages that are lost. crash selects the steps after which a server loses
+	// power.
 	drop  func(from, to shard.ServerID, m wire.Message) bool
 	crash func(n *node) bool
 	// segmentBytes and maxLogBytes are options of the servers that start from now on.
 	segmentBytes, maxLogBytes int64
-	noFounding                bool // likewise
+	noFounding                bool // also an option of servers that start from now on
 	payments                  uint64
-	paid                      map[ledger.TransferID]shard.Account // acknowledged, with the payer
-	sent                      map[uint64]ledger.Transfer          // by request
+	paid                      map[ledger.TransferID]shard.Account // the payer of each acknowledged payment
+	sent                      map[uint64]ledger.Transfer          // by request number
 	// leaders has the leader of every term of a cluster.
 	leaders map[[2]uint64]uint64
 	// historyBytes is the size of the files of a history that begins from now on.
@@ -70,7 +71,7 @@ type node struct {
 	replace, force bool
 	failed         error // why it stopped by itself
 	installs       int
-	aheadNs        int64 // of its clock
+	aheadNs        int64 // how far the server's clock is ahead
 }
 
 // newSite starts the cluster C1 and waits until it has opened the bank.
@@ -163,7 +164,8 @@ func (s *site) start(id shard.ServerID) {
 	}
 }
 
-// table opens a table. A generation that was removed takes its table with it.
+// table opens a table. The table's content is discarded if its generation's directory has been
+// removed.
 func (n *node) table(path string) (store.Table, error) {
 	if _, err := n.fs.Stat(path); err != nil {
 		n.tables[path] = store.NewMemoryTable()
@@ -312,7 +314,8 @@ func (s *site) until(what string, holds func() bool) {
 	s.t.Fatalf("waited in vain until %s", what)
 }
 
-// pay lets ticks pass, and sends each leader a payment among its own accounts before each.
+// pay runs the given number of ticks. Before each tick, it sends every leader a payment between
+// accounts of that leader's shard.
 func (s *site) pay(ticks int) {
 	for range ticks {
 		for _, c := range s.topology.Clusters {
@@ -355,7 +358,7 @@ func (s *site) configure(parent shard.ID, servers int) {
 	s.topology, s.plan = grown, ledger.Plan{Number: s.plan.Number + 1, Version: grown.Version(), Split: split}
 }
 
-// log has the parent log a step for the plan.
+// log makes the parent's leader propose one step of the split plan.
 func (s *site) log(kind ledger.StepKind) {
 	s.t.Helper()
 	s.until("the parent has a leader", func() bool { return s.leader(s.plan.Split.Parent) != nil })
@@ -375,7 +378,7 @@ func (s *site) begin(parent shard.ID, servers int) {
 	s.startAll(s.plan.Split.Child)
 }
 
-// stage returns how far the parent's leader is; 0 if it has no plan or there is no leader.
+// stage returns the handover stage of the parent's leader, or 0 if there is no plan or no leader.
 func (s *site) stage() ledger.HandoverStage {
 	if n := s.leader(s.plan.Split.Parent); n != nil {
 		h, _ := n.state().Handover()
@@ -474,7 +477,7 @@ func (s *site) replace(id shard.ServerID) {
 	})
 }
 
-// isolate loses all messages from and to some servers.
+// isolate drops all messages from and to some servers.
 func (s *site) isolate(ids ...shard.ServerID) {
 	s.drop = func(from, to shard.ServerID, _ wire.Message) bool {
 		return slices.Contains(ids, from) || slices.Contains(ids, to)

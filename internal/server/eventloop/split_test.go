@@ -35,7 +35,8 @@ func carriesSplit(m wire.Message) bool {
 	return ok && slices.ContainsFunc(slices.Concat(frame.Data...), ledger.IsSplitEntry)
 }
 
-// cutAtSplit loses the parent's messages to some servers from the first one with SPLIT on.
+// cutAtSplit drops the parent's messages to the given servers, beginning with the first message
+// that carries SPLIT.
 func (s *site) cutAtSplit(ids ...shard.ServerID) {
 	cut := false
 	parents := s.servers(s.plan.Split.Parent)
@@ -125,7 +126,8 @@ func TestCrashAtEveryStep(t *testing.T) {
 	for _, c := range []struct {
 		name              string
 		parents, children int
-		victims           func(s *site) []shard.ServerID // the steps of the first one count
+		// victims returns the servers that crash. The first victim's steps determine when.
+		victims func(s *site) []shard.ServerID
 	}{
 		{"the only child", 1, 1, func(*site) []shard.ServerID { return []shard.ServerID{2} }},
 		{"the only parent", 1, 1, func(*site) []shard.ServerID { return []shard.ServerID{1} }},
@@ -297,7 +299,7 @@ func TestChildDoesNotDeposeTheParent(t *testing.T) {
 }
 
 // While the child has no leader, the parent keeps the learners and takes no checkpoint. So a server
-// of the parent that was far behind can feed them too.
+// of the parent that was far behind can also replicate the log to them.
 func TestParentFeedsUntilTheChildHasALeader(t *testing.T) {
 	s := newSite(t, 1, 3)
 	s.pay(300)
@@ -509,7 +511,8 @@ func TestSplitAgainAndReplace(t *testing.T) {
 	}
 }
 
-// The child's directories are put back to before SPLIT. Its first term is not used a second time.
+// The child's directories are rolled back to before SPLIT. The child must not use its first term a
+// second time.
 func TestChildDrawsAFreshTerm(t *testing.T) {
 	s := newSite(t, 1, 1)
 	s.begin(1, 1)
@@ -519,7 +522,7 @@ func TestChildDrawsAFreshTerm(t *testing.T) {
 		if before == nil && n.lastIsSplit() {
 			before = n.fs.CrashClone(vfs.CrashCloneCfg{})
 		}
-		return from == 2 && n.split() // the handover goes on
+		return from == 2 && n.split() // keeps the handover from ending
 	}
 	s.until("the child has a leader", func() bool { return s.leader(2) != nil })
 	first := n.group().Term()
@@ -535,7 +538,7 @@ func TestChildDrawsAFreshTerm(t *testing.T) {
 	}
 }
 
-// Learners that stall must not keep the parent from cutting its log.
+// Learners that stall must not keep the parent from compacting its log.
 func TestStalledLearnerDoesNotHoldTheLog(t *testing.T) {
 	s := newSite(t, 1, 1)
 	s.maxLogBytes = 64 << 10
@@ -544,7 +547,8 @@ func TestStalledLearnerDoesNotHoldTheLog(t *testing.T) {
 	s.begin(1, 3)
 	s.kill(4)
 	s.pay(60)
-	s.drop = func(_, to shard.ServerID, m wire.Message) bool { // they report their checkpoints, and get nothing
+	// The learners can report their checkpoints, but receive only replies to probes.
+	s.drop = func(_, to shard.ServerID, m wire.Message) bool {
 		_, probe := m.(*wire.ProbeReply)
 		return to > 1 && !probe
 	}

@@ -96,7 +96,8 @@ func TestEmptiedParentDoesNotFoundAgain(t *testing.T) {
 }
 
 // The servers of a cancelled plan keep running, and the next plan gives their ids to a cluster with
-// another number. They would take the parent's side of its SPLIT, and nobody would take the child's.
+// another number. They would take the parent's side of its SPLIT, and no server would take the
+// child's side.
 func TestNoSplitOntoLearnersOfAnotherCluster(t *testing.T) {
 	for wait := range 4 { // the time until the learners' next report
 		s := newSite(t, 1, 1)

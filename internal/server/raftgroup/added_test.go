@@ -19,7 +19,8 @@ func TestEmptyAddedServersDoNotShowThatTheirClusterIsNew(t *testing.T) {
 	}
 }
 
-// The only voter can elect itself, so its learners do not keep it from using a term twice.
+// A cluster's only voter must start with a fresh term even if its learners answer. It can elect
+// itself, so they cannot keep it from using a term twice.
 func TestPendingServersDoNotVouchForATerm(t *testing.T) {
 	f := newTestBootstrapper(1, 11, founding[:1], func(o *BootstrapOptions) { o.Added = []shard.ServerID{2, 3} })
 	for _, s := range f.options.Added {

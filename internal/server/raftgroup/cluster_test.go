@@ -46,13 +46,15 @@ func (m *member) apply(e Entry) {
 
 // cluster is one shard's group, with a message bus, in one goroutine.
 type cluster struct {
-	t        *testing.T
-	shard    *shard.Cluster
-	members  map[shard.ServerID]*member // nil: down
-	logs     map[shard.ServerID]*memoryLog
-	cut      map[shard.ServerID]bool   // servers that are cut off from the network
-	doubts   map[shard.ServerID]uint64 // Options.DoubtTerm
-	warned   []shard.ServerID          // those that have raised Output.PossibleLoss
+	t       *testing.T
+	shard   *shard.Cluster
+	members map[shard.ServerID]*member // nil: down
+	logs    map[shard.ServerID]*memoryLog
+	cut     map[shard.ServerID]bool // servers that are cut off from the network
+	// doubts has each server's Options.DoubtTerm. A server is in doubt if recovery discarded the
+	// end of its log, so it may lack entries that it acknowledged up to that term.
+	doubts   map[shard.ServerID]uint64
+	warned   []shard.ServerID // servers that have raised Output.PossibleLoss
 	bus      []envelope
 	fatal    map[shard.ServerID]error
 	drop     func(envelope) bool

@@ -2,7 +2,8 @@ package raftgroup
 
 import "testing"
 
-// measure runs ticks in which the leader's round trips take tripMs, of which it is busy for busyMs.
+// measure runs ticks in which the leader's round trips take tripMs. The leader itself is busy for
+// busyMs of that time.
 func (c *cluster) measure(ticks int, tripMs, busyMs int64) {
 	s := c.leader()
 	leader := c.members[s]

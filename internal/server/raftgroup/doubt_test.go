@@ -18,7 +18,8 @@ func (c *cluster) leaderFirst() []shard.ServerID {
 	return append([]shard.ServerID{leader}, slices.DeleteFunc(c.up(), func(s shard.ServerID) bool { return s == leader })...)
 }
 
-// discard restarts a server in doubt, without the last entries of its log. A torn write loses none.
+// discard removes entries from the end of a server's log, and restarts the server in doubt (see
+// cluster.doubts). lost is the number of entries; 0 imitates a torn write.
 func (c *cluster) discard(s shard.ServerID, lost uint64) {
 	hs, _, _ := c.logs[s].InitialState()
 	last, _ := c.logs[s].LastIndex()
@@ -37,7 +38,8 @@ func (c *cluster) discard(s shard.ServerID, lost uint64) {
 	}
 }
 
-// wantRecovered wants a leader, every committed entry, and no doubt, alarm or exit.
+// wantRecovered checks that the cluster has a leader and every committed entry, and that no server
+// is in doubt, has raised an alarm or has exited.
 func (c *cluster) wantRecovered() {
 	c.t.Helper()
 	c.tick(4 * doubtTicks)
@@ -139,7 +141,8 @@ func TestSurvivingLeaderNeedsNoThirdServer(t *testing.T) {
 	c.wantWarning(false)
 }
 
-// Earlier releases neither hand over nor report on request.
+// A server's doubt must end even if its peers ignore its requests. Earlier releases neither hand
+// over leadership nor send a report when asked.
 func TestDoubtEndsWithoutAnswersToItsRequests(t *testing.T) {
 	for torn := 1; torn <= 2; torn++ {
 		c := newCluster(t, 3).boot()

@@ -26,7 +26,8 @@ func (c *cluster) syncFor(ticks int, ms func(shard.ServerID) int64) (changes int
 
 func TestSlowLeaderHandsOverOnlyToAClearlyFasterFollower(t *testing.T) {
 	for name, x := range map[string]struct {
-		ms      [3]int64 // of the leader and the next two servers; 0: not measured
+		// ms has the sync times of the leader and the next two servers; 0 means not measured.
+		ms      [3]int64
 		prepare func(c *cluster, next shard.ServerID)
 		want    shard.ServerID // index into ms
 	}{

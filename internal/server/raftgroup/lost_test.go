@@ -117,8 +117,9 @@ func (c *cluster) change(typ raftpb.ConfChangeType, id uint64) {
 	c.tick(5)
 }
 
-// TestTwoOfFiveLostDuringReplacement: while the fifth server is a learner, two disks are a majority
-// of the four voters. Once it votes they are not, even for a replica that missed the promotion.
+// TestTwoOfFiveLostDuringReplacement loses two disks. While the fifth server is a learner, the two
+// remaining voters are no majority of four. Once it is a voter, a majority remains, and even a
+// replica that missed the promotion must not report a loss.
 func TestTwoOfFiveLostDuringReplacement(t *testing.T) {
 	for _, promoted := range []bool{true, false} {
 		b := newCluster(t, 5).boot()

@@ -13,8 +13,9 @@ import (
 	"raftbank/internal/serverapi/query"
 )
 
-// One token keeps long reads of every kind waiting on many connections. Another one pays 40,000 times
-// a second, and reads the events and the rows one page after the other. It never waits for a tick.
+// One token keeps long reads of every kind queued on many connections. A second token pays 40,000
+// times a second, and reads events and rows page by page. The second token must never have to wait
+// for a tick.
 func TestGreedyReaderDoesNotStarveOthers(t *testing.T) {
 	const perTick = 2000
 	b := newBank(t).boot()
@@ -79,7 +80,7 @@ func TestSizeOfEventPages(t *testing.T) {
 	first := b.replicas[b.leader(1)].state.RowCount()
 	b.addRows(1300)
 	for limit, want := range map[uint32][]int{
-		0:       {512, 512, 276}, // a released client
+		0:       {512, 512, 276}, // clients of earlier releases send no limit
 		1:       {512, 512, 276},
 		650:     {650, 650},
 		1000:    {1000, 300},

@@ -12,7 +12,7 @@ import (
 	"raftbank/internal/core/wire"
 )
 
-// restartWith restarts the servers of C1 with another list bank_accounts.
+// restartWith restarts the servers of C1 with the given names as their bank_accounts setting.
 func (b *bank) restartWith(names ...string) {
 	edited := *b.topology
 	edited.BankAccounts = names
@@ -104,7 +104,8 @@ func TestUpgradeRecordsBankNames(t *testing.T) {
 	}
 	b.restartWith("@escrow", "@tax")
 	var payment uint64
-	b.drop = func(l envelope) bool { // a leader's first message is on its way, so it has not applied its log
+	// Send a payment during the new leader's first message, before it has applied its log.
+	b.drop = func(l envelope) bool {
 		if r := b.replicas[l.from]; payment == 0 && r != nil && r.lead.participant != nil {
 			payment = b.call(l.from, &wire.TransferRequest{Records: []ledger.Record{record(1, 1, shard.Exchange+1, 1)}})
 		}

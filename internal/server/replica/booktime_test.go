@@ -7,7 +7,8 @@ import (
 	"raftbank/internal/core/wire"
 )
 
-// awaitFinal makes a leader wait for a moment. The result tells how the wait has ended so far.
+// awaitFinal makes a leader wait until the time atNs is final. The returned string is "waiting" at
+// first, and becomes "final" or "open" when the wait ends.
 func awaitFinal(r *Replica, atNs int64) *string {
 	end := new("waiting")
 	r.whenFinal(call{conn: 1, request: 1 << 20}, atNs, func() {

@@ -52,7 +52,7 @@ func (l *memoryLog) Append(hs *raftpb.HardState, entries []*raftpb.Entry, _ bool
 type bank struct {
 	t        *testing.T
 	topology *shard.Topology // with the planned split, if there is one
-	version  shard.Version   // by which call routes a request that names none
+	version  shard.Version   // the default placement version of requests sent by call
 	keys     *txn.KeyRing
 	replicas map[shard.ServerID]*Replica // nil: down
 	logs     map[shard.ServerID]*memoryLog

@@ -18,8 +18,8 @@ type workload struct {
 	perSecond, batch, rowsEach int
 }
 
-// rates returns how often per second each of some tokens gets an answer to a query. They all ask as
-// fast as they can, and in every tick the earlier ones ask first.
+// rates returns the answers per second that each token gets to a query. All tokens ask as fast as
+// they can, and in the same order in every tick.
 func (w workload) rates(r *Replica, m wire.Message, tokens int) []float64 {
 	const warmUp, seconds = 5 * ticksPerSecond, 20
 	var l load
@@ -50,7 +50,8 @@ func rowPage(cursor string) *wire.QueryRequest {
 	return &wire.QueryRequest{Kind: query.Rows.Number, Cursor: cursor, Limit: view.MaxRawRows}
 }
 
-// Events and backups outrun the payments on a machine of any speed, also beside a greedy token.
+// Readers of events and backups must read rows faster than payments add them, on a machine of any
+// speed, and even while another token reads as much as it can.
 func TestReadersOfTheHistoryOutrunAnyLoad(t *testing.T) {
 	b := newBank(t).boot()
 	b.addRows(4000)
@@ -59,7 +60,7 @@ func TestReadersOfTheHistoryOutrunAnyLoad(t *testing.T) {
 		for _, x := range []struct {
 			name    string
 			query   wire.Message
-			rows    int // of a page
+			rows    int // rows per page
 			catchUp int // pages a second
 		}{
 			{"events", eventPage("0"), min(1000*w.rowsEach, 4000), 8},
@@ -75,7 +76,8 @@ func TestReadersOfTheHistoryOutrunAnyLoad(t *testing.T) {
 	}
 }
 
-// Each kind of read keeps its idle rate beside a few payments, and a useful one at any load.
+// Under a light load of payments, each kind of read is as fast as on an idle server. Under any
+// load, it keeps a useful minimum rate.
 func TestRatesOfReads(t *testing.T) {
 	b := newBank(t).boot()
 	b.addRows(4000)

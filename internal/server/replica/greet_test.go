@@ -127,7 +127,8 @@ func TestOtherShardsNoticeALoss(t *testing.T) {
 func TestNewCertificatesHideNoLoss(t *testing.T) {
 	open := record(1, 1001, 1, 1) // stays prepared on C2
 	cases := map[string]struct {
-		before, after func(b *bank) // the copy was taken, and the loss
+		// before runs before C1's logs are copied, and after runs after they are rolled back.
+		before, after func(b *bank)
 		certified     bool
 	}{
 		"vote":     {before: func(b *bank) { b.prepare(1, open) }, after: func(*bank) {}, certified: true},

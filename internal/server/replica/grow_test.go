@@ -17,14 +17,14 @@ func growRequest(step string, p *serverapi.Plan) *wire.AdminRequest {
 	return &wire.AdminRequest{Kind: wire.AdminGrow, Body: body}
 }
 
-// step takes a step that must succeed.
+// step requests a step of a split, which must succeed.
 func (b *bank) step(on shard.ID, step string, p *serverapi.Plan) (reply serverapi.GrowReply) {
 	b.t.Helper()
 	b.admin(b.leader(on), wire.AdminGrow, serverapi.GrowRequest{Step: step, Plan: *p}, &reply)
 	return reply
 }
 
-// wantRefusal takes a step that must be refused.
+// wantRefusal requests a step of a split, which must be refused.
 func (b *bank) wantRefusal(on shard.ID, step string, p *serverapi.Plan, status wire.Status, words string) {
 	b.t.Helper()
 	if r := b.ask(b.leader(on), growRequest(step, p)); r.Status != status || !strings.Contains(r.Text, words) {

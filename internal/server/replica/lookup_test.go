@@ -108,7 +108,7 @@ func testFlood(t *testing.T, n uint64, lookup func() wire.Message) {
 	}
 }
 
-// makeBusy leaves the first shard's leader the least spare time, for a few seconds.
+// makeBusy reduces the spare time of the first shard's leader to the minimum for a few seconds.
 func (b *bank) makeBusy() {
 	b.replicas[b.leader(1)].queries.load.entries.add(10_000)
 	b.tick(1)

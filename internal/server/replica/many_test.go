@@ -42,8 +42,9 @@ func TestOneMissingVoteDoesNotProveATransferUndecided(t *testing.T) {
 	wantResult(t, b.onlyReply(pay), "committed")
 }
 
-// TestUndecidedTransfersAreNotAwaited: a None and a YES, in either order, show that a transfer is
-// undecided. A refusal then waits neither for its debit nor for its credit.
+// TestUndecidedTransfersAreNotAwaited: one shard's None (no vote yet) and another shard's YES, in
+// either order, show that a transfer is undecided. A refusal then waits neither for its debit nor
+// for its credit.
 func TestUndecidedTransfersAreNotAwaited(t *testing.T) {
 	for _, first := range []shard.ID{2, 3} {
 		b := newBank(t).boot()
@@ -101,8 +102,9 @@ func TestVotesWaitForEveryGreeting(t *testing.T) {
 	wantResult(t, b.prepare(1, op...), "prepared")
 }
 
-// TestManyShardsWaitForTheLevel: a shard that is not upgraded refuses without a trace. If a client
-// has asked an upgraded one regardless, recovery frees the money there.
+// TestManyShardsWaitForTheLevel checks that a shard that is not upgraded refuses such a transfer
+// without recording anything. If a client has prepared it on an upgraded shard anyway, recovery
+// frees the money there.
 func TestManyShardsWaitForTheLevel(t *testing.T) {
 	b := newBank(t)
 	for _, c := range b.topology.Clusters {

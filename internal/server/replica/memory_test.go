@@ -9,7 +9,8 @@ import (
 	"raftbank/internal/core/wire"
 )
 
-// bankWithMemory returns a bank whose first cluster has that many bytes left for accounts and holds.
+// bankWithMemory returns a bank whose first cluster has the given number of bytes left for accounts
+// and holds.
 func bankWithMemory(t *testing.T, bytes uint64) (b *bank, leader *Replica) {
 	b = newBank(t).boot()
 	leader = b.replicas[b.leader(1)]

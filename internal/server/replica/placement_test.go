@@ -14,7 +14,7 @@ import (
 
 // In these tests C4 takes over the accounts 501-1000 from C1.
 
-// keepTablesFrom loses the greetings that would bring a table to some shards.
+// keepTablesFrom drops the greetings that would bring a new placement table to the given shards.
 func (b *bank) keepTablesFrom(ids ...shard.ID) {
 	b.drop = func(l envelope) bool {
 		_, to, _ := b.topology.Server(l.to)
@@ -23,7 +23,8 @@ func (b *bank) keepTablesFrom(ids ...shard.ID) {
 	}
 }
 
-// proposeSplit stops when the leader of C1 has queued SPLIT, so that new requests come behind it.
+// proposeSplit begins a split and returns as soon as the leader of C1 has queued SPLIT, so that new
+// requests are logged after SPLIT.
 func (b *bank) proposeSplit() {
 	b.t.Helper()
 	b.beginSplit(1)
@@ -39,8 +40,7 @@ func (b *bank) proposeSplit() {
 	b.t.Fatal("SPLIT was not proposed")
 }
 
-// newBankWithoutRecoveryTimers returns a bank whose recovery does not act by its timers during a
-// test.
+// newBankWithoutRecoveryTimers returns a bank whose recovery timers do not expire during a test.
 func newBankWithoutRecoveryTimers(t *testing.T) *bank {
 	b := newBank(t)
 	b.timing.InquireTicks, b.timing.PoisonTicks = 1000, 2000
@@ -178,7 +178,7 @@ func TestNewerCertificateIsIgnored(t *testing.T) {
 
 	b.drop = nil
 	b.tick(2 * greetEveryTicks)
-	b.finish(2, tombstone...) // now it is a bystander's
+	b.finish(2, tombstone...) // under the new table, the signer is not a participant
 	b.wantBalances(map[shard.Account]string{1001: "10 out 5"})
 	yes = append(yes, b.prepare(4, rec).Blocks...)
 	b.finish(2, yes...)
@@ -350,8 +350,8 @@ func (b *bank) copyLogs(id shard.ID) map[shard.ServerID]*memoryLog {
 	return logs
 }
 
-// TestLostSplitRaisesTheAlarm puts the parent back to before the plan. No other shard has noted any
-// of its entries, so only the table shows the loss.
+// TestLostSplitRaisesTheAlarm rolls the parent back to before the plan. No other shard has noted
+// any of its entries, so only the table shows the loss.
 func TestLostSplitRaisesTheAlarm(t *testing.T) {
 	for _, lost := range []bool{true, false} {
 		b := newBank(t).boot()
@@ -391,7 +391,8 @@ func TestDeposedParentRaisesNoAlarm(t *testing.T) {
 	}
 }
 
-// TestChildWitnessesALoss puts C2 back to before the split, and to before a vote that only the child has seen.
+// TestChildWitnessesALoss rolls C2 back to before the split, and to before a vote that only the
+// child has seen.
 func TestChildWitnessesALoss(t *testing.T) {
 	b, rec := newBank(t).boot(), record(1, 1001, 600, 5)
 	logs := b.copyLogs(2)

@@ -12,7 +12,8 @@ import (
 	"raftbank/internal/serverapi/query"
 )
 
-// paymentToRefund moves 10 from C2 to account 3 on C1, which is its keeper.
+// paymentToRefund moves 10 from C2 to account 3 on C1. C1 is therefore its keeper, the shard that
+// tracks its refunds.
 func paymentToRefund() ledger.Operation { return ledger.Operation{record(1, 1003, 3, 10)} }
 
 func refundOf(t *testing.T, n byte, amount uint64) ledger.Operation {

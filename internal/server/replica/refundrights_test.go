@@ -36,7 +36,8 @@ func TestRestrictedRefundTakesNothingThatWasPassedOn(t *testing.T) {
 		wantResult(t, b.ask(b.leader(1), &wire.TransferRequest{Records: ledger.Link(payment...)}), "committed")
 		if !c.allowed {
 			wantBadRequest(t, refund(true), "passed money on")
-			wantResult(t, refund(false), "committed") // as an earlier release would, so the next is a retry
+			// Commit the refund as an earlier release would, so that the next request is a retry.
+			wantResult(t, refund(false), "committed")
 		}
 		wantResult(t, refund(true), "committed")
 	}

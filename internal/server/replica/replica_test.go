@@ -118,7 +118,7 @@ func TestForgedAndForeignCertificatesChangeNothing(t *testing.T) {
 	otherContent := []txn.Vote{{ID: rec.ID(), Digest: ledger.Digest{1}, Fact: ledger.FactAborted}}
 	lies := []txn.Block{
 		stranger.Sign(2, latest, yes), stranger.Sign(2, latest, no),
-		b.keys.Sign(3, latest, no),           // a bystander
+		b.keys.Sign(3, latest, no),           // signed by a shard that is not a participant
 		b.keys.Sign(2, latest, otherContent), // about other content
 		v1.Blocks[0],                         // this shard's own vote cannot stand in for C2's
 	}

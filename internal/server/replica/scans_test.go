@@ -82,7 +82,9 @@ func TestCopiesOfAQueryShareAScan(t *testing.T) {
 	running := s.r.NextJob()
 	want[s.statement(1)] = "10"
 	wantResult(t, s.transfer(record(1, 1, 2, 1)), "committed")
-	want[s.statement(1)] = "8" // the running scan is too old for it, and the next copy renews its own
+	// The running scan is too old for this request, which therefore queues a new scan. The next
+	// identical request shares that scan and brings it up to date.
+	want[s.statement(1)] = "8"
 	wantResult(t, s.transfer(record(2, 1, 2, 1)), "committed")
 	want[s.statement(1)] = "8"
 	want[s.statement(2)] = "12"

@@ -12,7 +12,8 @@ import (
 	"raftbank/internal/serverapi/query"
 )
 
-// oldestVoteIndex is a search index that proposes the oldest prepared vote, and has no totals.
+// oldestVoteIndex is a search index that returns the oldest prepared vote for every search, and has
+// no totals.
 type oldestVoteIndex struct{}
 
 func (oldestVoteIndex) Search(a *ledger.Archive, _ *serverapi.SearchQuery, _ []uint64, oldestPrepared uint64) view.Matches {

@@ -9,7 +9,8 @@ import (
 	"raftbank/internal/core/wire"
 )
 
-// untilSilentTicks is long enough for a shard to count as silent, and too short for poison.
+// untilSilentTicks is long enough for a shard to count as silent, and too short for recovery to
+// abort (poison) its transfers.
 const untilSilentTicks = 50
 
 // inDoubt returns a bank in which all money of account 3 is reserved for a transfer with C2.

@@ -40,7 +40,7 @@ func TestBackgroundSumsPauseOnlyDuringPayments(t *testing.T) {
 		{0, 2, 2},
 		{1, sumPauseFactor - 1, 0},
 		{0, 1, 1},
-		{4, 1, 1}, // half a block ends the rest
+		{4, 1, 1}, // half a block of new rows ends the pause
 	} {
 		for range step.payments {
 			id++

@@ -21,12 +21,12 @@ var startNs = time.Date(2026, 12, 21, 0, 0, 0, 0, time.UTC).UnixNano()
 // history is a ledger.History into which a test writes rows directly. It can skip millions of rows
 // without storing them.
 type history struct {
-	positions []uint64 // of the stored rows
+	positions []uint64 // the position of each stored row
 	rows      [][ledger.RowSize]byte
 	length    uint64
 	reads     int           // calls of Read
 	damaged   bool          // Read panics
-	rawTime   time.Duration // that a call of Raw takes
+	rawTime   time.Duration // how long a call of Raw takes
 }
 
 func (h *history) Len() uint64 { return h.length }
@@ -83,7 +83,7 @@ type testBank struct {
 	options Options
 	index   *Index
 
-	oldestPrepared uint64 // as searches are given it
+	oldestPrepared uint64 // the row of the oldest prepared vote, which is passed to searches
 }
 
 // Accounts of the first shard, where mia and books share a series, and of the second.

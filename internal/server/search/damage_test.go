@@ -16,7 +16,8 @@ func (b *testBank) flip(text string, offset func(size int) int) {
 	fs := b.options.FS
 	names, _ := fs.List(b.options.Dir)
 	for _, name := range names {
-		if !strings.Contains(name, text) || strings.HasPrefix(name, "marker") { // which is empty
+		// Pebble's marker files are empty, so they have no bit to flip.
+		if !strings.Contains(name, text) || strings.HasPrefix(name, "marker") {
 			continue
 		}
 		f, err := fs.OpenReadWrite(fs.PathJoin(b.options.Dir, name), vfs.WriteCategoryUnspecified)
@@ -100,7 +101,7 @@ func TestABadHistoryBlockCountsNoPaymentTwice(t *testing.T) {
 	old := b.pay("secret", leg{mia, books, 1})
 	b.catchUp()
 	row := b.pay("4711", leg{mia, books, 10})
-	b.erase(old) // for which the indexer reads the old payment
+	b.erase(old) // makes the indexer read the old payment
 	b.history.damaged = true
 	for range 2 {
 		func() {

@@ -153,7 +153,8 @@ func TestOtherMatchesAreNotRead(t *testing.T) {
 	}
 }
 
-// TestLongListsAreSearchedAndSwept has lists of several runs, with frequent and rare words in one.
+// TestLongListsAreSearchedAndSwept uses posting lists that span several runs. A frequent word and a
+// rare word share one list.
 func TestLongListsAreSearchedAndSwept(t *testing.T) {
 	b := newTestBank(t)
 	b.options.MemoryBytes = 2 << 20

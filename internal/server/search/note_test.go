@@ -8,8 +8,8 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 )
 
-// decodeNote is noteReader.read with the library's decoder alone. Stored indexes rely on its
-// results.
+// decodeNote is the reference for noteReader.read, written with only the JSON library's decoder.
+// The two must agree, because existing indexes on disk depend on how notes are decoded.
 func decodeNote(text string) (n note) {
 	d := jsontext.NewDecoder(strings.NewReader(text), jsontext.AllowDuplicateNames(true), jsontext.AllowInvalidUTF8(true))
 	ok := true

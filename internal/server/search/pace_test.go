@@ -8,7 +8,7 @@ import (
 func TestUpdateIsPacedByRows(t *testing.T) {
 	b := newTestBank(t)
 	b.catchUp()
-	// These rows never fill a segment, so the writer can stay outside the bubble.
+	// These rows never fill a segment, so the writer can stay outside the synctest bubble.
 	synctest.Test(t, func(t *testing.T) {
 		b.history.rawTime = backlogTime // as on a saturated server
 		for _, step := range []struct{ gained, want uint64 }{

@@ -14,7 +14,8 @@ import (
 	"raftbank/internal/serverapi"
 )
 
-// spells reports whether one word is the same as one or more others without their separators.
+// spells reports whether the word one equals the words in others joined together, as "abcd" equals
+// "ab cd". A joined word has at most 40 characters, and needs at least 6 if it joins digits.
 func spells(one string, others []string) bool {
 	if one != strings.Join(others, "") {
 		return false

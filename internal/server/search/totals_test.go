@@ -22,7 +22,8 @@ func TestTotals(t *testing.T) {
 	b.pay("", leg{shard.Fees, shard.World, 9})
 	b.vote("", leg{mia, hotel, 77}) // never committed
 	_, commitOutgoing := b.vote("", leg{mia, hotel, 40})
-	_, commitIncoming := b.vote("", leg{hotel, books, 7}) // which the other shard counts for the bank
+	// The other shard counts this payment in the bank's totals.
+	_, commitIncoming := b.vote("", leg{hotel, books, 7})
 	b.nowNs = startNs + day
 	commitOutgoing(startNs + day - 1)
 	commitIncoming(startNs + day)

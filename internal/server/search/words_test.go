@@ -10,7 +10,7 @@ import (
 	"raftbank/internal/serverapi"
 )
 
-// indexedUnder reports whether the index proposes a text for a query.
+// indexedUnder reports whether the index returns a text as a candidate for a query.
 func indexedUnder(text, query string) bool {
 	recent := newSegment(progress{})
 	for _, hash := range appendIndexed(nil, []byte(text)) {

@@ -9,7 +9,7 @@ func TestReaderGetsEachKeptEventOnceAndLearnsOfTheRest(t *testing.T) {
 		r.add(Event{Count: i})
 	}
 	next := 0
-	page := Page{More: true, Cursor: Cursor{Process: 2, Next: 100}} // of an earlier process
+	page := Page{More: true, Cursor: Cursor{Process: 2, Next: 100}} // a cursor of an earlier process
 	for page.More {
 		page = r.read(page.Cursor)
 		next += int(page.Missed)

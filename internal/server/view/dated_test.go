@@ -148,7 +148,8 @@ func TestStatementCacheEvictsTheLeastRecentlyUsed(t *testing.T) {
 	}
 }
 
-// These lists continue at a row, so they need no cache.
+// The rows read for a period statement or a journal must grow linearly with its length. Their
+// cursors point at a row, so they need no cache for that.
 func TestPeriodAndJournalAreLinear(t *testing.T) {
 	reads := func(lines int) (period, journal int) {
 		b := newFeeBank(t, 1)

@@ -36,7 +36,7 @@ func TestConcurrentServersCreateOneKeyFile(t *testing.T) {
 			if errs[i] != nil {
 				return
 			}
-			// Others may see this directory before they see the key.
+			// Other servers may see this directory before they see the key file.
 			d, err := Open(vfs.Default, dir, Identity{Bank: rings[i].Bank, Shard: 1, Server: shard.ServerID(i + 1), Incarnation: 7})
 			errs[i] = err
 			if err == nil {

@@ -92,7 +92,8 @@ func TestRules(t *testing.T) {
 	}
 }
 
-// A tombstone keeps its content if some cluster has the record, and otherwise refuses every content.
+// A converted tombstone gets the transfer's new digest if some cluster has the transfer's record.
+// Otherwise it becomes a wildcard, which refuses any transfer under its id.
 func TestConvertTombstone(t *testing.T) {
 	old, converted := ledger.Digest{1}, ledger.Digest{2}
 	b := &Bank{digests: map[ledger.Digest]ledger.Digest{old: converted}}

@@ -34,9 +34,9 @@ type bank struct {
 	id       [16]byte
 	topology *shard.Topology
 	decimals map[string]int
-	actors   ledger.Actors // of the next payments
+	actors   ledger.Actors // the actors of the next payments
 	states   map[shard.ID]*ledger.State
-	logs     map[shard.ID][]func(*ledger.State) // a child applies its parent's
+	logs     map[shard.ID][]func(*ledger.State) // a child replays its parent's log
 
 	store, signed backup.Dir
 	signer        *Signer
@@ -191,8 +191,8 @@ func (b *bank) audit(other *bank) *Report {
 	return must(must(ReadCheckpoints(b.t.Context(), b.signed, b.keys)).Verify(b.t.Context(), other.store, other.last(), nil))
 }
 
-// rewrite moves the bank's backups to a new store with one file for each cluster, whose own rows edit
-// may change.
+// rewrite copies the rows of the newest backup to a new store, with one file per cluster. The
+// function edit may change the rows that a cluster has not inherited.
 func (b *bank) rewrite(edit func(s *backup.Shard, raw []byte) []byte) {
 	ctx, p, to := b.t.Context(), b.last(), backup.Dir(b.t.TempDir())
 	was := *p

@@ -35,7 +35,7 @@ type bank struct {
 	topology *shard.Topology
 	decimals map[string]int
 	states   map[shard.ID]*ledger.State
-	logs     map[shard.ID][]func(*ledger.State) // a child applies its parent's
+	logs     map[shard.ID][]func(*ledger.State) // a child replays its parent's log
 
 	store, signed backup.Dir
 	signer        *proof.Signer
@@ -152,8 +152,8 @@ func (b *bank) backUp() *backup.Point {
 
 func (b *bank) last() *backup.Point { return b.points[len(b.points)-1] }
 
-// open opens an account with metadata, and returns its number. Its cluster is the wanted one once
-// the bank has split.
+// open opens an account with metadata, and returns its number. It picks a name that belongs to the
+// cluster wanted once the bank has split.
 func (b *bank) open(metadata string, wanted shard.ID) shard.Account {
 	after := b.topology
 	if after.Version() == shard.FirstVersion {

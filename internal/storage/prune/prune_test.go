@@ -119,7 +119,7 @@ func story(t *testing.T) *bank {
 	b.backUp()
 	b.split()
 	b.pay(3, 600, 1, "Elephant")
-	b.pay(4, 5, 1, "Flamingo") // in the same rows of the parent
+	b.pay(4, 5, 1, "Flamingo") // at the same row positions, but on the parent
 	b.backUp()
 	b.change(1, ledger.EraseText(ledger.TransferID{15: 1}))
 	b.change(3, ledger.EraseText(ledger.TransferID{15: 3}))

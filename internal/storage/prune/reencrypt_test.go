@@ -10,7 +10,8 @@ import (
 	"raftbank/internal/storage/backup"
 )
 
-// labeled stands for an encrypted store that writes for the key "new". It notes which files have it.
+// labeled imitates a store that encrypts with the key "new". It records which files have been
+// rewritten with that key.
 type labeled struct {
 	*memory
 	rewritten map[string]bool

@@ -14,7 +14,7 @@ import (
 	"raftbank/internal/storage/scrub"
 )
 
-// runCheck reads all that a check covers.
+// runCheck verifies the whole range that a Check covers.
 func runCheck(t *testing.T, c *Check) {
 	t.Helper()
 	end, _, _ := c.Size()

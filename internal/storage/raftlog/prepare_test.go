@@ -239,8 +239,8 @@ func TestCrashAtEveryStepOfReuse(t *testing.T) {
 	}
 }
 
-// wantOwnHeaders checks that every segment has the header for its name, also one that a start can
-// do without.
+// wantOwnHeaders checks that every segment's header matches its file name, even if a start does not
+// need that segment.
 func wantOwnHeaders(t *testing.T, d *datadir.Dir) {
 	t.Helper()
 	numbers, err := datadir.Segments.In(d.FS(), testDir)

@@ -10,8 +10,8 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs/errorfs"
 )
 
-// cutMany cuts more segments than the pool takes, and returns their removal. removing is called
-// before each file is deleted.
+// cutMany compacts away more segments than the pool keeps for reuse, and returns the job that
+// removes them. removing is called before each file is deleted.
 func cutMany(t *testing.T, mem vfs.FS, removing func(Start) error) (*Log, Task) {
 	disk := &swappableFS{mem}
 	l := mustLog(t, mustDir(t, disk), 4096)

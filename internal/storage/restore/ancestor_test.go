@@ -86,7 +86,7 @@ func TestUncommittedRowsOfAMinorityAreNotShared(t *testing.T) {
 func TestUncommittedRowsAreNotSharedDespiteAServerInDoubt(t *testing.T) {
 	b := newGrownBank(t)
 	paths := []string{b.whole(1), b.whole(3)}
-	b.voters = []uint64{raftID(1), raftID(2), raftID(9)} // two of them are given
+	b.voters = []uint64{raftID(1), raftID(2), raftID(9)} // the restore gets two of these three voters
 	damaged := b.dir(2, len(b.logs[2]), len(b.logs[2])-2)
 	name := filepath.Join(damaged, datadir.Segments.Name(1))
 	raw, err := os.ReadFile(name)

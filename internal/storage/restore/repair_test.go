@@ -23,7 +23,7 @@ func openMember(path string, id datadir.Identity, table shard.Map) (*member, err
 	return m, m.load(table)
 }
 
-// newLongerBank is a grownBank with three full blocks before its split.
+// newLongerBank returns a grownBank that has three full blocks of history before its split.
 func newLongerBank(t *testing.T) *grownBank {
 	var refused []ledger.Record
 	for id := range byte(100) {

@@ -11,7 +11,8 @@ import (
 	"raftbank/internal/core/ledger"
 )
 
-// TestInspectWithTemporaryFiles has more transfers than a partition keeps in memory.
+// TestInspectWithTemporaryFiles inspects a backup with more transfers than a partition keeps in
+// memory, so that they spill to temporary files.
 func TestInspectWithTemporaryFiles(t *testing.T) {
 	if runtime.GOOS == "windows" {
 		t.Skip("TMPDIR does not select the directory")

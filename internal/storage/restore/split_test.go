@@ -23,14 +23,16 @@ import (
 	"raftbank/internal/storage/raftlog"
 )
 
-// grownBank has the logs of a bank whose C1 (accounts 1-1000) was split into C1 and C3. Server N is
-// the only one of CN. marks has the length of a log at named moments.
+// grownBank has the logs of a bank whose C1 (accounts 1-1000) was split into C1 and C3. Each
+// cluster has one server, whose id is the cluster's number. marks has the length of a log at named
+// moments.
 type grownBank struct {
 	t               *testing.T
 	founding, grown *shard.Topology
 	logs            map[shard.ID][]*raftpb.Entry
 	marks           map[string]int
-	voters          []uint64 // of the directories that are written; nil: the only server
+	// voters is recorded in the directories that dir writes. If nil, there is a single voter.
+	voters []uint64
 }
 
 func raftID(s shard.ID) uint64 { return uint64(s)<<32 | 7 }
@@ -59,7 +61,8 @@ func pay(id byte, from, to shard.Account, amount uint64) ledger.Operation {
 	return ledger.Operation{ledger.Transfer{ID: ledger.TransferID{15: id}, Debit: from, Credit: to, Amount: ledger.Units(amount)}.Record()}
 }
 
-// newGrownBank logs more transfers, if there are any, with the first payment.
+// newGrownBank builds the bank's logs. The records in more are logged in the same entry as the
+// first payment.
 func newGrownBank(t *testing.T, more ...ledger.Record) *grownBank {
 	b := &grownBank{t: t, founding: &shard.Topology{OpeningBalance: 10, Clusters: shard.NewClusters(2)}, logs: map[shard.ID][]*raftpb.Entry{}, marks: map[string]int{}}
 	b.founding.Place("127.0.0.1")
@@ -102,7 +105,8 @@ func newGrownBank(t *testing.T, more ...ledger.Record) *grownBank {
 	return b
 }
 
-// dir writes a data directory with the first entries of a cluster's log, of which some are committed.
+// dir writes a data directory for cluster s, and returns its path. The log ends at the index
+// entries, and its commit index is committed.
 func (b *grownBank) dir(s shard.ID, entries, committed int) string {
 	path := filepath.Join(b.t.TempDir(), "data")
 	d, err := datadir.Open(vfs.Default, path, datadir.Identity{Bank: [16]byte{1}, Shard: s, Server: shard.ServerID(s), Incarnation: 7})
@@ -141,7 +145,8 @@ func (b *grownBank) rolledBack() string {
 	return b.whole(1)
 }
 
-// wantPaid checks that a restored bank has applied exactly the payments with the given ids.
+// wantPaid checks that a restored bank has the given number of clusters, and has applied exactly
+// the payments with the given ids.
 func wantPaid(t *testing.T, dir string, r Restored, clusters int, ids ...byte) {
 	t.Helper()
 	want := map[shard.Account]int64{}
@@ -194,7 +199,7 @@ func TestSurvivorsOfASplit(t *testing.T) {
 		paths      []string
 		clusters   int
 		paid       []byte
-		again      int // lost sides
+		again      int // the number of lost sides of transfers that are applied again
 	}{
 		{"everything, with the old configuration", b.founding, []string{b.whole(3), b.whole(2), b.whole(1)}, 3, []byte{1, 2, 3, 4, 5, 6, 7}, 0},
 		{"before the split", b.grown, []string{b.upTo(1, "learning"), b.upTo(2, "old table"), b.upTo(3, "learning")}, 2, []byte{1, 2, 3}, 2},
@@ -239,7 +244,7 @@ func (b *grownBank) backUp() (dir string, p *backup.Point) {
 	dir = b.t.TempDir()
 	point := backup.Point{Bank: l.Bank(), Cut: 1, Configuration: config.Format(b.grown)}
 	for i, h := range l.histories {
-		// The open votes commit, and the bank's own accounts stay on the parent.
+		// The open votes commit, and the company accounts stay on the parent.
 		totals := []serverapi.Total{{Customers: "4990", Bank: "-10000"}, {Customers: "10012", Bank: "-10000"}, {Customers: "4998", Bank: "0"}}
 		s := backup.Shard{Shard: int(h.Shard), Rows: h.Rows, Parent: int(b.grown.Clusters[i].Parent), Inherited: h.State.FirstOwnRow(), Totals: totals[i : i+1]}
 		w := backup.NewWriter(backup.Dir(dir), point.Bank, s.Shard, s.Inherited)

@@ -44,7 +44,7 @@ func checkpointed(t *testing.T) *storeRun {
 // inside it. Open refuses the first, and State the second.
 func TestUnknownCheckpointFormat(t *testing.T) {
 	for _, c := range []struct {
-		behind  string // the version is the byte that follows
+		behind  string // the bytes that precede the version byte
 		version byte
 		kind    error
 		want    string

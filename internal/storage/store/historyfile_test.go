@@ -30,7 +30,7 @@ func (l lossyFS) Create(name string, c vfs.DiskWriteCategory) (vfs.File, error) 
 func TestFailedWriteBackFailsLaterSyncs(t *testing.T) {
 	for name, sync := range map[string]func(*Store) error{
 		"checkpoint": func(s *Store) error {
-			j := &Job{store: s, rest: []pendingKeys{}} // the last of a checkpoint
+			j := &Job{store: s, rest: []pendingKeys{}} // the last job of a checkpoint
 			j.files, j.newFiles = s.history.takeUnsynced()
 			return j.Run()
 		},

@@ -171,8 +171,8 @@ func TestOtherRunAtTheSamePosition(t *testing.T) {
 	}
 }
 
-// TestBucketsSurviveCompaction also checks the name of the merge operator, without which 0.2.0
-// could not open the database.
+// TestBucketsSurviveCompaction checks that ids are still found after Pebble has compacted their
+// buckets. It also pins the name of the merge operator, which 0.2.0 needs to open the database.
 func TestBucketsSurviveCompaction(t *testing.T) {
 	mem := vfs.NewMem()
 	table, err := OpenPebble(mem, "/i", PebbleOptions{})

@@ -45,7 +45,7 @@ func testID(hi, lo uint64) (id ledger.TransferID) {
 	return id
 }
 
-// TestSortIDs sorts ids of every kind.
+// TestSortIDs compares sortIDs with the standard library's sort, for every pattern of ids.
 func TestSortIDs(t *testing.T) {
 	for name, draw := range idKinds {
 		rng := rand.New(rand.NewPCG(1, 2))

@@ -186,7 +186,7 @@ func TestErasedTextIsInNoFile(t *testing.T) {
 	if !bytes.Contains(r.stored(), r.rows[9][:secretBytes]) {
 		t.Fatal("the search does not find a text that was not erased")
 	}
-	var everyBlock []uint64 // more than ERASING holds
+	var everyBlock []uint64 // more blocks than the ERASING file holds
 	for p := uint64(0); p < packRows; p += blockRows {
 		everyBlock = append(everyBlock, p)
 	}
@@ -200,8 +200,8 @@ func TestErasedTextIsInNoFile(t *testing.T) {
 	r.check()
 }
 
-// The process dies at every file operation, and then at one of the next start. The crash keeps none,
-// half or all of what was not synced.
+// The process dies at every file operation, and then again at an operation of the next start. The
+// crash keeps none, half or all of what was not synced.
 func TestCrashAtEveryStepOfPacking(t *testing.T) {
 	for at := 1; ; at++ {
 		for _, percent := range []int{0, 50, 100}[unlessRace(0, 2):] {
@@ -292,7 +292,7 @@ func TestDamageInAPackedFile(t *testing.T) {
 		if inHeader || inTable || at > historyBlock && at%97 == 0 {
 			bad := slices.Clone(sound)
 			bad[at] ^= 1 << (at % 8)
-			if !inHeader { // which a start repairs
+			if !inHeader { // a start repairs a damaged header
 				refused(fmt.Sprintf("byte %d", at), bad)
 			}
 			refused(fmt.Sprintf("cut at %d", at), sound[:at])
@@ -324,7 +324,8 @@ func TestPackingWaitsForDiskSpace(t *testing.T) {
 	}
 }
 
-// A shard packs nothing below the level, and catches up by itself once it is raised or idle.
+// A shard packs no history files below the format level that allows packing. It catches up on its
+// own once the level is raised, or when it is idle.
 func TestPackingFollowsLevelAndCheckpoints(t *testing.T) {
 	disk := &dyingFS{FS: vfs.NewMem()}
 	r := newReplicaRun(t, disk, 1, map[string]int{})

@@ -8,7 +8,7 @@ import (
 	"raftbank/internal/core/ledger"
 )
 
-// A step packs more blocks than were written since the last one, and not many more.
+// Each step must pack more blocks than were written since the previous step, but not many more.
 func TestPackingOutrunsTheHistory(t *testing.T) {
 	const fileBlocks = 2560
 	d := mustDir(t, vfs.NewMem())

@@ -129,7 +129,7 @@ func TestShortZeroedAndMissingFilesAreRepaired(t *testing.T) {
 					must(t, mem.Remove(name))
 				}
 				r.reopen(mem)
-				r.repairAll() // the start has found all of it
+				r.repairAll() // the start has found all the damage
 				r.reopen(mem)
 				r.check()
 				r.packAll()
@@ -250,7 +250,7 @@ func TestRepairWaitsForDiskSpace(t *testing.T) {
 	r.check()
 }
 
-// badSectorFile cannot read one byte until that is written.
+// badSectorFile cannot read one byte until that byte is overwritten.
 type badSectorFile struct {
 	vfs.File
 	at int64

@@ -44,7 +44,7 @@ func (t releasedTable) Stage(b Batch) error {
 	return t.Table.Stage(slices.DeleteFunc(slices.Clone(b), func(p Pair) bool { return bytes.Equal(p.Key, indexStateKey) }))
 }
 
-// startReleased is start as 0.2.0 does it.
+// startReleased opens the store as release 0.2.0 does.
 func (r *storeRun) startReleased() {
 	r.t.Helper()
 	r.dir = mustDir(r.t, r.fs)

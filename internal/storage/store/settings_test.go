@@ -40,7 +40,7 @@ func TestSettingsIndexSurvivesRestarts(t *testing.T) {
 	r.saveAndRestart()
 	indexed("after a restart", true)
 
-	// What 0.2.0 leaves behind has no keys of this index.
+	// A directory written by 0.2.0 has no keys of the settings index.
 	delete(r.table.live, string(settingsKey(ledger.SettingsKey{Account: 1, Version: 1})))
 	delete(r.table.live, string(settingsScannedKey))
 	must(t, r.store.settings.open(r.table, r.store.path, r.state))
