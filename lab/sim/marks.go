@@ -93,5 +93,5 @@ var marks = []string{
 	"view: a trial balance uses sums made in the background",
 }
 
-// Marks returns the names of the rare lines that simulations should reach.
+// Marks returns the names of the rare code paths that simulations should reach.
 func Marks() []string { return slices.Clone(marks) }

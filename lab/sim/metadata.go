@@ -10,8 +10,8 @@ import (
 	"raftbank/internal/core/shard"
 )
 
-// drawMetadata returns the metadata for a change of an account, and whether the change sets any.
-// Below LevelFacts, leaders refuse such a change.
+// drawMetadata returns the metadata for a change of an account, and whether the change sets
+// metadata at all. Leaders below the format level ledger.LevelFacts refuse a change that does.
 func (l *workload) drawMetadata() (text string, sets bool) {
 	rng := l.clerks.rng
 	if sets = rng.chance(0.4); !sets || rng.chance(0.25) {

@@ -14,7 +14,8 @@ type nemesis struct {
 	shielded    shard.ID
 	shieldUntil int64
 	rolledBack  bool // a run has at most one rollback
-	// atBarrier is a shard whose leader will be stranded at its next audit barrier, or 0.
+	// atBarrier is a shard whose leader will be cut off from its peers (see strand) when the shard
+	// next applies an audit's BARRIER entry, or 0.
 	atBarrier shard.ID
 	replacing replacing
 	returned  oldDirectories
@@ -77,13 +78,15 @@ func (n *nemesis) cause(f fault, s *server) {
 	}
 }
 
+// dieTogether crashes all the given servers at the same instant. See server.die for the arguments.
 func dieTogether(servers []*server, power bool, how string) {
 	for _, s := range servers {
 		s.die(power, how)
 	}
 }
 
-// barrier is called when a shard applies an audit's barrier, and strands its leader if planned.
+// barrier is called when a shard applies an audit's BARRIER entry. If that shard is atBarrier, it
+// cuts the shard's leader off from its peers.
 func (n *nemesis) barrier(id shard.ID) {
 	if n.atBarrier != id || n.w.faultsStopped || n.w.now < n.shieldUntil {
 		return
@@ -92,7 +95,7 @@ func (n *nemesis) barrier(id shard.ID) {
 	n.strandSoon(id)
 }
 
-// strandSoon strands a shard's leader when the present event is over.
+// strandSoon calls strand for a shard right after the current event.
 func (n *nemesis) strandSoon(id shard.ID) {
 	n.w.after(0, func() {
 		if !n.w.faultsStopped && n.w.now >= n.shieldUntil {
@@ -183,8 +186,8 @@ func (n *nemesis) disturbClient(f fault) {
 	}
 }
 
-// died schedules a server's restart, as a service manager would. A server that has refused its disk
-// may get another one.
+// died schedules a server's restart, as a service manager would. A server that has refused to run
+// on its damaged or outdated disk may get another disk.
 func (n *nemesis) died(s *server) {
 	switch {
 	case s.lost && s.suspect == string(faultReturn):

@@ -2,7 +2,8 @@ package sim
 
 import "testing"
 
-// The time limits of the liveness phase assume that no server crashes any more.
+// Healing must cancel a crash that is planned for a server's next checkpoint, because the time
+// limits of the liveness phase assume that no server crashes any more.
 func TestHealCancelsACrashInTheNextCheckpoint(t *testing.T) {
 	b := newSteadyBank(t, millisecond, smallFiles)
 	s := b.follower(1)

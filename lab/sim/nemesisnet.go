@@ -5,7 +5,7 @@ import (
 	"slices"
 )
 
-// cuts is a list of directed links {from, to} between the network's endpoints.
+// links is a list of directed links {from, to} between the network's endpoints.
 type cuts [][2]int
 
 // disturbNetwork injects a network fault and schedules its end. s is the target, if f needs one.
@@ -125,7 +125,7 @@ func (n *nemesis) strand(s *server) {
 	}
 }
 
-// ring returns the cuts that leave each server connected to only its two neighbours by id.
+// ring returns the links to cut so that each server reaches only its two neighbours by id.
 func (n *nemesis) ring() cuts {
 	var c cuts
 	count := len(n.w.servers)
@@ -174,6 +174,7 @@ func (n *nemesis) swizzle() {
 	}
 }
 
+// cutText describes a partition for the trace, by listing the endpoints on one side.
 func cutText(ends []int, side map[int]bool) string {
 	text := ""
 	for _, e := range ends {

@@ -14,14 +14,14 @@ import (
 // applies it, and the child gets a leader. At each of them, a fault may be aimed at the servers
 // concerned.
 
-// aimedFaults are the faults that aim picks from. Repeated ones are more likely.
+// aimedFaults are the faults that aim picks from. A fault that is listed twice is twice as likely.
 var aimedFaults = []fault{
 	faultKill, faultPower, faultStep, faultStep, faultDiskCrash, faultDiskCrash, faultPause, faultStop, faultHandOver, faultShardKill, faultShard,
 	faultBank, faultIsolate, faultIsolate, faultStrand, faultPartition, faultOneWay, faultFsync, faultSlowFsync, faultWrite, faultWipe, faultBitFlip,
 }
 
-// aim may inject a fault at a critical moment of a split. at is the server that has reached that
-// moment, or nil. The fault most often hits at or the parent's leader.
+// aim may inject a fault at a critical moment of a split. The argument at is the server that has
+// reached that moment, or nil. The fault most often hits that server or the parent's leader.
 func (n *nemesis) aim(split shard.Split, at *server) {
 	w, g := n.w, &n.w.growing
 	if !g.rng.chance(g.aimed) {
@@ -80,9 +80,9 @@ func (n *nemesis) aimAtSplitWrite(s *server, entries []*raftpb.Entry) {
 	}
 }
 
-// emptyLater may give an empty disk to a planned child's server that has lost its own. Before
-// SPLIT, the parent's leader adds it as a learner automatically. If the server gets no disk, the
-// operator cancels the plan.
+// emptyLater may give an empty disk to a server that has lost its disk, and whose shard is only
+// planned so far. Before SPLIT, the parent's leader adds such a server as a learner automatically.
+// If the server gets no disk, the operator cancels the plan.
 func (n *nemesis) emptyLater(s *server) {
 	rng := n.w.growing.rng
 	if !rng.chance(0.7) {

@@ -26,8 +26,8 @@ type network struct {
 	// clogged has the endpoints whose messages are slow in both directions.
 	clogged map[int]bool
 	conns   map[uint64]*conn
-	next    uint64
-	healed  bool
+	next    uint64 // the id of the newest connection
+	healed  bool   // set once the random faults of messages have ended
 	// reader and bytes are reused to decode every frame.
 	reader   *bufio.Reader
 	bytes    bytes.Reader
@@ -262,7 +262,8 @@ func (n *network) answer(s *server, id uint64, m wire.Message) {
 }
 
 // breaks reports whether a client's connection breaks now, because its link is cut or by chance.
-// Only the second counts as the fault "reset": a cut belongs to the fault that made it.
+// Only a break by chance is counted as the fault "reset": a cut link has already been counted as
+// the fault that cut it.
 func (n *network) breaks(from, to int) bool {
 	if n.cut[[2]int{from, to}] {
 		return true

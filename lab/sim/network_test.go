@@ -24,7 +24,8 @@ func TestStormIsAFailure(t *testing.T) {
 	}
 }
 
-// Over a long run, the heartbeats alone add up to more than stormBytes.
+// The limit on sent bytes applies to each window of time, because over a long run the heartbeats
+// alone add up to more than stormBytes. The liveness phase does not start a new window.
 func TestStormLimitAppliesPerWindow(t *testing.T) {
 	n := networkAlone(600 * second)
 	for range 10 {
@@ -42,7 +43,8 @@ func TestStormLimitAppliesPerWindow(t *testing.T) {
 	}
 }
 
-// Lingering cuts links and slows servers, but must not count as the faults "reset" and "starve".
+// The fault "linger" keeps some servers faulty in the liveness phase. It cuts their links or slows
+// them down, but the report must not count those effects as the faults "reset" and "starve".
 func TestLingeringIsNotCountedAsOtherFaults(t *testing.T) {
 	struck := 0
 	for seed := range uint64(8) {

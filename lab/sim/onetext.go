@@ -23,7 +23,7 @@ func (l *workload) sendWithTwoTexts(c *clientProc) {
 	for from := l.account(); len(parts) == 0 || len(parts) < 3 && rng.chance(0.4); {
 		parts = append(parts, ledger.Transfer{ID: id, Debit: from, Credit: pick(rng, l.accounts), Amount: ledger.Units(1)}.Record())
 	}
-	plain := l.w.o.Actors && rng.chance(0.6) // only the senders differ
+	plain := l.w.o.Actors && rng.chance(0.6) // the copies have no text, and differ only in their actors
 	withText := func(sender int) ledger.Operation {
 		if plain {
 			return ledger.Link(slices.Clone(parts)...)
@@ -39,20 +39,23 @@ func (l *workload) sendWithTwoTexts(c *clientProc) {
 		l.track(other, other.driver.Transfer(withText(2), l.originOf(k.op)), &submission{kind: askTransfer, content: k, id: id, belowLevel: l.w.check.belowLevel(k)})
 	})
 	if rng.chance(0.2) {
-		l.clerks.texts = append(l.clerks.texts, id) // it may be erased
+		l.clerks.texts = append(l.clerks.texts, id) // lets a client erase the text later
 	}
 }
 
-// textShard returns the shard that stores the authoritative text of a content.
+// textShard returns the shard that stores the authoritative text of an operation: the shard of its
+// first debit.
 func (k *checker) textShard(c *content) shard.ID {
 	return (&refShard{smap: k.w.table}).sides(c.op)[0].home
 }
 
-// shardsAgreeOnText checks that readers get the same text for a transfer on every shard, and that
-// every text that was confirmed to its sender is that text. Transfers with a vote from below
-// LevelFacts are exempt.
+// shardsAgreeOnText checks that readers get the same text for a transfer on every shard. If the
+// bank has confirmed a text to its sender, it must be the stored text. Transfers on which a shard
+// voted below the format level ledger.LevelFacts are exempt.
 func (k *checker) shardsAgreeOnText() {
 	clerks := &k.w.load.clerks
+	// This function returns c's authoritative text, and whether text agrees with it. Either text
+	// may be empty if clients were allowed to erase it.
 	counts := func(c *content, text string) (string, bool) {
 		stored, _ := k.truth(k.textShard(c)).state.StoredText(c.ID)
 		erased := (text == "" || stored.Text() == "") && slices.Contains(clerks.texts, c.ID)

@@ -63,8 +63,9 @@ func (o *operator) run() {
 	o.step(growth.New(table, o.task.split))
 }
 
-// chooseTask takes the next expansion. In the liveness phase, it cancels a plan that a late copy of
-// a request has opened after its operator had cancelled it.
+// chooseTask makes the next expansion of the bank the operator's task. If there is none, a split
+// plan may still be open, because a delayed request can reopen a plan that was cancelled. In the
+// liveness phase, the task is then to cancel that plan.
 func (o *operator) chooseTask() {
 	w, g := o.w, &o.w.growing
 	o.cancelling, o.cancelAtUs = false, 0

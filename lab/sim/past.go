@@ -17,7 +17,7 @@ import (
 // times, and statements of periods. They record the results, which checkpast.go compares with the
 // model at the end of the run.
 
-// historians holds the settings and the results of the queries about the past.
+// historians is the workload that queries the past. It holds the settings and the results.
 type historians struct {
 	rng        random
 	share      float64 // fraction of the clients' operations
@@ -29,35 +29,39 @@ type historians struct {
 	feed       feedReaders
 }
 
-// place is a shard, with the version of the table by which it was chosen.
+// place is the target of a query: a shard, and the version of the placement table by which the
+// client chose that shard.
 type place struct {
 	shard   shard.ID
 	version shard.Version
 }
 
-// pastAudit is an audit of a past time that is under way. It is dropped when the table changes.
+// pastAudit is a running audit of a past time. It is dropped when the placement table changes.
 type pastAudit struct {
 	*pastaudit.Audit
 	atNs    int64
 	version shard.Version
 }
 
+// pastAuditFact is the result that a client got for an audit of the time atNs.
 type pastAuditFact struct {
-	by     string
+	by     string // the client's name
 	atNs   int64
 	result string // formatted by auditText
 }
 
+// pastBalanceFact is the result that a client got for some balances at the time atNs.
 type pastBalanceFact struct {
-	by   string
+	by   string // the client's name
 	atNs int64
 	place
 	asked    []shard.Account
 	accounts []serverapi.Account
 }
 
+// periodFact is the statement that a client got for one account and period.
 type periodFact struct {
-	by           string
+	by           string // the client's name
 	fromNs, toNs int64
 	place
 	account          refKey
@@ -104,8 +108,8 @@ func (l *workload) readPast(c *clientProc) bool {
 	return true
 }
 
-// moment draws a time to query: one that was queried before, one near the present, or one at or
-// just before a row's time, where results change.
+// moment draws a time to query. The time was queried before, or is near the present, or is at or
+// just before the time of a history row, where results change.
 func (h *historians) moment(t *shardTruth) int64 {
 	rows := t.state.RowCount()
 	back := h.rng.between(1, int64(rows))
@@ -122,8 +126,8 @@ func (h *historians) moment(t *shardTruth) int64 {
 	return h.moments[len(h.moments)-1]
 }
 
-// pastAccount draws an account of a shard: a founding account, a clerk's account or a company
-// account.
+// pastAccount draws an account of a shard: a founding account, a named account that clerks.go has
+// opened, or a company account.
 func (l *workload) pastAccount(c *clientProc, t *shardTruth) refKey {
 	h := &l.historians
 	if len(l.clerks.accounts) > 0 && h.rng.chance(0.5) {
@@ -140,8 +144,8 @@ func (l *workload) pastAccount(c *clientProc, t *shardTruth) refKey {
 	return keyOf(r.First+shard.Account(h.rng.IntN(int(r.Len()))), 0)
 }
 
-// query sends a strong query to a shard's leader, and calls then with the reply's body, or with nil
-// if the query has failed.
+// query sends a strong query to a shard's leader. The callback receives the reply's body, or nil if
+// the query has failed.
 func (l *workload) query(c *clientProc, at place, q wire.QueryRequest, then func(body []byte)) {
 	op := c.call(session.Call{Shard: at.shard, Version: at.version, Build: func(h wire.Header) wire.Message {
 		m := q
@@ -168,7 +172,8 @@ func (l *workload) queried(c *clientProc, s *submission, r *session.Result) {
 	}
 }
 
-// auditPast runs the next round of an audit.
+// auditPast sends the next round of an audit's queries, or records the result if the audit is
+// complete. waits is how many more times the audit may wait and try again.
 func (l *workload) auditPast(c *clientProc, a *pastAudit, waits int) {
 	queries := a.Round()
 	if len(queries) == 0 {

@@ -33,7 +33,7 @@ type Options struct {
 	Books bool
 	// Cards lets clients book the messages of a card network.
 	Cards bool
-	// Actors gives the clients tokens and callers. Without it, the bank is open.
+	// Actors gives the clients tokens and callers. Without it, the bank needs no tokens.
 	Actors bool
 	// Choose lets the seed add any of the options from Splits to Actors, and choose a missing
 	// DurationMs.
@@ -47,7 +47,7 @@ type Options struct {
 // DefaultMs is the safety phase's length if the options name none.
 const DefaultMs = 60_000
 
-// chosen returns the options with those that the seed adds. Each seed first draws how likely an
+// chosen returns o with the options that the seed adds to it. Each seed first draws how likely an
 // option is, so that plain banks and banks with every option are both common.
 func (o Options) chosen() Options {
 	rng := newRandom(o.Seed, "options")
@@ -120,13 +120,13 @@ const (
 // sizes, load and mix of faults, and not only in the order of events (swarm testing).
 type plan struct {
 	shards, replicas, clients int
-	accounts                  int // per shard
-	stride                    int // distance between the first accounts of consecutive shards
-	opening                   uint64
-	durationUs                int64
-	segmentBytes              int64
-	checkpointBytes           int64
-	logMemory, historyBytes   int64
+	accounts                  int    // per shard
+	stride                    int    // distance between the first accounts of consecutive shards
+	opening                   uint64 // the opening balance of each founding account
+	durationUs                int64  // the length of the safety phase
+	segmentBytes              int64  // the size of a log segment
+	checkpointBytes           int64  // how much the log grows between checkpoints
+	logMemory, historyBytes   int64  // the log's memory budget, and the size of a history file
 	ids                       idPlan
 	fetches                   fetchPlan
 	prepareCrash              float64 // chance of a crash while a log segment is prepared
@@ -136,17 +136,18 @@ type plan struct {
 	slow                            float64 // share of the messages that are delayed by up to 3 s
 	fsyncUs                         int64
 
-	faultEveryUs int64
+	faultEveryUs int64 // mean time between the faults that the nemesis injects
 	faults       []fault
-	thinkUs      int64 // mean pause between a client's operations
-	hot          float64
-	cross        float64
+	thinkUs      int64   // mean pause between a client's operations
+	hot          float64 // chance of choosing one of the few busy accounts
+	cross        float64 // chance of preferring a payee on another shard
 	spread       float64 // share of the transfers that have several parts, on several shards
 
 	audits float64 // share of a client's operations
 	reads  float64 // share of the operations other than audits
 	many   float64 // share of the reads that cover several accounts of a shard
 
+	// These flags enable faultSkew, faultClientTime, faultLies and faultGarbage.
 	skew, clientTime, liars, garbage bool
 	// beyond lets the run exceed the fault model: any number of disks may be damaged. The bank may
 	// then become unavailable, but must still give no wrong answer.
@@ -177,7 +178,8 @@ func drawPlan(o Options, rng random) plan {
 		audits:       pick(rng, []float64{0, 0, 0.005, 0.02, 0.1}),
 		durationUs:   o.DurationMs * millisecond,
 	}
-	if p.accounts == 11 { // with 60, newly opened accounts reach another checkpoint page
+	// Some seeds get 60 accounts, so that newly opened accounts reach another checkpoint page.
+	if p.accounts == 11 {
 		p.accounts = 60
 	}
 	p.stride = 1000

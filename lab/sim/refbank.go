@@ -65,9 +65,9 @@ func (s *refShard) sides(op ledger.Operation) []refSide {
 type refEffect struct {
 	number              shard.Account
 	account             *refAccount
-	net, held, captured *big.Int // net is positive for a credit, and excludes captured
-	hold                *refHold
-	end                 uint64 // the expiry of a new hold, in Unix seconds
+	net, held, captured *big.Int // net is positive for a credit, and excludes the captured amount
+	hold                *refHold // the hold that is captured, or nil
+	end                 uint64   // the expiry of a new hold, in Unix seconds
 	overdraw, forced    bool
 }
 
@@ -131,9 +131,9 @@ func (s *refShard) effects(op ledger.Operation) (shares []*refEffect, mine, othe
 	return shares, mine, others, reason
 }
 
-// amountRefusal checks the effect against its hold, the account's funds and overflow. It returns
-// the reason for a refusal, if any, and whether finishing the account's prepared transfers could
-// change that.
+// amountRefusal checks that the effect fits its hold and the account's funds, and that no total
+// overflows. It returns the reason for a refusal, if any, and whether finishing the account's
+// prepared transfers could remove that reason.
 func (h *refEffect) amountRefusal(timeNs int64) (reason ledger.Reason, wait bool) {
 	a, highest := h.account, ledger.MaxAmount.Big()
 	leaves := new(big.Int).Set(h.held)
@@ -180,8 +180,8 @@ func (h *refEffect) stateRefusal() ledger.Reason {
 }
 
 // accountRefusal returns the first reason why an account refuses an operation, and whether to defer
-// the operation instead. It is not deferred for settled, the account whose prepared transfers the
-// leader has already settled.
+// the operation instead. The argument settled is an account whose prepared transfers the leader has
+// already tried to finish. A refusal by that account is not deferred again.
 func (s *refShard) accountRefusal(op ledger.Operation, shares []*refEffect, settled shard.Account) (ledger.Reason, bool) {
 	for _, h := range shares {
 		if reason := h.stateRefusal(); reason != ledger.ReasonNone {
@@ -227,7 +227,7 @@ func (s *refShard) submit(op ledger.Operation, cross bool, settled shard.Account
 	if ledger.TransferOf(&op[0]).UpTo {
 		return s.submitUpTo(op, settled)
 	}
-	// Decide. A locked period takes precedence over the refund rules, and those over the accounts.
+	// Decide. A locked period takes precedence, then the refund rules, then the accounts' rules.
 	shares, mine, others, reason := s.effects(op)
 	if !cross && others > 0 || cross && (mine == 0 || others == 0 && reason != ledger.ReasonNoAccount) {
 		return verdict{code: ledger.ResultNoEffect}

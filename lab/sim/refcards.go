@@ -8,12 +8,13 @@ import (
 	"raftbank/internal/core/shard"
 )
 
-// This file has the reference model's rules for forced operations, adjustments, partial approvals
-// and caps.
+// This file has the reference model's rules for card payments: forced operations, adjustments of
+// holds, partial approvals (holds of up to an amount) and caps (maximum balances).
 
 // forces reports whether op has ledger.FlagForce. Byte 62 of a record contains the flags.
 func forces(op ledger.Operation) bool { return op[0][62]&32 != 0 }
 
+// adjusts reports whether op is an adjustment: an increase or a decrease of a hold.
 func adjusts(op ledger.Operation) bool {
 	kind := ledger.TransferOf(&op[0]).Kind
 	return kind == ledger.KindIncrease || kind == ledger.KindDecrease
@@ -32,7 +33,8 @@ func smallerOf(a, b *big.Int) *big.Int {
 	return new(big.Int).Set(a)
 }
 
-// available returns what an account can spend. It is negative below the floor.
+// available returns what an account can spend. The result is negative if the account is overdrawn
+// beyond its credit line.
 func (a *refAccount) available() *big.Int {
 	left := new(big.Int).Sub(a.in, a.out)
 	return left.Sub(left, a.reserved).Sub(left, a.held).Add(left, a.creditLine)
@@ -125,7 +127,7 @@ func (s *refShard) removeHold(h *refHold) {
 	s.rows++
 }
 
-// adjust is the reference for an adjustment whose id is unused.
+// adjust models an increase or a decrease of a hold, under an unused id.
 func (s *refShard) adjust(op ledger.Operation, settled shard.Account) verdict {
 	t := ledger.TransferOf(&op[0])
 	if home, _ := s.smap.Shard(t.Debit); home != s.id {
@@ -178,9 +180,9 @@ func (s *refShard) adjust(op ledger.Operation, settled shard.Account) verdict {
 	return o.verdictFor(true)
 }
 
-// submitUpTo is the reference for a partial approval whose id is unused. It places an ordinary hold
-// of the requested or the available amount, whichever is less. If nothing is available, it tries
-// one unit, which gives the right refusal.
+// submitUpTo models a partial approval under an unused id. It places an ordinary hold of the
+// requested or the available amount, whichever is less. If nothing is available, it tries to hold
+// one unit, so that the ordinary rules find the reason for the refusal.
 func (s *refShard) submitUpTo(request ledger.Operation, settled shard.Account) verdict {
 	t := ledger.TransferOf(&request[0])
 	t.UpTo = false
@@ -215,8 +217,8 @@ func unwrapCap(c ledger.Change) (ledger.Change, *ledger.Cap) {
 	return c[17:], new(decodeCap(c[1:]))
 }
 
-// freeze is the reference for ChangeFreeze, which may add restrictions to an account but never lift
-// one or close the account.
+// freeze models ChangeFreeze, which may add restrictions to an account, but may never lift a
+// restriction or close the account.
 func (s *refShard) freeze(c ledger.Change) verdict {
 	le := binary.LittleEndian
 	v := ledger.Settings{Account: shard.Account(le.Uint64(c[1:])), Version: le.Uint32(c[9:]), State: ledger.AccountState(c[13])}

@@ -10,23 +10,25 @@ import (
 	"raftbank/internal/core/shard"
 )
 
-// This file has the reference model's rules for the chart of accounts and for a payment's terms.
+// This file has the reference model's rules for the chart of accounts and for a payment's terms,
+// such as its effective date.
 
 // refChart is a shard's copy of the chart. It keeps entries in their encoded form: the kind at byte
 // 0, the account at 1, the account type at 9, the day at 10, and the text from 13 on.
 type refChart struct {
 	entries        []string // all entries except offsets and refund settings
 	opened         []string // names of the added accounts, in the order of their numbers
-	confirmed      int      // how many of those are confirmed to exist on every shard
+	confirmed      int      // how many added accounts are confirmed to exist on every shard
 	zone           string
 	zoneFixed      bool
-	locked, closed ledger.Day
-	offsets        []string // time zone offsets, indexed separately from entries
-	refundSettings []string // also indexed separately
+	locked, closed ledger.Day // the last day that is locked, and the last day that is closed
+	offsets        []string   // time zone offsets, indexed separately from entries
+	refundSettings []string   // entries that allow or forbid refunds, also indexed separately
 }
 
-// offsetAt returns the UTC offset that the chart records for a time, or else that of the simulated
-// zone. An entry's text has seconds and Unix nanoseconds: "3600 until 1800000000000000000".
+// offsetAt returns the UTC offset that the chart records for a time, or else the offset of the
+// simulated zone. An entry's text gives the offset in seconds and its end in Unix nanoseconds:
+// "3600 until 1800000000000000000".
 func (c *refChart) offsetAt(timeNs int64) (seconds int32, recorded bool) {
 	for _, entry := range c.offsets {
 		first, second, _ := strings.Cut(entry[13:], " until ")
@@ -61,6 +63,8 @@ func (c *refChart) typeOf(a shard.Account) ledger.AccountType {
 	return ledger.TypeUnclassified
 }
 
+// isPayoutAccount reports whether money that is paid to a company account leaves the company or its
+// currency.
 func (c *refChart) isPayoutAccount(a shard.Account) bool {
 	if a == shard.World || a == shard.Exchange {
 		return true
@@ -94,7 +98,7 @@ func (s *refShard) lacksBankAccount(a shard.Account) bool {
 	return a.OfBank() && int(a-shard.World) >= s.bankAccounts()
 }
 
-// changeChart is the reference for ChangeChart. Simulated clients send only well-formed entries.
+// changeChart models ChangeChart. Simulated clients send only well-formed entries.
 func (s *refShard) changeChart(change ledger.Change) verdict {
 	le, c := binary.LittleEndian, &s.chart
 	index, entry := int(le.Uint32(change[1:])), change[5:]

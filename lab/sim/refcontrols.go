@@ -8,8 +8,9 @@ import (
 	"raftbank/internal/core/shard"
 )
 
-// This file has the reference model's rules that apply freezes and caps to individual parts. If
-// only net amounts were checked, a transfer of several parts could evade them.
+// This file has the reference model's rules that apply freezes and caps (maximum balances) to the
+// individual parts of a transfer. If only net amounts were checked, a transfer of several parts
+// could evade a freeze or a cap.
 
 // sumOfParts adds up the amounts of the parts for which selects returns true.
 func sumOfParts(op ledger.Operation, selects func(ledger.Transfer) bool) *big.Int {
@@ -56,8 +57,8 @@ func (s *refShard) evadesFreeze(op ledger.Operation, h *refEffect) bool {
 		s.level >= ledger.LevelSafeguards && s.cashesOut(op, h.number)
 }
 
-// cashesOut reports whether a pays some payout account more than it gets back from that account in
-// the same operation. Captures do not count.
+// cashesOut reports whether account a pays some payout account, such as @world, more than it gets
+// back from that payout account in the same operation. Captures do not count.
 func (s *refShard) cashesOut(op ledger.Operation, a shard.Account) bool {
 	for i := range s.bankAccounts() {
 		company := shard.World + shard.Account(i)

@@ -20,13 +20,13 @@ type refShard struct {
 	names        map[string]shard.Account
 	lastInSeries map[uint32]uint64 // the last account number assigned in each series
 	holds        map[ledger.TransferID]*refHold
-	refunds      map[ledger.TransferID][]*refOutcome // by payment
+	refunds      map[ledger.TransferID][]*refOutcome // the refunds of each payment, by the payment's id
 	revoked      refRevocations
-	decimals     map[string]int // nil until a table is confirmed
-	backup       uint32         // the cut of the newest recorded backup
-	level        uint32
-	bank         int   // number of company accounts at GENESIS
-	timeNs       int64 // the latest time of any entry
+	decimals     map[string]int // each currency's decimal places; nil until they are confirmed
+	backup       uint32         // the audit number of the newest recorded backup
+	level        uint32         // the format level
+	bank         int            // number of company accounts at GENESIS
+	timeNs       int64          // the latest time of any entry
 	ids          map[ledger.TransferID]*refOutcome
 	rows         uint64                 // number of history rows that the ledger must have
 	votes        map[uint64]*refOutcome // prepared transfers, by the position of the vote's row
@@ -46,14 +46,15 @@ type refShard struct {
 	onShortage func(refShortage) // may be nil
 }
 
-// refCut is an audit's cut. code says whether it is withholding, released or void.
+// refCut is a cut: the position in the log at which an audit takes its snapshot. code says whether
+// the shard is still withholding replies for the audit, has released them, or has voided the cut.
 type refCut struct {
 	number uint32
 	code   ledger.ResultCode
 	backup bool
 }
 
-// refCuts is how many cuts a shard below ledger.LevelNames remembers.
+// refOldMaxCuts is how many cuts a shard remembers below the format level ledger.LevelNames.
 const refCuts = 16
 
 // refKey identifies a customer account, or a company account's share in one currency.
@@ -69,18 +70,20 @@ func keyOf(a shard.Account, c shard.Currency) refKey {
 	return refKey{a, c}
 }
 
-// refAccount is an account; pending counts the prepared transfers on it.
+// refAccount is an account in the model. in and out are its posted credits and debits. incoming and
+// reserved are the credits and debits of its prepared transfers, and pending counts those
+// transfers. held is the money that its holds set aside.
 type refAccount struct {
 	in, out, reserved, incoming, held *big.Int
-	creditLine, firstCreditLine       *big.Int // now, and when the account was opened
-	limit, firstLimit                 ledger.Cap
+	creditLine, firstCreditLine       *big.Int   // now, and when the account was opened
+	limit, firstLimit                 ledger.Cap // the maximum balance: now, and when the account was opened
 	pending                           int
 	currency                          shard.Currency
 	state                             ledger.AccountState
 	version                           uint32
 	changes                           []refSettings
 	metadata                          string
-	bank                              bool
+	bank                              bool // set for a company account
 }
 
 func newRefAccount(c shard.Currency) *refAccount {
@@ -97,7 +100,7 @@ type refHold struct {
 	number, payee  shard.Account // number is the payer's account number
 	amount         *big.Int
 	row            uint64
-	rest, reserved *big.Int // what is left, and how much of that prepared captures claim
+	rest, reserved *big.Int // the amount still held, and the part that prepared captures claim
 	end            int64    // the expiry, in Unix seconds
 }
 
@@ -197,7 +200,7 @@ func (s *refShard) apply(timeNs int64, c *ledger.Command) []verdict {
 	return out
 }
 
-// greet replays a greeting.
+// greet records the term that another shard's leader has announced, unless a later term is known.
 func (s *refShard) greet(g ledger.Greeting) ledger.ResultCode {
 	if !s.opened || g.Shard == s.id || s.smap.Position(g.Shard) < 0 || g.Term < s.greetedTerm[g.Shard] {
 		return ledger.ResultNoEffect
@@ -272,7 +275,7 @@ func (s *refShard) cut(number uint32, code ledger.ResultCode) {
 	s.epoch = number
 }
 
-// endWithholding voids the cut that withholds, if there is one.
+// endWithholding voids the cut for which the shard is withholding replies, if there is one.
 func (s *refShard) endWithholding() {
 	for i := range s.cuts {
 		if s.cuts[i].code == ledger.ResultWithholding {
@@ -354,7 +357,8 @@ func (s *refShard) finish(f *ledger.Finish) verdict {
 }
 
 // finishPrepared finishes a prepared transfer if the facts prove the outcome. A commit needs YES
-// from every other participant or COMMITTED from one. An abort needs ABORTED from one.
+// from every other participant, or COMMITTED from any participant. An abort needs ABORTED from any
+// participant.
 func (s *refShard) finishPrepared(o *refOutcome, f *ledger.Finish) verdict {
 	if o.digest != f.Digest {
 		return conflict

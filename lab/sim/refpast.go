@@ -16,9 +16,11 @@ import (
 // times of the votes, and adds up each account's changes from the beginning. The product works the
 // other way round: it stores commit times, and goes back from the current balances.
 type refBooks struct {
-	shards  []shard.ID
-	entries map[shard.ID][]*refEntry // sorted by date; a customer's are all under the account's final shard
-	origins map[shard.ID]refOrigin   // for the shards that a split created
+	shards []shard.ID
+	// entries has each shard's changes, sorted by date. All changes of a customer account are
+	// listed under the shard that stores the account at the end of the run.
+	entries map[shard.ID][]*refEntry
+	origins map[shard.ID]refOrigin // for the shards that a split created
 	// untimed has the committed transfers without a commit time. Each participant dates such a
 	// transfer by its own row, so its money can be in transit.
 	untimed map[ledger.Digest]*refUntimed
@@ -30,14 +32,15 @@ type refOrigin struct {
 	tableChange
 }
 
+// refUntimed is a transfer without a commit time, with the date that each participant gave it.
 type refUntimed struct {
 	id     ledger.TransferID
 	shards []shard.ID
 	dates  map[shard.ID]int64
 }
 
-// refEntry is a dated change of one account. balance, held, in and out are differences; the last
-// two apply to the pending amounts.
+// refEntry is a dated change of one account. balance, held, in and out are added to the account's
+// balance, held amount, pending credits and pending debits.
 type refEntry struct {
 	key                    refKey
 	currency               shard.Currency
@@ -45,7 +48,7 @@ type refEntry struct {
 	row                    uint64
 	balance, held, in, out *big.Int
 	onStatement            bool // it is an opening or a posted payment
-	opens, moves           bool
+	opens, moves           bool // whether it opens or configures the account, and changes its balance
 	settings               *ledger.Settings
 }
 
@@ -54,12 +57,12 @@ type refPastAccount struct {
 	exists                               bool
 	currency                             shard.Currency
 	balance, held, pendingIn, pendingOut big.Int
-	line                                 ledger.Amount
+	line                                 ledger.Amount // the credit line
 	state                                ledger.AccountState
 	limit                                ledger.Cap
 }
 
-// books builds the model of the past from the history of all shards.
+// books builds the reference model for queries about the past from the history of all shards.
 func (k *checker) books() *refBooks {
 	b := &refBooks{entries: map[shard.ID][]*refEntry{}, origins: map[shard.ID]refOrigin{}, untimed: map[ledger.Digest]*refUntimed{}}
 	for _, t := range k.shards {
@@ -165,8 +168,9 @@ func (k *checker) entriesAsWritten(b *refBooks, t *shardTruth, r *ledger.Row) []
 	return entries.list
 }
 
-// post adds the sides of the row's operation that belonged to t, or to its ancestor, under the
-// given version of the table. It treats the row as one of the given kind.
+// post adds the debits and credits of the row's operation to entries. It includes only the sides
+// that belonged to t, or to t's ancestor, under the given version of the placement table. It treats
+// the row as if it had the given kind.
 func (k *checker) post(entries *rowEntries, t *shardTruth, version shard.Version, kind ledger.RowKind) []*refEntry {
 	for i, side := range (&refShard{smap: k.w.table.At(version)}).sides(t.state.OperationOf(entries.row)) {
 		if side.home != k.w.ancestor(t.id, version) {
@@ -209,7 +213,7 @@ func (e *refEntry) adaptToRowKind(kind ledger.RowKind) {
 }
 
 // dateOf returns the date of a commit: the time of the latest vote if all votes are timed, and
-// otherwise that of the row.
+// otherwise the time of the commit's own row.
 func (k *checker) dateOf(b *refBooks, t *shardTruth, r *ledger.Row) int64 {
 	u := &refUntimed{id: r.Record.ID(), dates: map[shard.ID]int64{}}
 	latest, timed := int64(math.MinInt64), true

@@ -21,13 +21,13 @@ func (s *refShard) keptLegs(refund ledger.Operation) (kept []int) {
 	return kept
 }
 
-// liveRefunds returns the committed and prepared refunds of a payment of which this shard keeps a
-// leg.
+// liveRefunds returns a payment's committed and prepared refunds. It includes only the refunds that
+// pay back a leg which this shard keeps.
 func (s *refShard) liveRefunds(payment ledger.TransferID) []*refOutcome {
 	return slices.DeleteFunc(slices.Clone(s.refunds[payment]), func(o *refOutcome) bool { return o.state == ledger.Aborted })
 }
 
-// noteRefund remembers an operation, if it is a refund of which this shard keeps a leg.
+// noteRefund remembers an operation if it pays back a leg that this shard keeps.
 func (s *refShard) noteRefund(o *refOutcome) {
 	if payment, ok := o.op.RefundOf(); ok && len(s.keptLegs(o.op)) > 0 {
 		s.refunds[payment] = append(s.refunds[payment], o)
@@ -67,7 +67,7 @@ func (s *refShard) refundRefusal(op ledger.Operation) (reason ledger.Reason, wai
 		}
 		final = final && left.Sign() == 0
 	}
-	// After 100 refunds, only one that returns all the rest of its legs is accepted.
+	// After 100 refunds, a further refund must return all that is left of its legs on this shard.
 	if len(others) >= 100 && !final {
 		return ledger.ReasonTooManyRefunds, wait
 	}

@@ -13,12 +13,13 @@ import (
 
 // refPlacement is what a shard knows of splits.
 type refPlacement struct {
-	// lineage lists the children whose side this model takes when it applies their SPLIT.
+	// lineage decides which shard the model becomes when it applies a SPLIT: the child if the child
+	// is listed here, and otherwise the parent.
 	lineage []shard.ID
 	members ledger.Members
 	// plans lists the plans that the first shard has opened. plans[i] has the number i+1.
 	plans []ledger.Plan
-	open  *ledger.Plan
+	open  *ledger.Plan // the plan that is open now, or nil
 	// handover is the plan that the shard works on as the parent.
 	handover  *ledger.Plan
 	stage     ledger.HandoverStage
@@ -37,8 +38,8 @@ func stepRefused(reason ledger.Reason) verdict {
 	return verdict{code: ledger.ResultConflict, reason: reason}
 }
 
-// outdated reports whether a command was routed by a different version of the table than the
-// shard's.
+// outdated reports whether a command was routed by a version of the placement table that differs
+// from the shard's version.
 func (s *refShard) outdated(c *ledger.Command) bool {
 	anyVersion := c.Kind == ledger.CmdGenesis || c.Kind == ledger.CmdGreet || c.Kind == ledger.CmdPlacement
 	return !anyVersion && max(c.Version, 1) != s.smap.Version()
@@ -89,12 +90,13 @@ func (s *refShard) fits(p ledger.Plan) verdict {
 	return stepDone
 }
 
-// carriedOut reports whether the table has a plan's split.
+// carriedOut reports whether the placement table already includes a plan's split.
 func (s *refShard) carriedOut(p ledger.Plan) bool {
 	split, since, ok := s.smap.Origin(p.Split.Child)
 	return ok && since == p.Version && split.Same(p.Split)
 }
 
+// openPlan models StepOpen. Only the first shard opens plans, and only one plan at a time.
 func (s *refShard) openPlan(p ledger.Plan) verdict {
 	switch {
 	case s.id != slices.Min(s.smap.Shards()):
@@ -110,6 +112,7 @@ func (s *refShard) openPlan(p ledger.Plan) verdict {
 	return s.fits(p)
 }
 
+// acceptPlan models StepAccept, with which the parent begins to work on a plan.
 func (s *refShard) acceptPlan(p ledger.Plan) verdict {
 	switch {
 	case p.Split.Parent != s.id:
@@ -128,6 +131,7 @@ func (s *refShard) acceptPlan(p ledger.Plan) verdict {
 	return s.fits(p)
 }
 
+// cancelPlan models StepCancel. The parent refuses it once the split has happened.
 func (s *refShard) cancelPlan(p ledger.Plan) verdict {
 	switch {
 	case p.Split.Parent != s.id:
@@ -151,7 +155,7 @@ func (s *refShard) canSplit(voters []uint64) bool {
 		})
 }
 
-// logTable adds the splits of other shards.
+// logTable models StepTable, which adds the splits of other shards to this shard's placement table.
 func (s *refShard) logTable(splits []shard.Split) verdict {
 	if _, err := s.smap.Extend(splits); err != nil {
 		return stepRefused(ledger.ReasonSettings)

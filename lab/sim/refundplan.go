@@ -11,19 +11,20 @@ import (
 	"raftbank/internal/core/wire"
 )
 
-// This workload imitates an application that retries refund requests. Clients use the real planner,
-// as package client does. Several clients send copies of one request, while other refunds change
-// the amounts that the planner computes for each copy.
+// This workload imitates an application that retries refund requests. Like package client, the
+// simulated clients let the planner in package refund compute the amounts. Several clients send
+// copies of one request, while other refunds change the amounts that the planner computes for each
+// copy.
 
 // refundRequest is a refund request and the outcomes of its copies.
 type refundRequest struct {
 	refund.Request
 	payment   *content
 	copies    []*content // the distinct contents that were sent
-	committed *content
-	refusedBy string // a client whose copy the bank refused
-	overtaken bool
-	then      func() // called whenever a copy ends
+	committed *content   // the copy that committed, or nil
+	refusedBy string     // a client whose copy the bank refused
+	overtaken bool       // set if overtake must not delay any further copy
+	then      func()     // called whenever a copy ends
 }
 
 // payWithDisjointParts makes a payment whose parts may have no shard in common, and then refunds
@@ -116,6 +117,7 @@ type refundCopy struct {
 	level   uint32 // the format level that its shards need
 }
 
+// beginCopy plans and starts client c's copy of a request, unless the planner rejects the request.
 func (l *workload) beginCopy(c *clientProc, q *refundRequest, pauseUs int64) {
 	if plan, err := refund.NewPlan(q.Request, l.paymentNow(q.payment)); err == nil {
 		level := ledger.LevelFacts
@@ -128,6 +130,8 @@ func (l *workload) beginCopy(c *clientProc, q *refundRequest, pauseUs int64) {
 
 func (r *refundCopy) proceed() { r.l.soon(r.c, r.pauseUs, r.step) }
 
+// step carries out the attempt's next step: it sends the refund, or asks shards about the refund's
+// id. If no step is left, it records the end of the copy.
 func (r *refundCopy) step() {
 	m := r.c.view().Map()
 	step, ok := r.Next(m)
@@ -203,8 +207,8 @@ func (r *refundCopy) ask(m shard.Map, step refund.Step, answers []wire.Result) {
 	}})
 }
 
-// submitThen submits a transfer and passes its result to then. A nonzero pin ties the transfer to
-// that version of the placement table.
+// submitThen submits a transfer and passes its result to the callback. A nonzero pin ties the
+// transfer to that version of the placement table.
 func (l *workload) submitThen(c *clientProc, k *content, pin shard.Version, then func(*session.Result)) {
 	k.asks++
 	op := c.driver.Transfer(k.op, l.originOf(k.op))

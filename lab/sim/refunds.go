@@ -10,35 +10,40 @@ import (
 	"raftbank/internal/serverapi/query"
 )
 
-// In most seeds, clients imitate merchants who refund and reverse earlier payments. Some refunds
-// race with each other, and some misstate the payment. A keeper is the shard that tracks how much
-// of a leg has been refunded.
+// In most seeds, clients imitate merchants who refund earlier payments, or reverse them (refund all
+// that is left). Some refunds race with each other, and some misstate the payment. A leg is one
+// part of the original payment, and its keeper is the shard that tracks how much of the leg has
+// been refunded.
 
 // refunder holds the state of the clients' refunds.
 type refunder struct {
 	rng   random
 	share float64 // fraction of the clients' operations
-	// payments were picked for a refund before. Clients pick them again, so that the refunds of one
-	// payment span restarts and checkpoints.
+	// payments lists the payments that clients have already picked for a refund. Clients pick them
+	// again, so that the refunds of one payment span restarts and checkpoints.
 	payments []*content
 	// planned is set if clients make their ordinary refunds with package refund (refundplan.go).
 	// Otherwise they compute the amounts themselves, as any client may.
 	planned  bool
 	requests map[ledger.TransferID]*refundRequest
-	// contested are the committed payments of contestCompanyPart.
+	// contested lists the payments with a part between two company accounts that clients have raced
+	// to refund (companyrefunds.go). The race is repeated if a split moves that part.
 	contested []contestedPayment
 }
 
 func newRefunder(w *world) refunder {
 	rng := newRandom(w.o.Seed, "refunds")
 	r := refunder{rng: rng, share: pick(rng, []float64{0, 0.05, 0.15, 0.3}), requests: map[ledger.TransferID]*refundRequest{}}
+	// Four of every 32 seeds plan their refunds with package refund.
 	if r.planned = slices.Contains([]uint64{7, 15, 27, 31}, w.o.Seed%32); r.planned {
 		r.share = max(r.share, 0.15)
 	}
 	return r
 }
 
-// drawRefund may send or query refunds of a payment, and reports whether it did.
+// drawRefund may use a client's turn to send or query refunds of a payment. It reports whether the
+// turn is used up, which can be so even if the drawn refund could not be sent. A refund that
+// bypasses the client (sendDirectly) does not use up the turn.
 func (l *workload) drawRefund(c *clientProc) bool {
 	l.contestMovedParts()
 	rng := l.refunder.rng
@@ -79,7 +84,8 @@ func (l *workload) drawRefund(c *clientProc) bool {
 	return true
 }
 
-// drawPayment picks what to refund. That is mostly a committed payment, but may be any operation.
+// drawPayment picks an operation to refund. It usually picks a committed payment, but may pick any
+// operation.
 func (l *workload) drawPayment() *content {
 	r := &l.refunder
 	if len(r.payments) > 0 && r.rng.chance(0.35) {
@@ -96,8 +102,8 @@ func (l *workload) drawPayment() *content {
 	return k
 }
 
-// refundForbidden tries to refund a committed refund or hold, or one leg of an exchange, which the
-// bank must refuse. It reports whether it found such an operation.
+// tryForbiddenRefund tries to refund something that the bank must refuse to refund: a refund, a
+// hold, or a single leg of an exchange. It reports whether it found such a committed operation.
 func (l *workload) refundForbidden(c *clientProc) bool {
 	exchange := l.refunder.rng.chance(0.5)
 	for _, k := range slices.Backward(l.order) {
@@ -126,7 +132,7 @@ func (l *workload) partialAmounts(payment *content) []ledger.Amount {
 	return amounts
 }
 
-// remainingAmounts returns what committed refunds have left of each leg.
+// remainingAmounts returns the amount of each leg minus its committed refunds.
 func (l *workload) remainingAmounts(payment *content) []ledger.Amount {
 	amounts := make([]ledger.Amount, len(payment.op.Parts()))
 	for i := range amounts {
@@ -243,8 +249,8 @@ func (l *workload) askRefunds(c *clientProc, payment *content) {
 	l.track(c, op, &submission{kind: askRefunds, shard: s, id: payment.ID, version: c.view().Version()})
 }
 
-// contendRefunds submits up to three concurrent reversals of one payment on an idle bank. It picks
-// the reversible payment with the most participants.
+// submitRivalReversals submits up to three concurrent reversals of one payment on an idle bank, and
+// returns them. It picks the reversible payment with the most participants.
 func (l *workload) contendRefunds() (rivals []*content) {
 	var best *content
 	for _, p := range l.order {
@@ -257,7 +263,7 @@ func (l *workload) contendRefunds() (rivals []*content) {
 	}
 	for i := range 3 {
 		if c := l.w.clients[i%len(l.w.clients)]; c.up {
-			c.disarm()
+			c.disarm() // the client must not crash during the race
 			rivals = append(rivals, l.refundOf(best.op, l.remainingAmounts(best)))
 			l.submit(c, rivals[len(rivals)-1])
 		}

@@ -17,20 +17,21 @@ import (
 // operatorConn is the connection id of the operator who replaces servers. It never breaks.
 const operatorConn = ^uint64(0)
 
-// askEveryUs is how often the operator asks for the next step.
+// askEveryUs is how often the operator asks for the next step of a replacement.
 const askEveryUs = 250 * millisecond
 
 // replacing is the state of the simulated operator who replaces servers with lost disks.
 type replacing struct {
 	rng     random
-	chance  float64
+	chance  float64   // the probability that a server with a lost disk is replaced
 	servers []*server // the replacements in progress, oldest first
 	attempt uint64    // the number of the latest attempt
 	absent  *server   // the server that missReplacement has cut off, or nil
 }
 
-// drawChance returns a separate random stream for fault f, and one of chances as its probability in
-// this run. The probability is 0 if f is disabled or the run exceeds the fault model.
+// drawChance returns a separate random stream for fault f, and the fault's probability in this run,
+// which it picks from the given values. The probability is 0 if f is disabled or the run exceeds
+// the fault model.
 func drawChance(w *world, f fault, stream string, chances ...float64) (random, float64) {
 	rng := newRandom(w.o.Seed, stream)
 	chance := pick(rng, chances)
@@ -40,7 +41,7 @@ func drawChance(w *world, f fault, stream string, chances ...float64) (random, f
 	return rng, chance
 }
 
-// replaceLater may give a server whose disk is lost an empty one, and begin to replace it.
+// replaceLater may schedule the replacement of a server that has lost its disk.
 func (n *nemesis) replaceLater(s *server) {
 	r := &n.replacing
 	if n.w.check.truth(s.shard) == nil {
@@ -96,7 +97,7 @@ func (n *nemesis) askToReplace() {
 }
 
 // replaceAnswered handles a reply to askToReplace. Once a replacement is reported as done, the
-// cluster must survive the loss of another disk, so the leader's may be wiped at once.
+// cluster must survive the loss of another disk, so the leader's disk may be wiped at once.
 func (n *nemesis) replaceAnswered(id shard.ID, m wire.Message) {
 	r := &n.replacing
 	reply, ok := m.(*wire.Reply)
@@ -131,8 +132,8 @@ func (n *nemesis) wipeSoon(s *server) {
 	})
 }
 
-// missReplacement may cut a third server off while s is replaced. The other three are enough to
-// replace s only in a cluster of five.
+// missReplacement may cut another server off, so that it misses the replacement of s. This needs a
+// cluster of five, where the remaining three servers are still a majority.
 func (n *nemesis) missReplacement(s *server) {
 	r, peers := &n.replacing, n.w.serversOf(s.shard)
 	absent := pick(r.rng, peers)

@@ -29,7 +29,7 @@ type Report struct {
 // or c["transfer"]["committed"].
 type Counts map[string]map[string]int
 
-// Add adds the counts of more to c.
+// Add adds every count in its argument to c.
 func (c Counts) Add(more Counts) {
 	for what, items := range more { // order does not matter in sums
 		for item, n := range items { // order does not matter in sums

@@ -56,8 +56,9 @@ func (l *workload) reuseID(c *clientProc) bool {
 	return true
 }
 
-// drawLocal makes a transfer within one random cluster, if that has two accounts. Two such
-// transfers often share no shard, so only the id check can notice that they have the same id.
+// drawLocal makes a transfer within one random cluster, or out of it if the cluster has only one
+// account. Two such transfers often share no shard, so only the clients' id check can notice that
+// they have the same id.
 func (l *workload) drawLocal(id ledger.TransferID) *content {
 	r := pick(l.reuseRng, withAccounts(l.w.topology)).Range
 	t := ledger.Transfer{ID: id, Debit: l.accountIn(r), Credit: l.accountIn(r), Amount: ledger.Units(1)}

@@ -66,18 +66,19 @@ func (l *workload) drawRevocations(c *clientProc) bool {
 
 // refRevocations models a shard's revocations.
 type refRevocations struct {
-	list                map[string]refRevocation // by id or name
-	dropped             map[string]bool
-	newestKey, firstKey int64
+	list                map[string]refRevocation // the revocations in force, by token id or token name
+	dropped             map[string]bool          // the ids and names that were dropped from a full list
+	newestKey, firstKey int64                    // the newest token key seen, and the oldest key still accepted
 }
 
 type refRevocation struct {
-	request string // "" for an id
-	cutoff  int64  // 0 for an id
-	lastKey int64
+	request string // the request that revoked a name; "" if a token id was revoked
+	cutoff  int64  // a name's tokens are revoked if they start earlier (Unix seconds); 0 for an id
+	lastKey int64  // the newest key that may have signed a revoked token, or 0 if unknown
 }
 
-// revoke models the revocation of a token id or a token name.
+// revoke models the revocation of a token id or a token name. The model has its own copies of two
+// constants: 400 days is ledger.MaxTokenAgeSeconds, and 62 s is ledger.CutoffAheadSeconds.
 func (s *refShard) revoke(c ledger.Change) verdict {
 	r, subject, now := &s.revoked, string(c[9:]), s.timeNs/1e9
 	old, known := r.list[subject]
@@ -131,7 +132,7 @@ func (r *refRevocations) drop(useless func(refRevocation) bool) (gone []refRevoc
 	return gone
 }
 
-// retiredKeys counts the servers that have retired keys at the end of a run.
+// retiredKeys names the report's count of servers that have retired keys at the end of a run.
 const retiredKeys = "servers with retired keys"
 
 // revocationsAreRight checks that a server that has applied the whole log has the same revocations

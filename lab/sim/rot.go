@@ -40,8 +40,8 @@ func (p *plan) fitRot() {
 	p.thinkUs = min(p.thinkUs, int64(p.clients)*40*millisecond)
 }
 
-// scrubOptions returns nil unless the server may have damage to find, so that other seeds keep
-// their traces.
+// scrubOptions configures the background scan for damaged history. It returns nil, which disables
+// the scan, unless the server may have damage to find. The scan thus does not affect other runs.
 func (s *server) scrubOptions() *eventloop.ScrubOptions {
 	if !s.mayHaveRot() {
 		return nil
@@ -75,8 +75,8 @@ func (r *rot) strike() {
 	}
 }
 
-// damageLog flips a bit in the log of a running server, whose disk counts as lost until it has
-// moved past the damage.
+// damageLog flips a bit in the log of a running server. The fault model counts the server's disk as
+// lost until the server no longer needs the damaged part of the log.
 func (r *rot) damageLog(s *server) {
 	if s.machine == nil || !r.w.nemesis.mayBreak(s) || !r.w.o.allowsFault(faultBitFlip) {
 		return
@@ -87,8 +87,8 @@ func (r *rot) damageLog(s *server) {
 	s.disk.damageLog(faultBitFlip, math.MaxUint64)
 }
 
-// holdBack cuts a follower off from its leader for a while. The blocks that it sends to repair
-// other followers then lack the latest erasures.
+// holdBack cuts a follower off from its leader for a while. When that follower sends blocks to
+// repair its peers, the blocks may then contain text that the peers have already erased.
 func (r *rot) holdBack(s *server) {
 	for _, leader := range r.w.serversOf(s.shard) {
 		if leader.leads && leader != s {
@@ -121,8 +121,9 @@ func (r *rot) damage(s *server) {
 	before := *b.node
 	b.node.data = bytes.Clone(before.data)
 	what := r.change(s, b)
-	// A start refuses a file of which it can read neither the header nor any extent. In these small
-	// files, one sector has all extents.
+	// A server refuses to start if it can read neither a file's header nor any of its extents (the
+	// entries that locate the blocks of a packed file). In these small files, all extents are in
+	// one sector.
 	refused := !b.node.readable(0, 1) && !b.node.readable(plainBlockBytes, extentBytes)
 	if refused || !r.w.keepsEveryBlock(s.shard, nil) {
 		*b.node = before
@@ -202,7 +203,7 @@ func (r *rot) change(s *server, b storedBlock) string {
 func (w *world) mayDoWithout(s *server) bool { return !w.o.Rot || w.keepsEveryBlock(s.shard, s) }
 
 // keepsEveryBlock reports whether each block that is damaged on one of a shard's servers is durable
-// on a healthy one. The argument without, if not nil, is a server to treat as unhealthy. Beyond the
+// on a healthy server. If a server is given, it is treated as unhealthy. In a run that exceeds the
 // fault model, the result is always true.
 func (w *world) keepsEveryBlock(id shard.ID, without *server) bool {
 	if w.plan.beyond {
@@ -230,7 +231,8 @@ func (w *world) keepsEveryBlock(id shard.ID, without *server) bool {
 	return !slices.ContainsFunc(needed, func(n uint64) bool { return !kept[n] })
 }
 
-// drawErasure may erase a text, and reports whether it did. Clerks erase often in runs with rot.
+// drawErasure may erase a transfer's text, and reports whether it did. It makes erasures more
+// frequent in runs with Options.Rot.
 func (l *workload) drawErasure(c *clientProc) bool {
 	k := &l.clerks
 	if !l.w.o.Rot || len(k.texts) == 0 || !k.rng.chance(0.1) {

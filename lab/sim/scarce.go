@@ -8,7 +8,8 @@ import "slices"
 // scarceIntervalUs is the time between draws of whether a disk is nearly full.
 const scarceIntervalUs = 3 * second
 
-// refusedForMemory is the count of the accounts and holds that a leader has refused.
+// refusedForMemory names the report's count of accounts and holds that leaders have refused for
+// lack of memory.
 const refusedForMemory = "refused for lack of memory"
 
 func (w *world) scarce() bool { return slices.Contains(w.o.Faults, string(faultScarce)) }
@@ -19,7 +20,7 @@ func (s *server) stateBytes() uint64 {
 	if !s.w.scarce() {
 		return 0
 	}
-	const foundingBytes = 280
+	const foundingBytes = 280 // the memory allowed for each founding account
 	founding := s.config.Founding().Clusters[0].Range.Len()
 	return founding*foundingBytes + 1000*uint64(1+newRandom(s.w.o.Seed, "memory").IntN(8))
 }
@@ -36,6 +37,7 @@ func (s *server) measureDisk() {
 	}
 	const size = 1 << 30
 	free := uint64(size / 2)
+	// This seed gives the same draw for one server throughout an interval.
 	turn := s.w.o.Seed<<24 ^ uint64(s.w.now/scarceIntervalUs)<<8 ^ uint64(s.id)
 	if !s.w.faultsStopped && newRandom(turn, "disk").chance(0.3) {
 		free = size / 100

@@ -7,6 +7,7 @@ import (
 
 var scarceSeeds = flag.Uint64("scarce-seeds", 2, "how many seeds TestSeedsWithScarceDisksAndMemory runs")
 
+// No checker may fail when servers are short of disk space and memory, on top of all other faults.
 func TestSeedsWithScarceDisksAndMemory(t *testing.T) {
 	var all []string
 	for _, f := range Faults() {

@@ -20,6 +20,7 @@ func wholeLog(p *plan) {
 	p.segmentBytes = 1 << 20
 }
 
+// A server repairs a history file that has both a damaged header and an unreadable block.
 func TestScenarioDamagedHeaderAndUnreadableBlock(t *testing.T) {
 	b := newSteadyBank(t, millisecond, smallFiles)
 	s := b.follower(1)
@@ -36,6 +37,8 @@ func TestScenarioDamagedHeaderAndUnreadableBlock(t *testing.T) {
 	b.finish()
 }
 
+// If each server has a different damaged block, no server has the whole history. The servers must
+// still repair each other.
 func TestScenarioEveryServerHasAnotherDamagedBlock(t *testing.T) {
 	b := newSteadyBank(t, millisecond, smallFiles)
 	servers := b.serversOf(1)
@@ -51,6 +54,7 @@ func TestScenarioEveryServerHasAnotherDamagedBlock(t *testing.T) {
 	b.finish()
 }
 
+// A server refuses to start with a flipped bit in its log, and the bank continues without it.
 func TestScenarioDamagedLogIsRefused(t *testing.T) {
 	b := newSteadyBank(t, millisecond, wholeLog)
 	b.payUntil("20 payments", func() bool { return len(b.tookUs) == 20 })
@@ -78,8 +82,8 @@ func TestScenarioWipedServerIsRefusedUntilItIsReplaced(t *testing.T) {
 	b.finish()
 }
 
-// A distant learner may lack the entries that are in flight, but not older ones. The checker
-// identity fails if it votes without them.
+// A learner on a distant network may become a voter while it lacks the entries that are in flight,
+// but not while it lacks older entries. The checker "identity" fails if it is promoted too early.
 func TestScenarioStalledReplacementDoesNotVote(t *testing.T) {
 	b := newSteadyBank(t, 30*millisecond, wholeLog)
 	s := b.follower(1)
@@ -90,10 +94,11 @@ func TestScenarioStalledReplacementDoesNotVote(t *testing.T) {
 
 	b.nemesis.replacing.servers = nil // the operator stops asking for the next step
 	b.runUntil("the learner catches up", b.check.settled)
-	b.runFor(second) // for its acknowledgement
+	b.runFor(second) // lets the learner's acknowledgement reach the leader
 	b.runUntil("the leader measures the distance", b.leader(1).machine.Group.Distant)
 
-	// The gap must open, and become old, within the 2 s for which a silent learner counts as alive.
+	// The learner must fall behind, and the entries that it lacks must become old, within the 2 s
+	// for which the leader considers a silent learner alive.
 	b.cut(s)
 	for range 2 * promotionSlack {
 		b.transfer(1, 2, nil)
@@ -109,6 +114,7 @@ func TestScenarioStalledReplacementDoesNotVote(t *testing.T) {
 	b.finish()
 }
 
+// A payment commits even if it first reaches a leader that is cut off from its peers.
 func TestScenarioLeaderIsCutOffWithAPayment(t *testing.T) {
 	b := newSteadyBank(t, millisecond)
 	b.transfer(1, 2, nil)
@@ -120,6 +126,8 @@ func TestScenarioLeaderIsCutOffWithAPayment(t *testing.T) {
 	b.finish()
 }
 
+// A follower catches up from a checkpoint if its peers have discarded the log entries that it
+// needs.
 func TestScenarioFollowerIsCutOffUntilTheLogIsGone(t *testing.T) {
 	b := newSteadyBank(t, millisecond, smallFiles)
 	s := b.follower(1)

@@ -39,22 +39,23 @@ type server struct {
 	// suspect names a fault that made the disk forget data, such as a wipe or a rollback, or is "".
 	// Damage to single files is recorded in disk.damages instead.
 	suspect string
-	// lost is set when the server has refused its disk. It stays down until it gets another.
+	// lost is set when the server has refused to run on its damaged or outdated disk. It stays down
+	// until it gets another disk.
 	lost         bool
-	retired      bool // its cluster was planned and then abandoned
-	copied       bool // its disk is about to be rolled back
-	trouble      trouble
-	ledInTrouble bool // it was leader while trouble was set
-	joined       bool // it has served as a member of its group
+	retired      bool    // its cluster was planned and then abandoned
+	copied       bool    // its disk is about to be rolled back
+	trouble      trouble // a lasting fault (linger.go), or ""
+	ledInTrouble bool    // it was leader while trouble was set
+	joined       bool    // it has served as a member of its group
 	// replacing is set while the server has a new disk and waits to become a voter again.
 	replacing bool
 	attempt   uint64 // identifies the operator's latest attempt to replace it
 	// old is a copy of the disk from before it broke. While the fault "return" has put that copy
 	// back, current keeps the up-to-date directory. Either may be nil.
 	old, current  *diskCopy
-	currentSynced synced
-	synced        synced
-	notBefore     int64 // the earliest time at which it may start
+	currentSynced synced // the value of synced that belongs to the directory in current
+	synced        synced // what the server has made durable
+	notBefore     int64  // the earliest time at which it may start
 	wallClock
 	// slowSyncUntil and starvedUntil are when its disk and its CPU return to normal speed.
 	slowSyncUntil, starvedUntil int64
@@ -73,7 +74,7 @@ type process struct {
 	intake         *store.Intake
 	machine        *replica.Replica
 	servingSinceUs int64 // when machine became non-nil
-	// fatal is damage because of which this process must refuse to start, or nil.
+	// fatal is disk damage that must make this process refuse to start, or nil.
 	fatal    *damage
 	partFrom *server // the sender of the latest checkpoint part
 	// outdatedBy is a peer that remembers a later term or index of this server than its disk has,
@@ -83,7 +84,7 @@ type process struct {
 	versions requestVersions
 	waiting  bool // the event loop waits for input
 	writing  bool // the event loop waits for a synced write
-	woken    bool
+	woken    bool // a turn of the event loop is scheduled
 	leads    bool
 	checked  uint64 // the last applied index that the checker has seen
 	skewNs   int64  // the wall clock's offset from true time
@@ -122,7 +123,8 @@ func newServer(w *world, id shard.ServerID, s shard.ID, config *shard.Topology) 
 	return v
 }
 
-// diskFault names the fault that entitles the server to refuse its disk, or returns "".
+// diskFault names the injected fault that would justify the server's refusal to run on its disk, or
+// returns "".
 func (s *server) diskFault() string {
 	if x := s.disk.damaged(); x != nil && s.suspect == "" {
 		return string(x.fault)
@@ -452,7 +454,8 @@ func (s *server) beganServing() {
 	}
 }
 
-// unloaded forgets a replica that ran into a damaged block. The next one starts as after a crash.
+// unloaded forgets a replica that ran into a damaged block. After the repair, the process loads a
+// new replica, as it would after a crash.
 func (s *server) unloaded() {
 	s.w.countRecovery("paused for a repair")
 	s.machine, s.bootstrapper = nil, nil
@@ -489,7 +492,7 @@ func (s *server) save(job *store.Job) {
 	})
 }
 
-// work runs a job a little later, after the replica may have applied further entries.
+// work runs a background job after a delay, during which the replica may apply further entries.
 func (s *server) work(job *replica.Job) {
 	s.after(s.jobUs(), func() {
 		job.Run()
@@ -498,7 +501,7 @@ func (s *server) work(job *replica.Job) {
 	})
 }
 
-// prepare creates the log's next segment after a short delay, and may inject a crash into that.
+// prepare creates the log's next segment after a short delay, and may crash the process meanwhile.
 func (s *server) prepare(next raftlog.Task) {
 	s.after(s.rng.between(0, 4*s.w.plan.fsyncUs), func() {
 		if s.w.net.chance(s.w.plan.prepareCrash) && !s.w.net.shielded(s.id) {

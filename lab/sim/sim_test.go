@@ -18,8 +18,9 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// TestSeeds and the TestSeedsWith tests are smoke tests. CI runs more and longer seeds with raftlab
-// sim.
+// TestSeeds and the TestSeedsWith tests run a few short simulations. No checker may fail, and the
+// report's counts must show that the feature under test was used. CI runs more and longer seeds
+// with raftlab sim.
 func TestSeeds(t *testing.T) {
 	totals, seeds := Counts{}, uint64(20)
 	if testing.Short() {
@@ -125,7 +126,7 @@ func TestTracingChangesNothingWithAllOptions(t *testing.T) {
 
 func TestPanicOutsideAnEventIsAViolation(t *testing.T) {
 	b := newSteadyBank(t, millisecond, func(p *plan) { p.durationUs = shortMs * millisecond })
-	b.load.order = []*content{nil} // the liveness phase reads it
+	b.load.order = []*content{nil} // the liveness phase panics on this nil pointer
 	b.run()
 	if !b.fired[CheckPanic] {
 		t.Errorf("the violation is %v, want a panic", b.report.Violation)

@@ -6,14 +6,14 @@ import (
 	"raftbank/internal/core/shard"
 )
 
-// With the fault "slow-disk", every sync of some servers is slow, but too fast to cause an
-// election. The fault happens only if it is named, so recorded seeds are not affected.
+// With the fault "slow-disk", every sync of some servers is slow, but not slow enough to cause an
+// election. The fault happens only if Options.Faults names it, so other runs are not affected.
 
-// slowDiskHandovers is the count of the leaders that have tried to hand over because of their
-// disks.
+// slowDiskHandovers names the report's count of attempts to hand leadership over because the
+// leader's disk is slow.
 const slowDiskHandovers = "handovers from a slow disk"
 
-// spreadingHandovers is the count of those that have tried to hand over to a preferred leader.
+// spreadingHandovers names the report's count of attempts to hand leadership to a preferred leader.
 const spreadingHandovers = "handovers to a preferred leader"
 
 // preferredLeader gives each cluster a preferred leader if disks may be slow, so that the two kinds
@@ -41,6 +41,7 @@ func (s *server) slowDiskUs() int64 {
 	}
 	s.collectCounter("slow_disk_handovers", slowDiskHandovers)
 	s.collectCounter("spreading_handovers", spreadingHandovers)
+	// Whether a server's disk is slow is drawn anew for each interval of this length.
 	const lastsUs = 15 * second
 	turn := s.w.o.Seed<<24 ^ uint64(s.w.now/lastsUs)<<8 ^ uint64(s.id)
 	if s.w.faultsStopped || !newRandom(turn, "slow disk").chance(0.4) {

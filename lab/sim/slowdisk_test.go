@@ -7,6 +7,8 @@ import (
 
 var slowDiskHandoversWanted = flag.Int("slow-disk-handovers", 2, "after how many handovers TestSeedsWithSlowDisks ends")
 
+// No checker may fail while leaders hand over, either because of a slow disk or to a preferred
+// leader. Seeds run until both kinds of handover have happened.
 func TestSeedsWithSlowDisks(t *testing.T) {
 	faults := []string{string(faultSlowDisk), string(faultKill), string(faultReset), string(faultDuplicate)}
 	want := *slowDiskHandoversWanted

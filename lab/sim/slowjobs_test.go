@@ -2,12 +2,13 @@ package sim
 
 import "testing"
 
+// No checker may fail when the background jobs that answer queries about the past are slow.
 func TestSeedsWithSlowJobs(t *testing.T) {
 	faults := []string{string(faultSlowJobs), string(faultStrand), string(faultReset)}
 	totals := Counts{}
 	for seed, left := uint64(0), 2; left > 0; seed++ {
 		if h := newHistorians(seed); h.share < 0.1 || h.scanBudget != 0 {
-			continue // its clients would complete few reads of the past
+			continue // this seed's clients would complete few queries about the past
 		}
 		left--
 		r := Run(Options{Seed: seed, DurationMs: shortMs, Faults: faults}, nil)

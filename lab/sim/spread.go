@@ -48,7 +48,7 @@ func netsOf(op ledger.Operation) []net {
 	return nets
 }
 
-// placed lists the shards of a content under one placement table.
+// placed lists the shards that take part in an operation under one placement table.
 type placed struct {
 	parts  []shard.ID // the participants, in ascending order
 	payers []shard.ID // the payer shards, in table order
@@ -66,8 +66,8 @@ func (k *content) placedBy(m shard.Map) (p placed) {
 	return p
 }
 
-// payerShards returns the shards on which a customer pays, a hold is captured or a refunded leg
-// is kept, in table order.
+// payerShards returns, in the order of the placement table, the shards on which a customer pays, a
+// hold is captured or a refund is debited.
 func (k *content) payerShards(m shard.Map) []shard.ID {
 	var payers []shard.ID
 	add := func(a shard.Account) {
@@ -96,8 +96,8 @@ func (k *content) payerShards(m shard.Map) []shard.ID {
 	return slices.Compact(payers)
 }
 
-// refusalBelowLevelFacts returns why shards below ledger.LevelFacts cannot take part in the
-// content, or ReasonNone if they can.
+// refusalBelowLevelFacts returns why shards below the format level ledger.LevelFacts cannot take
+// part in the operation, or ReasonNone if they can.
 func (k placed) refusalBelowLevelFacts() ledger.Reason {
 	switch {
 	case len(k.parts) > 2:
@@ -158,9 +158,9 @@ func (l *workload) drawSpread(id ledger.TransferID) *content {
 }
 
 // abandon imitates a client that dies during an operation on three or more shards. One payer shard
-// gets the PREPARE, a random participant is poisoned, and the rest get no message. A single no vote
-// must free the reserved money, even though the rest have not voted. Clients then read and spend
-// that money.
+// gets the PREPARE, a random participant is poisoned (made to vote no unless it has voted), and the
+// other participants get no message. That single refusal must free the reserved money, even though
+// the others have not voted. Clients then read and spend that money.
 func (l *workload) abandon() {
 	k := l.drawSpread(l.newID())
 	if len(k.parts) < 3 || len(k.payers) == 0 {
@@ -187,8 +187,8 @@ func (l *workload) abandon() {
 	}
 }
 
-// sharedParts draws extra parts between clerks' accounts, to be appended to an operation. The
-// accounts may be on any shards.
+// sharedParts draws extra parts to append to an operation. They move money between the named
+// accounts that clerks.go has opened, which may be on any shards.
 func (l *workload) sharedParts(id ledger.TransferID) (parts ledger.Operation) {
 	k := &l.clerks
 	for range k.rng.between(1, 4) {
@@ -210,8 +210,9 @@ type contention struct {
 	reservations map[shard.Account]int
 }
 
-// contend submits up to three such operations at once. It submits none if fewer than two shards
-// have a suitable payer, or if a slow or flapping server has been leader.
+// contend submits up to three operations that compete for the same money. It submits none if fewer
+// than two shards have a suitable payer, or if a slow or intermittently reachable server has been
+// leader.
 func (l *workload) contend() contention {
 	race := contention{reservations: map[shard.Account]int{}}
 	var parts []ledger.Transfer
@@ -238,7 +239,7 @@ func (l *workload) contend() contention {
 		if !c.up {
 			continue
 		}
-		c.disarm()
+		c.disarm() // the client must not crash during the race
 		var op ledger.Operation
 		for _, j := range l.rng.Perm(len(parts))[:l.rng.between(2, int64(len(parts)))] {
 			parts[j].ID = id

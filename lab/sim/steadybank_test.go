@@ -21,22 +21,25 @@ var (
 // patienceUs bounds each wait of a scenario.
 const patienceUs = 60 * second
 
-// steadyBank has three clusters, a fixed round trip, and only the test's payments and faults. A
-// scenario names servers by their roles and waits for conditions or marks, so it does not depend on
-// timing. The checkers watch it as they watch any seed.
+// steadyBank is the simulated bank for scenarios, which are tests with scripted faults. It has
+// three clusters, a fixed round-trip time, and only the test's payments and faults. A scenario
+// names servers by their roles and waits for conditions or marks (marks.go), so it does not depend
+// on timing. The same checkers run as in a random simulation.
 type steadyBank struct {
 	*world
 	t      *testing.T
-	tookUs []int64
+	tookUs []int64 // the latency of each payment that has been answered
 }
 
+// newSteadyBank starts a bank and gives it time to elect leaders. The functions in changes may
+// alter its plan first.
 func newSteadyBank(t *testing.T, roundTripUs int64, changes ...func(*plan)) *steadyBank {
 	o := Options{Seed: 1, Shards: 3, Replicas: 3, Clients: 1, IDCheck: true, Faults: []string{noFaults}}
 	p := drawPlan(o, newRandom(o.Seed, "plan"))
 	p.delayMinUs, p.delayMaxUs = roundTripUs/2, roundTripUs/2
 	p.fsyncUs = millisecond
 	p.opening = 1000
-	p.thinkUs = 1e6 * second
+	p.thinkUs = 1e6 * second // so long that the client starts no random operations
 	for _, change := range changes {
 		change(&p)
 	}
@@ -129,8 +132,8 @@ func (b *steadyBank) kill(s *server) {
 	s.die(false, "killed")
 }
 
-// killForDiskLoss kills a server whose disk is about to be lost. The checkers allow that for a
-// minority.
+// killForDiskLoss kills a server whose disk is about to be lost. It fails the test if a majority of
+// the shard would lose its disks, unless plan.beyond allows that.
 func (b *steadyBank) killForDiskLoss(s *server) {
 	if !s.broken() && !b.plan.beyond && b.nemesis.brokenCount(s.shard) >= b.minority(s.shard) {
 		b.t.Fatalf("a majority of %s would lose its disks, which exceeds the fault model: set plan.beyond", s.shard)
@@ -151,7 +154,8 @@ func (b *steadyBank) damageLog(s *server) {
 	s.disk.damageLog(faultBitFlip, s.synced.generation)
 }
 
-// damageHistory kills a server and lets change damage a block of its history, or that block's file.
+// damageHistory kills a server and passes one block of its history to the callback, which damages
+// the block or its file.
 func (b *steadyBank) damageHistory(s *server, block int, change func(storedBlock)) {
 	b.kill(s)
 	s.disk.historyHit = true
@@ -188,8 +192,8 @@ func (b *steadyBank) pay(then func()) {
 	b.transfer(accounts[order[0]], accounts[order[1]], then)
 }
 
-// transfer starts a payment of one unit, which must commit. then, if not nil, runs after its
-// answer.
+// transfer starts a payment of one unit, which must commit. The callback, if not nil, runs after
+// the payment has been answered.
 func (b *steadyBank) transfer(from, to shard.Account, then func()) {
 	l, c := b.load, b.clients[0]
 	k := l.content(ledger.Transfer{ID: l.newID(), Debit: from, Credit: to, Amount: ledger.Units(1)}.Record())

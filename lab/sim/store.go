@@ -6,8 +6,9 @@ import (
 	"raftbank/internal/storage/store"
 )
 
-// idPlan is the shape of the id index, which is small so that a run fills several tiers of buckets
-// and exhausts the memory of the filter.
+// idPlan has the sizes of the id index, which maps ids to history rows. The sizes are small, so
+// that even a short run fills several tiers of the index's buckets and exhausts its filter's
+// memory.
 type idPlan struct {
 	window      int
 	buckets     store.BucketLayout

@@ -24,6 +24,7 @@ func (k *checker) traceEntry(t *shardTruth, e *raftpb.Entry, entry *ledger.Entry
 	}
 }
 
+// operationText describes an operation. The text is part of the trace hash (see submission.name).
 func operationText(op ledger.Operation) string {
 	text := op.ID().String()
 	for i := range op.Parts() {

@@ -9,11 +9,11 @@ import (
 	"raftbank/internal/core/txn"
 )
 
-// A sweep transfers everything available, as when a customer empties an account. Like package
-// client, a clerk first sends the request to the payer's shard, which fixes the amount. The clerk
-// then submits the transfer with that amount.
+// A sweep transfers everything available, as when a customer empties an account. Sweeps are part of
+// the workload in clerks.go. Like package client, a simulated client first sends the request to the
+// payer's shard, which fixes the amount. The client then submits the transfer with that amount.
 
-// sweepShare is the share of the clerks' operations that are such transfers, or retries of them.
+// sweepShare is the fraction of that workload's operations that are sweeps or retries of sweeps.
 const sweepShare = 0.08
 
 // sweep is one request to transfer everything available.
@@ -79,7 +79,8 @@ func (l *workload) sweepAnswered(c *clientProc, asked *submission, r *session.Re
 	switch r.Decision {
 	case txn.DecidedAborted:
 		l.w.check.final.noteRefusal(s.request, c.name())
-		// A payer that is still prepared cannot know of an abort, so it never reports one.
+		// While the transfer is prepared on the payer's shard, that shard cannot know of an abort,
+		// so it must not report an abort.
 		if accepted {
 			l.w.fail(CheckFailure, "%s was told that %s aborted, but it is %s on %s", c.name(), asked.id, o.state, home)
 		}
@@ -102,8 +103,8 @@ func (l *workload) sweepAnswered(c *clientProc, asked *submission, r *session.Re
 }
 
 // noteSweep registers the content of a sweep as soon as a shard fixes its amount, because the
-// client may die before it submits that content. It sets copied, since the content has reached the
-// shard without a submission of its own.
+// client may die before it submits that content. It sets sentDirectly, since the content has
+// reached the shard without a submission of its own.
 func (k *checker) noteSweep(t *shardTruth, r *ledger.Row) {
 	if ledger.TransferOf(&r.Record).All && r.State != ledger.Aborted && r.Kind != ledger.RowCommit {
 		k.w.load.content(t.state.OperationOf(r)...).sentDirectly = true

@@ -7,9 +7,9 @@ import (
 	"raftbank/internal/core/shard"
 )
 
-// With Options.Books, the clerks' payments may have effective dates, overdraw their payers, and use
-// company accounts. Founding accounts are excluded, because other checks assume that they are never
-// overdrawn.
+// With Options.Books, the payments between named accounts (the clerks' workload, in clerks.go) may
+// have effective dates, overdraw their payers, and use company accounts. Founding accounts are
+// excluded, because other checks assume that they are never overdrawn.
 
 // booksAreKept reports whether clients may use the books: package client does so only when every
 // shard has the format level for them.
@@ -44,8 +44,8 @@ func (l *workload) drawCompanyPayment(c *clientProc) bool {
 		return false
 	}
 	l.contestCompanyPart(c)
-	// A client can send any number, including that of an account whose opening is incomplete or has
-	// not begun.
+	// A client can send any account number, even if the opening of that account is incomplete or
+	// has not begun.
 	own := shard.World + shard.Account(l.w.check.shards[0].ref.bankAccounts()-rng.IntN(2))
 	if len(a.accounts) > 0 && rng.chance(0.85) {
 		own = pick(rng, a.accounts)
@@ -65,7 +65,8 @@ func (l *workload) drawCompanyPayment(c *clientProc) bool {
 }
 
 // payAcrossLock sends the PREPAREs of a dated cross-shard payment while its day is being locked,
-// and leaves the shards to finish the payment. The close must wait until they have.
+// and leaves the shards to finish the payment. Closing the period must wait until the payment is
+// finished.
 func (l *workload) payAcrossLock(day ledger.Day) {
 	rng := l.accountants.rng
 	if len(l.clerks.accounts) < 2 || !l.booksAreKept() {

@@ -43,8 +43,9 @@ func withAccounts(t *shard.Topology) []shard.Cluster {
 	return slices.DeleteFunc(slices.Clone(t.Clusters), func(c shard.Cluster) bool { return c.Range.Len() == 0 })
 }
 
-// header returns a header for a request that bypasses the clients. It normally has the shard's
-// placement version. With splits, it sometimes has a random one, which may not exist yet.
+// header returns a header for a request that bypasses the clients. The header normally has the
+// shard's version of the placement table. With splits, it sometimes has a random version, which may
+// not exist yet.
 func (w *world) header(request uint64, id shard.ID) wire.Header {
 	h := wire.Header{Request: request, Shard: id, Placement: w.check.truthFollowedBy(w.serversOf(id)[0]).version()}
 	if rng := w.growing.rng; w.o.Splits && rng.chance(0.15) {

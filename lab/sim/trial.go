@@ -18,7 +18,7 @@ import (
 
 // trial is a trial balance as a client has read it.
 type trial struct {
-	by    string
+	by    string // the client's name
 	query serverapi.ReportQuery
 	zone  string
 	lines trialLines
@@ -92,18 +92,19 @@ func (lines trialLines) String() string {
 
 // bookedSide is one debit or credit of a committed payment in the model.
 type bookedSide struct {
-	// key has no group yet. A side with neither key.Account nor name is money in transit.
+	// key.Group is not set here, because it depends on the query. A side with neither key.Account
+	// nor name is money in transit.
 	key      serverapi.TrialKey
-	name     string     // of a customer's account
+	name     string     // the account's name, if it is a customer account
 	day      ledger.Day // the effective date, or 0
 	commitNs int64
 	debit    bool
 	amount   *big.Int
 }
 
-// bookedSides returns the debits and credits of all committed payments. The model takes each from
-// the shard that posted it, whereas the product takes a customer's from the shard that stores the
-// account now.
+// bookedSides returns the debits and credits of all committed payments. The model reads each side
+// from the shard that posted it, whereas the product reads a customer's sides from the shard that
+// stores the account now.
 func (k *checker) bookedSides() (sides []bookedSide) {
 	names := map[shard.Account]string{}
 	for _, t := range k.shards {
@@ -120,7 +121,7 @@ func (k *checker) bookedSides() (sides []bookedSide) {
 			case r.Continuation:
 			case r.Kind == ledger.RowSplit:
 				version++
-			case isChild && r.Position <= origin.row:
+			case isChild && r.Position <= origin.row: // skip the rows inherited from the parent
 			case r.Kind == ledger.RowGenesis:
 				total := big.NewInt(int64(k.w.plan.opening) * int64(k.w.plan.accounts))
 				sides = append(sides, bookedSide{key: serverapi.TrialKey{Account: shard.World}, commitNs: r.TimeNs, debit: true, amount: total},
@@ -133,6 +134,7 @@ func (k *checker) bookedSides() (sides []bookedSide) {
 				for _, s := range (&refShard{smap: k.w.table.At(version)}).sides(op) {
 					if s.home == t.id {
 						side := bookedSide{serverapi.TrialKey{Currency: s.Currency}, "", dateOfTerms(op), commitNs, !s.debit, s.Amount.Big()}
+						// Without a commit time, each side is balanced by money in transit.
 						if r.Kind == ledger.RowCommit && books.untimed[op.Digest()] != nil {
 							sides = append(sides, side)
 						}
@@ -179,6 +181,8 @@ func (t *trial) modelled(sides []bookedSide) trialLines {
 	return lines
 }
 
+// groupOf returns the group under which the trial balance lists an account name. Without patterns,
+// for example, "owner-2:eur" is in the group "*:eur".
 func (t *trial) groupOf(name string) string {
 	switch owner, rest, ok := strings.Cut(name, ":"); {
 	case !ok: // every name of a clerk's account has a colon

@@ -13,7 +13,7 @@ import (
 	"raftbank/internal/serverapi"
 )
 
-// kind is the type of a client's request.
+// kind is the type of a client's request. submission.name describes each kind.
 type kind uint8
 
 const (
@@ -37,25 +37,27 @@ const (
 
 // submission is one call of one client.
 type submission struct {
-	kind       kind
-	client     int
-	content    *content // what a transfer submits
-	id         ledger.TransferID
-	shard      shard.ID        // the target of a request to a single shard
-	server     shard.ServerID  // the target server; 0 means the leader
-	account    []shard.Account // the accounts to read
-	number     uint32          // the audit number to confirm
-	version    shard.Version   // the version of the table by which shard was chosen
-	change     ledger.Change
-	sweep      *sweep
-	query      *wire.QueryRequest
-	then       func(body []byte)     // receives the reply to query
-	answered   func(*session.Result) // receives the result, in workloads of several steps
-	pauseEnded bool                  // the shard was not withholding for audit number at the start
+	kind     kind
+	client   int
+	content  *content // what a transfer submits
+	id       ledger.TransferID
+	shard    shard.ID        // the target of a request to a single shard
+	server   shard.ServerID  // the target server; 0 means the leader
+	account  []shard.Account // the accounts to read
+	number   uint32          // the audit number to confirm
+	version  shard.Version   // the version of the table by which shard was chosen
+	change   ledger.Change
+	sweep    *sweep
+	query    *wire.QueryRequest
+	then     func(body []byte)     // receives the reply to query
+	answered func(*session.Result) // receives the result, in workloads of several steps
+	// pauseEnded is set if, when the request started, the shard was no longer withholding replies
+	// for the audit that is to be confirmed.
+	pauseEnded bool
 	// belowLevel is set if, at the start, one of the transfer's shards was below the format level
 	// that checker.belowLevel requires.
 	belowLevel bool
-	start      int64
+	start      int64  // when the request started
 	floor      uint64 // for a read, the highest index that any replica had applied at the start
 }
 
@@ -105,9 +107,9 @@ func (s *submission) name() string {
 type content struct {
 	ledger.Transfer
 	op     ledger.Operation // all records; Transfer is the first of them, decoded
-	clerk  bool             // in a clerk's currency
-	placed                  // its shards under the newest table
-	nets   []net
+	clerk  bool             // it uses a currency of the workload in clerks.go
+	placed                  // its shards under the newest placement table
+	nets   []net            // its combined effect on each account
 	// abortedAt is when the first of its shards aborted it, or 0 if none has.
 	abortedAt    int64
 	asks         int  // number of submissions of this content
@@ -137,19 +139,19 @@ type workload struct {
 	refunder    refunder
 	cards       *cardNetwork
 	reuseRng    random
-	order       []*content
+	order       []*content // all contents, oldest first
 	byID        map[ledger.TransferID][]*content
 	nextID      uint64
 	blocks      []txn.Block      // certificates seen on the network, for faulty clients to replay
 	tables      []txn.Table      // signed tables, for the same purpose
 	plans       []serverapi.Plan // certified split plans, for the same purpose
 	traps       map[ledger.TransferID]*trap
-	open        int // unfinished resolves and audits of resolveAll
+	open        int // how many of the final resolves and audits (resolveAll) are unfinished
 	last        lastRound
 	// unaudited is set if the audit of resolveAll failed and must be repeated.
 	unaudited bool
-	pending   []ledger.TransferID
-	accounts  []shard.Account
+	pending   []ledger.TransferID // the ids that resolveMore has yet to send
+	accounts  []shard.Account     // all founding accounts
 }
 
 func newWorkload(w *world) *workload {
@@ -218,8 +220,8 @@ func (l *workload) recent(n int) []*content {
 	return out
 }
 
-// operate starts one random operation. Each specialized workload gets a chance first. If none takes
-// it, the client transfers between founding accounts, or retries, resolves or cancels.
+// operate starts one random operation. Each specialized workload may take the client's turn first.
+// If none does, the client transfers between founding accounts, or retries, resolves or cancels.
 func (l *workload) operate(c *clientProc) {
 	if l.beginBackup(c) || l.reuseID(c) || l.readPast(c) || l.readFeed(c) || l.keepBooks(c) || l.cards.act() {
 		return
@@ -299,6 +301,7 @@ func (l *workload) newID() ledger.TransferID {
 		l.w.countFault(faultClientTime)
 		at += l.rng.between(0, 10*365*86400*second)
 	}
+	// Three of every 32 seeds round the time down.
 	if n := l.w.o.Seed % 32; n == 7 || n == 11 || n == 16 {
 		at -= at % (20 * second) // consecutive ids, like those of a busy client
 	}
@@ -310,7 +313,8 @@ func (l *workload) newID() ledger.TransferID {
 	return id
 }
 
-// account draws an account, often one of the few hot ones.
+// account draws a founding account. With the probability plan.hot, it draws one of two busy
+// accounts per founding shard, so that transfers conflict.
 func (l *workload) account() shard.Account {
 	if l.rng.chance(l.w.plan.hot) {
 		i := l.rng.IntN(l.w.plan.shards) * l.w.plan.accounts
@@ -380,6 +384,8 @@ func (l *workload) track(c *clientProc, op session.OpID, s *submission) {
 	c.ask(op, s)
 }
 
+// submit sends an operation through client c. If package client would not send it because a shard's
+// format level is too low, submit sends it directly instead, like a faulty client.
 func (l *workload) submit(c *clientProc, k *content) {
 	if l.w.check.precedesItsLevel(k) {
 		l.sendDirectly(k)
@@ -633,7 +639,7 @@ func (l *workload) resolveAll() {
 // resolvesAtOnce bounds the resolves in flight.
 const resolvesAtOnce = 64
 
-// slowResolveUs returns the extra time that the unfinished requests get if a slow server may be
+// extraResolveUs returns the extra time that the unfinished requests get if a slow server may be
 // leader.
 func (l *workload) slowResolveUs() int64 {
 	return slowResolveUs + int64((l.open+resolvesAtOnce-1)/resolvesAtOnce)*slowRoundUs
@@ -649,6 +655,8 @@ func (l *workload) resolveMore() {
 	}
 }
 
+// resolvedOne handles the result of one of the final resolves. The outcome must be definite or "not
+// found", unless a slow server has been leader: then the id is queued again.
 func (l *workload) resolvedOne(c *clientProc, s *submission, r *session.Result) {
 	if c.id != 1 || s.kind != askResolve || l.open == 0 {
 		return

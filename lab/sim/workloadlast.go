@@ -10,10 +10,11 @@ import (
 	"raftbank/internal/core/txn"
 )
 
-// lastUs is the time limit for lastTransfers: slightly more than a client's deadline.
+// lastUs is the time limit for lastTransfers, which sends the last transfers of a run. It is
+// slightly more than a client's deadline.
 const lastUs = 5 * second
 
-// lastRound is the state of the last transfers.
+// lastRound tracks the transfers that lastTransfers has sent.
 type lastRound struct {
 	sent    []*content
 	open    int                 // number of unanswered transfers
@@ -76,9 +77,10 @@ func (l *workload) lastDone(s *submission, r *session.Result) {
 	}
 }
 
-// awaitedShards returns the shards whose answers one of the last transfers may wait for. If it is
-// deferred, those include the shards of the transfers that pay into its payer's account. The id
-// check asks every shard, for up to half of the deadline.
+// awaitedShards returns the shards that can delay k, a transfer of lastTransfers. These are k's
+// participants and, because k may be deferred, the participants of the transfers that pay into k's
+// payer. With the id check, any shard can delay k: the check waits for every shard, for up to half
+// of the deadline.
 func (l *workload) awaitedShards(k *content) []shard.ID {
 	awaited := slices.Clone(k.parts)
 	for _, other := range l.last.sent {
@@ -100,8 +102,8 @@ func definite(r *session.Result) bool {
 }
 
 // askAgain runs once all servers are healthy. It resolves the last transfers that slow leaders left
-// without an outcome, and repeats the audit of resolveAll if that failed. This time they must
-// succeed.
+// without an outcome, and repeats the audit of resolveAll if that audit failed. This time, all
+// these requests must succeed.
 func (l *workload) askAgain() {
 	l.open += len(l.last.unknown)
 	l.pending, l.last.unknown = append(l.pending, l.last.unknown...), nil

@@ -50,8 +50,9 @@ func (l *workload) keepBusy(parent *shardTruth, rounds int) {
 	}
 }
 
-// raceWithSplit sends requests of the old version to a leader that has just written SPLIT, so that
-// they are admitted before that entry is applied, and logged or answered after it.
+// raceWithSplit sends requests with the old version of the placement table to a leader that has
+// just written SPLIT. The leader admits the requests before it applies SPLIT, but logs or answers
+// them afterwards.
 func (l *workload) raceWithSplit(leader *server) {
 	w, rng := l.w, l.w.growing.rng
 	r := w.topology.Cluster(leader.shard).Range
@@ -74,8 +75,9 @@ func (l *workload) raceWithSplit(leader *server) {
 }
 
 // exploitSplit imitates a malicious client that asks a parent shard for tombstones of prepared
-// transfers that have moved to its child. The certificates are valid, and the participants may
-// still have the old table, but they must not abort the transfers.
+// transfers that have moved to its child. The parent's certificates for these tombstones are valid,
+// and the participants may still have the old placement table. Even so, the participants must not
+// abort the transfers.
 func (l *workload) exploitSplit(parent, child shard.ID) {
 	if !l.w.plan.liars || l.w.faultsStopped {
 		return

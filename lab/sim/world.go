@@ -91,8 +91,8 @@ type world struct {
 	keys     *txn.KeyRing
 	rng      random
 
-	now   int64 // simulated microseconds
-	seq   uint64
+	now   int64  // simulated microseconds
+	seq   uint64 // the sequence number of the event that was scheduled last
 	queue eventQueue
 
 	net           *network
@@ -108,10 +108,10 @@ type world struct {
 	healedAtUs    int64 // when the liveness phase began
 
 	report   *Report
-	fired    map[Check]bool
-	hash     hash.Hash
-	hashBuf  []byte    // scratch space for the input of hash
-	traceOut io.Writer // receives the lines of --trace, or is nil
+	fired    map[Check]bool // the checkers that have found a violation
+	hash     hash.Hash      // the trace hash
+	hashBuf  []byte         // scratch space for the input of hash
+	traceOut io.Writer      // receives the lines of --trace, or is nil
 	stopped  bool
 }
 
@@ -186,8 +186,8 @@ func (w *world) build() {
 	}
 }
 
-// capAtFaultsEnd limits the time t at which a delay ends to the end of the safety phase, so that
-// the delay does not count against the liveness phase. The result is never in the past.
+// capAtFaultsEnd returns t, or the end of the safety phase if that is earlier. Injected delays use
+// it so that they do not extend into the liveness phase. The result is never in the past.
 func (w *world) capAtFaultsEnd(t int64) int64 { return max(w.now, min(t, w.plan.durationUs)) }
 
 // run runs the safety phase and then the liveness phase.
@@ -212,7 +212,8 @@ func (w *world) run() {
 func (w *world) runLivenessPhase() {
 	w.faultsStopped, w.healedAtUs = true, w.now
 	w.tracef("world", "the liveness phase begins: faults stop and processes restart")
-	// Heal everything, except for a minority that may linger, and wait for the bank to settle.
+	// Heal everything, except for a minority of servers that may stay faulty ("linger"). Then wait
+	// for the bank to settle.
 	w.nemesis.heal()
 	w.nemesis.linger()
 	w.check.nothingStaysPrepared()
@@ -260,8 +261,8 @@ func (w *world) runLivenessPhase() {
 	}
 }
 
-// settleAfterLingering waits for the bank to settle after the lingering servers were healed, and
-// then requires the answers that a slow leader was excused from giving.
+// settleAfterLingering waits for the bank to settle after the last faulty servers were healed. It
+// then repeats the requests that were allowed to fail under a slow leader, which must now succeed.
 func (w *world) settleAfterLingering() {
 	if !w.settles() {
 		w.fail(CheckProgress, "the bank has not settled after the lingering servers were healed: %s", w.check.unsettled())
@@ -280,7 +281,7 @@ const (
 	// healthyUs is the time after the last fault by which every shard has restarted enough servers,
 	// and has a leader that knows the prepared transfers.
 	healthyUs = 2 * second
-	pendingUs = 10 * second // the longest stay in the prepared state: t2 plus 5 s
+	pendingUs = 10 * second // how long a transfer may stay prepared: 5 s until poison, plus 5 s
 	resolveUs = 20 * second
 	// slowResolveUs is the extra time for resolving transfers if a slow server has been leader, and
 	// slowRoundUs is added for each round of requests. On average, a round takes four messages of
@@ -297,8 +298,8 @@ const (
 )
 
 // settles runs events until the bank has settled, and reports whether it did so in time. A plan may
-// limit the sending of checkpoints to 80 kB/s, so a large one can outlast settleUs. The limit is
-// then extended once, by the time that the remaining bytes need.
+// limit the sending of checkpoints to 80 kB/s, so fetching a large checkpoint can outlast settleUs.
+// The time limit is then extended once, by the time that the remaining bytes need.
 func (w *world) settles() bool {
 	if w.until(w.now+settleUs, w.check.settled) {
 		return true
@@ -340,7 +341,8 @@ func (s *server) partUs() int64 {
 }
 
 // until runs events until done returns true, polling it ten times per simulated second. It returns
-// false if the time end comes first. If a violation has stopped the run, it returns true.
+// false if the clock reaches the deadline, end, first. If a violation has stopped the run, it
+// returns true.
 func (w *world) until(end int64, done func() bool) bool {
 	next := w.now
 	for !w.stopped {
