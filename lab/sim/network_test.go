@@ -20,7 +20,7 @@ func TestStormIsAFailure(t *testing.T) {
 	n.sent = stormBytes
 	n.sendFrame(1, 2, make([]byte, 1<<20))
 	if !n.w.stopped || n.w.report.Violation == nil {
-		t.Errorf("stopped %v, violation %v", n.w.stopped, n.w.report.Violation)
+		t.Errorf("after a message storm: stopped = %v, violation = %v; want a stopped run with a violation", n.w.stopped, n.w.report.Violation)
 	}
 }
 
@@ -34,7 +34,7 @@ func TestStormLimitAppliesPerWindow(t *testing.T) {
 		n.sendFrame(1, 2, make([]byte, 1<<20))
 	}
 	if n.w.stopped || n.sent != 1<<20 {
-		t.Errorf("stopped %v, %d bytes counted", n.w.stopped, n.sent)
+		t.Errorf("in a new window: stopped = %v, %d bytes counted; want the run to continue, with only the last frame (1 MiB) counted", n.w.stopped, n.sent)
 	}
 	n.w.now, n.w.faultsStopped, n.sent = n.w.now+stormUs, true, stormBytes
 	n.sendFrame(1, 2, make([]byte, 1))

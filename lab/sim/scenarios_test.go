@@ -30,7 +30,7 @@ func TestScenarioDamagedHeaderAndUnreadableBlock(t *testing.T) {
 		block.node.badSectors = []int64{int64(block.from / sectorBytes)}
 	})
 	if !s.hasDamagedBlock() {
-		t.Fatal("the block is still readable")
+		t.Fatal("the block is still readable, but the test should have damaged it")
 	}
 	b.heal(s)
 	b.runUntil("the repair", func() bool { return s.machine != nil && s.unrepaired() == "" })

@@ -120,7 +120,7 @@ func TestTracingChangesNothingWithAllOptions(t *testing.T) {
 		t.Errorf("%s at %d ms: %s\nrepeat: %s --trace", v.Check, v.AtMs, v.Text, r.Repeat)
 	}
 	if traced := Run(o, io.Discard); traced.TraceHash != r.TraceHash {
-		t.Errorf("trace hash %s, and %s with tracing", r.TraceHash, traced.TraceHash)
+		t.Errorf("the trace hash is %s without tracing and %s with it, want them equal", r.TraceHash, traced.TraceHash)
 	}
 }
 
@@ -184,7 +184,7 @@ func TestSameSeedSameTrace(t *testing.T) {
 		// Tracing must not change the run.
 		a, b := Run(o, nil), Run(o, io.Discard)
 		if a.TraceHash != b.TraceHash {
-			t.Errorf("seed %d: trace hash %s, then %s", seed, a.TraceHash, b.TraceHash)
+			t.Errorf("seed %d: the trace hash is %s without tracing and %s with it, want them equal", seed, a.TraceHash, b.TraceHash)
 		}
 	}
 }

@@ -15,7 +15,7 @@ func TestSeedsWithSlowDisks(t *testing.T) {
 	totals := Counts{}
 	for seed := uint64(0); int(totals["bank"][slowDiskHandovers]) < want || totals["bank"][spreadingHandovers] == 0; seed++ {
 		if seed == 10*uint64(want) {
-			t.Fatalf("too few handovers in %d seeds: %v", seed, totals["bank"])
+			t.Fatalf("too few handovers in %d seeds: %v; want at least %d from a slow disk and 1 to a preferred leader", seed, totals["bank"], want)
 		}
 		r := Run(Options{Seed: seed, DurationMs: 2 * shortMs, Splits: seed%2 == 1, Faults: faults}, nil)
 		totals.Add(r.Counts)

@@ -74,7 +74,7 @@ func (b *steadyBank) runUntil(what string, done func() bool) {
 	b.t.Helper()
 	for deadline := b.now + patienceUs; !done(); {
 		if b.now > deadline {
-			b.t.Fatalf("waited %d simulated seconds for this: %s\n%s", patienceUs/second, what, b.check.unsettled())
+			b.t.Fatalf("timed out after %d simulated seconds while waiting for: %s\n%s", patienceUs/second, what, b.check.unsettled())
 		}
 		b.runNext()
 		b.requireNoViolation()
@@ -201,7 +201,7 @@ func (b *steadyBank) transfer(from, to shard.Account, then func()) {
 	s := &submission{kind: askTransfer, content: k, id: k.ID}
 	s.answered = func(r *session.Result) {
 		if r.Decision != txn.DecidedCommitted {
-			b.t.Errorf("the payment from %d to %d ended as %s %s", from, to, r.Decision, reasonText(r.Reason))
+			b.t.Errorf("the payment from %d to %d ended as %s %s, want it committed", from, to, r.Decision, reasonText(r.Reason))
 		}
 		b.tookUs = append(b.tookUs, b.now-s.start)
 		if then != nil {
