@@ -54,9 +54,9 @@ func (k *checker) textShard(c *content) shard.ID {
 // voted below the format level ledger.LevelFacts are exempt.
 func (k *checker) shardsAgreeOnText() {
 	clerks := &k.w.load.clerks
-	// This function returns c's authoritative text, and whether text agrees with it. Either text
+	// compareText returns c's authoritative text, and whether text agrees with it. Either text
 	// may be empty if clients were allowed to erase it.
-	counts := func(c *content, text string) (string, bool) {
+	compareText := func(c *content, text string) (string, bool) {
 		stored, _ := k.truth(k.textShard(c)).state.StoredText(c.ID)
 		erased := (text == "" || stored.Text() == "") && slices.Contains(clerks.texts, c.ID)
 		return stored.Text(), text == stored.Text() || erased
@@ -68,14 +68,14 @@ func (k *checker) shardsAgreeOnText() {
 				continue
 			}
 			own, at := state.StoredText(c.ID)
-			if want, same := counts(c, own.Text()); at == 0 && !same || at != 0 && at != k.w.ancestor(k.textShard(c), k.truth(p).version()) {
+			if want, same := compareText(c, own.Text()); at == 0 && !same || at != 0 && at != k.w.ancestor(k.textShard(c), k.truth(p).version()) {
 				k.w.fail(CheckAgreement, "%s has the text %q for %s and refers readers to shard %d, but the authoritative text is %q on %s", p, own.Text(), c.ID, at, want, k.textShard(c))
 				return
 			}
 		}
 	}
 	for _, sent := range clerks.sentTexts {
-		if want, same := counts(sent.content, sent.text); !same {
+		if want, same := compareText(sent.content, sent.text); !same {
 			k.w.fail(CheckAgreement, "%s was confirmed with the text %q, but the stored text is %q", sent.content.ID, sent.text, want)
 			return
 		}

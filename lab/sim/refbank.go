@@ -74,7 +74,7 @@ type refEffect struct {
 // effects adds up what an operation does to each account of this shard. mine and others count the
 // sides on this shard and on other shards. reason is set if an account does not exist or has
 // another currency. A company account's share in a currency is created on first use.
-func (s *refShard) effects(op ledger.Operation) (shares []*refEffect, mine, others int, reason ledger.Reason) {
+func (s *refShard) effects(op ledger.Operation) (effects []*refEffect, mine, others int, reason ledger.Reason) {
 	for _, side := range s.sides(op) {
 		switch {
 		case side.home != 0 && side.home != s.id:
@@ -100,35 +100,35 @@ func (s *refShard) effects(op ledger.Operation) (shares []*refEffect, mine, othe
 		case a.currency != side.Currency && reason == ledger.ReasonNone:
 			reason = ledger.ReasonBadCurrency
 		}
-		var share *refEffect
-		for _, h := range shares {
+		var effect *refEffect
+		for _, h := range effects {
 			if h.account == a {
-				share = h
+				effect = h
 			}
 		}
-		if share == nil {
-			share = &refEffect{number: side.account, account: a, net: new(big.Int), held: new(big.Int), captured: new(big.Int), forced: forces(op)}
-			share.overdraw = overdraws(op) || forces(op) && !side.All
-			shares = append(shares, share)
+		if effect == nil {
+			effect = &refEffect{number: side.account, account: a, net: new(big.Int), held: new(big.Int), captured: new(big.Int), forced: forces(op)}
+			effect.overdraw = overdraws(op) || forces(op) && !side.All
+			effects = append(effects, effect)
 		}
 		amount := side.Amount.Big()
 		switch {
 		case !side.debit:
-			share.net.Add(share.net, amount)
+			effect.net.Add(effect.net, amount)
 		case side.Kind == ledger.KindHold:
-			share.held, share.end = amount, side.UserData
+			effect.held, effect.end = amount, side.UserData
 		case side.Kind == ledger.KindCapture:
-			share.captured = amount
+			effect.captured = amount
 			for _, h := range s.holds { // order does not matter: rows are unique
 				if h.row == side.UserData-1 && h.payer == a {
-					share.hold = h
+					effect.hold = h
 				}
 			}
 		default:
-			share.net.Sub(share.net, amount)
+			effect.net.Sub(effect.net, amount)
 		}
 	}
-	return shares, mine, others, reason
+	return effects, mine, others, reason
 }
 
 // amountRefusal checks that the effect fits its hold and the account's funds, and that no total
@@ -182,13 +182,13 @@ func (h *refEffect) stateRefusal() ledger.Reason {
 // accountRefusal returns the first reason why an account refuses an operation, and whether to defer
 // the operation instead. The argument settled is an account whose prepared transfers the leader has
 // already tried to finish. A refusal by that account is not deferred again.
-func (s *refShard) accountRefusal(op ledger.Operation, shares []*refEffect, settled shard.Account) (ledger.Reason, bool) {
-	for _, h := range shares {
+func (s *refShard) accountRefusal(op ledger.Operation, effects []*refEffect, settled shard.Account) (ledger.Reason, bool) {
+	for _, h := range effects {
 		if reason := h.stateRefusal(); reason != ledger.ReasonNone {
 			return reason, false
 		}
 	}
-	for _, h := range shares {
+	for _, h := range effects {
 		s.endExpiredIfShort(h)
 		reason, wait := h.amountRefusal(s.timeNs)
 		if reason == ledger.ReasonInsufficientFunds {
@@ -198,10 +198,10 @@ func (s *refShard) accountRefusal(op ledger.Operation, shares []*refEffect, sett
 			return reason, wait && settled != h.number
 		}
 	}
-	if h := s.overCap(op, shares); h != nil {
+	if h := s.overCap(op, effects); h != nil {
 		return ledger.ReasonMaxBalance, h.account.pending > 0 && settled != h.number
 	}
-	return s.partRefusal(op, shares, settled)
+	return s.partRefusal(op, effects, settled)
 }
 
 // submit applies one operation of a TRANSFER, or of a PREPARE if cross is set.
@@ -228,7 +228,7 @@ func (s *refShard) submit(op ledger.Operation, cross bool, settled shard.Account
 		return s.submitUpTo(op, settled)
 	}
 	// Decide. A locked period takes precedence, then the refund rules, then the accounts' rules.
-	shares, mine, others, reason := s.effects(op)
+	effects, mine, others, reason := s.effects(op)
 	if !cross && others > 0 || cross && (mine == 0 || others == 0 && reason != ledger.ReasonNoAccount) {
 		return verdict{code: ledger.ResultNoEffect}
 	}
@@ -241,7 +241,7 @@ func (s *refShard) submit(op ledger.Operation, cross bool, settled shard.Account
 	}
 	if reason == ledger.ReasonNone {
 		wait := false
-		if reason, wait = s.accountRefusal(op, shares, settled); wait {
+		if reason, wait = s.accountRefusal(op, effects, settled); wait {
 			return verdict{code: ledger.ResultDefer, reason: reason}
 		}
 	}
@@ -259,7 +259,7 @@ func (s *refShard) submit(op ledger.Operation, cross bool, settled shard.Account
 		return o.verdictFor(true)
 	}
 	s.noteRefund(o)
-	for _, h := range shares {
+	for _, h := range effects {
 		h.account.pending++
 		h.reserve(1)
 		if !cross {
@@ -315,8 +315,8 @@ func (h *refEffect) finish(commit bool) {
 
 // finishEffects commits or aborts a prepared transfer on each of its accounts on this shard.
 func (s *refShard) finishEffects(o *refOutcome, commit bool) {
-	shares, _, _, _ := s.effects(o.op)
-	for _, h := range shares {
+	effects, _, _, _ := s.effects(o.op)
+	for _, h := range effects {
 		h.finish(commit)
 		if commit {
 			s.endIfEmptied(h)

@@ -65,8 +65,8 @@ func (s *refShard) reportShortage(short refShortage) {
 }
 
 // overCap returns the first effect that would take its account above its cap, or nil.
-func (s *refShard) overCap(op ledger.Operation, shares []*refEffect) *refEffect {
-	for _, h := range shares {
+func (s *refShard) overCap(op ledger.Operation, effects []*refEffect) *refEffect {
+	for _, h := range effects {
 		credit := new(big.Int).Sub(h.net, h.captured)
 		if obeysCaps(op) && h.account.limit.Set && credit.Sign() > 0 && credit.Cmp(h.account.room()) > 0 {
 			s.reportShortage(refShortage{op.ID(), h.number, ledger.ReasonMaxBalance, amountOf(credit)})

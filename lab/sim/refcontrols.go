@@ -90,13 +90,13 @@ func (s *refShard) evadesCap(op ledger.Operation, h *refEffect) bool {
 
 // partRefusal is the last step of accountRefusal. It refuses an operation that evades a freeze or a
 // cap.
-func (s *refShard) partRefusal(op ledger.Operation, shares []*refEffect, settled shard.Account) (ledger.Reason, bool) {
-	for _, h := range shares {
+func (s *refShard) partRefusal(op ledger.Operation, effects []*refEffect, settled shard.Account) (ledger.Reason, bool) {
+	for _, h := range effects {
 		if s.evadesFreeze(op, h) {
 			return ledger.ReasonNoDebits, false
 		}
 	}
-	for _, h := range shares {
+	for _, h := range effects {
 		if s.evadesCap(op, h) {
 			return ledger.ReasonMaxBalance, h.account.pending > 0 && settled != h.number
 		}

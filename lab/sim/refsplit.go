@@ -214,8 +214,8 @@ func (s *refShard) logSplit(split shard.Split, voters []uint64) {
 // reserveVote adds a vote's amounts to the pending amounts on this shard, or subtracts them if sign
 // is -1. It reports whether a company account is affected.
 func (s *refShard) reserveVote(o *refOutcome, sign int64) (onBank bool) {
-	shares, _, _, _ := s.effects(o.op)
-	for _, h := range shares {
+	effects, _, _, _ := s.effects(o.op)
+	for _, h := range effects {
 		h.account.pending += int(sign)
 		h.reserve(sign)
 		onBank = onBank || h.account.bank

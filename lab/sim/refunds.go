@@ -274,13 +274,13 @@ func (l *workload) contendRefunds() (rivals []*content) {
 // reversible reports whether a payment between founding accounts is committed, has never been named
 // by a refund, and could be reversed now.
 func (l *workload) reversible(p *content) bool {
-	k := l.w.check
-	if p.clerk || k.refunds.acceptedAt[p] == 0 || len(k.refunds.byPayment[p.ID]) > 0 || p.op.Refundable() != ledger.ReasonNone || k.belowLevel(p) {
+	check := l.w.check
+	if p.clerk || check.refunds.acceptedAt[p] == 0 || len(check.refunds.byPayment[p.ID]) > 0 || p.op.Refundable() != ledger.ReasonNone || check.belowLevel(p) {
 		return false
 	}
 	return !slices.ContainsFunc(p.nets, func(n net) bool {
 		home := l.w.home(n.account)
-		a, _ := k.truth(home).state.Account(n.account)
+		a, _ := check.truth(home).state.Account(n.account)
 		return n.credit && n.amount.Cmp(a.Spendable()) > 0
 	})
 }

@@ -38,8 +38,8 @@ func (s *server) measureDisk() {
 	const size = 1 << 30
 	free := uint64(size / 2)
 	// This seed gives the same draw for one server throughout an interval.
-	turn := s.w.o.Seed<<24 ^ uint64(s.w.now/scarceIntervalUs)<<8 ^ uint64(s.id)
-	if !s.w.faultsStopped && newRandom(turn, "disk").chance(0.3) {
+	intervalSeed := s.w.o.Seed<<24 ^ uint64(s.w.now/scarceIntervalUs)<<8 ^ uint64(s.id)
+	if !s.w.faultsStopped && newRandom(intervalSeed, "disk").chance(0.3) {
 		free = size / 100
 		if !s.machine.Group.DiskNearlyFull() {
 			s.w.countFault(faultScarce)

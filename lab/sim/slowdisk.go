@@ -43,8 +43,8 @@ func (s *server) slowDiskUs() int64 {
 	s.collectCounter("spreading_handovers", spreadingHandovers)
 	// Whether a server's disk is slow is drawn anew for each interval of this length.
 	const lastsUs = 15 * second
-	turn := s.w.o.Seed<<24 ^ uint64(s.w.now/lastsUs)<<8 ^ uint64(s.id)
-	if s.w.faultsStopped || !newRandom(turn, "slow disk").chance(0.4) {
+	intervalSeed := s.w.o.Seed<<24 ^ uint64(s.w.now/lastsUs)<<8 ^ uint64(s.id)
+	if s.w.faultsStopped || !newRandom(intervalSeed, "slow disk").chance(0.4) {
 		return 0
 	}
 	s.w.countFault(faultSlowDisk)

@@ -129,13 +129,13 @@ func (s *refShard) submitSweep(request ledger.Operation, settled shard.Account) 
 		defer func() { a.creditLine = line }()
 	}
 	op := request.WithAmount(amountOf(amount))
-	shares, _, others, reason := s.effects(op)
-	for _, h := range shares {
+	effects, _, others, reason := s.effects(op)
+	for _, h := range effects {
 		if reason == ledger.ReasonNone {
 			reason = h.stateRefusal()
 		}
 	}
-	if reason == ledger.ReasonNone && !s.inLockedPeriod(op) && settled == 0 && shares[0].account.pending > 0 {
+	if reason == ledger.ReasonNone && !s.inLockedPeriod(op) && settled == 0 && effects[0].account.pending > 0 {
 		return verdict{code: ledger.ResultDefer, reason: ledger.ReasonInsufficientFunds}
 	}
 	v := s.submit(op, others > 0, settled)

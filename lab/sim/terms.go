@@ -46,16 +46,16 @@ func (l *workload) drawCompanyPayment(c *clientProc) bool {
 	l.contestCompanyPart(c)
 	// A client can send any account number, even if the opening of that account is incomplete or
 	// has not begun.
-	own := shard.World + shard.Account(l.w.check.shards[0].ref.bankAccounts()-rng.IntN(2))
+	company := shard.World + shard.Account(l.w.check.shards[0].ref.bankAccounts()-rng.IntN(2))
 	if len(a.accounts) > 0 && rng.chance(0.85) {
-		own = pick(rng, a.accounts)
+		company = pick(rng, a.accounts)
 	}
 	id, one, other := l.newID(), pick(rng, l.clerks.accounts), pick(rng, l.clerks.accounts)
 	part := func(from, to shard.Account, currency shard.Currency) ledger.Record {
 		return ledger.Transfer{ID: id, Debit: from, Credit: to, Currency: currency, Amount: ledger.Units(uint64(rng.between(1, 15)))}.Record()
 	}
-	pays, isPaid, internal := part(one.Number, own, one.Currency), part(own, other.Number, other.Currency), part(shard.World, own, one.Currency)
-	op := ledger.Link(pick(rng, []ledger.Operation{{pays}, {isPaid}, {internal}, {pays, isPaid}, {pays, isPaid, internal}})...)
+	toCompany, fromCompany, internal := part(one.Number, company, one.Currency), part(company, other.Number, other.Currency), part(shard.World, company, one.Currency)
+	op := ledger.Link(pick(rng, []ledger.Operation{{toCompany}, {fromCompany}, {internal}, {toCompany, fromCompany}, {toCompany, fromCompany, internal}})...)
 	l.submit(c, l.content(l.withTerms(op)...))
 	rival := pick(rng, l.w.clients)
 	if rng.chance(0.15) { // the same id and parts, mostly with other terms
