@@ -66,7 +66,7 @@ func (k *content) placedBy(m shard.Map) (p placed) {
 	return p
 }
 
-// payerShards returns, in the order of the placement table, the shards on which a customer pays, a
+// payerShardsUnder returns, in the order of placement table m, the shards on which a customer pays, a
 // hold is captured or a refund is debited.
 func (k *content) payerShards(m shard.Map) []shard.ID {
 	var payers []shard.ID
