@@ -42,8 +42,8 @@ func newAccountants(o Options) accountants {
 	return a
 }
 
-// keepBooks may begin a trial balance or a chart update, and reports whether it did. Some updates
-// race with a second one.
+// keepBooks may begin a trial balance or a chart update, and reports whether it did. Sometimes it
+// begins two updates, which race with each other.
 func (l *workload) keepBooks(c *clientProc) bool {
 	rng := l.accountants.rng
 	if !rng.chance(l.accountants.share) {
@@ -90,8 +90,8 @@ func (l *workload) drawChartEntry() ledger.ChartEntry {
 	return ledger.ChartEntry{Kind: ledger.ChartReopen, Day: pick(rng, []ledger.Day{0, firstDay - 3, firstDay - 2, firstDay - 1})}
 }
 
-// readCharts reads the chart from every shard in the client's table, and passes the copies to then.
-// It passes nil if any of the reads fails.
+// readCharts reads the chart from every shard in the client's placement table, and passes the
+// copies to the callback. It passes nil if any of the reads fails.
 func (l *workload) readCharts(c *clientProc, finalNs int64, then func([]chart.Copy, shard.Version)) {
 	table, q := c.view().Map(), wire.QueryRequest{Kind: query.Chart.Number}
 	if finalNs != 0 {
@@ -119,8 +119,8 @@ func (l *workload) readCharts(c *clientProc, finalNs int64, then func([]chart.Co
 }
 
 // updateChart runs one round of an update: it reads all copies of the chart and takes the step that
-// they call for. Clients are killed too rarely to interrupt updates at every step, so some updates
-// are abandoned at random.
+// u.Next derives from them. Clients are killed too rarely to interrupt updates at every step, so
+// some updates are abandoned at random.
 func (l *workload) updateChart(c *clientProc, u *chart.Update, finalNs int64, rounds int) {
 	rng := l.accountants.rng
 	if rounds == 0 || rng.chance(0.04) {
@@ -153,7 +153,8 @@ func (l *workload) updateChart(c *clientProc, u *chart.Update, finalNs int64, ro
 	})
 }
 
-// sendStep sends the changes of a step, and calls then when all shards have answered or failed.
+// sendStep sends the changes of a step, and runs the callback when all shards have answered or
+// failed.
 func (l *workload) sendStep(c *clientProc, u *chart.Update, step chart.Step, version shard.Version, then func()) {
 	open := len(step.Send)
 	for _, s := range step.Send {

@@ -54,6 +54,7 @@ func (s *refShard) nameActor() {
 	}
 }
 
+// noteRevocation counts the history row that records the actor of a revocation, if it has an actor.
 func (s *refShard) noteRevocation() {
 	if s.actors.current().Via != "" {
 		s.nameActor()
@@ -99,9 +100,10 @@ func (k *actorChecker) checkRow(w *world, t *shardTruth, r *ledger.Row) {
 	}
 }
 
-// shardsAgree checks that readers get the same actor for a transfer on every shard: a shard either
-// stores the same actor as the text shard, or refers readers to that shard. Transfers with a vote
-// from below LevelFacts are exempt.
+// shardsAgree checks that readers get the same actor for a transfer on every shard. One
+// participant, the text shard, has the authoritative text and actor. Every other participant must
+// store the same actor, or refer readers to the text shard. Transfers with a vote from a format
+// level below ledger.LevelFacts are exempt.
 func (*actorChecker) shardsAgree(w *world) {
 	for _, c := range w.load.order {
 		for _, p := range c.parts {

@@ -7,15 +7,18 @@ import (
 	"raftbank/internal/core/ledger"
 )
 
-// From ledger.LevelNames on, a shard keeps at most refAllCuts cuts. Limiting backups to
-// refBackupCuts of a full list keeps frequent backups from pushing out the cuts of audits.
+// A cut is the log position at which an audit takes its snapshot. Every backup runs an audit, and a
+// shard remembers only a limited number of cuts.
 const (
-	refAllCuts    = 24
+	// refMaxCuts is how many cuts a shard remembers at format level ledger.LevelNames or higher.
+	refAllCuts = 24
+	// When the list overflows and has at least refBackupCuts backup cuts, a backup cut is dropped
+	// first. This keeps frequent backups from pushing out the cuts of ordinary audits.
 	refBackupCuts = 4
 )
 
-// markBackup marks a cut as belonging to a backup. It models ChangeBackupCut, and the same effect
-// of ChangeBackup.
+// markBackup marks a cut in the reference model as belonging to a backup. Both ChangeBackupCut and
+// ChangeBackup have this effect.
 func (s *refShard) markBackup(number uint32) {
 	for i := range s.cuts {
 		if s.cuts[i].number == number && s.level >= ledger.LevelNames {
@@ -56,8 +59,9 @@ func (l *workload) beginBackup(c *clientProc) bool {
 	return true
 }
 
-// backUp imitates frequent backups when Options.Faults names faultBackups: it marks the cuts of
-// most audits as backup cuts. It skips a few marks, as if the backup process had been killed.
+// markBackupCuts imitates frequent backups when Options.Faults names faultBackups: it asks the
+// shards to mark the cuts of most audits as backup cuts. It skips a few of these requests, as if
+// the backup process had been killed.
 func (l *workload) backUp(c *clientProc, a *session.Audit) {
 	if l.w.faultsStopped || !slices.Contains(l.w.o.Faults, string(faultBackups)) {
 		return

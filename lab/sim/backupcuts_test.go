@@ -2,6 +2,8 @@ package sim
 
 import "testing"
 
+// Runs with frequent backups must pass all checks, and must fill a shard's list of cuts, so that
+// the rule for dropping cuts is tested.
 func TestSeedsWithFrequentBackups(t *testing.T) {
 	totals := Counts{}
 	for seed := range uint64(2) {

@@ -23,8 +23,9 @@ func drawBankAccounts(o Options) []string {
 	return []string{"@tax", "@escrow", "@revenue:a-name-that-does-not-fit-into-one-record-of-text-at-all"}
 }
 
-// startingConfig returns the configuration with which a server starts this time. A list is only
-// sorted once the cluster has recorded it: before that, no server can know that it is wrong.
+// startingConfig returns the configuration with which a server starts this time. It sorts
+// bank_accounts only after the cluster has recorded the names in its log. Before that, no server
+// can know that the order is wrong.
 func (s *server) startingConfig() *shard.Topology {
 	w := s.w
 	if len(w.plan.bankAccounts) == 0 || w.faultsStopped || w.plan.beyond || w.loss.kind != "" || w.now < w.nemesis.shieldUntil {

@@ -15,15 +15,17 @@ const (
 	dayUs               = 24 * 3600 * second
 )
 
-// zoneSeconds holds the UTC offsets of the simulated time zones. They are only seconds, so that
-// each zone's midnight falls within the run. The empty name stands for a bank without a zone.
+// zoneSeconds holds the UTC offsets of the simulated time zones. The offsets are only a few
+// seconds, so that each zone's midnight falls within the run. A bank without a time zone uses the
+// empty name.
 var zoneSeconds = map[string]int32{"": 0, "Sim/East": 2, "Sim/West": -2}
 
 // calendarPlan is how a run's clocks relate to the calendar.
 type calendarPlan struct {
 	startUs int64 // Unix time at the start of the run
-	// skewUnitNs is the unit of the servers' skew. Clocks that are hours apart keep most times from
-	// becoming final, so most runs with books have seconds instead.
+	// skewUnitNs is the unit in which the servers' clock skew is drawn, normally an hour. Clocks
+	// that are hours apart keep most times from becoming final, so most runs with Options.Books use
+	// a second or less.
 	skewUnitNs int64
 }
 
@@ -70,7 +72,8 @@ func (l *workload) setZone(c *clientProc, u *chart.Update, longest *ledger.Chart
 	u.Calendar = ledger.Calendar{{Seconds: seconds}}
 	midnightNs := int64(u.Entry.Day+1) * ledger.DayNs
 	if midnightNs < longest.Offsets.UntilNs {
-		// The offset can change at this moment, and the smaller one ends the day later.
+		// The UTC offset can change exactly at midnightNs. Use the smaller of the two offsets,
+		// which ends the day later.
 		before, _ := longest.Offsets.At(midnightNs - 1)
 		after, _ := longest.Offsets.At(midnightNs)
 		seconds = min(before, after)

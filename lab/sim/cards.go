@@ -15,8 +15,10 @@ import (
 
 // cardNetwork imitates a card network, with Options.Cards: it sends the messages of card purchases
 // to the clients. Each message is one request under one id, and may arrive late and several times.
-// The wallets are the clerks' accounts, so the messages interleave with the clerks' own captures,
-// releases, refunds and changes.
+//
+// An authorization places a hold on the cardholder's account, the wallet, and a clearing later
+// captures that hold by force. The wallets are the accounts of the clerks' workload (clerks.go), so
+// the messages interleave with the clerks' own captures, releases, refunds and changes.
 type cardNetwork struct {
 	*workload
 	rng   random
@@ -79,6 +81,8 @@ func (n *cardNetwork) deliver(messages ...cardMessage) {
 	}
 }
 
+// arrive hands one copy of a message to a random client. The copy is lost if that client is down or
+// the safety phase has ended.
 func (n *cardNetwork) arrive(book cardMessage) {
 	if c := pick(n.rng, n.w.clients); c.up && !n.w.faultsStopped {
 		book(c)
@@ -224,8 +228,8 @@ func (n *cardNetwork) capture(wallet ledger.Named, hold ledger.Transfer) cardMes
 	}
 }
 
-// clearing draws a forced capture of less or more than was authorized, with or without a fee. A
-// few name the hold of another wallet.
+// clearing draws a forced capture, with or without a fee. Its amount may differ from the authorized
+// amount. A few clearings name the hold of another wallet.
 func (n *cardNetwork) clearing(wallet ledger.Named, hold ledger.Transfer) ledger.Operation {
 	if n.rng.chance(0.1) {
 		wallet = pick(n.rng, n.clerks.accounts)
@@ -245,7 +249,8 @@ func (n *cardNetwork) clearing(wallet ledger.Named, hold ledger.Transfer) ledger
 	return n.withText(n.withTerms(ledger.Link(op...)).WithHoldLink(link))
 }
 
-// refund draws a refund of a clearing, which may be forced and may exceed it.
+// refund draws a refund of a clearing. The refund may be forced, and may exceed the clearing's
+// amount.
 func (n *cardNetwork) refund(clearing ledger.Operation) cardMessage {
 	amounts := make([]ledger.Amount, len(clearing.Parts()))
 	amounts[0] = n.amount(int64(clearing[0].Amount().Lo) + 2)
@@ -333,8 +338,9 @@ func (n *cardNetwork) whenDecided(k *content, message cardMessage) {
 	}
 }
 
-// exceedLimit returns a message that asks for one unit more than a wallet seems to allow when it
-// arrives. Its outcome depends on what is prepared there.
+// exceedLimit returns a message that debits or credits a wallet with one unit more than its funds
+// or its cap allow when the message arrives. The outcome then depends on the transfers that are
+// prepared on the wallet.
 func (n *cardNetwork) exceedLimit(wallet ledger.Named, debit bool) cardMessage {
 	return func(c *clientProc) {
 		_, a := n.model(wallet)

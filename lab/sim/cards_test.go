@@ -8,6 +8,7 @@ import (
 	"raftbank/internal/core/txn"
 )
 
+// Runs with Options.Cards must pass all checks, and must exercise each of the main card features.
 func TestSeedsWithCardsAdjustClearAndMeetCaps(t *testing.T) {
 	totals := Counts{}
 	for seed := range uint64(3) {
@@ -24,6 +25,7 @@ func TestSeedsWithCardsAdjustClearAndMeetCaps(t *testing.T) {
 	}
 }
 
+// No shard stores account 999,999, so an adjustment of its hold can only be refused.
 func TestCheckerExpectsARefusalOfAnAdjustmentWithoutAShard(t *testing.T) {
 	b := newSteadyBank(t, millisecond)
 	op := ledger.Operation{ledger.Transfer{ID: b.load.newID(), Kind: ledger.KindIncrease, Debit: 999_999, Credit: 1}.Record()}
@@ -35,6 +37,8 @@ func TestCheckerExpectsARefusalOfAnAdjustmentWithoutAShard(t *testing.T) {
 	}
 }
 
+// A hold that allows partial approval is not registered as a content. A client that resolves its id
+// as committed must not cause a violation.
 func TestCheckerAcceptsTheResolutionOfAPartialApproval(t *testing.T) {
 	b := newSteadyBank(t, millisecond)
 	op := ledger.Operation{ledger.Transfer{ID: b.load.newID(), Kind: ledger.KindHold, UpTo: true, Debit: 1, Credit: 2}.Record()}

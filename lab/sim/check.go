@@ -58,7 +58,7 @@ type shardTruth struct {
 	voted   map[ledger.TransferID]uint64               // the log index of each id's first row
 	// appliedAt is, by log index, the time at which any replica first applied the entry.
 	appliedAt []int64
-	pauses    []pause       // for audits, oldest first
+	pauses    []pause       // when the shard withheld replies for audits, oldest first
 	changes   []tableChange // changes[i] created version i+2 of the placement table
 	founders  []uint64      // Raft ids of the initial voters
 }
@@ -179,8 +179,8 @@ func (k *checker) restoredStateIsRight(s *server) {
 	}
 }
 
-// sameRow reports whether two rows are equal apart from their text, which may be erased in only
-// one.
+// sameRow reports whether two rows are equal apart from their text, which may have been erased in
+// only one of the rows.
 func sameRow(a, b ledger.Row) bool {
 	if kind := ledger.KindText; a.Continuation && ledger.TransferOf(&a.Record).Kind == kind && ledger.TransferOf(&b.Record).Kind == kind {
 		ledger.EraseRow(a.Record[:])
@@ -234,8 +234,9 @@ func (k *checker) noteApplied(t *shardTruth, s *server, e *raftpb.Entry) {
 	k.apply(t, e)
 }
 
-// equalStates checks that replicas at the same log index have the same state. The chain is compared
-// at every index, the state hash and the times only at the newest.
+// equalStates checks that replicas at the same log index have the same state. It always compares
+// the hash chain. It compares the state hash and the times only if s has applied the newest entry,
+// because the checker keeps no older states.
 func (k *checker) equalStates(t *shardTruth, s *server, applied uint64) {
 	if _, sum := s.machine.State().Chain(); sum != t.chains[applied] {
 		k.w.fail(CheckChain, "%s at index %d of %s has a different hash chain than the replica that applied it first", s.name(), applied, t.id)
@@ -252,7 +253,8 @@ func (k *checker) equalStates(t *shardTruth, s *server, applied uint64) {
 // apply adds a newly committed entry to the checker's copy of the shard, and checks its results and
 // the history rows that it writes.
 func (k *checker) apply(t *shardTruth, e *raftpb.Entry) {
-	// A child must discard whatever the parent's leader appended after SPLIT.
+	// A shard that a split has created must discard the entries that its parent's leader appended
+	// after SPLIT.
 	if o, ok := t.state.Origin(); ok && e.GetTerm() == o.Entry.Term {
 		k.w.fail(CheckLog, "%s commits entry %d, which the leader of %s wrote after SPLIT", t.id, e.GetIndex(), o.Parent)
 	}
@@ -370,7 +372,7 @@ func (k *checker) chainCoversEntry(t *shardTruth, e *raftpb.Entry, data []byte, 
 func (k *checker) followRow(t *shardTruth, r *ledger.Row) {
 	switch r.Kind {
 	case ledger.RowGenesis:
-		for a := range t.model { // order does not matter: all get the same
+		for a := range t.model { // order does not matter: all accounts get the same balance
 			t.model[a].in.SetUint64(k.w.plan.opening)
 			t.model[a].points = []point{{index: r.Index, in: ledger.Units(k.w.plan.opening)}}
 		}
@@ -422,7 +424,7 @@ func (t *shardTruth) move(r *ledger.Row, posted, prepared int64) {
 	}
 }
 
-// note records the account's current sums as those at a log index.
+// note records the account's current sums in a.points, under the given log index.
 func (a *modelAccount) note(index uint64) {
 	p := point{index: index, in: amountOf(a.in), out: amountOf(a.out), incoming: amountOf(a.incoming), reserved: amountOf(a.reserved)}
 	if n := len(a.points); n > 0 && a.points[n-1].index == index {
@@ -515,8 +517,8 @@ func (k *checker) noOverdraft(t *shardTruth) {
 	}
 }
 
-// noteOutcome records the outcome of c that the client named by has received. It checks agreement:
-// all clients that get a definite outcome get the same one.
+// noteOutcome records that a client has received the outcome d for c; by is the client's name. It
+// checks agreement: all clients that get a definite outcome get the same outcome.
 func (k *checker) noteOutcome(c *content, d txn.Decision, by string) {
 	switch d {
 	case txn.DecidedUnavailable:

@@ -22,7 +22,8 @@ type auditFact struct {
 	parts      [][]byte // each shard's subtotal: a serverapi.ShardAudit as JSON
 }
 
-// auditEnds records a proven audit for the checks at the end, and checks the premise of its proof.
+// auditEnds records a proven audit for the checks at the end of the run. It also checks the premise
+// of the audit's proof: that all shards were paused at the same instant.
 func (k *checker) auditEnds(s *submission, by string, a *session.Audit) {
 	k.audits = append(k.audits, &auditFact{by: by, start: s.start, end: k.w.now, number: a.Number, version: a.Version, parts: a.Parts})
 	k.pausedTogether(by, a.Number, a.Version)
@@ -37,9 +38,10 @@ func (k *checker) confirmationIsFresh(s *submission, by string, res *wire.Result
 	}
 }
 
-// commitEpoch returns the highest epoch of a transfer's votes in the reference model. ok is false
-// if no shard has committed the transfer. The result is cached, so call it only at the end of the
-// run.
+// commitEpoch returns the highest epoch of a transfer's votes in the reference model. A vote's
+// epoch is the number of the last audit whose cut precedes the vote in the log. ok is false if no
+// shard has committed the transfer. The result is cached, so call commitEpoch only at the end of
+// the run.
 func (k *checker) commitEpoch(c *content) (epoch uint32, ok bool) {
 	if c.epochComputed {
 		return c.epoch, c.committed
@@ -171,9 +173,10 @@ func (k *checker) boundsOf(a *auditFact, known map[*content]int64) cutBounds {
 	return b
 }
 
-// addCommitsShownByAudits updates known with what the audits reveal. A transfer that an audit
-// includes had committed by the audit's end, and also by the time at which any omitted transfer was
-// known to be committed. It reports whether known has changed.
+// addCommitsShownByAudits updates known, the time by which each transfer is known to have
+// committed, and reports whether the map has changed. A transfer that an audit includes had
+// committed by the audit's end, and also by the time at which any omitted transfer was known to be
+// committed.
 func (k *checker) addCommitsShownByAudits(known map[*content]int64) (more bool) {
 	for _, a := range k.audits {
 		cut := min(a.end, k.boundsOf(a, known).firstOmittedAt)
@@ -205,8 +208,8 @@ func (k *checker) cutIsInOrder(a *auditFact, known map[*content]int64) bool {
 	return false
 }
 
-// withholdsCertificate checks that a server that withholds for an audit sends no certificate for a
-// vote from after the cut. The audit's consistency depends on that.
+// withholdsCertificate checks that a server that is paused for an audit sends no certificate for a
+// vote that follows the cut in its log. The audit's consistency depends on this rule.
 func (k *checker) withholdsCertificate(s *server, v *txn.Vote) {
 	if s.machine == nil || v.Fact == ledger.FactNumber {
 		return

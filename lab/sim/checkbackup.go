@@ -35,8 +35,8 @@ func (k *checker) backupsAreRight() {
 			}
 		}
 	}
-	// Restore at the last audit of each version of the placement table. With cards, also restore at
-	// the last four audits, because the very last one finds no payment in flight.
+	// Restore at the last audit of each version of the placement table. With Options.Cards, also
+	// restore at the last four audits, because the run's final audit finds no payment in flight.
 	restored := map[shard.Version]bool{}
 	for i, a := range slices.Backward(k.audits) {
 		recent := k.w.o.Cards && i >= len(k.audits)-4
@@ -82,7 +82,7 @@ func (k *checker) replayHistory(t *shardTruth, rows uint64, table shard.Map) *le
 // restoreMatchesAudit restores the bank at an audit's cut, and checks that it has the audit's
 // totals. It does nothing if a shard no longer remembers the cut.
 func (k *checker) restoreMatchesAudit(a *auditFact) {
-	shards := k.shards[:len(a.parts)] // without those that were split off later
+	shards := k.shards[:len(a.parts)] // omit the shards that were created after the audit
 	// Replay each shard up to its cut.
 	replays, votes := map[shard.ID]*ledger.Replay{}, map[shard.ID][]ledger.Vote{}
 	for _, t := range shards {
@@ -140,7 +140,8 @@ func (k *checker) restoreMatchesAudit(a *auditFact) {
 	if a.version > shard.FirstVersion {
 		invariant.Sometimes("sim: restored a bank that had split")
 	}
-	if len(shards) == len(k.shards) { // the model of the past assumes the final set of shards
+	// refBooks, which predicts the audits of past moments, assumes the run's final set of shards.
+	if len(shards) == len(k.shards) {
 		k.restoredPastIsRight(states, finalBeforeNs)
 	}
 }

@@ -23,7 +23,7 @@ func (k *checker) followBooks(t *shardTruth, r *ledger.Row) {
 	case ledger.RowChart:
 		k.chartsAgree(t)
 		k.offsetsAgree(t)
-	case ledger.RowSet: // it may lower the credit line
+	case ledger.RowSet: // a change of settings may lower the credit line
 		k.belowFloor[r.Record.Credit()] = true
 	case ledger.RowIntra, ledger.RowPrepare, ledger.RowCommit:
 		op := t.state.OperationOf(r)
@@ -73,7 +73,8 @@ func (k *checker) offsetsAgree(t *shardTruth) {
 }
 
 // sameChart checks that state has the reference model's chart. state must be at the end of the
-// shard's log, and may come from a checkpoint or a backup. whose names it in a failure report.
+// shard's log, and may come from a checkpoint or a backup. The last argument names the source of
+// state in a failure report.
 func (k *checker) sameChart(t *shardTruth, state *ledger.State, whose string) {
 	want, got := &t.ref.chart, state.Chart()
 	encoded, _ := state.EncodedChart()

@@ -41,7 +41,9 @@ type walletState struct {
 	sums     ledger.Sums
 	limit    ledger.Cap
 	prepared int
-	frees    ledger.Amount // how much of a hold the only prepared operation frees, if it is a clearing
+	// frees is set if the wallet's only prepared operation is a clearing. It is the amount by which
+	// that clearing will lower its hold.
+	frees ledger.Amount
 }
 
 func newCardChecker(w *world) *cardChecker {
@@ -92,7 +94,7 @@ func (s *refShard) wallet(a *refAccount) walletState {
 	if a.pending != 1 {
 		return w
 	}
-	for _, vote := range s.votes { // order does not matter: only one is on the account
+	for _, vote := range s.votes { // order does not matter: only one vote involves the account
 		if h, freed := s.holdLoweredBy(vote.op, a); h != nil {
 			w.frees = amountOf(freed)
 		}

@@ -18,7 +18,7 @@ func (k *checker) eventsComeOnce() {
 	if !k.w.o.checkEnabled(CheckEvents) {
 		return
 	}
-	// Count the expected events from the reference model, then subtract those in the streams.
+	// Count the expected events from the reference model, then subtract the events in the streams.
 	want, open := map[string]int{}, map[string]bool{}
 	counted := map[ledger.Digest]bool{} // an id may have been used for several contents
 	for _, t := range k.shards {

@@ -37,8 +37,8 @@ func (f *finalRefusals) follow(t *shardTruth, r *ledger.Row) {
 	}
 }
 
-// sendAgain, with the given probability, has a random client retry a refused request 1 to 8 s
-// later, when the cause of the refusal may be gone.
+// sendAgain makes a random client retry a refused request, with the given probability. The retry
+// comes 1 to 8 s later, when the cause of the refusal may be gone.
 func (f *finalRefusals) sendAgain(k *content, chance float64) {
 	if !f.rng.chance(chance) {
 		return

@@ -11,14 +11,17 @@ import (
 )
 
 // These checks guard the promise that an id pays at most once (docs/internals/protocol/ids.md, "The
-// id check"). A second payment can commit only if a client sends it, so sending one is already a
-// violation, outside the two exceptions on that page. The checks use only the client's messages and
-// the shards' logs, never the client's internal state.
+// id check"). In the id check, a client uses STATUS requests to ask the other clusters whether an
+// id is already in use.
+//
+// A second payment can commit only if a client sends it, so sending it is already a violation,
+// apart from the two exceptions on that page. The checks use only the client's messages and the
+// shards' logs, never the client's internal state.
 
 // promptUs is just below the time after which a client may stop waiting for a cluster.
 const promptUs = 490 * millisecond
 
-// payments has, by id, the payments that some shard has accepted.
+// payments maps each id to the payments that some shard has accepted under it.
 type payments map[ledger.TransferID][]*payment
 
 // payment is an operation that at least one shard has prepared or committed.
@@ -191,9 +194,9 @@ func (w *idWatch) flushed() {
 	w.sending = nil
 }
 
-// noPaymentBefore checks that a client does not send a payment if another had committed under the
-// same id before the request began. The client can know this only if that payment is on a
-// responsive cluster. Participants of the new payment are left out, because they detect the
+// noPaymentBefore checks that a client does not send a payment if another payment had committed
+// under the same id before the request began. The client can know this only if the earlier payment
+// is on a responsive cluster. Participants of the new payment are left out, because they detect the
 // conflict themselves.
 func (w *idWatch) noPaymentBefore(s *submission, version shard.Version) {
 	world := w.c.w

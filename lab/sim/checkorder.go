@@ -78,8 +78,8 @@ func (k *checker) readsHaveAnOrder() {
 			}
 		}
 	}
-	// A read can be ahead of one with the same or a later read index only through its early
-	// transfers.
+	// Suppose that g's read index is not above h's. Then any transfer that g includes and h omits
+	// must be in g.early, so only reads with early transfers need to be compared.
 	for _, of := range answers {
 		for _, g := range of {
 			for _, h := range of {

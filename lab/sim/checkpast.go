@@ -59,9 +59,9 @@ func finalBefore(states map[shard.ID]*ledger.State) int64 {
 // repeatedAudits is how many of the clients' moments auditsRepeat audits again.
 const repeatedAudits = 6
 
-// auditsRepeat checks that audits of final moments, those before beforeNs, are repeatable. It
-// audits the last moments that clients chose and the latest final one, directly on states, which
-// are the bank's own or those of a restore.
+// auditsRepeat checks that audits of final moments are repeatable. All moments before beforeNs are
+// final. It audits the last few moments that clients chose, and the latest final moment. The audits
+// run directly on states, which come from the running bank or from a restore.
 func (k *checker) auditsRepeat(books *refBooks, states map[shard.ID]*ledger.State, beforeNs int64, when string) {
 	moments := slices.DeleteFunc(slices.Clone(k.w.load.historians.moments), func(atNs int64) bool { return atNs >= beforeNs })
 	for _, atNs := range append(moments[max(0, len(moments)-repeatedAudits):], beforeNs-1) {

@@ -14,8 +14,8 @@ import (
 // pause is the time during which a shard withheld its replies for an audit.
 type pause struct {
 	number          uint32
-	index           uint64 // of the barrier
-	fromUs, untilUs int64  // untilUs is math.MaxInt64 while it lasts
+	index           uint64 // log index of the barrier, the entry that began the pause
+	fromUs, untilUs int64  // untilUs is math.MaxInt64 while the pause lasts
 }
 
 // notePause records whether the entry that was just applied began or ended a pause.
@@ -41,8 +41,8 @@ func (t *shardTruth) pauseFor(number uint32) (pause, bool) {
 	return t.pauses[i], true
 }
 
-// pausedTogether checks that, for a proven audit, there was an instant at which all shards of
-// its version withheld, each of them under that version.
+// pausedTogether checks that, for a proven audit, there was an instant at which all shards were
+// paused. Each pause must have begun under the audit's version of the placement table.
 func (k *checker) pausedTogether(by string, number uint32, version shard.Version) {
 	if k.w.loss.struck {
 		return
@@ -63,7 +63,8 @@ func (k *checker) pausedTogether(by string, number uint32, version shard.Version
 	}
 }
 
-// withholdsBalances checks that a server that withholds sends no balance from after the barrier.
+// withholdsBalances checks that a server that is paused for an audit sends no balance that is newer
+// than the barrier.
 func (k *checker) withholdsBalances(s *server, r *wire.Reply) {
 	if s.machine == nil || len(r.Balances) == 0 {
 		return

@@ -50,7 +50,7 @@ func (k *checker) staleIsExact(by string, reply *wire.Reply) {
 type postedLeg struct {
 	content  *content
 	credit   bool
-	amount   ledger.Amount // net
+	amount   ledger.Amount // the net amount over all parts of the transfer
 	voted    uint64        // log index of the shard's yes vote; equals index for a single-shard transfer
 	index    uint64        // log index at which the account's shard committed it
 	postedAt int64         // when that index was first applied anywhere
@@ -81,8 +81,9 @@ func (k *checker) knownCommits() map[*content]int64 {
 //   - It includes every commit that was known before the read began, or before any transfer that it
 //     includes was submitted.
 //
-// A commit is known once it is acknowledged, or a finished read has shown it on any account.
-// readsAreRight adds the latter to known. It reports violations under check.
+// A commit is known once it is acknowledged, or a finished read has shown it on any account. The
+// map known has the time at which each commit became known, and readsAreRight adds the commits that
+// reads have shown. Violations are reported under the given checker.
 func (k *checker) readsAreRight(known map[*content]int64, check Check) {
 	legs := k.postedLegs()
 	latest := k.latestShown(legs)
@@ -133,8 +134,8 @@ func (k *checker) latestShown(legs map[shard.Account][]postedLeg) map[*submissio
 }
 
 // sumsArePossible reports whether a read's sums equal the account's sums at the read index plus
-// some subset of the optional transfers (see optionalFor). The read has to include every transfer
-// that must selects. must may be nil.
+// some subset of the optional transfers (see optionalFor). The read has to include every transfer c
+// for which must(c) is true. A nil function requires no transfer.
 //
 // For example, with credits of 100 at the read index and optional credits of 5 and 7, a read may
 // show 100, 105, 107 or 112.
@@ -149,8 +150,9 @@ func (k *checker) sumsArePossibleWithout(r *readFact, legs []postedLeg, must fun
 	if !ok || less(r.in, in) || less(r.out, out) || r.in.Hi != in.Hi || r.out.Hi != out.Hi {
 		return false
 	}
-	// left is what the read shows beyond the sums at its index. Subtract the required transfers,
-	// and try to make up the rest from the others, which free collects.
+	// left is what the read shows beyond the sums at its index. Subtract the required transfers
+	// from it, and collect the amounts of the other optional transfers in free. Some subset of
+	// these amounts must make up the rest.
 	var left = [2]uint64{r.out.Lo - out.Lo, r.in.Lo - in.Lo} // debits, credits
 	var free [2][]uint64
 	for i := range legs {

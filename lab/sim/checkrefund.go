@@ -13,12 +13,17 @@ import (
 )
 
 // refundFacts is what the checker knows about refunds, across all shards.
+//
+// Payments and refunds are both contents, the workload's records of operations. A leg is one part
+// of a payment, as returned by op.Parts. In contrast, content.parts lists the participating shards.
 type refundFacts struct {
-	byPayment map[ledger.TransferID][]*content // all refunds that the workload created, oldest first
+	// byPayment lists the refunds that the workload has created for each payment id, oldest first.
+	byPayment map[ledger.TransferID][]*content
 	// acceptedAt is an operation's commit point: the time at which its last participant voted yes.
 	// abortedAt is the time at which a participant first aborted it.
 	acceptedAt, abortedAt map[*content]int64
-	votedYes              map[*content][]shard.ID
+	// votedYes lists the shards that have voted yes on an operation.
+	votedYes map[*content][]shard.ID
 }
 
 func newRefundFacts() refundFacts {
@@ -60,7 +65,8 @@ func (k *checker) followRefunds(t *shardTruth, r *ledger.Row) {
 	}
 }
 
-// paymentOf returns the committed payment that a refund mirrors, or nil.
+// paymentOf returns the committed payment that a refund mirrors, or nil. A refund mirrors a payment
+// if it names the payment's id, and its parts reverse legs of that payment.
 func (k *checker) paymentOf(refund *content) *content {
 	id, _ := refund.op.RefundOf()
 	for _, p := range k.w.load.byID[id] {
@@ -71,7 +77,8 @@ func (k *checker) paymentOf(refund *content) *content {
 	return nil
 }
 
-// refunded returns how much of one leg of a payment is returned by the refunds that counts selects.
+// refunded returns the total amount that refunds return of one leg of a payment. It adds up only
+// the refunds r for which include(r) is true.
 func (k *checker) refunded(payment *content, leg int, counts func(*content) bool) *big.Int {
 	sum := new(big.Int)
 	for _, r := range k.refunds.byPayment[payment.ID] {
@@ -101,9 +108,13 @@ func (k *checker) refundFits(refund *content, id ledger.TransferID) {
 	}
 }
 
-// refundMatchesRequest checks that a refund request pays at most once, and pays the requested
-// amount. It runs at the commit point of a refund that package refund has planned. No other copy of
-// the request may have committed or been reported as refused.
+// refundMatchesRequest checks that a refund request pays at most once. Each attempt at the request
+// uses the product's refund planner to build an operation, called a copy. When the copy c reaches
+// its commit point, no other copy may have committed, and no client may have reported the request
+// as refused.
+//
+// If the request names a total, c must return exactly that amount. The amount is not checked if the
+// payment is an exchange or has a part between company accounts.
 func (k *checker) refundMatchesRequest(c *content) {
 	q := k.w.load.refunder.requests[c.ID]
 	if q == nil || !slices.Contains(q.copies, c) {
@@ -117,8 +128,9 @@ func (k *checker) refundMatchesRequest(c *content) {
 	if q.refusedBy != "" {
 		k.w.fail(CheckRefunds, "%s is committed after %s was told that the request is refused", operationText(c.op), q.refusedBy)
 	}
-	// Simulated accounts have no owners, so the sources are the accounts that paid more than they
-	// received. back is the net amount that the refund returns to them.
+	// A refund's total is the net amount that it returns to the payment's sources, computed here as
+	// back. Simulated accounts have no owners, so the sources are the accounts that paid more than
+	// they received.
 	paid, back := map[shard.Account]*big.Int{}, new(big.Int)
 	for i := range q.payment.op.Parts() {
 		t := ledger.TransferOf(&q.payment.op[i])
@@ -173,8 +185,8 @@ func (k *checker) refundRefusalIsJustified(t *shardTruth, refund *content, reaso
 	}
 }
 
-// oneReversalWins checks that reversals which could each commit alone did not all refuse each
-// other.
+// oneReversalWins checks competing reversals (full refunds) of one payment. Each of them could
+// commit alone, so they must not all be refused for exceeding the payment.
 func (k *checker) oneReversalWins(rivals []*content) {
 	if len(rivals) < 2 {
 		return
@@ -208,8 +220,8 @@ func (k *checker) refundQueryIsFresh(s *submission, by string, body []byte) {
 }
 
 // refundIndexIsRight checks that state finds the same refunds of each payment as the reference
-// model. A missing one would allow a payment to be refunded twice. state must be at the end of the
-// shard's log.
+// model. A refund that is missing from the index would allow a payment to be refunded twice. state
+// must be at the end of the shard's log.
 func (k *checker) refundIndexIsRight(t *shardTruth, state *ledger.State, name string) {
 	for _, c := range k.w.load.order {
 		payment, ok := c.op.RefundOf()

@@ -87,8 +87,8 @@ func (w *world) fail(check Check, format string, args ...any) {
 	}
 }
 
-// violated reports a violation even if fail would ignore it. The first violation ends the run. With
-// Options.KeepGoing, the run continues and records the first violation of each checker.
+// violated reports a violation even if world.fail would ignore it. The first violation ends the
+// run. With Options.KeepGoing, the run continues and records the first violation of each checker.
 func (w *world) violated(check Check, format string, args ...any) {
 	if w.stopped || w.fired[check] {
 		return

@@ -109,9 +109,10 @@ func (y *synced) written(hs *raftpb.HardState, entries []*raftpb.Entry) {
 	}
 }
 
-// installed completes a pending installation if kept, the index of the checkpoint on disk, has
-// reached it. If the log lacks the checkpoint's last entry or has it with another term, the log is
-// discarded, and the entries after the checkpoint are no longer expected.
+// installed records that a checkpoint from another replica has been installed. kept is the index of
+// the checkpoint on disk; if it is below y.installing, the installation is not complete yet. If the
+// log lacks the checkpoint's last entry or has it with another term, the server discards the log,
+// so the entries after the checkpoint are no longer expected.
 func (y *synced) installed(kept uint64) {
 	i := y.installing
 	if i == 0 || kept < i {

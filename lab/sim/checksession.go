@@ -3,8 +3,8 @@ package sim
 import "raftbank/internal/core/ledger"
 
 // sessionsAreRight checks that reads are monotonic: a client never reads an older state of an
-// account than it has read before, even across its own restarts. That it reads its own writes
-// follows from readsAreRight.
+// account than it has read before, even across its own restarts. readsAreRight already checks that
+// a client reads its own writes.
 func (k *checker) sessionsAreRight() {
 	for i, r := range k.reads { // sorted by end time
 		for _, p := range k.reads[:i] {

@@ -9,10 +9,12 @@ import (
 	"raftbank/internal/core/shard"
 )
 
-// shortages checks that a wallet's refusals for insufficient funds or for its cap are justified.
-// The reference model cannot check this, because it sees one shard and trusts the leader's claim to
-// have settled an account. A shortage is real if it remains after counting every transfer that is
-// decided at that instant.
+// shortages checks that a wallet's refusals for insufficient funds or for its cap are justified. A
+// shortage is a lack of funds, or of room under the cap. It is real if it remains after counting
+// every transfer that is decided at that instant.
+//
+// The reference model cannot check this. It sees only one shard, and trusts the leader's claim to
+// have settled an account, that is, to have finished the account's decided transfers.
 type shortages struct {
 	w       *world
 	inEntry []refShortage        // found in the entry that is being applied

@@ -62,8 +62,9 @@ func (t *shardTruth) skip(e *raftpb.Entry) {
 	t.state.ChangeMembers(e.GetIndex(), e.GetTerm(), *m)
 }
 
-// followSteps checks the placement steps of an entry that t has just applied. before is the model's
-// state before the entry. If the entry split the shard, followSteps returns the child.
+// followSteps checks the steps of a split (CmdPlacement) in an entry that t has just applied. The
+// last argument is the model's placement state before the entry. If the entry split the shard,
+// followSteps returns the child.
 func (k *checker) followSteps(t *shardTruth, entry *ledger.Entry, before refPlacement) (child *shardTruth) {
 	if !slices.ContainsFunc(entry.Commands, func(c ledger.Command) bool { return c.Kind == ledger.CmdPlacement }) {
 		return nil
@@ -293,8 +294,8 @@ func (k *checker) voteHolder(signer *shardTruth, version shard.Version, v *txn.V
 	return signer
 }
 
-// growthIsComplete checks that grow reports success only after the split has happened and every
-// shard has logged it.
+// growthIsComplete checks that an operator is told that a split is done only after the split has
+// happened and every shard has logged it.
 func (k *checker) growthIsComplete(by string, e *expansion) {
 	_, since, ok := k.w.table.Origin(e.split.Child)
 	if !ok || slices.ContainsFunc(k.shards, func(t *shardTruth) bool { return t.version() < since }) {

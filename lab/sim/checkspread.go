@@ -8,8 +8,8 @@ import (
 	"raftbank/internal/core/wire"
 )
 
-// belowLevel reports whether a participant of c is below ledger.LevelFacts, or below
-// ledger.LevelCorrections if c is a company refund.
+// belowLevel reports whether a participant of c has a format level below ledger.LevelFacts, or
+// below ledger.LevelCorrections if c refunds a part between company accounts.
 func (k *checker) belowLevel(c *content) bool {
 	need := ledger.LevelFacts
 	if c.op.IsCompanyRefund() {
@@ -47,7 +47,8 @@ func (k *checker) preparesInOrder(by string, m *wire.PrepareRequest) {
 // needs the new format level, and a participant was still below that level.
 func (k *checker) levelRefusalIsJustified(s *submission, by string, reason ledger.Reason) {
 	k.w.count("transfer", "refused until the upgrade is finished", 1)
-	p := s.content.placedBy(k.w.founding.Map()) // a bank splits only when all its shards have the level
+	// The founding table applies, because a bank cannot split while a shard is below LevelFacts.
+	p := s.content.placedBy(k.w.founding.Map())
 	if reason != p.refusalBelowLevelFacts() || !s.belowLevel || k.w.load.clerks.upgrade.from == 0 {
 		k.w.fail(CheckRefusal, "%s was told %s for %s, with participants %v and payers on %v (one was below the level: %t)",
 			by, reason, s.id, p.parts, p.payers, s.belowLevel)
@@ -72,7 +73,7 @@ func (k *checker) oneRivalIsPaid(race contention) {
 		return
 	}
 	k.w.count("bank", "races for the same money on several shards", 1)
-	for a, before := range race.reservations { // order does not matter: a disjunction
+	for a, before := range race.reservations { // order does not matter: any match ends the check
 		if slices.ContainsFunc(k.refusals.reserved[a][before:], func(c *content) bool { return !slices.Contains(race.rivals, c) }) {
 			return // a delayed copy of an earlier transfer also competed for the money
 		}

@@ -118,7 +118,8 @@ func (k *checker) restoredTimeIsRight(t *shardTruth, e ledger.Ending) {
 	}
 }
 
-// hasTimedFacts reports whether a command has a fact that only ledger.LevelFacts can read.
+// hasTimedFacts reports whether a command has a fact with a time. Such a fact needs the format
+// level ledger.LevelFacts.
 func hasTimedFacts(c *ledger.Command) bool {
 	timed := func(f ledger.ShardFact) bool { return f.TimeNs != 0 }
 	return slices.ContainsFunc(c.Finishes, func(f ledger.Finish) bool { return slices.ContainsFunc(f.Facts, timed) }) ||

@@ -13,9 +13,9 @@ import (
 // a run with splits.
 type requestVersions struct {
 	requests map[requestKey]shard.Version
-	// before is the version that the server had at its previous output. Replies that were made
-	// before a table change may still leave with the output of that change, or when an audit
-	// releases them.
+	// before is the table version that the server had when it last sent its output. A reply that
+	// was built before a table change may still be sent in the turn that applies the change, or
+	// when an audit's pause ends.
 	before shard.Version
 }
 

@@ -81,7 +81,7 @@ func (l *workload) clerk(c *clientProc) {
 		l.recordDecimals(c)
 	case n >= 82:
 		l.sendWithTwoTexts(c)
-	case n < 12 || len(k.accounts) < 2:
+	case n < 12 || len(k.accounts) < 2: // open an account
 		owner := k.rng.IntN(5)
 		o := ledger.Opening{Name: fmt.Sprintf("owner-%d:%d", owner, k.rng.IntN(3)), Currency: clerkCurrencies[owner%2], CreditLine: ledger.Units(uint64(owner % 3 * 10))}
 		if owner == 4 {
@@ -90,7 +90,7 @@ func (l *workload) clerk(c *clientProc) {
 		home := c.home(shard.InSeries(shard.SeriesOf(shard.OwnerOf(o.Name)), 1))
 		o.Metadata, _ = l.drawMetadata()
 		l.change(c, home, o.Change())
-	case n < 18:
+	case n < 18: // change an account's settings
 		a := pick(k.rng, k.accounts)
 		now, _ := l.w.check.truth(l.w.home(a.Number)).state.Account(a.Number)
 		metadata, sets := l.drawMetadata()
@@ -99,7 +99,7 @@ func (l *workload) clerk(c *clientProc) {
 			Account: a.Number, Version: now.Version, CreditLine: ledger.Units(uint64(k.rng.IntN(3) * 10)),
 			State: pick(k.rng, []ledger.AccountState{ledger.AccountOpen, ledger.AccountOpen, ledger.AccountOpen, ledger.AccountNoDebits, ledger.AccountNoCredits}),
 		}.Change())
-	case n < 20:
+	case n < 20: // revoke a token, record a backup and erase a text
 		n := k.rng.IntN(100)
 		for _, cluster := range c.view().Clusters {
 			l.change(c, cluster.Shard, revocation(n))
@@ -209,7 +209,7 @@ func overflowingPayment(pay ledger.Transfer) ledger.Operation {
 	return op
 }
 
-// change asks a shard for a change.
+// change sends a ledger.Change, such as the opening of an account, to a shard.
 func (l *workload) change(c *clientProc, s shard.ID, change ledger.Change) {
 	op := c.call(session.Call{Shard: s, Build: func(h wire.Header) wire.Message {
 		return &wire.ChangeRequest{Header: h, Changes: []ledger.Change{change}}

@@ -31,8 +31,8 @@ type clientProc struct {
 	caller     string    // the caller on whose behalf the next operation is sent
 }
 
-// awaitedOp is an operation in flight: one submission, or those of a batch in order. An element
-// becomes nil when its outcome arrives.
+// awaitedOp is an operation in flight: a single submission, or all submissions of a batch in order.
+// An element becomes nil when its outcome arrives.
 type awaitedOp []*submission
 
 func newClientProc(w *world, id int) *clientProc {
@@ -92,7 +92,7 @@ func (c *clientProc) flush() {
 	c.ids.flushed()
 }
 
-// ask registers an operation that the driver has begun, so that its outcomes reach ended.
+// ask registers an operation that the driver has begun, so that its outcomes are passed to c.ended.
 func (c *clientProc) ask(op session.OpID, subs ...*submission) {
 	c.driver.Await(op, len(subs), (*awaitedOp)(&subs))
 	c.ids.begun(subs)
@@ -102,8 +102,8 @@ func (c *clientProc) ask(op session.OpID, subs ...*submission) {
 	c.scheduleFlush()
 }
 
-// view returns the topology that the client knows, which lacks the splits that it has not met yet.
-// A split after a loss of data is left out, since the checkers no longer follow the logs then.
+// view returns the topology that the client knows, which may lack recent splits. A split after a
+// loss of data is left out, since the checkers no longer follow the logs then.
 func (c *clientProc) view() *shard.Topology { return c.driver.Topology().At(c.w.table.Version()) }
 
 // home returns the shard of an account as the client knows it.
@@ -200,7 +200,7 @@ func (c *clientProc) die(how string) {
 	c.w.after(wait, func() { c.start(0) })
 }
 
-// disarm restarts the client if it is to die at a crash point.
+// disarm removes the client's crash point, if it has one, by restarting the client.
 func (c *clientProc) disarm() {
 	if c.crashPoint != 0 {
 		c.die("to restart without a crash point")

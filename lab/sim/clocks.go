@@ -8,10 +8,11 @@ import (
 )
 
 const (
-	// jumpLastsUs is how long a jump must last before a simulated server follows it. It is shorter
-	// than in production so that runs also see lasting jumps being followed.
+	// jumpLastsUs is how long a jump of the wall clock must last before a simulated server accepts
+	// the new time. It is shorter than in production, so that this can happen within a run.
 	jumpLastsUs = 10 * second
-	// maxBriefUs is the longest that a brief jump lasts, and minQuietUs the least time between two.
+	// maxBriefUs is the maximum duration of a brief jump, and minQuietUs is the minimum time
+	// between two brief jumps.
 	maxBriefUs = 3 * second
 	minQuietUs = 5 * second
 )
@@ -91,8 +92,8 @@ func (w *world) jumpBriefly(rng random) {
 	})
 }
 
-// majorityTime returns the latest Unix nanosecond that a majority of a shard's clocks have shown,
-// given how far each was ahead.
+// majorityTime returns the latest Unix time, in nanoseconds, that a majority of a shard's clocks
+// can have shown. aheadNs returns how far a server's clock has been ahead of true time.
 func (k *checker) majorityTime(t *shardTruth, aheadNs func(*server) int64) int64 {
 	var latest []int64
 	for _, s := range k.w.serversOf(t.id) {

@@ -9,13 +9,17 @@ import (
 	"raftbank/internal/core/txn"
 )
 
-// contestedPayment is a payment with a company part, and the shard that last had its anchor.
+// contestedPayment is a payment whose company part (a part between two company accounts) several
+// clients try to refund at once.
 type contestedPayment struct {
 	payment *content
-	keeper  shard.ID
+	// keeper is the shard that stored the payment's anchor at the time of the last race. The anchor
+	// is the payment's first customer account, whose shard decides on refunds of the company parts.
+	keeper shard.ID
 }
 
-// contestMovedParts lets refunds compete again for the company parts that a split has moved.
+// contestMovedParts starts another race of refunds for each contested payment whose anchor has
+// moved to another shard in a split.
 func (l *workload) contestMovedParts() {
 	for i := range l.refunder.contested {
 		p := &l.refunder.contested[i]
@@ -27,8 +31,8 @@ func (l *workload) contestMovedParts() {
 	}
 }
 
-// contestCompanyPart may make a payment with a company part. If it commits, several clients race to
-// refund it.
+// contestCompanyPart may make a payment with a company part. If the payment commits, several
+// clients race to refund it.
 func (l *workload) contestCompanyPart(c *clientProc) {
 	rng := l.refunder.rng
 	if l.refunder.share == 0 || !rng.chance(0.6) {
@@ -67,7 +71,7 @@ func (l *workload) raceForCompanyPart(payment *content) {
 }
 
 // refundCompanyPart sends a refund of a payment's company part, of its other parts, or of both.
-// Some name a false anchor, and some reach a shard that is not upgraded yet.
+// Some of these refunds name the wrong anchor, and some reach a shard that is not upgraded yet.
 func (l *workload) refundCompanyPart(c *clientProc, payment *content) {
 	rng := l.refunder.rng
 	amounts := pick(rng, []func(*content) []ledger.Amount{l.remainingAmounts, l.partialAmounts})(payment)

@@ -36,8 +36,8 @@ type inode struct {
 	data []byte
 	// old has the durable content of each sector that was written and not yet synced.
 	old map[int64][]byte
-	// lost has the same for sectors whose sync failed. As on Linux, the cache marks them clean, so
-	// a later sync skips them unless they are written again.
+	// lost has the durable content of each sector whose sync failed. As on Linux, the cache marks
+	// these sectors clean, so a later sync skips them unless they are written again.
 	lost    map[int64][]byte
 	durable int64 // the file's size on the platter
 	// badSectors cannot be read until they are written as a whole.
@@ -63,13 +63,13 @@ type disk struct {
 	pending []nameOp
 	dirs    map[string]bool
 	locked  bool
-	tables  map[string]*store.MemoryTable // by path
+	tables  map[string]*store.MemoryTable // the in-memory replacements for Pebble, by path
 
 	// dieAfter, if not 0, counts down the modifying operations until the process crashes. With
 	// diePower, that crash is a power failure.
 	dieAfter int
 	diePower bool
-	// failSyncs makes that many of the next syncs fail.
+	// failSyncs is the number of upcoming syncs that will fail.
 	failSyncs int
 	// failReadAt and failWriteAt, if not 0, count down to the read or write that fails.
 	failReadAt, failWriteAt int
@@ -95,7 +95,7 @@ const (
 	opRead      = 'R'
 	opWrite     = 'w'
 	opSync      = 's'
-	opApply     = 'A' // this and the following are operations of a table
+	opApply     = 'A' // the codes from here on are operations on a table
 	opIngest    = 'I'
 	opFlush     = 'F'
 	opStage     = 'G'

@@ -76,7 +76,7 @@ func (d *disk) damaged() *damage {
 	return nil
 }
 
-// fatal returns damage because of which the server must refuse to start, or nil.
+// fatal returns damage that must make the server refuse to start, or nil.
 func (d *disk) fatal() *damage {
 	for _, x := range d.damages {
 		if x.fatal && d.stillHas(x) {
@@ -86,12 +86,13 @@ func (d *disk) fatal() *damage {
 	return nil
 }
 
-// opened forgets the damage that no longer justifies a refusal once a server has opened its state
-// and its log.
+// opened is called once a server has opened its state and its log. It forgets the damage that no
+// longer justifies a refusal of the disk.
 //
-// A missing file was either not needed (a segment before the checkpoint) or is written again
-// (history after it). State directories older than the current one are removed unread. Damage in a
-// newer one is kept: that state is being fetched, and may still be read.
+// A missing file was either not needed (a log segment before the checkpoint) or is written again
+// (history after the checkpoint). State directories older than the current directory are removed
+// unread. Damage in a newer directory still counts: that state is being fetched, and may be read
+// later.
 func (d *disk) opened() {
 	current := d.currentState()
 	d.damages = slices.DeleteFunc(d.damages, func(x *damage) bool {
@@ -149,9 +150,9 @@ func at(b []byte, i int) byte {
 	return 0
 }
 
-// damageLog damages one of the log's provenBlocks. It prefers the segments from generation on,
-// which every start reads. Older segments are read only for lagging peers, so damage to them is not
-// fatal.
+// damageLog damages one of the log's provenBlocks. It prefers the segments of the given generation
+// and later, which a server reads at every start. Older segments are read only for lagging peers,
+// so damage to them is not fatal.
 func (d *disk) damageLog(f fault, generation uint64) {
 	var read, others []string
 	for _, name := range slices.Sorted(maps.Keys(d.names)) {
@@ -237,9 +238,9 @@ const (
 	generationBytes = 8
 )
 
-// provenBlocks returns the blocks that a later durable block proves to have been synced. A server
-// can tell damage to these from a torn write. An unsynced block may itself be torn, so it proves
-// nothing. Damage to the last block is a separate fault (lastblock.go).
+// provenBlocks returns the blocks that a later durable block proves to have been synced. In such a
+// block, a server can distinguish damage from a torn write. An unsynced block may itself be torn,
+// so it proves nothing. Damage to the last block is a separate fault (lastblock.go).
 func provenBlocks(segment []byte, n *inode) []block {
 	blocks := durableBlocks(segment, n)
 	if len(blocks) == 0 {
@@ -313,9 +314,10 @@ func (d *disk) damageFile(f fault, generation uint64) {
 	}
 }
 
-// fatalIn reports whether fault f in the named file must prevent every start. That is so for
-// IDENTITY, MEMBERS, CURRENT, the current state's CHECKPOINT, and the segments from generation on.
-// A start need not notice the absence of CURRENT, CHECKPOINT or a segment without proven blocks.
+// fatalIn reports whether fault f in the named file must prevent the server from starting. This
+// applies to IDENTITY, MEMBERS, CURRENT, the current state's CHECKPOINT, and the segments of the
+// given generation and later. However, a server need not notice the absence of CURRENT, CHECKPOINT
+// or a segment without proven blocks.
 func (d *disk) fatalIn(name string, f fault, generation uint64) bool {
 	g, segment := segmentOf(name)
 	switch {

@@ -7,9 +7,12 @@ import (
 	"raftbank/internal/support/invariant"
 )
 
+// pipelinedMark is the invariant.Sometimes mark that a leader reaches when it has several entries
+// in flight at once, which it should have only if its followers are far away.
 const pipelinedMark = "replica: several entries were in flight to distant followers"
 
-// measure runs the planned payments, and returns their median latency and the entries per payment.
+// measure runs the bank for four seconds, in which all scheduled payments must end. It returns
+// their median latency and the average number of log entries that were proposed per payment.
 func (b *steadyBank) measure(payments int) (medianUs int64, entries float64) {
 	before := b.proposals()
 	b.runFor(4 * second)
@@ -30,7 +33,8 @@ func (b *steadyBank) proposals() (n uint64) {
 	return n
 }
 
-// The id check takes two round trips, and so does the vote.
+// On a slow network, a payment must not wait for the log entries of other payments. It should take
+// four round trips: two for the client's check that the id is unused, and two for the vote.
 func TestDistantPaymentsDoNotWaitForEachOther(t *testing.T) {
 	const payments, roundTripUs = 300, 30 * millisecond
 	b := newSteadyBank(t, roundTripUs)
@@ -42,6 +46,7 @@ func TestDistantPaymentsDoNotWaitForEachOther(t *testing.T) {
 	}
 }
 
+// On a fast network, a leader must keep only one entry in flight, even under load.
 func TestBusyFastNetworkKeepsOneEntryInFlight(t *testing.T) {
 	const payments = 300
 	b := newSteadyBank(t, millisecond)
@@ -54,7 +59,9 @@ func TestBusyFastNetworkKeepsOneEntryInFlight(t *testing.T) {
 	}
 }
 
-// A payment has 1.7 participants on average.
+// When a single caller sends one payment after another, a payment's FINISH should share a log entry
+// with a later payment. Each payment then costs about one entry per participating shard. Random
+// payments on three shards have 1.7 participants on average, so the limit is 1.9 entries.
 func TestLoneCallersFinishSharesAnEntry(t *testing.T) {
 	const payments = 200
 	b := newSteadyBank(t, 200)
@@ -70,6 +77,8 @@ func TestLoneCallersFinishSharesAnEntry(t *testing.T) {
 	}
 }
 
+// Some random runs must have a network so slow that leaders keep several entries in flight.
+// Otherwise that code would never be tested with faults.
 func TestOrdinarySeedsHaveSeveralEntriesInFlight(t *testing.T) {
 	for seed := range uint64(40) {
 		o := Options{Seed: seed, DurationMs: shortMs}

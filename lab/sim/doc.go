@@ -12,13 +12,40 @@
 // replaces Pebble. The simulator therefore cannot find data races, or bugs in the TCP transport,
 // package daemon, the HTTP API or Pebble. For those, see docs/internals/testing/real-processes.md.
 //
+// # Terms
+//
+// The files assume these terms. docs/internals/glossary.md defines the protocol's other terms.
+//
+//   - The nemesis is the part of the simulator that injects faults.
+//   - A content is one distinct operation, such as a transfer, that the workload has created.
+//     Several contents may share an id. A submission is one request by a client, so a content that
+//     is retried has several submissions.
+//   - A shard's truth (shardTruth) is the checker's own copy of the shard, which no fault can
+//     reach. It includes the reference model, an independent ledger that predicts each result.
+//   - An entry is an element of a shard's Raft log. Applying it adds rows to the shard's history.
+//   - The participants of a transfer are the shards that store its accounts. Each of them votes yes
+//     or no. After a yes vote, the transfer is prepared there until it commits or aborts.
+//   - Founding accounts are the numbered accounts that the bank starts with. The clerks are the
+//     part of the workload that opens and uses named accounts, which the card workload calls
+//     wallets.
+//   - An account's floor is the lowest balance that its credit line allows, and its cap is its
+//     maximum balance. A sweep is a transfer of all that an account can pay.
+//   - A cut is the position in a shard's log at which an audit takes its snapshot. In the network
+//     faults, to cut a link is to disconnect it.
+//   - A format level is a number that determines which features a shard may use. An upgrade raises
+//     it. Constants such as ledger.LevelFacts and ledger.LevelNames are format levels.
+//   - A split moves accounts from a shard, the parent, to a new shard, the child. It creates a new
+//     version of the placement table, which assigns accounts to shards.
+//   - To draw a value is to choose it at random, from a stream that the seed determines.
+//
 // # A run
 //
 //  1. The seed determines a plan: the bank's size, the load, and the kinds and rates of faults.
 //  2. In the safety phase, clients work while the nemesis injects faults. The bank may be
 //     unavailable, but must never give a wrong answer.
-//  3. In the liveness phase, the faults stop, and the bank must settle within a time limit. In half
-//     of the seeds, a minority of each shard may stay faulty until it has.
+//  3. In the liveness phase, the faults stop, and the bank must settle (become healthy and idle)
+//     within a time limit. In half of the seeds, a minority of each shard's servers may stay faulty
+//     until the other servers have settled.
 //  4. The final checks examine the whole history.
 //
 // The first violation ends the run and names its checker. docs/internals/testing/checkers.md lists
@@ -31,7 +58,8 @@
 // partitions and wrong clocks may hit any number of servers.
 //
 // Some seeds exceed this model on purpose. With plan.beyond, the bank may stop but must stay
-// correct. loss.go destroys committed data, and every server with evidence of that must detect it.
+// correct. loss.go destroys committed data, and every server with evidence of the loss must
+// detect it.
 //
 // # How the simulator is tested
 //

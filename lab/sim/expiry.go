@@ -7,8 +7,8 @@ import (
 )
 
 // An expired hold must not affect a payment (docs/internals/protocol/holds.md, "Expired holds").
-// The reference model checks that for the entry's time, and expiries checks that this time is
-// fresh.
+// The reference model checks this rule against the time recorded in each log entry. The type
+// expiries checks that the recorded time is recent enough.
 
 // endExpired ends an account's expired holds that have no prepared capture. a may be nil.
 func (s *refShard) endExpired(a *refAccount) {
@@ -25,15 +25,16 @@ func (s *refShard) endExpired(a *refAccount) {
 	s.actors.current = current
 }
 
-// endExpiredIfShort calls endExpired if a share would be refused for insufficient funds.
+// endExpiredIfShort ends the expired holds of h's account if the account lacks the funds for h.
 func (s *refShard) endExpiredIfShort(h *refEffect) {
 	if reason, _ := h.amountRefusal(s.timeNs); reason == ledger.ReasonInsufficientFunds {
 		s.endExpired(h.account)
 	}
 }
 
-// expiries checks that no operation is decided at a time before the expiry of a hold, if the hold
-// had expired by every server's clock before the operation existed.
+// expiries checks that leaders do not decide operations at an outdated time. If a hold had expired
+// by every server's clock before an operation was created, the time of the operation's log entry
+// must not be before that expiry.
 type expiries struct {
 	// knownUs is when a leader first had each hold in its state. Until then, the hold is concurrent
 	// with other requests.
@@ -70,7 +71,8 @@ func (k *expiries) timeIsFresh(w *world, t *shardTruth, e *ledger.Entry) {
 	}
 }
 
-// newestRequest returns when the newest content in an entry was made, or 0.
+// newestRequest returns the time at which the workload created the newest operation in an entry, or
+// 0 if the entry has none of its operations.
 func newestRequest(w *world, e *ledger.Entry) (askedUs int64) {
 	for i := range e.Commands {
 		for rest := e.Commands[i].Records; len(rest) > 0; {

@@ -7,6 +7,8 @@ import (
 	"raftbank/internal/core/shard"
 )
 
+// A hold of 60 expires while all servers are paused or down. A payment of the wallet's full 100,
+// sent just before they return, must commit: the expired hold must not block it.
 func TestScenarioHoldExpiresDuringAStall(t *testing.T) {
 	const stallUs = 5 * second
 	for name, stall := range map[string]func(*steadyBank){
@@ -44,7 +46,7 @@ func (b *steadyBank) openWallet(creditLine uint64) ledger.Named {
 	return b.load.clerks.accounts[0]
 }
 
-// mustCommit submits an operation of one shard under a new id, and waits for its outcome.
+// mustCommit submits a single-shard operation under a new id, and fails the test unless it commits.
 func (b *steadyBank) mustCommit(x ledger.Transfer) {
 	b.t.Helper()
 	x.ID = b.load.newID()

@@ -17,7 +17,7 @@ func (l *workload) recordDecimals(c *clientProc) {
 	l.change(c, pick(rng, c.view().Clusters).Shard, change)
 }
 
-// recordDecimals is the reference for ChangeConfirmDecimals and ChangeAddDecimals.
+// recordDecimals models ChangeConfirmDecimals and ChangeAddDecimals.
 func (s *refShard) recordDecimals(c ledger.Change) verdict {
 	if s.level < ledger.LevelFacts || c.Kind() == ledger.ChangeAddDecimals && s.decimals == nil {
 		return verdict{code: ledger.ResultNoEffect, reason: ledger.ReasonSettings}

@@ -7,7 +7,8 @@ import (
 // fault is a kind of fault. Its value is the name that --faults accepts.
 type fault string
 
-// Each comment names the real event that the fault imitates. Faults describes what it does.
+// Each comment names the real event that the fault imitates. The function Faults describes what the
+// simulator does to inject it.
 const (
 	faultKill       fault = "kill"           // kill -9, or the kernel's OOM killer
 	faultPower      fault = "power"          // a power failure or a kernel panic
@@ -64,7 +65,7 @@ const (
 	faultClock      fault = "clock-jump"     // a clock that is set to the wrong date
 	faultBriefJump  fault = "brief-jump"     // a bad time source that is soon corrected
 	faultClient     fault = "client-kill"    // an application that crashes
-	faultCrashPoint fault = "crash-point"    // the same, at a chosen step of the protocol
+	faultCrashPoint fault = "crash-point"    // a client crash at a chosen step of the protocol
 	faultClientTime fault = "client-clock"   // a wrong date on an application's machine
 	faultSlowReader fault = "slow-reader"    // an overloaded application
 	faultLies       fault = "lies"           // a buggy or malicious client

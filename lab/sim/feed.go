@@ -70,7 +70,8 @@ func checkEventPage(body []byte, before, after *serverapi.Events) (problem strin
 	for i := range page.Entries {
 		got, want := takeTexts(&page.Entries[i]), takeTexts(&after.Entries[i])
 		// Text that was erased during the request may still appear. If the event is newer than the
-		// request, its original text is unknown, so any text is accepted in place of an erased one.
+		// request and its text has been erased, the original text is unknown, so any text is
+		// accepted.
 		earlier := got
 		if i < len(before.Entries) {
 			earlier = takeTexts(&before.Entries[i])

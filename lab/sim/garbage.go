@@ -46,7 +46,7 @@ func (l *workload) sendGarbage() {
 	}
 }
 
-// floodWithQueries sends a server more queries than it answers at once. The queued ones must not
+// floodWithQueries sends a server more queries than it answers at once. The queued queries must not
 // block other work, whatever happens to the server next.
 func (l *workload) floodWithQueries() {
 	s := pick(l.rng, l.w.servers)

@@ -16,8 +16,8 @@ type growing struct {
 	rng        random
 	operators  []*operator
 	expansions []*expansion
-	wanted     int     // splits that are still to be begun
-	cancels    float64 // share of the expansions that their operator tries to cancel
+	wanted     int     // number of splits that have yet to begin
+	cancels    float64 // probability that an operator tries to cancel an expansion
 	aimed      float64 // chance of a fault at each moment of a split (nemesissplit.go)
 	// hello gives clients a server's placement table when they connect, as in production. Without
 	// it, they run into WRONG_SHARD after every restart.
@@ -30,7 +30,8 @@ type expansion struct {
 	retired bool // it was abandoned, and its servers are switched off
 }
 
-// growUs is how long a split may take in the liveness phase, before the time to settle begins.
+// growUs is the extra time that an unfinished split gets in the liveness phase, before the time
+// limit for settling starts.
 const growUs = 40 * second
 
 // planGrowth draws the operators and when they begin.
@@ -56,8 +57,8 @@ func (w *world) planGrowth() {
 	}
 }
 
-// nextExpansion returns what an operator works on next, or nil. That may be what the other
-// operator is working on.
+// nextExpansion returns the expansion that an operator works on next, or nil. Both operators may
+// get the same expansion.
 func (w *world) nextExpansion() *expansion {
 	g := &w.growing
 	if w.faultsStopped || w.loss.struck {
@@ -86,7 +87,8 @@ func (w *world) nextExpansion() *expansion {
 	return e
 }
 
-// drawSplit draws a parent, often one that a split has touched before, and the child's servers.
+// drawSplit draws the shard to split and the servers of the new shard. A second split often divides
+// the parent or the child of the first split.
 func (w *world) drawSplit() shard.Split {
 	rng := w.growing.rng
 	s := shard.Split{Parent: pick(rng, w.topology.Clusters).Shard, Child: w.servers[len(w.servers)-1].shard + 1}
@@ -101,7 +103,7 @@ func (w *world) drawSplit() shard.Split {
 }
 
 // grown adds a split to the world's topology. The servers of other expansions get a new
-// configuration file, since theirs contradicts the bank's table now.
+// configuration, because their old configuration now contradicts the bank's placement table.
 func (w *world) grown(split shard.Split) error {
 	topology, err := w.topology.Grow(split)
 	if err != nil {

@@ -19,6 +19,7 @@ import (
 // does not use package store for that, because a read through the store would tell the server of
 // its damage.
 
+// Sizes and offsets in the stored files, in bytes.
 const (
 	plainBlockBytes  = 4096
 	blockRowsBytes   = store.BlockRows * ledger.RowSize
@@ -76,7 +77,7 @@ func (s *server) hasDamagedBlock() bool {
 	return slices.ContainsFunc(s.storedBlocks(), func(b storedBlock) bool { return b.rows == nil })
 }
 
-// blocksIn returns the full blocks of a history with that many rows in a state directory.
+// blocksIn returns the full history blocks in a state directory. rows is the length of the history.
 func (s *server) blocksIn(state string, rows uint64) []storedBlock {
 	d := s.disk
 	identity := d.names[dataDir+"/IDENTITY"]
@@ -99,7 +100,8 @@ func (s *server) blocksIn(state string, rows uint64) []storedBlock {
 	return blocks
 }
 
-// readPlain fills b from the block at index in of a plain file, and reports whether it is intact.
+// readPlain fills b from a plain (uncompressed) file, and reports whether the block is intact.
+// index is the block's position within the file.
 func (b *storedBlock) readPlain(seed uint32, in int) bool {
 	le, from := binary.LittleEndian, (1+in)*plainBlockBytes
 	raw := b.node.read(from, plainBlockBytes)

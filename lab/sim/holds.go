@@ -26,7 +26,8 @@ func (s *refShard) extendHold(t ledger.Transfer) verdict {
 	return verdict{code: ledger.ResultChanged}
 }
 
-// endIfEmptied ends the hold from which a committed share has captured the last unit.
+// endIfEmptied ends a hold if h, the effect of a committed capture, has taken all that was left of
+// it.
 func (s *refShard) endIfEmptied(h *refEffect) {
 	if h.captured.Sign() > 0 && h.hold.rest.Sign() == 0 && s.level >= ledger.LevelFacts {
 		s.removeHold(h.hold)

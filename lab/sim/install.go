@@ -12,7 +12,7 @@ type fetchPlan struct {
 	logBytes     int64 // store.CheckpointerOptions.MaxLogBytes
 	progressRows uint64
 	limits       replica.Limits
-	kill         float64 // chance of a crash for each part that is sent
+	kill         float64 // probability of a crash for each checkpoint part that is sent
 }
 
 // drawFetches draws a fetchPlan from its own random stream, so other draws are unaffected.
@@ -28,7 +28,8 @@ func drawFetches(o Options, segmentBytes int64) fetchPlan {
 		},
 		kill: pick(rng, []float64{0, 0.05, 0.3}),
 	}
-	// With small slices, entries are applied during counts and during a leader's takeover.
+	// Small limits spread the counting of accounts and a new leader's takeover over several turns,
+	// so that entries are applied in between.
 	p.limits.CountSlice = pick(rng, []int{1, 1, 3})
 	p.limits.LoadPerTick = pick(rng, []int{2, 16, 0})
 	if !o.allowsFault(faultFetch) {

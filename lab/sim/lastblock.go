@@ -27,8 +27,9 @@ func (n *nemesis) planLastBlock() {
 	}
 }
 
-// aimAtLastBlock cuts off a minority, so that a bare majority has the newest entries. It then kills
-// one server of that majority, or all, and damages the last block of one. The others return late.
+// aimAtLastBlock cuts off a minority of a shard, so that a bare majority has the newest entries. It
+// then kills one server of that majority and damages its last block. Usually it also kills the rest
+// of the majority and delays their restart, so that no running server has those entries.
 func (n *nemesis) aimAtLastBlock(rng random) {
 	w := n.w
 	servers := slices.Clone(w.serversOf(pick(rng, w.servers).shard))
@@ -58,7 +59,8 @@ func (n *nemesis) aimAtLastBlock(rng random) {
 }
 
 // damageLastBlock kills a server and flips a bit in the last synced block of its log, if the fault
-// model allows it. The disk counts as damaged until the server's doubt ends.
+// model allows it, and reports whether it did. The restarted server is "in doubt": it may lack
+// entries that it has acknowledged. The disk counts as damaged until that doubt ends.
 func (n *nemesis) damageLastBlock(s *server) bool {
 	if !n.mayBreak(s) {
 		return false
@@ -69,7 +71,8 @@ func (n *nemesis) damageLastBlock(s *server) bool {
 		return false
 	}
 	n.w.countFault(faultLastBlock)
-	// A learner is never in doubt. It stops if the parent's leader remembers the block.
+	// A learner is never in doubt. Instead, it stops if the parent shard's leader remembers that
+	// the learner acknowledged the lost entries.
 	if learner {
 		s.suspect = string(faultLastBlock)
 	}
@@ -110,9 +113,8 @@ func (d *disk) flipLastBlock() bool {
 	return false
 }
 
-// watchDoubt counts the waits of a server in doubt, and plays the operator: once the faults are
-// over, it brings back the awaited servers, or abandons and replaces them if they have lost their
-// disks.
+// watchDoubt counts in the report that a server in doubt waits for absent peers, which may have the
+// entries that it has lost. Once the faults are over, it calls endWait to act as the operator.
 func (s *server) watchDoubt() {
 	if s.machine == nil || !s.waiting || s.paused {
 		return
@@ -138,8 +140,9 @@ func (s *server) doubtCause() string {
 	return "after a torn write"
 }
 
-// endWait imitates an operator whose cluster waits for absent servers. It brings back those that
-// still have their data. If all have lost their disks, it abandons and replaces them.
+// endWait imitates an operator whose cluster waits for absent servers. It brings back the servers
+// that still have their data. If all awaited servers have lost their disks, it abandons and
+// replaces them.
 func (n *nemesis) endWait(id shard.ID, awaited []shard.ServerID) {
 	allLost := true
 	for _, server := range awaited {

@@ -49,8 +49,9 @@ func (b *steadyBank) lossReported(id shard.ID) (sinceNs int64) {
 	return sinceNs
 }
 
-// Both servers that have a payment lose it. This exceeds the fault model, so the scenario ends with
-// the warning, which must come before the cluster serves again.
+// Both servers that have a payment lose it with their last blocks. A server must report a possible
+// loss before the cluster serves again. The damage exceeds the fault model, so the final checks do
+// not run.
 func TestScenarioLastBlockDamagedOnAMajority(t *testing.T) {
 	b := newSteadyBank(t, millisecond)
 	behind := b.follower(1)
@@ -78,6 +79,8 @@ func TestScenarioLastBlockDamagedOnAMajority(t *testing.T) {
 	}
 }
 
+// A server that has sent its Raft vote must remember the vote even if it loses the last block of
+// its log. keptSyncedData checks this at the restart.
 func TestScenarioLastBlockDamagedAfterAVote(t *testing.T) {
 	b := newSteadyBank(t, millisecond)
 	leader, voter := b.leader(1), b.follower(1)
@@ -90,7 +93,9 @@ func TestScenarioLastBlockDamagedAfterAVote(t *testing.T) {
 	b.finish()
 }
 
-// The awaited server has refused a directory that was put in place of its own.
+// A server in doubt waits for the old leader, which is down because an outdated data directory was
+// put in place of its own. The simulated operator must give the leader its directory back, so that
+// the bank can recover.
 func TestScenarioAwaitedServerGetsItsDirectoryBack(t *testing.T) {
 	b := newSteadyBank(t, millisecond)
 	behind := b.follower(1)

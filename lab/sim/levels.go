@@ -28,8 +28,8 @@ func drawUpgrade(w *world) upgrade {
 	return upgrade{}
 }
 
-// raiseLevel asks a cluster that is still at the old level for the newest one, if it is time. It
-// reports whether it did.
+// raiseLevel may ask a cluster that is still at the old format level to move to the newest level,
+// once upgrade.atUs has passed. It reports whether it sent the request.
 func (l *workload) raiseLevel(c *clientProc) bool {
 	k := &l.clerks
 	if k.upgrade.from == 0 || l.w.now < k.upgrade.atUs || !k.rng.chance(0.2) {

@@ -10,9 +10,12 @@ import (
 	"raftbank/internal/core/wire"
 )
 
-// The fault "lies" imitates a buggy or malicious client. Clients carry certificates between shards,
-// but are not trusted: no forged, altered, replayed or misdirected message may break a transfer's
-// atomicity.
+// The fault "lies" imitates a buggy or malicious client. Clients carry certificates (a shard's
+// signed statements about a transfer) between shards, but are not trusted: no forged, altered,
+// replayed or misdirected message may break a transfer's atomicity.
+//
+// A bystander is a shard that is not a participant of a transfer. To poison a transfer is to make a
+// shard that has not voted yet write a tombstone, a row that prevents it from ever voting yes.
 
 // liarConn is the connection id of requests that bypass the clients. Replies to it are dropped.
 const liarConn = 1 << 62
@@ -140,8 +143,9 @@ type trap struct {
 	voted   bool       // a participant had voted yes before the tombstone
 }
 
-// sendBystanderCertificate sends a trap's certificate to the participants. It is called once one of
-// them has voted yes. Any earlier, it could only cause a tombstone, which any client may do.
+// sendBystanderCertificate sends a trap's certificate to the participants. It is called once a
+// participant has voted yes. Before that, the certificate could only cause a tombstone, which any
+// client is allowed to request.
 func (l *workload) sendBystanderCertificate(id ledger.TransferID) {
 	t := l.traps[id]
 	if t == nil || t.block == nil {
@@ -176,8 +180,8 @@ func (l *workload) sendCounterfeits(t *shardTruth, r *ledger.Row) {
 	}
 }
 
-// counterfeit returns an invalid certificate in the name of shard by. It has a random MAC, or is
-// signed with an unknown key, or comes from another bank that has the same key.
+// counterfeit returns an invalid certificate in the name of the given shard. The certificate has a
+// random MAC, or is signed with an unknown key, or comes from another bank that has the same key.
 func (l *workload) counterfeit(k *content, by shard.ID) txn.Block {
 	votes := []txn.Vote{{
 		ID: k.ID, Digest: k.op.Digest(), Fact: pick(l.rng, []ledger.Fact{ledger.FactAborted, ledger.FactCommitted}),

@@ -63,8 +63,8 @@ func (n *nemesis) troubled(id shard.ID) int {
 }
 
 // hadSlowLeader reports whether a server that is still slow or flapping has led one of the given
-// shards in that state. Without arguments, it considers all shards. Such a leader excuses a missed
-// time limit.
+// shards in that state. Without arguments, it considers all shards. With such a leader, the
+// checkers excuse a missed time limit instead of reporting a violation.
 func (n *nemesis) hadSlowLeader(of ...shard.ID) bool {
 	return slices.ContainsFunc(n.w.servers, func(s *server) bool {
 		return s.trouble.canLead() && s.ledInTrouble && (len(of) == 0 || slices.Contains(of, s.shard))
@@ -74,8 +74,9 @@ func (n *nemesis) hadSlowLeader(of ...shard.ID) bool {
 // canLead reports whether a server with this trouble can still act as a leader, if slowly.
 func (t trouble) canLead() bool { return t == troubleSlow || t == troubleFlap }
 
-// keepCutOff restores the lasting cuts that the end of a partition has removed. A server that
-// returned for a moment could depose its leader, which would be a new fault after the last one.
+// keepCutOff disconnects the servers with troubleCut or troublePeer again after the end of a
+// partition has restored their links. A server that returned for a moment could depose its leader,
+// which would be a new fault in the liveness phase.
 func (n *nemesis) keepCutOff() {
 	for _, s := range n.w.servers {
 		switch s.trouble {

@@ -8,7 +8,9 @@ import (
 	"raftbank/internal/core/txn"
 )
 
-// A server excuses a delay only if it is slow or flapping, and has been leader in that state.
+// The checkers excuse (do not report) a missed time limit if the shard has had a slow or flapping
+// leader. Here, only shard 2 qualifies: the server of shard 1 is healthy, the flapping server of
+// shard 3 never led, and the server of shard 4 is cut off rather than slow.
 func TestSlowLeaderExcusesOnlyItsOwnShard(t *testing.T) {
 	late := &server{shard: 2, trouble: troubleSlow, ledInTrouble: true}
 	n := &nemesis{w: &world{servers: []*server{{shard: 1}, late, {shard: 3, trouble: troubleFlap}, {shard: 4, trouble: troubleCut, ledInTrouble: true}}}}
@@ -24,6 +26,8 @@ func TestSlowLeaderExcusesOnlyItsOwnShard(t *testing.T) {
 	}
 }
 
+// A server that fetches a checkpoint gets a longer time limit for each part only if the sending
+// server is slow.
 func TestOnlyASlowSourceGetsMoreTimePerCheckpointPart(t *testing.T) {
 	to, slow, flapping := &server{}, &server{trouble: troubleSlow}, &server{trouble: troubleFlap}
 	for from, want := range map[*server]int64{nil: tickUs + millisecond, slow: slowPartUs, flapping: tickUs + millisecond} {
@@ -34,7 +38,8 @@ func TestOnlyASlowSourceGetsMoreTimePerCheckpointPart(t *testing.T) {
 	}
 }
 
-// Each round resolves up to 64 transfers (resolvesAtOnce).
+// At the end of a run, the workload resolves its unfinished requests in rounds of up to 64
+// (resolvesAtOnce). With a slow leader, the time limit must grow by slowRoundUs for each round.
 func TestSlowResolveLimitGrowsWithOpenRequests(t *testing.T) {
 	for open, rounds := range map[int]int64{0: 0, 1: 1, 64: 1, 65: 2, 6400: 100} {
 		if got := (&workload{open: open}).slowResolveUs(); got != slowResolveUs+rounds*slowRoundUs {
@@ -43,8 +48,13 @@ func TestSlowResolveLimitGrowsWithOpenRequests(t *testing.T) {
 	}
 }
 
-// The last transfers form a ring over the shards. The first goes from C1 to C2, and a transfer from
-// C4 pays its payer. It depends on C3 only through the id check.
+// At the end of a run, lastTransfers sends a transfer from each shard to the next: here from C1 to
+// C2, and so on, and from C4 back to C1. An unknown outcome is a violation, unless the transfer may
+// have waited for a shard with a slow leader.
+//
+// The test gives the first transfer an unknown outcome. That transfer may wait for its participants
+// C1 and C2, and for C4, whose transfer brings money to its payer. It waits for C3 only if the
+// client asks every shard whether the id is in use (Options.IDCheck).
 func TestSlowLeaderExcusesOnlyTheTransfersThatWaitForIt(t *testing.T) {
 	for _, tc := range []struct {
 		late             shard.ID

@@ -28,12 +28,13 @@ type loss struct {
 	victim shard.ID // 0 until it is chosen
 	// copies are taken shortly before the loss, and replace the victims' directories.
 	copies  map[*server]lossCopy
-	struck  bool
+	struck  bool              // the loss has happened
 	damaged map[shard.ID]bool // the shards with a restored or wiped disk
 	// known is the highest index that a disk or a running server of a shard still knows as
 	// committed.
 	known map[shard.ID]uint64
-	// remembered is set if a shard in the wiped shard's configuration has a witness of it.
+	// remembered is set if another shard has a witness of the wiped shard, that is, a record of its
+	// old log. Only shards that the wiped shard's configuration lists are considered.
 	remembered bool
 }
 
@@ -209,7 +210,7 @@ func (w *world) strikeLoss(victims []*server) {
 	})
 }
 
-// recordEvidence sets known and remembered to the evidence that will survive the loss.
+// recordEvidence stores the evidence that will survive the loss in l.known and l.remembered.
 func (l *loss) recordEvidence(w *world, victims []*server, then aftermath) {
 	for _, s := range w.servers {
 		known := s.synced.commit
@@ -296,7 +297,8 @@ func (k *checker) shardAfterLoss(id shard.ID) (why string, leader *replica.Repli
 	}
 	leader = k.leaderOf(id)
 	switch {
-	// An orphan's servers are still learners of the parent, and may notice the parent's loss.
+	// The servers of an orphaned child are still learners of the parent shard, and may notice the
+	// parent's loss.
 	case !l.damaged[id] && alarms > 0 && !k.orphaned(id):
 		return "raises an alarm, although its disks are intact", nil
 	case !l.damaged[id] && (k.cannotBeFounded(id) || k.orphaned(id)):
@@ -321,8 +323,9 @@ func (k *checker) shardAfterLoss(id shard.ID) (why string, leader *replica.Repli
 	return "", leader
 }
 
-// cannotBeFounded reports whether a shard has no log yet and waits for one that the loss has
-// stopped. A new cluster starts only when the others confirm that they have no record of it.
+// cannotBeFounded reports whether a shard has no log yet and waits for another shard that the loss
+// has stopped. A new cluster starts only when the other clusters confirm that they have no record
+// of it.
 func (k *checker) cannotBeFounded(id shard.ID) bool {
 	applied, _ := k.truth(id).state.Applied()
 	return applied == 0 && slices.ContainsFunc(k.shards, func(t *shardTruth) bool {
