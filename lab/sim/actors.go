@@ -113,8 +113,8 @@ func (*actorChecker) shardsAgree(w *world) {
 				continue
 			}
 			home := w.check.truth(w.check.textShard(c))
-			counts, _ := home.state.Lookup(c.ID)
-			got, want := state.ActorAt(o.VotePos, o.ActorLink), home.state.ActorAt(counts.VotePos, counts.ActorLink)
+			authoritative, _ := home.state.Lookup(c.ID)
+			got, want := state.ActorAt(o.VotePos, o.ActorLink), home.state.ActorAt(authoritative.VotePos, authoritative.ActorLink)
 			if got == want {
 				continue
 			}

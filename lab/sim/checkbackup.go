@@ -114,12 +114,12 @@ func (k *checker) restoreMatchesAudit(a *auditFact) {
 				invariant.Sometimes("ledger: a restore left out what was prepared at the cut")
 			}
 		}
-		holdsAreLowered := k.cards.watchRestore(replays[t.id], endings[t.id])
+		checkLoweredHolds := k.cards.watchRestore(replays[t.id], endings[t.id])
 		if err := replays[t.id].End(a.number, endings[t.id]); err != nil {
 			k.w.fail(CheckBackup, "%s at cut %d: %v", t.id, a.number, err)
 			return
 		}
-		holdsAreLowered()
+		checkLoweredHolds()
 		var part serverapi.ShardAudit
 		if json.Unmarshal(a.parts[i], &part) != nil {
 			return // totalsAreRight reports this

@@ -79,10 +79,10 @@ func (k *checker) paymentOf(refund *content) *content {
 
 // refunded returns the total amount that refunds return of one leg of a payment. It adds up only
 // the refunds r for which include(r) is true.
-func (k *checker) refunded(payment *content, leg int, counts func(*content) bool) *big.Int {
+func (k *checker) refunded(payment *content, leg int, include func(*content) bool) *big.Int {
 	sum := new(big.Int)
 	for _, r := range k.refunds.byPayment[payment.ID] {
-		if counts(r) && k.paymentOf(r) == payment {
+		if include(r) && k.paymentOf(r) == payment {
 			sum.Add(sum, amountFor(r.op, leg))
 		}
 	}

@@ -93,7 +93,7 @@ func (s *server) blocksIn(state string, rows uint64) []storedBlock {
 		b.number = uint64(i)
 		b.name = fmt.Sprintf("%s/history-%010d.seg", state, b.number/capacity)
 		b.node = d.names[b.name]
-		if in := int(b.number % capacity); b.readPlain(seed, in) || b.readPacked(seed, in) {
+		if index := int(b.number % capacity); b.readPlain(seed, index) || b.readPacked(seed, index) {
 			b.durable = named(b.name) && named(dataDir+"/CURRENT") && b.node.durableFrom(b.from, b.to)
 		}
 	}
@@ -102,8 +102,8 @@ func (s *server) blocksIn(state string, rows uint64) []storedBlock {
 
 // readPlain fills b from a plain (uncompressed) file, and reports whether the block is intact.
 // index is the block's position within the file.
-func (b *storedBlock) readPlain(seed uint32, in int) bool {
-	le, from := binary.LittleEndian, (1+in)*plainBlockBytes
+func (b *storedBlock) readPlain(seed uint32, index int) bool {
+	le, from := binary.LittleEndian, (1+index)*plainBlockBytes
 	raw := b.node.read(from, plainBlockBytes)
 	if raw == nil || le.Uint64(raw[blockRowsBytes:]) != b.number ||
 		le.Uint32(raw[blockRowsBytes+8:]) != crc32.Update(seed, castagnoli, raw[:blockRowsBytes+8]) {
@@ -116,8 +116,8 @@ func (b *storedBlock) readPlain(seed uint32, in int) bool {
 
 // readPacked is readPlain for a packed file. There, an extent locates each compressed block: its
 // upper 48 bits are the offset, and its lower 16 bits the length.
-func (b *storedBlock) readPacked(seed uint32, in int) bool {
-	le, extentAt := binary.LittleEndian, plainBlockBytes+in*extentBytes
+func (b *storedBlock) readPacked(seed uint32, index int) bool {
+	le, extentAt := binary.LittleEndian, plainBlockBytes+index*extentBytes
 	extent := b.node.read(extentAt, extentBytes)
 	if extent == nil || b.node.hasHeader() && !bytes.HasPrefix(b.node.data, []byte("RBANKHPK")) {
 		return false

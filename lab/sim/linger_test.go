@@ -12,15 +12,15 @@ import (
 // leader. Here, only shard 2 qualifies: the server of shard 1 is healthy, the flapping server of
 // shard 3 never led, and the server of shard 4 is cut off rather than slow.
 func TestSlowLeaderExcusesOnlyItsOwnShard(t *testing.T) {
-	late := &server{shard: 2, trouble: troubleSlow, ledInTrouble: true}
-	n := &nemesis{w: &world{servers: []*server{{shard: 1}, late, {shard: 3, trouble: troubleFlap}, {shard: 4, trouble: troubleCut, ledInTrouble: true}}}}
+	slow := &server{shard: 2, trouble: troubleSlow, ledInTrouble: true}
+	n := &nemesis{w: &world{servers: []*server{{shard: 1}, slow, {shard: 3, trouble: troubleFlap}, {shard: 4, trouble: troubleCut, ledInTrouble: true}}}}
 	if !n.hadSlowLeader() || !n.hadSlowLeader(2) || !n.hadSlowLeader(1, 2) {
 		t.Error("a slow leader does not excuse its own shard")
 	}
 	if n.hadSlowLeader(1) || n.hadSlowLeader(1, 3, 4) {
 		t.Error("a slow leader excuses other shards")
 	}
-	late.ledInTrouble = false
+	slow.ledInTrouble = false
 	if n.hadSlowLeader() {
 		t.Error("a slow server that was never leader excuses a delay")
 	}
@@ -57,13 +57,13 @@ func TestSlowResolveLimitGrowsWithOpenRequests(t *testing.T) {
 // client asks every shard whether the id is in use (Options.IDCheck).
 func TestSlowLeaderExcusesOnlyTheTransfersThatWaitForIt(t *testing.T) {
 	for _, tc := range []struct {
-		late             shard.ID
+		slow             shard.ID
 		idCheck, excused bool
 	}{{1, false, true}, {2, false, true}, {3, false, false}, {4, false, true}, {3, true, true}} {
 		b := newSteadyBank(t, millisecond, func(p *plan) { p.shards = 4 })
 		b.o.IDCheck = tc.idCheck
 		b.load.lastTransfers()
-		leader := b.leader(tc.late)
+		leader := b.leader(tc.slow)
 		leader.trouble = troubleSlow
 		leader.ledInTrouble = true
 		first := &submission{kind: askTransfer, content: b.load.last.sent[0]}
