@@ -244,7 +244,9 @@ func (a *App) listAccounts(ctx context.Context, q client.AccountQuery, given str
 	}
 	return a.export(ctx, &v, &v.Error, func(c backend, e *export) error {
 		for left, more := q.Limit, true; more && e.err == nil; more = v.Next != "" && left > 0 {
-			q.Limit = left // the client shortens a page, and refuses a ranking that is too long
+			// The client reduces the limit to one page. For a sorted list, it refuses a limit that
+			// is too high instead.
+			q.Limit = left
 			page, next, err := accountsOf(c).List(ctx, q)
 			if err != nil && q.Sort != "" {
 				return err // a ranking has one page, so nothing has been printed

@@ -184,8 +184,8 @@ func (a *App) importError(err error) error {
 		Hint("remove the line and run the import again. Then fix the account and pay in its balance manually: raftbank transfer %s %s %s", text(t.From), text(t.To), a.decimals(e.Amount.String(), code))
 }
 
-// correctionAdvice says how to replace an imported balance with that of a line. Its commands are
-// safe to repeat.
+// correctionAdvice says how to replace a balance that was imported earlier with the balance that
+// the file has now. The commands that it suggests are safe to repeat.
 func correctionAdvice(a *App, e *bank.ImportError) string {
 	if e.Earlier == nil || e.Earlier.Outcome == "" {
 		return "Run the command again to see how to correct it"

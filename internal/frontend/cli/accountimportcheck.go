@@ -18,7 +18,7 @@ import (
 // importCheck compares a file of accounts with the bank before anything is sent.
 type importCheck struct {
 	app      *App
-	book     *payfile.Accounts // gets the problems
+	book     *payfile.Accounts // collects the problems that the check finds
 	imported *bank.Import
 	calendar *payrun.Calendar
 
@@ -30,12 +30,14 @@ type importCheck struct {
 	company   payfile.Problems // warnings about company accounts
 	newTypes  map[string]client.AccountType
 
-	// The bank would refuse the terms of these lines, which matters only if they were not sent before.
+	// refusable has the lines whose terms the bank would refuse now. That is a problem only for a
+	// line that no earlier import has sent.
 	refusable []bank.ImportLine
 	reasons   []error
 }
 
-// run checks every line. It fails only if a request to the bank or a temporary file does.
+// run checks every line. It returns an error only if a request to the bank or an operation on a
+// temporary file fails.
 func (k *importCheck) run(ctx context.Context) error {
 	k.totals, k.newTypes = payrun.Totals{}, map[string]client.AccountType{}
 	k.breakdown = payrun.NewBreakdown(&k.book.Summary)
@@ -113,7 +115,8 @@ func (k *importCheck) compare(ctx context.Context, warnings fileWarnings) error 
 	return nil
 }
 
-// checkTerms finds what the bank would refuse. A refusal would use up the id of the opening balance.
+// checkTerms checks whether the bank would refuse a line's effective date or overdraw. This must be
+// known before the line is sent, because a refusal would use up the id of the opening balance.
 func (k *importCheck) checkTerms(ctx context.Context, l *bank.ImportLine, zonedTime string) error {
 	terms, invalid, err := k.calendar.Terms(ctx, l.Terms, zonedTime)
 	if err != nil || l.Amount.IsZero() {
@@ -186,7 +189,7 @@ func (k *importCheck) warn(ctx context.Context, warnings fileWarnings) {
 	}
 }
 
-// typeWords are the types of company accounts as charts write them.
+// typeWords maps the words used in charts of accounts to the types of company accounts.
 var typeWords = map[string]client.AccountType{
 	"asset": client.Asset, "assets": client.Asset, "liability": client.Liability, "liabilities": client.Liability, "equity": client.Equity,
 	"revenue": client.Revenue, "revenues": client.Revenue, "income": client.Revenue, "expense": client.Expense, "expenses": client.Expense,

@@ -74,7 +74,8 @@ func (p *addPrepare) run(ctx context.Context, args []string) (err error) {
 	if err := a.loadConfigIn(p.dataDir); err != nil {
 		return err
 	}
-	// A repeated command cannot ask the bank, whose servers may have either file.
+	// Plan from the file alone first. A repeated command cannot ask the bank, because each server
+	// may be running with either the old or the new configuration.
 	addition, err := p.request.Plan(a.Topology)
 	if err != nil {
 		return err
@@ -115,7 +116,8 @@ func (p *addPrepare) findKey(configFile string) (string, error) {
 		Hint("name the directory that has the key and the servers' data with --data-dir DIR")
 }
 
-// save checks the bank and extends the file. It plans again, because the file may lack splits.
+// save checks the bank's status and adds the new servers to the configuration file. It plans the
+// addition again with the bank's topology, because the file may lack splits.
 func (p *addPrepare) save(ctx context.Context, path string) (addition deploy.Addition, err error) {
 	c, done, err := p.app.open(clienthook.Hook{})
 	if err != nil {
@@ -139,7 +141,8 @@ func (p *addPrepare) save(ctx context.Context, path string) (addition deploy.Add
 	return addition, nil
 }
 
-// mayAddServers says why a bank should not be restarted with more servers now.
+// mayAddServers returns nil if the bank can be restarted with more servers now, and otherwise an
+// error that says why not.
 func mayAddServers(status *client.Status, configured *shard.Topology) error {
 	u := status.Upgrade()
 	pending := status.PendingWarnings()

@@ -106,7 +106,8 @@ func (f *addFinish) await(ctx context.Context) (client.Status, error) {
 	}
 }
 
-// step advances the first cluster that is not finished, and says what it waits for; "" if all are.
+// step advances the first cluster that is not finished, and returns what that cluster is waiting
+// for. It returns "" if all clusters are finished.
 func (f *addFinish) step(ctx context.Context, status *client.Status) (string, error) {
 	if status.Error != nil && status.Error.Code == client.CodeUnauthorised {
 		return "", status.Error
@@ -141,8 +142,9 @@ func (f *addFinish) isAdded(server int) bool {
 	return slices.ContainsFunc(f.app.Topology.AddedServers(), func(s shard.AddedServer) bool { return int(s.ID) == server })
 }
 
-// replaceIfEmpty takes a step for a voter that runs but does not serve. If its directory is empty,
-// the leader removes it, which makes it pending again. A server that is only starting stays.
+// replaceIfEmpty sends a replacement request for a voter that runs but does not serve. If its
+// directory is empty, the leader removes it, which makes it pending again. A server that is only
+// starting stays.
 func (f *addFinish) replaceIfEmpty(ctx context.Context, s *client.ServerStatus) (string, error) {
 	_, err := f.client.Replace(ctx, client.ReplaceRequest{Server: s.Server, Attempt: f.attempt})
 	if errors.Is(err, client.ErrRefused) && !isActiveVoter(ctx, f.client, s.Server) {
@@ -169,7 +171,7 @@ func (f *addFinish) advance(ctx context.Context, status *client.Status, pending 
 			}
 		}
 		text := phaseText(r)
-		if r.Phase == client.ReplaceRemoved { // it never had a member
+		if r.Phase == client.ReplaceRemoved { // the server is new, so "removed" would mislead
 			text = "waiting for it to start and join"
 		}
 		texts = append(texts, fmt.Sprintf("server %d: %s", n, cmp.Or(r.Obstacle, text)))

@@ -43,12 +43,12 @@ type App struct {
 	InShell  bool         // hints use shell syntax: "Resolve ID", not "raftbank resolve ID"
 
 	ids         *shownIDs
-	known       *bankDecimals   // of the running command; nil: the bank is not asked for decimal places
+	known       *bankDecimals   // cache of the running command; nil: the bank is not asked for decimal places
 	screen      io.Writer       // the original Out, which may be a terminal
 	streams     []*steadyWriter // the non-blocking Out and Err; nil before steadyStreams
 	interrupted func() bool     // reports whether the user has interrupted the command
 	hangups     *hangups        // nil: this App does not handle SIGHUP
-	warnExpiry  *sync.Once      // of the token; nil: no warning
+	warnExpiry  *sync.Once      // warns that the token expires soon; nil: no warning
 
 	// Replaced in tests.
 	connect func(clienthook.Hook, client.Options) (backend, error)

@@ -114,7 +114,7 @@ func sizeText(n int64) string {
 	return fmt.Sprintf("%s MB", human.Count(uint64(n/1_000_000)))
 }
 
-// pointsOf returns the backups of a store: one at least.
+// pointsOf returns the backups in a store. A store without backups is an error.
 func pointsOf(ctx context.Context, store backup.Store) ([]backup.Point, error) {
 	points, err := backup.Points(ctx, store)
 	return points, pointsError(store, err)

@@ -60,7 +60,8 @@ func pointToRestore(ctx context.Context, store backup.Store, text string, tellf 
 	return newestPoint(store, points)
 }
 
-// newestPoint returns the backup with the highest cut, which must also have the most rows.
+// newestPoint returns the last of points, which is the backup with the highest cut number. It fails
+// if the backups belong to several banks, or if an older backup has more rows.
 func newestPoint(store backup.Store, points []backup.Point) (*backup.Point, error) {
 	newest := &points[len(points)-1]
 	if slices.ContainsFunc(points, func(p backup.Point) bool { return p.Bank != newest.Bank }) { // their cuts cannot be compared
@@ -79,9 +80,10 @@ func listBackupsHint(store backup.Store) string {
 	return "to list the backups, run: raftbank backup list " + safetext.ShellWord(store.String())
 }
 
-// selectsPoint reports whether a text is a prefix of a backup's name, or a time within whose last
-// unit the backup was taken. Names are in UTC, but other commands read a time without an offset as
-// local. Such a time selects by both readings, so that it is refused if they disagree.
+// selectsPoint reports whether the value of --point selects a backup. The value is a prefix of the
+// backup's name, or a time: "2026-05-03 16:03" selects any backup taken during that minute. Names
+// are in UTC, but other commands read a time without an offset as local. Such a time therefore
+// matches in both zones, so that it is refused if they select different backups.
 func selectsPoint(text string, p *backup.Point, local *time.Location) bool {
 	if strings.HasPrefix(p.Name(), text) {
 		return true

@@ -85,7 +85,8 @@ func pruneLocked(ctx context.Context, store backup.Store, o prune.Options, waiti
 }
 
 func (a *App) pruneBackups(ctx context.Context, store backup.Store, o prune.Options) error {
-	_, err := backup.Times(ctx, store) // a wrong location gets no lock
+	// List the backups first, so that no lock is created in a mistyped location.
+	_, err := backup.Times(ctx, store)
 	if err != nil {
 		return pointsError(store, err)
 	}

@@ -14,11 +14,11 @@ import (
 	"raftbank/internal/storage/backup"
 )
 
-// backupMetricsPort is the port of --metrics HOST.
+// backupMetricsPort is the port to use if --metrics gives only a host.
 const backupMetricsPort = 9097
 
-// backupService has the flags of backup --every. A single backup ignores the others, because the
-// environment may set them for the servers.
+// backupService has the flags of backup --every. Without --every, the metrics and log flags are
+// ignored, because their environment variables may be set for the servers.
 type backupService struct {
 	every               time.Duration
 	metrics             string

@@ -97,7 +97,7 @@ func verifyError(store backup.Store, p *backup.Point, err error) error {
 		return err
 	case denied != nil:
 		return denied
-	case errors.Is(err, restore.ErrTemporaryFiles): // no finding about the backup
+	case errors.Is(err, restore.ErrTemporaryFiles): // this does not mean that the backup is damaged
 		return exit.Errorf(client.CodeInternal, "%v", err)
 	case errors.Is(err, proof.ErrNoCheckpoints):
 		return exit.Usagef("--checkpoints: %v", err).Hint("ask the operator for the checkpoints of all clusters")

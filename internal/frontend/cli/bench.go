@@ -90,7 +90,9 @@ func newBenchCmd(a *App) *cobra.Command {
 			p.Load.Duration = benchLongest
 		}
 		if p.Spawn && p.Load.Workload.Named() && p.Load.Customers == 0 {
-			// Every client caches all names. A running bank gets fewer customers, because they stay.
+			// Every client caches all account names, so more clients get fewer customers. A bank
+			// that was not spawned keeps the default number, because the accounts stay in it after
+			// the run.
 			p.Load.Customers = max(loadtest.MaxCustomers/max(p.Load.Clients, 1), loadtest.DefaultCustomers)
 		}
 		return a.runBench(cmd.Context(), p)

@@ -22,14 +22,14 @@ import (
 type book struct {
 	app   *App
 	path  string           // "-" is stdout
-	out   io.Writer        // part, or stdout
+	out   io.Writer        // the temporary file, or stdout
 	part  *os.File         // the temporary file
 	sheet *workbook.Writer // nil for CSV
 	rows  *output.Rows     // nil before the first page
 }
 
 // newBook begins a book, unless path is empty. The file gets its name only when it is complete,
-// because half a book would be imported like a small one. Error: usage.
+// because account import could not tell a partial file from a complete one. Error: usage.
 func (a *App) newBook(path string) (*book, error) {
 	switch path {
 	case "":

@@ -81,7 +81,8 @@ func (b booksCommands) closeCommand() *cobra.Command {
 	return cmd
 }
 
-// change sets the time zone or moves the period lock, and prints them. state is what value is afterwards.
+// change calls do to set the time zone or move the period lock, and then prints both settings. If
+// nothing changes, it prints the note "VALUE is already STATE".
 func (b booksCommands) change(ctx context.Context, do func(bank.Books, context.Context, string) (client.Chart, error), value, state string) error {
 	show := func(p bookstable.Printer, w io.Writer, c *client.Chart) {
 		p.Periods(w, c)
@@ -126,7 +127,8 @@ func (b booksCommands) chart(ctx context.Context, show func(bookstable.Printer, 
 	})
 }
 
-// heading says what a report covers: above it in the table format, and as a note beside an export.
+// heading prints what a report covers. The text goes above the report in the table format, and is a
+// note on stderr for an export.
 func (b booksCommands) heading(w io.Writer, title string, h *client.ReportHead) {
 	switch text := bookstable.Heading(title, h); {
 	case b.app.Format == output.Table:

@@ -17,7 +17,7 @@ import (
 type reportFlags struct {
 	client.ReportQuery
 	month, knownAt   string
-	limit            int // of a list
+	limit            int // the maximum length of a report that is a list
 	cursor           string
 	gross, overdrawn bool
 	again            string // the flags of the command for the next page
@@ -217,7 +217,8 @@ func (b booksCommands) group(ctx context.Context, args []string, f *reportFlags)
 	})
 }
 
-// endList ends a list, and prints the command for its next page. The cursor has the period.
+// endList ends a list, and prints the command for its next page. That command needs no flags for
+// the period, which is encoded in the cursor.
 func (b booksCommands) endList(e *export, next, command string, f *reportFlags) {
 	e.endTable()
 	if next != "" && !b.app.Format.IsJSON() && e.err == nil {

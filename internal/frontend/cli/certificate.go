@@ -52,16 +52,16 @@ func (t *tlsArgs) certificate() (*portCertificate, error) {
 	return c, nil
 }
 
-// portCertificate is the operator's own certificate for the HTTP port. It follows its files, and
-// keeps the previous pair for as long as they do not contain a usable one.
+// portCertificate is the operator's own certificate for the HTTP port. It is reloaded when its
+// files change. The previous certificate and key stay in use until the files contain a usable pair.
 type portCertificate struct {
 	certFile, keyFile string
 	current           atomic.Pointer[tls.Certificate]
 
 	// Owned by the goroutine that calls check.
 	loaded, seen [sha256.Size]byte // digests of the files: in use, and at the last check
-	failure      string            // the last one that was logged
-	warned       time.Time         // of the expiry
+	failure      string            // the last error that was logged
+	warned       time.Time         // when the last expiry warning was logged
 }
 
 // portTLS returns the TLS configuration of the HTTP port, or nil for plain HTTP. Either argument
@@ -175,8 +175,8 @@ func (c *portCertificate) String() string {
 	return fmt.Sprintf("for [%s], valid until %s", strings.Join(c.names(), " "), c.leaf().NotAfter.UTC().Format(time.RFC3339))
 }
 
-// host returns the host to show in URLs: the given one if the certificate is valid for it, or else
-// one for which it is.
+// host returns the host to show in URLs. That is listening if the certificate is valid for it, and
+// otherwise a host that the certificate names.
 func (c *portCertificate) host(listening string) string {
 	if c.leaf().VerifyHostname(listening) != nil {
 		for _, name := range c.names() {

@@ -71,7 +71,7 @@ type bankTotal struct {
 	total, expected string
 	rows            [][3]string // cluster, total, remark
 	moving          string      // a sentence about the money in transit
-	currency        string      // of total and expected
+	currency        string      // the currency of total and expected
 }
 
 // totalText prints t. It shows the expected total only after a violation, so that a healthy bank
@@ -162,8 +162,9 @@ func (a *App) checkTable(w io.Writer, v client.Check) {
 	}
 }
 
-// lead chooses the currency in which the table adds up: that of the founding accounts, or else, in an
-// empty bank that does not use it, the first one.
+// lead chooses the currency of the table's totals, which is normally the currency of the founding
+// accounts. If the bank has no founding accounts, and their currency is unnamed and unused, lead
+// chooses the first currency in totals.
 func (t *bankTotal) lead(bank *shard.Topology, totals []client.Total) {
 	t.currency = bank.Currency.String()
 	if bank.Empty() && t.currency == "" && len(totals) > 0 && totals[0].Currency != "" {
@@ -180,7 +181,7 @@ func difference(a, b string) string {
 	return x.Sub(&x, &y).String()
 }
 
-// own returns the total in one currency, with decimal amounts.
+// totalIn returns the total in one currency, with decimal amounts.
 func (a *App) own(totals []client.Total, currency string) client.Total {
 	for _, t := range totals {
 		if t.Currency == currency {

@@ -67,7 +67,7 @@ func storageProgress(a *App) func(client.StorageCheck) {
 	}
 }
 
-// storageTable prints one row per server. For people, the notes follow the table.
+// storageTable prints one row per server. In the table format, the notes follow the table.
 func storageTable(a *App, w io.Writer, v client.StorageCheck) {
 	const columns = "cluster >server result #repaired_blocks #damaged_blocks"
 	var rows [][]string

@@ -36,7 +36,7 @@ type clientArgs struct {
 	TLS         tlsArgs
 	SignOn      signOnArgs
 	KeyFile     func() string
-	Metrics     string // address
+	Metrics     string // the address on which to serve metrics
 	Requests    requestLogArgs
 	LogLevel    string
 	LogFormat   string
@@ -211,13 +211,13 @@ func (a *App) portAuthority(c clientArgs) (*keys.Authority, error) {
 type portOptions struct {
 	Host  string
 	Port  int
-	Token string // with which it uses the bank; "" for an open bank
+	Token string // the client server's own token; "" for an open bank
 	Trace bool   // record the steps of transfers that arrive over HTTP, which takes time
-	// SkipIDCheck is that of client.Options.
+	// SkipIDCheck is passed on as client.Options.SkipIDCheck.
 	SkipIDCheck bool
 	// LimitMemory keeps the process below 1 GiB. A shell needs memory for its commands, so it has no limit.
 	LimitMemory bool
-	// Without either of these two, the port serves plain HTTP.
+	// If both Certificate and Authority are nil, the port serves plain HTTP.
 	Certificate *portCertificate
 	Authority   *keys.Authority
 	// Key compares Authority with the token. May be nil.
@@ -228,7 +228,8 @@ type portOptions struct {
 	Latest func() (string, error)
 	// Outages gets a line when the bank becomes unusable, and when it is back. May be nil.
 	Outages io.Writer
-	// Requests gets the changing HTTP requests. If it is nil, the servers log the payments.
+	// Requests logs the HTTP requests that change the bank. If it is nil, the servers log the
+	// payments.
 	Requests *requestlog.Log
 }
 

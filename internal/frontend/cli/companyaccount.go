@@ -26,11 +26,12 @@ const typeUsage = "`TYPE` of a company account: asset, liability, equity, revenu
 
 func isCompanyName(word string) bool { return strings.HasPrefix(word, "@") }
 
-// companyAccounts runs the subcommands of account for the bank's own accounts.
+// companyAccounts runs the subcommands of account for company accounts.
 type companyAccounts struct{ app *App }
 
-// addRefundableFlag adds --refundable to account open or account set. No variable sets it, because a
-// forgotten one would undo the setting with the next change of a type.
+// addRefundableFlag adds --refundable to account open or account set. The flag has no environment
+// variable, because a forgotten variable would overwrite the setting whenever an account's type is
+// changed.
 func addRefundableFlag(cmd *cobra.Command) {
 	cmd.Flags().String("refundable", "", "whether the right refund may pay from a company account; `VALUE` is true or false")
 	cmd.Flag("refundable").Annotations = map[string][]string{noVariable: nil}
@@ -71,7 +72,7 @@ func (k companyAccounts) settings(cmd *cobra.Command, name string) (s client.Com
 	return s, err
 }
 
-// change runs account open or account set, if meansCompany.
+// change runs account open or account set on a company account; see meansCompany.
 func (k companyAccounts) change(cmd *cobra.Command, name string, do func(bank.Books, context.Context, string, client.CompanySettings) (client.CompanyAccount, error)) error {
 	settings, err := k.settings(cmd, name)
 	if err != nil {
@@ -140,8 +141,8 @@ func (k companyAccounts) print(account client.CompanyAccount, err error) error {
 	})
 }
 
-// number returns the bank's own account with a name. ok is false if it has none, and err says why
-// the bank could not be asked. One command asks at most once.
+// number looks up a company account by its name. ok is false if there is no such account, and err
+// is set if the bank could not be queried. A command queries the bank at most once.
 func (k companyAccounts) number(name string) (account client.Account, ok bool, err error) {
 	a := k.app
 	if a.Topology == nil {

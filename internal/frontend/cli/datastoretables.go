@@ -14,14 +14,14 @@ const indexFootnote = `
   as a new leader's first, and repeats if one entry has several rows.
 `
 
-// serverTables prints a table for each server, all in one layout, and ends each cluster with
-// whether its servers agree. servers has their newest pages.
+// serverTables prints a table for each server, all in one layout. After each cluster it says
+// whether the cluster's servers agree. servers has each server's newest page of rows.
 func (e *export) serverTables(ctx context.Context, c backend, servers []client.ServerDatastore, q client.DatastoreQuery) (err error) {
 	e.begin()
 	for i := range servers {
 		e.alignWith = append(e.alignWith, e.entryCells(ctx, c, &servers[i], servers[i].Entries)...)
 	}
-	first := 0 // of the current cluster
+	first := 0 // index of the current cluster's first server
 	for i, s := range servers {
 		if i > 0 && (i == first || len(servers[i-1].Entries) > 0) {
 			e.write([]byte("\n"))

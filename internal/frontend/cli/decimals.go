@@ -57,7 +57,7 @@ func (a *App) places(code client.Currency) (int, error) {
 		}
 		a.known.byCode[code] = p
 	}
-	if e, ok := p.err.(*client.Error); ok { // callers reword it
+	if e, ok := p.err.(*client.Error); ok { // callers may change the error's message
 		own := *e
 		return p.digits, &own
 	}

@@ -190,7 +190,7 @@ func (a *App) addBenchFiles(cmd *cobra.Command) {
 }
 
 // checkWritable reports whether a file could be written, and leaves it as it was. It does not open
-// pipes or devices, since that may block. An empty name is no file.
+// pipes or devices, since that may block. An empty name means that no file is to be written.
 func checkWritable(name string) error {
 	if name == "" {
 		return nil

@@ -12,7 +12,8 @@ import (
 // payingCommands move or hold money.
 var payingCommands = []string{"transfer", "hold", "hold capture", "hold adjust", "hold extend", "refund", "reverse", "file-transfer", "account import"}
 
-// runFlags say how such a command runs. All its other flags can change what is paid.
+// runFlags only control how one of the payingCommands runs. Any other flag of these commands can
+// change what is paid.
 var runFlags = []string{"help", "concurrency", "fail-on-abort", "fail-on-warning", "rejected"}
 
 // noVariable is the annotation of a flag that only the command line can set.

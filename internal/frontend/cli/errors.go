@@ -45,7 +45,8 @@ func (a *App) report(err error) int {
 	return e.Code
 }
 
-// advise makes an error's next step one that works here, and shortens the input that it repeats.
+// advise rewrites the commands in an error so that they work where the user is: on the command
+// line, in the shell or in the demo. It also shortens long input that the error quotes.
 func (a *App) advise(e *client.Error) {
 	e.Message, e.Hint = excerpt.Message(e.Message), excerpt.Message(e.Hint)
 	if a.Faults != nil && e.Shard != 0 && strings.Contains(e.Hint, "raftbank server ") {

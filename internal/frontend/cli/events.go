@@ -97,7 +97,8 @@ func (a *App) listEvents(ctx context.Context, q client.EventQuery, limit int) er
 	})
 }
 
-// otherBank explains client.ErrOtherBank, given the Resume of its page.
+// otherBank returns the user's error for client.ErrOtherBank. resume is the position from which the
+// feed can continue after a restore, or "" if there is none.
 func otherBank(resume string) error {
 	if resume == "" {
 		return exit.Errorf(client.CodeRefused, "%v", client.ErrOtherBank).Hint("omit --after to start from this bank's first event")

@@ -13,7 +13,7 @@ type fileWarnings struct {
 	summary *report.Reading
 }
 
-// add ignores an empty message.
+// add prints and records a warning, unless its message is empty.
 func (w fileWarnings) add(code report.WarningCode, message string) {
 	if message != "" {
 		w.app.tellf("warning: %s: %s", w.args.File, message)

@@ -20,7 +20,7 @@ import (
 	"raftbank/internal/text/safetext"
 )
 
-// findFlags are the flags of find that are not fields of the query as they are.
+// findFlags are the flags of find that must be converted before they go into the query.
 type findFlags struct {
 	account, from, to         string
 	metadata                  []string
@@ -177,7 +177,8 @@ func (a *App) suggestRelated(ctx context.Context, c backend, q client.SearchQuer
 }
 
 // coverageError returns the error of an answer that may lack some cluster's payments, or nil.
-// The format behind says what it means for this answer that a cluster is behind.
+// behind is the format string of the message for a cluster that lags; its argument is the cluster's
+// name.
 func coverageError(v client.Coverage, behind string) error {
 	var reasons []string
 	for _, cluster := range v.Silent {

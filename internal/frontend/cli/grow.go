@@ -167,7 +167,7 @@ type growRun struct {
 	app    *App
 	args   growArgs
 	client backend
-	file   *shard.Topology // of the configuration
+	file   *shard.Topology // the topology in the configuration file
 	open   *shard.Split    // under way when the command began; nil: none
 }
 
@@ -239,7 +239,8 @@ func (r *growRun) confirm(ctx context.Context, after *shard.Topology, s shard.Sp
 		say = a.tellf
 	}
 	say("%s", planText(after, s))
-	if after.Version() == shard.FirstVersion+1 { // after an earlier split they have errors already
+	// Only the first split needs this warning: after it, old clients are already locked out.
+	if after.Version() == shard.FirstVersion+1 {
 		if v.OldClients > 0 {
 			say = a.tellf
 		}
@@ -274,7 +275,9 @@ func (r *growRun) writeFiles(after *shard.Topology, s shard.Split, happened bool
 		return n, exit.Usagef("--key-file %s does not exist", given)
 	}
 	keyFiles := []string{r.args.KeyFile, filepath.Join(filepath.Dir(n.Config), "bank.key")}
-	if deploy.IsLocal(after) { // for any other bank, this would be the key of an unrelated one
+	// If the bank runs on other machines, a key in the local data directory belongs to another
+	// bank.
+	if deploy.IsLocal(after) {
 		keyFiles = append(keyFiles, filepath.Join(r.args.DataDir, "bank.key"))
 	}
 	for _, file := range keyFiles {
@@ -345,7 +348,8 @@ func (r *growRun) unfinished(ctx context.Context, s shard.Split, progress *growP
 	return e.Hint("a planned split continues without this command. To resume, run it again. To cancel, run: raftbank grow --cancel")
 }
 
-// countMoved adds to a report what the new cluster holds. The split is done, so it cannot fail.
+// countMoved adds the new cluster's range and both clusters' account counts to the report. It
+// ignores errors, because the split has already succeeded.
 func (r *growRun) countMoved(ctx context.Context, v *report.Grow) {
 	if c := r.client.Topology().Cluster(shard.ID(v.Child)); c != nil && c.Range.Len() > 0 {
 		v.First, v.Last = c.Range.First.String(), c.Range.Last.String()

@@ -10,7 +10,8 @@ import (
 	"raftbank/internal/text/human"
 )
 
-// capacityChange returns a forecast's change in percent, in steps of 5 because it is no more exact.
+// capacityChange returns the forecast change of capacity in percent. It rounds to a multiple of 5,
+// because the forecast is only an estimate.
 func capacityChange(s *client.SplitForecast) int { return 5 * int(math.Round(20*(s.Capacity-1))) }
 
 // forecastCells returns the last two columns of the list of clusters. s may be nil.

@@ -18,7 +18,8 @@ import (
 	"raftbank/internal/text/safetext"
 )
 
-// capacityText lists the clusters with what one needs to know to choose one for a split.
+// capacityText lists the clusters, with the measurements that help to choose which cluster to
+// split.
 func (a *App) capacityText(w io.Writer, v *report.Clusters) {
 	if len(v.Clusters) == 0 {
 		return
@@ -101,7 +102,8 @@ func (r *growRun) preparedText(w io.Writer, n deploy.NewServers) {
 	_, _ = fmt.Fprintf(w, "%s%s, run: %s\n", text, state, r.app.command("%s", next))
 }
 
-// tellInstructions says how to start the new servers, unless that is taken care of.
+// tellInstructions says how to start the new servers, unless they are already listening or a
+// running "raftbank start" will start them.
 func (r *growRun) tellInstructions(ctx context.Context, n deploy.NewServers) {
 	if !r.runByStart(n) && !deploy.Listening(ctx, n.Split) {
 		r.app.tellf("%sThis command waits for them. Use another terminal, or press Ctrl-C and run it again afterwards.", n.Instructions())

@@ -136,7 +136,8 @@ func expiryFlags(cmd *cobra.Command, forHow, until *string) {
 	cmd.Flags().StringVar(until, "until", "", "expire at `TIME`, such as 2026-12-31T18:00:00Z; a date means the end of that day")
 }
 
-// endOf returns when a hold ends, and its duration if it is given by one.
+// endOf returns a hold's expiry from the values of --for and --until. lasts is the duration that
+// --for gives, and 0 with --until.
 func (a *App) endOf(forHow, until string) (end time.Time, lasts time.Duration, err error) {
 	const day = 24 * time.Hour
 	switch {
@@ -172,7 +173,7 @@ func (a *App) placeHold(ctx context.Context, args []string, word string, o bank.
 	}
 	defer done()
 	b := bank.New(c, nil)
-	if !o.End.After(a.now()) { // valid only as a retry
+	if !o.End.After(a.now()) { // an expiry in the past is valid only in a retry
 		if _, err := b.Hold(ctx, operator, bank.HoldRef{ID: o.ID.Key.String(), From: args[0]}); word == "" || errors.Is(err, client.ErrNoHold) {
 			return a.answer(&v, &v.Error, exit.Usagef("the hold's expiry time, %s, is in the past", a.timeText(o.End)), nil)
 		}
@@ -185,7 +186,7 @@ func (a *App) placeHold(ctx context.Context, args []string, word string, o bank.
 	if h.Result.Outcome != client.Committed || a.Format != output.Table {
 		return a.printTransfer(v)
 	}
-	// It may have been extended, or have ended, since the first request.
+	// The hold may have been extended, or have ended, since the first request.
 	suffix := " until " + a.timeText(time.Unix(cmp.Or(h.Info.End, int64(h.Result.Transfer.UserData)), 0))
 	if v.Requested != "" {
 		suffix = " of the requested " + a.money(v.Requested, h.Result.Transfer.Currency) + suffix
@@ -210,7 +211,7 @@ func (a *App) printResolvedHold(t report.Transfer, h *client.HoldInfo) error {
 	if t.ID != h.ID {
 		t.Detail = "this is an adjustment that was applied to hold " + h.ID
 	}
-	if t.Error != nil { // of cancel
+	if t.Error != nil { // the command was cancel, and it failed
 		t.Error.Message = "cannot cancel: " + t.Detail
 		if h.Status == "held" {
 			t.Error.Hint = "to end it, run: raftbank hold release " + h.ID
@@ -253,7 +254,9 @@ func (a *App) captureHold(ctx context.Context, args []string, o captureOptions) 
 	if err := a.printTransfer(a.paymentOf(ctx, c, *p.Result, o.id)); err != nil {
 		return err
 	}
-	if err != nil { // of the release. Its own code, unavailable, would say that nothing was paid
+	// An error at this point means that the capture committed, but releasing the remainder failed.
+	// The error's own code, unavailable, would tell the user that nothing was paid.
+	if err != nil {
 		which := args[0]
 		if o.payer != "" {
 			which += " --from " + o.payer
@@ -364,7 +367,7 @@ func (a *App) holdTable(w io.Writer, holds []bank.Hold) {
 	rows := make([][]string, len(holds))
 	for i, h := range holds {
 		row := a.listFormat().Hold(&h)
-		row["id"] = h.Key // as released; sent_id has the sender's text
+		row["id"] = h.Key // as in earlier releases; sent_id has the sender's text id
 		if a.Format == output.Table {
 			row["until"] = a.timeText(h.ExpiresAt.Local())
 			if h.Status == "held" { // the usual case needs no word

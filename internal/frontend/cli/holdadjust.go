@@ -122,8 +122,8 @@ func keepPayersNamedLikeCommands(root *cobra.Command, args []string) {
 	}
 }
 
-// placedHold is Bank.HoldDetails for "hold show". Scripts rely on its exit code to tell whether a hold
-// was placed, so one that was not comes with an error.
+// placedHold is Bank.HoldDetails for "hold show". Scripts rely on its exit code to tell whether a
+// hold was placed, so it also returns an error for a hold that was never placed.
 func placedHold(b *bank.Bank, ctx context.Context, who bank.Caller, ref bank.HoldRef) (bank.Hold, error) {
 	h, err := b.HoldDetails(ctx, who, ref)
 	if err == nil && !h.Info.Placed() {
@@ -150,7 +150,8 @@ func holdWithCaptures(b *bank.Bank, ctx context.Context, who bank.Caller, ref ba
 	return h, nil
 }
 
-// printHoldStory adds what the table of a hold has no columns for.
+// printHoldStory prints the details of a hold that its table has no columns for, such as its actor,
+// its adjustments and its captures.
 func printHoldStory(a *App, w io.Writer, h *bank.Hold) {
 	money := func(n string) string { return a.money(n, client.Currency(h.Currency)) }
 	line := func(text, reference string) {

@@ -29,7 +29,7 @@ const (
 type clientServer struct {
 	listener  net.Listener
 	addr      string
-	label     string // of the bank
+	label     string // the bank's label
 	recorder  *Recorder
 	registry  *prometheus.Registry
 	results   *prometheus.CounterVec
@@ -41,7 +41,7 @@ type clientServer struct {
 	server    *httpapi.Server
 	tls       *tls.Config                               // nil: the port speaks plain HTTP
 	verify    func(token string) (client.Holder, error) // nil: the bank is open
-	ownName   func() string                             // of the token that it uses itself; nil: the bank is open
+	ownName   func() string                             // returns the name of its own token; nil: the bank is open
 	signOn    *httpapi.SignOn                           // may be nil
 	ready     func() error                              // why requests cannot be served
 	done      chan struct{}

@@ -129,7 +129,8 @@ func (a *App) runInit(i initArgs) (err error) {
 	return err
 }
 
-// clustersNote says what a new bank's clusters cost, or is "" if it has one or --clusters chose them.
+// clustersNote returns a note that several clusters on the same machines are slower than one. It
+// returns "" for a single cluster, if the user gave --clusters, or if a lost key is being replaced.
 func (i initArgs) clustersNote(clusters int, config string) string {
 	if i.Clusters != 0 || i.LostKey || clusters == 1 {
 		return ""

@@ -8,8 +8,9 @@ import (
 	"github.com/spf13/pflag"
 )
 
-// metadataValue is a repeatable flag with comma-separated KEY=VALUE pairs. It has the syntax of
-// pflag's StringToString, which silently drops a value's closing quote and all after a line break.
+// metadataValue is a repeatable flag with comma-separated KEY=VALUE pairs. It has the same syntax
+// as pflag's StringToString. That type is not used, because it silently drops a value's closing
+// quote and everything after a line break.
 type metadataValue map[string]string
 
 func metadataVar(f *pflag.FlagSet, pairs *map[string]string, name, usage string) {

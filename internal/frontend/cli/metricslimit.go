@@ -13,7 +13,7 @@ import (
 // connection closes an old one, so that idle connections cannot lock out scrapes and health checks.
 type metricsLimit struct {
 	mu sync.Mutex
-	// guarded by mu; each is in the order in which its connections entered that state
+	// Guarded by mu. Each list is ordered by when its connections became idle or active.
 	idle, active []net.Conn
 }
 

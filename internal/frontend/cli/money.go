@@ -56,9 +56,10 @@ func isCompanyAccount(word string) bool {
 	return strings.HasPrefix(word, "@") || err == nil && account.OfBank()
 }
 
-// companyAmount is typedAmount between two company accounts, without --currency. It is in the currency
-// of the founding accounts. If that has no name, decimals show that another one is meant. needs ends
-// the error.
+// companyAmount is typedAmount for a transfer between two company accounts without --currency. The
+// amount is read in the currency of the founding accounts. If that currency has no name, the user
+// must mean another currency when the amount has decimals or the bank has no founding accounts.
+// That is a usage error, whose message ends with the text in needs.
 func (a *App) companyAmount(word, needs string) bank.Amount {
 	return bank.Amount{Decimal: func(founding client.Currency) (client.Amount, error) {
 		if founding == "" && (a.Topology.Empty() || strings.ContainsAny(word, ".,")) {

@@ -16,7 +16,7 @@ import (
 // transferOf converts a result for printing.
 func transferOf(r client.Result) report.Transfer {
 	t := report.Transfer{ID: r.Transfer.ID.String(), Kind: r.Kind, Outcome: r.Outcome, Detail: r.Detail, LatencyUs: r.Latency.Microseconds()}
-	if r.Transfer.From != 0 { // a tombstone has only an id
+	if r.Transfer.From != 0 { // a tombstone, which only blocks an id, has no accounts
 		t.From, t.To, t.Amount = r.Transfer.From.String(), r.Transfer.To.String(), r.Transfer.Amount.String()
 	}
 	if t.All = r.Transfer.All; t.All && r.Transfer.Amount.IsZero() {

@@ -8,7 +8,7 @@ import (
 	"raftbank/internal/core/ledger"
 )
 
-// outdatedNotes returns a note that lists the clients, or none if there are none.
+// outdatedNotes returns one note that lists the outdated clients, or nil if there are none.
 func outdatedNotes(clients []client.OutdatedClient) []string {
 	if len(clients) == 0 {
 		return nil

@@ -37,8 +37,8 @@ type ownToken struct {
 	log        io.Writer
 
 	// Owned by the goroutine that calls check.
-	warned       time.Time // of the expiry
-	renewalError string    // the last one that was logged
+	warned       time.Time // when the last expiry warning was logged
+	renewalError string    // the last renewal error that was logged
 	refused      bool      // a refusal was logged
 }
 
@@ -106,7 +106,7 @@ func (o *ownToken) check(now time.Time) {
 	}
 }
 
-// intended returns the token in use or, once the bank refuses that, the one that should replace it.
+// intended returns the token in use or, if the bank refuses it, the token that should replace it.
 // The token of a restored bank cannot be loaded without a restart.
 func (o *ownToken) intended() string {
 	if o.latest != nil && o.ready() != nil {

@@ -109,7 +109,7 @@ func (a *App) printBalanceAt(w io.Writer, v *report.BalanceThen, at time.Time) {
 	_, _ = fmt.Fprintf(w, "  %s on %s: balance %s\n", v.Account, a.clockText(at.UnixNano()), text)
 }
 
-// bankBalanceAt prints what one of the bank's own accounts had in each currency.
+// bankBalanceAt prints what a company account had in each currency.
 func (a *App) bankBalanceAt(word string, past client.PastBalances) error {
 	infos := past.Balances
 	v := report.Accounts{Accounts: append([]client.AccountInfo{}, infos...), Provisional: past.Provisional}
@@ -162,7 +162,7 @@ func (a *App) auditAt(ctx context.Context, text string, wait time.Duration, book
 	return a.answer(&v, &v.Error, checkFailure(v.Error), func(w io.Writer) { a.pastAuditTable(w, &v) })
 }
 
-// inTransitShown is how many transfers in transit the formats other than JSON name.
+// inTransitShown limits how many transfers in transit are listed, except in JSON.
 const inTransitShown = 20
 
 // pastAuditTable prints a row for each cluster and currency, and the sums.

@@ -126,7 +126,8 @@ func (a *App) runPayment(ctx context.Context, t transferArgs) error {
 	return a.printTransfer(a.paymentOf(ctx, c, *p.Result, t.ID))
 }
 
-// typedParts reads parts, each of which is a + and X Y AMT. needs says how to give a missing currency.
+// typedParts parses the parts of a payment. Each part is four words, such as "+ ann:eur @fees
+// 1.50". needs is the advice on how to give a missing currency; see companyAmount.
 func (a *App) typedParts(words []string, currency client.Currency, needs string) (parts []bank.Part) {
 	for w := range slices.Chunk(words, 4) {
 		amount := a.amountOrAll(w[3])
@@ -151,7 +152,8 @@ func (a *App) amountOrAll(word string) bank.Amount {
 }
 
 // unsentReport turns what the user typed into the report of a request that may not be sent. Amounts
-// are reported in minor units, so a typed one stays only if its currency has no decimal places.
+// are reported in minor units, so a typed amount is included only if its currency has no decimal
+// places.
 func (a *App) unsentReport(typed report.Transfer) report.Transfer {
 	founding := func(word string) bool {
 		account, err := client.ParseAccount(word)
@@ -178,7 +180,7 @@ func (a *App) printUnsent(v report.Transfer, r *client.Result, err error) error 
 		e = holdAmbiguous(err)
 	case errors.Is(err, client.ErrPaymentAmbiguous):
 		e = e.Hint("add --from ACCOUNT")
-	case errors.Is(err, client.ErrAmountAmbiguous): // like those, it leaves the id unused
+	case errors.Is(err, client.ErrAmountAmbiguous): // like the two errors above, it leaves the id unused
 		e = e.Hint("for a total, add --total")
 	case e.Err.Code == client.CodeUnavailable:
 		v.Outcome = client.Unavailable
@@ -193,7 +195,7 @@ func (a *App) printUnsent(v report.Transfer, r *client.Result, err error) error 
 
 // unsent adjusts an "unavailable" error that occurred before the request was sent. If the user
 // chose the id, an earlier attempt may have been applied, so the hint suggests checking with the
-// subcommand look.
+// subcommand named in look, such as "resolve".
 func unsent(err error, id, look string) error {
 	if id == "" || !errors.Is(err, client.ErrUnavailable) {
 		return err
@@ -222,7 +224,7 @@ func (a *App) paymentOf(ctx context.Context, c backend, r client.Result, id stri
 	for i, p := range t.And {
 		all = append(all, p.From, p.To)
 		if p.Currency == "" && p.From.OfBank() && p.To.OfBank() {
-			t.And[i].Currency, _ = c.CurrencyOf(ctx, p.From, p.To) // needs no request for these
+			t.And[i].Currency, _ = c.CurrencyOf(ctx, p.From, p.To) // needs no request for company accounts
 		}
 	}
 	names := c.Names(ctx, all...)
@@ -318,7 +320,7 @@ func (a *App) moneyText(total []client.Money) string {
 }
 
 // totalColumn returns a function that gives the cell of a payment's total for each of its parts in
-// turn. Only the first part in each currency has it, so that the column adds up.
+// turn. Only the first part in each currency shows the total, so that the column adds up.
 func (a *App) totalColumn(total []client.Money) func(client.Currency) string {
 	left := slices.Clone(total)
 	return func(currency client.Currency) string {

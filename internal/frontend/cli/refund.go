@@ -23,7 +23,7 @@ type refundOptions struct {
 	id, payer string
 	note      client.Note
 	terms     bank.Terms
-	total     bool // only of refund
+	total     bool // --total, which reverse does not have
 
 	companyParts bool
 }
@@ -120,8 +120,10 @@ func (a *App) runRefund(ctx context.Context, payment string, amounts []string, o
 	return a.printUnsent(v, p.Result, unsent(err, o.id, "resolve"))
 }
 
-// companyAdvice says how to refund a refund's share of the company parts that it has left out. The
-// command pays no customer, and has an id so that it is safe to repeat.
+// companyAdvice returns the advice for a refund that left out the payment's company parts, which
+// are the parts between two company accounts. It suggests a second refund that pays back those
+// parts in the same proportion. That command pays no customer, and has an id so that it is safe to
+// repeat.
 func (o *refundOptions) companyAdvice(a *App, payment string, r *client.Result) string {
 	if r.CompanyAmounts == nil {
 		return "No share of them is due for this refund"
@@ -130,7 +132,11 @@ func (o *refundOptions) companyAdvice(a *App, payment string, r *client.Result) 
 		payment = r.RefundOf.String()
 	}
 	words := []string{safetext.ShellWord(payment)}
-	parts := r.NotRefunded // either all have one currency, or each has a share
+	// CompanyAmounts has an amount for every part of the payment, but NotRefunded lists only the
+	// parts that were left out. Pairing the non-zero amounts with those parts gives the right
+	// currency: either the payment has only one currency, or it is refunded whole, and then every
+	// part that was left out has a non-zero amount.
+	parts := r.NotRefunded
 	for _, share := range r.CompanyAmounts {
 		word := "0"
 		if !share.IsZero() {
@@ -160,7 +166,7 @@ func positive(word string, amount bank.Amount) bank.Amount {
 	return amount
 }
 
-// refundsOf converts the refunds of a trace.
+// refundsOf converts the refunds in a payment's trace for printing.
 func refundsOf(t *bank.Trace) report.Refunds {
 	all := &t.Refunds
 	out := report.Refunds{Refunded: all.Refunded, Refundable: all.Refundable, WithCompanyParts: all.WithCompanyParts, RefundsUnknown: t.RefundsUnknown}
@@ -173,7 +179,7 @@ func refundsOf(t *bank.Trace) report.Refunds {
 	return out
 }
 
-// refundLines prints a payment's refunds and what is left of its parts, for people.
+// refundLines prints a payment's refunds and what is left of its parts, in the table format.
 func (a *App) refundLines(w io.Writer, parts []report.Part, all *report.Refunds) {
 	list := func(amounts []client.Amount) string {
 		words := make([]string, len(amounts))
@@ -198,7 +204,8 @@ func (a *App) refundLines(w io.Writer, parts []report.Part, all *report.Refunds)
 	}
 }
 
-// refundRows returns a row of get-transfer for each part of each refund of a payment.
+// refundRows returns the rows that get-transfer prints for a payment's refunds. Each refund has a
+// row for every part of which it pays back a non-zero amount.
 func (a *App) refundRows(v *transferRecord) (rows []lists.Row) {
 	for _, r := range v.Refunds.Refunds {
 		for i, amount := range r.Amounts {

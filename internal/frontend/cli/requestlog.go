@@ -23,7 +23,7 @@ const (
 	maxRequestLogMiB     = 1 << 20
 )
 
-// requestLogArgs say where a process logs changing requests.
+// requestLogArgs say where a process logs the requests that change the bank.
 type requestLogArgs struct {
 	To  string // "": the command's default
 	MiB int64  // 0: the default
@@ -58,7 +58,9 @@ func (r requestLogArgs) open(byDefault string, stderr io.Writer, warn func(lost 
 	return requestlog.New(file, warn), nil
 }
 
-// serverEnv passes to the servers of start what applies to them too. They cannot share a file.
+// serverEnv returns the environment variables with which start passes these flags to its servers:
+// the log's size, and whether it is off. A file name is not passed on, because processes cannot
+// share a log file.
 func (r requestLogArgs) serverEnv() []string {
 	env := []string{fmt.Sprintf("%s=%d", envName("request-log-size"), r.MiB)}
 	if r.To == requestLogOff {
@@ -67,7 +69,8 @@ func (r requestLogArgs) serverEnv() []string {
 	return env
 }
 
-// warnOfLostRequests returns what tells the operator of a client server that lines were lost.
+// warnOfLostRequests returns a callback that warns on w when a client server's request log has lost
+// lines.
 func warnOfLostRequests(w io.Writer) func(int, error) {
 	return func(lost int, cause error) {
 		_, _ = fmt.Fprintf(w, "Warning: lines of the request log were lost (%d): %v\n", lost, cause)

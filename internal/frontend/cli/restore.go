@@ -76,7 +76,7 @@ func newRestoreCmd(a *App) *cobra.Command {
 				if err := deploy.NormalizeHosts(o.Hosts); err != nil {
 					return err
 				}
-				if own := ownConfig(args[0]); a.ConfigPath == "" && exists(own) { // that of raftbank start
+				if own := ownConfig(args[0]); a.ConfigPath == "" && exists(own) { // the file that raftbank start uses
 					a.ConfigPath = own
 				}
 			}
@@ -183,7 +183,8 @@ func (a *App) makeBank(v report.Restored, notes newBankNotes, write func() (rest
 	a.progress("")
 	v.Bank, v.ElapsedMs = r.Bank, a.now().Sub(began).Milliseconds()
 	v.Closed = r.Closed
-	// A job that restores one server leaves its file on that server's volume, so its log has all.
+	// An unattended job that restores one server prints all overdue holds to its log, because the
+	// file that lists them stays on that server's volume.
 	overdue := overdueList{holds: r.Overdue, dir: v.To, whole: notes.single != nil && !isTerminal(a.screen) && !isTerminal(a.Err)}
 	if err == nil {
 		v.Overdue = reportHolds(r.Overdue)
@@ -350,7 +351,8 @@ func (a *App) restoreSurvivors(ctx context.Context, paths []string, o restoreArg
 	})
 }
 
-// noteDefaultAddresses is for data directories, which do not record their servers' addresses.
+// noteDefaultAddresses tells the user if the new bank gets the default addresses. A restore from
+// data directories needs this note, because they do not record their servers' addresses.
 func (a *App) noteDefaultAddresses(o restoreArgs) {
 	if a.ConfigPath == "" && len(o.Hosts) == 0 {
 		a.notef("No --config was given: the new bank's servers will use the default addresses on this machine")

@@ -17,7 +17,7 @@ const maxOverdueShown = 10
 // overdueList presents the overdue holds of a restored bank.
 type overdueList struct {
 	holds []restore.OverdueHold
-	dir   string // of the new bank
+	dir   string // the new bank's directory
 	whole bool   // the text is not limited to maxOverdueShown
 }
 

@@ -13,7 +13,7 @@ import (
 )
 
 // singleFlags are the flags with which restore writes only one server's directory. They are not
-// called --server and --key-file, whose variables may be set for other commands.
+// called --server and --key-file, whose environment variables may be set for other commands.
 type singleFlags struct {
 	server  uint32
 	keyFile string

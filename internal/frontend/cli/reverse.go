@@ -100,7 +100,7 @@ func (r *fileReversal) Command(batch string) string {
 	return r.app.command("reverse --file %s%s%s", r.words(batch), noteWords(r.note), termsWords(r.terms))
 }
 
-// noteWords returns the flags that give a note.
+// noteWords formats a note as command-line flags, for a suggested command.
 func noteWords(n client.Note) (line string) {
 	for _, f := range [][2]string{{"reference", n.Reference}, {"date", n.Date}} {
 		if f[1] != "" {
@@ -139,7 +139,8 @@ func (a *App) runFileReversal(ctx context.Context, f fileTransferArgs, o refundO
 		return r.nothingReversed(err)
 	}
 	defer done()
-	if date := o.terms.EffectiveDate; date != "" { // once, and not as the reason of every line
+	// Check the date once here, so that an invalid date is not reported for every line.
+	if date := o.terms.EffectiveDate; date != "" {
 		if err := bank.New(c, nil).Files(operator).CheckDate(ctx, date); err != nil {
 			return r.nothingReversed(err)
 		}

@@ -34,7 +34,7 @@ type serverArgs struct {
 	LogLevel, LogFormat string
 	ExitWithStdin       bool // exit as soon as stdin closes; set by a supervisor
 	CPUProfile          string
-	Metrics             string // address
+	Metrics             string // the address on which to serve metrics
 	RequestLog          requestLogArgs
 	daemon.Options      // some flags set these fields directly
 }
@@ -89,8 +89,8 @@ func newServerCmd(a *App) *cobra.Command {
 	return cmd
 }
 
-// addFoundingFlag defines --allow-founding. Deployments set its variable instead, which an older
-// release ignores after a rollback.
+// addFoundingFlag defines --allow-founding. Deployments set its environment variable instead, which
+// an older release ignores after a rollback.
 func addFoundingFlag(f *pflag.FlagSet) *bool {
 	return f.Bool("allow-founding", true, "create a new bank if there is no data; in production, set RAFTBANK_ALLOW_FOUNDING=false after the first start")
 }
@@ -209,7 +209,8 @@ func (a *App) runServer(ctx context.Context, s serverArgs) error {
 	}
 	err = daemon.Run(ctx, s.Options)
 	if daemon.Emptied(err) { // its data is gone: run again, and wait for raftbank replace
-		if !cluster.IsAdded(me.ID) { // otherwise it may be new, and soon logs what it waits for
+		// An added server needs no warning: it may simply be new, and soon logs what it waits for.
+		if !cluster.IsAdded(me.ID) {
 			s.Logger.Warn(err.Error())
 		}
 		s.Replace, s.Ready = true, nil

@@ -51,9 +51,11 @@ func limitGarbage(limit uint64) {
 }
 
 // preparedLimit returns how many prepared transfers a server with a memory limit may accept, or 0
-// if the default fits. They pile up while another cluster is down, which must not end this one too.
+// if the default fits. Prepared transfers pile up while another cluster is down, and must not make
+// this cluster run out of memory.
 func preparedLimit(limit uint64) int {
-	const bytesEach = 4 << 10 // a plain one takes up to 1.7 KiB; the rest is for accounts and caches
+	// A plain prepared transfer takes up to 1.7 KiB. The rest is for accounts and caches.
+	const bytesEach = 4 << 10
 	if limit/bytesEach >= 1_000_000 {
 		return 0
 	}

@@ -9,7 +9,8 @@ import (
 	"raftbank/internal/server/daemon"
 )
 
-// maxScrubMiB is the rate of check storage.
+// maxScrubMiB is the highest scrub rate, in MiB per second. "raftbank check storage" runs at this
+// rate.
 const maxScrubMiB = 160
 
 // scrubArgs set the pace of a server's scrub. They are not keys of the configuration file, because

@@ -276,8 +276,8 @@ func (a *App) lacksCluster(ctx context.Context, access *bankAccess, cluster shar
 }
 
 // claim locks the data directory and checks that every port is free. An existing directory is
-// locked first, because a second start finds the ports taken too. A new one is created last, so
-// that a failed start leaves nothing behind.
+// locked first, because a second start finds the ports taken too. A new directory is created last,
+// so that a failed start leaves nothing behind.
 func (a *App) claim(s startArgs) (io.Closer, error) {
 	if !exists(s.DataDir) {
 		if err := a.checkPorts(s); err != nil {
@@ -316,7 +316,7 @@ func lockBank(dir string) (io.Closer, error) {
 
 // checkPorts reports the first address of the bank on which this machine cannot listen.
 func (a *App) checkPorts(s startArgs) error {
-	var held []net.Listener // until the end, so that a port that is named twice is noticed
+	var held []net.Listener // kept open, so that a port that is named twice is noticed
 	defer func() {
 		for _, l := range held {
 			_ = l.Close()

@@ -21,7 +21,7 @@ import (
 const (
 	// firstTokenFile is where start stores the first token of a protected bank.
 	firstTokenFile = "admin.token"
-	// firstTokenAge is the default of token create.
+	// firstTokenAge is the lifetime of the first token, which equals the default of token create.
 	firstTokenAge = 90 * day
 	// ownTokenAge is the lifetime of the token with which start itself uses the bank.
 	ownTokenAge = keys.MaxAge
@@ -70,8 +70,9 @@ func (a *App) prepareAccess(s startArgs) (*bankAccess, error) {
 // ownToken signs a token with all rights, which is never stored. It is "" for an open bank.
 func (b *bankAccess) ownToken() (string, error) { return b.ownTokenAt(time.Now()) }
 
-// renewing returns a function that returns an own token, and signs a new one whenever half of the
-// previous one's lifetime has passed. That function is not safe for concurrent use.
+// renewing returns a function that supplies the token with which start uses the bank. The function
+// signs a new token whenever half of the previous token's lifetime has passed. It is not safe for
+// concurrent use.
 func (b *bankAccess) renewing(now func() time.Time) func() (string, error) {
 	var token string
 	var signed time.Time

@@ -23,7 +23,7 @@ type startReport struct {
 	Config    string `json:"config,omitempty"` // if a file is used
 	Protected bool   `json:"protected"`
 	TokenFile string `json:"token_file,omitempty"` // if the first token is still valid
-	Pin       string `json:"pin,omitempty"`        // of the TLS key, as curl --pinnedpubkey takes it
+	Pin       string `json:"pin,omitempty"`        // the TLS key's hash, as curl --pinnedpubkey takes it
 
 	tokenUntil time.Time
 	servers    int
@@ -110,7 +110,8 @@ func numberedExamples(b *strings.Builder, t *shard.Topology, curl, url string, i
 	}
 }
 
-// emptyExamples writes the first requests for an empty bank. None moves money: its books are real.
+// emptyExamples writes the first requests for an empty bank. No example moves money, because such a
+// bank has no play money.
 func emptyExamples(b *strings.Builder, curl, url string, isNew bool) {
 	b.WriteString("\n")
 	if isNew {

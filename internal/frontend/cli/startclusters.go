@@ -33,8 +33,8 @@ func localBank(clusters int) *shard.Topology {
 	return t
 }
 
-// chooseClusters applies --clusters to the loaded configuration. It reports whether that has
-// changed, and must be saved with saveClusters.
+// chooseClusters applies --clusters to the loaded configuration. It reports whether the
+// configuration has changed, and so must be saved with saveClusters.
 func (a *App) chooseClusters(clusters int, dataDir string) (changed bool, err error) {
 	if err := checkStartClusters(clusters); err != nil {
 		return false, err
@@ -100,9 +100,10 @@ func (a *App) saveClusters(dataDir string) error {
 	return nil
 }
 
-// findLocalBank makes the file that start or add-servers has left in a data directory the default
-// configuration. That bank has the default addresses, where it would refuse a client with the
-// default configuration. Any other file counts only with --config: it may describe a remote bank.
+// findLocalBank uses the configuration file in a data directory as the default, if start or
+// add-servers wrote it for a bank at the default addresses. Such a bank would refuse a client that
+// has the built-in configuration. Any other file is used only with --config, because it may
+// describe a remote bank.
 func (a *App) findLocalBank(dataDir string) {
 	if a.ConfigPath != "" || a.Topology != nil {
 		return

@@ -30,7 +30,7 @@ func runTemporary(ctx context.Context, a *App, s startArgs, given []string) erro
 	if err != nil {
 		return err
 	}
-	steadyStreams(a, "text") // but not a service: SIGHUP ends it
+	steadyStreams(a, "text") // a temporary bank is not a service, so SIGHUP still ends it
 	if o.Logger, err = newLogger(a.Err, s.LogLevel, "text"); err != nil {
 		return err
 	}

@@ -183,7 +183,7 @@ func (a *App) runStatus(ctx context.Context) error {
 	})
 }
 
-// awaitNotes returns the notes of the servers that wait for absent ones.
+// awaitNotes returns the note of each server that is waiting for other servers.
 func awaitNotes(v client.Status) (notes []string) {
 	for _, c := range v.Shards {
 		for _, s := range c.Servers {
@@ -328,7 +328,7 @@ func excessiveLag(s client.ServerStatus, leader *client.ServerStatus) uint64 {
 	return leader.Commit - s.Applied
 }
 
-// spareText is the text of spare.
+// spareText returns only the text result of spare.
 func spareText(v client.Status) string {
 	text, _ := spare(v)
 	return text
@@ -350,7 +350,7 @@ func spare(v client.Status) (text string, settled bool) {
 		what, host = "server", func(s client.ServerStatus) string { return s.Addr }
 	}
 	var leaderless, why []string
-	var needed, damaged, full []int // servers
+	var needed, damaged, full []int // server numbers
 	for _, sh := range v.Shards {
 		sh = sh.WithoutPending()
 		leader := sh.LeadingServer()

@@ -7,9 +7,9 @@ import (
 	"raftbank/internal/frontend/cli/exit"
 )
 
-// stallError is the failure of status if payments can hang although servers are running, or nil.
-// Transfers that wait for a cluster without a leader are no such failure: status exits with 0 if
-// servers are merely down.
+// stallError returns an error if payments can hang although the servers are running. Transfers that
+// wait for a cluster without a leader do not count, because status exits with 0 if servers are
+// merely down.
 func stallError(v *client.Status) error {
 	led := !slices.ContainsFunc(v.Shards, func(c client.ShardStatus) bool { return c.Leader == nil })
 	switch {

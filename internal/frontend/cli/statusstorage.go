@@ -8,7 +8,8 @@ import (
 	"raftbank/client"
 )
 
-// scrubOverdueDays is the age at which the alert RaftbankScrubOverdue fires too.
+// scrubOverdueDays is the age at which status reports a scrub as overdue. The alert
+// RaftbankScrubOverdue uses the same age.
 const scrubOverdueDays = 14
 
 // storageNotes describes damage and overdue scrubs.

@@ -78,7 +78,7 @@ func (t *tableArgs) safeguards() (line string) {
 	return line
 }
 
-// readTable opens the file and has read read it, with progress.
+// readTable opens the file, passes it to read, and shows the progress.
 func (a *App) readTable(t *tableArgs, read func(io.Reader, payfile.Options) error) error {
 	o := payfile.Options{Columns: t.Columns, Sheet: t.Sheet, From: t.From, Unitless: a.Topology.Currency == 0, DateOrder: payfile.DateOrder(t.DateOrder)}
 	o.IsCurrency = func(code string) bool { return code == a.Topology.Currency.String() || a.isCurrency(code) }
@@ -117,7 +117,8 @@ func (a *App) readTable(t *tableArgs, read func(io.Reader, payfile.Options) erro
 }
 
 // tokenHolder returns a caller with the rights of the command's token, so that a whole file can be
-// checked against them. If the bank confirms no token, as an open one does, its servers decide.
+// checked against them. If no token can be verified, as in an open bank, it returns an unrestricted
+// caller and leaves the check to the servers.
 func tokenHolder(a *App, c backend) bank.Caller {
 	read := a.token
 	if a.known != nil {

@@ -27,7 +27,7 @@ func termsFlags(f *pflag.FlagSet, t *bank.Terms) {
 	f.BoolVar(&t.Overdraw, "overdraw", false, "pay even without sufficient funds, as for a chargeback; needs the right accounts")
 }
 
-// termsWords returns the flags that give some terms.
+// termsWords formats terms as command-line flags, for a suggested command.
 func termsWords(t bank.Terms) (line string) {
 	if t.EffectiveDate != "" {
 		line += " --effective-date " + safetext.ShellWord(t.EffectiveDate)

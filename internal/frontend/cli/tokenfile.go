@@ -17,7 +17,7 @@ import (
 )
 
 // tokenSaver has the flags with which token create keeps a valid token in a file. They are not
-// called --out and --every, whose variables may be set for other commands.
+// called --out and --every, whose environment variables may be set for other commands.
 type tokenSaver struct {
 	file  string
 	every time.Duration
@@ -28,7 +28,8 @@ func (s *tokenSaver) addFlags(f *pflag.FlagSet) {
 	f.DurationVar(&s.every, "renew-every", 0, "with --save-to, keep running, and save a new token every `INTERVAL`, such as 24h")
 }
 
-// check refuses flags with which a token of some lifetime would lapse, or another file would be lost.
+// check validates the flags. A token with the given lifetime must be renewed well before it
+// expires, and --save-to must not overwrite a file that contains anything other than a token.
 func (s *tokenSaver) check(lifetime time.Duration) error {
 	switch {
 	case s.file == "":
@@ -52,8 +53,8 @@ func (s *tokenSaver) check(lifetime time.Duration) error {
 	return nil
 }
 
-// run saves a token, and with --renew-every further ones until ctx ends. Readers of the file always
-// see a complete token.
+// run saves a token, and with --renew-every keeps replacing it until ctx ends. Readers of the file
+// always see a complete token.
 func (s *tokenSaver) run(ctx context.Context, a *App, o daemon.TokenOptions) error {
 	if err := s.check(o.Age); err != nil {
 		return err

@@ -18,7 +18,7 @@ import (
 	"raftbank/internal/server/daemon"
 )
 
-// tokenID is the form of the ids that token create draws.
+// tokenID matches the random ids that token create generates.
 var tokenID = regexp.MustCompile(`^[A-Z2-7]{26}$`)
 
 func newRevokeCmd(a *App) *cobra.Command {
@@ -52,7 +52,8 @@ func newRevokeCmd(a *App) *cobra.Command {
 	cmd.Example = "  raftbank token revoke shop --all\n  raftbank token revoke \"$(cat shop.token)\" --token-file admin.token"
 	cmd.Flags().BoolVar(&all, "all", false, "revoke all tokens of the name, including those created on other machines")
 	cmd.Flags().BoolVar(&noWait, "no-wait", false, "with --all, do not wait until new tokens of the name work")
-	for _, name := range []string{"all", "no-wait"} { // their variables may be set for other commands
+	// These flags ignore their environment variables, which may be set for other commands.
+	for _, name := range []string{"all", "no-wait"} {
 		cmd.Flag(name).Annotations = map[string][]string{noVariable: nil}
 	}
 	keyFile = a.keyFileFlag(cmd.Flags())
@@ -64,10 +65,10 @@ func newRevokeCmd(a *App) *cobra.Command {
 type revoker struct {
 	app     *App
 	keyFile string
-	list    string             // of --token-list
-	created []daemon.TokenNote // with the key file
-	own     string             // the token with which it uses the bank
-	hasKey  bool               // own was signed with the key file
+	list    string             // the value of --token-list
+	created []daemon.TokenNote // the tokens recorded as created with the key file
+	own     string             // the token with which this command authenticates
+	hasKey  bool               // authToken was signed just now with the key file
 }
 
 func newRevoker(a *App, keyFile, list string) (r *revoker, err error) {
@@ -90,8 +91,10 @@ func newRevoker(a *App, keyFile, list string) (r *revoker, err error) {
 	return r, nil
 }
 
-// forOperator records the operator's token as the actor, even if the key file signs another one. An
-// operator who has the key needs no token, so a missing or invalid one is no error.
+// forOperator returns a context that records the name of the operator's token as the actor, even if
+// the command authenticates with a temporary token signed with the key file. The name is left out
+// if the operator's token has an owner. A missing or invalid token is not an error, because an
+// operator who has the key needs no token.
 func (r *revoker) forOperator(ctx context.Context) context.Context {
 	text, _ := r.app.readToken()
 	if t, err := keys.ParseUnverified(text); err == nil && t.Owner == "" {
@@ -100,8 +103,9 @@ func (r *revoker) forOperator(ctx context.Context) context.Context {
 	return ctx
 }
 
-// find returns the tokens that an argument means. Only the id is known of one that was created
-// elsewhere and is given by its id, so its revocation lasts as long as any token can.
+// find returns the tokens to revoke for arg, which is a token, a token's id or a name. If an id is
+// not in this machine's token list, the token's expiry is unknown, so its revocation lasts for the
+// longest lifetime that any token can have.
 func (r *revoker) find(arg string) ([]keys.Token, error) {
 	if keys.LooksLikeToken(arg) {
 		arg = strings.TrimPrefix(arg, "Bearer ")
@@ -177,7 +181,8 @@ func (r *revoker) printJSON(v *report.Tokens) error {
 	return nil
 }
 
-// report returns a revoked token as JSON shows it, and prints it in the other formats.
+// report returns the JSON report of a revoked token. In formats other than JSON, it also prints a
+// line about the token.
 func (r *revoker) report(t keys.Token) report.Token {
 	v, line := report.Token{ID: t.ID, Rights: []string{}, State: "revoked"}, "id "+t.ID
 	if t.Name == "" {

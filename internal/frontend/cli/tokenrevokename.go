@@ -13,7 +13,8 @@ import (
 	"raftbank/internal/server/daemon"
 )
 
-// cutoffAhead is how long the bank's clock takes to reach a new cutoff.
+// cutoffAhead is how long the bank's clock takes to reach a new cutoff. Revoking a name revokes all
+// of its tokens that are created before the cutoff.
 const cutoffAhead = ledger.CutoffAheadSeconds * time.Second
 
 // revokeName implements token revoke --all.
@@ -34,8 +35,8 @@ func (r *revoker) revokeName(ctx context.Context, name string, wait bool) error 
 	return nil
 }
 
-// checkName refuses what is no name, and the name of the command's own token, because the command
-// could not be repeated after it has reached only some clusters.
+// checkName refuses a token or an id in place of a name. It also refuses the name of the command's
+// own token: if that revocation reached only some clusters, the command could not be repeated.
 func (r *revoker) checkName(name string) error {
 	if keys.LooksLikeToken(name) || tokenID.MatchString(name) {
 		return exit.Usagef("--all needs a name, not an id or a token: nothing was revoked")
@@ -48,8 +49,8 @@ func (r *revoker) checkName(name string) error {
 	return nil
 }
 
-// revokeEverywhere revokes a name, and then the ids that the list has for it, which older client
-// servers understand too.
+// revokeEverywhere revokes a name, and returns the cutoff. It then revokes each listed token of
+// that name by its id too, because older client servers understand only revocations by id.
 func (r *revoker) revokeEverywhere(ctx context.Context, c backend, name string) (time.Time, error) {
 	cutoff, err := c.RevokeTokensNamed(clienthook.With(ctx, clienthook.Hook{RecordsName: r.hasNoOwner(name)}), name)
 	if err != nil {

@@ -38,7 +38,7 @@ func presentTopology(ctx context.Context, c backend) *shard.Topology {
 	return c.Topology()
 }
 
-// withSplits returns the configuration with the splits of another topology that it lacks.
+// withSplits returns the configured topology, extended by the splits that only other has.
 func (a *App) withSplits(other *shard.Topology) *shard.Topology {
 	if t, err := a.Topology.Extend(other.Splits()); err == nil {
 		return t

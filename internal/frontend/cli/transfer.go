@@ -134,7 +134,7 @@ func (a *App) runTransfer(ctx context.Context, t transferArgs) error {
 	transfer, why := r.Check(a.Topology)
 	if why != nil && t.ID != "" {
 		paid, _ := ask(ctx, a, func(c backend) (bool, error) { return transfersOf(c).HasPaid(ctx, id) })
-		if paid { // without an answer, the refusal is still true
+		if paid { // if the look-up failed, the original refusal is still correct
 			why = &precheck.Refusal{Reason: client.ReasonIDConflict, Message: "a transfer with this id has already committed, and " + why.Message}
 		}
 	}
@@ -142,7 +142,7 @@ func (a *App) runTransfer(ctx context.Context, t transferArgs) error {
 		a.Recorder.Observe(why.Result())
 		return a.printTransfer(r.Refused(id, why))
 	}
-	if t.ID != "" { // an id that the client draws needs no check
+	if t.ID != "" { // an id that the client generates needs no check
 		transfer.ID = id
 	}
 	c, done, err := a.open(clienthook.Hook{CrashPoint: t.CrashPoint, Crash: killSelf})
@@ -281,8 +281,8 @@ func holdInstead(word, status string) *exit.Error {
 	return exit.Errorf(client.CodeRefused, "%s is the id of a hold, not of a transfer; the hold's status is %s", word, status).Hint("to see the hold, run: raftbank hold show %s", word)
 }
 
-// holdStatus returns the status of the hold whose id is a text that was taken for a transfer's id,
-// or "" if there is none.
+// holdStatus detects a hold's text id that the user gave as a transfer's id. It returns the status
+// of the hold whose text id is word, or "" if there is no such hold.
 func holdStatus(ctx context.Context, c backend, word string, id client.ID) string {
 	other, err := client.HoldID(word)
 	if err != nil || other == id {

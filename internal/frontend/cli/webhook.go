@@ -15,7 +15,7 @@ import (
 	"raftbank/internal/text/human"
 )
 
-// webhookMetricsPort is the port of --metrics HOST.
+// webhookMetricsPort is the port to use if --metrics gives only a host.
 const webhookMetricsPort = 9098
 
 // webhookArgs are the arguments of webhook.

@@ -41,7 +41,8 @@ func (p Printer) Accounts(w io.Writer, accounts []client.CompanyAccount) {
 	p.print(w, columns, "", rows)
 }
 
-// Chart prints the company's accounts, and for people also the state of the periods and its changes.
+// Chart prints the company's accounts. The table format also shows the state of the periods and the
+// changes to that state.
 func (p Printer) Chart(w io.Writer, c *client.Chart) {
 	p.Accounts(w, c.Accounts)
 	if !p.forPeople() {
@@ -146,7 +147,8 @@ func (p Printer) BalanceSheet(w io.Writer, s *client.BalanceSheet) {
 	p.sections(w, lists.BalanceSheet, p.Rows.BalanceSheet(s))
 }
 
-// sections prints a report whose lines are in sections. For people, they are indented under a title.
+// sections prints a report whose lines are in sections. In the table format, the lines are indented
+// under a title.
 func (p Printer) sections(w io.Writer, list lists.List, rows []lists.Row) {
 	if !p.forPeople() {
 		p.print(w, list.Command, "", rows)
@@ -172,7 +174,7 @@ func (p Printer) sections(w io.Writer, list lists.List, rows []lists.Row) {
 	})
 }
 
-// label returns the name of a report's row for people, who do not see its kind.
+// label returns the name of a report's row in the table format, which does not show the row's kind.
 func label(row lists.Row) string {
 	if kind := row["kind"]; kind == client.LineSubtotal || kind == client.LineOverdrawn {
 		return row["account"] + " (" + kind + ")"
@@ -204,7 +206,8 @@ func (p Printer) JournalColumns() lists.Columns {
 	return lists.Journal.Command
 }
 
-// Postings returns the rows of a payment in the journal. For people, only the first has its date and text.
+// Postings returns the rows of a payment in the journal. In the table format, only the first row
+// has the payment's date and text.
 func (p Printer) Postings(x *client.JournalPayment) []lists.Row {
 	rows := p.Rows.Postings(x)
 	if !p.forPeople() {

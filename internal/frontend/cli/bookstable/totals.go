@@ -11,7 +11,7 @@ import (
 	"raftbank/internal/frontend/lists"
 )
 
-// Totals prints daily totals. For people, the amounts by type are a second table.
+// Totals prints daily totals. In the table format, the amounts by type are a second table.
 func (p Printer) Totals(w io.Writer, totals []client.PeriodTotal, interval client.Interval) {
 	var rows, byType []lists.Row
 	for i := range totals {
@@ -34,7 +34,8 @@ func (p Printer) Totals(w io.Writer, totals []client.PeriodTotal, interval clien
 	}
 }
 
-// typeRows returns a row for each type that has an amount. row is the period's in lists.Totals.
+// typeRows returns a row for each type of company account that paid or received money in a period.
+// row is that period's row in lists.Totals.
 func typeRows(x *client.PeriodTotal, row lists.Row) (rows []lists.Row) {
 	from := maps.Collect(x.FromCompany.All())
 	for t, to := range x.ToCompany.All() {

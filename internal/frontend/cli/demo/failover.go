@@ -32,7 +32,7 @@ type acknowledged struct {
 	killed   bool // it touches the cluster whose leader is killed
 	outcome  client.Outcome
 	began    time.Time
-	at       time.Time // of the answer
+	at       time.Time // when the answer arrived
 }
 
 // load runs transfers in a closed loop and remembers every answer.
@@ -45,8 +45,9 @@ type load struct {
 	acks []acknowledged
 }
 
-// startLoad starts workers: two inside the founding accounts of each founding cluster, and one from
-// those to the next. Splits do not change which accounts they use.
+// startLoad starts three workers for each founding cluster. Two transfer between the cluster's own
+// founding accounts, and the third pays the founding accounts of the next cluster. Splits do not
+// change which accounts the workers use.
 func (d *Demo) startLoad(ctx context.Context) *load {
 	ctx, stop := context.WithCancel(ctx)
 	l := &load{d: d, stop: stop}

@@ -11,7 +11,8 @@ import (
 	"raftbank/client"
 )
 
-// The market's orders are numbered. Those before firstOrder are made when it opens.
+// The market's orders are numbered. The orders before firstLoadOrder are made once, when the market
+// opens. The background load makes the later orders.
 const (
 	storyOrder = 4711
 	firstOrder = 4713
@@ -21,8 +22,8 @@ const (
 	feePercent   = 2
 	topUpCents   = 500_00
 	postageCents = 4_90
-	refundEvery  = 13 // orders
-	payoutEvery  = 50 // orders
+	refundEvery  = 13 // one in this many orders is partly refunded
+	payoutEvery  = 50 // one in this many orders is followed by a payout
 )
 
 var (

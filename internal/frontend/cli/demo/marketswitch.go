@@ -9,9 +9,9 @@ import (
 )
 
 const (
-	watchedFor = 3 * time.Second // after the console's last request
+	watchedFor = 3 * time.Second // the console counts as open for this long after a request
 	orderEvery = 400 * time.Millisecond
-	maxOrders  = 64 // in flight; those on an unavailable cluster wait
+	maxOrders  = 64 // limits the orders in flight, which pile up in an outage
 )
 
 // marketSwitch lets the market make orders while it is switched on and the console watches it.

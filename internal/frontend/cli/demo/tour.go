@@ -61,7 +61,7 @@ type Demo struct {
 type Report struct {
 	OK           bool          `json:"ok"`
 	Acknowledged int           `json:"acknowledged"` // transfers that were answered while the leader failed
-	Lost         int           `json:"lost"`         // of those; must be 0
+	Lost         int           `json:"lost"`         // acknowledged transfers that were lost; must be 0
 	FailoverMs   int64         `json:"failover_ms"`  // from the kill to the first transfer on that cluster
 	Failures     []string      `json:"failures"`     // the checks that failed
 	Error        *client.Error `json:"error,omitempty"`

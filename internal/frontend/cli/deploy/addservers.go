@@ -22,7 +22,8 @@ type AddRequest struct {
 // Addition is the result of an AddRequest.
 type Addition struct {
 	Bank *shard.Topology // with the new servers
-	// Servers are those that the request means, and Missing those of them that the bank lacked.
+	// Servers lists all servers that the request asks for. Missing lists the subset that was not
+	// yet in the configuration.
 	Servers, Missing []shard.AddedServer
 }
 

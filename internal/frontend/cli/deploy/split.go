@@ -123,7 +123,8 @@ func (r SplitRequest) describes(s shard.Split) bool {
 	return len(r.Hosts) == 0 || len(r.Hosts) == len(s.Servers) && occupy(s.Servers, r.Hosts)
 }
 
-// occupy reports whether each endpoint has one of the servers.
+// occupy reports whether every endpoint in hosts matches the address of a different server. An
+// endpoint without a port matches any port on its host.
 func occupy(servers []shard.Server, hosts []Endpoint) bool {
 	left := slices.Clone(hosts)
 	for _, server := range servers {
@@ -198,8 +199,8 @@ func portsOf(t *shard.Topology) (ports []int) {
 }
 
 // nextPort returns the first port after the given one that is free on this machine, or that the
-// server has already, because it was started from the files of --prepare --out. If the next hundred
-// all fail, the host is the problem, and the server will report it.
+// server has already, because it was started from the files of --prepare --out. If none of the next
+// hundred ports is usable, the host is the problem, and the server will report it.
 func nextPort(id shard.ServerID, host string, after int, runs func(shard.Server) bool) int {
 	for port := after + 1; port <= after+100; port++ {
 		addr := net.JoinHostPort(host, strconv.Itoa(port))

@@ -8,14 +8,15 @@ import (
 	"raftbank/internal/frontend/cli/exit"
 )
 
-// formatExtensions are the extensions that promise a format. Any other, such as .txt, promises none.
+// formatExtensions are the file extensions that imply a format. Others, such as .txt, suit any
+// format.
 var formatExtensions = strings.Fields(".csv .tsv .xlsx .xls .xlsm .xlsb .ods .numbers .json .jsonl .xml .html .htm .pdf .zip .gz")
 
-// IsWorkbookName reports whether a file's name promises a workbook.
+// IsWorkbookName reports whether a file name has the extension of a workbook.
 func IsWorkbookName(name string) bool { return strings.EqualFold(filepath.Ext(name), ".xlsx") }
 
-// CheckExtension returns a usage error if the file name in a flag promises another format than those
-// that the command writes, which are given by their extensions.
+// CheckExtension returns a usage error if the file name in a flag implies a format that the command
+// does not write. written lists the extensions of the formats that it does write.
 func CheckExtension(flag, name string, written ...string) error {
 	extension := strings.ToLower(filepath.Ext(name))
 	if !slices.Contains(formatExtensions, extension) || slices.Contains(written, extension) {

@@ -61,7 +61,8 @@ func (s Style) fit(cols []column, optional string, rows [][]string) []string {
 	rows = slices.Concat(rows, s.AlignWith)
 	shown := make([][]string, len(cols)) // by column, with the header first
 	for c, col := range cols {
-		shown[c] = []string{strings.TrimSuffix(human.Words(col.name), " us")} // such cells have their own unit
+		// The header omits the unit "us", because each cell of such a column shows its own unit.
+		shown[c] = []string{strings.TrimSuffix(human.Words(col.name), " us")}
 		if col.bare {
 			shown[c][0] = ""
 		}

@@ -50,5 +50,5 @@ func (b Breakdown) List() (all []report.IgnoredValue) {
 	return all
 }
 
-// Breakdown returns that of the lines that the run will send. Call it after Check.
+// Breakdown returns the breakdown of the lines that the run will send. Call it after Check.
 func (r *Run) Breakdown() Breakdown { return r.plan.breakdown }

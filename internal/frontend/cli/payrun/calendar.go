@@ -16,8 +16,8 @@ import (
 	"raftbank/internal/text/human"
 )
 
-// Calendar compares the dates of a file with the bank's books. It asks the bank nothing until it
-// has to, and nothing twice.
+// Calendar compares the dates of a file with the bank's books. It queries the bank on first use,
+// and caches the answers.
 type Calendar struct {
 	bank    access
 	chart   *client.Chart
@@ -42,7 +42,7 @@ func (c *Calendar) Chart(ctx context.Context) (*client.Chart, error) {
 	return c.chart, nil
 }
 
-// instant returns the moment of a date and a payfile.Payment.ZonedTime.
+// instant combines a date with a payfile.Payment.ZonedTime, such as "23:30 +01:00".
 func instant(date, zonedTime string) (_ time.Time, ok bool) {
 	for _, clock := range []string{" 15:04 ", " 3:04PM "} {
 		for _, zone := range []string{"Z07:00", "Z07", "Z0700", "UTC", "GMT"} {
@@ -54,8 +54,9 @@ func instant(date, zonedTime string) (_ time.Time, ok bool) {
 	return time.Time{}, false
 }
 
-// Terms returns a line's terms with the day in the bank's zone. invalid says why the bank would not
-// accept them, apart from a closed period. err is a failed request.
+// Terms returns a line's terms, with the effective date converted to the bank's time zone. invalid
+// says why the bank would not accept the terms; closed periods are checked by Locked instead. err
+// reports a failure of the check itself, such as a failed request.
 func (c *Calendar) Terms(ctx context.Context, t bank.Terms, zonedTime string) (_ bank.Terms, invalid, err error) {
 	if t == (bank.Terms{}) {
 		return t, nil, nil

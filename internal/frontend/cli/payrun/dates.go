@@ -16,11 +16,14 @@ func (p *line) terms() bank.Terms {
 	return bank.Terms{EffectiveDate: p.EffectiveDate, Overdraw: p.Overdraw}
 }
 
-// resolveTerms gives a line its day in the bank's zone. Invalid terms count against a line only if
-// the bank does not know it, so it is looked up without them.
+// resolveTerms converts a line's effective date to the bank's time zone. Invalid terms are an error
+// only if no earlier run has sent the line. They are therefore left out of p.transfer, so that the
+// line can still be looked up.
 func (r *Run) resolveTerms(ctx context.Context, p *line) error {
 	terms, invalid, err := r.calendar.Terms(ctx, p.terms(), p.ZonedTime)
-	if p.ZonedTime != "" { // 0.3.0 ignored the zone, and the bank's is UTC until it is set
+	// An earlier run may have sent another date: 0.3.0 ignored the line's time zone, and the bank's
+	// zone is UTC until it is set.
+	if p.ZonedTime != "" {
 		at, _ := instant(p.EffectiveDate, p.ZonedTime)
 		p.EarlierDates += " " + p.EffectiveDate + " " + at.UTC().Format(time.DateOnly)
 	}
@@ -31,8 +34,8 @@ func (r *Run) resolveTerms(ctx context.Context, p *line) error {
 	return err
 }
 
-// earlierTerms returns the terms under which the line may be stored as another transfer. Releases
-// before 0.3.0 sent none.
+// earlierTerms returns the other terms with which an earlier run may have sent this line: no terms,
+// as in releases before 0.3.0, or another reading of its date.
 func (p *line) earlierTerms(stored *client.Transfer) (terms []bank.Terms) {
 	if p.HasTerms() {
 		terms = append(terms, bank.Terms{})
@@ -44,7 +47,7 @@ func (p *line) earlierTerms(stored *client.Transfer) (terms []bank.Terms) {
 	return terms
 }
 
-// warnOfDates says so if lines count on another day than the file suggests.
+// warnOfDates warns if lines count in the books of another day than the file suggests.
 func (r *Run) warnOfDates(ctx context.Context) {
 	for _, warning := range r.calendar.Warnings(ctx, &r.file.Summary, r.plan.dating) {
 		r.host.Warnf(report.WarnDates, "%s", warning)
@@ -55,7 +58,7 @@ func (r *Run) warnOfDates(ctx context.Context) {
 	}
 }
 
-// termsBeside describes a transfer's effective date and overdraw if another transfer has different ones.
+// termsBeside describes the effective date and overdraw of t where they differ from other's.
 func termsBeside(t, other *client.Transfer) (text string) {
 	switch {
 	case t.EffectiveDate == other.EffectiveDate:

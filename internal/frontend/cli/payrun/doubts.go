@@ -23,12 +23,15 @@ type doubts struct {
 	compared  int
 	otherText payfile.Problems
 	elsewhere payfile.Problems // see line.refusedElsewhere
-	// assumed has the lines between company accounts that got the founding currency, and other is
-	// a different currency of some line.
+	// assumed has the lines between company accounts that name no currency, and so got the currency
+	// of the founding accounts. other is any different currency that the file uses, which makes
+	// that assumption doubtful.
 	assumed payfile.Problems
 	other   client.Currency
-	// moved is the first open line that follows one whose content the bank has not recorded. If lines
-	// were inserted above, it is that same line, which the user may have paid separately since.
+	// moved is the first unfinished line that directly follows a line refused for a missing
+	// account. The bank has not recorded the content of the refused line. If a line was inserted
+	// above, moved may therefore be the refused line itself, which the user may have paid
+	// separately since.
 	moved           int
 	afterUnrecorded bool
 }

@@ -11,8 +11,8 @@ import (
 	"raftbank/internal/text/human"
 )
 
-// placesAfterEnd is how many places after the last line are also looked up. A transfer in one of
-// them shows that lines were removed, and that others have moved.
+// placesAfterEnd is how many positions after the file's last line are also looked up. If the batch
+// has a transfer at such a position, lines were removed from the file, and other lines have moved.
 const placesAfterEnd = 1000
 
 // Check checks every line against the bank, and finds out what earlier runs of the batch did. It
@@ -115,7 +115,8 @@ func (r *Run) refuseChanged() error {
 		Hint("%s. To pay the whole file again, run: %s", restore, r.newBatchCommand())
 }
 
-// findPlan is makePlan, with line numbers instead if those explain what the batch has sent.
+// findPlan calls makePlan. If the plan does not match what the batch has already sent, it tries
+// again with ids derived from line numbers.
 func (r *Run) findPlan(ctx context.Context, number numbering, lookUpErr error) error {
 	err := r.makePlan(ctx, number, lookUpErr)
 	if err == nil && r.plan.lookUpErr == nil && r.plan.bad.Count == 0 && !r.plan.matches() && r.numberingsDiffer() {

@@ -74,7 +74,7 @@ func (r *Run) columnID(text string) client.ID {
 	if !r.o.GlobalIDs {
 		return r.batch.KeyID(payfile.Key(text))
 	}
-	id, _ := client.TransferID(text) // identify has checked the line's own
+	id, _ := client.TransferID(text) // identify has validated the line's current id
 	return id
 }
 

@@ -130,7 +130,7 @@ type gapFinder struct {
 	last   int // number of the last line so far
 }
 
-// before yields the unused numbers up to the last of some lines.
+// before yields the unused numbers up to the end of lines, continuing from the previous call.
 func (g *gapFinder) before(n numbering, lines []*line) iter.Seq[int] {
 	return func(yield func(int) bool) {
 		for _, p := range lines {
@@ -172,7 +172,8 @@ func (r *Run) tryLineNumbers(ctx context.Context) error {
 	if err := r.makePlan(ctx, byLineNumber, nil); err != nil || r.plan.lookUpErr != nil || r.plan.matches() {
 		return err
 	}
-	// Neither explains everything: the file was edited. Report the numbering that explains more.
+	// Neither numbering explains all transfers of the batch: the file was edited. Report the
+	// numbering that explains more.
 	r.host.Tellf("If raftbank 0.1 sent batch %s, its ids depend on line numbers: undo any comments or blank lines that were added or removed since", r.batch.Name)
 	if r.plan.changed.Count+r.plan.unmatched < unexplained {
 		return nil

@@ -23,7 +23,7 @@ import (
 // WindowLines and windowBytes limit a window, which is the part of a file that is in memory.
 const (
 	WindowLines = 16384
-	windowBytes = 8 << 20 // of the lines' free text
+	windowBytes = 8 << 20 // total size of the lines' free text
 )
 
 // line is one line of a file, with its state in a run.
@@ -37,7 +37,7 @@ type line struct {
 	changed          bool // an earlier run finished another transfer under this line's id
 	refusedElsewhere bool // its bank-wide id was refused before this batch began
 
-	invalidTerms error // why the bank would not accept them for a new transfer
+	invalidTerms error // why the bank would refuse the line's terms in a new transfer
 }
 
 // request returns the transfer as the file states it.
@@ -47,7 +47,7 @@ func (p *line) request() precheck.Request {
 
 // plan is a file after every line has been checked against the bank.
 type plan struct {
-	lines      spool.Spool // of lines
+	lines      spool.Spool // all lines, as written by line.append
 	bad        payfile.Problems
 	changed    payfile.Problems // lines whose id belongs to a different transfer
 	doubtful   payfile.Problems // lines that may have been sent under their earlier ids
@@ -57,19 +57,19 @@ type plan struct {
 	open       int              // lines that the bank has yet to decide
 	unfinished int              // open lines that are not changed: no run has finished them in any form
 	numbered   bool             // every line is between founding accounts, given by their numbers
-	last       time.Time        // of the newest outcome of an earlier run
+	last       time.Time        // when an earlier run last got an outcome
 	swapped    int              // changed lines that were sent in the opposite direction
 	otherDay   int              // lines that were paid under an earlier reading of their dates
 	corrected  bool             // a line that was refused for a missing account now has both accounts
 	lookUpErr  error            // why the earlier runs could not be looked up; nil if they were
 
 	doubts    doubts
-	digest    bank.PaymentsDigest // of all lines
-	batchPaid Totals              // by all runs of the batch; Send adds to it
+	digest    bank.PaymentsDigest // identifies the file's payments; see addToDigest
+	batchPaid Totals              // what all runs of the batch have paid; Send adds to it
 
-	// Of the lines that have no outcome.
+	// These fields cover only the lines that have no outcome yet.
 	badTerms  payfile.Problems
-	denied    payfile.Problems // by the token
+	denied    payfile.Problems // lines that the token does not permit
 	dating    Dating
 	breakdown Breakdown
 
@@ -200,8 +200,8 @@ func (r *Run) fileLines(yield func(line, error) bool) {
 }
 
 // resolve turns lines into transfers: it finds their accounts, and parses their amounts in the
-// accounts' currency. It adds lines that cannot be paid as written to plan.bad, and fails only if a
-// request to the bank does.
+// accounts' currency. It adds lines that cannot be paid as written to plan.bad, and returns an
+// error only if a request to the bank fails.
 func (r *Run) resolve(ctx context.Context, lines []*line) error {
 	var texts []string
 	whole := r.wholeUnits()
@@ -262,8 +262,8 @@ func (r *Run) resolveNamed(ctx context.Context, p *line, notFound error) (invali
 	return r.file.BlameAmount(cmp.Or(p.Amount.CheckCurrency(t.Currency), invalid)), nil
 }
 
-// companyCurrency returns the currency of a line between two company accounts, which take any. It is
-// the founding accounts' unless the line names another.
+// companyCurrency returns the currency of a line between two company accounts, which accept any
+// currency. It is the currency of the founding accounts, unless the line names another.
 func (r *Run) companyCurrency(amount payfile.Amount, founding client.Currency) (client.Currency, error) {
 	if amount.CheckCurrency(founding) != nil {
 		return amount.Currency()

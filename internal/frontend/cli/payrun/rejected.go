@@ -21,7 +21,7 @@ import (
 
 const (
 	maxListed       = 1000 // lines or ids in one list of the summary
-	maxFirstRefused = 5    // of Result.FirstRefused
+	maxFirstRefused = 5    // lines in Result.FirstRefused
 )
 
 // RefusedLine is a line that was refused.
@@ -65,8 +65,8 @@ func (r *Run) refusedLine(p *line, why string) string {
 	return fmt.Sprintf("%s:%d: %s: %s", r.o.Name, p.Line, human.Transfer(p.From, p.To, p.Amount.String()), why)
 }
 
-// why returns the reason for the refusal without the advice to use a new id, because the retry has
-// one.
+// why returns the reason for the refusal without the advice to use a new id, because a retry from
+// the file of refused lines gets a new id anyway.
 func (p *line) why() string {
 	return cmp.Or(p.refused.Error.Detail, p.refused.Detail)
 }
@@ -163,7 +163,7 @@ func (r *Run) WriteRejected(ctx context.Context, open int) error {
 	}
 	err := errors.Join(w.close(), r.rejected.Sync(), r.rejected.Close())
 	if err != nil {
-		_ = os.Remove(r.rejected.Name()) // a part of the lines would look like all of them
+		_ = os.Remove(r.rejected.Name()) // a partial file would look complete
 	}
 	return err
 }

@@ -1,6 +1,7 @@
 package payrun
 
-// This file recognizes payments that were sent under another batch name; see bank.FileMarkers.
+// This file recognizes payments that were sent under another batch name. For that, runs leave
+// markers in the bank, which are cancelled ids that later runs look up; see bank.FileMarkers.
 
 import (
 	"context"
@@ -19,9 +20,9 @@ import (
 func (r *Run) addToDigest(p *line) {
 	places, currency := 0, ""
 	if p.Amount.Scale == payfile.Minor {
-		places, _ = r.host.Places(r.currency(p)) // resolve has reported a failure
+		places, _ = r.host.Places(r.currency(p)) // resolve has already reported any error
 	}
-	if p.transfer.From.OfBank() && p.transfer.To.OfBank() { // other accounts have only one
+	if p.transfer.From.OfBank() && p.transfer.To.OfBank() { // a customer account implies its currency
 		currency = string(p.transfer.Currency)
 	}
 	r.plan.digest.Add(p.From, p.To, p.Amount.Canonical(places), currency)
@@ -41,16 +42,16 @@ type repeatGuard struct {
 	// is named after the file. Otherwise it is zero.
 	namesake time.Time
 
-	lists       []bank.BatchList // to which the run has yet to add its batch
+	lists       []bank.BatchList // the lists to which the run has yet to add its batch
 	namedIsOwed bool             // the run has yet to call MarkNamed
 	paidIsOwed  bool             // the run has yet to call MarkPaid
-	paidEarlier bool             // it must do so even if it pays nothing
+	paidEarlier bool             // call MarkPaid even if this run pays nothing
 }
 
 // findRepeats sets up the guard for a plan whose look-ups have succeeded.
 func (r *Run) findRepeats(ctx context.Context) (err error) {
 	o := &r.o
-	// A corrected file has other payments than those that its batch has recorded.
+	// Correcting a line changes the file's digest, so the batch has no markers for the new digest.
 	unrecorded := r.plan.corrected && r.summary.AlreadyCommitted > 0
 	if r.plan.done == r.summary.Total && !unrecorded || r.plan.numbered && (r.plan.open == 0 || o.Again || o.Demo) {
 		return nil
@@ -59,7 +60,8 @@ func (r *Run) findRepeats(ctx context.Context) (err error) {
 	g := &r.repeats
 	chosen := BatchName(o.OwnName) != r.batch.Name // the user has asked for this batch
 	g.namedIsOwed = chosen && o.OwnName != ""
-	g.paidIsOwed = !r.isCasual() // a newcomer's datastore shows only the transfers
+	// A user who is trying out the bank should see only transfers in datastore, and no markers.
+	g.paidIsOwed = !r.isCasual()
 	if r.plan.done == 0 && !(o.GlobalIDs && chosen) {
 		if g.found, err = g.markers.Find(ctx, o.OwnName, g.began); err != nil {
 			return err
@@ -111,7 +113,7 @@ func (r *Run) refuseNamed() error {
 		"to pay the whole file again, run: "+r.newBatchCommand())
 }
 
-// warnOfRepeats says so if another batch may have paid the lines that this run would send.
+// warnOfRepeats warns if another batch may have paid the lines that this run would send.
 func (r *Run) warnOfRepeats() {
 	switch g := &r.repeats; {
 	case r.plan.lookUpErr != nil:
@@ -154,8 +156,9 @@ func (g *repeatGuard) begin(ctx context.Context) {
 	}
 }
 
-// observe writes the marker for the warning once a line may have been paid. If the bank refuses
-// every line, the retry therefore gets no warning.
+// observe writes the "paid" marker as soon as a line may have been paid. That marker makes other
+// batches warn about the same payments. If the bank refuses every line, it is not written, so a
+// retry gets no warning.
 func (g *repeatGuard) observe(ctx context.Context, outcome client.Outcome) {
 	if g.paidIsOwed && (outcome == client.Committed || outcome == client.Unknown) {
 		g.paidIsOwed = false

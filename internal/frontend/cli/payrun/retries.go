@@ -1,7 +1,8 @@
 package payrun
 
-// The file of refused lines pays them under new ids. Overlapping exports put one bank-wide id into
-// several batches, and only one of those may offer it for a retry.
+// The file that --rejected writes pays refused lines under new ids. If payment files overlap, the
+// same bank-wide id appears in several batches. Only one batch may offer that line for a retry, or
+// it could be paid twice.
 
 import (
 	"context"
@@ -50,11 +51,12 @@ func (r *Run) findRefusedElsewhere(ctx context.Context, lines []*line) error {
 // retryClaims decides which refused lines a run offers for a retry.
 type retryClaims struct {
 	run    *Run
-	lost   payfile.Problems // those that Warn could not know of
-	failed error            // of a cluster that did not answer, and would delay every further line
+	lost   payfile.Problems // lines that could not be claimed, which Warn could not foresee
+	failed error            // the first failed claim; further claims are skipped to avoid delays
 }
 
-// claim reports whether only this batch offers a refused line.
+// claim tries to reserve the retry of a refused line for this batch, and reports whether the batch
+// may offer it.
 func (c *retryClaims) claim(ctx context.Context, p *line) (own bool) {
 	r := c.run
 	switch {

@@ -16,12 +16,12 @@ import (
 	"raftbank/internal/text/spool"
 )
 
-// ReversalOptions are the settings of a reversal. Of Options, those that concern sending the file's
-// own lines have no effect.
+// ReversalOptions are the settings of a reversal. The fields of Options that concern sending the
+// file's own lines have no effect.
 type ReversalOptions struct {
 	Options
-	Note  client.Note // of every refund
-	Terms bank.Terms  // likewise; without a date, each refund has that of its payment
+	Note  client.Note // attached to every refund
+	Terms bank.Terms  // apply to every refund; without a date, a refund gets its payment's date
 	// CompanyRefunds reports whether the bank can refund a payment between two company accounts.
 	CompanyRefunds func() bool
 	// Observe receives the result of every refund, concurrently.
@@ -81,7 +81,7 @@ type payment struct {
 	payer, payee   string // the names of its accounts
 	currency       client.Currency
 	committedNs    int64
-	date           string // effective, of the payment at first and then of its reversal
+	date           string // the payment's effective date, until chooseTerms sets the reversal's
 	reason, detail string // why it is not reversed; empty until it has been tried
 }
 
@@ -121,7 +121,7 @@ func parsePayment(f *spool.Fields) payment {
 	return p
 }
 
-// keep adds the payments of which something is left to a spool.
+// keep adds the payments that are not fully refunded to a spool.
 func keep(s *spool.Spool, payments []*payment) error {
 	var record spool.Record
 	for _, p := range payments {
@@ -146,8 +146,8 @@ func (v *Reversal) records(backward bool) iter.Seq2[*spool.Fields, error] {
 
 // Send reverses the payments that Check has found, last line first. That undoes a chain of payments
 // if the lines were paid in the file's order. They may not have been, so lines that lack funds are
-// tried again for as long as other lines succeed. Send stops early if ctx ends, and fails only if a
-// temporary file does. It sends nothing unless the token permits every line.
+// tried again for as long as other lines succeed. Send stops early if ctx ends, and returns an
+// error if it cannot use a temporary file. It sends nothing unless the token permits every line.
 func (v *Reversal) Send(ctx context.Context) error {
 	defer v.run.host.Progress("")
 	for ctx.Err() == nil && v.denied.Count == 0 {

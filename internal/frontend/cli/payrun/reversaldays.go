@@ -22,7 +22,7 @@ func (v *Reversal) compareDay(ctx context.Context, p *payment) error {
 	if err != nil {
 		return err
 	}
-	// Without the zone's data, only the warning is lost.
+	// If the time zone cannot be loaded, only a warning is lost, so the error is ignored.
 	committed, _ := v.run.calendar.dayOf(p.Reversal.CommittedAt)
 	booked := cmp.Or(p.Reversal.EffectiveDate, committed)
 	wanted = cmp.Or(wanted, chart.Today)

@@ -38,7 +38,8 @@ func (v *Reversal) Finish() error {
 	return v.ending(reasons)
 }
 
-// ending returns the error for lines that are not reversed, which reasons counts.
+// ending returns the error for lines that are not reversed, or nil. reasons counts those lines by
+// reason.
 func (v *Reversal) ending(reasons map[string]int) error {
 	s, again, not := v.summary, v.run.resumeCommand(), "not reversed"
 	if s.DryRun {

@@ -34,7 +34,7 @@ func (v *Reversal) chooseTerms(ctx context.Context, p *payment) (err error) {
 	case locked != nil:
 		p.reason, p.detail = string(client.ReasonPeriodLocked), locked.Error()
 	case given != "":
-		// Without the zone's data, only the warning is lost.
+		// If the time zone cannot be loaded, only a warning is lost, so the error is ignored.
 		committed, _ := calendar.dayOf(time.Unix(0, p.committedNs))
 		if given < cmp.Or(own, committed) {
 			v.early++

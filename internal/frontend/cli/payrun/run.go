@@ -33,7 +33,7 @@ func newAccess(c bank.Client, observe func(client.Result)) access {
 // Host is the command that runs the file. It prints messages, and knows how the user writes amounts
 // and commands.
 type Host interface {
-	// Notef prints a note that --quiet suppresses, and Tellf one that it does not.
+	// Notef prints a note unless --quiet is set. Tellf prints a note even with --quiet.
 	Notef(format string, args ...any)
 	Tellf(format string, args ...any)
 	// Warnf reports a warning about the file.
@@ -61,7 +61,7 @@ type Options struct {
 	Topology *shard.Topology
 	Now      func() time.Time
 	Caller   bank.Caller // has the rights of the token
-	Name     string      // of the file, for messages
+	Name     string      // the file's name, for messages
 	OwnName  string      // the file's default batch name; "": it has none
 	Batch    string      // as BatchName returns it
 
@@ -106,8 +106,8 @@ type Run struct {
 	capped    map[client.Account]bool // as in bank.Sequence, for the window
 	began     time.Time
 	sent      int
-	meanwhile int           // of the sent lines, those that a concurrent run of the batch had decided
-	paid      Totals        // by this run
+	meanwhile int           // sent lines that a concurrent run of the batch had already decided
+	paid      Totals        // what this run has paid
 	denied    *client.Error // the last line that the token did not permit
 	rejected  *os.File      // nil without Options.Rejected
 	refused   refusedLines
@@ -145,7 +145,8 @@ type Result struct {
 	Refused  int // lines that this run or an earlier one refused
 	// Meanwhile counts the lines that another run of the batch decided during this one.
 	Meanwhile int
-	// Paid has the sums of the lines that this run committed, and BatchPaid those of all committed lines.
+	// Paid has the sums of the lines that this run committed, and BatchPaid has the sums of all
+	// committed lines.
 	Paid, BatchPaid []report.CurrencyTotal
 	// FirstRefused has the first few of the refused lines.
 	FirstRefused []RefusedLine

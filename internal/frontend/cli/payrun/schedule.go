@@ -10,7 +10,7 @@ import (
 // job has the accounts on which a line's order depends. 0 means none.
 type job struct {
 	from, to client.Account
-	capped   bool // to has a maximum balance
+	capped   bool // the payee has a maximum balance
 }
 
 // schedule orders the lines of a file so that the result is the same as running them one at a time;

@@ -12,8 +12,8 @@ import (
 
 // Send sends every line that has no outcome yet, one window at a time. The progress line measures
 // its rate from began. A step of a course file runs after the lines above it are answered, and
-// before the lines below it are sent. Send stops early if ctx ends, and fails only if a temporary
-// file does.
+// before the lines below it are sent. Send stops early if ctx ends, and returns an error only if it
+// cannot use a temporary file.
 func (r *Run) Send(ctx context.Context, began time.Time) error {
 	defer r.host.Progress("")
 	r.began = began
@@ -173,7 +173,8 @@ func (r *Run) reportEarlier(p *line) {
 	r.o.OnLine(&p.Payment, t)
 }
 
-// findSolvent finds the payers whose lines need not wait for each other, and the payees whose lines must.
+// findSolvent finds the payers that can afford all their lines, which need not wait for each other.
+// It also finds the payees with a maximum balance, whose lines must keep their order.
 func (r *Run) findSolvent(ctx context.Context, lines []*line) {
 	parts := make([]client.Part, 0, len(lines))
 	for _, p := range lines {
@@ -190,7 +191,7 @@ func (r *Run) job(p *line) (j job) {
 	if p.refusal != nil { // it changes no account
 		return j
 	}
-	// The bank's own accounts can go negative, so no line depends on their balances.
+	// Company accounts can go negative, so no line depends on their balances.
 	if !r.solvent[p.transfer.From] && !p.transfer.From.OfBank() {
 		j.from = p.transfer.From
 	}

@@ -116,7 +116,7 @@ func (n *narrator) disconnected(e *event) *Step {
 type ballots map[string]*ballot
 
 type ballot struct {
-	yes     []string // clusters
+	yes     []string // the clusters that have voted yes
 	decided bool
 }
 

@@ -11,7 +11,8 @@ import (
 	"raftbank/internal/server/trace"
 )
 
-// Limits of a History. An action is also forgotten with the first of its events.
+// Limits of a History. An action other than the latest is also dropped when its first event is
+// dropped.
 const (
 	maxEvents     = 60_000
 	maxActions    = 50
@@ -34,7 +35,7 @@ type event struct {
 // fault is a fault that the demo has injected or removed.
 type fault struct {
 	label, sentence string
-	conditions      map[int]string // of all servers afterwards
+	conditions      map[int]string // each server's Bank.Condition after the fault
 }
 
 // Bank is the bank whose events are collected. sandbox.Bank implements it.
@@ -50,9 +51,9 @@ type Bank interface {
 type Action struct {
 	Number int    `json:"number"`
 	Title  string `json:"title"`
-	// Pays is set if the transfers that clients send during the action are its own.
+	// Pays is set if the transfers that clients send during the action belong to that action.
 	Pays bool `json:"-"`
-	// Crashes is set if their coordinator is killed.
+	// Crashes is set if the action kills the coordinator of its transfers.
 	Crashes bool `json:"-"`
 	Running bool `json:"running"`
 
@@ -71,7 +72,7 @@ type History struct {
 	events      []event    // by time
 	collectedNs int64      // when the last collection began
 	actions     []*Action
-	background  []string // ids; see Ignore
+	background  []string // ids of the background load's transfers; see Ignore
 }
 
 // NewHistory returns an empty History.
@@ -200,7 +201,7 @@ func (h *History) position(timeNs int64) int {
 // Report is what the page shows.
 type Report struct {
 	Clusters []Cluster `json:"clusters"`
-	Servers  []Server  `json:"servers"` // now
+	Servers  []Server  `json:"servers"` // the servers' current state
 	Actions  []Action  `json:"actions"` // oldest first
 	Scene    *Scene    `json:"scene,omitzero"`
 }
@@ -214,8 +215,8 @@ type Cluster struct {
 	Last  uint64 `json:"last"`
 }
 
-// Report collects the new events, and returns the scene of the action with a number. If there is no
-// such action, it returns the scene of the latest one.
+// Report collects the new events, and returns the scene of the action that has the given number. If
+// there is no such action, it returns the scene of the latest action.
 func (h *History) Report(ctx context.Context, number int) Report {
 	h.collecting.Lock()
 	h.collect(ctx)

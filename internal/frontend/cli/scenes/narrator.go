@@ -40,7 +40,8 @@ type connection struct {
 	conn   uint64
 }
 
-// rejection says that a follower has rejected an AppendEntries that follows an index.
+// rejection identifies an AppendEntries that a follower has rejected, by the index that precedes
+// its entries.
 type rejection struct {
 	follower int
 	index    uint64
@@ -68,7 +69,8 @@ func newNarrator(h *History, first, end int) *narrator {
 }
 
 // lostMessages returns the positions, from first on, of the messages between servers that were sent
-// but not received. A receipt belongs to the latest equal message that has none yet.
+// but not received. Each received message is matched with the latest equal sent message that is
+// still unmatched.
 func lostMessages(events []event, first int, collectedNs int64) map[int]bool {
 	type key struct {
 		from     int

@@ -49,8 +49,8 @@ func (n *narrator) majorityOf(server int) string {
 	return numbers[votes] + " of " + numbers[len(c.Servers)] + " votes"
 }
 
-// wrote describes a write that no message explains: a follower's that replaces entries, or that of a
-// leader that has not sent them.
+// wrote describes a write to the log that no message in the diagram explains. Either a follower
+// overwrites conflicting entries, or a leader appends entries that it has not sent to any follower.
 func (n *narrator) wrote(e *event) *Step {
 	if e.State.Role == "leader" {
 		if !n.before.lacksLast(e.Entries) || bookkeeping(e.Entries) {

@@ -24,7 +24,8 @@ type Scene struct {
 	Action
 	Before []Server `json:"before"`
 	Steps  []*Step  `json:"steps"`
-	// Heartbeats is the number that leaders sent between their first and last events in the scene.
+	// Heartbeats is the number of heartbeats that leaders sent between their first and last events
+	// in the scene.
 	Heartbeats uint64 `json:"heartbeats"`
 	// Unsent is set if no server has received the action's transfer.
 	Unsent bool `json:"unsent"`
@@ -51,14 +52,14 @@ type Step struct {
 	Style    Style  `json:"style"`
 	From     int    `json:"from"`
 	To       []int  `json:"to,omitzero"`
-	Lost     []int  `json:"lost,omitzero"` // those of To that have no record of receiving it
+	Lost     []int  `json:"lost,omitzero"` // recipients that have no record of receiving the message
 	Label    string `json:"label"`
 	Sentence string `json:"sentence"`
 	Repeats  int    `json:"repeats,omitzero"` // retries that are folded into this step
 	// Changed has the servers whose state differs from that of the previous step.
 	Changed []Server `json:"changed"`
 
-	ids []string // of the transfers that it concerns
+	ids []string // ids of the transfers that the step concerns
 }
 
 // repeats reports whether a step is a retry of another, with the same result.
@@ -70,8 +71,9 @@ func (s *Step) repeats(other *Step) bool {
 // selection decides which steps belong to a scene. A transfer's second phase continues after its
 // command has returned, so in a script it overlaps with the next transfers.
 type selection struct {
-	own, foreign map[string]bool // ids
-	// From nextNs, when the next action begins, until endNs only the own transfers are followed.
+	own, foreign map[string]bool // ids of this action's transfers, and of other transfers to leave out
+	// From nextNs, when the next action begins, until endNs only this action's own transfers are
+	// followed.
 	nextNs, endNs int64
 }
 
@@ -149,7 +151,8 @@ func (h *History) scene(i int) *Scene {
 	n := newNarrator(h, first, end)
 	n.awaitsCrash = action.Crashes
 	scene := &Scene{Action: *action, Before: n.state.changedSince(nil), Steps: h.gapsAround(action, min(end, h.position(selected.nextNs)))}
-	scene.Unsent = action.Pays && len(selected.own) == 0 && len(scene.Steps) == 0 // a gap may hide it
+	// The only steps so far are gaps in the record. If there is a gap, it may hide the transfer.
+	scene.Unsent = action.Pays && len(selected.own) == 0 && len(scene.Steps) == 0
 	shown := n.state.clone()
 	for j := first; j < end; j++ {
 		timeNs := h.events[j].TimeNs

@@ -15,7 +15,8 @@ type Server struct {
 	Term      uint64 `json:"term"`
 	Commit    uint64 `json:"commit"`
 	Condition string `json:"condition"` // see Bank
-	// Log has its last entries. It is never changed in place, so copies may share it.
+	// Log has the last entries of the server's Raft log. It is never changed in place, so copies
+	// may share it.
 	Log []trace.Entry `json:"log,omitzero"`
 }
 
@@ -24,7 +25,8 @@ type servers map[int]Server
 
 func (all servers) clone() servers { return maps.Clone(all) }
 
-// changedSince returns the servers whose state differs from an earlier one, by number.
+// changedSince returns the servers whose state differs from their state in earlier, sorted by
+// number.
 func (all servers) changedSince(earlier servers) []Server {
 	changed := []Server{}
 	for _, n := range slices.Sorted(maps.Keys(all)) {

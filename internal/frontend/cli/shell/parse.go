@@ -66,7 +66,7 @@ func commands() []*command {
 
 // Line is a parsed line. It is the zero value for a blank line or a comment.
 type Line struct {
-	Name  string // of the command, as help shows it
+	Name  string // the command's name, as help shows it
 	Args  []string
 	Fault bool // the command injects or removes a fault, and has no one-shot form
 }

@@ -46,7 +46,8 @@ type BankOptions struct {
 	Notef, Warnf func(format string, args ...any)
 	// Reload returns the configuration and its file if that has changed, and otherwise nil.
 	Reload func() (path string, t *shard.Topology)
-	// Cancelled reports whether the bank surely neither has a cluster nor plans to add it.
+	// Cancelled reports whether the bank confirms that it neither has a cluster nor plans to add
+	// it.
 	Cancelled func(context.Context, shard.Cluster) bool
 }
 
@@ -61,7 +62,8 @@ type Client interface {
 type Bank struct {
 	o   BankOptions
 	sup *Supervisor
-	// clusters are those that Start has started, and present is the bank as it found it.
+	// clusters lists the clusters that Start has started. present is the topology that the bank
+	// reported during Start.
 	clusters []shard.Cluster
 	present  *shard.Topology
 
@@ -137,8 +139,8 @@ func (b *Bank) Start(ctx context.Context, c Client) error {
 			return err
 		}
 	}
-	// A server that is about to refuse its directory should fail the start. One that waits to be
-	// replaced should not: the replacement needs a running bank.
+	// A server that is about to refuse its directory should fail the start. A server that waits to
+	// be replaced should not: the replacement needs a running bank.
 	deadline := time.Now().Add(startPatience)
 	return b.await(ctx, func(ctx context.Context) error {
 		err := allServersJoined(ctx, c)
@@ -205,7 +207,9 @@ func (b *Bank) Size() int { return len(b.present.Servers()) }
 func clustersAnswer(ctx context.Context, c Client, clusters []shard.Cluster) error {
 	for _, cluster := range clusters {
 		if cluster.Range.Len() == 0 {
-			continue // after many splits; allServersJoined waits for it
+			// Splits have left this cluster no founding account to read. allServersJoined waits for
+			// it instead.
+			continue
 		}
 		if _, err := c.Balance(ctx, client.Account(cluster.Range.First)); err != nil {
 			return err
@@ -316,7 +320,8 @@ func (b *Bank) watch(ctx context.Context, id shard.ServerID) error {
 		if time.Since(began) > stableAfter {
 			delay, failures = firstRestartDelay, 0
 		}
-		// A service manager signals all processes at once, and a server may be faster than this one.
+		// A service manager signals all processes at once, and a server may exit before this
+		// process handles its own signal.
 		if !pause(ctx, firstRestartDelay) {
 			return nil
 		}

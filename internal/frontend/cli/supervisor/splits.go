@@ -56,7 +56,8 @@ func (b *Bank) followSplits(ctx context.Context, watchers map[shard.ID]*watcher)
 	}
 }
 
-// warnOfLoss is for new clusters. Their split may not have happened, so the bank continues.
+// warnOfLoss warns that a new cluster has lost its majority. The bank keeps running, because the
+// split that creates the cluster may not have happened.
 func (b *Bank) warnOfLoss(c shard.ID, cause error) {
 	b.o.Warnf("The new cluster %s has no majority: %v. Fix the cause and restart this command", c, cause)
 }
