@@ -20,7 +20,7 @@ func TestSeedsWithCardsAdjustClearAndMeetCaps(t *testing.T) {
 	}
 	for _, what := range []string{"adjustments", "partial approvals", "holds lowered by a clearing", "refused for a cap"} {
 		if totals["cards"][what] == 0 {
-			t.Errorf("the count %q is zero: %v", what, totals["cards"])
+			t.Errorf("the count %q is zero, want at least 1; all counts: %v", what, totals["cards"])
 		}
 	}
 }
@@ -33,7 +33,7 @@ func TestCheckerExpectsARefusalOfAnAdjustmentWithoutAShard(t *testing.T) {
 	b.requireNoViolation()
 	b.check.cards.reportedAmountIsRight(op, &session.Result{Decision: txn.DecidedCommitted})
 	if !b.fired[CheckCards] {
-		t.Error("the checker accepted a commit")
+		t.Error("the checker accepted a commit on an account of no shard, want a violation")
 	}
 }
 

@@ -42,7 +42,7 @@ func TestUnchangedFileIsNotDamaged(t *testing.T) {
 		d, _ := diskWith(t, dataDir+"/MEMBERS", data)
 		d.damageFile(f, 0)
 		if d.damaged() != nil || d.fatal() != nil {
-			t.Errorf("%s of %d zeros counts as damage", f, len(data))
+			t.Errorf("%s of %d zeros counts as damage, want none because the file is unchanged", f, len(data))
 		}
 	}
 }
@@ -119,7 +119,7 @@ func TestServersRefuseDamagedLogs(t *testing.T) {
 		}
 	}
 	if found == 0 || fatal == 0 {
-		t.Errorf("%d disks were damaged, %d refused", found, fatal)
+		t.Errorf("%d disks were damaged and %d were refused, want at least one of each", found, fatal)
 	}
 }
 
@@ -168,7 +168,7 @@ func TestChangedPaddingIsNotDamage(t *testing.T) {
 			changed = changed || !bytes.Equal(before[b.from:b.to], n.data[b.from:b.to])
 		}
 		if (d.damaged() != nil) != changed || (d.fatal() != nil) != changed {
-			t.Errorf("seed %d: a block changed: %v, damage: %v, fatal: %v", seed, changed, d.damaged(), d.fatal())
+			t.Errorf("seed %d: a block changed: %v, damage: %v, fatal: %v; want fatal damage if a block changed, and otherwise no damage", seed, changed, d.damaged(), d.fatal())
 		}
 		if !changed {
 			missed++
@@ -218,7 +218,7 @@ func TestSuccessfulStartForgetsMissingFiles(t *testing.T) {
 		}
 		d.opened()
 		if (d.damaged() == nil) != ended {
-			t.Errorf("%s is missing after a start: damage %v", name, d.damaged())
+			t.Errorf("%s is missing after a start: got the damage %v, want it forgotten: %t", name, d.damaged(), ended)
 		}
 	}
 }
@@ -233,6 +233,6 @@ func TestCopyKeepsEmptyDirectories(t *testing.T) {
 	d.restore(c)
 	names, err := d.List(dataDir)
 	if err != nil || !slices.Equal(names, []string{"IDENTITY", "state"}) {
-		t.Errorf("a restored copy holds %v, %v", names, err)
+		t.Errorf("a restored copy contains %v (error: %v), want IDENTITY and state", names, err)
 	}
 }

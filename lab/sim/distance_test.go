@@ -17,7 +17,7 @@ func (b *steadyBank) measure(payments int) (medianUs int64, entries float64) {
 	before := b.proposals()
 	b.runFor(4 * second)
 	if len(b.tookUs) != payments {
-		b.t.Fatalf("%d of %d payments have ended", len(b.tookUs), payments)
+		b.t.Fatalf("%d of %d payments have ended after 4 s, want all", len(b.tookUs), payments)
 	}
 	slices.Sort(b.tookUs)
 	medianUs = b.tookUs[payments/2]
@@ -42,7 +42,7 @@ func TestDistantPaymentsDoNotWaitForEachOther(t *testing.T) {
 		b.after(b.rng.between(0, 3*second), func() { b.pay(func() {}) })
 	}
 	if medianUs, _ := b.measure(payments); medianUs > 4*roundTripUs+5*millisecond {
-		t.Errorf("the median is %d µs, want four round trips and a sync", medianUs)
+		t.Errorf("the median latency is %d µs, want four round trips and a sync", medianUs)
 	}
 }
 
@@ -55,7 +55,7 @@ func TestBusyFastNetworkKeepsOneEntryInFlight(t *testing.T) {
 	}
 	b.measure(payments)
 	if slices.Contains(invariant.Reached(), pipelinedMark) {
-		t.Error("several entries were in flight")
+		t.Error("a leader had several entries in flight, want one at a time on a fast network")
 	}
 }
 
@@ -89,5 +89,5 @@ func TestOrdinarySeedsHaveSeveralEntriesInFlight(t *testing.T) {
 			return
 		}
 	}
-	t.Error("none of 40 seeds had several entries in flight")
+	t.Error("none of 40 seeds had several entries in flight, want at least one such seed")
 }

@@ -54,7 +54,7 @@ func (b *steadyBank) mustCommit(x ledger.Transfer) {
 	home := b.check.truth(b.home(x.Debit)).ref
 	b.runUntil("the outcome", func() bool { return home.ids[x.ID] != nil })
 	if o := home.ids[x.ID]; o.state != ledger.Committed {
-		b.t.Fatalf("%s is %s: %s", operationText(o.op), o.state, o.reason)
+		b.t.Fatalf("%s is %s (%s), want it committed", operationText(o.op), o.state, o.reason)
 	}
 	b.runFor(10 * millisecond)
 }

@@ -22,7 +22,7 @@ func TestScenarioDamagedLastBlock(t *testing.T) {
 	}
 	b.kill(leader)
 	if !b.nemesis.damageLastBlock(damaged) {
-		t.Fatal("no block was damaged")
+		t.Fatal("the scenario could not damage the last block of the log")
 	}
 	b.heal(behind)
 	for range 2 {
@@ -65,14 +65,14 @@ func TestScenarioLastBlockDamagedOnAMajority(t *testing.T) {
 	for _, s := range damaged {
 		b.kill(s)
 		if !s.disk.flipLastBlock() {
-			t.Fatal("no block was damaged")
+			t.Fatal("the scenario could not damage the last block of the log")
 		}
 	}
 	for _, s := range b.serversOf(1) {
 		b.heal(s)
 	}
 	if b.leader(1).machine.State().TimeNs() >= paidNs {
-		t.Fatal("the payment has survived")
+		t.Fatal("the payment has survived, but the scenario needs it to be lost")
 	}
 	if since := b.lossReported(1); since == 0 || since >= paidNs {
 		t.Errorf("a payment at time %d is lost, but the reported loss begins at %d (0 means no report)", paidNs, since)
@@ -88,7 +88,7 @@ func TestScenarioLastBlockDamagedAfterAVote(t *testing.T) {
 	b.kill(leader)
 	b.runUntil("a vote", func() bool { return voter.synced.sentTerm > term && voter.synced.sentVote != 0 })
 	if !b.nemesis.damageLastBlock(voter) {
-		t.Fatal("no block was damaged")
+		t.Fatal("the scenario could not damage the last block of the log")
 	}
 	b.finish()
 }
@@ -106,7 +106,7 @@ func TestScenarioAwaitedServerGetsItsDirectoryBack(t *testing.T) {
 	b.runUntil("the payment's answer", func() bool { return paid })
 	b.kill(leader)
 	if !b.nemesis.damageLastBlock(damaged) {
-		t.Fatal("no block was damaged")
+		t.Fatal("the scenario could not damage the last block of the log")
 	}
 	b.heal(behind)
 	b.runUntil("a wait for the leader", func() bool { return damaged.awaited })

@@ -15,14 +15,14 @@ func TestSlowLeaderExcusesOnlyItsOwnShard(t *testing.T) {
 	slow := &server{shard: 2, trouble: troubleSlow, ledInTrouble: true}
 	n := &nemesis{w: &world{servers: []*server{{shard: 1}, slow, {shard: 3, trouble: troubleFlap}, {shard: 4, trouble: troubleCut, ledInTrouble: true}}}}
 	if !n.hadSlowLeader() || !n.hadSlowLeader(2) || !n.hadSlowLeader(1, 2) {
-		t.Error("a slow leader does not excuse its own shard")
+		t.Error("hadSlowLeader is false for shards that include shard 2, want true")
 	}
 	if n.hadSlowLeader(1) || n.hadSlowLeader(1, 3, 4) {
-		t.Error("a slow leader excuses other shards")
+		t.Error("hadSlowLeader is true for shards other than shard 2, want false")
 	}
 	slow.ledInTrouble = false
 	if n.hadSlowLeader() {
-		t.Error("a slow server that was never leader excuses a delay")
+		t.Error("hadSlowLeader is true although the slow server never led, want false")
 	}
 }
 
@@ -33,7 +33,7 @@ func TestOnlyASlowSourceGetsMoreTimePerCheckpointPart(t *testing.T) {
 	for from, want := range map[*server]int64{nil: tickUs + millisecond, slow: slowPartUs, flapping: tickUs + millisecond} {
 		to.partFrom = from
 		if to.partUs() != want {
-			t.Errorf("%+v: %d us", from, to.partUs())
+			t.Errorf("a part from the server %+v may take %d µs, want %d µs", from, to.partUs(), want)
 		}
 	}
 }
@@ -43,7 +43,7 @@ func TestOnlyASlowSourceGetsMoreTimePerCheckpointPart(t *testing.T) {
 func TestSlowResolveLimitGrowsWithOpenRequests(t *testing.T) {
 	for open, rounds := range map[int]int64{0: 0, 1: 1, 64: 1, 65: 2, 6400: 100} {
 		if got := (&workload{open: open}).slowResolveUs(); got != slowResolveUs+rounds*slowRoundUs {
-			t.Errorf("%d open: %d us", open, got)
+			t.Errorf("the limit for %d unfinished requests is %d µs, want %d µs", open, got, slowResolveUs+rounds*slowRoundUs)
 		}
 	}
 }
@@ -69,7 +69,7 @@ func TestSlowLeaderExcusesOnlyTheTransfersThatWaitForIt(t *testing.T) {
 		first := &submission{kind: askTransfer, content: b.load.last.sent[0]}
 		b.load.lastDone(first, &session.Result{Decision: txn.DecidedUnknown})
 		if b.fired[CheckProgress] == tc.excused {
-			t.Errorf("%+v: the violation is %v", tc, b.report.Violation)
+			t.Errorf("slow leader on %s, id check %t: got the violation %v, want a progress violation: %t", tc.slow, tc.idCheck, b.report.Violation, !tc.excused)
 		}
 	}
 }
