@@ -66,8 +66,8 @@ func (k *content) placedBy(m shard.Map) (p placed) {
 	return p
 }
 
-// payerShardsUnder returns, in the order of placement table m, the shards on which a customer pays, a
-// hold is captured or a refund is debited.
+// payerShardsUnder returns, in the order of placement table m, the shards on which a customer pays,
+// a hold is captured or a refund is debited.
 func (k *content) payerShards(m shard.Map) []shard.ID {
 	var payers []shard.ID
 	add := func(a shard.Account) {
