@@ -43,10 +43,12 @@ func newRefundCmd(a *App) *cobra.Command {
 			"several run at once. \"raftbank get-transfer PAYMENT\" shows them, and what is left.\n\n"+
 			"AMT is what the owner who paid gets back, or \"all\" for everything that is left, as with \"raftbank reverse\". "+
 			"Every other part, such as a fee, is refunded in proportion. If several owners paid, add --total to divide AMT "+
-			"among them; without it, the refund is refused unless the payer of the first part paid the most and no part between company accounts goes back. "+
+			"among them. Without --total, AMT is what the payer of the first part gets back. That payer must then have paid more than any other, "+
+			"and the refund must not include a part between company accounts.\n\n"+
 			"To choose the amounts yourself, give one for each part, with 0 for a part "+
 			"that is not refunded. A payment in several currencies can only be refunded whole. "+
-			"Parts between two company accounts go back only with --company-parts or an amount of their own, unless the payment has no other parts.\n\n"+
+			"By default, parts between two company accounts are not refunded. To refund them, add --company-parts or give an amount for each part. "+
+			"A payment that has only such parts needs neither.\n\n"+
 			"A refund is a transfer with its own id. Repeating it with the same --id returns the first outcome, and the "+
 			"same id with another amount is refused.\n\n"+
 			"Exit codes are the same as for \"raftbank transfer\".",

@@ -26,12 +26,13 @@ func newRevokeCmd(a *App) *cobra.Command {
 	var list string
 	var all, noWait bool
 	cmd := a.newCommand("revoke NAME|ID|TOKEN", "Revoke a token before it expires",
-		"An id, or the token itself, works on any machine that has the key file or a token with the right operate. "+
+		"You can revoke a token from any machine by giving its id or the token itself. You need the key file, or a token that has the \"operate\" right. "+
 			"A name alone revokes only the valid tokens that raftbank token list shows under it on this machine.\n\n"+
 			"With --all, a name revokes its tokens wherever they were created. To allow for clock skew, that includes tokens created in the next minute. "+
 			"The revocation takes effect at once, and the command then waits until new tokens of that name work.\n\n"+
-			"The history records the name only if token list shows tokens under it, and none of them has an owner. "+
-			"The servers' list of revocations keeps every such name for at least 400 days, or until a key change frees its entry, and no erasure removes it. "+
+			"A name may identify a customer, so the history leaves it out if raftbank token list shows no token of that name, or shows one that has an owner. "+
+			"However, every name that you revoke with --all stays in the servers' list of revocations for at least 400 days, or until a key change frees its entry. "+
+			"An erasure does not remove it. "+
 			"To keep a customer's name out of that list, revoke the tokens by id.\n\n"+
 			"Every cluster records the revocation in its log. Servers refuse the token from then on, and client servers within 10 seconds. "+
 			"If a cluster cannot be reached, the command names it and exits with 4; run it again.",
