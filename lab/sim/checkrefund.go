@@ -15,7 +15,7 @@ import (
 // refundFacts is what the checker knows about refunds, across all shards.
 //
 // Payments and refunds are both contents, the workload's records of operations. A leg is one part
-// of a payment, as returned by op.Parts. In contrast, content.parts lists the participating shards.
+// of a payment, as returned by op.Parts.
 type refundFacts struct {
 	// byPayment lists the refunds that the workload has created for each payment id, oldest first.
 	byPayment map[ledger.TransferID][]*content

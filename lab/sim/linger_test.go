@@ -48,12 +48,12 @@ func TestSlowResolveLimitGrowsWithOpenRequests(t *testing.T) {
 	}
 }
 
-// At the end of a run, lastTransfers sends a transfer from each shard to the next: here from C1 to
+// At the end of a run, lastTransfers sends transfers from each shard to the next: here from C1 to
 // C2, and so on, and from C4 back to C1. An unknown outcome is a violation, unless the transfer may
 // have waited for a shard with a slow leader.
 //
 // The test gives the first transfer an unknown outcome. That transfer may wait for its participants
-// C1 and C2, and for C4, whose transfer brings money to its payer. It waits for C3 only if the
+// C1 and C2, and for C4, whose transfers bring money to its payer. It waits for C3 only if the
 // client asks every shard whether the id is in use (Options.IDCheck).
 func TestSlowLeaderExcusesOnlyTheTransfersThatWaitForIt(t *testing.T) {
 	for _, tc := range []struct {
