@@ -77,7 +77,8 @@ func readPeriod(t *testing.T, s *State, q Period) (got []dated, page PeriodPage)
 			page, err = s.Archive().Period(from, q)
 		}
 		if err != nil || len(cursor) > 1000 || len(page.Lines) > q.Lines {
-			t.Fatalf("%+v: %d lines after a cursor of %d bytes: %v", q, len(page.Lines), len(cursor), err)
+			t.Fatalf("%+v: got %d lines, a cursor of %d bytes and error %v; want at most %d lines, at most 1000 bytes and no error",
+				q, len(page.Lines), len(cursor), err, q.Lines)
 		}
 		for _, l := range page.Lines {
 			if l.Row.State == Committed && !l.Opening {
@@ -170,11 +171,11 @@ func FuzzPastCursors(f *testing.F) {
 			_, _, err = m.Archive().Rewind(w, 3, 100, nil)
 			m.PastAccounts(w, 2)
 		}
-		from, second := m.PeriodCursor(1, 0, periodPrefix+text)
-		if second == nil {
-			_, second = m.Archive().Period(from, Period{ToNs: 100, Lines: 9, Budget: 100})
+		from, periodErr := m.PeriodCursor(1, 0, periodPrefix+text)
+		if periodErr == nil {
+			_, periodErr = m.Archive().Period(from, Period{ToNs: 100, Lines: 9, Budget: 100})
 		}
-		for _, err := range []error{err, second} {
+		for _, err := range []error{err, periodErr} {
 			if err != nil && !errors.Is(err, ErrCursor) && !errors.Is(err, ErrStatement) {
 				t.Error(err)
 			}

@@ -219,7 +219,7 @@ func (w *world) split(id shard.ID) {
 	dirtyPages(parent.State)
 	frozen := parent.Freeze()
 	if res := parent.at(w.now, stepCommand(Step{Kind: StepSplit, Plan: plan, Voters: voters})); res.Code != ResultChanged {
-		w.t.Fatalf("SPLIT: %+v", res)
+		w.t.Fatalf("SPLIT: %+v, want ResultChanged", res)
 	}
 	frozen.Step(1 << 20)
 	w.table = parent.Table()
@@ -231,12 +231,13 @@ func (w *world) split(id shard.ID) {
 	w.shards[plan.Split.Child] = child
 	saved := pagesOfCheckpoints{}.take(frozen)
 	for _, side := range []*logged{parent, child} {
-		back := restoreFrom(w.t, side.State, frozen.Rows, saved)
-		if back.Following() != (side == child) || side.Following() {
-			w.t.Fatalf("%s: following before SPLIT %t, and after it %t", side.Shard(), back.Following(), side.Following())
+		restored := restoreFrom(w.t, side.State, frozen.Rows, saved)
+		if restored.Following() != (side == child) || side.Following() {
+			w.t.Fatalf("%s: Following() is %t before SPLIT and %t after it, want %t and false",
+				side.Shard(), restored.Following(), side.Following(), side == child)
 		}
-		parent.log[len(parent.log)-1](back)
-		if !bytes.Equal(stateBytes(back), stateBytes(side.State)) || back.Hash() != side.Hash() {
+		parent.log[len(parent.log)-1](restored)
+		if !bytes.Equal(stateBytes(restored), stateBytes(side.State)) || restored.Hash() != side.Hash() {
 			w.t.Fatalf("%s differs between a replica with a checkpoint and one with the log", side.Shard())
 		}
 		for _, id := range ids {
