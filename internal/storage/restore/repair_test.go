@@ -73,12 +73,12 @@ func TestDirectoriesRepairEachOther(t *testing.T) {
 	b.must(err)
 	defer l.Close()
 	if c := l.Clusters[0]; c.Path != paths[0] || c.Repaired != 2 || len(l.LeftOut) > 0 {
-		t.Errorf("C1 is %+v, and %v was left out", c, l.LeftOut)
+		t.Errorf("C1 is %+v, and %v was left out; want 2 repaired blocks in %s, and nothing left out", c, l.LeftOut, paths[0])
 	}
 	to := filepath.Join(t.TempDir(), "new")
 	r, err := l.Restore(t.Context(), to, nil)
 	b.must(err)
-	wantPaid(t, to, r, 3, 1, 2, 3, 4, 5, 6, 7)
+	wantPaid(t, to, r, 3, 1, 2, 3, 4, 5, 6, 7) // 3 clusters, and the payments 1 to 7
 }
 
 func TestOnlyTheSameHistoryRepairsADirectory(t *testing.T) {
@@ -89,7 +89,7 @@ func TestOnlyTheSameHistoryRepairsADirectory(t *testing.T) {
 	}{
 		{"the other side of a split", b.whole(3), true},
 		{"an unrelated cluster", b.whole(2), false},
-		{"rows that are not committed", b.dir(1, 3, 2), false},
+		{"rows that are not committed", b.dir(1, 3, 2), false}, // C1 with 3 entries, 2 of them committed
 		{"a replica that has forked", b.rolledBack(), false},
 	} {
 		id, err := datadir.ReadIdentity(vfs.Default, c.source)
@@ -99,7 +99,7 @@ func TestOnlyTheSameHistoryRepairsADirectory(t *testing.T) {
 		m := b.damage(b.whole(1), 1)
 		err = repairAcrossSplits([]*member{m, source}, b.grown.Map())
 		if (err == nil) != c.repairs || err != nil && !strings.Contains(err.Error(), "rows 31 to 61") {
-			t.Errorf("%s: %v", c.name, err)
+			t.Errorf("%s: %v, want repaired=%t (an error must name rows 31 to 61)", c.name, err, c.repairs)
 		}
 		b.must(errors.Join(m.close(), source.close()))
 	}
