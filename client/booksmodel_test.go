@@ -121,7 +121,8 @@ func (m *booksModel) split(p Period) (before, during []modelPosting) {
 	return before, during
 }
 
-// lines returns opening, debits and credits by the line that each account is in.
+// lines returns the opening balance, debits and credits of each report line. lineOf maps an account
+// to its line.
 func (m *booksModel) lines(p Period, lineOf func(account string) string) map[string][3]int64 {
 	lines := map[string][3]int64{}
 	before, during := m.split(p)
@@ -245,7 +246,8 @@ func (m *booksModel) statement(name string, o HistoryOptions) (keys []string, ne
 	}
 }
 
-// netsOf returns an account's payments in the order of some postings, and what it received in each.
+// netsOf returns the keys of an account's payments in posting order, the net amount that the
+// account received in each payment, and the total.
 func netsOf(name string, postings []modelPosting) (keys []string, nets map[string]int64, total int64) {
 	nets = map[string]int64{}
 	for _, x := range postings {

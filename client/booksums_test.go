@@ -138,7 +138,7 @@ func scanPage[T any](t *testing.T, v *view.View, m wire.QueryRequest) T {
 	return ok[T](t)(view.Decode[T](view.Encode(ok[any](t)(scan.Answer(v)))))
 }
 
-// trial returns opening, debits and credits by line.
+// trial returns the opening balance, debits and credits of each line of a trial balance.
 func (k *sumsCheck) trial(q serverapi.ReportQuery) map[serverapi.TrialKey][3]int64 {
 	lines := map[serverapi.TrialKey][3]int64{}
 	for more := true; more; more = q.Row != 0 {

@@ -9,8 +9,8 @@ import (
 	"raftbank/internal/client/conn"
 )
 
-// A lookup waits briefly for a cluster that takes no part, since that may have another payment under
-// the id. It does not wait for a cluster that is known to be down.
+// A lookup waits briefly for a cluster that takes no part, since that cluster may have another
+// payment under the id. It does not wait for a cluster that is known to be down.
 func TestLookupDoesNotWaitForABystanderThatIsDown(t *testing.T) {
 	inBubble(t, Options{}, func(t *testing.T, n *network, c *Client) {
 		id := mustTransfer(t, c, 1, 2, 3).Transfer.ID

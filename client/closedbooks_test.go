@@ -21,7 +21,7 @@ func (n *network) addToChart(entries ...ledger.ChartEntry) {
 	})
 }
 
-// advance moves the bank's clock, and returns a time in between.
+// advance moves the bank's clock forward by d, and returns the time halfway through that step.
 func (n *network) advance(d time.Duration) (between time.Time) {
 	n.set(func() {
 		between = time.Unix(0, n.bank.NowNs).Add(d / 2)
@@ -81,7 +81,7 @@ func TestClosedDaysFollowTheRecordedOffsets(t *testing.T) {
 		withBooks(t, func(t *testing.T, n *network, c *Client) {
 			ctx := t.Context()
 			day := ok[ledger.Day](t)(parseDay("", "2031-03-27"))
-			// By the closer's data, the day ends at 03:00 UTC.
+			// In the time zone data of the client that closed the books, the day ends at 03:00 UTC.
 			n.addToChart(ledger.ChartEntry{Kind: ledger.ChartZone, Text: name}, ledger.OffsetEntry(-3*3600, day.OverNs()))
 			for i, wait := range []time.Duration{0, 14 * time.Hour, 2 * time.Hour} {
 				n.advance(wait)

@@ -46,7 +46,8 @@ func TestCompanyPartDoesNotGuessItsCurrency(t *testing.T) {
 		capture.Force = true
 		wantMessage(t, errorOf(c.CaptureHold(ctx, capture)), CodeUsage, "needs a currency")
 
-		// Neither a lookup nor a refusal may fill in the guess, which a retry would then name.
+		// Neither a lookup nor a refusal may write a guessed currency into the transfer. A retry
+		// would then appear to name that currency explicitly.
 		s.must(c.LookUp(ctx, feeFirst))
 		refused, err := c.Transfer(ctx, feeFirst[0])
 		wantMessage(t, err, CodeUsage, "needs a currency")
@@ -69,7 +70,7 @@ func TestKnownIDKeepsItsAnswerWithoutACurrency(t *testing.T) {
 		if home == 2 {
 			away = 1
 		}
-		// An earlier client sent the records that naming EUR gives.
+		// Naming EUR produces the same records that an earlier client sent without a currency.
 		payment := func(id ID, amount uint64, currency Currency) Transfer {
 			fee := Part{From: Fees, To: World, Amount: Units(175), Currency: currency}
 			return Transfer{ID: id, From: wallet, To: World, Amount: Units(amount), And: []Part{fee}}

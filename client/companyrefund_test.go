@@ -47,7 +47,7 @@ func TestReversalWithCompanyPartsUndoesAnyPayment(t *testing.T) {
 			}
 			first, date := parts[0], fmt.Sprintf("2031-0%d-15", 1+rng.IntN(3))
 			payment := Transfer{From: first.From, To: first.To, Amount: first.Amount, Currency: first.Currency, And: parts[1:], EffectiveDate: date, Overdraw: true}
-			if round%7 == 0 { // one that stays
+			if round%7 == 0 { // add a payment that is never refunded
 				must(c.Transfer(ctx, payment))
 			}
 			before := nonZeroBalances(t, c, customers)
@@ -101,7 +101,7 @@ func TestRefundBeforeItsPaymentWarns(t *testing.T) {
 			paid := must(c.Transfer(t.Context(), Transfer{From: 1, To: 11, Amount: Units(1), EffectiveDate: x.paid}))
 			res := must(c.Reverse(t.Context(), Refund{Payment: paid.Transfer.ID, EffectiveDate: x.refunded}))
 			if res.DatedBeforePayment != x.want {
-				t.Errorf("%+v: got %q", x, res.DatedBeforePayment)
+				t.Errorf("%+v: got %q, want %q", x, res.DatedBeforePayment, x.want)
 			}
 		}
 	})

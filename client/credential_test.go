@@ -42,11 +42,11 @@ func TestCredentialRefused(t *testing.T) {
 		{"b", io.EOF, true},
 		{"b", nil, false},
 		{"b, moved", nil, false},
-		{"b, moved", revoked, true}, // the old address does not vouch for the token
+		{"b, moved", revoked, true}, // an earlier success at the old address does not count
 	} {
 		c.current.Load().record(step.addr, shard.ServerID(step.addr[0]), step.err)
 		if err := c.Refused(); errors.Is(err, ErrUnauthorised) != step.refused {
-			t.Errorf("step %d: %v", i, err)
+			t.Errorf("step %d: %v, want refused=%t", i, err, step.refused)
 		}
 	}
 }

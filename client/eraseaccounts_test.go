@@ -69,7 +69,8 @@ func TestErasureOfManyAccountsEqualsErasingEach(t *testing.T) {
 		if got != want {
 			t.Errorf("with released leaders from search %d on, the clusters have\n%s\nwant\n%s", releasedFrom, got, want)
 		}
-		// Each of two clusters looks for the accounts, their captures, and the refunds of those.
+		// Each of two clusters looks for the accounts, their captures, and the refunds of those
+		// captures.
 		if releasedFrom == math.MaxInt && searches != 2*3 {
 			t.Errorf("the clusters were searched %d times", searches)
 		}

@@ -9,8 +9,9 @@ import (
 	"raftbank/internal/serverapi"
 )
 
-// captureEarly sends forced captures of the hold ID{1} of account 9: one to another cluster, which is
-// refunded, and one that is refused. All have the text "secret". Another hold's has the text "kept".
+// captureEarly sends forced captures of the hold ID{1} of account 9: one to another cluster, which
+// is refunded, and one that is refused. All have the text "secret". A capture of another hold has
+// the text "kept".
 func captureEarly(t *testing.T, c *Client) {
 	ctx, note := t.Context(), Note{Reference: "secret"}
 	must(c.CaptureHold(ctx, Capture{ID: ID{2}, Hold: ID{1}, From: 9, To: 11, Amount: Units(5), Force: true, Note: note}))

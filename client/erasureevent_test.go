@@ -28,7 +28,8 @@ func TestEachErasureHasOneOptInEvent(t *testing.T) {
 		inIndexedBank(t, func(t *testing.T, b *indexedBank, c *Client) {
 			ctx := t.Context()
 			orderAcrossClusters(t, c)
-			// C1 reports this payment, although its text counts on C2.
+			// C1 reports this payment's event, although the authoritative copy of its text is on
+			// C2.
 			must(c.Transfer(ctx, Transfer{ID: ID{4}, From: 11, To: 9, Amount: Units(1), Note: Note{Reference: "secret"}}))
 			must(c.Transfer(ctx, Transfer{ID: ID{5}, From: 9, To: 10, Amount: Units(1)}))
 			must(0, c.ChangeAccount(ctx, 9, Settings{State: AccountOpen, Metadata: &Metadata{"a": "secret"}}))

@@ -53,7 +53,7 @@ func TestHoldRetryThatCannotBeChecked(t *testing.T) {
 		wantError(t, "first request", err, nil)
 		n.set(func() {
 			n.editReply = func(_ shard.ServerID, r *wire.Reply) error {
-				if len(r.Body) > 0 && len(r.Results) == 0 { // of a query
+				if len(r.Body) > 0 && len(r.Results) == 0 { // the reply to a query
 					r.Status, r.Body = wire.StatusBusy, nil
 				}
 				return nil
@@ -65,7 +65,8 @@ func TestHoldRetryThatCannotBeChecked(t *testing.T) {
 	})
 }
 
-// TestRefusalSaysThatTheTimeIsAhead relies on the bubble's clock, which is 23 years behind the test bank's.
+// TestRefusalSaysThatTheTimeIsAhead relies on synctest's fake clock, which is 23 years behind the
+// test bank's.
 func TestRefusalSaysThatTheTimeIsAhead(t *testing.T) {
 	inBubble(t, Options{}, func(t *testing.T, _ *network, c *Client) {
 		for lasts, want := range map[time.Duration]string{time.Hour: "the bank's time is ahead", -time.Hour: "had already passed"} {

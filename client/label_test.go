@@ -9,7 +9,7 @@ import (
 	"raftbank/lab/fixtures/sessiontest"
 )
 
-// 0.4.0 could not read a backup whose configuration has the key.
+// Release 0.4.0 cannot read a backup whose configuration contains the key "label".
 func TestTheLabelIsInTheStatusButNotInBackups(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n, topology := newNetwork(), smallTopology()

@@ -59,7 +59,8 @@ func TestMissingRightIsReportedAtOnce(t *testing.T) {
 	})
 }
 
-// One leader refuses a refund with the words of its release, after another has voted for it.
+// One leader votes for a refund, and the other refuses it because a right is missing. The client
+// must recognize the refusal's text and return ErrUnauthorised.
 func TestLeaderRefusesForARight(t *testing.T) {
 	inBubble(t, Options{}, func(t *testing.T, n *network, c *Client) {
 		raiseLevel(t, c)

@@ -20,8 +20,8 @@ func TestPeriodsFollowTheTimeZone(t *testing.T) {
 		{"Europe/Berlin", "2026-03-29", ByDay, "2026-03-29T00:00:00+01:00", 1, 23},
 		{"Europe/Berlin", "2026-10-25", ByHour, "2026-10-25T00:00:00+02:00", 25, 25},
 		{"Asia/Kathmandu", "2026-12-21", ByHour, "2026-12-21T00:00:00+05:45", 24, 24},
-		{"America/Santiago", "2026-09-06", ByQuarter, "2026-09-06T01:00:00-03:00", 92, 23}, // it has no midnight
-		{"Pacific/Apia", "2011-12-30", ByDay, "2011-12-31T00:00:00+14:00", 1, 0},           // it did not exist
+		{"America/Santiago", "2026-09-06", ByQuarter, "2026-09-06T01:00:00-03:00", 92, 23}, // this day has no midnight
+		{"Pacific/Apia", "2011-12-30", ByDay, "2011-12-31T00:00:00+14:00", 1, 0},           // this zone skipped the day
 	} {
 		zone, err := time.LoadLocation(c.zone)
 		if err != nil {

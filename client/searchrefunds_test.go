@@ -17,7 +17,7 @@ func TestSearchListsTheRefundsOfAPayment(t *testing.T) {
 		order := pay(t, c, must(TextID("transfer", "ann", "order")), ann, shop, 1000, shop, fees, 100)
 		other := pay(t, c, ID{}, ann, shop, 500)
 		refund := func(payment ID, reference string, amounts ...uint64) Result {
-			<-time.After(time.Second) // on the bubble's clock, so that each refund has a time of its own
+			<-time.After(time.Second) // on the fake clock, so that each refund has a time of its own
 			synctest.Wait()
 			note := Note{Reference: reference, Metadata: map[string]string{"why": reference}}
 			return must(c.Refund(t.Context(), Refund{ID: NewID(), Payment: payment, Amounts: units(amounts...), Note: note}))

@@ -32,7 +32,8 @@ func wantError(t *testing.T, what string, got, want error) {
 	}
 }
 
-// TestSecondHoldIsRefused also checks that the refusal is final while the first cluster is silent.
+// TestSecondHoldIsRefused checks that a hold cannot reuse the id of a hold on another cluster. The
+// refusal must stay final while the first cluster is silent.
 func TestSecondHoldIsRefused(t *testing.T) {
 	inBubble(t, Options{}, func(t *testing.T, n *network, c *Client) {
 		ctx := t.Context()
@@ -45,7 +46,7 @@ func TestSecondHoldIsRefused(t *testing.T) {
 		}
 		r, err := c.CaptureHold(ctx, Capture{Hold: first.ID, To: 2, Amount: Units(1)})
 		if err != nil || r.Transfer.From != 1 {
-			t.Errorf("capture: %+v, %v", r.Transfer, err)
+			t.Errorf("capture: %+v, %v; want account 1 as the payer", r.Transfer, err)
 		}
 		_, err = c.Cancel(ctx, first.ID)
 		wantError(t, "cancel", err, ErrCommitted)

@@ -78,16 +78,17 @@ func compareWithSplits(w *twins, parents []shard.ID) {
 	}
 }
 
-// pager reads one page of a list. An item that has a "|" is in order only with the items that have the
-// same text before it.
+// pager reads one page of a list. An item may have the form "GROUP|TEXT", in which case its order
+// is defined only relative to the other items of its group.
 type pager func(ctx context.Context, c *Client, cursor string) (items []string, next string)
 
 // list is a list that is being read from both banks.
 type list struct {
-	w            *twins
-	name         string
-	read         pager
-	every, steps int // a page is read at every so many steps
+	w    *twins
+	name string
+	read pager
+	// every is the number of steps between two page reads. steps counts the steps.
+	every, steps int
 	items        map[*Client][]string
 	cursors      map[*Client]string
 }
@@ -144,7 +145,8 @@ func runningEvents(ctx context.Context, c *Client, after string) (items []string
 	return items, page.Next
 }
 
-// eventItem leaves out where an event is stored. Those of one account and its holds are in order.
+// eventItem formats an event as a pager item, without the fields that say where it is stored. The
+// events of one account and its holds form one ordered group.
 func eventItem(e Event) string {
 	group := e.ID.String()
 	if e.HoldInfo != nil {
@@ -344,7 +346,7 @@ func (w *twins) compareSearches() {
 	}
 }
 
-// postedByID adds up the posted lines of one of the bank's own accounts on all clusters.
+// postedByID adds up the posted lines of a company account on all clusters.
 func postedByID(ctx context.Context, c *Client, a Account) map[string]int {
 	sums := map[string]int{}
 	for cluster := range c.latest().topology.Clusters {

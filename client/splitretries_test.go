@@ -67,7 +67,7 @@ func TestRetriesAfterSplits(t *testing.T) {
 				w.same(fmt.Sprintf("request %d of round %d", i, round), func(c *Client) any {
 					r, err := request(c)
 					if r.Outcome == Committed {
-						r.Available = Amount{} // it explains refusals
+						r.Available = Amount{} // Available matters only for refusals
 					}
 					if i == 0 && round > 0 {
 						// The split happens during this request. If its refusal overtakes the other shard's
@@ -109,7 +109,7 @@ func TestCancelledAfterARestore(t *testing.T) {
 	}}
 	deriveOutcome(&r)
 	if r.Outcome != Aborted || r.Reason != ReasonCancelled {
-		t.Errorf("got %s, %s", r.Outcome, r.Reason)
+		t.Errorf("got %s, %s; want aborted with ReasonCancelled", r.Outcome, r.Reason)
 	}
 }
 

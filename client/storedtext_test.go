@@ -77,9 +77,10 @@ func TestAllReadersSeeTheSameText(t *testing.T) {
 		}
 		const readers = 6 // two lines in each statement, GetTransfer and the event
 		if got := referencesOf(t, c, id); got["payer's"] != readers {
-			t.Errorf("readers got %v", got)
+			t.Errorf("readers got %v, want the payer's text for all %d", got, readers)
 		}
-		// The flagged cluster alone tells the other sender that its text does not count.
+		// C1 has flagged its copy of the text as not authoritative. Its reply alone must tell the
+		// other sender that a different text was stored.
 		retry := withReference(id, "payee's")
 		op, _ := c.operation(t.Context(), nil, &retry, ledger.KindTransfer)
 		n.set(func() {
@@ -135,7 +136,7 @@ func TestOnlyFlaggedTextNeedsItsCluster(t *testing.T) {
 			t.Errorf("a flagged transfer: %+v, %v", r, err)
 		}
 		if e, err := c.Events(t.Context(), ""); err != nil || len(e.Events) != 0 || len(e.Silent) != 1 {
-			t.Errorf("events: %+v, %v", e, err)
+			t.Errorf("events: %+v, %v; want no events and one silent cluster", e, err)
 		}
 	})
 }
@@ -148,7 +149,7 @@ func TestRetryWithOtherText(t *testing.T) {
 				sent := withReference(NewID(), x.first)
 				sent.To = to
 				if r, err := c.Transfer(t.Context(), sent); err != nil || r.TextDiffers {
-					t.Fatalf("%+v, %v", r, err)
+					t.Fatalf("got %+v, %v; want success without TextDiffers", r, err)
 				}
 				sent.Note.Reference = x.retry
 				one, err := c.Transfer(t.Context(), sent)

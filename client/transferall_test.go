@@ -61,7 +61,8 @@ func TestLookUpOfAnAbandonedTransferAll(t *testing.T) {
 	})
 }
 
-// Only the refusal before an upgrade is the client's own; later ones are the bank's.
+// A payment has payers on two clusters. Before the upgrade, the client itself refuses it. After the
+// upgrade it reaches the bank, so a refusal must not be reported as local.
 func TestRefusalWithPayersApart(t *testing.T) {
 	inBubble(t, Options{}, func(t *testing.T, _ *network, c *Client) {
 		other := Account(c.topology.Clusters[1].Range.First)

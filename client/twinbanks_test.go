@@ -74,14 +74,16 @@ func (b *indexedBank) splitAfter(replies int, parent shard.ID, asLearner bool) {
 	})
 }
 
-// participants returns the shards that take part in an operation and descend from some founders.
+// participants returns the shards that take part in an operation and descend from the given
+// founding shards.
 func (b *indexedBank) participants(op ledger.Operation, founders ...shard.ID) []shard.ID {
 	table := b.bank.Topology.Map()
 	route, _ := ledger.Route(table, op)
 	return slices.DeleteFunc(slices.Clone(route.Shards()), func(s shard.ID) bool { return !slices.Contains(founders, ledger.Lineage(table, s)[0]) })
 }
 
-// vote has the participants that descend from some founders vote on an operation.
+// vote collects votes on an operation from the participants that descend from the given founding
+// shards.
 func (b *indexedBank) vote(op ledger.Operation, founders ...shard.ID) {
 	b.set(func() {
 		for _, s := range b.participants(op, founders...) {
@@ -135,12 +137,12 @@ type twins struct {
 	plain, grown *indexedBank
 	now          time.Time
 
-	accounts []Account // founding and opened
+	accounts []Account // the founding accounts and the opened accounts
 	owners   []string
-	ids      []ID // of all operations
-	payments []ID // that committed
+	ids      []ID // the ids of all operations
+	payments []ID // the ids of committed payments
 	holds    []Hold
-	open     []ledger.Operation // that some participant has not finished
+	open     []ledger.Operation // operations that some participant has not finished
 	erased   []string           // words that no row may have any more
 	metadata map[Account]string // the word in an account's metadata
 }
@@ -203,7 +205,7 @@ func must[T any](v T, err error) T {
 
 func oneOf[T any](w *twins, all []T) T { return all[w.random.IntN(len(all))] }
 
-// nextID returns a new id, and a note with a word of its own and a common one.
+// nextID returns a new id, and a note with one unique word and one word that notes share.
 func (w *twins) nextID() (ID, Note) {
 	n := len(w.ids) + 1
 	w.ids = append(w.ids, ID{14: byte(n >> 8), 15: byte(n)})

@@ -74,7 +74,8 @@ func TestPaymentsBetweenClusters(t *testing.T) {
 	request(t, "GET "+url+"/v1/accounts/ana:wallet", "", `"balance":"58"`)
 }
 
-// TestReportsShowOnlyTheTest also shows that features of the newest format level work.
+// TestReportsShowOnlyTheTest checks that a test bank begins empty, so its reports contain only the
+// test's own payments. It also uses features of the newest format level.
 func TestReportsShowOnlyTheTest(t *testing.T) {
 	t.Parallel()
 	bank, url := raftbanktest.New(t)
@@ -106,7 +107,8 @@ func TestReportsShowOnlyTheTest(t *testing.T) {
 	must(t, err)
 }
 
-// TestBalanceOfFees makes the first mistake of a user who tests a fee.
+// TestBalanceOfFees calls Balance on @fees, which is a likely mistake when testing a fee. The error
+// must name the right method.
 func TestBalanceOfFees(t *testing.T) {
 	t.Parallel()
 	bank, _ := raftbanktest.New(t)

@@ -115,7 +115,7 @@ type guideReader struct {
 	bank      *process.Bank
 	bin       string // has raftbank, and the page's Go program once it is built
 	variables string // shell assignments that the page has asked for
-	pin       string // of a protected bank
+	pin       string // the certificate pin, if the bank is protected
 }
 
 func newGuideReader(t *testing.T) *guideReader {

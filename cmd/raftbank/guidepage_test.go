@@ -19,8 +19,8 @@ type pageExample struct {
 	place    string // the page and line, for messages
 	language string // sh or go
 	code     string
-	right    string // that the text before it says it requires; "": none
-	want     string // the block after it, which shows its output; "": there is none
+	right    string // the required right, according to the preceding text; "" if none
+	want     string // the expected output, from the next block; "" if none
 	wantJSON bool
 }
 
@@ -90,7 +90,7 @@ func (e pageExample) shownBy(output string) bool {
 	return want != nil && matchesJSON(want, got)
 }
 
-// jsonValues decodes a sequence of JSON values; nil: text is not one.
+// jsonValues decodes a sequence of JSON values. It returns nil if text is not such a sequence.
 func jsonValues(text string) (values []any) {
 	for d := json.NewDecoder(strings.NewReader(text)); d.More(); {
 		var v any

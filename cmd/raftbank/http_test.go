@@ -68,8 +68,8 @@ func (n *network) wantPinned(token, addr string) {
 	}
 }
 
-// TestProtectedBankRequiresTokensOverHTTP also checks that callers can verify the client server's
-// certificate with the bank's key.
+// TestProtectedBankRequiresTokensOverHTTP checks tokens over HTTPS and plain HTTP. It also checks
+// that callers can verify the client server's certificate with the bank's key.
 func TestProtectedBankRequiresTokensOverHTTP(t *testing.T) {
 	n := newNetwork(t)
 	n.useLoopback()

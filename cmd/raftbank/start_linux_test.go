@@ -21,7 +21,7 @@ import (
 type started struct {
 	n      *network
 	cmd    *exec.Cmd
-	lines  chan string // of stdout and stderr; closed at the end
+	lines  chan string // lines of stdout and stderr; closed when the output ends
 	output string      // the lines read so far
 }
 
@@ -148,7 +148,8 @@ func (s *started) wantExit(code int) {
 	}
 }
 
-// TestStartKeepsItsData also shows that start and server continue each other's bank.
+// TestStartKeepsItsData checks that a bank's data survives restarts, and that "raftbank start" and
+// "raftbank server" can take turns running the same bank.
 func TestStartKeepsItsData(t *testing.T) {
 	n, port := newLocalNetwork(t)
 	s := n.startBank("--port", port)

@@ -5,7 +5,8 @@ import (
 	"time"
 )
 
-// With other ids, a later release would not recognize the files that this one has paid.
+// Marker ids must never change, or a later release would not recognize the files that this release
+// has paid.
 func TestMarkersKeepTheirIDs(t *testing.T) {
 	var m FileMarkers
 	m.payments.Add("shop:eur", "ana:eur", "1e1", "")

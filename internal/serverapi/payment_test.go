@@ -65,7 +65,8 @@ func TestEventKeepsItsJSON(t *testing.T) {
 	}
 }
 
-// Its empty id and payer are not valid values of their types.
+// An account's event must decode although its id and payer are empty, which is invalid in a
+// payment. StoredPayment must return an error for it.
 func TestEventOfAnAccountHasNoPayment(t *testing.T) {
 	e := decode[Event](t, `{"row":5,"kind":"set","id":"","from":"","to":"3","amount":"50","type":"account_changed",
 		"account":{"account":"3","change":{"version":1,"credit_line":"50","state":"frozen"}}}`)

@@ -31,7 +31,9 @@ func TestPagesFitTheNetwork(t *testing.T) {
 func TestReadIsOnePageAhead(t *testing.T) {
 	const end = 10
 	for _, x := range []struct {
-		lost, unwritable, want uint64 // the rows that fail, and the one at which the copy ends
+		// Reading fails at the row lost, and writing at the row unwritable. The copy must end at
+		// the row want.
+		lost, unwritable, want uint64
 		err                    error
 	}{{end, end, end, nil}, {6, end, 6, io.EOF}, {end, 4, 4, io.ErrShortWrite}} {
 		synctest.Test(t, func(t *testing.T) {

@@ -10,7 +10,8 @@ import (
 
 func TestGatherUntil(t *testing.T) {
 	const ms = time.Millisecond
-	// A target answers with its delay, except that the one of 20 ms fails.
+	// Each target is a delay, and returns that value after waiting for it. The 20 ms target fails
+	// instead.
 	targets := []time.Duration{50 * ms, 10 * ms, 20 * ms, 30 * ms}
 	ask := func(ctx context.Context, delay time.Duration) (time.Duration, error) {
 		if !Pause(ctx, delay) || delay == 20*ms {
@@ -19,8 +20,9 @@ func TestGatherUntil(t *testing.T) {
 		return delay, nil
 	}
 	for _, c := range []struct {
-		name    string
-		waits   map[int]time.Duration // by the target whose answer is enough
+		name string
+		// waits maps a target whose answer is sufficient to how much longer to wait for the others.
+		waits   map[int]time.Duration
 		took    time.Duration
 		arrived []int
 		errs    []error

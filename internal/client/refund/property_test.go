@@ -54,7 +54,8 @@ func randomPayment(rng *rand.Rand) *Payment {
 	return p
 }
 
-// inflow returns what the accounts that match received of some amounts, less what they paid.
+// inflow returns the net amount that the matching accounts receive if each part of p moves its
+// entry in amounts.
 func inflow(p *Payment, amounts []ledger.Amount, match func(shard.Account) bool) *big.Int {
 	sum := new(big.Int)
 	for i, part := range p.Parts {

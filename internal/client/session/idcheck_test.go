@@ -62,8 +62,9 @@ func TestBatchUnderOneID(t *testing.T) {
 	}
 }
 
-// A new table ends a pinned transfer, which hands its id on, and then reroutes the next one. That
-// one must still wait for every cluster.
+// A new placement table ends a transfer that is pinned to the old table. Its id passes to the next
+// waiting transfer, which is then rerouted. That transfer must still wait until every cluster has
+// answered the id check.
 func TestIDHandedOnAtASplit(t *testing.T) {
 	w := newWorld(t, Options{})
 	w.connect(1, 4)

@@ -35,7 +35,7 @@ func TestRightsOfPayments(t *testing.T) {
 	dated, overdraw := ledger.Terms{Day: 100}, ledger.Terms{Overdraw: true}
 	for what, c := range map[string]struct {
 		records []ledger.Record
-		beside  []keys.Rights // accounts
+		beside  []keys.Rights // the rights that allow it, besides the right "accounts"
 	}{
 		"a transfer":                    {pay(1, 2), []keys.Rights{keys.Transfer}},
 		"a refund":                      {refund(pay(1, 2)), []keys.Rights{keys.Transfer, keys.Refund}},

@@ -23,7 +23,7 @@ func TestRevokedNames(t *testing.T) {
 	var r Revocations
 	r.Add(revokedName("bob", 1000))
 	r.Add(revokedName("bob", 500)) // from a server that is behind
-	r.Add([]string{"ann"})         // an id
+	r.Add([]string{"ann"})         // a token id
 	for _, x := range []struct {
 		name string
 		from int64
@@ -75,7 +75,7 @@ func TestRetiredKeys(t *testing.T) {
 		t.Errorf("the server announces %v", reply.Keys)
 	}
 
-	var r Revocations // of a client server
+	var r Revocations // as a client server keeps them
 	r.Add(reply.Revoked)
 	r.Add([]string{ledger.FirstKeyText(1)}) // from a server that is behind
 	if err := r.Check(&keys.Token{SignedBy: oldKey.ID}); !errors.Is(err, keys.ErrRevoked) {
