@@ -47,7 +47,7 @@ func TestAccountFilters(t *testing.T) {
 					q.Limit = limit
 					page, next, err := c.Accounts(t.Context(), q)
 					if err != nil || len(page) > limit {
-						t.Fatalf("%+v: %d accounts, %v", q, len(page), err)
+						t.Fatalf("%+v: %d accounts, %v; want at most %d accounts", q, len(page), err, limit)
 					}
 					for _, a := range page {
 						got = append(got, a.Name)

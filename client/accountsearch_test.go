@@ -24,7 +24,7 @@ func (b *indexedBank) accountNames(q AccountQuery, limit int) string {
 		q.Limit = limit
 		page, next, err := b.c.Accounts(b.t.Context(), q)
 		if err != nil || len(page) > limit {
-			b.t.Fatalf("%+v: %d accounts, %v", q, len(page), err)
+			b.t.Fatalf("%+v: %d accounts, %v; want at most %d accounts", q, len(page), err, limit)
 		}
 		for _, a := range page {
 			names = append(names, a.Name)

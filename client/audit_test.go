@@ -15,11 +15,11 @@ func TestAudit(t *testing.T) {
 	n := newNetwork()
 	c := n.open(t, Options{})
 	if r, err := c.Transfer(t.Context(), Transfer{From: 1, To: 11, Amount: Units(4)}); err != nil || r.Outcome != Committed {
-		t.Fatalf("%+v %v", r, err)
+		t.Fatalf("got %+v %v, want committed", r, err)
 	}
 	a, err := c.Audit(t.Context())
 	if err != nil || a.OK == nil || !*a.OK || a.Error != nil {
-		t.Fatalf("%+v %v", a, err)
+		t.Fatalf("got %+v %v, want a successful audit", a, err)
 	}
 	if a.Total != "200" || a.Expected != "200" || a.Accounts != 20 || a.Epoch != 1 || len(a.Shards) != 2 ||
 		a.Shards[0].Totals[0].Customers != "96" || a.Shards[1].Totals[0].Customers != "104" {
@@ -63,7 +63,7 @@ func TestAuditWithoutACut(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Millisecond)
 	defer cancel()
 	if a, err = c.Audit(ctx); err != nil || a.OK != nil || !strings.HasPrefix(a.Error.Message, "the audit was cancelled or timed out") {
-		t.Errorf("%+v %v", a.Error, err)
+		t.Errorf("got %+v %v, want a cancelled audit without a verdict", a.Error, err)
 	}
 	c.Close()
 	if _, err = c.Audit(t.Context()); err != ErrClosed {

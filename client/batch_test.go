@@ -17,7 +17,7 @@ func TestTransferBatch(t *testing.T) {
 		}
 		got, err := c.TransferBatch(t.Context(), batch)
 		if !errors.Is(err, ErrInsufficientFunds) || len(got) != len(batch) {
-			t.Fatalf("%d results, %v", len(got), err)
+			t.Fatalf("%d results, %v; want %d results and ErrInsufficientFunds", len(got), err, len(batch))
 		}
 		for i, want := range []struct {
 			kind    Kind
@@ -90,7 +90,7 @@ func TestBatchRetryWithoutTextIsReportedAsCommitted(t *testing.T) {
 			}
 			x.Note = Note{}
 			if rs, err := c.TransferBatch(t.Context(), []Transfer{x}); err != nil || rs[0].Outcome != Committed {
-				t.Errorf("to %s: %s %s, %v", to, rs[0].Outcome, rs[0].Reason, err)
+				t.Errorf("to %s: %s %s, %v; want committed", to, rs[0].Outcome, rs[0].Reason, err)
 			}
 			if tally, err := c.TransferMany(t.Context(), []Transfer{x}); err != nil || len(tally.Others) > 0 || len(tally.Committed) != 1 {
 				t.Errorf("to %s, of many: %+v, %v", to, tally, err)

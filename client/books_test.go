@@ -112,13 +112,13 @@ func TestClosedPeriodRefusesDatedPayments(t *testing.T) {
 		_, err := c.Books().Close(ctx, "2031-03-27")
 		wantMessage(t, err, CodeUsage, "before it has ended")
 		if chart := ok[Chart](t)(c.Books().Close(ctx, "2031-02-28")); chart.ClosedThrough != "2031-02-28" || chart.ClosingThrough != "" {
-			t.Errorf("%+v", chart)
+			t.Errorf("got %+v, want books closed through 2031-02-28, and no close in progress", chart)
 		}
 		ok[Result](t)(c.Transfer(ctx, early)) // a retry gets its first answer
 		for _, late := range []Transfer{{From: 1, To: 2, Amount: Units(1)}, {From: 1, To: 12, Amount: Units(1)}, {From: 1, To: 12, All: true}, {From: World, To: Fees, Amount: Units(1)}} {
 			late.EffectiveDate = "2031-02-28"
 			if _, err := c.Transfer(ctx, late); !errors.Is(err, ErrPeriodLocked) {
-				t.Errorf("%+v: %v", late, err)
+				t.Errorf("%+v: %v, want ErrPeriodLocked", late, err)
 			}
 		}
 		refund := Refund{ID: NewID(), Payment: early.ID, Amount: Units(1), EffectiveDate: "2031-02-01"}
@@ -132,14 +132,14 @@ func TestClosedPeriodRefusesDatedPayments(t *testing.T) {
 			t.Error("the retry of a refund with another date was no conflict")
 		}
 		if report := ok[TrialBalance](t)(c.Books().TrialBalance(ctx, ReportQuery{Period: Period{To: "2031-02-28"}})); !report.Closed {
-			t.Errorf("%+v", report.ReportHead)
+			t.Errorf("got %+v, want a closed period", report.ReportHead)
 		}
 		if _, err := c.Books().SetTimeZone(ctx, "Europe/Berlin"); !errors.Is(err, ErrOtherSettings) {
 			t.Errorf("a zone after a close: %v", err)
 		}
 		chart := ok[Chart](t)(c.Books().Reopen(ctx, "2031-02-15"))
 		if chart.ClosedThrough != "2031-02-14" || len(chart.Changes) != 2 || chart.Changes[1].Action != "reopened" || chart.Changes[1].Date != "2031-02-15" {
-			t.Errorf("%+v", chart)
+			t.Errorf("got %+v, want books reopened from 2031-02-15", chart)
 		}
 		ok[Result](t)(c.Transfer(ctx, Transfer{From: 1, To: 12, Amount: Units(1), EffectiveDate: "2031-02-15"}))
 	})
@@ -224,7 +224,7 @@ func TestFinancialStatementsFollowTheTypes(t *testing.T) {
 		}
 		report := ok[TrialBalance](t)(c.Books().TrialBalance(ctx, ReportQuery{Period: Period{From: "2031-03-01"}}))
 		if income := report.IncomeStatement().Currencies[0]; income.Revenue.Total != "7" || income.Expenses.Total != "2" || income.NetIncome != "5" {
-			t.Errorf("%+v", income)
+			t.Errorf("got %+v, want revenue 7, expenses 2 and net income 5", income)
 		}
 		sheet := report.BalanceSheet().Currencies[0]
 		if sheet.Assets.Total != "198" || sheet.Claims != "198" || sheet.OwedToCustomers != "188" ||

@@ -93,7 +93,7 @@ func TestCancelledIDGetsNoAdviceToUseANewOne(t *testing.T) {
 		for _, x := range []Transfer{unsent, half} {
 			_, err := c.Transfer(t.Context(), x)
 			if !errors.Is(err, ErrCancelled) || strings.Contains(err.Error(), "new id") {
-				t.Errorf("%s -> %s: %v", x.From, x.To, err)
+				t.Errorf("%s -> %s: %v, want ErrCancelled without the advice to use a new id", x.From, x.To, err)
 			}
 		}
 	})

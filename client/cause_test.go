@@ -70,7 +70,7 @@ func TestRefusalsCanShowTheAccountName(t *testing.T) {
 	} {
 		r := Result{Outcome: Aborted, Reason: reason, Account: 4711}
 		if got := apiError(t, r.Err(), CodeRefused).Naming("shop:eur"); !strings.Contains(got, "shop:eur") || strings.Contains(got, "4711") {
-			t.Errorf("%s: %s", reason, got)
+			t.Errorf("%s: %s, want the account's name instead of its number", reason, got)
 		}
 	}
 }

@@ -148,7 +148,7 @@ func TestConcurrentCallers(t *testing.T) {
 		wg.Wait()
 		out, err := c.CheckConservation(t.Context())
 		if err != nil || out.OK == nil || !*out.OK || out.Total != "200" {
-			t.Errorf("check: %+v, %v", out, err)
+			t.Errorf("check: %+v, %v; want OK with a total of 200", out, err)
 		}
 	})
 }
@@ -158,17 +158,17 @@ func TestClusterThatIsDownIsReportedAsUnavailable(t *testing.T) {
 		n.set(func() { n.down[1], n.down[2], n.down[3] = true, true, true })
 		r := mustTransfer(t, c, 1, 11, 1)
 		if r.Outcome != Unavailable || r.Shard != 1 || r.Detail != "no server of C1 answers (127.0.0.1:9001, 9002, 9003)" {
-			t.Errorf("got %s %d %q", r.Outcome, r.Shard, r.Detail)
+			t.Errorf("got %s %d %q, want unavailable because no server of C1 answers", r.Outcome, r.Shard, r.Detail)
 		}
 		apiError(t, r.Err(), "unavailable")
 		_, err := c.Balance(t.Context(), 1)
 		e := apiError(t, err, "unavailable")
 		if e.Hint != "start a server with raftbank server 1, or a whole bank on this machine with raftbank start" || !e.Retryable || e.Shard != 1 {
-			t.Errorf("got %+v", e)
+			t.Errorf("got %+v, want a retryable error for C1 with the hint to start a server", e)
 		}
 		_, err = c.BalanceAt(t.Context(), 2, 1)
 		if e := apiError(t, err, "unavailable"); !strings.HasPrefix(e.Message, "server 2 of C1 (127.0.0.1:9002) does not answer") {
-			t.Errorf("got %q", e.Message)
+			t.Errorf("got %q, want it to say that server 2 does not answer", e.Message)
 		}
 		if r := mustTransfer(t, c, 11, 12, 1); r.Outcome != Committed {
 			t.Errorf("the other cluster: got %s, want committed", r.Outcome)
@@ -183,7 +183,7 @@ func TestUnknownAndResolve(t *testing.T) {
 		begin := time.Now()
 		r := mustTransfer(t, c, 1, 11, 1)
 		if r.Outcome != Unknown || r.Shard != 2 {
-			t.Fatalf("got %s %d %q", r.Outcome, r.Shard, r.Detail)
+			t.Fatalf("got %s %d %q, want an unknown outcome on shard 2", r.Outcome, r.Shard, r.Detail)
 		}
 		if took := time.Since(begin); took < 3900*time.Millisecond || took > 4200*time.Millisecond {
 			t.Errorf("it took %s, want the deadline of 3 s and the grace of 1 s", took)
@@ -213,7 +213,7 @@ func TestTransferEndsWithItsContext(t *testing.T) {
 		defer cancel()
 		r, err := c.Transfer(ctx, Transfer{From: 1, To: 2, Amount: Units(1)})
 		if !errors.Is(err, ErrUnknownOutcome) || r.Latency != 100*time.Millisecond {
-			t.Errorf("got %s after %s, %v", r.Outcome, r.Latency, err)
+			t.Errorf("got %s after %s, %v; want ErrUnknownOutcome after 100ms", r.Outcome, r.Latency, err)
 		}
 		done, stop := context.WithCancel(t.Context())
 		stop()
@@ -243,7 +243,7 @@ func TestResolveAndCancel(t *testing.T) {
 			t.Errorf("resolve of nothing: %v, want ErrNotFound", err)
 		}
 		if r, err := c.Cancel(t.Context(), id); err != nil || r.Outcome != Aborted || r.Reason != ReasonCancelled {
-			t.Errorf("cancel: %+v, %v", r, err)
+			t.Errorf("cancel: %+v, %v; want aborted with ReasonCancelled", r, err)
 		}
 		r, _ := c.Transfer(t.Context(), Transfer{ID: id, From: 1, To: 2, Amount: Units(1)})
 		if r.Outcome != Aborted || r.Reason != ReasonCancelled {
@@ -264,10 +264,10 @@ func TestReplicas(t *testing.T) {
 		n.set(func() { n.down[2] = true })
 		b, err := c.Replicas(t.Context(), 1)
 		if err != nil || !b.Strong || b.Balance != "10" || b.Available != "10" || len(b.Replicas) != 3 {
-			t.Fatalf("got %+v, %v", b, err)
+			t.Fatalf("got %+v, %v; want a strong balance of 10 and 3 replicas", b, err)
 		}
 		if !b.Replicas[0].Up || b.Replicas[0].Role != "leader" || b.Replicas[1].Up || b.Replicas[2].Role != "follower" {
-			t.Errorf("got %+v", b.Replicas)
+			t.Errorf("got %+v, want a leader, a server that is down and a follower", b.Replicas)
 		}
 		n.set(func() { n.bank.Leaders[1] = 0 })
 		b, err = c.Replicas(t.Context(), 1)
@@ -275,11 +275,11 @@ func TestReplicas(t *testing.T) {
 			t.Errorf("without a leader: %+v, %v", b, err)
 		}
 		if b.Error.Message != "C1 has no leader (2 of 3 servers answer)" {
-			t.Errorf("got %q", b.Error.Message)
+			t.Errorf("got %q, want it to say that C1 has no leader", b.Error.Message)
 		}
 		_, err = c.Replicas(t.Context(), 21)
 		if e := apiError(t, err, "refused"); e.Message != "account 21 does not exist: this bank holds 1-20" {
-			t.Errorf("got %q", e.Message)
+			t.Errorf("got %q, want it to say that account 21 is outside 1-20", e.Message)
 		}
 	})
 }
@@ -289,10 +289,10 @@ func TestStatusAndExplain(t *testing.T) {
 		n.set(func() { n.down[6] = true })
 		st, err := c.Status(t.Context())
 		if err != nil || len(st.Shards) != 2 || st.Shards[1].Leader == nil || *st.Shards[1].Leader != 4 || st.Error != nil {
-			t.Fatalf("got %+v, %v", st, err)
+			t.Fatalf("got %+v, %v; want 2 shards, with server 4 leading the second", st, err)
 		}
 		if s := st.Shards[1].Servers[2]; s.Up || s.Server != 6 || s.Addr != "127.0.0.1:9006" || s.Note == "" {
-			t.Errorf("got %+v", s)
+			t.Errorf("got %+v, want server 6 down, with its address and a note", s)
 		}
 		x := mustTransfer(t, c, 1, 11, 2)
 		<-time.After(30 * time.Millisecond) // on the fake clock; FINISH is sent within 20 ms
@@ -452,7 +452,7 @@ func TestSilentClusterOfAnotherBank(t *testing.T) {
 		apiError(t, err, "usage")
 		_, err = c.Balance(t.Context(), 11)
 		if e := apiError(t, err, "unavailable"); !strings.Contains(e.Hint, "--config FILE") {
-			t.Errorf("got %+v", e)
+			t.Errorf("got %+v, want a hint about --config", e)
 		}
 	})
 }
@@ -463,11 +463,11 @@ func TestWrongServerAtAddress(t *testing.T) {
 		_, err := c.BalanceAt(t.Context(), 1, 1)
 		e := apiError(t, err, "usage")
 		if !strings.Contains(e.Message, "the configurations differ: 127.0.0.1:9001 is server 7 of C1, not server 1 of C1") {
-			t.Errorf("got %q", e.Message)
+			t.Errorf("got %q, want it to say that the address belongs to server 7", e.Message)
 		}
 		n.set(func() { n.bank.Leaders[1] = 2 })
 		if r := mustTransfer(t, c, 1, 2, 1); r.Outcome != Committed {
-			t.Errorf("got %s", r.Outcome)
+			t.Errorf("got %s, want committed", r.Outcome)
 		}
 	})
 }
@@ -546,7 +546,7 @@ func TestNewIDIsOrdered(t *testing.T) {
 	for range 1000 {
 		next := NewID()
 		if bytes.Compare(next[:], last[:]) <= 0 {
-			t.Fatalf("%s after %s", next, last)
+			t.Fatalf("%s after %s, want increasing ids", next, last)
 		}
 		last = next
 	}

@@ -38,7 +38,7 @@ func TestDatastoreInPages(t *testing.T) {
 		})
 		v, err := c.Datastore(t.Context(), 0, DatastoreQuery{})
 		if err != nil || len(v.Servers) != 6 {
-			t.Fatalf("%d servers, %v", len(v.Servers), err)
+			t.Fatalf("%d servers, %v; want 6 servers", len(v.Servers), err)
 		}
 		for i, s := range v.Servers {
 			rows := 6

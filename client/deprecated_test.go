@@ -34,7 +34,7 @@ func TestReadOptions(t *testing.T) {
 			t.Errorf("one server cannot know that every shard has cancelled an id: %+v, %v", r, err)
 		}
 		if _, err := c.GetTransferWith(t.Context(), id, ReadOptions{Server: 99}); !errors.Is(err, &Error{Code: CodeUsage}) {
-			t.Errorf("server 99: %v", err)
+			t.Errorf("server 99: %v, want a usage error", err)
 		}
 	})
 }

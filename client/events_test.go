@@ -21,7 +21,7 @@ func TestEventsReportEachCommitOnce(t *testing.T) {
 	defer func() { _ = c.Close() }()
 	now, err := c.Events(t.Context(), client.Now)
 	if err != nil || len(now.Events) != 0 {
-		t.Fatalf("%v, %+v", err, now)
+		t.Fatalf("got %v, %+v; want no events", err, now)
 	}
 	want := map[client.ID]bool{}
 	for _, x := range []client.Transfer{{From: 1, To: 2}, {From: 1001, To: 1002}, {From: 1, To: 1001}, {From: 1001, To: 1}, {From: 3, To: 4, Amount: client.Units(99)}} {

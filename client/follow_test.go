@@ -245,7 +245,7 @@ func TestIncompatibleTableFailsAtOnce(t *testing.T) {
 		_, err := c.Balance(t.Context(), 1)
 		apiError(t, err, CodeUsage)
 		if r := mustTransfer(t, c, 1, 2, 1); r.Outcome != Unavailable || r.Latency > conn.Tick {
-			t.Errorf("got %s after %v", r.Outcome, r.Latency)
+			t.Errorf("got %s after %v, want unavailable within one tick", r.Outcome, r.Latency)
 		}
 	})
 }
@@ -260,7 +260,7 @@ func TestStaleReadOfServerWithoutTable(t *testing.T) {
 		}
 		n.set(func() { n.bank.Leaders[2] = 4 })
 		if b, err := c.BalanceAt(t.Context(), 5, 11); err != nil || b.Balance != "10" {
-			t.Errorf("afterwards: %q, %v", b.Balance, err)
+			t.Errorf("afterwards: %q, %v; want a balance of 10", b.Balance, err)
 		}
 	})
 }

@@ -96,7 +96,7 @@ func TestPaymentSentToTheLostBankStaysUnknown(t *testing.T) {
 		defer c.Close()
 		r, err := c.Transfer(t.Context(), Transfer{From: 1, To: 2, Amount: Units(1)})
 		if !errors.Is(err, ErrUnknownOutcome) || r.Cause != CauseOtherBank {
-			t.Errorf("%s, cause %q: %v", r.Outcome, r.Cause, err)
+			t.Errorf("%s, cause %q: %v; want ErrUnknownOutcome with CauseOtherBank", r.Outcome, r.Cause, err)
 		}
 		if again, err := c.Resolve(t.Context(), r.Transfer.ID); again.Outcome != Unknown {
 			t.Errorf("resolved as %s: %v", again.Outcome, err)

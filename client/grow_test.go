@@ -22,7 +22,7 @@ func TestGrow(t *testing.T) {
 	inBubble(t, Options{}, func(t *testing.T, n *network, c *Client) {
 		n.set(n.bank.RaiseLevel)
 		if g, err := c.CheckGrow(t.Context(), thirdCluster()); err != nil || g.Stage != GrowNotStarted {
-			t.Fatalf("check: %+v, %v", g, err)
+			t.Fatalf("check: %+v, %v; want GrowNotStarted", g, err)
 		}
 		if _, open := n.bank.State(1).OpenPlan(); open {
 			t.Error("the check has opened a plan")
@@ -30,7 +30,7 @@ func TestGrow(t *testing.T) {
 		var stages []GrowStage
 		g, err := c.Grow(t.Context(), thirdCluster(), func(g Growth) { stages = append(stages, g.Stage) })
 		if err != nil || g.Placement != 2 || g.AlreadyDone {
-			t.Fatalf("got %+v, %v", g, err)
+			t.Fatalf("got %+v, %v; want a new split to placement 2", g, err)
 		}
 		if want := []GrowStage{GrowPlanned, GrowCopying, GrowHandover, GrowAnnouncing, GrowDone}; !slices.Equal(slices.Compact(stages), want) {
 			t.Errorf("stages %v, want %v", stages, want)
@@ -66,7 +66,7 @@ func TestGrowWaitsAndIsCancelled(t *testing.T) {
 			t.Errorf("waited for %q, want %q", waits, want)
 		}
 		if e := apiError(t, err, CodeUnavailable); !e.Retryable || g.Stage != GrowCopying {
-			t.Errorf("interrupted: %+v, %+v", g, e)
+			t.Errorf("interrupted: %+v, %+v; want a retryable error at the stage GrowCopying", g, e)
 		}
 		if v, err := c.Capacity(t.Context()); err != nil || v.Growth == nil || v.Growth.Child != 3 || len(v.Growth.Servers) != 3 || v.Growth.Waiting != start {
 			t.Errorf("capacity: %+v, %v", v.Growth, err)

@@ -135,7 +135,7 @@ func TestInterruptedHistoryResumesFromItsCursor(t *testing.T) {
 		}
 		rest, err := c.History(t.Context(), 1, HistoryOptions{Cursor: h.Next})
 		if err != nil || len(rest.Lines) != 3 || rest.Lines[0].Balance != "8" || rest.Next != "" {
-			t.Errorf("%+v, %v", rest, err)
+			t.Errorf("got %+v, %v; want a last page of 3 lines, beginning with balance 8", rest, err)
 		}
 		for _, o := range []HistoryOptions{
 			{Limit: -1}, {Limit: MaxHistoryLines + 1}, {Server: 99}, {Server: 4},
@@ -166,7 +166,7 @@ func TestGetTransfer(t *testing.T) {
 		n.prepare(1, x)
 		v := want("one vote", x.ID, "in-doubt", "")
 		if v.From != "1" || v.To != "11" || v.Amount != "3" || v.Kind != "cross" || len(v.Shards) != 2 || v.Shards[0].State != "prepared" || v.Shards[1].State != "none" {
-			t.Errorf("%+v", v)
+			t.Errorf("got %+v, want a transfer of 3 from 1 to 11, prepared only on the first shard", v)
 		}
 		n.prepare(2, x)
 		want("all votes", x.ID, "committed", "")
@@ -175,7 +175,7 @@ func TestGetTransfer(t *testing.T) {
 		want("refused", refused.Transfer.ID, "aborted", "insufficient_funds")
 		intra := mustTransfer(t, c, 3, 4, 1)
 		if v := want("intra", intra.Transfer.ID, "committed", ""); v.Kind != "intra" {
-			t.Errorf("%+v", v)
+			t.Errorf("got %+v, want the kind intra", v)
 		}
 		gone := NewID()
 		if _, err := c.Cancel(t.Context(), gone); err != nil {
@@ -217,22 +217,22 @@ func TestGetTransferWhileAClusterIsDown(t *testing.T) {
 		start := time.Now()
 		v, err := c.GetTransfer(t.Context(), intra.Transfer.ID)
 		if err != nil || v.Outcome != "committed" || v.Error != nil || time.Since(start) > time.Second {
-			t.Errorf("after %s: %+v, %v", time.Since(start), v, err)
+			t.Errorf("after %s: %+v, %v; want committed within a second", time.Since(start), v, err)
 		}
 		v, err = c.GetTransfer(t.Context(), cross.Transfer.ID)
 		if err != nil || v.Outcome != "committed" || v.Error != nil || v.Shards[1].Up {
-			t.Errorf("%+v, %v", v, err)
+			t.Errorf("got %+v, %v; want committed, with the second shard down", v, err)
 		}
 		v, err = c.GetTransfer(t.Context(), NewID())
 		if err != nil || v.Outcome != "" || v.Error == nil || v.Error.Code != "unavailable" || v.Error.Shard != 2 {
-			t.Errorf("%+v, %v", v, err)
+			t.Errorf("got %+v, %v; want no outcome, because C2 is unavailable", v, err)
 		}
 		c.Close()
 		if _, err := c.GetTransfer(t.Context(), NewID()); !errors.Is(err, ErrClosed) {
-			t.Errorf("closed: %v", err)
+			t.Errorf("closed: %v, want ErrClosed", err)
 		}
 		if _, err := c.History(t.Context(), 1, HistoryOptions{}); !errors.Is(err, ErrClosed) {
-			t.Errorf("closed: %v", err)
+			t.Errorf("closed: %v, want ErrClosed", err)
 		}
 	})
 }
@@ -245,7 +245,7 @@ func TestGetTransferListsOnlyParticipants(t *testing.T) {
 		n.set(func() { n.mute[4], n.mute[5], n.mute[6] = true, true, true }) // up, but slower than C1
 		v, err := c.GetTransfer(t.Context(), intra.Transfer.ID)
 		if err != nil || v.Outcome != "committed" || len(v.Shards) != 1 || !v.Shards[0].Up || v.Shards[0].Shard != 1 {
-			t.Errorf("%+v, %v", v, err)
+			t.Errorf("got %+v, %v; want committed, listing only C1", v, err)
 		}
 		n.set(func() { clear(n.mute) })
 		for _, x := range []struct {

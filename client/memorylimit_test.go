@@ -33,7 +33,7 @@ func TestLackOfMemoryIsNoFinalRefusal(t *testing.T) {
 		for _, err := range []error{sent, c.openError(t.Context(), &full, &Opening{Name: "ann:eur"})} {
 			e := apiError(t, err, CodeUnavailable)
 			if errors.Is(err, ErrRefused) || !e.Retryable || e.Cause != CauseMemoryFull || !strings.Contains(e.Message, "has no memory for more accounts or holds") {
-				t.Errorf("got %+v", *e)
+				t.Errorf("got %+v, want a retryable error with CauseMemoryFull", *e)
 			}
 		}
 	})

@@ -71,10 +71,10 @@ func TestNoteWithEveryFieldNeedsNoReflection(t *testing.T) {
 	}
 	const want = `{"id":"order-1","reference":"Grüße","date":"2026-12-31","metadata":{"a":"1","b":"2"},"hold_seconds":60}`
 	if got := must(n.text()); got != want {
-		t.Errorf("got %s", got)
+		t.Errorf("got %s, want %s", got, want)
 	}
 	if got, ok := scanNote(want); !ok || !reflect.DeepEqual(got, n) {
-		t.Errorf("got %+v, %t", got, ok)
+		t.Errorf("got %+v, %t; want %+v", got, ok, n)
 	}
 }
 

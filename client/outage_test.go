@@ -44,7 +44,7 @@ func restoreC2(n *network) {
 func wantBlamesC2(t *testing.T, what string, err error) {
 	t.Helper()
 	if e := apiError(t, err, CodeUnavailable); e.Shard != 2 || !e.Retryable || !strings.Contains(e.Message, "C2") || strings.Contains(e.Message, "C1") {
-		t.Errorf("%s: %+v", what, *e)
+		t.Errorf("%s: %+v, want a retryable error that names only C2", what, *e)
 	}
 }
 

@@ -70,7 +70,7 @@ func TestAccountsAtAPastTime(t *testing.T) {
 		}
 		for when, provisional := range map[time.Time]bool{at: false, at.AddDate(9000, 0, 0): true} {
 			if infos, err := c.AccountAt(t.Context(), first, when); err != nil || infos[0].Provisional != provisional {
-				t.Errorf("at %s: %+v, %v", when, infos, err)
+				t.Errorf("at %s: %+v, %v; want provisional=%t", when, infos, err, provisional)
 			}
 		}
 		_, _, err := c.Accounts(t.Context(), AccountQuery{After: "shop:1~soon~"})
@@ -107,7 +107,7 @@ func TestAuditAtNamesTheClusterThatItWaitsFor(t *testing.T) {
 		_, err = c.AuditAt(t.Context(), at.AddDate(1, 0, 0), o)
 		apiError(t, err, CodeUsage)
 		if v, err := c.AuditAt(t.Context(), at, o); err != nil || !v.OK || v.Accounts != 20 || v.Totals[0].Customers != "200" {
-			t.Errorf("%+v, %v", v, err)
+			t.Errorf("got %+v, %v; want OK with 20 accounts and a total of 200", v, err)
 		}
 		n.set(func() {
 			n.editReply = func(_ shard.ServerID, r *wire.Reply) error {

@@ -121,7 +121,7 @@ func TestCopiesOfAReversalAtOnce(t *testing.T) {
 			for range 4 {
 				wg.Go(func() {
 					if r, err := c.Reverse(t.Context(), q); err != nil || !slices.Equal(moved(r), units(6, 4)) {
-						t.Errorf("moved %v: %v", moved(r), err)
+						t.Errorf("moved %v: %v, want 6 and 4", moved(r), err)
 					}
 				})
 			}

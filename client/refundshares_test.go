@@ -75,7 +75,7 @@ func TestOwnerRefundsOnlyWhatItReceived(t *testing.T) {
 		a := openFunded(t, c, "platform:eur", "other:eur", "ann:eur", "shop:eur")
 		payment := pay(t, c, ID{}, a[0], a[1], 9000, a[2], a[3], 1000, a[3], uint64(Fees), 30)
 		if r, err := c.Refund(t.Context(), Refund{Payment: payment, Owner: "shop", Amount: Units(100)}); err != nil || !slices.Equal(moved(r), units(100)) {
-			t.Errorf("moved %v, %v", moved(r), err)
+			t.Errorf("moved %v, %v; want 100", moved(r), err)
 		}
 		for owner, want := range map[string][]Amount{"shop": units(1000, 900), "ann": units(0, 0), "": units(10000, 9900)} {
 			if got := must(c.Refunds(t.Context(), RefundQuery{Payment: payment, Owner: owner})); got.Whole != want[0] || got.Left != want[1] || got.ByTotal != (owner == "") {

@@ -130,7 +130,7 @@ func TestDeclinedTransfersAreListed(t *testing.T) {
 		} {
 			x.ID, x.Note.Reference = ID{2, byte(i)}, x.name
 			if r, _ := c.Transfer(ctx, x.Transfer); r.Outcome != Aborted {
-				t.Fatalf("%s: %+v", x.name, r)
+				t.Fatalf("%s: %+v, want aborted", x.name, r)
 			}
 		}
 		expect := func(q SearchQuery, want ...string) {

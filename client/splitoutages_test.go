@@ -101,10 +101,10 @@ func TestCursorsFromANewerTable(t *testing.T) {
 		mustTransfer(t, c, 9, uint64(Fees), 1)
 
 		if page, err := behind[0].Events(ctx, must(c.Events(ctx, "")).Events[0].After); err != nil || len(page.Events) != 2 {
-			t.Errorf("events: %+v, %v", page, err)
+			t.Errorf("events: %+v, %v; want 2 events", page, err)
 		}
 		if page, err := behind[1].Search(ctx, SearchQuery{Cursor: must(c.Search(ctx, SearchQuery{Limit: 1})).Next}); err != nil || len(page.Transfers) != 2 {
-			t.Errorf("search: %+v, %v", page, err)
+			t.Errorf("search: %+v, %v; want 2 transfers", page, err)
 		}
 		_, next, _ := c.IncomingHolds(ctx, IncomingQuery{Payee: 11, Limit: 1})
 		if holds, _, err := behind[2].IncomingHolds(ctx, IncomingQuery{Payee: 11, After: next}); err != nil || len(holds) != 1 {
@@ -112,7 +112,7 @@ func TestCursorsFromANewerTable(t *testing.T) {
 		}
 		_, next, _ = c.ClosingPage(ctx, epoch, "", 7)
 		if accounts, _, err := behind[3].ClosingPage(ctx, epoch, next, 1); err != nil || len(accounts) != 1 || accounts[0].Account != "8" {
-			t.Errorf("closing: %+v, %v", accounts, err)
+			t.Errorf("closing: %+v, %v; want only account 8", accounts, err)
 		}
 		if h, err := behind[4].History(ctx, Fees, HistoryOptions{Cluster: 3}); err != nil || len(h.Lines) != 1 {
 			t.Errorf("statement of a company account: %+v, %v", h, err)
@@ -267,7 +267,7 @@ func TestErasingMetadataNamesACopyThatItMissed(t *testing.T) {
 		b.set(func() { b.bank.Status[1] = wire.StatusNotReady })
 		_, err := c.EraseMetadata(ctx, 9)
 		if e := apiError(t, err, CodeUnavailable); !e.Retryable || !strings.Contains(e.Message, "may not be erased yet on C1") {
-			t.Errorf("got %+v", e)
+			t.Errorf("got %+v, want a retryable error that names C1", e)
 		}
 		b.set(func() { b.bank.Status[1], b.bank.Status[2] = 0, wire.StatusNotReady }) // C2 never had a copy
 		must(c.EraseMetadata(ctx, 9))

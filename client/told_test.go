@@ -139,12 +139,12 @@ func TestResentRefusalIsNotReportedAsEarlier(t *testing.T) {
 		lose()
 		rs, err := c.TransferBatch(t.Context(), []Transfer{{From: 1, To: 2, Amount: Units(100)}})
 		if !rs[0].Already.IsZero() {
-			t.Errorf("batch: %v", err)
+			t.Errorf("batch: %v, want Result.Already to be zero", err)
 		}
 		lose()
 		r, err := c.Transfer(t.Context(), Transfer{ID: NewID(), From: 1, To: 2, Amount: Units(100)})
 		if !r.Already.IsZero() {
-			t.Errorf("single: %v", err)
+			t.Errorf("single: %v, want Result.Already to be zero", err)
 		}
 	})
 }

@@ -35,19 +35,19 @@ func TestGenesis(t *testing.T) {
 	}
 	g := testGenesis(2, 10)
 	if got := m.do(Command{Kind: CmdGenesis, Genesis: g}); got.Code != ResultState || got.State != Committed || got.Index != 7 {
-		t.Errorf("genesis: %+v", got)
+		t.Errorf("genesis: %+v, want committed at index 7", got)
 	}
 	if got := m.do(Command{Kind: CmdGenesis, Genesis: testGenesis(2, 99)}); got.Code != ResultNoEffect {
 		t.Errorf("second genesis: %+v", got)
 	}
 	g.Members[0] = 0 // the state has its own copy
 	if got := s.Genesis(); got.OpeningBalance != 10 || got.Members[0] != 1<<32 || !got.Map.Equal(testMap()) {
-		t.Errorf("genesis %+v", got)
+		t.Errorf("genesis %+v, want the original opening balance, members and map", got)
 	}
 	wantAccount(t, s, 11, 10, 10, 0, 0)
 	wantAccount(t, s, 20, 10, 10, 0, 0)
 	if a, ok := s.Account(shard.World); !ok || a.Balance().Int64() != -100 || a.Spendable() != MaxAmount {
-		t.Errorf("@world: %+v", a)
+		t.Errorf("@world: %+v, want a balance of -100 and no spending limit", a)
 	}
 	for _, a := range []shard.Account{0, 10, 21, shard.Fees, shard.InSeries(1, 1), ^shard.Account(0)} {
 		if _, ok := s.Account(a); ok {
@@ -59,7 +59,7 @@ func TestGenesis(t *testing.T) {
 	}
 	row := s.Rows(0, 10)
 	if len(row) != 1 || row[0].Kind != RowGenesis || TransferOf(&row[0].Record).Debit != shard.World || TransferOf(&row[0].Record).Amount != Units(100) {
-		t.Errorf("rows %+v", row)
+		t.Errorf("rows %+v, want one genesis row that debits 100 from @world", row)
 	}
 }
 
@@ -71,7 +71,7 @@ func TestCreditsCannotOverflow(t *testing.T) {
 	m.finish(big, true, ShardFact{Shard: 2, Fact: FactYes})
 	a, _ := m.Account(1)
 	if a.Spendable() != MaxAmount || a.Balance().Cmp(MaxAmount.Big()) != 0 {
-		t.Errorf("account 1: %+v", a)
+		t.Errorf("account 1: %+v, want MaxAmount as its balance and spendable amount", a)
 	}
 	if got := m.prepare(testRecord(2, 11, 1, 1)); got.Reason != ReasonOverflow || got.Account != 1 {
 		t.Errorf("a unit more: %+v", got)
@@ -83,10 +83,10 @@ func TestCreditsCannotOverflow(t *testing.T) {
 	}
 	again := testRecord(4, 2, 1, 1)
 	if got := m.transfer(again); got.Reason != ReasonOverflow || got.Account != 1 {
-		t.Errorf("back: %+v", got)
+		t.Errorf("back: %+v, want ReasonOverflow for account 1", got)
 	}
 	if m.Total().Cmp(MaxAmount.Big()) != 0 {
-		t.Errorf("total %s", m.Total())
+		t.Errorf("total %s, want MaxAmount", m.Total())
 	}
 }
 
@@ -119,18 +119,18 @@ func TestCreditLineAndClosed(t *testing.T) {
 	m.accounts.CheckFloor(2)
 	for id, accounts := range map[uint64][2]shard.Account{2: {3, 2}, 3: {2, 3}} {
 		if got := m.transfer(testRecord(id, accounts[0], accounts[1], 1)); got.Reason != ReasonAccountClosed || got.Account != 3 {
-			t.Errorf("closed: %+v", got)
+			t.Errorf("closed: %+v, want ReasonAccountClosed for account 3", got)
 		}
 	}
 	if got := m.prepare(testRecord(4, 11, 3, 1)); got.Reason != ReasonAccountClosed || got.State != Aborted {
 		t.Errorf("closed, prepare: %+v", got)
 	}
 	if got := m.transfer(edit(testRecord(5, 4, 2, 1), func(t *Transfer) { t.Currency = 'X' })); got.Reason != ReasonBadCurrency || got.Account != 4 {
-		t.Errorf("currency: %+v", got)
+		t.Errorf("currency: %+v, want ReasonBadCurrency for account 4", got)
 	}
 	back := viaCheckpoint(t, m.State)
 	if a, _ := back.Account(3); a.State != AccountClosed || back.Hash() != m.Hash() {
-		t.Errorf("decoded %+v", a)
+		t.Errorf("decoded %+v, want a closed account and an unchanged state hash", a)
 	}
 }
 
@@ -190,7 +190,7 @@ func TestRowsAndLookups(t *testing.T) {
 	}
 	o, ok := m.Lookup(x.ID())
 	if !ok || o.Record != x || o.Digest != DigestOf(x) || o.Index != 4 || o.VotePos != 1 || o.FinalPos != 3 {
-		t.Errorf("outcome %+v", o)
+		t.Errorf("outcome %+v, want the sent record at index 4, voted in row 1 and finished in row 3", o)
 	}
 	for want, r := range map[string]Record{
 		"[C1]":    testRecord(1, 1, 2, 1),
@@ -224,7 +224,7 @@ func TestTimesNeverDecrease(t *testing.T) {
 	r := testRecord(1, 1, 2, 1)
 	s.Apply(2, 1, &Entry{TimeNs: 50, Commands: []Command{{Kind: CmdTransfer, Records: []Record{r}}}})
 	if got := s.RowsOf(r.ID()); got[0].TimeNs != 100 {
-		t.Errorf("time %d", got[0].TimeNs)
+		t.Errorf("time %d, want 100", got[0].TimeNs)
 	}
 }
 
@@ -283,7 +283,7 @@ func TestPreparedSetInAnyOrder(t *testing.T) {
 		step(i*37%53 + 1)
 	}
 	if m.Total().Cmp(big.NewInt(10000)) > 0 {
-		t.Errorf("total %s", m.Total())
+		t.Errorf("total %s, want at most 10000", m.Total())
 	}
 }
 

@@ -68,7 +68,7 @@ func (c *card) configure(state AccountState, creditLine Amount) {
 	a, _ := c.Account(1)
 	settings := Settings{Account: 1, State: state, CreditLine: creditLine, Version: a.Version}
 	if r := c.do(changeCommand(settings.Change())); r.Code != ResultChanged {
-		c.t.Fatalf("settings: %+v", r)
+		c.t.Fatalf("settings: %+v, want ResultChanged", r)
 	}
 }
 

@@ -320,7 +320,7 @@ func (b *bank) submit(op Operation, later bool) {
 		}
 		b.forgetLapsed(id)
 		if votes[i].Code != ResultState {
-			b.t.Fatalf("%v on %s: %+v", op, id, votes[i])
+			b.t.Fatalf("%v on %s: %+v, want ResultState", op, id, votes[i])
 		}
 	}
 	yes := !slices.ContainsFunc(votes, func(r Result) bool { return r.State == Aborted })
@@ -340,7 +340,7 @@ func (b *bank) submit(op Operation, later bool) {
 			if votes[i].State == Prepared {
 				f := Finish{ID: op.ID(), Digest: op.Digest(), Reason: votes[no].Reason, Facts: []ShardFact{{Shard: parts[no], Fact: FactAborted}}}
 				if got := b.do(id, Command{Kind: CmdFinish, Finishes: []Finish{f}}); got.State != Aborted {
-					b.t.Fatalf("abort: %+v", got)
+					b.t.Fatalf("abort: %+v, want aborted", got)
 				}
 			}
 		}

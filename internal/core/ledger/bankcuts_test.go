@@ -27,7 +27,7 @@ func (b *bank) cut() {
 	n := b.do(1, Command{Kind: CmdAllocate, Numbers: []uint32{0}}).Epoch
 	for _, id := range b.ids {
 		if r := b.do(id, Command{Kind: CmdBarrier, Numbers: []uint32{n}}); r.Code != ResultWithholding {
-			b.t.Fatalf("barrier %d: %+v", n, r)
+			b.t.Fatalf("barrier %d: %+v, want ResultWithholding", n, r)
 		}
 	}
 	for _, id := range b.ids {

@@ -34,7 +34,7 @@ func TestHoldsPerAccountAreLimited(t *testing.T) {
 	}
 	for id := range uint64(MaxHolds) {
 		if r := hold(id + 1); r.State != Committed {
-			t.Fatalf("hold %d: %+v", id, r)
+			t.Fatalf("hold %d: %+v, want committed", id, r)
 		}
 	}
 	if r := hold(MaxHolds + 1); r.Reason != ReasonFull || r.Account != 1 {
@@ -64,7 +64,7 @@ func TestPreparedOnBankAccount(t *testing.T) {
 	op[0] = edit(op[0], func(t *Transfer) { t.Currency, t.Amount = eur, Units(3) })
 	op = Link(op...)
 	if r := m.do(Command{Kind: CmdPrepare, Records: op, Digests: []Digest{op.Digest()}}); r.State != Prepared {
-		t.Fatalf("%+v", r)
+		t.Fatalf("got %+v, want prepared", r)
 	}
 	if ids := m.PreparedOn(shard.Fees); len(ids) != 1 {
 		t.Errorf("prepared on @fees: %v", ids)

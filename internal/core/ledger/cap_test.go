@@ -152,7 +152,7 @@ func TestMalformedCapChangesHaveNoEffect(t *testing.T) {
 	for _, c := range changes {
 		m.PrereadChange(c)
 		if res := m.do(changeCommand(c)); res.Code != ResultNoEffect {
-			t.Errorf("%x: %+v", c, res)
+			t.Errorf("%x: %+v, want ResultNoEffect", c, res)
 		}
 	}
 }

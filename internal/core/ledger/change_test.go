@@ -14,7 +14,7 @@ func TestRevocations(t *testing.T) {
 	}
 	for range 2 {
 		if got := revoke("b", 2); got.Code != ResultChanged {
-			t.Fatalf("got %+v", got)
+			t.Fatalf("got %+v, want ResultChanged", got)
 		}
 	}
 	for n := range MaxRevoked - 1 {

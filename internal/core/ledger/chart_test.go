@@ -35,7 +35,7 @@ func (m *machine) addEntries(t *testing.T, entries ...ChartEntry) {
 	t.Helper()
 	for _, e := range entries {
 		if r := m.do(changeCommand(e.Change(len(m.Chart().List(e.Kind.List()))))); r.Code != ResultChanged {
-			t.Fatalf("entry %+v: %+v", e, r)
+			t.Fatalf("entry %+v: %+v, want ResultChanged", e, r)
 		}
 	}
 }

@@ -178,7 +178,7 @@ func TestRestoreRejectsDamagedCheckpoints(t *testing.T) {
 			want = ErrFormat
 		}
 		if _, err := Restore(1, s.history, s.ids, bad); err != nil && !errors.Is(err, want) {
-			t.Errorf("byte %d: %v", i, err)
+			t.Errorf("byte %d: %v, want %v or no error", i, err, want)
 		}
 	}
 	for n, data := range pages {

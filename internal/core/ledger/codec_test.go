@@ -42,7 +42,7 @@ func TestEntryRoundTrip(t *testing.T) {
 	data := EncodeEntry(want)
 	got, err := DecodeEntry(data)
 	if err != nil || !reflect.DeepEqual(got, want) {
-		t.Fatalf("decoded %+v, %v", got, err)
+		t.Fatalf("decoded %+v, %v; want %+v", got, err, want)
 	}
 	for n := range data {
 		if _, err := DecodeEntry(data[:n]); !errors.Is(err, ErrBadEntry) {
@@ -69,7 +69,7 @@ func TestRecordLayout(t *testing.T) {
 		t.Errorf("encoded %x, want %s", r, want)
 	}
 	if back := TransferOf(&r); back != transfer {
-		t.Errorf("decoded %+v", back)
+		t.Errorf("decoded %+v, want %+v", back, transfer)
 	}
 }
 
@@ -186,7 +186,7 @@ func FuzzDecodeEntry(f *testing.F) {
 		s := New(1)
 		got := s.ApplyEncoded(1, 1, e, data)
 		if s.Negative() != 0 {
-			t.Fatalf("applied: %+v", got)
+			t.Fatalf("applied: %+v, want no negative balance", got)
 		}
 	})
 }
@@ -241,7 +241,7 @@ func TestCheckRecord(t *testing.T) {
 		r := ok
 		r[at] = 255
 		if Check(Operation{r}) != ReasonBadFlags {
-			t.Errorf("%s: %s", name, Check(Operation{r}))
+			t.Errorf("%s: %s, want ReasonBadFlags", name, Check(Operation{r}))
 		}
 	}
 }

@@ -205,7 +205,7 @@ func TestMalformedForcedCapturesAreRefused(t *testing.T) {
 		"one forced part of two": Link(testRecord(1, 1, 2, 1), part),
 	} {
 		if Check(op) == ReasonNone {
-			t.Errorf("%s: accepted", what)
+			t.Errorf("%s: accepted, want a refusal", what)
 		}
 	}
 }

@@ -17,7 +17,7 @@ func (m *machine) holdTwo(t *testing.T, id uint64, payee shard.Account) (capture
 	t.Helper()
 	r := m.transfer(Transfer{ID: testID(id), Debit: 1, Credit: payee, Amount: Units(2), UserData: 100, Kind: KindHold}.Record())
 	if r.State != Committed {
-		t.Fatalf("hold %d: %+v", id, r)
+		t.Fatalf("hold %d: %+v, want committed", id, r)
 	}
 	return Transfer{ID: testID(id + 1<<32), Debit: 1, Credit: payee, Amount: Units(2), UserData: r.Row + 1, Kind: KindCapture}.Record()
 }
@@ -59,7 +59,7 @@ func TestHoldEndsWhenItsLastCaptureCommits(t *testing.T) {
 		}
 		fact := map[bool]Fact{false: FactAborted, true: FactYes}[commit]
 		if r := m.finish(capture, commit, ShardFact{Shard: 2, Fact: fact}); (r.State == Committed) != commit {
-			t.Fatalf("finish: %+v", r)
+			t.Fatalf("finish: %+v, want committed=%t", r, commit)
 		}
 		if _, active := m.Hold(testID(1)); active == commit {
 			t.Errorf("capture committed: %v, hold active: %v", commit, active)

@@ -28,9 +28,9 @@ func TestMembersSurviveACheckpoint(t *testing.T) {
 		t.Errorf("%+v %v, want %+v", got, ok, want)
 	}
 	if got.Has(1) || !got.Has(5) || !slices.Equal(got.All(), []uint64{2, 5, 7}) {
-		t.Errorf("%+v: all %v", got, got.All())
+		t.Errorf("%+v: all %v, want the members 2, 5 and 7", got, got.All())
 	}
 	if index, _ := again.Applied(); index != 1 {
-		t.Errorf("applied %d", index)
+		t.Errorf("applied %d, want 1", index)
 	}
 }

@@ -229,7 +229,7 @@ func TestReversalOfTheLargestPayment(t *testing.T) {
 	m.decideBy(reversal, 2, FactCommitted)
 	wantAccount(t, m.State, 1, 1000, 1000, 0, 0)
 	if got := m.RefundsOf(payment.ID()); len(got) != 1 || !got[0].Operation.Same(reversal) {
-		t.Errorf("refunds: %+v", got)
+		t.Errorf("refunds: %+v, want only the reversal", got)
 	}
 	m.wantReplayable(t)
 }

@@ -181,7 +181,7 @@ func TestReplayReappliesLostSides(t *testing.T) {
 	s := p.state
 	name := s.NameOf(lost)
 	if a, _ := s.Account(lost); a.Balance().Int64() != 5 || !strings.HasPrefix(name, "lost-") {
-		t.Errorf("%q has %s", name, a.Balance())
+		t.Errorf("%q has %s, want a balance of 5 and a name that begins with lost-", name, a.Balance())
 	}
 	if a, _ := s.Account(11); a.Balance().Int64() != -3 || !a.Lowered || a.Spendable() != (Amount{}) {
 		t.Errorf("account 11 is %+v", a)
@@ -190,7 +190,7 @@ func TestReplayReappliesLostSides(t *testing.T) {
 		t.Errorf("the payment is %s", o.State)
 	}
 	if lines, _, err := s.Statement(11, 0, nil, 9); err != nil || len(lines) != 3 {
-		t.Errorf("%d lines, %v", len(lines), err)
+		t.Errorf("%d lines, %v; want 3 lines", len(lines), err)
 	}
 	if back := viaCheckpoint(t, s); !bytes.Equal(stateBytes(back), stateBytes(s)) {
 		t.Error("the state differs after a restore from its checkpoint")
@@ -215,12 +215,12 @@ func TestRescueFromAPartitionedServer(t *testing.T) {
 	for _, op := range sent {
 		by.prepare(op[0])
 		if r := by.finish(op[0], true, ShardFact{Shard: 1, Fact: FactYes}); r.State != Committed {
-			t.Fatalf("%+v", r)
+			t.Fatalf("got %+v, want committed", r)
 		}
 	}
 	lost := lostBy(left.State, by.State)
 	if len(lost) != 3 || len(lostBy(by.State, left.State)) != 0 {
-		t.Fatalf("%+v", lost)
+		t.Fatalf("got %+v, want 3 lost sides, and none in the other direction", lost)
 	}
 	p, other := replayed(t, left.State, left.RowCount(), lost...), replayed(t, by.State, by.RowCount())
 	endings := Endings(map[shard.ID][]Vote{1: p.Votes(), 2: other.Votes()}, func(id shard.ID, transfer TransferID) (Commit, bool) {
@@ -237,7 +237,7 @@ func TestRescueFromAPartitionedServer(t *testing.T) {
 	wantAccount(t, s, 4, 25, 25, 0, 0)
 	for _, op := range sent {
 		if o, _ := s.Lookup(op.ID()); o.State != Committed || !o.Operation().Same(op) {
-			t.Errorf("%s is %+v", op.ID(), o)
+			t.Errorf("%s is %+v, want committed with its original content", op.ID(), o)
 		}
 	}
 	if back := viaCheckpoint(t, s); !bytes.Equal(stateBytes(back), stateBytes(s)) {

@@ -77,7 +77,7 @@ func TestKeysAreRetiredOnlyByAFullList(t *testing.T) {
 	m.changeAt(100, KeyRange{1, 1}.Change(), revokeID("a"))
 	m.changeAt(600, KeyRange{500, 500}.Change(), revokeID("b"))
 	if got := m.RevokedTexts(); !slices.Equal(got, []string{"a", "b"}) {
-		t.Errorf("got %q", got)
+		t.Errorf("got %q, want a and b", got)
 	}
 }
 

@@ -40,7 +40,7 @@ func TestRevokeName(t *testing.T) {
 		{"bob's tokens have expired", 400 + MaxTokenAgeSeconds, RevokeName("ann", 1), 462 + MaxTokenAgeSeconds, ReasonNone},
 	} {
 		if got := at(x.seconds, x.change); got.TimeNs != x.cutoff*1e9 || got.Reason != x.reason {
-			t.Errorf("%s: got %+v", x.what, got)
+			t.Errorf("%s: got %+v, want the time %v s and the reason %v", x.what, got, x.cutoff, x.reason)
 		}
 	}
 	if back := viaCheckpoint(t, m.State); !slices.Equal(back.Revoked(), m.Revoked()) {

@@ -66,7 +66,7 @@ func TestRouteErrors(t *testing.T) {
 	}
 	tooLong := slices.Repeat(parts(1, 1, 11), MaxParts+1)
 	if _, reason := Route(testMap(), tooLong); reason != ReasonBadParts {
-		t.Errorf("%d parts: %s", len(tooLong), reason)
+		t.Errorf("%d parts: %s, want ReasonBadParts", len(tooLong), reason)
 	}
 }
 

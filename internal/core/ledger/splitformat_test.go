@@ -22,7 +22,7 @@ func placementEntry() *Entry {
 func TestPlacementEntryRoundTrip(t *testing.T) {
 	data := EncodeEntry(placementEntry())
 	if got, err := DecodeEntry(data); err != nil || !reflect.DeepEqual(got, placementEntry()) {
-		t.Fatalf("decoded %+v, %v", got, err)
+		t.Fatalf("decoded %+v, %v; want %+v", got, err, placementEntry())
 	}
 	for n := range data {
 		if _, err := DecodeEntry(data[:n]); !errors.Is(err, ErrBadEntry) {

@@ -181,7 +181,7 @@ func TestCursorStaysValidAfterNewTransfers(t *testing.T) {
 	want := statementOf(t, m.State, 1, 100)
 	first, next, err := m.Statement(1, 0, nil, 4)
 	if err != nil || next == nil {
-		t.Fatalf("next %+v, %v", next, err)
+		t.Fatalf("next %+v, %v; want a cursor", next, err)
 	}
 	for i := range uint64(5) {
 		m.transfer(testRecord(i+100, 2, 1, 3))
@@ -202,7 +202,7 @@ func TestStatementRejectsInvalidCursors(t *testing.T) {
 	m.transfer(testRecord(3, 1, 2, 10))
 	_, good, err := m.Statement(1, 0, nil, 1)
 	if err != nil || good == nil {
-		t.Fatalf("cursor %+v, %v", good, err)
+		t.Fatalf("cursor %+v, %v; want a cursor", good, err)
 	}
 	change := func(f func(c *Cursor)) *Cursor {
 		c := *good
@@ -241,7 +241,7 @@ func TestStatementRejectsInvalidCursors(t *testing.T) {
 		}
 	}
 	if c, err := ParseCursor("what?"); !errors.Is(err, ErrCursor) {
-		t.Errorf("%+v, %v", c, err)
+		t.Errorf("got %+v, %v; want ErrCursor", c, err)
 	}
 }
 
@@ -255,7 +255,7 @@ func FuzzCursor(f *testing.F) {
 			return
 		}
 		if again, err := ParseCursor(c.String()); err != nil || *again != *c {
-			t.Fatalf("%q: %+v, again %+v, %v", text, c, again, err)
+			t.Fatalf("%q: %+v, again %+v, %v; want the same cursor twice", text, c, again, err)
 		}
 	})
 }
@@ -267,7 +267,7 @@ func TestForgedCursor(t *testing.T) {
 	m.transfer(Transfer{ID: testID(1), Debit: 1, Credit: shard.World, Amount: Units(3), UserData: 1 << 31, Kind: KindHold}.Record())
 	end := m.transfer(Transfer{ID: testID(1), Debit: 1, Kind: KindRelease}.Record())
 	if end.State != Committed {
-		t.Fatalf("%+v", end)
+		t.Fatalf("got %+v, want committed", end)
 	}
 	lines, next, err := m.Statement(shard.World, 0, &Cursor{Account: shard.World, Row: end.Row + 1}, 10)
 	if err == nil && next == nil && len(lines) == 0 {
@@ -285,7 +285,7 @@ func TestAuditDoesNotCountTextAsMoney(t *testing.T) {
 	binary.LittleEndian.PutUint64(text[16:], 1)
 	text[32] = 5
 	if r := m.do(Command{Kind: CmdTransfer, Records: Link(testRecord(1, 1, 2, 1), text)}); r.State != Committed {
-		t.Fatalf("%+v", r)
+		t.Fatalf("got %+v, want committed", r)
 	}
 	after, _ := m.Snapshot(1)
 	if b, a := before.Totals[0].Customers, after.Totals[0].Customers; b.Cmp(a) != 0 {

@@ -95,7 +95,7 @@ func FuzzParseTransferID(f *testing.F) {
 		id, err := ParseTransferID(s)
 		if err != nil {
 			if !errors.Is(err, ErrBadID) || !id.IsZero() {
-				t.Fatalf("%q: %v, %s", s, err, id)
+				t.Fatalf("%q: %v, %s; want ErrBadID and a zero id", s, err, id)
 			}
 			return
 		}
@@ -120,7 +120,7 @@ func FuzzParseAmount(f *testing.F) {
 		a, err := ParseAmount(s)
 		if err != nil {
 			if a != (Amount{}) {
-				t.Fatalf("%q: %s with %v", s, a, err)
+				t.Fatalf("%q: %s with %v, want a zero amount", s, a, err)
 			}
 			return
 		}
@@ -135,7 +135,7 @@ func TestAmountArithmetic(t *testing.T) {
 	one := Units(1)
 	low := Amount{Lo: ^uint64(0)}
 	if got, ok := low.Add(one); !ok || got != (Amount{Hi: 1}) {
-		t.Errorf("carry: %s %t", got, ok)
+		t.Errorf("carry: %s %t, want 2^64", got, ok)
 	}
 	if _, ok := MaxAmount.Add(one); ok {
 		t.Error("the largest amount plus one fits")
@@ -144,7 +144,7 @@ func TestAmountArithmetic(t *testing.T) {
 		t.Error("a sum above 2^128 fits")
 	}
 	if got, ok := (Amount{Hi: 1}).Sub(one); !ok || got != low {
-		t.Errorf("borrow: %s %t", got, ok)
+		t.Errorf("borrow: %s %t, want %s", got, ok, low)
 	}
 	if _, ok := one.Sub(Units(2)); ok {
 		t.Error("1 - 2 fits")

@@ -99,7 +99,7 @@ func TestCurrency(t *testing.T) {
 	}
 	for _, code := range []string{"eur", "EURO1", "1A", "E R", "é"} {
 		if c, err := ParseCurrency(code); err == nil {
-			t.Errorf("%q is %q", code, c)
+			t.Errorf("%q is %q, want an error", code, c)
 		}
 	}
 }
@@ -273,6 +273,6 @@ func TestValidTopologiesHaveMaps(t *testing.T) {
 
 func TestEmptyTopologyHasNoAccounts(t *testing.T) {
 	if got := (&Topology{}).Accounts(); got != "no accounts" {
-		t.Errorf("%q", got)
+		t.Errorf("got %q, want %q", got, "no accounts")
 	}
 }

@@ -377,7 +377,7 @@ func TestRaftDataFollowsItsMessage(t *testing.T) {
 	got, err := ReadFrame(bufio.NewReader(bytes.NewReader(Append(nil, sent))))
 	want := &Raft{Shard: 1, From: 2, To: 3, Messages: [][]byte{[]byte("a122"), []byte("b"), []byte("c333")}}
 	if err != nil || !reflect.DeepEqual(got, want) {
-		t.Errorf("got %+v, %v", got, err)
+		t.Errorf("got %+v, %v; want %+v", got, err, want)
 	}
 	part := Append(nil, sent.Slice(1, 3))
 	if got, err = ReadFrame(bufio.NewReader(bytes.NewReader(part))); err != nil || !reflect.DeepEqual(got, want.Slice(1, 3)) {

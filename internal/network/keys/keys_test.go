@@ -226,7 +226,7 @@ func TestClientRefusesTokenWithoutPin(t *testing.T) {
 	}
 	for _, token := range []string{"", crafted(header, string(b))} {
 		if _, err := ClientTLS(token); !errors.Is(err, ErrMalformed) {
-			t.Errorf("%q: got %v", token, err)
+			t.Errorf("%q: got %v, want ErrMalformed", token, err)
 		}
 	}
 }

@@ -568,7 +568,7 @@ func TestSeverEndsAConnectionMidFrame(t *testing.T) {
 		t.Fatalf("got %+v, %v; want half a frame and the end", m, err)
 	}
 	if err := c.Send(probe(3)); !errors.Is(err, ErrClosed) {
-		t.Errorf("afterwards: %v", err)
+		t.Errorf("afterwards: %v, want ErrClosed", err)
 	}
 }
 

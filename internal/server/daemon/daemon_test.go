@@ -216,7 +216,7 @@ func (c *cluster) transfer(id byte, amount uint64) shard.ServerID {
 	leader, reply := c.askLeader(&wire.TransferRequest{Records: []ledger.Record{record}})
 	for _, r := range reply.Results {
 		if r.Code != ledger.ResultState || r.State != ledger.Committed {
-			c.t.Fatalf("transfer %d: %+v", id, r)
+			c.t.Fatalf("transfer %d: %+v, want committed", id, r)
 		}
 	}
 	return leader
@@ -349,7 +349,7 @@ func TestEmptiedDirectoryIsRefused(t *testing.T) {
 	c.start(victim)
 	err := c.waitForExit(victim)
 	if !errors.Is(err, raftgroup.ErrEmptied) || !strings.Contains(err.Error(), "data directory is empty, but C1 already has a log (term ") {
-		t.Fatalf("got %v", err)
+		t.Fatalf("got %v, want ErrEmptied, explaining that C1 already has a log", err)
 	}
 	c.transfer(2, 10)
 }

@@ -143,7 +143,7 @@ func TestFrontAnswersWhatNeedsNoReplica(t *testing.T) {
 	for _, body := range []string{"", `{"block":[0]}`, `{"drop_percent":101}`, `{"block_in":[0]}`, `{"reset_percent":-1}`} {
 		fault.Body = []byte(body)
 		if got := ask(fault); got.Status != wire.StatusBadRequest || got.Text == "" {
-			t.Errorf("fault %q: %+v", body, got)
+			t.Errorf("fault %q: %+v, want StatusBadRequest with an explanation", body, got)
 		}
 	}
 }

@@ -170,6 +170,6 @@ func TestUnresponsiveServerIsNotReady(t *testing.T) {
 		t.Error(err)
 	}
 	if v := metricValues(t, m); len(v) != 2 || v["raftbank_server_serving"] != 0 {
-		t.Errorf("%v", v)
+		t.Errorf("got %v, want two metrics, with raftbank_server_serving at 0", v)
 	}
 }

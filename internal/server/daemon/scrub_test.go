@@ -224,7 +224,7 @@ func TestTwoServersWithDamagedIndexesServeAndAreReplaced(t *testing.T) {
 	for _, id := range []shard.ServerID{follower, leader} {
 		c.flip(c.filesByKind(id)["state/index/N.sst"])
 		if v := c.checkStorage(id); !v.RestartUnsafe || c.monitors[id].Ready() == nil {
-			t.Fatalf("server %s: %+v", id, v)
+			t.Fatalf("server %s: %+v, want RestartUnsafe and a server that is not ready", id, v)
 		}
 	}
 	c.waitFor("the healthy server leads", func() (bool, string) { return c.transfer(2, 10) == healthy, "" })

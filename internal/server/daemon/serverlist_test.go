@@ -76,7 +76,7 @@ func TestForcedClusterKeepsItsListOfServers(t *testing.T) {
 		n := &node{dir: dir, me: shard.Server{ID: 1}, cluster: &shard.Cluster{Shard: 1, Servers: firstServers(start.listed)}}
 		n.o.ForceBootstrap = start.force
 		if err := n.checkMembers([]uint64{raftgroup.RaftID(1, 1)}); (err == nil) != start.ok {
-			t.Errorf("%+v: %v", start, err)
+			t.Errorf("%+v: %v, want success=%t", start, err, start.ok)
 		}
 	}
 }
@@ -95,7 +95,7 @@ func TestListOfServersGrowsOnlyByAddedOnes(t *testing.T) {
 		n := &node{dir: dir, me: servers[0], cluster: &shard.Cluster{Shard: 1, Servers: servers, Added: serverIDs(servers[1 : 1+start.added])}}
 		n.o.Topology = &shard.Topology{} // no peer is asked
 		if err := n.checkMembers([]uint64{raftgroup.RaftID(1, 1)}); (err == nil) != start.ok {
-			t.Errorf("%+v: %v", start, err)
+			t.Errorf("%+v: %v, want success=%t", start, err, start.ok)
 		}
 	}
 }
@@ -104,7 +104,7 @@ func TestAddedClusterKeepsTheServersOfItsSplit(t *testing.T) {
 	for _, listed := range []int{1, 3, 5} {
 		n := &node{me: shard.Server{ID: 1}, cluster: &shard.Cluster{Shard: 2, Servers: firstServers(listed)}}
 		if err := n.checkSplit([]shard.Split{{Child: 2, Servers: firstServers(3)}}); (err == nil) != (listed == 3) {
-			t.Errorf("%d servers: %v", listed, err)
+			t.Errorf("%d servers: %v, want success only with 3 servers", listed, err)
 		}
 	}
 }

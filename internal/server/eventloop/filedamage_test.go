@@ -36,7 +36,7 @@ func TestIdleServersMovePastLogDamage(t *testing.T) {
 			s.tick(10)
 			for id, n := range s.nodes {
 				if v := n.server.Storage(); v.RestartUnsafe || v.RepairedFiles != round+1 {
-					t.Fatalf("server %s: %+v", id, v)
+					t.Fatalf("server %s: %+v, want a safe restart and %d repaired files", id, v, round+1)
 				}
 			}
 		}

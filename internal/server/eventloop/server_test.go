@@ -256,7 +256,7 @@ func TestClientsAreToldWhatAStartWaitsFor(t *testing.T) {
 		}
 	})
 	if got == nil || got.Request != 9 || got.Status != wire.StatusNotReady || got.Text != "server 1 waits to hear from server 2, 3 of C1" {
-		t.Errorf("got %+v", got)
+		t.Errorf("got %+v, want StatusNotReady for request 9, naming servers 2 and 3", got)
 	}
 }
 
@@ -282,7 +282,7 @@ func TestFatalOutputSendsNothing(t *testing.T) {
 	s.out = replica.Output{Sends: []raftgroup.Send{{Server: 2}}, Fatal: failure}
 	step, err := s.flush((*Server).write)
 	if err != nil || len(step.Output.Sends) > 0 {
-		t.Errorf("got %+v, %v", step.Output, err)
+		t.Errorf("got %+v, %v; want no error and no messages", step.Output, err)
 	}
 	if _, err := s.Next(ClockReading{WallNs: 1}); err != failure {
 		t.Errorf("got %v, want %v", err, failure)

@@ -459,7 +459,7 @@ func (s *site) replace(id shard.ServerID) {
 	n := s.nodes[id]
 	s.until("the empty server is refused", func() bool { return n.failed != nil })
 	if !errors.Is(n.failed, raftgroup.ErrEmptied) {
-		s.t.Fatalf("server %s: %v", id, n.failed)
+		s.t.Fatalf("server %s: %v, want ErrEmptied", id, n.failed)
 	}
 	n.replace = true
 	s.start(id)

@@ -107,7 +107,7 @@ func TestLearnersFetchACheckpointAndShowProgress(t *testing.T) {
 	}
 	for _, phases := range [][]string{own, leaders} {
 		if !slices.Contains(phases, "part of a checkpoint") || phases[len(phases)-1] != raftgroup.CaughtUp {
-			t.Errorf("phases %q", slices.Compact(phases))
+			t.Errorf("phases %q, want a checkpoint fetch, and CaughtUp at the end", slices.Compact(phases))
 		}
 	}
 	if st := s.leader(1).group().Learners()[2]; st.Phase != raftgroup.Waiting || s.stage() != ledger.HandoverFollowing {
@@ -401,7 +401,7 @@ func TestCancelAndPlanAgain(t *testing.T) {
 		s.wantStatusText(id, "the split was cancelled. Stop it and delete its data directory")
 	}
 	if v := leader.state().Version(); v != shard.FirstVersion {
-		t.Fatalf("version %d", v)
+		t.Fatalf("version %d, want the first version", v)
 	}
 	s.plan.Number++
 	s.log(ledger.StepAccept)
@@ -423,7 +423,7 @@ func TestDirectoryOfAnotherParentIsRefused(t *testing.T) {
 	s.nodes[3].topology = s.topology
 	s.start(3)
 	if !errors.Is(s.nodes[3].failed, datadir.ErrForeignDir) {
-		t.Errorf("got %v", s.nodes[3].failed)
+		t.Errorf("got %v, want ErrForeignDir", s.nodes[3].failed)
 	}
 }
 
@@ -471,7 +471,7 @@ func TestEmptiedChildIsRefusedAfterSplit(t *testing.T) {
 	s.tick(50)
 	for _, id := range s.servers(2) {
 		if err := s.nodes[id].failed; !errors.Is(err, raftgroup.ErrGone) {
-			t.Errorf("server %s: %s", id, s.nodes[id].statusText())
+			t.Errorf("server %s: %s, want ErrGone", id, s.nodes[id].statusText())
 		}
 	}
 }

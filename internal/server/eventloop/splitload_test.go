@@ -91,7 +91,7 @@ func TestEmptiedParentDoesNotFoundAgain(t *testing.T) {
 	s.start(1)
 	s.tick(60)
 	if n := s.nodes[1]; !errors.Is(n.failed, raftgroup.ErrGone) {
-		t.Errorf("server 1: %s", n.statusText())
+		t.Errorf("server 1: %s, want ErrGone", n.statusText())
 	}
 }
 
@@ -112,7 +112,7 @@ func TestNoSplitOntoLearnersOfAnotherCluster(t *testing.T) {
 		s.log(ledger.StepAccept)
 		s.tick(40)
 		if s.stage() != ledger.HandoverFollowing {
-			t.Fatalf("stage %d", s.stage())
+			t.Fatalf("stage %d, want HandoverFollowing", s.stage())
 		}
 		s.wantStatusText(2, "is configured for C2, but the planned split makes it a server of C7")
 		s.topology, _ = founding.Grow(s.plan.Split)

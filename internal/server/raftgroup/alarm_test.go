@@ -69,7 +69,7 @@ func TestReplacementDoesNotCountAsLackingAnEntry(t *testing.T) {
 	}
 	fs.tick(verdictTicks + 1)
 	if got := fs[1].Alarm(); got != "" {
-		t.Errorf("alarm %q", got)
+		t.Errorf("alarm %q, want none", got)
 	}
 }
 

@@ -89,7 +89,7 @@ func TestEmptyFounderJoinsTheGroupFormedWithIt(t *testing.T) {
 	fs := bootstrappers{1: newTestBootstrapper(1, 11, founding, nil), 2: newTestBootstrapper(2, 12, nil, nil)}
 	fs.tick(5)
 	if m, ok := fs[2].Done(); !ok || !slices.Equal(m, founding) {
-		t.Errorf("members %x %v", m, ok)
+		t.Errorf("members %x %v, want %x", m, ok, founding)
 	}
 }
 
@@ -109,7 +109,7 @@ func TestEmptiedDirectoryIsRefused(t *testing.T) {
 	fs := bootstrappers{1: newTestBootstrapper(1, 11, founding, nil), 2: newTestBootstrapper(2, 99, nil, nil), 3: newTestBootstrapper(3, 13, founding, nil)}
 	fs.tick(5)
 	if err := fs[2].Refused(); !errors.Is(err, ErrEmptied) {
-		t.Errorf("got %v", err)
+		t.Errorf("got %v, want ErrEmptied", err)
 	}
 	if _, ok := fs[2].Done(); ok {
 		t.Error("an emptied directory takes part")
@@ -136,7 +136,7 @@ func TestForceDoesNotOverrideAnExistingGroup(t *testing.T) {
 	fs := bootstrappers{1: newTestBootstrapper(1, 11, founding, nil), 2: newTestBootstrapper(2, 99, nil, force)}
 	fs.tick(forceTicks + 10)
 	if err := fs[2].Refused(); !errors.Is(err, ErrEmptied) {
-		t.Errorf("got %v", err)
+		t.Errorf("got %v, want ErrEmptied", err)
 	}
 }
 
@@ -149,7 +149,7 @@ func TestInitialisedWaitsForVerdictsThenStarts(t *testing.T) {
 	}
 	fs.tick(1)
 	if m, ok := f.Done(); !ok || !slices.Equal(m, founding) {
-		t.Errorf("members %x %v", m, ok)
+		t.Errorf("members %x %v, want %x", m, ok, founding)
 	}
 }
 
@@ -160,7 +160,7 @@ func TestServerOfAnotherShardIsRefused(t *testing.T) {
 	}
 	fs.tick(5)
 	if err := fs[2].Refused(); !errors.Is(err, ErrForeign) {
-		t.Errorf("got %v", err)
+		t.Errorf("got %v, want ErrForeign", err)
 	}
 }
 
@@ -222,7 +222,7 @@ func (b *cluster) wantRolledBackRefused(back, witness shard.ServerID) {
 	f := NewBootstrapper(BootstrapOptions{Self: *probe, Members: b.founders(), Peers: []shard.ServerID{witness}, Log: newMemoryLog(), State: ledger.New(1)})
 	f.Step(witness, reply)
 	if err := f.Refused(); !errors.Is(err, ErrRolledBack) {
-		t.Errorf("got %v", err)
+		t.Errorf("got %v, want ErrRolledBack", err)
 	}
 }
 

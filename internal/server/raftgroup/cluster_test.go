@@ -249,7 +249,7 @@ func (c *cluster) wantAppliedOnce() {
 		for n := range c.entries {
 			data := fmt.Sprintf("entry %d", n+1)
 			if i := slices.Index(c.members[s].data, data); i < 0 || slices.Contains(c.members[s].data[i+1:], data) {
-				c.t.Errorf("server %s has not applied %s once", s, data)
+				c.t.Errorf("server %s has applied %q, want %q exactly once", s, c.members[s].data, data)
 			}
 		}
 	}

@@ -43,7 +43,7 @@ func TestLostMajorityIsReported(t *testing.T) {
 	}
 	for _, s := range []shard.ServerID{first, second} {
 		if _, err := r.Replace(s, 0, false); !errors.Is(err, ErrLost) {
-			t.Errorf("replace %s: %v", s, err)
+			t.Errorf("replace %s: %v, want ErrLost", s, err)
 		}
 	}
 	if note := r.Note(); note != lostError(1, r.members.lost()).Error() {

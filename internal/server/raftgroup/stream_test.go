@@ -36,7 +36,7 @@ func fetchOver(t *testing.T, arrive link) (trips int, sent uint64) {
 		c.tick(1)
 	}
 	if len(intake.head) != streamedParts || !slices.IsSorted(intake.head) {
-		t.Fatalf("fetched %v", intake.head)
+		t.Fatalf("fetched %v, want %d parts in order", intake.head, streamedParts)
 	}
 	return trips, c.members[leader].Counters["snapshot_parts_sent"]
 }

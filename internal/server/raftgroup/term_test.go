@@ -22,7 +22,7 @@ func TestFreshTermsIncreaseWithoutOverflow(t *testing.T) {
 	for range 50 << 20 {
 		next := freshTerm(term, math.MaxUint64)
 		if next <= term {
-			t.Fatalf("after %x: %x", term, next)
+			t.Fatalf("after %x: %x, want a higher term", term, next)
 		}
 		term = next
 	}

@@ -106,7 +106,7 @@ func TestSmallProposalsWaitForTheOneBefore(t *testing.T) {
 	b.settle()
 	for _, n := range calls {
 		if b.onlyReply(n).Status != wire.StatusOK {
-			t.Errorf("call %d: %s", n, resultText(b.onlyReply(n)))
+			t.Errorf("call %d: %s, want StatusOK", n, resultText(b.onlyReply(n)))
 		}
 	}
 }

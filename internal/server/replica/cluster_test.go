@@ -410,7 +410,7 @@ func (b *bank) admin(s shard.ServerID, kind string, q, into any) {
 	}
 	r := b.ask(s, &wire.AdminRequest{Kind: kind, Body: body})
 	if r.Status != wire.StatusOK {
-		b.t.Fatalf("%s: status %d: %s", kind, r.Status, r.Text)
+		b.t.Fatalf("%s: status %d: %s, want StatusOK", kind, r.Status, r.Text)
 	}
 	if err := json.Unmarshal(r.Body, into); err != nil {
 		b.t.Fatal(err)

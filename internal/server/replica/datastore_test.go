@@ -18,7 +18,7 @@ func TestOversizedAdminRequestIsRefused(t *testing.T) {
 	b := newBank(t).boot()
 	long := append([]byte(`{"id":"`), bytes.Repeat([]byte("x"), 80<<10)...)
 	if r := b.ask(b.leader(1), &wire.AdminRequest{Kind: wire.AdminExplain, Body: long}); r.Status != wire.StatusBadRequest || !strings.Contains(r.Text, "the limit is 4096") {
-		t.Errorf("%v %q", r.Status, r.Text)
+		t.Errorf("got %v %q, want StatusBadRequest that names the limit of 4096", r.Status, r.Text)
 	}
 }
 

@@ -84,7 +84,7 @@ func TestOutcomesAreCountedOnce(t *testing.T) {
 	want := []OutcomeCount{{Outcome: "committed", Count: 1}, {Outcome: "aborted", Reason: "insufficient_funds", Count: 1}, {Cross: true, Outcome: "committed", Count: 1}}
 	for s := shard.ServerID(1); s <= 3; s++ {
 		if got := b.replicas[s].Metrics().Outcomes; !slices.Equal(got, want) {
-			t.Errorf("server %s: %+v", s, got)
+			t.Errorf("server %s: %+v, want %+v", s, got, want)
 		}
 	}
 	b.kill(1)

@@ -108,7 +108,7 @@ func TestPlanGoesThroughItsPhases(t *testing.T) {
 		return slices.Contains(phases, serverapi.GrowDone)
 	})
 	if !slices.Equal(phases, []string{serverapi.GrowLearning, serverapi.GrowHandover, serverapi.GrowDone}) {
-		t.Errorf("phases %v", phases)
+		t.Errorf("phases %v, want learning, handover and done", phases)
 	}
 	if r := b.step(1, serverapi.GrowOpen, asked); r.Open != nil || r.Version != 2 {
 		t.Errorf("a finished split was opened again: %+v", r)

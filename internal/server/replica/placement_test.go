@@ -264,7 +264,7 @@ func TestTableRequest(t *testing.T) {
 	other := &txn.KeyRing{Bank: txn.BankID{9}, Keys: b.keys.Keys}
 	for _, bad := range []txn.Table{forged, {Splits: table.Splits}, other.SignTable(table.Splits)} {
 		if r := b.ask(b.leader(2), &wire.TableRequest{Table: bad}); r.Status != wire.StatusBadRequest || b.versionOf(2) != 1 {
-			t.Errorf("table %+v: %+v", bad, r)
+			t.Errorf("table %+v: %+v, want StatusBadRequest and an unchanged version", bad, r)
 		}
 	}
 	for range 2 {
@@ -287,11 +287,11 @@ func TestLearnerAnswersOnlyStatus(t *testing.T) {
 	}
 	for _, m := range append(requestsOfEveryKind(), &wire.BalanceRequest{Accounts: []shard.Account{600}}, &wire.TableRequest{}, &wire.AdminRequest{Kind: wire.AdminCheck}) {
 		if r := b.ask(10, m); r.Status != wire.StatusNotReady || r.Leader != 0 {
-			t.Errorf("%s: %+v", wire.TypeOf(m), r)
+			t.Errorf("%s: %+v, want StatusNotReady without a leader", wire.TypeOf(m), r)
 		}
 	}
 	if r := b.ask(10, &wire.AdminRequest{Kind: wire.AdminStatus}); !strings.Contains(string(r.Body), "waiting for the split") {
-		t.Errorf("status: %s", r.Body)
+		t.Errorf("status: %s, want it to be waiting for the split", r.Body)
 	}
 }
 
@@ -364,7 +364,7 @@ func TestLostSplitRaisesTheAlarm(t *testing.T) {
 		b.tick(60)
 		b.wantAlarm(1, lost)
 		if text := b.alarms[1]; lost && !strings.Contains(text, "C4 was split from C1") {
-			t.Errorf("alarm %q", text)
+			t.Errorf("alarm %q, want it to say that C4 was split from C1", text)
 		}
 		for id := shard.ID(2); id <= 4; id++ {
 			b.wantAlarm(id, false)
@@ -387,7 +387,7 @@ func TestDeposedParentRaisesNoAlarm(t *testing.T) {
 	b.tick(5)
 	b.wantAlarm(1, false)
 	if r := b.onlyReply(n); r.Status != wire.StatusNotLeader {
-		t.Errorf("got %+v", r)
+		t.Errorf("got %+v, want StatusNotLeader", r)
 	}
 }
 

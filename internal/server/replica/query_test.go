@@ -21,7 +21,7 @@ func queried[T any](b *bank, s shard.ServerID, m *wire.QueryRequest) (v T) {
 	m.Header = wire.Header{} // so that call fills in this server's shard
 	r := b.ask(s, m)
 	if r.Status != wire.StatusOK {
-		b.t.Fatalf("%+v: status %d: %s", m, r.Status, r.Text)
+		b.t.Fatalf("%+v: status %d: %s, want StatusOK", m, r.Status, r.Text)
 	}
 	if err := json.Unmarshal(r.Body, &v); err != nil {
 		b.t.Fatal(err)
@@ -93,7 +93,7 @@ func TestStatementIsTheSameOnAllReplicas(t *testing.T) {
 	h := queried[serverapi.History](b, 2, &wire.QueryRequest{Kind: query.Statement.Number, Account: 3, Limit: 1})
 	applied, _ := b.replicas[2].state.Applied()
 	if h.Balance != "7" || h.PendingIn != "9" || h.Applied != applied || h.Server != 2 || h.Strong || h.Cluster != "C1" || h.Account != "3" {
-		t.Errorf("%+v", h)
+		t.Errorf("got %+v, want a stale read of account 3 from server 2, with balance 7 and 9 pending in", h)
 	}
 }
 
@@ -106,7 +106,7 @@ func TestStrongStatementSettles(t *testing.T) {
 	b.prepare(2, rec)
 	stale := queried[serverapi.History](b, b.leader(1), &wire.QueryRequest{Kind: query.Statement.Number, Account: 3})
 	if got := linesText(stale.Lines); got != "reserved -4 1003 = 10/6, opening 10  = 10/10" || stale.PendingOut != "4" {
-		t.Errorf("stale: %s", got)
+		t.Errorf("stale: %s, want the debit of 4 reserved but not posted", got)
 	}
 	n := b.call(b.leader(1), &wire.QueryRequest{Kind: query.Statement.Number, Strong: true, Account: 3})
 	b.tick(6)
@@ -115,7 +115,7 @@ func TestStrongStatementSettles(t *testing.T) {
 		t.Fatal(err)
 	}
 	if got := linesText(strong.Lines); got != "posted -4 1003 = 6/6, reserved -4 1003 = 10/6, opening 10  = 10/10" || !strong.Strong {
-		t.Errorf("strong: %s", got)
+		t.Errorf("strong: %s, want the debit of 4 posted", got)
 	}
 	lead := b.replicas[b.leader(1)]
 	if len(lead.settling.waits) != 0 || lead.reads.waiting != 0 {
@@ -133,7 +133,7 @@ func TestTransferQueryShowsEachShardsState(t *testing.T) {
 	rec := t4.Record()
 	ask := &wire.QueryRequest{Kind: query.Transfer.Number, ID: rec.ID()}
 	if got := queried[serverapi.ShardTransfer](b, 2, ask); got.State != "none" || len(got.Entries) != 0 || !got.Up || got.Applied == 0 {
-		t.Errorf("before: %+v", got)
+		t.Errorf("before: %+v, want the state none and no entries", got)
 	}
 	b.prepare(1, rec)
 	b.prepare(2, rec)
@@ -153,7 +153,7 @@ func TestTransferQueryShowsEachShardsState(t *testing.T) {
 	}
 	strong := &wire.QueryRequest{Kind: query.Transfer.Number, ID: rec.ID(), Strong: true}
 	if got := queried[serverapi.ShardTransfer](b, b.leader(2), strong); got.State != "committed" || !got.Strong || got.Role != "leader" {
-		t.Errorf("strong: %+v", got)
+		t.Errorf("strong: %+v, want committed, from a strong read at the leader", got)
 	}
 }
 

@@ -257,7 +257,7 @@ func TestNoStaleReadAfterASingleServerRestarts(t *testing.T) {
 	b.kill(1)
 	hs, _, err := b.logs[1].InitialState()
 	if err != nil || hs.GetCommit() <= before {
-		t.Fatalf("commit %d: %v", hs.GetCommit(), err)
+		t.Fatalf("commit %d: %v, want a commit index above %d", hs.GetCommit(), err, before)
 	}
 	// The commit index was written without a sync, and is lost.
 	commit := hs.GetCommit() - 1
@@ -423,7 +423,7 @@ func TestOtherConfigurationIsRefused(t *testing.T) {
 	b.start(1)
 	b.tick(5)
 	if err := b.fatal[1]; err == nil || !strings.Contains(err.Error(), "opening balance 20") || !strings.Contains(err.Error(), "created with 10") {
-		t.Errorf("got %v", err)
+		t.Errorf("got %v, want an error that names the opening balances 20 and 10", err)
 	}
 }
 
@@ -495,16 +495,16 @@ func TestAdminQueriesReportTheShardsState(t *testing.T) {
 	var ex serverapi.ShardTransfer
 	b.admin(2, wire.AdminExplain, serverapi.ExplainQuery{ID: id(3).String()}, &ex)
 	if ex.State != "prepared" || len(ex.Entries) != 1 {
-		t.Errorf("explain: %+v", ex)
+		t.Errorf("explain: %+v, want prepared with one entry", ex)
 	}
 	var check serverapi.ServerCheck
 	b.admin(1, wire.AdminCheck, nil, &check)
 	if check.Totals[0].Customers != "10000" || check.Totals[0].Bank != "-10000" || check.Prepared != 1 {
-		t.Errorf("check: %+v", check)
+		t.Errorf("check: %+v, want totals of 10000 and -10000, and one prepared transfer", check)
 	}
 	var st serverapi.ServerStatus
 	b.admin(1, wire.AdminStatus, nil, &st)
 	if st.Leader == nil || *st.Leader != int(b.leader(1)) || st.Applied == 0 {
-		t.Errorf("status: %+v", st)
+		t.Errorf("status: %+v, want the current leader and a non-zero applied index", st)
 	}
 }

@@ -68,7 +68,7 @@ func TestOneWrongDigestRefusesTheWholePrepare(t *testing.T) {
 	m.Digests = append(m.Digests, m.Digests[0])
 	r := b.ask(b.leader(1), m)
 	if r.Status != wire.StatusBadRequest || !strings.Contains(r.Text, id(2).String()+": digest does not match") {
-		t.Errorf("got %s", resultText(r))
+		t.Errorf("got %s, want StatusBadRequest for the digest of transfer 2", resultText(r))
 	}
 	b.wantBalances(map[shard.Account]string{1: "10"})
 }

@@ -34,7 +34,7 @@ func TestRequestsDoNotWaitForASilentShard(t *testing.T) {
 	b.tick(untilSilentTicks)
 	for name, n := range map[string]uint64{"a waiting read": waiting, "a new read": b.sendRead(3)} {
 		if r := b.onlyReply(n); r.Status != wire.StatusBusy || r.Awaited() != 2 || !strings.Contains(r.Text, "waits for C2") {
-			t.Errorf("%s: %+v", name, r)
+			t.Errorf("%s: %+v, want StatusBusy that names C2", name, r)
 		}
 	}
 	if r := b.onlyReply(b.sendRead(4)); r.Status != wire.StatusOK {
@@ -58,7 +58,7 @@ func TestShardThatHasNotVotedIsNotSilent(t *testing.T) {
 	b := inDoubt(t)
 	b.tick(untilSilentTicks)
 	if r := b.onlyReply(b.sendRead(3)); r.Status != wire.StatusOK {
-		t.Errorf("got %+v", r)
+		t.Errorf("got %+v, want StatusOK", r)
 	}
 }
 

@@ -151,6 +151,6 @@ func TestStrongReadOfACompanyAccountIsRefused(t *testing.T) {
 		wantResult(t, b.ask(b.leader(s), &wire.PrepareRequest{Records: op, Digests: []ledger.Digest{op.Digest()}}), "prepared")
 	}
 	if r := b.ask(b.leader(1), &wire.BalanceRequest{Strong: true, Accounts: []shard.Account{1, shard.Fees}}); r.Status != wire.StatusBadRequest {
-		t.Errorf("%+v", r)
+		t.Errorf("got %+v, want StatusBadRequest", r)
 	}
 }

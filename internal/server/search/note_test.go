@@ -79,6 +79,6 @@ func TestReadingANoteDoesNotAllocate(t *testing.T) {
 	var r noteReader
 	text := []byte(fullNote)
 	if n := testing.AllocsPerRun(10, func() { r.read(text) }); n != 0 {
-		t.Errorf("%v allocations", n)
+		t.Errorf("%v allocations, want none", n)
 	}
 }

@@ -70,13 +70,13 @@ func TestOnlyTheIdentityReads(t *testing.T) {
 	must(0, backup.WriteHead(t.Context(), writer, backup.Head{Bank: "b"}))
 
 	if got := must(get(t, reader, rows)); got != content {
-		t.Errorf("read %q", got)
+		t.Errorf("read %q, want %q", got, content)
 	}
 	if head := must(backup.ReadHead(t.Context(), writer)); head.Bank != "b" {
 		t.Errorf("the writer reads the head as %+v", head)
 	}
 	if names := slices.Sorted(slices.Values(must(writer.List(t.Context())))); !slices.Equal(names, []string{rows, backup.HeadName}) {
-		t.Errorf("listed %q", names)
+		t.Errorf("listed %q, want the rows file and the head", names)
 	}
 	_, err := get(t, writer, rows)
 	wantRefusal(t, err, "use --identity")
@@ -132,7 +132,7 @@ func TestErrorsDoNotQuoteSecretKeys(t *testing.T) {
 	must(0, os.WriteFile(file, []byte(secret+"X\n"), 0o600))
 	for i, keys := range []Keys{{Recipients: []string{secret}}, {IdentityFile: secret}, {IdentityFile: file}} {
 		if _, err := Wrap(backup.Dir(t.TempDir()), keys); err == nil || strings.Contains(strings.ToUpper(err.Error()), secret[20:]) {
-			t.Errorf("case %d: %v", i, err)
+			t.Errorf("case %d: %v, want an error that does not reveal the secret", i, err)
 		}
 	}
 }

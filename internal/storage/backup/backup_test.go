@@ -68,7 +68,7 @@ func TestRowsAreReadAcrossOverlappingFiles(t *testing.T) {
 	write(t, dir, 5, 20_000) // overlaps the others, as a concurrent backup would
 	write(t, dir, 30_000, 30_100)
 	if have := listed(t, dir).Have(&Shard{Shard: 1}); have != 20_000 {
-		t.Errorf("%d rows", have)
+		t.Errorf("%d rows, want 20000", have)
 	}
 	for _, x := range [][2]uint64{{0, 20_000}, {0, 1}, {9_999, 10_001}, {19_999, 20_000}, {30_050, 30_100}, {7, 7}} {
 		if n, err := readBack(t, dir, testBank, x[0], x[1]); n != x[1]-x[0] || err != nil {
@@ -83,7 +83,7 @@ func TestRowsAreReadAcrossOverlappingFiles(t *testing.T) {
 	}
 	mine := errors.New("mine")
 	if err := listed(t, dir).Read(t.Context(), &Point{Bank: testBank, Shards: []Shard{{Shard: 1}}}, Range{1, 0, 9}, func([]byte) error { return mine }); !errors.Is(err, mine) {
-		t.Errorf("%v", err)
+		t.Errorf("got %v, want %v", err, mine)
 	}
 }
 

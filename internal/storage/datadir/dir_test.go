@@ -13,7 +13,7 @@ func TestOpenKeepsIncarnation(t *testing.T) {
 	mem := vfs.NewCrashableMem()
 	d := mustDir(t, mem)
 	if d.Identity() != testIdentity() {
-		t.Fatalf("identity %+v", d.Identity())
+		t.Fatalf("identity %+v, want %+v", d.Identity(), testIdentity())
 	}
 	if _, ok := d.Members(); ok {
 		t.Fatal("a new directory has members")
@@ -69,7 +69,7 @@ func TestEmptyDirCanJoinAnotherBank(t *testing.T) {
 	d, err := Open(mem, testDir, want)
 	must(t, err)
 	if d.Identity() != want {
-		t.Fatalf("identity %+v", d.Identity())
+		t.Fatalf("identity %+v, want %+v", d.Identity(), want)
 	}
 }
 
@@ -83,7 +83,7 @@ func TestNewerIdentityFormatIsRefused(t *testing.T) {
 	_, err := Open(mem, testDir, testIdentity())
 	want := "/data/2/IDENTITY has format 2, but this raftbank reads format 1: start the newer raftbank that wrote it"
 	if !errors.Is(err, ErrNewerFormat) || err.Error() != want {
-		t.Fatalf("got %v", err)
+		t.Fatalf("got %v, want ErrNewerFormat with the text %q", err, want)
 	}
 }
 
@@ -142,7 +142,7 @@ func TestDamagedIdentityOrMembersIsRefused(t *testing.T) {
 				t.Fatalf("%s: %s at %d: opened as %+v", file, what, at, d.Identity())
 			}
 			if !errors.Is(err, ErrDamaged) && !errors.Is(err, ErrNewerFormat) {
-				t.Fatalf("%s: %s at %d: %v", file, what, at, err)
+				t.Fatalf("%s: %s at %d: %v, want ErrDamaged or ErrNewerFormat", file, what, at, err)
 			}
 		}
 		for i := range good {

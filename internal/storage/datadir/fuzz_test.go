@@ -16,7 +16,7 @@ func FuzzKeyFile(f *testing.F) {
 		}
 		again, err := decodeKeyFile("bank.key", encodeKeyFile(ring))
 		if err != nil || !reflect.DeepEqual(ring, again) {
-			t.Fatalf("%v %v", again, err)
+			t.Fatalf("got %v %v, want the same key ring", again, err)
 		}
 	})
 }
@@ -30,7 +30,7 @@ func FuzzHeader(f *testing.F) {
 		}
 		id2, body2, err := decodeHeader("file", appendHeader(nil, identityMagic, id, body), identityMagic)
 		if err != nil || id != id2 || string(body) != string(body2) {
-			t.Fatalf("%+v %v", id2, err)
+			t.Fatalf("got %+v %v, want %+v and the same body", id2, err, id)
 		}
 	})
 }

@@ -56,7 +56,7 @@ func TestConcurrentServersCreateOneKeyFile(t *testing.T) {
 		t.Fatalf("left behind: %v, %v", names, err)
 	}
 	if info, err := os.Stat(path); err != nil || (runtime.GOOS == "linux" && info.Mode().Perm() != 0o600) {
-		t.Fatalf("mode %v, %v", info.Mode(), err)
+		t.Fatalf("mode %v, %v; want 0600", info.Mode(), err)
 	}
 }
 
@@ -130,7 +130,7 @@ func TestLostKeyIsNotSilentlyReplaced(t *testing.T) {
 			if c.kind == ErrNoKey {
 				must(t, err)
 			} else if made || !errors.Is(err, ErrKeyLost) {
-				t.Errorf("made %v, %v", made, err)
+				t.Errorf("made %v, %v; want ErrKeyLost and no new key", made, err)
 			}
 		})
 	}
@@ -175,13 +175,13 @@ func TestKeyFileReadableByOthersIsRefused(t *testing.T) {
 	must(t, os.Chmod(path, 0o644))
 	_, err := KeyFile(vfs.Default, path, "")
 	if want := "key file " + path + " is accessible to other users (mode 0644): run: chmod 600 " + path; err == nil || err.Error() != want {
-		t.Fatalf("got %v", err)
+		t.Fatalf("got %v, want %q", err, want)
 	}
 	must(t, os.Chmod(path, 0o600))
 	ring, err := KeyFile(vfs.Default, path, "")
 	must(t, err)
 	if !reflect.DeepEqual(ring, testRing()) {
-		t.Fatalf("%+v", ring)
+		t.Fatalf("got %+v, want %+v", ring, testRing())
 	}
 }
 

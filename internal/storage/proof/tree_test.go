@@ -98,7 +98,7 @@ func TestABackupHashesOnlyNewRows(t *testing.T) {
 	b.saved[3] = nil
 	b.backUp()
 	if !b.audit(b).Proven {
-		t.Errorf("%+v", b.audit(b))
+		t.Errorf("got %+v, want a proven backup", b.audit(b))
 	}
 }
 

@@ -155,7 +155,7 @@ func TestCheckpointsOfAnotherKeyProveNothing(t *testing.T) {
 	r := honest.audit(forged)
 	wantProblems(t, r, "invalid_checkpoint")
 	if len(r.Problems[0].Files) != 10 || r.Clusters[0].ProvenRows != 0 || !strings.Contains(r.Problems[0].Message, "unknown key") {
-		t.Errorf("%+v", r)
+		t.Errorf("got %+v, want an unknown key in 10 files, and no proven rows", r)
 	}
 }
 
@@ -221,14 +221,14 @@ func TestRestores(t *testing.T) {
 		restored.claimRestore(restored.backUp())
 		restored.backUp()
 		if r := old.audit(restored); r.Proven || !slices.Contains(summary(r), "forked C3 row 0") {
-			t.Errorf("%q", summary(r))
+			t.Errorf("got %q, want a fork of C3 at row 0", summary(r))
 		}
 	})
 	t.Run("another id without a restore", func(t *testing.T) {
 		r := old.audit(story{configure: func(b *bank) { b.id[0] = 9 }}.run(t))
 		wantProblems(t, r, "unknown_bank")
 		if r.Clusters[0].ProvenRows != 0 {
-			t.Errorf("%+v", r.Clusters)
+			t.Errorf("got %+v, want no proven rows in the first cluster", r.Clusters)
 		}
 	})
 }
@@ -243,13 +243,13 @@ func TestCurrenciesMayBeAddedButNotChanged(t *testing.T) {
 	wantProblems(t, b.audit(b))
 	p.Decimals["JPY"] = 2
 	if r := b.audit(b); r.Clusters[0].ProvenRows != 0 || !slices.Equal(summary(r), []string{"setting decimals JPY 0"}) || len(r.Problems[0].Files) != 4 {
-		t.Errorf("%+v", r)
+		t.Errorf("got %+v, want only a problem with the decimals of JPY, in 4 files", r)
 	}
 	p.Decimals["JPY"] = 0
 	b.open("ann:miles", "MLS", "") // without known decimal places
 	b.backUp()
 	if r := b.audit(b); r.Proven || r.Problems != nil || !slices.Equal(r.Unsigned, []string{"MLS"}) {
-		t.Errorf("%+v", r)
+		t.Errorf("got %+v, want an unproven backup without problems, with MLS unsigned", r)
 	}
 }
 

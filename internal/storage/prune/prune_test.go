@@ -291,7 +291,7 @@ func TestPruneChangesNothingInAnUnsoundStore(t *testing.T) {
 		damage(s)
 		before := maps.Clone(s.files)
 		if _, err := run(s, Options{Rule: Rule{Last: 1}}); !errors.Is(err, ErrUnsound) || !reflect.DeepEqual(s.files, before) {
-			t.Errorf("%s: %v, leaving %q", name, err, slices.Sorted(maps.Keys(s.files)))
+			t.Errorf("%s: %v, leaving %q; want ErrUnsound and unchanged files", name, err, slices.Sorted(maps.Keys(s.files)))
 		}
 	}
 }

@@ -196,7 +196,7 @@ func TestResetSurvivesACrashAtEveryStep(t *testing.T) {
 			if last == 500 {
 				must(t, l.Append(nil, []*raftpb.Entry{ent(501, 4, "next")}, true))
 			} else if e, err := l.Entries(501, 502, 1); err != nil || show(e[0]) != show(ent(501, 4, "next")) {
-				t.Fatalf("%v, %v", e, err)
+				t.Fatalf("got %v, %v; want entry 501 of term 4", e, err)
 			}
 			must(t, l.Close())
 			must(t, d.Close())
@@ -223,7 +223,7 @@ func TestLogMustReachTheCheckpoint(t *testing.T) {
 	for _, start := range []Start{{Index: 20, Term: 1, Segment: g}, {Index: 20, Term: 1, Segment: g + 1}, {Index: 20, Term: 1, Segment: 99}, {}} {
 		d := mustDir(t, mem)
 		if _, err := openLog(d, Options{SegmentBytes: 4096, Start: start}); !errors.Is(err, datadir.ErrDamaged) {
-			t.Errorf("%+v: %v", start, err)
+			t.Errorf("%+v: %v, want ErrDamaged", start, err)
 		}
 		must(t, d.Close())
 	}
@@ -252,7 +252,7 @@ func TestSpareSegmentDoesNotHideALostOne(t *testing.T) {
 	}
 	_, err := openLog(d, Options{SegmentBytes: 4096, Start: Start{Index: 3, Term: 1, Segment: 1}})
 	if !errors.Is(err, datadir.ErrDamaged) || !strings.Contains(err.Error(), datadir.Segments.Name(1)+" is damaged: it is missing") {
-		t.Errorf("got %v", err)
+		t.Errorf("got %v, want ErrDamaged for the missing segment 1", err)
 	}
 	must(t, d.Close())
 }

@@ -87,7 +87,7 @@ func (d *damageLog) check(t *testing.T, mayCut bool, format string, args ...any)
 	s, err := scanLog(d.images, d.dir.Identity().Seed(), Start{Segment: 1})
 	if err != nil {
 		if !errors.Is(err, datadir.ErrDamaged) && !errors.Is(err, datadir.ErrNewerFormat) && !errors.Is(err, datadir.ErrForeignDir) {
-			t.Fatalf("%s: %v", fmt.Sprintf(format, args...), err)
+			t.Fatalf("%s: %v, want ErrDamaged, ErrNewerFormat or ErrForeignDir", fmt.Sprintf(format, args...), err)
 		}
 		return false, true
 	}
@@ -187,7 +187,7 @@ func TestMissingSegmentsAndSwappedSectorsAreRefused(t *testing.T) {
 		good := d.images
 		d.images = images
 		if _, refused := d.check(t, false, "%s", what); !refused {
-			t.Fatalf("%s: accepted", what)
+			t.Fatalf("%s: accepted, want a refusal", what)
 		}
 		d.images = good
 	}
@@ -233,7 +233,7 @@ func TestDamageMessage(t *testing.T) {
 	want := "raft log is damaged: /data/2/log-0000000001.seg: block 2 at offset 1024 is missing or unreadable, " +
 		"but block 3 at offset 1536 of /data/2/log-0000000001.seg shows that it was written: "
 	if !errors.Is(err, datadir.ErrDamaged) || !strings.HasPrefix(err.Error(), want) {
-		t.Fatalf("got %v", err)
+		t.Fatalf("got %v, want ErrDamaged beginning with %q", err, want)
 	}
 	if !slices.Equal(readAll(t, mem, name), raw) {
 		t.Fatal("a damaged log was changed")
@@ -254,7 +254,7 @@ func TestLosingAllSegmentsIsDamage(t *testing.T) {
 	must(t, d.Close())
 	must(t, mem.Remove(d.File(datadir.Segments.Name(1))))
 	if _, err := openLog(mustDir(t, mem), Options{}); !errors.Is(err, datadir.ErrDamaged) {
-		t.Fatalf("got %v", err)
+		t.Fatalf("got %v, want ErrDamaged", err)
 	}
 }
 
@@ -271,7 +271,7 @@ func TestSegmentOfAnotherServerIsRefused(t *testing.T) {
 	overwrite(t, mem, d.File(datadir.Segments.Name(1)), readAll(t, mem, d3.File(datadir.Segments.Name(1))))
 	_, err = openLog(mustDir(t, mem), Options{})
 	if !errors.Is(err, datadir.ErrForeignDir) || !strings.Contains(err.Error(), "belongs to server 3 of C1 (incarnation 5)") {
-		t.Fatalf("got %v", err)
+		t.Fatalf("got %v, want ErrForeignDir that names server 3 of C1", err)
 	}
 }
 
@@ -296,6 +296,6 @@ func TestTornTailNeverComesBack(t *testing.T) {
 	must(t, d.Close())
 	l = mustLog(t, mustDir(t, mem), 4096)
 	if s := stateOf(t, l); len(s.entries) != 2 || s.entries[1] != show(ent(2, 2, "new")) {
-		t.Fatalf("log %v", s)
+		t.Fatalf("log %v, want two entries, ending with the entry of term 2", s)
 	}
 }

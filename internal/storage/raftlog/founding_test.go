@@ -19,14 +19,14 @@ func TestMissingMembersFileIsDamage(t *testing.T) {
 	must(t, d.Close())
 	must(t, mem.Remove(testDir+"/"+"MEMBERS"))
 	if _, err := datadir.Open(mem, testDir, testIdentity()); !errors.Is(err, datadir.ErrDamaged) || !strings.Contains(err.Error(), "MEMBERS") {
-		t.Fatalf("got %v", err)
+		t.Fatalf("got %v, want ErrDamaged that names MEMBERS", err)
 	}
 }
 
 // A log cannot be created until the founding members are on disk.
 func TestLogNeedsMembers(t *testing.T) {
 	if _, err := Open(mustDir(t, vfs.NewMem()), Options{}); err == nil || !strings.Contains(err.Error(), "SetMembers") {
-		t.Fatalf("got %v", err)
+		t.Fatalf("got %v, want an error that names SetMembers", err)
 	}
 }
 
@@ -73,6 +73,6 @@ func TestMissingIdentityFileIsDamage(t *testing.T) {
 	must(t, mem.Remove(testDir+"/"+"IDENTITY"))
 	_, err := datadir.Open(mem, testDir, testIdentity())
 	if !errors.Is(err, datadir.ErrDamaged) || !strings.Contains(err.Error(), "IDENTITY is damaged: it is missing, although MEMBERS exists") {
-		t.Fatalf("got %v", err)
+		t.Fatalf("got %v, want ErrDamaged for the missing IDENTITY", err)
 	}
 }

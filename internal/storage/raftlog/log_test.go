@@ -51,7 +51,7 @@ func TestReturnedEntriesAreIsolatedFromAppends(t *testing.T) {
 		t.Fatalf("an earlier slice changed: %v", got)
 	}
 	if s := stateOf(t, l); len(s.entries) != 2 || s.entries[1] != show(ent(2, 2, "B")) {
-		t.Fatalf("log %v", s)
+		t.Fatalf("log %v, want two entries, ending with the entry of term 2", s)
 	}
 	if one, err := l.Entries(1, 3, 0); err != nil || len(one) != 1 {
 		t.Fatalf("limited to nothing: %v %v", one, err)
@@ -168,7 +168,7 @@ func TestWriteFailureIsPermanent(t *testing.T) {
 			return
 		}
 		if !errors.Is(failed, boom) || !strings.Contains(failed.Error(), "block") {
-			t.Fatalf("operation %d: %v", at, failed)
+			t.Fatalf("operation %d: %v, want the injected error, naming the block", at, failed)
 		}
 		if last, _ := l.LastIndex(); last != i-2 {
 			t.Fatalf("operation %d: last index %d after a failed append of %d", at, last, i-1)

@@ -89,7 +89,7 @@ func TestAppendsOvertakeThePreparation(t *testing.T) {
 	must(t, l.dir.Close())
 	d := mustDir(t, l.dir.FS())
 	if gens, err := datadir.Segments.In(d.FS(), d.Path()); err != nil || len(gens) != 2 {
-		t.Errorf("segments %v, %v", gens, err)
+		t.Errorf("segments %v, %v; want 2 segments", gens, err)
 	}
 	wantFilled(t, mustLog(t, d, 4096), 1, 11)
 }
@@ -108,7 +108,7 @@ func TestFailedPreparationIsFatal(t *testing.T) {
 	}))
 	prepare(t, l).Run()
 	if _, err := l.Prepare(); !errors.Is(err, cause) {
-		t.Errorf("got %v", err)
+		t.Errorf("got %v, want %v", err, cause)
 	}
 	if err := l.Append(nil, []*raftpb.Entry{ent(4, 1, "")}, true); !errors.Is(err, ErrFailed) {
 		t.Errorf("append after it: %v", err)

@@ -71,7 +71,7 @@ func TestFailedRemovalIsFatal(t *testing.T) {
 	l, task := cutMany(t, vfs.NewMem(), func(Start) error { return cause })
 	task.Run()
 	if _, err := l.NextTask(); !errors.Is(err, cause) || !errors.Is(l.Mark(), ErrFailed) {
-		t.Errorf("got %v", err)
+		t.Errorf("got %v, want %v and a failed log", err, cause)
 	}
 }
 

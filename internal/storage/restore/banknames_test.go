@@ -34,7 +34,7 @@ func TestBankNamesOfSurvivors(t *testing.T) {
 		for _, other := range [][]string{{"@escrow", "@tax"}, {"@tax"}} {
 			b.founding.BankAccounts = other
 			if _, err := OpenSurvivors(paths, b.founding); !errors.Is(err, shard.ErrOtherBankAccounts) || !strings.HasSuffix(err.Error(), `["@tax", "@escrow"]`) {
-				t.Fatalf("with %q: %v", other, err)
+				t.Fatalf("with %q: %v, want ErrOtherBankAccounts with the recorded names", other, err)
 			}
 		}
 		b.founding.BankAccounts = names

@@ -85,7 +85,7 @@ func TestOneSidedTransfersAreNamed(t *testing.T) {
 			w, err := Inspect(t.Context(), store, p, nil)
 			if c.want == "" {
 				if err != nil || w.Count > 0 {
-					t.Fatalf("%v, %+v", err, w)
+					t.Fatalf("got %v, %+v; want no findings", err, w)
 				}
 				return
 			}
@@ -146,7 +146,7 @@ func TestReusedIDOfATransferThatAnEndingCommits(t *testing.T) {
 	w, err := Inspect(t.Context(), store, p, nil)
 	want := fmt.Sprintf("2 transfers: C1 row %d, C3 row", p.Shards[0].Rows)
 	if err != nil || w.Count != 1 || !strings.Contains(w.List[0].Message, want) {
-		t.Errorf("%v, %+v", err, w)
+		t.Errorf("got %v, %+v; want one finding that contains %q", err, w, want)
 	}
 }
 

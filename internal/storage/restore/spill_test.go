@@ -37,7 +37,7 @@ func TestInspectWithTemporaryFiles(t *testing.T) {
 	t.Setenv("TMPDIR", dir)
 	w, err := Inspect(t.Context(), store, p, nil)
 	if err != nil || w.Count != 1 || w.List[0].Kind != ReusedID {
-		t.Errorf("%v, %+v", err, w)
+		t.Errorf("got %v, %+v; want one finding of the kind ReusedID", err, w)
 	}
 	if left, err := os.ReadDir(dir); err != nil || len(left) > 0 {
 		t.Errorf("left behind: %v, %v", left, err)

@@ -258,7 +258,7 @@ func (b *grownBank) backUp() (dir string, p *backup.Point) {
 	}
 	points, err := backup.Points(b.t.Context(), backup.Dir(dir))
 	if err != nil || points[0].Format != 2 {
-		b.t.Fatalf("%+v, %v", points, err)
+		b.t.Fatalf("got %+v, %v; want format 2", points, err)
 	}
 	return dir, &points[0]
 }

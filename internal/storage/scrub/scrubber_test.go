@@ -138,7 +138,7 @@ func TestAFailedReadIsRepeated(t *testing.T) {
 	}
 	h.index.err = nil
 	if s := h.run(retryTicks); s.LastPass == 0 || s.Failure != nil {
-		t.Fatalf("afterwards: %+v", s)
+		t.Fatalf("afterwards: %+v, want a completed pass without a failure", s)
 	}
 	h.wantReads(1, 1)
 }

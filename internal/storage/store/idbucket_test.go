@@ -264,7 +264,7 @@ func TestTruncatedBucketIsDamage(t *testing.T) {
 			read()
 		}()
 		if !errors.Is(err, datadir.ErrDamaged) {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("%s: %v, want ErrDamaged", name, err)
 		}
 	}
 }

@@ -55,7 +55,7 @@ func TestFailedDirectorySyncReturnsItsCause(t *testing.T) {
 		}
 		refused++
 		if !errors.Is(err, syscall.EIO) || errors.Is(err, datadir.ErrDamaged) || !strings.Contains(err.Error(), "/t") {
-			t.Errorf("sync %d: %v", n, err)
+			t.Errorf("sync %d: %v, want EIO with the table's path, not ErrDamaged", n, err)
 		}
 	}
 	if refused < 6 {

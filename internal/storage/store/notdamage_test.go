@@ -21,7 +21,7 @@ func descendingRun(yield func(key, value []byte) bool) {
 func wantErrorNotDamage(t *testing.T, what string, err error) {
 	t.Helper()
 	if err == nil || errors.Is(err, datadir.ErrDamaged) || !strings.Contains(err.Error(), "/t") || !strings.Contains(err.Error(), "this server must stop") {
-		t.Errorf("%s: %v", what, err)
+		t.Errorf("%s: %v, want an error other than ErrDamaged that names the table and stops the server", what, err)
 	}
 }
 
@@ -36,7 +36,7 @@ func TestBugsAreNotDamage(t *testing.T) {
 	p := table.(*pebbleTable)
 	wantErrorNotDamage(t, "a bug", p.call("test", func() error { return errors.New("an assertion has failed") }))
 	if err := p.call("test", func() error { return pebble.ErrCorruption }); !errors.Is(err, datadir.ErrDamaged) {
-		t.Errorf("corruption: %v", err)
+		t.Errorf("corruption: %v, want ErrDamaged", err)
 	}
 	must(t, table.Close())
 	// Use an empty table. Otherwise Pebble might notice its missing files first, and report damage.

@@ -147,7 +147,7 @@ func TestCapacityIsFoundWithoutTheFirstHeader(t *testing.T) {
 			h, err := openHistory(r.h.dir, r.h.path, historyEnd{rows: rows}, o)
 			must(t, err)
 			if got := checkAll(t, h); got.Damaged+got.Headers > 0 {
-				t.Errorf("found %+v", got)
+				t.Errorf("found %+v, want no damage", got)
 			}
 			return h.fileBlocks
 		}
@@ -295,7 +295,7 @@ func TestCheckerRunsBesideRepairsPackingAndErasures(t *testing.T) {
 	checking.Go(func() {
 		for i := range uint64(200) {
 			if got, err := checker.Check(i%packFullFiles*packFileRows, packFileBlocks); err != nil || got.Damaged+got.Headers > 0 {
-				t.Errorf("found %+v, %v", got, err)
+				t.Errorf("found %+v, %v; want no damage", got, err)
 			}
 		}
 	})

@@ -162,7 +162,7 @@ func TestDamagedIndexState(t *testing.T) {
 		for _, bad := range [][]byte{good[:i], flipped} {
 			must(t, r.table.Apply(Batch{{indexStateKey, bad}}))
 			if _, err := Open(r.dir, r.store.options); !errors.Is(err, datadir.ErrDamaged) {
-				t.Fatalf("state %x: %v", bad, err)
+				t.Fatalf("state %x: %v, want ErrDamaged", bad, err)
 			}
 		}
 	}

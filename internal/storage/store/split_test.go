@@ -61,7 +61,7 @@ func (r *splitReplica) step(kind ledger.StepKind) {
 	plan := ledger.Plan{Number: 1, Version: 2, Split: shard.Split{Parent: 1, Child: 3, Servers: []shard.Server{{ID: 7}}}}
 	step := ledger.Step{Kind: kind, Plan: plan, Voters: []uint64{7 << 32}}
 	if res := r.apply(ledger.Command{Kind: ledger.CmdPlacement, Steps: []ledger.Step{step}}); res.Code != ledger.ResultChanged {
-		r.t.Fatalf("step %d: %+v", kind, res)
+		r.t.Fatalf("step %d: %+v, want ResultChanged", kind, res)
 	}
 }
 

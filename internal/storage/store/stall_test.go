@@ -103,11 +103,11 @@ func TestFullDiskFailsStalledWrites(t *testing.T) {
 		}
 		for what, err := range map[string]error{"flush": s.Flush(), "apply": s.Apply(bigBatch(1)), "ingest": s.Ingest(oneRun), "health": s.Health()} {
 			if !errors.Is(err, syscall.ENOSPC) {
-				t.Errorf("%s afterwards: %v", what, err)
+				t.Errorf("%s afterwards: %v, want ENOSPC", what, err)
 			}
 		}
 		if err := s.Close(); !errors.Is(err, syscall.ENOSPC) {
-			t.Errorf("close: %v", err)
+			t.Errorf("close: %v, want ENOSPC", err)
 		}
 		s.end()
 	}
@@ -138,7 +138,7 @@ func TestFailedTableCanBeClosedAndReopened(t *testing.T) {
 		must(t, err)
 		table.(*pebbleTable).failure.note(syscall.EIO)
 		if err := table.Apply(bigBatch(1)); !errors.Is(err, syscall.EIO) {
-			t.Errorf("apply: %v", err)
+			t.Errorf("apply: %v, want EIO", err)
 		}
 		must(t, table.Close())
 	}
@@ -151,7 +151,7 @@ func TestWriteAfterCloseFails(t *testing.T) {
 	must(t, table.Close())
 	for what, err := range map[string]error{"apply": table.Apply(bigBatch(1)), "flush": table.Flush()} {
 		if !errors.Is(err, pebble.ErrClosed) {
-			t.Errorf("%s: %v", what, err)
+			t.Errorf("%s: %v, want ErrClosed", what, err)
 		}
 	}
 }

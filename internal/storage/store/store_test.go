@@ -359,7 +359,7 @@ func TestDamagedHistoryIsDetected(t *testing.T) {
 				failure, ok := recover().(*datadir.ReadError)
 				inBlock := at-historyBlock < trailerOffset+12
 				if inBlock != ok || ok && !errors.Is(failure, datadir.ErrDamaged) {
-					t.Fatalf("byte %d: %v", at, failure)
+					t.Fatalf("byte %d: %v, want ErrDamaged if and only if the byte is in a block", at, failure)
 				}
 			}()
 			r.start()

@@ -181,7 +181,7 @@ func (d *damagedState) try(kind, file string, content []byte, format string, arg
 	}
 	advised := isHistoryDamage(err) || strings.Contains(err.Error(), "run raftbank replace with its number")
 	if !errors.Is(err, datadir.ErrDamaged) || !strings.Contains(err.Error(), testDir) || !advised || strings.Contains(err.Error(), "\n") {
-		d.t.Fatalf("%s: %v", what, err)
+		d.t.Fatalf("%s: %v, want a one-line ErrDamaged with the directory and advice", what, err)
 	}
 	if *tableDamageStride == 1 || d.noticed[kind] == 1 {
 		d.t.Logf("%s: %v", what, err)
@@ -305,7 +305,7 @@ func TestLostCheckpointIsDamage(t *testing.T) {
 			}
 		}
 		if err := d.start(mem); !errors.Is(err, datadir.ErrDamaged) || !strings.Contains(err.Error(), c.want) {
-			t.Errorf("without %s: %v", c.gone, err)
+			t.Errorf("without %s: %v, want ErrDamaged containing %q", c.gone, err, c.want)
 		}
 		dir := mustDir(t, mem)
 		must(t, setCurrent(dir, 2))
@@ -333,14 +333,14 @@ func TestFatalPebbleErrorIsReturned(t *testing.T) {
 	go p.failure.Fatalf("again")
 	for what, err := range map[string]error{"health": table.Health(), "apply": table.Apply(b), "flush": table.Flush()} {
 		if !errors.Is(err, syscall.ENOSPC) {
-			t.Errorf("%s: %v", what, err)
+			t.Errorf("%s: %v, want ENOSPC", what, err)
 		}
 	}
 	if v, err := table.View(); v != nil || !errors.Is(err, syscall.ENOSPC) {
-		t.Errorf("view: %v, %v", v, err)
+		t.Errorf("view: %v, %v; want no view and ENOSPC", v, err)
 	}
 	if v, ok, err := table.Get([]byte("k"), nil); string(v) != "v" || !ok || err != nil {
-		t.Errorf("get: %q %v %v", v, ok, err)
+		t.Errorf("get: %q %v %v, want the stored value", v, ok, err)
 	}
 	_ = table.Close() // either result is acceptable after a fatal error
 }
@@ -371,7 +371,7 @@ func TestFailedStartWaitsForTheIndexWriter(t *testing.T) {
 			openIndex(table, again, indexState{}, indexOptions{Window: 16, Background: true})
 		}()
 		if !errors.Is(err, datadir.ErrDamaged) {
-			t.Errorf("block %d: %v", block, err)
+			t.Errorf("block %d: %v, want ErrDamaged", block, err)
 		}
 		must(t, table.Close())
 		must(t, again.Close())
@@ -391,7 +391,7 @@ func TestOversizedSmallFilesAreDamage(t *testing.T) {
 			must(t, dir.Close())
 		}
 		if !errors.Is(err, datadir.ErrDamaged) || !strings.Contains(err.Error(), file+" is damaged: it is larger than 65536 bytes") {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("%s: %v, want ErrDamaged that names the file and the size limit", name, err)
 		}
 	}
 }

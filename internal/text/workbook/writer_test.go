@@ -83,6 +83,6 @@ func TestWriteErrorIsReturned(t *testing.T) {
 	r, out := io.Pipe()
 	_ = r.Close()
 	if err := NewWriter(out, "s").Close(); !errors.Is(err, io.ErrClosedPipe) {
-		t.Errorf("got %v", err)
+		t.Errorf("got %v, want ErrClosedPipe", err)
 	}
 }
