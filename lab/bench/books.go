@@ -19,20 +19,22 @@ const (
 	steadyCurrency = "USD"
 )
 
-// BooksLoad is the steady load of single payments beside a trial balance.
+// BooksLoad describes the steady load of single payments that runs while trial balances are
+// computed.
 type BooksLoad struct {
 	Rate     int           // payments that are due per second
-	Duration time.Duration // of the measurement without reports, and at least of that with them
+	Duration time.Duration // how long it runs alone, and its minimum duration during reports
 }
 
 // BooksColumns is the header of the row that BooksBench.Measure returns, for Table.
 var BooksColumns = []string{">customers", ">payments", ">report s", ">servers' CPU s", ">usual p50 ms", ">p50 during", ">usual p99 ms", ">p99 during"}
 
-// Measure times the month's trial balance and checks its totals. It measures the latency of a steady
-// load, first alone and then while one report follows another. The time of a report is the median
-// under that load, and its CPU time is that of a report without it.
+// Measure times the report of the month's trial balance, checks its totals, and returns a row for
+// BooksColumns. It first measures the servers' CPU time for one report without any load. It then
+// measures the latency of a steady load twice: alone, and while reports run back to back. The row
+// has the median duration of those reports.
 func (b *BooksBench) Measure(ctx context.Context, load BooksLoad) (row []string, err error) {
-	if err := awaitIndexed(ctx, b.bank.Client); err != nil { // indexing would count as the usual latency
+	if err := awaitIndexed(ctx, b.bank.Client); err != nil { // background indexing would inflate the baseline latency
 		return nil, err
 	}
 	steady, err := newSteadyLoad(ctx, b.bank.Client, load.Rate)
@@ -74,7 +76,7 @@ func (b *BooksBench) Measure(ctx context.Context, load BooksLoad) (row []string,
 	}, nil
 }
 
-// percentile sorts some durations and returns one of them.
+// percentile returns the p-th percentile of took, which it sorts in place.
 func percentile(took []time.Duration, p int) time.Duration {
 	slices.Sort(took)
 	return took[(len(took)-1)*p/100]
@@ -96,7 +98,8 @@ func (b *BooksBench) cpuOfReport(ctx context.Context) (string, error) {
 	return fmt.Sprintf("%.2f", float64(after[loadtest.UsageCPU]-before[loadtest.UsageCPU])/1e6), err
 }
 
-// report gets the month's trial balance, and compares it with what the fill has sent.
+// report gets the month's trial balance, and compares it with the deposits and payments that Fill
+// has sent.
 func (b *BooksBench) report(ctx context.Context) error {
 	trial, err := b.bank.Client.Books().TrialBalance(ctx, client.ReportQuery{Period: client.Period{From: b.filled.Month}})
 	if err != nil {

@@ -19,8 +19,8 @@ import (
 
 // BooksSize is the size of a bank whose trial balance is measured.
 type BooksSize struct {
-	Customers int // there is also a shop for each 100
-	Payments  int // beside one deposit for each customer
+	Customers int // there is also a shop for every 100 customers
+	Payments  int // in addition to one deposit for each customer
 }
 
 // booksFilled says how far a bank has been filled. It is kept in the bank's directory, so that a later
@@ -28,7 +28,7 @@ type BooksSize struct {
 type booksFilled struct {
 	Month    string // the first day of the month in which the fill began
 	Payments int
-	Amounts  uint64 // that the shops have received, in cents
+	Amounts  uint64 // the total that the shops have received, in cents
 	Fees     uint64
 }
 
@@ -129,7 +129,7 @@ func (b *BooksBench) fillRound(ctx context.Context, payer loadtest.Payer, o load
 	return b.record()
 }
 
-// payAll sends a batch until all of it has committed. A bank that is busy gets it again.
+// payAll sends a batch until all of it has committed. It retries if the bank is busy.
 func payAll(ctx context.Context, payer loadtest.Payer, batch []loadtest.Payment) (err error) {
 	var tally client.Tally
 	for range 10 {

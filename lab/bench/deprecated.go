@@ -19,22 +19,22 @@ import (
 // sameWithin is the relative difference up to which neither side is called better.
 const sameWithin = 0.02
 
-// Comparison holds two results against each other.
+// Comparison is the outcome of comparing two benchmark results.
 type Comparison struct {
-	A     string   `json:"a"` // files
+	A     string   `json:"a"` // A and B are the names of the result files
 	B     string   `json:"b"`
 	Rows  []Ratio  `json:"rows"`
 	Notes []string `json:"notes"` // what makes the two hard to compare
 }
 
-// Ratio is one figure of two results. A value that one of them lacks is null, and so is the ratio.
+// Ratio is one metric of two results. A value that one of them lacks is null, and so is the ratio.
 type Ratio struct {
-	Row    string   `json:"row,omitempty"` // of a suite
+	Row    string   `json:"row,omitempty"` // the row's name, if suites are compared
 	Figure string   `json:"figure"`
 	Unit   string   `json:"unit"`
 	A      *float64 `json:"a"`
 	B      *float64 `json:"b"`
-	RangeA *Range   `json:"range_a,omitempty"` // of the runs, if there are several
+	RangeA *Range   `json:"range_a,omitempty"` // the range of the runs, if there are several
 	RangeB *Range   `json:"range_b,omitempty"`
 	Ratio  *float64 `json:"ratio"`            // B over A
 	Better string   `json:"better,omitempty"` // a or b; "": undecided says why
@@ -89,8 +89,8 @@ func ReadResults(name string) (Results, error) {
 	return r, err
 }
 
-// Ratios holds two results of the same sort against each other.
-// Errors: one is a run and the other a suite; two suites without a row in common.
+// Ratios compares two runs or two suites. It fails if one result is a run and the other a suite, or
+// if the suites have no row in common.
 func Ratios(a, b Results) (Comparison, error) {
 	out := Comparison{Rows: []Ratio{}, Notes: []string{}}
 	switch {
@@ -145,7 +145,7 @@ func suiteRatio(x, y *SuiteRow) Ratio {
 	return r
 }
 
-// median is nil of a row whose runs all failed.
+// median returns a row's median, or nil if all its runs failed.
 func median(r *SuiteRow) *float64 {
 	if len(r.Values) == 0 {
 		return nil
@@ -157,7 +157,8 @@ func span(values []float64) Range {
 	return Range{Least: slices.Min(values), Most: slices.Max(values)}
 }
 
-// rowNotes gathers what differs between the rows of two suites: most of it is the same for all.
+// rowNotes collects the differences between the rows of two suites. It groups them by text, because
+// most differences apply to every row.
 type rowNotes struct {
 	texts []string
 	rows  map[string][]string
@@ -175,7 +176,7 @@ func (n *rowNotes) add(row string, notes []string) {
 	}
 }
 
-// lines names the rows of a note, unless it is about all of them.
+// lines returns one line for each note. A note that does not apply to all rows lists its rows.
 func (n *rowNotes) lines(all int) []string {
 	var out []string
 	for _, text := range n.texts {
@@ -187,11 +188,11 @@ func (n *rowNotes) lines(all int) []string {
 	return out
 }
 
-// lessIsBetter reports whether a figure of a unit should be small.
+// lessIsBetter reports whether lower values are better for a metric with this unit.
 func lessIsBetter(unit string) bool { return unit == "us" || unit == "s" || unit == "bytes" }
 
-// ratiosOf compares single runs: nothing tells their difference from noise, so no side is called
-// better.
+// ratiosOf compares single runs: their difference cannot be distinguished from noise, so no side is
+// called better.
 func ratiosOf(a, b *report.Bench) []Ratio {
 	bytes := func(v *uint64) *float64 {
 		if v == nil {
@@ -223,8 +224,8 @@ func ratiosOf(a, b *report.Bench) []Ratio {
 	return out
 }
 
-// latencyRatios compares what was answered: a run that answered nothing has no latency, not one of
-// 0.
+// latencyRatios compares the latencies of answered requests. If a run had no answers, its latency
+// is missing rather than 0.
 func latencyRatios(name string, x, y *report.LatencyUs) []Ratio {
 	us := func(l *report.LatencyUs, v float64) *float64 {
 		if l.Max == 0 {
@@ -292,7 +293,7 @@ func differences(a, b *report.Bench) []string {
 	return append(notes, machineNotes(&a.Machine, &b.Machine)...)
 }
 
-// configNotes says in what two loads, and their banks, differ.
+// configNotes lists the differences between two runs in their load and their bank's configuration.
 func configNotes(x, y *report.BenchConfig) []string {
 	var notes []string
 	differ := func(what string, x, y any) {
@@ -324,7 +325,7 @@ func configNotes(x, y *report.BenchConfig) []string {
 	return notes
 }
 
-// versionNotes says which versions differ, those too that one side alone knows.
+// versionNotes lists the versions that differ, including versions that only one side reports.
 func versionNotes(a, b map[string]string) []string {
 	names := maps.Clone(a)
 	if names == nil {
@@ -347,7 +348,7 @@ func crossText(p *int) string {
 	return fmt.Sprint(*p)
 }
 
-// busyAbove is the load average per core above which others were at work on the machine.
+// busyAbove is the load average per core above which the machine counts as busy with other work.
 const busyAbove = 0.5
 
 func machineNotes(a, b *report.BenchMachine) []string {

@@ -105,7 +105,8 @@ func TestRatiosRuns(t *testing.T) {
 	}
 }
 
-// TestRatiosNeedEnoughDisjointRuns has medians that differ, and runs that do or do not overlap.
+// TestRatiosNeedEnoughDisjointRuns checks that different medians alone give no verdict. A side is
+// better only if there are enough runs, and their ranges do not overlap.
 func TestRatiosNeedEnoughDisjointRuns(t *testing.T) {
 	row := func(unit string, values ...float64) *SuiteRow {
 		return &SuiteRow{Unit: unit, Values: values, Median: Median(values)}

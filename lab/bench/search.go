@@ -38,7 +38,7 @@ type SearchBench struct {
 	bank             *process.Bank
 	customers, shops []client.Account
 	localShops       map[shard.ID][]client.Account
-	payments         int // so far
+	payments         int // the number of payments sent so far
 }
 
 // NewSearchBench opens the accounts in a running bank, which must be new.
@@ -81,7 +81,8 @@ func (b *SearchBench) payment(n int) client.Transfer {
 	}
 }
 
-// Fill sends payments until the bank has a number of them, and waits until they are indexed.
+// Fill sends payments until the bank has the given number of them, and waits until they are
+// indexed.
 func (b *SearchBench) Fill(ctx context.Context, payments int) error {
 	ctx, fail := context.WithCancelCause(ctx)
 	defer fail(nil)
@@ -117,7 +118,7 @@ func awaitIndexed(ctx context.Context, c *client.Client) error {
 	return context.Cause(ctx)
 }
 
-// send sends the payments from first up to end. A bank that is busy gets them again.
+// send sends the payments from first up to end. It retries if the bank is busy.
 func (b *SearchBench) send(ctx context.Context, first, end int) (err error) {
 	var batch []client.Transfer
 	for n := first; n < end; n++ {
@@ -135,7 +136,7 @@ func (b *SearchBench) send(ctx context.Context, first, end int) (err error) {
 // searchCase is one row of the result.
 type searchCase struct {
 	name string
-	hits int // that the first page must have; -1: any number but 0
+	hits int // results that the first page must have; -1: any number but 0
 	// query returns a search that concerns the n-th payment.
 	query func(n int) client.SearchQuery
 }

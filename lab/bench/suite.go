@@ -15,7 +15,7 @@ type Row struct {
 	Figure, Unit string
 	Shards       int
 	Options      loadtest.Options
-	HTTP         bool // through the HTTP API
+	HTTP         bool // send the load through the HTTP API
 	// Restart, if not 0, makes the row measure the restart of a replica that has this many
 	// transfers.
 	Restart int

@@ -212,7 +212,7 @@ func (a *oldApp) grid(header []string, rows [][]string) {
 	}
 }
 
-// summary prints a closing line: below a table, or on stderr beside columns for programs.
+// summary prints a closing line: below a table, or on stderr if the output is machine-readable.
 func (a *oldApp) summary(format string, args ...any) {
 	if a.format == "table" {
 		_, _ = fmt.Fprintf(a.Out, format+"\n", args...)

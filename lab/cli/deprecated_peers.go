@@ -92,7 +92,8 @@ func (p *peersArgs) validate() error {
 	return nil
 }
 
-// findPeers returns the directory lab/peers of the named source, or of one around the working directory.
+// findPeers returns the directory lab/peers of the named source tree, or of the source tree that
+// contains the working directory.
 func findPeers(source string) (string, error) {
 	root, err := filepath.Abs(source)
 	for err == nil {

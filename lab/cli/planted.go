@@ -125,7 +125,7 @@ func simulatedBugs(known map[string]profile) (names []string) {
 	return names
 }
 
-// amend adds the options of the command line to the recorded ones.
+// amend returns a bug's recorded options, overridden by the options given on the command line.
 func amend(recorded, given sim.Options) sim.Options {
 	o := recorded
 	o.Seed = cmp.Or(given.Seed, o.Seed)

@@ -6,8 +6,9 @@ import (
 	"raftbank/lab/sim"
 )
 
-// A budget is budgetFactor times the mean number of seeds per detection. That mean comes from few
-// detections and may be too low, so there is a minimum. Only a bug that survives uses up its budget.
+// A bug's budget, the most seeds to try, is budgetFactor times the mean number of seeds per
+// detection. That mean comes from few detections and may be too low, so there is a minimum. Only a
+// bug that survives uses up its budget.
 const (
 	measuredDetections = 3
 	budgetFactor       = 10
@@ -17,8 +18,8 @@ const (
 // catch is the result of the search for a planted bug.
 type catch struct {
 	profile
-	tried  int         // seeds up to the first detection, or all
-	report *sim.Report // of the first detection; nil: the bug survived
+	tried  int         // the number of seeds up to the first detection, or all that were run
+	report *sim.Report // the report of the first detection; nil: the bug survived
 }
 
 // fired lists the checkers that fired at the first detection, in order.
@@ -37,7 +38,8 @@ type runner func(job) (*sim.Report, error)
 
 // hunt searches for planted bugs. Several goroutines may use it at once.
 type hunt struct {
-	// detections is how many a search waits for. With more than one, it measures a new budget.
+	// detections is how many seeds must catch a bug before its search ends. If it is above 1, the
+	// search also measures a new budget.
 	detections int
 	// passed has the command lines that passed without a bug. Many bugs share a profile.
 	passed sync.Map

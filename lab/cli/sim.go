@@ -49,7 +49,7 @@ func simCommand() command {
 		}}
 }
 
-// simFlags defines what sim, planted and a bug's profile have in common.
+// simFlags defines the flags that sim, planted and a bug's profile have in common.
 func simFlags(f *flag.FlagSet, o *sim.Options, defaultDuration string) {
 	f.Uint64Var(&o.Seed, "seed", 0, "`FIRST` seed (default: random)")
 	listFlag(f, &o.Faults, "faults", "comma-separated `KINDS` of faults, or none (default: chosen by the seed)")
@@ -76,7 +76,7 @@ func simFlags(f *flag.FlagSet, o *sim.Options, defaultDuration string) {
 
 // simOutcome adds up the reports of many seeds.
 type simOutcome struct {
-	mu       sync.Mutex // guards the others
+	mu       sync.Mutex // guards the other fields
 	seeds    int
 	events   uint64
 	counts   sim.Counts
@@ -159,7 +159,7 @@ func (a *App) runTraced(ctx context.Context, p simArgs, out *simOutcome) error {
 	return ctx.Err()
 }
 
-// again runs a seed once more, in a new process and with tracing on. Another trace hash is a
+// again runs a seed once more, in a new process and with tracing on. A different trace hash is a
 // violation: either tracing has an effect, or earlier seeds left something behind in the first
 // process.
 func (a *App) again(ctx context.Context, o sim.Options, r *sim.Report) error {

@@ -42,7 +42,7 @@ func suiteCommand() command {
 
 // suite is a table that is being measured.
 type suite struct {
-	raftbank string // the program
+	raftbank string // the path of the raftbank binary
 	rows     []bench.Row
 	out      bench.Suite // out.Rows[i] holds the results of rows[i]
 }

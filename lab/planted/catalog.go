@@ -81,7 +81,7 @@ func Read(dir fs.FS) (*Catalog, error) {
 
 // parse adds the declarations and mutations of one file.
 func (c *Catalog) parse(file string, lines []string) error {
-	var mutation *Mutation // the one that the next line may continue
+	var mutation *Mutation // the mutation that the next line may continue
 	for i := 0; i < len(lines); i++ {
 		line := lines[i]
 		origin := Origin{file, i + 1}
@@ -201,7 +201,7 @@ func (c *Catalog) resolve(references []reference) error {
 	for _, b := range c.Bugs {
 		named[fold(b.Name)] = b
 	}
-	used := map[Bug]bool{} // by the file that declares the bug
+	used := map[Bug]bool{} // bugs used by the file that declares the bug
 	for _, r := range references {
 		b, ok := named[fold(r.constant)]
 		if !ok {

@@ -1,6 +1,7 @@
 package planted
 
-// Built reports whether this program was built with the mutations. One of them sets it to true.
+// Built reports whether this program was built with the mutations. One of the mutations sets it to
+// true.
 const Built = false
 
 // active is the bug of this process. It is set before the code under test runs.

@@ -18,7 +18,7 @@ set "commit" in ` + baselineFile + ` to the first one's id, and say in "reason" 
 	howToKeepGain = `A cost has fallen. Move the baseline in ` + baselineFile + `, so that later changes cannot spend the gain.`
 )
 
-// check counts this program and the baseline's, and compares them.
+// check measures the costs of the current code and of the baseline commit, and compares them.
 func check(ctx context.Context, out io.Writer) error {
 	text, err := os.ReadFile(baselineFile)
 	if err != nil {
@@ -52,7 +52,8 @@ func check(ctx context.Context, out io.Writer) error {
 	return err
 }
 
-// countBaseline builds the baseline's version of this program, and lets it count itself.
+// countBaseline builds the baseline's version of this program, and runs it to measure the
+// baseline's costs.
 func countBaseline(ctx context.Context, b baseline) ([]cost, error) {
 	dir, err := os.MkdirTemp("", "speedgate-baseline-")
 	if err != nil {

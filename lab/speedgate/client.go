@@ -79,9 +79,9 @@ func (d *driver) sendBatches(ctx context.Context, first, n int) error {
 	return nil
 }
 
-// deliverFinishes returns when the servers have the client's FINISH messages. These wait for a tick,
-// which never comes here, or for another request. So a first read takes them along, and the answer to
-// a second one shows that they have arrived.
+// deliverFinishes returns when the servers have the client's FINISH messages. The client sends them
+// with its next request or at its next tick, and no tick comes here. So a first read carries them,
+// and the answer to a second read shows that they have arrived.
 func (d *driver) deliverFinishes(ctx context.Context) error {
 	if len(d.bank.Clusters) == 1 {
 		return nil

@@ -26,9 +26,10 @@ type measure struct {
 
 var instructions = measure{name: "instructions", of: func(c *cost) float64 { return c.Instructions }, percent: 3}
 
-// measures has wider limits for allocations, whose own work the instructions already include. They
-// stand for the garbage collector, which is off. Bytes allocated rise in steps when a buffer grows.
-// The allocations of a replica vary by up to 0.07 per payment between runs.
+// measures lists the counts that are compared. Allocations have wider limits, because the
+// instruction count already includes the work of allocating. They are counted as a proxy for the
+// garbage collector's work, since the collector is off. Bytes allocated rise in steps when a buffer
+// grows. The allocations of a replica vary by up to 0.07 per payment between runs.
 var measures = []measure{
 	instructions,
 	{name: "allocations", of: func(c *cost) float64 { return c.Allocations }, percent: 5, slack: 0.2},
@@ -39,12 +40,11 @@ var measures = []measure{
 // margin returns how far a count may rise above the baseline's.
 func (m *measure) margin(baseline float64) float64 { return max(baseline*m.percent/100, m.slack) }
 
-// shownFunctions is how many functions explain a rise in instructions.
+// shownFunctions is how many functions are printed to explain a rise in instructions.
 const shownFunctions = 10
 
-// compare prints both sets of costs, and reports whether one has fallen by more than it may rise.
-//
-// Errors: errCostsMore, errOtherWorkload.
+// compare prints both sets of costs, and reports whether any cost has fallen by more than its
+// margin. Errors: errCostsMore, errOtherWorkload.
 func compare(out io.Writer, baseline, current []cost) (gained bool, err error) {
 	sameWorkload := func(a, b cost) bool { return a.name() == b.name() && a.Digest == b.Digest }
 	if len(current) == 0 || !slices.EqualFunc(baseline, current, sameWorkload) {

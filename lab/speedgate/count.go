@@ -24,7 +24,7 @@ const countTimeout = 20 * time.Minute
 type cost struct {
 	Workload string `json:"workload"`
 	Process  string `json:"process"`
-	Digest   string `json:"digest"` // of the workload
+	Digest   string `json:"digest"` // identifies the workload
 
 	Instructions   float64 `json:"instructions"`
 	Allocations    float64 `json:"allocations"`
@@ -62,7 +62,8 @@ func count(ctx context.Context, w *workload) ([]cost, error) {
 	return []cost{replica, client}, checkSums(w, &replica)
 }
 
-// checkSums fails if the count lacks the cached sums, which no counter of the server's status shows.
+// checkSums fails if the replica should have updated its cached sums during the count, but did not.
+// No status counter shows that work, so it looks at the instructions spent in package view.
 func checkSums(w *workload, replica *cost) error {
 	var instructions float64
 	for function, n := range replica.Functions {
@@ -70,7 +71,7 @@ func checkSums(w *workload, replica *cost) error {
 			instructions += n
 		}
 	}
-	if w.summed && instructions < 50 { // an idle server's ticks take about one
+	if w.summed && instructions < 50 { // an idle server's ticks take about one instruction per payment
 		return errors.New("the count lacks the sums of package view: adjust smallStorage, or build with go build if the program has no symbols")
 	}
 	return nil

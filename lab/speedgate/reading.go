@@ -8,14 +8,14 @@ type reading struct {
 	Fork           int
 	Allocations    uint64
 	AllocatedBytes uint64
-	WrittenBytes   uint64 // by the replica to its disk and its request log
-	ReceivedBytes  uint64 // by the replica from the client
+	WrittenBytes   uint64 // written by the replica to its disk and its request log
+	ReceivedBytes  uint64 // received by the replica from the client
 }
 
 // A report is what a counted process prints when it ends.
 type report struct {
 	Begin, End reading
-	Digest     string // of the workload; only the client has it
+	Digest     string // identifies the workload; only the client has it
 }
 
 func (m *reading) take() (err error) {

@@ -7,16 +7,17 @@ import (
 	"slices"
 )
 
-// A relay connects sockets to the servers in a bubble. A goroutine of the bubble that waited for a
-// socket would stop the clock permanently. So goroutines outside the bubble read the sockets, and hand
-// their input to one goroutine inside it as tasks. The clock can advance only during a task.
+// A relay connects sockets to the servers in a synctest bubble (see runOnFakeClock). A goroutine of
+// the bubble that waited for a socket would stop the clock permanently. So goroutines outside the
+// bubble read the sockets, and hand their input to one goroutine inside it as tasks. The clock can
+// advance only during a task.
 type relay struct {
 	ports []*port // one for each server
 
 	tasks chan func() // made outside the bubble, like done
 	done  chan struct{}
 
-	receivedBytes uint64 // belongs to the bubble
+	receivedBytes uint64 // used only inside the bubble
 }
 
 // newRelay opens a port for each server. It must be called outside the bubble.

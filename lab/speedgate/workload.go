@@ -20,13 +20,13 @@ import (
 type workload struct {
 	name      string
 	batchSize int
-	batches   int  // that are counted
-	warmUps   int  // batches that precede them, to fill the buffers
-	clusters  int  // of one server each; with two, every payment is between them
+	batches   int  // batches that are counted
+	warmUps   int  // uncounted batches that are sent first, to fill the buffers
+	clusters  int  // each has one server; with two clusters, every payment crosses them
 	idle      int  // further numbered accounts, which no payment uses
 	summed    bool // its accounts have names, so the cached sums cover them
 	// prepare opens the accounts and draws the payments. It writes them to inputs, and returns a
-	// function that sends the batch with a number.
+	// function that sends the n-th batch.
 	prepare func(ctx context.Context, w *workload, c *client.Client, inputs io.Writer) (func(batch int) error, error)
 }
 

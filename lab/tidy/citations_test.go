@@ -25,8 +25,9 @@ var (
 	sectionNumber = regexp.MustCompile(`^\d+-`)
 )
 
-// citingExtensions are those of the files besides Go and Markdown whose citations are checked:
-// alerts, the chart, the SDKs, the console, models, scripts and the files of the Debian package.
+// citingExtensions are the extensions of the files besides Go and Markdown whose citations are
+// checked: alerts, the chart, the SDKs, the console, models, scripts and the files of the Debian
+// package.
 var citingExtensions = []string{"", ".html", ".js", ".json", ".mjs", ".pml", ".py", ".service", ".sh", ".toml", ".tpl", ".ts", ".txt", ".yaml", ".yml"}
 
 // citations checks the pages and sections that the comments and messages of a file name.
@@ -42,7 +43,7 @@ func (t *tree) citations(name, text string, documents map[string]string) {
 		}
 		if strings.HasPrefix(page, ".") || page == "README.md" {
 			if before+anchor+after == "" {
-				continue // without a section, it may be any folder's
+				continue // without a section, the name may refer to a page in any folder
 			}
 			page = path.Join(path.Dir(name), page)
 		}
@@ -56,8 +57,8 @@ func (t *tree) citations(name, text string, documents map[string]string) {
 
 func isTitle(text string) bool { return text != "" && 'A' <= text[0] && text[0] <= 'Z' }
 
-// hasSection reports whether a page has a heading with that title or anchor. An empty one means the
-// whole page.
+// hasSection reports whether a page has a heading with that title or anchor. An empty title means
+// the whole page.
 func hasSection(page, title string) bool {
 	want := slug(anyGap.ReplaceAllString(title, " "))
 	return title == "" || slices.ContainsFunc(anchors(page), func(anchor string) bool {

@@ -56,7 +56,7 @@ type jsonPage struct {
 	common []string                    // fields that the page's own tables explain
 	listed map[*ast.TypeSpec]bool      // types whose fields have been explained
 	places map[*ast.TypeSpec]jsonPlace // where a type is a whole object, to which others can refer
-	title  string                      // of the current section
+	title  string                      // the title of the current section
 }
 
 // jsonPlace is an object in a section. Its path is written as for jq, and is empty for the outermost object.

@@ -71,7 +71,8 @@ func guardedMethods(client *types.Package) map[*types.Func]string {
 	return guarded
 }
 
-// clientCall returns the name under which the use of an object must be allowed, or "" if it is free.
+// clientCall returns the name under which the use of an object must be allowed, or "" if its use is
+// unrestricted.
 func clientCall(object types.Object, guarded map[*types.Func]string) string {
 	signature, callable := object.Type().Underlying().(*types.Signature)
 	pkg := object.Pkg()

@@ -120,7 +120,7 @@ func (t *tree) index(f *file) {
 	}
 }
 
-// declares reports whether a file has a function, method or type of a name.
+// declares reports whether a file has a function, method or type with the given name.
 func (f *file) declares(name string) bool {
 	for n := range ast.Preorder(f.File) {
 		switch n := n.(type) {

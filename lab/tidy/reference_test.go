@@ -111,7 +111,7 @@ func matches(text, pattern string) (found []string) {
 	return found
 }
 
-// find is matches for the source files whose paths have a prefix, without tests.
+// find is like matches, but searches the non-test source files whose paths have the given prefix.
 func (t *tree) find(prefix, pattern string) (found []string) {
 	for _, f := range t.files {
 		if !f.test && strings.HasPrefix(f.path, prefix) {

@@ -19,7 +19,7 @@ var recovery = regexp.MustCompile(`raftbank (abandon|add-servers|grow|key change
 // remedies lists every message that names such a command, by some of its words. The tests beside it
 // reach that state, do what the message says, and end with a healthy bank or the next true message.
 // Where there are several, the first reaches the state and the others follow the advice from an
-// equivalent one. A test is named with the last element of its package's path.
+// equivalent state. A test is named with the last element of its package's path.
 var remedies = map[string]string{
 	// A server has lost its data.
 	"run raftbank replace with its number":                "e2e.TestReplaceDamagedServer",
@@ -110,7 +110,7 @@ var helpTexts = regexp.MustCompile(`\b(newCommand|Example|Long)$`)
 func literals(e ast.Expr) string {
 	switch x := e.(type) {
 	case *ast.BasicLit:
-		text, _ := strconv.Unquote(x.Value) // a number has none
+		text, _ := strconv.Unquote(x.Value) // a number gives ""
 		return text
 	case *ast.BinaryExpr:
 		return literals(x.X) + literals(x.Y)

@@ -32,7 +32,7 @@ type tree struct {
 	fset     *token.FileSet
 	files    []*file
 	others   map[string]string // the text of files with citingExtensions, by path
-	dirs     []string          // with Go files
+	dirs     []string          // the directories with Go files
 	problems []string
 }
 
@@ -68,7 +68,7 @@ func load(t *testing.T, root string, document func(name, text string)) *tree {
 			return nil
 		}
 		if isOther {
-			if utf8.Valid(text) { // not a program that was built here
+			if utf8.Valid(text) { // skip compiled programs
 				all.others[rel] = string(text)
 			}
 			return nil

@@ -18,7 +18,7 @@ import (
 type typedFiles struct {
 	files    []*ast.File
 	info     *types.Info
-	importer types.Importer // has what they import
+	importer types.Importer // provides the packages that the files import
 }
 
 // typeCheck type-checks the wanted packages as they are built on this platform, without their tests.

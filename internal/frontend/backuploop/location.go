@@ -9,13 +9,14 @@ import (
 	"raftbank/internal/storage/backup"
 )
 
-// location reports what backups find out about the files of earlier ones.
+// location logs and exports what each backup finds in the backup location: missing files of earlier
+// backups, and the encryption recipients of its files.
 type location struct {
 	log           *slog.Logger
 	recopied      prometheus.Counter
 	recipientSets prometheus.Gauge
-	rows          uint64 // of the last backup
-	warning       string // about the recipients, as it was last logged
+	rows          uint64 // the number of rows in the last successful backup
+	warning       string // the latest warning about the recipients, kept to avoid repeats
 }
 
 func newLocation(log *slog.Logger) *location {
@@ -28,10 +29,11 @@ func newLocation(log *slog.Logger) *location {
 	}
 }
 
-// observe takes the result of an attempt. A failed one may have replaced files too.
+// observe records the result of a backup attempt. Even a failed attempt may have replaced missing
+// files.
 func (l *location) observe(b client.Backup, succeeded bool) {
 	recopied := b.Recopied
-	if succeeded && b.New == b.Rows { // an emptied location has no head that says what it had
+	if succeeded && b.New == b.Rows { // all rows were new, so any earlier backup has been deleted
 		recopied = max(recopied, l.rows)
 	}
 	if recopied > 0 {

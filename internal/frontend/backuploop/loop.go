@@ -15,12 +15,12 @@ import (
 const (
 	// MinInterval is the shortest interval. Each backup pauses payments for about one round trip.
 	MinInterval = time.Second
-	// firstRetry follows the first failure. The pause then doubles, up to the interval.
+	// firstRetry is the pause after the first failure. The pause then doubles, up to the interval.
 	firstRetry = 2 * time.Second
 	// listEvery is how often a backup lists the store, to replace files that have been deleted.
 	listEvery = 10 * time.Minute
-	// stopTimeout is how long a stopped loop waits for its backup. No context ends a write to a
-	// stalled network mount.
+	// stopTimeout is how long a stopped loop waits for its backup. A limit is needed because
+	// cancelling a context does not interrupt a write to a stalled network mount.
 	stopTimeout = 7 * time.Second
 	// StorePatience is how long the store should retry a request. The loop reports longer outages,
 	// and retries through them.
@@ -44,7 +44,7 @@ type Loop struct {
 
 	mu      sync.Mutex // guards the two fields below, which only Run changes
 	last    time.Time  // the moment of the newest backup; zero before the first
-	failure error      // of the latest attempt
+	failure error      // the error of the latest attempt
 
 	failed   int             // attempts since the last success
 	reported map[string]bool // the kinds of errors that were logged since then

@@ -17,7 +17,7 @@ const (
 	plotWidth                            = chartWidth - marginLeft - marginRight
 	plotHeight                           = chartHeight - marginTop - marginBottom
 	chartXSteps                          = 5
-	nameHeight                           = 14 // of a line's name, with the room below it
+	nameHeight                           = 14 // the height of a line's name, with the room below it
 	logDecadeTop, logDecadeBottom        = 7.0, 0.0
 	worstPercentShown, tailPositionScale = 99.999, 5.0
 )

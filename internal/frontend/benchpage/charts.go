@@ -19,7 +19,7 @@ type figure struct {
 // sort is the part of a result that covers one kind of request: transfers or reads.
 type sort struct {
 	what         string // transfers, reads
-	class, tail  string // colours of throughput and median, and of the tail
+	class, tail  string // CSS classes: for throughput and median, and for tail latency
 	done, failed func(*report.BenchSlice) int
 	p50, p99     func(*report.BenchSlice) int64
 	distribution func(*report.Bench) []report.BenchQuantile
@@ -54,8 +54,8 @@ func sortsOf(r *report.Bench) []sort {
 	return []sort{transferSort}
 }
 
-// figuresOf draws a result: throughput of each sort, failures if there were any, latency of each sort, and the
-// distributions. What has nothing to show is left out.
+// figuresOf returns the charts of a result: throughput and latency for each kind of request,
+// failures, and the latency distributions. Charts without data are omitted.
 func figuresOf(r *report.Bench) []figure {
 	sorts := sortsOf(r)
 	var out []figure
@@ -76,7 +76,7 @@ func figuresOf(r *report.Bench) []figure {
 	return out
 }
 
-// timeAxis places the ends of slices.
+// timeAxis returns the time axis, with the position at which each slice of the timeline ends.
 func timeAxis(r *report.Bench) (x []float64, ticks []tick) {
 	whole := r.Seconds * 1000
 	for _, s := range r.Timeline {

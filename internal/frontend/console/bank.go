@@ -17,7 +17,7 @@ const (
 	maxInDoubt = 3
 )
 
-// Bank is what the console needs beyond the HTTP API. *client.Client is one.
+// Bank is what the console needs beyond the HTTP API. *client.Client implements it.
 type Bank interface {
 	Names(context.Context, ...client.Account) map[client.Account]string
 	InDoubt(context.Context) (client.InDoubt, error)

@@ -31,7 +31,7 @@ func (fakeBank) Books() client.Books { return client.Books{} }
 
 func TestInDoubt(t *testing.T) {
 	for _, c := range []struct {
-		agesMs map[string][]int64 // by id, one for each cluster that has prepared it
+		agesMs map[string][]int64 // by id, the transfer's age on each cluster that has prepared it
 		want   string
 	}{
 		{map[string][]int64{"young": {2999}}, "[] false"},

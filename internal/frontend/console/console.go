@@ -26,7 +26,7 @@ var indexPage string
 const labelTag = `<b id="label">`
 
 const (
-	maxSeconds = 60   // of metrics
+	maxSeconds = 60   // how many seconds of metrics are kept
 	maxFailed  = 8    // transfers in the list of failures
 	maxTraces  = 2048 // transfers whose steps are kept
 	// maxLatencyUs is recorded for everything that takes longer.

@@ -12,12 +12,12 @@ import (
 	"raftbank/internal/bank"
 )
 
-// This file has every amount of the overview, so that the page adds up none.
+// This file computes every amount that the overview shows, so that the page needs no arithmetic.
 
 // owed is the response of Owed.
 type owed struct {
 	Balances map[client.Currency]string `json:"balances"` // net
-	// Gross is absent for a past time, and while a leader is too old for it.
+	// Gross is absent for a past time, and while a leader runs a release that does not report it.
 	Gross map[client.Currency]client.CustomerBalances `json:"gross,omitzero"`
 }
 
@@ -50,20 +50,20 @@ const activityDays = 30
 // activities is the response of Activity.
 type activities struct {
 	Days       []string    `json:"days"`       // oldest first, in the form 2026-12-31
-	Currencies []*activity `json:"currencies"` // busiest first, and the unnamed one last
+	Currencies []*activity `json:"currencies"` // busiest first, and the unnamed currency last
 	client.Coverage
 }
 
 // activity is what happened in one currency.
 type activity struct {
 	Currency client.Currency `json:"currency"`
-	// Figures are those that were not zero on every day, with the most important first.
+	// Figures are the amounts that were not zero on every day, with the most important first.
 	Figures     []figure                      `json:"figures"`
 	ToCompany   map[client.AccountType]string `json:"to_company"`
 	FromCompany map[client.AccountType]string `json:"from_company"`
 
 	activeDays int
-	payments   uint64 // between customers
+	payments   uint64 // the number of payments between customers
 }
 
 // figure is one of the overview's amounts.
@@ -71,7 +71,7 @@ type figure struct {
 	Name  figureName `json:"name"`
 	Total string     `json:"total"`
 	Days  []string   `json:"days"` // an amount for each of activities.Days
-	// Change is how much more today has than yesterday had by the same time. It is absent if
+	// Change is today's amount minus yesterday's amount at the same time of day. It is absent if
 	// yesterday had no payments in the currency.
 	Change string `json:"change,omitempty"`
 }
@@ -95,7 +95,7 @@ func (name figureName) in(p *client.PeriodTotal) string {
 	case revenue:
 		return bank.Minus(p.ToCompany.Revenue, p.FromCompany.Revenue)
 	case topUps:
-		return p.FromCompany.Asset // p.TopUps has only those from @world
+		return p.FromCompany.Asset // p.TopUps has only the top-ups from @world
 	}
 	panic("unreachable: unknown figure " + name)
 }
@@ -124,7 +124,8 @@ func (c *Console) Activity(w http.ResponseWriter, r *http.Request) {
 	write(w, http.StatusOK, activitiesOf(&daily, &quarters, now))
 }
 
-// daysThrough returns the days of the overview that ends at a time.
+// daysThrough returns the last activityDays dates up to and including the date of now, oldest
+// first.
 func daysThrough(now time.Time) []string {
 	days := make([]string, activityDays)
 	for i := range days {
@@ -187,7 +188,8 @@ func activityOf(currency client.Currency, days []*client.PeriodTotal) *activity 
 
 // ranking orders the figures by their importance to the business. A marketplace pays out about as
 // much as its customers pay each other, whereas a card program's customers pay mostly to company
-// accounts. The line between the two is drawn at half of that.
+// accounts. A bank counts as a marketplace if its customers pay each other at least half as much as
+// they pay to company accounts.
 func (a *activity) ranking(days []*client.PeriodTotal) []figureName {
 	margin := "0"
 	for _, p := range days {
@@ -202,8 +204,8 @@ func (a *activity) ranking(days []*client.PeriodTotal) []figureName {
 	return []figureName{revenue, topUps, volume, fees}
 }
 
-// addFigure leaves out a figure that is always zero. Fees are revenue, so if there is no other
-// revenue, it keeps only the first of the two.
+// addFigure appends f unless it is zero on every day. Fees are part of revenue, so if fees and
+// revenue are equal on every day, only the figure that was added first is kept.
 func (a *activity) addFigure(f figure) {
 	isZero := !slices.ContainsFunc(f.Days, func(amount string) bool { return amount != "0" })
 	isRepeated := f.Name.isIncome() && slices.ContainsFunc(a.Figures, func(earlier figure) bool {

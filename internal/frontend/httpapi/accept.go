@@ -12,10 +12,11 @@ import (
 // preference is how much a caller wants a media type.
 type preference struct {
 	quality     float64 // 0: not acceptable
-	specificity int     // of the range that matched: 0 none, 1 */*, 2 type/*, 3 type/subtype
+	specificity int     // which range matched: 0 none, 1 */*, 2 type/*, 3 type/subtype
 }
 
-// unmentioned is below the smallest quality that a header can state, but is no refusal.
+// unmentioned is the quality of a media type that the Accept header does not mention. It is below
+// any positive quality that a header can state, but above 0, which refuses the type.
 const unmentioned = 0.0001
 
 // negotiate returns the offered media type that the request's Accept header prefers (RFC 9110,

@@ -29,13 +29,14 @@ const (
 	accounts right = "accounts"
 	operate  right = "operate"
 
-	// These name two rights, of which a token needs one.
+	// Each of these constants names two rights. A token needs either of the two.
 	release right = "transfer or support"
 	freeze  right = "accounts or support"
 )
 
-// alternatives returns the rights of which a token needs one. Tokens list the rights that theirs include,
-// except for refund, which earlier releases would reject.
+// alternatives returns the names of the rights that satisfy r. A token normally lists its implied
+// rights too. The exception is "refund": "transfer" implies it, but does not add it to the token,
+// because earlier releases would reject such a token.
 func (r right) alternatives() []string {
 	if r == refund {
 		return []string{string(refund), string(transfer)}
@@ -43,10 +44,10 @@ func (r right) alternatives() []string {
 	return strings.Split(string(r), " or ")
 }
 
-// String names the right for people.
+// String names the right in error messages.
 func (r right) String() string { return strings.Join(r.alternatives(), " or ") }
 
-// heldBy reports whether a token allows what needs the right.
+// heldBy reports whether the holder of a token has the right r.
 func (r right) heldBy(h client.Holder) bool {
 	return slices.ContainsFunc(r.alternatives(), func(name string) bool { return slices.Contains(h.Rights, name) })
 }
@@ -84,8 +85,8 @@ var forOwners = map[string]bool{
 	"GET /v1/events/page":                         true,
 }
 
-// forLimitedPayers are the routes on which Holder.PaysFrom replaces the right transfer. Package bank
-// checks each order against it.
+// forLimitedPayers are the routes on which Holder.PaysFrom replaces the "transfer" right. Package
+// bank checks each order against it.
 var forLimitedPayers = map[string]bool{"PUT /v1/transfers/{id}": true, "POST /v1/batches": true}
 
 // forOutages are the routes that an operator needs while no leader can confirm that a token is not
@@ -174,9 +175,9 @@ var rights = map[string]right{
 	"GET /v1/audits/{audit}/balances":             operate,
 }
 
-// admit authenticates a request and checks that its caller has the right need. It returns the
-// token's holder, or the Problem with which to refuse the request. The holder is zero on an open
-// route and in an open bank.
+// admit authenticates a request and checks that its caller has the required right, need. It returns
+// the token's holder, or the Problem with which to refuse the request. The holder is zero on an
+// open route and in an open bank.
 func (a *API) admit(r *http.Request, need right) (client.Holder, *Problem) {
 	noHolder := client.Holder{}
 	// Prevent cross-site request forgery. A page of another site must neither pay with the user's
@@ -224,7 +225,8 @@ func adviceFor(holder client.Holder, need right) string {
 	return ""
 }
 
-// verifyFor checks the token of a request. The routes forOutages accept one that may be revoked.
+// verifyFor checks the token of a request. The routes in forOutages accept a token even if the bank
+// cannot confirm that it has not been revoked.
 func (a *API) verifyFor(r *http.Request, token string) (client.Holder, error) {
 	holder, err := a.verify(token)
 	if unconfirmed, ok := errors.AsType[*client.UnconfirmedTokenError](err); ok && forOutages[r.Pattern] {

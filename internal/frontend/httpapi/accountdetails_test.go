@@ -28,8 +28,8 @@ func upgradedBank(t *testing.T) (*client.Client, *sessiontest.Bank) {
 	return c, bank
 }
 
-// expect sends "METHOD PATH BODY" and checks the status. The response must contain each text, or must
-// not if that begins with "!".
+// expect sends "METHOD PATH BODY" and checks the status. The response must contain each text,
+// except that a text with the prefix "!" must be absent.
 func expect(t *testing.T, api *API, line string, status int, texts ...string) string {
 	t.Helper()
 	words := append(strings.SplitN(line, " ", 3), "")

@@ -35,7 +35,7 @@ type settings struct {
 	State      *client.AccountState `json:"state,omitempty" enum:"open,no_debits,no_credits,frozen,closed" doc:"no_debits blocks outgoing payments, no_credits incoming ones, and frozen both. closed is permanent, and requires a zero balance with nothing held or pending."`
 	Metadata   *client.Metadata     `json:"metadata,omitempty"`
 
-	merge *client.AccountPatch // replaces the other fields but MaxBalance if the body is a merge patch
+	merge *client.AccountPatch // for a merge patch, replaces all other fields except MaxBalance
 }
 
 // accountAnswer is the state of an account, now or at a past time.

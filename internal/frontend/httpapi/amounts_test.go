@@ -7,7 +7,8 @@ import (
 	"testing"
 )
 
-// textFields are the names of the strings that are no amounts, although their schemas allow digits.
+// textFields are the names of the strings that are not amounts, although their schemas allow
+// digits.
 var textFields = strings.Fields(`account accounts addr after behind cannot_tell cause changed closed_through
 	closing_through cluster code counterparty detail fee_accounts field first_account from hash hint history_damage
 	file_damage hold id index_damage kind label last_account log_damage message more_captures name next not_posted note outside_accounts payers

@@ -40,7 +40,7 @@ var _ Bank = (*client.Client)(nil)
 // Options configure an API.
 type Options struct {
 	Bank    Bank
-	Version string   // of this program
+	Version string   // the version of this program
 	Listen  net.Addr // an open bank is served only on a loopback address
 	// Verify checks a token, as client.Client does. If it is nil, the bank is open and requires no
 	// tokens.

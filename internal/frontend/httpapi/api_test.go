@@ -218,7 +218,7 @@ func TestTransferToAnUnlistedAccountIsLookedUpFirst(t *testing.T) {
 		name          string
 		known         []client.Known
 		status        int
-		line          client.Outcome // in a batch
+		line          client.Outcome // the expected outcome in a batch
 		code, applied string
 	}{
 		{"paid", []client.Known{{Result: paid}}, 200, client.Committed, "", ""},

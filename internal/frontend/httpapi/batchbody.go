@@ -72,8 +72,8 @@ func (in *batchRequest) read(memory *limiter) (text []byte, upload grant, err er
 	return text, upload, err
 }
 
-// readWithin reads a body of up to maxBatchBytes, both as sent and as UTF-8. One of unknown length
-// starts in a small buffer.
+// readWithin reads a body of up to maxBatchBytes, both as sent and as UTF-8. A body of unknown
+// length starts in a small buffer.
 func readWithin(memory *limiter, r *http.Request) (text []byte, upload grant, err error) {
 	body := http.MaxBytesReader(nil, r.Body, maxBatchBytes)
 	decoded := http.MaxBytesReader(nil, io.NopCloser(textenc.NewUnicodeReader(body)), maxBatchBytes)

@@ -107,7 +107,7 @@ func (a *API) postBatch(ctx context.Context, in *batchRequest) (*batchAnswer, er
 type batch struct {
 	form      *batchForm
 	orders    []bank.Order
-	positions []int // of the orders in the request's body
+	positions []int // the positions of the orders in the request's body
 	ordered   *bool // the body's field; nil: it has none
 }
 

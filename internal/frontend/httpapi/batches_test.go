@@ -80,7 +80,8 @@ func TestBatchWithMissingAccounts(t *testing.T) {
 	}
 }
 
-// While its id is not used up, a line with a missing account could still be paid by a later copy.
+// A line with a missing account could still be paid by a retry, until the bank has recorded a
+// refusal under its id.
 func TestMissingAccountWhileAClusterIsDown(t *testing.T) {
 	api := newAPI(cannotCancel{&fake{}})
 	if got, want := outcomes(t, api, batchLine("a", "1", "nobody")+batchLine("b", "1", "2")), "a unknown outcome_unknown unknown, b committed"; got != want {

@@ -29,7 +29,8 @@ type batchForm struct {
 	each func(text []byte, do func(item []byte, position int) bool) (ordered *bool, err error)
 	// place is the format of a position in an error message.
 	place string
-	// The response is open, the results with separator between them, and end.
+	// The response consists of the text in open, the results joined by separator, and the text in
+	// end.
 	open, separator, end string
 }
 
@@ -44,7 +45,7 @@ func formOf(text []byte) *batchForm {
 	d := scanner(text)
 	first, _ := d.ReadToken() // the reader of lines reports syntax errors
 	if first.Kind() == '[' {
-		return documentForm // whose error names the expected form
+		return documentForm // its error message names the expected form
 	}
 	for inObject := first.Kind() == '{'; inObject && d.PeekKind() == '"'; {
 		name, err := d.ReadValue()
@@ -65,7 +66,7 @@ func isName(name jsontext.Value, want string) bool {
 	if len(name) > 2+len(`\u0000`)*len(want) {
 		return false
 	}
-	text, _ := jsontext.AppendUnquote(nil, name) // an invalid name is another name
+	text, _ := jsontext.AppendUnquote(nil, name) // an invalid name matches no known field
 	return string(text) == want
 }
 

@@ -120,8 +120,9 @@ func reopenPeriod(ctx context.Context, b bank.Books, in *body[periodReopening]) 
 	return b.Reopen(context.WithoutCancel(ctx), in.Body.From)
 }
 
-// customersOnly is the middleware that sends a caller who opens a company account as a customer's to
-// the right route. It runs before the body is read, whose fields would be the first mistake.
+// customersOnly is the middleware that refuses to open a company account on the route for customer
+// accounts, and names the correct route. It runs before the body is read, because the caller would
+// otherwise get an error about the body's fields.
 func customersOnly(c huma.Context, next func(huma.Context)) {
 	if name := c.Param("account"); strings.HasPrefix(name, "@") {
 		_, w := humago.Unwrap(c)

@@ -299,7 +299,7 @@ func (w *deadlineRecorder) SetWriteDeadline(at time.Time) error {
 	return nil
 }
 
-// A report may take long, but its reader may not.
+// A report may take long to compute, but the caller gets only the usual time to read it.
 func TestReportsHaveTimeAndAQuota(t *testing.T) {
 	t.Parallel()
 	m := newMarketplace(t)

@@ -5,7 +5,8 @@ import (
 	"testing"
 )
 
-// payInEuros sends a payment of parts as in orderOf, and returns how a request to refund it begins.
+// payInEuros sends a payment whose parts are written as for orderOf. It returns the method and path
+// prefix of a request to refund that payment.
 func (m marketplace) payInEuros(id string, parts ...string) (refund string) {
 	m.want("platform", "PUT /v1/transfers/"+id, strings.ReplaceAll(orderOf(parts...), `{"from"`, `{"currency":"EUR","from"`), 200)
 	return "PUT /v1/transfers/" + id + "/refunds/"

@@ -18,7 +18,7 @@ type connTracker struct {
 	all  map[net.Conn]*list.Element // each connection's element of idle; nil during a request
 	idle list.List                  // connections without a request, longest idle first
 	// net/http reports an HTTP/2 connection as idle before its last response has been sent, so a
-	// shutdown leaves those for it to close.
+	// shutdown lets net/http close these connections.
 	http2  map[net.Conn]bool
 	ending bool
 }

@@ -6,10 +6,12 @@ import (
 	"time"
 )
 
-// maxSummedPayments is more than the captures that the console shows of a hold.
+// maxSummedPayments limits the payments in one sum. It exceeds the number of captures that the
+// console shows for a hold.
 const maxSummedPayments = 64
 
-// consoleSumRoutes adds the console's sums that depend on the caller. They are not in the document.
+// consoleSumRoutes adds the routes that compute sums for the console, over what the caller may see.
+// They are not in the OpenAPI document.
 func (a *API) consoleSumRoutes() {
 	a.HandleFunc("GET /console/order", func(w http.ResponseWriter, r *http.Request) {
 		query := r.URL.Query()

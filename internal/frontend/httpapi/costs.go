@@ -12,19 +12,19 @@ import (
 // TestReferenceLimits compares them with the table in docs/reference/limits.md.
 type limiters struct {
 	anonymous *limiter // requests without a valid token
-	requests  *limiter // requests with one
-	reads     *limiter // those of them that only read; the difference is reserved for writes
+	requests  *limiter // requests with a valid token
+	reads     *limiter // read-only requests; the rest of the request quota is reserved for writes
 	readers   *limiter // event readers, each of which polls every cluster
 	audits    *limiter
-	reports   *limiter // for which every cluster adds up its whole history
+	reports   *limiter // reports, for which every cluster adds up its whole history
 	lists     *limiter // memory of list responses until they are sent, by listBytes
 	uploads   *limiter // memory of batch bodies, by batchCost
 	running   *limiter // bodies of the batches in progress, which take many times their size
-	ordered   *limiter // those of them that are ordered
+	ordered   *limiter // ordered batches in progress
 	responses *limiter // memory of batch responses until they are sent
 	exports   *limiter // CSV exports, each with one page in memory and the rest in a temporary file
 
-	exportBytes int // of one export
+	exportBytes int // the size limit of one export
 }
 
 func newLimiters() limiters {
@@ -66,16 +66,17 @@ func (l *limiters) countThrottled(counter func(quota string) func()) {
 	}
 }
 
-// A short transfer takes more memory for its size than a long one. So a batch counts as a multiple
-// of its size, up to what maxLines of the shortest transfers count as.
+// A short transfer takes more memory per byte of text than a long transfer. So a batch is charged
+// batchWeight times its size, up to the charge for a full batch: maxLines of the shortest
+// transfers.
 const (
 	batchWeight      = 5
 	minBatchBytes    = 32 << 10
 	fullUploadBytes  = 2 << 20    // 64 full batches are uploaded at a time
-	fullRunningBytes = 2560 << 10 // 8 of them are in progress
+	fullRunningBytes = 2560 << 10 // 8 full batches run at a time
 )
 
-// batchCost returns what a batch is charged in a quota in which a full one counts as fullBytes.
+// batchCost returns what a batch is charged in a quota in which a full batch counts as fullBytes.
 func batchCost(sizeBytes, fullBytes int) int {
 	weighted := min(batchWeight*sizeBytes, fullBytes)
 	return max(sizeBytes, weighted, minBatchBytes)
@@ -84,7 +85,7 @@ func batchCost(sizeBytes, fullBytes int) int {
 // Costs in bytes.
 const (
 	textItemBytes  = 4 << 10 // a list item that can have a reference and metadata
-	pastAuditBytes = 8 << 20 // 16 audits of past times at once
+	pastAuditBytes = 8 << 20 // allows 16 audits of past times at once
 	plainItemBytes = 1 << 10 // any other list item
 )
 

@@ -39,7 +39,7 @@ func (a *API) datedBalanceRoute(api huma.API, problems []string) {
 }
 
 func (a *API) getDatedBalance(ctx context.Context, in *datedBalanceRequest) (*body[datedBalanceAnswer], error) {
-	account, err := a.account(ctx, in.Account) // a token with an owner finds only that owner's
+	account, err := a.account(ctx, in.Account) // a token with an owner finds only that owner's accounts
 	if err != nil {
 		return nil, err
 	}

@@ -39,7 +39,7 @@ func TestOwnerDoesNotLearnWhyAnotherPartyCouldNotPay(t *testing.T) {
 	path := send("b", far, 1, 101, "insufficient_funds")
 	expect(t, own, "GET "+path, 200, declined, "!insufficient")
 	expect(t, apiForOwner(c, far), "GET "+path, 200, `"reason":"insufficient_funds"`)
-	expect(t, own, "GET "+send("c", frozen, 1, 1, "no_debits"), 200, declined, "!no_debits") // or declined would mean a lack of funds
+	expect(t, own, "GET "+send("c", frozen, 1, 1, "no_debits"), 200, declined, "!no_debits") // otherwise "declined" would reveal a lack of funds
 	path = send("d", near, 101, 1, "insufficient_funds")
 	expect(t, own, "GET "+path, 200, `"reason":"insufficient_funds"`)
 	expect(t, apiForOwner(c, near), "GET "+path, 200, declined)

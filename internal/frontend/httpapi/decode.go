@@ -46,7 +46,8 @@ type line struct {
 
 // Limits that are enforced before a text is decoded.
 const (
-	// A shorter text cannot take much memory, so ordinary payments are read only once.
+	// A text shorter than smallTextBytes cannot take much memory. It skips checkCounts, so ordinary
+	// payments are parsed only once.
 	smallTextBytes = 1024
 	// Every member of metadata takes more than 4 bytes of the note.
 	maxMembers = client.MaxNote / 4
@@ -73,7 +74,7 @@ func checkCounts(text []byte) error {
 // decode parses JSON strictly. Unknown fields, duplicate fields and null are errors, and names are
 // case-sensitive: "AMOUNT" is not "amount".
 func decode(text []byte, v any) error {
-	_, erasure := v.(*erasureRequest) // its list is not of parts, and maxBodyBytes bounds its memory
+	_, erasure := v.(*erasureRequest) // it lists accounts, not parts, and maxBodyBytes bounds its memory
 	if len(text) > smallTextBytes && !erasure {
 		if err := checkCounts(text); err != nil {
 			return err
@@ -92,7 +93,7 @@ const mustBeTime = "must be an RFC 3339 time such as 2026-12-19T21:00:00Z"
 // explain rewords an error of the JSON library, and names the place of the mistake.
 func explain(err error) error {
 	if err == nil {
-		return nil // before the variables below, which are allocated
+		return nil // return early: the variables below are allocated on the heap
 	}
 	var wrong *strict.SemanticError
 	var syntax *jsontext.SyntacticError

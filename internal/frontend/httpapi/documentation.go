@@ -28,7 +28,7 @@ type documented struct {
 	*huma.Operation
 	Right             right
 	Sent, Answer      []field
-	Request, Response string // of its example
+	Request, Response string // the bodies in the operation's example
 }
 
 // field is a parameter, or a field of a request or response.

@@ -19,7 +19,7 @@ type erasedAnswer struct {
 	AccountMetadata bool           `json:"account_metadata" doc:"True if the account had metadata, which is now erased."`
 }
 
-// maxErasedAccounts is the most accounts of one request.
+// maxErasedAccounts is the maximum number of accounts in one erasure request.
 const maxErasedAccounts = 1000
 
 // erasureRequest lists the accounts whose text to erase.
@@ -56,7 +56,7 @@ func (a *API) eraseAccountRoute(api huma.API, problems []string) {
 // answerTimeout. It still ends when the caller disconnects.
 func mayTakeLong(c huma.Context, next func(huma.Context)) {
 	_, w := humago.Unwrap(c)
-	_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(eraseTimeout)) // not every writer has one
+	_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(eraseTimeout)) // not every writer supports deadlines
 	next(c)
 }
 

@@ -31,7 +31,7 @@ func TestOwnersGetTheErasuresOfWhatTheySee(t *testing.T) {
 	expect(t, apiForOwner(c, "eve"), erasures, 200, `"events":[]`)
 	expect(t, api, "GET /v1/events/page", 200, "!erased")
 
-	// A transfer's key in the route of holds erases nothing.
+	// A request to erase a hold must erase nothing if its key belongs to a transfer.
 	expect(t, api, `PUT /v1/transfers/kept {"parts":[{"from":"ann:eur","to":"bob:eur","amount":"1"}],"reference":"kept"}`, 200)
 	kept, _ := client.TransferID("kept")
 	expect(t, api, "DELETE /v1/holds/"+kept.String()+"/text", 404)

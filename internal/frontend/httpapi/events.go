@@ -16,8 +16,8 @@ import (
 
 // Bounds of events.
 const (
-	streamWait   = 15 * time.Second // between the keep-alive messages of an idle stream
-	writeTimeout = 10 * time.Second // after which a stalled reader is disconnected
+	streamWait   = 15 * time.Second // the time between the keep-alive messages of an idle stream
+	writeTimeout = 10 * time.Second // the time after which a stalled reader is disconnected
 	streamType   = "text/event-stream"
 )
 
@@ -45,7 +45,7 @@ type eventsRequest struct {
 	Wait  int    `query:"wait" default:"30" minimum:"0" maximum:"30" doc:"Only for a JSON page: how many seconds to wait for the first event. With 0, an empty page is returned at once."`
 	Last  string `header:"Last-Event-ID" maxLength:"2000" doc:"The position that an EventSource sends when it reconnects. It takes precedence over 'after'."`
 
-	contentType       string // "": the caller refuses both
+	contentType       string // "" if the caller accepts neither a stream nor a page
 	head, eventSource bool
 }
 

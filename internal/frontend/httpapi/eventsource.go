@@ -18,7 +18,7 @@ import (
 // waiting stream tries the bank.
 const reconnectDelay = time.Second
 
-// oneLine keeps a text from ending the line that it is written in.
+// oneLine replaces line breaks with spaces, so that a text stays on one line of an event stream.
 var oneLine = strings.NewReplacer("\r", " ", "\n", " ")
 
 // fromEventSource reports whether a request for events has both headers that the HTML standard
@@ -62,9 +62,9 @@ func flushText(w http.ResponseWriter, text string) error {
 	return err
 }
 
-// streamAfterOutage keeps a stream open while the bank is unavailable, starting with the error
-// that showed it, and then sends the events after a position. Any other error ends the stream, and
-// the next connection gets it as a status.
+// streamAfterOutage keeps a stream open while the bank is unavailable, and sends the events once
+// the bank is back. Any other error ends the stream. The reader then reconnects and gets that error
+// as an HTTP status.
 func (a *API) streamAfterOutage(ctx context.Context, w http.ResponseWriter, in *eventsRequest, err error) {
 	var first bank.Events
 	for err != nil {

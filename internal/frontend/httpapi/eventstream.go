@@ -15,10 +15,12 @@ import (
 )
 
 const (
-	// maxBulkStreams is how many streams can have a bulk page at once. Each takes tens of megabytes.
+	// maxBulkStreams is how many streams can hold a bulk page at once. A bulk page is an extra
+	// large page for a reader that is catching up, and takes tens of megabytes.
 	maxBulkStreams = 2
-	// pageLifetime is how long a stream continues with one page. It then reads the rest again, so
-	// that it does not keep text for a slow reader which may have been erased since.
+	// pageLifetime is how long a stream keeps sending from one page. It then reads the remaining
+	// events from the bank again, so that a slow reader does not get text that has since been
+	// erased.
 	pageLifetime = time.Second
 )
 
@@ -39,7 +41,7 @@ func (b *bulkStreams) release() { b.count.Add(-1) }
 type eventStream struct {
 	w     http.ResponseWriter
 	after string // the position of the next read
-	sent  int    // events
+	sent  int    // the number of events sent so far
 	// wantsBulk says that more events are waiting, and that the reader took the last page promptly.
 	wantsBulk bool
 }

@@ -56,9 +56,9 @@ type export struct {
 	places   map[client.Currency]int // decimal places by currency
 	failure  *Problem                // the first failure to convert a line
 	pages    spool.Spool             // one record per page: its number of rows, and their cells in the order of the file
-	bytes    int                     // of the cells in pages, with a separator each
+	bytes    int                     // the size of the cells in pages, with a separator each
 	maxBytes int
-	// provisional is set if a page is of a time that was not final.
+	// provisional is set if a page describes a time that was not yet final.
 	provisional bool
 	report      *client.ReportHead // nil unless the list is a report of the books
 	journal     *journalFile       // replaces pages in an export for hledger
@@ -244,7 +244,8 @@ func (e *export) add(ctx context.Context, page any) (next string, p *Problem) {
 	return next, nil
 }
 
-// decimalPlaces returns those of a currency. If the bank cannot confirm them, the export fails.
+// decimalPlaces returns the number of decimal places of a currency. If the bank cannot confirm
+// them, the export fails.
 func (e *export) decimalPlaces(ctx context.Context, currency client.Currency) int {
 	places, known := e.places[currency]
 	if !known {
@@ -339,5 +340,5 @@ func (e *export) fileName() string {
 }
 
 func extendWriteDeadline(w http.ResponseWriter) {
-	_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(answerTimeout)) // not every writer has one
+	_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(answerTimeout)) // not every writer supports deadlines
 }

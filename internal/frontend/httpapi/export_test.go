@@ -121,7 +121,7 @@ func TestExportAsAWorkbookInATimeZone(t *testing.T) {
 // twoPages is a bank whose search finds an exchange, and on the next page an older split payment.
 type twoPages struct {
 	fake
-	last client.Coverage // of the second page
+	last client.Coverage // the coverage of the second page
 }
 
 func (b *twoPages) Search(_ context.Context, q client.SearchQuery) (client.SearchPage, error) {

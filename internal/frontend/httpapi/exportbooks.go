@@ -36,7 +36,8 @@ func groupRows(_ context.Context, e *export, page *client.GroupPage) ([]lists.Ro
 	return rowsOf(page.Lines, func(l *client.TrialLine) lists.Row { return e.format.TrialLine(e.report, l) }), page.Next
 }
 
-// journalRows returns no rows for hledger, whose format is no table: it writes the page to the file.
+// journalRows converts a page of the journal to rows. The format of hledger is not a table, so for
+// hledger it writes the page straight to the file and returns no rows.
 func journalRows(ctx context.Context, e *export, page *client.JournalPage) (rows []lists.Row, next string) {
 	e.report = &page.ReportHead
 	if e.kind != hledgerFile {

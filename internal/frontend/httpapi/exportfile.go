@@ -43,7 +43,7 @@ func newExportFile(names lists.Columns, sheet string, xlsx, forBrowser bool) *ex
 		return f
 	}
 	if forBrowser {
-		_, _ = f.Write([]byte(byteOrderMark)) // it stays in memory
+		_, _ = f.Write([]byte(byteOrderMark)) // cannot fail: so little data stays in memory
 	}
 	// Every account in an export was named by the bank, and a customer's name never begins with @.
 	out := csvtable.NewWriter(f, columns, func(string) bool { return true })

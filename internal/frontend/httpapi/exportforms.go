@@ -22,13 +22,14 @@ type exportForm struct {
 	// needsPeriod says that the route sorts by commit time only if it is given a period.
 	needsPeriod bool
 	takesZone   bool // the route has a parameter time_zone of its own
-	feed        bool // after is where the list begins, and the list ends when it has caught up
+	feed        bool // the list begins at the parameter after, and ends when it has caught up
 	hledger     bool // the list can also be exported for hledger
 	ranks       bool // the route has a parameter sort, with which it returns only the first items
 	convert     pageConverter
 }
 
-// refused returns the parameters that would select a part of the list.
+// refused returns the parameters that an export refuses, because they would select only a part of
+// the list.
 func (f exportForm) refused() []string {
 	if f.feed {
 		return []string{"limit", "wait"}
@@ -163,8 +164,8 @@ func eventRows(_ context.Context, e *export, page *bank.Events) (rows []lists.Ro
 
 const indexBehind = "the search index of %s is behind"
 
-// requireAll fails the export if a page lacks a cluster. The format behind says what it means that
-// a cluster is behind.
+// requireAll fails the export if a page lacks the data of a cluster. behind is the format string of
+// the explanation for clusters that are lagging.
 func (e *export) requireAll(c client.Coverage, behind string) {
 	switch {
 	case len(c.Silent) > 0:

@@ -34,7 +34,7 @@ type fake struct {
 	Bank // nil: for the methods that only commands call
 
 	err    error                 // the error with which calls fail
-	record client.TransferRecord // of GetTransfer
+	record client.TransferRecord // the result of GetTransfer
 	lines  []client.HistoryLine  // newest first; a cursor is the number of lines before a page
 	status client.Status
 	audit  client.Audit
@@ -153,7 +153,7 @@ func (b *fake) OwnerOf(ctx context.Context, a client.Account) (string, error) {
 
 func (b *fake) DecimalPlaces(context.Context, client.Currency) (int, error) { return 2, b.err }
 
-// Books are those of a client that has been closed. Tests of the books use a marketplace.
+// Books returns the books of a client that has been closed. Tests of the books use a marketplace.
 func (b *fake) Books() client.Books { return closedClient().Books() }
 
 var closedClient = sync.OnceValue(func() *client.Client {

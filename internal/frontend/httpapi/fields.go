@@ -24,7 +24,7 @@ const (
 
 // fieldRule is what the document says about a JSON field, in addition to its struct tags.
 type fieldRule struct {
-	doc     string // if the field has no doc tag
+	doc     string // the description, used if the field has no doc tag
 	pattern string
 	values  *valueSet
 }

@@ -1,6 +1,6 @@
 package httpapi
 
-// reservedFiles is how many open files are kept from callers, for the connections to the bank's
+// reservedFiles is how many file descriptors are reserved for the connections to the bank's
 // servers, the metrics port and the token file.
 const reservedFiles = 512
 

@@ -38,7 +38,7 @@ func TestJSONBatch(t *testing.T) {
 	if len(got) != 2 || got[0].Status != client.Committed || got[1].ID != "b" || got[1].Problem.Code != string(client.ReasonNoAccount) {
 		t.Errorf("got %+v", got)
 	}
-	w := httptest.NewRecorder() // lines stay lines, whatever the headers say
+	w := httptest.NewRecorder() // a batch sent as lines is answered in lines, whatever the headers say
 	api.ServeHTTP(w, request("POST", "/v1/batches", batchLine("a", "1", "1001"), "Accept: application/json"))
 	if w.Header().Get("Content-Type") != linesContentType || !strings.HasPrefix(w.Body.String(), `{"id":"a"`) {
 		t.Errorf("one line as application/json: %s %s", w.Header().Get("Content-Type"), w.Body)
@@ -98,8 +98,8 @@ func TestJSONBatchLimitsWhileReading(t *testing.T) {
 	}
 }
 
-// TestClosingPages: pages of any size give the accounts of the download, with the bank's own added
-// up over the clusters.
+// TestClosingPages checks that pages of any size list the same accounts as the download, with each
+// company account summed over the clusters.
 func TestClosingPages(t *testing.T) {
 	api := newAPI(clienttest.Open(t))
 	for i, currency := range []string{"EUR", "USD", "EUR", "EUR", "USD", "EUR"} {
@@ -111,7 +111,7 @@ func TestClosingPages(t *testing.T) {
 	fetch[transferAnswer](t, api, "PUT", "/v1/transfers/later", `{"parts":[{"from":"@world","to":"owner-0","amount":"1"}]}`)
 	_, want, _ := send(t, api, request("GET", audit+"/accounts", "", "Accept: application/json"))
 	total := strings.Count(want, "\n")
-	for _, limits := range [][2]int{{1000, 1000}, {257, 1}} { // the last accounts with the second limit
+	for _, limits := range [][2]int{{1000, 1000}, {257, 1}} { // the second limit applies to the last accounts
 		var got strings.Builder
 		for after, n := "", 0; ; {
 			limit := limits[1]

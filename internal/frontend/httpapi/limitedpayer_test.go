@@ -29,7 +29,7 @@ func TestLimitedTokenPaysWithinItsLimits(t *testing.T) {
 	m.want("top-up", "PUT /v1/transfers/sorry", orderOf("@world ann:jpy 1"), 403, "up to 20 EUR")
 	m.want("kim", "GET /v1/accounts/dora:eur", "", 200, `"balance":"0"`)
 
-	// No refusal has used up an id.
+	// None of the refusals above has used up its id.
 	m.want("kim", "PUT /v1/transfers/sorry", good+"}", 200, "committed")
 	m.want("kim", "POST /v1/batches", `{"transfers":[`+good+`,"id":"first"}]}`, 200, "committed")
 	m.want("top-up", "PUT /v1/transfers/card", orderOf("@world dora:eur 2000"), 200)

@@ -15,8 +15,8 @@ import (
 
 // limiter admits concurrent requests to a quota. Those that do not fit wait in order of arrival.
 type limiter struct {
-	refusal   string        // names the limit
-	wait      time.Duration // after which a request is refused
+	refusal   string        // the message for a refused request, which names the limit
+	wait      time.Duration // how long a request may wait before it is refused
 	throttled func()        // counts a request that has to wait or is refused
 
 	mu sync.Mutex
@@ -90,8 +90,8 @@ func (l *limiter) await(ctx context.Context, g grant) bool {
 	return i < 0
 }
 
-// admit admits the waiting requests that fit. One that exceeds only its token's share does not
-// delay the others. The caller holds mu.
+// admit admits the waiting requests that fit. A request that exceeds only its token's share does
+// not delay the others. The caller holds mu.
 func (l *limiter) admit() {
 	for i := 0; i < len(l.waiting) && l.waiting[i].cost <= l.quota.Free(); {
 		if w := l.waiting[i]; l.quota.Take(w.holder, w.cost) {
@@ -103,7 +103,7 @@ func (l *limiter) admit() {
 	}
 }
 
-// charge is take for memory that is in use already, so it is never refused.
+// charge is like take, but never refuses. It accounts for memory that is already in use.
 func (l *limiter) charge(token string, cost int) grant {
 	g := grant{l, quota.HolderOf(token, 0), cost}
 	l.mu.Lock()

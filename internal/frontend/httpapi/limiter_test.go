@@ -206,7 +206,8 @@ func batchOfSize(bytes int) string {
 	return line + strings.Repeat(" ", bytes-len(line))
 }
 
-// TestSmallBatchesRunTogether has 32 processes with one token, each with four batches of 100 payments.
+// TestSmallBatchesRunTogether checks that small batches run concurrently. It imitates 32 processes
+// that share a token, each sending four batches of 100 payments.
 func TestSmallBatchesRunTogether(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := waitingBatches{wait: make(chan struct{})}

@@ -8,22 +8,22 @@ import (
 // Limits of the port. TestReferenceLimits compares them, and those of batches and events, with the
 // table in docs/reference/limits.md.
 const (
-	maxConns = 4096 // open at once, with or without a token
+	maxConns = 4096 // connections open at once, with or without a token
 
-	maxHeaderBytes = 32 << 10 // of one request, with its method and URL
-	// maxSignOnHeaderBytes replaces it under single sign-on. The proxy repeats a user's groups in its
-	// cookies and headers, so 200 Keycloak groups with names of 64 bytes take 99 KiB.
+	maxHeaderBytes = 32 << 10 // per request, including its method and URL
+	// maxSignOnHeaderBytes replaces maxHeaderBytes under single sign-on. The proxy repeats a user's
+	// groups in its cookies and headers, so 200 Keycloak groups with names of 64 bytes take 99 KiB.
 	maxSignOnHeaderBytes = 112 << 10
-	// maxReadHeaderBytes is where net/http stops reading. Its own refusal names no limit, so there is
-	// room for ours in between.
+	// maxReadHeaderBytes is where net/http stops reading headers. Its error does not name the
+	// limit, so this value is above our own limits, which lets checkHeaderSize give a better error.
 	maxReadHeaderBytes = 128 << 10
-	maxBodyBytes       = 64 << 10 // of one request, except for batches
+	maxBodyBytes       = 64 << 10 // per request, except for batches
 	maxStreams         = 250      // requests at once on one HTTP/2 connection
-	maxFrameBytes      = 16 << 10 // of HTTP/2, which allocates a frame before it has arrived
+	maxFrameBytes      = 16 << 10 // per HTTP/2 frame, which is allocated before it has arrived
 
 	headerTimeout    = 10 * time.Second
 	bodyReadTimeout  = 15 * time.Second
-	idleTimeout      = 2 * time.Minute  // of a connection without a request
+	idleTimeout      = 2 * time.Minute  // to close a connection without a request
 	anonymousTimeout = 15 * time.Second // to send a body or read a response without a valid token
 	answerTimeout    = 2 * time.Minute  // to read a response with a valid token; long routes extend it
 	workTimeout      = 30 * time.Minute // to compute a report or one page of an export, or to run an ordered batch
@@ -31,7 +31,7 @@ const (
 
 // allowWorkTime postpones the write deadline, at which HTTP/2 ends a response even before its first byte.
 func allowWorkTime(w http.ResponseWriter) {
-	_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(workTimeout)) // not every writer has one
+	_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(workTimeout)) // not every writer supports deadlines
 }
 
 // checkHeaderSize refuses a request whose method, URL and headers exceed their limit.

@@ -134,7 +134,8 @@ func TestRefusalsNameTheirLimit(t *testing.T) {
 	}
 }
 
-// TestUnreadPagesAreBounded: a caller that does not read its pages must not get more and more.
+// TestUnreadPagesAreBounded checks that a caller that does not read its responses can hold only a
+// limited number of pages in memory.
 func TestUnreadPagesAreBounded(t *testing.T) {
 	for path, most := range map[string]int{"/v1/accounts/1/entries?limit=1000": 32, "/v1/events/page": 64} {
 		synctest.Test(t, func(t *testing.T) {

@@ -49,7 +49,8 @@ func cookieNameAt(path string) string {
 // consoleUser tells the console who is signed in.
 type consoleUser struct {
 	client.Holder
-	// Via is this client server's own token: the actor's via of every change that it makes.
+	// Via names this client server's own token. The bank records it as the actor's "via" for every
+	// change that is made through this server.
 	Via string `json:"via,omitempty"`
 }
 

@@ -19,12 +19,12 @@ import (
 // program's code, and for what is allocated between two checks.
 const (
 	safeBytes     = 576 << 20 // with no more than this left after a collection, nothing is closed
-	overloadBytes = 704 << 20 // all traffic waits for a collection
+	overloadBytes = 704 << 20 // above this, all traffic waits for a collection
 	// collectBytes is the garbage collector's soft limit. It is well above overloadBytes, because a
 	// process whose live memory reaches the soft limit does little else than collect.
 	collectBytes = 800 << 20
 
-	checkEveryBytes = 64 << 10 // of traffic
+	checkEveryBytes = 64 << 10 // the traffic between two checks of the memory
 	acceptBytes     = 4 << 10  // the traffic that a new connection counts as
 )
 
@@ -37,7 +37,7 @@ const (
 // to run while thousands of connections allocate.
 type memoryGuard struct {
 	log     io.Writer
-	used    func() uint64 // bytes
+	used    func() uint64 // returns the memory in use, in bytes
 	collect func()
 
 	uncheckedBytes atomic.Int64  // stays above checkEveryBytes during a check, so that all traffic waits
@@ -70,8 +70,8 @@ func usedBytes() uint64 {
 	return samples[0].Value.Uint64() - samples[1].Value.Uint64() - samples[2].Value.Uint64()
 }
 
-// pass counts traffic, and checks the memory when a check is due. It returns false if closed is
-// closed while it waits for that.
+// pass counts traffic, and checks the memory when a check is due. It returns false if the channel
+// closed is closed while it waits for the check.
 func (g *memoryGuard) pass(bytes int, closed <-chan struct{}) bool {
 	if g.uncheckedBytes.Add(int64(bytes)) < checkEveryBytes {
 		return true
@@ -90,9 +90,9 @@ func (g *memoryGuard) pass(bytes int, closed <-chan struct{}) bool {
 	return true
 }
 
-// check closes a quarter of the connections if too much memory is in use. It starts with those that
-// have never had a request admitted, and continues with those whose last one is oldest: idle and
-// stalled callers go before busy ones.
+// check closes a quarter of the connections if too much memory is in use. It first closes
+// connections that have never had a request admitted, and then those whose last admitted request is
+// oldest. Idle and stalled callers are thus disconnected before busy callers.
 func (g *memoryGuard) check() {
 	if g.used() < overloadBytes {
 		return

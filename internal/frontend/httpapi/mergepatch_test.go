@@ -44,7 +44,8 @@ func TestMergePatchKeepsOtherKeys(t *testing.T) {
 	} {
 		expectMerge(t, api, x.patch, x.status, x.want)
 	}
-	// Plain JSON still replaces, needs the version and refuses null.
+	// Plain JSON, unlike a merge patch, replaces the metadata, requires the version and refuses
+	// null.
 	expect(t, api, `PATCH /v1/accounts/ann:eur {"metadata":{"b":"2"}}`, 400, "version is missing")
 	expect(t, api, `PATCH /v1/accounts/ann:eur {"version":6,"metadata":{"a":null}}`, 400, "must not be null")
 	expect(t, api, `PATCH /v1/accounts/ann:eur {"version":6,"metadata":{"b":"2"}}`, 200, `"metadata":{"b":"2"}`)

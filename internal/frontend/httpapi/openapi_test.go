@@ -80,7 +80,8 @@ func TestOpenAPIFile(t *testing.T) {
 	}
 }
 
-// TestOpenAPIConventions names what a new route or field lacks.
+// TestOpenAPIConventions checks that every route and field is fully documented, and reports what is
+// missing.
 func TestOpenAPIConventions(t *testing.T) {
 	doc := servedDocument(t)
 	ops, schemas := operations(doc), doc.at("components", "schemas")
@@ -201,8 +202,8 @@ func checkExample(t *testing.T, schemas, s object, value any, at string) {
 	}
 }
 
-// TestPatternsAgreeWithChecks compares the patterns with the functions that decide, for all short
-// texts over an alphabet with every class of character.
+// TestPatternsAgreeWithChecks compares the OpenAPI document's patterns with the functions that
+// validate requests, for all short texts over an alphabet with every class of character.
 func TestPatternsAgreeWithChecks(t *testing.T) {
 	texts := []string{""}
 	for i := 0; len(texts[i]) < 5; i++ {

@@ -17,7 +17,7 @@ const walletCap = 15
 // outsiders must get none of a frozen customer's money: other customers, and the payout accounts.
 var outsiders = []string{"bob:eur", "carl:eur", "dora:eur", "@world", "@fx", "@processor", "@network"}
 
-// feeAccounts may get fees out of what others pay her.
+// feeAccounts may get fees out of what others pay a frozen customer.
 var feeAccounts = []string{"@fees", "@vat"}
 
 // customer sends random requests with her own token. The shop bob has paid her and holds money for her.
@@ -26,7 +26,7 @@ type customer struct {
 	rng      *rand.Rand
 	name     string
 	accounts []string
-	holds    []string // the keys of those that she can see
+	holds    []string // the keys of the holds that she can see
 	fromBob  string   // the key of his newest hold for her
 	payments []knownPayment
 	sent     []sentRequest
@@ -51,7 +51,8 @@ func newCustomer(m marketplace, seed uint64) *customer {
 	return c
 }
 
-// refill fills her wallet to its cap and her pot, and gives her new holds to capture.
+// refill fills the customer's wallet to walletCap, funds her second account, and gives her new
+// holds to capture.
 func (c *customer) refill() {
 	parts := []string{"@world " + c.accounts[1] + " 100"}
 	if room := walletCap - c.positionOf(c.accounts[0]).Balance; room > 0 {
@@ -78,7 +79,8 @@ func (c *customer) payee() string {
 	return oneOf(c.rng, c.own(), c.own(), c.own(), outsider, outsider, outsider, oneOf(c.rng, feeAccounts...))
 }
 
-// parts returns a chain of equal amounts, so that the nets of the accounts within it are zero.
+// parts returns a chain of equal amounts, so that each account in the middle receives as much as it
+// pays.
 func (c *customer) parts(from, amount string) string {
 	var parts []string
 	for len(parts) < 3 && strings.HasPrefix(from, c.name) {
@@ -199,7 +201,7 @@ func (c *customer) balanceOf(name string) int {
 	return int(balance)
 }
 
-// act sends one request, and checks her cap.
+// act sends one request, and checks the customer's wallet against walletCap.
 func (c *customer) act() {
 	c.send(c.name, c.draw())
 	if balance := c.positionOf(c.accounts[0]).Balance; balance > walletCap {
@@ -207,8 +209,9 @@ func (c *customer) act() {
 	}
 }
 
-// actFrozen checks that her requests pay no outsider, and take nothing from her. They also hold no
-// more money, so the payees of her earlier holds can capture only what those had.
+// actFrozen checks that a frozen customer's requests pay no outsider and take no money from her.
+// They must not put more of her money on hold either, so payees can capture only what was held
+// before.
 func (c *customer) actFrozen(requests int) {
 	most := map[string]int{}
 	for _, name := range outsiders {

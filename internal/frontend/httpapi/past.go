@@ -89,8 +89,8 @@ func (a *API) listPastBalances(ctx context.Context, in *struct {
 	return answer(out)
 }
 
-// accountAt returns an account as it was at a time. One that had not been opened has zero amounts
-// and no state.
+// accountAt returns an account as it was at a time. An account that was not yet open has zero
+// amounts and no state.
 func (a *API) accountAt(ctx context.Context, account client.Account, at time.Time) (*body[accountAnswer], error) {
 	past, err := a.accountsOf(ctx).At(ctx, account, at)
 	if err != nil {

@@ -36,7 +36,7 @@ func TestCookieKeepsThePrefix(t *testing.T) {
 		if err != nil || c.Name+" "+c.Path != want {
 			t.Fatalf("%s: %v, %v, want %s", path, c, err, want)
 		}
-		// The cookie of another bank on the same host comes along.
+		// The cookie of another bank on the same host is sent too.
 		other := map[string]string{cookieName: prefixCookieName, prefixCookieName: cookieName}[c.Name]
 		if status, text, _ := send(t, api, request("GET", "/console/login", "", here, "Cookie: "+other+"=x; "+c.Name+"="+c.Value)); status != 200 {
 			t.Errorf("%s: %d %s", path, status, text)

@@ -73,7 +73,8 @@ func orderOf(parts ...string) string {
 	return `{"parts":[` + strings.Join(parts, ",") + `]}`
 }
 
-// want sends a request and checks that the response has the texts, except those that begin with "!".
+// want sends a request and checks that the response contains each text. A text with the prefix "!"
+// must be absent.
 func (m marketplace) want(token, line, body string, status int, texts ...string) string {
 	m.t.Helper()
 	method, path, _ := strings.Cut(line, " ")
@@ -164,12 +165,12 @@ func TestRefundRights(t *testing.T) {
 	m.want("bob", refund+"d", `{"all":true}`, 200, `"amount":"5000"`)
 	m.want("platform", "GET "+order, "", 200, `"refundable":["0","2990","1000"]`)
 
-	// A payer cannot take its money back, and a shop not its payout.
+	// A payer cannot take its money back, and a shop cannot take back its payout.
 	m.want("ann", refund+"a", `{"all":true}`, 403)
 	m.want("ann", refund+"a", `{"amounts":["0","1","0"]}`, 403)
 	m.want("carl", "PUT /v1/transfers/payout", orderOf("carl:eur @world 100"), 200)
 	m.want("carl", "PUT /v1/transfers/payout/refunds/a", `{"all":true}`, 403)
-	m.want("clerk", "PUT /v1/transfers/payout/refunds/z", `{"all":true}`, 422, "no_payment", "!use its key") // carl's ids are its own
+	m.want("clerk", "PUT /v1/transfers/payout/refunds/z", `{"all":true}`, 422, "no_payment", "!use its key") // carl's text ids are private to carl
 
 	// Another shop cannot tell a payment or a refund from an id that was never used.
 	for i, rest := range []string{` {"all":true}`, ` {"amount":"99999"}`, ` {"amounts":["1","1"]}`, `?from=ann:eur {"all":true}`, `?from=nobody {"all":true}`} {

@@ -78,7 +78,8 @@ type journalRequest struct {
 	Limit int    `query:"limit" default:"100" minimum:"1" maximum:"1000" doc:"The maximum number of payments per page."`
 }
 
-// reportRoutes adds the reports. Those that add up the whole history count against running.
+// reportRoutes adds the reports. Reports that add up the whole history count against the limiter
+// named running.
 func (b books) reportRoutes(api huma.API, running *limiter) {
 	page := func(id, path, summary, description string) huma.Operation {
 		return huma.Operation{OperationID: id, Method: http.MethodGet, Path: path, Summary: summary, Description: description, Middlewares: huma.Middlewares{readsHistory}}

@@ -13,8 +13,9 @@ import (
 	"raftbank/internal/support/requestlog"
 )
 
-// This file decides what the request log says about the content of requests. They may be invalid, so
-// every text goes through subject or word. References, metadata and search terms are never logged.
+// This file decides what the request log says about the content of requests. Requests may be
+// invalid, so every text is filtered by the function subject or word. References, metadata and
+// search terms are never logged.
 
 // loggedBody is the body of a changing request.
 type loggedBody interface {
@@ -25,8 +26,8 @@ type loggedBody interface {
 // details adds the API's values to the details of a line.
 type details struct{ *requestlog.Details }
 
-// describing makes the handler of a changing request add its details to the request's line. A body
-// that is no loggedBody is a bug.
+// describing makes the handler of a changing request add its details to the request's line. The
+// request's body must implement loggedBody.
 func describing[I, O any](serve func(context.Context, *I) (*O, error)) func(context.Context, *I) (*O, error) {
 	field, hasBody := reflect.TypeFor[I]().FieldByName("Body")
 	if hasBody && !reflect.PointerTo(field.Type).Implements(reflect.TypeFor[loggedBody]()) {
@@ -54,7 +55,8 @@ func describing[I, O any](serve func(context.Context, *I) (*O, error)) func(cont
 	}
 }
 
-// namesEverything reports whether the response can add no account or amount to those of a body.
+// namesEverything reports whether a request's body states all its accounts and amounts, so that the
+// log needs nothing from the response.
 func namesEverything(asked loggedBody) bool {
 	switch b := asked.(type) {
 	case *order:
@@ -244,7 +246,8 @@ func (d details) terms(effectiveDate string, overdraw, force bool) {
 	d.Flag("force", force)
 }
 
-// metadata says only that it changes: its keys can be erased too.
+// metadata logs only the fact that metadata changes. Even its keys are left out, because they can
+// be erased.
 func (d details) metadata(changes bool) {
 	if changes {
 		d.Text("metadata", "changed")
@@ -274,7 +277,8 @@ func optionalWord[T ~string](text *T) string {
 	return word(string(*text))
 }
 
-// consistsOf reports whether a text is short, and has only small letters, digits and some others.
+// consistsOf reports whether text has at most 64 bytes, and contains only lower-case letters,
+// digits and the characters in others.
 func consistsOf(text, others string) bool {
 	const maxBytes = 64
 	for _, c := range []byte(text) {

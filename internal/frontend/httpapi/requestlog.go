@@ -13,8 +13,9 @@ import (
 	"raftbank/internal/support/requestlog"
 )
 
-// loggedRequest is the response writer of a changing request or an export. It collects the request's
-// line in the request log. requestdetails.go selects what that has of the query and the body.
+// loggedRequest is the response writer of a changing request or an export. It collects the
+// request's line in the request log. requestdetails.go selects which parts of the query and the
+// body are logged.
 type loggedRequest struct {
 	http.ResponseWriter
 	log   *requestlog.Log
@@ -82,7 +83,7 @@ func (a *API) beginLog(w http.ResponseWriter, r *http.Request, holder client.Hol
 	if format == "" && strings.HasPrefix(r.Pattern, http.MethodGet) {
 		return nil, r
 	}
-	if a.verify != nil && holder.Name == "" { // admit does not name those whom it refuses
+	if a.verify != nil && holder.Name == "" { // admit returns no name for a caller that it refuses
 		var err error
 		if holder, err = a.verify(tokenOf(r)); err != nil {
 			return nil, r
@@ -126,7 +127,7 @@ func (l *loggedRequest) newDetails(items, parts int) details {
 	return details{l.entry.Details}
 }
 
-// loggedOf returns nil if a request is not logged.
+// loggedOf returns the loggedRequest of a request, or nil if the request is not logged.
 func loggedOf(ctx context.Context) *loggedRequest {
 	l, _ := ctx.Value(loggedKey{}).(*loggedRequest)
 	return l

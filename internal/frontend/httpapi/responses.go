@@ -6,7 +6,8 @@ import (
 	"time"
 )
 
-// otherRoute stands for all requests that match no route, so that callers cannot invent labels.
+// otherRoute is the metrics label of all requests that match no route, so that callers cannot
+// invent labels.
 const otherRoute = "other"
 
 // statusCallerGone is counted, as in nginx, for a request that fails after its caller has hung up.

@@ -73,8 +73,8 @@ func (a *API) searchRoutes(api huma.API) {
 	a.totalsRoute(api)
 }
 
-// check refuses what an export cannot show. A refund would have a row of its own and one as a related
-// transfer, and count twice in a sum.
+// check refuses what an export cannot show. A refund would have a row of its own and a second row
+// as a related transfer, and count twice in a sum.
 func (in *SearchFilter) check(ctx context.Context) error {
 	if in.Related && ctx.Value(exportKey{}) != nil {
 		return invalid("query.related: an export has no nested lists; request JSON, or export with the filter hold or refund_of")

@@ -258,7 +258,7 @@ func TestMissingBodyTimesOut(t *testing.T) {
 			_, _ = io.Copy(io.Discard, far)
 			limit := 2 * anonymousTimeout
 			if first == "POST /v1/batches" { // in an open bank this caller is admitted
-				const linger = 500 * time.Millisecond // of net/http since Go 1.27, so that the response arrives
+				const linger = 500 * time.Millisecond // net/http's wait before closing (since Go 1.27), so that the response arrives
 				limit = batchReadTimeout + linger
 			}
 			if took := time.Since(begun); took > limit {

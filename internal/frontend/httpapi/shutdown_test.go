@@ -34,7 +34,7 @@ func TestShutdownAnswersRequestsInProgress(t *testing.T) {
 	const get = " HTTP/1.1\r\nHost: localhost\r\n\r\n"
 	for _, x := range []struct {
 		name, request string
-		delay         time.Duration // of a transfer
+		delay         time.Duration // how long a transfer takes
 		stalls        bool          // the caller does not read the response
 		answered      bool
 		took          time.Duration

@@ -23,8 +23,9 @@ type SignOn struct {
 	SignOutURL string
 }
 
-// after returns a function that checks both kinds of token. The bank's check comes first, so its
-// tokens never wait for the provider, and a client server that the bank refuses admits no user.
+// after returns a function that checks both bank tokens and ID tokens. The bank's check comes
+// first, so bank tokens never wait for the provider. It also means that no user is admitted while
+// the bank refuses this client server.
 func (s *SignOn) after(verify func(string) (client.Holder, error)) func(string) (client.Holder, error) {
 	return func(token string) (client.Holder, error) {
 		holder, err := verify(token)
@@ -56,10 +57,10 @@ func isIDToken(token string) bool {
 // signedOn reports whether a holder is a user of single sign-on.
 func signedOn(h client.Holder) bool { return strings.HasPrefix(h.Name, "sso:") }
 
-// admitUser is the end of admit for a user of single sign-on.
+// admitUser makes the last checks of admit for a user of single sign-on.
 func (a *API) admitUser(r *http.Request, user client.Holder, need right) (client.Holder, *Problem) {
-	// Unlike our own cookie, the proxy's is sent with links from other sites, which could then start
-	// audits and exports in the user's name. So reads are checked like changes.
+	// Unlike our own cookie, the proxy's cookie is sent with links from other sites, which could
+	// then start audits and exports in the user's name. So reads are checked like changes.
 	change := &http.Request{Method: http.MethodPost, URL: r.URL, Header: r.Header, Host: r.Host}
 	switch err := a.checkOrigin(change); {
 	case err != nil:

@@ -12,7 +12,7 @@ import (
 	"raftbank/client"
 )
 
-// idToken returns a token whose signature tells signOnAPI what to make of it.
+// idToken returns a token whose signature tells signOnAPI which result to return for it.
 func idToken(kind string) string {
 	return "e30." + base64.RawURLEncoding.EncodeToString([]byte(`{"aud":"bank"}`)) + "." + kind
 }

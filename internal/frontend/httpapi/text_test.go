@@ -27,7 +27,7 @@ func TestEncodingsOfBodies(t *testing.T) {
 			{utf16, route.body, ""},
 			{unicode.UTF16(unicode.BigEndian, unicode.IgnoreBOM), route.body, ""},
 			{charmap.Windows1252, route.body, "invalid UTF-8 (byte 0xE9)"},
-			{utf16, route.body + strings.Repeat("語", route.maxBytes/3+1), "the limit is"}, // within it as sent
+			{utf16, route.body + strings.Repeat("語", route.maxBytes/3+1), "the limit is"}, // within the limit as UTF-16, but not as UTF-8
 		} {
 			body, err := c.enc.NewEncoder().String(c.body)
 			if err != nil {

@@ -27,7 +27,7 @@ func (c Columns) Cells(row Row) []string {
 // List has a list's columns in each interface.
 type List struct{ Command, HTTP Columns }
 
-// The fields that every export of a list has, in the order of HTTP.
+// The fields that every export of a list has, in the order of the HTTP export.
 const (
 	statementFields = "time id counterparty #amount currency #balance reference value_date metadata refund_of key hold result #available committed_at effective_date overdraw forced" + actorFields
 	paymentFields   = "time id key status from to #amount currency reference value_date metadata hold refund_of #total sent_id effective_date overdraw forced" + actorFields
@@ -52,7 +52,8 @@ const transferColumns = "time id key status from to #amount currency reference v
 
 // The lists. They must not be modified.
 var (
-	// Statement has lines for money that has not moved, and so pending and reason, only on the command line.
+	// Statement includes lines for money that has not moved only on the command line. So only the
+	// command line has the columns pending and reason.
 	Statement = define(statementFields, "time id counterparty #amount #pending result reason #balance #available reference value_date committed_at refund_of", "").with("uuid")
 	// Payments has a row for each part on the command line, and for each payment in HTTP.
 	Payments    = define(paymentFields, findColumns, transferColumns).with("uuid")
@@ -75,8 +76,8 @@ var (
 	Lookup   = slices.Concat(Timeline, strings.Fields("#refundable refund refund_of #total key effective_date overdraw currency sent_id hold reference value_date metadata forced"+actorFields))
 )
 
-// define returns a list whose columns begin with the released ones of each interface, and continue
-// with the remaining fields.
+// define returns a list with the given fields. In each interface, the columns that earlier releases
+// had come first, in their released order, and the remaining fields follow.
 func define(fields, command, http string) List {
 	after := func(released string) Columns {
 		columns := strings.Fields(released)

@@ -7,7 +7,8 @@ import (
 	"raftbank/client"
 )
 
-// maxDeclared bounds the declarations that a journal remembers. hledger accepts repeated ones.
+// maxDeclared bounds the declarations that a journal remembers. hledger accepts repeated
+// declarations.
 const maxDeclared = 1 << 14
 
 // hledgerAccounts gives the accounts of one journal their names in hledger.

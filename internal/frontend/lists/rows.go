@@ -16,7 +16,7 @@ import (
 // Format converts the items of lists to rows.
 type Format struct {
 	Caller bank.Caller               // who reads the rows
-	Zone   *time.Location            // of all times
+	Zone   *time.Location            // the time zone in which times are shown
 	Places func(client.Currency) int // the decimal places of a currency
 }
 
@@ -132,7 +132,8 @@ func (r Row) withTerms(effectiveDate string, overdraw, forced bool) Row {
 	return r
 }
 
-// withActor also sets the cell actor, which tables for people have instead of the other two.
+// withActor sets the cells actor_by and actor_via. It also sets actor, which combines the two for
+// human-readable tables.
 func (r Row) withActor(a client.Actor) Row {
 	r["actor_by"], r["actor_via"] = a.By, a.Via
 	r["actor"] = a.String()

@@ -18,7 +18,7 @@ import (
 // Bank is a running raftbank as a Target.
 type Bank struct {
 	topology *shard.Topology
-	clusters []shard.Cluster // those that Connect reaches
+	clusters []shard.Cluster // the clusters that Connect reaches
 	token    string
 	deadline time.Duration
 	o        Options
@@ -26,7 +26,7 @@ type Bank struct {
 	latest   *atomic.Pointer[shard.Topology] // what control has learned from the servers
 	misses   *atomic.Uint64                  // names that the load's clients did not find in their caches
 
-	opener             *client.Client // that OpenShop has used, or nil
+	opener             *client.Client // the client that OpenShop has used, or nil
 	openerSkipsIDCheck bool
 
 	// Processes are the servers' process ids, if they are known and local. Usage reads their

@@ -63,7 +63,7 @@ func (p *purchase) send(ctx context.Context, s issuer, rec *recorder, due time.T
 	if err != nil {
 		return client.Tally{}, err
 	}
-	if ctx.Err() == nil { // else the outcome is of the run's end
+	if ctx.Err() == nil { // otherwise the end of the run may have caused the outcome
 		rec.authorization(due, time.Now(), &res)
 	}
 	if res.Outcome == client.Committed && p.adjustmentID != "" {
@@ -88,7 +88,8 @@ func (p *purchase) holdKey() client.ID {
 	return id
 }
 
-// withWallet looks up the customer's account, as an application does for each message, and sends one.
+// withWallet looks up the customer's account, as an application does for each request, and calls
+// send with it.
 func (s *bankSession) withWallet(ctx context.Context, p *purchase, send func(client.Account) (client.Result, error)) (client.Result, error) {
 	wallet, err := s.c.Find(ctx, p.customer)
 	if err != nil {

@@ -57,7 +57,7 @@ func runCards(t *testing.T, f *fakeIssuer, rate float64) (all report.Bench, auth
 func TestAPurchaseCountsOnceAndItsAuthorizationSeparately(t *testing.T) {
 	f := &fakeIssuer{fakeSystem: fakeSystem{result: committed}}
 	all, authorizations := runCards(t, f, 0)
-	if all.Committed != f.captures-1 { // the last one ends after the window
+	if all.Committed != f.captures-1 { // the last purchase ends after the window
 		t.Errorf("%d transfers for %d captures", all.Committed, f.captures)
 	}
 	if authorizations.LatencyUs.P99 != 1000 || all.LatencyUs.P50 != 2000 {

@@ -20,7 +20,7 @@ const (
 type Figures struct {
 	committed, unavailable, unknown int
 	aborted                         map[client.Reason]int
-	latency                         *hdrhistogram.Histogram // of answered requests, in microseconds
+	latency                         *hdrhistogram.Histogram // latencies of answered requests, in microseconds
 }
 
 // NewFigures returns empty Figures.

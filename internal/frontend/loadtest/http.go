@@ -17,7 +17,7 @@ import (
 // HTTP is a Bank that is loaded through its HTTP API. It runs only the shop and cards workloads.
 type HTTP struct {
 	*Bank
-	URL string // of the client server, such as http://127.0.0.1:9000
+	URL string // the base URL of the client server, such as http://127.0.0.1:9000
 }
 
 // Connect implements Target. Connections are opened by the first requests and then kept.

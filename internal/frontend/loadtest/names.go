@@ -17,7 +17,7 @@ type NameCache string
 const (
 	// Warm means that every client knows every name before the load starts.
 	Warm NameCache = "warm"
-	// Cold means that a client starts without names, and never keeps more than one in coldShare.
+	// Cold means that a client starts without names, and never keeps more than 1/coldShare of them.
 	Cold NameCache = "cold"
 )
 

@@ -22,7 +22,7 @@ type Options struct {
 	Batch    int           // transfers per request, 1 to 8190
 	InFlight int           // concurrent requests per client, at least 1
 	Warmup   time.Duration // load before the window, not measured
-	Duration time.Duration // of the measured window
+	Duration time.Duration // the length of the measured window
 	Cross    int           // percent of transfers between two shards, or AsPairsFall
 	Skew     float64       // exponent of Zipf's law by which accounts are chosen; 0: uniform
 	Hot      int           // number of hot accounts, one of which every transfer touches; 0: none
@@ -41,10 +41,10 @@ type Options struct {
 	Workload    Workload  // "": Plain
 	IDs         IDs       // "": text ids for Shop and Cards, else ordered ones
 	SkipIDCheck bool      // as in client.Options
-	Customers   int       // of Shop and Cards; 0: DefaultCustomers
-	NameCache   NameCache // of Shop; "": Warm
-	// Transfers ends a closed loop without warm-up when this many have been sent and answered, if
-	// that is before Duration; 0: only Duration ends it.
+	Customers   int       // the number of customers in Shop and Cards; 0: DefaultCustomers
+	NameCache   NameCache // applies to Shop; "": Warm
+	// Transfers ends a run early once this many transfers have been sent and answered. It applies
+	// to a closed loop without warm-up. If it is 0, only Duration ends the run.
 	Transfers int
 	Stretch   int // committed transfers per stretch of the result; 0: DefaultStretch
 }

@@ -32,8 +32,9 @@ type pacer struct {
 	late func(time.Time) bool
 }
 
-// ramped returns the time by which as many requests are due as after steadySeconds at the full rate.
-// Unlike a gap that is drawn at the ramp's current rate, this delays no request after the ramp.
+// ramped converts a due time at the full rate, steadySeconds, to the due time of the same request
+// when the rate ramps up. Drawing each gap at the ramp's current rate instead could give an early
+// gap so long that it delays requests after the ramp.
 func (p *pacer) ramped(steadySeconds float64) time.Duration {
 	ramp := p.ramp.Seconds()
 	seconds := steadySeconds + ramp/2

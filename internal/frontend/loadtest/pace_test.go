@@ -7,7 +7,8 @@ import (
 	"time"
 )
 
-// TestRampEndsWithItsTime has three requests a second, as with --rate 3000 --batch 1000.
+// TestRampEndsWithItsTime checks that the ramp-up delays no request after its end, even at three
+// requests a second, as with --rate 3000 --batch 1000.
 func TestRampEndsWithItsTime(t *testing.T) {
 	const seeds = 1000
 	ctx, cancel := context.WithCancel(t.Context())

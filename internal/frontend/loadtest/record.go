@@ -92,7 +92,7 @@ type recorder struct {
 	// guarded by mu
 	kinds     [kinds]figures
 	slices    []slice
-	committed int // in the whole run, warm-up included
+	committed int // transfers in the whole run, warm-up included
 	// Transfers that were due in the window but never sent (see unsent). shed counts those that
 	// found the queue full, and late those that were still queued when the drain ended.
 	shed, late int
@@ -152,7 +152,7 @@ func (r *recorder) other(f *figures, res *client.Result, latency time.Duration, 
 	f.Add(res.Outcome, res.Reason, 1, latency)
 	if s := r.sliceAt(end); s != nil {
 		s.failed++
-		if res.Outcome == client.Aborted { // an answer
+		if res.Outcome == client.Aborted { // a refusal is an answer, so it has a latency
 			record(s.latency, latency, 1)
 		}
 	}

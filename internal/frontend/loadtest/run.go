@@ -26,7 +26,7 @@ const (
 // Progress is a periodic report on a run.
 type Progress struct {
 	Elapsed, Whole time.Duration // warm-up included
-	Committed      int           // so far, warm-up included
+	Committed      int           // transfers so far, warm-up included
 	TPS            float64       // since the previous report
 	Phase          Phase
 	Left           time.Duration // the time until the drain's deadline
@@ -68,12 +68,12 @@ type run struct {
 	target    Target
 	w         window
 	recorders []*recorder
-	due       chan time.Time // open loop
+	due       chan time.Time // the due times of an open loop's requests
 	sleep     func(time.Duration)
 	progress  func(Progress) // may be nil
 	unsent    *unsent        // counts the requests of an open loop that were never sent
 	stretches *stretches
-	taken     atomic.Int64 // transfers that slots have taken of Options.Transfers
+	taken     atomic.Int64 // how many of Options.Transfers the slots have claimed
 
 	ctx  context.Context
 	stop context.CancelCauseFunc

@@ -19,7 +19,7 @@ type fakeSystem struct {
 	// No request is answered between stallFrom and stallFrom+stall.
 	stallFrom, stall time.Duration
 	result           client.Result
-	failAfter        int64 // requests; 0: never
+	failAfter        int64 // the number of requests after which it fails; 0: never
 	noReads          bool
 	cancellable      bool                // a request ends with its context, with an unknown outcome
 	usage            []map[string]uint64 // one result for each call of Usage
@@ -138,7 +138,8 @@ func TestClosedLoop(t *testing.T) {
 	})
 }
 
-// TestOpenLoopShowsAStall is about coordinated omission: a closed loop would see one slow request.
+// TestOpenLoopShowsAStall checks that a stall shows in the latency of all requests that were due
+// during it (no coordinated omission). A closed loop would see only one slow request.
 func TestOpenLoopShowsAStall(t *testing.T) {
 	stall := func(rate float64) (int64, int) {
 		var p95 int64

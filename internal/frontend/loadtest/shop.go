@@ -37,7 +37,8 @@ const (
 	FeeAccount       = "@fees"
 
 	customersPerShop = 100
-	// One customer in customersPerBusy is busy, and the busy ones make busyPercent of the payments.
+	// One customer in customersPerBusy is busy, and the busy customers make busyPercent of the
+	// payments.
 	customersPerBusy = 10_000
 	busyPercent      = 10
 	shopCurrency     = "EUR"

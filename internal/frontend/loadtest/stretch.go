@@ -18,10 +18,10 @@ const maxStretches = 10_000
 // stretch is a part of the measured window in which a fixed number of transfers committed.
 type stretch struct {
 	end       time.Time
-	committed int // since the window began
+	committed int // transfers since the window began
 	failed    int
-	slowest   time.Duration     // of a request
-	usage     map[string]uint64 // at its end; complete after stretches.sampling
+	slowest   time.Duration     // the highest latency of a request
+	usage     map[string]uint64 // the servers' usage at the end; wait for stretches.sampling first
 }
 
 // stretches divides a window by the number of committed transfers, which shows whether a system
@@ -68,7 +68,8 @@ func (s *stretches) add(due, end time.Time, tally *client.Tally) {
 	s.sampling.Go(func() { ended.usage = s.sample() })
 }
 
-// report returns the complete stretches of a window that began at a time with some usage.
+// report returns the completed stretches. from is the start of the window, and usage is the
+// servers' usage at that time.
 func (s *stretches) report(from time.Time, usage map[string]uint64) []report.BenchStretch {
 	out := []report.BenchStretch{}
 	last := &stretch{end: from, usage: usage}

@@ -14,7 +14,7 @@ const unsentStream = 1<<63 | 1
 // are sent, so a seed gives the same transfers however many are shed.
 type unsent struct {
 	*recorder
-	reads int // percent
+	reads int // the percentage of requests that are reads
 	batch int
 	rng   *rand.Rand // guarded by the recorder's mu
 }

@@ -16,7 +16,7 @@ import (
 // Account is one line of a file of accounts.
 type Account struct {
 	Line       int
-	Name       string // or an integer without leading zeros
+	Name       string // a name, or an integer without leading zeros
 	Currency   client.Currency
 	Balance    Amount
 	CreditLine Amount // its Number is "0" if the file gives none
@@ -24,7 +24,7 @@ type Account struct {
 	State      client.AccountState
 	Type       string // in lower case; it means something only for a company account
 
-	EffectiveDate, ZonedTime string // of the balance, as in Payment
+	EffectiveDate, ZonedTime string // the date of the balance; see Payment
 	Labels                   Labels
 }
 
@@ -38,8 +38,8 @@ type Accounts struct {
 // Close removes the temporary files.
 func (f *Accounts) Close() { f.entries.Close() }
 
-// ReadAccounts reads a file of accounts to its end. @world is left out: its balance follows from the
-// others. The caller must call Close. Errors: as those of ReadPayments.
+// ReadAccounts reads a file of accounts to its end. @world is left out: its balance follows from
+// the others. The caller must call Close. Errors: the same as for ReadPayments.
 func ReadAccounts(ctx context.Context, in io.Reader, o Options) (*Accounts, error) {
 	f := &Accounts{}
 	t, err := openTable(ctx, in, accountKind, &o, &f.Summary)
@@ -86,7 +86,8 @@ func ReadAccounts(ctx context.Context, in io.Reader, o Options) (*Accounts, erro
 	return f, nil
 }
 
-// All yields the accounts in the order of the file. An error, of a temporary file, ends the sequence.
+// All yields the accounts in the order of the file. A failure to read a temporary file ends the
+// sequence.
 func (f *Accounts) All() iter.Seq2[Account, error] {
 	return func(yield func(Account, error) bool) {
 		for r, err := range f.entries.All() {

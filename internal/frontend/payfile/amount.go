@@ -42,9 +42,9 @@ func (a Amount) String() string {
 	return a.Number + [...]string{Major: "", Cents: " cents", Minor: " minor"}[a.Scale]
 }
 
-// Canonical returns the same text for every spelling of a value, such as 12.50, 12.5 and 1250 cents.
-// places are those of the currency, and matter only for the scale Minor. Ids are derived from the
-// result, so it must never change.
+// Canonical returns the same text for every spelling of a value, such as 12.50, 12.5 and 1250
+// cents. places is the currency's number of decimal places, and matters only for the scale Minor.
+// Ids are derived from the result, so it must never change.
 func (a Amount) Canonical(places int) string {
 	whole, fraction, _ := strings.Cut(a.Number, ".")
 	digits := strings.TrimLeft(whole+fraction, "0")
@@ -70,8 +70,8 @@ func (a Amount) CheckCurrency(code client.Currency) error {
 	return nil
 }
 
-// Currency returns the one currency that the file gives for the amount, or "" if it gives none.
-// Error: it gives several, or only a sign that several have.
+// Currency returns the one currency that the file gives for the amount, or "" if it gives none. It
+// fails if the file gives several currencies, or only a symbol that several currencies share.
 func (a Amount) Currency() (client.Currency, error) {
 	code := ""
 	for mark := range strings.FieldsSeq(a.Currencies) {
@@ -89,7 +89,8 @@ func (a Amount) Currency() (client.Currency, error) {
 }
 
 // MinorUnits returns the absolute value in the smallest unit of a currency with the given number of
-// decimal places. It never rounds. Error: the amount does not fit the currency, or has two readings.
+// decimal places. It never rounds. It fails if the amount does not fit the currency, or is
+// ambiguous, as 1.234 can be.
 func (a Amount) MinorUnits(code client.Currency, decimals int) (client.Amount, error) {
 	whole, fraction, _ := strings.Cut(strings.TrimPrefix(a.Number, "-"), ".")
 	fraction = strings.TrimRight(fraction, "0")
@@ -326,7 +327,7 @@ func (o *Options) amountOf(c cell) (Amount, error) {
 		return o.parseAmount(c.text)
 	}
 	point := Options{DecimalMark: '.', IsCurrency: o.IsCurrency}
-	if !c.number && o.DecimalMark != '.' { // text such as 1.500 keeps its two readings
+	if !c.number && o.DecimalMark != '.' { // text such as 1.500 may mean 1.5 or 1500
 		point.DecimalMark = 0
 	}
 	a, err := point.parseAmount(c.text)

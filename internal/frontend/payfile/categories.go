@@ -1,29 +1,30 @@
 package payfile
 
-// This file collects the values of ignored columns, so that a person can judge words that no list has.
+// This file collects the values of ignored columns, so that a person can judge words that this
+// package does not know.
 
 import (
 	"cmp"
 	"slices"
 )
 
-// maxCategoryValues is the most different values, apart from the empty one, that a Category has.
+// maxCategoryValues is the maximum number of distinct non-empty values in a Category.
 const maxCategoryValues = 10
 
 // Category is an ignored column with few different values.
 type Category struct {
 	Column
-	Values []string // in the order of the file, after the empty value, which need not occur
+	Values []string // always "" first, and then the values in the order of the file
 	// Marked is a value such as "cancelled", for which the file would be refused if Options.Columns did not
 	// name the column.
 	Marked string
 
-	index   int // of the column
+	index   int // the index of the column
 	skipped bool
 }
 
-// Labels says which value an entry has in each Category. It has a byte for each column, up to the last
-// one that matters.
+// Labels says which value an entry has in each Category. Byte i is an index into the Values of
+// column i. Trailing zeros are omitted.
 type Labels string
 
 // ValueOf returns the index of an entry's value in Values.
@@ -80,7 +81,7 @@ func (t *table) isOverriddenMark(i int, c cell) bool {
 	if t.layout == nil || i >= len(t.layout.columns) {
 		return false
 	}
-	col := t.layout.columns[i] // judge may change it
+	col := t.layout.columns[i] // a copy, because judge may change it
 	return col.chosen && t.judge(&col, c.word()) == stop
 }
 
@@ -91,7 +92,7 @@ func (t *table) newCategory(i int) Category {
 		c.Header = columns[i].text
 		c.skipped = columns[i].role != roleNone || t.isExported(columns[i].heading)
 	} else {
-		c.skipped = columns[len(columns)-1].role == roleReference && t.hides == nil // in text, the cell continues it
+		c.skipped = columns[len(columns)-1].role == roleReference && t.hides == nil // in a text file, extra cells continue the reference
 	}
 	return c
 }

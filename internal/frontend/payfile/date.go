@@ -13,7 +13,7 @@ import (
 // DateOrder says how to read a date such as 01/02/2026.
 type DateOrder string
 
-// The orders of day and month. Without one, other dates of the same file have to show it.
+// The orders of day and month. If no order is given, other dates of the same file have to show it.
 const (
 	DayFirst   DateOrder = "dmy"
 	MonthFirst DateOrder = "mdy"
@@ -23,15 +23,15 @@ const (
 type dates struct {
 	given    DateOrder
 	from1904 bool
-	seen     map[DateOrder]int // the first line that can only be read in this order
-	open     *Problem          // the first date with two readings
-	openRole role              // of its column
+	seen     map[DateOrder]int // for each order, the latest line that can be read only that way
+	open     *Problem          // the first ambiguous date
+	openRole role              // the role of that date's column
 }
 
 var (
 	timeOfDay = regexp.MustCompile(`(?i)(?:T|,? +)(\d{1,2}:\d\d)(?::\d\d(?:\.\d+)?)? ?([ap]m)? ?(Z|UTC|GMT|[-+]\d\d(?::?\d\d)?)?$`)
 	datePart  = regexp.MustCompile(`\d+|\pL+`)
-	// months has the beginnings of their names, without accents.
+	// months has the beginnings of the months' names, without accents.
 	months = [12]string{"jan ene gen sty", "feb fev lut", "mar maa mrt mrz", "apr avr abr kwi", "may mai mag mei maj", "jun juin giu cze",
 		"jul juil lug lip", "aug aou ago sie", "sep set wrz", "oct okt ott out paz", "nov lis", "dec dez dic gru"}
 )
@@ -69,7 +69,7 @@ func (d *dates) read(c cell, r role, line int) (string, error) {
 		if allDigits(part) {
 			n = append(n, part)
 		} else if m := monthOf(part); m != 0 {
-			month = m // the last one: "mardi" and "martes" come before the month
+			month = m // the last match wins: "mardi" and "martes" come before the month
 		}
 	}
 	var date string
@@ -94,7 +94,9 @@ func (d *dates) read(c cell, r role, line int) (string, error) {
 	return date, nil
 }
 
-// either notes what a date shows about the order of day and month.
+// either takes the two readings of a date, each "" if it is invalid. If only one is valid, it
+// returns that reading and records its order of day and month. If both are valid and differ, it
+// returns both, separated by a space.
 func (d *dates) either(dayFirst, monthFirst, text string, r role, line int) string {
 	switch {
 	case dayFirst == monthFirst:

@@ -9,7 +9,8 @@ import (
 )
 
 var (
-	// These are whole values without separators. "Fee" and "refund" go both ways, so they are in neither.
+	// The words for incoming and outgoing money. Each must match a whole cell, after wordSeparators
+	// are removed. "Fee" and "refund" can go either way, so they are in neither set.
 	inwardValues = setOf(`deposit deposits topup load reload credit cr add increase earning earnings income receipt receive
 		in cashin payin moneyin transferin inbound incoming inflow inward
 		einzahlung eingang einnahme depot versement encaissement deposito ingreso entrada entrata versamento storting wplata`)
@@ -21,12 +22,12 @@ var (
 	cardHeader = regexp.MustCompile(`\b(card|method|tender)\b`)
 )
 
-// directions is what the words for a direction in one column have shown.
+// directions tracks the words such as "deposit" and "withdrawal" that occur in one column.
 type directions struct {
-	inward, outward Problem // the first line of each, with its value
+	inward, outward Problem // the first line with each direction, with its value
 
-	// Of the lines with such a word.
-	payer, payee               string // the first
+	// These fields cover only the lines that have a word for a direction.
+	payer, payee               string // the accounts of the first such line
 	payersDiffer, payeesDiffer bool
 }
 
@@ -59,8 +60,9 @@ func (l *layout) noteDirections(p *Payment, cells []cell) {
 	}
 }
 
-// checkMixedDirections reports a column with opposite directions, if one account pays or receives in
-// all those lines. Otherwise the accounts may already say the same, as in the export of a ledger.
+// checkMixedDirections reports a column with opposite directions, if one account pays or receives
+// in all those lines. Otherwise the payers and payees may already reflect the directions, as in the
+// export of a ledger.
 func (l *layout) checkMixedDirections(problems *Problems) {
 	for i, c := range l.columns {
 		d := c.directions

@@ -40,7 +40,8 @@ func (h heading) isGross() bool { return !h.isNet() && (h.is(grossHeader) || h.i
 
 func (h heading) isPrice() bool { return h.is(priceHeader) && !h.is(totalHeader) }
 
-// finality is higher the closer a header is to what a payee gets in the end.
+// finality ranks a header from 0 to 3 by how likely it names the final amount that the payee gets.
+// For example, "to pay" ranks above "net".
 func (h heading) finality() int {
 	known := !h.has(unknownWord | otherWord)
 	switch {
@@ -83,10 +84,11 @@ func (c column) describesPayout() bool {
 	return !c.has(unknownWord) || !hasDigit(c.first) // else it may be a mistyped amount
 }
 
-// looksPayable is that of the header, unless the cells show that the column holds no money.
+// looksPayable reports whether the header names a sum of money and the cells do not contradict it.
 func (c column) looksPayable() bool { return !c.detail && c.heading.looksPayable() }
 
-// offer returns the --columns flags that choose each of some columns, those with net amounts last.
+// offer returns advice for an error message: for each of the columns, the --columns flag that gives
+// it the role r. Columns of net amounts come last.
 func (l *layout) offer(r role, columns []int) string {
 	var first, last []string
 	for _, i := range columns {
@@ -136,7 +138,7 @@ func (l *layout) checkVAT() error {
 }
 
 // checkGuessedMoney refuses to take a column for the amount or balance by its position alone if a
-// header speaks against that.
+// header suggests that this is the wrong column.
 func (l *layout) checkGuessedMoney(k *kind) error {
 	i := l.index[k.money]
 	c := l.columns[i]

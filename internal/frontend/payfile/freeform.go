@@ -12,8 +12,8 @@ import (
 // Step is what a line of a course file asks for apart from a transfer.
 type Step struct {
 	Live    []int  // the servers that are to run from here on; nil: not given
-	Fails   int    // a server; 0: none
-	Returns int    // likewise
+	Fails   int    // the number of the server to stop; 0: none
+	Returns int    // the number of the server to restart; 0: none
 	Balance string // the account whose balance is asked for; "": none
 }
 
@@ -24,7 +24,7 @@ func (s *Step) ChangesServers() bool { return s != nil && (s.Live != nil || s.Fa
 // file, which has the columns Set Number, Transactions, Live Servers and perhaps Contact Servers.
 type freeform struct {
 	options *Options
-	header  []cell // of a course file; nil: none
+	header  []cell // the header of a course file; nil: none
 	set     string // the number of the current set
 	indent  int    // empty columns to the left of a sheet's table
 	begun   bool
@@ -70,7 +70,8 @@ func (f *freeform) read(r row) (p Payment, err error) {
 	return p, err
 }
 
-// split finds the separator of a line: the first that gives three cells and an account in the first.
+// split splits a line with the first separator that gives three cells, of which the first is an
+// account.
 func (f *freeform) split(r row, body string) (cells []cell, separator byte, err error) {
 	if r.cells != nil && filled(r.cells) > 1 {
 		if !f.begun {

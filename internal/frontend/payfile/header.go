@@ -52,8 +52,8 @@ type kind struct {
 	roles    []role // the first three are the columns of a file without a header
 	money    role
 	classify func(h heading, sample string) (role, int)
-	example  string // of --columns
-	signFix  string // for a column of debit and credit marks
+	example  string // an example of --columns, for messages
+	signFix  string // advice for a column of debit and credit marks
 }
 
 var (
@@ -68,30 +68,30 @@ type column struct {
 	heading
 	content
 	role      role
-	chosen    bool   // by the user, with --columns
+	chosen    bool   // the user has named it in --columns
 	stated    bool   // the user has given its unit
 	guess     bool   // its role follows from its position, its cells or a header that is only partly known
 	used      bool   // it has a value in some row
-	blamed    bool   // it has been reported as a whole
-	explained bool   // it leads up to the amount, or is the currency of such a column
+	blamed    bool   // a problem has been reported for the whole column
+	explained bool   // the amount is calculated from it, or it is the currency of such a column
 	doubt     string // why ignoring it deserves a warning
 	meaning   meaning
 	marks     marks
 
 	directions directions
-	cellUnit   unit // a unit that its cells gave to an amount, with a scale if any had one
+	cellUnit   unit // the unit that its cells gave to an amount, including any scale
 	detail     bool // it says "payout" or "salary", but holds something other than the amount
 }
 
 // layout says what the columns of a table are.
 type layout struct {
 	columns   []column
-	index     [roleCount]int // of the column with each role; -1: none
+	index     [roleCount]int // the column with each role; -1: none
 	separator byte
 	header    []cell // nil: the table has none
 	subheader int    // the line of the header's second row; 0: none
-	sampled   int    // rows
-	doubt     error  // about the direction, for the user to confirm
+	sampled   int    // the number of rows in the sample
+	doubt     error  // a doubt about who pays whom, for the user to confirm
 
 	otherLimit bool // the column of credit lines may limit something else, so it must hold only zeros
 }

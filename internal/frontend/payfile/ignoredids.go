@@ -1,7 +1,8 @@
 package payfile
 
-// This file finds a column such as "Payout ID", which seems to identify the payments but is ignored.
-// It is never used unasked: a batch that was started without it could be paid again.
+// This file finds a column such as "Payout ID", which seems to identify the payments but is
+// ignored. The column is used only if the user asks for it, because a batch that was started
+// without it could be paid again.
 
 import (
 	"errors"
@@ -35,7 +36,7 @@ type ignoredIDs struct {
 	column int // -1: none
 	used   bool
 	keys   unique
-	values spool.Spool // of lines and values, because keys has only hashes
+	values spool.Spool // line numbers and values, because keys has only hashes
 	record spool.Record
 }
 
@@ -49,7 +50,8 @@ func (x *ignoredIDs) add(cells []cell, line int) error {
 	return errors.Join(x.keys.add(Key(value), line), x.values.Add(x.record))
 }
 
-// warning returns "" if the column has no values. Error: a temporary file has failed.
+// warning returns the warning about the ignored ids, or "" if the column has no values. It fails
+// only if a temporary file does.
 func (x *ignoredIDs) warning(l *layout) (string, error) {
 	if !x.used {
 		return "", nil

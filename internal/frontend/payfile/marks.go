@@ -14,7 +14,8 @@ const cancelledWords = `storniert|storno|cancell?ed|void|voided|annulee?|annulla
 
 // These patterns match folded text.
 var (
-	// cancelledValue stops a line in any ignored column.
+	// cancelledValue matches the values for which a line is refused, in whichever ignored column
+	// they are.
 	cancelledValue = regexp.MustCompile(`^(` + cancelledWords + `|do not pay|nicht (be)?zahlen|ne pas payer|` +
 		`reject(ed)?|declined?|den(y|ied)|refused|not approved|ablehnen|abgelehnt|rejete[er]?|refusee|(rechaz|rejeit)ad[oa]|rifiutat[oa]|afgewezen|odrzucon[oyae]|` +
 		`credit ?(note|nota|memo|factuur)|(rechnungs)?gutschrift|(facture d.)?avoir|nota (de |di )?credito)$`)
@@ -57,15 +58,16 @@ const (
 	stop
 )
 
-// marks is what the header of a column says about its being a status or a flag, and what it has held.
+// marks says whether a column's header names a status or a yes/no flag, and tracks the values that
+// the column has had so far.
 type marks struct {
-	flag       verdict // of the value yes
-	onlyFlag   bool    // the header has no other meaning, so any value but no counts as yes
-	status     bool    // of the payment, as opposed to a marital status
+	flag       verdict // what "yes" in this column means for its line
+	onlyFlag   bool    // the header has no other meaning, so any value but "no" counts as "yes"
+	status     bool    // it is the status of the payment, as opposed to a marital status
 	maybePlace bool    // the header could also be part of an address
 	closing    bool    // a date in it ends the account
 	expiry     bool    // a date in it ends the validity of the account's balance
-	result     bool    // of an attempt to pay
+	result     bool    // it is the result of an attempt to pay
 	rejection  bool    // any value in it says that the line was rejected
 
 	last        string // the previous value, with its verdict
@@ -73,7 +75,7 @@ type marks struct {
 	seen        bool
 	differ      bool
 	proceeds    bool    // some line is known to be payable
-	unclear     Problem // the first line that is not, with its value
+	unclear     Problem // the first line not known to be payable, with its value
 }
 
 func (t *table) marksOf(h heading) (m marks) {

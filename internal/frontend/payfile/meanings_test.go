@@ -5,7 +5,8 @@ import (
 	"testing"
 )
 
-// wantEach reads a file once for each of some texts in the place of its *.
+// wantEach reads a file once for each of the texts, which replaces the * in the file, and checks
+// the result.
 func wantEach(t *testing.T, o Options, file, texts, want string) {
 	t.Helper()
 	read := describePayments

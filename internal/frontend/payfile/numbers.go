@@ -25,7 +25,8 @@ const (
 	quantity
 )
 
-// numbersBefore returns the columns from which column i may be calculated, which takes at least two.
+// numbersBefore returns the unassigned columns of numbers to the left of column i, from which
+// column i may be calculated. It returns nil if there are fewer than two.
 func (l *layout) numbersBefore(i int) []int {
 	found := l.where(func(c column) bool { return c.isFree() && c.form.isNumber() && !c.isCounter() && !c.has(dateWord) })
 	if n, _ := slices.BinarySearch(found, i); n >= 2 {
@@ -34,7 +35,8 @@ func (l *layout) numbersBefore(i int) []int {
 	return nil
 }
 
-// classifyNumbers marks the columns that lead up to the amount, and those that can put it in doubt.
+// classifyNumbers marks the columns from which the amount is calculated, and the columns that
+// suggest that another amount is due: an unpaid part, a deposit or a quantity.
 func (t *table) classifyNumbers(l *layout) {
 	amount, before := l.column(roleAmount), l.numbersBefore(l.index[roleAmount])
 	afterSum := slices.ContainsFunc(before, func(i int) bool { return l.columns[i].looksPayable() })
@@ -74,7 +76,7 @@ func (t *table) checkNumber(i int, cells []cell) error {
 	}
 	const fix = "put what is due in a column named amount, or pay the file as it is with --columns amount="
 	switch value, due := t.options.magnitude(at(cells, i)), t.options.magnitude(at(cells, money)); {
-	case c.meaning == unpaidPart && value < due && at(cells, i).text != "1": // which is a flag
+	case c.meaning == unpaidPart && value < due && at(cells, i).text != "1": // a 1 is taken for a yes/no flag
 		return fmt.Errorf("this is less than %s, and could be what is left to pay: choose with %s", l.label(money), l.offer(roleAmount, []int{i, money}))
 	case c.meaning == deposit && value > 0 && value <= due:
 		return fmt.Errorf("this part of %s may have been paid already: %s", l.label(money), fix+columnLetter(money))

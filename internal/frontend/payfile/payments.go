@@ -18,7 +18,7 @@ import (
 
 // Payment is one line of a payment file: a transfer, a step of a course file, or both.
 type Payment struct {
-	Line int // in the file, from 1
+	Line int // the line number in the file, from 1
 	// Place is the position among the transfers, from 1, or 0 if the line has only a Step. A line with
 	// a problem has a place too, so fixing it moves no other line.
 	Place     int
@@ -29,13 +29,13 @@ type Payment struct {
 	Date      string // as 2026-12-31
 	ID        string // as the file has it
 	EarlierID string // what commit 718673ab read instead, rounded or without its number format; else ""
-	Set       string // of a course file
+	Set       string // the set number in a course file
 	Text      string // the line itself, if it has the form payer, payee, amount and no header applies
 	Others    string // the ignored cells with their headers, as text that is safe in a comment
 	Step      *Step  // comes before the transfer; nil: none
 
 	EffectiveDate string // as 2026-12-31
-	ZonedTime     string // of EffectiveDate, such as "23:00 Z" or "9:15PM +02"; "": the cell has no zone
+	ZonedTime     string // EffectiveDate's time, such as "23:00 Z" or "9:15PM +02"; "": the cell has no zone
 	EarlierDates  string // what 0.3.0 may have read as the effective date, separated by spaces
 	Overdraw      bool
 	Labels        Labels
@@ -54,10 +54,10 @@ type Payments struct {
 	Summary
 	HasIDs      bool // every payment has an ID, and no two have the same Key
 	HasTerms    bool // some payment has an effective date or may overdraw
-	ServerLines int  // of a course file, that start or stop servers
-	Queries     int  // of a course file, that ask for a balance
-	// LastPlace and LastLine are those of the last transfer. They are equal only if every transfer's
-	// place is its line.
+	ServerLines int  // the number of lines of a course file that start or stop servers
+	Queries     int  // the number of lines of a course file that ask for a balance
+	// LastPlace and LastLine are the Place and Line of the last transfer. They are equal only if
+	// every transfer's place is its line.
 	LastPlace, LastLine int
 	DateDoubt           error // two columns could be the effective date, so no new line may be sent
 
@@ -323,8 +323,8 @@ func (r *paymentReader) finish() (err error) {
 	})
 }
 
-// All yields the lines in the order of the file. It can be called several times. An error, of a
-// temporary file, ends the sequence.
+// All yields the lines in the order of the file. It can be called several times. A failure to read
+// a temporary file ends the sequence.
 func (f *Payments) All() iter.Seq2[Payment, error] {
 	return func(yield func(Payment, error) bool) {
 		for fields, err := range f.entries.All() {
@@ -379,8 +379,8 @@ func parseStoredAmount(f *spool.Fields) Amount {
 	return Amount{Number: f.Text(), Currencies: f.Text(), Scale: Scale(f.Uint()), Unsure: f.Bool()}
 }
 
-// Header is the header of a file whose lines come from Payment.Row. It needs TermsHeader instead if
-// some have terms.
+// Header is the header of a file whose lines come from Payment.Row. Use TermsHeader instead if any
+// payment has an effective date or may overdraw.
 const (
 	Header      = "from,to,amount,currency,reference,date,id"
 	TermsHeader = Header + ",effective_date,overdraw"

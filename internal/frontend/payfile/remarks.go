@@ -14,7 +14,7 @@ import (
 // remarks is what titles, footers, comments and totals have said so far.
 type remarks struct {
 	title        unit     // the currencies of titles and of the sheet's name
-	scale        *Problem // one of them, a footer or a total mentions cents or thousands
+	scale        *Problem // set if a title, the sheet's name, a footer or a total mentions cents or thousands
 	comment      unit     // the currencies of the last comment that has any; they apply below it
 	commentUsed  bool
 	commentScale *Problem
@@ -42,7 +42,7 @@ func (s *spans) add(first, last int, u unit) {
 	}
 }
 
-// apply gives an amount without a currency those of the spans that contain its line.
+// apply gives an amount without a currency the currencies of the spans that contain its line.
 func (s spans) apply(line int, a Amount) Amount {
 	if a.Currencies == "" {
 		for _, x := range s {
@@ -69,7 +69,8 @@ func (t *table) mentions(line int, what, text string) (all unit, scale *Problem)
 	return all, scale
 }
 
-// currenciesIn is mentions for a text that is always about the table.
+// currenciesIn returns the currencies in a text that is known to describe the table. It records any
+// mention of cents or thousands in t.remarks.scale.
 func (t *table) currenciesIn(line int, what, text string) unit {
 	u, scale := t.mentions(line, what, text)
 	if scale != nil {

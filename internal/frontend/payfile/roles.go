@@ -50,12 +50,13 @@ func (t *table) assignRoles(l *layout, settled [roleCount]bool) error {
 
 func (c column) isFree() bool { return c.role == roleNone && !c.chosen }
 
-// holdsAccounts reports whether a column's cells can only be accounts, or can be and its header agrees.
+// holdsAccounts reports whether a column holds accounts: either its cells can be nothing else, or
+// they could be accounts and the header says that they are.
 func (c column) holdsAccounts() bool {
 	return c.form == formName || c.form.isAccount() && c.has(accountWord) && !c.has(unknownWord)
 }
 
-// holdsNames reports whether a column has no accounts, whatever its header says.
+// holdsNames reports whether a column holds something other than accounts, such as people's names.
 func (c column) holdsNames() bool { return c.form == formText || c.first == "" && c.has(otherWord) }
 
 // assignByHeader gives a role to the column whose header fits best. The cells decide between a party's
@@ -124,8 +125,9 @@ func (l *layout) dropLonePreposition() {
 	}
 }
 
-// candidates returns the columns without a role whose cells could be the accounts of r. A column after
-// the amount with a header such as "Expense account" describes the payment, and is none of them.
+// candidates returns the columns without a role whose cells could be the accounts of r. A column
+// after the amount with a header such as "Expense account" describes the payment, and is not a
+// candidate.
 func (t *table) candidates(l *layout, r role) []int {
 	own, other := payeeSide, payerSide
 	if r == roleFrom {
@@ -164,7 +166,8 @@ func (t *table) replaceNames(l *layout) error {
 	})
 	for _, i := range named {
 		r := l.columns[i].role
-		// Different people do not have the same account. That never chooses between two numbers.
+		// Different people do not share an account, so rule out a constant column if the names
+		// vary. This rule is not used to choose between several columns of integers.
 		found := t.candidates(l, r)
 		if len(found) == 1 || slices.ContainsFunc(found, func(j int) bool { return l.columns[j].form != formInteger }) {
 			found = slices.DeleteFunc(found, func(j int) bool { return l.columns[j].constant && !l.columns[i].constant })
@@ -208,8 +211,9 @@ func (t *table) missingRoles(l *layout, settled [roleCount]bool) (missing []role
 	return missing, places
 }
 
-// assignMissing gives the required roles that no header names to the columns in their places, to the
-// columns that are left if there are just enough, or else to those whose cells fit.
+// assignMissing assigns the required roles that no header names. It first tries the positions that
+// the roles have in a file without a header. Next it takes the remaining columns, if there are
+// exactly enough. Otherwise it looks for columns whose cells fit.
 func (t *table) assignMissing(l *layout, settled [roleCount]bool) error {
 	missing, places := t.missingRoles(l, settled)
 	listed := l.index[roleName] >= 0 && (l.index[roleCurrency] >= 0 || l.index[roleType] >= 0)
@@ -299,8 +303,8 @@ func (t *table) exampleColumns() string {
 	return t.kind.example
 }
 
-// checkRivals handles a column of numbers or codes, such as "Payee ID", beside one that holds accounts
-// too. Account names take the role from an id; otherwise the user has to choose.
+// checkRivals handles a column of numbers or codes, such as "Payee ID", beside another column that
+// holds accounts too. Account names take the role from an id; otherwise the user has to choose.
 func (t *table) checkRivals(l *layout, r role) error {
 	i := l.index[r]
 	if !r.isAccount() || i < 0 || l.positional(t.kind) && !l.columns[i].guess {
@@ -338,8 +342,9 @@ func (t *table) checkRivals(l *layout, r role) error {
 var numbered = regexp.MustCompile(`[ _.]?\d$|[ _]\pL$`)
 
 // checkDirection doubts a guess that puts the payer after the payee, which is the reverse of a file
-// without a header. "Employee" and "Employer" say who pays a salary, but not who pays a repayment. It
-// also doubts two headers that are alike, unless the columns are those of such a file.
+// without a header. "Employee" and "Employer" say who pays a salary, but not who pays a repayment.
+// It also doubts two headers that are alike, unless the columns are in the order of a file without
+// a header.
 func (t *table) checkDirection(l *layout) error {
 	from, to := l.index[roleFrom], l.index[roleTo]
 	if from < 0 || l.positional(t.kind) {

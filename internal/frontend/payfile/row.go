@@ -326,7 +326,7 @@ type totals struct {
 	byCurrency     map[string]*big.Int
 	entries        int
 	unscaled       bool // some amount is not in cents or minor units
-	lastTotal      int  // its line
+	lastTotal      int  // the line of the latest row of totals
 	entriesAtTotal int
 	scratch        big.Int
 }
@@ -354,8 +354,8 @@ func (s *totals) add(a Amount) {
 	}
 }
 
-// check returns an error unless a total is the sum of all entries, of those since the last total, or
-// of those in its currency.
+// check returns an error unless a total is the sum of all entries, of the entries since the last
+// total, or of the entries in its currency.
 func (s *totals) check(a Amount, where string) error {
 	defer s.sinceLast.SetInt64(0)
 	for _, number := range []string{a.Number, strings.Replace(a.Number, ".", "", 1)} {

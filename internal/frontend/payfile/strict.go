@@ -11,7 +11,7 @@ import (
 var (
 	// actorHeaders are the columns of raftbank's exports that say who made an entry. They can hold any word.
 	actorHeaders = setOf("actor_by actor_via")
-	// lastExportHeaders follow those in an export. Anywhere else, uuid is the id of a line.
+	// lastExportHeaders follow actorHeaders in an export. Anywhere else, uuid is the id of a line.
 	lastExportHeaders = setOf("available uuid")
 	// accountListHeaders are the columns of "account list" that an import does not need.
 	accountListHeaders = setOf("account available held metadata")

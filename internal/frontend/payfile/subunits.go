@@ -1,8 +1,8 @@
 package payfile
 
-// This file finds headers that may give amounts in a subunit which is not in scaleWords. Those are not
-// applied without the user's word, because releases up to 0.6.0 paid such amounts as whole units, and
-// their batches must still be found by the same reading.
+// This file finds headers that may give amounts in a subunit which is not in scaleWords. Such a
+// subunit is applied only if the user confirms it, because releases up to 0.6.0 paid such amounts
+// as whole units, and their batches must still be found by the same reading.
 
 import (
 	"fmt"

@@ -18,10 +18,10 @@ import (
 // Limits of a table.
 const (
 	MaxEntries  = 100_000_000
-	MaxProblems = 1000 // that a Summary lists
-	maxSkipped  = 20   // that a Summary lists
-	maxTopRows  = 100  // in which the header is looked for
-	maxComments = 1000 // that are kept until the header is known
+	MaxProblems = 1000 // problems that a Summary lists
+	maxSkipped  = 20   // skipped rows that a Summary lists
+	maxTopRows  = 100  // rows that are searched for the header
+	maxComments = 1000 // comments that are kept until the header is known
 	maxColumns  = 1024
 )
 
@@ -29,10 +29,11 @@ const (
 type Options struct {
 	// Columns has entries such as "from=A", "amount=Betrag", "date=" (none) and "ignore=4".
 	Columns     []string
-	Sheet       string // of a workbook; "": the only one with a table
+	Sheet       string // the workbook's sheet to read; "": the only sheet with a table
 	DecimalMark byte   // '.' or ','; 0: each amount has to show it
 	DateOrder   DateOrder
-	// From is the payer of every payment. A file that names another one is refused; "": the file says.
+	// From is the payer of every payment. A file that names another payer is refused. If From is
+	// empty, the file must name the payers.
 	From string
 	// CanConfirm says that the user will be asked about Summary.Guess. Otherwise a guess that could
 	// reverse the payments is an error.
@@ -50,7 +51,8 @@ type Options struct {
 	EarlierIDs bool
 	// KeepOthers fills in Payment.Others.
 	KeepOthers bool
-	// Today is the date, as 2026-12-31, before which an account counts as expired; "": none does.
+	// Today is the current date, in the form 2026-12-31. An account with an earlier expiry date
+	// counts as expired. If Today is empty, no account does.
 	Today string
 	// Progress is called now and then with the number of the line that is being read; nil: never.
 	Progress func(line int)
@@ -90,12 +92,12 @@ type Column struct {
 	Role   string // "": it is ignored
 	Letter string
 	Header string
-	Unit   string // that its header gives
+	Unit   string // the unit that its header gives
 }
 
 // Summary says how a file was understood.
 type Summary struct {
-	Entries int // payments or accounts
+	Entries int // the number of payments or accounts
 	Sheet   string
 	// EncodingWarning is set if the text seems to have been decoded wrongly.
 	EncodingWarning string
@@ -107,7 +109,7 @@ type Summary struct {
 	UnitWarning string
 	// IDWarning is set if a sheet may not store an id as it was meant, or if ids seem to be ignored.
 	IDWarning   string
-	OtherSheets []string // that have content and were not read
+	OtherSheets []string // sheets that have content and were not read
 	Columns     []Column // nil: the file has no header, and is read by position
 	Ignored     []Column
 	Guess       string    // a warning if the header leaves a column's role open; else ""
@@ -132,12 +134,12 @@ type table struct {
 	source  func() (row, error)
 	summary *Summary
 	close   func()
-	failure error // of a temporary file; it ends the reading
+	failure error // an error of a temporary file; it ends the reading
 
 	queue        []row                 // rows that were read ahead
-	comments     []row                 // before the layout was known; they may turn out to be rows
+	comments     []row                 // comments read before the layout was known; they may turn out to be rows
 	hides        func(column int) bool // nil in a text file
-	separator    byte                  // of a sep= line; 0: none
+	separator    byte                  // the separator that a sep= line gives; 0: none
 	layout       *layout               // nil: each line is read on its own, see freeform.go
 	courseHeader []cell
 	remarks      remarks
@@ -309,7 +311,7 @@ func (t *table) hidesRow(r row) bool {
 	case t.layout == nil && !t.started && t.namesColumns(cells):
 		l, err := t.newLayout(cells, len(cells), nil)
 		return err == nil && !slices.ContainsFunc(l.columns, func(c column) bool { return c.guess }) &&
-			(!l.positional(t.kind) || l.columns[2].unit.isScaled()) // else it changes nothing
+			(!l.positional(t.kind) || l.columns[2].unit.isScaled()) // otherwise such a header would change nothing
 	case t.layout == nil:
 		return false
 	}

@@ -10,8 +10,9 @@ import (
 	"strings"
 )
 
-// effectiveHeader matches the words of a header that says "effective date", perhaps with the form of
-// its dates. Similar headers, such as "booking date", have always been the date that is only stored.
+// effectiveHeader matches the words of a header that says "effective date", perhaps with the form
+// of its dates. Similar headers, such as "booking date", name the date that is stored with a
+// payment but does not affect its booking.
 var effectiveHeader = regexp.MustCompile(`^(effective ?(date|dt|day|datum)|eff (date|dt)|date (effective|d effet)|(effektiv(es )?|wirksamkeits)datum|` +
 	`fecha efectiva|data (effettiva|efetiva))( (yy|yyyy|jj|jjjj|aa|aaaa|mm|dd|tt|yyyymmdd|iso|utc|optional))*$`)
 
@@ -57,7 +58,8 @@ func (t *table) noteUnusedDates(cells []cell) {
 }
 
 // findRivalDates looks for a second column that could be the booking date. Beside "Pay date",
-// "Effective date" may be the day of the last raise. A plain "date" is the one that is only stored.
+// "Effective date" may be the day of the last raise. A plain "date" is no rival: it is stored, but
+// does not affect the booking.
 func (r *paymentReader) findRivalDates(l *layout) {
 	effective := slices.IndexFunc(l.columns, func(c column) bool { return c.is(effectiveHeader) && c.first != "" })
 	rival := slices.IndexFunc(l.columns, func(c column) bool {

@@ -22,9 +22,9 @@ const separators = "\t;,|"
 
 // row is one line of a text, several if a quoted cell spans them, or one row of a sheet.
 type row struct {
-	line  int           // from 1
-	text  string        // of a sheet: the cells, joined by tabs
-	cells []cell        // of a sheet; nil for text, which is split once the separator is known
+	line  int           // the line number, from 1
+	text  string        // for a sheet: the cells, joined by tabs
+	cells []cell        // the cells of a sheet; nil for text, which is split once the separator is known
 	sheet worksheet.Row // zero for text
 }
 
@@ -32,7 +32,7 @@ type row struct {
 type cell struct {
 	text   string
 	shown  string // as a sheet displays it; "" in a text file
-	number bool   // a sheet stores it as one
+	number bool   // a sheet stores it as a number
 	quoted bool
 }
 
@@ -257,7 +257,8 @@ func withoutEmpty(cells []cell) []cell {
 	return slices.DeleteFunc(slices.Clone(cells), func(c cell) bool { return c.text == "" })
 }
 
-// at returns a cell by its index; cells beyond the row, and that of a missing column, are empty.
+// at returns the cell at an index. It returns an empty cell if the index is beyond the row or is
+// -1, which means a missing column.
 func at(cells []cell, i int) cell {
 	if i < 0 || i >= len(cells) {
 		return cell{}
@@ -289,7 +290,8 @@ func swallowsRow(c cell) bool {
 var (
 	// knownError matches the errors of spreadsheets that are recognised wherever they appear.
 	knownError = regexp.MustCompile(`^(#(N/[ABD]|REF!|VALUE!|DIV/0!|NAME\?|NUM!|NULL!|SPILL!|CALC!|ERROR!|BEZUG!|WERT!|ZAHL!)|#NV\b|(Err|Fehler): ?5\d\d\b)`)
-	// anyError matches the form that they have in every language, and a column that was too narrow.
+	// anyError matches the form that these errors have in every language, and a column that was too
+	// narrow.
 	anyError = regexp.MustCompile(`^(#[¡¿]?\p{Lu}[\p{Lu}/_.0]+[!?]?|#{3,})$`)
 )
 

@@ -74,7 +74,8 @@ func (t *table) namesColumnsIn(text string) bool {
 }
 
 // findHeader returns the index of the header among the top rows, or -1. A header that names its
-// columns is the last of them. Any other is the last row of words above the first row with values.
+// columns can only be the last of the top rows. Otherwise the header is the last row of words above
+// the first row with values.
 func (t *table) findHeader(top []row) (index int, cells []cell) {
 	if len(top) > 0 {
 		if cells, _ := t.headerCells(top[len(top)-1]); t.namesColumns(cells) {

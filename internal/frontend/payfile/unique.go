@@ -26,7 +26,7 @@ func (u *unique) add(key string, line int) error {
 
 // repeats calls found for every line whose key is also on an earlier line, in no particular order.
 func (u *unique) repeats(found func(line, first int)) error {
-	var keys [][3]uint64 // hash, hash, line
+	var keys [][3]uint64 // two halves of the hash, and the line number
 	for i := range u.parts {
 		keys = keys[:0]
 		for f, err := range u.parts[i].All() {

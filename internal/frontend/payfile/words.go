@@ -149,7 +149,7 @@ var (
 // heading is what the text of one header cell says.
 type heading struct {
 	text   string
-	words  string // of the text, folded and separated by spaces
+	words  string // the words of the text, folded and separated by spaces
 	bare   string // words without the unit
 	senses sense
 	unit   unit
@@ -280,7 +280,8 @@ func paymentRole(h heading, sample string) (role, int) {
 	case h.isMonthlyAmount():
 		return roleAmount, rankGuess
 	case h.has(otherWord) && !h.has(accountWord), h.has(balanceWord | limitWord | stateWord):
-		// "Payee bank" is used only for want of a better column, but then never as the payer.
+		// A header such as "Payee bank" is used only if there is no better column, and then only
+		// for the party that it names.
 		if h.has(payer) != h.has(payee) && !h.has(amountWord|amountHint) {
 			return map[bool]role{true: roleFrom, false: roleTo}[h.has(payer)], rankGuess
 		}
@@ -320,7 +321,7 @@ func paymentRole(h heading, sample string) (role, int) {
 	return 0, 0
 }
 
-// accountRole is paymentRole for a file of accounts.
+// accountRole is like paymentRole, for a file of accounts.
 func accountRole(h heading, sample string) (role, int) {
 	rank := rankSure
 	if h.has(unknownWord) {

@@ -49,8 +49,8 @@ func (t *table) openSheet(in io.Reader) error {
 	return err
 }
 
-// chooseSheet returns the sheet to read: the one that was asked for, the only visible one with
-// content, or the only one of those that has a header.
+// chooseSheet returns the sheet that the user has named. By default it returns the only visible
+// sheet with content or, if there are several, the only such sheet with a header.
 func (t *table) chooseSheet(book *worksheet.Book) (name string, others []string, err error) {
 	all := book.Sheets()
 	wanted := slices.IndexFunc(all, func(s string) bool { return strings.EqualFold(s, t.options.Sheet) })
@@ -189,7 +189,7 @@ func (t *table) checkSheetRow(r row) (skip bool, err error) {
 			counts = counts || c.Stored != ""
 		}
 	}
-	if counts { // else it is at most a row of totals that claims no sum
+	if counts { // otherwise it is at most a row of totals that claims no sum
 		return false, uncalculated
 	}
 	return filled(r.cells) == 0, nil

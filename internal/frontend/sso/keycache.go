@@ -27,7 +27,7 @@ var (
 )
 
 // keyCache has the provider's keys. The library's RemoteKeySet would fetch them for every invalid
-// signature, and would trust a withdrawn key until it sees one.
+// signature, and would trust a withdrawn key until it sees an invalid signature.
 type keyCache struct {
 	fetch    func(context.Context) ([]crypto.PublicKey, error)
 	log      io.Writer

@@ -12,7 +12,8 @@ import (
 	"raftbank/client"
 )
 
-// expect verifies a token of a key, and checks the result and the number of fetches so far.
+// expect verifies a token signed with the given key, and checks the result and the number of
+// fetches so far.
 func (f *fixture) expect(t *testing.T, key int, want error, fetches int32) {
 	t.Helper()
 	_, err := f.Verify(signed(key, nil))

@@ -26,7 +26,8 @@ func newProvider(o Options) provider {
 	return provider{issuer: o.Issuer, client: &http.Client{Transport: transport}}
 }
 
-// fetchKeys returns the provider's signing keys. It repeats the discovery, because they can move.
+// fetchKeys returns the provider's signing keys. It repeats the discovery, because the URL of the
+// keys can change.
 func (p provider) fetchKeys(ctx context.Context) ([]crypto.PublicKey, error) {
 	discovered, err := oidc.NewProvider(oidc.ClientContext(ctx, p.client), p.issuer)
 	if err != nil {

@@ -16,10 +16,11 @@ import (
 
 const (
 	namePrefix   = "sso:"
-	maxNameBytes = 120 // with the prefix
+	maxNameBytes = 120 // including the prefix "sso:"
 )
 
-// algorithms are those with public keys. With a shared secret, the proxy could sign tokens itself.
+// algorithms are the accepted signature algorithms, all of which use public keys. With a shared
+// secret, the proxy could sign tokens itself.
 var algorithms = []string{
 	oidc.RS256, oidc.RS384, oidc.RS512, oidc.PS256, oidc.PS384, oidc.PS512,
 	oidc.ES256, oidc.ES384, oidc.ES512, oidc.EdDSA,

@@ -181,7 +181,8 @@ func TestDescribeGroups(t *testing.T) {
 	}
 }
 
-// TestAddressAsGroup is the setup for Google, whose tokens have no groups.
+// TestAddressAsGroup checks that an email address can serve as a group. That is the setup for
+// Google, whose tokens have no groups.
 func TestAddressAsGroup(t *testing.T) {
 	f := newFixture()
 	f.options.NameClaim = "sub"

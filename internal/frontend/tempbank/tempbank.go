@@ -36,7 +36,7 @@ type Options struct {
 	Clusters int              // at least 1
 	Empty    bool             // leaves out the 1,000 numbered accounts of each cluster
 	Decimals []shard.Decimals // the [decimals] table of the configuration
-	Logger   *slog.Logger     // of the servers; nil: nothing is logged
+	Logger   *slog.Logger     // the servers' logger; nil: nothing is logged
 }
 
 // Bank is a running bank. It is open: clients need no token.
@@ -47,7 +47,7 @@ type Bank struct {
 	running context.Context // ends at Close, or when a server fails
 	stop    context.CancelFunc
 	servers sync.WaitGroup
-	errs    []error // one for each server, which writes it when it ends
+	errs    []error // each server writes its own element when it ends
 }
 
 // Start creates a bank and returns once payments work. ctx bounds only that wait.
@@ -127,7 +127,7 @@ func (b *Bank) await(ctx context.Context) error {
 	return nil
 }
 
-// Open returns a client that knows the bank's configuration, as that of a client server does.
+// Open returns a client that knows the bank's configuration, as a client server's client does.
 func (b *Bank) Open(o client.Options) (*client.Client, error) {
 	return client.OpenWith(clienthook.Topology(b.Topology), "", o)
 }

@@ -18,7 +18,8 @@ const (
 	feedWait     = 5 * time.Second // how long a read of the feed waits for an event
 	firstBackoff = time.Second
 	maxBackoff   = 5 * time.Minute
-	// maxFeedBackoff is lower, because a bank that is back should not wait for its own webhooks.
+	// maxFeedBackoff limits the pause after a failed read of the feed. It is lower than the limit
+	// for receivers, so that webhooks resume soon after an outage of the bank.
 	maxFeedBackoff = 10 * time.Second
 	maxRetryAfter  = time.Hour
 )
@@ -34,7 +35,7 @@ type delivery struct {
 	// Owned by the goroutine that calls run.
 	position        string             // the saved position; "" if none has been saved yet
 	incompleteSince time.Time          // when the feed began to fail or to lack a cluster; zero: it is complete
-	waits           []client.EventWait // of the last page
+	waits           []client.EventWait // the waits that the last page reported; see logWaits
 
 	// Also read by the goroutines that report metrics and readiness.
 	started           atomic.Bool  // a position is saved
@@ -149,7 +150,7 @@ func (d *delivery) noteCompleteness(complete bool) {
 	}
 }
 
-// oldestFrom returns, for each event, the earliest time of it and those that follow.
+// oldestFrom returns, for each event, the earliest time among that event and all events after it.
 func oldestFrom(events []FeedEvent) []time.Time {
 	times := make([]time.Time, len(events))
 	var oldest time.Time
@@ -168,8 +169,9 @@ func earlier(a, b time.Time) time.Time {
 	return a
 }
 
-// noteWaiting dates the lag from the oldest event that is waiting, whose time is zero if there is
-// none. A cluster that does not answer may have had such an event ever since it fell silent.
+// noteWaiting records since when the endpoint has been behind: the time of the oldest undelivered
+// event, or zero if there is none. A cluster that does not answer may have had an undelivered event
+// ever since it stopped answering.
 func (d *delivery) noteWaiting(oldest time.Time) {
 	oldest = earlier(oldest, d.incompleteSince)
 	if oldest.IsZero() {

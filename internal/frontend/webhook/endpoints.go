@@ -24,9 +24,9 @@ import (
 const (
 	maxEndpoints = 64 // each of them polls every cluster
 	maxFileBytes = 256 << 10
-	maxSecrets   = 4 // of one endpoint
+	maxSecrets   = 4 // per endpoint
 
-	// The Standard Webhooks specification prescribes these.
+	// The Standard Webhooks specification prescribes the form of a secret.
 	secretPrefix                   = "whsec_"
 	minSecretBytes, maxSecretBytes = 24, 64
 
@@ -40,8 +40,8 @@ var endpointName = regexp.MustCompile(`^[a-z0-9][a-z0-9_-]{0,63}$`)
 type Endpoint struct {
 	Name  string             // identifies its position, its log lines and its metrics
 	Owner string             // it gets only what a token with this owner may see; "": everything
-	Types []client.EventType // of the events that it gets; empty: the feed's default
-	// AllowUnnamed is that of client.EventQuery.
+	Types []client.EventType // the types of the events that it gets; empty: the feed's default
+	// AllowUnnamed has the same meaning as in client.EventQuery.
 	AllowUnnamed bool
 
 	url     string

@@ -19,7 +19,7 @@ type FeedQuery struct {
 	After string
 	Owner string             // "": the events of all owners
 	Types []client.EventType // empty: the default types
-	Wait  time.Duration      // for the first event
+	Wait  time.Duration      // how long to wait for the first event
 
 	AllowUnnamed bool
 }
@@ -29,7 +29,7 @@ type FeedPage struct {
 	Events  []FeedEvent
 	Next    string
 	Silent  []string // clusters that did not answer
-	Resume  string   // beside client.ErrOtherBank, as in client.Events
+	Resume  string   // set together with client.ErrOtherBank, as in client.Events
 	Waiting []client.EventWait
 }
 

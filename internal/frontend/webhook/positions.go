@@ -76,7 +76,7 @@ func (p *positions) save(endpoint, position string) error {
 }
 
 // write overwrites a file in place if that is atomic: within one sector, and without a change of
-// size. Every event waits for it, and replacing the file takes several times as long.
+// size. Every event waits for this write, and replacing the file takes several times as long.
 func (p *positions) write(name string, line []byte) error {
 	info, err := p.fs.Stat(name)
 	if err != nil || info.Size() != int64(len(line)) || len(line) > sectorBytes {

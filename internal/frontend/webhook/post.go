@@ -17,7 +17,7 @@ import (
 
 const (
 	requestTimeout   = 30 * time.Second
-	maxResponseBytes = 64 << 10 // that are read, of the headers and of the body
+	maxResponseBytes = 64 << 10 // the read limit for a response's headers, and for its body
 )
 
 // newTransport returns a transport that ignores HTTP_PROXY and its relatives.

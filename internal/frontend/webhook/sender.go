@@ -14,7 +14,7 @@ import (
 // Options configure a Sender. All fields are required.
 type Options struct {
 	Endpoints []Endpoint // from Load
-	Dir       string     // for the positions; it is created if necessary
+	Dir       string     // the directory for the positions; it is created if necessary
 	Feed      Feed
 	Log       *slog.Logger
 }

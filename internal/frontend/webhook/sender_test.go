@@ -29,7 +29,7 @@ type fakeFeed struct {
 	times  []time.Time
 	err    error
 	silent []string
-	resume map[string]string // by position of another bank
+	resume map[string]string // where to resume, for each position that belongs to another bank
 }
 
 func (f *fakeFeed) change(do func()) {
@@ -321,8 +321,8 @@ func TestResumesAfterARestore(t *testing.T) {
 	}
 }
 
-// TestLagIsThatOfTheOldestWaitingEvent has a page whose events are not in the order of their times,
-// as with several clusters.
+// TestLagIsThatOfTheOldestWaitingEvent checks the lag metric with a page whose events are not in
+// the order of their times, as with several clusters.
 func TestLagIsThatOfTheOldestWaitingEvent(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		h := newHarness(t)

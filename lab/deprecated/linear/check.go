@@ -11,17 +11,17 @@ import (
 	"raftbank/internal/core/shard"
 )
 
-// linearCheck checks histories as they come and adds up what is said of them.
+// linearCheck checks histories as they are recorded, and accumulates their verdicts.
 type linearCheck struct {
 	topology *shard.Topology
 	result   Report
 	at       map[shard.Account]int // index in result.Accounts
 	rounds   map[int]bool
 	violated []*Verdict
-	longest  History           // to be shown if nothing is wrong
-	session  string            // what a client must not have seen
-	foreign  map[history]int   // committed transfers of others
-	unasked  map[history]error // histories without an order of which it is not known whether others took part, and why
+	longest  History           // the history to visualize if there is no violation
+	session  string            // describes a violation that Sessions found, or ""
+	foreign  map[history]int   // the number of committed transfers from outside this recording
+	unasked  map[history]error // why a non-linearizable history could not be checked for such transfers
 	slow     int               // searches that took too long
 }
 
@@ -149,7 +149,8 @@ func (k *linearCheck) take(v *Verdict) {
 	}
 }
 
-// verdict fills in the result's end and returns the exit that goes with it; nil is success.
+// verdict completes the result, and returns the error with which the command ends, or nil on
+// success.
 func (k *linearCheck) verdict() *client.Error {
 	r := &k.result
 	notComparable := func(format string, args ...any) *client.Error {
@@ -169,7 +170,8 @@ func (k *linearCheck) verdict() *client.Error {
 	}
 	switch {
 	case k.session != "":
-		// Transfers of others make no read go back.
+		// Transfers by other clients cannot make a read go backwards, so this is always a
+		// violation.
 		r.OK, r.Violation = new(bool), nil
 		return failure(client.CodeViolation, "VIOLATION: %s", k.session)
 	case why == notAsked:
@@ -189,13 +191,13 @@ func (k *linearCheck) verdict() *client.Error {
 	return nil
 }
 
-// whose says what is known of the transfers in a history without an order.
+// whose says which clients made the transfers on an account whose history is not linearizable.
 type whose int
 
 const (
-	othersToo    whose = iota // some are of others
-	notAsked                  // nobody could be asked
-	ownTransfers              // all are of this recording: the history is a violation
+	othersToo    whose = iota // some transfers came from outside this recording
+	notAsked                  // unknown, because the servers could not be queried
+	ownTransfers              // all transfers belong to this recording: the history is a violation
 )
 
 // whose classifies a history that is not linearizable. One transfer by another client is enough to
@@ -210,8 +212,8 @@ func (k *linearCheck) whose(v *Verdict) whose {
 	return ownTransfers
 }
 
-// told returns the history without an order that is to be told: the first that is a violation, or else the first that may be
-// one, or else the first. nil: there is none.
+// told chooses the non-linearizable history to report: the first definite violation, or else the
+// first possible violation, or else the first of all. It returns nil if there is none.
 func (k *linearCheck) told() (told *Verdict, why whose) {
 	for _, v := range k.violated {
 		if w := k.whose(v); told == nil || w > why {
@@ -221,7 +223,8 @@ func (k *linearCheck) told() (told *Verdict, why whose) {
 	return told, why
 }
 
-// withdraw takes back what was said of accounts whose every history without an order has transfers of others, or may have.
+// withdraw clears an account's verdict if transfers from outside this recording may explain each of
+// its non-linearizable histories.
 func (k *linearCheck) withdraw() {
 	own := map[shard.Account]bool{}
 	for _, v := range k.violated {
@@ -234,7 +237,7 @@ func (k *linearCheck) withdraw() {
 	}
 }
 
-// findingOf words a violation.
+// findingOf describes a violation.
 func findingOf(v *Verdict) *Finding {
 	f := &Finding{Account: v.Account.String(), Round: v.Round, In: v.Opening.In.String(), Out: v.Opening.Out.String(),
 		Evidence: []string{}, Excerpt: []FindingOp{}}
@@ -257,7 +260,7 @@ func findingOf(v *Verdict) *Finding {
 	return f
 }
 
-// overdrawn words a violation that needs no read.
+// overdrawn describes a violation that involves no read: the account paid more than it had.
 func overdrawn(v *Verdict) string {
 	text := "the transfers alone have no order: the account paid out what it did not have"
 	if d, acknowledged, submitted, ok := v.Overdraft(); ok {

@@ -15,24 +15,24 @@ import (
 
 // Kinds of events.
 const (
-	KindOpening  = "opening"  // an account's sums before anything else of the round
+	KindOpening  = "opening"  // an account's sums at the start of a round
 	KindRead     = "read"     // a strong read that was answered
-	KindTransfer = "transfer" // a transfer and what its client was told
+	KindTransfer = "transfer" // a transfer and the outcome that its client received
 	KindSettled  = "settled"  // what was found out later about a transfer of unknown outcome
-	KindForeign  = "foreign"  // a committed transfer on the account that is not of this recording
-	KindUnasked  = "unasked"  // the account's history has no order, and who else used it could not be asked
+	KindForeign  = "foreign"  // a committed transfer on the account from outside this recording
+	KindUnasked  = "unasked"  // the query for such transfers failed, for a non-linearizable history
 )
 
 // Outcomes in events.
 const (
 	OutcomeCommitted   = "committed"
 	OutcomeAborted     = "aborted"
-	OutcomeUnavailable = "unavailable" // surely not applied
+	OutcomeUnavailable = "unavailable" // definitely not applied
 	OutcomeUnknown     = "unknown"
-	OutcomeNotFound    = "not_found" // of a settled transfer: no shard knows it
+	OutcomeNotFound    = "not_found" // for a settled transfer: no shard knows it
 )
 
-// maxLine bounds one line of a kept history, in bytes.
+// maxLine bounds one line of a history file, in bytes.
 const maxLine = 1 << 16
 
 // Event is one line of a recorded history. Times are microseconds since the recording began.
@@ -41,18 +41,18 @@ type Event struct {
 	Round  int    `json:"round"`
 	Client int    `json:"client,omitempty"`
 
-	// Of opening, read, foreign and unasked.
+	// Account is set in opening, read, foreign and unasked events.
 	Account string `json:"account,omitempty"`
-	// Of opening and read: the sums of posted credits and debits.
+	// In opening and read events: the sums of posted credits and debits.
 	In  string `json:"in,omitempty"`
 	Out string `json:"out,omitempty"`
-	// Of read: which server answered, and at which index.
+	// In read events: which server answered, and at which index.
 	Server  int    `json:"server,omitempty"`
 	Term    uint64 `json:"term,omitempty"`
 	Applied uint64 `json:"applied,omitempty"`
 
-	// Of transfer; ID also of settled and foreign, Outcome also of settled, Reason also of settled
-	// and unasked.
+	// These fields are set in transfer events. Settled events also use ID, Outcome and Reason.
+	// Foreign events use ID, and unasked events use Reason.
 	ID      string `json:"id,omitempty"`
 	From    string `json:"from,omitempty"`
 	To      string `json:"to,omitempty"`
@@ -61,14 +61,14 @@ type Event struct {
 	Reason  string `json:"reason,omitempty"`
 
 	CallUs   int64 `json:"call_us"`
-	ReturnUs int64 `json:"return_us"` // of a transfer of unknown outcome: when the client gave up
+	ReturnUs int64 `json:"return_us"` // for an unknown outcome, the time when the client gave up
 }
 
-// ErrHistory says that a kept history cannot be read; the message names the line.
+// ErrHistory says that a history file cannot be read; the message names the line.
 var ErrHistory = errors.New("not a history")
 
-// ReadEvents reads a kept history, one JSON value per line.
-// Errors: ErrHistory, those of the reader.
+// ReadEvents reads a history file, one JSON value per line. Errors: ErrHistory, those of the
+// reader.
 func ReadEvents(r io.Reader) ([]Event, error) {
 	var events []Event
 	lines := bufio.NewScanner(r)
@@ -112,7 +112,7 @@ type key struct {
 type collector struct {
 	at      map[key]int // index in out
 	out     []History
-	settled map[string]*Event // the first that tells, by id
+	settled map[string]*Event // by id, the first settled event whose outcome is not unknown
 }
 
 // Collect returns the histories of a recording, by account and round, in the order of their
@@ -127,7 +127,7 @@ func Collect(events []Event) ([]History, error) {
 		case KindOpening:
 			err = c.opening(e)
 		case KindSettled:
-			// Unknown settles nothing.
+			// Unknown outcomes do not settle a transfer.
 			if _, known := c.settled[e.ID]; !known && e.Outcome != OutcomeUnknown {
 				c.settled[e.ID] = e
 			}

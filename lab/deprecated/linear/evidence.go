@@ -12,12 +12,13 @@ const nearby = 12
 // Evidence is one read of a violation, and the bounds that the rest of the history sets to it.
 type Evidence struct {
 	Read Op
-	// Least is what the read must have seen: the opening and what was told as committed before it began.
-	// Most is what it can have seen: the opening and what was submitted before it ended.
+	// Least is what the read must have seen: the opening sums plus the transfers that were
+	// acknowledged before it began. Most is what it can have seen: the opening sums plus the
+	// transfers that were submitted before it ended.
 	Least, Most Sums
 }
 
-// String says what was read and what could have been.
+// String describes what the read returned, and what it could validly have returned.
 func (e Evidence) String() string {
 	saw := fmt.Sprintf("read by client %d: saw %s", e.Read.Client, e.Read.Sums)
 	switch {
@@ -29,13 +30,14 @@ func (e Evidence) String() string {
 	return fmt.Sprintf("%s (alone it could be from %s to %s)", saw, e.Least, e.Most)
 }
 
-// evidence returns a smallest set of reads that contradicts the transfers: no read of it can be spared. None at all
-// means that the transfers alone have no order, so the account paid out what it did not have.
+// evidence returns a minimal set of reads that contradicts the transfers: removing any read removes
+// the contradiction. An empty set means that the transfers alone are not linearizable, so the
+// account paid out money that it did not have.
 func (h History) evidence() []Evidence {
 	reads := slices.DeleteFunc(slices.Clone(h.Ops), func(op Op) bool { return !op.Read })
 	slices.SortStableFunc(reads, func(x, y Op) int { return cmp.Compare(x.Return, y.Return) })
 	for size := max(len(reads)/2, 1); len(reads) > 0; size /= 2 {
-		// From the end: what is left is then the earliest contradiction.
+		// Remove reads from the end first, so that the earliest contradiction remains.
 		for end := len(reads); end > 0; end -= size {
 			rest := slices.Delete(slices.Clone(reads), max(end-size, 0), min(end, len(reads)))
 			if h.with(rest).violated() {
@@ -92,8 +94,8 @@ func (h History) Overdraft() (debit Op, acknowledged, submitted Sums, ok bool) {
 	return Op{}, Sums{}, Sums{}, false
 }
 
-// Excerpt lists, in the order of their beginning, the reads of a violation and the transfers around them: those
-// under way meanwhile, and the last ones before.
+// Excerpt lists the reads of a violation, the transfers that were concurrent with them, and the
+// last transfers before them, sorted by start time.
 func (v *Verdict) Excerpt() []Op {
 	var out, around []Op
 	to := int64(Never)
@@ -112,7 +114,8 @@ func (v *Verdict) Excerpt() []Op {
 			around = append(around, op)
 		}
 	}
-	// Those that ended last matter most: the older ones are in both bounds.
+	// The transfers that ended last matter most, because older transfers are in both Least and
+	// Most.
 	slices.SortStableFunc(around, func(x, y Op) int { return cmp.Compare(min(x.Return, to), min(y.Return, to)) })
 	out = append(out, around[max(len(around)-nearby, 0):]...)
 	slices.SortStableFunc(out, func(x, y Op) int { return cmp.Compare(x.Call, y.Call) })

@@ -87,7 +87,7 @@ func TestCheck(t *testing.T) {
 	}
 }
 
-// TestOverdraft names the debit that nothing can have paid for.
+// TestOverdraft checks that Overdraft finds the first debit that exceeds the possible funds.
 func TestOverdraft(t *testing.T) {
 	h := History{Opening: units(10, 0), Ops: []Op{debit(1, 2, 6), credit(3, 9, 1), debit(4, 8, 5), debit(5, 12, 4), credit(20, 21, 50)}}
 	d, acknowledged, submitted, ok := h.Overdraft()
@@ -103,14 +103,15 @@ func TestOverdraft(t *testing.T) {
 	}
 }
 
-// TestEvidenceIsSmall hides two contradicting reads among many good ones.
+// TestEvidenceIsSmall checks that the evidence is reduced to the two contradicting reads among many
+// valid reads.
 func TestEvidenceIsSmall(t *testing.T) {
 	h := History{Account: 7, Opening: units(10, 0)}
 	h.Ops = append(h.Ops, open(credit(1, 2, 5)))
 	for i := range int64(100) {
 		h.Ops = append(h.Ops, credit(10+20*i, 13+20*i, 2), read(14+20*i, 15+20*i, uint64(12+2*i), 0))
 	}
-	h.Ops = append(h.Ops, read(1011, 1012, 10+2*51+5, 0)) // sees the open one, and the transfer under way
+	h.Ops = append(h.Ops, read(1011, 1012, 10+2*51+5, 0)) // sees the open transfer, and the transfer under way
 	v := h.Check()
 	if v.Result != Violated || len(v.Evidence) != 2 {
 		t.Fatalf("result %d, evidence %v", v.Result, v.Evidence)
@@ -311,7 +312,7 @@ func TestVisualize(t *testing.T) {
 	}
 }
 
-// FuzzReadEvents feeds the reader of kept histories with anything.
+// FuzzReadEvents checks that no input crashes the reader of history files.
 func FuzzReadEvents(f *testing.F) {
 	f.Add([]byte(kept))
 	f.Add([]byte(`{"kind":"opening","round":1,"account":"5","in":"340282366920938463463374607431768211456","out":"0"}`))

@@ -19,12 +19,13 @@ const (
 	MaxOps = 400
 	// MaxOpen is how many transfers may be under way at once.
 	MaxOpen = 10
-	// searchNs bounds the search for the verdict, shrinkNs each one for the evidence, in nanoseconds.
+	// searchNs bounds the search for the verdict, shrinkNs each search for the evidence, in
+	// nanoseconds.
 	searchNs = 20_000_000_000
 	shrinkNs = 1_000_000_000
 )
 
-// Never is the Return of an operation that nobody saw end.
+// Never is the Return of an operation whose outcome no client received.
 const Never = math.MaxInt64
 
 // Sums is an account as its readers see it: what was credited and debited so far, openings
@@ -61,7 +62,7 @@ type Op struct {
 
 // History is what is known of one account from an instant on.
 type History struct {
-	Round   int // of the recording; an account may have a history in each
+	Round   int // the round of the recording; an account may have a history in each round
 	Account shard.Account
 	// Opening is what the account had before the first operation.
 	Opening Sums
@@ -73,14 +74,14 @@ type Result uint8
 
 // Results.
 const (
-	Holds     Result = 1 + iota // there is an order that explains everything
-	Violated                    // there is none
+	Holds     Result = 1 + iota // the history is linearizable
+	Violated                    // the history is not linearizable
 	Undecided                   // the search took too long
 )
 
 // Verdict is the result for one history.
 type Verdict struct {
-	History // as searched: within the bounds
+	History // the part of the history that was searched; see Cut
 	Result  Result
 	// Left is how many operations were left out to keep within the bounds.
 	Left int
@@ -99,15 +100,15 @@ func (h History) Check() Verdict {
 	return v
 }
 
-// Cut sorts the operations by their beginning and ends the history before there are too many, or
-// too many transfers at once. What began before the cut and ended after it stays open; such reads
-// are left out, since they may have seen what is left out.
+// Cut sorts the operations by start time, and truncates the history before it exceeds MaxOps or
+// MaxOpen. Transfers that are in flight at that point become Open. Reads in flight are dropped,
+// because they may have seen a dropped transfer.
 func (h History) Cut() History {
 	ops := slices.Clone(h.Ops)
 	slices.SortStableFunc(ops, func(x, y Op) int { return cmp.Compare(x.Call, y.Call) })
 	h.Ops = ops
 	end := len(ops)
-	var ends []int64 // of the transfers that are under way
+	var ends []int64 // the end times of the transfers in flight
 	for i, op := range ops {
 		ends = slices.DeleteFunc(ends, func(end int64) bool { return end < op.Call })
 		if !op.Read {
@@ -135,7 +136,8 @@ func (h History) Cut() History {
 	return h
 }
 
-// violated is a short search for the evidence: one that takes too long proves nothing.
+// violated reports whether a short search proves that the history is not linearizable. A search
+// that times out proves nothing.
 func (h History) violated() bool {
 	return result(porcupine.CheckOperationsTimeout(model(h.Opening), h.operations(), shrinkNs)) == Violated
 }
@@ -166,7 +168,8 @@ func (h History) Visualize(w io.Writer) error {
 	return porcupine.Visualize(m, info, w)
 }
 
-// shown gives open operations an end that a picture can show, behind all others.
+// shown gives open operations a finite end time, after all other operations, so that they can be
+// drawn.
 func (h History) shown() History {
 	last := int64(0)
 	for _, op := range h.Ops {
@@ -194,7 +197,7 @@ func model(opening Sums) porcupine.Model {
 				return s == op.Sums, s
 			}
 			after, ok := s.plus(op.Sums)
-			// Nobody pays out more than came in.
+			// An account cannot be overdrawn.
 			return ok && (op.Open || after.In.Cmp(after.Out) >= 0), after
 		},
 		DescribeOperation: func(input, _ any) string { return input.(Op).String() },
@@ -202,7 +205,7 @@ func model(opening Sums) porcupine.Model {
 	}
 }
 
-// String tells the operation in a few words: "read: in 12 out 4", "in 3 (ID)".
+// String describes the operation in a few words: "read: in 12 out 4", "in 3 (ID)".
 func (o Op) String() string {
 	switch {
 	case o.Read:

@@ -16,32 +16,33 @@ import (
 )
 
 const (
-	// roundOps ends a round when an account has so many operations: those under way and the last read still
-	// fit the bounds of the search.
+	// roundOps is the number of operations on one account at which a round ends. It leaves room
+	// within MaxOps for the operations in flight and the final read.
 	roundOps = MaxOps - maxLinearClients - 2
-	// settlePause is between two attempts to settle a transfer, and after a read that failed.
+	// settlePause is the pause between two attempts to settle a transfer, and after a read that
+	// failed.
 	settlePause = 100 * time.Millisecond
-	// settleTries bounds them.
+	// settleTries bounds the attempts to settle a transfer.
 	settleTries = 50
 )
 
-// linearRecorder records rounds of transfers and strong reads. A round begins with what every account has, ends
-// when an account has enough operations, and is complete once everything unknown is settled and every account has
-// been read again.
+// linearRecorder records rounds of transfers and strong reads. A round begins with the sums of
+// every account, and its load ends when an account has roundOps operations. The round is complete
+// once all unknown outcomes are resolved and every account has been read again.
 type linearRecorder struct {
 	p        Options
 	banks    []*client.Client // one per client
 	accounts []shard.Account
 	shards   map[shard.Account]shard.ID
 	start    time.Time
-	opening  map[shard.Account]client.AccountBalance // of this round
-	moved    map[shard.Account]*big.Int              // by all rounds, into each account; others may move money too
-	ids      map[string]bool                         // of this round's transfers
+	opening  map[shard.Account]client.AccountBalance // the balances at the start of this round
+	moved    map[shard.Account]*big.Int              // each account's net gain from this recording's transfers
+	ids      map[string]bool                         // the ids of this round's transfers
 
 	mu sync.Mutex
 	// guarded by mu
 	events []Event
-	ops    map[shard.Account]int // of this round
+	ops    map[shard.Account]int // the number of operations in this round
 	failed int
 }
 
@@ -99,7 +100,7 @@ func joinAccounts(list []shard.Account) string {
 	return text
 }
 
-// rounds records and checks until the time is up or something is found.
+// rounds records and checks until the time is up or a check fails.
 func (r *linearRecorder) rounds(ctx context.Context, check *linearCheck, keep *os.File) error {
 	if err := r.readAll(ctx, false); err != nil {
 		return err
@@ -107,7 +108,8 @@ func (r *linearRecorder) rounds(ctx context.Context, check *linearCheck, keep *o
 	for round := 1; time.Since(r.start) < r.p.Duration && ctx.Err() == nil; round++ {
 		r.begin(round)
 		r.load(ctx, round)
-		// An interruption ends the load, not the round: what is open is settled and read all the same.
+		// An interruption stops the load, but the round is still completed: unknown outcomes are
+		// resolved, and the accounts are read.
 		whole := context.WithoutCancel(ctx)
 		openedAt := r.opening
 		incomplete := r.settle(whole, round)
@@ -137,13 +139,14 @@ func (r *linearRecorder) rounds(ctx context.Context, check *linearCheck, keep *o
 	return nil
 }
 
-// judge checks a round. Whatever cannot be asked about a history without an order is kept with it: the round is to be
-// written all the same, and another history may be a violation.
+// judge checks a round. If the query for other clients' transfers fails for a non-linearizable
+// history, judge records the error with that history and continues. The round must still be
+// written, and another history may be a violation.
 func (r *linearRecorder) judge(ctx context.Context, check *linearCheck, openedAt map[shard.Account]client.AccountBalance, ended bool) error {
 	if err := check.add(r.events); err != nil {
 		return failure(client.CodeInternal, "%v", err)
 	}
-	for _, v := range check.violated { // of this round: it is the last one
+	for _, v := range check.violated { // all are from this round, since a violation ends the recording
 		if err := r.lookForOthers(ctx, check, v, openedAt[v.Account], ended); err != nil {
 			check.unasked[historyOf(v)] = err
 			r.add(Event{Kind: KindUnasked, Round: v.Round, Account: v.Account.String(), Reason: asError(err).Message})
@@ -152,7 +155,7 @@ func (r *linearRecorder) judge(ctx context.Context, check *linearCheck, openedAt
 	return nil
 }
 
-// begin opens a round with what every account has.
+// begin starts a round by recording the opening sums of every account.
 func (r *linearRecorder) begin(round int) {
 	r.events, r.ops, r.ids = nil, map[shard.Account]int{}, map[string]bool{}
 	for _, account := range r.accounts {
@@ -198,7 +201,8 @@ func (r *linearRecorder) load(ctx context.Context, round int) {
 	wg.Wait()
 }
 
-// step is one operation of a client. What began is ended, whatever becomes of ctx, within the client's own deadline.
+// step performs one operation of a client. Once started, the operation ignores the cancellation of
+// ctx, and is limited only by the client's own deadline.
 func (r *linearRecorder) step(ctx context.Context, round, i int, random *rand.Rand) (room bool) {
 	whole := context.WithoutCancel(ctx)
 	if random.IntN(2) == 0 {
@@ -235,7 +239,8 @@ func pause(ctx context.Context) {
 	}
 }
 
-// pick draws two accounts, of two clusters or of one as --cross wants it, as far as there are such pairs.
+// pick draws two accounts. --cross decides whether they are on different clusters, provided that
+// such a pair exists.
 func (r *linearRecorder) pick(random *rand.Rand) (from, to shard.Account) {
 	cross := random.IntN(100) < r.p.Cross
 	for range 100 {
@@ -248,7 +253,7 @@ func (r *linearRecorder) pick(random *rand.Rand) (from, to shard.Account) {
 	return r.accounts[at], r.accounts[(at+1)%len(r.accounts)]
 }
 
-// read reads an account strongly, as client i+1.
+// read makes a strong read of an account, as client i+1.
 func (r *linearRecorder) read(ctx context.Context, round, i int, account shard.Account) (ok, room bool) {
 	e := Event{Kind: KindRead, Round: round, Client: i + 1, Account: account.String(), CallUs: r.now()}
 	b, err := r.banks[i].Balance(ctx, client.Account(account))
@@ -263,7 +268,7 @@ func (r *linearRecorder) read(ctx context.Context, round, i int, account shard.A
 	return true, r.add(e, account)
 }
 
-// settle asks for the outcome of everything that is unknown.
+// settle asks for the outcome of every transfer whose outcome is unknown.
 func (r *linearRecorder) settle(ctx context.Context, round int) error {
 	for _, e := range r.events {
 		if e.Kind != KindTransfer || e.Outcome != OutcomeUnknown {
@@ -296,7 +301,8 @@ func (r *linearRecorder) settle(ctx context.Context, round int) error {
 	return nil
 }
 
-// readAll reads every account: the opening of the next round, and, with record, the end of this one.
+// readAll reads every account to get the opening sums of the next round. If record is set, the
+// reads are also recorded as the last operations of this round.
 func (r *linearRecorder) readAll(ctx context.Context, record bool) error {
 	all := map[shard.Account]client.AccountBalance{}
 	for _, account := range r.accounts {
@@ -320,8 +326,9 @@ func (r *linearRecorder) readAll(ctx context.Context, record bool) error {
 	return nil
 }
 
-// lookForOthers asks the server that read an account last, whose history has no order, for committed transfers that are
-// not of this recording. If the round did not come to its end, that is a read which is not recorded.
+// lookForOthers looks for committed transfers from outside this recording, on an account whose
+// history is not linearizable. It queries the server that answered the account's last read. If the
+// round was not completed, that read is not part of the recording.
 func (r *linearRecorder) lookForOthers(ctx context.Context, check *linearCheck, v *Verdict, from client.AccountBalance, ended bool) error {
 	account := v.Account
 	to := r.opening[account]
@@ -380,7 +387,8 @@ func (r *linearRecorder) addUp() {
 	}
 }
 
-// giveBack moves money until nothing is left of what was moved, and returns what it could not give back.
+// giveBack undoes the net effect of the recording's transfers, and returns the amounts that it
+// could not move back.
 func (r *linearRecorder) giveBack(ctx context.Context) []Moved {
 	for _, from := range r.accounts {
 		for _, to := range r.accounts {
@@ -403,11 +411,11 @@ func (r *linearRecorder) giveBack(ctx context.Context) []Moved {
 	return left
 }
 
-// back moves an amount and reports whether it is committed, in the end.
+// back moves an amount and reports whether the transfer eventually committed.
 func (r *linearRecorder) back(ctx context.Context, from, to shard.Account, amount *big.Int) bool {
 	n, err := ledger.ParseAmount(amount.String())
 	if err != nil {
-		return false // larger than any transfer; it is told as not given back
+		return false // larger than any transfer; it is reported as not given back
 	}
 	id := client.NewID()
 	res, _ := r.banks[0].Transfer(ctx, client.Transfer{ID: id, From: client.Account(from), To: client.Account(to), Amount: client.Amount(n)})

@@ -33,14 +33,14 @@ const (
 	maxLinearDuration = 24 * time.Hour
 )
 
-// Report is the answer of check linearizability. OK is null if nothing could be said.
+// Report is the answer of check linearizability. OK is null if the check reached no verdict.
 type Report struct {
 	OK         *bool           `json:"ok"`
 	Rounds     int             `json:"rounds"`
 	Histories  int             `json:"histories"` // one per account and round
 	Reads      int             `json:"reads"`
 	Transfers  int             `json:"transfers"`
-	Outcomes   map[string]int  `json:"outcomes"` // of transfers, unknown ones as they were settled
+	Outcomes   map[string]int  `json:"outcomes"` // transfers by outcome, after unknown outcomes were resolved
 	Failed     int             `json:"failed"`   // reads without an answer
 	ElapsedMs  int64           `json:"elapsed_ms"`
 	Accounts   []AccountReport `json:"accounts"`
@@ -58,8 +58,8 @@ type AccountReport struct {
 	Cluster   string `json:"cluster,omitempty"`
 	Histories int    `json:"histories"`
 	Reads     int    `json:"reads"`
-	Transfers int    `json:"transfers"` // that may have been applied
-	Open      int    `json:"open"`      // of them: outcome unknown to the end
+	Transfers int    `json:"transfers"` // transfers that may have been applied
+	Open      int    `json:"open"`      // transfers whose outcome remained unknown
 	Left      int    `json:"left_out"`  // operations beyond the bounds of the search
 	OK        *bool  `json:"ok"`
 }
@@ -79,16 +79,16 @@ type FindingOp struct {
 	Client   int    `json:"client"`
 	Kind     string `json:"kind"` // read, transfer
 	ID       string `json:"id,omitempty"`
-	In       string `json:"in"` // seen, or added
+	In       string `json:"in"` // what a read saw, or what a transfer added
 	Out      string `json:"out"`
 	CallUs   int64  `json:"call_us"`
-	ReturnUs *int64 `json:"return_us"` // null: nobody was told
+	ReturnUs *int64 `json:"return_us"` // null: no client received the outcome
 }
 
-// Moved is money that is still where the check has put it.
+// Moved is money that the check has moved and could not move back.
 type Moved struct {
 	Account string `json:"account"`
-	Amount  string `json:"amount"` // more than before; negative: less
+	Amount  string `json:"amount"` // the account's gain; negative for a loss
 }
 
 // Run records or reads a history and checks it. The report is nil if nothing was recorded or read.

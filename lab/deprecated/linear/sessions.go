@@ -10,15 +10,15 @@ import (
 
 // session is what one client must see of one account from now on.
 type session struct {
-	seen Sums  // the newest that it read
+	seen Sums  // the sums that its latest read returned
 	at   int64 // when that read ended
 	own  Sums  // its own committed transfers, and the opening
 }
 
-// Sessions looks at every client by itself: what it has read never goes back (monotonic reads), and it reads what
-// it was told as committed (read your writes). It returns a sentence for the first read that breaks this; "" if none
-// does. Linearizable histories never do, but this is checked over any length and number of operations.
-// Errors: ErrHistory.
+// Sessions checks two guarantees for each client: its reads never go backwards (monotonic reads),
+// and they include its own committed transfers (read your writes). It describes the first read that
+// violates either, or returns "". Linearizability implies both, but Sessions covers histories of
+// any length. Errors: ErrHistory.
 func Sessions(events []Event) (string, error) {
 	type who struct {
 		key

@@ -7,21 +7,23 @@ import (
 	"raftbank/internal/core/shard"
 )
 
-// Transfer is one recorded transfer, with everything that the recording tells of it.
+// Transfer is one recorded transfer, with everything that the recording says about it.
 type Transfer struct {
 	ID       string
-	Client   int // who sent it first
+	Client   int // the client that sent it first
 	Round    int
 	From, To shard.Account
 	Amount   ledger.Amount
-	// Outcome is the first definite answer that anybody had, OutcomeCommitted or OutcomeAborted; else what its client was told.
+	// Outcome is the first definite outcome that any client received: OutcomeCommitted or
+	// OutcomeAborted. If there is none, it is the outcome that the sender received.
 	Outcome string
 	Reason  string // with OutcomeAborted
-	// Call is when it was first sent, Known when the definite answer was there; Never: there is none.
+	// Call is when the transfer was first sent. Known is when its definite outcome arrived, or
+	// Never.
 	Call, Known int64
 }
 
-// MayBeCommitted reports whether nothing that was told rules out that the transfer was applied.
+// MayBeCommitted reports whether the transfer may have been applied, given its recorded outcome.
 func (t *Transfer) MayBeCommitted() bool { return t.Outcome != OutcomeAborted }
 
 // Transfers lists the transfers of a recording, in its order.
@@ -48,7 +50,8 @@ func Transfers(events []Event) ([]Transfer, error) {
 	return out, nil
 }
 
-// definite reports whether an outcome is for ever: a transfer that was unavailable, or that no shard knew, may be sent again.
+// definite reports whether an outcome is final: a transfer that was unavailable, or that no shard
+// knew, may be sent again.
 func definite(outcome string) bool { return outcome == OutcomeCommitted || outcome == OutcomeAborted }
 
 func transferOf(e *Event, settled map[string]*Event) (t Transfer, err error) {
