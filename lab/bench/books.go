@@ -56,7 +56,7 @@ func (b *BooksBench) Measure(ctx context.Context, load BooksLoad) (row []string,
 		return nil, err
 	}
 	var reports []time.Duration
-	during, err := steady.during(ctx, func() (err error) {
+	withReports, err := steady.during(ctx, func() (err error) {
 		for first := time.Now(); err == nil && (reports == nil || time.Since(first) < load.Duration); {
 			began := time.Now()
 			err = b.report(ctx)
@@ -72,7 +72,7 @@ func (b *BooksBench) Measure(ctx context.Context, load BooksLoad) (row []string,
 	}
 	return []string{
 		Thousands(fmt.Sprint(b.size.Customers)), Thousands(fmt.Sprint(b.size.Payments)), fmt.Sprintf("%.2f", percentile(reports, 50).Seconds()), cpu,
-		ms(usual, 50), ms(during, 50), ms(usual, 99), ms(during, 99),
+		ms(usual, 50), ms(withReports, 50), ms(usual, 99), ms(withReports, 99),
 	}, nil
 }
 
@@ -155,12 +155,12 @@ func (s *steadyLoad) during(ctx context.Context, work func() error) (took []time
 	worked := make(chan error, 1)
 	go func() { worked <- work() }()
 	for n, due := 0, time.Now(); ; n++ {
-		sent := due
+		paymentDue := due
 		running.Go(func() {
 			if err := s.pay(ctx, n); err != nil {
 				fail(fmt.Errorf("send a payment of the steady load: %w", err))
 			}
-			latency := time.Since(sent)
+			latency := time.Since(paymentDue)
 			mu.Lock()
 			defer mu.Unlock()
 			took = append(took, latency)
