@@ -43,10 +43,10 @@ func TestCompare(t *testing.T) {
 	} {
 		var out strings.Builder
 		if err := Compare(&out, table(t, test.unit, test.a...), table(t, test.unit, test.b...)); err != nil || !strings.Contains(out.String(), test.want) {
-			t.Errorf("%v: %v\n%s", test, err, out.String())
+			t.Errorf("%v: got error %v and output\n%s\nwant it to contain %q", test, err, out.String(), test.want)
 		}
 		if differ := strings.Contains(out.String(), "clients: 2 and 3"); differ != (len(test.a) != len(test.b)) {
-			t.Errorf("%v:\n%s", test, out.String())
+			t.Errorf("%v: want a note on the numbers of clients exactly if they differ, got:\n%s", test, out.String())
 		}
 	}
 	if err := Compare(&strings.Builder{}, table(t, "us", 1), &Suite{}); err == nil {

@@ -125,7 +125,7 @@ func TestRatiosNeedEnoughDisjointRuns(t *testing.T) {
 		{row("1/s"), row("1/s", 200, 210, 220), "", notComparable},
 	} {
 		if r := suiteRatio(test.a, test.b); r.Better != test.better || r.Undecided != test.undecided {
-			t.Errorf("%v and %v: %+v", test.a.Values, test.b.Values, r)
+			t.Errorf("%v and %v: got %+v, want better %q and undecided %q", test.a.Values, test.b.Values, r, test.better, test.undecided)
 		}
 	}
 	var notes rowNotes
@@ -145,10 +145,10 @@ func TestRatiosSuites(t *testing.T) {
 	}
 	v, err := Ratios(read(t, suite(400, 1000, "batches")), read(t, suite(200, 500, "batches")))
 	if err != nil || len(v.Rows) != 2 {
-		t.Fatalf("%+v, %v", v, err)
+		t.Fatalf("got %+v, %v; want two rows", v, err)
 	}
 	if a, b := v.Rows[0], v.Rows[1]; a.Row != "one" || *a.Ratio != 0.5 || a.Better != "b" || *b.Ratio != 0.5 || b.Better != "a" {
-		t.Errorf("got %+v", v.Rows)
+		t.Errorf("got %+v, want two ratios of 0.5, with b better in row one and a better in the other row", v.Rows)
 	}
 	if v, err := Ratios(read(t, suite(1, 1, "batches")), read(t, suite(1, 1, "shards"))); err != nil || len(v.Rows) != 1 {
 		t.Errorf("one row in common: %+v, %v", v, err)

@@ -60,7 +60,7 @@ func TestOldSim(t *testing.T) {
 	t.Setenv("RAFTBANK_SEEDS", "2")
 	v := runOld[oldSimResult](t, 0, "sim", "--seed", "0", "--duration", "500ms", "--faults", "none", "--twice")
 	if n := v.Totals; !v.OK || v.FirstSeed != 0 || n.Seeds != 2 || n.Events == 0 || n.Entries == 0 || n.Starts == 0 || n.Elections == 0 || n.SimulatedMs == 0 || n.Outcomes["committed"] == 0 {
-		t.Errorf("%+v", v)
+		t.Errorf("got %+v, want two passing seeds from seed 0, with nonzero counts", v)
 	}
 	code, out, errs := run(deprecatedCommand, "sim", "--seed", "1", "--seeds", "1", "--duration", "500ms", "-q")
 	if code != 0 || errs != "" || !strings.HasPrefix(out, "what\titem\tcount\n") || !strings.Contains(out, "\nbank\tlog_entries\t") {
@@ -71,7 +71,7 @@ func TestOldSim(t *testing.T) {
 func TestOldCatchFile(t *testing.T) {
 	known, err := readProfiles(writeFile(t, "bug\tearly-ack\t4\t20000\t4\tdurable\nopen\tstale-read\t0\t20000\t2000\nchecker\tdurable\t4\t20000\tearly-ack\n"))
 	if err != nil || len(known) != 1 || known["early-ack"].firstSeed() != 4 {
-		t.Errorf("%+v, %v", known, err)
+		t.Errorf("got profiles %+v, %v; want only early-ack with first seed 4", known, err)
 	}
 }
 
@@ -83,7 +83,7 @@ func TestOldLinearizability(t *testing.T) {
 	v := runOld[linear.Report](t, 0, "check", "linearizability", "--config", writeFile(t, config.Format(bank.Topology)),
 		"--accounts", "7,1007", "--clients", "2", "--duration", "1s", "--record", history)
 	if len(v.Accounts) != 2 || v.Accounts[1].Account != "1007" || len(v.NotMoved) != 0 {
-		t.Errorf("%+v", v)
+		t.Errorf("got %+v, want two accounts, the second being 1007, and all money moved back", v)
 	}
 	if again := runOld[linear.Report](t, 0, "check", "linearizability", "--history", history); again.Transfers != v.Transfers || again.Reads != v.Reads {
 		t.Errorf("from the file %+v, recorded %+v", again, v)
@@ -105,7 +105,7 @@ func TestOldLinearizabilityFindsAStaleRead(t *testing.T) {
 `)
 	v := runOld[linear.Report](t, exitViolation, "check", "linearizability", "--history", history)
 	if v.OK == nil || *v.OK || v.Violation == nil || v.Violation.Account != "1" || v.Error.Code != client.CodeViolation {
-		t.Errorf("%+v", v)
+		t.Errorf("got %+v, want a violation on account 1", v)
 	}
 }
 
@@ -115,9 +115,9 @@ func TestOldPeersResult(t *testing.T) {
 	}
 	v := (&peersArgs{systems: []string{"postgres", "etcd"}}).result(&bench.Suite{Rows: []bench.SuiteRow{row("raftbank", "3 replicas", 600), row("etcd", "etcd 3; three members", 200)}}, nil)
 	if len(v.Loads) != 1 || len(v.Loads[0].Systems) != 2 || len(v.Skipped) != 1 || v.Skipped["postgres"] == "" {
-		t.Fatalf("%+v", v)
+		t.Fatalf("got %+v, want one load with two systems, and only postgres skipped", v)
 	}
 	if r := v.Loads[0].Systems[1]; r.Version != "etcd 3" || r.Settings != "three members" || r.TPSRatio == nil || *r.TPSRatio != 3 || r.P50Ratio != nil {
-		t.Errorf("%+v", r)
+		t.Errorf("got %+v, want etcd 3 with three members, a throughput ratio of 3 and no p50 ratio", r)
 	}
 }

@@ -88,7 +88,7 @@ func checkRecording(t *testing.T, name string) {
 	}
 	want := map[string]profile{"early-ack": rare, "stale-read": plain}
 	if known, err := readProfiles(name); err != nil || !reflect.DeepEqual(known, want) {
-		t.Errorf("%+v, %v", known, err)
+		t.Errorf("got profiles %+v, %v; want %+v", known, err, want)
 	}
 	for _, got := range []sim.Options{amend(rare.options, sim.Options{}), amend(plain.options, rare.options)} {
 		if !reflect.DeepEqual(got, rare.options) {
@@ -100,7 +100,7 @@ func checkRecording(t *testing.T, name string) {
 func TestInvalidProfileNamesItsLine(t *testing.T) {
 	for _, line := range []string{"early-ack", "early-ack x", "early-ack 0", "early-ack 30 splits", "early-ack 30 --nope", "early-ack 30 --faults nope"} {
 		if _, err := readProfiles(writeFile(t, "# comment\n"+line)); err == nil || !strings.Contains(err.Error(), ":2: ") {
-			t.Errorf("%q: %v", line, err)
+			t.Errorf("%q: got %v, want an error about line 2", line, err)
 		}
 	}
 	if _, err := readProfiles(writeMutations(t, "profile: 30 --nope")); err == nil || !strings.Contains(err.Error(), "p.txt:3: ") {
@@ -113,7 +113,7 @@ func TestReleasedFileOfSeedsIsRead(t *testing.T) {
 	options := sim.Options{Seed: 3, DurationMs: 10_000, Faults: []string{"delay", "kill"}, Splits: true, Books: true}
 	want := map[string]profile{"anchor-unchecked": {"anchor-unchecked", 41, options}}
 	if err != nil || !reflect.DeepEqual(known, want) {
-		t.Errorf("%+v, %v", known, err)
+		t.Errorf("got profiles %+v, %v; want %+v", known, err, want)
 	}
 }
 
@@ -137,9 +137,9 @@ func TestEveryBugHasAProfileOrATest(t *testing.T) {
 func TestUncaught(t *testing.T) {
 	found := []catch{{profile: profile{bug: "early-ack"}, report: failed(1)}, {profile: profile{bug: "stale-read"}}}
 	if got := uncaught(found, false); !slices.Equal(got, []string{"stale-read"}) {
-		t.Errorf("%q", got)
+		t.Errorf("uncaught = %q, want only stale-read", got)
 	}
 	if got := uncaught(found, true); len(got) != len(sim.Checks()) || slices.Contains(got, "checker durable") {
-		t.Errorf("%q", got)
+		t.Errorf("uncaught = %q, want the surviving bug and every checker except durable", got)
 	}
 }

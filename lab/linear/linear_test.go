@@ -61,7 +61,7 @@ func TestCheck(t *testing.T) {
 		{"half of a transfer", []Op{credit(1, 9, 5), read(2, 3, 12, 0)}, false},
 	} {
 		if ok, _ := (History{Account: 7, Opening: units(10, 0), Ops: test.ops}).Check(); ok != test.ok {
-			t.Errorf("%s: %t", test.name, ok)
+			t.Errorf("%s: linearizable = %t, want %t", test.name, ok, test.ok)
 		}
 	}
 }

@@ -55,7 +55,7 @@ func TestCountOfOtherWorkFails(t *testing.T) {
 		{"first checkpoint", idle, nil, counters{"checkpoint_index": 9}, false},
 	} {
 		if err := tc.w.checkPath(tc.before, tc.after); (err == nil) != tc.valid {
-			t.Errorf("%s: got %v", tc.name, err)
+			t.Errorf("%s: got error %v, want valid = %t", tc.name, err, tc.valid)
 		}
 	}
 }

@@ -102,7 +102,7 @@ func TestOnlyRecentTracesAreKept(t *testing.T) {
 	first.Steps = []client.Step{{At: time.Millisecond, Actor: "C1", Text: "voted YES"}}
 	s.Observe(first)
 	if got := get(first.Transfer.ID.String()); !slices.Equal(got, []step{{AtUs: 1000, Actor: "C1", Text: "voted YES"}}) {
-		t.Errorf("got %+v", got)
+		t.Errorf("got steps %+v, want only C1's YES vote at 1000 us", got)
 	}
 	for range maxTraces {
 		r := first
@@ -135,7 +135,7 @@ func TestPagesAreSelfContainedAndInjectNoHTML(t *testing.T) {
 		w := get(todo[0])
 		text := w.Body.String()
 		if w.Code != http.StatusOK || w.Header().Get("Content-Security-Policy") != policy {
-			t.Errorf("%s: %d %v", todo[0], w.Code, w.Header())
+			t.Errorf("%s: got %d with headers %v, want 200 with the Content-Security-Policy", todo[0], w.Code, w.Header())
 		}
 		for _, m := range named.FindAllStringSubmatch(text, -1) {
 			todo = append(todo, "/"+m[1])

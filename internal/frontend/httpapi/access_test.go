@@ -75,7 +75,7 @@ func TestOpenBankServesOnlyLocalCallers(t *testing.T) {
 	b := &fake{}
 	for _, h := range []string{"Sec-Fetch-Site: cross-site", "Origin: http://evil.example"} {
 		if _, text, p := send(t, newAPI(b), request("POST", "/v1/batches", `{"id":"`+idA+`",`+five[1:], h)); p == nil || p.Code != codeForbidden || b.sent != nil {
-			t.Errorf("%s: %s", h, text)
+			t.Errorf("%s: got %s, want the batch to be forbidden and nothing sent", h, text)
 		}
 	}
 }
@@ -218,7 +218,7 @@ func TestLogin(t *testing.T) {
 		{"PUT", "/v1/transfers/" + idA, five, "Sec-Fetch-Site: same-origin", 200},
 	} {
 		if got, text, _ := send(t, api, request(x.method, x.path, x.body, cookie, x.header)); got != x.want {
-			t.Errorf("%s %s, %s: %d %s", x.method, x.path, x.header, got, text)
+			t.Errorf("%s %s, %s: got %d %s, want status %d", x.method, x.path, x.header, got, text, x.want)
 		}
 	}
 	if len(b.sent) != 1 {

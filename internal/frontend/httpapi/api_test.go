@@ -137,7 +137,7 @@ func TestClientErrorsBecomeProblems(t *testing.T) {
 	} {
 		p := problemOf(fmt.Errorf("transfer 1 of 2: %w", x.err))
 		if p.Status != x.status || p.Applied != x.applied || p.Retry != x.retry {
-			t.Errorf("%v: %+v", x.err, p)
+			t.Errorf("%v: got %+v, want status %d, applied %q and retry %q", x.err, p, x.status, x.applied, x.retry)
 		}
 		if got := readProblem(x.err).Status; got != x.read {
 			t.Errorf("%v: reading an account gave status %d", x.err, got)
@@ -173,7 +173,7 @@ func TestTransferIs404OnlyIfEveryClusterResponds(t *testing.T) {
 		{client.TransferRecord{Outcome: client.Undecided}, 200},
 	} {
 		if got, text, _ := send(t, newAPI(&fake{record: x.record}), request("GET", "/v1/transfers/"+idA, "")); got != x.want {
-			t.Errorf("%+v: %d %s", x.record, got, text)
+			t.Errorf("%+v: got %d %s, want status %d", x.record, got, text, x.want)
 		}
 	}
 }
@@ -193,7 +193,7 @@ func TestBatchReturnsOneResultPerLineInOrder(t *testing.T) {
 		status, answer, _ := send(t, newAPI(&fake{err: x.err}), request("POST", "/v1/batches", text))
 		lines := strings.Split(strings.TrimSpace(answer), "\n")
 		if status != 200 || len(lines) != 2 {
-			t.Fatalf("%v: %d %s", x.err, status, answer)
+			t.Fatalf("%v: got %d %s, want 200 with two lines", x.err, status, answer)
 		}
 		for i, id := range []string{idB, idA} {
 			var got transferAnswer
@@ -230,7 +230,7 @@ func TestTransferToAnUnlistedAccountIsLookedUpFirst(t *testing.T) {
 		api := New(Options{Bank: &fake{known: x.known}, Listen: loopback, Observe: func(r client.Result) { seen = append(seen, r.Outcome) }})
 		status, text, p := send(t, api, request("PUT", "/v1/transfers/"+idA, order))
 		if status != x.status || p != nil && (p.Code != x.code || p.Applied != x.applied || p.ID != idA) {
-			t.Errorf("%s: %d %s", x.name, status, text)
+			t.Errorf("%s: got %d %s, want status %d, and in any problem code %q, applied %q and the id", x.name, status, text, x.status, x.code, x.applied)
 		}
 		_, text, _ = send(t, api, request("POST", "/v1/batches", `{"id":"`+idB+`",`+five[1:]+"\n"+`{"id":"`+idA+`",`+order[1:]))
 		_, second, _ := strings.Cut(text, "\n")
@@ -253,7 +253,7 @@ func TestRequestsBeyondALimitAreRefused(t *testing.T) {
 	exhaust(api.limits.audits)
 	for _, r := range []*http.Request{request("POST", "/v1/batches", `{"id":"`+idA+`",`+five[1:]), request("POST", "/v1/audits", "")} {
 		if _, text, p := send(t, api, r); p == nil || p.Code != codeBusy {
-			t.Errorf("%s: %s", r.URL, text)
+			t.Errorf("%s: got %s, want code %s", r.URL, text, codeBusy)
 		}
 	}
 	exhaust(api.limits.requests)
@@ -312,7 +312,7 @@ func TestAnyServerMayStopOnlyIfAllAreUpAndCaughtUp(t *testing.T) {
 func TestClusterListFailsIfAClusterIsDown(t *testing.T) {
 	const want = `{"placement_version":2,"clusters":[{"shard":4,"cluster":"C4","parent":1,"accounts":500,`
 	if status, text, _ := send(t, newAPI(&fake{}), request("GET", "/v1/clusters", "")); status != 200 || !strings.HasPrefix(text, want) {
-		t.Errorf("%d %s", status, text)
+		t.Errorf("got %d %s, want 200 and a body that begins with %s", status, text, want)
 	}
 	silent := client.Status{Error: &client.Error{Code: client.CodeUnavailable, Message: "no server of C4 answers"}}
 	if status, text, _ := send(t, newAPI(&fake{status: silent}), request("GET", "/v1/clusters", "")); status != 503 || !strings.Contains(text, "no server of C4") {
@@ -323,7 +323,7 @@ func TestClusterListFailsIfAClusterIsDown(t *testing.T) {
 // A truncated list of balances must not look like a complete one.
 func TestIncompleteClosingDownloadIsAborted(t *testing.T) {
 	if status, text, _ := send(t, newAPI(&fake{}), request("GET", "/v1/audits/3/accounts", "")); status != 200 || text != `{"account":"1","balance":"7","state":"open"}`+"\n" {
-		t.Errorf("%d %s", status, text)
+		t.Errorf("got %d %s, want 200 and only the open account 1 with balance 7", status, text)
 	}
 	broken := newAPI(&fake{err: client.ErrUnavailable})
 	if status, _, p := send(t, broken, request("GET", "/v1/audits/0/accounts", "")); status != 503 || p == nil {
@@ -371,7 +371,7 @@ func TestTransfersAndHoldsThroughARealClient(t *testing.T) {
 	held, hold, _ := send(t, api, request("PUT", "/v1/holds/"+idB, `{"from":"2","to":"1002","amount":"5","expires_at":"2030-01-01T00:00:00Z"}`))
 	captured, capture, _ := send(t, api, request("PUT", "/v1/holds/"+idB+"/captures/booking-12:1", `{"amount":"5"}`))
 	if held != 200 || captured != 200 || !strings.Contains(capture, `"hold":"`+keyB+`"`) {
-		t.Errorf("%s%s", hold, capture)
+		t.Errorf("got hold %s and capture %s, want 200 for both and the hold's key in the capture", hold, capture)
 	}
 	for path, want := range map[string]string{
 		"/v1/accounts/1":         `"balance":"5"`,

@@ -29,7 +29,7 @@ func outcomes(t *testing.T, api *API, batch string) string {
 	t.Helper()
 	status, text, _ := send(t, api, request("POST", "/v1/batches", batch))
 	if status != http.StatusOK {
-		t.Fatalf("%d %s", status, text)
+		t.Fatalf("the batch got %d %s, want 200", status, text)
 	}
 	var all []string
 	for line := range strings.Lines(text) {

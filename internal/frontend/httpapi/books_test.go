@@ -255,7 +255,7 @@ func TestOrderedBatch(t *testing.T) {
 	} {
 		text := m.want("platform", "POST /v1/batches"+x[0], x[1], 200, `"available":"90000"`)
 		if strings.Count(text, `"status":"committed"`) != 4 {
-			t.Errorf("%s %s: %s", x[0], x[1], text)
+			t.Errorf("%s %s: got %s, want 4 committed transfers", x[0], x[1], text)
 		}
 	}
 	m.want("platform", "POST /v1/batches?ordered=false", `{"ordered":true,`+list("d")+`}`, 400, "disagree")

@@ -114,6 +114,6 @@ func TestEventReaderCountsAgainstItsTokensShare(t *testing.T) {
 	useShare(api.limits.readers, "tester")
 	r := request("GET", "/v1/events", "", "Accept: application/json", "Authorization: Bearer "+sign("read", time.Hour))
 	if _, text, p := send(t, api, r); p == nil || p.Code != codeBusy || !strings.Contains(p.Detail, "token tester") {
-		t.Errorf("got %s", text)
+		t.Errorf("got %s, want code %s with the name of the token", text, codeBusy)
 	}
 }

@@ -352,7 +352,7 @@ func send(t *testing.T, api *API, r *http.Request) (int, string, *Problem) {
 	}
 	var p Problem
 	if err := json.Unmarshal(text, &p); err != nil || a.Header.Get("Content-Type") != problemContentType {
-		t.Fatalf("%s %s: %v, %s: %s", r.Method, r.URL, err, a.Header.Get("Content-Type"), text)
+		t.Fatalf("%s %s: want a problem, got decoding error %v, Content-Type %s and body %s", r.Method, r.URL, err, a.Header.Get("Content-Type"), text)
 	}
 	m := errcode.Of(p.Code)
 	if strings.Contains(p.Detail, "applied and then replaced") {

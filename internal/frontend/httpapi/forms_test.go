@@ -36,7 +36,7 @@ func TestJSONBatch(t *testing.T) {
 	api := newAPI(clienttest.Open(t))
 	got := fetch[batchResults](t, api, "POST", "/v1/batches", "\n "+listed(batchLine("a", "1", "1001"), batchLine("b", "1", "nobody"))).Results
 	if len(got) != 2 || got[0].Status != client.Committed || got[1].ID != "b" || got[1].Problem.Code != string(client.ReasonNoAccount) {
-		t.Errorf("got %+v", got)
+		t.Errorf("got %+v, want one committed transfer, and then b refused for a missing account", got)
 	}
 	w := httptest.NewRecorder() // a batch sent as lines is answered in lines, whatever the headers say
 	api.ServeHTTP(w, request("POST", "/v1/batches", batchLine("a", "1", "1001"), "Accept: application/json"))
@@ -265,7 +265,7 @@ func TestUnknownAccountNumberIs404(t *testing.T) {
 	api := newAPI(clienttest.Open(t))
 	for _, path := range []string{"", "?at=2026-01-01T00:00:00Z", "/entries"} {
 		if _, text, p := send(t, api, request("GET", "/v1/accounts/412000000000001"+path, "")); p == nil || p.Code != codeNoAccount {
-			t.Errorf("%q: %s", path, text)
+			t.Errorf("%q: got %s, want code %s", path, text, codeNoAccount)
 		}
 	}
 }

@@ -25,10 +25,10 @@ func FuzzOrder(f *testing.F) {
 		usual := json.NewDecoder(bytes.NewReader(text))
 		usual.DisallowUnknownFields()
 		if err := usual.Decode(&plain); err != nil {
-			t.Fatalf("%q: %v", text, err)
+			t.Fatalf("decode accepts %q, but encoding/json does not: %v", text, err)
 		}
 		if a, b := fmt.Sprint(ours), fmt.Sprint(plain); a != b {
-			t.Fatalf("%q: %s and %s", text, a, b)
+			t.Fatalf("%q: decode reads %s, but encoding/json reads %s", text, a, b)
 		}
 	})
 }
@@ -56,7 +56,7 @@ func FuzzBatch(f *testing.F) {
 		if b.form == documentForm {
 			var whole batchDocument
 			if err := json.Unmarshal(text, &whole); err != nil {
-				t.Fatalf("%q: %v", text, err)
+				t.Fatalf("readBatch accepts %q, but json.Unmarshal does not: %v", text, err)
 			}
 			lines = len(whole.Transfers)
 		}

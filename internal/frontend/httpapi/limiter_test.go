@@ -124,7 +124,7 @@ func TestUploadsAreLimitedPerToken(t *testing.T) {
 	useShare(api.limits.uploads, "tester")
 	r := request("POST", "/v1/batches", five, "Authorization: Bearer "+sign("transfer", time.Hour))
 	if _, text, p := send(t, api, r); p == nil || p.Code != codeBusy {
-		t.Errorf("got %s", text)
+		t.Errorf("got %s, want code %s", text, codeBusy)
 	}
 }
 

@@ -39,7 +39,7 @@ func TestCookieKeepsThePrefix(t *testing.T) {
 		// The cookie of another bank on the same host is sent too.
 		other := map[string]string{cookieName: prefixCookieName, prefixCookieName: cookieName}[c.Name]
 		if status, text, _ := send(t, api, request("GET", "/console/login", "", here, "Cookie: "+other+"=x; "+c.Name+"="+c.Value)); status != 200 {
-			t.Errorf("%s: %d %s", path, status, text)
+			t.Errorf("%s: got %d %s, want 200 despite the other cookie", path, status, text)
 		}
 	}
 }

@@ -177,7 +177,7 @@ func TestShutdownCompletesHTTP2Requests(t *testing.T) {
 		t.Fatal(err)
 	}
 	if text, err := io.ReadAll(a.Body); a.ProtoMajor != 2 || a.StatusCode != 200 || err != nil {
-		t.Errorf("%s %s %s %v", a.Proto, a.Status, text, err)
+		t.Errorf("got %s %s %s and error %v, want a complete 200 response over HTTP/2", a.Proto, a.Status, text, err)
 	}
 }
 

@@ -18,7 +18,7 @@ func TestStepsListInheritedRowsOnce(t *testing.T) {
 		var answer struct{ Steps []struct{ Row uint64 } }
 		status, text, _ := send(t, api, request("GET", path, ""))
 		if err := json.Unmarshal([]byte(text), &answer); status != 200 || err != nil {
-			t.Fatalf("%d %s: %v", status, text, err)
+			t.Fatalf("got %d %s and decoding error %v, want 200 with valid JSON", status, text, err)
 		}
 		for _, s := range answer.Steps {
 			rows = append(rows, s.Row)
@@ -27,7 +27,7 @@ func TestStepsListInheritedRowsOnce(t *testing.T) {
 	}
 	// The split separates the two accounts.
 	if status, text, _ := send(t, api, request("PUT", path, `{"parts":[{"from":"1","to":"900","amount":"5"}]}`)); status != 200 {
-		t.Fatalf("%d %s", status, text)
+		t.Fatalf("the transfer got %d %s, want 200", status, text)
 	}
 	before := steps()
 	bank.Split(1)

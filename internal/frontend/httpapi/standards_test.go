@@ -50,7 +50,7 @@ func TestEventSourceIsToldToRetry(t *testing.T) {
 			}
 			w := get(eventSourceHeaders...)
 			if w.Code != 200 || w.Header().Get("Content-Type") != streamType || !strings.HasPrefix(w.Body.String(), "retry: 1000\n: ") {
-				t.Errorf("%s: %d %v %q", name, w.Code, w.Header(), w.Body)
+				t.Errorf("%s: got %d %v %q, want 200 and an event stream that begins with the retry delay", name, w.Code, w.Header(), w.Body)
 			}
 			for _, header := range []string{"Accept: */*", "Accept: application/json", eventSourceHeaders[0], eventSourceHeaders[1]} {
 				if w := get(header); w.Code != x.status || w.Header().Get("Retry-After") != "1" {
@@ -114,7 +114,7 @@ func TestEmptyObjectCountsAsAnAbsentBody(t *testing.T) {
 func TestMediaTypeSpellings(t *testing.T) {
 	for kind, want := range map[string]int{"application/json ; charset=utf-8": 200, "Application/JSON": 200, "application/json\t;": 200, "text/plain ; a=b": 415} {
 		if got, text, _ := send(t, newAPI(&fake{}), request("PUT", "/v1/transfers/"+idA, five, "Content-Type: "+kind)); got != want {
-			t.Errorf("%q: %d %s", kind, got, text)
+			t.Errorf("Content-Type %q: got %d %s, want status %d", kind, got, text, want)
 		}
 	}
 }
@@ -156,7 +156,7 @@ func TestNotReady(t *testing.T) {
 	api := New(Options{Bank: &fake{}, Ready: func() error { return errors.New("token http is revoked") }})
 	for path, want := range map[string]int{"/readyz": 503, "/livez": 200, "/healthz": 200} {
 		if w := record(api, request("GET", path, "")); w.Code != want {
-			t.Errorf("%s: %d %s", path, w.Code, w.Body)
+			t.Errorf("%s: got %d %s, want status %d", path, w.Code, w.Body, want)
 		}
 	}
 }

@@ -47,6 +47,6 @@ func TestResponsesEscapeControlCharacters(t *testing.T) {
 	body := `{"parts":[{"from":"1","to":"1001","amount":"5"}],"reference":"a` + "\u009b\u202e\u200c" + `b"}`
 	_, text, _ := send(t, newAPI(&fake{}), request("PUT", "/v1/transfers/"+idA, body))
 	if !strings.Contains(text, `a\u009b\u202e`+"\u200cb") {
-		t.Errorf("got %q", text)
+		t.Errorf("got %q, want U+009B and U+202E escaped, and U+200C unchanged", text)
 	}
 }

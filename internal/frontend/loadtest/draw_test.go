@@ -177,7 +177,7 @@ func TestValidate(t *testing.T) {
 		err := o.Validate(testTopology(1, 10))
 		switch {
 		case test.want == "" && err != nil:
-			t.Errorf("%+v: %v", o, err)
+			t.Errorf("%+v: got %v, want no error", o, err)
 		case test.want != "" && (err == nil || !strings.Contains(err.Error(), test.want)):
 			t.Errorf("%+v: got %v, want %q", o, err, test.want)
 		}

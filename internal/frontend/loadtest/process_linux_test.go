@@ -10,7 +10,7 @@ func TestParseStat(t *testing.T) {
 	line := "42 (a ) name) S 7 1 1 0 -1 4194560 1 2 3 4 100 20 3 1 20 0 5 0 9 1 1"
 	p, err := parseStat(line)
 	if err != nil || p.parent != 7 || p.cpuUs != 1_240_000 {
-		t.Errorf("got %+v, %v", p, err)
+		t.Errorf("got %+v, %v; want parent 7 and 1240000 us of CPU time", p, err)
 	}
 	for _, bad := range []string{"", "42 (x) S", strings.Replace(line, " 100 ", " much ", 1)} {
 		if _, err := parseStat(bad); err == nil {
@@ -22,7 +22,7 @@ func TestParseStat(t *testing.T) {
 func TestProcessUsage(t *testing.T) {
 	m, err := ProcessUsage(os.Getpid())
 	if err != nil || m[UsageRSS] < 1<<20 {
-		t.Errorf("got %v, %v", m, err)
+		t.Errorf("got %v, %v; want at least 1 MiB of resident memory", m, err)
 	}
 	if own := ownUsage(); own[UsageCPU] == 0 || own[UsageRSS] == 0 {
 		t.Errorf("own usage %v", own)

@@ -301,7 +301,7 @@ func TestOutcomesAndReads(t *testing.T) {
 			}
 			r := m.Result()
 			if !test.check(r.Unavailable, r.Unknown, r.Aborted["insufficient_funds"]) || r.Committed != 0 || r.TPS != 0 {
-				t.Errorf("%s: %+v", test.result.Outcome, r)
+				t.Errorf("%s: got %+v, want the transfers counted under that outcome and none committed", test.result.Outcome, r)
 			}
 		}
 		reads := testOptions(func(o *Options) { o.Reads = 100 })

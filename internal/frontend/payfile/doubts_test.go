@@ -128,7 +128,7 @@ func TestFilesOfTheLastReleaseAreRead(t *testing.T) {
 	} {
 		f, err := ReadPayments(t.Context(), strings.NewReader(text), Options{})
 		if err != nil {
-			t.Fatalf("%q: %v", text, err)
+			t.Fatalf("%q: got %v, want no error", text, err)
 		}
 		f.Close()
 		if f.Entries != 1 || f.Problems.Count != 0 || (f.NoteWarning == "") != (want == "") || !strings.HasSuffix(f.NoteWarning, want) {

@@ -23,7 +23,7 @@ func TestExpiredAccounts(t *testing.T) {
 		}
 		f.Close()
 		if f.Entries != 1 || (f.ExpiryWarning != "") != warns || len(f.UnusedDates) > 0 {
-			t.Errorf("%q: %+v", value, f.Summary)
+			t.Errorf("%q: got %+v, want one entry, no unused dates, and expiry warning = %t", value, f.Summary, warns)
 		}
 	}
 }

@@ -66,7 +66,7 @@ func TestHeadersOfTwoColumns(t *testing.T) {
 		{"Opening balance,Acme\na:x,EUR,2.50", "", opened},
 	} {
 		if got := imported(strings.NewReader(c.text), choosing(strings.Fields(c.columns)...)); !strings.Contains(got, c.want) {
-			t.Errorf("%v: %s", c, got)
+			t.Errorf("%v: got %s, want it to contain %q", c, got, c.want)
 		}
 	}
 	from := Options{From: "a:x"}

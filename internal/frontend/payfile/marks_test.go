@@ -53,7 +53,7 @@ func TestOrdinaryColumnsAreIgnored(t *testing.T) {
 		"Bénéficiaire;Salaire brut;Net imposable;Net à payer\nb:x;130,00;104,50;100",
 	} {
 		if got := describePayments(strings.NewReader(text), Options{From: "a:x"}); got == "" || strings.Trim(strings.ReplaceAll(got, "a:x>b:x 100", ""), "; ") != "" {
-			t.Errorf("%q: %s", text, got)
+			t.Errorf("%q: got %s, want only payments of 100 from a:x to b:x", text, got)
 		}
 	}
 }

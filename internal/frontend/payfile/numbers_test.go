@@ -72,7 +72,7 @@ func TestDebitPaysCreditAndBuyerPaysSeller(t *testing.T) {
 	for _, header := range []string{"Cr Account,Dr Account,Amount", "Cr A/c,Dr A/c,Amount", "Cr. Acct No,Dr. Acct No,Amount", "Cr,Dr,Amount",
 		"Account (Cr),Account (Dr),Amount", "Avere,Dare,Importo", "Haben,Soll,Betrag", "Seller,Buyer,Price"} {
 		if got := describePayments(strings.NewReader(header+"\na:x,b:x,3"), Options{}); strings.TrimSuffix(got, "; guess") != "b:x>a:x 3" {
-			t.Errorf("%s: %s", header, got)
+			t.Errorf("%s: got %s, want b:x>a:x 3", header, got)
 		}
 	}
 	wantChoice(t, Options{}, [][]string{{"Seller,Buyer,Refund\na:x,b:x,3", "a:x>b:x 3", "b:x>a:x 3"}})
@@ -101,7 +101,7 @@ func TestPostingsGetOneMessage(t *testing.T) {
 	} {
 		for _, o := range []Options{{}, fromShop} {
 			if got := describePayments(strings.NewReader(text), o); !strings.HasPrefix(got, "error: line 1: this looks like a journal with one posting per row") {
-				t.Errorf("%q: %s", text, got)
+				t.Errorf("%q: got %s, want it to be refused as a journal with one posting per row", text, got)
 			}
 		}
 	}

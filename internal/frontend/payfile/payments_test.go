@@ -241,7 +241,7 @@ func TestAccounts(t *testing.T) {
 	} {
 		f, err := ReadAccounts(t.Context(), strings.NewReader(c[0]), Options{})
 		if err != nil {
-			t.Errorf("%q: %v", c[0], err)
+			t.Errorf("%q: got %v, want no error", c[0], err)
 			continue
 		}
 		got := ""

@@ -274,7 +274,7 @@ func TestOverHTTP(t *testing.T) {
 		for _, secret := range []string{secretA, secretB} {
 			verifier, _ := standardwebhooks.NewWebhook(secret)
 			if err := verifier.Verify(body, r.Header); err != nil || string(body) != `{"n":1,"owner":"shop"}` {
-				t.Errorf("%s: %v", body, err)
+				t.Errorf("got body %s and verification error %v, want the shop's event 1 with a valid signature", body, err)
 			}
 		}
 		http.Redirect(w, r, "/elsewhere", http.StatusTemporaryRedirect)

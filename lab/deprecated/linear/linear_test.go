@@ -92,7 +92,7 @@ func TestOverdraft(t *testing.T) {
 	h := History{Opening: units(10, 0), Ops: []Op{debit(1, 2, 6), credit(3, 9, 1), debit(4, 8, 5), debit(5, 12, 4), credit(20, 21, 50)}}
 	d, acknowledged, submitted, ok := h.Overdraft()
 	if !ok || d.Name != "d5" || acknowledged != units(10, 15) || submitted != units(11, 0) {
-		t.Errorf("%v: %v, %v, %v", ok, d, acknowledged, submitted)
+		t.Errorf("got found = %v, debit %v, acknowledged %v, submitted %v; want true, d5, in 10 out 15, in 11 out 0", ok, d, acknowledged, submitted)
 	}
 	if v := h.Check(); v.Result != Violated || len(v.Evidence) != 0 || len(v.Excerpt()) != 4 {
 		t.Errorf("result %d, evidence %v, excerpt %v", v.Result, v.Evidence, v.Excerpt())
