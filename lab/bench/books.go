@@ -145,8 +145,8 @@ func newSteadyLoad(ctx context.Context, c *client.Client, rate int) (*steadyLoad
 	return &steadyLoad{c, accounts, time.Second / time.Duration(rate)}, nil
 }
 
-// during sends payments until work returns, and returns their latencies. A latency counts from when
-// the payment was due.
+// sendDuring sends payments until work returns, and returns their latencies. A latency counts from
+// when the payment was due.
 func (s *steadyLoad) during(ctx context.Context, work func() error) (took []time.Duration, err error) {
 	ctx, fail := context.WithCancelCause(ctx)
 	defer fail(nil)

@@ -212,7 +212,7 @@ func (k *linearCheck) whose(v *Verdict) whose {
 	return ownTransfers
 }
 
-// told chooses the non-linearizable history to report: the first definite violation, or else the
+// violationToReport chooses a non-linearizable history: the first definite violation, or else the
 // first possible violation, or else the first of all. It returns nil if there is none.
 func (k *linearCheck) told() (told *Verdict, why whose) {
 	for _, v := range k.violated {

@@ -174,7 +174,7 @@ func (p *Options) accounts() ([]shard.Account, error) {
 	return list, nil
 }
 
-// kept checks a history from a file.
+// checkFile checks a history from a file.
 func (k *linearCheck) kept(path string) error {
 	f, err := os.Open(path)
 	if err != nil {
