@@ -34,7 +34,7 @@ func TestOnlyVotersCountAsSpare(t *testing.T) {
 		}
 		problems, mayStop := v.Health()
 		if mayStop != c.want || strings.HasSuffix(spareText(v), "yes") != c.want || !strings.Contains(fmt.Sprint(problems), "add-servers finish") {
-			t.Errorf("%+v: %v, %q, %q", c, mayStop, spareText(v), problems)
+			t.Errorf("%+v: %v, %q, %q; want mayStop %v, a text that agrees, and advice to run add-servers finish", c, mayStop, spareText(v), problems, c.want)
 		}
 	}
 }

@@ -170,7 +170,7 @@ func TestBackup(t *testing.T) {
 	ctx, interrupt := context.WithCancel(t.Context())
 	interrupt()
 	if err := restore.Verify(ctx, backup.Dir(backups), p, nil); !errors.Is(err, context.Canceled) {
-		t.Errorf("interrupted, verify ends with %v", err)
+		t.Errorf("an interrupted verification returned %v, want context.Canceled", err)
 	}
 	files, err := filepath.Glob(filepath.Join(backups, "C2-*.rows"))
 	if err != nil || len(files) == 0 {

@@ -95,7 +95,7 @@ func TestSignedBackups(t *testing.T) {
 	var v report.Verified
 	check(json.Unmarshal([]byte(verify(7, "forked", "b2", "-o", "json")), &v))
 	if h := v.History; v.OK || h.Proven || len(h.Problems) != 1 || h.Problems[0].Rows.First != points[1].Shards[0].Rows || h.Restores[0].Bank != points[1].Bank {
-		t.Fatalf("%+v", h)
+		t.Fatalf("got %+v; want an unproven history, with one problem that starts at the restored backup's end", h)
 	}
 	check(os.Remove(filepath.Join(in("signed"), v.History.Problems[0].Files[0])))
 	verify(0, "records a restore from bank "+points[1].Bank, "b2", "-o", "table")

@@ -59,7 +59,7 @@ func TestPruneAndRedact(t *testing.T) {
 		}
 		for _, word := range []string{"ann:eur", "Aardvark", "Beaver", "Cheetah"} {
 			if has := bytes.Contains(all, []byte(word)); has != strings.Contains(want, word) {
-				t.Fatalf("%s contains %s: %t", name, word, has)
+				t.Fatalf("%s contains %s: %t; want %t", name, word, has, !has)
 			}
 		}
 	}

@@ -168,11 +168,11 @@ func TestBank(t *testing.T) {
 	second := staysOpen{newBank(t)} // imports all accounts, and must then export the same file
 	for range 2 {
 		if code, out, errs := runFake(second, "", nil, "account", "import", filepath.Join(dir, "closing.csv")); code != 0 {
-			t.Fatalf("exit %d: %s%s", code, out, errs)
+			t.Fatalf("exit %d; want success: %s%s", code, out, errs)
 		}
 		again := filepath.Join(t.TempDir(), "again.csv")
 		if code, out, errs := runFake(second, "", nil, "audit", "--accounts", again); code != 0 {
-			t.Fatalf("exit %d: %s%s", code, out, errs)
+			t.Fatalf("exit %d; want success: %s%s", code, out, errs)
 		}
 		if got, err := os.ReadFile(again); err != nil || string(got) != string(closing) {
 			t.Errorf("%v: the second bank's book differs:\n%s", err, got)
@@ -199,7 +199,7 @@ func TestOwnerListsOnlyOwnAccounts(t *testing.T) {
 				infos, next, err := c.Accounts(t.Context(), q)
 				name, _, _ := strings.Cut(next, ",") // the filters follow it
 				if err != nil || len(infos) > limit || next != "" && name != x.owner && !strings.HasPrefix(name, x.owner+":") {
-					t.Fatalf("%+v, %v: %d accounts, next %q", q, err, len(infos), next)
+					t.Fatalf("%+v, %v: %d accounts, next %q; want a page within the limit, and a cursor that names no other owner's account", q, err, len(infos), next)
 				}
 				for _, i := range infos {
 					names = append(names, i.Name)
@@ -280,7 +280,7 @@ func TestCommonMistakesAreExplained(t *testing.T) {
 	path := file("numbers.csv", fmt.Sprintf("%s,%s,2\n", numbers[0], numbers[1]))
 	_, _ = runLine(t, c, "file-transfer "+path)
 	if _, text := runLine(t, c, "history bob:eur --limit 1 -o csv"); !strings.Contains(text, ",2.00,") {
-		t.Errorf("paid by number: %s", text)
+		t.Errorf("the statement lacks the 2.00 that was paid by account number: %s", text)
 	}
 }
 
@@ -290,7 +290,7 @@ func TestDatastoreOmitsTextOnlyRows(t *testing.T) {
 	c := newBank(t)
 	_, text := runLine(t, c, "transfer 1 2 99999 --reference rent")
 	if _, rows := runLine(t, c, "datastore -o csv"); !strings.Contains(rows, ",99999,aborted,") || strings.Contains(rows, ",intra,,") {
-		t.Errorf("%s%s", text, rows)
+		t.Errorf("want the aborted transfer of 99999, and no row for its text alone:\n%s%s", text, rows)
 	}
 }
 
@@ -299,7 +299,7 @@ func TestDatastoreOmitsTextOnlyRows(t *testing.T) {
 func TestAccountsOnStdoutMoveTotalsToStderr(t *testing.T) {
 	code, out, errs := runFake(staysOpen{newBank(t)}, "", nil, "audit", "--accounts", "-", "-o", "csv")
 	if code != exit.OK || !strings.HasPrefix(out, "name,currency,") || strings.Contains(out, "cluster,") || !strings.Contains(errs, "cluster,currency,") {
-		t.Errorf("exit %d\n%.200s...\n%s", code, out, errs)
+		t.Errorf("exit %d; want success, with the accounts on stdout and the totals on stderr\n%.200s...\n%s", code, out, errs)
 	}
 }
 
@@ -316,7 +316,7 @@ func TestFailedAccountExportLeavesNoFile(t *testing.T) {
 	code, _, errs := runFake(failingClosing{staysOpen{newBank(t)}}, "", nil, "audit", "--accounts", filepath.Join(dir, "book.csv"))
 	left, err := os.ReadDir(dir)
 	if code != exit.Unavailable || err != nil || len(left) != 0 {
-		t.Errorf("exit %d, left %v, %v: %s", code, left, err, errs)
+		t.Errorf("exit %d, left %v, %v; want unavailable and no files: %s", code, left, err, errs)
 	}
 }
 
@@ -331,11 +331,11 @@ func (failingRelease) ReleaseHoldFrom(context.Context, client.ID, client.Account
 func TestFailedReleaseAfterCaptureReportsThePayment(t *testing.T) {
 	c := failingRelease{staysOpen{newBank(t)}}
 	if code, out, errs := runFake(c, "", nil, strings.Fields("hold 1 2 8 --until 2099-01-01 --id booking")...); code != exit.OK {
-		t.Fatalf("exit %d\n%s%s", code, out, errs)
+		t.Fatalf("exit %d; want success\n%s%s", code, out, errs)
 	}
 	code, out, errs := runFake(c, "", nil, "hold", "capture", "booking", "3", "--release-rest")
 	if code != exit.Unknown || !strings.Contains(errs, "the payment is committed") {
-		t.Errorf("exit %d\n%s%s", code, out, errs)
+		t.Errorf("exit %d; want an unknown outcome that says that the payment is committed\n%s%s", code, out, errs)
 	}
 }
 
@@ -350,15 +350,15 @@ func TestRetryByKeyMatchesTheTextID(t *testing.T) {
 		}
 		for _, form := range []string{word, id.String()} {
 			if code, text := runLine(t, c, "transfer 3 "+to+" 1 --id "+form); code != exit.OK {
-				t.Errorf("--id %s: exit %d\n%s", form, code, text)
+				t.Errorf("--id %s: exit %d; want success\n%s", form, code, text)
 			}
 		}
 		if code, text := runLine(t, c, "transfer 3 "+to+" 2 --id "+id.String()); code != exit.Refused {
-			t.Errorf("another payment under the id: exit %d\n%s", code, text)
+			t.Errorf("another payment under the id: exit %d; want a refusal\n%s", code, text)
 		}
 	}
 	if b, err := c.Balance(t.Context(), 3); err != nil || b.Balance != "8" {
-		t.Errorf("balance %s, %v", b.Balance, err)
+		t.Errorf("balance %s, %v; want 8", b.Balance, err)
 	}
 }
 
@@ -376,7 +376,7 @@ func TestRemovingALinePaysNothingTwice(t *testing.T) {
 		}
 		want := []string{1: "has changed since it was run", 2: "lines have been removed"}[i]
 		if code, out := runLine(t, c, line); i > 0 && (code != exit.Usage || !strings.Contains(out, want)) {
-			t.Errorf("%s: exit %d\n%s", line, code, out)
+			t.Errorf("%s: exit %d\n%s\nwant a usage error with %q", line, code, out, want)
 		}
 	}
 	if b, err := c.Balance(t.Context(), 9); err != nil || b.Balance != "13" {
@@ -395,7 +395,7 @@ func TestRemovingARefusedLineIsDetected(t *testing.T) {
 		}
 		code, out := runLine(t, c, fmt.Sprintf("file-transfer %s --batch may --rejected %s/rest%d.csv", path, dir, i))
 		if i == 1 && (code != exit.Usage || !strings.Contains(out, "lines have been removed")) {
-			t.Errorf("exit %d\n%s", code, out)
+			t.Errorf("exit %d; want a usage error about removed lines\n%s", code, out)
 		}
 	}
 }

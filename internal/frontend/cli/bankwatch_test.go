@@ -32,13 +32,13 @@ func TestOutageIsLoggedOnce(t *testing.T) {
 			bank.Store(newFakeBank(scenario))
 			<-time.After(10 * pingEvery)
 			if err := w.ready(); (err != nil) != (scenario == "down") {
-				t.Errorf("%q: %v", scenario, err)
+				t.Errorf("scenario %q: ready returned %v; want an error only while the bank is down", scenario, err)
 			}
 		}
 		stop()
 		const want = "error: this client server is not ready: no server of the bank answers\nThis client server reaches the bank again\n"
 		if log.String() != want {
-			t.Errorf("the log:\n%s", log.String())
+			t.Errorf("the log:\n%s\nwant this log:\n%s", log.String(), want)
 		}
 	})
 }

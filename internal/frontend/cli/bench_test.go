@@ -44,7 +44,7 @@ func TestBenchTopology(t *testing.T) {
 		t.Error(err)
 	}
 	if a, n := got.Accounts(), len(got.Servers()); a != "1-10" || n != 9 || got.Clusters[0].Range.Len() != 4 {
-		t.Errorf("accounts %s, %d servers, the first shard holds %s", a, n, got.Clusters[0].Range)
+		t.Errorf("accounts %s, %d servers, the first shard holds %s; want accounts 1-10, 9 servers, and 4 accounts in the first shard", a, n, got.Clusters[0].Range)
 	}
 	if got := serverProcs(benchBankArgs{Shards: 1000, Replicas: 3}); got != 1 {
 		t.Errorf("3000 servers get GOMAXPROCS %d each, want 1", got)
@@ -121,9 +121,9 @@ func TestBenchVerdict(t *testing.T) {
 		e := verdictOf(r, test.died)
 		switch {
 		case e == nil && test.code != exit.OK:
-			t.Errorf("%+v: no failure", test)
+			t.Errorf("%+v: no failure; want exit %d", test, test.code)
 		case e != nil && (exit.Wrap(e).Code != test.code || !strings.Contains(e.Message, test.want)):
-			t.Errorf("%+v: got %v", test, e)
+			t.Errorf("%+v: got %v; want exit %d with %q", test, e, test.code, test.want)
 		}
 	}
 	alone := &report.Bench{ConservationOK: &ok, Config: report.BenchConfig{Spawned: true, Replicas: 1}}
@@ -152,7 +152,7 @@ func TestBenchRepeatsAnIncompleteCheck(t *testing.T) {
 		t.Errorf("%d checks, want 2 and success: %+v", looks, r)
 	}
 	if !strings.Contains(errs.String(), "checking that no money was lost") {
-		t.Errorf("the check said %q", errs.String())
+		t.Errorf("the check said %q; want a note that it is checking that no money was lost", errs.String())
 	}
 	looks = 0
 	a.benchCheck(t.Context(), ask, r, func() error { return errors.New("server 3 ended") })
@@ -162,7 +162,7 @@ func TestBenchRepeatsAnIncompleteCheck(t *testing.T) {
 	ask = func(context.Context) (client.Check, error) { return client.Check{}, errors.New("closed") }
 	a.benchCheck(t.Context(), ask, r, func() error { return nil })
 	if r.Error == nil || !strings.Contains(r.CheckNote, "closed") {
-		t.Errorf("a check that failed: %+v", r)
+		t.Errorf("a check that failed: %+v; want an error, and its cause in CheckNote", r)
 	}
 }
 
@@ -181,10 +181,10 @@ func TestBenchCheckKeepsFindingsAfterATimeout(t *testing.T) {
 		r := &report.Bench{Config: report.BenchConfig{Spawned: true, Replicas: 3}}
 		NewApp(nil, io.Discard, io.Discard).benchCheck(t.Context(), ask, r, func() error { return nil })
 		if looks != 3 || r.ConservationOK == nil || !*r.ConservationOK || r.CheckNote != "" {
-			t.Errorf("after %d checks: conservation %v, note %q", looks, r.ConservationOK, r.CheckNote)
+			t.Errorf("after %d checks: conservation %v, note %q; want 3 checks, conservation confirmed, and no note", looks, r.ConservationOK, r.CheckNote)
 		}
 		if r.Error == nil || r.Error.Code != client.CodeUnavailable || !strings.Contains(r.Error.Message, "not all replicas could be compared") {
-			t.Errorf("got %v", r.Error)
+			t.Errorf("got %v; want unavailable, because not all replicas could be compared", r.Error)
 		}
 	})
 }
@@ -196,7 +196,7 @@ func TestInterruptedBench(t *testing.T) {
 	r := &report.Bench{Seconds: 1.25, Config: report.BenchConfig{Spawned: true, DurationMs: 10_000}}
 	a.benchCheck(ctx, nil, r, func() error { return nil })
 	if r.Error == nil || exit.Wrap(r.Error).Code != exit.Interrupted || !strings.Contains(r.Error.Message, "after 1.2 s of 10.0 s; the result is partial") {
-		t.Errorf("got %v", r.Error)
+		t.Errorf("got %v; want an interruption after 1.2 s of 10.0 s, with a partial result", r.Error)
 	}
 	ctx, cancel = context.WithCancel(t.Context())
 	ask := func(context.Context) (client.Check, error) {
@@ -205,6 +205,6 @@ func TestInterruptedBench(t *testing.T) {
 	}
 	a.benchCheck(ctx, ask, r, func() error { return nil })
 	if r.Error == nil || r.Error.Code != exit.CodeInterrupted {
-		t.Errorf("interrupted in the check: %v", r.Error)
+		t.Errorf("interrupted in the check: %v; want the code interrupted", r.Error)
 	}
 }

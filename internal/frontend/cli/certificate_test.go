@@ -37,7 +37,7 @@ func TestCertificateRenewal(t *testing.T) {
 		check(true)
 		check(false)
 		if !c.leaf().Equal(first) || strings.Count(log.String(), "the previous one stays in use") != 1 {
-			t.Fatalf("%s: serves the certificate %s, and logged %q", name, c, &log)
+			t.Fatalf("%s: serves the certificate %s, and logged %q; want the first certificate, and one line that says it stays in use", name, c, &log)
 		}
 	}
 
@@ -65,7 +65,7 @@ func TestCertificateRenewal(t *testing.T) {
 		c.check(&log, time.Now().Add(4*time.Hour), false)
 	}
 	if strings.Count(log.String(), "the certificate expired at") != 1 {
-		t.Errorf("after the expiry: %q", &log)
+		t.Errorf("after the expiry: %q; want exactly one line that says that the certificate expired", &log)
 	}
 }
 
@@ -79,7 +79,7 @@ func TestCertificateFlags(t *testing.T) {
 			"--plain-http":           {"--tls-cert", ca.CertFile, "--tls-key", ca.KeyFile, "--plain-http"},
 		} {
 			if code, _, errs := runFake(nil, "", nil, append([]string{command}, flags...)...); code != exit.Usage || !strings.Contains(errs, want) {
-				t.Errorf("%s %v: exit %d, %s", command, flags, code, errs)
+				t.Errorf("%s %v: exit %d, %s\nwant a usage error with %q", command, flags, code, errs, want)
 			}
 		}
 	}
@@ -102,7 +102,7 @@ func TestPortVariableOfAService(t *testing.T) {
 		a := &App{Getenv: func(name string) string { return map[string]string{"RAFTBANK_PORT": value}[name] }}
 		flags := newClientCmd(a).Flags()
 		if err := a.applyEnv(flags); (err != nil) != (want == "") || err == nil && flags.Lookup("port").Value.String() != want {
-			t.Errorf("RAFTBANK_PORT=%s: port %s, %v", value, flags.Lookup("port").Value, err)
+			t.Errorf("RAFTBANK_PORT=%s: port %s, %v; want port %q (empty means an error)", value, flags.Lookup("port").Value, err, want)
 		}
 	}
 }

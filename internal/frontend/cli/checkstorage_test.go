@@ -52,7 +52,7 @@ func TestDamageForbidsAStopOnlyIfARepairOrAStartIsAtRisk(t *testing.T) {
 		text, settled := spare(v)
 		problems, mayStop := v.Health()
 		if strings.HasSuffix(text, "yes") != c.mayStop || settled != c.mayStop || mayStop != c.mayStop || len(problems) != 1 {
-			t.Errorf("%+v: %s; settled: %v; health: %q, %v", c.damaged, text, settled, problems, mayStop)
+			t.Errorf("%+v: %s; settled: %v; health: %q, %v; want one problem, and all three verdicts to be %v", c.damaged, text, settled, problems, mayStop, c.mayStop)
 		}
 		if notes := strings.Join(storageNotes(v), "\n"); !strings.Contains(notes, c.note) {
 			t.Errorf("the notes are %q, want %q", notes, c.note)

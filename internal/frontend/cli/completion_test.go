@@ -23,7 +23,7 @@ func TestFinishedCommandIsFreed(t *testing.T) {
 		a := NewApp(strings.NewReader(""), io.Discard, io.Discard)
 		a.Getenv = func(string) string { return "" }
 		if code := a.main(context.Background(), []string{"version"}); code != 0 {
-			t.Fatalf("exit code %d", code)
+			t.Fatalf("exit code %d; want 0", code)
 		}
 		return weak.Make(a)
 	}

@@ -19,7 +19,7 @@ func TestStartOfDay(t *testing.T) {
 		for day := time.Date(2011, 1, 1, 0, 0, 0, 0, time.UTC); day.Year() < 2042; day = day.AddDate(0, 0, 1) {
 			start, date := startOfDay(day, zone), day.Format(time.DateOnly)
 			if start.Format(time.DateOnly) < date || start.Add(-1).Format(time.DateOnly) >= date {
-				t.Fatalf("%s: %s starts at %v", name, date, start)
+				t.Fatalf("%s: %s starts at %v; want the first instant of that day", name, date, start)
 			}
 		}
 	}
@@ -32,7 +32,7 @@ func TestDaysInSantiago(t *testing.T) {
 		child := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^TestDaysInSantiago$")
 		child.Env = append(os.Environ(), "TEST_ZONE="+zone)
 		if out, err := child.CombinedOutput(); err != nil {
-			t.Fatalf("%v\n%s", err, out)
+			t.Fatalf("the child process failed: %v\n%s", err, out)
 		}
 		return
 	}
@@ -80,11 +80,11 @@ func TestUnknownLocalZone(t *testing.T) {
 		"Europe/Berln": false, ":/no/such/zone": false, "CET-1CEST": false,
 	} {
 		if err := checkLocalZone(tz, time.UTC); (err == nil) != valid {
-			t.Errorf("TZ=%s: got %v", tz, err)
+			t.Errorf("TZ=%s: got %v; want valid = %v", tz, err, valid)
 		}
 	}
 	if err := checkLocalZone("Etc/UTC", time.FixedZone("Etc/UTC", 0)); err != nil {
-		t.Errorf("a zone that was loaded: %v", err)
+		t.Errorf("a zone that was loaded: %v; want no error", err)
 	}
 	c := newBank(t)
 	for line, refused := range map[string]bool{

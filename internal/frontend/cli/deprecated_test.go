@@ -46,21 +46,21 @@ func TestOnErrorSkip(t *testing.T) {
 		t.Helper()
 		code, out, errs := runFake(c, text, nil, append([]string{"file-transfer", "-", "--batch", "b", "-o", "json"}, flags...)...)
 		if err := json.Unmarshal([]byte(out), &v); err != nil {
-			t.Fatalf("%v\n%s%s", err, out, errs)
+			t.Fatalf("the summary is not valid JSON: %v\n%s%s", err, out, errs)
 		}
 		return code, v
 	}
 	const broken = "1 2 1\n3 4\n5 6 1\n7 x 1\n7 8 1.5\n"
 	for _, flag := range []string{"--on-error=stop", "--on-error=ignore"} {
 		if code, v := send(broken, flag); code != exit.Usage || v.Committed != 0 {
-			t.Errorf("%s: exit %d, %+v", flag, code, v)
+			t.Errorf("%s: exit %d, %+v; want a usage error and nothing committed", flag, code, v)
 		}
 	}
 	if code, v := send(broken, "--on-error=skip"); code != exit.OK || v.Total != 2 || v.Committed != 2 || v.Skipped != 3 {
-		t.Errorf("skip: exit %d, %+v", code, v)
+		t.Errorf("skip: exit %d, %+v; want success, with 2 of 2 committed and 3 skipped", code, v)
 	}
 	if code, v := send("1 2 1\n3 4 1\n5 6 1\n"); code != exit.OK || v.Committed != 1 || v.AlreadyCommitted != 2 {
-		t.Errorf("after the fix: exit %d, %+v", code, v)
+		t.Errorf("after the fix: exit %d, %+v; want success, with 1 committed now and 2 earlier", code, v)
 	}
 }
 
@@ -69,7 +69,7 @@ func TestMovedCommandsNameRaftlab(t *testing.T) {
 	for _, line := range []string{"sim --seeds 1", "check linearizability", "bench suite --quick", "bench compare a b", "bench peers"} {
 		code, out, errs := runFake(nil, "", nil, strings.Fields(line)...)
 		if code != exit.Usage || out != "" || !strings.Contains(errs, "has moved to raftlab, which is not installed") || !strings.Contains(errs, "go install ./cmd/raftlab") {
-			t.Errorf("%s: exit %d\n%s%s", line, code, out, errs)
+			t.Errorf("%s: exit %d; want a usage error that says how to install raftlab\n%s%s", line, code, out, errs)
 		}
 	}
 }
@@ -95,11 +95,11 @@ func TestBenchChecksItsFilesFirst(t *testing.T) {
 	for _, file := range []string{kept, absent} {
 		code, _, errs := runFake(nil, "", nil, "bench", "--spawn", "--json", file, "--report", filepath.Join(absent, "page.html"))
 		if code != exit.Usage || !strings.Contains(errs, "Nothing was measured") {
-			t.Errorf("exit %d\n%s", code, errs)
+			t.Errorf("exit %d; want a usage error that says that nothing was measured\n%s", code, errs)
 		}
 	}
 	text, _ := os.ReadFile(kept)
 	if _, err := os.Stat(absent); string(text) != "old" || err == nil {
-		t.Errorf("the existing file has %q; the new one: %v", text, err)
+		t.Errorf("the existing file has %q; the new one: %v; want the text old, and no new file", text, err)
 	}
 }

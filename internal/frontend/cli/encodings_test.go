@@ -43,20 +43,20 @@ func TestSavedOnWindows(t *testing.T) {
 		s, _, notes := scriptShell(saved("Transfer 3 1003 4 --reference Café\nTransfer 5 6 1\n"))
 		s.runShell(t.Context(), false)
 		if sent := s.Client.(*fakeBank).sent; len(sent) != 2 || sent[0].Note.Reference != "Café" {
-			t.Errorf("%v: the script sent %+v: %s", enc, sent, notes)
+			t.Errorf("%v: the script sent %+v: %s; want 2 transfers, the first with the reference Café", enc, sent, notes)
 		}
 		config := newFile(t, "bank.toml", saved("opening_balance = 77 # Zürich\n"))
 		if _, out, errs := runFake(nil, "", nil, "config", "--config", config); !strings.Contains(out, "opening_balance = 77") {
-			t.Errorf("%v: configuration: %s%s", enc, out, errs)
+			t.Errorf("%v: the configuration lacks opening_balance = 77: %s%s", enc, out, errs)
 		}
 		if got, err := datadir.KeyFile(vfs.Default, newFile(t, "bank.key", saved(string(key))), ""); err != nil || got.Bank != ring.Bank {
-			t.Errorf("%v: key file: %v", enc, err)
+			t.Errorf("%v: key file: %v; want the key of the same bank", enc, err)
 		}
 		if got, err := readTokenFile(newFile(t, "token", saved(token+"\n"))); err != nil || got != token {
-			t.Errorf("%v: token file: %q, %v", enc, got, err)
+			t.Errorf("%v: token file: %q, %v; want the token that was saved", enc, got, err)
 		}
 		if c, err := client.NewCredential(saved(token + "\n")); err != nil || c.Token() != token {
-			t.Errorf("%v: token of a Go program: %v", enc, err)
+			t.Errorf("%v: token of a Go program: %v; want the token that was saved", enc, err)
 		}
 	}
 }
@@ -66,7 +66,7 @@ func TestScriptStopsAtLongLine(t *testing.T) {
 	code := s.runShell(t.Context(), false)
 	if sent := s.Client.(*fakeBank).sent; code != exit.Usage || len(sent) != 1 || out.Len() > 1000 ||
 		!strings.Contains(notes.String(), "line 2 is too long: the limit is 1048576 bytes") {
-		t.Errorf("exit %d after %d transfers: %.200s", code, len(sent), notes)
+		t.Errorf("exit %d after %d transfers: %.200s; want a stop because line 2 is too long", code, len(sent), notes)
 	}
 }
 
@@ -76,7 +76,7 @@ func TestNewBankNeedsKnownCurrency(t *testing.T) {
 	for _, args := range [][]string{{"init", "--key-file", filepath.Join(dir, "bank.key")}, {"server", "1", "--data-dir", filepath.Join(dir, "1")}} {
 		code, _, errs := runFake(nil, "", nil, append(args, "--config", config)...)
 		if code != exit.Usage || !strings.Contains(errs, `unknown currency "EURO"`) || !isEmptyDir(dir) {
-			t.Fatalf("%s: exit %d: %s", args[0], code, errs)
+			t.Fatalf("%s: exit %d; want a usage error about the currency EURO, and no files: %s", args[0], code, errs)
 		}
 	}
 	if code, _, errs := runFake(newFakeBank(""), "", nil, "status", "--config", config); code != exit.OK {

@@ -23,7 +23,7 @@ func mustRun(t *testing.T, c backend, args ...string) string {
 	t.Helper()
 	code, out, errs := runFake(staysOpen{c}, "", map[string]string{"COLUMNS": "200"}, args...)
 	if code != exit.OK {
-		t.Fatalf("%q: exit %d: %s", args, code, errs)
+		t.Fatalf("%q: exit %d; want success: %s", args, code, errs)
 	}
 	return out
 }
@@ -58,18 +58,18 @@ func TestUsersTextInExports(t *testing.T) {
 		history := func(format string) string { return mustRun(t, c, "history", "ann:eur", "--limit", "1", "-o", format) }
 		rows, err := csv.NewReader(strings.NewReader(history("csv"))).ReadAll()
 		if err != nil || rows[1][9] != x.csv || rows[1][2] != "@fees" || rows[1][3] != "-1000.00" {
-			t.Errorf("csv: %q, %v", rows, err)
+			t.Errorf("csv: %q, %v; want @fees, -1000.00 and the reference %q", rows, err, x.csv)
 		}
 		if rows := sheetOf(t, history("xlsx")); rows[1][9] != x.shown || rows[1][3] != "-1,000.00" {
-			t.Errorf("xlsx: %q", rows)
+			t.Errorf("xlsx: %q; want -1,000.00 and the reference %q", rows, x.shown)
 		}
 		if out := history("table"); !strings.Contains(out, x.shown) {
-			t.Errorf("table: %q", out)
+			t.Errorf("table: %q; want the reference %q", out, x.shown)
 		}
 		var v client.History
 		out := history("json")
 		if err := json.Unmarshal([]byte(out), &v); err != nil || strings.ContainsAny(out, "\u009b\u202e") || client.ParseNote(v.Lines[0].Text).Reference != x.reference {
-			t.Errorf("json: %q, %v", out, err)
+			t.Errorf("json: %q, %v; want the reference %q, with control characters escaped", out, err, x.reference)
 		}
 	}
 	number := csvOf(t, mustRun(t, c, "account", "list", "-o", "csv"))[1][1]
@@ -90,7 +90,7 @@ func TestWorkbookHasTheColumnsOfCSV(t *testing.T) {
 	}
 	for _, line := range []string{"version", "token create x --rights read", "status --watch", "audit --accounts -"} {
 		if code, out, errs := runFake(nil, "", nil, strings.Fields(line+" -o xlsx")...); code != exit.Usage || out != "" || !strings.Contains(errs, "-o xlsx") {
-			t.Errorf("%s: exit %d: %q, %s", line, code, out, errs)
+			t.Errorf("%s: exit %d: %q, %s; want a usage error about -o xlsx, and nothing on stdout", line, code, out, errs)
 		}
 	}
 }
@@ -177,7 +177,7 @@ func TestDatastoreIsPrintedPageByPage(t *testing.T) {
 		err := json.Unmarshal(b.out.Bytes(), &got)
 		want, _ := long.Datastore(t.Context(), 1, q)
 		if code != exit.OK || err != nil || b.unbounded || !b.printedEarly || !reflect.DeepEqual(got, want) {
-			t.Errorf("%s: exit %d, %v, unbounded %t, printed early %t: %.300s", flags, code, err, b.unbounded, b.printedEarly, b.out)
+			t.Errorf("%s: exit %d, %v, unbounded %t, printed early %t; want the expected rows, read and printed page by page: %.300s", flags, code, err, b.unbounded, b.printedEarly, b.out)
 		}
 	}
 }
@@ -188,7 +188,7 @@ func TestFailedExportIsMarkedIncomplete(t *testing.T) {
 		code := b.run(t, line+" -o json")
 		var got struct{ Error *client.Error }
 		if err := json.Unmarshal(b.out.Bytes(), &got); code != exit.Unavailable || err != nil || got.Error == nil || !b.printedEarly {
-			t.Errorf("%s: exit %d, %v, printed early %t", line, code, err, b.printedEarly)
+			t.Errorf("%s: exit %d, %v, printed early %t; want unavailable, and valid JSON with an error after the first rows", line, code, err, b.printedEarly)
 		}
 	}
 }

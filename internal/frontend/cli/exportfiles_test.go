@@ -68,7 +68,7 @@ func TestIncompleteExportDoesNotLookWhole(t *testing.T) {
 	run := func(line string) string {
 		code, out, errs := runFake(b, "", nil, strings.Fields(line)...)
 		if code != exit.Unavailable {
-			t.Errorf("%s: exit %d: %s", line, code, errs)
+			t.Errorf("%s: exit %d; want unavailable: %s", line, code, errs)
 		}
 		return out
 	}
@@ -77,7 +77,7 @@ func TestIncompleteExportDoesNotLookWhole(t *testing.T) {
 			t.Errorf("%s -o csv looks whole:\n%s", line, out)
 		}
 		if out := run(line + " -o xlsx"); out != "" {
-			t.Errorf("%s -o xlsx wrote %d bytes", line, len(out))
+			t.Errorf("%s -o xlsx wrote %d bytes; want no output", line, len(out))
 		}
 	}
 	if out := run("audit --accounts -"); !strings.Contains(out, "\nINCOMPLETE") {
@@ -87,7 +87,7 @@ func TestIncompleteExportDoesNotLookWhole(t *testing.T) {
 	run("audit --accounts " + filepath.Join(dir, "closing.csv"))
 	run("audit --accounts " + filepath.Join(dir, "closing.xlsx"))
 	if files, _ := os.ReadDir(dir); len(files) > 0 {
-		t.Errorf("the audits left %v", files)
+		t.Errorf("the audits left %v; want no files", files)
 	}
 }
 
@@ -100,7 +100,7 @@ func TestFilesHaveTheFormatOfTheirNames(t *testing.T) {
 	closing := filepath.Join(dir, "closing.XLSX")
 	mustRun(t, c, "audit", "--accounts", closing)
 	if rows := sheetOf(t, contentOf(t, closing)); strings.Join(rows[0], ",") != "name,currency,balance,credit_line,state,max_balance" {
-		t.Errorf("the closing begins with %q", rows[0])
+		t.Errorf("the closing begins with %q; want the header name,currency,balance,credit_line,state,max_balance", rows[0])
 	}
 	asCSV := filepath.Join(dir, "closing.csv")
 	mustRun(t, c, "audit", "--accounts", asCSV)
@@ -117,13 +117,13 @@ func TestFilesHaveTheFormatOfTheirNames(t *testing.T) {
 	sheetOf(t, contentOf(t, rejected))
 	const want = "\tann:eur\tbob:eur\t1234.50\tEUR\t-5,_or_\"more\"\t-\t007\t"
 	if out := mustRun(t, c, "file-transfer", rejected, "--dry-run", "-o", "plain"); strings.Count(out, "\n") != 2 || !strings.Contains(out, want) {
-		t.Errorf("the refused line reads back as:\n%s", out)
+		t.Errorf("the refused line reads back as:\n%s\nwant one row with %q", out, want)
 	}
 
 	for _, line := range []string{"audit --accounts X.xls", "audit --at 2026-01-01 --accounts X.json", "file-transfer " + payments + " --batch b --rejected X.ods", "bench --json X.csv"} {
 		code, text := runLine(t, c, strings.Replace(line, "X", filepath.Join(dir, "other"), 1))
 		if code != exit.Usage || !strings.Contains(text, "a name that ends in") {
-			t.Errorf("%s: exit %d: %s", line, code, text)
+			t.Errorf("%s: exit %d; want a usage error about the file's extension: %s", line, code, text)
 		}
 	}
 }

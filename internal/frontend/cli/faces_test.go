@@ -30,7 +30,7 @@ func TestTablesFitTheTerminal(t *testing.T) {
 		_, wide, _ := runFake(newFakeBank(""), "", map[string]string{"COLUMNS": "200"}, args...)
 		for l := range strings.SplitSeq(narrow, "\n") {
 			if n := utf8.RuneCountInString(l); n > 80 && !strings.Contains(l, "raftbank file-transfer") { // commands are never wrapped
-				t.Errorf("%s: %d columns: %s", line, n, l)
+				t.Errorf("%s: %d columns, want at most 80: %s", line, n, l)
 			}
 		}
 		if strings.Contains(narrow, "…") && !strings.Contains(line, "file") && strings.Contains(wide, "…") {
@@ -106,7 +106,7 @@ func TestWaitingServersAreNotShownAsDown(t *testing.T) {
 		}
 	}
 	if _, out, _ = runFake(newFakeBank("waiting"), "", nil, "status"); !strings.Contains(out, "9001\twaiting") || !strings.Contains(out, "7_and_8") {
-		t.Errorf("plain:\n%s", out)
+		t.Errorf("plain output does not show server 1 as waiting, or does not name servers 7 and 8:\n%s", out)
 	}
 }
 
@@ -116,7 +116,7 @@ func TestHealthyCheckOmitsTheExpectedTotal(t *testing.T) {
 	for _, line := range []string{"check conservation", "audit"} {
 		_, out, _ := runFake(newFakeBank(""), "", nil, append(strings.Fields(line), "-o", "table")...)
 		if strings.Contains(out, "expected") || !strings.Contains(out, "none lost, none added") || !strings.Contains(out, " OK\n") {
-			t.Errorf("%s:\n%s", line, out)
+			t.Errorf("%s; want an OK verdict without the expected total:\n%s", line, out)
 		}
 	}
 }
@@ -126,11 +126,11 @@ func TestRetryIsShownAsAlreadyCommitted(t *testing.T) {
 	args := []string{"transfer", "1", "2", "3", "--id", fakeID, "-o", "table"}
 	runFake(b, "", nil, args...)
 	if code, out, _ := runFake(b, "", nil, args...); code != exit.OK || out != "  already COMMITTED at 2026-05-03 16:03, this request moved no money\n" {
-		t.Errorf("exit %d: %s", code, out)
+		t.Errorf("exit %d; want success and only the line that says already COMMITTED: %s", code, out)
 	}
 	today := &App{now: func() time.Time { return fakePast.Add(time.Hour) }}
 	if got := today.clockText(fakePast.UnixNano()); got != "16:03:07" {
-		t.Errorf("today at %s", got)
+		t.Errorf("today at %s; want 16:03:07", got)
 	}
 }
 
@@ -141,7 +141,7 @@ func TestIntraShardRefusalIsNotShownAsAVote(t *testing.T) {
 		}
 	}
 	if _, out, _ := runFake(newFakeBank(""), "", nil, "transfer", "1", "1002", "99", "-o", "table"); !strings.Contains(out, "C1 voted NO after 3.0 ms") {
-		t.Errorf("between shards:\n%s", out)
+		t.Errorf("between shards; want the NO vote of C1 after 3.0 ms:\n%s", out)
 	}
 }
 
@@ -198,7 +198,7 @@ func TestPortInUseSuggestsAnotherPort(t *testing.T) {
 	port := l.Addr().(*net.TCPAddr).Port
 	if code, _, errs := runFake(newFakeBank(""), "", nil, "client", "--port", fmt.Sprint(port)); code != exit.Usage ||
 		!strings.Contains(errs, "raftbank client --port N") || strings.Contains(errs, "--second") {
-		t.Errorf("exit %d: %s", code, errs)
+		t.Errorf("exit %d; want a hint with --port and without --second: %s", code, errs)
 	}
 }
 
@@ -240,6 +240,6 @@ func TestAdviceWorksWhereItIsGiven(t *testing.T) {
 	}
 	a := &App{ConfigPath: "my bank.toml", Getenv: func(string) string { return "" }}
 	if got := a.command("resolve ID"); got != "raftbank --config 'my bank.toml' resolve ID" {
-		t.Errorf("with a configuration: %s", got)
+		t.Errorf("with a configuration: %s; want the command with --config 'my bank.toml'", got)
 	}
 }

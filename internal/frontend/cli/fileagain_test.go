@@ -23,7 +23,7 @@ func TestAgainPaysEveryTime(t *testing.T) {
 	for run := uint64(1); run <= 3; run++ {
 		code, _, errs := runFake(b, "", nil, "file-transfer", file, "--again", "--quiet")
 		if code != exit.OK || b.credited[9] != 2*run || !regexp.MustCompile(`^new batch t\.txt@\S+\n$`).MatchString(errs) {
-			t.Fatalf("run %d: exit %d, account 9 got %d\n%s", run, code, b.credited[9], errs)
+			t.Fatalf("run %d: exit %d, account 9 got %d\n%s\nwant success, a credit of %d, and a new batch name", run, code, b.credited[9], errs, 2*run)
 		}
 	}
 }
@@ -111,12 +111,12 @@ func TestInterruptedAgainCanBeContinued(t *testing.T) {
 	code := a.main(ctx, []string{"file-transfer", file, "--again", "--concurrency", "1", "-o", "table"})
 	_, command, _ := strings.Cut(out.String(), "To resume, run: raftbank ")
 	if code != exit.Interrupted || !strings.Contains(out.String(), ": 1 committed, 7 not sent, ") {
-		t.Fatalf("exit %d\n%s", code, &out)
+		t.Fatalf("exit %d; want an interruption with 1 committed and 7 not sent\n%s", code, &out)
 	}
 	_, text := runLine(t, b, strings.TrimSpace(command))
 	if b.credited[9] != 8 || !strings.Contains(text, "8 lines, ") || !strings.Contains(text, ": 7 committed, 1 sent by earlier runs, ") ||
 		!strings.Contains(text, "paid: 7 in 7 transfers\npaid by all runs: 8 in 8 transfers\n") {
-		t.Errorf("%s: account 9 got %d\n%s", command, b.credited[9], text)
+		t.Errorf("%s: account 9 got %d; want 7 paid by this run and 8 by all runs\n%s", command, b.credited[9], text)
 	}
 }
 
@@ -170,7 +170,7 @@ func TestRunPrintsWhatItPaid(t *testing.T) {
 	for _, format := range []string{"table", "plain", "csv", "jsonl", "json"} {
 		_, out, errs := runFake(staysOpen{c}, "", nil, "file-transfer", file, "--batch", format, "-o", format)
 		if want.MatchString(out) != (format == "table") || want.MatchString(errs) == (format == "table") {
-			t.Errorf("%s: stdout\n%sstderr\n%s", format, out, errs)
+			t.Errorf("%s: stdout\n%sstderr\n%s\nwant %v on stdout for a table, and otherwise on stderr", format, out, errs, want)
 		}
 		runLine(t, c, "transfer ann:eur @world 1002.50")
 		if format != "json" {
@@ -179,7 +179,7 @@ func TestRunPrintsWhatItPaid(t *testing.T) {
 		var v report.FileTransfer
 		paid := []report.CurrencyTotal{{Currency: "EUR", Lines: 2, Amount: "100250"}, {Currency: "JPY", Lines: 1, Amount: "300"}}
 		if err := json.Unmarshal([]byte(out), &v); err != nil || !reflect.DeepEqual(v.Paid, paid) {
-			t.Errorf("%v\n%s", err, out)
+			t.Errorf("%v\n%s\nwant the paid totals %+v", err, out, paid)
 		}
 	}
 }

@@ -96,7 +96,7 @@ func TestCorrectedImportEqualsHledger(t *testing.T) {
 	table := func(text string) [][]string {
 		rows, err := csv.NewReader(strings.NewReader(text)).ReadAll()
 		if err != nil || len(rows) < 2 {
-			t.Fatalf("%v\n%s", err, text)
+			t.Fatalf("want CSV with a header and at least one row, got error %v:\n%s", err, text)
 		}
 		return rows
 	}

@@ -73,7 +73,7 @@ func TestScriptOnATerminalGetsNoNewQuestions(t *testing.T) {
 		} {
 			text := b.onTerminal("n\n", c.line)
 			if strings.Contains(text, "[y/N]") != c.asks || !strings.Contains(text, "warning") {
-				t.Errorf("%s:\n%s", c.line, text)
+				t.Errorf("%s:\n%s\nwant a warning, and a prompt = %v", c.line, text, c.asks)
 			}
 		}
 		b.has(map[string]string{"2": "10", "ann:eur": "100"})

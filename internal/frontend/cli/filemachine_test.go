@@ -187,7 +187,7 @@ func (k *clerk) follow(c fileCommand) {
 			}
 		}
 		if n > before[payee] && n > limit {
-			k.t.Fatalf("%s is paid %d times:\n%s", payee, n, strings.ReplaceAll(k.log.String(), k.dir, "."))
+			k.t.Fatalf("%s is paid %d times:\n%s\nwant no more than %d payments", payee, n, strings.ReplaceAll(k.log.String(), k.dir, "."), limit)
 		}
 	}
 	for _, m := range printedCommand.FindAllStringSubmatch(out, -1) {

@@ -137,7 +137,7 @@ func TestFileOfSeveralWindows(t *testing.T) {
 	text := strings.Repeat("1,2,10\n2,1,10\n", payrun.WindowLines/2+3)
 	b := newFakeBank("")
 	if code, _, errs := runFake(b, text+"1,2,0.5\n", nil, "file-transfer", "-", "--batch", "x"); code != exit.Usage || len(b.sent) > 0 {
-		t.Fatalf("exit %d, %d sent\n%s", code, len(b.sent), errs)
+		t.Fatalf("exit %d, %d sent; want a usage error and nothing sent\n%s", code, len(b.sent), errs)
 	}
 	for _, want := range []string{`"committed":%d,`, `"already_committed":%d,`} {
 		if _, out, _ := runFake(b, text, nil, "file-transfer", "-", "--batch", "x", "-o", "json"); !strings.Contains(out, fmt.Sprintf(want, payrun.WindowLines+6)) {

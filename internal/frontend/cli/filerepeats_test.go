@@ -80,7 +80,7 @@ func TestForgottenBatchIsRefused(t *testing.T) {
 	o := newOffice(t)
 	o.want(fromShop+"--batch may --dry-run", "pay.csv", payroll, exit.OK)
 	if o.cancels != 0 {
-		t.Errorf("a dry run wrote %d markers", o.cancels)
+		t.Errorf("a dry run wrote %d markers; want none", o.cancels)
 	}
 	o.want(fromShop+"--strict --batch may", "pay.csv", payroll, exit.OK, payrollPaid, "!warning")
 	o.day = 400
@@ -153,7 +153,7 @@ func TestNumberedAccountsNeedNoMarkers(t *testing.T) {
 	o.want("file-transfer", "u.txt", file, exit.OK, "2 committed", "!warning")
 	o.want("file-transfer --again", "u.txt", file, exit.OK, "2 committed", "!warning")
 	if o.cancels != 0 {
-		t.Errorf("%d markers were written", o.cancels)
+		t.Errorf("%d markers were written; want none", o.cancels)
 	}
 	o.want("file-transfer --batch may", "v.txt", file, exit.OK, "2 committed")
 	o.want("file-transfer", "v.txt", file, exit.Usage, repeatRefusal, "v.txt --again")

@@ -39,7 +39,7 @@ func TestConcurrentFileRunMatchesSequentialRun(t *testing.T) {
 		for b, n := range map[*fakeBank]int{one: 1, many: concurrency} {
 			args := []string{"file-transfer", "-", "--batch", "x", "--concurrency", fmt.Sprint(n), "-o", "json"}
 			if code, out, errs := runFake(b, file, nil, args...); code != exit.OK {
-				t.Fatalf("exit %d: %s%s", code, out, errs)
+				t.Fatalf("exit %d; want success: %s%s", code, out, errs)
 			}
 		}
 		if !maps.Equal(one.balances, many.balances) {
@@ -128,7 +128,7 @@ func TestFileTransferInterrupted(t *testing.T) {
 	}
 	b.gate = nil
 	if code, _, errs := runFake(b, file, nil, "file-transfer", "-", "--batch", "x"); code != exit.OK {
-		t.Fatalf("exit %d: %s", code, errs)
+		t.Fatalf("exit %d; want success: %s", code, errs)
 	}
 	if b.balances[1] != 0 || b.balances[2] != 20 {
 		t.Errorf("balances %d and %d after resuming, want 0 and 20", b.balances[1], b.balances[2])
@@ -159,7 +159,7 @@ func TestRejectedFileOmitsUnknownOutcomes(t *testing.T) {
 	}
 	b.scenario = ""
 	if code, _, errs := runFake(b, "1,2,3\n", nil, "file-transfer", "-", "--batch", "june", "--rejected", path+"2"); code != exit.OK {
-		t.Errorf("exit %d: %s", code, errs)
+		t.Errorf("exit %d; want success: %s", code, errs)
 	}
 	if _, err := os.Stat(path + "2"); !errors.Is(err, fs.ErrNotExist) {
 		t.Errorf("the --rejected file exists although no line was refused: %v", err)

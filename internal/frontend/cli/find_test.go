@@ -168,7 +168,7 @@ func TestSearchAndTotals(t *testing.T) {
 	b.expect(rival, "q="+secret, "secret 4711")
 	b.expect(shop, "after="+b.do("operator", "GET", "/v1/transfers?limit=1&owner="+rival, "", http.StatusOK).Next)
 	if parts := b.do(rival, "GET", "/v1/transfers?q=inv", "", http.StatusOK).Transfers[0].Parts; len(parts) != 1 || parts[0].To != rival {
-		t.Errorf("the rival sees the parts %+v", parts)
+		t.Errorf("the rival sees the parts %+v; want only the part that pays the rival", parts)
 	}
 	b.do(shop, "GET", "/v1/transfers?account="+rival, "", http.StatusNotFound)
 	b.do(shop, "GET", "/v1/transfers?owner="+rival, "", http.StatusForbidden)

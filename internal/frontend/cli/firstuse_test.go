@@ -18,7 +18,7 @@ func TestUnknownCommandsGetSuggestions(t *testing.T) {
 	} {
 		code, _, errs := runFake(nil, "", nil, strings.Fields(line)...)
 		if code != exit.Usage || !strings.HasSuffix(errs, "Did you mean: raftbank "+want+"\n") {
-			t.Errorf("%s: exit %d: %s", line, code, errs)
+			t.Errorf("%s: exit %d: %s\nwant a usage error that suggests %q", line, code, errs, want)
 		}
 	}
 	for _, s := range synonyms {
@@ -48,7 +48,7 @@ func TestInitSaysWhatItsClustersCost(t *testing.T) {
 		args := append([]string{"init", "--hosts", "127.0.0.1", "--out", t.TempDir()}, strings.Fields(flags)...)
 		code, out, errs := runFake(nil, "", nil, args...)
 		if code != exit.OK || strings.Contains(errs, "3 clusters (the default)") != want || strings.Contains(out, "slower") {
-			t.Errorf("init %s: exit %d\n%s%s", flags, code, out, errs)
+			t.Errorf("init %s: exit %d\n%s%s\nwant success, and a note about the clusters (only on stderr) = %v", flags, code, out, errs, want)
 		}
 	}
 }

@@ -15,6 +15,6 @@ func TestStartFoundsNoBankIfThatIsForbidden(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "data")
 	code := a.main(t.Context(), []string{"start", "--data-dir", dir})
 	if code != exit.Usage || !strings.Contains(out.String(), "forbids a new bank") || exists(dir) {
-		t.Errorf("exit %d\n%s", code, out.String())
+		t.Errorf("exit %d; want a usage error that forbids a new bank, and no directory\n%s", code, out.String())
 	}
 }

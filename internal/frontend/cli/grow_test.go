@@ -29,6 +29,6 @@ func TestGrowUsage(t *testing.T) {
 
 func TestGrowCompletesClusters(t *testing.T) {
 	if _, out, _ := runFake(nil, "", nil, "__complete", "grow", ""); !strings.HasPrefix(out, "C1\nC2\nC3\n:") {
-		t.Errorf("completion offers %q", out)
+		t.Errorf("completion offers %q; want C1, C2 and C3", out)
 	}
 }

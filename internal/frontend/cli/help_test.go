@@ -39,7 +39,7 @@ func TestHelpFits80Columns(t *testing.T) {
 		}
 		code, out, errs := runFake(nil, "", nil, append(strings.Fields(cmd.CommandPath())[1:], "--help")...)
 		if code != exit.OK || !strings.Contains(out, "Usage:\n  "+cmd.CommandPath()) {
-			t.Errorf("%s --help: exit %d\n%s%s", cmd.CommandPath(), code, out, errs)
+			t.Errorf("%s --help: exit %d; want success and the command's usage\n%s%s", cmd.CommandPath(), code, out, errs)
 		}
 		wantFits(t, cmd.CommandPath(), out)
 		for _, c := range cmd.Commands() {

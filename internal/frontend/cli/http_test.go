@@ -45,11 +45,11 @@ func TestClientServerHandlers(t *testing.T) {
 	}
 	for _, path := range []string{"/livez", "/readyz"} {
 		if code, body := get(path); code != 200 || body != "ok\n" {
-			t.Errorf("%s: %d %q", path, code, body)
+			t.Errorf("%s: %d %q; want 200 ok", path, code, body)
 		}
 	}
 	if code, body := get("/v1/accounts/3"); code != 200 || !strings.Contains(body, `"available":"10"`) {
-		t.Errorf("an account: %d %q", code, body)
+		t.Errorf("an account: %d %q; want 200 with 10 available", code, body)
 	}
 	_, body := get("/metrics")
 	for _, want := range []string{
@@ -68,7 +68,7 @@ func TestClientServerHandlers(t *testing.T) {
 		t.Fatalf("/performance: %v in %s", err, body)
 	}
 	if p.Total.Committed != 1 || p.Total.Unknown != 1 || !p.Reachable {
-		t.Errorf("/performance: %+v", p)
+		t.Errorf("/performance: %+v; want reachable, with 1 committed and 1 unknown", p)
 	}
 	if code, _ := get("/nothing"); code != 404 {
 		t.Errorf("/nothing: %d, want 404", code)
@@ -128,7 +128,7 @@ func TestServe(t *testing.T) {
 		return b, nil
 	}
 	if code := a.main(ctx, []string{"client", "--serve", "--port", fmt.Sprint(port), "--metrics", "127.0.0.1:0"}); code != 0 {
-		t.Errorf("exit %d", code)
+		t.Errorf("exit %d; want 0", code)
 	}
 	if b.err != nil {
 		t.Errorf("the port was not served during the status query: %v", b.err)

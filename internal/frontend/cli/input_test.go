@@ -25,7 +25,7 @@ func TestErrorsShortenLongInput(t *testing.T) {
 		"transfer 1 2 LONG", "transfer 1 2 3 --id LONG", "account open a --currency LONG", "history 1 --cursor LONG", "history 1 --limit LONG",
 		"get-transfer LONG", "file-transfer LONG", "file-transfer " + newFile(t, "long.csv", "1,2,"+long[:4000])} {
 		if code, text := runLine(t, c, strings.ReplaceAll(line, "LONG", long)); code == exit.OK || strings.Contains(text, long[:101]) {
-			t.Errorf("%s: exit %d and %d bytes: %.300s", line, code, len(text), text)
+			t.Errorf("%s: exit %d and %d bytes: %.300s; want a failure that quotes at most 100 bytes of the input", line, code, len(text), text)
 		}
 	}
 }

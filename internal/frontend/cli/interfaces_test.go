@@ -237,7 +237,7 @@ func (a storyAnswer) outcome(q storyRequest) string {
 func decodeStory(t *testing.T, text []byte) (a storyAnswer) {
 	t.Helper()
 	if err := json.Unmarshal(text, &a); err != nil {
-		t.Fatalf("%v: %s", err, text)
+		t.Fatalf("cannot decode the answer: %v: %s", err, text)
 	}
 	return a
 }

@@ -42,7 +42,7 @@ func TestAdditionIsSavedAndCanBeRepeated(t *testing.T) {
 		}
 		again, err := r.Plan(bank)
 		if err != nil || len(again.Missing) > 0 || !slices.Equal(again.Servers, a.Servers) {
-			t.Errorf("repeated: %+v, %v", again, err)
+			t.Errorf("repeated: %+v, %v; want the same servers, with none missing", again, err)
 		}
 		commands = a.Commands("bank.toml", "bank.key")
 	}
@@ -53,7 +53,7 @@ func TestAdditionIsSavedAndCanBeRepeated(t *testing.T) {
 		}
 	}
 	if parsed, _, err := config.Parse([]byte(config.Format(bank)), "backup"); err != nil || !reflect.DeepEqual(parsed, bank) {
-		t.Errorf("formatted and parsed: %+v, %v", parsed, err)
+		t.Errorf("formatted and parsed: %+v, %v; want %+v", parsed, err, bank)
 	}
 }
 

@@ -118,7 +118,7 @@ func TestAppendAndRemove(t *testing.T) {
 		changed, err := AppendSplits(path, want)
 		got, storage, loadErr := config.Load(path)
 		if changed != first || err != nil || loadErr != nil || !reflect.DeepEqual(got, want) || storage.MaxLogMiB != 9 {
-			t.Fatalf("changed %v, %v: %v, %v", changed, err, got, loadErr)
+			t.Fatalf("changed %v, %v: %v, %v; want changed %v, the topology %v, and MaxLogMiB still 9", changed, err, got, loadErr, first, want)
 		}
 	}
 	if _, err := AppendSplits(path, grown(t, founded, 2, "g")); !errors.Is(err, ErrOtherSplit) {
@@ -128,7 +128,7 @@ func TestAppendAndRemove(t *testing.T) {
 		t.Error("splits must be removable, the last one first")
 	}
 	if got, _ := os.ReadFile(path); string(got) != text {
-		t.Errorf("the file is now:\n%s", got)
+		t.Errorf("the file is now:\n%s\nwant the original text:\n%s", got, text)
 	}
 }
 
@@ -144,7 +144,7 @@ func TestAFileThatCannotBeExtendedIsLeftAlone(t *testing.T) {
 	}
 	_, err = AppendSplits(path, grown(t, bank, 1, "d"))
 	if got, _ := os.ReadFile(path); err == nil || string(got) != text {
-		t.Errorf("%v, and the file is now:\n%s", err, got)
+		t.Errorf("got error %v; want an error and an unchanged file, which is now:\n%s", err, got)
 	}
 }
 
@@ -170,6 +170,6 @@ func TestAPreparedServerKeepsItsPort(t *testing.T) {
 	port := l.Addr().(*net.TCPAddr).Port
 	r := SplitRequest{Runs: func(s shard.Server) bool { return s == shard.Server{ID: 10, Addr: l.Addr().String()} }}
 	if own, other := nextPort(10, "127.0.0.1", port-1, r.Runs), nextPort(11, "127.0.0.1", port-1, r.Runs); own != port || other == port {
-		t.Errorf("server 10 listens on %d, and got %d; server 11 got %d", port, own, other)
+		t.Errorf("server 10 listens on %d, and got %d; server 11 got %d; want only server 10 to get that port", port, own, other)
 	}
 }

@@ -30,7 +30,7 @@ func TestUnitForbidsFoundingAfterTheFirstStart(t *testing.T) {
 		cmd.Dir = t.TempDir()
 		cmd.Stderr = os.Stderr
 		if got, err := cmd.Output(); err != nil || string(got) != "[]\n"+want+want {
-			t.Errorf("with %q after the first start: %v\n%s", between, err, got)
+			t.Errorf("with %q after the first start: %v\n%s\nwant %q", between, err, got, "[]\n"+want+want)
 		}
 	}
 }
