@@ -31,7 +31,8 @@ func newBackupOperator(t *testing.T) backupOperator {
 	return backupOperator{t, openBank(t, served.Topology), t.TempDir()}
 }
 
-// run runs a command, which may warn only if the wanted words do.
+// run runs a command, and checks that it exits with want and prints words. The output may contain a
+// warning only if words contains "warning:".
 func (o backupOperator) run(want int, words string, args ...string) {
 	o.Helper()
 	code, out, errs := runFake(staysOpen{o.bank}, "", map[string]string{"COLUMNS": "200"}, args...)

@@ -17,7 +17,8 @@ import (
 	"raftbank/lab/fixtures/sessiontest"
 )
 
-// TestSignedBackups follows an operator and an auditor. Package proof tests the forgeries of rows.
+// TestSignedBackups takes signed backups as an operator would, and verifies them as an auditor
+// would. Forged rows are tested in package proof.
 func TestSignedBackups(t *testing.T) {
 	if testing.Short() {
 		t.Skip("starts servers")

@@ -14,7 +14,8 @@ import (
 	"raftbank/lab/fixtures/sessiontest"
 )
 
-// TestPruneAndRedact follows an operator with encrypted backups. Package prune tests the failures.
+// TestPruneAndRedact runs the commands that prune and redact encrypted backups. Failures during a
+// prune are tested in package prune.
 func TestPruneAndRedact(t *testing.T) {
 	if testing.Short() {
 		t.Skip("starts servers")

@@ -254,7 +254,7 @@ func TestCommonMistakesAreExplained(t *testing.T) {
 		{"account set bob:eur --state closed", 3, "account bob:eur cannot be closed"},
 		{"balance @world --at 2020-01-01", 0, "@world had not been used at that time"},
 		{"balance @world --at 2030-01-01", 0, "@world EUR -53.00 provisional"},
-		{"balance ann:eur --at 2999-01-01", 0, "ann:eur 1970-01-01T00:"}, // which is now
+		{"balance ann:eur --at 2999-01-01", 0, "ann:eur 1970-01-01T00:"}, // a future time is shown as the present
 		{"history ann:eur --cluster 1", 2, "--cluster and --currency apply only to company accounts"},
 		{"history ann:eur --limit 1 --stale", 0, "older lines: raftbank history ann:eur --cursor"},
 		{"history ann:eur --limit 1 --stale", 0, "--stale --limit 1"},

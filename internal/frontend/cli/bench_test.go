@@ -95,6 +95,8 @@ refused: 2 insufficient funds
 	}
 }
 
+// A run fails on a violation or if a server died. An incomplete check is a failure only for a
+// spawned bank.
 func TestBenchVerdict(t *testing.T) {
 	ok, bad := true, false
 	died := errors.New("server 2 ended during the run: signal: killed")

@@ -10,7 +10,8 @@ import (
 	"raftbank/internal/frontend/cli/shell"
 )
 
-// booksStep is a command line with its exit code, and a part of its output in which blanks do not count.
+// booksStep is a command line with its expected exit code and a substring of its expected output.
+// Differences in white space are ignored.
 type booksStep struct {
 	line string
 	code int

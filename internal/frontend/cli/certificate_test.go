@@ -12,6 +12,8 @@ import (
 	"raftbank/lab/fixtures/certs"
 )
 
+// A renewed certificate is loaded only when its files are complete, valid and no longer changing.
+// Until then, the previous certificate stays in use.
 func TestCertificateRenewal(t *testing.T) {
 	ca := certs.New(t)
 	c, err := (&tlsArgs{CertFile: ca.CertFile, KeyFile: ca.KeyFile}).certificate()
@@ -85,6 +87,8 @@ func TestCertificateFlags(t *testing.T) {
 	}
 }
 
+// A directory that has only lost+found counts as empty. A second init there is refused, and leaves
+// the key file in place.
 func TestInitOnANewVolume(t *testing.T) {
 	volume := t.TempDir()
 	if err := os.Mkdir(filepath.Join(volume, "lost+found"), 0o700); err != nil {
@@ -97,6 +101,8 @@ func TestInitOnANewVolume(t *testing.T) {
 	}
 }
 
+// Kubernetes sets RAFTBANK_PORT to a URL for a Service named raftbank. That value is ignored, but
+// any other invalid port is an error.
 func TestPortVariableOfAService(t *testing.T) {
 	for value, want := range map[string]string{"tcp://10.96.0.12:9000": "9000", "8080": "8080", "eighty": ""} {
 		a := &App{Getenv: func(name string) string { return map[string]string{"RAFTBANK_PORT": value}[name] }}

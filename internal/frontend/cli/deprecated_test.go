@@ -12,7 +12,7 @@ import (
 	"raftbank/internal/frontend/report"
 )
 
-// sharedClient is like staysOpen, but keeps the methods that the interface bank lacks.
+// sharedClient is like staysOpen, but keeps the methods that the interface backend lacks.
 type sharedClient struct{ *client.Client }
 
 func (sharedClient) Close() error { return nil }

@@ -29,10 +29,11 @@ import (
 	"raftbank/lab/fixtures/sessiontest"
 )
 
-// planting is a request with text about ANN. Its id, reference, date, metadata key and metadata value
-// are each a word that occurs nowhere else. In the path, ID is its own id and OF that of the last root.
+// planting is a request that stores text about the customer ANN, which an erasure must remove. Its
+// id, reference, date, metadata key and metadata value are each a word that occurs nowhere else. In
+// the path, ID is replaced by the request's own id, and OF by the id of the latest root.
 type planting struct {
-	root       bool // it is erased by its id, and the others along with it
+	root       bool // erased by its own id; the other plantings are erased with their root
 	path, body string
 	status     int
 }
@@ -74,7 +75,7 @@ var plantings = []planting{
 	{false, "/v1/transfers/OF/refunds/ID", `"all":true`, 200},
 }
 
-// Words besides those of plantings.
+// Further words that the tests plant, besides the words of plantings.
 const (
 	accountKey, accountValue = "zqaccountkey", "zqaccountvalue"
 	bystanderWord            = "zqbystander"
@@ -208,7 +209,7 @@ func (b *plantedBank) routes() map[string]map[string]documentedRoute {
 	return doc.Paths
 }
 
-// readings has all that was read, by its kind and then by the request.
+// readings has the text of every response, by the kind of request and then by the request.
 type readings map[string]map[string]string
 
 func (r readings) add(kind, request, text string) {
@@ -218,7 +219,7 @@ func (r readings) add(kind, request, text string) {
 	r[kind][request] = text
 }
 
-// find returns a request of a kind whose answer has a word, or "".
+// find returns a request of the given kind whose response contains word, or "" if there is none.
 func (r readings) find(kind, word string) string {
 	for request, text := range r[kind] {
 		if strings.Contains(text, word) {
@@ -525,7 +526,8 @@ func (b *plantedBank) checkOtherRoutes(words []string) {
 	}
 }
 
-// TestLaterBackupSharesErasedRowsWithEarlierOnes keeps the documentation exact about backups.
+// TestLaterBackupSharesErasedRowsWithEarlierOnes checks a documented limit: a backup taken after an
+// erasure still has the erased text if it shares a directory with an earlier backup.
 func TestLaterBackupSharesErasedRowsWithEarlierOnes(t *testing.T) {
 	b, dir := newPlantedBank(t), t.TempDir()
 	b.backUp(dir)

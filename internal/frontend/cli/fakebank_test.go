@@ -517,7 +517,7 @@ func (b *fakeBank) Audit(context.Context) (client.Audit, error) {
 	return v, nil
 }
 
-// Refunds answers as a server that does not know them.
+// Refunds answers like a server that does not support refunds.
 func (b *fakeBank) Refunds(context.Context, client.RefundQuery) (client.Refunds, error) {
 	return client.Refunds{}, &client.Error{Code: client.CodeUsage}
 }

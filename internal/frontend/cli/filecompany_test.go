@@ -12,8 +12,8 @@ import (
 	"raftbank/lab/fixtures/sessiontest"
 )
 
-// companyBank returns a function that runs a command, in which FILE is a file with a text. It checks
-// the exit code and the output, and returns the output.
+// companyBank returns a function that runs a command, in which FILE is replaced by a file that
+// contains text. It checks the exit code and the output, and returns the output.
 func companyBank(t *testing.T, empty bool) func(command, text string, code int, says string) string {
 	served, stop := sessiontest.Serve()
 	t.Cleanup(stop)

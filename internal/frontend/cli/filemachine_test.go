@@ -19,8 +19,9 @@ import (
 	"raftbank/internal/frontend/cli/shell"
 )
 
-// TestNoLineIsPaidTwiceUnasked checks the rule of package payrun. A clerk runs, interrupts, edits and
-// overlaps files at random, and follows printed commands in any order. RAFTBANK_FILE_SEEDS runs more.
+// TestNoLineIsPaidTwiceUnasked checks the rule of package payrun: a line is paid again only if the
+// user asked for that. A simulated clerk runs, interrupts, edits and overlaps files at random, and
+// follows printed commands in any order. Set RAFTBANK_FILE_SEEDS to run more seeds.
 func TestNoLineIsPaidTwiceUnasked(t *testing.T) {
 	seeds := 16
 	_, _ = fmt.Sscan(os.Getenv("RAFTBANK_FILE_SEEDS"), &seeds)
@@ -50,7 +51,7 @@ type clerk struct {
 	bank    *client.Client
 	random  *rand.Rand
 	dir     string
-	prefix  string // of payees and batches, because all seeds share a bank
+	prefix  string // starts the names of payees and batches, because all seeds share a bank
 	exports bool   // the files are overlapping exports with bank-wide ids
 
 	payees  []string
@@ -132,7 +133,8 @@ func (k *clerk) write() string {
 
 const commandKinds = 6
 
-// typeCommand returns a run under a new name for n = 0, with --again for 1 and 2, and otherwise with neither.
+// typeCommand returns a command that runs the file: under a new batch name if n is 0, with --again
+// if n is 1 or 2, and otherwise with neither flag.
 func (k *clerk) typeCommand(n int) fileCommand {
 	rejected := filepath.Join(k.dir, fmt.Sprintf("%s-rejected%d.csv", k.prefix, k.runs))
 	line := fmt.Sprintf("file-transfer '%s' --from @world --strict --rejected '%s'", k.write(), rejected)

@@ -12,7 +12,8 @@ import (
 	"raftbank/internal/frontend/cli/payrun"
 )
 
-// fileStep runs a command on a file. Afterwards, bob:eur has the balance paid, in cents.
+// fileStep is a command to run on a file. paid is the balance, in cents, that bob:eur must have
+// afterwards.
 type fileStep struct {
 	command, text string
 	code          int
@@ -99,6 +100,8 @@ func TestAnotherSheetNeedsItsOwnBatch(t *testing.T) {
 	})
 }
 
+// An id column identifies a line within its batch, even if the lines are reordered. With
+// --global-ids, it identifies the line in the whole bank.
 func TestIDColumn(t *testing.T) {
 	const header, one, two = "id,from,to,amount\n", "1,ann:eur,bob:eur,1\n", "2,ann:eur,bob:eur,2\n"
 	runFileSteps(t, bankOfAnnAndBob(t), []fileStep{
@@ -132,7 +135,8 @@ func TestFilePartlyPaidWithoutItsColumns(t *testing.T) {
 	}
 }
 
-// Lines keep their order across windows, and a bad line in the last window stops the first.
+// A large file is processed in windows of payrun.WindowLines lines. Lines keep their order across
+// windows, and nothing is sent if the last window has an invalid line.
 func TestFileOfSeveralWindows(t *testing.T) {
 	text := strings.Repeat("1,2,10\n2,1,10\n", payrun.WindowLines/2+3)
 	b := newFakeBank("")

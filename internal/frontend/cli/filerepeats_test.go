@@ -29,7 +29,7 @@ type office struct {
 	day     int // counted from 1 May 2026
 	demo    bool
 	cancels int
-	broken  error // of every cancellation
+	broken  error // if set, every cancellation fails with this error
 }
 
 func newOffice(t *testing.T) *office {

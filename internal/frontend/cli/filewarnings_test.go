@@ -27,6 +27,8 @@ func TestOverlappingExportsRetryALineOnce(t *testing.T) {
 	o.want(fromShop+"--global-ids --batch week3 --fail-on-warning", "week3.csv", export, exit.Usage, "may still be unpaid")
 }
 
+// If a mistyped account is corrected and the batch is run again, the line is reported as "refused
+// earlier". The corrected file is also recognized as a repeat under other batch names.
 func TestCorrectedLineIsRefusedEarlier(t *testing.T) {
 	o := newOffice(t)
 	o.want(fromShop+"--batch july", "wages.csv", strings.Replace(payroll, "ben", "bne", 1), exit.OK, "there is no account bne:eur")

@@ -91,7 +91,8 @@ func (b *searchBank) run(wantCode int, wantText string, args ...string) {
 	}
 }
 
-// ownerLike returns a name with a prefix whose series passes a test.
+// ownerLike returns an owner's name that starts with prefix, and whose series passes test. The
+// series determines which cluster has the owner's accounts.
 func ownerLike(prefix string, test func(series uint32) bool) string {
 	for n := 0; ; n++ {
 		if name := fmt.Sprint(prefix, n); test(shard.SeriesOf(name)) {
@@ -126,7 +127,7 @@ func TestSearchAndTotals(t *testing.T) {
 	b.pay("operator", "in-1", "@world", mia, 1000, `,"reference":"top-up"`)
 	b.pay("operator", "in-2", "@world", noah, 1000, "")
 	b.pay(mia, "order-9", mia, shop, 100, `,"reference":"Café #4711","metadata":{"order":"4711","a[0]":"x"}`)
-	b.expect("operator", "q=4711", "Café #4711") // at once
+	b.expect("operator", "q=4711", "Café #4711") // the payment can be found without a delay
 	between := url.QueryEscape(time.Now().Format(time.RFC3339Nano))
 	b.pay(noah, "order-9", noah, rival, 20, `,"reference":"secret 4711"`)
 	b.do("operator", "PUT", "/v1/transfers/split", fmt.Sprintf(`{"reference":"INV/2026/4711","parts":[{"from":%q,"to":%q,"amount":"30"},

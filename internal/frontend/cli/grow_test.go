@@ -7,7 +7,8 @@ import (
 	"raftbank/internal/frontend/cli/exit"
 )
 
-// TestGrowUsage: these errors come before the bank is asked, which is nil here.
+// TestGrowUsage checks that usage errors are reported without contacting the bank. The test's
+// client is nil.
 func TestGrowUsage(t *testing.T) {
 	for line, want := range map[string]string{
 		"grow --hosts d,e,f":         "name the cluster to split",

@@ -18,6 +18,7 @@ func TestOnlyASmallClientServerGetsMoreHeadroom(t *testing.T) {
 	}
 }
 
+// A server leaves the garbage collector alone if the user has set GOGC or GOMEMLIMIT.
 func TestUserConfiguresTheCollector(t *testing.T) {
 	for name, value := range map[string]string{"GOGC": "100", "GOMEMLIMIT": "4GiB"} {
 		t.Run(name, func(t *testing.T) {

@@ -11,6 +11,8 @@ import (
 	"raftbank/lab/fixtures/sessiontest"
 )
 
+// A hold's id cannot be reused on another cluster. If two holds share an id anyway, commands ask
+// for --from to choose between them.
 func TestHoldIDOnTwoClusters(t *testing.T) {
 	served, stop := sessiontest.Serve()
 	t.Cleanup(stop)

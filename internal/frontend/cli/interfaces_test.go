@@ -50,11 +50,11 @@ var story = []struct{ request, outcome string }{
 	{"pay float @world shop:eur 1000", "@world shop:eur 1000"},
 	{"refund b3 b 500", "shop:eur ann:eur 500 + @fees shop:eur 50 = 500"},
 
-	// A part between the bank's own accounts is not paid back, and the answer says so.
+	// A part between company accounts is not paid back, and the answer says so.
 	{"pay tax ann:eur @fees 100 + @fees @world 19", "ann:eur @fees 100 + @fees @world 19 = 100"},
 	{"refund tax1 tax all", "@fees ann:eur 100 but not @fees @world 19"},
 
-	// An amount with two readings is refused, and its id stays unused.
+	// An ambiguous amount is refused, and its id stays unused.
 	{"pay c promo:eur shop:eur 500 + ann:eur shop:eur 9500", "promo:eur shop:eur 500 + ann:eur shop:eur 9500 = 10000"},
 	{"refund c1 c 500", "amount_ambiguous"},
 	{"refund c1 c 25 475", "shop:eur promo:eur 25 + shop:eur ann:eur 475 = 500"},
@@ -97,7 +97,7 @@ var story = []struct{ request, outcome string }{
 	{"refund h3 h1 1500", "shop:eur ann:eur 1500 + @fees shop:eur 30 = 1500"},
 }
 
-// storyBalances are what the story leaves.
+// storyBalances are the expected balances at the end of the story.
 var storyBalances = map[string]string{
 	"ann:eur": "98775", "ann:gift": "2000", "shop:eur": "11620", "promo:eur": "25", "psp:eur": "10175", "costs:eur": "325", "new:eur": "100",
 	"1": "8", "2": "12", "1001": "7", "1002": "13",
@@ -311,7 +311,7 @@ func sendOverHTTP(t *testing.T, api *httpapi.API, q storyRequest) storyAnswer {
 }
 
 func sendAsCommand(t *testing.T, c *client.Client, q storyRequest) storyAnswer {
-	euros := len(q.of) != 1 || !strings.Contains("ef", q.of) // those two are between numbered accounts
+	euros := len(q.of) != 1 || !strings.Contains("ef", q.of) // payments e and f are between numbered accounts
 	if q.verb == "pay" {
 		euros = strings.Contains(q.parts[0].From+q.parts[0].To, ":")
 	}
@@ -335,7 +335,7 @@ func sendAsCommand(t *testing.T, c *client.Client, q storyRequest) storyAnswer {
 	command := map[string]string{"pay": "transfer", "hold": "hold --until " + storyExpiry.Format(time.RFC3339), "capture": "hold capture", "refund": "refund"}[q.verb]
 	command += " "
 	if q.verb == "pay" && euros {
-		command += "--currency EUR " // for the parts between the bank's own accounts
+		command += "--currency EUR " // for the parts between company accounts
 	}
 	code, text := runLine(t, connected{Client: c}, fmt.Sprintf("%s%s --id %s -o json", command, strings.Join(parts, " + "), q.id))
 	a := decodeStory(t, []byte(text))

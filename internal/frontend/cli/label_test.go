@@ -9,6 +9,8 @@ import (
 	"raftbank/internal/frontend/cli/exit"
 )
 
+// init saves a valid label in the configuration. It refuses an invalid label, and any label if it
+// writes no configuration.
 func TestInitLabel(t *testing.T) {
 	out := filepath.Join(t.TempDir(), "bank")
 	for _, args := range [][]string{

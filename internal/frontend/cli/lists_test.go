@@ -27,7 +27,7 @@ import (
 const (
 	listedPayments   = 1010
 	listedHolds      = 1010
-	annsHolds        = 260 // of listedHolds
+	annsHolds        = 260 // included in listedHolds
 	listedAccounts   = 260
 	foundingAccounts = 750 // a closing has them too
 	listedChanges    = 260
@@ -39,8 +39,9 @@ const (
 type exportedList struct {
 	command, route string
 	identity       string // a column that identifies the items in both
-	items          int    // how many values it has
-	// own are the columns that only one interface has, and differ those whose cells may differ.
+	items          int    // the number of distinct values in that column
+	// own lists the columns that only one interface has. differ lists the columns whose cells may
+	// differ between the interfaces.
 	own, differ string
 }
 
@@ -215,8 +216,8 @@ func csvOf(t *testing.T, text string) [][]string {
 	return rows
 }
 
-// itemsBy returns the cells of a table's rows by column, under the value of one column. It leaves out
-// the pending lines of a statement, whose payments have another line.
+// itemsBy indexes a table's rows by their value in column. Each row maps column names to cells. It
+// leaves out the pending lines of a statement, whose payments have another line.
 func itemsBy(column string, rows [][]string) map[string]map[string]string {
 	items := map[string]map[string]string{}
 	for _, row := range rows[1:] {
@@ -231,7 +232,8 @@ func itemsBy(column string, rows [][]string) map[string]map[string]string {
 	return items
 }
 
-// sameInSheet reports whether a spreadsheet shows a cell of CSV, with a time rounded to seconds.
+// sameInSheet reports whether the text that a spreadsheet shows matches a CSV cell. The spreadsheet
+// rounds times to seconds.
 func sameInSheet(cell, shown string) bool {
 	if at, err := time.Parse(time.RFC3339, cell); err == nil {
 		got, err := time.ParseInLocation(time.DateTime, shown, at.Location())

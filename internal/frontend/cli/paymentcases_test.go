@@ -18,6 +18,8 @@ func TestShortfallIsShownBesideAvailable(t *testing.T) {
 	})
 }
 
+// A transfer from an account to itself is refused with id_conflict if its id has already paid.
+// Otherwise it is refused with same_account.
 func TestPayingOneselfUnderAPaidID(t *testing.T) {
 	key := client.NewID().String()
 	runBooksSteps(t, booksBank(t), []booksStep{

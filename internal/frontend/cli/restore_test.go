@@ -56,7 +56,8 @@ func (g generation) backUp() (dir string) {
 	return dir
 }
 
-// restore starts a bank from a backup, on other ports. The output of the command must have some words.
+// restore starts a bank from a backup, on other ports. The output of the command must contain
+// words.
 func (g generation) restore(backups, words string, flags ...string) generation {
 	g.Helper()
 	p, err := pointOf(g.Context(), backup.Dir(backups), "")
@@ -93,8 +94,9 @@ func (g generation) pay(from client.Account, references ...string) (position str
 	return page.Next
 }
 
-// wantEvents reads from a position. The outcome is the references of the events, after "resume:" if
-// the reader had to go back, or "other bank".
+// wantEvents reads the event feed from a position, and compares the events' references with want.
+// want starts with "resume:" if the reader must go back to an earlier position, and is "other bank"
+// if the position must be refused.
 func (g generation) wantEvents(position, want string) {
 	g.Helper()
 	var got []string
@@ -129,6 +131,8 @@ func (g generation) statementCursor(o client.HistoryOptions) string {
 	return h.Next
 }
 
+// Event positions and statement cursors from before a backup stay valid in the restored bank. Later
+// positions make the reader resume from the backup, and later cursors are refused.
 func TestPositionsAcrossRestores(t *testing.T) {
 	a := newGeneration(t)
 	early := a.pay(1, "a1")

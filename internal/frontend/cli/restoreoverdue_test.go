@@ -35,6 +35,8 @@ func (g generation) holdUntil(payer string, units uint64, end time.Time) string 
 	return r.Transfer.ID.String()
 }
 
+// A restore brings back a hold of 60.00 that had ended before a payout of "all". Sending the payout
+// again then pays only 40.00. To pay the original 100.00, the operator must release the hold first.
 func TestResentPayoutAfterAnOverdueHold(t *testing.T) {
 	g := newOverdueBank(t)
 	key := g.holdUntil("eva:eur", 60_00, time.Now().Add(-time.Minute))

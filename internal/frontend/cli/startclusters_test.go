@@ -23,6 +23,8 @@ func configuredStart(dataDir, configPath string, clusters *int) (*shard.Topology
 	return a.Topology, err
 }
 
+// --clusters sets the size of a new bank. For an existing bank, it must match the original or the
+// current number of clusters.
 func TestStartClusters(t *testing.T) {
 	one, grown, existing := t.TempDir(), t.TempDir(), t.TempDir()
 	split := shard.Split{Parent: 1, Child: 2, Servers: localBank(2).Clusters[1].Servers}

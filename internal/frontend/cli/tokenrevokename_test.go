@@ -12,6 +12,8 @@ import (
 	"raftbank/internal/server/daemon"
 )
 
+// A token created just after its name was revoked with --all must not be revoked too. It is dated
+// at the revocation's cutoff, while tokens of other names are not affected.
 func TestTokensCreatedAfterRevokingAName(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		key := filepath.Join(t.TempDir(), "bank.key")

@@ -75,7 +75,7 @@ func TestTransferAll(t *testing.T) {
 		{"transfer @world 4 50", exit.OK, ""},
 		{"transfer 4 13 all --id c", exit.Refused, "nothing available"},
 
-		// The payee's refusal is as permanent, and frees the money.
+		// A refusal by the payee is permanent too, and releases the payer's reserved money.
 		{"account set 14 --state frozen", exit.OK, ""},
 		{"transfer 6 14 all --id d", exit.Refused, "account 14 does not allow credits"},
 		{"account set 14 --state open", exit.OK, ""},

@@ -24,7 +24,9 @@ func idWorkbook(t *testing.T, format string, ids ...any) string {
 	return data.String()
 }
 
-// A CSV file with the ids that 718673ab read from a workbook sends what that release sent.
+// An earlier release (commit 718673ab) read the ids of a workbook differently, such as 004711 as
+// 4711. The test imitates that release by paying a CSV file with those ids, and checks that the
+// workbook does not pay the same lines again.
 func TestWorkbookIDsAcrossReleases(t *testing.T) {
 	const x, y, z, rounded = "1766750400.123451", "1766750400.123452", "1766750401.123451", "1766750400.12345"
 	const doubt = "may or may not have been paid"

@@ -28,6 +28,8 @@ func grown(t *testing.T, bank *shard.Topology, parent shard.ID, hosts ...string)
 	return next
 }
 
+// A repeated or resumed grow command selects the same split again. A request with other hosts or
+// another child gets a new split.
 func TestChoose(t *testing.T) {
 	founded, local := onMachines(), shard.DefaultTopology()
 	once, other := grown(t, founded, 1, "d", "e", "f"), grown(t, founded, 2, "g")
@@ -148,6 +150,7 @@ func TestAFileThatCannotBeExtendedIsLeftAlone(t *testing.T) {
 	}
 }
 
+// If this machine lacks the key file, the commands copy it from one of the bank's machines.
 func TestCommandsWithoutTheKey(t *testing.T) {
 	bank := grown(t, onMachines(), 1, "[fd00::1]")
 	got := NewServers{Bank: bank, Split: bank.Splits()[0], Config: "my bank.toml"}.Commands()

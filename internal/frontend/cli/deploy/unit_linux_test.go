@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-// TestUnitForbidsFoundingAfterTheFirstStart runs the unit's commands around a script that stands for
+// TestUnitForbidsFoundingAfterTheFirstStart runs the unit's commands around a script that simulates
 // what happens to the data directory between two starts.
 func TestUnitForbidsFoundingAfterTheFirstStart(t *testing.T) {
 	unit, err := units.ReadFile("systemd/raftbank@.service")
