@@ -62,7 +62,7 @@ func TestStandard(t *testing.T) {
 		names := map[string]bool{}
 		for _, r := range Standard(quick, 5) {
 			if err := r.Options.Validate(testTopology(r.Shards, 1000)); err != nil || names[r.Name] || r.Options.Seed != 5 {
-				t.Errorf("row %s: %v, or twice, or without the seed", r.Name, err)
+				t.Errorf("row %s: want valid options, a unique name and seed 5; validation returned %v", r.Name, err)
 			}
 			names[r.Name] = true
 		}

@@ -93,15 +93,15 @@ func TestRatiosRuns(t *testing.T) {
 	}
 	for _, r := range v.Rows[:7] {
 		if r.Ratio != nil || r.Better != "" || r.Undecided != notComparable {
-			t.Errorf("with a run that committed nothing: %+v", r)
+			t.Errorf("with a run that committed nothing: %+v; want it to be not comparable", r)
 		}
 	}
 	if len(v.Notes) == 0 || v.Notes[0] != "the second run failed: server 2 ended" {
-		t.Errorf("notes: %q", v.Notes)
+		t.Errorf("notes: %q; want the failure of the second run first", v.Notes)
 	}
 	reads := &report.Bench{Kinds: []report.KindPerformance{{Kind: "read", Committed: 10, TPS: 5, LatencyUs: report.LatencyUs{P50: 7, Max: 9}}}}
 	if v, err := Ratios(read(t, reads), read(t, reads)); err != nil || v.Rows[0].Figure != "reads per second" || *v.Rows[0].Ratio != 1 {
-		t.Errorf("reads: %+v, %v", v, err)
+		t.Errorf("reads: %+v, %v; want reads per second with a ratio of 1", v, err)
 	}
 }
 
@@ -132,7 +132,7 @@ func TestRatiosNeedEnoughDisjointRuns(t *testing.T) {
 	notes.add("one", []string{"seed: 1 and 2", "batch: 1 and 2"})
 	notes.add("two", []string{"seed: 1 and 2"})
 	if got := notes.lines(2); !slices.Equal(got, []string{"seed: 1 and 2", "batch: 1 and 2 (row one)"}) {
-		t.Errorf("notes: %q", got)
+		t.Errorf("notes: %q; want the seed for all rows, and the batch for row one", got)
 	}
 }
 
@@ -151,7 +151,7 @@ func TestRatiosSuites(t *testing.T) {
 		t.Errorf("got %+v, want two ratios of 0.5, with b better in row one and a better in the other row", v.Rows)
 	}
 	if v, err := Ratios(read(t, suite(1, 1, "batches")), read(t, suite(1, 1, "shards"))); err != nil || len(v.Rows) != 1 {
-		t.Errorf("one row in common: %+v, %v", v, err)
+		t.Errorf("one row in common: %+v, %v; want one row", v, err)
 	}
 	none := &Suite{Rows: []SuiteRow{}}
 	if _, err := Ratios(read(t, none), read(t, none)); err == nil {
@@ -167,7 +167,7 @@ func TestReadResultsRefusesInvalidFiles(t *testing.T) {
 		t.Error("a file that is not there was read")
 	}
 	if _, err := ReadResults(write(t, "other.json", map[string]int{"x": 1})); err == nil || !strings.Contains(err.Error(), "is not a result") {
-		t.Errorf("another file: %v", err)
+		t.Errorf("another file: %v; want an error that it is not a result", err)
 	}
 	if _, err := ReadResults(write(t, "text.json", "hello")); err == nil {
 		t.Error("a text was read")

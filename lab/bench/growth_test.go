@@ -24,11 +24,11 @@ func TestGrowth(t *testing.T) {
 				t.Errorf("row %s: %v", r.Name, err)
 			}
 			if names[r.Name] || r.Options.Seed != 5 {
-				t.Errorf("row %s: twice, or without the seed", r.Name)
+				t.Errorf("row %s: want a unique name and seed 5", r.Name)
 			}
 			first := r.Group != last
 			if first && groups[r.Group] {
-				t.Errorf("row %s: its group stands in two places", r.Name)
+				t.Errorf("row %s: the rows of its group are not adjacent", r.Name)
 			}
 			if first && (r.Share > 0 || r.Window > 1) {
 				t.Errorf("row %s needs the first row of its group, and is it", r.Name)
@@ -52,6 +52,6 @@ func TestWindowTPS(t *testing.T) {
 		}
 	}
 	if got := WindowTPS(&report.Bench{Seconds: 60}, 1); got != 0 {
-		t.Errorf("without a timeline: %g", got)
+		t.Errorf("without a timeline: %g; want 0", got)
 	}
 }

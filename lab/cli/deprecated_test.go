@@ -64,7 +64,7 @@ func TestOldSim(t *testing.T) {
 	}
 	code, out, errs := run(deprecatedCommand, "sim", "--seed", "1", "--seeds", "1", "--duration", "500ms", "-q")
 	if code != 0 || errs != "" || !strings.HasPrefix(out, "what\titem\tcount\n") || !strings.Contains(out, "\nbank\tlog_entries\t") {
-		t.Errorf("exit %d\n%s%s", code, out, errs)
+		t.Errorf("exit %d, want 0, tab-separated counts and nothing on stderr\n%s%s", code, out, errs)
 	}
 }
 
@@ -86,7 +86,7 @@ func TestOldLinearizability(t *testing.T) {
 		t.Errorf("got %+v, want two accounts, the second being 1007, and all money moved back", v)
 	}
 	if again := runOld[linear.Report](t, 0, "check", "linearizability", "--history", history); again.Transfers != v.Transfers || again.Reads != v.Reads {
-		t.Errorf("from the file %+v, recorded %+v", again, v)
+		t.Errorf("from the file %+v, recorded %+v; want the same numbers of transfers and reads", again, v)
 	}
 	c, err := client.Open(t.Context(), bank.Topology.Clusters[0].Servers[0].Addr)
 	if err != nil {

@@ -47,18 +47,18 @@ func TestUsage(t *testing.T) {
 		}
 	}
 	if code, out, errs := run("sim", "--help"); code != 0 || errs != "" || !strings.Contains(out, "crash-io") {
-		t.Errorf("exit %d\n%s%s", code, out, errs)
+		t.Errorf("exit %d, want 0, crash-io in the output and nothing on stderr\n%s%s", code, out, errs)
 	}
 }
 
 func TestSimulate(t *testing.T) {
 	code, out, errs := run("sim", "--seed", "1", "--seeds", "3", "--duration", "500ms", "--faults", "none", "--twice", "3")
 	if code != 0 || !strings.Contains(out, "3 seeds from 1, 0 failed") || !strings.Contains(out, "never reached") {
-		t.Errorf("exit %d\n%s%s", code, out, errs)
+		t.Errorf("exit %d, want 0, three passing seeds and the marks that were never reached\n%s%s", code, out, errs)
 	}
 	code, out, errs = run("sim", "--seed", "1", "--seeds", "1", "--duration", "500ms", "--trace")
 	if code != 0 || !strings.Contains(out, "1 seed from 1, 0 failed") || strings.Count(out, "\n") < 100 {
-		t.Errorf("exit %d\n%s%s", code, out, errs)
+		t.Errorf("exit %d, want 0, one passing seed and a trace of at least 100 lines\n%s%s", code, out, errs)
 	}
 }
 
@@ -67,6 +67,6 @@ func TestTraceHashIsTheSameWithTrace(t *testing.T) {
 	_, _, plain := run(args...)
 	_, _, traced := run(append(args, "--trace")...)
 	if !strings.Contains(plain, "trace hash ") || plain != traced {
-		t.Errorf("without --trace: %swith it: %s", plain, traced)
+		t.Errorf("want equal trace hashes; without --trace: %swith it: %s", plain, traced)
 	}
 }

@@ -49,7 +49,7 @@ func TestSearch(t *testing.T) {
 			seed = c.report.Seed
 		}
 		if err != nil || seed != tc.wantSeed || last != tc.wantLast || c.budget != tc.wantBudget {
-			t.Errorf("%s: caught by seed %d, ran up to %d, budget %d, error %v", name, seed, last, c.budget, err)
+			t.Errorf("%s: caught by seed %d, ran up to %d, budget %d, error %v; want %d, %d, %d and no error", name, seed, last, c.budget, err, tc.wantSeed, tc.wantLast, tc.wantBudget)
 		}
 	}
 }
@@ -104,7 +104,7 @@ func TestInvalidProfileNamesItsLine(t *testing.T) {
 		}
 	}
 	if _, err := readProfiles(writeMutations(t, "profile: 30 --nope")); err == nil || !strings.Contains(err.Error(), "p.txt:3: ") {
-		t.Errorf("in a mutation file: %v", err)
+		t.Errorf("in a mutation file: %v; want an error at p.txt:3", err)
 	}
 }
 

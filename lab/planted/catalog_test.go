@@ -32,7 +32,7 @@ func TestRead(t *testing.T) {
 		t.Errorf("got %+v, want %+v", c.Bugs, want)
 	}
 	if !maps.Equal(c.Constants, map[string]Bug{"EarlyAck": 7, "IDLost": 2}) {
-		t.Errorf("got the constants %v", c.Constants)
+		t.Errorf("got the constants %v; want EarlyAck = 7 and IDLost = 2", c.Constants)
 	}
 }
 

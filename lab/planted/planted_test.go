@@ -12,7 +12,7 @@ import (
 func TestNamed(t *testing.T) {
 	for _, b := range All() {
 		if got, ok := Named(b.Name); !ok || got != b {
-			t.Errorf("Named(%q) = %+v, %v", b.Name, got, ok)
+			t.Errorf("Named(%q) = %+v, %v; want %+v", b.Name, got, ok, b)
 		}
 	}
 	if _, ok := Named("no-such-bug"); ok {

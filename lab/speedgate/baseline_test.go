@@ -19,7 +19,7 @@ func TestParseBaseline(t *testing.T) {
 	}
 	for _, text := range []string{"", "commit " + id + "\n", "commit " + id + "\nreason \n", "commit HEAD\nreason x\n", "commit a1a1a1a1\nreason x\n"} {
 		if _, err := parseBaseline(text); err == nil {
-			t.Errorf("accepted %q", text)
+			t.Errorf("accepted %q; want an error", text)
 		}
 	}
 }

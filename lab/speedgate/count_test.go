@@ -15,7 +15,7 @@ func TestParseInstructions(t *testing.T) {
 	}
 	for _, damaged := range []string{"", file, file + "summary: 44\n"} {
 		if _, err := parseInstructions(strings.NewReader(damaged)); err == nil {
-			t.Errorf("accepted %q", damaged)
+			t.Errorf("accepted %q; want an error", damaged)
 		}
 	}
 }
@@ -30,7 +30,7 @@ func TestMissingBackgroundWorkFails(t *testing.T) {
 		after := maps.Clone(done)
 		after[name] = 5
 		if checkBackgroundWork(before, after) == nil {
-			t.Errorf("accepted %v", after)
+			t.Errorf("accepted %v; want an error", after)
 		}
 	}
 	if checkSums(&workload{summed: true}, &cost{Functions: map[string]float64{"???": 48000}}) == nil {

@@ -107,7 +107,7 @@ func TestUnusableLocationEndsTheServiceButAnOutageDoesNot(t *testing.T) {
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			if err := newScript(func(time.Duration) error { return failure }).runFor(t, time.Hour); (err != nil) != ends {
-				t.Errorf("%v: ended with %v", failure, err)
+				t.Errorf("%v: ended with %v; want an error: %t", failure, err, ends)
 			}
 		})
 	}
@@ -119,7 +119,7 @@ func TestServiceStopsDespiteABackupThatHangs(t *testing.T) {
 		defer close(hung)
 		err := newScript(func(time.Duration) error { return <-hung }).runFor(t, time.Minute)
 		if took := time.Since(began) - time.Minute; err != nil || took >= 10*time.Second {
-			t.Errorf("ended with %v after %v", err, took)
+			t.Errorf("ended with %v after %v; want no error within 10 s", err, took)
 		}
 	})
 }

@@ -38,7 +38,7 @@ func TestLiveReportsCompletedSeconds(t *testing.T) {
 	c := &clock{time.Unix(1000, 0)}
 	s := New(c.now)
 	if v := getLive(t, s); len(v.Seconds) != maxSeconds || len(v.Failed) != 0 {
-		t.Errorf("at first: %+v", v)
+		t.Errorf("at first: %+v; want %d seconds and no failures", v, maxSeconds)
 	}
 	for range 3 {
 		s.Observe(result(client.Committed, client.Cross, 2*time.Millisecond))
@@ -72,7 +72,7 @@ func TestFailuresAreListedUntilARetryCommits(t *testing.T) {
 		s.Observe(poor)
 	}
 	if v := getLive(t, s); len(v.Failed) != maxFailed || v.Failed[0].ID != poor.Transfer.ID || v.Failed[0].Available != "2" || v.Failed[0].From != "name-1" {
-		t.Errorf("after %d refusals: %+v", maxFailed+1, v.Failed)
+		t.Errorf("after %d refusals: %+v; want %d failures, the newest from name-1 with 2 available", maxFailed+1, v.Failed, maxFailed)
 	}
 	retried := result(client.Unknown, client.Cross, time.Second)
 	s.Observe(retried)
@@ -110,10 +110,10 @@ func TestOnlyRecentTracesAreKept(t *testing.T) {
 		s.Observe(r)
 	}
 	if got := get(first.Transfer.ID.String()); got != nil || len(s.traces) != maxTraces {
-		t.Errorf("the oldest of %d transfers has %v; %d are kept", maxTraces+1, got, len(s.traces))
+		t.Errorf("the oldest of %d transfers has %v; %d are kept; want no steps for it, and %d kept", maxTraces+1, got, len(s.traces), maxTraces)
 	}
 	if got := get("nonsense"); got != nil {
-		t.Errorf("nonsense: %v", got)
+		t.Errorf("an invalid id has the steps %v, want none", got)
 	}
 }
 

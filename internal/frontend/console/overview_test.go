@@ -63,7 +63,7 @@ func TestActivityHasEveryDayOfTheBusiestCurrencyFirst(t *testing.T) {
 		currencies = append(currencies, a.Currency)
 	}
 	if !slices.Equal(currencies, []client.Currency{"USD", "EUR", ""}) || got.Days[0] != "2026-04-04" || got.Days[29] != "2026-05-03" {
-		t.Fatalf("got %q on %v", currencies, got.Days)
+		t.Fatalf("got %q on %v; want USD, EUR and the unnamed currency, from 2026-04-04 to 2026-05-03", currencies, got.Days)
 	}
 	f := got.Currencies[0].Figures[0]
 	if want := "5" + strings.Repeat(" 0", 28) + " -5"; strings.Join(f.Days, " ") != want || f.Total != "0" {

@@ -69,7 +69,7 @@ func TestOpenBankServesOnlyLocalCallers(t *testing.T) {
 	} {
 		api := New(Options{Bank: &fake{}, Listen: &net.TCPAddr{IP: net.ParseIP(x.listen)}})
 		if got, text, _ := send(t, api, request("GET", x.path, "", x.headers...)); got != x.want {
-			t.Errorf("on %s, %v, %s: %d %s", x.listen, x.headers, x.path, got, text)
+			t.Errorf("on %s, %v, %s: %d %s; want status %d", x.listen, x.headers, x.path, got, text, x.want)
 		}
 	}
 	b := &fake{}
@@ -146,14 +146,14 @@ func TestProtectedRoutesRequireATokenWithTheirRight(t *testing.T) {
 			r := request(method, path, "", "Authorization: "+x.header)
 			status, text, p := send(t, api, r)
 			if p == nil || p.Code != x.code || !strings.Contains(p.Detail, x.detail) || !strings.Contains(p.Detail, "raftbank token create") && x.detail != "not valid yet" {
-				t.Errorf("%s with %q: %d %s", pattern, x.header, status, text)
+				t.Errorf("%s with %q: %d %s; want code %s with %q, and advice if a new token would help", pattern, x.header, status, text, x.code, x.detail)
 			}
 		}
 		if pattern == "GET /v1/events" { // it would wait for events
 			continue
 		}
 		if _, text, p := send(t, api, request(method, path, "", "Authorization: bearer "+sign(need.alternatives()[0], time.Hour))); p != nil && (p.Status == 401 || p.Status == 403) {
-			t.Errorf("%s with the right %s: %s", pattern, need, text)
+			t.Errorf("%s with the right %s: %s; want the request to be admitted", pattern, need, text)
 		}
 	}
 	if b.sent != nil {
@@ -166,7 +166,7 @@ func TestProtectedRoutesRequireATokenWithTheirRight(t *testing.T) {
 		}
 	}
 	if status, _, _ := send(t, api, request("GET", "/livez", "")); status != 200 {
-		t.Errorf("/livez: %d", status)
+		t.Errorf("/livez: %d; want 200", status)
 	}
 }
 
@@ -193,7 +193,7 @@ func TestLogin(t *testing.T) {
 		{sign("read", time.Hour), "Sec-Fetch-Site: same-site", 403},
 	} {
 		if c, w := login(x.token, cmp.Or(x.header, "X: y")); c != nil || w.Code != x.want {
-			t.Errorf("%.20q, %s: %d, cookie %v", x.token, x.header, w.Code, c)
+			t.Errorf("%.20q, %s: %d, cookie %v; want status %d and no cookie", x.token, x.header, w.Code, c, x.want)
 		}
 	}
 	c, w := login(sign("transfer", time.Hour))
@@ -227,7 +227,7 @@ func TestLogin(t *testing.T) {
 	w = httptest.NewRecorder()
 	api.ServeHTTP(w, request("POST", "/console/logout", "", cookie))
 	if c := w.Result().Cookies(); len(c) != 1 || c[0].MaxAge >= 0 || c[0].Value != "" || c[0].Name != cookieName {
-		t.Errorf("after the logout: %v", c)
+		t.Errorf("after the logout: %v; want the login cookie to be deleted", c)
 	}
 }
 

@@ -130,7 +130,7 @@ func TestEventTypesAreOptIn(t *testing.T) {
 	expect(t, apiForOwner(c, "bob"), "GET /v1/events/page?types=hold_ended", 200, `"reference":"room"`, `"expires_at":"3000-01-01T00:00:00Z"`, `!"transfer"`)
 	expect(t, api, "GET /v1/events/page?types=refused", 400)
 	if _, text, _ := send(t, api, request("GET", "/v1/events?after=now&wait=0", "", "Accept: application/json")); !strings.HasPrefix(text, `{"events":[]`) {
-		t.Errorf("an empty page: %s", text)
+		t.Errorf("an empty page: %s; want an empty array of events", text)
 	}
 }
 

@@ -140,10 +140,10 @@ func TestClientErrorsBecomeProblems(t *testing.T) {
 			t.Errorf("%v: got %+v, want status %d, applied %q and retry %q", x.err, p, x.status, x.applied, x.retry)
 		}
 		if got := readProblem(x.err).Status; got != x.read {
-			t.Errorf("%v: reading an account gave status %d", x.err, got)
+			t.Errorf("%v: reading an account gave status %d; want %d", x.err, got, x.read)
 		}
 		if again := p.GetHeaders().Get("Retry-After"); (again != "") != (x.status == 503 || x.status == 504) {
-			t.Errorf("%v: Retry-After %q", x.err, again)
+			t.Errorf("%v: Retry-After %q; want the header exactly for 503 and 504", x.err, again)
 		}
 	}
 	if p := problemOf(client.ErrUnauthorised); p.Status != 403 || !strings.Contains(p.Detail, "the client server's own token, not yours") {
@@ -158,7 +158,7 @@ func TestClientErrorsBecomeProblems(t *testing.T) {
 		t.Errorf("the refusal lacks its id, account or available amount: %s", text)
 	}
 	if _, _, p := send(t, newAPI(&fake{err: client.ErrCommitted}), request("DELETE", "/v1/transfers/"+idA, "")); p.Status != 409 || p.Applied != "yes" {
-		t.Errorf("too late to cancel: %+v", p)
+		t.Errorf("too late to cancel: %+v; want 409 with applied = yes", p)
 	}
 }
 
@@ -263,7 +263,7 @@ func TestRequestsBeyondALimitAreRefused(t *testing.T) {
 	exhaust(api.limits.anonymous)
 	for _, path := range []string{"/livez", "/readyz", "/healthz"} {
 		if status, text, _ := send(t, api, request("GET", path, "")); status != 200 {
-			t.Errorf("%s with exhausted quotas: %d %s", path, status, text)
+			t.Errorf("%s with exhausted quotas: %d %s; want 200", path, status, text)
 		}
 	}
 	api = newAPI(&fake{})
@@ -316,7 +316,7 @@ func TestClusterListFailsIfAClusterIsDown(t *testing.T) {
 	}
 	silent := client.Status{Error: &client.Error{Code: client.CodeUnavailable, Message: "no server of C4 answers"}}
 	if status, text, _ := send(t, newAPI(&fake{status: silent}), request("GET", "/v1/clusters", "")); status != 503 || !strings.Contains(text, "no server of C4") {
-		t.Errorf("with a silent cluster: %d %s", status, text)
+		t.Errorf("with a silent cluster: %d %s; want 503 that names C4", status, text)
 	}
 }
 
@@ -366,7 +366,7 @@ func TestTransfersAndHoldsThroughARealClient(t *testing.T) {
 		t.Errorf("a retry got a different response:\n%s%s", first, second)
 	}
 	if status, text, _ := send(t, api, request("PUT", path, strings.Replace(five, "5", "6", 1))); status != 409 {
-		t.Errorf("another transfer under the same id: %s", text)
+		t.Errorf("another transfer under the same id: %s; want 409", text)
 	}
 	held, hold, _ := send(t, api, request("PUT", "/v1/holds/"+idB, `{"from":"2","to":"1002","amount":"5","expires_at":"2030-01-01T00:00:00Z"}`))
 	captured, capture, _ := send(t, api, request("PUT", "/v1/holds/"+idB+"/captures/booking-12:1", `{"amount":"5"}`))
@@ -385,7 +385,7 @@ func TestTransfersAndHoldsThroughARealClient(t *testing.T) {
 		}
 	}
 	if _, text, _ := send(t, api, request("POST", "/v1/audits", "")); !strings.Contains(text, `"ok":true`) {
-		t.Errorf("audit: %s", text)
+		t.Errorf("audit: %s; want ok = true", text)
 	}
 	if status, text, _ := send(t, api, request("GET", "/v1/accounts/9999", "")); status != 404 {
 		t.Errorf("an account that no shard has: %s", text)
@@ -404,7 +404,7 @@ func TestProblemsShortenLongInput(t *testing.T) {
 		request("POST", "/v1/batches", `{"id":"`+long+`",`+five[1:]),
 	} {
 		if _, text, p := send(t, newAPI(&fake{}), r); p == nil || strings.Contains(text, long[:101]) {
-			t.Errorf("%s %.40s: %d bytes: %.300s", r.Method, r.URL, len(text), text)
+			t.Errorf("%s %.40s: %d bytes: %.300s; want a problem that quotes at most 100 bytes of the input", r.Method, r.URL, len(text), text)
 		}
 	}
 }

@@ -71,7 +71,7 @@ func TestBatchWithMissingAccounts(t *testing.T) {
 	}
 	_, text, p := send(t, api, request("POST", "/v1/batches", batchLine("e", "@world", "ann:eur")+"\n"+batchLine("f", "@world", "Ann")))
 	if p == nil || p.Code != codeInvalid || !strings.HasPrefix(p.Detail, "no transfer was sent: line 3: ") {
-		t.Errorf("an invalid name: %s", text)
+		t.Errorf("an invalid name: %s; want the whole batch refused because of line 3", text)
 	}
 	for account, want := range map[client.Account]string{ann: "10", bob: "0"} {
 		if b, err := c.Balance(t.Context(), account); err != nil || b.Balance != want {
@@ -124,7 +124,7 @@ func TestLimitsWhileReading(t *testing.T) {
 	}
 	part := `{"from":"1","to":"2","amount":"5"}` + strings.Repeat(" ", 100)
 	if got := outcomes(t, api, `{"id":"a","parts":[`+strings.Repeat(part+",", client.MaxParts-1)+part+"]}"); got != "a committed" {
-		t.Errorf("a transfer at the limit: %s", got)
+		t.Errorf("a transfer at the limit: %s; want it committed", got)
 	}
 }
 
@@ -156,7 +156,7 @@ func TestUnreadBatchAnswersAreBounded(t *testing.T) {
 		wg.Go(func() { _ = post(slow) })
 		synctest.Wait()
 		if err := post(discardResponse{}); err == nil || problemOf(err).Code != codeBusy {
-			t.Errorf("beyond the limit: %v", err)
+			t.Errorf("beyond the limit: %v; want code %s", err, codeBusy)
 		}
 		close(slow.wait)
 		wg.Wait()

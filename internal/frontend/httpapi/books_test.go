@@ -118,7 +118,7 @@ func TestReportsAndTheirFiles(t *testing.T) {
 		query = "after=" + page.Next
 	}
 	if got := strings.Join(names, " "); got != "ann:eur bob:eur carl:eur dora:eur paid-in sale" {
-		t.Errorf("the pages have %s", got)
+		t.Errorf("the pages have %s; want the four customers, paid-in and sale", got)
 	}
 
 	days := sold + "-" + sold
@@ -157,7 +157,7 @@ func TestJournalFileHasAllPages(t *testing.T) {
 	knownAt := get[client.JournalPage](m, "/v1/books/journal?limit=1").KnownAt.Format(time.RFC3339Nano)
 	text := m.want("clerk", "GET /v1/books/journal?format=hledger&to="+sold+"&known_at="+knownAt, "", 200)
 	if payments, heads := strings.Count(text, "; id: old-"), strings.Count(text, "account assets "); payments != client.MaxJournalPage+1 || heads != 1 {
-		t.Errorf("the journal has %d payments and %d heads", payments, heads)
+		t.Errorf("the journal has %d payments and %d heads; want %d and 1", payments, heads, client.MaxJournalPage+1)
 	}
 }
 
@@ -182,7 +182,7 @@ func TestReadsByEffectiveDate(t *testing.T) {
 		ids = append(ids, e.ID+"="+e.Balance)
 	}
 	if got := strings.Join(ids, " "); got != "sale=3817 forgotten=5007 paid-in=5000" {
-		t.Errorf("the statement has %s", got)
+		t.Errorf("the statement has %s; want sale=3817 forgotten=5007 paid-in=5000", got)
 	}
 	c.want("clerk", "GET "+entries+"&effective_from="+sold, "", 200, `"opening_balance":"5007"`, `"closing_balance":"3817"`)
 	c.want("clerk", "GET "+entries+"&known_at="+before+"&format=csv", "", 200, ",paid-in,", ",38.10,", "!forgotten")
@@ -307,7 +307,7 @@ func TestReportsHaveTimeAndAQuota(t *testing.T) {
 		w := &deadlineRecorder{ResponseRecorder: httptest.NewRecorder()}
 		m.api.ServeHTTP(w, request("GET", "/v1/books/"+path, "", "Authorization: Bearer clerk"))
 		if got := slices.Compact(w.minutes); w.Code != 200 || !slices.Equal(got, []int{30, 2}) {
-			t.Errorf("%s: status %d, deadlines in %v minutes", path, w.Code, got)
+			t.Errorf("%s: status %d, deadlines in %v minutes; want 200 and [30 2]", path, w.Code, got)
 		}
 	}
 	share, full := m.api.limits.reports.take(t.Context(), "clerk", m.api.limits.reports.quota.Size()/2)

@@ -26,7 +26,7 @@ func TestOwnersGetTheErasuresOfWhatTheySee(t *testing.T) {
 	const erasures = "GET /v1/events/page?types=text_erased"
 	expect(t, apiForOwner(c, "ann"), erasures, 200, `"erased":{"kind":"transfer","key":"`+paid.String()+`"}`, refused.String(), `"name":"ann:eur"`)
 	if text := expect(t, apiForOwner(c, "bob"), erasures, 200, paid.String(), "!"+refused.String(), "!ann"); strings.Count(text, `"erased"`) != 1 {
-		t.Errorf("the payee gets %s", text)
+		t.Errorf("the payee gets %s; want exactly one mark of erasure", text)
 	}
 	expect(t, apiForOwner(c, "eve"), erasures, 200, `"events":[]`)
 	expect(t, api, "GET /v1/events/page", 200, "!erased")

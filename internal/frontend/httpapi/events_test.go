@@ -58,7 +58,7 @@ func TestTheFeedReturnsNowAsAPositionWithoutEvents(t *testing.T) {
 	busy := &fake{events: []client.Events{{Next: "a"}, oneEvent("b")}}
 	page, err := bank.New(busy, nil).EventPage(t.Context(), bank.Unrestricted(), bank.EventQuery{EventQuery: client.EventQuery{After: client.Now}})
 	if err != nil || len(page.Events) > 0 || page.Next != "a" {
-		t.Errorf("page %+v, error %v", page, err)
+		t.Errorf("page %+v, error %v; want no events and the next position a", page, err)
 	}
 }
 
@@ -86,7 +86,7 @@ func TestEventStreamSendsAPositionWithEachEvent(t *testing.T) {
 		}
 	})
 	if status, _, p := send(t, newAPI(&fake{err: client.ErrOtherBank}), request("GET", "/v1/events?after=x", "")); status != 410 || p.Code != codeOtherBank {
-		t.Errorf("another bank: %d %+v", status, p)
+		t.Errorf("another bank: %d %+v; want 410 with code %s", status, p, codeOtherBank)
 	}
 }
 
@@ -104,7 +104,7 @@ func TestPositionAfterTheBackupSaysWhereToResume(t *testing.T) {
 		request("GET", "/v1/events?after=x", "", eventSourceHeaders...),
 	} {
 		if status, _, p := send(t, newAPI(restoredBank{&fake{}}), r); status != 410 || p.Code != codeOtherBank || p.Resume != "backup" {
-			t.Errorf("%s with %v: %d %+v", r.URL, r.Header, status, p)
+			t.Errorf("%s with %v: %d %+v; want 410 with code %s and resume = backup", r.URL, r.Header, status, p, codeOtherBank)
 		}
 	}
 }

@@ -62,7 +62,7 @@ func TestExportIsWholeAndOldestFirst(t *testing.T) {
 	}
 	lines, err := csv.NewReader(w.Body).ReadAll()
 	if err != nil || len(lines) != 1+payments {
-		t.Fatalf("%d lines: %v", len(lines), err)
+		t.Fatalf("%d lines: %v; want %d lines", len(lines), err, 1+payments)
 	}
 	for i := 1; i <= payments; i++ {
 		want := []string{at(i).UTC().Format("2006-01-02T15:04:05.000000Z"), fmt.Sprint("p", i), "bob:eur", "0.01", "EUR", fmt.Sprintf("%d.%02d", i/100, i%100)}
@@ -91,7 +91,7 @@ func TestExportKeepsTextAsText(t *testing.T) {
 		t.Error("a statement without an end is not marked as provisional")
 	}
 	if got := w.Header().Get("Content-Disposition"); got != "attachment; filename=statement-ann-eur.csv" {
-		t.Errorf("Content-Disposition: %s", got)
+		t.Errorf("Content-Disposition: %s; want the file name statement-ann-eur.csv", got)
 	}
 }
 
@@ -105,7 +105,7 @@ func TestExportAsAWorkbookInATimeZone(t *testing.T) {
 		api.ServeHTTP(w, request("GET", annsStatement+"?time_zone=Asia/Tokyo"+query, "", "Accept: "+accept))
 		h := w.Header()
 		if h.Get("Content-Type") != xlsxContentType || h.Get("Content-Disposition") != "attachment; filename=statement-ann-eur.xlsx" || h.Get("Content-Length") != strconv.Itoa(w.Body.Len()) {
-			t.Errorf("%d bytes with %v", w.Body.Len(), h)
+			t.Errorf("%d bytes with %v; want the headers of statement-ann-eur.xlsx with that length", w.Body.Len(), h)
 		}
 		book, err := excelize.OpenReader(w.Body)
 		if err != nil {
@@ -113,7 +113,7 @@ func TestExportAsAWorkbookInATimeZone(t *testing.T) {
 		}
 		rows, err := book.GetRows("statement")
 		if want := []string{"2026-05-03 21:01:00", "p1", "bob:eur", "0.01"}; errors.Join(err, book.Close()) != nil || len(rows) != 2 || !slices.Equal(rows[1][:4], want) {
-			t.Errorf("rows %q, %v", rows, err)
+			t.Errorf("rows %q, %v; want a header and one row that begins with %q", rows, err, want)
 		}
 	}
 }
@@ -188,7 +188,7 @@ func TestExportNeedsAPreferenceForCSV(t *testing.T) {
 	} {
 		_, text, _ := send(t, api, request("GET", "/v1/accounts/ann:eur/holds", "", "Accept: "+accept))
 		if wantCSV && text != holds || !wantCSV && !strings.HasPrefix(text, "{") {
-			t.Errorf("Accept: %s gives %s", accept, text)
+			t.Errorf("Accept: %s gives %s; want CSV: %t", accept, text, wantCSV)
 		}
 	}
 }

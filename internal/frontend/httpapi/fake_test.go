@@ -342,7 +342,7 @@ func send(t *testing.T, api *API, r *http.Request) (int, string, *Problem) {
 		t.Fatal(err)
 	}
 	if got := a.Header.Get("Cache-Control"); got != "no-store" {
-		t.Errorf("%s %s: Cache-Control %q", r.Method, r.URL, got)
+		t.Errorf("%s %s: Cache-Control %q; want no-store", r.Method, r.URL, got)
 	}
 	if strings.Contains(string(text), "$schema") {
 		t.Errorf("%s %s: the answer has a $schema", r.Method, r.URL)

@@ -23,7 +23,7 @@ func fetch[T any](t *testing.T, api *API, method, path, body string) (v T) {
 	w := httptest.NewRecorder()
 	api.ServeHTTP(w, request(method, path, body))
 	if err := json.Unmarshal(w.Body.Bytes(), &v); err != nil || w.Code != http.StatusOK || w.Header().Get("Content-Type") != jsonContentType {
-		t.Fatalf("%s %s: %d %s %.300s: %v", method, path, w.Code, w.Header().Get("Content-Type"), w.Body, err)
+		t.Fatalf("%s %s: %d %s %.300s: %v; want 200 with valid JSON", method, path, w.Code, w.Header().Get("Content-Type"), w.Body, err)
 	}
 	return v
 }
@@ -41,7 +41,7 @@ func TestJSONBatch(t *testing.T) {
 	w := httptest.NewRecorder() // a batch sent as lines is answered in lines, whatever the headers say
 	api.ServeHTTP(w, request("POST", "/v1/batches", batchLine("a", "1", "1001"), "Accept: application/json"))
 	if w.Header().Get("Content-Type") != linesContentType || !strings.HasPrefix(w.Body.String(), `{"id":"a"`) {
-		t.Errorf("one line as application/json: %s %s", w.Header().Get("Content-Type"), w.Body)
+		t.Errorf("one line as application/json: %s %s; want a response in lines", w.Header().Get("Content-Type"), w.Body)
 	}
 }
 
@@ -202,7 +202,7 @@ func TestEventPageWaits(t *testing.T) {
 			start := time.Now()
 			page := fetch[bank.Events](t, newAPI(&fake{events: x.events}), "GET", "/v1/events/page?after=start"+x.query, "")
 			if took := time.Since(start); took != x.takes || len(page.Events) != x.want || page.Events == nil {
-				t.Errorf("%q: %+v after %v", x.query, page, took)
+				t.Errorf("%q: %+v after %v; want an array of %d events after %v", x.query, page, took, x.want, x.takes)
 			}
 		}
 	})
@@ -224,7 +224,7 @@ func TestEventPagesAndCaptures(t *testing.T) {
 		page := fetch[bank.Events](t, api, "GET", "/v1/events/page?limit=2&wait=30&after="+after, "")
 		after = page.Next
 		if len(page.Events) == 0 || len(page.Events) > 2 {
-			t.Fatalf("a page has %d events", len(page.Events))
+			t.Fatalf("a page has %d events; want 1 or 2", len(page.Events))
 		}
 		for _, e := range page.Events {
 			got = append(got, e.Transfer.ID+" "+e.Transfer.Hold)
@@ -234,7 +234,7 @@ func TestEventPagesAndCaptures(t *testing.T) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 	if _, text, _ := send(t, api, request("GET", "/v1/events?limit=3", "")); strings.Count(text, "\ndata: ") != 3 {
-		t.Errorf("a stream with limit=3:\n%s", text)
+		t.Errorf("a stream with limit=3 must have three events, got:\n%s", text)
 	}
 }
 
@@ -251,7 +251,7 @@ func TestRetryReturnsStoredText(t *testing.T) {
 		const text = `"reference":"first","date":"2026-05-03","metadata":{"k":"v"}`
 		for i, sent := range []string{text, text, `"reference":"second"`} {
 			if _, got, _ := send(t, api, request(x.method, x.path, fmt.Sprintf(x.body, sent))); !strings.Contains(got, text) {
-				t.Errorf("%s, request %d: %s", x.path, i+1, got)
+				t.Errorf("%s, request %d: %s; want it to contain %s", x.path, i+1, got, text)
 			}
 		}
 	}

@@ -43,7 +43,7 @@ func FuzzBatch(f *testing.F) {
 		b, err := readBatch(bank.Caller{}, text)
 		if err != nil {
 			if b != nil {
-				t.Fatalf("%q: %v, and %d transfers", text, err, len(b.orders))
+				t.Fatalf("%q: %v, and %d transfers; want no batch together with an error", text, err, len(b.orders))
 			}
 			return
 		}
@@ -61,7 +61,7 @@ func FuzzBatch(f *testing.F) {
 			lines = len(whole.Transfers)
 		}
 		if len(b.positions) != lines || len(b.orders) != lines {
-			t.Fatalf("%q: %d positions, %d transfers, %d lines", text, len(b.positions), len(b.orders), lines)
+			t.Fatalf("%q: %d positions, %d transfers, %d lines; want equal numbers", text, len(b.positions), len(b.orders), lines)
 		}
 		for _, o := range b.orders {
 			if id, err := client.TransferID(o.ID.Text); err != nil || id != o.ID.Key {

@@ -40,7 +40,7 @@ func TestLimiter(t *testing.T) {
 			t.Errorf("a token waited %s behind another's share: %v", time.Since(start), p)
 		}
 		if p := <-results; p == nil || !strings.Contains(p.Detail, "token a has used its share") {
-			t.Errorf("beyond a token's share: %v", p)
+			t.Errorf("beyond a token's share: %v; want a refusal that names token a", p)
 		}
 		wait("c", 2)
 		start = time.Now()
@@ -50,13 +50,13 @@ func TestLimiter(t *testing.T) {
 			t.Errorf("a small request waited %s behind a large one, want 1s: %v", time.Since(start), p)
 		}
 		if p := <-results; p == nil || !strings.Contains(p.Detail, "the limit is 4 MiB") {
-			t.Errorf("beyond the total: %v", p)
+			t.Errorf("beyond the total: %v; want a refusal that names the limit of 4 MiB", p)
 		}
 		small.release()
 		wait("c", 2)
 		first.release()
 		if p := <-results; p != nil || used(l) != 3<<20 || len(l.waiting) != 0 {
-			t.Errorf("after a release: %v, %d bytes are in use", p, used(l))
+			t.Errorf("after a release: %v, %d bytes are in use; want no refusal, 3 MiB in use and no waiting request", p, used(l))
 		}
 		if throttled != 4 {
 			t.Errorf("%d requests count as throttled, want the 4 that waited", throttled)
@@ -164,7 +164,7 @@ func TestConnectionLimitClosesTheOldestIdleConnections(t *testing.T) {
 		c.state(conn, http.StateClosed)
 	}
 	if len(c.all) != 1 || c.idle.Len() != 0 {
-		t.Errorf("%d connections are left, %d of them idle", len(c.all), c.idle.Len())
+		t.Errorf("%d connections are left, %d of them idle; want 1 and 0", len(c.all), c.idle.Len())
 	}
 }
 

@@ -109,7 +109,7 @@ func TestBatchSizes(t *testing.T) {
 				want = fmt.Sprint("the limit is ", maxBatchBytes)
 			}
 			if !strings.Contains(w.Body.String(), want) || taken != 0 {
-				t.Errorf("%d bytes, Content-Length %d: %.200s; %d bytes stay taken", size, length, w.Body, taken)
+				t.Errorf("%d bytes, Content-Length %d: %.200s; %d bytes stay taken; want a response with %q and 0 bytes taken", size, length, w.Body, taken, want)
 			}
 		}
 	}
@@ -145,7 +145,7 @@ func TestUnreadPagesAreBounded(t *testing.T) {
 				synctest.Wait()
 			}
 			if _, text, p := send(t, api, request("GET", path, "")); p == nil || p.Code != codeBusy {
-				t.Errorf("%s after %d unread ones: %.200s", path, most, text)
+				t.Errorf("%s after %d unread ones: %.200s; want code %s", path, most, text, codeBusy)
 			}
 			close(slow.wait)
 			<-time.After(time.Second)
@@ -169,7 +169,7 @@ func TestEventStreamIsNotBuffered(t *testing.T) {
 	w := httptest.NewRecorder()
 	newAPI(quiet{&fake{}}).ServeHTTP(w, request("GET", "/v1/events", "").WithContext(ctx))
 	if got := w.Result().Header.Get("X-Accel-Buffering"); got != "no" {
-		t.Errorf("X-Accel-Buffering: %q", got)
+		t.Errorf("X-Accel-Buffering: %q; want the value no", got)
 	}
 }
 

@@ -41,7 +41,7 @@ func TestGuardClosesTheLeastUsefulConnections(t *testing.T) {
 		connect(5)
 		garbage = 1 << 30
 		if got := open(); got != "01234" || log.Len() > 0 {
-			t.Fatalf("garbage alone left the connections %s open: %s", got, &log)
+			t.Fatalf("garbage alone left the connections %s open: %s; want 01234 and an empty log", got, &log)
 		}
 		connect(3)
 		for _, i := range []int{3, 1, 2, 4, 5, 7, 0} {
@@ -49,7 +49,7 @@ func TestGuardClosesTheLeastUsefulConnections(t *testing.T) {
 			<-time.After(time.Second)
 		}
 		if got := open(); got != "012457" || !strings.Contains(log.String(), "closed 2 of 8") {
-			t.Errorf("the connections %s are open: %s", got, &log)
+			t.Errorf("the connections %s are open: %s; want 012457, and a log line that 2 of 8 were closed", got, &log)
 		}
 	})
 }

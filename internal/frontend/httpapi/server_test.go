@@ -328,6 +328,6 @@ func TestTLSPortServesHTTP1AndHTTP2(t *testing.T) {
 		transport.CloseIdleConnections()
 	}
 	if responses := sendRaw(t, l.Addr().String(), []byte(payment("/v1/transfers/"+idA, five))); !strings.Contains(responses, "400 Bad Request HTTP/1.0") {
-		t.Errorf("plain HTTP got %q", responses)
+		t.Errorf("plain HTTP got %q; want 400 Bad Request", responses)
 	}
 }

@@ -71,12 +71,12 @@ func TestSignOn(t *testing.T) {
 		w := httptest.NewRecorder()
 		api.ServeHTTP(w, request(method, path, "", "Authorization: Bearer "+x.token, x.header))
 		if w.Code != x.status || !strings.Contains(w.Body.String(), x.says) || w.Header().Get(signOutHeader) != x.signOut {
-			t.Errorf("%s, %s, %.40s: %d %v %s", x.route, x.token, x.header, w.Code, w.Header(), w.Body)
+			t.Errorf("%s, %s, %.40s: %d %v %s; want status %d, the text %q and the sign-out URL %q", x.route, x.token, x.header, w.Code, w.Header(), w.Body, x.status, x.says, x.signOut)
 		}
 	}
 	status, text, _ := send(t, api, request("POST", "/console/login", `{"token":"`+idToken("reader")+`"}`))
 	if status != http.StatusBadRequest {
-		t.Errorf("an ID token in the sign-in form: %d %s", status, text)
+		t.Errorf("an ID token in the sign-in form: %d %s; want 400", status, text)
 	}
 }
 
@@ -87,7 +87,7 @@ func TestSignOnRequestEndsWithItsToken(t *testing.T) {
 		start := time.Now()
 		api.ServeHTTP(httptest.NewRecorder(), request("GET", "/console/live", "", "Authorization: Bearer "+idToken("reader")))
 		if took := time.Since(start); took != time.Minute {
-			t.Errorf("the request lasted %s", took)
+			t.Errorf("the request lasted %s; want one minute", took)
 		}
 	})
 }

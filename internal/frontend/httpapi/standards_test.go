@@ -93,7 +93,7 @@ func TestHeadOfEventsEnds(t *testing.T) {
 			api, start := newAPI(&fake{}), time.Now()
 			w := record(api, request("HEAD", "/v1/events", "", "Accept: "+kind))
 			if took := time.Since(start); took != 0 || w.Code != 200 || w.Header().Get("Content-Type") != kind || used(api.limits.readers) != 0 {
-				t.Errorf("%s: %d %v after %v, %d readers left", kind, w.Code, w.Header(), took, used(api.limits.readers))
+				t.Errorf("%s: %d %v after %v, %d readers left; want an immediate 200 of type %s, and no readers", kind, w.Code, w.Header(), took, used(api.limits.readers), kind)
 			}
 		}
 	})
@@ -135,7 +135,7 @@ func TestIfMatch(t *testing.T) {
 	} {
 		b := &fake{err: x.err}
 		if got, text, _ := send(t, newAPI(b), request(x.method, x.path, x.body, "If-Match: "+x.condition)); got != x.want || b.sent != nil {
-			t.Errorf("%+v: %d %s, sent %v", x, got, text, b.sent)
+			t.Errorf("%+v: %d %s, sent %v; want status %d and nothing sent", x, got, text, b.sent, x.want)
 		}
 	}
 }

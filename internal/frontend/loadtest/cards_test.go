@@ -49,7 +49,7 @@ func runCards(t *testing.T, f *fakeIssuer, rate float64) (all report.Bench, auth
 		all = m.Result()
 	})
 	if len(all.Kinds) != 2 || all.Kinds[1].Kind != "authorization" {
-		t.Fatalf("kinds: %+v", all.Kinds)
+		t.Fatalf("kinds: %+v; want two kinds, the second being authorization", all.Kinds)
 	}
 	return all, all.Kinds[1]
 }
@@ -58,10 +58,10 @@ func TestAPurchaseCountsOnceAndItsAuthorizationSeparately(t *testing.T) {
 	f := &fakeIssuer{fakeSystem: fakeSystem{result: committed}}
 	all, authorizations := runCards(t, f, 0)
 	if all.Committed != f.captures-1 { // the last purchase ends after the window
-		t.Errorf("%d transfers for %d captures", all.Committed, f.captures)
+		t.Errorf("%d transfers for %d captures; want one transfer fewer than captures", all.Committed, f.captures)
 	}
 	if authorizations.LatencyUs.P99 != 1000 || all.LatencyUs.P50 != 2000 {
-		t.Errorf("authorizations took %+v, and purchases %+v", authorizations.LatencyUs, all.LatencyUs)
+		t.Errorf("authorizations took %+v, and purchases %+v; want a p99 of 1000 us and a p50 of 2000 us respectively", authorizations.LatencyUs, all.LatencyUs)
 	}
 	if percent := 100 * f.adjustments / f.captures; percent < 15 || percent > 25 {
 		t.Errorf("%d%% of the purchases were adjusted, want about 20%%", percent)
@@ -80,7 +80,7 @@ func TestADeclinedPurchaseIsNotCaptured(t *testing.T) {
 	f := &fakeIssuer{fakeSystem: fakeSystem{result: client.Result{Outcome: client.Aborted, Reason: "no_debits"}}}
 	all, authorizations := runCards(t, f, 0)
 	if f.adjustments+f.captures+all.Committed != 0 || all.Aborted["no_debits"] != 1999 || authorizations.Aborted["no_debits"] != 1999 {
-		t.Errorf("%d adjustments, %d captures: %+v", f.adjustments, f.captures, all.Kinds)
+		t.Errorf("%d adjustments, %d captures: %+v; want nothing but 1999 authorizations refused with no_debits", f.adjustments, f.captures, all.Kinds)
 	}
 }
 

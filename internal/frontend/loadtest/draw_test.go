@@ -58,10 +58,10 @@ func TestSameSeedGeneratesSameTransfers(t *testing.T) {
 	for i := range a {
 		x := &a[i]
 		if x.From == x.To || x.From < 1 || x.From > 3000 || x.To < 1 || x.To > 3000 {
-			t.Fatalf("transfer %d goes from %d to %d", i, x.From, x.To)
+			t.Fatalf("transfer %d goes from %d to %d; want two different accounts in [1, 3000]", i, x.From, x.To)
 		}
 		if x.Amount.IsZero() || x.Amount.Cmp(client.Units(maxAmount)) > 0 || !x.ID.IsZero() {
-			t.Fatalf("transfer %d: amount %s, id %s", i, x.Amount, x.ID)
+			t.Fatalf("transfer %d: amount %s, id %s; want an amount in [1, %d] and the zero id", i, x.Amount, x.ID, maxAmount)
 		}
 	}
 }
@@ -184,11 +184,11 @@ func TestValidate(t *testing.T) {
 	}
 	o := testOptions(nil)
 	if err := o.Validate(testTopology(2, 1)); err == nil || !strings.Contains(err.Error(), "C1 has only 1 account: the load needs at least 2") {
-		t.Errorf("clusters of one account: %v", err)
+		t.Errorf("clusters of one account: %v; want an error that C1 needs at least 2 accounts", err)
 	}
 	empty := testTopology(2, 10)
 	empty.MakeEmpty()
 	if err := o.Validate(empty); err == nil || !strings.Contains(err.Error(), "with --spawn") {
-		t.Errorf("an empty bank: %v", err)
+		t.Errorf("an empty bank: %v; want an error that mentions --spawn", err)
 	}
 }

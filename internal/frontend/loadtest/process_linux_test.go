@@ -25,7 +25,7 @@ func TestProcessUsage(t *testing.T) {
 		t.Errorf("got %v, %v; want at least 1 MiB of resident memory", m, err)
 	}
 	if own := ownUsage(); own[UsageCPU] == 0 || own[UsageRSS] == 0 {
-		t.Errorf("own usage %v", own)
+		t.Errorf("own usage %v; want nonzero CPU time and memory", own)
 	}
 	if _, err := ProcessUsage(1 << 30); err == nil {
 		t.Error("a process that cannot be was found")

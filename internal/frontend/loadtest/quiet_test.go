@@ -21,7 +21,7 @@ func TestAwaitQuiet(t *testing.T) {
 				return time.Minute + min(working, test.busy) + time.Since(began)/10, nil
 			})
 			if waited := time.Since(began); err != nil || cpu != test.wantCPU || waited != test.wantWait {
-				t.Errorf("busy for %s after a pause of %s: %s of CPU time after %s, %v", test.busy, test.pause, cpu, waited, err)
+				t.Errorf("busy for %s after a pause of %s: %s of CPU time after %s, %v; want %s after %s", test.busy, test.pause, cpu, waited, err, test.wantCPU, test.wantWait)
 			}
 		})
 	}

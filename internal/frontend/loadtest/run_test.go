@@ -108,7 +108,7 @@ func TestClosedLoop(t *testing.T) {
 		}), func(p Progress) {
 			seen++
 			if p.Whole != 2*time.Second || p.Committed == 0 {
-				t.Errorf("progress %+v", p)
+				t.Errorf("progress %+v; want a total length of 2 s and some commits", p)
 			}
 		})
 		if err != nil || seen == 0 {
@@ -123,7 +123,7 @@ func TestClosedLoop(t *testing.T) {
 			t.Errorf("latency %+v, want 10 ms", r.LatencyUs)
 		}
 		if *r.CPUUsPerTransfer.Servers != 12_000/float64(r.Committed) || *r.RSSBytes != 7 || *r.LogBytesPerTransfer != 0 {
-			t.Errorf("usage %v %v %v", *r.CPUUsPerTransfer.Servers, *r.RSSBytes, *r.LogBytesPerTransfer)
+			t.Errorf("usage %v %v %v; want 12000 us divided by the commits, 7 and 0", *r.CPUUsPerTransfer.Servers, *r.RSSBytes, *r.LogBytesPerTransfer)
 		}
 		if r.SyncsPerTransfer != nil || r.DiskBytesPerTransfer != nil {
 			t.Error("a metric that was not measured has a value")
@@ -169,7 +169,7 @@ func TestOpenLoopShowsAStall(t *testing.T) {
 	}
 	p95, n := stall(100)
 	if n < 400 || n > 600 {
-		t.Errorf("open loop: %d transfers in 5 s at 100/s", n)
+		t.Errorf("open loop: %d transfers in 5 s at 100/s; want 400 to 600", n)
 	}
 	if p95 < 500_000 {
 		t.Errorf("open loop: p95 is %d us, though a fifth of the requests fell due in a stall of 1 s", p95)
@@ -266,7 +266,7 @@ func TestDrainIsBounded(t *testing.T) {
 			r := m.Result()
 			want := 20_000 * test.secs
 			if took := time.Since(began); took > time.Duration(test.secs)*time.Second+3100*time.Millisecond || !draining {
-				t.Errorf("%s: the run took %s, draining shown: %t", test.name, took, draining)
+				t.Errorf("%s: the run took %s, draining shown: %t; want the drain to be shown and to end at its deadline", test.name, took, draining)
 			}
 			sum := 0
 			for _, s := range r.Timeline {
@@ -311,7 +311,7 @@ func TestOutcomesAndReads(t *testing.T) {
 		}
 		r := m.Result()
 		if r.Committed != 0 || len(r.Kinds) != 1 || r.Kinds[0].Kind != "read" || r.Kinds[0].Committed < 90 {
-			t.Errorf("reads: %+v", r.Kinds)
+			t.Errorf("reads: %+v; want at least 90 reads and no transfers", r.Kinds)
 		}
 		if s := r.Timeline[3]; s.Reads < 9 || s.ReadP50Us < 9_900 || s.ReadsFailed != 0 || len(r.ReadDistribution) == 0 || len(r.Distribution) != 0 {
 			t.Errorf("reads in the timeline: %+v, distribution %v", s, r.ReadDistribution)
@@ -321,7 +321,7 @@ func TestOutcomesAndReads(t *testing.T) {
 			t.Fatal(err)
 		}
 		if r := m.Result(); r.Kinds[0].Unavailable < 90 || r.Kinds[0].Committed != 0 || r.Timeline[3].ReadsFailed < 9 {
-			t.Errorf("unanswered reads: %+v", r.Kinds)
+			t.Errorf("unanswered reads: %+v; want at least 90 unavailable, also in the timeline, and none committed", r.Kinds)
 		}
 	})
 }
@@ -358,7 +358,7 @@ func TestInterruptedRunReportsAPartialResult(t *testing.T) {
 			}
 			r := m.Result()
 			if !r.Interrupted || r.Seconds < 0.49 || r.Seconds > 0.61 || len(r.Timeline) > 7 || r.RSSBytes == nil {
-				t.Errorf("rate %g: %+v", rate, r)
+				t.Errorf("rate %g: %+v; want an interrupted result of about 0.5 s, with memory usage", rate, r)
 			}
 			if rate != 0.01 && (r.Committed < 400 || r.TPS < 800 || r.TPS > 1100) {
 				t.Errorf("rate %g: %d committed, %g/s; want about 500 and 1000", rate, r.Committed, r.TPS)

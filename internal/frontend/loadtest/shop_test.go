@@ -43,11 +43,11 @@ func TestFixedNumberOfTransfers(t *testing.T) {
 			for _, s := range r.Stretches {
 				ends = append(ends, s.Committed)
 				if s.TPS != 2000 || s.MaxUs != 10_000 {
-					t.Errorf("%s: stretch %+v", test.name, s)
+					t.Errorf("%s: stretch %+v; want 2000 transfers a second and a maximum latency of 10 ms", test.name, s)
 				}
 			}
 			if r.Committed != test.committed || r.Seconds != 0.51 || !slices.Equal(ends, test.stretches) || !maps.Equal(r.Causes, test.causes) {
-				t.Errorf("%s: %d committed in %g s, stretches end at %v, causes %v", test.name, r.Committed, r.Seconds, ends, r.Causes)
+				t.Errorf("%s: %d committed in %g s, stretches end at %v, causes %v; want %d in 0.51 s, %v and %v", test.name, r.Committed, r.Seconds, ends, r.Causes, test.committed, test.stretches, test.causes)
 			}
 		})
 	}
@@ -63,7 +63,7 @@ func TestIDsAreNew(t *testing.T) {
 			for _, p := range ps {
 				id, err := client.TransferID(p.ID)
 				if _, hashed := client.ParseID(p.ID); err != nil || seen[id] || (hashed != nil) != (form == TextIDs) {
-					t.Fatalf("%s: id %s: seen %t, %v", form, p.ID, seen[id], err)
+					t.Fatalf("%s: id %s: seen %t, %v; want a new, valid id that is hashed only if it is a text id", form, p.ID, seen[id], err)
 				}
 				seen[id] = true
 			}
@@ -104,10 +104,10 @@ func TestShopHasBusyCustomersAndVaryingReferences(t *testing.T) {
 		busy += paid[customerName(i)]
 	}
 	if busy < 1800 || busy > 2200 || len(paid) < 17_000 {
-		t.Errorf("the 100 busy customers made %d of %d payments, and %d customers paid", busy, len(ps), len(paid))
+		t.Errorf("the 100 busy customers made %d of %d payments, and %d customers paid; want 1800 to 2200 such payments and at least 17000 customers", busy, len(ps), len(paid))
 	}
 	if mean := sum / len(ps); len(lengths) < 80 || mean < 25 || mean > 30 {
-		t.Errorf("references have %d different lengths, with a mean of %d", len(lengths), mean)
+		t.Errorf("references have %d different lengths, with a mean of %d; want at least 80 lengths and a mean of 25 to 30", len(lengths), mean)
 	}
 }
 
@@ -130,7 +130,7 @@ func TestInvalidWorkloads(t *testing.T) {
 	}
 	o := testOptions(func(o *Options) { o.Workload = Shop })
 	if _, err := runFake(t.Context(), &fakeSystem{}, o, nil); !errors.Is(err, errors.ErrUnsupported) {
-		t.Errorf("a system without payments: %v", err)
+		t.Errorf("a system without payments: %v; want ErrUnsupported", err)
 	}
 }
 

@@ -113,7 +113,7 @@ func TestWindows1250GetsAWarning(t *testing.T) {
 		}
 		f.Close()
 		if (f.EncodingWarning != "") != want {
-			t.Errorf("%q: warning %q", note, f.EncodingWarning)
+			t.Errorf("%q: warning %q; want a warning: %t", note, f.EncodingWarning, want)
 		}
 	}
 }
@@ -132,7 +132,7 @@ func TestFilesOfTheLastReleaseAreRead(t *testing.T) {
 		}
 		f.Close()
 		if f.Entries != 1 || f.Problems.Count != 0 || (f.NoteWarning == "") != (want == "") || !strings.HasSuffix(f.NoteWarning, want) {
-			t.Errorf("%q: %d entries, problems %v, warning %q", text, f.Entries, f.Problems, f.NoteWarning)
+			t.Errorf("%q: %d entries, problems %v, warning %q; want one entry, no problems and the warning suffix %q", text, f.Entries, f.Problems, f.NoteWarning, want)
 		}
 	}
 	for _, text := range []string{"from,to,amount,reference\n1,2,3,", "to,from,amount,note\n1,2,3,"} {

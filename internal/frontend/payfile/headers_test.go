@@ -46,7 +46,7 @@ func TestIgnoredIDs(t *testing.T) {
 			offer += u.Choice
 		}
 		if f.HasIDs || offer != c.offer || !strings.Contains(f.IDWarning, c.warning) || c.warning == "" && f.IDWarning != "" {
-			t.Errorf("%v: ids: %t, offer %q, warning %q", c, f.HasIDs, offer, f.IDWarning)
+			t.Errorf("%v: ids: %t, offer %q, warning %q; want no ids, offer %q and warning %q", c, f.HasIDs, offer, f.IDWarning, c.offer, c.warning)
 		}
 	}
 }

@@ -219,7 +219,7 @@ func TestLongLineIsRefusedQuickly(t *testing.T) {
 	in := &endless{}
 	_, err := ReadAccounts(t.Context(), io.MultiReader(strings.NewReader("name,currency,balance\n"), in), Options{})
 	if err == nil || !strings.Contains(err.Error(), "line 2: the line is longer than the limit of 65536 bytes") || in.read > 1<<20 {
-		t.Errorf("%v after %d bytes", err, in.read)
+		t.Errorf("%v after %d bytes; want the error for a long line 2 within 1 MiB", err, in.read)
 	}
 }
 

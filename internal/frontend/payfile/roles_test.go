@@ -101,7 +101,7 @@ func TestNumberOfAPayeeIsNotTakenForItsAccount(t *testing.T) {
 	})
 	wantRead(t, Options{}, [][2]string{{"payer_id,payee_id,amount,account\n1,2,5,costs:eur", "1>2 5"}})
 	if got := describePayments(strings.NewReader("Payee ID,Account Number,Amount\n17,1005,5"), Options{}); !strings.Contains(got, "--from ACCOUNT and --columns to=B") {
-		t.Errorf("without a payer: %s", got)
+		t.Errorf("without a payer: %s; want the advice to pass --from and --columns to=B", got)
 	}
 }
 
@@ -159,10 +159,10 @@ func TestAccountsWithoutBalancesOpenWithZero(t *testing.T) {
 	}
 	sheet := workbookOf(t, [][]any{{"name", "currency", "state", "Signed on"}, {"z:x", "EUR", "open", time.Date(2026, 12, 1, 0, 0, 0, 0, time.UTC)}}, func(*excelize.File) {})
 	if got := imported(sheet, Options{}); got != "z:x 0 0 open" {
-		t.Errorf("with a date cell: %s", got)
+		t.Errorf("with a date cell: %s; want z:x 0 0 open", got)
 	}
 	if got := imported(strings.NewReader("name,currency,team\nz:x,EUR,IT"), Options{Columns: []string{"balance="}}); got != "z:x 0 0 open" {
-		t.Errorf("with --columns balance=: %s", got)
+		t.Errorf("with --columns balance=: %s; want z:x 0 0 open", got)
 	}
 }
 

@@ -89,7 +89,7 @@ func TestRoundTrip(t *testing.T) {
 		text := in.String()
 		f, err := ReadPayments(t.Context(), in, Options{})
 		if err != nil || f.Problems.Count > 0 || f.Guess != "" || f.Entries != len(want) {
-			t.Fatalf("%v, %+v\n%.2000q", err, f, text)
+			t.Fatalf("want every payment without problems or guesses, got %v, %+v\n%.2000q", err, f, text)
 		}
 		defer f.Close()
 		for p := range f.All() {

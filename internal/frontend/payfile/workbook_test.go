@@ -110,7 +110,7 @@ func TestUncalculatedFormulasAreRefused(t *testing.T) {
 		}
 		f.Close()
 		if f.Entries != 0 || !strings.Contains(fmt.Sprint(f.Problems), never) {
-			t.Errorf("%s: %d accounts, problems %v", cell, f.Entries, f.Problems)
+			t.Errorf("%s: %d accounts, problems %v; want no accounts and the problem %q", cell, f.Entries, f.Problems, never)
 		}
 	}
 }
@@ -133,7 +133,7 @@ func TestNumericIDsAreReadAsShown(t *testing.T) {
 		}
 		for p := range f.All() {
 			if p.ID != c.id || !strings.Contains(f.IDWarning, c.warning) || c.warning == "" && f.IDWarning != "" {
-				t.Errorf("%v: id %s, warning %q", c, p.ID, f.IDWarning)
+				t.Errorf("%v: id %s, warning %q; want %s and %q", c, p.ID, f.IDWarning, c.id, c.warning)
 			}
 		}
 		f.Close()

@@ -76,11 +76,11 @@ func TestWaitingForKeysIsBounded(t *testing.T) {
 		f.expect(t, 1, nil, 2)
 		f.expect(t, 2, client.ErrUnavailable, 2)
 		if took := time.Since(start); took != 0 {
-			t.Errorf("a known key and a request beyond the limit waited %s", took)
+			t.Errorf("a known key and a request beyond the limit waited %s; want no wait", took)
 		}
 		waiting.Wait()
 		if took := time.Since(start); took != fetchTimeout {
-			t.Errorf("the others waited %s", took)
+			t.Errorf("the others waited %s; want %s", took, fetchTimeout)
 		}
 	})
 }

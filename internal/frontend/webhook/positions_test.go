@@ -54,6 +54,6 @@ func TestPowerFailureRepeatsAtMostOneEvent(t *testing.T) {
 		t.Fatalf("%d events were delivered: %+v, %v", accepted, again, err)
 	}
 	if syncs > events+3 {
-		t.Errorf("%d events took %d syncs", events, syncs)
+		t.Errorf("%d events took %d syncs; want at most %d", events, syncs, events+3)
 	}
 }

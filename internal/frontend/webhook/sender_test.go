@@ -164,7 +164,7 @@ func TestRetriesInOrderWithBackoff(t *testing.T) {
 			}
 		}
 		if d := h.deliveries[0]; d.delivered.Load() != 3 || d.failed.Load() != 12 {
-			t.Errorf("counted %d deliveries and %d failures", d.delivered.Load(), d.failed.Load())
+			t.Errorf("counted %d deliveries and %d failures; want 3 and 12", d.delivered.Load(), d.failed.Load())
 		}
 	})
 }
@@ -180,7 +180,7 @@ func TestStalledEndpointDelaysNoOther(t *testing.T) {
 		pass(40 * time.Second)
 		stalled.want(t, "1 1")
 		if a, b := h.deliveries[0].lag(), h.deliveries[1].lag(); a != 40*time.Second || b != 0 {
-			t.Errorf("the lags are %v and %v", a, b)
+			t.Errorf("the lags are %v and %v; want 40s and 0s", a, b)
 		}
 	})
 }
@@ -217,7 +217,7 @@ func TestLagCountsWhileTheFeedIsIncomplete(t *testing.T) {
 		h.start(endpointText("a", unusedURL), r)
 		pass(time.Minute)
 		if lag := h.deliveries[0].lag(); lag != time.Minute || h.Ready() == nil {
-			t.Errorf("without a bank: lag %v, ready: %v", lag, h.Ready())
+			t.Errorf("without a bank: lag %v, ready: %v; want one minute and an error", lag, h.Ready())
 		}
 		h.feed.change(func() { h.feed.err, h.feed.silent = nil, []string{"C2"} })
 		pass(time.Minute)
@@ -225,12 +225,12 @@ func TestLagCountsWhileTheFeedIsIncomplete(t *testing.T) {
 		pass(time.Minute)
 		r.want(t, "1")
 		if lag := h.deliveries[0].lag(); lag != 3*time.Minute {
-			t.Errorf("with a silent cluster: lag %v", lag)
+			t.Errorf("with a silent cluster: lag %v; want three minutes", lag)
 		}
 		h.feed.change(func() { h.feed.silent = nil })
 		pass(time.Minute)
 		if lag := h.deliveries[0].lag(); lag != 0 {
-			t.Errorf("after the recovery: lag %v", lag)
+			t.Errorf("after the recovery: lag %v; want 0", lag)
 		}
 	})
 }
@@ -244,7 +244,7 @@ func TestStopsIfThePositionCannotBeSaved(t *testing.T) {
 		pass(time.Minute)
 		r.want(t, "1")
 		if err := h.stop(); err == nil || !strings.Contains(err.Error(), "cannot save the position of endpoint a") {
-			t.Errorf("Run returned %v", err)
+			t.Errorf("Run returned %v; want an error that the position cannot be saved", err)
 		}
 	})
 }
@@ -256,13 +256,13 @@ func TestOpenRefusesABusyDirectoryAndAnEmptyPosition(t *testing.T) {
 		t.Fatal(err)
 	}
 	if _, err := Open(o); err == nil || !strings.Contains(err.Error(), "in use by another process") {
-		t.Errorf("a second Open: %v", err)
+		t.Errorf("a second Open: %v; want an error that the directory is in use", err)
 	}
 	if err := errors.Join(first.Close(), os.WriteFile(o.Dir+"/a.position", nil, 0o600)); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := Open(o); err == nil || !strings.Contains(err.Error(), "a.position is empty") {
-		t.Errorf("with an empty file: %v", err)
+		t.Errorf("with an empty file: %v; want an error that a.position is empty", err)
 	}
 }
 
@@ -288,11 +288,11 @@ func TestOverHTTP(t *testing.T) {
 	server.Close()
 	err := h.deliveries[0].post(t.Context(), FeedEvent{})
 	if stopped := h.stop(); stopped != nil || first != "/hunter2" || second != first {
-		t.Errorf("requested %s, then %s: %v", first, second, stopped)
+		t.Errorf("requested %s, then %s: %v; want /hunter2 twice and no error", first, second, stopped)
 	}
 	log := fmt.Sprint(h.log.String(), err)
 	if err == nil || !strings.Contains(log, "redirects are not followed") || strings.Contains(log, "hunter2") || strings.Contains(log, "QUFB") {
-		t.Errorf("log and error: %s", log)
+		t.Errorf("log and error: %s; want an error, a note on redirects, and neither the URL nor the secret", log)
 	}
 	if newTransport().Proxy != nil {
 		t.Error("the transport uses a proxy")

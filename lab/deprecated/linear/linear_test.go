@@ -74,7 +74,7 @@ func TestCheck(t *testing.T) {
 			switch {
 			case test.evidence == "none":
 				if len(v.Evidence) != 0 || len(v.Excerpt()) == 0 {
-					t.Errorf("evidence %v, excerpt %v", v.Evidence, v.Excerpt())
+					t.Errorf("evidence %v, excerpt %v; want an excerpt but no evidence", v.Evidence, v.Excerpt())
 				}
 			case test.evidence != "":
 				if len(v.Evidence) == 0 || !strings.Contains(v.Evidence[0].String(), test.evidence) {
@@ -95,7 +95,7 @@ func TestOverdraft(t *testing.T) {
 		t.Errorf("got found = %v, debit %v, acknowledged %v, submitted %v; want true, d5, in 10 out 15, in 11 out 0", ok, d, acknowledged, submitted)
 	}
 	if v := h.Check(); v.Result != Violated || len(v.Evidence) != 0 || len(v.Excerpt()) != 4 {
-		t.Errorf("result %d, evidence %v, excerpt %v", v.Result, v.Evidence, v.Excerpt())
+		t.Errorf("result %d, evidence %v, excerpt %v; want Violated, no evidence and 4 operations", v.Result, v.Evidence, v.Excerpt())
 	}
 	h.Ops = h.Ops[:3]
 	if _, _, _, ok := h.Overdraft(); ok || h.Check().Result != Holds {
@@ -114,13 +114,13 @@ func TestEvidenceIsSmall(t *testing.T) {
 	h.Ops = append(h.Ops, read(1011, 1012, 10+2*51+5, 0)) // sees the open transfer, and the transfer under way
 	v := h.Check()
 	if v.Result != Violated || len(v.Evidence) != 2 {
-		t.Fatalf("result %d, evidence %v", v.Result, v.Evidence)
+		t.Fatalf("result %d, evidence %v; want Violated with two reads", v.Result, v.Evidence)
 	}
 	if v.Evidence[0].Read.Call != 1011 {
-		t.Errorf("the first read of the evidence began at %d", v.Evidence[0].Read.Call)
+		t.Errorf("the first read of the evidence began at %d; want 1011", v.Evidence[0].Read.Call)
 	}
 	if x := v.Excerpt(); len(x) > 2+nearby || len(x) < 3 {
-		t.Errorf("excerpt of %d operations", len(x))
+		t.Errorf("excerpt of %d operations; want 3 to %d", len(x), 2+nearby)
 	}
 }
 
@@ -147,7 +147,7 @@ func TestRandomHistories(t *testing.T) {
 			// All amounts are even, so an odd sum is impossible.
 			bad.Ops[i].In, _ = op.In.Add(ledger.Units(1))
 			if r := bad.Check(); r.Result != Violated || len(r.Evidence) != 1 {
-				t.Fatalf("a read of an odd sum: result %d, evidence %v", r.Result, r.Evidence)
+				t.Fatalf("a read of an odd sum: result %d, evidence %v; want Violated with one read", r.Result, r.Evidence)
 			}
 			break
 		}
@@ -203,7 +203,7 @@ func TestRecordedHistoryRoundTrips(t *testing.T) {
 	}
 	histories, err := Collect(events)
 	if err != nil || len(histories) != 2 {
-		t.Fatalf("%d histories, %v", len(histories), err)
+		t.Fatalf("%d histories, %v; want 2 histories", len(histories), err)
 	}
 	for i, want := range []string{"out 4 (A); out 3 (B); read: in 10 out 7", "in 4 (A); in 3 (B); read: in 17 out 0"} {
 		v := histories[i].Check()
@@ -217,10 +217,10 @@ func TestRecordedHistoryRoundTrips(t *testing.T) {
 	}
 	var again bytes.Buffer
 	if err := WriteEvents(&again, events); err != nil || again.String() != kept {
-		t.Errorf("written again (%v):\n%s", err, again.String())
+		t.Errorf("the history changed when it was written again (error %v):\n%s", err, again.String())
 	}
 	if text, err := Sessions(events); text != "" || err != nil {
-		t.Errorf("sessions: %q, %v", text, err)
+		t.Errorf("sessions: %q, %v; want no violation", text, err)
 	}
 }
 
@@ -236,7 +236,7 @@ func TestReadsMustMatchResolvedOutcomes(t *testing.T) {
 		t.Fatal(err)
 	}
 	if v := histories[1].Check(); v.Result != Violated {
-		t.Errorf("result %d", v.Result)
+		t.Errorf("result %d; want Violated", v.Result)
 	}
 	// No read may include a transfer that no shard has.
 	bad = strings.Replace(kept, `"in":"10","out":"7"`, `"in":"10","out":"8"`, 1)
@@ -247,7 +247,7 @@ func TestReadsMustMatchResolvedOutcomes(t *testing.T) {
 		t.Fatal(err)
 	}
 	if v := histories[0].Check(); v.Result != Violated {
-		t.Errorf("result %d", v.Result)
+		t.Errorf("result %d; want Violated", v.Result)
 	}
 }
 
@@ -327,7 +327,7 @@ func FuzzReadEvents(f *testing.F) {
 		}
 		for _, h := range histories {
 			if n := len(h.Cut().Ops); n > MaxOps {
-				t.Fatalf("%d operations after the cut", n)
+				t.Fatalf("%d operations after the cut; want at most %d", n, MaxOps)
 			}
 		}
 	})
