@@ -20,13 +20,13 @@ func TestInitLabel(t *testing.T) {
 	} {
 		code, _, errs := runFake(nil, "", nil, append([]string{"init"}, args...)...)
 		if code != exit.Usage || !strings.Contains(errs, "--label") || exists(out) {
-			t.Errorf("%q: exit %d: %s", args, code, errs)
+			t.Errorf("%q: exit %d; want a usage error about --label, and no files: %s", args, code, errs)
 		}
 	}
 	const label = `Zürich "2" \`
 	_, _, errs := runFake(nil, "", nil, "init", "--label", label, "--hosts", "a.example", "--out", out)
 	topology, _, err := config.Load(filepath.Join(out, "bank.toml"))
 	if err != nil || topology.Label != label {
-		t.Errorf("%+v, %v: %s", topology, err, errs)
+		t.Errorf("%+v, %v: %s\nwant a configuration with the label %q", topology, err, errs, label)
 	}
 }

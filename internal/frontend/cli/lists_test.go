@@ -133,7 +133,7 @@ func (b *listBank) send(t *testing.T, method, target, body string) string {
 	r.Header.Set("Content-Type", "application/json")
 	b.api.ServeHTTP(w, r)
 	if w.Code/100 != 2 {
-		t.Errorf("%s %s: status %d: %s", method, target, w.Code, w.Body)
+		t.Errorf("%s %s: status %d; want 2xx: %s", method, target, w.Code, w.Body)
 	}
 	return w.Body.String()
 }
@@ -211,7 +211,7 @@ func csvOf(t *testing.T, text string) [][]string {
 	t.Helper()
 	rows, err := csv.NewReader(strings.NewReader(text)).ReadAll()
 	if err != nil || len(rows) == 0 {
-		t.Fatalf("%v: %.200s", err, text)
+		t.Fatalf("want CSV with at least a header, got error %v: %.200s", err, text)
 	}
 	return rows
 }

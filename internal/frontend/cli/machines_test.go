@@ -41,12 +41,12 @@ func TestInitHosts(t *testing.T) {
 	}
 	if c := topology.Clusters[1]; topology.OpeningBalance != 7 || topology.Currency.String() != "EUR" || storage.MaxLogMiB != 9 ||
 		len(topology.Clusters) != 2 || c.Range.String() != "1001-2000" || c.Servers[1].Addr != "[fd00::1]:9005" {
-		t.Errorf("%+v, %+v", topology, storage)
+		t.Errorf("%+v, %+v; want the given settings, and 2 clusters placed on the hosts", topology, storage)
 	}
 	for name, mode := range map[string]fs.FileMode{"bank.key": 0o600, "bank.toml": 0o644, "raftbank@.service": 0o644} {
 		info, err := os.Stat(filepath.Join(out, name))
 		if err != nil || runtime.GOOS != "windows" && info.Mode() != mode {
-			t.Errorf("%s: %v, %v", name, info, err)
+			t.Errorf("%s: %v, %v; want mode %v", name, info, err, mode)
 		}
 	}
 	key, err := os.ReadFile(filepath.Join(out, "bank.key"))
@@ -56,10 +56,10 @@ func TestInitHosts(t *testing.T) {
 	// A configuration with several machines works without --hosts.
 	code, text, errs = runFake(nil, "", nil, "init", "--config", filepath.Join(out, "bank.toml"), "--out", out+"-again", "-o", "json")
 	if code != exit.OK || !strings.Contains(text, `{"host":"fd00::1","servers":[2,5]}`) {
-		t.Errorf("from a configuration: exit %d, %s%s", code, text, errs)
+		t.Errorf("from a configuration: exit %d; want success, with servers 2 and 5 on fd00::1: %s%s", code, text, errs)
 	}
 	if code, _, errs = runFake(nil, "", nil, args...); code != exit.Usage || !strings.Contains(errs, "already exists: nothing was created") {
-		t.Errorf("again: exit %d, %s", code, errs)
+		t.Errorf("again: exit %d; want a usage error that says that nothing was created: %s", code, errs)
 	}
 	if now, err := os.ReadFile(filepath.Join(out, "bank.key")); err != nil || !bytes.Equal(now, key) {
 		t.Errorf("the key has changed: %v", err)
@@ -177,7 +177,7 @@ func TestStatusWaits(t *testing.T) {
 	}
 	code, _, errs := runFake(newFakeBank("minority"), "", nil, "status", "--wait=300ms")
 	if code != exit.Unavailable || !strings.Contains(errs, "waited for 300ms. Any one server may be stopped now: no, C1 has no leader") {
-		t.Errorf("timeout: exit %d, %s", code, errs)
+		t.Errorf("timeout: exit %d; want unavailable after 300ms, because C1 has no leader: %s", code, errs)
 	}
 }
 

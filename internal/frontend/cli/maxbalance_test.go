@@ -98,6 +98,6 @@ func topUpConcurrently(t *testing.T, c *client.Client) {
 	}
 	wg.Wait()
 	if now, err := c.Balance(t.Context(), 1); err != nil || now.Balance != "40" || committed.Load() != 15 {
-		t.Errorf("%d top-ups committed, and the account is %+v, %v", committed.Load(), now, err)
+		t.Errorf("%d top-ups committed, and the account is %+v, %v; want 15 top-ups and a balance of 40", committed.Load(), now, err)
 	}
 }

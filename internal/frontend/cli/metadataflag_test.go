@@ -32,7 +32,7 @@ func TestMetadataFlagRefusesWhatItWouldDrop(t *testing.T) {
 		var out strings.Builder
 		code := Main([]string{"transfer", "--metadata", text}, strings.NewReader(""), &out, &out)
 		if code == 0 || !strings.Contains(out.String(), "as in CSV") {
-			t.Errorf("%q: exit code %d: %s", text, code, &out)
+			t.Errorf("%q: exit code %d; want a failure that explains CSV quoting: %s", text, code, &out)
 		}
 	}
 }

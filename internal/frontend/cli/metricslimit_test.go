@@ -32,7 +32,7 @@ func TestMetricsPortLimitsConnections(t *testing.T) {
 	}
 	response, err := http.Get(url)
 	if err != nil || response.StatusCode != http.StatusOK {
-		t.Fatalf("scrape at the limit: %v, %v", response, err)
+		t.Fatalf("scrape at the limit: %v, %v; want status 200", response, err)
 	}
 	response.Body.Close()
 	// The scrape was accepted last, so the older connections are closed by now.

@@ -15,7 +15,7 @@ func TestNeedrestartSkipsEveryUnit(t *testing.T) {
 	rule := regexp.MustCompile(`\{qr\((.*)\)\} = 0;`).FindSubmatch(conf)
 	units, err := os.ReadDir("deploy/systemd")
 	if rule == nil || err != nil || len(units) == 0 {
-		t.Fatalf("rule %q, units %v: %v", rule, units, err)
+		t.Fatalf("rule %q, units %v: %v; want a rule and at least one unit", rule, units, err)
 	}
 	for _, unit := range units {
 		if !regexp.MustCompile(string(rule[1])).MatchString(unit.Name()) {

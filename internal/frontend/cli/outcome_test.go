@@ -31,6 +31,6 @@ func TestFoldSteps(t *testing.T) {
 	steps = append(steps, client.Step{At: 9500 * time.Microsecond, Actor: "C2", Text: "committed"})
 	folded := foldSteps(steps)
 	if len(folded) != 5 || folded[3] != (report.Step{AtUs: 8000, Actor: "client", Text: "repeated 6 more times", Times: 6}) {
-		t.Errorf("got %+v", folded)
+		t.Errorf("got %+v; want 5 steps, of which the fourth stands for 6 repeats", folded)
 	}
 }

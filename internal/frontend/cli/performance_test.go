@@ -61,10 +61,10 @@ func TestPerformanceAsksAClientServer(t *testing.T) {
 	code, out, _ = runFake(nil, "", nil, "performance", "--client", addr, "-o", "json")
 	var v report.Performances
 	if err := json.Unmarshal([]byte(out), &v); err != nil || code != exit.OK {
-		t.Fatalf("exit %d, %v: %s", code, err, out)
+		t.Fatalf("exit %d, %v; want success and valid JSON: %s", code, err, out)
 	}
 	if len(v.Clients) != 1 || v.Clients[0].Total.Committed != 949 {
-		t.Errorf("got %+v", v)
+		t.Errorf("got %+v; want one client server with 949 committed transfers", v)
 	}
 }
 
@@ -73,13 +73,13 @@ func TestPerformanceWithoutAClientServer(t *testing.T) {
 	addr := strings.TrimPrefix(server.URL, "http://")
 	code, _, errs := runFake(nil, "", nil, "performance", "--client", addr)
 	if code != exit.Unavailable || !strings.Contains(errs, "404 Not Found: check that it is a raftbank client server") {
-		t.Errorf("another server: exit %d, %s", code, errs)
+		t.Errorf("another server: exit %d; want unavailable, with advice about the 404: %s", code, errs)
 	}
 	server.Close()
 	code, out, _ := runFake(nil, "", nil, "performance", "--client", addr, "-o", "json")
 	var v report.Performances
 	if err := json.Unmarshal([]byte(out), &v); err != nil || code != exit.Unavailable || v.Error == nil || v.Clients == nil {
-		t.Errorf("no server: exit %d, %v: %s", code, err, out)
+		t.Errorf("no server: exit %d, %v; want unavailable, and JSON with an error and a list of clients: %s", code, err, out)
 	}
 }
 
@@ -94,7 +94,7 @@ func TestStatusWatchUntilInterrupted(t *testing.T) {
 		return &endingBank{fakeBank: b, end: cancel}, nil
 	}
 	if code := a.main(ctx, []string{"status", "--watch", "-o", "jsonl"}); code != exit.OK {
-		t.Errorf("exit %d", code)
+		t.Errorf("exit %d; want 0", code)
 	}
 	if n := strings.Count(out.String(), "\n"); n != 1 {
 		t.Errorf("printed %d statuses, want 1", n)

@@ -22,11 +22,11 @@ func TestRecorderCountsByKindAndOutcome(t *testing.T) {
 	r.Observe(client.Result{Outcome: client.Aborted, Reason: client.ReasonNoAccount}) // asked no server
 	p := r.Performance()
 	if r := p.Kinds[2]; r.Kind != kindRefused || r.Aborted["no_account"] != 1 || p.Total.Aborted["no_account"] != 1 {
-		t.Errorf("refused: %+v, total %+v", r, p.Total)
+		t.Errorf("refused: %+v, total %+v; want one no_account in each", r, p.Total)
 	}
 	intra, cross := p.Kinds[0], p.Kinds[1]
 	if intra.Committed != 10 || intra.Unavailable != 1 || cross.Unknown != 1 || p.Total.Committed != 10 {
-		t.Errorf("counts: %+v", p)
+		t.Errorf("counts: %+v; want 10 committed and 1 unavailable within a shard, and 1 unknown across shards", p)
 	}
 	if intra.LatencyUs.Max != 10_000+7 && intra.LatencyUs.Max/10 != 1000 {
 		t.Errorf("max latency %d us, want about 10,000", intra.LatencyUs.Max)
@@ -39,6 +39,6 @@ func TestRecorderCountsByKindAndOutcome(t *testing.T) {
 	}
 	r.Reset()
 	if p := r.Performance(); p.Total.Committed != 0 || p.BusyMs != 0 {
-		t.Errorf("after Reset: %+v", p)
+		t.Errorf("after Reset: %+v; want no commits and no busy time", p)
 	}
 }

@@ -22,7 +22,7 @@ func TestReplace(t *testing.T) {
 	b.replaced = -replaceQuietly // stay in the waiting phase until it is printed
 	code, out, errs := runFake(b, "", nil, "replace", "3")
 	if code != exit.OK || out != "server 3: it takes part\n" {
-		t.Errorf("exit %d, %q", code, out)
+		t.Errorf("exit %d; want success, and the line that server 3 takes part: %q", code, out)
 	}
 	for _, want := range []string{"to be started with an empty data directory", "removed", "receiving a checkpoint, 60%", "learner, 80% of the log"} {
 		if !strings.Contains(errs, want) {
@@ -30,23 +30,23 @@ func TestReplace(t *testing.T) {
 		}
 	}
 	if code, out, _ = runFake(b, "", nil, "replace", "3", "-o", "json"); code != exit.OK || !strings.Contains(out, `"phase":"promoted"`) {
-		t.Errorf("json: exit %d, %q", code, out)
+		t.Errorf("json: exit %d; want success and the phase promoted: %q", code, out)
 	}
 	if _, out, _ = runFake(newFakeBank(""), "", nil, "replace", "3", "-o", "table"); out != "server 3: voting member\n" {
-		t.Errorf("table: %q", out)
+		t.Errorf("table: %q; want server 3 as a voting member", out)
 	}
 	if len(b.attempts) != 2 {
 		t.Errorf("two commands used %d attempt numbers, want one each", len(b.attempts))
 	}
 	if code, _, errs = runFake(b, "", nil, "replace", "9"); code != exit.Refused || !strings.Contains(errs, "nothing to replace") || strings.Contains(errs, "waiting") {
-		t.Errorf("a refusal: exit %d, %q", code, errs)
+		t.Errorf("a refusal: exit %d; want a refusal that says nothing to replace, without waiting: %q", code, errs)
 	}
 	if code, _, errs = runFake(b, "", nil, "replace", "x"); code != exit.Usage {
-		t.Errorf("invalid server number: exit %d, %q", code, errs)
+		t.Errorf("invalid server number: exit %d; want a usage error: %q", code, errs)
 	}
 	b.replaced = 0
 	if code, _, errs = runFake(b, "", nil, "replace", "3", "--timeout", "1ms"); code != exit.Unavailable || !strings.Contains(errs, "raftbank replace 3") {
-		t.Errorf("timeout: exit %d, %q", code, errs)
+		t.Errorf("timeout: exit %d; want unavailable, with the command to repeat: %q", code, errs)
 	}
 }
 
@@ -67,10 +67,10 @@ func TestReplaceRefusesAnOutdatedServer(t *testing.T) {
 	}
 	code, _, errs := runFake(upgraded{newFakeBank("upgrade")}, "", nil, "replace", "3")
 	if code != exit.Refused || !strings.Contains(errs, "server 3 runs raftbank 0.1.0, which cannot read") {
-		t.Errorf("exit %d, %s", code, errs)
+		t.Errorf("exit %d; want a refusal because server 3 runs 0.1.0: %s", code, errs)
 	}
 	if code, _, errs = runFake(newFakeBank("upgrade"), "", nil, "replace", "3"); code != exit.OK {
-		t.Errorf("before upgrade finish: exit %d, %s", code, errs)
+		t.Errorf("before upgrade finish: exit %d; want success: %s", code, errs)
 	}
 }
 
@@ -87,11 +87,11 @@ func TestReplaceHost(t *testing.T) {
 	code, out, errs := runFake(b, "", nil, "replace", "--host", "C.example", "--config", file)
 	want := "server 3: it takes part\nserver 6: it takes part\nserver 9: it takes part\nAny one machine may be stopped now: yes\n"
 	if code != exit.OK || out != want || !strings.Contains(errs, "server 3: receiving a checkpoint, 60%") {
-		t.Errorf("exit %d, %s%s", code, out, errs)
+		t.Errorf("exit %d, %s%s\nwant success, progress on stderr, and the output %q", code, out, errs, want)
 	}
 	code, out, errs = runFake(b, "", nil, "replace", "--host", "c.example", "--config", file, "-o", "json")
 	if code != exit.OK || strings.Count(out, `"phase":"promoted"`) != 3 {
-		t.Errorf("json: exit %d, %s%s", code, out, errs)
+		t.Errorf("json: exit %d; want success and 3 promoted servers: %s%s", code, out, errs)
 	}
 	for line, want := range map[string]string{
 		"--host d.example":   "unknown machine d.example: the configuration lists a.example, b.example and c.example",
@@ -100,12 +100,12 @@ func TestReplaceHost(t *testing.T) {
 	} {
 		code, _, errs = runFake(b, "", nil, append([]string{"replace", "--config", file}, strings.Fields(line)...)...)
 		if code != exit.Usage || !strings.Contains(errs, want) {
-			t.Errorf("%q: exit %d, %s", line, code, errs)
+			t.Errorf("%q: exit %d, %s\nwant a usage error with %q", line, code, errs, want)
 		}
 	}
 	b.replaced = 0
 	if code, _, errs = runFake(b, "", nil, "replace", "--host", "c.example", "--config", file, "--timeout", "1ms"); code != exit.Unavailable ||
 		!strings.Contains(errs, "replace --host c.example") {
-		t.Errorf("timeout: exit %d, %q", code, errs)
+		t.Errorf("timeout: exit %d; want unavailable, with the command to repeat: %q", code, errs)
 	}
 }

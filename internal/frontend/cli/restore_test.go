@@ -162,7 +162,7 @@ func TestPositionsAcrossRestores(t *testing.T) {
 	for cursor, valid := range map[string]bool{oldCursor: true, lostCursor: false, b.statementCursor(client.HistoryOptions{}): true, b.statementCursor(period): true} {
 		h, err := b.c.History(t.Context(), 1, client.HistoryOptions{Cursor: cursor, Limit: 1})
 		if valid && (err != nil || len(h.Lines) != 1) || !valid && (!errors.Is(err, client.ErrRefused) || !strings.Contains(err.Error(), "before this bank was restored")) {
-			t.Errorf("the cursor %s, valid %t: %v, %+v", cursor, valid, err, h.Lines)
+			t.Errorf("the cursor %s, valid %t: %v, %+v; want one line for a valid cursor, and otherwise a refusal that mentions the restore", cursor, valid, err, h.Lines)
 		}
 	}
 
@@ -205,7 +205,7 @@ func TestRestoreRecordsDecimalPlaces(t *testing.T) {
 	p, err := pointOf(t.Context(), backup.Dir(again), "")
 	a.must(err)
 	if got := fmt.Sprint(p.Decimals); got != "map[:0 EUR:2 JPY:3 PTS:1]" {
-		t.Errorf("the restored bank has recorded %s", got)
+		t.Errorf("the restored bank has recorded %s; want map[:0 EUR:2 JPY:3 PTS:1]", got)
 	}
 
 	rewrite(again, nil, nil)
@@ -214,7 +214,7 @@ func TestRestoreRecordsDecimalPlaces(t *testing.T) {
 	a.run(2, "between 0 and 18", "restore", again, "--to", to, "--decimals", "PTS=19")
 	a.run(0, "PTS = 4", "restore", again, "--to", to, "--decimals", "PTS=4")
 	if text, err := os.ReadFile(filepath.Join(to, "bank.toml")); err != nil || !strings.Contains(string(text), "PTS = 4") {
-		t.Errorf("%v, the new configuration:\n%s", err, text)
+		t.Errorf("the new configuration lacks PTS = 4 (error %v):\n%s", err, text)
 	}
 }
 
@@ -227,7 +227,7 @@ func TestPointAcceptsOrdinaryTimes(t *testing.T) {
 	others := []string{"2026-12-27", "2026-12-26T13:10", "2026-12-26T13:09:51", "2026-12-26T13:09:50.124Z", "2026-12-26T14:09Z", "2026-12-26T13:09+01:00", "13:09"}
 	for _, text := range slices.Concat(selecting, others) {
 		if got := selectsPoint(text, p, time.FixedZone("CET", 3600)); got != slices.Contains(selecting, text) {
-			t.Errorf("%s selects the backup: %t", text, got)
+			t.Errorf("%s selects the backup: %t; want %t", text, got, !got)
 		}
 	}
 }

@@ -25,7 +25,7 @@ func TestRestoreProtectsABankThatLeavesLoopback(t *testing.T) {
 	topology, _, err := config.Load(filepath.Join(moved, "bank.toml"))
 	g.must(err)
 	if servers := topology.Servers(); len(servers) != 6 || servers[4].Addr != "b.example:9005" {
-		t.Errorf("the moved bank has the servers %v", servers)
+		t.Errorf("the moved bank has the servers %v; want 6 servers, the fifth at b.example:9005", servers)
 	}
 	_, key = restored("Clients need a token", "--config", filepath.Join(moved, "bank.toml"))
 	g.run(0, "eyJ", append(createToken, key)...)

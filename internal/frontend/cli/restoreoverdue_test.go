@@ -84,12 +84,12 @@ func TestRestoreListsOverdueHolds(t *testing.T) {
 		file, err := os.ReadFile(filepath.Join(to, "overdue-holds.csv"))
 		g.must(err)
 		if !strings.HasPrefix(string(file), firstLines) || strings.Count(string(file), "\n") != 1+len(keys) {
-			t.Errorf("%v: the file has:\n%s", flags, file)
+			t.Errorf("%v: the file has:\n%s\nwant %d holds, and the first lines %q", flags, file, len(keys), firstLines)
 		}
 		file, err = os.ReadFile(filepath.Join(to, "expiring-holds.csv"))
 		g.must(err)
 		if string(file) != fmt.Sprintf("key,from,rest,currency,expires_at\n%s,eva:eur,0.01,EUR,%s\n", expiring, soon.Format(time.RFC3339)) {
-			t.Errorf("%v: the file of expiring holds has:\n%s", flags, file)
+			t.Errorf("%v: the file of expiring holds has:\n%s\nwant only the hold %s", flags, file, expiring)
 		}
 		return out
 	}

@@ -54,6 +54,6 @@ func TestNewBankNamesTheServersToStart(t *testing.T) {
 		}
 	}
 	if got := awaitedClusters(v); !slices.Equal(got, []string{"the rest of the bank: start servers 4 to 9"}) {
-		t.Errorf("the command waits for %q", got)
+		t.Errorf("the command waits for %q; want advice to start servers 4 to 9", got)
 	}
 }

@@ -37,10 +37,10 @@ func TestStorageFlagsOverrideTheConfiguration(t *testing.T) {
 		t.Errorf("memory %+v", m)
 	}
 	if _, err = parse("--index-window", "5"); err == nil || !strings.Contains(err.Error(), "--index-window is 5: must be between 1024 and 67108864") {
-		t.Errorf("an index window of 5: %v", err)
+		t.Errorf("an index window of 5: %v; want an error that gives the valid range", err)
 	}
 	a.Storage = config.Storage{}
 	if got, err := parse(); err != nil || got != config.DefaultStorage() {
-		t.Errorf("without a file: %+v, %v", got, err)
+		t.Errorf("without a file: %+v, %v; want the defaults", got, err)
 	}
 }

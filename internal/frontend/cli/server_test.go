@@ -31,7 +31,7 @@ func TestFindServer(t *testing.T) {
 	}
 	for _, port := range []string{"", "9008"} {
 		if me, cluster, err := a.findServer("8", port); err != nil || me.Addr != "127.0.0.1:9008" || cluster.Shard != 3 {
-			t.Errorf("server 8 %s: %+v %v", port, me, err)
+			t.Errorf("server 8 %s: %+v %v; want 127.0.0.1:9008 in C3", port, me, err)
 		}
 	}
 }
@@ -50,7 +50,7 @@ func TestNewLogger(t *testing.T) {
 	l.Info("quiet")
 	l.Warn("loud")
 	if got := out.String(); strings.Contains(got, "quiet") || !strings.Contains(got, `"msg":"loud"`) {
-		t.Errorf("log: %s", got)
+		t.Errorf("want the message loud as JSON, and not the message quiet, in the log: %s", got)
 	}
 }
 
@@ -68,7 +68,7 @@ func TestServerFailure(t *testing.T) {
 	} {
 		e := exit.From(serverFailure(me, c.err))
 		if e == nil || e.Code != c.code || e.Err.Message != c.text || e.Err.Hint == "" {
-			t.Errorf("%v: %+v", c.err, e)
+			t.Errorf("%v: %+v; want exit %d, the message %q and a hint", c.err, e, c.code, c.text)
 		}
 	}
 	if err := serverFailure(me, nil); err != nil {

@@ -24,7 +24,7 @@ func TestMemoryLimitComesFromTheOwnCgroup(t *testing.T) {
 		case cmd.ProcessState == nil || strings.Contains(string(out), "--- SKIP"):
 			t.Skipf("no mount namespace: %v %s", err, out)
 		case err != nil:
-			t.Fatalf("%v\n%s", err, out)
+			t.Fatalf("the child process failed: %v\n%s", err, out)
 		}
 		return
 	}

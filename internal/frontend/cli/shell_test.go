@@ -58,7 +58,7 @@ Transfer 1 2 1
 		t.Errorf("%d transfers sent, want 2: nothing runs after exit", n)
 	}
 	if p := s.Recorder.Performance(); p.Total.Committed != 1 {
-		t.Errorf("recorded: %+v", p.Total)
+		t.Errorf("recorded: %+v; want 1 committed transfer", p.Total)
 	}
 }
 
@@ -104,10 +104,10 @@ func TestScriptFlagsApplyOnlyToTheirLine(t *testing.T) {
 	lines := strings.SplitN(out.String(), "\n", 4)
 	var v report.Transfer
 	if err := json.Unmarshal([]byte(lines[1]), &v); err != nil || v.Outcome != client.Committed {
-		t.Errorf("line with -o json: %v\n%s", err, out)
+		t.Errorf("line with -o json: %v; want a committed transfer in JSON\n%s", err, out)
 	}
 	if s.Format != output.Plain {
-		t.Errorf("the session's format became %s", s.Format)
+		t.Errorf("the session's format became %s; want plain", s.Format)
 	}
 }
 
@@ -129,7 +129,7 @@ func TestPerformanceReset(t *testing.T) {
 	s, _, _ := scriptShell("transfer 1 2 1\nperformance RESET\n")
 	s.runShell(context.Background(), false)
 	if p := s.Recorder.Performance(); p.Total.Committed != 0 {
-		t.Errorf("after reset: %+v", p.Total)
+		t.Errorf("after reset: %+v; want no committed transfers", p.Total)
 	}
 }
 

@@ -40,13 +40,13 @@ func TestSteadyWriterNeverWaits(t *testing.T) {
 			last = true
 		default:
 			if _, err := fmt.Sscanf(in.Text(), "lost %d", &n); err != nil {
-				t.Fatalf("%q: %v", in.Text(), err)
+				t.Fatalf("%q: %v; want a count of lost lines", in.Text(), err)
 			}
 			lost += n
 		}
 	}
 	if read < steadyLines || lost == 0 {
-		t.Errorf("%d lines read, %d lost", read, lost)
+		t.Errorf("%d lines read, %d lost; want at least %d read, and some lost", read, lost, steadyLines)
 	}
 	w.flush(t.Context())
 }

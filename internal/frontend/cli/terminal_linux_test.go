@@ -42,7 +42,7 @@ func TestProgressIsNotMixedIntoJSON(t *testing.T) {
 		text := <-read
 		_ = user.Close()
 		if code != exit.OK || strings.Contains(text, "of 500 lines") != shown || strings.Contains(text, "\x1b[K") && !shown {
-			t.Errorf("%s: exit %d\n%q", format, code, text)
+			t.Errorf("%s: exit %d\n%q; want success, and a progress line = %v", format, code, text, shown)
 		}
 	}
 }
@@ -68,7 +68,7 @@ func TestUnclearDirectionIsAskedOnATerminal(t *testing.T) {
 		text := <-read
 		_ = user.Close()
 		if len(b.sent) != sent || !strings.Contains(text, "--columns from=A,to=B") || !strings.Contains(text, "Is that correct?") {
-			t.Errorf("after %q, %d sent\n%s", answer, len(b.sent), text)
+			t.Errorf("after %q, %d sent\n%s\nwant %d sent, after a prompt that suggests --columns", answer, len(b.sent), text, sent)
 		}
 	}
 }

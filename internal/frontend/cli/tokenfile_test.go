@@ -38,7 +38,7 @@ func TestRenewedTokenOutlivesTheFirst(t *testing.T) {
 		}
 		text, _ := readTokenFile(saver.file)
 		if _, err := authority.Check(text, time.Now()); err != nil || ctx.Err() == nil {
-			t.Errorf("after five days: token %v, context %v", err, ctx.Err())
+			t.Errorf("after five days: token %v, context %v; want a valid token and an ended context", err, ctx.Err())
 		}
 	})
 }
@@ -62,7 +62,7 @@ func TestSavedTokenIsNotPrintedAndReplacesOnlyAToken(t *testing.T) {
 		before, _ := readTokenFile(file)
 		code, out, errs := runFake(newFakeBank(""), "", nil, append([]string{"token", "create", "shop", "--rights=read", "--key-file", key}, x.flags...)...)
 		if code != x.code || out != "" || !strings.Contains(errs, x.says) || strings.Contains(errs, "eyJ") {
-			t.Errorf("%v: exit %d\n%s%s", x.flags, code, out, errs)
+			t.Errorf("%v: exit %d\n%s%s\nwant exit %d with %q, and no token printed", x.flags, code, out, errs, x.code, x.says)
 		}
 		if after, _ := readTokenFile(file); (after != before) != (code == exit.OK) {
 			t.Errorf("%v: the file must change exactly if the command succeeds", x.flags)

@@ -26,7 +26,7 @@ func TestTokensWithAKeyInAReadOnlyDirectory(t *testing.T) {
 	code, out, errs := token("create", "shop", "--rights=read")
 	made, err := keys.ParseUnverified(strings.TrimSpace(out))
 	if code != exit.OK || err != nil || !strings.Contains(errs, "--token-list") || !strings.Contains(errs, made.ID) {
-		t.Errorf("without a list: exit %d, %v\n%s", code, err, errs)
+		t.Errorf("without a list: exit %d, %v; want success, and a warning with --token-list and the token's id\n%s", code, err, errs)
 	}
 	if code, out, _ := token("create", "shop", "--rights=read", "--token-list", key+".tokens"); code == exit.OK || out != "" {
 		t.Errorf("a token was created although the chosen list cannot be written: exit %d", code)
@@ -34,11 +34,11 @@ func TestTokensWithAKeyInAReadOnlyDirectory(t *testing.T) {
 	for _, line := range []string{"create shop --rights=read", "revoke shop", "list"} {
 		code, out, errs = token(append(strings.Fields(line), "--token-list", list)...)
 		if code != exit.OK || strings.Contains(errs, "warning") {
-			t.Errorf("%s: exit %d\n%s", line, code, errs)
+			t.Errorf("%s: exit %d; want success without a warning\n%s", line, code, errs)
 		}
 	}
 	if strings.Count(out, "shop") != 1 || !strings.Contains(out, "revoked") {
-		t.Errorf("the list:\n%s", out)
+		t.Errorf("want shop once, as revoked, in the list:\n%s", out)
 	}
 	if code, _, _ := token("create", "shop", "--rights=read", "--token-list", key); code == exit.OK {
 		t.Error("the key file was taken for a list")

@@ -40,7 +40,7 @@ func TestTokensCreatedAfterRevokingAName(t *testing.T) {
 		begins(run("create bob --rights=read", "works from 2000-01-01T00:00:02Z"), "00:01:02")
 		begins(run("create ann --rights=read", ""), "00:00:00")
 		if list := run("list", "good"); strings.Count(list, "bob") != 1 {
-			t.Errorf("the list:\n%s", list)
+			t.Errorf("want bob exactly once in the list:\n%s", list)
 		}
 
 		run("revoke bob --all -o json", `"2000-01-01T00:01:02Z"`)

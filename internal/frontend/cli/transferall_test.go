@@ -114,7 +114,7 @@ func TestTransferAll(t *testing.T) {
 	wg.Wait()
 	known, err := c.LookUp(t.Context(), []client.Transfer{request})
 	if err != nil || known[0].Result.Outcome != client.Committed {
-		t.Fatalf("look-up: %+v, %v", known, err)
+		t.Fatalf("look-up: %+v, %v; want a committed transfer", known, err)
 	}
 	moved := known[0].Result.Transfer.Amount
 	for _, amount := range amounts {
@@ -123,6 +123,6 @@ func TestTransferAll(t *testing.T) {
 		}
 	}
 	if b, err := c.Balance(t.Context(), 19); err != nil || b.Balance != fmt.Sprint(10+moved.Lo) {
-		t.Errorf("the payee has %s after a transfer of %s: %v", b.Balance, moved, err)
+		t.Errorf("the payee has %s after a transfer of %s: %v; want a balance of %d", b.Balance, moved, err, 10+moved.Lo)
 	}
 }

@@ -19,7 +19,7 @@ func TestIntegerIsCanonical(t *testing.T) {
 			typed = "-" + zeros + text[1:]
 		}
 		if got, ok := Integer(typed); !ok || got != text {
-			t.Fatalf("Integer(%q) = %q, %v", typed, got, ok)
+			t.Fatalf("Integer(%q) = %q, %v; want %q, true", typed, got, ok, text)
 		}
 	})
 }

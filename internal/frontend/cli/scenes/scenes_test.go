@@ -164,10 +164,10 @@ func TestHistoryAndScenesAreBounded(t *testing.T) {
 		}
 		r := s.Report(s.t.Context(), 0)
 		if len(s.History.events) != maxEvents || len(r.Actions) != 1 {
-			s.t.Errorf("%d events and %d actions are kept", len(s.History.events), len(r.Actions))
+			s.t.Errorf("%d events and %d actions are kept; want %d events and 1 action", len(s.History.events), len(r.Actions), maxEvents)
 		}
 		if steps := r.Scene.Steps; len(steps) != maxSteps || !r.Scene.Shortened || steps[0].Style != Gap {
-			s.t.Errorf("the scene has %d steps, and begins with %+v", len(steps), steps[0])
+			s.t.Errorf("the scene has %d steps, and begins with %+v; want it shortened to %d steps, beginning with a gap", len(steps), steps[0], maxSteps)
 		}
 	})
 }

@@ -62,7 +62,7 @@ func TestParseShellLine(t *testing.T) {
 	} {
 		line, err := Parse(c.line)
 		if err != nil {
-			t.Errorf("%q: %v", c.line, err)
+			t.Errorf("cannot parse %q: %v", c.line, err)
 			continue
 		}
 		var got []string
@@ -98,7 +98,7 @@ func TestParseRefusesInvalidShellLines(t *testing.T) {
 			continue
 		}
 		if e.Code != exit.Usage || !strings.Contains(e.Err.Message, c.message) || !strings.Contains(e.Err.Hint, c.hint) {
-			t.Errorf("%q: %d %q, hint %q", c.line, e.Code, e.Err.Message, e.Err.Hint)
+			t.Errorf("%q: %d %q, hint %q; want a usage error with %q and the hint %q", c.line, e.Code, e.Err.Message, e.Err.Hint, c.message, c.hint)
 		}
 	}
 }
@@ -113,7 +113,7 @@ func FuzzParseShellLine(f *testing.F) {
 			return
 		}
 		if want := findCommand(line.Name).oneShot; want != "" && line.Argv("plain")[0] != want {
-			t.Fatalf("%q: command lost", s)
+			t.Fatalf("%q: the arguments do not begin with the line's one-shot command", s)
 		}
 	})
 }
@@ -122,7 +122,7 @@ func TestShellHelp(t *testing.T) {
 	for _, faults := range []bool{false, true} {
 		out := Help(faults)
 		if strings.Contains(out, "Kill N") != faults {
-			t.Errorf("faults %v:\n%s", faults, out)
+			t.Errorf("faults %v; want Kill in the help exactly when faults are enabled:\n%s", faults, out)
 		}
 	}
 }
@@ -130,16 +130,16 @@ func TestShellHelp(t *testing.T) {
 func TestShellCompletion(t *testing.T) {
 	s := &Shell{}
 	if _, got, _ := s.complete("pri", 3); len(got) != 2 || got[0] != "printBalance " {
-		t.Errorf("pri completes to %q", got)
+		t.Errorf("pri completes to %q; want 2 completions, starting with printBalance", got)
 	}
 	if _, got, _ := s.complete("printb", 6); len(got) != 1 || got[0] != "PrintBalance " {
-		t.Errorf("printb completes to %q", got)
+		t.Errorf("printb completes to %q; want only PrintBalance", got)
 	}
 	if _, got, _ := s.complete("kil", 3); len(got) != 0 {
-		t.Errorf("kil completes to %q outside the demo", got)
+		t.Errorf("kil completes to %q outside the demo; want no completions", got)
 	}
 	if head, got, _ := s.complete("FileTransfer shell_te", 21); head != "FileTransfer " || len(got) != 1 || got[0] != "shell_test.go" {
-		t.Errorf("file completes to %q %q", head, got)
+		t.Errorf("file completes to %q %q; want FileTransfer with only shell_test.go", head, got)
 	}
 }
 
@@ -147,7 +147,7 @@ func TestShellCompletion(t *testing.T) {
 func TestLessonsParse(t *testing.T) {
 	dir, err := examples.Files.ReadDir("lessons")
 	if err != nil || len(dir) != 6 {
-		t.Fatalf("%d lessons: %v", len(dir), err)
+		t.Fatalf("%d lessons: %v; want 6 lessons", len(dir), err)
 	}
 	for _, entry := range dir {
 		b, err := examples.Files.ReadFile("lessons/" + entry.Name())

@@ -63,22 +63,22 @@ func TestSupervisor(t *testing.T) {
 		t.Error("server 1 was started twice")
 	}
 	if err := s.Kill(1); err != nil || s.Running(1) {
-		t.Errorf("kill: %v, serving %v", err, s.Running(1))
+		t.Errorf("kill: %v, serving %v; want no error and not serving", err, s.Running(1))
 	}
 	if err := s.Kill(1); !errors.Is(err, errNotRunning) {
 		t.Errorf("second kill: %v, want errNotRunning", err)
 	}
 	if err := s.Start(1); err != nil || !s.Running(1) {
-		t.Errorf("restart: %v, serving %v", err, s.Running(1))
+		t.Errorf("restart: %v, serving %v; want no error and serving", err, s.Running(1))
 	}
 	if err := s.Pause(2); err != nil || s.Running(2) {
-		t.Errorf("pause: %v, serving %v", err, s.Running(2))
+		t.Errorf("pause: %v, serving %v; want no error and not serving", err, s.Running(2))
 	}
 	if err := s.Pause(2); err == nil {
 		t.Error("paused twice")
 	}
 	if err := s.Resume(2); err != nil || !s.Running(2) {
-		t.Errorf("resume: %v, serving %v", err, s.Running(2))
+		t.Errorf("resume: %v, serving %v; want no error and serving", err, s.Running(2))
 	}
 	if err := s.Resume(2); err == nil {
 		t.Error("resumed twice")
@@ -107,7 +107,7 @@ func TestChildrenEndWithTheirParent(t *testing.T) {
 	}
 	line, err := bufio.NewReader(out).ReadString('\n')
 	if err != nil {
-		t.Fatalf("%q: %v", line, err)
+		t.Fatalf("cannot read the process ids from %q: %v", line, err)
 	}
 	if err := cmd.Process.Kill(); err != nil {
 		t.Fatal(err)
@@ -116,7 +116,7 @@ func TestChildrenEndWithTheirParent(t *testing.T) {
 	for _, word := range strings.Fields(line) {
 		pid, err := strconv.Atoi(word)
 		if err != nil {
-			t.Fatalf("%q: %v", line, err)
+			t.Fatalf("cannot read the process ids from %q: %v", line, err)
 		}
 		deadline := time.Now().Add(10 * time.Second)
 		tick := time.NewTicker(10 * time.Millisecond)
@@ -164,6 +164,6 @@ func TestSupervisorReportsTheExit(t *testing.T) {
 	s.StopAll()
 	<-c.done
 	if how, at := s.Ended(1); at.IsZero() || !strings.Contains(how, "killed") {
-		t.Errorf("%q at %s", how, at)
+		t.Errorf("Ended returned %q at %s; want killed, with a time", how, at)
 	}
 }
