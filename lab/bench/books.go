@@ -45,7 +45,7 @@ func (b *BooksBench) Measure(ctx context.Context, load BooksLoad) (row []string,
 	if err != nil {
 		return nil, err
 	}
-	usual, err := steady.during(ctx, func() error {
+	usual, err := steady.sendDuring(ctx, func() error {
 		select {
 		case <-time.After(load.Duration):
 		case <-ctx.Done():
@@ -56,7 +56,7 @@ func (b *BooksBench) Measure(ctx context.Context, load BooksLoad) (row []string,
 		return nil, err
 	}
 	var reports []time.Duration
-	withReports, err := steady.during(ctx, func() (err error) {
+	withReports, err := steady.sendDuring(ctx, func() (err error) {
 		for first := time.Now(); err == nil && (reports == nil || time.Since(first) < load.Duration); {
 			began := time.Now()
 			err = b.report(ctx)
@@ -147,7 +147,7 @@ func newSteadyLoad(ctx context.Context, c *client.Client, rate int) (*steadyLoad
 
 // sendDuring sends payments until work returns, and returns their latencies. A latency counts from
 // when the payment was due.
-func (s *steadyLoad) during(ctx context.Context, work func() error) (took []time.Duration, err error) {
+func (s *steadyLoad) sendDuring(ctx context.Context, work func() error) (took []time.Duration, err error) {
 	ctx, fail := context.WithCancelCause(ctx)
 	defer fail(nil)
 	var running sync.WaitGroup

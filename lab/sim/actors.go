@@ -106,7 +106,7 @@ func (k *actorChecker) checkRow(w *world, t *shardTruth, r *ledger.Row) {
 // level below ledger.LevelFacts are exempt.
 func (*actorChecker) shardsAgree(w *world) {
 	for _, c := range w.load.order {
-		for _, p := range c.parts {
+		for _, p := range c.participants {
 			state := w.check.truth(p).state
 			o, _ := state.Lookup(c.ID)
 			if o.State != ledger.Committed || !o.Timed || !o.Operation().Same(c.op) {

@@ -11,7 +11,7 @@ import (
 // shard remembers only a limited number of cuts.
 const (
 	// refMaxCuts is how many cuts a shard remembers at format level ledger.LevelNames or higher.
-	refAllCuts = 24
+	refMaxCuts = 24
 	// When the list overflows and has at least refBackupCuts backup cuts, a backup cut is dropped
 	// first. This keeps frequent backups from pushing out the cuts of ordinary audits.
 	refBackupCuts = 4
@@ -30,7 +30,7 @@ func (s *refShard) markBackup(number uint32) {
 // forgetCut drops one cut if the shard has too many: the oldest backup cut if there are at least
 // refBackupCuts of them, and otherwise the oldest cut.
 func (s *refShard) forgetCut() {
-	if len(s.cuts) <= refCuts || s.level >= ledger.LevelNames && len(s.cuts) <= refAllCuts {
+	if len(s.cuts) <= refOldMaxCuts || s.level >= ledger.LevelNames && len(s.cuts) <= refMaxCuts {
 		return
 	}
 	var marked []int
@@ -62,7 +62,7 @@ func (l *workload) beginBackup(c *clientProc) bool {
 // markBackupCuts imitates frequent backups when Options.Faults names faultBackups: it asks the
 // shards to mark the cuts of most audits as backup cuts. It skips a few of these requests, as if
 // the backup process had been killed.
-func (l *workload) backUp(c *clientProc, a *session.Audit) {
+func (l *workload) markBackupCuts(c *clientProc, a *session.Audit) {
 	if l.w.faultsStopped || !slices.Contains(l.w.o.Faults, string(faultBackups)) {
 		return
 	}
@@ -90,7 +90,7 @@ func (k *checker) cutsAreRight(t *shardTruth, s *server) {
 			return
 		}
 	}
-	if len(t.ref.cuts) == refAllCuts {
+	if len(t.ref.cuts) == refMaxCuts {
 		k.w.count("audit", cutsFull, 1)
 	}
 }

@@ -99,7 +99,7 @@ func (n *cardNetwork) request(op ledger.Operation) cardMessage {
 // client may.
 func (k *checker) precedesItsLevel(c *content) bool {
 	lacks := func(id shard.ID) bool { return k.truth(id).ref.level < c.op.Level() }
-	return c.op.Level() >= ledger.LevelCorrections && slices.ContainsFunc(c.parts, lacks)
+	return c.op.Level() >= ledger.LevelCorrections && slices.ContainsFunc(c.participants, lacks)
 }
 
 func (n *cardNetwork) amount(most int64) ledger.Amount {
@@ -331,7 +331,7 @@ func (n *cardNetwork) abandonPayment(wallet ledger.Named) {
 // was created.
 func (n *cardNetwork) whenDecided(k *content, message cardMessage) {
 	switch {
-	case !slices.ContainsFunc(k.parts, func(id shard.ID) bool { return n.w.check.truth(id).ref.ids[k.ID] == nil }):
+	case !slices.ContainsFunc(k.participants, func(id shard.ID) bool { return n.w.check.truth(id).ref.ids[k.ID] == nil }):
 		n.arrive(message)
 	case n.w.now < k.firstAsk+second:
 		n.w.after(10*millisecond, func() { n.whenDecided(k, message) })
@@ -359,10 +359,10 @@ func (n *cardNetwork) exceedLimit(wallet ledger.Named, debit bool) cardMessage {
 // participant gets a PREPARE, a poisoning inquiry, or no message.
 func (n *cardNetwork) leavePrepared(op ledger.Operation, wallet shard.Account) {
 	k := n.content(op...)
-	if len(k.parts) < 2 {
+	if len(k.participants) < 2 {
 		return
 	}
-	for _, id := range k.parts {
+	for _, id := range k.participants {
 		if id == n.w.home(wallet) || n.rng.chance(0.6) {
 			n.sendPrepare(k, id)
 		} else if n.rng.chance(0.7) {

@@ -446,7 +446,7 @@ func (k *checker) eachOtherParticipant(t *shardTruth, r *ledger.Row, f func(o *s
 	if c == nil {
 		return
 	}
-	for _, p := range c.parts {
+	for _, p := range c.participants {
 		if p != t.id {
 			f(k.truth(p), k.truth(p).stateOf(c))
 		}

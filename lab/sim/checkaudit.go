@@ -47,7 +47,7 @@ func (k *checker) commitEpoch(c *content) (epoch uint32, ok bool) {
 		return c.epoch, c.committed
 	}
 	defer func() { c.epochComputed, c.epoch, c.committed = true, epoch, ok }()
-	for _, p := range c.parts {
+	for _, p := range c.participants {
 		o := k.truth(p).ref.ids[c.ID]
 		if o == nil || !o.hasRecord || !o.op.Same(c.op) {
 			continue

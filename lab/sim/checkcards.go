@@ -161,10 +161,10 @@ func (k *cardChecker) refusalIsAllowed(r *ledger.Outcome, op ledger.Operation) {
 func (k *cardChecker) forcedIsNotPoisoned(by string, m *wire.InquireRequest) {
 	for _, item := range m.Items {
 		c := k.w.load.contents[item.Digest]
-		if c == nil || !forces(c.op) || len(c.parts) != 1 || !m.Poison || m.Reason != ledger.ReasonTimedOut {
+		if c == nil || !forces(c.op) || len(c.participants) != 1 || !m.Poison || m.Reason != ledger.ReasonTimedOut {
 			continue
 		}
-		if k.w.check.truth(c.parts[0]).stateOf(c) == ledger.None {
+		if k.w.check.truth(c.participants[0]).stateOf(c) == ledger.None {
 			k.w.fail(CheckCards, "%s poisons the forced operation %s at its deadline", by, operationText(c.op))
 		}
 	}

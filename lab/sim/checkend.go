@@ -112,7 +112,7 @@ func (k *checker) modelAgrees() {
 // not be.
 func (k *checker) outcomeIsAsReported(c *content) {
 	committed, prepared := 0, 0
-	for _, p := range c.parts {
+	for _, p := range c.participants {
 		if k.truth(p).stateOf(c) == ledger.Prepared {
 			prepared++ // after more damage than the bank tolerates, a shard may never finish
 		}
@@ -124,9 +124,9 @@ func (k *checker) outcomeIsAsReported(c *content) {
 		k.countSpread(c)
 	}
 	switch {
-	case committed != 0 && committed+prepared != len(c.parts):
-		k.w.fail(CheckAtomicity, "%s is committed on %d of %d participants", c.ID, committed, len(c.parts))
-	case c.told == txn.DecidedCommitted && committed+prepared != len(c.parts):
+	case committed != 0 && committed+prepared != len(c.participants):
+		k.w.fail(CheckAtomicity, "%s is committed on %d of %d participants", c.ID, committed, len(c.participants))
+	case c.told == txn.DecidedCommitted && committed+prepared != len(c.participants):
 		k.w.fail(CheckDurable, "%s was told that %s committed, but it is not committed", c.toldBy, c.ID)
 	case c.told == txn.DecidedAborted && committed != 0:
 		k.w.fail(CheckFailure, "%s was told that %s aborted, but it is committed", c.toldBy, c.ID)

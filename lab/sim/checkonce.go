@@ -74,7 +74,7 @@ func (k *checker) addIfCommittedElsewhere(sum *big.Int, t *shardTruth, id ledger
 	if c == nil || c.clerk {
 		return
 	}
-	if !slices.ContainsFunc(c.parts, func(p shard.ID) bool { return k.truth(p).stateOf(c) == ledger.Committed }) {
+	if !slices.ContainsFunc(c.participants, func(p shard.ID) bool { return k.truth(p).stateOf(c) == ledger.Committed }) {
 		return
 	}
 	for _, n := range c.nets {

@@ -38,7 +38,7 @@ func newRefundFacts() refundFacts {
 func (k *checker) followRefunds(t *shardTruth, r *ledger.Row) {
 	f := &k.refunds
 	for _, c := range k.w.load.byID[r.Record.ID()] {
-		if slices.Contains(c.parts, t.id) && f.abortedAt[c] == 0 && t.stateOf(c) == ledger.Aborted {
+		if slices.Contains(c.participants, t.id) && f.abortedAt[c] == 0 && t.stateOf(c) == ledger.Aborted {
 			f.abortedAt[c] = k.w.now
 		}
 	}
@@ -55,7 +55,7 @@ func (k *checker) followRefunds(t *shardTruth, r *ledger.Row) {
 		return
 	}
 	f.votedYes[c] = append(f.votedYes[c], t.id)
-	if !slices.ContainsFunc(c.parts, func(p shard.ID) bool { return !slices.Contains(f.votedYes[c], p) }) {
+	if !slices.ContainsFunc(c.participants, func(p shard.ID) bool { return !slices.Contains(f.votedYes[c], p) }) {
 		f.acceptedAt[c] = k.w.now
 		if isRefund {
 			k.w.count("refund", "committed", 1)
@@ -207,13 +207,13 @@ func (k *checker) refundQueryIsFresh(s *submission, by string, body []byte) {
 	acknowledged := func(c *content) bool { return c.told == txn.DecidedCommitted && c.toldAt < s.start }
 	table := k.w.table.At(s.version)
 	for _, p := range k.w.load.byID[s.id] {
-		if acknowledged(p) && slices.Contains(p.placedBy(table).parts, s.shard) && answer.State != "committed" {
+		if acknowledged(p) && slices.Contains(p.placedBy(table).participants, s.shard) && answer.State != "committed" {
 			k.w.fail(CheckRefunds, "%s read %s as %s on %s after it was acknowledged", by, s.id, answer.State, s.shard)
 		}
 	}
 	for _, r := range k.refunds.byPayment[s.id] {
 		shown := slices.ContainsFunc(answer.Refunds, func(a serverapi.Refund) bool { return ledger.TransferID(a.ID) == r.ID && a.State == "committed" })
-		if acknowledged(r) && slices.Contains(r.placedBy(table).payers, s.shard) && !shown {
+		if acknowledged(r) && slices.Contains(r.placedBy(table).payerShards, s.shard) && !shown {
 			k.w.fail(CheckRefunds, "%s read the refunds of %s on %s without %s, which was acknowledged", by, s.id, s.shard, r.ID)
 		}
 	}

@@ -36,7 +36,7 @@ func (k *checker) updateSpendable(id ledger.TransferID) {
 			continue
 		}
 		var yes []shard.ID
-		for _, p := range c.parts {
+		for _, p := range c.participants {
 			switch k.truth(p).stateOf(c) {
 			case ledger.Prepared, ledger.Committed:
 				yes = append(yes, p)
@@ -52,7 +52,7 @@ func (k *checker) updateSpendable(id ledger.TransferID) {
 			home := k.w.home(n.account)
 			have, want := &k.refusals.effect[c][i], int64(0)
 			switch {
-			case n.credit && len(yes) == len(c.parts):
+			case n.credit && len(yes) == len(c.participants):
 				want = int64(n.amount.Lo)
 			case !n.credit && c.abortedAt == 0 && slices.Contains(yes, home):
 				want = -int64(n.amount.Lo)

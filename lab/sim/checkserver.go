@@ -217,7 +217,7 @@ func (k *checker) expectFinishInTime(t *shardTruth, id ledger.TransferID) {
 func (k *checker) participants(t *shardTruth, id ledger.TransferID) []shard.ID {
 	parts := []shard.ID{t.id}
 	for _, c := range k.w.load.byID[id] {
-		parts = append(parts, c.parts...)
+		parts = append(parts, c.participants...)
 	}
 	return parts
 }

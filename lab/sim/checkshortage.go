@@ -88,7 +88,7 @@ func (s *shortages) fundsAndRoom(t *shardTruth, a *refAccount) (funds, room *big
 func (s *shortages) outcome(vote *refOutcome) ledger.TransferState {
 	c := s.w.load.contents[vote.digest]
 	some := func(state ledger.TransferState) bool {
-		return slices.ContainsFunc(c.parts, func(id shard.ID) bool { return s.w.check.truth(id).stateOf(c) == state })
+		return slices.ContainsFunc(c.participants, func(id shard.ID) bool { return s.w.check.truth(id).stateOf(c) == state })
 	}
 	switch {
 	case c == nil: // a sweep whose amount was determined only in this entry

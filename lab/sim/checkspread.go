@@ -15,7 +15,7 @@ func (k *checker) belowLevel(c *content) bool {
 	if c.op.IsCompanyRefund() {
 		need = ledger.LevelCorrections
 	}
-	return slices.ContainsFunc(c.parts, func(id shard.ID) bool { return k.truth(id).ref.level < need })
+	return slices.ContainsFunc(c.participants, func(id shard.ID) bool { return k.truth(id).ref.level < need })
 }
 
 // preparesInOrder checks an honest client's PREPARE for a transfer with several payer shards or
@@ -33,9 +33,9 @@ func (k *checker) preparesInOrder(by string, m *wire.PrepareRequest) {
 			continue
 		}
 		if k.belowLevel(c) {
-			k.w.fail(CheckOrder, "%s asks %s to vote on %s before all of %v are upgraded", by, m.Shard, c.ID, c.parts)
+			k.w.fail(CheckOrder, "%s asks %s to vote on %s before all of %v are upgraded", by, m.Shard, c.ID, c.participants)
 		}
-		for _, lower := range p.payers[:max(0, slices.Index(p.payers, m.Shard))] {
+		for _, lower := range p.payerShards[:max(0, slices.Index(p.payerShards, m.Shard))] {
 			if k.truth(lower).stateOf(c) == ledger.None {
 				k.w.fail(CheckOrder, "%s asks %s to vote on %s before %s has voted", by, m.Shard, c.ID, lower)
 			}
@@ -51,7 +51,7 @@ func (k *checker) levelRefusalIsJustified(s *submission, by string, reason ledge
 	p := s.content.placedBy(k.w.founding.Map())
 	if reason != p.refusalBelowLevelFacts() || !s.belowLevel || k.w.load.clerks.upgrade.from == 0 {
 		k.w.fail(CheckRefusal, "%s was told %s for %s, with participants %v and payers on %v (one was below the level: %t)",
-			by, reason, s.id, p.parts, p.payers, s.belowLevel)
+			by, reason, s.id, p.participants, p.payerShards, s.belowLevel)
 	}
 }
 
@@ -60,9 +60,9 @@ func (k *checker) levelRefusalIsJustified(s *submission, by string, reason ledge
 // malformed, or names an account of no shard, can never commit and is not sent.
 func (k *checker) abortIsRecorded(c *content, by string) {
 	_, unroutable := ledger.Route(k.w.table, c.op)
-	if len(c.payers) > 1 && unroutable == ledger.ReasonNone && ledger.Check(c.op) == ledger.ReasonNone &&
-		!slices.ContainsFunc(c.parts, func(id shard.ID) bool { return k.truth(id).stateOf(c) == ledger.Aborted }) {
-		k.w.fail(CheckFailure, "%s was told that %s aborted, but none of %v has aborted it", by, c.ID, c.parts)
+	if len(c.payerShards) > 1 && unroutable == ledger.ReasonNone && ledger.Check(c.op) == ledger.ReasonNone &&
+		!slices.ContainsFunc(c.participants, func(id shard.ID) bool { return k.truth(id).stateOf(c) == ledger.Aborted }) {
+		k.w.fail(CheckFailure, "%s was told that %s aborted, but none of %v has aborted it", by, c.ID, c.participants)
 	}
 }
 
@@ -105,10 +105,10 @@ func (k *checker) showsNoFreeMoneyAsReserved(s *submission, by string, b *wire.B
 // countSpread counts a committed transfer in the report if it has more than two participants or
 // several payer shards.
 func (k *checker) countSpread(c *content) {
-	if len(c.parts) > 2 {
+	if len(c.participants) > 2 {
 		k.w.count("transfer", "committed on three or more shards", 1)
 	}
-	if len(c.payers) > 1 {
+	if len(c.payerShards) > 1 {
 		k.w.count("transfer", "committed with payers on several shards", 1)
 	}
 }

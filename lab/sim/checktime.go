@@ -95,13 +95,13 @@ func (k *checker) finalStaysFinal(t *shardTruth) {
 // reportedTimeIsRight checks that an acknowledgement carries the commit time that the shards
 // record.
 func (k *checker) reportedTimeIsRight(c *content, commitNs int64, by string) {
-	if len(c.parts) == 0 || c.op.ChangesHold() || c.op.AwaitsAmount() || k.w.loss.struck {
+	if len(c.participants) == 0 || c.op.ChangesHold() || c.op.AwaitsAmount() || k.w.loss.struck {
 		return
 	}
-	t := k.truth(c.parts[0])
+	t := k.truth(c.participants[0])
 	o, _ := t.state.Lookup(c.ID)
 	want := o.DateNs
-	if intra := o.State == ledger.Committed && o.VotePos == o.FinalPos; len(c.parts) > 1 && !intra { // a later split may have separated the accounts
+	if intra := o.State == ledger.Committed && o.VotePos == o.FinalPos; len(c.participants) > 1 && !intra { // a later split may have separated the accounts
 		want = k.commitTime(c.op)
 	}
 	if commitNs != want {

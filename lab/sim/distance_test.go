@@ -62,7 +62,7 @@ func TestBusyFastNetworkKeepsOneEntryInFlight(t *testing.T) {
 // When a single caller sends one payment after another, a payment's FINISH should share a log entry
 // with a later payment. Each payment then costs about one entry per participating shard. Random
 // payments on three shards have 1.7 participants on average, so the limit is 1.9 entries.
-func TestLoneCallersFinishSharesAnEntry(t *testing.T) {
+func TestSequentialPaymentsNeedOneEntryPerParticipant(t *testing.T) {
 	const payments = 200
 	b := newSteadyBank(t, 200)
 	var next func()

@@ -71,7 +71,7 @@ func (l *workload) sendScrambledRequest() {
 	}
 	k, s := known[0], pick(l.rng, l.w.servers)
 	h := l.w.header(l.rng.Uint64(), s.shard)
-	inquiry := wire.Inquiry{ID: k.ID, Digest: k.op.Digest(), Participants: k.parts}
+	inquiry := wire.Inquiry{ID: k.ID, Digest: k.op.Digest(), Participants: k.participants}
 	frame := encoded(pick(l.rng, []wire.Message{
 		&wire.TransferRequest{Header: h, Records: k.op},
 		&wire.PrepareRequest{Header: h, Records: k.op, Digests: []ledger.Digest{k.op.Digest()}},

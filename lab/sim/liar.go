@@ -29,7 +29,7 @@ func (l *workload) collectCertificates(r *wire.Reply) {
 	l.recordTable(r.Table)
 	for i := range r.Blocks {
 		if b := &r.Blocks[i]; len(b.Votes) == 1 {
-			if t := l.traps[b.Votes[0].ID]; t != nil && !slices.Contains(t.content.parts, b.Shard) {
+			if t := l.traps[b.Votes[0].ID]; t != nil && !slices.Contains(t.content.participants, b.Shard) {
 				t.block = b
 				if t.voted {
 					l.sendBystanderCertificate(t.content.ID)
@@ -74,7 +74,7 @@ func (l *workload) lie() {
 		// A copy of a PREPARE or TRANSFER that arrives late or at the wrong shard.
 		k.sentDirectly = true
 		m = &wire.PrepareRequest{Header: h, Records: k.op, Digests: []ledger.Digest{k.op.Digest()}}
-		if len(k.parts) == 1 {
+		if len(k.participants) == 1 {
 			m = &wire.TransferRequest{Header: h, Records: k.op}
 		}
 	case 3:
@@ -111,7 +111,7 @@ func (l *workload) sendRaw(s *server, us int64, m wire.Message) {
 func (l *workload) setBystanderTrap() {
 	k := l.drawAny(ledger.TransferID{})
 	bystander := pick(l.rng, l.w.servers).shard
-	if len(k.parts) < 2 || slices.Contains(k.parts, bystander) {
+	if len(k.participants) < 2 || slices.Contains(k.participants, bystander) {
 		return
 	}
 	l.requestTombstone(bystander, k, 0)
@@ -152,7 +152,7 @@ func (l *workload) sendBystanderCertificate(id ledger.TransferID) {
 		return
 	}
 	delete(l.traps, id)
-	for _, p := range t.content.parts {
+	for _, p := range t.content.participants {
 		for _, s := range l.w.serversOf(p) {
 			for range 3 {
 				l.sendLie(s, l.rng.between(0, 50*millisecond), &wire.FinishRequest{
@@ -170,8 +170,8 @@ func (l *workload) sendCounterfeits(t *shardTruth, r *ledger.Row) {
 	if k == nil || !l.w.plan.liars || l.w.faultsStopped || !l.rng.chance(0.05) {
 		return
 	}
-	for i, p := range k.parts {
-		b := l.counterfeit(k, k.parts[(i+1)%len(k.parts)])
+	for i, p := range k.participants {
+		b := l.counterfeit(k, k.participants[(i+1)%len(k.participants)])
 		for _, s := range l.w.serversOf(p) {
 			l.sendLie(s, l.rng.between(0, 20*millisecond), &wire.FinishRequest{
 				Header: l.w.header(l.rng.Uint64(), p), Blocks: []txn.Block{b},

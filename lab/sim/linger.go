@@ -119,8 +119,8 @@ func (n *nemesis) keepTrouble(s *server, rng random) {
 }
 
 // fromAll returns the links between s and all other endpoints, in both directions.
-func (n *nemesis) fromAll(s *server) cuts {
-	var c cuts
+func (n *nemesis) fromAll(s *server) links {
+	var c links
 	for _, e := range n.endpoints() {
 		if e != int(s.id) {
 			c = append(c, [2]int{int(s.id), e}, [2]int{e, int(s.id)})
@@ -130,8 +130,8 @@ func (n *nemesis) fromAll(s *server) cuts {
 }
 
 // fromPeers returns the links between s and the other servers of its shard, in both directions.
-func (n *nemesis) fromPeers(s *server) cuts {
-	var c cuts
+func (n *nemesis) fromPeers(s *server) links {
+	var c links
 	for _, t := range n.w.serversOf(s.shard) {
 		if t != s {
 			c = append(c, [2]int{int(s.id), int(t.id)}, [2]int{int(t.id), int(s.id)})

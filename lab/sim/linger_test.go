@@ -42,7 +42,7 @@ func TestOnlyASlowSourceGetsMoreTimePerCheckpointPart(t *testing.T) {
 // (resolvesAtOnce). With a slow leader, the time limit must grow by slowRoundUs for each round.
 func TestSlowResolveLimitGrowsWithOpenRequests(t *testing.T) {
 	for open, rounds := range map[int]int64{0: 0, 1: 1, 64: 1, 65: 2, 6400: 100} {
-		if got := (&workload{open: open}).slowResolveUs(); got != slowResolveUs+rounds*slowRoundUs {
+		if got := (&workload{open: open}).extraResolveUs(); got != slowResolveUs+rounds*slowRoundUs {
 			t.Errorf("the limit for %d unfinished requests is %d µs, want %d µs", open, got, slowResolveUs+rounds*slowRoundUs)
 		}
 	}

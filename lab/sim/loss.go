@@ -187,7 +187,7 @@ func (w *world) strikeLoss(victims []*server) {
 	if l.kind == faultPutBack && l.rng.chance(0.5) {
 		// For a while, only clients connect this shard with the others. The certificates that they
 		// carry must not hide the loss.
-		var c cuts
+		var c links
 		for _, s := range w.serversOf(victims[0].shard) {
 			for _, o := range w.servers {
 				if o.shard != s.shard {
@@ -261,7 +261,7 @@ func (k *checker) problemAfterLoss() string {
 	}
 	for _, c := range k.w.load.order {
 		committed, aborted := 0, 0
-		for _, p := range c.placedBy(table).parts {
+		for _, p := range c.placedBy(table).participants {
 			if leaders[p] == nil {
 				committed, aborted = 0, 0
 				break

@@ -6,7 +6,7 @@ import (
 )
 
 // links is a list of directed links {from, to} between the network's endpoints.
-type cuts [][2]int
+type links [][2]int
 
 // disturbNetwork injects a network fault and schedules its end. s is the target, if f needs one.
 func (n *nemesis) disturbNetwork(f fault, s *server) {
@@ -30,13 +30,13 @@ func (n *nemesis) disturbNetwork(f fault, s *server) {
 	}
 }
 
-func (n *nemesis) cut(c cuts) {
+func (n *nemesis) cut(c links) {
 	for _, pair := range c {
 		n.w.net.cut[pair] = true
 	}
 }
 
-func (n *nemesis) reconnect(c cuts) {
+func (n *nemesis) reconnect(c links) {
 	for _, pair := range c {
 		delete(n.w.net.cut, pair)
 		delete(n.w.net.mute, pair)
@@ -61,7 +61,7 @@ func (n *nemesis) endpoints() []int {
 // drawPartition returns the links that a partition of kind f cuts. Except in a ring, it divides the
 // endpoints into two sides. s is alone on its side for "isolate", and reaches both sides for
 // "bridge".
-func (n *nemesis) drawPartition(f fault, s *server) cuts {
+func (n *nemesis) drawPartition(f fault, s *server) links {
 	if f == faultRing {
 		return n.ring()
 	}
@@ -70,7 +70,7 @@ func (n *nemesis) drawPartition(f fault, s *server) cuts {
 	for _, e := range ends {
 		side[e] = f != faultIsolate && n.rng.chance(0.5) || e == int(s.id)
 	}
-	var c cuts
+	var c links
 	for _, a := range ends {
 		for _, b := range ends {
 			if !side[a] || side[b] || f == faultBridge && (a == int(s.id) || b == int(s.id)) {
@@ -126,8 +126,8 @@ func (n *nemesis) strand(s *server) {
 }
 
 // ring returns the links to cut so that each server reaches only its two neighbours by id.
-func (n *nemesis) ring() cuts {
-	var c cuts
+func (n *nemesis) ring() links {
+	var c links
 	count := len(n.w.servers)
 	for a := range count {
 		for b := range count {
@@ -141,7 +141,7 @@ func (n *nemesis) ring() cuts {
 }
 
 // flap cuts and restores the links c the given number of times.
-func (n *nemesis) flap(c cuts, times int) {
+func (n *nemesis) flap(c links, times int) {
 	if times == 0 || n.w.faultsStopped {
 		return
 	}
@@ -154,14 +154,14 @@ func (n *nemesis) flap(c cuts, times int) {
 
 // swizzle isolates some servers one after another, and reconnects them in a random order.
 func (n *nemesis) swizzle() {
-	var chosen []cuts
+	var chosen []links
 	for _, s := range n.w.servers {
 		if n.rng.chance(0.5) {
 			chosen = append(chosen, n.drawPartition(faultIsolate, s))
 		}
 	}
 	at := int64(0)
-	for _, round := range []func(cuts){n.cut, n.reconnect} {
+	for _, round := range []func(links){n.cut, n.reconnect} {
 		n.rng.Shuffle(len(chosen), func(i, j int) { chosen[i], chosen[j] = chosen[j], chosen[i] })
 		for _, c := range slices.Clone(chosen) {
 			at += n.rng.between(0, 500*millisecond)

@@ -49,7 +49,7 @@ func (n *nemesis) aim(split shard.Split, at *server) {
 
 // separate cuts some or all of a child's servers off from their parent.
 func (n *nemesis) separate(split shard.Split) {
-	var c cuts
+	var c links
 	for _, s := range n.w.serversOf(split.Child) {
 		if n.w.growing.rng.chance(0.3) {
 			continue

@@ -62,7 +62,7 @@ func (k *checker) shardsAgreeOnText() {
 		return stored.Text(), text == stored.Text() || erased
 	}
 	for _, c := range k.w.load.order {
-		for _, p := range c.parts {
+		for _, p := range c.participants {
 			state := k.truth(p).state
 			if o, _ := state.Lookup(c.ID); len(c.op) == 1 || o.State != ledger.Committed || !o.Timed || !o.Operation().Same(c.op) {
 				continue

@@ -55,7 +55,7 @@ type refCut struct {
 }
 
 // refOldMaxCuts is how many cuts a shard remembers below the format level ledger.LevelNames.
-const refCuts = 16
+const refOldMaxCuts = 16
 
 // refKey identifies a customer account, or a company account's share in one currency.
 type refKey struct {

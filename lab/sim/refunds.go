@@ -51,14 +51,14 @@ func (l *workload) drawRefund(c *clientProc) bool {
 		return false
 	}
 	payment := l.drawPayment()
-	if rng.chance(0.1) && l.refundForbidden(c) {
+	if rng.chance(0.1) && l.tryForbiddenRefund(c) {
 		return true
 	}
-	if len(payment.parts) == 0 || ledger.Check(payment.op) != ledger.ReasonNone {
+	if len(payment.participants) == 0 || ledger.Check(payment.op) != ledger.ReasonNone {
 		return false
 	}
 	if l.w.check.belowLevel(payment) { // package client would not send it, but a faulty client may
-		if k := l.refundOf(payment.op, l.partialAmounts(payment)); k != nil && len(k.parts) > 0 {
+		if k := l.refundOf(payment.op, l.partialAmounts(payment)); k != nil && len(k.participants) > 0 {
 			l.sendDirectly(k)
 		}
 		return false
@@ -104,7 +104,7 @@ func (l *workload) drawPayment() *content {
 
 // tryForbiddenRefund tries to refund something that the bank must refuse to refund: a refund, a
 // hold, or a single leg of an exchange. It reports whether it found such a committed operation.
-func (l *workload) refundForbidden(c *clientProc) bool {
+func (l *workload) tryForbiddenRefund(c *clientProc) bool {
 	exchange := l.refunder.rng.chance(0.5)
 	for _, k := range slices.Backward(l.order) {
 		if k.told == txn.DecidedCommitted && k.op.IsExchange() == exchange && (exchange || k.op.Refundable() != ledger.ReasonNone) {
@@ -164,12 +164,12 @@ func (l *workload) submitRefund(c *clientProc, k *content) {
 // sendDirectly sends an operation straight to one of its shards, like a faulty client that does not
 // check format levels.
 func (l *workload) sendDirectly(k *content) {
-	if len(k.parts) > 1 {
-		l.sendPrepare(k, pick(l.refunder.rng, k.parts))
+	if len(k.participants) > 1 {
+		l.sendPrepare(k, pick(l.refunder.rng, k.participants))
 		return
 	}
 	k.sentDirectly = true
-	for _, s := range l.w.serversOf(k.parts[0]) {
+	for _, s := range l.w.serversOf(k.participants[0]) {
 		h := l.w.header(l.refunder.rng.Uint64(), s.shard)
 		l.sendRaw(s, 0, &wire.TransferRequest{Header: h, Records: k.op})
 	}
@@ -189,17 +189,17 @@ func (l *workload) raceRefunds(payment *content) {
 // reversal follows, and must not be refused because of the first.
 func (l *workload) abandonRefund(payment *content) {
 	rng, k := l.refunder.rng, l.refundOf(payment.op, l.remainingAmounts(payment))
-	if k == nil || len(k.parts) < 2 || len(k.payers) == 0 {
+	if k == nil || len(k.participants) < 2 || len(k.payerShards) == 0 {
 		return
 	}
-	keeper := pick(rng, k.payers)
+	keeper := pick(rng, k.payerShards)
 	l.sendPrepare(k, keeper)
-	other := k.parts[(slices.Index(k.parts, keeper)+1)%len(k.parts)]
+	other := k.participants[(slices.Index(k.participants, keeper)+1)%len(k.participants)]
 	for _, s := range l.w.serversOf(other) {
 		l.sendRaw(s, 0, &wire.InquireRequest{
 			Header: l.w.header(rng.Uint64(), other),
 			Poison: true, Reason: ledger.ReasonTimedOut,
-			Items: []wire.Inquiry{{ID: k.ID, Digest: k.op.Digest(), Participants: k.parts}},
+			Items: []wire.Inquiry{{ID: k.ID, Digest: k.op.Digest(), Participants: k.participants}},
 		})
 	}
 	c := pick(rng, l.w.clients)
@@ -242,7 +242,7 @@ func (l *workload) forgedRefund(payment *content) *content {
 
 // askRefunds asks one participant of a payment for its refunds, with a strong query.
 func (l *workload) askRefunds(c *clientProc, payment *content) {
-	s := pick(l.refunder.rng, payment.placedBy(c.view().Map()).parts)
+	s := pick(l.refunder.rng, payment.placedBy(c.view().Map()).participants)
 	op := c.call(session.Call{Shard: s, Build: func(h wire.Header) wire.Message {
 		return &wire.QueryRequest{Header: h, Kind: query.Refunds.Number, Strong: true, ID: payment.ID}
 	}})
@@ -251,10 +251,10 @@ func (l *workload) askRefunds(c *clientProc, payment *content) {
 
 // submitRivalReversals submits up to three concurrent reversals of one payment on an idle bank, and
 // returns them. It picks the reversible payment with the most participants.
-func (l *workload) contendRefunds() (rivals []*content) {
+func (l *workload) submitRivalReversals() (rivals []*content) {
 	var best *content
 	for _, p := range l.order {
-		if l.reversible(p) && (best == nil || len(p.parts) > len(best.parts)) {
+		if l.reversible(p) && (best == nil || len(p.participants) > len(best.participants)) {
 			best = p
 		}
 	}

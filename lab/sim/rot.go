@@ -92,7 +92,7 @@ func (r *rot) damageLog(s *server) {
 func (r *rot) holdBack(s *server) {
 	for _, leader := range r.w.serversOf(s.shard) {
 		if leader.leads && leader != s {
-			link := cuts{{int(leader.id), int(s.id)}, {int(s.id), int(leader.id)}}
+			link := links{{int(leader.id), int(s.id)}, {int(s.id), int(leader.id)}}
 			r.w.tracef(s.name(), "is cut off from its leader")
 			r.w.nemesis.cut(link)
 			r.w.after(r.rng.between(3*second, 10*second), func() { r.w.nemesis.reconnect(link) })

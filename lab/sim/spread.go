@@ -50,25 +50,25 @@ func netsOf(op ledger.Operation) []net {
 
 // placed lists the shards that take part in an operation under one placement table.
 type placed struct {
-	parts  []shard.ID // the participants, in ascending order
-	payers []shard.ID // the payer shards, in table order
+	participants []shard.ID // the participants, in ascending order
+	payerShards  []shard.ID // the payer shards, in table order
 }
 
 // placedBy returns the content's participants under a table.
 func (k *content) placedBy(m shard.Map) (p placed) {
 	for _, side := range (&refShard{smap: m}).sides(k.op) {
-		if side.home != 0 && !slices.Contains(p.parts, side.home) {
-			p.parts = append(p.parts, side.home)
+		if side.home != 0 && !slices.Contains(p.participants, side.home) {
+			p.participants = append(p.participants, side.home)
 		}
 	}
-	slices.Sort(p.parts)
-	p.payers = k.payerShards(m)
+	slices.Sort(p.participants)
+	p.payerShards = k.payerShardsUnder(m)
 	return p
 }
 
 // payerShardsUnder returns, in the order of placement table m, the shards on which a customer pays,
 // a hold is captured or a refund is debited.
-func (k *content) payerShards(m shard.Map) []shard.ID {
+func (k *content) payerShardsUnder(m shard.Map) []shard.ID {
 	var payers []shard.ID
 	add := func(a shard.Account) {
 		if id, ok := m.Shard(a); ok && !a.OfBank() {
@@ -100,9 +100,9 @@ func (k *content) payerShards(m shard.Map) []shard.ID {
 // part in the operation, or ReasonNone if they can.
 func (k placed) refusalBelowLevelFacts() ledger.Reason {
 	switch {
-	case len(k.parts) > 2:
+	case len(k.participants) > 2:
 		return ledger.ReasonTooManyShards
-	case len(k.payers) > 1:
+	case len(k.payerShards) > 1:
 		return ledger.ReasonPayersApart
 	}
 	return ledger.ReasonNone
@@ -163,16 +163,16 @@ func (l *workload) drawSpread(id ledger.TransferID) *content {
 // the others have not voted. Clients then read and spend that money.
 func (l *workload) abandon() {
 	k := l.drawSpread(l.newID())
-	if len(k.parts) < 3 || len(k.payers) == 0 {
+	if len(k.participants) < 3 || len(k.payerShards) == 0 {
 		return
 	}
-	home, refuses := pick(l.rng, k.payers), pick(l.rng, k.parts)
+	home, refuses := pick(l.rng, k.payerShards), pick(l.rng, k.participants)
 	l.sendPrepare(k, home)
 	for _, s := range l.w.serversOf(refuses) {
 		l.sendRaw(s, l.rng.between(0, 20*millisecond), &wire.InquireRequest{
 			Header: l.w.header(l.rng.Uint64(), refuses),
 			Poison: true, Reason: ledger.ReasonTimedOut,
-			Items: []wire.Inquiry{{ID: k.ID, Digest: k.op.Digest(), Participants: k.parts}},
+			Items: []wire.Inquiry{{ID: k.ID, Digest: k.op.Digest(), Participants: k.participants}},
 		})
 	}
 	for _, n := range k.nets {

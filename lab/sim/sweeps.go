@@ -94,7 +94,7 @@ func (l *workload) sweepAnswered(c *clientProc, asked *submission, r *session.Re
 			l.w.count("transfer all", "retry got the first amount", 1)
 		}
 		s.amount = r.Available
-		if k := l.content(fixed...); len(k.parts) == 1 {
+		if k := l.content(fixed...); len(k.participants) == 1 {
 			l.w.check.noteOutcome(k, txn.DecidedCommitted, c.name())
 		} else if !l.w.check.belowLevel(k) { // package client checks the payee's level first
 			l.soon(c, millisecond, func() { l.submit(c, k) })

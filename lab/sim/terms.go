@@ -81,7 +81,7 @@ func (l *workload) payAcrossLock(day ledger.Day) {
 			ID: l.newID(), Debit: from.Number, Credit: to.Number, Currency: from.Currency, Amount: ledger.Units(1),
 			Terms: ledger.Terms{Day: day, Overdraw: true},
 		}.Record())
-		for _, s := range k.parts {
+		for _, s := range k.participants {
 			l.sendPrepare(k, s)
 		}
 		return

@@ -499,7 +499,7 @@ func (l *workload) auditDone(c *clientProc, s *submission, r *session.Result) {
 		l.w.count("audit", "number that proved nothing", r.Audit.Retries)
 		l.w.tracef(c.name(), "audit: number %d: %s", r.Audit.Number, r.Audit.Parts)
 		l.w.check.auditEnds(s, c.name(), r.Audit)
-		l.backUp(c, r.Audit)
+		l.markBackupCuts(c, r.Audit)
 	}
 	if l.open == 0 || !l.w.faultsStopped {
 		return
@@ -641,7 +641,7 @@ const resolvesAtOnce = 64
 
 // extraResolveUs returns the extra time that the unfinished requests get if a slow server may be
 // leader.
-func (l *workload) slowResolveUs() int64 {
+func (l *workload) extraResolveUs() int64 {
 	return slowResolveUs + int64((l.open+resolvesAtOnce-1)/resolvesAtOnce)*slowRoundUs
 }
 

@@ -82,10 +82,10 @@ func (l *workload) lastDone(s *submission, r *session.Result) {
 // payer. With the id check, any shard can delay k: the check waits for every shard, for up to half
 // of the deadline.
 func (l *workload) awaitedShards(k *content) []shard.ID {
-	awaited := slices.Clone(k.parts)
+	awaited := slices.Clone(k.participants)
 	for _, other := range l.last.sent {
 		if other.Credit == k.Debit {
-			awaited = append(awaited, other.parts...)
+			awaited = append(awaited, other.participants...)
 		}
 	}
 	if l.w.o.IDCheck {

@@ -30,8 +30,8 @@ func (l *workload) keepBusy(parent *shardTruth, rounds int) {
 	} else if rng.chance(0.4) {
 		k = l.drawSpread(l.newID())
 	}
-	if len(k.parts) > 1 {
-		l.sendPrepare(k, pick(rng, k.parts))
+	if len(k.participants) > 1 {
+		l.sendPrepare(k, pick(rng, k.participants))
 	}
 	for range rng.between(1, 3) {
 		c, n := pick(rng, l.w.clients), rng.IntN(10)
@@ -62,7 +62,7 @@ func (l *workload) raceWithSplit(leader *server) {
 	header := func() wire.Header { return w.header(rng.Uint64(), leader.shard) }
 	k := l.transferBetween(r.Last, pick(rng, l.accounts))
 	k.sentDirectly = true
-	inquiry := []wire.Inquiry{{ID: k.ID, Digest: k.op.Digest(), Participants: k.parts}}
+	inquiry := []wire.Inquiry{{ID: k.ID, Digest: k.op.Digest(), Participants: k.participants}}
 	for range 3 {
 		l.sendRaw(leader, rng.between(0, w.plan.delayMaxUs), pick(rng, []wire.Message{
 			&wire.PrepareRequest{Header: header(), Records: k.op, Digests: []ledger.Digest{k.op.Digest()}},
@@ -83,8 +83,8 @@ func (l *workload) exploitSplit(parent, child shard.ID) {
 		return
 	}
 	for _, k := range l.order {
-		prepared := slices.ContainsFunc(k.parts, func(p shard.ID) bool { return l.w.check.truth(p).stateOf(k) == ledger.Prepared })
-		if prepared && slices.Contains(k.parts, child) && !slices.Contains(k.parts, parent) {
+		prepared := slices.ContainsFunc(k.participants, func(p shard.ID) bool { return l.w.check.truth(p).stateOf(k) == ledger.Prepared })
+		if prepared && slices.Contains(k.participants, child) && !slices.Contains(k.participants, parent) {
 			l.traps[k.ID] = &trap{content: k, voted: true}
 			l.requestTombstone(parent, k, l.w.growing.rng.between(0, 10*millisecond))
 		}

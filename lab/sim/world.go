@@ -225,7 +225,7 @@ func (w *world) runLivenessPhase() {
 	}
 	// Resolve the transfers whose outcomes are still open. A slow leader gets more time.
 	w.load.resolveAll()
-	if !w.until(w.now+resolveUs, w.load.resolved) && !(w.nemesis.hadSlowLeader() && w.until(w.now+w.load.slowResolveUs(), w.load.resolved)) {
+	if !w.until(w.now+resolveUs, w.load.resolved) && !(w.nemesis.hadSlowLeader() && w.until(w.now+w.load.extraResolveUs(), w.load.resolved)) {
 		w.fail(CheckProgress, "requests are still unresolved %d s after the bank settled: %s", resolveUs/second, w.load.unresolved())
 	}
 	if !w.until(w.now+settleUs, w.check.settled) {
@@ -233,7 +233,7 @@ func (w *world) runLivenessPhase() {
 	}
 	// Let requests compete: first reversals of one payment, then transfers of the same money. In
 	// each race, one must win.
-	reversals := w.load.contendRefunds()
+	reversals := w.load.submitRivalReversals()
 	if !w.until(w.now+settleUs, w.check.settled) {
 		w.fail(CheckProgress, "the bank has not settled after competing reversals: %s", w.check.unsettled())
 	}

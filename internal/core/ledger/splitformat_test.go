@@ -37,7 +37,7 @@ func TestPlacementEntryRoundTrip(t *testing.T) {
 }
 
 // splitOf splits C1, in which a vote and a hold are open, and returns both sides.
-func splitOf(t *testing.T) (parent, child *logged) {
+func splitOf(t *testing.T) (parent, child *loggedShard) {
 	w := newWorld(t)
 	w.everywhere(RaiseLevel(LevelFacts))
 	w.start(Link(testRecord(1, 9, 11, 3), testRecord(1, 9, shard.Fees, 1)))
@@ -72,7 +72,7 @@ func savedOf(s *State) Saved {
 
 func TestCheckpointOfTheOtherSideIsRefused(t *testing.T) {
 	parent, child := splitOf(t)
-	for id, other := range map[shard.ID]*logged{1: child, 3: parent} {
+	for id, other := range map[shard.ID]*loggedShard{1: child, 3: parent} {
 		if _, err := Restore(id, other.history, other.ids, savedOf(other.State)); !errors.Is(err, ErrBadState) {
 			t.Errorf("%s restored the checkpoint of %s: %v", id, other.Shard(), err)
 		}
@@ -83,7 +83,7 @@ func TestCheckpointOfTheOtherSideIsRefused(t *testing.T) {
 func TestReplayAppliesMissingSplits(t *testing.T) {
 	parent, child := splitOf(t)
 	row, _ := parent.SplitRow(2)
-	for _, side := range []*logged{parent, child} {
+	for _, side := range []*loggedShard{parent, child} {
 		p := replayed(t, side.State, row)
 		if votes := p.Votes(); len(votes) != side.PreparedCount() || p.state.Shard() != side.Shard() || !bytes.Equal(slotsOf(p.state), slotsOf(side.State)) {
 			t.Fatalf("%s is rebuilt as %s with the votes %v", side.Shard(), p.state.Shard(), votes)
@@ -104,7 +104,7 @@ func TestReplayAppliesMissingSplits(t *testing.T) {
 
 func TestReplayRefusesTheOtherSidesRows(t *testing.T) {
 	parent, child := splitOf(t)
-	for id, other := range map[shard.ID]*logged{1: child, 3: parent} {
+	for id, other := range map[shard.ID]*loggedShard{1: child, 3: parent} {
 		g := *other.genesis
 		g.Shard, g.Map = id, other.Table()
 		p := NewReplay(nil, g)

@@ -10,19 +10,19 @@ import (
 )
 
 // loggedShard is a shard that keeps its log, so that a test can replay the log on a new server.
-type logged struct {
+type loggedShard struct {
 	*State
 	log []func(*State) []Result
 }
 
-func (l *logged) append(entry func(*State) []Result) []Result {
+func (l *loggedShard) append(entry func(*State) []Result) []Result {
 	l.log = append(l.log, entry)
 	return entry(l.State)
 }
 
 // at applies a command in an entry whose time is now, in Unix seconds. It returns the command's
 // first result.
-func (l *logged) at(now int64, c Command) Result {
+func (l *loggedShard) at(now int64, c Command) Result {
 	index := uint64(len(l.log) + 1)
 	e, err := DecodeEntry(EncodeEntry(&Entry{TimeNs: now * 1e9, Commands: []Command{c}}))
 	if err != nil {
@@ -31,7 +31,7 @@ func (l *logged) at(now int64, c Command) Result {
 	return l.append(func(s *State) []Result { return s.Apply(index, 1, e) })[0]
 }
 
-func (l *logged) addLearners(ids ...uint64) {
+func (l *loggedShard) addLearners(ids ...uint64) {
 	index := uint64(len(l.log) + 1)
 	l.append(func(s *State) []Result {
 		s.ChangeMembers(index, 1, Members{Voters: []uint64{1 << 32}, Learners: ids})
@@ -58,15 +58,15 @@ type world struct {
 	t      *testing.T
 	now    int64 // Unix seconds
 	table  shard.Map
-	shards map[shard.ID]*logged
+	shards map[shard.ID]*loggedShard
 	open   map[TransferID]Operation // voted on by some family, and not finished by all
 }
 
 func newWorld(t *testing.T) *world {
-	w := &world{t: t, now: 1, table: mapOf(2), shards: map[shard.ID]*logged{}, open: map[TransferID]Operation{}}
+	w := &world{t: t, now: 1, table: mapOf(2), shards: map[shard.ID]*loggedShard{}, open: map[TransferID]Operation{}}
 	for _, id := range w.table.Shards() {
 		g := testGenesis(id, 100)
-		g.Map, w.shards[id] = w.table, &logged{State: New(id)}
+		g.Map, w.shards[id] = w.table, &loggedShard{State: New(id)}
 		w.shards[id].at(w.now, Command{Kind: CmdGenesis, Genesis: g})
 	}
 	w.everywhere(RaiseLevel(LevelMarks))
@@ -74,7 +74,7 @@ func newWorld(t *testing.T) *world {
 }
 
 // shard returns a shard, after making it log the newest placement table if necessary.
-func (w *world) shard(id shard.ID) *logged {
+func (w *world) shard(id shard.ID) *loggedShard {
 	l := w.shards[id]
 	if l.Version() < w.table.Version() {
 		l.at(w.now, stepCommand(Step{Kind: StepTable, Splits: w.table.Splits()}))
@@ -82,7 +82,7 @@ func (w *world) shard(id shard.ID) *logged {
 	return l
 }
 
-func (w *world) home(a shard.Account) *logged {
+func (w *world) home(a shard.Account) *loggedShard {
 	id, _ := w.table.Shard(a)
 	return w.shard(id)
 }
@@ -223,14 +223,14 @@ func (w *world) split(id shard.ID) {
 	}
 	frozen.Step(1 << 20)
 	w.table = parent.Table()
-	child := &logged{State: New(plan.Split.Child)}
+	child := &loggedShard{State: New(plan.Split.Child)}
 	child.SetLineage(Lineage(w.table, plan.Split.Child))
 	for _, entry := range parent.log {
 		child.append(entry)
 	}
 	w.shards[plan.Split.Child] = child
 	saved := pagesOfCheckpoints{}.take(frozen)
-	for _, side := range []*logged{parent, child} {
+	for _, side := range []*loggedShard{parent, child} {
 		restored := restoreFrom(w.t, side.State, frozen.Rows, saved)
 		if restored.Following() != (side == child) || side.Following() {
 			w.t.Fatalf("%s: Following() is %t before SPLIT and %t after it, want %t and false",

@@ -129,7 +129,7 @@ func (a *App) checkTable(w io.Writer, v client.Check) {
 			row := []string{sh.Cluster, fmt.Sprint(s.Server), "down", "", "", "", "", "", ""}
 			if s.Up {
 				up++
-				own := a.own(s.Totals, t.currency)
+				own := a.totalIn(s.Totals, t.currency)
 				row = append(row[:2], "follower", fmt.Sprint(s.Applied), fmt.Sprint(s.Prepared), own.Customers, own.Bank, s.Hash.State, verdict(sh.HashesOK, "yes", "no"))
 				if s.Leader {
 					row[2] = "leader"
@@ -144,7 +144,7 @@ func (a *App) checkTable(w io.Writer, v client.Check) {
 		if sh.Note != "" {
 			text += ". " + sh.Note
 		}
-		t.rows = append(t.rows, [3]string{sh.Cluster, a.own(sh.Totals, t.currency).Customers, text})
+		t.rows = append(t.rows, [3]string{sh.Cluster, a.totalIn(sh.Totals, t.currency).Customers, text})
 	}
 	if a.Format == output.Table {
 		a.totalText(w, t)
@@ -182,7 +182,7 @@ func difference(a, b string) string {
 }
 
 // totalIn returns the total in one currency, with decimal amounts.
-func (a *App) own(totals []client.Total, currency string) client.Total {
+func (a *App) totalIn(totals []client.Total, currency string) client.Total {
 	for _, t := range totals {
 		if t.Currency == currency {
 			t.Customers, t.Bank = a.decimals(t.Customers, client.Currency(currency)), a.decimals(t.Bank, client.Currency(currency))
@@ -285,7 +285,7 @@ func (a *App) auditTable(w io.Writer, v client.Audit) {
 			money := func(n string) string { return a.decimals(n, client.Currency(t.Currency)) }
 			rows = append(rows, []string{s.Cluster, t.Currency, accountsIn(t.Currency, s), money(t.Customers), money(t.Bank), money(t.In), money(t.Out), fmt.Sprint(s.Unfinished), fmt.Sprint(s.CutIndex)})
 		}
-		t.rows = append(t.rows, [3]string{s.Cluster, a.own(s.Totals, t.currency).Customers, "cut at entry " + human.Count(s.CutIndex)})
+		t.rows = append(t.rows, [3]string{s.Cluster, a.totalIn(s.Totals, t.currency).Customers, "cut at entry " + human.Count(s.CutIndex)})
 	}
 	if a.Format == output.Table {
 		a.totalText(w, t)

@@ -64,28 +64,28 @@ func newRevokeCmd(a *App) *cobra.Command {
 
 // revoker revokes tokens with the bank's key, or else with the operator's own token.
 type revoker struct {
-	app     *App
-	keyFile string
-	list    string             // the value of --token-list
-	created []daemon.TokenNote // the tokens recorded as created with the key file
-	own     string             // the token with which this command authenticates
-	hasKey  bool               // authToken was signed just now with the key file
+	app       *App
+	keyFile   string
+	list      string             // the value of --token-list
+	created   []daemon.TokenNote // the tokens recorded as created with the key file
+	authToken string             // the token with which this command authenticates
+	hasKey    bool               // authToken was signed just now with the key file
 }
 
 func newRevoker(a *App, keyFile, list string) (r *revoker, err error) {
 	r = &revoker{app: a, keyFile: keyFile, list: list}
 	if r.created, err = daemon.Tokens(keyFile, list); err == nil {
-		r.own, err = daemon.ShortToken(keyFile, "token-revoke", keys.Operate)
+		r.authToken, err = daemon.ShortToken(keyFile, "token-revoke", keys.Operate)
 	}
 	switch {
 	case (daemon.NoKey(err) || daemon.KeyLost(err)) && keyFile == a.usualKeyFile():
-		if r.own, err = a.token(); err == nil && r.own == "" {
+		if r.authToken, err = a.token(); err == nil && r.authToken == "" {
 			err = exit.Usagef("revoking a token needs the bank's key or a token with the right operate").Hint("give --key-file FILE or --token-file FILE")
 		}
 		return r, err
 	case err != nil:
 		return nil, a.keyUseFailure(err, keyFile)
-	case r.own == "":
+	case r.authToken == "":
 		return nil, exit.Usagef("%s is the key of an open bank, which does not use tokens", keyFile)
 	}
 	r.hasKey = true
@@ -114,7 +114,7 @@ func (r *revoker) find(arg string) ([]keys.Token, error) {
 		switch {
 		case err != nil:
 			return nil, exit.Usagef("the token to revoke is incomplete or has other text around it: nothing was revoked")
-		case !keys.SameBank(arg, r.own):
+		case !keys.SameBank(arg, r.authToken):
 			return nil, exit.Usagef("token %s belongs to another bank: nothing was revoked", t.Name)
 		}
 		return []keys.Token{*t}, nil
@@ -144,7 +144,7 @@ func (r *revoker) revoke(ctx context.Context, arg string) error {
 	if err != nil {
 		return err
 	}
-	c, done, err := r.app.openAs(r.own, clienthook.Hook{})
+	c, done, err := r.app.openAs(r.authToken, clienthook.Hook{})
 	if err != nil {
 		return err
 	}

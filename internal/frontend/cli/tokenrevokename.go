@@ -22,7 +22,7 @@ func (r *revoker) revokeName(ctx context.Context, name string, wait bool) error 
 	if err := r.checkName(name); err != nil {
 		return err
 	}
-	c, done, err := r.app.openAs(r.own, clienthook.Hook{})
+	c, done, err := r.app.openAs(r.authToken, clienthook.Hook{})
 	if err != nil {
 		return err
 	}
@@ -41,7 +41,7 @@ func (r *revoker) checkName(name string) error {
 	if keys.LooksLikeToken(name) || tokenID.MatchString(name) {
 		return exit.Usagef("--all needs a name, not an id or a token: nothing was revoked")
 	}
-	own, err := keys.ParseUnverified(r.own)
+	own, err := keys.ParseUnverified(r.authToken)
 	if err == nil && own.Name == name && !r.hasKey {
 		return exit.Usagef("this command's own token is named %s: nothing was revoked", name).
 			Hint("give --key-file FILE, or --token-file FILE with a token of another name")

@@ -160,7 +160,7 @@ func (k *linearCheck) verdict() *client.Error {
 		return e
 	}
 	k.withdraw()
-	v, why := k.told()
+	v, why := k.violationToReport()
 	if v != nil {
 		r.Violation = findingOf(v)
 	}
@@ -214,7 +214,7 @@ func (k *linearCheck) whose(v *Verdict) whose {
 
 // violationToReport chooses a non-linearizable history: the first definite violation, or else the
 // first possible violation, or else the first of all. It returns nil if there is none.
-func (k *linearCheck) told() (told *Verdict, why whose) {
+func (k *linearCheck) violationToReport() (told *Verdict, why whose) {
 	for _, v := range k.violated {
 		if w := k.whose(v); told == nil || w > why {
 			told, why = v, w
@@ -276,7 +276,7 @@ func (k *linearCheck) visualize(path string) error {
 		return nil
 	}
 	h := k.longest
-	if v, _ := k.told(); v != nil {
+	if v, _ := k.violationToReport(); v != nil {
 		h = v.History
 	}
 	if len(h.Ops) == 0 {

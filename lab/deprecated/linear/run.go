@@ -101,7 +101,7 @@ func Run(ctx context.Context, p Options) (*Report, error) {
 	check := newLinearCheck(p.Topology)
 	var err error
 	if p.History != "" {
-		err = check.kept(p.History)
+		err = check.checkFile(p.History)
 	} else {
 		err = record(ctx, p, check)
 	}
@@ -175,7 +175,7 @@ func (p *Options) accounts() ([]shard.Account, error) {
 }
 
 // checkFile checks a history from a file.
-func (k *linearCheck) kept(path string) error {
+func (k *linearCheck) checkFile(path string) error {
 	f, err := os.Open(path)
 	if err != nil {
 		return usageError("--history: %v", err)

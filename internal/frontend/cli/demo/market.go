@@ -14,8 +14,8 @@ import (
 // The market's orders are numbered. The orders before firstLoadOrder are made once, when the market
 // opens. The background load makes the later orders.
 const (
-	storyOrder = 4711
-	firstOrder = 4713
+	storyOrder     = 4711
+	firstLoadOrder = 4713
 )
 
 const (

@@ -44,7 +44,7 @@ func (s *marketSwitch) run(ctx context.Context, m *market) {
 	tick := time.NewTicker(orderEvery)
 	defer tick.Stop()
 	inFlight := make(chan struct{}, maxOrders)
-	for open, n := false, firstOrder; ; {
+	for open, n := false, firstLoadOrder; ; {
 		select {
 		case <-ctx.Done():
 			return

@@ -82,7 +82,7 @@ func TestNextAttempt(t *testing.T) {
 	}
 }
 
-func TestLinesDoNotWaitForTheBanksOwnAccounts(t *testing.T) {
+func TestLinesDoNotWaitForCompanyAccounts(t *testing.T) {
 	p := &line{transfer: client.Transfer{From: client.World, To: 7}}
 	if got := (&Run{}).job(p); got != (job{to: 7}) {
 		t.Errorf("the line waits for %+v, want only its payee", got)
