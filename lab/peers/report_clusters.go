@@ -10,9 +10,7 @@ import (
 	"raftbank/internal/frontend/loadtest"
 )
 
-var scaledClusters = []int{1, 2, 3, 6, 12}
-
-// scaledLoad is one workload on banks with each of scaledClusters.
+// scaledLoad is one workload on banks of several sizes.
 type scaledLoad struct {
 	name      string
 	loads     []*contender
@@ -21,8 +19,13 @@ type scaledLoad struct {
 
 // clusters measures the CPU time of both workloads by number of clusters, and checks the forecast.
 func (s *sitting) clusters(ctx context.Context) error {
+	return s.scale(ctx, []int{1, 2, 3, 6, 12})
+}
+
+// scale is the section clusters for some numbers of clusters, of which the first must be 1.
+func (s *sitting) scale(ctx context.Context, sizes []int) error {
 	shop, sales := &scaledLoad{name: "Shop"}, &scaledLoad{name: "Sales accounts"}
-	for _, clusters := range scaledClusters {
+	for _, clusters := range sizes {
 		n := float64(clusters)
 		load := shopLoad(s.o, shopBatch, int(math.Round(shopBatchesInFlight*n*n/(2*n-1))))
 		load.Customers = max(load.Customers/10, 1)
@@ -53,7 +56,7 @@ func (s *sitting) clusters(ctx context.Context) error {
 	for _, l := range []*scaledLoad{shop, sales} {
 		for i, c := range l.loads {
 			l.addRow(t, c)
-			if doubled := slices.Index(scaledClusters, 2*scaledClusters[i]); doubled >= 0 {
+			if doubled := slices.Index(sizes, 2*sizes[i]); doubled >= 0 {
 				forecasts.add(c.Name, fmt.Sprintf("%.2f", l.forecasts[i]), capacityRatio(l.loads[doubled], c))
 			}
 		}

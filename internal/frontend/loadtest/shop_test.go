@@ -88,6 +88,23 @@ func TestShopSpreadsOverClusters(t *testing.T) {
 	}
 }
 
+// 200,000 customers would have 2,000 shops, but a bank has only 1,000 company accounts.
+func TestSalesStayWithinAClusterAndTheLimitOfAccounts(t *testing.T) {
+	o := Options{Workload: Sales, Customers: 200_000}
+	_, opened := ShopAccounts(o)
+	if len(opened) != 1000 {
+		t.Fatalf("the workload opens %d sales accounts, want 1000", len(opened))
+	}
+	ps := make([]Payment, 1000)
+	NewGenerator(testTopology(3, 100), o, 0, 0).FillPayments(ps)
+	for _, p := range ps {
+		toSales := strings.HasPrefix(p.Shop, "@sales:") && slices.Contains(opened, p.Shop)
+		if !toSales || p.Kind != client.Intra {
+			t.Fatalf("got %+v, want a payment to an opened sales account within one cluster", p)
+		}
+	}
+}
+
 func TestShopHasBusyCustomersAndVaryingReferences(t *testing.T) {
 	ps := make([]Payment, 20_000)
 	NewGenerator(testTopology(1, 100), Options{Workload: Shop, Customers: MaxCustomers}, 0, 0).FillPayments(ps)
