@@ -2,8 +2,11 @@ package sim
 
 import "slices"
 
-// marks lists the rare code paths (calls of invariant.Sometimes) that a simulation can reach.
-// TestMarksMatchTheSource keeps the list complete.
+// A simulation says nothing about code that it never runs. The product therefore marks its rare
+// paths with calls of invariant.Sometimes, and raftlab sim reports the marks that no seed has
+// reached. Each name begins with its package; search for the name to find the path.
+
+// marks lists the marks that a simulation can reach. TestMarksMatchTheSource keeps it complete.
 var marks = []string{
 	"ledger: a FINISH advanced the audit epoch",
 	"ledger: a higher number voided an audit",

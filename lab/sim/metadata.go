@@ -10,6 +10,13 @@ import (
 	"raftbank/internal/core/shard"
 )
 
+// An account's metadata is a JSON text that the application attaches to it. It may contain personal
+// data, so a shard erases the old text from its history when the metadata is replaced. After a
+// split, both shards have the earlier history, so the client must also erase the copy on the shard
+// that does not own the account (docs/internals/formats/accounts.md and splits.md).
+//
+// This file draws changes of metadata, models them, and checks that no replaced text is left.
+
 // drawMetadata returns the metadata for a change of an account, and whether the change sets
 // metadata at all. Leaders below the format level ledger.LevelFacts refuse a change that does.
 func (l *workload) drawMetadata() (text string, sets bool) {
@@ -28,12 +35,16 @@ func (l *workload) eraseCopies(c *clientProc, s *submission) {
 	}
 	l.soon(c, millisecond, func() {
 		for _, cluster := range c.view().Clusters {
+			// The account's number is at byte 1 of the change. MaxUint32 allows the shard to erase
+			// the text of any version of the account.
 			l.change(c, cluster.Shard, ledger.EraseMetadata(shard.Account(binary.LittleEndian.Uint64(s.change[1:])), math.MaxUint32))
 		}
 	})
 }
 
-// openedBy returns the name and the metadata in a change that opens an account.
+// openedBy returns the name and the metadata in a change that opens an account. The kind, the
+// currency and the credit line take 21 bytes. They are followed either by the name alone, or by the
+// name's length in one byte, the name and the metadata.
 func openedBy(c ledger.Change) (name, metadata string) {
 	if c.Kind() == ledger.ChangeOpen {
 		return string(c[21:]), ""
@@ -76,6 +87,8 @@ func (k *checker) metadataIsRight(t *shardTruth, s *server) {
 			want++
 		}
 	}
+	// The history must contain exactly the texts counted above: the current metadata, and the
+	// copies from splits that no client has erased yet.
 	stored := 0
 	for _, row := range state.Rows(0, int(state.RowCount())) {
 		if row.Kind == ledger.RowSet && !row.Continuation && state.TextOf(&row) != "" {

@@ -4,6 +4,14 @@ import (
 	"raftbank/internal/core/shard"
 )
 
+// The bank must stay correct whenever processes crash, links fail or disks break. During the safety
+// phase, strike repeatedly picks a server and one of the faults that the run's plan enables
+// (faults.go describes them). Transient faults end after a random time, crashed servers are
+// restarted, and heal ends the remaining transient faults when the liveness phase begins.
+//
+// This file has the faults of processes and clocks. The others are in nemesisnet.go and
+// nemesisdisk.go. docs/internals/testing/simulation.md describes the fault model.
+
 // nemesis injects faults and ends them. The name comes from Jepsen.
 type nemesis struct {
 	w   *world
@@ -29,7 +37,8 @@ func newNemesis(w *world) *nemesis {
 }
 
 // strike injects a random fault of the plan, and schedules the next strike. While a shard is
-// shielded, it injects only the faults of clients.
+// shielded, it injects only the faults of clients. It stops once loss.go has destroyed committed
+// data.
 func (n *nemesis) strike() {
 	if n.w.faultsStopped || n.w.loss.struck {
 		return
@@ -86,7 +95,8 @@ func dieTogether(servers []*server, power bool, how string) {
 }
 
 // barrier is called when a shard applies an audit's BARRIER entry. If that shard is atBarrier, it
-// cuts the shard's leader off from its peers.
+// cuts the shard's leader off from its peers. BARRIER makes the audit's cut, so the leader may be
+// replaced in the middle of the audit.
 func (n *nemesis) barrier(id shard.ID) {
 	if n.atBarrier != id || n.w.faultsStopped || n.w.now < n.shieldUntil {
 		return
@@ -119,6 +129,7 @@ func (n *nemesis) disturbServer(f fault, s *server) {
 		s.disk.dieAfter, s.disk.diePower = 1+n.rng.IntN(12), n.rng.chance(0.7)
 		n.w.tracef(s.name(), "will crash at disk operation %d", s.disk.dieAfter)
 	case faultStep:
+		// Crash within the next 40 steps of the event loop, such as between a write and its reply.
 		s.dieSteps, s.stepPower = 1+n.rng.IntN(40), n.rng.chance(0.5)
 	case faultStop:
 		s.stop()
@@ -135,7 +146,7 @@ func (n *nemesis) disturbServer(f fault, s *server) {
 			s.wake()
 		}
 	case faultClock:
-		jump := n.rng.between(3600, 10*365*86400) * 1e9
+		jump := n.rng.between(3600, 10*365*86400) * 1e9 // an hour to ten years, in nanoseconds
 		if n.rng.chance(0.5) {
 			jump = -jump
 		}
@@ -181,6 +192,8 @@ func (n *nemesis) disturbClient(f fault) {
 		c.readLater(n.rng.between(100*millisecond, 10*second))
 	default:
 		c.die("to restart with a crash point")
+		// A crash point is a numbered step of a transfer at which the client will crash
+		// (docs/internals/protocol/invariants.md).
 		point := 1 + n.rng.IntN(8)
 		n.w.after(n.rng.between(0, second), func() { c.start(point) })
 	}
@@ -218,6 +231,6 @@ func (n *nemesis) heal() {
 	}
 	for _, c := range n.w.clients {
 		c.readsAt = 0
-		c.start(0)
+		c.start(0) // without a crash point
 	}
 }

@@ -4,6 +4,14 @@ import (
 	"raftbank/internal/core/shard"
 )
 
+// Raft assumes that a server never forgets what it has synced. A server that ran on with a damaged
+// log could vote twice in one term, or help to elect a leader that lacks committed entries. It must
+// therefore detect the damage, by itself or through its peers, and refuse to take part
+// (docs/internals/protocol/lost-data.md).
+//
+// This file injects three kinds of disk fault: I/O errors that lose no synced data (failDisk),
+// lasting damage (breakDisk), and an intact but outdated data directory (rollBack).
+
 // failDisk injects a transient I/O fault, which leaves synced data intact.
 func (n *nemesis) failDisk(f fault, s *server) {
 	d := s.disk
@@ -37,6 +45,8 @@ func (n *nemesis) failDisk(f fault, s *server) {
 // remain healthy, unless the run exceeds the fault model. Even then it never wipes a majority,
 // which would look like a new bank.
 func (n *nemesis) breakDisk(f fault, s *server) {
+	// Skip the fault if the disk is already broken, if it has the last copy of a history block, or
+	// if the shard cannot spare another disk.
 	if s.broken() || !n.w.mayDoWithout(s) || n.brokenCount(s.shard) >= n.w.minority(s.shard) && (!n.w.plan.beyond || f == faultWipe) {
 		return
 	}
@@ -74,6 +84,8 @@ func (n *nemesis) brokenCount(id shard.ID) int {
 // and puts the copy back some seconds later. Detection is promised only while the shard's other
 // servers keep running, so the shard is shielded from other faults meanwhile.
 func (n *nemesis) rollBack(s *server) {
+	// Roll back only once per run, only within the fault model, and only if the shard can spare
+	// this disk. All its servers must be running normally.
 	if n.rolledBack || n.w.plan.beyond || !n.w.mayDoWithout(s) || s.broken() || n.brokenCount(s.shard) >= n.w.minority(s.shard) {
 		return
 	}
@@ -82,6 +94,7 @@ func (n *nemesis) rollBack(s *server) {
 			return
 		}
 	}
+	// End the faults that are already under way, so that the shard's servers keep running.
 	n.rolledBack, s.copied = true, true
 	for _, t := range n.w.serversOf(s.shard) {
 		t.disk.heal()

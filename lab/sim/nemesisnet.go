@@ -5,6 +5,11 @@ import (
 	"slices"
 )
 
+// A partition may make a shard unavailable, but must never cause a wrong answer. For example, a
+// leader that has been cut off and replaced must not report a balance that its successor has
+// changed (docs/internals/protocol/reads.md). This file chooses which links to cut or slow down,
+// and for how long. network.go then drops or delays their messages.
+
 // links is a list of directed links {from, to} between the network's endpoints.
 type links [][2]int
 
@@ -73,6 +78,8 @@ func (n *nemesis) drawPartition(f fault, s *server) links {
 	var c links
 	for _, a := range ends {
 		for _, b := range ends {
+			// Cut only links from the chosen side to the other side, and spare the links of a
+			// bridge.
 			if !side[a] || side[b] || f == faultBridge && (a == int(s.id) || b == int(s.id)) {
 				continue
 			}
@@ -116,6 +123,7 @@ func (n *nemesis) strand(s *server) {
 		n.reconnect(c)
 		n.w.tracef(s.name(), "is reconnected to its peers")
 	})
+	// With equal chances, the server is also starved of CPU time, paused, or left running.
 	switch n.rng.IntN(3) {
 	case 0:
 		s.starvedUntil = n.w.now + lasts

@@ -9,6 +9,11 @@ import (
 	"raftbank/internal/core/shard"
 )
 
+// In a split, the parent first logs a split plan, which names the child's servers. Those servers
+// copy the parent's log as Raft learners. The log entry SPLIT then transfers the accounts, and the
+// learners become the voters of the child. Whatever fails meanwhile, every account must belong to
+// exactly one shard (docs/internals/protocol/splits.md).
+//
 // A split has short critical moments, which faults at random times rarely hit: the plan is logged,
 // a learner is added or removed, SPLIT is written, the first server applies it, a new server
 // applies it, and the child gets a leader. At each of them, a fault may be aimed at the servers

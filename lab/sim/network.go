@@ -10,6 +10,10 @@ import (
 	"raftbank/internal/core/wire"
 )
 
+// This file replaces TCP and package transport. As in production, each message is encoded as a
+// frame with a checksum. A corrupted frame that was accepted could change an amount or a vote, so
+// the network also checks that the decoder rejects every frame that it has damaged.
+
 // network carries messages. Between servers, each frame may be lost, duplicated, delayed, reordered
 // or corrupted independently. A client's connection behaves like TCP: it delivers in order, or it
 // breaks.
@@ -42,7 +46,9 @@ const (
 	stormUs    = DefaultMs * millisecond
 )
 
-// conn is a client's connection to a server. Each end notices a break independently.
+// conn is a client's connection to a server. Each end notices a break independently. clientBoot and
+// serverBoot identify the two processes that opened the connection, so that a restarted process
+// does not receive its messages.
 type conn struct {
 	id         uint64
 	client     *clientProc
@@ -137,6 +143,7 @@ func (n *network) sendFrame(from, to shard.ServerID, frame []byte) {
 			if n.cut[[2]int{int(from), int(to)}] {
 				return
 			}
+			// A corrupted frame is a copy, so it has another address than the original.
 			if m := n.decodeFrame(sent, &frame[0] != &sent[0]); m != nil {
 				n.w.hashEvent('p', uint64(from), uint64(to), sent)
 				n.w.server(to).receive(input{Peer: from, Message: m})
@@ -233,6 +240,7 @@ func (n *network) request(k *conn, m wire.Message) {
 		}
 		n.w.hashEvent('q', k.id, uint64(to), frame)
 		m := n.decodeFrame(frame, false)
+		// Record the connection's token as the sender of the request.
 		wire.Attribute(m, k.client.token())
 		k.server.receive(input{Conn: k.id, Message: m})
 	})
@@ -301,7 +309,7 @@ func (n *network) closeServerEnd(k *conn) {
 	if k.serverOpen {
 		k.serverOpen = false
 		if k.server.up && k.server.boot == k.serverBoot {
-			k.server.receive(input{Conn: k.id})
+			k.server.receive(input{Conn: k.id}) // no message means that the connection has closed
 		}
 	}
 	n.forget(k)

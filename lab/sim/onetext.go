@@ -8,6 +8,15 @@ import (
 	"raftbank/internal/core/shard"
 )
 
+// A transfer's text is its reference and metadata. The text is not part of the transfer's identity,
+// so a request with "rent" and its retry with "rent for May" are the same transfer, and each
+// participant stores the text that reaches it first. To keep the payer's and the payee's statements
+// equal, the text on one participant, the text shard, is authoritative. A participant that cannot
+// confirm that its copy is the same refers readers to that shard. The same rule covers the actor,
+// which records who sent the transfer (docs/internals/protocol/text.md).
+//
+// This file sends such retries, and checks that all readers get one text.
+
 // sentText is a text that a client sent with a transfer, and that the bank confirmed as stored.
 type sentText struct {
 	content *content
@@ -64,9 +73,14 @@ func (k *checker) shardsAgreeOnText() {
 	for _, c := range k.w.load.order {
 		for _, p := range c.participants {
 			state := k.truth(p).state
+			// Skip c if it has no text (a single record), if it is not what this shard has
+			// committed under the id, or if it has no commit time, which shows a vote below
+			// ledger.LevelFacts.
 			if o, _ := state.Lookup(c.ID); len(c.op) == 1 || o.State != ledger.Committed || !o.Timed || !o.Operation().Same(c.op) {
 				continue
 			}
+			// at is the shard to which p refers readers. If it is 0, p serves its own copy, which
+			// must be right. Otherwise it must be the text shard according to p's placement table.
 			own, at := state.StoredText(c.ID)
 			if want, same := compareText(c, own.Text()); at == 0 && !same || at != 0 && at != k.w.ancestor(k.textShard(c), k.truth(p).version()) {
 				k.w.fail(CheckAgreement, "%s has the text %q for %s and refers readers to shard %d, but the authoritative text is %q on %s", p, own.Text(), c.ID, at, want, k.textShard(c))

@@ -10,8 +10,16 @@ import (
 	"raftbank/internal/core/wire"
 )
 
+// The command raftbank grow splits a shard. It opens a split plan on the first shard, which allows
+// one plan at a time, hands the plan to the parent, and waits for the split. A plan can be
+// cancelled until the parent logs SPLIT. The command keeps no state, so it must be safe to
+// interrupt it, to repeat it, and to run it twice at once (docs/internals/protocol/splits.md).
+//
+// The simulated operators run that command, are killed at random times, and sometimes cancel. An
+// operator's task is an expansion (grow.go): one intended split with its new servers.
+
 // operator imitates a person who runs raftbank grow. It is a client process that drives package
-// growth. The command's progress is not saved, so it starts over after a kill.
+// growth.
 type operator struct {
 	w          *world
 	proc       *clientProc
@@ -75,6 +83,7 @@ func (o *operator) chooseTask() {
 		}
 		return
 	}
+	// Cancel a leftover plan only if all operators are idle, since a busy one may be working on it.
 	if plan := w.check.shards[0].ref.open; w.faultsStopped && plan != nil && !slices.ContainsFunc(g.operators, func(o *operator) bool { return o.task != nil }) {
 		o.task = g.expansions[slices.IndexFunc(g.expansions, func(e *expansion) bool { return e.split.Same(plan.Split) })]
 		o.cancelling = true
@@ -140,7 +149,7 @@ func (o *operator) finished() {
 		o.cancelling = false
 	default:
 		o.task = nil
-		g.wanted = max(g.wanted, 1)
+		g.wanted = max(g.wanted, 1) // try another split in place of the cancelled one
 	}
 	pause := g.rng.between(0, pick(g.rng, []int64{millisecond, second, w.plan.durationUs / 4}))
 	o.proc.after(w.capAtFaultsEnd(w.now+pause)-w.now, o.run)

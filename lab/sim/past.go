@@ -13,6 +13,12 @@ import (
 	"raftbank/internal/serverapi/query"
 )
 
+// The bank can report balances, audits (totals over all shards) and statements for past times. A
+// time is final on a shard once no further payment there can be dated at or before it. Until then,
+// results are marked as provisional. For example, a transfer that was prepared at 11:59 may be
+// posted at 12:01 with the date 11:59, and so change the balance at 12:00. A final result must
+// never change (docs/internals/protocol/commit-time.md).
+//
 // In two seeds of three, clients imitate reporting jobs: they read audits and balances at past
 // times, and statements of periods. They record the results, which checkpast.go compares with the
 // model at the end of the run.
@@ -21,7 +27,7 @@ import (
 type historians struct {
 	rng        random
 	share      float64 // fraction of the clients' operations
-	scanBudget int     // the servers' scan budget; 0 is the default, and a small one forces many pages
+	scanBudget int     // limits a server's scan for one page of a reply; 0 means the default
 	moments    []int64 // times that were queried, kept so that they can be queried again
 	audits     []pastAuditFact
 	balances   []pastBalanceFact
@@ -117,9 +123,10 @@ func (h *historians) moment(t *shardTruth) int64 {
 	case n < 2 && len(h.moments) > 0:
 		return pick(h.rng, h.moments)
 	case n < 4:
+		// Up to 100 ms after the book time, which is the time that the shard gives its new rows.
 		return t.state.BookNs() + h.rng.between(0, 100*millisecond)*1000
 	case n < 7:
-		back = min(back, h.rng.between(1, 12))
+		back = min(back, h.rng.between(1, 12)) // one of the newest rows
 	}
 	row := t.state.Rows(rows-uint64(back), 1)[0]
 	h.moments = append(h.moments, pick(h.rng, []int64{row.DateNs(), row.DateNs() - 1, row.TimeNs}))
@@ -144,8 +151,8 @@ func (l *workload) pastAccount(c *clientProc, t *shardTruth) refKey {
 	return keyOf(r.First+shard.Account(h.rng.IntN(int(r.Len()))), 0)
 }
 
-// query sends a strong query to a shard's leader. The callback receives the reply's body, or nil if
-// the query has failed.
+// query sends a strong (linearizable) query to a shard's leader. The callback receives the reply's
+// body, or nil if the query has failed.
 func (l *workload) query(c *clientProc, at place, q wire.QueryRequest, then func(body []byte)) {
 	op := c.call(session.Call{Shard: at.shard, Version: at.version, Build: func(h wire.Header) wire.Message {
 		m := q
@@ -186,7 +193,7 @@ func (l *workload) auditPast(c *clientProc, a *pastAudit, waits int) {
 		l.query(c, place{q.Shard, a.version}, q.Request, func(body []byte) {
 			bodies[i], open, failed = body, open-1, failed || body == nil
 			switch {
-			case open > 0:
+			case open > 0: // other replies of this round are outstanding
 			case !failed && a.Take(bodies) != nil: // not upgraded yet, or before the bank existed
 			case !failed && a.Waiting() == nil:
 				l.auditPast(c, a, waits)

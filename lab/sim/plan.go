@@ -10,6 +10,11 @@ import (
 	"raftbank/lab/planted"
 )
 
+// A run is configured in two steps. Options are what the user asks for, usually with the flags of
+// raftlab sim. drawPlan then draws everything else from the seed. Files and memory budgets are far
+// smaller than in production, so that a short run fills log segments and writes checkpoints.
+// docs/internals/testing/simulation-options.md describes the optional parts of a run.
+
 // Options configures one run. Sizes that are zero are drawn from the seed.
 type Options struct {
 	Seed                      uint64
@@ -23,17 +28,19 @@ type Options struct {
 	Checkers []string
 	// Splits lets operators add shards while the bank runs.
 	Splits bool
-	// IDCheck turns on the clients' id check, and makes them reuse more ids.
+	// IDCheck makes clients reuse more ids, and ask the other shards whether an id is in use before
+	// they send a payment (reuse.go).
 	IDCheck bool
-	// Pack lets servers pack their full history files, and keeps those files small.
+	// Pack lets servers pack (compress) their full history files, and keeps those files small.
 	Pack bool
 	// Rot damages the history on all replicas. It implies Pack.
 	Rot bool
-	// Books lets clients keep the company's books.
+	// Books lets clients do the company's accounting, such as adding accounts and closing periods.
 	Books bool
 	// Cards lets clients book the messages of a card network.
 	Cards bool
-	// Actors gives the clients tokens and callers. Without it, the bank needs no tokens.
+	// Actors gives the clients access tokens and the names of the callers for whom they act, which
+	// the bank records with each change. Without it, the bank needs no tokens.
 	Actors bool
 	// Choose lets the seed add any of the options from Splits to Actors, and choose a missing
 	// DurationMs.

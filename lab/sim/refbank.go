@@ -8,7 +8,23 @@ import (
 	"raftbank/internal/core/shard"
 )
 
-// This file has the reference model's rules for what operations and changes do to accounts.
+// This file has the reference model's rules for what operations and changes do to accounts (see
+// refmodel.go and docs/internals/protocol/data-model.md). It uses these terms:
+//
+//   - An operation is everything that is submitted under one id. A transfer has one or more parts,
+//     each of which moves an amount from a debit account to a credit account.
+//   - Funds are checked against the net effect on an account. If Alice pays 30 in one part and
+//     receives 20 in another, she needs 10. A yes vote reserves the 10, and the commit posts it.
+//   - A hold sets money aside in the payer's account until it is released or expires. A capture is
+//     a transfer that is paid from a hold (docs/internals/protocol/holds.md).
+//   - A company account, such as @fees, may be negative without limit. Each shard keeps its own
+//     share of the balance. In the code, these are the "bank" accounts (OfBank).
+//
+// A shard defers an operation, instead of refusing it, if prepared transfers could still make it
+// succeed. Suppose that Bob has 0 and a prepared credit of 30, and pays 20. The shard records
+// nothing. Its leader tries to finish the prepared transfers, and proposes the payment again. If
+// Bob really lacked the funds, the new entry names his account as settled, which permits the
+// refusal. That is the argument settled in the model (docs/internals/protocol/refusals.md).
 
 // refSide is the debit or the credit side of one part of an operation.
 type refSide struct {
@@ -68,7 +84,7 @@ type refEffect struct {
 	net, held, captured *big.Int // net is positive for a credit, and excludes the captured amount
 	hold                *refHold // the hold that is captured, or nil
 	end                 uint64   // the expiry of a new hold, in Unix seconds
-	overdraw, forced    bool
+	overdraw, forced    bool     // overdraw skips the check of funds; forced skips freezes and caps
 }
 
 // effects adds up what an operation does to each account of this shard. mine and others count the
@@ -116,8 +132,9 @@ func (s *refShard) effects(op ledger.Operation) (effects []*refEffect, mine, oth
 		case !side.debit:
 			effect.net.Add(effect.net, amount)
 		case side.Kind == ledger.KindHold:
-			effect.held, effect.end = amount, side.UserData
+			effect.held, effect.end = amount, side.UserData // a hold's UserData is its expiry
 		case side.Kind == ledger.KindCapture:
+			// A capture's UserData is the position of its hold's row plus 1.
 			effect.captured = amount
 			for _, h := range s.holds { // order does not matter: rows are unique
 				if h.row == side.UserData-1 && h.payer == a {
@@ -136,6 +153,7 @@ func (s *refShard) effects(op ledger.Operation) (effects []*refEffect, mine, oth
 // prepared transfers could remove that reason.
 func (h *refEffect) amountRefusal(timeNs int64) (reason ledger.Reason, wait bool) {
 	a, highest := h.account, ledger.MaxAmount.Big()
+	// leaves is what the effect takes from the available funds: a new hold plus a net debit.
 	leaves := new(big.Int).Set(h.held)
 	if h.net.Sign() < 0 {
 		leaves.Sub(leaves, h.net)
@@ -218,6 +236,7 @@ func (s *refShard) submit(op ledger.Operation, cross bool, settled shard.Account
 	if o := s.ids[op.ID()]; o != nil {
 		return o.verdictFor(o.sameOperation(op))
 	}
+	// A sweep arrives without an amount, which the shard must fill in.
 	if op.AwaitsAmount() {
 		return s.submitSweep(op, settled)
 	}
@@ -227,11 +246,16 @@ func (s *refShard) submit(op ledger.Operation, cross bool, settled shard.Account
 	if ledger.TransferOf(&op[0]).UpTo {
 		return s.submitUpTo(op, settled)
 	}
-	// Decide. A locked period takes precedence, then the refund rules, then the accounts' rules.
 	effects, mine, others, reason := s.effects(op)
+	// Ignore a misrouted operation. A TRANSFER must lie entirely on this shard. A PREPARE needs a
+	// side here and a side on another shard, unless the latter is missing because an account does
+	// not exist.
 	if !cross && others > 0 || cross && (mine == 0 || others == 0 && reason != ledger.ReasonNoAccount) {
 		return verdict{code: ledger.ResultNoEffect}
 	}
+	// Decide. A locked accounting period takes precedence, then the refund rules, then the
+	// accounts' rules. After a refund was deferred, settled encodes the permitted refusal, not an
+	// account.
 	if s.inLockedPeriod(op) {
 		reason = ledger.ReasonPeriodLocked
 	} else if unfit, wait := s.refundRefusal(op); wait && settled != ledger.SettledFor(unfit) {
@@ -384,20 +408,24 @@ func (s *refShard) change(c ledger.Change) verdict {
 		if o == nil {
 			return none
 		}
-		if len(o.op) > len(o.op.WithoutText()) {
+		if len(o.op) > len(o.op.WithoutText()) { // an erasure writes a row only if there is text
 			s.nameActor()
 			s.rows++
 		}
 	case ledger.ChangeOpen, ledger.ChangeOpenWithMetadata:
 		currency, line := shard.Currency(le.Uint32(c[1:])), amount(c[5:])
 		name, metadata := openedBy(c)
+		// A name may begin with a digit only from ledger.LevelFacts on.
 		if name[0] <= '9' && s.level < ledger.LevelFacts {
 			return verdict{code: ledger.ResultNoEffect, reason: ledger.ReasonBadName}
 		}
+		// The owner ("alice" in "alice:eur") is hashed to a series: a range of account numbers that
+		// belongs to one shard.
 		series := shard.SeriesOf(shard.OwnerOf(name))
 		if home, _ := s.smap.Shard(shard.InSeries(series, 1)); home != s.id {
 			return verdict{code: ledger.ResultNoEffect, reason: ledger.ReasonNoAccount}
 		}
+		// Opening an existing account again succeeds only with its original settings.
 		if s.names[name] != 0 {
 			a := s.accounts[keyOf(s.names[name], 0)]
 			if a.currency != currency || a.firstCreditLine.Cmp(line) != 0 || limit != nil && *limit != a.firstLimit {
@@ -434,6 +462,7 @@ func (s *refShard) change(c ledger.Change) verdict {
 			return verdict{code: ledger.ResultConflict, reason: ledger.ReasonSettings}
 		case a.state == ledger.AccountClosed && state != ledger.AccountClosed:
 			return verdict{code: ledger.ResultConflict, reason: ledger.ReasonAccountClosed}
+		// An account can be closed only if it has no balance, no pending amounts and no holds.
 		case state == ledger.AccountClosed && (a.in.Cmp(a.out) != 0 || a.reserved.Sign()+a.incoming.Sign() != 0 || s.holdsOn(a)):
 			return verdict{code: ledger.ResultConflict, reason: ledger.ReasonNotEmpty}
 		}

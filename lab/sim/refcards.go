@@ -8,8 +8,17 @@ import (
 	"raftbank/internal/core/shard"
 )
 
-// This file has the reference model's rules for card payments: forced operations, adjustments of
-// holds, partial approvals (holds of up to an amount) and caps (maximum balances).
+// This file has the reference model's rules for card payments. A card payment begins as a hold, say
+// of 200 for a hotel, and the final amount arrives later.
+//
+//   - An adjustment increases or decreases the hold, under an id of its own.
+//   - A partial approval is a hold of up to an amount: if only 120 is available, 120 is held.
+//   - A forced operation skips the checks of funds, freezes and caps (maximum balances).
+//   - A forced capture, or clearing, is a forced transfer that names a hold. It is booked even if
+//     the hold is gone. A clearing of 150 lowers the hold to 50, or ends it if ReleaseRest is set.
+//
+// refbank.go explains holds, deferring and the argument settled. The design is in
+// docs/internals/protocol/holds.md and controls.md.
 
 // forces reports whether op has ledger.FlagForce. Byte 62 of a record contains the flags.
 func forces(op ledger.Operation) bool { return op[0][62]&32 != 0 }
@@ -135,6 +144,8 @@ func (s *refShard) adjust(op ledger.Operation, settled shard.Account) verdict {
 	}
 	var h *refHold
 	for _, other := range s.holds { // order does not matter: rows are unique
+		// An adjustment's UserData is the position of its hold's row plus 1. The accounts and the
+		// currency must match too.
 		if other.row+1 == t.UserData && other.number == t.Debit && other.payee == t.Credit && other.payer.currency == t.Currency {
 			h = other
 		}
@@ -149,7 +160,7 @@ func (s *refShard) adjust(op ledger.Operation, settled shard.Account) verdict {
 			return verdict{code: ledger.ResultDefer, reason: ledger.ReasonHoldExceeded}
 		}
 		by.Neg(smallerOf(by, h.rest))
-	case forces(op):
+	case forces(op): // a forced increase skips the checks below
 	case h.payer.state&ledger.AccountNoDebits != 0:
 		o.reason = ledger.ReasonNoDebits
 	case by.Cmp(h.payer.available()) > 0:
@@ -189,6 +200,9 @@ func (s *refShard) submitUpTo(request ledger.Operation, settled shard.Account) v
 	s.endExpired(s.accounts[keyOf(t.Debit, 0)])
 	if a := s.accounts[keyOf(t.Debit, 0)]; a != nil && a.available().Cmp(t.Amount.Big()) < 0 {
 		t.Amount = ledger.Units(uint64(max(1, a.available().Int64())))
+		// Before granting less than was requested, defer once if prepared transfers could add
+		// funds. That is pointless if the account may not pay, or if the expiry (UserData) has
+		// passed.
 		allowed := a.state != ledger.AccountClosed && a.state&ledger.AccountNoDebits == 0 && s.timeNs/1e9 < int64(t.UserData)
 		if allowed && a.available().Sign() > 0 && a.pending > 0 && settled == 0 {
 			return verdict{code: ledger.ResultDefer, reason: ledger.ReasonInsufficientFunds}
@@ -226,6 +240,7 @@ func (s *refShard) freeze(c ledger.Change) verdict {
 	if a := s.accounts[keyOf(v.Account, 0)]; a != nil {
 		old, v.CreditLine = a.state, amountOf(a.creditLine)
 	}
+	// The new state must block all that the old state did. AccountFrozen blocks debits and credits.
 	keepsBlocks := old == ledger.AccountOpen || old == v.State || old != ledger.AccountClosed && v.State == ledger.AccountFrozen
 	if !keepsBlocks || v.State == ledger.AccountOpen || v.State == ledger.AccountClosed {
 		return verdict{code: ledger.ResultNoEffect, reason: ledger.ReasonSettings}

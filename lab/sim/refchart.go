@@ -10,8 +10,15 @@ import (
 	"raftbank/internal/core/shard"
 )
 
-// This file has the reference model's rules for the chart of accounts and for a payment's terms,
-// such as its effective date.
+// This file has the reference model's rules for the chart of accounts: the company's own accounts
+// with their types, the bank's time zone, and the period lock. The chart is a list of entries that
+// clients copy to every shard. A shard accepts a new entry only at the next index, so that the
+// copies stay in the same order. A CONFIRM entry says that all shards have the earlier entries.
+//
+// A payment may have two terms: an effective date, which is the day in whose books it counts, and
+// permission to overdraw. Once November is locked, a shard refuses a payment dated 30 November,
+// which would change that month's reports. The period is closed when its lock is confirmed
+// (docs/internals/protocol/books.md).
 
 // refChart is a shard's copy of the chart. It keeps entries in their encoded form: the kind at byte
 // 0, the account at 1, the account type at 9, the day at 10, and the text from 13 on.
@@ -72,7 +79,8 @@ func (c *refChart) isPayoutAccount(a shard.Account) bool {
 	return c.typeOf(a) == ledger.TypeAsset || c.noRefund(a) && c.typeOf(a) != ledger.TypeRevenue
 }
 
-// dateOfTerms returns an operation's effective date, or 0 if it lacks ledger.FlagDated.
+// dateOfTerms returns an operation's effective date, or 0 if it lacks ledger.FlagDated. A record
+// has its flags at byte 62, and the date at byte 60.
 func dateOfTerms(op ledger.Operation) ledger.Day {
 	if op[0][62]&8 == 0 {
 		return 0
@@ -105,6 +113,7 @@ func (s *refShard) changeChart(change ledger.Change) verdict {
 	account, day, text := shard.Account(le.Uint64(entry[1:])), ledger.Day(le.Uint16(entry[10:])), string(entry[13:])
 	unfit := verdict{code: ledger.ResultNoEffect, reason: ledger.ReasonSettings}
 	kind := ledger.ChartKind(entry[0])
+	// Choose the list that the entry belongs to, and the format level that it needs.
 	list, level := &c.entries, ledger.LevelNames
 	if kind == ledger.ChartOffset {
 		list, level = &c.offsets, ledger.LevelCorrections
@@ -120,8 +129,12 @@ func (s *refShard) changeChart(change ledger.Change) verdict {
 		return verdict{code: ledger.ResultConflict, reason: ledger.ReasonSettings}
 	case index < len(*list): // a retry
 		return verdict{code: ledger.ResultChanged}
-	case len(s.bankNames) < s.bank-int(shard.Exchange+1-shard.World): // the configured names must be recorded first
+	// The names of the configured company accounts must be recorded first. The three built-in
+	// accounts, @world to @fx, need no such record.
+	case len(s.bankNames) < s.bank-int(shard.Exchange+1-shard.World):
 		return unfit
+	// Each of the remaining cases accepts one kind of entry if its precondition holds. A new
+	// account needs the next free number and an unused name.
 	case kind == ledger.ChartOpen && int(account-shard.World) == s.bankAccounts() && !slices.Contains(c.opened, text):
 		c.opened = append(c.opened, text)
 	case (kind == ledger.ChartType || setting) && !s.lacksBankAccount(account):

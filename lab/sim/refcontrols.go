@@ -8,9 +8,14 @@ import (
 	"raftbank/internal/core/shard"
 )
 
-// This file has the reference model's rules that apply freezes and caps (maximum balances) to the
-// individual parts of a transfer. If only net amounts were checked, a transfer of several parts
-// could evade a freeze or a cap.
+// A freeze blocks an account's debits, its credits, or both. A cap is its maximum balance. Checking
+// only net amounts would let a transfer of several parts evade them: if Alice pays 30 to a frozen
+// account, which pays 30 to Bob, its net amount is 0 although money has passed through it. The
+// ledger therefore also checks the individual parts, and this file has the reference model's
+// version of those rules (docs/internals/protocol/controls.md).
+//
+// An account's owner is its name up to the first colon: "alice" in "alice:eur". A payout account is
+// a company account through which money leaves the company or its currency.
 
 // sumOfParts adds up the amounts of the parts for which selects returns true.
 func sumOfParts(op ledger.Operation, selects func(ledger.Transfer) bool) *big.Int {

@@ -8,14 +8,31 @@ import (
 	"raftbank/internal/core/shard"
 )
 
+// All replicas run the same ledger code, so comparing them cannot reveal a wrong rule. The checker
+// therefore also applies each committed entry to the reference model, and compares the results. An
+// entry contains commands, and a command contains items, such as transfers, each with its own
+// result. This file models the protocol, and refbank.go the accounts. The terms are:
+//
+//   - A digest is the hash of an operation without its text. It tells apart contents with one id.
+//   - A fact is a shard's signed statement about a transfer: YES, COMMITTED or ABORTED. A FINISH
+//     commits or aborts a prepared transfer only if it carries facts that prove that outcome.
+//   - A tombstone marks an unused id as aborted, so that a late PREPARE cannot get a yes vote. To
+//     poison a transfer is to request a tombstone for its digest. CANCEL requests a wildcard
+//     tombstone, which matches any digest.
+//   - An audit gets its number with ALLOCATE, and makes its cut on each shard with BARRIER. The
+//     shard then withholds replies until RELEASE, or until VOID abandons the audit. A vote's epoch
+//     is the number of the last cut before it.
+//   - A greeting announces a new leader's term to another shard. That shard then ignores facts from
+//     the sender's earlier terms, because the sender may have lost the entries behind them.
+
 // refShard is the reference model: a second implementation of the transition table in
 // docs/internals/protocol/messages.md. It replays a shard's committed log and predicts the result
 // of each item. It uses plain maps and big integers, and none of the ledger's optimizations, so
 // that the two are unlikely to share a bug.
 type refShard struct {
 	id           shard.ID
-	opened       bool // GENESIS has been applied
-	smap         shard.Map
+	opened       bool      // GENESIS has been applied
+	smap         shard.Map // the placement table
 	accounts     map[refKey]*refAccount
 	names        map[string]shard.Account
 	lastInSeries map[uint32]uint64 // the last account number assigned in each series
@@ -63,6 +80,8 @@ type refKey struct {
 	currency shard.Currency
 }
 
+// keyOf returns the key of an account. A customer account has only one currency, so c is ignored
+// for it, and callers may pass 0.
 func keyOf(a shard.Account, c shard.Currency) refKey {
 	if !a.OfBank() {
 		c = 0
@@ -284,6 +303,7 @@ func (s *refShard) endWithholding() {
 	}
 }
 
+// genesis applies GENESIS, the entry that initializes a shard and creates its founding accounts.
 func (s *refShard) genesis(g *ledger.Genesis) verdict {
 	r, ok := g.Map.Range(s.id)
 	if s.opened || !ok || g.Shard != s.id {
@@ -307,6 +327,8 @@ func (o *refOutcome) verdictFor(same bool) verdict {
 	return verdict{state: o.state, reason: o.reason}
 }
 
+// sameOperation reports whether op is the content that o records. A sweep is stored with its actual
+// amount, so it also matches its original request, which has none.
 func (o *refOutcome) sameOperation(op ledger.Operation) bool {
 	if o.hasRecord {
 		return o.op.Same(op) || o.op.Request().Same(op)
@@ -383,6 +405,7 @@ func (s *refShard) finishPrepared(o *refOutcome, f *ledger.Finish) verdict {
 	for p := range parts { // order does not matter: a conjunction
 		all = all && yes[p]
 	}
+	// Without proof of the requested outcome, the transfer stays prepared.
 	if f.Commit && !all && !committed || !f.Commit && !aborted {
 		return verdict{code: ledger.ResultNoEffect, state: ledger.Prepared}
 	}

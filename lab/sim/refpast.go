@@ -12,6 +12,17 @@ import (
 	"raftbank/internal/core/shard"
 )
 
+// This file computes the expected answers to the queries about the past that past.go sends.
+//
+// Each row of the history has the time at which its shard wrote it. A change's date is the time
+// from which it counts in balances. The two can differ for a cross-shard transfer, which all
+// participants date at its commit time: the time of its latest vote. With votes at 10 and 12, and
+// commit rows at 13 and 15, both sides count from 12, so the books balance at every moment.
+//
+// A vote below the format level ledger.LevelFacts is untimed, and its transfer has no commit time.
+// The two sides then count from 13 and from 15, and the money is in transit in between
+// (docs/internals/protocol/commit-time.md).
+
 // refBooks is the reference model for queries about the past. It derives commit times from the
 // times of the votes, and adds up each account's changes from the beginning. The product works the
 // other way round: it stores commit times, and goes back from the current balances.
@@ -68,11 +79,12 @@ func (k *checker) books() *refBooks {
 	for _, t := range k.shards {
 		b.shards = append(b.shards, t.id)
 		if split, since, ok := k.w.table.Origin(t.id); ok {
+			// since is the version of the table that added t, and changes[0] created version 2.
 			b.origins[t.id] = refOrigin{split.Parent, t.changes[since-2]}
 		}
 		rows := t.state.Rows(0, int(t.state.RowCount()))
 		for i := range rows {
-			if !rows[i].Continuation {
+			if !rows[i].Continuation { // an operation's first row stands for all its rows
 				b.entries[t.id] = append(b.entries[t.id], k.entriesOf(b, t, &rows[i])...)
 			}
 		}
@@ -116,6 +128,7 @@ func (k *checker) entriesOf(b *refBooks, t *shardTruth, r *ledger.Row) []*refEnt
 // ancestor of t.
 func (k *checker) entriesAsWritten(b *refBooks, t *shardTruth, r *ledger.Row) []*refEntry {
 	entries, first := &rowEntries{row: r, dateNs: r.TimeNs}, ledger.TransferOf(&r.Record)
+	// Find the version of the placement table under which the row was written.
 	version := shard.FirstVersion
 	for _, c := range t.changes {
 		if c.row < r.Position {
@@ -136,12 +149,14 @@ func (k *checker) entriesAsWritten(b *refBooks, t *shardTruth, r *ledger.Row) []
 		e := entries.of(first.Credit, first.Currency, 0)
 		e.opens = true
 		e.onStatement = r.Kind == ledger.RowOpen
+		// These rows reuse the fields of a transfer: the amount is the credit line, the code is the
+		// state, and the cap takes the place of the id.
 		e.settings = &ledger.Settings{CreditLine: first.Amount, State: ledger.AccountState(first.Code), Cap: decodeCap(r.Record[:])}
 	case ledger.RowHold:
 		entries.of(first.Debit, first.Currency, 0).held = first.Amount.Big()
 	case ledger.RowAdjust:
 		e := entries.of(first.Debit, first.Currency, 0)
-		e.held = r.Available.Big()
+		e.held = r.Available.Big() // in this kind of row, the amount by which the hold changed
 		if first.Kind == ledger.KindDecrease {
 			e.held.Neg(e.held)
 		}
@@ -156,7 +171,10 @@ func (k *checker) entriesAsWritten(b *refBooks, t *shardTruth, r *ledger.Row) []
 		return k.post(entries, t, version, r.Kind)
 	case ledger.RowAbort:
 		return k.post(entries, t, version, r.Kind)
-	case ledger.RowMoved: // as if the vote had been cast under the new table
+	case ledger.RowMoved:
+		// A split may have moved a prepared transfer's pending amounts on company accounts. Treat
+		// the vote as if it had been cast under the new table: the parent undoes the old amounts,
+		// and each side adds its new amounts, all at the time of the vote.
 		entries.dateNs = t.state.RowsOf(first.ID)[0].TimeNs
 		var undone []*refEntry
 		if k.w.ancestor(t.id, version-1) == t.id {
@@ -176,7 +194,7 @@ func (k *checker) post(entries *rowEntries, t *shardTruth, version shard.Version
 		if side.home != k.w.ancestor(t.id, version) {
 			continue
 		}
-		e, amount := entries.of(side.account, side.Currency, i/2), side.Amount.Big()
+		e, amount := entries.of(side.account, side.Currency, i/2), side.Amount.Big() // two sides per part
 		if side.debit {
 			amount.Neg(amount)
 		}

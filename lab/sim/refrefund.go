@@ -8,8 +8,14 @@ import (
 	"raftbank/internal/core/shard"
 )
 
-// This file has the reference model's rules for refunds. A leg is a part of the original payment.
-// The shard that pays a leg back keeps that leg: it tracks how much of it has been refunded.
+// This file has the reference model's rules for refunds. A refund is a transfer that returns all or
+// some of a committed payment. A leg is a part of that payment. The shard that pays a leg back
+// keeps the leg: it votes on all its refunds, and counts the prepared ones too. Of two concurrent
+// refunds of 60 from a leg of 100, it therefore accepts only one.
+//
+// A company part is a leg between two company accounts. Those accounts exist on every shard, so the
+// leg is kept by the shard of the payment's anchor, its first customer. An exchange is a payment
+// with legs in different currencies (docs/internals/protocol/refunds.md).
 
 // keptLegs returns the indexes of a refund's parts whose legs this shard keeps.
 func (s *refShard) keptLegs(refund ledger.Operation) (kept []int) {
@@ -48,12 +54,15 @@ func (s *refShard) refundRefusal(op ledger.Operation) (reason ledger.Reason, wai
 	others := s.liveRefunds(id)
 	wait = slices.ContainsFunc(others, func(o *refOutcome) bool { return o.state == ledger.Prepared })
 	if reason := refundMismatch(op, payment.op); reason != ledger.ReasonNone {
+		// A mismatch is deferred only for an incomplete refund of an exchange that names no
+		// customer.
 		return reason, wait && reason == ledger.ReasonPartialExchange && anchorOf(op) == 0
 	}
 	// The company parts of an exchange may be refunded only after its customer parts.
 	if refundsOnlyCompanyParts(op, payment.op) && !slices.ContainsFunc(others, func(o *refOutcome) bool { return o.state == ledger.Committed && anchorOf(o.op) != 0 }) {
 		return ledger.ReasonPartialExchange, wait
 	}
+	// No leg may be refunded by more than was paid. final stays true if op uses up all these legs.
 	final := true
 	for _, part := range s.keptLegs(op) {
 		leg := op.RefundedLegs()[part]
@@ -117,9 +126,12 @@ func refundMismatch(refund, payment ledger.Operation) ledger.Reason {
 		named[company] = named[company] || amount.Sign() > 0
 		short[company] = short[company] || amount.Cmp(leg.Amount.Big()) != 0
 	}
+	// Refunds, holds and adjustments cannot be refunded. A payment without a customer can be
+	// refunded only by records of the kind KindCompanyRefund.
 	if isRefund || first.Kind == ledger.KindHold || adjusts(payment) || back.Kind != ledger.KindCompanyRefund && anchorOf(payment) == 0 {
 		return ledger.ReasonNotRefundable
 	}
+	// Such records are routed by their UserData, which must be the payment's anchor.
 	if back.Kind == ledger.KindCompanyRefund && shard.Account(back.UserData) != anchorOf(payment) {
 		return ledger.ReasonBadRefund
 	}

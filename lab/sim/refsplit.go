@@ -9,7 +9,20 @@ import (
 	"raftbank/internal/core/shard"
 )
 
-// This file has the reference model's rules for split plans, placement tables and SPLIT.
+// This file has the reference model's rules for splits (docs/internals/protocol/splits.md). Here, a
+// plan is a ledger.Plan, the logged intent to split a shard. A split has these steps:
+//
+//   - StepOpen: the first shard opens the plan. It allows one plan at a time, so that two splits
+//     cannot create the same version of the placement table.
+//   - StepAccept: the parent begins the handover, in which the child's servers copy its log as Raft
+//     learners.
+//   - StepSplit: the entry SPLIT. Both sides apply it to the same state, and each keeps its own
+//     accounts with their holds and prepared transfers.
+//   - StepFinish: the parent ends the handover.
+//   - StepTable: the other shards log the new table.
+//
+// Before SPLIT, the parent can cancel the plan (StepCancel), and the first shard then closes it
+// (StepClose).
 
 // refPlacement is what a shard knows of splits.
 type refPlacement struct {
@@ -39,7 +52,7 @@ func stepRefused(reason ledger.Reason) verdict {
 }
 
 // outdated reports whether a command was routed by a version of the placement table that differs
-// from the shard's version.
+// from the shard's version. A command with the version 0 counts as version 1.
 func (s *refShard) outdated(c *ledger.Command) bool {
 	anyVersion := c.Kind == ledger.CmdGenesis || c.Kind == ledger.CmdGreet || c.Kind == ledger.CmdPlacement
 	return !anyVersion && max(c.Version, 1) != s.smap.Version()
@@ -48,6 +61,8 @@ func (s *refShard) outdated(c *ledger.Command) bool {
 // step replays one item of CmdPlacement.
 func (s *refShard) step(step *ledger.Step) verdict {
 	p := step.Plan
+	// mine is set if the step concerns the plan that this shard has accepted as the parent. A step
+	// that matches no case below has nothing left to do, and succeeds.
 	mine := s.handover != nil && s.handover.Number == p.Number
 	switch {
 	case s.level < ledger.LevelFacts:
@@ -151,6 +166,7 @@ func (s *refShard) cancelPlan(p ledger.Plan) verdict {
 func (s *refShard) canSplit(voters []uint64) bool {
 	return s.stage == ledger.HandoverFollowing && s.fits(*s.handover) == stepDone &&
 		slices.EqualFunc(voters, s.handover.Split.Servers, func(id uint64, on shard.Server) bool {
+			// The upper 32 bits of a Raft id are the server's number.
 			return id>>32 == uint64(on.ID) && slices.Contains(s.members.Learners, id)
 		})
 }
@@ -197,6 +213,9 @@ func (s *refShard) logSplit(split shard.Split, voters []uint64) {
 	}
 	s.smap = next
 	s.dropMovedAccounts(child)
+	// Reserve again under the new table. A vote gets new rows (ledger.RowMoved) if it affects a
+	// company account on this side, or did so on the parent. This side then forgets the refunds and
+	// votes that concern only the other side.
 	for row, o := range s.votes { // order does not matter: sums
 		if now := s.reserveVote(o, +1); now || !child && onBank[o] {
 			s.rows += uint64(len(o.op.WithoutText()))

@@ -11,10 +11,15 @@ import (
 	"raftbank/internal/core/wire"
 )
 
-// This workload imitates an application that retries refund requests. Like package client, the
-// simulated clients let the planner in package refund compute the amounts. Several clients send
-// copies of one request, while other refunds change the amounts that the planner computes for each
-// copy.
+// An application can ask to refund a total, and the planner in package refund divides it among the
+// payment's parts according to the earlier refunds. Two copies of one request, such as an attempt
+// and its retry, can therefore differ: one returns 1 from a part on shard 1, and the other returns
+// 1 from a part on shard 2. No shard sees both, so both could commit under the same id. To prevent
+// that, the client looks for other copies with STATUS, and blocks the id with CANCEL (a tombstone)
+// on shards that its own copy leaves out (docs/internals/protocol/refunds.md).
+//
+// This workload provokes that race. Several clients send copies of one request, while other refunds
+// change the amounts that the planner computes. checkrefund.go checks the outcomes.
 
 // refundRequest is a refund request and the outcomes of its copies.
 type refundRequest struct {
@@ -56,6 +61,7 @@ func (l *workload) payWithDisjointParts(c *clientProc) {
 
 // planRefunds sends up to three requests for refunds of a payment, each through up to four clients.
 func (l *workload) planRefunds(payment *content) {
+	// acceptedAt is 0 until all participants have voted yes.
 	if l.w.check.refunds.acceptedAt[payment] == 0 || payment.op.Refundable() != ledger.ReasonNone {
 		return
 	}
@@ -143,6 +149,8 @@ func (r *refundCopy) step() {
 		if r.request.then != nil {
 			r.request.then()
 		}
+	// The copy is about to write tombstones, or to be sent under a fixed version of the placement
+	// table (Pin). Both steps guard against other copies, so this is the moment to start a race.
 	case (step.Pin != 0 || step.Tombstone != nil) && !r.request.overtaken && r.l.refunder.rng.chance(0.6):
 		r.overtake()
 	case step.Send == nil:
@@ -194,9 +202,9 @@ func (r *refundCopy) ask(m shard.Map, step refund.Step, answers []wire.Result) {
 	}
 	r.l.track(r.c, r.c.call(call), &submission{kind: askRefundID, shard: call.Shard, id: ids[0], answered: func(res *session.Result) {
 		switch {
-		case res.Outdated:
+		case res.Outdated: // the placement table has changed
 			r.proceed()
-		case res.Reply == nil || len(res.Reply.Results) != 1:
+		case res.Reply == nil || len(res.Reply.Results) != 1: // no usable answer: drop the copy
 		case cancel:
 			step.Tombstone = step.Tombstone[1:]
 			r.l.soon(r.c, r.pauseUs, func() { r.ask(m, step, answers) })

@@ -10,10 +10,15 @@ import (
 	"raftbank/internal/serverapi/query"
 )
 
-// In most seeds, clients imitate merchants who refund earlier payments, or reverse them (refund all
-// that is left). Some refunds race with each other, and some misstate the payment. A leg is one
-// part of the original payment, and its keeper is the shard that tracks how much of the leg has
-// been refunded.
+// A refund is a transfer that returns all or some of a committed payment, and a reversal is a
+// refund of all that is left. The bank must never return more than was paid: of two concurrent
+// refunds of 60 from a payment of 100, at most one may commit. Each leg (part) of the payment
+// therefore has a keeper, the shard that pays the leg back and votes on all its refunds. An
+// exchange, which is a payment with legs in different currencies, cannot be refunded leg by leg
+// (docs/internals/protocol/refunds.md).
+//
+// In most seeds, clients imitate merchants who refund earlier payments. Some refunds race with each
+// other, and some misstate the payment. checkrefund.go checks the outcomes.
 
 // refunder holds the state of the clients' refunds.
 type refunder struct {
@@ -57,7 +62,9 @@ func (l *workload) drawRefund(c *clientProc) bool {
 	if len(payment.participants) == 0 || ledger.Check(payment.op) != ledger.ReasonNone {
 		return false
 	}
-	if l.w.check.belowLevel(payment) { // package client would not send it, but a faulty client may
+	// If a shard's format level is too low, package client sends no refund, but a faulty client
+	// may.
+	if l.w.check.belowLevel(payment) {
 		if k := l.refundOf(payment.op, l.partialAmounts(payment)); k != nil && len(k.participants) > 0 {
 			l.sendDirectly(k)
 		}
@@ -126,6 +133,7 @@ func (l *workload) partialAmounts(payment *content) []ledger.Amount {
 		if payment.op.IsExchange() {
 			amounts[i] = paid
 		} else if i == always || rng.chance(0.5) {
+			// Up to two thirds of the leg, so that two refunds sometimes fit and sometimes do not.
 			amounts[i] = ledger.Units(uint64(rng.between(1, int64(max(1, min(paid.Lo, 1<<20)*2/3)))))
 		}
 	}
@@ -194,6 +202,7 @@ func (l *workload) abandonRefund(payment *content) {
 	}
 	keeper := pick(rng, k.payerShards)
 	l.sendPrepare(k, keeper)
+	// An inquiry with Poison makes the other shard abort the reversal, on which it has not voted.
 	other := k.participants[(slices.Index(k.participants, keeper)+1)%len(k.participants)]
 	for _, s := range l.w.serversOf(other) {
 		l.sendRaw(s, 0, &wire.InquireRequest{
@@ -220,12 +229,12 @@ func (l *workload) forgedRefund(payment *content) *content {
 	i := rng.IntN(len(claimed))
 	leg := ledger.TransferOf(&claimed[i])
 	switch n := rng.IntN(5); {
-	case payment.op.Refundable() != ledger.ReasonNone:
+	case payment.op.Refundable() != ledger.ReasonNone: // the false kind is already a forgery
 	case payment.op.IsExchange(): // the first leg, as if it were the only one
 		return l.refundOf(ledger.Link(claimed[0]), amounts[:1])
 	case n == 0: // one leg alone, in the first one's position
 		claimed, amounts, i = claimed[i:i+1], amounts[i:i+1], 0
-	case n == 1:
+	case n == 1: // one unit more than was paid
 		amounts[i] = amounts[i].WideAdd(ledger.Units(1))
 	case n == 2 && payment.clerk:
 		leg.Currency = pick(rng, clerkCurrencies)
@@ -278,6 +287,7 @@ func (l *workload) reversible(p *content) bool {
 	if p.clerk || check.refunds.acceptedAt[p] == 0 || len(check.refunds.byPayment[p.ID]) > 0 || p.op.Refundable() != ledger.ReasonNone || check.belowLevel(p) {
 		return false
 	}
+	// Every account that gained from the payment must be able to pay that amount back.
 	return !slices.ContainsFunc(p.nets, func(n net) bool {
 		home := l.w.home(n.account)
 		a, _ := check.truth(home).state.Account(n.account)

@@ -14,6 +14,15 @@ import (
 	"raftbank/internal/serverapi"
 )
 
+// A server that has lost its disk has forgotten its Raft votes and its log, so it must not return
+// as the same member. An operator replaces it: the empty data directory gets a new Raft id, and the
+// leader removes the old member, adds the new one as a learner, and promotes it to a voter once it
+// has caught up (docs/operate/replace-a-machine.md).
+//
+// This file imitates that operator while other faults continue. It checks that no learner is
+// promoted too early, and that no server falsely reports a lost majority, which means that too few
+// voters still have their data (docs/internals/protocol/lost-data.md).
+
 // operatorConn is the connection id of the operator who replaces servers. It never breaks.
 const operatorConn = ^uint64(0)
 
@@ -44,7 +53,7 @@ func drawChance(w *world, f fault, stream string, chances ...float64) (random, f
 // replaceLater may schedule the replacement of a server that has lost its disk.
 func (n *nemesis) replaceLater(s *server) {
 	r := &n.replacing
-	if n.w.check.truth(s.shard) == nil {
+	if n.w.check.truth(s.shard) == nil { // its shard is the child of a split that has not happened
 		n.emptyLater(s)
 		return
 	}
@@ -68,7 +77,7 @@ func (n *nemesis) replace(s *server) {
 	s.lost, s.suspect, s.replacing, s.attempt, s.synced = false, "", true, r.attempt, synced{}
 	r.servers = append(r.servers, s)
 	s.start()
-	if len(r.servers) == 1 {
+	if len(r.servers) == 1 { // otherwise askToReplace is already repeating
 		n.askToReplace()
 		n.missReplacement(s)
 	}
@@ -137,6 +146,7 @@ func (n *nemesis) wipeSoon(s *server) {
 func (n *nemesis) missReplacement(s *server) {
 	r, peers := &n.replacing, n.w.serversOf(s.shard)
 	absent := pick(r.rng, peers)
+	// Only one server is absent at a time, and s must be the only broken server of its shard.
 	if n.w.faultsStopped || len(peers) < 5 || !n.w.o.allowsFault(faultMissed) || r.absent != nil || absent == s || n.brokenCount(s.shard) > 1 || n.w.now < n.shieldUntil {
 		return
 	}

@@ -2,9 +2,12 @@ package sim
 
 import "slices"
 
-// oldDirectories holds the settings of faultReturn, which imitates an operator who restores a
-// server's data directory from before the server was replaced. That directory belongs to a removed
-// member, so the cluster must refuse it.
+// When a server is replaced (replace.go), its old data directory belongs to a Raft member that has
+// been removed. If an operator mounts the old disk again, the server returns at the same address,
+// but without the entries that it has acknowledged since. The cluster must refuse it. faultReturn
+// swaps the old directory in, and swaps the current one back after the refusal.
+
+// oldDirectories holds the settings of faultReturn.
 type oldDirectories struct {
 	rng    random
 	chance float64
@@ -27,6 +30,7 @@ func (n *nemesis) restoreOldDirectoryLater(s *server) {
 		return
 	}
 	n.w.after(n.returned.rng.between(0, 8*second), func() {
+		// Faults must be allowed now, s must be healthy, and its shard must be able to lose a disk.
 		if n.w.faultsStopped || n.w.loss.struck || !s.up || s.broken() || n.w.now < n.shieldUntil || n.brokenCount(s.shard) >= n.w.minority(s.shard) {
 			return
 		}

@@ -5,12 +5,19 @@ import (
 	"raftbank/internal/core/ledger"
 )
 
+// A shard accepts only one content under an id, but knows only the ids that were sent to it. If an
+// application uses one id for a payment within shard 1 and for another within shard 2, both could
+// commit. The client therefore makes an id check: before it sends a payment whose id the caller has
+// chosen, it looks the id up on the shards that do not take part (docs/internals/protocol/ids.md).
+//
+// This file reuses ids on purpose, and checkids.go checks the outcomes.
+
 // reuseShare is the share of the clients' operations that reuse an id, with Options.IDCheck.
 const reuseShare = 0.15
 
 // originOf returns session.Chosen if the client should check an operation's id for reuse. Like
-// package client, it skips the check for holds, and for the second round of a transfer of
-// everything available.
+// package client, it skips the check for holds, and for a sweep whose amount the payer's shard has
+// already filled in.
 func (l *workload) originOf(op ledger.Operation) session.Origin {
 	if !l.w.o.IDCheck || !isPayment(op) || !op.Same(op.Request()) {
 		return session.Generated

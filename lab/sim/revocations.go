@@ -11,8 +11,18 @@ import (
 	"raftbank/internal/core/wire"
 )
 
+// Clients authenticate with tokens, which are signed with the bank's key. An operator can revoke
+// one token by its id, or all existing tokens with a name. A shard keeps at most ledger.MaxRevoked
+// revocations. After a key rotation, it makes room by dropping those that concern only old keys. A
+// server that restarts with an old key file would then accept a revoked token again, so the shard
+// also retires those keys permanently. A key's id is the Unix time of its creation, which is why
+// ids are compared with times (docs/internals/protocol/settings.md).
+//
+// This file revokes tokens, rotates keys, models the list, and compares servers with the model.
+
 // revocation maps a random number to the revocation of a token id or a token name. It uses only a
-// few names and request numbers, so that both repeat.
+// few names and request numbers, so that both repeat. Until is 1<<40 seconds, a time that no run
+// reaches.
 func revocation(n int) ledger.Change {
 	name, request := fmt.Sprintf("name-%d", n%4), uint64(n%3)
 	switch {
@@ -80,6 +90,8 @@ type refRevocation struct {
 // revoke models the revocation of a token id or a token name. The model has its own copies of two
 // constants: 400 days is ledger.MaxTokenAgeSeconds, and 62 s is ledger.CutoffAheadSeconds.
 func (s *refShard) revoke(c ledger.Change) verdict {
+	// The token's id or name begins at byte 9. For a name, bytes 1 to 8 are the request number, by
+	// which the shard recognizes a retry.
 	r, subject, now := &s.revoked, string(c[9:]), s.timeNs/1e9
 	old, known := r.list[subject]
 	if !known && len(r.list) >= ledger.MaxRevoked {
@@ -102,8 +114,9 @@ func (s *refShard) revoke(c ledger.Change) verdict {
 	return verdict{code: ledger.ResultChanged}
 }
 
-// noteKeys models ChangeKeys. If the list is full, it drops the revocations that concern only keys
-// which are no longer in use, and retires those keys.
+// noteKeys models ChangeKeys, with which a leader logs the oldest and the newest key in its key
+// file. If the list is full, it drops the revocations that concern only older keys, and retires
+// those keys.
 func (r *refRevocations) noteKeys(c ledger.Change, now int64) {
 	oldest := int64(binary.LittleEndian.Uint32(c[1:]))
 	r.newestKey = max(r.newestKey, int64(binary.LittleEndian.Uint32(c[5:])))
@@ -159,6 +172,8 @@ func (k *checker) revocationsAreRight(t *shardTruth, s *server) {
 	}
 	for _, acked := range k.w.load.clerks.revoked {
 		subject := string(acked.change[9:])
+		// A revocation may be missing only if the model has dropped it too, or if it was sent
+		// neither to this shard nor to the parent from which this shard was split later.
 		if _, has := cutoffs[subject]; !has && !want.dropped[subject] && k.w.ancestor(t.id, acked.version) == acked.shard {
 			k.w.fail(CheckDurable, "%s has lost the acknowledged revocation of %s", s.name(), subject)
 		}

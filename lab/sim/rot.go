@@ -13,6 +13,17 @@ import (
 	"raftbank/internal/storage/store"
 )
 
+// A server stores its history in files of checksummed blocks of rows. A file is plain at first, and
+// is packed (compressed) once it is full. In a packed file, each block has an extent: a table entry
+// with its offset and length (docs/internals/formats/storage.md).
+//
+// A server finds a damaged block when it reads it, or in a background scan (the scrub), and
+// replaces it with a peer's copy. A shard must therefore recover even if its three replicas have
+// lost blocks 1, 2 and 3 respectively. Clients can erase a transfer's text from the history, and a
+// copy from a lagging peer must not bring that text back (docs/internals/protocol/repair.md).
+//
+// This file causes the damage and the erasures, and checkhistory.go checks the stored rows.
+
 // rot imitates ageing disks (Options.Rot). It damages the history on all replicas of a shard,
 // running or not. Within the fault model, each block stays intact on at least one replica, from
 // which the others must repair it.
@@ -83,7 +94,8 @@ func (r *rot) damageLog(s *server) {
 	}
 	r.w.tracef(s.name(), "a bit of its log flips")
 	r.w.count("rot", "logs damaged under a running server", 1)
-	// The damage is never fatal: by the next start, a checkpoint may have superseded any segment.
+	// MaxUint64 tells damageLog that no segment is certain to be needed, so the server need not
+	// refuse its next start: by then, a checkpoint may have superseded the damaged segment.
 	s.disk.damageLog(faultBitFlip, math.MaxUint64)
 }
 
@@ -121,9 +133,8 @@ func (r *rot) damage(s *server) {
 	before := *b.node
 	b.node.data = bytes.Clone(before.data)
 	what := r.change(s, b)
-	// A server refuses to start if it can read neither a file's header nor any of its extents (the
-	// entries that locate the blocks of a packed file). In these small files, all extents are in
-	// one sector.
+	// A server refuses to start if it can read neither a file's header nor any of its extents. In
+	// these small files, all extents are in one sector, at the offset plainBlockBytes.
 	refused := !b.node.readable(0, 1) && !b.node.readable(plainBlockBytes, extentBytes)
 	if refused || !r.w.keepsEveryBlock(s.shard, nil) {
 		*b.node = before
@@ -151,6 +162,7 @@ func (r *rot) drawBlock(s *server) (storedBlock, bool) {
 	case 0:
 		b = blocks[len(blocks)-1]
 	case 1:
+		// erasures maps the row of each erased text to the row of its erasure.
 		erasures, latest := r.w.check.truthFollowedBy(s).erasures(), uint64(0)
 		for _, text := range slices.Sorted(maps.Keys(erasures)) {
 			if n := int(text / store.BlockRows); n < len(blocks) && erasures[text] > latest {
@@ -165,6 +177,7 @@ func (r *rot) drawBlock(s *server) (storedBlock, bool) {
 // of the damage.
 func (r *rot) change(s *server, b storedBlock) string {
 	n := b.node
+	// Choose the byte to damage. extentAt is 0 for a block of a plain file.
 	at, where := b.from+r.rng.IntN(b.to-b.from), "a plain block"
 	switch {
 	case r.rng.chance(0.1):
@@ -175,6 +188,7 @@ func (r *rot) change(s *server, b storedBlock) string {
 		where = "a packed block"
 	}
 	sector := at / sectorBytes
+	// Choose the kind of damage. If no case applies, a bit flips.
 	switch kind := r.rng.IntN(12); {
 	case kind == 0:
 		n.badSectors = append(n.badSectors, int64(sector))
@@ -183,6 +197,7 @@ func (r *rot) change(s *server, b storedBlock) string {
 		clear(n.data[sector*sectorBytes : min(len(n.data), (sector+1)*sectorBytes)])
 		return "zeroed sector in " + where
 	case kind == 2 && b.extentAt == 0 && b.from > plainBlockBytes:
+		// Overwrite a plain block, other than the file's first, with the block before it.
 		copy(n.data[b.from:b.to], n.data[b.from-plainBlockBytes:])
 		return "misdirected block"
 	case kind == 3 && !s.up:
@@ -224,6 +239,7 @@ func (w *world) keepsEveryBlock(id shard.ID, without *server) bool {
 		if s == without || s.broken() || s.trouble != "" {
 			continue
 		}
+		// needed[others:] lists the blocks that this server lacks. It can supply its other blocks.
 		for _, b := range stored {
 			kept[b.number] = kept[b.number] || !slices.Contains(needed[others:], b.number)
 		}
