@@ -96,6 +96,6 @@ func (k *checker) metadataIsRight(t *shardTruth, s *server) {
 		}
 	}
 	if stored != want {
-		k.w.fail(CheckDurable, "%s has %d metadata texts in its history, but only %d accounts have metadata here or had it when they moved away", s.name(), stored, want)
+		k.w.fail(CheckDurable, "%s has %d metadata texts in its history, want %d: one for each account with metadata, and each unerased copy from a split", s.name(), stored, want)
 	}
 }

@@ -83,7 +83,7 @@ func (k *checker) shardsAgreeOnText() {
 			// must be right. Otherwise it must be the text shard according to p's placement table.
 			own, at := state.StoredText(c.ID)
 			if want, same := compareText(c, own.Text()); at == 0 && !same || at != 0 && at != k.w.ancestor(k.textShard(c), k.truth(p).version()) {
-				k.w.fail(CheckAgreement, "%s has the text %q for %s and refers readers to shard %d, but the authoritative text is %q on %s", p, own.Text(), c.ID, at, want, k.textShard(c))
+				k.w.fail(CheckAgreement, "%s has the text %q for %s and refers readers to shard %d (0 means to its own copy), but the authoritative text is %q on %s", p, own.Text(), c.ID, at, want, k.textShard(c))
 				return
 			}
 		}

@@ -172,7 +172,7 @@ func (l *workload) queried(c *clientProc, s *submission, r *session.Result) {
 	if r.Reply != nil && r.Reply.Status == wire.StatusBadRequest && !(s.query.Kind == query.Period.Number && s.query.Account.OfBank() && s.query.Cursor == "") {
 		// All queries are valid. The only permitted refusal is for the first page of a company
 		// account's statement, because the shard may have no share of that account.
-		l.w.fail(CheckPast, "%s: %s was refused: %s", c.name(), s.name(), r.Reply.Text)
+		l.w.fail(CheckPast, "%s: %s was refused as a bad request, although the query is valid: %s", c.name(), s.name(), r.Reply.Text)
 	}
 	if !l.w.faultsStopped {
 		c.after(0, func() { s.then(body) })

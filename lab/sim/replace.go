@@ -191,7 +191,7 @@ func (k *checker) newVoterIsCaughtUp(e *raftpb.Entry) {
 		return
 	}
 	if last, err := s.log.LastIndex(); err != nil || last+promotionSlack < e.GetIndex() {
-		k.w.fail(CheckIdentity, "%s becomes a voter at entry %d, but its log ends at entry %d (%v)", s.name(), e.GetIndex(), last, err)
+		k.w.fail(CheckIdentity, "%s becomes a voter at entry %d, but its log ends at entry %d (error: %v); a new voter may lack at most %d entries", s.name(), e.GetIndex(), last, err, promotionSlack)
 	}
 }
 

@@ -62,7 +62,7 @@ func (n *nemesis) restoreCurrentDirectory(s *server) {
 func (k *checker) removedMembersAreRefused() {
 	for _, s := range k.w.servers {
 		if s.suspect == string(faultReturn) && !s.lost {
-			k.w.fail(CheckIdentity, "%s runs with the directory of a member that was removed", s.name())
+			k.w.fail(CheckIdentity, "%s runs with the directory of a member that was removed; its cluster must refuse it", s.name())
 		}
 	}
 }
