@@ -17,6 +17,19 @@ import (
 	"raftbank/internal/storage/store"
 )
 
+// This file is the core of the checker. When the first replica applies a log entry, the checker
+// applies it to its own copy of the shard, and checks the results and the new history rows. Every
+// other replica must then apply the same entry and reach the same state. Two hashes of the product
+// show whether it has: the state hash covers all accounts, and the hash chain covers all applied
+// entries and their results.
+//
+// Most checks look at rows. RowGenesis comes from GENESIS, the entry that initializes a shard.
+// RowIntra decides a single-shard transfer. RowPrepare is a vote on a cross-shard transfer, and
+// RowCommit or RowAbort finishes the transfer after a yes vote. RowTombstone stops a shard that has
+// not voted from ever voting yes. An operation that does not fit in one row has continuation rows.
+// Money is pending while its transfer is prepared, and posted once the shard has committed it. See
+// docs/internals/protocol/data-model.md.
+
 // checker verifies the bank's promises during a run. It records what every shard has committed and
 // what every client has received, and compares both with models. checks.go lists the promises.
 //
@@ -354,6 +367,7 @@ func (k *checker) followRows(t *shardTruth) {
 // chainCoversEntry checks that the hash chain is unbroken. It recomputes the new link from the
 // previous link, the entry and the entry's results.
 func (k *checker) chainCoversEntry(t *shardTruth, e *raftpb.Entry, data []byte, results []ledger.Result) {
+	// From this format level on, a link covers a hash of the entry instead of the entry itself.
 	if t.state.Marks().Level >= ledger.LevelSafeguards {
 		data = binary.LittleEndian.AppendUint64(nil, xxhash.Sum64(data))
 	}
@@ -386,6 +400,8 @@ func (k *checker) followRow(t *shardTruth, r *ledger.Row) {
 			if k.w.faultsStopped {
 				k.expectFinishInTime(t, r.Record.ID())
 			}
+			// While the transfer is prepared, a faulty client may try to finish it with invalid
+			// proof.
 			k.w.load.sendBystanderCertificate(r.Record.ID())
 			k.w.load.sendCounterfeits(t, r)
 		} else {
@@ -469,9 +485,9 @@ func (t *shardTruth) stateOf(c *content) ledger.TransferState {
 	switch {
 	case !ok:
 		return ledger.None
-	case o.HasRecord && !o.Operation().Same(c.op):
+	case o.HasRecord && !o.Operation().Same(c.op): // another operation has the id
 		return ledger.Aborted
-	case !o.HasRecord && !o.Wildcard && o.Digest != c.op.Digest():
+	case !o.HasRecord && !o.Wildcard && o.Digest != c.op.Digest(): // a tombstone for other content
 		return ledger.Aborted
 	}
 	return o.State
@@ -504,6 +520,8 @@ func (k *checker) abortIsLegal(t *shardTruth, r *ledger.Row) {
 // noOverdraft checks that no account is overdrawn without permission, counting reserved money as
 // spent. It uses the ledger's own count for all accounts, and t.model for the founding accounts.
 func (k *checker) noOverdraft(t *shardTruth) {
+	// The ledger sets the flag Lowered on an account that is below its floor with permission.
+	// Negative counts the accounts whose flag does not match their balance.
 	if n := t.state.Negative(); n != 0 {
 		k.w.fail(CheckFloor, "%d accounts of %s are below their floor without the Lowered flag, or have the flag without being below it", n, t.id)
 	}

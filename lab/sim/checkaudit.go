@@ -13,6 +13,18 @@ import (
 	"raftbank/internal/serverapi"
 )
 
+// An audit adds up the balances of all shards while transfers continue. Reading the shards one by
+// one would not do: a payment of 30 is counted twice if the payer's shard is read before the debit
+// and the payee's after the credit. An audit therefore gets a number, and logs a barrier entry on
+// every shard, which marks the shard's cut. From its barrier on, a shard is paused: it applies
+// entries, but withholds its replies. The client has proven the audit once every shard has
+// confirmed that it is still paused. It then ends the pauses and collects each shard's subtotal.
+//
+// A vote's epoch is the number of the last audit whose cut precedes the vote in the log. Audit 7
+// must include exactly the committed transfers whose votes all have an epoch below 7. This file
+// recomputes every proven audit by that rule at the end of the run, and checks it against the order
+// in which clients saw the transfers. See docs/internals/protocol/audits.md.
+
 // auditFact records an audit that a client has completed and proven consistent.
 type auditFact struct {
 	by         string
@@ -38,10 +50,9 @@ func (k *checker) confirmationIsFresh(s *submission, by string, res *wire.Result
 	}
 }
 
-// commitEpoch returns the highest epoch of a transfer's votes in the reference model. A vote's
-// epoch is the number of the last audit whose cut precedes the vote in the log. ok is false if no
-// shard has committed the transfer. The result is cached, so call commitEpoch only at the end of
-// the run.
+// commitEpoch returns the highest epoch of a transfer's votes in the reference model. ok is false
+// if no shard has committed the transfer. The result is cached, so call commitEpoch only at the end
+// of the run.
 func (k *checker) commitEpoch(c *content) (epoch uint32, ok bool) {
 	if c.epochComputed {
 		return c.epoch, c.committed
@@ -64,10 +75,9 @@ func (k *checker) auditIncludes(a *auditFact, c *content) bool {
 	return committed && epoch < a.number
 }
 
-// auditsAreRight checks that every audit is a consistent snapshot
-// (docs/internals/protocol/audits.md). Its totals include exactly the transfers whose commit epoch
-// is below its number. It takes effect at one instant between its start and its end. Of two audits
-// that do not overlap, the later has the higher number.
+// auditsAreRight checks that every audit has the right totals, and takes effect at one instant
+// between its start and its end. Of two audits that do not overlap, the later must have the higher
+// number. known has the time at which each commit became known to a client.
 func (k *checker) auditsAreRight(known map[*content]int64) {
 	for i, a := range k.audits {
 		if !k.totalsAreRight(a) || !k.cutIsInOrder(a, known) {
@@ -105,6 +115,7 @@ func (k *checker) totalsAreRight(a *auditFact) bool {
 			}
 		}
 	}
+	// sum adds up the founding accounts. zero adds up all accounts, by currency.
 	sum, zero := new(big.Int), map[string]*big.Int{}
 	for i, raw := range a.parts {
 		var part serverapi.ShardAudit

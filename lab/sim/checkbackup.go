@@ -10,6 +10,15 @@ import (
 	"raftbank/internal/support/invariant"
 )
 
+// A backup consists of each shard's history rows up to the cut of one audit. A restore replays the
+// rows, and must then end the transfers that were prepared at the cut in the same way on all
+// shards. Otherwise it could keep Bob's credit of 30 and lose Alice's debit. It commits a transfer
+// if the backup has the yes votes of all participants, and discards it otherwise. The restored bank
+// must therefore have exactly the audit's totals.
+//
+// At the end of a run, this file runs the product's restore logic on the checker's copy of the
+// history. It writes no backup files. See docs/internals/protocol/backups.md.
+
 // backupsAreRight checks that the bank can be rebuilt from its history. Replaying all rows must
 // reproduce the current accounts, and restoring at an audit's cut must reproduce that audit's
 // totals.

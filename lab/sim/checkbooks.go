@@ -8,9 +8,23 @@ import (
 	"raftbank/internal/core/shard"
 )
 
+// This file checks the company's bookkeeping in runs with Options.Books. The chart lists the
+// company's own accounts, the time zone and the locked period. A client adds each change to the
+// first shard's chart and then copies it to the other shards, so every copy must be a prefix of the
+// first shard's. Two more lists are copied in this way: the time zone's offsets from UTC, and the
+// refund settings, which say whether a company account may pay refunds.
+//
+// A payment counts in the books on its effective date, which the caller may choose. Once November
+// is locked, shards refuse new payments dated in November, but payments that are already prepared
+// may still commit. When those have finished, November is closed, and its reports must never
+// change. The report checked here is the trial balance, which lists opening balances, debits and
+// credits. See docs/internals/protocol/books.md.
+
 // followBooks runs the accounting checks for a new row, and records which accounts the row allows
 // to be below their floor. It ignores continuation rows.
 func (k *checker) followBooks(t *shardTruth, r *ledger.Row) {
+	// A forced payment skips the check of funds, so its payers may fall below their floors. A sweep
+	// (All) takes only what is available, even if it is forced.
 	if !r.Continuation && r.State != ledger.Aborted && r.Record.Forced() && !ledger.TransferOf(&r.Record).All {
 		for _, part := range t.state.OperationOf(r).Parts() {
 			k.belowFloor[part.Debit()] = true
@@ -33,6 +47,7 @@ func (k *checker) followBooks(t *shardTruth, r *ledger.Row) {
 		if r.State == ledger.Committed {
 			k.closedStaysClosed(t, r, op)
 		}
+		// An overdraw is a payment that skips only the check of funds. Count it at its vote.
 		if r.State != ledger.Aborted && r.Kind != ledger.RowCommit && overdraws(op) {
 			k.w.count("books", "overdraws accepted", 1)
 			for i := range op.Parts() {
@@ -66,6 +81,8 @@ func (k *checker) offsetsAgree(t *shardTruth) {
 	if n := len(own.offsets); n > len(first.offsets) || !slices.Equal(own.offsets, first.offsets[:n]) {
 		k.w.fail(CheckBooks, "the offsets of %s are %q, which is not a prefix of the first shard's %q", t.id, own.offsets, first.offsets)
 	}
+	// Look up the end of the UTC day after the last locked day, when the locked day is over in
+	// every time zone. upgrade.from is 0 if the bank was founded at the newest format level.
 	_, recorded := own.offsetAt((int64(own.locked)+2)*ledger.DayNs - 1)
 	if !recorded && own.locked != 0 && own.zone != "" && k.w.load.clerks.upgrade.from == 0 {
 		k.w.fail(CheckBooks, "%s is locked through day %d, but has only the offsets %q", t.id, own.locked, own.offsets)
@@ -106,7 +123,7 @@ func (k *checker) refundSettingsAreEverywhere(reported *ledger.Chart) {
 // effective date that the first shard has recorded as closed.
 func (k *checker) closedStaysClosed(t *shardTruth, r *ledger.Row, op ledger.Operation) {
 	first, day := &k.truth(k.w.table.First()).ref.chart, dateOfTerms(op)
-	if day == 0 {
+	if day == 0 { // the caller chose no date, so the commit time determines the day
 		seconds, _ := first.offsetAt(r.DateNs())
 		day = dayAt(seconds, r.DateNs())
 	} else {

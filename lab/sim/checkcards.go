@@ -12,8 +12,19 @@ import (
 	"raftbank/internal/core/wire"
 )
 
-// cardChecker checks the promises of card payments and maximum balances (caps) in runs with
-// Options.Cards. A wallet is any named account, and a clearing is a forced capture of a hold.
+// A card payment begins with a hold, which sets money aside in a wallet (any named account). An
+// adjustment changes the hold's amount, and a partial approval holds less than was requested. The
+// payment ends with a clearing: a forced capture, which skips the checks of funds, freezes and
+// caps. A clearing of 30 must be booked in full even if its hold has expired. If a hold of 50 is
+// still there, the clearing must lower it to 20 or release it, or the 30 would be both paid and
+// held.
+//
+// This file compares wallets and holds with the reference model after each entry, and in reads,
+// statements and restores. It also checks caps: a wallet with a balance of 80, a prepared credit of
+// 15 and a cap of 100 must not accept another 10. See docs/internals/protocol/holds.md and
+// controls.md.
+
+// cardChecker checks card payments and caps in runs with Options.Cards.
 type cardChecker struct {
 	w         *world
 	shortages shortages
@@ -40,7 +51,7 @@ type walletPoint struct {
 type walletState struct {
 	sums     ledger.Sums
 	limit    ledger.Cap
-	prepared int
+	prepared int // the number of prepared operations on the wallet
 	// frees is set if the wallet's only prepared operation is a clearing. It is the amount by which
 	// that clearing will lower its hold.
 	frees ledger.Amount
@@ -69,6 +80,7 @@ func (k *cardChecker) follow(t *shardTruth, rows []ledger.Row) {
 		return
 	}
 	for i := range rows {
+		// Currency 0 is the currency of the founding accounts, which are not wallets.
 		if r := &rows[i]; !r.Continuation && ledger.TransferOf(&r.Record).Currency != 0 {
 			k.followRow(t, r)
 		}
@@ -111,6 +123,7 @@ func (k *cardChecker) followRow(t *shardTruth, r *ledger.Row) {
 		k.wallets[r.Record.Credit()].limit = decodeCap(r.Record[:])
 	case ledger.RowHold:
 		k.placedAt[r.Record.ID()] = r.Position
+		// In a partial approval, Available is the requested amount.
 		if r.Available.Cmp(r.Record.Amount()) > 0 {
 			k.w.count("cards", "partial approvals", 1)
 		}
@@ -156,8 +169,9 @@ func (k *cardChecker) refusalIsAllowed(r *ledger.Outcome, op ledger.Operation) {
 	}
 }
 
-// forcedIsNotPoisoned checks that a timeout does not abort a forced single-shard request: an honest
-// client must not poison it while it is undecided.
+// forcedIsNotPoisoned checks that a timeout does not abort a forced single-shard request. To poison
+// a request is to ask a shard to abort it unless the shard has already voted. An honest client must
+// not do that to such a request at its deadline.
 func (k *cardChecker) forcedIsNotPoisoned(by string, m *wire.InquireRequest) {
 	for _, item := range m.Items {
 		c := k.w.load.contents[item.Digest]
@@ -178,8 +192,10 @@ func (k *cardChecker) staysUnderCaps(t *shardTruth, r *ledger.Row, op ledger.Ope
 		switch {
 		case f == nil || k.w.home(n.account) != t.id:
 		case n.credit && r.Kind == ledger.RowAbort, !n.credit && r.State == ledger.Committed:
+			// An aborted credit or a posted debit lowers the highest possible balance.
 			f.highest.Sub(&f.highest, n.amount.Big())
 		case n.credit && r.Kind != ledger.RowCommit:
+			// A credit counts from its vote on, so its RowCommit adds nothing.
 			f.highest.Add(&f.highest, n.amount.Big())
 			if obeysCaps(op) && f.limit.Set && f.highest.Cmp(f.limit.Max.Big()) > 0 {
 				k.w.fail(CheckCaps, "%s may take account %d to %s, above its cap of %s", operationText(op), n.account, &f.highest, f.limit)
@@ -222,6 +238,7 @@ func (k *cardChecker) reportedAmountIsRight(request ledger.Operation, r *session
 		o = t.ref.ids[request.ID()]
 	}
 	accepted := o != nil && o.state == ledger.Committed && o.op.Same(request)
+	// In the result of an accepted request, Available is the amount that was applied.
 	if r.Decision == txn.DecidedAborted && accepted || r.Decision == txn.DecidedCommitted && (!accepted || r.Available != o.applied) {
 		k.w.fail(CheckCards, "%s was answered as %s with the amount %s, the model has %+v", operationText(request), r.Decision, r.Available, o)
 	}
@@ -239,6 +256,7 @@ func (k *cardChecker) readIsRight(reply *wire.Reply) {
 	if got.DebitsPosted != want.sums.DebitsPosted {
 		want.sums.Held = want.sums.Held.MustSub(want.frees)
 	}
+	// The sums must match exactly only if nothing was prepared at the read index.
 	if want.prepared == 0 && got.Sums != want.sums || less(want.sums.Held, got.Held) || reply.Cap(0) != want.limit {
 		k.w.fail(CheckReads, "a read at index %d shows %+v with the cap %q, the model says %+v", reply.Applied, got, reply.Cap(0), want)
 	}
@@ -251,7 +269,7 @@ func (k *cardChecker) statementsAreRight(t *shardTruth, s *server) {
 		if k.w.home(number) != t.id {
 			continue
 		}
-		lines, _, err := s.machine.State().Statement(number, 0, nil, 1<<20)
+		lines, _, err := s.machine.State().Statement(number, 0, nil, 1<<20) // all lines, newest first
 		if err != nil {
 			k.w.fail(CheckCards, "%s, statement of account %d: %v", s.name(), number, err)
 			return

@@ -8,6 +8,12 @@ import (
 	"raftbank/internal/core/txn"
 )
 
+// This file decides when a run is over, and then starts the final checks. After the faults stop,
+// the bank must settle: every shard has a leader, its healthy replicas have applied the whole log,
+// no transfer is prepared, and no client is waiting. Only then can the checker compare the outcomes
+// that clients received with the shards' lasting state. See "Phases of a run" in
+// docs/internals/testing/simulation.md.
+
 // settled reports whether the bank has recovered from the faults and has no work left.
 func (k *checker) settled() bool { return k.unsettled() == "" }
 
@@ -131,6 +137,8 @@ func (k *checker) outcomeIsAsReported(c *content) {
 	case c.told == txn.DecidedAborted && committed != 0:
 		k.w.fail(CheckFailure, "%s was told that %s aborted, but it is committed", c.toldBy, c.ID)
 	case c.unavailable && committed != 0 && c.asks == 1 && !c.sentDirectly:
+		// "Unavailable" applies to one submission, so it rules out a commit only if the transfer
+		// was not sent in any other way.
 		k.w.fail(CheckFailure, "%s was reported as unavailable (certainly not applied), but it is committed", c.ID)
 	}
 }

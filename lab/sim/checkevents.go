@@ -11,6 +11,11 @@ import (
 	"raftbank/internal/serverapi/query"
 )
 
+// Applications follow the bank through events, which each shard derives from its history rows
+// (docs/reference/events.md). A cross-shard transfer has rows on every participant, and a split
+// gives two shards the same old rows. Only one shard may report the event, or an application would
+// process a payment twice. This file reads all streams at the end of the run and counts the events.
+
 // eventsComeOnce checks that the event streams of all shards together report each of these exactly
 // once: a committed transfer, a hold, an adjustment, the end of a hold, and an opened account. A
 // transfer that is still prepared on some shard may be missing.
@@ -51,6 +56,7 @@ func (k *checker) eventsComeOnce() {
 		}
 	}
 	for _, key := range slices.Sorted(maps.Keys(want)) {
+		// n is negative for a surplus event, and positive for a missing event.
 		if n := want[key]; n < 0 || n > 0 && !open[key] {
 			k.w.fail(CheckEvents, "the count of the event %q in the streams is off by %+d", key, -n)
 			return

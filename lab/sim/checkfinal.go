@@ -2,8 +2,13 @@ package sim
 
 import "raftbank/internal/core/ledger"
 
-// finalRefusals checks that a refusal is final: no request commits after a client has reported it
-// as refused. The caller may have paid under another id by then, and would pay twice.
+// A refusal must be final. Suppose that a payment of 30 is refused for insufficient funds, and the
+// caller later pays under a new id. If a delayed copy of the first request could still commit, the
+// caller would pay twice. This file records every refusal that a client reports, sends some of the
+// refused requests again, and checks each new commit against the record. See
+// docs/internals/protocol/outcome.md.
+
+// finalRefusals checks that no request commits after a client has reported it as refused.
 type finalRefusals struct {
 	w    *world
 	rng  random

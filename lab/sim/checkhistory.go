@@ -10,6 +10,14 @@ import (
 	"raftbank/internal/storage/store"
 )
 
+// A server stores its history rows in files, in blocks of store.BlockRows rows. When it finds a
+// damaged block (rot), it replaces the block with a peer's copy. Rows never change, with one
+// exception: an erasure removes a payment's text, that is, its reference and metadata. A lagging
+// peer may still have that text, and a repair must not bring it back.
+//
+// rot.go damages the blocks. This file waits for the repairs, and compares the bytes on the
+// simulated disks with the checker's copy of the history. See docs/internals/protocol/repair.md.
+
 // repairUs is how long an idle bank may take to find and repair all damage to its history.
 const repairUs = 30 * second
 
@@ -103,12 +111,13 @@ func (w *world) awaitRepairs() {
 	}
 }
 
-// keepsNoOldBlocks checks that a packed history file has only zeros between and after its blocks.
-// An erasure would miss the text in a leftover copy of a block.
+// keepsNoOldBlocks checks that a packed (compressed) history file has only zeros between and after
+// its blocks. An erasure would miss the text in a leftover copy of a block. The check begins after
+// the file's table of extents, which says where each block is.
 func (k *checker) keepsNoOldBlocks(s *server) {
 	for file := range slices.Chunk(s.storedBlocks(), int(k.w.plan.historyBytes/plainBlockBytes)) {
 		last := file[len(file)-1]
-		if last.extentAt == 0 {
+		if last.extentAt == 0 { // the file is not packed
 			continue
 		}
 		rest := bytes.Clone(last.node.data)

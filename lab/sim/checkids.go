@@ -10,15 +10,20 @@ import (
 	"raftbank/internal/core/wire"
 )
 
-// These checks guard the promise that an id pays at most once (docs/internals/protocol/ids.md, "The
-// id check"). In the id check, a client uses STATUS requests to ask the other clusters whether an
-// id is already in use.
+// An id must pay at most once, but a shard knows only the ids of its own transfers. If a caller
+// used "order-7" for a payment on cluster C1 and again for a payment on C2, both would commit.
+// Before it sends a payment, a client therefore makes the id check: it asks the clusters that do
+// not take part, with a STATUS request, whether the id is in use. The promise has two exceptions:
+// two clients send the payments at the same moment, or none of the first payment's clusters answers
+// in time. See "The id check" in docs/internals/protocol/ids.md.
 //
-// A second payment can commit only if a client sends it, so sending it is already a violation,
-// apart from the two exceptions on that page. The checks use only the client's messages and the
-// shards' logs, never the client's internal state.
+// A second payment can commit only if a client sends it, so outside those exceptions, sending it is
+// already a violation. The checks use only the client's messages and the shards' logs, never the
+// client's internal state. A flush is the step in which a client sends its queued messages and
+// reports its outcomes.
 
-// promptUs is just below the time after which a client may stop waiting for a cluster.
+// promptUs is just below the 500 ms after which a client may stop waiting for a cluster. A reply is
+// prompt if it takes less than promptUs.
 const promptUs = 490 * millisecond
 
 // payments maps each id to the payments that some shard has accepted under it.
@@ -93,7 +98,7 @@ func (s *submission) request() ledger.Operation {
 	}
 }
 
-// begun records the new submissions whose id the caller chose. Only those need the id check.
+// noteBegun records the new submissions whose id the caller chose. Only those need the id check.
 func (w *idWatch) begun(subs []*submission) {
 	for _, s := range subs {
 		if op := s.request(); op != nil && w.c.w.load.originOf(op) == session.Chosen {
@@ -102,8 +107,8 @@ func (w *idWatch) begun(subs []*submission) {
 	}
 }
 
-// ended removes a finished submission. It checks that an id is refused as reused only if a shard
-// has accepted another payment under it.
+// noteEnded removes a finished submission. It checks that an id is refused as reused only if a
+// shard has accepted another payment under it.
 func (w *idWatch) ended(s *submission, r *session.Result) {
 	i := slices.Index(w.open[s.id], s)
 	if i < 0 {
@@ -122,7 +127,7 @@ func (w *idWatch) ended(s *submission, r *session.Result) {
 	}
 }
 
-// sent records an outgoing request. flushed checks its operations later.
+// noteSent records an outgoing request. checkFlush checks its operations later.
 func (w *idWatch) sent(m wire.Message) {
 	if !w.c.w.o.IDCheck {
 		return
@@ -143,7 +148,7 @@ func (w *idWatch) sent(m wire.Message) {
 	}
 }
 
-// received tracks how promptly a cluster answers STATUS requests.
+// noteReceived tracks how promptly a cluster answers STATUS requests.
 func (w *idWatch) received(from shard.ID, m wire.Message) {
 	reply, ok := m.(*wire.Reply)
 	if !ok {
@@ -164,8 +169,8 @@ func (w *idWatch) received(from shard.ID, m wire.Message) {
 	delete(w.statuses, reply.Request)
 }
 
-// interrupted records an error reply or a failed connection, after which the client may skip the
-// cluster in its id check.
+// noteInterruption records an error reply or a failed connection, after which the client may skip
+// the cluster in its id check.
 func (w *idWatch) interrupted(id shard.ID) { delete(w.steady, id) }
 
 // isResponsive reports whether a cluster has answered so promptly around the given time that the
@@ -175,7 +180,7 @@ func (w *idWatch) isResponsive(id shard.ID, since int64) bool {
 	return known && s.first < since && w.c.w.now-min(since, s.last) < promptUs
 }
 
-// flushed checks the operations that a flush has sent: no other payment under the same id may be
+// checkFlush checks the operations that a flush has sent: no other payment under the same id may be
 // committed, or be in flight from this client. It runs after the flush has reported its outcomes.
 func (w *idWatch) flushed() {
 	for _, s := range w.sending {

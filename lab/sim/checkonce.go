@@ -8,6 +8,11 @@ import (
 	"raftbank/internal/core/shard"
 )
 
+// This file has the ledger's basic checks, which run as entries are applied. Retries and duplicated
+// messages can put one transfer into a log several times, but it must be posted (move money) only
+// once. Every result must match the reference model, and the bank's total must not change. See
+// docs/internals/protocol/invariants.md.
+
 // postedOnce checks that a shard posts an id at most once, and never changes its outcome.
 func (k *checker) postedOnce(t *shardTruth, r *ledger.Row) {
 	if r.Kind == ledger.RowGenesis || r.Kind == ledger.RowHold { // a hold is counted at the row that ends it
@@ -47,9 +52,9 @@ func (k *checker) resultsMatchModel(t *shardTruth, index uint64, entry *ledger.E
 	}
 }
 
-// conservation checks that money is neither created nor destroyed: the founding accounts always add
-// up to their opening total. A transfer that one shard has committed counts as posted on all
-// shards.
+// moneyIsConserved checks that the founding accounts always add up to their opening total. Shards
+// commit a transfer at different times: 30 may have left the payer and not yet reached the payee. A
+// transfer that one shard has committed therefore counts as posted on all shards.
 func (k *checker) conservation() {
 	sum := new(big.Int)
 	for _, t := range k.shards {

@@ -9,6 +9,11 @@ import (
 // accounts that they share. Porcupine (checklinear.go) sees only one account at a time. This file
 // compares all pairs of reads across accounts, and infers from their sums which transfers they
 // include.
+//
+// For example, suppose that credits of 5 to Alice and 7 to Bob are prepared, and two requests each
+// read both accounts. If one shows only the 5 and the other only the 7, each account may be
+// linearizable, but no order of the two transfers explains both replies. checkread.go explains
+// strong reads and their read index; the design is in docs/internals/protocol/reads.md.
 
 // readAnswer groups the accounts that one request has read. They share a read index.
 type readAnswer struct {

@@ -17,12 +17,21 @@ import (
 	"raftbank/internal/support/invariant"
 )
 
+// Clients can ask for balances, statements (an account's list of changes) and audits (the bank's
+// totals) as of a past moment. A balance at 12:00 is provisional while a transfer that was prepared
+// at 11:59 could still commit with that time. Once no commit can be dated at or before a moment,
+// the moment is final, and its results must never change, even after a split or a restore.
+//
+// The historians (past.go) make such queries during the run. At its end, this file compares their
+// results with refBooks, a model built from the whole history. See
+// docs/internals/protocol/commit-time.md.
+
 // pastIsRight checks that the audits, balances and statements of past moments are correct and do
 // not change once final. The model is built from the whole history and does not depend on when a
 // client asked, so equal queries must have had equal results.
 func (k *checker) pastIsRight() {
 	h := &k.w.load.historians
-	if h.share == 0 {
+	if h.share == 0 { // this run makes no queries about the past
 		return
 	}
 	books := k.books()
@@ -111,6 +120,8 @@ func (k *checker) auditOn(states map[shard.ID]*ledger.State, atNs int64) (result
 func queryState(state *ledger.State, q *wire.QueryRequest) ([]byte, error) {
 	v := &view.View{State: state}
 	answer, err := replica.HandleQuery(v, q)
+	// A handler may return slow work instead of an answer: a count of the accounts, or a scan of
+	// the history. Do that work here at once.
 	if after, counts := answer.(view.AfterCount); counts && err == nil {
 		answer = after(v, state.Count())
 	}

@@ -8,8 +8,11 @@ import (
 	"raftbank/internal/core/wire"
 )
 
-// These checks test the two premises of an audit's proof (docs/internals/protocol/audits.md). A
-// violation shows in an audit's totals only if certain transfers happen to run at that moment.
+// During an audit, each shard pauses: from the audit's barrier entry on, it withholds its replies
+// (see checkaudit.go). The audit is a consistent snapshot only if all shards were paused at the
+// same instant, and no paused server disclosed anything newer than its barrier. This file checks
+// these two premises directly, because a violation shows in an audit's totals only if certain
+// transfers happen to run at that moment. See docs/internals/protocol/audits.md.
 
 // pause is the time during which a shard withheld its replies for an audit.
 type pause struct {
@@ -20,7 +23,7 @@ type pause struct {
 
 // notePause records whether the entry that was just applied began or ended a pause.
 func (t *shardTruth) notePause(index uint64, nowUs int64) {
-	number := t.state.Withholding()
+	number := t.state.Withholding() // the audit's number, or 0 if the shard is not paused
 	if n := len(t.pauses); n > 0 && t.pauses[n-1].untilUs == math.MaxInt64 {
 		if t.pauses[n-1].number == number {
 			return

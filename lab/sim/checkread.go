@@ -9,6 +9,16 @@ import (
 	"raftbank/internal/core/wire"
 )
 
+// A client reports a commit as soon as all participants have voted yes. If Alice pays Bob 30, Bob's
+// shard may therefore still have the credit as prepared when Bob reads his balance. A strong read
+// must show the 30 anyway. The leader saves the account's sums (its total credits and debits) at a
+// Raft read index, asks the other participants about the transfers that are prepared at that index,
+// and adds those that have committed. A stale read just returns what one replica has applied.
+//
+// A reply has sums, but does not list the transfers in them. This file records the strong reads of
+// founding accounts. At the end of the run, it searches for a set of transfers that explains each
+// reply and includes every commit that the read had to show. See docs/internals/protocol/reads.md.
+
 // readFact is a finished strong read of one account.
 type readFact struct {
 	account   shard.Account
@@ -147,6 +157,8 @@ func (k *checker) sumsArePossible(r *readFact, legs []postedLeg, must func(*cont
 func (k *checker) sumsArePossibleWithout(r *readFact, legs []postedLeg, must func(*content) bool, without *postedLeg) bool {
 	at, ok := k.sumsAt(r.account, r.readIndex)
 	in, out := at.in, at.out
+	// Posted sums only grow. The search below uses only the low 64 bits of each amount, so the high
+	// bits must be equal.
 	if !ok || less(r.in, in) || less(r.out, out) || r.in.Hi != in.Hi || r.out.Hi != out.Hi {
 		return false
 	}

@@ -12,10 +12,17 @@ import (
 	"raftbank/internal/serverapi"
 )
 
-// refundFacts is what the checker knows about refunds, across all shards.
+// A refund is a transfer with its own id that returns some or all of a committed payment. If Alice
+// has paid a shop 100 and two clients each refund 60 at the same moment, at most one refund may
+// commit. The limit applies to each leg of the payment, that is, to each amount that it moved from
+// one account to another. One shard votes on all refunds of a leg, and finds the earlier refunds in
+// an index.
 //
-// Payments and refunds are both contents, the workload's records of operations. A leg is one part
-// of a payment, as returned by op.Parts.
+// This file follows the votes on all shards. It checks that no leg is refunded beyond its amount,
+// and that no refund is refused without cause. refunds.go creates the refunds. See
+// docs/internals/protocol/refunds.md.
+
+// refundFacts is what the checker knows about payments and their refunds, across all shards.
 type refundFacts struct {
 	// byPayment lists the refunds that the workload has created for each payment id, oldest first.
 	byPayment map[ledger.TransferID][]*content
@@ -175,6 +182,8 @@ func (k *checker) refundRefusalIsJustified(t *shardTruth, refund *content, reaso
 	case reason == ledger.ReasonRefundExceeded:
 		for _, leg := range refund.op.RefundedLegs() {
 			sum := k.refunded(payment, leg, func(r *content) bool {
+				// Count this refund, and the refunds that t voted for and that were not yet aborted
+				// when this refund was first sent.
 				return r == refund || slices.Contains(f.votedYes[r], t.id) && (f.abortedAt[r] == 0 || f.abortedAt[r] >= refund.firstAsk)
 			})
 			if sum.Cmp(ledger.TransferOf(&payment.op[leg]).Amount.Big()) > 0 {
@@ -225,7 +234,7 @@ func (k *checker) refundQueryIsFresh(s *submission, by string, body []byte) {
 func (k *checker) refundIndexIsRight(t *shardTruth, state *ledger.State, name string) {
 	for _, c := range k.w.load.order {
 		payment, ok := c.op.RefundOf()
-		if !ok || k.refunds.byPayment[payment][0] != c {
+		if !ok || k.refunds.byPayment[payment][0] != c { // check each payment only once
 			continue
 		}
 		var got, want []ledger.TransferID

@@ -9,6 +9,15 @@ import (
 	"raftbank/internal/core/shard"
 )
 
+// Bob has 0, and Alice pays him 30 from another shard. All participants have voted yes, so the
+// transfer is decided, but it stays prepared on Bob's shard until a FINISH message brings the
+// outcome. If Bob now pays 20, his shard must not refuse for insufficient funds. It must first ask
+// the other shards about his prepared transfers.
+//
+// The checker sees all logs, so it knows what each founding account could really spend at every
+// instant. This file records that amount and checks refusals against it. checkshortage.go covers
+// the named accounts. See docs/internals/protocol/refusals.md.
+
 // spendable is the amount that an account can spend from a given time on, judged from the logs of
 // all shards. A decided transfer counts as finished even if its FINISH has not arrived. An
 // undecided transfer keeps its reservation.
@@ -79,8 +88,7 @@ func (k *checker) addSpendable(a shard.Account, by int64) {
 }
 
 // refusalIsJustified checks that a transfer is refused for insufficient funds only if the payer
-// really lacked them at some instant since the transfer was first submitted
-// (docs/internals/protocol/refusals.md).
+// really lacked them at some instant since the transfer was first submitted.
 func (k *checker) refusalIsJustified(t *shardTruth, r *ledger.Row) {
 	c := k.contentOf(t, r)
 	if r.State != ledger.Aborted || r.Reason != ledger.ReasonInsufficientFunds || c == nil || c.clerk {
@@ -88,9 +96,11 @@ func (k *checker) refusalIsJustified(t *shardTruth, r *ledger.Row) {
 	}
 	o, _ := t.state.Lookup(c.ID) // o.Account is the payer that lacked funds, unless another shard refused
 	for _, n := range c.nets {
+		// A RowAbort means that another shard refused, so any payer may justify the refusal.
 		if n.credit || r.Kind != ledger.RowAbort && n.account != o.Account {
 			continue
 		}
+		// An amount above 64 bits (Hi != 0) is more than any founding account has.
 		if least := k.minSpendableSince(n.account, c.firstAsk); n.amount.Hi != 0 || least < 0 || uint64(least) < n.amount.Lo {
 			return
 		}

@@ -9,9 +9,25 @@ import (
 	"go.etcd.io/raft/v3/raftpb"
 )
 
+// This file checks three duties of a server.
+//
+// It signs only what its shard has applied. A fact is a shard's statement about a transfer: YES,
+// COMMITTED or ABORTED. A certificate is a signed fact, and other shards act on it. If a server
+// certified a yes vote that a change of leader then discarded, another shard could commit alone.
+// See "Certificates" in docs/internals/protocol/data-model.md.
+//
+// It keeps what it has synced, because Raft's majorities rely on that. The checker records every
+// synced write, and compares the record with what the server has after a restart: a checkpoint (the
+// shard's state at one log index) and the log. A server whose disk was wiped or rolled back must
+// stay out of its Raft group. See docs/internals/protocol/lost-data.md.
+//
+// As a leader, it finishes prepared transfers whose client has gone silent, so that no money stays
+// reserved. See "Recovery" in docs/internals/protocol/outcome.md.
+
 // replyIsBackedByLog checks an outgoing reply. Its certificates and its placement table must state
-// only what the shard has applied, and it must disclose nothing that an audit withholds. Call it
-// after observe, so that the checker knows the entries applied in this turn.
+// only what the shard has applied. If the shard is paused for an audit (checkaudit.go), the reply
+// must disclose nothing after the audit's cut. Call it after observe, so that the checker knows the
+// entries that the server has just applied.
 func (k *checker) replyIsBackedByLog(s *server, r *wire.Reply) {
 	if k.w.loss.struck {
 		return
@@ -24,12 +40,16 @@ func (k *checker) replyIsBackedByLog(s *server, r *wire.Reply) {
 		for j := range b.Votes {
 			v := &b.Votes[j]
 			k.withholdsCertificate(s, v)
+			// FactNumber is not about a transfer. It certifies that the shard has allocated the
+			// audit number in Epoch. Audit numbers start at 1.
 			if v.Fact == ledger.FactNumber {
 				if v.Epoch == 0 || v.Epoch > t.ref.allocated {
 					k.w.fail(CheckCertificates, "%s certifies audit number %d, which %s has not allocated", s.name(), v.Epoch, s.shard)
 				}
 				continue
 			}
+			// A block of certificates names the signer's version of the placement table. The shard
+			// must have had that version at some time since its vote.
 			if b.Version() < t.versionAt(t.voted[v.ID]) || b.Version() > t.version() {
 				k.w.fail(CheckCertificates, "%s certifies a fact about %s with version %d, which %s did not have then", s.name(), v.ID, b.Version(), s.shard)
 			}
@@ -51,7 +71,8 @@ func (t *shardTruth) stateOfVote(v *txn.Vote) (state ledger.TransferState, voted
 		!o.HasRecord && !o.Wildcard && o.Digest != v.Digest:
 		return ledger.Aborted, false // the id is taken by other content
 	}
-	// An abort after a yes vote has a row of its own, whereas a no vote is a single row.
+	// An aborted transfer had a yes vote if its first and last rows differ, because a no vote is a
+	// single row. The exception is a last row that only says that a split has moved the vote.
 	return o.State, o.State != ledger.Aborted || o.FinalPos != o.VotePos && !o.Moved()
 }
 
@@ -76,8 +97,9 @@ type synced struct {
 	commit     uint64   // a lower bound of the commit index on disk
 	terms      []uint64 // terms[i] is the term of entry i+1
 	checkpoint uint64   // index of the last durable checkpoint
-	// generation identifies the log segment that the newest checkpoint names, even if that
-	// checkpoint is not durable yet. A restart reads the log from this segment or an earlier one.
+	// generation is the number of the log file (segment) at which a restart from the newest
+	// checkpoint would begin to read. If that checkpoint is not durable yet, a restart may begin at
+	// an earlier segment.
 	generation uint64
 	// installing and installingTerm are the index and term of a checkpoint that the server has
 	// begun to install from another replica, or 0.
@@ -85,19 +107,20 @@ type synced struct {
 	// sentTerm and sentVote were durable when the server last sent messages. Peers may rely on
 	// them, so they must survive even the loss of the log's last block.
 	sentTerm, sentVote uint64
-	// lostBlock is set from the time a fault damages the log's last block until the server is no
-	// longer in doubt. Synced entries may be missing meanwhile.
+	// lostBlock is set when a fault damages the log's last block. The server discards that block
+	// and may then lack synced entries, a state that the product calls "in doubt". lostBlock is
+	// cleared when that state ends (docs/internals/protocol/last-block.md).
 	lostBlock bool
 }
 
-// writing notes that a write has begun: entries that it replaces may be gone from now on.
+// beginWrite notes that a write has begun: entries that it replaces may be gone from now on.
 func (y *synced) writing(entries []*raftpb.Entry) {
 	if len(entries) > 0 {
 		y.terms = y.terms[:min(uint64(len(y.terms)), entries[0].GetIndex()-1)]
 	}
 }
 
-// written notes that a synced write has ended.
+// endWrite notes that a synced write has ended.
 func (y *synced) written(hs *raftpb.HardState, entries []*raftpb.Entry) {
 	if hs != nil {
 		y.term, y.vote, y.commit = hs.GetTerm(), hs.GetVote(), hs.GetCommit()
@@ -109,10 +132,9 @@ func (y *synced) written(hs *raftpb.HardState, entries []*raftpb.Entry) {
 	}
 }
 
-// installed records that a checkpoint from another replica has been installed. kept is the index of
-// the checkpoint on disk; if it is below y.installing, the installation is not complete yet. If the
-// log lacks the checkpoint's last entry or has it with another term, the server discards the log,
-// so the entries after the checkpoint are no longer expected.
+// completeInstall updates the record if the server has finished installing a checkpoint from
+// another replica. checkpointOnDisk is the index of the server's current checkpoint. The function
+// does nothing until that index has reached y.installing.
 func (y *synced) installed(kept uint64) {
 	i := y.installing
 	if i == 0 || kept < i {
@@ -122,6 +144,8 @@ func (y *synced) installed(kept uint64) {
 	if uint64(len(y.terms)) >= i && y.terms[i-1] == y.installingTerm {
 		return
 	}
+	// The log lacks the checkpoint's last entry or has it with another term, so the server discards
+	// the log. Cut or pad the record so that it ends with that entry.
 	y.terms = append(y.terms[:min(uint64(len(y.terms)), i)], make([]uint64, i)...)[:i]
 	y.terms[i-1] = y.installingTerm
 }
@@ -172,11 +196,14 @@ func (k *checker) noStartOnDamage(s *server, fatal *damage) {
 	}
 }
 
-// mayTakePart checks that a server that has lost data stays out of its Raft group. It must not join
-// with a wiped disk, or after a peer has replied that the server once acknowledged more than it now
-// has.
+// joinIsAllowed is called when a server joins its Raft group, and checks that the server is not
+// known to have lost data. It must not join with a wiped disk. Nor may it join after a peer has
+// shown that its disk is out of date, for example because the peer remembers an acknowledgement of
+// entry 90 and the server's log now ends at 70.
 func (k *checker) mayTakePart(s *server) {
-	// A wiped server of a future shard may be added as a learner again, under its new Raft id.
+	// A wipe gives a server a new Raft id, so the server may join if the group has added that id as
+	// a new member. This happens in a split, where the child's servers first join the parent as
+	// Raft learners. Until the split takes effect, the child's truth is nil.
 	if s.suspect == string(faultWipe) && k.truth(s.shard) != nil && !k.truth(s.shard).ref.members.Has(s.raftID()) {
 		k.w.fail(CheckIdentity, "%s joined its cluster with a wiped disk", s.name())
 	}
@@ -187,7 +214,7 @@ func (k *checker) mayTakePart(s *server) {
 	}
 }
 
-// nothingStaysPrepared sets a deadline for every transfer that is prepared when the faults end.
+// setFinishDeadlines sets a deadline for every transfer that is prepared when the faults end.
 func (k *checker) nothingStaysPrepared() {
 	for _, t := range k.shards {
 		for _, id := range t.state.Prepared() {
@@ -202,8 +229,9 @@ func (k *checker) nothingStaysPrepared() {
 func (k *checker) expectFinishInTime(t *shardTruth, id ledger.TransferID) {
 	since := max(k.w.now, k.w.healedAtUs+healthyUs)
 	k.w.after(since+pendingUs-k.w.now, func() {
-		// The recovery timeout t2 is counted in the leader's ticks, and a slow leader gets few. The
-		// deadline does not apply then, but CheckProgress still does.
+		// A leader forces a decision after a timeout that it counts in ticks of its event loop, so
+		// a slow leader takes longer. The deadline does not apply then, but CheckProgress still
+		// does.
 		if k.w.nemesis.hadSlowLeader(k.participants(t, id)...) {
 			return
 		}

@@ -9,26 +9,32 @@ import (
 	"raftbank/internal/core/shard"
 )
 
-// shortages checks that a wallet's refusals for insufficient funds or for its cap are justified. A
-// shortage is a lack of funds, or of room under the cap. It is real if it remains after counting
-// every transfer that is decided at that instant.
+// Before a shard refuses a transfer for insufficient funds or for a cap, its leader must settle the
+// account: ask the other shards about the account's prepared transfers, and finish those whose
+// votes have already decided them. For example, a wallet with a balance of 90 and a cap of 100 has
+// room for a credit of 20 if all participants have voted yes on its prepared debit of 30.
 //
-// The reference model cannot check this. It sees only one shard, and trusts the leader's claim to
-// have settled an account, that is, to have finished the account's decided transfers.
+// The reference model cannot check this, because it sees only one shard and trusts the leader's
+// claim to have settled the account. Whenever the model finds a shortage, this file therefore
+// repeats the calculation with the votes of all shards. See docs/internals/protocol/refusals.md.
+
+// shortages checks that a wallet's refusals are justified. A shortage is a lack of funds, or of
+// room under the cap. It is real if it remains after counting every transfer that is decided at
+// that instant.
 type shortages struct {
 	w       *world
 	inEntry []refShortage        // found in the entry that is being applied
 	real    map[refShortage]bool // the real shortages, with need set to zero
 }
 
-// found records a shortage that the reference model has just found.
+// record notes a shortage that the reference model has just found.
 func (s *shortages) found(t *shardTruth, short refShortage) {
 	s.inEntry = append(s.inEntry, short)
 	s.markIfReal(t, short)
 }
 
-// entryEnds evaluates the entry's shortages again, because a leader looks at the accounts only
-// after it has applied the whole entry.
+// recheckAfterEntry evaluates the entry's shortages again, because a leader looks at the accounts
+// only after it has applied the whole entry.
 func (s *shortages) entryEnds(t *shardTruth) {
 	for _, short := range s.inEntry {
 		s.markIfReal(t, short)
@@ -38,7 +44,7 @@ func (s *shortages) entryEnds(t *shardTruth) {
 
 func (s *shortages) markIfReal(t *shardTruth, short refShortage) {
 	a := t.ref.accounts[keyOf(short.account, 0)]
-	if a == nil || a.currency == 0 {
+	if a == nil || a.currency == 0 { // checkrefusal.go covers the founding currency
 		return
 	}
 	has, room := s.fundsAndRoom(t, a)
@@ -66,9 +72,9 @@ func (s *shortages) fundsAndRoom(t *shardTruth, a *refAccount) (funds, room *big
 		h, outcome := shares[i], s.outcome(vote)
 		switch amount := new(big.Int).Abs(h.net); {
 		case outcome == ledger.Prepared:
-		case (outcome == ledger.Committed) == (h.net.Sign() > 0): // money arrives or stays
+		case (outcome == ledger.Committed) == (h.net.Sign() > 0): // a committed credit or an aborted debit
 			funds.Add(funds, amount)
-		default:
+		default: // an aborted credit or a committed debit
 			room.Add(room, amount)
 		}
 		if outcome != ledger.Committed {

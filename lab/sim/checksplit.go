@@ -14,7 +14,16 @@ import (
 	"raftbank/internal/core/wire"
 )
 
-// These checks guard the promise that a split neither loses nor duplicates an account or a vote.
+// A split moves half of a parent's accounts, with their prepared transfers, to a child while
+// transfers continue. The first shard opens a plan for it (a ledger.Plan, unrelated to the seed's
+// plan), and the parent accepts or cancels the plan. In the handover that follows, the child's
+// servers copy the parent's log as Raft learners. The parent then logs the entry SPLIT, at which
+// each side keeps its own part of the state. Before SPLIT, the child is called a future shard. See
+// docs/internals/protocol/splits.md.
+//
+// If both sides kept an account, its money could be spent twice. If neither kept a yes vote, a
+// transfer could commit on only some of its shards. This file checks each step of a split, and that
+// no account or vote is lost or duplicated.
 //
 // A child's shardTruth is built from its parent's log when any server first applies SPLIT. From
 // then on, the checkers find accounts and participants through the newest placement table, even if
@@ -75,13 +84,15 @@ func (k *checker) followSteps(t *shardTruth, entry *ledger.Entry, before refPlac
 	}
 	switch {
 	case now.handover == nil || now.handover == before.handover && now.stage == before.stage:
+		// No handover has begun or advanced.
 	case now.stage == ledger.HandoverSplit:
 		child = k.split(t, now.handover.Split)
-	case now.handover != before.handover:
+	case now.handover != before.handover: // the parent has accepted a plan
 		k.planIsOpen(t, *now.handover)
 		w.nemesis.aim(now.handover.Split, nil)
 		w.after(0, func() { w.load.keepBusy(t, busyRounds) })
 	}
+	// A new placement table must end the shard's pause for an audit (see checkaudit.go).
 	if n := t.state.Withholding(); n != 0 && t.ref.cutStatus(n) != ledger.ResultWithholding {
 		w.fail(CheckSnapshot, "%s still withholds for audit %d, which began under an older table", t.id, n)
 	}
@@ -193,7 +204,7 @@ func (k *checker) inherit(parent *shardTruth, id shard.ID) *shardTruth {
 func (k *checker) sidesAgree(parent, child *shardTruth) {
 	_, left := parent.state.Chain()
 	_, right := child.state.Chain()
-	shared := int(parent.rows) + 1
+	shared := int(parent.rows) + 1 // the earlier rows and the first row of SPLIT
 	if left != right || !bytes.Equal(parent.state.RawRows(0, shared), child.state.RawRows(0, shared)) {
 		k.w.fail(CheckPlacement, "%s and %s differ in their chains or their first %d rows", parent.id, child.id, shared)
 	}
@@ -287,6 +298,7 @@ func (k *checker) tableIsLogged(s *server, r *wire.Reply) {
 func (k *checker) voteHolder(signer *shardTruth, version shard.Version, v *txn.Vote) *shardTruth {
 	o, _ := signer.state.Lookup(v.ID)
 	if moved := signer.versionAt(o.Index); o.Moved() && moved > version {
+		// The split at position 0 creates version 2 of the table.
 		if split := k.w.table.Splits()[moved-2]; split.Parent == signer.id {
 			return k.voteHolder(k.truth(split.Child), version, v)
 		}
@@ -308,6 +320,7 @@ func (k *checker) growthIsComplete(by string, e *expansion) {
 func (k *checker) learnersAreRemoved() {
 	for _, t := range k.shards {
 		for _, id := range t.ref.members.All() {
+			// The upper 32 bits of a Raft id are the server's number.
 			if s := k.w.server(shard.ServerID(id >> 32)); s.shard != t.id && t.ref.handover == nil {
 				k.w.fail(CheckPlacement, "%s of %s is still a member of %s", s.name(), s.shard, t.id)
 			}

@@ -8,8 +8,21 @@ import (
 	"raftbank/internal/core/wire"
 )
 
-// belowLevel reports whether a participant of c has a format level below ledger.LevelFacts, or
-// below ledger.LevelCorrections if c refunds a part between company accounts.
+// This file checks spread transfers, which spread.go creates. A spread transfer has more than two
+// participants, or several payer shards (shards on which it takes money from a customer).
+//
+// Suppose that two transfers each need all of Alice's money on C1 and all of Bob's on C2. If their
+// clients asked both shards at once, each transfer could reserve the money on one shard and be
+// refused on the other, and neither would be paid. A client therefore asks the payer shards one at
+// a time, in the order of the placement table. See "Payers on several shards" in
+// docs/internals/protocol/refusals.md.
+//
+// Spread transfers also need the format level ledger.LevelFacts on all participants. During an
+// upgrade, the client must refuse them until every participant has reached that level.
+
+// belowLevel reports whether a participant of c has a format level that is too low. The required
+// level is ledger.LevelFacts, or ledger.LevelCorrections if c refunds money that a payment moved
+// between two of the company's own accounts.
 func (k *checker) belowLevel(c *content) bool {
 	need := ledger.LevelFacts
 	if c.op.IsCompanyRefund() {
@@ -18,10 +31,9 @@ func (k *checker) belowLevel(c *content) bool {
 	return slices.ContainsFunc(c.participants, func(id shard.ID) bool { return k.truth(id).ref.level < need })
 }
 
-// preparesInOrder checks an honest client's PREPARE for a transfer with several payer shards or
-// more than two participants. A payer shard is asked only after all earlier ones have voted, so
-// that competing transfers cannot all refuse each other. No shard is asked while a participant's
-// format level is too low, because that would reserve money in vain.
+// preparesInOrder checks an honest client's PREPARE for a spread transfer. The client may ask a
+// payer shard only after the payer shards before it in the placement table have voted. It may ask
+// no shard while a participant's format level is too low, because that would reserve money in vain.
 func (k *checker) preparesInOrder(by string, m *wire.PrepareRequest) {
 	for _, digest := range m.Digests {
 		c := k.w.load.contents[digest]
@@ -30,7 +42,7 @@ func (k *checker) preparesInOrder(by string, m *wire.PrepareRequest) {
 		}
 		p := c.placedBy(k.w.table.At(m.Placement))
 		if p.refusalBelowLevelFacts() == ledger.ReasonNone {
-			continue
+			continue // not a spread transfer
 		}
 		if k.belowLevel(c) {
 			k.w.fail(CheckOrder, "%s asks %s to vote on %s before all of %v are upgraded", by, m.Shard, c.ID, c.participants)
@@ -47,8 +59,10 @@ func (k *checker) preparesInOrder(by string, m *wire.PrepareRequest) {
 // needs the new format level, and a participant was still below that level.
 func (k *checker) levelRefusalIsJustified(s *submission, by string, reason ledger.Reason) {
 	k.w.count("transfer", "refused until the upgrade is finished", 1)
-	// The founding table applies, because a bank cannot split while a shard is below LevelFacts.
+	// A bank cannot split while a shard is below LevelFacts, so the transfer was routed by the
+	// placement table with which the bank was founded.
 	p := s.content.placedBy(k.w.founding.Map())
+	// upgrade.from is 0 if the bank was founded at the newest level, and so has no upgrade.
 	if reason != p.refusalBelowLevelFacts() || !s.belowLevel || k.w.load.clerks.upgrade.from == 0 {
 		k.w.fail(CheckRefusal, "%s was told %s for %s, with participants %v and payers on %v (one was below the level: %t)",
 			by, reason, s.id, p.participants, p.payerShards, s.belowLevel)
@@ -66,8 +80,8 @@ func (k *checker) abortIsRecorded(c *content, by string) {
 	}
 }
 
-// oneRivalIsPaid checks that operations which could each be paid alone did not all refuse each
-// other (docs/internals/protocol/refusals.md, "Payers on several shards").
+// oneRivalIsPaid checks a race between rivals: operations that need the same money, and could each
+// be paid alone. They must not all be refused for insufficient funds.
 func (k *checker) oneRivalIsPaid(race contention) {
 	if len(race.rivals) == 0 {
 		return
@@ -83,8 +97,10 @@ func (k *checker) oneRivalIsPaid(race contention) {
 	}
 }
 
-// showsNoFreeMoneyAsReserved checks that a strong read does not show money as reserved by a
-// transfer that any shard had aborted before the read began.
+// reservedAmountIsJustified checks the reserved amount that a strong read shows. Suppose that a
+// transfer has reserved 30 on the account, and another participant voted no before the read began.
+// The 30 are then free, even if the account's shard has not heard of that vote. The read must find
+// this out, and must not show them as reserved.
 func (k *checker) showsNoFreeMoneyAsReserved(s *submission, by string, b *wire.Balance, point uint64) {
 	if b.DebitsPending.IsZero() {
 		return
@@ -92,6 +108,8 @@ func (k *checker) showsNoFreeMoneyAsReserved(s *submission, by string, b *wire.B
 	t, most := k.truth(k.w.home(b.Account)), uint64(0)
 	for _, c := range k.refusals.reserved[b.Account] {
 		o, _ := t.state.Lookup(c.ID)
+		// A transfer may count if it was prepared at the read index (voted on, but not finished),
+		// and no shard had aborted it before the read began.
 		if prepared := o.State == ledger.Prepared || o.Index > point; prepared && t.voted[c.ID] <= point && (c.abortedAt == 0 || c.abortedAt >= s.start) {
 			most += c.nets[slices.IndexFunc(c.nets, func(n net) bool { return n.account == b.Account })].amount.Lo
 		}
@@ -102,8 +120,7 @@ func (k *checker) showsNoFreeMoneyAsReserved(s *submission, by string, b *wire.B
 	}
 }
 
-// countSpread counts a committed transfer in the report if it has more than two participants or
-// several payer shards.
+// countSpreadTransfer counts a committed transfer in the run's report if it is a spread transfer.
 func (k *checker) countSpread(c *content) {
 	if len(c.participants) > 2 {
 		k.w.count("transfer", "committed on three or more shards", 1)

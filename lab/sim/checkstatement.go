@@ -5,6 +5,12 @@ import (
 	"raftbank/internal/core/shard"
 )
 
+// A statement lists the changes to one account, newest first, with the account's sums after each
+// change. A server builds it from the history on its own disk, where each of an account's rows
+// links to the previous row. A crash or a repair could break those links without changing any
+// balance. At the end of the run, this file therefore reads whole statements from every up-to-date
+// replica.
+
 // statementsAreRight checks that every up-to-date replica can produce complete and correct
 // statements from its own disk.
 func (k *checker) statementsAreRight() {
@@ -33,8 +39,8 @@ func (k *checker) statementsAreRight() {
 // statementIsRight checks one account's statement against the model, newest line first. The page
 // size varies from 1 to 13 with the account number, to exercise the cursors.
 func (k *checker) statementIsRight(t *shardTruth, s *server, a shard.Account, m *modelAccount) {
-	left := m.points // the points that the remaining, older lines must match
-	last := uint64(0)
+	left := m.points  // the points that the remaining, older lines must match
+	last := uint64(0) // the log index of the previous line
 	for from, n := (*ledger.Cursor)(nil), 1+int(a%13); ; {
 		lines, next, err := s.machine.State().Statement(a, 0, from, n)
 		if err != nil {

@@ -7,6 +7,11 @@ import (
 	"raftbank/internal/core/shard"
 )
 
+// Shards have different clocks. If one shard booked Alice's debit at 23:59:59 and another booked
+// Bob's credit at 00:00:01, that day's books would not balance. The product therefore gives a
+// transfer the same time on all shards (docs/internals/protocol/commit-time.md). This file checks
+// new rows against the rules for that, which use four terms:
+
 // shardTimes is what the checker remembers of the times in one shard's history.
 type shardTimes struct {
 	rowNs int64 // the time of the newest row

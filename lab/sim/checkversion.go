@@ -5,6 +5,11 @@ import (
 	"raftbank/internal/core/wire"
 )
 
+// Every request carries the version of the placement table by which it was routed. Suppose that a
+// split has moved a vote from C1 to C4, and a shard with the old table asks C1 about that vote. If
+// it took C1's answer for a participant's, it could abort a transfer that C4 commits. See
+// docs/internals/protocol/across-a-split.md.
+//
 // A server may answer a request only under the version of the placement table by which the request
 // was routed. Breaking this rule does visible harm only if other messages arrive in a certain
 // order, so the rule itself is checked on every reply.
@@ -49,6 +54,7 @@ func (v *requestVersions) noteRequest(in input) {
 // reply.
 func (k *checker) answersAtItsVersion(s *server, to requestKey, r *wire.Reply) {
 	asked := s.versions.requests[to]
+	// Skip a request whose version is not recorded, and a reply without data, such as an error.
 	if asked == 0 || s.machine == nil || len(r.Committed)+len(r.Voted)+len(r.Results)+len(r.Balances)+len(r.Body) == 0 {
 		return
 	}
