@@ -135,9 +135,9 @@ func (y *synced) written(hs *raftpb.HardState, entries []*raftpb.Entry) {
 // completeInstall updates the record if the server has finished installing a checkpoint from
 // another replica. checkpointOnDisk is the index of the server's current checkpoint. The function
 // does nothing until that index has reached y.installing.
-func (y *synced) installed(kept uint64) {
+func (y *synced) installed(checkpointOnDisk uint64) {
 	i := y.installing
-	if i == 0 || kept < i {
+	if i == 0 || checkpointOnDisk < i {
 		return
 	}
 	y.installing, y.checkpoint = 0, max(y.checkpoint, i)
@@ -162,19 +162,19 @@ func (k *checker) keptSyncedData(s *server, hs *raftpb.HardState) {
 		k.w.fail(CheckRecovery, "%s restarted with term %d, vote %x, but had synced term %d, vote %x",
 			s.name(), hs.GetTerm(), hs.GetVote(), y.term, y.vote)
 	}
-	kept := s.store.Last().Index
-	y.installed(kept)
+	checkpointOnDisk := s.store.Last().Index
+	y.installed(checkpointOnDisk)
 	first, _ := s.log.FirstIndex()
-	if kept < y.checkpoint || first > kept+1 {
+	if checkpointOnDisk < y.checkpoint || first > checkpointOnDisk+1 {
 		k.w.fail(CheckRecovery, "%s restarted with a checkpoint at index %d and a log that begins at %d; its durable checkpoint was at %d",
-			s.name(), kept, first, y.checkpoint)
+			s.name(), checkpointOnDisk, first, y.checkpoint)
 	}
 	for i, want := range y.terms {
 		if uint64(i)+1 < first {
 			continue // compacted
 		}
 		if got, err := s.log.Term(uint64(i) + 1); err != nil || got != want {
-			if err != nil && uint64(i) < kept && s.log.Damage() != "" && (s.disk.damaged() != nil || s.disk.didMisread) {
+			if err != nil && uint64(i) < checkpointOnDisk && s.log.Damage() != "" && (s.disk.damaged() != nil || s.disk.didMisread) {
 				continue // the read hit injected damage, but the checkpoint covers the entry
 			}
 			if y.lostBlock {

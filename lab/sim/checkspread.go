@@ -73,8 +73,8 @@ func (k *checker) levelRefusalIsJustified(s *submission, by string, reason ledge
 // then, a retry could still ask the remaining payer shards and commit. An operation that is
 // malformed, or names an account of no shard, can never commit and is not sent.
 func (k *checker) abortIsRecorded(c *content, by string) {
-	_, unroutable := ledger.Route(k.w.table, c.op)
-	if len(c.payerShards) > 1 && unroutable == ledger.ReasonNone && ledger.Check(c.op) == ledger.ReasonNone &&
+	_, routeRefusal := ledger.Route(k.w.table, c.op)
+	if len(c.payerShards) > 1 && routeRefusal == ledger.ReasonNone && ledger.Check(c.op) == ledger.ReasonNone &&
 		!slices.ContainsFunc(c.participants, func(id shard.ID) bool { return k.truth(id).stateOf(c) == ledger.Aborted }) {
 		k.w.fail(CheckFailure, "%s was told that %s aborted, but none of %v has aborted it", by, c.ID, c.participants)
 	}
@@ -101,7 +101,7 @@ func (k *checker) oneRivalIsPaid(race contention) {
 // transfer has reserved 30 on the account, and another participant voted no before the read began.
 // The 30 are then free, even if the account's shard has not heard of that vote. The read must find
 // this out, and must not show them as reserved.
-func (k *checker) showsNoFreeMoneyAsReserved(s *submission, by string, b *wire.Balance, point uint64) {
+func (k *checker) showsNoFreeMoneyAsReserved(s *submission, by string, b *wire.Balance, readIndex uint64) {
 	if b.DebitsPending.IsZero() {
 		return
 	}
@@ -110,13 +110,13 @@ func (k *checker) showsNoFreeMoneyAsReserved(s *submission, by string, b *wire.B
 		o, _ := t.state.Lookup(c.ID)
 		// A transfer may count if it was prepared at the read index (voted on, but not finished),
 		// and no shard had aborted it before the read began.
-		if prepared := o.State == ledger.Prepared || o.Index > point; prepared && t.voted[c.ID] <= point && (c.abortedAt == 0 || c.abortedAt >= s.start) {
+		if prepared := o.State == ledger.Prepared || o.Index > readIndex; prepared && t.voted[c.ID] <= readIndex && (c.abortedAt == 0 || c.abortedAt >= s.start) {
 			most += c.nets[slices.IndexFunc(c.nets, func(n net) bool { return n.account == b.Account })].amount.Lo
 		}
 	}
 	if b.DebitsPending.Lo > most {
 		k.w.fail(CheckReads, "%s read %s as reserved on account %d at index %d, but only %d was reserved by transfers that were not aborted at %d ms",
-			by, b.DebitsPending, b.Account, point, most, s.start/millisecond)
+			by, b.DebitsPending, b.Account, readIndex, most, s.start/millisecond)
 	}
 }
 
