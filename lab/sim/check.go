@@ -236,7 +236,7 @@ func (k *checker) noteApplied(t *shardTruth, s *server, e *raftpb.Entry) {
 	if i := e.GetIndex(); i <= uint64(len(t.entries)) {
 		first := t.entries[i-1]
 		if first.GetTerm() != e.GetTerm() || first.GetType() != e.GetType() || !bytes.Equal(first.GetData(), e.GetData()) {
-			k.w.fail(CheckLog, "%s applied entry %d of %s with term %d, but it was committed with term %d",
+			k.w.fail(CheckLog, "%s applied entry %d of %s with term %d, but a different entry, with term %d, was committed at that index",
 				s.name(), i, t.id, e.GetTerm(), first.GetTerm())
 		}
 		return
@@ -288,7 +288,7 @@ func (k *checker) apply(t *shardTruth, e *raftpb.Entry) {
 	} else {
 		entry, err := ledger.DecodeEntry(e.GetData())
 		if err != nil {
-			k.w.fail(CheckLog, "entry %d of %s: %v", e.GetIndex(), t.id, err)
+			k.w.fail(CheckLog, "cannot decode the committed entry %d of %s: %v", e.GetIndex(), t.id, err)
 			return
 		}
 		k.timeIsNotAheadOfMajority(t, entry)
@@ -497,7 +497,7 @@ func (t *shardTruth) stateOf(c *content) ledger.TransferState {
 func (k *checker) commitIsLegal(t *shardTruth, r *ledger.Row) {
 	k.eachOtherParticipant(t, r, func(o *shardTruth, state ledger.TransferState) {
 		if state != ledger.Prepared && state != ledger.Committed {
-			k.w.fail(CheckAtomicity, "%s commits %s, but at %s it is %s", t.id, r.Record.ID(), o.id, state)
+			k.w.fail(CheckAtomicity, "%s commits %s, but at %s it is %s; a commit needs the yes vote of every participant", t.id, r.Record.ID(), o.id, state)
 		}
 	})
 }

@@ -69,14 +69,14 @@ func (k *checker) replayHistory(t *shardTruth, rows uint64, table shard.Map) *le
 		var row ledger.Row
 		if len(raw) > 0 {
 			if err := row.Decode(raw[:ledger.RowSize]); err != nil {
-				k.w.fail(CheckBackup, "row %d of %s: %v", at, t.id, err)
+				k.w.fail(CheckBackup, "a restore cannot decode row %d of %s: %v", at, t.id, err)
 				return nil
 			}
 			row.Position = at
 		}
 		if !row.Continuation && len(op) > 0 {
 			if err := p.Add(op); err != nil {
-				k.w.fail(CheckBackup, "%s: %v", t.id, err)
+				k.w.fail(CheckBackup, "a restore cannot replay the history of %s: %v", t.id, err)
 				return nil
 			}
 			op = op[:0]
@@ -125,7 +125,7 @@ func (k *checker) restoreMatchesAudit(a *auditFact) {
 		}
 		checkLoweredHolds := k.cards.watchRestore(replays[t.id], endings[t.id])
 		if err := replays[t.id].End(a.number, endings[t.id]); err != nil {
-			k.w.fail(CheckBackup, "%s at cut %d: %v", t.id, a.number, err)
+			k.w.fail(CheckBackup, "a restore cannot end the prepared transfers of %s at cut %d: %v", t.id, a.number, err)
 			return
 		}
 		checkLoweredHolds()

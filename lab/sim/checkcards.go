@@ -156,7 +156,7 @@ func (k *cardChecker) refusalIsAllowed(r *ledger.Outcome, op ledger.Operation) {
 		skipped = append(skipped, ledger.ReasonNoHold, ledger.ReasonHoldExceeded)
 	}
 	if forces(op) && slices.Contains(skipped, r.Reason) {
-		k.w.fail(CheckCards, "the forced operation %s was refused as %s", operationText(op), r.Reason)
+		k.w.fail(CheckCards, "the forced operation %s was refused as %s, but must skip that check", operationText(op), r.Reason)
 	}
 	if r.Reason == ledger.ReasonMaxBalance {
 		k.w.count("cards", "refused for a cap", 1)
@@ -179,7 +179,7 @@ func (k *cardChecker) forcedIsNotPoisoned(by string, m *wire.InquireRequest) {
 			continue
 		}
 		if k.w.check.truth(c.participants[0]).stateOf(c) == ledger.None {
-			k.w.fail(CheckCards, "%s poisons the forced operation %s at its deadline", by, operationText(c.op))
+			k.w.fail(CheckCards, "%s poisons the forced operation %s at its deadline, but a timeout must not abort it", by, operationText(c.op))
 		}
 	}
 }

@@ -131,7 +131,7 @@ func (k *checker) outcomeIsAsReported(c *content) {
 	}
 	switch {
 	case committed != 0 && committed+prepared != len(c.participants):
-		k.w.fail(CheckAtomicity, "%s is committed on %d of %d participants", c.ID, committed, len(c.participants))
+		k.w.fail(CheckAtomicity, "%s is committed on %d of %d participants, but must commit on all or none", c.ID, committed, len(c.participants))
 	case c.told == txn.DecidedCommitted && committed+prepared != len(c.participants):
 		k.w.fail(CheckDurable, "%s was told that %s committed, but it is not committed", c.toldBy, c.ID)
 	case c.told == txn.DecidedAborted && committed != 0:

@@ -58,7 +58,7 @@ func (k *checker) eventsComeOnce() {
 	for _, key := range slices.Sorted(maps.Keys(want)) {
 		// n is negative for a surplus event, and positive for a missing event.
 		if n := want[key]; n < 0 || n > 0 && !open[key] {
-			k.w.fail(CheckEvents, "the count of the event %q in the streams is off by %+d", key, -n)
+			k.w.fail(CheckEvents, "the count of the event %q in the streams is off by %+d; each event must appear exactly once", key, -n)
 			return
 		}
 	}
@@ -71,7 +71,7 @@ func (k *checker) eventsOf(t *shardTruth) (keys []string) {
 	for more := t.ref.opened; more; {
 		page, err := eventsIn(t.state, q)
 		if err != nil {
-			k.w.fail(CheckEvents, "the events of %s from row %s: %v", t.id, q.Cursor, err)
+			k.w.fail(CheckEvents, "cannot read the events of %s from row %s: %v", t.id, q.Cursor, err)
 			return keys
 		}
 		for i := range page.Entries {

@@ -52,7 +52,7 @@ func (k *checker) storedRowsAreRight(s *server) {
 			erasable := ledger.Erasable(want[:])
 			hasText, hadText := ledger.EraseRow(got[:]), ledger.EraseRow(want[:])
 			if !erasable || got != want || hasText == hadText {
-				k.w.fail(CheckHistory, "%s has a wrong row %d in %s", s.name(), position, b.name)
+				k.w.fail(CheckHistory, "%s stores a row %d in %s that differs from its shard's history", s.name(), position, b.name)
 			} else if hasText && t.erasures()[position] < s.checkpointRows() {
 				k.w.fail(CheckHistory, "%s still stores the erased text of row %d in %s", s.name(), position, b.name)
 			}
@@ -125,7 +125,7 @@ func (k *checker) keepsNoOldBlocks(s *server) {
 			clear(rest[b.from:b.to])
 		}
 		if left := bytes.Trim(rest[last.extentAt+extentBytes:], "\x00"); len(left) > 0 {
-			k.w.fail(CheckHistory, "%s keeps %d bytes outside the blocks of %s", s.name(), len(left), last.name)
+			k.w.fail(CheckHistory, "%s keeps %d bytes outside the blocks of %s, where only zeros are allowed", s.name(), len(left), last.name)
 		}
 	}
 }

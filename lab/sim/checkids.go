@@ -192,7 +192,7 @@ func (w *idWatch) flushed() {
 		w.noPaymentBefore(w.open[id][i], s.version)
 		// A client that knows only one cluster leaves the order to that cluster.
 		if r := w.running[id]; r.version == s.version && !r.op.Same(s.op) && len(w.c.w.topology.At(s.version).Clusters) > 1 {
-			w.c.w.fail(CheckIDs, "%s sends %s while it waits for the outcome of %s", w.c.name(), operationText(s.op), operationText(r.op))
+			w.c.w.fail(CheckIDs, "%s sends %s while it waits for the outcome of %s; payments under one id must be sent one at a time", w.c.name(), operationText(s.op), operationText(r.op))
 		}
 		w.running[id] = s
 	}

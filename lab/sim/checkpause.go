@@ -61,7 +61,7 @@ func (k *checker) pausedTogether(by string, number uint32, version shard.Version
 		fromUs, untilUs = max(fromUs, p.fromUs), min(untilUs, p.untilUs)
 	}
 	if fromUs > untilUs {
-		k.w.fail(CheckSnapshot, "%s proved audit %d, but one shard stopped withholding at %d ms and another began at %d ms",
+		k.w.fail(CheckSnapshot, "%s proved audit %d, but one shard stopped withholding at %d ms and another began at %d ms; the pauses must overlap",
 			by, number, untilUs/millisecond, fromUs/millisecond)
 	}
 }

@@ -202,7 +202,7 @@ func (k *checker) oneReversalWins(rivals []*content) {
 	}
 	k.w.count("refund", "races of reversals", 1)
 	if !slices.ContainsFunc(rivals, func(c *content) bool { return c.toldReason != ledger.ReasonRefundExceeded }) {
-		k.w.fail(CheckRefunds, "%d reversals of one payment were all refused, the first of them %s", len(rivals), rivals[0].ID)
+		k.w.fail(CheckRefunds, "%d reversals of one payment were all refused, the first of them %s; they must not all refuse each other", len(rivals), rivals[0].ID)
 	}
 }
 
@@ -217,7 +217,7 @@ func (k *checker) refundQueryIsFresh(s *submission, by string, body []byte) {
 	table := k.w.table.At(s.version)
 	for _, p := range k.w.load.byID[s.id] {
 		if acknowledged(p) && slices.Contains(p.placedBy(table).participants, s.shard) && answer.State != "committed" {
-			k.w.fail(CheckRefunds, "%s read %s as %s on %s after it was acknowledged", by, s.id, answer.State, s.shard)
+			k.w.fail(CheckRefunds, "%s read %s as %s on %s after its commit was acknowledged; want committed", by, s.id, answer.State, s.shard)
 		}
 	}
 	for _, r := range k.refunds.byPayment[s.id] {

@@ -51,10 +51,10 @@ func (k *checker) replyIsBackedByLog(s *server, r *wire.Reply) {
 			// A block of certificates names the signer's version of the placement table. The shard
 			// must have had that version at some time since its vote.
 			if b.Version() < t.versionAt(t.voted[v.ID]) || b.Version() > t.version() {
-				k.w.fail(CheckCertificates, "%s certifies a fact about %s with version %d, which %s did not have then", s.name(), v.ID, b.Version(), s.shard)
+				k.w.fail(CheckCertificates, "%s certifies a fact about %s under version %d of the placement table, which %s has not had since its vote", s.name(), v.ID, b.Version(), s.shard)
 			}
 			if state, voted := k.voteHolder(t, b.Version(), v).stateOfVote(v); !supportsFact(state, voted, v.Fact) {
-				k.w.fail(CheckCertificates, "%s certifies fact %d about %s, which at %s is %s", s.name(), v.Fact, v.ID, s.shard, state)
+				k.w.fail(CheckCertificates, "%s certifies fact %d about %s, but its state on %s is %s; a server may certify only a vote or outcome that its shard has applied", s.name(), v.Fact, v.ID, s.shard, state)
 			}
 		}
 	}
@@ -166,7 +166,7 @@ func (k *checker) keptSyncedData(s *server, hs *raftpb.HardState) {
 	y.installed(checkpointOnDisk)
 	first, _ := s.log.FirstIndex()
 	if checkpointOnDisk < y.checkpoint || first > checkpointOnDisk+1 {
-		k.w.fail(CheckRecovery, "%s restarted with a checkpoint at index %d and a log that begins at %d; its durable checkpoint was at %d",
+		k.w.fail(CheckRecovery, "%s restarted with a checkpoint at index %d and a log that begins at %d; the checkpoint must be at %d or later, and the log must follow it without a gap",
 			s.name(), checkpointOnDisk, first, y.checkpoint)
 	}
 	for i, want := range y.terms {
@@ -236,7 +236,7 @@ func (k *checker) expectFinishInTime(t *shardTruth, id ledger.TransferID) {
 			return
 		}
 		if o, _ := t.state.Lookup(id); o.State == ledger.Prepared {
-			k.w.fail(CheckPendingAge, "%s has been prepared at %s for %d s on healthy shards", id, t.id, (k.w.now-since)/second)
+			k.w.fail(CheckPendingAge, "%s has been prepared at %s for %d s on healthy shards; recovery should have finished it", id, t.id, (k.w.now-since)/second)
 		}
 	})
 }

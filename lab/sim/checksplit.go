@@ -129,7 +129,7 @@ func (k *checker) planMayClose(first *shardTruth, p ledger.Plan) {
 func (k *checker) split(parent *shardTruth, s shard.Split) *shardTruth {
 	w := k.w
 	if i := slices.IndexFunc(k.shards, func(t *shardTruth) bool { return t.ref.level < ledger.LevelFacts }); i >= 0 {
-		w.fail(CheckPlacement, "%s splits, but %s is at format level %d", parent.id, k.shards[i].id, k.shards[i].ref.level)
+		w.fail(CheckPlacement, "%s splits, but %s is at format level %d; a split needs LevelFacts on all shards", parent.id, k.shards[i].id, k.shards[i].ref.level)
 	}
 	if parent.version() != w.table.Version()+1 || w.grown(s) != nil {
 		w.violated(CheckPlacement, "%s creates version %d with the split %s, which cannot follow the bank's splits %v", parent.id, parent.version(), s, w.table.Splits())
@@ -322,7 +322,7 @@ func (k *checker) learnersAreRemoved() {
 		for _, id := range t.ref.members.All() {
 			// The upper 32 bits of a Raft id are the server's number.
 			if s := k.w.server(shard.ServerID(id >> 32)); s.shard != t.id && t.ref.handover == nil {
-				k.w.fail(CheckPlacement, "%s of %s is still a member of %s", s.name(), s.shard, t.id)
+				k.w.fail(CheckPlacement, "%s of %s is still a member of %s, which should have removed it when the handover ended", s.name(), s.shard, t.id)
 			}
 		}
 	}

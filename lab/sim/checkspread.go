@@ -49,7 +49,7 @@ func (k *checker) preparesInOrder(by string, m *wire.PrepareRequest) {
 		}
 		for _, lower := range p.payerShards[:max(0, slices.Index(p.payerShards, m.Shard))] {
 			if k.truth(lower).stateOf(c) == ledger.None {
-				k.w.fail(CheckOrder, "%s asks %s to vote on %s before %s has voted", by, m.Shard, c.ID, lower)
+				k.w.fail(CheckOrder, "%s asks %s to vote on %s before the earlier payer shard %s has voted", by, m.Shard, c.ID, lower)
 			}
 		}
 	}
@@ -64,7 +64,8 @@ func (k *checker) levelRefusalIsJustified(s *submission, by string, reason ledge
 	p := s.content.placedBy(k.w.founding.Map())
 	// upgrade.from is 0 if the bank was founded at the newest level, and so has no upgrade.
 	if reason != p.refusalBelowLevelFacts() || !s.belowLevel || k.w.load.clerks.upgrade.from == 0 {
-		k.w.fail(CheckRefusal, "%s was told %s for %s, with participants %v and payers on %v (one was below the level: %t)",
+		k.w.fail(CheckRefusal, "%s received the refusal %s for %s (participants %v, payer shards %v, a participant's format level was too low: %t); "+
+			"the reason must fit these shards, and a participant must still have been waiting for its upgrade",
 			by, reason, s.id, p.participants, p.payerShards, s.belowLevel)
 	}
 }

@@ -34,7 +34,7 @@ func newShardTimes() shardTimes {
 func (k *checker) rowTimesAreRight(t *shardTruth, r *ledger.Row) {
 	times, id := &t.times, r.Record.ID()
 	if r.TimeNs < times.rowNs {
-		k.w.fail(CheckTime, "row %d of %s has the time %d, but the row before it has %d", r.Position, t.id, r.TimeNs, times.rowNs)
+		k.w.fail(CheckTime, "row %d of %s has the time %d, but the row before it has %d; row times must not decrease", r.Position, t.id, r.TimeNs, times.rowNs)
 	}
 	times.rowNs = r.TimeNs
 	if r.State == ledger.Committed && r.DateNs() < times.finalBeforeNs {
@@ -43,7 +43,7 @@ func (k *checker) rowTimesAreRight(t *shardTruth, r *ledger.Row) {
 	switch {
 	case r.Kind == ledger.RowPrepare && r.State == ledger.Prepared:
 		if r.Timed && t.ref.level < ledger.LevelFacts || !r.Timed && times.votesAreTimed && r.TimeNs > 0 {
-			k.w.fail(CheckTime, "%s is at format level %d, but its vote on %s has Timed=%t", t.id, t.ref.level, id, r.Timed)
+			k.w.fail(CheckTime, "%s is at format level %d, but its vote on %s has Timed=%t; votes must be timed from LevelFacts on, and not before", t.id, t.ref.level, id, r.Timed)
 		}
 		times.voteNs[id] = 0
 		if r.Timed {
@@ -51,7 +51,7 @@ func (k *checker) rowTimesAreRight(t *shardTruth, r *ledger.Row) {
 		}
 	case r.Kind == ledger.RowCommit:
 		if want := k.commitTime(t.state.OperationOf(r)); r.CommitNs != want {
-			k.w.fail(CheckTime, "%s gives %s the commit time %d, but its votes give %d", t.id, id, r.CommitNs, want)
+			k.w.fail(CheckTime, "%s gives %s the commit time %d, but the times of its votes require %d", t.id, id, r.CommitNs, want)
 		}
 	case r.Kind != ledger.RowIntra || r.State != ledger.Committed:
 		return
@@ -69,7 +69,7 @@ func (k *checker) spendsWhatHasArrived(t *shardTruth, r *ledger.Row) {
 		case n.credit && r.State == ledger.Committed:
 			t.times.arrivedNs[n.account] = max(arrivedNs, r.DateNs())
 		case !n.credit && r.Kind != ledger.RowCommit && r.DateNs() < arrivedNs:
-			k.w.fail(CheckTime, "account %d of %s pays %s at %d, with money that arrives at %d", n.account, t.id, r.Record.ID(), r.DateNs(), arrivedNs)
+			k.w.fail(CheckTime, "account %d of %s pays %s at %d, with money that arrives at %d; a debit must not be dated before an earlier credit", n.account, t.id, r.Record.ID(), r.DateNs(), arrivedNs)
 		}
 	}
 }
@@ -119,7 +119,7 @@ func (k *checker) reportedTimeIsRight(c *content, commitNs int64, by string) {
 func (k *checker) restoredTimeIsRight(t *shardTruth, e ledger.Ending) {
 	o, _ := t.state.Lookup(e.ID)
 	if want := k.commitTime(o.Operation()); e.CommitNs != want {
-		k.w.fail(CheckTime, "a restore gives %s the commit time %d at %s, but its votes give %d", e.ID, e.CommitNs, t.id, want)
+		k.w.fail(CheckTime, "a restore gives %s the commit time %d at %s, but the times of its votes require %d", e.ID, e.CommitNs, t.id, want)
 	}
 }
 
