@@ -22,8 +22,8 @@ type nemesis struct {
 	shielded    shard.ID
 	shieldUntil int64
 	rolledBack  bool // a run has at most one rollback
-	// atBarrier is a shard whose leader will be cut off from its peers (see strand) when the shard
-	// next applies an audit's BARRIER entry, or 0.
+	// shardToStrand is a shard whose leader will be cut off from its peers (see strand) when the
+	// shard next applies an audit's BARRIER entry, or 0.
 	atBarrier shard.ID
 	replacing replacing
 	returned  oldDirectories
@@ -94,9 +94,9 @@ func dieTogether(servers []*server, power bool, how string) {
 	}
 }
 
-// barrier is called when a shard applies an audit's BARRIER entry. If that shard is atBarrier, it
-// cuts the shard's leader off from its peers. BARRIER makes the audit's cut, so the leader may be
-// replaced in the middle of the audit.
+// strandAtBarrier is called when a shard applies an audit's BARRIER entry. If that shard is
+// shardToStrand, it cuts the shard's leader off from its peers. BARRIER makes the audit's cut, so
+// the leader may be replaced in the middle of the audit.
 func (n *nemesis) barrier(id shard.ID) {
 	if n.atBarrier != id || n.w.faultsStopped || n.w.now < n.shieldUntil {
 		return
@@ -199,8 +199,8 @@ func (n *nemesis) disturbClient(f fault) {
 	}
 }
 
-// died schedules a server's restart, as a service manager would. A server that has refused to run
-// on its damaged or outdated disk may get another disk.
+// scheduleRestart schedules a server's restart, as a service manager would. A server that has
+// refused to run on its damaged or outdated disk may get another disk.
 func (n *nemesis) died(s *server) {
 	switch {
 	case s.lost && s.suspect == string(faultReturn):

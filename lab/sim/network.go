@@ -321,8 +321,8 @@ func (n *network) forget(k *conn) {
 	}
 }
 
-// serverDied breaks a server's connections. After a power failure the clients notice later, because
-// the machine sends no TCP reset.
+// breakServerConns breaks a server's connections. After a power failure the clients notice later,
+// because the machine sends no TCP reset.
 func (n *network) serverDied(s *server, power bool) {
 	for _, id := range slices.Sorted(maps.Keys(n.conns)) {
 		k := n.conns[id]
@@ -338,7 +338,7 @@ func (n *network) serverDied(s *server, power bool) {
 	}
 }
 
-// clientDied breaks a client's connections.
+// breakClientConns breaks a client's connections.
 func (n *network) clientDied(c *clientProc) {
 	for _, id := range slices.Sorted(maps.Keys(n.conns)) {
 		k := n.conns[id]

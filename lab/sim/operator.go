@@ -113,7 +113,7 @@ func (o *operator) step(g *growth.Growth) {
 	}
 }
 
-// answered handles the result of a request. It schedules the next step as a separate event, to
+// handleResult handles the result of a request. It schedules the next step as a separate event, to
 // avoid re-entering the client.
 func (o *operator) answered(g *growth.Growth, r *session.Result) {
 	if r.Reply == nil {
@@ -136,7 +136,7 @@ func (o *operator) answered(g *growth.Growth, r *session.Result) {
 	o.proc.after(pause, func() { o.step(g) })
 }
 
-// finished decides what to do after a grow or cancel command has succeeded.
+// handleSuccess decides what to do after a grow or cancel command has succeeded.
 func (o *operator) finished() {
 	w, g := o.w, &o.w.growing
 	switch {
@@ -155,8 +155,8 @@ func (o *operator) finished() {
 	o.proc.after(w.capAtFaultsEnd(w.now+pause)-w.now, o.run)
 }
 
-// refused handles a failed command. The operator raises the format level of shards that are too old
-// to split, and tries again.
+// handleRefusal handles a failed command. The operator raises the format level of shards that are
+// too old to split, and tries again.
 func (o *operator) refused() {
 	w := o.w
 	w.tracef(o.proc.name(), "the command was refused: %s", o.last)

@@ -49,14 +49,14 @@ type pastAudit struct {
 	version shard.Version
 }
 
-// pastAuditFact is the result that a client got for an audit of the time atNs.
+// pastAuditResult is the result that a client got for an audit of the time atNs.
 type pastAuditFact struct {
 	by     string // the client's name
 	atNs   int64
 	result string // formatted by auditText
 }
 
-// pastBalanceFact is the result that a client got for some balances at the time atNs.
+// pastBalanceResult is the result that a client got for some balances at the time atNs.
 type pastBalanceFact struct {
 	by   string // the client's name
 	atNs int64
@@ -65,7 +65,7 @@ type pastBalanceFact struct {
 	accounts []serverapi.Account
 }
 
-// periodFact is the statement that a client got for one account and period.
+// periodResult is the statement that a client got for one account and period.
 type periodFact struct {
 	by           string // the client's name
 	fromNs, toNs int64
@@ -114,8 +114,8 @@ func (l *workload) readPast(c *clientProc) bool {
 	return true
 }
 
-// moment draws a time to query. The time was queried before, or is near the present, or is at or
-// just before the time of a history row, where results change.
+// drawMoment draws a time to query. The time was queried before, or is near the present, or is at
+// or just before the time of a history row, where results change.
 func (h *historians) moment(t *shardTruth) int64 {
 	rows := t.state.RowCount()
 	back := h.rng.between(1, int64(rows))
@@ -162,8 +162,8 @@ func (l *workload) query(c *clientProc, at place, q wire.QueryRequest, then func
 	l.track(c, op, &submission{kind: askPast, shard: at.shard, query: &q, then: then})
 }
 
-// queried handles the result of a query. It schedules s.then as a separate event, to avoid
-// re-entering the client.
+// handleQueryResult handles the result of a query. It schedules s.then as a separate event, to
+// avoid re-entering the client.
 func (l *workload) queried(c *clientProc, s *submission, r *session.Result) {
 	var body []byte
 	if r.Reply != nil && r.Reply.Status == wire.StatusOK {
@@ -204,7 +204,7 @@ func (l *workload) auditPast(c *clientProc, a *pastAudit, waits int) {
 	}
 }
 
-// balancesPast reads balances at a past time, and records them unless they are provisional.
+// readPastBalances reads balances at a past time, and records them unless they are provisional.
 func (l *workload) balancesPast(c *clientProc, f pastBalanceFact, cursor string) {
 	q := wire.QueryRequest{Kind: query.PastAccounts.Number, Accounts: f.asked, Text: strconv.FormatInt(f.atNs, 10), Cursor: cursor}
 	l.query(c, f.place, q, func(body []byte) {
@@ -223,7 +223,7 @@ func (l *workload) balancesPast(c *clientProc, f pastBalanceFact, cursor string)
 	})
 }
 
-// statementPast reads a period's statement from cursor on, and records it after the last page.
+// readPastStatement reads a period's statement from cursor on, and records it after the last page.
 func (l *workload) statementPast(c *clientProc, f *periodFact, cursor string) {
 	q := wire.QueryRequest{
 		Kind: query.Period.Number, Account: f.account.account, Currency: f.account.currency, Cursor: cursor,

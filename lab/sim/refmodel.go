@@ -340,7 +340,8 @@ func (o *refOutcome) sameDigest(d ledger.Digest) bool {
 	return o.wildcard || o.digest == d || o.hasRecord && o.op.Request().Digest() == d
 }
 
-// note records the first state of an id, and counts the rows that the ledger writes for it.
+// recordOutcome records the first state of an id, and counts the rows that the ledger writes for
+// it.
 func (s *refShard) note(id ledger.TransferID, o *refOutcome) {
 	s.nameActor()
 	s.ids[id], o.row = o, s.rows

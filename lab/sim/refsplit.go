@@ -37,8 +37,8 @@ type refPlacement struct {
 	handover  *ledger.Plan
 	stage     ledger.HandoverStage
 	cancelled uint32 // the highest number of a cancelled plan
-	// copies has a key for each account that moved away with metadata. The value is true until this
-	// shard has erased its copy of the metadata.
+	// metadataCopies has a key for each account that moved away with metadata. The value is true
+	// until this shard has erased its copy of the metadata.
 	copies map[shard.Account]bool
 }
 
@@ -93,8 +93,8 @@ func (s *refShard) step(step *ledger.Step) verdict {
 	return stepDone
 }
 
-// fits returns stepDone if a plan can create the next version of the table, and otherwise the
-// result that rejects it.
+// verdictForPlan returns stepDone if a plan can create the next version of the table, and otherwise
+// the result that rejects it.
 func (s *refShard) fits(p ledger.Plan) verdict {
 	if p.Version != s.smap.Version()+1 {
 		return verdict{code: ledger.ResultWrongShard}

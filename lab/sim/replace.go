@@ -105,7 +105,7 @@ func (n *nemesis) askToReplace() {
 	n.w.after(askEveryUs, n.askToReplace)
 }
 
-// replaceAnswered handles a reply to askToReplace. Once a replacement is reported as done, the
+// handleReplaceReply handles a reply to askToReplace. Once a replacement is reported as done, the
 // cluster must survive the loss of another disk, so the leader's disk may be wiped at once.
 func (n *nemesis) replaceAnswered(id shard.ID, m wire.Message) {
 	r := &n.replacing

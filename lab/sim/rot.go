@@ -173,8 +173,8 @@ func (r *rot) drawBlock(s *server) (storedBlock, bool) {
 	return b, b.durable
 }
 
-// change damages a block, its extent, its file's header or the whole file. It returns a description
-// of the damage.
+// applyDamage damages a block, its extent, its file's header or the whole file. It returns a
+// description of the damage.
 func (r *rot) change(s *server, b storedBlock) string {
 	n := b.node
 	// Choose the byte to damage. extentAt is 0 for a block of a plain file.
