@@ -16,6 +16,14 @@ import (
 	"raftbank/internal/serverapi/query"
 )
 
+// The chart is the bookkeeping setup that all shards must agree on: the company accounts, their
+// types, the time zone, and the last day that is locked against new payments. Each shard has its
+// own copy, a list of chart entries. There is no coordinator: a client adds an entry on the first
+// shard and copies it to the others, so an update can race with another update or stop halfway.
+//
+// A trial balance is a report of the accounts' totals over a range of days. It must add up to zero,
+// and must not change once those days are closed (docs/internals/protocol/books.md).
+//
 // With Options.Books, clients also imitate the company's accountants. They change the chart through
 // package chart, as package client does, and read trial balances. The checks are in checkbooks.go.
 
@@ -61,6 +69,7 @@ func (l *workload) keepBooks(c *clientProc) bool {
 	return true
 }
 
+// drawChartUpdate draws a chart entry. Some updates also set whether the account allows refunds.
 func (l *workload) drawChartUpdate() *chart.Update {
 	rng := l.accountants.rng
 	u := &chart.Update{Entry: l.drawChartEntry()}
@@ -91,7 +100,8 @@ func (l *workload) drawChartEntry() ledger.ChartEntry {
 }
 
 // readCharts reads the chart from every shard in the client's placement table, and passes the
-// copies to the callback. It passes nil if any of the reads fails.
+// copies to the callback. It passes nil if any of the reads fails. finalNs, if not 0, is a moment
+// that the client needs to become final.
 func (l *workload) readCharts(c *clientProc, finalNs int64, then func([]chart.Copy, shard.Version)) {
 	table, q := c.view().Map(), wire.QueryRequest{Kind: query.Chart.Number}
 	if finalNs != 0 {
@@ -141,7 +151,7 @@ func (l *workload) updateChart(c *clientProc, u *chart.Update, finalNs int64, ro
 			l.w.count("books", "updates refused", 1)
 		case step.Done():
 			l.chartUpdated(u, copies[0].Chart)
-		case step.Waiting != 0:
+		case step.Waiting != 0: // step.FinalNs is not final on all shards yet
 			l.w.count("books", "waits for a final time", 1)
 			again(400*millisecond, step.FinalNs)
 		default: // sometimes delay the step, so that it is based on stale copies
@@ -178,8 +188,8 @@ func (l *workload) sendStep(c *clientProc, u *chart.Update, step chart.Step, ver
 	}
 }
 
-// chartUpdated checks that a completed update has taken effect in result, the chart that package
-// client would return. A newly opened account becomes available for payments.
+// finishChartUpdate checks that a completed update has taken effect in result, the chart that
+// package client would return. A newly opened account becomes available for payments.
 func (l *workload) chartUpdated(u *chart.Update, result *ledger.Chart) {
 	if u.Refundable != nil {
 		l.w.count("books", "completed: refund setting", 1)
@@ -216,6 +226,8 @@ func (l *workload) beginTrial(c *clientProc, t *trial, rounds int) {
 			return
 		}
 		rng := l.accountants.rng
+		// The report covers the payments that were committed up to KnownNs. The first successful
+		// round chooses that time: the present, or up to 10 s earlier.
 		if copies != nil && t.query.KnownNs == 0 {
 			t.query.KnownNs = max(1, chart.NewestNs(copies)-pick(rng, []int64{0, 0, rng.between(0, 10e9)}))
 		}

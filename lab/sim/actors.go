@@ -9,6 +9,14 @@ import (
 	"raftbank/internal/core/wire"
 )
 
+// The history records who made each change. This actor has two names: Via is the token that the
+// server verified, and By is the caller for whom the client says it acts. If two clients send the
+// same transfer, each may be the first to reach a different participant, but readers must still see
+// one actor on all shards (docs/internals/protocol/text.md, "Actors").
+//
+// With Options.Actors, each client has its own token and draws a caller for each operation. This
+// file also has the reference model's part for actors, and their checker.
+
 // token returns the name of the client's token, or "" if the run does not use tokens.
 func (c *clientProc) token() string {
 	if !c.w.o.Actors {

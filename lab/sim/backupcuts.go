@@ -7,13 +7,18 @@ import (
 	"raftbank/internal/core/ledger"
 )
 
-// A cut is the log position at which an audit takes its snapshot. Every backup runs an audit, and a
-// shard remembers only a limited number of cuts.
+// A shard remembers only a limited number of audit cuts. Every backup runs an audit, so hourly
+// backups would push out the cut of an operator's audit within a day. A backup therefore marks its
+// cut, and the shard prefers to drop marked cuts (docs/internals/protocol/backups.md).
+//
+// This file models that rule, imitates frequent backups, and compares each server's cuts with the
+// model's.
+
 const (
 	// refMaxCuts is how many cuts a shard remembers at format level ledger.LevelNames or higher.
 	refMaxCuts = 24
 	// When the list overflows and has at least refBackupCuts backup cuts, a backup cut is dropped
-	// first. This keeps frequent backups from pushing out the cuts of ordinary audits.
+	// first.
 	refBackupCuts = 4
 )
 
@@ -30,6 +35,7 @@ func (s *refShard) markBackup(number uint32) {
 // forgetCut drops one cut if the shard has too many: the oldest backup cut if there are at least
 // refBackupCuts of them, and otherwise the oldest cut.
 func (s *refShard) forgetCut() {
+	// The limit is refOldMaxCuts below ledger.LevelNames, and refMaxCuts from that level on.
 	if len(s.cuts) <= refOldMaxCuts || s.level >= ledger.LevelNames && len(s.cuts) <= refMaxCuts {
 		return
 	}
@@ -82,6 +88,7 @@ func (l *workload) markBackupCuts(c *clientProc, a *session.Audit) {
 // cutsAreRight checks that a server that has applied the whole log keeps the same cuts as the
 // model, with the same backup marks.
 func (k *checker) cutsAreRight(t *shardTruth, s *server) {
+	// Cuts are numbered, and the epoch is the number of the newest cut.
 	for number := range t.ref.epoch + 1 {
 		at := slices.IndexFunc(t.ref.cuts, func(c refCut) bool { return c.number == number })
 		cut, kept := s.machine.State().Cut(number)

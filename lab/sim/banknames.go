@@ -10,9 +10,14 @@ import (
 	"raftbank/internal/server/replica"
 )
 
-// faultReorder imitates an operator who sorts the list bank_accounts in a server's configuration,
-// which would give the company accounts different numbers. That server must accept no operation,
-// and must stop as soon as it has applied the recorded names. The mistake lasts for one start.
+// The configuration lists additional company accounts in bank_accounts, and a name's position in
+// the list determines its account number. A server that had [@escrow, @tax] instead of [@tax,
+// @escrow] would give one account's money to the other. From ledger.LevelNames on, each shard
+// therefore records the names in its log (docs/internals/protocol/settings.md).
+//
+// faultReorder imitates an operator who sorts the list on one server. That server must accept no
+// operation, and must stop as soon as it has applied the recorded names. It gets the correct list
+// back at its next restart.
 
 // drawBankAccounts returns the run's list bank_accounts, or nil if it has none. It uses its own
 // random stream, so that it does not affect the rest of the plan.
@@ -28,6 +33,8 @@ func drawBankAccounts(o Options) []string {
 // can know that the order is wrong.
 func (s *server) startingConfig() *shard.Topology {
 	w := s.w
+	// Skip the fault in the liveness phase, in runs that exceed the fault model, and while the
+	// nemesis shields a shard from faults.
 	if len(w.plan.bankAccounts) == 0 || w.faultsStopped || w.plan.beyond || w.loss.kind != "" || w.now < w.nemesis.shieldUntil {
 		return s.config
 	}
@@ -72,8 +79,10 @@ func (k *checker) namesAreRight(t *shardTruth, s *server) {
 	}
 }
 
-// nameAccount models ChangeName.
+// nameAccount models ChangeName, which records one name of bank_accounts.
 func (s *refShard) nameAccount(c ledger.Change) verdict {
+	// The kind byte is followed by the account's number (8 bytes) and its name. i is the position
+	// in bank_accounts, whose numbers begin after shard.Exchange.
 	i, name := int(shard.Account(binary.LittleEndian.Uint64(c[1:]))-shard.Exchange-1), string(c[9:])
 	switch {
 	case s.level < ledger.LevelNames:

@@ -7,11 +7,17 @@ import (
 	"raftbank/internal/core/ledger"
 )
 
-// Without Options.Books, wall clocks start at 0, where no effective date is plausible. With it,
-// they start shortly before the end of firstDay, so that the run crosses midnight.
+// Reports assign payments to days in the bank's time zone. Machines with different versions of the
+// time zone database could disagree on when a day ends, and so report different totals for a closed
+// day. A client therefore records the zone's UTC offsets in the ledger before it closes the books
+// (docs/internals/protocol/books.md). This file simulates the zones, and machines that disagree
+// about them.
+//
+// With Options.Books, true time starts shortly before the end of firstDay, so that the run crosses
+// midnight. Otherwise it starts at Unix time 0, where no effective date is plausible.
 
 const (
-	firstDay ledger.Day = 20_000
+	firstDay ledger.Day = 20_000 // in days since 1 January 1970
 	dayUs               = 24 * 3600 * second
 )
 
@@ -71,7 +77,7 @@ func (l *workload) setZone(c *clientProc, u *chart.Update, longest *ledger.Chart
 	}
 	u.Calendar = ledger.Calendar{{Seconds: seconds}}
 	midnightNs := int64(u.Entry.Day+1) * ledger.DayNs
-	if midnightNs < longest.Offsets.UntilNs {
+	if midnightNs < longest.Offsets.UntilNs { // recorded offsets override the zone data
 		// The UTC offset can change exactly at midnightNs. Use the smaller of the two offsets,
 		// which ends the day later.
 		before, _ := longest.Offsets.At(midnightNs - 1)

@@ -13,12 +13,24 @@ import (
 	"raftbank/internal/core/wire"
 )
 
-// cardNetwork imitates a card network, with Options.Cards: it sends the messages of card purchases
-// to the clients. Each message is one request under one id, and may arrive late and several times.
+// A card purchase consists of several messages, which map to the ledger as follows
+// (docs/internals/protocol/holds.md):
 //
-// An authorization places a hold on the cardholder's account, the wallet, and a clearing later
-// captures that hold by force. The wallets are the accounts of the clerks' workload (clerks.go), so
-// the messages interleave with the clerks' own captures, releases, refunds and changes.
+//	authorization  places a hold on the cardholder's account, the wallet
+//	adjustment     increases or decreases the hold
+//	clearing       a forced payment that names the hold by its id, and lowers it
+//	reversal       cancels or releases the hold
+//
+// A forced operation skips the checks of funds, freezes and caps. With partial approval (UpTo), a
+// request to hold 80 in a wallet that has 50 holds 50.
+//
+// Real networks delay, repeat and reorder these messages, so a clearing can arrive twice, before
+// its authorization, or after the hold has expired. It must still be booked exactly once. With
+// Options.Cards, this file produces such traffic. The checks are in checkcards.go.
+
+// cardNetwork sends the messages of card purchases to the clients. Each message is one request
+// under one id. The wallets are the accounts of the clerks' workload (clerks.go), so the messages
+// interleave with the clerks' own captures, releases, refunds and changes.
 type cardNetwork struct {
 	*workload
 	rng   random
@@ -130,6 +142,7 @@ func (n *cardNetwork) purchase(wallet ledger.Named) {
 	hold := n.payment(wallet)
 	hold.Kind = ledger.KindHold
 	home, _ := n.model(wallet)
+	// A hold's UserData is its expiry in Unix seconds.
 	hold.UserData = uint64(home.timeNs/1e9 + pick(n.rng, []int64{1, 2, 10, 86400}))
 	messages := []cardMessage{n.authorization(hold)}
 	if n.rng.chance(0.3) {
@@ -195,7 +208,7 @@ func (n *cardNetwork) withText(op ledger.Operation) ledger.Operation {
 func (n *cardNetwork) onHold(hold, t ledger.Transfer) cardMessage {
 	return func(c *clientProc) {
 		if row, placed := n.w.check.cards.placedAt[hold.ID]; placed {
-			t.UserData = row + 1
+			t.UserData = row + 1 // names the hold: the position of its row, plus 1
 			n.request(ledger.Operation{t.Record()})(c)
 		}
 	}
@@ -222,7 +235,7 @@ func (n *cardNetwork) capture(wallet ledger.Named, hold ledger.Transfer) cardMes
 	}
 	return func(*clientProc) {
 		if row, placed := n.w.check.cards.placedAt[hold.ID]; placed {
-			t.UserData = row + 1
+			t.UserData = row + 1 // names the hold: the position of its row, plus 1
 			n.leavePrepared(ledger.Operation{t.Record()}, wallet.Number)
 		}
 	}
@@ -356,7 +369,7 @@ func (n *cardNetwork) exceedLimit(wallet ledger.Named, debit bool) cardMessage {
 }
 
 // leavePrepared imitates a client that dies after sending PREPARE to the wallet's shard. Each other
-// participant gets a PREPARE, a poisoning inquiry, or no message.
+// participant gets a PREPARE, a request never to vote yes (a tombstone), or no message.
 func (n *cardNetwork) leavePrepared(op ledger.Operation, wallet shard.Account) {
 	k := n.content(op...)
 	if len(k.participants) < 2 {
@@ -380,6 +393,8 @@ func (n *cardNetwork) openWallets() {
 		if n.rng.chance(0.5) {
 			o.Cap = ledger.Cap{Set: true, Max: n.amount(60)}
 		}
+		// An owner's accounts are all in one series (range) of account numbers, so the first number
+		// of that series identifies the shard.
 		first := shard.InSeries(shard.SeriesOf(shard.OwnerOf(o.Name)), 1)
 		n.deliver(func(c *clientProc) { n.change(c, c.home(first), o.Change()) })
 	}
@@ -392,6 +407,7 @@ func (n *cardNetwork) administer(wallet ledger.Named) {
 	balance := ledger.Remaining(now.CreditsPosted, now.DebitsPosted)
 	settings := ledger.Settings{Account: wallet.Number, Version: now.Version, CreditLine: now.CreditLine, SetsCap: true}
 	if n.rng.chance(0.9) {
+		// The new cap is between 9 below and 60 above the balance.
 		settings.Cap = ledger.Cap{Set: true, Max: ledger.Remaining(balance.WideAdd(n.amount(70)), ledger.Units(10))}
 	}
 	change := settings.Change()
@@ -406,7 +422,7 @@ func (n *cardNetwork) administer(wallet ledger.Named) {
 	n.deliver(func(c *clientProc) { n.change(c, c.home(wallet.Number), change) })
 }
 
-// readWallet returns a strong read of a wallet.
+// readWallet returns a message that makes a strong (linearizable) read of a wallet.
 func (n *cardNetwork) readWallet(wallet shard.Account) cardMessage {
 	return func(c *clientProc) {
 		op := c.call(session.Call{Shard: c.home(wallet), Build: func(h wire.Header) wire.Message {

@@ -17,6 +17,12 @@ import (
 // accounts, pay with fees, exchange currencies, place and capture holds, revoke tokens and erase
 // text. It runs in half of the seeds, and whenever an option needs it. Its accounts have their own
 // currencies, so they do not disturb the checks on the founding accounts.
+//
+// A named account has a name such as "owner-1:2", in which the owner precedes the colon. An owner's
+// accounts are all in one series (range) of account numbers, and thus on one shard. Deposits come
+// from the company account @world, and an exchange is a transfer with one part to and one part from
+// shard.Exchange. Administrative requests, such as opening an account, are ledger.Changes, which a
+// single shard decides (docs/internals/protocol/data-model.md).
 
 // clerks holds the settings and the results of the clerks' workload.
 type clerks struct {
@@ -68,9 +74,10 @@ func newClerks(w *world) clerks {
 	return c
 }
 
-// clerk starts one random operation of the clerks' workload.
+// beginClerkOperation starts one random operation of the clerks' workload.
 func (l *workload) clerk(c *clientProc) {
 	k := &l.clerks
+	// Each of the first five cases may begin an operation, and is true if it did.
 	switch n := k.rng.IntN(100); {
 	case l.raiseLevel(c):
 	case l.drawRevocations(c):
@@ -111,7 +118,7 @@ func (l *workload) clerk(c *clientProc) {
 	case n < 28 && len(k.holds) > 0:
 		// KindExpire tests that a client cannot expire a hold early.
 		l.endHold(c, pick(k.rng, k.holds), pick(k.rng, []ledger.Kind{ledger.KindRelease, ledger.KindRelease, ledger.KindExpire}))
-	case n < 36 && len(k.holds) > 0:
+	case n < 36 && len(k.holds) > 0: // extend a hold; UserData is the new expiry in seconds
 		h := k.recentHold()
 		l.changeHold(c, ledger.Transfer{ID: h.ID, Debit: h.Debit, Kind: ledger.KindExtend, UserData: uint64(l.w.wallUs()/second + k.rng.between(1, 20))})
 	default:
@@ -120,7 +127,7 @@ func (l *workload) clerk(c *clientProc) {
 		// Sometimes release a hold during its capture. The release must wait for the capture.
 		if first := ledger.TransferOf(&op[0]); first.Kind == ledger.KindCapture && k.rng.chance(0.3) {
 			for _, h := range k.holds {
-				if h.row+1 == first.UserData && h.Debit == first.Debit {
+				if h.row+1 == first.UserData && h.Debit == first.Debit { // the capture names h
 					l.endHold(c, h, ledger.KindRelease)
 				}
 			}
@@ -164,10 +171,10 @@ func (l *workload) drawParts() ledger.Operation {
 		op = ledger.Operation{part(a.Number, shard.Exchange, a.Currency, 20).Record(), part(shard.Exchange, b.Number, b.Currency, 20).Record()}
 	case n < 6: // a payment with a fee
 		op = ledger.Operation{pay.Record(), part(b.Number, shard.Fees, b.Currency, 3).Record()}
-	case n == 6:
+	case n == 6: // a hold; UserData is its expiry in Unix seconds
 		pay.Kind, pay.UserData = ledger.KindHold, uint64(l.w.wallUs()/second+k.rng.between(1, 20))
 		op = ledger.Operation{pay.Record()}
-	case n < 9 && len(k.holds) > 0:
+	case n < 9 && len(k.holds) > 0: // a capture; UserData is the hold's row plus 1
 		h := k.recentHold()
 		pay = part(h.Debit, h.Credit, h.Currency, 10)
 		pay.Kind, pay.UserData = ledger.KindCapture, h.row+1
@@ -240,6 +247,8 @@ func (k *clerks) noteChange(s *submission, r *wire.Result) {
 
 // noteOutcome records a hold that was placed, and a text that was confirmed as stored.
 func (k *clerks) noteOutcome(c *content, r *session.Result) {
+	// Only timed transfers are certain to have the same text on all shards. Text is stored in
+	// additional records, so an operation of one record has none.
 	if r.Decision == txn.DecidedCommitted && r.CommitNs != 0 && r.Text == txn.TextSame && len(r.Operation) > 1 {
 		k.sentTexts = append(k.sentTexts, sentText{c, r.Operation.Text()})
 	}
@@ -286,6 +295,8 @@ func (k *checker) clerksAreRight() {
 			}
 			for _, erasure := range k.w.load.clerks.erased {
 				id := ledger.TransferID(erasure.change[1:])
+				// An erasure applies to the shard that acknowledged it, and to the shards that were
+				// split from that shard later.
 				if o, ok := s.machine.State().Lookup(id); k.w.ancestor(t.id, erasure.version) == erasure.shard && (!ok || o.Operation().Text() != "") {
 					k.w.fail(CheckDurable, "%s lacks %s, or still has its erased text: %q", s.name(), id, o.Operation().Text())
 				}
@@ -299,6 +310,7 @@ func (k *checker) clerksAreRight() {
 				right++
 			}
 		}
+		// Look for a hold that is overdue by lossNoticeUs, which serves as a grace period here.
 		due := t.state.DueHolds((k.w.wallUs()-lossNoticeUs)*1000, 1)
 		if len(due) > 0 && !k.w.plan.skew && right > len(k.w.serversOf(t.id))/2 {
 			k.w.fail(CheckProgress, "a hold of %s is still active %d s after its expiry: %s", t.id, lossNoticeUs/second, due[0].ID())

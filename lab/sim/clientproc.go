@@ -11,6 +11,14 @@ import (
 	"raftbank/internal/core/wire"
 )
 
+// In raftbank, the client drives the two-phase commit: it sends PREPARE to the participants,
+// collects their certificates, and delivers them with FINISH. If it dies halfway, the shards must
+// finish the transfer themselves (docs/internals/protocol.md).
+//
+// The client's logic is in session.Driver, which does no I/O and calls a session.Host instead. This
+// file is the simulated host. It connects the driver to the simulated network and clock, shows its
+// requests to the checkers, and kills and restarts the process.
+
 const clientTickUs = 10 * millisecond
 
 // clientProc is one client process: a session.Driver and its connections. The workload's record of
@@ -59,7 +67,8 @@ func (c *clientProc) start(crashPoint int) {
 	}
 	c.boot++
 	c.up, c.crashPoint = true, crashPoint
-	failFast := c.operator == nil && c.id%2 == 0 // like a client server
+	// Like the HTTP API's client, half of the clients do not wait for a cluster that stays down.
+	failFast := c.operator == nil && c.id%2 == 0
 	c.driver = session.NewDriver(session.Options{Topology: c.w.founding, CrashPoint: crashPoint, Trace: c.w.traceOut != nil, FailFast: failFast}, c)
 	c.flushDue, c.busy, c.ids = false, 0, newIDWatch(c)
 	c.chooseCaller()
@@ -92,7 +101,8 @@ func (c *clientProc) flush() {
 	c.ids.flushed()
 }
 
-// ask registers an operation that the driver has begun, so that its outcomes are passed to c.ended.
+// ask registers an operation that the driver has begun, so that its outcomes are passed to
+// deliverOutcome.
 func (c *clientProc) ask(op session.OpID, subs ...*submission) {
 	c.driver.Await(op, len(subs), (*awaitedOp)(&subs))
 	c.ids.begun(subs)
@@ -156,7 +166,7 @@ func (c *clientProc) Done(a *awaitedOp, d *session.Done, last bool) {
 	c.ended(a, d.Place, &d.Result, last)
 }
 
-// ended passes an outcome to the workload. It checks that no submission gets two outcomes.
+// deliverOutcome passes an outcome to the workload. It checks that no submission gets two outcomes.
 func (c *clientProc) ended(a *awaitedOp, place uint32, r *session.Result, last bool) {
 	sub := (*a)[place]
 	if sub == nil {
@@ -210,6 +220,7 @@ func (c *clientProc) disarm() {
 
 // connected, down and receive pass the events of a connection to the driver.
 func (c *clientProc) connected(k *conn) {
+	// Imitate the handshake, in which the server sends its placement table.
 	if m := k.server.machine; m != nil && c.w.growing.hello {
 		c.driver.Adopt(c.w.keys.SignTable(m.State().Table().Splits()))
 	}

@@ -7,6 +7,19 @@ import (
 	"raftbank/internal/server/eventloop"
 )
 
+// A shard's clock never goes back. If its servers followed wall clocks that were an hour ahead for
+// just one second, all holds that are due within that hour would expire early. A server therefore
+// computes its time as its monotonic clock plus a trusted offset, and adopts a jump of the wall
+// clock only after the jump has lasted for a while (package eventloop). The leader stamps entries
+// with a time that a majority's clocks have reached (docs/internals/protocol/holds.md).
+//
+// This file makes wall clocks jump briefly, and checks that no hold ends early as a result. A
+// simulated wall clock shows true time plus three errors:
+//
+//	skewNs         a constant error (faultSkew)
+//	lastingJumpNs  a jump that the server may adopt (faultClock)
+//	briefJumpNs    a jump that ends within 3 s, which the server must ignore (faultBriefJump)
+
 const (
 	// jumpLastsUs is how long a jump of the wall clock must last before a simulated server accepts
 	// the new time. It is shorter than in production, so that this can happen within a run.
@@ -21,11 +34,12 @@ const (
 type wallClock struct {
 	clockNs int64 // the offset from the latest lasting jump
 	briefNs int64 // the offset from a brief jump in progress
-	// aheadNs is the furthest that the clock has ever been ahead. lastingNs is the same without the
-	// brief jumps that the server must ignore.
+	// maxAheadNs is the furthest that the clock has ever been ahead of true time. maxLastingAheadNs
+	// is the furthest that the server was allowed to follow it: brief jumps count only if the
+	// server could not detect them (see bootedInJump).
 	aheadNs, lastingNs int64
-	behindNs           int64 // the most negative offset so far, or 0
-	// offsetNs is the trusted offset that the server saved for its next start. A power failure
+	behindNs           int64 // the furthest that the clock has been behind; negative or 0
+	// savedOffsetNs is the trusted offset that the server saved for its next start. A power failure
 	// resets it to nil.
 	offsetNs *int64
 	// bootedInJump is set if the server ever started during a brief jump without a saved offset,
@@ -33,7 +47,7 @@ type wallClock struct {
 	bootedInJump bool
 }
 
-// readClocks returns what the machine's clocks show.
+// readClocks returns what the machine's clocks show, and records the extremes for the checkers.
 func (s *server) readClocks() eventloop.ClockReading {
 	offNs := s.skewNs + s.clockNs
 	s.aheadNs, s.lastingNs = max(s.aheadNs, offNs+s.briefNs), max(s.lastingNs, offNs)
@@ -108,9 +122,10 @@ func (k *checker) lastingTime(t *shardTruth) int64 {
 	return max(t.times.inheritedNs, k.majorityTime(t, func(s *server) int64 { return s.lastingNs }))
 }
 
-// holdDoesNotExpireEarly checks the promise that a brief clock jump does not shorten a hold. No
-// hold may expire, and no hold or capture may be refused as too late, until a majority's clocks
-// have reached the expiry without their brief jumps.
+// holdDoesNotExpireEarly checks the promise that a brief clock jump does not shorten a hold. Three
+// kinds of row imply that a hold's expiry has passed: the hold expires, a new hold is refused as
+// already expired, or a capture of an existing hold is refused with ReasonNoHold. For each such
+// row, lastingTime must have reached the expiry.
 func (k *checker) holdDoesNotExpireEarly(t *shardTruth, r *ledger.Row) {
 	record, what, end := ledger.TransferOf(&r.Record), "", int64(0)
 	switch {
@@ -118,9 +133,10 @@ func (k *checker) holdDoesNotExpireEarly(t *shardTruth, r *ledger.Row) {
 		h, _ := t.state.EndedHold(record.ID)
 		what, end = "the hold expired", h.End
 	case r.Reason != ledger.ReasonNoHold || r.Kind != ledger.RowIntra && r.Kind != ledger.RowPrepare:
-	case record.Kind == ledger.KindHold:
+		// The row is not a refusal with ReasonNoHold, so there is nothing to check.
+	case record.Kind == ledger.KindHold: // UserData is the expiry in Unix seconds
 		what, end = "the hold was refused", int64(record.UserData)
-	case record.Kind == ledger.KindCapture:
+	case record.Kind == ledger.KindCapture: // UserData is the hold's row plus 1
 		for _, h := range t.ref.holds { // order does not matter: rows are unique
 			if h.row+1 == record.UserData && h.number == record.Debit {
 				what, end = "the capture was refused", h.end

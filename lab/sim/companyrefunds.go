@@ -9,12 +9,19 @@ import (
 	"raftbank/internal/core/txn"
 )
 
-// contestedPayment is a payment whose company part (a part between two company accounts) several
-// clients try to refund at once.
+// A company part is a part of a payment between two company accounts, such as 5 from @world to
+// @fees. Those accounts exist on every shard, so two shards could each refund the same 5. To
+// prevent this, one shard, the keeper, votes on all refunds of the part. It is the shard of the
+// payment's anchor: a customer account of the first part that has a customer. Without a customer,
+// the anchor is 0 and the keeper is the first shard (docs/internals/protocol/refunds.md).
+//
+// This file makes such payments, and lets several clients race to refund them. It repeats the race
+// when a split moves the anchor. checkrefund.go checks the refunded amounts.
+
+// contestedPayment is a payment whose company part several clients try to refund at once.
 type contestedPayment struct {
 	payment *content
-	// keeper is the shard that stored the payment's anchor at the time of the last race. The anchor
-	// is the payment's first customer account, whose shard decides on refunds of the company parts.
+	// keeper is the shard that stored the payment's anchor at the time of the last race.
 	keeper shard.ID
 }
 
@@ -75,12 +82,15 @@ func (l *workload) raceForCompanyPart(payment *content) {
 func (l *workload) refundCompanyPart(c *clientProc, payment *content) {
 	rng := l.refunder.rng
 	amounts := pick(rng, []func(*content) []ledger.Amount{l.remainingAmounts, l.partialAmounts})(payment)
+	// claimed is the payment as the refund describes it. If n is 0, the refund leaves out the
+	// company part, and if n is 1, it leaves out the other parts.
 	claimed, n := slices.Clone(payment.op), rng.IntN(4)
 	for i := range amounts {
 		if company := claimed[i].IsCompanyPart(); n == 0 && company || n == 1 && !company {
 			amounts[i] = ledger.Amount{}
 		}
 		t := ledger.TransferOf(&claimed[i])
+		// Falsify the payee of a part that is not refunded, which may change the anchor.
 		if amounts[i].IsZero() && rng.chance(0.3) {
 			t.Credit = pick(rng, l.clerks.accounts).Number
 			claimed[i] = t.Record()
@@ -99,9 +109,11 @@ func (l *workload) refundCompanyPart(c *clientProc, payment *content) {
 // exchange are not refunded before its other parts.
 func (k *checker) companyRefundFits(refund, payment *content) {
 	k.w.count("refund", "with company parts", 1)
+	// The refund's UserData is the anchor.
 	if home := k.w.home(shard.Account(refund.UserData)); home != 0 && !slices.Contains(k.w.founding.Map().Shards(), home) {
 		k.w.count("refund", "with company parts that a new cluster keeps", 1)
 	}
+	// A refund of the company parts alone needs an accepted refund that involves a customer.
 	if refundsOnlyCompanyParts(refund.op, payment.op) && !slices.ContainsFunc(k.refunds.byPayment[payment.ID], func(r *content) bool {
 		return k.refunds.acceptedAt[r] != 0 && anchorOf(r.op) != 0
 	}) {

@@ -14,6 +14,14 @@ import (
 	"raftbank/internal/storage/store"
 )
 
+// A server must sync its data before it acknowledges it, and must sync a directory before it relies
+// on a new file name. A missing sync shows only in a power failure, so the simulated disk keeps two
+// versions of everything: what a process reads, and what is durable. If a server writes three
+// sectors and loses power before the sync, any subset of the three may survive.
+//
+// This file has the file system and its transient faults, diskfile.go has open files, and
+// diskdamage.go corrupts durable data. docs/internals/testing/simulation.md has the fault model.
+
 // sectorBytes is the unit that a disk writes atomically.
 const sectorBytes = 512
 
@@ -31,7 +39,7 @@ type crashSignal struct {
 }
 
 // inode is a file. data is what readers see through the page cache. The other fields describe the
-// platter, that is, what is certain to survive a power failure.
+// durable content, which is certain to survive a power failure.
 type inode struct {
 	data []byte
 	// old has the durable content of each sector that was written and not yet synced.
@@ -39,7 +47,7 @@ type inode struct {
 	// lost has the durable content of each sector whose sync failed. As on Linux, the cache marks
 	// these sectors clean, so a later sync skips them unless they are written again.
 	lost    map[int64][]byte
-	durable int64 // the file's size on the platter
+	durable int64 // the file's durable size
 	// badSectors cannot be read until they are written as a whole.
 	badSectors []int64
 }
@@ -58,7 +66,7 @@ type disk struct {
 	rng    random
 	note   diskNote
 	names  map[string]*inode // files by path; directories are in dirs
-	// platter is the durable version of names, and pending has the changes that it lacks.
+	// durableNames is the durable version of names, and pending has the changes that it lacks.
 	platter map[string]*inode
 	pending []nameOp
 	dirs    map[string]bool
@@ -75,7 +83,7 @@ type disk struct {
 	failReadAt, failWriteAt int
 	full, noFiles           bool
 	damages                 []*damage
-	// historyHit says that damageFile has struck a history file, which the server can repair.
+	// historyDamaged says that damageFile has struck a history file, which the server can repair.
 	historyHit bool
 	// misread makes the next read of a whole log segment return a wrong sector. didMisread records
 	// that this has happened to the current process.
@@ -107,7 +115,7 @@ func newDisk(rng random, note diskNote) *disk {
 		tables: map[string]*store.MemoryTable{}}
 }
 
-// step crashes the process if dieAfter runs out. Modifying operations call it first.
+// crashIfDue crashes the process if dieAfter runs out. Modifying operations call it first.
 func (d *disk) step() {
 	if d.dieAfter == 0 {
 		return
@@ -144,7 +152,7 @@ func (d *disk) syncFails() bool {
 	return true
 }
 
-// due decrements a countdown and reports whether it has just reached 0. At 0 it is inactive.
+// countDown decrements a countdown and reports whether it has just reached 0. At 0 it is inactive.
 func due(countdown *int) bool {
 	if *countdown == 0 {
 		return false
@@ -173,6 +181,7 @@ func (d *disk) crash() {
 	}
 }
 
+// applyNameOp applies op to a map of files by path.
 func (d *disk) write(to map[string]*inode, op nameOp) {
 	for i, name := range op.names {
 		if op.files[i] == nil {
@@ -215,6 +224,7 @@ func (n *inode) restore(sector int64, old []byte) {
 	copy(n.data[at:end], old)
 }
 
+// writeAt writes to the page cache, after saving the durable content of each affected sector.
 func (n *inode) writeAt(p []byte, off int64) {
 	end := off + int64(len(p))
 	if n.old == nil {

@@ -14,6 +14,21 @@ import (
 	"raftbank/internal/storage/store"
 )
 
+// A server that ran with a corrupt log could forget entries that it has acknowledged, so it must
+// refuse to start. However, it must not refuse a disk that has only been through a crash. This file
+// damages files and records the damage, so that the checkers can tell the two cases apart.
+//
+// These files of a data directory matter here (see also internal/storage/store/doc.go):
+//
+//	IDENTITY, MEMBERS  identify the server and the members of its cluster
+//	log-N.seg          the segment of generation N of the Raft log
+//	state/, state-N/   state directories, with CHECKPOINT and the files history-N.seg
+//	CURRENT            names the state directory in use; without it, that is "state"
+//
+// A server fetches a peer's checkpoint into a new state directory, and then switches CURRENT to it.
+// At startup it reads the current checkpoint, and the log from the generation that the checkpoint
+// names. Detectable damage to these files is fatal: the server must refuse to start.
+
 // wipe empties the disk, as if it had been swapped for a new one.
 func (d *disk) wipe() {
 	d.release()
@@ -60,8 +75,8 @@ type damage struct {
 	name          string
 	node          *inode // nil if the file was deleted
 	before, after []byte // the file's content
-	// fatal is set if every start reads the damaged part and can detect the damage. The server must
-	// then refuse to start.
+	// fatal is set if the server reads the damaged part whenever it starts, and can detect the
+	// damage. It must then refuse to start.
 	fatal bool
 }
 
@@ -86,13 +101,16 @@ func (d *disk) fatal() *damage {
 	return nil
 }
 
-// opened is called once a server has opened its state and its log. It forgets the damage that no
-// longer justifies a refusal of the disk.
+// forgetHarmlessDamage is called once a server has opened its checkpoint and its log. It forgets
+// two kinds of damage, which no longer justify a refusal of the disk.
 //
-// A missing file was either not needed (a log segment before the checkpoint) or is written again
-// (history after the checkpoint). State directories older than the current directory are removed
-// unread. Damage in a newer directory still counts: that state is being fetched, and may be read
-// later.
+// The first is a deleted file that the server has managed to start without. The server does not
+// need log segments from before its checkpoint, and it rewrites the history after the checkpoint
+// when it replays the log. The second is any damage in a state directory older than the current
+// directory, which the server removes unread.
+//
+// Damage in a newer state directory still counts: the server is fetching a checkpoint into it, and
+// may read it later.
 func (d *disk) opened() {
 	current := d.currentState()
 	d.damages = slices.DeleteFunc(d.damages, func(x *damage) bool {
@@ -117,15 +135,17 @@ func stateBefore(a, b string) bool { return len(a) < len(b) || len(a) == len(b) 
 func (d *disk) stillHas(x *damage) bool {
 	n := d.names[x.name]
 	if x.node == nil {
-		// A start may recreate the missing file, and only then fail because it is empty.
+		// The file was deleted. An empty file counts as still missing, because a starting server
+		// may create the file and then fail because it has no content.
 		return d.dirs[path.Dir(x.name)] && (n == nil || len(n.data) == 0)
 	}
 	if n != x.node && d.platter[x.name] != x.node {
-		return false
+		return false // the file was durably removed or replaced
 	}
 	if len(x.node.data) == len(x.after) && len(x.after) < len(x.before) {
-		return true
+		return true // the file is still truncated
 	}
+	// Look for a corrupted byte that has not been durably overwritten.
 	for i, was := range x.before {
 		if bad := at(x.after, i); bad != was && x.node.mayHaveByte(i, bad) {
 			return true
@@ -150,9 +170,9 @@ func at(b []byte, i int) byte {
 	return 0
 }
 
-// damageLog damages one of the log's provenBlocks. It prefers the segments of the given generation
-// and later, which a server reads at every start. Older segments are read only for lagging peers,
-// so damage to them is not fatal.
+// damageLog damages a log block that is known to be synced (see provenBlocks). generation is the
+// first segment that the server reads at startup, and damageLog prefers the segments from there on.
+// Older segments are read only for lagging peers, so damage to them is not fatal.
 func (d *disk) damageLog(f fault, generation uint64) {
 	var read, others []string
 	for _, name := range slices.Sorted(maps.Keys(d.names)) {
@@ -238,9 +258,12 @@ const (
 	generationBytes = 8
 )
 
-// provenBlocks returns the blocks that a later durable block proves to have been synced. In such a
-// block, a server can distinguish damage from a torn write. An unsynced block may itself be torn,
-// so it proves nothing. Damage to the last block is a separate fault (lastblock.go).
+// provenBlocks returns the blocks of a segment in which a server can tell damage from a torn write.
+// Each block's header says how far the segment had been synced when the block was written. If the
+// last durable block says 2048, the blocks before offset 2048 are proven: they cannot be torn, so a
+// wrong checksum there means damage.
+//
+// The last block is never proven. Damage to it is a separate fault (lastblock.go).
 func provenBlocks(segment []byte, n *inode) []block {
 	blocks := durableBlocks(segment, n)
 	if len(blocks) == 0 {
@@ -261,6 +284,8 @@ func durableBlocks(segment []byte, n *inode) []block {
 	for from := sectorBytes; from+sectorBytes <= len(segment); {
 		raw := segment[from:]
 		length := int64(le.Uint32(raw[blockLengthAt:]))
+		// A block begins with the magic (4 bytes), its checksum (4 bytes) and the generation.
+		// Segment files are reused, so a block of another generation is a leftover.
 		if string(raw[:4]) != blockMagic || !bytes.Equal(raw[8:][:generationBytes], segment[generationAt:][:generationBytes]) ||
 			length > int64(len(raw)-blockHeadBytes) {
 			break
@@ -275,7 +300,7 @@ func durableBlocks(segment []byte, n *inode) []block {
 	return blocks
 }
 
-// durableFrom reports whether all sectors of the byte range [from, to) are durable.
+// isRangeDurable reports whether all sectors of the byte range [from, to) are durable.
 func (n *inode) durableFrom(from, to int) bool {
 	for s := int64(from / sectorBytes); s*sectorBytes < int64(to); s++ {
 		_, unsynced := n.old[s]
@@ -287,8 +312,8 @@ func (n *inode) durableFrom(from, to int) bool {
 	return true
 }
 
-// damageFile truncates, zeroes or deletes a random file. It skips temporary files, which a start
-// removes anyway.
+// damageFile truncates, zeroes or deletes a random file. It skips temporary files, which a server
+// removes at startup anyway. generation is the first log segment that the server reads at startup.
 func (d *disk) damageFile(f fault, generation uint64) {
 	names := slices.DeleteFunc(slices.Sorted(maps.Keys(d.names)), func(name string) bool { return strings.HasSuffix(name, ".tmp") })
 	name := pick(d.rng, names)
@@ -332,7 +357,7 @@ func (d *disk) fatalIn(name string, f fault, generation uint64) bool {
 	return name == dataDir+"/IDENTITY" || name == dataDir+"/MEMBERS" || name == dataDir+"/CURRENT" || name == d.currentState()+"/CHECKPOINT"
 }
 
-// currentState returns the directory of the state that a start reads.
+// currentState returns the state directory that the server would load at startup.
 func (d *disk) currentState() string {
 	current := d.names[dataDir+"/CURRENT"]
 	if current == nil || len(current.data) < generationAt+generationBytes {

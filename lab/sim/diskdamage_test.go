@@ -123,7 +123,7 @@ func TestServersRefuseDamagedLogs(t *testing.T) {
 	}
 }
 
-// A start reads only the CHECKPOINT file of the state that CURRENT names.
+// A starting server reads only the CHECKPOINT file in the state directory that CURRENT names.
 func TestOnlyDamageToTheCurrentCheckpointIsFatal(t *testing.T) {
 	current := append(make([]byte, generationAt), 3, 0, 0, 0, 0, 0, 0, 0)
 	for _, c := range []struct {

@@ -44,6 +44,7 @@ func (f *file) ReadAt(p []byte, off int64) (int, error) {
 		return 0, io.EOF
 	}
 	n := copy(p, f.node.data[off:])
+	// faultMisread corrupts only the reader's copy, in a read of a whole log segment.
 	if f.disk.misread && off == 0 && n == len(f.node.data) {
 		if _, ok := segmentOf(f.name); ok && f.disk.damageIn(p, f.node, faultMisdirect) {
 			f.disk.misread, f.disk.didMisread = false, true
@@ -70,6 +71,7 @@ func (f *file) write(p []byte, off int64) {
 
 // WriteAt implements vfs.File. A crash or an I/O error can leave a prefix of p written.
 func (f *file) WriteAt(p []byte, off int64) (int, error) {
+	// dieAfter is 1 if the process is about to crash in this write.
 	if f.disk.dieAfter == 1 && f.disk.rng.chance(0.5) {
 		f.write(p[:f.disk.rng.IntN(len(p)+1)], off)
 	}

@@ -25,6 +25,14 @@
 //   - An entry is an element of a shard's Raft log. Applying it adds rows to the shard's history.
 //   - The participants of a transfer are the shards that store its accounts. Each of them votes yes
 //     or no. After a yes vote, the transfer is prepared there until it commits or aborts.
+//   - A fact is what a shard permanently asserts about a transfer: YES, ABORTED or COMMITTED. A
+//     certificate is a fact that the shard has signed. Clients carry certificates between shards.
+//   - A cluster is the Raft group of servers that stores one shard.
+//   - A transfer has one or more parts, each with a payer, a payee and an amount. Its text is its
+//     reference and metadata, which can be erased later.
+//   - A hold sets money aside in the payer's account until it is released or expires. A capture is
+//     a transfer that is paid from a hold.
+//   - Company accounts, such as @world and @fees, belong to the bank and exist on every shard.
 //   - Founding accounts are the numbered accounts that the bank starts with. The clerks are the
 //     part of the workload that opens and uses named accounts, which the card workload calls
 //     wallets.
@@ -37,6 +45,38 @@
 //   - A split moves accounts from a shard, the parent, to a new shard, the child. It creates a new
 //     version of the placement table, which assigns accounts to shards.
 //   - To draw a value is to choose it at random, from a stream that the seed determines.
+//
+// # Terms for time
+//
+//   - True time is the simulator's own time: world.now, in microseconds since the run began. Each
+//     server has a wall clock, which faults can set wrong (clocks.go).
+//   - A turn is one iteration of a server's event loop. Timeouts are counted in ticks, which last
+//     50 ms in a server and 10 ms in a client.
+//   - A shard's clock is the latest timestamp in its log. It decides when holds expire.
+//   - A row is dated with the shard's book time: the shard's clock, or the latest commit time that
+//     the shard has recorded if that is later.
+//   - A transfer's commit time is the time of its latest vote, so all participants agree on it. A
+//     transfer is timed if it has a commit time, which requires that all its votes were cast at
+//     ledger.LevelFacts or higher.
+//   - A moment is final on a shard once no further transfer can commit there with that time or an
+//     earlier time (docs/internals/protocol/commit-time.md).
+//   - An effective date is the calendar day on which a client asks a payment to count in reports.
+//
+// # Terms for storage
+//
+//   - Data is durable once it is certain to survive a power failure. A torn write is a write of
+//     which only some sectors survived.
+//   - The Raft log is stored in files called segments. A segment's number is its generation, and it
+//     consists of checksummed blocks.
+//   - The history is the permanent record of what a shard has decided. It has its own files, which
+//     consist of blocks of 31 rows.
+//   - A checkpoint is a shard's state at one log index, saved on disk. A starting server loads its
+//     checkpoint and replays the log after it. A replica that is too far behind fetches a peer's
+//     checkpoint (Raft's snapshot) and installs it.
+//   - A state directory contains a checkpoint and its history. diskdamage.go shows the layout.
+//   - A server refuses its disk when it exits because it has found its data damaged or outdated.
+//   - A server is in doubt after it has discarded the unreadable last block of its log, because it
+//     may lack entries that it has acknowledged (lastblock.go).
 //
 // # A run
 //

@@ -5,7 +5,12 @@ import (
 	"raftbank/internal/core/shard"
 )
 
-// With Options.Cards, customers try to get around freezes and caps with parts that cancel out.
+// A freeze forbids an account's debits, its credits, or both. It is not enough to compare freezes
+// and caps with a transfer's net effect on the account. If Alice pays 30 to a frozen wallet, which
+// pays 30 to Bob in the same transfer, the net effect is 0 although money has passed through. The
+// ledger therefore also examines the individual parts (docs/internals/protocol/controls.md).
+//
+// With Options.Cards, customers try to get around freezes and caps with such parts that cancel out.
 
 // evade tries one such payment on a wallet that is frozen or has a cap.
 func (n *cardNetwork) evade() {

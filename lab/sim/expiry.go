@@ -6,15 +6,21 @@ import (
 	"raftbank/internal/core/ledger"
 )
 
-// An expired hold must not affect a payment (docs/internals/protocol/holds.md, "Expired holds").
-// The reference model checks this rule against the time recorded in each log entry. The type
-// expiries checks that the recorded time is recent enough.
+// A leader logs the ends of expired holds only four times per second, and not at all while it is
+// stalled. An expired hold must still not affect a payment: an account with 100 and an expired hold
+// of 60 can pay 100. A shard therefore ends a payer's expired holds before it refuses a payment for
+// lack of funds (docs/internals/protocol/holds.md, "Expired holds").
+//
+// The reference model applies this rule at the time recorded in each log entry. It would not notice
+// a leader that records an outdated time, so the type expiries checks that separately.
+// spendAtExpiry and pauseBank provoke both cases.
 
 // endExpired ends an account's expired holds that have no prepared capture. a may be nil.
 func (s *refShard) endExpired(a *refAccount) {
 	if s.level < ledger.LevelSafeguards {
 		return
 	}
+	// An expiry has no actor, even if a client's request triggers it.
 	current := s.actors.current
 	s.actors.current = func() ledger.Actor { return ledger.Actor{} }
 	for _, h := range s.holds { // order does not matter: the model only counts rows
@@ -41,7 +47,7 @@ type expiries struct {
 	knownUs map[ledger.TransferID]int64
 }
 
-// leaderApplied updates knownUs after a leader has applied entries.
+// noteLeaderHolds updates knownUs after a leader has applied entries.
 func (k *expiries) leaderApplied(t *shardTruth, s *server) {
 	for id := range t.ref.holds { // order does not matter: a map is filled
 		_, known := k.knownUs[id]
@@ -64,6 +70,8 @@ func (k *expiries) timeIsFresh(w *world, t *shardTruth, e *ledger.Entry) {
 	passed := ((w.plan.calendar.startUs+askedUs)*1000 + behindNs) / 1e9
 	now := max(e.TimeNs, t.ref.timeNs) / 1e9
 	for id, h := range t.ref.holds { // order does not matter: it affects only the text of a failure
+		// A leader knew the hold before the request, and the hold had expired by then on every
+		// clock, but it is still active at the entry's time.
 		if knownUs, known := k.knownUs[id]; known && knownUs < askedUs && now < h.end && h.end <= passed {
 			w.fail(CheckHolds, "an entry of %s has the time %d s, but hold %s expired at %d s, before one of its requests was made at %d s",
 				t.id, now, id, h.end, passed)
@@ -90,7 +98,7 @@ func newestRequest(w *world, e *ledger.Entry) (askedUs int64) {
 
 // spendAtExpiry sends a payment that needs a hold's money, right after the hold's expiry.
 func (n *cardNetwork) spendAtExpiry(wallet ledger.Named, hold ledger.Transfer) {
-	untilUs := int64(hold.UserData)*second - n.w.wallUs()
+	untilUs := int64(hold.UserData)*second - n.w.wallUs() // UserData is the expiry in Unix seconds
 	if untilUs < 0 || untilUs > 10*second {
 		return
 	}

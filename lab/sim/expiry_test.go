@@ -27,7 +27,7 @@ func TestScenarioHoldExpiresDuringAStall(t *testing.T) {
 			hold := payment
 			hold.Kind = ledger.KindHold
 			hold.Amount = ledger.Units(60)
-			hold.UserData = uint64(b.wallUs()/second + 3)
+			hold.UserData = uint64(b.wallUs()/second + 3) // the expiry in Unix seconds
 			b.mustCommit(hold)
 			stall(b)
 			b.runFor(stallUs - 100*millisecond)

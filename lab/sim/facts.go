@@ -8,6 +8,15 @@ import (
 	"raftbank/internal/core/shard"
 )
 
+// The ledger counts in minor units, so "12.50" is 1,250 units to a client that assumes two decimal
+// places, and 12,500 to a client that assumes three. From ledger.LevelFacts on, each shard
+// therefore records the currencies' decimal places in its log, and refuses to change them
+// (docs/internals/protocol/settings.md). ChangeConfirmDecimals creates or extends that table, and
+// ChangeAddDecimals only extends an existing table.
+//
+// This file sends and models these changes. It also compares the servers' recorded settings, of the
+// bank and of each account, with the model. It is unrelated to the facts in certificates.
+
 // recordDecimals asks a random cluster to record a currency's decimal places, whatever its format
 // level is. The number of digits is random, so some requests conflict and must be refused.
 func (l *workload) recordDecimals(c *clientProc) {
@@ -36,8 +45,8 @@ func (s *refShard) recordDecimals(c ledger.Change) verdict {
 	return verdict{code: ledger.ResultChanged}
 }
 
-// factsAreRight checks that a server has the reference model's format level, names and decimal
-// places. s must have applied the whole log.
+// recordedSettingsAreRight checks that a server has the reference model's format level, names and
+// decimal places. s must have applied the whole log.
 func (k *checker) factsAreRight(t *shardTruth, s *server) {
 	state := s.machine.State()
 	if level := state.Marks().Level; level != t.ref.level {
@@ -74,7 +83,7 @@ func (k *checker) pastSettingsAreRight(t *shardTruth, s *server) {
 		for i := range lines {
 			l, want := &lines[i], refSettings{line: amountOf(a.firstCreditLine), limit: a.firstLimit}
 			for _, change := range a.changes {
-				if change.row < l.Row.Position {
+				if change.row < l.Row.Position { // the last change before the row applies
 					want = change
 				}
 			}

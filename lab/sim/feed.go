@@ -9,6 +9,14 @@ import (
 	"raftbank/internal/serverapi/query"
 )
 
+// The event feed presents a shard's history to applications as events, such as "committed" or "hold
+// placed". A consumer reads it in pages, with the position of a row as its cursor, so it would
+// never see an event that a page has skipped.
+//
+// The history can change while a request is in flight. This file therefore computes the page from
+// the shard's truth twice, at the request and at the reply, and requires the server's page to lie
+// between the two (docs/internals/testing/checkers.md).
+
 // feedReaders imitates consumers of the event feed, in one seed of four. A server builds each page
 // in a background job, so erasures, splits, elections and disk damage can happen between the page's
 // snapshot and its reply.
@@ -64,6 +72,7 @@ func checkEventPage(body []byte, before, after *serverapi.Events) (problem strin
 	switch {
 	case page.Next < before.Next:
 		return "ends before its read point"
+	// The page has too many events, or its cursor has moved past an event that it lacks.
 	case n > len(after.Entries) || n < len(after.Entries) && after.Entries[n].Row < page.Next:
 		return "has the wrong number of events"
 	}

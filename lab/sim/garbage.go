@@ -11,6 +11,11 @@ import (
 	"raftbank/internal/serverapi/query"
 )
 
+// Messages travel in frames, which have a length and a checksum (package wire). No input may crash
+// a server or corrupt its ledger. Random bytes test only the framing, because their checksum is
+// wrong. The fault "garbage" therefore also scrambles real requests and corrects their checksums,
+// so that they reach the message decoder and the server's validation.
+
 // Offsets in a frame: a 4-byte length and a 4-byte checksum are followed by the checksummed bytes,
 // which are the version, the type and, from frameHead on, the message.
 const (
@@ -30,11 +35,11 @@ func (l *workload) sendGarbage() {
 	l.w.countFault(faultGarbage)
 	var junk []byte
 	switch l.rng.IntN(4) {
-	case 0:
+	case 0: // random bytes
 		junk = make([]byte, l.rng.between(1, 400))
 		_, _ = l.rng.Read(junk)
 		l.w.net.decodeFrame(junk, true)
-	case 1:
+	case 1: // a frame whose length exceeds the limit
 		junk = binary.LittleEndian.AppendUint32(nil, uint32(l.rng.between(wire.MaxFrameBytes+1, 1<<32-1)))
 		l.w.net.decodeFrame(append(junk, make([]byte, l.rng.between(4, 64))...), true)
 	default:

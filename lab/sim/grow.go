@@ -8,8 +8,15 @@ import (
 	"raftbank/internal/core/shard"
 )
 
-// With Options.Splits, one or two operators grow the bank while it runs (operator.go). This file
-// creates and retires the clusters that they want to add.
+// To add a cluster, an operator starts its empty servers and has the first shard log a split plan,
+// which names the parent, the child and those servers. (It is unrelated to the run's plan.) Only
+// one split plan can be open at a time. The new servers copy the parent's log as Raft learners, and
+// the parent then logs the entry SPLIT, at which half of its accounts pass to the child. Until
+// then, the split can be cancelled (docs/internals/protocol/splits.md).
+//
+// With Options.Splits, one or two operators grow the bank while it runs, and may compete with each
+// other (operator.go). This file starts the servers that they want to add, switches off the servers
+// of abandoned splits, and reports the splits that never finish.
 
 // growing is the state of the bank's growth.
 type growing struct {
@@ -19,8 +26,8 @@ type growing struct {
 	wanted     int     // number of splits that have yet to begin
 	cancels    float64 // probability that an operator tries to cancel an expansion
 	aimed      float64 // chance of a fault at each moment of a split (nemesissplit.go)
-	// hello gives clients a server's placement table when they connect, as in production. Without
-	// it, they run into WRONG_SHARD after every restart.
+	// tableOnConnect gives clients a server's placement table when they connect, as in production.
+	// Without it, a restarted client learns of a split only when a shard answers WRONG_SHARD.
 	hello bool
 }
 
@@ -47,7 +54,9 @@ func (w *world) planGrowth() {
 		g.aimed = pick(g.rng, []float64{0, 0.1, 0.3, 0.6})
 	}
 	beginUs := g.rng.between(0, w.plan.durationUs*6/10)
-	if w.loss.kind != "" && g.rng.chance(0.6) { // so that the loss takes away a SPLIT
+	if w.loss.kind != "" && g.rng.chance(0.6) {
+		// This run will lose data (loss.go). Begin shortly before that, so that the SPLIT entry may
+		// be among the lost entries.
 		beginUs = max(0, w.loss.at-g.rng.between(0, lossCopiesUs))
 	}
 	for i := range pick(g.rng, []int{1, 1, 2}) {
@@ -76,7 +85,8 @@ func (w *world) nextExpansion() *expansion {
 	e := &expansion{split: w.drawSplit()}
 	config, err := w.topology.Grow(e.split)
 	if err != nil {
-		panic(err) // the ids are new, and two splits leave every shard enough series
+		// Unreachable: the ids are new, and a shard has enough account numbers to be halved twice.
+		panic(err)
 	}
 	g.expansions = append(g.expansions, e)
 	for _, server := range e.split.Servers {
@@ -95,6 +105,7 @@ func (w *world) drawSplit() shard.Split {
 	if splits := w.table.Splits(); len(splits) > 0 {
 		s.Parent = pick(rng, []shard.ID{s.Parent, splits[0].Parent, splits[0].Child})
 	}
+	// If a shard has been chosen to lose data, split that shard.
 	s.Parent = cmp.Or(w.loss.victim, s.Parent)
 	for i := range pick(rng, []int{w.plan.replicas, w.plan.replicas, 1, 3, 3}) {
 		s.Servers = append(s.Servers, addressOf(shard.ServerID(len(w.servers)+i+1)))
@@ -102,8 +113,8 @@ func (w *world) drawSplit() shard.Split {
 	return s
 }
 
-// grown adds a split to the world's topology. The servers of other expansions get a new
-// configuration, because their old configuration now contradicts the bank's placement table.
+// applySplit adds a split to the world's topology. It restarts the servers of other expansions with
+// a new configuration, because their old configuration now contradicts the bank's placement table.
 func (w *world) grown(split shard.Split) error {
 	topology, err := w.topology.Grow(split)
 	if err != nil {
@@ -133,7 +144,7 @@ func (w *world) overtaken(e *expansion) bool {
 }
 
 // retireUnused switches off the servers of the expansions that can no longer happen, because no
-// operator works on them and the first shard has no plan for them.
+// operator works on them and the first shard has no open split plan for them.
 func (w *world) retireUnused() {
 	plan := w.check.shards[0].ref.open
 	for _, e := range w.growing.expansions {

@@ -15,9 +15,14 @@ import (
 	"raftbank/internal/storage/store"
 )
 
-// This file reads the history from a disk as docs/internals/formats/storage.md describes it. It
-// does not use package store for that, because a read through the store would tell the server of
-// its damage.
+// A server repairs a damaged block of its history with a peer's copy
+// (docs/internals/protocol/repair.md). To inject such damage (rot.go) and to check the repair
+// (checkhistory.go), the simulator must know which blocks are intact on each disk. A read through
+// package store would alert the server to its damage, so this file parses the files itself.
+//
+// A history file has one of two forms (docs/internals/formats/storage.md). A plain file has a
+// header and blocks of 4096 bytes each. A full file is later packed: its blocks are compressed, and
+// a table of extents (offset and length) after the header locates them.
 
 // Sizes and offsets in the stored files, in bytes.
 const (
@@ -65,6 +70,7 @@ func (s *server) storedBlocks() []storedBlock {
 func (s *server) fetchedBlocks() []storedBlock {
 	for _, name := range slices.Sorted(maps.Keys(s.disk.names)) {
 		n := s.disk.names[name]
+		// The file PROGRESS in a newer state directory says how many rows have been fetched.
 		if path.Base(name) == "PROGRESS" && stateBefore(s.disk.currentState(), path.Dir(name)) && n.hasHeader() {
 			return s.blocksIn(path.Dir(name), binary.LittleEndian.Uint64(n.data[headerBodyAt:]))
 		}
@@ -85,7 +91,8 @@ func (s *server) blocksIn(state string, rows uint64) []storedBlock {
 		return nil
 	}
 	seed := crc32.Checksum(identity.data[identityAt:identityEnd], castagnoli)
-	capacity := uint64(s.w.plan.historyBytes / plainBlockBytes)
+	capacity := uint64(s.w.plan.historyBytes / plainBlockBytes) // blocks per file
+	// named reports whether a file's directory entry is durable.
 	named := func(name string) bool { return d.names[name] == d.platter[name] }
 	blocks := make([]storedBlock, rows/store.BlockRows)
 	for i := range blocks {
@@ -105,6 +112,7 @@ func (s *server) blocksIn(state string, rows uint64) []storedBlock {
 func (b *storedBlock) readPlain(seed uint32, index int) bool {
 	le, from := binary.LittleEndian, (1+index)*plainBlockBytes
 	raw := b.node.read(from, plainBlockBytes)
+	// The rows are followed by the block's number (8 bytes) and a checksum (4 bytes).
 	if raw == nil || le.Uint64(raw[blockRowsBytes:]) != b.number ||
 		le.Uint32(raw[blockRowsBytes+8:]) != crc32.Update(seed, castagnoli, raw[:blockRowsBytes+8]) {
 		return false
@@ -119,6 +127,7 @@ func (b *storedBlock) readPlain(seed uint32, index int) bool {
 func (b *storedBlock) readPacked(seed uint32, index int) bool {
 	le, extentAt := binary.LittleEndian, plainBlockBytes+index*extentBytes
 	extent := b.node.read(extentAt, extentBytes)
+	// RBANKHPK is the magic of a packed file. If the header is damaged, try the block anyway.
 	if extent == nil || b.node.hasHeader() && !bytes.HasPrefix(b.node.data, []byte("RBANKHPK")) {
 		return false
 	}

@@ -7,7 +7,14 @@ import (
 	"raftbank/internal/core/ledger"
 )
 
-// extendHold models the extension of a hold.
+// A hold can last for months, so it must survive restarts, checkpoints and backups. It can be
+// captured in several steps: a capture of 150 leaves 50 of a hold of 200, and the capture of the
+// last unit ends the hold. An extension names an absolute expiry and never shortens the hold, so a
+// repeated extension is harmless (docs/internals/protocol/holds.md).
+//
+// This file models extensions and emptied holds, and compares the ledger's holds with the model's.
+
+// extendHold models the extension of a hold. t.UserData is the new expiry in Unix seconds.
 func (s *refShard) extendHold(t ledger.Transfer) verdict {
 	h := s.holds[t.ID]
 	switch {

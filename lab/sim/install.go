@@ -7,10 +7,17 @@ import (
 	"raftbank/internal/server/replica"
 )
 
+// A replica that needs entries which its leader has already discarded fetches a checkpoint instead,
+// in chunks called parts (docs/internals/decisions.md, decision 11). It must survive a crash at any
+// point of the fetch, and must never install a corrupt part.
+//
+// A short run would hardly ever fetch with the production limits. This file draws tiny limits,
+// crashes either side during a fetch, and corrupts parts.
+
 // fetchPlan has the parameters that decide when and how a lagging replica fetches a checkpoint.
 type fetchPlan struct {
-	logBytes     int64 // store.CheckpointerOptions.MaxLogBytes
-	progressRows uint64
+	logBytes     int64  // store.CheckpointerOptions.MaxLogBytes
+	progressRows uint64 // how many rows a fetch receives before it saves its progress
 	limits       replica.Limits
 	kill         float64 // probability of a crash for each checkpoint part that is sent
 }
@@ -38,7 +45,8 @@ func drawFetches(o Options, segmentBytes int64) fetchPlan {
 	return p
 }
 
-// partSent records the source of a checkpoint part, and may crash its receiver or its sender.
+// notePartAndMaybeCrash records the source of a checkpoint part, and may crash its receiver or its
+// sender.
 func (n *network) partSent(from, to *server) {
 	to.partFrom = from
 	if !n.chance(n.w.plan.fetches.kill) || n.shielded(to.id) {
@@ -51,6 +59,7 @@ func (n *network) partSent(from, to *server) {
 	n.w.countFault(faultFetch)
 	n.w.after(n.rng.between(0, 20*millisecond), func() {
 		if victim == to && victim.up && n.rng.chance(0.5) {
+			// Crash in one of the receiver's next 12 modifying disk operations.
 			victim.disk.dieAfter, victim.disk.diePower = 1+n.rng.IntN(12), power
 			return
 		}
@@ -58,8 +67,8 @@ func (n *network) partSent(from, to *server) {
 	})
 }
 
-// partDamaged imitates faulty memory in the sender. It may flip a bit of a checkpoint part before
-// the frame is encoded, so the frame's checksum does not reveal it.
+// maybeCorruptPart imitates faulty memory in the sender. It may flip a bit of a checkpoint part
+// before the frame is encoded, so the frame's checksum does not reveal it.
 func (n *network) partDamaged(p *wire.CheckpointPart) wire.Message {
 	if !n.chance(4 * n.w.plan.corrupt) {
 		return p

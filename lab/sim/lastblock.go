@@ -8,15 +8,24 @@ import (
 	"raftbank/internal/core/shard"
 )
 
+// Suppose that servers A and B have acknowledged an entry that C lacks. B crashes, and the last
+// block of its log, which has the entry, is damaged. B cannot tell that from a torn write, so it
+// discards the block. If it then voted for C, the committed entry would be lost.
+//
+// B is therefore in doubt: it votes only for a log that provably has every committed entry that B
+// may have lost. Here it must wait for A, unless an operator abandons A, that is, tells the cluster
+// to stop waiting for it (docs/internals/protocol/last-block.md).
+//
+// This file creates that situation, and acts as the operator when a cluster waits.
+
 // The offset of the kind in a block's header, and the kind of a reset block, as in package raftlog.
 const (
 	blockKindAt = 36
 	resetBlock  = 4
 )
 
-// planLastBlock schedules damage to the last block of a log in a third of the seeds. A server
-// cannot tell such damage from a torn write, although it may have acknowledged the block's entries.
-// The fault has its own random stream, so the other seeds are unaffected.
+// planLastBlock schedules damage to the last block of a log in a third of the seeds, or always if
+// Options.Faults names the fault. It skips runs with a loss of data (loss.go).
 func (n *nemesis) planLastBlock() {
 	rng, chance := drawChance(n.w, faultLastBlock, "last block", 0, 0, 1)
 	if chance == 0 && !slices.Contains(n.w.o.Faults, string(faultLastBlock)) || n.w.loss.kind != "" {
@@ -59,12 +68,14 @@ func (n *nemesis) aimAtLastBlock(rng random) {
 }
 
 // damageLastBlock kills a server and flips a bit in the last synced block of its log, if the fault
-// model allows it, and reports whether it did. The restarted server is "in doubt": it may lack
-// entries that it has acknowledged. The disk counts as damaged until that doubt ends.
+// model allows it, and reports whether it did. The disk counts as damaged until the server is no
+// longer in doubt.
 func (n *nemesis) damageLastBlock(s *server) bool {
 	if !n.mayBreak(s) {
 		return false
 	}
+	// A server of a split's child is a learner of the parent until it applies SPLIT. If the server
+	// is down, assume that it still is a learner.
 	learner := s.config.Cluster(s.shard).Parent != 0 && (s.machine == nil || s.machine.State().Following())
 	s.die(false, "its disk breaks: "+string(faultLastBlock))
 	if !s.disk.flipLastBlock() {
@@ -77,6 +88,7 @@ func (n *nemesis) damageLastBlock(s *server) bool {
 		s.suspect = string(faultLastBlock)
 	}
 	s.synced.lostBlock = true
+	// The server must still remember the term and the Raft vote that it has sent to its peers.
 	s.synced.term, s.synced.vote = s.synced.sentTerm, s.synced.sentVote
 	n.w.after(100*millisecond, s.start)
 	return true
@@ -147,6 +159,7 @@ func (n *nemesis) endWait(id shard.ID, awaited []shard.ServerID) {
 	allLost := true
 	for _, server := range awaited {
 		s := n.w.server(server)
+		// faultReturn has swapped in an outdated directory, but the server's data still exists.
 		if s.lost && s.suspect == string(faultReturn) {
 			n.w.tracef(s.name(), "gets its directory back, because its cluster waits for it")
 			n.restoreCurrentDirectory(s)

@@ -6,12 +6,20 @@ import (
 	"raftbank/internal/core/ledger"
 )
 
+// In a rolling upgrade, an operator first replaces the programs, and then raises each shard's
+// format level with a log entry. Until that entry, the new program must log nothing that the old
+// release cannot read. Otherwise old followers would stop, and the operator could not roll back
+// (docs/internals/formats/changing.md).
+//
+// All simulated servers run the current code. Some runs found the bank at an older level and raise
+// it under load, and a checker works out which level each logged command needs.
+
 // upgrade describes a bank that is founded at the format level of an earlier release, and whose
 // clusters are raised one by one while it runs. The zero value is a bank founded at the newest
 // level.
 type upgrade struct {
-	from uint32
-	atUs int64 // when clerks begin to request the newest level
+	from uint32 // the format level at which the bank is founded
+	atUs int64  // when clerks begin to request the newest level
 }
 
 func drawUpgrade(w *world) upgrade {
@@ -49,6 +57,7 @@ func (l *workload) raiseLevel(c *clientProc) bool {
 func (k *checker) entryFitsFormatLevel(t *shardTruth, e *ledger.Entry) {
 	for i := range e.Commands {
 		c := &e.Commands[i]
+		// need is the highest format level of any feature that the command uses.
 		need := ledger.Operation(c.Records).Level()
 		for _, digest := range c.Digests {
 			if known := k.w.load.contents[digest]; known != nil && known.refusalBelowLevelFacts() != ledger.ReasonNone {

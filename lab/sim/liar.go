@@ -16,11 +16,18 @@ import (
 //
 // A bystander is a shard that is not a participant of a transfer. To poison a transfer is to make a
 // shard that has not voted yet write a tombstone, a row that prevents it from ever voting yes.
+//
+// For example, a transfer between C1 and C2 has both yes votes, and C1 has committed it. A client
+// poisons it at the bystander C3, and shows C3's answer to C2. If C2 took that as a reason to
+// abort, only half of the transfer would be booked. This file calls that sequence a trap. It only
+// sends the requests; the ordinary checkers detect any harm
+// (docs/internals/protocol/invariants.md).
 
 // liarConn is the connection id of requests that bypass the clients. Replies to it are dropped.
 const liarConn = 1 << 62
 
-// maxCollected bounds the number of certificate blocks that are kept for replay.
+// maxCollected bounds the number of certificate blocks that are kept for replay. A block is a list
+// of facts under one signature, which is a MAC.
 const maxCollected = 64
 
 // collectCertificates keeps a sample of the certificates in replies, to replay them later. It also
@@ -193,9 +200,9 @@ func (l *workload) counterfeit(k *content, by shard.ID) txn.Block {
 		_, _ = l.rng.Read(b.MAC[:])
 		return b
 	case 1:
-		keys.Keys = []txn.Key{{ID: 77, Secret: [32]byte{77}}}
+		keys.Keys = []txn.Key{{ID: 77, Secret: [32]byte{77}}} // an arbitrary key that no server has
 	default:
-		keys.Bank = txn.BankID{99}
+		keys.Bank = txn.BankID{99} // an arbitrary other bank
 	}
 	return keys.Sign(by, txn.Stamp{Term: math.MaxUint64}, votes)
 }

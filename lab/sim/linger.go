@@ -6,6 +6,11 @@ import (
 	"raftbank/internal/core/shard"
 )
 
+// The bank promises progress as long as a majority of each shard is healthy. If the liveness phase
+// always healed every server, it would hide a bug in which a shard waits for all three of its
+// servers instead of two. With plan.linger, a minority therefore stays faulty ("in trouble") until
+// the other servers have settled (docs/internals/testing/simulation.md).
+
 // trouble is a lasting fault of one server whose shard is otherwise healthy, or "" for none.
 type trouble string
 
@@ -22,9 +27,8 @@ const (
 // lingerEveryUs is how often trouble is reapplied, because the end of another fault may undo it.
 const lingerEveryUs = 250 * millisecond
 
-// linger imitates outages that are not fixed soon, to test the promise that a majority is enough
-// for progress. It keeps up to a minority of each shard faulty, including the servers with lost
-// disks. It skips a cluster that is not founded yet, because founding needs all servers.
+// linger keeps up to a minority of each shard faulty, including the servers with lost disks. It
+// skips a cluster that is not founded yet, because founding needs all servers.
 func (n *nemesis) linger() {
 	rng := newRandom(n.w.o.Seed, "linger")
 	if !n.w.plan.linger {
@@ -37,6 +41,7 @@ func (n *nemesis) linger() {
 		of := n.w.serversOf(c.Shard)
 		for range rng.between(0, int64(n.w.minority(c.Shard))) {
 			s := pick(rng, of)
+			// Skip a server that is already faulty, or that its shard needs for a healthy majority.
 			if s.broken() || !n.w.mayDoWithout(s) || s.trouble != "" || n.brokenCount(c.Shard)+n.troubled(c.Shard) >= n.w.minority(c.Shard) {
 				continue
 			}
@@ -51,7 +56,7 @@ func (n *nemesis) linger() {
 	}
 }
 
-// troubled counts the servers of a shard that are in trouble.
+// troubledCount counts the servers of a shard that are in trouble.
 func (n *nemesis) troubled(id shard.ID) int {
 	count := 0
 	for _, s := range n.w.serversOf(id) {

@@ -19,18 +19,24 @@ import (
 // Committed payments may then be gone. The remaining promise is that every server with evidence of
 // the loss detects it (docs/internals/protocol/lost-data.md). After the loss, only CheckLoss and
 // CheckPanic apply.
+//
+// For example, C1 votes yes on a payment, and C2 credits the payee. If C1 is restored to before its
+// vote and keeps serving, the money exists twice. The evidence can be a server of C1 that knows the
+// lost entry as committed, or C2's witness: its record of the newest entry of C1 that it has
+// learned of. C1 must then raise the "lost data" alarm, which stops all its servers. Likewise, a
+// wiped shard must not be founded again (begin a new log) if another shard has a witness of it.
 
 // loss describes a run's loss of data, and the evidence that survives it.
 type loss struct {
 	rng    random
-	kind   fault // "" if the run has no loss
-	at     int64
+	kind   fault    // "" if the run has no loss
+	at     int64    // when the loss happens, in true time
 	victim shard.ID // 0 until it is chosen
 	// copies are taken shortly before the loss, and replace the victims' directories.
 	copies  map[*server]lossCopy
 	struck  bool              // the loss has happened
 	damaged map[shard.ID]bool // the shards with a restored or wiped disk
-	// known is the highest index that a disk or a running server of a shard still knows as
+	// knownCommit is the highest index that a disk or a running server of a shard still knows as
 	// committed.
 	known map[shard.ID]uint64
 	// remembered is set if another shard has a witness of the wiped shard, that is, a record of its
@@ -55,6 +61,8 @@ const (
 func newLoss(w *world) loss {
 	l := loss{rng: newRandom(w.o.Seed, "loss"), copies: map[*server]lossCopy{}, damaged: map[shard.ID]bool{}, known: map[shard.ID]uint64{}}
 	kinds := slices.DeleteFunc([]fault{faultPutBack, faultTorn, faultEmptied}, func(f fault) bool { return !w.o.allowsFault(f) })
+	// One seed in eight has a loss, or every seed if Options.Faults names such a fault. A loss is
+	// not combined with plan.beyond or Options.Rot.
 	if len(kinds) == 0 || w.plan.beyond || w.o.Rot || len(w.o.Faults) == 0 && !l.rng.chance(1.0/8) {
 		return l
 	}
@@ -210,7 +218,7 @@ func (w *world) strikeLoss(victims []*server) {
 	})
 }
 
-// recordEvidence stores the evidence that will survive the loss in l.known and l.remembered.
+// recordEvidence stores the evidence that will survive the loss in l.knownCommit and l.remembered.
 func (l *loss) recordEvidence(w *world, victims []*server, then aftermath) {
 	for _, s := range w.servers {
 		known := s.synced.commit
@@ -225,6 +233,7 @@ func (l *loss) recordEvidence(w *world, victims []*server, then aftermath) {
 	}
 	for _, t := range w.check.shards {
 		configured := victims[0].config.Cluster(t.id) != nil
+		// A Witness with only its Shard set means that t has no record of the victim.
 		l.remembered = l.remembered || l.kind == faultEmptied && !l.damaged[t.id] && configured && t.state.Witness(victims[0].shard) != ledger.Witness{Shard: victims[0].shard}
 	}
 }
@@ -255,6 +264,7 @@ func (k *checker) problemAfterLoss() string {
 		}
 	}
 	for _, split := range table.Splits() {
+		// A negative position means that the parent's placement table lacks the child.
 		if parent := leaders[split.Parent]; parent != nil && parent.State().Table().Position(split.Child) < 0 {
 			return fmt.Sprintf("%s serves without the split %s, which another shard has logged", split.Parent, split)
 		}
@@ -352,7 +362,7 @@ func (k *checker) leaderOf(id shard.ID) *replica.Replica {
 }
 
 // lacksCommittedRow reports whether the leader's history lacks or contradicts a row that, by the
-// evidence in loss.known, was committed.
+// evidence in loss.knownCommit, was committed.
 func (k *checker) lacksCommittedRow(id shard.ID, leader *replica.Replica) bool {
 	l := &k.w.loss
 	if l.kind == faultEmptied {
