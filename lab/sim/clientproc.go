@@ -170,7 +170,7 @@ func (c *clientProc) Done(a *awaitedOp, d *session.Done, last bool) {
 func (c *clientProc) ended(a *awaitedOp, place uint32, r *session.Result, last bool) {
 	sub := (*a)[place]
 	if sub == nil {
-		c.w.fail(CheckAgreement, "%s received a second outcome for transfer %d of a batch", c.name(), place)
+		c.w.fail(CheckAgreement, "%s received a second outcome for transfer %d of a batch, want exactly one", c.name(), place)
 		return
 	}
 	(*a)[place] = nil

@@ -147,6 +147,6 @@ func (k *checker) holdDoesNotExpireEarly(t *shardTruth, r *ledger.Row) {
 		return
 	}
 	if now := k.lastingTime(t) / 1e9; now < end {
-		k.w.fail(CheckHolds, "%s at %s: %s at %d s, but the expiry is at %d s", record.ID, t.id, what, now, end)
+		k.w.fail(CheckHolds, "%s at %s: %s at %d s, but the hold must stay valid until its expiry at %d s", record.ID, t.id, what, now, end)
 	}
 }

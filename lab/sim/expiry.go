@@ -73,7 +73,7 @@ func (k *expiries) timeIsFresh(w *world, t *shardTruth, e *ledger.Entry) {
 		// A leader knew the hold before the request, and the hold had expired by then on every
 		// clock, but it is still active at the entry's time.
 		if knownUs, known := k.knownUs[id]; known && knownUs < askedUs && now < h.end && h.end <= passed {
-			w.fail(CheckHolds, "an entry of %s has the time %d s, but hold %s expired at %d s, before one of its requests was made at %d s",
+			w.fail(CheckHolds, "an entry of %s has the time %d s, but hold %s expired at %d s, before one of its requests was made at %d s; the entry's time must not be before that expiry",
 				t.id, now, id, h.end, passed)
 		}
 	}

@@ -71,10 +71,10 @@ func checkEventPage(body []byte, before, after *serverapi.Events) (problem strin
 	n := len(page.Entries)
 	switch {
 	case page.Next < before.Next:
-		return "ends before its read point"
+		return "ends too early: it must cover the rows that existed when it was requested"
 	// The page has too many events, or its cursor has moved past an event that it lacks.
 	case n > len(after.Entries) || n < len(after.Entries) && after.Entries[n].Row < page.Next:
-		return "has the wrong number of events"
+		return "has more or fewer events than the history has in its range of rows"
 	}
 	for i := range page.Entries {
 		got, want := takeTexts(&page.Entries[i]), takeTexts(&after.Entries[i])
