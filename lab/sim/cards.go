@@ -86,18 +86,18 @@ func (n *cardNetwork) act() bool {
 func (n *cardNetwork) deliver(messages ...cardMessage) {
 	gapUs := pick(n.rng, []int64{2, 50, 300}) * millisecond
 	delayUs := pick(n.rng, []int64{1, 3, 10}) * gapUs
-	for i, book := range messages {
+	for i, message := range messages {
 		for range pick(n.rng, []int{1, 1, 2, 3}) {
-			n.w.after(int64(i)*gapUs+n.rng.between(0, delayUs), func() { n.arrive(book) })
+			n.w.after(int64(i)*gapUs+n.rng.between(0, delayUs), func() { n.arrive(message) })
 		}
 	}
 }
 
 // arrive hands one copy of a message to a random client. The copy is lost if that client is down or
 // the safety phase has ended.
-func (n *cardNetwork) arrive(book cardMessage) {
+func (n *cardNetwork) arrive(message cardMessage) {
 	if c := pick(n.rng, n.w.clients); c.up && !n.w.faultsStopped {
-		book(c)
+		message(c)
 	}
 }
 

@@ -49,13 +49,13 @@ type wallClock struct {
 
 // readClocks returns what the machine's clocks show, and records the extremes for the checkers.
 func (s *server) readClocks() eventloop.ClockReading {
-	offNs := s.skewNs + s.clockNs
-	s.aheadNs, s.lastingNs = max(s.aheadNs, offNs+s.briefNs), max(s.lastingNs, offNs)
-	s.behindNs = min(s.behindNs, offNs+s.briefNs)
+	lastingErrorNs := s.skewNs + s.clockNs
+	s.aheadNs, s.lastingNs = max(s.aheadNs, lastingErrorNs+s.briefNs), max(s.lastingNs, lastingErrorNs)
+	s.behindNs = min(s.behindNs, lastingErrorNs+s.briefNs)
 	if s.offsetNs == nil && s.briefNs != 0 {
-		s.bootedInJump, s.lastingNs = true, max(s.lastingNs, offNs+s.briefNs)
+		s.bootedInJump, s.lastingNs = true, max(s.lastingNs, lastingErrorNs+s.briefNs)
 	}
-	return eventloop.ClockReading{WallNs: s.w.wallUs()*1000 + offNs + s.briefNs, MonotonicNs: s.w.now * 1000}
+	return eventloop.ClockReading{WallNs: s.w.wallUs()*1000 + lastingErrorNs + s.briefNs, MonotonicNs: s.w.now * 1000}
 }
 
 // saveClock keeps the server's trusted offset, as package daemon does in the data directory.
