@@ -11,17 +11,27 @@ import (
 // Bob's credit at 00:00:01, that day's books would not balance. The product therefore gives a
 // transfer the same time on all shards (docs/internals/protocol/commit-time.md). This file checks
 // new rows against the rules for that, which use four terms:
+//
+//   - A row's time (TimeNs) is when its shard wrote it.
+//   - A yes vote is timed if the shard reports the time of the vote's row along with the vote, as
+//     it does from the format level ledger.LevelFacts on. If all votes are timed, the latest of
+//     their times is the transfer's commit time: votes at 10 and 12 give 12.
+//   - A row's date (DateNs) is the instant, not the day, at which it counts in past balances. It is
+//     the commit time if the row has one, and otherwise the row's time.
+//   - A moment is final on a shard once no further commit there can be dated at or before it.
 
 // shardTimes is what the checker remembers of the times in one shard's history.
 type shardTimes struct {
 	rowNs int64 // the time of the newest row
-	// finalBeforeNs and votesAreTimed describe the shard before the entry that is being checked.
+	// finalBeforeNs is the earliest moment that was not final after the previous entry.
 	finalBeforeNs int64
+	// votesAreTimed is set if the shard had reached ledger.LevelFacts after the previous entry.
 	votesAreTimed bool
 	voteNs        map[ledger.TransferID]int64 // the time of each yes vote, or 0 if it is not timed
-	// inheritedNs is the parent's lastingTime at the split that made the shard.
+	// inheritedNs is, for a child, the time that a majority of its parent's clocks had reached at
+	// the split, not counting brief jumps (see clocks.go).
 	inheritedNs int64
-	arrivedNs   map[shard.Account]int64 // the latest date of a posted credit
+	arrivedNs   map[shard.Account]int64 // the latest date of any committed credit to each account
 }
 
 func newShardTimes() shardTimes {
@@ -42,6 +52,8 @@ func (k *checker) rowTimesAreRight(t *shardTruth, r *ledger.Row) {
 	}
 	switch {
 	case r.Kind == ledger.RowPrepare && r.State == ledger.Prepared:
+		// A vote must not be timed below LevelFacts. It must be timed if the shard had that level
+		// before this entry, unless the shard has no time yet (TimeNs is 0).
 		if r.Timed && t.ref.level < ledger.LevelFacts || !r.Timed && times.votesAreTimed && r.TimeNs > 0 {
 			k.w.fail(CheckTime, "%s is at format level %d, but its vote on %s has Timed=%t; votes must be timed from LevelFacts on, and not before", t.id, t.ref.level, id, r.Timed)
 		}
@@ -59,9 +71,9 @@ func (k *checker) rowTimesAreRight(t *shardTruth, r *ledger.Row) {
 	k.spendsWhatHasArrived(t, r)
 }
 
-// spendsWhatHasArrived checks that a debit is not dated before any credit that was already posted
-// when the debit was accepted. Otherwise a past balance could show an overdraft that never
-// happened.
+// spendsWhatHasArrived checks that money is not spent before it arrived. Once an account has
+// received a credit dated 12, any debit that the shard accepts must be dated 12 or later. If the
+// debit were dated 11, the balance at 11 could show an overdraft that never happened.
 func (k *checker) spendsWhatHasArrived(t *shardTruth, r *ledger.Row) {
 	for _, n := range netsOf(t.state.OperationOf(r)) {
 		arrivedNs := t.times.arrivedNs[n.account]
@@ -100,13 +112,17 @@ func (k *checker) finalStaysFinal(t *shardTruth) {
 // reportedTimeIsRight checks that an acknowledgement carries the commit time that the shards
 // record.
 func (k *checker) reportedTimeIsRight(c *content, commitNs int64, by string) {
+	// Skip operations without a shard, changes to holds, and sweeps whose amount is not known yet.
 	if len(c.participants) == 0 || c.op.ChangesHold() || c.op.AwaitsAmount() || k.w.loss.struck {
 		return
 	}
 	t := k.truth(c.participants[0])
 	o, _ := t.state.Lookup(c.ID)
 	want := o.DateNs
-	if intra := o.State == ledger.Committed && o.VotePos == o.FinalPos; len(c.participants) > 1 && !intra { // a later split may have separated the accounts
+	// A transfer that committed in a single row was a single-shard transfer, and has that row's
+	// date. It may still have several participants now, if a split has since moved one of its
+	// accounts.
+	if intra := o.State == ledger.Committed && o.VotePos == o.FinalPos; len(c.participants) > 1 && !intra {
 		want = k.commitTime(c.op)
 	}
 	if commitNs != want {
@@ -123,8 +139,8 @@ func (k *checker) restoredTimeIsRight(t *shardTruth, e ledger.Ending) {
 	}
 }
 
-// hasTimedFacts reports whether a command has a fact with a time. Such a fact needs the format
-// level ledger.LevelFacts.
+// hasTimedFacts reports whether a command has a fact (a shard's statement of its vote or outcome)
+// that includes a time. Such a command needs the format level ledger.LevelFacts.
 func hasTimedFacts(c *ledger.Command) bool {
 	timed := func(f ledger.ShardFact) bool { return f.TimeNs != 0 }
 	return slices.ContainsFunc(c.Finishes, func(f ledger.Finish) bool { return slices.ContainsFunc(f.Facts, timed) }) ||
