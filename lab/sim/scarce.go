@@ -2,8 +2,13 @@ package sim
 
 import "slices"
 
-// The fault "scarce" imitates undersized machines: servers have little memory for accounts and
-// holds, and their disks are sometimes nearly full. It happens only if Options.Faults names it.
+// A bank that runs short of resources must refuse new work instead of crashing. A leader refuses
+// new accounts and holds that would exceed its memory limit, and a nearly full disk can make a
+// cluster refuse new transfers (docs/operate/capacity.md).
+//
+// The fault "scarce" provokes both refusals, while the usual checkers watch the outcomes. It gives
+// servers a small memory limit, and sometimes reports that only 1% of a disk is free; writes to
+// that disk still succeed. The fault happens only if Options.Faults names it.
 
 // scarceIntervalUs is the time between draws of whether a disk is nearly full.
 const scarceIntervalUs = 3 * second
@@ -15,7 +20,7 @@ const refusedForMemory = "refused for lack of memory"
 func (w *world) scarce() bool { return slices.Contains(w.o.Faults, string(faultScarce)) }
 
 // stateBytes returns the memory limit for accounts and holds, which fits the founding accounts and
-// a few more. It returns 0 without the fault.
+// a few more. Without the fault, it returns 0, which means no limit.
 func (s *server) stateBytes() uint64 {
 	if !s.w.scarce() {
 		return 0

@@ -5,6 +5,13 @@ import (
 	"testing"
 )
 
+// Each scenario scripts one sequence of faults on a steadyBank (steadybank_test.go), and ends with
+// the liveness phase and the final checks. Several scenarios damage a server's disk. A server
+// repairs a damaged block of its history from a peer (docs/internals/protocol/repair.md), but must
+// refuse to start with a damaged or missing log, because it may have forgotten entries that it
+// acknowledged. An operator then replaces it: it rejoins as a Raft learner, and votes once it has
+// caught up.
+
 // smallFiles gives each history block its own file, and makes servers take checkpoints and truncate
 // their logs early.
 func smallFiles(p *plan) {
@@ -65,6 +72,8 @@ func TestScenarioDamagedLogIsRefused(t *testing.T) {
 	b.finish()
 }
 
+// A server with an emptied disk may not rejoin on its own. After its replacement, it is a full
+// voter.
 func TestScenarioWipedServerIsRefusedUntilItIsReplaced(t *testing.T) {
 	b := newSteadyBank(t, millisecond)
 	b.payUntil("20 payments", func() bool { return len(b.tookUs) == 20 })

@@ -15,6 +15,20 @@ import (
 	"raftbank/internal/storage/store"
 )
 
+// A server's logic is the state machine eventloop.Server. It works in turns: each turn takes all
+// input that has arrived, and returns steps for its host to carry out, such as "write these
+// entries" and "send these messages". Its timeouts count ticks of 50 ms. After a start, a
+// bootstrapper first probes the peers to decide whether the server may found or join its Raft
+// group. Only then does the server load its replica and serve. It saves the replica's state in
+// checkpoints, and fetches a peer's checkpoint, in parts, if it falls too far behind.
+//
+// In production the host is package daemon; here it is this file. It gives the steps random delays
+// and can crash the process between any two. If a server acknowledged entry 7 before writing it,
+// for example, such a crash would lose an acknowledged entry. The file also shows outgoing replies
+// to the checkers, and requires that an injected fault explains every exit with an error.
+//
+// See "The server's event loop" in docs/internals/architecture.md.
+
 const (
 	tickUs  = 50 * millisecond
 	dataDir = "/data"
@@ -42,7 +56,7 @@ type server struct {
 	// lost is set when the server has refused to run on its damaged or outdated disk. It stays down
 	// until it gets another disk.
 	lost         bool
-	retired      bool    // its cluster was planned and then abandoned
+	retired      bool    // it was added for a split that was then cancelled
 	copied       bool    // its disk is about to be rolled back
 	trouble      trouble // a lasting fault (linger.go), or ""
 	ledInTrouble bool    // it was leader while trouble was set
@@ -71,32 +85,32 @@ type process struct {
 	bootstrapper   *raftgroup.Bootstrapper
 	log            *raftlog.Log
 	store          *store.Store
-	intake         *store.Intake
+	intake         *store.Intake // receives a checkpoint that is fetched from a peer
 	machine        *replica.Replica
 	servingSinceUs int64 // when machine became non-nil
-	// fatal is disk damage that must make this process refuse to start, or nil.
+	// fatalDamage is disk damage that must make this process refuse to start, or nil.
 	fatal    *damage
 	partFrom *server // the sender of the latest checkpoint part
 	// outdatedBy is a peer that remembers a later term or index of this server than its disk has,
 	// or 0.
 	outdatedBy shard.ServerID
 	arrived
-	versions requestVersions
-	waiting  bool // the event loop waits for input
-	writing  bool // the event loop waits for a synced write
-	woken    bool // a turn of the event loop is scheduled
-	leads    bool
-	checked  uint64 // the last applied index that the checker has seen
-	skewNs   int64  // the wall clock's offset from true time
-	driftUs  int64  // added to the length of each tick
+	versions requestVersions // versions of the placement table, for checkversion.go
+	waiting  bool            // the event loop waits for input
+	writing  bool            // the event loop waits for a synced write
+	woken    bool            // a turn of the event loop is scheduled
+	leads    bool            // it was leader when the checker last observed it
+	checked  uint64          // the last applied index that the checker has seen
+	skewNs   int64           // the wall clock's offset from true time
+	driftUs  int64           // added to the length of each tick
 	// dieSteps, if not 0, counts down the calls of crashIfDue until the process crashes. With
 	// stepPower, that crash is a power failure.
 	dieSteps  int
 	stepPower bool
 	dieInJob  bool // it is to crash while it saves its next checkpoint
-	awaited   bool // it has waited in doubt for an absent server
+	awaited   bool // it has waited for an absent peer while in doubt (lastblock.go)
 	stopping  bool // a graceful shutdown has begun
-	reordered bool // it was started with bank_accounts in another order
+	reordered bool // it was started with the company accounts in another order (banknames.go)
 	// possibleLoss is the process's warning that payments may be lost, or nil.
 	possibleLoss *raftgroup.PossibleLoss
 }
@@ -116,6 +130,7 @@ func newServer(w *world, id shard.ServerID, s shard.ID, config *shard.Topology) 
 	}
 	v.disk = newDisk(newRandom(w.o.Seed, fmt.Sprintf("disk %d", id)), func(op byte, name string, offset int64, size int) {
 		w.hashDiskOp(id, op, name, offset, size)
+		// Packing (compressing) a full history file ends by renaming this temporary file.
 		if op == opRename && path.Base(name) == "PACKING.tmp" {
 			w.count("bank", "history files packed", 1)
 		}
@@ -129,7 +144,8 @@ func (s *server) diskFault() string {
 	if x := s.disk.damaged(); x != nil && s.suspect == "" {
 		return string(x.fault)
 	}
-	// A start replaces a missing history file with an empty one, so look at the blocks as well.
+	// A starting server replaces a missing history file with an empty file, so look for damaged
+	// blocks as well.
 	if s.suspect == "" && s.disk.historyHit && s.hasDamagedBlock() {
 		return string(faultMissing)
 	}
@@ -198,6 +214,8 @@ func (s *server) start() {
 // open opens the data directory, creates the event loop and runs its first steps.
 func (s *server) open() {
 	s.fatal = s.disk.fatal()
+	// The incarnation is a random, nonzero number that identifies a new data directory. An existing
+	// directory keeps the number that it has.
 	incarnation := s.rng.Uint32() | 1
 	var err error
 	s.dir, err = datadir.Open(s.disk, dataDir, datadir.Identity{
@@ -261,7 +279,8 @@ func (s *server) wake() {
 	}
 	s.woken = true
 	delay := s.rng.between(0, 100)
-	// In a large bank, counting one slice of the accounts takes milliseconds.
+	// The replica adds up its accounts one slice per turn. Imitate a large bank, in which each
+	// slice takes milliseconds.
 	if s.machine != nil && s.machine.Counting() {
 		delay *= 100
 	}
@@ -271,7 +290,7 @@ func (s *server) wake() {
 	s.after(delay, s.loop)
 }
 
-// loop resumes the event loop, and first delivers the queued input if the loop waits for it.
+// resumeLoop resumes the event loop, and first delivers the queued input if the loop waits for it.
 func (s *server) loop() {
 	s.woken = false
 	if s.paused || s.writing {
@@ -286,6 +305,7 @@ func (s *server) loop() {
 	s.runSteps()
 }
 
+// deliverInputs passes the queued tick, finished jobs and messages to the event loop.
 func (s *server) deliverInputs() error {
 	inputs := s.inbox
 	s.inbox = nil
@@ -411,16 +431,19 @@ func (s *server) write(out *replica.Output) error {
 	return nil
 }
 
-// written resumes the event loop after a synced write, unless the process is paused.
+// finishWrite resumes the event loop after a synced write, unless the process is paused.
 func (s *server) written() {
 	s.writing = false
 	s.loop()
 }
 
-// opened checks that the log that was just opened has everything that the server had synced.
+// checkOpenedLog checks that the log that was just opened has everything that the server had
+// synced.
 func (s *server) opened() error {
 	s.log, s.store = s.eventLoop.Log(), s.eventLoop.Store()
 	s.disk.opened()
+	// A server is in doubt if it has discarded an unreadable last block of its log, and so may lack
+	// entries that it has acknowledged.
 	if s.log.Doubt().Term != 0 {
 		s.w.countRecovery("started in doubt " + s.doubtCause())
 	}
@@ -429,7 +452,7 @@ func (s *server) opened() error {
 	return err
 }
 
-// beganServing records and checks a new replica, after a start or an installed checkpoint.
+// noteServing records and checks a new replica, after a start or an installed checkpoint.
 func (s *server) beganServing() {
 	if s.machine == nil {
 		s.w.check.mayTakePart(s)
@@ -454,8 +477,8 @@ func (s *server) beganServing() {
 	}
 }
 
-// unloaded forgets a replica that ran into a damaged block. After the repair, the process loads a
-// new replica, as it would after a crash.
+// forgetReplica drops a replica that ran into a damaged block. After the repair, the process loads
+// a new replica, as it would after a crash.
 func (s *server) unloaded() {
 	s.w.countRecovery("paused for a repair")
 	s.machine, s.bootstrapper = nil, nil
@@ -477,6 +500,7 @@ func (s *server) save(job *store.Job) {
 	s.synced.generation = max(s.synced.generation, job.Checkpoint().Segment)
 	s.after(s.rng.between(0, 4*s.w.plan.fsyncUs), func() {
 		if s.dieInJob {
+			// Crash at one of the next five operations that modify the disk.
 			s.disk.dieAfter, s.disk.diePower = 1+s.rng.IntN(5), s.rng.chance(0.7)
 		}
 		if err := job.Run(); err != nil {
@@ -492,7 +516,7 @@ func (s *server) save(job *store.Job) {
 	})
 }
 
-// work runs a background job after a delay, during which the replica may apply further entries.
+// runJob runs a background job after a delay, during which the replica may apply further entries.
 func (s *server) work(job *replica.Job) {
 	s.after(s.jobUs(), func() {
 		job.Run()
@@ -501,11 +525,13 @@ func (s *server) work(job *replica.Job) {
 	})
 }
 
-// prepare creates the log's next segment after a short delay, and may crash the process meanwhile.
+// prepareSegment creates the log's next segment after a short delay, and may crash the process
+// meanwhile.
 func (s *server) prepare(next raftlog.Task) {
 	s.after(s.rng.between(0, 4*s.w.plan.fsyncUs), func() {
 		if s.w.net.chance(s.w.plan.prepareCrash) && !s.w.net.shielded(s.id) {
-			// The crash is counted when it happens, which may be after the segment is ready.
+			// Crash at one of the next five operations that modify the disk. The crash is counted
+			// when it happens, which may be after the segment is ready.
 			s.disk.dieAfter, s.disk.diePower = 1+s.rng.IntN(5), s.rng.chance(0.7)
 		}
 		next.Run()
@@ -536,12 +562,15 @@ func (s *server) send(out *replica.Output) {
 		s.alarmed(out.Alarm)
 	}
 	s.emit(out.Sends)
+	// Replies that an audit holds back may have been made under an older placement table, so
+	// advance the version only while no audit is withholding replies.
 	if s.machine != nil && s.machine.State().Withholding() == 0 {
 		s.versions.before = s.machine.State().Version()
 	}
 }
 
-// alarmed checks that the alarm for lost data is raised only in runs that exceed the fault model.
+// checkAlarm checks that the alarm for lost data is raised only in runs that exceed the fault
+// model.
 func (s *server) alarmed(text string) {
 	s.w.countRecovery("raised the alarm of lost data")
 	if !s.w.plan.beyond && !s.w.loss.struck {

@@ -6,8 +6,13 @@ import (
 	"raftbank/internal/core/shard"
 )
 
-// With the fault "slow-disk", every sync of some servers is slow, but not slow enough to cause an
-// election. The fault happens only if Options.Faults names it, so other runs are not affected.
+// A leader hands leadership to a follower if its own disk is slow, meaning that syncs take 100 ms
+// or more (docs/operate/network-and-disks.md). It also hands over to its cluster's preferred
+// leader, which is chosen to spread the leaders over the machines. Neither kind of handover may
+// lose or repeat a request that is in flight.
+//
+// The fault "slow-disk" provokes both kinds. It adds 100 to 250 ms to every sync of some servers,
+// which is too little to cause an election. It happens only if Options.Faults names it.
 
 // slowDiskHandovers names the report's count of attempts to hand leadership over because the
 // leader's disk is slow.
@@ -17,7 +22,7 @@ const slowDiskHandovers = "handovers from a slow disk"
 const spreadingHandovers = "handovers to a preferred leader"
 
 // preferredLeader gives each cluster a preferred leader if disks may be slow, so that the two kinds
-// of handover interact.
+// of handover interact. Otherwise it returns 0, which means no preference.
 func (s *server) preferredLeader(t *shard.Topology, id shard.ID) shard.ServerID {
 	if !slices.Contains(s.w.o.Faults, string(faultSlowDisk)) {
 		return 0

@@ -2,6 +2,11 @@ package sim
 
 import "slices"
 
+// A replica runs long scans of its history, such as those for a past balance, as background jobs on
+// a snapshot. While a job runs, the replica applies further entries, and the client may retry its
+// query. The fault "slow-jobs" makes such overlaps common. It happens only if Options.Faults names
+// it.
+
 // jobUs draws the duration of a background job. With the fault "slow-jobs", it can exceed a
 // client's timeout for a silent server, and even the request's deadline.
 func (s *server) jobUs() int64 {

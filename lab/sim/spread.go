@@ -9,12 +9,22 @@ import (
 	"raftbank/internal/core/wire"
 )
 
-// This file draws operations that are spread over several shards, with payers on any of them.
+// An operation can have several parts, each of which moves money between two accounts, and all
+// parts commit or abort together. A payer shard is a participant on which a customer pays. From
+// ledger.LevelFacts on, an operation may have more than two participants and several payer shards.
+//
+// Suppose that two operations both need Ann's last 10 on shard 1 and Bob's last 10 on shard 2. If
+// each reserved the money on a different shard first, both would be refused. Clients prevent this
+// by asking the payer shards one at a time, in the order of the placement table ("table order").
+// See "Payers on several shards" in docs/internals/protocol/refusals.md.
+//
+// This file computes an operation's participants for the checkers, and draws operations that are
+// spread over several shards. contend stages the race above, and abandon imitates a dying client.
 
 // net is the combined effect of all parts of an operation on one account.
 type net struct {
 	account shard.Account
-	credit  bool
+	credit  bool          // the account receives the amount; otherwise it pays
 	amount  ledger.Amount // may be zero
 }
 
@@ -139,6 +149,9 @@ func (l *workload) drawSpread(id ledger.TransferID) *content {
 		accounts = append(accounts, l.account())
 	}
 	var op ledger.Operation
+	// towardsFirst is the probability that a part is reversed. With 0, the first account pays all
+	// others; with 1, all others pay it; with 0.5, each account pays or is paid by a random earlier
+	// account.
 	towardsFirst := pick(l.rng, []float64{0, 1, 1, 0.5})
 	for i := 1; i < len(accounts); i++ {
 		from, to := accounts[0], accounts[i]
@@ -194,6 +207,7 @@ func (l *workload) sharedParts(id ledger.TransferID) (parts ledger.Operation) {
 	for range k.rng.between(1, 4) {
 		a, b := pick(k.rng, k.accounts), pick(k.rng, k.accounts)
 		t := ledger.Transfer{ID: id, Debit: a.Number, Credit: b.Number, Currency: b.Currency, Amount: ledger.Units(uint64(k.rng.between(1, 5)))}
+		// If a cannot pay b, the company account for currency exchange pays instead.
 		if a.Number == b.Number || a.Currency != b.Currency {
 			t.Debit = shard.Exchange
 		}
@@ -216,6 +230,7 @@ type contention struct {
 func (l *workload) contend() contention {
 	race := contention{reservations: map[shard.Account]int{}}
 	var parts []ledger.Transfer
+	// Make one part per shard, which moves all the money of the shard's richest account.
 	for _, cluster := range l.w.topology.Clusters {
 		if cluster.Range.Len() < 2 {
 			continue
@@ -234,6 +249,7 @@ func (l *workload) contend() contention {
 	if len(parts) < 2 || l.w.nemesis.hadSlowLeader() {
 		return contention{}
 	}
+	// Each rival gets two or more of these parts, in a random order.
 	for i := range 3 {
 		c, id := l.w.clients[i%len(l.w.clients)], l.newID()
 		if !c.up {

@@ -6,14 +6,22 @@ import (
 	"raftbank/internal/storage/store"
 )
 
+// Besides its log and history files, a server has a key-value table, which is Pebble in production.
+// The table holds the checkpoint (the ledger's state at one log index, in pages of accounts) and
+// the id index, by which a shard recognizes a retry. After a crash, the server must rebuild what
+// the table has lost: if the id of a committed payment stayed missing, a retry would pay again.
+//
+// This file provides a table in memory that can lose writes and fail, and chooses small sizes for
+// the index. See docs/internals/formats/storage.md.
+
 // idPlan has the sizes of the id index, which maps ids to history rows. The sizes are small, so
 // that even a short run fills several tiers of the index's buckets and exhausts its filter's
 // memory.
 type idPlan struct {
-	window      int
-	buckets     store.BucketLayout
-	filterBytes int64
-	scattered   bool // most ids look like hashes instead of timestamps
+	window      int                // how many recent ids are kept in memory
+	buckets     store.BucketLayout // groups hash-like ids; a full tier of buckets starts the next
+	filterBytes int64              // memory for the filter that rules out unknown ids
+	scattered   bool               // most ids look like hashes instead of timestamps
 }
 
 // drawIDs draws an idPlan from its own random stream, so other draws are unaffected.
@@ -31,9 +39,9 @@ func drawIDs(o Options, window int) idPlan {
 // job of the default size, so some seeds give each page a job of its own.
 func checkpointJobBytes(seed uint64) int {
 	if seed%10 == 7 {
-		return 1
+		return 1 // any page exceeds one byte
 	}
-	return 0
+	return 0 // the default size
 }
 
 // table stores a server's id index and checkpoints. It imitates Pebble without a write-ahead log:

@@ -8,6 +8,9 @@ import (
 	"raftbank/internal/core/ledger"
 )
 
+// This file describes applied log entries for --trace. An entry has a list of commands, and each
+// command is a batch of items of one kind, such as transfers to prepare. Each item has one result.
+
 // traceEntry writes a line of --trace for each item of an applied entry.
 func (k *checker) traceEntry(t *shardTruth, e *raftpb.Entry, entry *ledger.Entry, results []ledger.Result) {
 	if k.w.traceOut == nil {
@@ -30,6 +33,7 @@ func operationText(op ledger.Operation) string {
 	for i := range op.Parts() {
 		t := ledger.TransferOf(&op[i])
 		text += fmt.Sprintf(" %d->%d %s%s", t.Debit, t.Credit, t.Amount, t.Currency)
+		// UserData is the expiry of a new hold, or identifies the hold that the part acts on.
 		if t.Kind != ledger.KindTransfer {
 			text += fmt.Sprintf(" (kind %d, %d)", t.Kind, t.UserData)
 		}
@@ -60,6 +64,8 @@ func itemText(c *ledger.Command, i int) string {
 	case ledger.CmdFinish:
 		return fmt.Sprintf("finish %s commit=%v", c.Finishes[i].ID, c.Finishes[i].Commit)
 	case ledger.CmdFinishVotes:
+		// Each element of Votes commits Count yes votes in consecutive rows. Find the element that
+		// contains item i.
 		for j := range c.Votes {
 			if n := int(c.Votes[j].Count); i >= n {
 				i -= n

@@ -9,9 +9,14 @@ import (
 	"raftbank/internal/core/txn"
 )
 
-// A sweep transfers everything available, as when a customer empties an account. Sweeps are part of
-// the workload in clerks.go. Like package client, a simulated client first sends the request to the
-// payer's shard, which fixes the amount. The client then submits the transfer with that amount.
+// A sweep transfers everything available, as when a customer empties an account. The client sends a
+// request without an amount to the payer's shard, which fixes the amount. If the payee is on
+// another shard, the client then submits an ordinary cross-shard transfer with that amount. The
+// amount must be fixed only once: if a sweep took 30 and the account then receives 5, a retry must
+// still report 30 and move nothing more (docs/internals/protocol/controls.md).
+//
+// This file adds sweeps and their retries to the workload in clerks.go, compares each answer with
+// the truth of the payer's shard, and has the reference model's rule for sweeps.
 
 // sweepShare is the fraction of that workload's operations that are sweeps or retries of sweeps.
 const sweepShare = 0.08
@@ -42,6 +47,7 @@ func (l *workload) drawSweep(c *clientProc) bool {
 	for try := 0; try < 4 && (to.Currency != from.Currency || to.Number == from.Number); try++ {
 		to = pick(rng, k.accounts)
 	}
+	// Sweeps need ledger.LevelFacts, so only rarely try one while the payee's shard is below it.
 	if payee := l.w.home(to.Number); l.w.check.truth(payee).ref.level < ledger.LevelFacts && rng.chance(0.9) {
 		return false
 	}
@@ -64,7 +70,7 @@ func (l *workload) sendSweep(c *clientProc, s *sweep) {
 	l.track(c, c.driver.Transfer(s.request, l.originOf(s.request)), &submission{kind: askSweep, sweep: s, id: s.request.ID()})
 }
 
-// sweepAnswered checks that the answer of the payer's shard matches that shard's log. If the
+// handleSweepResult checks that the answer of the payer's shard matches that shard's log. If the
 // transfer has a second participant, it then submits the transfer with the fixed amount.
 func (l *workload) sweepAnswered(c *clientProc, asked *submission, r *session.Result) {
 	s := asked.sweep
@@ -75,6 +81,7 @@ func (l *workload) sweepAnswered(c *clientProc, asked *submission, r *session.Re
 	}
 	home := l.w.home(s.request[0].Debit())
 	o := l.w.check.truth(home).ref.ids[asked.id]
+	// accepted means that the payer's shard has prepared or committed this very request.
 	accepted := o != nil && o.hasRecord && o.state != ledger.Aborted && o.op.Request().Same(s.request)
 	switch r.Decision {
 	case txn.DecidedAborted:
@@ -85,6 +92,7 @@ func (l *workload) sweepAnswered(c *clientProc, asked *submission, r *session.Re
 			l.w.fail(CheckFailure, "%s was told that %s aborted, but it is %s on %s", c.name(), asked.id, o.state, home)
 		}
 	case txn.DecidedCommitted:
+		// Here, "committed" means only that the payer's shard has fixed the amount, r.Available.
 		fixed := s.request.WithAmount(r.Available)
 		if o == nil || !o.hasRecord || r.Available.IsZero() || !o.op.Same(fixed) {
 			l.w.fail(CheckAgreement, "%s was told that %s has the amount %s, which is not in the log of %s", c.name(), asked.id, r.Available, home)
@@ -111,7 +119,9 @@ func (k *checker) noteSweep(t *shardTruth, r *ledger.Row) {
 	}
 }
 
-// submitSweep models a request to transfer everything available under an unused id.
+// submitSweep models a request to transfer everything available under an unused id. settled is
+// ledger.Command.Settled: it is 0 until the leader has asked the other participants about the
+// transfers that are prepared on the payer.
 func (s *refShard) submitSweep(request ledger.Operation, settled shard.Account) verdict {
 	t := ledger.TransferOf(&request[0])
 	s.endExpired(s.accounts[keyOf(t.Debit, 0)])
@@ -135,10 +145,13 @@ func (s *refShard) submitSweep(request ledger.Operation, settled shard.Account) 
 			reason = h.stateRefusal()
 		}
 	}
+	// Prepared transfers may change the amount, so an otherwise acceptable sweep waits for them
+	// once.
 	if reason == ledger.ReasonNone && !s.inLockedPeriod(op) && settled == 0 && effects[0].account.pending > 0 {
 		return verdict{code: ledger.ResultDefer, reason: ledger.ReasonInsufficientFunds}
 	}
 	v := s.submit(op, others > 0, settled)
+	// A refused sweep is recorded as it was requested, without an amount.
 	if o := s.ids[t.ID]; o != nil && o.state == ledger.Aborted {
 		o.op, o.digest = request, request.Digest()
 	}

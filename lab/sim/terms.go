@@ -7,9 +7,16 @@ import (
 	"raftbank/internal/core/shard"
 )
 
-// With Options.Books, the payments between named accounts (the clerks' workload, in clerks.go) may
-// have effective dates, overdraw their payers, and use company accounts. Founding accounts are
-// excluded, because other checks assume that they are never overdrawn.
+// A payment can have two terms, which are unrelated to Raft's terms: an effective date, the day in
+// whose books it counts, and permission to overdraw the payer. An accountant closes a period by
+// locking its days on every shard, and the period's reports must not change afterwards. A payment
+// dated 30 November must therefore be either refused, or finished before November is closed
+// (docs/internals/protocol/books.md).
+//
+// With Options.Books, this file gives random terms to the clerks' payments, races dated payments
+// against a lock, and sends payments to and from company accounts such as @fees. checkbooks.go
+// checks the results. Founding accounts are excluded, because other checks assume that they are
+// never overdrawn.
 
 // booksAreKept reports whether clients may use the books: package client does so only when every
 // shard has the format level for them.
@@ -22,15 +29,19 @@ func (l *workload) booksAreKept() bool {
 // while the books are not in use.
 func (l *workload) withTerms(op ledger.Operation) ledger.Operation {
 	rng, first := l.accountants.rng, ledger.TransferOf(&op[0])
+	// Currency 0 is the currency of the founding accounts.
 	if !l.booksAreKept() || first.Currency == 0 || op.PlacesHold() {
 		return op
 	}
 	var terms ledger.Terms
 	if rng.chance(0.6) {
+		// The run starts on firstDay. Draw a date from three days earlier to one day later.
 		terms.Day = firstDay + 1 - ledger.Day(rng.IntN(5))
 	} else if rng.chance(0.03) {
-		terms.Day = pick(rng, []ledger.Day{1, firstDay + 3}) // not plausible, unless clocks have jumped
+		// A date in 1970 or in the future, which is implausible unless clocks have jumped.
+		terms.Day = pick(rng, []ledger.Day{1, firstDay + 3})
 	}
+	// Only ordinary transfers and refunds between company accounts overdraw here. Sweeps may not.
 	terms.Overdraw = (first.Kind == ledger.KindTransfer || op.IsCompanyRefund()) && !first.All && rng.chance(0.15)
 	op = slices.Clone(op)
 	op.SetTerms(terms)

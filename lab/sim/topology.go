@@ -7,6 +7,10 @@ import (
 	"raftbank/internal/core/wire"
 )
 
+// This file looks up servers and shards in a bank that splits may have changed. Every request
+// carries the version of the placement table by which it was routed, so that a shard with another
+// version can answer WRONG_SHARD (docs/internals/protocol/splits.md).
+
 // addServer adds a server that has not started yet. config is its configuration file.
 func (w *world) addServer(id shard.ServerID, of shard.ID, config *shard.Topology) *server {
 	s := newServer(w, id, of, config)

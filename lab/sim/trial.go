@@ -16,11 +16,21 @@ import (
 	"raftbank/internal/serverapi/query"
 )
 
+// A trial balance is a report for a range of days. For each company account and each group of
+// customers, it lists the opening balance and the sums of the debits and credits. A payment counts
+// on its effective date, or else on the day of its commit time, and only if it had committed by the
+// query's time KnownNs. A client adds the report up from pages, each of which covers some rows of
+// one shard. If one shard counted a payment's debit of 30 in November and another its credit in
+// December, neither month would balance (docs/internals/protocol/books.md).
+//
+// This file adds up the pages as a client does, and computes the expected report independently from
+// the shards' truths. checkbooks.go compares the two.
+
 // trial is a trial balance as a client has read it.
 type trial struct {
 	by    string // the client's name
 	query serverapi.ReportQuery
-	zone  string
+	zone  string // the time zone that determines where days begin
 	lines trialLines
 }
 
@@ -31,7 +41,7 @@ func (t *trial) setZone(zone string) {
 	t.zone, t.query.Calendar = zone, ledger.Calendar{{Seconds: zoneSeconds[zone]}}
 }
 
-// request returns the query for a shard's page that begins at a row.
+// request returns the query for a page that begins at row, in a report that stops before end.
 func (t *trial) request(row, end uint64) wire.QueryRequest {
 	q := t.query
 	q.Row, q.End = row, end
@@ -51,6 +61,7 @@ func (t *trial) addPage(body []byte) (next uint64, ok bool) {
 	return page.Next, true
 }
 
+// trialLines has a line for each company account or group of customers, in each currency.
 type trialLines map[serverapi.TrialKey]*trialLine
 
 type trialLine struct{ opening, debits, credits big.Int }
@@ -123,10 +134,12 @@ func (k *checker) bookedSides() (sides []bookedSide) {
 				version++
 			case isChild && r.Position <= origin.row: // skip the rows inherited from the parent
 			case r.Kind == ledger.RowGenesis:
+				// The founding accounts' opening balances count as one payment from @world.
 				total := big.NewInt(int64(k.w.plan.opening) * int64(k.w.plan.accounts))
 				sides = append(sides, bookedSide{key: serverapi.TrialKey{Account: shard.World}, commitNs: r.TimeNs, debit: true, amount: total},
 					bookedSide{name: shard.GroupNumbered, commitNs: r.TimeNs, amount: total})
 			case r.Kind == ledger.RowCommit || r.Kind == ledger.RowIntra && r.State == ledger.Committed:
+				// The row commits a cross-shard (RowCommit) or single-shard (RowIntra) payment.
 				op, commitNs := t.state.OperationOf(&r), r.TimeNs
 				if r.Kind == ledger.RowCommit {
 					commitNs = k.dateOf(books, t, &r)
@@ -134,7 +147,9 @@ func (k *checker) bookedSides() (sides []bookedSide) {
 				for _, s := range (&refShard{smap: k.w.table.At(version)}).sides(op) {
 					if s.home == t.id {
 						side := bookedSide{serverapi.TrialKey{Currency: s.Currency}, "", dateOfTerms(op), commitNs, !s.debit, s.Amount.Big()}
-						// Without a commit time, each side is balanced by money in transit.
+						// Without a common commit time, the shards may count a payment on different
+						// days. Each side is then balanced by an opposite side for money in
+						// transit.
 						if r.Kind == ledger.RowCommit && books.untimed[op.Digest()] != nil {
 							sides = append(sides, side)
 						}

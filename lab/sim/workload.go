@@ -13,6 +13,23 @@ import (
 	"raftbank/internal/serverapi"
 )
 
+// This file decides what the clients do, and passes their results to the checkers. Besides
+// transfers, clients make these requests, whose pages are in docs/internals/protocol:
+//
+//   - A resolve finds out the outcome of an id, and forces a decision if there is none. A cancel
+//     also blocks an id that no shard knows yet (ids.md).
+//   - A strong read of balances is linearizable. A stale read returns whatever one replica has
+//     applied (reads.md).
+//   - An audit computes a consistent total of all shards. Each shard withholds its replies from its
+//     cut until the client has confirmed that all shards are withholding (audits.md).
+//
+// The workload seeks conflicts: it favours a few busy accounts, retries and cancels recent
+// transfers, and reuses ids for different contents. It remembers the first definite outcome of each
+// content, so the run fails if one client hears "committed" and another later hears "aborted".
+//
+// Start with operate and handleResult. In the workload's methods, l is the workload, c is a client,
+// and k is usually a content.
+
 // kind is the type of a client's request. submission.name describes each kind.
 type kind uint8
 
@@ -46,7 +63,7 @@ type submission struct {
 	account  []shard.Account // the accounts to read
 	number   uint32          // the audit number to confirm
 	version  shard.Version   // the version of the table by which shard was chosen
-	change   ledger.Change
+	change   ledger.Change   // a write other than a transfer, such as opening an account
 	sweep    *sweep
 	query    *wire.QueryRequest
 	then     func(body []byte)     // receives the reply to query
@@ -114,7 +131,7 @@ type content struct {
 	abortedAt    int64
 	asks         int  // number of submissions of this content
 	sentDirectly bool // it may also have reached a shard without a submission
-	// firstAsk is when the content was created, which is no later than its first submission.
+	// createdAt is when the content was created, which is no later than its first submission.
 	firstAsk int64
 	// told is the first definite outcome that was reported. toldBy names the client that received
 	// it, and toldAt is the time.
@@ -138,15 +155,15 @@ type workload struct {
 	accountants accountants
 	refunder    refunder
 	cards       *cardNetwork
-	reuseRng    random
+	reuseRng    random     // the random stream of reuse.go
 	order       []*content // all contents, oldest first
 	byID        map[ledger.TransferID][]*content
 	nextID      uint64
-	blocks      []txn.Block      // certificates seen on the network, for faulty clients to replay
-	tables      []txn.Table      // signed tables, for the same purpose
-	plans       []serverapi.Plan // certified split plans, for the same purpose
-	traps       map[ledger.TransferID]*trap
-	open        int // how many of the final resolves and audits (resolveAll) are unfinished
+	blocks      []txn.Block                 // signed votes seen on the network, for faulty clients to replay
+	tables      []txn.Table                 // signed placement tables, for the same purpose
+	plans       []serverapi.Plan            // certified split plans, for the same purpose
+	traps       map[ledger.TransferID]*trap // transfers that a faulty client targets (liar.go)
+	open        int                         // how many of the final resolves and audits (resolveAll) are unfinished
 	last        lastRound
 	// unaudited is set if the audit of resolveAll failed and must be repeated.
 	unaudited bool
@@ -184,7 +201,7 @@ func newWorkload(w *world) *workload {
 // begin starts a client's stream of operations. A restarted client first retries or resolves a few
 // recent operations of any client, like an application that recovers from a crash.
 func (l *workload) begin(c *clientProc) {
-	if c.boot > 1 && !l.w.faultsStopped {
+	if c.boot > 1 && !l.w.faultsStopped { // boot is 1 at the first start
 		for _, k := range l.recent(3) {
 			if l.rng.chance(0.5) {
 				l.submit(c, k)
@@ -196,8 +213,8 @@ func (l *workload) begin(c *clientProc) {
 	l.next(c)
 }
 
-// next schedules a client's next operation after a random think time, until the liveness phase
-// begins. A client that has 8 or more requests in flight skips its turn.
+// scheduleNext schedules a client's next operation after a random think time, until the liveness
+// phase begins. A client that has 8 or more requests in flight skips its turn.
 func (l *workload) next(c *clientProc) {
 	c.after(l.rng.between(0, 2*l.w.plan.thinkUs), func() {
 		if l.w.faultsStopped {
@@ -305,6 +322,8 @@ func (l *workload) newID() ledger.TransferID {
 	if n := l.w.o.Seed % 32; n == 7 || n == 11 || n == 16 {
 		at -= at % (20 * second) // consecutive ids, like those of a busy client
 	}
+	// The first half is the time, and is never zero. The counter in the second half makes the id
+	// unique.
 	binary.BigEndian.PutUint64(id[:], uint64(at)<<8|1)
 	binary.BigEndian.PutUint64(id[8:], l.nextID)
 	if l.w.plan.ids.scattered && l.nextID%4 != 0 { // like the hash of a text id
@@ -337,6 +356,7 @@ func (l *workload) draw(id ledger.TransferID) *content {
 		ID: id, Debit: l.account(), Credit: l.account(),
 		Amount: ledger.Units(uint64(l.rng.between(1, int64(l.w.plan.opening)))),
 	}
+	// Redraw the payee a few times, so that plan.cross steers how many transfers cross shards.
 	for range 8 {
 		a, _ := l.w.topology.ShardOf(r.Debit)
 		b, _ := l.w.topology.ShardOf(r.Credit)
@@ -349,7 +369,7 @@ func (l *workload) draw(id ledger.TransferID) *content {
 	case n < 10: // usually more than the payer has
 		r.Amount = ledger.Units(l.w.plan.opening*2 + 1)
 	case n == 10:
-		r.Credit = 999_999
+		r.Credit = 999_999 // no such account
 	case n == 11:
 		r.Amount = ledger.Amount{}
 	case n == 12:
@@ -377,7 +397,8 @@ func (l *workload) content(op ...ledger.Record) *content {
 	return k
 }
 
-// track records a request that a client has just started, so that its result is passed to done.
+// track records a request that a client has just started, so that its result is passed to
+// handleResult.
 func (l *workload) track(c *clientProc, op session.OpID, s *submission) {
 	s.client, s.start = c.id, l.w.now
 	l.w.tracef(c.name(), "%s", s.name())
@@ -402,6 +423,8 @@ func (l *workload) submitBatch(c *clientProc, known []*content) {
 	for range 2 + l.rng.IntN(4) {
 		k := l.draw(ledger.TransferID{})
 		switch n := l.rng.IntN(16); {
+		// Retry an earlier content only if it fits a batch: it has one record, does not adjust a
+		// hold, and its shards have the format level for it.
 		case n == 0 && len(known) > 0 && len(known[0].op) == 1 && !adjusts(known[0].op) && !l.w.check.precedesItsLevel(known[0]):
 			k = known[0]
 		case n == 1 && len(batch) > 0:
@@ -426,6 +449,8 @@ func (l *workload) submitAll(c *clientProc, batch []*content) {
 	c.ask(c.driver.TransferBatch(records, origins), subs...)
 }
 
+// resolveOrCancel starts a resolve or a cancel of an id, as what says. A cancel draws the reason
+// that the shards will record for the abort.
 func (l *workload) resolveOrCancel(c *clientProc, what kind, id ledger.TransferID) {
 	op := session.OpID(0)
 	if what == askCancel {
@@ -489,7 +514,8 @@ func (l *workload) audit(c *clientProc) {
 	})
 }
 
-// auditDone handles the result of an audit. The final audit, on a healed bank, must succeed.
+// handleAuditResult handles the result of an audit. The final audit, on a healed bank, must
+// succeed.
 func (l *workload) auditDone(c *clientProc, s *submission, r *session.Result) {
 	if r.Audit == nil {
 		l.w.count("audit", "came to nothing", 1)
@@ -501,6 +527,7 @@ func (l *workload) auditDone(c *clientProc, s *submission, r *session.Result) {
 		l.w.check.auditEnds(s, c.name(), r.Audit)
 		l.markBackupCuts(c, r.Audit)
 	}
+	// The rest applies only to the final audit, which resolveAll starts.
 	if l.open == 0 || !l.w.faultsStopped {
 		return
 	}
@@ -513,8 +540,8 @@ func (l *workload) auditDone(c *clientProc, s *submission, r *session.Result) {
 	}
 }
 
-// done adds a request's result to the trace hash, and passes it to the checks and to the workload
-// that made the request.
+// handleResult adds a request's result to the trace hash, and passes it to the checks and to the
+// workload that made the request.
 func (l *workload) done(c *clientProc, s *submission, r *session.Result) {
 	l.w.hashEvent('d', uint64(c.id), uint64(r.Decision)<<8|uint64(r.Reason), []byte(s.name()))
 	switch s.kind {
@@ -522,6 +549,8 @@ func (l *workload) done(c *clientProc, s *submission, r *session.Result) {
 		l.w.count("transfer", r.Decision.String(), 1)
 		l.w.tracef(c.name(), "%s: outcome %s %s", s.name(), r.Decision, reasonText(r.Reason))
 		s.content.toldReason = r.Reason
+		// A refusal must be final. To test that, the content is sent again with the given
+		// probability.
 		if r.Reason == ledger.ReasonTooManyShards || r.Reason == ledger.ReasonPayersApart {
 			l.w.check.levelRefusalIsJustified(s, c.name(), r.Reason)
 			l.w.check.final.sendAgain(s.content, 0.8)
@@ -589,7 +618,7 @@ func reasonText(r ledger.Reason) string {
 	return "(" + r.String() + ")"
 }
 
-// resolveOrCancelDone handles the result of a resolve or cancel. If a definite outcome can be
+// handleResolveOrCancel handles the result of a resolve or cancel. If a definite outcome can be
 // attributed to a content, it must agree with all other outcomes reported for that content.
 func (l *workload) resolveOrCancelDone(c *clientProc, s *submission, r *session.Result) {
 	if l.w.faultsStopped {
@@ -602,7 +631,7 @@ func (l *workload) resolveOrCancelDone(c *clientProc, s *submission, r *session.
 		return
 	}
 	k := l.contents[r.Operation.Digest()]
-	// A result without records is unambiguous if the id has only one content.
+	// A result without records (its payer is 0) is unambiguous if the id has only one content.
 	if k == nil && ledger.TransferOf(&r.Operation[0]).Debit == 0 && len(l.byID[s.id]) == 1 {
 		k = l.byID[s.id][0]
 	}
@@ -629,9 +658,9 @@ func (l *workload) resolveAll() {
 			l.pending = append(l.pending, k.ID)
 		}
 	}
-	l.open = len(l.pending) + 1
+	l.open = len(l.pending) + 1 // the resolves and the audit
 	c := l.w.clients[0]
-	c.disarm()
+	c.disarm() // the client must not crash now
 	l.audit(c)
 	l.resolveMore()
 }
@@ -655,9 +684,10 @@ func (l *workload) resolveMore() {
 	}
 }
 
-// resolvedOne handles the result of one of the final resolves. The outcome must be definite or "not
-// found", unless a slow server has been leader: then the id is queued again.
+// handleFinalResolve handles the result of one of the final resolves. The outcome must be definite
+// or "not found", unless a slow server has been leader: then the id is queued again.
 func (l *workload) resolvedOne(c *clientProc, s *submission, r *session.Result) {
+	// Only the first client, whose id is 1, sends the final resolves.
 	if c.id != 1 || s.kind != askResolve || l.open == 0 {
 		return
 	}

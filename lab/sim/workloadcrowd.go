@@ -8,7 +8,16 @@ import (
 	"raftbank/internal/core/wire"
 )
 
-// crowd imitates a burst of activity on two accounts of one shard. Each account may get a
+// A cross-shard transfer is committed once all participants have voted yes, even before any shard
+// has updated its balances. If Alice has paid Bob 30, a strong (linearizable) read must show the 30
+// although Bob's shard may still have the transfer prepared. The leader therefore first asks the
+// other participants about it (docs/internals/protocol/reads.md). Similarly, a cancel that meets a
+// transfer in flight must report the same outcome as the transfer's own client (ids.md there).
+//
+// Independent random requests rarely overlap in these ways, so this file aims several requests at
+// the same accounts or the same id.
+
+// startBurst imitates a burst of activity on two accounts of one shard. Each account may get a
 // cross-shard transfer whose client sends one PREPARE and stalls before the second. Meanwhile the
 // other shard's leader may be unreachable, and clients transfer to and from the accounts and read
 // them. A strong read then has to wait for several transfers that are decided at different times.
@@ -77,6 +86,8 @@ func (l *workload) sendPrepare(k *content, id shard.ID) {
 func (l *workload) race(c *clientProc) {
 	k := l.drawAny(ledger.TransferID{})
 	within := pick(l.rng, []int64{5, 50, 500, 1500}) * millisecond
+	// A faulty client may also ask a random shard for a tombstone, which is a promise never to vote
+	// yes on the transfer.
 	if l.w.plan.liars && l.rng.chance(0.3) {
 		l.requestTombstone(pick(l.rng, l.w.topology.Clusters).Shard, k, l.rng.between(0, within))
 	}

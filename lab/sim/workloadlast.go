@@ -10,21 +10,31 @@ import (
 	"raftbank/internal/core/txn"
 )
 
-// lastUs is the time limit for lastTransfers, which sends the last transfers of a run. It is
+// If a payer lacks funds while other transfers are prepared on its account, the shard does not
+// refuse at once, because those transfers may yet free or bring the money. It defers its vote and
+// settles them: it asks their other participants, and finishes those that are decided
+// (docs/internals/protocol/refusals.md).
+//
+// A leader that forgot a deferred transfer would cause only a timeout, which is acceptable during
+// faults. This file therefore provokes deferrals at the end of the liveness phase, and requires
+// definite outcomes. The only excuse is a slow leader: a server that has led while linger.go kept
+// it slow or intermittently reachable.
+
+// lastUs is the time limit for sendLastTransfers, which sends the last transfers of a run. It is
 // slightly more than a client's deadline.
 const lastUs = 5 * second
 
-// lastRound tracks the transfers that lastTransfers has sent.
+// lastRound tracks the transfers that sendLastTransfers has sent.
 type lastRound struct {
 	sent    []*content
 	open    int                 // number of unanswered transfers
 	unknown []ledger.TransferID // transfers without a definite outcome because of a slow leader
 }
 
-// lastTransfers checks that deferred transfers make progress on an idle bank. On each shard, the
-// first client spends all the money of the richest account twice, concurrently. The second transfer
-// is deferred until the first is settled. Each must commit or be refused for insufficient funds,
-// and must not time out.
+// sendLastTransfers checks that deferred transfers make progress on an idle bank. On each shard,
+// the first client spends all the money of the richest account twice, concurrently. The second
+// transfer is deferred until the first is settled. Each must commit or be refused for insufficient
+// funds, and must not time out.
 func (l *workload) lastTransfers() {
 	c := l.w.clients[0]
 	shards := withAccounts(l.w.topology)
@@ -60,7 +70,7 @@ func (l *workload) richest(id shard.ID) (richest shard.Account, left ledger.Amou
 	return richest, left
 }
 
-// lastDone checks the outcome of a transfer of lastTransfers.
+// checkLastTransfer checks the outcome of a transfer of sendLastTransfers.
 func (l *workload) lastDone(s *submission, r *session.Result) {
 	if l.last.open == 0 {
 		return
@@ -77,10 +87,10 @@ func (l *workload) lastDone(s *submission, r *session.Result) {
 	}
 }
 
-// awaitedShards returns the shards that can delay k, a transfer of lastTransfers. These are k's
+// awaitedShards returns the shards that can delay k, a transfer of sendLastTransfers. These are k's
 // participants and, because k may be deferred, the participants of the transfers that pay into k's
-// payer. With the id check, any shard can delay k: the check waits for every shard, for up to half
-// of the deadline.
+// payer. With Options.IDCheck, any shard can delay k: the client first asks every shard whether the
+// id is in use, and waits for up to half of the deadline.
 func (l *workload) awaitedShards(k *content) []shard.ID {
 	awaited := slices.Clone(k.participants)
 	for _, other := range l.last.sent {

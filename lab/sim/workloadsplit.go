@@ -12,7 +12,21 @@ import (
 	"raftbank/internal/serverapi"
 )
 
-// busyRounds bounds the extra work that keepBusy makes for one plan.
+// A split begins with a split plan (not the run's plan), which the first shard opens and certifies,
+// and the parent accepts. The child's servers then follow the parent's log until the entry SPLIT
+// moves the upper half of the accounts, with their prepared transfers. Other shards learn of the
+// split later, from a signed placement table (docs/internals/protocol/splits.md).
+//
+// Suppose that C1 votes yes on a payment to C2, and a split moves that vote to C4. C1 can then
+// still write a tombstone for the id, which is a promise never to vote yes, and sign a certificate
+// of it. If C2 took that for a participant's no, it would abort a payment that C4 commits
+// (docs/internals/protocol/across-a-split.md).
+//
+// This file keeps requests in flight around SPLIT, often on the parent's last founding account
+// (r.Last), which moves. It also imitates malicious clients that misuse tombstones, tables and
+// plans.
+
+// busyRounds bounds the extra work that keepBusy makes for one split.
 const busyRounds = 12
 
 // keepBusy creates work that is in flight when a planned split happens. It prepares a transfer on
@@ -20,6 +34,7 @@ const busyRounds = 12
 // transfer, read the account, or audit the bank.
 func (l *workload) keepBusy(parent *shardTruth, rounds int) {
 	rng, r := l.w.growing.rng, l.w.topology.Cluster(parent.id).Range
+	// Continue only while the child's servers are following the parent, that is, before SPLIT.
 	if rounds == 0 || l.w.faultsStopped || r.Len() == 0 || parent.ref.handover == nil || parent.ref.stage != ledger.HandoverFollowing {
 		return
 	}
@@ -114,17 +129,17 @@ func (l *workload) sendBadTables() {
 	splits, keys := append(w.topology.Splits(), invented), *w.keys
 	var table txn.Table
 	switch n := rng.IntN(6); {
-	case n < 2 && len(l.tables) > 0:
+	case n < 2 && len(l.tables) > 0: // genuine, but possibly stale
 		table = pick(rng, l.tables)
 	case n < 3 && len(l.tables) > 0: // the MAC of a different table
 		table = pick(rng, l.tables)
 		table.Splits = splits
-	case n < 4:
+	case n < 4: // unsigned
 		table = txn.Table{Splits: splits, KeyID: keys.Keys[0].ID}
-	case n < 5:
+	case n < 5: // signed for another bank
 		keys.Bank = txn.BankID{99}
 		table = keys.SignTable(splits)
-	default:
+	default: // signed with an unknown key
 		keys.Keys = []txn.Key{{ID: 77, Secret: [32]byte{77}}}
 		table = keys.SignTable(splits)
 	}

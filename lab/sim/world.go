@@ -19,6 +19,15 @@ import (
 	"raftbank/lab/planted"
 )
 
+// This file is the simulator's main loop. Everything that happens, such as the arrival of a
+// message, a server's tick or a fault, is an event in one queue that is ordered by simulated time.
+// The loop sets the clock to the earliest event and runs it, and that event schedules further
+// events. Waiting therefore takes no real time, and the order of events depends only on the seed.
+//
+// Run builds the bank and takes it through the phases that doc.go describes. The time limits of the
+// liveness phase catch bugs that give no wrong answer, such as a transfer that stays prepared and
+// keeps its payer's money reserved forever. See docs/internals/testing/simulation.md.
+
 // event is something that happens at a simulated time.
 type event struct {
 	at  int64
@@ -102,17 +111,17 @@ type world struct {
 	load          *workload
 	nemesis       *nemesis
 	check         *checker
-	loss          loss
-	growing       growing
-	faultsStopped bool  // set after the safety phase: no new faults or random transfers
-	healedAtUs    int64 // when the liveness phase began
+	loss          loss    // the deliberate loss of committed data, if any (loss.go)
+	growing       growing // the state of the splits (grow.go)
+	faultsStopped bool    // set after the safety phase: no new faults or random transfers
+	healedAtUs    int64   // when the liveness phase began
 
 	report   *Report
 	fired    map[Check]bool // the checkers that have found a violation
 	hash     hash.Hash      // the trace hash
 	hashBuf  []byte         // scratch space for the input of hash
 	traceOut io.Writer      // receives the lines of --trace, or is nil
-	stopped  bool
+	stopped  bool           // a violation has ended the run
 }
 
 // Run simulates one bank and reports what it found. If trace is not nil, it receives a readable log
@@ -231,8 +240,8 @@ func (w *world) runLivenessPhase() {
 	if !w.until(w.now+settleUs, w.check.settled) {
 		w.fail(CheckProgress, "the bank has not settled after all transfers were resolved: %s", w.check.unsettled())
 	}
-	// Let requests compete: first reversals of one payment, then transfers of the same money. In
-	// each race, one must win.
+	// Let requests compete: first reversals (full refunds) of one payment, then transfers of the
+	// same money. In each race, one request must win.
 	reversals := w.load.submitRivalReversals()
 	if !w.until(w.now+settleUs, w.check.settled) {
 		w.fail(CheckProgress, "the bank has not settled after competing reversals: %s", w.check.unsettled())
@@ -273,9 +282,9 @@ func (w *world) settleAfterLingering() {
 	}
 }
 
-// Time limits of the liveness phase. A transfer is poisoned after it has been prepared for 5 s, and
-// may need 5 s more to finish (docs/internals/protocol/outcome.md). Restarts and elections come
-// before that.
+// Time limits of the liveness phase. After a transfer has been prepared for 5 s, it is poisoned:
+// participants that have not voted are made to vote no. It may need 5 s more to finish
+// (docs/internals/protocol/outcome.md). Restarts and elections come before that.
 const (
 	settleUs = 20 * second
 	// healthyUs is the time after the last fault by which every shard has restarted enough servers,
@@ -297,9 +306,9 @@ const (
 	slowPartUs = 1250 * millisecond
 )
 
-// settles runs events until the bank has settled, and reports whether it did so in time. A plan may
-// limit the sending of checkpoints to 80 kB/s, so fetching a large checkpoint can outlast settleUs.
-// The time limit is then extended once, by the time that the remaining bytes need.
+// awaitSettled runs events until the bank has settled, and reports whether it did so in time. A
+// plan may limit the sending of checkpoints to 80 kB/s, so fetching a large checkpoint can outlast
+// settleUs. The time limit is then extended once, by the time that the remaining bytes need.
 func (w *world) settles() bool {
 	if w.until(w.now+settleUs, w.check.settled) {
 		return true
@@ -369,7 +378,7 @@ func (w *world) runNext() {
 	w.step(e)
 }
 
-// step runs one event. A panic of the code under test is a violation.
+// runEvent runs one event. A panic of the code under test is a violation.
 func (w *world) step(e event) {
 	defer func() {
 		if v := recover(); v != nil {
