@@ -43,6 +43,9 @@ func TestWatcherReportsEachContentOnce(t *testing.T) {
 		{text, "[] <nil>"},
 	} {
 		write(step.text)
+		// "[] <nil>" means no moved servers and no error. The first check ignores new content,
+		// because the file may be half written. The second check reports it, and the third must not
+		// report it again.
 		for i, want := range []string{"[] <nil>", step.want, "[] <nil>"} {
 			if got := fmt.Sprintln(w.Check(false)); !strings.Contains(got, want) {
 				t.Errorf("check %d of %.30q: got %s, want %s", i, step.text, got, want)

@@ -20,13 +20,16 @@ import (
 type workload struct {
 	name      string
 	batchSize int
-	batches   int  // batches that are counted
-	warmUps   int  // uncounted batches that are sent first, to fill the buffers
-	clusters  int  // each has one server; with two clusters, every payment crosses them
-	idle      int  // further numbered accounts, which no payment uses
-	summed    bool // its accounts have names, so the cached sums cover them
-	// prepare opens the accounts and draws the payments. It writes them to inputs, and returns a
-	// function that sends the n-th batch.
+	batches   int // batches that are counted
+	warmUps   int // uncounted batches that are sent first, to fill the buffers
+	clusters  int // each has one server; with two clusters, every payment crosses them
+	idle      int // further numbered accounts, which no payment uses
+	// summed is set if the measured cost must include the sums that servers cache in the background
+	// for reports (package view). These sums cover only named accounts.
+	summed bool
+	// prepare draws the payments, opens any named accounts that they need, and returns a function
+	// that sends the n-th batch. It writes the fields that identify the payments to inputs, for the
+	// digest.
 	prepare func(ctx context.Context, w *workload, c *client.Client, inputs io.Writer) (func(batch int) error, error)
 }
 
@@ -43,8 +46,8 @@ const workloadNames = "shop, cross, plain or idle"
 const (
 	// batchTime passes on the replica's clock after each batch.
 	batchTime = 50 * time.Millisecond
-	// settleTime passes before and after the counted batches, so that the count has all of their
-	// background work and none of the setup's.
+	// settleTime passes before and after the counted batches, so that the measured cost includes
+	// all background work that these batches cause, and none that the setup causes.
 	settleTime = 3 * time.Second
 )
 
@@ -77,14 +80,16 @@ func (w *workload) drawn() int { return w.batchSize * (w.warmUps + w.batches) }
 // counts of different workloads are never compared.
 func (w *workload) load(ctx context.Context, c *client.Client) (send func(batch int) error, digest string, err error) {
 	inputs := sha256.New()
-	s := smallStorage // by field, so that a new setting with its default leaves the digest as it is
+	// The settings are hashed one by one, so that adding a field to daemon.Storage does not change
+	// the digest.
+	s := smallStorage
 	fmt.Fprintln(inputs, w.batchSize, w.batches, w.warmUps, w.clusters, w.idle, batchTime, settleTime)
 	fmt.Fprintln(inputs, s.CheckpointSize, s.SegmentSize, s.LogBytes, s.HistoryFileSize, s.IndexWindow, s.SearchBytes, s.SumRows)
 	send, err = w.prepare(ctx, w, c, inputs)
 	return send, fmt.Sprintf("%.6x", inputs.Sum(nil)), err
 }
 
-// activeAccounts returns the workload's bank without its idle accounts.
+// topologyWithoutIdle returns the workload's bank without its idle accounts.
 func (w *workload) activeAccounts() *shard.Topology {
 	t := shard.DefaultTopology()
 	t.Clusters = shard.NewClusters(w.clusters)

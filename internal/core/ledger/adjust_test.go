@@ -8,12 +8,17 @@ import (
 	"raftbank/internal/core/shard"
 )
 
-// card is account 1 with a balance of 100 and one hold for account 11, which is on another shard.
+// A hold sets money aside for a payee, and a capture pays from it. An adjustment increases or
+// decreases the hold, under an id of its own. A hold of "up to" an amount (UpTo) takes what is
+// available if that is less. See docs/internals/protocol/holds.md.
+
+// card is a shard on which account 1 has a balance of 100. place gives that account a hold for
+// account 11, which is on another shard.
 type card struct {
 	*machine
 	t      failer
-	hold   Record
-	row    uint64
+	hold   Record // the request that placed the hold
+	row    uint64 // the hold's row in the history
 	lastID uint64
 }
 
@@ -23,6 +28,7 @@ func newCard(t failer) *card {
 	return c
 }
 
+// place requests the hold, under id 1. UserData is its expiry: second 100.
 func (c *card) place(amount uint64, upTo bool) Result {
 	c.hold = Transfer{ID: testID(1), Debit: 1, Credit: 11, Amount: Units(amount), UserData: 100, Kind: KindHold, UpTo: upTo}.Record()
 	r := c.transfer(c.hold)
@@ -30,7 +36,8 @@ func (c *card) place(amount uint64, upTo bool) Result {
 	return r
 }
 
-// record returns an adjustment or a capture with a new id.
+// record returns an adjustment or a capture with a new id. Here UserData names the hold, by its row
+// plus one.
 func (c *card) record(kind Kind, amount uint64) Record {
 	c.lastID++
 	return Transfer{ID: testID(c.lastID), Debit: 1, Credit: 11, Amount: Units(amount), UserData: c.row + 1, Kind: kind}.Record()
@@ -40,6 +47,9 @@ func (c *card) forcedIncrease(amount uint64) Record {
 	return edit(c.record(KindIncrease, amount), func(t *Transfer) { t.Terms.Force = true })
 }
 
+// want checks a result's reason and Result.Available. After a refusal for insufficient funds, that
+// field is the amount that was available. After an accepted adjustment or UpTo hold, it is the
+// amount that was applied.
 func (c *card) want(r Result, reason Reason, available uint64) {
 	if r.Code != ResultState || r.Reason != reason || r.Available != Units(available) {
 		c.t.Fatalf("got %+v, want the reason %q and the amount %d", r, reason, available)
@@ -52,7 +62,8 @@ func (c *card) wantDeferred(r Result) {
 	}
 }
 
-// wantHold checks the hold, which must have ended if nothing is left.
+// wantHold checks the hold's adjusted amount, and the rest that has not been captured. The hold
+// must have ended if the rest is 0.
 func (c *card) wantHold(amount, rest uint64) {
 	h, active := c.Hold(testID(1))
 	if !active {
@@ -80,7 +91,7 @@ func TestAdjustmentAppliesOnce(t *testing.T) {
 		c.want(c.transfer(more), ReasonNone, 20)
 		c.want(c.transfer(less), ReasonNone, 5)
 		c.want(c.transfer(c.hold), ReasonNone, 0)
-		c.wantHold(65, 65)
+		c.wantHold(65, 65) // 50 + 20 - 5, also after the retries
 	}
 	if r := c.transfer(edit(more, func(t *Transfer) { t.Kind = KindDecrease })); r.Code != ResultConflict {
 		t.Errorf("a decrease under the id of an increase: %+v", r)
@@ -95,7 +106,7 @@ func TestRefusedIncreaseLeavesTheHold(t *testing.T) {
 	c.want(c.transfer(edit(c.forcedIncrease(1), func(t *Transfer) { t.Amount = MaxMoved })), ReasonOverflow, 0)
 	c.configure(AccountNoDebits, Amount{})
 	c.want(c.transfer(c.record(KindIncrease, 1)), ReasonNoDebits, 0)
-	c.timeNs = 100e9
+	c.timeNs = 100e9 // the hold has expired
 	c.want(c.transfer(c.forcedIncrease(1)), ReasonNoHold, 0)
 	c.wantHold(50, 50)
 }
@@ -122,9 +133,13 @@ func TestIncreaseWaitsForPreparedCredit(t *testing.T) {
 	if !short || funds.Short() {
 		t.Errorf("short without the credit: %v, with it: %v", short, funds.Short())
 	}
+	// Settled names account 1: the leader has asked about the transfers prepared on it, so the
+	// increase is now refused instead of deferred.
 	c.want(c.do(Command{Kind: CmdTransfer, Records: []Record{more}, Settled: 1}), ReasonInsufficientFunds, 0)
 }
 
+// A prepared capture reserves 30 of a hold of 50. A decrease by 10 applies at once, but a decrease
+// of everything must wait until the capture has committed or aborted.
 func TestDecreaseLeavesWhatCapturesHaveReserved(t *testing.T) {
 	for fact, captured := range map[Fact]uint64{FactYes: 30, FactAborted: 0} {
 		c := newCard(t)
@@ -143,7 +158,7 @@ func TestDecreaseLeavesWhatCapturesHaveReserved(t *testing.T) {
 func TestUpToComparesRetriesByTheRequestedAmount(t *testing.T) {
 	c := newCard(t)
 	c.configure(AccountOpen, Units(20))
-	c.want(c.place(500, true), ReasonNone, 120)
+	c.want(c.place(500, true), ReasonNone, 120) // the balance of 100 plus the credit line
 	c.want(c.transfer(edit(c.hold, func(t *Transfer) { t.ID = testID(90) })), ReasonInsufficientFunds, 0)
 	c.transfer(c.record(KindDecrease, 120))
 	for _, retry := range []Operation{{c.hold}, Operation{c.hold}.WithText("x")} {
@@ -166,6 +181,7 @@ func TestUpToWaitsOnceForPreparedCredits(t *testing.T) {
 	if funds := c.FundsFor(Operation{c.hold}, 1); funds.Short() {
 		t.Error("a refusal is justified although a part is available")
 	}
+	// SettledOnce says that the request has already waited, so it now takes the available 100.
 	c.want(c.do(Command{Kind: CmdTransfer, Records: []Record{c.hold}, Settled: SettledOnce}), ReasonNone, 100)
 }
 
@@ -181,6 +197,8 @@ func TestAdjustmentsAndUpToNeedTheirLevel(t *testing.T) {
 	}
 }
 
+// After random adjustments, one per second, a replay, the reads of the history and a checkpoint
+// must all agree with the live hold.
 func TestAdjustedHoldsSurviveEveryReader(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		c := newCard(rt)

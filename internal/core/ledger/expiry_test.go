@@ -9,12 +9,14 @@ import (
 // expiresNs is when the hold of newExpiring ends.
 const expiresNs = 100e9
 
+// holdUntil returns a hold for account 2 that expires at endNs. A new hold's UserData is its expiry
+// in seconds. In an increase or a capture, UserData instead names the hold: its row plus one.
 func holdUntil(id uint64, payer shard.Account, units uint64, endNs int64) Transfer {
 	return Transfer{ID: testID(id), Debit: payer, Credit: 2, Amount: Units(units), UserData: uint64(endNs / 1e9), Kind: KindHold}
 }
 
-// newExpiring returns a shard whose accounts have 100. Accounts 1 and 3 hold 60 until expiresNs,
-// under the ids 1 and 3.
+// newExpiring returns a shard on which every account has a balance of 100. Accounts 1 and 3 each
+// have a hold of 60 that expires at expiresNs. The ids of the holds are 1 and 3.
 func newExpiring(level uint32) *machine {
 	m := open(1, 100)
 	m.do(changeCommand(RaiseLevel(level)))
@@ -28,6 +30,8 @@ func (m *machine) sendAt(timeNs int64, op ...Record) Result {
 	return m.send(Link(op...), 0)
 }
 
+// From LevelSafeguards on, an operation ends its payer's expired holds and can use their money. The
+// exception is the grace period after a restore (Marks.HoldsUntil), in which no hold expires.
 func TestExpiredHoldAffectsNoOutcome(t *testing.T) {
 	all := edit(testRecord(9, 1, 2, 0), func(t *Transfer) { t.All = true })
 	upTo := edit(holdUntil(9, 1, 100, 2*expiresNs).Record(), func(t *Transfer) { t.UpTo = true })
@@ -73,7 +77,7 @@ func TestIncreaseGetsTheMoneyOfAnExpiredHold(t *testing.T) {
 	m := newExpiring(Level)
 	increase := holdUntil(8, 1, 40, 2*expiresNs)
 	row := m.transfer(increase.Record()).Row
-	increase.ID, increase.Kind, increase.UserData = testID(9), KindIncrease, row+1
+	increase.ID, increase.Kind, increase.UserData = testID(9), KindIncrease, row+1 // names the hold
 	wantOutcome(t, m.sendAt(expiresNs, increase.Record()), ResultState, Committed, ReasonNone)
 	if h, _ := m.Hold(testID(8)); h.Rest != Units(80) {
 		t.Errorf("the hold has %s, want 80", h.Rest)
@@ -100,6 +104,8 @@ func TestPaymentWaitsForTheCaptureOfAnExpiredHold(t *testing.T) {
 	payment := Operation{testRecord(9, 1, 2, 90)}
 	wantOutcome(t, m.sendAt(expiresNs, payment...), ResultDefer, None, ReasonInsufficientFunds)
 	m.decideBy(Operation{capture}, 2, FactCommitted)
+	// Settled names account 1: the leader has asked about the transfers prepared on it, so the
+	// payment is not deferred again.
 	m.do(Command{Kind: CmdTransfer, Records: payment, Settled: 1})
 	wantWallet(t, m.State, 0, 0)
 	m.wantReplayable(t)

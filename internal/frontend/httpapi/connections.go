@@ -60,8 +60,8 @@ func (c *connTracker) state(conn net.Conn, s http.ConnState) {
 	}
 }
 
-// dismiss closes idle connections, now and from now on, except for those that use HTTP/2. If others
-// is set, it closes every open connection.
+// closeForShutdown closes idle connections, now and from now on, except for those that use HTTP/2.
+// If all is set, it closes every open connection.
 func (c *connTracker) dismiss(others bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -4,8 +4,9 @@ package httpapi
 // servers, the metrics port and the token file.
 const reservedFiles = 512
 
-// connLimit returns how many connections the port keeps open under a limit of open files, where 0
-// means that no limit is known. Under a very low limit, callers get half of it.
+// connLimit returns how many HTTP connections may be open if the process may have the given number
+// of open files, where 0 means that no limit is known. At most half of the files are reserved, so a
+// limit of 256 still allows 128 connections.
 func connLimit(files uint64) int {
 	if files == 0 {
 		return maxConns

@@ -32,7 +32,8 @@ type Hledger struct {
 	accounts hledgerAccounts
 }
 
-// Hledger returns a writer for one journal. company has the accounts of the chart.
+// Hledger returns a writer for one journal. company lists the company's own accounts, such as
+// @fees.
 func (f Format) Hledger(w io.Writer, company []client.CompanyAccount) *Hledger {
 	return &Hledger{out: bufio.NewWriter(w), format: f, declared: map[client.Currency]bool{}, accounts: newHledgerAccounts(company)}
 }
@@ -67,7 +68,8 @@ func (h *Hledger) writePayment(x *client.JournalPayment) {
 		}
 	}
 	h.declareAccounts(x.Postings)
-	// With a status and a code before it, no description can be mistaken for either.
+	// hledger reads a leading "*" or "!" as a status, and "(...)" as a code. Both are always
+	// written here, so a description that begins with such characters is not misread.
 	description := descriptionEscapes.Replace(safetext.Escape(cmp.Or(x.Reference, x.ID, "opening balances")))
 	fmt.Fprintf(h.out, "\n%s * (%s) %s\n", x.EffectiveDate, x.Key, description)
 	h.writeTag("id", x.ID)

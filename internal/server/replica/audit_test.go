@@ -13,8 +13,23 @@ import (
 	"raftbank/internal/serverapi"
 )
 
+// An audit adds up all shards while transfers continue (docs/internals/protocol/audits.md). These
+// tests act as the auditing client, whose steps are:
+//
+//  1. ALLOCATE gets an audit number from C1, with a certificate (C1's signature of the number).
+//  2. BARRIER marks the snapshot's position in a shard's log, called the cut. From then on, the
+//     shard withholds its replies.
+//  3. CONFIRM checks that a shard is still withholding. If all are, the snapshot is valid.
+//  4. RELEASE ends the withholding. So does VOID, which abandons the audit.
+//  5. COLLECT reads a shard's subtotal at the cut, also called its part of the snapshot.
+//
+// A vote's epoch is the number of the last cut before it in the log. Audit n includes a transfer
+// only if all its votes have an epoch below n. The field bank.cut is unrelated to an audit's cut:
+// it disconnects a server from the network.
+
 // auditStep sends one step of an audit to a shard's leader, which replies even while it withholds
-// other results. RELEASE and VOID get the number's certificate by default.
+// other results. RELEASE and VOID need the certificate of the audit number, so auditStep adds it
+// unless the caller passes blocks.
 func (b *bank) auditStep(s shard.ID, step wire.AuditStep, number uint32, blocks ...txn.Block) *wire.Reply {
 	b.t.Helper()
 	if blocks == nil && (step == wire.AuditRelease || step == wire.AuditVoid) {
@@ -125,6 +140,7 @@ func TestAuditWithHalfFinishedTransfers(t *testing.T) {
 	b.prepare(1, refused)
 	b.prepare(3, refused)
 
+	// C1 and C2 make their cuts first. Two PREPAREs reach C2 before C3 makes its cut.
 	number := b.barrier(1, 2)
 	late := b.send(b.leader(2), prepareOf(half))
 	later := record(7, 1007, 2007, 7)
@@ -142,6 +158,9 @@ func TestAuditWithHalfFinishedTransfers(t *testing.T) {
 	wantResult(t, b.onlyReply(late), "prepared")
 	parts := b.collect(number, all...)
 	b.wantTotal(parts)
+	// Each shard began with 10000, and transfers 1 to 3 are in the snapshot. "10002 +3 -0, 1 of
+	// 1000" means that the customers have 10002, which includes 3 incoming and 0 outgoing from 1
+	// unfinished transfer, and that the shard has 1000 accounts.
 	for s, want := range map[shard.ID]string{1: "10002 +3 -0, 1 of 1000", 2: "9999 +1 -2, 2 of 1000", 3: "9999 +0 -3, 1 of 1000"} {
 		p, n := parts[s], parts[s].Totals[0]
 		got := fmt.Sprintf("%s +%s -%s, %d of %d", n.Customers, n.In, n.Out, p.Unfinished, p.Accounts)
@@ -181,6 +200,8 @@ func TestRepliesAreWithheldDuringAnAudit(t *testing.T) {
 			balance := func(strong bool) wire.Message {
 				return &wire.BalanceRequest{Strong: strong, Accounts: []shard.Account{1}}
 			}
+			// An inquiry asks for a transfer's state. With poison, it also makes a shard that has
+			// not voted refuse the transfer.
 			inquire := func(rec ledger.Record, poison bool) wire.Message {
 				return &wire.InquireRequest{Poison: poison, Items: []wire.Inquiry{inquiryOf(rec, 1, 2)}}
 			}
@@ -385,8 +406,9 @@ func TestRestartedReplicasWithhold(t *testing.T) {
 	b.wantBalances(map[shard.Account]string{1: "7"})
 }
 
-// After an audit is voided, a certificate from after one shard's cut can reach a shard that has not
-// made the cut. That shard must make it before it applies the FINISH.
+// C1 votes after its cut, and reveals the vote when the audit times out. C2 never got the BARRIER,
+// so the FINISH brings it a vote from a later epoch than its own. C2 must advance its epoch and
+// make the cut before it commits, so that the transfer comes after the cut on both shards.
 func TestFinishAdvancesTheEpoch(t *testing.T) {
 	b := newBank(t).boot()
 	number := b.barrier(1)
@@ -415,6 +437,8 @@ func TestFinishAdvancesTheEpoch(t *testing.T) {
 	b.wantConsistent()
 }
 
+// A BARRIER needs C1's certificate for its number. Steps that are unknown, out of order or sent to
+// the wrong shard change nothing.
 func TestAuditRefusals(t *testing.T) {
 	b := newBank(t).boot()
 	number, cert := b.allocate()
@@ -486,7 +510,8 @@ func TestWithheldRepliesHaveABound(t *testing.T) {
 	b.wantNoReply("a client that has gone", first)
 }
 
-// While a COLLECT waits for a transfer to be settled, more than Limits.CutRows rows are written.
+// A COLLECT waits while the shard asks the other participant about a prepared transfer. If more
+// than Limits.CutRows rows are written meanwhile, the result must be void.
 func TestCollectIsVoidIfTheCutBecomesTooOld(t *testing.T) {
 	b := newBank(t)
 	b.limits.CutRows = 100

@@ -10,8 +10,14 @@ import (
 	"raftbank/internal/core/wire"
 )
 
-// payWithText pays three times from C1 to C2 in one batch, and returns for how many of the payments
-// the FINISH in C1's log has facts.
+// A FINISH in the log commits prepared transfers, and records the facts (the participants' votes)
+// that justify this. It lists the transfers as runs of consecutive history rows. From
+// ledger.LevelCorrections on, a run with the same facts as the previous run omits them and sets
+// SameFacts, which keeps the log small.
+
+// payWithText pays three times from C1 to C2 in one batch, and returns how many copies of the facts
+// the FINISH in C1's log contains. Each payment's text takes an extra row, so the votes are not in
+// consecutive rows, and each payment becomes a separate run.
 func (b *bank) payWithText(firstID byte) (logged int) {
 	m := &wire.PrepareRequest{}
 	for i := range byte(3) {
@@ -41,7 +47,8 @@ func (b *bank) payWithText(firstID byte) (logged int) {
 	return logged
 }
 
-// A follower of the previous release could not read the shorter form.
+// Until the format level is raised, every run must have its own facts, because a follower of an
+// older release cannot decode SameFacts.
 func TestFactsAreLoggedOnceOnlyAfterTheUpgrade(t *testing.T) {
 	b := newBank(t)
 	for id := range shard.ID(3) {
