@@ -27,13 +27,13 @@ func TestLackOfMemoryIsNoFinalRefusal(t *testing.T) {
 			}
 		})
 		start := time.Now()
-		_, sent := c.Transfer(t.Context(), Transfer{From: 1, To: 2, Amount: Units(1)})
+		_, transferErr := c.Transfer(t.Context(), Transfer{From: 1, To: 2, Amount: Units(1)})
 		n.set(func() {
 			if requests != 1 || time.Since(start) > 0 {
 				t.Errorf("%d requests in %v: the client must not wait, nor use up the id", requests, time.Since(start))
 			}
 		})
-		for _, err := range []error{sent, c.openError(t.Context(), &full, &Opening{Name: "ann:eur"})} {
+		for _, err := range []error{transferErr, c.openError(t.Context(), &full, &Opening{Name: "ann:eur"})} {
 			e := apiError(t, err, CodeUnavailable)
 			if errors.Is(err, ErrRefused) || !e.Retryable || e.Cause != CauseMemoryFull || !strings.Contains(e.Message, "has no memory for more accounts or holds") {
 				t.Errorf("got %+v, want a retryable error with CauseMemoryFull", *e)

@@ -31,17 +31,17 @@ func (l *workload) crowd() {
 		if away.Shard == home.Shard {
 			continue
 		}
-		k := l.transferBetween(a[i], l.accountIn(away.Range))
-		l.sendPrepare(k, home.Shard)
+		transfer := l.transferBetween(a[i], l.accountIn(away.Range))
+		l.sendPrepare(transfer, home.Shard)
 		c := pick(l.rng, l.w.clients)
-		l.soon(c, within, func() { l.submit(c, k) })
+		l.soon(c, within, func() { l.submit(c, transfer) })
 		if i == 0 && slices.Contains(l.w.plan.faults, faultStrand) && l.rng.chance(0.2) {
 			l.w.nemesis.strandSoon(away.Shard)
 		}
 	}
 	for range l.rng.between(2, 4) {
-		c, k := pick(l.rng, l.w.clients), l.transferBetween(pick(l.rng, a), l.accountIn(pick(l.rng, clusters).Range))
-		l.soon(c, within, func() { l.submit(c, k) })
+		c, transfer := pick(l.rng, l.w.clients), l.transferBetween(pick(l.rng, a), l.accountIn(pick(l.rng, clusters).Range))
+		l.soon(c, within, func() { l.submit(c, transfer) })
 	}
 	for range l.rng.between(3, 8) {
 		c, accounts := pick(l.rng, l.w.clients), pick(l.rng, [][]shard.Account{a, a[:1], a[1:]})
@@ -71,12 +71,12 @@ func (l *workload) transferBetween(a, b shard.Account) *content {
 
 // sendPrepare sends a transfer's PREPARE directly to all servers of one shard, and ignores the
 // replies.
-func (l *workload) sendPrepare(k *content, id shard.ID) {
-	k.sentDirectly = true
+func (l *workload) sendPrepare(transfer *content, id shard.ID) {
+	transfer.sentDirectly = true
 	for _, s := range l.w.serversOf(id) {
 		l.sendRaw(s, l.rng.between(0, 20*millisecond), &wire.PrepareRequest{
 			Header:  l.w.header(l.rng.Uint64(), id),
-			Records: k.op, Digests: []ledger.Digest{k.op.Digest()},
+			Records: transfer.op, Digests: []ledger.Digest{transfer.op.Digest()},
 		})
 	}
 }
@@ -84,20 +84,20 @@ func (l *workload) sendPrepare(k *content, id shard.ID) {
 // race makes clients cancel or resolve a transfer at about the time that c submits it, like an
 // application that gives up on a request that is still in flight.
 func (l *workload) race(c *clientProc) {
-	k := l.drawAny(ledger.TransferID{})
+	transfer := l.drawAny(ledger.TransferID{})
 	within := pick(l.rng, []int64{5, 50, 500, 1500}) * millisecond
 	// A faulty client may also ask a random shard for a tombstone, which is a promise never to vote
 	// yes on the transfer.
 	if l.w.plan.liars && l.rng.chance(0.3) {
-		l.requestTombstone(pick(l.rng, l.w.topology.Clusters).Shard, k, l.rng.between(0, within))
+		l.requestTombstone(pick(l.rng, l.w.topology.Clusters).Shard, transfer, l.rng.between(0, within))
 	}
-	l.soon(c, within, func() { l.submit(c, k) })
+	l.soon(c, within, func() { l.submit(c, transfer) })
 	if slices.Contains(l.w.plan.faults, faultLeaders) && l.rng.chance(0.1) {
 		l.w.nemesis.pauseLeadersIn(l.rng.between(0, within))
 	}
 	for range l.rng.between(1, 2) {
 		other, what := pick(l.rng, l.w.clients), pick(l.rng, []kind{askCancel, askCancel, askResolve})
-		l.soon(other, within, func() { l.resolveOrCancel(other, what, k.ID) })
+		l.soon(other, within, func() { l.resolveOrCancel(other, what, transfer.ID) })
 		if slices.Contains(l.w.plan.faults, faultSlowReader) && l.rng.chance(0.1) {
 			l.soon(other, 2*within, func() { other.readLater(l.rng.between(500*millisecond, 4*second)) })
 		}

@@ -50,9 +50,9 @@ func (c *card) forcedIncrease(amount uint64) Record {
 // want checks a result's reason and Result.Available. After a refusal for insufficient funds, that
 // field is the amount that was available. After an accepted adjustment or UpTo hold, it is the
 // amount that was applied.
-func (c *card) want(r Result, reason Reason, available uint64) {
-	if r.Code != ResultState || r.Reason != reason || r.Available != Units(available) {
-		c.t.Fatalf("got %+v, want the reason %q and the amount %d", r, reason, available)
+func (c *card) want(r Result, reason Reason, amount uint64) {
+	if r.Code != ResultState || r.Reason != reason || r.Available != Units(amount) {
+		c.t.Fatalf("got %+v, want the reason %q and the amount %d", r, reason, amount)
 	}
 }
 

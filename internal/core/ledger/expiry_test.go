@@ -36,8 +36,8 @@ func TestExpiredHoldAffectsNoOutcome(t *testing.T) {
 	all := edit(testRecord(9, 1, 2, 0), func(t *Transfer) { t.All = true })
 	upTo := edit(holdUntil(9, 1, 100, 2*expiresNs).Record(), func(t *Transfer) { t.UpTo = true })
 	for name, c := range map[string]struct {
-		op      Operation
-		limited Reason // the outcome while the hold counts
+		op        Operation
+		whileHeld Reason // the outcome while the hold counts
 	}{
 		"a payment":          {Operation{testRecord(9, 1, 2, 100)}, ReasonInsufficientFunds},
 		"to another cluster": {Operation{testRecord(9, 1, 11, 100)}, ReasonInsufficientFunds},
@@ -61,7 +61,7 @@ func TestExpiredHoldAffectsNoOutcome(t *testing.T) {
 			got := s.m.sendAt(s.timeNs, c.op...)
 			a, _ := s.m.Account(1)
 			_, ended := s.m.EndedHold(testID(1))
-			want := c.limited
+			want := c.whileHeld
 			if s.ends {
 				want = ReasonNone
 			}

@@ -62,12 +62,12 @@ func (c *connTracker) state(conn net.Conn, s http.ConnState) {
 
 // closeForShutdown closes idle connections, now and from now on, except for those that use HTTP/2.
 // If all is set, it closes every open connection.
-func (c *connTracker) dismiss(others bool) {
+func (c *connTracker) dismiss(all bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.ending = true
 	for conn, e := range c.all {
-		if others || e != nil && !c.http2[conn] {
+		if all || e != nil && !c.http2[conn] {
 			delete(c.all, conn)
 			cut(conn)
 		}
