@@ -30,7 +30,7 @@ func TestLackOfMemoryIsNoFinalRefusal(t *testing.T) {
 		_, transferErr := c.Transfer(t.Context(), Transfer{From: 1, To: 2, Amount: Units(1)})
 		n.set(func() {
 			if requests != 1 || time.Since(start) > 0 {
-				t.Errorf("%d requests in %v: the client must not wait, nor use up the id", requests, time.Since(start))
+				t.Errorf("%d requests in %v, want 1 request and no delay: the client must not retry or cancel the id", requests, time.Since(start))
 			}
 		})
 		for _, err := range []error{transferErr, c.openError(t.Context(), &full, &Opening{Name: "ann:eur"})} {

@@ -574,7 +574,7 @@ func (s *server) send(out *replica.Output) {
 func (s *server) alarmed(text string) {
 	s.w.countRecovery("raised the alarm of lost data")
 	if !s.w.plan.beyond && !s.w.loss.struck {
-		s.w.fail(CheckDurable, "%s raises the lost-data alarm in a run within the fault model: %s", s.name(), text)
+		s.w.fail(CheckDurable, "%s raises the lost-data alarm, but a run within the fault model must lose no data: %s", s.name(), text)
 	}
 }
 

@@ -536,7 +536,7 @@ func (l *workload) auditDone(c *clientProc, s *submission, r *session.Result) {
 		return // a slow leader can make the audit time out; askAgain repeats it
 	}
 	if r.Audit == nil {
-		l.w.fail(CheckProgress, "an audit failed on a healthy bank: %s %s", r.Shard, r.Detail)
+		l.w.fail(CheckProgress, "the final audit failed, but must succeed on a healthy bank: %s %s", r.Shard, r.Detail)
 	}
 }
 
@@ -698,7 +698,7 @@ func (l *workload) resolvedOne(c *clientProc, s *submission, r *session.Result) 
 		return
 	}
 	if open {
-		l.w.fail(CheckProgress, "%s got no definite outcome on a healthy bank: %s: %s", s.name(), r.Decision, r.Detail)
+		l.w.fail(CheckProgress, "%s must end as committed, aborted or not found on a healthy bank, but got: %s: %s", s.name(), r.Decision, r.Detail)
 		return
 	}
 	l.open--

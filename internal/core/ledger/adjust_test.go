@@ -94,7 +94,7 @@ func TestAdjustmentAppliesOnce(t *testing.T) {
 		c.wantHold(65, 65) // 50 + 20 - 5, also after the retries
 	}
 	if r := c.transfer(edit(more, func(t *Transfer) { t.Kind = KindDecrease })); r.Code != ResultConflict {
-		t.Errorf("a decrease under the id of an increase: %+v", r)
+		t.Errorf("a decrease under the id of an increase: got %+v, want ResultConflict", r)
 	}
 }
 
@@ -131,7 +131,7 @@ func TestIncreaseWaitsForPreparedCredit(t *testing.T) {
 	short := funds.Short()
 	funds.Finish(Operation{credit}, Committed)
 	if !short || funds.Short() {
-		t.Errorf("short without the credit: %v, with it: %v", short, funds.Short())
+		t.Errorf("the increase lacks funds: %v before the credit commits and %v after, want true and false", short, funds.Short())
 	}
 	// Settled names account 1: the leader has asked about the transfers prepared on it, so the
 	// increase is now refused instead of deferred.
@@ -169,7 +169,7 @@ func TestUpToComparesRetriesByTheRequestedAmount(t *testing.T) {
 	}
 	for _, upTo := range []bool{false, true} {
 		if r := c.place(120, upTo); r.Code != ResultConflict {
-			t.Errorf("a request for the granted amount: %+v", r)
+			t.Errorf("a retry with the granted 120 instead of the requested 500: got %+v, want ResultConflict", r)
 		}
 	}
 }
@@ -179,7 +179,7 @@ func TestUpToWaitsOnceForPreparedCredits(t *testing.T) {
 	c.prepare(testRecord(90, 11, 1, 5))
 	c.wantDeferred(c.place(500, true))
 	if funds := c.FundsFor(Operation{c.hold}, 1); funds.Short() {
-		t.Error("a refusal is justified although a part is available")
+		t.Error("Short() = true, want false: a hold of up to 500 can take the available 100")
 	}
 	// SettledOnce says that the request has already waited, so it now takes the available 100.
 	c.want(c.do(Command{Kind: CmdTransfer, Records: []Record{c.hold}, Settled: SettledOnce}), ReasonNone, 100)

@@ -53,10 +53,10 @@ func TestExpiredHoldAffectsNoOutcome(t *testing.T) {
 			timeNs int64
 			ends   bool
 		}{
-			"at the expiry":   {newExpiring(LevelSafeguards), expiresNs, true},
-			"just before it":  {newExpiring(LevelSafeguards), expiresNs - 1, false},
-			"below the level": {newExpiring(LevelControls), expiresNs, false},
-			"after a restore": {inGrace, expiresNs, false},
+			"at the expiry":         {newExpiring(LevelSafeguards), expiresNs, true},
+			"just before it":        {newExpiring(LevelSafeguards), expiresNs - 1, false},
+			"below LevelSafeguards": {newExpiring(LevelControls), expiresNs, false},
+			"after a restore":       {inGrace, expiresNs, false},
 		} {
 			got := s.m.sendAt(s.timeNs, c.op...)
 			a, _ := s.m.Account(1)
@@ -117,7 +117,7 @@ func TestOnlyThePaymentHasAnActor(t *testing.T) {
 	wantActor(t, m.State, 9, viaWeb("ann"))
 	end := m.HoldEnd(testID(1))
 	if got := m.ActorOf(end); got != (Actor{}) || end.Record.kind() != KindExpire {
-		t.Errorf("the hold was ended by %q, with the kind %d", got, end.Record.kind())
+		t.Errorf("the hold was ended by %q, with the kind %d; want no actor and KindExpire", got, end.Record.kind())
 	}
 	if _, open := m.Hold(testID(3)); !open {
 		t.Error("another account's hold has ended")

@@ -108,7 +108,7 @@ func (b *bank) finish(s shard.ID, blocks ...txn.Block) {
 func (b *bank) wantNoReply(what string, n uint64) {
 	b.t.Helper()
 	if len(b.replies[n]) != 0 {
-		b.t.Errorf("%s was answered: %+v", what, b.replies[n][0])
+		b.t.Errorf("%s was answered with %+v, want no reply", what, b.replies[n][0])
 	}
 }
 
@@ -165,7 +165,7 @@ func TestAuditWithHalfFinishedTransfers(t *testing.T) {
 		p, n := parts[s], parts[s].Totals[0]
 		got := fmt.Sprintf("%s +%s -%s, %d of %d", n.Customers, n.In, n.Out, p.Unfinished, p.Accounts)
 		if got != want || n.Bank != "-10000" {
-			t.Errorf("%s: %s, of the bank %s, want %s", s, got, n.Bank, want)
+			t.Errorf("%s: the subtotal is %q and the company accounts have %s, want %q and -10000", s, got, n.Bank, want)
 		}
 	}
 	// The transfer with the late vote commits, but no shard's subtotal includes it.
@@ -261,7 +261,7 @@ func TestRepliesAreWithheldDuringAnAudit(t *testing.T) {
 			b.tick(1)
 			for _, a := range asked {
 				if len(b.replies[a.n]) != 1 || b.replies[a.n][0].Status != wire.StatusOK {
-					t.Errorf("%s: %+v after the end", a.what, b.replies[a.n])
+					t.Errorf("%s: got the replies %+v after the audit ended, want one with StatusOK", a.what, b.replies[a.n])
 				}
 			}
 			if peerAnswers != 1 {
@@ -374,7 +374,7 @@ func TestAuditSurvivesALeaderChange(t *testing.T) {
 	parts := b.collect(number, all...)
 	b.wantTotal(parts)
 	if parts[1].Totals[0].Out != "4" || parts[2].Totals[0].In != "4" || parts[1].Unfinished != 1 {
-		t.Errorf("money under way is missing: %+v", parts)
+		t.Errorf("got %+v, want one unfinished transfer of 4 from C1 to C2", parts)
 	}
 }
 
@@ -426,7 +426,7 @@ func TestFinishAdvancesTheEpoch(t *testing.T) {
 	b.tick(1)
 	b.wantBalances(map[shard.Account]string{3: "6", 1003: "14"})
 	if e := b.replicas[b.leader(2)].state.Epoch(); e != number {
-		t.Errorf("epoch %d after a FINISH with %d", e, number)
+		t.Errorf("C2 has epoch %d after the FINISH, want %d, the epoch of C1's vote", e, number)
 	}
 	_, cert := b.auditCertificate(number)
 	b.wantAudit(b.auditStep(2, wire.AuditBarrier, number, cert), ledger.ResultVoid)
@@ -457,7 +457,7 @@ func TestAuditRefusals(t *testing.T) {
 		t.Errorf("another number: status %d, want BAD_REQUEST", r.Status)
 	}
 	if r := b.auditStep(1, 99, number); r.Status != wire.StatusBadRequest {
-		t.Errorf("no step: status %d, want BAD_REQUEST", r.Status)
+		t.Errorf("an unknown step: status %d, want BAD_REQUEST", r.Status)
 	}
 	b.wantAudit(b.auditStep(2, wire.AuditAllocate, 0), ledger.ResultNoEffect)
 	b.wantAudit(b.auditStep(1, wire.AuditConfirm, number), ledger.ResultNoEffect)
@@ -467,7 +467,7 @@ func TestAuditRefusals(t *testing.T) {
 	b.wantAudit(b.auditStep(1, wire.AuditAllocate, 0), ledger.ResultDefer)
 	b.wantAudit(b.auditStep(1, wire.AuditVoid, number), ledger.ResultVoid)
 	if next, _ := b.allocate(); next != number+1 {
-		t.Errorf("number %d after %d", next, number)
+		t.Errorf("the next audit number is %d, want the successor of %d", next, number)
 	}
 }
 
@@ -504,10 +504,10 @@ func TestWithheldRepliesHaveABound(t *testing.T) {
 	// Closing a connection frees its withheld replies.
 	b.replicas[follower].CloseConn(1)
 	if h := &b.replicas[follower].withheld; h.bytes != 0 || len(h.replies) != 0 || len(h.calls) != 0 {
-		t.Errorf("after its client went: %+v", h)
+		t.Errorf("the follower still withholds %+v after the connection closed, want nothing", h)
 	}
 	b.tick(auditTimeoutTicks + 3)
-	b.wantNoReply("a client that has gone", first)
+	b.wantNoReply("a read on a closed connection", first)
 }
 
 // A COLLECT waits while the shard asks the other participant about a prepared transfer. If more
@@ -524,7 +524,7 @@ func TestCollectIsVoidIfTheCutBecomesTooOld(t *testing.T) {
 	b.dropInquiries()
 	n := b.call(b.leader(1), &wire.AuditRequest{Step: wire.AuditCollect, Number: number})
 	b.settle()
-	b.wantNoReply("a part that is being settled", n)
+	b.wantNoReply("a COLLECT that waits for the outcome of a prepared transfer", n)
 	b.ask(b.leader(1), &wire.TransferRequest{Records: manyTransfers(1<<20, 101, 1, 2, 100)}) // refusals are rows too
 	b.drop = nil
 	b.tick(6)
