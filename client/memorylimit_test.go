@@ -14,7 +14,7 @@ import (
 // A leader that lacks memory refuses a request without recording its id, so a later retry can
 // succeed. The client must return a retryable error at once, and must not cancel the id. The test
 // runs on a fake clock, which advances only if the client waits.
-func TestLackOfMemoryIsNoFinalRefusal(t *testing.T) {
+func TestLackOfMemoryIsRetryable(t *testing.T) {
 	inBubble(t, Options{}, func(t *testing.T, n *network, c *Client) {
 		mustTransfer(t, c, 2, 3, 1) // connects
 		full := wire.Result{Code: ledger.ResultDefer, Reason: ledger.ReasonFull}

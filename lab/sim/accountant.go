@@ -150,7 +150,7 @@ func (l *workload) updateChart(c *clientProc, u *chart.Update, finalNs int64, ro
 		case err != nil:
 			l.w.count("books", "updates refused", 1)
 		case step.Done():
-			l.chartUpdated(u, copies[0].Chart)
+			l.finishChartUpdate(u, copies[0].Chart)
 		case step.Waiting != 0: // step.FinalNs is not final on all shards yet
 			l.w.count("books", "waits for a final time", 1)
 			again(400*millisecond, step.FinalNs)
@@ -190,7 +190,7 @@ func (l *workload) sendStep(c *clientProc, u *chart.Update, step chart.Step, ver
 
 // finishChartUpdate checks that a completed update has taken effect in result, the chart that
 // package client would return. A newly opened account becomes available for payments.
-func (l *workload) chartUpdated(u *chart.Update, result *ledger.Chart) {
+func (l *workload) finishChartUpdate(u *chart.Update, result *ledger.Chart) {
 	if u.Refundable != nil {
 		l.w.count("books", "completed: refund setting", 1)
 		l.w.check.refundSettingsAreEverywhere(result)

@@ -346,7 +346,7 @@ func (n *cardNetwork) whenDecided(k *content, message cardMessage) {
 	switch {
 	case !slices.ContainsFunc(k.participants, func(id shard.ID) bool { return n.w.check.truth(id).ref.ids[k.ID] == nil }):
 		n.arrive(message)
-	case n.w.now < k.firstAsk+second:
+	case n.w.now < k.createdAt+second:
 		n.w.after(10*millisecond, func() { n.whenDecided(k, message) })
 	}
 }

@@ -43,6 +43,6 @@ func TestCheckerAcceptsTheResolutionOfAPartialApproval(t *testing.T) {
 	b := newSteadyBank(t, millisecond)
 	op := ledger.Operation{ledger.Transfer{ID: b.load.newID(), Kind: ledger.KindHold, UpTo: true, Debit: 1, Credit: 2}.Record()}
 	b.check.cards.placedAt[op.ID()] = 1
-	b.load.resolveOrCancelDone(b.clients[0], &submission{kind: askResolve, id: op.ID()}, &session.Result{Decision: txn.DecidedCommitted, Operation: op})
+	b.load.handleResolveOrCancel(b.clients[0], &submission{kind: askResolve, id: op.ID()}, &session.Result{Decision: txn.DecidedCommitted, Operation: op})
 	b.requireNoViolation()
 }

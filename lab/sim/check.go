@@ -144,15 +144,15 @@ func (k *checker) observe(s *server) {
 	}
 	k.oneLeaderPerTerm(s)
 	applied, _ := s.machine.State().Applied()
-	if applied == s.checked {
+	if applied == s.checkedIndex {
 		return
 	}
-	defer k.noteSplitReached(s, s.checked)
-	for s.checked < applied {
-		entries, err := s.log.Entries(s.checked+1, applied+1, math.MaxUint64)
+	defer k.noteSplitReached(s, s.checkedIndex)
+	for s.checkedIndex < applied {
+		entries, err := s.log.Entries(s.checkedIndex+1, applied+1, math.MaxUint64)
 		if err != nil || len(entries) == 0 {
 			k.w.fail(CheckLog, "%s has applied index %d, but its log returns %d entries after index %d: %v",
-				s.name(), applied, len(entries), s.checked, err)
+				s.name(), applied, len(entries), s.checkedIndex, err)
 			return
 		}
 		for _, e := range entries {
@@ -160,11 +160,11 @@ func (k *checker) observe(s *server) {
 			if k.w.stopped {
 				return
 			}
-			s.checked = e.GetIndex()
+			s.checkedIndex = e.GetIndex()
 		}
 	}
 	if s.leads {
-		k.expiries.leaderApplied(k.truthFollowedBy(s), s)
+		k.expiries.noteLeaderHolds(k.truthFollowedBy(s), s)
 	}
 	k.equalStates(k.truthFollowedBy(s), s, applied)
 }
@@ -176,11 +176,11 @@ func (k *checker) restoredStateIsRight(s *server) {
 		return
 	}
 	t := k.truthFollowedBy(s)
-	if s.checked >= uint64(len(t.chains)) {
-		k.w.fail(CheckChain, "%s restored a checkpoint at index %d of %s, but no replica has applied that index", s.name(), s.checked, t.id)
+	if s.checkedIndex >= uint64(len(t.chains)) {
+		k.w.fail(CheckChain, "%s restored a checkpoint at index %d of %s, but no replica has applied that index", s.name(), s.checkedIndex, t.id)
 		return
 	}
-	k.equalStates(t, s, s.checked)
+	k.equalStates(t, s, s.checkedIndex)
 	got, from := s.machine.State(), uint64(0)
 	if s.mayHaveRot() { // bypass the store for full blocks: the server must find any damage itself
 		k.storedRowsAreRight(s)
@@ -188,7 +188,7 @@ func (k *checker) restoredStateIsRight(s *server) {
 	}
 	n := int(got.RowCount() - from)
 	if !slices.EqualFunc(got.Rows(from, n), t.state.Rows(from, n), sameRow) {
-		k.w.fail(CheckReplay, "%s restored a checkpoint at index %d of %s whose history differs from a replay of the log", s.name(), s.checked, t.id)
+		k.w.fail(CheckReplay, "%s restored a checkpoint at index %d of %s whose history differs from a replay of the log", s.name(), s.checkedIndex, t.id)
 	}
 }
 
@@ -298,7 +298,7 @@ func (k *checker) apply(t *shardTruth, e *raftpb.Entry) {
 		k.w.hashResults(t.id, e.GetIndex(), results)
 		t.notePause(e.GetIndex(), k.w.now)
 		if slices.ContainsFunc(entry.Commands, func(c ledger.Command) bool { return c.Kind == ledger.CmdBarrier }) {
-			k.w.nemesis.barrier(t.id)
+			k.w.nemesis.strandAtBarrier(t.id)
 		}
 		k.traceEntry(t, e, entry, results)
 		before := t.ref.refPlacement
@@ -360,7 +360,7 @@ func (k *checker) followRows(t *shardTruth) {
 		k.holdsAreModelled(t)
 		k.noOverdraft(t)
 		k.onlyOverdrawsGoBelow(t)
-		k.conservation()
+		k.moneyIsConserved()
 	}
 }
 

@@ -169,8 +169,8 @@ func (k *checker) boundsOf(a *auditFact, known map[*content]int64) cutBounds {
 	b := cutBounds{lastIncludedAt: math.MinInt64, firstOmittedAt: math.MaxInt64}
 	for _, c := range k.w.load.order {
 		if k.auditIncludes(a, c) {
-			if c.firstAsk > b.lastIncludedAt {
-				b.lastIncludedAt, b.lastIncluded = c.firstAsk, c
+			if c.createdAt > b.lastIncludedAt {
+				b.lastIncludedAt, b.lastIncluded = c.createdAt, c
 			}
 			continue
 		}

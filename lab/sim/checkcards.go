@@ -75,7 +75,7 @@ func (f *walletFacts) at(index uint64) walletState {
 
 // follow checks the rows that an entry has added, and records the new state of each changed wallet.
 func (k *cardChecker) follow(t *shardTruth, rows []ledger.Row) {
-	k.shortages.entryEnds(t)
+	k.shortages.recheckAfterEntry(t)
 	if len(rows) == 0 {
 		return
 	}
@@ -99,11 +99,11 @@ func (k *cardChecker) follow(t *shardTruth, rows []ledger.Row) {
 
 // wallet returns a snapshot of an account of the reference model.
 func (s *refShard) wallet(a *refAccount) walletState {
-	w := walletState{limit: a.limit, prepared: a.pending, sums: ledger.Sums{
+	w := walletState{limit: a.limit, prepared: a.preparedCount, sums: ledger.Sums{
 		CreditsPosted: amountOf(a.in), DebitsPosted: amountOf(a.out),
 		CreditsPending: amountOf(a.incoming), DebitsPending: amountOf(a.reserved), Held: amountOf(a.held),
 	}}
-	if a.pending != 1 {
+	if a.preparedCount != 1 {
 		return w
 	}
 	for _, vote := range s.votes { // order does not matter: only one vote involves the account
@@ -224,8 +224,8 @@ func (k *cardChecker) sameWallets(t *shardTruth, state *ledger.State, whose stri
 	}
 	for id, want := range t.ref.holds { // order does not matter, except for which failure is reported
 		got, _ := state.Hold(id)
-		if got.Amount != amountOf(want.amount) || got.Rest != amountOf(want.rest) || got.Reserved != amountOf(want.reserved) || got.End != want.end {
-			k.w.fail(CheckHolds, "%s has hold %s as %+v, the model says %s of %s, %s reserved, until %d", whose, id, got, want.rest, want.amount, want.reserved, want.end)
+		if got.Amount != amountOf(want.amount) || got.Rest != amountOf(want.rest) || got.Reserved != amountOf(want.reserved) || got.End != want.expirySeconds {
+			k.w.fail(CheckHolds, "%s has hold %s as %+v, the model says %s of %s, %s reserved, until %d", whose, id, got, want.rest, want.amount, want.reserved, want.expirySeconds)
 		}
 	}
 }

@@ -66,7 +66,7 @@ func (k *checker) unsettled() string {
 
 // atEnd runs the checks that need an idle bank or the record of the whole run.
 func (k *checker) atEnd() {
-	k.conservation()
+	k.moneyIsConserved()
 	k.removedMembersAreRefused()
 	k.learnersAreRemoved()
 	k.accountsHaveOneOwner()
@@ -127,7 +127,7 @@ func (k *checker) outcomeIsAsReported(c *content) {
 		}
 	}
 	if committed > 0 {
-		k.countSpread(c)
+		k.countSpreadTransfer(c)
 	}
 	switch {
 	case committed != 0 && committed+prepared != len(c.participants):
@@ -136,7 +136,7 @@ func (k *checker) outcomeIsAsReported(c *content) {
 		k.w.fail(CheckDurable, "%s was told that %s committed, but it is not committed", c.toldBy, c.ID)
 	case c.told == txn.DecidedAborted && committed != 0:
 		k.w.fail(CheckFailure, "%s was told that %s aborted, but it is committed", c.toldBy, c.ID)
-	case c.unavailable && committed != 0 && c.asks == 1 && !c.sentDirectly:
+	case c.unavailable && committed != 0 && c.submissions == 1 && !c.sentDirectly:
 		// "Unavailable" applies to one submission, so it rules out a commit only if the transfer
 		// was not sent in any other way.
 		k.w.fail(CheckFailure, "%s was reported as unavailable (certainly not applied), but it is committed", c.ID)

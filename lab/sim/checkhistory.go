@@ -80,7 +80,7 @@ func (s *server) unrepaired() string {
 }
 
 // mayHaveRot reports whether a fault may have damaged the server's history.
-func (s *server) mayHaveRot() bool { return s.w.o.Rot || s.disk.historyHit }
+func (s *server) mayHaveRot() bool { return s.w.o.Rot || s.disk.historyDamaged }
 
 // awaitRepairs checks that an idle bank repairs its history within repairUs. In a run with more
 // damage than the bank tolerates, a repair may be impossible. Servers that stay damaged are

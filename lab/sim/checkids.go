@@ -99,7 +99,7 @@ func (s *submission) request() ledger.Operation {
 }
 
 // noteBegun records the new submissions whose id the caller chose. Only those need the id check.
-func (w *idWatch) begun(subs []*submission) {
+func (w *idWatch) noteBegun(subs []*submission) {
 	for _, s := range subs {
 		if op := s.request(); op != nil && w.c.w.load.originOf(op) == session.Chosen {
 			w.open[s.id] = append(w.open[s.id], s)
@@ -109,7 +109,7 @@ func (w *idWatch) begun(subs []*submission) {
 
 // noteEnded removes a finished submission. It checks that an id is refused as reused only if a
 // shard has accepted another payment under it.
-func (w *idWatch) ended(s *submission, r *session.Result) {
+func (w *idWatch) noteEnded(s *submission, r *session.Result) {
 	i := slices.Index(w.open[s.id], s)
 	if i < 0 {
 		return
@@ -128,7 +128,7 @@ func (w *idWatch) ended(s *submission, r *session.Result) {
 }
 
 // noteSent records an outgoing request. checkFlush checks its operations later.
-func (w *idWatch) sent(m wire.Message) {
+func (w *idWatch) noteSent(m wire.Message) {
 	if !w.c.w.o.IDCheck {
 		return
 	}
@@ -149,7 +149,7 @@ func (w *idWatch) sent(m wire.Message) {
 }
 
 // noteReceived tracks how promptly a cluster answers STATUS requests.
-func (w *idWatch) received(from shard.ID, m wire.Message) {
+func (w *idWatch) noteReceived(from shard.ID, m wire.Message) {
 	reply, ok := m.(*wire.Reply)
 	if !ok {
 		return
@@ -158,7 +158,7 @@ func (w *idWatch) received(from shard.ID, m wire.Message) {
 	sentAt, asked := w.statuses[reply.Request]
 	prompt := asked && now-sentAt < promptUs // the client ignores a reply after its timeout
 	if reply.Status != wire.StatusOK {
-		w.interrupted(from)
+		w.noteInterruption(from)
 	} else if prompt {
 		s, known := w.steady[from]
 		if !known || now-s.last >= promptUs {
@@ -171,7 +171,7 @@ func (w *idWatch) received(from shard.ID, m wire.Message) {
 
 // noteInterruption records an error reply or a failed connection, after which the client may skip
 // the cluster in its id check.
-func (w *idWatch) interrupted(id shard.ID) { delete(w.steady, id) }
+func (w *idWatch) noteInterruption(id shard.ID) { delete(w.steady, id) }
 
 // isResponsive reports whether a cluster has answered so promptly around the given time that the
 // client can neither have skipped it nor have timed out on it.
@@ -182,7 +182,7 @@ func (w *idWatch) isResponsive(id shard.ID, since int64) bool {
 
 // checkFlush checks the operations that a flush has sent: no other payment under the same id may be
 // committed, or be in flight from this client. It runs after the flush has reported its outcomes.
-func (w *idWatch) flushed() {
+func (w *idWatch) checkFlush() {
 	for _, s := range w.sending {
 		id := s.op.ID()
 		i := slices.IndexFunc(w.open[id], func(sub *submission) bool { return sub.request().Same(s.op) })

@@ -11,9 +11,9 @@ func TestOnlyPromptRepliesMakeAClusterResponsive(t *testing.T) {
 	for delayUs, want := range map[int64]bool{millisecond: true, 600 * millisecond: false} {
 		w := &world{o: Options{IDCheck: true}}
 		watch := newIDWatch(&clientProc{w: w})
-		watch.sent(&wire.StatusRequest{Header: wire.Header{Request: 1}})
+		watch.noteSent(&wire.StatusRequest{Header: wire.Header{Request: 1}})
 		w.now += delayUs
-		watch.received(1, &wire.Reply{Request: 1, Status: wire.StatusOK})
+		watch.noteReceived(1, &wire.Reply{Request: 1, Status: wire.StatusOK})
 		w.now += millisecond
 		if got := watch.isResponsive(1, w.now); got != want {
 			t.Errorf("after a reply that took %d µs, the cluster counts as responsive: %t, want the opposite", delayUs, got)

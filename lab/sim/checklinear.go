@@ -26,7 +26,7 @@ func (k *checker) accountsAreLinearizable() {
 		}
 		for _, l := range legs[a] {
 			c, amount := l.content, l.amount
-			op := linear.Op{Call: c.firstAsk, Return: linear.Never, Sums: linear.Sums{Out: amount}}
+			op := linear.Op{Call: c.createdAt, Return: linear.Never, Sums: linear.Sums{Out: amount}}
 			if l.credit {
 				op.Sums = linear.Sums{In: amount}
 			}

@@ -36,7 +36,7 @@ func (k *checker) resultsMatchModel(t *shardTruth, index uint64, entry *ledger.E
 		k.w.fail(CheckTime, "%s uses the time %d to expire holds, but the latest time in its log is %d", t.id, got, t.ref.timeNs)
 	}
 	if k.w.o.Cards {
-		t.ref.onShortage = func(short refShortage) { k.cards.shortages.found(t, short) }
+		t.ref.onShortage = func(short refShortage) { k.cards.shortages.record(t, short) }
 	}
 	n := 0
 	for i := range entry.Commands {
@@ -55,7 +55,7 @@ func (k *checker) resultsMatchModel(t *shardTruth, index uint64, entry *ledger.E
 // moneyIsConserved checks that the founding accounts always add up to their opening total. Shards
 // commit a transfer at different times: 30 may have left the payer and not yet reached the payee. A
 // transfer that one shard has committed therefore counts as posted on all shards.
-func (k *checker) conservation() {
+func (k *checker) moneyIsConserved() {
 	sum := new(big.Int)
 	for _, t := range k.shards {
 		if t.state.Genesis() == nil {

@@ -167,7 +167,7 @@ func (k *checker) shardWithPastOf(a shard.Account, readOn shard.ID) shard.ID {
 
 // pastBalancesAreRight checks the final balances and settings that a client has read for a past
 // moment.
-func (k *checker) pastBalancesAreRight(books *refBooks, f *pastBalanceFact) {
+func (k *checker) pastBalancesAreRight(books *refBooks, f *pastBalanceResult) {
 	var got, want []string
 	unknown := map[string]bool{} // accounts whose settings the server has not indexed yet
 	for _, a := range f.accounts {
@@ -205,7 +205,7 @@ func (k *checker) pastBalancesAreRight(books *refBooks, f *pastBalanceFact) {
 
 // periodIsRight checks that a statement's lines lead from its opening to its closing balance, and,
 // if it is final, that they are the model's payments in the order of their dates.
-func (k *checker) periodIsRight(books *refBooks, f *periodFact) {
+func (k *checker) periodIsRight(books *refBooks, f *periodResult) {
 	what := fmt.Sprintf("%s, statement of account %s from %d to %d", f.by, f.account.account, f.fromNs, f.toNs)
 	balance, _ := new(big.Int).SetString(f.opening, 10)
 	var got, want []uint64

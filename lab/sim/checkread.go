@@ -34,7 +34,7 @@ func (k *checker) readEnds(s *submission, by string, reply *wire.Reply) {
 	for i := range reply.Balances {
 		b := &reply.Balances[i]
 		k.w.tracef(by, "%s: read +%s -%s on account %d at index %d", s.name(), b.CreditsPosted, b.DebitsPosted, b.Account, reply.Applied)
-		k.showsNoFreeMoneyAsReserved(s, by, b, reply.Applied)
+		k.reservedAmountIsJustified(s, by, b, reply.Applied)
 		k.reads = append(k.reads, &readFact{
 			account: b.Account, request: s, by: by, end: k.w.now, readIndex: reply.Applied,
 			in: b.CreditsPosted, out: b.DebitsPosted,
@@ -98,9 +98,9 @@ func (k *checker) readsAreRight(known map[*content]int64, check Check) {
 	legs := k.postedLegs()
 	latest := k.latestShown(legs)
 	for _, r := range k.reads { // sorted by end time, so known already covers all earlier reads
-		if r.readIndex < r.request.floor {
+		if r.readIndex < r.request.appliedAtStart {
 			k.w.fail(check, "%s read account %d at index %d, but index %d was applied before the read began at %d ms",
-				r.by, r.account, r.readIndex, r.request.floor, r.request.start/millisecond)
+				r.by, r.account, r.readIndex, r.request.appliedAtStart, r.request.start/millisecond)
 			return
 		}
 		if !k.sumsArePossible(r, legs[r.account], nil) {
@@ -135,8 +135,8 @@ func (k *checker) latestShown(legs map[shard.Account][]postedLeg) map[*submissio
 	for _, r := range k.reads {
 		for i := range legs[r.account] {
 			l := &legs[r.account][i]
-			if l.content.firstAsk > latest[r.request] && k.visibilityOf(r, legs[r.account], l) == legShown {
-				latest[r.request] = l.content.firstAsk
+			if l.content.createdAt > latest[r.request] && k.visibilityOf(r, legs[r.account], l) == legShown {
+				latest[r.request] = l.content.createdAt
 			}
 		}
 	}

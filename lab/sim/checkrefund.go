@@ -177,14 +177,14 @@ func (k *checker) refundRefusalIsJustified(t *shardTruth, refund *content, reaso
 	f, payment := &k.refunds, k.paymentOf(refund)
 	switch {
 	case payment == nil:
-	case reason == ledger.ReasonNoPayment && f.acceptedAt[payment] < refund.firstAsk:
+	case reason == ledger.ReasonNoPayment && f.acceptedAt[payment] < refund.createdAt:
 		k.w.fail(CheckRefunds, "%s found no payment for the refund %s, but %s had committed before the refund was sent", t.id, refund.ID, payment.ID)
 	case reason == ledger.ReasonRefundExceeded:
 		for _, leg := range refund.op.RefundedLegs() {
 			sum := k.refunded(payment, leg, func(r *content) bool {
 				// Count this refund, and the refunds that t voted for and that were not yet aborted
 				// when this refund was first sent.
-				return r == refund || slices.Contains(f.votedYes[r], t.id) && (f.abortedAt[r] == 0 || f.abortedAt[r] >= refund.firstAsk)
+				return r == refund || slices.Contains(f.votedYes[r], t.id) && (f.abortedAt[r] == 0 || f.abortedAt[r] >= refund.createdAt)
 			})
 			if sum.Cmp(ledger.TransferOf(&payment.op[leg]).Amount.Big()) > 0 {
 				return

@@ -101,12 +101,12 @@ func (k *checker) refusalIsJustified(t *shardTruth, r *ledger.Row) {
 			continue
 		}
 		// An amount above 64 bits (Hi != 0) is more than any founding account has.
-		if least := k.minSpendableSince(n.account, c.firstAsk); n.amount.Hi != 0 || least < 0 || uint64(least) < n.amount.Lo {
+		if least := k.minSpendableSince(n.account, c.createdAt); n.amount.Hi != 0 || least < 0 || uint64(least) < n.amount.Lo {
 			return
 		}
 	}
 	k.w.fail(CheckRefusal, "%s was refused for insufficient funds, but account %d could pay at every instant since the first submission at %d ms",
-		operationText(c.op), o.Account, c.firstAsk/millisecond)
+		operationText(c.op), o.Account, c.createdAt/millisecond)
 }
 
 // minSpendableSince returns the lowest spendable amount that an account has had since the given

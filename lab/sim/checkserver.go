@@ -114,14 +114,14 @@ type synced struct {
 }
 
 // beginWrite notes that a write has begun: entries that it replaces may be gone from now on.
-func (y *synced) writing(entries []*raftpb.Entry) {
+func (y *synced) beginWrite(entries []*raftpb.Entry) {
 	if len(entries) > 0 {
 		y.terms = y.terms[:min(uint64(len(y.terms)), entries[0].GetIndex()-1)]
 	}
 }
 
 // endWrite notes that a synced write has ended.
-func (y *synced) written(hs *raftpb.HardState, entries []*raftpb.Entry) {
+func (y *synced) endWrite(hs *raftpb.HardState, entries []*raftpb.Entry) {
 	if hs != nil {
 		y.term, y.vote, y.commit = hs.GetTerm(), hs.GetVote(), hs.GetCommit()
 	}
@@ -135,7 +135,7 @@ func (y *synced) written(hs *raftpb.HardState, entries []*raftpb.Entry) {
 // completeInstall updates the record if the server has finished installing a checkpoint from
 // another replica. checkpointOnDisk is the index of the server's current checkpoint. The function
 // does nothing until that index has reached y.installing.
-func (y *synced) installed(checkpointOnDisk uint64) {
+func (y *synced) completeInstall(checkpointOnDisk uint64) {
 	i := y.installing
 	if i == 0 || checkpointOnDisk < i {
 		return
@@ -163,7 +163,7 @@ func (k *checker) keptSyncedData(s *server, hs *raftpb.HardState) {
 			s.name(), hs.GetTerm(), hs.GetVote(), y.term, y.vote)
 	}
 	checkpointOnDisk := s.store.Last().Index
-	y.installed(checkpointOnDisk)
+	y.completeInstall(checkpointOnDisk)
 	first, _ := s.log.FirstIndex()
 	if checkpointOnDisk < y.checkpoint || first > checkpointOnDisk+1 {
 		k.w.fail(CheckRecovery, "%s restarted with a checkpoint at index %d and a log that begins at %d; the checkpoint must be at %d or later, and the log must follow it without a gap",
@@ -200,7 +200,7 @@ func (k *checker) noStartOnDamage(s *server, fatal *damage) {
 // known to have lost data. It must not join with a wiped disk. Nor may it join after a peer has
 // shown that its disk is out of date, for example because the peer remembers an acknowledgement of
 // entry 90 and the server's log now ends at 70.
-func (k *checker) mayTakePart(s *server) {
+func (k *checker) joinIsAllowed(s *server) {
 	// A wipe gives a server a new Raft id, so the server may join if the group has added that id as
 	// a new member. This happens in a split, where the child's servers first join the parent as
 	// Raft learners. Until the split takes effect, the child's truth is nil.
@@ -215,7 +215,7 @@ func (k *checker) mayTakePart(s *server) {
 }
 
 // setFinishDeadlines sets a deadline for every transfer that is prepared when the faults end.
-func (k *checker) nothingStaysPrepared() {
+func (k *checker) setFinishDeadlines() {
 	for _, t := range k.shards {
 		for _, id := range t.state.Prepared() {
 			k.expectFinishInTime(t, id)

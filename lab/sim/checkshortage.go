@@ -28,14 +28,14 @@ type shortages struct {
 }
 
 // record notes a shortage that the reference model has just found.
-func (s *shortages) found(t *shardTruth, short refShortage) {
+func (s *shortages) record(t *shardTruth, short refShortage) {
 	s.inEntry = append(s.inEntry, short)
 	s.markIfReal(t, short)
 }
 
 // recheckAfterEntry evaluates the entry's shortages again, because a leader looks at the accounts
 // only after it has applied the whole entry.
-func (s *shortages) entryEnds(t *shardTruth) {
+func (s *shortages) recheckAfterEntry(t *shardTruth) {
 	for _, short := range s.inEntry {
 		s.markIfReal(t, short)
 	}

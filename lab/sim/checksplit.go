@@ -117,7 +117,7 @@ func (k *checker) planIsOpen(t *shardTruth, p ledger.Plan) {
 func (k *checker) planMayClose(first *shardTruth, p ledger.Plan) {
 	switch {
 	case first.ref.carriedOut(p):
-	case k.truth(p.Split.Parent).ref.cancelled >= p.Number:
+	case k.truth(p.Split.Parent).ref.lastCancelledPlan >= p.Number:
 		k.w.count("split", "plans cancelled", 1)
 	default:
 		k.w.fail(CheckPlacement, "%s closes the plan %+v, which its parent has neither carried out nor cancelled", first.id, p)
@@ -131,7 +131,7 @@ func (k *checker) split(parent *shardTruth, s shard.Split) *shardTruth {
 	if i := slices.IndexFunc(k.shards, func(t *shardTruth) bool { return t.ref.level < ledger.LevelFacts }); i >= 0 {
 		w.fail(CheckPlacement, "%s splits, but %s is at format level %d; a split needs LevelFacts on all shards", parent.id, k.shards[i].id, k.shards[i].ref.level)
 	}
-	if parent.version() != w.table.Version()+1 || w.grown(s) != nil {
+	if parent.version() != w.table.Version()+1 || w.applySplit(s) != nil {
 		w.violated(CheckPlacement, "%s creates version %d with the split %s, which cannot follow the bank's splits %v", parent.id, parent.version(), s, w.table.Splits())
 		w.stopped = true
 		return nil
@@ -264,7 +264,7 @@ func (k *checker) countSplit(parent, child *shardTruth) {
 // SPLIT, through an entry or a checkpoint. before is the server's previous applied index.
 func (k *checker) noteSplitReached(s *server, before uint64) {
 	if split, since, ok := k.w.table.Origin(s.shard); ok {
-		if t := k.truth(s.shard); t.versionAt(before) < since && t.versionAt(s.checked) >= since {
+		if t := k.truth(s.shard); t.versionAt(before) < since && t.versionAt(s.checkedIndex) >= since {
 			k.w.nemesis.aim(split, s)
 		}
 	}

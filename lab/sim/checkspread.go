@@ -102,7 +102,7 @@ func (k *checker) oneRivalIsPaid(race contention) {
 // transfer has reserved 30 on the account, and another participant voted no before the read began.
 // The 30 are then free, even if the account's shard has not heard of that vote. The read must find
 // this out, and must not show them as reserved.
-func (k *checker) showsNoFreeMoneyAsReserved(s *submission, by string, b *wire.Balance, readIndex uint64) {
+func (k *checker) reservedAmountIsJustified(s *submission, by string, b *wire.Balance, readIndex uint64) {
 	if b.DebitsPending.IsZero() {
 		return
 	}
@@ -122,7 +122,7 @@ func (k *checker) showsNoFreeMoneyAsReserved(s *submission, by string, b *wire.B
 }
 
 // countSpreadTransfer counts a committed transfer in the run's report if it is a spread transfer.
-func (k *checker) countSpread(c *content) {
+func (k *checker) countSpreadTransfer(c *content) {
 	if len(c.participants) > 2 {
 		k.w.count("transfer", "committed on three or more shards", 1)
 	}

@@ -26,18 +26,18 @@ import (
 
 // clerks holds the settings and the results of the clerks' workload.
 type clerks struct {
-	rng       random
-	share     float64 // fraction of the clients' operations
-	holding   float64 // probability that a payment is drawn from deposits, holds and captures only
-	upgrade   upgrade
-	sweeps    []*sweep
-	sweepRng  random
-	accounts  []ledger.Named
-	holds     []placedHold
-	revoked   []*submission       // acknowledged revocations
-	texts     []ledger.TransferID // operations that were sent with text
-	erased    []*submission       // acknowledged erasures
-	sentTexts []sentText
+	rng        random
+	share      float64 // fraction of the clients' operations
+	holdChance float64 // probability that a payment is drawn from deposits, holds and captures only
+	upgrade    upgrade
+	sweeps     []*sweep
+	sweepRng   random
+	accounts   []ledger.Named
+	holds      []placedHold
+	revoked    []*submission       // acknowledged revocations
+	texts      []ledger.TransferID // operations that were sent with text
+	erased     []*submission       // acknowledged erasures
+	sentTexts  []sentText
 
 	backupAtUs int64 // when the next backup is due
 }
@@ -62,9 +62,9 @@ var clerkCurrencies = func() (all []shard.Currency) {
 func newClerks(w *world) clerks {
 	c := clerks{rng: newRandom(w.o.Seed, "clerks"), sweepRng: newRandom(w.o.Seed, "sweeps")}
 	if slices.Contains(w.o.Faults, string(faultBriefJump)) { // this fault needs many holds
-		c.share, c.holding, c.upgrade = 0.6, 0.7, drawUpgrade(w)
+		c.share, c.holdChance, c.upgrade = 0.6, 0.7, drawUpgrade(w)
 	} else if c.rng.chance(0.5) {
-		c.holding = pick(c.rng, []float64{0, 0.7})
+		c.holdChance = pick(c.rng, []float64{0, 0.7})
 		c.share = c.rng.Float64() * 0.6
 		c.upgrade = drawUpgrade(w)
 	}
@@ -75,7 +75,7 @@ func newClerks(w *world) clerks {
 }
 
 // beginClerkOperation starts one random operation of the clerks' workload.
-func (l *workload) clerk(c *clientProc) {
+func (l *workload) beginClerkOperation(c *clientProc) {
 	k := &l.clerks
 	// Each of the first five cases may begin an operation, and is true if it did.
 	switch n := k.rng.IntN(100); {
@@ -161,7 +161,7 @@ func (l *workload) drawParts() ledger.Operation {
 	pay := part(a.Number, b.Number, a.Currency, 20)
 	var op ledger.Operation
 	n := k.rng.IntN(10)
-	if k.rng.chance(k.holding) {
+	if k.rng.chance(k.holdChance) {
 		n = pick(k.rng, []int{0, 6, 6, 7, 7}) // deposit, hold, capture
 	}
 	switch {
@@ -260,7 +260,7 @@ func (k *clerks) noteOutcome(c *content, r *session.Result) {
 // timeIsNotAheadOfMajority checks that a minority of fast clocks cannot advance a shard's time: an
 // entry's time must not be later than what a majority of the shard's clocks can have shown.
 func (k *checker) timeIsNotAheadOfMajority(t *shardTruth, e *ledger.Entry) {
-	if most := k.majorityTime(t, func(s *server) int64 { return s.aheadNs }); e.TimeNs > most {
+	if most := k.majorityTime(t, func(s *server) int64 { return s.maxAheadNs }); e.TimeNs > most {
 		k.w.fail(CheckModel, "an entry of %s has the time %d s, but no majority of its clocks has been past %d s", t.id, e.TimeNs/1e9, most/1e9)
 	}
 }
@@ -286,7 +286,7 @@ func (k *checker) clerksAreRight() {
 			k.sameHolds(t, s.machine.State(), s.name())
 			k.cards.sameWallets(t, s.machine.State(), s.name())
 			k.sameChart(t, s.machine.State(), s.name())
-			k.factsAreRight(t, s)
+			k.recordedSettingsAreRight(t, s)
 			k.metadataIsRight(t, s)
 			k.cutsAreRight(t, s)
 			k.revocationsAreRight(t, s)
@@ -306,7 +306,7 @@ func (k *checker) clerksAreRight() {
 		// been serving long enough for the leader to learn their time.
 		right := 0
 		for _, s := range k.w.serversOf(t.id) {
-			if s.up && s.machine != nil && s.clockNs == 0 && !s.bootedInJump && k.w.now-s.servingSinceUs > second {
+			if s.up && s.machine != nil && s.lastingJumpNs == 0 && !s.bootedInJump && k.w.now-s.servingSinceUs > second {
 				right++
 			}
 		}

@@ -98,14 +98,14 @@ func (c *clientProc) scheduleFlush() {
 func (c *clientProc) flush() {
 	c.flushDue = false
 	c.driver.Flush()
-	c.ids.flushed()
+	c.ids.checkFlush()
 }
 
 // ask registers an operation that the driver has begun, so that its outcomes are passed to
 // deliverOutcome.
 func (c *clientProc) ask(op session.OpID, subs ...*submission) {
 	c.driver.Await(op, len(subs), (*awaitedOp)(&subs))
-	c.ids.begun(subs)
+	c.ids.noteBegun(subs)
 	c.w.check.actors.noteSubmissions(c, subs)
 	c.chooseCaller()
 	c.busy++
@@ -140,7 +140,7 @@ func (c *clientProc) Send(k *conn, ms []wire.Message) {
 		case *wire.InquireRequest:
 			c.w.check.cards.forcedIsNotPoisoned(c.name(), m)
 		}
-		c.ids.sent(m)
+		c.ids.noteSent(m)
 		c.w.net.request(k, m)
 	}
 }
@@ -157,17 +157,17 @@ func (c *clientProc) Step(a *awaitedOp, st *session.Step) {
 // Committed implements session.Host.
 func (c *clientProc) Committed(a *awaitedOp, r *session.Committed, last bool) {
 	for n := range r.Count {
-		c.ended(a, r.Place(n), &session.Result{Decision: txn.DecidedCommitted, Explanation: txn.Explanation{CommitNs: r.CommitNs}}, last && n+1 == r.Count)
+		c.deliverOutcome(a, r.Place(n), &session.Result{Decision: txn.DecidedCommitted, Explanation: txn.Explanation{CommitNs: r.CommitNs}}, last && n+1 == r.Count)
 	}
 }
 
 // Done implements session.Host.
 func (c *clientProc) Done(a *awaitedOp, d *session.Done, last bool) {
-	c.ended(a, d.Place, &d.Result, last)
+	c.deliverOutcome(a, d.Place, &d.Result, last)
 }
 
 // deliverOutcome passes an outcome to the workload. It checks that no submission gets two outcomes.
-func (c *clientProc) ended(a *awaitedOp, place uint32, r *session.Result, last bool) {
+func (c *clientProc) deliverOutcome(a *awaitedOp, place uint32, r *session.Result, last bool) {
 	sub := (*a)[place]
 	if sub == nil {
 		c.w.fail(CheckAgreement, "%s received a second outcome for transfer %d of a batch, want exactly one", c.name(), place)
@@ -177,8 +177,8 @@ func (c *clientProc) ended(a *awaitedOp, place uint32, r *session.Result, last b
 	if last {
 		c.busy--
 	}
-	c.ids.ended(sub, r)
-	c.w.load.done(c, sub, r)
+	c.ids.noteEnded(sub, r)
+	c.w.load.handleResult(c, sub, r)
 }
 
 // Crash implements session.Host.
@@ -202,7 +202,7 @@ func (c *clientProc) die(how string) {
 	c.up = false
 	c.boot++
 	c.w.tracef(c.name(), "dies %s", how)
-	c.w.net.clientDied(c)
+	c.w.net.breakClientConns(c)
 	wait := c.rng.between(0, 8*second)
 	if c.w.faultsStopped {
 		wait = 0
@@ -221,7 +221,7 @@ func (c *clientProc) disarm() {
 // connected, down and receive pass the events of a connection to the driver.
 func (c *clientProc) connected(k *conn) {
 	// Imitate the handshake, in which the server sends its placement table.
-	if m := k.server.machine; m != nil && c.w.growing.hello {
+	if m := k.server.machine; m != nil && c.w.growing.tableOnConnect {
 		c.driver.Adopt(c.w.keys.SignTable(m.State().Table().Splits()))
 	}
 	c.driver.Up(k.server.id, k)
@@ -229,13 +229,13 @@ func (c *clientProc) connected(k *conn) {
 }
 
 func (c *clientProc) down(k *conn, why string) {
-	c.ids.interrupted(k.server.shard)
+	c.ids.noteInterruption(k.server.shard)
 	c.driver.Down(k.server.id, k, route.CauseOther, why)
 	c.scheduleFlush()
 }
 
 func (c *clientProc) receive(k *conn, m wire.Message) {
-	c.ids.received(k.server.shard, m)
+	c.ids.noteReceived(k.server.shard, m)
 	c.driver.Receive(k.server.id, k, m)
 	c.scheduleFlush()
 }

@@ -32,16 +32,16 @@ const (
 
 // wallClock is a machine's wall clock, described by its offsets from true time.
 type wallClock struct {
-	clockNs int64 // the offset from the latest lasting jump
-	briefNs int64 // the offset from a brief jump in progress
+	lastingJumpNs int64 // the offset from the latest lasting jump
+	briefJumpNs   int64 // the offset from a brief jump in progress
 	// maxAheadNs is the furthest that the clock has ever been ahead of true time. maxLastingAheadNs
 	// is the furthest that the server was allowed to follow it: brief jumps count only if the
 	// server could not detect them (see bootedInJump).
-	aheadNs, lastingNs int64
-	behindNs           int64 // the furthest that the clock has been behind; negative or 0
+	maxAheadNs, maxLastingAheadNs int64
+	maxBehindNs                   int64 // the furthest that the clock has been behind; negative or 0
 	// savedOffsetNs is the trusted offset that the server saved for its next start. A power failure
 	// resets it to nil.
-	offsetNs *int64
+	savedOffsetNs *int64
 	// bootedInJump is set if the server ever started during a brief jump without a saved offset,
 	// and so could not detect the jump.
 	bootedInJump bool
@@ -49,21 +49,21 @@ type wallClock struct {
 
 // readClocks returns what the machine's clocks show, and records the extremes for the checkers.
 func (s *server) readClocks() eventloop.ClockReading {
-	lastingErrorNs := s.skewNs + s.clockNs
-	s.aheadNs, s.lastingNs = max(s.aheadNs, lastingErrorNs+s.briefNs), max(s.lastingNs, lastingErrorNs)
-	s.behindNs = min(s.behindNs, lastingErrorNs+s.briefNs)
-	if s.offsetNs == nil && s.briefNs != 0 {
-		s.bootedInJump, s.lastingNs = true, max(s.lastingNs, lastingErrorNs+s.briefNs)
+	lastingErrorNs := s.skewNs + s.lastingJumpNs
+	s.maxAheadNs, s.maxLastingAheadNs = max(s.maxAheadNs, lastingErrorNs+s.briefJumpNs), max(s.maxLastingAheadNs, lastingErrorNs)
+	s.maxBehindNs = min(s.maxBehindNs, lastingErrorNs+s.briefJumpNs)
+	if s.savedOffsetNs == nil && s.briefJumpNs != 0 {
+		s.bootedInJump, s.maxLastingAheadNs = true, max(s.maxLastingAheadNs, lastingErrorNs+s.briefJumpNs)
 	}
-	return eventloop.ClockReading{WallNs: s.w.wallUs()*1000 + lastingErrorNs + s.briefNs, MonotonicNs: s.w.now * 1000}
+	return eventloop.ClockReading{WallNs: s.w.wallUs()*1000 + lastingErrorNs + s.briefJumpNs, MonotonicNs: s.w.now * 1000}
 }
 
 // saveClock keeps the server's trusted offset, as package daemon does in the data directory.
 func (s *server) saveClock() {
-	if s.offsetNs == nil {
-		s.offsetNs = new(int64)
+	if s.savedOffsetNs == nil {
+		s.savedOffsetNs = new(int64)
 	}
-	*s.offsetNs = s.eventLoop.ClockOffset()
+	*s.savedOffsetNs = s.eventLoop.ClockOffset()
 }
 
 // planBriefJumps lets wall clocks jump and return throughout the safety phase, in half of the
@@ -96,12 +96,12 @@ func (w *world) jumpBriefly(rng random) {
 		w.count("bank", "brief jumps "+direction+" with open holds, "+which, 1)
 	}
 	for _, s := range servers {
-		s.briefNs = jumpNs
+		s.briefJumpNs = jumpNs
 		w.tracef(s.name(), "its clock jumps by %d s for a moment", jumpNs/1e9)
 	}
 	w.after(rng.between(100*millisecond, maxBriefUs), func() {
 		for _, s := range servers {
-			s.briefNs = 0
+			s.briefJumpNs = 0
 		}
 	})
 }
@@ -119,7 +119,7 @@ func (k *checker) majorityTime(t *shardTruth, aheadNs func(*server) int64) int64
 
 // lastingTime is majorityTime without brief jumps. A child begins with its parent's time.
 func (k *checker) lastingTime(t *shardTruth) int64 {
-	return max(t.times.inheritedNs, k.majorityTime(t, func(s *server) int64 { return s.lastingNs }))
+	return max(t.times.inheritedNs, k.majorityTime(t, func(s *server) int64 { return s.maxLastingAheadNs }))
 }
 
 // holdDoesNotExpireEarly checks the promise that a brief clock jump does not shorten a hold. Three
@@ -138,8 +138,8 @@ func (k *checker) holdDoesNotExpireEarly(t *shardTruth, r *ledger.Row) {
 		what, end = "the hold was refused", int64(record.UserData)
 	case record.Kind == ledger.KindCapture: // UserData is the hold's row plus 1
 		for _, h := range t.ref.holds { // order does not matter: rows are unique
-			if h.row+1 == record.UserData && h.number == record.Debit {
-				what, end = "the capture was refused", h.end
+			if h.row+1 == record.UserData && h.payerNumber == record.Debit {
+				what, end = "the capture was refused", h.expirySeconds
 			}
 		}
 	}

@@ -46,8 +46,8 @@ type inode struct {
 	old map[int64][]byte
 	// lost has the durable content of each sector whose sync failed. As on Linux, the cache marks
 	// these sectors clean, so a later sync skips them unless they are written again.
-	lost    map[int64][]byte
-	durable int64 // the file's durable size
+	lost        map[int64][]byte
+	durableSize int64 // the file's durable size
 	// badSectors cannot be read until they are written as a whole.
 	badSectors []int64
 }
@@ -67,11 +67,11 @@ type disk struct {
 	note   diskNote
 	names  map[string]*inode // files by path; directories are in dirs
 	// durableNames is the durable version of names, and pending has the changes that it lacks.
-	platter map[string]*inode
-	pending []nameOp
-	dirs    map[string]bool
-	locked  bool
-	tables  map[string]*store.MemoryTable // the in-memory replacements for Pebble, by path
+	durableNames map[string]*inode
+	pending      []nameOp
+	dirs         map[string]bool
+	locked       bool
+	tables       map[string]*store.MemoryTable // the in-memory replacements for Pebble, by path
 
 	// dieAfter, if not 0, counts down the modifying operations until the process crashes. With
 	// diePower, that crash is a power failure.
@@ -84,7 +84,7 @@ type disk struct {
 	full, noFiles           bool
 	damages                 []*damage
 	// historyDamaged says that damageFile has struck a history file, which the server can repair.
-	historyHit bool
+	historyDamaged bool
 	// misread makes the next read of a whole log segment return a wrong sector. didMisread records
 	// that this has happened to the current process.
 	misread, didMisread bool
@@ -111,12 +111,12 @@ const (
 )
 
 func newDisk(rng random, note diskNote) *disk {
-	return &disk{rng: rng, note: note, names: map[string]*inode{}, platter: map[string]*inode{}, dirs: map[string]bool{"/": true},
+	return &disk{rng: rng, note: note, names: map[string]*inode{}, durableNames: map[string]*inode{}, dirs: map[string]bool{"/": true},
 		tables: map[string]*store.MemoryTable{}}
 }
 
 // crashIfDue crashes the process if dieAfter runs out. Modifying operations call it first.
-func (d *disk) step() {
+func (d *disk) crashIfDue() {
 	if d.dieAfter == 0 {
 		return
 	}
@@ -153,7 +153,7 @@ func (d *disk) syncFails() bool {
 }
 
 // countDown decrements a countdown and reports whether it has just reached 0. At 0 it is inactive.
-func due(countdown *int) bool {
+func countDown(countdown *int) bool {
 	if *countdown == 0 {
 		return false
 	}
@@ -169,10 +169,10 @@ func (d *disk) crash() {
 		keep = d.rng.IntN(len(d.pending) + 1)
 	}
 	for _, op := range d.pending[:keep] {
-		d.write(d.platter, op)
+		d.applyNameOp(d.durableNames, op)
 	}
 	d.pending = nil
-	d.names = maps.Clone(d.platter)
+	d.names = maps.Clone(d.durableNames)
 	loss := pick(d.rng, []float64{0.5, 0.5, 0.05})
 	for _, name := range slices.Sorted(maps.Keys(d.names)) {
 		d.names[name].crash(d.rng, loss)
@@ -182,7 +182,7 @@ func (d *disk) crash() {
 }
 
 // applyNameOp applies op to a map of files by path.
-func (d *disk) write(to map[string]*inode, op nameOp) {
+func (d *disk) applyNameOp(to map[string]*inode, op nameOp) {
 	for i, name := range op.names {
 		if op.files[i] == nil {
 			delete(to, name)
@@ -195,7 +195,7 @@ func (d *disk) write(to map[string]*inode, op nameOp) {
 // change applies a nameOp, which becomes durable at the next sync of a directory.
 func (d *disk) change(names []string, files []*inode) {
 	op := nameOp{names: names, files: files}
-	d.write(d.names, op)
+	d.applyNameOp(d.names, op)
 	d.pending = append(d.pending, op)
 }
 
@@ -208,10 +208,10 @@ func (n *inode) crash(rng random, loss float64) {
 			}
 		}
 	}
-	if int64(len(n.data)) > n.durable && rng.chance(loss) {
-		n.data = n.data[:n.durable]
+	if int64(len(n.data)) > n.durableSize && rng.chance(loss) {
+		n.data = n.data[:n.durableSize]
 	}
-	n.old, n.lost, n.durable = nil, nil, int64(len(n.data))
+	n.old, n.lost, n.durableSize = nil, nil, int64(len(n.data))
 }
 
 func (n *inode) restore(sector int64, old []byte) {
@@ -247,7 +247,7 @@ func (n *inode) writeAt(p []byte, off int64) {
 	n.badSectors = slices.DeleteFunc(n.badSectors, func(s int64) bool { return off <= s*sectorBytes && (s+1)*sectorBytes <= end })
 }
 
-func (n *inode) sync() { n.old, n.durable = nil, int64(len(n.data)) }
+func (n *inode) sync() { n.old, n.durableSize = nil, int64(len(n.data)) }
 
 // failSync imitates a failed fsync: the dirty sectors are marked clean without being written.
 func (n *inode) failSync() {
@@ -270,7 +270,7 @@ func (d *disk) find(op, name string) (*inode, error) {
 
 // Create implements vfs.FS.
 func (d *disk) Create(name string, _ vfs.DiskWriteCategory) (vfs.File, error) {
-	d.step()
+	d.crashIfDue()
 	if d.noFiles {
 		return nil, pathError("create", name, errNoFiles)
 	}
@@ -285,7 +285,7 @@ func (d *disk) Create(name string, _ vfs.DiskWriteCategory) (vfs.File, error) {
 
 // Link implements vfs.FS.
 func (d *disk) Link(oldname, newname string) error {
-	d.step()
+	d.crashIfDue()
 	n, err := d.find("link", oldname)
 	if err != nil {
 		return err
@@ -331,7 +331,7 @@ func (d *disk) OpenDir(name string) (vfs.File, error) {
 
 // Remove implements vfs.FS.
 func (d *disk) Remove(name string) error {
-	d.step()
+	d.crashIfDue()
 	if _, err := d.find("remove", name); err != nil {
 		return err
 	}
@@ -342,7 +342,7 @@ func (d *disk) Remove(name string) error {
 
 // RemoveAll implements vfs.FS.
 func (d *disk) RemoveAll(dir string) error {
-	d.step()
+	d.crashIfDue()
 	d.note(opRemoveAll, dir, 0, 0)
 	within := func(name string) bool { return name == dir || strings.HasPrefix(name, dir+"/") }
 	for _, name := range slices.Sorted(maps.Keys(d.names)) {
@@ -358,7 +358,7 @@ func (d *disk) RemoveAll(dir string) error {
 
 // Rename implements vfs.FS.
 func (d *disk) Rename(oldname, newname string) error {
-	d.step()
+	d.crashIfDue()
 	n, err := d.find("rename", oldname)
 	if err != nil {
 		return err

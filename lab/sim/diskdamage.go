@@ -32,10 +32,10 @@ import (
 // wipe empties the disk, as if it had been swapped for a new one.
 func (d *disk) wipe() {
 	d.release()
-	d.names, d.platter, d.pending = map[string]*inode{}, map[string]*inode{}, nil
+	d.names, d.durableNames, d.pending = map[string]*inode{}, map[string]*inode{}, nil
 	d.dirs = map[string]bool{"/": true}
 	d.tables = map[string]*store.MemoryTable{}
-	d.damages, d.historyHit = nil, false
+	d.damages, d.historyDamaged = nil, false
 }
 
 // diskCopy is a copy of a data directory.
@@ -63,8 +63,8 @@ func (d *disk) restore(c diskCopy) {
 	d.wipe()
 	d.tables, d.dirs = c.tables, maps.Clone(c.dirs)
 	for name, data := range c.files { // order does not matter: it fills maps
-		n := &inode{data: data, durable: int64(len(data))}
-		d.names[name], d.platter[name] = n, n
+		n := &inode{data: data, durableSize: int64(len(data))}
+		d.names[name], d.durableNames[name] = n, n
 	}
 }
 
@@ -111,7 +111,7 @@ func (d *disk) fatal() *damage {
 //
 // Damage in a newer state directory still counts: the server is fetching a checkpoint into it, and
 // may read it later.
-func (d *disk) opened() {
+func (d *disk) forgetHarmlessDamage() {
 	current := d.currentState()
 	d.damages = slices.DeleteFunc(d.damages, func(x *damage) bool {
 		state := stateOf(x.name)
@@ -139,7 +139,7 @@ func (d *disk) stillHas(x *damage) bool {
 		// may create the file and then fail because it has no content.
 		return d.dirs[path.Dir(x.name)] && (n == nil || len(n.data) == 0)
 	}
-	if n != x.node && d.platter[x.name] != x.node {
+	if n != x.node && d.durableNames[x.name] != x.node {
 		return false // the file was durably removed or replaced
 	}
 	if len(x.node.data) == len(x.after) && len(x.after) < len(x.before) {
@@ -291,7 +291,7 @@ func durableBlocks(segment []byte, n *inode) []block {
 			break
 		}
 		end := blockHeadBytes + int(length)
-		if crc32.Update(seed, table, raw[8:end]) != le.Uint32(raw[4:]) || !n.durableFrom(from, from+end) {
+		if crc32.Update(seed, table, raw[8:end]) != le.Uint32(raw[4:]) || !n.isRangeDurable(from, from+end) {
 			break
 		}
 		blocks = append(blocks, block{from, from + end, int(le.Uint64(raw[blockSyncedAt:]))})
@@ -301,7 +301,7 @@ func durableBlocks(segment []byte, n *inode) []block {
 }
 
 // isRangeDurable reports whether all sectors of the byte range [from, to) are durable.
-func (n *inode) durableFrom(from, to int) bool {
+func (n *inode) isRangeDurable(from, to int) bool {
 	for s := int64(from / sectorBytes); s*sectorBytes < int64(to); s++ {
 		_, unsynced := n.old[s]
 		_, failed := n.lost[s]
@@ -319,18 +319,18 @@ func (d *disk) damageFile(f fault, generation uint64) {
 	name := pick(d.rng, names)
 	n := d.names[name]
 	x := &damage{fault: f, name: name, node: n, before: bytes.Clone(n.data), fatal: d.fatalIn(name, f, generation)}
-	d.historyHit = d.historyHit || strings.HasPrefix(path.Base(name), "history-")
+	d.historyDamaged = d.historyDamaged || strings.HasPrefix(path.Base(name), "history-")
 	switch f {
 	case faultMissing:
 		x.node = nil
 		delete(d.names, name)
-		delete(d.platter, name)
+		delete(d.durableNames, name)
 	case faultTruncate:
 		if len(n.data) == 0 {
 			return
 		}
 		n.data = n.data[:d.rng.IntN(len(n.data))]
-		n.durable = min(n.durable, int64(len(n.data)))
+		n.durableSize = min(n.durableSize, int64(len(n.data)))
 	default:
 		clear(n.data)
 	}

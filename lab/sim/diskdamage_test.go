@@ -216,7 +216,7 @@ func TestSuccessfulStartForgetsMissingFiles(t *testing.T) {
 		if d.damaged() == nil {
 			t.Errorf("%s is missing, but the disk reports no damage", name)
 		}
-		d.opened()
+		d.forgetHarmlessDamage()
 		if (d.damaged() == nil) != ended {
 			t.Errorf("%s is missing after a start: got the damage %v, want it forgotten: %t", name, d.damaged(), ended)
 		}

@@ -34,7 +34,7 @@ func (f *file) Read(p []byte) (int, error) {
 // ReadAt implements vfs.File.
 func (f *file) ReadAt(p []byte, off int64) (int, error) {
 	f.disk.note(opRead, f.name, off, len(p))
-	if due(&f.disk.failReadAt) {
+	if countDown(&f.disk.failReadAt) {
 		return 0, pathError("read", f.name, errIO)
 	}
 	if !f.node.readable(off, len(p)) {
@@ -75,9 +75,9 @@ func (f *file) WriteAt(p []byte, off int64) (int, error) {
 	if f.disk.dieAfter == 1 && f.disk.rng.chance(0.5) {
 		f.write(p[:f.disk.rng.IntN(len(p)+1)], off)
 	}
-	f.disk.step()
+	f.disk.crashIfDue()
 	switch {
-	case due(&f.disk.failWriteAt):
+	case countDown(&f.disk.failWriteAt):
 		f.write(p[:f.disk.rng.IntN(len(p)+1)], off)
 		return 0, pathError("write", f.name, errIO)
 	case f.disk.full && off+int64(len(p)) > int64(len(f.node.data)):
@@ -98,7 +98,7 @@ func (f *file) Stat() (vfs.FileInfo, error) {
 // Sync implements vfs.File.
 func (f *file) Sync() error {
 	d := f.disk
-	d.step()
+	d.crashIfDue()
 	d.note(opSync, f.name, 0, d.failSyncs)
 	if f.node != nil && d.syncFails() {
 		f.node.failSync()
@@ -110,7 +110,7 @@ func (f *file) Sync() error {
 	}
 	// Syncing one directory syncs them all, because they share a journal as in ext4 and XFS.
 	for _, op := range d.pending {
-		d.write(d.platter, op)
+		d.applyNameOp(d.durableNames, op)
 	}
 	d.pending = nil
 	return nil

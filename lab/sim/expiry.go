@@ -24,7 +24,7 @@ func (s *refShard) endExpired(a *refAccount) {
 	current := s.actors.current
 	s.actors.current = func() ledger.Actor { return ledger.Actor{} }
 	for _, h := range s.holds { // order does not matter: the model only counts rows
-		if h.payer == a && h.end <= s.timeNs/1e9 && h.reserved.Sign() == 0 {
+		if h.payer == a && h.expirySeconds <= s.timeNs/1e9 && h.reserved.Sign() == 0 {
 			s.removeHold(h)
 		}
 	}
@@ -48,7 +48,7 @@ type expiries struct {
 }
 
 // noteLeaderHolds updates knownUs after a leader has applied entries.
-func (k *expiries) leaderApplied(t *shardTruth, s *server) {
+func (k *expiries) noteLeaderHolds(t *shardTruth, s *server) {
 	for id := range t.ref.holds { // order does not matter: a map is filled
 		_, known := k.knownUs[id]
 		if _, open := s.machine.State().Hold(id); open && !known {
@@ -63,7 +63,7 @@ func (k *expiries) timeIsFresh(w *world, t *shardTruth, e *ledger.Entry) {
 	askedUs := newestRequest(w, e)
 	behindNs := int64(0)
 	for _, s := range w.serversOf(t.id) {
-		behindNs = min(behindNs, s.behindNs)
+		behindNs = min(behindNs, s.maxBehindNs)
 	}
 	// passed is the earliest time, in seconds, that any of the shard's clocks can have shown when
 	// the newest request was made.
@@ -72,9 +72,9 @@ func (k *expiries) timeIsFresh(w *world, t *shardTruth, e *ledger.Entry) {
 	for id, h := range t.ref.holds { // order does not matter: it affects only the text of a failure
 		// A leader knew the hold before the request, and the hold had expired by then on every
 		// clock, but it is still active at the entry's time.
-		if knownUs, known := k.knownUs[id]; known && knownUs < askedUs && now < h.end && h.end <= passed {
+		if knownUs, known := k.knownUs[id]; known && knownUs < askedUs && now < h.expirySeconds && h.expirySeconds <= passed {
 			w.fail(CheckHolds, "an entry of %s has the time %d s, but hold %s expired at %d s, before one of its requests was made at %d s; the entry's time must not be before that expiry",
-				t.id, now, id, h.end, passed)
+				t.id, now, id, h.expirySeconds, passed)
 		}
 	}
 }
@@ -89,7 +89,7 @@ func newestRequest(w *world, e *ledger.Entry) (askedUs int64) {
 			// Skip the ends of holds: a leader may have proposed the same expiry before a client
 			// did.
 			if c := w.load.contents[op.Digest()]; c != nil && !op.EndsHold() {
-				askedUs = max(askedUs, c.firstAsk)
+				askedUs = max(askedUs, c.createdAt)
 			}
 		}
 	}

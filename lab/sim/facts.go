@@ -47,7 +47,7 @@ func (s *refShard) recordDecimals(c ledger.Change) verdict {
 
 // recordedSettingsAreRight checks that a server has the reference model's format level, names and
 // decimal places. s must have applied the whole log.
-func (k *checker) factsAreRight(t *shardTruth, s *server) {
+func (k *checker) recordedSettingsAreRight(t *shardTruth, s *server) {
 	state := s.machine.State()
 	if level := state.Marks().Level; level != t.ref.level {
 		k.w.fail(CheckModel, "%s is at format level %d, but the model is at %d", s.name(), level, t.ref.level)

@@ -20,15 +20,15 @@ import (
 
 // growing is the state of the bank's growth.
 type growing struct {
-	rng        random
-	operators  []*operator
-	expansions []*expansion
-	wanted     int     // number of splits that have yet to begin
-	cancels    float64 // probability that an operator tries to cancel an expansion
-	aimed      float64 // chance of a fault at each moment of a split (nemesissplit.go)
+	rng              random
+	operators        []*operator
+	expansions       []*expansion
+	splitsLeft       int     // number of splits that have yet to begin
+	cancelChance     float64 // probability that an operator tries to cancel an expansion
+	aimedFaultChance float64 // chance of a fault at each moment of a split (nemesissplit.go)
 	// tableOnConnect gives clients a server's placement table when they connect, as in production.
 	// Without it, a restarted client learns of a split only when a shard answers WRONG_SHARD.
-	hello bool
+	tableOnConnect bool
 }
 
 // expansion is a cluster that an operator wants to add.
@@ -48,10 +48,10 @@ func (w *world) planGrowth() {
 	if !w.o.Splits {
 		return
 	}
-	g.wanted, g.cancels = pick(g.rng, []int{1, 2, 2}), pick(g.rng, []float64{0, 0, 0.5})
-	g.hello = g.rng.chance(0.5)
+	g.splitsLeft, g.cancelChance = pick(g.rng, []int{1, 2, 2}), pick(g.rng, []float64{0, 0, 0.5})
+	g.tableOnConnect = g.rng.chance(0.5)
 	if w.o.allowsFault(faultAimed) {
-		g.aimed = pick(g.rng, []float64{0, 0.1, 0.3, 0.6})
+		g.aimedFaultChance = pick(g.rng, []float64{0, 0.1, 0.3, 0.6})
 	}
 	beginUs := g.rng.between(0, w.plan.durationUs*6/10)
 	if w.loss.kind != "" && g.rng.chance(0.6) {
@@ -78,10 +78,10 @@ func (w *world) nextExpansion() *expansion {
 			return o.task
 		}
 	}
-	if g.wanted == 0 {
+	if g.splitsLeft == 0 {
 		return nil
 	}
-	g.wanted--
+	g.splitsLeft--
 	e := &expansion{split: w.drawSplit()}
 	config, err := w.topology.Grow(e.split)
 	if err != nil {
@@ -115,7 +115,7 @@ func (w *world) drawSplit() shard.Split {
 
 // applySplit adds a split to the world's topology. It restarts the servers of other expansions with
 // a new configuration, because their old configuration now contradicts the bank's placement table.
-func (w *world) grown(split shard.Split) error {
+func (w *world) applySplit(split shard.Split) error {
 	topology, err := w.topology.Grow(split)
 	if err != nil {
 		return err
@@ -167,7 +167,7 @@ func (w *world) retireUnused() {
 func (k *checker) unfinishedGrowth() (out []string) {
 	for _, o := range k.w.growing.operators {
 		if o.task != nil {
-			out = append(out, fmt.Sprintf("%s is not done with %s (%s)", o.proc.name(), o.task.split, o.last))
+			out = append(out, fmt.Sprintf("%s is not done with %s (%s)", o.proc.name(), o.task.split, o.lastStatus))
 		}
 	}
 	for _, t := range k.shards {

@@ -93,7 +93,7 @@ func (s *server) blocksIn(state string, rows uint64) []storedBlock {
 	seed := crc32.Checksum(identity.data[identityAt:identityEnd], castagnoli)
 	capacity := uint64(s.w.plan.historyBytes / plainBlockBytes) // blocks per file
 	// named reports whether a file's directory entry is durable.
-	named := func(name string) bool { return d.names[name] == d.platter[name] }
+	named := func(name string) bool { return d.names[name] == d.durableNames[name] }
 	blocks := make([]storedBlock, rows/store.BlockRows)
 	for i := range blocks {
 		b := &blocks[i]
@@ -101,7 +101,7 @@ func (s *server) blocksIn(state string, rows uint64) []storedBlock {
 		b.name = fmt.Sprintf("%s/history-%010d.seg", state, b.number/capacity)
 		b.node = d.names[b.name]
 		if index := int(b.number % capacity); b.readPlain(seed, index) || b.readPacked(seed, index) {
-			b.durable = named(b.name) && named(dataDir+"/CURRENT") && b.node.durableFrom(b.from, b.to)
+			b.durable = named(b.name) && named(dataDir+"/CURRENT") && b.node.isRangeDurable(b.from, b.to)
 		}
 	}
 	return blocks

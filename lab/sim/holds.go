@@ -18,16 +18,16 @@ import (
 func (s *refShard) extendHold(t ledger.Transfer) verdict {
 	h := s.holds[t.ID]
 	switch {
-	case h == nil || h.number != t.Debit:
+	case h == nil || h.payerNumber != t.Debit:
 		return verdict{code: ledger.ResultNoEffect, reason: ledger.ReasonNoHold}
-	case int64(t.UserData) <= h.end:
+	case int64(t.UserData) <= h.expirySeconds:
 		return verdict{code: ledger.ResultChanged}
-	case s.timeNs/1e9 >= h.end:
+	case s.timeNs/1e9 >= h.expirySeconds:
 		return verdict{code: ledger.ResultNoEffect, reason: ledger.ReasonNoHold}
 	case h.payer.state&ledger.AccountNoDebits != 0:
 		return verdict{code: ledger.ResultNoEffect, reason: ledger.ReasonNoDebits}
 	}
-	h.end = int64(t.UserData)
+	h.expirySeconds = int64(t.UserData)
 	s.nameActor()
 	s.rows++
 	return verdict{code: ledger.ResultChanged}
@@ -51,7 +51,7 @@ func (k *checker) holdsAreModelled(t *shardTruth) {
 		want := t.ref.holds[placed.ID]
 		got, active := t.state.Hold(placed.ID)
 		listed := slices.Contains(t.state.HoldsFor(placed.Credit, math.MaxUint64, math.MaxInt), got)
-		if active != (want != nil) || active && (got.End != want.end || got.Rest != amountOf(want.rest)) || listed != active {
+		if active != (want != nil) || active && (got.End != want.expirySeconds || got.Rest != amountOf(want.rest)) || listed != active {
 			k.w.fail(CheckHolds, "hold %s of %s is %+v (active: %v, listed for its payee: %v), but the model has %+v", placed.ID, t.id, got, active, listed, want)
 		}
 	}

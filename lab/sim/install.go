@@ -19,7 +19,7 @@ type fetchPlan struct {
 	logBytes     int64  // store.CheckpointerOptions.MaxLogBytes
 	progressRows uint64 // how many rows a fetch receives before it saves its progress
 	limits       replica.Limits
-	kill         float64 // probability of a crash for each checkpoint part that is sent
+	killChance   float64 // probability of a crash for each checkpoint part that is sent
 }
 
 // drawFetches draws a fetchPlan from its own random stream, so other draws are unaffected.
@@ -33,23 +33,23 @@ func drawFetches(o Options, segmentBytes int64) fetchPlan {
 			PartBytes:        pick(rng, []int{4 << 10, 16 << 10, 256 << 10}),
 			PartBytesPerTick: pick(rng, []int{1, 64 << 10, 1 << 20}),
 		},
-		kill: pick(rng, []float64{0, 0.05, 0.3}),
+		killChance: pick(rng, []float64{0, 0.05, 0.3}),
 	}
 	// Small limits spread the counting of accounts and a new leader's takeover over several turns,
 	// so that entries are applied in between.
 	p.limits.CountSlice = pick(rng, []int{1, 1, 3})
 	p.limits.LoadPerTick = pick(rng, []int{2, 16, 0})
 	if !o.allowsFault(faultFetch) {
-		p.kill = 0
+		p.killChance = 0
 	}
 	return p
 }
 
 // notePartAndMaybeCrash records the source of a checkpoint part, and may crash its receiver or its
 // sender.
-func (n *network) partSent(from, to *server) {
+func (n *network) notePartAndMaybeCrash(from, to *server) {
 	to.partFrom = from
-	if !n.chance(n.w.plan.fetches.kill) || n.shielded(to.id) {
+	if !n.chance(n.w.plan.fetches.killChance) || n.shielded(to.id) {
 		return
 	}
 	victim, power := to, n.rng.chance(0.5)
@@ -69,7 +69,7 @@ func (n *network) partSent(from, to *server) {
 
 // maybeCorruptPart imitates faulty memory in the sender. It may flip a bit of a checkpoint part
 // before the frame is encoded, so the frame's checksum does not reveal it.
-func (n *network) partDamaged(p *wire.CheckpointPart) wire.Message {
+func (n *network) maybeCorruptPart(p *wire.CheckpointPart) wire.Message {
 	if !n.chance(4 * n.w.plan.corrupt) {
 		return p
 	}

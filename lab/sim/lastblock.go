@@ -136,8 +136,8 @@ func (s *server) watchDoubt() {
 	if len(awaited) == 0 {
 		return
 	}
-	if !s.awaited {
-		s.awaited = true
+	if !s.waitedInDoubt {
+		s.waitedInDoubt = true
 		s.w.countRecovery("waited for an absent server " + s.doubtCause())
 	}
 	if s.w.faultsStopped {

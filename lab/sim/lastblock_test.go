@@ -26,7 +26,7 @@ func TestScenarioDamagedLastBlock(t *testing.T) {
 	}
 	b.heal(behind)
 	for range 2 {
-		b.runUntil("a wait for the leader", func() bool { return damaged.awaited })
+		b.runUntil("a wait for the leader", func() bool { return damaged.waitedInDoubt })
 		b.runFor(3 * second)
 		b.kill(damaged)
 		b.heal(damaged)
@@ -109,7 +109,7 @@ func TestScenarioAwaitedServerGetsItsDirectoryBack(t *testing.T) {
 		t.Fatal("the scenario could not damage the last block of the log")
 	}
 	b.heal(behind)
-	b.runUntil("a wait for the leader", func() bool { return damaged.awaited })
+	b.runUntil("a wait for the leader", func() bool { return damaged.waitedInDoubt })
 	leader.current, leader.currentSynced = new(leader.disk.copy()), leader.synced
 	leader.lost, leader.suspect = true, string(faultReturn)
 	b.finish()

@@ -42,7 +42,7 @@ func (n *nemesis) linger() {
 		for range rng.between(0, int64(n.w.minority(c.Shard))) {
 			s := pick(rng, of)
 			// Skip a server that is already faulty, or that its shard needs for a healthy majority.
-			if s.broken() || !n.w.mayDoWithout(s) || s.trouble != "" || n.brokenCount(c.Shard)+n.troubled(c.Shard) >= n.w.minority(c.Shard) {
+			if s.broken() || !n.w.mayDoWithout(s) || s.trouble != "" || n.brokenCount(c.Shard)+n.troubledCount(c.Shard) >= n.w.minority(c.Shard) {
 				continue
 			}
 			s.trouble = pick(rng, []trouble{troubleDown, troublePaused, troubleCut, troublePeer, troubleFlap, troubleSlow})
@@ -57,7 +57,7 @@ func (n *nemesis) linger() {
 }
 
 // troubledCount counts the servers of a shard that are in trouble.
-func (n *nemesis) troubled(id shard.ID) int {
+func (n *nemesis) troubledCount(id shard.ID) int {
 	count := 0
 	for _, s := range n.w.serversOf(id) {
 		if s.trouble != "" {

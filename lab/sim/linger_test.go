@@ -42,13 +42,13 @@ func TestOnlyASlowSourceGetsMoreTimePerCheckpointPart(t *testing.T) {
 // (resolvesAtOnce). With a slow leader, the time limit must grow by slowRoundUs for each round.
 func TestSlowResolveLimitGrowsWithOpenRequests(t *testing.T) {
 	for open, rounds := range map[int]int64{0: 0, 1: 1, 64: 1, 65: 2, 6400: 100} {
-		if got := (&workload{open: open}).extraResolveUs(); got != slowResolveUs+rounds*slowRoundUs {
+		if got := (&workload{finalRequestsLeft: open}).extraResolveUs(); got != slowResolveUs+rounds*slowRoundUs {
 			t.Errorf("the limit for %d unfinished requests is %d µs, want %d µs", open, got, slowResolveUs+rounds*slowRoundUs)
 		}
 	}
 }
 
-// At the end of a run, lastTransfers sends transfers from each shard to the next: here from C1 to
+// At the end of a run, sendLastTransfers pays from each shard to the next: here from C1 to
 // C2, and so on, and from C4 back to C1. An unknown outcome is a violation, unless the transfer may
 // have waited for a shard with a slow leader.
 //
@@ -62,12 +62,12 @@ func TestSlowLeaderExcusesOnlyTheTransfersThatWaitForIt(t *testing.T) {
 	}{{1, false, true}, {2, false, true}, {3, false, false}, {4, false, true}, {3, true, true}} {
 		b := newSteadyBank(t, millisecond, func(p *plan) { p.shards = 4 })
 		b.o.IDCheck = tc.idCheck
-		b.load.lastTransfers()
+		b.load.sendLastTransfers()
 		leader := b.leader(tc.slow)
 		leader.trouble = troubleSlow
 		leader.ledInTrouble = true
 		first := &submission{kind: askTransfer, content: b.load.last.sent[0]}
-		b.load.lastDone(first, &session.Result{Decision: txn.DecidedUnknown})
+		b.load.checkLastTransfer(first, &session.Result{Decision: txn.DecidedUnknown})
 		if b.fired[CheckProgress] == tc.excused {
 			t.Errorf("slow leader on %s, id check %t: got the violation %v, want a progress violation: %t", tc.slow, tc.idCheck, b.report.Violation, !tc.excused)
 		}

@@ -38,7 +38,7 @@ type loss struct {
 	damaged map[shard.ID]bool // the shards with a restored or wiped disk
 	// knownCommit is the highest index that a disk or a running server of a shard still knows as
 	// committed.
-	known map[shard.ID]uint64
+	knownCommit map[shard.ID]uint64
 	// remembered is set if another shard has a witness of the wiped shard, that is, a record of its
 	// old log. Only shards that the wiped shard's configuration lists are considered.
 	remembered bool
@@ -59,7 +59,7 @@ const (
 )
 
 func newLoss(w *world) loss {
-	l := loss{rng: newRandom(w.o.Seed, "loss"), copies: map[*server]lossCopy{}, damaged: map[shard.ID]bool{}, known: map[shard.ID]uint64{}}
+	l := loss{rng: newRandom(w.o.Seed, "loss"), copies: map[*server]lossCopy{}, damaged: map[shard.ID]bool{}, knownCommit: map[shard.ID]uint64{}}
 	kinds := slices.DeleteFunc([]fault{faultPutBack, faultTorn, faultEmptied}, func(f fault) bool { return !w.o.allowsFault(f) })
 	// One seed in eight has a loss, or every seed if Options.Faults names such a fault. A loss is
 	// not combined with plan.beyond or Options.Rot.
@@ -228,7 +228,7 @@ func (l *loss) recordEvidence(w *world, victims []*server, then aftermath) {
 			known, _ = s.machine.State().Applied()
 		}
 		if !s.lost {
-			l.known[s.shard] = max(l.known[s.shard], known)
+			l.knownCommit[s.shard] = max(l.knownCommit[s.shard], known)
 		}
 	}
 	for _, t := range w.check.shards {
@@ -369,7 +369,7 @@ func (k *checker) lacksCommittedRow(id shard.ID, leader *replica.Replica) bool {
 		return false
 	}
 	rows := k.truth(id).state.Rows(0, int(k.truth(id).rows))
-	for n := len(rows); n > 0 && rows[n-1].Index > l.known[id]; n-- {
+	for n := len(rows); n > 0 && rows[n-1].Index > l.knownCommit[id]; n-- {
 		rows = rows[:n-1]
 	}
 	return !slices.EqualFunc(leader.State().Rows(0, len(rows)), rows, sameRow)

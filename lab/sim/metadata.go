@@ -82,7 +82,7 @@ func (k *checker) metadataIsRight(t *shardTruth, s *server) {
 			want++
 		}
 	}
-	for _, kept := range t.ref.copies { // order does not matter
+	for _, kept := range t.ref.metadataCopies { // order does not matter
 		if kept {
 			want++
 		}

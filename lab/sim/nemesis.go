@@ -24,9 +24,9 @@ type nemesis struct {
 	rolledBack  bool // a run has at most one rollback
 	// shardToStrand is a shard whose leader will be cut off from its peers (see strand) when the
 	// shard next applies an audit's BARRIER entry, or 0.
-	atBarrier shard.ID
-	replacing replacing
-	returned  oldDirectories
+	shardToStrand shard.ID
+	replacing     replacing
+	returned      oldDirectories
 }
 
 func newNemesis(w *world) *nemesis {
@@ -66,7 +66,7 @@ func (n *nemesis) cause(f fault, s *server) {
 		n.rollBack(s)
 	case faultStrand:
 		if n.w.plan.audits > 0 && n.rng.chance(0.7) {
-			n.atBarrier = s.shard
+			n.shardToStrand = s.shard
 		} else {
 			n.strand(s)
 		}
@@ -97,11 +97,11 @@ func dieTogether(servers []*server, power bool, how string) {
 // strandAtBarrier is called when a shard applies an audit's BARRIER entry. If that shard is
 // shardToStrand, it cuts the shard's leader off from its peers. BARRIER makes the audit's cut, so
 // the leader may be replaced in the middle of the audit.
-func (n *nemesis) barrier(id shard.ID) {
-	if n.atBarrier != id || n.w.faultsStopped || n.w.now < n.shieldUntil {
+func (n *nemesis) strandAtBarrier(id shard.ID) {
+	if n.shardToStrand != id || n.w.faultsStopped || n.w.now < n.shieldUntil {
 		return
 	}
-	n.atBarrier = 0
+	n.shardToStrand = 0
 	n.strandSoon(id)
 }
 
@@ -150,7 +150,7 @@ func (n *nemesis) disturbServer(f fault, s *server) {
 		if n.rng.chance(0.5) {
 			jump = -jump
 		}
-		s.clockNs = jump
+		s.lastingJumpNs = jump
 		n.w.tracef(s.name(), "its clock is off by %d s", jump/1e9)
 	default:
 		panic("unreachable: fault kind " + f)
@@ -201,7 +201,7 @@ func (n *nemesis) disturbClient(f fault) {
 
 // scheduleRestart schedules a server's restart, as a service manager would. A server that has
 // refused to run on its damaged or outdated disk may get another disk.
-func (n *nemesis) died(s *server) {
+func (n *nemesis) scheduleRestart(s *server) {
 	switch {
 	case s.lost && s.suspect == string(faultReturn):
 		if !n.w.faultsStopped {

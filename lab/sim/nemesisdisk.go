@@ -95,7 +95,7 @@ func (n *nemesis) rollBack(s *server) {
 		}
 	}
 	// End the faults that are already under way, so that the shard's servers keep running.
-	n.rolledBack, s.copied = true, true
+	n.rolledBack, s.rollbackDue = true, true
 	for _, t := range n.w.serversOf(s.shard) {
 		t.disk.heal()
 		t.dieInJob = false
@@ -107,7 +107,7 @@ func (n *nemesis) rollBack(s *server) {
 	old := s.disk.copy()
 	n.w.tracef(s.name(), "its directory is copied")
 	n.w.after(later, func() {
-		s.copied = false
+		s.rollbackDue = false
 		if n.w.faultsStopped || !s.up {
 			return
 		}

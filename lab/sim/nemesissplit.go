@@ -29,7 +29,7 @@ var aimedFaults = []fault{
 // reached that moment, or nil. The fault most often hits that server or the parent's leader.
 func (n *nemesis) aim(split shard.Split, at *server) {
 	w, g := n.w, &n.w.growing
-	if !g.rng.chance(g.aimed) {
+	if !g.rng.chance(g.aimedFaultChance) {
 		return
 	}
 	f := pick(g.rng, aimedFaults)

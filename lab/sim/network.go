@@ -28,15 +28,15 @@ type network struct {
 	// mute has the links between servers that drop only Raft's messages.
 	mute map[[2]int]bool
 	// clogged has the endpoints whose messages are slow in both directions.
-	clogged map[int]bool
-	conns   map[uint64]*conn
-	next    uint64 // the id of the newest connection
-	healed  bool   // set once the random faults of messages have ended
+	clogged    map[int]bool
+	conns      map[uint64]*conn
+	lastConnID uint64 // the id of the newest connection
+	healed     bool   // set once the random faults of messages have ended
 	// reader and bytes are reused to decode every frame.
-	reader   *bufio.Reader
-	bytes    bytes.Reader
-	sent     int // bytes that servers have sent each other since sentFrom
-	sentFrom int64
+	reader    *bufio.Reader
+	bytes     bytes.Reader
+	sentBytes int // bytes that servers have sent each other since sentFrom
+	sentFrom  int64
 }
 
 // Servers that send each other more than stormBytes within stormUs are in a message storm: they
@@ -97,8 +97,8 @@ func encoded(m wire.Message) []byte { return wire.Append(make([]byte, 0, 192), m
 // into several frames.
 func (n *network) sendToPeer(from, to shard.ServerID, m wire.Message) {
 	if p, ok := m.(*wire.CheckpointPart); ok && len(p.Data) > 0 {
-		n.partSent(n.w.server(from), n.w.server(to))
-		m = n.partDamaged(p)
+		n.notePartAndMaybeCrash(n.w.server(from), n.w.server(to))
+		m = n.maybeCorruptPart(p)
 	}
 	r, ok := m.(*wire.Raft)
 	if !ok {
@@ -157,9 +157,9 @@ func (n *network) sendFrame(from, to shard.ServerID, frame []byte) {
 // stormUs, except in the liveness phase, which extends the last window.
 func (n *network) checkStorm(bytes int) {
 	if n.w.now >= n.sentFrom+stormUs && !n.w.faultsStopped {
-		n.sent, n.sentFrom = 0, n.w.now
+		n.sentBytes, n.sentFrom = 0, n.w.now
 	}
-	if n.sent += bytes; n.sent > stormBytes {
+	if n.sentBytes += bytes; n.sentBytes > stormBytes {
 		n.w.violated(CheckProgress, "message storm: the servers have sent each other more than %d bytes since %d ms", stormBytes, n.sentFrom/millisecond)
 		n.w.stopped = true
 	}
@@ -199,8 +199,8 @@ func (n *network) decodeFrame(frame []byte, damaged bool) wire.Message {
 // dial begins to open a connection for a client.
 func (n *network) dial(c *clientProc, to shard.ServerID) *conn {
 	s := n.w.server(to)
-	n.next++
-	k := &conn{id: n.next, client: c, clientBoot: c.boot, server: s, serverBoot: s.boot}
+	n.lastConnID++
+	k := &conn{id: n.lastConnID, client: c, clientBoot: c.boot, server: s, serverBoot: s.boot}
 	rtt := n.delay(-c.id, int(to)) + n.delay(int(to), -c.id)
 	switch {
 	case n.cut[[2]int{-c.id, int(to)}] || n.cut[[2]int{int(to), -c.id}] || s.paused:
@@ -323,7 +323,7 @@ func (n *network) forget(k *conn) {
 
 // breakServerConns breaks a server's connections. After a power failure the clients notice later,
 // because the machine sends no TCP reset.
-func (n *network) serverDied(s *server, power bool) {
+func (n *network) breakServerConns(s *server, power bool) {
 	for _, id := range slices.Sorted(maps.Keys(n.conns)) {
 		k := n.conns[id]
 		if k.server != s {
@@ -339,7 +339,7 @@ func (n *network) serverDied(s *server, power bool) {
 }
 
 // breakClientConns breaks a client's connections.
-func (n *network) clientDied(c *clientProc) {
+func (n *network) breakClientConns(c *clientProc) {
 	for _, id := range slices.Sorted(maps.Keys(n.conns)) {
 		k := n.conns[id]
 		if k.client != c {

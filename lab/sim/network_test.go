@@ -17,7 +17,7 @@ func TestStormIsAFailure(t *testing.T) {
 	if n.w.stopped || n.w.report.Violation != nil {
 		t.Fatal("a single frame was reported as a message storm")
 	}
-	n.sent = stormBytes
+	n.sentBytes = stormBytes
 	n.sendFrame(1, 2, make([]byte, 1<<20))
 	if !n.w.stopped || n.w.report.Violation == nil {
 		t.Errorf("after a message storm: stopped = %v, violation = %v; want a stopped run with a violation", n.w.stopped, n.w.report.Violation)
@@ -29,14 +29,14 @@ func TestStormIsAFailure(t *testing.T) {
 func TestStormLimitAppliesPerWindow(t *testing.T) {
 	n := networkAlone(600 * second)
 	for range 10 {
-		n.sent = stormBytes - 1
+		n.sentBytes = stormBytes - 1
 		n.w.now += stormUs
 		n.sendFrame(1, 2, make([]byte, 1<<20))
 	}
-	if n.w.stopped || n.sent != 1<<20 {
-		t.Errorf("in a new window: stopped = %v, %d bytes counted; want the run to continue, with only the last frame (1 MiB) counted", n.w.stopped, n.sent)
+	if n.w.stopped || n.sentBytes != 1<<20 {
+		t.Errorf("in a new window: stopped = %v, %d bytes counted; want the run to continue, with only the last frame (1 MiB) counted", n.w.stopped, n.sentBytes)
 	}
-	n.w.now, n.w.faultsStopped, n.sent = n.w.now+stormUs, true, stormBytes
+	n.w.now, n.w.faultsStopped, n.sentBytes = n.w.now+stormUs, true, stormBytes
 	n.sendFrame(1, 2, make([]byte, 1))
 	if !n.w.stopped {
 		t.Error("a message storm in the liveness phase did not stop the run")

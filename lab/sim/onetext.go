@@ -44,7 +44,7 @@ func (l *workload) sendWithTwoTexts(c *clientProc) {
 	l.w.count("transfer", "sent twice with different text", 1)
 	other := pick(rng, l.w.clients)
 	l.soon(other, pick(rng, []int64{100, millisecond, 50 * millisecond, 2 * second}), func() {
-		k.asks++
+		k.submissions++
 		l.track(other, other.driver.Transfer(withText(2), l.originOf(k.op)), &submission{kind: askTransfer, content: k, id: id, belowLevel: l.w.check.belowLevel(k)})
 	})
 	if rng.chance(0.2) {

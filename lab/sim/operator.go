@@ -26,7 +26,7 @@ type operator struct {
 	task       *expansion // nil while idle
 	cancelling bool
 	cancelAtUs int64  // when to cancel the task; 0 means never
-	last       string // the latest progress or error, for the trace and for failure reports
+	lastStatus string // the latest progress or error, for the trace and for failure reports
 }
 
 // An operator waits growPollUs before it repeats a request, and growIdleUs before it looks for a
@@ -78,7 +78,7 @@ func (o *operator) chooseTask() {
 	w, g := o.w, &o.w.growing
 	o.cancelling, o.cancelAtUs = false, 0
 	if o.task = w.nextExpansion(); o.task != nil {
-		if g.rng.chance(g.cancels) {
+		if g.rng.chance(g.cancelChance) {
 			o.cancelAtUs = w.now + g.rng.between(1, pick(g.rng, []int64{200 * millisecond, second, 4 * second}))
 		}
 		return
@@ -103,32 +103,32 @@ func (o *operator) step(g *growth.Growth) {
 	switch {
 	case o.w.loss.struck:
 	case !more:
-		o.finished()
+		o.handleSuccess()
 	case o.givesUp():
 		o.cancelling, o.cancelAtUs = true, 0
 		o.run()
 	default:
 		op := o.proc.driver.Call(session.Call{Shard: q.Shard, Build: q.Build})
-		o.proc.ask(op, &submission{kind: askGrow, shard: q.Shard, answered: func(r *session.Result) { o.answered(g, r) }})
+		o.proc.ask(op, &submission{kind: askGrow, shard: q.Shard, answered: func(r *session.Result) { o.handleResult(g, r) }})
 	}
 }
 
 // handleResult handles the result of a request. It schedules the next step as a separate event, to
 // avoid re-entering the client.
-func (o *operator) answered(g *growth.Growth, r *session.Result) {
+func (o *operator) handleResult(g *growth.Growth, r *session.Result) {
 	if r.Reply == nil {
-		o.last = fmt.Sprintf("%s: %s", r.Shard, r.Detail)
+		o.lastStatus = fmt.Sprintf("%s: %s", r.Shard, r.Detail)
 		o.proc.after(growPollUs, func() { o.step(g) })
 		return
 	}
 	o.w.load.recordPlans(r.Reply.Body)
 	if err := g.Take(r.Reply); err != nil {
-		o.last = err.Error()
-		o.proc.after(0, o.refused)
+		o.lastStatus = err.Error()
+		o.proc.after(0, o.handleRefusal)
 		return
 	}
-	o.last = fmt.Sprintf("%+v", g.Progress())
-	o.w.tracef(o.proc.name(), "%s", o.last)
+	o.lastStatus = fmt.Sprintf("%+v", g.Progress())
+	o.w.tracef(o.proc.name(), "%s", o.lastStatus)
 	pause := int64(0)
 	if g.Waiting() {
 		pause = growPollUs
@@ -137,7 +137,7 @@ func (o *operator) answered(g *growth.Growth, r *session.Result) {
 }
 
 // handleSuccess decides what to do after a grow or cancel command has succeeded.
-func (o *operator) finished() {
+func (o *operator) handleSuccess() {
 	w, g := o.w, &o.w.growing
 	switch {
 	case !o.cancelling:
@@ -149,7 +149,7 @@ func (o *operator) finished() {
 		o.cancelling = false
 	default:
 		o.task = nil
-		g.wanted = max(g.wanted, 1) // try another split in place of the cancelled one
+		g.splitsLeft = max(g.splitsLeft, 1) // try another split in place of the cancelled one
 	}
 	pause := g.rng.between(0, pick(g.rng, []int64{millisecond, second, w.plan.durationUs / 4}))
 	o.proc.after(w.capAtFaultsEnd(w.now+pause)-w.now, o.run)
@@ -157,9 +157,9 @@ func (o *operator) finished() {
 
 // handleRefusal handles a failed command. The operator raises the format level of shards that are
 // too old to split, and tries again.
-func (o *operator) refused() {
+func (o *operator) handleRefusal() {
 	w := o.w
-	w.tracef(o.proc.name(), "the command was refused: %s", o.last)
+	w.tracef(o.proc.name(), "the command was refused: %s", o.lastStatus)
 	w.count("split", "commands refused", 1)
 	switch {
 	case w.happened(o.task):

@@ -29,9 +29,9 @@ type historians struct {
 	share      float64 // fraction of the clients' operations
 	scanBudget int     // limits a server's scan for one page of a reply; 0 means the default
 	moments    []int64 // times that were queried, kept so that they can be queried again
-	audits     []pastAuditFact
-	balances   []pastBalanceFact
-	statements []*periodFact
+	audits     []pastAuditResult
+	balances   []pastBalanceResult
+	statements []*periodResult
 	feed       feedReaders
 }
 
@@ -50,14 +50,14 @@ type pastAudit struct {
 }
 
 // pastAuditResult is the result that a client got for an audit of the time atNs.
-type pastAuditFact struct {
+type pastAuditResult struct {
 	by     string // the client's name
 	atNs   int64
 	result string // formatted by auditText
 }
 
 // pastBalanceResult is the result that a client got for some balances at the time atNs.
-type pastBalanceFact struct {
+type pastBalanceResult struct {
 	by   string // the client's name
 	atNs int64
 	place
@@ -66,7 +66,7 @@ type pastBalanceFact struct {
 }
 
 // periodResult is the statement that a client got for one account and period.
-type periodFact struct {
+type periodResult struct {
 	by           string // the client's name
 	fromNs, toNs int64
 	place
@@ -96,27 +96,27 @@ func (l *workload) readPast(c *clientProc) bool {
 	if t.state.Genesis() == nil {
 		return false
 	}
-	atNs := h.moment(t)
+	atNs := h.drawMoment(t)
 	switch n := h.rng.IntN(10); {
 	case n < 4:
 		l.auditPast(c, &pastAudit{pastaudit.New(c.view().Map(), atNs), atNs, version}, maxPastWaits)
 	case n < 8:
-		f := pastBalanceFact{by: c.name(), atNs: atNs, place: place{t.id, version}, asked: []shard.Account{shard.World, shard.Fees}}
+		f := pastBalanceResult{by: c.name(), atNs: atNs, place: place{t.id, version}, asked: []shard.Account{shard.World, shard.Fees}}
 		for range 6 {
 			f.asked = append(f.asked, l.pastAccount(c, t).account)
 		}
-		l.balancesPast(c, f, "")
+		l.readPastBalances(c, f, "")
 	default:
-		from := h.moment(t)
-		f := &periodFact{by: c.name(), fromNs: min(from, atNs), toNs: max(from, atNs) + 1, place: place{t.id, version}, account: l.pastAccount(c, t)}
-		l.statementPast(c, f, "")
+		from := h.drawMoment(t)
+		f := &periodResult{by: c.name(), fromNs: min(from, atNs), toNs: max(from, atNs) + 1, place: place{t.id, version}, account: l.pastAccount(c, t)}
+		l.readPastStatement(c, f, "")
 	}
 	return true
 }
 
 // drawMoment draws a time to query. The time was queried before, or is near the present, or is at
 // or just before the time of a history row, where results change.
-func (h *historians) moment(t *shardTruth) int64 {
+func (h *historians) drawMoment(t *shardTruth) int64 {
 	rows := t.state.RowCount()
 	back := h.rng.between(1, int64(rows))
 	switch n := h.rng.IntN(10); {
@@ -164,7 +164,7 @@ func (l *workload) query(c *clientProc, at place, q wire.QueryRequest, then func
 
 // handleQueryResult handles the result of a query. It schedules s.then as a separate event, to
 // avoid re-entering the client.
-func (l *workload) queried(c *clientProc, s *submission, r *session.Result) {
+func (l *workload) handleQueryResult(c *clientProc, s *submission, r *session.Result) {
 	var body []byte
 	if r.Reply != nil && r.Reply.Status == wire.StatusOK {
 		body = r.Reply.Body
@@ -185,7 +185,7 @@ func (l *workload) auditPast(c *clientProc, a *pastAudit, waits int) {
 	queries := a.Round()
 	if len(queries) == 0 {
 		l.w.count("past", "audits", 1)
-		l.historians.audits = append(l.historians.audits, pastAuditFact{c.name(), a.atNs, auditText(a.Result())})
+		l.historians.audits = append(l.historians.audits, pastAuditResult{c.name(), a.atNs, auditText(a.Result())})
 		return
 	}
 	bodies, open, failed := make([][]byte, len(queries)), len(queries), false
@@ -205,14 +205,14 @@ func (l *workload) auditPast(c *clientProc, a *pastAudit, waits int) {
 }
 
 // readPastBalances reads balances at a past time, and records them unless they are provisional.
-func (l *workload) balancesPast(c *clientProc, f pastBalanceFact, cursor string) {
+func (l *workload) readPastBalances(c *clientProc, f pastBalanceResult, cursor string) {
 	q := wire.QueryRequest{Kind: query.PastAccounts.Number, Accounts: f.asked, Text: strconv.FormatInt(f.atNs, 10), Cursor: cursor}
 	l.query(c, f.place, q, func(body []byte) {
 		var page serverapi.PastAccounts
 		switch {
 		case json.Unmarshal(body, &page) != nil:
 		case page.Next != "":
-			l.balancesPast(c, f, page.Next)
+			l.readPastBalances(c, f, page.Next)
 		case page.Provisional:
 			l.w.count("past", "provisional balances", 1)
 		default:
@@ -224,7 +224,7 @@ func (l *workload) balancesPast(c *clientProc, f pastBalanceFact, cursor string)
 }
 
 // readPastStatement reads a period's statement from cursor on, and records it after the last page.
-func (l *workload) statementPast(c *clientProc, f *periodFact, cursor string) {
+func (l *workload) readPastStatement(c *clientProc, f *periodResult, cursor string) {
 	q := wire.QueryRequest{
 		Kind: query.Period.Number, Account: f.account.account, Currency: f.account.currency, Cursor: cursor,
 		Text: fmt.Sprint(f.fromNs, f.toNs), Limit: uint32(l.historians.rng.between(1, 40)),
@@ -236,7 +236,7 @@ func (l *workload) statementPast(c *clientProc, f *periodFact, cursor string) {
 		}
 		f.lines = append(f.lines, page.Lines...)
 		if page.Next != "" {
-			l.statementPast(c, f, page.Next)
+			l.readPastStatement(c, f, page.Next)
 			return
 		}
 		l.w.count("past", "statements", 1)

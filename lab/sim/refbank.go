@@ -83,7 +83,7 @@ type refEffect struct {
 	account             *refAccount
 	net, held, captured *big.Int // net is positive for a credit, and excludes the captured amount
 	hold                *refHold // the hold that is captured, or nil
-	end                 uint64   // the expiry of a new hold, in Unix seconds
+	expirySeconds       uint64   // the expiry of a new hold, in Unix seconds
 	overdraw, forced    bool     // overdraw skips the check of funds; forced skips freezes and caps
 }
 
@@ -132,7 +132,7 @@ func (s *refShard) effects(op ledger.Operation) (effects []*refEffect, mine, oth
 		case !side.debit:
 			effect.net.Add(effect.net, amount)
 		case side.Kind == ledger.KindHold:
-			effect.held, effect.end = amount, side.UserData // a hold's UserData is its expiry
+			effect.held, effect.expirySeconds = amount, side.UserData // a hold's UserData is its expiry
 		case side.Kind == ledger.KindCapture:
 			// A capture's UserData is the position of its hold's row plus 1.
 			effect.captured = amount
@@ -158,19 +158,19 @@ func (h *refEffect) amountRefusal(timeNs int64) (reason ledger.Reason, wait bool
 	if h.net.Sign() < 0 {
 		leaves.Sub(leaves, h.net)
 	}
-	if h.held.Sign() > 0 && timeNs/1e9 >= int64(h.end) {
+	if h.held.Sign() > 0 && timeNs/1e9 >= int64(h.expirySeconds) {
 		return ledger.ReasonNoHold, false
 	}
 	if h.captured.Sign() > 0 {
-		if h.hold == nil || timeNs/1e9 >= h.hold.end {
+		if h.hold == nil || timeNs/1e9 >= h.hold.expirySeconds {
 			return ledger.ReasonNoHold, false
 		}
 		if h.hold.unreserved().Cmp(h.captured) < 0 {
-			return ledger.ReasonHoldExceeded, a.pending > 0
+			return ledger.ReasonHoldExceeded, a.preparedCount > 0
 		}
 	}
 	if !a.bank && !h.overdraw && leaves.Sign() > 0 && a.available().Cmp(leaves) < 0 {
-		return ledger.ReasonInsufficientFunds, a.pending > 0
+		return ledger.ReasonInsufficientFunds, a.preparedCount > 0
 	}
 	out := new(big.Int).Add(a.out, a.reserved)
 	out.Add(out, a.held).Add(out, leaves)
@@ -217,7 +217,7 @@ func (s *refShard) accountRefusal(op ledger.Operation, effects []*refEffect, set
 		}
 	}
 	if h := s.overCap(op, effects); h != nil {
-		return ledger.ReasonMaxBalance, h.account.pending > 0 && settled != h.number
+		return ledger.ReasonMaxBalance, h.account.preparedCount > 0 && settled != h.number
 	}
 	return s.partRefusal(op, effects, settled)
 }
@@ -278,13 +278,13 @@ func (s *refShard) submit(op ledger.Operation, cross bool, settled shard.Account
 	if reason != ledger.ReasonNone {
 		o.state, o.reason = ledger.Aborted, reason
 	}
-	s.note(op.ID(), o)
+	s.recordOutcome(op.ID(), o)
 	if reason != ledger.ReasonNone {
 		return o.verdictFor(true)
 	}
 	s.noteRefund(o)
 	for _, h := range effects {
-		h.account.pending++
+		h.account.preparedCount++
 		h.reserve(1)
 		if !cross {
 			h.finish(true)
@@ -293,8 +293,8 @@ func (s *refShard) submit(op ledger.Operation, cross bool, settled shard.Account
 		if h.held.Sign() > 0 {
 			h.account.held.Add(h.account.held, h.held)
 			s.holds[op.ID()] = &refHold{
-				id: op.ID(), payer: h.account, number: h.number, payee: op[0].Credit(), row: o.row,
-				amount: new(big.Int).Set(h.held), rest: h.held, reserved: new(big.Int), end: int64(h.end),
+				id: op.ID(), payer: h.account, payerNumber: h.number, payee: op[0].Credit(), row: o.row,
+				amount: new(big.Int).Set(h.held), rest: h.held, reserved: new(big.Int), expirySeconds: int64(h.expirySeconds),
 			}
 		}
 	}
@@ -320,7 +320,7 @@ func (h *refEffect) reserve(sign int64) {
 // finish removes the effect from the pending amounts, and posts it if commit is set.
 func (h *refEffect) finish(commit bool) {
 	a := h.account
-	a.pending--
+	a.preparedCount--
 	h.reserve(-1)
 	if !commit {
 		return
@@ -359,9 +359,9 @@ func (s *refShard) endHold(op ledger.Operation, expire bool) verdict {
 		return verdict{code: ledger.ResultNoEffect, reason: ledger.ReasonNoHold}
 	}
 	switch {
-	case h.number != t.Debit:
+	case h.payerNumber != t.Debit:
 		return conflict
-	case expire && s.timeNs/1e9 < h.end:
+	case expire && s.timeNs/1e9 < h.expirySeconds:
 		return verdict{code: ledger.ResultNoEffect}
 	case h.reserved.Sign() > 0:
 		return verdict{code: ledger.ResultDefer, reason: ledger.ReasonHoldExceeded}

@@ -101,11 +101,11 @@ func (s *refShard) applyClearing(op ledger.Operation) {
 		return
 	}
 	// A hold with a prepared capture cannot end yet, so its expiry is moved to now instead.
-	end := h.end
+	end := h.expirySeconds
 	if link.ReleaseRest && h.reserved.Sign() > 0 {
-		h.end = min(end, max(1, s.timeNs/1e9))
+		h.expirySeconds = min(end, max(1, s.timeNs/1e9))
 	}
-	if taken.Sign() > 0 || h.end != end {
+	if taken.Sign() > 0 || h.expirySeconds != end {
 		s.nameActor()
 		s.rows++
 	}
@@ -121,7 +121,7 @@ func (s *refShard) applyClearing(op ledger.Operation) {
 func (s *refShard) holdLoweredBy(op ledger.Operation, a *refAccount) (*refHold, *big.Int) {
 	link, _ := op.HoldLink()
 	h := s.holds[link.Hold]
-	if h == nil || h.payer != a || h.number != op[0].Debit() {
+	if h == nil || h.payer != a || h.payerNumber != op[0].Debit() {
 		return nil, nil
 	}
 	return h, smallerOf(op[0].Amount().Big(), h.unreserved())
@@ -146,14 +146,14 @@ func (s *refShard) adjust(op ledger.Operation, settled shard.Account) verdict {
 	for _, other := range s.holds { // order does not matter: rows are unique
 		// An adjustment's UserData is the position of its hold's row plus 1. The accounts and the
 		// currency must match too.
-		if other.row+1 == t.UserData && other.number == t.Debit && other.payee == t.Credit && other.payer.currency == t.Currency {
+		if other.row+1 == t.UserData && other.payerNumber == t.Debit && other.payee == t.Credit && other.payer.currency == t.Currency {
 			h = other
 		}
 	}
 	o := &refOutcome{state: ledger.Aborted, hasRecord: true, op: op, digest: op.Digest(), epoch: s.epoch}
 	by := t.Amount.Big()
 	switch {
-	case h == nil || s.timeNs/1e9 >= h.end || h.rest.Sign() == 0:
+	case h == nil || s.timeNs/1e9 >= h.expirySeconds || h.rest.Sign() == 0:
 		o.reason = ledger.ReasonNoHold
 	case t.Kind == ledger.KindDecrease:
 		if h.reserved.Sign() > 0 && by.Cmp(h.unreserved()) > 0 {
@@ -170,11 +170,11 @@ func (s *refShard) adjust(op ledger.Operation, settled shard.Account) verdict {
 		}
 		o.reason = ledger.ReasonInsufficientFunds
 		s.reportShortage(refShortage{t.ID, t.Debit, o.reason, t.Amount})
-		if h.payer.pending > 0 && settled != t.Debit {
+		if h.payer.preparedCount > 0 && settled != t.Debit {
 			return verdict{code: ledger.ResultDefer, reason: o.reason}
 		}
 	}
-	s.note(t.ID, o)
+	s.recordOutcome(t.ID, o)
 	if o.reason != ledger.ReasonNone {
 		return o.verdictFor(true)
 	}
@@ -204,7 +204,7 @@ func (s *refShard) submitUpTo(request ledger.Operation, settled shard.Account) v
 		// funds. That is pointless if the account may not pay, or if the expiry (UserData) has
 		// passed.
 		allowed := a.state != ledger.AccountClosed && a.state&ledger.AccountNoDebits == 0 && s.timeNs/1e9 < int64(t.UserData)
-		if allowed && a.available().Sign() > 0 && a.pending > 0 && settled == 0 {
+		if allowed && a.available().Sign() > 0 && a.preparedCount > 0 && settled == 0 {
 			return verdict{code: ledger.ResultDefer, reason: ledger.ReasonInsufficientFunds}
 		}
 	}

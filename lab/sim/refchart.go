@@ -98,7 +98,7 @@ func (s *refShard) inLockedPeriod(op ledger.Operation) bool {
 }
 
 // bankAccounts returns the number of company accounts that this shard knows.
-func (s *refShard) bankAccounts() int { return s.bank + len(s.chart.opened) }
+func (s *refShard) bankAccounts() int { return s.genesisBankAccounts + len(s.chart.opened) }
 
 // lacksBankAccount reports whether a is in the range of company accounts, but unknown to this
 // shard.
@@ -131,7 +131,7 @@ func (s *refShard) changeChart(change ledger.Change) verdict {
 		return verdict{code: ledger.ResultChanged}
 	// The names of the configured company accounts must be recorded first. The three built-in
 	// accounts, @world to @fx, need no such record.
-	case len(s.bankNames) < s.bank-int(shard.Exchange+1-shard.World):
+	case len(s.bankNames) < s.genesisBankAccounts-int(shard.Exchange+1-shard.World):
 		return unfit
 	// Each of the remaining cases accepts one kind of entry if its precondition holds. A new
 	// account needs the next free number and an unused name.

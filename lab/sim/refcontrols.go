@@ -103,7 +103,7 @@ func (s *refShard) partRefusal(op ledger.Operation, effects []*refEffect, settle
 	}
 	for _, h := range effects {
 		if s.evadesCap(op, h) {
-			return ledger.ReasonMaxBalance, h.account.pending > 0 && settled != h.number
+			return ledger.ReasonMaxBalance, h.account.preparedCount > 0 && settled != h.number
 		}
 	}
 	return ledger.ReasonNone, false

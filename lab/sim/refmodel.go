@@ -30,23 +30,23 @@ import (
 // of each item. It uses plain maps and big integers, and none of the ledger's optimizations, so
 // that the two are unlikely to share a bug.
 type refShard struct {
-	id           shard.ID
-	opened       bool      // GENESIS has been applied
-	smap         shard.Map // the placement table
-	accounts     map[refKey]*refAccount
-	names        map[string]shard.Account
-	lastInSeries map[uint32]uint64 // the last account number assigned in each series
-	holds        map[ledger.TransferID]*refHold
-	refunds      map[ledger.TransferID][]*refOutcome // the refunds of each payment, by the payment's id
-	revoked      refRevocations
-	decimals     map[string]int // each currency's decimal places; nil until they are confirmed
-	backup       uint32         // the audit number of the newest recorded backup
-	level        uint32         // the format level
-	bank         int            // number of company accounts at GENESIS
-	timeNs       int64          // the latest time of any entry
-	ids          map[ledger.TransferID]*refOutcome
-	rows         uint64                 // number of history rows that the ledger must have
-	votes        map[uint64]*refOutcome // prepared transfers, by the position of the vote's row
+	id                  shard.ID
+	opened              bool      // GENESIS has been applied
+	smap                shard.Map // the placement table
+	accounts            map[refKey]*refAccount
+	names               map[string]shard.Account
+	lastInSeries        map[uint32]uint64 // the last account number assigned in each series
+	holds               map[ledger.TransferID]*refHold
+	refunds             map[ledger.TransferID][]*refOutcome // the refunds of each payment, by the payment's id
+	revoked             refRevocations
+	decimals            map[string]int // each currency's decimal places; nil until they are confirmed
+	backup              uint32         // the audit number of the newest recorded backup
+	level               uint32         // the format level
+	genesisBankAccounts int            // number of company accounts at GENESIS
+	timeNs              int64          // the latest time of any entry
+	ids                 map[ledger.TransferID]*refOutcome
+	rows                uint64                 // number of history rows that the ledger must have
+	votes               map[uint64]*refOutcome // prepared transfers, by the position of the vote's row
 
 	bankNames []string // the recorded names of the setting bank_accounts
 	chart     refChart
@@ -96,7 +96,7 @@ type refAccount struct {
 	in, out, reserved, incoming, held *big.Int
 	creditLine, firstCreditLine       *big.Int   // now, and when the account was opened
 	limit, firstLimit                 ledger.Cap // the maximum balance: now, and when the account was opened
-	pending                           int
+	preparedCount                     int
 	currency                          shard.Currency
 	state                             ledger.AccountState
 	version                           uint32
@@ -114,13 +114,13 @@ func newRefAccount(c shard.Currency) *refAccount {
 
 // refHold is a hold that has not ended.
 type refHold struct {
-	id             ledger.TransferID
-	payer          *refAccount
-	number, payee  shard.Account // number is the payer's account number
-	amount         *big.Int
-	row            uint64
-	rest, reserved *big.Int // the amount still held, and the part that prepared captures claim
-	end            int64    // the expiry, in Unix seconds
+	id                 ledger.TransferID
+	payer              *refAccount
+	payerNumber, payee shard.Account // number is the payer's account number
+	amount             *big.Int
+	row                uint64
+	rest, reserved     *big.Int // the amount still held, and the part that prepared captures claim
+	expirySeconds      int64    // the expiry, in Unix seconds
 }
 
 // refOutcome is the state of a used id. A tombstone has no record, and a wildcard tombstone matches
@@ -152,7 +152,7 @@ func newRefShard(id shard.ID) *refShard {
 		holds: map[ledger.TransferID]*refHold{}, ids: map[ledger.TransferID]*refOutcome{}, votes: map[uint64]*refOutcome{},
 		greetedTerm: map[shard.ID]uint64{}, refunds: map[ledger.TransferID][]*refOutcome{},
 		revoked:      refRevocations{list: map[string]refRevocation{}, dropped: map[string]bool{}},
-		refPlacement: refPlacement{copies: map[shard.Account]bool{}},
+		refPlacement: refPlacement{metadataCopies: map[shard.Account]bool{}},
 	}
 }
 
@@ -310,7 +310,7 @@ func (s *refShard) genesis(g *ledger.Genesis) verdict {
 		return verdict{code: ledger.ResultNoEffect}
 	}
 	s.opened, s.smap, s.rows = true, g.Map, 1
-	s.bank = g.BankAccounts
+	s.genesisBankAccounts = g.BankAccounts
 	for a := r.First; a <= r.Last; a++ {
 		s.accounts[keyOf(a, 0)] = newRefAccount(g.Currency)
 		s.accounts[keyOf(a, 0)].in.SetUint64(g.OpeningBalance)
@@ -342,7 +342,7 @@ func (o *refOutcome) sameDigest(d ledger.Digest) bool {
 
 // recordOutcome records the first state of an id, and counts the rows that the ledger writes for
 // it.
-func (s *refShard) note(id ledger.TransferID, o *refOutcome) {
+func (s *refShard) recordOutcome(id ledger.TransferID, o *refOutcome) {
 	s.nameActor()
 	s.ids[id], o.row = o, s.rows
 	if o.state == ledger.Prepared {
@@ -445,13 +445,13 @@ func (s *refShard) cancel(id ledger.TransferID, reason ledger.Reason) verdict {
 	o := s.ids[id]
 	if o == nil {
 		o = &refOutcome{state: ledger.Aborted, reason: reason, wildcard: true}
-		s.note(id, o)
+		s.recordOutcome(id, o)
 	}
 	return o.verdictFor(true)
 }
 
 func (s *refShard) tombstone(id ledger.TransferID, d ledger.Digest, reason ledger.Reason) verdict {
 	o := &refOutcome{state: ledger.Aborted, reason: reason, digest: d}
-	s.note(id, o)
+	s.recordOutcome(id, o)
 	return o.verdictFor(true)
 }

@@ -34,12 +34,12 @@ type refPlacement struct {
 	plans []ledger.Plan
 	open  *ledger.Plan // the plan that is open now, or nil
 	// handover is the plan that the shard works on as the parent.
-	handover  *ledger.Plan
-	stage     ledger.HandoverStage
-	cancelled uint32 // the highest number of a cancelled plan
+	handover          *ledger.Plan
+	stage             ledger.HandoverStage
+	lastCancelledPlan uint32 // the highest number of a cancelled plan
 	// metadataCopies has a key for each account that moved away with metadata. The value is true
 	// until this shard has erased its copy of the metadata.
-	copies map[shard.Account]bool
+	metadataCopies map[shard.Account]bool
 }
 
 var (
@@ -95,7 +95,7 @@ func (s *refShard) step(step *ledger.Step) verdict {
 
 // verdictForPlan returns stepDone if a plan can create the next version of the table, and otherwise
 // the result that rejects it.
-func (s *refShard) fits(p ledger.Plan) verdict {
+func (s *refShard) verdictForPlan(p ledger.Plan) verdict {
 	if p.Version != s.smap.Version()+1 {
 		return verdict{code: ledger.ResultWrongShard}
 	}
@@ -120,11 +120,11 @@ func (s *refShard) openPlan(p ledger.Plan) verdict {
 		return stepDone
 	case s.open != nil:
 		return stepRefused(ledger.ReasonFull)
-	case s.fits(p) == stepDone:
+	case s.verdictForPlan(p) == stepDone:
 		p.Number = uint32(len(s.plans)) + 1
 		s.plans, s.open = append(s.plans, p), &p
 	}
-	return s.fits(p)
+	return s.verdictForPlan(p)
 }
 
 // acceptPlan models StepAccept, with which the parent begins to work on a plan.
@@ -134,16 +134,16 @@ func (s *refShard) acceptPlan(p ledger.Plan) verdict {
 		return stepIgnored
 	case s.carriedOut(p):
 		return stepDone
-	case p.Number <= s.cancelled:
+	case p.Number <= s.lastCancelledPlan:
 		return stepRefused(ledger.ReasonCancelled)
 	case s.handover != nil && s.handover.Number == p.Number:
 		return stepDone
 	case s.handover != nil:
 		return stepRefused(ledger.ReasonFull)
-	case s.fits(p) == stepDone:
+	case s.verdictForPlan(p) == stepDone:
 		s.handover, s.stage = &p, ledger.HandoverFollowing
 	}
-	return s.fits(p)
+	return s.verdictForPlan(p)
 }
 
 // cancelPlan models StepCancel. The parent refuses it once the split has happened.
@@ -154,8 +154,8 @@ func (s *refShard) cancelPlan(p ledger.Plan) verdict {
 	case s.carriedOut(p):
 		return stepRefused(ledger.ReasonMoved)
 	}
-	s.cancelled = max(s.cancelled, p.Number)
-	if s.stage == ledger.HandoverFollowing && s.handover.Number <= s.cancelled {
+	s.lastCancelledPlan = max(s.lastCancelledPlan, p.Number)
+	if s.stage == ledger.HandoverFollowing && s.handover.Number <= s.lastCancelledPlan {
 		s.stage = ledger.HandoverCancelled
 	}
 	return stepDone
@@ -164,7 +164,7 @@ func (s *refShard) cancelPlan(p ledger.Plan) verdict {
 // canSplit reports whether the accepted plan can be carried out, with one learner on each of its
 // servers.
 func (s *refShard) canSplit(voters []uint64) bool {
-	return s.stage == ledger.HandoverFollowing && s.fits(*s.handover) == stepDone &&
+	return s.stage == ledger.HandoverFollowing && s.verdictForPlan(*s.handover) == stepDone &&
 		slices.EqualFunc(voters, s.handover.Split.Servers, func(id uint64, on shard.Server) bool {
 			// The upper 32 bits of a Raft id are the server's number.
 			return id>>32 == uint64(on.ID) && slices.Contains(s.members.Learners, id)
@@ -207,7 +207,7 @@ func (s *refShard) logSplit(split shard.Split, voters []uint64) {
 	child := slices.Contains(s.lineage, split.Child)
 	if child {
 		s.id, s.allocated = split.Child, 0
-		s.refPlacement = refPlacement{lineage: s.lineage, copies: s.copies, members: ledger.Members{Voters: voters}}
+		s.refPlacement = refPlacement{lineage: s.lineage, metadataCopies: s.metadataCopies, members: ledger.Members{Voters: voters}}
 	} else {
 		s.rows++ // the row that marks the parent's side
 	}
@@ -235,7 +235,7 @@ func (s *refShard) logSplit(split shard.Split, voters []uint64) {
 func (s *refShard) reserveVote(o *refOutcome, sign int64) (onBank bool) {
 	effects, _, _, _ := s.effects(o.op)
 	for _, h := range effects {
-		h.account.pending += int(sign)
+		h.account.preparedCount += int(sign)
 		h.reserve(sign)
 		onBank = onBank || h.account.bank
 	}
@@ -253,13 +253,13 @@ func (s *refShard) dropMovedAccounts(child bool) {
 		if moved(key.account) {
 			delete(s.accounts, key)
 			if a.metadata != "" {
-				s.copies[key.account] = true
+				s.metadataCopies[key.account] = true
 			}
 		}
 	}
 	maps.DeleteFunc(s.names, func(_ string, a shard.Account) bool { return moved(a) }) // order does not matter
 	for id, h := range s.holds {                                                       // order does not matter
-		if moved(h.number) {
+		if moved(h.payerNumber) {
 			delete(s.holds, id)
 			s.leaveMovedTombstone(id, ledger.Digest{})
 		}
@@ -276,8 +276,8 @@ func (s *refShard) leaveMovedTombstone(id ledger.TransferID, digest ledger.Diges
 // eraseCopy replays ChangeEraseMetadata.
 func (s *refShard) eraseCopy(c ledger.Change) {
 	a := shard.Account(binary.LittleEndian.Uint64(c[1:]))
-	if _, ok := s.copies[a]; ok {
-		s.copies[a] = false
+	if _, ok := s.metadataCopies[a]; ok {
+		s.metadataCopies[a] = false
 		s.rows++
 	}
 }

@@ -218,7 +218,7 @@ func (r *refundCopy) ask(m shard.Map, step refund.Step, answers []wire.Result) {
 // submitThen submits a transfer and passes its result to the callback. A nonzero pin ties the
 // transfer to that version of the placement table.
 func (l *workload) submitThen(c *clientProc, k *content, pin shard.Version, then func(*session.Result)) {
-	k.asks++
+	k.submissions++
 	op := c.driver.Transfer(k.op, l.originOf(k.op))
 	if pin != 0 {
 		c.driver.Pin(op, pin)

@@ -107,7 +107,7 @@ func (n *nemesis) askToReplace() {
 
 // handleReplaceReply handles a reply to askToReplace. Once a replacement is reported as done, the
 // cluster must survive the loss of another disk, so the leader's disk may be wiped at once.
-func (n *nemesis) replaceAnswered(id shard.ID, m wire.Message) {
+func (n *nemesis) handleReplaceReply(id shard.ID, m wire.Message) {
 	r := &n.replacing
 	reply, ok := m.(*wire.Reply)
 	var v serverapi.ReplaceReply

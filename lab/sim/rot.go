@@ -132,13 +132,13 @@ func (r *rot) damage(s *server) {
 	}
 	before := *b.node
 	b.node.data = bytes.Clone(before.data)
-	what := r.change(s, b)
+	what := r.applyDamage(s, b)
 	// A server refuses to start if it can read neither a file's header nor any of its extents. In
 	// these small files, all extents are in one sector, at the offset plainBlockBytes.
 	refused := !b.node.readable(0, 1) && !b.node.readable(plainBlockBytes, extentBytes)
 	if refused || !r.w.keepsEveryBlock(s.shard, nil) {
 		*b.node = before
-		s.disk.names[b.name], s.disk.platter[b.name] = b.node, b.node
+		s.disk.names[b.name], s.disk.durableNames[b.name] = b.node, b.node
 		return
 	}
 	r.w.countFault(faultRot)
@@ -175,7 +175,7 @@ func (r *rot) drawBlock(s *server) (storedBlock, bool) {
 
 // applyDamage damages a block, its extent, its file's header or the whole file. It returns a
 // description of the damage.
-func (r *rot) change(s *server, b storedBlock) string {
+func (r *rot) applyDamage(s *server, b storedBlock) string {
 	n := b.node
 	// Choose the byte to damage. extentAt is 0 for a block of a plain file.
 	at, where := b.from+r.rng.IntN(b.to-b.from), "a plain block"
@@ -202,11 +202,11 @@ func (r *rot) change(s *server, b storedBlock) string {
 		return "misdirected block"
 	case kind == 3 && !s.up:
 		n.data, n.badSectors = n.data[:at], nil
-		n.durable = min(n.durable, int64(at))
+		n.durableSize = min(n.durableSize, int64(at))
 		return "truncated file"
 	case kind == 4 && !s.up:
 		delete(s.disk.names, b.name)
-		delete(s.disk.platter, b.name)
+		delete(s.disk.durableNames, b.name)
 		return "missing file"
 	}
 	n.data[at] ^= 1 << r.rng.IntN(8)

@@ -57,7 +57,7 @@ type server struct {
 	// until it gets another disk.
 	lost         bool
 	retired      bool    // it was added for a split that was then cancelled
-	copied       bool    // its disk is about to be rolled back
+	rollbackDue  bool    // its disk is about to be rolled back
 	trouble      trouble // a lasting fault (linger.go), or ""
 	ledInTrouble bool    // it was leader while trouble was set
 	joined       bool    // it has served as a member of its group
@@ -89,28 +89,28 @@ type process struct {
 	machine        *replica.Replica
 	servingSinceUs int64 // when machine became non-nil
 	// fatalDamage is disk damage that must make this process refuse to start, or nil.
-	fatal    *damage
-	partFrom *server // the sender of the latest checkpoint part
+	fatalDamage *damage
+	partFrom    *server // the sender of the latest checkpoint part
 	// outdatedBy is a peer that remembers a later term or index of this server than its disk has,
 	// or 0.
 	outdatedBy shard.ServerID
 	arrived
-	versions requestVersions // versions of the placement table, for checkversion.go
-	waiting  bool            // the event loop waits for input
-	writing  bool            // the event loop waits for a synced write
-	woken    bool            // a turn of the event loop is scheduled
-	leads    bool            // it was leader when the checker last observed it
-	checked  uint64          // the last applied index that the checker has seen
-	skewNs   int64           // the wall clock's offset from true time
-	driftUs  int64           // added to the length of each tick
+	versions     requestVersions // versions of the placement table, for checkversion.go
+	waiting      bool            // the event loop waits for input
+	writing      bool            // the event loop waits for a synced write
+	woken        bool            // a turn of the event loop is scheduled
+	leads        bool            // it was leader when the checker last observed it
+	checkedIndex uint64          // the last applied index that the checker has seen
+	skewNs       int64           // the wall clock's offset from true time
+	driftUs      int64           // added to the length of each tick
 	// dieSteps, if not 0, counts down the calls of crashIfDue until the process crashes. With
 	// stepPower, that crash is a power failure.
-	dieSteps  int
-	stepPower bool
-	dieInJob  bool // it is to crash while it saves its next checkpoint
-	awaited   bool // it has waited for an absent peer while in doubt (lastblock.go)
-	stopping  bool // a graceful shutdown has begun
-	reordered bool // it was started with the company accounts in another order (banknames.go)
+	dieSteps      int
+	stepPower     bool
+	dieInJob      bool // it is to crash while it saves its next checkpoint
+	waitedInDoubt bool // it has waited for an absent peer while in doubt (lastblock.go)
+	stopping      bool // a graceful shutdown has begun
+	reordered     bool // it was started with the company accounts in another order (banknames.go)
 	// possibleLoss is the process's warning that payments may be lost, or nil.
 	possibleLoss *raftgroup.PossibleLoss
 }
@@ -146,7 +146,7 @@ func (s *server) diskFault() string {
 	}
 	// A starting server replaces a missing history file with an empty file, so look for damaged
 	// blocks as well.
-	if s.suspect == "" && s.disk.historyHit && s.hasDamagedBlock() {
+	if s.suspect == "" && s.disk.historyDamaged && s.hasDamagedBlock() {
 		return string(faultMissing)
 	}
 	return s.suspect
@@ -154,7 +154,7 @@ func (s *server) diskFault() string {
 
 // broken reports whether the fault model counts the server's disk as lost.
 func (s *server) broken() bool {
-	return s.lost || s.replacing || s.copied || s.synced.lostBlock || s.diskFault() != ""
+	return s.lost || s.replacing || s.rollbackDue || s.synced.lostBlock || s.diskFault() != ""
 }
 
 // raftID returns the id with which a running server takes part in its group.
@@ -213,7 +213,7 @@ func (s *server) start() {
 
 // open opens the data directory, creates the event loop and runs its first steps.
 func (s *server) open() {
-	s.fatal = s.disk.fatal()
+	s.fatalDamage = s.disk.fatal()
 	// The incarnation is a random, nonzero number that identifies a new data directory. An existing
 	// directory keeps the number that it has.
 	incarnation := s.rng.Uint32() | 1
@@ -229,7 +229,7 @@ func (s *server) open() {
 	limits.ScanBudget, limits.StateBytes = s.w.load.historians.scanBudget, s.stateBytes()
 	s.eventLoop, err = eventloop.New(eventloop.Options{
 		Dir: s.dir, Replace: s.replacing, Random: s.rng.Uint64(),
-		Clock: eventloop.ClockOptions{LastsNs: jumpLastsUs * 1000, OffsetNs: s.offsetNs},
+		Clock: eventloop.ClockOptions{LastsNs: jumpLastsUs * 1000, OffsetNs: s.savedOffsetNs},
 		Store: store.Options{
 			Table: s.disk.openTable, Window: p.ids.window, Buckets: p.ids.buckets, FilterBytes: p.ids.filterBytes,
 			CacheBytes: 4096, HistoryBytes: p.historyBytes, WithoutPacking: !s.w.o.Pack,
@@ -287,11 +287,11 @@ func (s *server) wake() {
 	if s.w.now < s.starvedUntil {
 		delay = s.rng.between(0, 200*millisecond)
 	}
-	s.after(delay, s.loop)
+	s.after(delay, s.resumeLoop)
 }
 
 // resumeLoop resumes the event loop, and first delivers the queued input if the loop waits for it.
-func (s *server) loop() {
+func (s *server) resumeLoop() {
 	s.woken = false
 	if s.paused || s.writing {
 		return
@@ -356,7 +356,7 @@ func (s *server) runSteps() {
 			s.exit(err)
 			return
 		}
-		s.w.check.noStartOnDamage(s, s.fatal)
+		s.w.check.noStartOnDamage(s, s.fatalDamage)
 		s.crashIfDue()
 		if err := s.carryOut(&step); err != nil {
 			s.exit(err)
@@ -368,7 +368,7 @@ func (s *server) runSteps() {
 
 // crashIfDue crashes the process if the countdown of the fault "crash-step" ends here.
 func (s *server) crashIfDue() {
-	if due(&s.dieSteps) {
+	if countDown(&s.dieSteps) {
 		panic(crashSignal{power: s.stepPower, where: "between two steps"})
 	}
 }
@@ -391,15 +391,15 @@ func (s *server) carryOut(step *eventloop.Step) error {
 	case eventloop.Save:
 		s.save(step.Checkpoint)
 	case eventloop.Prepare:
-		s.prepare(step.Segment)
+		s.prepareSegment(step.Segment)
 	case eventloop.Work:
-		s.work(step.Job)
+		s.runJob(step.Job)
 	case eventloop.Opened:
-		return s.opened()
+		return s.checkOpenedLog()
 	case eventloop.Serve:
-		s.beganServing()
+		s.noteServing()
 	case eventloop.Unloaded:
-		s.unloaded()
+		s.forgetReplica()
 	case eventloop.Install:
 		s.noteInstall()
 	case eventloop.Stop:
@@ -416,32 +416,32 @@ func (s *server) carryOut(step *eventloop.Step) error {
 // write appends to the log. A synced write is durable at once, but the process resumes only after
 // the sync's latency, so it can crash with entries that it has never acknowledged.
 func (s *server) write(out *replica.Output) error {
-	s.synced.writing(out.Entries)
+	s.synced.beginWrite(out.Entries)
 	s.w.nemesis.aimAtSplitWrite(s, out.Entries)
 	if err := s.log.Append(out.HardState, out.Entries, out.Sync); err != nil || !out.Sync {
 		return err
 	}
-	s.synced.written(out.HardState, out.Entries)
+	s.synced.endWrite(out.HardState, out.Entries)
 	s.writing = true
 	delay := s.rng.between(s.w.plan.fsyncUs/4, s.w.plan.fsyncUs) + s.slowDiskUs()
 	if s.w.now < s.slowSyncUntil {
 		delay = s.w.capAtFaultsEnd(s.w.now+s.rng.between(100*millisecond, 10*second)) - s.w.now
 	}
-	s.after(delay, s.written)
+	s.after(delay, s.finishWrite)
 	return nil
 }
 
 // finishWrite resumes the event loop after a synced write, unless the process is paused.
-func (s *server) written() {
+func (s *server) finishWrite() {
 	s.writing = false
-	s.loop()
+	s.resumeLoop()
 }
 
 // checkOpenedLog checks that the log that was just opened has everything that the server had
 // synced.
-func (s *server) opened() error {
+func (s *server) checkOpenedLog() error {
 	s.log, s.store = s.eventLoop.Log(), s.eventLoop.Store()
-	s.disk.opened()
+	s.disk.forgetHarmlessDamage()
 	// A server is in doubt if it has discarded an unreadable last block of its log, and so may lack
 	// entries that it has acknowledged.
 	if s.log.Doubt().Term != 0 {
@@ -453,9 +453,9 @@ func (s *server) opened() error {
 }
 
 // noteServing records and checks a new replica, after a start or an installed checkpoint.
-func (s *server) beganServing() {
+func (s *server) noteServing() {
 	if s.machine == nil {
-		s.w.check.mayTakePart(s)
+		s.w.check.joinIsAllowed(s)
 		s.bootstrapper, s.joined = nil, true
 	} else {
 		s.w.countRecovery("installed a checkpoint of another replica")
@@ -468,22 +468,22 @@ func (s *server) beganServing() {
 	}
 	s.machine, s.intake = s.eventLoop.Replica(), s.eventLoop.Intake()
 	if alarm := s.machine.Group.Alarm(); alarm != "" {
-		s.alarmed(alarm)
+		s.checkAlarm(alarm)
 	}
 	if c := s.store.Last(); c.Index > 0 {
 		s.w.countRecovery("restored a checkpoint")
-		s.checked = c.Index
+		s.checkedIndex = c.Index
 		s.w.check.restoredStateIsRight(s)
 	}
 }
 
 // forgetReplica drops a replica that ran into a damaged block. After the repair, the process loads
 // a new replica, as it would after a crash.
-func (s *server) unloaded() {
+func (s *server) forgetReplica() {
 	s.w.countRecovery("paused for a repair")
 	s.machine, s.bootstrapper = nil, nil
 	s.leads = false
-	s.checked = 0
+	s.checkedIndex = 0
 	s.versions = requestVersions{}
 }
 
@@ -517,7 +517,7 @@ func (s *server) save(job *store.Job) {
 }
 
 // runJob runs a background job after a delay, during which the replica may apply further entries.
-func (s *server) work(job *replica.Job) {
+func (s *server) runJob(job *replica.Job) {
 	s.after(s.jobUs(), func() {
 		job.Run()
 		s.finishedJobs = append(s.finishedJobs, job)
@@ -527,7 +527,7 @@ func (s *server) work(job *replica.Job) {
 
 // prepareSegment creates the log's next segment after a short delay, and may crash the process
 // meanwhile.
-func (s *server) prepare(next raftlog.Task) {
+func (s *server) prepareSegment(next raftlog.Task) {
 	s.after(s.rng.between(0, 4*s.w.plan.fsyncUs), func() {
 		if s.w.net.chance(s.w.plan.prepareCrash) && !s.w.net.shielded(s.id) {
 			// Crash at one of the next five operations that modify the disk. The crash is counted
@@ -559,7 +559,7 @@ func (s *server) send(out *replica.Output) {
 		s.possibleLoss = out.PossibleLoss
 	}
 	if out.Alarm != "" {
-		s.alarmed(out.Alarm)
+		s.checkAlarm(out.Alarm)
 	}
 	s.emit(out.Sends)
 	// Replies that an audit holds back may have been made under an older placement table, so
@@ -571,7 +571,7 @@ func (s *server) send(out *replica.Output) {
 
 // checkAlarm checks that the alarm for lost data is raised only in runs that exceed the fault
 // model.
-func (s *server) alarmed(text string) {
+func (s *server) checkAlarm(text string) {
 	s.w.countRecovery("raised the alarm of lost data")
 	if !s.w.plan.beyond && !s.w.loss.struck {
 		s.w.fail(CheckDurable, "%s raises the lost-data alarm, but a run within the fault model must lose no data: %s", s.name(), text)
@@ -593,7 +593,7 @@ func (s *server) emit(sends []raftgroup.Send) {
 			continue
 		}
 		if m.Conn == operatorConn {
-			s.w.nemesis.replaceAnswered(s.shard, m.Message)
+			s.w.nemesis.handleReplaceReply(s.shard, m.Message)
 			continue
 		}
 		if r, ok := m.Message.(*wire.Reply); ok {
@@ -677,11 +677,11 @@ func (s *server) die(power bool, how string) {
 	s.disk.release()
 	if power {
 		s.disk.crash()
-		s.offsetNs = nil
+		s.savedOffsetNs = nil
 	}
 	s.w.tracef(s.name(), "dies (%s, power lost: %v)", how, power)
-	s.w.net.serverDied(s, power)
-	s.w.nemesis.died(s)
+	s.w.net.breakServerConns(s, power)
+	s.w.nemesis.scheduleRestart(s)
 }
 
 // resume ends a pause. A real process reads its waiting connections in any order, so half of the

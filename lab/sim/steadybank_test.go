@@ -158,7 +158,7 @@ func (b *steadyBank) damageLog(s *server) {
 // the block or its file.
 func (b *steadyBank) damageHistory(s *server, block int, change func(storedBlock)) {
 	b.kill(s)
-	s.disk.historyHit = true
+	s.disk.historyDamaged = true
 	change(s.storedBlocks()[block])
 }
 
@@ -197,7 +197,7 @@ func (b *steadyBank) pay(then func()) {
 func (b *steadyBank) transfer(from, to shard.Account, then func()) {
 	l, c := b.load, b.clients[0]
 	k := l.content(ledger.Transfer{ID: l.newID(), Debit: from, Credit: to, Amount: ledger.Units(1)}.Record())
-	k.asks++
+	k.submissions++
 	s := &submission{kind: askTransfer, content: k, id: k.ID}
 	s.answered = func(r *session.Result) {
 		if r.Decision != txn.DecidedCommitted {

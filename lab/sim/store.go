@@ -55,7 +55,7 @@ type table struct {
 
 // Apply implements store.Table.
 func (t table) Apply(b store.Batch) error {
-	t.disk.step()
+	t.disk.crashIfDue()
 	t.disk.note(opApply, t.path, 0, t.Pending())
 	return t.MemoryTable.Apply(b)
 }
@@ -67,7 +67,7 @@ func (t table) Ingest(r store.Run) error { return t.ingest(r, t.MemoryTable.Inge
 func (t table) Append(r store.Run) error { return t.ingest(r, t.MemoryTable.Append) }
 
 func (t table) ingest(r store.Run, write func(store.Run) error) error {
-	t.disk.step()
+	t.disk.crashIfDue()
 	t.disk.note(opIngest, t.path, 0, t.Pending())
 	if t.disk.syncFails() {
 		return fmt.Errorf("sync a run of the table: %w", errIO)
@@ -77,14 +77,14 @@ func (t table) ingest(r store.Run, write func(store.Run) error) error {
 
 // Stage implements store.Table.
 func (t table) Stage(b store.Batch) error {
-	t.disk.step()
+	t.disk.crashIfDue()
 	t.disk.note(opStage, t.path, 0, len(b))
 	return t.MemoryTable.Stage(b)
 }
 
 // Commit implements store.Table.
 func (t table) Commit() error {
-	t.disk.step()
+	t.disk.crashIfDue()
 	t.disk.note(opCommit, t.path, 0, t.Pending())
 	if t.disk.syncFails() {
 		return fmt.Errorf("commit a checkpoint: %w", errIO)
@@ -94,7 +94,7 @@ func (t table) Commit() error {
 
 // Flush implements store.Table.
 func (t table) Flush() error {
-	t.disk.step()
+	t.disk.crashIfDue()
 	t.disk.note(opFlush, t.path, 0, t.Pending())
 	if t.disk.syncFails() {
 		return fmt.Errorf("flush the table: %w", errIO)

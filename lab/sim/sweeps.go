@@ -72,7 +72,7 @@ func (l *workload) sendSweep(c *clientProc, s *sweep) {
 
 // handleSweepResult checks that the answer of the payer's shard matches that shard's log. If the
 // transfer has a second participant, it then submits the transfer with the fixed amount.
-func (l *workload) sweepAnswered(c *clientProc, asked *submission, r *session.Result) {
+func (l *workload) handleSweepResult(c *clientProc, asked *submission, r *session.Result) {
 	s := asked.sweep
 	l.w.tracef(c.name(), "%s: outcome %s %s, amount %s", asked.name(), r.Decision, reasonText(r.Reason), r.Available)
 	l.w.count("transfer all", r.Decision.String(), 1)
@@ -147,7 +147,7 @@ func (s *refShard) submitSweep(request ledger.Operation, settled shard.Account) 
 	}
 	// Prepared transfers may change the amount, so an otherwise acceptable sweep waits for them
 	// once.
-	if reason == ledger.ReasonNone && !s.inLockedPeriod(op) && settled == 0 && effects[0].account.pending > 0 {
+	if reason == ledger.ReasonNone && !s.inLockedPeriod(op) && settled == 0 && effects[0].account.preparedCount > 0 {
 		return verdict{code: ledger.ResultDefer, reason: ledger.ReasonInsufficientFunds}
 	}
 	v := s.submit(op, others > 0, settled)

@@ -73,9 +73,9 @@ type submission struct {
 	pauseEnded bool
 	// belowLevel is set if, at the start, one of the transfer's shards was below the format level
 	// that checker.belowLevel requires.
-	belowLevel bool
-	start      int64  // when the request started
-	floor      uint64 // for a read, the highest index that any replica had applied at the start
+	belowLevel     bool
+	start          int64  // when the request started
+	appliedAtStart uint64 // for a read, the highest index that any replica had applied at the start
 }
 
 // name describes the submission in the trace and in failure reports. The text is also part of the
@@ -129,10 +129,10 @@ type content struct {
 	nets   []net            // its combined effect on each account
 	// abortedAt is when the first of its shards aborted it, or 0 if none has.
 	abortedAt    int64
-	asks         int  // number of submissions of this content
+	submissions  int  // number of submissions of this content
 	sentDirectly bool // it may also have reached a shard without a submission
 	// createdAt is when the content was created, which is no later than its first submission.
-	firstAsk int64
+	createdAt int64
 	// told is the first definite outcome that was reported. toldBy names the client that received
 	// it, and toldAt is the time.
 	told        txn.Decision
@@ -147,24 +147,24 @@ type content struct {
 
 // workload generates the clients' operations and records their results.
 type workload struct {
-	w           *world
-	rng         random
-	contents    map[ledger.Digest]*content
-	clerks      clerks
-	historians  historians
-	accountants accountants
-	refunder    refunder
-	cards       *cardNetwork
-	reuseRng    random     // the random stream of reuse.go
-	order       []*content // all contents, oldest first
-	byID        map[ledger.TransferID][]*content
-	nextID      uint64
-	blocks      []txn.Block                 // signed votes seen on the network, for faulty clients to replay
-	tables      []txn.Table                 // signed placement tables, for the same purpose
-	plans       []serverapi.Plan            // certified split plans, for the same purpose
-	traps       map[ledger.TransferID]*trap // transfers that a faulty client targets (liar.go)
-	open        int                         // how many of the final resolves and audits (resolveAll) are unfinished
-	last        lastRound
+	w                 *world
+	rng               random
+	contents          map[ledger.Digest]*content
+	clerks            clerks
+	historians        historians
+	accountants       accountants
+	refunder          refunder
+	cards             *cardNetwork
+	reuseRng          random     // the random stream of reuse.go
+	order             []*content // all contents, oldest first
+	byID              map[ledger.TransferID][]*content
+	nextID            uint64
+	blocks            []txn.Block                 // signed votes seen on the network, for faulty clients to replay
+	tables            []txn.Table                 // signed placement tables, for the same purpose
+	plans             []serverapi.Plan            // certified split plans, for the same purpose
+	traps             map[ledger.TransferID]*trap // transfers that a faulty client targets (liar.go)
+	finalRequestsLeft int                         // how many of the final resolves and audits (resolveAll) are unfinished
+	last              lastRound
 	// unaudited is set if the audit of resolveAll failed and must be repeated.
 	unaudited bool
 	pending   []ledger.TransferID // the ids that resolveMore has yet to send
@@ -210,12 +210,12 @@ func (l *workload) begin(c *clientProc) {
 			}
 		}
 	}
-	l.next(c)
+	l.scheduleNext(c)
 }
 
 // scheduleNext schedules a client's next operation after a random think time, until the liveness
 // phase begins. A client that has 8 or more requests in flight skips its turn.
-func (l *workload) next(c *clientProc) {
+func (l *workload) scheduleNext(c *clientProc) {
 	c.after(l.rng.between(0, 2*l.w.plan.thinkUs), func() {
 		if l.w.faultsStopped {
 			return
@@ -223,7 +223,7 @@ func (l *workload) next(c *clientProc) {
 		if c.busy < 8 {
 			l.operate(c)
 		}
-		l.next(c)
+		l.scheduleNext(c)
 	})
 }
 
@@ -255,7 +255,7 @@ func (l *workload) operate(c *clientProc) {
 		return
 	}
 	if l.clerks.rng.chance(l.clerks.share) {
-		l.clerk(c)
+		l.beginClerkOperation(c)
 		return
 	}
 	known := l.recent(1)
@@ -281,7 +281,7 @@ func (l *workload) operate(c *clientProc) {
 	case l.rng.chance(l.w.plan.spread):
 		l.abandon()
 	default:
-		l.crowd()
+		l.startBurst()
 	}
 }
 
@@ -384,7 +384,7 @@ func (l *workload) content(op ...ledger.Record) *content {
 	if k := l.contents[digest]; k != nil {
 		return k
 	}
-	k := &content{Transfer: ledger.TransferOf(&op[0]), op: op, firstAsk: l.w.now}
+	k := &content{Transfer: ledger.TransferOf(&op[0]), op: op, createdAt: l.w.now}
 	k.nets = netsOf(k.op)
 	k.placed = k.placedBy(l.w.table)
 	k.clerk = k.Currency != 0
@@ -412,7 +412,7 @@ func (l *workload) submit(c *clientProc, k *content) {
 		l.sendDirectly(k)
 		return
 	}
-	k.asks++
+	k.submissions++
 	l.track(c, c.driver.Transfer(k.op, l.originOf(k.op)), &submission{kind: askTransfer, content: k, id: k.ID, belowLevel: l.w.check.belowLevel(k)})
 }
 
@@ -441,7 +441,7 @@ func (l *workload) submitAll(c *clientProc, batch []*content) {
 	var records []ledger.Record
 	var origins []session.Origin
 	for _, k := range batch {
-		k.asks++
+		k.submissions++
 		s := &submission{kind: askTransfer, content: k, id: k.ID, client: c.id, start: l.w.now}
 		subs, records, origins = append(subs, s), append(records, k.op...), append(origins, l.originOf(k.op))
 		l.w.tracef(c.name(), "in a batch: %s", s.name())
@@ -470,7 +470,7 @@ func (l *workload) read(c *clientProc, server shard.ServerID, accounts ...shard.
 	op := c.call(session.Call{Shard: s, Server: server, Build: func(h wire.Header) wire.Message {
 		return &wire.BalanceRequest{Header: h, Strong: true, Accounts: accounts}
 	}})
-	sub := &submission{kind: askRead, shard: s, server: server, account: accounts, floor: uint64(len(l.w.check.truth(s).entries))}
+	sub := &submission{kind: askRead, shard: s, server: server, account: accounts, appliedAtStart: uint64(len(l.w.check.truth(s).entries))}
 	l.track(c, op, sub)
 }
 
@@ -516,7 +516,7 @@ func (l *workload) audit(c *clientProc) {
 
 // handleAuditResult handles the result of an audit. The final audit, on a healed bank, must
 // succeed.
-func (l *workload) auditDone(c *clientProc, s *submission, r *session.Result) {
+func (l *workload) handleAuditResult(c *clientProc, s *submission, r *session.Result) {
 	if r.Audit == nil {
 		l.w.count("audit", "came to nothing", 1)
 		l.w.tracef(c.name(), "audit failed: %s %s", r.Shard, r.Detail)
@@ -528,10 +528,10 @@ func (l *workload) auditDone(c *clientProc, s *submission, r *session.Result) {
 		l.markBackupCuts(c, r.Audit)
 	}
 	// The rest applies only to the final audit, which resolveAll starts.
-	if l.open == 0 || !l.w.faultsStopped {
+	if l.finalRequestsLeft == 0 || !l.w.faultsStopped {
 		return
 	}
-	l.open--
+	l.finalRequestsLeft--
 	if l.unaudited = r.Audit == nil && l.w.nemesis.hadSlowLeader(); l.unaudited {
 		return // a slow leader can make the audit time out; askAgain repeats it
 	}
@@ -542,7 +542,7 @@ func (l *workload) auditDone(c *clientProc, s *submission, r *session.Result) {
 
 // handleResult adds a request's result to the trace hash, and passes it to the checks and to the
 // workload that made the request.
-func (l *workload) done(c *clientProc, s *submission, r *session.Result) {
+func (l *workload) handleResult(c *clientProc, s *submission, r *session.Result) {
 	l.w.hashEvent('d', uint64(c.id), uint64(r.Decision)<<8|uint64(r.Reason), []byte(s.name()))
 	switch s.kind {
 	case askTransfer:
@@ -567,26 +567,26 @@ func (l *workload) done(c *clientProc, s *submission, r *session.Result) {
 			l.w.check.cards.reportedAmountIsRight(s.content.op, r)
 		}
 		l.clerks.noteOutcome(s.content, r)
-		l.lastDone(s, r)
+		l.checkLastTransfer(s, r)
 		if s.answered != nil {
 			s.answered(r)
 		}
 	case askResolve, askCancel:
 		l.w.tracef(c.name(), "%s: outcome %s %s (not found: %v)", s.name(), r.Decision, reasonText(r.Reason), r.NotFound)
 		l.w.count("resolve or cancel", r.Decision.String(), 1)
-		l.resolveOrCancelDone(c, s, r)
+		l.handleResolveOrCancel(c, s, r)
 	case askGrow, askRefundID, askChart, askHold, askWallet:
 		s.answered(r)
 	case askSweep:
-		l.sweepAnswered(c, s, r)
+		l.handleSweepResult(c, s, r)
 	case askAudit:
-		l.auditDone(c, s, r)
+		l.handleAuditResult(c, s, r)
 	case askRefunds:
 		if r.Reply != nil {
 			l.w.check.refundQueryIsFresh(s, c.name(), r.Reply.Body)
 		}
 	case askPast:
-		l.queried(c, s, r)
+		l.handleQueryResult(c, s, r)
 	case askStale:
 		if r.Reply != nil && len(r.Reply.Balances) == 1 {
 			l.w.check.ownerAnswered(s, c.name(), r.Reply)
@@ -620,9 +620,9 @@ func reasonText(r ledger.Reason) string {
 
 // handleResolveOrCancel handles the result of a resolve or cancel. If a definite outcome can be
 // attributed to a content, it must agree with all other outcomes reported for that content.
-func (l *workload) resolveOrCancelDone(c *clientProc, s *submission, r *session.Result) {
+func (l *workload) handleResolveOrCancel(c *clientProc, s *submission, r *session.Result) {
 	if l.w.faultsStopped {
-		l.resolvedOne(c, s, r)
+		l.handleFinalResolve(c, s, r)
 	}
 	if r.NotFound {
 		l.w.check.notFoundIsJustified(s, c.name())
@@ -658,7 +658,7 @@ func (l *workload) resolveAll() {
 			l.pending = append(l.pending, k.ID)
 		}
 	}
-	l.open = len(l.pending) + 1 // the resolves and the audit
+	l.finalRequestsLeft = len(l.pending) + 1 // the resolves and the audit
 	c := l.w.clients[0]
 	c.disarm() // the client must not crash now
 	l.audit(c)
@@ -671,7 +671,7 @@ const resolvesAtOnce = 64
 // extraResolveUs returns the extra time that the unfinished requests get if a slow server may be
 // leader.
 func (l *workload) extraResolveUs() int64 {
-	return slowResolveUs + int64((l.open+resolvesAtOnce-1)/resolvesAtOnce)*slowRoundUs
+	return slowResolveUs + int64((l.finalRequestsLeft+resolvesAtOnce-1)/resolvesAtOnce)*slowRoundUs
 }
 
 // resolveMore keeps a bounded number of resolves in flight.
@@ -686,9 +686,9 @@ func (l *workload) resolveMore() {
 
 // handleFinalResolve handles the result of one of the final resolves. The outcome must be definite
 // or "not found", unless a slow server has been leader: then the id is queued again.
-func (l *workload) resolvedOne(c *clientProc, s *submission, r *session.Result) {
+func (l *workload) handleFinalResolve(c *clientProc, s *submission, r *session.Result) {
 	// Only the first client, whose id is 1, sends the final resolves.
-	if c.id != 1 || s.kind != askResolve || l.open == 0 {
+	if c.id != 1 || s.kind != askResolve || l.finalRequestsLeft == 0 {
 		return
 	}
 	open := r.Decision == txn.DecidedUnknown || r.Decision == txn.DecidedUnavailable && !r.NotFound
@@ -701,12 +701,12 @@ func (l *workload) resolvedOne(c *clientProc, s *submission, r *session.Result) 
 		l.w.fail(CheckProgress, "%s must end as committed, aborted or not found on a healthy bank, but got: %s: %s", s.name(), r.Decision, r.Detail)
 		return
 	}
-	l.open--
+	l.finalRequestsLeft--
 	l.resolveMore()
 }
 
-func (l *workload) resolved() bool { return l.open == 0 }
+func (l *workload) resolved() bool { return l.finalRequestsLeft == 0 }
 
 func (l *workload) unresolved() string {
-	return fmt.Sprintf("%d resolve or audit requests are unfinished", l.open)
+	return fmt.Sprintf("%d resolve or audit requests are unfinished", l.finalRequestsLeft)
 }

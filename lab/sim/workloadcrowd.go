@@ -21,7 +21,7 @@ import (
 // cross-shard transfer whose client sends one PREPARE and stalls before the second. Meanwhile the
 // other shard's leader may be unreachable, and clients transfer to and from the accounts and read
 // them. A strong read then has to wait for several transfers that are decided at different times.
-func (l *workload) crowd() {
+func (l *workload) startBurst() {
 	clusters := withAccounts(l.w.topology)
 	home := pick(l.rng, clusters)
 	within := l.rng.between(100*millisecond, 2*second)

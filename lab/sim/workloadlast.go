@@ -35,7 +35,7 @@ type lastRound struct {
 // the first client spends all the money of the richest account twice, concurrently. The second
 // transfer is deferred until the first is settled. Each must commit or be refused for insufficient
 // funds, and must not time out.
-func (l *workload) lastTransfers() {
+func (l *workload) sendLastTransfers() {
 	c := l.w.clients[0]
 	shards := withAccounts(l.w.topology)
 	if !c.up || len(shards) < 2 {
@@ -71,7 +71,7 @@ func (l *workload) richest(id shard.ID) (richest shard.Account, left ledger.Amou
 }
 
 // checkLastTransfer checks the outcome of a transfer of sendLastTransfers.
-func (l *workload) lastDone(s *submission, r *session.Result) {
+func (l *workload) checkLastTransfer(s *submission, r *session.Result) {
 	if l.last.open == 0 {
 		return
 	}
@@ -115,10 +115,10 @@ func definite(r *session.Result) bool {
 // without an outcome, and repeats the audit of resolveAll if that audit failed. This time, all
 // these requests must succeed.
 func (l *workload) askAgain() {
-	l.open += len(l.last.unknown)
+	l.finalRequestsLeft += len(l.last.unknown)
 	l.pending, l.last.unknown = append(l.pending, l.last.unknown...), nil
 	if l.unaudited {
-		l.open++
+		l.finalRequestsLeft++
 		l.audit(l.w.clients[0])
 	}
 	l.resolveMore()

@@ -225,11 +225,11 @@ func (w *world) runLivenessPhase() {
 	// for the bank to settle.
 	w.nemesis.heal()
 	w.nemesis.linger()
-	w.check.nothingStaysPrepared()
+	w.check.setFinishDeadlines()
 	if w.o.Splits {
 		w.until(w.now+growUs, func() bool { return len(w.check.unfinishedGrowth()) == 0 })
 	}
-	if !w.settles() {
+	if !w.awaitSettled() {
 		w.fail(CheckProgress, "the bank has not settled %d s after the last fault: %s", (w.now-w.healedAtUs)/second, w.check.unsettled())
 	}
 	// Resolve the transfers whose outcomes are still open. A slow leader gets more time.
@@ -253,7 +253,7 @@ func (w *world) runLivenessPhase() {
 	}
 	w.check.oneRivalIsPaid(race)
 	// The bank must still carry out new transfers.
-	w.load.lastTransfers()
+	w.load.sendLastTransfers()
 	if !w.until(w.now+lastUs, w.load.lastEnded) {
 		w.fail(CheckProgress, "the last transfers have not ended after %d s on a settled bank: %s", lastUs/second, w.load.lastOpen())
 	}
@@ -273,7 +273,7 @@ func (w *world) runLivenessPhase() {
 // settleAfterLingering waits for the bank to settle after the last faulty servers were healed. It
 // then repeats the requests that were allowed to fail under a slow leader, which must now succeed.
 func (w *world) settleAfterLingering() {
-	if !w.settles() {
+	if !w.awaitSettled() {
 		w.fail(CheckProgress, "the bank has not settled after the lingering servers were healed: %s", w.check.unsettled())
 	}
 	w.load.askAgain()
@@ -309,7 +309,7 @@ const (
 // awaitSettled runs events until the bank has settled, and reports whether it did so in time. A
 // plan may limit the sending of checkpoints to 80 kB/s, so fetching a large checkpoint can outlast
 // settleUs. The time limit is then extended once, by the time that the remaining bytes need.
-func (w *world) settles() bool {
+func (w *world) awaitSettled() bool {
 	if w.until(w.now+settleUs, w.check.settled) {
 		return true
 	}
@@ -375,11 +375,11 @@ func (w *world) runNext() {
 	e := w.queue.pop()
 	w.now = e.at
 	w.report.Events++
-	w.step(e)
+	w.runEvent(e)
 }
 
 // runEvent runs one event. A panic of the code under test is a violation.
-func (w *world) step(e event) {
+func (w *world) runEvent(e event) {
 	defer func() {
 		if v := recover(); v != nil {
 			w.fail(CheckPanic, "%v\n%s", v, shortStack())

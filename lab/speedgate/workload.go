@@ -90,7 +90,7 @@ func (w *workload) load(ctx context.Context, c *client.Client) (send func(batch 
 }
 
 // topologyWithoutIdle returns the workload's bank without its idle accounts.
-func (w *workload) activeAccounts() *shard.Topology {
+func (w *workload) topologyWithoutIdle() *shard.Topology {
 	t := shard.DefaultTopology()
 	t.Clusters = shard.NewClusters(w.clusters)
 	t.OpeningBalance = loadtest.Opening
@@ -99,7 +99,7 @@ func (w *workload) activeAccounts() *shard.Topology {
 
 // topology returns the workload's bank, given the address of each cluster's server.
 func (w *workload) topology(addrs []string) *shard.Topology {
-	t := w.activeAccounts()
+	t := w.topologyWithoutIdle()
 	for i, addr := range addrs {
 		t.Clusters[i].Servers = []shard.Server{{ID: shard.ServerID(i + 1), Addr: addr}}
 	}
@@ -109,7 +109,7 @@ func (w *workload) topology(addrs []string) *shard.Topology {
 
 func (w *workload) generator(o loadtest.Options) *loadtest.Generator {
 	o.Seed = 1
-	return loadtest.NewGenerator(w.activeAccounts(), o, 0, 0)
+	return loadtest.NewGenerator(w.topologyWithoutIdle(), o, 0, 0)
 }
 
 func preparePlain(ctx context.Context, w *workload, c *client.Client, inputs io.Writer) (func(int) error, error) {

@@ -199,7 +199,7 @@ func TestAdjustmentsAndUpToNeedTheirLevel(t *testing.T) {
 
 // After random adjustments, one per second, a replay, the reads of the history and a checkpoint
 // must all agree with the live hold.
-func TestAdjustedHoldsSurviveEveryReader(t *testing.T) {
+func TestAdjustedHoldsAgreeInReplayHistoryAndCheckpoint(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		c := newCard(rt)
 		c.hold = Transfer{ID: testID(1), Debit: 1, Credit: 11, Amount: MaxMoved, UserData: 100, Kind: KindHold, UpTo: true}.Record()

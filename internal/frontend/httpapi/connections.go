@@ -62,7 +62,7 @@ func (c *connTracker) state(conn net.Conn, s http.ConnState) {
 
 // closeForShutdown closes idle connections, now and from now on, except for those that use HTTP/2.
 // If all is set, it closes every open connection.
-func (c *connTracker) dismiss(all bool) {
+func (c *connTracker) closeForShutdown(all bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.ending = true

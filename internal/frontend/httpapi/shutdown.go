@@ -35,7 +35,7 @@ func (s *Server) Shutdown(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, changeGrace)
 	defer cancel()
 	s.drain.begin()
-	s.crowd.dismiss(false)
+	s.crowd.closeForShutdown(false)
 	for last := false; !last && ctx.Err() == nil; {
 		// A response is written after its handler returns, so one more round follows the last change.
 		last = s.drain.changes.Load() == 0
@@ -46,6 +46,6 @@ func (s *Server) Shutdown(ctx context.Context) {
 			return
 		}
 	}
-	s.crowd.dismiss(true)
+	s.crowd.closeForShutdown(true)
 	_ = s.http.Close()
 }

@@ -49,7 +49,7 @@ func (b *bank) payWithText(firstID byte) (logged int) {
 
 // Until the format level is raised, every run must have its own facts, because a follower of an
 // older release cannot decode SameFacts.
-func TestFactsAreLoggedOnceOnlyAfterTheUpgrade(t *testing.T) {
+func TestOmittingRepeatedFactsNeedsTheUpgrade(t *testing.T) {
 	b := newBank(t)
 	for id := range shard.ID(3) {
 		b.startFromOldLogs(id + 1)
