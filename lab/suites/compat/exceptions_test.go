@@ -70,12 +70,17 @@ func readUpgradeNotes(t *testing.T) string {
 
 // releaseOf looks up a version in the table of releases.
 func releaseOf(t *testing.T, version string) release {
-	row := regexp.MustCompile(`(?m)^\| ` + regexp.QuoteMeta(version) + ` \| ([0-9a-f]{7})`)
-	r := release(firstMatch(row, readUpgradeNotes(t)))
+	r := release(commitOf(t, version))
 	if !slices.Contains(releases(t), r) {
 		t.Fatalf("%s have no recorded release %q", releasePages, version)
 	}
 	return r
+}
+
+// commitOf returns the commit that the table of releases has for a version, or "".
+func commitOf(t *testing.T, version string) string {
+	row := regexp.MustCompile(`(?m)^\| ` + regexp.QuoteMeta(version) + ` \| ([0-9a-f]{7})`)
+	return firstMatch(row, readUpgradeNotes(t))
 }
 
 // TestAnswersOnTheUpgradePage checks that the upgrade notes list the exceptions, and warn of each one

@@ -15,7 +15,7 @@ import (
 var services = []string{"backup", "client", "server", "start", "webhook"}
 
 // TestNewFlagsAreListed compares the section "New flags of services" of each release's page with the
-// recorded flags. The page of the next release is compared with this version.
+// recorded flags. The newest page is compared with this version until its release is recorded.
 func TestNewFlagsAreListed(t *testing.T) {
 	t.Parallel()
 	pages, err := filepath.Glob(filepath.Join(filepath.Dir(releasePages), "*.*.0.md"))
@@ -29,7 +29,7 @@ func TestNewFlagsAreListed(t *testing.T) {
 		text, err := os.ReadFile(page)
 		must(t, err)
 		var flags []string
-		if strings.Contains(string(text), "This is the next release") {
+		if commitOf(t, version) == "" {
 			flags = currentFlags(newBank(t, current))
 		} else {
 			flags = recordedFlags(t, releaseOf(t, version))
