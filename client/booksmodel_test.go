@@ -33,7 +33,7 @@ type booksModel struct {
 	now      time.Time
 }
 
-// TestReportsMatchAListOfPayments compares every report with a list, across a change of daylight
+// TestReportsMatchAListOfPayments compares reports with a list, across a change of daylight
 // saving time, two splits and a close, with scans that need many pages.
 func TestReportsMatchAListOfPayments(t *testing.T) {
 	for seed := range uint64(3) {
@@ -211,7 +211,7 @@ func (m *booksModel) compareJournal(p Period) {
 			break
 		}
 	}
-	// A commit is written up to one payment later than it is dated.
+	// A commit's row may be written only after the next payment, and so later than its date.
 	slices.SortStableFunc(got, func(a, b modelPosting) int { return a.at.Compare(b.at) })
 	if _, want := m.split(p); !slices.EqualFunc(got, want, samePosting) {
 		m.t.Errorf("journal of %+v: got %v, want %v", p, got, want)

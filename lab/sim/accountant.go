@@ -17,7 +17,7 @@ import (
 )
 
 // The chart is the bookkeeping setup that all shards must agree on: the company accounts, their
-// types, the time zone, and the last day that is locked against new payments. Each shard has its
+// types, the time zone, and the last day that is closed to new payments. Each shard has its
 // own copy, a list of chart entries. There is no coordinator: a client adds an entry on the first
 // shard and copies it to the others, so an update can race with another update or stop halfway.
 //
@@ -35,7 +35,7 @@ type accountants struct {
 	trials   []*trial        // trial balances that were read to the last page
 }
 
-// maxChartRounds is how often an accountant reads the charts for one task before it gives up.
+// maxChartRounds bounds the rounds in which an accountant reads the charts for one task.
 const maxChartRounds = 30
 
 var chartKindNames = map[ledger.ChartKind]string{
@@ -100,8 +100,8 @@ func (l *workload) drawChartEntry() ledger.ChartEntry {
 }
 
 // readCharts reads the chart from every shard in the client's placement table, and passes the
-// copies to the callback. It passes nil if any of the reads fails. finalNs, if not 0, is a moment
-// that the client needs to become final.
+// copies to the callback. It passes nil if any of the reads fails. If finalNs is not 0, the client
+// is waiting for that moment to become final.
 func (l *workload) readCharts(c *clientProc, finalNs int64, then func([]chart.Copy, shard.Version)) {
 	table, q := c.view().Map(), wire.QueryRequest{Kind: query.Chart.Number}
 	if finalNs != 0 {

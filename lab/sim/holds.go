@@ -9,8 +9,8 @@ import (
 
 // A hold can last for months, so it must survive restarts, checkpoints and backups. It can be
 // captured in several steps: a capture of 150 leaves 50 of a hold of 200, and the capture of the
-// last unit ends the hold. An extension names an absolute expiry and never shortens the hold, so a
-// repeated extension is harmless (docs/internals/protocol/holds.md).
+// last unit ends the hold (from ledger.LevelFacts on). An extension names an absolute expiry and
+// never shortens the hold, so a repeated extension is harmless (docs/internals/protocol/holds.md).
 //
 // This file models extensions and emptied holds, and compares the ledger's holds with the model's.
 
@@ -44,8 +44,9 @@ func (s *refShard) endIfEmptied(h *refEffect) {
 // recentHold picks one of the three newest holds, which are likely to be still active.
 func (k *clerks) recentHold() placedHold { return pick(k.rng, k.holds[max(0, len(k.holds)-3):]) }
 
-// holdsAreModelled checks, after each entry, that the clerks' holds match the model: the same ones
-// are active, with the same remaining amount and expiry, and each is listed for its payee.
+// holdsAreModelled checks, after each entry that adds rows, that the clerks' holds match the model:
+// the same holds are active, with the same remaining amount and expiry, and each is listed for its
+// payee.
 func (k *checker) holdsAreModelled(t *shardTruth) {
 	for _, placed := range k.w.load.clerks.holds {
 		want := t.ref.holds[placed.ID]

@@ -11,7 +11,7 @@ import (
 // release cannot read. Otherwise old followers would stop, and the operator could not roll back
 // (docs/internals/formats/changing.md).
 //
-// All simulated servers run the current code. Some runs found the bank at an older level and raise
+// All simulated servers run the current code. Some runs start the bank at an older level and raise
 // it under load, and a checker works out which level each logged command needs.
 
 // upgrade describes a bank that is founded at the format level of an earlier release, and whose

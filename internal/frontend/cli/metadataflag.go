@@ -20,7 +20,7 @@ func metadataVar(f *pflag.FlagSet, pairs *map[string]string, name, usage string)
 // Type implements pflag.Value.
 func (*metadataValue) Type() string { return "KEY=VALUE" }
 
-// String implements pflag.Value. Only help texts use it, for the default.
+// String implements pflag.Value.
 func (*metadataValue) String() string { return "" }
 
 // Set implements pflag.Value.

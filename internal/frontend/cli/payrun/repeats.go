@@ -42,8 +42,8 @@ type repeatGuard struct {
 	// is named after the file. Otherwise it is zero.
 	namesake time.Time
 
-	lists       []bank.BatchList // the lists to which the run has yet to add its batch
-	namedIsOwed bool             // the run has yet to call MarkNamed
+	lists       []bank.BatchList // the lists to which begin adds the batch
+	namedIsOwed bool             // begin must call MarkNamed
 	paidIsOwed  bool             // the run has yet to call MarkPaid
 	paidEarlier bool             // call MarkPaid even if this run pays nothing
 }
@@ -107,7 +107,8 @@ func (r *Run) refuseNamed() error {
 	if found.Paid.Sub(found.Named) > time.Minute {
 		when += ", and they were last paid on " + timeText(found.Paid)
 	}
-	// The bank does not know the name. A command with a placeholder would pay if it were pasted.
+	// The marker does not store the batch's name, so no command to continue it can be printed. If
+	// the user pasted one with "--batch NAME", it would pay the file again as a batch called NAME.
 	return exit.Usagef("%s was run with the same payments under a named batch on %s; nothing was sent", r.o.Name, when).Steps(
 		"to continue that run, repeat its command with the same --batch, or with the name that --again printed. To check a name first, add --dry-run, which must report lines from earlier runs",
 		"to pay the whole file again, run: "+r.newBatchCommand())
