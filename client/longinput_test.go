@@ -11,7 +11,7 @@ func TestErrorsShortenLongInput(t *testing.T) {
 			check := func(_ any, err error) {
 				t.Helper()
 				if err != nil && strings.Contains(err.Error(), long[:101]) {
-					t.Errorf("%.200s", err)
+					t.Errorf("the error repeats more than 100 characters of the input: %.200s", err)
 				}
 			}
 			check(ParseID(long))

@@ -26,6 +26,7 @@ func sampleOf(n int, accounts func(customer, shop shard.Account) (from, to shard
 	return sample
 }
 
+// These choose the accounts of a payment. @fees is routed like a sales account.
 func direct(customer, shop shard.Account) (from, to shard.Account) { return customer, shop }
 func sales(customer, _ shard.Account) (from, to shard.Account)     { return customer, shard.Fees }
 func onePayer(_, _ shard.Account) (from, to shard.Account)         { return 1, shard.Fees }
@@ -44,22 +45,24 @@ func TestSplitOfTheFirstCluster(t *testing.T) {
 	} {
 		f := Splits(c.bank, sampleOf(MaxSample, c.accounts))
 		if s := f.Of("C1"); s == nil || math.Abs(s.CrossShare-c.crossing) > 0.03 || s.Capacity < c.least || s.Capacity > c.most {
-			t.Errorf("%s: %+v", c.name, f)
+			t.Errorf("%s: got %+v, want a crossing share of %g and a capacity of %g to %g", c.name, f, c.crossing, c.least, c.most)
 		}
 	}
 }
 
+// With n clusters, a payment between two random owners crosses with a probability of (n-1)/n.
 func TestSplitOfEveryCluster(t *testing.T) {
 	f := Splits(shard.DefaultTopology(), sampleOf(MaxSample, direct))
 	if math.Abs(f.CrossShare-2./3) > 0.03 || math.Abs(f.All.CrossShare-5./6) > 0.03 || f.All.Capacity < 1.3 {
-		t.Errorf("%+v, all: %+v", f, f.All)
+		t.Errorf("got %+v and %+v, want crossing shares of 2/3 and 5/6, and a capacity of at least 1.3", f, f.All)
 	}
 }
 
+// The split of one cluster into two needs a sample of 2 * minPerCluster = 500 payments.
 func TestSmallSampleCannotTell(t *testing.T) {
 	for _, n := range []int{0, 499} {
 		if f := Splits(oneCluster(), sampleOf(n, direct)); f.CannotTell == "" || f.Splits != nil {
-			t.Errorf("%d payments: %+v", n, f)
+			t.Errorf("%d payments: got %+v, want no forecast", n, f)
 		}
 	}
 }

@@ -144,7 +144,8 @@ func TestFileOfSeveralWindows(t *testing.T) {
 		t.Fatalf("exit %d, %d sent; want a usage error and nothing sent\n%s", code, len(b.sent), errs)
 	}
 	for _, want := range []string{`"committed":%d,`, `"already_committed":%d,`} {
-		if _, out, _ := runFake(b, text, nil, "file-transfer", "-", "--batch", "x", "-o", "json"); !strings.Contains(out, fmt.Sprintf(want, payrun.WindowLines+6)) {
+		want = fmt.Sprintf(want, payrun.WindowLines+6)
+		if _, out, _ := runFake(b, text, nil, "file-transfer", "-", "--batch", "x", "-o", "json"); !strings.Contains(out, want) {
 			t.Errorf("want %s in %s", want, out)
 		}
 	}

@@ -53,7 +53,9 @@ func (r *Run) findRepeats(ctx context.Context) (err error) {
 	o := &r.o
 	// Correcting a line changes the file's digest, so the batch has no markers for the new digest.
 	unrecorded := r.plan.corrected && r.summary.AlreadyCommitted > 0
-	if r.plan.done == r.summary.Total && !unrecorded || r.plan.numbered && (r.plan.open == 0 || o.Again || o.Demo) {
+	finished := r.plan.done == r.summary.Total && !unrecorded
+	exempt := r.plan.numbered && (r.plan.open == 0 || o.Again || o.Demo)
+	if finished || exempt {
 		return nil
 	}
 	r.repeats = repeatGuard{o: o, host: r.host, markers: r.bank.files.Markers(r.plan.digest), began: o.Now(), paidEarlier: unrecorded}
