@@ -17,7 +17,7 @@ func TestGrowth(t *testing.T) {
 		names, groups, last := map[string]bool{}, map[string]bool{}, ""
 		for _, r := range Growth(quick, 5) {
 			if r.Share > 0 {
-				r.Options.Rate = r.Share * 1000 // 1000 stands in for the measured baseline throughput
+				r.Options.Rate = r.Share * 1000 // assume a baseline of 1000 payments a second
 			}
 			accounts := max(r.Accounts, 3000) / uint64(r.Shards)
 			if err := r.Options.Validate(testTopology(r.Shards, accounts)); err != nil {

@@ -46,7 +46,7 @@ func (s *server) slowDiskUs() int64 {
 	}
 	s.collectCounter("slow_disk_handovers", slowDiskHandovers)
 	s.collectCounter("spreading_handovers", spreadingHandovers)
-	// Whether a server's disk is slow is drawn anew for each interval of this length.
+	// Whether a server's disk is slow is decided again for each interval of this length.
 	const lastsUs = 15 * second
 	intervalSeed := s.w.o.Seed<<24 ^ uint64(s.w.now/lastsUs)<<8 ^ uint64(s.id)
 	if s.w.faultsStopped || !newRandom(intervalSeed, "slow disk").chance(0.4) {
