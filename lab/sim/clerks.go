@@ -62,7 +62,9 @@ var clerkCurrencies = func() (all []shard.Currency) {
 func newClerks(w *world) clerks {
 	c := clerks{rng: newRandom(w.o.Seed, "clerks"), sweepRng: newRandom(w.o.Seed, "sweeps")}
 	if slices.Contains(w.o.Faults, string(faultBriefJump)) { // this fault needs many holds
-		c.share, c.holdChance, c.upgrade = 0.6, 0.7, drawUpgrade(w)
+		c.holdChance = 0.7
+		c.share = 0.6
+		c.upgrade = drawUpgrade(w)
 	} else if c.rng.chance(0.5) {
 		c.holdChance = pick(c.rng, []float64{0, 0.7})
 		c.share = c.rng.Float64() * 0.6

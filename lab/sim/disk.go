@@ -211,7 +211,8 @@ func (n *inode) crash(rng random, loss float64) {
 	if int64(len(n.data)) > n.durableSize && rng.chance(loss) {
 		n.data = n.data[:n.durableSize]
 	}
-	n.old, n.lost, n.durableSize = nil, nil, int64(len(n.data))
+	n.old, n.lost = nil, nil
+	n.durableSize = int64(len(n.data))
 }
 
 func (n *inode) restore(sector int64, old []byte) {
