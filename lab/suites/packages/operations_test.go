@@ -39,6 +39,9 @@ var order = []string{
 	"Decide whether to split",
 	"Start the new servers",
 	"Split the cluster",
+	"Give each busy shop a sales account",
+	"Let a token pay from one account",
+	"Set a daily budget",
 	"Move a bank from one machine to three",
 }
 
@@ -222,6 +225,16 @@ var occasions = map[string]occasion{
 			s.want("raftbank transfer 900 107 1 --config rescued/bank.toml", "COMMITTED") // a file without the split
 			s.want("raftbank audit", "C2", "none lost, none added")
 		},
+	},
+	"Give each busy shop a sales account": {
+		before: func(s *site) {
+			s.run("raftbank account open ana:eur --currency EUR; raftbank transfer @world ana:eur 20.00")
+		},
+		after: func(s *site, _ string) { s.want("raftbank balance @sales:bakery", "9.60") },
+	},
+	"Set a daily budget": {
+		before: func(s *site) { s.want("raftbank transfer goodwill.kim:eur ana:eur 35.00", "COMMITTED") },
+		after:  func(s *site, _ string) { s.want("raftbank transfer goodwill.kim:eur ana:eur 200.00", "COMMITTED") },
 	},
 }
 
