@@ -20,13 +20,13 @@ import (
 // The releases that the report compares with: the one for most sections, the last one before packing
 // and the present shop workload, and the last one without a search index.
 const (
-	lastRelease     = "1d4901153463677c49372ab6748cec311d260410"
+	lastRelease     = "ffe1d5062e86dfc339ea01cad40b995c2f41a416"
 	previousRelease = "718673aba0e19055d0fa40156f9baa8feb1ab06d"
 	plainRelease    = "8c4924efb01d57bb22836e75ceebadab56de82c1"
 )
 
 // versionOf names those releases in the tables.
-var versionOf = map[string]string{lastRelease: "0.6.0", previousRelease: "0.2.1-dev", plainRelease: "0.2.0"}
+var versionOf = map[string]string{lastRelease: "0.7.0", previousRelease: "0.2.1-dev", plainRelease: "0.2.0"}
 
 // clusterCounts are the sizes of bank for which the comparisons are made.
 var clusterCounts = []int{1, 3}

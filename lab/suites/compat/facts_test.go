@@ -30,6 +30,10 @@ var stable = strings.Fields(`
 // unstable matches the paths of fields that have a stable name but vary all the same.
 var unstable = regexp.MustCompile(`\.(steps|events|counters|hash|hashes|timeline|runs|kinds)\b|\.(servers|replicas|shards)\[\]\.applied$|^\.applied$`)
 
+// byChance matches the paths of fields that may be absent in another run. A list can contain
+// generated keys, and one in eight of those looks like a UUID.
+var byChance = regexp.MustCompile(`\[\].*\.uuid$`)
+
 // factsOf describes a command's output or a response body.
 func factsOf(out string, o factOptions) []string {
 	var values []any
@@ -83,6 +87,9 @@ func jsonFacts(documents []any, o factOptions) []string {
 	types, values := map[string]bool{}, map[string][]string{}
 	var walk func(path, name string, v any)
 	walk = func(path, name string, v any) {
+		if byChance.MatchString(path) {
+			return
+		}
 		switch v := v.(type) {
 		case map[string]any:
 			types[path+" object"] = path != ""
@@ -167,6 +174,8 @@ func TestFacts(t *testing.T) {
 		{name: "amount changed", was: answer, is: strings.Replace(answer, `"-4"`, `"4"`, 1), breaks: true},
 		{name: "row of a new bank", was: answer, is: strings.Replace(answer, `"row":2`, `"row":3`, 1)},
 		{name: "stored row", was: answer, is: strings.Replace(answer, `"row":2`, `"row":3`, 1), options: factOptions{exact: true}, breaks: true},
+		{name: "generated key that looked like a UUID", was: `{"lines":[{"uuid":"a"}]}`, is: `{"lines":[{}]}`},
+		{name: "UUID of a requested payment", was: `{"uuid":"a"}`, is: `{}`, breaks: true},
 		{name: "column appended", was: "id\tfrom\n", is: "id\tfrom\tto\n"},
 		{name: "column inserted", was: "id,from\n", is: "id,to,from\n", breaks: true},
 		{name: "column of an export renamed", was: "\ufeffid,from\r\n", is: "\ufeffid,payer\r\n", breaks: true},
