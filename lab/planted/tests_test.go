@@ -55,8 +55,7 @@ func TestPackageTestsCatchTheirBugs(t *testing.T) {
 		t.Fatalf("build the tests with the mutations: %v\n%s", err, out)
 	}
 	run := func(test planted.Test, bug string) (string, error) {
-		// CI runs this at idle priority, where a short test can wait minutes for the CPU.
-		cmd := exec.Command(filepath.Join(dir, filepath.Base(test.Package)+".test"), "-test.run", test.Run, "-test.timeout", "10m")
+		cmd := exec.Command(filepath.Join(dir, filepath.Base(test.Package)+".test"), "-test.run", test.Run, "-test.timeout", "2m")
 		cmd.Dir, cmd.Env = filepath.Join(root, test.Package), append(os.Environ(), "RAFTBANK_PLANTED="+bug)
 		out, err := cmd.CombinedOutput()
 		return string(out), err
