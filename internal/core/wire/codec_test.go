@@ -32,7 +32,7 @@ var allTypes = []Type{
 }
 
 // everyType also has the types that are missing from golden.txt, which has frames of version 7.
-var everyType = append(slices.Clip(allTypes), TypeChange, TypeTable)
+var everyType = append(slices.Clip(allTypes), TypeChange, TypeTable, TypePing, TypePong)
 
 func TestRoundTrip(t *testing.T) {
 	checks := map[Type]func(*rapid.T) Message{
@@ -60,6 +60,8 @@ func TestRoundTrip(t *testing.T) {
 		TypeQuery:          draw[QueryRequest],
 		TypeChange:         draw[ChangeRequest],
 		TypeTable:          draw[TableRequest],
+		TypePing:           always(&Ping{}),
+		TypePong:           always(&Pong{}),
 	}
 	for _, typ := range everyType {
 		t.Run(typ.String(), rapid.MakeCheck(func(t *rapid.T) {
@@ -90,6 +92,11 @@ func draw[T any](t *rapid.T) Message {
 	v := rapid.Make[T]().Draw(t, "message")
 	normalize(reflect.ValueOf(&v).Elem())
 	return any(&v).(Message)
+}
+
+// always replaces draw for a message without fields.
+func always(m Message) func(*rapid.T) Message {
+	return func(t *rapid.T) Message { return rapid.Just(m).Draw(t, "message") }
 }
 
 // leftZero reports whether generated messages leave a field zero, because an arbitrary value in it

@@ -20,19 +20,22 @@ const (
 	// TypeGreet and TypeGreetReply let a shard learn what another shard has recorded about its log.
 	TypeGreet      Type = 10
 	TypeGreetReply Type = 11
-	TypeTransfer   Type = 16
-	TypePrepare    Type = 17
-	TypeFinish     Type = 18
-	TypeInquire    Type = 19
-	TypeStatus     Type = 20
-	TypeCancel     Type = 21
-	TypeBalance    Type = 22
-	TypeAdmin      Type = 23
-	TypeReply      Type = 24
-	TypeAudit      Type = 25
-	TypeQuery      Type = 26
-	TypeChange     Type = 27
-	TypeTable      Type = 28
+	// TypePing and TypePong show that a connection works.
+	TypePing     Type = 12
+	TypePong     Type = 13
+	TypeTransfer Type = 16
+	TypePrepare  Type = 17
+	TypeFinish   Type = 18
+	TypeInquire  Type = 19
+	TypeStatus   Type = 20
+	TypeCancel   Type = 21
+	TypeBalance  Type = 22
+	TypeAdmin    Type = 23
+	TypeReply    Type = 24
+	TypeAudit    Type = 25
+	TypeQuery    Type = 26
+	TypeChange   Type = 27
+	TypeTable    Type = 28
 )
 
 // messages has the name and the constructor of each Type.
@@ -51,6 +54,8 @@ var messages = [...]struct {
 	TypeCheckpointPart: {"checkpoint-part", empty[CheckpointPart]},
 	TypeGreet:          {"greet", empty[Greet]},
 	TypeGreetReply:     {"greet-reply", empty[GreetReply]},
+	TypePing:           {"ping", empty[Ping]},
+	TypePong:           {"pong", empty[Pong]},
 	TypeTransfer:       {"transfer", empty[TransferRequest]},
 	TypePrepare:        {"prepare", empty[PrepareRequest]},
 	TypeFinish:         {"finish", empty[FinishRequest]},
@@ -109,6 +114,8 @@ func (*CheckpointAsk) kind() Type   { return TypeCheckpointAsk }
 func (*CheckpointPart) kind() Type  { return TypeCheckpointPart }
 func (*Greet) kind() Type           { return TypeGreet }
 func (*GreetReply) kind() Type      { return TypeGreetReply }
+func (*Ping) kind() Type            { return TypePing }
+func (*Pong) kind() Type            { return TypePong }
 func (*TransferRequest) kind() Type { return TypeTransfer }
 func (*PrepareRequest) kind() Type  { return TypePrepare }
 func (*FinishRequest) kind() Type   { return TypeFinish }

@@ -7,6 +7,8 @@ import (
 	"maps"
 	"net"
 	"slices"
+
+	"raftbank/internal/core/wire"
 )
 
 // ErrOverBudget is the reason for closing a client's connection when all client connections
@@ -43,7 +45,7 @@ func (c *Conn) charged() int {
 }
 
 // A meteredReader reads from an accepted connection, and charges the bytes of a partly received
-// request to the budget. Only the connection's reading goroutine uses it.
+// request to the budget. Only the connection's reading goroutine uses it, apart from pongs.
 type meteredReader struct {
 	nc      net.Conn
 	r       io.Reader // reads from nc
@@ -52,6 +54,7 @@ type meteredReader struct {
 	partial int   // bytes read since the last complete message
 	counted int   // bytes charged: partial, plus the unfilled part of a large request's buffer
 	hasSlot bool  // the reader holds a slot of Server.largeReads
+	pongs   ponger
 }
 
 // acquireSlot waits for one of the few slots for connections that are processing a large request.
@@ -77,10 +80,14 @@ func (m *meteredReader) Read(p []byte) (int, error) {
 	if m.c != nil && len(p) > readBufferBytes {
 		m.chargeUpTo(m.partial + len(p)) // the buffer for a large request is allocated before its bytes arrive
 	}
+	m.pongs.reads.Add(1)
 	n, err := m.r.Read(p)
+	m.pongs.reads.Add(1)
 	if m.c != nil && n > 0 {
-		m.c.activity.noteRead()
 		m.partial += n
+		if m.partial > wire.HeaderBytes { // a ping is only a header, and leaves the connection idle
+			m.c.activity.noteRead()
+		}
 		if m.partial > keptBufferBytes {
 			m.acquireSlot()
 		}

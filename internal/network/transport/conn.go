@@ -2,19 +2,14 @@ package transport
 
 import (
 	"bufio"
-	"context"
-	"crypto/tls"
 	"errors"
 	"fmt"
 	"net"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
 
-	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/wire"
-	"raftbank/internal/network/keys"
 )
 
 // Errors of Conn.Send and Dial.
@@ -79,6 +74,7 @@ type Conn struct {
 	level      uint32               // what the accepted client has stated in its Hello
 	writerDone chan struct{}        // closed when the writer goroutine has exited
 	watcher    sync.WaitGroup       // the goroutine that watches a dialled connection for outages
+	pings      pinger               // of a dialled connection
 
 	mu sync.Mutex
 	// guarded by mu
@@ -104,95 +100,6 @@ func newConn(nc net.Conn, r *bufio.Reader, bound int) *Conn {
 		nc: nc, r: r, maxUnsent: bound, maxKept: keptBufferBytes, tls: s, direct: newDirect(nc), budget: new(atomic.Int64),
 		wake: make(chan struct{}, 1), quit: make(chan struct{}), writerDone: make(chan struct{}),
 	}
-}
-
-// Dial connects to the server at addr as a client, and sends h as its Hello. If h has a token, the
-// connection uses TLS, and the token is sent only after the server has proved that it belongs to
-// the token's bank. Connecting and the handshake end with ctx, or after 5 s.
-//
-// Errors: *RefusedError, ErrOldServer, ErrHTTPPort, and those of the network and keys.ClientTLS.
-func Dial(ctx context.Context, addr string, h wire.Hello) (*Conn, wire.HelloReply, error) {
-	ctx, cancel := context.WithTimeout(ctx, handshakeTimeout)
-	defer cancel()
-	if strings.HasPrefix(addr, "http://") || strings.HasPrefix(addr, "https://") {
-		return nil, wire.HelloReply{}, fmt.Errorf("%s: %w", addr, ErrHTTPPort)
-	}
-	h.Role = wire.RoleClient
-	h.SetLevel(ledger.Level)
-	// An HTTP server answers only once it has read a whole line, and its answer is needed for
-	// ErrHTTPPort. The nonce can carry the newline, because a client's nonce is not used in any
-	// proof.
-	h.Nonce[0] = '\n'
-	var config *tls.Config
-	if h.Token != "" {
-		var err error
-		if config, err = keys.ClientTLS(h.Token); err != nil {
-			return nil, wire.HelloReply{}, err
-		}
-		refuseHTTPS(config)
-	}
-	nc, r, reply, err := dialer(connectTCP).dial(ctx, addr, &h, config)
-	if isOpenBank(err) {
-		err = &RefusedError{takesNoToken}
-	} else if isOldServer(ctx, addr, err) {
-		err = ErrOldServer
-	} else if isHTTPPort(ctx, addr, err) {
-		err = fmt.Errorf("%s: %w", addr, ErrHTTPPort)
-	}
-	if err != nil {
-		return nil, wire.HelloReply{}, err
-	}
-	c := newConn(nc, r, clientQueueBytes)
-	c.maxKept = keptDialledBufferBytes
-	go c.writeAndWatch()
-	return c, *reply, nil
-}
-
-// A dialer opens a connection to an address.
-type dialer func(ctx context.Context, addr string) (net.Conn, error)
-
-// dial connects, with TLS if config is not nil, and exchanges Hello and HelloReply. It returns a
-// refusal as an error.
-func (connect dialer) dial(ctx context.Context, addr string, h *wire.Hello, config *tls.Config) (nc net.Conn, r *bufio.Reader, reply *wire.HelloReply, err error) {
-	raw, err := connect(ctx, addr)
-	if err != nil {
-		return nil, nil, nil, err
-	}
-	// A deadline in the past interrupts the handshake's reads and writes when ctx ends.
-	stop := context.AfterFunc(ctx, func() { raw.SetDeadline(time.Unix(1, 0)) })
-	nc = raw
-	if config != nil {
-		nc, err = handshakeTLS(ctx, raw, tls.Client, config)
-	}
-	if err == nil {
-		r = bufio.NewReaderSize(newReader(nc), readBufferBytes)
-		reply, err = hello(nc, r, h)
-	}
-	if !stop() && err == nil {
-		err = ctx.Err()
-	}
-	if err != nil {
-		raw.Close()
-		return nil, nil, nil, fmt.Errorf("handshake with %s: %w", addr, err)
-	}
-	return nc, r, reply, nil
-}
-
-func hello(nc net.Conn, r *bufio.Reader, h *wire.Hello) (*wire.HelloReply, error) {
-	if _, err := nc.Write(wire.Append(nil, h)); err != nil {
-		return nil, err
-	}
-	if err := refuseHTTP(r); err != nil {
-		return nil, err
-	}
-	reply, err := expect[*wire.HelloReply](r)
-	if err != nil {
-		return nil, err
-	}
-	if reply.Refuse != "" {
-		return nil, &RefusedError{reply.Refuse}
-	}
-	return reply, nil
 }
 
 // Send queues either all of the messages or none, and does not block. A nil error does not
@@ -353,20 +260,31 @@ func (c *Conn) fail(err error) {
 	c.nc.Close()
 }
 
-// Receive returns the next message. After an error the connection is unusable.
+// Receive returns the next message other than a pong. After an error the connection is unusable.
 //
-// Errors: io.EOF if the other side closed the connection, and those of wire.ReadFrame and the
-// network.
+// Errors: io.EOF if the other side closed the connection, ErrHung, and those of wire.ReadFrame and
+// the network.
 func (c *Conn) Receive() (wire.Message, error) {
-	m, err := wire.ReadFrame(c.r)
-	if err != nil {
-		c.mu.Lock()
-		defer c.mu.Unlock()
-		if errors.Is(c.failure, errUnreachable) {
-			return nil, c.failure
+	for {
+		m, err := wire.ReadFrame(c.r)
+		if err != nil {
+			return nil, c.explain(err)
 		}
+		if _, isPong := m.(*wire.Pong); !isPong {
+			return m, nil
+		}
+		c.pings.notePong()
 	}
-	return m, err
+}
+
+// explain replaces the error of a read if this side has closed the connection because it was stuck.
+func (c *Conn) explain(err error) error {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.failure == errUnreachable || c.failure == ErrHung {
+		return c.failure
+	}
+	return err
 }
 
 // Close spends up to 1 s on writing the queued frames, closes the connection, and waits for the

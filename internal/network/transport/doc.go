@@ -9,7 +9,7 @@
 //
 //   - Two servers each prove that they hold the bank's key. The result is a link, which carries
 //     messages in one direction, from the server that dialled to the server that accepted. Replies
-//     travel on the other server's own link.
+//     travel on the other server's own link, and only pongs travel back.
 //   - A client presents a token, and may then send the requests that the token's rights allow
 //     (rights.go). In an open bank, a client needs no token and may send any request.
 //
@@ -38,6 +38,9 @@
 //   - The frames of one connection stay in order.
 //   - On Linux, a dialled connection is dropped when the remote host acknowledges nothing for 2 s,
 //     so that recovery from an outage does not wait for TCP's back-off (outage.go).
+//   - A connection that answers no ping for 2 s is replaced, but it is closed only after its
+//     replacement has completed a handshake (ping.go). Pongs depend on neither the event loop nor
+//     the backlog of the connection (pong.go).
 //   - Server.Close returns only after all of the server's goroutines have ended.
 //
 // Read first: Server in server.go, Conn in conn.go.
@@ -45,6 +48,7 @@
 // # Where to find things
 //
 //   - Authenticating a connection: accept in handshake.go.
+//   - Replacing a connection that hangs: Guard in ping.go.
 //   - Checking the right that a request needs: Refusal in rights.go.
 //   - Logging the requests that change the bank: describe in requestlog.go.
 package transport

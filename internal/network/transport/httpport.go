@@ -43,14 +43,14 @@ func refuseHTTPS(config *tls.Config) {
 // isHTTPPort reports whether a handshake's error means that addr is an HTTP server. It covers the
 // cases in which only one of the two sides uses TLS. If the server hung up without answering, it
 // connects once more to probe for HTTPS.
-func isHTTPPort(ctx context.Context, addr string, cause error) bool {
+func (connect Dialer) isHTTPPort(ctx context.Context, addr string, cause error) bool {
 	if plain, ok := errors.AsType[tls.RecordHeaderError](cause); ok {
 		return bytes.HasPrefix(plain.RecordHeader[:], []byte(httpReply))
 	}
 	if !errors.Is(cause, io.EOF) && !errors.Is(cause, syscall.ECONNRESET) {
 		return false
 	}
-	nc, err := connectTCP(ctx, addr)
+	nc, err := connect(ctx, addr)
 	if err != nil {
 		return false
 	}

@@ -1,12 +1,11 @@
 package transport
 
 import (
-	"bufio"
 	"context"
 	"crypto/tls"
 	"errors"
 	"fmt"
-	"net"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -151,23 +150,38 @@ func (l *link) run(ctx context.Context) {
 	}
 }
 
-// runOnce dials addr and blocks until the connection breaks. It returns how long the connection
-// lasted and why it ended.
+// runOnce dials addr and blocks until the connection breaks without a replacement. It returns how
+// long the link was up, and why that ended.
 func (l *link) runOnce(ctx context.Context, addr string) (lasted time.Duration, err error) {
-	nc, r, err := l.connect(ctx, addr)
+	next, err := l.connect(ctx, addr)
 	if err != nil {
 		l.failure.Store(&err)
 		return 0, err
 	}
 	l.failure.Store(nil)
 	connected := time.Now()
-	c := newConn(nc, r, l.s.o.QueueBytes)
-	c.delay, c.maxKept = l.s.delay, keptDialledBufferBytes
+	for {
+		next, err = l.use(ctx, addr, next)
+		if next == nil {
+			return time.Since(connected), err
+		}
+		l.s.o.Logger.Warn("connection to peer hung, and was replaced", "peer", l.to, "addr", addr)
+	}
+}
+
+// use sends the link's messages over one connection until that ends. It returns the replacement of
+// a connection that has hung, and otherwise nil and the reason for the end.
+func (l *link) use(ctx context.Context, addr string, g *greeting) (replacement *greeting, err error) {
+	c := g.newConn(l.s.o.QueueBytes)
+	c.delay = l.s.delay
 	defer afterFunc(ctx, func() { c.Close() })()
 	go c.writeAndWatch()
+	c.ping() // before any backlog, because the other server sends no pong until it has seen a ping
 	l.conn.Store(c)
 	l.s.o.Logger.Info("connected to peer", "peer", l.to, "addr", addr, "event", EventPeerUp)
-	// The other server never sends on this connection, so Receive only waits for it to break.
+	var guard sync.WaitGroup
+	guard.Go(func() { replacement = l.guard(c, addr) })
+	// The other server sends only pongs on this connection, so Receive waits for it to break.
 	m, err := c.Receive()
 	if err == nil {
 		err = fmt.Errorf("server %s sent a %s message on a link it accepted", l.to, wire.TypeOf(m))
@@ -179,11 +193,28 @@ func (l *link) runOnce(ctx context.Context, addr string) (lasted time.Duration, 
 		// cancel that function before it has closed c.
 		c.Close()
 	}
-	return time.Since(connected), err
+	guard.Wait()
+	return replacement, err
+}
+
+// guard returns when c is closed: with a new connection to addr if c has hung, and otherwise nil.
+func (l *link) guard(c *Conn, addr string) *greeting {
+	var next *greeting
+	replaced := c.Guard(func(ctx context.Context) (discard func()) {
+		var err error
+		if next, err = l.connect(ctx, addr); err != nil {
+			return nil
+		}
+		return func() { next.nc.Close() }
+	})
+	if !replaced {
+		return nil
+	}
+	return next
 }
 
 // connect dials addr and performs the handshake, in which both sides prove their key.
-func (l *link) connect(ctx context.Context, addr string) (net.Conn, *bufio.Reader, error) {
+func (l *link) connect(ctx context.Context, addr string) (*greeting, error) {
 	ctx, cancel := context.WithTimeout(ctx, handshakeTimeout)
 	defer cancel()
 	ring := l.s.o.Keys
@@ -193,22 +224,23 @@ func (l *link) connect(ctx context.Context, addr string) (net.Conn, *bufio.Reade
 	if l.s.o.Authority != nil {
 		config = l.s.o.Authority.PeerTLS()
 	}
-	nc, r, reply, err := l.s.o.peerDialer().dial(ctx, addr, h, config)
+	g, err := l.s.o.peerDialer().greet(ctx, addr, h, config)
 	if err != nil {
-		return nil, nil, err
+		return nil, err
 	}
+	nc, reply := g.nc, g.reply
 	// See Options.Topology for why this check skips servers of the same cluster.
 	if what := l.s.founding.Load().Difference(l.to, &reply.Topology); what != "" && reply.Shard != l.s.o.Shard {
 		nc.Close()
-		return nil, nil, fmt.Errorf("the configurations differ: %s", what)
+		return nil, fmt.Errorf("the configurations differ: %s", what)
 	}
 	nc.SetDeadline(time.Now().Add(handshakeTimeout))
 	if err := dialPeer(nc, ring, l.to, h, reply); err != nil {
 		nc.Close()
-		return nil, nil, err
+		return nil, err
 	}
 	nc.SetDeadline(time.Time{})
 	l.topology.Store(&reply.Topology)
 	l.s.notePeerTable(&reply.Table)
-	return nc, r, nil
+	return g, nil
 }

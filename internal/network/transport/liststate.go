@@ -80,7 +80,7 @@ func (l *ListState) postponement(server shard.ServerID, t *keys.Token, m wire.Me
 // that bring a cluster back must work without a leader. None of them shows an account.
 func (l *ListState) allows(kind string) bool {
 	switch kind {
-	case wire.AdminStatus, wire.AdminAddresses, wire.AdminRepair:
+	case wire.AdminStatus, wire.AdminAddresses, wire.AdminHello, wire.AdminRepair:
 		return true
 	case wire.AdminAbandon, wire.AdminReplace, wire.AdminGrow, wire.AdminScrub, wire.AdminCheck, wire.AdminFault:
 		return l.Stage != ListReplaying

@@ -16,11 +16,11 @@ var ErrOldServer = errors.New("the server runs raftbank 0.1, which is too old fo
 
 // isOldServer reports whether a handshake's error means that the server runs release 0.1.0. If the
 // server hung up without answering, it connects once more and sends that release's Hello.
-func isOldServer(ctx context.Context, addr string, cause error) bool {
+func (connect Dialer) isOldServer(ctx context.Context, addr string, cause error) bool {
 	if !errors.Is(cause, io.EOF) && !errors.Is(cause, syscall.ECONNRESET) {
 		return false
 	}
-	nc, err := connectTCP(ctx, addr)
+	nc, err := connect(ctx, addr)
 	if err != nil {
 		return false
 	}

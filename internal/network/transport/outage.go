@@ -13,7 +13,8 @@ import (
 //
 // Acknowledgements come from the remote kernel, so a process that is slow, paused or not reading
 // keeps its connections. TCP_USER_TIMEOUT is not used because it would also end those connections,
-// once their receive window is full.
+// once their receive window is full. Pings (ping.go) find the connections that hang although their
+// packets are acknowledged.
 const (
 	// unreachableAfter is how long packets may go unacknowledged before a connection is dropped.
 	unreachableAfter = 2 * time.Second
@@ -84,7 +85,7 @@ func (c *Conn) writeAndWatch() {
 // watch fails the connection when its packets go unacknowledged, and returns when it closes. It
 // counts checks rather than time, so a pause of this process is not mistaken for an outage.
 func (c *Conn) watch(tcp *net.TCPConn) {
-	timer := time.NewTimer(untilCheck(time.Now()))
+	timer := time.NewTimer(untilMultiple(outageInterval))
 	defer timer.Stop()
 	var waited time.Duration
 	for {
@@ -93,21 +94,30 @@ func (c *Conn) watch(tcp *net.TCPConn) {
 			return
 		case <-timer.C:
 		}
-		timer.Reset(untilCheck(time.Now()))
+		timer.Reset(untilMultiple(outageInterval))
 		silence, err := unacknowledged(tcp)
 		if err != nil {
 			return // closed, or this system does not report it
 		}
 		if waited = min(waited+outageInterval, silence); waited >= unreachableAfter {
-			_ = tcp.SetLinger(0) // discard unsent data, which would otherwise arrive minutes late
-			c.fail(errUnreachable)
+			c.abort(errUnreachable)
 			return
 		}
 	}
 }
 
-// untilCheck returns the time until the next multiple of outageInterval on the wall clock. All
+// abort is fail for a connection that is stuck. It discards unsent data, which would otherwise arrive
+// minutes late.
+func (c *Conn) abort(err error) {
+	if tcp, ok := c.nc.(*net.TCPConn); ok {
+		_ = tcp.SetLinger(0)
+	}
+	c.fail(err)
+}
+
+// untilMultiple returns the time until the next multiple of an interval on the wall clock. All
 // connections are checked at those instants, so an idle process wakes once for all of them.
-func untilCheck(now time.Time) time.Duration {
-	return now.Truncate(outageInterval).Add(outageInterval).Sub(now)
+func untilMultiple(interval time.Duration) time.Duration {
+	now := time.Now()
+	return now.Truncate(interval).Add(interval).Sub(now)
 }

@@ -94,6 +94,7 @@ var rights = map[any]keys.Rights{
 	wire.AdminInDoubt:   keys.Read,
 	wire.AdminCheck:     keys.Read,
 	wire.AdminAddresses: keys.Read,
+	wire.AdminHello:     keys.Read,
 	wire.AdminAbandon:   keys.Operate,
 	wire.AdminReplace:   keys.Operate,
 	wire.AdminGrow:      keys.Operate,

@@ -12,6 +12,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/txn"
@@ -152,6 +154,12 @@ func TestEveryRequestNeedsItsRight(t *testing.T) {
 			claim[0].Via = "tester" // a token cannot hide its name
 			if why == "" {
 				allowed[right]++
+				if admin, ok := m.(*wire.AdminRequest); ok && admin.Kind == wire.AdminHello { // the transport answers it
+					answer, err := expect[*wire.Reply](r)
+					require.NoError(t, err)
+					require.Equal(t, wire.StatusOK, answer.Status)
+					continue
+				}
 				if prepare, ok := m.(*wire.PrepareRequest); ok {
 					prepare.CheckDigests() // sets DigestsMatch, as the transport does
 				}
@@ -174,7 +182,7 @@ func TestEveryRequestNeedsItsRight(t *testing.T) {
 		}
 	}
 	// These counts deliberately duplicate the table of rights, so that an accidental change fails.
-	if want := map[keys.Rights]int{keys.Read: 10, keys.Transfer: 16, keys.Accounts: 28, keys.Operate: 28}; !reflect.DeepEqual(allowed, want) {
+	if want := map[keys.Rights]int{keys.Read: 11, keys.Transfer: 17, keys.Accounts: 29, keys.Operate: 29}; !reflect.DeepEqual(allowed, want) {
 		t.Errorf("requests that each right allows: %v, want %v", allowed, want)
 	}
 }

@@ -233,10 +233,11 @@ func rawPeer(t *testing.T, addr string, key *txn.Key) net.Conn {
 	if underTLS {
 		config = keys.New(testKeys).PeerTLS()
 	}
-	nc, _, reply, err := dialer(connectTCP).dial(ctx, addr, h, config)
+	g, err := Dialer(connectTCP).greet(ctx, addr, h, config)
 	if err != nil {
 		t.Fatal(err)
 	}
+	nc, reply := g.nc, g.reply
 	t.Cleanup(func() { nc.Close() })
 	nc.SetDeadline(time.Now().Add(wait))
 	send(t, nc, &wire.Proof{MAC: proof(key, dialContext, h, reply)})

@@ -8,7 +8,6 @@ import (
 	"net"
 	"os"
 	"slices"
-	"sync"
 	"time"
 
 	"raftbank/internal/core/shard"
@@ -31,12 +30,12 @@ type Unreached struct {
 // split, because Reached reports on them.
 func (s *Server) Unreached() (all []Unreached) {
 	for id, l := range *s.peers.links.Load() {
-		down := l.down.Load()
-		if down == nil || l.conn.Load() != nil || l.planned.Load() {
+		down := l.downtime()
+		if down == nil || l.planned.Load() {
 			continue
 		}
 		u := Unreached{Peer: id, Addr: (*l.addrs.Load())[0], Cause: down.cause, For: time.Since(down.since)}
-		if c := s.peers.callers.get(id); c != nil {
+		if c := s.peers.callers.newest(id); c != nil {
 			u.Caller, u.CallerFor = c.host, time.Since(c.since)
 		}
 		all = append(all, u)
@@ -51,13 +50,26 @@ type downtime struct {
 	cause string
 }
 
+// downtime returns the link's current downtime, or nil. A link whose connection is a suspect
+// counts as down.
+func (l *link) downtime() *downtime {
+	c := l.conn.Load()
+	if c == nil {
+		return l.down.Load()
+	}
+	if since := c.pings.silentSince.Load(); since != nil {
+		return &downtime{*since, noResponse}
+	}
+	return nil
+}
+
 // noteDown records a failed attempt or the end of a connection. A new downtime starts only if the
 // connection worked, that is, lasted at least backoffMax. During a downtime, only failures at the
 // first address update the cause.
 func (l *link) noteDown(addr, cause string, started time.Time, worked bool) {
 	switch old := l.down.Load(); {
 	case worked:
-		l.s.peers.callers.forget(l.to) // the peer may have crashed and left its connection half open
+		l.s.peers.callers.doubt(l.to)
 		l.down.Store(&downtime{time.Now(), cause})
 	case old == nil:
 		l.down.Store(&downtime{started, cause})
@@ -65,6 +77,9 @@ func (l *link) noteDown(addr, cause string, started time.Time, worked bool) {
 		l.down.Store(&downtime{old.since, cause})
 	}
 }
+
+// noResponse is the cause of every kind of silence.
+const noResponse = "no response"
 
 // causeOf describes a failure without the local port, which differs between attempts.
 func causeOf(err error) string {
@@ -74,7 +89,7 @@ func causeOf(err error) string {
 	case errors.As(err, &name):
 		return "cannot resolve the host name: " + name.Err
 	case errors.Is(err, errUnreachable), errors.Is(err, context.DeadlineExceeded), errors.Is(err, os.ErrDeadlineExceeded):
-		return "no response"
+		return noResponse
 	case errors.Is(err, io.EOF):
 		return "the connection was closed"
 	case errors.As(err, &network):
@@ -85,44 +100,12 @@ func causeOf(err error) string {
 	return err.Error()
 }
 
-// callers remembers the newest open connection from each peer that has proved its key.
-type callers struct {
-	mu   sync.Mutex
-	open map[shard.ServerID]*caller // guarded by mu
-}
-
-type caller struct {
-	host  string
-	since time.Time
-}
-
-// add records a connection from a peer. The caller calls remove when the connection ends.
-func (c *callers) add(id shard.ServerID, remote net.Addr) (remove func()) {
-	host, _, _ := net.SplitHostPort(remote.String()) // a TCP address has a port
-	added := &caller{host, time.Now()}
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if c.open == nil {
-		c.open = map[shard.ServerID]*caller{}
+// Directions reports whether this server's link to a peer works, and whether the peer's link to this
+// server does.
+func (s *Server) Directions(peer shard.ServerID) (outgoing, incoming bool) {
+	if l := s.peers.link(peer); l != nil {
+		c := l.conn.Load()
+		outgoing = c != nil && !c.pings.suspect()
 	}
-	c.open[id] = added
-	return func() {
-		c.mu.Lock()
-		defer c.mu.Unlock()
-		if c.open[id] == added {
-			delete(c.open, id)
-		}
-	}
-}
-
-func (c *callers) forget(id shard.ServerID) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	delete(c.open, id)
-}
-
-func (c *callers) get(id shard.ServerID) *caller {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	return c.open[id]
+	return outgoing, s.peers.callers.hears(peer, outgoing)
 }
