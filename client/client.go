@@ -31,7 +31,7 @@ type shared struct {
 	decimals  *decimals.Cache
 	chart     chartCache
 	refunding refundQueues
-	verifier  verifier
+	tokens    *tokenLists
 	holdWait  time.Duration // how long a lookup on all clusters waits for the slow ones
 	calls     sync.Pool     // finished *call values, for reuse
 }
@@ -60,7 +60,7 @@ func OpenWith(ctx context.Context, servers string, o Options) (*Client, error) {
 	if err != nil {
 		return nil, err
 	}
-	s := &shared{o: o, holdWait: cmp.Or(options.Hook.HoldWait, conn.StragglerWait)}
+	s := &shared{o: o, tokens: newTokenLists(), holdWait: cmp.Or(options.Hook.HoldWait, conn.StragglerWait)}
 	s.accounts.limit = options.Hook.KnownAccounts
 	s.decimals = decimals.NewCache(view.Topology, options.Hook.Topology != nil)
 	s.calls.New = func() any { return newCall() }
@@ -71,9 +71,7 @@ func OpenWith(ctx context.Context, servers string, o Options) (*Client, error) {
 // outcomes of decided transfers to their clusters. Calls in progress return with what is known by
 // then, which may be the outcome Unknown. It is safe to call Close more than once.
 func (c *Client) Close() error {
-	c.verifier.mu.Lock()
-	c.verifier.closed = true
-	c.verifier.mu.Unlock()
+	c.tokens.close()
 	c.view.Close()
 	return nil
 }

@@ -15,6 +15,7 @@ import (
 )
 
 // TestVerify checks tokens while servers are down, a token is revoked, and the bank's keys change.
+// These servers refuse wire.AdminHello, as 0.7.0 does, so every list comes from a handshake.
 func TestVerify(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := newNetwork()
@@ -75,7 +76,8 @@ func TestVerify(t *testing.T) {
 		<-time.After(keysMaxAge / 2)
 		want(first, nil, "read,transfer")
 		<-time.After(keysMaxAge)
-		want(first, ErrUnavailable, "no server has sent its keys")
+		want(first, ErrUnavailable, "cannot tell whether the token is revoked")
+		want(second, ErrUnavailable, "no server has sent its keys")
 		synctest.Wait()
 		up, has = true, next.Keys
 		<-time.After(keysMaxAge)

@@ -13,6 +13,7 @@ import (
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
+	"raftbank/internal/network/transport"
 	"raftbank/lab/fixtures/sessiontest"
 )
 
@@ -162,6 +163,8 @@ func (c *memoryConn) Receive() (wire.Message, error) {
 		return nil, io.EOF
 	}
 }
+
+func (c *memoryConn) Guard(transport.Redial) bool { return false }
 
 func (c *memoryConn) Close() error {
 	c.once.Do(func() { close(c.closed) })

@@ -78,7 +78,7 @@ func (o *Options) connection(hook clienthook.Hook) (conn.Options, error) {
 	if out.Dial == nil {
 		out.Dial = conn.DialWith(token)
 	}
-	if hook.LogsCallers {
+	if hook.LogsCallers || hook.Connect != nil { // DialWith reads them from the context
 		dial := out.Dial
 		out.Dial = func(ctx context.Context, addr string) (conn.Link, wire.HelloReply, error) {
 			return dial(clienthook.With(ctx, hook), addr)

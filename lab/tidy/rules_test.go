@@ -170,6 +170,8 @@ var layers = map[string]layer{
 	"lab/fixtures/process":     {},
 	"lab/fixtures/certs":       {},
 	"lab/fixtures/seaweed":     {},
+	"lab/fixtures/memnet":      {},
+	"lab/stack":                {},
 	"lab/suites/e2e":           {},
 	"lab/suites/chaos":         {},
 	"lab/suites/upgrade":       {},

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"raftbank/internal/core/shard"
+	"raftbank/internal/network/transport"
 )
 
 // Hook changes how client.Open opens a client.
@@ -19,6 +20,8 @@ type Hook struct {
 	// ConfiguredOnly keeps the client from dialling addresses that it learns from servers. Tests set
 	// it so that the client does not bypass their proxies.
 	ConfiguredOnly bool
+	// Connect, if not nil, opens the client's connections in place of TCP.
+	Connect transport.Dialer
 	// CrashPoint, if not 0, makes the client call Crash at that crash point, 1 to 8
 	// (docs/internals/protocol/invariants.md, "Crash points"). Point 9 is Lie.
 	CrashPoint int
@@ -36,6 +39,9 @@ type Hook struct {
 	// Health, if not nil, is called when the client's view of a cluster changes. unreachedLeader is
 	// not 0 if the cluster has a leader that the client cannot reach. It must not block.
 	Health func(s shard.ID, down bool, unreachedLeader shard.ServerID)
+	// SkippedIDChecks, if not nil, is called with the number of payments that were sent without a
+	// cluster's answer to the id check since the last call. It must not block.
+	SkippedIDChecks func(s shard.ID, payments int)
 	// NoSteps asks the command line for a client without Options.Trace, which saves CPU time when
 	// many transfers are sent and their steps are not shown.
 	NoSteps bool

@@ -34,7 +34,7 @@ type Conn struct {
 	Options       Options
 	founding      *shard.Topology // the configuration before any split; servers must agree with it
 	newest        atomic.Pointer[View]
-	outages       atomic.Pointer[[]session.Outage]
+	health        health
 	book          addressBook
 	configDiffers atomic.Bool           // the server that answered last has another configuration
 	refounded     atomic.Pointer[error] // see Refounded
@@ -65,7 +65,8 @@ func Open(ctx context.Context, servers string, o Options) (*View, error) {
 		configured, table = &hello.Topology, hello.Table
 	}
 	c := &Conn{Options: o, founding: configured.Founding(), ended: make(chan struct{}), wake: make(chan struct{}, 1)}
-	c.outages.Store(new([]session.Outage))
+	c.health.outages.Store(new([]session.Outage))
+	c.health.decided = make(chan struct{})
 	c.setLatest(c.founding) // only servers can say which splits have happened
 	c.ctx, c.cancel = context.WithCancel(context.Background())
 	l := &loop{c: c, disconnected: map[shard.ServerID]string{}, seeker: seeker{configured: configured, down: map[shard.ServerID]bool{}}}

@@ -19,11 +19,16 @@ import (
 func DialWith(token string) DialFunc {
 	return func(ctx context.Context, addr string) (Link, wire.HelloReply, error) {
 		h := wire.Hello{Role: wire.RoleClient, Token: token}
-		if clienthook.Of(ctx).LogsCallers {
+		hook := clienthook.Of(ctx)
+		if hook.LogsCallers {
 			h.SetLogsCallers()
 		}
+		dial := transport.Dial
+		if hook.Connect != nil {
+			dial = hook.Connect.Dial
+		}
 		rand.Read(h.Nonce[:]) // never fails
-		c, reply, err := transport.Dial(ctx, addr, h)
+		c, reply, err := dial(ctx, addr, h)
 		if err != nil {
 			return nil, wire.HelloReply{}, err
 		}
@@ -37,6 +42,8 @@ type Link interface {
 	Send(ms ...wire.Message) error
 	// Receive returns the next message.
 	Receive() (wire.Message, error)
+	// Guard has the connection replaced if it hangs; see transport.Conn.Guard.
+	Guard(transport.Redial) (replaced bool)
 	// Close ends the connection; a waiting Receive returns.
 	Close() error
 }

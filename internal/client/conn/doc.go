@@ -20,5 +20,6 @@
 //   - Repeating a read when a cluster has split meanwhile: Follow in view.go.
 //   - Making calls wait when a client has too many in flight: admit in admission.go.
 //   - Noticing in a client that the bank was founded again: compareFounding in founding.go.
+//   - Replacing a client's connection that hangs: guard in link.go.
 //   - Finding a server that has moved: reach in reach.go.
 package conn

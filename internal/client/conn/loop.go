@@ -2,10 +2,6 @@ package conn
 
 import (
 	"cmp"
-	"context"
-	"errors"
-	"fmt"
-	"net"
 	"runtime"
 	"time"
 
@@ -34,6 +30,7 @@ const (
 	eventDown
 	eventMessage
 	eventTable
+	eventWatch
 	eventClose
 )
 
@@ -45,15 +42,7 @@ type event struct {
 	message wire.Message
 	err     error
 	cause   route.Cause // set for eventDown
-	table   *txn.Table  // set for eventUp and eventTable
-}
-
-// link is one connection to a server, or an attempt to make one.
-type link struct {
-	server      shard.ServerID
-	conn        Link          // nil until connected; owned by the loop once eventUp has been posted
-	founding    foundingCheck // owned like conn
-	readsActors bool          // owned like conn
+	table   *txn.Table  // set for eventTable
 }
 
 // loop owns the engine's driver, and implements session.Host for it. All input reaches it through
@@ -71,6 +60,7 @@ type loop struct {
 	// reason if it rejected the token, and otherwise "".
 	disconnected map[shard.ServerID]string
 	seeker       seeker
+	verdict      session.Readiness // as last published
 	// connected has the links that are up, and addresses the last value of Hook.Addresses.
 	connected map[shard.ServerID]*link
 	addresses *shard.Addresses
@@ -89,11 +79,13 @@ func (l *loop) run() {
 	last := time.Now()
 	var giveUp <-chan time.Time
 	for {
+		ticked := false
 		select {
 		case <-l.c.wake:
 			l.yieldToBatch()
 			l.drain()
 		case now := <-ticker.C:
+			ticked = true
 			for n := 0; now.Sub(last) >= Tick; n++ {
 				if n == maxTicksAtOnce {
 					last = now
@@ -112,6 +104,10 @@ func (l *loop) run() {
 		l.followAddresses()
 		l.publish()
 		l.publishOutages()
+		l.publishReadiness(ticked)
+		if report := l.c.Options.Hook.SkippedIDChecks; report != nil {
+			l.driver.ReportSkippedChecks(report)
+		}
 		l.driver.Flush()
 		if others, transfers := l.others.admit(), l.transfers.admit(); others || transfers {
 			l.c.wakeLoop() // the next turn sends them
@@ -166,10 +162,7 @@ func (l *loop) step(e *event) {
 	case eventAbandon:
 		l.admissionOf(e.call).abandon(e.call)
 	case eventUp:
-		l.everConnected, l.connected[e.link.server] = true, e.link
-		delete(l.seeker.down, e.link.server)
-		l.adopt(*e.table)
-		l.driver.Up(e.link.server, e.link)
+		l.stepUp(e.link)
 	case eventDown:
 		l.c.Options.Logger.Debug("connection ended", "node", e.link.server, "err", e.err)
 		delete(l.connected, e.link.server)
@@ -188,6 +181,8 @@ func (l *loop) step(e *event) {
 		}
 	case eventTable:
 		l.adopt(*e.table)
+	case eventWatch:
+		l.driver.Watch()
 	case eventMessage:
 		if r, ok := e.message.(*wire.Reply); ok && r.Request == foundingRequest {
 			l.stepFounding(e.link, r)
@@ -201,6 +196,20 @@ func (l *loop) step(e *event) {
 	default:
 		panic("unreachable: event kind")
 	}
+}
+
+// stepUp begins to use a link whose connection is established.
+func (l *loop) stepUp(k *link) {
+	l.everConnected = true
+	l.connected[k.server] = k
+	delete(l.seeker.down, k.server)
+	l.adopt(*k.table)
+	if k.replaces != nil {
+		l.c.Options.Logger.Warn("connection hung, and was replaced", "node", k.server)
+		l.driver.Replace(k.server, k.replaces, k, transport.ErrHung.Error())
+		k.replaces = nil
+	}
+	l.driver.Up(k.server, k)
 }
 
 // clusterTokenRefusal returns why the cluster of a server rejects the client's token, or "" if no
@@ -301,84 +310,6 @@ func (l *loop) since(k *Call) time.Duration {
 		l.now = time.Now()
 	}
 	return l.now.Sub(k.Start)
-}
-
-// serve is the goroutine of one link. It connects, checks the server's configuration, and then
-// posts the server's messages to the loop until the connection ends.
-func (c *Conn) serve(k *link, server shard.Server, s shard.ID) {
-	defer c.links.Done()
-	if err := c.Refounded(); err != nil {
-		c.post(event{kind: eventDown, link: k, err: err, cause: route.CauseOtherBank})
-		return
-	}
-	ctx, cancel := context.WithTimeout(c.ctx, DialTimeout)
-	reached := c.reach(ctx, server)
-	cancel()
-	nc := reached.link
-	hello := reached.hello
-	err := reached.err
-	cause := route.CauseOther
-	if err == nil {
-		if err = c.checkConfiguration(&hello, k.server, s, reached.addr); err != nil {
-			cause = route.CauseOtherConfiguration
-			nc.Close()
-		}
-		c.configDiffers.Store(err != nil)
-	} else if why := TokenRefusal(err); why != nil {
-		err, cause = why, route.CauseUnauthorised
-	} else if errors.Is(err, transport.ErrOldServer) {
-		cause = route.CauseOldServer
-	}
-	if err != nil {
-		c.post(event{kind: eventDown, link: k, err: err, cause: cause})
-		return
-	}
-	// Close the connection when the client is closed, so that Receive returns.
-	stop := context.AfterFunc(c.ctx, func() { nc.Close() })
-	defer stop()
-	defer nc.Close()
-	k.conn = nc
-	k.readsActors = hello.ReadsActors()
-	k.founding = foundingCheck{shard: s, version: hello.Table.Version()}
-	c.post(event{kind: eventUp, link: k, table: &hello.Table})
-	for {
-		m, err := nc.Receive()
-		if err != nil {
-			c.post(event{kind: eventDown, link: k, err: err})
-			return
-		}
-		c.post(event{kind: eventMessage, link: k, message: m})
-	}
-}
-
-// linkError says why a connection ended. Of a network error it keeps the innermost cause, such as
-// "connection refused": the message around it names the address already.
-func linkError(err error) string {
-	if network := (*net.OpError)(nil); errors.As(err, &network) {
-		for err = network; errors.Unwrap(err) != nil; {
-			err = errors.Unwrap(err)
-		}
-	}
-	return fmt.Sprint(err)
-}
-
-// configurationsDiffer is the prefix of the errors of checkConfiguration.
-const configurationsDiffer = "the configurations differ: "
-
-// checkConfiguration returns an error if the server in hello is not the expected one, or if its
-// configuration or placement table contradicts the client's. The client would otherwise send it
-// requests for the wrong accounts.
-func (c *Conn) checkConfiguration(hello *wire.HelloReply, server shard.ServerID, s shard.ID, addr string) error {
-	if hello.Server != server || hello.Shard != s {
-		return fmt.Errorf("%s%s is server %s of %s, not server %s of %s", configurationsDiffer, addr, hello.Server, hello.Shard, server, s)
-	}
-	if what := c.founding.Difference(server, &hello.Topology); what != "" {
-		return errors.New(configurationsDiffer + what)
-	}
-	if _, err := c.Latest().Routes.Extend(hello.Table.Splits); err != nil {
-		return fmt.Errorf("%sserver %s: %w", configurationsDiffer, server, err)
-	}
-	return nil
 }
 
 // end closes the connections, and ends the remaining calls with an unknown outcome.

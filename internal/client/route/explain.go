@@ -37,11 +37,15 @@ func (c Cause) permanent() bool {
 
 // Explain returns why the cluster does not answer, as a cause and as a message for the user.
 func (c *Cluster) Explain() (Cause, string) {
-	id, up := c.config.Shard, 0
+	id := c.config.Shard
+	var up, responding int
 	var incompatible *Server
 	for _, s := range c.servers {
 		if s.up {
 			up++
+		}
+		if s.responds() {
+			responding++
 		}
 		if s.linkCause.permanent() {
 			incompatible = s
@@ -59,8 +63,11 @@ func (c *Cluster) Explain() (Cause, string) {
 		return CauseOverloaded, fmt.Sprintf("%s is unavailable: %s", id, c.refusal)
 	case c.refusal != "":
 		return CauseOther, fmt.Sprintf("%s is unavailable: %s", id, c.refusal)
+	case c.doubtful && c.refusals > 0 && responding <= len(c.servers)/2:
+		return CauseOther, fmt.Sprintf("this client reaches no leader of %s, and only %d of its %d servers: the others are down, or cut off from this machine",
+			id, responding, len(c.servers))
 	case c.doubtful && c.refusals > 0:
-		return CauseOther, fmt.Sprintf("%s has no leader (%d of %d servers answer)", id, up, len(c.servers))
+		return CauseOther, fmt.Sprintf("%s has no leader (%d of %d servers answer)", id, responding, len(c.servers))
 	}
 	return CauseOther, fmt.Sprintf("%s did not answer in time (%d of %d servers connected)", id, up, len(c.servers))
 }

@@ -155,7 +155,7 @@ func (e *Engine) heard(s *route.Server, reply *wire.Reply) {
 	s.Heard(e.now, reply)
 	c := e.cluster(s.Shard())
 	if keepalive := reply.Request == 0; keepalive && reply.Leader == s.ID() {
-		c.health.markAlive()
+		c.health.markAlive(e.now)
 	}
 	c.stalled = slices.DeleteFunc(c.stalled, func(r *request) bool {
 		if r.server == s {
@@ -169,7 +169,7 @@ func (e *Engine) heard(s *route.Server, reply *wire.Reply) {
 // that are stalled at silent servers.
 func (e *Engine) served(r *request) {
 	r.server.Served()
-	r.cluster.health = health{served: true}
+	r.cluster.health = health{served: true, aliveTick: e.now}
 	stalled := r.cluster.stalled
 	r.cluster.stalled = nil
 	for _, other := range stalled {

@@ -43,5 +43,6 @@
 //
 //   - Refusing an id that has paid on other clusters: isOtherPayment in idcheck.go.
 //   - Deciding that a cluster is down: watchHealth in health.go.
+//   - Deciding that a client can use no cluster: Readiness in readiness.go.
 //   - Deciding when a client retries: onRefusal in reply.go.
 package session

@@ -71,6 +71,16 @@ func (d *Driver[L, C]) Down(id shard.ServerID, l L, cause route.Cause, why strin
 	d.ConnFailed(id, cause, why)
 }
 
+// Replace reports that the host has closed a connection that hung, and has another in its place. The
+// host then reports the new one with Up.
+func (d *Driver[L, C]) Replace(id shard.ServerID, old, replacement L, why string) {
+	if d.links[id] != old {
+		return
+	}
+	d.links[id] = replacement
+	d.ConnDown(id, why)
+}
+
 // Receive handles a message from a connection.
 func (d *Driver[L, C]) Receive(id shard.ServerID, l L, m wire.Message) {
 	if d.links[id] == l {

@@ -67,6 +67,7 @@ type Engine struct {
 	direct    []*item // unsent calls to specific servers
 	finishing int     // unanswered FINISH requests
 	draining  bool
+	watching  bool // see Watch
 
 	crash   crash
 	out     Effects

@@ -20,9 +20,11 @@ const (
 //
 //  1. Doubt begins when the client needs the cluster and knows no leader that answers. The engine
 //     probes it from then on, even without traffic, so the later stages never rest on old evidence.
+//     After Watch, it needs every cluster once a second (readiness.go).
 //  2. After AnswerTicks, or once a lookup of the id check has failed, the cluster is down. The id
 //     check skips it, reads that can do without it stop waiting, and errors name it first.
 //  3. After DeadlineTicks, new operations that need it fail at once, if Options.FailFast is set.
+//     If that is true of all clusters, the client is unready.
 //
 // Any sign of a working leader ends the outage. That includes keepalives and BUSY, so a slow or
 // overloaded cluster is not down.
@@ -30,6 +32,7 @@ type health struct {
 	doubtTick uint64 // when the doubt began, or 0 if there is none
 	down      bool   // implies doubt
 	served    bool   // the cluster has served this engine before
+	aliveTick uint64 // of the last sign of a working leader, or 0 if there has been none
 }
 
 func (h *health) doubt(now uint64) {
@@ -43,7 +46,8 @@ func (h *health) markDown(now uint64) {
 	h.down = true
 }
 
-func (h *health) markAlive() {
+func (h *health) markAlive(now uint64) {
+	h.aliveTick = now
 	h.doubtTick = 0
 	h.down = false
 }
@@ -52,6 +56,9 @@ func (h *health) markAlive() {
 func (e *Engine) watchHealth() {
 	for _, c := range e.clusters {
 		h := &c.health
+		if e.watching && h.doubtTick == 0 {
+			e.probeIfIdle(c)
+		}
 		if h.doubtTick == 0 {
 			continue
 		}
@@ -81,8 +88,11 @@ func (e *Engine) isWorking(c *cluster) bool {
 }
 
 // failsFast reports whether operations that need a cluster's leader must not wait for it.
-func (e *Engine) failsFast(c *cluster) bool {
-	return e.o.FailFast && c.health.down && e.now-c.health.doubtTick >= e.o.DeadlineTicks
+func (e *Engine) failsFast(c *cluster) bool { return e.o.FailFast && e.downForDeadline(c) }
+
+// downForDeadline reports whether a cluster's outage has reached its third stage.
+func (e *Engine) downForDeadline(c *cluster) bool {
+	return c.health.down && e.now-c.health.doubtTick >= e.o.DeadlineTicks
 }
 
 // transferFailsFast reports whether failsFast applies to a participant of a transfer.

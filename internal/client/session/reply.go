@@ -215,7 +215,7 @@ func (e *Engine) onRefusal(r *request, reply *wire.Reply) {
 	e.forget(r)
 	permanent := reply.Status == wire.StatusWrongShard || reply.Status == wire.StatusBadRequest
 	if !r.direct() && (permanent || reply.Status == wire.StatusBusy) {
-		r.cluster.health.markAlive()
+		r.cluster.health.markAlive(e.now)
 	}
 	if reply.Status == wire.StatusBusy && r.kind.isQuery() {
 		e.retryQuery(r, reply)
@@ -226,7 +226,8 @@ func (e *Engine) onRefusal(r *request, reply *wire.Reply) {
 		return
 	}
 	lacksRight := reply.LacksRight()
-	if !lacksRight { // a missing right says nothing about the cluster's health
+	unsupported := r.direct() && reply.Status == wire.StatusBadRequest
+	if !lacksRight && !unsupported { // neither says anything about the cluster's health
 		r.server.Refused(e.now, reply)
 	}
 	if reply.Status == wire.StatusBusy {

@@ -61,7 +61,7 @@ type backend interface {
 	Replicas(ctx context.Context, a client.Account) (client.Balance, error)
 	Datastore(ctx context.Context, server int, q client.DatastoreQuery) (client.Datastore, error)
 	Verify(token string) (client.Holder, error)
-	Ping(ctx context.Context) error
+	Ready(ctx context.Context) error
 	InDoubt(ctx context.Context) (client.InDoubt, error)
 	CheckConservation(ctx context.Context) (client.Check, error)
 	CheckIDs(ctx context.Context) (client.IDCheck, error)

@@ -15,7 +15,7 @@ import (
 	"raftbank/internal/client/clienthook"
 )
 
-func (b *fakeBank) Ping(context.Context) error {
+func (b *fakeBank) Ready(context.Context) error {
 	if b.scenario == "down" {
 		return &client.Error{Code: client.CodeUnavailable, Cause: client.CauseNoServer, Message: "no server of the bank answers"}
 	}
@@ -27,13 +27,10 @@ func TestOutageIsLoggedOnce(t *testing.T) {
 		var bank atomic.Pointer[fakeBank]
 		var log strings.Builder
 		bank.Store(newFakeBank(""))
-		w, stop := watchBank(func(ctx context.Context) error { return bank.Load().Ping(ctx) }, &log)
+		stop := logReadiness(func(ctx context.Context) error { return bank.Load().Ready(ctx) }, &log)
 		for _, scenario := range []string{"", "down", ""} {
 			bank.Store(newFakeBank(scenario))
-			<-time.After(10 * pingEvery)
-			if err := w.ready(); (err != nil) != (scenario == "down") {
-				t.Errorf("scenario %q: ready returned %v; want an error only while the bank is down", scenario, err)
-			}
+			<-time.After(10 * logReadinessEvery)
 		}
 		stop()
 		const want = "error: this client server is not ready: no server of the bank answers\nThis client server reaches the bank again\n"

@@ -284,7 +284,9 @@ func (a *App) serveClient(o portOptions) (server *clientServer, stop func(), err
 	}
 	a.Client = session
 	hook.LogsCallers = o.Requests != nil
-	hook.Health = newClusterMetrics(server.registry, a.Topology).set
+	clusters := newClusterMetrics(server.registry, a.Topology)
+	hook.Health = clusters.set
+	hook.SkippedIDChecks = clusters.countSkippedChecks
 	options.Trace = o.Trace
 	options.FailFast = true // unlike the shell, whose one user can wait
 	own, err := a.connect(hook, options)

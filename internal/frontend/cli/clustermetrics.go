@@ -9,22 +9,28 @@ import (
 // clusterMetrics exports a client server's view of each cluster's health.
 type clusterMetrics struct {
 	down, unreachedLeader *prometheus.GaugeVec
+	skippedChecks         *prometheus.CounterVec
 }
 
 func newClusterMetrics(registry prometheus.Registerer, t *shard.Topology) clusterMetrics {
 	m := clusterMetrics{
 		down: prometheus.NewGaugeVec(prometheus.GaugeOpts{
 			Name: "raftbank_client_cluster_down",
-			Help: "1 if the client server has needed the cluster and has had no answer from a leader since.",
+			Help: "1 if the client server gets no answer from a leader of the cluster. It probes an idle cluster once a second.",
 		}, []string{"shard"}),
 		unreachedLeader: prometheus.NewGaugeVec(prometheus.GaugeOpts{
 			Name: "raftbank_client_unreached_leader",
 			Help: "The number of the cluster's leader if the client server reaches only its followers, otherwise 0.",
 		}, []string{"shard"}),
+		skippedChecks: prometheus.NewCounterVec(prometheus.CounterOpts{
+			Name: "raftbank_client_id_checks_skipped_total",
+			Help: "Payments that were sent without the cluster's answer on whether it has paid their id, because it was down or slow.",
+		}, []string{"shard"}),
 	}
-	registry.MustRegister(m.down, m.unreachedLeader)
+	registry.MustRegister(m.down, m.unreachedLeader, m.skippedChecks)
 	for i := range t.Clusters {
 		m.set(t.Clusters[i].Shard, false, 0)
+		m.countSkippedChecks(t.Clusters[i].Shard, 0)
 	}
 	return m
 }
@@ -37,4 +43,9 @@ func (m clusterMetrics) set(s shard.ID, down bool, unreachedLeader shard.ServerI
 	}
 	m.down.WithLabelValues(s.String()).Set(value)
 	m.unreachedLeader.WithLabelValues(s.String()).Set(float64(unreachedLeader))
+}
+
+// countSkippedChecks is a clienthook.Hook.SkippedIDChecks.
+func (m clusterMetrics) countSkippedChecks(s shard.ID, payments int) {
+	m.skippedChecks.WithLabelValues(s.String()).Add(float64(payments))
 }

@@ -90,7 +90,7 @@ func (o *ownToken) check(now time.Time) {
 		o.renewalError = text
 		o.logf("warning: cannot load a new token, so the previous one stays in use: %s", text)
 	}
-	// Verify connects to the servers every few seconds, so an idle process notices a refusal too.
+	// Verify asks the servers every few seconds, so an idle process notices a refusal too.
 	_, err := o.verify(o.credential.Token())
 	if refused := o.ready(); refused != nil && !o.refused {
 		o.refused = true

@@ -57,7 +57,8 @@ type Options struct {
 	// Responded is called after every response. The route is a pattern, never a path. Many
 	// goroutines call it. May be nil.
 	Responded func(route string, status int, took time.Duration)
-	// Ready returns why this client server cannot serve although others might. nil: it always can.
+	// Ready returns why this client server cannot serve although others might. While it fails, each
+	// 503 closes its connection, so that the caller's retry can go elsewhere. nil: it always can.
 	Ready func() error
 	// Requests gets a line for every changing request, export and sign-in. nil: there is no request log.
 	Requests *requestlog.Log
@@ -78,6 +79,7 @@ type API struct {
 	requests *requestlog.Log // may be nil
 
 	responded func(route string, status int, took time.Duration) // may be nil
+	ready     func() error
 	bulk      bulkStreams
 }
 
@@ -88,6 +90,10 @@ func New(o Options) *API {
 	configureHuma()
 	a := &API{bank: o.Bank, payments: bank.New(o.Bank, o.Observe), verify: o.Verify, mux: http.NewServeMux(), origins: http.NewCrossOriginProtection(),
 		limits: newLimiters(), drain: newDrain(), requests: o.Requests, responded: o.Responded, ownName: o.OwnName}
+	a.ready = o.Ready
+	if a.ready == nil {
+		a.ready = func() error { return nil }
+	}
 	if o.Throttled != nil {
 		a.limits.countThrottled(o.Throttled)
 	}
@@ -122,15 +128,12 @@ func New(o Options) *API {
 	a.document(api)
 	alive := func(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(w, "ok\n") }
 	// The health checks bypass the quotas, so that unauthenticated clients cannot make a supervisor
-	// or load balancer consider this process unhealthy. They describe only this process: an outage
-	// of a cluster affects all client servers equally.
+	// or load balancer consider this process unhealthy.
 	a.mux.HandleFunc("GET /livez", alive)
 	a.mux.HandleFunc("GET /readyz", func(w http.ResponseWriter, r *http.Request) {
-		if o.Ready != nil {
-			if err := o.Ready(); err != nil {
-				newProblem(codeUnavailable, "%v", err).write(w)
-				return
-			}
+		if err := a.ready(); err != nil {
+			newProblem(codeUnavailable, "%v", err).write(w)
+			return
 		}
 		alive(w, r)
 	})
