@@ -124,7 +124,7 @@ type node struct {
 	authority *keys.Authority // nil if the bank is open, and so requires no tokens
 	dir       *datadir.Dir
 	clock     *hostClock
-	listener  net.Listener // set by RunTemporary; if nil, the server opens its own port
+	listener  net.Listener // set by RunTemporary and RunOn; if nil, the server opens its own port
 	net       *transport.Server
 	listening time.Time        // when the port was opened
 	addresses *shard.Addresses // the addresses that were last passed to net
@@ -135,6 +135,7 @@ type node struct {
 	diskBytes uint64          // size of the data directory at the last measurement
 	loss      lossNotice
 	list      listWatch
+	readiness readiness
 	// contradicted is set once the server has reported that the configuration contradicts a logged
 	// split, so that it reports this only once.
 	contradicted bool

@@ -26,5 +26,6 @@
 //
 //   - Exiting after a disk failure during a write: run in loop.go.
 //   - Refusing a changed list of servers: checkServers in serverlist.go.
+//   - Deciding whether the cluster can rely on a server: obstacle in readiness.go.
 //   - Exporting Prometheus metrics: Collect in monitor.go.
 package daemon

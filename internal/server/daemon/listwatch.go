@@ -8,6 +8,7 @@ import (
 	"raftbank/internal/network/transport"
 	"raftbank/internal/server/eventloop"
 	"raftbank/internal/server/raftgroup"
+	"raftbank/internal/server/replica"
 )
 
 // stepDownTime is longer than a leader needs to notice that it has been replaced.
@@ -56,18 +57,23 @@ func (w *listWatch) assess(s *eventloop.Server) transport.ListState {
 	}
 	g := r.Group
 	next.Leader = g.Leader()
-	applied, _ := r.State().Applied()
-	hasLeadersLog := next.Leader != 0 && g.OwnTermApplied() && (applied >= w.leaderEnd || g.Term() > w.leaderTerm)
 	switch {
 	case g.IsLeader() && g.OwnTermApplied():
 		next.Stage = transport.ListComplete
 	case g.Replaying():
 		next.Stage = transport.ListReplaying
 		next.Notice = cmp.Or(g.Alarm(), wire.Notice{Server: raftgroup.ServerOf(g.ID()), Detail: g.Note()}.Encode())
-	case w.state.Stage >= transport.ListCaughtUp, hasLeadersLog:
+	case w.state.Stage >= transport.ListCaughtUp, w.hasLeadersLog(r):
 		next.Stage = transport.ListCaughtUp
 	case g.Alarm() != "": // it never gets another entry, and its operator must be able to inspect it
 		next.Stage = transport.ListCaughtUp
 	}
 	return next
+}
+
+// hasLeadersLog reports whether the replica has applied all that was committed before its start.
+func (w *listWatch) hasLeadersLog(r *replica.Replica) bool {
+	g := r.Group
+	applied, _ := r.State().Applied()
+	return g.Leader() != 0 && g.OwnTermApplied() && (applied >= w.leaderEnd || g.Term() > w.leaderTerm)
 }

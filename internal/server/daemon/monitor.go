@@ -39,6 +39,7 @@ type snapshot struct {
 	learner          bool
 	stalled          string // describes the damage whose repair the server is waiting for, or is ""
 	ownAlarm         string
+	unreliable       string // why the cluster cannot rely on the server (readiness.go), or ""
 	lossSinceNs      int64
 	unreached        []transport.Unreached
 	storage          *serverapi.StorageStatus
@@ -89,8 +90,8 @@ func (m *Monitor) wrote(since time.Time) {
 	}
 }
 
-// Ready returns nil if the server is participating in its cluster, has no alarm of its own and
-// could be restarted safely. Otherwise the error gives the reason.
+// Ready returns nil if the server is participating in its cluster, can be relied on (readiness.go),
+// has no alarm of its own and could be restarted safely. Otherwise the error gives the reason.
 func (m *Monitor) Ready() error {
 	f := m.requestSnapshot()
 	if err := f.serving(); err != nil {
@@ -101,6 +102,9 @@ func (m *Monitor) Ready() error {
 	}
 	if f.storage.RestartUnsafe {
 		return errors.New("the server has damaged data, and may not start again if it is stopped: see raftbank status")
+	}
+	if f.unreliable != "" {
+		return fmt.Errorf("server %s %s", f.server, f.unreliable)
 	}
 	return nil
 }
@@ -130,6 +134,7 @@ func (l *loop) snapshot() *snapshot {
 		f.written = l.server.Log().Written().Bytes
 		f.checkpoint = l.server.Store().Last().Index
 		f.ownAlarm = r.Group.OwnAlarm()
+		f.unreliable = n.readiness.reason()
 		f.unindexed = n.search.behind(r)
 		n.addNetworkCounters(f.Counters)
 		f.Throttled["waiting_requests"] = n.front.inbox.refused.Load()

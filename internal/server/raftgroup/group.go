@@ -98,6 +98,9 @@ type Group struct {
 	// startCommit is the commit index that the HardState had when the Group was created. The
 	// replica is replaying until it has applied that index.
 	startCommit uint64
+	// leaderCommit is the highest commit index that a leader has sent with entries. Heartbeats do not
+	// have it: their index stops at what this replica has acknowledged.
+	leaderCommit uint64
 	// clocks has the latest known wall clock reading of each server, including this one, in Unix
 	// nanoseconds. Peers send theirs with every frame of raft messages.
 	clocks  map[shard.ServerID]int64

@@ -103,6 +103,9 @@ func (g *Group) stepRaft(from shard.ServerID, m *wire.Raft) {
 		g.peers.remember(msg, g.commit())
 		g.members.noteBacking(msg)
 		g.noteFitReport(from, msg)
+		if msg.GetType() == raftpb.MsgApp {
+			g.leaderCommit = max(g.leaderCommit, msg.GetCommit())
+		}
 	}
 }
 

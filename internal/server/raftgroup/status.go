@@ -117,6 +117,25 @@ func (g *Group) NotServing() string {
 	return ""
 }
 
+// Lag says how far this replica is behind its leader, or returns "" if it is close enough to lead.
+func (g *Group) Lag() string {
+	applied := g.disk.lastApplied().Index
+	if applied+maxFitLag >= g.leaderCommit {
+		return ""
+	}
+	return fmt.Sprintf("is catching up with its leader: it has applied %d of %d entries", applied, g.leaderCommit)
+}
+
+// OtherVoters returns the other servers that have a vote in this replica's cluster.
+func (g *Group) OtherVoters() (servers []shard.ServerID) {
+	for _, id := range g.members.current.Voters {
+		if id != g.id && g.inCluster(ServerOf(id)) {
+			servers = append(servers, ServerOf(id))
+		}
+	}
+	return servers
+}
+
 // Note describes this replica's most important problem, or returns "" if it has none.
 func (g *Group) Note() string {
 	if text := g.NotServing(); text != "" {
