@@ -35,6 +35,8 @@ type AccountBalance struct {
 	Shortfall Amount `json:"shortfall,omitzero"`
 	// MaxBalance is the maximum balance, or "" if the account has none.
 	MaxBalance string `json:"max_balance,omitempty"`
+	// Shard is the account's cluster. BalanceAt leaves it 0.
+	Shard int `json:"-"`
 }
 
 // ReplicaBalance is an account as one replica has applied it.
@@ -97,6 +99,7 @@ func (c *Client) leaderBalance(ctx context.Context, a Account, read balanceReade
 		return AccountBalance{Account: a}, err
 	}
 	b, err := read(ctx, session.Call{Shard: s}, a)
+	b.Shard = int(s)
 	switch {
 	case err == nil && !b.Exists:
 		return b, c.noAccount(a)
@@ -108,7 +111,8 @@ func (c *Client) leaderBalance(ctx context.Context, a Account, read balanceReade
 
 // SettledBalance is Balance without the wait for other clusters, so it works while a transfer of the
 // account is in doubt because of an outage. The settings are current. The amounts are not final:
-// PendingIn and PendingOut may include transfers that have already been acknowledged.
+// PendingIn and PendingOut may include transfers that have already been acknowledged, and Held may
+// include such captures.
 //
 // Errors: ErrClosed, ErrNoAccount, ErrUnavailable.
 func (c *Client) SettledBalance(ctx context.Context, a Account) (AccountBalance, error) {

@@ -45,7 +45,7 @@ type accountAnswer struct {
 	Currency    client.Currency     `json:"currency,omitempty"`
 	At          time.Time           `json:"at,omitzero" doc:"Present if the request had ?at=TIME. The response then has the balances, credit_line and state of that time. If credit_line is absent, the server does not know it yet, and available counts the current one."`
 	Provisional bool                `json:"provisional,omitempty" doc:"True if the amounts are not final. With at, the time has not passed on the cluster, or a payment from before it is unfinished. Otherwise see waits_for."`
-	WaitsFor    string              `json:"waits_for,omitempty" doc:"Only after a change or with allow_provisional: the cluster whose outage keeps a transfer of this account in doubt. The balance then lacks the amounts in pending_in and pending_out, although they may have been committed."`
+	WaitsFor    string              `json:"waits_for,omitempty" doc:"Only after a change or with allow_provisional: the cluster whose outage keeps a transfer of this account in doubt. The balance then lacks the amounts in pending_in and pending_out, and unfinished captures, which still count as held. All of these may have been committed."`
 	Balance     string              `json:"balance,omitempty" doc:"Posted credits minus posted debits. It can be negative if the account has a credit line."`
 	Available   string              `json:"available,omitempty" doc:"What the account can spend: balance - held - pending_out + credit_line, or 0 if that is negative."`
 	Shortfall   client.Amount       `json:"shortfall,omitzero" doc:"The amount by which available would be negative, for example after an overdraw. It is absent if there is none, and for a past time."`

@@ -91,9 +91,13 @@ function otherAccountsCard(name, signal) {
  * Says which amounts a settled balance lacks, and why.
  * @param {api.Account} account
  */
-function inDoubt({ pending_in = "0", pending_out = "0", currency, waits_for = "" }) {
-  const amounts = [pending_in !== "0" && `${moneyIn(pending_in, currency)} incoming`, pending_out !== "0" && `${moneyIn(pending_out, currency)} outgoing`];
-  return `The balance is not final. In doubt until ${waits_for} answers: ${amounts.filter(Boolean).join(" and ")}.`;
+function inDoubt({ pending_in = "0", pending_out = "0", held = "0", currency, waits_for = "" }) {
+  const amounts = [
+    pending_in !== "0" && `${moneyIn(pending_in, currency)} incoming`,
+    pending_out !== "0" && `${moneyIn(pending_out, currency)} outgoing`,
+    held !== "0" && `any capture of the ${moneyIn(held, currency)} held`,
+  ].filter(Boolean);
+  return `The balance is not final. In doubt until ${waits_for} answers: ${amounts.join(" and ") || "an unfinished transfer"}.`;
 }
 
 /**

@@ -743,7 +743,8 @@ class Account(TypedDict):
     version: NotRequired[int]
     # Only after a change or with allow_provisional: the cluster whose outage keeps a transfer
     # of this account in doubt. The balance then lacks the amounts in pending_in and
-    # pending_out, although they may have been committed.
+    # pending_out, and unfinished captures, which still count as held. All of these may have
+    # been committed.
     waits_for: NotRequired[str]
 
 

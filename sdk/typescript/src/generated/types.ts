@@ -59,7 +59,7 @@ interface components {
              * @description Increases with each change of the credit line, maximum balance, state or metadata.
              */
             version?: number;
-            /** @description Only after a change or with allow_provisional: the cluster whose outage keeps a transfer of this account in doubt. The balance then lacks the amounts in pending_in and pending_out, although they may have been committed. */
+            /** @description Only after a change or with allow_provisional: the cluster whose outage keeps a transfer of this account in doubt. The balance then lacks the amounts in pending_in and pending_out, and unfinished captures, which still count as held. All of these may have been committed. */
             waits_for?: string;
         } & {
             [key: string]: unknown;
