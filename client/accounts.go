@@ -3,6 +3,7 @@ package client
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -313,7 +314,10 @@ func (c *Client) NameOf(ctx context.Context, a Account) string {
 	if shard.Account(a).Series() == 0 {
 		return cmp.Or(c.Books().nameOf(ctx, a), a.String())
 	}
-	info, _ := c.infoOf(ctx, a)
+	info, err := c.infoOf(ctx, a)
+	if errors.Is(err, ErrUnavailable) {
+		c.noteMissingName(ctx, a)
+	}
 	return cmp.Or(info.Name, a.String())
 }
 
@@ -359,13 +363,19 @@ func (c *Client) Names(ctx context.Context, accounts ...Account) map[Account]str
 	if err == nil {
 		return names
 	}
-	routes := c.view.Latest().Routes
 	for a, name := range names {
-		if home, ok := routes.Shard(shard.Account(a)); ok && a.Opened() && name == a.String() {
-			missingnames.Note(ctx, home.String())
+		if a.Opened() && name == a.String() {
+			c.noteMissingName(ctx, a)
 		}
 	}
 	return names
+}
+
+// noteMissingName records in the context that an account's cluster has not supplied its name.
+func (c *Client) noteMissingName(ctx context.Context, a Account) {
+	if home, ok := c.view.Latest().Routes.Shard(shard.Account(a)); ok {
+		missingnames.Note(ctx, home.String())
+	}
 }
 
 // requireNames is like Names, but also returns an error if a cluster did not answer.

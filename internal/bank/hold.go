@@ -44,6 +44,8 @@ type Hold struct {
 	Captures     []Payment `json:"captures,omitempty" doc:"Only in a search with related=true: the newest 20 captures, with their refunds."`
 	MoreCaptures string    `json:"more_captures,omitempty" doc:"Present if captures may be incomplete. Pass it as 'after' to GET /v1/transfers for the older ones."`
 
+	MissingNames
+
 	Info   client.HoldInfo `json:"-"` // as its cluster has it
 	Result *client.Result  `json:"-"` // of PlaceHold, as in Payment
 }

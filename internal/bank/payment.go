@@ -35,6 +35,8 @@ type Payment struct {
 	Ambiguous bool           `json:"ambiguous,omitempty" doc:"True if more than one payment has committed under this id. The other fields describe one of them, and others has the rest. Returned only by GET."`
 	Others    []OtherPayment `json:"others,omitempty" doc:"If the id is ambiguous, the other payments with this id."`
 
+	MissingNames
+
 	// SentID is set in searches and events; see Caller.VisibleSentID.
 	SentID string `json:"-"`
 	// Result is set in the answer to a request that moves money, also beside an error, if the request

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"errors"
@@ -18,7 +19,11 @@ import (
 
 // print writes v as JSON.
 func (a *App) print(v any) error {
-	if err := output.WriteJSON(a.Out, v); err != nil {
+	var text bytes.Buffer
+	if err := output.WriteJSON(&text, v); err != nil {
+		return errOutput(err)
+	}
+	if _, err := a.Out.Write(a.withMissingNames(text.Bytes())); err != nil {
 		return errOutput(err)
 	}
 	return nil

@@ -19,6 +19,7 @@ import (
 	"raftbank/internal/frontend/cli/sandbox"
 	"raftbank/internal/frontend/cli/shell"
 	"raftbank/internal/frontend/httpapi"
+	"raftbank/internal/support/missingnames"
 )
 
 // App carries what the commands of one process share. The shell and the demo run the same commands
@@ -49,6 +50,8 @@ type App struct {
 	interrupted func() bool     // reports whether the user has interrupted the command
 	hangups     *hangups        // nil: this App does not handle SIGHUP
 	warnExpiry  *sync.Once      // warns that the token expires soon; nil: no warning
+
+	missingNames *missingnames.List // of the running command; nil between commands
 
 	// Replaced in tests.
 	connect func(clienthook.Hook, client.Options) (backend, error)

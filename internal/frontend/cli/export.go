@@ -52,8 +52,7 @@ func (a *App) export(ctx context.Context, v any, field **client.Error, run func(
 	}
 	end := a.ending(field, err)
 	if len(e.lists) > 0 {
-		e.endList(v)
-		e.write([]byte("\n"))
+		e.endResult(v)
 	}
 	e.endTable()
 	if end != nil || e.err != nil {
@@ -167,6 +166,13 @@ func (e *export) endList(v any) {
 	_, tail := e.split(v, e.lists[last])
 	e.write(tail)
 	e.lists, e.follows = e.lists[:last], true
+}
+
+// endResult is endList for the outermost list, whose end is followed by that of the result.
+func (e *export) endResult(v any) {
+	_, tail := e.split(v, e.lists[len(e.lists)-1])
+	e.write(e.app.withMissingNames(append(tail, '\n')))
+	e.lists = nil
 }
 
 // split cuts the JSON of v between the brackets of an empty list. The pattern cannot occur inside

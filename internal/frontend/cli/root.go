@@ -150,7 +150,9 @@ func (a *App) newCommand(use, short, more string, run func(ctx context.Context, 
 		},
 		RunE: func(cmd *cobra.Command, args []string) error {
 			ctx, missing := missingnames.Collect(cmd.Context())
+			a.missingNames = missing
 			err := run(ctx, args)
+			a.missingNames = nil
 			if clusters := missing.Clusters(); clusters != nil {
 				a.tellf("warning: %s did not respond, so some accounts appear by number instead of by name", strings.Join(clusters, " and "))
 			}

@@ -34,7 +34,7 @@ func (a *API) adjustHoldRoutes(api huma.API) {
 		OperationID: "cancelHold", Method: http.MethodDelete, Path: "/v1/holds/{id}", Summary: "Cancel a hold",
 		Description: "Releases the hold if it is active. If it has not arrived yet, it will be refused with cancelled. " +
 			"A token with an owner can only release a hold of which that owner is the payee.",
-	}, []string{codeNoHold, string(client.ReasonNoAccount), codeIDConflict, codeBusy, codeUnavailable, codeConfigurations, codeOutcomeUnknown}, a.deleteHold)
+	}, []string{codeNoHold, string(client.ReasonNoAccount), codeIDConflict, codeBusy, codeUnavailable, codeConfigurations, codeOutcomeUnknown}, withMissingNames(a.deleteHold))
 }
 
 func (a *API) putAdjustment(ctx context.Context, in *struct {

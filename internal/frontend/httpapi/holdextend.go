@@ -27,7 +27,7 @@ func (a *API) extendHoldRoute(api huma.API) {
 	}, []string{
 		codeNoHold, codeHoldAmbiguous, string(client.ReasonNoHold), string(client.ReasonNoDebits),
 		codeTooLarge, codeMediaType, codeSlow, codeBusy, codeUnavailable, codeConfigurations, codeOutcomeUnknown,
-	}, a.putExpiry)
+	}, withMissingNames(a.putExpiry))
 }
 
 func (a *API) putExpiry(ctx context.Context, in *struct {

@@ -57,6 +57,7 @@ type HoldRef struct {
 type holdsAnswer struct {
 	Holds []bank.Hold `json:"holds" nullable:"false" doc:"The active holds, newest first."`
 	Next  string      `json:"next,omitempty" doc:"Pass it as 'after' to get the next page. It is absent on the last page."`
+	bank.MissingNames
 }
 
 func (a *API) holdRoutes(api huma.API) {
@@ -66,29 +67,29 @@ func (a *API) holdRoutes(api huma.API) {
 	place.OperationID, place.Method, place.Path, place.Summary = "hold", http.MethodPut, "/v1/holds/{id}", "Place a hold"
 	place.Description = "Sets money aside for a payee. The payer's available amount decreases and its balance is unchanged. " +
 		"A hold for a payee that is closed or does not allow credits is accepted; only a capture to that payee is refused. If the outcome is unknown, retry with the same id."
-	route(api, place, append(refusals(), codeIDConflict, codeTooLarge, codeMediaType, codeSlow, codeBusy, codeUnavailable, codeConfigurations, codeOutcomeUnknown), a.putHold)
+	route(api, place, append(refusals(), codeIDConflict, codeTooLarge, codeMediaType, codeSlow, codeBusy, codeUnavailable, codeConfigurations, codeOutcomeUnknown), withMissingNames(a.putHold))
 	capture.OperationID, capture.Method, capture.Path, capture.Summary = "capture", http.MethodPut, "/v1/holds/{id}/captures/{capture}", "Capture a hold"
 	capture.Description = "Pays all or part of the held amount. A hold can be captured several times, and ends when nothing is left. A token with an owner can capture only holds of which that owner is the payee. " +
 		"A capture is a transfer, so GET /v1/transfers/{capture} returns it."
-	route(api, capture, append(refusals(), codeNoHold, codeHoldAmbiguous, codeIDConflict, codeTooLarge, codeMediaType, codeSlow, codeBusy, codeUnavailable, codeConfigurations, codeOutcomeUnknown), a.putCapture)
+	route(api, capture, append(refusals(), codeNoHold, codeHoldAmbiguous, codeIDConflict, codeTooLarge, codeMediaType, codeSlow, codeBusy, codeUnavailable, codeConfigurations, codeOutcomeUnknown), withMissingNames(a.putCapture))
 	route(api, huma.Operation{
 		OperationID: "releaseHold", Method: http.MethodPut, Path: "/v1/holds/{id}/release", Summary: "Release a hold",
 		Description: "Ends the hold and makes the uncaptured amount available to the payer again. It waits for captures that are in progress.",
-	}, append(rare, codeNoHold, codeHoldAmbiguous), a.putRelease)
+	}, append(rare, codeNoHold, codeHoldAmbiguous), withMissingNames(a.putRelease))
 	route(api, huma.Operation{
 		OperationID: "getHold", Method: http.MethodGet, Path: "/v1/holds/{id}", Summary: "Get a hold",
 		Description: "Returns the hold with its adjustments, also if it has ended or was declined or cancelled. Only the status held means that money is set aside.",
-	}, append(rare, codeNoHold, codeHoldAmbiguous), a.getHold)
+	}, append(rare, codeNoHold, codeHoldAmbiguous), withMissingNames(a.getHold))
 	route(api, huma.Operation{
 		OperationID: "eraseHoldText", Method: http.MethodDelete, Path: "/v1/holds/{id}/text", Summary: "Erase a hold's reference and metadata",
 		Description: eraseDescription + " It includes the hold's adjustments, its captures and their refunds, also refused ones. If several holds have this id, it applies to all of them. " +
 			"If the hold was declined or cancelled, or never arrived, its text and that of its forced captures are erased too, but the response is 404.",
 		Middlewares: huma.Middlewares{mayTakeLong},
-	}, append(rare, codeNoHold), a.eraseHoldText)
+	}, append(rare, codeNoHold), withMissingNames(a.eraseHoldText))
 	route(api, huma.Operation{
 		OperationID: "listHolds", Method: http.MethodGet, Path: "/v1/accounts/{account}/holds", Summary: "List an account's holds",
 		Description: "Lists the active holds of which the account is the payer.",
-	}, []string{codeNoAccount, codeBusy, codeUnavailable, codeConfigurations}, a.listHolds)
+	}, []string{codeNoAccount, codeBusy, codeUnavailable, codeConfigurations}, withMissingNames(a.listHolds))
 	a.incomingHoldsRoute(api)
 	a.extendHoldRoute(api)
 	a.adjustHoldRoutes(api)

@@ -14,7 +14,7 @@ func (a *API) incomingHoldsRoute(api huma.API) {
 		OperationID: "listIncomingHolds", Method: http.MethodGet, Path: "/v1/accounts/{account}/incoming-holds", Summary: "List the holds for a payee",
 		Description: "Lists the active holds of which the account is the payee, from payers on all clusters. " +
 			"It fails if a cluster does not answer, so the list is never incomplete.",
-	}, []string{codeNoAccount, codeBusy, codeUnavailable, codeConfigurations}, a.listIncomingHolds)
+	}, []string{codeNoAccount, codeBusy, codeUnavailable, codeConfigurations}, withMissingNames(a.listIncomingHolds))
 }
 
 func (a *API) listIncomingHolds(ctx context.Context, in *struct {

@@ -34,6 +34,7 @@ type pastAuditAnswer struct {
 	InTransit []inTransit        `json:"in_transit" nullable:"false" doc:"Transfers that only some of their clusters had posted. This happens only to those that were begun before the upgrade from 0.2.0 was finished."`
 	Shards    []client.PastShard `json:"shards" nullable:"false" doc:"The totals of each cluster."`
 	Error     *client.Error      `json:"error,omitempty" doc:"Present if ok is false."`
+	bank.MissingNames
 }
 
 // inTransit is client.InTransit with the names of accounts.
@@ -50,7 +51,7 @@ func (a *API) pastRoutes(api huma.API) {
 		OperationID: "getPastAudit", Method: http.MethodGet, Path: "/v1/audit", Summary: "Audit a past time",
 		Description: "Adds up all accounts as they were at a past time. The result never changes. The request waits up to 5 seconds for the time to become " +
 			"final on all clusters, and otherwise gets 503 with the name of the cluster. A time in the future or before the bank existed gets 400.",
-	}, problems, a.getPastAudit)
+	}, problems, withMissingNames(a.getPastAudit))
 	route(api, huma.Operation{
 		OperationID: "listPastBalances", Method: http.MethodGet, Path: "/v1/audit/balances", Summary: "List all balances at a past time",
 		Description: "Returns every account as it was at a past time, including founding accounts and company accounts, up to 256 customer accounts per page. " +

@@ -48,6 +48,7 @@ type transfersAnswer struct {
 	Transfers []bank.Payment `json:"transfers" nullable:"false" doc:"The transfers, newest first. Their status is committed or in-doubt, or with declined, aborted."`
 	Next      string         `json:"next,omitempty" doc:"Pass it as 'after' to get the next page. It is absent on the last page; a short page is not necessarily the last."`
 	client.Coverage
+	bank.MissingNames
 }
 
 // foundHoldsAnswer is a page of a search for holds.
@@ -55,6 +56,7 @@ type foundHoldsAnswer struct {
 	Holds []bank.Hold `json:"holds" nullable:"false" doc:"The holds, newest first."`
 	Next  string      `json:"next,omitempty" doc:"Pass it as 'after' to get the next page. It is absent on the last page; a short page is not necessarily the last."`
 	client.Coverage
+	bank.MissingNames
 }
 
 func (a *API) searchRoutes(api huma.API) {
@@ -65,11 +67,11 @@ func (a *API) searchRoutes(api huma.API) {
 			"Words match as a whole, ignoring case, accents and punctuation. Words that are joined by punctuation, as in an e-mail address, must be adjacent and in order. " +
 			"Erased text is not found, and refused transfers only with 'declined'. " +
 			"Unless 'silent' or 'behind' names a cluster, the result includes every transfer that was acknowledged before the request.",
-	}, append([]string{codeNoHold, codeHoldAmbiguous, codeNoTransfer, codePaymentAmbiguous}, problems...), a.searchTransfers)
+	}, append([]string{codeNoHold, codeHoldAmbiguous, codeNoTransfer, codePaymentAmbiguous}, problems...), withMissingNames(a.searchTransfers))
 	route(api, huma.Operation{
 		OperationID: "searchHolds", Method: http.MethodGet, Path: "/v1/holds", Summary: "Search holds",
 		Description: "Finds active and ended holds, or declined ones, with the filters of searchTransfers. 'from' and 'to' refer to the time when a hold was placed or declined.",
-	}, problems, a.searchHolds)
+	}, problems, withMissingNames(a.searchHolds))
 	a.totalsRoute(api)
 }
 

@@ -36,7 +36,7 @@ func (a *API) transferRoutes(api huma.API) {
 		OperationID: "getTransfer", Method: http.MethodGet, Path: "/v1/transfers/{id}", Summary: "Get a transfer",
 		Description: "Queries every cluster for the transfer's outcome. 404 means that no cluster has seen the id yet, but a request in flight can still commit. " +
 			"To rule that out, cancel the transfer.",
-	}, []string{codeNoTransfer, codeBusy, codeUnavailable, codeConfigurations}, onTransfer(a.payments.Payment))
+	}, []string{codeNoTransfer, codeBusy, codeUnavailable, codeConfigurations}, withMissingNames(onTransfer(a.payments.Payment)))
 	route(api, huma.Operation{
 		OperationID: "cancelTransfer", Method: http.MethodDelete, Path: "/v1/transfers/{id}", Summary: "Cancel a transfer",
 		Description: "Guarantees that no money will ever move under this id, even if a request is still in flight. Returns 409 if the transfer has already committed.",
@@ -45,7 +45,7 @@ func (a *API) transferRoutes(api huma.API) {
 		OperationID: "eraseTransferText", Method: http.MethodDelete, Path: "/v1/transfers/{id}/text", Summary: "Erase a transfer's reference and metadata",
 		Description: eraseDescription + " It includes the payment's refunds and reversals, also refused ones.",
 		Middlewares: huma.Middlewares{mayTakeLong},
-	}, []string{codeNoTransfer, codeBusy, codeUnavailable, codeConfigurations}, onTransfer(a.payments.EraseText))
+	}, []string{codeNoTransfer, codeBusy, codeUnavailable, codeConfigurations}, withMissingNames(onTransfer(a.payments.EraseText)))
 }
 
 const eraseDescription = "Permanently erases the reference, date and metadata. The text of the id is erased too, so lists show the key instead, but the id still works for lookups and retries. The amounts and accounts are kept. Earlier backups still contain the erased fields. " +

@@ -67,13 +67,14 @@ export async function every(intervalMs, signal, work) {
 
 /**
  * Warns that some clusters are missing from a response. Returns "" if none is.
- * @param {{silent?: string[] | null, behind?: string[] | null}} response
+ * @param {{silent?: string[] | null, behind?: string[] | null, names_missing?: string[] | null}} response
  */
-export function incomplete({ silent, behind }) {
+export function incomplete({ silent, behind, names_missing }) {
   return [
     silent?.length ? `${listed(silent)} did not respond, so payments may be missing.` : "",
     behind?.length ? `The data from ${listed(behind)} is not up to date, so payments may be missing.` : "",
-  ].join(" ").trim();
+    names_missing?.length ? withoutNames(names_missing) : "",
+  ].filter(Boolean).join(" ");
 }
 
 /**

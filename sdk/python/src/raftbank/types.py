@@ -1898,6 +1898,9 @@ class Transfer(TypedDict):
     # id.
     key: str
     metadata: NotRequired[Metadata]
+    # Clusters that did not respond, so that some of their accounts appear by number instead of
+    # by name. It is present only at the top level of a response.
+    names_missing: NotRequired[list[str]]
     # In the response to a refund: what is left of the payment's parts between two company
     # accounts, if the refund has left them out. See company_amounts for this refund's share of
     # them.
@@ -2002,6 +2005,9 @@ class PastAudit(TypedDict):
     # Transfers that only some of their clusters had posted. This happens only to those that
     # were begun before the upgrade from 0.2.0 was finished.
     in_transit: list[TransferInTransit]
+    # Clusters that did not respond, so that some of their accounts appear by number instead of
+    # by name. It is present only at the top level of a response.
+    names_missing: NotRequired[list[str]]
     # True if, in each currency, customers + bank + in_transit is zero.
     ok: bool
     # The totals of each cluster.
@@ -2163,6 +2169,9 @@ Hold = TypedDict(
         # Present if captures may be incomplete. Pass it as 'after' to GET /v1/transfers for the
         # older ones.
         "more_captures": NotRequired[str],
+        # Clusters that did not respond, so that some of their accounts appear by number instead of
+        # by name. It is present only at the top level of a response.
+        "names_missing": NotRequired[list[str]],
         # When the hold was placed, by the bank's clock.
         "placed_at": NotRequired[str],
         # Why the hold was declined or cancelled. Known values (AbortReason): account_closed,
@@ -2205,6 +2214,9 @@ class TransferPage(TypedDict):
     # totals, also clusters with unfinished transfers that could count. Some of their payments
     # may be missing.
     behind: NotRequired[list[str]]
+    # Clusters that did not respond, so that some of their accounts appear by number instead of
+    # by name. It is present only at the top level of a response.
+    names_missing: NotRequired[list[str]]
     # Pass it as 'after' to get the next page. It is absent on the last page; a short page is
     # not necessarily the last.
     next: NotRequired[str]
@@ -2284,6 +2296,9 @@ class HoldPage(TypedDict):
 
     # The active holds, newest first.
     holds: list[Hold]
+    # Clusters that did not respond, so that some of their accounts appear by number instead of
+    # by name. It is present only at the top level of a response.
+    names_missing: NotRequired[list[str]]
     # Pass it as 'after' to get the next page. It is absent on the last page.
     next: NotRequired[str]
 
@@ -2297,6 +2312,9 @@ class HoldSearchPage(TypedDict):
     behind: NotRequired[list[str]]
     # The holds, newest first.
     holds: list[Hold]
+    # Clusters that did not respond, so that some of their accounts appear by number instead of
+    # by name. It is present only at the top level of a response.
+    names_missing: NotRequired[list[str]]
     # Pass it as 'after' to get the next page. It is absent on the last page; a short page is
     # not necessarily the last.
     next: NotRequired[str]

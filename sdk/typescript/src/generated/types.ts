@@ -1021,6 +1021,8 @@ interface components {
             more_adjustments?: boolean;
             /** @description Present if captures may be incomplete. Pass it as 'after' to GET /v1/transfers for the older ones. */
             more_captures?: string;
+            /** @description Clusters that did not respond, so that some of their accounts appear by number instead of by name. It is present only at the top level of a response. */
+            names_missing?: string[];
             /**
              * Format: date-time
              * @description When the hold was placed, by the bank's clock.
@@ -1069,6 +1071,8 @@ interface components {
         HoldPage: {
             /** @description The active holds, newest first. */
             holds: components["schemas"]["Hold"][];
+            /** @description Clusters that did not respond, so that some of their accounts appear by number instead of by name. It is present only at the top level of a response. */
+            names_missing?: string[];
             /** @description Pass it as 'after' to get the next page. It is absent on the last page. */
             next?: string;
         } & {
@@ -1112,6 +1116,8 @@ interface components {
             behind?: string[];
             /** @description The holds, newest first. */
             holds: components["schemas"]["Hold"][];
+            /** @description Clusters that did not respond, so that some of their accounts appear by number instead of by name. It is present only at the top level of a response. */
+            names_missing?: string[];
             /** @description Pass it as 'after' to get the next page. It is absent on the last page; a short page is not necessarily the last. */
             next?: string;
             /** @description Clusters that did not respond. Their payments are missing from this response. */
@@ -1354,6 +1360,8 @@ interface components {
             error?: components["schemas"]["BankError"];
             /** @description Transfers that only some of their clusters had posted. This happens only to those that were begun before the upgrade from 0.2.0 was finished. */
             in_transit: components["schemas"]["TransferInTransit"][];
+            /** @description Clusters that did not respond, so that some of their accounts appear by number instead of by name. It is present only at the top level of a response. */
+            names_missing?: string[];
             /** @description True if, in each currency, customers + bank + in_transit is zero. */
             ok: boolean;
             /** @description The totals of each cluster. */
@@ -2050,6 +2058,8 @@ interface components {
             /** @description The bank's 26-character identifier of the transfer, by which other owners see it in statements and events. GET and DELETE accept it in place of the id. For retries, use your id. */
             key: string;
             metadata?: components["schemas"]["Metadata"];
+            /** @description Clusters that did not respond, so that some of their accounts appear by number instead of by name. It is present only at the top level of a response. */
+            names_missing?: string[];
             /** @description In the response to a refund: what is left of the payment's parts between two company accounts, if the refund has left them out. See company_amounts for this refund's share of them. */
             not_refunded?: components["schemas"]["TransferPart"][];
             /** @description If the id is ambiguous, the other payments with this id. */
@@ -2149,6 +2159,8 @@ interface components {
         TransferPage: {
             /** @description Clusters whose search index is not up to date, for example while it is rebuilt. For totals, also clusters with unfinished transfers that could count. Some of their payments may be missing. */
             behind?: string[];
+            /** @description Clusters that did not respond, so that some of their accounts appear by number instead of by name. It is present only at the top level of a response. */
+            names_missing?: string[];
             /** @description Pass it as 'after' to get the next page. It is absent on the last page; a short page is not necessarily the last. */
             next?: string;
             /** @description Clusters that did not respond. Their payments are missing from this response. */
