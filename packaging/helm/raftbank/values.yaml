@@ -92,6 +92,7 @@ http:
     nameClaim: sub
     groupsClaim: groups
     signOutURL: /oauth2/sign_out
+  # The Service NAME-http. NAME-status has the same port, but is always a plain ClusterIP.
   service:
     type: ClusterIP
     port: 9000

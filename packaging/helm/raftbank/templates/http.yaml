@@ -92,6 +92,23 @@ spec:
   ports:
     - {name: api, port: {{ int $http.service.port }}, targetPort: api, appProtocol: {{ $scheme }}}
 ---
+{{- /*
+It takes neither the type nor the annotations of http.service, which could publish it. Its own
+component label keeps it out of a ServiceMonitor that selects the Service above by that label.
+*/}}
+apiVersion: v1
+kind: Service
+metadata:
+  name: {{ include "raftbank.name" . }}-status
+  {{- include "raftbank.metadata" (dict "root" . "component" "status") | nindent 2 }}
+spec:
+  type: ClusterIP
+  # While the whole bank is down, no pod is ready, but each still serves the status and the console.
+  publishNotReadyAddresses: true
+  selector: {{- include "raftbank.selector" $pod | nindent 4 }}
+  ports:
+    - {name: api, port: {{ int $http.service.port }}, targetPort: api, appProtocol: {{ $scheme }}}
+---
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
