@@ -24,6 +24,7 @@ class Connection:
 
     def __init__(self, sock: socket.socket, address: AddressInfo, runtime: Runtime) -> None:
         self.address = address
+        self.generation = 0  # that of its pool when it was dialed
         self._socket = sock
         self._runtime = runtime
         self._tls: Session | None = None

@@ -58,6 +58,7 @@ class Pool:
         self._slots: WeakValueDictionary[Hashable, Slots] = WeakValueDictionary()
         self._idle: deque[tuple[float, Connection]] = deque()  # with their expiry, oldest first
         self._closed = False
+        self.generation = 0  # connections of earlier generations are retired
 
     def slots(self, scheduler: Hashable) -> Slots:
         """Each event loop has its own slots, so the tasks of a stopped loop block no other loop."""
@@ -77,10 +78,24 @@ class Pool:
             connection.close()
 
     def put(self, connection: Connection) -> None:
-        """Keeps a connection for the next call."""
+        """Keeps a connection for the next call, or closes it if it is retired."""
         with self._lock:
-            self._idle.append((time.monotonic() + IDLE_SECONDS, connection))
+            retired = self.is_retired(connection)
+            if not retired:
+                self._idle.append((time.monotonic() + IDLE_SECONDS, connection))
+        if retired:
+            connection.close()
         self._close_expired()
+
+    def retire_all(self) -> None:
+        """Closes the idle connections now, and those in use when their calls return them."""
+        with self._lock:
+            self.generation += 1
+        self.close_idle()
+
+    def is_retired(self, connection: Connection) -> bool:
+        """Reports whether a connection was dialed before the last retire_all."""
+        return connection.generation != self.generation
 
     def close_idle(self) -> None:
         """Closes the connections that are idle now."""

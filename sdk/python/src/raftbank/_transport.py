@@ -77,7 +77,7 @@ class Transport:
             raise TimeoutError(f"no connection became free by the deadline; {limit}") from None
 
     async def _exchange(self, pool: Pool, delivery: Delivery) -> Reply:
-        connection = pool.take() or await self._dialer.connect(delivery.deadline)
+        connection = pool.take() or await self._connect(pool, delivery.deadline)
         reusable = False
         try:
             delivery.deadline.next_wait()  # a call that is out of time is not sent
@@ -92,6 +92,12 @@ class Transport:
             else:
                 connection.close()
 
+    async def _connect(self, pool: Pool, deadline: Deadline) -> Connection:
+        generation = pool.generation  # read first, because another call can retire it during the dial
+        connection = await self._dialer.connect(deadline)
+        connection.generation = generation
+        return connection
+
     async def _response(self, connection: Connection, pool: Pool, delivery: Delivery) -> Response:
         addresses = self._dialer.addresses
         try:
@@ -101,5 +107,21 @@ class Transport:
             if isinstance(error, TimeoutError) and addresses.has_several:
                 pool.close_idle()  # they probably lead to the same silent address
             raise
-        addresses.record_response(connection.address)
+        if _is_unready(response):
+            addresses.record_failure(connection.address)
+        # A late response must neither clear its address's failure nor retire the new connections.
+        if pool.is_retired(connection):
+            return response
+        if _is_unready(response):
+            pool.retire_all()  # behind a load balancer, any of them may lead to the same server
+        else:
+            addresses.record_response(connection.address)
         return response
+
+
+def _is_unready(response: Response) -> bool:
+    """An unready client server closes the connection with its 503. A ready one keeps it open."""
+    if response.status != 503:
+        return False
+    options = response.headers.get("connection", "").lower().split(",")
+    return "close" in map(str.strip, options)
