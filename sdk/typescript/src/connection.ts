@@ -25,10 +25,10 @@ export class Connection extends Duplex {
     this.#server = server;
   }
 
-  /** Notes whether the server's address has answered a request. */
-  recordOutcome(answered: boolean): void {
+  /** Notes whether the server's address has served a request, or was silent or unready. */
+  recordOutcome(served: boolean): void {
     if (!this.#socket) return;
-    if (answered) this.#server.addresses.recordResponse(this.#socket);
+    if (served) this.#server.addresses.recordResponse(this.#socket);
     else this.#server.addresses.recordFailure(this.#socket);
   }
 

@@ -39,13 +39,21 @@ export class Transport {
   readonly #protocol: typeof http | typeof https;
   readonly #agent: http.Agent;
   readonly #slots: Slots; // the agent's own queue would keep aborted requests waiting
+  #reusable = new WeakSet<Duplex>(); // the connections that were opened since the last #retireAll
 
   constructor(server: Server, maxConnections: number) {
     this.url = server.url.href.replace(/\/+$/, "");
     this.#server = server;
     this.#protocol = server.url.protocol === "https:" ? https : http;
     this.#agent = new this.#protocol.Agent({ keepAlive: true, timeout: IDLE_TIMEOUT_MS, maxFreeSockets: maxConnections });
-    this.#agent.createConnection = () => new Connection(server);
+    this.#agent.createConnection = () => {
+      const connection = new Connection(server);
+      this.#reusable.add(connection);
+      return connection;
+    };
+    // The agent closes a socket if this returns false, although its declared result is void.
+    const keepAlive = this.#agent.keepSocketAlive.bind(this.#agent) as (socket: Duplex) => boolean;
+    this.#agent.keepSocketAlive = (socket) => this.#reusable.has(socket) && keepAlive(socket);
     this.#slots = new Slots(maxConnections);
   }
 
@@ -94,7 +102,7 @@ export class Transport {
         outgoing.end(request.body);
       });
       const response = await Promise.race([receive(outgoing, silence), rejectOnAbort(attempt.signal)]);
-      if (socket instanceof Connection) socket.recordOutcome(true);
+      if (socket instanceof Connection) this.#recordResponse(socket, response);
       return { ...response, disconnect: () => socket?.destroy() };
     } catch (error) {
       if (error instanceof ConnectError) return { error: error.cause, sent: false };
@@ -107,6 +115,22 @@ export class Transport {
     } finally {
       clearTimeout(silence);
     }
+  }
+
+  #recordResponse(connection: Connection, response: Response): void {
+    const unready = isUnready(response);
+    if (unready) connection.recordOutcome(false);
+    // A late response must neither clear its address's failure nor retire the new connections.
+    if (!this.#reusable.has(connection)) return;
+    // Behind a load balancer, any connection may lead to the same server.
+    if (unready) this.#retireAll();
+    else connection.recordOutcome(true);
+  }
+
+  /** Closes the idle connections now, and those in use after their responses. */
+  #retireAll(): void {
+    this.#reusable = new WeakSet();
+    this.#closeIdle();
   }
 
   #closeIdle(): void {
@@ -124,6 +148,13 @@ export class Transport {
     const options = { method: request.route.method, headers, agent: this.#agent, signal, ...NO_OTHER_AGENT };
     return this.#protocol.request(this.url + request.target, options);
   }
+}
+
+// An unready client server closes the connection with its 503. A ready one keeps it open.
+function isUnready({ status, headers }: Response): boolean {
+  if (status !== 503) return false;
+  const options = (headers.connection ?? "").toLowerCase().split(",");
+  return options.some((option) => option.trim() === "close");
 }
 
 function expire(attempt: AbortController, reason: string): () => void {
