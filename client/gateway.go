@@ -121,19 +121,36 @@ func asKey(text string, id ID) (ID, bool) {
 // Errors: ErrNotFound, also if the id is a hold's; ErrUnavailable if a silent cluster may know more;
 // those of TextID; ErrClosed.
 func (g Gateway) GetTransfer(ctx context.Context, text string) (VisibleTransfer, error) {
+	return g.getTransfer(ctx, text, false)
+}
+
+// getTransfer implements GetTransfer and, with forDisplay, ReadTransfer.
+func (g Gateway) getTransfer(ctx context.Context, text string, forDisplay bool) (VisibleTransfer, error) {
 	id, err := TextID("transfer", g.Owner, text)
 	if err != nil {
 		return VisibleTransfer{}, err
 	}
 	r, err := g.Bank.GetTransfer(ctx, id)
 	sender := g.Owner == "" || r.Outcome != NotFound
-	if key, ok := asKey(text, id); ok && err == nil && r.Outcome == NotFound {
+	key, mayBeKey := asKey(text, id)
+	switch {
+	case err != nil || !mayBeKey:
+	case r.Outcome == NotFound:
 		id = key
 		r, err = g.Bank.GetTransfer(ctx, id)
+	case forDisplay && r.Error != nil && r.Outcome == "": // no cluster that has answered has the id
+		return g.getByKeyDuringOutage(ctx, key, &r)
 	}
-	switch {
-	case err != nil:
+	if err != nil {
 		return VisibleTransfer{}, err
+	}
+	return g.visibleTransfer(ctx, id, r, sender)
+}
+
+// visibleTransfer returns what the caller may see of the record under an id. sender says that the
+// id is in the caller's own namespace.
+func (g Gateway) visibleTransfer(ctx context.Context, id ID, r TransferRecord, sender bool) (VisibleTransfer, error) {
+	switch {
 	case r.Error != nil:
 		return VisibleTransfer{}, r.Error
 	case r.Outcome == NotFound:
@@ -164,6 +181,46 @@ func (g Gateway) GetTransfer(ctx context.Context, text string) (VisibleTransfer,
 		all[0].Others = all[1:]
 	}
 	return all[0], nil
+}
+
+// ReadTransfer is GetTransfer for a caller that only displays the result. It also finds an owner's
+// transfer by its key while a cluster is silent that takes no part in that transfer.
+//
+// GetTransfer fails then, because the text could also be the owner's id of a transfer on the silent
+// cluster. But the owner's cluster takes part in every transfer that the owner sees, so if it has no
+// record of that id, no such transfer has committed. One may still commit later, as it may after any
+// read. Do not choose a transfer to cancel or refund with this method.
+//
+// Errors: as those of GetTransfer.
+func (g Gateway) ReadTransfer(ctx context.Context, text string) (VisibleTransfer, error) {
+	return g.getTransfer(ctx, text, true)
+}
+
+// getByKeyDuringOutage returns the transfer with a key, if all of its participants have answered
+// byID, the incomplete lookup of the same text as an id. The owner's cluster is one of them.
+// Otherwise it returns the error of byID.
+func (g Gateway) getByKeyDuringOutage(ctx context.Context, key ID, byID *TransferRecord) (VisibleTransfer, error) {
+	r, err := g.Bank.GetTransfer(ctx, key)
+	if err != nil {
+		return VisibleTransfer{}, err
+	}
+	for _, found := range append([]TransferRecord{r}, r.Others...) {
+		for i := range found.Shards {
+			if !hasNoRecordOn(byID, found.Shards[i].Shard) {
+				return VisibleTransfer{}, byID.Error
+			}
+		}
+	}
+	t, err := g.visibleTransfer(ctx, key, r, false)
+	if errors.Is(err, ErrNotFound) { // the silent cluster may have the id
+		return VisibleTransfer{}, byID.Error
+	}
+	return t, err
+}
+
+// hasNoRecordOn reports whether a cluster has answered that it has nothing under the id of r.
+func hasNoRecordOn(r *TransferRecord, cluster int) bool {
+	return slices.ContainsFunc(r.Shards, func(s ShardTransfer) bool { return s.Shard == cluster && s.State == "none" })
 }
 
 // placesHold reports whether the record is that of a hold, which moves no money.

@@ -24,12 +24,12 @@ type Step struct {
 }
 
 // Payment returns the payment that the caller names by its id or key, with its refunds.
-// Errors: those of client.Gateway.GetTransfer.
+// Errors: those of client.Gateway.ReadTransfer.
 func (b *Bank) Payment(ctx context.Context, who Caller, id string) (Payment, error) {
 	if err := who.need(rightRead); err != nil {
 		return Payment{}, err
 	}
-	t, err := b.gateway(who).GetTransfer(ctx, id)
+	t, err := b.gateway(who).ReadTransfer(ctx, id)
 	if err != nil {
 		return Payment{}, err
 	}

@@ -43,7 +43,7 @@ type Share struct {
 
 // OfPayments adds up a payment, or the captures of a hold. payer is the name of the hold's account.
 // Without one, the payers are those of the first payment's Summary.
-// Errors: those of client.Gateway.GetTransfer and of reading refunds; *ForbiddenError.
+// Errors: those of client.Gateway.ReadTransfer and of reading refunds; *ForbiddenError.
 func (s Sums) OfPayments(ctx context.Context, ids []string, payer string) (PaymentSums, error) {
 	if err := s.who.need(rightRead); err != nil {
 		return PaymentSums{}, err
@@ -60,7 +60,7 @@ func (s Sums) OfPayments(ctx context.Context, ids []string, payer string) (Payme
 
 // readWithRefunds fails if it cannot read the refunds, unlike Bank.Payment.
 func (s Sums) readWithRefunds(ctx context.Context, id string) (Payment, error) {
-	t, err := s.bank.gateway(s.who).GetTransfer(ctx, id)
+	t, err := s.bank.gateway(s.who).ReadTransfer(ctx, id)
 	if err != nil {
 		return Payment{}, err
 	}
