@@ -70,7 +70,9 @@ func revocationError(unreached []string, err error) error {
 	switch {
 	case len(unreached) > 0 && errors.As(err, &e):
 		explained := *e
-		explained.Message = fmt.Sprintf("the revocation has not reached %s, where the token may still be accepted: %s", strings.Join(unreached, " and "), e.Message)
+		explained.Message = fmt.Sprintf("the revocation has not reached %s and must be repeated; until then the token may still be accepted, "+
+			"also by a client server that restarts: %s", strings.Join(unreached, " and "), e.Message)
+		explained.Hint = "repeat the same command once every cluster has a leader; clusters do not copy revocations from each other"
 		return &explained
 	case errors.As(err, &e) && e.Reason == api.ReasonFull:
 		return &api.Error{Code: api.CodeRefused, Phase: "change", Message: fmt.Sprintf("the limit of %d revoked tokens has been reached", ledger.MaxRevoked),

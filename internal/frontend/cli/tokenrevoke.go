@@ -161,8 +161,11 @@ func (r *revoker) revoke(ctx context.Context, arg string) error {
 
 // revokeIDs revokes tokens one by one, and adds them to v.
 func (r *revoker) revokeIDs(ctx context.Context, c backend, tokens []keys.Token, v *report.Tokens) error {
-	for _, t := range tokens {
+	for done, t := range tokens {
 		if err := c.RevokeToken(ctx, t.ID, t.Until); err != nil {
+			if rest := len(tokens) - done - 1; rest > 0 {
+				r.app.tellf("warning: the command has stopped at token %s, and has not sent the ids of %d more", t.ID, rest)
+			}
 			return exit.From(err)
 		}
 		if i := slices.IndexFunc(r.created, func(n daemon.TokenNote) bool { return n.ID == t.ID }); i >= 0 {
