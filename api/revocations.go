@@ -2,6 +2,7 @@ package api
 
 import (
 	"fmt"
+	"time"
 
 	"raftbank/internal/core/ledger"
 )
@@ -10,9 +11,27 @@ import (
 // value.
 const revocationsWarningPercent = 80
 
-// RevocationWarnings has a warning if the list of revocations is nearly full on some cluster.
-// Health includes it.
-func (s *Status) RevocationWarnings() []string {
+// RevocationWarnings has a warning for each cluster that lacks revocations which others have, and
+// one if the list of revocations is nearly full on some cluster. Health includes them.
+func (s *Status) RevocationWarnings() (warnings []string) {
+	for i := range s.Shards {
+		if c := &s.Shards[i]; c.MissingRevocations > 0 {
+			warnings = append(warnings, c.missingRevocationsWarning())
+		}
+	}
+	return append(warnings, s.fullListWarnings()...)
+}
+
+func (c *ShardStatus) missingRevocationsWarning() string {
+	newest := ""
+	if !c.MissingRevocationAt.IsZero() {
+		newest = " (the latest from " + c.MissingRevocationAt.Format(time.RFC3339) + ")"
+	}
+	return fmt.Sprintf("%s lacks %d of the other clusters' revocations%s, so a revoked token may still be accepted: "+
+		"repeat each raftbank token revoke that has failed, or rotate the bank's key", c.Cluster, c.MissingRevocations, newest)
+}
+
+func (s *Status) fullListWarnings() []string {
 	most := 0
 	for _, c := range s.Shards {
 		for i := range c.Servers {

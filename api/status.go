@@ -32,6 +32,11 @@ type ShardStatus struct {
 	// Parent is the cluster from which this one was split, or 0. Such a cluster may have no founding
 	// accounts: First and Last are then "0".
 	Parent int `json:"parent,omitempty"`
+	// MissingRevocations counts the revoked ids and names that other clusters have and this one lacks.
+	// See Status.RevocationWarnings.
+	MissingRevocations int `json:"missing_revocations,omitempty" doc:"How many revoked token ids and names other clusters have and this one lacks. Repeat those revocations."`
+	// MissingRevocationAt is when the newest of them was made, if that is known.
+	MissingRevocationAt time.Time `json:"missing_revocation_at,omitzero" doc:"When the newest of the missing revocations was made, if that is known."`
 }
 
 // ServerStatus is one server's view of itself.

@@ -111,7 +111,8 @@ func (c *Client) FinishUpgradeWith(ctx context.Context, o UpgradeOptions) (Upgra
 // with Verify reject it within 10 s. The call is safe to repeat.
 //
 // Errors: ErrClosed; *Error. A retryable error names the clusters that the revocation has not
-// reached yet.
+// reached. Repeat the call until it succeeds: clusters do not copy revocations from each other, so the
+// token may otherwise still be accepted. Status reports such clusters.
 func (c *Client) RevokeToken(ctx context.Context, id string, until time.Time) error {
 	return c.operator().RevokeToken(ctx, id, until)
 }

@@ -34,3 +34,43 @@ func TestPartialRevocationSaysToRepeatIt(t *testing.T) {
 		})
 	}
 }
+
+func TestStatusReportsAMissingRevocation(t *testing.T) {
+	for name, revoke := range revocations {
+		t.Run(name, func(t *testing.T) {
+			inBubble(t, Options{}, func(t *testing.T, n *network, c *Client) {
+				// healthAMinuteLater returns the bank's health once a revocation cannot be in progress.
+				healthAMinuteLater := func() (problems []string, anyServerMayStop bool) {
+					<-time.After(time.Minute)
+					n.set(func() { n.bank.NowNs += int64(time.Minute) })
+					status, err := c.Status(t.Context())
+					require.NoError(t, err)
+					return status.Health()
+				}
+				n.set(func() { n.bank.NowNs = time.Date(2027, 1, 1, 0, 0, 0, 0, time.UTC).UnixNano() })
+				n.set(func() { n.bank.RaiseTo(ledger.Level) })
+
+				// C2 misses a revocation, and comes back.
+				n.set(func() { outagesOfC2["killed"](n) })
+				require.Error(t, revoke(t, c))
+				restoreC2(n)
+
+				// The status names the cluster, and does not hold up a rolling restart.
+				problems, anyServerMayStop := healthAMinuteLater()
+				require.Len(t, problems, 1)
+				require.Contains(t, problems[0], "C2 lacks 1 of the other clusters' revocations (the latest from 2027-01-01T00:00:00Z)")
+				require.True(t, anyServerMayStop)
+
+				// Repeating the revocation solves the problem.
+				require.NoError(t, revoke(t, c))
+				problems, _ = healthAMinuteLater()
+				require.Empty(t, problems)
+
+				// A new cluster inherits its parent's revocations.
+				n.set(func() { n.bank.Split(1) })
+				problems, _ = healthAMinuteLater()
+				require.Empty(t, problems)
+			})
+		})
+	}
+}

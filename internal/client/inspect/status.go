@@ -32,12 +32,13 @@ func explainStatus(s *api.ServerStatus, err error, detail string) {
 
 // Status implements Client.Status of package client, which documents it.
 func (in Inspector) Status(ctx context.Context) (api.Status, error) {
-	all, err := conn.Survey[api.ServerStatus](ctx, in.View, wire.AdminStatus, nil)
+	all, err := conn.Survey[serverapi.StatusReply](ctx, in.View, wire.AdminStatus, nil)
 	if err != nil {
 		return api.Status{}, err
 	}
 	out := api.Status{Shards: []api.ShardStatus{}, Error: conn.Silent(all, wire.AdminStatus), Placement: int(shard.FirstVersion)}
 	out.Label = in.Topology.Label
+	lists := map[int]*serverapi.RevocationList{} // by server
 	for _, cluster := range all {
 		if cluster.Parent != 0 {
 			out.Placement++
@@ -48,7 +49,8 @@ func (in Inspector) Status(ctx context.Context) (api.Status, error) {
 			First: numbered.First.String(), Last: numbered.Last.String(),
 		}
 		for _, a := range cluster.Servers {
-			s := a.Value
+			s := a.Value.ServerStatus
+			lists[s.Server] = a.Value.RevocationList
 			if a.Err != nil {
 				s = api.ServerStatus{Server: int(a.Server.ID), Shard: int(cluster.Shard), Role: "unknown"}
 			}
@@ -63,6 +65,7 @@ func (in Inspector) Status(ctx context.Context) (api.Status, error) {
 		}
 		out.Shards = append(out.Shards, st)
 	}
+	compareRevocations(out.Shards, lists)
 	out.Split = splitUnderWay(&out)
 	out.BrokenLinks, out.LongInDoubt = brokenLinks(&out), in.longInDoubt(ctx, &out)
 	return out, nil

@@ -47,6 +47,13 @@ func (s *State) boundKeys(v *Revocation) {
 // predates reports whether all tokens that a revocation covers were signed with earlier keys.
 func (v Revocation) predates(key uint32) bool { return v.lastKey != 0 && v.lastKey < int64(key) }
 
+// LastKey returns an upper bound on the ids of the keys that can have signed a token which the
+// revocation covers, or 0 if that is unknown.
+func (v Revocation) LastKey() int64 { return v.lastKey }
+
+// FirstKey returns the lowest id of a key that is not retired.
+func (s *State) FirstKey() uint32 { return s.tokenKeys.first }
+
 // noteKeys applies a ChangeKeys. It retires keys only if the list is full, so that an operator can
 // otherwise still return to an earlier key file.
 func (s *State) noteKeys(r *codec.Reader) Result {

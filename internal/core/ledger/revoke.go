@@ -67,6 +67,18 @@ func (c Change) Revokes() bool {
 // Cutoff returns the earliest start, in Unix seconds, of a token that a name's revocation spares.
 func (v Revocation) Cutoff() int64 { return v.Until - MaxTokenAgeSeconds }
 
+// Request returns the request number of a name's revocation, which is the same on all shards.
+func (v Revocation) Request() uint64 { return v.request }
+
+// MadeAt returns when the shard recorded the revocation, in Unix seconds. For an id, it is derived
+// from the bound on its keys: it can be too late, and is 0 below LevelSafeguards.
+func (v Revocation) MadeAt() int64 {
+	if v.Name != "" {
+		return v.Cutoff() - CutoffAheadSeconds
+	}
+	return v.lastKey
+}
+
 // Text returns the revocation as servers report it: either a token id, or a padded name followed by
 // its cutoff. The second form is longer than any id, so earlier releases read it as an id that
 // matches no token.

@@ -63,7 +63,7 @@ func (r *Replica) admin(c call, m *wire.AdminRequest) {
 	var err error
 	switch m.Kind {
 	case wire.AdminStatus:
-		v = r.statusFor(c)
+		v = &serverapi.StatusReply{ServerStatus: *r.statusFor(c), RevocationList: r.revocationList()}
 	case wire.AdminReplace:
 		v, err = r.replace(m)
 	case wire.AdminAbandon:

@@ -9,22 +9,23 @@ import (
 // Estimated work for the parts of a query, in microseconds of the event loop. Where a comment says
 // "in a microsecond", the constant is a rate instead, and is used as a divisor.
 const (
-	baseWork     = 2   // any request
-	jsonWork     = 12  // a request that is answered in JSON
-	lookupWork   = 2   // looking up one id or account, which may read from disk
-	poisonedWork = 8   // an id that may need a certificate, and a row on every replica
-	statusWork   = 300 // a server's status, which needs system calls
-	checkWork    = 60  // the check that money is conserved, without adding up the accounts
-	reportWork   = 100 // a snapshot of the names for a page of a report
-	rowsWork     = 4   // a row of the datastore, including its JSON
-	eventRowWork = 2   // a row that is searched for events, including its share of their JSON
-	compactWork  = 1   // like eventRowWork, for serverapi.CompactEvents
-	identityWork = 1   // an account's number, name and currency, with their JSON
-	lineWork     = 1   // a line of a statement
-	cutRowsWork  = 10  // rows of an audit's cut that are scanned in a microsecond
-	filterWork   = 20  // accounts that are checked against a filter in a microsecond
-	placesWork   = 5   // accounts whose metadata is located, and later confirmed, in a microsecond
-	rawRowsWork  = 3   // raw rows that are returned in a microsecond
+	baseWork       = 2   // any request
+	jsonWork       = 12  // a request that is answered in JSON
+	lookupWork     = 2   // looking up one id or account, which may read from disk
+	poisonedWork   = 8   // an id that may need a certificate, and a row on every replica
+	statusWork     = 300 // a server's status, which needs system calls
+	revocationWork = 2   // hashing and encoding one revocation for a status
+	checkWork      = 60  // the check that money is conserved, without adding up the accounts
+	reportWork     = 100 // a snapshot of the names for a page of a report
+	rowsWork       = 4   // a row of the datastore, including its JSON
+	eventRowWork   = 2   // a row that is searched for events, including its share of their JSON
+	compactWork    = 1   // like eventRowWork, for serverapi.CompactEvents
+	identityWork   = 1   // an account's number, name and currency, with their JSON
+	lineWork       = 1   // a line of a statement
+	cutRowsWork    = 10  // rows of an audit's cut that are scanned in a microsecond
+	filterWork     = 20  // accounts that are checked against a filter in a microsecond
+	placesWork     = 5   // accounts whose metadata is located, and later confirmed, in a microsecond
+	rawRowsWork    = 3   // raw rows that are returned in a microsecond
 
 	unknownIDsWork = 3 // ids of a lookup that are ruled out in a microsecond
 	foundLineWork  = 3 // a line that a statement returns, which is charged afterwards
@@ -78,7 +79,7 @@ func (r *Replica) workOf(m wire.Message) int {
 		case wire.AdminCheck:
 			return checkWork
 		case wire.AdminStatus:
-			return statusWork
+			return statusWork + revocationWork*len(r.state.Revoked())
 		}
 		return jsonWork + 4*lookupWork
 	}

@@ -4,6 +4,7 @@ import (
 	"math"
 
 	"raftbank/internal/core/ledger"
+	"raftbank/internal/serverapi"
 )
 
 // tokenKeys returns the ids of the keys with which this server verifies tokens.
@@ -24,6 +25,15 @@ func (r *Replica) tokenKeys() ledger.KeyRange {
 // after an upgrade for the revocations that it already has.
 func (r *Replica) proposeKeys() {
 	r.proposeChanges([]ledger.Change{r.tokenKeys().Change()}, noWaiter(1), nil)
+}
+
+// revocationList returns the revocations for a status, or nil if there is no other cluster to compare
+// them with. Only a leader that has applied an entry of its own term is sure to have them all.
+func (r *Replica) revocationList() *serverapi.RevocationList {
+	if len(r.smap.Shards()) < 2 || r.lead.participant == nil || !r.Group.OwnTermApplied() {
+		return nil
+	}
+	return r.view().RevocationList(r.tokenKeys().Oldest, r.Group.Time())
 }
 
 func raisesToSafeguards(c ledger.Change) bool {

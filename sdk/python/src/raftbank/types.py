@@ -2109,6 +2109,11 @@ class ClusterStatus(TypedDict):
     last_account: str
     # The number of the cluster's leader, or null if none is known.
     leader: int | None
+    # When the newest of the missing revocations was made, if that is known.
+    missing_revocation_at: NotRequired[str]
+    # How many revoked token ids and names other clusters have and this one lacks. Repeat those
+    # revocations.
+    missing_revocations: NotRequired[int]
     # The number of the cluster from which this one was split. Absent for a founding cluster.
     parent: NotRequired[int]
     # The cluster's servers.

@@ -741,6 +741,16 @@ interface components {
              */
             leader: number | null;
             /**
+             * Format: date-time
+             * @description When the newest of the missing revocations was made, if that is known.
+             */
+            missing_revocation_at?: string;
+            /**
+             * Format: int64
+             * @description How many revoked token ids and names other clusters have and this one lacks. Repeat those revocations.
+             */
+            missing_revocations?: number;
+            /**
              * Format: int64
              * @description The number of the cluster from which this one was split. Absent for a founding cluster.
              */
