@@ -1,0 +1,53 @@
+package stack
+
+import (
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"github.com/cockroachdb/pebble/v2/vfs"
+
+	"raftbank/lab/fixtures/memnet"
+)
+
+// A slowDisk delays the syncs of the Raft log, for which the event loop waits.
+type slowDisk struct {
+	vfs.FS
+	syncTime *atomic.Int64
+}
+
+func (d slowDisk) OpenReadWrite(name string, category vfs.DiskWriteCategory, options ...vfs.OpenOption) (vfs.File, error) {
+	f, err := d.FS.OpenReadWrite(name, category, options...)
+	return d.slowed(name, f), err
+}
+
+func (d slowDisk) Create(name string, category vfs.DiskWriteCategory) (vfs.File, error) {
+	f, err := d.FS.Create(name, category)
+	return d.slowed(name, f), err
+}
+
+func (d slowDisk) slowed(name string, f vfs.File) vfs.File {
+	if f == nil || !strings.HasPrefix(name, dataDir+"/log") {
+		return f
+	}
+	return slowFile{f, d.syncTime}
+}
+
+type slowFile struct {
+	vfs.File
+	syncTime *atomic.Int64
+}
+
+func (f slowFile) SyncData() error {
+	if d := f.syncTime.Load(); d > 0 {
+		pass(time.Duration(d))
+	}
+	return f.File.SyncData()
+}
+
+// setSyncTime sets how long each sync of the log takes on some servers.
+func (b *bank) setSyncTime(d time.Duration, nodes ...memnet.Node) {
+	for _, node := range nodes {
+		b.servers[node].syncTime.Store(int64(d))
+	}
+}
