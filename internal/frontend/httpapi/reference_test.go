@@ -48,8 +48,7 @@ const routesIntroduction = "# HTTP routes\n\n<!-- Generated from the OpenAPI doc
 var otherRoutes = map[string]string{
 	"GET /{$}":   "The [web console](console.md). The routes under `/console/` and `/demo` exist only for it.",
 	"GET /livez": "`ok` while the client server is running.",
-	"GET /readyz": "`ok`, or 503 while no server answers, the servers run a different bank, or they refuse the client server's own token. " +
-		"It does not check each cluster: if one is down, a load balancer gains nothing by choosing another client server.",
+	"GET /readyz": "`ok`, or 503 while the client server is [unready](../operate/monitor.md#readiness).",
 	"GET /metrics":         "The client server's [Prometheus metrics](metrics.md#client-servers).",
 	"GET /performance":     "The throughput and latency that `raftbank performance` prints.",
 	"GET /docs":            "The API documentation as a web page.",
