@@ -12,7 +12,7 @@ import (
 	"raftbank/internal/core/wire"
 )
 
-// AskHello returns a server's current handshake reply, which has its keys and revocations. It asks on
+// AskHello returns a server's current keys and revocations, as wire.AdminHello describes. It asks on
 // the open connection, so it works while the server accepts no new ones. It makes a new handshake
 // only if the server refuses that request, as releases up to 0.7.0 do, or does not answer it in time.
 func (v *View) AskHello(ctx context.Context, s shard.Server) (*wire.HelloReply, error) {
