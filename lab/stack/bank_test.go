@@ -45,6 +45,7 @@ type bank struct {
 	servers   map[memnet.Node]*server
 	fronts    [2]*clientServer
 	operator  *client.Client // no fault separates it from a running server
+	captured  chan struct{}  // customers signal each capture that is acknowledged, if a fault waits for one
 	processes sync.WaitGroup // including the killed ones, which end in the background
 }
 
@@ -61,6 +62,7 @@ type server struct {
 func newBank(t *testing.T, clusters int) *bank {
 	pass(time.Until(time.Date(2030, 1, 1, 12, 0, 0, 0, time.UTC))) // a bubble begins in 2000
 	b := &bank{t: t, network: memnet.New(), topology: shard.DefaultTopology(), servers: map[memnet.Node]*server{}}
+	b.captured = make(chan struct{})
 	b.topology.Clusters = b.topology.Clusters[:clusters]
 	t.Cleanup(b.close)
 

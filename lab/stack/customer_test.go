@@ -85,6 +85,10 @@ func (c *customer) holdAndCapture(id, from, to string, amount int) {
 		return
 	}
 	if c.change(hold+"/captures/capture-"+id, amountBody(amount/2)) {
+		select {
+		case c.bank.captured <- struct{}{}:
+		default:
+		}
 		c.noteMoved(from, to, amount/2)
 	}
 	c.change(hold+"/release", "")

@@ -69,9 +69,14 @@ func runSeed(t *testing.T, seed uint64) {
 	thief := &thief{bank: b}
 	users.Go(func() { thief.run(ctx) })
 
-	// Each fault strikes a bank that has recovered from the previous one.
+	// Each fault strikes a bank that has recovered from the previous one, and just after a capture.
+	// Its clusters have not heard the outcome yet, and its customer is about to read the balances.
 	for n := range uint64(faultsPerSeed) {
 		pass(settleTime + time.Duration(random.IntN(5000))*time.Millisecond)
+		select {
+		case <-b.captured:
+		case <-time.After(settleTime):
+		}
 		f := faults[(seed+n*faultsPerSeed)%uint64(len(faults))]
 		d := f.begin(b, random)
 		t.Logf("%s: %s: %+v", time.Now().Format(time.TimeOnly), f.name, d)

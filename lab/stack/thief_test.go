@@ -33,7 +33,7 @@ func (h *thief) run(ctx context.Context) {
 		for h.bank.operator.RevokeToken(context.Background(), claims.ID, claims.Until) != nil && ctx.Err() == nil {
 			h.tryRevoked()
 		}
-		// The token counts as revoked at the very end of the limit, so no attempt may be in progress.
+		// It is tried again at the very end of the limit, and the previous token until then.
 		limit := time.After(revocationLimit)
 		h.tryRevoked()
 		<-limit
