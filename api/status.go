@@ -21,7 +21,7 @@ type Status struct {
 }
 
 // ShardStatus is the state of one cluster. First and Last are the range of its founding accounts,
-// and Leader is nil if it has no leader.
+// and Leader is nil if no leader has answered.
 type ShardStatus struct {
 	Shard   int            `json:"shard"`
 	Cluster string         `json:"cluster"`

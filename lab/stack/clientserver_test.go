@@ -69,11 +69,12 @@ type request struct {
 
 // A response is an HTTP response with the fields that the tests look at.
 type response struct {
-	Code        string `json:"code"`
-	Detail      string `json:"detail"`
-	Applied     string `json:"applied"`
-	Balance     string `json:"balance"`
-	Provisional bool   `json:"provisional"`
+	Code        string   `json:"code"`
+	Detail      string   `json:"detail"`
+	Applied     string   `json:"applied"`
+	Balance     string   `json:"balance"`
+	Provisional bool     `json:"provisional"`
+	Problems    []string `json:"problems"`
 
 	status int
 	closes bool // it ends its connection

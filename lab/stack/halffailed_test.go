@@ -1,6 +1,7 @@
 package stack
 
 import (
+	"fmt"
 	"net/http"
 	"testing"
 	"testing/synctest"
@@ -66,6 +67,10 @@ func TestClientServerNamesTheLeaderThatItCannotReach(t *testing.T) {
 		unreached, _ := front.metrics.unreachedLeader.Load(shard.ID(1))
 		require.Equal(t, leader, unreached)
 		requireStatus(t, http.StatusServiceUnavailable, front.readyz())
+
+		// The status does not claim that the cluster has no leader.
+		status := front.send(request{token: b.admin, method: "GET", path: "/v1/status"})
+		require.Contains(t, status.Problems, fmt.Sprintf("the leader of C1 is server %d, but this client cannot reach it", leader))
 	})
 }
 

@@ -137,7 +137,12 @@ func TestMachineMayStopOnlyIfMajoritiesRemain(t *testing.T) {
 		{"no, it needs server 2", func(of func(int) *client.ServerStatus) { of(2).Applied = 100 }},
 		{"no, it needs server 4", func(of func(int) *client.ServerStatus) { of(5).Role, of(5).Term = "leader", 3 }}, // 4 led before
 		{"no, it needs server 8", func(of func(int) *client.ServerStatus) { of(8).Leader = nil }},
-		{"no, C1 and C3 have no leader and it needs server 5", func(of func(int) *client.ServerStatus) { of(1).Up, of(5).Up, of(7).Role = false, false, "candidate" }},
+		{"no, C1 and C3 have no leader and it needs server 5", func(of func(int) *client.ServerStatus) {
+			of(1).Role = "candidate"
+			of(5).Up = false
+			of(7).Role = "candidate"
+		}},
+		{"no, this client cannot reach the leader of C1", func(of func(int) *client.ServerStatus) { of(1).Up = false }},
 		{"no, C3 has no leader", func(of func(int) *client.ServerStatus) { of(7).Role = "candidate" }},
 		{"no, C1 has none to spare", func(of func(int) *client.ServerStatus) { of(2).Addr = "a.example:9002" }},
 	} {

@@ -232,6 +232,8 @@ func (a *App) statusText(w io.Writer, v client.Status, complete bool) {
 		if leader != nil {
 			term, index = fmt.Sprintf(", term %d", leader.Term), "entry "+human.Count(leader.Commit)
 			row[2] = fmt.Sprintf("server %d leads%s", leader.Server, term)
+		} else if sh.UnreachedLeader() != 0 {
+			row[2] = "leader not reached"
 		}
 		var follow, away []string
 		for _, s := range sh.Servers {
@@ -351,9 +353,15 @@ func spare(v client.Status) (text string, settled bool) {
 	}
 	var leaderless, why []string
 	var needed, damaged, full []int // server numbers
+	var unreached int               // clusters whose leader may work
 	for _, sh := range v.Shards {
 		sh = sh.WithoutPending()
 		leader := sh.LeadingServer()
+		if leader == nil && sh.UnreachedLeader() != 0 {
+			why = append(why, fmt.Sprintf("this client cannot reach the leader of %s", sh.Cluster))
+			unreached++
+			continue
+		}
 		if leader == nil {
 			leaderless = append(leaderless, sh.Cluster)
 			continue
@@ -402,7 +410,7 @@ func spare(v client.Status) (text string, settled bool) {
 		why = append(why, fmt.Sprintf("server %d cannot reach server %d", l.Server, l.Peer))
 	}
 	if len(why) > 0 {
-		return fmt.Sprintf("Any one %s may be stopped now: no, %s", what, human.List(why)), len(leaderless)+len(needed)+len(damaged)+len(risks)+len(full)+len(v.BrokenLinks) == 0
+		return fmt.Sprintf("Any one %s may be stopped now: no, %s", what, human.List(why)), unreached+len(leaderless)+len(needed)+len(damaged)+len(risks)+len(full)+len(v.BrokenLinks) == 0
 	}
 	return fmt.Sprintf("Any one %s may be stopped now: yes", what), true
 }

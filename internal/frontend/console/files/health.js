@@ -73,6 +73,15 @@ export function assess(cluster) {
 }
 
 /**
+ * Reports whether a majority of a cluster follows a server that does not answer this client server.
+ * @param {{voters: api.Server[]}} cluster
+ */
+function followsSilentLeader({ voters }) {
+  const silent = voters.filter((s) => !answers(s));
+  return silent.some(({ server }) => voters.filter((s) => s.up && s.leader === server).length > voters.length / 2);
+}
+
+/**
  * Returns when the last backup was taken, or 0 if the servers know of none.
  * @param {api.Status} status
  */
@@ -119,6 +128,10 @@ export function health(status) {
       state: "no", sentence: `Server ${link.server} cannot reach server ${link.peer} at ${link.addr}.`,
       detail: `${capital(link.cause)}. Payments can hang until the network or the address is fixed.`,
     };
+  }
+  const unreached = electing.filter(followsSilentLeader);
+  if (unreached.length) {
+    return { state: "no", sentence: `This client server cannot reach the leader of ${clusterNames(unreached)}.`, detail: "The other servers still follow it, so other clients may be served." };
   }
   if (electing.length) {
     return { state: "warn", sentence: `${clusterNames(electing)} ${are(electing)} electing a leader.`, detail: "That takes about a second if a majority of the servers can reach each other." };
