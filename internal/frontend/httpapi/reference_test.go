@@ -46,9 +46,9 @@ const routesIntroduction = "# HTTP routes\n\n<!-- Generated from the OpenAPI doc
 
 // otherRoutes describes the public routes that the OpenAPI document leaves out.
 var otherRoutes = map[string]string{
-	"GET /{$}":   "The [web console](console.md). The routes under `/console/` and `/demo` exist only for it.",
-	"GET /livez": "`ok` while the client server is running.",
-	"GET /readyz": "`ok`, or 503 while the client server is [unready](../operate/monitor.md#readiness).",
+	"GET /{$}":             "The [web console](console.md). The routes under `/console/` and `/demo` exist only for it.",
+	"GET /livez":           "`ok` while the client server is running.",
+	"GET /readyz":          "`ok`, or 503 while the client server is [unready](../operate/monitor.md#readiness).",
 	"GET /metrics":         "The client server's [Prometheus metrics](metrics.md#client-servers).",
 	"GET /performance":     "The throughput and latency that `raftbank performance` prints.",
 	"GET /docs":            "The API documentation as a web page.",
