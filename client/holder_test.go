@@ -29,14 +29,17 @@ func TestVerify(t *testing.T) {
 			}
 			return text
 		}
+		// These are guarded by n.mu, because the client also dials in the background.
 		has, up, revoked := old.Keys, false, []string(nil)
 		c := n.open(t, Options{})
 		defer func() { _ = c.Close() }()
 		c.view.Options.Dial = func(ctx context.Context, addr string) (conn.Link, wire.HelloReply, error) {
+			nc, hello, err := n.dial(ctx, addr)
+			n.mu.Lock()
+			defer n.mu.Unlock()
 			if !up {
 				return nil, wire.HelloReply{}, errors.New("connection refused")
 			}
-			nc, hello, err := n.dial(ctx, addr)
 			hello.Keys, hello.Revoked = has, revoked
 			return nc, hello, err
 		}
@@ -51,7 +54,7 @@ func TestVerify(t *testing.T) {
 			}
 		}
 		want(first, ErrUnavailable, "no server has sent its keys")
-		up = true
+		n.set(func() { up = true })
 		<-time.After(conn.DialTimeout)
 		for range 2 { // the second call is answered from the cache
 			want(first, nil, "read,transfer")
@@ -61,25 +64,25 @@ func TestVerify(t *testing.T) {
 			t.Errorf("a token with an owner: %+v, %v", h, err)
 		}
 		synctest.Wait() // lets any refresh of the keys finish
-		revoked = []string{"lost"}
+		n.set(func() { revoked = []string{"lost"} })
 		want(lost, nil, "read,transfer")
 		<-time.After(keysRefreshEvery)
 		want(first, nil, "read,transfer") // also starts a refresh in the background
 		synctest.Wait()
 		want(lost, ErrUnauthorised, "was revoked")
 		synctest.Wait()
-		revoked = nil // a lagging server must not undo the revocation
+		n.set(func() { revoked = nil }) // a lagging server must not undo the revocation
 		<-time.After(keysRefreshEvery)
 		want(lost, ErrUnauthorised, "was revoked")
 		synctest.Wait()
-		up = false
+		n.set(func() { up = false })
 		<-time.After(keysMaxAge / 2)
 		want(first, nil, "read,transfer")
 		<-time.After(keysMaxAge)
 		want(first, ErrUnavailable, "cannot tell whether the token is revoked")
 		want(second, ErrUnavailable, "no server has sent its keys")
 		synctest.Wait()
-		up, has = true, next.Keys
+		n.set(func() { up, has = true, next.Keys })
 		<-time.After(keysMaxAge)
 		want(first, ErrUnauthorised, "no longer has")
 		want(second, nil, "read,transfer")
