@@ -32,6 +32,11 @@ const (
 	operatorNode      memnet.Node = 199
 )
 
+func TestMain(m *testing.M) {
+	defer memnet.AvoidRaceDetectorCrash()()
+	m.Run()
+}
+
 // pass lets time pass on the bubble's clock.
 func pass(d time.Duration) { <-time.After(d) }
 

@@ -36,6 +36,7 @@ type linked struct {
 
 // withLinked runs a test in a bubble, once both links are up.
 func withLinked(t *testing.T, test func(t *testing.T, n linked)) {
+	defer memnet.AvoidRaceDetectorCrash()()
 	synctest.Test(t, func(t *testing.T) {
 		n := linked{Network: memnet.New()}
 		t.Cleanup(func() {
@@ -222,6 +223,7 @@ func TestPingsLeaveAClientIdle(t *testing.T) {
 }
 
 func TestServerThatDoesNotAnnouncePingsGetsNone(t *testing.T) {
+	defer memnet.AvoidRaceDetectorCrash()()
 	synctest.Test(t, func(t *testing.T) {
 		// The server answers the handshake as 0.7.0 does, and records what follows.
 		network := memnet.New()
