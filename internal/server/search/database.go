@@ -14,6 +14,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"raftbank/internal/core/ledger"
+	"raftbank/internal/storage/datadir"
 )
 
 // formatVersion must change whenever the encoding of keys or values changes, or the way that text
@@ -70,6 +71,9 @@ func openDatabase(o *Options, fail context.CancelCauseFunc) (*database, error) {
 	// As for the id index: one compaction runs at a time, so the scheduler needs no timer.
 	options.Experimental.CompactionScheduler = pebble.NewConcurrencyLimitSchedulerWithNoPeriodicGrantingForTest()
 	options.ApplyCompressionSettings(func() pebble.DBCompressionSettings { return pebble.DBCompressionNone })
+	if err := datadir.PresetPebbleFormat(o.FS, o.Dir, uint64(options.FormatMajorVersion)); err != nil {
+		return nil, err
+	}
 	db, err := pebble.Open(o.Dir, options)
 	if err != nil {
 		return nil, err

@@ -84,6 +84,9 @@ func OpenPebble(fsys vfs.FS, path string, o PebbleOptions) (Table, error) {
 	if err := checkPebbleNames(fsys, path); err != nil {
 		return nil, err
 	}
+	if err := datadir.PresetPebbleFormat(fsys, path, uint64(pebbleFormats[ledger.LevelFirst])); err != nil {
+		return nil, stoppingError(path, "create id index", err)
+	}
 	t := &pebbleTable{path: path, run: fsys.PathJoin(path, runName), failure: newPebbleFailure(path), grace: failureGrace}
 	t.stagedFileBytes = cmp.Or(o.StagedFileBytes, defaultStagedFileBytes)
 	t.files = &pebbleFiles{FS: fsys, dir: path, manifests: map[string]prefixSum{}}
