@@ -24,6 +24,9 @@ const (
 	loadPause        = 4 * time.Millisecond // between two transfers of a worker
 	reservedAccounts = 10                   // the first accounts of a cluster are left for the other acts and the user
 	acksBeforeKill   = 400                  // acknowledgements before the kill
+	// A slow disk could need a minute for those. After maxWarmUp, minAcksBeforeKill are enough.
+	maxWarmUp         = 3 * time.Second
+	minAcksBeforeKill = 20
 )
 
 // acknowledged is an answered transfer.
@@ -108,13 +111,24 @@ func (l *load) await(ctx context.Context, what string, enough func([]acknowledge
 	})
 }
 
+// warmUp waits until enough transfers have been answered for a loss to show.
+func (l *load) warmUp(ctx context.Context) error {
+	began := time.Now()
+	return l.d.Bank.AwaitProgress(ctx, time.Second, func(context.Context) (uint64, error) {
+		acks := len(l.seen())
+		if acks >= acksBeforeKill || acks >= minAcksBeforeKill && time.Since(began) > maxWarmUp {
+			return 0, nil
+		}
+		return uint64(acks), fmt.Errorf("no transfer was answered for %s", sandbox.Timeout)
+	})
+}
+
 // killLeader kills a leader under load, waits for the next one, restarts the killed server, and
 // checks that no acknowledged transfer was lost.
 func (d *Demo) killLeader(ctx context.Context) error {
 	l := d.startLoad(ctx)
 	defer func() { l.stop(); l.workers.Wait() }()
-	err := l.await(ctx, "transfers run", func(acks []acknowledged) bool { return len(acks) >= acksBeforeKill })
-	if err != nil {
+	if err := l.warmUp(ctx); err != nil {
 		return err
 	}
 	cluster := d.Bank.Topology().Cluster(killedCluster)

@@ -2,9 +2,9 @@ package sandbox
 
 import (
 	"bytes"
-	"cmp"
 	"context"
 	"fmt"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -21,13 +21,7 @@ import (
 	"raftbank/internal/frontend/cli/supervisor"
 )
 
-// Timeout limits the wait for a start, and for the recovery from a fault.
-const Timeout = 20 * time.Second
-
-const (
-	pollInterval  = 10 * time.Millisecond
-	statusTimeout = 250 * time.Millisecond // short, so that a dead server does not delay polling
-)
+const statusTimeout = 250 * time.Millisecond // short, so that a dead server does not delay polling
 
 // Bank is a bank whose servers are child processes.
 type Bank struct {
@@ -38,7 +32,7 @@ type Bank struct {
 	Client Client
 	// Observer, if set before Start, is told of all faults, and makes the servers record events.
 	Observer Observer
-	// Patience replaces Timeout in Await if it is not zero.
+	// Patience replaces Timeout in Await and AwaitProgress if it is not zero.
 	Patience time.Duration
 
 	topology atomic.Pointer[shard.Topology]
@@ -125,12 +119,12 @@ func (b *Bank) Start(ctx context.Context) error {
 		if c.Parent != 0 && b.Client.Topology().Cluster(c.Shard) == nil {
 			continue // the founding clusters have answered, and this split has not happened
 		}
-		err := b.Await(ctx, func(ctx context.Context) error {
+		err := b.AwaitProgress(ctx, time.Second, func(ctx context.Context) (uint64, error) {
 			if err := b.Died(); err != nil || c.Range.Len() == 0 {
-				return err
+				return 0, err
 			}
 			_, err := b.Client.Balance(ctx, client.Account(c.Range.First)) // succeeds once the accounts are open
-			return err
+			return b.countFiles(), err
 		})
 		if err == nil {
 			_, err = b.AwaitLeader(ctx, c)
@@ -140,6 +134,16 @@ func (b *Bank) Start(ctx context.Context) error {
 		}
 	}
 	return nil
+}
+
+// countFiles measures the progress of new servers, which spend their start on creating and syncing
+// files.
+func (b *Bank) countFiles() (files uint64) {
+	_ = filepath.WalkDir(b.Dir, func(string, fs.DirEntry, error) error {
+		files++
+		return nil
+	})
+	return files
 }
 
 // exitedError reports a server that exited although it should be running.
@@ -161,25 +165,6 @@ func (b *Bank) Died() error {
 	return nil
 }
 
-// Await repeats a call until it succeeds, it returns the error of Died, or Timeout has passed.
-func (b *Bank) Await(ctx context.Context, call func(context.Context) error) error {
-	ctx, cancel := context.WithTimeout(ctx, cmp.Or(b.Patience, Timeout))
-	defer cancel()
-	for {
-		one, done := context.WithTimeout(ctx, time.Second)
-		err := call(one)
-		done()
-		if _, ended := err.(exitedError); err == nil || ended {
-			return err
-		}
-		select {
-		case <-time.After(pollInterval):
-		case <-ctx.Done():
-			return err
-		}
-	}
-}
-
 // AwaitLeader waits until a cluster has a leader that reaches a majority, and until every server
 // that it reaches has caught up with it.
 func (b *Bank) AwaitLeader(ctx context.Context, c *shard.Cluster) (leader client.ServerStatus, err error) {
@@ -188,28 +173,27 @@ func (b *Bank) AwaitLeader(ctx context.Context, c *shard.Cluster) (leader client
 			Hint("restart the others: Restart %s", c.Shard)
 	}
 	target := uint64(0)
-	err = b.Await(ctx, func(ctx context.Context) error {
-		ctx, cancel := context.WithTimeout(ctx, statusTimeout)
-		defer cancel()
+	err = b.AwaitProgress(ctx, statusTimeout, func(ctx context.Context) (applied uint64, err error) {
 		all, err := b.Client.Status(ctx)
 		if err != nil {
-			return err
+			return 0, err
 		}
 		seen := all.Cluster(int(c.Shard))
 		l := seen.LeadingServer()
 		if l == nil || 2*len(b.reachable(c, l.Server)) <= len(c.Servers) {
-			return fmt.Errorf("%s has no leader", c.Shard)
+			return 0, fmt.Errorf("%s has no leader", c.Shard)
 		}
 		leader = *l
 		if target == 0 {
 			target = l.Commit
 		}
 		for _, s := range seen.Servers {
+			applied += min(s.Applied, target)
 			if slices.Contains(b.reachable(c, l.Server), s.Server) && (!s.Up || s.Note != "" || s.Term != l.Term || s.Applied < target) {
-				return fmt.Errorf("server %d does not follow the leader of %s", s.Server, c.Shard)
+				err = fmt.Errorf("server %d does not follow the leader of %s", s.Server, c.Shard)
 			}
 		}
-		return nil
+		return applied, err
 	})
 	return leader, err
 }
