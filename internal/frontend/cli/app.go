@@ -9,8 +9,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"golang.org/x/term"
-
 	"raftbank/client"
 	"raftbank/internal/client/clienthook"
 	"raftbank/internal/config"
@@ -143,7 +141,7 @@ func (a *App) tellf(format string, args ...any) {
 // with --quiet, if Err is not a terminal, or if JSON is being printed on the terminal.
 func (a *App) progress(text string) {
 	if !a.Quiet && isTerminal(a.Err) && !(a.Format.IsJSON() && isTerminal(a.Out)) {
-		_, _ = fmt.Fprint(a.Err, "\r\x1b[K"+text)
+		_, _ = fmt.Fprint(a.Err, a.clearLine()+text)
 	}
 }
 
@@ -152,13 +150,4 @@ func (a *App) endLine() {
 	if isTerminal(a.Err) {
 		_, _ = fmt.Fprintln(a.Err)
 	}
-}
-
-// isTerminal reports whether a stream is a terminal.
-func isTerminal(stream any) bool {
-	if s, ok := stream.(*steadyWriter); ok {
-		stream = s.to
-	}
-	f, ok := stream.(*os.File)
-	return ok && term.IsTerminal(int(f.Fd()))
 }

@@ -14,6 +14,7 @@ import (
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/frontend/cli/output"
 	"raftbank/internal/frontend/lists"
+	"raftbank/internal/support/platform"
 	"raftbank/internal/text/workbook"
 )
 
@@ -109,7 +110,7 @@ func (b *book) close(complete bool) (err error) {
 	}
 	err = os.Link(b.part.Name(), b.path) // Rename would overwrite a file that has appeared meanwhile
 	if _, missing := os.Lstat(b.path); err != nil && errors.Is(missing, fs.ErrNotExist) {
-		err = os.Rename(b.part.Name(), b.path) // some file systems have no links
+		err = platform.Rename(b.part.Name(), b.path) // some file systems have no links
 	}
 	return err
 }

@@ -3,11 +3,9 @@ package cli
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"net"
-	"syscall"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -18,6 +16,7 @@ import (
 	"raftbank/internal/frontend/httpapi"
 	"raftbank/internal/network/keys"
 	"raftbank/internal/server/daemon"
+	"raftbank/internal/support/platform"
 	"raftbank/internal/support/requestlog"
 	"raftbank/internal/text/human"
 )
@@ -325,7 +324,7 @@ func (a *App) serveClient(o portOptions) (server *clientServer, stop func(), err
 // portError explains why a client server cannot listen on its port.
 func portError(port int, err error) error {
 	switch {
-	case !errors.Is(err, syscall.EADDRINUSE):
+	case !platform.IsAddrInUse(err):
 		return exit.Usagef("the client server cannot listen: %v", err).Hint("--listen must be an address of this machine")
 	case port == clientPort:
 		return exit.Usagef("port %d is in use, perhaps by another client server. Start this one with --second (port %d) or --port N", port, secondClientPort)

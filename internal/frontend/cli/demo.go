@@ -125,7 +125,7 @@ func (a *App) newDemo(bank *sandbox.Bank) *demo.Demo {
 	history := scenes.NewHistory(bank)
 	bank.Observer = history
 	d.Options = demo.Options{
-		Bank: bank, Client: a.Client, Out: tour.Out, Color: !a.NoColor && isTerminal(tour.Out),
+		Bank: bank, Client: a.Client, Out: tour.Out, Color: !a.NoColor && a.takesEscapes(tour.Out),
 		History: history, LastID: a.ids.last, Observe: a.Recorder.Observe,
 		Exec: func(ctx context.Context, line string) int {
 			code, _ := lines.RunLine(ctx, line)

@@ -19,6 +19,7 @@ import (
 	"raftbank/internal/frontend/cli/deploy"
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/frontend/report"
+	"raftbank/internal/support/platform"
 )
 
 // growArgs are the arguments of grow.
@@ -323,7 +324,7 @@ func (r *growRun) runByStart(n deploy.NewServers) bool {
 		return false
 	}
 	defer func() { _ = f.Close() }()
-	return lockedByOther(f)
+	return platform.LockedByOther(f)
 }
 
 // unfinished explains the state of a split after the command has stopped waiting for it.

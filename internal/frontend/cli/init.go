@@ -8,7 +8,6 @@ import (
 	"path/filepath"
 	"strings"
 
-	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/spf13/cobra"
 
 	"raftbank/client"
@@ -177,7 +176,7 @@ func (a *App) makeEmptyBank(i initArgs) (report.Init, error) {
 	if err != nil {
 		return v, err
 	}
-	if err := datadir.MakeDir(vfs.Default, dataDir); err != nil {
+	if err := datadir.MakeDir(datadir.Disk(), dataDir); err != nil {
 		return v, exit.Usagef("cannot write the configuration: %v", err)
 	}
 	return v, a.saveClusters(dataDir)

@@ -19,6 +19,7 @@ import (
 	"raftbank/internal/frontend/cli/output"
 	"raftbank/internal/frontend/report"
 	"raftbank/internal/serverapi/errcode"
+	"raftbank/internal/support/platform"
 	"raftbank/internal/text/human"
 	"raftbank/internal/text/safetext"
 )
@@ -113,7 +114,7 @@ func (a *App) runPayment(ctx context.Context, t transferArgs) error {
 	parts := a.typedParts(append([]string{"+", t.From, t.To, t.Amount}, t.Also...), client.Currency(t.Currency), "--currency, for example --currency EUR")
 	o := bank.Order{ID: id, Note: t.Note, Terms: t.Terms, Parts: parts}
 	o.Offline = !slices.ContainsFunc(o.Parts, func(p bank.Part) bool { return shard.IsName(p.From) || shard.IsName(p.To) })
-	c, done, err := a.open(clienthook.Hook{CrashPoint: t.CrashPoint, Crash: killSelf})
+	c, done, err := a.open(clienthook.Hook{CrashPoint: t.CrashPoint, Crash: platform.KillSelf})
 	if err != nil {
 		return err
 	}

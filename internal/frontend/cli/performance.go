@@ -12,7 +12,6 @@ import (
 	"net/http"
 	"slices"
 	"strings"
-	"syscall"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -22,6 +21,7 @@ import (
 	"raftbank/internal/frontend/cli/output"
 	"raftbank/internal/frontend/report"
 	"raftbank/internal/network/keys"
+	"raftbank/internal/support/platform"
 	"raftbank/internal/text/human"
 )
 
@@ -70,7 +70,7 @@ func (a *App) runPerformance(ctx context.Context, addr string) error {
 	for _, addr := range addrs {
 		one, err := fetchPerformance(ctx, addr, token)
 		if err != nil {
-			if last == nil || !errors.Is(err, syscall.ECONNREFUSED) { // prefer a running server's error
+			if last == nil || !platform.IsConnRefused(err) { // prefer a running server's error
 				last = err
 			}
 			continue

@@ -3,7 +3,6 @@ package cli
 import (
 	"time"
 
-	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/spf13/pflag"
 
 	"raftbank/internal/core/shard"
@@ -42,7 +41,7 @@ func (o *restoreArgs) parseSingle(f *pflag.FlagSet) (*restore.Single, error) {
 	if err != nil {
 		return nil, exit.Usagef("invalid --restore-time %q: must be a time with a zone, such as 2026-12-26T13:30:00Z", s.time)
 	}
-	key, err := datadir.KeyFile(vfs.Default, s.keyFile, "")
+	key, err := datadir.KeyFile(datadir.Disk(), s.keyFile, "")
 	if err != nil {
 		return nil, exit.Usagef("--new-key-file: %v", err)
 	}

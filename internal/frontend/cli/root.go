@@ -19,6 +19,7 @@ import (
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/frontend/cli/output"
 	"raftbank/internal/support/missingnames"
+	"raftbank/internal/support/platform"
 )
 
 // needsNoConfig marks commands that work without a configuration.
@@ -31,7 +32,7 @@ const negativeMark = "\x00"
 // Main runs the command line and returns the exit code. The first interrupt cancels the command
 // gracefully; a second one kills the process.
 func Main(args []string, in io.Reader, out, err io.Writer) int {
-	keepPrivate()
+	platform.KeepNewFilesPrivate()
 	a := NewApp(in, out, err)
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGINT, syscall.SIGTERM)
 	defer stop()
@@ -219,7 +220,7 @@ func (a *App) prepare(cmd *cobra.Command) error {
 	if a.Format == output.Hledger && cmd.Name() != "journal" {
 		return exit.Usagef("-o hledger is available only for the journal").Hint("raftbank books journal -o hledger")
 	}
-	if a.Getenv("NO_COLOR") != "" || !isTerminal(a.screen) {
+	if a.Getenv("NO_COLOR") != "" || !a.takesEscapes(a.screen) {
 		a.NoColor = true
 	}
 	if _, ok := cmd.Annotations[needsNoConfig]; ok {

@@ -3,7 +3,6 @@ package cli
 import (
 	"cmp"
 	"context"
-	"errors"
 	"io"
 	"io/fs"
 	"net"
@@ -12,10 +11,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"syscall"
 	"time"
 
-	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
@@ -27,6 +24,7 @@ import (
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/frontend/cli/supervisor"
 	"raftbank/internal/storage/datadir"
+	"raftbank/internal/support/platform"
 	"raftbank/internal/support/requestlog"
 )
 
@@ -296,17 +294,18 @@ func (a *App) claim(s startArgs) (io.Closer, error) {
 	return lock, nil
 }
 
-// lockBank creates the data directory if necessary and locks it against another start.
+// lockBank creates the data directory if necessary and locks it against another start. The lock only
+// improves a message, because every server locks its own directory.
 func lockBank(dir string) (io.Closer, error) {
 	var file *os.File
-	err := datadir.MakeDir(vfs.Default, dir)
+	err := datadir.MakeDir(datadir.Disk(), dir)
 	if err == nil {
 		file, err = os.OpenFile(filepath.Join(dir, startLockName), os.O_RDWR|os.O_CREATE, 0o600)
 	}
 	if err != nil {
 		return nil, exit.Usagef("cannot use data directory %s: %v", dir, err).Hint("choose a writable directory with --data-dir DIR")
 	}
-	if lockedByOther(file) {
+	if platform.LockedByOther(file) {
 		_ = file.Close()
 		return nil, exit.Usagef("data directory %s is in use by another raftbank start", dir).
 			Hint("stop that process first, or choose another directory with --data-dir DIR")
@@ -326,7 +325,7 @@ func (a *App) checkPorts(s startArgs) error {
 		l, err := net.Listen("tcp", server.Addr)
 		if _, cluster, _ := a.Topology.Server(server.ID); err != nil && cluster.Parent != 0 {
 			continue // its split may only be planned, and cancelling it needs the bank. The server reports the error
-		} else if errors.Is(err, syscall.EADDRINUSE) {
+		} else if platform.IsAddrInUse(err) {
 			return exit.Usagef("address %s of server %s is already in use", server.Addr, server.ID).
 				Hint("stop the bank or program that uses it, or give this bank other ports with --config FILE")
 		} else if err != nil {
@@ -336,7 +335,7 @@ func (a *App) checkPorts(s startArgs) error {
 		held = append(held, l)
 	}
 	l, err := net.Listen("tcp", net.JoinHostPort(s.Listen, strconv.Itoa(s.Port)))
-	if errors.Is(err, syscall.EADDRINUSE) {
+	if platform.IsAddrInUse(err) {
 		return exit.Usagef("HTTP port %d is already in use", s.Port).Hint("choose another with --port N")
 	} else if err != nil {
 		return exit.Usagef("cannot serve HTTP: %v", err).Hint("--listen takes an address of this machine, without a port")

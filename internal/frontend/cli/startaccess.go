@@ -9,8 +9,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/cockroachdb/pebble/v2/vfs"
-
 	"raftbank/internal/frontend/cli/deploy"
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/network/keys"
@@ -45,7 +43,7 @@ func (a *App) prepareAccess(s startArgs) (*bankAccess, error) {
 	}
 	first := filepath.Join(s.DataDir, a.Topology.Servers()[0].ID.String())
 	access := &bankAccess{keyFile: daemon.KeyFileOf(first)}
-	ring, err := datadir.KeyFile(vfs.Default, access.keyFile, "")
+	ring, err := datadir.KeyFile(datadir.Disk(), access.keyFile, "")
 	if access.isNew = daemon.NoKey(err); access.isNew {
 		if err := a.checkNewBank(); err != nil {
 			return nil, err
@@ -53,7 +51,7 @@ func (a *App) prepareAccess(s startArgs) (*bankAccess, error) {
 		if exposed == "" {
 			return access, nil
 		}
-		ring, _, err = datadir.NewKeyFile(vfs.Default, access.keyFile, "", false, rand.Reader)
+		ring, _, err = datadir.NewKeyFile(datadir.Disk(), access.keyFile, "", false, rand.Reader)
 	}
 	switch {
 	case err != nil:

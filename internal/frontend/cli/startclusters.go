@@ -4,8 +4,6 @@ import (
 	"path/filepath"
 	"slices"
 
-	"github.com/cockroachdb/pebble/v2/vfs"
-
 	"raftbank/internal/config"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/frontend/cli/exit"
@@ -94,7 +92,7 @@ func (a *App) saveClusters(dataDir string) error {
 	if a.Storage != (config.Storage{}) {
 		text += config.FormatStorage(a.Storage)
 	}
-	if err := datadir.WriteAtomic(vfs.Default, a.ConfigPath, []byte(text)); err != nil {
+	if err := datadir.WriteAtomic(datadir.Disk(), a.ConfigPath, []byte(text)); err != nil {
 		return exit.Usagef("cannot write the configuration: %v", err).Hint("choose a writable directory with --data-dir DIR")
 	}
 	return nil

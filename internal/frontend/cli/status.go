@@ -107,7 +107,7 @@ func (a *App) watchStatus(ctx context.Context) error {
 		if ctx.Err() != nil && screen.Len() == 0 {
 			break
 		}
-		if isTerminal(out) && a.Format == output.Table { // clear the screen
+		if a.takesEscapes(out) && a.Format == output.Table { // clear the screen
 			_, _ = fmt.Fprint(out, "\x1b[H\x1b[2J")
 		}
 		_, _ = out.Write(screen.Bytes())

@@ -7,6 +7,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/client"
 	"raftbank/internal/client/clienthook"
 	"raftbank/internal/frontend/cli/exit"
@@ -70,5 +72,29 @@ func TestUnclearDirectionIsAskedOnATerminal(t *testing.T) {
 		if len(b.sent) != sent || !strings.Contains(text, "--columns from=A,to=B") || !strings.Contains(text, "Is that correct?") {
 			t.Errorf("after %q, %d sent\n%s\nwant %d sent, after a prompt that suggests --columns", answer, len(b.sent), text, sent)
 		}
+	}
+}
+
+// An old Windows console takes the same path as a dumb terminal.
+func TestTerminalWithoutEscapesGetsPlainText(t *testing.T) {
+	for name, wantEscapes := range map[string]bool{"xterm": true, "dumb": false} {
+		user, program, err := process.Terminal()
+		if err != nil {
+			t.Skip(err)
+		}
+		a := NewApp(program, program, program)
+		a.Getenv = func(variable string) string { return map[string]string{"TERM": name}[variable] }
+		a.ids.file = ""
+
+		// Print a progress line, and the coloured result of a transfer that is refused before it is sent.
+		a.progress("3 of 10 lines")
+		a.main(t.Context(), []string{"transfer", "1", "1", "5"})
+		require.NoError(t, program.Close())
+		text, _ := io.ReadAll(user) // reading a closed terminal ends with an error
+		require.NoError(t, user.Close())
+
+		require.Contains(t, string(text), "3 of 10 lines")
+		require.Equal(t, wantEscapes, strings.Contains(string(text), "\x1b[K"), "%q", text)
+		require.Equal(t, wantEscapes, strings.Contains(string(text), "\x1b[0m"), "%q", text)
 	}
 }

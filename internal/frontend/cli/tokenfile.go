@@ -7,7 +7,6 @@ import (
 	"os"
 	"time"
 
-	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/spf13/pflag"
 
 	"raftbank/internal/frontend/cli/exit"
@@ -64,7 +63,7 @@ func (s *tokenSaver) run(ctx context.Context, a *App, o daemon.TokenOptions) err
 		if err != nil {
 			return err
 		}
-		if err := datadir.WriteAtomic(vfs.Default, s.file, []byte(text+"\n")); err != nil {
+		if err := datadir.WriteAtomic(datadir.Disk(), s.file, []byte(text+"\n")); err != nil {
 			return exit.Usagef("--save-to: %v", err)
 		}
 		a.noteToken(t)

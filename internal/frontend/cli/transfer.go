@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"strings"
 	"time"
 
@@ -18,6 +17,7 @@ import (
 	"raftbank/internal/frontend/cli/precheck"
 	"raftbank/internal/frontend/payfile"
 	"raftbank/internal/frontend/report"
+	"raftbank/internal/support/platform"
 )
 
 // crashWait is how long the command waits for a crash point that comes after the outcome.
@@ -145,7 +145,7 @@ func (a *App) runTransfer(ctx context.Context, t transferArgs) error {
 	if t.ID != "" { // an id that the client generates needs no check
 		transfer.ID = id
 	}
-	c, done, err := a.open(clienthook.Hook{CrashPoint: t.CrashPoint, Crash: killSelf})
+	c, done, err := a.open(clienthook.Hook{CrashPoint: t.CrashPoint, Crash: platform.KillSelf})
 	if err != nil {
 		return err
 	}
@@ -171,18 +171,6 @@ func (a *App) runTransfer(ctx context.Context, t transferArgs) error {
 		}
 	}
 	return err
-}
-
-// killSelf ends this process as kill -9 would: nothing is flushed, no deferred call runs.
-func killSelf() {
-	self, err := os.FindProcess(os.Getpid())
-	if err == nil {
-		err = self.Kill()
-	}
-	if err != nil {
-		panic("crash point: cannot kill this process: " + err.Error())
-	}
-	select {} // wait for the signal
 }
 
 func newResolveCmd(a *App) *cobra.Command {

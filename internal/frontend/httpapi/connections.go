@@ -6,6 +6,8 @@ import (
 	"net"
 	"net/http"
 	"sync"
+
+	"raftbank/internal/support/platform"
 )
 
 // connTracker tracks the open connections. When there are more than limit, it closes the one that
@@ -24,7 +26,7 @@ type connTracker struct {
 }
 
 func newConnTracker() *connTracker {
-	return &connTracker{limit: connLimit(openFileLimit()), all: map[net.Conn]*list.Element{}, http2: map[net.Conn]bool{}}
+	return &connTracker{limit: connLimit(platform.OpenFileLimit()), all: map[net.Conn]*list.Element{}, http2: map[net.Conn]bool{}}
 }
 
 // state records a connection's new state. It is the ConnState hook of net/http.

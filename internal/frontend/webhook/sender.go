@@ -7,8 +7,9 @@ import (
 	"log/slog"
 	"sync"
 
-	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/prometheus/client_golang/prometheus"
+
+	"raftbank/internal/storage/datadir"
 )
 
 // Options configure a Sender. All fields are required.
@@ -27,7 +28,7 @@ type Sender struct {
 
 // Open locks the directory until Close, and reads the saved positions.
 func Open(o Options) (*Sender, error) {
-	positions, err := openPositions(vfs.Default, o.Dir)
+	positions, err := openPositions(datadir.Disk(), o.Dir)
 	if err != nil {
 		return nil, err
 	}

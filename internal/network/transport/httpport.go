@@ -7,7 +7,8 @@ import (
 	"crypto/tls"
 	"errors"
 	"io"
-	"syscall"
+
+	"raftbank/internal/support/platform"
 )
 
 // ErrHTTPPort reports that a client was given the address of an HTTP server.
@@ -47,7 +48,7 @@ func (connect Dialer) isHTTPPort(ctx context.Context, addr string, cause error) 
 	if plain, ok := errors.AsType[tls.RecordHeaderError](cause); ok {
 		return bytes.HasPrefix(plain.RecordHeader[:], []byte(httpReply))
 	}
-	if !errors.Is(cause, io.EOF) && !errors.Is(cause, syscall.ECONNRESET) {
+	if !errors.Is(cause, io.EOF) && !platform.IsConnLost(cause) {
 		return false
 	}
 	nc, err := connect(ctx, addr)

@@ -5,10 +5,10 @@ import (
 	"context"
 	"errors"
 	"io"
-	"syscall"
 	"time"
 
 	"raftbank/internal/core/wire"
+	"raftbank/internal/support/platform"
 )
 
 // ErrOldServer reports a server of release 0.1.0, which no later client can talk to.
@@ -17,7 +17,7 @@ var ErrOldServer = errors.New("the server runs raftbank 0.1, which is too old fo
 // isOldServer reports whether a handshake's error means that the server runs release 0.1.0. If the
 // server hung up without answering, it connects once more and sends that release's Hello.
 func (connect Dialer) isOldServer(ctx context.Context, addr string, cause error) bool {
-	if !errors.Is(cause, io.EOF) && !errors.Is(cause, syscall.ECONNRESET) {
+	if !errors.Is(cause, io.EOF) && !platform.IsConnLost(cause) {
 		return false
 	}
 	nc, err := connect(ctx, addr)

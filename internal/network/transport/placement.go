@@ -4,11 +4,11 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"syscall"
 
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/txn"
 	"raftbank/internal/core/wire"
+	"raftbank/internal/support/platform"
 )
 
 // A legacy client, of release 0.2.0, routes by the bank's original placement table and cannot learn
@@ -65,7 +65,7 @@ func (s *Server) Reached(id shard.ServerID) (ok bool, obstacle string) {
 	case announced != "" && !slices.Contains(*l.addrs.Load(), announced):
 		return false, fmt.Sprintf("running with the address %s, but not reachable at the planned one (%v). "+
 			"Correct its configuration, or cancel the split and plan it with that address", announced, *failure)
-	case errors.Is(*failure, syscall.ECONNREFUSED) && announced == "":
+	case platform.IsConnRefused(*failure) && announced == "":
 		return false, ""
 	}
 	return false, fmt.Sprintf("not reachable from server %s: %v", s.o.Server, *failure)

@@ -9,6 +9,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"raftbank/internal/server/eventloop"
+	"raftbank/internal/support/platform"
 )
 
 // clockFile is the file in the data directory that carries the server's trusted clock offset across
@@ -31,8 +32,8 @@ type hostClock struct {
 
 func newHostClock(fs vfs.FS, path string) *hostClock {
 	c := &hostClock{fs: fs, path: path, last: time.Now()}
-	if ns, ok := sinceBoot(); ok {
-		c.boot, c.monotonicNs = bootID(), ns
+	if ns, ok := platform.SinceBoot(); ok {
+		c.boot, c.monotonicNs = platform.BootID(), ns
 	}
 	return c
 }
@@ -45,7 +46,7 @@ func (c *hostClock) read() eventloop.ClockReading {
 	passed := now.Sub(c.last)
 	c.monotonicNs += int64(passed)
 	if (now.Round(0).Sub(c.last.Round(0)) - passed).Abs() > 10*time.Millisecond {
-		if ns, ok := sinceBoot(); ok {
+		if ns, ok := platform.SinceBoot(); ok {
 			c.monotonicNs = ns
 		}
 	}

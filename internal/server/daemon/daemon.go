@@ -27,6 +27,7 @@ import (
 	"raftbank/internal/storage/datadir"
 	"raftbank/internal/storage/raftlog"
 	"raftbank/internal/storage/store"
+	"raftbank/internal/support/platform"
 	"raftbank/internal/support/requestlog"
 )
 
@@ -145,7 +146,7 @@ type node struct {
 // Run runs a server until ctx ends or the server fails. When ctx ends, it spends up to 2 s on
 // transferring leadership and returns nil. After an error the process must exit. The error's text
 // advises the operator, and no acknowledged write is lost.
-func Run(ctx context.Context, o Options) error { return run(ctx, o, vfs.Default) }
+func Run(ctx context.Context, o Options) error { return run(ctx, o, datadir.Disk()) }
 
 func run(ctx context.Context, o Options, fs vfs.FS) error {
 	return (&node{o: o}).run(ctx, fs, tickInterval)
@@ -255,7 +256,7 @@ func (n *node) readKeys(fs vfs.FS, listen string) (err error) {
 // listen opens the port and starts the transport. Requests are refused until the loop calls
 // front.open.
 func (n *node) listen(addr string) (err error) {
-	places, warning, err := clientLimit(fileLimit())
+	places, warning, err := clientLimit(platform.OpenFileLimit())
 	if err != nil {
 		return err
 	}

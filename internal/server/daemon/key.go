@@ -7,8 +7,6 @@ import (
 	"path/filepath"
 	"time"
 
-	"github.com/cockroachdb/pebble/v2/vfs"
-
 	"raftbank/internal/core/txn"
 	"raftbank/internal/storage/datadir"
 )
@@ -37,9 +35,9 @@ func Init(o InitOptions) (bank string, err error) {
 	var ring *txn.KeyRing
 	made := true
 	if o.LostKey {
-		ring, err = datadir.RenewKeyFile(vfs.Default, o.KeyFile, o.DataDir, datadir.NewKey{ID: keyIDAt(time.Now()), Random: rand.Reader})
+		ring, err = datadir.RenewKeyFile(datadir.Disk(), o.KeyFile, o.DataDir, datadir.NewKey{ID: keyIDAt(time.Now()), Random: rand.Reader})
 	} else {
-		ring, made, err = datadir.NewKeyFile(vfs.Default, o.KeyFile, o.DataDir, false, rand.Reader)
+		ring, made, err = datadir.NewKeyFile(datadir.Disk(), o.KeyFile, o.DataDir, false, rand.Reader)
 	}
 	if err != nil {
 		return "", err

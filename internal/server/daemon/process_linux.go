@@ -8,16 +8,6 @@ import (
 	"syscall"
 )
 
-// fileLimit returns the process's limit on open files, or 0 if it is unknown. The Go runtime has
-// already raised the soft limit to the hard limit.
-func fileLimit() uint64 {
-	var r syscall.Rlimit
-	if syscall.Getrlimit(syscall.RLIMIT_NOFILE, &r) != nil {
-		return 0
-	}
-	return r.Cur
-}
-
 // addProcessCounters adds the kernel's measurements of this process: CPU time in microseconds,
 // resident memory, open files including sockets, and bytes written to disk. It omits any that the
 // kernel does not provide.

@@ -18,6 +18,7 @@ import (
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
 	"raftbank/internal/serverapi"
+	"raftbank/internal/support/platform"
 )
 
 // outcome is the result of running check storage after a bit was flipped.
@@ -168,7 +169,7 @@ func TestDamageToAnyKindOfFileIsHarmlessRepairedOrReported(t *testing.T) {
 	c.wipe(3)
 	c.runReplacement(3) // a fetched checkpoint adds kinds of files
 	for _, kind := range slices.Sorted(maps.Keys(fileKinds)) {
-		if kind == "clock" && bootID() == "" {
+		if kind == "clock" && platform.BootID() == "" {
 			continue
 		}
 		c.waitFor("there is a file "+kind, func() (bool, string) {

@@ -14,8 +14,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/cockroachdb/pebble/v2/vfs"
-
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/txn"
 	"raftbank/internal/core/wire"
@@ -46,7 +44,7 @@ var ErrUnlisted = errors.New("cannot write the list of tokens")
 // Errors: ErrUnlisted, in which case the token is still returned and valid; datadir's ErrKeyFile,
 // ErrNoKey and ErrKeyLost; and those of keys.Authority.Sign.
 func CreateToken(o TokenOptions) (text string, t keys.Token, err error) {
-	ring, err := datadir.KeyFile(vfs.Default, o.KeyFile, "")
+	ring, err := datadir.KeyFile(datadir.Disk(), o.KeyFile, "")
 	if err != nil {
 		return "", t, err
 	}
@@ -82,7 +80,7 @@ func CreateToken(o TokenOptions) (text string, t keys.Token, err error) {
 //
 // Errors: datadir's ErrKeyFile, ErrNoKey and ErrKeyLost.
 func ShortToken(keyFile, name string, rights keys.Rights) (string, error) {
-	ring, err := datadir.KeyFile(vfs.Default, keyFile, "")
+	ring, err := datadir.KeyFile(datadir.Disk(), keyFile, "")
 	if err != nil || ring.Open {
 		return "", err
 	}
@@ -131,7 +129,7 @@ func notedCutoff(list, name string) (cutoff time.Time) {
 //
 // Errors: datadir's ErrKeyFile, ErrNoKey and ErrKeyLost.
 func Authority(keyFile string) (*keys.Authority, error) {
-	ring, err := datadir.KeyFile(vfs.Default, keyFile, "")
+	ring, err := datadir.KeyFile(datadir.Disk(), keyFile, "")
 	if err != nil {
 		return nil, err
 	}
@@ -162,7 +160,7 @@ func note(list string, t any) error {
 // Tokens returns the tokens in a list (see TokenOptions.List), oldest first. A token whose key is
 // no longer in the key file is marked as revoked, because servers reject it.
 func Tokens(keyFile, list string) ([]TokenNote, error) {
-	ring, err := datadir.KeyFile(vfs.Default, keyFile, "")
+	ring, err := datadir.KeyFile(datadir.Disk(), keyFile, "")
 	if err != nil {
 		return nil, err
 	}
@@ -232,7 +230,7 @@ var ErrOtherKeys = errors.New("is running with keys that differ from the key fil
 //
 // Errors: ErrOtherKeys, I/O errors, and datadir's ErrKeyFile, ErrNoKey and ErrKeyLost.
 func ChangeKey(ctx context.Context, keyFile string, t *shard.Topology) (step KeyStep, silent []shard.ServerID, err error) {
-	ring, err := datadir.KeyFile(vfs.Default, keyFile, "")
+	ring, err := datadir.KeyFile(datadir.Disk(), keyFile, "")
 	if err != nil {
 		return 0, nil, err
 	}
@@ -244,7 +242,7 @@ func ChangeKey(ctx context.Context, keyFile string, t *shard.Topology) (step Key
 		return 0, silent, err
 	}
 	ring.Keys, step = nextKeys(ring.Keys, time.Now(), func(b []byte) { rand.Read(b) })
-	return step, silent, datadir.ReplaceKeyFile(vfs.Default, keyFile, ring)
+	return step, silent, datadir.ReplaceKeyFile(datadir.Disk(), keyFile, ring)
 }
 
 // compareKeys compares the ids of each server's keys with those in ring.

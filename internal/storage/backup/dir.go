@@ -10,6 +10,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"raftbank/internal/support/platform"
 )
 
 // Dir is a Store in a directory of this machine.
@@ -80,7 +82,7 @@ func (d Dir) Remove(_ context.Context, name string) error {
 	if err := os.Remove(pathOf(d, name)); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
-	return syncDir(string(d))
+	return platform.SyncDir(string(d))
 }
 
 // tempFile is a Draft in a Dir.
@@ -90,12 +92,12 @@ func (f tempFile) Commit(_ context.Context, name string) error {
 	dir := filepath.Dir(f.Name())
 	err := errors.Join(f.Sync(), f.Close())
 	if err == nil {
-		err = os.Rename(f.Name(), filepath.Join(dir, name))
+		err = platform.Rename(f.Name(), filepath.Join(dir, name))
 	}
 	if err != nil {
 		return errors.Join(err, os.Remove(f.Name()))
 	}
-	return syncDir(dir)
+	return platform.SyncDir(dir)
 }
 
 func (f tempFile) Discard() error { return errors.Join(f.Close(), os.Remove(f.Name())) }

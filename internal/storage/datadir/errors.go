@@ -6,7 +6,8 @@ import (
 	"io"
 	"io/fs"
 	"slices"
-	"syscall"
+
+	"raftbank/internal/support/platform"
 )
 
 // Sentinel errors for use with errors.Is. The errors that are returned wrap them, and name the
@@ -57,8 +58,8 @@ func DamageText(err error) string {
 // missing or unreadable. Other errors, such as a lack of file descriptors, say nothing about the
 // file.
 func IsDamage(err error) bool {
-	kinds := []error{ErrDamaged, ErrForeignDir, ErrNewerFormat, fs.ErrNotExist, io.ErrUnexpectedEOF, syscall.EIO}
-	return slices.ContainsFunc(kinds, func(kind error) bool { return errors.Is(err, kind) })
+	kinds := []error{ErrDamaged, ErrForeignDir, ErrNewerFormat, fs.ErrNotExist, io.ErrUnexpectedEOF}
+	return platform.IsUnreadable(err) || slices.ContainsFunc(kinds, func(kind error) bool { return errors.Is(err, kind) })
 }
 
 // damageError is an ErrDamaged whose message ends with restoreHint.

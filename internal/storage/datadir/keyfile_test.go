@@ -25,19 +25,19 @@ func testRing() *txn.KeyRing {
 func source(seed byte) *rand.ChaCha8 { return rand.NewChaCha8([32]byte{seed}) }
 
 func TestConcurrentServersCreateOneKeyFile(t *testing.T) {
-	path := vfs.Default.PathJoin(t.TempDir(), "data", "bank.key")
+	path := Disk().PathJoin(t.TempDir(), "data", "bank.key")
 	rings := make([]*txn.KeyRing, 9)
 	errs := make([]error, len(rings))
 	var wg sync.WaitGroup
 	for i := range rings {
 		wg.Go(func() {
-			dir := vfs.Default.PathJoin(vfs.Default.PathDir(path), strconv.Itoa(i+1))
-			rings[i], _, errs[i] = NewKeyFile(vfs.Default, path, dir, false, source(byte(i)))
+			dir := Disk().PathJoin(vfs.Default.PathDir(path), strconv.Itoa(i+1))
+			rings[i], _, errs[i] = NewKeyFile(Disk(), path, dir, false, source(byte(i)))
 			if errs[i] != nil {
 				return
 			}
 			// Other servers may see this directory before they see the key file.
-			d, err := Open(vfs.Default, dir, Identity{Bank: rings[i].Bank, Shard: 1, Server: shard.ServerID(i + 1), Incarnation: 7})
+			d, err := Open(Disk(), dir, Identity{Bank: rings[i].Bank, Shard: 1, Server: shard.ServerID(i + 1), Incarnation: 7})
 			errs[i] = err
 			if err == nil {
 				errs[i] = d.Close()
@@ -51,7 +51,7 @@ func TestConcurrentServersCreateOneKeyFile(t *testing.T) {
 			t.Fatal("two servers hold different keys")
 		}
 	}
-	names, err := vfs.Default.List(vfs.Default.PathDir(path))
+	names, err := Disk().List(vfs.Default.PathDir(path))
 	if err != nil || len(names) != 1+len(rings) {
 		t.Fatalf("left behind: %v, %v", names, err)
 	}
@@ -170,15 +170,15 @@ func TestKeyFileReadableByOthersIsRefused(t *testing.T) {
 	if runtime.GOOS != "linux" {
 		t.Skip("needs Linux file modes")
 	}
-	path := vfs.Default.PathJoin(t.TempDir(), "bank.key")
+	path := Disk().PathJoin(t.TempDir(), "bank.key")
 	must(t, os.WriteFile(path, encodeKeyFile(testRing()), 0o600))
 	must(t, os.Chmod(path, 0o644))
-	_, err := KeyFile(vfs.Default, path, "")
+	_, err := KeyFile(Disk(), path, "")
 	if want := "key file " + path + " is accessible to other users (mode 0644): run: chmod 600 " + path; err == nil || err.Error() != want {
 		t.Fatalf("got %v, want %q", err, want)
 	}
 	must(t, os.Chmod(path, 0o600))
-	ring, err := KeyFile(vfs.Default, path, "")
+	ring, err := KeyFile(Disk(), path, "")
 	must(t, err)
 	if !reflect.DeepEqual(ring, testRing()) {
 		t.Fatalf("got %+v, want %+v", ring, testRing())

@@ -1,10 +1,9 @@
 package datadir
 
 import (
-	"errors"
-	"syscall"
-
 	"github.com/cockroachdb/pebble/v2/vfs"
+
+	"raftbank/internal/support/platform"
 )
 
 // Watch detects that a running server's files or data directory have been removed, renamed,
@@ -83,7 +82,7 @@ func (d *Dir) Unlinked(name string, f vfs.File) bool {
 	return fileNumber(named) != fileNumber(open)
 }
 
-func isGone(err error) bool { return isNotExist(err) || errors.Is(err, syscall.ENOTDIR) }
+func isGone(err error) bool { return isNotExist(err) || platform.IsNotDir(err) }
 
 // CheckExists returns an ErrGone if the directory itself no longer exists.
 func (d *Dir) CheckExists() error {

@@ -10,8 +10,6 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/cockroachdb/pebble/v2/vfs"
-
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/storage/datadir"
@@ -93,7 +91,7 @@ func describe(path, copied string, err error) error {
 // lock reads the identity of each directory, and locks it so that its server cannot run.
 func (b *Bank) lock(paths []string, t *shard.Topology) (ids []datadir.Identity, err error) {
 	for _, path := range paths {
-		id, err := datadir.ReadIdentity(vfs.Default, path)
+		id, err := datadir.ReadIdentity(datadir.Disk(), path)
 		if err != nil {
 			return nil, err
 		}
@@ -103,7 +101,7 @@ func (b *Bank) lock(paths []string, t *shard.Topology) (ids []datadir.Identity, 
 		if _, c, ok := t.Server(id.Server); !ok || c.Shard != id.Shard {
 			return nil, fmt.Errorf("%s belongs to server %s of %s, which is not in the configuration: specify the bank's configuration with --config", path, id.Server, id.Shard)
 		}
-		if data := raftlog.Peek(vfs.Default, path); len(data) > 0 && data[0] != entryVersion {
+		if data := raftlog.Peek(datadir.Disk(), path); len(data) > 0 && data[0] != entryVersion {
 			return nil, fmt.Errorf("%s was written by a later release than 0.1: specify only the directories that 0.1 wrote", path)
 		}
 		b.ID = fmt.Sprintf("%x", id.Bank)

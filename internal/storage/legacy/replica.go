@@ -10,7 +10,6 @@ import (
 	"os"
 	"sync"
 
-	"github.com/cockroachdb/pebble/v2/vfs"
 	"go.etcd.io/raft/v3/raftpb"
 
 	"raftbank/internal/core/ledger"
@@ -21,7 +20,7 @@ import (
 
 // Wrote reports whether raftbank 0.1 wrote the data directory at path. It only reads.
 func Wrote(path string) bool {
-	data := raftlog.Peek(vfs.Default, path)
+	data := raftlog.Peek(datadir.Disk(), path)
 	return len(data) > 0 && data[0] == entryVersion
 }
 
@@ -56,7 +55,7 @@ func openReplica(path, scratch string, id datadir.Identity) (_ *replica, err err
 	if err := os.CopyFS(scratch, withoutLock{os.DirFS(path)}); err != nil {
 		return nil, err
 	}
-	dir, err := datadir.Open(vfs.Default, scratch, id)
+	dir, err := datadir.Open(datadir.Disk(), scratch, id)
 	if err != nil {
 		return nil, err
 	}

@@ -7,8 +7,6 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/cockroachdb/pebble/v2/vfs"
-
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/storage/datadir"
@@ -47,7 +45,7 @@ func (in *inventory) members() (all []*member) {
 func (in *inventory) read(paths []string, t *shard.Topology) error {
 	ids := map[string]datadir.Identity{}
 	for _, path := range paths {
-		id, err := datadir.ReadIdentity(vfs.Default, path)
+		id, err := datadir.ReadIdentity(datadir.Disk(), path)
 		if err != nil {
 			return err
 		}
@@ -97,7 +95,7 @@ func (in *inventory) openReplicas(paths []string, ids map[string]datadir.Identit
 		}
 	}()
 	for _, path := range paths {
-		d, err := datadir.Open(vfs.Default, path, ids[path])
+		d, err := datadir.Open(datadir.Disk(), path, ids[path])
 		if errors.Is(err, datadir.ErrDamaged) {
 			in.leaveOut(path, err)
 			continue

@@ -16,8 +16,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/cockroachdb/pebble/v2/vfs"
-
 	"raftbank/internal/config"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
@@ -25,6 +23,7 @@ import (
 	"raftbank/internal/storage/datadir"
 	"raftbank/internal/storage/raftlog"
 	"raftbank/internal/storage/store"
+	"raftbank/internal/support/platform"
 )
 
 // Options configures Restore.
@@ -160,12 +159,12 @@ func writeStaged(path string, write func(to string) error) (err error) {
 	// The entries are sorted by name, so the data directories are moved before bank.key, without
 	// which no server starts.
 	for _, e := range entries {
-		if err := os.Rename(filepath.Join(to, e.Name()), filepath.Join(path, e.Name())); err != nil {
+		if err := platform.Rename(filepath.Join(to, e.Name()), filepath.Join(path, e.Name())); err != nil {
 			return err
 		}
 	}
 	// MakeDir syncs those parent directories that the process may read.
-	return errors.Join(os.Remove(to), datadir.SyncDir(vfs.Default, path), datadir.MakeDir(vfs.Default, filepath.Clean(path)))
+	return errors.Join(os.Remove(to), datadir.SyncDir(datadir.Disk(), path), datadir.MakeDir(datadir.Disk(), filepath.Clean(path)))
 }
 
 // A MismatchError means that the configuration does not fit the backup. The backup itself is
@@ -319,7 +318,7 @@ func (b *books) newBank(dir string, open bool) (id [16]byte, err error) {
 	if b.single != nil {
 		return b.single.Bank, nil
 	}
-	ring, _, err := datadir.NewKeyFile(vfs.Default, filepath.Join(dir, "bank.key"), "", open, rand.Reader)
+	ring, _, err := datadir.NewKeyFile(datadir.Disk(), filepath.Join(dir, "bank.key"), "", open, rand.Reader)
 	if err != nil {
 		return id, err
 	}
@@ -369,7 +368,7 @@ const holdGracePeriod = 24 * time.Hour
 // writeServer writes one server's data directory: the history, the id index, a checkpoint, and an
 // empty log that starts after the checkpoint.
 func (b *books) writeServer(path string, id datadir.Identity, g ledger.Genesis, s *backup.Shard) (err error) {
-	d, err := datadir.Open(vfs.Default, path, id)
+	d, err := datadir.Open(datadir.Disk(), path, id)
 	if err != nil {
 		return err
 	}

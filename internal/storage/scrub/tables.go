@@ -14,6 +14,8 @@ import (
 	"github.com/cockroachdb/pebble/v2/bloom"
 	"github.com/cockroachdb/pebble/v2/sstable"
 	"github.com/cockroachdb/pebble/v2/vfs"
+
+	"raftbank/internal/support/platform"
 )
 
 // Tables is the Source of an open Pebble database, whose units are the table files. It opens them
@@ -72,7 +74,7 @@ func (t Tables) Verify(s Span, _ uint64) (Result, error) {
 			result.Damage = name + " is missing"
 		}
 		return result, err
-	case errors.Is(err, syscall.EIO):
+	case platform.IsUnreadable(err):
 		result.Damage = name + " cannot be read from the disk"
 	case errors.As(err, &errno):
 		return Result{}, err

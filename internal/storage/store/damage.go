@@ -8,9 +8,9 @@ import (
 	"sort"
 	"sync"
 	"sync/atomic"
-	"syscall"
 
 	"raftbank/internal/storage/datadir"
+	"raftbank/internal/support/platform"
 )
 
 // BlockRows is the number of rows in a block, the unit in which history is verified and repaired.
@@ -87,8 +87,8 @@ func (h *History) readAt(f io.ReaderAt, n uint64, b []byte, offset int64) error 
 		return nil
 	case err == nil || errors.Is(err, io.EOF):
 		return h.damagedBlock(n, errTooShort)
-	case errors.Is(err, syscall.EIO):
-		return h.damagedBlock(n, syscall.EIO)
+	case platform.IsUnreadable(err):
+		return h.damagedBlock(n, platform.ErrUnreadable)
 	}
 	return fmt.Errorf("read %s, block %d: %w (this server must stop)", historyFiles.Name(n/h.fileBlocks), n%h.fileBlocks, err)
 }

@@ -5,11 +5,11 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"syscall"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"raftbank/internal/storage/datadir"
+	"raftbank/internal/support/platform"
 )
 
 // fileHeader is the header of a history file, without the file's number.
@@ -39,7 +39,7 @@ func (h *History) encodeHeader(n uint64, header fileHeader) []byte {
 func (h *History) readHeader(f vfs.File, n uint64) (fileHeader, error) {
 	name, block := h.fileName(n), make([]byte, historyBlock)
 	_, err := f.ReadAt(block, 0)
-	if errors.Is(err, syscall.EIO) {
+	if platform.IsUnreadable(err) {
 		return fileHeader{}, nil
 	}
 	if err != nil && !errors.Is(err, io.EOF) {

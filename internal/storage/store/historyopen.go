@@ -4,11 +4,11 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"syscall"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"raftbank/internal/storage/datadir"
+	"raftbank/internal/support/platform"
 )
 
 // This file opens the files of a history, whatever damage they have. It repairs headers, and records
@@ -82,17 +82,17 @@ func (h *History) findIntactBlock(f vfs.File, first, end uint64) (found, packed 
 		if !ok {
 			return err == nil, true, err
 		}
-		unreadable = unreadable && errors.Is(damage.Cause, syscall.EIO)
+		unreadable = unreadable && platform.IsUnreadable(damage.Cause)
 	}
 	if unreadable {
-		return false, false, fmt.Errorf("read %s: %w", h.fileName(first/h.fileBlocks), syscall.EIO)
+		return false, false, fmt.Errorf("read %s: %w", h.fileName(first/h.fileBlocks), platform.ErrUnreadable)
 	}
 	return false, false, nil
 }
 
 func isUnreadable(f vfs.File, offset int64) bool {
 	_, err := f.ReadAt(make([]byte, 1), offset)
-	return errors.Is(err, syscall.EIO)
+	return platform.IsUnreadable(err)
 }
 
 // open opens file n, which must contain the given number of blocks. A missing file is created as a

@@ -2,11 +2,10 @@ package store
 
 import (
 	"errors"
-	"runtime"
 	"slices"
-	"syscall"
 
 	"raftbank/internal/core/ledger"
+	"raftbank/internal/support/platform"
 )
 
 const (
@@ -53,7 +52,7 @@ type packer struct {
 }
 
 func newPacker(h *History, o Options) packer {
-	off := o.WithoutPacking || runtime.GOOS == "windows" // which cannot replace an open file
+	off := o.WithoutPacking || !platform.ReplacesOpenFiles
 	return packer{history: h, off: off, background: o.Table == nil, rows: h.rows, paced: h.rows}
 }
 
@@ -177,7 +176,7 @@ func (p *packer) stepped(err error) {
 		p.packedRows, p.packedBytes = p.packedRows+h.fileBlocks*blockRows, p.packedBytes+uint64(job.size)
 	} else {
 		p.queue = append(p.queue, job.number)
-		if errors.Is(err, syscall.ENOSPC) { // the original is intact, and the server can still answer reads
+		if platform.IsDiskFull(err) { // the original is intact, and the server can still answer reads
 			p.pause, err = fullDiskTicks, nil
 		}
 		if isHistoryDamage(err) {

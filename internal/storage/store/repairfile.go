@@ -4,11 +4,11 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"syscall"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"raftbank/internal/storage/datadir"
+	"raftbank/internal/support/platform"
 )
 
 // This file writes repaired blocks. A crash leaves each of them repaired or still damaged, and harms
@@ -152,7 +152,7 @@ func (h *History) markRepaired(blocks []uint64) {
 
 // unlessDiskFull is repairError for a step that can be retried once the disk has free space.
 func (h *History) unlessDiskFull(file uint64, err error) error {
-	if errors.Is(err, syscall.ENOSPC) {
+	if platform.IsDiskFull(err) {
 		return fmt.Errorf("%w: write %s: %w", ErrNotRepaired, h.fileName(file), err)
 	}
 	return h.repairError(file, err)

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
+
+	"raftbank/internal/support/platform"
 )
 
 // FileName is the name of the request log in a data directory.
@@ -64,7 +66,7 @@ func (f *File) rotate() error {
 		if i > 1 {
 			newer = fmt.Sprintf("%s.%d", f.path, i-1)
 		}
-		if err := os.Rename(newer, fmt.Sprintf("%s.%d", f.path, i)); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		if err := platform.Rename(newer, fmt.Sprintf("%s.%d", f.path, i)); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return err
 		}
 	}

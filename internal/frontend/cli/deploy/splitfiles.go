@@ -9,8 +9,6 @@ import (
 	"path/filepath"
 	"strings"
 
-	"github.com/cockroachdb/pebble/v2/vfs"
-
 	"raftbank/internal/config"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/storage/datadir"
@@ -26,7 +24,7 @@ var ErrOtherSplit = errors.New("the file already has another split")
 func AppendSplits(path string, t *shard.Topology) (changed bool, err error) {
 	_, err = os.Stat(path)
 	if errors.Is(err, fs.ErrNotExist) {
-		return true, datadir.WriteAtomic(vfs.Default, path, []byte(config.Format(t)))
+		return true, datadir.WriteAtomic(datadir.Disk(), path, []byte(config.Format(t)))
 	} else if err != nil {
 		return false, err
 	}
@@ -100,7 +98,7 @@ func WriteCopy(out string, t *shard.Topology, storage config.Storage, keyFile st
 		}
 	}
 	for name, text := range files {
-		if err := datadir.WriteAtomic(vfs.Default, filepath.Join(out, name), text); err != nil {
+		if err := datadir.WriteAtomic(datadir.Disk(), filepath.Join(out, name), text); err != nil {
 			return err
 		}
 	}

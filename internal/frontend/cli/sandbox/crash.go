@@ -16,8 +16,8 @@ import (
 	"raftbank/internal/core/shard"
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/frontend/cli/precheck"
-	"raftbank/internal/frontend/cli/supervisor"
 	"raftbank/internal/frontend/report"
+	"raftbank/internal/support/platform"
 	"raftbank/internal/text/human"
 )
 
@@ -138,7 +138,7 @@ func (b *Bank) runCrash(ctx context.Context, point int, t client.Transfer) (repo
 	cmd := exec.CommandContext(ctx, b.Processes.Executable, "transfer", t.From.String(), t.To.String(), t.Amount.String(),
 		"--id", t.ID.String(), "--crash-point", fmt.Sprint(point), "--config", b.ConfigPath, "-o", "json")
 	cmd.Env = b.Processes.Env
-	supervisor.Detach(cmd)
+	cmd.SysProcAttr = platform.Supervised()
 	out, err := cmd.Output()
 	var result report.Transfer
 	_ = json.Unmarshal(out, &result) // it may have printed nothing
@@ -150,7 +150,7 @@ func (b *Bank) runCrash(ctx context.Context, point int, t client.Transfer) (repo
 	switch {
 	case ctx.Err() != nil:
 		return "", exit.Errorf(client.CodeInternal, "the client did not reach crash point %d within %s", point, Timeout)
-	case err == nil, errors.As(err, &exited) && exited.ExitCode() >= 0:
+	case err == nil, errors.As(err, &exited) && !platform.WasKilled(exited.ProcessState):
 		return "", exit.Errorf(client.CodeRefused, "the client exited before crash point %d: %s", point, why).
 			Hint("crash points are for transfers between two clusters, and point 6 needs more money than the payer has. For an example, run: CrashClient %d", point)
 	case exited == nil:

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"raftbank/internal/core/shard"
+	"raftbank/internal/support/platform"
 )
 
 // configPoll is the time between two looks at the configuration file.
@@ -76,7 +77,7 @@ func (b *Bank) discard(w *watcher) {
 	for _, s := range w.cluster.Servers {
 		dir := b.serverDir(int(s.ID))
 		aside := fmt.Sprintf("%s.cancelled-%d", dir, time.Now().UnixMilli())
-		if err := os.Rename(dir, aside); err == nil {
+		if err := platform.Rename(dir, aside); err == nil {
 			b.o.Notef("Stopped server %s of the cancelled split. You can delete %s", s.ID, aside)
 		} else if !os.IsNotExist(err) {
 			b.o.Warnf("Stopped server %s of the cancelled split, but cannot move its data aside: %v", s.ID, err)

@@ -12,6 +12,8 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"raftbank/internal/support/platform"
 )
 
 // stopWait is how long a child may take to exit after its pipe is closed, before it is killed.
@@ -88,7 +90,7 @@ func (s *Supervisor) Start(n int) error {
 		defer func() { _ = log.Close() }() // the child has its own handle
 		cmd.Stdout, cmd.Stderr = log, log
 	}
-	Detach(cmd)
+	cmd.SysProcAttr = platform.Supervised()
 	pipe, err := cmd.StdinPipe()
 	if err != nil {
 		return fmt.Errorf("pipe to server %d: %w", n, err)
@@ -140,7 +142,7 @@ func (s *Supervisor) Kill(n int) error {
 	return nil
 }
 
-// Pause suspends server n with SIGSTOP.
+// Pause suspends server n.
 func (s *Supervisor) Pause(n int) error { return s.signal(n, true) }
 
 // Resume continues a paused server.
@@ -156,9 +158,9 @@ func (s *Supervisor) signal(n int, pause bool) error {
 	if c.paused == pause {
 		return fmt.Errorf("server %d is %s", n, map[bool]string{true: "already paused", false: "not paused"}[pause])
 	}
-	send := resumeProcess
+	send := platform.Resume
 	if pause {
-		send = pauseProcess
+		send = platform.Pause
 	}
 	if err := send(c.cmd.Process); err != nil {
 		return fmt.Errorf("server %d: %w", n, err)
@@ -219,7 +221,7 @@ func (s *Supervisor) StopAll() {
 	running := make([]*child, 0, len(s.children))
 	for _, c := range s.children {
 		if c.paused && !c.hasExited() {
-			_ = resumeProcess(c.cmd.Process) // killed below if this failed
+			_ = platform.Resume(c.cmd.Process) // killed below if this failed
 		}
 		_ = c.pipe.Close()
 		running = append(running, c)
