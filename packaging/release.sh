@@ -9,7 +9,7 @@ usage: packaging/release.sh [--native] DIR [PART...]
 Builds the release files and their SHA256SUMS from a git clone, on Linux. DIR must be empty or new.
 Without a PART, it builds all. --native builds only for this machine instead of amd64 and arm64.
 
-  archive   raftbank for Linux and macOS
+  archive   raftbank for Linux, macOS and Windows (needs zip, except with --native)
   deb       the Debian packages (needs dpkg-deb)
   image     the container image, as an OCI archive (needs buildah, apt-get and dpkg-deb)
   wheel     the Python SDK (needs python3 with pip)
@@ -68,6 +68,7 @@ check_tools() {
   local part tool tools=(git go tar gzip sha256sum) missing=()
   for part in "${parts[@]}"; do
     case $part in
+      archive) $native || tools+=(zip) ;;
       deb) tools+=(dpkg-deb) ;;
       image) tools+=(buildah apt-get dpkg-deb) ;;
       wheel) tools+=(python3) ;;
@@ -154,6 +155,20 @@ build_archive() {
       pack "raftbank_${version}_${os}_$arch.tar.gz" "$root" raftbank licences
     done
   done
+  $native || build_windows_archive
+}
+
+# Windows on arm64 runs programs for amd64 too.
+build_windows_archive() {
+  local root=$tmp/windows
+  GOOS=windows GOARCH=amd64 packaging/build.sh "$root"
+  mv "$root/usr/bin/raftbank.exe" "$root"
+  mv "$root/usr/share/doc/raftbank/licences" "$root/licences.txt"
+  (
+    cd "$root"
+    touch --date "@$SOURCE_DATE_EPOCH" raftbank.exe licences.txt
+    TZ=UTC zip -q -X "$staging/raftbank_${version}_windows_amd64.zip" raftbank.exe licences.txt
+  )
 }
 
 build_deb() {

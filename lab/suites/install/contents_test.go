@@ -20,6 +20,12 @@ func checkPlatforms(u user) {
 		systems = []string{"linux"}
 		architectures = []string{runtime.GOARCH}
 	}
+	if !*native {
+		dir := u.t.TempDir()
+		u.run(dir, `python3 -m zipfile --extract "$RELEASE_DIR/raftbank_$VERSION"_windows_amd64.zip .`)
+		u.run(dir, "grep -q 'contains go.etcd.io/raft' licences.txt")
+		wantPlatform(u, filepath.Join(dir, "raftbank.exe"), "windows", "amd64")
+	}
 	for _, arch := range architectures {
 		for _, system := range systems {
 			dir := u.t.TempDir()
