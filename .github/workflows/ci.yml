@@ -62,6 +62,26 @@ jobs:
           restore-keys: ci-${{ matrix.name }}-${{ hashFiles('go.sum') }}-
       - run: .ci/run --allow-skips tools ${{ matrix.stages }} untouched
 
+  laptops:
+    name: ${{ matrix.os }}
+    strategy:
+      fail-fast: false
+      matrix:
+        os: [windows-2025, macos-15]
+    runs-on: ${{ matrix.os }}
+    timeout-minutes: 45
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - uses: actions/setup-go@v6
+        with:
+          go-version: "1.26"
+          check-latest: true
+      - run: go run ./cmd/raftbank demo
+      - run: go test -short ./...
+      - run: go test -tags laptop -timeout 20m ./lab/suites/laptop
+
   vulnerabilities:
     runs-on: ubuntu-24.04
     timeout-minutes: 15
