@@ -14,6 +14,7 @@ import (
 	"raftbank/internal/client/session"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
+	"raftbank/internal/text/cmdline"
 )
 
 // Books gives access to the company's books: its own accounts, the period lock and the reports.
@@ -302,14 +303,14 @@ func updateError(err error, e ledger.ChartEntry, c *ledger.Chart) error {
 	case errors.Is(err, chart.ErrNeverRefundable):
 		return badBooks("%s cannot be refundable: %s", e.Text, WhyNotRefundable)
 	case errors.Is(err, chart.ErrNoRefund):
-		return overtakenIf(true, refused(ReasonOtherSettings, "account %s already exists and is not refundable. To change it: raftbank account set %s --refundable true", e.Text, e.Text))
+		return overtakenIf(true, refused(ReasonOtherSettings, "account %s already exists and is not refundable. To change it: raftbank account set %s --refundable true", e.Text, cmdline.Word(e.Text)))
 	case errors.Is(err, chart.ErrNoAccount):
 		return noCompanyAccount(e.Text, c)
 	case errors.Is(err, chart.ErrOtherType):
 		openedSo := slices.ContainsFunc(c.Entries, func(old ledger.ChartEntry) bool {
 			return old.Kind == ledger.ChartOpen && old.Text == e.Text && old.Type == e.Type
 		})
-		return overtakenIf(openedSo, refused(ReasonOtherSettings, "account %s already exists with the type %s. To change it: raftbank account set %s --type %s", e.Text, c.Named(e.Text).Type, e.Text, e.Type))
+		return overtakenIf(openedSo, refused(ReasonOtherSettings, "account %s already exists with the type %s. To change it: raftbank account set %s --type %s", e.Text, c.Named(e.Text).Type, cmdline.Word(e.Text), e.Type))
 	case errors.Is(err, chart.ErrZoneFixed):
 		return refused(ReasonOtherSettings, "the bank's time zone is %s. It can be set only once, and only before the first close", chart.ZoneOf(c))
 	case errors.Is(err, chart.ErrReopened):

@@ -15,6 +15,7 @@ import (
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/txn"
 	"raftbank/internal/serverapi/query"
+	"raftbank/internal/text/cmdline"
 )
 
 // chartMaxAge is how long payments use a cached chart. A restored bank can give a company account's
@@ -177,7 +178,7 @@ func noCompanyAccount(name string, c *ledger.Chart) error {
 	const listed = 12
 	e := &Error{Code: CodeRefused, Reason: ReasonNoAccount, Phase: "route"}
 	if shard.IsBankName(name) {
-		e.Hint = "open it: raftbank account open " + name + " --type TYPE"
+		e.Hint = "open it: raftbank account open " + cmdline.Word(name) + " --type TYPE"
 	}
 	if c.Named(name) != nil {
 		e.Message = fmt.Sprintf("company account %s does not exist yet: its opening is still running, or was interrupted and must be repeated", name)

@@ -16,6 +16,7 @@ import (
 	"raftbank/internal/frontend/cli/output"
 	"raftbank/internal/frontend/lists"
 	"raftbank/internal/frontend/report"
+	"raftbank/internal/text/cmdline"
 	"raftbank/internal/text/safetext"
 )
 
@@ -91,7 +92,7 @@ func (a *App) listAccountChanges(ctx context.Context, word string, q client.Chan
 		}
 		e.endTable()
 		if v.Next != "" && !a.Format.IsJSON() && e.err == nil {
-			a.notef("next page: %s", a.command("account changes %s%s --after %s", word, given, v.Next))
+			a.notef("next page: %s", a.command("account changes %s%s --after %s", cmdline.Word(word), given, v.Next))
 		}
 		return nil
 	})

@@ -21,8 +21,8 @@ import (
 	"raftbank/internal/frontend/cli/precheck"
 	"raftbank/internal/frontend/payfile"
 	"raftbank/internal/frontend/report"
+	"raftbank/internal/text/cmdline"
 	"raftbank/internal/text/human"
-	"raftbank/internal/text/safetext"
 )
 
 // importedAtOnce is how many lines of a file are imported together.
@@ -181,7 +181,8 @@ func (a *App) importError(err error) error {
 	text := func(x client.Account) string { return map[bool]string{true: name, false: "@world"}[x == e.Account] }
 	money := func(n client.Amount) string { return a.money(n.String(), code) }
 	return exit.Errorf(client.CodeRefused, "line %d: %s", e.Line, e.Refusal.WhyIn(text, money)).
-		Hint("remove the line and run the import again. Then fix the account and pay in its balance manually: raftbank transfer %s %s %s", text(t.From), text(t.To), a.decimals(e.Amount.String(), code))
+		Hint("remove the line and run the import again. Then fix the account and pay in its balance manually: raftbank transfer %s %s %s",
+			cmdline.Word(text(t.From)), cmdline.Word(text(t.To)), a.decimals(e.Amount.String(), code))
 }
 
 // correctionAdvice says how to replace a balance that was imported earlier with the balance that
@@ -191,7 +192,7 @@ func correctionAdvice(a *App, e *bank.ImportError) string {
 		return "Run the command again to see how to correct it"
 	}
 	key, code := e.Refusal.Transfer.ID, e.Opening.Currency
-	from, to := "@world", safetext.ShellWord(e.Opening.Name)
+	from, to := `"@world"`, cmdline.Word(e.Opening.Name)
 	if e.Owes {
 		from, to = to, from
 	}
@@ -222,7 +223,7 @@ func (a *App) bookLine(x payfile.Account) (l bookLine, err error) {
 		l.Type = typeWords[x.Type]
 		if l.Type == "" {
 			return l, fmt.Errorf("company account %s does not exist; write asset, liability, equity, revenue or expense in a column named type, or open it first: %s",
-				o.Name, a.command("account open %s --type TYPE", o.Name))
+				o.Name, a.command("account open %s --type TYPE", cmdline.Word(o.Name)))
 		}
 	} else if number, ok := precheck.Integer(o.Name); ok {
 		if l.Account, ok = precheck.Account(a.Topology, number); !ok || l.Account.Opened() {

@@ -12,6 +12,7 @@ import (
 	"raftbank/internal/frontend/cli/payrun"
 	"raftbank/internal/frontend/payfile"
 	"raftbank/internal/frontend/report"
+	"raftbank/internal/text/cmdline"
 	"raftbank/internal/text/human"
 )
 
@@ -164,7 +165,7 @@ func (k *importCheck) checkCompany(ctx context.Context, l *bank.ImportLine, x *p
 		account, _ := chart.Named(x.Name)
 		t = account.Type
 		if stated := typeWords[x.Type]; stated != "" && stated != t {
-			k.company.Add(x.Line, fmt.Sprintf("%s exists and keeps its type. To change it, run: raftbank account set %[1]s --type %s", x.Name, stated))
+			k.company.Add(x.Line, fmt.Sprintf("%s exists and keeps its type. To change it, run: raftbank account set %s --type %s", x.Name, cmdline.Word(x.Name), stated))
 		}
 	}
 	switch {

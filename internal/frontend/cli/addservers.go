@@ -17,7 +17,7 @@ import (
 	"raftbank/internal/frontend/cli/deploy"
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/frontend/report"
-	"raftbank/internal/text/safetext"
+	"raftbank/internal/text/cmdline"
 )
 
 func newAddServersCmd(a *App) *cobra.Command {
@@ -195,6 +195,6 @@ func addInstructions(bank *shard.Topology, v report.AddedServers) string {
 			"Then start the new servers, and restart the others together. The bank is unavailable while they are stopped:\n")
 	}
 	fmt.Fprintf(&b, "  %s\n\nReplace all other copies of the file, and restart every program that connects to the servers. Then run:\n"+
-		"  raftbank add-servers finish --config %s\n", strings.Join(v.Commands, "\n  "), safetext.ShellWord(v.Config))
-	return b.String()
+		"  raftbank add-servers finish --config %s\n", strings.Join(v.Commands, "\n  "), cmdline.Word(v.Config))
+	return cmdline.Local.Explain(b.String())
 }

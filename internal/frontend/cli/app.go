@@ -18,6 +18,7 @@ import (
 	"raftbank/internal/frontend/cli/shell"
 	"raftbank/internal/frontend/httpapi"
 	"raftbank/internal/support/missingnames"
+	"raftbank/internal/text/cmdline"
 )
 
 // App carries what the commands of one process share. The shell and the demo run the same commands
@@ -134,7 +135,7 @@ func (a *App) notef(format string, args ...any) {
 // tellf writes a message to Err, even with --quiet. Use it for what the user must not miss, such as
 // a payment that was not made.
 func (a *App) tellf(format string, args ...any) {
-	_, _ = fmt.Fprintln(a.Err, a.localCommands(fmt.Sprintf(format, args...)))
+	_, _ = fmt.Fprintln(a.Err, cmdline.Local.Explain(a.localCommands(fmt.Sprintf(format, args...))))
 }
 
 // progress overwrites the terminal's progress line with text; "" clears the line. It prints nothing

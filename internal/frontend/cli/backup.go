@@ -17,8 +17,8 @@ import (
 	"raftbank/internal/frontend/report"
 	"raftbank/internal/storage/backup"
 	"raftbank/internal/storage/restore"
+	"raftbank/internal/text/cmdline"
 	"raftbank/internal/text/human"
-	"raftbank/internal/text/safetext"
 )
 
 func newBackupCmd(a *App) *cobra.Command {
@@ -130,14 +130,14 @@ func pointsError(store backup.Store, err error) error {
 	case errors.As(err, new(*backup.DamagedPoint)):
 		return exit.Errorf(client.CodeViolation, "%v", err)
 	case errors.Is(err, backup.ErrNone):
-		return exit.Usagef("%v", err).Hint("to create one, run: raftbank backup %s", safetext.ShellWord(store.String()))
+		return exit.Usagef("%v", err).Hint("to create one, run: raftbank backup %s", cmdline.Word(store.String()))
 	}
 	return exit.Errorf(client.CodeInternal, "%v", err)
 }
 
 // earlierBackupHint returns the advice for a backup that cannot be used.
 func earlierBackupHint(dir string) string {
-	return fmt.Sprintf("try an earlier backup with --point; to list the backups, run: raftbank backup list %s", safetext.ShellWord(dir))
+	return fmt.Sprintf("try an earlier backup with --point; to list the backups, run: raftbank backup list %s", cmdline.Word(dir))
 }
 
 func (a *App) listBackups(ctx context.Context, store backup.Store) error {

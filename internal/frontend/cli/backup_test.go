@@ -98,7 +98,7 @@ func TestBackup(t *testing.T) {
 		t.Fatal(err)
 	}
 	run(2, "contains no backup that matches 1999", "restore", backups, "--point", "1999", "--to", restored)
-	run(0, "or start the servers one by one: raftbank server 1 --config", "restore", backups, "--config", configFile, "--point", first, "--to", restored, "-o", "table")
+	run(0, "Or start the servers one by one: raftbank server 1 --config", "restore", backups, "--config", configFile, "--point", first, "--to", restored, "-o", "table")
 	run(2, "is not empty", "restore", backups, "--to", restored)
 	run(2, "--bank applies only to data directories", "restore", backups, "--bank", "ff", "--to", again)
 	run(1, "not a directory", "restore", backups, "--to", configFile) // the target is a file, which must not be removed

@@ -10,6 +10,7 @@ import (
 	"raftbank/client"
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/storage/backup"
+	"raftbank/internal/text/cmdline"
 	"raftbank/internal/text/safetext"
 )
 
@@ -77,7 +78,7 @@ func newestPoint(store backup.Store, points []backup.Point) (*backup.Point, erro
 }
 
 func listBackupsHint(store backup.Store) string {
-	return "to list the backups, run: raftbank backup list " + safetext.ShellWord(store.String())
+	return "to list the backups, run: raftbank backup list " + cmdline.Word(store.String())
 }
 
 // selectsPoint reports whether the value of --point selects a backup. The value is a prefix of the

@@ -114,7 +114,7 @@ func TestCompanyAccountsAndPeriods(t *testing.T) {
 	c := booksBank(t)
 	runBooksSteps(t, c, []booksStep{
 		{"account open @vat --type liability", exit.OK, ""},
-		{"account open @vat --type asset", exit.Refused, "raftbank account set @vat --type asset"},
+		{"account open @vat --type asset", exit.Refused, `raftbank account set "@vat" --type asset`},
 		{"account open @new", exit.Usage, "--type is required"},
 		{"account open @new --type asset --currency EUR", exit.Usage, "--currency does not apply"},
 		{"account open @new --type debt", exit.Usage, "invalid account type"},
@@ -124,7 +124,7 @@ func TestCompanyAccountsAndPeriods(t *testing.T) {
 		{"account set @rent --type equity", exit.OK, ""},
 		{"account show @rent -o table", exit.OK, "type equity"},
 		{"account show @new", exit.Refused, "does not exist"},
-		{"account import " + newFile(t, "new.csv", "name,currency,balance\n@new,EUR,5\n"), exit.Usage, "raftbank account open @new --type TYPE"},
+		{"account import " + newFile(t, "new.csv", "name,currency,balance\n@new,EUR,5\n"), exit.Usage, `raftbank account open "@new" --type TYPE`},
 		{"account import " + newFile(t, "vat.csv", "name,currency,balance\n@vat,USD,5\n"), exit.OK, ""},
 		{"balance @vat -o csv", exit.OK, "@vat,EUR,19.00 @vat,USD,5.00"},
 		{"history @vat", exit.Usage, "choose one of EUR, USD with --currency"},

@@ -10,7 +10,7 @@ import (
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/frontend/cli/output"
 	"raftbank/internal/frontend/report"
-	"raftbank/internal/text/safetext"
+	"raftbank/internal/text/cmdline"
 )
 
 // reportFlags are the flags of the company's reports.
@@ -212,7 +212,7 @@ func (b booksCommands) group(ctx context.Context, args []string, f *reportFlags)
 				}
 			}
 		}
-		b.endList(e, v.Next, "group "+safetext.ShellWord(args[0]), f)
+		b.endList(e, v.Next, "group "+cmdline.Word(args[0]), f)
 		return nil
 	})
 }

@@ -17,6 +17,7 @@ import (
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/frontend/cli/output"
 	"raftbank/internal/frontend/report"
+	"raftbank/internal/text/cmdline"
 )
 
 // accountTypes are the values of --type.
@@ -100,7 +101,7 @@ func (k companyAccounts) set(books bank.Books, ctx context.Context, name string,
 	default:
 		k.app.tellf("warning: reports and journals that end by %s keep the type that %s had at their close. Those that end later show all its payments as %s, "+
 			"also the closed ones, which can change the retained earnings that they bring forward. To change only the future, use a new account and run: %s",
-			chart.ClosedThrough, name, t, k.app.command("account set %s --type %s", name, old.Type))
+			chart.ClosedThrough, name, t, k.app.command("account set %s --type %s", cmdline.Word(name), old.Type))
 	}
 	return account, err
 }
@@ -116,7 +117,7 @@ func (k companyAccounts) show(ctx context.Context, name string) error {
 	})
 	account.Name = name
 	if err = k.print(account, err); err == nil && k.app.Format == output.Table {
-		k.app.notef("to see its balance, run: raftbank balance %s", name)
+		k.app.notef("to see its balance, run: raftbank balance %s", cmdline.Word(name))
 	}
 	return err
 }

@@ -11,7 +11,7 @@ import (
 func (b reversalBank) advice(code int, line string) (commands []string) {
 	b.Helper()
 	got, out := runLine(b.T, b.c, line)
-	for _, match := range regexp.MustCompile(`[:;] raftbank ([^;"\n]+)`).FindAllStringSubmatch(out, -1) {
+	for _, match := range regexp.MustCompile(`[:;] raftbank ((?:[^;"\n]|"@[\w:]+")+)`).FindAllStringSubmatch(out, -1) {
 		commands = append(commands, match[1])
 	}
 	if got != code || commands == nil {
@@ -89,7 +89,7 @@ func TestImportSaysHowToCorrectABalance(t *testing.T) {
 func TestChangeOfTypeExplainsClosedPeriods(t *testing.T) {
 	b := reversalBank{t, booksBank(t)}
 	b.want(exit.OK, "books close 2025-12-31")
-	b.want(exit.OK, "account set @rent --type asset", "end by 2025-12-31", "retained earnings", "account set @rent --type expense")
+	b.want(exit.OK, "account set @rent --type asset", "end by 2025-12-31", "retained earnings", `account set "@rent" --type expense`)
 	b.want(exit.OK, "books journal --to 2025-12-31 -o hledger", "expenses:rent")
 	b.want(exit.OK, "books journal -o hledger", "assets:rent")
 }

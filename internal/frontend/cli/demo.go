@@ -16,6 +16,7 @@ import (
 	"raftbank/internal/frontend/cli/sandbox"
 	"raftbank/internal/frontend/cli/scenes"
 	"raftbank/internal/support/freeport"
+	"raftbank/internal/text/cmdline"
 	"raftbank/internal/text/human"
 )
 
@@ -142,8 +143,9 @@ func announceDemo(d *demo.Demo, args demoArgs, console string) {
 		fate = "kept"
 	}
 	_, _ = fmt.Fprintf(d.Out, "%s: 3 clusters of 3 servers. %s accounts hold 10 each\n"+
-		"web console: %s\nRaft and two-phase commit, step by step: %s/#/consensus\ndata in %s, %s. For other terminals:\n  export RAFTBANK_CONFIG=%s\n",
-		d.Bold("raftbank "+version+" demo"), human.Count(args.Accounts), console, console, d.Bank.Dir, fate, d.Bank.ConfigPath)
+		"web console: %s\nRaft and two-phase commit, step by step: %s/#/consensus\ndata in %s, %s. For other terminals:\n%s",
+		d.Bold("raftbank "+version+" demo"), human.Count(args.Accounts), console, console, d.Bank.Dir, fate,
+		cmdline.Local.Export(cmdline.Variable{Name: envName("config"), Value: d.Bank.ConfigPath}))
 }
 
 // demoVerdict returns an error if a check of the tour failed. With a JSON format it prints the report.

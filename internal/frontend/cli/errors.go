@@ -7,6 +7,7 @@ import (
 	"raftbank/client"
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/frontend/cli/shell"
+	"raftbank/internal/text/cmdline"
 	"raftbank/internal/text/excerpt"
 	"raftbank/internal/text/safetext"
 )
@@ -41,7 +42,7 @@ func (a *App) report(err error) int {
 	if !a.InShell {
 		line = "raftbank: " + line
 	}
-	_, _ = fmt.Fprintln(a.Err, safetext.EscapeLines(line))
+	_, _ = fmt.Fprintln(a.Err, safetext.EscapeLines(cmdline.Local.Explain(line)))
 	return e.Code
 }
 
@@ -82,7 +83,7 @@ func (a *App) configFlag(text string) string {
 	if a.ConfigPath == "" || a.ConfigPath == a.Getenv(envName("config")) || strings.Contains(text, "--config") {
 		return ""
 	}
-	return "--config " + safetext.ShellWord(a.ConfigPath) + " "
+	return "--config " + cmdline.Word(a.ConfigPath) + " "
 }
 
 // command formats a suggested command, with the same adjustments as localCommands.

@@ -8,7 +8,7 @@ import (
 
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/frontend/cli/payrun"
-	"raftbank/internal/text/safetext"
+	"raftbank/internal/text/cmdline"
 )
 
 // batchName returns the name of the batch that the flags select.
@@ -41,12 +41,12 @@ func (r *fileRun) Command(batch string) string {
 
 // AgainCommand returns the command that pays the same file as a new batch.
 func (r *fileRun) AgainCommand() string {
-	return r.app.command("file-transfer %s --again%s", safetext.ShellWord(r.args.File), r.flags())
+	return r.app.command("file-transfer %s --again%s", cmdline.Word(r.args.File), r.flags())
 }
 
 // words returns the file's name and the flags with which it is run again under a batch's name.
 func (r *fileRun) words(batch string) string {
-	return fmt.Sprintf("%s --batch %s%s", safetext.ShellWord(r.args.File), safetext.ShellWord(batch), r.flags())
+	return fmt.Sprintf("%s --batch %s%s", cmdline.Word(r.args.File), cmdline.Word(batch), r.flags())
 }
 
 // flags returns the flags that another run of the file must repeat.
@@ -72,7 +72,7 @@ func (r *fileRun) RejectedCommand() string {
 	name := r.args.Rejected
 	extension := filepath.Ext(name)
 	next := filepath.Join(filepath.Dir(name), payrun.NextAttempt(strings.TrimSuffix(filepath.Base(name), extension))+extension)
-	return r.app.command("file-transfer %s --batch %s%s%s", safetext.ShellWord(name), safetext.ShellWord(payrun.NextAttempt(r.v.Batch)),
+	return r.app.command("file-transfer %s --batch %s%s%s", cmdline.Word(name), cmdline.Word(payrun.NextAttempt(r.v.Batch)),
 		r.args.safeguards(), r.outcomeFlags(next))
 }
 
@@ -88,7 +88,7 @@ func (r *fileRun) outcomeFlags(rejected string) (line string) {
 	name, extension := rejected, filepath.Ext(rejected)
 	for n := 2; ; n++ {
 		if _, err := os.Lstat(name); err != nil {
-			return line + " --rejected " + safetext.ShellWord(name)
+			return line + " --rejected " + cmdline.Word(name)
 		}
 		name = fmt.Sprintf("%s_%d%s", strings.TrimSuffix(rejected, extension), n, extension)
 	}
@@ -106,7 +106,7 @@ func (a *App) ownName(file string) (string, error) {
 			what = "standard input"
 		}
 		return "", exit.Usagef("%s has no file name, so a repeated run could not be detected; nothing was sent", what).
-			Hint("give the batch a name: raftbank file-transfer %s --batch NAME", safetext.ShellWord(file))
+			Hint("give the batch a name: raftbank file-transfer %s --batch NAME", cmdline.Word(file))
 	}
 	if target, err := filepath.EvalSymlinks(path); err == nil {
 		path = target

@@ -12,8 +12,8 @@ import (
 	"raftbank/internal/frontend/cli/output"
 	"raftbank/internal/frontend/cli/payrun"
 	"raftbank/internal/frontend/report"
+	"raftbank/internal/text/cmdline"
 	"raftbank/internal/text/human"
-	"raftbank/internal/text/safetext"
 )
 
 // refusedNamed is how many refused lines are listed on stderr.
@@ -122,9 +122,10 @@ func (r *fileRun) text(w io.Writer) {
 	switch {
 	case r.result.Refused == 0:
 	case r.args.Rejected != "":
-		_, _ = fmt.Fprintf(w, "  Wrote %s to %s. Fix that file, then run:\n  %s\n", human.Plural(r.result.Refused, "refused line"), r.args.Rejected, r.RejectedCommand())
+		_, _ = fmt.Fprintf(w, "  Wrote %s to %s. Fix that file, then run:\n  %s\n", human.Plural(r.result.Refused, "refused line"), r.args.Rejected,
+			cmdline.Local.Explain(r.RejectedCommand()))
 	default:
-		command := r.app.command("file-transfer %s%s", safetext.ShellWord(r.args.File), r.flags())
+		command := r.app.command("file-transfer %s%s", cmdline.Word(r.args.File), r.flags())
 		if r.args.Batch != "" || r.args.Again || r.args.GlobalIDs {
 			command = r.resumeCommand()
 		}
@@ -132,7 +133,7 @@ func (r *fileRun) text(w io.Writer) {
 		if more := r.result.Refused - len(rows); more > 0 {
 			what = "and " + human.Count(more) + " more; to write them all to a file"
 		}
-		_, _ = fmt.Fprintf(w, "  ... %s: %s --rejected FILE\n", what, command)
+		_, _ = fmt.Fprintf(w, "  ... %s: %s\n", what, cmdline.Local.Explain(command+" --rejected FILE"))
 	}
 }
 

@@ -11,7 +11,7 @@ func TestUnknownCommandsGetSuggestions(t *testing.T) {
 	for line, want := range map[string]string{
 		"pay":                "transfer FROM TO AMOUNT",
 		"pay a b 5 --id one": "transfer FROM TO AMOUNT",
-		"Deposit a 5":        "transfer @world ACCOUNT AMOUNT",
+		"Deposit a 5":        `transfer "@world" ACCOUNT AMOUNT`,
 		"statement a":        "history ACCOUNT",
 		"trial-balance":      "books trial-balance",
 		"import":             "file-transfer FILE, or raftbank account import",

@@ -15,6 +15,7 @@ import (
 	"raftbank/internal/frontend/cli/output"
 	"raftbank/internal/frontend/lists"
 	"raftbank/internal/frontend/report"
+	"raftbank/internal/text/cmdline"
 	"raftbank/internal/text/human"
 	"raftbank/internal/text/safetext"
 )
@@ -69,9 +70,9 @@ func (a *App) runGetTransfer(ctx context.Context, word string) error {
 	case hold != "":
 		err = holdInstead(word, hold)
 	case v.Outcome == client.NotFound:
-		hint := "to make sure that it is never applied, run: raftbank cancel " + typed
+		hint := "to make sure that it is never applied, run: raftbank cancel " + cmdline.Word(typed)
 		if v.SentID != "" { // it may be a part of an id, or a word of a reference
-			hint = "to search ids, references and metadata, run: raftbank find " + typed + "; " + hint
+			hint = "to search ids, references and metadata, run: raftbank find " + cmdline.Word(typed) + "; " + hint
 		}
 		err = exit.Errorf(client.CodeRefused, "no cluster knows transfer %s, but it may still arrive", typed).Hint("%s", hint)
 	}
@@ -174,6 +175,6 @@ func (a *App) recordTable(w io.Writer, v transferRecord) {
 		a.notef("%s did not answer", serversText(down))
 	}
 	if v.Outcome == client.Undecided {
-		a.notef("the transfer is not finished yet; to settle it, run: %s", a.command("resolve %s", cmp.Or(v.SentID, v.ID)))
+		a.notef("the transfer is not finished yet; to settle it, run: %s", a.command("resolve %s", cmdline.Word(cmp.Or(v.SentID, v.ID))))
 	}
 }

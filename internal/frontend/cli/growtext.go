@@ -14,8 +14,8 @@ import (
 	"raftbank/internal/frontend/cli/output"
 	"raftbank/internal/frontend/report"
 	"raftbank/internal/serverapi"
+	"raftbank/internal/text/cmdline"
 	"raftbank/internal/text/human"
-	"raftbank/internal/text/safetext"
 )
 
 // capacityText lists the clusters, with the measurements that help to choose which cluster to
@@ -93,13 +93,13 @@ func (r *growRun) preparedText(w io.Writer, n deploy.NewServers) {
 	}
 	next := fmt.Sprintf("grow %s", n.Split.Parent)
 	if r.args.Out != "" {
-		next += " --config " + safetext.ShellWord(n.Config)
+		next += " --config " + cmdline.Word(n.Config)
 	}
 	state := "The bank is unchanged so far. To split"
 	if r.open != nil {
 		state = "This split is already planned, and happens when they have caught up. To follow it"
 	}
-	_, _ = fmt.Fprintf(w, "%s%s, run: %s\n", text, state, r.app.command("%s", next))
+	_, _ = fmt.Fprintf(w, "%s%s, run: %s\n", text, state, cmdline.Local.Explain(r.app.command("%s", next)))
 }
 
 // tellInstructions says how to start the new servers, unless they are already listening or a

@@ -15,8 +15,8 @@ import (
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/frontend/cli/output"
 	"raftbank/internal/frontend/lists"
+	"raftbank/internal/text/cmdline"
 	"raftbank/internal/text/human"
-	"raftbank/internal/text/safetext"
 )
 
 func newHistoryCmd(a *App) *cobra.Command {
@@ -89,7 +89,7 @@ func givenFlags(cmd *cobra.Command, names ...string) (given string) {
 		if f := cmd.Flag(name); f != nil && f.Changed {
 			given += " --" + name
 			if f.NoOptDefVal == "" {
-				given += " " + safetext.ShellWord(f.Value.String())
+				given += " " + cmdline.Word(f.Value.String())
 			}
 		}
 	}
@@ -116,10 +116,11 @@ func (a *App) runHistory(ctx context.Context, word string, o client.HistoryOptio
 			return exit.Usagef("%s with --currency", exit.From(err).Err.Message)
 		}
 		if end := exit.From(err); end != nil && end.Code == exit.Unavailable && !e.begun && !o.Stale && o.Server == 0 && end.Err.Hint == "" && o.Effective == (client.Period{}) {
+			words := cmdline.Word(word)
 			if isCompanyName(word) {
-				word += " --cluster " + fmt.Sprint(cmp.Or(o.Cluster, end.Err.Shard, 1))
+				words += " --cluster " + fmt.Sprint(cmp.Or(o.Cluster, end.Err.Shard, 1))
 			}
-			return end.Hint("to read possibly stale data from a replica, run: raftbank history %s --stale", word)
+			return end.Hint("to read possibly stale data from a replica, run: raftbank history %s --stale", words)
 		}
 		e.endTable()
 		if a.Format == output.Table && v.OpeningBalance != "" && e.err == nil {
@@ -133,7 +134,7 @@ func (a *App) runHistory(ctx context.Context, word string, o client.HistoryOptio
 			a.notef(provisionalNote)
 		}
 		if e.begun && v.Next != "" && !a.Format.IsJSON() && e.err == nil {
-			a.notef("older lines: %s", a.command("history %s --cursor %s%s", word, v.Next, flags))
+			a.notef("older lines: %s", a.command("history %s --cursor %s%s", cmdline.Word(word), v.Next, flags))
 		}
 		return err
 	})

@@ -21,6 +21,7 @@ import (
 	"raftbank/internal/frontend/cli/output"
 	"raftbank/internal/frontend/lists"
 	"raftbank/internal/frontend/report"
+	"raftbank/internal/text/cmdline"
 )
 
 func newHoldCmd(a *App) *cobra.Command {
@@ -257,9 +258,9 @@ func (a *App) captureHold(ctx context.Context, args []string, o captureOptions) 
 	// An error at this point means that the capture committed, but releasing the remainder failed.
 	// The error's own code, unavailable, would tell the user that nothing was paid.
 	if err != nil {
-		which := args[0]
+		which := cmdline.Word(args[0])
 		if o.payer != "" {
-			which += " --from " + o.payer
+			which += " --from " + cmdline.Word(o.payer)
 		}
 		e := exit.Errorf(client.CodeUnknown, "the payment is committed, but the remainder may still be held: %v", err).
 			Hint("Do not pay again; run: raftbank hold release %s", which)

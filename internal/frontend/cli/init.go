@@ -18,7 +18,7 @@ import (
 	"raftbank/internal/frontend/report"
 	"raftbank/internal/server/daemon"
 	"raftbank/internal/storage/datadir"
-	"raftbank/internal/text/safetext"
+	"raftbank/internal/text/cmdline"
 	"raftbank/internal/text/wrap"
 )
 
@@ -117,11 +117,11 @@ func (a *App) runInit(i initArgs) (err error) {
 	var b strings.Builder
 	if v.Machines != nil {
 		deploy.Instructions(&b, a.Topology, &v, i.Out)
-		firstSteps(&b, v.KeyFile, filepath.Join(i.Out, "bank.toml"), "admin.token")
+		b.WriteString(firstSteps(cmdline.Local, v.KeyFile, filepath.Join(i.Out, "bank.toml"), "admin.token"))
 	} else {
 		a.keyText(&b, &v, i)
 	}
-	_, err = io.WriteString(a.Out, b.String())
+	_, err = io.WriteString(a.Out, cmdline.Local.Explain(b.String()))
 	if note != "" {
 		a.notef("\n%s", strings.TrimSpace(wrap.Text(note, wrap.Width)))
 	}
@@ -216,7 +216,7 @@ func (i initArgs) serverDir(id string) string {
 func (i initArgs) withFlags(line, config, dataDir string) string {
 	for _, f := range [][2]string{{"config", config}, {"data-dir", dataDir}, {"key-file", i.KeyFile}} {
 		if f[1] != "" {
-			line += " --" + f[0] + " " + safetext.ShellWord(f[1])
+			line += " --" + f[0] + " " + cmdline.Word(f[1])
 		}
 	}
 	return line
@@ -240,7 +240,7 @@ func (a *App) keyText(b *strings.Builder, v *report.Init, i initArgs) {
 	if keyFile == a.usualKeyFile() {
 		keyFile = ""
 	}
-	firstSteps(b, keyFile, a.ConfigPath, "admin.token")
+	b.WriteString(firstSteps(cmdline.Local, keyFile, a.ConfigPath, "admin.token"))
 	if a.ConfigPath == "" {
 		b.WriteString("\nThese servers are reachable only from this machine. For several machines: raftbank init --hosts NAME,NAME,NAME\n")
 	}
@@ -248,16 +248,22 @@ func (a *App) keyText(b *strings.Builder, v *report.Init, i initArgs) {
 
 // firstSteps explains how to create and use the first token. keyFile and config are "" for their
 // default locations.
-func firstSteps(b *strings.Builder, keyFile, config, token string) {
+func firstSteps(system cmdline.System, keyFile, config, token string) string {
+	text := "\nClients need a token. Create the first one on this machine:\n"
+	if system != cmdline.Windows {
+		text += "  umask 077\n"
+	}
+	text += "  raftbank token create admin --rights accounts,operate"
 	if keyFile != "" {
-		keyFile = " --key-file " + safetext.ShellWord(keyFile)
+		text += " --key-file " + system.Word(keyFile)
 	}
+	text += " > " + token + "\n"
+	var variables []cmdline.Variable
 	if config != "" {
-		config = "RAFTBANK_CONFIG=" + safetext.ShellWord(config) + " "
+		variables = append(variables, cmdline.Variable{Name: envName("config"), Value: config})
 	}
-	fmt.Fprintf(b, "\nClients need a token. Create the first one on this machine:\n  umask 077\n"+
-		"  raftbank token create admin --rights accounts,operate%s > %s\n"+
-		"  export %sRAFTBANK_TOKEN_FILE=%s\n  raftbank status --wait\n", keyFile, token, config, token)
+	variables = append(variables, cmdline.Variable{Name: envName("token-file"), Value: token})
+	return text + system.Export(variables...) + "  raftbank status --wait\n"
 }
 
 // keyFailure returns an error with the message text, and advice that fits the key file problem err.

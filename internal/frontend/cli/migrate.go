@@ -11,8 +11,8 @@ import (
 	"raftbank/internal/frontend/report"
 	"raftbank/internal/storage/legacy"
 	"raftbank/internal/storage/restore"
+	"raftbank/internal/text/cmdline"
 	"raftbank/internal/text/human"
-	"raftbank/internal/text/safetext"
 )
 
 // refuseOldData returns an error if a server's data directory must be migrated first, or belongs to an
@@ -29,9 +29,9 @@ func (a *App) refuseOldData(dataDir string) error {
 	if abs, err := filepath.Abs(bank); err == nil && strings.Trim(filepath.Base(bank), ".") == "" {
 		bank = abs
 	}
-	command := fmt.Sprintf("raftbank restore %s --to %s", safetext.ShellWord(bank), safetext.ShellWord(bank+"-migrated"))
+	command := fmt.Sprintf("raftbank restore %s --to %s", cmdline.Word(bank), cmdline.Word(bank+"-migrated"))
 	if a.ConfigPath != "" {
-		command += " --config " + safetext.ShellWord(a.ConfigPath)
+		command += " --config " + cmdline.Word(a.ConfigPath)
 	}
 	return exit.Usagef("data directory %s was written by raftbank 0.1 and must be migrated. It is intact: keep it", dataDir).
 		Hint("stop all servers, put their data directories in one place, and run: %s", command)

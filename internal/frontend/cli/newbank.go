@@ -24,7 +24,7 @@ func currencyRequired(t *shard.Topology) error {
 	if t.Empty() {
 		return err
 	}
-	return err.Hint("to use the unnamed currency of the founding accounts, pass --currency ''")
+	return err.Hint("to use the unnamed currency of the founding accounts, pass --currency=")
 }
 
 // isEmptyDir reports whether a directory is missing or has no entries.

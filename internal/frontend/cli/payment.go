@@ -20,8 +20,8 @@ import (
 	"raftbank/internal/frontend/report"
 	"raftbank/internal/serverapi/errcode"
 	"raftbank/internal/support/platform"
+	"raftbank/internal/text/cmdline"
 	"raftbank/internal/text/human"
-	"raftbank/internal/text/safetext"
 )
 
 // simple reports whether a transfer can be sent without any lookup: it has one part, between
@@ -203,7 +203,7 @@ func unsent(err error, id, look string) error {
 	}
 	e := exit.From(err)
 	e.Err.Message = attemptNotApplied(e.Err)
-	return e.Hint("if you used this id before, check its outcome: raftbank %s %s", look, safetext.ShellWord(id))
+	return e.Hint("if you used this id before, check its outcome: raftbank %s %s", look, cmdline.Word(id))
 }
 
 // attemptNotApplied returns the message for a user who chose the id. It covers only this attempt,
@@ -250,7 +250,7 @@ func (a *App) paymentOf(ctx context.Context, c backend, r client.Result, id stri
 		v.Error.Hint = "if you used this id before, check its outcome: raftbank resolve " + v.ID
 	}
 	if id != "" && t.Note.ID != "" && v.Error != nil { // show the user's text id instead of its key
-		v.Error.Hint = strings.ReplaceAll(v.Error.Hint, v.ID, t.Note.ID)
+		v.Error.Hint = strings.ReplaceAll(v.Error.Hint, v.ID, cmdline.Word(t.Note.ID))
 	}
 	return v
 }

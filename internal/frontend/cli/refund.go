@@ -15,6 +15,7 @@ import (
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/frontend/lists"
 	"raftbank/internal/frontend/report"
+	"raftbank/internal/text/cmdline"
 	"raftbank/internal/text/safetext"
 )
 
@@ -133,7 +134,7 @@ func (o *refundOptions) companyAdvice(a *App, payment string, r *client.Result) 
 	if strings.HasPrefix(payment, "-") {
 		payment = r.RefundOf.String()
 	}
-	words := []string{safetext.ShellWord(payment)}
+	words := []string{cmdline.Word(payment)}
 	// CompanyAmounts has an amount for every part of the payment, but NotRefunded lists only the
 	// parts that were left out. Pairing the non-zero amounts with those parts gives the right
 	// currency: either the payment has only one currency, or it is refunded whole, and then every
@@ -148,7 +149,7 @@ func (o *refundOptions) companyAdvice(a *App, payment string, r *client.Result) 
 		words = append(words, word)
 	}
 	if o.payer != "" {
-		words = append(words, "--from", safetext.ShellWord(o.payer))
+		words = append(words, "--from", cmdline.Word(o.payer))
 	}
 	return "To pay back only this refund's share of them, run: " +
 		a.command("refund %s --id %s:company%s", strings.Join(words, " "), r.Transfer.ID, termsWords(bank.Terms{EffectiveDate: o.terms.EffectiveDate}))

@@ -28,8 +28,8 @@ import (
 	"raftbank/internal/storage/backup"
 	"raftbank/internal/storage/legacy"
 	"raftbank/internal/storage/restore"
+	"raftbank/internal/text/cmdline"
 	"raftbank/internal/text/human"
-	"raftbank/internal/text/safetext"
 )
 
 // restoreArgs are the flags of restore.
@@ -227,7 +227,8 @@ func (a *App) makeBank(v report.Restored, notes newBankNotes, write func() (rest
 			fmt.Fprintf(&b, "\nOnly server %s was restored. Restore all others in the same way before you start any.\n", notes.single.Server)
 		case !r.Open:
 			a.restoredText(&b, r.Topology, v.To)
-			firstSteps(&b, filepath.Join(v.To, "bank.key"), filepath.Join(v.To, "bank.toml"), "restored.token") // the old bank may still need admin.token
+			const token = "restored.token" // the old bank may still need admin.token
+			b.WriteString(firstSteps(cmdline.Local, filepath.Join(v.To, "bank.key"), filepath.Join(v.To, "bank.toml"), token))
 			fmt.Fprintf(&b, "\nThe bank has a new key. From now on, use the files in %s instead of the old bank's.\n", v.To)
 		default:
 			a.restoredText(&b, r.Topology, v.To)
@@ -279,9 +280,12 @@ const takeOver = `systemctl stop "raftbank@*"; cd /var/lib && mkdir -p raftbank 
 func (a *App) restoredText(w io.Writer, t *shard.Topology, to string) {
 	if machines := deploy.Machines(t); !machines[0].Local() {
 		_, _ = fmt.Fprintln(w, "\nInstall raftbank on each machine. Then copy each machine's data to it with the commands below.\nThey stop the old bank and keep its data in /var/lib/raftbank.old:")
+		if cmdline.Local == cmdline.Windows {
+			_, _ = fmt.Fprintln(w, "Run them in a POSIX shell, such as Git Bash.")
+		}
 		_, _ = fmt.Fprintf(w, "  take='%s'\n", takeOver)
 		for _, m := range machines {
-			_, _ = fmt.Fprintf(w, "  tar c -C %s bank.key bank.toml %s | ssh root@%s \"$take\"\n", safetext.ShellWord(to), strings.Trim(fmt.Sprint(m.Servers), "[]"), m.Host)
+			_, _ = fmt.Fprintf(w, "  tar c -C %s bank.key bank.toml %s | ssh root@%s \"$take\"\n", cmdline.Unix.Word(filepath.ToSlash(to)), strings.Trim(fmt.Sprint(m.Servers), "[]"), m.Host)
 		}
 		_, _ = fmt.Fprintln(w, "\nThen start the servers:")
 		for _, m := range machines {
@@ -291,16 +295,17 @@ func (a *App) restoredText(w io.Writer, t *shard.Topology, to string) {
 	}
 	flag := ""
 	if config.Format(t) != config.Format(shard.DefaultTopology()) {
-		flag = " --config " + safetext.ShellWord(filepath.Join(to, "bank.toml"))
+		flag = " --config " + cmdline.Word(filepath.Join(to, "bank.toml"))
 	}
-	_, _ = fmt.Fprintf(w, "\nRun the whole bank with \"raftbank start --data-dir %s\", or start the servers one by one:\n", safetext.ShellWord(to))
+	text := "\nRun the whole bank:\n  raftbank start --data-dir " + cmdline.Word(to) + "\nOr start the servers one by one:\n"
 	for _, s := range t.Servers() {
 		line := "raftbank server " + s.ID.String() + flag
 		if to != defaultDataDir {
-			line += " --data-dir " + safetext.ShellWord(filepath.Join(to, s.ID.String()))
+			line += " --data-dir " + cmdline.Word(filepath.Join(to, s.ID.String()))
 		}
-		_, _ = fmt.Fprintln(w, "  "+line)
+		text += "  " + line + "\n"
 	}
+	_, _ = io.WriteString(w, cmdline.Local.Explain(text))
 }
 
 // dataDirs finds servers' data directories in paths. It searches two levels deep, to allow for a

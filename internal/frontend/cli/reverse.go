@@ -22,6 +22,7 @@ import (
 	"raftbank/internal/frontend/cli/output"
 	"raftbank/internal/frontend/cli/payrun"
 	"raftbank/internal/frontend/report"
+	"raftbank/internal/text/cmdline"
 	"raftbank/internal/text/human"
 	"raftbank/internal/text/safetext"
 )
@@ -104,7 +105,7 @@ func (r *fileReversal) Command(batch string) string {
 func noteWords(n client.Note) (line string) {
 	for _, f := range [][2]string{{"reference", n.Reference}, {"date", n.Date}} {
 		if f[1] != "" {
-			line += " --" + f[0] + " " + safetext.ShellWord(f[1])
+			line += " --" + f[0] + " " + cmdline.Word(f[1])
 		}
 	}
 	for _, key := range slices.Sorted(maps.Keys(n.Metadata)) {
@@ -112,7 +113,7 @@ func noteWords(n client.Note) (line string) {
 		if strings.Count(pair, "=") > 1 { // the flag then reads CSV
 			pair = `"` + strings.ReplaceAll(pair, `"`, `""`) + `"`
 		}
-		line += " --metadata " + safetext.ShellWord(pair)
+		line += " --metadata " + cmdline.Word(pair)
 	}
 	return line
 }

@@ -12,8 +12,8 @@ import (
 
 	"raftbank/internal/core/shard"
 	"raftbank/internal/frontend/cli/output"
+	"raftbank/internal/text/cmdline"
 	"raftbank/internal/text/human"
-	"raftbank/internal/text/safetext"
 )
 
 // startReport is what start prints in JSON once the bank is ready.
@@ -53,12 +53,13 @@ func (a *App) announce(s startArgs, access *bankAccess, servers int) (err error)
 		a.Format = output.Plain // the one JSON value is printed, so a later failure goes to stderr
 		return err
 	}
-	_, err = io.WriteString(a.Out, a.banner(&r, access))
+	_, err = io.WriteString(a.Out, a.banner(cmdline.Local, &r, access))
 	return err
 }
 
-// banner is the text form of a startReport, with commands that can be pasted into a shell.
-func (a *App) banner(r *startReport, access *bankAccess) string {
+// banner is the text form of a startReport, with commands that can be pasted into the shell
+// of a system.
+func (a *App) banner(system cmdline.System, r *startReport, access *bankAccess) string {
 	var b strings.Builder
 	line := func(format string, args ...any) { fmt.Fprintf(&b, format+"\n", args...) }
 	line("raftbank %s is ready at %s", version, r.URL)
@@ -68,17 +69,17 @@ func (a *App) banner(r *startReport, access *bankAccess) string {
 		state = "new"
 	}
 	line("  Data:     %s (%s bank, %s)", r.DataDir, state, human.Plural(r.servers, "server"))
-	curl, status := "curl ", "raftbank status"
+	curl, flags := "curl ", ""
 	if r.Config != "" {
-		status += " --config " + safetext.ShellWord(r.Config)
+		flags += " --config " + system.Word(r.Config)
 	}
 	if r.Pin != "" {
 		curl += "-k --pinnedpubkey '" + r.Pin + "' \\\n    "
 	}
 	if r.Protected {
-		file := safetext.ShellWord(cmp.Or(r.TokenFile, "my.token"))
+		file := system.Word(cmp.Or(r.TokenFile, "my.token"))
 		curl += "-H \"Authorization: Bearer $(cat " + file + ")\" \\\n    "
-		status += " --token-file " + file
+		flags += " --token-file " + file
 	}
 	switch {
 	case !r.Protected:
@@ -86,24 +87,60 @@ func (a *App) banner(r *startReport, access *bankAccess) string {
 	case r.TokenFile != "":
 		line("  Token:    %s (all rights, expires %s)", r.TokenFile, r.tokenUntil.Format(time.DateOnly))
 	default:
-		line("  Access:   requests need a token\n\nIf you have no token, create one:")
-		line("  (umask 077; raftbank token create me --rights accounts,operate \\\n    --key-file %s > my.token)", safetext.ShellWord(access.keyFile))
+		line("  Access:   requests need a token\n\nIf you have no token, create one:\n  %s", tokenCommand(system, access.keyFile))
 	}
-	if a.Topology.Empty() {
+	switch {
+	case system == cmdline.Windows:
+		commandExamples(&b, a.Topology, flags, access.isNew)
+	case a.Topology.Empty():
 		emptyExamples(&b, curl, r.URL, access.isNew)
-	} else {
+	default:
 		numberedExamples(&b, a.Topology, curl, r.URL, access.isNew)
 	}
-	line("Check the servers:\n  %s\n\nPress Ctrl-C to stop.", status)
-	return b.String()
+	line("Check the servers:\n  raftbank status%s", flags)
+	return system.Explain(b.String()) + "\nPress Ctrl-C to stop.\n"
+}
+
+// tokenCommand returns the command that writes a new token to my.token.
+func tokenCommand(system cmdline.System, keyFile string) string {
+	const create = "raftbank token create me --rights accounts,operate"
+	rest := "--key-file " + system.Word(keyFile) + " > my.token"
+	if system == cmdline.Windows {
+		return create + " " + rest
+	}
+	return "(umask 077; " + create + " \\\n    " + rest + ")"
+}
+
+// commandExamples writes the first steps as raftbank commands that end in flags. They replace the
+// requests on Windows, where cmd.exe and each version of PowerShell quote curl's JSON differently.
+func commandExamples(b *strings.Builder, t *shard.Topology, flags string, isNew bool) {
+	example := func(heading, command string) { fmt.Fprintf(b, "%s:\n  raftbank %s%s\n", heading, command, flags) }
+	b.WriteString("\n")
+	if t.Empty() {
+		if isNew {
+			example("Open an account", "account open ana:wallet --currency EUR")
+		}
+		example("List the accounts", "account list")
+		return
+	}
+	first := t.Clusters[0].Range.First
+	example("Read an account", "balance "+first.String())
+	if hasPlayMoney(t, isNew) {
+		example("Make a payment", fmt.Sprintf("transfer %s %s 1 --id first-payment", first, first+1))
+	}
+}
+
+// hasPlayMoney reports whether the banner may suggest a payment between the first two accounts. A
+// bank that is in use holds real money, so only a new one gets it.
+func hasPlayMoney(t *shard.Topology, isNew bool) bool {
+	return isNew && t.Clusters[0].Range.Len() > 1 && t.OpeningBalance > 0
 }
 
 // numberedExamples writes the first requests for a bank with founding accounts.
 func numberedExamples(b *strings.Builder, t *shard.Topology, curl, url string, isNew bool) {
 	accounts := t.Clusters[0].Range
 	fmt.Fprintf(b, "\nRead an account:\n  %s%s\n", curl, urlWord(url+"/v1/accounts/"+accounts.First.String()))
-	// A bank that is in use holds real money, so only a new one gets a sample payment.
-	if isNew && accounts.Len() > 1 && t.OpeningBalance > 0 {
+	if hasPlayMoney(t, isNew) {
 		fmt.Fprintf(b, "Make a payment:\n  %s-X PUT %s \\\n", curl, urlWord(url+"/v1/transfers/first-payment"))
 		b.WriteString(jsonHeader)
 		fmt.Fprintf(b, `    -d '{"parts":[{"from":"%s","to":"%s","amount":"1"}]}'`+"\n", accounts.First, accounts.First+1)

@@ -13,8 +13,8 @@ import (
 // aliases, because a guess must not move money.
 var synonyms = []struct{ words, command string }{
 	{"pay payment send move", "transfer FROM TO AMOUNT"},
-	{"deposit fund top-up topup credit", "transfer @world ACCOUNT AMOUNT"},
-	{"withdraw withdrawal payout debit", "transfer ACCOUNT @world AMOUNT"},
+	{"deposit fund top-up topup credit", `transfer "@world" ACCOUNT AMOUNT`},
+	{"withdraw withdrawal payout debit", `transfer ACCOUNT "@world" AMOUNT`},
 	{"statement statements transactions", "history ACCOUNT"},
 	{"search payments", "find"},
 	{"export", "find -o csv"},

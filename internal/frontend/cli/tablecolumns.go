@@ -11,8 +11,8 @@ import (
 	"raftbank/internal/frontend/cli/payrun"
 	"raftbank/internal/frontend/payfile"
 	"raftbank/internal/frontend/report"
+	"raftbank/internal/text/cmdline"
 	"raftbank/internal/text/human"
-	"raftbank/internal/text/safetext"
 )
 
 func columnName(c payfile.Column) string {
@@ -62,7 +62,7 @@ func columnsFlags(choices []string) string {
 		}
 	}
 	for i, list := range lists {
-		lists[i] = "--columns " + safetext.ShellWord(list)
+		lists[i] = "--columns " + cmdline.Word(list)
 	}
 	return strings.Join(lists, " ")
 }

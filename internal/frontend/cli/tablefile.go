@@ -17,8 +17,8 @@ import (
 	"raftbank/internal/frontend/cli/shell"
 	"raftbank/internal/frontend/payfile"
 	"raftbank/internal/frontend/report"
+	"raftbank/internal/text/cmdline"
 	"raftbank/internal/text/human"
-	"raftbank/internal/text/safetext"
 )
 
 // linesShown is how many invalid lines are listed on stderr.
@@ -57,11 +57,11 @@ func (t *tableArgs) flags() (line string) {
 		if strings.ContainsAny(c, `,"`) {
 			c = `"` + strings.ReplaceAll(c, `"`, `""`) + `"`
 		}
-		line += " --columns " + safetext.ShellWord(c)
+		line += " --columns " + cmdline.Word(c)
 	}
 	for _, f := range [][2]string{{"from", t.From}, {"sheet", t.Sheet}, {"decimal-mark", t.DecimalMark}, {"date-order", t.DateOrder}} {
 		if f[1] != "" {
-			line += " --" + f[0] + " " + safetext.ShellWord(f[1])
+			line += " --" + f[0] + " " + cmdline.Word(f[1])
 		}
 	}
 	return line + t.safeguards()

@@ -7,7 +7,7 @@ import (
 
 	"raftbank/client"
 	"raftbank/internal/bank"
-	"raftbank/internal/text/safetext"
+	"raftbank/internal/text/cmdline"
 )
 
 func effectiveDateFlag(f *pflag.FlagSet, date *string) {
@@ -30,7 +30,7 @@ func termsFlags(f *pflag.FlagSet, t *bank.Terms) {
 // termsWords formats terms as command-line flags, for a suggested command.
 func termsWords(t bank.Terms) (line string) {
 	if t.EffectiveDate != "" {
-		line += " --effective-date " + safetext.ShellWord(t.EffectiveDate)
+		line += " --effective-date " + cmdline.Word(t.EffectiveDate)
 	}
 	if t.Overdraw {
 		line += " --overdraw"

@@ -18,7 +18,7 @@ import (
 	"raftbank/internal/frontend/report"
 	"raftbank/internal/network/keys"
 	"raftbank/internal/server/daemon"
-	"raftbank/internal/text/safetext"
+	"raftbank/internal/text/cmdline"
 	"raftbank/internal/text/textenc"
 )
 
@@ -270,7 +270,7 @@ func (a *App) keyChangeText(w io.Writer, v *report.KeyChange, step daemon.KeySte
 		daemon.KeyDropped: "the old key is gone, and the tokens that it signed are no longer valid",
 	}[step]
 	_, _ = fmt.Fprintf(w, "Step %d of 3: %s.\nCopy %s to every machine, and restart the servers one by one.\n", step, did, v.KeyFile)
-	again := "raftbank key change --key-file " + safetext.ShellWord(v.KeyFile)
+	again := "raftbank key change --key-file " + cmdline.Word(v.KeyFile)
 	switch step {
 	case daemon.KeyAdded:
 		_, _ = fmt.Fprintln(w, "Then: "+again)

@@ -18,6 +18,7 @@ import (
 	"raftbank/internal/frontend/payfile"
 	"raftbank/internal/frontend/report"
 	"raftbank/internal/support/platform"
+	"raftbank/internal/text/cmdline"
 )
 
 // crashWait is how long the command waits for a crash point that comes after the outcome.
@@ -202,7 +203,7 @@ func newCancelCmd(a *App) *cobra.Command {
 					t.Error = &client.Error{Code: client.CodeRefused, Message: "too late to cancel: the transfer is committed", ID: t.ID}
 				case client.Unknown:
 					if !r.Unfit() {
-						t.Error.Hint = "cancel it again: raftbank cancel " + cmp.Or(t.SentID, t.ID)
+						t.Error.Hint = "cancel it again: raftbank cancel " + cmdline.Word(cmp.Or(t.SentID, t.ID))
 					}
 				}
 			})
@@ -233,7 +234,7 @@ func (a *App) settle(ctx context.Context, word string, do func(bank.Transfers, c
 		switch {
 		case r.Outcome != "" && r.Outcome != client.NotFound:
 			if t.SentID != "" && r.Outcome == client.Unknown && !r.Unfit() {
-				t.Error.Hint = "to find out, run: raftbank resolve " + t.SentID
+				t.Error.Hint = "to find out, run: raftbank resolve " + cmdline.Word(t.SentID)
 			}
 			if judge != nil {
 				judge(&t, &r)
@@ -242,7 +243,7 @@ func (a *App) settle(ctx context.Context, word string, do func(bank.Transfers, c
 				return a.printResolvedHold(t, r.Hold)
 			}
 			if hold != "" {
-				a.notef("a hold also has the id %s and is not affected; to release it, run: raftbank hold release %s", word, word)
+				a.notef("a hold also has the id %s and is not affected; to release it, run: raftbank hold release %s", word, cmdline.Word(word))
 			} else if _, text := client.ParseID(word); text != nil && r.Transfer.From == 0 && r.Outcome == client.Aborted {
 				a.notef("no transfer with the id %s was found. A transfer sent with an owner-restricted token has a different id: use the key shown in the statement", word)
 			}
@@ -255,7 +256,7 @@ func (a *App) settle(ctx context.Context, word string, do func(bank.Transfers, c
 	if errors.Is(err, client.ErrNotFound) {
 		typed := cmp.Or(t.SentID, t.ID)
 		e = exit.Errorf(client.CodeRefused, "no cluster knows transfer %s: it was never sent, or has not arrived", typed).
-			Hint("to make sure that it is never applied, run: raftbank cancel %s", typed)
+			Hint("to make sure that it is never applied, run: raftbank cancel %s", cmdline.Word(typed))
 	}
 	e.Err.ID = t.ID
 	if e.Code != exit.Usage && e.Code != exit.Refused {
@@ -266,7 +267,7 @@ func (a *App) settle(ctx context.Context, word string, do func(bank.Transfers, c
 
 // holdInstead returns the error for a hold's id that was given as a transfer's.
 func holdInstead(word, status string) *exit.Error {
-	return exit.Errorf(client.CodeRefused, "%s is the id of a hold, not of a transfer; the hold's status is %s", word, status).Hint("to see the hold, run: raftbank hold show %s", word)
+	return exit.Errorf(client.CodeRefused, "%s is the id of a hold, not of a transfer; the hold's status is %s", word, status).Hint("to see the hold, run: raftbank hold show %s", cmdline.Word(word))
 }
 
 // holdStatus detects a hold's text id that the user gave as a transfer's id. It returns the status

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"raftbank/internal/core/txn"
+	"raftbank/internal/text/cmdline"
 )
 
 var (
@@ -254,7 +255,7 @@ func FuzzCheck(f *testing.F) {
 func TestAdviceKeepsTheLimitsOfAToken(t *testing.T) {
 	for limits, token := range map[string]Token{
 		" --owner ana": {Rights: Transfer, Owner: "ana"},
-		` --pays-from kim:eur --up-to "20.00 EUR"`: {Rights: Read, PaysFrom: "kim:eur", UpTo: "20.00 EUR"},
+		` --pays-from "@world" --up-to ` + cmdline.Word("20.00 EUR"): {Rights: Read, PaysFrom: "@world", UpTo: "20.00 EUR"},
 	} {
 		token.Name, token.ID = "app", "01"
 		token.From, token.Until = now, now.Add(time.Hour)
@@ -266,7 +267,7 @@ func TestAdviceKeepsTheLimitsOfAToken(t *testing.T) {
 		}
 	}
 	forged := Token{Name: "-x", Owner: "a --rights accounts", PaysFrom: "$(x)", UpTo: `"`}
-	if got, want := forged.Command(), `raftbank token create NAME --rights RIGHTS --owner OWNER --pays-from ACCOUNT --up-to "AMOUNT"`; got != want {
+	if got, want := forged.Command(), `raftbank token create NAME --rights RIGHTS --owner OWNER --pays-from ACCOUNT --up-to AMOUNT`; got != want {
 		t.Errorf("got %s, want %s", got, want)
 	}
 }

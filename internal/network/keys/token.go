@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"raftbank/internal/core/txn"
+	"raftbank/internal/text/cmdline"
 	"raftbank/internal/text/textenc"
 )
 
@@ -289,17 +290,17 @@ func (t *Token) Command() string {
 	}
 	command := fmt.Sprintf("raftbank token create %s --rights %s", name, cmp.Or(t.Rights.String(), "RIGHTS"))
 	for _, limit := range []struct {
-		format, value, placeholder string
-		form                       *regexp.Regexp
+		flag, value, placeholder string
+		form                     *regexp.Regexp
 	}{
-		{" --owner %s", t.Owner, "OWNER", accountForm},
-		{" --pays-from %s", t.PaysFrom, "ACCOUNT", accountForm},
-		{" --up-to %q", t.UpTo, "AMOUNT", upToForm},
+		{" --owner ", t.Owner, "OWNER", accountForm},
+		{" --pays-from ", t.PaysFrom, "ACCOUNT", accountForm},
+		{" --up-to ", t.UpTo, "AMOUNT", upToForm},
 	} {
 		if limit.form.MatchString(limit.value) {
-			command += fmt.Sprintf(limit.format, limit.value)
+			command += limit.flag + cmdline.Word(limit.value)
 		} else if limit.value != "" {
-			command += fmt.Sprintf(limit.format, limit.placeholder)
+			command += limit.flag + limit.placeholder
 		}
 	}
 	return command

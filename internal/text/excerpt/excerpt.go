@@ -20,6 +20,10 @@ const ellipsis = "..."
 // object in base64.
 var token = regexp.MustCompile(`eyJ[\w-]{20,}\.[\w.-]*[\w-]`)
 
+// windowsPath matches the beginning of a quoted path in a suggested command, which counts as a word.
+// %q would have doubled the backslash.
+var windowsPath = regexp.MustCompile(`^"([A-Za-z]:|\.\.?)\\[^\\]`)
+
 // Message returns an error message in which access tokens are hidden, and long quoted strings and
 // long words are cut to about 100 bytes. The result has at most about 4 KiB, whatever the message
 // contains.
@@ -31,7 +35,7 @@ func Message(text string) string {
 	var out strings.Builder
 	for text != "" {
 		n := quotedLength(text)
-		if n > quotedBytes {
+		if n > quotedBytes && !windowsPath.MatchString(text) {
 			out.WriteString(strings.TrimRight(head(text, keptBytes), `\`) + ellipsis + `"`)
 			text = text[n:]
 			continue

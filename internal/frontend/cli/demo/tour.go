@@ -15,7 +15,7 @@ import (
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/frontend/cli/sandbox"
 	"raftbank/internal/frontend/cli/scenes"
-	"raftbank/internal/text/safetext"
+	"raftbank/internal/text/cmdline"
 )
 
 // Options describe what the demo runs on.
@@ -100,7 +100,7 @@ func (d *Demo) Tour(ctx context.Context) error {
 	d.heading("[3/7] A file of a thousand transfers")
 	own := transfersFile
 	if _, err := os.Stat(own); err == nil { // the current directory has another file with this name
-		own = safetext.ShellWord(filepath.Join(d.Bank.Dir, own))
+		own = cmdline.Word(filepath.Join(d.Bank.Dir, own))
 	}
 	d.run(ctx, "FileTransfer "+own+" --batch demo-"+d.Began.Format("150405"), exit.OK) // leaves the file's default batch to the user
 	d.heading("[4/7] kill -9 the leader of " + killedCluster.String() + " while transfers run")

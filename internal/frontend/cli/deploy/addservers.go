@@ -8,8 +8,8 @@ import (
 	"raftbank/internal/config"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/frontend/cli/exit"
+	"raftbank/internal/text/cmdline"
 	"raftbank/internal/text/human"
-	"raftbank/internal/text/safetext"
 )
 
 // AddRequest asks for more servers. It names the size to reach, so repeating it adds nothing.
@@ -138,10 +138,10 @@ func (a Addition) Commands(configFile, keyFile string) []string {
 	old := slices.DeleteFunc(a.Bank.Servers(), func(s shard.Server) bool { return slices.Contains(n.Split.Servers, s) })
 	var copies, stops, starts, clients []string
 	for _, m := range Machines(&shard.Topology{Clusters: []shard.Cluster{{Servers: old}}}) {
-		copies = append(copies, "scp "+safetext.ShellWord(configFile)+" "+m.remote("bank.toml"))
+		copies = append(copies, "scp "+cmdline.Word(configFile)+" "+m.remote("bank.toml"))
 		stops = append(stops, m.systemctl("stop"))
 		starts = append(starts, m.systemctl("start"))
-		clients = append(clients, fmt.Sprintf("ssh root@%s systemctl try-restart 'raftbank-*.service'", m.Host))
+		clients = append(clients, fmt.Sprintf("ssh root@%s systemctl try-restart %s", m.Host, cmdline.Word("raftbank-*.service")))
 	}
 	// The new machines come first, so that a problem with one shows while the bank is unchanged.
 	return slices.Concat(n.Commands(), copies, stops, starts, clients)

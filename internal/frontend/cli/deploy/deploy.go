@@ -19,8 +19,8 @@ import (
 	"raftbank/internal/frontend/report"
 	"raftbank/internal/server/daemon"
 	"raftbank/internal/storage/datadir"
+	"raftbank/internal/text/cmdline"
 	"raftbank/internal/text/human"
-	"raftbank/internal/text/safetext"
 )
 
 // units are the systemd units. They expect bank.toml and bank.key in /etc/raftbank.
@@ -66,7 +66,7 @@ func (m Machine) remote(file string) string {
 	if strings.Contains(host, ":") {
 		host = "[" + host + "]"
 	}
-	return safetext.ShellWord("root@" + host + ":/etc/raftbank/" + file)
+	return cmdline.Word("root@" + host + ":/etc/raftbank/" + file)
 }
 
 // Local reports whether the host is a loopback address.
@@ -212,16 +212,23 @@ func Instructions(b *strings.Builder, t *shard.Topology, v *report.Init, out str
 		return fmt.Sprintf("for i in %s; do raftbank server $i --config bank.toml --data-dir $i & done", strings.Trim(fmt.Sprint(m.Servers), "[]"))
 	}
 	machines := Machines(t)
+	if machines[0].Local() && cmdline.Local == cmdline.Windows {
+		b.WriteString("\nStart the servers, using one terminal for each:\n")
+		for _, s := range t.Servers() {
+			fmt.Fprintln(b, "  "+serverCommand(int(s.ID), filepath.Join(out, "bank.toml"), out))
+		}
+		return
+	}
 	if machines[0].Local() {
 		b.WriteString("\nStart the servers, using one terminal for each machine:\n")
 		for _, m := range machines {
-			fmt.Fprintf(b, "  cd %s; %s\n", safetext.ShellWord(out), start(m))
+			fmt.Fprintf(b, "  cd %s; %s\n", cmdline.Word(out), start(m))
 		}
 		return
 	}
 	b.WriteString("\nInstall raftbank on each machine, and copy these files there:\n")
 	for _, m := range machines {
-		fmt.Fprintf(b, "  scp %s/bank.* %s\n", safetext.ShellWord(out), m.remote(""))
+		fmt.Fprintf(b, "  scp %s %s\n", bankFiles(out), m.remote(""))
 	}
 	servers := t.Servers()
 	fmt.Fprintf(b, "\nThen start the servers, in any order. The machines must reach each other on ports %d to %d:\n",
@@ -231,4 +238,18 @@ func Instructions(b *strings.Builder, t *shard.Topology, v *report.Init, out str
 	}
 	fmt.Fprintf(b, "Without systemd, run this on %s in the directory with these files: %s\n", machines[0].Host, start(machines[0]))
 	b.WriteString("Without systemd, also set RAFTBANK_ALLOW_FOUNDING=false for all later starts, so that servers without data cannot found an empty bank.\n")
+}
+
+// bankFiles returns the words that name bank.key and bank.toml in a directory. The shells of Windows
+// do not expand patterns.
+func bankFiles(dir string) string {
+	if cmdline.Local == cmdline.Windows {
+		return cmdline.Word(filepath.Join(dir, "bank.key")) + " " + cmdline.Word(filepath.Join(dir, "bank.toml"))
+	}
+	return cmdline.Word(dir) + "/bank.*"
+}
+
+// serverCommand returns the command that runs a server of this machine with its data below dir.
+func serverCommand(server int, config, dir string) string {
+	return fmt.Sprintf("raftbank server %d --config %s --data-dir %s", server, cmdline.Word(config), cmdline.Word(filepath.Join(dir, fmt.Sprint(server))))
 }

@@ -12,7 +12,7 @@ import (
 	"raftbank/internal/config"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/storage/datadir"
-	"raftbank/internal/text/safetext"
+	"raftbank/internal/text/cmdline"
 )
 
 // ErrOtherSplit says that a configuration file has another split in the place of the one to add.
@@ -119,19 +119,22 @@ func (n NewServers) Commands() []string {
 	for _, m := range n.machines() {
 		if m.Local() {
 			for _, server := range m.Servers {
-				starts = append(starts, fmt.Sprintf("raftbank server %d --config %s --data-dir %s &", server,
-					safetext.ShellWord(n.Config), safetext.ShellWord(filepath.Join(filepath.Dir(n.KeyFile), fmt.Sprint(server)))))
+				command := serverCommand(server, n.Config, filepath.Dir(n.KeyFile))
+				if cmdline.Local != cmdline.Windows { // there, each server needs its own terminal
+					command += " &"
+				}
+				starts = append(starts, command)
 			}
 			continue
 		}
-		key := safetext.ShellWord(n.KeyFile)
+		key := cmdline.Word(n.KeyFile)
 		if n.KeyFile == "" {
 			key = "-3 " + Machines(n.Bank)[0].remote("bank.key")
 		}
 		if dir := filepath.Dir(n.Config); n.Config == filepath.Join(dir, "bank.toml") && n.KeyFile == filepath.Join(dir, "bank.key") {
-			copies = append(copies, fmt.Sprintf("scp %s %s %s", safetext.ShellWord(n.Config), key, m.remote("")))
+			copies = append(copies, fmt.Sprintf("scp %s %s %s", cmdline.Word(n.Config), key, m.remote("")))
 		} else {
-			copies = append(copies, "scp "+safetext.ShellWord(n.Config)+" "+m.remote("bank.toml"), "scp "+key+" "+m.remote("bank.key"))
+			copies = append(copies, "scp "+cmdline.Word(n.Config)+" "+m.remote("bank.toml"), "scp "+key+" "+m.remote("bank.key"))
 		}
 		starts = append(starts, m.StartCommand())
 	}
@@ -143,7 +146,7 @@ func (n NewServers) Instructions() string {
 	commands := "  " + strings.Join(n.Commands(), "\n  ") + "\n"
 	first := n.machines()[0]
 	if first.Local() {
-		return "Start the new servers, unless \"raftbank start\" runs this bank with that file and starts them itself:\n" + commands
+		return "Start the new servers, unless \"raftbank start\" runs this bank with that file and starts them itself:\n" + cmdline.Local.Explain(commands)
 	}
 	return "All machines and clients of the bank must be able to reach the new servers, and the new servers all old ones.\n" +
 		"Install raftbank on each new machine, then copy the files there and start its server:\n" + commands +
