@@ -73,7 +73,7 @@ func newAccountCmd(a *App) *cobra.Command {
 				return account, err
 			})
 		})
-	open.Example = "  raftbank account open user-42:eur --currency EUR\n  raftbank account open @vat --type liability"
+	open.Example = "  raftbank account open user-42:eur --currency EUR\n  raftbank account open \"@vat\" --type liability"
 	open.Flags().String("type", "", typeUsage)
 	addRefundableFlag(open)
 	open.Flags().StringVar(&currency, "currency", "", "currency `CODE`, such as EUR; required unless the configuration sets a currency")

@@ -49,9 +49,10 @@ func newAccountSetCmd(a *App) *cobra.Command {
 	cmd.Flags().StringSliceVar(&f.remove, "remove-metadata", nil, "erase these comma-separated `KEYS` of the metadata")
 	cmd.Flags().BoolVar(&f.clear, "clear-metadata", false, "erase the metadata")
 	cmd.Example = "  raftbank account set user-42:eur --credit-line 500 --state no_credits\n" +
-		"  raftbank account set user-42:eur --merge-metadata tier=gold --remove-metadata trial\n" +
-		"  raftbank account set @salaries --type expense\n" +
-		"  raftbank account set @network --refundable false"
+		"  raftbank account set user-42:eur --merge-metadata tier=gold\n" +
+		"  raftbank account set user-42:eur --remove-metadata trial\n" +
+		"  raftbank account set \"@salaries\" --type expense\n" +
+		"  raftbank account set \"@network\" --refundable false"
 	return cmd
 }
 

@@ -50,7 +50,8 @@ func newPruneCmd(a *App) *cobra.Command {
 	flags.UintVar(&o.Rule.Monthly, "keep-monthly", 0, "keep the last backup of each of the last `N` months")
 	flags.UintVar(&o.Rule.Yearly, "keep-yearly", 0, "keep the last backup of each of the last `N` years")
 	flags.BoolVar(&o.DryRun, "dry-run", false, "check the backups and report what would be done, but change nothing")
-	cmd.Example = "  raftbank backup prune /backups/bank --keep-within 2d --keep-daily 30 --keep-monthly 12"
+	cmd.Example = "  raftbank backup prune /backups/bank --keep-within 2d --keep-daily 30\n" +
+		"  raftbank backup prune /backups/bank --keep-daily 30 --keep-monthly 12"
 	cmd.Annotations = map[string]string{needsNoConfig: ""}
 	return cmd
 }

@@ -97,7 +97,7 @@ func newBenchCmd(a *App) *cobra.Command {
 		}
 		return a.runBench(cmd.Context(), p)
 	}
-	cmd.Example = "  raftbank bench --spawn --workload shop --batch 1000 --in-flight 4 --transfers 5000000\n" +
+	cmd.Example = "  raftbank bench --spawn --workload shop --batch 1000 --in-flight 4\n" +
 		"  raftbank bench --spawn --workload cards --in-flight 256 --rate 1000\n" +
 		"  raftbank bench --spawn --shards 1 --batch 8190 --in-flight 4\n" +
 		"  raftbank bench --spawn --cross 100 --clients 16 -o json >cross.json\n" +

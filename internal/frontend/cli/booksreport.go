@@ -34,7 +34,7 @@ func (b booksCommands) reportCommands() []*cobra.Command {
 			"Customers' accounts are grouped by what follows their owner: ana:wallet is in *:wallet. With --group, an account "+
 			"is in the first pattern that matches, or else in \"other\". Accounts without a name are in \"numbered\".",
 		b.trialBalance)
-	trial.Example = "  raftbank books trial-balance --month 2026-11\n  raftbank books trial-balance --group '*:wallet' --group 'shop-*' -o csv"
+	trial.Example = "  raftbank books trial-balance --month 2026-11\n  raftbank books trial-balance --group \"*:wallet\" --group \"shop-*\" -o csv"
 
 	income := b.newReport("income-statement", "Show revenue and expenses in a period",
 		"It lists the company accounts of the types revenue and expense. The net income is their difference.",
@@ -57,7 +57,7 @@ func (b booksCommands) reportCommands() []*cobra.Command {
 	group := b.newReport("group NAME", "List the customers' accounts in a group of the trial balance",
 		"NAME is the name of a group's line, such as *:wallet. Give the same period and --group patterns as for the trial "+
 			"balance; the accounts then add up to that line.", b.group)
-	group.Example = "  raftbank books group '*:wallet' --month 2026-11"
+	group.Example = "  raftbank books group \"*:wallet\" --month 2026-11"
 	return []*cobra.Command{trial, income, sheet, journal, group}
 }
 

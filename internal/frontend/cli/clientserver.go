@@ -50,7 +50,7 @@ func newClientCmd(a *App) *cobra.Command {
 			"terminal. From a pipe or file it runs one command per line, continues after a failure, and exits at the end of the input. "+
 			"Comments begin with # or //.",
 		nil)
-	cmd.Example = "  raftbank client\n  raftbank client --second < examples/conflict.txt\n  raftbank client --serve --port 9100"
+	cmd.Example = "  raftbank client\n  raftbank client --serve --port 9100\n" + scriptExample("client --second", "examples/conflict.txt")
 	f := cmd.Flags()
 	f.BoolVar(&c.Second, "second", false, "listen on port 8999, as a second client server")
 	f.IntVar(&c.Port, "port", clientPort, "listen on port `N`")

@@ -40,7 +40,7 @@ func newDemoCmd(a *App) *cobra.Command {
 			"The console's page Consensus replays the messages that each command caused.\n\n"+
 			"When the demo exits, its servers stop and its data is removed. For a bank that keeps its data, use raftbank start.",
 		func(ctx context.Context, _ []string) error { return a.runDemo(ctx, d) })
-	cmd.Example = "  raftbank demo\n  raftbank demo --acts=false --marketplace=false < examples/lessons/2-kill-a-leader.txt"
+	cmd.Example = "  raftbank demo\n" + scriptExample("demo --acts=false", "examples/lessons/2-kill-a-leader.txt")
 	// The demo brings its own configuration: a variable left by an earlier demo must not stop it.
 	cmd.Annotations = map[string]string{needsNoConfig: ""}
 	f := cmd.Flags()

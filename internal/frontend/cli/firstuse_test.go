@@ -37,7 +37,7 @@ func TestHelpStartsWithAnExampleThatWorks(t *testing.T) {
 		t.Fatalf("no example in\n%s", page)
 	}
 	b := reversalBank{t, newBank(t)}
-	for _, line := range lines[1:] {
+	for _, line := range lines[2:] { // the second line is a comment
 		b.want(exit.OK, strings.TrimPrefix(line, "  raftbank "))
 	}
 	b.has(map[string]string{"ana:eur": "5000"})

@@ -145,3 +145,9 @@ func flagRows(flags *pflag.FlagSet) (rows []wrap.Row) {
 	})
 	return rows
 }
+
+// scriptExample returns the examples in which a command reads a script. PowerShell has no <, and
+// cmd.exe has no cat.
+func scriptExample(command, file string) string {
+	return fmt.Sprintf("  raftbank %s < %s\n  # the same in PowerShell\n  cat %[2]s | raftbank %[1]s", command, file)
+}

@@ -65,7 +65,7 @@ func newHistoryCmd(a *App) *cobra.Command {
 			return a.runHistory(ctx, args[0], o, givenFlags(cmd, "from", "to", "effective-from", "effective-to", "cluster", "currency", "server", "stale", "limit", "output"))
 		})
 	cmd.Example = "  raftbank history 17 --limit 100\n  raftbank history user-42:eur --from 2026-12-01 --to 2026-12-31 -o csv\n" +
-		"  raftbank history @vat --effective-from 2026-11-01 --effective-to 2026-11-30"
+		"  raftbank history \"@vat\" --effective-from 2026-11-01 --effective-to 2026-11-30"
 	f := cmd.Flags()
 	f.IntVar(&o.Limit, "limit", client.DefaultHistoryLines, "show the newest `N` lines (default: all with --from or --effective-from and in plain, CSV and xlsx output, otherwise 50)")
 	cmd.Flag("limit").DefValue = "0" // hides the default, which the usage text explains

@@ -57,6 +57,7 @@ func newHoldCmd(a *App) *cobra.Command {
 		"Pays AMT from the hold ID to the payee of the hold, or to ACCOUNT if it is given. You can capture a hold "+
 			"repeatedly until nothing is left, even if the payer's account has been frozen since the hold was placed. "+
 			"The hold ends when nothing is left.\n\n"+
+			"Put a name such as \"@fees\" in double quotes. PowerShell drops it otherwise, and the payee of the hold is then paid instead.\n\n"+
 			"Further parts, such as a fee, can follow, each introduced by a +. Either the capture and all of these "+
 			"parts take effect, or none does.\n\n"+
 			"With --force, the amount is paid even if the hold is too small, has ended or does not exist, so --from and ACCOUNT "+
@@ -79,7 +80,8 @@ func newHoldCmd(a *App) *cobra.Command {
 			return checkExtraParts(rest)
 		}
 	}
-	capture.Example = "  raftbank hold capture booking-12 62.00 --release-rest\n  raftbank hold capture booking-12 62.00 + hotel:eur @fees 1.30"
+	capture.Example = "  raftbank hold capture booking-12 62.00 --release-rest\n  raftbank hold capture booking-12 10.00 \"@fees\"\n" +
+		"  raftbank hold capture booking-12 62.00 + hotel:eur \"@fees\" 1.30"
 	capture.Flags().StringVar(&o.id, "id", "", "`ID` of the capture; reuse it to retry safely (default: a generated id)")
 	capture.Flags().BoolVar(&o.release, "release-rest", false, "release the remainder of the hold after the capture")
 	noteFlags(capture.Flags(), &o.note)

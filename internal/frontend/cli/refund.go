@@ -64,9 +64,9 @@ func newRefundCmd(a *App) *cobra.Command {
 		}
 		return nil
 	}
-	cmd.Example = "  raftbank refund order-4711:1 12.50 --id order-4711:refund-1 --reference \"damaged book\"\n" +
-		"  raftbank refund order-4711:1 12.50 0    # the shop refunds, and the fee is kept\n" +
-		"  raftbank refund order-4713:1 10 --total    # a customer and a platform's coupon paid together"
+	cmd.Example = "  raftbank refund order-4711:1 12.50 --id refund-1 --reference \"damaged book\"\n" +
+		"  # the shop refunds, and the fee is kept\n  raftbank refund order-4711:1 12.50 0\n" +
+		"  # a customer and a platform's coupon paid together\n  raftbank refund order-4713:1 10 --total"
 	o.addTo(cmd)
 	cmd.Flags().BoolVar(&o.total, "total", false, "AMT is what all owners who paid get back together")
 	return cmd

@@ -115,7 +115,7 @@ func newRestoreCmd(a *App) *cobra.Command {
 		})
 	cmd.Use, cmd.Args = "restore DIR...", cobra.MinimumNArgs(1)
 	cmd.Example = "  raftbank restore /backups/bank\n  raftbank restore /backups/bank --point 2026-12-24 --to /var/lib/raftbank\n" +
-		"  raftbank restore raftbank-data --hosts a.example,b.example,c.example --to moved"
+		"  raftbank restore raftbank-data --hosts a.lan,b.lan,c.lan --to moved"
 	pointFlag(cmd, &o.Point)
 	o.where.forReading(cmd)
 	o.singleFlags.add(cmd.Flags())

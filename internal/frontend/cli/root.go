@@ -75,9 +75,10 @@ func newRootCmd(a *App) *cobra.Command {
 		Use:   "raftbank",
 		Short: "A replicated, sharded ledger for accounts and payments",
 		Long: "raftbank is a replicated, sharded ledger for accounts and payments. For example:\n\n" +
-			"  raftbank start --empty --clusters 1    # then, in a second terminal:\n" +
+			"  raftbank start --empty --clusters 1\n" +
+			"  # then, in a second terminal:\n" +
 			"  raftbank account open ana:eur --currency EUR\n" +
-			"  raftbank transfer @world ana:eur 50.00 --id deposit-1\n" +
+			"  raftbank transfer \"@world\" ana:eur 50.00 --id deposit-1\n" +
 			"  raftbank history ana:eur\n\n" +
 			"Run \"raftbank demo\" to watch a temporary bank survive crashes.\n\n" +
 			"Most flags can also be set by an environment variable: --data-dir is RAFTBANK_DATA_DIR. " +
@@ -123,7 +124,7 @@ func newRootCmd(a *App) *cobra.Command {
 		if errors.Is(err, errMetadataSyntax) {
 			message += ": " + errMetadataSyntax.Error()
 		}
-		return exit.Usagef("%s", unmark(message)).Hint("see: %s --help", cmd.CommandPath())
+		return exit.Usagef("%s", unmark(message)).Hint("see: %s --help%s", cmd.CommandPath(), a.droppedValueNote(err))
 	})
 	a.addDeprecated(root)
 	a.prepareAll(root)
@@ -171,7 +172,7 @@ func (a *App) prepareAll(cmd *cobra.Command) {
 	if check := cmd.Args; check != nil {
 		cmd.Args = func(cmd *cobra.Command, args []string) error {
 			if err := check(cmd, unmarkAll(args)); err != nil {
-				return exit.Usagef("%s: %v", cmd.Name(), err).Hint("usage: %s", cmd.UseLine())
+				return exit.Usagef("%s: %v", cmd.Name(), err).Hint("usage: %s%s", cmd.UseLine(), a.droppedArgumentNote(cmd, args))
 			}
 			return nil
 		}

@@ -136,7 +136,7 @@ func newTokenCreateCmd(a *App) *cobra.Command {
 			return a.print(&report.Token{Token: text, Name: t.Name, Rights: t.Rights.Names(), Owner: t.Owner, ID: t.ID, PaysFrom: t.PaysFrom, UpTo: t.UpTo,
 				From: t.From.Format(time.RFC3339), Until: t.Until.Format(time.RFC3339)})
 		})
-	create.Example = "  umask 077    # only you can read the file\n  raftbank token create shop --rights transfer > shop.token\n  raftbank balance 5 --token-file shop.token"
+	create.Example = "  # on Unix, so that only you can read the file\n  umask 077\n  raftbank token create shop --rights transfer > shop.token\n  raftbank balance 5 --token-file shop.token"
 	create.Flags().StringSliceVar(&rights, "rights", nil, "comma-separated `RIGHTS`: read, refund, support, transfer, accounts, operate (required without --pays-from)")
 	create.Flags().StringVar(&owner, "owner", "", "limit the token to HTTP and to the accounts of `OWNER` (user-42 owns user-42:eur); only with the rights read and transfer")
 	create.Flags().IntVar(&days, "days", 90, "the token expires after `N` days, at most 400")

@@ -88,10 +88,10 @@ func newTransferCmd(a *App) *cobra.Command {
 	}
 	cmd.Example = "  raftbank transfer 3 1003 4\n" +
 		"  raftbank transfer alice:eur shop:eur 12.50 --id order-7 --reference Books\n" +
-		"  raftbank transfer alice:eur shop:eur 12.50 + shop:eur @fees 0.25\n" +
-		"  raftbank transfer alice:eur @world all --id payout-7\n" +
-		"  raftbank transfer alice:eur @revenue 80.00 --effective-date 2026-11-30\n" +
-		"  raftbank transfer alice:eur @fx 10.00 + @fx alice:usd 11.00"
+		"  raftbank transfer alice:eur shop:eur 12.50 + shop:eur \"@fees\" 0.25\n" +
+		"  raftbank transfer alice:eur \"@world\" all --id payout-7\n" +
+		"  raftbank transfer alice:eur \"@revenue\" 80.00 --effective-date 2026-11-30\n" +
+		"  raftbank transfer alice:eur \"@fx\" 10.00 + \"@fx\" alice:usd 11.00"
 	cmd.Flags().StringVar(&t.ID, "id", "", "`ID` of the transfer: 1 to 64 letters, digits and . _ - : @ (default: a generated id)")
 	cmd.Flags().StringVar(&t.Currency, "currency", "", "currency `CODE`; needed only if both accounts are company accounts")
 	noteFlags(cmd.Flags(), &t.Note)

@@ -38,7 +38,7 @@ func newWebhookCmd(a *App) *cobra.Command {
 			"Create a secret with: echo \"whsec_$(openssl rand -base64 32)\"\n\n"+
 			"In a protected bank, the command needs a token with the right read and without an owner.",
 		func(ctx context.Context, args []string) error { return a.runWebhook(ctx, args[0], w) })
-	cmd.Example = "  raftbank webhook webhooks.toml --check\n  raftbank webhook webhooks.toml --data-dir /var/lib/raftbank-webhook --metrics 127.0.0.1"
+	cmd.Example = "  raftbank webhook webhooks.toml --check\n  raftbank webhook webhooks.toml --data-dir /srv/webhook --metrics 127.0.0.1"
 	f := cmd.Flags()
 	f.StringVar(&w.DataDir, "data-dir", "raftbank-webhook", "`DIR` in which each endpoint's position is saved")
 	f.BoolVar(&w.Check, "check", false, "only check FILE, and send nothing")

@@ -64,8 +64,8 @@ function firstSteps() {
   return card("Make your first payment", null, el("ol", "steps",
     step("Open two accounts", "Give each one a name and a currency.", "raftbank account open mia:eur\nraftbank account open bakery:eur",
       may("accounts") && button("first-account", "Open an account", () => { openAccountDialog(); }, { class: "main" })),
-    step("Pay money in", [el("code", {}, "@world"), " stands for everything outside the bank."], "raftbank transfer @world mia:eur 50.00",
+    step("Pay money in", [el("code", {}, "@world"), " stands for everything outside the bank."], 'raftbank transfer "@world" mia:eur 50.00',
       may("accounts") && button("first-top-up", "Pay in", () => { openPayDialog({ from: "@world" }); })),
-    step("Pay", "The payment and its fee are applied together, or not at all.", "raftbank transfer mia:eur bakery:eur 6.83 + bakery:eur @fees 0.13",
+    step("Pay", "The payment and its fee are applied together, or not at all.", 'raftbank transfer mia:eur bakery:eur 6.83 + bakery:eur "@fees" 0.13',
       may("transfer") && button("first-payment", "Move money", openPayDialog))));
 }
