@@ -3,7 +3,6 @@ package cli
 import (
 	"context"
 	"fmt"
-	"net"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -174,13 +173,9 @@ func demoTopology(accounts int) (*shard.Topology, int, error) {
 	for i := range t.Clusters {
 		t.Clusters[i].Range = shard.Range{First: shard.Account(i*each + 1), Last: shard.Account((i + 1) * each)}
 	}
-	free := func(addr string) bool {
-		l, err := net.Listen("tcp", addr)
-		return err == nil && l.Close() == nil
-	}
-	usual := free(localAddr(clientPort))
+	usual := isFree(localAddr(clientPort))
 	for _, s := range t.Servers() {
-		usual = usual && free(s.Addr)
+		usual = usual && isFree(s.Addr)
 	}
 	if usual {
 		return t, clientPort, nil

@@ -219,6 +219,9 @@ func (a *App) runServer(ctx context.Context, s serverArgs) error {
 	if daemon.NoKey(err) || daemon.KeyLost(err) {
 		return a.keyFailure(err, fmt.Sprintf("server %s: %v", me.ID, err), keys)
 	}
+	if errors.Is(err, transport.ErrPortInUse) && a.ConfigPath == "" {
+		return a.defaultPortTaken(me)
+	}
 	return serverFailure(me, err)
 }
 

@@ -43,18 +43,20 @@ type startArgs struct {
 	RequestLog requestLogArgs
 	NoFounding bool
 	Clusters   *int  // nil: as in the configuration
+	FirstPort  *int  // nil: as in the configuration
 	Empty      *bool // nil: as in the configuration
 	Decimals   []shard.Decimals
 
 	certificate *portCertificate // loaded from TLS; nil: none was given
 	requests    *requestlog.Log  // opened from RequestLog; nil: it is off
-	unsaved     bool             // Clusters, Empty or Decimals has changed the configuration
+	unsaved     bool             // Clusters, FirstPort, Empty or Decimals has changed the configuration
+	otherFlags  string           // the command line's flags except for the ports, for advice
 }
 
 // newStartCmd builds the command start.
 func newStartCmd(a *App) *cobra.Command {
 	var s startArgs
-	var clusters int
+	var clusters, firstPort int
 	var empty, temporary bool
 	var allowFounding *bool
 	var decimals *decimalsFlag
@@ -81,6 +83,9 @@ func newStartCmd(a *App) *cobra.Command {
 			if cmd.Flags().Changed("clusters") {
 				s.Clusters = &clusters
 			}
+			if cmd.Flags().Changed("first-port") {
+				s.FirstPort = &firstPort
+			}
 			if cmd.Flags().Changed("empty") {
 				s.Empty = &empty
 			}
@@ -96,6 +101,7 @@ func newStartCmd(a *App) *cobra.Command {
 		})
 	cmd.PreRun = func(*cobra.Command, []string) { // before the environment is applied
 		cmd.Flags().Visit(func(f *pflag.Flag) { given = append(given, f.Name) })
+		s.otherFlags = flagsExceptPorts(cmd.Flags())
 	}
 	cmd.Example = "  raftbank start\n  raftbank start --empty --clusters 1\n  raftbank start --data-dir /srv/bank --port 8080\n  raftbank start --listen 0.0.0.0\n  raftbank start --temporary --empty\n  raftbank start --temporary --decimals USD=9 --decimals PTS=0"
 	// The default configuration depends on --data-dir.
@@ -108,6 +114,7 @@ func newStartCmd(a *App) *cobra.Command {
 	f.BoolVar(&temporary, "temporary", false, "run a bank for tests, in memory and on free ports, and print its addresses as JSON")
 	f.StringVar(&s.Listen, "listen", "127.0.0.1", "serve HTTP on interface `HOST`")
 	f.IntVar(&s.Port, "port", clientPort, "serve HTTP on port `N`")
+	f.IntVar(&firstPort, "first-port", 0, "run the servers on consecutive ports from `N`, and save that in bank.toml (default: as in the configuration, normally 9001)")
 	f.BoolVar(&s.TLS.PlainHTTP, "plain-http", false, plainHTTPUsage)
 	allowFounding = addFoundingFlag(f)
 	s.TLS.addCertificateFlags(f)
@@ -237,6 +244,9 @@ func (a *App) configureStart(s *startArgs) (err error) {
 		}
 		s.unsaved = true
 	}
+	if err = a.chooseFirstPort(s); err != nil {
+		return err
+	}
 	return a.chooseDecimals(s)
 }
 
@@ -326,8 +336,7 @@ func (a *App) checkPorts(s startArgs) error {
 		if _, cluster, _ := a.Topology.Server(server.ID); err != nil && cluster.Parent != 0 {
 			continue // its split may only be planned, and cancelling it needs the bank. The server reports the error
 		} else if platform.IsAddrInUse(err) {
-			return exit.Usagef("address %s of server %s is already in use", server.Addr, server.ID).
-				Hint("stop the bank or program that uses it, or give this bank other ports with --config FILE")
+			return a.serverPortTaken(s, server)
 		} else if err != nil {
 			return exit.Usagef("server %s cannot listen on %s: %v", server.ID, server.Addr, err).
 				Hint("this command runs all servers on this machine; for a bank on several machines, use: raftbank server ID")
@@ -336,7 +345,7 @@ func (a *App) checkPorts(s startArgs) error {
 	}
 	l, err := net.Listen("tcp", net.JoinHostPort(s.Listen, strconv.Itoa(s.Port)))
 	if platform.IsAddrInUse(err) {
-		return exit.Usagef("HTTP port %d is already in use", s.Port).Hint("choose another with --port N")
+		return a.httpPortTaken(s)
 	} else if err != nil {
 		return exit.Usagef("cannot serve HTTP: %v", err).Hint("--listen takes an address of this machine, without a port")
 	}

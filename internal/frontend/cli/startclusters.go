@@ -99,9 +99,9 @@ func (a *App) saveClusters(dataDir string) error {
 }
 
 // findLocalBank uses the configuration file in a data directory as the default, if start or
-// add-servers wrote it for a bank at the default addresses. Such a bank would refuse a client that
-// has the built-in configuration. Any other file is used only with --config, because it may
-// describe a remote bank.
+// add-servers wrote it for a bank on consecutive ports of this machine. A client that has the
+// built-in configuration would miss such a bank, or be refused. Any other file is used only with
+// --config, because it may describe a remote bank.
 func (a *App) findLocalBank(dataDir string) {
 	if a.ConfigPath != "" || a.Topology != nil {
 		return
@@ -112,8 +112,8 @@ func (a *App) findLocalBank(dataDir string) {
 	}
 	grown := len(t.AddedServers()) > 0
 	t = t.Founding().WithoutAdded()
-	n := len(t.Clusters)
-	if (grown || t.Empty() || n != len(shard.DefaultTopology().Clusters)) && slices.Equal(t.Servers(), localBank(n).Servers()) {
+	differs := grown || t.Empty() || !slices.Equal(t.Servers(), shard.DefaultTopology().Servers())
+	if differs && firstPortOf(t) != 0 && len(t.Servers()) == 3*len(t.Clusters) {
 		a.ConfigPath = ownConfig(dataDir)
 	}
 }

@@ -32,10 +32,17 @@ func newVersionCmd(a *App) *cobra.Command {
 
 func newConfigCmd(a *App) *cobra.Command {
 	var empty bool
-	cmd := a.newCommand("config", "Print the effective configuration, as TOML that --config reads", "", func(context.Context, []string) error {
+	var firstPort int
+	var cmd *cobra.Command
+	cmd = a.newCommand("config", "Print the effective configuration, as TOML that --config reads", "", func(context.Context, []string) error {
 		if empty && !a.Topology.Empty() {
 			a.Topology = a.Topology.Founding()
 			a.Topology.MakeEmpty()
+		}
+		if cmd.Flags().Changed("first-port") {
+			if err := a.movePorts(firstPort); err != nil {
+				return err
+			}
 		}
 		if a.Format.IsJSON() {
 			v := a.configuration()
@@ -48,6 +55,7 @@ func newConfigCmd(a *App) *cobra.Command {
 		return nil
 	})
 	cmd.Flags().BoolVar(&empty, "empty", false, "print it for a new bank without numbered accounts and play money")
+	cmd.Flags().IntVar(&firstPort, "first-port", 0, "print it with the servers on consecutive ports from `N`")
 	return cmd
 }
 
