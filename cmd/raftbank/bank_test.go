@@ -6,12 +6,12 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"runtime"
 	"strings"
 	"testing"
 	"time"
 
 	"raftbank/internal/support/freeport"
+	"raftbank/lab/fixtures/skip"
 )
 
 // wait is the timeout of every wait in these tests. Only a failing test reaches it.
@@ -225,9 +225,7 @@ func TestServerDoesNotRegenerateALostKey(t *testing.T) {
 
 // TestDataIsPrivate checks that only the owner can access the data directories.
 func TestDataIsPrivate(t *testing.T) {
-	if runtime.GOOS == "windows" {
-		t.Skip("files have no such mode")
-	}
+	skip.OnWindows(t, "file modes")
 	n := newNetwork(t)
 	old := filepath.Join(n.dir, "raftbank-data", "1") // an existing directory that all users can read
 	if err := os.MkdirAll(old, 0o755); err != nil {

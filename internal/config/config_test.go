@@ -63,8 +63,9 @@ func TestLoad(t *testing.T) {
 	if err := os.WriteFile(large, []byte(strings.Repeat("#", maxFileBytes+1)), 0o600); err != nil {
 		t.Fatal(err)
 	}
+	_, notFound := os.Stat(missing)
 	for path, want := range map[string]string{
-		missing: "cannot read the configuration: stat " + missing,
+		missing: "cannot read the configuration: " + notFound.Error(),
 		dir:     "cannot read the configuration: " + dir + " is a directory, not a TOML file",
 		large:   "cannot read the configuration: " + large + " is too long: the limit is 1048576 bytes",
 	} {

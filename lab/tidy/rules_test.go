@@ -173,6 +173,7 @@ var layers = map[string]layer{
 	"lab/fixtures/certs":       {},
 	"lab/fixtures/seaweed":     {},
 	"lab/fixtures/memnet":      {},
+	"lab/fixtures/skip":        {},
 	"lab/fixtures/transcript":  {},
 	"lab/suites/laptop":        {},
 	"lab/stack":                {},

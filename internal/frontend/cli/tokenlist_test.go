@@ -9,9 +9,11 @@ import (
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/network/keys"
 	"raftbank/internal/server/daemon"
+	"raftbank/lab/fixtures/skip"
 )
 
 func TestTokensWithAKeyInAReadOnlyDirectory(t *testing.T) {
+	skip.OnWindows(t, "symbolic links")
 	key, list := filepath.Join(t.TempDir(), "bank.key"), filepath.Join(t.TempDir(), "tokens")
 	if _, err := daemon.Init(daemon.InitOptions{KeyFile: key}); err != nil {
 		t.Fatal(err)

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"raftbank/internal/core/shard"
+	"raftbank/internal/support/platform"
 )
 
 // Unreached describes a peer to which this server's link is down.
@@ -92,6 +93,8 @@ func causeOf(err error) string {
 		return noResponse
 	case errors.Is(err, io.EOF):
 		return "the connection was closed"
+	case platform.IsConnRefused(err): // Windows has a long sentence for it
+		return "connection refused"
 	case errors.As(err, &network):
 		for err = network; errors.Unwrap(err) != nil; {
 			err = errors.Unwrap(err)

@@ -179,7 +179,7 @@ func (n *node) serverOptions(ctx context.Context) eventloop.Options {
 		Clock: eventloop.ClockOptions{OffsetNs: n.clock.load()},
 		Store: store.Options{
 			Pebble: store.PebbleOptions{CacheBytes: m.IndexBytes}, Window: m.IndexWindow, FilterBytes: m.FilterBytes, CacheBytes: m.HistoryBytes,
-			HistoryBytes: m.HistoryFileSize,
+			HistoryBytes: m.HistoryFileSize, WithoutPacking: !platform.ReplacesOpenFiles,
 		},
 		Log:          raftlog.Options{SegmentBytes: m.SegmentSize, MemoryBytes: m.LogBytes},
 		Checkpointer: store.CheckpointerOptions{EveryBytes: m.CheckpointSize, MaxLogBytes: m.MaxLogSize},

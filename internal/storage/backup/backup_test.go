@@ -59,7 +59,7 @@ func readBack(t *testing.T, dir, bank string, from, to uint64) (n uint64, err er
 }
 
 func TestRowsAreReadAcrossOverlappingFiles(t *testing.T) {
-	dir := filepath.Join(t.TempDir(), "a [strange] name*")
+	dir := filepath.Join(t.TempDir(), "a [strange] name")
 	if err := Dir(dir).Make(); err != nil {
 		t.Fatal(err)
 	}

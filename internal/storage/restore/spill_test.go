@@ -4,19 +4,17 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
-	"runtime"
 	"strings"
 	"testing"
 
 	"raftbank/internal/core/ledger"
+	"raftbank/lab/fixtures/skip"
 )
 
 // TestInspectWithTemporaryFiles inspects a backup with more transfers than a partition keeps in
 // memory, so that they spill to temporary files.
 func TestInspectWithTemporaryFiles(t *testing.T) {
-	if runtime.GOOS == "windows" {
-		t.Skip("TMPDIR does not select the directory")
-	}
+	skip.OnWindows(t, "TMPDIR to select the directory")
 	b := newGrownBank(t)
 	for i := range 40 {
 		var batch []ledger.Record

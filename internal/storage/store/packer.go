@@ -52,8 +52,7 @@ type packer struct {
 }
 
 func newPacker(h *History, o Options) packer {
-	off := o.WithoutPacking || !platform.ReplacesOpenFiles
-	return packer{history: h, off: off, background: o.Table == nil, rows: h.rows, paced: h.rows}
+	return packer{history: h, off: o.WithoutPacking, background: o.Table == nil, rows: h.rows, paced: h.rows}
 }
 
 // cover records that the first rows are durable and will survive a restart, and that the shard has

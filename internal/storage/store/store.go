@@ -49,7 +49,8 @@ type Options struct {
 	CacheBytes int64
 	// HistoryBytes is the size of a new history's files before they are packed. Default 64 MiB.
 	HistoryBytes int64
-	// WithoutPacking leaves full history files as they are. The simulator's older seeds need it.
+	// WithoutPacking leaves full history files as they are. Packing replaces open files, which Windows
+	// refuses. The simulator's older seeds need it too.
 	WithoutPacking bool
 	// JobBytes is how many bytes of a checkpoint's pages are collected before a Job writes them.
 	// Default 128 KiB.
