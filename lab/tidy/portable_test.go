@@ -4,6 +4,7 @@ import (
 	"go/ast"
 	"go/parser"
 	"go/token"
+	"go/types"
 	"regexp"
 	"testing"
 
@@ -20,7 +21,7 @@ var (
 
 func unportableNames(f *ast.File) (names []*ast.SelectorExpr) {
 	ast.Inspect(f, func(n ast.Node) bool {
-		if name, ok := n.(*ast.SelectorExpr); ok && unportable.MatchString(typeText(name)) {
+		if name, ok := n.(*ast.SelectorExpr); ok && unportable.MatchString(types.ExprString(name)) {
 			names = append(names, name)
 		}
 		return true
@@ -36,7 +37,7 @@ func TestProductUsesPackagePlatform(t *testing.T) {
 			continue
 		}
 		for _, name := range unportableNames(f.File) {
-			t.Errorf("%s:%d: %s does not work on Windows; use package platform, or datadir.Disk", f.path, all.line(name.Pos()), typeText(name))
+			t.Errorf("%s:%d: %s does not work on Windows; use package platform, or datadir.Disk", f.path, all.line(name.Pos()), types.ExprString(name))
 		}
 	}
 }
