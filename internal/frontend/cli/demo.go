@@ -142,7 +142,7 @@ func announceDemo(d *demo.Demo, args demoArgs, console string) {
 		fate = "kept"
 	}
 	_, _ = fmt.Fprintf(d.Out, "%s: 3 clusters of 3 servers. %s accounts hold 10 each\n"+
-		"web console: %s\nRaft and two-phase commit, step by step: %s/#/consensus\ndata in %s, %s. For other terminals:\n%s",
+		"Raft and two-phase commit, step by step: %s/#/consensus\nweb console: %s\ndata in %s, %s. For other terminals:\n%s",
 		d.Bold("raftbank "+version+" demo"), human.Count(args.Accounts), console, console, d.Bank.Dir, fate,
 		cmdline.Local.Export(cmdline.Variable{Name: envName("config"), Value: d.Bank.ConfigPath}))
 }
