@@ -119,10 +119,7 @@ func (d *Demo) Tour(ctx context.Context) error {
 
 // Start starts the servers and prints the leaders.
 func (d *Demo) Start(ctx context.Context) error {
-	end := d.History.Begin(scenes.Action{Title: "Start of the bank"})
-	err := d.Bank.Start(ctx)
-	end()
-	if err != nil {
+	if err := d.Bank.Start(ctx); err != nil {
 		return err
 	}
 	d.run(ctx, "Leaders", exit.OK)
