@@ -9,6 +9,7 @@ import (
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/wire"
 	"raftbank/internal/server/raftgroup"
+	"raftbank/internal/text/human"
 )
 
 // TailEntries is the most log entries that an event describes.
@@ -26,12 +27,30 @@ func (e *Event) addTransfer(t Transfer) {
 	}
 }
 
-func (e *Event) addOperations(records []ledger.Record) {
+// addOperations adds the transfers of a request, and the accounts of those that it describes.
+func (e *Event) addOperations(records []ledger.Record, state *ledger.State) {
 	for len(records) > 0 {
 		var op ledger.Operation
 		op, records = ledger.First(records)
-		t := ledger.TransferOf(&op[0])
-		e.addTransfer(Transfer{ID: t.ID.String(), Movement: fmt.Sprintf("%s → %s: %s", t.Debit, t.Credit, t.Amount)})
+		if len(e.Transfers) == maxTransfers {
+			e.Count++
+			continue
+		}
+		t := describeOperation(op, state)
+		t.Repeated = !op.ChangesHold() && state.Knows(op.ID()) // a change has the id of its hold
+		e.addTransfer(t)
+		e.addAccounts(op, state)
+	}
+}
+
+func describeOperation(op ledger.Operation, state *ledger.State) Transfer {
+	t := ledger.TransferOf(&op[0])
+	amount := human.Decimal(t.Amount.String(), decimalPlaces(t.Currency, state))
+	return Transfer{
+		ID:       t.ID.String(),
+		Movement: fmt.Sprintf("%s → %s: %s", t.Debit, t.Credit, amount),
+		Payer:    customer(t.Debit),
+		Payee:    customer(t.Credit),
 	}
 }
 
@@ -61,14 +80,14 @@ func describeRaft(e *Event, m *raftpb.Message) bool {
 }
 
 // describeRequest fills in e, and reports whether m is a recorded request.
-func describeRequest(e *Event, m wire.Message) bool {
+func describeRequest(e *Event, m wire.Message, state *ledger.State) bool {
 	switch m := m.(type) {
 	case *wire.TransferRequest:
 		e.Message = TransferRequest
-		e.addOperations(m.Records)
+		e.addOperations(m.Records, state)
 	case *wire.PrepareRequest:
 		e.Message = Prepare
-		e.addOperations(m.Records)
+		e.addOperations(m.Records, state)
 	case *wire.FinishRequest:
 		e.Message = Finish
 		seen := map[ledger.TransferID]bool{}
@@ -159,8 +178,8 @@ func describeCommands(entry *Entry, commands []ledger.Command, state *ledger.Sta
 	}
 }
 
-// idsOf returns the transfers that a command concerns. Of a run of votes, it returns only the first,
-// and only while that is still prepared.
+// idsOf returns the transfers that a command concerns. Of a run of votes, it returns only the first
+// few, and only while they are still prepared.
 func idsOf(c *ledger.Command, state *ledger.State) []ledger.TransferID {
 	ids := slices.Clone(c.Cancels)
 	for records := c.Records; len(records) > 0; {
@@ -175,26 +194,57 @@ func idsOf(c *ledger.Command, state *ledger.State) []ledger.TransferID {
 		ids = append(ids, p.ID)
 	}
 	for _, run := range c.Votes {
-		if id, ok := state.VoteAt(run.First); ok {
-			ids = append(ids, id)
+		for i := range min(uint64(run.Count), maxTransfers) {
+			if id, ok := state.VoteAt(run.First + i); ok {
+				ids = append(ids, id)
+			}
 		}
 	}
 	return ids
 }
 
-// describeRows adds the votes and outcomes in the history's rows, beginning at a position.
+// describeRows adds the votes and outcomes in the history's rows, beginning at a position, and the
+// accounts that those rows concern.
 func describeRows(e *Event, state *ledger.State, from uint64) {
-	kinds := []ledger.RowKind{ledger.RowIntra, ledger.RowPrepare, ledger.RowCommit, ledger.RowAbort, ledger.RowTombstone}
+	e.Partial = state.RowCount() > from+maxRows
 	for _, row := range state.Rows(from, maxRows) {
 		replayed := row.Index <= e.Index
-		if replayed || row.Continuation || !slices.Contains(kinds, row.Kind) {
+		if replayed || row.Continuation {
 			continue
 		}
-		t := Transfer{ID: row.Record.ID().String(), Row: row.Kind.String(), State: row.State.String(), Reason: row.Reason.String()}
-		if row.State == ledger.Prepared {
-			route, _ := state.Route(state.OperationOf(&row))
-			t.Participants = len(route.Shards())
+		switch row.Kind {
+		case ledger.RowIntra, ledger.RowPrepare, ledger.RowCommit, ledger.RowAbort:
+			e.addTransfer(describeResult(&row, state))
+			e.addAccountsOf(&row, state)
+		case ledger.RowTombstone:
+			e.addTransfer(describeResult(&row, state))
+		case ledger.RowHold, ledger.RowAdjust, ledger.RowHoldLowered, ledger.RowHoldEnd:
+			e.addAccountsOf(&row, state)
+		case ledger.RowSet, ledger.RowMoved, ledger.RowSplit: // another credit line, or another shard
+			e.Partial = true
+		default:
 		}
-		e.addTransfer(t)
 	}
+}
+
+func (e *Event) addAccountsOf(row *ledger.Row, state *ledger.State) {
+	if !e.addAccounts(state.OperationOf(row), state) {
+		e.Partial = true
+	}
+}
+
+// describeResult describes the vote or the outcome that a row records.
+func describeResult(row *ledger.Row, state *ledger.State) Transfer {
+	t := Transfer{ID: row.Record.ID().String()}
+	if row.Kind != ledger.RowTombstone { // a tombstone has only the id
+		t = describeOperation(ledger.Operation{row.Record}, state)
+	}
+	t.Row = row.Kind.String()
+	t.State = row.State.String()
+	t.Reason = row.Reason.String()
+	if row.State == ledger.Prepared {
+		route, _ := state.Route(state.OperationOf(row))
+		t.Participants = len(route.Shards())
+	}
+	return t
 }

@@ -3,7 +3,8 @@
 //
 // It observes the event loop from outside, and never affects it. Its memory is bounded: a ring keeps
 // the newest events, and an event describes only a few of its entries and transfers. Events have
-// transfer ids, account numbers and amounts, but no reference, metadata, name, token or certificate.
+// transfer ids, account numbers, amounts and balances, but no reference, metadata, name, token or
+// certificate. They travel as JSON, and a field is only ever added, so versions can be mixed.
 //
 // Read event.go first.
 package trace

@@ -47,6 +47,11 @@ type Event struct {
 	// Transfers has the first few of Count transfers.
 	Transfers []Transfer `json:",omitzero"`
 	Count     int        `json:",omitzero"`
+	// Accounts has the first few accounts that a received request names, before the server acts on
+	// it, or that the entries of a Committed event concern, after it has applied them.
+	Accounts []Account `json:",omitzero"`
+	// Partial is set in a Committed event whose entries may have changed other accounts too.
+	Partial bool `json:",omitzero"`
 }
 
 // Envelope describes a message. Apart from Peer, its sender and its receiver record the same values.
@@ -68,6 +73,7 @@ type Envelope struct {
 type State struct {
 	Role       string
 	Term       uint64
+	WholeTerm  uint64 // includes the part that users do not see
 	Leader     int    // 0 if unknown
 	Commit     uint64 // the last entry that it has on disk and knows to be committed
 	Heartbeats uint64 // sent by this process so far
@@ -98,8 +104,13 @@ type Entry struct {
 // Transfer is what an event says about a transfer.
 type Transfer struct {
 	ID string
-	// Movement is its first part, such as "2 → 1002: 5", in minor units.
+	// Movement is its first part, such as "2 → 1002: 5".
 	Movement string `json:",omitzero"`
+	// Payer and Payee are the accounts of that part. A company account is 0.
+	Payer uint64 `json:",omitzero"`
+	Payee uint64 `json:",omitzero"`
+	// Repeated is set in a received request, and in its reply, if the shard already had the id.
+	Repeated bool `json:",omitzero"`
 	// State is none, deferred, conflict, prepared, committed or aborted.
 	State  string `json:",omitzero"`
 	Reason string `json:",omitzero"`
@@ -107,4 +118,16 @@ type Transfer struct {
 	Row string `json:",omitzero"`
 	// Participants is the number of clusters that must vote. It is set with a yes vote.
 	Participants int `json:",omitzero"`
+}
+
+// Account is a customer's account as a server has it. Amounts have the currency's decimal places.
+type Account struct {
+	Number    uint64
+	Cluster   string
+	Applied   uint64 // the last entry that the amounts include
+	Currency  string `json:",omitzero"`
+	Balance   string
+	Reserved  string // by the yes votes on transfers that it pays
+	PendingIn string // from the yes votes on transfers that it receives
+	Available string
 }

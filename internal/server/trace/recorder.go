@@ -26,7 +26,6 @@ type Recorder struct {
 
 	replica *replica.Replica // nil while none is serving
 	state   State
-	term    uint64 // the whole term, of which state has a part
 	rows    uint64 // history rows that were examined
 	// requests has the recent requests in both directions. A request can get several replies, so
 	// they are all forgotten together when there are too many.
@@ -81,15 +80,15 @@ func (r *Recorder) Observe(s *eventloop.Server) {
 		r.state.Role = "pre-candidate"
 	}
 	r.state.Term = status.Term
+	r.state.WholeTerm = group.Term()
 	r.state.Leader = int(status.Leader)
 	switch {
 	case started:
 		r.state.Commit = commit
 		r.add(Event{Kind: Started, Entries: r.describeEntries(logTail(s))})
 	case r.state.Role != before.Role || r.state.Leader != before.Leader:
-		r.add(Event{Kind: Changed, TermRose: group.Term() > r.term})
+		r.add(Event{Kind: Changed, TermRose: r.state.WholeTerm > before.WholeTerm})
 	}
-	r.term = group.Term()
 
 	if commit > r.state.Commit {
 		e := Event{Kind: Committed, Envelope: Envelope{Index: r.state.Commit}}
@@ -165,7 +164,7 @@ func (r *Recorder) message(e Event, m wire.Message) {
 			r.add(e)
 		}
 	default:
-		if !describeRequest(&e, m) {
+		if !describeRequest(&e, m, r.replica.State()) {
 			return
 		}
 		if len(r.requests) == maxRequests {

@@ -23,9 +23,13 @@ func (n *narrator) request(e *event, step *Step) (label, sentence string) {
 	}
 	movement := e.Transfers[0].Movement
 	switch {
+	case e.Transfers[0].Repeated:
+		label += " again"
+		sentence = fmt.Sprintf("The client sends %s the transfer %s, under an id that %s has already recorded.", names(step.To...), movement, cluster)
 	case e.Message == trace.TransferRequest:
 		sentence = fmt.Sprintf("The client sends the transfer %s to %s. It concerns only %s, so one log entry will decide it.", movement, names(step.To...), cluster)
 	case e.Message == trace.Prepare:
+		step.topic = twoPhaseTopic
 		sentence = fmt.Sprintf("Phase 1: the client, as coordinator, asks %s to vote on the transfer %s.", cluster, movement)
 	case e.Message == trace.Finish:
 		sentence = fmt.Sprintf("Phase 2: %s forwards the signed votes to %s, which works out the outcome from them.", names(step.From), cluster)
@@ -61,6 +65,12 @@ func (n *narrator) reply(e *event) (label, sentence string) {
 		return e.Refusal, says(e, "cannot take the request of %s at the moment. That is not a vote.", to)
 	case e.Count > 1:
 		return "results", says(e, "sends %s results for its batch of %d transfers.", to, e.Count)
+	case t.Repeated && t.State == "prepared":
+		return "YES again", says(e, "sends %s the YES that %s has already given under this id. It reserves nothing more.", to, cluster)
+	case t.Repeated && t.State == "committed":
+		return "COMMITTED before", says(e, "tells %s that the transfer with this id was committed before. It is not paid again.", to)
+	case t.Repeated && t.State == "aborted":
+		return "ABORTED before", says(e, "tells %s that the transfer with this id was aborted before (%s). It is not tried again.", to, human.Words(t.Reason))
 	case t.State == "prepared" && e.Peer == Client:
 		return "YES", says(e, "sends the client the signed YES of %s. Once the client has every YES, it reports success, without waiting for phase 2.", cluster)
 	case t.State == "prepared":
@@ -77,11 +87,23 @@ func (n *narrator) reply(e *event) (label, sentence string) {
 	return "no vote yet", says(e, "tells %s that %s has not voted. It still could, so that decides nothing.", to, cluster)
 }
 
-// effect says what a leader's commit did to a transfer, with a leading space.
-func (n *narrator) effect(e *event) string {
-	if e.Count != 1 {
-		return ""
+// effect says what a leader's commit did to transfers, with a leading space.
+func (n *narrator) effect(e *event) (sentence string) {
+	switch {
+	case e.Count == 1:
+		sentence = n.singleEffect(e)
+	case e.Count > 1:
+		sentence = n.batchEffect(e)
 	}
+	for _, t := range e.Transfers {
+		if _, sentAgain := n.repeated[request{e.Server, t.ID}]; sentAgain && isFinish(t) {
+			return sentence + " That completes the first request with this id, not the repeated one."
+		}
+	}
+	return sentence
+}
+
+func (n *narrator) singleEffect(e *event) string {
 	t, cluster := e.Transfers[0], n.cluster(e.Server)
 	switch {
 	case t.State == "prepared":
@@ -98,6 +120,67 @@ func (n *narrator) effect(e *event) string {
 	return ""
 }
 
+// batchEffect names the transfer of each kind of result, or counts them if there are several.
+func (n *narrator) batchEffect(e *event) string {
+	var actions []string
+	transfers := map[string][]trace.Transfer{}
+	for _, t := range e.Transfers {
+		action := batchAction(t)
+		if transfers[action] == nil {
+			actions = append(actions, action)
+		}
+		transfers[action] = append(transfers[action], t)
+	}
+	for i, action := range actions {
+		object := human.Plural(len(transfers[action]), "transfer")
+		if list := transfers[action]; len(list) == 1 && list[0].Movement != "" {
+			object = "the transfer " + list[0].Movement
+		}
+		actions[i] = action + " " + object
+	}
+	sentence := fmt.Sprintf(" With it, %s %s.", n.cluster(e.Server), human.List(actions))
+	if e.Count > len(e.Transfers) {
+		sentence += " It also applies others, whose results are not recorded."
+	}
+	return sentence
+}
+
+func batchAction(t trace.Transfer) string {
+	switch {
+	case t.State == "prepared":
+		return "votes YES on"
+	case t.Row == "commit":
+		return "posts its side of"
+	case t.Row == "abort":
+		return "releases the pending amount of"
+	case t.Row == "prepare":
+		return "votes NO on"
+	case t.State == "committed":
+		return "moves the money of"
+	}
+	return "refuses"
+}
+
+// isFinish reports whether a result is the second phase of a transfer between clusters.
+func isFinish(t trace.Transfer) bool { return t.Row == "commit" || t.Row == "abort" }
+
+// repeats returns a step for each repeated request in the entries that a leader has committed.
+func (n *narrator) repeats(e *event, entries []trace.Entry) (steps []*Step) {
+	cluster := n.cluster(e.Server)
+	for _, id := range entryIDs(entries) {
+		if !n.repeated[request{e.Server, id}] {
+			continue
+		}
+		n.repeated[request{e.Server, id}] = false
+		steps = append(steps, &Step{
+			Style: Decision, Label: cluster + " already has this id: the repeated request changes nothing", ids: []string{id}, topic: repeatTopic,
+			Sentence: fmt.Sprintf("The repeated request changes nothing, because %s has already recorded its id. "+
+				"A client may therefore retry whenever it is unsure, and no money moves twice.", cluster),
+		})
+	}
+	return steps
+}
+
 // disconnected describes the death of a coordinator, which the servers see as a closed connection.
 func (n *narrator) disconnected(e *event) *Step {
 	n.closed[connection{e.Server, e.Conn}] = true
@@ -106,7 +189,7 @@ func (n *narrator) disconnected(e *event) *Step {
 	}
 	n.awaitsCrash = false
 	return &Step{
-		Style: Fault, Label: "the coordinator crashes",
+		Style: Fault, Label: "the coordinator crashes", topic: crashTopic,
 		Sentence: fmt.Sprintf("The coordinator is gone: its connection to server %d closes, perhaps with replies unread. "+
 			"No decision is lost with it, because it only carries messages, and every vote is in a cluster's log.", e.Server),
 	}
@@ -120,22 +203,31 @@ type ballot struct {
 	decided bool
 }
 
-// count adds the results that a server of a cluster has applied. If they are about one transfer and
-// decide it, count returns the step that marks this moment.
-func (all ballots) count(cluster string, results []trace.Transfer) (decision *Step) {
-	for _, t := range results {
+// count adds the results that a server of a cluster has applied, and returns a step for each transfer
+// that they decide. It returns none for a batch of which the event describes only a part.
+func (all ballots) count(cluster string, e *event) (decisions []*Step) {
+	for _, t := range e.Transfers {
 		if all[t.ID] == nil {
 			all[t.ID] = &ballot{}
 		}
 		outcome, sentence := all[t.ID].add(cluster, t)
-		if outcome != "" && len(results) == 1 {
-			decision = &Step{Style: Decision, Label: "the transfer is " + outcome, Sentence: sentence, ids: []string{t.ID}}
+		if outcome == "" || e.Count > len(e.Transfers) {
+			continue
 		}
+		subject := "transfer"
+		if e.Count > 1 && t.Movement != "" {
+			subject += " " + t.Movement
+		}
+		decisions = append(decisions, &Step{
+			Style: Decision, Label: fmt.Sprintf("the %s is %s", subject, outcome), ids: []string{t.ID}, topic: transferTopic,
+			Sentence: fmt.Sprintf("The %s is %s %s", subject, outcome, sentence),
+		})
 	}
-	return decision
+	return decisions
 }
 
-// add counts one result. If it decides the transfer, add returns the outcome and an explanation.
+// add counts one result. If it decides the transfer, add returns the outcome, and the words
+// that follow "The transfer is committed" or "The transfer is aborted".
 func (b *ballot) add(cluster string, t trace.Transfer) (outcome, sentence string) {
 	if b.decided {
 		return "", ""
@@ -150,13 +242,13 @@ func (b *ballot) add(cluster string, t trace.Transfer) (outcome, sentence string
 	switch {
 	case t.State == "prepared":
 		slices.Sort(b.yes)
-		return "committed", fmt.Sprintf("The transfer is committed at this moment, because the logs of %s each have a committed YES. "+
+		return "committed", fmt.Sprintf("at this moment, because the logs of %s each have a committed YES. "+
 			"Neither the client nor a server knows that yet, but no crash can change it.", human.List(b.yes))
-	case t.Row == "commit" || t.Row == "abort": // the deciding vote is not in the record
+	case isFinish(t): // the deciding vote is not in the record
 		return "", ""
 	case t.State == "committed":
-		return "committed", "The transfer is committed with its log entry, and the money has moved. Every future leader will have that entry."
+		return "committed", "with its log entry, and the money has moved. Every future leader will have that entry."
 	}
-	return "aborted", fmt.Sprintf("The transfer is aborted at this moment (%s), because the log of %s has a committed refusal. No money moves.",
+	return "aborted", fmt.Sprintf("at this moment (%s), because the log of %s has a committed refusal. No money moves.",
 		human.Words(t.Reason), cluster)
 }

@@ -216,22 +216,14 @@ type Cluster struct {
 }
 
 // Report collects the new events, and returns the scene of the action that has the given number. If
-// there is no such action, it returns the scene of the latest action.
+// there is no such action, it returns the scene of the latest action, if any.
 func (h *History) Report(ctx context.Context, number int) Report {
-	h.collecting.Lock()
-	h.collect(ctx)
-	h.collecting.Unlock()
-
+	h.refresh(ctx)
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	r := Report{Actions: []Action{}, Servers: h.stateAt(len(h.events)).changedSince(nil)}
-	for _, c := range h.bank.Topology().Clusters {
-		cluster := Cluster{Name: c.Shard.String(), First: uint64(c.Range.First), Last: uint64(c.Range.Last)}
-		for _, s := range c.Servers {
-			cluster.Servers = append(cluster.Servers, int(s.ID))
-		}
-		r.Clusters = append(r.Clusters, cluster)
-	}
+	now := h.stateAt(len(h.events))
+	r := Report{Clusters: h.clusters(), Actions: []Action{}}
+	r.Servers = newRivalTerms(h.bank.Topology(), now, nil).mark(now.changedSince(nil))
 	chosen := len(h.actions) - 1
 	for i, a := range h.actions {
 		r.Actions = append(r.Actions, *a)
@@ -243,6 +235,41 @@ func (h *History) Report(ctx context.Context, number int) Report {
 		r.Scene = h.scene(chosen)
 	}
 	return r
+}
+
+// Recording is what a saved page replays.
+type Recording struct {
+	Clusters []Cluster `json:"clusters"`
+	Scenes   []*Scene  `json:"scenes"` // oldest first
+}
+
+// Recording collects the new events, and returns the scenes of all actions that are kept.
+func (h *History) Recording(ctx context.Context) Recording {
+	h.refresh(ctx)
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	r := Recording{Clusters: h.clusters(), Scenes: []*Scene{}}
+	for i := range h.actions {
+		r.Scenes = append(r.Scenes, h.scene(i))
+	}
+	return r
+}
+
+func (h *History) refresh(ctx context.Context) {
+	h.collecting.Lock()
+	defer h.collecting.Unlock()
+	h.collect(ctx)
+}
+
+func (h *History) clusters() (all []Cluster) {
+	for _, c := range h.bank.Topology().Clusters {
+		cluster := Cluster{Name: c.Shard.String(), First: uint64(c.Range.First), Last: uint64(c.Range.Last)}
+		for _, s := range c.Servers {
+			cluster.Servers = append(cluster.Servers, int(s.ID))
+		}
+		all = append(all, cluster)
+	}
+	return all
 }
 
 // stateAt returns the servers' state after the first n events.

@@ -29,10 +29,22 @@ type narrator struct {
 	supporters map[int][]int
 	// written has the last write of each follower, until the follower has acknowledged it.
 	written map[int]*event
+	// behind has the servers that have returned from a fault and are still catching up, with the
+	// commit index that their cluster had when they returned.
+	behind map[int]uint64
+	terms  rivalTerms
+	// repeated has the requests whose id a server had already recorded when it received them. The
+	// value is true until their entry is committed.
+	repeated map[request]bool
 
 	awaitsCrash    bool // the next client that disconnects is the coordinator that was killed
 	heartbeats     uint64
 	lastHeartbeats map[int]uint64 // each server's count at its previous event
+}
+
+type request struct {
+	server int
+	id     string
 }
 
 type connection struct {
@@ -53,8 +65,9 @@ func newNarrator(h *History, first, end int) *narrator {
 		topology: h.bank.Topology(), events: h.events[:end], state: h.stateAt(first),
 		lost: lostMessages(h.events, first, h.collectedNs), folded: map[int]bool{}, closed: map[connection]bool{},
 		votes: ballots{}, supporters: map[int][]int{}, written: map[int]*event{}, lastHeartbeats: map[int]uint64{},
-		rejections: map[rejection]bool{},
+		rejections: map[rejection]bool{}, behind: map[int]uint64{}, repeated: map[request]bool{},
 	}
+	n.terms = newRivalTerms(n.topology, n.state, h.events[first:end])
 	for i := first; i < end; i++ {
 		if e := &h.events[i]; e.Kind == trace.Sent && e.Message == trace.AppendEntries && e.Refusal != "" {
 			n.rejections[rejection{e.Server, e.Index}] = true
@@ -62,7 +75,7 @@ func newNarrator(h *History, first, end int) *narrator {
 	}
 	for i := range first {
 		if e := &h.events[i]; e.Kind == trace.Committed {
-			n.votes.count(n.cluster(e.Server), e.Transfers)
+			n.votes.count(n.cluster(e.Server), e)
 		}
 	}
 	return n
@@ -103,8 +116,22 @@ func lostMessages(events []event, first int, collectedNs int64) map[int]bool {
 func (n *narrator) narrate(i int) []*Step {
 	e := &n.events[i]
 	n.before = n.state[e.Server]
+	returning := n.returning(e)
 	n.state.apply(e)
 	n.countHeartbeats(e)
+	for _, server := range returning {
+		n.checkBehind(server)
+	}
+	steps := n.describe(i)
+	if n.behind[e.Server] == 0 {
+		return steps
+	}
+	return n.catchUp(e, steps)
+}
+
+// describe returns the steps of the event at a position.
+func (n *narrator) describe(i int) []*Step {
+	e := &n.events[i]
 	var step *Step
 	switch e.Kind {
 	case faultEvent:
@@ -148,6 +175,11 @@ func (n *narrator) received(e *event) *Step {
 	}
 	if e.Peer != Client {
 		return nil
+	}
+	for _, t := range e.Transfers {
+		if t.Repeated {
+			n.repeated[request{e.Server, t.ID}] = true
+		}
 	}
 	step := &Step{Style: CommitMessage, From: Client, To: []int{e.Server}, ids: transferIDs(e.Transfers)}
 	step.Label, step.Sentence = n.request(e, step)
@@ -225,7 +257,11 @@ func says(e *event, format string, args ...any) string {
 
 // cluster returns the name of a server's cluster.
 func (n *narrator) cluster(server int) string {
-	_, c, _ := n.topology.Server(shard.ServerID(server))
+	return clusterOf(n.topology, server)
+}
+
+func clusterOf(t *shard.Topology, server int) string {
+	_, c, _ := t.Server(shard.ServerID(server))
 	return c.Shard.String()
 }
 

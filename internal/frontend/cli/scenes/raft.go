@@ -27,15 +27,31 @@ func (n *narrator) changed(e *event) *Step {
 	now := e.State
 	switch {
 	case now.Role == "leader":
-		return note(e, "leader", "has %s, and becomes leader of term %d.", n.majorityOf(e.Server), now.Term)
+		return n.elected(e)
 	case now.Leader != 0:
-		return note(e, fmt.Sprint("follows ", now.Leader), "hears from server %d, the leader of term %d, and follows it.", now.Leader, now.Term)
+		return note(e, fmt.Sprint("follows ", now.Leader), "hears from server %d, the leader of term %s, and follows it.", now.Leader, n.term(e))
 	case n.before.Role != "leader":
 		return nil
 	case e.TermRose:
 		return note(e, "steps down", "sees a newer term, and steps down."+restartNote)
 	}
-	return note(e, "steps down", "has not heard from a majority for an election timeout, and steps down.")
+	step := note(e, "steps down", "has not heard from a majority for an election timeout, and steps down.")
+	step.topic = isolationTopic
+	return step
+}
+
+func (n *narrator) elected(e *event) *Step {
+	step := note(e, "leader", "has %s, and becomes leader of term %s.", n.majorityOf(e.Server), n.term(e))
+	step.topic = electionTopic
+	if n.terms.suffix(n.state[e.Server]) != "" {
+		step.Sentence += fmt.Sprintf(" That is not the earlier term %d: terms also have a hidden part, which a starting server has raised.", e.State.Term)
+	}
+	return step
+}
+
+// term returns the term of the event's server, such as "2" or "2b".
+func (n *narrator) term(e *event) string {
+	return fmt.Sprint(e.State.Term, n.terms.suffix(n.state[e.Server]))
 }
 
 // majorityOf returns the votes that a new leader has, such as "two of three votes".
@@ -67,15 +83,17 @@ func (n *narrator) wrote(e *event) *Step {
 		return nil
 	}
 	s := spanOf(e.Index, replaced)
-	return note(e, "overwrites "+s.short(), "discards its %s of term %d, because the leader's log differs there. "+
+	step := note(e, "overwrites "+s.short(), "discards its %s of term %d, because the leader's log differs there. "+
 		"It was never committed, so no client was told of a result that is now lost.", s.withContent(replaced), replaced[0].Term)
+	step.topic = overwriteTopic
+	return step
 }
 
-// committed describes a higher commit index, and any transfer that it decides.
-func (n *narrator) committed(e *event) (steps []*Step) {
+// committed describes a higher commit index, and the transfers that it decides.
+func (n *narrator) committed(e *event) []*Step {
 	s := span{e.Index + 1, e.State.Commit}
 	entries := n.before.between(e.Index, e.State.Commit)
-	decision := n.votes.count(n.cluster(e.Server), e.Transfers)
+	decisions := n.votes.count(n.cluster(e.Server), e)
 	if bookkeeping(entries) {
 		return nil
 	}
@@ -85,13 +103,10 @@ func (n *narrator) committed(e *event) (steps []*Step) {
 	}
 	if e.State.Role == "leader" {
 		step = note(e, "commits "+s.short(), "commits %s, which a majority of %s now has on disk.%s", s, n.cluster(e.Server), n.effect(e))
+		decisions = append(decisions, n.repeats(e, entries)...)
 	}
-	step.ids = entryIDs(entries)
-	steps = append(steps, step)
-	if decision != nil {
-		steps = append(steps, decision)
-	}
-	return steps
+	step.ids = append(entryIDs(entries), transferIDs(e.Transfers)...)
+	return append([]*Step{step}, decisions...)
 }
 
 // raftMessage describes a Raft message. It returns no label for one that is left out.
@@ -103,27 +118,27 @@ func (n *narrator) raftMessage(e *event, step *Step) (label, sentence string) {
 	case e.Message == trace.AppendEntries:
 		return n.appendEntries(e, step)
 	case e.Reply:
-		return vote(e)
+		return n.vote(e)
 	case e.Message == trace.PreVote:
 		return "pre-vote?", says(e, "has heard from no leader for its election timeout. In a pre-vote, which changes no term, "+
 			"it asks %s whether it could win term %d.", to, e.Term)
 	case e.Message == trace.RequestVote:
 		delete(n.supporters, e.Server)
-		return "RequestVote", says(e, "begins term %d as a candidate, votes for itself, and asks %s for a vote.", e.Term, to)
+		return "RequestVote", says(e, "begins term %s as a candidate, votes for itself, and asks %s for a vote.", n.term(e), to)
 	case e.Message == trace.TimeoutNow:
 		return "TimeoutNow", says(e, "hands over its leadership: it tells %s to begin an election at once.", to)
 	}
 	return "InstallSnapshot", says(e, "no longer has the entries that %s needs, and offers a checkpoint instead.", to)
 }
 
-func vote(e *event) (label, sentence string) {
+func (n *narrator) vote(e *event) (label, sentence string) {
 	switch {
 	case e.Message == trace.PreVote && e.Refusal == "":
 		return "pre-vote: yes", says(e, "would vote for server %d: it has no leader either, and its own log is not newer.", e.Peer)
 	case e.Message == trace.PreVote:
 		return "pre-vote: no", says(e, "would not vote for server %d, because its own log or term is newer."+restartNote, e.Peer)
 	case e.Refusal == "":
-		return "vote: yes", says(e, "gives its only vote of term %d to server %d, after writing that to disk.", e.Term, e.Peer)
+		return "vote: yes", says(e, "gives its only vote of term %s to server %d, after writing that to disk.", n.term(e), e.Peer)
 	}
 	return "vote: no", says(e, "refuses to vote for server %d: it has already voted in term %d, or its own log is newer.", e.Peer, e.Term)
 }
@@ -131,6 +146,7 @@ func vote(e *event) (label, sentence string) {
 func (n *narrator) appendEntries(e *event, step *Step) (label, sentence string) {
 	to := names(step.To...)
 	step.ids = entryIDs(e.Entries)
+	step.catchesUp = slices.ContainsFunc(step.To, func(server int) bool { return e.Index < n.behind[server] })
 	if len(e.Entries) == 0 || bookkeeping(e.Entries) {
 		// Such a message is routine, unless it reveals that a follower's log differs.
 		step.To = slices.DeleteFunc(step.To, func(server int) bool {

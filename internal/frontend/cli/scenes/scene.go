@@ -22,6 +22,8 @@ const Client = 0
 // Scene is what happened after an action.
 type Scene struct {
 	Action
+	// Topic names what the steps show, such as "Election". It may be empty.
+	Topic  string   `json:"topic"`
 	Before []Server `json:"before"`
 	Steps  []*Step  `json:"steps"`
 	// Heartbeats is the number of heartbeats that leaders sent between their first and last events
@@ -31,6 +33,8 @@ type Scene struct {
 	Unsent bool `json:"unsent"`
 	// Shortened is set if the scene had more than maxSteps steps.
 	Shortened bool `json:"shortened"`
+	// TooManyAccounts is set if the steps have no accounts, because there are more than maxAccounts.
+	TooManyAccounts bool `json:"too_many_accounts"`
 }
 
 // Style says how a step is drawn.
@@ -58,8 +62,40 @@ type Step struct {
 	Repeats  int    `json:"repeats,omitzero"` // retries that are folded into this step
 	// Changed has the servers whose state differs from that of the previous step.
 	Changed []Server `json:"changed"`
+	// Accounts has the accounts of the scene's transfers after the step, each payer before its payee.
+	Accounts []Account `json:"accounts,omitzero"`
 
-	ids []string // ids of the transfers that the step concerns
+	ids      []string // ids of the transfers that the step concerns
+	position int      // of its event in the history
+	topic    topic
+	// catchesUp is set if the step helps a returning server to catch up, whatever its entries contain.
+	catchesUp bool
+}
+
+// topic is what a step shows. A scene is named after the highest topic among its steps.
+type topic int
+
+const (
+	noTopic topic = iota
+	transferTopic
+	twoPhaseTopic
+	repeatTopic
+	electionTopic
+	isolationTopic
+	catchUpTopic
+	overwriteTopic
+	crashTopic
+)
+
+var topicNames = map[topic]string{
+	transferTopic:  "Transfer",
+	twoPhaseTopic:  "Two-phase commit",
+	repeatTopic:    "Repeated id",
+	electionTopic:  "Election",
+	isolationTopic: "Isolated leader",
+	catchUpTopic:   "Catching up",
+	overwriteTopic: "Overwritten entry",
+	crashTopic:     "Dead coordinator",
 }
 
 // repeats reports whether a step is a retry of another, with the same result.
@@ -83,6 +119,8 @@ func (s *selection) includes(step *Step, timeNs int64) bool {
 		return true
 	case timeNs >= s.nextNs:
 		return false
+	case step.catchesUp:
+		return true
 	}
 	return len(step.ids) == 0 || slices.ContainsFunc(step.ids, func(id string) bool { return !s.foreign[id] })
 }
@@ -108,17 +146,37 @@ func (h *History) selectionFor(i int) selection {
 		return s
 	}
 	s.endNs = a.endNs + aftermath.Nanoseconds()
+	retryNs := int64(math.MaxInt64) // when a later action first sends one of its ids again
 	for j := i + 1; j < len(h.actions); j++ {
 		later := h.actions[j]
 		beginNs := max(later.beginNs, a.endNs)
 		s.nextNs = min(s.nextNs, beginNs)
 		retries := slices.ContainsFunc(h.sentDuring(j), func(id string) bool { return s.own[id] })
-		if !a.Pays || !later.Pays || retries {
+		if !a.Pays || !later.Pays {
 			s.endNs = min(s.endNs, beginNs)
 			break
 		}
+		if retries {
+			retryNs = min(retryNs, beginNs)
+		}
+	}
+	if retryNs < s.endNs {
+		s.endNs = h.finishedNs(&s, retryNs)
 	}
 	return s
+}
+
+// finishedNs returns when the clusters have finished those of a selection's own transfers that were
+// still open at fromNs. A retry's steps have the same ids, so the scene must not continue after that.
+func (h *History) finishedNs(s *selection, fromNs int64) int64 {
+	finishedNs := fromNs
+	for _, e := range h.events[h.position(fromNs):h.position(s.endNs)] {
+		finishes := slices.ContainsFunc(e.Transfers, func(t trace.Transfer) bool { return s.own[t.ID] && isFinish(t) })
+		if finishes && e.State.Role == "leader" {
+			finishedNs = e.TimeNs + 1
+		}
+	}
+	return finishedNs
 }
 
 // sentDuring returns the ids of the transfers that clients began during h.actions[n], if it pays. If
@@ -150,12 +208,30 @@ func (h *History) scene(i int) *Scene {
 	first, end := h.position(action.beginNs), h.position(selected.endNs)
 	n := newNarrator(h, first, end)
 	n.awaitsCrash = action.Crashes
-	scene := &Scene{Action: *action, Before: n.state.changedSince(nil), Steps: h.gapsAround(action, min(end, h.position(selected.nextNs)))}
+	scene := &Scene{Action: *action, Before: n.terms.mark(n.state.changedSince(nil))}
+	scene.Steps = h.gapsAround(action, min(end, h.position(selected.nextNs)))
 	// The only steps so far are gaps in the record. If there is a gap, it may hide the transfer.
 	scene.Unsent = action.Pays && len(selected.own) == 0 && len(scene.Steps) == 0
+	scene.addSteps(n, &selected, first)
+
+	highest := noTopic
+	transfers := map[string]bool{}
+	for _, step := range scene.Steps {
+		highest = max(highest, step.topic)
+		for _, id := range step.ids {
+			transfers[id] = selected.own[id] || !selected.foreign[id]
+		}
+	}
+	scene.Topic = topicNames[highest]
+	h.addMoney(scene, transfers, first, end)
+	return scene
+}
+
+// addSteps adds the selected steps of a narrator's events, beginning at a position.
+func (scene *Scene) addSteps(n *narrator, selected *selection, first int) {
 	shown := n.state.clone()
-	for j := first; j < end; j++ {
-		timeNs := h.events[j].TimeNs
+	for j := first; j < len(n.events); j++ {
+		timeNs := n.events[j].TimeNs
 		for _, step := range n.narrate(j) {
 			if !selected.includes(step, timeNs) {
 				continue
@@ -166,16 +242,16 @@ func (h *History) scene(i int) *Scene {
 			}
 			if len(scene.Steps) == maxSteps {
 				scene.Shortened = true
-				return scene
+				return
 			}
-			step.AtUs = (timeNs - action.beginNs) / 1000
-			step.Changed = n.state.changedSince(shown)
+			step.position = j
+			step.AtUs = (timeNs - scene.beginNs) / 1000
+			step.Changed = n.terms.mark(n.state.changedSince(shown))
 			shown = n.state.clone()
 			scene.Steps = append(scene.Steps, step)
 			scene.Heartbeats = n.heartbeats
 		}
 	}
-	return scene
 }
 
 // gapsAround returns a step for each gap that may hide events of a scene, but whose mark is outside

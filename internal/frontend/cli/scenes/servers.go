@@ -10,14 +10,18 @@ import (
 
 // Server is the state of a server at one moment.
 type Server struct {
-	Server    int    `json:"server"`
-	Role      string `json:"role"`
-	Term      uint64 `json:"term"`
-	Commit    uint64 `json:"commit"`
-	Condition string `json:"condition"` // see Bank
+	Server int    `json:"server"`
+	Role   string `json:"role"`
+	Term   uint64 `json:"term"`
+	// TermSuffix tells apart two terms that users see as one number; see rivalTerms.
+	TermSuffix string `json:"term_suffix,omitzero"`
+	Commit     uint64 `json:"commit"`
+	Condition  string `json:"condition"` // see Bank
 	// Log has the last entries of the server's Raft log. It is never changed in place, so copies
 	// may share it.
 	Log []trace.Entry `json:"log,omitzero"`
+
+	wholeTerm uint64
 }
 
 // servers has the state of each server that has recorded an event.
@@ -52,6 +56,7 @@ func (all servers) apply(e *event) {
 	s.Server = e.Server
 	s.Role = e.State.Role
 	s.Term = e.State.Term
+	s.wholeTerm = e.State.WholeTerm
 	s.Commit = e.State.Commit
 	switch {
 	case e.Kind == trace.Started || e.Kind == gapEvent:
