@@ -15,5 +15,8 @@
 // document: each request's method, route, parameters and body, and the use of its response. A route
 // that is not in the document is declared in lint/routes.d.ts. lab/suites/browser presses every button.
 //
+// SavedPage joins the player of the page "Consensus" and the style sheets into one file.
+// docs/recording.html is such a file, and a test in cli/demo fails until it has their latest version.
+//
 // Read first: files/main.js.
 package console

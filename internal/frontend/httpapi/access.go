@@ -114,6 +114,7 @@ var rights = map[string]right{
 	"GET /console/seen/{id}":                      read,
 	"GET /demo":                                   read,
 	"GET /demo/consensus":                         read,
+	"GET /demo/recording":                         read,
 	"POST /demo/marketplace":                      operate,
 	"POST /demo/faults":                           operate,
 	"GET /livez":                                  open,

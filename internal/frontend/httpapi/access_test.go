@@ -18,7 +18,7 @@ import (
 // externalRoutes are the routes that other packages add with HandleFunc.
 var externalRoutes = []string{"GET /{$}", "GET /metrics", "GET /performance",
 	"GET /console", "GET /console/", "GET /console/live", "GET /console/in-doubt", "GET /console/owed", "GET /console/activity", "GET /console/seen/{id}", "GET /demo", "POST /demo/faults",
-	"GET /demo/consensus", "POST /demo/marketplace"}
+	"GET /demo/consensus", "GET /demo/recording", "POST /demo/marketplace"}
 
 // TestEveryRouteHasARight checks that every entry of rights is served, and that a route without an
 // entry cannot be registered.

@@ -3,6 +3,7 @@ package demo
 import (
 	"context"
 	"encoding/json"
+	"io"
 	"net/http"
 	"slices"
 	"strconv"
@@ -14,6 +15,7 @@ import (
 	"raftbank/internal/frontend/cli/sandbox"
 	"raftbank/internal/frontend/cli/scenes"
 	"raftbank/internal/frontend/cli/shell"
+	"raftbank/internal/frontend/console"
 	"raftbank/internal/frontend/httpapi"
 )
 
@@ -22,8 +24,10 @@ import (
 func (d *Demo) ServeConsole(api *httpapi.API, observe func(client.Result)) (stop func()) {
 	var orders marketSwitch
 	orders.on.Store(d.Marketplace)
-	api.HandleFunc("GET /demo", func(w http.ResponseWriter, _ *http.Request) {
-		orders.watch()
+	api.HandleFunc("GET /demo", func(w http.ResponseWriter, r *http.Request) {
+		if r.FormValue("page") == "overview" {
+			orders.watch()
+		}
 		conditions := map[int]string{}
 		for _, s := range d.Bank.Topology().Servers() {
 			conditions[int(s.ID)] = d.Bank.Condition(int(s.ID))
@@ -36,6 +40,7 @@ func (d *Demo) ServeConsole(api *httpapi.API, observe func(client.Result)) (stop
 		number, _ := strconv.Atoi(r.FormValue("action")) // without one, the latest is shown
 		writeJSON(w, http.StatusOK, d.History.Report(r.Context(), number))
 	})
+	api.HandleFunc("GET /demo/recording", d.serveRecording)
 	m := newMarket(d.Client, func(r client.Result) {
 		d.History.Ignore(r.Transfer.ID.String())
 		observe(r)
@@ -44,6 +49,18 @@ func (d *Demo) ServeConsole(api *httpapi.API, observe func(client.Result)) (stop
 	var running sync.WaitGroup
 	running.Go(func() { orders.run(ctx, m) })
 	return func() { cancel(); running.Wait() }
+}
+
+// serveRecording responds with a page that replays the actions so far without a server.
+func (d *Demo) serveRecording(w http.ResponseWriter, r *http.Request) {
+	page, err := console.SavedPage(d.History.Recording(r.Context()))
+	if err != nil {
+		writeFailure(w, err)
+		return
+	}
+	w.Header().Set("Content-Type", "text/html; charset=utf-8")
+	w.Header().Set("Content-Disposition", `attachment; filename="raftbank-recording.html"`)
+	_, _ = io.WriteString(w, page) // the caller may have disconnected
 }
 
 // payingCommands are the shell's commands that send transfers.

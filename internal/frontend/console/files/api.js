@@ -260,11 +260,21 @@ export function withQuery(path, parameters) {
  * @param {string} zone of the times in the file; by default the browser's
  */
 export async function download(list, format, zone = Intl.DateTimeFormat().resolvedOptions().timeZone) {
-  const { headers, content } = await request({ ...list, path: withQuery(list.path, { time_zone: zone, format }) });
+  const headers = await saveFile({ ...list, path: withQuery(list.path, { time_zone: zone, format }) }, `raftbank.${format}`);
+  return { namesMissing: headers.get("Raftbank-Names-Missing")?.split(", ") };
+}
+
+/**
+ * Saves a response as a file, and returns its headers. Throws a Problem.
+ * @param {{method: "GET", path: string}} prepared
+ * @param {string} name of the file, unless the response has one
+ */
+export async function saveFile(prepared, name) {
+  const { headers, content } = await request(prepared);
   const link = document.createElement("a");
-  link.download = /filename="?([^";]+)/.exec(headers.get("Content-Disposition") ?? "")?.[1] ?? `raftbank.${format}`;
+  link.download = /filename="?([^";]+)/.exec(headers.get("Content-Disposition") ?? "")?.[1] ?? name;
   link.href = URL.createObjectURL(content);
   link.click();
   setTimeout(() => { URL.revokeObjectURL(link.href); }, 60_000);
-  return { namesMissing: headers.get("Raftbank-Names-Missing")?.split(", ") };
+  return headers;
 }

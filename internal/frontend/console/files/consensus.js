@@ -1,12 +1,15 @@
 // The page "Consensus". In the demo, it replays what the servers recorded after each action.
-// It never requests /demo, because that starts the marketplace.
+// Other banks record nothing, and have the page "Servers" in its place.
 
-import { find, get } from "./api.js";
-import { button, card, el, heading, input, labelled, select, update } from "./dom.js";
+import { asProblem, get, prepare, saveFile } from "./api.js";
+import { button, dot, el, heading, input, labelled, select, toast, update } from "./dom.js";
+import { explanation } from "./explanation.js";
 import { Faults } from "./faults.js";
 import { Logs } from "./logs.js";
+import { readPlace, writePlace } from "./place.js";
 import { Player } from "./player.js";
 import { Servers } from "./servers.js";
+import { isDemo } from "./session.js";
 import { every, showPage } from "./view.js";
 
 /** What can go wrong during a transfer, by the shell's command. */
@@ -24,40 +27,100 @@ const failures = {
 /** @param {import("./view.js").View} view */
 export async function consensusPage(view) {
   const { signal } = view;
-  const first = await find("/demo/consensus", { signal });
-  if (!first) return serversOnly(view);
-
-  const faults = new Faults(signal);
-  const logs = new Logs(faults);
-  const player = new Player(logs, signal);
-  const actions = select("action", {});
-  /** @type {number | null} the action that the user has chosen, until there is a new one */
-  let chosen = null;
-  let newest = 0;
-  /** @type {number | undefined} */
-  let shown;
-  actions.addEventListener("change", () => {
-    chosen = Number(actions.value);
-    dispatchEvent(new Event("bankchange"));
-  });
+  if (!await isDemo(signal)) return serversPage(view);
+  const place = readPlace();
+  const first = await get("/demo/consensus", { query: { action: place.action }, signal });
+  const replay = new Replay(signal);
   showPage(view, "Consensus", el("div", "consensus",
-    el("div", "bar", el("h1", {}, "Consensus"), transferForm(faults, first.clusters), labelled("Action to replay", actions)),
-    el("div", "scene", player.element, faults.output), logs.element), explanation());
+    el("div", "scene", el("div", "bar", el("h1", {}, "Consensus"), transferForm(replay.faults, first.clusters)), replay.player.element, replay.faults.output),
+    replay.player.state), explanation());
+  replay.open(first, place);
+  await every(500, signal, () => replay.refresh());
+}
 
-  await every(500, signal, async () => {
-    const asked = chosen;
-    const report = await get("/demo/consensus", { query: { action: asked }, signal });
-    const latest = report.actions.at(-1)?.number ?? 0;
-    if (latest !== newest) chosen = null;
-    newest = latest;
-    if (asked !== chosen) return;
-    faults.conditions = Object.fromEntries(report.servers.map((s) => [s.server, s.condition]));
-    update(actions, report.actions.toReversed().map((a) => el("option", { value: a.number }, `${a.number}. ${a.title}`)));
-    actions.value = String(report.scene?.number);
-    if (report.scene?.number !== shown) faults.showOutputOf(report.scene?.title);
-    shown = report.scene?.number;
-    player.show(report);
-  });
+/** Decides which action the player shows: the one that the user has chosen, or a newer one. */
+class Replay {
+  faults;
+  player;
+  #actions = select("action", {});
+  #save = button("save-recording", "Save", saveRecording, { title: "Saves all actions as one HTML file, which replays without a server" });
+  /** The number of the action to show, or 0 for the newest. */
+  #wanted = 0;
+  #shown = 0;
+  #newest = 0;
+  #signal;
+
+  /** @param {AbortSignal} signal */
+  constructor(signal) {
+    this.#signal = signal;
+    this.faults = new Faults(signal);
+    this.player = new Player(new Logs(this.faults), signal, (step) => { writePlace({ action: this.#shown, step }, signal); });
+    this.player.tools.append(this.#actions, this.#save);
+    this.#actions.ariaLabel = "Action to replay";
+    this.#actions.addEventListener("change", () => {
+      this.#wanted = Number(this.#actions.value);
+      dispatchEvent(new Event("bankchange"));
+    });
+  }
+
+  /**
+   * Shows the first report, at the place in the page's address.
+   * @param {api.Consensus} report
+   * @param {import("./place.js").Place} place
+   */
+  open(report, { action, step }) {
+    const found = report.scene?.number === action;
+    if (action && !found) toast(`The demo has no action ${action}. It keeps only its latest ones, and none after it exits.`);
+    this.#newest = report.actions.at(-1)?.number ?? 0;
+    this.#show(report, found ? step : 0);
+  }
+
+  async refresh() {
+    const asked = this.#wanted;
+    const report = await get("/demo/consensus", { query: { action: asked }, signal: this.#signal });
+    if (asked !== this.#wanted) return;
+    const latest = report.actions.at(-1);
+    const isNew = latest !== undefined && latest.number !== this.#newest;
+    this.#newest = latest?.number ?? 0;
+    this.#show(report);
+    if (isNew && latest.number !== this.#shown) this.#announce(latest);
+  }
+
+  /**
+   * Moves on to a new action, unless it began elsewhere while the user is in the middle of a scene.
+   * @param {api.Action} action
+   */
+  #announce({ number, title }) {
+    if (this.player.stepping && !this.faults.hasRun(title)) {
+      toast("A new action has begun: ", el("a", { href: `#/consensus?action=${number}` }, `${number}. ${title}`));
+      return;
+    }
+    this.#wanted = number;
+    dispatchEvent(new Event("bankchange"));
+  }
+
+  /**
+   * @param {api.Consensus} report
+   * @param {number} [step]
+   */
+  #show(report, step) {
+    const number = report.scene?.number ?? 0;
+    if (number !== this.#shown) this.faults.showOutputOf(report.scene?.title);
+    this.#shown = number;
+    this.#wanted = number;
+    this.faults.conditions = Object.fromEntries(report.servers.map((s) => [s.server, s.condition]));
+    update(this.#actions, report.actions.toReversed().map((a) => el("option", { value: a.number }, `${a.number}. ${a.title}`)));
+    this.#actions.value = String(number);
+    this.player.show(report, step);
+  }
+}
+
+async function saveRecording() {
+  try {
+    await saveFile(prepare("GET", "/demo/recording", {}), "raftbank-recording.html");
+  } catch (error) {
+    toast(dot("no", asProblem(error).message));
+  }
 }
 
 /**
@@ -78,31 +141,14 @@ function transferForm(faults, clusters) {
   return form;
 }
 
-function explanation() {
-  /** @param {string} question @param {string} answer */
-  const item = (question, answer) => el("div", {}, el("h3", {}, question), el("p", {}, answer));
-  return card("How to read this page", null, el("div", "questions",
-    item("When is a log entry committed?", "Each cluster has one shard of the accounts, and keeps one Raft log. Its leader, which is elected for a numbered term, appends an entry and sends it " +
-      "to the followers. An entry of the leader's term is committed once two of the three servers have it on disk, and so are all entries before it. " +
-      "Until then, a new leader may overwrite it."),
-    item("When is a transfer committed?", "Within a cluster, a transfer commits with its log entry. Between clusters, the client coordinates two-phase commit: " +
-      "PREPARE asks the payer's and the payee's cluster to vote, and the transfer is committed at the moment when both have committed a YES to their logs. " +
-      "FINISH only tells them afterwards. Servers sign their votes, so that a client cannot forge one."),
-    item("Why does a dead coordinator block nothing?", "In the textbook protocol, only the coordinator knows the decision. Here the votes are the decision, " +
-      "and they are replicated. A cluster that gets no FINISH asks the other for its vote after one second. " +
-      "After five, it asks the other to vote NO unless it has voted."),
-    item("Is this a simulation?", "No. Every step was recorded by a real server process, or is a fault that you injected. Transfers and faults from the shell appear here too. " +
-      "Retries are folded into one arrow, as in ×3. Heartbeats, reads and the replication of bookkeeping entries, such as the greetings between clusters after an election, are not drawn.")));
-}
-
 /**
  * Shows the roles and terms of a bank whose servers record nothing.
  * @param {import("./view.js").View} view
  */
-function serversOnly(view) {
+function serversPage(view) {
   const servers = new Servers(view.signal);
   servers.element.open = true;
-  showPage(view, "Consensus", heading("Consensus", ["Each cluster elects a leader with Raft. To watch the messages step by step, run ",
-    el("code", {}, "raftbank demo"), "."]), servers.element);
-  return every(1000, view.signal, () => servers.refresh("Consensus"));
+  showPage(view, "Servers", heading("Servers", "Each cluster keeps its accounts on all of its servers, one of which leads. " +
+    "Its payments continue while more than half of them work."), servers.element);
+  return every(1000, view.signal, () => servers.refresh("Servers"));
 }

@@ -61,10 +61,18 @@ export class Faults {
   }
 
   /**
+   * Reports whether a command is the last one that this page has run.
+   * @param {string | undefined} line
+   */
+  hasRun(line) {
+    return line === this.#line;
+  }
+
+  /**
    * Hides the output unless it belongs to a command.
    * @param {string | undefined} line
    */
   showOutputOf(line) {
-    this.output.hidden = line !== this.#line;
+    this.output.hidden = !this.hasRun(line);
   }
 }

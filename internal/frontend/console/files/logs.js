@@ -17,7 +17,7 @@ export class Logs {
   #places = new Map();
   #faults;
 
-  /** @param {import("./faults.js").Faults} faults */
+  /** @param {import("./faults.js").Faults | null} faults a saved recording has none */
   constructor(faults) {
     this.#faults = faults;
   }
@@ -51,12 +51,12 @@ export class Logs {
    * @param {api.LogEntry[]} entries
    * @param {number} end the index of the last column
    */
-  #showServer({ server, role, term, commit, condition, log }, entries, end) {
+  #showServer({ server, role, term, term_suffix = "", commit, condition, log }, entries, end) {
     const row = this.#place(`server ${server}`, this.#clusters, "replica");
     row.dataset.server = String(server);
     update(this.#place(`state ${server}`, row, "state"), `Server ${server} `,
-      condition !== "killed" && el("span", role, `${role}, term ${term} `), condition && el("span", "condition", condition));
-    update(this.#place(`faults ${server}`, row, "faults"), this.#faults.buttons(server));
+      condition !== "killed" && el("span", role, `${role}, term ${term}${term_suffix} `), condition && el("span", "condition", condition));
+    if (this.#faults) update(this.#place(`faults ${server}`, row, "faults"), this.#faults.buttons(server));
     const cells = entries.map(({ index, term, kind }) => {
       const state = index <= commit ? "committed" : "uncommitted";
       const description = `Entry ${index} of term ${term}: ${kind}, ${state}`;

@@ -2,7 +2,7 @@
 
 import { accountPage } from "./account.js";
 import { accountsPage } from "./accounts.js";
-import { Problem } from "./api.js";
+import { orNull, Problem } from "./api.js";
 import { auditsPage } from "./audits.js";
 import { booksPage } from "./books.js";
 import { consensusPage } from "./consensus.js";
@@ -11,7 +11,7 @@ import { overviewPage } from "./overview.js";
 import { holdPage, paymentPage } from "./payment.js";
 import { paymentsPage } from "./payments.js";
 import { openSearch } from "./search.js";
-import { session, signOut, startSession } from "./session.js";
+import { isDemo, session, signOut, startSession } from "./session.js";
 import { payoutsPage, refundsPage, shopPage } from "./shop.js";
 import { reportFailure } from "./view.js";
 
@@ -22,7 +22,7 @@ const commonPages = { "accounts/": accountPage, transfers: paymentsPage, "transf
 
 const bank = {
   pages: { ...commonPages, "": overviewPage, accounts: accountsPage, books: booksPage, "books/": booksPage, audits: auditsPage, consensus: consensusPage },
-  menu: { "": "Overview", accounts: "Accounts", transfers: "Payments", books: "Books", audits: "Audits", consensus: "Consensus" },
+  menu: { "": "Overview", accounts: "Accounts", transfers: "Payments", books: "Books", audits: "Audits", consensus: "Servers" },
 };
 
 const shop = {
@@ -36,6 +36,7 @@ let started = false;
 
 async function start() {
   await startSession();
+  if (!session.owner && await orNull(isDemo(current.signal))) bank.menu.consensus = "Consensus";
   started = true;
   byID("header").append(button("search", ["Search ", el("kbd", {}, "/")], openSearch, { class: "find", "aria-label": "Search", "aria-keyshortcuts": "/" }));
   if (session.name) {

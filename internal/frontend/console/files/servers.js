@@ -63,7 +63,7 @@ export class Servers {
     const [status, live, demo] = await Promise.all([
       get("/v1/status", { signal: this.#signal }),
       orNull(get("/console/live", { signal: this.#signal })), // without a leader, only the status is served
-      this.demo && get("/demo", { signal: this.#signal }),
+      this.demo && get("/demo", { query: { page: "overview" }, signal: this.#signal }), // keeps the marketplace running
     ]);
     this.status = status;
     if (demo) {

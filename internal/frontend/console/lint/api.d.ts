@@ -57,11 +57,22 @@ declare namespace api {
 
   // Package scenes documents these.
   interface Consensus { clusters: Group[]; servers: Replica[]; actions: Action[]; scene?: Scene }
+  interface Recording { clusters: Group[]; scenes: Scene[] }
   interface Group { name: string; first: number; last: number; servers: number[] }
-  interface Replica { server: number; role: string; term: number; commit: number; condition: string; log?: LogEntry[] }
+  interface Replica { server: number; role: string; term: number; term_suffix?: string; commit: number; condition: string; log?: LogEntry[] }
   interface LogEntry { index: number; term: number; kind: "empty" | "transfer" | "prepare" | "finish" | "tombstone" | "bookkeeping" }
   interface Action { number: number; title: string; running: boolean }
-  interface Scene extends Action { before: Replica[]; steps: SceneStep[]; heartbeats: number; unsent: boolean; shortened: boolean }
+  interface Scene extends Action {
+    topic: string;
+    before: Replica[];
+    steps: SceneStep[];
+    heartbeats: number;
+    unsent: boolean;
+    shortened: boolean;
+    too_many_accounts: boolean;
+  }
+  interface SceneAccount { number: string; amounts?: SceneAmounts; effect: string }
+  interface SceneAmounts { cluster: string; unit: string; balance: string; reserved: string; pending_in: string; available: string }
   interface SceneStep {
     at_us: number;
     style: "raft" | "request" | "note" | "decision" | "fault" | "gap";
@@ -72,5 +83,6 @@ declare namespace api {
     sentence: string;
     repeats?: number;
     changed: Replica[];
+    accounts?: SceneAccount[];
   }
 }

@@ -18,8 +18,9 @@ declare namespace routes {
     "/console/shop": { get: Returns<api.OwnerSums> & { parameters: { query?: { time_zone?: string } } } };
     "/console/seen/{id}": { get: Returns<api.Seen> & { parameters: { path: { id: string } } } };
     "/console/in-doubt": { get: Returns<api.InDoubt> };
-    "/demo": { get: Returns<api.Demo> };
+    "/demo": { get: Returns<api.Demo> & { parameters: { query?: { page?: "overview" } } } };
     "/demo/consensus": { get: Returns<api.Consensus> & { parameters: { query?: { action?: number } } } };
+    "/demo/recording": { get: Returns<unknown> };
     "/demo/marketplace": { post: Returns<unknown> & { requestBody: Json<{ on: boolean }> } };
     "/demo/faults": { post: Returns<{ text: string }> & { requestBody: Json<{ line: string }> } };
   }
