@@ -1,6 +1,6 @@
 # What a person needs; CI is .ci/run.
 
-.PHONY: build deb test race lint fuzz e2e upgrade compat compat-record planted models demo bench ci chaos console clients screenshots
+.PHONY: build deb test race lint fuzz e2e upgrade compat compat-record planted models demo bench ci chaos console clients screenshots recording
 
 # The same build flags as in CI, so that both use one build cache.
 GO = . .ci/env && go
@@ -52,6 +52,10 @@ clients:
 # The documents' pictures of the console, from a running demo. They use the font Inter if it is installed.
 screenshots:
 	$(GO) test -tags browser -count=1 -run TestPictures ./lab/suites/browser -pictures $(CURDIR)/docs/pictures
+
+# docs/recording.html: the five scenes of the page Consensus, from a running demo. It needs Chromium.
+recording:
+	$(GO) test -tags browser -count=1 -run TestRecord ./lab/suites/browser -recording $(CURDIR)/docs/recording.html
 
 # Faults for five minutes; CHAOS="-duration 2h -seed 7" for more, or the same again.
 chaos:

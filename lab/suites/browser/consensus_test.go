@@ -18,24 +18,62 @@ import (
 // laptops are the screens on which the scenes are inspected.
 var laptops = []screen{{1366, 768, "dark"}, {1366, 768, "light"}}
 
-// testConsensus plays five scenes, and checks each against the history that the servers have stored.
-// It must run before the overview is opened.
+// testConsensus must run before the overview is opened.
 func testConsensus(p *page, b *bank) {
-	p.use(laptops[1])
-	p.shows("Start of the bank", "Servers now")
-	testTransferScene(p, b)
-	testElectionAndCatchUpScenes(p, b)
-	testOverwriteScene(p, b)
-	testCrashScene(p, b)
-	p.fill("action", "2")
-	p.shows("Transfer 1 1001 2: ")
-	p.inspect("an earlier scene", screens)
+	testFiveScenes(p, b)
+	testPlace(p, b)
+	testAbortScene(p, b)
+	testSavedRecording(p, b)
+	p.shows("Servers now")
 	if status, _, _ := b.try("GET", "/v1/accounts/mia:eur", ""); status != 404 {
 		p.t.Errorf("the page has started the marketplace: its account gets the status %d", status)
 	}
 }
 
+// testFiveScenes plays five scenes, and checks each against the history and the accounts that the
+// servers have stored.
+func testFiveScenes(p *page, b *bank) {
+	p.use(laptops[1])
+	p.shows("Send a transfer.", "Servers now", "A cluster without a majority does")
+	p.inspect("the invitation", laptops[1:])
+	testTransferScene(p, b)
+	testElectionAndCatchUpScenes(p, b)
+	testOverwriteScene(p, b)
+	testCrashScene(p, b)
+}
+
+// testPlace checks that the page stays at the user's action and step.
+func testPlace(p *page, b *bank) {
+	// A reload returns to a step of an earlier action.
+	p.fill("action", "1")
+	p.showsAccountsOf(b, "1", "1001")
+	p.stepTo("Phase 2")
+	p.keepsPlace()
+	p.inspect("an earlier scene", screens)
+
+	// An action from elsewhere is offered, and does not interrupt.
+	send[record](p.t, b, "POST /demo/faults", `{"line":"Transfer 31 32 1"}`)
+	p.shows("A new action has begun", "Phase 2")
+	p.follow(p.until(`document.querySelector("#toast a").textContent`))
+	p.showsAccountsOf(b, "31", "32")
+
+	// An action that the demo does not have leads to the latest.
+	p.visit("#/consensus?action=999&step=3")
+	p.shows("The demo has no action 999", "Servers now")
+}
+
+// testAbortScene follows an amount that is pending, and is then released.
+func testAbortScene(p *page, b *bank) {
+	p.transfer("41 1041 99", "CrashClient 3")
+	p.tells("C2 releases the pending amount")
+	p.shows("41 on C1 refused", "1041 on C2 released")
+	p.showsAccountsOf(b, "41", "1041")
+	p.stepTo("C2 votes YES")
+	p.shows("1041 on C2 pending 10 0 99 10")
+}
+
 func testTransferScene(p *page, b *bank) {
+	before := b.amounts(p.t, "1", "1001")
 	p.tabTo("Transfer")
 	p.keys("\r")
 	p.shows("COMMITTED 1 -> 1001: 2")
@@ -55,9 +93,12 @@ func testTransferScene(p *page, b *bank) {
 			p.hasEntry(server, commit, "finish, committed")
 		}
 	}
-	p.until(`[".player", ".logs"].every((card) => document.querySelector(card).getBoundingClientRect().bottom + scrollY <= innerHeight)`)
+	p.showsAccountsOf(b, "1", "1001")
+	p.fitsLaptop()
 	p.until(`((box) => box.scrollHeight <= box.clientHeight && box.scrollWidth <= box.clientWidth)(document.querySelector(".sequence"))`)
 
+	p.press("Next")
+	p.showsAccounts(before)
 	p.press("Play")
 	p.shows("Step 2 of")
 	p.press("Stop")
@@ -67,6 +108,7 @@ func testTransferScene(p *page, b *bank) {
 	p.hasEntry(leader, prepare, "prepare, uncommitted")
 	p.stepTo("The transfer is committed at this moment")
 	p.hasEntry(leader, prepare, "prepare, committed")
+	p.shows("1 on C1 reserved 10 2 0 8", "1001 on C2 pending 10 0 2 10")
 	p.press("Back")
 	p.shows("It can never take that vote back")
 	p.press("Next")
@@ -90,9 +132,12 @@ func testElectionAndCatchUpScenes(p *page, b *bank) {
 
 	p.transfer("11 12 1", "Transfer")
 	p.shows("COMMITTED 11 -> 12: 1")
+	p.showsAccountsOf(b, "11", "12")
 	p.press(fmt.Sprint("Restart server ", old))
 	p.shows("3 of 3 servers have entry")
 	p.tells(fmt.Sprintf("Server %d is restarted", old), "with what it has on disk", fmt.Sprintf("Server %d has written entr", old))
+	p.tells(fmt.Sprintf("Server %d has caught up", old))
+	p.showsAccountsOf(b, "11", "12")
 	p.hasEntry(old, b.row(p, old, "11", "intra"), "transfer, committed")
 	p.stepTo(fmt.Sprintf("Server %d has written", old))
 	p.inspect("a follower catches up", laptops)
@@ -105,6 +150,7 @@ func testOverwriteScene(p *page, b *bank) {
 		p.shows(fmt.Sprint(payer, " -> 1030: 1"))
 		old := p.until(`/cut off server (\d)/.exec(probe.text())?.[1]`)
 		p.tells("Server "+old+" is cut off", "Server "+old+" .* steps down")
+		p.showsAccountsOf(b, fmt.Sprint(payer), "1030")
 		appended := regexp.MustCompile("Server " + old + ` appends entry (\d+) \(the transfer\).* It does not reach`).FindStringSubmatch(p.until(sentences))
 		p.inspect("an isolated leader", laptops[1:])
 		p.press("Reconnect server " + old)
@@ -113,6 +159,7 @@ func testOverwriteScene(p *page, b *bank) {
 			continue
 		}
 		p.tells("The network is healed", "Server "+old+" discards its entr(y|ies) "+appended[1])
+		p.showsAccountsOf(b, fmt.Sprint(payer), "1030")
 		p.stepTo("discards")
 		p.inspect("an overwritten entry", laptops)
 		for _, row := range b.rows(p, int(old[0]-'0'), fmt.Sprint(payer)) {
@@ -136,15 +183,17 @@ func testCrashScene(p *page, b *bank) {
 	if all := p.until(sentences); strings.Contains(all, "the client forwards") {
 		p.t.Errorf("the dead coordinator has sent a FINISH:\n%s", all)
 	}
+	p.showsAccountsOf(b, "7", "2007")
 	p.stepTo("It needs no coordinator")
+	p.shows("7 on C1 reserved 10 1 0 9", "2007 on C3 pending 10 0 1 10")
 	p.inspect("a crashed coordinator", laptops)
 }
 
 // testConsensusWithoutDemo opens the page on a bank whose servers record nothing.
 func testConsensusWithoutDemo(p *page, _ *proxiedBank) {
-	p.visit("#/consensus")
-	p.shows("raftbank demo", "leader", "follower", "Server 9")
-	p.lacks("Kill")
+	p.follow("Servers")
+	p.shows("more than half of them work", "leader", "follower", "Server 9")
+	p.lacks("Kill", "demo", "Consensus")
 	const servers = `[{server: 1, up: false}, {server: 2, up: false}, {server: 3, up: true, role: "candidate", note: "has no contact with a leader"}]`
 	p.until(`import("./console/health.js").then(({health}) => { window.said = health({shards: [{cluster: "C1", servers: ` + servers + `}]}).detail; }) && window.said`)
 	equal(p.t, "a cluster without a majority", p.until("said"),
@@ -176,6 +225,12 @@ func (p *page) stepTo(text string) {
 		}
 	}
 	p.t.Fatalf("the arrow key does not reach %q", text)
+}
+
+// fitsLaptop waits until the diagram, the accounts and the logs are all in the window.
+func (p *page) fitsLaptop() {
+	p.t.Helper()
+	p.until(`[".player", ".logs"].every((card) => document.querySelector(card).getBoundingClientRect().bottom + scrollY <= innerHeight)`)
 }
 
 func (p *page) transfer(text, failure string) {

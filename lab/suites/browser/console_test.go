@@ -55,6 +55,7 @@ func TestConsole(t *testing.T) {
 		testGrow(p, b)
 		testTimelineAcrossSplit(p)
 		testInDoubt(p, b)
+		testRecordingOfTheDocs(p)
 	})
 	t.Run("every button", func(t *testing.T) {
 		actions := actionsInSource(t)

@@ -130,8 +130,7 @@ func TestPictures(t *testing.T) {
 	}
 	p.press("Transfer")
 	p.tells("posts", "posts", "applies", "applies")
-	p.stepTo("Phase 2")
-	p.stepTo("(the FINISH)")
+	p.stepTo("posts its side")
 	p.until("scrollTo(0, 0), document.activeElement.blur(), true")
 	p.use(laptops[1])
 	save("consensus", chromedp.CaptureScreenshot())

@@ -238,6 +238,8 @@ func (p *page) download(name string) string {
 		pattern = "*.xlsx"
 	} else if name == "hledger" {
 		pattern = "*.journal"
+	} else if name == "Save" {
+		pattern = "*.html"
 	}
 	_, err := process.Await(bound, "a file is saved", func() (bool, string) {
 		files, _ = filepath.Glob(filepath.Join(p.downloads, pattern))

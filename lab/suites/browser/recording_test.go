@@ -1,0 +1,126 @@
+//go:build browser
+
+package browser
+
+import (
+	"encoding/json"
+	"flag"
+	"fmt"
+	"net/url"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/chromedp/chromedp"
+	"github.com/stretchr/testify/require"
+)
+
+var recordingFile = flag.String("recording", "", "write a recording of the five scenes to `FILE`")
+
+// TestRecord makes the documents' recording from a running demo, and checks its scenes on the way.
+func TestRecord(t *testing.T) {
+	if *recordingFile == "" {
+		t.Skip("only with -recording FILE")
+	}
+	b := startDemo(t)
+	p := browseAt(t, b.url, "#/consensus")
+	testFiveScenes(p, b)
+	saved := p.download("Save")
+	require.False(t, t.Failed(), "the recording is not written")
+	require.NoError(t, os.WriteFile(*recordingFile, []byte(saved), 0o644))
+}
+
+// testSavedRecording saves the actions so far, and replays them from the disk.
+func testSavedRecording(p *page, b *bank) {
+	// One action has markup in its title.
+	const markup = `</script><b/id=injected>`
+	p.transfer("1 "+markup+" 2", "Transfer")
+	p.shows("No server received this transfer")
+	file := filepath.Join(p.t.TempDir(), "saved.html")
+	require.NoError(p.t, os.WriteFile(file, []byte(p.download("Save")), 0o600))
+
+	// The file has it as text, and ends each transfer with the amounts that the servers have.
+	p.open(file)
+	p.shows("Transfer 1 " + markup + " 2")
+	p.showsAccountsOf(b, "1", "1001")
+	p.chooseScene("Dead coordinator")
+	p.showsAccountsOf(b, "7", "2007")
+	p.do("return to the console", chromedp.Navigate(p.url+"#/consensus"))
+}
+
+// testRecordingOfTheDocs replays every step of docs/recording.html from the disk.
+func testRecordingOfTheDocs(p *page) {
+	p.open("../../../docs/recording.html")
+	p.use(laptops[1])
+	for _, scene := range []struct{ topic, sentence, accounts string }{
+		{"Two-phase commit", "The transfer is committed at this moment", "1 on C1 moved 8 0 0 8 1001 on C2 moved 12 0 0 12"},
+		{"Election", "becomes leader", "No step of this action concerns an account."},
+		{"Catching up", "has caught up", "11 on C1 9 0 0 9 12 on C1 11 0 0 11"},
+		{"Overwritten entry", "discards its entr", "1030 on C2 11 0 0 11"},
+		{"Dead coordinator", "It needs no coordinator", "7 on C1 moved 9 0 0 9 2007 on C3 moved 11 0 0 11"},
+	} {
+		// The scene ends with its accounts, and each step has a sentence.
+		p.chooseScene(scene.topic)
+		p.shows("Servers at the end", scene.accounts)
+		p.until(`[...document.querySelectorAll(".step title")].map((title) => title.textContent).every((sentence) =>
+			probe.press("Next") && document.querySelector(".sentence").textContent.startsWith(sentence))`)
+		p.stepTo(scene.sentence)
+	}
+	p.fitsLaptop()
+	p.inspect("the recording of the docs", []screen{laptops[1], screens[1]})
+
+	// A reload keeps the place, and the page has loaded nothing.
+	p.keepsPlace()
+	require.Empty(p.t, evaluate[[]string](p, `performance.getEntriesByType("resource").map((entry) => entry.name)`))
+}
+
+// open opens a file from the disk.
+func (p *page) open(file string) {
+	p.t.Helper()
+	path, err := filepath.Abs(file)
+	require.NoError(p.t, err)
+	address := url.URL{Scheme: "file", Path: path}
+	p.do("open "+file, chromedp.Navigate(address.String()))
+}
+
+// chooseScene follows a saved recording's link to the first action with a topic.
+func (p *page) chooseScene(topic string) {
+	p.t.Helper()
+	name := p.until("probe.names('nav a').find((name) => name.includes(%s))", ". "+topic)
+	p.follow(name)
+	p.until("probe.names('[aria-current]').includes(%s)", name)
+}
+
+// keepsPlace checks that the current step is in the address, and is shown again after a reload.
+func (p *page) keepsPlace() {
+	p.t.Helper()
+	step := p.until(`/Step (\d+) of/.exec(probe.text())?.[1]`)
+	sentence := p.until(`document.querySelector(".sentence").textContent`)
+	p.until("location.hash.endsWith(%s)", "&step="+step)
+	p.do("reload", chromedp.Reload())
+	p.shows("Step "+step+" of", sentence)
+}
+
+// showsAccountsOf waits until the table of accounts has the amounts that the bank reports now.
+func (p *page) showsAccountsOf(b *bank, numbers ...string) {
+	p.t.Helper()
+	p.showsAccounts(b.amounts(p.t, numbers...))
+}
+
+// showsAccounts waits until the table of accounts has some rows; see bank.amounts.
+func (p *page) showsAccounts(rows []string) {
+	p.t.Helper()
+	p.until(`%s.every((wanted) => [...document.querySelectorAll(".balances tbody tr")].some((row) =>
+		[...row.querySelectorAll("b, .n")].map((cell) => cell.textContent).join(" ") === wanted))`, rows)
+}
+
+// amounts returns "NUMBER BALANCE RESERVED PENDING-IN AVAILABLE" for some accounts.
+func (b *bank) amounts(t *testing.T, numbers ...string) (rows []string) {
+	for _, number := range numbers {
+		a := send[map[string]json.RawMessage](t, b, "GET /v1/accounts/"+number, "")
+		row := fmt.Sprintf("%s %s %s %s %s", number, a["balance"], a["pending_out"], a["pending_in"], a["available"])
+		rows = append(rows, strings.ReplaceAll(row, `"`, ""))
+	}
+	return rows
+}
