@@ -40,7 +40,7 @@ func TestFileNameIsTheDefaultBatch(t *testing.T) {
 	run("1,9,4\n2,9,3\n", exit.Usage, path+":1: was 1 -> 9: 3, committed on ", 13, path, "--batch", "payroll.csv")
 
 	link := filepath.Join(dir, "latest.csv")
-	if err := os.Symlink(path, link); err == nil { // some systems restrict symbolic links
+	if err := os.Symlink(path, link); err == nil && exists(link) { // some systems restrict symbolic links
 		run(june, exit.Usage, "payroll.csv was run before", 13, link)
 	}
 	run(june, exit.Usage, "standard input has no file name", 13, "-")

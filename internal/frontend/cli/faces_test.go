@@ -18,6 +18,7 @@ import (
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/frontend/cli/output"
 	"raftbank/internal/server/daemon"
+	"raftbank/internal/text/cmdline"
 )
 
 // TestTablesFitTheTerminal checks that tables fit 80 columns, and that a wide terminal shows full
@@ -239,7 +240,7 @@ func TestAdviceWorksWhereItIsGiven(t *testing.T) {
 		}
 	}
 	a := &App{ConfigPath: "my bank.toml", Getenv: func(string) string { return "" }}
-	if got := a.command("resolve ID"); got != "raftbank --config 'my bank.toml' resolve ID" {
-		t.Errorf("with a configuration: %s; want the command with --config 'my bank.toml'", got)
+	if got := a.command("resolve ID"); got != "raftbank --config "+cmdline.Word("my bank.toml")+" resolve ID" {
+		t.Errorf("with a configuration: %s; want the command with --config and the quoted file", got)
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"raftbank/internal/storage/datadir"
+	"raftbank/lab/fixtures/skip"
 )
 
 // descendingRun yields keys in the wrong order, as only a bug in raftbank would.
@@ -28,6 +29,7 @@ func wantErrorNotDamage(t *testing.T, what string, err error) {
 // A bug in raftbank or a failed assertion in Pebble is no reason to replace a server, so it must
 // not be reported as damage. A corrupt file must be.
 func TestBugsAreNotDamage(t *testing.T) {
+	skip.OnWindows(t, "to remove open files")
 	dir := t.TempDir() + "/t"
 	table, err := OpenPebble(vfs.Default, dir, PebbleOptions{})
 	must(t, err)
