@@ -145,7 +145,7 @@ func awaitedClusters(s client.Status) (texts []string) {
 			if server.Cause == client.CauseOldServer {
 				return nil // the command's error explains it
 			}
-			if !server.Up && server.Role != "waiting" {
+			if !server.Up && server.Cause != client.CauseNotServing {
 				away = append(away, server.Server)
 			}
 		}

@@ -17,7 +17,7 @@ func awaitedFounders(s client.Status) string {
 			switch {
 			case server.Up || server.Cause == client.CauseOldServer:
 				return ""
-			case server.Role == "waiting":
+			case server.Cause == client.CauseNotServing:
 				waiting = append(waiting, server.Server)
 			default:
 				silent = append(silent, server.Server)

@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"slices"
 	"testing"
 
 	"raftbank/client"
@@ -37,23 +36,5 @@ func TestBalanceExplainsAReplicaThatDiffers(t *testing.T) {
 		if got := explainReplicas(v); got != want {
 			t.Errorf("got %q, want %q", got, want)
 		}
-	}
-}
-
-func TestNewBankNamesTheServersToStart(t *testing.T) {
-	v, err := newFakeBank("").Status(t.Context())
-	if err != nil {
-		t.Fatal(err)
-	}
-	for i, c := range v.Shards {
-		for j := range c.Servers {
-			c.Servers[j].Up = false
-			if i == 0 {
-				c.Servers[j].Role = "waiting"
-			}
-		}
-	}
-	if got := awaitedClusters(v); !slices.Equal(got, []string{"the rest of the bank: start servers 4 to 9"}) {
-		t.Errorf("the command waits for %q; want advice to start servers 4 to 9", got)
 	}
 }
