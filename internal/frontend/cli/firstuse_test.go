@@ -13,6 +13,7 @@ func TestUnknownCommandsGetSuggestions(t *testing.T) {
 		"pay a b 5 --id one": "transfer FROM TO AMOUNT",
 		"Deposit a 5":        `transfer "@world" ACCOUNT AMOUNT`,
 		"statement a":        "history ACCOUNT",
+		"serve":              "start, or raftbank client --serve",
 		"trial-balance":      "books trial-balance",
 		"import":             "file-transfer FILE, or raftbank account import",
 	} {

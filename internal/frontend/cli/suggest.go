@@ -29,7 +29,8 @@ var synonyms = []struct{ words, command string }{
 	{"close", "account set ACCOUNT --state closed"},
 	{"report reports", "books --help"},
 	{"profit-and-loss pnl", "books income-statement"},
-	{"run", "start"},
+	{"run serve", "start"},
+	{"serve", "client --serve"},
 	{"health", "status"},
 }
 
