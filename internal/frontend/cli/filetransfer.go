@@ -59,7 +59,7 @@ func newFileTransferCmd(a *App) *cobra.Command {
 			"file that you can fix and run.\n\n"+
 			"Course files with the columns Set Number, Transactions and Live Servers are also accepted. In the demo's "+
 			"shell, servers fail (F(n3)) and recover (R(n3)) as the file specifies, and balance queries are answered. Elsewhere, only the "+
-			"transfers run.\n\n"+
+			"transfers run. Balances are not reset between sets.\n\n"+
 			"Exit codes, in order of precedence: 2 the file is invalid or was refused, and nothing was sent; 130 "+
 			"interrupted; 5 an outcome is unknown; 6 the token does not permit some lines (nothing is sent); 4 a "+
 			"transfer was unavailable; 3 a transfer was aborted (only with --fail-on-abort); otherwise 0.",
@@ -241,6 +241,9 @@ func (r *fileRun) read(ctx context.Context) (err error) {
 		}
 		if n := r.v.QueryLines; n > 0 {
 			a.notef("the balance queries on %s are answered only in the shell of raftbank demo", human.Plural(n, "line"))
+		}
+		if file.SeveralSets {
+			a.notef("balances carry over from one set to the next; if your course resets them, run each set on a new bank")
 		}
 	}
 	if a.Format != output.Table && !f.Again {

@@ -1,6 +1,7 @@
 package payfile
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -56,6 +57,7 @@ type Payments struct {
 	HasTerms    bool // some payment has an effective date or may overdraw
 	ServerLines int  // the number of lines of a course file that start or stop servers
 	Queries     int  // the number of lines of a course file that ask for a balance
+	SeveralSets bool // the lines of a course file belong to more than one set
 	// LastPlace and LastLine are the Place and Line of the last transfer. They are equal only if
 	// every transfer's place is its line.
 	LastPlace, LastLine int
@@ -88,6 +90,7 @@ type paymentReader struct {
 	withoutID Problems
 	longNotes Problems
 	record    spool.Record
+	firstSet  string
 
 	earlierDateColumn int // -1: none
 }
@@ -172,6 +175,10 @@ func (r *paymentReader) readRow(line row, cells []cell) (err error) {
 	}
 	if p.Step != nil && p.Step.Balance != "" {
 		r.Queries++
+	}
+	r.firstSet = cmp.Or(r.firstSet, p.Set)
+	if p.Set != "" && p.Set != r.firstSet {
+		r.SeveralSets = true
 	}
 	r.record = p.Append(r.record[:0])
 	t.failure = errors.Join(t.failure, r.entries.Add(r.record))
