@@ -64,7 +64,7 @@ func (b *Bank) AdjustHold(ctx context.Context, who Caller, o AdjustmentOrder) (A
 	if r.Outcome == "" {
 		return Adjustment{}, err
 	}
-	b.observe(r)
+	b.observe(r, Part{})
 	if err != nil {
 		return Adjustment{Result: &r}, b.named(ctx, err)
 	}

@@ -47,15 +47,20 @@ type Client interface {
 // returns a *ForbiddenError if the caller lacks the right for it.
 type Bank struct {
 	client  Client
-	observe func(client.Result)
+	observe Observer
 	reads   eventReads
 }
 
-// New returns a Bank. Unless observe is nil, it is called, concurrently, with the result of every
-// transfer, hold, capture and refund.
-func New(c Client, observe func(client.Result)) *Bank {
+// Observer receives the result of a request, and its first part as the caller wrote it. The result
+// of a request that was not sent has no accounts, so only the part has a mistyped name. The part is
+// empty if the request names none, as a refund does.
+type Observer func(r client.Result, requested Part)
+
+// New returns a Bank. Unless observe is nil, it is called, concurrently, for every transfer, hold,
+// capture and refund.
+func New(c Client, observe Observer) *Bank {
 	if observe == nil {
-		observe = func(client.Result) {}
+		observe = func(client.Result, Part) {}
 	}
 	return &Bank{client: c, observe: observe}
 }

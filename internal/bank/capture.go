@@ -1,6 +1,7 @@
 package bank
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -57,7 +58,8 @@ func (b *Bank) Capture(ctx context.Context, who Caller, o CaptureOrder) (Payment
 	}
 	q, err := b.captureOf(ctx, who, &o, info)
 	if err != nil {
-		return b.unsent(ctx, o.ID, err)
+		requested := Part{From: info.From, To: cmp.Or(o.To, info.To), Amount: o.Amount, Currency: client.Currency(info.Currency)}
+		return b.unsent(ctx, o.ID, err, requested)
 	}
 	q.Hold = key
 	return b.sendCapture(ctx, who, &o, q)
@@ -75,7 +77,7 @@ func (b *Bank) forceCapture(ctx context.Context, who Caller, o *CaptureOrder) (P
 	parts := slices.Concat([]Part{{From: o.Hold.From, To: o.To, Amount: o.Amount}}, o.Parts)
 	var resolved [1]client.Transfer
 	if err := b.resolve(ctx, who, []Order{{ID: o.ID, Parts: parts, Note: o.Note}}, resolved[:]); err != nil {
-		return b.unsent(ctx, o.ID, err)
+		return b.unsent(ctx, o.ID, err, parts...)
 	}
 	t := &resolved[0]
 	return b.sendCapture(ctx, who, o, client.Capture{ID: t.ID, Hold: hold.Key, From: t.From, To: t.To, Amount: t.Amount, And: t.And,

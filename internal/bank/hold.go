@@ -84,7 +84,7 @@ func (b *Bank) PlaceHold(ctx context.Context, who Caller, o HoldOrder) (Hold, er
 		p, err = b.part(ctx, who, &o.Part, found)
 	}
 	if err != nil {
-		refused, err := b.unsent(ctx, o.ID, err)
+		refused, err := b.unsent(ctx, o.ID, err, o.Part)
 		return Hold{Result: refused.Result}, err
 	}
 	r, err := b.client.PlaceHold(ctx, client.Hold{ID: o.ID.Key, From: p.From, To: p.To, Amount: p.Amount, Currency: p.Currency,
@@ -97,7 +97,7 @@ func (b *Bank) PlaceHold(ctx context.Context, who Caller, o HoldOrder) (Hold, er
 			r, err = final, failed
 		}
 	}
-	placed := b.answer(ctx, o.ID, nil, &r)
+	placed := b.answer(ctx, o.ID, []Part{o.Part}, &r)
 	if err != nil {
 		return Hold{Result: placed.Result}, b.named(ctx, err)
 	}

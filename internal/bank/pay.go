@@ -33,7 +33,7 @@ func (b *Bank) Pay(ctx context.Context, who Caller, o Order) (Payment, error) {
 	}
 	var t [1]client.Transfer
 	if err := b.resolve(ctx, who, []Order{o}, t[:]); err != nil {
-		return b.unsent(ctx, o.ID, err)
+		return b.unsent(ctx, o.ID, err, o.Parts...)
 	}
 	r, err := b.client.Transfer(ctx, t[0])
 	doubtful := r.RefusedLocally() && !o.ID.Key.IsZero()
@@ -176,10 +176,13 @@ func refuse(ctx context.Context, c client.Refuser, t client.Transfer, cause erro
 	return r, err
 }
 
-// unsent answers a request that was not sent because of an error.
-func (b *Bank) unsent(ctx context.Context, id ID, cause error) (Payment, error) {
+// unsent answers a request that was not sent because of an error. The requested parts are for
+// the observer only.
+func (b *Bank) unsent(ctx context.Context, id ID, cause error, requested ...Part) (Payment, error) {
 	r, err := refuse(ctx, b.client, client.Transfer{ID: id.Key}, cause)
-	return b.answer(ctx, id, nil, &r), err
+	p := b.answer(ctx, id, requested, &r)
+	p.Parts = nil
+	return p, err
 }
 
 // answer returns the payment of a result, with the parts that the request named. A retry gets the
@@ -196,7 +199,7 @@ func (b *Bank) answer(ctx context.Context, id ID, parts []Part, r *client.Result
 	}
 	if r.Outcome != "" {
 		p.Result = r
-		b.observe(*r)
+		b.observe(*r, firstPart(parts))
 	}
 	if r.Outcome == client.Committed {
 		p.Total = b.totalOf(ctx, t)
@@ -204,6 +207,13 @@ func (b *Bank) answer(ctx context.Context, id ID, parts []Part, r *client.Result
 		p.Status = client.Unknown // an earlier copy of the request may have moved the money
 	}
 	return p
+}
+
+func firstPart(parts []Part) Part {
+	if len(parts) == 0 {
+		return Part{}
+	}
+	return parts[0]
 }
 
 // totalOf returns the total of a transfer that was just sent. The client has had to find the

@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"raftbank/client"
+	"raftbank/internal/bank"
 	"raftbank/internal/client/clienthook"
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/frontend/cli/output"
@@ -119,9 +120,9 @@ func (r *fileRun) Describe(result client.Result, names bool) report.Transfer {
 	return transferOf(result)
 }
 
-func (r *fileRun) Observe(result client.Result) {
+func (r *fileRun) Observe(result client.Result, requested bank.Part) {
 	r.rec.Observe(result)
-	r.app.Recorder.Observe(result)
+	r.app.Recorder.ObserveRequest(result, requested)
 }
 
 func (r *fileRun) Warnf(code report.WarningCode, format string, args ...any) {

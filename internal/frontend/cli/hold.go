@@ -250,7 +250,7 @@ func (a *App) captureHold(ctx context.Context, args []string, o captureOptions) 
 		return err
 	}
 	defer done()
-	p, err := bank.New(c, a.Recorder.Observe).Capture(ctx, operator, q)
+	p, err := bank.New(c, a.Recorder.ObserveRequest).Capture(ctx, operator, q)
 	if !wasSent(p.Result) {
 		return a.printUnsent(v, p.Result, unsent(err, o.id, "resolve"))
 	}

@@ -14,6 +14,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"raftbank/client"
+	"raftbank/internal/bank"
 	"raftbank/internal/frontend/console"
 	"raftbank/internal/frontend/httpapi"
 	"raftbank/internal/support/requestlog"
@@ -93,8 +94,8 @@ func newClientServer(recorder *Recorder) *clientServer {
 }
 
 // observe counts one result for /metrics and the console.
-func (s *clientServer) observe(r client.Result) {
-	s.console.Observe(r)
+func (s *clientServer) observe(r client.Result, requested bank.Part) {
+	s.console.ObserveRequest(r, requested)
 	kind, reason := kindRefused, ""
 	if r.Kind != "" {
 		kind = string(r.Kind)
@@ -114,7 +115,7 @@ func (s *clientServer) responded(route string, status int, took time.Duration) {
 
 // handler returns the HTTP API with added routes for /metrics, /performance and the console.
 func (s *clientServer) handler(bank httpapi.Bank) *httpapi.API {
-	api := httpapi.New(httpapi.Options{Bank: bank, Version: version, Listen: s.listener.Addr(), Verify: s.verify, OwnName: s.ownName, SignOn: s.signOn, Ready: s.ready, Observe: s.recorder.Observe,
+	api := httpapi.New(httpapi.Options{Bank: bank, Version: version, Listen: s.listener.Addr(), Verify: s.verify, OwnName: s.ownName, SignOn: s.signOn, Ready: s.ready, Observe: s.recorder.ObserveRequest,
 		Requests: s.requests, Responded: s.responded, Throttled: func(quota string) func() { return s.throttled.WithLabelValues(quota).Inc }})
 	api.HandleFunc("GET /metrics", metricsOf(s.registry).ServeHTTP)
 	api.HandleFunc("GET /performance", func(w http.ResponseWriter, _ *http.Request) {

@@ -120,7 +120,7 @@ func (a *App) runPayment(ctx context.Context, t transferArgs) error {
 	}
 	defer done()
 	defer a.tellWaiting(ctx, c)()
-	p, err := bank.New(c, a.Recorder.Observe).Pay(ctx, operator, o)
+	p, err := bank.New(c, a.Recorder.ObserveRequest).Pay(ctx, operator, o)
 	if !wasSent(p.Result) {
 		return a.printUnsent(v, p.Result, unsent(err, t.ID, "resolve"))
 	}

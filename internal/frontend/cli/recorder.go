@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"raftbank/client"
+	"raftbank/internal/bank"
 	"raftbank/internal/frontend/loadtest"
 	"raftbank/internal/frontend/report"
 )
@@ -18,7 +19,7 @@ type Recorder struct {
 	// Now is the clock. Set before the first use.
 	Now func() time.Time
 	// Also, unless it is nil, is called with every observed result. Set before the first use.
-	Also func(client.Result)
+	Also bank.Observer
 
 	// mu guards everything below.
 	mu    sync.Mutex
@@ -44,13 +45,16 @@ func (r *Recorder) Reset() {
 }
 
 // Observe counts one result. Call it as soon as the result arrives. A nil Recorder ignores it.
-func (r *Recorder) Observe(res client.Result) {
+func (r *Recorder) Observe(res client.Result) { r.ObserveRequest(res, bank.Part{}) }
+
+// ObserveRequest is Observe for a request that may not have been sent. It is a bank.Observer.
+func (r *Recorder) ObserveRequest(res client.Result, requested bank.Part) {
 	if r == nil {
 		return
 	}
 	r.count(res)
 	if r.Also != nil {
-		r.Also(res)
+		r.Also(res, requested)
 	}
 }
 

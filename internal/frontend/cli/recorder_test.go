@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"raftbank/client"
+	"raftbank/internal/bank"
 )
 
 func TestRecorderCountsByKindAndOutcome(t *testing.T) {
@@ -12,7 +13,7 @@ func TestRecorderCountsByKindAndOutcome(t *testing.T) {
 	r := &Recorder{Now: func() time.Time { return now }}
 	r.Reset()
 	var told int
-	r.Also = func(client.Result) { told++ }
+	r.Also = func(client.Result, bank.Part) { told++ }
 	for i := range 10 {
 		now = now.Add(10 * time.Millisecond)
 		r.Observe(client.Result{Kind: client.Intra, Outcome: client.Committed, Latency: time.Duration(i+1) * time.Millisecond})

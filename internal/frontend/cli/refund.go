@@ -100,7 +100,7 @@ func (a *App) runRefund(ctx context.Context, payment string, amounts []string, o
 	}
 	defer done()
 	defer a.tellWaiting(ctx, c)()
-	p, err := bank.New(c, a.Recorder.Observe).Refund(ctx, operator, q)
+	p, err := bank.New(c, a.Recorder.ObserveRequest).Refund(ctx, operator, q)
 	if wasSent(p.Result) {
 		v = a.paymentOf(ctx, c, *p.Result, o.id)
 		v.NotRefunded = reportParts(p.NotRefunded)

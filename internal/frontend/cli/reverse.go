@@ -148,7 +148,7 @@ func (a *App) runFileReversal(ctx context.Context, f fileTransferArgs, o refundO
 	}
 	r.bank, r.summary.Reading = c, r.v.Reading
 	r.warnings = fileWarnings{a, &r.args.tableArgs, &r.summary.Reading}
-	r.reversal = payrun.NewReversal(r.file, c, r, &r.summary, payrun.ReversalOptions{Options: r.options(), Note: o.note, Terms: o.terms, Observe: a.Recorder.Observe,
+	r.reversal = payrun.NewReversal(r.file, c, r, &r.summary, payrun.ReversalOptions{Options: r.options(), Note: o.note, Terms: o.terms, Observe: a.Recorder.ObserveRequest,
 		CompanyRefunds: sync.OnceValue(func() bool { return !belowLevel(ctx, c, ledger.LevelCorrections) })})
 	defer r.reversal.Close()
 	if err := r.reversal.Check(ctx); err != nil {

@@ -140,7 +140,7 @@ func (a *App) runTransfer(ctx context.Context, t transferArgs) error {
 		}
 	}
 	if why != nil {
-		a.Recorder.Observe(why.Result())
+		a.Recorder.ObserveRequest(why.Result(), bank.Part{From: t.From, To: t.To})
 		return a.printTransfer(r.Refused(id, why))
 	}
 	if t.ID != "" { // an id that the client generates needs no check

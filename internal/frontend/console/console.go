@@ -14,6 +14,7 @@ import (
 	"github.com/HdrHistogram/hdrhistogram-go"
 
 	"raftbank/client"
+	"raftbank/internal/bank"
 )
 
 //go:embed files
@@ -44,9 +45,10 @@ type second struct {
 	P50Us     int64 `json:"p50_us"`
 }
 
-// failure is a transfer or hold that went through this server and did not commit.
+// failure is a transfer or hold that went through this server and did not commit. Its id,
+// accounts and amount are empty if they are not known.
 type failure struct {
-	ID        client.ID      `json:"id"`
+	ID        client.ID      `json:"id,omitzero"`
 	From      string         `json:"from"`
 	To        string         `json:"to"`
 	Amount    string         `json:"amount"`
@@ -87,7 +89,10 @@ func New(now func() time.Time) *Console {
 }
 
 // Observe records a transfer's result.
-func (c *Console) Observe(r client.Result) {
+func (c *Console) Observe(r client.Result) { c.ObserveRequest(r, bank.Part{}) }
+
+// ObserveRequest is Observe for a request that may not have been sent. It is a bank.Observer.
+func (c *Console) ObserveRequest(r client.Result, requested bank.Part) {
 	at := c.now()
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -101,15 +106,28 @@ func (c *Console) Observe(r client.Result) {
 	// A retry replaces an earlier attempt that had no outcome.
 	c.failed = slices.DeleteFunc(c.failed, func(f failure) bool { return f.ID == r.Transfer.ID && f.Outcome != client.Aborted })
 	if r.Outcome != client.Committed {
-		c.failed = append(c.failed, failureOf(&r, at))
+		c.failed = append(c.failed, failureOf(&r, &requested, at))
 		c.failed = slices.Delete(c.failed, 0, max(0, len(c.failed)-maxFailed))
 	}
 }
 
-func failureOf(r *client.Result, at time.Time) failure {
+func failureOf(r *client.Result, requested *bank.Part, at time.Time) failure {
 	t := &r.Transfer
-	f := failure{ID: t.ID, From: t.From.String(), To: t.To.String(), Amount: t.Amount.String(), Currency: string(t.Currency),
-		Outcome: r.Outcome, Reason: r.Reason, At: at.UTC()}
+	f := failure{ID: t.ID, Outcome: r.Outcome, Reason: r.Reason, At: at.UTC()}
+	amount, currency := t.Amount, t.Currency
+	if t.From != 0 && t.To != 0 {
+		f.From, f.To = t.From.String(), t.To.String()
+	} else { // the request was refused before its accounts had numbers
+		f.From, f.To = requested.From, requested.To
+		amount, currency = requested.Amount.Units, requested.Currency
+		if currency == "" { // 500 would be shown for 5.00
+			amount = client.Amount{}
+		}
+	}
+	f.Currency = string(currency)
+	if !amount.IsZero() {
+		f.Amount = amount.String()
+	}
 	if r.Reason == client.ReasonInsufficientFunds && r.Account == t.From {
 		f.Available = r.Available.String()
 	}

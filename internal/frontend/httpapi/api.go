@@ -50,7 +50,7 @@ type Options struct {
 	// SignOn adds single sign-on to Verify, which must then be set. May be nil.
 	SignOn *SignOn
 	// Observe receives the result of every transfer. Many goroutines call it. May be nil.
-	Observe func(client.Result)
+	Observe bank.Observer
 	// Throttled returns the function that counts the requests which a quota delays or refuses. Many
 	// goroutines call that function. nil: they are not counted.
 	Throttled func(quota string) func()

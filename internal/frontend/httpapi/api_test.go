@@ -227,7 +227,7 @@ func TestTransferToAnUnlistedAccountIsLookedUpFirst(t *testing.T) {
 		{"no answer", nil, 503, client.Unknown, codeConfigurations, errcode.AppliedUnknown},
 	} {
 		var seen []client.Outcome
-		api := New(Options{Bank: &fake{known: x.known}, Listen: loopback, Observe: func(r client.Result) { seen = append(seen, r.Outcome) }})
+		api := New(Options{Bank: &fake{known: x.known}, Listen: loopback, Observe: func(r client.Result, _ bank.Part) { seen = append(seen, r.Outcome) }})
 		status, text, p := send(t, api, request("PUT", "/v1/transfers/"+idA, order))
 		if status != x.status || p != nil && (p.Code != x.code || p.Applied != x.applied || p.ID != idA) {
 			t.Errorf("%s: got %d %s, want status %d, and in any problem code %q, applied %q and the id", x.name, status, text, x.status, x.code, x.applied)
@@ -359,7 +359,7 @@ func TestTransfersAndHoldsThroughARealClient(t *testing.T) {
 		t.Fatal(err)
 	}
 	keyB, results := key.String(), 0
-	api := New(Options{Bank: c, Listen: loopback, Observe: func(client.Result) { results++ }})
+	api := New(Options{Bank: c, Listen: loopback, Observe: func(client.Result, bank.Part) { results++ }})
 	path := "/v1/transfers/" + idA
 	_, first, _ := send(t, api, request("PUT", path, five))
 	if _, second, _ := send(t, api, request("PUT", path, five)); second != first || !strings.Contains(first, `"status":"committed"`) {

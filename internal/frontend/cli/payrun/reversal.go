@@ -25,7 +25,7 @@ type ReversalOptions struct {
 	// CompanyRefunds reports whether the bank can refund a payment between two company accounts.
 	CompanyRefunds func() bool
 	// Observe receives the result of every refund, concurrently.
-	Observe func(client.Result)
+	Observe bank.Observer
 }
 
 // Reversal pays back what one run of a file paid. Call Check, then Send unless it is a dry run, and

@@ -25,7 +25,7 @@ type access struct {
 }
 
 // newAccess returns the access through a client. observe is as in bank.New.
-func newAccess(c bank.Client, observe func(client.Result)) access {
+func newAccess(c bank.Client, observe bank.Observer) access {
 	b, who := bank.New(c, observe), bank.Unrestricted()
 	return access{b.Files(who), b.Transfers(who), b.Books(who), c}
 }
@@ -46,8 +46,8 @@ type Host interface {
 	Money(amount string, code client.Currency) string
 	// Describe returns the report of a result, with account names if names is true.
 	Describe(result client.Result, names bool) report.Transfer
-	// Observe receives the result of each line that this run decides.
-	Observe(client.Result)
+	// Observe receives the result of each line that this run decides, like a bank.Observer.
+	Observe(r client.Result, requested bank.Part)
 	// Command returns the command that runs the same file under a batch name.
 	Command(batch string) string
 	// AgainCommand returns the command that runs the same file with --again.

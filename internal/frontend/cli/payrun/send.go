@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"raftbank/client"
+	"raftbank/internal/bank"
 	"raftbank/internal/frontend/report"
 	"raftbank/internal/text/human"
 )
@@ -145,9 +146,9 @@ func (r *Run) tally(p *line, result client.Result) {
 		r.summary.AlreadyAborted++
 	case committed:
 		r.paid.Add(r.currency(p), p.transfer.Amount.Big())
-		r.host.Observe(result)
+		r.host.Observe(result, bank.Part{})
 	default:
-		r.host.Observe(result)
+		r.host.Observe(result, bank.Part{From: p.From, To: p.To})
 	}
 }
 

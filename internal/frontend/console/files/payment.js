@@ -166,6 +166,10 @@ function sentence({ hold, payments, sums }) {
  * @param {Step[]} steps
  */
 function storyCard({ hold, payments, partial }, steps) {
+  const hasAccounts = Boolean(hold?.from) || steps.some(({ transfer }) => transfer.parts?.length);
+  if (!hasAccounts && hold?.status !== "cancelled") {
+    return card("What happened", null, el("p", "soft", "The request did not reach any account, so the bank has not stored its accounts or its amount."));
+  }
   const shared = /^[^:]+: /.exec((hold ?? payments[0]).reference ?? "")?.[0] ?? ""; // such as "Order 4711: ", which the page's title has
   /**
    * @param {string} kind

@@ -101,9 +101,10 @@ function refusalsCard({ failed }) {
     failed.map((t) => {
       const funds = t.available ? `: ${moneyIn(t.available, t.currency)} available` : "";
       const refused = t.outcome === "aborted";
+      const title = t.from && t.to ? `${shortName(t.from, t.currency)} → ${shortName(t.to, t.currency)}` : "Request";
       return el("tr", {}, leadingCells({
-        time: t.at, address: transferAddress(t), title: `${shortName(t.from, t.currency)} → ${shortName(t.to, t.currency)}`,
+        time: t.at, address: t.id ? transferAddress({ id: t.id }) : "", title,
         detail: dot(refused ? "no" : "warn", refused ? reasonText(t.reason) + funds : t.outcome === "unknown" ? "outcome unknown" : "not applied"),
-      }), amountCells(t.amount, t.currency));
+      }), amountCells(t.amount, t.amount && t.currency));
     }))));
 }
