@@ -109,7 +109,7 @@ func testDeclinedTransfers(p *page, b *bank) {
 
 	b.put(p.t, "holds/zoe-vase", `{"from":"zoe:eur","to":"florist:eur","amount":"100","reference":"Vase","expires_at":"2099-06-15T12:00:00Z"}`)
 	p.visit("#/transfers?kind=holds&account=zoe:eur")
-	p.shows("Vase", "Expires 15 June 2099")
+	p.shows("Vase", "Expires 15 Jun 2099")
 }
 
 func TestAccountPage(t *testing.T) {

@@ -19,7 +19,7 @@ func testCompanyCosts(p *page, b *proxiedBank) {
 	}
 	b.awaitIndex(p.t, "q=fuel", 2)
 	p.visit("#/transfers?q=fuel")
-	p.shows("fuel-1 ana → @world, by admin 60.00 NOK", "fuel-2 ana → @world, by admin 60.00 NOK")
+	p.shows("fuel-1 ana @world admin committed 60.00 NOK", "fuel-2 ana @world admin committed 60.00 NOK")
 }
 
 // testShortfall checks that an account's equation holds when more is held than the account has.

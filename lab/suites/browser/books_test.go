@@ -83,7 +83,7 @@ func payInJanuary(p *page, b *proxiedBank, year string) {
 	p.visit("#/accounts/max:dkk")
 	p.shows("overdraw to outside the bank, by admin Effective 20 Jan " + year)
 	p.visit("#/transfers?by=effective&from=" + year + "-01-20&to=" + year + "-01-20")
-	p.shows("overdraw max → @world, by admin Effective 20 Jan " + year)
+	p.shows("max @world admin overdraw Effective 20 Jan " + year)
 	p.lacks("Top-up")
 }
 
@@ -160,7 +160,7 @@ func refundAsAgent(p *page, b *proxiedBank) {
 	p.offers("Search", "Sign out agent")
 	p.visit("#/transfers")
 	p.shows("Words or id")
-	p.offers("Search", "Sign out agent", "CSV", "Excel")
+	p.offers("Search", "Sign out agent", "More filters", "CSV", "Excel")
 	p.visit("#/books/accounts")
 	p.shows("@vat Liability")
 	p.offers("Search", "Sign out agent")

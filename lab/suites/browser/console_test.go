@@ -36,6 +36,7 @@ func TestConsole(t *testing.T) {
 			{"past", testPast}, {"adjusted holds", testAdjustedHolds}, {"force", testForce},
 			{"company parts", testCompanyParts}, {"opened capture", testOpenedCapture}, {"company costs", testCompanyCosts}, {"shortfall", testShortfall},
 			{"other accounts", testOtherAccounts}, {"holds first on a phone", testHoldsFirstOnAPhone},
+			{"payment list", testPaymentList}, {"mistyped name", testMistypedName},
 			{"keyboard", testKeyboard}, {"phone", testPhone}, {"books", testBooks}, {"label", testLabel}, {"nine places", testNinePlaces},
 			{"inspection", testInspection}, {"consensus", testConsensusWithoutDemo}, {"roles", testRoles}, {"shop", testShop},
 		} {

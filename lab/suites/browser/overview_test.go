@@ -211,7 +211,7 @@ func readBars(p *page, n int) (amounts []string) {
 // testActors uses the marketplace, whose only payment by admin is a refund.
 func testActors(p *page) {
 	p.visit("#/transfers?q=Goodwill")
-	p.shows("Goodwill", ", by admin")
+	p.shows("Goodwill", " admin refund")
 	p.lacks("via start")
 	p.follow("admin")
 	p.until("location.hash === '#/transfers?q=Goodwill&actor=admin' && document.querySelector('[name=actor]')?.value === 'admin'")
@@ -223,7 +223,7 @@ func testActors(p *page) {
 	p.until("location.hash === '#/transfers?actor=backend' && probe.names('tbody tr').length === 25")
 	p.visit("#/transfers?actor=admin")
 	p.shows("Goodwill")
-	p.lacks("by backend")
+	p.lacks("backend")
 
 	p.until(`import("./console/summary.js").then(({actorLinks}) => { window.line = actorLinks({by: "ida", via: "web"}).textContent; }) && window.line`)
 	equal(p.t, "the actor through another client server", p.until("line"), ", by ida via web")

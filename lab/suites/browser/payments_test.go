@@ -312,6 +312,7 @@ func testSearch(p *page, b *proxiedBank) {
 	p.lacks("fay:eur")
 
 	p.visit("#/transfers")
+	p.press("More filters")
 	p.fill("account", "maps:eur")
 	p.lacks("Top-up")
 	p.shows("Order 4711", "Order 4712")
@@ -325,9 +326,10 @@ func testSearch(p *page, b *proxiedBank) {
 	if book := p.download("Excel"); !strings.HasPrefix(book, "PK") {
 		p.t.Errorf("the download is not a workbook: %.100q", book)
 	}
+	p.press("More filters")
 	p.fill("metadata", "")
 	p.fill("kind", "holds")
-	p.shows("A globe held")
+	p.shows("A globe fay maps admin held")
 	if csv := p.download("CSV"); !strings.Contains(csv, "A globe") || !strings.Contains(csv, "+01:00,") && !strings.Contains(csv, "+02:00,") {
 		p.t.Errorf("the download lacks the hold, or is not in the browser's time zone:\n%s", csv)
 	}

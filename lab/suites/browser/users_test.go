@@ -78,12 +78,12 @@ func testPhone(p *page, b *proxiedBank) {
 			p.until("!document.querySelector('dialog')")
 		}
 	}
-	p.visit("#/transfers")
-	p.shows("Words or id", word)
+	p.visit("#/accounts")
+	p.shows(long)
 	p.lacks("Metadata")
 	p.press("More filters")
-	p.until("document.activeElement.name === 'account'")
-	p.visit("#/transfers?account=jo:eur") // a filter that is in use is never hidden
+	p.until("document.activeElement === document.querySelectorAll('form [name]')[1]")
+	p.visit("#/accounts?metadata=vip") // a filter that is in use is never hidden
 	p.shows("Metadata")
 }
 

@@ -135,7 +135,7 @@ export function update(parent, ...children) {
 
 /**
  * Shows a state as a coloured dot and words.
- * @param {"" | "open" | "warn" | "no"} kind
+ * @param {"" | "open" | "ended" | "warn" | "no"} kind
  * @param {Child[]} words
  */
 export const dot = (kind, ...words) => el("span", `dot ${kind}`, ...words);

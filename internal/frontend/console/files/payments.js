@@ -1,12 +1,14 @@
 // The list of payments, with the filters of the bank's search.
 
 import { get, prepare } from "./api.js";
-import { button, card, dot, el, heading, input, labelled, select, update } from "./dom.js";
+import { button, card, dot, el, heading, update } from "./dom.js";
 import { moneyIn, reasonText } from "./format.js";
 import { openPayDialog } from "./pay.js";
+import { paymentFilterForm } from "./paymentfilters.js";
+import { paymentTable } from "./paymenttable.js";
 import { may, session } from "./session.js";
-import { amountCells, holdRow, leadingCells, paymentRow, shortName, transferAddress } from "./summary.js";
-import { downloadButtons, every, filterForm, incomplete, metadataFilter, PagedList, period, showPage } from "./view.js";
+import { amountCells, leadingCells, shortName, transferAddress } from "./summary.js";
+import { downloadButtons, every, incomplete, metadataFilter, PagedList, period, showPage } from "./view.js";
 
 /**
  * Reads one page of the payments that match some filters, newest first.
@@ -56,7 +58,7 @@ export async function paymentsPage(view) {
   };
   const paymentFilters = () => ({ ...filters(), ...days() });
   const holdFilters = () => ({ ...filters(), ...period(query) });
-  const body = el("tbody");
+  const table = paymentTable();
   const list = new PagedList({
     empty: "Nothing matches.",
     /** @returns {Promise<import("./view.js").Page<api.Transfer | api.Hold>>} */
@@ -65,29 +67,19 @@ export async function paymentsPage(view) {
       return searchPayments({ ...paymentFilters(), limit: 25 }, after, signal);
     },
     show(items) {
-      const current = Object.fromEntries(query);
-      update(body, items.map((item) => ("expires_at" in item ? holdRow(item, current) : paymentRow(item, current))));
+      table.show(items, Object.fromEntries(query));
     },
   });
+  const downloads = downloadButtons(() => (holds() ? prepare("GET", "/v1/holds", { query: holdFilters() }) : prepare("GET", "/v1/transfers", { query: paymentFilters() })));
   const refusals = el("div");
   showPage(view, "Payments",
     heading("Payments", "Newest first. Search finds whole words of references, metadata and ids.",
       (may("transfer") || session.paysFrom) && button("move-money", "Move money", () => { openPayDialog(); }, { class: "main" })),
     el("section", { class: "card", "aria-label": "Payments" },
-      filterForm(view, () => list.load(),
-        el("label", "grow", "Words or id", input("q", { type: "search", placeholder: "4711" })),
-        labelled("Account", input("account", { placeholder: "mia:eur" })),
-        !session.owner && labelled("Owner", input("owner", { placeholder: "mia" })),
-        !session.owner && labelled("Actor", input("actor", { placeholder: "Token or user" })),
-        labelled("Metadata", input("metadata", { placeholder: "order=4711" })),
-        labelled("By", select("by", { "": "Commit time", effective: "Effective date" })),
-        labelled("From", input("from", { type: "date" })), labelled("To", input("to", { type: "date" })),
-        labelled("Kind", select("kind", { "": "Payments", holds: "Holds", declined: "Declined payments", "declined-holds": "Declined holds" })),
-        downloadButtons(() => (holds() ? prepare("GET", "/v1/holds", { query: holdFilters() }) : prepare("GET", "/v1/transfers", { query: paymentFilters() })))),
-      list.note, el("table", {}, body), list.more),
+      paymentFilterForm(view, () => list.load(), downloads), list.note, table.element, list.more),
     refusals);
   await Promise.all([
-    every(5000, signal, async () => inUse(body) || list.refresh()),
+    every(5000, signal, async () => inUse(table.element) || list.refresh()),
     session.owner || every(5000, signal, async () => { update(refusals, refusalsCard(await get("/console/live", { signal }))); }),
   ]);
 }

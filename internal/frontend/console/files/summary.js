@@ -151,12 +151,19 @@ export const effectiveNote = ({ effective_date }) => (effective_date ? `Effectiv
 export const actorNames = ({ by, via }) => (via === by || via === clientServer.token ? [by] : [by, via]);
 
 /**
- * Returns the end of a line in a list, such as ", by alice", in which each name leads to its payments.
+ * Returns an actor's names, such as "alice via web", each of which leads to its payments.
+ * @param {api.Actor} actor
+ * @param {Record<string, string>} filters the other filters of that list
+ */
+export const actorFilterLinks = (actor, filters) =>
+  actorNames(actor).flatMap((name, i) => [i > 0 && " via ", el("a", { href: withQuery("#/transfers", { ...filters, actor: name }) }, name)]);
+
+/**
+ * Returns the end of a line in a list, such as ", by alice".
  * @param {api.Actor | undefined} actor
  * @param {Record<string, string>} filters the other filters of that list
  */
-export const actorLinks = (actor, filters = {}) => actor && el("span", {},
-  actorNames(actor).map((name, i) => [i ? " via " : ", by ", el("a", { href: withQuery("#/transfers", { ...filters, actor: name }) }, name)]));
+export const actorLinks = (actor, filters = {}) => actor && el("span", {}, ", by ", actorFilterLinks(actor, filters));
 
 /**
  * @typedef {object} Row
@@ -205,15 +212,27 @@ export function holdRow(hold, filters) {
     actorLinks(hold.actor, { ...filters, kind: "holds" })];
   const note = status === "held" ? `Expires ${moment(hold.expires_at)}` : "";
   return el("tr", {}, leadingCells({ time: hold.placed_at ?? hold.refused_at, address: holdAddress(hold), title: holdTitle(hold), detail, note }),
-    amountCells(status === "held" ? hold.rest : status === "declined" ? hold.requested ?? "0" : hold.amount, currency));
+    amountCells(holdAmount(hold), currency));
 }
 
 /**
- * Says what the payer had when it lacked funds. It returns "" if the response does not say.
+ * Returns the amount that a list shows for a hold: what is left of it, what was requested, or what it was.
+ * @param {api.Hold} hold
+ */
+export const holdAmount = (hold) => (hold.status === "held" ? hold.rest : hold.status === "declined" ? hold.requested ?? "0" : hold.amount);
+
+/**
+ * Returns what the payer had when it lacked funds, such as "12.50 EUR", or "" if the response does not say.
  * @param {api.Transfer | api.Hold} declined
  */
-export function fundsThen(declined) {
+export function availableThen(declined) {
   if (!declined.available) return "";
   const currency = "expires_at" in declined ? declined.currency : declined.parts?.find((p) => p.from === declined.reason_account)?.currency;
-  return ` (${moneyIn(declined.available, currency)} available then)`;
+  return moneyIn(declined.available, currency);
 }
+
+/**
+ * Is availableThen as the end of a sentence.
+ * @param {api.Transfer | api.Hold} declined
+ */
+export const fundsThen = (declined) => (declined.available ? ` (${availableThen(declined)} available then)` : "");

@@ -173,16 +173,27 @@ export class PagedList {
 }
 
 /**
- * Creates a form of filters whose values are kept in the page's address, so that it can be shared.
+ * Creates a form of filters.
  * @param {View} view
  * @param {() => unknown} onChange is called after view.query has changed
  * @param {import("./dom.js").Child[]} fields
  */
-export function filterForm({ query, signal }, onChange, ...fields) {
+export function filterForm(view, onChange, ...fields) {
   const form = el("form", { class: "filter", role: "search" }, ...fields);
+  const controls = bindFilters(view, form, onChange);
+  if (controls.slice(1).every((control) => !control.value)) fold(form);
+  return form;
+}
+
+/**
+ * Keeps the values of a form's fields in the page's address, so that it can be shared. Returns the fields.
+ * @param {View} view
+ * @param {HTMLFormElement} form
+ * @param {() => unknown} onChange is called after view.query has changed
+ */
+export function bindFilters({ query, signal }, form, onChange) {
   const controls = /** @type {HTMLInputElement[]} */ ([...form.querySelectorAll("[name]")]);
   for (const control of controls) control.value = query.get(control.name) ?? "";
-  if (controls.slice(1).every((control) => !control.value)) fold(form);
   let timer = 0;
   const apply = () => {
     if (signal.aborted) return;
@@ -195,7 +206,7 @@ export function filterForm({ query, signal }, onChange, ...fields) {
     timer = setTimeout(apply, 200);
   });
   form.addEventListener("submit", (event) => { event.preventDefault(); });
-  return form;
+  return controls;
 }
 
 /**
