@@ -97,7 +97,11 @@ func (b *Bank) PlaceHold(ctx context.Context, who Caller, o HoldOrder) (Hold, er
 			r, err = final, failed
 		}
 	}
-	placed := b.answer(ctx, o.ID, []Part{o.Part}, &r)
+	var requested []Part
+	if err != nil { // a hold that is placed saves the allocation
+		requested = []Part{o.Part}
+	}
+	placed := b.answer(ctx, o.ID, requested, &r)
 	if err != nil {
 		return Hold{Result: placed.Result}, b.named(ctx, err)
 	}
