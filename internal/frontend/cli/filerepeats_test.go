@@ -13,6 +13,7 @@ import (
 	"raftbank/internal/client/clienthook"
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/frontend/cli/shell"
+	"raftbank/internal/text/cmdline"
 )
 
 const (
@@ -164,7 +165,7 @@ func TestIgnoredIDsAndExpiryDatesAreReported(t *testing.T) {
 	o := newOffice(t)
 	const payouts = "Payout ID,to,amount\nPO-7,ana:eur,25\nPO-7,ana:eur,25\n"
 	o.want(fromShop+"--dry-run -q", "pay.csv", payouts, exit.OK, `are repeated: "PO-7" in line 3`)
-	o.want(fromShop+"--strict", "pay.csv", payouts, exit.Usage, "--columns 'id=Payout ID'")
+	o.want(fromShop+"--strict", "pay.csv", payouts, exit.Usage, "--columns "+cmdline.Word("id=Payout ID"))
 	o.want(fromShop+"--strict --columns 'id=Payout ID'", "pay.csv", payouts, exit.Usage, "line 2 has the same id")
 
 	const cards = "Code,Currency,Balance,Expires On\ngift1:eur,EUR,49.99,"

@@ -14,7 +14,7 @@ import (
 	"raftbank/internal/frontend/cli/exit"
 )
 
-var suggestedColumns = regexp.MustCompile(`--columns (?:'([^']*)'|(\S+))`)
+var suggestedColumns = regexp.MustCompile(`--columns (?:['"]([^'"]*)['"]|(\S+))`)
 
 // dryRuns returns the preview of a file, and the flags that --strict asks for. It checks that --strict
 // with those flags gives the same preview.
@@ -60,7 +60,7 @@ func TestStrictSuggestsColumnsThatKeepTheReading(t *testing.T) {
 		{load, mustRun(t, b.c, "account", "list", "-o", "csv"), ""},
 	} {
 		_, asked := b.dryRuns(c[0], c[1])
-		if strings.Trim(strings.TrimPrefix(asked, "--columns "), "'") != c[2] {
+		if strings.Trim(strings.TrimPrefix(asked, "--columns "), `'"`) != c[2] {
 			t.Errorf("%q: got %s, want %s", c[1], asked, c[2])
 		}
 	}
