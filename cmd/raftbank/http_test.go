@@ -12,6 +12,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/internal/network/keys"
 	"raftbank/internal/support/freeport"
 )
@@ -53,19 +55,25 @@ func (n *network) wantPinned(token, addr string) {
 		n.t.Log(err)
 		return
 	}
+	require.Contains(n.t, n.curlPinned(n.loggedPin(addr), token, addr), `"available"`)
+	require.Contains(n.t, n.curlPinned("sha256//no", token, addr), "curl: (90)")
+}
+
+// loggedPin returns the pin that the client server at addr printed when it started.
+func (n *network) loggedPin(addr string) string {
+	n.t.Helper()
 	_, port, _ := strings.Cut(addr, ":")
 	log, err := os.ReadFile(filepath.Join(n.dir, port+".log"))
-	if err != nil {
-		n.t.Fatal(err)
-	}
-	pin := regexp.MustCompile(`sha256//\S+`).FindString(string(log))
-	for _, x := range []struct{ pin, want string }{{pin, `"available"`}, {"sha256//no", "curl: (90)"}} {
-		cmd := exec.CommandContext(n.t.Context(), "curl", "-sSk", "--pinnedpubkey", x.pin,
-			"--header", "Authorization: Bearer "+token, "https://"+addr+"/v1/accounts/1")
-		if out, _ := cmd.CombinedOutput(); !strings.Contains(string(out), x.want) {
-			n.t.Errorf("pin %q: want %q, got %s", x.pin, x.want, out)
-		}
-	}
+	require.NoError(n.t, err)
+	return regexp.MustCompile(`sha256//\S+`).FindString(string(log))
+}
+
+// curlPinned reads an account with curl --pinnedpubkey, and returns the response or curl's error.
+func (n *network) curlPinned(pins, token, addr string) string {
+	cmd := exec.CommandContext(n.t.Context(), "curl", "-sSk", "--pinnedpubkey", pins,
+		"--header", "Authorization: Bearer "+token, "https://"+addr+"/v1/accounts/1")
+	out, _ := cmd.CombinedOutput() // the output includes the exit code
+	return string(out)
 }
 
 // TestProtectedBankRequiresTokensOverHTTP checks tokens over HTTPS and plain HTTP. It also checks

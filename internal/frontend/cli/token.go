@@ -239,14 +239,15 @@ func newKeyCmd(a *App) *cobra.Command {
 	var keyFile func() string
 	change := a.newCommand("change", "Rotate the bank's key in three steps, without downtime",
 		"Each run applies the next step to the key file and prints what to do before the following one. The command refuses to continue "+
-			"while a running server has different keys from the file. The third step invalidates the old key and every token signed with it.",
+			"while a running server has different keys from the file. The second step changes the TLS fingerprint, so the first prints the new one "+
+			"for HTTP callers that pin it. The third step invalidates the old key and every token signed with it.",
 		func(ctx context.Context, _ []string) error {
-			step, silent, err := daemon.ChangeKey(ctx, keyFile(), a.topologyByKey(ctx, keyFile()))
+			done, err := daemon.ChangeKey(ctx, keyFile(), a.topologyByKey(ctx, keyFile()))
 			if err != nil {
 				return a.keyUseFailure(err, keyFile())
 			}
-			v := report.KeyChange{KeyFile: keyFile(), Step: int(step)}
-			for _, id := range silent {
+			v := report.KeyChange{KeyFile: keyFile(), Step: int(done.Step), NewPin: done.NewPin}
+			for _, id := range done.Silent {
 				v.Silent = append(v.Silent, int(id))
 			}
 			if a.Format.IsJSON() {
@@ -255,7 +256,7 @@ func newKeyCmd(a *App) *cobra.Command {
 			if len(v.Silent) > 0 {
 				a.notef("no answer from %s: copy the key file there before the next start", serversText(v.Silent))
 			}
-			a.keyChangeText(a.Out, &v, step)
+			a.keyChangeText(a.Out, &v, done.Step)
 			return nil
 		})
 	keyFile = a.keyFileFlag(change.Flags())
@@ -273,8 +274,11 @@ func (a *App) keyChangeText(w io.Writer, v *report.KeyChange, step daemon.KeySte
 	again := "raftbank key change --key-file " + cmdline.Word(v.KeyFile)
 	switch step {
 	case daemon.KeyAdded:
+		_, _ = fmt.Fprintf(w, "Step 2 changes the TLS fingerprint to %s\n", v.NewPin)
+		_, _ = fmt.Fprintln(w, "Before that step, make every HTTP caller that pins the bank's key accept both fingerprints.")
 		_, _ = fmt.Fprintln(w, "Then: "+again)
 	case daemon.KeyUsed:
+		_, _ = fmt.Fprintf(w, "When a client server restarts, its TLS fingerprint changes to %s\n", v.NewPin)
 		_, _ = fmt.Fprintln(w, "Then give every client a new token (raftbank token create). When no old token is in use any more: "+again)
 	}
 }

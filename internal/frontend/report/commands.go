@@ -222,6 +222,8 @@ type KeyChange struct {
 	KeyFile string `json:"key_file"`
 	Step    int    `json:"step"`   // 1: a new key is accepted; 2: it signs; 3: the old one is gone
 	Silent  []int  `json:"silent"` // servers that did not answer, and need the file before they start
+	// NewPin is the new key's TLS fingerprint, which client servers present from step 2 on.
+	NewPin string `json:"new_pin"`
 }
 
 // Account is the current state of an account.

@@ -160,7 +160,7 @@ func TestSplitOfAProtectedBank(t *testing.T) {
 		return text
 	}
 	rotate := func(restart ...shard.ServerID) {
-		_, _, err := ChangeKey(t.Context(), keyFile, c.topology)
+		_, err := ChangeKey(t.Context(), keyFile, c.topology)
 		must(err)
 		c.restart(restart...)
 	}

@@ -205,10 +205,15 @@ const (
 // the times of revocations; see ledger.KeyRange.
 func keyIDAt(now time.Time) txn.KeyID { return txn.KeyID(now.Unix()) }
 
+// newestKey returns the key that was added last.
+func newestKey(all []txn.Key) txn.Key {
+	return slices.MaxFunc(all, func(a, b txn.Key) int { return int(int64(a.ID) - int64(b.ID)) })
+}
+
 // nextKeys returns the keys after the next step of a rotation. draw fills a secret with random
 // bytes.
 func nextKeys(old []txn.Key, now time.Time, draw func([]byte)) ([]txn.Key, KeyStep) {
-	newest := slices.MaxFunc(old, func(a, b txn.Key) int { return int(int64(a.ID) - int64(b.ID)) })
+	newest := newestKey(old)
 	switch {
 	case len(old) == 1:
 		k := txn.Key{ID: max(newest.ID+1, keyIDAt(now))}
@@ -224,25 +229,34 @@ func nextKeys(old []txn.Key, now time.Time, draw func([]byte)) ([]txn.Key, KeySt
 // ErrOtherKeys means that a running server has not loaded the current key file.
 var ErrOtherKeys = errors.New("is running with keys that differ from the key file")
 
+// A KeyChange is the result of one step of a key rotation.
+type KeyChange struct {
+	Step   KeyStep
+	NewPin string           // the new key's pin, which TLS ports present from step KeyUsed on
+	Silent []shard.ServerID // the servers that did not answer
+}
+
 // ChangeKey applies the next step of a key rotation to a key file. It refuses if a running server
 // has not loaded the current file yet, because after another step its peers would reject that
-// server. silent lists the servers that did not answer.
+// server.
 //
 // Errors: ErrOtherKeys, I/O errors, and datadir's ErrKeyFile, ErrNoKey and ErrKeyLost.
-func ChangeKey(ctx context.Context, keyFile string, t *shard.Topology) (step KeyStep, silent []shard.ServerID, err error) {
+func ChangeKey(ctx context.Context, keyFile string, t *shard.Topology) (KeyChange, error) {
 	ring, err := datadir.KeyFile(datadir.Disk(), keyFile, "")
 	if err != nil {
-		return 0, nil, err
+		return KeyChange{}, err
 	}
 	token, err := ShortToken(keyFile, "key-change", keys.Read)
 	if err != nil {
-		return 0, nil, err
+		return KeyChange{}, err
 	}
-	if silent, err = compareKeys(ctx, ring, t.Servers(), token); err != nil {
-		return 0, silent, err
+	var change KeyChange
+	if change.Silent, err = compareKeys(ctx, ring, t.Servers(), token); err != nil {
+		return KeyChange{}, err
 	}
-	ring.Keys, step = nextKeys(ring.Keys, time.Now(), func(b []byte) { rand.Read(b) })
-	return step, silent, datadir.ReplaceKeyFile(datadir.Disk(), keyFile, ring)
+	ring.Keys, change.Step = nextKeys(ring.Keys, time.Now(), func(b []byte) { rand.Read(b) })
+	change.NewPin = keys.New(&txn.KeyRing{Bank: ring.Bank, Keys: []txn.Key{newestKey(ring.Keys)}}).Pin()
+	return change, datadir.ReplaceKeyFile(datadir.Disk(), keyFile, ring)
 }
 
 // compareKeys compares the ids of each server's keys with those in ring.

@@ -31,6 +31,7 @@ var order = []string{
 	"Keep the host name",
 	"Use another address",
 	"Introduce the new key",
+	"Sign with the new key",
 	"Replace the tokens and drop the old key",
 	"Restore the data",
 	"Switch to the new bank",
@@ -167,7 +168,9 @@ var occasions = map[string]occasion{
 	},
 	"Introduce the new key": {
 		before: func(s *site) { s.run("cp admin.token old.token") },
+		says:   "Step 2 changes the TLS fingerprint to sha256//",
 	},
+	"Sign with the new key": {says: "Step 2 of 3"},
 	"Replace the tokens and drop the old key": {
 		after: func(s *site, _ string) {
 			s.want("raftbank balance 107", " 13")
