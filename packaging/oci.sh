@@ -45,9 +45,9 @@ trap 'exit 1' HUP INT TERM
 # A directory takes the place of the Dockerfile's first stage, whose base image is in a registry.
 mkdir "$tmp/context"
 sed -n '/^FROM scratch$/,$p' Dockerfile >"$tmp/context/Dockerfile"
+first_stage=$(sed -n 's/^RUN //p' Dockerfile | sed "s, /made/, \"\$made\"/,g")
 for arch; do
-  GOOS=linux GOARCH=$arch packaging/image.sh "$tmp/$arch/made/image"
-  mkdir "$tmp/$arch/made/data"
+  GOOS=linux GOARCH=$arch made=$tmp/$arch/made sh -euc "$first_stage"
   private_buildah build --quiet --isolation chroot --pull-never --platform "linux/$arch" \
     --build-context "build=$tmp/$arch" --timestamp "$epoch" --identity-label=false \
     --label "org.opencontainers.image.version=$version" \
