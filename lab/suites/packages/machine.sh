@@ -27,7 +27,10 @@ mkdir cgroup/raftbank-$$
     mount -t sysfs -o ro sysfs sys
     mount -t cgroup2 cgroup2 sys/fs/cgroup
     echo "$pid" | tee ../pid
-    exec chroot . env -i container=raftbank PATH=/usr/sbin:/usr/bin:/sbin:/bin /lib/systemd/systemd --unit=basic.target'
+    pivot_root . . # after a chroot, a process that joins a container would get our root directory
+    umount --lazy .
+    cd /
+    exec env -i container=raftbank PATH=/usr/sbin:/usr/bin:/sbin:/bin /lib/systemd/systemd --unit=basic.target'
 ) &
 cat >/dev/null
 kill -KILL "$(cat pid)"

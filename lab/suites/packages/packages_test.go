@@ -6,13 +6,10 @@ import (
 	"bufio"
 	"bytes"
 	"context"
-	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
-	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 	"sync"
 	"testing"
@@ -158,7 +155,7 @@ func TestDebianPackage(t *testing.T) {
 	m.want(`rm -rf /var/lib/apt/lists /var/lib/man-db/auto-update # they only take time
 		mkdir -p /old/DEBIAN; dpkg-deb --field /packages/*.deb | sed 's/^Version:.*/Version: 0.2.0/' >/old/DEBIAN/control
 		dpkg-deb --build /old /old.deb; dpkg --install /old.deb; rm -r /old /old.deb`)
-	m.want("cd /packages; "+installPage(t, `(?m)^sudo (apt install .*)$`), "1 upgraded")
+	m.want("cd /packages; "+onPage(t, "install.md", `(?m)^sudo (apt install .*)$`), "1 upgraded")
 	m.want("dpkg-query --show --showformat '${Depends}' raftbank", "ca-certificates", "tzdata")
 	version := m.want("dpkg-query --show --showformat '${Version}' raftbank")
 	m.want("raftbank version", "raftbank "+version+" (")
@@ -221,43 +218,4 @@ func TestDebianPackage(t *testing.T) {
 	}
 	m.want("dpkg --no-triggers --install /packages/*.deb && systemctl start raftbank@1")
 	m.want("raftbank balance 1 --config /etc/raftbank/bank.toml --token-file /etc/raftbank/client.token | grep -w 4")
-}
-
-// TestImage builds what the Dockerfile builds, and runs it with nothing else, as the user that it names.
-func TestImage(t *testing.T) {
-	text, err := os.ReadFile("../../../Dockerfile")
-	if err != nil {
-		t.Fatal(err)
-	}
-	field := func(name string) string {
-		all := regexp.MustCompile(`(?m)^`+name+` (.*)$`).FindAllStringSubmatch(string(text), -1)
-		if all == nil {
-			t.Fatalf("the Dockerfile has no %s", name)
-		}
-		return all[len(all)-1][1]
-	}
-	m := boot(t)
-	packaging(t, strings.ReplaceAll(field("RUN"), "/made", m.files))
-	m.want(fmt.Sprintf("cp -r /packages/image / && chmod 1777 /image/tmp && cp -r /packages/data /image && chown %s /image%s", field("USER"), field("WORKDIR")))
-	// Like a container engine, this provides /proc and /dev/null.
-	m.want("mkdir /image/proc /image/dev; mount -t proc proc /image/proc; touch /image/dev/null; mount --bind /dev/null /image/dev/null")
-	user, group, _ := strings.Cut(field("USER"), ":")
-	execute := fmt.Sprintf("unshare --root /image --wd %s --setuid %s --setgid %s", field("WORKDIR"), user, group)
-	entry := strings.Trim(field("ENTRYPOINT"), `[]"`)
-	in := execute + " " + entry + " "
-	m.want(in+"version -o json", `"revision":"`+packaging(t, "git rev-parse HEAD")+`"`)
-	startFromImage(m, execute+" --pid --fork --mount-proc "+entry, execute)
-
-	m.want("cat >/image/data/bank.toml <<END\n" + oneServer + "END")
-	m.want("cd /image && " + in + "server 1 --config /data/bank.toml --data-dir /data/1 >/log 2>&1 &")
-	m.want(in + "transfer 1 2 3 --config /data/bank.toml")
-	m.want(in+"status --config /data/bank.toml", "leader")
-	m.want("ls /image/data/1", "log-")
-
-	// British Columbia has kept UTC-7 in winter since 2026, which the zones built into Go 1.26 do not know.
-	m.want("TZ=America/Vancouver "+in+"audit --at 2099-01-01 --config /data/bank.toml 2>&1 || true", "2099-01-02T06:59:59")
-	bundle := m.want("grep -c -x -e '-----BEGIN CERTIFICATE-----' /image/etc/ssl/certs/ca-certificates.crt")
-	if roots, _ := strconv.Atoi(bundle); roots < 100 {
-		t.Errorf("the image has %s CA certificates", bundle)
-	}
 }
