@@ -24,6 +24,7 @@ import (
 func newBackupCmd(a *App) *cobra.Command {
 	var where storeFlags
 	var service backupService
+	var fromData []string
 	var cmd *cobra.Command
 	o := client.BackupOptions{Version: version}
 	cmd = a.newCommand("backup DIR", "Back up the bank to a directory or an S3 bucket",
@@ -35,6 +36,9 @@ func newBackupCmd(a *App) *cobra.Command {
 			"DIR may be s3://BUCKET/PREFIX. Credentials come from AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, the "+
 			"shared credentials file, or the machine's role, in that order.\n\n"+
 			"With --every, the command runs until Ctrl-C or SIGTERM, and retries through outages of the bank and the store.\n\n"+
+			"With --from-data, the command reads the data directories of stopped servers instead, at least one per cluster, as "+
+			"\"raftbank restore\" does after the loss of a majority. It shows what is lost, and writes the rest to an empty DIR, for "+
+			"servers that each restore their own directory. It needs temporary space for one server of every cluster.\n\n"+
 			"The files contain customer data, but no keys; --recipient encrypts them. To use a backup, run \"raftbank restore\".",
 		func(ctx context.Context, args []string) error {
 			if cmd.Flags().Changed("every") {
@@ -47,6 +51,12 @@ func newBackupCmd(a *App) *cobra.Command {
 			if isURL(o.CheckpointDir) {
 				return exit.Usagef("--checkpoints must be a local directory")
 			}
+			if fromData != nil {
+				if cmd.Flags().Changed("every") || o.SigningKeyFile != "" || o.CheckpointDir != "" {
+					return exit.Usagef("--from-data cannot be used with --every, --signing-key or --checkpoints")
+				}
+				return a.backUpSurvivors(ctx, store, fromData)
+			}
 			if cmd.Flags().Changed("every") {
 				return service.run(ctx, a, store, o)
 			}
@@ -55,6 +65,7 @@ func newBackupCmd(a *App) *cobra.Command {
 	where.forWriting(cmd)
 	service.addFlags(cmd)
 	signingFlags(cmd, &o)
+	cmd.Flags().StringArrayVar(&fromData, "from-data", nil, "back up the data directories in `PATH` instead of a running bank; may be repeated")
 	cmd.Example = "  raftbank backup /backups/bank\n  raftbank backup s3://acme-backups/bank --every 1m\n  raftbank backup verify /backups/bank"
 	list := a.newCommand("list DIR", "List the backups in a directory or an S3 bucket",
 		"Each backup is named after the time at which it was taken. Pass that name to --point of \"raftbank backup "+
@@ -84,7 +95,16 @@ func (a *App) runBackup(ctx context.Context, store backup.Store, o client.Backup
 		a.tellf("warning: %s", warning)
 	}
 	v.Backup, v.ElapsedMs = taken, a.now().Sub(began).Milliseconds()
-	return a.answer(&v, &v.Error, err, func(w io.Writer) {
+	printed := a.printBackup(&v, err, o.CheckpointDir)
+	if err == nil && !v.Noted && a.Format == output.Table {
+		a.notef("the backup succeeded, but not every cluster could record its time, so status and metrics may show an earlier backup")
+	}
+	return printed
+}
+
+// printBackup prints a backup that was taken, or else err.
+func (a *App) printBackup(v *report.Backup, err error, checkpointDir string) error {
+	return a.answer(v, &v.Error, err, func(w io.Writer) {
 		if err != nil {
 			return
 		}
@@ -95,10 +115,7 @@ func (a *App) runBackup(ctx context.Context, store backup.Store, o client.Backup
 		a.style().Spread(w, fmt.Sprintf("  backup %s at audit cut %d: %s, %s new", v.Point, v.Cut, human.Plural(int(v.Rows), "row"), human.Count(v.New)), "OK")
 		_, _ = fmt.Fprintf(w, "  %s written in %s\n", sizeText(v.Bytes), human.Duration(time.Duration(v.ElapsedMs)*time.Millisecond))
 		if n := len(v.Checkpoints); n > 0 {
-			_, _ = fmt.Fprintf(w, "  %s written to %s\n", human.Plural(n, "signed checkpoint"), o.CheckpointDir)
-		}
-		if !v.Noted {
-			a.notef("the backup succeeded, but not every cluster could record its time, so status and metrics may show an earlier backup")
+			_, _ = fmt.Fprintf(w, "  %s written to %s\n", human.Plural(n, "signed checkpoint"), checkpointDir)
 		}
 	})
 }

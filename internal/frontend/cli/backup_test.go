@@ -163,6 +163,16 @@ func TestBackup(t *testing.T) {
 	run(0, "from the surviving data", "restore", restored, "--config", configFile, "--to", again, "--bank", id, "-o", "table")
 	shop(again, [][]string{{"balance 55.00", "balance", "ann:eur", "-o", "table"}, {"none lost, none added", "audit", "-o", "table"}})
 
+	// The same data can go through a backup, which needs an empty location.
+	salvaged, fourth := filepath.Join(dir, "salvaged"), filepath.Join(dir, "fourth")
+	run(2, "is not empty", "backup", backups, "--from-data", restored, "--config", configFile)
+	run(2, "contains no server data", "backup", salvaged, "--from-data", backups, "--config", configFile)
+	run(2, "cannot be used with --every", "backup", salvaged, "--from-data", restored, "--every", "1m")
+	run(0, "new OK", "backup", salvaged, "--from-data", restored, "--config", configFile, "-o", "table")
+	run(0, "OK", "backup", "verify", salvaged, "-o", "table")
+	run(0, "Created a new bank", "restore", salvaged, "--to", fourth, "-o", "table")
+	shop(fourth, [][]string{{"balance 55.00", "balance", "ann:eur", "-o", "table"}, {"none lost, none added", "audit", "-o", "table"}})
+
 	p, err := pointOf(t.Context(), backup.Dir(backups), "")
 	if err != nil {
 		t.Fatal(err)

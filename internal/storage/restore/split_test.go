@@ -225,6 +225,11 @@ func TestSurvivorsOfASplit(t *testing.T) {
 			wantPaid(t, to, r, c.clusters, c.paid...)
 			wantSound(t, to, r)
 		})
+		t.Run(c.name+", through a backup", func(t *testing.T) {
+			to, r := restoreThroughBackup(t, c.paths, c.configured)
+			wantPaid(t, to, r, c.clusters, c.paid...)
+			wantSound(t, to, r)
+		})
 	}
 	if _, err := OpenSurvivors([]string{b.whole(1), b.whole(2)}, b.founding); err == nil || !strings.Contains(err.Error(), "no usable data directory for C3") {
 		t.Errorf("a forgotten cluster that has served: %v", err)
