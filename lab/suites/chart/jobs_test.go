@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+
+	"github.com/stretchr/testify/require"
 )
 
 const restorePoint = `point: p, time: "2026-12-26T13:30:00Z"`
@@ -118,4 +120,19 @@ func TestRestoreNodesSeparateTheServersOfEachCluster(t *testing.T) {
 		pod := resources[fmt.Sprint("Job/bank-restore-", i+1)].pod()
 		pod.want(t, "nodeSelector", "map[disk:ssd kubernetes.io/hostname:"+name+"]")
 	}
+}
+
+func TestOnlyTheListingJobMountsTheSurvivors(t *testing.T) {
+	const values = `{backup: {to: "s3://a/new", recipients: [age1a]},
+		restore: {from: /backups/salvaged, claim: backups, identitySecret: identity, survivors: [data-a, data-b]%s}}`
+	list := render(t, fmt.Sprintf(values, ""))["Job/bank-restore-list"].pod()
+	list.want(t, "initContainers.salvage.args", "[backup /backups/salvaged --from-data=/survivors/data-a --from-data=/survivors/data-b --recipient=age1a]")
+	list.want(t, "volumes.survivor-1.persistentVolumeClaim.claimName", "data-b")
+	list.want(t, "volumes.backups.persistentVolumeClaim.readOnly", "false")
+
+	// The Jobs of the servers run on other nodes, and only read the backup.
+	server := render(t, fmt.Sprintf(values, `, point: a, time: "2026-12-26T13:30:00Z"`))["Job/bank-restore-1"].pod()
+	require.False(t, server.has("initContainers"))
+	require.False(t, server.has("volumes.survivor-0"))
+	server.want(t, "volumes.backups.persistentVolumeClaim.readOnly", "true")
 }

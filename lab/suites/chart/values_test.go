@@ -8,6 +8,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/internal/config"
 	"raftbank/internal/core/shard"
 )
@@ -67,6 +69,9 @@ func TestMistypedAndContradictoryValuesAreRefused(t *testing.T) {
 		{`restore: {from: "s3://a/b", nodes: [a, b, a]}`, "/restore/nodes"},
 		{`webhooks: {claim: a}`, "no events would be sent"},
 		{`restore: {from: /backups/a}`, "need each other"},
+		{`restore: {survivors: [a]}`, "needs restore.from"},
+		{`restore: {from: "s3://a/b", survivors: [""]}`, "/restore/survivors"},
+		{`restore: {from: "s3://a/b", survivors: [a]}, backup: {to: "s3://a/c", recipients: [age1a]}`, "to encrypt the backup"},
 		{`restore: {from: "s3://a/b", point: a}`, "restore.time"},
 		{`restore: {from: "s3://a/b"}, backup: {to: "s3://a/b"}`, "needs a new location"},
 	} {
@@ -138,9 +143,13 @@ func TestEveryConfiguredServerIsAPod(t *testing.T) {
 		set.want(t, "spec.ordinals.start", c.Servers[0].ID.String())
 		set.want(t, "spec.replicas", "5")
 		for _, s := range c.Servers {
-			if want := fmt.Sprintf("%s-%d.%s.money.svc.k8s.example:9001", name, s.ID, set.text("spec.serviceName")); s.Addr != want {
-				t.Errorf("server %d is at %s, want %s", s.ID, s.Addr, want)
-			}
+			// The address is that of a Service for this pod alone, which a restart does not change.
+			pod := fmt.Sprintf("%s-%d", name, s.ID)
+			require.Equal(t, pod+".money.svc.k8s.example.:9001", s.Addr)
+			service := resources["Service/"+pod]
+			require.Equal(t, pod, service.at("spec.selector").child("statefulset.kubernetes.io/pod-name").value)
+			require.False(t, service.has("spec.clusterIP"))
+			service.want(t, "spec.publishNotReadyAddresses", "true")
 		}
 	}
 }

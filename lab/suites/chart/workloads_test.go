@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/stretchr/testify/require"
 )
 
 const (
@@ -146,4 +148,17 @@ func TestAlertsAreTheDocumentedOnesLimitedToTheRelease(t *testing.T) {
 			t.Errorf("a selector is not limited to the release: %s", expr)
 		}
 	}
+}
+
+func TestAdminAndBackupLeaveAFailedNodeAtOnce(t *testing.T) {
+	resources := render(t, `{backup: {to: "s3://a/b"}, admin: {tolerations: [{key: dedicated, operator: Exists}]}}`)
+	resources["Deployment/bank-backup"].pod().want(t, "tolerations.0.key", "node.kubernetes.io/unreachable")
+	resources["Deployment/bank-backup"].pod().want(t, "tolerations.0.tolerationSeconds", "0")
+
+	// The user's tolerations come first, and so take precedence.
+	resources["Deployment/bank-admin"].pod().want(t, "tolerations.0.key", "dedicated")
+	resources["Deployment/bank-admin"].pod().want(t, "tolerations.1.tolerationSeconds", "0")
+
+	// A server's pod must never run twice.
+	require.False(t, resources["StatefulSet/bank-c1"].pod().has("tolerations"))
 }

@@ -46,7 +46,7 @@ decimals: {}
 # priorityClassName, serviceAccountName, volumes and volumeMounts.
 
 servers:
-  # The volume of each server. Kubernetes does not let these values change.
+  # The volume of each server. To change these values, see "Enlarging the volumes" in README.md.
   volume:
     size: 20Gi
     # The default is the default StorageClass.
@@ -156,6 +156,9 @@ restore:
   # Makes a new release restore a backup instead of running a bank. It has the form of backup.to.
   from: ""
   claim: ""
+  # After the loss of most volumes, the old bank's remaining claims, at least one of each cluster.
+  # They are written as a backup to restore.from, which must be empty.
+  survivors: []
   # The name of the backup. Without it, a Job only lists the backups.
   point: ""
   # Required with point: the present time, such as "2026-12-26T13:30:00Z".

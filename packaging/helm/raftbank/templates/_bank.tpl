@@ -63,7 +63,8 @@ bank_accounts = {{ toJson . }}
 {{/* The whole of bank.toml. */}}
 {{- define "raftbank.config" -}}
 {{ include "raftbank.settings" . }}
-{{- $domain := printf "%s-servers.%s.svc.%s" (include "raftbank.name" .) .Release.Namespace .Values.clusterDomain }}
+{{- /* The final dot spares each lookup the pod's search domains. */}}
+{{- $domain := printf "%s.svc.%s." .Release.Namespace (trimSuffix "." .Values.clusterDomain) }}
 {{- $accounts := int64 .Values.numberedAccounts.perCluster }}
 {{- range $cluster := include "raftbank.clusters" . | fromJsonArray }}
 

@@ -61,6 +61,12 @@
 {{- if and $v.restore.from (eq $v.restore.from $v.backup.to) (eq $v.restore.claim $v.backup.claim) }}
   {{- fail "backup.to must differ from restore.from: a restored bank needs a new location" }}
 {{- end }}
+{{- if and $v.restore.survivors (not $v.restore.from) }}
+  {{- fail "restore.survivors needs restore.from, an empty location for their backup" }}
+{{- end }}
+{{- if and $v.restore.survivors (ne (empty $v.restore.identitySecret) (empty $v.backup.recipients)) }}
+  {{- fail "to encrypt the backup of restore.survivors, set both restore.identitySecret and backup.recipients" }}
+{{- end }}
 {{- if and $v.restore.nodes (lt (len $v.restore.nodes) (int $v.serversPerCluster)) }}
   {{- fail (printf "restore.nodes needs at least %v nodes, one for each server of a cluster" $v.serversPerCluster) }}
 {{- end }}
@@ -103,8 +109,20 @@ see the others' values, so each leaves a mark in .Release, which they share.
 {{- define "raftbank.checkFixed" -}}
 {{- $wanted := include "raftbank.fixedValues" .root | fromJson }}
 {{- range $name, $was := get .installed "fixed-values" | fromJson }}
-  {{- if not (deepEqual $was (get $wanted $name)) }}
+  {{- if or (not (hasKey $wanted $name)) (deepEqual $was (get $wanted $name)) }}
+  {{- else if eq $name "servers.volume" }}
+    {{- include "raftbank.checkNoStatefulSets" $.root }}
+  {{- else }}
     {{- fail (printf "%s cannot be changed from %s after the installation; see \"Values that cannot change\" in the chart's README" $name (toJson $was)) }}
+  {{- end }}
+{{- end }}
+{{- end }}
+
+{{/* Kubernetes cannot change the claim template of a StatefulSet, and would fail halfway through the upgrade. */}}
+{{- define "raftbank.checkNoStatefulSets" -}}
+{{- range include "raftbank.clusters" . | fromJsonArray }}
+  {{- if lookup "apps/v1" "StatefulSet" $.Release.Namespace .name }}
+    {{- fail (printf "servers.volume cannot be changed while the StatefulSet %s exists; see \"Enlarging the volumes\" in the chart's README" .name) }}
   {{- end }}
 {{- end }}
 {{- end }}

@@ -99,7 +99,13 @@ affinity:
           labelSelector:
             matchLabels: {{- include "raftbank.selector" $ | nindent 14 }}
       {{- end }}
-{{- with pick $values "nodeSelector" "tolerations" "topologySpreadConstraints" }}
+{{- $placement := pick $values "nodeSelector" "tolerations" "topologySpreadConstraints" }}
+{{- if has .component (list "admin" "backup") }}
+  {{- /* By default they would stay on a failed node for five minutes. The first toleration that matches counts. */}}
+  {{- $leave := dict "key" "node.kubernetes.io/unreachable" "operator" "Exists" "effect" "NoExecute" "tolerationSeconds" 0 }}
+  {{- $_ := append ($values.tolerations | default list) $leave | set $placement "tolerations" }}
+{{- end }}
+{{- with $placement }}
 {{ toYaml . }}
 {{- end }}
 {{- end }}

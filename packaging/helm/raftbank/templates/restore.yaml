@@ -1,6 +1,7 @@
 {{- /*
 Each server has its own Job, because volumes in different zones cannot be mounted in one pod. The
-argument is that of _pods.tpl, with server and its claim. Without them, the Job lists the backups.
+argument is that of _pods.tpl, with server and its claim. Without them, the Job lists the backups,
+after it has written one from restore.survivors if there are any.
 */}}
 {{- define "raftbank.restoreJob" -}}
 apiVersion: batch/v1
@@ -16,6 +17,30 @@ spec:
     spec:
       {{- include "raftbank.podSpec" . | nindent 6 }}
       restartPolicy: Never
+      {{- $survivors := and (not .server) .values.survivors }}
+      {{- if $survivors }}
+      initContainers:
+        - name: salvage
+          {{- include "raftbank.mainContainer" . | nindent 10 }}
+          args:
+            - backup
+            - {{ quote .values.from }}
+            {{- range $survivors }}
+            - --from-data=/survivors/{{ . }}
+            {{- end }}
+            {{- range .root.Values.backup.recipients }}
+            - --recipient={{ . }}
+            {{- end }}
+          env: {{- include "raftbank.env" . | nindent 12 }}
+          volumeMounts:
+            {{- include "raftbank.mounts" . | nindent 12 }}
+            {{- range $i, $claim := $survivors }}
+            - {name: survivor-{{ $i }}, mountPath: /survivors/{{ $claim }}}
+            {{- end }}
+            {{- if .values.claim }}
+            - {name: backups, mountPath: /backups}
+            {{- end }}
+      {{- end }}
       containers:
         - name: restore
           {{- include "raftbank.mainContainer" . | nindent 10 }}
@@ -53,7 +78,11 @@ spec:
         {{- end }}
         {{- with .values.claim }}
         - name: backups
-          persistentVolumeClaim: {claimName: {{ quote . }}, readOnly: true}
+          persistentVolumeClaim: {claimName: {{ quote . }}, readOnly: {{ not $survivors }}}
+        {{- end }}
+        {{- range $i, $claim := $survivors | default list }}
+        - name: survivor-{{ $i }}
+          persistentVolumeClaim: {claimName: {{ quote $claim }}}
         {{- end }}
 {{- end }}
 

@@ -7,14 +7,32 @@ metadata:
   name: {{ $name }}-servers
   {{- include "raftbank.metadata" $all | nindent 2 }}
 spec:
+  # It gives the pods their host names, by which earlier charts' processes find them during an upgrade.
   clusterIP: None
-  # Servers must reach each other to become ready.
   publishNotReadyAddresses: true
   selector: {{- include "raftbank.selector" $all | nindent 4 }}
   ports:
     - {name: bank, port: 9001, targetPort: bank, appProtocol: tcp}
 {{- range include "raftbank.clusters" . | fromJsonArray }}
 {{- $pod := dict "root" $ "component" "server" "values" $.Values.servers "cluster" . "key" true }}
+{{- range .servers }}
+{{- $podName := printf "%s-%d" $pod.cluster.name (int .) }}
+---
+# A new pod has a new address, and DNS caches keep the old one for up to 30 s. That of a Service stays.
+apiVersion: v1
+kind: Service
+metadata:
+  name: {{ $podName }}
+  {{- include "raftbank.metadata" $pod | nindent 2 }}
+spec:
+  # Servers must reach each other to become ready.
+  publishNotReadyAddresses: true
+  selector:
+    {{- include "raftbank.selector" $pod | nindent 4 }}
+    statefulset.kubernetes.io/pod-name: {{ $podName }}
+  ports:
+    - {name: bank, port: 9001, targetPort: bank, appProtocol: tcp}
+{{- end }}
 ---
 apiVersion: apps/v1
 kind: StatefulSet
