@@ -16,11 +16,13 @@ const preamble = `set -euo pipefail
 stages="good good passes
 bad bad fails unless FIXED is set
 absent absent skips
+rare rare is unsupported
 editor editor changes the tree
 setup setup is repeated"
 good() { echo ran good; }
 bad() { test -n "${FIXED:-}"; echo ran bad; }
 absent() { skip "no such device"; echo ran absent; }
+rare() { unsupported "no such kernel"; echo ran rare; }
 editor() { touch edited; echo ran editor; }
 setup() { echo ran setup; }
 repeated=setup settings=${SETTINGS:-default} toolchain=${TOOLCHAIN:-go}
@@ -165,6 +167,12 @@ func TestSkippedStageIsNoPass(t *testing.T) {
 	r := newRepository(t)
 	r.expect("run_stages absent; conclude --allow-skips", 0, "absent")
 	r.expect("run_stages absent", 1, "absent")
+}
+
+func TestUnsupportedStageNeitherFailsNorIsRemembered(t *testing.T) {
+	r := newRepository(t)
+	r.expect("run_stages rare", 0, "rare")
+	r.expect("run_stages rare", 0, "rare")
 }
 
 func TestCITrustsNoRecordAndAFailureRemovesIt(t *testing.T) {

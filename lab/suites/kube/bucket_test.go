@@ -21,7 +21,7 @@ import (
 )
 
 const (
-	bucketAddress = nodeAddress + ":8091"
+	bucketAddress = hostAddress + ":8091"
 	// bucketValues name the S3 server only under backup.
 	bucketValues = `
 backup:
@@ -125,17 +125,17 @@ func (s *site) pruneEncryptedBackups() {
 // finished, after which anti-affinity would admit the next Job there.
 func (s *site) restoreFromBucket() {
 	const release = `third "$CHART" -f bank.yaml -f bucket.yaml --set keySecret=third-key,backup.to=s3://backups/third,webhooks.endpointsSecret= `
-	s.run(`helm uninstall restored
+	s.run(`helm uninstall restored --cascade foreground --wait
 		raftbank init --key-file third.key
 		kubectl create secret generic third-key --from-file=bank.key=third.key
-		helm install ` + release + `--set 'restore.from=s3://backups/bank,restore.identitySecret=identity,restore.nodes={a,b,c}' --wait --wait-for-jobs
+		helm install ` + release + `--set 'restore.from=s3://backups/bank,restore.identitySecret=identity,restore.nodes={node1,node2,node3}' --wait --wait-for-jobs
 		point=$(kubectl logs job/third-restore-list | awk '/^2[0-9]/ { newest = $1 } END { print newest }')
-		kubectl cordon b c
+		kubectl cordon node2 node3
 		helm upgrade third "$CHART" --reuse-values --set "restore.point=$point,restore.time=$(date -u +%FT%TZ)"
 		kubectl wait job/third-restore-1 --for=condition=Complete --timeout=4m
-		kubectl uncordon b c
+		kubectl uncordon node2 node3
 		kubectl wait jobs -l app.kubernetes.io/instance=third --for=condition=Complete --timeout=4m`)
-	for i, want := range []string{"a", "b", "c"} {
+	for i, want := range []string{"node1", "node2", "node3"} {
 		got := s.run(fmt.Sprintf("kubectl get pods -l job-name=third-restore-%d -o 'jsonpath={.items[0].spec.nodeName}'", i+1))
 		if got != want {
 			s.t.Errorf("server %d was restored on node %s, want %s", i+1, got, want)

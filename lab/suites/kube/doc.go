@@ -1,14 +1,13 @@
-// Package kube installs the Helm chart on a real Kubernetes control plane, and follows the chart's
-// guide while an application pays. It needs Linux, root, buildah, and the programs that this
-// command installs:
+// Package kube installs the Helm chart on real Kubernetes, and follows the chart's guide while an
+// application pays. It needs Linux with cgroup v1, root, buildah, and the programs that this command
+// installs:
 //
 //	.ci/run kube
 //
-// etcd, the API server, the controller manager, the scheduler and CoreDNS run in network, mount and
-// process namespaces that end with the test. No kubelet or kube-proxy may run here, because they
-// change settings of the whole machine. A stand-in for the nodes (nodes_test.go) instead runs each
-// container from the OCI image, and reports the status of its pod. It fails the test if a pod has a
-// field that spec_test.go does not list, so a new feature of the chart must be implemented there.
+// testdata/cluster.sh runs a control plane and three nodes, each with a kubelet, containerd,
+// kube-proxy and a DNS cache, in namespaces that end with the test. The tests run beside the control
+// plane.
 //
-// Start with guide_test.go. The flag -image names an image archive that is already built.
+// Start with guide_test.go, then read failures_test.go. The flag -image names an image archive that is
+// already built. With -v, the log has the longest payment of each step.
 package kube

@@ -3,109 +3,54 @@
 package kube
 
 import (
+	"crypto/sha256"
 	"crypto/tls"
-	"encoding/json"
+	"encoding/base64"
 	"errors"
 	"fmt"
 	"net/http"
-	"os"
-	"path/filepath"
+	"regexp"
 	"slices"
-	"strings"
 	"testing"
-	"time"
+
+	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/network/keys"
 	"raftbank/lab/fixtures/certs"
 )
 
-const (
-	repository = "registry.example/raftbank"
-	admin      = "kubectl exec deploy/bank-admin -- raftbank "
-	upgrade    = `helm upgrade bank "$CHART" -f bank.yaml `
-)
-
-// site is a Kubernetes cluster with its operator and an application.
-type site struct {
-	*operator
-	nodes    *nodes
-	shop     *shop
-	receiver *receiver
-}
-
-// TestChartGuideKeepsEveryPayment runs the chart's guide from the installation to a restore.
+// TestChartGuideKeepsEveryPayment installs the last release, and runs the planned procedures of the
+// chart's guide, from the upgrade to a restore.
 func TestChartGuideKeepsEveryPayment(t *testing.T) {
-	s := newSite(t)
+	s := newSite(t, "guide", oldChart)
 	s.wantRefusal("kubectl run unrestricted --image "+repository, `violates PodSecurity "restricted`)
 	s.install()
-	s.checkNoBankWithoutFounding()
-	steps := []func(){s.upgrade, s.checkFixedValues, s.evict, s.loseVolume}
+	s.shop.payDuring("the upgrade from the last release", s.upgrade)
+	s.checkFixedValues()
+	s.follow("Personal tokens")
+	s.follow("Verifying and pruning backups")
 	if !testing.Short() {
-		steps = append(steps, s.crash, s.moveLeader, s.rotateKey, s.grow, s.reinstall)
-	}
-	for _, step := range steps {
-		s.shop.payDuring(step)
+		s.checkNoBankWithoutFounding()
+		s.shop.payDuring("moving a leader", s.moveLeader)
+		s.shop.payDuring("a rotation of the key", s.rotateKey)
+		s.shop.payDuring("a split", s.grow)
+		s.shop.payDuring("a reinstallation", s.reinstall)
 	}
 	s.run(admin + "audit")
 	s.receiver.await(s.shop.acknowledged())
 	s.restore()
-	if !testing.Short() {
-		s.shop.payDuring(s.useOwnCertificate)
-	}
-	s.pruneEncryptedBackups()
-	s.restoreFromBucket()
 	if testing.Short() {
 		return
 	}
+	s.shop.payDuring("a new certificate", s.useOwnCertificate)
+	s.pruneEncryptedBackups()
+	s.restoreFromBucket()
 
 	for heading, blocks := range s.blocks {
-		if len(blocks) > 0 {
-			t.Errorf("these blocks under %q have not run: %q", heading, blocks)
+		if !slices.Contains(failureHeadings, heading) {
+			require.Empty(t, blocks, "these blocks under %q have not run", heading)
 		}
 	}
-}
-
-func newSite(t *testing.T) *site {
-	images := map[string]*image{}
-	archives := filepath.SplitList(os.Getenv(imageVariable))
-	for i, tag := range []string{"old", "new"} {
-		images[repository+":"+tag] = unpackImage(t, archives[i])
-	}
-	api := startControlPlane(t)
-	s := &site{nodes: startNodes(t, api, images), shop: &shop{t: t, api: api}}
-	s.operator = newOperator(t, "IMAGE="+repository, "CHART=old.tgz", "NEW_CHART=new.tgz",
-		"WEBHOOK_URL=http://"+receiverAddress,
-		"PATH="+images[repository+":new"].root+"/usr/bin:"+os.Getenv("PATH"))
-	must(t, os.CopyFS(s.dir+"/chart", os.DirFS(chartDir)))
-	s.run("for tag in old new; do helm package chart --app-version $tag; mv raftbank-*.tgz $tag.tgz; done")
-	return s
-}
-
-func (s *site) install() {
-	s.follow("Installing")
-	if got := len(s.servers()); got != 3 {
-		s.t.Fatalf("%d pods of servers have run, but turning founding off should restart none", got)
-	}
-	s.follow("First payment")
-	s.follow("Personal tokens")
-	s.logIn("bank-http")
-	s.shop.openAccounts()
-	s.follow("Backups")
-	s.follow("Verifying and pruning backups")
-	s.follow("Webhooks")
-	s.receiver = startReceiver(s.t, s.read("webhooks.toml"))
-}
-
-func (s *site) logIn(service string) {
-	token := s.read("shop.token")
-	pinned, err := keys.ClientTLS(token)
-	must(s.t, err)
-	s.shop.login.Store(&login{service, token, pinned})
-}
-
-// servers returns every pod that the first cluster has had.
-func (s *site) servers() []*pod {
-	return slices.DeleteFunc(s.nodes.all(), func(p *pod) bool { return !strings.HasPrefix(p.Name, "bank-c1-") })
 }
 
 func (s *site) checkNoBankWithoutFounding() {
@@ -137,94 +82,66 @@ func (s *site) checkFixedValues() {
 }
 
 func (s *site) upgrade() {
-	s.run("sed -i 's/^backup: {/&every: 2s, /' bank.yaml") // the restore should not wait for a minute
-	s.run("echo 'decimals: {BTC: 8}' >>bank.yaml")         // for checkFixedValues
-	before := s.nodes.all()
+	s.run("echo 'decimals: {BTC: 8}' >>bank.yaml") // for checkFixedValues
 	s.follow("Rolling upgrade")
-	for _, p := range before {
-		await(s.t, "the old pods end", func() error {
-			if !p.ended.Load() {
-				return fmt.Errorf("%s still runs", p.Name)
-			}
-			return nil
-		})
-	}
-	version := strings.Fields(s.run("raftbank version"))[1]
-	if got := strings.Count(s.run(admin+"status -o json"), `"version":"`+version+`"`); got != 3 {
-		s.t.Fatalf("%d servers run version %s, want 3", got, version)
-	}
+	s.awaitOldPods()
+	s.wantVersion()
 	s.follow("Rolling upgrade")
-}
-
-// evict evicts one server, which anti-affinity then keeps off the other nodes, and tries a second.
-func (s *site) evict() {
-	const eviction = `kubectl create --raw /api/v1/namespaces/default/pods/%s/eviction -f - \
-		<<<'{"apiVersion": "policy/v1", "kind": "Eviction", "metadata": {"name": "%[1]s"}}'`
-	node := s.nodes.find("default", "bank-c1-1").spec.NodeName
-	s.run("kubectl cordon " + node)
-	s.await(fmt.Sprintf(eviction, "bank-c1-1"))
-	s.await("kubectl get pod bank-c1-1 -o 'jsonpath={.status.conditions}' | grep anti-affinity")
-	s.wantRefusal(fmt.Sprintf(eviction, "bank-c1-2"), "disruption budget")
-	s.shop.awaitPayments()
-	s.run("kubectl uncordon " + node)
-	s.run(admin + "status --wait")
-}
-
-func (s *site) loseVolume() {
-	const volume = "kubectl get pvc data-bank-c1-3 -o 'jsonpath={.spec.volumeName}'"
-	lost := s.run(volume)
-	s.follow("Replacing a lost volume")
-	if s.run(volume) == lost {
-		s.t.Fatal("server 3 still has its old volume")
-	}
-	s.run(admin + "status --wait")
-}
-
-// crash kills all servers at once. Their containers are restarted in the same pods.
-func (s *site) crash() {
-	for _, name := range []string{"bank-c1-1", "bank-c1-2", "bank-c1-3"} {
-		s.nodes.find("default", name).instance("server").kill()
-	}
-	s.run(admin + "status --wait")
 }
 
 func (s *site) moveLeader() {
-	leader := func() int {
-		var status struct{ Shards []struct{ Leader int } }
-		must(s.t, json.Unmarshal([]byte(s.run(admin+"status -o json 2>/dev/null")), &status))
-		return status.Shards[0].Leader
-	}
-	before := leader()
+	before := s.leader()
 	s.env = append(s.env, fmt.Sprint("POD=bank-c1-", before))
 	s.follow("Moving a leader")
-	if leader() == before {
-		s.t.Fatalf("server %d still leads", before)
-	}
+	require.NotEqual(s.t, before, s.leader())
 }
 
-func (s *site) rotateKey() {
-	old := &shop{t: s.t, api: s.shop.api}
-	old.login.Store(s.shop.login.Load())
-	read := func() error { return old.request(http.MethodGet, "accounts/ana:eur", "", new(any)) }
-	s.follow("Rotating the key")
-	s.follow("Rotating the key")
-	s.logIn("bank-http")
-	await(s.t, "the old token still works", read)
-	s.follow("Rotating the key")
-	await(s.t, "the old token no longer matches the bank's key", func() error {
-		if err := read(); !errors.Is(err, keys.ErrUnknownServer) {
-			return fmt.Errorf("the request returned %v", err)
+var pinPattern = regexp.MustCompile(`sha256//\S{43}=`)
+
+// pinning returns the login of a caller that accepts only some pins, as curl does.
+func (l login) pinning(pins ...string) *login {
+	l.tls = &tls.Config{InsecureSkipVerify: true, VerifyConnection: func(c tls.ConnectionState) error {
+		sum := sha256.Sum256(c.PeerCertificates[0].RawSubjectPublicKeyInfo)
+		if !slices.Contains(pins, "sha256//"+base64.StdEncoding.EncodeToString(sum[:])) {
+			return errWrongPin
 		}
 		return nil
-	})
+	}}
+	return &l
+}
+
+var errWrongPin = errors.New("the server's key is not pinned")
+
+// rotateKey rotates the key while the shop pins it.
+func (s *site) rotateKey() {
+	sdk := *s.shop.login.Load()
+	read := func(l *login) error {
+		return l.request(s.t.Context(), http.MethodGet, "accounts/ana:eur", "", new(any))
+	}
+	oldPin := pinPattern.FindString(s.run("kubectl logs deploy/bank-http"))
+	s.shop.login.Store(sdk.pinning(oldPin))
+
+	// The first step prints the next pin, and the shop adds it before the second.
+	printed := pinPattern.FindAllString(s.follow("Rotating the key"), -1)
+	s.shop.login.Store(sdk.pinning(append(printed, oldPin)...))
+	s.follow("Rotating the key")
+	s.awaitOldPods()
+	require.ErrorIs(s.t, read(sdk.pinning(oldPin)), errWrongPin)
+	s.shop.awaitPayments()
+
+	// The old token works until the third step.
+	s.follow("Rotating the key")
+	s.logIn("bank-http")
+	require.NoError(s.t, read(&sdk))
+	s.follow("Rotating the key")
+	s.awaitOldPods()
+	require.ErrorIs(s.t, read(&sdk), keys.ErrUnknownServer)
 }
 
 func (s *site) grow() {
-	before := len(s.servers())
+	before := s.serverPods()
 	s.follow("Adding a cluster")
-	if len(s.servers()) != before {
-		s.t.Fatal("adding a cluster has restarted existing servers")
-	}
+	require.Equal(s.t, before, s.serverPods(), "adding a cluster should restart no server")
 	s.wantRefusal(upgrade+"--set-json 'splits=[]'", "splits must begin with")
 }
 
@@ -239,19 +156,19 @@ func (s *site) restore() {
 	saved := s.shop.acknowledged()
 	s.awaitBackup()
 	s.run("kubectl delete deploy/bank-backup --cascade=foreground")
-	s.shop.payDuring(func() {})
+	s.shop.payDuring("a time without backups", func() {})
 
+	s.follow("Restoring from a backup")
 	s.follow("Restoring from a backup")
 	s.wantRefusal(`helm upgrade restored "$CHART" -f bank.yaml -f restored.yaml`, "the restore is not complete")
 	s.follow("Restoring from a backup")
-	s.run("raftbank token create shop --rights accounts --key-file restored.key >shop.token")
-	s.logIn("restored-http")
+	s.switchToRestored()
 	s.shop.checkStatements(saved)
 
 	for _, payment := range s.shop.acknowledged()[len(saved)-customers:] {
 		await(s.t, "a payment is repeated", func() error { return s.shop.send(payment) })
 	}
-	s.shop.payDuring(func() { s.run("kubectl exec deploy/restored-admin -- raftbank audit") })
+	s.shop.payDuring("an audit", func() { s.run("kubectl exec deploy/restored-admin -- raftbank audit") })
 	s.receiver.await(s.shop.acknowledged())
 }
 
@@ -260,12 +177,5 @@ func (s *site) useOwnCertificate() {
 	s.run("kubectl create secret tls certificate --cert " + authority.CertFile + " --key " + authority.KeyFile)
 	s.run(`helm upgrade restored "$CHART" --reuse-values --set http.tlsSecret=certificate --wait`)
 	verified := &tls.Config{RootCAs: authority.Roots, ServerName: "localhost"}
-	s.shop.login.Store(&login{"restored-http", s.read("shop.token"), verified})
-}
-
-// awaitBackup waits until the backup Deployment reports a backup of the present state.
-func (s *site) awaitBackup() {
-	s.await(fmt.Sprintf(`pod=$(kubectl get pods -l app.kubernetes.io/component=backup -o 'jsonpath={.items[0].metadata.name}')
-		kubectl get --raw /api/v1/namespaces/default/pods/$pod:9100/proxy/metrics |
-		awk '$1 == "raftbank_backup_last_success_timestamp_seconds" && $2 >= %d' | grep .`, time.Now().Unix()+1))
+	s.shop.login.Store(&login{s.host("restored-http"), s.read("shop.token"), verified})
 }

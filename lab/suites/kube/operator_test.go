@@ -4,6 +4,7 @@ package kube
 
 import (
 	"context"
+	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -37,15 +38,21 @@ func newOperator(t *testing.T, env ...string) *operator {
 	return o
 }
 
-// follow runs the next block under a heading of the guide.
-func (o *operator) follow(heading string) {
+// follow runs the next block under a heading of the guide, and returns its output.
+func (o *operator) follow(heading string) string {
+	o.t.Helper()
+	return o.run(o.next(heading))
+}
+
+// next takes the next block under a heading of the guide.
+func (o *operator) next(heading string) string {
 	o.t.Helper()
 	blocks := o.blocks[heading]
 	if len(blocks) == 0 {
 		o.t.Fatalf("the guide has no further block under %q", heading)
 	}
 	o.blocks[heading] = blocks[1:]
-	o.run(blocks[0])
+	return blocks[0]
 }
 
 // try runs commands until one fails. $CHART and functions are kept for later commands.
@@ -68,7 +75,7 @@ func (o *operator) run(commands string) string {
 	out, err := o.try(commands)
 	o.t.Logf("%s\n%s--- %.1f s", commands, out, time.Since(began).Seconds())
 	if err != nil {
-		state, _ := o.try("kubectl get pods -A -o wide; kubectl events -A --types Warning")
+		state, _ := o.try("kubectl get pods -A -o wide; kubectl events -A --types Warning | tail -n 30; kubectl logs -l app.kubernetes.io/name=raftbank --all-containers --prefix --ignore-errors")
 		o.t.Fatalf("%v\n%s", err, state)
 	}
 	return out
@@ -87,8 +94,11 @@ func (o *operator) wantRefusal(command, message string) {
 func (o *operator) await(command string) {
 	o.t.Helper()
 	await(o.t, command, func() error {
-		_, err := o.try(command)
-		return err
+		out, err := o.try(command)
+		if err != nil {
+			return fmt.Errorf("%w: %s", err, out)
+		}
+		return nil
 	})
 }
 

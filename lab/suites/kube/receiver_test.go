@@ -15,7 +15,7 @@ import (
 	standardwebhooks "github.com/standard-webhooks/standard-webhooks/libraries/go"
 )
 
-const receiverAddress = nodeAddress + ":8090"
+const receiverAddress = hostAddress + ":8090"
 
 // receiver is the shop's endpoint for webhooks.
 type receiver struct {

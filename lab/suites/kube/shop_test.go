@@ -9,7 +9,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"math/rand/v2"
 	"net"
 	"net/http"
 	"net/url"
@@ -23,13 +22,20 @@ import (
 // customers is large enough for a split to move some of them.
 const customers = 12
 
+// How the shop times its requests.
+const (
+	connectTimeout = time.Second
+	requestTimeout = 30 * time.Second // long, so that a retry does not hide a server that waits
+	paymentPause   = 50 * time.Millisecond
+	retryPause     = 200 * time.Millisecond
+)
+
 // errRefused means that the bank has not applied a payment, and never will.
 var errRefused = errors.New("refused")
 
 // shop is an application that pays one cent at a time through the chart's HTTP Service.
 type shop struct {
 	t     *testing.T
-	api   *controlPlane
 	login atomic.Pointer[login]
 	sent  int
 
@@ -38,57 +44,24 @@ type shop struct {
 }
 
 type login struct {
-	service, token string
-	tls            *tls.Config
+	host, token string
+	tls         *tls.Config
 }
 
 func customer(payment int) string  { return fmt.Sprintf("customer-%d:eur", payment%customers) }
 func paymentID(payment int) string { return fmt.Sprintf("shop-%d", payment) }
 
-// endpoint picks a ready endpoint of a Service, as kube-proxy would for a new connection.
-func (c *controlPlane) endpoint(service string) (string, error) {
-	var list struct {
-		Items []struct {
-			Ports     []struct{ Port int }
-			Endpoints []struct {
-				Addresses  []string
-				Conditions struct{ Ready bool }
-			}
-		}
-	}
-	const path = "/apis/discovery.k8s.io/v1/namespaces/default/endpointslices?labelSelector=kubernetes.io/service-name="
-	if err := c.get(path+service, &list); err != nil {
-		return "", err
-	}
-	var ready []string
-	for _, slice := range list.Items {
-		for _, e := range slice.Endpoints {
-			if e.Conditions.Ready {
-				ready = append(ready, net.JoinHostPort(e.Addresses[0], fmt.Sprint(slice.Ports[0].Port)))
-			}
-		}
-	}
-	if len(ready) == 0 {
-		return "", fmt.Errorf("the Service %s has no ready endpoint", service)
-	}
-	return ready[rand.N(len(ready))], nil
-}
-
 // request sends one request on a new connection, and decodes the response into result.
-func (s *shop) request(method, path, body string, result any) error {
-	l := s.login.Load()
-	address, err := s.api.endpoint(l.service)
+func (l *login) request(ctx context.Context, method, path, body string, result any) error {
+	request, err := http.NewRequestWithContext(ctx, method, "https://"+l.host+"/v1/"+path, strings.NewReader(body))
 	if err != nil {
 		return err
 	}
-	request, err := http.NewRequestWithContext(s.t.Context(), method, "https://"+address+"/v1/"+path, strings.NewReader(body))
-	if err != nil {
-		return err
-	}
-	request.Host = l.service + ":9000"
 	request.Header.Set("Authorization", "Bearer "+l.token)
 	request.Header.Set("Content-Type", "application/json")
-	client := http.Client{Timeout: 10 * time.Second, Transport: &http.Transport{TLSClientConfig: l.tls, DisableKeepAlives: true}}
+	dialer := net.Dialer{Timeout: connectTimeout}
+	transport := http.Transport{DialContext: dialer.DialContext, TLSClientConfig: l.tls, DisableKeepAlives: true}
+	client := http.Client{Timeout: requestTimeout, Transport: &transport}
 	response, err := client.Do(request)
 	if err != nil {
 		return err
@@ -102,6 +75,10 @@ func (s *shop) request(method, path, body string, result any) error {
 		return fmt.Errorf("%s %s: %s", method, path, text)
 	}
 	return json.NewDecoder(response.Body).Decode(result)
+}
+
+func (s *shop) request(method, path, body string, result any) error {
+	return s.login.Load().request(s.t.Context(), method, path, body, result)
 }
 
 func (s *shop) openAccounts() {
@@ -128,7 +105,7 @@ func (s *shop) pay() error {
 		if errors.Is(err, errRefused) {
 			return nil
 		}
-		if !pause(ctx, retryDelay) {
+		if !pause(ctx, retryPause) {
 			return err
 		}
 	}
@@ -144,15 +121,29 @@ func (s *shop) acknowledged() []int {
 	return s.paid // only ever appended to
 }
 
-// payDuring pays before, during and after an operation, and then checks the statements.
-func (s *shop) payDuring(operation func()) {
+// pause waits, and returns false if ctx ends first.
+func pause(ctx context.Context, d time.Duration) bool {
+	select {
+	case <-ctx.Done():
+		return false
+	case <-time.After(d):
+		return true
+	}
+}
+
+// payDuring pays before, during and after an operation, and then checks the statements. It returns
+// the longest time that a payment took, with its retries.
+func (s *shop) payDuring(name string, operation func()) (longest time.Duration) {
+	before := len(s.acknowledged())
 	ctx, stop := context.WithCancel(s.t.Context())
 	defer stop()
 	var payer sync.WaitGroup
 	s.t.Cleanup(payer.Wait)
 	payer.Go(func() {
-		for pause(ctx, 100*time.Millisecond) {
+		for pause(ctx, paymentPause) {
+			began := time.Now()
 			err := s.pay()
+			longest = max(longest, time.Since(began))
 			if err != nil && s.t.Context().Err() == nil {
 				s.t.Errorf("a payment has no outcome: %v", err)
 			}
@@ -164,6 +155,8 @@ func (s *shop) payDuring(operation func()) {
 	stop()
 	payer.Wait()
 	s.checkStatements(s.acknowledged())
+	s.t.Logf("RESULT %s: the longest of %d payments took %s", name, len(s.acknowledged())-before, longest.Round(10*time.Millisecond))
+	return longest
 }
 
 func (s *shop) awaitPayments() {
