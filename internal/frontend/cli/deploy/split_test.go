@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 	"reflect"
+	"runtime"
 	"strings"
 	"testing"
 
@@ -158,6 +159,11 @@ func TestCommandsWithoutTheKey(t *testing.T) {
 		"scp 'my bank.toml' 'root@[fd00::1]:/etc/raftbank/bank.toml'",
 		"scp -3 root@a:/etc/raftbank/bank.key 'root@[fd00::1]:/etc/raftbank/bank.key'",
 		"ssh root@fd00::1 systemctl enable --now raftbank@10",
+	}
+	if runtime.GOOS == "windows" {
+		for i := range want {
+			want[i] = strings.ReplaceAll(want[i], "'", `"`)
+		}
 	}
 	if !reflect.DeepEqual(got, want) {
 		t.Errorf("%q, want %q", got, want)
