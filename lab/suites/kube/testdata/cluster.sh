@@ -104,6 +104,7 @@ run() {
 
 control() {
   mount --bind "$1" /mnt
+  mount --rbind /tmp /tmp # stays writable, for the sockets of the S3 server
   mount -o remount,bind,ro /
   mkdir /mnt/log
   confine /mnt/control
