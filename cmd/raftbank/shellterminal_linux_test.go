@@ -10,6 +10,8 @@ import (
 	"strconv"
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/internal/config"
 	"raftbank/internal/frontend/tempbank"
 	"raftbank/internal/support/freeport"
@@ -73,6 +75,13 @@ func TestFiveShellCommandsOnATerminal(t *testing.T) {
 		if shown := untilPrompt(); !regexp.MustCompile(x.want).Match(shown) {
 			t.Errorf("want %s in:\n%s", x.want, shown)
 		}
+	}
+
+	// An interrupt at the prompt ends nothing, however often it comes.
+	for range 10 {
+		require.NoError(t, cmd.Process.Signal(os.Interrupt))
+		_, _ = user.WriteString("help\r")
+		untilPrompt()
 	}
 	_, _ = user.WriteString("exit\r")
 	if err := cmd.Wait(); err != nil {

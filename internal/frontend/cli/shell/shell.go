@@ -148,6 +148,11 @@ func (s *Shell) runTerminal(ctx context.Context) int {
 	editor.SetTabCompletionStyle(liner.TabPrints)
 	defer loadHistory(editor, s.HistoryFile)()
 
+	// Ctrl-C is also a signal just before the prompt appears, and always on some consoles.
+	interrupts := make(chan os.Signal, 1)
+	signal.Notify(interrupts, os.Interrupt)
+	defer signal.Stop(interrupts)
+
 	ctx, end := signal.NotifyContext(ctx, syscall.SIGTERM, syscall.SIGHUP)
 	defer end()
 	for {
