@@ -50,8 +50,8 @@ func TestUnwritableOutputKeepsTheExitCode(t *testing.T) {
 	}
 }
 
-// unixText matches what Windows words differently: a missing file, and a quoted word of a command.
-var unixText = regexp.MustCompile(`no such file or directory| '`)
+// unixText matches what Windows words differently: a missing file, its path, and a quoted word of a command.
+var unixText = regexp.MustCompile(`no such file or directory|/nonexistent/| '`)
 
 // TestGolden runs the command lines of testdata/golden. A directive "raftbank" has optional
 // arguments bank=SCENARIO, env=NAME:VALUE and stdin=FILE; its input is the command line, one

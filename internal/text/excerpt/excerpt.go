@@ -11,6 +11,7 @@ const (
 	keptBytes    = 100  // of input that is cut
 	quotedBytes  = 120  // a longer quoted string is cut
 	wordBytes    = 256  // a longer word is cut; paths in suggested commands must stay whole
+	flagBytes    = 32   // no flag is longer
 	messageBytes = 4096 // a longer message loses its middle
 )
 
@@ -24,6 +25,10 @@ var token = regexp.MustCompile(`eyJ[\w-]{20,}\.[\w.-]*[\w-]`)
 // %q would have doubled the backslash.
 var windowsPath = regexp.MustCompile(`^"([A-Za-z]:|\.\.?)\\[^\\]`)
 
+// flagAtEnd matches a flag of a suggested command. On Windows its value is in double quotes, and counts
+// as a word too.
+var flagAtEnd = regexp.MustCompile(`--[a-z0-9-]+ $`)
+
 // Message returns an error message in which access tokens are hidden, and long quoted strings and
 // long words are cut to about 100 bytes. The result has at most about 4 KiB, whatever the message
 // contains.
@@ -35,7 +40,8 @@ func Message(text string) string {
 	var out strings.Builder
 	for text != "" {
 		n := quotedLength(text)
-		if n > quotedBytes && !windowsPath.MatchString(text) {
+		isArgument := n <= wordBytes && flagAtEnd.MatchString(out.String()[max(0, out.Len()-flagBytes):])
+		if n > quotedBytes && !isArgument && !windowsPath.MatchString(text) {
 			out.WriteString(strings.TrimRight(head(text, keptBytes), `\`) + ellipsis + `"`)
 			text = text[n:]
 			continue
