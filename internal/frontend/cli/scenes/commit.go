@@ -105,11 +105,12 @@ func (n *narrator) effect(e *event) (sentence string) {
 
 func (n *narrator) singleEffect(e *event) string {
 	t, cluster := e.Transfers[0], n.cluster(e.Server)
+	vote, side := sideOf(e, t)
 	switch {
 	case t.State == "prepared":
-		return fmt.Sprintf(" With it, %s votes YES and marks the amount as pending. It can never take that vote back.", cluster)
+		return fmt.Sprintf(" With it, %s votes YES and %s. It can never take that vote back.", cluster, vote)
 	case t.Row == "commit":
-		return fmt.Sprintf(" With it, %s posts its side of the transfer: the payer's debit, or the payee's credit.", cluster)
+		return fmt.Sprintf(" With it, %s posts its side of the transfer%s.", cluster, side)
 	case t.Row == "abort":
 		return fmt.Sprintf(" With it, %s releases the pending amount.", cluster)
 	case t.Row == "prepare":
@@ -121,6 +122,20 @@ func (n *narrator) singleEffect(e *event) string {
 }
 
 // batchEffect names the transfer of each kind of result, or counts them if there are several.
+// sideOf says what the vote and the outcome of a transfer do on the cluster that recorded e.
+func sideOf(e *event, t trace.Transfer) (vote, outcome string) {
+	has := func(number uint64) bool {
+		return slices.ContainsFunc(e.Accounts, func(a trace.Account) bool { return a.Number == number })
+	}
+	switch {
+	case has(t.Payer):
+		return "reserves the payer's money", ": the payer's debit"
+	case has(t.Payee):
+		return "marks the amount as pending for the payee", ": the payee's credit"
+	}
+	return "marks the amount as pending", ""
+}
+
 func (n *narrator) batchEffect(e *event) string {
 	var actions []string
 	transfers := map[string][]trace.Transfer{}
