@@ -137,7 +137,7 @@ var layers = map[string]layer{
 	"internal/frontend/cli/deploy":     {Own: append(own("text/cmdline", "core/shard", "frontend/cli/exit", "frontend/report", "server/daemon", "storage/datadir", "config", "text/human"), "client")},
 	"internal/frontend/cli/supervisor": {Own: append(own("support/platform", "core/shard", "frontend/cli/exit"), "client")},
 	"internal/frontend/cli/scenes":     {Own: own("core/shard", "server/trace", "text/human")},
-	"internal/frontend/cli/sandbox":    {Own: append(own("support/platform", "core/wire", "server/trace", "client/clienthook", "core/ledger", "core/shard", "frontend/cli/deploy", "frontend/cli/exit", "frontend/cli/precheck", "frontend/cli/supervisor", "frontend/report", "network/transport", "config", "support/freeport", "text/human", "frontend/payfile"), "client")},
+	"internal/frontend/cli/sandbox":    {Own: append(own("storage/datadir", "support/platform", "core/wire", "server/trace", "client/clienthook", "core/ledger", "core/shard", "frontend/cli/deploy", "frontend/cli/exit", "frontend/cli/precheck", "frontend/cli/supervisor", "frontend/report", "network/transport", "config", "support/freeport", "text/human", "frontend/payfile"), "client")},
 	"internal/frontend/cli/demo":       {Own: append(own("frontend/console", "text/cmdline", "frontend/cli/scenes", "core/shard", "frontend/httpapi", "frontend/cli/deploy", "frontend/cli/exit", "frontend/cli/sandbox", "frontend/cli/shell", "text/human"), "client", "examples")},
 	"internal/text/human":              {},
 	"internal/text/wrap":               {},

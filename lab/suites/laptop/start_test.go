@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -80,4 +81,18 @@ func TestPortInUse(t *testing.T) {
 	// Another program has the port of server 1.
 	take(d.Topology.Servers()[0].Addr)
 	require.Contains(t, d.run(exit.Usage, "start"), "of server 1 is already in use")
+}
+
+func TestDemoAvoidsAPortInUseAndCleansUp(t *testing.T) {
+	// If this fails, another program has the port, which serves as well.
+	if l, err := net.Listen("tcp", "127.0.0.1:9001"); err == nil {
+		defer l.Close()
+	}
+	o, err := process.Command(*program, "", bound, "demo", "--acts=false")
+	require.NoError(t, err)
+	require.Zero(t, o.Code, o)
+
+	dir := regexp.MustCompile(`data in (.*), removed at the end`).FindStringSubmatch(o.Out)
+	require.NotNil(t, dir, o)
+	require.NoDirExists(t, dir[1])
 }

@@ -19,6 +19,7 @@ import (
 	"raftbank/internal/core/shard"
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/frontend/cli/supervisor"
+	"raftbank/internal/storage/datadir"
 )
 
 const statusTimeout = 250 * time.Millisecond // short, so that a dead server does not delay polling
@@ -64,7 +65,7 @@ func New(keep string, t *shard.Topology) (b *Bank, end func(), err error) {
 	dir, remove := keep, func() {}
 	if keep == "" {
 		dir, err = os.MkdirTemp("", "raftbank-")
-		remove = func() { _ = os.RemoveAll(dir) }
+		remove = func() { _ = datadir.Disk().RemoveAll(dir) }
 	} else if dir, err = filepath.Abs(keep); err == nil {
 		err = os.MkdirAll(dir, 0o700)
 	}
