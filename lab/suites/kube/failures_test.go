@@ -126,17 +126,27 @@ func (s *site) loseVolume() {
 	s.run(admin + "status --wait")
 }
 
-// loseTwoVolumes leaves only the leader's volume, which has every acknowledged payment, also those
-// that no backup has.
+// loseTwoVolumes destroys two nodes with their volumes. The leader's remains, which has every
+// acknowledged payment, also those that no backup has.
 func (s *site) loseTwoVolumes() {
 	s.run("kubectl delete deploy/bank-backup --cascade=foreground")
 	s.shop.payDuring("a time without backups", func() {})
 	leader := s.leader()
+	var lost []string
 	for server := 1; server <= 3; server++ {
-		if server != leader {
-			s.run(fmt.Sprintf("kubectl delete pvc data-bank-c1-%d --wait=false; kubectl delete pod bank-c1-%[1]d", server))
+		if server == leader {
+			continue
 		}
+		node := s.get(fmt.Sprint("pod bank-c1-", server), ".spec.nodeName")
+		lost = append(lost, node)
+		must(s.t, run(clusterScript, "poweroff", strings.TrimPrefix(node, "node")))
+		s.run(fmt.Sprintf("kubectl delete pvc data-bank-c1-%d --wait=false", server))
 	}
+	for _, node := range lost {
+		s.run("kubectl delete node " + node)
+		must(s.t, run(clusterScript, "replace", strings.TrimPrefix(node, "node")))
+	}
+	s.await("kubectl wait --for=condition=Ready --timeout=0 node/node{1,2,3}")
 
 	s.env = append(s.env, fmt.Sprint("SURVIVORS=data-bank-c1-", leader))
 	s.follow("Restoring from a backup")

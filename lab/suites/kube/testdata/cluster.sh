@@ -4,6 +4,7 @@
 #   cluster.sh run DIR COMMAND...   runs COMMAND beside the control plane, and then removes everything
 #   cluster.sh poweroff N           for COMMAND: node N fails
 #   cluster.sh boot N               for COMMAND: it starts again, with its disk
+#   cluster.sh replace N            for COMMAND: a new machine takes its place
 #
 # DIR is a scratch directory with OCI archives in DIR/images, which appears as /mnt. CNI names the
 # directory of the CNI plugins.
@@ -74,6 +75,14 @@ confine() {
 # spawn LOG COMMAND...
 spawn() { "${@:2}" >>"/mnt/log/$1.log" 2>&1 </dev/null & }
 
+# keep_running COMMAND... restarts a command whenever it ends, as systemd would.
+keep_running() {
+  while true; do
+    "$@" || true
+    sleep 1
+  done
+}
+
 # await COMMAND... repeats a command until it succeeds.
 await() {
   for _ in {1..300}; do
@@ -85,7 +94,7 @@ await() {
 
 # start_proxy LOG NODE. The connection tracking settings belong to the whole machine, so it keeps them.
 start_proxy() {
-  spawn "$1" kube-proxy --kubeconfig "$KUBECONFIG" --hostname-override "$2" --oom-score-adj 0 \
+  spawn "$1" keep_running kube-proxy --kubeconfig "$KUBECONFIG" --hostname-override "$2" --oom-score-adj 0 \
     --conntrack-max-per-core 0 --conntrack-tcp-timeout-established 0 --conntrack-tcp-timeout-close-wait 0
 }
 
@@ -232,6 +241,11 @@ poweroff() {
   ip netns delete "node$1"
 }
 
+replace() {
+  mv "/mnt/node$1" "/mnt/lost-node$1-$$"
+  boot "$1"
+}
+
 node() {
   local n=$1 dir=/mnt/node$1 setting other image
   confine "$dir"
@@ -256,7 +270,7 @@ node() {
   spawn "containerd$n" containerd -c containerd.toml
   await test -S /run/containerd/containerd.sock
   for image in /mnt/images/*.tar; do ctr -n k8s.io images import "$image"; done
-  spawn "kubelet$n" kubelet --config kubelet.yaml --kubeconfig "$KUBECONFIG" --node-ip "$lan.1$n"
+  spawn "kubelet$n" keep_running kubelet --config kubelet.yaml --kubeconfig "$KUBECONFIG" --node-ip "$lan.1$n"
   start_proxy "proxy$n" "node$n"
   wait
 }
@@ -308,7 +322,7 @@ END
 }
 
 case ${1:-} in
-  run | control | boot | poweroff | node) "$@" ;;
+  run | control | boot | poweroff | replace | node) "$@" ;;
   *)
     sed -n '2,/^set /s/^# \?//p' "$self" >&2
     exit 2
