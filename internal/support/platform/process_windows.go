@@ -1,7 +1,6 @@
 package platform
 
 import (
-	"errors"
 	"fmt"
 	"os"
 	"runtime"
@@ -21,14 +20,15 @@ func OwnGroup() *syscall.SysProcAttr {
 	return &syscall.SysProcAttr{CreationFlags: windows.CREATE_NEW_PROCESS_GROUP}
 }
 
-// Pause suspends a child that was started with Supervised.
-func Pause(p *os.Process) error {
-	// A paused child cannot notice that its parent has died, and would keep its port forever.
-	if err := withHandle(p, endWithThisProcess); err != nil {
-		return fmt.Errorf("add the process to a job: %w", err)
-	}
-	return callNtdll("NtSuspendProcess", p)
+// Supervised is like OwnGroup, and also makes Windows end all later children when this process ends.
+// Unlike a closed pipe, that ends a paused child too.
+func Supervised() *syscall.SysProcAttr {
+	_ = joinOwnJob() // without it, a child still ends when its pipe closes
+	return OwnGroup()
 }
+
+// Pause suspends a child that was started with Supervised.
+func Pause(p *os.Process) error { return callNtdll("NtSuspendProcess", p) }
 
 // Resume continues a paused child.
 func Resume(p *os.Process) error { return callNtdll("NtResumeProcess", p) }
@@ -42,37 +42,24 @@ func KillSelf() {
 // WasKilled reports whether a process ended through KillSelf, instead of exiting.
 func WasKilled(s *os.ProcessState) bool { return s.ExitCode() == killedCode }
 
-func withHandle(p *os.Process, call func(windows.Handle) error) error {
-	var callErr error
-	err := p.WithHandle(func(h uintptr) { callErr = call(windows.Handle(h)) })
-	return errors.Join(err, callErr)
-}
-
 // callNtdll calls a function whose only argument is a process.
 func callNtdll(function string, p *os.Process) error {
-	return withHandle(p, func(h windows.Handle) error {
-		status, _, _ := windows.NewLazySystemDLL("ntdll.dll").NewProc(function).Call(uintptr(h))
-		if status != 0 {
-			return windows.NTStatus(status)
-		}
-		return nil
+	var status uintptr
+	err := p.WithHandle(func(handle uintptr) {
+		status, _, _ = windows.NewLazySystemDLL("ntdll.dll").NewProc(function).Call(handle)
 	})
-}
-
-func endWithThisProcess(child windows.Handle) error {
-	job, err := ownJob()
-	if err != nil {
-		return err
+	if err == nil && status != 0 {
+		return windows.NTStatus(status)
 	}
-	return windows.AssignProcessToJobObject(job, child)
+	return err
 }
 
-// ownJob returns a job whose processes Windows ends when its handle is closed. Only the end of this
-// process closes it.
-var ownJob = sync.OnceValues(func() (windows.Handle, error) {
+// joinOwnJob puts this process into a job, which its children inherit. Windows ends the job's
+// processes when its handle is closed, and only the end of this process closes it.
+var joinOwnJob = sync.OnceValue(func() error {
 	job, err := windows.CreateJobObject(nil, nil)
 	if err != nil {
-		return 0, err
+		return err
 	}
 	var limits windows.JOBOBJECT_EXTENDED_LIMIT_INFORMATION
 	limits.BasicLimitInformation.LimitFlags = windows.JOB_OBJECT_LIMIT_KILL_ON_JOB_CLOSE
@@ -80,5 +67,8 @@ var ownJob = sync.OnceValues(func() (windows.Handle, error) {
 	pinner.Pin(&limits)
 	defer pinner.Unpin()
 	_, err = windows.SetInformationJobObject(job, windows.JobObjectExtendedLimitInformation, uintptr(unsafe.Pointer(&limits)), uint32(unsafe.Sizeof(limits)))
-	return job, err
+	if err != nil {
+		return err
+	}
+	return windows.AssignProcessToJobObject(job, windows.CurrentProcess())
 })
