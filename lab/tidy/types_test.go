@@ -10,6 +10,7 @@ import (
 	"os/exec"
 	"path"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -37,6 +38,8 @@ func (t *tree) typeCheck(tt *testing.T, wanted func(dir string) bool) typedFiles
 			}
 		}
 	}
+	slices.Sort(paths)
+	paths = slices.Compact(paths) // Windows limits the length of a command line
 	// Load the imports' export data from the build cache, which is quick after a build.
 	out, err := exec.Command("go", append([]string{"list", "-e", "-export", "-deps", "-f", "{{.ImportPath}}={{.Export}}", "--"}, paths...)...).Output()
 	if err != nil {
