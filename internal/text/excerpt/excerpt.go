@@ -40,7 +40,7 @@ func Message(text string) string {
 	var out strings.Builder
 	for text != "" {
 		n := quotedLength(text)
-		isArgument := n <= wordBytes && flagAtEnd.MatchString(out.String()[max(0, out.Len()-flagBytes):])
+		isArgument := quotedBytes < n && n <= wordBytes && flagAtEnd.MatchString(out.String()[max(0, out.Len()-flagBytes):])
 		if n > quotedBytes && !isArgument && !windowsPath.MatchString(text) {
 			out.WriteString(strings.TrimRight(head(text, keptBytes), `\`) + ellipsis + `"`)
 			text = text[n:]
