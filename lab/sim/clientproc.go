@@ -183,6 +183,7 @@ func (c *clientProc) deliverOutcome(a *awaitedOp, place uint32, r *session.Resul
 
 // Crash implements session.Host.
 func (c *clientProc) Crash(bool) {
+	c.w.countFault(faultCrashPoint)
 	c.w.countRecovery("client died at a crash point")
 	c.die("at its crash point")
 }

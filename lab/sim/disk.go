@@ -73,6 +73,8 @@ type disk struct {
 	locked       bool
 	tables       map[string]*store.MemoryTable // the in-memory replacements for Pebble, by path
 
+	// countFault is called when a fault hits an operation or damages a file.
+	countFault func(fault)
 	// dieAfter, if not 0, counts down the modifying operations until the process crashes. With
 	// diePower, that crash is a power failure.
 	dieAfter int
@@ -112,7 +114,7 @@ const (
 
 func newDisk(rng random, note diskNote) *disk {
 	return &disk{rng: rng, note: note, names: map[string]*inode{}, durableNames: map[string]*inode{}, dirs: map[string]bool{"/": true},
-		tables: map[string]*store.MemoryTable{}}
+		tables: map[string]*store.MemoryTable{}, countFault: func(fault) {}}
 }
 
 // crashIfDue crashes the process if dieAfter runs out. Modifying operations call it first.
@@ -121,6 +123,7 @@ func (d *disk) crashIfDue() {
 		return
 	}
 	if d.dieAfter--; d.dieAfter == 0 {
+		d.countFault(faultDiskCrash)
 		panic(crashSignal{power: d.diePower, where: "in a disk operation"})
 	}
 }
@@ -149,6 +152,7 @@ func (d *disk) syncFails() bool {
 		return false
 	}
 	d.failSyncs--
+	d.countFault(faultFsync)
 	return true
 }
 
@@ -273,6 +277,7 @@ func (d *disk) find(op, name string) (*inode, error) {
 func (d *disk) Create(name string, _ vfs.DiskWriteCategory) (vfs.File, error) {
 	d.crashIfDue()
 	if d.noFiles {
+		d.countFault(faultNoFiles)
 		return nil, pathError("create", name, errNoFiles)
 	}
 	if !d.dirs[path.Dir(name)] {
@@ -302,6 +307,7 @@ func (d *disk) Link(oldname, newname string) error {
 // Open implements vfs.FS.
 func (d *disk) Open(name string, _ ...vfs.OpenOption) (vfs.File, error) {
 	if d.noFiles {
+		d.countFault(faultNoFiles)
 		return nil, pathError("open", name, errNoFiles)
 	}
 	n, err := d.find("open", name)
@@ -322,6 +328,7 @@ func (d *disk) OpenReadWrite(name string, c vfs.DiskWriteCategory, _ ...vfs.Open
 // OpenDir implements vfs.FS.
 func (d *disk) OpenDir(name string) (vfs.File, error) {
 	if d.noFiles {
+		d.countFault(faultNoFiles)
 		return nil, pathError("open", name, errNoFiles)
 	}
 	if !d.dirs[name] {

@@ -196,6 +196,7 @@ func (d *disk) damageLog(f fault, generation uint64) {
 	before := bytes.Clone(n.data)
 	if d.damageIn(n.data, n, f) {
 		g, _ := segmentOf(name)
+		d.countFault(f)
 		d.damages = append(d.damages, &damage{f, name, n, before, bytes.Clone(n.data), g >= generation})
 	}
 }
@@ -335,6 +336,7 @@ func (d *disk) damageFile(f fault, generation uint64) {
 		clear(n.data)
 	}
 	if x.after = bytes.Clone(n.data); x.node == nil || !bytes.Equal(x.before, x.after) {
+		d.countFault(f)
 		d.damages = append(d.damages, x)
 	}
 }

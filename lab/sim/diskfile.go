@@ -35,6 +35,7 @@ func (f *file) Read(p []byte) (int, error) {
 func (f *file) ReadAt(p []byte, off int64) (int, error) {
 	f.disk.note(opRead, f.name, off, len(p))
 	if countDown(&f.disk.failReadAt) {
+		f.disk.countFault(faultRead)
 		return 0, pathError("read", f.name, errIO)
 	}
 	if !f.node.readable(off, len(p)) {
@@ -48,6 +49,7 @@ func (f *file) ReadAt(p []byte, off int64) (int, error) {
 	if f.disk.misread && off == 0 && n == len(f.node.data) {
 		if _, ok := segmentOf(f.name); ok && f.disk.damageIn(p, f.node, faultMisdirect) {
 			f.disk.misread, f.disk.didMisread = false, true
+			f.disk.countFault(faultMisread)
 		}
 	}
 	if n < len(p) {
@@ -78,9 +80,11 @@ func (f *file) WriteAt(p []byte, off int64) (int, error) {
 	f.disk.crashIfDue()
 	switch {
 	case countDown(&f.disk.failWriteAt):
+		f.disk.countFault(faultWrite)
 		f.write(p[:f.disk.rng.IntN(len(p)+1)], off)
 		return 0, pathError("write", f.name, errIO)
 	case f.disk.full && off+int64(len(p)) > int64(len(f.node.data)):
+		f.disk.countFault(faultFull)
 		return 0, pathError("write", f.name, errFull)
 	}
 	f.write(p, off)

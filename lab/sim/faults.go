@@ -185,8 +185,12 @@ func (o *Options) allowsFault(f fault) bool {
 	return len(o.Faults) == 0 || slices.Contains(o.Faults, string(f))
 }
 
-// countFault counts one occurrence of a fault in the report.
+// countFault counts one occurrence of a fault in the report. Call it where the fault takes effect,
+// because many faults that are drawn are skipped, or cancelled before they hit anything.
 func (w *world) countFault(f fault) { w.count("fault", string(f), 1) }
+
+// faultCount returns how often a fault has occurred so far.
+func (w *world) faultCount(f fault) int { return w.report.Counts["fault"][string(f)] }
 
 // countRecovery counts one reaction to a fault in the report, such as "restored a checkpoint".
 func (w *world) countRecovery(what string) { w.count("recovery", what, 1) }

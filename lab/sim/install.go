@@ -56,13 +56,13 @@ func (n *network) notePartAndMaybeCrash(from, to *server) {
 	if n.rng.chance(0.2) {
 		victim = from
 	}
-	n.w.countFault(faultFetch)
 	n.w.after(n.rng.between(0, 20*millisecond), func() {
 		if victim == to && victim.up && n.rng.chance(0.5) {
 			// Crash in one of the receiver's next 12 modifying disk operations.
 			victim.disk.dieAfter, victim.disk.diePower = 1+n.rng.IntN(12), power
 			return
 		}
+		n.w.nemesis.countIfUp(faultFetch, victim)
 		victim.die(power, "crash during a checkpoint fetch")
 	})
 }

@@ -1,6 +1,8 @@
 package sim
 
 import (
+	"slices"
+
 	"raftbank/internal/core/shard"
 )
 
@@ -51,7 +53,6 @@ func (n *nemesis) strike() {
 	if n.w.now < n.shieldUntil && f != faultClient && f != faultCrashPoint && f != faultSlowReader {
 		return
 	}
-	n.w.countFault(f)
 	n.cause(f, s)
 }
 
@@ -75,15 +76,25 @@ func (n *nemesis) cause(f fault, s *server) {
 	case faultLeaders:
 		n.pauseLeaders()
 	case faultBankPause:
+		n.countIfUp(f, n.w.servers...)
 		n.pauseBank(n.rng.between(second, 5*second))
 	case faultShardKill, faultShard:
+		n.countIfUp(f, n.w.serversOf(s.shard)...)
 		dieTogether(n.w.serversOf(s.shard), f == faultShard, "whole shard")
 	case faultBankKill, faultBank:
+		n.countIfUp(f, n.w.servers...)
 		dieTogether(n.w.servers, f == faultBank, "whole bank")
 	case faultClient, faultCrashPoint, faultSlowReader:
 		n.disturbClient(f)
 	default:
 		n.disturbServer(f, s)
+	}
+}
+
+// countIfUp counts a fault that is about to hit the given servers, unless all of them are down.
+func (n *nemesis) countIfUp(f fault, servers ...*server) {
+	if slices.ContainsFunc(servers, func(s *server) bool { return s.up }) {
+		n.w.countFault(f)
 	}
 }
 
@@ -118,8 +129,10 @@ func (n *nemesis) strandSoon(id shard.ID) {
 func (n *nemesis) disturbServer(f fault, s *server) {
 	switch f {
 	case faultKill:
+		n.countIfUp(f, s)
 		s.die(false, "killed")
 	case faultPower:
+		n.countIfUp(f, s)
 		s.die(true, "power failure")
 	case faultDiskCrash:
 		if s.dieInJob = n.rng.chance(0.5); s.dieInJob {
@@ -134,14 +147,19 @@ func (n *nemesis) disturbServer(f fault, s *server) {
 	case faultStop:
 		s.stop()
 	case faultPause:
+		n.countIfUp(f, s)
 		n.w.tracef(s.name(), "paused")
 		n.scheduleEnd(s.resume)
 		s.paused = true
 	case faultStarve:
+		n.countIfUp(f, s)
 		s.starvedUntil = n.w.now + n.rng.between(second, 10*second)
 		n.w.tracef(s.name(), "is starved of CPU time")
 	case faultHandOver:
 		if s.machine != nil && !s.paused && s.waiting {
+			if s.machine.Group.IsLeader() {
+				n.w.countFault(f)
+			}
 			s.machine.Group.TransferLeadership()
 			s.wake()
 		}
@@ -151,6 +169,7 @@ func (n *nemesis) disturbServer(f fault, s *server) {
 			jump = -jump
 		}
 		s.lastingJumpNs = jump
+		n.w.countFault(f)
 		n.w.tracef(s.name(), "its clock is off by %d s", jump/1e9)
 	default:
 		panic("unreachable: fault kind " + f)
@@ -159,13 +178,16 @@ func (n *nemesis) disturbServer(f fault, s *server) {
 
 // pauseLeaders pauses all leaders at once, each for a different time.
 func (n *nemesis) pauseLeaders() {
+	var leaders []*server
 	for _, s := range n.w.servers {
 		if s.up && s.machine != nil && s.machine.Group.IsLeader() {
+			leaders = append(leaders, s)
 			s.paused = true
 			n.w.tracef(s.name(), "paused")
 			n.w.after(n.rng.between(200*millisecond, 1200*millisecond), s.resume)
 		}
 	}
+	n.countIfUp(faultLeaders, leaders...)
 }
 
 // pauseLeadersIn schedules pauseLeaders.
@@ -185,6 +207,9 @@ func (n *nemesis) scheduleEnd(f func()) {
 // disturbClient injects a fault into a random client.
 func (n *nemesis) disturbClient(f fault) {
 	c := pick(n.rng, n.w.clients)
+	if c.up && f != faultCrashPoint { // a crash point counts when the client reaches it
+		n.w.countFault(f)
+	}
 	switch f {
 	case faultClient:
 		c.die("because it is killed")

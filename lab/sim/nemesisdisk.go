@@ -61,10 +61,14 @@ func (n *nemesis) breakDisk(f fault, s *server) {
 	case faultWipe:
 		s.suspect = string(f)
 		s.disk.wipe()
+		n.w.countFault(f)
 	case faultBitFlip, faultMisdirect, faultStale:
 		s.disk.damageLog(f, s.synced.generation)
 	default:
 		s.disk.damageFile(f, s.synced.generation)
+	}
+	if s.broken() && n.brokenCount(s.shard) > n.w.minority(s.shard) {
+		n.w.countFault(faultBeyond)
 	}
 }
 
@@ -114,6 +118,7 @@ func (n *nemesis) rollBack(s *server) {
 		s.suspect = string(faultRollback)
 		s.die(false, "its directory is rolled back")
 		s.disk.restore(old)
+		n.w.countFault(faultRollback)
 		// A real restore takes long enough for the old process's messages to arrive first.
 		s.notBefore = n.w.now + 3*second
 	})

@@ -18,20 +18,31 @@ func (n *nemesis) disturbNetwork(f fault, s *server) {
 	switch f {
 	case faultClog:
 		n.w.net.clogged[int(s.id)] = true
+		n.w.countFault(f)
 		n.w.tracef(s.name(), "its network links become slow")
 		n.scheduleEnd(func() { delete(n.w.net.clogged, int(s.id)) })
 	case faultFlap:
-		n.flap(n.drawPartition(faultPartition, s), 4+n.rng.IntN(12))
+		c := n.drawPartition(faultPartition, s)
+		n.countIfCut(f, c)
+		n.flap(c, 4+n.rng.IntN(12))
 	case faultSwizzle:
 		n.swizzle()
 	default:
 		c := n.drawPartition(f, s)
+		n.countIfCut(f, c)
 		n.cut(c)
 		n.scheduleEnd(func() {
 			n.reconnect(c)
 			n.keepCutOff()
 			n.w.tracef("network", "%s ends", f)
 		})
+	}
+}
+
+// countIfCut counts a network fault, unless it cuts no link.
+func (n *nemesis) countIfCut(f fault, c links) {
+	if len(c) > 0 {
+		n.w.countFault(f)
 	}
 }
 
@@ -109,6 +120,7 @@ func (n *nemesis) strand(s *server) {
 	if len(c) == 0 || !s.up {
 		return
 	}
+	n.w.countFault(faultStrand)
 	if n.rng.chance(0.25) {
 		n.w.tracef(s.name(), "loses all Raft messages to and from its peers")
 		for _, pair := range c {
@@ -168,6 +180,7 @@ func (n *nemesis) swizzle() {
 			chosen = append(chosen, n.drawPartition(faultIsolate, s))
 		}
 	}
+	n.countIfCut(faultSwizzle, slices.Concat(chosen...))
 	at := int64(0)
 	for _, round := range []func(links){n.cut, n.reconnect} {
 		n.rng.Shuffle(len(chosen), func(i, j int) { chosen[i], chosen[j] = chosen[j], chosen[i] })

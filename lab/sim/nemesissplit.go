@@ -43,11 +43,14 @@ func (n *nemesis) aim(split shard.Split, at *server) {
 		if w.faultsStopped || w.loss.struck || w.now < n.shieldUntil {
 			return
 		}
-		w.countFault(faultAimed)
 		if g.rng.chance(0.15) {
 			n.separate(split)
 		} else if w.o.allowsFault(f) {
+			before := w.faultCount(f)
 			n.cause(f, s)
+			if w.faultCount(f) > before { // a fault that takes effect later may miss the moment
+				w.countFault(faultAimed)
+			}
 		}
 	})
 }
@@ -64,6 +67,7 @@ func (n *nemesis) separate(split shard.Split) {
 			c = append(c, [2]int{int(s.id), int(p.id)}, [2]int{int(p.id), int(s.id)})
 		}
 	}
+	n.countIfCut(faultAimed, c)
 	n.cut(c)
 	n.scheduleEnd(func() { n.reconnect(c) })
 }

@@ -93,10 +93,11 @@ func (r *rot) damageLog(s *server) {
 		return
 	}
 	r.w.tracef(s.name(), "a bit of its log flips")
-	r.w.count("rot", "logs damaged under a running server", 1)
+	before := len(s.disk.damages)
 	// MaxUint64 tells damageLog that no segment is certain to be needed, so the server need not
 	// refuse its next start: by then, a checkpoint may have superseded the damaged segment.
 	s.disk.damageLog(faultBitFlip, math.MaxUint64)
+	r.w.count("rot", "logs damaged under a running server", len(s.disk.damages)-before)
 }
 
 // holdBack cuts a follower off from its leader for a while. When that follower sends blocks to

@@ -135,6 +135,7 @@ func newServer(w *world, id shard.ServerID, s shard.ID, config *shard.Topology) 
 			w.count("bank", "history files packed", 1)
 		}
 	})
+	v.disk.countFault = w.countFault
 	return v
 }
 
@@ -369,6 +370,7 @@ func (s *server) runSteps() {
 // crashIfDue crashes the process if the countdown of the fault "crash-step" ends here.
 func (s *server) crashIfDue() {
 	if countDown(&s.dieSteps) {
+		s.w.countFault(faultStep)
 		panic(crashSignal{power: s.stepPower, where: "between two steps"})
 	}
 }
@@ -425,6 +427,7 @@ func (s *server) write(out *replica.Output) error {
 	s.writing = true
 	delay := s.rng.between(s.w.plan.fsyncUs/4, s.w.plan.fsyncUs) + s.slowDiskUs()
 	if s.w.now < s.slowSyncUntil {
+		s.w.countFault(faultSlowFsync)
 		delay = s.w.capAtFaultsEnd(s.w.now+s.rng.between(100*millisecond, 10*second)) - s.w.now
 	}
 	s.after(delay, s.finishWrite)
@@ -660,6 +663,7 @@ func (s *server) stop() {
 		return
 	}
 	s.w.tracef(s.name(), "begins a graceful shutdown")
+	s.w.countFault(faultStop)
 	s.stopping = true
 	s.eventLoop.Stop()
 	s.wake()

@@ -190,9 +190,6 @@ func (w *world) build() {
 	w.planGrowth()
 	w.planRot()
 	w.nemesis.planLastBlock()
-	if w.plan.beyond {
-		w.countFault(faultBeyond)
-	}
 }
 
 // capAtFaultsEnd returns t, or the end of the safety phase if that is earlier. Injected delays use
