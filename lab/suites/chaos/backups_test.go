@@ -3,15 +3,20 @@
 package chaos
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"math/rand/v2"
 	"os"
 	"path/filepath"
 	"slices"
 	"sync"
+	"testing"
 	"time"
+
+	"github.com/stretchr/testify/require"
 
 	"raftbank/client"
 	"raftbank/lab/fixtures/process"
@@ -90,10 +95,8 @@ func (r *run) restoreBackups(dir string) {
 		_, err = to.Serving(to.All()...)
 		r.must(err)
 		r.sendAgain(to.Client, b, customers)
-		for account, is := range r.book(to.Client) {
-			if is != was[account] {
-				r.fail("backup %s: %+v has %s, and had %s", b.name, account, is, was[account])
-			}
+		for _, difference := range bookDifferences(was, r.book(to.Client)) {
+			r.fail("backup %s: %s", b.name, difference)
 		}
 		r.check("the restored servers' logs", to.Close())
 		if r.t.Failed() {
@@ -132,6 +135,37 @@ func (r *run) book(c *client.Client) map[purse]string {
 	})
 	r.must(err)
 	return balances
+}
+
+// bookDifferences describes how the balances of a restored bank differ from the original's.
+func bookDifferences(original, restored map[purse]string) (differences []string) {
+	if len(original) == 0 {
+		return []string{"the original bank lists no accounts"}
+	}
+	all := maps.Clone(original)
+	maps.Copy(all, restored)
+	for p := range all {
+		was, is := original[p], restored[p]
+		if p.OfBank() {
+			// An aborted transfer can leave an empty share, and is not sent again.
+			was, is = cmp.Or(was, "0"), cmp.Or(is, "0")
+		}
+		if is != was {
+			differences = append(differences, fmt.Sprintf("account %s has %q in %q, but had %q", p.Account, is, p.currency, was))
+		}
+	}
+	return differences
+}
+
+func TestBooksAreComparedBothWays(t *testing.T) {
+	euros, dollars := purse{client.Fees, "EUR"}, purse{client.Fees, "USD"}
+	one := map[purse]string{euros: "5"}
+	both := map[purse]string{euros: "5", dollars: "7"}
+	require.Empty(t, bookDifferences(both, both))
+	require.Len(t, bookDifferences(both, one), 1, "a lost balance")
+	require.Len(t, bookDifferences(one, both), 1, "an extra balance")
+	require.Len(t, bookDifferences(nil, nil), 1, "nothing to compare")
+	require.Empty(t, bookDifferences(map[purse]string{euros: "5", dollars: "0"}, one), "an empty share")
 }
 
 // sendAgain sends what was paid since a backup. Everybody has credit meanwhile: what many have sent at the same time comes in another order now.
