@@ -1,7 +1,6 @@
 package sim
 
 import (
-	"encoding/json"
 	"errors"
 	"fmt"
 	"slices"
@@ -113,7 +112,7 @@ func (l *workload) readCharts(c *clientProc, finalNs int64, then func([]chart.Co
 		l.query(c, place{s, table.Version()}, q, func(body []byte) {
 			var answer serverapi.ChartCopy
 			var err error
-			if json.Unmarshal(body, &answer) != nil {
+			if !l.decodeReply(body, &answer) {
 				failed = true
 			} else if copies[i], err = chart.Read(s, answer, l.w.plan.bankAccounts); err != nil {
 				failed = true
@@ -250,12 +249,14 @@ func (l *workload) readTrial(c *clientProc, t *trial, left []chart.Copy, version
 		return
 	}
 	l.query(c, place{left[0].Shard, version}, t.request(row, left[0].Rows), func(body []byte) {
-		next, ok := t.addPage(body)
-		if ok && next == 0 {
+		var page serverapi.TrialPage
+		if !l.decodeReply(body, &page) {
+			return
+		}
+		t.addPage(&page)
+		if page.Next == 0 {
 			left = left[1:]
 		}
-		if ok {
-			l.readTrial(c, t, left, version, next)
-		}
+		l.readTrial(c, t, left, version, page.Next)
 	})
 }

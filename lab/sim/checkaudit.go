@@ -31,13 +31,20 @@ type auditFact struct {
 	start, end int64
 	number     uint32
 	version    shard.Version
-	parts      [][]byte // each shard's subtotal: a serverapi.ShardAudit as JSON
+	parts      []serverapi.ShardAudit // each shard's subtotal
 }
 
 // auditEnds records a proven audit for the checks at the end of the run. It also checks the premise
 // of the audit's proof: that all shards were paused at the same instant.
 func (k *checker) auditEnds(s *submission, by string, a *session.Audit) {
-	k.audits = append(k.audits, &auditFact{by: by, start: s.start, end: k.w.now, number: a.Number, version: a.Version, parts: a.Parts})
+	parts := make([]serverapi.ShardAudit, len(a.Parts))
+	for i, raw := range a.Parts {
+		if err := json.Unmarshal(raw, &parts[i]); err != nil {
+			k.w.fail(CheckSnapshot, "%s, audit %d: cannot decode subtotal %d: %v", by, a.Number, i, err)
+			return
+		}
+	}
+	k.audits = append(k.audits, &auditFact{by: by, start: s.start, end: k.w.now, number: a.Number, version: a.Version, parts: parts})
 	k.pausedTogether(by, a.Number, a.Version)
 }
 
@@ -79,8 +86,9 @@ func (k *checker) auditIncludes(a *auditFact, c *content) bool {
 // between its start and its end. Of two audits that do not overlap, the later must have the higher
 // number. known has the time at which each commit became known to a client.
 func (k *checker) auditsAreRight(known map[*content]int64) {
+	sides := k.postedSides()
 	for i, a := range k.audits {
-		if !k.totalsAreRight(a) || !k.cutIsInOrder(a, known) {
+		if !k.totalsAreRight(a) || !k.subtotalsAreModelled(a, sides) || !k.cutIsInOrder(a, known) {
 			return
 		}
 		for _, b := range k.audits[:i] {
@@ -92,8 +100,21 @@ func (k *checker) auditsAreRight(known map[*content]int64) {
 	}
 }
 
-// totalsAreRight checks that each shard's subtotal matches the model, that every currency adds up
-// to zero, and that the founding accounts still have their opening total.
+// subtotalsAreModelled checks each shard's sums of customer and company accounts in every currency.
+func (k *checker) subtotalsAreModelled(a *auditFact, sides []postedSide) bool {
+	modelled := k.modelledSubtotals(a, sides)
+	for _, part := range a.parts {
+		id := shard.ID(part.Shard)
+		if got, want := reportedSubtotal(&part).String(), modelled[id].String(); got != want {
+			k.w.fail(CheckSnapshot, "%s, audit %d: %s reports %s, the model says %s", a.by, a.number, id, got, want)
+			return false
+		}
+	}
+	return true
+}
+
+// totalsAreRight checks that the founding accounts of each shard match the transfers that clients
+// have sent, that they still have their opening total, and that every currency adds up to zero.
 func (k *checker) totalsAreRight(a *auditFact) bool {
 	want, topology := map[shard.ID]*big.Int{}, k.w.topology.At(a.version)
 	if len(a.parts) != len(topology.Clusters) {
@@ -102,8 +123,7 @@ func (k *checker) totalsAreRight(a *auditFact) bool {
 	}
 	// A shard's expected subtotal is its opening balances plus the included transfers.
 	for _, c := range topology.Clusters {
-		n := ledger.Units(c.Range.Len()).Big()
-		want[c.Shard] = n.Mul(n, new(big.Int).SetUint64(k.w.plan.opening))
+		want[c.Shard] = k.openingTotal(c.Range)
 	}
 	for _, c := range k.w.load.order {
 		if c.clerk || !k.auditIncludes(a, c) {
@@ -117,12 +137,7 @@ func (k *checker) totalsAreRight(a *auditFact) bool {
 	}
 	// sum adds up the founding accounts. zero adds up all accounts, by currency.
 	sum, zero := new(big.Int), map[string]*big.Int{}
-	for i, raw := range a.parts {
-		var part serverapi.ShardAudit
-		if err := json.Unmarshal(raw, &part); err != nil {
-			k.w.fail(CheckSnapshot, "%s, audit %d: cannot decode subtotal %d: %v", a.by, a.number, i, err)
-			return false
-		}
+	for i, part := range a.parts {
 		got, ok := new(big.Int), true // a child may have no account in the founding currency
 		if len(part.Totals) > 0 && part.Totals[0].Currency == topology.Currency.String() {
 			got, ok = got.SetString(part.Totals[0].Customers, 10)

@@ -1,12 +1,10 @@
 package sim
 
 import (
-	"encoding/json"
 	"slices"
 
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
-	"raftbank/internal/serverapi"
 	"raftbank/internal/support/invariant"
 )
 
@@ -35,6 +33,12 @@ func (k *checker) backupsAreRight() {
 		k.cards.sameWallets(t, p.State(), "a backup")
 		k.sameChart(t, p.State(), "a backup")
 		k.refundIndexIsRight(t, p.State(), "a backup")
+		if got, want := p.State().Customers(), t.state.Customers(); got != want {
+			k.w.fail(CheckBackup, "%s has %d customer accounts, but replaying the history gives %d", t.id, want, got)
+		}
+		if got, want := currentSubtotal(p.State()).String(), currentSubtotal(t.state).String(); got != want {
+			k.w.fail(CheckBackup, "%s has %s, but replaying the history gives %s", t.id, want, got)
+		}
 		for key := range t.ref.accounts { // order does not matter, except for which failure is reported
 			for _, want := range t.state.Shares(key.account) {
 				if got, _ := p.State().Share(key.account, want.Currency); got != want {
@@ -89,17 +93,13 @@ func (k *checker) replayHistory(t *shardTruth, rows uint64, table shard.Map) *le
 }
 
 // restoreMatchesAudit restores the bank at an audit's cut, and checks that it has the audit's
-// totals. It does nothing if a shard no longer remembers the cut.
+// totals. Like a backup, it takes the cut from the audit, because a shard forgets old cuts.
 func (k *checker) restoreMatchesAudit(a *auditFact) {
 	shards := k.shards[:len(a.parts)] // omit the shards that were created after the audit
 	// Replay each shard up to its cut.
 	replays, votes := map[shard.ID]*ledger.Replay{}, map[shard.ID][]ledger.Vote{}
-	for _, t := range shards {
-		cut, known := t.state.Cut(a.number)
-		if !known {
-			return
-		}
-		if replays[t.id] = k.replayHistory(t, cut.Rows, k.w.table.At(a.version)); replays[t.id] == nil {
+	for i, t := range shards {
+		if replays[t.id] = k.replayHistory(t, a.parts[i].CutRows, k.w.table.At(a.version)); replays[t.id] == nil {
 			return
 		}
 		votes[t.id] = replays[t.id].Votes()
@@ -129,23 +129,12 @@ func (k *checker) restoreMatchesAudit(a *auditFact) {
 			return
 		}
 		checkLoweredHolds()
-		var part serverapi.ShardAudit
-		if json.Unmarshal(a.parts[i], &part) != nil {
-			return // totalsAreRight reports this
-		}
-		for _, got := range replays[t.id].State().Totals() {
-			want := serverapi.Total{Customers: "0", Bank: "0"}
-			for _, w := range part.Totals {
-				if w.Currency == got.Currency.String() {
-					want = w
-				}
-			}
-			if got.Customers.String() != want.Customers || got.Bank.String() != want.Bank {
-				k.w.fail(CheckBackup, "after a restore at cut %d, %s has the customer total %s and the company total %s in %q, but the audit has %s and %s", a.number, t.id, got.Customers, got.Bank, got.Currency, want.Customers, want.Bank)
-				return
-			}
+		if got, want := currentSubtotal(states[t.id]).String(), reportedSubtotal(&a.parts[i]).String(); got != want {
+			k.w.fail(CheckBackup, "after a restore at cut %d, %s has %s, but the audit has %s", a.number, t.id, got, want)
+			return
 		}
 	}
+	k.w.count("audit", "compared with a restore", 1)
 	if a.version > shard.FirstVersion {
 		invariant.Sometimes("sim: restored a bank that had split")
 	}

@@ -5,7 +5,6 @@ import (
 	"strings"
 
 	"raftbank/internal/core/ledger"
-	"raftbank/internal/core/shard"
 )
 
 // This file checks the company's bookkeeping in runs with Options.Books. The chart lists the
@@ -160,43 +159,45 @@ func (k *checker) trialsAreRight() {
 	if !k.w.o.Books {
 		return
 	}
-	trials := k.w.load.accountants.trials
-	if t := k.lastTrial(); t != nil {
-		trials = append(trials, t)
-	}
+	trials := slices.Concat(k.w.load.accountants.trials, k.lastTrials())
 	sides := k.bookedSides()
 	for _, t := range trials {
+		k.w.count("books", "lines of trial balances compared", len(t.lines))
 		if got, want := t.lines.String(), t.modelled(sides).String(); got != want {
 			k.w.fail(CheckBooks, "%s, trial balance %+v:\n%s\nthe model says:\n%s", t.by, t.query, got, want)
 		}
 	}
 }
 
-// lastTrial computes a trial balance at the latest final moment, directly from the shards' states.
-// It returns nil if a shard's format level is too low or its placement table is out of date.
-func (k *checker) lastTrial() *trial {
-	states := map[shard.ID]*ledger.State{}
-	for _, t := range k.shards {
-		states[t.id] = t.state
-		if t.ref.level < ledger.LevelFacts || t.version() != k.w.table.Version() {
-			return nil
-		}
+// lastTrials computes two trial balances at the latest final moment, directly from the shards'
+// states. The first has a random period, which may end before the first payment. The second reaches
+// that moment, so it has at least the opening balances.
+func (k *checker) lastTrials() []*trial {
+	states := k.finalStates(CheckBooks)
+	if states == nil {
+		return nil
 	}
-	t := k.w.load.drawTrial("at the end")
-	t.query.KnownNs = finalBefore(states) - 1
-	t.setZone(k.shards[0].ref.chart.zone)
-	for _, s := range k.shards {
-		for row, more := uint64(0), true; more; more = row != 0 {
-			q := t.request(row, s.state.RowCount())
-			body, err := queryState(s.state, &q)
-			if err != nil {
+	knownNs := finalBefore(states) - 1
+	zone := k.shards[0].ref.chart.zone
+	whole := &trial{by: "at the end", lines: trialLines{}}
+	whole.query.From = firstDay
+	whole.query.To = max(firstDay+1, dayIn(zone, knownNs))
+	trials := []*trial{k.w.load.drawTrial("at the end"), whole}
+	for _, t := range trials {
+		t.query.KnownNs = knownNs
+		t.setZone(zone)
+		for _, s := range k.shards {
+			if err := t.addShard(s.state); err != nil {
 				k.w.fail(CheckBooks, "the trial balance of %s at the end: %v", s.id, err)
 			}
-			row, _ = t.addPage(body)
 		}
+		k.trialAddsUp(t)
 	}
-	k.trialAddsUp(t)
-	return t
+	// If a clock was ahead at the founding, no moment of the bank's life may be final yet.
+	if len(whole.lines) == 0 && knownNs >= k.foundedNs() {
+		k.w.fail(CheckBooks, "nothing was compared at the end, because the trial balance %+v is empty", whole.query)
+	}
+	return trials
 }
 
 // trialAddsUp checks double-entry bookkeeping: in each currency, the opening balances add up to

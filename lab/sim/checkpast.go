@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"errors"
 	"fmt"
 	"math"
 	"math/big"
@@ -46,14 +47,38 @@ func (k *checker) pastIsRight() {
 	for _, f := range h.statements {
 		k.periodIsRight(books, f)
 	}
-	states := map[shard.ID]*ledger.State{}
-	for _, t := range k.shards {
-		states[t.id] = t.state
-	}
-	// A shard's table can still be out of date only after more damage than the bank tolerates.
-	if !slices.ContainsFunc(k.shards, func(t *shardTruth) bool { return t.version() != k.w.table.Version() }) {
+	if states := k.finalStates(CheckPast); states != nil {
 		k.auditsRepeat(books, states, finalBefore(states), "at the end")
 	}
+}
+
+// recordsCommitTimes reports whether all shards have the format level that reports and audits of
+// the past need.
+func (k *checker) recordsCommitTimes() bool {
+	return !slices.ContainsFunc(k.shards, func(t *shardTruth) bool { return t.ref.level < ledger.LevelFacts })
+}
+
+// finalStates returns the shards' states for a query about the whole bank's past at the end of the
+// run. It returns nil if the bank cannot answer one, which violates check unless the run's plan
+// explains it.
+func (k *checker) finalStates(check Check) map[shard.ID]*ledger.State {
+	states := map[shard.ID]*ledger.State{}
+	for _, t := range k.shards {
+		if t.ref.level >= ledger.LevelFacts && t.version() == k.w.table.Version() {
+			states[t.id] = t.state
+		}
+	}
+	switch {
+	case len(states) == len(k.shards):
+		return states
+	case k.w.plan.beyond:
+		k.w.count(string(check), "not compared at the end: too much damage", 1)
+	case k.w.load.clerks.upgrade.from == ledger.LevelMarks && !k.recordsCommitTimes():
+		k.w.count(string(check), "not compared at the end: unfinished upgrade", 1)
+	default:
+		k.w.fail(check, "nothing was compared at the end, because a shard has an old format level or placement table")
+	}
+	return nil
 }
 
 // finalBefore returns the earliest time that is not final on all shards.
@@ -74,11 +99,27 @@ const repeatedAudits = 6
 func (k *checker) auditsRepeat(books *refBooks, states map[shard.ID]*ledger.State, beforeNs int64, when string) {
 	moments := slices.DeleteFunc(slices.Clone(k.w.load.historians.moments), func(atNs int64) bool { return atNs >= beforeNs })
 	for _, atNs := range append(moments[max(0, len(moments)-repeatedAudits):], beforeNs-1) {
-		got, ok := k.auditOn(states, atNs)
-		if want := books.auditAt(atNs); ok && got != want {
+		got := k.auditOn(states, atNs)
+		if got == auditWaits && anyPrepared(states) {
+			k.w.count("past", "audits that wait for a prepared transfer", 1)
+			continue
+		}
+		k.w.count("past", "audits compared "+when, 1)
+		if want := books.auditAt(atNs); got != want {
 			k.w.fail(CheckPast, "audit at %d, %s:\n%s\nthe model says:\n%s", atNs, when, got, want)
 		}
 	}
+}
+
+// anyPrepared reports whether a shard has a prepared transfer. After more damage than the bank
+// tolerates, such a transfer may never finish.
+func anyPrepared(states map[shard.ID]*ledger.State) bool {
+	for _, s := range states { // order does not matter
+		if s.PreparedCount() > 0 {
+			return true
+		}
+	}
+	return false
 }
 
 // restoredPastIsRight checks that a restored bank gives the same audits for the moments that were
@@ -94,26 +135,26 @@ func (k *checker) restoredPastIsRight(states map[shard.ID]*ledger.State, beforeN
 	k.auditsRepeat(k.books(), states, beforeNs, "after a restore")
 }
 
-// auditOn runs an audit without a network. ok is false if it cannot be run or would have to wait.
-func (k *checker) auditOn(states map[shard.ID]*ledger.State, atNs int64) (result string, ok bool) {
+// auditOn runs an audit without a network. It returns the totals, or why there are none, as text.
+func (k *checker) auditOn(states map[shard.ID]*ledger.State, atNs int64) string {
 	a := pastaudit.New(k.w.table, atNs)
 	for queries := a.Round(); len(queries) > 0; queries = a.Round() {
 		var bodies [][]byte
 		for _, q := range queries {
-			if states[q.Shard].Genesis() == nil {
-				return "", false
-			}
 			body, err := queryState(states[q.Shard], &q.Request)
 			if err != nil {
-				return err.Error(), true
+				return auditErrorText(err)
 			}
 			bodies = append(bodies, body)
 		}
-		if a.Take(bodies) != nil || a.Waiting() != nil {
-			return "", false
+		if err := a.Take(bodies); err != nil {
+			return auditErrorText(err)
+		}
+		if a.Waiting() != nil {
+			return auditWaits
 		}
 	}
-	return auditText(a.Result()), true
+	return auditText(a.Result())
 }
 
 // queryState answers a query without a server.
@@ -133,6 +174,24 @@ func queryState(state *ledger.State, q *wire.QueryRequest) ([]byte, error) {
 		return nil, err
 	}
 	return view.Encode(answer), nil
+}
+
+// These are the results of audits that a correct bank may end without totals.
+const (
+	auditTooEarly     = "refused: the bank did not exist yet"
+	auditNeedsUpgrade = "refused: a shard's format level is too low"
+	auditWaits        = "waiting for a shard"
+)
+
+// auditErrorText formats the error of an audit, so that it can be compared like any other result.
+func auditErrorText(err error) string {
+	switch {
+	case errors.As(err, new(*pastaudit.TooEarlyError)):
+		return auditTooEarly
+	case errors.As(err, new(*pastaudit.LevelError)):
+		return auditNeedsUpgrade
+	}
+	return "failed: " + err.Error()
 }
 
 // auditText formats an audit as sorted lines, so that two results can be compared as strings.

@@ -59,8 +59,11 @@ func (k *checker) holdsAreModelled(t *shardTruth) {
 }
 
 // sameHolds checks that holds survive checkpoints and backups: state must contain every hold that
-// is active in the model.
+// is active in the model, and no others.
 func (k *checker) sameHolds(t *shardTruth, state *ledger.State, whose string) {
+	if active := int(state.Footprint().HoldBytes / ledger.HoldBytes); active != len(t.ref.holds) {
+		k.w.fail(CheckHolds, "%s has %d active holds of %s, but the model has %d", whose, active, t.id, len(t.ref.holds))
+	}
 	for id := range t.ref.holds { // order does not matter: it affects only the text of a failure
 		want, _ := t.state.Hold(id)
 		if !slices.Contains(state.HoldsFor(want.Payee, math.MaxUint64, math.MaxInt), want) {

@@ -45,15 +45,16 @@ type place struct {
 // pastAudit is a running audit of a past time. It is dropped when the placement table changes.
 type pastAudit struct {
 	*pastaudit.Audit
-	atNs    int64
-	version shard.Version
+	atNs     int64
+	version  shard.Version
+	upgraded bool // all shards recorded commit times when the audit began
 }
 
 // pastAuditResult is the result that a client got for an audit of the time atNs.
 type pastAuditResult struct {
 	by     string // the client's name
 	atNs   int64
-	result string // formatted by auditText
+	result string // formatted by auditText or auditErrorText
 }
 
 // pastBalanceResult is the result that a client got for some balances at the time atNs.
@@ -99,7 +100,7 @@ func (l *workload) readPast(c *clientProc) bool {
 	atNs := h.drawMoment(t)
 	switch n := h.rng.IntN(10); {
 	case n < 4:
-		l.auditPast(c, &pastAudit{pastaudit.New(c.view().Map(), atNs), atNs, version}, maxPastWaits)
+		l.auditPast(c, &pastAudit{pastaudit.New(c.view().Map(), atNs), atNs, version, l.w.check.recordsCommitTimes()}, maxPastWaits)
 	case n < 8:
 		f := pastBalanceResult{by: c.name(), atNs: atNs, place: place{t.id, version}, asked: []shard.Account{shard.World, shard.Fees}}
 		for range 6 {
@@ -179,6 +180,19 @@ func (l *workload) handleQueryResult(c *clientProc, s *submission, r *session.Re
 	}
 }
 
+// decodeReply reports whether a query has succeeded, and if so decodes its body into page. Faults
+// can make a query fail, but never make its reply unreadable.
+func (l *workload) decodeReply(body []byte, page any) bool {
+	if body == nil {
+		return false
+	}
+	err := json.Unmarshal(body, page)
+	if err != nil {
+		l.w.fail(CheckPast, "cannot decode a reply as %T: %v", page, err)
+	}
+	return err == nil
+}
+
 // auditPast sends the next round of an audit's queries, or records the result if the audit is
 // complete. waits is how many more times the audit may wait and try again.
 func (l *workload) auditPast(c *clientProc, a *pastAudit, waits int) {
@@ -194,7 +208,7 @@ func (l *workload) auditPast(c *clientProc, a *pastAudit, waits int) {
 			bodies[i], open, failed = body, open-1, failed || body == nil
 			switch {
 			case open > 0: // other replies of this round are outstanding
-			case !failed && a.Take(bodies) != nil: // not upgraded yet, or before the bank existed
+			case !failed && !l.takeRound(c, a, bodies):
 			case !failed && a.Waiting() == nil:
 				l.auditPast(c, a, waits)
 			case waits > 0:
@@ -204,13 +218,27 @@ func (l *workload) auditPast(c *clientProc, a *pastAudit, waits int) {
 	}
 }
 
+// takeRound passes a round's replies to an audit, and reports whether the audit can continue. An
+// error is recorded as the audit's result, unless an unfinished upgrade explains it.
+func (l *workload) takeRound(c *clientProc, a *pastAudit, bodies [][]byte) bool {
+	err := a.Take(bodies)
+	if err == nil {
+		return true
+	}
+	result := auditErrorText(err)
+	if result != auditNeedsUpgrade || a.upgraded {
+		l.historians.audits = append(l.historians.audits, pastAuditResult{c.name(), a.atNs, result})
+	}
+	return false
+}
+
 // readPastBalances reads balances at a past time, and records them unless they are provisional.
 func (l *workload) readPastBalances(c *clientProc, f pastBalanceResult, cursor string) {
 	q := wire.QueryRequest{Kind: query.PastAccounts.Number, Accounts: f.asked, Text: strconv.FormatInt(f.atNs, 10), Cursor: cursor}
 	l.query(c, f.place, q, func(body []byte) {
 		var page serverapi.PastAccounts
 		switch {
-		case json.Unmarshal(body, &page) != nil:
+		case !l.decodeReply(body, &page):
 		case page.Next != "":
 			l.readPastBalances(c, f, page.Next)
 		case page.Provisional:
@@ -231,7 +259,7 @@ func (l *workload) readPastStatement(c *clientProc, f *periodResult, cursor stri
 	}
 	l.query(c, f.place, q, func(body []byte) {
 		var page serverapi.Period
-		if json.Unmarshal(body, &page) != nil {
+		if !l.decodeReply(body, &page) {
 			return
 		}
 		f.lines = append(f.lines, page.Lines...)

@@ -27,7 +27,8 @@ import (
 // times of the votes, and adds up each account's changes from the beginning. The product works the
 // other way round: it stores commit times, and goes back from the current balances.
 type refBooks struct {
-	shards []shard.ID
+	shards    []shard.ID
+	foundedNs int64 // the time of the earliest GENESIS
 	// entries has each shard's changes, sorted by date. All changes of a customer account are
 	// listed under the shard that stores the account at the end of the run.
 	entries map[shard.ID][]*refEntry
@@ -76,6 +77,7 @@ type refPastAccount struct {
 // books builds the reference model for queries about the past from the history of all shards.
 func (k *checker) books() *refBooks {
 	b := &refBooks{entries: map[shard.ID][]*refEntry{}, origins: map[shard.ID]refOrigin{}, untimed: map[ledger.Digest]*refUntimed{}}
+	b.foundedNs = k.foundedNs()
 	for _, t := range k.shards {
 		b.shards = append(b.shards, t.id)
 		if split, since, ok := k.w.table.Origin(t.id); ok {
@@ -91,6 +93,17 @@ func (k *checker) books() *refBooks {
 		slices.SortStableFunc(b.entries[t.id], func(x, y *refEntry) int { return cmp.Or(cmp.Compare(x.dateNs, y.dateNs), cmp.Compare(x.row, y.row)) })
 	}
 	return b
+}
+
+// foundedNs returns the time of the bank's earliest row, or math.MaxInt64 if it has none.
+func (k *checker) foundedNs() int64 {
+	founded := int64(math.MaxInt64)
+	for _, t := range k.shards {
+		if t.state.RowCount() > 0 {
+			founded = min(founded, t.state.Rows(0, 1)[0].TimeNs)
+		}
+	}
+	return founded
 }
 
 // rowEntries collects what one row does to accounts.
@@ -286,6 +299,9 @@ func (b *refBooks) shardAt(s shard.ID, atNs int64) shard.ID {
 // auditAt returns the expected audit of a time, formatted by auditText. It never has a line about a
 // currency that does not add up to zero, so such a line in the product's audit is a mismatch.
 func (b *refBooks) auditAt(atNs int64) string {
+	if atNs < b.foundedNs {
+		return auditTooEarly
+	}
 	var r pastaudit.Result
 	byShard := map[shard.ID]map[shard.Currency]*pastaudit.Total{}
 	for _, s := range b.shards {

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"encoding/json"
 	"fmt"
+	"iter"
 	"math/big"
 	"slices"
 	"strings"
@@ -48,17 +49,29 @@ func (t *trial) request(row, end uint64) wire.QueryRequest {
 	return wire.QueryRequest{Kind: query.TrialBalance.Number, Text: string(view.Encode(q))}
 }
 
-// addPage adds a page's sums, and returns the row at which the next page begins. ok is false if
-// body is not a page, as when the query has failed.
-func (t *trial) addPage(body []byte) (next uint64, ok bool) {
-	var page serverapi.TrialPage
-	if json.Unmarshal(body, &page) != nil {
-		return 0, false
-	}
+// addPage adds a page's sums.
+func (t *trial) addPage(page *serverapi.TrialPage) {
 	for _, s := range page.Sums {
 		t.lines.of(s.TrialKey).add(s.Opening, s.Debits, s.Credits)
 	}
-	return page.Next, true
+}
+
+// addShard adds all pages of a shard, without a server.
+func (t *trial) addShard(state *ledger.State) error {
+	for row, more := uint64(0), true; more; more = row != 0 {
+		q := t.request(row, state.RowCount())
+		body, err := queryState(state, &q)
+		if err != nil {
+			return err
+		}
+		var page serverapi.TrialPage
+		if err := json.Unmarshal(body, &page); err != nil {
+			return err
+		}
+		t.addPage(&page)
+		row = page.Next
+	}
+	return nil
 }
 
 // trialLines has a line for each company account or group of customers, in each currency.
@@ -125,21 +138,14 @@ func (k *checker) bookedSides() (sides []bookedSide) {
 	}
 	books := k.books()
 	for _, t := range k.shards {
-		origin, isChild := books.origins[t.id]
-		version := shard.FirstVersion
-		for _, r := range t.state.Rows(0, int(t.state.RowCount())) {
+		for r, version := range k.ownRows(t) {
 			switch {
-			case r.Continuation:
-			case r.Kind == ledger.RowSplit:
-				version++
-			case isChild && r.Position <= origin.row: // skip the rows inherited from the parent
 			case r.Kind == ledger.RowGenesis:
 				// The founding accounts' opening balances count as one payment from @world.
 				total := big.NewInt(int64(k.w.plan.opening) * int64(k.w.plan.accounts))
 				sides = append(sides, bookedSide{key: serverapi.TrialKey{Account: shard.World}, commitNs: r.TimeNs, debit: true, amount: total},
 					bookedSide{name: shard.GroupNumbered, commitNs: r.TimeNs, amount: total})
-			case r.Kind == ledger.RowCommit || r.Kind == ledger.RowIntra && r.State == ledger.Committed:
-				// The row commits a cross-shard (RowCommit) or single-shard (RowIntra) payment.
+			case postsPayment(&r):
 				op, commitNs := t.state.OperationOf(&r), r.TimeNs
 				if r.Kind == ledger.RowCommit {
 					commitNs = k.dateOf(books, t, &r)
@@ -160,6 +166,30 @@ func (k *checker) bookedSides() (sides []bookedSide) {
 		}
 	}
 	return sides
+}
+
+// ownRows yields the first row of each operation that t has written itself, with the version of the
+// placement table at that row. It omits splits, and the rows that a child has inherited.
+func (k *checker) ownRows(t *shardTruth) iter.Seq2[ledger.Row, shard.Version] {
+	return func(yield func(ledger.Row, shard.Version) bool) {
+		_, since, isChild := k.w.table.Origin(t.id)
+		version := shard.FirstVersion
+		for _, r := range t.state.Rows(0, int(t.state.RowCount())) {
+			switch {
+			case r.Continuation:
+			case r.Kind == ledger.RowSplit:
+				version++
+			case isChild && version < since:
+			case !yield(r, version):
+				return
+			}
+		}
+	}
+}
+
+// postsPayment reports whether a row commits a cross-shard or a single-shard payment.
+func postsPayment(r *ledger.Row) bool {
+	return r.Kind == ledger.RowCommit || r.Kind == ledger.RowIntra && r.State == ledger.Committed
 }
 
 // on returns a copy of b with the account and the direction of s.
