@@ -404,3 +404,31 @@ tests:
           - exp_labels: {severity: page, shard: C1}
             exp_annotations:
               summary: "Payments that C1 has acknowledged since 2027-01-15 08:00:00 +0000 UTC may be lost. Senders must send them again with the same ids, and readers of events must go back to that time. Run raftbank status for details."
+
+  - name: the id filter outgrows the smallest limit in its cluster, which then gets more memory
+    interval: 1m
+    input_series:
+      - {series: 'raftbank_server_id_filter_needed_bytes{server="1", shard="C1"}', values: "134217728x29 136314880x60"}
+      - {series: 'raftbank_server_id_filter_limit_bytes{server="1", shard="C1"}', values: "134217728x59 805306368x30"}
+      - {series: 'raftbank_server_id_filter_needed_bytes{server="2", shard="C1"}', values: "134217728x29 136314880x60"}
+      - {series: 'raftbank_server_id_filter_limit_bytes{server="2", shard="C1"}', values: "805306368x90"}
+    alert_rule_test:
+      - {eval_time: 29m, alertname: RaftbankIDFilterFillsUp}
+      - eval_time: 46m
+        alertname: RaftbankIDFilterFillsUp
+        exp_alerts:
+          - exp_labels: {severity: ticket, shard: C1}
+            exp_annotations:
+              summary: "The id filter of C1 needs 130MiB, which is more than its limit, so payments will slow down as ids are added. Give its servers more memory, or raise or remove index_filter_mib if it is set."
+      - {eval_time: 61m, alertname: RaftbankIDFilterFillsUp}
+
+  - name: neither a short burst of holds nor a cluster with only ordered ids fills the id filter
+    interval: 1m
+    input_series:
+      - {series: 'raftbank_server_id_filter_needed_bytes{server="1", shard="C1"}', values: "200000000x40"}
+      - {series: 'raftbank_server_id_filter_limit_bytes{server="1", shard="C1"}', values: "268435456x19 134217728x10 268435456x9"}
+      - {series: 'raftbank_server_id_filter_needed_bytes{server="4", shard="C2"}', values: "0x40"}
+      - {series: 'raftbank_server_id_filter_limit_bytes{server="4", shard="C2"}', values: "1048576x40"}
+    alert_rule_test:
+      - {eval_time: 30m, alertname: RaftbankIDFilterFillsUp}
+      - {eval_time: 40m, alertname: RaftbankIDFilterFillsUp}

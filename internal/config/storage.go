@@ -10,7 +10,7 @@ type Storage struct {
 	LogMemoryMiB     int64 `toml:"log_memory_mib"`
 	IndexWindow      int64 `toml:"index_window"`
 	IndexMemoryMiB   int64 `toml:"index_memory_mib"`
-	IndexFilterMiB   int64 `toml:"index_filter_mib"`
+	IndexFilterMiB   int64 `toml:"index_filter_mib"` // 0: follows the server's memory
 	HistoryMemoryMiB int64 `toml:"history_memory_mib"`
 	LogSegmentMiB    int64 `toml:"log_segment_mib"`
 	CheckpointMiB    int64 `toml:"checkpoint_mib"`
@@ -28,7 +28,7 @@ type StorageField struct {
 
 // DefaultStorage returns the settings that apply unless the file or a flag overrides them.
 func DefaultStorage() Storage {
-	return Storage{LogMemoryMiB: 32, IndexWindow: 1 << 18, IndexMemoryMiB: 32, IndexFilterMiB: 128, HistoryMemoryMiB: 4,
+	return Storage{LogMemoryMiB: 32, IndexWindow: 1 << 18, IndexMemoryMiB: 32, HistoryMemoryMiB: 4,
 		LogSegmentMiB: 8, CheckpointMiB: 64, MaxLogMiB: 1024}
 }
 
@@ -38,7 +38,7 @@ func (s *Storage) Fields() []StorageField {
 		{"log_memory_mib", "log-memory", &s.LogMemoryMiB, 1, 1 << 16, "keep the newest `MIB` of log entries in memory"},
 		{"index_window", "index-window", &s.IndexWindow, 1 << 10, 1 << 26, "keep at least this many recent transfer `IDS` in memory"},
 		{"index_memory_mib", "index-memory", &s.IndexMemoryMiB, 1, 1 << 16, "size of the id index cache, in `MIB`"},
-		{"index_filter_mib", "index-filter", &s.IndexFilterMiB, 1, 1 << 16, "use up to `MIB` for the filter that recognizes new text ids and random UUIDs"},
+		{"index_filter_mib", "index-filter", &s.IndexFilterMiB, 0, 1 << 16, "use up to `MIB` for the filter that recognizes new text ids and random UUIDs; by default, or with 0, this follows the server's memory"},
 		{"history_memory_mib", "history-memory", &s.HistoryMemoryMiB, 1, 1 << 16, "size of the history cache, in `MIB`"},
 		{"log_segment_mib", "log-segment", &s.LogSegmentMiB, 1, 1 << 10, "size of each log segment file, in `MIB`"},
 		{"checkpoint_mib", "checkpoint-size", &s.CheckpointMiB, 1, 1 << 20, "write a checkpoint after every `MIB` of log"},

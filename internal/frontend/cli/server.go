@@ -141,7 +141,7 @@ func (a *App) runServer(ctx context.Context, s serverArgs) error {
 		return err
 	}
 	memory := memoryLimit()
-	limitGarbage(memory)
+	s.Storage.FilterBudget = s.applyMemoryBudget(memory, serversOnHost(a.Topology, me))
 	setHeadroom(gcPercent)
 	s.MaxPrepared, s.MaxStateBytes, s.Storage.SearchBytes = preparedLimit(memory), stateLimit(memory), searchMemory(memory)
 	if s.SilentAfter <= 0 {

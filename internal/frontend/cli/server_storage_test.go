@@ -33,7 +33,7 @@ func TestStorageFlagsOverrideTheConfiguration(t *testing.T) {
 	}
 	m := storageOf(got)
 	if m.LogBytes != 7<<20 || m.HistoryBytes != 11<<20 || m.SegmentSize != 64<<20 || m.IndexWindow != 1<<18 ||
-		m.IndexBytes != 32<<20 || m.FilterBytes != 128<<20 || m.CheckpointSize != 64<<20 || m.MaxLogSize != 1<<30 {
+		m.IndexBytes != 32<<20 || m.FilterBytes != 0 || m.CheckpointSize != 64<<20 || m.MaxLogSize != 1<<30 {
 		t.Errorf("memory %+v", m)
 	}
 	if _, err = parse("--index-window", "5"); err == nil || !strings.Contains(err.Error(), "--index-window is 5: must be between 1024 and 67108864") {

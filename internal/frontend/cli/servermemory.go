@@ -5,7 +5,6 @@ import (
 	"os"
 	"reflect"
 	"regexp"
-	"runtime/debug"
 	"strconv"
 
 	"github.com/KimMachineGun/automemlimit/memlimit"
@@ -38,16 +37,6 @@ func lowerLimit(a, b uint64) uint64 { return min(cmp.Or(a, b), cmp.Or(b, a)) }
 func stateLimit(limit uint64) uint64 {
 	machine, _ := memlimit.FromSystem() // 0 if it is not known
 	return lowerLimit(limit, machine) / 2
-}
-
-// limitGarbage makes the garbage collector keep the process within three quarters of its memory
-// limit, unless GOMEMLIMIT is set. By default the heap grows to twice the live data, so a server
-// would run out of memory with half of it unused. The last quarter is for fragmentation and for
-// what is allocated during a collection.
-func limitGarbage(limit uint64) {
-	if limit != 0 && os.Getenv("GOMEMLIMIT") == "" {
-		debug.SetMemoryLimit(int64(limit / 4 * 3))
-	}
 }
 
 // preparedLimit returns how many prepared transfers a server with a memory limit may accept, or 0

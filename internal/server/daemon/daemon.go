@@ -100,7 +100,7 @@ type Storage struct {
 	LogBytes       int64 // cache of the newest log entries, for lagging followers. Default 32 MiB
 	IndexWindow    int   // newest ids in memory; up to twice as many are kept, at 90 bytes each. Default 262,144
 	IndexBytes     int64 // cache of the id index's blocks and filters. Default 32 MiB
-	FilterBytes    int64 // largest size of the id filter. Default 128 MiB
+	FilterBytes    int64 // largest size of the id filter. Default: what FilterBudget allows
 	HistoryBytes   int64 // cache of history blocks. Default 4 MiB
 	SearchBytes    int64 // memory of the search index. Default 48 MiB
 	SegmentSize    int64 // size of a log segment. Default 8 MiB
@@ -114,6 +114,8 @@ type Storage struct {
 	// gate changes it. Default 131,072.
 	SumRows int
 	Scrub   ScrubPace
+	// FilterBudget shares the memory of the process with the id filter. The default allows 128 MiB.
+	FilterBudget store.FilterBudget
 }
 
 // node is one running server.
@@ -179,7 +181,7 @@ func (n *node) serverOptions(ctx context.Context) eventloop.Options {
 		Clock: eventloop.ClockOptions{OffsetNs: n.clock.load()},
 		Store: store.Options{
 			Pebble: store.PebbleOptions{CacheBytes: m.IndexBytes}, Window: m.IndexWindow, FilterBytes: m.FilterBytes, CacheBytes: m.HistoryBytes,
-			HistoryBytes: m.HistoryFileSize, WithoutPacking: !platform.ReplacesOpenFiles,
+			HistoryBytes: m.HistoryFileSize, WithoutPacking: !platform.ReplacesOpenFiles, FilterBudget: m.FilterBudget,
 		},
 		Log:          raftlog.Options{SegmentBytes: m.SegmentSize, MemoryBytes: m.LogBytes},
 		Checkpointer: store.CheckpointerOptions{EveryBytes: m.CheckpointSize, MaxLogBytes: m.MaxLogSize},

@@ -12,6 +12,7 @@ import (
 	"raftbank/internal/network/transport"
 	"raftbank/internal/server/replica"
 	"raftbank/internal/serverapi"
+	"raftbank/internal/storage/store"
 )
 
 // snapshotTimeout is how long a Monitor waits for the loop, which normally answers at its next
@@ -43,6 +44,7 @@ type snapshot struct {
 	lossSinceNs      int64
 	unreached        []transport.Unreached
 	storage          *serverapi.StorageStatus
+	filter           store.FilterStatus
 }
 
 // NewMonitor returns a monitor for Options.Monitor of one server.
@@ -133,6 +135,7 @@ func (l *loop) snapshot() *snapshot {
 		f.Metrics = r.Metrics()
 		f.written = l.server.Log().Written().Bytes
 		f.checkpoint = l.server.Store().Last().Index
+		f.filter = l.server.Store().Filter()
 		f.ownAlarm = r.Group.OwnAlarm()
 		f.unreliable = n.readiness.reason()
 		f.unindexed = n.search.behind(r)
@@ -182,6 +185,9 @@ func (m *Monitor) Collect(to chan<- prometheus.Metric) {
 	s.gauge("data_bytes", "Size of the server's data directory.", float64(f.dataBytes))
 	s.gauge("state_bytes", "Estimated memory that the cluster's accounts and holds take.", float64(f.StateBytes))
 	s.gauge("state_limit_bytes", "Memory for accounts and holds beyond which this server, as leader, refuses new ones; 0 if there is no limit.", float64(f.StateLimitBytes))
+	s.gauge("id_filter_bytes", "Memory that the filter of text ids and random UUIDs takes.", float64(f.filter.UsedBytes))
+	s.gauge("id_filter_limit_bytes", "Memory that the id filter may take. Unless index_filter_mib is set, it falls as accounts and holds grow.", float64(f.filter.LimitBytes))
+	s.gauge("id_filter_needed_bytes", "Limit that the id filter needs to keep payments at full speed: 2 bytes per text id or random UUID.", float64(f.filter.NeededBytes))
 	s.gauge("revocations", "Revoked token ids and names that take up space in the cluster's list of at most 1,000.", float64(f.Revocations))
 	s.gauge("term", "Current Raft term, as seen by this server.", float64(f.Term))
 	s.gauge("commit_index", "Index of the latest log entry that the server knows to be committed.", float64(f.Commit))

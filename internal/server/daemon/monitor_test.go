@@ -79,6 +79,7 @@ func TestMetricsMatchTheDocsAndShowFaults(t *testing.T) {
 	for name, want := range map[string]float64{
 		"raftbank_server_serving": 1, "raftbank_server_leads": 1, "raftbank_server_has_leader": 1, "raftbank_server_alarm lost_data": 0,
 		"raftbank_server_transfers_total intra committed ": 1, "raftbank_server_disk_free_bytes": 1 << 30, "raftbank_server_events_total transfers": 1,
+		"raftbank_server_id_filter_limit_bytes": 128 << 20, "raftbank_server_id_filter_needed_bytes": 0,
 	} {
 		if got, ok := shown[name]; !ok || got != want {
 			t.Errorf("%s: %v, want %v", name, got, want)

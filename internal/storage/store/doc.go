@@ -33,6 +33,12 @@
 //	idfilter.go    rules out the buckets for a new id; it is loaded from them and never stored
 //	indexstate.go  what a checkpoint records, and how the index survives an upgrade from or rollback to 0.2.0
 //
+// The filter's size follows its ids and the memory that is available:
+//
+//	filterbudget.go  where its limit comes from
+//	filterspace.go   how its partitions share that limit
+//	filterloader.go  loads the partitions at a start, and resizes them in small steps
+//
 // # Files
 //
 // A generation is a directory that holds the applied state: state, then state-0000000002, and so

@@ -57,11 +57,14 @@ func (l BucketLayout) bucket(tier int, hash uint64) uint32 {
 	return uint32(hash >> (64 - l.bits(tier)))
 }
 
+// capacity returns how many ids a full tier holds.
+func (l BucketLayout) capacity(tier int) uint64 { return 1 << (l.bits(tier) + int(l.FillBits)) }
+
 // tiers returns how many tiers are in use when the buckets hold n ids.
 func (l BucketLayout) tiers(n uint64) int {
 	tiers := 0
 	for room := uint64(0); room < n; tiers++ {
-		room += 1 << (l.bits(tiers) + int(l.FillBits))
+		room += l.capacity(tiers)
 	}
 	return tiers
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
@@ -15,21 +16,30 @@ import (
 
 // indexRun is an index over a table that counts its reads.
 type indexRun struct {
-	t       *testing.T
-	table   *readCounter
-	history *History
-	options indexOptions
-	index   *Index
-	ids     []ledger.TransferID // by position
+	t           *testing.T
+	table       *readCounter
+	history     *History
+	options     indexOptions
+	index       *Index
+	filterBytes int64
+	ids         []ledger.TransferID // by position
 }
 
 type readCounter struct {
 	Table
-	gets int
+	gets    atomic.Int64
+	scanned atomic.Int64 // entries of buckets
+}
+
+func (c *readCounter) Scan(from, to []byte, each func(key, value []byte) error) error {
+	return c.Table.Scan(from, to, func(key, value []byte) error {
+		c.scanned.Add(int64(len(value) / entryBytes))
+		return each(key, value)
+	})
 }
 
 func (c *readCounter) Get(key, into []byte) ([]byte, bool, error) {
-	c.gets++
+	c.gets.Add(1)
 	return c.Table.Get(key, into)
 }
 
@@ -38,6 +48,7 @@ func newIndexRun(t *testing.T, table Table, o indexOptions) *indexRun {
 	must(t, err)
 	r := &indexRun{t: t, table: &readCounter{Table: table}, history: h, options: o}
 	r.index = openIndex(r.table, h, indexState{}, o)
+	r.limitFilter(DefaultFilterBytes)
 	t.Cleanup(func() { must(t, errors.Join(r.index.close(), table.Close(), h.Close())) })
 	return r
 }
@@ -46,6 +57,15 @@ func newIndexRun(t *testing.T, table Table, o indexOptions) *indexRun {
 func (r *indexRun) reopen(s indexState) {
 	must(r.t, r.index.close())
 	r.index = openIndex(r.table, r.history, s, r.options)
+	must(r.t, r.index.loadFilter(r.filterBytes))
+}
+
+func (r *indexRun) reads() int { return int(r.table.gets.Load()) }
+
+// limitFilter sets the filter's limit, also for later starts.
+func (r *indexRun) limitFilter(bytes int64) {
+	r.filterBytes = bytes
+	r.index.loader.setLimit(bytes)
 }
 
 // pay adds n new ids, as the ledger does.
@@ -84,13 +104,13 @@ func (r *indexRun) check(step int) {
 func TestNewIDsSeldomReadTheTable(t *testing.T) {
 	r := newIndexRun(t, NewMemoryTable(), indexOptions{Window: 1024, Layout: BucketLayout{Bits: 5, FillBits: 12}})
 	for round := range 3 {
-		r.table.gets = 0
+		r.table.gets.Store(0)
 		for range 10 {
 			r.pay(500, "random")
 			r.pay(500, "ordered")
 		}
-		if r.table.gets > 100 {
-			t.Errorf("round %d: %d reads for 10,000 new ids", round, r.table.gets)
+		if r.reads() > 100 {
+			t.Errorf("round %d: %d reads for 10,000 new ids", round, r.reads())
 		}
 		r.reopen(r.index.state)
 	}
@@ -110,24 +130,25 @@ func TestOrderedIDsNeedNoFilter(t *testing.T) {
 func TestFilterStaysWithinItsLimit(t *testing.T) {
 	reads := 0
 	for _, limit := range []int64{1 << 20, 16 << 10, 1 << 10} {
-		r := newIndexRun(t, NewMemoryTable(), indexOptions{Window: 128, FilterBytes: limit, Layout: BucketLayout{Bits: 4, FillBits: 6}})
+		r := newIndexRun(t, NewMemoryTable(), indexOptions{Window: 128, Layout: BucketLayout{Bits: 4, FillBits: 6}})
+		r.limitFilter(limit)
 		for range 50 {
 			r.pay(240, "random")
 			blocks := 0
 			for _, p := range slices.Concat(r.index.filter.tiers...) {
 				blocks += len(p.blocks)
 			}
-			if blocks != r.index.filter.usedBlocks || int64(blocks*blockBytes) > limit {
-				t.Fatalf("limit %d: %d blocks are allocated, %d counted", limit, blocks, r.index.filter.usedBlocks)
+			if blocks != r.index.filter.space.usedBlocks || int64(blocks*blockBytes) > limit {
+				t.Fatalf("limit %d: %d blocks are allocated, %d counted", limit, blocks, r.index.filter.space.usedBlocks)
 			}
 		}
-		if r.table.gets <= reads || len(r.index.filter.tiers) != 3 {
-			t.Errorf("limit %d: %d reads after %d with more memory; %d tiers", limit, r.table.gets, reads, len(r.index.filter.tiers))
+		if r.reads() <= reads || len(r.index.filter.tiers) != 3 {
+			t.Errorf("limit %d: %d reads after %d with more memory; %d tiers", limit, r.reads(), reads, len(r.index.filter.tiers))
 		}
-		if limit == 16<<10 && r.table.gets > len(r.ids)/6 {
-			t.Errorf("%d reads for %d ids, although the filter has 9 bits for each", r.table.gets, len(r.ids))
+		if limit == 16<<10 && r.reads() > len(r.ids)/6 {
+			t.Errorf("%d reads for %d ids, although the filter has 9 bits for each", r.reads(), len(r.ids))
 		}
-		reads = r.table.gets
+		reads = r.reads()
 		r.check(5)
 	}
 }
@@ -186,6 +207,7 @@ func TestBucketsSurviveCompaction(t *testing.T) {
 	}
 	r.options.Background = true // several goroutines load the filter
 	x := openIndex(table, r.history, r.index.state, r.options)
+	must(t, x.loadFilter(DefaultFilterBytes))
 	if at, ok := x.Get(r.ids[5]); !ok || at != 5 || slices.ContainsFunc(x.filter.tiers[0], func(p partition) bool { return !p.loaded }) {
 		t.Errorf("after a start, an id is at %d, %v, or the first tier is not loaded", at, ok)
 	}
@@ -256,7 +278,9 @@ func TestTruncatedBucketIsDamage(t *testing.T) {
 	must(t, table.Append(func(yield func(key, value []byte) bool) { yield(key, []byte{1}) }))
 	for name, read := range map[string]func(){
 		"lookup": func() { r.index.Get(r.ids[0]) },
-		"start":  func() { openIndex(table, r.history, r.index.state, r.options) },
+		"start": func() {
+			panicIfFailed(openIndex(table, r.history, r.index.state, r.options).loadFilter(DefaultFilterBytes))
+		},
 	} {
 		var err error
 		func() {

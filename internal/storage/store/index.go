@@ -49,6 +49,7 @@ type Index struct {
 	state      indexState
 	bucket     bucketHash
 	filter     idFilter
+	loader     filterLoader
 
 	puts       uint64 // since the index was opened
 	lookups    uint64 // reads of the table
@@ -66,11 +67,11 @@ type indexOptions struct {
 	// Place and Places stagger the replicas of a shard, whose generations would otherwise all fill
 	// up at the same row. See Options.Place.
 	Place, Places int
-	FilterBytes   int64        // 0: defaultFilterBytes
 	Layout        BucketLayout // if the state has none
 }
 
 // openIndex returns an index over a table in the given state. The ids of later rows come from the history.
+// The filter has no memory until loadFilter is called.
 func openIndex(table Table, h *History, state indexState, o indexOptions) *Index {
 	o.Window = cmp.Or(o.Window, defaultWindow)
 	state.layout = cmp.Or(state.layout, o.Layout.orDefault())
@@ -78,8 +79,9 @@ func openIndex(table Table, h *History, state indexState, o indexOptions) *Index
 		table: table, history: h, hash: ledger.NewIDHash(), state: state, background: o.Background,
 		cur: newWindowGeneration(o.Window), old: newWindowGeneration(o.Window), limit: o.Window,
 		bucket: newBucketHash(h.dir.Identity()),
-		filter: idFilter{layout: state.layout, maxBlocks: int(cmp.Or(o.FilterBytes, defaultFilterBytes) / int64(blockBytes))},
+		filter: idFilter{layout: state.layout},
 	}
+	x.loader = filterLoader{filter: &x.filter, table: table, state: &x.state}
 	x.filter.extend(state.scattered)
 	if state.indexed == 0 { // later runs keep their bounds across a restart, so that their receipts match
 		x.limit = max(1, o.Window-o.Window*o.Place/max(1, o.Places))
@@ -95,13 +97,19 @@ func openIndex(table Table, h *History, state indexState, o indexOptions) *Index
 			x.Put(id, position)
 		}
 	}
-	workers := 1
-	if o.Background {
-		workers = min(runtime.GOMAXPROCS(0), maxPreloadWorkers)
-	}
-	panicIfFailed(x.filter.preload(table, &x.state, workers))
 	opened = true
 	return x
+}
+
+// loadFilter gives the filter a limit and loads it, so that a server is at full speed when it starts
+// to serve.
+func (x *Index) loadFilter(limitBytes int64) error {
+	workers := 1
+	if x.background {
+		workers = min(runtime.GOMAXPROCS(0), maxPreloadWorkers)
+	}
+	x.loader.setLimit(limitBytes)
+	return x.loader.preload(workers)
 }
 
 // Warm implements ledger.Index.
@@ -201,7 +209,6 @@ func (x *Index) findInBuckets(id *ledger.TransferID) (uint64, bool) {
 		if !x.filter.mayHold(tier, hash) {
 			continue
 		}
-		panicIfFailed(x.filter.maintain(x.table, &x.state, tier, hash))
 		x.key = bucketKey(x.key[:0], tier, x.state.layout.bucket(tier, hash))
 		value := x.read()
 		panicIfFailed(checkBucket(value))
@@ -237,6 +244,9 @@ func (x *Index) Put(id ledger.TransferID, position uint64) {
 	invariant.Check(n == 0, "an id is put once")
 	x.cur.add(slot, hash, windowEntry{id: id, position: position})
 	x.puts++
+	if x.puts%putsPerStep == 0 {
+		x.loader.step(putsPerStep * workPerPut)
+	}
 }
 
 // rotate swaps the generations when cur is full. It waits until old is in the table, reuses its
@@ -265,9 +275,8 @@ func (x *Index) awaitRun() {
 	panicIfFailed(x.wait())
 	if w := x.writing; w != nil {
 		x.state, x.writing = w.state, nil
-		x.filter.extend(x.state.scattered)
-		x.filter.add(&w.buckets)
-		x.filter.shrink(x.state.scattered)
+		x.filter.include(&w.buckets, x.state.scattered)
+		x.loader.recheck()
 	}
 }
 

@@ -148,6 +148,7 @@ func (in *Intake) open() error {
 
 // openNext opens the parts of the next generation. A block of its history that cannot be verified is damage.
 func (in *Intake) openNext(end historyEnd, ids indexState, o Options) error {
+	in.next.options.FilterBytes = o.FilterBytes // for State, which verify calls
 	err := in.next.openParts(end, ids, o)
 	if err == nil && len(in.next.Damage()) > 0 {
 		return datadir.Damaged(in.next.path, "lacks rows that were fetched")

@@ -34,8 +34,10 @@ type Options struct {
 	// Both together take 90 bytes per unit of Window. Default 262,144.
 	Window int
 	// FilterBytes limits the memory of the filter of scattered ids, which takes 2 to 5 bytes per id
-	// until it reaches the limit. Default 128 MiB.
+	// until it reaches the limit. If it is 0, FilterBudget sets the limit.
 	FilterBytes int64
+	// FilterBudget may be nil, which stands for a limit of DefaultFilterBytes.
+	FilterBudget FilterBudget
 	// Buckets is the layout of a new index. An existing one keeps its own.
 	Buckets BucketLayout
 	// Lineage is ledger.Lineage of the server's shard. Only a shard that came from a split needs it.
@@ -181,7 +183,7 @@ func (s *Store) loadIndex(o Options) (err error) {
 	}
 	defer catchReadError(&err)
 	s.index = openIndex(s.table, s.history, s.ids, indexOptions{
-		Window: o.Window, Background: o.Table == nil, Place: o.Place, Places: o.Places, FilterBytes: o.FilterBytes, Layout: o.Buckets,
+		Window: o.Window, Background: o.Table == nil, Place: o.Place, Places: o.Places, Layout: o.Buckets,
 	})
 	return nil
 }
@@ -293,8 +295,14 @@ func (s *Store) State(id shard.ID) (_ *ledger.State, err error) {
 	return s.state, s.openIndexes()
 }
 
-// openIndexes attaches the lineage and the indexes of refunds and settings to a new state.
+// openIndexes attaches the lineage and the indexes of refunds and settings to a new state. It also
+// loads the id filter, whose limit depends on the size of that state.
 func (s *Store) openIndexes() error {
+	if s.index != nil {
+		if err := s.index.loadFilter(s.filterLimit()); err != nil {
+			return err
+		}
+	}
 	s.state.SetLineage(s.options.Lineage)
 	s.refunds.open(s.table, s.path, s.state)
 	return s.settings.open(s.table, s.path, s.state)
@@ -308,10 +316,11 @@ func (s *Store) inDir(name string) string {
 // Last returns the last durable checkpoint.
 func (s *Store) Last() Checkpoint { return s.last }
 
-// Tick advances the background work: packing the history, and scanning rows that the index of
-// account settings lacks. It must not be called before State. Both tasks wait for damaged blocks to
-// be repaired. Health reports their other failures.
+// Tick advances the background work: resizing the id filter, packing the history, and scanning rows
+// that the index of account settings lacks. It must not be called before State. The last two tasks
+// wait for damaged blocks to be repaired. Health reports their other failures.
 func (s *Store) Tick() {
+	s.tickFilter()
 	s.settings.tick(s.history.damage)
 	s.packer.tick()
 }
@@ -337,7 +346,7 @@ func (s *Store) Metrics() map[string]uint64 {
 		figures["index_puts"] = x.puts
 		figures["index_lookups"] = x.lookups
 		figures["index_waits"] = x.waits
-		figures["index_filter_bytes"] = uint64(x.filter.usedBlocks * blockBytes)
+		figures["index_filter_bytes"] = uint64(x.filter.space.usedBlocks * blockBytes)
 	}
 	return figures
 }

@@ -51,7 +51,7 @@ servers:
     size: 20Gi
     # The default is the default StorageClass.
     storageClass: ""
-  # The table [storage] of bank.toml, such as {index_filter_mib: 512}.
+  # The table [storage] of bank.toml, such as {max_log_mib: 4096}.
   storage: {}
   # "required" never puts two servers of a cluster into one failure domain. "preferred" does if it
   # must, as on a single node.

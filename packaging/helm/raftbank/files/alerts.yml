@@ -146,6 +146,13 @@ groups:
         annotations:
           summary: "The accounts and holds of {{ $labels.shard }} take {{ $value | humanizePercentage }} of the memory for them, and new ones are refused at 100%. Raise the memory limit of its servers, or add a cluster with raftbank grow."
 
+      - alert: RaftbankIDFilterFillsUp
+        expr: max by (shard) (raftbank_server_id_filter_needed_bytes > raftbank_server_id_filter_limit_bytes)
+        for: 15m
+        labels: {severity: ticket}
+        annotations:
+          summary: "The id filter of {{ $labels.shard }} needs {{ $value | humanize1024 }}B, which is more than its limit, so payments will slow down as ids are added. Give its servers more memory, or raise or remove index_filter_mib if it is set."
+
       - alert: RaftbankRevocationsFillUp
         expr: max by (shard) (raftbank_server_revocations) >= 800
         for: 1m
