@@ -15,6 +15,7 @@
 //	log-*.seg, DOUBT     package raftlog
 //	CURRENT, state*      package store
 //	search/              package search; it may be deleted
+//	sums/                package sumstore; it may be deleted
 //	../bank.key          TOML: the bank's id and its keys, the same file on every server
 //	*.tmp                incomplete; the next Open removes it
 //
