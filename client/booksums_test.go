@@ -6,6 +6,8 @@ import (
 	"math/rand/v2"
 	"testing"
 
+	"github.com/cockroachdb/pebble/v2/vfs"
+
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
@@ -13,26 +15,29 @@ import (
 	"raftbank/internal/server/view"
 	"raftbank/internal/serverapi"
 	"raftbank/internal/serverapi/query"
+	"raftbank/internal/storage/datadir"
+	"raftbank/internal/storage/sumstore"
 )
 
 // TestCachedSumsEqualTheFullScan asks each shard for random reports and past balances while its
-// history grows, with one cache throughout, and compares them with scans of every row.
+// history grows, with one cache and one store throughout, and compares them with scans of every row.
 func TestCachedSumsEqualTheFullScan(t *testing.T) {
 	for seed := range uint64(2) {
 		withBooks(t, func(t *testing.T, n *network, c *Client) {
 			m := &booksModel{t: t, n: n, c: c, random: rand.New(rand.NewPCG(seed, 2)), now: booksStart}
 			m.open()
 			accounts := ok[[]Account](t)(c.FindAll(t.Context(), m.names...))
-			caches := map[*ledger.State]*view.SumCache{}
+			views := map[*ledger.State]*view.View{}
 			compare := func(stage string, stateOf func(shard.ID) *ledger.State) {
 				n.mu.Lock()
 				defer n.mu.Unlock()
 				for _, s := range n.bank.Topology.Map().Shards() {
 					state := stateOf(s)
-					if caches[state] == nil {
-						caches[state] = view.NewSumCache()
+					if views[state] == nil {
+						store := sumstore.New(vfs.NewMem(), "/", datadir.Identity{})
+						views[state] = &view.View{State: state, Sums: view.NewSumCache(), SumStore: store, ScanBudget: []int{13, 70}[seed]}
 					}
-					k := sumsCheck{m, view.View{State: state, Sums: caches[state], ScanBudget: []int{13, 70}[seed]}}
+					k := sumsCheck{m, *views[state]}
 					k.compare(fmt.Sprintf("seed %d, %s after %s", seed, s, stage), accounts)
 				}
 			}

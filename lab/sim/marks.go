@@ -92,8 +92,8 @@ var marks = []string{
 	"txn: a participant asks with poison",
 	"txn: a participant could not confirm its text",
 	"txn: a retry had other text",
-	"view: a trial balance uses cached sums",
-	"view: a trial balance uses sums made in the background",
+	"view: a trial balance uses stored sums",
+	"view: stored sums belong to other rows, patterns or placement",
 }
 
 // Marks returns the names of the rare code paths that simulations should reach.

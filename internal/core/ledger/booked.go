@@ -262,3 +262,9 @@ func (s *Sum) AddSum(other Sum) {
 
 // Big returns the sum.
 func (s *Sum) Big() *big.Int { return s.wide.big() }
+
+// Words returns the sum's 192 bits, least significant word first.
+func (s *Sum) Words() [3]uint64 { return [3]uint64{s.wide.lo, s.wide.mid, s.wide.hi} }
+
+// SumOfWords is the inverse of Sum.Words.
+func SumOfWords(w [3]uint64) Sum { return Sum{wideSum{lo: w[0], mid: w[1], hi: w[2]}} }

@@ -146,6 +146,7 @@ func (s *Server) serve() (Step, error) {
 	o.Source = s.repairs
 	o.Intake = s.intake
 	o.Damage = s.repairs
+	o.SumStore = s.sums.store
 	o.Random = s.o.Random
 	o.DoubtTerm = s.log.Doubt().Term
 	if s.o.Scrub != nil {

@@ -14,6 +14,7 @@ import (
 	"raftbank/internal/storage/raftlog"
 	"raftbank/internal/storage/scrub"
 	"raftbank/internal/storage/store"
+	"raftbank/internal/storage/sumstore"
 )
 
 // Do is the action that the host must take before it calls Next again.
@@ -110,6 +111,7 @@ type Server struct {
 
 	scrubber *scrub.Scrubber // belongs to the newest replica; may be nil
 	repairs  *repairs
+	sums     sums
 
 	saving  *store.Job // the checkpoint job that the host is running, or nil
 	fetched bool       // intake has a complete checkpoint, which is waiting to be installed
@@ -144,6 +146,7 @@ func New(o Options) (*Server, error) {
 	}
 	s.founders, _ = o.Dir.Members()
 	s.repairs = newRepairs(cluster, o.Replica.Server)
+	s.sums.store = sumstore.New(o.Dir.FS(), o.Dir.Path(), o.Dir.Identity())
 	// Stagger the background work of a shard's replicas, so that they do not all do it at once.
 	place := slices.IndexFunc(cluster.Servers, func(p shard.Server) bool { return p.ID == o.Replica.Server })
 	s.o.Store.Place, s.o.Store.Places = place, len(cluster.Servers)

@@ -51,7 +51,8 @@ type site struct {
 	leaders map[[2]uint64]uint64
 	// historyBytes is the size of the files of a history that begins from now on.
 	historyBytes int64
-	// logMemoryBytes and scrub are options of the servers that start from now on.
+	// scanBudget, logMemoryBytes and scrub are options of the servers that start from now on.
+	scanBudget     int
 	logMemoryBytes int64
 	scrub          *ScrubOptions
 	// reply is the last of the replies to askConn.
@@ -157,7 +158,7 @@ func (s *site) start(id shard.ServerID) {
 		Log:          raftlog.Options{SegmentBytes: s.segmentBytes, MemoryBytes: s.logMemoryBytes},
 		Scrub:        s.scrub,
 		Checkpointer: store.CheckpointerOptions{EveryBytes: 16 << 10, MaxLogBytes: s.maxLogBytes},
-		Replica:      replica.Options{Server: id, Topology: n.topology, Keys: s.keys, Limits: replica.Limits{PartBytes: 8 << 10, PartBytesPerTick: 64 << 10}},
+		Replica:      replica.Options{Server: id, Topology: n.topology, Keys: s.keys, Limits: replica.Limits{PartBytes: 8 << 10, PartBytesPerTick: 64 << 10, ScanBudget: s.scanBudget}},
 	})
 	if n.failed == nil {
 		s.runSteps(n)

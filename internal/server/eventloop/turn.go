@@ -85,6 +85,7 @@ func (s *Server) Tick() error {
 	s.replica.Tick()
 	s.store.Tick()
 	s.tickScrub()
+	s.tickSums()
 	s.tickFileDamage()
 	if s.ticks.stopping > 0 || yield {
 		// Repeat the attempt at every tick. Just after Raft's quorum check no follower counts as

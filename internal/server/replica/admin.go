@@ -26,6 +26,7 @@ func (r *Replica) view() *view.View {
 	v.Statements = &r.jobs.statements
 	v.ScanBudget = r.options.Limits.ScanBudget
 	v.Sums = r.jobs.sums
+	v.SumStore = r.options.SumStore
 	if r.lead.participant != nil {
 		v.AgeMs = r.ageMs
 	}

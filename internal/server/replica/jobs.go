@@ -12,7 +12,7 @@ import (
 // Limits of the work outside the event loop.
 const (
 	// MaxRunningJobs is how many jobs run at once, apart from pages of events: maxSharedJobs, and
-	// one that fills the cache of sums (summing.go).
+	// one that stores sums for reports (summing.go).
 	MaxRunningJobs = maxSharedJobs + 1
 	maxSharedJobs  = 2
 	// maxQueuedScans is the quota of scans that wait or run. One token holder can use half of it.

@@ -94,6 +94,8 @@ type Options struct {
 	Damage Damage
 	// Search answers queries for searches and totals. If it is nil, they are rejected.
 	Search view.SearchIndex
+	// SumStore keeps the sums for reports. If it is nil, every report reads the whole history.
+	SumStore view.SumStore
 	// Zones provides the calendars for summing the history in the background. If it is nil, no sums
 	// are computed in the background.
 	Zones view.ZoneData

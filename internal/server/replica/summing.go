@@ -25,7 +25,7 @@ type summing struct {
 
 // tick queues a job if one is due.
 func (s *summing) tick(r *Replica) {
-	if r.options.Zones == nil {
+	if r.options.Zones == nil || r.Group.DiskNearlyFull() { // a full disk takes no sums
 		return
 	}
 	if s.active {
@@ -33,7 +33,7 @@ func (s *summing) tick(r *Replica) {
 		return
 	}
 	s.pauseTicks = max(0, s.pauseTicks-1)
-	v := view.View{State: r.state, Sums: r.jobs.sums, ScanBudget: r.options.Limits.ScanBudget}
+	v := view.View{State: r.state, SumStore: r.options.SumStore, ScanBudget: r.options.Limits.ScanBudget}
 	written := r.state.RowCount() - s.startRows
 	resting := s.pauseTicks > 0 && written > 0 && written < v.BlockRows()/2
 	// A running trial balance is probably reading the same block.
@@ -51,7 +51,7 @@ func (s *summing) start(r *Replica, job *view.SumJob) {
 	s.pauseTicks = sumPauseFactor
 	r.jobs.add(&Job{lane: lane{sums: true}, run: job.Run, done: func() {
 		s.active = false
-		s.warmer.Done(r.view(), job)
+		s.warmer.Done(job)
 	}})
 }
 

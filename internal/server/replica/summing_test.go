@@ -5,12 +5,16 @@ import (
 	"math"
 	"testing"
 
+	"github.com/cockroachdb/pebble/v2/vfs"
+
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
 	"raftbank/internal/server/view"
 	"raftbank/internal/serverapi"
 	"raftbank/internal/serverapi/query"
+	"raftbank/internal/storage/datadir"
+	"raftbank/internal/storage/sumstore"
 )
 
 // newSummingScanner returns a leader that has some blocks of 8 rows to add up.
@@ -20,6 +24,7 @@ func newSummingScanner(t *testing.T) scanner {
 		s.transfer(record(1+n, shard.Account(1+n), 600, 1))
 	}
 	s.r.options.Limits.ScanBudget = 8
+	s.r.options.SumStore = sumstore.New(vfs.NewMem(), "/", datadir.Identity{})
 	s.r.options.Zones = func(string, *ledger.RecordedOffsets, int64) ledger.Calendar { return nil }
 	return s
 }
@@ -83,7 +88,10 @@ func TestBackgroundSumsDoNotCrossASplit(t *testing.T) {
 		}
 		return reply.Body
 	}
+	store := s.r.options.SumStore
+	s.r.options.SumStore = nil
 	want := firstBlock()
+	s.r.options.SumStore = store
 	s.r.JobDone(job)
 	if got := firstBlock(); !bytes.Equal(got, want) {
 		t.Errorf("got %s, want %s", got, want)

@@ -14,10 +14,10 @@ import (
 // only sums that agree with its own.
 type ZoneData func(zone string, recorded *ledger.RecordedOffsets, untilNs int64) ledger.Calendar
 
-// CacheWarmer fills a SumCache in the background, before reports need it. It adds up each full
-// block of the history once, oldest first, as a trial balance without patterns would. It does not
-// return to a block that was evicted, damaged or too large to cache, unless a split or a change of
-// the calendar makes it start over.
+// CacheWarmer fills a SumStore in the background, before reports need it. It visits each full block
+// of the history once, oldest first. Unless the block's sums are stored already, it adds them up as
+// a trial balance without patterns would. It does not return to a block that was damaged or could
+// not be stored, unless a split or a change of the calendar makes it start over.
 //
 // A cross-shard transfer counts at the row of its commit, so a block never waits for unfinished
 // transfers.
@@ -65,7 +65,7 @@ func (r *summedRows) agree(c ledger.Calendar) bool {
 	return r.calendar == nil || slices.Equal(r.calendar, c.Between(r.firstNs, r.lastNs))
 }
 
-// BlockRows returns the number of rows in a block of cached sums.
+// BlockRows returns the number of rows in a block of stored sums.
 func (v *View) BlockRows() uint64 { return uint64(v.budget()) }
 
 // Next returns the next job, or nil if there is nothing to do. Done must have been called for the
@@ -78,7 +78,6 @@ func (s *CacheWarmer) Next(v *View, zones ZoneData) *SumJob {
 	if s.disabled || rows < v.BlockRows() {
 		return nil
 	}
-	v.Sums.touch(trialSeries(nil), v.State.TimeNs())
 	name, offsets := v.State.Zone()
 	zone := zoneKey{name, len(offsets.Entries)}
 	if zone == s.zone && s.done.end+v.BlockRows() > rows {
@@ -90,28 +89,23 @@ func (s *CacheWarmer) Next(v *View, zones ZoneData) *SumJob {
 	}
 	return &SumJob{
 		next: *s, zones: zones, offsets: offsets, nowNs: v.State.TimeNs(),
-		rows: rows, blockRows: v.BlockRows(), names: v.State.Names(),
-		cached: snapshotSums[trialBlock](v, trialSeries(nil)),
+		rows: rows, names: v.State.Names(), stored: v.storedSums(nil),
 	}
 }
 
-// Done stores the result of a job. It must be called even if a damaged block has interrupted the
+// Done records how far a job came. It must be called even if a damaged block has interrupted the
 // job.
-func (s *CacheWarmer) Done(v *View, j *SumJob) {
-	*s = j.next
-	j.cached.save(v)
-}
+func (s *CacheWarmer) Done(j *SumJob) { *s = j.next }
 
-// SumJob adds up at most one block.
+// SumJob checks the stored sums of some blocks, and adds up at most one block.
 type SumJob struct {
-	next      CacheWarmer // the warmer's state after the job
-	zones     ZoneData
-	offsets   ledger.RecordedOffsets
-	nowNs     int64
-	rows      uint64 // length of the history when names was taken; later rows may have newer accounts
-	blockRows uint64
-	names     *ledger.Names
-	cached    *sumSnapshot[trialBlock]
+	next    CacheWarmer // the warmer's state after the job
+	zones   ZoneData
+	offsets ledger.RecordedOffsets
+	nowNs   int64
+	rows    uint64 // length of the history when names was taken; later rows may have newer accounts
+	names   *ledger.Names
+	stored  storedSums
 }
 
 // Run does the reading, outside the event loop.
@@ -124,25 +118,24 @@ func (j *SumJob) Run(a *ledger.Archive) {
 	if !done.agree(calendar) {
 		*done = summedRows{}
 	}
-	for done.end+j.blockRows <= j.rows {
-		rows := ledger.RowRange{From: done.end, To: done.end + j.blockRows}
+	size := j.stored.blockRows
+	for spent := 0; spent < int(size) && done.end+size <= j.rows; {
+		rows := ledger.RowRange{From: done.end, To: done.end + size}
 		done.end = rows.To // advance first, because reading a damaged block panics
-		block := j.cached.at(rows.From)
-		if block == nil || !block.serves(span) {
+		sums := j.stored.load(a, rows, span)
+		if sums == nil {
 			done.include(j.read(a, span, rows), calendar)
 			return
 		}
-		done.include(block.daySums, calendar)
+		done.include(sums, calendar)
+		spent += j.stored.cost(sums)
 	}
 }
 
-// read adds up a block, and caches it if reports can use it.
+// read adds up a block, and stores its sums if reports can use them.
 func (j *SumJob) read(a *ledger.Archive, span *ledger.Span, rows ledger.RowRange) *daySums {
 	block := readTrialBlock(a, &groupFinder{names: j.names, cache: j.next.groups}, span, rows)
-	block.background = true
 	j.next.disabled = block.groups() > serverapi.MaxGroups
-	if block.end == rows.To && !j.next.disabled {
-		j.cached.add(rows.From, block, block.sliceBytes())
-	}
+	j.stored.save(a, block)
 	return block.daySums
 }

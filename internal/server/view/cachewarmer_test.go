@@ -4,8 +4,9 @@ import (
 	"fmt"
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/internal/core/ledger"
-	"raftbank/internal/core/shard"
 	"raftbank/internal/serverapi"
 )
 
@@ -26,13 +27,13 @@ func (b *summedBank) next() *SumJob {
 	return b.warmer.Next(&b.View, func(string, *ledger.RecordedOffsets, int64) ledger.Calendar { return b.calendar })
 }
 
-// sumAll runs jobs until there is none, and returns how many of them have read rows.
+// sumAll runs jobs until there is none, and returns how many of them have read a whole block.
 func (b *summedBank) sumAll() (blocks int) {
 	for j := b.next(); j != nil; j = b.next() {
 		b.rows.read = 0
 		j.Run(b.State.Archive())
-		b.warmer.Done(&b.View, j)
-		blocks += min(b.rows.read, 1)
+		b.warmer.Done(j)
+		blocks += min(b.rows.read/feeBankBlock, 1)
 	}
 	return blocks
 }
@@ -68,15 +69,12 @@ func TestWarmerReadsNoBlockTwice(t *testing.T) {
 	b.trial(b.firstDays(1))
 	b.wantSummed("after a report", 0)
 	before := b.blocks()
-	b.Sums.limitBytes = b.Sums.bytes / 2
+	clear(b.stored)
 	b.pay(20, 100)
-	b.wantSummed("with a full cache", b.blocks()-before)
+	b.wantSummed("after the store has dropped its sums", b.blocks()-before)
 	b.warmer.zone.offsets++
 	b.calendar = ledger.Calendar{{}, {SinceNs: b.nowNs, Seconds: 3600}}
 	b.wantSummed("after a close that changes no day", 0)
-	if b.Sums.overfull() {
-		t.Errorf("%d bytes are cached", b.Sums.bytes)
-	}
 }
 
 func TestWarmerSkipsADamagedBlock(t *testing.T) {
@@ -87,7 +85,7 @@ func TestWarmerSkipsADamagedBlock(t *testing.T) {
 		defer func() { _ = recover() }()
 		j.Run(a)
 	}()
-	b.warmer.Done(&b.View, j)
+	b.warmer.Done(j)
 	b.wantSummed("after the damage", b.blocks()-1)
 	if r := b.trial(b.firstDays(20)); r.fees != 2000 {
 		t.Errorf("after the repair: %+v", r)
@@ -102,25 +100,18 @@ func TestWarmerStopsIfReportsNeedPatterns(t *testing.T) {
 	b.pay(1, 12_000)
 	b.ScanBudget = int(b.State.RowCount() / 2)
 	b.wantSummed("with a group for each customer", 1)
-	if b.Sums.bytes != 0 {
-		t.Errorf("%d bytes are cached", b.Sums.bytes)
-	}
+	require.Empty(t, b.stored)
 }
 
 func TestWarmerReadsNoRowsNewerThanItsNames(t *testing.T) {
 	b := newSummedBank(t)
 	b.trial(b.firstDays(1))
+	blocks := b.blocks()
 	j := b.next()
 	b.open("late:wallet")
 	b.customers[0] = b.customers[len(b.customers)-1]
 	b.pay(1, feeBankBlock)
 	j.Run(b.State.Archive())
-	b.warmer.Done(&b.View, j)
-	for _, e := range j.cached.added {
-		for _, line := range e.sums.(*trialBlock).lines {
-			if line.Group == shard.GroupNumbered {
-				t.Errorf("the block at row %d counts a named account as numbered", e.row)
-			}
-		}
-	}
+	b.warmer.Done(j)
+	require.Len(t, b.stored, blocks, "a newer block would count the new account as numbered")
 }

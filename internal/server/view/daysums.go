@@ -72,15 +72,8 @@ func (d *daySums) groups() (n int) {
 // cost returns the time that adding up the sums takes, in units of reading one row.
 func (d *daySums) cost() int { return 1 + len(d.lines)/4 + len(d.cells)/16 }
 
-// sliceBytes estimates the memory of the slices. It includes the groups' keys, which are substrings
-// of account names or patterns.
-func (d *daySums) sliceBytes() int {
-	bytes := 32*(cap(d.lines)+cap(d.cells)) + 16*cap(d.calendar)
-	for i := range d.lines {
-		bytes += len(d.lines[i].Group)
-	}
-	return bytes
-}
+// sliceBytes estimates the memory of the slices.
+func (d *daySums) sliceBytes() int { return 32*(cap(d.lines)+cap(d.cells)) + 16*cap(d.calendar) }
 
 // dayAdder builds daySums.
 type dayAdder struct {

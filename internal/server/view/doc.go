@@ -1,9 +1,10 @@
 // Package view answers queries about one server's applied state: history rows, statements,
 // transfers and totals. The answers are types of package serverapi.
 //
-// The package never modifies the ledger. Its only state is derived data, in a SumCache and a
-// StatementCache. Handlers run in the server's event loop, between transfers, so the work for every
-// answer is bounded. A query that has to read more returns a Scan, which runs outside the loop.
+// The package never modifies the ledger. Its only state is derived data, in a SumCache, a
+// StatementCache and the caller's SumStore. Handlers run in the server's event loop, between
+// transfers, so the work for every answer is bounded. A query that has to read more returns a Scan,
+// which runs outside the loop.
 //
 // After a shard is split, the parent and the new child shard both have the rows from before the
 // split. Queries about a customer's account are answered by the shard that has the account now.
@@ -20,7 +21,8 @@
 //   - Reading a payment from the ledger's records: paymentOf in payment.go.
 //   - Adding up a trial balance: trialPage in trialbalance.go, and Sides in
 //     internal/core/ledger/booked.go.
-//   - Deciding whether cached sums answer a report: serves in daysums.go.
+//   - Deciding whether stored sums answer a report: load in storedsums.go, and serves in
+//     daysums.go.
 //   - Deciding which cached sums to evict: put in sumcache.go.
 //   - Adding up blocks in the background: Next in cachewarmer.go, paced by tick in
 //     internal/server/replica/summing.go.

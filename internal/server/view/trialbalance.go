@@ -1,8 +1,6 @@
 package view
 
 import (
-	"strings"
-
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/serverapi"
@@ -24,13 +22,10 @@ func (v *View) TrialBalance(m query.ReportArgs) (*Scan, error) {
 		query:  q,
 		groups: &groupFinder{names: v.State.Names(), patterns: q.Patterns},
 		budget: v.budget(),
-		cached: snapshotSums[trialBlock](v, trialSeries(q.Patterns)),
+		stored: v.storedSums(q.Patterns),
 	}
-	return t.cached.savedAfter(scanOnly(func(a *ledger.Archive) (*serverapi.TrialPage, error) { return t.trialPage(a), nil })), nil
+	return scanOnly(func(a *ledger.Archive) (*serverapi.TrialPage, error) { return t.trialPage(a), nil }), nil
 }
-
-// trialSeries returns the name of a grouping's series in the SumCache.
-func trialSeries(patterns shard.Grouping) string { return "trial " + strings.Join(patterns, " ") }
 
 // trialScan computes one page. It divides the history into blocks of budget rows. A payment belongs
 // to the block that has its first row.
@@ -38,10 +33,10 @@ type trialScan struct {
 	query  *serverapi.ReportQuery
 	groups *groupFinder
 	budget int
-	cached *sumSnapshot[trialBlock]
+	stored storedSums
 }
 
-// trialPage adds up blocks until the budget is spent. The budget covers many cached blocks, or one
+// trialPage adds up blocks until the budget is spent. The budget covers many stored blocks, or one
 // block that has to be read. The result depends only on rows and account names, which never change,
 // so it is the same whenever and wherever it is computed.
 func (t *trialScan) trialPage(a *ledger.Archive) *serverapi.TrialPage {
@@ -49,22 +44,13 @@ func (t *trialScan) trialPage(a *ledger.Archive) *serverapi.TrialPage {
 	sums := trialSums{places: map[serverapi.TrialKey]*trialLine{}}
 	row := q.Row
 	for spent := 0; row < q.End && spent < t.budget && len(sums.lines) < fullTrialLines; {
-		block := t.cached.at(row)
-		if block != nil && block.end <= q.End && block.serves(&q.Span) {
-			invariant.Sometimes("view: a trial balance uses cached sums")
-			if block.background {
-				invariant.Sometimes("view: a trial balance uses sums made in the background")
-			}
-			spent += block.cost()
-		} else {
-			block = t.read(a, row)
-			spent += int(block.end - row)
-		}
+		block, cost := t.block(a, row)
+		spent += cost
 		sums.add(block.daySums, &q.Span)
 		if sums.groups > serverapi.MaxGroups {
 			return &serverapi.TrialPage{TooManyGroups: true}
 		}
-		row = block.end
+		row = block.rows.To
 	}
 	page := &serverapi.TrialPage{Sums: sums.list()}
 	if row < q.End {
@@ -73,16 +59,18 @@ func (t *trialScan) trialPage(a *ledger.Archive) *serverapi.TrialPage {
 	return page
 }
 
-// read adds up the rows from the given one to the end of its block, or to the query's end if that
-// comes first. It caches only a whole block.
-func (t *trialScan) read(a *ledger.Archive, row uint64) *trialBlock {
+// block returns the sums from a row to the end of its block at most, or to the query's end if that
+// comes first. cost is the part of the budget that this took.
+func (t *trialScan) block(a *ledger.Archive, row uint64) (block *trialBlock, cost int) {
 	size := uint64(t.budget)
 	rows := ledger.RowRange{From: row, To: min(row-row%size+size, t.query.End)}
-	block := readTrialBlock(a, t.groups, &t.query.Span, rows)
-	if block.end-row == size {
-		t.cached.add(row, block, block.sliceBytes())
+	if sums := t.stored.load(a, rows, &t.query.Span); sums != nil {
+		invariant.Sometimes("view: a trial balance uses stored sums")
+		return &trialBlock{daySums: sums, rows: rows}, t.stored.cost(sums)
 	}
-	return block
+	block = readTrialBlock(a, t.groups, &t.query.Span, rows)
+	t.stored.save(a, block)
+	return block, int(block.rows.To - row)
 }
 
 // trialSums adds up debits and credits by line of the trial balance.

@@ -15,14 +15,13 @@ const (
 // trialBlock has the sums of the payments that begin in a range of rows.
 type trialBlock struct {
 	*daySums
-	end        uint64 // the row after the range
-	background bool   // computed by a SumJob, not by a query
+	rows ledger.RowRange
 }
 
 // readTrialBlock adds up a range of rows. It ends early at maxBlockCells.
 func readTrialBlock(a *ledger.Archive, groups *groupFinder, span *ledger.Span, rows ledger.RowRange) *trialBlock {
 	r := sideAdder{days: newDayAdder(span), groups: groups}
-	end := a.MergedPayments(rows, func(b *ledger.Booked) bool {
+	rows.To = a.MergedPayments(rows, func(b *ledger.Booked) bool {
 		if len(r.days.cells) >= maxBlockCells {
 			return false
 		}
@@ -30,7 +29,7 @@ func readTrialBlock(a *ledger.Archive, groups *groupFinder, span *ledger.Span, r
 		return true
 	})
 	r.flush()
-	return &trialBlock{daySums: r.days.finish(), end: end}
+	return &trialBlock{daySums: r.days.finish(), rows: rows}
 }
 
 // sideAdder adds the sides of payments (their debits and credits) to the lines of a trial balance.
