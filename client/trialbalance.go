@@ -32,6 +32,9 @@ type ReportQuery struct {
 	// Subtotals adds a line such as @expense:* after the company accounts of one type whose names
 	// begin with the same segments.
 	Subtotals bool
+	// Progress, if not nil, is told how many rows of history the clusters have added up so far. Calls
+	// come from other goroutines, one at a time. The count starts again if a cluster is split meanwhile.
+	Progress func(done, of uint64) `json:"-"`
 }
 
 // Kinds of the lines of a report.
@@ -79,7 +82,7 @@ type TrialSums struct {
 }
 
 // TrialBalance returns the trial balance of a period. The servers add up their whole histories for it,
-// while payments continue, and cache the sums for later reports with the same Groups.
+// while payments continue, and store the sums for later reports with the same Groups.
 // The same period and KnownAt always give the same amounts.
 //
 // Errors: ErrClosed; *Error: usage, unavailable; a violation if debits and credits differ.
@@ -112,14 +115,15 @@ func (b Books) draft(ctx context.Context, q ReportQuery) (*trialDraft, error) {
 		return nil, err
 	}
 	d := &trialDraft{moment: m, query: q, yearFrom: yearFrom}
-	d.sums, err = b.readSums(ctx, m, q.Groups)
+	d.sums, err = b.readSums(ctx, m, q)
 	if err != nil || yearFrom == 0 {
 		return d, err
 	}
 	year := d.sums
 	if m.Span.From != yearFrom {
 		m.Span.From = yearFrom
-		if year, err = b.readSums(ctx, m, q.Groups); err != nil {
+		q.Progress = nil // the first pass has stored the sums
+		if year, err = b.readSums(ctx, m, q); err != nil {
 			return nil, err
 		}
 	}
@@ -128,12 +132,16 @@ func (b Books) draft(ctx context.Context, q ReportQuery) (*trialDraft, error) {
 }
 
 // readSums adds up a period on all clusters.
-func (b Books) readSums(ctx context.Context, m moment, groups []string) (map[serverapi.TrialKey]*serverapi.TrialSum, error) {
+func (b Books) readSums(ctx context.Context, m moment, q ReportQuery) (map[serverapi.TrialKey]*serverapi.TrialSum, error) {
 	sums := trialSums{lines: map[serverapi.TrialKey]*serverapi.TrialSum{}}
+	sums.progress.report = q.Progress
+	for _, s := range b.c.routes.Shards() {
+		sums.progress.total += m.Rows[s]
+	}
 	ctx, fail := context.WithCancelCause(ctx)
 	defer fail(nil)
 	conn.Gather(ctx, b.c.routes.Shards(), func(ctx context.Context, s shard.ID) (none struct{}, _ error) {
-		if err := sums.read(ctx, b.c, s, serverapi.ReportQuery{Span: m.Span, End: m.Rows[s], Patterns: groups}); err != nil {
+		if err := sums.read(ctx, b.c, s, serverapi.ReportQuery{Span: m.Span, End: m.Rows[s], Patterns: q.Groups}); err != nil {
 			sums.failed.Do(func() { sums.err = err })
 			fail(err) // the other clusters need not go on
 		}
@@ -149,6 +157,8 @@ type trialSums struct {
 	lines  map[serverapi.TrialKey]*serverapi.TrialSum
 	groups int
 
+	progress reportProgress
+
 	failed sync.Once
 	err    error // the first
 }
@@ -163,8 +173,10 @@ func (t *trialSums) read(ctx context.Context, c *Client, s shard.ID, q serverapi
 		case page.TooManyGroups || t.add(page.Sums) > serverapi.MaxGroups:
 			return badBooks("the customers' accounts fall into more than %d groups: give patterns for the groups, for example *:wallet, or * for all", serverapi.MaxGroups)
 		case page.Next == 0:
+			t.progress.add(q.End - q.Row)
 			return nil
 		}
+		t.progress.add(page.Next - q.Row)
 		q.Row = page.Next
 	}
 }

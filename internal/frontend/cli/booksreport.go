@@ -2,7 +2,9 @@ package cli
 
 import (
 	"context"
+	"fmt"
 	"io"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -11,6 +13,7 @@ import (
 	"raftbank/internal/frontend/cli/output"
 	"raftbank/internal/frontend/report"
 	"raftbank/internal/text/cmdline"
+	"raftbank/internal/text/human"
 )
 
 // reportFlags are the flags of the company's reports.
@@ -120,8 +123,22 @@ func (f *reportFlags) complete(a *App) (err error) {
 	return err
 }
 
+// showProgress makes the report update the progress line once a second, so a quick report shows
+// none. It returns the function that removes the line.
+func (f *reportFlags) showProgress(a *App) (remove func()) {
+	last := a.now()
+	f.Progress = func(done, of uint64) {
+		if now := a.now(); now.Sub(last) >= time.Second {
+			last = now
+			a.progress(fmt.Sprintf("adding up the history: %d%% of %s", 100*done/max(of, 1), human.Plural(int(of), "row")))
+		}
+	}
+	return func() { a.progress("") }
+}
+
 func (b booksCommands) trialBalance(ctx context.Context, _ []string, f *reportFlags) error {
 	v, err := ask(ctx, b.app, func(c backend) (client.TrialBalance, error) {
+		defer f.showProgress(b.app)()
 		return booksOf(c).TrialBalance(ctx, f.ReportQuery)
 	})
 	return b.answer(&v, err, func(w io.Writer) {
@@ -132,6 +149,7 @@ func (b booksCommands) trialBalance(ctx context.Context, _ []string, f *reportFl
 
 func (b booksCommands) incomeStatement(ctx context.Context, _ []string, f *reportFlags) error {
 	v, err := ask(ctx, b.app, func(c backend) (client.IncomeStatement, error) {
+		defer f.showProgress(b.app)()
 		return booksOf(c).IncomeStatement(ctx, f.ReportQuery)
 	})
 	return b.answer(&v, err, func(w io.Writer) {
@@ -142,6 +160,7 @@ func (b booksCommands) incomeStatement(ctx context.Context, _ []string, f *repor
 
 func (b booksCommands) balanceSheet(ctx context.Context, _ []string, f *reportFlags) error {
 	v, err := ask(ctx, b.app, func(c backend) (client.BalanceSheet, error) {
+		defer f.showProgress(b.app)()
 		return booksOf(c).BalanceSheet(ctx, client.BalanceSheetQuery{ReportQuery: f.ReportQuery, Gross: f.gross})
 	})
 	return b.answer(&v, err, func(w io.Writer) {
