@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"raftbank/internal/core/ledger"
+	"raftbank/internal/server/view"
 )
 
 // This file checks the company's bookkeeping in runs with Options.Books. The chart lists the
@@ -187,7 +188,7 @@ func (k *checker) lastTrials() []*trial {
 		t.query.KnownNs = knownNs
 		t.setZone(zone)
 		for _, s := range k.shards {
-			if err := t.addShard(s.state); err != nil {
+			if err := t.addShard(&view.View{State: s.state}); err != nil {
 				k.w.fail(CheckBooks, "the trial balance of %s at the end: %v", s.id, err)
 			}
 		}

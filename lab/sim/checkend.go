@@ -76,6 +76,7 @@ func (k *checker) atEnd() {
 	k.clerksAreRight()
 	k.pastIsRight()
 	k.trialsAreRight()
+	k.storedSumsChangeNothing()
 	k.backupsAreRight()
 	for _, c := range k.w.load.order {
 		k.outcomeIsAsReported(c)

@@ -159,15 +159,19 @@ func (k *checker) auditOn(states map[shard.ID]*ledger.State, atNs int64) string 
 
 // queryState answers a query without a server.
 func queryState(state *ledger.State, q *wire.QueryRequest) ([]byte, error) {
-	v := &view.View{State: state}
+	return queryView(&view.View{State: state}, q)
+}
+
+// queryView is queryState for a view with further options.
+func queryView(v *view.View, q *wire.QueryRequest) ([]byte, error) {
 	answer, err := replica.HandleQuery(v, q)
 	// A handler may return slow work instead of an answer: a count of the accounts, or a scan of
 	// the history. Do that work here at once.
 	if after, counts := answer.(view.AfterCount); counts && err == nil {
-		answer = after(v, state.Count())
+		answer = after(v, v.State.Count())
 	}
 	if scan, long := answer.(*view.Scan); long && err == nil {
-		scan.Run(state.Archive())
+		scan.Run(v.State.Archive())
 		answer, err = scan.Answer(v)
 	}
 	if err != nil {

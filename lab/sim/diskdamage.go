@@ -314,9 +314,10 @@ func (n *inode) isRangeDurable(from, to int) bool {
 }
 
 // damageFile truncates, zeroes or deletes a random file. It skips temporary files, which a server
-// removes at startup anyway. generation is the first log segment that the server reads at startup.
+// removes at startup anyway, and stored sums, whose damage never justifies a refusal (sums.go).
+// generation is the first log segment that the server reads at startup.
 func (d *disk) damageFile(f fault, generation uint64) {
-	names := slices.DeleteFunc(slices.Sorted(maps.Keys(d.names)), func(name string) bool { return strings.HasSuffix(name, ".tmp") })
+	names := slices.DeleteFunc(slices.Sorted(maps.Keys(d.names)), func(name string) bool { return strings.HasSuffix(name, ".tmp") || isSumsFile(name) })
 	name := pick(d.rng, names)
 	n := d.names[name]
 	x := &damage{fault: f, name: name, node: n, before: bytes.Clone(n.data), fatal: d.fatalIn(name, f, generation)}

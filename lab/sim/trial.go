@@ -57,10 +57,10 @@ func (t *trial) addPage(page *serverapi.TrialPage) {
 }
 
 // addShard adds all pages of a shard, without a server.
-func (t *trial) addShard(state *ledger.State) error {
+func (t *trial) addShard(v *view.View) error {
 	for row, more := uint64(0), true; more; more = row != 0 {
-		q := t.request(row, state.RowCount())
-		body, err := queryState(state, &q)
+		q := t.request(row, v.State.RowCount())
+		body, err := queryView(v, &q)
 		if err != nil {
 			return err
 		}

@@ -189,6 +189,7 @@ func (w *world) build() {
 	w.planBriefJumps()
 	w.planGrowth()
 	w.planRot()
+	w.planSumsFault()
 	w.nemesis.planLastBlock()
 }
 
