@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"raftbank/client"
+	"raftbank/internal/core/shard"
 	"raftbank/internal/frontend/loadtest"
 	"raftbank/internal/support/freeport"
 	"raftbank/internal/text/human"
@@ -55,7 +56,12 @@ func (s *sitting) newBank(program string, clusters, replicas int) (*bank, error)
 	if err != nil {
 		return nil, err
 	}
-	servers, err := process.NewBank(program, dir, loadtest.Topology(clusters, s.o.accounts, ports))
+	return s.bankIn(program, dir, loadtest.Topology(clusters, s.o.accounts, ports))
+}
+
+// bankIn prepares a bank in a directory, which may have its data already.
+func (s *sitting) bankIn(program, dir string, t *shard.Topology) (*bank, error) {
+	servers, err := process.NewBank(program, dir, t)
 	if err != nil {
 		return nil, err
 	}
@@ -64,7 +70,7 @@ func (s *sitting) newBank(program string, clusters, replicas int) (*bank, error)
 			s.fail(err)
 		}
 	})
-	if len(ports) > runtime.NumCPU() {
+	if len(t.Servers()) > runtime.NumCPU() {
 		servers.Env = []string{"GOMAXPROCS=1"}
 	}
 	b := &bank{servers: servers}

@@ -8,6 +8,7 @@
 // The command "report" runs the comparisons in docs/internals/benchmarks.md, and others, and prints Markdown tables.
 // report.go lists its sections, and turns.go has the method by which they compare systems.
 // The files large_*.go have the aged bank and its readers, which report_large*.go measure.
+// The files age_*.go have the steps that report_age.go runs on banks of different ages.
 //
 // Fairness: every system runs with the same durability (what is acknowledged has been synced to disk, by
 // a majority where it is replicated), alone on the machine, with the settings that its users take for

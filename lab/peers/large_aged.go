@@ -9,6 +9,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -149,8 +150,8 @@ func (l *largeBench) fill(ctx context.Context, b *protectedBank) error {
 	return err
 }
 
-// copyBank copies a stopped bank. It links Pebble's tables and the backup's files where it can,
-// because they are never changed in place.
+// copyBank copies a stopped bank. It links Pebble's tables, packed history and the backup's files
+// where it can, because payments never change them in place.
 func copyBank(from, to string) error {
 	return fs.WalkDir(os.DirFS(from), ".", func(path string, e fs.DirEntry, err error) error {
 		if err != nil {
@@ -160,12 +161,21 @@ func copyBank(from, to string) error {
 		if e.IsDir() {
 			return os.MkdirAll(target, 0o700)
 		}
-		immutable := strings.HasSuffix(path, ".sst") || strings.HasPrefix(path, backupFolder+"/")
+		immutable := strings.HasSuffix(path, ".sst") || strings.HasPrefix(path, backupFolder+"/") || isPackedHistory(source)
 		if immutable && os.Link(source, target) == nil {
 			return nil
 		}
 		return copyFile(source, target)
 	})
+}
+
+// isPackedHistory reports whether path is a full history file that has shrunk. A starting server may
+// rewrite the other history files from its log.
+func isPackedHistory(path string) bool {
+	files, _ := filepath.Glob(filepath.Join(filepath.Dir(path), "history-*.seg")) // in doubt, it is copied
+	full := files[:max(len(files)-1, 0)]
+	info, err := os.Stat(path)
+	return err == nil && slices.Contains(full, path) && info.Size() < historyFileBytes/2
 }
 
 func copyFile(from, to string) error {

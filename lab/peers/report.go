@@ -50,6 +50,7 @@ var sections = []section{
 	{"large-reads", largeSection((*largeBench).reads)},
 	{"large-statement", largeSection((*largeBench).statements)},
 	{"large-audits", largeSection((*largeBench).audits)},
+	{"age", (*sitting).byAge},
 }
 
 // sitting is one invocation of the report. Its exported fields are the JSON output.
@@ -63,6 +64,7 @@ type sitting struct {
 	o        *options
 	payments int // of a run that has a fixed size
 	large    largeOptions
+	age      ageOptions
 	dir      string
 	out, log io.Writer
 	releases map[string]string // programs, by commit
@@ -80,8 +82,8 @@ func reportFlags(o *options) func(context.Context, *options) error {
 		names = append(names, section.name)
 	}
 	only := flag.String("sections", "", "only these sections, separated by commas: "+strings.Join(names, ", "))
-	payments := flag.Int("payments", 200_000, "payments of a run in the section disk; ids, search and books use multiples of it")
-	flag.IntVar(&o.customers, "customers", loadtest.MaxCustomers, "customers in the sections shop, sustained, costs, sdks and large; disk, release, capacity and clusters have a tenth of them")
+	payments := flag.Int("payments", 200_000, "payments of a run in the sections disk and age; ids, search and books use multiples of it")
+	flag.IntVar(&o.customers, "customers", loadtest.MaxCustomers, "customers in the sections shop, sustained, costs, sdks and large; disk, release, capacity, clusters and age have a tenth of them")
 	flag.IntVar(&o.runs, "runs", 5, "alternating runs behind each ratio")
 	flag.DurationVar(&o.duration, "duration", 3*time.Second, "measured window in the sections shop, sdks, plain, release, distance and idle; the others use a part of it")
 	flag.DurationVar(&o.warmup, "warmup", 500*time.Millisecond, "load before it")
@@ -93,7 +95,9 @@ func reportFlags(o *options) func(context.Context, *options) error {
 	flag.Uint64Var(&large.numbered, "audited-accounts", 10_000_000, "numbered accounts in the section large-audits")
 	flag.DurationVar(&large.interval, "interval", time.Minute, "time between the large bank's backups and reports; the section large lasts --runs of them")
 	flag.IntVar(&large.steadyRate, "steady-rate", 12_000, "payments per second in the section large-steady; choose half of the aged bank's rate in large-costs")
-	flag.StringVar(&large.keep, "keep-aged", "", "keep the large bank's earlier payments in this directory, and reuse them")
+	flag.StringVar(&large.keep, "keep-aged", "", "keep the aged banks of the sections large and age in this directory, and reuse them")
+	ages := flag.String("ages", "1000000,10000000,100000000", "payments that the banks of the section age have behind them, separated by commas")
+	extrapolateAbove := flag.Int("extrapolate-above", 10_000_000, "above this age, extrapolate the verification, the restore of three servers and the replacement")
 	return func(ctx context.Context, o *options) error {
 		for name := range strings.SplitSeq(*only, ",") {
 			if *only != "" && !slices.Contains(names, name) {
@@ -111,7 +115,12 @@ func reportFlags(o *options) func(context.Context, *options) error {
 		}
 		s := &sitting{Started: time.Now(), Machine: loadtest.Machine(), o: o, payments: *payments, large: large, out: os.Stdout, log: os.Stderr, releases: map[string]string{}}
 		s.long, s.quotaPercent = *long, *quota
+		s.age.extrapolateAbove = *extrapolateAbove
 		var err error
+		s.age.ages, err = parseAges(*ages)
+		if err != nil {
+			return err
+		}
 		s.dir, err = o.prepare()
 		defer os.RemoveAll(s.dir)
 		if err != nil {

@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io/fs"
 	"path/filepath"
@@ -54,18 +55,27 @@ func storedIn(dir string) (s stored) {
 	return s
 }
 
+// checkPacked returns an error unless every server has packed its full history files.
+func (b *bank) checkPacked() error {
+	status := b.servers.Status()
+	if len(status.Shards) == 0 {
+		return errors.New("no status")
+	}
+	for _, c := range status.Shards {
+		for _, server := range c.Servers {
+			if n := server.Counters["history_files_to_pack"]; n > 0 || !server.Up {
+				return fmt.Errorf("server %d has %d files to pack %s", server.Server, n, server.Note)
+			}
+		}
+	}
+	return nil
+}
+
 // stored waits until packing and indexing have caught up, and returns the mean of the replicas.
 func (b *bank) stored(ctx context.Context) (sum stored, err error) {
 	_, err = process.Await(5*time.Minute, "packing catches up", func() (bool, string) {
-		status := b.servers.Status()
-		for _, c := range status.Shards {
-			for _, server := range c.Servers {
-				if n := server.Counters["history_files_to_pack"]; n > 0 || !server.Up {
-					return ctx.Err() != nil, fmt.Sprintf("server %d has %d files to pack %s", server.Server, n, server.Note)
-				}
-			}
-		}
-		return len(status.Shards) > 0, "no status"
+		err := b.checkPacked()
+		return err == nil || ctx.Err() != nil, fmt.Sprint(err)
 	})
 	if err == nil {
 		_, err = loadtest.AwaitQuiet(ctx, b.pids...)
