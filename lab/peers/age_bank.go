@@ -12,6 +12,7 @@ import (
 
 	"raftbank/internal/core/shard"
 	"raftbank/internal/frontend/loadtest"
+	"raftbank/internal/storage/sumstore"
 	"raftbank/internal/support/freeport"
 )
 
@@ -101,19 +102,11 @@ func (a *agedBank) startWithoutSums(ctx context.Context) (metrics, error) {
 	}
 	errBacklog := a.original.awaitIndexed(ctx)
 	a.original.kill()
-	if err := removeSums(a.original.servers.DataDir(1)); err != nil {
+	if err := os.RemoveAll(filepath.Join(a.original.servers.DataDir(1), sumstore.DirName)); err != nil {
 		return nil, err
 	}
 	figures, err := a.restart(ctx)
 	return figures, errors.Join(errBacklog, err)
-}
-
-func removeSums(dataDir string) error {
-	dirs, err := filepath.Glob(filepath.Join(dataDir, "state*", "sums"))
-	for _, dir := range dirs {
-		err = errors.Join(err, os.RemoveAll(dir))
-	}
-	return err
 }
 
 func (a *agedBank) restart(ctx context.Context) (metrics, error) {
