@@ -63,7 +63,7 @@ var layers = map[string]layer{
 	"internal/storage/backup":    {Own: own("support/platform", "serverapi")},
 	"internal/storage/agestore":  {Own: own("storage/backup")},
 	"internal/storage/s3store":   {Own: own("storage/backup")},
-	"internal/storage/restore":   {Own: own("support/platform", "text/human", "text/iso4217", "text/spool", "serverapi", "core/shard", "core/ledger", "config", "storage/backup", "storage/datadir", "storage/raftlog", "storage/store", "storage/legacy")},
+	"internal/storage/restore":   {Own: own("support/invariant", "support/platform", "text/human", "text/iso4217", "text/spool", "serverapi", "core/shard", "core/ledger", "config", "storage/backup", "storage/datadir", "storage/raftlog", "storage/store", "storage/legacy")},
 	"internal/storage/proof":     {Own: own("serverapi", "text/iso4217", "core/shard", "core/ledger", "config", "storage/backup")},
 	"internal/storage/prune":     {Own: own("core/ledger", "storage/backup", "storage/proof", "storage/restore")},
 	"internal/storage/legacy":    {Own: own("support/codec", "core/shard", "core/ledger", "storage/datadir", "storage/raftlog", "storage/store")},

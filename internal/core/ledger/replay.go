@@ -3,6 +3,7 @@ package ledger
 import (
 	"errors"
 	"fmt"
+	"slices"
 
 	"raftbank/internal/core/accounts"
 	"raftbank/internal/core/shard"
@@ -76,6 +77,29 @@ func (discardIndex) Warm([]Record)                 {}
 func (discardIndex) Get(TransferID) (uint64, bool) { return 0, false }
 func (discardIndex) Put(TransferID, uint64)        {}
 
+// discardRefunds is a RefundIndex that keeps nothing.
+type discardRefunds struct{}
+
+func (discardRefunds) Get(TransferID) []uint64 { return nil }
+func (discardRefunds) Put(RefundKey)           {}
+
+// discardSettings is a SettingsIndex that keeps nothing.
+type discardSettings struct{}
+
+func (discardSettings) Get(SettingsKey) (uint64, bool) { return 0, false }
+func (discardSettings) Put(SettingsKey, uint64)        {}
+func (discardSettings) Complete()                      {}
+
+// NewUnindexed returns an empty state that is only good for a Replay and its checkpoint. It keeps
+// no index, so its memory does not grow with the history. The replay never reads h, and needs
+// Replay.UseOutcomes to end with the same rows as on an indexed state.
+func NewUnindexed(id shard.ID, h History) *State {
+	s := NewOn(id, h, discardIndex{})
+	s.UseRefundIndex(discardRefunds{})
+	s.UseSettingsIndex(discardSettings{})
+	return s
+}
+
 // NewReplay returns a replay into s, which must be empty and receives the rows. If s is nil, the
 // replay computes only the accounts, and discards the rows.
 //
@@ -84,7 +108,7 @@ func (discardIndex) Put(TransferID, uint64)        {}
 // then begin with those of its ancestors.
 func NewReplay(s *State, g Genesis) *Replay {
 	if s == nil {
-		s = NewOn(g.Shard, new(discardHistory), discardIndex{})
+		s = NewUnindexed(g.Shard, new(discardHistory))
 	}
 	p := &Replay{state: s, genesis: g, table: g.Map, linked: map[TransferID]Operation{}}
 	s.SetLineage(Lineage(g.Map, g.Shard))
@@ -394,6 +418,13 @@ func (p *Replay) End(number uint32, endings []Ending) error {
 
 // State returns the replayed state.
 func (p *Replay) State() *State { return p.state }
+
+// SetFounders replaces the bank id and the members of the genesis, on which no row depends. Call it
+// after End.
+func (p *Replay) SetFounders(bank [16]byte, members []uint64) {
+	p.state.genesis.Bank = bank
+	p.state.genesis.Members = slices.Clone(members)
+}
 
 // SetMarks sets the marks of a restored shard.
 func (s *State) SetMarks(m Marks) { s.marks = m }

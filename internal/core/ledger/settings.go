@@ -53,11 +53,19 @@ func (s *State) SettingsChanged() bool {
 // IndexSettings adds the changes in n rows, from a position on, to the index.
 func (s *State) IndexSettings(from uint64, n int) {
 	for raw := s.RawRows(from, n); len(raw) > 0; raw, from = raw[RowSize:], from+1 {
-		if RowKind(raw[rowKindOffset]) == RowSet && (*Record)(raw).kind() != KindText {
-			v := settingsOf((*Record)(raw))
-			s.settings.Put(SettingsKey{v.Account, v.Version}, from)
+		if key, ok := RowSettingsKey(raw); ok {
+			s.settings.Put(key, from)
 		}
 	}
+}
+
+// RowSettingsKey returns the version that an encoded row has created. ok is false if there is none.
+func RowSettingsKey(row []byte) (key SettingsKey, ok bool) {
+	if RowKind(row[rowKindOffset]) != RowSet || (*Record)(row).kind() == KindText {
+		return key, false
+	}
+	v := settingsOf((*Record)(row))
+	return SettingsKey{v.Account, v.Version}, true
 }
 
 // rowKindOffset is where an encoded row has its kind.

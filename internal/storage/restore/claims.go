@@ -80,14 +80,18 @@ func (b *books) bookTimeProblem(now time.Time) string {
 		book.UTC().Format(time.RFC3339), taken.UTC().Format(time.RFC3339))
 }
 
-// applyBookTimeChoice applies the operator's choice to a book time that is too far ahead. It
-// returns an InputError if a choice is needed and none was made.
-func (b *books) applyBookTimeChoice(choice BookTimeChoice, now time.Time) error {
-	switch problem := b.bookTimeProblem(now); {
-	case problem == "" || choice == KeepBookTime:
-	case choice == DropBookTime:
+// dropBookTime replaces a book time that is too far ahead, if the operator has chosen that. It must
+// run before the restore adds rows, which are dated by the book time.
+func (b *books) dropBookTime(now time.Time) {
+	if b.bookTime == DropBookTime && b.bookTimeProblem(now) != "" {
 		b.bookNs = b.takenAt(now).UnixNano()
-	default:
+	}
+}
+
+// checkBookTime returns an InputError if the book time is still too far ahead after verify, unless
+// the operator has chosen to keep it.
+func (b *books) checkBookTime(now time.Time) error {
+	if problem := b.bookTimeProblem(now); problem != "" && b.bookTime != KeepBookTime {
 		return InputError{errors.New(problem)}
 	}
 	return nil

@@ -20,14 +20,11 @@ type commit struct {
 }
 
 // operations reads a cluster's history, and passes on the rows of one operation at a time.
-func (b *books) operations(s *backup.Shard, each func(rows []ledger.Row) error) error {
+func (b *books) operations(from source, s *backup.Shard, each func(rows []ledger.Row) error) error {
 	var rows []ledger.Row
 	position := uint64(0)
-	err := b.rows(s.Shard, 0, s.Rows, func(raw []byte) error {
-		n := uint64(len(raw) / ledger.RowSize)
-		if b.progress != nil {
-			b.progress(b.done.Add(n), b.total)
-		}
+	read := b.withProgress(readAhead(from))
+	err := read(s.Shard, 0, s.Rows, func(raw []byte) error {
 		for ; len(raw) > 0; raw = raw[ledger.RowSize:] {
 			var row ledger.Row
 			if err := row.Decode(raw[:ledger.RowSize]); err != nil {
@@ -99,7 +96,7 @@ func (f *commitFilter) pass(op ledger.Operation, row uint64) {
 // the restore commits. It must run after checkSides has set b.ended.
 func (b *books) commits(s *backup.Shard, each func(*commit)) error {
 	f := b.filter(s, each)
-	if err := b.operations(s, func(rows []ledger.Row) error { f.rows(rows); return nil }); err != nil {
+	if err := b.operations(b.rows, s, func(rows []ledger.Row) error { f.rows(rows); return nil }); err != nil {
 		return err
 	}
 	f.ended(b.ended[shard.ID(s.Shard)], s.Rows)

@@ -6,6 +6,10 @@
 // still prepared are committed or aborted by ledger.Endings, which considers the votes of all
 // clusters.
 //
+// Each history is replayed once, and nothing is written until all clusters are verified. The servers
+// then get the replayed state, and the rows from a second reading (servers.go). Those must match a
+// digest of the first reading (digest.go), and receive the replay's changes (edits.go).
+//
 // Rows keep their positions and times, so statements continue and used ids are still recognized.
 // The new bank records the old one as its ancestor, so positions in the event feed stay valid too.
 //

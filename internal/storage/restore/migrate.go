@@ -64,6 +64,7 @@ func Migrate(ctx context.Context, o MigrateOptions) (r Restored, err error) {
 		for _, c := range o.Topology.Clusters {
 			b.point.Shards = append(b.point.Shards, backup.Shard{Shard: int(c.Shard), Rows: old.RowCount(c.Shard)})
 		}
+		b.placeServers()
 		err = b.verify()
 		if b.endings != nil && !old.Complete(b.endings) { // checked before err, because it also explains a wrong total
 			return InputError{errors.New("a transfer between clusters is committed on only one of them: the directories were " +
@@ -72,7 +73,7 @@ func Migrate(ctx context.Context, o MigrateOptions) (r Restored, err error) {
 		if err != nil {
 			return err
 		}
-		return b.write(to, &r)
+		return b.write(ctx, to, &r)
 	})
 	return r, err
 }

@@ -1,7 +1,6 @@
 package restore
 
 import (
-	"cmp"
 	"context"
 	"crypto/rand"
 	"encoding/binary"
@@ -21,7 +20,6 @@ import (
 	"raftbank/internal/core/shard"
 	"raftbank/internal/storage/backup"
 	"raftbank/internal/storage/datadir"
-	"raftbank/internal/storage/raftlog"
 	"raftbank/internal/storage/store"
 	"raftbank/internal/support/platform"
 )
@@ -41,6 +39,8 @@ type Options struct {
 	Progress Progress
 	// Single, unless it is nil, limits the restore to one server. Hosts must then be empty.
 	Single *Single
+
+	storage store.Options // lets tests fill files and indexes with few rows
 }
 
 // Choices are the operator's settings for the new bank, whichever source it is created from.
@@ -101,13 +101,16 @@ func Restore(ctx context.Context, o Options) (r Restored, err error) {
 			}
 		}
 		b.overdue.at = b.now()
+		b.bookTime = o.BookTime
+		b.storage = o.storage
+		b.placeServers()
 		if err := b.verify(); err != nil {
 			return err
 		}
-		if err := b.applyBookTimeChoice(o.BookTime, b.now()); err != nil {
+		if err := b.checkBookTime(b.now()); err != nil {
 			return err
 		}
-		return b.write(to, &r)
+		return b.write(ctx, to, &r)
 	})
 	return r, err
 }
@@ -225,8 +228,26 @@ func (b *books) graceEnd(now time.Time) time.Time {
 	return time.Unix(0, max(now.UnixNano(), b.newest)).Add(holdGracePeriod)
 }
 
+// placeServers decides which servers the new bank has, and adds the rows that write will read for
+// them to the total of the progress. It must run before verify, because the replayed state records
+// the servers of each split.
+func (b *books) placeServers() {
+	if len(b.chosen.Hosts) > 0 {
+		placed := *b.topology
+		placed.Clusters = slices.Clone(placed.Clusters)
+		placed.Place(b.chosen.Hosts...)
+		b.topology = &placed
+	}
+	written := func(s shard.Server) bool { return b.single.includes(s.ID) }
+	for _, s := range b.point.Shards {
+		if slices.ContainsFunc(b.topology.Cluster(shard.ID(s.Shard)).Servers, written) {
+			b.total += s.Rows
+		}
+	}
+}
+
 // write creates the new bank's key file, configuration and data directories.
-func (b *books) write(to string, r *Restored) error {
+func (b *books) write(ctx context.Context, to string, r *Restored) error {
 	if err := b.setMarks(b.now()); err != nil {
 		return err
 	}
@@ -240,21 +261,6 @@ func (b *books) write(to string, r *Restored) error {
 	}
 	if err := writeHolds(filepath.Join(to, ExpiringFile), r.Expiring); err != nil {
 		return err
-	}
-	if len(b.chosen.Hosts) > 0 {
-		placed := *b.topology
-		placed.Clusters = slices.Clone(placed.Clusters)
-		placed.Place(b.chosen.Hosts...)
-		b.topology = &placed
-	}
-	b.done.Store(0)
-	b.total = 0
-	for _, s := range b.point.Shards {
-		for _, server := range b.topology.Cluster(shard.ID(s.Shard)).Servers {
-			if b.single.includes(server.ID) {
-				b.total += s.Rows
-			}
-		}
 	}
 	r.Topology = b.topology
 	r.Open = b.single == nil && b.point.Open && onLoopback(b.topology)
@@ -275,25 +281,7 @@ func (b *books) write(to string, r *Restored) error {
 	if err := errors.Join(err, f.Chmod(0o644), f.Sync(), f.Close()); err != nil {
 		return err
 	}
-	for i := range b.point.Shards {
-		s := &b.point.Shards[i]
-		cluster := r.Topology.Cluster(shard.ID(s.Shard))
-		ids, members := make([]datadir.Identity, len(cluster.Servers)), make([]uint64, len(cluster.Servers))
-		for j, server := range cluster.Servers {
-			ids[j] = datadir.Identity{Bank: bank, Shard: cluster.Shard, Server: server.ID, Incarnation: b.incarnation(server.ID)}
-			members[j] = uint64(server.ID)<<32 | uint64(ids[j].Incarnation)
-		}
-		genesis := b.genesis(s, bank, members)
-		if err := inParallel(len(ids), func(j int) error {
-			if !b.single.includes(ids[j].Server) {
-				return nil
-			}
-			return b.writeServer(filepath.Join(to, ids[j].Server.String()), ids[j], genesis, s)
-		}); err != nil {
-			return err
-		}
-	}
-	return nil
+	return b.writeServers(ctx, to, bank)
 }
 
 // now returns the time of the restore.
@@ -364,88 +352,3 @@ const clockGap = 30 * 24 * time.Hour
 // holdGracePeriod is how long holds stay open at least after a restore, so that callers can resend
 // their captures.
 const holdGracePeriod = 24 * time.Hour
-
-// writeServer writes one server's data directory: the history, the id index, a checkpoint, and an
-// empty log that starts after the checkpoint.
-func (b *books) writeServer(path string, id datadir.Identity, g ledger.Genesis, s *backup.Shard) (err error) {
-	d, err := datadir.Open(datadir.Disk(), path, id)
-	if err != nil {
-		return err
-	}
-	defer func() { err = cmp.Or(err, d.Close()) }()
-	if b.single != nil {
-		if err := d.SetUnconfirmed(b.point.Name()); err != nil {
-			return err
-		}
-	}
-	if err := d.SetMembers(g.Members); err != nil {
-		return err
-	}
-	st, err := store.Open(d, store.Options{Lineage: ledger.Lineage(g.Map, g.Shard)})
-	if err != nil {
-		return err
-	}
-	defer func() { err = cmp.Or(err, st.Close()) }()
-	state, err := st.State(g.Shard)
-	if err != nil {
-		return err
-	}
-	r := ledger.NewReplay(state, g)
-	if err := b.replay(r, s, nil); err != nil {
-		return err
-	}
-	if err := b.finishPrepared(r, s); err != nil {
-		return err
-	}
-	state.SetMarks(b.marks)
-	if !state.RestoreDecimals(b.decimals) {
-		return fmt.Errorf("the backup has decimal places for %d currencies, but a bank can have at most %d", len(b.decimals), ledger.MaxCurrencies)
-	}
-	if !state.RestoreBankAccounts(b.topology.BankAccounts) {
-		return shard.CompareBankAccounts(b.topology.BankAccounts, state.BankAccounts())
-	}
-	if err := b.restoreAncestor(state); err != nil {
-		return err
-	}
-	if err := checkpoint(st); err != nil {
-		return err
-	}
-	log, err := raftlog.Open(d, raftlog.Options{Voters: g.Members, Start: st.Last().Start})
-	if err != nil {
-		return err
-	}
-	return log.Close()
-}
-
-// restoreAncestor records the old bank in a shard, so that the new one can read its event positions.
-func (b *books) restoreAncestor(state *ledger.State) error {
-	if b.shared == nil {
-		return nil
-	}
-	id, err := hex.DecodeString(b.point.Bank)
-	if err != nil || len(id) != len(ledger.Ancestor{}.Bank) {
-		return fmt.Errorf("the old bank's id, %q, is damaged", b.point.Bank)
-	}
-	if !state.RestoreAncestor(ledger.Ancestor{Bank: [16]byte(id), Rows: b.shared}) {
-		return fmt.Errorf("the history of bank %s names that bank as its own ancestor", b.point.Bank)
-	}
-	return nil
-}
-
-// checkpoint makes the state durable.
-func checkpoint(st *store.Store) error {
-	if err := st.Begin(1); err != nil {
-		return err
-	}
-	for st.Busy() {
-		job := st.Step(1 << 10)
-		if job == nil {
-			continue
-		}
-		if err := job.Run(); err != nil {
-			return err
-		}
-		st.Done(job)
-	}
-	return nil
-}

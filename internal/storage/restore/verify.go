@@ -15,26 +15,8 @@ import (
 	"raftbank/internal/core/shard"
 	"raftbank/internal/serverapi"
 	"raftbank/internal/storage/backup"
+	"raftbank/internal/storage/store"
 )
-
-// Progress is called periodically with the number of rows processed so far and their total. It may
-// be called from several goroutines at once.
-type Progress func(done, of uint64)
-
-// A source reads rows of a cluster, like backup.Rows.Read.
-type source func(shard int, from, to uint64, each func(raw []byte) error) error
-
-// withContext returns a source that stops with an error when ctx ends.
-func withContext(ctx context.Context, rows source) source {
-	return func(shard int, from, to uint64, each func(raw []byte) error) error {
-		return rows(shard, from, to, func(raw []byte) error {
-			if err := ctx.Err(); err != nil {
-				return err
-			}
-			return each(raw)
-		})
-	}
-}
 
 // books holds the histories of all clusters, and the results of replaying them. A backup, surviving
 // directories and a migration each provide rows, point and topology. verify then fills in the
@@ -46,6 +28,7 @@ type books struct {
 	// ofBackup is set if all histories end at the same cut. Those of data directories do not, and
 	// are checked differently.
 	ofBackup bool
+	verified []*verifiedCluster // parallel to point.Shards
 	// lost lists, for each cluster, the transfers that it has lost although another has committed
 	// them.
 	lost map[shard.ID][]ledger.Lost
@@ -62,6 +45,8 @@ type books struct {
 	shared     []uint64
 	currencies []shard.Currency // those that have accounts, in no particular order
 	chosen     Choices
+	bookTime   BookTimeChoice
+	storage    store.Options
 	single     *Single          // nil: all servers are written
 	decimals   []shard.Decimals // the table that the new bank records
 	overdue    overdueHolds
@@ -130,14 +115,16 @@ func (b *books) verify() error {
 	}
 	replays, votes := make([]*ledger.Replay, len(p.Shards)), map[shard.ID][]ledger.Vote{}
 	committedBy, seed := make([]*sides, len(p.Shards)), maphash.MakeSeed()
+	b.verified = make([]*verifiedCluster, len(p.Shards))
 	if err := inParallel(len(p.Shards), func(i int) (err error) {
-		replays[i] = ledger.NewReplay(nil, b.genesis(&p.Shards[i], [16]byte{}, nil))
 		committedBy[i] = newSides(seed)
-		return b.replay(replays[i], &p.Shards[i], b.recorder(&p.Shards[i], committedBy[i]))
+		b.verified[i], err = b.replay(&p.Shards[i], b.recorder(&p.Shards[i], committedBy[i]))
+		return err
 	}); err != nil {
 		return err
 	}
 	for i := range p.Shards {
+		replays[i] = b.verified[i].replay
 		if recorded := replays[i].State().BankAccounts(); len(recorded) > 0 {
 			if err := shard.CompareBankAccounts(b.topology.BankAccounts, recorded); err != nil {
 				return fmt.Errorf("%s: %w", shard.ID(p.Shards[i].Shard), err)
@@ -147,6 +134,7 @@ func (b *books) verify() error {
 		b.last, b.newest = max(b.last, replays[i].State().LastNumber()), max(b.newest, replays[i].State().TimeNs())
 		b.bookNs = max(b.bookNs, b.newest, p.Shards[i].BookNs)
 	}
+	b.dropBookTime(b.now())
 	b.chart = ledger.LongestChart(replays)
 	committed, err := b.committed(votes)
 	if err != nil {
@@ -196,25 +184,34 @@ func inParallel(n int, f func(i int) error) error {
 	return cmp.Or(errs...)
 }
 
-// genesis returns a cluster's GENESIS for the given bank id and members. The rest is as in the old
-// bank.
-func (b *books) genesis(s *backup.Shard, bank [16]byte, members []uint64) ledger.Genesis {
+// genesis returns a cluster's GENESIS, without the bank's id and the members.
+func (b *books) genesis(id shard.ID) ledger.Genesis {
 	return ledger.Genesis{
-		Bank: bank, Members: members, Shard: shard.ID(s.Shard), Map: b.topology.Map(), OpeningBalance: b.topology.OpeningBalance,
+		Shard: id, Map: b.topology.Map(), OpeningBalance: b.topology.OpeningBalance,
 		Currency: b.topology.Currency, BankAccounts: len(b.topology.BankNames()),
 	}
 }
 
-// replay applies a cluster's rows to r. If commits is not nil, it receives each operation that r
-// accepts.
-func (b *books) replay(r *ledger.Replay, s *backup.Shard, commits *commitFilter) error {
-	r.SetLost(b.lost[shard.ID(s.Shard)])
-	return b.operations(s, func(rows []ledger.Row) error {
-		err := r.Add(rows)
-		if err == nil && commits != nil {
-			commits.rows(rows)
+// verifiedCluster is the result of replaying a cluster's history. Together with a second reading of
+// the rows, it is enough to write the cluster's servers.
+type verifiedCluster struct {
+	shard  shard.ID
+	replay *ledger.Replay
+	digest rowDigest // of the rows that were replayed
+	edits  historyEdits
+}
+
+// replay replays a cluster's rows. commits receives each operation that is accepted.
+func (b *books) replay(s *backup.Shard, commits *commitFilter) (*verifiedCluster, error) {
+	c := &verifiedCluster{shard: shard.ID(s.Shard), edits: historyEdits{oldRows: s.Rows}}
+	c.replay = ledger.NewReplay(ledger.NewUnindexed(c.shard, &c.edits), b.genesis(c.shard))
+	c.replay.SetLost(b.lost[c.shard])
+	return c, b.operations(c.digest.of(b.rows), s, func(rows []ledger.Row) error {
+		if err := c.replay.Add(rows); err != nil {
+			return err
 		}
-		return err
+		commits.rows(rows)
+		return nil
 	})
 }
 
@@ -248,6 +245,11 @@ func (b *books) checkSides(replays []*ledger.Replay, all []*sides) error {
 // finishPrepared applies a cluster's endings, and compares its totals with those that the audit
 // recorded.
 func (b *books) finishPrepared(r *ledger.Replay, s *backup.Shard) error {
+	outcomes, err := b.findOutcomes(s, r.IDsToLookUp(b.endings[shard.ID(s.Shard)]))
+	if err != nil {
+		return err
+	}
+	r.UseOutcomes(outcomes)
 	r.ResumeAfter(b.bookNs)
 	r.CompleteChart(b.chart)
 	if err := r.End(b.point.Cut, b.endings[shard.ID(s.Shard)]); err != nil {
@@ -276,88 +278,4 @@ func (b *books) finishPrepared(r *ledger.Replay, s *backup.Shard) error {
 		}
 	}
 	return nil
-}
-
-// scanRows is how many rows are searched for commits at a time. The search runs backwards, because
-// a transfer that is still prepared on another cluster was usually committed recently.
-const scanRows = 1 << 22
-
-// committed finds, for each cluster, the commits of transfers that are still prepared on another
-// participant but not on this one.
-func (b *books) committed(votes map[shard.ID][]ledger.Vote) (map[shard.ID]map[ledger.TransferID]ledger.Commit, error) {
-	wanted := map[shard.ID]map[ledger.TransferID]bool{}
-	prepared := map[shard.ID]map[ledger.TransferID]bool{}
-	for id, list := range votes { // order does not matter: maps are filled
-		prepared[id], wanted[id] = map[ledger.TransferID]bool{}, map[ledger.TransferID]bool{}
-		for _, v := range list {
-			prepared[id][v.ID] = true
-		}
-	}
-	for _, list := range votes { // order does not matter: likewise
-		for _, v := range list {
-			for _, other := range v.Shards {
-				if !prepared[other][v.ID] {
-					wanted[other][v.ID] = true
-				}
-			}
-		}
-	}
-	found := make([]map[ledger.TransferID]ledger.Commit, len(b.point.Shards))
-	err := inParallel(len(found), func(i int) error {
-		s := &b.point.Shards[i]
-		found[i] = map[ledger.TransferID]ledger.Commit{}
-		for to := s.Rows; to > 0 && len(wanted[shard.ID(s.Shard)]) > 0; to -= min(to, scanRows) {
-			if err := b.scan(s, to-min(to, scanRows), to, wanted[shard.ID(s.Shard)], found[i]); err != nil {
-				return err
-			}
-		}
-		return nil
-	})
-	all := map[shard.ID]map[ledger.TransferID]ledger.Commit{}
-	for i := range found {
-		all[shard.ID(b.point.Shards[i].Shard)] = found[i]
-	}
-	return all, err
-}
-
-// scan searches a range of rows for the commits of wanted ids, and moves those ids from wanted to
-// found. It starts a little before from, in case an operation with several rows straddles the
-// boundary.
-func (b *books) scan(s *backup.Shard, from, to uint64, wanted map[ledger.TransferID]bool, found map[ledger.TransferID]ledger.Commit) error {
-	from -= min(from, ledger.MaxParts+1) // a refund has a link after its parts
-	var op ledger.Operation
-	var first ledger.Row
-	take := func() {
-		if len(op) > 0 && wanted[op.ID()] {
-			found[op.ID()] = ledger.Commit{Digest: op.Digest(), Epoch: first.Epoch, TimeNs: first.CommitNs}
-			delete(wanted, op.ID())
-		}
-		op = op[:0]
-	}
-	err := b.rows(s.Shard, from, to, func(raw []byte) error {
-		for ; len(raw) > 0; raw = raw[ledger.RowSize:] {
-			id, final := ledger.RowOutcome(raw[:ledger.RowSize])
-			if len(op) == 0 && (!final || !wanted[id]) { // the common case: skip the row without decoding it
-				continue
-			}
-			var row ledger.Row
-			if err := row.Decode(raw[:ledger.RowSize]); err != nil {
-				return err
-			}
-			if !row.Continuation {
-				take()
-				if row.Kind != ledger.RowCommit || !wanted[row.Record.ID()] {
-					continue
-				}
-				first = row
-			}
-			if row.Continuation && len(op) == 0 {
-				continue
-			}
-			op = append(slices.Clip(op), row.Record)
-		}
-		return nil
-	})
-	take()
-	return err
 }

@@ -78,6 +78,12 @@
 //	packedfile.go   encodes and reads packed blocks
 //	packederase.go  erases text in packed files
 //
+// A restore writes the stores of all replicas of a shard together, with full files already packed.
+//
+//	builder.go       collects the rows, and writes the checkpoint
+//	packedrun.go     compresses blocks once for all replicas
+//	builtreplica.go  writes one replica's checksums, files and indexes
+//
 // The table's keys and values, with numbers in keys big endian:
 //
 //	"checkpoint"             the last checkpoint (Store.encode)

@@ -48,6 +48,11 @@ func packedSum(seed uint32, n uint64, compressed []byte) uint32 {
 	return datadir.Checksum(seed^uint32(n)^uint32(n>>32), compressed)
 }
 
+// sealPacked writes the checksum with which the packed form of block n begins.
+func sealPacked(seed uint32, n uint64, packed []byte) {
+	binary.LittleEndian.PutUint32(packed, packedSum(seed, n, packed[4:]))
+}
+
 // matchesSum reports whether the packed form of block n begins with its checksum.
 func matchesSum(seed uint32, n uint64, packed []byte) bool {
 	return len(packed) > 4 && binary.LittleEndian.Uint32(packed) == packedSum(seed, n, packed[4:])
@@ -67,7 +72,7 @@ func (p *blockPacker) pack(b []byte, n uint64, block []byte) []byte {
 	//lint:ignore SA1019 S2 is part of the stored format
 	size := copy(b[at+4:], s2.Encode(b[at+4:], rows))
 	b = b[:at+4+size]
-	binary.LittleEndian.PutUint32(b[at:], packedSum(p.seed, n, b[at+4:]))
+	sealPacked(p.seed, n, b[at:])
 	invariant.Check(unpackBlock(p.check[:], p.seed, n, b[at:]) && bytes.Equal(p.check[:], rows), "a packed block decodes to its rows")
 	return b
 }
