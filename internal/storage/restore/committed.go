@@ -23,7 +23,7 @@ type commit struct {
 func (b *books) operations(from source, s *backup.Shard, each func(rows []ledger.Row) error) error {
 	var rows []ledger.Row
 	position := uint64(0)
-	read := b.withProgress(readAhead(from))
+	read := b.progress.of(readAhead(from))
 	err := read(s.Shard, 0, s.Rows, func(raw []byte) error {
 		for ; len(raw) > 0; raw = raw[ledger.RowSize:] {
 			var row ledger.Row

@@ -53,7 +53,7 @@ func Migrate(ctx context.Context, o MigrateOptions) (r Restored, err error) {
 		// 0.1 had no tokens. Its key file looks like that of a protected bank of later releases, so only
 		// the format of the data proves that the bank was open.
 		b := &books{
-			topology: o.Topology, progress: o.Progress, chosen: o.Choices, point: &backup.Point{Bank: old.ID, Open: true, Cut: old.Audits() + 1},
+			topology: o.Topology, progress: meter{report: o.Progress}, chosen: o.Choices, point: &backup.Point{Bank: old.ID, Open: true, Cut: old.Audits() + 1},
 			rows: func(id int, from, to uint64, each func(raw []byte) error) error {
 				return old.Rows(ctx, shard.ID(id), from, to, each)
 			},

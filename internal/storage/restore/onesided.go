@@ -79,7 +79,7 @@ func (b *books) nameOneSided(pair [2]*backup.Shard, s *sides, bucket int) error 
 		row   [2]uint64
 	}
 	found := map[ledger.Digest]seen{}
-	b.total += pair[0].Rows + pair[1].Rows
+	b.progress.total += pair[0].Rows + pair[1].Rows
 	for side := range pair {
 		if err := b.commits(pair[side], func(c *commit) {
 			if !c.route.Has(shard.ID(pair[1-side].Shard)) {

@@ -1,19 +1,30 @@
 package restore
 
-import "raftbank/internal/core/ledger"
+import (
+	"sync/atomic"
+
+	"raftbank/internal/core/ledger"
+)
 
 // Progress is called periodically with the number of rows processed so far and their total. It may
 // be called from several goroutines at once.
 type Progress func(done, of uint64)
 
-// withProgress returns a source whose rows count as progress.
-func (b *books) withProgress(rows source) source {
-	if b.progress == nil {
+// meter counts the rows that have been processed.
+type meter struct {
+	report Progress // may be nil
+	done   atomic.Uint64
+	total  uint64 // changes only while no rows are read
+}
+
+// of returns a source whose rows count as progress.
+func (m *meter) of(rows source) source {
+	if m.report == nil {
 		return rows
 	}
 	return func(shard int, from, to uint64, each func(raw []byte) error) error {
 		return rows(shard, from, to, func(raw []byte) error {
-			b.progress(b.done.Add(uint64(len(raw)/ledger.RowSize)), b.total)
+			m.report(m.done.Add(uint64(len(raw)/ledger.RowSize)), m.total)
 			return each(raw)
 		})
 	}

@@ -241,7 +241,7 @@ func (b *books) placeServers() {
 	written := func(s shard.Server) bool { return b.single.includes(s.ID) }
 	for _, s := range b.point.Shards {
 		if slices.ContainsFunc(b.topology.Cluster(shard.ID(s.Shard)).Servers, written) {
-			b.total += s.Rows
+			b.progress.total += s.Rows
 		}
 	}
 }

@@ -56,7 +56,7 @@ func (b *books) writeServers(ctx context.Context, to string, bank [16]byte) erro
 	group, ctx := errgroup.WithContext(ctx)
 	group.SetLimit((runtime.GOMAXPROCS(0) + coresPerCluster - 1) / coresPerCluster)
 	for _, w := range writers {
-		w.rows = b.withProgress(withContext(ctx, b.rows))
+		w.rows = b.progress.of(withContext(ctx, b.rows))
 		group.Go(func() error { return w.write(to) })
 	}
 	return group.Wait()

@@ -77,6 +77,10 @@ func scatteredPayments(n int) (records []ledger.Record) {
 func historyOf(s *ledger.State) string { return string(s.RawRows(0, int(s.RowCount()))) }
 
 func TestEveryRestoredServerHasTheHistoryAndItsIndexes(t *testing.T) {
+	if testing.Short() {
+		t.Skip("writes many data directories")
+	}
+
 	// C1 has an erasure, a refund and a change of settings, followed by three files of payments.
 	b := newGrownBank(t)
 	refunded := pay(10, 20, 21, 5)

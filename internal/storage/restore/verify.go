@@ -8,7 +8,6 @@ import (
 	"math/big"
 	"slices"
 	"sync"
-	"sync/atomic"
 
 	"raftbank/internal/config"
 	"raftbank/internal/core/ledger"
@@ -55,9 +54,7 @@ type books struct {
 	// different clusters call it concurrently.
 	onCommit func(*commit)
 
-	progress Progress
-	done     atomic.Uint64 // rows processed, for progress
-	total    uint64        // rows to process, for progress
+	progress meter
 }
 
 // Verify recomputes every balance of a backup from its rows, and compares the totals with those
@@ -97,7 +94,7 @@ func open(ctx context.Context, store backup.Store, p *backup.Point, progress Pro
 	if err != nil {
 		return nil, err
 	}
-	b := &books{point: p, topology: t, ofBackup: true, progress: progress, rows: withContext(ctx, func(shard int, from, to uint64, each func(raw []byte) error) error {
+	b := &books{point: p, topology: t, ofBackup: true, progress: meter{report: progress}, rows: withContext(ctx, func(shard int, from, to uint64, each func(raw []byte) error) error {
 		return rows.Read(ctx, p, backup.Range{Shard: shard, From: from, To: to}, each)
 	})}
 	for _, s := range p.Shards {
@@ -111,7 +108,7 @@ func open(ctx context.Context, store backup.Store, p *backup.Point, progress Pro
 func (b *books) verify() error {
 	p := b.point
 	for _, s := range p.Shards {
-		b.total += s.Rows
+		b.progress.total += s.Rows
 	}
 	replays, votes := make([]*ledger.Replay, len(p.Shards)), map[shard.ID][]ledger.Vote{}
 	committedBy, seed := make([]*sides, len(p.Shards)), maphash.MakeSeed()
