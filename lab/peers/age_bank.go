@@ -12,7 +12,6 @@ import (
 
 	"raftbank/internal/core/shard"
 	"raftbank/internal/frontend/loadtest"
-	"raftbank/internal/storage/sumstore"
 	"raftbank/internal/support/freeport"
 )
 
@@ -102,7 +101,7 @@ func (a *agedBank) startWithoutSums(ctx context.Context) (metrics, error) {
 	}
 	errBacklog := a.original.awaitIndexed(ctx)
 	a.original.kill()
-	if err := os.RemoveAll(filepath.Join(a.original.servers.DataDir(1), sumstore.DirName)); err != nil {
+	if err := os.RemoveAll(filepath.Join(a.original.servers.DataDir(1), "sums")); err != nil {
 		return nil, err
 	}
 	figures, err := a.restart(ctx)
