@@ -12,6 +12,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"syscall"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -162,11 +163,23 @@ func (a *App) runRestore(ctx context.Context, store backup.Store, o restoreArgs)
 		if denied := accessError(err); denied != nil {
 			return r, denied
 		}
-		if err != nil && !errors.Is(err, context.Canceled) && !errors.As(err, &restore.MismatchError{}) && !errors.As(err, &restore.InputError{}) {
+		if err != nil && mayBeDamagedBackup(err) {
 			err = fmt.Errorf("%w. If the backup is damaged, %s", err, earlierBackupHint(dir))
 		}
 		return r, err
 	})
+}
+
+// mayBeDamagedBackup reports whether an earlier backup might avoid a restore's error. That advice
+// loses payments, so it is not given if the cause is known to be elsewhere.
+func mayBeDamagedBackup(err error) bool {
+	switch {
+	case errors.Is(err, context.Canceled), errors.Is(err, syscall.ENOSPC):
+		return false
+	case errors.As(err, &restore.MismatchError{}), errors.As(err, &restore.InputError{}), errors.As(err, &restore.TargetError{}):
+		return false
+	}
+	return true
 }
 
 // newBankNotes is what the user is told about a new bank.

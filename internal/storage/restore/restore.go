@@ -136,14 +136,14 @@ func writeStaged(path string, write func(to string) error) (err error) {
 	isNew := errors.Is(err, os.ErrNotExist)
 	switch {
 	case err != nil && !isNew:
-		return err
+		return TargetError{err}
 	case len(entries) == 1 && entries[0].Name() == restoring:
-		return fmt.Errorf("another restore is writing to %s, or was killed while doing so. If no restore is running, delete its unfinished output, %s", path, to)
+		return TargetError{fmt.Errorf("another restore is writing to %s, or was killed while doing so. If no restore is running, delete its unfinished output, %s", path, to)}
 	case len(entries) > 0:
 		return fmt.Errorf("%w: %s must be empty or not exist", fs.ErrExist, path)
 	}
 	if err := errors.Join(os.MkdirAll(path, 0o700), os.Mkdir(to, 0o700)); err != nil {
-		return err
+		return TargetError{err}
 	}
 	defer func() {
 		if err != nil {
@@ -169,6 +169,12 @@ func writeStaged(path string, write func(to string) error) (err error) {
 	// MakeDir syncs those parent directories that the process may read.
 	return errors.Join(os.Remove(to), datadir.SyncDir(datadir.Disk(), path), datadir.MakeDir(datadir.Disk(), filepath.Clean(path)))
 }
+
+// A TargetError means that the new bank's directory cannot be used. The source has not been read.
+type TargetError struct{ error }
+
+// Unwrap returns the cause.
+func (e TargetError) Unwrap() error { return e.error }
 
 // A MismatchError means that the configuration does not fit the backup. The backup itself is
 // intact.
