@@ -187,7 +187,7 @@ func (m *Monitor) Collect(to chan<- prometheus.Metric) {
 	s.gauge("state_limit_bytes", "Memory for accounts and holds beyond which this server, as leader, refuses new ones; 0 if there is no limit.", float64(f.StateLimitBytes))
 	s.gauge("id_filter_bytes", "Memory that the filter of text ids and random UUIDs takes.", float64(f.filter.UsedBytes))
 	s.gauge("id_filter_limit_bytes", "Memory that the id filter may take. Unless index_filter_mib is set, it falls as accounts and holds grow.", float64(f.filter.LimitBytes))
-	s.gauge("id_filter_needed_bytes", "Limit that the id filter needs to keep payments at full speed: 2 bytes per text id or random UUID.", float64(f.filter.NeededBytes))
+	s.gauge("id_filter_needed_bytes", "Limit that the id filter needs to keep payments at full speed: 2 bytes per text id or random UUID that has left the window of recent ids.", float64(f.filter.NeededBytes))
 	s.gauge("revocations", "Revoked token ids and names that take up space in the cluster's list of at most 1,000.", float64(f.Revocations))
 	s.gauge("term", "Current Raft term, as seen by this server.", float64(f.Term))
 	s.gauge("commit_index", "Index of the latest log entry that the server knows to be committed.", float64(f.Commit))
