@@ -12,7 +12,6 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-	"syscall"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -29,6 +28,7 @@ import (
 	"raftbank/internal/storage/backup"
 	"raftbank/internal/storage/legacy"
 	"raftbank/internal/storage/restore"
+	"raftbank/internal/support/platform"
 	"raftbank/internal/text/cmdline"
 	"raftbank/internal/text/human"
 )
@@ -174,7 +174,7 @@ func (a *App) runRestore(ctx context.Context, store backup.Store, o restoreArgs)
 // loses payments, so it is not given if the cause is known to be elsewhere.
 func mayBeDamagedBackup(err error) bool {
 	switch {
-	case errors.Is(err, context.Canceled), errors.Is(err, syscall.ENOSPC):
+	case errors.Is(err, context.Canceled), platform.IsDiskFull(err):
 		return false
 	case errors.As(err, &restore.MismatchError{}), errors.As(err, &restore.InputError{}), errors.As(err, &restore.TargetError{}):
 		return false
