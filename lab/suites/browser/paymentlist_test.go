@@ -161,7 +161,7 @@ func testMistypedName(p *page, b *proxiedBank) {
 	// The capture has named no accounts, and the hold's amount means nothing without a currency.
 	p.visit("#/transfers")
 	p.shows("tom → bakrey no account 6.83 EUR", "tmo:eur → tom:eur no account", "Request no hold")
-	p.lacks("account 0")
+	p.until(`!/account 0\b/.test(probe.text())`) // "no account" can precede a time such as 03:08
 
 	// The request's own page says why it has no names.
 	p.follow("tom → bakrey")
