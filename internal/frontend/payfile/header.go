@@ -30,12 +30,13 @@ const (
 	roleOverdraw
 	roleType
 	roleMaxBalance
+	roleRetryID
 	roleCount
 )
 
 // roleKeys are the names of the roles in --columns.
 var roleKeys = [roleCount]string{"ignore", "from", "to", "amount", "name", "currency", "balance", "credit_line", "state", "reference", "date", "id",
-	"effective_date", "overdraw", "type", "max_balance"}
+	"effective_date", "overdraw", "type", "max_balance", RetryHeader}
 
 func (r role) String() string {
 	return cmp.Or(map[role]string{roleFrom: "payer", roleTo: "payee", roleCreditLine: "credit line", roleEffectiveDate: "effective date",
@@ -153,6 +154,7 @@ func (t *table) newLayout(header []cell, width int, sample [][]cell) (*layout, e
 	if err != nil {
 		return nil, err
 	}
+	t.assignRetryIDs(l, sample)
 	if t.kind == accountKind {
 		err = l.checkDebts()
 	} else if !settled[roleAmount] {
@@ -291,7 +293,7 @@ func parseChoices(k *kind, entries []string) (choices []choice, err error) {
 // describe fills in what the summary says about the columns.
 func (l *layout) describe(k *kind, choices []choice, s *Summary) {
 	var guessed, readings, fix, doubts []string
-	for _, r := range k.roles {
+	for _, r := range append(slices.Clone(k.roles), roleRetryID) {
 		i := l.index[r]
 		if i < 0 || l.header == nil && !l.columns[i].chosen && !l.columns[i].used {
 			continue

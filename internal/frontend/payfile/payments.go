@@ -40,6 +40,7 @@ type Payment struct {
 	EarlierDates  string // what 0.3.0 may have read as the effective date, separated by spaces
 	Overdraw      bool
 	Labels        Labels
+	Retry         RetryID
 }
 
 // Key returns an id in a form that survives a spreadsheet, which saves 007 as 7.
@@ -62,6 +63,9 @@ type Payments struct {
 	// every transfer's place is its line.
 	LastPlace, LastLine int
 	DateDoubt           error // two columns could be the effective date, so no new line may be sent
+
+	Retries      int    // the number of payments with a retry id
+	RetryWarning string // set if other payments may have lost theirs
 
 	amountLabel string
 	entries     spool.Spool
@@ -87,6 +91,7 @@ type paymentReader struct {
 	free      freeform
 	ids       unique
 	ignored   ignoredIDs
+	retries   retryIDs
 	withoutID Problems
 	longNotes Problems
 	record    spool.Record
@@ -112,10 +117,11 @@ func ReadPayments(ctx context.Context, in io.Reader, o Options) (*Payments, erro
 		r.findRivalDates(t.layout)
 	}
 	defer r.ids.close()
+	defer r.retries.firsts.close()
 	r.ignored.column = t.likelyIDColumn()
 	defer r.ignored.close()
 	if err = t.read(ctx, r.readRow); err == nil {
-		err = r.finish()
+		err = errors.Join(r.finish(), r.checkRetryIDs())
 	}
 	if err != nil {
 		f.Close()
@@ -157,6 +163,9 @@ func (r *paymentReader) readRow(line row, cells []cell) (err error) {
 	t.noteUnusedDates(cells)
 	p.Line = line.line
 	if p.From != "" {
+		if err := r.readRetryID(&p, line, cells); err != nil {
+			return err
+		}
 		if err := r.addTransfer(&p); err != nil {
 			return err
 		}
@@ -358,6 +367,10 @@ func (p *Payment) Append(r spool.Record) spool.Record {
 			r = r.Uint(uint64(n))
 		}
 	}
+	r = r.Uint(uint64(p.Retry.Attempt))
+	if !p.Retry.IsZero() {
+		r = r.Text(string(p.Retry.First[:]))
+	}
 	return r
 }
 
@@ -374,6 +387,10 @@ func ParsePayment(f *spool.Fields) Payment {
 		for range f.Uint() {
 			p.Step.Live = append(p.Step.Live, int(f.Uint()))
 		}
+	}
+	p.Retry.Attempt = int(f.Uint())
+	if !p.Retry.IsZero() {
+		p.Retry.First = client.ID(f.Bytes())
 	}
 	return p
 }

@@ -19,6 +19,7 @@ type remarks struct {
 	commentUsed  bool
 	commentScale *Problem
 	spans        spans
+	retryNotice  bool // a comment is RetryNotice
 }
 
 // span gives a currency to lines that were read before the footer or total that names it.
@@ -89,6 +90,9 @@ var (
 
 // readComment takes note of a comment such as "# amounts in cents". Other comments can say anything.
 func (t *table) readComment(line int, text string) {
+	if strings.Contains(text, RetryNotice) {
+		t.remarks.retryNotice = true
+	}
 	if len(text) > 200 || rejectedNote.MatchString(text) || !aboutAmounts.MatchString(fold(text)) {
 		return
 	}

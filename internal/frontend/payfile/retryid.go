@@ -1,0 +1,144 @@
+package payfile
+
+// This file reads the column retry_id of a rejected file. A line that lost its retry id could be paid
+// twice, so the id is recognized by its own form: under any header or none, whatever --columns says.
+
+import (
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"raftbank/client"
+	"raftbank/internal/text/human"
+)
+
+const (
+	// RetryHeader is the header of the column of retry ids.
+	RetryHeader = "retry_id"
+	// RetryNotice is the comment by which a file says that its lines have retry ids.
+	RetryNotice = "# Keep the retry_id of each line. It ensures that the line is paid only once."
+
+	retryPrefix = "rb-retry-"
+)
+
+var (
+	retryPattern = regexp.MustCompile(retryPrefix + `(\w+)-(\d+)-\w+`)
+
+	errDamagedRetryID = errors.New("the retry_id is damaged: restore it, or run the original file again with its --batch and a new --rejected file")
+)
+
+// RetryID identifies a refused line in the whole bank. The zero value means that a line has none.
+type RetryID struct {
+	First   client.ID // the id under which the line was first refused
+	Attempt int       // how many of the line's ids had been refused when the file was written
+}
+
+// IsZero reports whether the line has no retry id.
+func (id RetryID) IsZero() bool { return id.Attempt == 0 }
+
+// String returns the id with a checksum, as text that spreadsheets leave alone, or "" if it is zero.
+// Later releases must read this form.
+func (id RetryID) String() string {
+	if id.IsZero() {
+		return ""
+	}
+	text := fmt.Sprintf("%s%s-%d", retryPrefix, id.First, id.Attempt)
+	sum := sha256.Sum256([]byte(text))
+	return fmt.Sprintf("%s-%x", text, sum[:4])
+}
+
+// findRetryID returns the retry id in the text of a line, or zero if it has none.
+func findRetryID(text string) (RetryID, error) {
+	text = strings.ToLower(text)
+	count := strings.Count(text, retryPrefix)
+	if count == 0 {
+		return RetryID{}, nil
+	}
+	if count > 1 {
+		return RetryID{}, errors.New("the line has more than one retry_id")
+	}
+	match := retryPattern.FindStringSubmatch(text)
+	if match == nil {
+		return RetryID{}, errDamagedRetryID
+	}
+	// A part that cannot be parsed fails the comparison below.
+	first, _ := client.ParseID(match[1])
+	attempt, _ := strconv.ParseUint(match[2], 10, 16)
+	id := RetryID{First: first, Attempt: int(attempt)}
+	if !strings.EqualFold(id.String(), match[0]) {
+		return RetryID{}, errDamagedRetryID
+	}
+	return id, nil
+}
+
+// assignRetryIDs finds the column of retry ids, so that it gets no other role. The header alone does
+// not decide, because another system's export may have a retry_id of its own.
+func (t *table) assignRetryIDs(l *layout, sample [][]cell) {
+	for i := range l.columns {
+		c := &l.columns[i]
+		hasID := func(cells []cell) bool { return strings.HasPrefix(strings.ToLower(at(cells, i).text), retryPrefix) }
+		announced := t.remarks.retryNotice && c.key() == RetryHeader
+		required := c.role.isAccount() || c.role.isMoney()
+		if t.kind == paymentKind && !required && (announced || slices.ContainsFunc(sample, hasID)) {
+			l.unassign(c.role)
+			l.assign(i, roleRetryID)
+			c.chosen = true
+			return
+		}
+	}
+}
+
+// retryIDs collects the retry ids of a file.
+type retryIDs struct {
+	firsts  unique
+	without Problems // the transfers that have none
+}
+
+// readRetryID sets the retry id of a transfer.
+func (r *paymentReader) readRetryID(p *Payment, line row, cells []cell) (err error) {
+	t := r.table
+	if p.Retry, err = findRetryID(line.text); err != nil {
+		return err
+	}
+	switch {
+	case !p.Retry.IsZero():
+		r.Retries++
+		t.failure = errors.Join(t.failure, r.retries.firsts.add(p.Retry.First.String(), p.Line))
+		return t.failure
+	case t.layout != nil && at(cells, t.layout.index[roleRetryID]).text != "":
+		return errDamagedRetryID
+	}
+	r.retries.without.Add(p.Line, "")
+	return nil
+}
+
+// checkRetryIDs refuses copies of a line, and warns of lines that may have lost their retry ids. It
+// fails only if a temporary file does.
+func (r *paymentReader) checkRetryIDs() error {
+	expected := r.Retries > 0 || r.table.remarks.retryNotice
+	if l := r.table.layout; l != nil && !expected {
+		expected = slices.ContainsFunc(l.columns, func(c column) bool { return !c.chosen && c.key() == RetryHeader })
+	}
+	if without := r.retries.without; expected && without.Count > 0 {
+		r.RetryWarning = fmt.Sprintf("the retry_id that --rejected writes is missing from %s, first from line %d. "+
+			"Such a line is a new payment, so a refused line could be paid twice. Restore its retry_id, and put new payments in a file of their own",
+			human.Plural(without.Count, "line"), without.First[0].Line)
+	}
+	return r.retries.firsts.repeats(func(line, first int) {
+		r.Problems.Add(line, fmt.Sprintf("the retry_id says that line %d is the same payment: delete one of the two", first))
+	})
+}
+
+// RetryRow is Row for a table whose header ends with RetryHeader. terms says that the rest of the
+// header is TermsHeader.
+func (p *Payment) RetryRow(terms bool) string {
+	row := p.Row()
+	if terms && !p.HasTerms() {
+		row += ",,"
+	}
+	return row + "," + p.Retry.String()
+}
