@@ -57,6 +57,7 @@ type CompanyAccount struct {
 	Type       AccountType `json:"type" enum:"asset,liability,equity,revenue,expense,unclassified"`
 	Refundable bool        `json:"refundable" doc:"True if a token with the right refund may refund what this account has received."`
 	OpenedBy   Actor       `json:"opened_by,omitzero" doc:"Who opened the account."`
+	Payout     bool        `json:"payout" doc:"True if money leaves the company through this account, so that an account whose debits are blocked cannot pay it as a fee."`
 }
 
 // Chart is the company's accounts, and the state of its periods.
@@ -114,6 +115,7 @@ func (b Books) chartOf(c chart.Copy) Chart {
 	for _, a := range c.Chart.Accounts[:c.Chart.Usable] {
 		out.Accounts = append(out.Accounts, CompanyAccount{
 			Account: Account(a.Number), Name: a.Name, Type: AccountType(a.Type.String()), Refundable: c.Chart.Refundable(a.Number),
+			Payout: a.TakesPayouts(),
 		})
 	}
 	before := ledger.NewChart(b.c.topology.BankAccounts)
@@ -304,6 +306,12 @@ func updateError(err error, e ledger.ChartEntry, c *ledger.Chart) error {
 		return badBooks("%s cannot be refundable: %s", e.Text, WhyNotRefundable)
 	case errors.Is(err, chart.ErrNoRefund):
 		return overtakenIf(true, refused(ReasonOtherSettings, "account %s already exists and is not refundable. To change it: raftbank account set %s --refundable true", e.Text, cmdline.Word(e.Text)))
+	case errors.Is(err, chart.ErrPayoutLevel):
+		return needsBooksLevel("marking a payout account is")
+	case errors.Is(err, chart.ErrAlwaysPayout):
+		return badBooks("payout cannot be false for %s: @world, @fx, asset accounts, and non-revenue accounts that are set to not refundable are always payout accounts", e.Text)
+	case errors.Is(err, chart.ErrPayout):
+		return overtakenIf(true, refused(ReasonOtherSettings, "account %s already exists and is a payout account. To change it: raftbank account set %s --payout false", e.Text, cmdline.Word(e.Text)))
 	case errors.Is(err, chart.ErrNoAccount):
 		return noCompanyAccount(e.Text, c)
 	case errors.Is(err, chart.ErrOtherType):

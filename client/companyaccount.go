@@ -18,6 +18,12 @@ type CompanySettings struct {
 	// account, even if its type changes later. True lifts that restriction, and is a usage error
 	// for the accounts that WhyNotRefundable lists.
 	Refundable *bool
+	// Payout, if true, marks an account through which money leaves the company, such as a shop's
+	// sales account, so that an account whose debits are blocked cannot pay it as a fee. It has no
+	// effect on refunds. False removes the mark, and is a usage error for an account that is a
+	// payout account without it: @world, @fx, an asset, or a non-revenue account that is set to not
+	// refundable.
+	Payout *bool
 }
 
 // OpenAccount adds a company account, such as @vat or @revenue:usage, or finds the one that has this
@@ -28,8 +34,9 @@ func (b Books) OpenAccount(ctx context.Context, name string, t AccountType) (Com
 	return b.OpenAccountWith(ctx, name, CompanySettings{Type: t})
 }
 
-// OpenAccountWith is OpenAccount with all settings. It can make an existing account not refundable.
-// An attempt to make it refundable again returns ErrOtherSettings: use ChangeAccount for that.
+// OpenAccountWith is OpenAccount with all settings. It can make an existing account not refundable,
+// or mark it as a payout account. An attempt to undo either returns ErrOtherSettings: use
+// ChangeAccount for that.
 func (b Books) OpenAccountWith(ctx context.Context, name string, s CompanySettings) (CompanyAccount, error) {
 	if _, builtIn := b.c.topology.BankAccount(name); !builtIn && (!shard.IsBankName(name) || len(name) > shard.MaxName) {
 		return CompanyAccount{}, badBooks("invalid company account name %.100q: must be @ and a letter, followed by at most %d lower-case letters, digits "+
@@ -61,8 +68,8 @@ func (b Books) SetType(ctx context.Context, name string, t AccountType) (Company
 	return b.ChangeAccount(ctx, name, CompanySettings{Type: t})
 }
 
-// ChangeAccount changes a company account's type as SetType does, whether it is refundable, or both.
-// When it succeeds, every cluster applies the settings to new refunds.
+// ChangeAccount changes a company account's type as SetType does, its other settings, or both.
+// When it succeeds, every cluster applies the settings to new payments.
 //
 // Errors: ErrClosed; *Error: usage, ErrNoAccount, unavailable.
 func (b Books) ChangeAccount(ctx context.Context, name string, s CompanySettings) (CompanyAccount, error) {
@@ -70,7 +77,7 @@ func (b Books) ChangeAccount(ctx context.Context, name string, s CompanySettings
 		return CompanyAccount{}, err
 	}
 	if s == (CompanySettings{}) {
-		return CompanyAccount{}, badBooks("nothing to change: give the account's type, or whether it is refundable")
+		return CompanyAccount{}, badBooks("nothing to change: give the account's type, whether it is refundable, or whether it is a payout account")
 	}
 	return b.updateAccount(ctx, ledger.ChartType, name, s)
 }
@@ -82,7 +89,7 @@ func (b Books) updateAccount(ctx context.Context, kind ledger.ChartKind, name st
 			return CompanyAccount{}, err
 		}
 	}
-	c, err := b.run(ctx, &chart.Update{Entry: e, Refundable: s.Refundable})
+	c, err := b.run(ctx, &chart.Update{Entry: e, Refundable: s.Refundable, Payout: s.Payout})
 	a, _ := c.Named(name)
 	return a, err
 }

@@ -36,9 +36,12 @@ type network struct {
 }
 
 // smallTopology has two clusters of three servers, accounts 1-10 and 11-20 with 10 each.
-func smallTopology() *shard.Topology {
+func smallTopology() *shard.Topology { return topologyOfClusters(2) }
+
+// topologyOfClusters is smallTopology with another number of clusters.
+func topologyOfClusters(clusters int) *shard.Topology {
 	t := &shard.Topology{OpeningBalance: 10}
-	for c := 1; c <= 2; c++ {
+	for c := 1; c <= clusters; c++ {
 		cluster := shard.Cluster{Shard: shard.ID(c), Range: shard.Range{
 			First: shard.Account(10*c - 9), Last: shard.Account(10 * c),
 		}}

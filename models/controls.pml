@@ -1,14 +1,16 @@
 /* controls.pml - freezes and caps on the parts of a payment (docs/internals/protocol/controls.md, "Freezes and caps").
  *
  * Eva has a wallet with a cap, and a pot with a hold for the wallet. There are also a shop and a
- * company account, which takes either fees or payouts. A payment has one or two parts of one unit
- * between any of them. It may be a refund, and its first part may capture the hold. At some moment
- * both of her accounts lose the right to pay.
+ * company account, which takes either fees or payouts, the latter by its type or by a mark. A payment
+ * has one or two parts of one unit between any of them. It may be a refund, and its first part may
+ * capture the hold. At some moment both of her accounts lose the right to pay, and at some moment the
+ * shop loses the right to be paid.
  * The company may sweep the pot by force, with an amount that was fixed at any earlier moment.
  *
  * Checked: after the freeze, no unforced payment lowers what Eva has, pays the shop from her
  *   accounts, or raises a payout account with her parts; a payment that only she pays never lifts the
- *   wallet above its cap; no account is overdrawn.
+ *   wallet above its cap; no account is overdrawn. The blocked shop never gains, and except in a
+ *   refund, all that it pays comes out of its own balance.
  *
  * Left out: that a refund mirrors a payment, which only restricts it (refund.pml), and prepared
  *   transfers (justify.pml).
@@ -16,12 +18,15 @@
  * Faulty: -DBUG_NET     a frozen account may pass money on to a customer
  *         -DBUG_OWNFEE  a frozen account may pay a fee out of its owner's money
  *         -DBUG_PAYOUT  a frozen account may pay a payout account as if that were a fee
+ *         -DBUG_MARK    the same, if only a mark makes it a payout account
+ *         -DBUG_CREDIT  the block of the shop is compared with its net amount
  *         -DBUG_REFUND  no refund obeys the cap
  *         -DBUG_SWEEP   a forced sweep skips the check of funds
  *
  * Probes: -DREACH1  a frozen account pays a fee
  *         -DREACH2  the shop's refund lifts the wallet above its cap
  *         -DREACH3  a frozen account pays a payout account back
+ *         -DREACH4  the blocked shop gets a fee back in a refund
  */
 #define WALLET 0
 #define POT 1
@@ -38,6 +43,12 @@
 #ifndef BUG_PAYOUT
 #define BUG_PAYOUT 0
 #endif
+#ifndef BUG_MARK
+#define BUG_MARK 0
+#endif
+#ifndef BUG_CREDIT
+#define BUG_CREDIT 0
+#endif
 #ifndef BUG_REFUND
 #define BUG_REFUND 0
 #endif
@@ -47,7 +58,7 @@
 
 short balance[4] = 1;
 byte from[2], to[2], a, swept;
-bit held = 1, frozen, payout, two, refund, capture, accepted, probe;
+bit held = 1, frozen, noCredits, payout, marked, two, refund, capture, accepted, probe;
 
 #define HERS(x) ((x) <= POT)
 #define GETS(x) ((to[0] == x) + (two && to[1] == x))
@@ -62,12 +73,14 @@ inline decide() {
   accepted = from[0] != to[0] && from[1] != to[1];
   accepted = accepted && (!capture || (held && !refund && from[0] == POT && (!frozen || to[0] == WALLET)));
   accepted = accepted && (CAPPED <= 0 || balance[WALLET] + CAPPED <= CAP);
+  accepted = accepted && (!noCredits || (refund || BUG_CREDIT -> NET(SHOP) : GETS(SHOP)) <= 0);
   for (a : WALLET .. COMPANY) {
     accepted = accepted && PAYS(a) - GETS(a) <= AVAILABLE(a);
     if
     :: frozen && HERS(a) ->
        accepted = accepted && (BUG_NET || PAYS(a) == PAYS_TO(a, COMPANY));
        accepted = accepted && (BUG_PAYOUT || !payout || PAYS_TO(a, COMPANY) <= PAYS_TO(COMPANY, a));
+       accepted = accepted && (BUG_MARK || !marked || refund || PAYS_TO(a, COMPANY) <= PAYS_TO(COMPANY, a));
        accepted = accepted && PAYS(a) <= (BUG_OWNFEE -> GETS(a) : GETS_FROM_OTHERS(a))
     :: else
     fi
@@ -77,7 +90,9 @@ inline decide() {
 inline post() {
   assert(!frozen || NET(WALLET) + NET(POT) >= 0);
   assert(!frozen || PAYS_TO(WALLET, SHOP) + PAYS_TO(POT, SHOP) == 0);
-  assert(!frozen || !payout || NET(COMPANY) <= PAYS_TO(SHOP, COMPANY));
+  assert(!frozen || !(payout || (marked && !refund)) || NET(COMPANY) <= PAYS_TO(SHOP, COMPANY));
+  assert(!noCredits || NET(SHOP) <= 0);
+  assert(!noCredits || refund || NET(SHOP) + PAYS(SHOP) == 0);
   for (a : WALLET .. COMPANY) { balance[a] = balance[a] + NET(a) }
   held = held && !capture;
   assert(NET(WALLET) <= 0 || balance[WALLET] <= CAP || (refund && GETS_FROM_OTHERS(WALLET) > 0));
@@ -89,6 +104,9 @@ inline post() {
 #endif
 #ifdef REACH3
   probe = frozen && payout && PAYS(WALLET) > 0;
+#endif
+#ifdef REACH4
+  probe = noCredits && PAYS_TO(COMPANY, SHOP) > 0;
 #endif
   assert(!probe)
 }
@@ -107,6 +125,8 @@ init {
        from[0] = 0; from[1] = 0; to[0] = 0; to[1] = 0; two = 0; refund = 0; capture = 0; accepted = 0
      }
   :: atomic { !frozen -> frozen = 1; select(payout : 0 .. 1) }
+  :: atomic { frozen && !payout && !marked -> marked = 1 }
+  :: atomic { !noCredits -> noCredits = 1 }
   :: atomic { held -> held = 0 }
   :: atomic { AVAILABLE(POT) > 0 -> swept = AVAILABLE(POT) }
   :: atomic {

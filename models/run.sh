@@ -133,11 +133,14 @@ small pass controls.pml
 small fail controls.pml -DBUG_NET
 small fail controls.pml -DBUG_OWNFEE
 small fail controls.pml -DBUG_PAYOUT
+small fail controls.pml -DBUG_MARK
+small fail controls.pml -DBUG_CREDIT
 small fail controls.pml -DBUG_REFUND
 small fail controls.pml -DBUG_SWEEP
 small reach controls.pml -DREACH1
 small reach controls.pml -DREACH2
 small reach controls.pml -DREACH3
+small reach controls.pml -DREACH4
 small pass deadline.pml
 small fail deadline.pml -DBUG_POISON
 small fail deadline.pml -DBUG_UNRECORDED
@@ -379,6 +382,9 @@ small reach revoke.pml -DAHEAD -DREACH2
 small pass refundable.pml
 small fail refundable.pml -DBUG_NOCOPY
 small fail refundable.pml -DBUG_TYPEFIRST
+small pass payout.pml
+small fail payout.pml -DBUG_NOCOPY
+small fail payout.pml -DBUG_REFUNDFIRST
 small pass open.pml
 small fail open.pml -DBUG_ANYSHARD
 small fail open.pml -DBUG_NOINDEX

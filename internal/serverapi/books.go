@@ -24,6 +24,7 @@ type ChartCopy struct {
 	TimesNs []byte `json:"times_ns,omitempty"` // when the shard wrote each entry, in 8 little-endian bytes
 	Offsets []byte `json:"offsets,omitempty"`  // the ledger.OffsetList
 	Refunds []byte `json:"refunds,omitempty"`  // the ledger.RefundList
+	Payouts []byte `json:"payouts,omitempty"`  // the ledger.PayoutList
 	Actors  []byte `json:"actors,omitempty"`   // for ledger.ChartActors.Decode
 	// FoundedNs is the time of the shard's first row. The first Rows rows have every payment that is
 	// committed before FinalBeforeNs.

@@ -68,7 +68,8 @@ func (l *workload) keepBooks(c *clientProc) bool {
 	return true
 }
 
-// drawChartUpdate draws a chart entry. Some updates also set whether the account allows refunds.
+// drawChartUpdate draws a chart entry. Some updates also set whether the account allows refunds, or
+// whether it is a payout account.
 func (l *workload) drawChartUpdate() *chart.Update {
 	rng := l.accountants.rng
 	u := &chart.Update{Entry: l.drawChartEntry()}
@@ -78,6 +79,10 @@ func (l *workload) drawChartUpdate() *chart.Update {
 	case u.Entry.Kind == ledger.ChartType && rng.chance(0.7):
 		u.Refundable = new(rng.chance(0.5))
 		u.Entry.Type = pick(rng, []ledger.AccountType{u.Entry.Type, ledger.TypeUnclassified})
+	}
+	ofAccount := u.Entry.Kind == ledger.ChartOpen || u.Entry.Kind == ledger.ChartType
+	if ofAccount && rng.chance(0.4) {
+		u.Payout = new(rng.chance(0.8))
 	}
 	return u
 }
@@ -190,9 +195,9 @@ func (l *workload) sendStep(c *clientProc, u *chart.Update, step chart.Step, ver
 // finishChartUpdate checks that a completed update has taken effect in result, the chart that
 // package client would return. A newly opened account becomes available for payments.
 func (l *workload) finishChartUpdate(u *chart.Update, result *ledger.Chart) {
-	if u.Refundable != nil {
-		l.w.count("books", "completed: refund setting", 1)
-		l.w.check.refundSettingsAreEverywhere(result)
+	if u.Refundable != nil || u.Payout != nil {
+		l.w.count("books", "completed: account setting", 1)
+		l.w.check.settingsAreEverywhere(result)
 	}
 	e := u.Entry
 	l.w.count("books", "completed: "+chartKindNames[e.Kind], 1)

@@ -103,19 +103,28 @@ func (k *checker) sameChart(t *shardTruth, state *ledger.State, whose string) {
 	if string(state.EncodedList(ledger.RefundList)) != strings.Join(want.refundSettings, "") || slices.ContainsFunc(got.Accounts, differs) {
 		k.w.fail(CheckBooks, "%s has the accounts %+v, the model has the refund settings %q", whose, got.Accounts, want.refundSettings)
 	}
+	differs = func(a ledger.CompanyAccount) bool { return a.Payout != want.markedPayout(a.Number) }
+	if string(state.EncodedList(ledger.PayoutList)) != strings.Join(want.payoutSettings, "") || slices.ContainsFunc(got.Accounts, differs) {
+		k.w.fail(CheckBooks, "%s has the accounts %+v, the model has the payout settings %q", whose, got.Accounts, want.payoutSettings)
+	}
 }
 
-// refundSettingsAreEverywhere checks that a client reports a change of refund settings as complete
-// only after every shard has it.
-func (k *checker) refundSettingsAreEverywhere(reported *ledger.Chart) {
+// settingsAreEverywhere checks that a client reports a change of refund or payout settings as
+// complete only after every shard has it.
+func (k *checker) settingsAreEverywhere(reported *ledger.Chart) {
+	for _, t := range k.shards {
+		k.hasSettings(t.id, t.ref.chart.refundSettings, reported.RefundSettings)
+		k.hasSettings(t.id, t.ref.chart.payoutSettings, reported.PayoutSettings)
+	}
+}
+
+func (k *checker) hasSettings(id shard.ID, own []string, reported []ledger.ChartEntry) {
 	var encoded []byte
-	for _, e := range reported.RefundSettings {
+	for _, e := range reported {
 		encoded = e.AppendTo(encoded)
 	}
-	for _, t := range k.shards {
-		if own := t.ref.chart.refundSettings; !strings.HasPrefix(strings.Join(own, ""), string(encoded)) {
-			k.w.fail(CheckBooks, "the refund settings %+v are reported as complete, but %s has %q", reported.RefundSettings, t.id, own)
-		}
+	if !strings.HasPrefix(strings.Join(own, ""), string(encoded)) {
+		k.w.fail(CheckBooks, "the settings %+v are reported as complete, but %s has %q", reported, id, own)
 	}
 }
 

@@ -19,7 +19,7 @@ func (n *cardNetwork) evade() {
 		_, a := n.model(wallets[i])
 		sibling, ok := n.sibling(wallets[i])
 		switch {
-		case a.state != ledger.AccountClosed && a.state&ledger.AccountNoDebits != 0:
+		case a.state != ledger.AccountClosed && a.state != ledger.AccountOpen:
 			n.passThrough(wallets[i])
 			return
 		case a.limit.Set && ok:

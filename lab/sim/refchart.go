@@ -23,7 +23,7 @@ import (
 // refChart is a shard's copy of the chart. It keeps entries in their encoded form: the kind at byte
 // 0, the account at 1, the account type at 9, the day at 10, and the text from 13 on.
 type refChart struct {
-	entries        []string // all entries except offsets and refund settings
+	entries        []string // all entries except offsets and settings
 	opened         []string // names of the added accounts, in the order of their numbers
 	confirmed      int      // how many added accounts are confirmed to exist on every shard
 	zone           string
@@ -31,6 +31,7 @@ type refChart struct {
 	locked, closed ledger.Day // the last day that is locked, and the last day that is closed
 	offsets        []string   // time zone offsets, indexed separately from entries
 	refundSettings []string   // entries that allow or forbid refunds, also indexed separately
+	payoutSettings []string   // entries that mark or unmark payout accounts, likewise
 }
 
 // offsetAt returns the UTC offset that the chart records for a time, or else the offset of the
@@ -49,12 +50,22 @@ func (c *refChart) offsetAt(timeNs int64) (seconds int32, recorded bool) {
 
 // noRefund reports whether an account is set to not refundable.
 func (c *refChart) noRefund(a shard.Account) bool {
-	for _, entry := range slices.Backward(c.refundSettings) {
+	return lastSetting(c.refundSettings, a) == ledger.ChartNoRefund
+}
+
+// markedPayout reports whether an account is marked as a payout account.
+func (c *refChart) markedPayout(a shard.Account) bool {
+	return lastSetting(c.payoutSettings, a) == ledger.ChartPayout
+}
+
+// lastSetting returns the kind of a list's last entry for an account, or 0.
+func lastSetting(list []string, a shard.Account) ledger.ChartKind {
+	for _, entry := range slices.Backward(list) {
 		if shard.Account(binary.LittleEndian.Uint64([]byte(entry[1:]))) == a {
-			return ledger.ChartKind(entry[0]) == ledger.ChartNoRefund
+			return ledger.ChartKind(entry[0])
 		}
 	}
-	return false
+	return 0
 }
 
 // typeOf returns the type of a company account other than @world and @fx.
@@ -71,7 +82,7 @@ func (c *refChart) typeOf(a shard.Account) ledger.AccountType {
 }
 
 // isPayoutAccount reports whether money that is paid to a company account leaves the company or its
-// currency.
+// currency, whether or not the account is marked.
 func (c *refChart) isPayoutAccount(a shard.Account) bool {
 	if a == shard.World || a == shard.Exchange {
 		return true
@@ -115,13 +126,15 @@ func (s *refShard) changeChart(change ledger.Change) verdict {
 	kind := ledger.ChartKind(entry[0])
 	// Choose the list that the entry belongs to, and the format level that it needs.
 	list, level := &c.entries, ledger.LevelNames
-	if kind == ledger.ChartOffset {
+	switch kind {
+	case ledger.ChartOffset:
 		list, level = &c.offsets, ledger.LevelCorrections
-	}
-	setting := kind == ledger.ChartNoRefund || kind == ledger.ChartAllowRefund
-	if setting {
+	case ledger.ChartNoRefund, ledger.ChartAllowRefund:
 		list, level = &c.refundSettings, ledger.LevelControls
+	case ledger.ChartPayout, ledger.ChartNoPayout:
+		list, level = &c.payoutSettings, ledger.LevelBlocks
 	}
+	setting := list == &c.refundSettings || list == &c.payoutSettings
 	switch {
 	case s.level < level || index > len(*list):
 		return unfit

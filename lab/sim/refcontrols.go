@@ -63,19 +63,32 @@ func (s *refShard) evadesFreeze(op ledger.Operation, h *refEffect) bool {
 }
 
 // cashesOut reports whether account a pays some payout account, such as @world, more than it gets
-// back from that payout account in the same operation. Captures do not count.
+// back from that payout account in the same operation. Captures do not count, and a refund ignores
+// the marks of payout accounts.
 func (s *refShard) cashesOut(op ledger.Operation, a shard.Account) bool {
+	_, refund := op.RefundOf()
 	for i := range s.bankAccounts() {
 		company := shard.World + shard.Account(i)
 		out := sumOfParts(op, func(t ledger.Transfer) bool {
 			return t.Debit == a && t.Credit == company && t.Kind != ledger.KindCapture
 		})
 		back := sumOfParts(op, func(t ledger.Transfer) bool { return t.Debit == company && t.Credit == a })
-		if s.chart.isPayoutAccount(company) && out.Cmp(back) > 0 {
+		marked := s.chart.markedPayout(company) && !refund
+		if (marked || s.chart.isPayoutAccount(company)) && out.Cmp(back) > 0 {
 			return true
 		}
 	}
 	return false
+}
+
+// evadesCreditBlock reports whether any part pays an account whose credits are frozen. In a refund,
+// only the net amount counts.
+func (s *refShard) evadesCreditBlock(op ledger.Operation, h *refEffect) bool {
+	_, refund := op.RefundOf()
+	if refund || h.forced || h.account.state&ledger.AccountNoCredits == 0 || s.level < ledger.LevelBlocks {
+		return false
+	}
+	return sumOfParts(op, func(t ledger.Transfer) bool { return t.Credit == h.number }).Sign() > 0
 }
 
 // evadesCap reports whether a refund takes an account above its cap with money from the same owner.
@@ -102,6 +115,9 @@ func (s *refShard) partRefusal(op ledger.Operation, effects []*refEffect, settle
 		}
 	}
 	for _, h := range effects {
+		if s.evadesCreditBlock(op, h) {
+			return ledger.ReasonNoCredits, false
+		}
 		if s.evadesCap(op, h) {
 			return ledger.ReasonMaxBalance, h.account.preparedCount > 0 && settled != h.number
 		}

@@ -18,8 +18,8 @@
 //  5. Add and copy the entry that confirms an account or a lock. From then on, a single shard's copy
 //     shows that the account exists everywhere, or that the period's amounts are final.
 //
-// An account's refund setting is added and copied in the same way as soon as every shard has the
-// account: before a change of its type, and before the confirmation of its opening.
+// An account's payout and refund settings are added and copied in the same way as soon as every shard
+// has the account: before a change of its type, and before the confirmation of its opening.
 //
 // Each copy only grows, so it does not matter that they are read at different moments.
 //

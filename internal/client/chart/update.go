@@ -24,6 +24,10 @@ var (
 	ErrRefundLevel     = errors.New("a cluster's format level is too low for refund settings")
 	ErrNeverRefundable = errors.New("the account cannot be refundable with its type")
 	ErrNoRefund        = errors.New("the account exists and is set to not refundable")
+
+	ErrPayoutLevel  = errors.New("a cluster's format level is too low for payout settings")
+	ErrAlwaysPayout = errors.New("the account is a payout account even without the setting")
+	ErrPayout       = errors.New("the account exists and is marked as a payout account")
 )
 
 // Copy is one shard's answer to query.Chart.
@@ -35,7 +39,7 @@ type Copy struct {
 
 // Read decodes a shard's answer. configured is the bank's list bank_accounts. Errors: ErrInvalid.
 func Read(s shard.ID, answer serverapi.ChartCopy, configured []string) (Copy, error) {
-	c, ok := ledger.ReadChart(configured, slices.Concat(answer.Entries, answer.Offsets, answer.Refunds))
+	c, ok := ledger.ReadChart(configured, slices.Concat(answer.Entries, answer.Offsets, answer.Refunds, answer.Payouts))
 	if !ok || len(answer.TimesNs) != 8*len(c.Entries) || c.Actors.Decode(answer.Actors) != nil {
 		return Copy{}, fmt.Errorf("%s: %w", s, ErrInvalid)
 	}
@@ -55,16 +59,19 @@ type Update struct {
 	// Entry is what is wanted. For ledger.ChartOpen and ledger.ChartType, Text names the account and
 	// Account is zero. ledger.ChartOffset stands for the offsets of the days that are locked already.
 	Entry ledger.ChartEntry
-	// Refundable, if not nil, is the refund setting that the account is to have. A ledger.ChartType
-	// without a Type changes only this. An opening never makes an existing account refundable.
-	Refundable *bool
+	// Refundable and Payout, if not nil, are the settings that the account is to have. A
+	// ledger.ChartType without a Type changes only these. An opening never makes an existing account
+	// refundable, and never removes its mark as a payout account.
+	Refundable, Payout *bool
 	// EndNs is, for a lock, the first moment after its day in the zone of the longest copy.
 	EndNs int64
 	// Calendar has that zone's offsets up to the end of the day that OffsetsThrough returns. If it
 	// is nil, the update records no offsets, like a client at format level 3.
 	Calendar ledger.Calendar
 
-	added, settingAdded bool // see Accepted
+	// See Accepted.
+	added         bool
+	settingsAdded []ledger.ChartKind
 }
 
 // Accepted notes that a shard has accepted the changes of a step. The update adds each of its entries
@@ -74,8 +81,8 @@ func (u *Update) Accepted(step Step) {
 	switch {
 	case step.Adds:
 		u.added = true
-	case step.addsSetting:
-		u.settingAdded = true
+	case step.addsSetting != 0:
+		u.settingsAdded = append(u.settingsAdded, step.addsSetting)
 	}
 }
 
@@ -84,8 +91,8 @@ type Step struct {
 	// Send has changes for some shards. A refusal by a shard is no error: the next step follows from
 	// the copies that are read afterwards.
 	Send        []Send
-	Adds        bool // Send has only the update's own entry
-	addsSetting bool // Send has only its refund setting
+	Adds        bool             // Send has only the update's own entry
+	addsSetting ledger.ChartKind // if not 0, Send has only its setting of this kind
 	// Waiting, if not 0, is a shard on which FinalNs must become final first.
 	Waiting shard.ID
 	FinalNs int64
@@ -121,7 +128,7 @@ func (u *Update) Next(copies []Copy) (Step, error) {
 	chart := Longest(copies).Chart
 	entry, needed, err := u.entryFor(chart)
 	if err == nil {
-		err = u.checkRefundable(copies, chart)
+		err = u.checkSettings(copies, chart)
 	}
 	switch {
 	case err != nil:
@@ -132,7 +139,7 @@ func (u *Update) Next(copies []Copy) (Step, error) {
 	if step, err := u.recordOffsets(copies); err != nil || !step.Done() {
 		return step, err
 	}
-	if step, err := u.setRefundable(copies); err != nil || !step.Done() {
+	if step, err := u.applySettings(copies); err != nil || !step.Done() {
 		return step, err
 	}
 	switch {

@@ -56,6 +56,8 @@ func (b *bank) send(u *Update, step Step) {
 				continue
 			case list == ledger.RefundList:
 				s.Refunds = e.AppendTo(s.Refunds)
+			case list == ledger.PayoutList:
+				s.Payouts = e.AppendTo(s.Payouts)
 			default:
 				s.Entries, s.TimesNs = e.AppendTo(s.Entries), binary.LittleEndian.AppendUint64(s.TimesNs, uint64(s.BookNs))
 			}

@@ -142,6 +142,8 @@ func (b *bank) shouldCommit(op Operation) bool {
 				net[a] = new(big.Int)
 			}
 			switch amount := r.Amount.Big(); {
+			case side == 1 && b.state[a]&AccountNoCredits != 0 && b.shards[1].Marks().Level >= LevelBlocks:
+				return false
 			case side == 1:
 				net[a].Add(net[a], amount)
 			case r.Kind == KindCapture:

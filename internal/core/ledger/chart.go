@@ -56,6 +56,9 @@ const (
 
 	ChartNoRefund    ChartKind = 8 // the right refund may not pay from Account, whatever its type
 	ChartAllowRefund ChartKind = 9 // undoes ChartNoRefund
+
+	ChartPayout   ChartKind = 10 // Account is a payout account, whatever its type
+	ChartNoPayout ChartKind = 11 // undoes ChartPayout
 )
 
 // MaxChartEntries bounds the entries of each list of a chart.
@@ -110,6 +113,18 @@ type CompanyAccount struct {
 	Type   AccountType
 	// NoRefund is set by ChartNoRefund. A change of the type keeps it.
 	NoRefund bool
+	// Payout is set by ChartPayout. A change of the type keeps it.
+	Payout bool
+}
+
+// TakesPayouts reports whether money that is paid to the account leaves the company or its currency,
+// so that the payment is not a fee.
+func (a *CompanyAccount) TakesPayouts() bool { return a.Payout || a.AlwaysTakesPayouts() }
+
+// AlwaysTakesPayouts reports whether the account takes payouts even without the setting Payout.
+func (a *CompanyAccount) AlwaysTakesPayouts() bool {
+	outside := a.Number == shard.World || a.Number == shard.Exchange || a.Type == TypeAsset
+	return outside || a.NoRefund && a.Type != TypeRevenue
 }
 
 // CanBeRefundable reports whether the account's number and type allow refunds from it. It ignores
@@ -125,6 +140,7 @@ type Chart struct {
 	Entries        []ChartEntry // the MainList
 	Offsets        RecordedOffsets
 	RefundSettings []ChartEntry // the RefundList
+	PayoutSettings []ChartEntry // the PayoutList
 	// Accounts are all of the company accounts, in the order of their numbers. The first Usable
 	// ones are known to exist on every shard.
 	Accounts []CompanyAccount
@@ -212,7 +228,7 @@ func (c *Chart) Refusal(e ChartEntry) Reason {
 		valid = e.Day < c.Locked && e == ChartEntry{Kind: e.Kind, Day: e.Day}
 	case ChartConfirm:
 		valid = e == ChartEntry{Kind: e.Kind}
-	case ChartNoRefund, ChartAllowRefund:
+	case ChartNoRefund, ChartAllowRefund, ChartPayout, ChartNoPayout:
 		valid = c.Account(e.Account) != nil && e == ChartEntry{Kind: e.Kind, Account: e.Account}
 	case ChartOffset:
 		if c.Zone != "" {
@@ -257,6 +273,8 @@ func (c *Chart) Add(e ChartEntry) Reason {
 		c.Offsets.add(e)
 	case ChartNoRefund, ChartAllowRefund:
 		c.Account(e.Account).NoRefund = e.Kind == ChartNoRefund
+	case ChartPayout, ChartNoPayout:
+		c.Account(e.Account).Payout = e.Kind == ChartPayout
 	}
 	return ReasonNone
 }

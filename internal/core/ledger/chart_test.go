@@ -65,7 +65,7 @@ func TestChartFollowsItsEntries(t *testing.T) {
 		"a lock that is not new":  {Kind: ChartLock, Day: 90},
 		"a reopening that locks":  {Kind: ChartReopen, Day: 91},
 		"a field of another kind": {Kind: ChartConfirm, Day: 1},
-		"an unknown kind":         {Kind: ChartAllowRefund + 1},
+		"an unknown kind":         {Kind: ChartNoPayout + 1},
 	} {
 		if got := c.Refusal(e); got != ReasonSettings {
 			t.Errorf("%s: %s, want a refusal", name, got)

@@ -10,6 +10,7 @@ const (
 	MainList   ChartList = iota // Chart.Entries
 	OffsetList                  // Chart.Offsets
 	RefundList                  // Chart.RefundSettings
+	PayoutList                  // Chart.PayoutSettings
 	chartLists
 )
 
@@ -20,6 +21,8 @@ func (k ChartKind) List() ChartList {
 		return OffsetList
 	case ChartNoRefund, ChartAllowRefund:
 		return RefundList
+	case ChartPayout, ChartNoPayout:
+		return PayoutList
 	default:
 		return MainList
 	}
@@ -27,14 +30,14 @@ func (k ChartKind) List() ChartList {
 
 // Level returns the format level from which a shard accepts the list's entries.
 func (l ChartList) Level() uint32 {
-	return [chartLists]uint32{LevelNames, LevelCorrections, LevelControls}[l]
+	return [chartLists]uint32{LevelNames, LevelCorrections, LevelControls, LevelBlocks}[l]
 }
 
 // List returns the entries of a list. The caller must not change them.
 func (c *Chart) List(l ChartList) []ChartEntry { return *c.list(l) }
 
 func (c *Chart) list(l ChartList) *[]ChartEntry {
-	return [chartLists]*[]ChartEntry{&c.Entries, &c.Offsets.Entries, &c.RefundSettings}[l]
+	return [chartLists]*[]ChartEntry{&c.Entries, &c.Offsets.Entries, &c.RefundSettings, &c.PayoutSettings}[l]
 }
 
 // CompareLength orders two copies of a bank's chart by the first list whose lengths differ.

@@ -30,7 +30,36 @@ func (s *State) decideControls(op Operation, postings []posting) refusal {
 	if _, refund := op.RefundOf(); refund {
 		return s.decideRefundCaps(op, postings)
 	}
+	if s.marks.Level >= LevelBlocks {
+		return s.decideCredits(op, postings)
+	}
 	return refusal{}
+}
+
+// decideCredits refuses an operation if any part pays an account whose credits are blocked. It does
+// not apply to a refund, in which such an account may get back the fee of a sale that it refunds.
+func (s *State) decideCredits(op Operation, postings []posting) refusal {
+	for i := range postings {
+		p := &postings[i]
+		if p.slot == accounts.NoSlot || s.accounts.At(p.slot).State&AccountNoCredits == 0 {
+			continue
+		}
+		if op.pays(p.account) {
+			return refusal{reason: ReasonNoCredits, account: p.account}
+		}
+	}
+	return refusal{}
+}
+
+// pays reports whether any part moves money to an account. Placing a hold does not.
+func (o Operation) pays(a shard.Account) bool {
+	for i := range o.Parts() {
+		kind := o[i].kind()
+		if o[i].Credit() == a && (kind.transfers() || kind == KindCapture) {
+			return true
+		}
+	}
+	return false
 }
 
 // divertsHold reports whether a posting captures a hold for a payee other than the one that the
@@ -75,7 +104,7 @@ func (s *State) paysOut(op Operation, a shard.Account) bool {
 	chart := s.Chart()
 	for i := range op.Parts() {
 		payee := op[i].Credit()
-		if op[i].Debit() != a || !chart.Account(payee).takesPayouts() {
+		if op[i].Debit() != a || !op.isPayoutTo(chart.Account(payee)) {
 			continue
 		}
 		if op.transferred(a, payee).Cmp(op.transferred(payee, a)) > 0 {
@@ -85,14 +114,16 @@ func (s *State) paysOut(op Operation, a shard.Account) bool {
 	return false
 }
 
-// takesPayouts reports whether money that is paid to the account leaves the bank or its currency,
-// so that the payment is not a fee. It is false for nil.
-func (a *CompanyAccount) takesPayouts() bool {
+// isPayoutTo reports whether the operation's parts to a company account are payouts rather than
+// fees. It is false for nil. The setting Payout changes the outcome of no refund.
+func (o Operation) isPayoutTo(a *CompanyAccount) bool {
 	if a == nil {
 		return false
 	}
-	outside := a.Number == shard.World || a.Number == shard.Exchange || a.Type == TypeAsset
-	return outside || a.NoRefund && a.Type != TypeRevenue
+	if _, refund := o.RefundOf(); refund {
+		return a.AlwaysTakesPayouts()
+	}
+	return a.TakesPayouts()
 }
 
 // transferred returns the sum of the parts from one account to another, without a capture.

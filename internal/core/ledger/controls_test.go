@@ -91,7 +91,7 @@ func TestMoneyDoesNotPassThroughAFrozenAccount(t *testing.T) {
 	}
 }
 
-// openCompanyAccounts adds an account for each case of takesPayouts.
+// openCompanyAccounts adds an account for each case of AlwaysTakesPayouts.
 func (o *owners) openCompanyAccounts(t *testing.T) {
 	o.numbers["@fx"] = shard.Exchange
 	for _, a := range []CompanyAccount{

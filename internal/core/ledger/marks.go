@@ -38,8 +38,10 @@ const (
 	LevelControls uint32 = 5
 	// LevelSafeguards has everything that release 97e20a12 cannot read or decides differently.
 	LevelSafeguards uint32 = 6
+	// LevelBlocks has everything that releases 1d490115 and ffe1d506 cannot read or decide differently.
+	LevelBlocks uint32 = 7
 
-	Level = LevelSafeguards
+	Level = LevelBlocks
 )
 
 // NewerError reports data that requires a higher format level than this program supports.

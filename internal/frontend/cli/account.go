@@ -45,7 +45,7 @@ func newAccountCmd(a *App) *cobra.Command {
 			"the account. Its metadata is then left unchanged.\n\n"+
 			"A name that begins with @, such as @vat or @revenue:usage, opens a company account. It needs --type, which "+
 			"says where reports show it. It takes every currency and has no limit. Every cluster must be available. "+
-			"--refundable false also applies to an account that exists already, and only \"account set\" undoes it.",
+			"--refundable false and --payout true also apply to an account that exists already, and only \"account set\" undoes them.",
 		func(ctx context.Context, args []string) error {
 			if meansCompany(open, args[0]) {
 				return companyAccounts{a}.change(open, args[0], bank.Books.OpenAccountWith)
@@ -75,7 +75,7 @@ func newAccountCmd(a *App) *cobra.Command {
 		})
 	open.Example = "  raftbank account open user-42:eur --currency EUR\n  raftbank account open \"@vat\" --type liability"
 	open.Flags().String("type", "", typeUsage)
-	addRefundableFlag(open)
+	addSettingFlags(open)
 	open.Flags().StringVar(&currency, "currency", "", "currency `CODE`, such as EUR; required unless the configuration sets a currency")
 	open.Flags().StringVar(&line, "credit-line", "", "let the balance go below zero by up to `AMT` (default: 0)")
 	open.Flags().Var(&maxBalance, "max-balance", maxBalanceUsage)

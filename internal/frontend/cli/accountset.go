@@ -32,7 +32,7 @@ func newAccountSetCmd(a *App) *cobra.Command {
 			"--metadata replaces all of the account's metadata, and --clear-metadata removes it. --merge-metadata and "+
 			"--remove-metadata change single keys and keep the others, also those that another caller sets at the same time. "+
 			"Values that are replaced or removed are permanently erased.\n\n"+
-			"A company account has only --type and --refundable. Closed periods keep the type that it had at their close. Reports and journals that end later use the new type for all earlier payments too, which can change the retained earnings that they bring forward.",
+			"A company account has only --type, --refundable and --payout. Closed periods keep the type that it had at their close. Reports and journals that end later use the new type for all earlier payments too, which can change the retained earnings that they bring forward.",
 		func(ctx context.Context, args []string) error {
 			if meansCompany(cmd, args[0]) {
 				return companyAccounts{a}.change(cmd, args[0], companyAccounts{a}.set)
@@ -40,7 +40,7 @@ func newAccountSetCmd(a *App) *cobra.Command {
 			return a.setAccount(ctx, args[0], &f)
 		})
 	cmd.Flags().String("type", "", "new "+typeUsage)
-	addRefundableFlag(cmd)
+	addSettingFlags(cmd)
 	cmd.Flags().StringVar(&f.state, "state", "", "new `STATE`: open, no_debits, no_credits, frozen or closed")
 	cmd.Flags().StringVar(&f.creditLine, "credit-line", "", "let the balance go below zero by up to `AMT`")
 	cmd.Flags().Var(&f.maxBalance, "max-balance", maxBalanceUsage)
@@ -52,7 +52,8 @@ func newAccountSetCmd(a *App) *cobra.Command {
 		"  raftbank account set user-42:eur --merge-metadata tier=gold\n" +
 		"  raftbank account set user-42:eur --remove-metadata trial\n" +
 		"  raftbank account set \"@salaries\" --type expense\n" +
-		"  raftbank account set \"@network\" --refundable false"
+		"  raftbank account set \"@network\" --refundable false\n" +
+		"  raftbank account set \"@sales:bakery\" --payout true"
 	return cmd
 }
 

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -30,45 +31,64 @@ func isCompanyName(word string) bool { return strings.HasPrefix(word, "@") }
 // companyAccounts runs the subcommands of account for company accounts.
 type companyAccounts struct{ app *App }
 
-// addRefundableFlag adds --refundable to account open or account set. The flag has no environment
-// variable, because a forgotten variable would overwrite the setting whenever an account's type is
-// changed.
-func addRefundableFlag(cmd *cobra.Command) {
-	cmd.Flags().String("refundable", "", "whether the right refund may pay from a company account; `VALUE` is true or false")
-	cmd.Flag("refundable").Annotations = map[string][]string{noVariable: nil}
+// companyFlags are the flags of account open and account set that apply only to company accounts.
+var companyFlags = []string{"type", "refundable", "payout"}
+
+// addSettingFlags adds --refundable and --payout to account open or account set. They have no
+// environment variables, because a forgotten variable would overwrite a setting whenever an account's
+// type is changed.
+func addSettingFlags(cmd *cobra.Command) {
+	add := func(name, usage string) {
+		cmd.Flags().String(name, "", usage+"; `VALUE` is true or false")
+		cmd.Flag(name).Annotations = map[string][]string{noVariable: nil}
+	}
+	add("refundable", "whether the right refund may pay from a company account")
+	add("payout", "whether money leaves the company through a company account, so that a no_debits account cannot pay it as a fee")
+}
+
+// settingFlag reads a flag of addSettingFlags. The result is nil if the flag is absent.
+func settingFlag(f *pflag.Flag, account string) (*bool, error) {
+	if !f.Changed {
+		return nil, nil
+	}
+	value, err := strconv.ParseBool(f.Value.String())
+	if err != nil {
+		return nil, exit.Usagef("invalid --%s %.100q: must be true or false", f.Name, f.Value)
+	}
+	if !isCompanyName(account) {
+		return nil, exit.Usagef("--%s applies only to company accounts, whose names begin with @", f.Name)
+	}
+	return &value, nil
 }
 
 // meansCompany reports whether account open or account set is meant for a company account.
 func meansCompany(cmd *cobra.Command, name string) bool {
-	return isCompanyName(name) || cmd.Flags().Changed("type") || cmd.Flags().Changed("refundable")
+	return isCompanyName(name) || slices.ContainsFunc(companyFlags, cmd.Flags().Changed)
 }
 
 // settings reads the flags of account open or account set.
 func (k companyAccounts) settings(cmd *cobra.Command, name string) (s client.CompanySettings, err error) {
+	s.Type = client.AccountType(cmd.Flag("type").Value.String())
+	if s.Refundable, err = settingFlag(cmd.Flag("refundable"), name); err != nil {
+		return s, err
+	}
+	if s.Payout, err = settingFlag(cmd.Flag("payout"), name); err != nil {
+		return s, err
+	}
 	cmd.LocalFlags().VisitAll(func(f *pflag.Flag) {
 		// A variable such as RAFTBANK_CURRENCY is meant for customers' accounts.
-		if f.Changed && f.Name != "type" && f.Name != "refundable" && k.app.Getenv(envName(f.Name)) == "" {
-			err = exit.Usagef("--%s does not apply to %s: a company account takes every currency, has no limit, and has no settings but its --type and --refundable", f.Name, name)
+		if f.Changed && !slices.Contains(companyFlags, f.Name) && k.app.Getenv(envName(f.Name)) == "" {
+			err = exit.Usagef("--%s does not apply to %s: a company account takes every currency, has no limit, and has no settings but its --type, --refundable and --payout", f.Name, name)
 		}
 	})
-	s.Type = client.AccountType(cmd.Flag("type").Value.String())
-	if f := cmd.Flag("refundable"); f.Changed {
-		refundable, err := strconv.ParseBool(f.Value.String())
-		if err != nil {
-			return s, exit.Usagef("invalid --refundable %.100q: must be true or false", f.Value)
-		}
-		s.Refundable = &refundable
-	}
 	switch {
-	case !isCompanyName(name) && s.Refundable != nil:
-		err = exit.Usagef("--refundable applies only to company accounts, whose names begin with @")
 	case !isCompanyName(name):
 		err = exit.Usagef("--type applies only to company accounts, whose names begin with @; a customer's account is always a liability")
 	case err != nil || s.Type != "":
 	case cmd.Name() == "open":
 		err = exit.Usagef("--type is required for a company account: asset, liability, equity, revenue or expense")
-	case s.Refundable == nil:
-		err = exit.Usagef("nothing to change: specify --type or --refundable")
+	case s == client.CompanySettings{}:
+		err = exit.Usagef("nothing to change: specify --type, --refundable or --payout")
 	}
 	return s, err
 }
@@ -134,6 +154,9 @@ func (k companyAccounts) print(account client.CompanyAccount, err error) error {
 			note := ""
 			if !account.Refundable {
 				note = ", not refundable"
+			}
+			if account.Payout {
+				note += ", payout account"
 			}
 			_, _ = fmt.Fprintf(w, "  %s: company account, type %s%s\n", account.Name, account.Type, note)
 		} else {

@@ -15,6 +15,7 @@ var flagValues = map[string][]string{
 	"output":     {string(output.Table), string(output.Plain), string(output.CSV), string(output.XLSX), string(output.JSON), string(output.JSONL)},
 	"type":       accountTypes,
 	"refundable": {"true", "false"},
+	"payout":     {"true", "false"},
 	"sort":       accountSorts,
 	"state":      accountStates,
 	"log-level":  {"debug", "info", "warn", "error"},

@@ -22,6 +22,7 @@ type companyOpening struct {
 	Name       string             `json:"name" maxLength:"64" example:"@vat" doc:"It begins with @ and a letter, and can have segments, as in @revenue:usage."`
 	Type       client.AccountType `json:"type"`
 	Refundable *bool              `json:"refundable,omitempty" doc:"False keeps the right refund from paying from the account, also if it exists already. Opening an account again never undoes that: with true, the response is then 409."`
+	Payout     *bool              `json:"payout,omitempty" doc:"True marks it as a payout account, which an account whose debits are blocked cannot pay as a fee, also if it exists already. Opening an account again never undoes that: with false, the response is then 409."`
 }
 
 // companySettings is the body of a request to change a company account.
@@ -29,6 +30,7 @@ type companySettings struct {
 	_          struct{}           `additionalProperties:"false"`
 	Type       client.AccountType `json:"type,omitempty"`
 	Refundable *bool              `json:"refundable,omitempty" doc:"False keeps the right refund from paying from the account, also after a change of its type. True undoes that, and is invalid for @world, @fx, an asset account or an account without a type."`
+	Payout     *bool              `json:"payout,omitempty" doc:"True marks it as a payout account, which an account whose debits are blocked cannot pay as a fee. Refunds are not affected. False undoes that, and is invalid for @world, @fx, an asset account, or a non-revenue account that is set to not refundable."`
 }
 
 // zoneSetting is the bank's time zone.
@@ -70,7 +72,7 @@ func (b books) chartRoutes(api huma.API) {
 		"A company account takes every currency and has no limit. If it exists with this type, it is returned; with another type, the response is 409."),
 		problems, onBooks(b, openCompanyAccount))
 	route(api, change("changeCompanyAccount", http.MethodPatch, "/v1/books/accounts/{name}", "Change a company account",
-		"Send type, refundable or both. The type says where reports show the account. Closed periods keep the type that it had at their close. Reports and journals that end later use the new type for all earlier payments too, which can change the retained earnings that they bring forward. No balance changes."),
+		"Send at least one of type, refundable and payout. The type says where reports show the account. Closed periods keep the type that it had at their close. Reports and journals that end later use the new type for all earlier payments too, which can change the retained earnings that they bring forward. No balance changes."),
 		append([]string{codeNoAccount}, problems...), onBooks(b, changeCompanyAccount))
 	route(api, change("setTimeZone", http.MethodPut, "/v1/books/time-zone", "Set the bank's time zone",
 		"A payment without an effective date counts on the day of its commit in this zone, which is UTC until it is set. It can be set once, before the first close."),
@@ -99,11 +101,11 @@ func getChart(ctx context.Context, b bank.Books, _ *struct{}) (client.Chart, err
 
 func openCompanyAccount(ctx context.Context, b bank.Books, in *body[companyOpening]) (client.CompanyAccount, error) {
 	logEntry(ctx).Subject = subject(in.Body.Name)
-	return b.OpenAccountWith(context.WithoutCancel(ctx), in.Body.Name, client.CompanySettings{Type: in.Body.Type, Refundable: in.Body.Refundable})
+	return b.OpenAccountWith(context.WithoutCancel(ctx), in.Body.Name, client.CompanySettings{Type: in.Body.Type, Refundable: in.Body.Refundable, Payout: in.Body.Payout})
 }
 
 func changeCompanyAccount(ctx context.Context, b bank.Books, in *companyChange) (client.CompanyAccount, error) {
-	return b.ChangeAccount(context.WithoutCancel(ctx), in.Name, client.CompanySettings{Type: in.Body.Type, Refundable: in.Body.Refundable})
+	return b.ChangeAccount(context.WithoutCancel(ctx), in.Name, client.CompanySettings{Type: in.Body.Type, Refundable: in.Body.Refundable, Payout: in.Body.Payout})
 }
 
 func setTimeZone(ctx context.Context, b bank.Books, in *body[zoneSetting]) (client.Chart, error) {

@@ -18,7 +18,7 @@ const (
 	examplePosition   = `8f3a1c5e9b7d40268f3a1c5e9b7d4026.4.18.2`
 	exampleEvent      = `{"id":"evt_3F8K1V6ZC0M4T9XQ2B7HWN5DRA","type":"committed","time":"2026-05-03T12:00:00Z","after":"` + examplePosition + `","transfer":{` + examplePayment + `,"committed_at":"2026-05-03T12:00:00Z",` + exampleText + `}}`
 	exampleClosing    = `{"account":"412000000000001","name":"user-42:eur","currency":"EUR","balance":"8750","credit_line":"0","state":"open"}`
-	exampleVAT        = `{"account":"9000000000000004","name":"@vat","type":"liability","refundable":true}`
+	exampleVAT        = `{"account":"9000000000000004","name":"@vat","type":"liability","refundable":true,"payout":false}`
 	exampleChart      = `"accounts":[` + exampleVAT + `],"time_zone":"Europe/Berlin","time_zone_fixed":true,"today":"2026-05-03"`
 	exampleClose      = `{"time":"2026-05-03T12:00:00Z","action":"closed","date":"2026-04-30"}`
 	exampleClosed     = `{` + exampleChart + `,"closed_through":"2026-04-30","changes":[` + exampleClose + `]}`

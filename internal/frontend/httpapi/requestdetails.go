@@ -189,13 +189,16 @@ func (b *erasureRequest) describe(d details) {
 }
 
 func (b *companyOpening) describe(d details) {
-	(&companySettings{Type: b.Type, Refundable: b.Refundable}).describe(d)
+	(&companySettings{Type: b.Type, Refundable: b.Refundable, Payout: b.Payout}).describe(d)
 }
 
 func (b *companySettings) describe(d details) {
 	d.Text("type", word(string(b.Type)))
 	if b.Refundable != nil {
 		d.Text("refundable", strconv.FormatBool(*b.Refundable))
+	}
+	if b.Payout != nil {
+		d.Text("payout", strconv.FormatBool(*b.Payout))
 	}
 }
 

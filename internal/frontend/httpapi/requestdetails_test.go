@@ -46,7 +46,7 @@ func TestEveryChangingRouteLogsItsIDsAndAccounts(t *testing.T) {
 		{"DELETE /v1/accounts/eve:eur/text", "", "subject:eve:eur"},
 		{"POST /v1/erasures", `{"accounts":["eve:eur","dora:eur"]}`, "[{subject:eve:eur},{subject:dora:eur}]"},
 		{"POST /v1/books/accounts", `{"name":"@vat","type":"liability"}`, "subject:@vat type:liability"},
-		{"PATCH /v1/books/accounts/@vat", `{"refundable":false}`, "subject:@vat refundable:false"},
+		{"PATCH /v1/books/accounts/@vat", `{"refundable":false,"payout":true}`, "subject:@vat refundable:false payout:true"},
 		{"PUT /v1/books/time-zone", `{"time_zone":"Europe/Berlin"}`, "time_zone:Europe/Berlin"},
 		{"POST /v1/books/close", `{"through":"2020-01-31"}`, "through:2020-01-31"},
 		{"POST /v1/books/reopen", `{"from":"2020-01-01"}`, "from:2020-01-01"},

@@ -13,7 +13,7 @@ const (
 	coverFields   = " from to closed known_at" // what a report covers
 	trialFields   = "currency type kind account #opening_debit #opening_credit #debits #credits #closing_debit #closing_credit" + coverFields
 	reportFields  = "currency section kind account #amount" + coverFields
-	chartFields   = "name type account refundable"
+	chartFields   = "name type account refundable payout"
 	journalFields = "id key effective_date committed_at account type #amount currency reference refund_of overdraw value_date metadata forced" + actorFields
 )
 
@@ -101,7 +101,7 @@ func (f Format) reportLine(currency client.Currency, section string, l client.Re
 
 // CompanyAccount returns a row of Chart.
 func (f Format) CompanyAccount(x *client.CompanyAccount) Row {
-	return Row{"name": x.Name, "type": string(x.Type), "account": fmt.Sprint(uint64(x.Account)), "refundable": fmt.Sprint(x.Refundable)}
+	return Row{"name": x.Name, "type": string(x.Type), "account": fmt.Sprint(uint64(x.Account)), "refundable": fmt.Sprint(x.Refundable), "payout": fmt.Sprint(x.Payout)}
 }
 
 // Postings returns a row of Journal for each posting of a payment. A debit is positive.

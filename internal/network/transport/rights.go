@@ -173,6 +173,8 @@ var chartChanges = map[ledger.ChartKind]string{
 
 	ledger.ChartNoRefund:    "setting an account to not refundable",
 	ledger.ChartAllowRefund: "setting an account to refundable",
+	ledger.ChartPayout:      "marking a payout account",
+	ledger.ChartNoPayout:    "unmarking a payout account",
 }
 
 // changeRight returns the right that a change needs. ok is false if no right allows it.

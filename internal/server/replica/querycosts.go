@@ -107,7 +107,10 @@ func rankingCost(r *Replica, a query.RankingArgs) cost {
 
 func chartCost(r *Replica, _ query.AtTime) cost {
 	entries, timesNs := r.state.EncodedChart()
-	others := len(r.state.EncodedList(ledger.OffsetList)) + len(r.state.EncodedList(ledger.RefundList))
+	others := 0
+	for _, list := range []ledger.ChartList{ledger.OffsetList, ledger.RefundList, ledger.PayoutList} {
+		others += len(r.state.EncodedList(list))
+	}
 	return readCost((len(entries) + len(timesNs) + others) / encodedBytesWork)
 }
 

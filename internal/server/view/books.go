@@ -20,6 +20,7 @@ func (v *View) Chart() *serverapi.ChartCopy {
 	c.Entries, c.TimesNs = s.EncodedChart()
 	c.Offsets = s.EncodedList(ledger.OffsetList)
 	c.Refunds = s.EncodedList(ledger.RefundList)
+	c.Payouts = s.EncodedList(ledger.PayoutList)
 	c.Actors = s.Chart().Actors.Encode()
 	return c
 }
@@ -50,6 +51,10 @@ func describeChartRow(e *serverapi.Entry, c ledger.ChartEntry) {
 		e.Text = "set to not refundable"
 	case ledger.ChartAllowRefund:
 		e.Text = "set to refundable"
+	case ledger.ChartPayout:
+		e.Text = "marked as a payout account"
+	case ledger.ChartNoPayout:
+		e.Text = "unmarked as a payout account"
 	}
 }
 

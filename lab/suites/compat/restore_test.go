@@ -10,17 +10,17 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"raftbank/internal/core/ledger"
 	"raftbank/internal/storage/datadir"
 	"raftbank/internal/storage/store"
 )
 
-// replayingRelease is 0.7.0, whose restore replays the history into each server. The tests of this
-// file hold while this version has the same format level. TestScripts compares the answers of restored
-// banks with those that each release has recorded.
+// replayingRelease is 0.7.0, whose restore replays the history into each server. TestScripts compares
+// the answers of restored banks with those that each release has recorded.
 const replayingRelease release = "ffe1d50"
 
 // TestRestoreWritesTheStateOfAReplay restores the same servers with both programs. With --only-server,
-// nothing depends on chance or the clock, so their contents must be equal.
+// nothing depends on chance or the clock, so their contents must be equal but for the format level.
 func TestRestoreWritesTheStateOfAReplay(t *testing.T) {
 	old := replayingRelease.build(t)
 	for archive, c := range map[string]struct{ servers, flags []string }{
@@ -69,12 +69,14 @@ func readStoredState(t *testing.T, path string) storedState {
 	state, err := s.State(id.Shard)
 	require.NoError(t, err)
 	require.NotZero(t, state.RowCount())
+	marks := state.Marks()
+	marks.Level = ledger.LevelSafeguards // each program restores to its own highest level
+	state.SetMarks(marks)
 	return storedState{head: state.Freeze().Head(), rows: state.RawRows(0, int(state.RowCount()))}
 }
 
-// TestRestoredBankRollsBack runs the release's servers on a bank that this version has restored.
-func TestRestoredBankRollsBack(t *testing.T) {
-	old := replayingRelease.build(t)
+// TestRestoredBankReadsItsPackedHistory restores a release's data that fills a history file.
+func TestRestoredBankReadsItsPackedHistory(t *testing.T) {
 	b := newBank(t, current)
 	b.unpack(replayingRelease.file("checkpoint.tar.zst"))
 	b.do(`configure 'bank_accounts = ["@tax", "@escrow"]'`)
@@ -86,8 +88,7 @@ func TestRestoredBankRollsBack(t *testing.T) {
 	b.do("data restored")
 	b.do("packed")
 
-	// The release finds a text id in that file, and does not pay it again.
-	b.programs = old
+	// The bank finds a text id in that file, and does not pay it again.
 	b.do("start")
 	var before, after struct{ Balance string }
 	b.ask(&before, "balance", "12")

@@ -12,22 +12,38 @@ const types = {
   revenue: "Revenue: what you earn", expense: "Expense: what you spend",
 };
 
+// The settings that are either Yes or No. "is" completes the sentence "The account is ...".
+const settings = {
+  refundable: {
+    label: "Refundable",
+    is: "refundable",
+    intro: "The right refund can pay only from refundable accounts. Choose No if money leaves the company through this one. @world, @fx, assets and accounts without a type are never refundable.",
+  },
+  payout: {
+    label: "Payout account",
+    is: "a payout account",
+    intro: "An account with no debits can pay fees out of a sale, but not to a payout account. Choose Yes if this account's money is paid out later, as with a shop's sales account. Refunds are not affected. @world, @fx, assets, and non-revenue accounts that are set to not refundable are always payout accounts.",
+  },
+};
+
 /** @param {api.Chart} chart */
 export const chartCard = ({ accounts }) => card("Company accounts",
   may("accounts") && button("open-company-account", "Open an account", openCompanyAccountDialog, { class: "main" }),
   el("p", "soft lead", "Each takes every currency and has no limit. Its type says where reports show it. Customers' accounts are liabilities."),
-  el("table", {}, columns(["Account"], ["Type"], ["Refundable"], [""]), el("tbody", {}, accounts.map(({ name, type, refundable }) => el("tr", {},
-    el("td", {}, accountLink(name)), el("td", "whole", capital(type)), el("td", {}, refundableCell(name, refundable)),
+  el("table", {}, columns(["Account"], ["Type"], ["Refundable"], ["Payout"], [""]), el("tbody", {}, accounts.map(({ name, type, refundable, payout }) => el("tr", {},
+    el("td", {}, accountLink(name)), el("td", "whole", capital(type)),
+    el("td", {}, settingCell(name, "refundable", refundable)), el("td", {}, settingCell(name, "payout", payout)),
     el("td", "n", may("accounts") && button("set-type", "Set type", () => { openTypeDialog(name, type); }, { "aria-label": `Set type of ${name}` })))))));
 
 /**
  * @param {string} name
- * @param {boolean} refundable
+ * @param {keyof typeof settings} setting
+ * @param {boolean} current
  */
-function refundableCell(name, refundable) {
-  const text = refundable ? "Yes" : "No";
+function settingCell(name, setting, current) {
+  const text = current ? "Yes" : "No";
   if (!may("accounts")) return text;
-  return button("set-refundable", text, () => { openRefundableDialog(name, refundable); }, { "aria-label": `${text}: set whether ${name} is refundable` });
+  return button(`set-${setting}`, text, () => { openSettingDialog(name, setting, current); }, { "aria-label": `${text}: set whether ${name} is ${settings[setting].is}` });
 }
 
 /** @param {string} selected */
@@ -44,14 +60,20 @@ function openCompanyAccountDialog() {
   const name = input("name", { required: true, placeholder: "@vat or @revenue:usage" });
   const type = typeField("");
   const notRefundable = input("not_refundable", { type: "checkbox" });
+  const takesPayouts = input("payout", { type: "checkbox" });
   openDialog({
     title: "Open a company account",
     intro: "Its name begins with @. It cannot be renamed or removed later.",
-    body: [labelled("Name", name), labelled("Type", type), el("label", "check", notRefundable, "Not refundable: the right refund cannot pay from it")],
+    body: [
+      labelled("Name", name), labelled("Type", type),
+      el("label", "check", notRefundable, "Not refundable: the right refund cannot pay from it"),
+      el("label", "check", takesPayouts, "Payout account: an account with no debits cannot pay it as a fee"),
+    ],
     submit: button("confirm-open-company-account", "Open", null),
     async run({ signal }) {
       const refundable = notRefundable.checked ? false : undefined;
-      const opened = await call("POST", "/v1/books/accounts", { body: { name: name.value.trim(), type: chosenType(type), refundable }, signal });
+      const payout = takesPayouts.checked ? true : undefined;
+      const opened = await call("POST", "/v1/books/accounts", { body: { name: name.value.trim(), type: chosenType(type), refundable, payout }, signal });
       return ["Opened ", accountLink(opened.name), "."];
     },
   });
@@ -77,18 +99,20 @@ function openTypeDialog(name, current) {
 
 /**
  * @param {string} name
+ * @param {keyof typeof settings} setting
  * @param {boolean} current
  */
-function openRefundableDialog(name, current) {
-  const choice = select("refundable", { yes: "Yes", no: "No" }, current ? "yes" : "no");
+function openSettingDialog(name, setting, current) {
+  const { label, is, intro } = settings[setting];
+  const choice = select(setting, { yes: "Yes", no: "No" }, current ? "yes" : "no");
   openDialog({
-    title: `Set whether ${name} is refundable`,
-    intro: "The right refund can pay only from refundable accounts. Choose No if money leaves the company through this one. @world, @fx, assets and accounts without a type are never refundable.",
-    body: labelled("Refundable", choice),
-    submit: button("confirm-set-refundable", "Save", null),
+    title: `Set whether ${name} is ${is}`,
+    intro,
+    body: labelled(label, choice),
+    submit: button(`confirm-set-${setting}`, "Save", null),
     async run({ signal }) {
-      const changed = await call("PATCH", "/v1/books/accounts/{name}", { path: { name }, body: { refundable: choice.value === "yes" }, signal });
-      return `${changed.name} is ${changed.refundable ? "refundable" : "not refundable"}.`;
+      const changed = await call("PATCH", "/v1/books/accounts/{name}", { path: { name }, body: { [setting]: choice.value === "yes" }, signal });
+      return `${changed.name} is ${changed[setting] ? is : `not ${is}`}.`;
     },
   });
 }

@@ -827,7 +827,7 @@ class AsyncMethods(ABC):
         return cast(bytes, await self._call("get_books", {"format": format, "time_zone": time_zone}))
 
     async def open_company_account(
-        self, *, name: str, type: t.CompanyAccountType, refundable: bool | None = None
+        self, *, name: str, type: t.CompanyAccountType, payout: bool | None = None, refundable: bool | None = None
     ) -> t.CompanyAccount:
         """Open a company account (POST /v1/books/accounts).
 
@@ -838,28 +838,42 @@ class AsyncMethods(ABC):
         Args:
             name: It begins with @ and a letter, and can have segments, as in @revenue:usage.
             type: Where reports show the account.
+            payout: True marks it as a payout account, which an account whose debits are blocked
+                cannot pay as a fee, also if it exists already. Opening an account again never
+                undoes that: with false, the response is then 409.
             refundable: False keeps the right refund from paying from the account, also if it exists
                 already. Opening an account again never undoes that: with true, the response is then
                 409.
         """
         return cast(
             t.CompanyAccount,
-            await self._call("open_company_account", {"name": name, "type": type, "refundable": refundable}),
+            await self._call(
+                "open_company_account", {"name": name, "type": type, "payout": payout, "refundable": refundable}
+            ),
         )
 
     async def change_company_account(
-        self, name: str, *, refundable: bool | None = None, type: t.CompanyAccountType | None = None
+        self,
+        name: str,
+        *,
+        payout: bool | None = None,
+        refundable: bool | None = None,
+        type: t.CompanyAccountType | None = None,
     ) -> t.CompanyAccount:
         """Change a company account (PATCH /v1/books/accounts/{name}).
 
-        Send type, refundable or both. The type says where reports show the account. Closed periods
-        keep the type that it had at their close. Reports and journals that end later use the new
-        type for all earlier payments too, which can change the retained earnings that they bring
-        forward. No balance changes. Every cluster must be available. After an error, repeat the
-        request to complete the change.
+        Send at least one of type, refundable and payout. The type says where reports show the
+        account. Closed periods keep the type that it had at their close. Reports and journals that
+        end later use the new type for all earlier payments too, which can change the retained
+        earnings that they bring forward. No balance changes. Every cluster must be available. After
+        an error, repeat the request to complete the change.
 
         Args:
             name: The company account's name.
+            payout: True marks it as a payout account, which an account whose debits are blocked
+                cannot pay as a fee. Refunds are not affected. False undoes that, and is invalid for
+                @world, @fx, an asset account, or a non-revenue account that is set to not
+                refundable.
             refundable: False keeps the right refund from paying from the account, also after a
                 change of its type. True undoes that, and is invalid for @world, @fx, an asset
                 account or an account without a type.
@@ -867,7 +881,9 @@ class AsyncMethods(ABC):
         """
         return cast(
             t.CompanyAccount,
-            await self._call("change_company_account", {"name": name, "refundable": refundable, "type": type}),
+            await self._call(
+                "change_company_account", {"name": name, "payout": payout, "refundable": refundable, "type": type}
+            ),
         )
 
     async def get_balance_sheet(

@@ -899,6 +899,10 @@ class ChangeAccountRequest(TypedDict):
 class ChangeCompanyAccountRequest(TypedDict):
     """The new settings of a company account. At least one is required."""
 
+    # True marks it as a payout account, which an account whose debits are blocked cannot pay as
+    # a fee. Refunds are not affected. False undoes that, and is invalid for @world, @fx, an
+    # asset account, or a non-revenue account that is set to not refundable.
+    payout: NotRequired[bool]
     # False keeps the right refund from paying from the account, also after a change of its
     # type. True undoes that, and is invalid for @world, @fx, an asset account or an account
     # without a type.
@@ -912,6 +916,10 @@ class OpenCompanyAccountRequest(TypedDict):
 
     # It begins with @ and a letter, and can have segments, as in @revenue:usage.
     name: str
+    # True marks it as a payout account, which an account whose debits are blocked cannot pay as
+    # a fee, also if it exists already. Opening an account again never undoes that: with false,
+    # the response is then 409.
+    payout: NotRequired[bool]
     # False keeps the right refund from paying from the account, also if it exists already.
     # Opening an account again never undoes that: with true, the response is then 409.
     refundable: NotRequired[bool]
@@ -1061,6 +1069,9 @@ class CompanyAccount(TypedDict):
     name: str
     # Who opened the account.
     opened_by: NotRequired[Actor]
+    # True if money leaves the company through this account, so that an account whose debits are
+    # blocked cannot pay it as a fee.
+    payout: bool
     # True if a token with the right refund may refund what this account has received.
     refundable: bool
     # Where reports show an account. Known values (AccountType): asset, liability, equity,

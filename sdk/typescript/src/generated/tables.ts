@@ -85,7 +85,7 @@ export const shapes: Record<string, Shape> = {
   ClusterList: {"required":["placement_version","clusters"],"fields":{"clusters":"ClusterCapacity","forecast":"Forecast"}},
   ClusterPastAudit: {"required":["shard","cluster","totals"],"fields":{"totals":"PastTotal"}},
   ClusterStatus: {"required":["shard","cluster","first_account","last_account","leader","servers"],"fields":{"servers":"ServerStatus"}},
-  CompanyAccount: {"required":["account","name","type","refundable"],"fields":{"opened_by":"Actor"}},
+  CompanyAccount: {"required":["account","name","type","refundable","payout"],"fields":{"opened_by":"Actor"}},
   Currency: {"required":["currency","decimal_places","withdrawn"],"fields":{}},
   CurrencyTotal: {"required":["customers","bank"],"fields":{"bank":[],"customers":[],"in":[],"out":[]}},
   DatedBalance: {"required":["account","effective_date","time_zone","known_at","closed"],"fields":{"balance":[],"balances":[]}},

@@ -491,6 +491,8 @@ interface components {
         };
         /** @description The new settings of a company account. At least one is required. */
         ChangeCompanyAccountRequest: {
+            /** @description True marks it as a payout account, which an account whose debits are blocked cannot pay as a fee. Refunds are not affected. False undoes that, and is invalid for @world, @fx, an asset account, or a non-revenue account that is set to not refundable. */
+            payout?: boolean;
             /** @description False keeps the right refund from paying from the account, also after a change of its type. True undoes that, and is invalid for @world, @fx, an asset account or an account without a type. */
             refundable?: boolean;
             /** @description Where reports show the account. */
@@ -776,6 +778,8 @@ interface components {
             name: string;
             /** @description Who opened the account. */
             opened_by?: components["schemas"]["Actor"];
+            /** @description True if money leaves the company through this account, so that an account whose debits are blocked cannot pay it as a fee. */
+            payout: boolean;
             /** @description True if a token with the right refund may refund what this account has received. */
             refundable: boolean;
             /** @description Where reports show an account. Known values (AccountType): asset, liability, equity, revenue, expense, unclassified. Later versions may add values. */
@@ -1298,6 +1302,8 @@ interface components {
              * @example @vat
              */
             name: string;
+            /** @description True marks it as a payout account, which an account whose debits are blocked cannot pay as a fee, also if it exists already. Opening an account again never undoes that: with false, the response is then 409. */
+            payout?: boolean;
             /** @description False keeps the right refund from paying from the account, also if it exists already. Opening an account again never undoes that: with true, the response is then 409. */
             refundable?: boolean;
             /** @description Where reports show the account. */
@@ -2632,12 +2638,16 @@ interface components {
              * @example @vat
              */
             name: string;
+            /** @description True marks it as a payout account, which an account whose debits are blocked cannot pay as a fee, also if it exists already. Opening an account again never undoes that: with false, the response is then 409. */
+            payout?: boolean;
             /** @description False keeps the right refund from paying from the account, also if it exists already. Opening an account again never undoes that: with true, the response is then 409. */
             refundable?: boolean;
             /** @description Where reports show the account. */
             type: components["schemas"]["CompanyAccountType"];
         };
         ChangeCompanyAccountParams: {
+            /** @description True marks it as a payout account, which an account whose debits are blocked cannot pay as a fee. Refunds are not affected. False undoes that, and is invalid for @world, @fx, an asset account, or a non-revenue account that is set to not refundable. */
+            payout?: boolean;
             /** @description False keeps the right refund from paying from the account, also after a change of its type. True undoes that, and is invalid for @world, @fx, an asset account or an account without a type. */
             refundable?: boolean;
             /** @description Where reports show the account. */
