@@ -22,11 +22,12 @@ type release struct {
 	program func() (string, error) // builds it once for all tests
 }
 
-// The last releases of format levels 3, 4 and 5.
+// The last releases of format levels 3 to 6.
 const (
 	beforeLevel4 = "4514a13"
 	beforeLevel5 = "27d0dd9"
 	beforeLevel6 = "97e20a1"
+	beforeLevel7 = "ffe1d50"
 )
 
 var (
@@ -37,8 +38,8 @@ var (
 	acrossLevels []release
 	// lastOfLevel4 is beforeLevel5, or else the program given with -before.
 	lastOfLevel4 release
-	// lastOfLevel5 is the same for beforeLevel6.
-	lastOfLevel5 release
+	// lastOfLevel5 and lastOfLevel6 are the same for beforeLevel6 and beforeLevel7.
+	lastOfLevel5, lastOfLevel6 release
 )
 
 func TestMain(m *testing.M) {
@@ -59,6 +60,7 @@ func TestMain(m *testing.M) {
 	acrossLevels = releases
 	lastOfLevel4 = releaseNamed(beforeLevel5)
 	lastOfLevel5 = releaseNamed(beforeLevel6)
+	lastOfLevel6 = releaseNamed(beforeLevel7)
 	if testing.Short() {
 		acrossLevels = []release{releaseNamed(beforeLevel4), lastOfLevel4, releases[len(releases)-1]}
 		releases = releases[len(releases)-1:]
@@ -69,6 +71,7 @@ func TestMain(m *testing.M) {
 		acrossLevels = releases
 		lastOfLevel4 = releases[0]
 		lastOfLevel5 = releases[0]
+		lastOfLevel6 = releases[0]
 	}
 	m.Run()
 }

@@ -5,7 +5,8 @@
 // 0.1.0. TestUpgrade upgrades a bank of nine server processes under load, server by server.
 // TestCompanyPartsOfAReleaseAreReversed shows a release's client the refunds that it cannot route.
 // TestControlsWaitForTheUpgrade sends what format level 5 decides differently, before and after.
-// TestSafeguardsWaitForTheUpgrade does the same for the payouts and expired holds of level 6.
+// TestSafeguardsWaitForTheUpgrade does the same for the payouts and expired holds of level 6, and
+// TestBlocksWaitForTheUpgrade for the blocked accounts of level 7.
 // TestRefundsUnderKill refunds payments of both versions twice at once while processes are killed.
 // TestOldClientKeepsCommitTimes also reports on the release's history, and lets the release use a bank
 // with company accounts and effective dates.

@@ -19,7 +19,7 @@ const blockTransfers = 135_000
 
 // TestStoredSumsAcrossARollback compares reports with those of 0.7.0, which stores no sums.
 func TestStoredSumsAcrossARollback(t *testing.T) {
-	fromReleases(t, releases[len(releases)-1:], func(t *testing.T, u *upgrade) {
+	fromReleases(t, []release{lastOfLevel6}, func(t *testing.T, u *upgrade) {
 		// This version stores the sums of a block.
 		u.restartAll(u.new)
 		u.fillBlock()
