@@ -108,6 +108,12 @@ def settle_all(bank: Bank) -> bool:
         name = account["name"]
         if not name.startswith(PREFIX) or account["type"] != "liability":
             continue
+        if not account.get("payout"):
+            print(
+                f"warning: a shop with no_debits can pass its sales on to {name}, which is not a payout account. "
+                f'To stop that, run: raftbank account set "{name}" --payout true',
+                file=sys.stderr,
+            )
         for currency in bank.get_account(name).get("balances", {}):
             try:
                 if paid := Settlement(bank, name, account["account"], currency).run():

@@ -66,7 +66,7 @@ class SettlementTest(unittest.TestCase):
         self.refundable = []
         self.in_flight = []  # requests of crashed runs, which arrive later
         for shop in SHOPS:
-            self.bank.open_company_account(name=f"@sales:{shop}", type="liability")
+            self.bank.open_company_account(name=f"@sales:{shop}", type="liability", payout=True)
         for owner, currency in itertools.product(SHOPS + CUSTOMERS, CURRENCIES):
             self.bank.open_account(f"{owner}:{currency}", currency=currency.upper(), credit_line=10**9)
 
@@ -114,6 +114,14 @@ class SettlementTest(unittest.TestCase):
             self.assertFalse(settle.settle_all(self.bank))
         self.assertIn("@sales:bakery is not settled in EUR", errors.getvalue())
         self.set_state("open")
+
+    def unmarked_account(self):
+        self.bank.change_company_account("@sales:bakery", payout=False)
+        with contextlib.redirect_stderr(io.StringIO()) as errors:
+            self.ordinary_day()
+        self.assertIn('account set "@sales:bakery" --payout true', errors.getvalue())
+        self.assertNotIn("@sales:florist", errors.getvalue())
+        self.bank.change_company_account("@sales:bakery", payout=True)
 
     def set_state(self, state):
         self.bank.change_account("bakery:eur", version=self.bank.get_account("bakery:eur")["version"], state=state)
@@ -177,6 +185,7 @@ class SettlementTest(unittest.TestCase):
         kinds = [self.ordinary_day, self.missed_day, self.backdated_sale, self.more_refunds_than_sales]
         kinds += [self.refused_settlement, self.crash_after_paying, self.crash_while_paying, self.late_arrivals]
         days = [*kinds, self.overlapping_runs, self.stale_balance, self.slow_clock] * 2 + [self.split]
+        days.append(self.unmarked_account)
         self.random.shuffle(days)
         clusters = len(self.bank.get_status()["shards"])
         for day in [*days, self.late_arrivals]:
