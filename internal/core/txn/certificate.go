@@ -95,7 +95,8 @@ var (
 	ErrForged      = errors.New("certificate: MAC does not match")
 )
 
-// blockContext separates these MACs from any other use of the key.
+// blockContext separates these MACs from any other use of the key. It is not an import path, and must
+// never change: servers of different releases verify each other's certificates.
 const blockContext = "raftbank/2 block"
 
 // Sign is SignAt for a shard that has the founding table.

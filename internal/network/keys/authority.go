@@ -59,6 +59,7 @@ func New(ring *txn.KeyRing) *Authority {
 	a := &Authority{Verifier: Verifier{Bank: ring.Bank}}
 	for i := range ring.Keys {
 		secret := &ring.Keys[i].Secret
+		// The string is not an import path, and must never change: all tokens would become invalid.
 		d := derived{tokens: ed25519.NewKeyFromSeed(derive(secret, &ring.Bank, "raftbank/1 tokens"))}
 		k := txn.PublicKey{ID: ring.Keys[i].ID, Tokens: [32]byte(d.tokens.Public().(ed25519.PublicKey))}
 		d.certificate, k.Servers = certify(serverKey(secret, &ring.Bank))
@@ -79,6 +80,7 @@ func derive(secret *[32]byte, bank *txn.BankID, use string) []byte {
 // serverKey derives the TLS key from a secret. About one derivation in 4 billion is not a valid
 // P-256 private key, and is repeated with a longer info string.
 func serverKey(secret *[32]byte, bank *txn.BankID) *ecdsa.PrivateKey {
+	// The string is not an import path, and must never change: clients have pinned this key.
 	for use := "raftbank/1 servers"; ; use += "+" {
 		if k, err := ecdsa.ParseRawPrivateKey(elliptic.P256(), derive(secret, bank, use)); err == nil {
 			return k

@@ -36,6 +36,8 @@ type checkpoint struct {
 	terms unique.Handle[string]
 }
 
+// origin names a shard's log in its signed checkpoints. The string is not an import path, and must
+// never change: the checkpoints that auditors keep would no longer verify.
 func origin(bank string, shard int) string { return fmt.Sprintf("raftbank/%s/C%d", bank, shard) }
 
 func (c *checkpoint) text() string {
