@@ -34,8 +34,13 @@ func (t *tableArgs) checkStrict(a *App, s *payfile.Summary) error {
 			values[c.Letter] = append(values[c.Letter], human.Quote(value))
 		}
 	}
-	var choices []string
+	var choices, advice []string
 	for _, c := range s.Unnamed {
+		if c.Units != nil {
+			quoted := payfile.UnitChoices{Minor: cmdline.Word(c.Units.Minor), Whole: cmdline.Word(c.Units.Whole)}
+			advice = append(advice, fmt.Sprintf("state the unit of %s: %s", columnName(c.Column), quoted.Advice()))
+			continue
+		}
 		if c.Choice == "" {
 			return exit.Usagef("%s: %s gives amounts in cents or minor units, which --strict does not accept there; nothing was sent", t.File, columnName(c.Column)).
 				Hint("write full amounts or move the unit to their header, and delete that column")
@@ -45,8 +50,11 @@ func (t *tableArgs) checkStrict(a *App, s *payfile.Summary) error {
 			a.tellf("%s: %s has %s", t.File, columnName(c.Column), strings.Join(found, ", "))
 		}
 	}
-	return exit.Usagef("%s has %s that --strict needs you to name; nothing was sent", t.File, human.Plural(len(choices), "column")).
-		Hint("an ignored column stops no line, whatever it says, also in later files. Check that this is right, and add it to the command: %s", columnsFlags(choices))
+	if choices != nil {
+		advice = append(advice, "an ignored column stops no line, whatever it says, also in later files. Check that this is right, and add it to the command: "+columnsFlags(choices))
+	}
+	return exit.Usagef("%s has %s that --strict needs you to name; nothing was sent", t.File, human.Plural(len(s.Unnamed), "column")).
+		Hint("%s", strings.Join(advice, ". As for the rest, "))
 }
 
 // columnsFlags returns entries of --columns as a user types them. It repeats the flag for a wide table,

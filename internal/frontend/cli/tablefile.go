@@ -179,6 +179,7 @@ func (a *App) explainTable(t *tableArgs, s *payfile.Summary, thing string) (v re
 	warnings.add(report.WarnLongNotes, s.NoteWarning)
 	warnings.add(report.WarnIDs, s.IDWarning)
 	warnings.add(report.WarnExpiry, s.ExpiryWarning)
+	warnings.add(report.WarnMarked, s.MarkWarning)
 	warnings.add(report.WarnHeader, s.Guess)
 	warnings.add(report.WarnHeader, s.UnitWarning)
 	v.Warning = s.Guess

@@ -14,6 +14,11 @@
 //   - Payment.Place counts as raftbank 0.2.0 did for every file that it accepted, because transfer
 //     ids are derived from it.
 //
+// The guessing of headers is frozen. Any new word can refuse a file that an earlier release paid
+// correctly, or read it differently, so add no word or rule that chooses a column, applies a unit
+// or refuses a file. A newly found case gets a warning that names the --columns to pass. Do not put
+// it in Summary.Guess, which makes the command ask a question on a terminal.
+//
 // Read table.go first. It takes rows from text.go or workbook.go. top.go finds the header, and
 // sample.go looks at the form of the cells below it. roles.go works out from both what the columns
 // mean, with the vocabulary in words.go. row.go checks the shape of each row, and doubts.go, numbers.go,

@@ -92,7 +92,7 @@ func (c column) looksPayable() bool { return !c.detail && c.heading.looksPayable
 func (l *layout) offer(r role, columns []int) string {
 	var first, last []string
 	for _, i := range columns {
-		text := fmt.Sprintf("--columns %s=%s for %s", roleKeys[r], columnLetter(i), quote(cmp.Or(l.columns[i].text, l.columns[i].first)))
+		text := fmt.Sprintf("%s for %s", l.flagFor(r, i), quote(cmp.Or(l.columns[i].text, l.columns[i].first)))
 		if l.columns[i].isNet() {
 			last = append(last, text)
 		} else {
@@ -131,8 +131,8 @@ func (l *layout) checkVAT() error {
 		others := slices.DeleteFunc(payable, func(i int) bool { return slices.Contains(gross, i) })
 		return fmt.Errorf("the file has amounts with and without VAT: say which to pay, with %s", l.offer(roleAmount, append(gross, others...)))
 	case hasVAT && len(net) > 0 && len(payable) == len(net) && len(l.columns) > 3:
-		return fmt.Errorf("%s does not include VAT: add a column with the gross amount and choose it with --columns, or pay without VAT with --columns amount=%s",
-			l.label(net[0]), columnLetter(net[0]))
+		return fmt.Errorf("%s does not include VAT: add a column with the gross amount and choose it with --columns, or pay without VAT with %s",
+			l.label(net[0]), l.flagFor(roleAmount, net[0]))
 	}
 	return nil
 }
@@ -180,8 +180,8 @@ func (l *layout) checkBalanceSign() error {
 	}
 	i := l.index[roleBalance]
 	return fmt.Errorf("%s may hold debts, but a positive balance is money that the account can spend: "+
-		"put all balances in one column named balance, and write debts with a minus. If this column already has those signs, pass --columns balance=%s",
-		l.label(i), columnLetter(i))
+		"put all balances in one column named balance, and write debts with a minus. If this column already has those signs, pass %s",
+		l.label(i), l.flagFor(roleBalance, i))
 }
 
 var signValues = setOf("s h d c dr cr db dbit crdt debit credit debet soll haben af bij dare avere debe haber wn ma + - belastung gutschrift")

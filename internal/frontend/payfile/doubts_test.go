@@ -15,7 +15,7 @@ func TestAmbiguousFilesAreRefused(t *testing.T) {
 		{"from;to;Staff no;Gross\na:x;b:x;881;7,50", `--columns amount=D for "Gross"`},
 		{"from;to;Invoice\na:x;b:x;881", "seems to be something else"},
 		{"from;to;Net;VAT;Gross\na:x;b:x;10;2;12", `with --columns amount=E for "Gross", or --columns amount=C for "Net"`},
-		{"from;to;Montant HT;Montant TTC\na:x;b:x;10;12", `with --columns amount=D for "Montant TTC", or`},
+		{"from;to;Montant HT;Montant TTC\na:x;b:x;10;12", `with --columns amount_whole=D (or amount_minor=D if 250 means 2.50) for "Montant TTC", or`},
 		{"from;to;Amount;VAT;Total\na:x;b:x;10;2;12", `with --columns amount=E for "Total", or`},
 		{"from;to;Netto;MwSt\na:x;b:x;10;2", "does not include VAT"},
 		{"from;to;Netto;Auszahlung\na:x;b:x;10;8", `could be the amount too: choose one with --columns amount=D`},

@@ -175,7 +175,7 @@ func (t *table) newLayout(header []cell, width int, sample [][]cell) (*layout, e
 			return nil, fmt.Errorf("%s holds scaled amounts, such as thousands: write the full amounts, and rename the column", l.label(i))
 		}
 	}
-	return l, l.checkSubunits()
+	return l, t.checkSubunits(l)
 }
 
 // applyChoices applies --columns, and returns the roles that it settles.
@@ -292,7 +292,7 @@ func parseChoices(k *kind, entries []string) (choices []choice, err error) {
 
 // describe fills in what the summary says about the columns.
 func (l *layout) describe(k *kind, choices []choice, s *Summary) {
-	var guessed, readings, fix, doubts []string
+	var guessed, readings, fix, units, doubts []string
 	for _, r := range append(slices.Clone(k.roles), roleRetryID) {
 		i := l.index[r]
 		if i < 0 || l.header == nil && !l.columns[i].chosen && !l.columns[i].used {
@@ -310,7 +310,12 @@ func (l *layout) describe(k *kind, choices []choice, s *Summary) {
 		if l.columns[i].guess {
 			guessed, readings = append(guessed, r.String()), append(readings, l.label(i)+" is read as the "+r.String())
 		}
-		if l.columns[i].guess || slices.Contains(k.roles[:3], r) {
+		switch {
+		case l.columns[i].stated: // the advice must not drop the unit that the user has given
+			fix = append(fix, l.statedChoice(i))
+		case l.columns[i].guess && r.isMoney() && l.columns[i].mayCountSubunits():
+			units = append(units, " "+l.flagFor(r, i))
+		case l.columns[i].guess || slices.Contains(k.roles[:3], r):
 			fix = append(fix, roleKeys[r]+"="+c.Letter)
 		}
 	}
@@ -340,7 +345,7 @@ func (l *layout) describe(k *kind, choices []choice, s *Summary) {
 		doubts = append(doubts, fmt.Sprintf("%v. As the file is read now, %s", l.doubt, reading))
 	case guessed != nil:
 		doubts = append(doubts, fmt.Sprintf("the header does not clearly name the %s, so %s. To confirm or change this, pass --columns %s",
-			strings.Join(guessed, " or the "), reading, strings.Join(fix, ",")))
+			strings.Join(guessed, " or the "), reading, strings.Join(fix, ",")+strings.Join(units, "")))
 	}
 	s.Guess = strings.Join(doubts, "; ")
 	s.OnlyLimitGuessed = s.Guess != "" && s.Guess == l.limitDoubt()

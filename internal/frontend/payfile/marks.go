@@ -39,10 +39,15 @@ var (
 	enabledWords  = setOf("enabled activated usable redeemable spendable aktiviert freigeschaltet habilitado habilitada abilitato ingeschakeld")
 	disabledWords = setOf("disabled deactivated inactive suspended locked deaktiviert inaktiv desactive inactif deshabilitado inactivo disabilitato")
 	accountNouns  = setOf("account card gift giftcard wallet voucher")
+	// weakFlags need not speak against a payment: a payroll is locked once it is final, and a bonus
+	// may not be redeemable for cash.
+	weakFlags = setOf("locked redeemable spendable")
 	// flagFillers are dropped from the header of a flag: "already paid", "bezahlt am", "paid (y/n)".
 	flagFillers = setOf("is ist already bereits deja ya gia on am le el il op em date flag y j n yes no ja nein oui non")
 	yesValues   = setOf("yes y x true 1 ja j wahr oui vrai si sim verdadero vero waar tak prawda ano ✓ ✔")
 	noValue     = regexp.MustCompile(`^(no?|n/a|false|nein|falsch|non|faux|nao|falso|nee|onwaar|nie|falsz|ne|nej|[-–]|\W*0([.,]0+)?\W*)?$`)
+	// neverValues say under a header such as "Deactivated on" that this has not happened.
+	neverValues = setOf(`null \n none never`)
 	// statusHeader matches statuses that are not known from the vocabulary, but are about the payment.
 	statusHeader = regexp.MustCompile(`^((be)?zahl|betaal|approval|freigabe)|platnosci`)
 	// regionHeader matches the words for a status that also mean a part of a country.
@@ -56,6 +61,7 @@ const (
 	unclear verdict = iota
 	proceed
 	stop
+	warn // the line counts, with a warning
 )
 
 // marks says whether a column's header names a status or a yes/no flag, and tracks the values that
@@ -63,6 +69,8 @@ const (
 type marks struct {
 	flag       verdict // what "yes" in this column means for its line
 	onlyFlag   bool    // the header has no other meaning, so any value but "no" counts as "yes"
+	weak       bool    // the header is one of weakFlags, in a payment file
+	disabling  bool    // the header ends in one of disabledWords
 	status     bool    // it is the status of the payment, as opposed to a marital status
 	maybePlace bool    // the header could also be part of an address
 	closing    bool    // a date in it ends the account
@@ -100,12 +108,14 @@ func (t *table) marksOf(h heading) (m marks) {
 		m.flag = proceed
 	case disabledWords[last] && (len(words) == 1 || accountNouns[words[0]]):
 		m.flag = stop
+		m.disabling = true
 	case t.kind == accountKind && !strings.Contains(last, "sperr"):
 	case stopWord.MatchString(last), h.words == "payment block", h.words == "do not pay":
 		m.flag = stop
 	case goWord.MatchString(last) && len(words) == 1:
 		m.flag = proceed
 	}
+	m.weak = t.kind == paymentKind && len(words) == 1 && weakFlags[last]
 	m.onlyFlag = len(words) == 1 && last != "payee" && last != "pago" // also "payée" and "payment"
 	return m
 }
@@ -144,8 +154,13 @@ func (t *table) judge(c *column, value string) verdict {
 		return stop
 	case t.kind == paymentKind && c.has(stateWord):
 		return statusOf(value)
+	case m.disabling && (neverValues[value] || dateLike.MatchString(value) && neverDate.MatchString(value)):
+		return proceed
 	case m.flag == stop && !noValue.MatchString(value) && statusOf(value) != proceed && (m.onlyFlag || yesValues[value]),
 		m.flag == proceed && value != "" && (noValue.MatchString(value) || statusOf(value) == stop):
+		if m.weak && statusOf(value) != stop {
+			return warn
+		}
 		return stop
 	case m.flag == proceed && yesValues[value]:
 		return proceed
@@ -166,6 +181,8 @@ func (t *table) checkMark(line, i int, cells []cell) error {
 	switch text := cmp.Or(c.shown, c.text); {
 	case m.lastVerdict == stop, t.saysEnded(i, cells):
 		return fmt.Errorf("the line is marked %s: %s", quote(text), t.markFix(i))
+	case m.lastVerdict == warn:
+		t.warnOfMark(i, Problem{line, text})
 	case m.lastVerdict == proceed:
 		m.proceeds = true
 	case m.unclear.Line == 0 && (m.status && value != "" || m.flag == proceed && value == ""):
@@ -174,11 +191,24 @@ func (t *table) checkMark(line, i int, cells []cell) error {
 	return nil
 }
 
+// warnOfMark sets Summary.MarkWarning for the first line that a weak flag in column i puts in doubt.
+func (t *table) warnOfMark(i int, value Problem) {
+	if t.summary.MarkWarning == "" {
+		t.summary.MarkWarning = fmt.Sprintf("%s has %s in line %d, but such lines are paid like the others. Delete them, or confirm them with --columns ignore=%s",
+			t.layout.label(i), quote(value.Text), value.Line, columnLetter(i))
+	}
+}
+
 // checkMixedMarks reports a status or an approval that differs between lines, unless all of them are
 // known to be payable.
 func (t *table) checkMixedMarks() {
 	for i, c := range t.layout.columns {
-		if m := c.marks; m.unclear.Line > 0 && (m.proceeds || m.differ && m.status && !m.maybePlace) {
+		m := c.marks
+		mixed := m.unclear.Line > 0 && (m.proceeds || m.differ && m.status && !m.maybePlace)
+		switch {
+		case mixed && m.weak:
+			t.warnOfMark(i, m.unclear)
+		case mixed:
 			t.summary.Problems.Add(m.unclear.Line, fmt.Sprintf("%s: the lines differ in this column, and it is unclear whether a line with %s counts: %s",
 				t.layout.label(i), quote(m.unclear.Text), t.markFix(i)))
 		}

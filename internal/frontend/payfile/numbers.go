@@ -74,14 +74,14 @@ func (t *table) checkNumber(i int, cells []cell) error {
 	if c.meaning == 0 || !isNumber(at(cells, i).text) && !(c.has(balanceWord) && c.form.isNumber()) {
 		return nil
 	}
-	const fix = "put what is due in a column named amount, or pay the file as it is with --columns amount="
+	const fix = "put what is due in a column named amount, or pay the file as it is with "
 	switch value, due := t.options.magnitude(at(cells, i)), t.options.magnitude(at(cells, money)); {
 	case c.meaning == unpaidPart && value < due && at(cells, i).text != "1": // a 1 is taken for a yes/no flag
 		return fmt.Errorf("this is less than %s, and could be what is left to pay: choose with %s", l.label(money), l.offer(roleAmount, []int{i, money}))
 	case c.meaning == deposit && value > 0 && value <= due:
-		return fmt.Errorf("this part of %s may have been paid already: %s", l.label(money), fix+columnLetter(money))
+		return fmt.Errorf("this part of %s may have been paid already: %s", l.label(money), fix+l.flagFor(roleAmount, money))
 	case c.meaning == quantity && value != 0 && value != 1:
-		return fmt.Errorf("this could be a quantity, and %s the price of one unit: %s", l.label(money), fix+columnLetter(money))
+		return fmt.Errorf("this could be a quantity, and %s the price of one unit: %s", l.label(money), fix+l.flagFor(roleAmount, money))
 	}
 	return nil
 }

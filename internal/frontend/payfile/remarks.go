@@ -15,6 +15,7 @@ import (
 type remarks struct {
 	title        unit     // the currencies of titles and of the sheet's name
 	scale        *Problem // set if a title, the sheet's name, a footer or a total mentions cents or thousands
+	scaleInName  *Problem // like scale, for a subunit that may begin a name: "Wages in Lipa City"
 	comment      unit     // the currencies of the last comment that has any; they apply below it
 	commentUsed  bool
 	commentScale *Problem
@@ -56,14 +57,23 @@ func (s spans) apply(line int, a Amount) Amount {
 }
 
 // mentions returns the currencies that a text mentions, and a problem if it mentions cents or thousands.
+// A subunit that may begin a name goes to t.remarks.scaleInName instead.
 func (t *table) mentions(line int, what, text string) (all unit, scale *Problem) {
-	for _, word := range wordOrSign.FindAllString(text, -1) {
+	problem := func(word string) *Problem {
+		return &Problem{line, fmt.Sprintf("the %s mentions %s, but the header of the amounts does not: "+
+			"put the unit in that header, as in %s_cents, or write full amounts and remove it from the %[1]s", what, quote(word), roleKeys[t.kind.money])}
+	}
+	words := wordOrSign.FindAllString(text, -1)
+	for i, word := range words {
 		u, _ := t.options.unitOf(word, false)
-		subunit := subunitWords[fold(word)] && strings.Contains(fold(text), "in "+fold(word)) // Penny is also a name
-		if u.isScaled() || subunit || len(word) > 3 && vocabulary[fold(word)] == multiplierWord {
-			scale = &Problem{line, fmt.Sprintf("the %s mentions %s, but the header of the amounts does not: "+
-				"put the unit in that header, as in %s_cents, or write full amounts and remove it from the %[1]s", what, quote(word), roleKeys[t.kind.money])}
-		} else if !strings.Contains(text, ":"+word) {
+		subunit := subunitWords[fold(word)] && strings.Contains(fold(text), "in "+fold(word))
+		switch {
+		case subunit && nameWords[fold(word)] && (i == 0 || fold(words[i-1]) != "in"): // "Berlin Penny"
+		case subunit && t.options.isInName(words, i) && !aboutAmounts.MatchString(fold(text)):
+			t.remarks.scaleInName = problem(word)
+		case u.isScaled() || subunit || len(word) > 3 && vocabulary[fold(word)] == multiplierWord:
+			scale = problem(word)
+		case !strings.Contains(text, ":"+word):
 			all = all.and(u)
 		}
 	}
@@ -215,9 +225,22 @@ func (t *table) finishRemarks() {
 	if m.scale == nil && (t.hasUnits || !t.options.Unitless) {
 		m.scale = m.commentScale
 	}
+	if m.scale == nil && !t.showsWholeUnits() {
+		m.scale = m.scaleInName
+	}
 	if m.scale != nil && t.totals.unscaled {
 		t.summary.Problems.Add(m.scale.Line, m.scale.Text)
 	}
+}
+
+// showsWholeUnits reports whether the user or decimal places say that amounts without a scale are
+// in whole units.
+func (t *table) showsWholeUnits() bool {
+	if t.layout == nil {
+		return false
+	}
+	c := t.layout.column(t.kind.money)
+	return c.stated || c.decimals
 }
 
 // centralEuropean matches what Polish and Czech words become when Windows-1250 is read as Windows-1252.

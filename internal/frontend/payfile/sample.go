@@ -72,6 +72,8 @@ type content struct {
 	signs    bool   // all values are marks such as Dr and Cr
 	sparse   bool   // some rows are empty or zero
 	signed   bool   // a good part of the rows are negative
+	decimals bool   // some number has decimal places, as 3.00 does
+	fraction bool   // some number is not whole
 }
 
 func contentOf(sample [][]cell, i int) content {
@@ -87,8 +89,13 @@ func contentOf(sample [][]cell, i int) content {
 		c.constant = c.constant && value.text == at(sample[0], i).text
 		c.signs = c.signs && (value.text == "" || signValues[value.word()])
 		c.sparse = c.sparse || !strings.ContainsAny(value.text, "123456789")
-		if a, _ := (&Options{}).amountOf(value); a.Negative() {
+		a, _ := (&Options{}).amountOf(value)
+		if a.Negative() {
 			negative++
+		}
+		if _, places, found := strings.Cut(a.Number, "."); found && !a.Unsure {
+			c.decimals = true
+			c.fraction = c.fraction || strings.Trim(places, "0") != ""
 		}
 	}
 	c.signed = negative > len(sample)/4

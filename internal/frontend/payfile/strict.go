@@ -24,6 +24,8 @@ type Unnamed struct {
 	// it seems to hold the payments' ids. It is "" for a column of scales beside the currency, since
 	// ignoring that would change the amounts.
 	Choice string
+	// Units is set instead of Choice for a column of money whose unit is in doubt.
+	Units *UnitChoices
 }
 
 // key returns a header in the spelling of raftbank's own: "Credit line" is credit_line.
@@ -69,7 +71,10 @@ func (t *table) unnamedColumns() (all []Unnamed) {
 		if r != roleNone {
 			u.Role = r.String()
 		}
-		if r != roleNone || !c.cellUnit.isScaled() || c.cellUnit.scale == l.column(t.kind.money).unit.scale {
+		switch {
+		case r.isMoney() && c.mayCountSubunits():
+			u.Units = new(unitChoices(r, l.choiceName(i)))
+		case r != roleNone || !c.cellUnit.isScaled() || c.cellUnit.scale == l.column(t.kind.money).unit.scale:
 			u.Choice = roleKeys[r] + "=" + l.choiceName(i)
 		}
 		all = append(all, u)

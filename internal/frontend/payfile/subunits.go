@@ -18,6 +18,10 @@ var (
 		"butut bututs toea seniti jiao mills gwei lamport lamports satoshis msat msats millisats stroops lovelace subunit")
 	// shortSubunits are also ordinary words, so they count only at the end of a header.
 	shortSubunits = setOf("sen fen wei xu para sat drops filler 分")
+	// nameWords are the subunits that are more common in names, such as Penny Market and Li Wei.
+	nameWords = setOf("penny agora luma lipa lovelace lamport jiao wei xu para drops filler")
+	// baseUnits matches the words of a header that describes a subunit without naming it.
+	baseUnits = regexp.MustCompile(`\b(base|atomic|lowest) (currency )?(units?|denomination)\b`)
 	// bracketed matches a header that ends in what could be a unit: "Amount (xyz)" or "Amount in xyz".
 	bracketed = regexp.MustCompile(`(?i)(?:[(\[]|\bin )(\pL+)[)\]]?$`)
 )
@@ -39,37 +43,107 @@ func (l *layout) state(i int, scale Scale) error {
 // unitIsOpen reports whether a column has money whose unit neither its header nor the user settles.
 func (c *column) unitIsOpen() bool { return c.role.isMoney() && !c.stated && !c.unit.isScaled() }
 
-// checkSubunits refuses a column of money whose header names a subunit that is not applied.
-func (l *layout) checkSubunits() error {
+// subunits returns the positions of the words of a header that name a subunit.
+func (h heading) subunits() (found []int) {
+	words := strings.Fields(h.words)
+	for i, word := range words {
+		if subunitWords[word] || shortSubunits[word] && i > 0 && i == len(words)-1 {
+			found = append(found, i)
+		}
+	}
+	return found
+}
+
+// isUnknownAt reports whether there is a word at position i, and it has no known meaning.
+func (o *Options) isUnknownAt(words []string, i int) bool {
+	return i >= 0 && i < len(words) && o.readHeading(words[i]).has(unknownWord)
+}
+
+// isInName reports whether the subunit at position i seems to be part of a longer name.
+func (o *Options) isInName(words []string, i int) bool {
+	return nameWords[fold(words[i])] && (o.isUnknownAt(words, i-1) || o.isUnknownAt(words, i+1))
+}
+
+// checkSubunits refuses a column of money whose header names a subunit that is not applied. It
+// takes both a name and decimal places to lift the refusal, as in "Amount (Penny Market)" above
+// 2.50, because a spreadsheet also saves 250 kobo as 250.00.
+func (t *table) checkSubunits(l *layout) error {
 	for i := range l.columns {
-		words := strings.Fields(l.columns[i].words)
-		named := slices.ContainsFunc(words, func(w string) bool { return subunitWords[w] })
-		if l.columns[i].unitIsOpen() && (named || len(words) > 1 && shortSubunits[words[len(words)-1]]) {
+		c := &l.columns[i]
+		isUnit := func(word int) bool { return !c.decimals || !t.options.isInName(strings.Fields(c.words), word) }
+		if c.unitIsOpen() && slices.ContainsFunc(c.subunits(), isUnit) {
 			return fmt.Errorf("%s seems to be in a subunit of its currency. %s", l.label(i), l.offerUnits(i))
 		}
 	}
 	return nil
 }
 
-// unitWarning returns a warning if a column of whole numbers has an unknown word that could be a
-// subunit, or else "".
+// mentionsSubunit reports whether a header names a subunit, or describes one above whole numbers.
+func (c *column) mentionsSubunit() bool {
+	return c.subunits() != nil || c.is(baseUnits) && !c.fraction
+}
+
+// mayCountSubunits reports whether the unit is in doubt if the column is read as money. No message
+// may offer a plain amount=COLUMN for such a column, because that can also silence unitWarning.
+func (c *column) mayCountSubunits() bool {
+	if c.stated || c.unit.isScaled() {
+		return false
+	}
+	return c.mentionsSubunit() || c.has(unknownWord) && c.form.isNumber() && !c.decimals
+}
+
+// unitWarning returns a warning about the columns of money that could be in a subunit, or else "".
 func (t *table) unitWarning() string {
 	l := t.layout
+	var warnings []string
 	for i := range l.columns {
 		c := &l.columns[i]
-		if !c.unitIsOpen() || !c.has(unknownWord) || c.form != formInteger {
+		if !c.unitIsOpen() {
 			continue
 		}
 		m := bracketed.FindStringSubmatch(c.text)
-		endsInUnit := m != nil && t.options.readHeading(m[1]).has(unknownWord)
-		if c.guess || endsInUnit || t.options.Strict && !c.chosen {
-			return fmt.Sprintf("%s has an unknown word and only whole numbers, which are read as whole units. %s", l.label(i), l.offerUnits(i))
+		endsInUnit := m != nil && t.options.readHeading(m[1]).has(unknownWord) && c.form == formInteger
+		unconfirmed := c.guess || t.options.Strict && !c.chosen
+		switch {
+		case c.mentionsSubunit(), t.remarks.scaleInName != nil && c.role == t.kind.money && c.decimals:
+			warnings = append(warnings, fmt.Sprintf("the file may name a subunit for %s, which is read as whole units. %s", l.label(i), l.offerUnits(i)))
+		case c.mayCountSubunits() && (unconfirmed || endsInUnit):
+			warnings = append(warnings, fmt.Sprintf("%s has an unknown word and only whole numbers, which are read as whole units. %s", l.label(i), l.offerUnits(i)))
 		}
 	}
-	return ""
+	return strings.Join(warnings, "; ")
+}
+
+// UnitChoices are the two entries of Options.Columns that state the unit of a column of money.
+type UnitChoices struct{ Minor, Whole string }
+
+func unitChoices(r role, column string) UnitChoices {
+	return UnitChoices{Minor: roleKeys[r] + "_minor=" + column, Whole: roleKeys[r] + "_whole=" + column}
+}
+
+// Advice returns the flags for both units, with what each means.
+func (u UnitChoices) Advice() string {
+	return fmt.Sprintf("--columns %s if 250 means 2.50, or --columns %s if it means 250.00", u.Minor, u.Whole)
 }
 
 func (l *layout) offerUnits(i int) string {
-	return fmt.Sprintf("State its unit: --columns %s_minor=%s if 250 means 2.50, or --columns %[1]s_whole=%[2]s if it means 250.00",
-		roleKeys[l.columns[i].role], columnLetter(i))
+	return "State its unit: " + unitChoices(l.columns[i].role, columnLetter(i)).Advice()
+}
+
+// flagFor returns the flag that gives column i the role r, or one for each unit if that is in doubt.
+func (l *layout) flagFor(r role, i int) string {
+	if r.isMoney() && l.columns[i].mayCountSubunits() {
+		units := unitChoices(r, columnLetter(i))
+		return fmt.Sprintf("--columns %s (or %s if 250 means 2.50)", units.Whole, units.Minor)
+	}
+	return fmt.Sprintf("--columns %s=%s", roleKeys[r], columnLetter(i))
+}
+
+// statedChoice returns the entry of Options.Columns that has stated the unit of column i.
+func (l *layout) statedChoice(i int) string {
+	units := unitChoices(l.columns[i].role, columnLetter(i))
+	if l.columns[i].unit.isScaled() {
+		return units.Minor
+	}
+	return units.Whole
 }

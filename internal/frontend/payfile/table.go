@@ -105,6 +105,8 @@ type Summary struct {
 	NoteWarning string
 	// ExpiryWarning is set if lines have expiry dates, which the bank does not enforce.
 	ExpiryWarning string
+	// MarkWarning is set if a flag such as "Locked" may say that some lines are not to be paid.
+	MarkWarning string
 	// UnitWarning is set if a header may give a unit that is not known.
 	UnitWarning string
 	// IDWarning is set if a sheet may not store an id as it was meant, or if ids seem to be ignored.

@@ -46,6 +46,7 @@ const (
 
 // vocabulary has the words of English, German, French, Spanish, Italian, Portuguese, Dutch, Polish,
 // Czech and the Nordic languages, and the element names of ISO 20022, in lower case without accents.
+// It is frozen, like the other lists of words; see the package documentation.
 var vocabulary = byWord(map[sense]string{
 	payerWord | fillerWord: "payer", // also as in "à payer"
 	payerWord: `from payor sender debtor dbtr remitter originator ordering orderer drawer debited
