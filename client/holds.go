@@ -15,7 +15,8 @@ import (
 )
 
 // Hold is a request to set aside money in a customer's account, From, for a payee, To. The payee
-// can capture it until the hold expires or is released.
+// can capture it until the hold expires or is released. A hold promises nothing about its payee: if
+// that account is closed or cannot be paid, the money is held, and only the capture is refused.
 type Hold struct {
 	ID       ID // the idempotency key; if zero, the client generates one
 	From, To Account
