@@ -17,6 +17,7 @@ type ErasedText struct {
 	Account Account `json:"account,omitzero"` // of an account
 	Name    string  `json:"name,omitempty"`   // of an account, unless it is a founding one
 	Refused bool    `json:"-"`                // the transfer or hold was refused
+	UUID    string  `json:"uuid,omitempty"`   // the key as a UUID
 }
 
 func erasureIncomplete(r *serverapi.ErasedText) bool {

@@ -139,6 +139,7 @@ func eventOf(cluster shard.ID, row *serverapi.Event) (Event, error) {
 	}
 	if r := row.Erased; r != nil {
 		e.Erased = &ErasedText{Kind: r.Kind, Key: r.Key, Account: r.Account, Name: r.Name, Refused: r.Refused}
+		e.Erased.UUID = new(Note).UUID(serverapi.IDText(r.Key)) // any text id has been erased
 		e.ID, e.Parts = r.Key, row.Parts
 		return e, nil
 	}

@@ -245,7 +245,7 @@ type JournalPayment struct {
 	Date     string            `json:"date,omitempty" doc:"The value date that the sender gave. It does not affect the books."`
 	Metadata map[string]string `json:"metadata,omitempty"`
 	Actor    Actor             `json:"actor,omitzero"`
-	UUID     string            `json:"uuid,omitempty"` // the key as a UUID; see Note.UUID
+	UUID     string            `json:"uuid,omitempty"` // the key as a UUID, unless a text id is stored
 }
 
 func journalPaymentOf(p *serverapi.Payment, postings []Posting) JournalPayment {

@@ -2,6 +2,7 @@ package client
 
 import (
 	"crypto/sha256"
+	"encoding/hex"
 	"fmt"
 )
 
@@ -70,17 +71,18 @@ func onlyTextIDCharacters(text string) bool {
 	return true
 }
 
-// UUID returns a key in the spelling of a UUID, in lower case. An id that is sent as a UUID becomes
-// the key itself, so this is how its sender recognizes it. UUID returns "" if the note has another id,
-// or if the key lacks the version and variant of RFC 9562. One in eight other keys has them by chance.
+// UUID returns a key in the spelling of a UUID, in lower case and with dashes. An id that is sent as
+// a UUID, or as any other 32 hexadecimal digits, becomes the key itself, so this is how its sender
+// recognizes it. The bank does not store how a key was spelled, so a ULID has this spelling too.
+// UUID returns "" if the note has a text id, or if the key is invalid.
 func (n *Note) UUID(key string) string {
 	if n.ID != "" {
 		return ""
 	}
 	id, err := ParseID(key)
-	version, variant := id[6]>>4, id[8]>>6
-	if err != nil || version < 1 || version > 8 || variant != 0b10 {
+	if err != nil {
 		return ""
 	}
-	return fmt.Sprintf("%x-%x-%x-%x-%x", id[:4], id[4:6], id[6:8], id[8:10], id[10:])
+	digits := hex.EncodeToString(id[:])
+	return digits[:8] + "-" + digits[8:12] + "-" + digits[12:16] + "-" + digits[16:20] + "-" + digits[20:]
 }

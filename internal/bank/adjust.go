@@ -13,7 +13,7 @@ import (
 type Adjustment struct {
 	ID         string        `json:"id" doc:"The id as you sent it, or the key if another owner sent it."`
 	Key        client.ID     `json:"key" doc:"The bank's 26-character identifier of the adjustment."`
-	UUID       string        `json:"uuid,omitempty"` // the key as a UUID, if it is one and no other id is stored
+	UUID       string        `json:"uuid,omitempty"` // the key as a UUID, unless a text id is stored
 	Hold       string        `json:"hold" doc:"The key of the hold."`
 	Increase   client.Amount `json:"increase,omitzero" doc:"The amount that was added to the hold."`
 	Decrease   client.Amount `json:"decrease,omitzero" doc:"The amount that was given back. It is less than was requested if the hold had less left."`

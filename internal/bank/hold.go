@@ -13,7 +13,7 @@ import (
 type Hold struct {
 	ID        string    `json:"id" doc:"The id as you sent it."`
 	Key       string    `json:"key" doc:"The bank's 26-character identifier of the hold. It is accepted in place of the id."`
-	UUID      string    `json:"uuid,omitempty"` // the key as a UUID, if it is one and no other id is stored
+	UUID      string    `json:"uuid,omitempty"` // the key as a UUID, unless a text id is stored
 	Status    string    `json:"status" enum:"held,ended,declined,cancelled"`
 	From      string    `json:"from"`
 	To        string    `json:"to"`

@@ -10,7 +10,7 @@ import (
 type Payment struct {
 	ID          string         `json:"id" doc:"The id as you sent it."`
 	Key         client.ID      `json:"key" doc:"The bank's 26-character identifier of the transfer, by which other owners see it in statements and events. GET and DELETE accept it in place of the id. For retries, use your id."`
-	UUID        string         `json:"uuid,omitempty"` // the key as a UUID, if it is one and no other id is stored
+	UUID        string         `json:"uuid,omitempty"` // the key as a UUID, unless a text id is stored
 	Status      client.Outcome `json:"status" enum:"committed,aborted,in-doubt,unknown" doc:"committed: the money moved. aborted: no money moved, and this request never commits; only a cancellation blocks the id for other payments too. in-doubt: not every cluster has voted yet. unknown: retry with the same id."`
 	Reason      client.Reason  `json:"reason,omitempty" doc:"Why the transfer was aborted."`
 	CommittedAt time.Time      `json:"committed_at,omitzero" doc:"When the transfer committed, by the bank's clocks. The answer to the request, retries, GET, events and statements all have the same time. It can be absent from an answer during a rolling upgrade."`

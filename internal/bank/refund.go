@@ -47,7 +47,7 @@ type RefundLimit struct {
 type RefundSummary struct {
 	ID          string          `json:"id" doc:"The refund's id, or its key if another owner sent it."`
 	Key         client.ID       `json:"key" doc:"The bank's identifier of the refund. GET /v1/transfers/{id} accepts it."`
-	UUID        string          `json:"uuid,omitempty"` // the key as a UUID, if it is one and no other id is stored
+	UUID        string          `json:"uuid,omitempty"` // the key as a UUID, unless a text id is stored
 	Status      client.Outcome  `json:"status" doc:"committed, or in-doubt while the refund is in progress."`
 	CommittedAt time.Time       `json:"committed_at,omitzero" doc:"When the refund committed, by the bank's clock."`
 	Amounts     []client.Amount `json:"amounts" doc:"What it pays back of each part, in the order of the payment's parts."`

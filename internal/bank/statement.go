@@ -15,7 +15,7 @@ type Entry struct {
 	Time         time.Time `json:"time" doc:"When the entry was written, by the bank's clock."`
 	CommittedAt  time.Time `json:"committed_at,omitzero" doc:"For a posted entry, when its transfer committed. It is the same on every account of the transfer, and decides the period that the entry belongs to."`
 	Key          string    `json:"key,omitempty" doc:"The key of the transfer or hold, by which refund_of and hold refer to it. It is absent for the opening."`
-	UUID         string    `json:"uuid,omitempty"` // the key as a UUID, if it is one and no other id is stored
+	UUID         string    `json:"uuid,omitempty"` // the key as a UUID, unless a text id is stored
 	Counterparty string    `json:"counterparty,omitempty"`
 	Parts        []Part    `json:"parts,omitempty" doc:"The parts of the transfer, if it has more than one."`
 	SenderText

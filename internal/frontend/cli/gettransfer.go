@@ -39,6 +39,7 @@ type transferRecord struct {
 	client.Explain
 	report.Refunds
 	SentID string         `json:"sent_id,omitempty"` // as in report.Transfer
+	UUID   string         `json:"uuid,omitempty"`    // the key as a UUID, unless a text id is stored
 	Total  []client.Money `json:"total,omitempty"`   // of a payment that is not aborted
 	trace  *bank.Trace
 	shown  report.Transfer // with the names of accounts
@@ -89,6 +90,10 @@ func (a *App) runGetTransfer(ctx context.Context, word string) error {
 // recordOf converts a trace for printing.
 func recordOf(t *bank.Trace) transferRecord {
 	v := transferRecord{TransferRecord: t.Record, Explain: t.Logs, Refunds: refundsOf(t), Total: t.Total, trace: t}
+	if len(t.Parts) > 0 { // otherwise no note is stored, even for a text id
+		note := client.ParseNote(t.Record.Text)
+		v.UUID = note.UUID(t.Record.ID)
+	}
 	v.shown = report.Transfer{Parts: reportParts(t.Parts), Total: t.Total}
 	if len(t.Parts) == 1 {
 		v.shown.Parts[0].Amount = v.Amount // which can be "all", or unknown
@@ -103,7 +108,7 @@ func (a *App) partRows(v *transferRecord) (rows []lists.Row) {
 		currency := client.Currency(p.Currency)
 		row := lists.Row{"cluster": "bank", "kind": string(v.Kind), "outcome": string(v.Outcome), "reason": string(v.Reason),
 			"from": p.From, "to": p.To, "amount": a.decimals(p.Amount, currency), "currency": p.Currency, "total": total(currency),
-			"key": v.ID, "sent_id": v.trace.SentID, "hold": v.Hold, "refund_of": v.RefundOf}
+			"key": v.ID, "uuid": v.UUID, "sent_id": v.trace.SentID, "hold": v.Hold, "refund_of": v.RefundOf}
 		if i < len(v.Refundable) {
 			row["refundable"] = a.decimals(v.Refundable[i].String(), currency)
 		}

@@ -218,7 +218,7 @@ func (s *statement) printLine(l *bank.Entry) {
 		s.item(struct {
 			*client.HistoryLine
 			CommittedAt time.Time `json:"committed_at,omitzero"`
-			UUID        string    `json:"uuid,omitempty"` // the key as a UUID, if it is one and no other id is stored
+			UUID        string    `json:"uuid,omitempty"` // the key as a UUID, unless a text id is stored
 		}{&stored, l.CommittedAt, l.UUID})
 		return
 	}

@@ -283,7 +283,8 @@ func (a *App) holdRef(word, payer string) (bank.HoldRef, error) {
 
 // showHold runs do on the hold whose id is word, and prints the resulting hold.
 func (a *App) showHold(ctx context.Context, word, payer string, do func(*bank.Bank, context.Context, bank.Caller, bank.HoldRef) (bank.Hold, error)) error {
-	v := report.Hold{HoldInfo: client.HoldInfo{ID: word}}
+	var v report.Hold
+	v.ID = word
 	var h bank.Hold
 	ref, err := a.holdRef(word, payer)
 	if err == nil {
@@ -295,15 +296,21 @@ func (a *App) showHold(ctx context.Context, word, payer string, do func(*bank.Ba
 	if err != nil && h.Key == "" {
 		return a.answer(&v, &v.Error, err, nil)
 	}
-	v.HoldInfo = h.Info
+	v.ListedHold = listedHold(&h)
 	v.Adjustments, v.MoreAdjustments = h.Adjustments, h.MoreAdjustments
-	v.From, v.To = h.From, h.To
 	return a.answer(&v, &v.Error, err, func(w io.Writer) {
 		a.holdTable(w, []bank.Hold{h})
 		if a.Format == output.Table {
 			printHoldStory(a, w, &h)
 		}
 	})
+}
+
+// listedHold converts a hold for JSON output, with the names of its accounts.
+func listedHold(h *bank.Hold) report.ListedHold {
+	v := report.ListedHold{HoldInfo: h.Info, UUID: h.UUID}
+	v.From, v.To = h.From, h.To
+	return v
 }
 
 func holdAmbiguous(err error) *exit.Error {
@@ -329,8 +336,7 @@ func (a *App) listHolds(ctx context.Context, word string, incoming bool) error {
 		return all, err
 	})
 	for _, h := range holds {
-		h.Info.From, h.Info.To = h.From, h.To
-		v.Holds = append(v.Holds, h.Info)
+		v.Holds = append(v.Holds, listedHold(&h))
 	}
 	if err != nil {
 		return a.answer(&v, &v.Error, err, nil)

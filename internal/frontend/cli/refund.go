@@ -175,7 +175,7 @@ func refundsOf(t *bank.Trace) report.Refunds {
 	out := report.Refunds{Refunded: all.Refunded, Refundable: all.Refundable, WithCompanyParts: all.WithCompanyParts, RefundsUnknown: t.RefundsUnknown}
 	for _, r := range all.Refunds {
 		out.Refunds = append(out.Refunds, report.Refund{
-			ID: r.Key.String(), SentID: sentID(r.ID, r.Key), Outcome: r.Status, CommittedAt: r.CommittedAt,
+			ID: r.Key.String(), SentID: sentID(r.ID, r.Key), UUID: r.UUID, Outcome: r.Status, CommittedAt: r.CommittedAt,
 			Amounts: r.Amounts, Parts: r.Parts, Details: r.Details,
 		})
 	}
@@ -216,7 +216,7 @@ func (a *App) refundRows(v *transferRecord) (rows []lists.Row) {
 			if !amount.IsZero() {
 				money := a.decimals(amount.String(), client.Currency(p.Currency))
 				row := lists.Row{"cluster": "refund", "from": p.To, "to": p.From, "amount": money, "currency": p.Currency,
-					"outcome": string(r.Outcome), "refund": r.Name(), "refund_of": v.ID, "key": r.ID, "sent_id": r.SentID}
+					"outcome": string(r.Outcome), "refund": r.Name(), "refund_of": v.ID, "key": r.ID, "sent_id": r.SentID, "uuid": r.UUID}
 				rows = append(rows, row.WithDetails(&r.Details))
 			}
 		}

@@ -24,7 +24,7 @@ func TestOwnersGetTheErasuresOfWhatTheySee(t *testing.T) {
 	paid, _ := client.TransferID("paid")
 	refused, _ := client.TransferID("refused")
 	const erasures = "GET /v1/events/page?types=text_erased"
-	expect(t, apiForOwner(c, "ann"), erasures, 200, `"erased":{"kind":"transfer","key":"`+paid.String()+`"}`, refused.String(), `"name":"ann:eur"`)
+	expect(t, apiForOwner(c, "ann"), erasures, 200, `"erased":{"kind":"transfer","key":"`+paid.String()+`","uuid":"`+new(client.Note).UUID(paid.String())+`"}`, refused.String(), `"name":"ann:eur"`)
 	if text := expect(t, apiForOwner(c, "bob"), erasures, 200, paid.String(), "!"+refused.String(), "!ann"); strings.Count(text, `"erased"`) != 1 {
 		t.Errorf("the payee gets %s; want exactly one mark of erasure", text)
 	}

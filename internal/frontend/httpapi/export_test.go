@@ -83,7 +83,7 @@ func TestExportKeepsTextAsText(t *testing.T) {
 	w := httptest.NewRecorder()
 	newAPI(b).ServeHTTP(w, request("GET", annsStatement+"?format=csv", "", "Accept: text/html"))
 	want := "\ufefftime,id,counterparty,amount,currency,balance,reference,value_date,metadata,refund_of,key,hold,result,available,committed_at,effective_date,overdraw,forced,actor_by,actor_via,uuid\n" +
-		`2026-05-03T12:01:00.000000Z,` + idA + `,bob:eur + 1,-12.50,EUR,-0.05,"'=HYPERLINK(""x"",""Café"")",2026-05-01,"{""k"":""<b>""}",,` + idA + ",,posted,,2026-05-03T12:01:00.000000Z,,,,,,\n"
+		`2026-05-03T12:01:00.000000Z,` + idA + `,bob:eur + 1,-12.50,EUR,-0.05,"'=HYPERLINK(""x"",""Café"")",2026-05-01,"{""k"":""<b>""}",,` + idA + ",,posted,,2026-05-03T12:01:00.000000Z,,,,,," + uuidA + "\n"
 	if w.Body.String() != want {
 		t.Errorf("got  %q\nwant %q", w.Body, want)
 	}
@@ -140,8 +140,8 @@ func (b *twoPages) Search(_ context.Context, q client.SearchQuery) (client.Searc
 func TestExportOfASearchHasOneLinePerPayment(t *testing.T) {
 	_, text, _ := send(t, newAPI(&twoPages{}), request("GET", "/v1/transfers?reference=4711", "", "Accept: text/csv"))
 	want := `time,id,key,status,from,to,amount,currency,reference,value_date,metadata,parts,hold,refund_of,total,sent_id,effective_date,overdraw,forced,actor_by,actor_via,uuid
-2026-05-03T12:01:00.000000Z,K,K,committed,ann:eur,bob:eur + 2,10.50,EUR,'+4711,,,ann:eur -> bob:eur 9.00 EUR + ann:eur -> 2 1.50 EUR,,,10.50,,,,,,,
-2026-05-03T12:02:00.000000Z,K,K,committed,ann:eur,1,1.00,EUR,'+4711,,,ann:eur -> 1 1.00 EUR + 1 -> ann:usd 1.10 USD,,,1.00,,,,,,,
+2026-05-03T12:01:00.000000Z,K,K,committed,ann:eur,bob:eur + 2,10.50,EUR,'+4711,,,ann:eur -> bob:eur 9.00 EUR + ann:eur -> 2 1.50 EUR,,,10.50,,,,,,,01000000-0000-0000-0000-000000000000
+2026-05-03T12:02:00.000000Z,K,K,committed,ann:eur,1,1.00,EUR,'+4711,,,ann:eur -> 1 1.00 EUR + 1 -> ann:usd 1.10 USD,,,1.00,,,,,,,01000000-0000-0000-0000-000000000000
 `
 	if got := strings.ReplaceAll(text, client.ID{1}.String(), "K"); got != want {
 		t.Errorf("got\n%swant\n%s", got, want)
@@ -182,7 +182,7 @@ func TestExportFailsAsAWhole(t *testing.T) {
 func TestExportNeedsAPreferenceForCSV(t *testing.T) {
 	api := newAPI(&fake{})
 	holds := "id,from,to,amount,captured,rest,currency,expires_at,reference,value_date,metadata,status,key,time,sent_id,ended_by,forced,requested,initial,actor_by,actor_via,end_actor_by,end_actor_via,uuid\n" +
-		idA + ",ann:eur,bob:eur,0.05,,0.05,,1970-01-01T00:00:00.000000Z,,,,held," + idA + ",,,,,,,,,,,\n"
+		idA + ",ann:eur,bob:eur,0.05,,0.05,,1970-01-01T00:00:00.000000Z,,,,held," + idA + ",,,,,,,,,,," + uuidA + "\n"
 	for accept, wantCSV := range map[string]bool{
 		"text/csv": true, "text/csv, */*;q=0.1": true, "": false, "*/*": false, "text/csv, application/json": false, "text/csv;q=0": false,
 	} {

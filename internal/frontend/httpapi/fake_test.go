@@ -21,9 +21,10 @@ import (
 )
 
 const (
-	idA  = "01KCQ8Z5W3N7F0R9V2T4X6Y8AB"
-	idB  = "019B2F0B-5D1C-7A3E-8F12-3456789ABCDE"
-	five = `{"parts":[{"from":"1","to":"1001","amount":"5"}]}`
+	idA   = "01KCQ8Z5W3N7F0R9V2T4X6Y8AB"
+	uuidA = "019b2e8f-9783-a9de-0c27-62d13a6f214b" // idA in the spelling of a UUID
+	idB   = "019B2F0B-5D1C-7A3E-8F12-3456789ABCDE"
+	five  = `{"parts":[{"from":"1","to":"1001","amount":"5"}]}`
 )
 
 // unlisted is an account that this server's configuration lacks.

@@ -83,7 +83,7 @@ var fieldRules = map[string]fieldRule{
 	"from":                {doc: "The name or number of the payer's account.", pattern: accountForm},
 	"to":                  {doc: "The name or number of the payee's account.", pattern: accountForm},
 	"key":                 {pattern: keyForm},
-	"uuid":                {doc: "The key in the spelling of a UUID, in lower case, if it is a valid one and no other id is stored. If you send UUIDs as ids, match this field."},
+	"uuid":                {doc: "The key in the spelling of a UUID, in lower case and with dashes, unless a text id is stored. If you send UUIDs as ids, match this field. With an owner's token, match id instead."},
 	"refund_of":           {doc: "For a refund, the key of the payment. GET /v1/transfers/{id} accepts it.", pattern: keyForm},
 	"parts":               {doc: "The movements of money. They are applied atomically: all or none."},
 	"reference":           {doc: "Free text shown in statements, such as an order number."},

@@ -73,7 +73,7 @@ var (
 var (
 	// Timeline is for the table format, which describes the payment above the table.
 	Timeline = Columns(strings.Fields(">after_us cluster #index #term kind >from >to #amount outcome reason servers"))
-	Lookup   = slices.Concat(Timeline, strings.Fields("#refundable refund refund_of #total key effective_date overdraw currency sent_id hold reference value_date metadata forced"+actorFields))
+	Lookup   = slices.Concat(Timeline, strings.Fields("#refundable refund refund_of #total key effective_date overdraw currency sent_id hold reference value_date metadata forced"+actorFields+" uuid"))
 )
 
 // define returns a list with the given fields. In each interface, the columns that earlier releases

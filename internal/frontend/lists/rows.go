@@ -102,7 +102,7 @@ func (f Format) Event(x *bank.Event) []Row {
 	case x.Erased != nil && x.Erased.Account != 0:
 		rows[0] = Row{"id": cmp.Or(x.Erased.Name, x.Erased.Account.String()), "detail": x.Erased.Kind}
 	case x.Erased != nil:
-		rows[0] = Row{"id": x.Erased.Key.String(), "key": x.Erased.Key.String(), "detail": x.Erased.Kind}
+		rows[0] = Row{"id": x.Erased.Key.String(), "key": x.Erased.Key.String(), "uuid": x.Erased.UUID, "detail": x.Erased.Kind}
 	case len(x.Transfer.Parts) > 0:
 		rows = f.PaymentParts(&x.Transfer)
 	}

@@ -265,9 +265,15 @@ type Import struct {
 	Totals  []CurrencyTotal  `json:"totals,omitempty"`  // of the balances
 }
 
+// ListedHold is a hold in a list or an event.
+type ListedHold struct {
+	client.HoldInfo
+	UUID string `json:"uuid,omitempty"` // the key as a UUID, unless a text id is stored
+}
+
 // Hold is money that is set aside.
 type Hold struct {
-	client.HoldInfo
+	ListedHold
 	Adjustments     []bank.Adjustment `json:"adjustments,omitempty"`
 	MoreAdjustments bool              `json:"more_adjustments,omitempty"`
 	Error           *client.Error     `json:"error,omitempty"`
@@ -283,10 +289,10 @@ type Erased struct {
 
 // Holds is a page of an account's holds.
 type Holds struct {
-	Account string            `json:"account"`
-	Holds   []client.HoldInfo `json:"holds"`
-	Next    uint64            `json:"next,omitempty"` // ask for holds before this row next
-	Error   *client.Error     `json:"error,omitempty"`
+	Account string        `json:"account"`
+	Holds   []ListedHold  `json:"holds"`
+	Next    uint64        `json:"next,omitempty"` // ask for holds before this row next
+	Error   *client.Error `json:"error,omitempty"`
 }
 
 // BalanceThen is an account's balance at a past time.

@@ -32,19 +32,19 @@ type Event struct {
 	Time     time.Time              `json:"time"`
 	After    string                 `json:"after"`
 	Transfer *EventTransfer         `json:"transfer,omitempty"`
-	Hold     *EventHold             `json:"hold,omitempty"`
+	Hold     *ListedHold            `json:"hold,omitempty"`
 	EndedBy  string                 `json:"ended_by,omitempty"`
 	Account  *client.ChangedAccount `json:"account,omitempty"`
 	Erased   *client.ErasedText     `json:"erased,omitempty"`
 
-	Adjustment *client.AdjustmentInfo `json:"adjustment,omitempty"`
-	Actor      client.Actor           `json:"actor,omitzero"`
+	Adjustment *EventAdjustment `json:"adjustment,omitempty"`
+	Actor      client.Actor     `json:"actor,omitzero"`
 }
 
 // EventTransfer is the transfer of an event.
 type EventTransfer struct {
 	Key   client.ID      `json:"key"`
-	UUID  string         `json:"uuid,omitempty"` // the key as a UUID, if it is one and no other id is stored
+	UUID  string         `json:"uuid,omitempty"` // the key as a UUID, unless a text id is stored
 	Parts []client.Part  `json:"parts"`
 	Total []client.Money `json:"total"`
 	Hold  client.ID      `json:"hold,omitzero"`
@@ -55,19 +55,23 @@ type EventTransfer struct {
 	Actor client.Actor `json:"actor,omitzero"`
 }
 
-// EventHold is the hold of an event.
-type EventHold struct {
-	client.HoldInfo
-	UUID string `json:"uuid,omitempty"` // the key as a UUID, if it is one and no other id is stored
+// EventAdjustment is the adjustment of an event.
+type EventAdjustment struct {
+	client.AdjustmentInfo
+	UUID string `json:"uuid,omitempty"` // the key as a UUID, unless a text id is stored
 }
 
 // EventOf converts an event of the client.
 func EventOf(e *client.Event) Event {
 	out := Event{ID: e.EventID, Type: e.Type, Time: e.Time, After: e.After, EndedBy: e.EndedBy, Account: e.Account, Erased: e.Erased}
-	out.Adjustment, out.Actor = e.Adjustment, e.Actor
+	out.Actor = e.Actor
+	if a := e.Adjustment; a != nil {
+		note := client.ParseNote(a.Text)
+		out.Adjustment = &EventAdjustment{AdjustmentInfo: *a, UUID: note.UUID(a.ID.String())}
+	}
 	if h := e.HoldInfo; h != nil {
 		note := client.ParseNote(h.Text)
-		out.Hold = &EventHold{HoldInfo: *h, UUID: note.UUID(h.ID)}
+		out.Hold = &ListedHold{HoldInfo: *h, UUID: note.UUID(h.ID)}
 	}
 	if e.Type == client.EventCommitted {
 		out.Transfer = &EventTransfer{Key: e.ID, UUID: e.Note.UUID(e.ID.String()), Parts: e.Parts, Total: client.TotalOf(e.Parts), Hold: e.Hold, RefundOf: e.RefundOf, Note: e.Note,

@@ -22,6 +22,7 @@ type Refunds struct {
 type Refund struct {
 	ID          string          `json:"id"`
 	SentID      string          `json:"sent_id,omitempty"` // as in Transfer
+	UUID        string          `json:"uuid,omitempty"`    // the key as a UUID, unless a text id is stored
 	Outcome     client.Outcome  `json:"outcome"`           // committed or in-doubt
 	CommittedAt time.Time       `json:"committed_at,omitzero"`
 	Amounts     []client.Amount `json:"amounts"` // by part

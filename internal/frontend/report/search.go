@@ -20,7 +20,7 @@ type Found struct {
 type FoundItem struct {
 	ID     string         `json:"id"` // as other commands accept it
 	Key    string         `json:"key"`
-	UUID   string         `json:"uuid,omitempty"`    // the key as a UUID, if it is one and no other id is stored
+	UUID   string         `json:"uuid,omitempty"`    // the key as a UUID, unless a text id is stored
 	SentID string         `json:"sent_id,omitempty"` // the sender's own id, even if it has an owner
 	Status string         `json:"status"`            // committed, in-doubt or aborted; of a hold, held, ended or declined
 	Time   time.Time      `json:"time,omitzero"`     // when it committed, or was placed or declined

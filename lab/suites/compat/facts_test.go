@@ -31,7 +31,7 @@ var stable = strings.Fields(`
 var unstable = regexp.MustCompile(`\.(steps|events|counters|hash|hashes|timeline|runs|kinds)\b|\.(servers|replicas|shards)\[\]\.applied$|^\.applied$`)
 
 // byChance matches the paths of fields that may be absent in another run. A list can contain
-// generated keys, and one in eight of those looks like a UUID.
+// generated keys, and 0.7.0 gave a uuid to only one in eight of those.
 var byChance = regexp.MustCompile(`\[\].*\.uuid$`)
 
 // factsOf describes a command's output or a response body.

@@ -338,6 +338,10 @@ class ErasedText(TypedDict):
     kind: str
     # The account name. Founding accounts have none.
     name: NotRequired[str]
+    # The key in the spelling of a UUID, in lower case and with dashes, unless a text id is
+    # stored. If you send UUIDs as ids, match this field. With an owner's token, match id
+    # instead.
+    uuid: NotRequired[str]
 
 
 class Erasure(TypedDict):
@@ -1025,8 +1029,9 @@ class Adjustment(TypedDict):
     reference: NotRequired[str]
     # As for a transfer.
     text_differs: NotRequired[bool]
-    # The key in the spelling of a UUID, in lower case, if it is a valid one and no other id is
-    # stored. If you send UUIDs as ids, match this field.
+    # The key in the spelling of a UUID, in lower case and with dashes, unless a text id is
+    # stored. If you send UUIDs as ids, match this field. With an owner's token, match id
+    # instead.
     uuid: NotRequired[str]
 
 
@@ -1242,8 +1247,9 @@ class JournalPayment(TypedDict):
     reference: NotRequired[str]
     # For a refund, the key of its payment.
     refund_of: NotRequired[str]
-    # The key in the spelling of a UUID, in lower case, if it is a valid one and no other id is
-    # stored. If you send UUIDs as ids, match this field.
+    # The key in the spelling of a UUID, in lower case and with dashes, unless a text id is
+    # stored. If you send UUIDs as ids, match this field. With an owner's token, match id
+    # instead.
     uuid: NotRequired[str]
 
 
@@ -1428,8 +1434,9 @@ class RefundSummary(TypedDict):
     # committed, or in-doubt while the refund is in progress. Known values (TransferStatus):
     # committed, aborted, in-doubt, unknown. Later versions may add values.
     status: str
-    # The key in the spelling of a UUID, in lower case, if it is a valid one and no other id is
-    # stored. If you send UUIDs as ids, match this field.
+    # The key in the spelling of a UUID, in lower case and with dashes, unless a text id is
+    # stored. If you send UUIDs as ids, match this field. With an owner's token, match id
+    # instead.
     uuid: NotRequired[str]
 
 
@@ -1504,8 +1511,9 @@ class StatementEntry(TypedDict):
     term: int
     # When the entry was written, by the bank's clock.
     time: str
-    # The key in the spelling of a UUID, in lower case, if it is a valid one and no other id is
-    # stored. If you send UUIDs as ids, match this field.
+    # The key in the spelling of a UUID, in lower case and with dashes, unless a text id is
+    # stored. If you send UUIDs as ids, match this field. With an owner's token, match id
+    # instead.
     uuid: NotRequired[str]
 
 
@@ -1969,8 +1977,9 @@ class Transfer(TypedDict):
     # What the accounts of the parts pay in net, per currency. It does not depend on the order
     # of the parts. It is absent if the transfer is aborted.
     total: NotRequired[list[Money]]
-    # The key in the spelling of a UUID, in lower case, if it is a valid one and no other id is
-    # stored. If you send UUIDs as ids, match this field.
+    # The key in the spelling of a UUID, in lower case and with dashes, unless a text id is
+    # stored. If you send UUIDs as ids, match this field. With an owner's token, match id
+    # instead.
     uuid: NotRequired[str]
 
 
@@ -2215,8 +2224,9 @@ Hold = TypedDict(
         "text_differs": NotRequired[bool],
         # The payee's account. It is empty if from is.
         "to": str,
-        # The key in the spelling of a UUID, in lower case, if it is a valid one and no other id is
-        # stored. If you send UUIDs as ids, match this field.
+        # The key in the spelling of a UUID, in lower case and with dashes, unless a text id is
+        # stored. If you send UUIDs as ids, match this field. With an owner's token, match id
+        # instead.
         "uuid": NotRequired[str],
     },
 )

@@ -218,7 +218,7 @@ interface components {
             reference?: string;
             /** @description As for a transfer. */
             text_differs?: boolean;
-            /** @description The key in the spelling of a UUID, in lower case, if it is a valid one and no other id is stored. If you send UUIDs as ids, match this field. */
+            /** @description The key in the spelling of a UUID, in lower case and with dashes, unless a text id is stored. If you send UUIDs as ids, match this field. With an owner's token, match id instead. */
             uuid?: string;
         } & {
             [key: string]: unknown;
@@ -859,6 +859,8 @@ interface components {
             kind: string;
             /** @description The account name. Founding accounts have none. */
             name?: string;
+            /** @description The key in the spelling of a UUID, in lower case and with dashes, unless a text id is stored. If you send UUIDs as ids, match this field. With an owner's token, match id instead. */
+            uuid?: string;
         } & {
             [key: string]: unknown;
         };
@@ -1063,7 +1065,7 @@ interface components {
             text_differs?: boolean;
             /** @description The payee's account. It is empty if from is. */
             to: string;
-            /** @description The key in the spelling of a UUID, in lower case, if it is a valid one and no other id is stored. If you send UUIDs as ids, match this field. */
+            /** @description The key in the spelling of a UUID, in lower case and with dashes, unless a text id is stored. If you send UUIDs as ids, match this field. With an owner's token, match id instead. */
             uuid?: string;
         } & {
             [key: string]: unknown;
@@ -1227,7 +1229,7 @@ interface components {
             reference?: string;
             /** @description For a refund, the key of its payment. */
             refund_of?: string;
-            /** @description The key in the spelling of a UUID, in lower case, if it is a valid one and no other id is stored. If you send UUIDs as ids, match this field. */
+            /** @description The key in the spelling of a UUID, in lower case and with dashes, unless a text id is stored. If you send UUIDs as ids, match this field. With an owner's token, match id instead. */
             uuid?: string;
         } & {
             [key: string]: unknown;
@@ -1607,7 +1609,7 @@ interface components {
             reference?: string;
             /** @description committed, or in-doubt while the refund is in progress. Known values (TransferStatus): committed, aborted, in-doubt, unknown. Later versions may add values. */
             status: (TransferStatus | (string & {}));
-            /** @description The key in the spelling of a UUID, in lower case, if it is a valid one and no other id is stored. If you send UUIDs as ids, match this field. */
+            /** @description The key in the spelling of a UUID, in lower case and with dashes, unless a text id is stored. If you send UUIDs as ids, match this field. With an owner's token, match id instead. */
             uuid?: string;
         } & {
             [key: string]: unknown;
@@ -1940,7 +1942,7 @@ interface components {
              * @description When the entry was written, by the bank's clock.
              */
             time: string;
-            /** @description The key in the spelling of a UUID, in lower case, if it is a valid one and no other id is stored. If you send UUIDs as ids, match this field. */
+            /** @description The key in the spelling of a UUID, in lower case and with dashes, unless a text id is stored. If you send UUIDs as ids, match this field. With an owner's token, match id instead. */
             uuid?: string;
         } & {
             [key: string]: unknown;
@@ -2119,7 +2121,7 @@ interface components {
             text_differs?: boolean;
             /** @description What the accounts of the parts pay in net, per currency. It does not depend on the order of the parts. It is absent if the transfer is aborted. */
             total?: components["schemas"]["Money"][];
-            /** @description The key in the spelling of a UUID, in lower case, if it is a valid one and no other id is stored. If you send UUIDs as ids, match this field. */
+            /** @description The key in the spelling of a UUID, in lower case and with dashes, unless a text id is stored. If you send UUIDs as ids, match this field. With an owner's token, match id instead. */
             uuid?: string;
         } & {
             [key: string]: unknown;
