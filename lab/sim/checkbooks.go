@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
 	"raftbank/internal/server/view"
 )
 
