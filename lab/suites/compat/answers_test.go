@@ -18,13 +18,9 @@ func TestAnswers(t *testing.T) {
 		t.Parallel()
 		checkDifferences(t, replay(t, current, readExchanges(t)), nil)
 	})
-	for _, r := range releases(t)[1:] { // 0.1.0 has neither the HTTP API nor named accounts
+	for _, r := range testedReleases(t)[1:] { // 0.1.0 has neither the HTTP API nor named accounts
 		t.Run(string(r), func(t *testing.T) {
-			source := r.source
-			if r == beforeCards {
-				source = r.checkOut // -short builds it anyway
-			}
-			old := compile(t, source(t))
+			old := r.build(t)
 			t.Parallel()
 			exchanges := slices.DeleteFunc(readExchanges(t), func(e exchange) bool { return r.before(t, e.since) })
 			checkDifferences(t, replay(t, old, exchanges), r.exceptedDifferences(t, exchanges))

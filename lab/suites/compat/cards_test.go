@@ -12,7 +12,6 @@ import (
 )
 
 // beforeCards is the last release without force, adjustments, partial holds and maximum balances.
-// Its tests also run with -short, because no newer release can stand in for it.
 const beforeCards release = "4514a13"
 
 // Parts of request bodies.
@@ -78,7 +77,7 @@ func (b *bank) withClient(program string) *bank {
 // TestCardRequestsWaitForTheUpgrade sends each new request to the servers of the release, and then to
 // current servers at its format level. The refusals must not use up the ids.
 func TestCardRequestsWaitForTheUpgrade(t *testing.T) {
-	b := newBank(t, programs{server: compile(t, beforeCards.checkOut(t)).server, client: current.client})
+	b := newBank(t, programs{server: beforeCards.build(t).server, client: current.client})
 	b.do("start")
 	b.do("serve")
 	b.send(cardSetUp...)
@@ -113,7 +112,7 @@ func TestOldProgramsReadCardOperations(t *testing.T) {
 		`200 DELETE holds/reversed?from=ana:eur`,
 	)
 	b.awaitIdle()
-	old := b.withClient(compile(t, beforeCards.checkOut(t)).client)
+	old := b.withClient(beforeCards.build(t).client)
 	b.await("the search index has the payments", func() (bool, string) {
 		answer := b.send("200 GET transfers?account=ana:eur")
 		return strings.Contains(answer, "dinner:back") && !strings.Contains(answer, `"behind":["`), answer
@@ -127,7 +126,7 @@ func TestOldProgramsReadCardOperations(t *testing.T) {
 
 	want, err := os.ReadFile("testdata/cards/output.txt")
 	must(t, err)
-	program := buildProgram(t, "testdata/cards", beforeCards.checkOut(t))
+	program := buildProgram(t, "testdata/cards", beforeCards.source(t))
 	if got := tool(t, b.dir, program, b.addr(1)+","+b.addr(4)); got != string(want) {
 		t.Errorf("the Go program printed:\n%s\nwant:\n%s", got, want)
 	}

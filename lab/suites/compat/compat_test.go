@@ -16,7 +16,7 @@ import (
 
 // TestScripts runs every release's scripts with this version, on the data that the release stored.
 func TestScripts(t *testing.T) {
-	for _, r := range releases(t) {
+	for _, r := range testedReleases(t) {
 		t.Run(string(r), func(t *testing.T) {
 			t.Parallel()
 			for _, name := range r.scripts(t) {
@@ -34,7 +34,7 @@ func TestScripts(t *testing.T) {
 // TestMixedVersions runs the session script of each release that can talk to this version twice: with
 // its client on new servers, and with the new client on its servers. Both occur in a rolling upgrade.
 func TestMixedVersions(t *testing.T) {
-	for _, r := range releases(t) {
+	for _, r := range testedReleases(t) {
 		if r == first {
 			continue // its bank is migrated while it is stopped
 		}

@@ -12,7 +12,7 @@ import (
 // TestBackupsContinue has a release and this program take turns to back up into one directory,
 // before and after the servers are upgraded. Each backup must copy only what is new.
 func TestBackupsContinue(t *testing.T) {
-	for _, r := range releases(t) {
+	for _, r := range testedReleases(t) {
 		if !r.has("backup.script") {
 			continue
 		}

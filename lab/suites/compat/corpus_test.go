@@ -135,7 +135,7 @@ func (b *bank) importFile(name string) (opened []string) {
 // whole file. They then reverse it in the same order, if the release can.
 func TestCorpusResumes(t *testing.T) {
 	exceptions := corpusExceptions(t)
-	for _, r := range releases(t)[1:] { // migrate_test.go has the files of 0.1.0
+	for _, r := range testedReleases(t)[1:] { // migrate_test.go has the files of 0.1.0
 		t.Run(string(r), func(t *testing.T) {
 			old := r.build(t).client
 			t.Parallel()

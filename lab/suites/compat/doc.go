@@ -3,9 +3,8 @@
 //
 //	go test -tags compat ./lab/suites/compat
 //
-// With -short, it still checks the stored data, commands and Go API of every release, but builds
-// only the newest release, and 0.3.0 for TestAnswers and the tests of card operations. Only the newest
-// release's session script runs, with mixed versions.
+// With -short, it checks only the oldest and the newest release, apart from the recorded commands and
+// corpus, which cost nothing more. It builds only the newest, and runs only that one's session script.
 //
 // Each directory of testdata that is named by a commit holds what that release did:
 //

@@ -36,7 +36,7 @@ func (r release) apiFile(t *testing.T, pkg string) string {
 // TestGoAPI checks that the public packages have changed only in ways that keep programs compiling.
 func TestGoAPI(t *testing.T) {
 	t.Parallel()
-	for _, r := range releases(t) {
+	for _, r := range testedReleases(t) {
 		if r == first {
 			continue // 8c4924e changed client.Open
 		}
@@ -106,7 +106,7 @@ func exists(path string) bool {
 // TestGoProgram runs each release's program against new servers: compiled with this version of package
 // client, and compiled with the release's own. The former also runs against the release's servers.
 func TestGoProgram(t *testing.T) {
-	for _, r := range releases(t) {
+	for _, r := range testedReleases(t) {
 		if r == first {
 			continue
 		}

@@ -62,6 +62,16 @@ func releases(t *testing.T) (all []release) {
 	return all
 }
 
+// testedReleases is like releases, but has only the oldest and the newest with -short, so that the
+// default CI run does not grow with each release.
+func testedReleases(t *testing.T) []release {
+	all := releases(t)
+	if testing.Short() {
+		return []release{all[0], all[len(all)-1]}
+	}
+	return all
+}
+
 // before reports whether r is older than another release.
 func (r release) before(t *testing.T, other release) bool {
 	all := releases(t)
@@ -102,17 +112,11 @@ func tool(t *testing.T, dir, program string, args ...string) string {
 }
 
 // source returns a directory with the release's source. With -short, it skips the test unless the
-// release is the newest.
+// release is the newest. A shallow clone fetches the source, and skips the test if that fails.
 func (r release) source(t *testing.T) string {
 	if all := releases(t); testing.Short() && r != all[len(all)-1] {
 		t.Skip("-short runs this test only with the newest release")
 	}
-	return r.checkOut(t)
-}
-
-// checkOut returns a directory with the release's source, even with -short. A shallow clone fetches
-// it, and skips the test if that fails.
-func (r release) checkOut(t *testing.T) string {
 	dir := filepath.Join(scratch, string(r))
 	if _, err := os.Stat(dir); err == nil {
 		return dir
@@ -127,11 +131,10 @@ func (r release) checkOut(t *testing.T) string {
 }
 
 // build returns the release's own raftbank. It skips the test if source does.
-func (r release) build(t *testing.T) programs { return compile(t, r.source(t)) }
-
-// compile builds the raftbank of a source tree. The build inherits CGO_ENABLED and GOFLAGS, so with
-// -trimpath it shares the build cache, although its directory is new.
-func compile(t *testing.T, dir string) programs {
+// The build inherits CGO_ENABLED and GOFLAGS, so with -trimpath it shares the build cache, although
+// its directory is new.
+func (r release) build(t *testing.T) programs {
+	dir := r.source(t)
 	binary := filepath.Join(dir, "bin", "raftbank")
 	if _, err := os.Stat(binary); err != nil {
 		tool(t, dir, "go", "build", "-buildvcs=false", process.NoDebugInfo, "-o", filepath.Dir(binary)+"/", "./cmd/raftbank")
