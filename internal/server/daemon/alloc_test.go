@@ -8,6 +8,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/client"
 	"raftbank/internal/client/clienthook"
 )
@@ -36,15 +38,13 @@ func TestNoAllocationPerTransfer(t *testing.T) {
 		lineBound = 0.2
 		tinyBound = 0.6
 	)
-	c := newBank(t, 2, 3)
+	c := newBank(t, bankSize{clusters: 2, replicas: 3})
 	c.topology.OpeningBalance = 1 << 30
 	for _, s := range c.topology.Servers() {
 		c.start(s.ID)
 	}
 	cl, err := client.OpenWith(clienthook.Topology(c.topology), "", client.Options{Deadline: wait})
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	defer cl.Close()
 	for _, kind := range []struct {
 		name   string
@@ -58,11 +58,12 @@ func TestNoAllocationPerTransfer(t *testing.T) {
 		run := func(n int) {
 			for range n {
 				tally, err := cl.TransferMany(context.Background(), ts)
-				if err != nil || len(tally.Others) > 0 {
-					t.Fatalf("%s: %v, %d of %d did not commit, the first: %+v", kind.name, err, len(tally.Others), batch, tally.Others[:min(1, len(tally.Others))])
-				}
+				require.NoError(t, err, kind.name)
+				require.Empty(t, tally.Others, kind.name)
 			}
 		}
+
+		// Warm up, and then measure until a round is within the bounds.
 		run(warm)
 		passed := false
 		for round := 0; round < rounds && !passed; round++ {
@@ -70,14 +71,10 @@ func TestNoAllocationPerTransfer(t *testing.T) {
 			atLine := float64(a.atLine) / (batch * batches)
 			tiny := float64(a.tiny) / (batch * batches)
 			t.Logf("%s: %.4f allocations per transfer at %s, and %.4f tiny ones anywhere", kind.name, atLine, a.line, tiny)
-			if a.atLine == 0 {
-				t.Fatal("the heap profile recorded no allocation")
-			}
+			require.NotZero(t, a.atLine, "the heap profile recorded no allocation")
 			passed = atLine <= lineBound && tiny <= tinyBound
 		}
-		if !passed {
-			t.Errorf("%s: every round exceeded %v allocations per transfer at one line, or %v tiny ones", kind.name, lineBound, tinyBound)
-		}
+		require.True(t, passed, "%s: every round exceeded %v allocations per transfer at one line, or %v tiny ones", kind.name, lineBound, tinyBound)
 	}
 }
 

@@ -22,6 +22,8 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/cockroachdb/pebble/v2/vfs/errorfs"
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
@@ -79,23 +81,26 @@ func (s *safeBuffer) String() string {
 }
 
 // newCluster returns a bank of one shard on three servers.
-func newCluster(t *testing.T) *cluster { return newBank(t, 1, 3) }
+func newCluster(t *testing.T) *cluster { return newBank(t, bankSize{clusters: 1, replicas: 3}) }
+
+// bankSize is the number of clusters, and of servers in each.
+type bankSize struct {
+	clusters, replicas int
+}
 
 // newBank returns a bank of clusters with ten accounts each. Its servers are not started.
-func newBank(t *testing.T, clusters, replicas int) *cluster {
+func newBank(t *testing.T, size bankSize) *cluster {
 	if testing.Short() {
 		t.Skip("starts real servers")
 	}
-	ports, err := freeport.Take(clusters * replicas)
-	if err != nil {
-		t.Fatal(err)
-	}
+	ports, err := freeport.Take(size.clusters * size.replicas)
+	require.NoError(t, err)
 	c := &cluster{t: t, dir: t.TempDir(), running: map[shard.ServerID]*process{}, topology: &shard.Topology{OpeningBalance: 100}}
-	for i := range clusters {
+	for i := range size.clusters {
 		first := shard.Account(10*i + 1)
 		part := shard.Cluster{Shard: shard.ID(i + 1), Range: shard.Range{First: first, Last: first + 9}}
-		for k := range replicas {
-			part.Servers = append(part.Servers, shard.Server{ID: shard.ServerID(i*replicas + k + 1), Addr: fmt.Sprintf("127.0.0.1:%d", ports[i*replicas+k])})
+		for k := range size.replicas {
+			part.Servers = append(part.Servers, shard.Server{ID: shard.ServerID(i*size.replicas + k + 1), Addr: fmt.Sprintf("127.0.0.1:%d", ports[i*size.replicas+k])})
 		}
 		c.topology.Clusters = append(c.topology.Clusters, part)
 	}
@@ -147,9 +152,7 @@ func (c *cluster) waitForExit(id shard.ServerID) error {
 func (c *cluster) stopAll() {
 	for id, s := range c.running {
 		s.cancel()
-		if err := c.waitForExit(id); err != nil {
-			c.t.Errorf("server %s: %v", id, err)
-		}
+		assert.NoError(c.t, c.waitForExit(id), "server %s", id)
 		if c.t.Failed() {
 			c.t.Logf("log of server %s:\n%s", id, s.log.String())
 		}
@@ -207,17 +210,22 @@ func (c *cluster) askLeader(m wire.Message) (shard.ServerID, *wire.Reply) {
 	return 0, nil
 }
 
-// transfer moves amount from account 1 to account 2 and returns the leader.
-func (c *cluster) transfer(id byte, amount uint64) shard.ServerID {
+// payment is a transfer from account 1 to account 2.
+type payment struct {
+	id     byte
+	amount uint64
+}
+
+// transfer commits a payment and returns the leader.
+func (c *cluster) transfer(p payment) shard.ServerID {
 	c.t.Helper()
 	record := ledger.Transfer{
-		ID: ledger.TransferID{id}, Debit: 1, Credit: 2, Amount: ledger.Units(amount),
+		ID: ledger.TransferID{p.id}, Debit: 1, Credit: 2, Amount: ledger.Units(p.amount),
 	}.Record()
 	leader, reply := c.askLeader(&wire.TransferRequest{Records: []ledger.Record{record}})
 	for _, r := range reply.Results {
-		if r.Code != ledger.ResultState || r.State != ledger.Committed {
-			c.t.Fatalf("transfer %d: %+v, want committed", id, r)
-		}
+		require.Equal(c.t, ledger.ResultState, r.Code, "transfer %d", p.id)
+		require.Equal(c.t, ledger.Committed, r.State, "transfer %d", p.id)
 	}
 	return leader
 }
@@ -244,6 +252,7 @@ func TestClusterCommitsThroughFailures(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t)
 	c.start(2)
+
 	// A server that starts alone reports which servers it is waiting for.
 	c.waitFor("not ready", func() (bool, string) {
 		reply, err := c.ask(2, &wire.StatusRequest{})
@@ -254,36 +263,30 @@ func TestClusterCommitsThroughFailures(t *testing.T) {
 	})
 	c.start(1)
 	c.start(3)
-	leader := c.transfer(1, 10)
+	leader := c.transfer(payment{id: 1, amount: 10})
 
 	// Syncs start to fail on the leader's disk. The leader exits, and the other servers continue.
 	c.running[leader].disk.Store(true)
-	if _, err := c.ask(leader, &wire.CancelRequest{IDs: []ledger.TransferID{{99}}}); err == nil {
-		t.Error("a server without a disk answers")
-	}
-	if err := c.waitForExit(leader); !errors.Is(err, errDisk) {
-		t.Fatalf("got %v, want %v", err, errDisk)
-	}
+	_, err := c.ask(leader, &wire.CancelRequest{IDs: []ledger.TransferID{{99}}})
+	require.Error(t, err, "a server without a disk answers")
+	require.ErrorIs(t, c.waitForExit(leader), errDisk)
 	started := time.Now()
-	second := c.transfer(2, 10)
+	second := c.transfer(payment{id: 2, amount: 10})
 	t.Logf("committed again %v after the leader's death", time.Since(started))
-	if second == leader {
-		t.Error("a dead server leads")
-	}
+	require.NotEqual(t, leader, second, "a dead server leads")
 	c.start(leader)
 	c.wantBalance(leader, 20)
 
 	// A graceful stop hands over leadership.
-	second = c.transfer(3, 10)
+	second = c.transfer(payment{id: 3, amount: 10})
 	c.running[second].cancel()
-	if err := c.waitForExit(second); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, c.waitForExit(second))
 	started = time.Now()
-	c.transfer(4, 10)
+	c.transfer(payment{id: 4, amount: 10})
 	t.Logf("committed again %v after a graceful stop", time.Since(started))
+
 	// A retry with the same id gets the same answer, and is not applied again.
-	c.transfer(4, 10)
+	c.transfer(payment{id: 4, amount: 10})
 	c.start(second)
 	for _, s := range c.topology.Clusters[0].Servers {
 		c.wantBalance(s.ID, 40)
@@ -306,16 +309,20 @@ func (c *cluster) waitFor(what string, ok func() (bool, string)) {
 // leader must contact the other shard directly, and both must abort the transfer.
 func TestAbandonedTransferIsAbortedByRecovery(t *testing.T) {
 	t.Parallel()
-	c := newBank(t, 2, 1)
+	c := newBank(t, bankSize{clusters: 2, replicas: 1})
 	c.start(1)
 	c.start(2)
 	record := ledger.Transfer{
 		ID: ledger.TransferID{1}, Debit: 1, Credit: 11, Amount: ledger.Units(10),
 	}.Record()
+
+	// C1 certifies its vote.
 	_, reply := c.askLeader(&wire.PrepareRequest{Records: []ledger.Record{record}, Digests: []ledger.Digest{ledger.DigestOf(record)}})
-	if len(reply.Blocks) != 1 || len(reply.Blocks[0].Votes) != 1 || reply.Blocks[0].Votes[0].Fact != ledger.FactYes {
-		t.Fatalf("got %+v, want a certified yes", reply)
-	}
+	require.Len(t, reply.Blocks, 1)
+	require.Len(t, reply.Blocks[0].Votes, 1)
+	require.Equal(t, ledger.FactYes, reply.Blocks[0].Votes[0].Fact)
+
+	// Both shards abort the transfer, and no money moves.
 	started := time.Now()
 	for _, id := range []shard.ServerID{1, 2} {
 		c.waitFor("the tombstone", func() (bool, string) {
@@ -337,21 +344,20 @@ func TestEmptiedDirectoryIsRefused(t *testing.T) {
 	for id := range shard.ServerID(3) {
 		c.start(id + 1)
 	}
-	leader := c.transfer(1, 10)
+	leader := c.transfer(payment{id: 1, amount: 10})
+
+	// A follower restarts with an empty directory, and is refused.
 	victim := leader%3 + 1
 	c.running[victim].cancel()
-	if err := c.waitForExit(victim); err != nil {
-		t.Fatal(err)
-	}
-	if err := os.RemoveAll(filepath.Join(c.dir, victim.String())); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, c.waitForExit(victim))
+	require.NoError(t, os.RemoveAll(filepath.Join(c.dir, victim.String())))
 	c.start(victim)
 	err := c.waitForExit(victim)
-	if !errors.Is(err, raftgroup.ErrEmptied) || !strings.Contains(err.Error(), "data directory is empty, but C1 already has a log (term ") {
-		t.Fatalf("got %v, want ErrEmptied, explaining that C1 already has a log", err)
-	}
-	c.transfer(2, 10)
+	require.ErrorIs(t, err, raftgroup.ErrEmptied)
+	require.ErrorContains(t, err, "data directory is empty, but C1 already has a log (term ")
+
+	// The other two continue.
+	c.transfer(payment{id: 2, amount: 10})
 }
 
 func TestForcedBootstrapExcludesAbsentServers(t *testing.T) {
@@ -360,31 +366,31 @@ func TestForcedBootstrapExcludesAbsentServers(t *testing.T) {
 	c.force = true
 	c.start(1)
 	c.start(2)
-	c.transfer(1, 10)
-	if log := c.running[1].log.String() + c.running[2].log.String(); !strings.Contains(log, "formed by force") {
-		t.Errorf("no warning in the log:\n%s", log)
-	}
+	c.transfer(payment{id: 1, amount: 10})
+	log := c.running[1].log.String() + c.running[2].log.String()
+	require.Contains(t, log, "formed by force")
+
 	// The server that was left out is refused, even with --force-bootstrap.
 	c.start(3)
-	if err := c.waitForExit(3); !errors.Is(err, raftgroup.ErrEmptied) {
-		t.Errorf("got %v, want %v", err, raftgroup.ErrEmptied)
-	}
+	require.ErrorIs(t, c.waitForExit(3), raftgroup.ErrEmptied)
 }
 
 func TestChangedConfigurationIsRefused(t *testing.T) {
 	t.Parallel()
-	c := newBank(t, 1, 1)
+	c := newBank(t, bankSize{clusters: 1, replicas: 1})
 	c.start(1)
-	c.transfer(1, 10)
+	c.transfer(payment{id: 1, amount: 10})
 	c.running[1].cancel()
-	if err := c.waitForExit(1); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, c.waitForExit(1))
+
+	// With another opening balance, the server exits and names both values.
 	c.topology.OpeningBalance = 101
 	c.start(1)
-	if err := c.waitForExit(1); err == nil || !strings.Contains(err.Error(), "101") || !strings.Contains(err.Error(), "100") {
-		t.Errorf("got %v, want both opening balances", err)
-	}
+	err := c.waitForExit(1)
+	require.ErrorContains(t, err, "101")
+	require.ErrorContains(t, err, "100")
+
+	// It starts again with the original one.
 	c.topology.OpeningBalance = 100
 	c.start(1)
 	c.wantBalance(1, 10)
@@ -393,9 +399,7 @@ func TestChangedConfigurationIsRefused(t *testing.T) {
 func TestRunRefusesBadOptions(t *testing.T) {
 	c := newCluster(t)
 	busy, err := net.Listen("tcp", c.topology.Clusters[0].Servers[2].Addr)
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	defer busy.Close()
 	outside := func(listen string) func(*Options) {
 		return func(o *Options) { o.Listen, o.DataDir = listen, filepath.Join(c.dir, "new", "1") }
@@ -419,17 +423,16 @@ func TestRunRefusesBadOptions(t *testing.T) {
 				c.start(2)
 				c.waitFor("server 2 to open", func() (bool, string) { _, err := c.ask(2, &wire.StatusRequest{}); return err == nil, "" })
 				c.running[2].cancel()
-				if err := c.waitForExit(2); err != nil {
-					t.Fatal(err)
-				}
+				require.NoError(t, c.waitForExit(2))
 			}
 			o := c.options(1)
 			test.change(&o)
 			ctx, cancel := context.WithTimeout(t.Context(), wait)
 			defer cancel()
 			err := Run(ctx, o)
-			if err == nil || !strings.Contains(err.Error(), test.text) || (test.is != nil && !errors.Is(err, test.is)) {
-				t.Errorf("got %v, want %q", err, test.text)
+			require.ErrorContains(t, err, test.text)
+			if test.is != nil {
+				require.ErrorIs(t, err, test.is)
 			}
 		})
 	}

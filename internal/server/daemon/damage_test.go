@@ -1,12 +1,12 @@
 package daemon
 
 import (
-	"errors"
 	"os"
 	"path/filepath"
-	"strings"
 	"testing"
 	"time"
+
+	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/storage/datadir"
 )
@@ -20,8 +20,10 @@ func TestDamagedTableStopsTheServer(t *testing.T) {
 	for _, s := range c.topology.Clusters[0].Servers {
 		c.start(s.ID)
 	}
-	leader := c.transfer(1, 10)
+	leader := c.transfer(payment{id: 1, amount: 10})
 	damaged := leader%3 + 1
+
+	// Pay until the follower has cut its log, so that a start needs the tables.
 	next := 1
 	c.waitFor("the log is cut", func() (bool, string) {
 		c.load(next, 4)
@@ -29,27 +31,24 @@ func TestDamagedTableStopsTheServer(t *testing.T) {
 		_, err := os.Stat(filepath.Join(c.dir, damaged.String(), "log-0000000001.seg"))
 		return err != nil, ""
 	})
+
+	// Stop it, and damage every table.
 	c.running[damaged].cancel()
-	if err := c.waitForExit(damaged); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, c.waitForExit(damaged))
 	tables, err := filepath.Glob(filepath.Join(c.dir, damaged.String(), "state", "index", "*.sst"))
-	if err != nil || len(tables) == 0 {
-		t.Fatalf("no tables: %v", err)
-	}
+	require.NoError(t, err)
+	require.NotEmpty(t, tables)
 	for _, name := range tables {
 		raw, err := os.ReadFile(name)
-		if err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, err)
 		raw[len(raw)/3] ^= 8
-		if err := os.WriteFile(name, raw, 0o600); err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, os.WriteFile(name, raw, 0o600))
 	}
+
+	// It does not start again, and the others continue.
 	c.start(damaged)
-	if err := c.waitForExit(damaged); !errors.Is(err, datadir.ErrDamaged) || !strings.Contains(err.Error(), ".sst is damaged") {
-		t.Fatalf("ended with %v", err)
-	}
-	c.transfer(3, 10)
+	err = c.waitForExit(damaged)
+	require.ErrorIs(t, err, datadir.ErrDamaged)
+	require.ErrorContains(t, err, ".sst is damaged")
+	c.transfer(payment{id: 3, amount: 10})
 }

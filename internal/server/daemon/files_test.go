@@ -1,8 +1,9 @@
 package daemon
 
 import (
-	"strings"
 	"testing"
+
+	"github.com/stretchr/testify/require"
 )
 
 func TestClientLimitFitsTheOpenFileLimit(t *testing.T) {
@@ -11,21 +12,24 @@ func TestClientLimitFitsTheOpenFileLimit(t *testing.T) {
 		places        int
 		warning, fail string
 	}{
-		{0, 1024, "", ""}, // not known
-		{1 << 20, 1024, "", ""},
-		{1536, 1024, "", ""},
-		{1024, 512, "the open file limit is 1024, so only 512 clients can connect instead of 1024: raise the limit", ""},
-		{544, 32, "32 clients", ""},
-		{256, 0, "", "the open file limit is 256, but a server needs at least 544: raise the limit, for example with ulimit -n 4096"},
+		{limit: 0, places: 1024}, // not known
+		{limit: 1 << 20, places: 1024},
+		{limit: 1536, places: 1024},
+		{limit: 1024, places: 512, warning: "the open file limit is 1024, so only 512 clients can connect instead of 1024: raise the limit"},
+		{limit: 544, places: 32, warning: "32 clients"},
+		{limit: 256, fail: "the open file limit is 256, but a server needs at least 544: raise the limit, for example with ulimit -n 4096"},
 	} {
 		places, warning, err := clientLimit(c.limit)
-		text := ""
-		if err != nil {
-			text = err.Error()
+		require.Equal(t, c.places, places, "limit %d", c.limit)
+		if c.warning == "" {
+			require.Empty(t, warning, "limit %d", c.limit)
+		} else {
+			require.Contains(t, warning, c.warning, "limit %d", c.limit)
 		}
-		if places != c.places || !strings.Contains(warning, c.warning) || !strings.Contains(text, c.fail) ||
-			(warning == "") != (c.warning == "") || (text == "") != (c.fail == "") {
-			t.Errorf("limit %d: %d places, warning %q, error %q", c.limit, places, warning, text)
+		if c.fail == "" {
+			require.NoError(t, err, "limit %d", c.limit)
+		} else {
+			require.ErrorContains(t, err, c.fail, "limit %d", c.limit)
 		}
 	}
 }

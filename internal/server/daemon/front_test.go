@@ -1,9 +1,10 @@
 package daemon
 
 import (
-	"reflect"
 	"runtime"
 	"testing"
+
+	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
@@ -13,19 +14,20 @@ import (
 
 func TestInboxIsBounded(t *testing.T) {
 	b := newInbox()
+
+	// One token can fill two quarters of the inbox, but not a third.
 	quarter := &wire.AdminRequest{Body: make([]byte, clientInboxBytes/4)}
-	if !b.putClient(1, "greedy", quarter) || !b.putClient(2, "greedy", quarter) || b.putClient(3, "greedy", quarter) {
-		t.Error("want room for two quarters of the inbox from one token, and none for a third")
-	}
+	require.True(t, b.putClient(1, "greedy", quarter))
+	require.True(t, b.putClient(2, "greedy", quarter))
+	require.False(t, b.putClient(3, "greedy", quarter))
+
+	// Small requests of other clients still fit, but another large one does not.
 	small := &wire.AdminRequest{Body: make([]byte, 8<<10)}
 	for conn := uint64(4); conn <= 1024; conn++ {
-		if !b.putClient(conn, "", small) {
-			t.Fatalf("a small request of connection %d finds no room", conn)
-		}
+		require.True(t, b.putClient(conn, "", small), "a small request of connection %d finds no room", conn)
 	}
-	if b.putClient(1025, "other", quarter) {
-		t.Error("the inbox holds more than its size")
-	}
+	require.False(t, b.putClient(1025, "other", quarter), "the inbox holds more than its size")
+
 	// When the inbox is full, a peer blocks until the event loop has emptied it.
 	large := &wire.Raft{Messages: [][]byte{make([]byte, peerInboxBytes)}}
 	b.putPeer(2, large)
@@ -34,9 +36,7 @@ func TestInboxIsBounded(t *testing.T) {
 		defer close(done)
 		b.putPeer(2, large)
 	}()
-	if got := b.take(); len(got) < 1000 {
-		t.Fatalf("took %d inputs", len(got))
-	}
+	require.GreaterOrEqual(t, len(b.take()), 1000)
 	<-done
 	go func() { b.close() }()
 	b.putPeer(2, large) // close unblocks this call
@@ -66,33 +66,33 @@ func TestInboxLimitsQueriesPerConnection(t *testing.T) {
 		}
 		return n
 	}
+
+	// The event loop gets a connection's queries one window at a time.
 	many := ask(1, 3*windowQueries)
 	<-ask(2, 1)
 	total := 0
 	for total < 3*windowQueries {
 		n := count(1)
-		if n > windowQueries {
-			t.Fatalf("the loop gets %d requests of one connection at a time", n)
-		}
+		require.LessOrEqual(t, n, windowQueries)
 		total += n
 		runtime.Gosched()
 	}
 	<-many
 
+	// A paused connection gets a transfer through, but no query.
 	b.pause([]uint64{1})
 	waits := ask(1, 1)
 	<-ask(2, 1)
-	if n := count(1); n != 0 {
-		t.Errorf("%d queries of a paused connection were accepted", n)
-	}
-	if !b.putClient(1, "", &wire.TransferRequest{}) || count(1) != 1 {
-		t.Error("a transfer of a paused connection did not get through")
-	}
+	require.Zero(t, count(1))
+	require.True(t, b.putClient(1, "", &wire.TransferRequest{}))
+	require.Equal(t, 1, count(1))
+
+	// Its query arrives after the pause.
 	b.resume()
 	<-waits
-	if n := count(1); n != 1 {
-		t.Errorf("%d queries after the pause, want 1", n)
-	}
+	require.Equal(t, 1, count(1))
+
+	// Closing the inbox unblocks a paused connection.
 	b.pause([]uint64{1})
 	waits = ask(1, 1)
 	b.close()
@@ -112,39 +112,35 @@ func TestFrontAnswersWhatNeedsNoReplica(t *testing.T) {
 		return replies[0]
 	}
 	header := wire.Header{Request: 9}
+
+	// Before the replica runs, the front refuses transfers, but reports addresses.
 	got := ask(&wire.TransferRequest{Header: header})
 	want := &wire.Reply{Request: 9, Status: wire.StatusNotReady, Text: "server 1 waits to hear from server 2 of C1"}
-	if !reflect.DeepEqual(got, want) {
-		t.Errorf("before the replica runs: %+v", got)
-	}
-	if got := ask(&wire.AdminRequest{Header: header, Kind: wire.AdminAddresses}); string(got.Body) != `{"10":"d.example:9010"}` {
-		t.Errorf("addresses: %+v, body %s", got, got.Body)
-	}
+	require.Equal(t, want, got, "before the replica runs")
+	addresses := ask(&wire.AdminRequest{Header: header, Kind: wire.AdminAddresses})
+	require.Equal(t, `{"10":"d.example:9010"}`, string(addresses.Body), "addresses")
+
+	// Afterwards, it leaves transfers to the replica, unless the inbox is full.
 	f.open()
-	if got := ask(&wire.TransferRequest{Header: header}); got != nil {
-		t.Errorf("answered without the replica: %+v", got)
-	}
+	require.Nil(t, ask(&wire.TransferRequest{Header: header}), "answered without the replica")
 	records := make([]ledger.Record, wire.MaxBatch)
 	for conn := uint64(4); f.inbox.putClient(conn, "", &wire.TransferRequest{Records: records}); conn++ {
 	}
 	got = ask(&wire.TransferRequest{Header: header, Records: records})
-	if got.Request != 9 || got.Status != wire.StatusBusy {
-		t.Errorf("over the bound: %+v", got)
-	}
+	require.Equal(t, uint64(9), got.Request)
+	require.Equal(t, wire.StatusBusy, got.Status)
 
+	// It applies valid network faults itself, and explains why it refuses others.
 	fault := &wire.AdminRequest{Header: header, Kind: wire.AdminFault, Body: []byte(`{"block":[2,3],"delay_ms":5}`)}
 	got = ask(fault)
-	if got.Status != wire.StatusOK || string(got.Body) != string(fault.Body) {
-		t.Errorf("fault: %+v, body %s", got, got.Body)
-	}
-	if want := (transport.Faults{Block: []shard.ServerID{2, 3}, DelayMs: 5}); !reflect.DeepEqual(net.faults, want) {
-		t.Errorf("faults %+v, want %+v", net.faults, want)
-	}
+	require.Equal(t, wire.StatusOK, got.Status)
+	require.Equal(t, string(fault.Body), string(got.Body))
+	require.Equal(t, transport.Faults{Block: []shard.ServerID{2, 3}, DelayMs: 5}, net.faults)
 	for _, body := range []string{"", `{"block":[0]}`, `{"drop_percent":101}`, `{"block_in":[0]}`, `{"reset_percent":-1}`} {
 		fault.Body = []byte(body)
-		if got := ask(fault); got.Status != wire.StatusBadRequest || got.Text == "" {
-			t.Errorf("fault %q: %+v, want StatusBadRequest with an explanation", body, got)
-		}
+		got := ask(fault)
+		require.Equal(t, wire.StatusBadRequest, got.Status, "fault %q", body)
+		require.NotEmpty(t, got.Text, "fault %q", body)
 	}
 }
 

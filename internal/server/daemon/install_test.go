@@ -42,7 +42,7 @@ func TestLaggingServerFetchesACheckpoint(t *testing.T) {
 	for _, s := range c.topology.Clusters[0].Servers {
 		c.start(s.ID)
 	}
-	leader := c.transfer(1, 10)
+	leader := c.transfer(payment{id: 1, amount: 10})
 	away := leader%3 + 1
 	c.load(1, 1)
 	c.running[away].cancel()
@@ -63,7 +63,7 @@ func TestLaggingServerFetchesACheckpoint(t *testing.T) {
 	})
 	s := c.start(away)
 	c.load(next, 4)
-	c.transfer(2, 10)
+	c.transfer(payment{id: 2, amount: 10})
 	c.wantBalance(away, 20)
 	if !strings.Contains(s.log.String(), "resumed from another replica's checkpoint") {
 		t.Errorf("the server has not fetched a checkpoint; its log:\n%s", s.log.String())
@@ -72,7 +72,7 @@ func TestLaggingServerFetchesACheckpoint(t *testing.T) {
 	if err := c.waitForExit(leader); err != nil {
 		t.Fatal(err)
 	}
-	c.transfer(3, 10)
+	c.transfer(payment{id: 3, amount: 10})
 	c.wantBalance(away, 30)
 	// The fetched state survives a restart, and equals that of the other running server.
 	c.running[away].cancel()

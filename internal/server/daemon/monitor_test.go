@@ -12,6 +12,8 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/prometheus/client_golang/prometheus"
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
@@ -38,9 +40,7 @@ func metricValues(t *testing.T, m *Monitor) map[string]float64 {
 	r := prometheus.NewPedanticRegistry()
 	r.MustRegister(m)
 	families, err := r.Gather()
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	all := map[string]float64{}
 	for _, f := range families {
 		for _, v := range f.Metric {
@@ -64,7 +64,9 @@ func TestMetricsMatchTheDocsAndShowFaults(t *testing.T) {
 		c.monitors[s.ID] = NewMonitor()
 		c.start(s.ID)
 	}
-	leader := c.transfer(1, 10)
+	leader := c.transfer(payment{id: 1, amount: 10})
+
+	// A healthy leader reports its role, its disk and the transfer.
 	var shown map[string]float64
 	c.waitFor("the disk and the followers to be seen", func() (bool, string) {
 		shown = metricValues(t, c.monitors[leader])
@@ -81,19 +83,21 @@ func TestMetricsMatchTheDocsAndShowFaults(t *testing.T) {
 		"raftbank_server_transfers_total intra committed ": 1, "raftbank_server_disk_free_bytes": 1 << 30, "raftbank_server_events_total transfers": 1,
 		"raftbank_server_id_filter_limit_bytes": 128 << 20, "raftbank_server_id_filter_needed_bytes": 0,
 	} {
-		if got, ok := shown[name]; !ok || got != want {
-			t.Errorf("%s: %v, want %v", name, got, want)
-		}
+		got, ok := shown[name]
+		require.True(t, ok, name)
+		require.Equal(t, want, got, name)
 	}
-	if shown["raftbank_server_log_write_seconds"] == 0 || shown["raftbank_server_commit_index"] == 0 {
-		t.Errorf("no write is shown: %v", shown)
-	}
+	require.NotZero(t, shown["raftbank_server_log_write_seconds"])
+	require.NotZero(t, shown["raftbank_server_commit_index"])
 
+	// One full disk makes only its own server unready.
 	c.running[leader].full.Store(true)
 	c.waitFor("only the full server to be unready", func() (bool, string) {
 		full, other := c.monitors[leader].Ready(), c.monitors[leader%3+1].Ready()
 		return strings.Contains(fmt.Sprint(full), "MiB free") && other == nil, fmt.Sprint(full, other)
 	})
+
+	// When all disks are full, transfers are refused.
 	for _, p := range c.running {
 		p.full.Store(true)
 	}
@@ -109,6 +113,7 @@ func TestMetricsMatchTheDocsAndShowFaults(t *testing.T) {
 		return v["raftbank_server_alarm disk_nearly_full"] == 1 && v["raftbank_server_serving"] == 1, fmt.Sprint(v)
 	})
 
+	// A stopped follower is reported as unreachable.
 	follower := leader%3 + 1
 	c.wipe(follower)
 	c.waitFor("the stopped follower to be unreachable", func() (bool, string) {
@@ -118,20 +123,19 @@ func TestMetricsMatchTheDocsAndShowFaults(t *testing.T) {
 			return strings.HasPrefix(name, "raftbank_server_peer_unreachable_seconds ") && strings.HasSuffix(name, " "+follower.String())
 		}), fmt.Sprint(v)
 	})
+
+	// By now, the server has shown every metric that the docs name.
 	for _, page := range []string{"alerts.yml", "alerts_test.yml", "reference/metrics.md"} {
 		text, err := os.ReadFile("../../../docs/" + page)
-		if err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, err)
 		named := regexp.MustCompile(`raftbank_server_[a-z_]+`).FindAllString(string(text), -1)
-		if len(named) < 8 {
-			t.Errorf("%s names %d metrics of servers", page, len(named))
-		}
+		require.GreaterOrEqual(t, len(named), 8, "metrics in %s", page)
 		for _, name := range named {
 			name = strings.TrimSuffix(name, "_bucket")
-			if !slices.ContainsFunc(slices.Collect(maps.Keys(shown)), func(s string) bool { return s == name || strings.HasPrefix(s, name+" ") }) {
-				t.Errorf("%s names %s, which a running server does not have", page, name)
-			}
+			exported := slices.ContainsFunc(slices.Collect(maps.Keys(shown)), func(s string) bool {
+				return s == name || strings.HasPrefix(s, name+" ")
+			})
+			require.True(t, exported, "%s names %s, which a running server does not have", page, name)
 		}
 	}
 	wantDocumented(t, c.monitors[leader])
@@ -142,24 +146,18 @@ func TestMetricsMatchTheDocsAndShowFaults(t *testing.T) {
 func wantDocumented(t *testing.T, m *Monitor) {
 	t.Helper()
 	page, err := os.ReadFile("../../../docs/reference/metrics.md")
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	r := prometheus.NewPedanticRegistry()
 	r.MustRegister(m)
 	families, err := r.Gather()
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	for _, f := range families {
 		var labels []string
 		for _, l := range f.Metric[0].Label {
 			labels = append(labels, l.GetName())
 		}
 		row := fmt.Sprintf("| `%s` | %s | %s | %s |", f.GetName(), strings.ToLower(f.GetType().String()), strings.Join(labels, ", "), f.GetHelp())
-		if !strings.Contains(string(page), row) {
-			t.Errorf("docs/reference/metrics.md lacks the row %s", row)
-		}
+		assert.True(t, strings.Contains(string(page), row), "docs/reference/metrics.md lacks the row %s", row)
 	}
 }
 
@@ -167,10 +165,9 @@ func wantDocumented(t *testing.T, m *Monitor) {
 func TestUnresponsiveServerIsNotReady(t *testing.T) {
 	t.Parallel()
 	m := NewMonitor()
-	if err := m.Ready(); err == nil || !strings.Contains(err.Error(), "has not responded for 2s") {
-		t.Error(err)
-	}
-	if v := metricValues(t, m); len(v) != 2 || v["raftbank_server_serving"] != 0 {
-		t.Errorf("got %v, want two metrics, with raftbank_server_serving at 0", v)
-	}
+	err := m.Ready()
+	require.ErrorContains(t, err, "has not responded for 2s")
+	v := metricValues(t, m)
+	require.Len(t, v, 2)
+	require.Zero(t, v["raftbank_server_serving"])
 }

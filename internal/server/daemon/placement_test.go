@@ -2,7 +2,6 @@ package daemon
 
 import (
 	"encoding/json"
-	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -12,6 +11,7 @@ import (
 	"time"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
+	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
@@ -27,9 +27,7 @@ func (c *cluster) grow(step string, plan serverapi.Plan) (reply serverapi.GrowRe
 	c.t.Helper()
 	body, _ := json.Marshal(serverapi.GrowRequest{Step: step, Plan: plan})
 	_, r := c.askLeader(&wire.AdminRequest{Kind: wire.AdminGrow, Body: body})
-	if err := json.Unmarshal(r.Body, &reply); err != nil {
-		c.t.Fatal(err)
-	}
+	require.NoError(c.t, json.Unmarshal(r.Body, &reply))
 	return reply
 }
 
@@ -51,13 +49,10 @@ func (c *cluster) waitForMetrics(id shard.ServerID, want map[string]float64) {
 // prepareSplit gives only server 3 a configuration in which it is split off C1, as C3.
 func (c *cluster) prepareSplit() (grown *shard.Topology, plan serverapi.Plan) {
 	ports, err := freeport.Take(1)
-	if err != nil {
-		c.t.Fatal(err)
-	}
+	require.NoError(c.t, err)
 	addr := fmt.Sprintf("127.0.0.1:%d", ports[0])
-	if grown, err = c.topology.Grow(shard.Split{Parent: 1, Child: 3, Servers: []shard.Server{{ID: 3, Addr: addr}}}); err != nil {
-		c.t.Fatal(err)
-	}
+	grown, err = c.topology.Grow(shard.Split{Parent: 1, Child: 3, Servers: []shard.Server{{ID: 3, Addr: addr}}})
+	require.NoError(c.t, err)
 	c.files = map[shard.ServerID]*shard.Topology{1: c.topology, 2: c.topology, 3: grown}
 	c.monitors = map[shard.ServerID]*Monitor{1: NewMonitor(), 2: NewMonitor(), 3: NewMonitor()}
 	return grown, serverapi.Plan{Version: 2, Parent: 1, Child: 3, Servers: []serverapi.PlanServer{{ID: 3, Addr: addr}}}
@@ -69,9 +64,7 @@ func (c *cluster) restart(ids ...shard.ServerID) {
 	for _, id := range ids {
 		if p := c.running[id]; p != nil {
 			p.cancel()
-			if err := c.waitForExit(id); err != nil {
-				c.t.Fatal(err)
-			}
+			require.NoError(c.t, c.waitForExit(id))
 		}
 		c.start(id)
 	}
@@ -100,26 +93,28 @@ func (c *cluster) payFromChild() {
 // cluster, and then restarts them with one that lacks it and one that contradicts it.
 func TestSplitWithoutReconfiguring(t *testing.T) {
 	t.Parallel()
-	c := newBank(t, 2, 1)
+	c := newBank(t, bankSize{clusters: 2, replicas: 1})
 	grown, plan := c.prepareSplit()
 	wrong, _ := c.topology.Grow(shard.Split{Parent: 2, Child: 3, Servers: []shard.Server{{ID: 3, Addr: "127.0.0.1:1"}}})
 	c.start(1)
 	c.start(2)
-	c.transfer(1, 10)
+	c.transfer(payment{id: 1, amount: 10})
 
+	// While the split is only planned, the new server waits and is not ready.
 	plan = *c.grow(serverapi.GrowOpen, plan).Open
 	c.waitForMetrics(1, map[string]float64{"split planned": 1, "placement_version": 1, "accounts": 10, "learner": 0})
 	c.start(3)
 	c.waitForMetrics(3, map[string]float64{"learner": 1, "serving": 0, "has_leader": -1})
-	if err := c.monitors[3].Ready(); err == nil || !strings.Contains(err.Error(), "raftbank grow") {
-		t.Errorf("the readiness of a server that waits for its split: %v", err)
-	}
+	err := c.monitors[3].Ready()
+	require.ErrorContains(t, err, "raftbank grow")
+
+	// The parent accepts the plan while the new server is down, so the copy makes no progress.
 	c.running[3].cancel()
-	if err := c.waitForExit(3); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, c.waitForExit(3))
 	c.grow(serverapi.GrowAccept, plan)
 	c.waitForMetrics(1, map[string]float64{"split planned": 0, "split copying": 1, "split_progress_ratio": 0})
+
+	// The split completes when that server is back.
 	c.start(3)
 	c.waitForMetrics(3, map[string]float64{"learner": 0, "serving": 1, "has_leader": 1, "placement_version": 2, "accounts": 5})
 	c.waitForMetrics(1, map[string]float64{"split copying": 0, "split handover": 0, "placement_version": 2, "accounts": 5})
@@ -129,13 +124,14 @@ func TestSplitWithoutReconfiguring(t *testing.T) {
 		return regexp.MustCompile(`(?s)split planned.*split started.*split logged.*"split finished" .* parent=C1 child=C3`).MatchString(log), log
 	})
 
+	// All servers work after a restart. Only server 2 reports that its configuration is wrong.
 	c.topology, c.files[2] = grown, wrong
 	c.restart(1, 2, 3)
 	c.payFromChild()
 	for id, p := range c.running {
-		if log := p.log.String(); strings.Contains(log, "C3 from C2 (servers 3) in one, C3 from C1") != (id == 2) {
-			t.Errorf("only server 2 must report its configuration; server %s has logged:\n%s", id, log)
-		}
+		log := p.log.String()
+		reported := strings.Contains(log, "C3 from C2 (servers 3) in one, C3 from C1")
+		require.Equal(t, id == 2, reported, "server %s has logged:\n%s", id, log)
 	}
 }
 
@@ -143,29 +139,25 @@ func TestSplitWithoutReconfiguring(t *testing.T) {
 // then finishes the rotation.
 func TestSplitOfAProtectedBank(t *testing.T) {
 	t.Parallel()
-	c := newBank(t, 2, 1)
+	c := newBank(t, bankSize{clusters: 2, replicas: 1})
 	keyFile := filepath.Join(c.dir, keyFileName)
 	until := time.Now().Add(time.Hour)
-	must := func(err error) {
-		t.Helper()
-		if err != nil {
-			t.Fatal(err)
-		}
-	}
 	token := func(rights keys.Rights) string {
 		ring, err := datadir.KeyFile(vfs.Default, keyFile, "")
-		must(err)
+		require.NoError(t, err)
 		text, err := keys.New(ring).Sign(keys.Token{Name: "test", ID: rights.String(), Rights: rights, From: time.Now(), Until: until})
-		must(err)
+		require.NoError(t, err)
 		return text
 	}
 	rotate := func(restart ...shard.ServerID) {
 		_, err := ChangeKey(t.Context(), keyFile, c.topology)
-		must(err)
+		require.NoError(t, err)
 		c.restart(restart...)
 	}
+
+	// Start a protected bank, revoke a token, and leave server 2 one step behind in a rotation.
 	_, err := Init(InitOptions{KeyFile: keyFile})
-	must(err)
+	require.NoError(t, err)
 	grown, plan := c.prepareSplit()
 	c.restart(1, 2)
 	revoked, operator := token(keys.Read), token(keys.Operate)
@@ -174,6 +166,7 @@ func TestSplitOfAProtectedBank(t *testing.T) {
 	rotate(1, 2)
 	rotate(1)
 
+	// After the split, the child requires a token and knows of the revocation.
 	plan = *c.grow(serverapi.GrowOpen, plan).Open
 	c.grow(serverapi.GrowAccept, plan)
 	c.restart(3)
@@ -182,14 +175,14 @@ func TestSplitOfAProtectedBank(t *testing.T) {
 	wantAtChild := func(token, want string) {
 		t.Helper()
 		c.token = token
-		if _, err := c.ask(3, &wire.AdminRequest{Kind: wire.AdminStatus}); !strings.Contains(fmt.Sprint(err), want) {
-			t.Errorf("the new server answers %v, want %q", err, want)
-		}
+		_, err := c.ask(3, &wire.AdminRequest{Kind: wire.AdminStatus})
+		require.Contains(t, fmt.Sprint(err), want)
 	}
 	wantAtChild(operator, "<nil>")
 	wantAtChild(revoked, "revoked")
 	wantAtChild("", "requires a token")
 
+	// When the rotation is finished, only tokens of the new key work.
 	c.restart(2)
 	rotate(1, 2, 3)
 	wantAtChild(operator, keys.ErrUnknownServer.Error())
@@ -202,20 +195,21 @@ func TestSplitOfAProtectedBank(t *testing.T) {
 // leader does not greet it again.
 func TestEmptiedParentLearnsOfItsChild(t *testing.T) {
 	t.Parallel()
-	c := newBank(t, 1, 1)
+	c := newBank(t, bankSize{clusters: 1, replicas: 1})
 	_, plan := c.prepareSplit()
 	c.start(1)
-	c.transfer(1, 10)
+	c.transfer(payment{id: 1, amount: 10})
 	c.grow(serverapi.GrowAccept, *c.grow(serverapi.GrowOpen, plan).Open)
 	c.restart(3)
 	c.waitFor("the end of the split", func() (bool, string) {
 		log := c.running[1].log.String()
 		return strings.Contains(log, "split finished"), log
 	})
+
+	// The parent restarts with an empty directory, and raises the alarm.
 	c.running[1].cancel()
-	if err := errors.Join(c.waitForExit(1), os.RemoveAll(c.options(1).DataDir)); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, c.waitForExit(1))
+	require.NoError(t, os.RemoveAll(c.options(1).DataDir))
 	p := c.start(1)
 	c.waitFor("the alarm", func() (bool, string) {
 		return strings.Contains(p.log.String(), "that split is missing from the log of C1"), p.log.String()

@@ -2,12 +2,13 @@ package daemon
 
 import (
 	"encoding/json"
-	"errors"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
@@ -20,9 +21,7 @@ import (
 func (c *cluster) replaceStep(id shard.ServerID, force bool) (reply serverapi.ReplaceReply, refusal string) {
 	c.t.Helper()
 	body, err := json.Marshal(serverapi.ReplaceRequest{Server: int(id), Attempt: c.attempt, Force: force})
-	if err != nil {
-		c.t.Fatal(err)
-	}
+	require.NoError(c.t, err)
 	for _, s := range c.topology.Clusters[0].Servers {
 		if s.ID == id || c.running[s.ID] == nil {
 			continue
@@ -47,14 +46,10 @@ func (c *cluster) wipe(id shard.ServerID) {
 	c.t.Helper()
 	if c.running[id] != nil {
 		c.running[id].cancel()
-		if err := c.waitForExit(id); err != nil {
-			c.t.Fatal(err)
-		}
+		require.NoError(c.t, c.waitForExit(id))
 	}
 	c.attempt++ // replacing the server is now a new attempt
-	if err := os.RemoveAll(filepath.Join(c.dir, id.String())); err != nil {
-		c.t.Fatal(err)
-	}
+	require.NoError(c.t, os.RemoveAll(filepath.Join(c.dir, id.String())))
 }
 
 func (c *cluster) runReplacement(id shard.ServerID) (phases []string) {
@@ -66,9 +61,7 @@ func (c *cluster) runReplacement(id shard.ServerID) (phases []string) {
 		if strings.Contains(refusal, "nothing to replace") {
 			return false, refusal // the leader has not yet noticed that the server is down
 		}
-		if refusal != "" {
-			c.t.Fatalf("refused: %s", refusal)
-		}
+		require.Empty(c.t, refusal, "refused")
 		if n := len(phases); n == 0 || phases[n-1] != r.Phase {
 			phases = append(phases, r.Phase)
 		}
@@ -87,24 +80,27 @@ func TestAllFoundingServersCanBeReplaced(t *testing.T) {
 	for _, s := range c.topology.Clusters[0].Servers {
 		c.start(s.ID)
 	}
-	leader := c.transfer(1, 10)
+	leader := c.transfer(payment{id: 1, amount: 10})
 	c.waitFor("a healthy server is not replaced", func() (bool, string) {
 		r, refusal := c.replaceStep(leader%3+1, false)
 		return strings.Contains(refusal, "nothing to replace"), r.Phase
 	})
+
+	// Server 3 is wiped. A normal start is refused, and a replacement catches up from the log.
 	c.wipe(3)
 	s := c.start(3)
-	if err := c.waitForExit(3); !errors.Is(err, raftgroup.ErrEmptied) || !strings.Contains(err.Error(), "raftbank replace 3") {
-		t.Fatalf("an emptied directory: %v; log %s", err, s.log.String())
-	}
+	err := c.waitForExit(3)
+	require.ErrorIs(t, err, raftgroup.ErrEmptied, s.log.String())
+	require.ErrorContains(t, err, "raftbank replace 3")
 	c.waitFor("it waits for the process", func() (bool, string) {
 		r, refusal := c.replaceStep(3, false)
 		return r.Phase == raftgroup.Waiting, refusal
 	})
 	t.Logf("from the log: %v", c.runReplacement(3))
-	c.transfer(2, 10)
+	c.transfer(payment{id: 2, amount: 10})
 	c.wantBalance(3, 20)
 
+	// Server 1 is replaced after the others have cut their logs, so it needs a checkpoint.
 	c.wipe(1)
 	next := 1
 	c.waitFor("the others have cut their logs", func() (bool, string) {
@@ -115,29 +111,28 @@ func TestAllFoundingServersCanBeReplaced(t *testing.T) {
 		return len(a)+len(b) == 0, strings.Join(append(a, b...), " ")
 	})
 	t.Logf("by a checkpoint: %v", c.runReplacement(1))
-	if !strings.Contains(c.running[1].log.String(), "resumed from another replica's checkpoint") {
-		t.Error("no checkpoint was fetched")
-	}
+	require.Contains(t, c.running[1].log.String(), "resumed from another replica's checkpoint", "no checkpoint was fetched")
+
+	// Server 2 is the last founder.
 	c.wipe(2)
 	t.Logf("the last founder: %v", c.runReplacement(2))
-	c.transfer(3, 10)
+	c.transfer(payment{id: 3, amount: 10})
 
+	// The new servers survive a full restart.
 	for _, id := range []shard.ServerID{1, 2, 3} {
 		c.running[id].cancel()
-		if err := c.waitForExit(id); err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, c.waitForExit(id))
 	}
 	c.replace = nil
 	for _, id := range []shard.ServerID{1, 2, 3} {
 		c.start(id)
 	}
-	leader = c.transfer(4, 10)
+
+	// They also survive the loss of their leader.
+	leader = c.transfer(payment{id: 4, amount: 10})
 	c.running[leader].cancel()
-	if err := c.waitForExit(leader); err != nil {
-		t.Fatal(err)
-	}
-	c.transfer(5, 10)
+	require.NoError(t, c.waitForExit(leader))
+	c.transfer(payment{id: 5, amount: 10})
 	c.start(leader)
 	for _, id := range []shard.ServerID{1, 2, 3} {
 		c.wantBalance(id, 50)
@@ -148,15 +143,17 @@ func TestAllFoundingServersCanBeReplaced(t *testing.T) {
 // succeeds afterwards.
 func TestReplacementsRunOneAtATime(t *testing.T) {
 	t.Parallel()
-	c := newBank(t, 1, 5)
+	c := newBank(t, bankSize{clusters: 1, replicas: 5})
 	for _, s := range c.topology.Clusters[0].Servers {
 		c.start(s.ID)
 	}
-	c.transfer(1, 10)
+	c.transfer(payment{id: 1, amount: 10})
 	c.wipe(4)
 	c.wipe(5)
 	c.replace = map[shard.ServerID]bool{4: true, 5: true}
 	c.start(4)
+
+	// While the replacement of server 5 is under way, that of server 4 is refused.
 	c.waitFor("5 is removed and does not come", func() (bool, string) {
 		if c.running[5] == nil {
 			c.start(5)
@@ -168,6 +165,8 @@ func TestReplacementsRunOneAtATime(t *testing.T) {
 		r, refusal := c.replaceStep(4, false)
 		return strings.Contains(refusal, "raftbank replace 5"), r.Phase + refusal
 	})
+
+	// They succeed one after the other.
 	c.waitFor("5 is replaced", func() (bool, string) {
 		r, refusal := c.replaceStep(5, false)
 		return r.Phase == raftgroup.Promoted, r.Phase + refusal
@@ -176,7 +175,7 @@ func TestReplacementsRunOneAtATime(t *testing.T) {
 		r, refusal := c.replaceStep(4, false)
 		return r.Phase == raftgroup.Promoted, r.Phase + refusal
 	})
-	c.transfer(2, 10)
+	c.transfer(payment{id: 2, amount: 10})
 	c.wantBalance(4, 20)
 	c.wantBalance(5, 20)
 }

@@ -14,6 +14,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
@@ -61,9 +63,7 @@ var fileKinds = map[string]outcome{
 
 func (c *cluster) must(err error) {
 	c.t.Helper()
-	if err != nil {
-		c.t.Fatal(err)
-	}
+	require.NoError(c.t, err)
 }
 
 // filesByKind lists a server's files, except for the temporary ones, which a start removes unread.
@@ -134,7 +134,7 @@ func newScrubbedCluster(t *testing.T, pace ScrubPace) (c *cluster, next int) {
 	for id := range c.monitors {
 		c.start(id)
 	}
-	c.transfer(1, 10)
+	c.transfer(payment{id: 1, amount: 10})
 	c.waitFor("the logs are cut", func() (bool, string) {
 		next++
 		c.load(next, 1)
@@ -182,16 +182,14 @@ func TestDamageToAnyKindOfFileIsHarmlessRepairedOrReported(t *testing.T) {
 		})
 		files := c.filesByKind(3)
 		for other := range files {
-			if fileKinds[other] == "" {
-				t.Fatalf("%s is a new kind of file: make the scrub cover it, and add it to fileKinds", other)
-			}
+			require.NotEmpty(t, fileKinds[other], "%s is a new kind of file: make the scrub cover it, and add it to fileKinds", other)
 		}
+
 		// A compaction may replace a table that would have been reported.
-		if got := c.damageAndRestart(3, files[kind]); got != fileKinds[kind] && got != restarts {
-			t.Errorf("%s: %s, want %s", kind, got, fileKinds[kind])
-		}
+		got := c.damageAndRestart(3, files[kind])
+		require.Contains(t, []outcome{fileKinds[kind], restarts}, got, kind)
 	}
-	c.transfer(2, 10)
+	c.transfer(payment{id: 2, amount: 10})
 	c.wantBalance(3, 20)
 }
 
@@ -203,9 +201,7 @@ func (c *cluster) damageAndRestart(id shard.ServerID, files []string) outcome {
 		return empty
 	}
 	if c.checkStorage(id).RestartUnsafe {
-		if c.monitors[id].Ready() == nil {
-			c.t.Errorf("%s: the server is ready", files)
-		}
+		require.Error(c.t, c.monitors[id].Ready(), "the server is ready despite damage to %s", files)
 		c.flip(files)
 		c.checkStorage(id)
 		c.restartUntilReady(id)
@@ -220,19 +216,26 @@ func (c *cluster) damageAndRestart(id shard.ServerID, files []string) outcome {
 func TestTwoServersWithDamagedIndexesServeAndAreReplaced(t *testing.T) {
 	t.Parallel()
 	c, next := newScrubbedCluster(t, ScrubPace{BytesPerSecond: 160 << 20})
-	leader := c.transfer(2, 10)
+	leader := c.transfer(payment{id: 2, amount: 10})
 	follower, healthy := leader%3+1, (leader+1)%3+1
+
+	// Two servers find damage, and report that they must not be restarted.
 	for _, id := range []shard.ServerID{follower, leader} {
 		c.flip(c.filesByKind(id)["state/index/N.sst"])
-		if v := c.checkStorage(id); !v.RestartUnsafe || c.monitors[id].Ready() == nil {
-			t.Fatalf("server %s: %+v, want RestartUnsafe and a server that is not ready", id, v)
-		}
+		v := c.checkStorage(id)
+		require.True(t, v.RestartUnsafe, "server %s", id)
+		require.Error(t, c.monitors[id].Ready(), "server %s", id)
 	}
-	c.waitFor("the healthy server leads", func() (bool, string) { return c.transfer(2, 10) == healthy, "" })
+
+	// The healthy server takes over, and raises no false alarm.
+	c.waitFor("the healthy server leads", func() (bool, string) { return c.transfer(payment{id: 2, amount: 10}) == healthy, "" })
 	c.load(next, 30) // enough checkpoints for a compaction
-	if v := c.checkStorage(healthy); v.RestartUnsafe || v.RepairedFiles > 0 || strings.Contains(c.running[healthy].log.String(), "damaged") {
-		t.Errorf("a false alarm: %+v", v)
-	}
+	v := c.checkStorage(healthy)
+	require.False(t, v.RestartUnsafe)
+	require.Zero(t, v.RepairedFiles)
+	require.NotContains(t, c.running[healthy].log.String(), "damaged")
+
+	// Both damaged servers can be replaced.
 	for _, id := range []shard.ServerID{follower, leader} {
 		c.wipe(id)
 		c.runReplacement(id)
@@ -243,12 +246,12 @@ func TestTwoServersWithDamagedIndexesServeAndAreReplaced(t *testing.T) {
 func TestLeaderMeetsDamageInTheCheckpointThatItSends(t *testing.T) {
 	t.Parallel()
 	c, _ := newScrubbedCluster(t, ScrubPace{})
-	leader := c.transfer(2, 10)
+	leader := c.transfer(payment{id: 2, amount: 10})
 	lost := leader%3 + 1
 	c.wipe(lost)
 	c.checkStorage(leader) // meanwhile, its last checkpoint ends
 	c.flip(c.filesByKind(leader)["state/index/N.sst"])
 	c.runReplacement(lost)
-	c.transfer(3, 10)
+	c.transfer(payment{id: 3, amount: 10})
 	c.wantBalance(leader, 30)
 }

@@ -3,12 +3,12 @@ package daemon
 import (
 	"os"
 	"path/filepath"
-	"strings"
 	"testing"
+
+	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
-	"raftbank/internal/storage/datadir"
 )
 
 // TestVanishedFilesStopTheServer moves or swaps the files of a running server. The server must
@@ -20,7 +20,7 @@ func TestVanishedFilesStopTheServer(t *testing.T) {
 	for id := c.topology.Clusters[0].Servers[0].ID; id <= 3; id++ {
 		c.start(id)
 	}
-	c.transfer(1, 10)
+	c.transfer(payment{id: 1, amount: 10})
 	dir := filepath.Join(c.dir, "3")
 	segment := filepath.Join(dir, "log-0000000001.seg")
 	for i, test := range []struct {
@@ -42,30 +42,25 @@ func TestVanishedFilesStopTheServer(t *testing.T) {
 		}},
 		{"the id index", filepath.Join(dir, "state", "index"), nil},
 	} {
+		// Move the file away. The server exits, and names the file and the remedy.
 		away := filepath.Join(c.dir, "away")
-		if err := os.Rename(test.path, away); err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, os.Rename(test.path, away))
 		if test.inPlace != nil {
-			if err := test.inPlace(test.path, away); err != nil {
-				t.Fatal(err)
-			}
+			require.NoError(t, test.inPlace(test.path, away))
 		}
 		err := c.waitForExit(3)
-		if !Gone(err) || !strings.Contains(err.Error(), test.path) || !strings.Contains(err.Error(), "raftbank replace 3") {
-			t.Fatalf("%s: got %v, want %v", test.name, err, datadir.ErrGone)
-		}
-		if err := os.RemoveAll(test.path); err != nil {
-			t.Fatal(err)
-		}
-		if err := os.Rename(away, test.path); err != nil {
-			t.Fatal(err)
-		}
+		require.True(t, Gone(err), "%s: %v", test.name, err)
+		require.ErrorContains(t, err, test.path, test.name)
+		require.ErrorContains(t, err, "raftbank replace 3", test.name)
+
+		// Put it back. The server starts again.
+		require.NoError(t, os.RemoveAll(test.path))
+		require.NoError(t, os.Rename(away, test.path))
 		c.start(3)
 		c.waitFor("server 3 to serve again", func() (bool, string) {
 			reply, err := c.ask(3, &wire.BalanceRequest{Accounts: []shard.Account{1}})
 			return err == nil && reply.Status == wire.StatusOK, test.name
 		})
-		c.transfer(byte(2+i), 10)
+		c.transfer(payment{id: byte(2 + i), amount: 10})
 	}
 }

@@ -5,8 +5,9 @@ import (
 	"flag"
 	"fmt"
 	"slices"
-	"strings"
 	"testing"
+
+	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/core/shard"
 	"raftbank/internal/server/raftgroup"
@@ -23,9 +24,8 @@ func (s *site) enlarge(size int) {
 		added = append(added, shard.AddedServer{Shard: 1, Server: shard.Server{ID: id, Addr: fmt.Sprintf("127.0.0.1:%d", 9000+id)}})
 	}
 	var err error
-	if s.topology, err = s.topology.WithAdded(added); err != nil {
-		s.t.Fatal(err)
-	}
+	s.topology, err = s.topology.WithAdded(added)
+	require.NoError(s.t, err)
 	for id, n := range s.nodes {
 		s.kill(id)
 		n.topology = s.topology
@@ -39,13 +39,14 @@ func (s *site) revive(ids ...shard.ServerID) {
 	for _, id := range ids {
 		if n := s.nodes[id]; n != nil && n.server == nil {
 			n.replace = errors.Is(n.failed, raftgroup.ErrEmptied)
-			if n.failed != nil && !n.replace {
-				s.t.Fatalf("server %s: %v", id, n.failed)
+			if n.failed != nil {
+				require.ErrorIs(s.t, n.failed, raftgroup.ErrEmptied, "server %s", id)
 			}
 		}
 		s.start(id)
-		if n := s.nodes[id]; n.serves() && n.group().Alarms()["lost_data"] {
-			s.t.Fatalf("server %s: %s", id, n.statusText())
+		n := s.nodes[id]
+		if n.serves() {
+			require.False(s.t, n.group().Alarms()["lost_data"], "server %s", id)
 		}
 	}
 }
@@ -60,9 +61,8 @@ func (s *site) askFor(ids ...int) (r raftgroup.Replacement) {
 	}
 	for _, id := range ids {
 		var err error
-		if r, err = leader.group().Replace(shard.ServerID(id), s.payments, false); err != nil {
-			s.t.Fatal(err)
-		}
+		r, err = leader.group().Replace(shard.ServerID(id), s.payments, false)
+		require.NoError(s.t, err)
 	}
 	return r
 }
@@ -84,7 +84,7 @@ func (s *site) addAll() {
 // withOneLearner returns a cluster of one voter to which servers 2 and 3 are being added. Server 2
 // has caught up, and server 3 has not been started.
 func withOneLearner(t *testing.T) *site {
-	s := newSite(t, 1, 1)
+	s := newSite(t, siteOptions{seed: 1, servers: 1})
 	s.enlarge(3)
 	s.until("server 2 waits for server 3", func() bool {
 		s.revive(1, 2)
@@ -96,19 +96,17 @@ func withOneLearner(t *testing.T) *site {
 func TestAddServersThenReplaceAndSplit(t *testing.T) {
 	for _, sizes := range [][]int{{3, 5}, {5}} {
 		t.Run(fmt.Sprint(sizes), func(t *testing.T) {
-			s := newSite(t, 1, 1)
+			s := newSite(t, siteOptions{seed: 1, servers: 1})
 			s.pay(200)
 			for _, size := range sizes {
 				s.enlarge(size)
 				s.addAll()
 				s.checkBank()
 			}
-			if s.nodes[2].installs == 0 {
-				t.Error("server 2 needed no checkpoint")
-			}
+			require.NotZero(t, s.nodes[2].installs, "server 2 needed no checkpoint")
 			s.replace(1)
 			s.replace(4)
-			s.begin(1, 3)
+			s.begin(childOptions{parent: 1, servers: 3})
 			s.until("SPLIT is applied", s.isSplit)
 			s.finish()
 		})
@@ -121,12 +119,22 @@ func TestCrashAtEveryStepOfAnAddition(t *testing.T) {
 		from   int
 		victim shard.ServerID // 0: the leader
 		all    bool
-	}{{1, 1, false}, {1, 2, false}, {1, 3, false}, {1, 1, true}, {3, 0, false}, {3, 4, false}, {3, 5, false}, {3, 0, true}} {
+	}{
+		{from: 1, victim: 1},
+		{from: 1, victim: 2},
+		{from: 1, victim: 3},
+		{from: 1, victim: 1, all: true},
+		{from: 3, victim: 0},
+		{from: 3, victim: 4},
+		{from: 3, victim: 5},
+		{from: 3, victim: 0, all: true},
+	} {
+		// Crash later in each run, until the addition ends before the crash.
 		crashed := true
 		for at := 1; crashed && !t.Failed(); at += *additionStride {
 			crashed = false
 			t.Run(fmt.Sprintf("%+v at step %d", c, at), func(t *testing.T) {
-				s := newSite(t, 1, c.from)
+				s := newSite(t, siteOptions{seed: 1, servers: c.from})
 				s.pay(3)
 				s.enlarge(c.from + 2)
 				steps := 0
@@ -154,7 +162,7 @@ func TestCrashAtEveryStepOfAnAddition(t *testing.T) {
 }
 
 func TestAddedServersNeverBootstrap(t *testing.T) {
-	s := newSite(t, 1, 1)
+	s := newSite(t, siteOptions{seed: 1, servers: 1})
 	s.enlarge(3)
 	s.empty(1) // its volume is not mounted
 	s.empty(2)
@@ -162,15 +170,15 @@ func TestAddedServersNeverBootstrap(t *testing.T) {
 	s.startAll(1)
 	s.tick(100)
 	for id, n := range s.nodes {
-		if n.serves() {
-			t.Errorf("server %s has founded a second cluster", id)
-		}
+		require.False(t, n.serves(), "server %s has founded a second cluster", id)
 	}
 }
 
 func TestAddedServersArePromotedInPairs(t *testing.T) {
 	s := withOneLearner(t)
 	voters := func() int { return len(s.nodes[1].group().Members().Voters) }
+
+	// While only one new server runs at a time, neither is promoted.
 	s.pay(10)
 	s.kill(2)
 	for range 30 {
@@ -178,9 +186,9 @@ func TestAddedServersArePromotedInPairs(t *testing.T) {
 		s.askFor(2, 3)
 		s.pay(1)
 	}
-	if voters() != 1 {
-		t.Fatalf("%d voters, although only one new server has been running at a time", voters())
-	}
+	require.Equal(t, 1, voters())
+
+	// Once both run, the second promotion follows the first without another command.
 	s.empty(2)
 	s.until("one is promoted", func() bool {
 		s.revive(2, 3)
@@ -188,9 +196,7 @@ func TestAddedServersArePromotedInPairs(t *testing.T) {
 		return voters() > 1
 	})
 	s.tick(2)
-	if voters() != 3 {
-		t.Errorf("%d voters: the second promotion waits for the command", voters())
-	}
+	require.Equal(t, 3, voters())
 	s.checkBank()
 }
 
@@ -203,13 +209,11 @@ func TestPendingServersDoNotSetTheTime(t *testing.T) {
 		return s.leader(1) != nil
 	})
 	s.tick(5)
-	if got := s.nodes[1].group().Time(); got != 1001 {
-		t.Errorf("the time is %d, want that of the only voter", got)
-	}
+	require.Equal(t, int64(1001), s.nodes[1].group().Time(), "the time must be that of the only voter")
 }
 
 func TestAddedServersAreReplacedOneAtATime(t *testing.T) {
-	s := newSite(t, 1, 3)
+	s := newSite(t, siteOptions{seed: 1, servers: 3})
 	s.enlarge(5)
 	s.addAll()
 	s.empty(4)
@@ -218,7 +222,6 @@ func TestAddedServersAreReplacedOneAtATime(t *testing.T) {
 		s.revive(4, 5)
 		return s.askFor(4).Phase == raftgroup.Removed
 	})
-	if _, err := s.leader(1).group().Replace(5, s.payments, false); err == nil || !strings.Contains(err.Error(), "raftbank replace 4") {
-		t.Errorf("replacing server 5 too: %v", err)
-	}
+	_, err := s.leader(1).group().Replace(5, s.payments, false)
+	require.ErrorContains(t, err, "raftbank replace 4")
 }

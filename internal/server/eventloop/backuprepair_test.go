@@ -13,6 +13,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/internal/client/repairer"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
@@ -32,9 +34,7 @@ func (s *agedSite) backUp(dir string, raw []byte) *repairer.Target {
 	w := backup.NewWriter(backup.Dir(dir), p.Bank, 1, 0)
 	writeErr := errors.Join(w.Write(ctx, raw), w.Close(ctx))
 	rows, err := backup.ListRows(ctx, backup.Dir(dir))
-	if err := errors.Join(writeErr, err); err != nil {
-		s.t.Fatal(err)
-	}
+	require.NoError(s.t, errors.Join(writeErr, err))
 	return &repairer.Target{Source: &repairer.Source{Rows: rows, Point: p}, Lineage: []int{1}, Ask: s.askRepair}
 }
 
@@ -59,9 +59,7 @@ func (s *agedSite) lose(rows ...uint64) {
 func (s *agedSite) wantRepair(target *repairer.Target) {
 	s.t.Helper()
 	s.until("the backup has repaired server 1", func() bool {
-		if err := target.Repair(s.t.Context()); err != nil {
-			s.t.Fatal(err)
-		}
+		require.NoError(s.t, target.Repair(s.t.Context()))
 		return target.Blocks > 0 && s.nodes[1].serves() && !s.nodes[1].server.repairs.Known()
 	})
 	s.checkBank()
@@ -94,7 +92,7 @@ func TestBackupRepairsALostBlock(t *testing.T) {
 				continue
 			}
 			t.Run(fmt.Sprint(name, servers), func(t *testing.T) {
-				s := newAgedSite(t, servers, 0)
+				s := newAgedSite(t, agedOptions{servers: servers})
 				target := s.backUp(t.TempDir(), s.rows)
 				s.erase(20, 400)
 				s.pay(5)
@@ -108,26 +106,24 @@ func TestBackupRepairsALostBlock(t *testing.T) {
 // A missing history file is restored from a backup. The backup already contains an erasure that the
 // server has only in its log.
 func TestBackupRepairsAMissingFile(t *testing.T) {
-	s := newAgedSite(t, 1, 0)
+	s := newAgedSite(t, agedOptions{servers: 1})
 	s.erase(0)
 	target := s.backUp(t.TempDir(), s.history())
 	s.kill(1)
-	if err := s.nodes[1].fs.Remove("data/state/history-0000000000.seg"); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, s.nodes[1].fs.Remove("data/state/history-0000000000.seg"))
 	s.start(1)
 	s.wantStalled(1)
 	s.wantRepair(target)
 }
 
 func TestBackupThatEndsWithTheLostBlock(t *testing.T) {
-	s := newAgedSite(t, 1, 0)
+	s := newAgedSite(t, agedOptions{servers: 1})
 	s.lose(40)
 	s.wantRepair(s.backUp(t.TempDir(), s.rows[:62*ledger.RowSize]))
 }
 
 func TestErasureDuringARepairFromABackup(t *testing.T) {
-	s := newAgedSite(t, 1, 0)
+	s := newAgedSite(t, agedOptions{servers: 1})
 	target := s.backUp(t.TempDir(), s.rows)
 	s.lose(s.rowOf(20))
 	target.Ask = func(ctx context.Context, q serverapi.RepairRequest) (serverapi.RepairReply, error) {
@@ -143,7 +139,7 @@ func TestErasureDuringARepairFromABackup(t *testing.T) {
 }
 
 func TestUnfitBackupRepairsNothing(t *testing.T) {
-	s := newAgedSite(t, 1, 0)
+	s := newAgedSite(t, agedOptions{servers: 1})
 	s.lose(40)
 	changed := func(first int, change func(row []byte)) []byte {
 		rows := bytes.Clone(s.rows)
@@ -157,10 +153,12 @@ func TestUnfitBackupRepairsNothing(t *testing.T) {
 	wantRefusal := func(target *repairer.Target, want string) {
 		t.Helper()
 		err := target.Repair(t.Context())
-		if got := fmt.Sprint(err, target.Refusal); !strings.Contains(got, want) || s.nodes[1].server.Repairs().Repaired > 0 {
-			t.Fatalf("got %q and %d blocks, want %q", got, target.Blocks, want)
-		}
+		got := fmt.Sprint(err, target.Refusal)
+		require.Contains(t, got, want)
+		require.Zero(t, s.nodes[1].server.Repairs().Repaired)
 	}
+
+	// A backup that is too short, has other rows or is redacted is refused.
 	for want, rows := range map[string][]byte{
 		"is too old":        s.rows[:61*ledger.RowSize],
 		"row 30 differs":    changed(0, otherTerm),
@@ -171,56 +169,57 @@ func TestUnfitBackupRepairsNothing(t *testing.T) {
 		wantRefusal(s.backUp(t.TempDir(), rows), want)
 	}
 
+	// So is one with a damaged file.
 	dir := t.TempDir()
 	target := s.backUp(dir, s.rows)
 	name := filepath.Join(dir, target.Source.Rows.Files()[0].Name)
 	content, _ := os.ReadFile(name)
 	content[len(content)-1] ^= 1 // the checksum, which is read long after the rows
-	if err := os.WriteFile(name, content, 0o600); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, os.WriteFile(name, content, 0o600))
 	wantRefusal(target, ".rows is damaged")
 
+	// So is one that ends before another lost block. A complete backup repairs both.
 	s.lose(1000) // the lost block might contain an erasure
 	wantRefusal(s.backUp(t.TempDir(), s.rows[:500*ledger.RowSize]), "rows 992 to 1022 of C1 remain damaged")
 	s.wantRepair(s.backUp(t.TempDir(), s.rows))
 }
 
 func TestInvalidRepairRequestsHarmNothing(t *testing.T) {
-	s := newAgedSite(t, 1, 0)
+	s := newAgedSite(t, agedOptions{servers: 1})
 	s.lose(40)
 	s.wantReply(s.ask(s.nodes[1], &wire.AdminRequest{Kind: wire.AdminRepair, Body: []byte("[")}), wire.StatusBadRequest, "invalid")
 	for _, first := range []uint64{0, 31, 32, 1 << 40, math.MaxUint64} {
 		for _, size := range []int{0, 1, 129, 31 * ledger.RowSize} {
 			write := &serverapi.BackupRows{First: first, Rows: s.rows[:size], Previous: []byte{1}, Next: []byte{1}}
-			if reply, err := s.askRepair(t.Context(), serverapi.RepairRequest{Write: write}); err != nil || reply.Refusal == "" {
-				t.Errorf("%d bytes at row %d: got %+v, %v", size, first, reply, err)
-			}
-			if _, err := s.askRepair(t.Context(), serverapi.RepairRequest{Scan: &serverapi.RowRange{First: first, Last: uint64(size) - 2}}); err != nil {
-				t.Error(err)
-			}
+			reply, err := s.askRepair(t.Context(), serverapi.RepairRequest{Write: write})
+			require.NoError(t, err, "%d bytes at row %d", size, first)
+			require.NotEmpty(t, reply.Refusal, "%d bytes at row %d", size, first)
+			_, err = s.askRepair(t.Context(), serverapi.RepairRequest{Scan: &serverapi.RowRange{First: first, Last: uint64(size) - 2}})
+			require.NoError(t, err)
 		}
 	}
 }
 
 // The server with the newest checkpoint needs a block that its peers write only after their own repair.
 func TestBlockIsNotLostWhileAPeerIsStarting(t *testing.T) {
-	s := newAgedSite(t, 3, 0)
+	s := newAgedSite(t, agedOptions{servers: 3})
 	ids := s.servers(1)
 	saved := func(id shard.ServerID) uint64 { return s.nodes[id].server.store.Last().Rows }
 	s.until("the checkpoints differ", func() bool {
 		slices.SortFunc(ids, func(a, b shard.ServerID) int { return int(saved(a)) - int(saved(b)) })
 		return saved(ids[2]) > saved(ids[1])+store.BlockRows
 	})
+
+	// Each server restarts with damage just before its checkpoint.
 	for _, id := range ids {
 		s.damageRow(id, saved(id)-store.BlockRows)
 		s.kill(id)
 	}
 	s.startAll(1)
+
+	// While the copies are delayed, all servers stall, but none reports a loss.
 	s.crash = func(n *node) bool {
-		if lost := n.server.repairs.exchange.Lost(); lost != nil {
-			t.Fatalf("server %s reports the rows %v as lost", n.id, lost)
-		}
+		require.Nil(t, n.server.repairs.exchange.Lost(), "server %s", n.id)
 		return false
 	}
 	s.drop = func(_, _ shard.ServerID, m wire.Message) bool { // copies take longer than other messages
@@ -230,6 +229,8 @@ func TestBlockIsNotLostWhileAPeerIsStarting(t *testing.T) {
 	s.tick(30)
 	s.wantStalled(ids...)
 	s.wantStatusText(ids[2], "waiting for another server to catch up")
+
+	// They recover when the copies arrive.
 	s.drop = nil
 	s.checkBank()
 	s.wantRows()

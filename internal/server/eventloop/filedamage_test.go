@@ -3,6 +3,8 @@ package eventloop
 import (
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/internal/core/shard"
 	"raftbank/internal/serverapi"
 	"raftbank/internal/storage/datadir"
@@ -11,7 +13,7 @@ import (
 
 // newScrubbedSite returns a cluster whose servers scrub, and keep hardly any of their log in memory.
 func newScrubbedSite(t *testing.T, servers int, pace scrub.Options) *site {
-	s := newSite(t, 1, servers)
+	s := newSite(t, siteOptions{seed: 1, servers: servers})
 	s.scrub, s.logMemoryBytes = &ScrubOptions{Pace: pace}, 512
 	(&agedSite{site: s}).restartAll()
 	s.pay(20)
@@ -27,6 +29,7 @@ func (s *site) damageLog(id shard.ServerID, index uint64) {
 func TestIdleServersMovePastLogDamage(t *testing.T) {
 	for _, servers := range []int{1, 3} {
 		s := newScrubbedSite(t, servers, scrub.Options{})
+
 		// In the second round, the checkpoint already covers every entry.
 		for round := range uint64(2) {
 			for id, n := range s.nodes {
@@ -35,9 +38,9 @@ func TestIdleServersMovePastLogDamage(t *testing.T) {
 			}
 			s.tick(10)
 			for id, n := range s.nodes {
-				if v := n.server.Storage(); v.RestartUnsafe || v.RepairedFiles != round+1 {
-					t.Fatalf("server %s: %+v, want a safe restart and %d repaired files", id, v, round+1)
-				}
+				v := n.server.Storage()
+				require.False(t, v.RestartUnsafe, "server %s", id)
+				require.Equal(t, round+1, v.RepairedFiles, "server %s", id)
 			}
 		}
 		(&agedSite{site: s}).restartAll()
@@ -51,6 +54,8 @@ func TestServerStartsAfterACrashOnceItsCheckpointIsPastTheDamage(t *testing.T) {
 		victim := s.leader(1)
 		s.damageLog(victim.id, victim.lastIndex())
 		victim.server.hurryScrub(serverapi.ScrubRequest{})
+
+		// Crash the server this many steps after it has found the damage.
 		left, saved := steps, false
 		s.crash = func(n *node) bool {
 			if v := n.server.Storage(); v.RestartUnsafe || v.RepairedFiles > 0 {
@@ -60,12 +65,15 @@ func TestServerStartsAfterACrashOnceItsCheckpointIsPastTheDamage(t *testing.T) {
 			return n == victim && left < 0
 		}
 		s.until("the server crashes", func() bool { return victim.server == nil })
+
+		// Its start may fail only if it had no checkpoint yet, and had reported that.
 		s.crash = nil
 		s.start(victim.id)
 		if victim.failed == nil {
 			s.checkBank()
-		} else if saved || !unsafe {
-			t.Fatalf("after %d steps: %v", steps, victim.failed)
+		} else {
+			require.False(t, saved, "after %d steps: %v", steps, victim.failed)
+			require.True(t, unsafe, "after %d steps: %v", steps, victim.failed)
 		}
 	}
 }
@@ -77,11 +85,15 @@ func TestLaggingFollowerNeedsDamagedEntries(t *testing.T) {
 	needed := lagging.lastIndex() + 30
 	s.kill(lagging.id)
 	s.pay(80)
+
+	// The leader cannot read an entry that the follower needs, so it sends a checkpoint.
 	s.damageLog(leader.id, needed)
 	s.start(lagging.id)
 	s.until("the follower has a checkpoint", func() bool { return lagging.installs > 0 })
 	s.checkBank()
-	if v := leader.server.Storage(); v.RestartUnsafe || v.RepairedFiles != 1 {
-		t.Errorf("the leader: %+v", v)
-	}
+
+	// The leader has also moved past the damage.
+	v := leader.server.Storage()
+	require.False(t, v.RestartUnsafe)
+	require.Equal(t, uint64(1), v.RepairedFiles)
 }

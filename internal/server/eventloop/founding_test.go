@@ -9,7 +9,7 @@ import (
 )
 
 func TestEmptyServersFoundNoBankIfOneMayNot(t *testing.T) {
-	s := newSite(t, 1, 3)
+	s := newSite(t, siteOptions{seed: 1, servers: 3})
 	for _, forbidden := range []shard.ServerID{3, 1} {
 		for _, id := range s.servers(1) {
 			s.empty(id)
@@ -27,10 +27,10 @@ func TestEmptyServersFoundNoBankIfOneMayNot(t *testing.T) {
 }
 
 func TestServersThatMayNotFoundStillJoin(t *testing.T) {
-	s := newSite(t, 1, 3)
+	s := newSite(t, siteOptions{seed: 1, servers: 3})
 	s.noFounding = true
 	s.replace(2)
-	s.begin(1, 3)
+	s.begin(childOptions{parent: 1, servers: 3})
 	s.finish()
 	s.replace(5)
 	s.checkBank()
@@ -40,7 +40,7 @@ func TestServersThatMayNotFoundStillJoin(t *testing.T) {
 }
 
 func TestDamagedFirstRowDoesNotDelayNewConnections(t *testing.T) {
-	s := newAgedSite(t, 1, 0)
+	s := newAgedSite(t, agedOptions{servers: 1})
 	s.damageRow(1, 0)
 	s.restartAll()
 	s.wantReply(s.ask(s.nodes[1], allRows()), wire.StatusBusy, "")

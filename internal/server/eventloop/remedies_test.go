@@ -9,8 +9,8 @@ import (
 )
 
 func TestLearnerThatMissedItsSplitIsReplaced(t *testing.T) {
-	s := newSite(t, 1, 3)
-	s.begin(1, 3)
+	s := newSite(t, siteOptions{seed: 1, servers: 3})
+	s.begin(childOptions{parent: 1, servers: 3})
 	s.cutAtSplit(6)
 	s.crash = func(n *node) bool { return n.id == 6 && s.leader(1).state().Version() == 2 }
 	s.until("the handover ends", s.finished)

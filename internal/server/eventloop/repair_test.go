@@ -3,10 +3,10 @@ package eventloop
 import (
 	"bytes"
 	"errors"
-	"strings"
 	"testing"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
+	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
@@ -28,9 +28,15 @@ func agedPayment(n int) ledger.Operation {
 	return ledger.Operation{t.Record()}.WithText("private")
 }
 
-func newAgedSite(t *testing.T, servers int, historyBytes int64) *agedSite {
-	s := &agedSite{site: newSite(t, 1, servers)}
-	s.historyBytes = historyBytes
+// agedOptions describes an agedSite.
+type agedOptions struct {
+	servers      int
+	historyBytes int64 // the size of a history file, or 0 for the default
+}
+
+func newAgedSite(t *testing.T, o agedOptions) *agedSite {
+	s := &agedSite{site: newSite(t, siteOptions{seed: 1, servers: o.servers})}
+	s.historyBytes = o.historyBytes
 	s.restartAll()
 	for n := 0; n < 800; n += 20 {
 		var records []ledger.Record
@@ -70,9 +76,7 @@ func (s *agedSite) flip(id shard.ServerID, offset int64) {
 func (s *site) flipIn(id shard.ServerID, file string, offset int64) {
 	s.t.Helper()
 	f, err := s.nodes[id].fs.OpenReadWrite(file, vfs.WriteCategoryUnspecified)
-	if err != nil {
-		s.t.Fatal(err)
-	}
+	require.NoError(s.t, err)
 	if offset < 0 {
 		info, _ := f.Stat()
 		offset += info.Size()
@@ -80,9 +84,7 @@ func (s *site) flipIn(id shard.ServerID, file string, offset int64) {
 	b := []byte{0}
 	_, readErr := f.ReadAt(b, offset)
 	_, writeErr := f.WriteAt([]byte{b[0] ^ 1}, offset)
-	if err := errors.Join(readErr, writeErr, f.Sync(), f.Close()); err != nil {
-		s.t.Fatal(err)
-	}
+	require.NoError(s.t, errors.Join(readErr, writeErr, f.Sync(), f.Close()))
 }
 
 func (s *agedSite) damageRow(id shard.ServerID, row uint64) {
@@ -103,18 +105,15 @@ func (s *agedSite) wantRows() {
 	s.t.Helper()
 	for _, id := range s.servers(1) {
 		s.until("the rows are read", func() bool { return s.ask(s.nodes[id], allRows()).Status == wire.StatusOK })
-		if !bytes.Equal(s.reply.Body, s.rows) {
-			s.t.Errorf("server %s has other rows", id)
-		}
+		require.Equal(s.t, s.rows, s.reply.Body, "server %s has other rows", id)
 	}
 	s.checkBank()
 }
 
 func (s *agedSite) wantReply(got *wire.Reply, status wire.Status, text string) {
 	s.t.Helper()
-	if got.Status != status || !strings.Contains(got.Text, text) {
-		s.t.Fatalf("got status %d and %q, want %d and %q", got.Status, got.Text, status, text)
-	}
+	require.Equal(s.t, status, got.Status, got.Text)
+	require.Contains(s.t, got.Text, text)
 }
 
 func (s *agedSite) wantStalled(ids ...shard.ServerID) {
@@ -137,7 +136,7 @@ func (s *agedSite) erase(payments ...int) *wire.Reply {
 func dropRepairs(_, _ shard.ServerID, m wire.Message) bool { return repair.IsMessage(m) }
 
 func TestReadsWaitForTheRepair(t *testing.T) {
-	s := newAgedSite(t, 3, 0)
+	s := newAgedSite(t, agedOptions{servers: 3})
 	n, id := s.leader(1), agedPayment(20).ID()
 	replica := n.server.Replica()
 	for _, m := range []wire.Message{
@@ -151,24 +150,27 @@ func TestReadsWaitForTheRepair(t *testing.T) {
 		&wire.CancelRequest{IDs: []ledger.TransferID{id}},
 	} {
 		t.Logf("%T %+v", m, m)
+
+		// A read that meets the damage gets BUSY, and no partial answer.
 		n.state().Rows(500, 1) // this read evicts the cached block
 		s.damageRow(n.id, s.rowOf(20))
 		s.replies = 0
 		s.wantReply(s.ask(n, m), wire.StatusBusy, "rows 31 to 61 of the history of C1 are damaged")
-		if s.replies != 1 {
-			t.Errorf("got %d replies, want no partial answer", s.replies)
-		}
+		require.Equal(t, 1, s.replies)
+
+		// Two ticks later, the block is repaired.
 		s.tick(2)
 		s.wantReply(s.ask(n, m), wire.StatusOK, "")
 	}
-	if n.server.Replica() != replica || s.leader(1) != n {
-		t.Error("a read has interrupted the leader")
-	}
+
+	// No read has restarted or deposed the leader.
+	require.Same(t, replica, n.server.Replica())
+	require.Same(t, n, s.leader(1))
 	s.wantRows()
 }
 
 func TestBackupFromTwoDamagedFollowers(t *testing.T) {
-	s := newAgedSite(t, 3, 0)
+	s := newAgedSite(t, agedOptions{servers: 3})
 	follower := s.leader(1).id%3 + 1
 	s.damageRow(follower, 100)
 	s.damageRow(follower%3+1, 200)
@@ -176,19 +178,17 @@ func TestBackupFromTwoDamagedFollowers(t *testing.T) {
 }
 
 func TestReplaceFromALeaderWithADamagedPackedFile(t *testing.T) {
-	s := newAgedSite(t, 3, 8*4096)
+	s := newAgedSite(t, agedOptions{servers: 3, historyBytes: 8 * 4096})
 	n := s.leader(1)
 	s.until("a file is packed", func() bool { return n.server.Store().Metrics()["history_files_to_pack"] == 0 })
 	s.flip(n.id, -20)
 	s.replace(n.id%3 + 1)
-	if got := n.server.Repairs(); got != (repair.Status{Repaired: 1}) {
-		t.Errorf("the leader has %+v, want one repaired block", got)
-	}
+	require.Equal(t, repair.Status{Repaired: 1}, n.server.Repairs())
 	s.wantRows()
 }
 
 func TestErasureMeetsDamageOnAllServers(t *testing.T) {
-	s := newAgedSite(t, 3, 0)
+	s := newAgedSite(t, agedOptions{servers: 3})
 	for _, id := range s.servers(1) {
 		s.damageRow(id, s.rowOf(20*int(id)))
 	}
@@ -204,7 +204,7 @@ func TestErasureMeetsDamageOnAllServers(t *testing.T) {
 }
 
 func TestHalfAppliedEntryPaysOnce(t *testing.T) {
-	s := newAgedSite(t, 3, 0)
+	s := newAgedSite(t, agedOptions{servers: 3})
 	n := s.leader(1)
 	s.damageRow(n.id, s.rowOf(20))
 	s.ask(n, &wire.TransferRequest{Records: append(agedPayment(900), agedPayment(20)...)})
@@ -212,14 +212,12 @@ func TestHalfAppliedEntryPaysOnce(t *testing.T) {
 	s.checkBank()
 	s.wantRows()
 	for _, payment := range []int{20, 900} {
-		if rows := n.state().RowsOf(agedPayment(payment).ID()); len(rows) != 1 {
-			t.Errorf("payment %d has %d rows, want 1", payment, len(rows))
-		}
+		require.Len(t, n.state().RowsOf(agedPayment(payment).ID()), 1, "payment %d", payment)
 	}
 }
 
 func TestDamagedServersStartTogether(t *testing.T) {
-	s := newAgedSite(t, 3, 0)
+	s := newAgedSite(t, agedOptions{servers: 3})
 	for _, id := range s.servers(1) {
 		s.damageRow(id, s.nodes[id].server.Store().Last().Rows-store.BlockRows)
 		s.kill(id)
@@ -231,7 +229,7 @@ func TestDamagedServersStartTogether(t *testing.T) {
 }
 
 func TestCopyOfALaggingPeerBringsNoTextBack(t *testing.T) {
-	s := newAgedSite(t, 3, 0)
+	s := newAgedSite(t, agedOptions{servers: 3})
 	n := s.leader(1)
 	lagging := n.id%3 + 1
 	s.drop = func(_, to shard.ServerID, m wire.Message) bool { return to == lagging && !repair.IsMessage(m) }
@@ -246,7 +244,7 @@ func TestCopyOfALaggingPeerBringsNoTextBack(t *testing.T) {
 }
 
 func TestLeaderHandsOverIfNoPeerSendsCopies(t *testing.T) {
-	s := newAgedSite(t, 3, 0)
+	s := newAgedSite(t, agedOptions{servers: 3})
 	s.drop = dropRepairs // as earlier releases do
 	s.damageRow(s.leader(1).id, 100)
 	s.until("a leader answers", func() bool { return s.ask(s.leader(1), allRows()).Status == wire.StatusOK })
@@ -255,29 +253,32 @@ func TestLeaderHandsOverIfNoPeerSendsCopies(t *testing.T) {
 func TestPaymentsContinueBesideALostBlock(t *testing.T) {
 	const want = "rows 31 to 61 of the history of C1 are damaged, and no server has an intact copy"
 	for _, servers := range []int{1, 3} {
-		s := newAgedSite(t, servers, 0)
+		s := newAgedSite(t, agedOptions{servers: servers})
 		n := s.leader(1)
 		for _, id := range s.servers(1) {
 			s.damageRow(id, s.rowOf(20))
 		}
+
+		// Of a retry that needs the lost block and a new payment, only the new one commits.
 		for i, again := range []bool{true, false} {
 			reply := s.ask(n, &wire.TransferRequest{Again: again, Records: append(agedPayment(20), agedPayment(900+i)...)})
-			if len(reply.Committed) != 1 || reply.Committed[0] != (wire.Run{First: 1, Count: 1}) {
-				t.Fatalf("got %+v, want only the second payment committed", reply)
-			}
+			require.Equal(t, []wire.Run{{First: 1, Count: 1}}, reply.Committed, "%d servers, again %t", servers, again)
 		}
+
+		// Reads and erasures of the block are refused, but the server does not stall.
 		s.tick(2)
 		s.wantReply(s.ask(n, allRows()), wire.StatusBusy, want)
 		s.wantReply(s.erase(20), wire.StatusBusy, "raftbank repair")
-		if got := n.server.Repairs(); got.Lost != 1 || got.Repairing != 0 || got.Stalled {
-			t.Errorf("got %+v, want one lost block", got)
-		}
+		got := n.server.Repairs()
+		require.Equal(t, 1, got.Lost, "%d servers", servers)
+		require.Zero(t, got.Repairing, "%d servers", servers)
+		require.False(t, got.Stalled, "%d servers", servers)
 		s.checkBank()
 	}
 }
 
 func TestSingleServerNamesTheRowsThatItCannotApplyWithout(t *testing.T) {
-	s := newAgedSite(t, 1, 0)
+	s := newAgedSite(t, agedOptions{servers: 1})
 	s.damageRow(1, s.rowOf(20))
 	s.erase(20)
 	s.wantStatusText(1, "has paused: rows 31 to 61")
@@ -299,7 +300,7 @@ func TestRestartIsUnsafeIfItNeedsALostBlock(t *testing.T) {
 			return s.rowOf(200)
 		}, true},
 	} {
-		s := newAgedSite(t, 1, 0)
+		s := newAgedSite(t, agedOptions{servers: 1})
 		s.restartAll() // forgets that the test has read all rows
 		row := c.row(s)
 		s.tick(2)
@@ -307,12 +308,14 @@ func TestRestartIsUnsafeIfItNeedsALostBlock(t *testing.T) {
 		server := s.nodes[1].server
 		server.store.Suspect(store.RowRange{First: row, End: row + 1})
 		s.until("the block is lost", func() bool { return server.Storage().LostBlocks == 1 })
+
+		// The server predicts whether it will stall after a restart.
 		unsafe := server.Storage().RestartUnsafe
 		s.kill(1)
 		s.startAll(1)
 		s.tick(100)
-		if stalled := s.nodes[1].server.Repairs().Stalled; unsafe != c.unsafe || stalled != c.unsafe {
-			t.Errorf("%s: reported as unsafe: %t; stalled after the restart: %t", name, unsafe, stalled)
-		}
+		stalled := s.nodes[1].server.Repairs().Stalled
+		require.Equal(t, c.unsafe, unsafe, name)
+		require.Equal(t, c.unsafe, stalled, name)
 	}
 }

@@ -5,11 +5,10 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
-	"slices"
-	"strings"
 	"testing"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
+	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
@@ -44,18 +43,14 @@ func newBank(t *testing.T, servers int) bank {
 	b := bank{}
 	for _, s := range top.Clusters[0].Servers {
 		dir, err := datadir.Open(vfs.NewMem(), "data", datadir.Identity{Bank: keys.Bank, Shard: 1, Server: s.ID, Incarnation: 5})
-		if err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, err)
 		table := store.NewMemoryTable()
 		v, err := New(Options{
 			Dir: dir, Random: 3,
 			Store:   store.Options{Table: func(string) (store.Table, error) { return table, nil }},
 			Replica: replica.Options{Server: s.ID, Topology: top, Keys: keys},
 		})
-		if err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, err)
 		b[s.ID] = &host{t: t, server: v}
 	}
 	return b
@@ -87,18 +82,14 @@ func (b bank) run() {
 // received copies a message by encoding and decoding it, because the sender may reuse its memory.
 func received(t *testing.T, m wire.Message) wire.Message {
 	m, err := wire.ReadFrame(bufio.NewReader(bytes.NewReader(wire.Append(nil, m))))
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	return m
 }
 
 func (b bank) tick() {
 	for _, h := range b {
 		if !h.ended {
-			if err := h.server.Tick(); err != nil {
-				h.t.Fatal(err)
-			}
+			require.NoError(h.t, h.server.Tick())
 			h.due = true
 		}
 	}
@@ -123,9 +114,7 @@ func (b bank) leader() *host {
 func (h *host) runSteps(send func(raftgroup.Send)) {
 	for h.waiting = false; !h.waiting && !h.ended; {
 		step, err := h.server.Next(ClockReading{WallNs: 1})
-		if err != nil {
-			h.t.Fatal(err)
-		}
+		require.NoError(h.t, err)
 		switch step.Do {
 		case Wait:
 			h.waiting, h.due = true, step.Busy
@@ -139,13 +128,9 @@ func (h *host) runSteps(send func(raftgroup.Send)) {
 		case Write:
 			o := step.Output
 			h.note("write %d, sync %v", len(o.Entries), o.Sync)
-			if err := h.server.Log().Append(o.HardState, o.Entries, o.Sync); err != nil {
-				h.t.Fatal(err)
-			}
+			require.NoError(h.t, h.server.Log().Append(o.HardState, o.Entries, o.Sync))
 		case Save:
-			if err := h.server.Saved(step.Checkpoint.Run()); err != nil {
-				h.t.Fatal(err)
-			}
+			require.NoError(h.t, h.server.Saved(step.Checkpoint.Run()))
 		case Prepare:
 			step.Segment.Run()
 		case Opened:
@@ -167,9 +152,7 @@ func (h *host) note(format string, args ...any) {
 
 func (h *host) want(want ...string) {
 	h.t.Helper()
-	if !slices.Equal(h.steps, want) {
-		h.t.Errorf("got\n  %s\nwant\n  %s", strings.Join(h.steps, "\n  "), strings.Join(want, "\n  "))
-	}
+	require.Equal(h.t, want, h.steps)
 	h.steps = nil
 }
 
@@ -198,14 +181,16 @@ func TestSingleServerStepsFromStartToStop(t *testing.T) {
 // handoverTicks.
 func TestStopHandsOver(t *testing.T) {
 	b := newBank(t, 3)
+
+	// The first leader has a successor within a few ticks.
 	first := b.leader()
 	first.server.Stop()
 	for n := 0; !first.ended; n++ {
 		b.tick()
-		if n > 5 {
-			t.Fatal("leadership is not handed over")
-		}
+		require.LessOrEqual(t, n, 5, "leadership is not handed over")
 	}
+
+	// That one has no peers left, so it gives up.
 	last := b.leader()
 	for _, h := range b {
 		if h != last {
@@ -217,9 +202,8 @@ func TestStopHandsOver(t *testing.T) {
 	for ; !last.ended && last.server.Replica().Group.IsLeader(); n++ {
 		b.tick()
 	}
-	if n < raftgroup.ElectionTicks || n > handoverTicks {
-		t.Errorf("stopped after %d ticks", n)
-	}
+	require.GreaterOrEqual(t, n, raftgroup.ElectionTicks)
+	require.LessOrEqual(t, n, handoverTicks)
 }
 
 // TestStopHandsOverAfterQuorumCheck stops a leader whose quorum check has just marked all followers
@@ -231,15 +215,11 @@ func TestStopHandsOverAfterQuorumCheck(t *testing.T) {
 		for range offset {
 			b.tick()
 		}
-		if err := first.server.Tick(); err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, first.server.Tick())
 		first.server.Stop()
 		for n := 0; !first.ended; n++ {
 			b.tick()
-			if n > 3 {
-				t.Fatalf("offset %d: leadership is not handed over", offset)
-			}
+			require.LessOrEqual(t, n, 3, "offset %d: leadership is not handed over", offset)
 		}
 	}
 }
@@ -255,9 +235,10 @@ func TestClientsAreToldWhatAStartWaitsFor(t *testing.T) {
 			got = s.Message.(*wire.Reply)
 		}
 	})
-	if got == nil || got.Request != 9 || got.Status != wire.StatusNotReady || got.Text != "server 1 waits to hear from server 2, 3 of C1" {
-		t.Errorf("got %+v, want StatusNotReady for request 9, naming servers 2 and 3", got)
-	}
+	require.NotNil(t, got)
+	require.Equal(t, uint64(9), got.Request)
+	require.Equal(t, wire.StatusNotReady, got.Status)
+	require.Equal(t, "server 1 waits to hear from server 2, 3 of C1", got.Text)
 }
 
 func TestIdleLogGetsOneMark(t *testing.T) {
@@ -267,13 +248,14 @@ func TestIdleLogGetsOneMark(t *testing.T) {
 	for range markAfterTicks {
 		b.tick()
 	}
+
+	// After its mark, the idle log writes nothing more.
 	before := log.Written()
 	for range 3 * markAfterTicks {
 		b.tick()
 	}
-	if log.Written() != before || b[1].server.ticks.idle != markAfterTicks {
-		t.Errorf("an idle log goes on writing: %+v, then %+v", before, log.Written())
-	}
+	require.Equal(t, before, log.Written())
+	require.Equal(t, markAfterTicks, b[1].server.ticks.idle)
 }
 
 func TestFatalOutputSendsNothing(t *testing.T) {
@@ -281,21 +263,18 @@ func TestFatalOutputSendsNothing(t *testing.T) {
 	failure := errors.New("the configuration disagrees with GENESIS")
 	s.out = replica.Output{Sends: []raftgroup.Send{{Server: 2}}, Fatal: failure}
 	step, err := s.flush((*Server).write)
-	if err != nil || len(step.Output.Sends) > 0 {
-		t.Errorf("got %+v, %v; want no error and no messages", step.Output, err)
-	}
-	if _, err := s.Next(ClockReading{WallNs: 1}); err != failure {
-		t.Errorf("got %v, want %v", err, failure)
-	}
+	require.NoError(t, err)
+	require.Empty(t, step.Output.Sends)
+	_, err = s.Next(ClockReading{WallNs: 1})
+	require.Same(t, failure, err)
 }
 
 func TestAlarmIsSavedBeforeItIsSent(t *testing.T) {
 	s := newBank(t, 1)[1].server
 	s.out = replica.Output{Sends: []raftgroup.Send{{Server: 2}}, Alarm: "lost data"}
-	if _, err := s.flush((*Server).write); err != nil {
-		t.Fatal(err)
-	}
-	if text, err := s.o.Dir.Alarm(); text != "lost data" || err != nil {
-		t.Errorf("the directory keeps %q, %v", text, err)
-	}
+	_, err := s.flush((*Server).write)
+	require.NoError(t, err)
+	text, err := s.o.Dir.Alarm()
+	require.NoError(t, err)
+	require.Equal(t, "lost data", text)
 }

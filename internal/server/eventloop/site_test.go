@@ -1,16 +1,15 @@
 package eventloop
 
 import (
-	"errors"
 	"fmt"
 	"maps"
 	"math/rand/v2"
 	"slices"
-	"strings"
 	"testing"
 	"testing/cryptotest"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
+	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
@@ -75,17 +74,23 @@ type node struct {
 	aheadNs        int64 // how far the server's clock is ahead
 }
 
+// siteOptions describes the first cluster of a site.
+type siteOptions struct {
+	seed    uint64
+	servers int
+}
+
 // newSite starts the cluster C1 and waits until it has opened the bank.
-func newSite(t *testing.T, seed uint64, servers int) *site {
-	cryptotest.SetGlobalRandom(t, seed) // raft's election timeouts
+func newSite(t *testing.T, o siteOptions) *site {
+	cryptotest.SetGlobalRandom(t, o.seed) // raft's election timeouts
 	c := shard.Cluster{Shard: 1, Range: shard.Range{First: 1, Last: siteAccounts}}
-	for id := range shard.ServerID(servers) {
+	for id := range shard.ServerID(o.servers) {
 		c.Servers = append(c.Servers, shard.Server{ID: id + 1, Addr: fmt.Sprintf("127.0.0.1:%d", 9001+id)})
 	}
 	s := &site{
 		t: t, topology: &shard.Topology{OpeningBalance: siteOpening, Clusters: []shard.Cluster{c}}, nodes: map[shard.ServerID]*node{},
 		keys:   &txn.KeyRing{Bank: txn.BankID{1}, Keys: []txn.Key{{ID: 1, Secret: [32]byte{7}}}},
-		random: rand.New(rand.NewPCG(seed, 0)), segmentBytes: 8 << 10,
+		random: rand.New(rand.NewPCG(o.seed, 0)), segmentBytes: 8 << 10,
 		paid: map[ledger.TransferID]shard.Account{}, sent: map[uint64]ledger.Transfer{}, leaders: map[[2]uint64]uint64{},
 	}
 	s.startAll(1)
@@ -118,9 +123,7 @@ func (n *node) statusText() string {
 
 func (s *site) wantStatusText(id shard.ServerID, want string) {
 	s.t.Helper()
-	if got := s.nodes[id].statusText(); !strings.Contains(got, want) {
-		s.t.Errorf("server %s says %q, want %q", id, got, want)
-	}
+	require.Contains(s.t, s.nodes[id].statusText(), want, "server %s", id)
 }
 
 func (s *site) servers(id shard.ID) []shard.ServerID {
@@ -149,9 +152,7 @@ func (s *site) start(id shard.ServerID) {
 	}
 	_, cluster, _ := n.topology.Server(id)
 	dir, err := datadir.Open(n.fs, "data", datadir.Identity{Bank: s.keys.Bank, Shard: cluster.Shard, Server: id, Incarnation: 1 + s.random.Uint32N(1<<30)})
-	if err != nil {
-		s.t.Fatal(err)
-	}
+	require.NoError(s.t, err)
 	n.server, n.failed = New(Options{
 		Dir: dir, Random: s.random.Uint64(), Replace: n.replace, Force: n.force, NoFounding: s.noFounding,
 		Store:        store.Options{Table: n.table, Window: 64, CacheBytes: 4096, FilterBytes: 4096, HistoryBytes: s.historyBytes},
@@ -243,21 +244,23 @@ func (s *site) checkServer(n *node) {
 		return
 	}
 	g := n.group()
-	if g.Alarm() != "" || g.Alarms()["states_differ"] {
-		s.t.Fatalf("server %s: %s", n.id, g.Note())
-	}
-	if h, _ := n.state().Handover(); g.Status().Learner && h.Stage == ledger.HandoverSplit && hasServer(h.Plan.Split, n.id) {
-		s.t.Fatalf("server %s has the parent's state from after SPLIT", n.id)
+	require.Empty(s.t, g.Alarm(), "server %s", n.id)
+	require.False(s.t, g.Alarms()["states_differ"], "server %s", n.id)
+	h, _ := n.state().Handover()
+	if g.Status().Learner && h.Stage == ledger.HandoverSplit {
+		require.False(s.t, hasServer(h.Plan.Split, n.id), "server %s has the parent's state from after SPLIT", n.id)
 	}
 	if origin, ok := n.state().Origin(); ok && n.split() && origin.Entry.Index < n.lastIndex() {
-		if term, err := n.server.Log().Term(origin.Entry.Index + 1); err == nil && s.leaders[[2]uint64{uint64(origin.Parent), term}] != 0 {
-			s.t.Fatalf("server %s has an entry of the parent behind SPLIT", n.id)
+		term, err := n.server.Log().Term(origin.Entry.Index + 1)
+		if err == nil {
+			require.Zero(s.t, s.leaders[[2]uint64{uint64(origin.Parent), term}], "server %s has an entry of the parent behind SPLIT", n.id)
 		}
 	}
 	if g.IsLeader() {
 		term := [2]uint64{uint64(n.server.cluster.Shard), g.Term()}
-		if other := s.leaders[term]; other != 0 && other != g.ID() {
-			s.t.Fatalf("%x and %x both lead in term %d", other, g.ID(), g.Term())
+		other := s.leaders[term]
+		if other != 0 {
+			require.Equal(s.t, g.ID(), other, "two servers lead in term %d", g.Term())
 		}
 		s.leaders[term] = g.ID()
 	}
@@ -290,9 +293,7 @@ func (s *site) tick(ticks int) {
 	for range ticks {
 		for _, id := range slices.Sorted(maps.Keys(s.nodes)) {
 			if n := s.nodes[id]; n.server != nil {
-				if err := n.server.Tick(); err != nil {
-					s.t.Fatal(err)
-				}
+				require.NoError(s.t, n.server.Tick())
 				n.due = true
 			}
 		}
@@ -348,14 +349,18 @@ func (s *site) leader(id shard.ID) (leader *node) {
 	return leader
 }
 
+// childOptions describes the cluster that a split creates.
+type childOptions struct {
+	parent  shard.ID
+	servers int
+}
+
 // configure plans a split onto new servers, without telling the bank.
-func (s *site) configure(parent shard.ID, servers int) {
+func (s *site) configure(child childOptions) {
 	s.t.Helper()
-	split := s.topology.NextSplit(parent, slices.Repeat([]string{"127.0.0.1"}, servers)...)
+	split := s.topology.NextSplit(child.parent, slices.Repeat([]string{"127.0.0.1"}, child.servers)...)
 	grown, err := s.topology.Grow(split)
-	if err != nil {
-		s.t.Fatal(err)
-	}
+	require.NoError(s.t, err)
 	s.topology, s.plan = grown, ledger.Plan{Number: s.plan.Number + 1, Version: grown.Version(), Split: split}
 }
 
@@ -365,16 +370,14 @@ func (s *site) log(kind ledger.StepKind) {
 	s.until("the parent has a leader", func() bool { return s.leader(s.plan.Split.Parent) != nil })
 	n := s.leader(s.plan.Split.Parent)
 	entry := &ledger.Entry{Commands: []ledger.Command{{Kind: ledger.CmdPlacement, Steps: []ledger.Step{{Kind: kind, Plan: s.plan}}}}}
-	if err := n.group().Propose(ledger.EncodeEntry(entry)); err != nil {
-		s.t.Fatal(err)
-	}
+	require.NoError(s.t, n.group().Propose(ledger.EncodeEntry(entry)))
 	n.due = true
 	s.run()
 }
 
 // begin plans a split, logs the plan, and starts the new servers.
-func (s *site) begin(parent shard.ID, servers int) {
-	s.configure(parent, servers)
+func (s *site) begin(child childOptions) {
+	s.configure(child)
 	s.log(ledger.StepAccept)
 	s.startAll(s.plan.Split.Child)
 }
@@ -401,9 +404,7 @@ func (s *site) finish() {
 	s.t.Helper()
 	s.drop, s.crash = nil, nil
 	for _, id := range slices.Sorted(maps.Keys(s.nodes)) {
-		if err := s.nodes[id].failed; err != nil {
-			s.t.Fatalf("server %s: %v", id, err)
-		}
+		require.NoError(s.t, s.nodes[id].failed, "server %s", id)
 		s.start(id)
 	}
 	s.until("the handover ends", s.finished)
@@ -422,9 +423,8 @@ func (s *site) checkBank() {
 	before := len(s.paid)
 	s.pay(1)
 	s.tick(2 * raftgroup.ElectionTicks)
-	if got := len(s.paid) - before; got < len(s.topology.Clusters) {
-		s.t.Errorf("only %d clusters took a payment", got)
-	}
+	got := len(s.paid) - before
+	require.GreaterOrEqual(s.t, got, len(s.topology.Clusters), "clusters that took a payment")
 	total := int64(0)
 	for _, c := range s.topology.Clusters {
 		want := s.leader(c.Shard).state()
@@ -432,23 +432,22 @@ func (s *site) checkBank() {
 		_, chain := want.Chain()
 		for _, id := range s.servers(c.Shard) {
 			n := s.nodes[id]
-			if _, got := n.state().Chain(); got != chain || n.state().Hash() != want.Hash() || n.state().Shard() != c.Shard {
-				s.t.Errorf("server %s differs from the leader of %s", id, c.Shard)
-			}
-			if m := n.group().Members(); len(m.Voters) != len(c.Servers) || len(m.Learners) != 0 || !slices.Contains(m.Voters, n.group().ID()) {
-				s.t.Errorf("server %s has the members %x", id, m)
-			}
+			_, got := n.state().Chain()
+			require.Equal(s.t, chain, got, "server %s", id)
+			require.Equal(s.t, want.Hash(), n.state().Hash(), "server %s", id)
+			require.Equal(s.t, c.Shard, n.state().Shard(), "server %s", id)
+			m := n.group().Members()
+			require.Len(s.t, m.Voters, len(c.Servers), "server %s", id)
+			require.Empty(s.t, m.Learners, "server %s", id)
+			require.Contains(s.t, m.Voters, n.group().ID(), "server %s", id)
 		}
 	}
-	if total != siteAccounts*siteOpening {
-		s.t.Errorf("the bank has %d, want %d", total, siteAccounts*siteOpening)
-	}
+	require.Equal(s.t, int64(siteAccounts*siteOpening), total, "the bank's total")
 	table := s.topology.Map()
 	for id, payer := range s.paid {
 		home, _ := table.Shard(payer)
-		if o, _ := s.leader(home).state().Lookup(id); o.State != ledger.Committed {
-			s.t.Errorf("payment %s was acknowledged, and is %s on %s", id, o.State, home)
-		}
+		o, _ := s.leader(home).state().Lookup(id)
+		require.Equal(s.t, ledger.Committed, o.State, "acknowledged payment %s on %s", id, home)
 	}
 }
 
@@ -459,9 +458,7 @@ func (s *site) replace(id shard.ServerID) {
 	s.start(id)
 	n := s.nodes[id]
 	s.until("the empty server is refused", func() bool { return n.failed != nil })
-	if !errors.Is(n.failed, raftgroup.ErrEmptied) {
-		s.t.Fatalf("server %s: %v, want ErrEmptied", id, n.failed)
-	}
+	require.ErrorIs(s.t, n.failed, raftgroup.ErrEmptied, "server %s", id)
 	n.replace = true
 	s.start(id)
 	_, cluster, _ := s.topology.Server(id)
@@ -471,9 +468,7 @@ func (s *site) replace(id shard.ServerID) {
 			return false
 		}
 		r, err := leader.group().Replace(id, 1, false)
-		if err != nil {
-			s.t.Fatal(err)
-		}
+		require.NoError(s.t, err)
 		return r.Phase == raftgroup.Promoted
 	})
 }

@@ -1,13 +1,13 @@
 package eventloop
 
 import (
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
 	"testing"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
+	"github.com/stretchr/testify/require"
 	"go.etcd.io/raft/v3/raftpb"
 	"google.golang.org/protobuf/proto"
 
@@ -51,25 +51,23 @@ func TestSplit(t *testing.T) {
 	for _, parents := range []int{1, 3, 5} {
 		for _, children := range []int{1, 3, 5} {
 			t.Run(fmt.Sprintf("%d to %d", parents, children), func(t *testing.T) {
-				s := newSite(t, 1, parents)
+				s := newSite(t, siteOptions{seed: 1, servers: parents})
 				term := s.leader(1).group().Term()
-				s.begin(1, children)
+				s.begin(childOptions{parent: 1, servers: children})
 				s.until("SPLIT is applied", s.isSplit)
-				if s.leader(2) == nil {
-					t.Error("the child has no leader yet")
-				}
+				require.NotNil(t, s.leader(2), "the child has no leader yet")
 				s.finish()
-				if got := s.leader(1).group().Term(); got != term {
-					t.Errorf("the parent's term went from %d to %d", term, got)
-				}
+				require.Equal(t, term, s.leader(1).group().Term(), "the parent had an election")
 			})
 		}
 	}
 }
 
 func TestNewServersWaitAndNeverBootstrap(t *testing.T) {
-	s := newSite(t, 1, 3)
-	s.configure(1, 3)
+	s := newSite(t, siteOptions{seed: 1, servers: 3})
+	s.configure(childOptions{parent: 1, servers: 3})
+
+	// The new servers cannot reach the parent. Even with force, they found no cluster.
 	s.drop = func(from, to shard.ServerID, _ wire.Message) bool { return from <= 3 != (to <= 3) }
 	for _, id := range s.servers(2) {
 		s.empty(id)
@@ -78,6 +76,8 @@ func TestNewServersWaitAndNeverBootstrap(t *testing.T) {
 	}
 	s.tick(100)
 	s.wantStatusText(4, "is waiting to hear from the leader of C1")
+
+	// Once they reach it, they wait for the plan.
 	s.drop = nil
 	s.tick(5)
 	s.wantStatusText(4, "is waiting for the split of C1 to be planned: run raftbank grow C1")
@@ -86,10 +86,12 @@ func TestNewServersWaitAndNeverBootstrap(t *testing.T) {
 }
 
 func TestLearnersFetchACheckpointAndShowProgress(t *testing.T) {
-	s := newSite(t, 1, 3)
+	s := newSite(t, siteOptions{seed: 1, servers: 3})
 	s.pay(200)
-	s.begin(1, 3)
+	s.begin(childOptions{parent: 1, servers: 3})
 	s.kill(6)
+
+	// Server 4 and the leader both report the fetch, and then that it has caught up.
 	var own, leaders []string
 	note := func(phases []string, st raftgroup.LearnerStatus) []string {
 		if st.Phase == raftgroup.Streaming && st.Bytes > 0 && st.Bytes < st.TotalBytes {
@@ -106,17 +108,17 @@ func TestLearnersFetchACheckpointAndShowProgress(t *testing.T) {
 		s.pay(1)
 	}
 	for _, phases := range [][]string{own, leaders} {
-		if !slices.Contains(phases, "part of a checkpoint") || phases[len(phases)-1] != raftgroup.CaughtUp {
-			t.Errorf("phases %q, want a checkpoint fetch, and CaughtUp at the end", slices.Compact(phases))
-		}
+		require.Contains(t, phases, "part of a checkpoint")
+		require.Equal(t, raftgroup.CaughtUp, phases[len(phases)-1])
 	}
-	if st := s.leader(1).group().Learners()[2]; st.Phase != raftgroup.Waiting || s.stage() != ledger.HandoverFollowing {
-		t.Errorf("without server 6: stage %d, %+v", s.stage(), st)
-	}
+
+	// The split waits for server 6, which cannot be replaced yet.
+	st := s.leader(1).group().Learners()[2]
+	require.Equal(t, raftgroup.Waiting, st.Phase)
+	require.Equal(t, ledger.HandoverFollowing, s.stage())
 	s.wantStatusText(4, "has caught up with C1 and is waiting for the split")
-	if _, err := s.nodes[4].group().Replace(6, 1, false); err == nil || !strings.Contains(err.Error(), "has not been split from C1 yet") {
-		t.Errorf("replace before the split: %v", err)
-	}
+	_, err := s.nodes[4].group().Replace(6, 1, false)
+	require.ErrorContains(t, err, "has not been split from C1 yet")
 	s.finish()
 }
 
@@ -126,6 +128,7 @@ func TestCrashAtEveryStep(t *testing.T) {
 	for _, c := range []struct {
 		name              string
 		parents, children int
+
 		// victims returns the servers that crash. The first victim's steps determine when.
 		victims func(s *site) []shard.ServerID
 	}{
@@ -140,9 +143,11 @@ func TestCrashAtEveryStep(t *testing.T) {
 			if testing.Short() {
 				stride = 19
 			}
+
+			// Crash later in each run, until the handover ends before the crash.
 			for step := 0; ; step += stride {
-				s := newSite(t, uint64(step), c.parents)
-				s.begin(1, c.children)
+				s := newSite(t, siteOptions{seed: uint64(step), servers: c.parents})
+				s.begin(childOptions{parent: 1, servers: c.children})
 				victims, proposed, left := c.victims(s), false, step
 				s.drop = func(_, _ shard.ServerID, m wire.Message) bool {
 					proposed = proposed || carriesSplit(m)
@@ -171,8 +176,8 @@ func TestCrashAtEveryStep(t *testing.T) {
 
 // A learner gets SPLIT together with later entries of the parent, and a commit index beyond them.
 func TestLearnerStoresNothingAfterSplit(t *testing.T) {
-	s := newSite(t, 1, 3)
-	s.begin(1, 1)
+	s := newSite(t, siteOptions{seed: 1, servers: 3})
+	s.begin(childOptions{parent: 1, servers: 1})
 	s.cutAtSplit(4)
 	s.until("SPLIT is applied", s.isSplit)
 	s.pay(5)
@@ -181,15 +186,18 @@ func TestLearnerStoresNothingAfterSplit(t *testing.T) {
 
 // A learner that restarts with SPLIT at the end of its log must find it there.
 func TestFenceSurvivesARestart(t *testing.T) {
-	s := newSite(t, 1, 3)
-	s.begin(1, 1)
+	s := newSite(t, siteOptions{seed: 1, servers: 3})
+	s.begin(childOptions{parent: 1, servers: 1})
 	n := s.nodes[4]
+
+	// The learner gets SPLIT, but does not learn that it is committed.
 	s.drop = func(_, to shard.ServerID, _ wire.Message) bool { return to == 4 && n.lastIsSplit() }
 	s.until("SPLIT is applied", s.isSplit)
 	s.pay(5)
-	if n.split() || !n.lastIsSplit() {
-		t.Fatal("the learner must hold SPLIT without knowing that it is committed")
-	}
+	require.False(t, n.split())
+	require.True(t, n.lastIsSplit())
+
+	// After a restart, it is sent an entry of the parent that follows SPLIT.
 	s.kill(4)
 	s.start(4)
 	s.until("the learner has replayed its log", func() bool { return n.serves() && !n.group().Replaying() })
@@ -203,12 +211,16 @@ func TestFenceSurvivesARestart(t *testing.T) {
 // A server of the child replays the parent's log when it restarts, which can take many turns. The
 // parent's leader, whose term may be higher by then, must not overwrite the child's entries.
 func TestReplayTakesNothingFromTheParent(t *testing.T) {
-	s := newSite(t, 1, 1)
-	s.begin(1, 1)
+	s := newSite(t, siteOptions{seed: 1, servers: 1})
+	s.begin(childOptions{parent: 1, servers: 1})
+
+	// The child's server crashes once it has applied an entry of its own.
 	s.crash = func(n *node) bool {
 		return n.id == 2 && n.split() && n.group().OwnTermApplied() && n.group().IsLeader()
 	}
 	s.until("SPLIT is applied", s.isSplit)
+
+	// During its replay, it gets an append from the parent, with a much higher term.
 	h, _ := s.leader(1).state().Handover()
 	term := uint64(1) << 60
 	frame := parentAppend(t, s.leader(1).group().ID(), h, term)
@@ -221,9 +233,9 @@ func TestReplayTakesNothingFromTheParent(t *testing.T) {
 	}
 	s.start(2)
 	s.until("the child has a leader", func() bool { return s.leader(2) != nil })
-	if got, _ := s.nodes[2].server.Log().Term(h.Entry.Index + 1); frame != nil || got == term {
-		t.Errorf("the entry after SPLIT has term %d; the append was not delivered: %v", got, frame != nil)
-	}
+	got, _ := s.nodes[2].server.Log().Term(h.Entry.Index + 1)
+	require.Nil(t, frame, "the append was not delivered")
+	require.NotEqual(t, term, got, "the parent has overwritten the entry after SPLIT")
 	s.finish()
 }
 
@@ -237,9 +249,7 @@ func parentAppend(t *testing.T, from uint64, h ledger.Handover, term uint64) *wi
 	} {
 		m.From, m.To, m.Term = &frame.From, &frame.To, &term
 		data, err := proto.MarshalOptions{}.MarshalAppend([]byte{protobufForm}, m)
-		if err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, err)
 		frame.Messages = append(frame.Messages, data)
 	}
 	return frame
@@ -248,31 +258,27 @@ func parentAppend(t *testing.T, from uint64, h ledger.Handover, term uint64) *wi
 // The parent has removed a learner that lacks SPLIT. It catches up from the child's log, or from its checkpoint.
 func TestLaggingLearnerFollowsTheChild(t *testing.T) {
 	for installs, payments := range []int{0, 700} {
-		s := newSite(t, 1, 3)
+		s := newSite(t, siteOptions{seed: 1, servers: 3})
 		s.maxLogBytes = 1
-		s.begin(1, 3)
+		s.begin(childOptions{parent: 1, servers: 3})
 		s.cutAtSplit(6)
 		s.crash = func(n *node) bool { return n.id == 6 && s.leader(1).state().Version() == 2 }
 		s.until("the handover ends", s.finished)
 		s.pay(payments)
 		s.finish()
-		if s.nodes[6].installs != installs {
-			t.Errorf("after %d payments: %d checkpoints installed", payments, s.nodes[6].installs)
-		}
+		require.Equal(t, installs, s.nodes[6].installs, "after %d payments", payments)
 	}
 }
 
 // The child's only other running server has not applied SPLIT, and the parent is down. That server
 // must still vote in the child's election.
 func TestLaggingLearnerVotes(t *testing.T) {
-	s := newSite(t, 1, 1)
-	s.begin(1, 3)
+	s := newSite(t, siteOptions{seed: 1, servers: 1})
+	s.begin(childOptions{parent: 1, servers: 3})
 	s.cutAtSplit(3, 4)
 	s.crash = func(n *node) bool { return n.id == 4 && s.nodes[2].split() }
 	s.until("SPLIT is applied", s.isSplit)
-	if !s.nodes[2].group().IsLeader() {
-		t.Error("the learner has not voted at once")
-	}
+	require.True(t, s.nodes[2].group().IsLeader(), "the learner has not voted at once")
 	s.kill(1)
 	s.until("the child has a leader", func() bool { return s.leader(2) != nil })
 	s.finish()
@@ -280,9 +286,9 @@ func TestLaggingLearnerVotes(t *testing.T) {
 
 // The child's terms are higher than the parent's. A learner that hears both must not depose the parent's leader.
 func TestChildDoesNotDeposeTheParent(t *testing.T) {
-	s := newSite(t, 1, 3)
+	s := newSite(t, siteOptions{seed: 1, servers: 3})
 	term := s.leader(1).group().Term()
-	s.begin(1, 3)
+	s.begin(childOptions{parent: 1, servers: 3})
 	s.cutAtSplit(6)
 	cut, n := s.drop, s.nodes[6]
 	s.drop = func(from, to shard.ServerID, m wire.Message) bool {
@@ -292,30 +298,36 @@ func TestChildDoesNotDeposeTheParent(t *testing.T) {
 		return cut(from, to, m)
 	}
 	s.until("the handover ends", s.finished)
-	if n.split() || n.group().Term() <= term || s.leader(1).group().Term() != term {
-		t.Errorf("the parent went from term %d to %d; the learner has %d", term, s.leader(1).group().Term(), n.group().Term())
-	}
+
+	// The learner has the child's term without SPLIT, and the parent has kept its own term.
+	require.False(t, n.split())
+	require.Greater(t, n.group().Term(), term)
+	require.Equal(t, term, s.leader(1).group().Term())
 	s.finish()
 }
 
 // While the child has no leader, the parent keeps the learners and takes no checkpoint. So a server
 // of the parent that was far behind can also replicate the log to them.
 func TestParentFeedsUntilTheChildHasALeader(t *testing.T) {
-	s := newSite(t, 1, 3)
+	s := newSite(t, siteOptions{seed: 1, servers: 3})
 	s.pay(300)
-	s.begin(1, 3)
+	s.begin(childOptions{parent: 1, servers: 3})
 	s.cutAtSplit(4, 5, 6)
 	s.until("SPLIT is applied", s.isSplit)
 	h, _ := s.leader(1).state().Handover()
 	s.pay(250)
 	s.wantStatusText(1, "C1 is waiting for C2 to elect a leader")
+
+	// Every checkpoint of the parent stays before SPLIT, even that of a replaced server.
 	late := s.leader(1).id%3 + 1
 	s.replace(late)
 	for _, id := range s.servers(1) {
-		if got := s.nodes[id].server.Store().Last().Index; got == 0 || got >= h.Entry.Index {
-			t.Errorf("server %s has a checkpoint at %d; SPLIT is at %d", id, got, h.Entry.Index)
-		}
+		got := s.nodes[id].server.Store().Last().Index
+		require.NotZero(t, got, "server %s", id)
+		require.Less(t, got, h.Entry.Index, "server %s", id)
 	}
+
+	// The learners are still members after a change of leader.
 	s.until("the replacement leads", func() bool {
 		if n := s.leader(1); n != nil && n.id != late {
 			s.kill(n.id)
@@ -323,19 +335,18 @@ func TestParentFeedsUntilTheChildHasALeader(t *testing.T) {
 		}
 		return s.leader(1) != nil
 	})
-	if !s.isSplit() || len(s.leader(1).group().Members().Learners) != 3 {
-		t.Fatalf("stage %d, members %x", s.stage(), s.leader(1).group().Members())
-	}
+	require.True(t, s.isSplit())
+	require.Len(t, s.leader(1).group().Members().Learners, 3)
+
+	// Checkpoints resume after the handover.
 	s.finish()
-	if got := s.leader(1).server.Store().Last().Index; got <= h.Entry.Index {
-		t.Errorf("after the handover, the checkpoint is still at %d", got)
-	}
+	require.Greater(t, s.leader(1).server.Store().Last().Index, h.Entry.Index)
 }
 
 // A leader that was elected by learners, and dies before they have SPLIT, does not end the handover.
 func TestElectionAloneDoesNotEndTheHandover(t *testing.T) {
-	s := newSite(t, 1, 1)
-	s.begin(1, 3)
+	s := newSite(t, siteOptions{seed: 1, servers: 1})
+	s.begin(childOptions{parent: 1, servers: 3})
 	s.cutAtSplit(3, 4)
 	cut, first := s.drop, s.nodes[2]
 	s.drop = func(from, to shard.ServerID, m wire.Message) bool {
@@ -351,8 +362,8 @@ func TestElectionAloneDoesNotEndTheHandover(t *testing.T) {
 
 // A new leader need not hear from the child again: the learners that are left may be dead.
 func TestNewLeaderFinishesRemovingLearners(t *testing.T) {
-	s := newSite(t, 1, 3)
-	s.begin(1, 3)
+	s := newSite(t, siteOptions{seed: 1, servers: 3})
+	s.begin(childOptions{parent: 1, servers: 3})
 	s.until("two learners are removed", func() bool { return s.isSplit() && len(s.leader(1).group().Members().Learners) == 1 })
 	s.isolate(s.servers(2)...)
 	s.kill(s.leader(1).id)
@@ -362,74 +373,79 @@ func TestNewLeaderFinishesRemovingLearners(t *testing.T) {
 
 // SPLIT reaches the learners but no other voter, and the next leader overwrites it.
 func TestUncommittedSplitIsOverwritten(t *testing.T) {
-	s := newSite(t, 1, 3)
-	s.begin(1, 3)
+	s := newSite(t, siteOptions{seed: 1, servers: 3})
+	s.begin(childOptions{parent: 1, servers: 3})
 	old := s.leader(1)
 	s.drop = func(from, to shard.ServerID, _ wire.Message) bool {
 		return from == old.id && to <= 3 && (old.lastIsSplit() || s.nodes[4].lastIsSplit() || len(old.group().Learners()) == 3 &&
 			!slices.ContainsFunc(old.group().Learners(), func(l raftgroup.LearnerStatus) bool { return l.Phase != raftgroup.CaughtUp }))
 	}
 	s.until("a learner holds SPLIT", s.nodes[4].lastIsSplit)
+
+	// Under the next leader, the learner drops that SPLIT.
 	s.kill(old.id)
 	s.drop = nil
 	s.until("there is a new leader", func() bool { return s.leader(1) != nil })
-	if s.nodes[4].split() || s.nodes[4].lastIsSplit() {
-		t.Fatal("the learner has kept the first SPLIT")
-	}
+	require.False(t, s.nodes[4].split())
+	require.False(t, s.nodes[4].lastIsSplit())
 	s.finish()
 }
 
 // A cancellation gets into the log just before SPLIT, which then has no effect. The learners go on,
 // and a later plan uses their directories again.
 func TestCancelAndPlanAgain(t *testing.T) {
-	s := newSite(t, 1, 3)
-	s.begin(1, 3)
+	s := newSite(t, siteOptions{seed: 1, servers: 3})
+	s.begin(childOptions{parent: 1, servers: 3})
 	leader := s.leader(1)
 	s.until("all have caught up", func() bool {
 		return !slices.ContainsFunc(leader.group().Learners(), func(l raftgroup.LearnerStatus) bool { return l.Phase != raftgroup.CaughtUp })
 	})
+
+	// The cancellation cannot commit yet, so the leader still appends SPLIT.
 	s.isolate(leader.id%3+1, (leader.id+1)%3+1)
 	s.log(ledger.StepCancel)
 	s.tick(1)
-	if !s.nodes[4].lastIsSplit() {
-		t.Fatal("SPLIT does not follow the cancellation")
-	}
+	require.True(t, s.nodes[4].lastIsSplit(), "SPLIT does not follow the cancellation")
+
+	// Both commit, and the bank is not split.
 	s.drop = nil
 	s.until("the learners are removed", s.finished)
 	s.pay(10)
 	for _, id := range s.servers(2) {
 		s.wantStatusText(id, "the split was cancelled. Stop it and delete its data directory")
 	}
-	if v := leader.state().Version(); v != shard.FirstVersion {
-		t.Fatalf("version %d, want the first version", v)
-	}
+	require.Equal(t, shard.FirstVersion, leader.state().Version())
+
+	// The next plan succeeds with the same servers.
 	s.plan.Number++
 	s.log(ledger.StepAccept)
 	s.finish()
 }
 
 func TestDirectoryOfAnotherParentIsRefused(t *testing.T) {
-	s := newSite(t, 1, 1)
-	s.begin(1, 1)
+	s := newSite(t, siteOptions{seed: 1, servers: 1})
+	s.begin(childOptions{parent: 1, servers: 1})
 	s.finish()
+
+	// Server 3 joins a split of C1, which is cancelled.
 	two := s.topology
-	s.begin(1, 3)
+	s.begin(childOptions{parent: 1, servers: 3})
 	s.kill(5)
 	s.until("a learner has joined", s.nodes[3].serves)
 	s.log(ledger.StepCancel)
 	s.kill(3)
+
+	// Its directory cannot be used for a split of C2.
 	s.topology = two
-	s.configure(2, 3)
+	s.configure(childOptions{parent: 2, servers: 3})
 	s.nodes[3].topology = s.topology
 	s.start(3)
-	if !errors.Is(s.nodes[3].failed, datadir.ErrForeignDir) {
-		t.Errorf("got %v, want ErrForeignDir", s.nodes[3].failed)
-	}
+	require.ErrorIs(t, s.nodes[3].failed, datadir.ErrForeignDir)
 }
 
 func TestEmptiedLearnerIsAddedAgain(t *testing.T) {
-	s := newSite(t, 1, 3)
-	s.begin(1, 3)
+	s := newSite(t, siteOptions{seed: 1, servers: 3})
+	s.begin(childOptions{parent: 1, servers: 3})
 	s.kill(6)
 	s.pay(20)
 	s.empty(4)
@@ -439,8 +455,8 @@ func TestEmptiedLearnerIsAddedAgain(t *testing.T) {
 }
 
 func TestRolledBackLearnerStops(t *testing.T) {
-	s := newSite(t, 1, 1)
-	s.begin(1, 3)
+	s := newSite(t, siteOptions{seed: 1, servers: 1})
+	s.begin(childOptions{parent: 1, servers: 3})
 	s.kill(4)
 	n := s.nodes[2]
 	s.pay(10)
@@ -450,16 +466,14 @@ func TestRolledBackLearnerStops(t *testing.T) {
 	n.fs = before
 	s.start(2)
 	s.until("the learner stops", func() bool { return n.failed != nil })
-	if !errors.Is(n.failed, raftgroup.ErrRolledBack) {
-		t.Fatal(n.failed)
-	}
+	require.ErrorIs(t, n.failed, raftgroup.ErrRolledBack)
 	s.empty(2)
 	s.finish()
 }
 
 func TestEmptiedChildIsRefusedAfterSplit(t *testing.T) {
-	s := newSite(t, 1, 1)
-	s.begin(1, 3)
+	s := newSite(t, siteOptions{seed: 1, servers: 1})
+	s.begin(childOptions{parent: 1, servers: 3})
 	s.finish()
 	for _, id := range s.servers(2) {
 		s.empty(id)
@@ -470,9 +484,7 @@ func TestEmptiedChildIsRefusedAfterSplit(t *testing.T) {
 	s.startAll(2)
 	s.tick(50)
 	for _, id := range s.servers(2) {
-		if err := s.nodes[id].failed; !errors.Is(err, raftgroup.ErrGone) {
-			t.Errorf("server %s: %s, want ErrGone", id, s.nodes[id].statusText())
-		}
+		require.ErrorIs(t, s.nodes[id].failed, raftgroup.ErrGone, "server %s", id)
 	}
 }
 
@@ -482,9 +494,11 @@ func TestSplitAgainAndReplace(t *testing.T) {
 		t.Skip("splits three times and replaces six servers, twice")
 	}
 	for _, segmentBytes := range []int64{8 << 10, 2 << 20} {
-		s := newSite(t, 1, 3)
+		s := newSite(t, siteOptions{seed: 1, servers: 3})
 		s.segmentBytes = segmentBytes
-		s.begin(1, 3)
+
+		// Split C1, and replace every server of its child.
+		s.begin(childOptions{parent: 1, servers: 3})
 		s.replace(s.leader(1).id%3 + 1) // during the split
 		s.finish()
 		s.until("there is nothing to replace", func() bool {
@@ -494,15 +508,20 @@ func TestSplitAgainAndReplace(t *testing.T) {
 		for _, id := range s.servers(2) {
 			s.replace(id)
 		}
-		s.begin(2, 3)
+
+		// Split the child, and C1 again.
+		s.begin(childOptions{parent: 2, servers: 3})
 		s.finish()
 		s.until("C1 has the table", func() bool { return s.leader(1).state().Version() == 3 })
-		s.begin(1, 1)
+		s.begin(childOptions{parent: 1, servers: 1})
 		s.finish()
+
+		// A server of the grandchild needs a checkpoint only if the segments are small.
 		s.replace(8)
-		if got, want := s.nodes[8].installs > 0, segmentBytes < 1<<20; got != want {
-			t.Errorf("segments of %d bytes: installed a checkpoint: %v", segmentBytes, got)
-		}
+		got, want := s.nodes[8].installs > 0, segmentBytes < 1<<20
+		require.Equal(t, want, got, "segments of %d bytes", segmentBytes)
+
+		// The bank survives one more replacement and a full restart.
 		s.replace(1)
 		for id := range s.nodes {
 			s.kill(id)
@@ -514,9 +533,11 @@ func TestSplitAgainAndReplace(t *testing.T) {
 // The child's directories are rolled back to before SPLIT. The child must not use its first term a
 // second time.
 func TestChildDrawsAFreshTerm(t *testing.T) {
-	s := newSite(t, 1, 1)
-	s.begin(1, 1)
+	s := newSite(t, siteOptions{seed: 1, servers: 1})
+	s.begin(childOptions{parent: 1, servers: 1})
 	n := s.nodes[2]
+
+	// Copy the child's directory when SPLIT is its last entry.
 	var before *vfs.MemFS
 	s.drop = func(from, _ shard.ServerID, m wire.Message) bool {
 		if before == nil && n.lastIsSplit() {
@@ -526,6 +547,8 @@ func TestChildDrawsAFreshTerm(t *testing.T) {
 	}
 	s.until("the child has a leader", func() bool { return s.leader(2) != nil })
 	first := n.group().Term()
+
+	// Restart it from that copy.
 	s.kill(2)
 	n.fs = before
 	for path := range n.tables { // it had no checkpoint yet
@@ -533,35 +556,32 @@ func TestChildDrawsAFreshTerm(t *testing.T) {
 	}
 	s.start(2)
 	s.until("the child has a leader again", func() bool { return s.leader(2) != nil })
-	if n.group().Term() == first {
-		t.Errorf("term %d is used twice", first)
-	}
+	require.NotEqual(t, first, n.group().Term())
 }
 
 // Learners that stall must not keep the parent from compacting its log.
 func TestStalledLearnerDoesNotHoldTheLog(t *testing.T) {
-	s := newSite(t, 1, 1)
+	s := newSite(t, siteOptions{seed: 1, servers: 1})
 	s.maxLogBytes = 64 << 10
 	s.kill(1)
 	s.start(1)
-	s.begin(1, 3)
+	s.begin(childOptions{parent: 1, servers: 3})
 	s.kill(4)
 	s.pay(60)
+
 	// The learners can report their checkpoints, but receive only replies to probes.
 	s.drop = func(_, to shard.ServerID, m wire.Message) bool {
 		_, probe := m.(*wire.ProbeReply)
 		return to > 1 && !probe
 	}
 	s.pay(300)
-	if got := s.nodes[1].server.Log().BytesFrom(0); got > 2*s.maxLogBytes {
-		t.Errorf("the parent keeps %d bytes of log", got)
-	}
+	require.LessOrEqual(t, s.nodes[1].server.Log().BytesFrom(0), 2*s.maxLogBytes)
 	s.finish()
 }
 
 func TestLearnersClocksDoNotCount(t *testing.T) {
-	s := newSite(t, 1, 1)
-	s.configure(1, 3)
+	s := newSite(t, siteOptions{seed: 1, servers: 1})
+	s.configure(childOptions{parent: 1, servers: 3})
 	s.log(ledger.StepAccept)
 	for _, id := range s.servers(2)[:2] {
 		s.empty(id)
@@ -569,22 +589,30 @@ func TestLearnersClocksDoNotCount(t *testing.T) {
 		s.start(id)
 	}
 	s.pay(30)
-	if g := s.leader(1).group(); len(g.Members().Learners) != 2 || g.Time() != 1 || len(g.Peers()) != 0 {
-		t.Errorf("members %x, time %d, peers %+v", g.Members(), g.Time(), g.Peers())
-	}
+
+	// Two learners are an hour ahead, but the only voter keeps its own time.
+	g := s.leader(1).group()
+	require.Len(t, g.Members().Learners, 2)
+	require.Equal(t, int64(1), g.Time())
+	require.Empty(t, g.Peers())
 }
 
 func TestNoSplitOntoAFullDisk(t *testing.T) {
-	s := newSite(t, 1, 1)
-	s.begin(1, 1)
+	s := newSite(t, siteOptions{seed: 1, servers: 1})
+	s.begin(childOptions{parent: 1, servers: 1})
 	n := s.nodes[2]
 	s.until("the learner has joined", n.serves)
 	n.group().SetDisk(1<<20, 1<<30)
 	s.pay(100)
+
+	// The leader reports the learner's disk, and is not out of space itself.
 	leader := s.leader(1).group()
-	if st := leader.Learners(); len(st) != 1 || !strings.Contains(st[0].Note, "server 2 has only 1 of 1024 MiB free") || leader.OutOfSpace() != "" {
-		t.Fatalf("learners %+v, no room %q", st, leader.OutOfSpace())
-	}
+	st := leader.Learners()
+	require.Len(t, st, 1)
+	require.Contains(t, st[0].Note, "server 2 has only 1 of 1024 MiB free")
+	require.Empty(t, leader.OutOfSpace())
+
+	// With more space, the split completes.
 	n.group().SetDisk(1<<29, 1<<30)
 	s.finish()
 }

@@ -13,8 +13,8 @@ import (
 // Learners that are far from a busy parent are always many entries behind, though they keep up.
 func TestSplitOntoDistantServers(t *testing.T) {
 	const delayTicks, entriesPerTick = 4, 12
-	s := newSite(t, 1, 1)
-	s.begin(1, 1)
+	s := newSite(t, siteOptions{seed: 1, servers: 1})
+	s.begin(childOptions{parent: 1, servers: 1})
 	parent, learner := s.nodes[1], s.nodes[2]
 	var underWay [delayTicks][]Input
 	s.drop = func(from, to shard.ServerID, m wire.Message) bool {
@@ -49,17 +49,19 @@ func TestLogIsKeptForALearnerThatHasFetched(t *testing.T) {
 		diskFull   bool
 		kept       bool
 	}{
-		{"slow installation", 300, false, true},
-		{"stalled learner", 650, false, false},
-		{"full disk", 300, true, false},
+		{name: "slow installation", stallTicks: 300, kept: true},
+		{name: "stalled learner", stallTicks: 650, kept: false},
+		{name: "full disk", stallTicks: 300, diskFull: true, kept: false},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			s := newSite(t, 1, 1)
+			s := newSite(t, siteOptions{seed: 1, servers: 1})
 			s.maxLogBytes = 32 << 10
 			s.kill(1)
 			s.start(1)
 			s.pay(200)
-			s.begin(1, 1)
+			s.begin(childOptions{parent: 1, servers: 1})
+
+			// The learner falls silent once it has the checkpoint, and payments continue.
 			parent, learner := s.nodes[1], s.nodes[2]
 			s.drop = func(_, _ shard.ServerID, _ wire.Message) bool { return learner.installs > 0 }
 			s.until("the learner installs a checkpoint", func() bool { return learner.installs > 0 })
@@ -69,6 +71,8 @@ func TestLogIsKeptForALearnerThatHasFetched(t *testing.T) {
 				s.tick(1)
 				parent.group().SetDisk(1<<29, 1<<30)
 			}
+
+			// The log was kept if the parent still has the learner's next entry.
 			first, _ := parent.server.Log().FirstIndex()
 			if kept := first <= learner.lastIndex()+1; kept != c.kept {
 				t.Errorf("the parent's log begins at %d, and the learner's ends at %d", first, learner.lastIndex())
@@ -80,8 +84,8 @@ func TestLogIsKeptForALearnerThatHasFetched(t *testing.T) {
 
 // The parent loses all its directories before it has greeted the child, which has no record of its leaders.
 func TestEmptiedParentDoesNotFoundAgain(t *testing.T) {
-	s := newSite(t, 1, 1)
-	s.begin(1, 1)
+	s := newSite(t, siteOptions{seed: 1, servers: 1})
+	s.begin(childOptions{parent: 1, servers: 1})
 	s.drop = func(from, _ shard.ServerID, m wire.Message) bool {
 		return from == 1 && wire.TypeOf(m) == wire.TypeGreet
 	}
@@ -100,9 +104,9 @@ func TestEmptiedParentDoesNotFoundAgain(t *testing.T) {
 // child's side.
 func TestNoSplitOntoLearnersOfAnotherCluster(t *testing.T) {
 	for wait := range 4 { // the time until the learners' next report
-		s := newSite(t, 1, 1)
+		s := newSite(t, siteOptions{seed: 1, servers: 1})
 		founding := s.topology
-		s.begin(1, 1)
+		s.begin(childOptions{parent: 1, servers: 1})
 		s.until("the learner has joined", s.nodes[2].serves)
 		s.log(ledger.StepCancel)
 		s.until("the learner is removed", s.finished)

@@ -21,7 +21,7 @@ const (
 )
 
 func newSummedSite(t *testing.T, servers int) *agedSite {
-	s := newAgedSite(t, servers, 0)
+	s := newAgedSite(t, agedOptions{servers: servers})
 	s.scanBudget = summedRows
 	// A later payment makes the time of the earlier ones final.
 	for _, n := range s.nodes {

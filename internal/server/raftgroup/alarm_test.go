@@ -1,9 +1,9 @@
 package raftgroup
 
 import (
-	"slices"
 	"testing"
 
+	"github.com/stretchr/testify/require"
 	"go.etcd.io/raft/v3/raftpb"
 
 	"raftbank/internal/core/ledger"
@@ -31,13 +31,14 @@ func TestStartRaisesAlarmIfAMajorityLacksCommittedEntries(t *testing.T) {
 		second, third uint64 // the last index of servers 2 and 3; 0: the server is down
 		want          bool
 	}{
-		"all up to date":         {9, 9, false},
-		"one behind":             {9, 5, false},
-		"two behind":             {5, 6, true},
-		"one behind, one silent": {5, 0, false},
-		"both silent":            {0, 0, false},
+		"all up to date":         {second: 9, third: 9},
+		"one behind":             {second: 9, third: 5},
+		"two behind":             {second: 5, third: 6, want: true},
+		"one behind, one silent": {second: 5},
+		"both silent":            {},
 	} {
 		t.Run(name, func(t *testing.T) {
+			// Server 1 has committed entry 9, in term 3.
 			fs := bootstrappers{1: newTestBootstrapper(1, 11, founding, withCommittedLog(9, 3))}
 			if c.second > 0 {
 				fs[2] = newTestBootstrapper(2, 12, founding, withCommittedLog(c.second, 3))
@@ -46,15 +47,15 @@ func TestStartRaisesAlarmIfAMajorityLacksCommittedEntries(t *testing.T) {
 				fs[3] = newTestBootstrapper(3, 13, founding, withCommittedLog(c.third, 3))
 			}
 			fs.tick(verdictTicks + 1)
-			if _, ok := fs[1].Done(); !ok {
-				t.Fatal("does not begin")
-			}
-			if got := fs[1].Alarm(); (got != "") != c.want {
-				t.Errorf("alarm %q, want one: %v", got, c.want)
-			}
-			if hs := fs[1].StartHardState(fs[1].options.Log, 5); hs.GetTerm() <= 3 || Elections(hs.GetTerm()) != 3 || hs.GetCommit() != 9 {
-				t.Errorf("begins with %v", hs)
-			}
+			_, ok := fs[1].Done()
+			require.True(t, ok, "does not begin")
+			require.Equal(t, c.want, fs[1].Alarm() != "", "alarm %q", fs[1].Alarm())
+
+			// It starts in a fresh term, with its count of elections and its commit index.
+			hs := fs[1].StartHardState(fs[1].options.Log, 5)
+			require.Greater(t, hs.GetTerm(), uint64(3))
+			require.Equal(t, uint64(3), Elections(hs.GetTerm()))
+			require.Equal(t, uint64(9), hs.GetCommit())
 		})
 	}
 }
@@ -68,9 +69,7 @@ func TestReplacementDoesNotCountAsLackingAnEntry(t *testing.T) {
 		3: newTestBootstrapper(3, 99, founding, withCommittedLog(5, 3)), // server 3 voted as incarnation 13
 	}
 	fs.tick(verdictTicks + 1)
-	if got := fs[1].Alarm(); got != "" {
-		t.Errorf("alarm %q, want none", got)
-	}
+	require.Empty(t, fs[1].Alarm())
 }
 
 // withOtherCluster adds cluster C2, on servers 4 to 6. An empty Bootstrapper must ask it before
@@ -89,16 +88,21 @@ func TestEmptyClusterAsksTheOthers(t *testing.T) {
 		opens   bool
 		refused bool
 	}{
-		"silence":                     {nil, false, false},
-		"one is empty":                {map[shard.ServerID]*wire.GreetReply{4: empty()}, false, false},
-		"a majority is empty":         {map[shard.ServerID]*wire.GreetReply{4: empty(), 6: empty()}, true, false},
-		"leader remembers a greeting": {map[shard.ServerID]*wire.GreetReply{5: answer(ledger.Witness{Shard: 1, GreetedIn: 7})}, false, true},
-		"leader remembers an entry":   {map[shard.ServerID]*wire.GreetReply{5: answer(ledger.Witness{Shard: 1, Newest: ledger.EntryID{Index: 3, Term: 1}})}, false, true},
-		"leader has no record":        {map[shard.ServerID]*wire.GreetReply{5: answer(ledger.Witness{Shard: 1})}, true, false},
-		"reply from a follower":       {map[shard.ServerID]*wire.GreetReply{5: {Shard: 2, State: wire.GreetNotLeader, Leader: 6}}, false, false},
+		"silence":                     {},
+		"one is empty":                {replies: map[shard.ServerID]*wire.GreetReply{4: empty()}},
+		"a majority is empty":         {replies: map[shard.ServerID]*wire.GreetReply{4: empty(), 6: empty()}, opens: true},
+		"leader remembers a greeting": {replies: map[shard.ServerID]*wire.GreetReply{5: answer(ledger.Witness{Shard: 1, GreetedIn: 7})}, refused: true},
+		"leader remembers an entry":   {replies: map[shard.ServerID]*wire.GreetReply{5: answer(ledger.Witness{Shard: 1, Newest: ledger.EntryID{Index: 3, Term: 1}})}, refused: true},
+		"leader has no record":        {replies: map[shard.ServerID]*wire.GreetReply{5: answer(ledger.Witness{Shard: 1})}, opens: true},
+		"reply from a follower":       {replies: map[shard.ServerID]*wire.GreetReply{5: {Shard: 2, State: wire.GreetNotLeader, Leader: 6}}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			fs := bootstrappers{1: newTestBootstrapper(1, 11, nil, withOtherCluster), 2: newTestBootstrapper(2, 12, nil, withOtherCluster), 3: newTestBootstrapper(3, 13, nil, withOtherCluster)}
+			// All three servers of C1 are empty, and keep getting these replies from C2.
+			fs := bootstrappers{
+				1: newTestBootstrapper(1, 11, nil, withOtherCluster),
+				2: newTestBootstrapper(2, 12, nil, withOtherCluster),
+				3: newTestBootstrapper(3, 13, nil, withOtherCluster),
+			}
 			for range 2 * lossTicks {
 				for from, m := range c.replies {
 					for _, f := range fs {
@@ -107,13 +111,14 @@ func TestEmptyClusterAsksTheOthers(t *testing.T) {
 				}
 				fs.tick(1)
 			}
+
+			// Each founds the cluster, is refused, or keeps waiting for C2.
 			for s, f := range fs {
 				_, opens := f.Done()
-				if opens != c.opens || (f.Refused() != nil) != c.refused {
-					t.Errorf("server %s: opens %v, refused %v", s, opens, f.Refused())
-				}
-				if w := f.WaitingForClusters(); !c.opens && !c.refused && !slices.Equal(w, []shard.ID{2}) {
-					t.Errorf("server %s waits for %v, want C2", s, w)
+				require.Equal(t, c.opens, opens, "server %s", s)
+				require.Equal(t, c.refused, f.Refused() != nil, "server %s", s)
+				if !c.opens && !c.refused {
+					require.Equal(t, []shard.ID{2}, f.WaitingForClusters(), "server %s", s)
 				}
 			}
 		})
@@ -132,37 +137,37 @@ func TestForceDoesNotOverrideAClusterThatRemembers(t *testing.T) {
 			}
 			fs.tick(1)
 		}
-		if _, opens := fs[1].Done(); opens == knows || (fs[1].Refused() != nil) != knows {
-			t.Errorf("%s: opens %v, refused %v", name, opens, fs[1].Refused())
-		}
+		_, opens := fs[1].Done()
+		require.Equal(t, !knows, opens, name)
+		require.Equal(t, knows, fs[1].Refused() != nil, name)
 	}
 }
 
 // The applied state still has the terms of the entries that were compacted out of the log.
 func TestMissingEntriesAreDetectedAfterCompaction(t *testing.T) {
 	l, s := newMemoryLog(), ledger.New(1)
+
+	// Entries 1 to 10 have term 3, and 11 to 20 have term 4. The first 15 are compacted.
 	var entries []*raftpb.Entry
 	for i := range uint64(20) {
 		term := 3 + i/10
 		entries = append(entries, &raftpb.Entry{Index: new(i + 1), Term: &term})
 		s.Skip(i+1, term)
 	}
-	if err := l.Append(nil, entries); err != nil {
-		t.Fatal(err)
-	}
-	if err := l.Compact(15); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, l.Append(nil, entries))
+	require.NoError(t, l.Compact(15))
 	h := diskState{l, s}
 	for _, c := range []struct {
 		entry ledger.EntryID
 		lacks bool
 	}{
-		{ledger.EntryID{Index: 5, Term: 3}, false}, {ledger.EntryID{Index: 5, Term: 4}, true}, {ledger.EntryID{Index: 12, Term: 3}, true},
-		{ledger.EntryID{Index: 20, Term: 4}, false}, {ledger.EntryID{Index: 21, Term: 4}, true}, {ledger.EntryID{}, false},
+		{ledger.EntryID{Index: 5, Term: 3}, false},
+		{ledger.EntryID{Index: 5, Term: 4}, true},
+		{ledger.EntryID{Index: 12, Term: 3}, true},
+		{ledger.EntryID{Index: 20, Term: 4}, false},
+		{ledger.EntryID{Index: 21, Term: 4}, true},
+		{ledger.EntryID{}, false},
 	} {
-		if got := h.lacks(c.entry); got != c.lacks {
-			t.Errorf("entry %+v: lacks it: %v", c.entry, got)
-		}
+		require.Equal(t, c.lacks, h.lacks(c.entry), "entry %+v", c.entry)
 	}
 }

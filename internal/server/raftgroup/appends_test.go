@@ -4,6 +4,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/stretchr/testify/require"
 	"go.etcd.io/raft/v3/raftpb"
 
 	"raftbank/internal/core/shard"
@@ -15,9 +16,7 @@ func (c *cluster) entriesTo(from *member, to shard.ServerID) (n int) {
 	c.t.Helper()
 	from.Turn(from.apply)
 	out := from.output.Take()
-	if err := c.logs[from.options.Server].Append(out.HardState, out.Entries); err != nil {
-		c.t.Fatal(err)
-	}
+	require.NoError(c.t, c.logs[from.options.Server].Append(out.HardState, out.Entries))
 	from.Persisted(from.apply)
 	for _, s := range append(out.Sends, from.output.Take().Sends...) {
 		if m, ok := s.Message.(*wire.Raft); ok && s.Server == to {
@@ -41,6 +40,8 @@ func TestHeartbeatResponsesCauseOneResendPerTick(t *testing.T) {
 	for range entries {
 		b.commit()
 	}
+
+	// Each turn gets 1,000 responses. Only the first turn of a tick sends the entries.
 	leader := b.members[b.leader()]
 	answer, _ := encodeRaft(&raftpb.Message{Type: raftpb.MsgHeartbeatResp.Enum(), From: &id, To: &leader.id, Term: new(leader.Term())})
 	frame := &wire.Raft{Shard: 1, From: id, To: leader.id, Messages: slices.Repeat([][]byte{answer}, 1000)}
@@ -48,11 +49,11 @@ func TestHeartbeatResponsesCauseOneResendPerTick(t *testing.T) {
 		leader.Tick()
 		for turn, want := range []int{entries, 0} {
 			leader.Step(paused, frame)
-			if n := b.entriesTo(leader, paused); n != want {
-				t.Errorf("tick %d, turn %d: %d entries were sent to a follower that lacks %d; want %d", tick, turn, n, entries, want)
-			}
+			require.Equal(t, want, b.entriesTo(leader, paused), "tick %d, turn %d", tick, turn)
 		}
 	}
+
+	// The follower catches up when it runs again.
 	b.start(paused)
 	b.tick(3)
 	b.wantAppliedOnce()
@@ -64,11 +65,11 @@ func TestCatchUpIsLimitedToInflightBytes(t *testing.T) {
 	behind := b.leader()%3 + 1
 	b.kill(behind)
 	for range inflightBytes>>20 + 8 {
-		if err := b.members[b.leader()].Propose(make([]byte, 1<<20)); err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, b.members[b.leader()].Propose(make([]byte, 1<<20)))
 		b.settle()
 	}
+
+	// Measure the largest frame while the follower catches up.
 	most := 0
 	b.drop = func(l envelope) bool {
 		size := 0
@@ -82,7 +83,6 @@ func TestCatchUpIsLimitedToInflightBytes(t *testing.T) {
 	}
 	b.start(behind)
 	b.tick(3)
-	if most <= wire.MaxFrameBytes || most > inflightBytes+2<<20 {
-		t.Errorf("%d bytes left for one follower in one turn; want %d, and a message at most", most, inflightBytes)
-	}
+	require.Greater(t, most, wire.MaxFrameBytes)
+	require.LessOrEqual(t, most, inflightBytes+2<<20)
 }

@@ -1,12 +1,10 @@
 package raftgroup
 
 import (
-	"errors"
 	"fmt"
-	"slices"
-	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/require"
 	"go.etcd.io/raft/v3/raftpb"
 
 	"raftbank/internal/core/ledger"
@@ -68,29 +66,29 @@ func (fs bootstrappers) deliver() {
 var founding = []uint64{RaftID(1, 11), RaftID(2, 12), RaftID(3, 13)}
 
 func TestAllEmptyFormTheGroup(t *testing.T) {
+	// Two of three servers wait for the third.
 	fs := bootstrappers{1: newTestBootstrapper(1, 11, nil, nil), 2: newTestBootstrapper(2, 12, nil, nil)}
 	fs.tick(200)
-	if _, ok := fs[1].Done(); ok {
-		t.Fatal("formed without hearing server 3")
-	}
-	if w := fs[1].WaitingFor(); !slices.Equal(w, []shard.ServerID{3}) {
-		t.Errorf("waits for %v, want 3", w)
-	}
+	_, ok := fs[1].Done()
+	require.False(t, ok, "formed without hearing server 3")
+	require.Equal(t, []shard.ServerID{3}, fs[1].WaitingFor())
+
+	// When it starts, all agree on the founders.
 	fs[3] = newTestBootstrapper(3, 13, nil, nil)
 	fs.tick(10)
 	for s, f := range fs {
-		if m, ok := f.Done(); !ok || !slices.Equal(m, founding) {
-			t.Errorf("server %d: members %x %v", s, m, ok)
-		}
+		m, ok := f.Done()
+		require.True(t, ok, "server %d", s)
+		require.Equal(t, founding, m, "server %d", s)
 	}
 }
 
 func TestEmptyFounderJoinsTheGroupFormedWithIt(t *testing.T) {
 	fs := bootstrappers{1: newTestBootstrapper(1, 11, founding, nil), 2: newTestBootstrapper(2, 12, nil, nil)}
 	fs.tick(5)
-	if m, ok := fs[2].Done(); !ok || !slices.Equal(m, founding) {
-		t.Errorf("members %x %v, want %x", m, ok, founding)
-	}
+	m, ok := fs[2].Done()
+	require.True(t, ok)
+	require.Equal(t, founding, m)
 }
 
 // A replacement that crashes before it has recorded the founders restarts with an empty directory.
@@ -100,34 +98,30 @@ func TestNewMemberRemembersTheFounders(t *testing.T) {
 	f := newTestBootstrapper(2, 99, nil, nil)
 	f.Step(1, &wire.ProbeReply{Shard: 1, Server: 1, Incarnation: 11, State: wire.ReplicaInitialised, About: RaftID(2, 99), Verdict: wire.VerdictOK,
 		Members: []uint64{founding[0], founding[2], RaftID(2, 99)}, Founding: founding})
-	if m, ok := f.Done(); !ok || !slices.Equal(m, founding) {
-		t.Errorf("members %x %v, want the founders %x", m, ok, founding)
-	}
+	m, ok := f.Done()
+	require.True(t, ok)
+	require.Equal(t, founding, m)
 }
 
 func TestEmptiedDirectoryIsRefused(t *testing.T) {
 	fs := bootstrappers{1: newTestBootstrapper(1, 11, founding, nil), 2: newTestBootstrapper(2, 99, nil, nil), 3: newTestBootstrapper(3, 13, founding, nil)}
 	fs.tick(5)
-	if err := fs[2].Refused(); !errors.Is(err, ErrEmptied) {
-		t.Errorf("got %v, want ErrEmptied", err)
-	}
-	if _, ok := fs[2].Done(); ok {
-		t.Error("an emptied directory takes part")
-	}
+	require.ErrorIs(t, fs[2].Refused(), ErrEmptied)
+	_, ok := fs[2].Done()
+	require.False(t, ok, "an emptied directory takes part")
 }
 
 func TestForceBootstrapsWithTheReachableServers(t *testing.T) {
 	force := func(o *BootstrapOptions) { o.Force = true }
 	fs := bootstrappers{1: newTestBootstrapper(1, 11, nil, force), 2: newTestBootstrapper(2, 12, nil, nil)}
 	fs.tick(forceTicks - 1)
-	if _, ok := fs[1].Done(); ok {
-		t.Error("formed before the wait was over")
-	}
+	_, ok := fs[1].Done()
+	require.False(t, ok, "formed before the wait was over")
 	fs.tick(10)
 	for _, s := range []shard.ServerID{1, 2} {
-		if m, ok := fs[s].Done(); !ok || !slices.Equal(m, founding[:2]) {
-			t.Errorf("server %d: members %x %v", s, m, ok)
-		}
+		m, ok := fs[s].Done()
+		require.True(t, ok, "server %d", s)
+		require.Equal(t, founding[:2], m, "server %d", s)
 	}
 }
 
@@ -135,22 +129,19 @@ func TestForceDoesNotOverrideAnExistingGroup(t *testing.T) {
 	force := func(o *BootstrapOptions) { o.Force = true }
 	fs := bootstrappers{1: newTestBootstrapper(1, 11, founding, nil), 2: newTestBootstrapper(2, 99, nil, force)}
 	fs.tick(forceTicks + 10)
-	if err := fs[2].Refused(); !errors.Is(err, ErrEmptied) {
-		t.Errorf("got %v, want ErrEmptied", err)
-	}
+	require.ErrorIs(t, fs[2].Refused(), ErrEmptied)
 }
 
 func TestInitialisedWaitsForVerdictsThenStarts(t *testing.T) {
 	f := newTestBootstrapper(1, 11, founding, nil)
 	fs := bootstrappers{1: f}
 	fs.tick(verdictTicks - 1)
-	if _, ok := f.Done(); ok {
-		t.Error("started before the wait for verdicts was over")
-	}
+	_, ok := f.Done()
+	require.False(t, ok, "started before the wait for verdicts was over")
 	fs.tick(1)
-	if m, ok := f.Done(); !ok || !slices.Equal(m, founding) {
-		t.Errorf("members %x %v, want %x", m, ok, founding)
-	}
+	m, ok := f.Done()
+	require.True(t, ok)
+	require.Equal(t, founding, m)
 }
 
 func TestServerOfAnotherShardIsRefused(t *testing.T) {
@@ -159,9 +150,7 @@ func TestServerOfAnotherShardIsRefused(t *testing.T) {
 		2: newTestBootstrapper(2, 12, nil, func(o *BootstrapOptions) { o.Self.Shard = 2 }),
 	}
 	fs.tick(5)
-	if err := fs[2].Refused(); !errors.Is(err, ErrForeign) {
-		t.Errorf("got %v, want ErrForeign", err)
-	}
+	require.ErrorIs(t, fs[2].Refused(), ErrForeign)
 }
 
 func TestRolledBackDirectoryIsRefused(t *testing.T) {
@@ -185,9 +174,7 @@ func TestHeartbeatShowsRollBack(t *testing.T) {
 	back := leader%3 + 1
 	r := b.members[back]
 	last, err := r.options.Log.LastIndex()
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	term, from := r.Term(), b.members[leader].id
 	beat := func(commit uint64) error {
 		m := &raftpb.Message{Type: raftpb.MsgHeartbeat.Enum(), From: &from, To: &r.id, Term: &term, Commit: &commit}
@@ -195,12 +182,12 @@ func TestHeartbeatShowsRollBack(t *testing.T) {
 		r.Step(leader, &wire.Raft{Shard: 1, From: from, To: r.id, Messages: [][]byte{head}})
 		return r.output.Take().Fatal
 	}
-	if err := beat(last); err != nil {
-		t.Fatalf("what it holds: %v", err)
-	}
-	if err := beat(last + 1); !errors.Is(err, ErrRolledBack) || !strings.Contains(err.Error(), fmt.Sprintf("index %d", last+1)) {
-		t.Errorf("one more than it holds: %v", err)
-	}
+
+	// A commit index at the end of the log is fine. One beyond it is not.
+	require.NoError(t, beat(last))
+	err = beat(last + 1)
+	require.ErrorIs(t, err, ErrRolledBack)
+	require.ErrorContains(t, err, fmt.Sprintf("index %d", last+1))
 }
 
 // wantRolledBackRefused makes server back probe with a shorter log than it had acknowledged, and
@@ -216,14 +203,12 @@ func (b *cluster) wantRolledBackRefused(back, witness shard.ServerID) {
 	probe := &wire.Probe{Shard: 1, Server: back, Incarnation: 100 + uint32(back), State: wire.ReplicaInitialised,
 		Term: b.members[witness].Term(), LastIndex: 5, Founding: b.founders()}
 	reply, _ := b.answer(witness, back, probe)[0].(*wire.ProbeReply)
-	if reply == nil || reply.Verdict != wire.VerdictRolledBack || reply.RememberedIndex <= 5 {
-		t.Fatalf("got %+v, want the verdict that the directory was rolled back", reply)
-	}
+	require.NotNil(t, reply)
+	require.Equal(t, wire.VerdictRolledBack, reply.Verdict)
+	require.Greater(t, reply.RememberedIndex, uint64(5))
 	f := NewBootstrapper(BootstrapOptions{Self: *probe, Members: b.founders(), Peers: []shard.ServerID{witness}, Log: newMemoryLog(), State: ledger.New(1)})
 	f.Step(witness, reply)
-	if err := f.Refused(); !errors.Is(err, ErrRolledBack) {
-		t.Errorf("got %v, want ErrRolledBack", err)
-	}
+	require.ErrorIs(t, f.Refused(), ErrRolledBack)
 }
 
 func TestStaleProbeDoesNotBanAHealthyPeer(t *testing.T) {
@@ -234,13 +219,12 @@ func TestStaleProbeDoesNotBanAHealthyPeer(t *testing.T) {
 		b.commit()
 	}
 	b.tick(3)
+
 	// A probe from before those commits arrives late.
 	b.members[lead].Step(follower, &wire.Probe{Shard: 1, Server: follower, Incarnation: 100 + uint32(follower),
 		State: wire.ReplicaInitialised, Term: 1, LastIndex: 1, Founding: b.founders()})
 	b.tick(5)
-	if b.fatal[follower] != nil {
-		t.Fatalf("a healthy server stopped: %v", b.fatal[follower])
-	}
+	require.NoError(t, b.fatal[follower], "a healthy server stopped")
 	b.commit()
 	b.tick(3)
 	b.wantAppliedOnce()
@@ -255,11 +239,7 @@ func TestProbeInAnotherServersNameIsIgnored(t *testing.T) {
 	old := &wire.Probe{Shard: 1, Server: follower, Incarnation: 100 + uint32(follower), State: wire.ReplicaEmpty}
 	r.Step(follower, old)
 	banned := RaftID(follower, 100+uint32(follower))
-	if r.peers.refused[banned] == nil {
-		t.Fatal("an emptied directory is not refused")
-	}
+	require.NotNil(t, r.peers.refused[banned], "an emptied directory is not refused")
 	r.Step(third, old) // sent in the follower's name
-	if r.peers.refused[banned] == nil {
-		t.Error("a probe in another server's name lifts the verdict on it")
-	}
+	require.NotNil(t, r.peers.refused[banned], "a probe in another server's name lifts the verdict on it")
 }

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/stretchr/testify/require"
 	"go.etcd.io/raft/v3"
 	"go.etcd.io/raft/v3/raftpb"
 
@@ -104,9 +105,7 @@ func (c *cluster) startAs(s shard.ServerID, incarnation uint32) {
 		Server: s, Cluster: c.shard, Incarnation: incarnation, Founders: c.founders(), Log: c.logs[s], State: m.state, SilentTicks: c.silent,
 		DoubtTerm: c.doubts[s],
 	}, m.output)
-	if err != nil {
-		c.t.Fatal(err)
-	}
+	require.NoError(c.t, err)
 	c.members[s] = m
 }
 
@@ -132,9 +131,7 @@ func (c *cluster) settle() {
 				moved = true
 				m.Turn(m.apply)
 				out := m.output.Take()
-				if err := c.logs[s].Append(out.HardState, out.Entries); err != nil {
-					c.t.Fatal(err)
-				}
+				require.NoError(c.t, c.logs[s].Append(out.HardState, out.Entries))
 				c.take(s, out)
 				m.Persisted(m.apply)
 				c.take(s, m.output.Take())
@@ -159,9 +156,7 @@ func (c *cluster) settle() {
 func (c *cluster) copied(m wire.Message) wire.Message {
 	c.t.Helper()
 	out, err := wire.ReadFrame(bufio.NewReader(bytes.NewReader(wire.Append(nil, m))))
-	if err != nil {
-		c.t.Fatalf("%T does not survive its encoding: %v", m, err)
-	}
+	require.NoError(c.t, err, "%T does not survive its encoding", m)
 	return out
 }
 
@@ -233,13 +228,9 @@ func (c *cluster) commit() {
 	c.entries++
 	data := fmt.Sprintf("entry %d", c.entries)
 	m := c.members[c.leader()]
-	if err := m.Propose([]byte(data)); err != nil {
-		c.t.Fatal(err)
-	}
+	require.NoError(c.t, m.Propose([]byte(data)))
 	c.settle()
-	if !slices.Contains(m.data, data) {
-		c.t.Fatalf("%s is not committed", data)
-	}
+	require.Contains(c.t, m.data, data)
 }
 
 // wantAppliedOnce checks that every running server has applied each committed entry exactly once.
@@ -248,9 +239,10 @@ func (c *cluster) wantAppliedOnce() {
 	for _, s := range c.up() {
 		for n := range c.entries {
 			data := fmt.Sprintf("entry %d", n+1)
-			if i := slices.Index(c.members[s].data, data); i < 0 || slices.Contains(c.members[s].data[i+1:], data) {
-				c.t.Errorf("server %s has applied %q, want %q exactly once", s, c.members[s].data, data)
-			}
+			applied := c.members[s].data
+			require.Contains(c.t, applied, data, "server %s", s)
+			later := applied[slices.Index(applied, data)+1:]
+			require.NotContains(c.t, later, data, "server %s has applied it twice", s)
 		}
 	}
 }

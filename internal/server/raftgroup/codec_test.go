@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"testing"
 
+	"github.com/stretchr/testify/require"
 	"go.etcd.io/raft/v3/raftpb"
 	"google.golang.org/protobuf/proto"
 
@@ -39,31 +40,30 @@ func TestRaftMessagesSurviveTheirEncoding(t *testing.T) {
 		head, data := encodeRaft(m)
 		frame := &wire.Raft{Messages: [][]byte{head}, Data: [][][]byte{data}}
 		sent := bytes.Join(append([][]byte{head}, data...), nil)
-		if frame.Size(0) != len(sent) {
-			t.Errorf("%s: size %d, want %d", m.GetType(), frame.Size(0), len(sent))
-		}
+		require.Equal(t, len(sent), frame.Size(0), "%s", m.GetType())
 		got, err := decodeRaft(sent, 1, 2)
-		if err != nil || !proto.Equal(got, m) {
-			t.Errorf("%s: got %v, %v, want %v", m.GetType(), got, err, m)
-		}
-		if got, err := decodeRaft(sent, 3, 2); err == nil && got.GetFrom() != 3 {
-			t.Errorf("%s: from %d in a frame from 3", m.GetType(), got.GetFrom())
+		require.NoError(t, err, "%s", m.GetType())
+		require.True(t, proto.Equal(got, m), "got %v, want %v", got, m)
+
+		// A message never decodes with another sender than that of its frame.
+		got, err = decodeRaft(sent, 3, 2)
+		if err == nil {
+			require.Equal(t, uint64(3), got.GetFrom(), "%s", m.GetType())
 		}
 		for n := range len(sent) - 1 {
 			// Only the append form must detect every truncation. The library's protobuf encoding
 			// can still be decoded if it is cut between two fields.
-			if short, err := decodeRaft(sent[:n], 1, 2); err == nil && head[0] == formAppend {
-				t.Errorf("%s cut to %d of %d bytes was accepted: %v", m.GetType(), n, len(sent), short)
+			_, err := decodeRaft(sent[:n], 1, 2)
+			if head[0] == formAppend {
+				require.Error(t, err, "%s cut to %d of %d bytes was accepted", m.GetType(), n, len(sent))
 			}
 		}
-		if _, err := decodeRaft(append(bytes.Clone(sent), 0), 1, 2); err == nil {
-			t.Errorf("%s with a trailing byte was accepted", m.GetType())
-		}
+		_, err = decodeRaft(append(bytes.Clone(sent), 0), 1, 2)
+		require.Error(t, err, "%s with a trailing byte was accepted", m.GetType())
 	}
 	for _, b := range [][]byte{nil, {0}, {3, 1}} {
-		if _, err := decodeRaft(b, 1, 2); err == nil {
-			t.Errorf("% x was accepted", b)
-		}
+		_, err := decodeRaft(b, 1, 2)
+		require.Error(t, err, "% x was accepted", b)
 	}
 }
 
@@ -72,9 +72,9 @@ func TestEncodingDoesNotCopyEntryData(t *testing.T) {
 	m := raftMessages()[2]
 	_, one := encodeRaft(m)
 	_, two := encodeRaft(m)
-	if len(one) != 3 || &one[0][0] != &m.Entries[0].Data[0] || &one[0][0] != &two[0][0] {
-		t.Errorf("the data was copied")
-	}
+	require.Len(t, one, 3)
+	require.Same(t, &m.Entries[0].Data[0], &one[0][0])
+	require.Same(t, &two[0][0], &one[0][0])
 }
 
 // FuzzRaftMessage checks that decoding never panics, and that a decoded append encodes to the same
@@ -90,8 +90,6 @@ func FuzzRaftMessage(f *testing.F) {
 			return
 		}
 		head, data := encodeRaft(m)
-		if again := bytes.Join(append([][]byte{head}, data...), nil); !bytes.Equal(again, b) {
-			t.Errorf("% x\nbecame\n% x", b, again)
-		}
+		require.Equal(t, b, bytes.Join(append([][]byte{head}, data...), nil))
 	})
 }

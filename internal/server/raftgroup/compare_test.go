@@ -1,8 +1,9 @@
 package raftgroup
 
 import (
-	"strings"
 	"testing"
+
+	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/wire"
@@ -19,14 +20,10 @@ func TestDivergedStateIsDetected(t *testing.T) {
 	one := b.leader()%3 + 1
 	r := b.members[one]
 	points := r.state.Hashes()
-	if len(points) == 0 {
-		t.Fatal("no hash point after 80 entries")
-	}
+	require.NotEmpty(t, points, "no hash point after 80 entries")
 	point := points[len(points)-1]
 	for _, s := range b.up() {
-		if n := b.members[s].Note(); n != "" {
-			t.Errorf("server %s of a healthy bank: %q", s, n)
-		}
+		require.Empty(t, b.members[s].Note(), "server %s of a healthy bank", s)
 	}
 	tell := func(from uint64, p ledger.HashPoint) {
 		r.Step(ServerOf(from), &wire.Checkpoint{Shard: 1, From: from, Point: p})
@@ -38,19 +35,18 @@ func TestDivergedStateIsDetected(t *testing.T) {
 			others = append(others, id)
 		}
 	}
+
+	// One member reports another hash, and then the right one.
 	other := point
 	other.State++
 	tell(others[0], other)
-	if n := r.Note(); !strings.Contains(n, "different states") {
-		t.Errorf("one member differs: %q", n)
-	}
+	require.Contains(t, r.Note(), "different states", "one member differs")
 	tell(others[0], point)
-	if n := r.Note(); n != "" {
-		t.Errorf("it agrees again: %q", n)
-	}
+	require.Empty(t, r.Note(), "it agrees again")
+
+	// Both other members report another hash.
 	tell(others[0], other)
 	tell(others[1], other)
-	if err := b.fatal[one]; err == nil || !strings.Contains(err.Error(), "differs from that of the majority") {
-		t.Errorf("a majority differs: %v", err)
-	}
+	err := b.fatal[one]
+	require.ErrorContains(t, err, "differs from that of the majority")
 }

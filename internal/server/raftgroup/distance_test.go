@@ -2,9 +2,13 @@ package raftgroup
 
 import "testing"
 
-// measure runs ticks in which the leader's round trips take tripMs. The leader itself is busy for
-// busyMs of that time.
-func (c *cluster) measure(ticks int, tripMs, busyMs int64) {
+// roundTrip is the duration of a round trip, and how much of it the leader is busy.
+type roundTrip struct {
+	tripMs, busyMs int64
+}
+
+// measure runs ticks in which the leader's round trips take the given time.
+func (c *cluster) measure(ticks int, r roundTrip) {
 	s := c.leader()
 	leader := c.members[s]
 	for range ticks {
@@ -12,8 +16,8 @@ func (c *cluster) measure(ticks int, tripMs, busyMs int64) {
 		c.drop = func(l envelope) bool {
 			if l.to == s && !answered {
 				answered = true
-				leader.SetClock(leader.clocks[s] + tripMs*1e6)
-				leader.AddBusyTime(busyMs * 1e6)
+				leader.SetClock(leader.clocks[s] + r.tripMs*1e6)
+				leader.AddBusyTime(r.busyMs * 1e6)
 			}
 			return false
 		}
@@ -41,7 +45,7 @@ func TestOnlyALongNetworkPathIsDistant(t *testing.T) {
 	} {
 		c := newCluster(t, 3).boot()
 		for _, p := range test.phases {
-			c.measure(p.ticks, p.tripMs, p.busyMs)
+			c.measure(p.ticks, roundTrip{tripMs: p.tripMs, busyMs: p.busyMs})
 		}
 		if got := c.members[c.leader()].Distant(); got != test.want {
 			t.Errorf("%s: distant is %t", name, got)
@@ -55,7 +59,7 @@ func TestOneStallOfManyReadsIsNotDistance(t *testing.T) {
 	for range 2 * maxScore {
 		leader.ReadIndex()
 	}
-	c.measure(1, 400, 0)
+	c.measure(1, roundTrip{tripMs: 400})
 	if leader.Distant() {
 		t.Error("the followers count as distant")
 	}
@@ -68,14 +72,14 @@ func TestDistantReplacementMayLackOnlyRecentEntries(t *testing.T) {
 		promoted bool
 	}{{1, 0, false}, {30, 0, true}, {30, inFlightTicks, true}, {30, inFlightTicks + 1, false}} {
 		c := newCluster(t, 3).boot()
-		c.measure(100, tc.tripMs, 0)
+		c.measure(100, roundTrip{tripMs: tc.tripMs})
 		leader := c.members[c.leader()]
 		far := c.leader()%3 + 1
 		c.cut[far] = true
 		for range 2 * maxLearnerLag {
 			c.commit()
 		}
-		c.measure(tc.ageTicks, tc.tripMs, 0)
+		c.measure(tc.ageTicks, roundTrip{tripMs: tc.tripMs})
 		leader.replacement.promote(c.members[far].id)
 		if promoted := leader.replacement.changeAt != 0; promoted != tc.promoted {
 			t.Errorf("at %d ms and after %d ticks, promoted is %t", tc.tripMs, tc.ageTicks, promoted)

@@ -1,11 +1,10 @@
 package raftgroup
 
 import (
-	"errors"
 	"slices"
-	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/require"
 	"go.etcd.io/raft/v3/raftpb"
 
 	"raftbank/internal/core/shard"
@@ -26,9 +25,7 @@ func (c *cluster) discard(s shard.ServerID, lost uint64) {
 	entries, _ := c.logs[s].Entries(1, last-lost+1, 1<<30)
 	hs.Commit = new(min(hs.GetCommit(), last-lost))
 	c.logs[s] = newMemoryLog()
-	if err := c.logs[s].Append(hs, entries); err != nil {
-		c.t.Fatal(err)
-	}
+	require.NoError(c.t, c.logs[s].Append(hs, entries))
 	c.doubts[s] = hs.GetTerm()
 	c.start(s)
 	for _, peer := range c.up() {
@@ -48,13 +45,10 @@ func (c *cluster) wantRecovered() {
 	c.tick(3)
 	c.wantAppliedOnce()
 	for _, s := range c.up() {
-		if note := c.members[s].Note(); note != "" {
-			c.t.Errorf("server %s %s", s, note)
-		}
+		require.Empty(c.t, c.members[s].Note(), "server %s", s)
 	}
-	if len(c.fatal)+len(c.doubts) > 0 {
-		c.t.Errorf("exits %v, doubts %v", c.fatal, c.doubts)
-	}
+	require.Empty(c.t, c.fatal)
+	require.Empty(c.t, c.doubts)
 }
 
 // loseLastCopy commits an entry on a bare majority. One of those servers then loses it, and the others go down.
@@ -80,11 +74,15 @@ func TestClusterWaitsForTheLastCopy(t *testing.T) {
 	for _, servers := range []int{3, 5} {
 		for victim := range 2 { // the leader, or a follower
 			c, damaged, absent := loseLastCopy(t, servers, victim)
+
+			// No leader is elected. The damaged server names the servers that it waits for.
 			c.tick(200)
 			g := c.members[damaged]
-			if c.leader() != 0 || !slices.Equal(g.Awaited(), absent) || !strings.Contains(g.Note(), "raftbank abandon "+absent[0].String()) {
-				t.Fatalf("%d servers: leader %s, awaited %v, note %q", servers, c.leader(), g.Awaited(), g.Note())
-			}
+			require.Zero(t, c.leader(), "%d servers", servers)
+			require.Equal(t, absent, g.Awaited(), "%d servers", servers)
+			require.Contains(t, g.Note(), "raftbank abandon "+absent[0].String(), "%d servers", servers)
+
+			// When they return, nothing is lost.
 			for _, s := range absent {
 				c.start(s)
 			}
@@ -125,9 +123,7 @@ func TestFollowerInDoubtRejoinsWithoutAnOutage(t *testing.T) {
 		c.tick(1)
 		c.commit()
 	}
-	if c.members[follower].LogInDoubt() {
-		t.Error("the follower is still in doubt")
-	}
+	require.False(t, c.members[follower].LogInDoubt(), "the follower is still in doubt")
 	c.wantRecovered()
 }
 
@@ -166,12 +162,11 @@ func TestReportFromTheDoubtedTermDoesNotCount(t *testing.T) {
 	c, damaged, absent := loseLastCopy(t, 3, 1)
 	c.tick(doubtTicks)
 	g := c.members[damaged]
+
 	// The absent server sent this before it had the entry.
 	g.doubt.admit(&raftpb.Message{Type: raftpb.MsgPreVote.Enum(), From: &c.founders()[absent[0]-1], Term: new(g.doubt.term + 1)})
 	c.tick(doubtTicks)
-	if !g.LogInDoubt() {
-		t.Fatal("a delayed report has ended the doubt")
-	}
+	require.True(t, g.LogInDoubt(), "a delayed report has ended the doubt")
 }
 
 func TestDoubtWaitsForTheVotersOfTheNewestLog(t *testing.T) {
@@ -179,44 +174,45 @@ func TestDoubtWaitsForTheVotersOfTheNewestLog(t *testing.T) {
 	d := c.members[damaged].doubt
 	newest := d.disk.entryAt(d.disk.lastIndex())
 	newest.Index += 2
+
+	// All founders report a newer log, which has a fourth voter.
 	added := RaftID(4, 1)
 	for _, id := range c.founders() {
 		d.noteReport(id, logReport{term: d.term + 1, last: newest, voters: append(c.founders(), added)})
 	}
-	before := d.covers(newest)
+	require.False(t, d.covers(newest))
+
+	// That voter has to report too.
 	d.noteReport(added, logReport{term: d.term + 1})
-	if before || !d.covers(newest) {
-		t.Fatalf("covered: %v without the added server, %v with it", before, d.covers(newest))
-	}
+	require.True(t, d.covers(newest))
 }
 
 func TestAbandonRemovesAbsentVoters(t *testing.T) {
 	for _, servers := range []int{3, 5} {
 		c, _, absent := loseLastCopy(t, servers, 1)
 		c.tick(2 * doubtTicks)
+
+		// Abandoning the absent servers allows an election, with a warning of a possible loss.
 		for _, s := range c.up() {
-			if c.members[s].Abandon(absent) {
-				t.Fatal("removed without a leader")
-			}
+			require.False(t, c.members[s].Abandon(absent), "removed without a leader")
 		}
 		c.waitLeader()
 		c.wantWarning(true)
+
+		// The leader removes them.
 		c.members[c.leader()].Abandon(absent)
 		c.commit()
-		if !c.members[c.leader()].Abandon(absent) {
-			t.Fatalf("%d servers: the voters are still %x", servers, c.members[c.leader()].Members().Voters)
-		}
+		require.True(t, c.members[c.leader()].Abandon(absent), "%d servers: the voters are still %x", servers, c.members[c.leader()].Members().Voters)
+
+		// An abandoned server cannot return, but it can be replaced.
 		c.start(absent[0])
 		c.tick(4 * ElectionTicks)
-		if err := c.fatal[absent[0]]; !errors.Is(err, ErrReplaced) {
-			t.Fatalf("the abandoned server has returned with %v", err)
-		}
+		require.ErrorIs(t, c.fatal[absent[0]], ErrReplaced, "%d servers", servers)
 		c.commit()
 		for _, s := range absent {
 			c.answer(c.leader(), s, &wire.Probe{Shard: 1, Server: s, Incarnation: 7, State: wire.ReplicaJoining})
-			if _, err := c.members[c.leader()].Replace(s, 1, false); err != nil {
-				t.Errorf("replacing server %s: %v", s, err)
-			}
+			_, err := c.members[c.leader()].Replace(s, 1, false)
+			require.NoError(t, err, "replacing server %s", s)
 		}
 	}
 }
@@ -228,7 +224,5 @@ func TestAbandonLeavesAWorkingClusterAlone(t *testing.T) {
 	c.tick(2 * aliveTicks)
 	c.members[all[0]].Abandon(all[2:])
 	c.tick(ElectionTicks)
-	if voters := c.members[all[0]].Members().Voters; len(voters) != 3 {
-		t.Fatalf("the voters are %x", voters)
-	}
+	require.Len(t, c.members[all[0]].Members().Voters, 3)
 }

@@ -1,8 +1,9 @@
 package raftgroup
 
 import (
-	"strings"
 	"testing"
+
+	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/core/shard"
 )
@@ -45,15 +46,16 @@ func TestSlowLeaderHandsOverOnlyToAClearlyFasterFollower(t *testing.T) {
 		c := newCluster(t, 3).boot()
 		first := c.leader()
 		place := func(s shard.ServerID) shard.ServerID { return (s + 3 - first) % 3 }
+
+		// All disks are fast at first, and then take the times in the table.
 		c.syncFor(20, func(s shard.ServerID) int64 { return min(x.ms[place(s)], 1) })
 		if x.prepare != nil {
 			x.prepare(c, first%3+1)
 		}
 		c.syncFor(100, func(s shard.ServerID) int64 { return x.ms[place(s)] })
 		attempts := c.members[first].Counters["slow_disk_handovers"]
-		if place(c.leader()) != x.want || attempts != uint64(min(x.want, 1)) {
-			t.Errorf("%s: place %d leads after %d attempts, want %d", name, place(c.leader()), attempts, x.want)
-		}
+		require.Equal(t, x.want, place(c.leader()), name)
+		require.Equal(t, uint64(min(x.want, 1)), attempts, name)
 		c.commit()
 	}
 }
@@ -66,19 +68,15 @@ func TestLeadershipDoesNotCircleIfLeadingIsSlow(t *testing.T) {
 		}
 		return 4
 	})
-	if changes != 2 {
-		t.Errorf("the leader changed %d times, want each other server to try once", changes)
-	}
+
+	// Each other server tries once, and then all three rest.
+	require.Equal(t, 2, changes)
 	for _, s := range c.up() {
-		if c.members[c.leader()].FitToLead(s) {
-			t.Errorf("server %s is fit to lead", s)
-		}
+		require.False(t, c.members[c.leader()].FitToLead(s), "server %s is fit to lead", s)
 	}
 	c.tick(restTicks)
 	for _, s := range c.up() {
-		if !c.members[c.leader()].FitToLead(s) {
-			t.Errorf("server %s is not fit to lead after its rest", s)
-		}
+		require.True(t, c.members[c.leader()].FitToLead(s), "server %s is not fit to lead after its rest", s)
 	}
 }
 
@@ -90,23 +88,23 @@ func TestSlowAndStalledSyncsAreReportedOnce(t *testing.T) {
 		ms, median, stall int64
 		logs              string
 	}{
-		{30, 200, 200, 0, "the disk is slow"},
-		{30, 4, 0, 0, "no longer slow"},
-		{1, 12_000, 0, 12_000, "has stalled"},
+		{syncs: 30, ms: 200, median: 200, logs: "the disk is slow"},
+		{syncs: 30, ms: 4, logs: "no longer slow"},
+		{syncs: 1, ms: 12_000, stall: 12_000, logs: "has stalled"},
 	} {
 		for range step.syncs {
 			m.Synced(step.ms * 1e6)
 		}
 		median, stall := m.SlowSyncs()
 		events := m.output.Take().Events
-		if median != step.median || stall != step.stall || len(events) != 1 || !strings.Contains(events[0].Text, step.logs) {
-			t.Errorf("%+v: median %d, stall %d, events %v", step, median, stall, events)
-		}
+		require.Equal(t, step.median, median, "%+v", step)
+		require.Equal(t, step.stall, stall, "%+v", step)
+		require.Len(t, events, 1, "%+v", step)
+		require.Contains(t, events[0].Text, step.logs, "%+v", step)
 	}
 	c.tick(stallShownTicks + 1)
-	if _, stall := m.SlowSyncs(); stall != 0 {
-		t.Error("the stall is still shown after a minute")
-	}
+	_, stall := m.SlowSyncs()
+	require.Zero(t, stall, "the stall is still shown after a minute")
 }
 
 func TestAlarmsAboutOtherServersAreNotOwn(t *testing.T) {
@@ -115,8 +113,7 @@ func TestAlarmsAboutOtherServersAreNotOwn(t *testing.T) {
 	c.members[2].states.differs[c.members[1].id] = 7
 	c.settle()
 	for _, s := range c.up() {
-		if alarm := c.members[s].OwnAlarm(); (alarm != "") != (s == 1) {
-			t.Errorf("server %s has the alarm %q", s, alarm)
-		}
+		alarm := c.members[s].OwnAlarm()
+		require.Equal(t, s == 1, alarm != "", "server %s has the alarm %q", s, alarm)
 	}
 }

@@ -1,9 +1,9 @@
 package raftgroup
 
 import (
-	"errors"
 	"testing"
 
+	"github.com/stretchr/testify/require"
 	"go.etcd.io/raft/v3/raftpb"
 
 	"raftbank/internal/core/shard"
@@ -20,6 +20,7 @@ func TestLostMajorityIsReported(t *testing.T) {
 	b.tick(2)
 	b.kill(first)
 	b.kill(second)
+
 	// probe returns the survivor's reply to a starting server.
 	probe := func(from shard.ServerID, incarnation uint32, state wire.ReplicaState) *wire.ProbeReply {
 		for _, m := range b.answer(left, from, &wire.Probe{Shard: 1, Server: from, Incarnation: incarnation, State: state}) {
@@ -33,27 +34,24 @@ func TestLostMajorityIsReported(t *testing.T) {
 	refusal := func(from shard.ServerID, m *wire.ProbeReply) error {
 		return verdictError(&wire.Probe{Shard: 1, Server: from, Incarnation: 7, State: wire.ReplicaEmpty}, m)
 	}
-	if err := refusal(first, probe(first, 7, wire.ReplicaEmpty)); !errors.Is(err, ErrEmptied) {
-		t.Errorf("one is lost: %v", err)
-	}
+
+	// One empty directory is refused as emptied. With a second, the majority is lost.
+	require.ErrorIs(t, refusal(first, probe(first, 7, wire.ReplicaEmpty)), ErrEmptied, "one is lost")
 	for _, state := range []wire.ReplicaState{wire.ReplicaEmpty, wire.ReplicaJoining} {
-		if err := refusal(second, probe(second, 8, state)); !errors.Is(err, ErrLost) {
-			t.Errorf("two are lost: %v", err)
-		}
+		require.ErrorIs(t, refusal(second, probe(second, 8, state)), ErrLost, "two are lost")
 	}
+
+	// Replace and the status report that too.
 	for _, s := range []shard.ServerID{first, second} {
-		if _, err := r.Replace(s, 0, false); !errors.Is(err, ErrLost) {
-			t.Errorf("replace %s: %v, want ErrLost", s, err)
-		}
+		_, err := r.Replace(s, 0, false)
+		require.ErrorIs(t, err, ErrLost, "replace %s", s)
 	}
-	if note := r.Note(); note != lostError(1, r.members.lost()).Error() {
-		t.Errorf("status says %q", note)
-	}
+	require.Equal(t, lostError(1, r.members.lost()).Error(), r.Note())
+
+	// The report ends when one of them has its data again.
 	id, _ := r.members.of(first)
 	probe(first, uint32(id), wire.ReplicaInitialised) // its directory was restored
-	if lost := r.members.lost(); lost != nil {
-		t.Errorf("still lost: %x", lost)
-	}
+	require.Nil(t, r.members.lost(), "still lost")
 }
 
 // Losing one of two servers loses the majority. Once the log adds a third voter, the survivor must
@@ -64,16 +62,11 @@ func TestUncommittedVoterCountsTowardsTheMajority(t *testing.T) {
 	r, other := b.members[left], 3-left
 	b.kill(other)
 	b.answer(left, other, &wire.Probe{Shard: 1, Server: other, Incarnation: 7, State: wire.ReplicaEmpty})
-	if lost := r.members.lost(); len(lost) != 1 {
-		t.Errorf("one of two is lost: %x", lost)
-	}
-	if err := r.node.ProposeConfChange(&raftpb.ConfChange{Type: raftpb.ConfChangeAddNode.Enum(), NodeId: new(RaftID(3, 1))}); err != nil {
-		t.Fatal(err)
-	}
+	require.Len(t, r.members.lost(), 1, "one of two is lost")
+	err := r.node.ProposeConfChange(&raftpb.ConfChange{Type: raftpb.ConfChangeAddNode.Enum(), NodeId: new(RaftID(3, 1))})
+	require.NoError(t, err)
 	b.tick(1)
-	if lost := r.members.lost(); lost != nil {
-		t.Errorf("one of three is lost: %x", lost)
-	}
+	require.Nil(t, r.members.lost(), "one of three is lost")
 }
 
 // A process that starts with an empty directory and the number of a live server is an operator's
@@ -89,9 +82,7 @@ func TestDuplicateEmptyProcessIsNotALoss(t *testing.T) {
 	}
 	b.tick(20)
 	for _, at := range c.Servers {
-		if lost := b.members[at.ID].members.lost(); lost != nil {
-			t.Errorf("server %s: lost %x", at.ID, lost)
-		}
+		require.Nil(t, b.members[at.ID].members.lost(), "server %s", at.ID)
 	}
 }
 
@@ -111,9 +102,7 @@ func (c *cluster) emptied(servers ...shard.ServerID) {
 // change commits a membership change.
 func (c *cluster) change(typ raftpb.ConfChangeType, id uint64) {
 	c.t.Helper()
-	if err := c.members[c.leader()].node.ProposeConfChange(&raftpb.ConfChange{Type: &typ, NodeId: &id}); err != nil {
-		c.t.Fatal(err)
-	}
+	require.NoError(c.t, c.members[c.leader()].node.ProposeConfChange(&raftpb.ConfChange{Type: &typ, NodeId: &id}))
 	c.tick(5)
 }
 
@@ -126,6 +115,8 @@ func TestTwoOfFiveLostDuringReplacement(t *testing.T) {
 		leader := b.leader()
 		next := func(n shard.ServerID) shard.ServerID { return (leader-1+n)%5 + 1 }
 		replaced, stale := next(1), next(2)
+
+		// The new server joins as a learner. One replica misses what follows.
 		b.kill(replaced)
 		b.change(raftpb.ConfChangeRemoveNode, RaftID(replaced, 100+uint32(replaced)))
 		b.logs[replaced] = newMemoryLog()
@@ -135,6 +126,8 @@ func TestTwoOfFiveLostDuringReplacement(t *testing.T) {
 		if promoted {
 			b.change(raftpb.ConfChangeAddNode, RaftID(replaced, 9))
 		}
+
+		// Two other servers lose their disks.
 		b.emptied(leader, next(3))
 		delete(b.cut, stale)
 		reported := false
@@ -144,9 +137,8 @@ func TestTwoOfFiveLostDuringReplacement(t *testing.T) {
 			}
 			b.tick(1)
 		}
-		if reported == promoted || promoted != (b.leader() != 0) {
-			t.Errorf("promoted %v: lost majority reported %v, leader %s", promoted, reported, b.leader())
-		}
+		require.Equal(t, !promoted, reported, "promoted %v", promoted)
+		require.Equal(t, promoted, b.leader() != 0, "promoted %v", promoted)
 	}
 }
 
@@ -155,8 +147,6 @@ func TestLossOfThreeOfFiveIsReported(t *testing.T) {
 	b.emptied(1, 2, 3)
 	b.tick(5 * ElectionTicks)
 	for _, s := range b.up() {
-		if lost := b.members[s].members.lost(); len(lost) != 3 {
-			t.Errorf("server %s reports %x as lost, want servers 1 to 3", s, lost)
-		}
+		require.Len(t, b.members[s].members.lost(), 3, "server %s", s)
 	}
 }

@@ -1,11 +1,9 @@
 package raftgroup
 
 import (
-	"errors"
-	"slices"
-	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/require"
 	"go.etcd.io/raft/v3/raftpb"
 
 	"raftbank/internal/core/ledger"
@@ -23,28 +21,27 @@ func TestRemovedMemberStops(t *testing.T) {
 		b.cut[gone] = cut
 		r := b.members[leader]
 		id, voter := r.members.of(gone)
-		if !voter {
-			t.Fatalf("server %s is no voter", gone)
-		}
+		require.True(t, voter, "server %s is no voter", gone)
+
+		// The leader removes the server.
 		r.replacement.change(raftpb.ConfChangeRemoveNode, id)
 		b.tick(3)
-		if r.members.current.Has(id) || !slices.Contains(r.members.current.Removed, id) {
-			t.Fatalf("members %v, removed %v", r.members.all, r.members.current.Removed)
-		}
+		require.False(t, r.members.current.Has(id), "cut off %v", cut)
+		require.Contains(t, r.members.current.Removed, id, "cut off %v", cut)
+
+		// The server stops when it learns of that.
 		b.cut[gone] = false
 		b.tick(40)
-		if !errors.Is(b.fatal[gone], ErrReplaced) {
-			t.Errorf("cut off %v: the removed server ended with %v", cut, b.fatal[gone])
-		}
+		require.ErrorIs(t, b.fatal[gone], ErrReplaced, "cut off %v", cut)
+
+		// Its next start is refused.
 		f := NewBootstrapper(BootstrapOptions{Self: *b.asProbe(gone), Peers: []shard.ServerID{leader}, Members: b.founders(), Log: b.logs[gone], State: ledger.New(1)})
 		for _, s := range f.Sends() {
 			for _, m := range b.answer(leader, gone, s.Message) {
 				f.Step(leader, m)
 			}
 		}
-		if !errors.Is(f.Refused(), ErrReplaced) {
-			t.Errorf("a removed server is let in: %v", f.Refused())
-		}
+		require.ErrorIs(t, f.Refused(), ErrReplaced, "a removed server is let in")
 	}
 }
 
@@ -60,16 +57,16 @@ func TestReplaceNeedsAMajority(t *testing.T) {
 	lost, other := leader%3+1, (leader+1)%3+1
 	r := b.members[leader]
 	b.tick(2)
+
+	// A member can be removed only while the other two are alive.
 	id, _ := r.members.of(lost)
-	if err := r.replacement.keepsQuorum(id); err != nil {
-		t.Errorf("with both others alive: %v", err)
-	}
+	require.NoError(t, r.replacement.keepsQuorum(id), "with both others alive")
 	otherID, _ := r.members.of(other)
 	delete(r.members.heard, otherID)
-	if err := r.replacement.keepsQuorum(id); err == nil || !strings.Contains(err.Error(), "would not form a majority") {
-		t.Errorf("with only the leader alive: %v", err)
-	}
+	err := r.replacement.keepsQuorum(id)
+	require.ErrorContains(t, err, "would not form a majority")
 	b.tick(2)
+
 	// A new process waits to join while the old member is alive, so two processes claim to be this
 	// server.
 	b.kill(lost)
@@ -84,23 +81,23 @@ func TestReplaceNeedsAMajority(t *testing.T) {
 		}
 		b.tick(1)
 	}
-	if refused == nil || !strings.Contains(refused.Error(), "two processes") {
-		t.Errorf("replacing a live server: %v", refused)
-	}
-	if _, voter := r.members.of(lost); !voter {
-		t.Error("it was removed")
-	}
+	require.ErrorContains(t, refused, "two processes")
+	_, voter := r.members.of(lost)
+	require.True(t, voter, "it was removed")
+
+	// Once the old process is dead, the new one is added as a learner.
 	b.kill(lost)
 	for range 60 {
 		r.Step(lost, join)
-		if _, _, err := r.replacement.step(attempt{server: lost}, false); err != nil && !strings.Contains(err.Error(), "two processes") {
-			t.Fatal(err)
+		_, _, err := r.replacement.step(attempt{server: lost}, false)
+		if err != nil {
+			require.ErrorContains(t, err, "two processes")
 		}
 		b.tick(1)
 	}
-	if got, voter := r.members.of(lost); got != RaftID(lost, 7) || voter {
-		t.Errorf("member %x, voter %v; want the new incarnation as a learner", got, voter)
-	}
+	got, voter := r.members.of(lost)
+	require.Equal(t, RaftID(lost, 7), got)
+	require.False(t, voter)
 }
 
 // A replacement is promoted and then dies. A new attempt to replace that server must not report
@@ -114,17 +111,17 @@ func TestNewAttemptIgnoresAnEarlierPromotion(t *testing.T) {
 		r.options.Founders = nil // as if every founder had already been replaced
 		ask := func(number uint64) string {
 			phase, _, err := r.replacement.step(attempt{lost, number}, false)
-			if err != nil {
-				t.Fatal(err)
-			}
+			require.NoError(t, err)
 			return phase
 		}
+
+		// The first attempt ends with the promotion.
 		for i := 0; ask(1) != Promoted; i++ {
-			if i > 3*aliveTicks {
-				t.Fatalf("server %s takes part, and counts as %q", lost, ask(1))
-			}
+			require.LessOrEqual(t, i, 3*aliveTicks, "the server is never promoted")
 			b.tick(1)
 		}
+
+		// Record the server's last messages, and kill it.
 		var said []wire.Message
 		b.drop = func(l envelope) bool {
 			if l.from == lost && l.to == leader {
@@ -135,26 +132,22 @@ func TestNewAttemptIgnoresAnEarlierPromotion(t *testing.T) {
 		b.commit()
 		b.drop = nil
 		b.kill(lost)
-		if len(said) == 0 {
-			t.Fatal("nothing was heard of the server")
-		}
+		require.NotEmpty(t, said, "nothing was heard of the server")
+
+		// A second attempt never succeeds, even if such a message keeps arriving.
 		for range 2 * aliveTicks {
 			if late {
 				r.Step(lost, b.copied(said[len(said)-1]))
 			}
 			ask(1)
-			if ask(2) == Promoted {
-				t.Fatal("a server that died after its replacement counts as replaced once more")
-			}
+			require.NotEqual(t, Promoted, ask(2), "a server that died after its replacement counts as replaced once more")
 			b.tick(1)
 		}
 		if late {
 			continue
 		}
 		for _, attempt := range []uint64{1, 2} {
-			if got := ask(attempt); got != Waiting {
-				t.Errorf("attempt %d, of a server that has been silent for long: %q; want %q", attempt, got, Waiting)
-			}
+			require.Equal(t, Waiting, ask(attempt), "attempt %d, of a server that has been silent for long", attempt)
 		}
 	}
 }
@@ -166,7 +159,5 @@ func TestAbandonedReplaceAttemptsExpire(t *testing.T) {
 		r.now = n * joinerTicks
 		r.replacement.noteRequest(attempt{server: 2, number: n})
 	}
-	if n := len(r.replacement.attempts); n > 2 {
-		t.Errorf("%d attempts are kept", n)
-	}
+	require.LessOrEqual(t, len(r.replacement.attempts), 2)
 }

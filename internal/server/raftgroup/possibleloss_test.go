@@ -4,6 +4,8 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/internal/core/shard"
 )
 
@@ -11,9 +13,8 @@ import (
 func (c *cluster) wantWarning(want bool) {
 	c.t.Helper()
 	distinct := slices.Compact(slices.Sorted(slices.Values(c.warned)))
-	if (len(c.warned) > 0) != want || len(distinct) != len(c.warned) {
-		c.t.Errorf("servers %v of %d have reported a possible loss; want a report: %t", c.warned, len(c.shard.Servers), want)
-	}
+	require.Equal(c.t, want, len(c.warned) > 0, "servers that have reported a possible loss: %v", c.warned)
+	require.Len(c.t, distinct, len(c.warned), "a server has reported twice: %v", c.warned)
 }
 
 // restartAll stops all servers, and starts them again. The damaged ones lose their last entries.

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
@@ -52,9 +54,7 @@ func (r *replacementRun) ask() (phase string) {
 	if l := r.members[r.leader()]; l != nil {
 		var reply Replacement
 		reply, err := l.Replace(r.server, 1, false)
-		if err != nil {
-			r.t.Fatal(err)
-		}
+		require.NoError(r.t, err)
 		phase = reply.Phase
 		r.settle()
 		if r.members[r.server] == nil && slices.Contains(l.members.all, r.id()) {
@@ -123,9 +123,8 @@ func TestKillAtEveryStepOfAReplacement(t *testing.T) {
 	// incarnation to time out, so only every tenth of those is tested.
 	var was []string
 	for len(was) == 0 || was[len(was)-1] != Promoted {
-		if was = append(was, plain.ask()); len(was) > 200 {
-			t.Fatalf("it is not done after 200 steps: %v", plain.conf())
-		}
+		was = append(was, plain.ask())
+		require.LessOrEqual(t, len(was), 200, "it is not done after 200 steps")
 	}
 	phases := map[string]bool{}
 	for _, part := range []string{"leader", "new", "other"} {
@@ -141,9 +140,7 @@ func TestKillAtEveryStepOfAReplacement(t *testing.T) {
 		}
 	}
 	for _, p := range []string{Waiting, Removed, Learner} {
-		if !phases[p] {
-			t.Errorf("no server was killed in phase %q: %v", p, phases)
-		}
+		require.True(t, phases[p], "no server was killed in phase %q: %v", p, phases)
 	}
 }
 
@@ -174,9 +171,8 @@ func killAndFinish(t *testing.T, part string, at, away int) (phase string) {
 	}
 	r.tick(5)
 	for _, m := range r.conf() {
-		if !slices.Equal(m.Voters, want) || len(m.Learners) > 0 {
-			t.Errorf("voters %x, learners %x; want voters %x alone", m.Voters, m.Learners, want)
-		}
+		require.Equal(t, want, m.Voters)
+		require.Empty(t, m.Learners)
 	}
 	r.wantAppliedOnce()
 	// The new voter counts towards the majority: the cluster commits without the third server.
@@ -204,13 +200,9 @@ func TestPromotionIsReportedOnceAllMembersKnowIt(t *testing.T) {
 			continue
 		}
 		for _, s := range r.shard.Servers {
-			if !knows(s.ID) {
-				t.Errorf("it is done, and server %s does not know of it", s.ID)
-			}
+			require.True(t, knows(s.ID), "it is done, and server %s does not know of it", s.ID)
 		}
-		if delayedTicks < 5 {
-			t.Error("it was done before the other one heard anything")
-		}
+		require.GreaterOrEqual(t, delayedTicks, 5, "it was done before the other one heard anything")
 		return
 	}
 	t.Fatal("it is never done")

@@ -1,8 +1,9 @@
 package raftgroup
 
 import (
-	"slices"
 	"testing"
+
+	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
@@ -81,9 +82,7 @@ func newClusterWithLaggingFollower(t *testing.T) (b *cluster, leader, follower s
 	index, term := r.state.Applied()
 	source = &fakeSource{manifest: wire.Manifest{Index: index, Term: term, HeadBytes: 5}}
 	r.options.Source = source
-	if err := b.logs[leader].Compact(index); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, b.logs[leader].Compact(index))
 	intake = &fakeIntake{}
 	b.start(follower)
 	b.members[follower].options.Intake = intake
@@ -95,6 +94,8 @@ func newClusterWithLaggingFollower(t *testing.T) (b *cluster, leader, follower s
 // checkpoint.
 func TestCheckpointIsFetchedInParts(t *testing.T) {
 	b, leader, follower, source, intake := newClusterWithLaggingFollower(t)
+
+	// The network duplicates three parts, and damages one.
 	copies, damaged := 0, false
 	b.drop = func(l envelope) bool {
 		m, ok := l.m.(*wire.CheckpointPart)
@@ -111,21 +112,24 @@ func TestCheckpointIsFetchedInParts(t *testing.T) {
 		}
 		return false
 	}
+
+	// Even a newer checkpoint does not let the leader cut the log that the follower will need.
 	b.members[leader].Checkpointed(source.manifest.Index+100, source.manifest.Term)
 	for range 200 {
 		b.tick(1)
 		if r := b.members[leader]; r.feeder.hasPin {
-			if all, live := r.CompactionLimits(); all > source.manifest.Index || live > source.manifest.Index {
-				t.Fatalf("the log may be cut up to %d, %d; the checkpoint that is fetched ends at %d", all, live, source.manifest.Index)
-			}
+			all, live := r.CompactionLimits()
+			require.LessOrEqual(t, all, source.manifest.Index)
+			require.LessOrEqual(t, live, source.manifest.Index)
 		}
 	}
-	if !slices.Equal(b.installs, []shard.ServerID{follower}) || !slices.Equal(intake.head, []byte{0, 1, 2, 3, 4}) || !damaged {
-		t.Fatalf("installed by %v, with %v", b.installs, intake.head)
-	}
-	if b.members[leader].Counters["snapshot_parts_sent"] == 0 || b.members[follower].Counters["snapshot_parts_taken"] != 5 {
-		t.Errorf("parts taken: %d", b.members[follower].Counters["snapshot_parts_taken"])
-	}
+
+	// The follower has taken each of the five parts once, and installed the checkpoint.
+	require.Equal(t, []shard.ServerID{follower}, b.installs)
+	require.Equal(t, []byte{0, 1, 2, 3, 4}, intake.head)
+	require.True(t, damaged)
+	require.NotZero(t, b.members[leader].Counters["snapshot_parts_sent"])
+	require.Equal(t, uint64(5), b.members[follower].Counters["snapshot_parts_taken"])
 }
 
 // A follower whose requests for a checkpoint are dropped keeps asking, and completes the fetch once
@@ -142,18 +146,12 @@ func TestLostCheckpointRequestsAreRetried(t *testing.T) {
 	}
 	b.tick(30)
 	first := asks
-	if first == 0 {
-		t.Fatal("nothing was asked for")
-	}
+	require.NotZero(t, first, "nothing was asked for")
 	b.tick(400)
-	if asks < first+20 {
-		t.Errorf("asked %d times in 20 s after %d times", asks-first, first)
-	}
+	require.GreaterOrEqual(t, asks, first+20)
 	b.drop = nil
 	b.tick(60)
-	if !intake.Complete() {
-		t.Error("the fetch did not finish once requests got through")
-	}
+	require.True(t, intake.Complete(), "the fetch did not finish once requests got through")
 }
 
 // A member no longer holds back compaction once it has been silent for Options.SilentTicks.
@@ -163,14 +161,18 @@ func TestSilentMemberStopsBlockingCompaction(t *testing.T) {
 	b.boot()
 	leader := b.leader()
 	silent := leader%3 + 1
+
+	// The oldest checkpoint, which is server 1's, limits the compaction.
 	for _, s := range b.shard.Servers {
 		b.members[s.ID].Checkpointed(uint64(10+s.ID), 1)
 	}
 	b.tick(1)
 	least := 11
-	if all, live := b.members[leader].CompactionLimits(); all != uint64(least) || live != uint64(least) {
-		t.Fatalf("%d, %d; want %d", all, live, least)
-	}
+	all, live := b.members[leader].CompactionLimits()
+	require.Equal(t, uint64(least), all)
+	require.Equal(t, uint64(least), live)
+
+	// One member falls silent, and the others advance. After 45 ticks, it still counts as live.
 	b.kill(silent)
 	for _, s := range b.shard.Servers {
 		if s.ID != silent {
@@ -178,13 +180,14 @@ func TestSilentMemberStopsBlockingCompaction(t *testing.T) {
 		}
 	}
 	b.tick(45)
-	if _, live := b.members[leader].CompactionLimits(); live != uint64(10+silent) {
-		t.Errorf("%d after 45 ticks; want %d", live, 10+silent)
-	}
+	_, live = b.members[leader].CompactionLimits()
+	require.Equal(t, uint64(10+silent), live)
+
+	// After 55 ticks, it does not.
 	b.tick(10)
-	if all, live := b.members[leader].CompactionLimits(); all != uint64(10+silent) || live != 100 {
-		t.Errorf("%d, %d after 55 ticks; want %d, 100", all, live, 10+silent)
-	}
+	all, live = b.members[leader].CompactionLimits()
+	require.Equal(t, uint64(10+silent), all)
+	require.Equal(t, uint64(100), live)
 }
 
 // A leader that is cut off learns the index of a member's checkpoint. That acknowledges the
@@ -196,14 +199,10 @@ func TestCheckpointOfAnotherTermAcknowledgesNothing(t *testing.T) {
 		old := b.leader()
 		other := old%3 + 1
 		b.cut[old] = true
-		if err := b.members[old].Propose([]byte("alone")); err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, b.members[old].Propose([]byte("alone")))
 		b.settle()
 		last, err := b.logs[old].LastIndex()
-		if err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, err)
 		term, _ := b.logs[old].Term(last)
 		if !same {
 			term++
@@ -212,8 +211,6 @@ func TestCheckpointOfAnotherTermAcknowledgesNothing(t *testing.T) {
 			Shard: 1, From: RaftID(other, 100+uint32(other)), Index: last, Term: term,
 		})
 		b.settle()
-		if commit := b.members[old].commit(); (commit == last) != same {
-			t.Errorf("same entry: %t; entry %d, commit %d", same, last, commit)
-		}
+		require.Equal(t, same, b.members[old].commit() == last, "same term: %t", same)
 	}
 }

@@ -2,9 +2,10 @@ package raftgroup
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 	"testing"
+
+	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/core/shard"
 )
@@ -34,9 +35,7 @@ func TestPreferredLeadersSpreadOverSharedHosts(t *testing.T) {
 		for _, c := range top.Clusters {
 			got = append(got, PreferredLeader(&top, c.Shard))
 		}
-		if !slices.Equal(got, want) {
-			t.Errorf("%s: got %v, want %v", layout, got, want)
-		}
+		require.Equal(t, want, got, layout)
 	}
 }
 
@@ -74,15 +73,14 @@ func TestLeadershipMovesOnlyToAFitPreferredServer(t *testing.T) {
 		if x.prepare != nil {
 			x.prepare(c, preferred)
 		}
+
+		// Leadership moves only after the preferred server has been fit for steadyFitTicks.
 		c.preferFor(steadyFitTicks-1, preferred, x.ms)
-		if c.leader() != first {
-			t.Errorf("%s: the leader has changed too early", name)
-		}
+		require.Equal(t, first, c.leader(), "%s: the leader has changed too early", name)
 		c.preferFor(steadyFitTicks, preferred, x.ms)
 		attempted := c.members[first].Counters["spreading_handovers"] > 0
-		if (c.leader() == preferred) != x.moves || attempted != x.moves {
-			t.Errorf("%s: server %s leads, %s is preferred, attempted: %t", name, c.leader(), preferred, attempted)
-		}
+		require.Equal(t, x.moves, c.leader() == preferred, name)
+		require.Equal(t, x.moves, attempted, name)
 		c.commit()
 	}
 }
@@ -92,13 +90,9 @@ func TestSpreadingDoesNotUndoAHandoverFromASlowDisk(t *testing.T) {
 	preferred := c.leader()
 	c.preferFor(100, preferred, 200)
 	c.preferFor(restTicks-100, preferred, 1) // it is fast as a follower
-	if c.leader() == preferred {
-		t.Fatal("the slow server leads during its rest")
-	}
+	require.NotEqual(t, preferred, c.leader(), "the slow server leads during its rest")
 	c.preferFor(2*steadyFitTicks, preferred, 1)
-	if c.leader() != preferred {
-		t.Error("the server does not lead again after its rest")
-	}
+	require.Equal(t, preferred, c.leader(), "the server does not lead again after its rest")
 }
 
 func TestRepeatedSpreadingBacksOff(t *testing.T) {
@@ -110,11 +104,9 @@ func TestRepeatedSpreadingBacksOff(t *testing.T) {
 			minutes = append(minutes, now/firstSpreadPauseTicks)
 		}
 	}
-	if want := []uint64{0, 1, 5, 21, 85, 341, 1365}; !slices.Equal(minutes, want) {
-		t.Errorf("attempts in the minutes %v, want %v", minutes, want)
-	}
+	require.Equal(t, []uint64{0, 1, 5, 21, 85, 341, 1365}, minutes)
+
+	// After some quiet days, the pause is short again.
 	s.attempted(4 * maxSpreadPauseTicks)
-	if s.pauseTicks != firstSpreadPauseTicks {
-		t.Errorf("after quiet days the pause is %d ticks", s.pauseTicks)
-	}
+	require.Equal(t, uint64(firstSpreadPauseTicks), s.pauseTicks)
 }

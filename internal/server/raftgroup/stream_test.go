@@ -4,6 +4,8 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/internal/core/wire"
 )
 
@@ -26,18 +28,15 @@ func fetchOver(t *testing.T, arrive link) (trips int, sent uint64) {
 		return ok
 	}
 	for ; len(c.installs) == 0 && trips < 2*streamedParts; trips++ {
-		if len(parts) > maxParts {
-			t.Fatalf("%d parts are in flight", len(parts))
-		}
+		require.LessOrEqual(t, len(parts), maxParts)
 		for _, p := range arrive(parts, uint64(len(intake.head))) {
 			c.members[follower].Step(leader, p)
 		}
 		parts = nil
 		c.tick(1)
 	}
-	if len(intake.head) != streamedParts || !slices.IsSorted(intake.head) {
-		t.Fatalf("fetched %v, want %d parts in order", intake.head, streamedParts)
-	}
+	require.Len(t, intake.head, streamedParts)
+	require.True(t, slices.IsSorted(intake.head), "parts %v", intake.head)
 	return trips, c.members[leader].Counters["snapshot_parts_sent"]
 }
 
@@ -49,9 +48,8 @@ func TestSeveralPartsAreInFlightInAnyOrder(t *testing.T) {
 			}
 			return parts
 		})
-		if trips > streamedParts/6 || sent != streamedParts {
-			t.Errorf("reversed %t: %d round trips and %d parts", reversed, trips, sent)
-		}
+		require.LessOrEqual(t, trips, streamedParts/6, "reversed %t", reversed)
+		require.Equal(t, uint64(streamedParts), sent, "reversed %t", reversed)
 	}
 }
 
@@ -69,9 +67,8 @@ func TestOldReceiverPausesOnceForALostPart(t *testing.T) {
 		}
 		return taken
 	})
-	if trips > streamedParts/5+askTicks || sent > streamedParts+maxParts {
-		t.Errorf("%d round trips and %d parts", trips, sent)
-	}
+	require.LessOrEqual(t, trips, streamedParts/5+askTicks)
+	require.LessOrEqual(t, sent, uint64(streamedParts+maxParts))
 }
 
 // Sources of earlier releases keep one request per member, and send only that part.
@@ -83,9 +80,7 @@ func TestOldSourceGetsOneRequestAtATime(t *testing.T) {
 		if !ok {
 			return false
 		}
-		if ask.Position != uint64(len(intake.head)) {
-			t.Errorf("asked for part %d with %d parts taken", ask.Position, len(intake.head))
-		}
+		require.Equal(t, uint64(len(intake.head)), ask.Position)
 		asked = append(asked, ask.Position)
 		data, _, _ := source.Part(ask.Kind, ask.Position, 1)
 		c.bus = append(c.bus, envelope{from: leader, to: follower, m: &wire.CheckpointPart{
@@ -95,7 +90,6 @@ func TestOldSourceGetsOneRequestAtATime(t *testing.T) {
 		return true
 	}
 	c.tick(5)
-	if len(c.installs) != 1 || !slices.Equal(asked, []uint64{0, 1, 2, 3, 4}) {
-		t.Errorf("installed by %v after requests for %v", c.installs, asked)
-	}
+	require.Len(t, c.installs, 1)
+	require.Equal(t, []uint64{0, 1, 2, 3, 4}, asked)
 }

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/stretchr/testify/require"
 	"go.etcd.io/raft/v3/raftpb"
 
 	"raftbank/internal/core/wire"
@@ -42,6 +43,8 @@ func TestVotesAndAcknowledgementsWaitForTheWrite(t *testing.T) {
 			c.logs[1] = newMemoryLog()
 			c.start(1)
 			c.settle()
+
+			// A peer sends the request in a new term.
 			follower := c.members[1]
 			peer := c.founders()[1]
 			term := follower.Term() + 1
@@ -53,21 +56,16 @@ func TestVotesAndAcknowledgementsWaitForTheWrite(t *testing.T) {
 			encoded := slices.Concat(head, slices.Concat(data...))
 			follower.Step(ServerOf(peer), &wire.Raft{Shard: 1, From: peer, To: follower.id, Messages: [][]byte{encoded}})
 
+			// The follower asks for a durable write, and does not respond yet.
 			follower.Turn(follower.apply)
 			out := follower.output.Take()
-			if !out.Sync {
-				t.Fatal("the follower does not request a durable write")
-			}
-			if c.sendsType(out, response) {
-				t.Fatalf("%s is sent before the write", response)
-			}
-			if err := c.logs[1].Append(out.HardState, out.Entries); err != nil {
-				t.Fatal(err)
-			}
+			require.True(t, out.Sync)
+			require.False(t, c.sendsType(out, response))
+
+			// It responds after the write.
+			require.NoError(t, c.logs[1].Append(out.HardState, out.Entries))
 			follower.Persisted(follower.apply)
-			if !c.sendsType(follower.output.Take(), response) {
-				t.Errorf("%s is not sent after the write", response)
-			}
+			require.True(t, c.sendsType(follower.output.Take(), response))
 		})
 	}
 }

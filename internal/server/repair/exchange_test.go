@@ -2,10 +2,10 @@ package repair
 
 import (
 	"encoding/binary"
-	"reflect"
 	"slices"
-	"strings"
 	"testing"
+
+	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
@@ -55,16 +55,20 @@ func TestRowsTravelOnlyWithinOneLog(t *testing.T) {
 			shard   shard.ID
 			founder uint64
 			flip    byte
-			want    int
-		}{{2, 1, 7, 0, 1}, {4, 1, 7, 0, 0}, {2, 2, 7, 0, 0}, {2, 1, 8, 0, 0}, {2, 1, 7, 1, 0}} {
+			want    int // calls that reach the history
+		}{
+			{from: 2, shard: 1, founder: 7, want: 1},
+			{from: 4, shard: 1, founder: 7},          // not a peer
+			{from: 2, shard: 2, founder: 7},          // another shard
+			{from: 2, shard: 1, founder: 8},          // another log
+			{from: 2, shard: 1, founder: 7, flip: 1}, // a damaged message
+		} {
 			x, h := newExchange(block(1))
 			m := message{kind: kind, shard: c.shard, founders: []uint64{c.founder}, wanted: block(1), copy: store.Copy{Rows: []byte{1}}}
 			reply := m.encode().(*wire.Reply)
 			reply.Body[len(reply.Body)-5] ^= c.flip
 			x.Step(c.from, reply)
-			if h.calls != c.want {
-				t.Errorf("kind %d, %+v: the history got %d calls", kind, c, h.calls)
-			}
+			require.Equal(t, c.want, h.calls, "kind %d, %+v", kind, c)
 		}
 	}
 }
@@ -80,15 +84,16 @@ func TestRowsAreLostOnlyWhileEveryPeerSaysSo(t *testing.T) {
 		lost int
 		text string
 	}{
-		{2, nil, 0, "waiting for server 3:"},
-		{2, nil, 0, "waiting for server 3:"},
-		{3, nil, 1, "raftbank repair"},
-		{3, []byte{1}, 0, "cannot be used yet"},
+		{from: 2, text: "waiting for server 3:"},
+		{from: 2, text: "waiting for server 3:"},
+		{from: 3, lost: 1, text: "raftbank repair"},
+		{from: 3, rows: []byte{1}, text: "cannot be used yet"},
 	} {
 		x.Step(step.from, answerWith(step.rows).encode())
-		if got := x.Status(); got.Lost != step.lost || got.Repairing != 1-step.lost || !strings.Contains(got.Text, step.text) {
-			t.Errorf("after %+v: got %+v", step, got)
-		}
+		got := x.Status()
+		require.Equal(t, step.lost, got.Lost, "after %+v", step)
+		require.Equal(t, 1-step.lost, got.Repairing, "after %+v", step)
+		require.Contains(t, got.Text, step.text, "after %+v", step)
 	}
 }
 
@@ -100,9 +105,9 @@ func TestPeerThatIsBehindCountsOnlyOnceItIsStuck(t *testing.T) {
 		advances uint64
 		lost     int
 	}{
-		{"advancing", []shard.ServerID{2, 3}, 1, 0},
-		{"waiting for a silent peer", []shard.ServerID{3, 3}, 0, 0},
-		{"stuck", []shard.ServerID{2, 3}, 0, 1},
+		{what: "advancing", peers: []shard.ServerID{2, 3}, advances: 1},
+		{what: "waiting for a silent peer", peers: []shard.ServerID{3, 3}},
+		{what: "stuck", peers: []shard.ServerID{2, 3}, lost: 1},
 	} {
 		for round := range uint64(2 * stuckRounds) {
 			for range retryTicks {
@@ -115,20 +120,20 @@ func TestPeerThatIsBehindCountsOnlyOnceItIsStuck(t *testing.T) {
 			}
 		}
 		reports := slices.DeleteFunc(x.out.Take().Events, func(e raftgroup.Event) bool { return e.Level != raftgroup.LevelError })
-		if got := x.Status(); got.Lost != step.lost || len(reports) != step.lost {
-			t.Errorf("%s: got %+v and %v", step.what, got, reports)
-		}
+		got := x.Status()
+		require.Equal(t, step.lost, got.Lost, step.what)
+		require.Len(t, reports, step.lost, step.what)
 	}
 }
 
 func TestServerUnderRepairDoesNotDenyRowsThatItHasNotReached(t *testing.T) {
 	x, _ := newExchange()
 	x.noteRepaired(0, 1, "backup")
+
+	// It does not answer just after a repair, but does once repairs have stopped.
 	for want := range 2 {
 		x.stepRequest(2, block(1))
-		if got := len(x.out.Sends); got != want {
-			t.Errorf("sent %d answers, want %d", got, want)
-		}
+		require.Len(t, x.out.Sends, want)
 		for range overdueRequests * retryTicks {
 			x.Tick()
 		}
@@ -144,19 +149,17 @@ func TestDamagedRangesTakeTurns(t *testing.T) {
 	for range 2*len(damage) - 1 {
 		x.Tick()
 	}
+
+	// Every range has been requested twice, in order.
 	var got []store.RowRange
 	for _, send := range x.out.Sends {
-		if !wire.IsLegacy(send.Message) {
-			t.Fatal("an earlier release would close the link")
-		}
+		require.True(t, wire.IsLegacy(send.Message), "an earlier release would close the link")
 		m, _ := decode(send.Message.(*wire.Reply).Body)
 		if send.Server == 2 {
 			got = append(got, m.wanted)
 		}
 	}
-	if !slices.Equal(got, slices.Repeat(damage, 2)) {
-		t.Errorf("requested %v, want every range twice", got)
-	}
+	require.Equal(t, slices.Repeat(damage, 2), got)
 }
 
 func TestLostRowsDoNotHideTheRestOfALongRange(t *testing.T) {
@@ -165,9 +168,11 @@ func TestLostRowsDoNotHideTheRestOfALongRange(t *testing.T) {
 	none.wanted = store.RowRange{End: store.MaxCopyRows}
 	x.Step(2, none.encode())
 	x.Step(3, none.encode())
-	if got := x.Status(); got.Lost != store.MaxCopyRows/store.BlockRows || got.Repairing != 1 {
-		t.Errorf("got %+v, want the last block still under repair", got)
-	}
+
+	// The last block was not part of the request, so it is still under repair.
+	got := x.Status()
+	require.Equal(t, store.MaxCopyRows/store.BlockRows, got.Lost)
+	require.Equal(t, 1, got.Repairing)
 }
 
 func FuzzDecode(f *testing.F) {
@@ -175,8 +180,9 @@ func FuzzDecode(f *testing.F) {
 	f.Add(body[:len(body)-4])
 	f.Fuzz(func(t *testing.T, b []byte) {
 		b = binary.LittleEndian.AppendUint32(slices.Clone(b), wire.PartChecksum(b))
-		if m, ok := decode(b); ok && !reflect.DeepEqual(m.encode().(*wire.Reply).Body, b) {
-			t.Errorf("%x is encoded differently", b)
+		m, ok := decode(b)
+		if ok {
+			require.Equal(t, b, m.encode().(*wire.Reply).Body)
 		}
 	})
 }

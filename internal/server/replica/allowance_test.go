@@ -2,8 +2,9 @@ package replica
 
 import (
 	"fmt"
-	"slices"
 	"testing"
+
+	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
@@ -24,6 +25,8 @@ func TestGreedyReaderDoesNotStarveOthers(t *testing.T) {
 	lead := b.leader(1)
 	r := b.replicas[lead]
 	r.Identify(1, "shop")
+
+	// The greedy token queues three kinds of long reads on each of 50 connections.
 	for conn := uint64(100); conn < 150; conn++ {
 		r.Identify(conn, "greedy")
 		for _, m := range []wire.Message{eventPage("0"), rowPage("0"), &wire.QueryRequest{Kind: query.Accounts.Number}} {
@@ -32,47 +35,45 @@ func TestGreedyReaderDoesNotStarveOthers(t *testing.T) {
 			r.StepClient(conn, m)
 		}
 	}
+
+	// In each tick, the shop pays and reads all that it has written, before the next tick.
 	for tick := range 6 {
 		b.tick(1)
 		first, now := r.state.RowCount(), r.Group.Now()
 		payments := &wire.TransferRequest{}
 		for i := range perTick {
-			p := record(0, 1+shard.Account(i%2), 2-shard.Account(i%2), 1)
+			p := transfer{id: 0, from: 1 + shard.Account(i%2), to: 2 - shard.Account(i%2), amount: 1}.record()
 			copy(p[:], []byte{4, byte(tick), byte(i >> 8), byte(i)})
 			payments.Records = append(payments.Records, p)
 		}
-		if got := b.ask(lead, payments).Committed; !slices.Equal(got, []wire.Run{{Count: perTick}}) {
-			t.Fatalf("tick %d: committed %v", tick, got)
-		}
-		if got := b.pageSizes(first, 1000); !slices.Equal(got, []int{1000, 1000}) {
-			t.Fatalf("tick %d: pages of %v events", tick, got)
-		}
-		if got := len(b.ask(lead, rowPage(fmt.Sprint(first))).Body) / ledger.RowSize; got != perTick {
-			t.Fatalf("tick %d: %d rows", tick, got)
-		}
-		if r.Group.Now() != now {
-			t.Fatalf("tick %d: the shop waited for %d ticks", tick, r.Group.Now()-now)
-		}
+		require.Equal(t, []wire.Run{{Count: perTick}}, b.ask(lead, payments).Committed, "tick %d", tick)
+		require.Equal(t, []int{1000, 1000}, b.pageSizes(first, 1000), "tick %d", tick)
+		got := len(b.ask(lead, rowPage(fmt.Sprint(first))).Body) / ledger.RowSize
+		require.Equal(t, perTick, got, "tick %d", tick)
+		require.Equal(t, now, r.Group.Now(), "tick %d: the shop had to wait", tick)
 	}
+
+	// Of each kind, some greedy queries are answered and some still wait. Each delayed one counts
+	// as throttled once.
 	throttled := r.Metrics().Throttled
 	var want, logged []string
 	for _, class := range []queryClass{eventQuery, rowQuery, expensiveQuery} {
-		if waiting := len(r.queries.classes[class].order); waiting == 0 || waiting == 50 {
-			t.Errorf("%s: %d of 50 greedy queries still wait", class.quota(), waiting)
-		}
-		if n := throttled[class.quota()]; n < 40 || n >= 50 {
-			t.Errorf("%s: %d queries count as throttled, want each delayed one once", class.quota(), n)
-		}
+		waiting := len(r.queries.classes[class].order)
+		require.NotZero(t, waiting, class.quota())
+		require.NotEqual(t, 50, waiting, class.quota())
+		n := throttled[class.quota()]
+		require.GreaterOrEqual(t, n, uint64(40), class.quota())
+		require.Less(t, n, uint64(50), class.quota())
 		want = append(want, "[token greedy quota "+class.quota()+"]")
 	}
+
+	// The server logs one message for each quota.
 	for _, e := range b.events {
 		if e.Text == "throttling a token" {
 			logged = append(logged, fmt.Sprint(e.Attrs))
 		}
 	}
-	if !slices.Equal(logged, want) {
-		t.Errorf("logged %v, want %v", logged, want)
-	}
+	require.Equal(t, want, logged)
 }
 
 func TestSizeOfEventPages(t *testing.T) {
@@ -86,9 +87,7 @@ func TestSizeOfEventPages(t *testing.T) {
 		1000:    {1000, 300},
 		1 << 31: {1300},
 	} {
-		if got := b.pageSizes(first, limit); !slices.Equal(got, want) {
-			t.Errorf("limit %d: pages of %v events, want %v", limit, got, want)
-		}
+		require.Equal(t, want, b.pageSizes(first, limit), "limit %d", limit)
 	}
 }
 
@@ -99,9 +98,9 @@ func (b *bank) pageSizes(next uint64, limit uint32) (sizes []int) {
 		m := eventPage(fmt.Sprint(next))
 		m.Limit = limit
 		page, err := view.Decode[serverapi.Events](b.ask(b.leader(1), m).Body)
-		if err != nil || page.Entries[0].Row != next || page.Next != next+uint64(len(page.Entries)) {
-			b.t.Fatalf("%d events from row %d to %d: %v", len(page.Entries), next, page.Next, err)
-		}
+		require.NoError(b.t, err)
+		require.Equal(b.t, next, page.Entries[0].Row)
+		require.Equal(b.t, next+uint64(len(page.Entries)), page.Next)
 		sizes = append(sizes, len(page.Entries))
 		next, more = page.Next, page.More
 	}

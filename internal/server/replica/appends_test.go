@@ -3,6 +3,8 @@ package replica
 import (
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
@@ -25,18 +27,21 @@ func TestCommitIndexRidesWithTheNextAppend(t *testing.T) {
 		t.Helper()
 		at, _ := b.replicas[lead].state.Applied()
 		for _, s := range b.topology.Cluster(1).Servers {
-			if got, _ := b.replicas[s.ID].state.Applied(); s.ID != lead && got != at-behind {
-				t.Errorf("server %d applied %d, want %d", s.ID, got, at-behind)
+			got, _ := b.replicas[s.ID].state.Applied()
+			if s.ID != lead {
+				require.Equal(t, at-behind, got, "server %d", s.ID)
 			}
 		}
 	}
+
+	// After each transfer, the followers are one entry behind.
 	for i := range 3 {
-		wantResult(t, b.transfer(record(byte(i+1), 1, 2, 1)), "committed")
+		wantResult(t, b.transfer(transfer{id: byte(i + 1), from: 1, to: 2, amount: 1}.record()), "committed")
 		wantApplied(1)
 	}
-	if appends != 3*2 {
-		t.Errorf("the leader sent %d messages for 3 transfers, want 6", appends)
-	}
+	require.Equal(t, 3*2, appends, "messages for three transfers and two followers")
+
+	// They catch up at the next tick.
 	b.tick(1)
 	wantApplied(0)
 	b.wantConsistent()
@@ -46,18 +51,21 @@ func TestCommitIndexRidesWithTheNextAppend(t *testing.T) {
 func TestHeldAppendsEndWithLeadership(t *testing.T) {
 	b := newBank(t).boot()
 	lead := b.leader(1)
-	wantResult(t, b.transfer(record(1, 1, 2, 1)), "committed")
+	wantResult(t, b.transfer(transfer{id: 1, from: 1, to: 2, amount: 1}.record()), "committed")
+
+	// The leader is cut off. It steps down, and has nothing left to send.
 	r := b.replicas[lead]
 	b.cut[lead] = true
 	for range 5 * raftgroup.ElectionTicks {
 		b.tick(1)
 	}
-	if r.Group.IsLeader() || r.HasWork() {
-		t.Errorf("leads %t, has work %t", r.Group.IsLeader(), r.HasWork())
-	}
+	require.False(t, r.Group.IsLeader())
+	require.False(t, r.HasWork())
+
+	// The cluster continues when the server is back.
 	b.cut[lead] = false
 	b.waitLeaders(1)
-	wantResult(t, b.transfer(record(2, 1, 2, 1)), "committed")
+	wantResult(t, b.transfer(transfer{id: 2, from: 1, to: 2, amount: 1}.record()), "committed")
 	b.tick(1)
 	b.wantBalances(map[shard.Account]string{1: "8", 2: "12"})
 }
@@ -72,9 +80,7 @@ func TestSmallProposalsWaitForTheOneBefore(t *testing.T) {
 		for r.HasWork() {
 			out := r.Turn(0)
 			b.take(lead, out)
-			if err := b.logs[lead].Append(out.HardState, out.Entries, out.Sync); err != nil {
-				t.Fatal(err)
-			}
+			require.NoError(t, b.logs[lead].Append(out.HardState, out.Entries, out.Sync))
 			b.take(lead, r.Persisted())
 		}
 	}
@@ -82,12 +88,14 @@ func TestSmallProposalsWaitForTheOneBefore(t *testing.T) {
 	request := func(n, count int) uint64 {
 		q := &wire.TransferRequest{}
 		for i := range count {
-			rec := record(byte(n), 1, 2, 1)
+			rec := transfer{id: byte(n), from: 1, to: 2, amount: 1}.record()
 			rec[0], rec[1] = byte(i), byte(i>>8)
 			q.Records = append(q.Records, rec)
 		}
 		return b.call(lead, q)
 	}
+
+	// While the first entry is in flight, three small proposals wait.
 	before := entries()
 	calls := []uint64{request(1, 1)}
 	turn()
@@ -95,18 +103,16 @@ func TestSmallProposalsWaitForTheOneBefore(t *testing.T) {
 		calls = append(calls, request(n+2, 1))
 		turn()
 	}
-	if got := entries() - before; got != 1 {
-		t.Fatalf("%d entries while one is on its way, want 1", got)
-	}
+	require.Equal(t, before+1, entries())
+
+	// A large proposal does not wait.
 	calls = append(calls, request(9, fullBytes/ledger.RecordSize+1))
 	turn()
-	if got := entries() - before; got != 2 {
-		t.Fatalf("%d entries with a large proposal, want 2", got)
-	}
+	require.Equal(t, before+2, entries())
+
+	// All of them are answered in the end.
 	b.settle()
 	for _, n := range calls {
-		if b.onlyReply(n).Status != wire.StatusOK {
-			t.Errorf("call %d: %s, want StatusOK", n, resultText(b.onlyReply(n)))
-		}
+		require.Equal(t, wire.StatusOK, b.onlyReply(n).Status, "call %d", n)
 	}
 }

@@ -6,6 +6,8 @@ import (
 	"math/big"
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/txn"
@@ -41,9 +43,9 @@ func (b *bank) auditStep(s shard.ID, step wire.AuditStep, number uint32, blocks 
 
 func (b *bank) wantAudit(r *wire.Reply, want ledger.ResultCode) {
 	b.t.Helper()
-	if r.Status != wire.StatusOK || len(r.Results) != 1 || r.Results[0].Code != want {
-		b.t.Fatalf("got status %d %s %+v, want %s", r.Status, r.Text, r.Results, want)
-	}
+	require.Equal(b.t, wire.StatusOK, r.Status, r.Text)
+	require.Len(b.t, r.Results, 1)
+	require.Equal(b.t, want, r.Results[0].Code)
 }
 
 // allocate returns a new audit number and its certificate. It waits out the pause between audits.
@@ -79,9 +81,7 @@ func (b *bank) collect(number uint32, shards ...shard.ID) map[shard.ID]serverapi
 		r := b.auditStep(s, wire.AuditCollect, number)
 		b.wantAudit(r, ledger.ResultReleased)
 		var v serverapi.ShardAudit
-		if err := json.Unmarshal(r.Body, &v); err != nil {
-			b.t.Fatal(err)
-		}
+		require.NoError(b.t, json.Unmarshal(r.Body, &v))
 		parts[s] = v
 	}
 	return parts
@@ -94,9 +94,7 @@ func (b *bank) wantTotal(parts map[shard.ID]serverapi.ShardAudit) {
 		n, _ := new(big.Int).SetString(p.Totals[0].Customers, 10)
 		sum.Add(sum, n)
 	}
-	if want := b.topology.Total(); sum.Cmp(want) != 0 {
-		b.t.Errorf("the audit's total is %s, want %s: %+v", sum, want, parts)
-	}
+	require.Equal(b.t, b.topology.Total().String(), sum.String(), "the total of %+v", parts)
 }
 
 func (b *bank) finish(s shard.ID, blocks ...txn.Block) {
@@ -107,9 +105,7 @@ func (b *bank) finish(s shard.ID, blocks ...txn.Block) {
 // wantNoReply checks that a request has no answer yet.
 func (b *bank) wantNoReply(what string, n uint64) {
 	b.t.Helper()
-	if len(b.replies[n]) != 0 {
-		b.t.Errorf("%s was answered with %+v, want no reply", what, b.replies[n][0])
-	}
+	require.Empty(b.t, b.replies[n], "%s was answered", what)
 }
 
 func (b *bank) send(s shard.ServerID, m wire.Message) uint64 {
@@ -125,30 +121,32 @@ var all = []shard.ID{1, 2, 3}
 func TestAuditWithHalfFinishedTransfers(t *testing.T) {
 	b := newBank(t).boot()
 	votes := func(n byte, from, to shard.Account) []txn.Block {
-		rec := record(n, from, to, uint64(n))
+		rec := transfer{id: n, from: from, to: to, amount: uint64(n)}.record()
 		f, _ := b.topology.ShardOf(from)
 		g, _ := b.topology.ShardOf(to)
 		return append(b.prepare(f, rec).Blocks, b.prepare(g, rec).Blocks...)
 	}
-	b.finish(1, votes(1, 1, 1001)...)    // finished only on the payer's shard
-	b.finish(3, votes(2, 1002, 2001)...) // finished only on the payee's shard
-	votes(3, 2003, 3)                    // both shards have voted, neither has finished
-	half := record(4, 4, 1004, 4)        // one side's vote comes after its cut
+	b.finish(1, votes(1, 1, 1001)...)                              // finished only on the payer's shard
+	b.finish(3, votes(2, 1002, 2001)...)                           // finished only on the payee's shard
+	votes(3, 2003, 3)                                              // both shards have voted, neither has finished
+	half := transfer{id: 4, from: 4, to: 1004, amount: 4}.record() // one side's vote comes after its cut
 	b.prepare(1, half)
-	b.prepare(1, record(5, 5, 1005, 5)) // one side never votes
-	refused := record(6, 2006, 6, 11)   // the other side refuses
+	b.prepare(1, transfer{id: 5, from: 5, to: 1005, amount: 5}.record()) // one side never votes
+	refused := transfer{id: 6, from: 2006, to: 6, amount: 11}.record()   // the other side refuses
 	b.prepare(1, refused)
 	b.prepare(3, refused)
 
 	// C1 and C2 make their cuts first. Two PREPAREs reach C2 before C3 makes its cut.
 	number := b.barrier(1, 2)
 	late := b.send(b.leader(2), prepareOf(half))
-	later := record(7, 1007, 2007, 7)
+	later := transfer{id: 7, from: 1007, to: 2007, amount: 7}.record()
 	b.send(b.leader(2), prepareOf(later))
 	b.wantAudit(b.auditStep(1, wire.AuditConfirm, number), ledger.ResultWithholding)
 	_, cert := b.auditCertificate(number)
 	b.wantAudit(b.auditStep(3, wire.AuditBarrier, number, cert), ledger.ResultWithholding)
 	b.wantNoReply("a vote from beyond the cut", late)
+
+	// The late vote is revealed once the audit is confirmed and released.
 	for _, s := range all {
 		b.wantAudit(b.auditStep(s, wire.AuditConfirm, number), ledger.ResultWithholding)
 	}
@@ -158,16 +156,17 @@ func TestAuditWithHalfFinishedTransfers(t *testing.T) {
 	wantResult(t, b.onlyReply(late), "prepared")
 	parts := b.collect(number, all...)
 	b.wantTotal(parts)
+
 	// Each shard began with 10000, and transfers 1 to 3 are in the snapshot. "10002 +3 -0, 1 of
 	// 1000" means that the customers have 10002, which includes 3 incoming and 0 outgoing from 1
 	// unfinished transfer, and that the shard has 1000 accounts.
 	for s, want := range map[shard.ID]string{1: "10002 +3 -0, 1 of 1000", 2: "9999 +1 -2, 2 of 1000", 3: "9999 +0 -3, 1 of 1000"} {
 		p, n := parts[s], parts[s].Totals[0]
 		got := fmt.Sprintf("%s +%s -%s, %d of %d", n.Customers, n.In, n.Out, p.Unfinished, p.Accounts)
-		if got != want || n.Bank != "-10000" {
-			t.Errorf("%s: the subtotal is %q and the company accounts have %s, want %q and -10000", s, got, n.Bank, want)
-		}
+		require.Equal(t, want, got, "%s", s)
+		require.Equal(t, "-10000", n.Bank, "%s", s)
 	}
+
 	// The transfer with the late vote commits, but no shard's subtotal includes it.
 	b.tick(int(txn.DefaultTiming.InquireTicks) + 5)
 	b.wantBalances(map[shard.Account]string{4: "6", 1004: "14"})
@@ -189,17 +188,19 @@ func TestRepliesAreWithheldDuringAnAudit(t *testing.T) {
 	for name, end := range map[string]wire.AuditStep{"release": wire.AuditRelease, "void": wire.AuditVoid} {
 		t.Run(name, func(t *testing.T) {
 			b := newBank(t).boot()
-			before := record(1, 3, 1003, 1)
+			before := transfer{id: 1, from: 3, to: 1003, amount: 1}.record()
 			b.prepare(1, before)
 			b.tick(1)
 			number := b.barrier(1)
 			b.tick(1)
 			lead := b.leader(1)
 			follower := lead%3 + 1
-			rec, cross := record(2, 1, 2, 3), record(3, 4, 1004, 1)
+			rec := transfer{id: 2, from: 1, to: 2, amount: 3}.record()
+			cross := transfer{id: 3, from: 4, to: 1004, amount: 1}.record()
 			balance := func(strong bool) wire.Message {
 				return &wire.BalanceRequest{Strong: strong, Accounts: []shard.Account{1}}
 			}
+
 			// An inquiry asks for a transfer's state. With poison, it also makes a shard that has
 			// not voted refuse the transfer.
 			inquire := func(rec ledger.Record, poison bool) wire.Message {
@@ -209,21 +210,22 @@ func TestRepliesAreWithheldDuringAnAudit(t *testing.T) {
 				what string
 				n    uint64
 			}{
-				{"a transfer", b.send(lead, &wire.TransferRequest{Records: []ledger.Record{rec}})},
-				{"a transfer that is known", b.send(lead, &wire.TransferRequest{Records: []ledger.Record{rec}})},
+				{"a transfer", b.send(lead, transferOf(rec))},
+				{"a transfer that is known", b.send(lead, transferOf(rec))},
 				{"a vote", b.send(lead, prepareOf(cross))},
-				{"a refusal", b.send(lead, &wire.TransferRequest{Records: []ledger.Record{record(4, 5, 6, 11)}})},
+				{"a refusal", b.send(lead, transferOf(transfer{id: 4, from: 5, to: 6, amount: 11}.record()))},
 				{"a strong read", b.send(lead, balance(true))},
 				{"a stale read of the leader", b.send(lead, balance(false))},
 				{"a stale read of a follower", b.send(follower, balance(false))},
 				{"a status", b.send(lead, &wire.StatusRequest{IDs: []ledger.TransferID{rec.ID()}})},
 				{"an inquiry", b.send(lead, inquire(cross, false))},
 				{"an inquiry at a follower", b.send(follower, inquire(cross, false))},
-				{"an inquiry about an unknown id", b.send(lead, inquire(record(9, 4, 1004, 1), false))},
-				{"a poisoned inquiry", b.send(lead, inquire(record(8, 4, 1004, 1), true))},
+				{"an inquiry about an unknown id", b.send(lead, inquire(transfer{id: 9, from: 4, to: 1004, amount: 1}.record(), false))},
+				{"a poisoned inquiry", b.send(lead, inquire(transfer{id: 8, from: 4, to: 1004, amount: 1}.record(), true))},
 				{"a cancel", b.send(lead, &wire.CancelRequest{IDs: []ledger.TransferID{id(7)}})},
 				{"the history", b.send(follower, &wire.AdminRequest{Kind: wire.AdminDatastore, Body: []byte("{}")})},
 			}
+
 			// Another shard's leader asks a follower.
 			other := b.leader(2)
 			b.replicas[follower].StepPeer(other, b.copied(&wire.InquireRequest{
@@ -236,23 +238,23 @@ func TestRepliesAreWithheldDuringAnAudit(t *testing.T) {
 				}
 				return false
 			}
+
+			// None of these requests is answered during the audit.
 			b.tick(1)
 			for _, a := range asked {
 				b.wantNoReply(a.what, a.n)
 			}
-			if peerAnswers != 0 {
-				t.Error("a follower answered another shard's inquiry")
-			}
+			require.Zero(t, peerAnswers, "a follower answered another shard's inquiry")
+
 			// Replies that reveal nothing about entries are still sent, and entries are still
 			// applied.
-			if r := b.ask(follower, &wire.TransferRequest{Records: []ledger.Record{rec}}); r.Status != wire.StatusNotLeader {
-				t.Errorf("status %d, want NOT_LEADER", r.Status)
-			}
+			require.Equal(t, wire.StatusNotLeader, b.ask(follower, transferOf(rec)).Status)
 			yes := b.prepare(2, before)
 			b.finish(1, yes.Blocks...)
 			b.tick(1)
 			b.wantBalances(map[shard.Account]string{1: "7", 3: "9", 4: "10 out 1"})
 
+			// When the audit ends, each gets exactly one reply.
 			want := ledger.ResultReleased
 			if end == wire.AuditVoid {
 				want = ledger.ResultVoid
@@ -260,13 +262,10 @@ func TestRepliesAreWithheldDuringAnAudit(t *testing.T) {
 			b.wantAudit(b.auditStep(1, end, number), want)
 			b.tick(1)
 			for _, a := range asked {
-				if len(b.replies[a.n]) != 1 || b.replies[a.n][0].Status != wire.StatusOK {
-					t.Errorf("%s: got the replies %+v after the audit ended, want one with StatusOK", a.what, b.replies[a.n])
-				}
+				require.Len(t, b.replies[a.n], 1, a.what)
+				require.Equal(t, wire.StatusOK, b.replies[a.n][0].Status, a.what)
 			}
-			if peerAnswers != 1 {
-				t.Errorf("%d answers of the follower to the other shard, want 1", peerAnswers)
-			}
+			require.Equal(t, 1, peerAnswers)
 			b.wantAudit(b.auditStep(1, wire.AuditConfirm, number), want)
 		})
 	}
@@ -276,11 +275,19 @@ func TestRepliesAreWithheldDuringAnAudit(t *testing.T) {
 // overtake withheld results of the same request.
 func TestRefusalWaitsBehindWithheldResults(t *testing.T) {
 	b := newBank(t).boot()
-	b.prepare(1, record(1, 3, 1003, 10))
+	b.prepare(1, transfer{id: 1, from: 3, to: 1003, amount: 10}.record())
 	b.barrier(1)
-	b.drop = func(l envelope) bool { _, is := l.m.(*wire.InquireRequest); return is }
+
+	// One transfer of the request commits, and its result is withheld. The other is deferred,
+	// because its funds are reserved.
+	b.dropInquiries()
 	old := b.leader(1)
-	n := b.send(old, &wire.TransferRequest{Records: []ledger.Record{record(2, 1, 2, 1), record(3, 3, 4, 5)}})
+	n := b.send(old, transferOf(
+		transfer{id: 2, from: 1, to: 2, amount: 1}.record(),
+		transfer{id: 3, from: 3, to: 4, amount: 5}.record(),
+	))
+
+	// The leader is deposed, but does not report that yet.
 	b.cut[old] = true
 	for b.leader(1) == 0 {
 		b.tick(1)
@@ -288,29 +295,35 @@ func TestRefusalWaitsBehindWithheldResults(t *testing.T) {
 	b.cut[old] = false
 	b.tick(3)
 	b.wantNoReply("a request of which results are withheld", n)
-	if b.replicas[old].Group.IsLeader() {
-		t.Fatal("the old leader still leads")
-	}
+	require.False(t, b.replicas[old].Group.IsLeader(), "the old leader still leads")
+
+	// When the audit times out, the result comes first, and then NOT_LEADER for the other item.
 	b.tick(auditTimeoutTicks + 3)
-	if r := b.replies[n]; len(r) != 2 || resultText(r[0]) != "committed " || r[1].Status != wire.StatusNotLeader {
-		t.Errorf("replies %+v, want the committed one, then NOT_LEADER for the other", r)
-	}
+	r := b.replies[n]
+	require.Len(t, r, 2)
+	require.Equal(t, "committed", resultText(r[0]))
+	require.Equal(t, wire.StatusNotLeader, r[1].Status)
 }
 
 func TestAuditIsVoidAfterItsTimeout(t *testing.T) {
 	b := newBank(t).boot()
 	number := b.barrier(1, 2)
-	n := b.send(b.leader(1), &wire.TransferRequest{Records: []ledger.Record{record(1, 1, 2, 3)}})
+
+	// The result of a transfer is withheld until just before the timeout.
+	n := b.send(b.leader(1), transferOf(transfer{id: 1, from: 1, to: 2, amount: 3}.record()))
 	b.tick(auditTimeoutTicks - 1)
 	b.wantNoReply("a transfer", n)
 	b.wantAudit(b.auditStep(1, wire.AuditConfirm, number), ledger.ResultWithholding)
+
+	// The timeout releases the result, and no later step revives the audit.
 	b.tick(3)
 	wantResult(t, b.onlyReply(n), "committed")
 	b.wantAudit(b.auditStep(1, wire.AuditConfirm, number), ledger.ResultVoid)
 	_, cert := b.auditCertificate(number)
 	b.wantAudit(b.auditStep(1, wire.AuditBarrier, number, cert), ledger.ResultVoid)
 	b.wantAudit(b.auditStep(1, wire.AuditRelease, number), ledger.ResultVoid)
-	wantResult(t, b.transfer(record(2, 1, 2, 3)), "committed")
+	wantResult(t, b.transfer(transfer{id: 2, from: 1, to: 2, amount: 3}.record()), "committed")
+
 	// The next audit succeeds.
 	number = b.barrier(all...)
 	for _, s := range all {
@@ -326,21 +339,26 @@ func TestCutOffLeaderKeepsWithholding(t *testing.T) {
 	b := newBank(t).boot()
 	number := b.barrier(1)
 	old := b.leader(1)
-	rec := record(1, 1, 2, 3)
-	n := b.send(old, &wire.TransferRequest{Records: []ledger.Record{rec}})
+	rec := transfer{id: 1, from: 1, to: 2, amount: 3}.record()
+
+	// The leader withholds a result, and is then cut off.
+	n := b.send(old, transferOf(rec))
 	b.cut[old] = true
 	stale := b.send(old, &wire.BalanceRequest{Accounts: []shard.Account{1}})
+
 	// The next leader withholds too. Its timeout starts at its election.
 	for b.leader(1) == 0 {
 		b.tick(1)
 	}
 	b.tick(1)
 	b.wantAudit(b.auditStep(1, wire.AuditConfirm, number), ledger.ResultWithholding)
-	again := b.send(b.leader(1), &wire.TransferRequest{Records: []ledger.Record{rec}})
+	again := b.send(b.leader(1), transferOf(rec))
 	b.wantNoReply("a transfer at the next leader", again)
 	b.tick(auditTimeoutTicks + 3)
 	wantResult(t, b.onlyReply(again), "committed")
 	b.wantAudit(b.auditStep(1, wire.AuditConfirm, number), ledger.ResultVoid)
+
+	// The old leader answers only once it is connected again.
 	b.wantNoReply("a transfer at the leader that was cut off", n)
 	b.wantNoReply("a stale read of the leader that was cut off", stale)
 	b.cut[old] = false
@@ -353,10 +371,12 @@ func TestCutOffLeaderKeepsWithholding(t *testing.T) {
 // The audit's number, cut and withholding are all in the log, so the next leader continues it.
 func TestAuditSurvivesALeaderChange(t *testing.T) {
 	b := newBank(t).boot()
-	rec := record(1, 3, 1003, 4)
+	rec := transfer{id: 1, from: 3, to: 1003, amount: 4}.record()
 	b.prepare(1, rec)
 	b.prepare(2, rec)
 	number := b.barrier(all...)
+
+	// C1 loses its leader during the audit.
 	b.kill(b.leader(1))
 	for b.leader(1) == 0 {
 		b.tick(1)
@@ -365,6 +385,8 @@ func TestAuditSurvivesALeaderChange(t *testing.T) {
 		}
 	}
 	b.tick(1)
+
+	// The audit completes, and includes the unfinished transfer of 4 from C1 to C2.
 	for _, s := range all {
 		b.wantAudit(b.auditStep(s, wire.AuditConfirm, number), ledger.ResultWithholding)
 	}
@@ -373,31 +395,34 @@ func TestAuditSurvivesALeaderChange(t *testing.T) {
 	}
 	parts := b.collect(number, all...)
 	b.wantTotal(parts)
-	if parts[1].Totals[0].Out != "4" || parts[2].Totals[0].In != "4" || parts[1].Unfinished != 1 {
-		t.Errorf("got %+v, want one unfinished transfer of 4 from C1 to C2", parts)
-	}
+	require.Equal(t, "4", parts[1].Totals[0].Out)
+	require.Equal(t, "4", parts[2].Totals[0].In)
+	require.Equal(t, 1, parts[1].Unfinished)
 }
 
 // TestRestartedReplicasWithhold: a replica that replays BARRIER withholds as before.
 func TestRestartedReplicasWithhold(t *testing.T) {
 	b := newBank(t).boot()
 	number := b.barrier(1)
-	rec := record(1, 1, 2, 3)
-	b.send(b.leader(1), &wire.TransferRequest{Records: []ledger.Record{rec}})
+	rec := transfer{id: 1, from: 1, to: 2, amount: 3}.record()
+	b.send(b.leader(1), transferOf(rec))
 	b.tick(1)
 	for s := shard.ServerID(1); s <= 3; s++ {
 		b.kill(s)
 		b.start(s)
 	}
 	b.settle()
+
+	// After the replay, no server answers even a stale read.
 	var stale []uint64
 	for s := shard.ServerID(1); s <= 3; s++ {
-		if b.replicas[s].Group.Replaying() || b.replicas[s].state.Withholding() != number {
-			t.Fatalf("server %d: replaying %t, withholding %d", s, b.replicas[s].Group.Replaying(), b.replicas[s].state.Withholding())
-		}
+		require.False(t, b.replicas[s].Group.Replaying(), "server %d", s)
+		require.Equal(t, number, b.replicas[s].state.Withholding(), "server %d", s)
 		stale = append(stale, b.send(s, &wire.BalanceRequest{Accounts: []shard.Account{1}}))
 		b.wantNoReply("a stale read", stale[s-1])
 	}
+
+	// They answer when the audit times out.
 	b.waitLeaders(1)
 	b.tick(auditTimeoutTicks + 3)
 	for _, n := range stale {
@@ -412,28 +437,29 @@ func TestRestartedReplicasWithhold(t *testing.T) {
 func TestFinishAdvancesTheEpoch(t *testing.T) {
 	b := newBank(t).boot()
 	number := b.barrier(1)
-	rec := record(1, 3, 1003, 4)
+	rec := transfer{id: 1, from: 3, to: 1003, amount: 4}.record()
 	n := b.send(b.leader(1), prepareOf(rec))
 	v2 := b.prepare(2, rec)
 	b.tick(auditTimeoutTicks + 2)
+
+	// C1's vote has the audit's epoch, and C2's has the one before.
 	v1 := b.onlyReply(n)
-	if v1.Blocks[0].Votes[0].Epoch != number || v2.Blocks[0].Votes[0].Epoch != 0 {
-		t.Fatalf("votes %+v and %+v, want epochs %d and 0", v1.Blocks[0].Votes, v2.Blocks[0].Votes, number)
-	}
+	require.Equal(t, number, v1.Blocks[0].Votes[0].Epoch)
+	require.Zero(t, v2.Blocks[0].Votes[0].Epoch)
+
+	// The FINISH moves C2 to the epoch of C1's vote.
 	for _, s := range []shard.ID{1, 2} {
 		b.finish(s, v1.Blocks[0], v2.Blocks[0])
 	}
 	b.tick(1)
 	b.wantBalances(map[shard.Account]string{3: "6", 1003: "14"})
-	if e := b.replicas[b.leader(2)].state.Epoch(); e != number {
-		t.Errorf("C2 has epoch %d after the FINISH, want %d, the epoch of C1's vote", e, number)
-	}
+	require.Equal(t, number, b.replicas[b.leader(2)].state.Epoch())
+
+	// The audit is void on C2, whose cut does not include the transfer.
 	_, cert := b.auditCertificate(number)
 	b.wantAudit(b.auditStep(2, wire.AuditBarrier, number, cert), ledger.ResultVoid)
 	b.wantAudit(b.auditStep(2, wire.AuditConfirm, number), ledger.ResultVoid)
-	if got := b.collect(number, 2)[2]; got.Totals[0].Customers != "10000" {
-		t.Errorf("the cut is not before the FINISH: %+v", got)
-	}
+	require.Equal(t, "10000", b.collect(number, 2)[2].Totals[0].Customers, "the cut is not before the FINISH")
 	b.wantConsistent()
 }
 
@@ -442,6 +468,8 @@ func TestFinishAdvancesTheEpoch(t *testing.T) {
 func TestAuditRefusals(t *testing.T) {
 	b := newBank(t).boot()
 	number, cert := b.allocate()
+
+	// A BARRIER without the right certificate is refused, as is an unknown step.
 	other := b.keys.Sign(2, latest, []txn.Vote{{Fact: ledger.FactNumber, Epoch: number}})
 	vote := b.keys.Sign(1, latest, []txn.Vote{{Fact: ledger.FactYes, Epoch: number}})
 	forged := cert
@@ -449,26 +477,22 @@ func TestAuditRefusals(t *testing.T) {
 	for name, blocks := range map[string][]txn.Block{
 		"no certificate": nil, "another shard's": {other}, "a vote": {vote}, "a forged one": {forged},
 	} {
-		if r := b.auditStep(2, wire.AuditBarrier, number, blocks...); r.Status != wire.StatusBadRequest {
-			t.Errorf("%s: status %d, want BAD_REQUEST", name, r.Status)
-		}
+		require.Equal(t, wire.StatusBadRequest, b.auditStep(2, wire.AuditBarrier, number, blocks...).Status, name)
 	}
-	if r := b.auditStep(2, wire.AuditBarrier, number+1, cert); r.Status != wire.StatusBadRequest {
-		t.Errorf("another number: status %d, want BAD_REQUEST", r.Status)
-	}
-	if r := b.auditStep(1, 99, number); r.Status != wire.StatusBadRequest {
-		t.Errorf("an unknown step: status %d, want BAD_REQUEST", r.Status)
-	}
+	require.Equal(t, wire.StatusBadRequest, b.auditStep(2, wire.AuditBarrier, number+1, cert).Status, "another number")
+	require.Equal(t, wire.StatusBadRequest, b.auditStep(1, 99, number).Status, "an unknown step")
+
+	// Only C1 allocates numbers, and CONFIRM and COLLECT need a BARRIER first.
 	b.wantAudit(b.auditStep(2, wire.AuditAllocate, 0), ledger.ResultNoEffect)
 	b.wantAudit(b.auditStep(1, wire.AuditConfirm, number), ledger.ResultNoEffect)
 	b.wantAudit(b.auditStep(1, wire.AuditCollect, number), ledger.ResultNoEffect)
+
 	// No new number is allocated during an audit, because it would void that audit.
 	b.wantAudit(b.auditStep(1, wire.AuditBarrier, number, cert), ledger.ResultWithholding)
 	b.wantAudit(b.auditStep(1, wire.AuditAllocate, 0), ledger.ResultDefer)
 	b.wantAudit(b.auditStep(1, wire.AuditVoid, number), ledger.ResultVoid)
-	if next, _ := b.allocate(); next != number+1 {
-		t.Errorf("the next audit number is %d, want the successor of %d", next, number)
-	}
+	next, _ := b.allocate()
+	require.Equal(t, number+1, next)
 }
 
 // When the withheld replies exceed Limits.WithheldBytes, the leader voids the audit.
@@ -478,9 +502,11 @@ func TestWithheldRepliesHaveABound(t *testing.T) {
 	b.boot()
 	number := b.barrier(1)
 	lead := b.leader(1)
+
+	// The replies to eight transfers exceed the limit.
 	var asked []uint64
 	for i := range byte(8) {
-		asked = append(asked, b.call(lead, &wire.TransferRequest{Records: []ledger.Record{record(i+1, 1, 2, 1)}}))
+		asked = append(asked, b.call(lead, transferOf(transfer{id: i + 1, from: 1, to: 2, amount: 1}.record())))
 	}
 	b.settle()
 	for _, n := range asked {
@@ -495,17 +521,15 @@ func TestWithheldRepliesHaveABound(t *testing.T) {
 	stale := &wire.BalanceRequest{Accounts: []shard.Account{1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20}}
 	first := b.send(follower, stale)
 	b.wantNoReply("a stale read", first)
-	if r := b.ask(follower, stale); r.Status != wire.StatusBusy {
-		t.Errorf("status %d over the bound, want BUSY", r.Status)
-	}
-	if r := b.ask(follower, &wire.AdminRequest{Kind: wire.AdminStatus}); r.Status != wire.StatusBusy {
-		t.Errorf("status %d for a query over the limit, want BUSY", r.Status)
-	}
+	require.Equal(t, wire.StatusBusy, b.ask(follower, stale).Status)
+	require.Equal(t, wire.StatusBusy, b.ask(follower, &wire.AdminRequest{Kind: wire.AdminStatus}).Status)
+
 	// Closing a connection frees its withheld replies.
 	b.replicas[follower].CloseConn(1)
-	if h := &b.replicas[follower].withheld; h.bytes != 0 || len(h.replies) != 0 || len(h.calls) != 0 {
-		t.Errorf("the follower still withholds %+v after the connection closed, want nothing", h)
-	}
+	h := &b.replicas[follower].withheld
+	require.Zero(t, h.bytes)
+	require.Empty(t, h.replies)
+	require.Empty(t, h.calls)
 	b.tick(auditTimeoutTicks + 3)
 	b.wantNoReply("a read on a closed connection", first)
 }
@@ -516,16 +540,21 @@ func TestCollectIsVoidIfTheCutBecomesTooOld(t *testing.T) {
 	b := newBank(t)
 	b.limits.CutRows = 100
 	b.boot()
-	b.prepare(1, record(1, 3, 1003, 1))
+	b.prepare(1, transfer{id: 1, from: 3, to: 1003, amount: 1}.record())
 	number := b.barrier(1, 2, 3)
 	for s := shard.ID(1); s <= 3; s++ {
 		b.wantAudit(b.auditStep(s, wire.AuditRelease, number), ledger.ResultReleased)
 	}
+
+	// The COLLECT waits, because C2 does not answer.
 	b.dropInquiries()
 	n := b.call(b.leader(1), &wire.AuditRequest{Step: wire.AuditCollect, Number: number})
 	b.settle()
 	b.wantNoReply("a COLLECT that waits for the outcome of a prepared transfer", n)
-	b.ask(b.leader(1), &wire.TransferRequest{Records: manyTransfers(1<<20, 101, 1, 2, 100)}) // refusals are rows too
+
+	// By the time that C2 answers, 101 more rows have been written.
+	batch := transfers{firstID: 1 << 20, count: 101, from: 1, to: 2, amount: 100}
+	b.ask(b.leader(1), transferOf(batch.records()...)) // refusals are rows too
 	b.drop = nil
 	b.tick(6)
 	b.wantAudit(b.onlyReply(n), ledger.ResultVoid)

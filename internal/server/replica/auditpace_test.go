@@ -3,6 +3,8 @@ package replica
 import (
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
@@ -45,21 +47,24 @@ func TestAuditsLeaveTimeForOthers(t *testing.T) {
 	const ticks = 1200
 	withheld, begun, honest := map[shard.ID]int{}, 0, 0
 	for range ticks {
+		// Connections 1 to 3 abandon their audits.
 		for conn := uint64(1); conn <= 3; conn++ {
 			if _, ok := (auditorOn{b, conn}).begin(); ok {
 				begun++
 			}
 		}
+
+		// Connection 9 ends each audit at once.
 		if number, ok := (auditorOn{b, 9}).begin(); ok {
 			honest++
 			_, cert := b.auditCertificate(number)
 			for _, s := range all {
-				if r := b.auditStep(s, wire.AuditConfirm, number); r.Results[0].Code != ledger.ResultWithholding {
-					t.Errorf("%s does not confirm: %s", s, r.Results[0].Code)
-				}
+				require.Equal(t, ledger.ResultWithholding, b.auditStep(s, wire.AuditConfirm, number).Results[0].Code, "%s does not confirm", s)
 				b.auditStep(s, wire.AuditRelease, number, cert)
 			}
 		}
+
+		// Count the ticks in which each shard withholds results.
 		for _, s := range all {
 			if b.replicas[b.leader(s)].state.Withholding() != 0 {
 				withheld[s]++
@@ -68,13 +73,10 @@ func TestAuditsLeaveTimeForOthers(t *testing.T) {
 		b.tick(1)
 	}
 	for _, s := range all {
-		if withheld[s] > ticks/10+auditTimeoutTicks {
-			t.Errorf("%s withheld in %d of %d ticks", s, withheld[s], ticks)
-		}
+		require.LessOrEqual(t, withheld[s], ticks/10+auditTimeoutTicks, "ticks in which %s withheld results", s)
 	}
-	if begun == 0 || honest < 2 {
-		t.Errorf("%d audits begun, %d of the honest auditor: want some of both", begun, honest)
-	}
+	require.NotZero(t, begun)
+	require.GreaterOrEqual(t, honest, 2)
 }
 
 // VOID and RELEASE need the certificate that was issued with the audit's number. A BARRIER with a
@@ -85,9 +87,8 @@ func TestOnlyItsAuditorCanEndAnAudit(t *testing.T) {
 	b.tick(auditTimeoutTicks) // the first number times out, so another can be allocated
 	number := b.barrier(all...)
 	for _, step := range []wire.AuditStep{wire.AuditVoid, wire.AuditRelease} {
-		if r := b.auditStep(2, step, number, oldCert); r.Status != wire.StatusBadRequest {
-			t.Errorf("step %d with the certificate of number %d: status %d, want BAD_REQUEST", step, old, r.Status)
-		}
+		r := b.auditStep(2, step, number, oldCert)
+		require.Equal(t, wire.StatusBadRequest, r.Status, "step %d with the certificate of number %d", step, old)
 	}
 	_, higher := b.auditCertificate(number + 1)
 	b.wantAudit(b.auditStep(2, wire.AuditBarrier, number+1, higher), ledger.ResultDefer)

@@ -1,8 +1,9 @@
 package replica
 
 import (
-	"strings"
 	"testing"
+
+	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
@@ -12,9 +13,8 @@ import (
 
 func wantBadRequest(t *testing.T, r *wire.Reply, words string) {
 	t.Helper()
-	if r.Status != wire.StatusBadRequest || !strings.Contains(r.Text, words) {
-		t.Errorf("got %q, want a bad request with %q", resultText(r), words)
-	}
+	require.Equal(t, wire.StatusBadRequest, r.Status)
+	require.Contains(t, r.Text, words)
 }
 
 func TestLeaderRefusesImplausibleDates(t *testing.T) {
@@ -54,22 +54,35 @@ func TestRestrictedRequestDebitsNoAsset(t *testing.T) {
 	add(ledger.ChartEntry{Kind: ledger.ChartOpen, Account: cash, Type: ledger.TypeAsset, Text: "@cash"})
 	add(ledger.ChartEntry{Kind: ledger.ChartOpen, Account: vat, Type: ledger.TypeLiability, Text: "@vat"})
 	add(ledger.ChartEntry{Kind: ledger.ChartType, Account: shard.World, Type: ledger.TypeEquity})
+
+	// refund pays a company account, and refunds the payment with a restricted request.
 	n := byte(0)
 	refund := func(from shard.Account) *wire.Reply {
 		n += 2
-		payment := ledger.Link(record(n, 1, shard.Fees, 1), record(n, 1, from, 1))
+		payment := ledger.Link(
+			transfer{id: n, from: 1, to: shard.Fees, amount: 1}.record(),
+			transfer{id: n, from: 1, to: from, amount: 1}.record(),
+		)
 		wantResult(t, b.ask(b.leader(1), &wire.TransferRequest{Records: payment}), "committed")
 		op, _ := ledger.NewRefund(id(n+1), payment, []ledger.Amount{ledger.Units(1), ledger.Units(1)})
 		return b.askLocally(&wire.TransferRequest{Records: op.WithText("damaged"), Restricted: true})
 	}
+
+	// Such a refund may debit a liability, but none of these other accounts.
 	wantResult(t, refund(vat), "committed")
 	for _, from := range []shard.Account{shard.World, shard.Exchange, untyped, cash} {
 		wantBadRequest(t, refund(from), "the right refund")
 	}
+
+	// It is refused once the liability has become an asset.
 	add(ledger.ChartEntry{Kind: ledger.ChartType, Account: vat, Type: ledger.TypeAsset})
 	wantBadRequest(t, refund(vat), "the right refund")
 
-	vote := prepareOf(ledger.Link(record(99, cash, 1, 1), record(99, 1001, 1, 1))...)
+	// The rule also applies to a PREPARE.
+	vote := prepareOf(ledger.Link(
+		transfer{id: 99, from: cash, to: 1, amount: 1}.record(),
+		transfer{id: 99, from: 1001, to: 1, amount: 1}.record(),
+	)...)
 	vote.Restricted = true
 	wantBadRequest(t, b.askLocally(vote), "the right refund")
 }

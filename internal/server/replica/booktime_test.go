@@ -3,6 +3,8 @@ package replica
 import (
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/wire"
 )
@@ -23,56 +25,65 @@ func TestIdleLeaderAdvancesBookTimeWhenAsked(t *testing.T) {
 	b.tick(10)
 	before, _ := r.state.Applied()
 	b.tick(10)
-	if end := awaitFinal(r, r.timeNs+2*finalAheadNs); *end != "open" {
-		t.Errorf("a moment far in the future is %s", *end)
-	}
+
+	// A moment far in the future stays open.
+	require.Equal(t, "open", *awaitFinal(r, r.timeNs+2*finalAheadNs))
+
+	// Two requests for the present share one entry, which makes it final.
 	first, second := awaitFinal(r, r.timeNs), awaitFinal(r, r.timeNs)
 	b.tick(finalTicks - 1)
-	if after, _ := r.state.Applied(); *first != "final" || *second != "final" || after != before+1 {
-		t.Errorf("the moment is %s and %s after %d entries, want final after one", *first, *second, after-before)
-	}
+	after, _ := r.state.Applied()
+	require.Equal(t, "final", *first)
+	require.Equal(t, "final", *second)
+	require.Equal(t, before+1, after)
 }
 
 func TestPreparedVoteKeepsAMomentOpen(t *testing.T) {
 	b := newBank(t)
 	b.timing.InquireTicks, b.timing.PoisonTicks = 100, 200
 	b.boot()
-	r, rec := b.replicas[b.leader(1)], record(1, 3, 1003, 4)
+	r, rec := b.replicas[b.leader(1)], transfer{id: 1, from: 3, to: 1003, amount: 4}.record()
 	b.prepare(1, rec)
+
+	// The moment stays open while the transfer is prepared.
 	atNs := r.state.BookNs()
 	end := awaitFinal(r, atNs)
 	b.tick(finalTicks)
-	if *end != "open" {
-		t.Errorf("with a prepared vote, the moment is %s", *end)
-	}
+	require.Equal(t, "open", *end)
+
+	// It is final after the commit.
 	end = awaitFinal(r, atNs)
 	b.finish(1, b.prepare(2, rec).Blocks...)
-	if *end != "final" {
-		t.Errorf("after the commit, the moment is %s", *end)
-	}
+	require.Equal(t, "final", *end)
+
+	// A leader that steps down answers a waiting request with NOT_LEADER.
 	end = awaitFinal(r, r.timeNs+finalAheadNs/2)
 	b.take(r.options.Server, r.Retire())
-	if reply := b.onlyReply(1 << 20); reply.Status != wire.StatusNotLeader || *end != "waiting" {
-		t.Errorf("a leader that steps down answers with status %d, and the moment is %s", reply.Status, *end)
-	}
+	reply := b.onlyReply(1 << 20)
+	require.Equal(t, wire.StatusNotLeader, reply.Status)
+	require.Equal(t, "waiting", *end)
 }
 
 func TestRetriedBatchGetsEachCommitTime(t *testing.T) {
 	b := newBank(t).boot()
-	records := []ledger.Record{record(1, 1, 2, 1), record(2, 1, 2, 1), record(3, 1, 2, 1)}
+	records := []ledger.Record{
+		transfer{id: 1, from: 1, to: 2, amount: 1}.record(),
+		transfer{id: 2, from: 1, to: 2, amount: 1}.record(),
+		transfer{id: 3, from: 1, to: 2, amount: 1}.record(),
+	}
 	for _, rec := range records[:2] {
 		b.transfer(rec)
 		b.tick(3)
 	}
+
+	// The batch repeats two transfers and adds a third. Each commit time gets its own reply.
 	n := b.call(b.leader(1), &wire.TransferRequest{Again: true, Records: append([]ledger.Record(nil), records...)})
 	b.settle()
-	if len(b.replies[n]) != len(records) {
-		t.Fatalf("%d replies, want one for each commit time", len(b.replies[n]))
-	}
+	require.Len(t, b.replies[n], len(records))
 	for i, reply := range b.replies[n] {
 		o, _ := b.replicas[b.leader(1)].state.Lookup(records[i].ID())
-		if len(reply.Committed) != 1 || reply.Committed[0] != (wire.Run{First: uint32(i), Count: 1}) || reply.CommitNs() != o.DateNs {
-			t.Errorf("reply %d has %v at %d, want the time %d", i, reply.Committed, reply.CommitNs(), o.DateNs)
-		}
+		require.Len(t, reply.Committed, 1, "reply %d", i)
+		require.Equal(t, wire.Run{First: uint32(i), Count: 1}, reply.Committed[0], "reply %d", i)
+		require.Equal(t, o.DateNs, reply.CommitNs(), "reply %d", i)
 	}
 }

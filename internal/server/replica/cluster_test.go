@@ -11,6 +11,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/require"
 	"go.etcd.io/raft/v3"
 	"go.etcd.io/raft/v3/raftpb"
 
@@ -125,9 +126,7 @@ func (b *bank) start(s shard.ServerID) {
 		Server: s, Shard: c.Shard, Incarnation: 100 + uint32(s), Members: b.members(c.Shard),
 		Topology: b.topology.At(since), Keys: b.keys, Log: b.logs[s], Limits: b.limits, Timing: b.timing, Alarm: b.alarms[s],
 	})
-	if err != nil {
-		b.t.Fatal(err)
-	}
+	require.NoError(b.t, err)
 	b.replicas[s] = r
 }
 
@@ -157,9 +156,7 @@ func (b *bank) settle() {
 				out := r.Turn(b.clockNs + b.aheadNs[s] + int64(r.Group.Now()))
 				b.take(s, out)
 				if out.HardState != nil || len(out.Entries) > 0 {
-					if err := b.logs[s].Append(out.HardState, out.Entries, out.Sync); err != nil {
-						b.t.Fatal(err)
-					}
+					require.NoError(b.t, b.logs[s].Append(out.HardState, out.Entries, out.Sync))
 				}
 				b.take(s, r.Persisted())
 				runAuditScans(r)
@@ -188,9 +185,7 @@ func (b *bank) settle() {
 func (b *bank) copied(m wire.Message) wire.Message {
 	b.t.Helper()
 	out, err := wire.ReadFrame(bufio.NewReader(bytes.NewReader(wire.Append(nil, m))))
-	if err != nil {
-		b.t.Fatalf("%T does not survive its encoding: %v", m, err)
-	}
+	require.NoError(b.t, err, "%T does not survive its encoding", m)
 	return out
 }
 
@@ -284,22 +279,32 @@ func (b *bank) ask(s shard.ServerID, m wire.Message) *wire.Reply {
 
 func (b *bank) onlyReply(n uint64) *wire.Reply {
 	b.t.Helper()
-	if len(b.replies[n]) != 1 {
-		b.t.Fatalf("request %d: %d replies, want 1: %+v", n, len(b.replies[n]), b.replies[n])
-	}
+	require.Len(b.t, b.replies[n], 1, "request %d", n)
 	return b.replies[n][0]
 }
 
 func id(n byte) ledger.TransferID { return ledger.TransferID{15: n} }
 
-func record(n byte, from, to shard.Account, amount uint64) ledger.Record {
-	return ledger.Transfer{ID: id(n), Debit: from, Credit: to, Amount: ledger.Units(amount)}.Record()
+// transfer describes a plain transfer. C1 has the accounts 1 to 1000, C2 those up to 2000, and C3
+// those up to 3000. Each account opens with a balance of 10.
+type transfer struct {
+	id       byte
+	from, to shard.Account
+	amount   uint64
+}
+
+func (x transfer) record() ledger.Record {
+	return ledger.Transfer{ID: id(x.id), Debit: x.from, Credit: x.to, Amount: ledger.Units(x.amount)}.Record()
+}
+
+func transferOf(records ...ledger.Record) *wire.TransferRequest {
+	return &wire.TransferRequest{Records: records}
 }
 
 func (b *bank) transfer(rec ledger.Record) *wire.Reply {
 	b.t.Helper()
 	s, _ := b.topology.ShardOf(ledger.TransferOf(&rec).Debit)
-	return b.ask(b.leader(s), &wire.TransferRequest{Records: []ledger.Record{rec}})
+	return b.ask(b.leader(s), transferOf(rec))
 }
 
 func prepareOf(op ...ledger.Record) *wire.PrepareRequest {
@@ -336,9 +341,7 @@ func (b *bank) wantBalances(want map[shard.Account]string) {
 			if b.replicas[s.ID] == nil || b.cut[s.ID] {
 				continue
 			}
-			if got := b.balanceAt(s.ID, a); got != w {
-				b.t.Errorf("account %d at server %d: %s, want %s", a, s.ID, got, w)
-			}
+			require.Equal(b.t, w, b.balanceAt(s.ID, a), "account %d at server %d", a, s.ID)
 		}
 	}
 }
@@ -361,14 +364,13 @@ func (b *bank) wantConsistent() {
 			}
 			a, _ := first.state.Applied()
 			o, _ := r.state.Applied()
-			if a == o && (first.state.Hash() != r.state.Hash() || !slices.Equal(first.state.Rows(0, 1<<30), r.state.Rows(0, 1<<30))) {
-				b.t.Errorf("%s: states differ at index %d", c.Shard, a)
+			if a == o {
+				require.Equal(b.t, r.state.Hash(), first.state.Hash(), "%s", c.Shard)
+				require.Equal(b.t, r.state.Rows(0, 1<<30), first.state.Rows(0, 1<<30), "%s", c.Shard)
 			}
 		}
 	}
-	if want := b.topology.Total().Uint64(); total != want {
-		b.t.Errorf("total %d, want %d", total, want)
-	}
+	require.Equal(b.t, b.topology.Total().Uint64(), total, "the bank's total")
 }
 
 func resultText(r *wire.Reply) string {
@@ -392,27 +394,19 @@ func resultText(r *wire.Reply) string {
 			s += res.State.String() + " "
 		}
 	}
-	return s
+	return strings.TrimSuffix(s, " ")
 }
 
 func wantResult(t *testing.T, r *wire.Reply, want string) {
 	t.Helper()
-	if got := resultText(r); got != want+" " && got != want {
-		t.Errorf("got %q, want %q", got, want)
-	}
+	require.Equal(t, want, resultText(r))
 }
 
 func (b *bank) admin(s shard.ServerID, kind string, q, into any) {
 	b.t.Helper()
 	body, err := json.Marshal(q)
-	if err != nil {
-		b.t.Fatal(err)
-	}
+	require.NoError(b.t, err)
 	r := b.ask(s, &wire.AdminRequest{Kind: kind, Body: body})
-	if r.Status != wire.StatusOK {
-		b.t.Fatalf("%s: status %d: %s, want StatusOK", kind, r.Status, r.Text)
-	}
-	if err := json.Unmarshal(r.Body, into); err != nil {
-		b.t.Fatal(err)
-	}
+	require.Equal(b.t, wire.StatusOK, r.Status, "%s: %s", kind, r.Text)
+	require.NoError(b.t, json.Unmarshal(r.Body, into))
 }

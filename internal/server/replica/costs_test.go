@@ -3,6 +3,8 @@ package replica
 import (
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
@@ -56,7 +58,14 @@ func TestReadersOfTheHistoryOutrunAnyLoad(t *testing.T) {
 	b := newBank(t).boot()
 	b.addRows(4000)
 	r := b.replicas[b.leader(1)]
-	for _, w := range []workload{{5, 1, 4}, {1000, 1, 4}, {12_000, 8000, 4}, {35_000, 1000, 4}, {35_000, 100, 20}, {2_000_000, 8000, 1}} {
+	for _, w := range []workload{
+		{perSecond: 5, batch: 1, rowsEach: 4},
+		{perSecond: 1000, batch: 1, rowsEach: 4},
+		{perSecond: 12_000, batch: 8000, rowsEach: 4},
+		{perSecond: 35_000, batch: 1000, rowsEach: 4},
+		{perSecond: 35_000, batch: 100, rowsEach: 20},
+		{perSecond: 2_000_000, batch: 8000, rowsEach: 1},
+	} {
 		for _, x := range []struct {
 			name    string
 			query   wire.Message
@@ -66,11 +75,11 @@ func TestReadersOfTheHistoryOutrunAnyLoad(t *testing.T) {
 			{"events", eventPage("0"), min(1000*w.rowsEach, 4000), 8},
 			{"rows", rowPage("0"), view.MaxRawRows, 15},
 		} {
+			// Each of two tokens reads more pages a second than the payments fill.
 			written := float64(w.perSecond*w.rowsEach) / float64(x.rows)
 			for token, got := range w.rates(r, x.query, 2) {
-				if got < written+float64(x.catchUp) || got > written+4*float64(x.catchUp) {
-					t.Errorf("%+v: token %d reads %.0f pages of %s a second while %.0f are written", w, token, got, x.name, written)
-				}
+				require.GreaterOrEqual(t, got, written+float64(x.catchUp), "%+v: %s of token %d", w, x.name, token)
+				require.LessOrEqual(t, got, written+4*float64(x.catchUp), "%+v: %s of token %d", w, x.name, token)
 			}
 		}
 	}
@@ -105,13 +114,16 @@ func TestRatesOfReads(t *testing.T) {
 			rates := w.rates(r, x.query, 3)
 			return rates[0] + rates[1] + rates[2]
 		}
-		idle, trickle := total(workload{0, 1, 4}), total(workload{5, 1, 4})
-		if trickle < 0.95*idle {
-			t.Errorf("%s: %.0f a second at five payments a second, and %.0f without", x.name, trickle, idle)
-		}
-		if got := (workload{35_000, 1000, 4}).rates(r, x.query, 1)[0]; got < x.busy || got > 1.5*x.busy {
-			t.Errorf("%s: %.0f a second under load, want about %.0f", x.name, got, x.busy)
-		}
+
+		// Five payments a second hardly slow the reads.
+		idle := total(workload{perSecond: 0, batch: 1, rowsEach: 4})
+		trickle := total(workload{perSecond: 5, batch: 1, rowsEach: 4})
+		require.GreaterOrEqual(t, trickle, 0.95*idle, x.name)
+
+		// Under a heavy load, they keep about the rate in the table.
+		got := workload{perSecond: 35_000, batch: 1000, rowsEach: 4}.rates(r, x.query, 1)[0]
+		require.GreaterOrEqual(t, got, x.busy, x.name)
+		require.LessOrEqual(t, got, 1.5*x.busy, x.name)
 	}
 }
 
@@ -125,9 +137,8 @@ func TestStatementsAreChargedByTheirLines(t *testing.T) {
 			requests = append(requests, b.call(b.leader(1), &wire.QueryRequest{Kind: query.Statement.Number, Account: account}))
 		}
 		b.settle()
-		if got, _ := b.answered(requests); got != want {
-			t.Errorf("account %d: %d statements in a tick, want %d", account, got, want)
-		}
+		got, _ := b.answered(requests)
+		require.Equal(t, want, got, "account %d", account)
 	}
 }
 
@@ -136,6 +147,8 @@ func TestRateOfExpiry(t *testing.T) {
 	const holds = 9000
 	b := newBank(t).boot()
 	r := b.replicas[b.leader(1)]
+
+	// All holds expire at second 1.
 	for batch := range holds / 1000 {
 		m := &wire.TransferRequest{}
 		for payer := range shard.Account(1000) {
@@ -145,6 +158,8 @@ func TestRateOfExpiry(t *testing.T) {
 		}
 		b.ask(b.leader(1), m)
 	}
+
+	// When they are due, 8,192 end at once, and the rest within a quarter of a second.
 	placed := r.state.RowCount()
 	b.clockNs += 3e9
 	for i := 0; r.state.RowCount() == placed && i < 100; i++ {
@@ -152,7 +167,7 @@ func TestRateOfExpiry(t *testing.T) {
 	}
 	first := r.state.RowCount() - placed
 	b.tick(ticksPerSecond / 4)
-	if all := r.state.RowCount() - placed; first != 8192 || all != holds {
-		t.Errorf("%d holds ended at once and %d within a quarter of a second, want 8192 and %d", first, all, holds)
-	}
+	all := r.state.RowCount() - placed
+	require.Equal(t, uint64(8192), first)
+	require.Equal(t, uint64(holds), all)
 }

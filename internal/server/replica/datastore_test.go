@@ -3,8 +3,9 @@ package replica
 import (
 	"bytes"
 	"encoding/binary"
-	"strings"
 	"testing"
+
+	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/wire"
@@ -17,9 +18,9 @@ import (
 func TestOversizedAdminRequestIsRefused(t *testing.T) {
 	b := newBank(t).boot()
 	long := append([]byte(`{"id":"`), bytes.Repeat([]byte("x"), 80<<10)...)
-	if r := b.ask(b.leader(1), &wire.AdminRequest{Kind: wire.AdminExplain, Body: long}); r.Status != wire.StatusBadRequest || !strings.Contains(r.Text, "the limit is 4096") {
-		t.Errorf("got %v %q, want StatusBadRequest that names the limit of 4096", r.Status, r.Text)
-	}
+	r := b.ask(b.leader(1), &wire.AdminRequest{Kind: wire.AdminExplain, Body: long})
+	require.Equal(t, wire.StatusBadRequest, r.Status)
+	require.Contains(t, r.Text, "the limit is 4096")
 }
 
 // TestDatastoreIsPaged reads a history that is longer than one request may scan. The pages must
@@ -30,15 +31,17 @@ func TestDatastoreIsPaged(t *testing.T) {
 	for sent := 0; sent < n; {
 		m := &wire.TransferRequest{}
 		for ; len(m.Records) < wire.MaxBatch && sent < n; sent++ {
-			r := record(0, 1, 2, 1_000_000) // refused, but it still writes a row
+			r := transfer{id: 0, from: 1, to: 2, amount: 1_000_000}.record() // refused, but it still writes a row
 			if sent == 10 {
-				r = record(0, 7, 8, 1_000_000)
+				r = transfer{id: 0, from: 7, to: 8, amount: 1_000_000}.record()
 			}
 			binary.BigEndian.PutUint64(r[:], uint64(sent+1))
 			m.Records = append(m.Records, r)
 		}
 		b.ask(b.leader(1), m)
 	}
+
+	// count reads all pages, and checks that their rows descend.
 	count := func(q serverapi.DatastoreQuery) (rows, pages int, first serverapi.ServerDatastore) {
 		last := ^uint64(0)
 		for {
@@ -47,13 +50,9 @@ func TestDatastoreIsPaged(t *testing.T) {
 			if pages++; pages == 1 {
 				first = d
 			}
-			if len(d.Entries) > view.MaxRows {
-				t.Fatalf("%d rows in one answer", len(d.Entries))
-			}
+			require.LessOrEqual(t, len(d.Entries), view.MaxRows)
 			for i := len(d.Entries) - 1; i >= 0; i-- {
-				if d.Entries[i].Row >= last {
-					t.Fatalf("row %d after row %d", d.Entries[i].Row, last)
-				}
+				require.Less(t, d.Entries[i].Row, last)
 				last = d.Entries[i].Row
 			}
 			rows += len(d.Entries)
@@ -63,23 +62,33 @@ func TestDatastoreIsPaged(t *testing.T) {
 			q.Before = d.Next
 		}
 	}
+
+	// Without a filter, a page ends after MaxRows rows.
 	rows, pages, first := count(serverapi.DatastoreQuery{})
-	if rows != n+1 || pages != (n+1)/view.MaxRows+1 || first.Total != n+1 || first.Truncated != n+1-view.MaxRows { // the extra row is GENESIS
-		t.Errorf("%d rows in %d pages, %d in all, %d left out of the first", rows, pages, first.Total, first.Truncated)
-	}
+	require.Equal(t, n+1, rows) // the extra row is GENESIS
+	require.Equal(t, (n+1)/view.MaxRows+1, pages)
+	require.Equal(t, uint64(n+1), first.Total)
+	require.Equal(t, uint64(n+1-view.MaxRows), first.Truncated)
+
+	// With a filter that matches one old row, a page ends after MaxScanned rows.
 	rows, pages, first = count(serverapi.DatastoreQuery{Account: "7"})
-	if rows != 1 || pages != 3 || len(first.Entries) != 0 || first.Next != n+1-view.MaxScanned {
-		t.Errorf("account 7: %d rows in %d pages, the first went down to %d", rows, pages, first.Next)
-	}
+	require.Equal(t, 1, rows)
+	require.Equal(t, 3, pages)
+	require.Empty(t, first.Entries)
+	require.Equal(t, uint64(n+1-view.MaxScanned), first.Next)
+
+	// A query by id needs only one page.
 	var d serverapi.ServerDatastore
 	id := ledger.TransferID{7: 3}
 	b.admin(b.leader(1), wire.AdminDatastore, serverapi.DatastoreQuery{ID: id.String()}, &d)
-	if d.Total != 1 || len(d.Entries) != 1 || d.Next != 0 {
-		t.Errorf("rows of one transfer: %+v", d)
-	}
+	require.Equal(t, uint64(1), d.Total)
+	require.Len(t, d.Entries, 1)
+	require.Zero(t, d.Next)
+
+	// A query from the next log index leaves out the first batch.
 	index := d.Entries[0].Index
 	b.admin(b.leader(1), wire.AdminDatastore, serverapi.DatastoreQuery{Limit: 1, From: index + 1}, &d)
-	if d.FirstIndex != index+1 || d.Total != n-wire.MaxBatch || d.Truncated != d.Total-1 {
-		t.Errorf("from index %d: first %d, total %d", index+1, d.FirstIndex, d.Total)
-	}
+	require.Equal(t, index+1, d.FirstIndex)
+	require.Equal(t, uint64(n-wire.MaxBatch), d.Total)
+	require.Equal(t, d.Total-1, d.Truncated)
 }

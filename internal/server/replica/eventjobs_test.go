@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
@@ -34,9 +36,7 @@ func (b *bank) builtPage() (finish func() *wire.Reply) {
 	n := b.call(b.leader(1), eventPage("0"))
 	b.tick(1)
 	job := r.NextJob()
-	if job == nil {
-		b.t.Fatal("no job builds the page")
-	}
+	require.NotNil(b.t, job, "no job builds the page")
 	job.Run()
 	return func() *wire.Reply {
 		r.JobDone(job)
@@ -49,6 +49,8 @@ func TestPageWaitsForNoScan(t *testing.T) {
 	b := newBank(t).boot()
 	b.addRows(100)
 	r := b.replicas[b.leader(1)]
+
+	// Other jobs start, and never end.
 	r.Background(func(*ledger.Archive) {}, func() {})
 	for i := range shard.Account(maxQueuedScans / 2) { // all of the caller's quota
 		b.call(b.leader(1), &wire.QueryRequest{Kind: query.PastAccounts.Number, Accounts: []shard.Account{1 + i}, Text: "0"})
@@ -56,18 +58,18 @@ func TestPageWaitsForNoScan(t *testing.T) {
 	}
 	for r.NextJob() != nil {
 	}
-	if reply := b.builtPage()(); reply.Status != wire.StatusOK || r.jobs.pages.Free() != maxQueuedPages {
-		t.Errorf("status %d %s, with %d of the quota free", reply.Status, reply.Text, r.jobs.pages.Free())
-	}
+
+	// A page of events is still built, and returns its quota.
+	reply := b.builtPage()()
+	require.Equal(t, wire.StatusOK, reply.Status, reply.Text)
+	require.Equal(t, maxQueuedPages, r.jobs.pages.Free())
 }
 
 func TestPollNeedsNoJob(t *testing.T) {
 	b := newBank(t).boot()
 	b.addRows(100)
 	b.holdPages = true
-	if got := b.pageSizes(b.replicas[b.leader(1)].state.RowCount()-5, serverapi.BulkEvents); !slices.Equal(got, []int{5}) {
-		t.Errorf("pages of %v events", got)
-	}
+	require.Equal(t, []int{5}, b.pageSizes(b.replicas[b.leader(1)].state.RowCount()-5, serverapi.BulkEvents))
 }
 
 func TestPageWaitsForItsConnection(t *testing.T) {
@@ -79,9 +81,8 @@ func TestPageWaitsForItsConnection(t *testing.T) {
 	b.tick(1)
 	for _, unsent := range []int{maxUnsentBytes + 1, 0} {
 		r.options.Unsent = func(uint64) int { return unsent }
-		if started := r.NextJob() != nil; started != (unsent == 0) {
-			t.Errorf("with %d bytes unsent, started is %t", unsent, started)
-		}
+		started := r.NextJob() != nil
+		require.Equal(t, unsent == 0, started, "with %d bytes unsent", unsent)
 	}
 }
 
@@ -97,15 +98,15 @@ func TestPageLacksTextErasedMeanwhile(t *testing.T) {
 	b := newBank(t).boot()
 	b.addRows(100)
 	for n := range byte(3) {
-		op := ledger.Operation{record(1+n, 3, 4, 1)}.WithText(strings.Repeat(fmt.Sprint("note-", 1+n), 20))
+		op := ledger.Operation{transfer{id: 1 + n, from: 3, to: 4, amount: 1}.record()}.WithText(strings.Repeat(fmt.Sprint("note-", 1+n), 20))
 		b.ask(b.leader(1), &wire.TransferRequest{Records: op})
 	}
+
+	// One text is erased after the page is built, but before it is sent.
 	finish := b.builtPage()
 	b.ask(b.leader(1), &wire.ChangeRequest{Changes: []ledger.Change{ledger.EraseText(id(2))}})
 	body := finish().Body
 	for text, want := range map[string]bool{"note-1": true, "note-2": false, id(2).String(): true, "note-3": true} {
-		if bytes.Contains(body, []byte(text)) != want {
-			t.Errorf("the page has %q: %t", text, !want)
-		}
+		require.Equal(t, want, bytes.Contains(body, []byte(text)), "whether the page has %q", text)
 	}
 }

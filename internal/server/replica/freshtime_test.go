@@ -3,6 +3,8 @@ package replica
 import (
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
@@ -17,7 +19,7 @@ func newHeldBank(t *testing.T) *bank {
 }
 
 func spendEverything(n byte) *wire.TransferRequest {
-	return &wire.TransferRequest{Records: []ledger.Record{record(n, 1, 2, 10)}}
+	return transferOf(transfer{id: n, from: 1, to: 2, amount: 10}.record())
 }
 
 // delayTo returns the messages that are sent to a server during a step, instead of delivering them.
@@ -50,7 +52,7 @@ func TestClocksFromBeforeAStallDoNotCount(t *testing.T) {
 	// The followers reply to a first round at second 1, and the leader reads that only at second 5.
 	leader := b.leader(1)
 	b.clockNs = 1e9
-	first := b.call(leader, &wire.TransferRequest{Records: []ledger.Record{record(3, 3, 4, 1)}})
+	first := b.call(leader, transferOf(transfer{id: 3, from: 3, to: 4, amount: 1}.record()))
 	late := b.delayTo(leader, b.settle)
 	b.clockNs = 5e9
 	second := b.call(leader, spendEverything(4))
@@ -65,16 +67,13 @@ func TestLeadersOwnClockEndsNoHold(t *testing.T) {
 	leader := b.replicas[b.leader(1)]
 	b.aheadNs = map[shard.ServerID]int64{b.leader(1): 3600e9}
 	wantResult(t, b.ask(b.leader(1), spendEverything(2)), "aborted(insufficient_funds)")
-	if _, open := leader.state.Hold(id(1)); !open {
-		t.Error("the hold has ended")
-	}
+	_, open := leader.state.Hold(id(1))
+	require.True(t, open, "the hold has ended")
 }
 
 func TestProposalWaitsForClocksOnlyIfAHoldIsDue(t *testing.T) {
 	b := newHeldBank(t)
 	leader := b.replicas[b.leader(1)]
 	b.call(b.leader(1), spendEverything(2))
-	if out := leader.Turn(2e9); len(out.Entries) != 1 {
-		t.Errorf("the leader has proposed %d entries, want 1", len(out.Entries))
-	}
+	require.Len(t, leader.Turn(2e9).Entries, 1)
 }

@@ -3,8 +3,9 @@ package replica
 import (
 	"encoding/json"
 	"slices"
-	"strings"
 	"testing"
+
+	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
@@ -27,9 +28,9 @@ func (b *bank) step(on shard.ID, step string, p *serverapi.Plan) (reply serverap
 // wantRefusal requests a step of a split, which must be refused.
 func (b *bank) wantRefusal(on shard.ID, step string, p *serverapi.Plan, status wire.Status, words string) {
 	b.t.Helper()
-	if r := b.ask(b.leader(on), growRequest(step, p)); r.Status != status || !strings.Contains(r.Text, words) {
-		b.t.Errorf("%s on %s: status %d %q, want %d %q", step, on, r.Status, r.Text, status, words)
-	}
+	r := b.ask(b.leader(on), growRequest(step, p))
+	require.Equal(b.t, status, r.Status, "%s on %s", step, on)
+	require.Contains(b.t, r.Text, words, "%s on %s", step, on)
 }
 
 // nextPlan proposes a split of a shard onto three servers.
@@ -44,9 +45,8 @@ func (b *bank) beginSplit(parent shard.ID) *serverapi.Plan {
 	b.step(parent, serverapi.GrowAccept, open)
 	p, _ := planOf(open)
 	var err error
-	if b.topology, err = b.topology.Grow(p.Split); err != nil {
-		b.t.Fatal(err)
-	}
+	b.topology, err = b.topology.Grow(p.Split)
+	require.NoError(b.t, err)
 	for _, s := range p.Split.Servers {
 		b.logs[s.ID] = newMemoryLog(b.members(parent))
 		b.start(s.ID)
@@ -58,9 +58,7 @@ func (b *bank) beginSplit(parent shard.ID) *serverapi.Plan {
 func (b *bank) until(what string, ticks int, ok func() bool) {
 	b.t.Helper()
 	for ; !ok(); ticks-- {
-		if ticks == 0 {
-			b.t.Fatalf("still waiting until %s", what)
-		}
+		require.NotZero(b.t, ticks, "still waiting until %s", what)
 		b.tick(1)
 	}
 }
@@ -91,32 +89,33 @@ func TestPlanGoesThroughItsPhases(t *testing.T) {
 	b := newBank(t).boot()
 	asked := b.nextPlan(2)
 	open := b.step(1, serverapi.GrowOpen, asked).Open
+
+	// Opening the plan again returns the same certificate, and writes no entry.
 	applied, _ := b.replicas[b.leader(1)].state.Applied()
-	if again := b.step(1, serverapi.GrowOpen, asked).Open; again.Number != 1 || !slices.Equal(again.Certificate, open.Certificate) {
-		t.Errorf("opened again as %+v, first as %+v", again, open)
-	}
-	if now, _ := b.replicas[b.leader(1)].state.Applied(); now != applied {
-		t.Errorf("a repeated step wrote %d entries", now-applied)
-	}
-	if r := b.step(2, serverapi.GrowAccept, open); r.Phase != serverapi.GrowLearning {
-		t.Errorf("after accept: %+v", r)
-	}
+	again := b.step(1, serverapi.GrowOpen, asked).Open
+	require.Equal(t, uint32(1), again.Number)
+	require.Equal(t, open.Certificate, again.Certificate)
+	now, _ := b.replicas[b.leader(1)].state.Applied()
+	require.Equal(t, applied, now)
+
+	// Once the parent has accepted it, the plan goes through each phase in order.
+	require.Equal(t, serverapi.GrowLearning, b.step(2, serverapi.GrowAccept, open).Phase, "after accept")
 	b.beginSplit(2)
 	phases := []string{serverapi.GrowLearning}
 	b.until("the split is done", 200, func() bool {
 		phases = slices.Compact(append(phases, b.step(2, serverapi.GrowStatus, open).Phase))
 		return slices.Contains(phases, serverapi.GrowDone)
 	})
-	if !slices.Equal(phases, []string{serverapi.GrowLearning, serverapi.GrowHandover, serverapi.GrowDone}) {
-		t.Errorf("phases %v, want learning, handover and done", phases)
-	}
-	if r := b.step(1, serverapi.GrowOpen, asked); r.Open != nil || r.Version != 2 {
-		t.Errorf("a finished split was opened again: %+v", r)
-	}
-	if r := b.step(2, serverapi.GrowAccept, open); r.Phase != serverapi.GrowDone {
-		t.Errorf("a finished split was accepted again: %+v", r)
-	}
+	require.Equal(t, []string{serverapi.GrowLearning, serverapi.GrowHandover, serverapi.GrowDone}, phases)
+
+	// A finished plan cannot be opened, accepted or cancelled again.
+	r := b.step(1, serverapi.GrowOpen, asked)
+	require.Nil(t, r.Open)
+	require.Equal(t, uint32(2), r.Version)
+	require.Equal(t, serverapi.GrowDone, b.step(2, serverapi.GrowAccept, open).Phase, "a finished split was accepted again")
 	b.wantRefusal(2, serverapi.GrowCancel, open, wire.StatusBadRequest, "already happened")
+
+	// Another plan for the same version is outdated.
 	asked.Parent = 3
 	b.wantRefusal(1, serverapi.GrowOpen, asked, wire.StatusBadRequest, "the bank has grown")
 }
@@ -127,9 +126,8 @@ func TestOnePlanAtATime(t *testing.T) {
 	first := b.call(b.leader(1), growRequest(serverapi.GrowOpen, b.nextPlan(2)))
 	second := b.call(b.leader(1), growRequest(serverapi.GrowOpen, b.nextPlan(3))) // it passes the leader's check too
 	b.tick(2)
-	if b.onlyReply(first).Status != wire.StatusOK || b.onlyReply(second).Status != wire.StatusBusy {
-		t.Errorf("two plans at once: %+v and %+v", b.onlyReply(first), b.onlyReply(second))
-	}
+	require.Equal(t, wire.StatusOK, b.onlyReply(first).Status)
+	require.Equal(t, wire.StatusBusy, b.onlyReply(second).Status)
 	b.wantRefusal(1, serverapi.GrowOpen, b.nextPlan(3), wire.StatusBadRequest, "C4 from C2 (servers 10, 11, 12) is under way")
 }
 
@@ -137,6 +135,8 @@ func TestOnePlanAtATime(t *testing.T) {
 func TestPlansNeedCertificates(t *testing.T) {
 	b := newBank(t).boot()
 	open := b.step(1, serverapi.GrowOpen, b.nextPlan(2)).Open
+
+	// The parent refuses a plan that differs from the certified one.
 	for _, change := range []func(*serverapi.Plan){
 		func(p *serverapi.Plan) { p.Certificate = nil },
 		func(p *serverapi.Plan) { p.Number++ },
@@ -150,6 +150,8 @@ func TestPlansNeedCertificates(t *testing.T) {
 		b.wantRefusal(shard.ID(p.Parent), serverapi.GrowAccept, &p, wire.StatusBadRequest, "no valid certificate")
 		b.wantRefusal(shard.ID(p.Parent), serverapi.GrowCancel, &p, wire.StatusBadRequest, "no valid certificate")
 	}
+
+	// The certificate does not close the plan, and is of no use on another shard.
 	b.wantRefusal(1, serverapi.GrowClose, open, wire.StatusBadRequest, "no valid certificate")
 	b.wantRefusal(3, serverapi.GrowAccept, open, wire.StatusBadRequest, "this step is for C2")
 	b.wantRefusal(3, serverapi.GrowCancel, open, wire.StatusBadRequest, "this step is for C2")
@@ -157,24 +159,27 @@ func TestPlansNeedCertificates(t *testing.T) {
 	// A shard that has cancelled a higher number certifies nothing about another shard's plan.
 	b.step(1, serverapi.GrowClose, b.step(2, serverapi.GrowCancel, open).Plan)
 	b.step(3, serverapi.GrowCancel, b.step(1, serverapi.GrowOpen, b.nextPlan(3)).Open)
-	if r := b.step(3, serverapi.GrowStatus, open); r.Plan != nil {
-		t.Errorf("C3 speaks for the plan of C2: %+v", r.Plan)
-	}
+	require.Nil(t, b.step(3, serverapi.GrowStatus, open).Plan, "C3 speaks for the plan of C2")
 }
 
 // TestCancelledPlanStaysCancelled replays the certificates of a plan that its parent never accepted.
 func TestCancelledPlanStaysCancelled(t *testing.T) {
 	b := newBank(t).boot()
+
+	// Plan 1 is cancelled and closed.
 	old := b.step(1, serverapi.GrowOpen, b.nextPlan(2)).Open
 	cancelled := b.step(2, serverapi.GrowCancel, old)
-	if r := b.step(1, serverapi.GrowClose, cancelled.Plan); cancelled.Phase != serverapi.GrowCancelled || r.Open != nil {
-		t.Fatalf("cancel: %+v, close: %+v", cancelled, r)
-	}
+	r := b.step(1, serverapi.GrowClose, cancelled.Plan)
+	require.Equal(t, serverapi.GrowCancelled, cancelled.Phase)
+	require.Nil(t, r.Open)
+
+	// While plan 2 is open, the old certificates neither revive plan 1 nor close plan 2.
 	open := b.beginSplit(3)
 	b.wantRefusal(2, serverapi.GrowAccept, old, wire.StatusBadRequest, "plan 1 was cancelled")
-	if r := b.step(1, serverapi.GrowClose, cancelled.Plan); open.Number != 2 || r.Open == nil || r.Open.Number != 2 {
-		t.Errorf("the certificate of plan 1 closed plan %d: %+v", open.Number, r)
-	}
+	r = b.step(1, serverapi.GrowClose, cancelled.Plan)
+	require.Equal(t, uint32(2), open.Number)
+	require.NotNil(t, r.Open)
+	require.Equal(t, uint32(2), r.Open.Number)
 	b.endSplit(3)
 	b.wantConsistent()
 }
@@ -198,10 +203,9 @@ func TestImpossiblePlansAreRefused(t *testing.T) {
 	}
 	b.wantRefusal(2, serverapi.GrowOpen, b.nextPlan(2), wire.StatusBadRequest, "this step is for C1")
 	b.wantRefusal(1, "shrink", b.nextPlan(2), wire.StatusBadRequest, "unknown step")
-	if r := b.step(1, serverapi.GrowStatus, &serverapi.Plan{}); r.Open != nil {
-		t.Errorf("a refused plan is open: %+v", r.Open)
-	}
+	require.Nil(t, b.step(1, serverapi.GrowStatus, &serverapi.Plan{}).Open, "a refused plan is open")
 
+	// A parent accepts no plan while one of its servers is being replaced.
 	replaced := 4 + (b.leader(2)-3)%3 // a follower
 	b.kill(replaced)
 	b.until("the old server is removed", 100, func() bool {
@@ -218,9 +222,7 @@ func TestPlansAndTablesNeedTheLevel(t *testing.T) {
 	b.waitLeaders(1)
 	b.wantRefusal(1, serverapi.GrowOpen, b.nextPlan(1), wire.StatusBadRequest, "raftbank upgrade finish")
 	table := b.keys.SignTable([]shard.Split{b.topology.NextSplit(2, "a")})
-	if r := b.ask(b.leader(1), &wire.TableRequest{Table: table}); r.Status != wire.StatusNotReady {
-		t.Errorf("a table below the level: %+v", r)
-	}
+	require.Equal(t, wire.StatusNotReady, b.ask(b.leader(1), &wire.TableRequest{Table: table}).Status, "a table below the level")
 }
 
 // TestParentNeedsThePreviousTable: C3 has not heard of the first split when it is to be split itself.
@@ -231,25 +233,28 @@ func TestParentNeedsThePreviousTable(t *testing.T) {
 	open := b.step(1, serverapi.GrowOpen, b.nextPlan(3)).Open
 	b.wantRefusal(3, serverapi.GrowAccept, open, wire.StatusWrongShard, "C3 has version 1")
 	b.ask(b.leader(3), &wire.TableRequest{Table: b.ask(b.leader(1), &wire.TableRequest{}).Table})
-	if r := b.step(3, serverapi.GrowAccept, open); r.Phase != serverapi.GrowLearning {
-		t.Errorf("with the table: %+v", r)
-	}
+	require.Equal(t, serverapi.GrowLearning, b.step(3, serverapi.GrowAccept, open).Phase, "with the table")
 }
 
 // TestSplitWaitsForGreetings: a silent cluster may know of entries that the parent has lost.
 func TestSplitWaitsForGreetings(t *testing.T) {
 	b := newBank(t).boot()
+
+	// C1 elects a new leader while C3 is cut off.
 	b.cutOff(3, true)
 	deposed := b.leader(1)
 	b.kill(deposed)
 	b.waitLeaders(1)
 	b.start(deposed)
+
+	// The split waits, and says why.
 	b.beginSplit(1)
 	b.tick(100)
 	split := b.replicas[b.leader(1)].placementMetrics().Split
-	if b.versionOf(1) != 1 || split.Learners[0].Note != "caught up, but the new leader of C1 is waiting for an answer from C3" {
-		t.Fatalf("version %d, status %+v", b.versionOf(1), split)
-	}
+	require.Equal(t, shard.Version(1), b.versionOf(1))
+	require.Equal(t, "caught up, but the new leader of C1 is waiting for an answer from C3", split.Learners[0].Note)
+
+	// It completes once C3 answers.
 	b.cutOff(3, false)
 	b.endSplit(1)
 }

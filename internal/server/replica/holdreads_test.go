@@ -1,8 +1,9 @@
 package replica
 
 import (
-	"bytes"
 	"testing"
+
+	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
@@ -11,7 +12,7 @@ import (
 )
 
 func forcedCaptureOfHold(n byte, releaseRest bool) ledger.Operation {
-	op := ledger.Operation{record(n, 3, 1003, 2)}
+	op := ledger.Operation{transfer{id: n, from: 3, to: 1003, amount: 2}.record()}
 	op.SetTerms(ledger.Terms{Force: true})
 	return op.WithHoldLink(ledger.HoldLink{Hold: id(1), ReleaseRest: releaseRest})
 }
@@ -22,18 +23,20 @@ func TestStrongReadsLowerTheHoldOfAnAcknowledgedCapture(t *testing.T) {
 	wantHeld := func(want uint64) {
 		t.Helper()
 		got := b.ask(b.leader(1), &wire.BalanceRequest{Strong: true, Accounts: []shard.Account{3}}).Balances[0]
-		if got.Held != ledger.Units(want) {
-			t.Errorf("%s is held, want %d", got.Held, want)
-		}
+		require.Equal(t, ledger.Units(want), got.Held)
 	}
+
+	// Each capture takes 2 of the 9 that are held. An aborted one does not count.
 	b.acknowledge(forcedCaptureOfHold(2, false))
 	b.prepareAborted(forcedCaptureOfHold(3, true))
 	wantHeld(7)
+
+	// A query for the hold includes the next capture.
 	b.acknowledge(forcedCaptureOfHold(4, false))
 	hold := b.ask(b.leader(1), &wire.QueryRequest{Kind: query.Holds.Number, Strong: true, ID: id(1)}).Body
-	if !bytes.Contains(hold, []byte(`"captured":"4"`)) {
-		t.Errorf("the hold is %s", hold)
-	}
+	require.Contains(t, string(hold), `"captured":"4"`)
+
+	// The last capture releases the rest.
 	b.acknowledge(forcedCaptureOfHold(5, true))
 	wantHeld(0)
 }

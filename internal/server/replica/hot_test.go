@@ -4,17 +4,25 @@ import (
 	"encoding/binary"
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
 )
 
-// manyTransfers returns n transfers with consecutive ids, starting at first.
-func manyTransfers(first, n int, from, to shard.Account, amount uint64) (recs []ledger.Record) {
-	for i := range n {
+// transfers describes count equal transfers with consecutive ids.
+type transfers struct {
+	firstID, count int
+	from, to       shard.Account
+	amount         uint64
+}
+
+func (x transfers) records() (recs []ledger.Record) {
+	for i := range x.count {
 		var id ledger.TransferID
-		binary.BigEndian.PutUint32(id[12:], uint32(first+i))
-		recs = append(recs, ledger.Transfer{ID: id, Debit: from, Credit: to, Amount: ledger.Units(amount)}.Record())
+		binary.BigEndian.PutUint32(id[12:], uint32(x.firstID+i))
+		recs = append(recs, ledger.Transfer{ID: id, Debit: x.from, Credit: x.to, Amount: ledger.Units(x.amount)}.Record())
 	}
 	return recs
 }
@@ -24,7 +32,7 @@ func manyTransfers(first, n int, from, to shard.Account, amount uint64) (recs []
 func hotBank(t *testing.T, n int) (*bank, *Replica) {
 	b := newBank(t).boot()
 	for first := 1000; first < 1000+n; first += 2000 {
-		m := &wire.PrepareRequest{Records: manyTransfers(first, 2000, 1003, 3, 1)}
+		m := &wire.PrepareRequest{Records: transfers{firstID: first, count: 2000, from: 1003, to: 3, amount: 1}.records()}
 		for i := range m.Records {
 			m.Digests = append(m.Digests, ledger.DigestOf(m.Records[i]))
 		}
@@ -40,15 +48,14 @@ func hotBank(t *testing.T, n int) (*bank, *Replica) {
 // not track every pair of a deferred transfer and a credit.
 func TestDeferralsOnAHotAccountAreNotQuadratic(t *testing.T) {
 	b, lead := hotBank(t, 4000)
-	b.call(b.leader(1), &wire.TransferRequest{Records: manyTransfers(1<<30, 4000, 3, 4, 100)})
+	unfunded := transfers{firstID: 1 << 30, count: 4000, from: 3, to: 4, amount: 100}
+	b.call(b.leader(1), transferOf(unfunded.records()...))
 	b.settle()
 	pairs := 0
 	for s := range lead.settling.waits {
 		pairs += len(s.Transfers)
 	}
-	if pairs > 2_000_000 {
-		t.Errorf("4000 transfers without funds wait for %d transfers", pairs)
-	}
+	require.LessOrEqual(t, pairs, 2_000_000)
 }
 
 // A replica that resumes from a fetched checkpoint during an audit still answers the requests whose

@@ -3,6 +3,8 @@ package replica
 import (
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
 	"raftbank/internal/serverapi/query"
@@ -13,6 +15,8 @@ func TestScansAreSharedAmongCallers(t *testing.T) {
 	b := newBank(t).boot()
 	a := newAsker(b, b.leader(1))
 	scan := &wire.QueryRequest{Kind: query.PastAccounts.Number, Accounts: []shard.Account{1}, Text: "0"}
+
+	// Connection 1 asks for 80 scans. Connections 2 and 3 ask for one each.
 	for i := range 4 {
 		scan.Accounts[0] = shard.Account(1 + i)
 		a.ask(1, 20, scan)
@@ -21,10 +25,17 @@ func TestScansAreSharedAmongCallers(t *testing.T) {
 	a.ask(2, 1, scan)
 	a.ask(3, 1, scan)
 	a.turn()
+
+	// Two scans start, only one of them for connection 1. Its requests beyond half of the queue are
+	// refused.
 	first, second := a.r.NextJob(), a.r.NextJob()
-	if first.calls[0].conn != 1 || second.calls[0].conn == 1 || a.r.NextJob() != nil || a.refused[1] != 80-maxQueuedScans/2 || len(a.ok) != 0 {
-		t.Fatalf("running for %d and %d, refused %v, answered %v", first.calls[0].conn, second.calls[0].conn, a.refused, a.ok)
-	}
+	require.Equal(t, uint64(1), first.calls[0].conn)
+	require.NotEqual(t, uint64(1), second.calls[0].conn)
+	require.Nil(t, a.r.NextJob())
+	require.Equal(t, 80-maxQueuedScans/2, a.refused[1])
+	require.Empty(t, a.ok)
+
+	// Connection 1 closes. The other two are answered, and the whole quota is free again.
 	a.r.CloseConn(1)
 	for _, j := range []*Job{first, second} {
 		j.Run()
@@ -34,9 +45,11 @@ func TestScansAreSharedAmongCallers(t *testing.T) {
 	third.Run()
 	a.r.JobDone(third)
 	a.turn()
-	if a.ok[1] != 0 || a.ok[2] != 1 || a.ok[3] != 1 || a.r.NextJob() != nil || a.r.jobs.scans.Free() != maxQueuedScans {
-		t.Errorf("answered %v, with %d of the quota free", a.ok, a.r.jobs.scans.Free())
-	}
+	require.Zero(t, a.ok[1])
+	require.Equal(t, 1, a.ok[2])
+	require.Equal(t, 1, a.ok[3])
+	require.Nil(t, a.r.NextJob())
+	require.Equal(t, maxQueuedScans, a.r.jobs.scans.Free())
 }
 
 // A scan that a split overtakes would report that an account which has moved did not exist.

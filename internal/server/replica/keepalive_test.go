@@ -3,7 +3,8 @@ package replica
 import (
 	"testing"
 
-	"raftbank/internal/core/ledger"
+	"github.com/stretchr/testify/require"
+
 	"raftbank/internal/core/wire"
 )
 
@@ -11,24 +12,29 @@ import (
 func TestKeepalivesAreSentOnlyWhileTheLogAdvances(t *testing.T) {
 	b := newBank(t).boot()
 	s := b.leader(1)
+
+	// No client waits, so no keepalive is sent. Keepalives are replies to request 0.
 	b.tick(4)
-	if n := len(b.replies[0]); n != 0 {
-		t.Fatalf("%d keepalives, although no client is waiting", n)
-	}
+	require.Empty(t, b.replies[0])
+
+	// A client waits, but the log cannot advance without the followers.
 	for _, other := range b.topology.Cluster(1).Servers {
 		b.cut[other.ID] = other.ID != s
 	}
-	n := b.call(s, &wire.TransferRequest{Records: []ledger.Record{record(1, 1, 2, 1)}})
+	n := b.call(s, transferOf(transfer{id: 1, from: 1, to: 2, amount: 1}.record()))
 	b.settle()
 	b.tick(4)
-	if n := len(b.replies[0]); n != 0 {
-		t.Fatalf("%d keepalives from a leader whose log is not advancing", n)
-	}
+	require.Empty(t, b.replies[0])
+
+	// As soon as the log advances, the leader sends one.
 	b.replicas[s].keepaliveIndex-- // as if an entry had been applied since the last check
 	b.tick(keepaliveTicks)
-	if rs := b.replies[0]; len(rs) != 1 || rs[0].Leader != s || rs[0].Status != wire.StatusOK {
-		t.Fatalf("want one keepalive from leader %s, got %+v", s, rs)
-	}
+	rs := b.replies[0]
+	require.Len(t, rs, 1)
+	require.Equal(t, s, rs[0].Leader)
+	require.Equal(t, wire.StatusOK, rs[0].Status)
+
+	// The transfer commits when the followers are back.
 	clear(b.cut)
 	b.tick(4)
 	wantResult(t, b.onlyReply(n), "committed")
@@ -38,15 +44,11 @@ func TestKeepalivesAreSentOnlyWhileTheLogAdvances(t *testing.T) {
 // healthy.
 func TestKeepalivesAreSentDuringASettlement(t *testing.T) {
 	b := newBank(t).boot()
-	b.prepare(1, record(1, 3, 1003, 10))
-	b.drop = func(l envelope) bool { _, ok := l.m.(*wire.InquireRequest); return ok }
-	n := b.call(b.leader(1), &wire.TransferRequest{Records: []ledger.Record{record(2, 3, 4, 1)}})
+	b.prepare(1, transfer{id: 1, from: 3, to: 1003, amount: 10}.record())
+	b.dropInquiries()
+	n := b.call(b.leader(1), transferOf(transfer{id: 2, from: 3, to: 4, amount: 1}.record()))
 	b.settle()
 	b.tick(3 * keepaliveTicks)
-	if got := len(b.replies[0]); got < 2 {
-		t.Errorf("%d keepalives in %d ticks", got, 3*keepaliveTicks)
-	}
-	if got := b.replies[n]; len(got) != 0 {
-		t.Errorf("answered too early: %+v", got)
-	}
+	require.GreaterOrEqual(t, len(b.replies[0]), 2)
+	require.Empty(t, b.replies[n], "answered too early")
 }

@@ -3,6 +3,8 @@ package replica
 import (
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
 	"raftbank/internal/serverapi"
@@ -14,15 +16,20 @@ func TestStatusIsSentIfNoLeaderCanEndAnAudit(t *testing.T) {
 	b.tick(1)
 	leader := b.leader(1)
 	left := leader%3 + 1
+
+	// While there is a leader, a follower withholds its status.
 	b.wantNoReply("the status beside a leader", b.send(left, &wire.AdminRequest{Kind: wire.AdminStatus}))
 	b.kill(leader)
 	b.kill(left%3 + 1)
 	b.until("the leader is missed", 200, func() bool { return b.replicas[left].Group.Leader() == 0 })
 
+	// Without one, it reports that it is up, but reveals nothing about its state.
 	var s serverapi.ServerStatus
 	b.admin(left, wire.AdminStatus, nil, &s)
-	if !s.Up || s.Server != int(left) || s.Hash != "" || s.Counters != nil || s.Accounts != 0 {
-		t.Errorf("got %+v", s)
-	}
+	require.True(t, s.Up)
+	require.Equal(t, int(left), s.Server)
+	require.Empty(t, s.Hash)
+	require.Nil(t, s.Counters)
+	require.Zero(t, s.Accounts)
 	b.wantNoReply("a stale read", b.send(left, &wire.BalanceRequest{Accounts: []shard.Account{1}}))
 }

@@ -6,6 +6,8 @@ import (
 	"strconv"
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
@@ -23,25 +25,29 @@ func fullLookup() *wire.StatusRequest {
 
 func TestLookupLeavesUnknownIDsOut(t *testing.T) {
 	b := newBank(t).boot()
-	lead, paid := b.leader(1), record(1, 1, 2, 1)
-	b.ask(lead, &wire.TransferRequest{Records: []ledger.Record{paid}})
+	lead, paid := b.leader(1), transfer{id: 1, from: 1, to: 2, amount: 1}.record()
+	b.ask(lead, transferOf(paid))
 	b.ask(lead, &wire.CancelRequest{IDs: []ledger.TransferID{id(2)}})
+
+	// Only the payment and the tombstone have results.
 	ids := []ledger.TransferID{id(9), id(1), id(8), id(2)}
 	reply := b.ask(lead, wire.NewLookup(wire.Header{}, ids))
 	found := maps.Collect(reply.LookedUp(len(ids)))
-	if len(reply.Results) != 2 || found[1] == nil || found[3] == nil {
-		t.Fatalf("want results for the payment and the tombstone: %+v", reply.Results)
-	}
-	if !found[1].Payment().Same(ledger.Operation{paid}) || found[1].State != ledger.Committed || found[3].Payment() != nil {
-		t.Errorf("payment %+v, tombstone %+v", found[1], found[3])
-	}
-	if reply := b.ask(lead, fullLookup()); reply.Status != wire.StatusOK || len(reply.Results) != 0 {
-		t.Errorf("unknown ids only: status %d, %d results", reply.Status, len(reply.Results))
-	}
+	require.Len(t, reply.Results, 2)
+	require.NotNil(t, found[1])
+	require.NotNil(t, found[3])
+	require.True(t, found[1].Payment().Same(ledger.Operation{paid}))
+	require.Equal(t, ledger.Committed, found[1].State)
+	require.Nil(t, found[3].Payment())
+
+	// A lookup of unknown ids succeeds without results.
+	reply = b.ask(lead, fullLookup())
+	require.Equal(t, wire.StatusOK, reply.Status)
+	require.Empty(t, reply.Results)
+
 	// Client.LookUp sends the zero id for a transfer that has none, and counts the results.
-	if reply := b.ask(lead, &wire.StatusRequest{IDs: append([]ledger.TransferID{{}}, ids...)}); len(reply.Results) != 1+len(ids) {
-		t.Errorf("a STATUS that begins with the zero id has %d results, want %d", len(reply.Results), 1+len(ids))
-	}
+	reply = b.ask(lead, &wire.StatusRequest{IDs: append([]ledger.TransferID{{}}, ids...)})
+	require.Len(t, reply.Results, 1+len(ids))
 }
 
 // In one tick, a server answers far more lookups than expensive queries of the same size. It refuses
@@ -56,18 +62,24 @@ func TestLookupsHaveTheirOwnAllowance(t *testing.T) {
 		b.settle()
 		return b, requests
 	}
+
+	// Of the expensive queries, a tick answers at most three, and some are refused.
 	b, plain := askOften(&wire.StatusRequest{IDs: fullLookup().IDs[1:]})
-	if ok, busy := b.answered(plain); ok > 3 || busy == 0 {
-		t.Fatalf("%d expensive queries were answered and %d refused", ok, busy)
-	}
+	ok, busy := b.answered(plain)
+	require.LessOrEqual(t, ok, 3)
+	require.NotZero(t, busy)
+
+	// Of as many lookups, it answers about 37, and none is refused.
 	b, lookups := askOften(fullLookup())
-	if ok, busy := b.answered(lookups); ok < 32 || ok > 42 || busy != 0 {
-		t.Errorf("%d lookups were answered in one tick and %d refused, want 37 and 0", ok, busy)
-	}
+	ok, busy = b.answered(lookups)
+	require.GreaterOrEqual(t, ok, 32)
+	require.LessOrEqual(t, ok, 42)
+	require.Zero(t, busy)
+
+	// The rest follow within six ticks.
 	b.tick(6)
-	if ok, _ := b.answered(lookups); ok != len(lookups) {
-		t.Errorf("%d of %d lookups were answered after 6 ticks", ok, len(lookups))
-	}
+	ok, _ = b.answered(lookups)
+	require.Equal(t, len(lookups), ok)
 }
 
 func TestFloodOfLookupsDoesNotStarveOthers(t *testing.T) {
@@ -93,19 +105,20 @@ func testFlood(t *testing.T, n uint64, lookup func() wire.Message) {
 		flood = append(flood, send(100+i%100, "greedy", lookup()))
 	}
 	b.settle()
-	payment := send(2, "other", &wire.TransferRequest{Records: []ledger.Record{record(1, 1, 2, 1)}})
+
+	// The other token's payment commits at once, and its lookups are answered in the next tick.
+	payment := send(2, "other", transferOf(transfer{id: 1, from: 1, to: 2, amount: 1}.record()))
 	lookups := []uint64{send(2, "other", lookup()), send(2, "other", lookup()), send(2, "other", lookup())}
 	b.settle()
-	if got := b.onlyReply(payment); len(got.Committed) != 1 {
-		t.Errorf("a payment during the flood: %+v", got)
-	}
+	require.Len(t, b.onlyReply(payment).Committed, 1, "a payment during the flood")
 	b.tick(1)
-	if ok, _ := b.answered(lookups); ok != len(lookups) {
-		t.Errorf("%d of another token's %d lookups were answered in the next tick", ok, len(lookups))
-	}
-	if ok, busy := b.answered(flood); busy == 0 || ok+busy == len(flood) {
-		t.Errorf("of the flood, %d lookups were answered and %d refused; some must be refused, and some still wait", ok, busy)
-	}
+	ok, _ := b.answered(lookups)
+	require.Equal(t, len(lookups), ok)
+
+	// Part of the flood is refused, and part still waits.
+	ok, busy := b.answered(flood)
+	require.NotZero(t, busy)
+	require.NotEqual(t, len(flood), ok+busy)
 }
 
 // makeBusy reduces the spare time of the first shard's leader to the minimum for a few seconds.
@@ -143,13 +156,15 @@ func TestNameLookupsGrowWithPayments(t *testing.T) {
 		b := newBank(t).boot()
 		lead := b.leader(1)
 		b.makeBusy()
+
+		// Queue more lookups than a tick can answer, and then send the payments.
 		var lookups []uint64
 		for range 40 {
 			lookups = append(lookups, b.call(lead, fullNameLookup()))
 		}
 		m := &wire.TransferRequest{}
 		for i := range x.payments {
-			r := record(0, 1, 2, 1)
+			r := transfer{id: 0, from: 1, to: 2, amount: 1}.record()
 			r[0], r[1], r[2] = 3, byte(i>>8), byte(i)
 			m.Records = append(m.Records, r)
 		}
@@ -157,11 +172,13 @@ func TestNameLookupsGrowWithPayments(t *testing.T) {
 			b.call(lead, &wire.TransferRequest{Records: part})
 		}
 		b.settle()
+
+		// The more payments there were, the more lookups the next tick answers.
 		before, _ := b.answered(lookups)
 		b.tick(1)
-		if after, busy := b.answered(lookups); after-before != x.want || busy != 0 {
-			t.Errorf("after %d payments, a tick answered %d lookups and refused %d, want %d and 0", x.payments, after-before, busy, x.want)
-		}
+		after, busy := b.answered(lookups)
+		require.Equal(t, x.want, after-before, "after %d payments", x.payments)
+		require.Zero(t, busy, "after %d payments", x.payments)
 	}
 }
 
@@ -171,7 +188,5 @@ func TestNameLookupReturnsOnlyIdentities(t *testing.T) {
 	home, _ := b.replicas[b.leader(1)].smap.Shard(shard.InSeries(shard.SeriesOf("customer-7"), 1))
 	number := b.ask(b.leader(home), &wire.ChangeRequest{Changes: []ledger.Change{opening}}).Results[0].Account
 	want := `{"accounts":[{"account":"` + number.String() + `","name":"customer-7","currency":"EUR"}]}`
-	if got := string(b.ask(b.leader(home), fullNameLookup()).Body); got != want {
-		t.Errorf("got %s, want %s", got, want)
-	}
+	require.Equal(t, want, string(b.ask(b.leader(home), fullNameLookup()).Body))
 }

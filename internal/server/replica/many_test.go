@@ -1,8 +1,9 @@
 package replica
 
 import (
-	"strings"
 	"testing"
+
+	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
@@ -12,7 +13,10 @@ import (
 
 // overThreeShards takes all the money of account 3, and pays it to accounts on C2 and C3.
 func overThreeShards() ledger.Operation {
-	return ledger.Link(record(1, 3, 1003, 6), record(1, 3, 2003, 4))
+	return ledger.Link(
+		transfer{id: 1, from: 3, to: 1003, amount: 6}.record(),
+		transfer{id: 1, from: 3, to: 2003, amount: 4}.record(),
+	)
 }
 
 func (b *bank) cutOff(id shard.ID, cut bool) {
@@ -27,18 +31,19 @@ func TestOneMissingVoteDoesNotProveATransferUndecided(t *testing.T) {
 	b := newBank(t).boot()
 	b.prepare(1, overThreeShards()...)
 	b.ask(b.leader(3), &wire.CancelRequest{IDs: []ledger.TransferID{id(1)}})
+
+	// While only C2 answers, the read and the payment wait.
 	b.dropInquiries(2)
 	read := b.call(b.leader(1), &wire.BalanceRequest{Strong: true, Accounts: []shard.Account{3}})
-	pay := b.call(b.leader(1), &wire.TransferRequest{Records: []ledger.Record{record(2, 3, 4, 10)}})
+	pay := b.call(b.leader(1), transferOf(transfer{id: 2, from: 3, to: 4, amount: 10}.record()))
 	b.tick(10)
-	if len(b.replies[read])+len(b.replies[pay]) != 0 {
-		t.Fatalf("answered without C3: %+v, %+v", b.replies[read], b.replies[pay])
-	}
+	require.Empty(t, b.replies[read])
+	require.Empty(t, b.replies[pay])
+
+	// C3's answer frees the money.
 	b.drop = nil
 	b.tick(6)
-	if reserved := b.onlyReply(read).Balances[0].DebitsPending; !reserved.IsZero() {
-		t.Errorf("the read shows %s as reserved", reserved)
-	}
+	require.Zero(t, b.onlyReply(read).Balances[0].DebitsPending)
 	wantResult(t, b.onlyReply(pay), "committed")
 }
 
@@ -48,12 +53,15 @@ func TestOneMissingVoteDoesNotProveATransferUndecided(t *testing.T) {
 func TestUndecidedTransfersAreNotAwaited(t *testing.T) {
 	for _, first := range []shard.ID{2, 3} {
 		b := newBank(t).boot()
-		op := ledger.Link(record(1, 3, 1003, 10), record(1, 2003, 4, 5))
+		op := ledger.Link(
+			transfer{id: 1, from: 3, to: 1003, amount: 10}.record(),
+			transfer{id: 1, from: 2003, to: 4, amount: 5}.record(),
+		)
 		b.prepare(1, op...)
 		b.prepare(2, op...)
 		b.dropInquiries(first)
-		debited := b.call(b.leader(1), &wire.TransferRequest{Records: []ledger.Record{record(2, 3, 5, 1)}})
-		credited := b.call(b.leader(1), &wire.TransferRequest{Records: []ledger.Record{record(3, 4, 5, 11)}})
+		debited := b.call(b.leader(1), transferOf(transfer{id: 2, from: 3, to: 5, amount: 1}.record()))
+		credited := b.call(b.leader(1), transferOf(transfer{id: 3, from: 4, to: 5, amount: 11}.record()))
 		b.tick(2)
 		b.dropInquiries(5 - first)
 		b.tick(6)
@@ -89,13 +97,14 @@ func TestVotesWaitForEveryGreeting(t *testing.T) {
 	b.cutOff(3, true)
 	b.kill(b.leader(1))
 	b.waitLeaders(1)
-	wantResult(t, b.prepare(1, record(2, 1, 1001, 1)), "prepared")
+	wantResult(t, b.prepare(1, transfer{id: 2, from: 1, to: 1001, amount: 1}.record()), "prepared")
 	op := overThreeShards()
 	poison := &wire.InquireRequest{Poison: true, Items: []wire.Inquiry{{ID: op.ID(), Digest: op.Digest(), Participants: []shard.ID{1, 2, 3}}}}
 	for _, m := range []wire.Message{prepareOf(op...), poison} {
-		if r := b.ask(b.leader(1), m); len(r.Results) != 1 || r.Results[0].Code != ledger.ResultDefer || len(r.Blocks) != 0 {
-			t.Errorf("%T before C3 has answered: %+v", m, r)
-		}
+		r := b.ask(b.leader(1), m)
+		require.Len(t, r.Results, 1, "%T before C3 has answered", m)
+		require.Equal(t, ledger.ResultDefer, r.Results[0].Code, "%T before C3 has answered", m)
+		require.Empty(t, r.Blocks, "%T before C3 has answered", m)
 	}
 	b.cutOff(3, false)
 	b.tick(6 * raftgroup.ElectionTicks)
@@ -112,21 +121,27 @@ func TestManyShardsWaitForTheLevel(t *testing.T) {
 	}
 	b.waitLeaders()
 	b.tick(10)
+
+	// Only C1 is upgraded.
 	b.ask(b.leader(1), &wire.ChangeRequest{Changes: []ledger.Change{ledger.RaiseLevel(ledger.LevelFacts)}})
 	for s, want := range map[shard.ID]uint32{1: ledger.LevelFacts, 2: ledger.LevelFirst} {
-		if got := b.ask(b.leader(s), &wire.StatusRequest{IDs: []ledger.TransferID{id(1)}}).Level(); got != want {
-			t.Errorf("%s reports level %d, want %d", s, got, want)
-		}
+		require.Equal(t, want, b.ask(b.leader(s), &wire.StatusRequest{IDs: []ledger.TransferID{id(1)}}).Level(), "the level of %s", s)
 	}
-	for _, op := range []ledger.Operation{overThreeShards(), ledger.Link(record(2, 5, 6, 1), record(2, 1005, 1006, 1))} {
-		if r := b.prepare(2, op...); r.Status != wire.StatusBadRequest || !strings.Contains(r.Text, "raftbank upgrade finish") {
-			t.Errorf("C2 answers %s", resultText(r))
-		}
-		if _, known := b.replicas[b.leader(2)].state.Lookup(op.ID()); known {
-			t.Error("the refusal has used up the id")
-		}
+
+	// C2 refuses each transfer, but C1 prepares it.
+	for _, op := range []ledger.Operation{overThreeShards(), ledger.Link(
+		transfer{id: 2, from: 5, to: 6, amount: 1}.record(),
+		transfer{id: 2, from: 1005, to: 1006, amount: 1}.record(),
+	)} {
+		r := b.prepare(2, op...)
+		require.Equal(t, wire.StatusBadRequest, r.Status, "transfer %s", op.ID())
+		require.Contains(t, r.Text, "raftbank upgrade finish", "transfer %s", op.ID())
+		_, known := b.replicas[b.leader(2)].state.Lookup(op.ID())
+		require.False(t, known, "the refusal has used up the id")
 		wantResult(t, b.prepare(1, op...), "prepared")
 	}
+
+	// Recovery frees the money on C1.
 	b.tick(int(b.timing.PoisonTicks + 2*b.timing.InquireTicks))
 	b.wantBalances(map[shard.Account]string{3: "10", 5: "10"})
 }
@@ -136,11 +151,11 @@ func TestManyShardsWaitForTheLevel(t *testing.T) {
 func TestStatusShowsOldClientsNoVote(t *testing.T) {
 	b := newBank(t).boot()
 	b.prepare(1, overThreeShards()...)
-	b.prepare(1, record(2, 5, 1005, 1))
+	b.prepare(1, transfer{id: 2, from: 5, to: 1005, amount: 1}.record())
 	results := b.ask(b.leader(1), &wire.StatusRequest{IDs: []ledger.TransferID{id(1), id(2), id(3)}}).Results
+
+	// Each pair is the state that an old client sees, and the one that a new client sees.
 	for i, want := range [][2]ledger.TransferState{{ledger.None, ledger.Prepared}, {ledger.Prepared, ledger.Prepared}, {ledger.None, ledger.None}} {
-		if got := [2]ledger.TransferState{results[i].State, results[i].StoredState()}; got != want {
-			t.Errorf("transfer %d: old and new clients see %v, want %v", i+1, got, want)
-		}
+		require.Equal(t, want, [2]ledger.TransferState{results[i].State, results[i].StoredState()}, "transfer %d", i+1)
 	}
 }

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
@@ -55,25 +57,25 @@ func TestNewAccountsAreRefusedAtTheMemoryLimit(t *testing.T) {
 	// Both requests arrive before anything is applied.
 	first, second := b.call(s, &wire.ChangeRequest{Changes: all[:2]}), b.call(s, &wire.ChangeRequest{Changes: all[2:]})
 	b.settle()
-	if got := codes(t, b.onlyReply(first)) + codes(t, b.onlyReply(second)); got != "yyynn" {
-		t.Errorf("five openings with room for three: %s", got)
-	}
-	if got, want := leader.state.Footprint().Total(), leader.options.Limits.StateBytes; got != want {
-		t.Errorf("the state takes %d bytes, and the leader expected %d", got, want)
-	}
+	got := codes(t, b.onlyReply(first)) + codes(t, b.onlyReply(second))
+	require.Equal(t, "yyynn", got, "five openings with room for three")
+	require.Equal(t, leader.options.Limits.StateBytes, leader.state.Footprint().Total())
+
+	// Further openings are refused without a log entry.
 	before, _ := leader.state.Applied()
-	got := codes(t, b.ask(s, &wire.ChangeRequest{Changes: all[3:]}))
-	if after, _ := leader.state.Applied(); got != "nn" || after != before {
-		t.Errorf("new accounts: %s, and the log went from %d to %d", got, before, after)
-	}
-	if got := codes(t, b.ask(s, &wire.ChangeRequest{Changes: []ledger.Change{all[4], all[0], all[3], all[2]}})); got != "nyny" {
-		t.Errorf("retries among new accounts: %s", got)
-	}
-	wantResult(t, b.transfer(record(1, 1, 2, 3)), "committed")
+	got = codes(t, b.ask(s, &wire.ChangeRequest{Changes: all[3:]}))
+	after, _ := leader.state.Applied()
+	require.Equal(t, "nn", got)
+	require.Equal(t, before, after)
+
+	// Retries of accepted openings still succeed, as do payments.
+	got = codes(t, b.ask(s, &wire.ChangeRequest{Changes: []ledger.Change{all[4], all[0], all[3], all[2]}}))
+	require.Equal(t, "nyny", got, "retries among new accounts")
+	wantResult(t, b.transfer(transfer{id: 1, from: 1, to: 2, amount: 3}.record()), "committed")
+
+	// With more memory, all five succeed.
 	leader.options.Limits.StateBytes += 2 * each
-	if got := codes(t, b.ask(s, &wire.ChangeRequest{Changes: all})); got != "yyyyy" {
-		t.Errorf("with more memory: %s", got)
-	}
+	require.Equal(t, "yyyyy", codes(t, b.ask(s, &wire.ChangeRequest{Changes: all})), "with more memory")
 	b.wantConsistent()
 }
 
@@ -85,13 +87,10 @@ func TestNewHoldsAreRefusedAtTheMemoryLimit(t *testing.T) {
 		return ledger.Transfer{ID: id(n), Kind: kind, Debit: 1, Credit: 2, Amount: ledger.Units(1), UserData: ledger.MaxHoldEnd}.Record()
 	}
 	place := func(n byte) string { return codes(t, b.transfer(hold(n, ledger.KindHold))) }
-	if got := place(1) + place(2) + place(3) + place(4) + place(1); got != "yyyny" {
-		t.Errorf("four holds and a retry of the first: %s", got)
-	}
-	wantResult(t, b.transfer(record(9, 3, 4, 1)), "committed")
+	got := place(1) + place(2) + place(3) + place(4) + place(1)
+	require.Equal(t, "yyyny", got, "four holds and a retry of the first")
+	wantResult(t, b.transfer(transfer{id: 9, from: 3, to: 4, amount: 1}.record()), "committed")
 	b.transfer(ledger.Transfer{ID: id(1), Kind: ledger.KindRelease, Debit: 1}.Record())
-	if got := place(4); got != "y" {
-		t.Errorf("the refused id after a release: %s", got)
-	}
+	require.Equal(t, "y", place(4), "the refused id after a release")
 	b.wantConsistent()
 }

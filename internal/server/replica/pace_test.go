@@ -3,6 +3,8 @@ package replica
 import (
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
@@ -10,12 +12,8 @@ import (
 
 // decided prepares a payment of 4 to account 3, and returns its FINISH.
 func (b *bank) decided() *wire.FinishRequest {
-	rec := record(1, 1003, 3, 4)
+	rec := transfer{id: 1, from: 1003, to: 3, amount: 4}.record()
 	return &wire.FinishRequest{Blocks: append(b.prepare(2, rec).Blocks, b.prepare(1, rec).Blocks...)}
-}
-
-func transferOf(rec ledger.Record) *wire.TransferRequest {
-	return &wire.TransferRequest{Records: []ledger.Record{rec}}
 }
 
 func TestFinishWaitsForAWriteATickOrAQuery(t *testing.T) {
@@ -28,7 +26,7 @@ func TestFinishWaitsForAWriteATickOrAQuery(t *testing.T) {
 		balance string
 	}{
 		"lookup": {send(wire.NewLookup(wire.Header{}, []ledger.TransferID{id(9)})), 0, "10 in 4"},
-		"write":  {send(transferOf(record(2, 3, 4, 14))), 1, "0"},
+		"write":  {send(transferOf(transfer{id: 2, from: 3, to: 4, amount: 14}.record())), 1, "0"},
 		"query":  {send(&wire.BalanceRequest{Accounts: []shard.Account{3}}), 1, "14"},
 		"audit":  {send(&wire.AuditRequest{Step: wire.AuditConfirm, Number: 1}), 1, "14"},
 		"tick":   {func(b *bank) { b.tick(1) }, 1, "14"},
@@ -42,24 +40,22 @@ func TestFinishWaitsForAWriteATickOrAQuery(t *testing.T) {
 		b.settle()
 		test.then(b)
 		b.settle()
-		if n, got := counters["proposals"]-before, b.balanceAt(s, 3); n != test.entries || got != test.balance {
-			t.Errorf("%s: %d entries and balance %s, want %d and %s", name, n, got, test.entries, test.balance)
-		}
+		n, got := counters["proposals"]-before, b.balanceAt(s, 3)
+		require.Equal(t, test.entries, n, name)
+		require.Equal(t, test.balance, got, name)
 	}
 }
 
 func TestFinishIsProposedAtOnceIfAnAnswerWaits(t *testing.T) {
 	for name, m := range map[string]wire.Message{
 		"read":    &wire.BalanceRequest{Accounts: []shard.Account{3}, Strong: true},
-		"refusal": transferOf(record(2, 3, 4, 15)),
+		"refusal": transferOf(transfer{id: 2, from: 3, to: 4, amount: 15}.record()),
 	} {
 		b := newBank(t).boot()
 		b.decided()
 		n := b.call(b.leader(1), m)
 		b.settle()
-		if len(b.replies[n]) != 1 {
-			t.Errorf("the %s waits for a tick", name)
-		}
+		require.Len(t, b.replies[n], 1, "the %s waits for a tick", name)
 	}
 }
 
@@ -83,6 +79,9 @@ func TestEntriesInFlightAreSpacedAndBounded(t *testing.T) {
 	s := leader.options.Server
 	b.cut[s] = true
 	var calls []uint64
+
+	// No entry can commit. Payments that arrive together get a few entries, and spaced ones get
+	// more, up to the limit.
 	for _, step := range []struct {
 		apartNs int64
 		want    int
@@ -90,19 +89,18 @@ func TestEntriesInFlightAreSpacedAndBounded(t *testing.T) {
 		for range 2 * maxEntries {
 			b.clockNs += step.apartNs
 			leader.SetClock(b.clockNs+int64(leader.Group.Now()), 0)
-			calls = append(calls, b.call(s, transferOf(record(byte(len(calls)+1), 3, 4, 1))))
+			calls = append(calls, b.call(s, transferOf(transfer{id: byte(len(calls) + 1), from: 3, to: 4, amount: 1}.record())))
 			b.settle()
 		}
-		if got := len(leader.queue.proposed); got != step.want {
-			t.Errorf("payments %d ns apart: %d entries in flight, want %d", step.apartNs, got, step.want)
-		}
+		require.Equal(t, step.want, len(leader.queue.proposed), "payments %d ns apart", step.apartNs)
 	}
+
+	// When the followers are back, the payments are applied in order.
 	b.cut[s] = false
 	b.tick(3)
 	for i, n := range calls {
-		if committed := len(b.onlyReply(n).Committed) == 1; committed != (i < 10) {
-			t.Errorf("payment %d from a balance of 10: %s", i+1, resultText(b.onlyReply(n)))
-		}
+		committed := len(b.onlyReply(n).Committed) == 1
+		require.Equal(t, i < 10, committed, "payment %d from a balance of 10: %s", i+1, resultText(b.onlyReply(n)))
 	}
 	b.wantConsistent()
 }
@@ -113,14 +111,12 @@ func TestEveryEntryInFlightIsLostWithLeadership(t *testing.T) {
 	b.cut[s] = true
 	var calls []uint64
 	for i := range byte(burstEntries) {
-		calls = append(calls, b.call(s, transferOf(record(i+1, 3, 4, 1))))
+		calls = append(calls, b.call(s, transferOf(transfer{id: i + 1, from: 3, to: 4, amount: 1}.record())))
 		b.settle()
 	}
 	b.tick(30)
 	for _, n := range calls {
-		if r := b.onlyReply(n); r.Status != wire.StatusLost {
-			t.Errorf("a payment that may still commit: %s", resultText(r))
-		}
+		require.Equal(t, wire.StatusLost, b.onlyReply(n).Status, "a payment that may still commit")
 	}
 }
 
@@ -128,7 +124,6 @@ func TestProposalRefusedDuringAHandoverFreesItsMemory(t *testing.T) {
 	b, leader := bankWithMemory(t, 1<<20)
 	leader.Group.TransferLeadership()
 	r := b.ask(leader.options.Server, &wire.ChangeRequest{Changes: openings(leader, 1)})
-	if r.Status != wire.StatusNotLeader || leader.queue.growth != (growth{}) {
-		t.Errorf("%s, with %+v still expected", resultText(r), leader.queue.growth)
-	}
+	require.Equal(t, wire.StatusNotLeader, r.Status)
+	require.Zero(t, leader.queue.growth)
 }

@@ -2,8 +2,9 @@ package replica
 
 import (
 	"slices"
-	"strings"
 	"testing"
+
+	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
@@ -49,16 +50,16 @@ func newBankWithoutRecoveryTimers(t *testing.T) *bank {
 
 func (b *bank) wantWrongShard(what string, r *wire.Reply, version shard.Version) {
 	b.t.Helper()
-	if r.Status != wire.StatusWrongShard || r.Table.Version() != version || b.keys.VerifyTable(&r.Table) != nil || revealsState(r) {
-		b.t.Errorf("%s: got %+v, want WRONG_SHARD with the signed table of version %d", what, r, version)
-	}
+	require.Equal(b.t, wire.StatusWrongShard, r.Status, what)
+	require.Equal(b.t, version, r.Table.Version(), what)
+	require.NoError(b.t, b.keys.VerifyTable(&r.Table), what)
+	require.False(b.t, revealsState(r), what)
 }
 
 func (b *bank) wantUnknown(on shard.ID, n byte) {
 	b.t.Helper()
-	if o, known := b.replicas[b.leader(on)].state.Lookup(id(n)); known {
-		b.t.Errorf("%s has recorded transfer %d as %s", on, n, o.State)
-	}
+	o, known := b.replicas[b.leader(on)].state.Lookup(id(n))
+	require.False(b.t, known, "%s has recorded transfer %d as %s", on, n, o.State)
 }
 
 func inquiryAbout(rec ledger.Record, poison bool, parts ...shard.ID) *wire.InquireRequest {
@@ -68,10 +69,10 @@ func inquiryAbout(rec ledger.Record, poison bool, parts ...shard.ID) *wire.Inqui
 // requestsOfEveryKind returns requests for C1 under the first table. They use the ids 1 to 6.
 func requestsOfEveryKind() []wire.Message {
 	return []wire.Message{
-		&wire.TransferRequest{Records: []ledger.Record{record(1, 600, 601, 1)}},
-		prepareOf(record(2, 600, 1001, 1)),
-		inquiryAbout(record(3, 600, 1001, 1), true, 1, 2),
-		inquiryAbout(record(4, 600, 1001, 1), false, 1, 2),
+		transferOf(transfer{id: 1, from: 600, to: 601, amount: 1}.record()),
+		prepareOf(transfer{id: 2, from: 600, to: 1001, amount: 1}.record()),
+		inquiryAbout(transfer{id: 3, from: 600, to: 1001, amount: 1}.record(), true, 1, 2),
+		inquiryAbout(transfer{id: 4, from: 600, to: 1001, amount: 1}.record(), false, 1, 2),
 		&wire.CancelRequest{IDs: []ledger.TransferID{id(5)}},
 		&wire.ChangeRequest{Changes: []ledger.Change{ledger.RefuseID(id(6), ledger.ReasonNoAccount)}},
 		&wire.StatusRequest{IDs: []ledger.TransferID{id(1)}},
@@ -85,6 +86,8 @@ func requestsOfEveryKind() []wire.Message {
 func TestOldRequestsHaveNoEffect(t *testing.T) {
 	b := newBank(t).boot()
 	b.proposeSplit()
+
+	// Requests that are logged behind SPLIT get WRONG_SHARD, as do those that arrive later.
 	var calls []uint64
 	for _, m := range requestsOfEveryKind() {
 		calls = append(calls, b.call(b.leader(1), m))
@@ -96,19 +99,21 @@ func TestOldRequestsHaveNoEffect(t *testing.T) {
 			b.wantWrongShard(wire.TypeOf(m).String()+" after SPLIT", b.ask(s, m), 2)
 		}
 	}
+
+	// Neither the parent nor the child has used up their ids.
 	b.endSplit(1)
 	for n := byte(1); n <= 6; n++ {
 		b.wantUnknown(1, n)
 		b.wantUnknown(4, n)
 	}
-	wantResult(t, b.transfer(record(1, 600, 601, 1)), "committed")
+	wantResult(t, b.transfer(transfer{id: 1, from: 600, to: 601, amount: 1}.record()), "committed")
 	b.wantConsistent()
 }
 
 // TestWaitsEndAtSplit: a read, a deferral and a wait for finality all concern an account that moves.
 func TestWaitsEndAtSplit(t *testing.T) {
 	b := newBankWithoutRecoveryTimers(t)
-	b.prepare(1, record(1, 1001, 600, 5))
+	b.prepare(1, transfer{id: 1, from: 1001, to: 600, amount: 5}.record())
 	b.dropInquiries()
 	b.proposeSplit()
 	leader := b.replicas[b.leader(1)]
@@ -116,16 +121,20 @@ func TestWaitsEndAtSplit(t *testing.T) {
 	leader.queue.open = nil
 	calls := map[string]uint64{
 		"read":     b.startRead(600),
-		"deferral": b.send(b.leader(1), &wire.TransferRequest{Records: []ledger.Record{record(2, 600, 601, 12)}}),
+		"deferral": b.send(b.leader(1), transferOf(transfer{id: 2, from: 600, to: 601, amount: 12}.record())),
 		"final":    1 << 20,
 	}
 	awaitFinal(leader, leader.state.BookNs())
 	b.wantNoReply("the deferral", calls["deferral"])
+
+	// SPLIT answers all three with WRONG_SHARD.
 	leader.queue.open = split
 	b.settle()
 	for what, n := range calls {
 		b.wantWrongShard(what, b.onlyReply(n), 2)
 	}
+
+	// None is answered again, and the deferred transfer is not recorded.
 	b.drop = nil
 	b.endSplit(1)
 	b.tick(deferTicks)
@@ -140,46 +149,56 @@ func TestWaitsEndAtSplit(t *testing.T) {
 func TestCertificateKeepsItsVersion(t *testing.T) {
 	b := newBankWithoutRecoveryTimers(t)
 	b.proposeSplit()
-	leader, rec := b.replicas[b.leader(1)], record(1, 600, 1001, 1)
+	leader, rec := b.replicas[b.leader(1)], transfer{id: 1, from: 600, to: 1001, amount: 1}.record()
+
+	// Queue a PREPARE just ahead of SPLIT. Its certificate has the old version.
 	split := leader.queue.open
 	leader.queue.open = nil
 	n := b.call(b.leader(1), prepareOf(rec))
 	leader.queue.open = append(leader.queue.open, split...)
 	b.settle()
-	if r := b.onlyReply(n); len(r.Blocks) != 1 || r.Blocks[0].Version() != 1 || leader.smap.Version() != 2 {
-		t.Fatalf("the vote before SPLIT: %+v", r)
-	}
+	r := b.onlyReply(n)
+	require.Len(t, r.Blocks, 1)
+	require.Equal(t, shard.Version(1), r.Blocks[0].Version())
+	require.Equal(t, shard.Version(2), leader.smap.Version())
+
+	// Afterwards, only the child certifies the vote, under the new version.
 	b.endSplit(1)
-	if r := b.ask(b.leader(4), inquiryAbout(rec, false, 2, 4)); len(r.Blocks) != 1 || r.Blocks[0].Version() != 2 || r.Blocks[0].Votes[0].Fact != ledger.FactYes {
-		t.Errorf("the child's certificate: %+v", r)
-	}
-	if r := b.ask(b.leader(1), inquiryAbout(rec, false, 1, 2)); len(r.Blocks) != 0 {
-		t.Errorf("the parent certifies an outcome of a vote that has moved: %+v", r.Blocks)
-	}
+	r = b.ask(b.leader(4), inquiryAbout(rec, false, 2, 4))
+	require.Len(t, r.Blocks, 1)
+	require.Equal(t, shard.Version(2), r.Blocks[0].Version())
+	require.Equal(t, ledger.FactYes, r.Blocks[0].Votes[0].Fact)
+	r = b.ask(b.leader(1), inquiryAbout(rec, false, 1, 2))
+	require.Empty(t, r.Blocks, "the parent certifies an outcome of a vote that has moved")
 }
 
 // TestNewerCertificateIsIgnored: after the split, the parent writes a tombstone for a transfer on the
 // child's account. A dishonest client shows it to C2, by whose table the parent still takes part.
 func TestNewerCertificateIsIgnored(t *testing.T) {
-	b, rec := newBankWithoutRecoveryTimers(t), record(1, 1001, 600, 5)
+	b := newBankWithoutRecoveryTimers(t)
+	rec := transfer{id: 1, from: 1001, to: 600, amount: 5}.record()
 	yes := b.prepare(2, rec).Blocks
 	b.keepTablesFrom(2)
 	b.split(1)
 	b.replicas[b.leader(1)].lead.ungreeted = nil
 	tombstone := b.ask(b.leader(1), inquiryAbout(rec, true, 1, 2)).Blocks
-	if len(tombstone) != 1 || b.versionOf(2) != 1 {
-		t.Fatalf("tombstone %+v, C2 at version %d", tombstone, b.versionOf(2))
-	}
+	require.Len(t, tombstone, 1)
+	require.Equal(t, shard.Version(1), b.versionOf(2))
+
+	// C2 has the old table. It ignores the tombstone, with or without its version.
 	b.wantWrongShard("FINISH of a newer version", b.ask(b.leader(2), &wire.FinishRequest{Blocks: tombstone}), 1)
 	stripped := slices.Clone(tombstone)
 	stripped[0].Placement = 0
 	b.ask(b.leader(2), &wire.FinishRequest{Header: wire.Header{Placement: 1}, Blocks: append(stripped, tombstone...)})
 	b.wantBalances(map[shard.Account]string{1001: "10 out 5"})
 
+	// It also ignores it once it has the new table.
 	b.drop = nil
 	b.tick(2 * greetEveryTicks)
 	b.finish(2, tombstone...) // under the new table, the signer is not a participant
 	b.wantBalances(map[shard.Account]string{1001: "10 out 5"})
+
+	// The child's vote commits the transfer.
 	yes = append(yes, b.prepare(4, rec).Blocks...)
 	b.finish(2, yes...)
 	b.finish(4, yes...)
@@ -192,12 +211,17 @@ func TestInheritedVotesFinishPromptly(t *testing.T) {
 	for _, greetings := range []bool{true, false} { // without them, the table has to travel with the inquiries
 		b := newBankWithoutRecoveryTimers(t)
 		for _, op := range []ledger.Operation{
-			{record(1, 600, 1001, 1)}, {record(2, 1002, 2, 2)}, ledger.Link(record(3, 3, 1003, 3), record(3, 603, 1003, 4)),
+			{transfer{id: 1, from: 600, to: 1001, amount: 1}.record()},
+			{transfer{id: 2, from: 1002, to: 2, amount: 2}.record()},
+			ledger.Link(
+				transfer{id: 3, from: 3, to: 1003, amount: 3}.record(),
+				transfer{id: 3, from: 603, to: 1003, amount: 4}.record(),
+			),
 		} {
 			b.prepare(1, op...)
 			b.prepare(2, op...)
 		}
-		refused := record(4, 1004, 604, 11)
+		refused := transfer{id: 4, from: 1004, to: 604, amount: 11}.record()
 		b.prepare(1, refused)
 		b.prepare(2, refused)
 		if !greetings {
@@ -220,7 +244,9 @@ func TestRecoveryAcrossSplits(t *testing.T) {
 func recoverAcrossSplits(t *testing.T, secondParent shard.ID) {
 	b := newBank(t).boot()
 	b.dropInquiries()
-	voted, half := record(1, 2001, 900, 1), record(2, 2002, 901, 2)
+	// One transfer has both votes, and the other only C3's.
+	voted := transfer{id: 1, from: 2001, to: 900, amount: 1}.record()
+	half := transfer{id: 2, from: 2002, to: 901, amount: 2}.record()
 	b.prepare(3, voted)
 	b.prepare(1, voted)
 	b.prepare(3, half)
@@ -229,6 +255,7 @@ func recoverAcrossSplits(t *testing.T, secondParent shard.ID) {
 	b.tick(4)
 	b.cutOff(3, true)
 	b.split(secondParent)
+	// When C3 is back, recovery commits the first and aborts the second.
 	b.cutOff(3, false)
 	b.drop = nil
 	b.tick(int(b.timing.PoisonTicks + 4*b.timing.InquireTicks))
@@ -241,7 +268,8 @@ func recoverAcrossSplits(t *testing.T, secondParent shard.ID) {
 
 // TestInquiryFetchesTheTable: C2 learns the table from the parent's WRONG_SHARD alone.
 func TestInquiryFetchesTheTable(t *testing.T) {
-	b, rec := newBank(t).boot(), record(1, 1001, 600, 5)
+	b := newBank(t).boot()
+	rec := transfer{id: 1, from: 1001, to: 600, amount: 5}.record()
 	b.keepTablesFrom(2)
 	b.split(1)
 	b.ask(b.leader(2), &wire.PrepareRequest{Header: wire.Header{Placement: 1}, Records: []ledger.Record{rec}, Digests: prepareOf(rec).Digests})
@@ -253,28 +281,30 @@ func TestTableRequest(t *testing.T) {
 	b := newBank(t).boot()
 	b.keepTablesFrom(2)
 	b.split(1)
+
+	// C2 lacks the new table, so it refuses a request of the new version.
 	read := func() wire.Message { return &wire.BalanceRequest{Accounts: []shard.Account{1001}} }
 	b.wantWrongShard("a leader that is behind", b.ask(b.leader(2), read()), 1)
-	if r := b.ask(4+(b.leader(2)-3)%3, read()); r.Status != wire.StatusNotLeader {
-		t.Errorf("a follower that is behind: %+v", r)
-	}
+	require.Equal(t, wire.StatusNotLeader, b.ask(4+(b.leader(2)-3)%3, read()).Status, "a follower that is behind")
+
+	// It refuses a table that is altered, unsigned, or signed by another bank.
 	table := b.ask(b.leader(1), &wire.AdminRequest{Header: wire.Header{Placement: 1}, Kind: wire.AdminStatus}).Table
 	forged := table
 	forged.Splits = []shard.Split{{Parent: 3, Child: 4, Servers: table.Splits[0].Servers}}
 	other := &txn.KeyRing{Bank: txn.BankID{9}, Keys: b.keys.Keys}
 	for _, bad := range []txn.Table{forged, {Splits: table.Splits}, other.SignTable(table.Splits)} {
-		if r := b.ask(b.leader(2), &wire.TableRequest{Table: bad}); r.Status != wire.StatusBadRequest || b.versionOf(2) != 1 {
-			t.Errorf("table %+v: %+v, want StatusBadRequest and an unchanged version", bad, r)
-		}
+		r := b.ask(b.leader(2), &wire.TableRequest{Table: bad})
+		require.Equal(t, wire.StatusBadRequest, r.Status, "table %+v", bad)
+		require.Equal(t, shard.Version(1), b.versionOf(2), "table %+v", bad)
 	}
+
+	// It accepts the real table, also a second time, and then serves the request.
 	for range 2 {
-		if r := b.ask(b.leader(2), &wire.TableRequest{Table: table}); r.Status != wire.StatusOK || r.Table.Version() != 2 {
-			t.Errorf("the real table: %+v", r)
-		}
+		r := b.ask(b.leader(2), &wire.TableRequest{Table: table})
+		require.Equal(t, wire.StatusOK, r.Status)
+		require.Equal(t, shard.Version(2), r.Table.Version())
 	}
-	if r := b.ask(b.leader(2), read()); len(r.Balances) != 1 {
-		t.Errorf("with the table: %+v", r)
-	}
+	require.Len(t, b.ask(b.leader(2), read()).Balances, 1, "with the table")
 }
 
 func TestLearnerAnswersOnlyStatus(t *testing.T) {
@@ -282,28 +312,29 @@ func TestLearnerAnswersOnlyStatus(t *testing.T) {
 	b.cut[12] = true
 	b.beginSplit(1)
 	b.tick(20)
-	if b.balanceAt(10, 600) != "10" {
-		t.Fatal("the learner has not caught up")
-	}
+	require.Equal(t, "10", b.balanceAt(10, 600), "the learner has not caught up")
 	for _, m := range append(requestsOfEveryKind(), &wire.BalanceRequest{Accounts: []shard.Account{600}}, &wire.TableRequest{}, &wire.AdminRequest{Kind: wire.AdminCheck}) {
-		if r := b.ask(10, m); r.Status != wire.StatusNotReady || r.Leader != 0 {
-			t.Errorf("%s: %+v, want StatusNotReady without a leader", wire.TypeOf(m), r)
-		}
+		r := b.ask(10, m)
+		require.Equal(t, wire.StatusNotReady, r.Status, "%s", wire.TypeOf(m))
+		require.Zero(t, r.Leader, "%s", wire.TypeOf(m))
 	}
-	if r := b.ask(10, &wire.AdminRequest{Kind: wire.AdminStatus}); !strings.Contains(string(r.Body), "waiting for the split") {
-		t.Errorf("status: %s, want it to be waiting for the split", r.Body)
-	}
+	r := b.ask(10, &wire.AdminRequest{Kind: wire.AdminStatus})
+	require.Contains(t, string(r.Body), "waiting for the split", "status")
 }
 
 // TestNewTableEndsAnAudit covers the parent, the child and a shard that only logs the table.
 func TestNewTableEndsAnAudit(t *testing.T) {
 	b := newBankWithoutRecoveryTimers(t)
+
+	// The split waits for server 12, while a first audit is released.
 	b.cut[12] = true
 	b.beginSplit(1)
 	released := b.barrier(all...)
 	for _, s := range all {
 		b.auditStep(s, wire.AuditRelease, released)
 	}
+
+	// A second audit begins just before SPLIT.
 	number, cert := b.allocate()
 	b.cut[12] = false
 	b.until("the last learner is added", 50, func() bool {
@@ -313,11 +344,15 @@ func TestNewTableEndsAnAudit(t *testing.T) {
 	for _, s := range all {
 		b.wantAudit(b.auditStep(s, wire.AuditBarrier, number, cert), ledger.ResultWithholding)
 	}
-	held := b.send(b.leader(2), &wire.TransferRequest{Records: []ledger.Record{record(1, 1001, 1002, 1)}})
+	held := b.send(b.leader(2), transferOf(transfer{id: 1, from: 1001, to: 1002, amount: 1}.record()))
 	b.wantNoReply("a transfer during the audit", held)
+
+	// The new table ends that audit before its timeout.
 	b.until("C2 has the table", auditTimeoutTicks-1, func() bool { return b.versionOf(2) == 2 })
 	wantResult(t, b.onlyReply(held), "committed")
 	b.wantWrongShard("the old auditor", b.auditStep(1, wire.AuditConfirm, number), 2)
+
+	// Both audits are void on every shard.
 	b.endSplit(1)
 	for s := shard.ID(1); s <= 4; s++ {
 		for _, n := range []uint32{released, number} {
@@ -325,6 +360,8 @@ func TestNewTableEndsAnAudit(t *testing.T) {
 			b.wantAudit(b.auditStep(s, wire.AuditCollect, n), ledger.ResultVoid)
 		}
 	}
+
+	// A new audit covers all four shards.
 	number = b.barrier(1, 2, 3, 4)
 	for s := shard.ID(1); s <= 4; s++ {
 		b.auditStep(s, wire.AuditRelease, number)
@@ -363,8 +400,9 @@ func TestLostSplitRaisesTheAlarm(t *testing.T) {
 		b.restartFrom(1, logs)
 		b.tick(60)
 		b.wantAlarm(1, lost)
-		if text := b.alarms[1]; lost && !strings.Contains(text, "C4 was split from C1") {
-			t.Errorf("alarm %q, want it to say that C4 was split from C1", text)
+		text := b.alarms[1]
+		if lost {
+			require.Contains(t, text, "C4 was split from C1")
 		}
 		for id := shard.ID(2); id <= 4; id++ {
 			b.wantAlarm(id, false)
@@ -386,15 +424,14 @@ func TestDeposedParentRaisesNoAlarm(t *testing.T) {
 	b.cut[old] = false
 	b.tick(5)
 	b.wantAlarm(1, false)
-	if r := b.onlyReply(n); r.Status != wire.StatusNotLeader {
-		t.Errorf("got %+v, want StatusNotLeader", r)
-	}
+	require.Equal(t, wire.StatusNotLeader, b.onlyReply(n).Status)
 }
 
 // TestChildWitnessesALoss rolls C2 back to before the split, and to before a vote that only the
 // child has seen.
 func TestChildWitnessesALoss(t *testing.T) {
-	b, rec := newBank(t).boot(), record(1, 1001, 600, 5)
+	b := newBank(t).boot()
+	rec := transfer{id: 1, from: 1001, to: 600, amount: 5}.record()
 	logs := b.copyLogs(2)
 	b.split(1)
 	b.tick(2 * greetEveryTicks)
@@ -414,6 +451,8 @@ func TestOnlyTheOwnerExpiresAHold(t *testing.T) {
 		hold := ledger.Transfer{ID: id(byte(n + 1)), Kind: ledger.KindHold, Debit: payer, Credit: 1001, Amount: ledger.Units(4), UserData: 1}
 		wantResult(t, b.transfer(hold.Record()), "committed")
 	}
+
+	// The holds expire after the split. Each ends only on the shard that has its payer.
 	b.split(1)
 	b.clockNs = 2e9
 	b.tick(4 * expireEveryTicks)
@@ -421,10 +460,10 @@ func TestOnlyTheOwnerExpiresAHold(t *testing.T) {
 		for _, s := range []shard.ID{1, 4} {
 			state := b.replicas[b.leader(s)].state
 			_, open := state.Hold(id(byte(n + 1)))
-			if _, ended := state.EndedHold(id(byte(n + 1))); open || ended != (s == owner) {
-				t.Errorf("hold of %s on %s: open %v, ended %v", owner, s, open, ended)
-			}
+			_, ended := state.EndedHold(id(byte(n + 1)))
+			require.False(t, open, "hold of %s on %s", owner, s)
+			require.Equal(t, s == owner, ended, "hold of %s on %s", owner, s)
 		}
 	}
-	wantResult(t, b.transfer(record(3, 600, 601, 10)), "committed")
+	wantResult(t, b.transfer(transfer{id: 3, from: 600, to: 601, amount: 10}.record()), "committed")
 }

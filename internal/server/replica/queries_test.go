@@ -3,6 +3,8 @@ package replica
 import (
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
@@ -35,9 +37,7 @@ func (a *asker) turn() (bytes int) {
 	a.b.t.Helper()
 	first := a.r.Turn(0)
 	if len(first.Entries) > 0 || first.HardState != nil {
-		if err := a.b.logs[a.r.options.Server].Append(first.HardState, first.Entries, first.Sync); err != nil {
-			a.b.t.Fatal(err)
-		}
+		require.NoError(a.b.t, a.b.logs[a.r.options.Server].Append(first.HardState, first.Entries, first.Sync))
 	}
 	for _, s := range append(first.Sends, a.r.Persisted().Sends...) {
 		reply, ok := s.Message.(*wire.Reply)
@@ -60,7 +60,7 @@ func (b *bank) addRows(n int) {
 	b.t.Helper()
 	m := &wire.TransferRequest{}
 	for i := range n {
-		r := record(0, 1+shard.Account(i%2), 2-shard.Account(i%2), 1)
+		r := transfer{id: 0, from: 1 + shard.Account(i%2), to: 2 - shard.Account(i%2), amount: 1}.record()
 		r[0], r[1], r[2] = 1, byte(i>>8), byte(i)
 		m.Records = append(m.Records, r)
 	}
@@ -77,26 +77,27 @@ func TestExpensiveQueriesAreRateLimited(t *testing.T) {
 	for name, s := range map[string]shard.ServerID{"the leader": b.leader(1), "a follower": b.leader(1)%3 + 1} {
 		a := newAsker(b, s)
 		expensive := &wire.AdminRequest{Kind: wire.AdminDatastore, Body: []byte("{}")}
+
+		// Connection 1 floods the server, but the output of a turn stays under 4 MiB.
 		a.ask(1, 2000, expensive)
-		if n := a.turn(); n > 4<<20 {
-			t.Errorf("%s makes %d bytes of answers in one turn", name, n)
-		}
+		require.LessOrEqual(t, a.turn(), 4<<20, name)
+
+		// Connections 2 and 3 are still served.
 		a.ask(2, 1, &wire.BalanceRequest{Accounts: []shard.Account{1}})
 		a.turn()
-		if a.ok[2] != 1 {
-			t.Errorf("%s: a cheap query waits behind another connection's expensive ones", name)
-		}
+		require.Equal(t, 1, a.ok[2], "%s: a cheap query waits behind another connection's expensive ones", name)
 		a.ask(3, 1, expensive)
 		for range 5 {
 			a.r.Tick()
 			a.turn()
 		}
-		if a.ok[3] != 1 {
-			t.Errorf("%s: a single query waits behind another connection's 2,000", name)
-		}
-		if a.ok[1] > 20 || a.ok[1] == 0 || a.refused[1] < 1900 {
-			t.Errorf("%s: %d expensive queries of one connection answered within 5 ticks, %d refused", name, a.ok[1], a.refused[1])
-		}
+		require.Equal(t, 1, a.ok[3], "%s: a single query waits behind another connection's 2,000", name)
+
+		// A few queries of the flood are answered, and most are refused.
+		require.LessOrEqual(t, a.ok[1], 20, name)
+		require.NotZero(t, a.ok[1], name)
+		require.GreaterOrEqual(t, a.refused[1], 1900, name)
+
 		// The queued queries of a closed connection are dropped.
 		answered := a.ok[1]
 		a.r.CloseConn(1)
@@ -104,9 +105,8 @@ func TestExpensiveQueriesAreRateLimited(t *testing.T) {
 			a.r.Tick()
 			a.turn()
 		}
-		if a.ok[1] != answered || a.r.HasWork() {
-			t.Errorf("%s answers a connection that is closed", name)
-		}
+		require.Equal(t, answered, a.ok[1], name)
+		require.False(t, a.r.HasWork(), name)
 	}
 }
 
@@ -129,14 +129,11 @@ func TestCheapQueriesAreSpreadOverTurns(t *testing.T) {
 	for ; a.r.HasWork() && turns < 10_000; turns++ {
 		before := a.ok[1] + a.ok[2] + a.ok[3] + a.ok[4]
 		a.turn()
-		if n := a.ok[1] + a.ok[2] + a.ok[3] + a.ok[4] - before; n > 1000 {
-			t.Fatalf("%d queries answered in one turn", n)
-		}
+		n := a.ok[1] + a.ok[2] + a.ok[3] + a.ok[4] - before
+		require.LessOrEqual(t, n, 1000)
 	}
 	for i := range kinds {
-		if n := a.ok[uint64(i+1)]; n != each {
-			t.Errorf("query kind %d: %d of %d answered, %d refused", i, n, each, a.refused[uint64(i+1)])
-		}
+		require.Equal(t, each, a.ok[uint64(i+1)], "query kind %d", i)
 	}
 }
 
@@ -152,9 +149,7 @@ func TestLongListsAreRefused(t *testing.T) {
 		&wire.StatusRequest{IDs: long}, &wire.CancelRequest{IDs: long}, &wire.BalanceRequest{Accounts: make([]shard.Account, 1100)},
 		&wire.InquireRequest{Items: make([]wire.Inquiry, 1100)},
 	} {
-		if r := b.ask(b.leader(1), m); r.Status != wire.StatusBadRequest {
-			t.Errorf("%T: status %d, want BAD_REQUEST", m, r.Status)
-		}
+		require.Equal(t, wire.StatusBadRequest, b.ask(b.leader(1), m).Status, "%T", m)
 	}
 }
 
@@ -177,6 +172,8 @@ func TestCancelsOfUnknownIDsAreRateLimited(t *testing.T) {
 		b.settle()
 		return b.onlyReply(m.Request).Status
 	}
+
+	// Of 5,000 cancels in one tick, only some are accepted, and only those write rows.
 	b.tick(40)
 	taken := 0
 	for range 100 {
@@ -184,20 +181,21 @@ func TestCancelsOfUnknownIDsAreRateLimited(t *testing.T) {
 			taken += 50
 		}
 	}
-	if got := rows() - before; got != uint64(taken) || got > 1000 || got < 100 {
-		t.Errorf("%d rows of 5,000 cancels in no time, %d were answered", got, taken)
-	}
-	if cancel(2, 1) != wire.StatusOK {
-		t.Error("another connection cannot cancel a single id")
-	}
+	got := rows() - before
+	require.Equal(t, uint64(taken), got)
+	require.LessOrEqual(t, got, uint64(1000))
+	require.GreaterOrEqual(t, got, uint64(100))
+
+	// Another connection can still cancel, and a known id is still answered.
+	require.Equal(t, wire.StatusOK, cancel(2, 1), "another connection cannot cancel a single id")
 	known := &wire.CancelRequest{IDs: []ledger.TransferID{{9, 0, 0, 1}}}
-	if r := b.ask(lead, known); r.Status != wire.StatusOK || r.Results[0].State != ledger.Aborted {
-		t.Errorf("a known id: %+v", r)
-	}
+	r := b.ask(lead, known)
+	require.Equal(t, wire.StatusOK, r.Status)
+	require.Equal(t, ledger.Aborted, r.Results[0].State)
+
+	// A second later, the first connection can cancel again.
 	b.tick(20)
-	if cancel(1, 50) != wire.StatusOK {
-		t.Error("refused a second later")
-	}
+	require.Equal(t, wire.StatusOK, cancel(1, 50), "refused a second later")
 }
 
 // An account has 6,000 prepared credits that are not finished. Each strong read has to settle all
@@ -207,12 +205,14 @@ func TestReadsOfABusyAccountAreBounded(t *testing.T) {
 	lead := b.leader(1)
 	m := &wire.PrepareRequest{}
 	for i := range 6000 {
-		r := record(0, 1001, 1, 1)
+		r := transfer{id: 0, from: 1001, to: 1, amount: 1}.record()
 		r[0], r[1], r[2] = 2, byte(i>>8), byte(i)
 		m.Records, m.Digests = append(m.Records, r), append(m.Digests, ledger.DigestOf(r))
 	}
 	b.ask(lead, m)
-	b.drop = func(l envelope) bool { _, is := l.m.(*wire.InquireRequest); return is }
+
+	// While C2 does not answer, most of 100 reads are refused, but not all.
+	b.dropInquiries()
 	var reads []uint64
 	for range 100 {
 		reads = append(reads, b.call(lead, &wire.BalanceRequest{Strong: true, Accounts: []shard.Account{1}}))
@@ -224,14 +224,15 @@ func TestReadsOfABusyAccountAreBounded(t *testing.T) {
 			busy++
 		}
 	}
-	if busy < 70 || busy == len(reads) {
-		t.Errorf("%d of %d reads were refused", busy, len(reads))
-	}
+	require.GreaterOrEqual(t, busy, 70)
+	require.NotEqual(t, len(reads), busy)
+
+	// Afterwards, reads succeed, and nothing is left to settle.
 	b.drop = nil
 	b.tick(2 * settleReadTicks) // recovery ends the transfers
-	if r := b.ask(lead, &wire.BalanceRequest{Strong: true, Accounts: []shard.Account{1}}); r.Status != wire.StatusOK || b.replicas[lead].settling.transfers != [settleKinds]int{} {
-		t.Errorf("afterwards: %+v, %d transfers are settled", r, b.replicas[lead].settling.transfers)
-	}
+	r := b.ask(lead, &wire.BalanceRequest{Strong: true, Accounts: []shard.Account{1}})
+	require.Equal(t, wire.StatusOK, r.Status)
+	require.Zero(t, b.replicas[lead].settling.transfers)
 }
 
 // TestConnectionsOfATokenShareItsTurns: a token gains no time by opening more connections.
@@ -246,19 +247,23 @@ func TestConnectionsOfATokenShareItsTurns(t *testing.T) {
 		a.r.Identify(conn, "greedy")
 		a.ask(conn, each, status)
 	}
+
+	// By the time that the other token has its answers, the greedy one has had about as many.
 	for i := 0; a.ok[other] < each && i < 1000; i++ {
 		a.r.Tick()
 		a.turn()
 	}
-	if greedy := len(a.ok) - 1; a.ok[other] != each || greedy > each+1 {
-		t.Errorf("%d connections of one token were served before another token got %d of %d replies", greedy, a.ok[other], each)
-	}
+	greedy := len(a.ok) - 1
+	require.Equal(t, each, a.ok[other])
+	require.LessOrEqual(t, greedy, each+1)
+
+	// Closed connections leave nothing behind.
 	for conn := uint64(1); conn <= other; conn++ {
 		a.r.CloseConn(conn)
 	}
-	if q := &a.r.queries; q.memory.Free() != queuedBytes || len(q.tokens) != 0 {
-		t.Errorf("closed connections left %d bytes and %d names behind", queuedBytes-q.memory.Free(), len(q.tokens))
-	}
+	q := &a.r.queries
+	require.Equal(t, queuedBytes, q.memory.Free())
+	require.Empty(t, q.tokens)
 }
 
 // TestConnectionsOfATokenShareItsCancellations: a token gets half of the rate on any number of
@@ -283,8 +288,6 @@ func TestConnectionsOfATokenShareItsCancellations(t *testing.T) {
 				accepted += len(ids)
 			}
 		}
-		if accepted != x.want {
-			t.Errorf("token %s cancelled %d unknown ids, want %d", x.token, accepted, x.want)
-		}
+		require.Equal(t, x.want, accepted)
 	}
 }

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
@@ -25,24 +27,20 @@ func TestARankingTakesOneSlicePerTurn(t *testing.T) {
 		list := query.AccountList{Currency: shard.CurrencyOf("EUR"), Cursor: cursor, Limit: 100}
 		return query.Ranking.With(query.RankingArgs{Query: "{}", AccountList: list}).Message(wire.Header{}, false)
 	}
-	var first, second serverapi.Accounts
-	if err := json.Unmarshal(b.ask(leader, after("")).Body, &first); err != nil {
-		t.Fatal(err)
-	}
-	if err := json.Unmarshal(b.ask(leader, after(first.Next)).Body, &second); err != nil {
-		t.Fatal(err)
-	}
-	if len(first.Accounts) != 100 || len(second.Accounts) != 1 || second.Next != "" {
-		t.Errorf("the slices have %d and %d accounts and end at %q, want 100, the one that is left, and the end",
-			len(first.Accounts), len(second.Accounts), second.Next)
-	}
 
+	// The first slice fills its page. The second has the one account that is left.
+	var first, second serverapi.Accounts
+	require.NoError(t, json.Unmarshal(b.ask(leader, after("")).Body, &first))
+	require.NoError(t, json.Unmarshal(b.ask(leader, after(first.Next)).Body, &second))
+	require.Len(t, first.Accounts, 100)
+	require.Len(t, second.Accounts, 1)
+	require.Empty(t, second.Next)
+
+	// Five requests take five turns.
 	a := newAsker(b, leader)
 	a.ask(2, 5, after(""))
 	for turn := 1; turn <= 5; turn++ {
 		a.turn()
-		if a.ok[2] != turn {
-			t.Fatalf("%d slices after %d turns", a.ok[2], turn)
-		}
+		require.Equal(t, turn, a.ok[2])
 	}
 }

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
@@ -39,9 +41,7 @@ func waitingAudit(t *testing.T) (b *bank, r *Replica, request uint64) {
 func decodeBody[T any](t *testing.T, reply *wire.Reply) T {
 	t.Helper()
 	v, err := view.Decode[T](reply.Body)
-	if err != nil {
-		t.Fatalf("%v: %+v", err, reply)
-	}
+	require.NoError(t, err)
 	return v
 }
 
@@ -52,38 +52,46 @@ func TestAccountsAreCountedInSlices(t *testing.T) {
 	b.call(b.leader(1), &wire.QueryRequest{Kind: query.PastTotals.Number, Text: "0"})
 	b.call(b.leader(1), &wire.QueryRequest{Kind: query.Decimals.Number, Limit: 1})
 	b.tick(1)
+
+	// The audit and these three requests wait while the count takes 100 accounts a turn.
 	r.options.Limits.CountSlice = 100
 	r.recounts.pauseUntil = 0
 	a := newAsker(b, b.leader(1))
 	for turn := range 11 { // for 1,000 customers and @world
-		if n := len(r.recounts.calls()); n != 4 || !r.HasWork() {
-			t.Fatalf("%d requests wait after %d turns, want 4", n, turn)
-		}
+		n := len(r.recounts.calls())
+		require.Equal(t, 4, n, "after %d turns", turn)
+		require.True(t, r.HasWork(), "after %d turns", turn)
 		a.turn()
 	}
-	if a.ok[1] != 2 || len(r.jobs.queued) != 2 {
-		t.Errorf("%d answers and %d scans, want 2 of each", a.ok[1], len(r.jobs.queued))
-	}
+
+	// Two are then answered, and two continue as scans.
+	require.Equal(t, 2, a.ok[1])
+	require.Len(t, r.jobs.queued, 2)
 }
 
 // Payments before and during the count neither void an admitted audit nor change its result.
 func TestAuditOutlastsPayments(t *testing.T) {
 	b, r, n := waitingAudit(t)
-	b.ask(b.leader(1), &wire.TransferRequest{Records: manyTransfers(1<<20, 50, shard.World, 1, 1)})
+
+	// Deposits of 50 arrive while the audit waits. A first check follows them.
+	batch := transfers{firstID: 1 << 20, count: 50, from: shard.World, to: 1, amount: 1}
+	b.ask(b.leader(1), transferOf(batch.records()...))
 	b.replies[0] = nil
 	b.tick(keepaliveTicks)
-	if len(b.replies[0]) == 0 {
-		t.Error("the auditor gets no keepalive, so it would repeat its request")
-	}
+	require.NotEmpty(t, b.replies[0], "the auditor gets no keepalive, so it would repeat its request")
 	check := b.send(b.leader(1), &wire.AdminRequest{Kind: wire.AdminCheck})
 	applied, _ := r.state.Applied()
+
+	// Another 50 arrive after the count's first slice. A second check follows them.
 	r.options.Limits.CountSlice = 100
 	r.recounts.pauseUntil = 0
 	newAsker(b, b.leader(1)).turn()
-	deposit := ledger.Command{Kind: ledger.CmdTransfer, Records: manyTransfers(1<<21, 50, shard.World, 2, 1)}
+	more := transfers{firstID: 1 << 21, count: 50, from: shard.World, to: 2, amount: 1}
+	deposit := ledger.Command{Kind: ledger.CmdTransfer, Records: more.records()}
 	r.state.Apply(applied+1, r.Group.Term(), &ledger.Entry{Commands: []ledger.Command{deposit}})
 	later := b.send(b.leader(1), &wire.AdminRequest{Kind: wire.AdminCheck})
 
+	// Each answer has the totals of its own moment.
 	audit := decodeBody[serverapi.ShardAudit](t, b.onlyReply(n))
 	first := decodeBody[serverapi.ServerCheck](t, b.onlyReply(check))
 	second := decodeBody[serverapi.ServerCheck](t, b.onlyReply(later))
@@ -91,12 +99,10 @@ func TestAuditOutlastsPayments(t *testing.T) {
 	for _, total := range slices.Concat(audit.Totals, first.Totals, second.Totals) {
 		got = append(got, total.Customers+total.Bank)
 	}
-	if want := []string{"10000-10000", "10050-10050", "10100-10100"}; !slices.Equal(got, want) {
-		t.Errorf("totals %v, want %v", got, want)
-	}
-	if first.Applied != applied || first.Hash.Index != applied || first.Hash.State == second.Hash.State {
-		t.Errorf("the check is not as of entry %d: %+v", applied, first)
-	}
+	require.Equal(t, []string{"10000-10000", "10050-10050", "10100-10100"}, got)
+	require.Equal(t, applied, first.Applied)
+	require.Equal(t, applied, first.Hash.Index)
+	require.NotEqual(t, second.Hash.State, first.Hash.State)
 }
 
 func TestAuditEndsWithItsState(t *testing.T) {
@@ -110,9 +116,7 @@ func TestAuditEndsWithItsState(t *testing.T) {
 	t.Run("installed checkpoint", func(t *testing.T) {
 		b, r, n := waitingAudit(t)
 		b.take(b.leader(1), r.Retire())
-		if reply := b.onlyReply(n); reply.Status != wire.StatusBusy {
-			t.Errorf("got %+v, want BUSY", reply)
-		}
+		require.Equal(t, wire.StatusBusy, b.onlyReply(n).Status)
 	})
 }
 
@@ -121,13 +125,17 @@ func TestAccountCountsAreRateLimited(t *testing.T) {
 	b, r, _ := waitingAudit(t)
 	a := newAsker(b, b.leader(1))
 	r.CloseConn(1)
+
+	// One caller gets half of the queue.
 	for range maxCountWaiters {
 		r.recount(call{conn: 2, request: 1}, func(*ledger.Count) {})
 	}
 	a.turn()
-	if n := len(r.recounts.waiting); n != maxCountWaiters/2 || a.refused[2] == 0 {
-		t.Fatalf("%d requests wait, refused %v", n, a.refused)
-	}
+	n := len(r.recounts.waiting)
+	require.Equal(t, maxCountWaiters/2, n)
+	require.NotZero(t, a.refused[2])
+
+	// After the count of a large shard has begun, the next one waits for two ticks.
 	g := r.genesis()
 	g.Map, _ = shard.NewMap([]shard.Assignment{{Shard: 1, Range: shard.Range{First: 1, Last: 2 * accountsPerPauseTick}}})
 	large := ledger.New(1)
@@ -135,23 +143,25 @@ func TestAccountCountsAreRateLimited(t *testing.T) {
 	now := r.recounts.pauseUntil
 	r.recounts.step(large, now, countSlice)
 	r.recount(call{conn: 2, request: 2}, func(*ledger.Count) {})
-	if r.recounts.ready(now+1) || !r.recounts.ready(now+2) {
-		t.Errorf("the next count waits %d ticks, want 2", r.recounts.pauseUntil-now)
-	}
+	require.False(t, r.recounts.ready(now+1))
+	require.True(t, r.recounts.ready(now+2))
 }
 
 // A balance that changes in memory, without an entry, shows in the audit and in the check.
 func TestCorruptedBalanceIsCounted(t *testing.T) {
 	b, r, n := waitingAudit(t)
+
+	// Add one unit to an account, through the ledger's private fields.
 	slot := reflect.ValueOf(r.state).Elem().FieldByName("accounts").FieldByName("chunks").Index(0).FieldByName("slots").Index(700)
 	(*ledger.Account)(slot.FieldByName("Account").Addr().UnsafePointer()).CreditsPosted.Lo++
 	r.options.Limits.CountSlice = 64
 	r.recounts.pauseUntil = 0
+
+	// The check and the audit both find one unit too many.
 	check := decodeBody[serverapi.ServerCheck](t, b.ask(b.leader(1), &wire.AdminRequest{Kind: wire.AdminCheck}))
 	audit := decodeBody[serverapi.ShardAudit](t, b.onlyReply(n))
 	for _, total := range []serverapi.Total{check.Totals[0], audit.Totals[0]} {
-		if total.Customers != "10001" || total.Bank != "-10000" {
-			t.Errorf("got %+v, want one unit too many", total)
-		}
+		require.Equal(t, "10001", total.Customers)
+		require.Equal(t, "-10000", total.Bank)
 	}
 }

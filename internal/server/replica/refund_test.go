@@ -5,6 +5,8 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/api"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/wire"
@@ -14,14 +16,14 @@ import (
 
 // paymentToRefund moves 10 from C2 to account 3 on C1. C1 is therefore its keeper, the shard that
 // tracks its refunds.
-func paymentToRefund() ledger.Operation { return ledger.Operation{record(1, 1003, 3, 10)} }
+func paymentToRefund() ledger.Operation {
+	return ledger.Operation{transfer{id: 1, from: 1003, to: 3, amount: 10}.record()}
+}
 
 func refundOf(t *testing.T, n byte, amount uint64) ledger.Operation {
 	t.Helper()
 	op, reason := ledger.NewRefund(id(n), paymentToRefund(), []ledger.Amount{ledger.Units(amount)})
-	if reason != ledger.ReasonNone {
-		t.Fatal(reason)
-	}
+	require.Equal(t, ledger.ReasonNone, reason)
 	return op
 }
 
@@ -66,35 +68,44 @@ func TestRefundIsDeferredAgain(t *testing.T) {
 func TestQueryShowsAcknowledgedRefunds(t *testing.T) {
 	b := newBank(t).boot()
 	b.acknowledge(paymentToRefund())
+
+	// One refund is committed, one aborted, and one undecided.
 	b.acknowledge(refundOf(t, 2, 3).WithText("damaged"))
 	b.prepareAborted(refundOf(t, 3, 1))
 	b.prepare(1, refundOf(t, 4, 2)...)
 	var keeper, other serverapi.Refunds
 	for s, into := range []*serverapi.Refunds{&keeper, &other} {
 		reply := b.ask(b.leader(b.topology.Clusters[s].Shard), &wire.QueryRequest{Kind: query.Refunds.Number, Strong: true, ID: id(1)})
-		if err := json.Unmarshal(reply.Body, into); err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, json.Unmarshal(reply.Body, into))
 	}
+
+	// C1 keeps the refunds, and lists all but the aborted one.
 	want := serverapi.RefundLeg{Part: serverapi.Part{From: 1003, To: 3, Amount: api.Units(10)}, Keeper: 1, Kept: true,
 		Refunded: api.Units(3), Pending: api.Units(2), Left: api.Units(7)}
-	if r := keeper.Refunds; keeper.Legs[0] != want || len(r) != 2 || r[0].State != "committed" || r[0].Text != "damaged" || r[1].State != "prepared" {
-		t.Errorf("the keeper says %+v", keeper)
-	}
-	if other.State != "committed" || other.Legs[0] != (serverapi.RefundLeg{Part: want.Part, Keeper: 1}) || len(other.Refunds) != 0 {
-		t.Errorf("the payer's shard says %+v", other)
-	}
+	r := keeper.Refunds
+	require.Equal(t, want, keeper.Legs[0])
+	require.Len(t, r, 2)
+	require.Equal(t, "committed", r[0].State)
+	require.Equal(t, "damaged", r[0].Text)
+	require.Equal(t, "prepared", r[1].State)
+
+	// The payer's shard knows only the payment.
+	require.Equal(t, "committed", other.State)
+	require.Equal(t, serverapi.RefundLeg{Part: want.Part, Keeper: 1}, other.Legs[0])
+	require.Empty(t, other.Refunds)
 }
 
 func TestBatchOfRefundsIsPaced(t *testing.T) {
 	b := newBank(t).boot()
-	payment := ledger.Operation{record(1, 3, 4, 10)}
+	payment := ledger.Operation{transfer{id: 1, from: 3, to: 4, amount: 10}.record()}
 	b.transfer(payment[0])
 	var batch []ledger.Record
 	for n := range 200 {
 		op, _ := ledger.NewRefund(ledger.TransferID{byte(n), 1}, payment, []ledger.Amount{ledger.Units(1)})
 		batch = append(batch, op...)
 	}
+
+	// Resend the deferred refunds in each tick, until all are decided.
 	ticks := 0
 	for ; len(batch) > 0; ticks++ {
 		request := b.call(b.leader(1), &wire.TransferRequest{Records: slices.Clone(batch)})
@@ -107,13 +118,13 @@ func TestBatchOfRefundsIsPaced(t *testing.T) {
 				}
 			}
 		}
-		if len(rest) == len(batch) {
-			t.Fatalf("tick %d accepted none of %d refunds", ticks, len(batch)/2)
-		}
+		require.NotEqual(t, len(batch), len(rest), "tick %d accepted no refund", ticks)
 		batch = rest
 		b.tick(1)
 	}
-	if n := b.replicas[b.leader(1)].state.RefundCount(id(1)); ticks < 2 || n != 10 {
-		t.Errorf("%d refunds committed in %d ticks, want 10 in more than one", n, ticks)
-	}
+
+	// That takes several ticks, and the payment covers ten of the refunds.
+	n := b.replicas[b.leader(1)].state.RefundCount(id(1))
+	require.GreaterOrEqual(t, ticks, 2)
+	require.Equal(t, 10, n)
 }

@@ -26,7 +26,7 @@ func TestRestrictedRefundTakesNothingThatWasPassedOn(t *testing.T) {
 		n := byte(1 + 2*i)
 		var payment ledger.Operation
 		for j := range c.path[1:] {
-			payment = append(payment, record(n, c.path[j], c.path[j+1], 1))
+			payment = append(payment, transfer{id: n, from: c.path[j], to: c.path[j+1], amount: 1}.record())
 		}
 		refund := func(restricted bool) *wire.Reply {
 			op, _ := ledger.NewRefund(id(n+1), payment, []ledger.Amount{ledger.Units(1)})
@@ -46,8 +46,11 @@ func TestRestrictedRefundTakesNothingThatWasPassedOn(t *testing.T) {
 func TestLeaderEnforcesTheRefundSetting(t *testing.T) {
 	const network = shard.Exchange + 1
 	for why, payment := range map[string]ledger.Operation{
-		"set to not refundable": {record(1, 1, network, 5)},
-		"passed money on":       {record(1, 1, shard.Fees, 5), record(1, shard.Fees, network, 5)},
+		"set to not refundable": {transfer{id: 1, from: 1, to: network, amount: 5}.record()},
+		"passed money on": {
+			transfer{id: 1, from: 1, to: shard.Fees, amount: 5}.record(),
+			transfer{id: 1, from: shard.Fees, to: network, amount: 5}.record(),
+		},
 	} {
 		b := newBank(t).boot()
 		add := func(index int, e ledger.ChartEntry) {

@@ -3,6 +3,7 @@ package replica
 import (
 	"testing"
 
+	"github.com/stretchr/testify/require"
 	"go.etcd.io/raft/v3/raftpb"
 	"google.golang.org/protobuf/proto"
 
@@ -18,9 +19,7 @@ import (
 func wantNoDefiniteRefusal(t *testing.T, replies []*wire.Reply) {
 	t.Helper()
 	for _, r := range replies {
-		if r.Status != wire.StatusOK && r.Status != wire.StatusLost {
-			t.Errorf("status %d refuses every open item, but one of them is still to be proposed", r.Status)
-		}
+		require.Contains(t, []wire.Status{wire.StatusOK, wire.StatusLost}, r.Status)
 	}
 }
 
@@ -28,27 +27,37 @@ func TestBusyForOneDeferredItemDoesNotRefuseTheOthers(t *testing.T) {
 	b := newBank(t)
 	b.limits.Deferred = 1
 	b.boot()
-	b.prepare(1, record(1, 3, 1003, 10))
-	b.drop = func(l envelope) bool { _, ok := l.m.(*wire.InquireRequest); return ok }
-	n := b.call(b.leader(1), &wire.TransferRequest{Records: []ledger.Record{record(2, 3, 4, 1), record(3, 3, 5, 1)}})
+	b.prepare(1, transfer{id: 1, from: 3, to: 1003, amount: 10}.record())
+	b.dropInquiries()
+
+	// Both items need the reserved funds, but only one can be deferred.
+	n := b.call(b.leader(1), transferOf(
+		transfer{id: 2, from: 3, to: 4, amount: 1}.record(),
+		transfer{id: 3, from: 3, to: 5, amount: 1}.record(),
+	))
 	b.settle()
 	wantNoDefiniteRefusal(t, b.replies[n])
+
+	// That one is proposed again once C2 answers.
 	b.drop = nil
 	b.tick(6)
-	if _, known := b.replicas[b.leader(1)].state.Lookup(id(2)); !known {
-		t.Error("the deferred item was not proposed again")
-	}
+	_, known := b.replicas[b.leader(1)].state.Lookup(id(2))
+	require.True(t, known, "the deferred item was not proposed again")
 	wantNoDefiniteRefusal(t, b.replies[n])
 }
 
 func TestDroppedReproposalDoesNotRefuseTheOthers(t *testing.T) {
 	b := newBank(t).boot()
 	lead := b.leader(1)
-	b.prepare(1, record(1, 3, 1003, 10))
-	b.prepare(1, record(2, 7, 2007, 10))
-	b.drop = func(l envelope) bool { _, ok := l.m.(*wire.InquireRequest); return ok }
-	n := b.call(lead, &wire.TransferRequest{Records: []ledger.Record{record(3, 3, 4, 1), record(4, 7, 8, 1)}})
+	b.prepare(1, transfer{id: 1, from: 3, to: 1003, amount: 10}.record())
+	b.prepare(1, transfer{id: 2, from: 7, to: 2007, amount: 10}.record())
+	b.dropInquiries()
+	n := b.call(lead, transferOf(
+		transfer{id: 3, from: 3, to: 4, amount: 1}.record(),
+		transfer{id: 4, from: 7, to: 8, amount: 1}.record(),
+	))
 	b.settle()
+
 	// The first item's settlement ends while leadership is being handed over; the second's goes on.
 	b.drop = func(l envelope) bool {
 		_, isRaft := l.m.(*wire.Raft)
@@ -56,26 +65,22 @@ func TestDroppedReproposalDoesNotRefuseTheOthers(t *testing.T) {
 	}
 	b.replicas[lead].Group.TransferLeadership()
 	b.tick(5)
-	if len(b.replies[n]) == 0 {
-		t.Fatal("the dropped proposal was not answered")
-	}
-	if len(b.replicas[lead].settling.waits) == 0 {
-		t.Fatal("the second item no longer waits")
-	}
+	require.NotEmpty(t, b.replies[n], "the dropped proposal was not answered")
+	require.NotEmpty(t, b.replicas[lead].settling.waits, "the second item no longer waits")
 	wantNoDefiniteRefusal(t, b.replies[n])
 }
 
 func TestStrongReadOfOneAccountManyTimes(t *testing.T) {
 	b := newBank(t).boot()
-	b.prepare(1, record(1, 3, 1003, 1))
-	b.drop = func(l envelope) bool { _, ok := l.m.(*wire.InquireRequest); return ok }
+	b.prepare(1, transfer{id: 1, from: 3, to: 1003, amount: 1}.record())
+	b.dropInquiries()
 	b.call(b.leader(1), &wire.BalanceRequest{Strong: true, Accounts: []shard.Account{3, 3, 3}})
 	b.settle()
 	b.drop = nil
 	b.tick(6)
-	if r := b.onlyReply(b.nextCall); len(r.Balances) != 3 || r.Balances[2].Account != 3 {
-		t.Errorf("want three balances, got %+v", r)
-	}
+	r := b.onlyReply(b.nextCall)
+	require.Len(t, r.Balances, 3)
+	require.Equal(t, shard.Account(3), r.Balances[2].Account)
 }
 
 // Settling frees the funds for a deferred transfer. Before it is proposed again, a second debit
@@ -84,16 +89,16 @@ func TestStrongReadOfOneAccountManyTimes(t *testing.T) {
 func TestLateAbortedDebitDoesNotCauseARefusal(t *testing.T) {
 	b := newBank(t).boot()
 	lead := b.leader(1)
-	first, second := record(1, 3, 1003, 10), record(2, 3, 1004, 10)
+	first := transfer{id: 1, from: 3, to: 1003, amount: 10}.record()
+	second := transfer{id: 2, from: 3, to: 1004, amount: 10}.record()
 	b.prepare(1, first)
 	b.ask(b.leader(2), &wire.CancelRequest{IDs: []ledger.TransferID{first.ID()}})
 	b.ask(b.leader(2), &wire.CancelRequest{IDs: []ledger.TransferID{second.ID()}})
 	b.dropInquiries()
-	n := b.call(lead, &wire.TransferRequest{Records: []ledger.Record{record(3, 3, 4, 10)}})
+	n := b.call(lead, transferOf(transfer{id: 3, from: 3, to: 4, amount: 10}.record()))
 	b.settle()
-	if len(b.replies[n]) != 0 {
-		t.Fatalf("not deferred: %s", resultText(b.replies[n][0]))
-	}
+	require.Empty(t, b.replies[n], "not deferred")
+
 	// The second debit arrives while the first one's FINISH is being replicated, so it enters the
 	// log before the deferred transfer is proposed again.
 	no := txn.Vote{ID: first.ID(), Digest: ledger.DigestOf(first), Fact: ledger.FactAborted}
@@ -107,9 +112,9 @@ func TestLateAbortedDebitDoesNotCauseARefusal(t *testing.T) {
 		return inquiries(l)
 	}
 	b.settle()
-	if len(b.replies[n]) != 0 {
-		t.Fatalf("answered while the second debit holds the money: %s", resultText(b.replies[n][0]))
-	}
+	require.Empty(t, b.replies[n], "answered while the second debit holds the money")
+
+	// C2's answer frees the funds again.
 	b.drop = nil
 	b.tick(6)
 	wantResult(t, b.onlyReply(n), "committed")
@@ -117,15 +122,15 @@ func TestLateAbortedDebitDoesNotCauseARefusal(t *testing.T) {
 
 func TestDeferralsOfOneRequestAreBounded(t *testing.T) {
 	b := newBank(t).boot()
-	b.prepare(1, record(1, 3, 1003, 10))
+	b.prepare(1, transfer{id: 1, from: 3, to: 1003, amount: 10}.record())
 	lead := b.replicas[b.leader(1)]
 	n := uint64(99)
 	w := waiter{call: call{conn: 1, request: n}, hasCaller: true, deferrals: maxDeferrals}
-	lead.deferItem(&deferral{op: ledger.Operation{record(2, 3, 4, 1)}, waiter: w}, &ledger.Result{Account: 3})
+	lead.deferItem(&deferral{op: ledger.Operation{transfer{id: 2, from: 3, to: 4, amount: 1}.record()}, waiter: w}, &ledger.Result{Account: 3})
 	b.settle()
-	if r := b.onlyReply(n); len(r.Results) != 1 || r.Results[0].Code != ledger.ResultDefer {
-		t.Errorf("got %+v, want: not voted", r)
-	}
+	r := b.onlyReply(n)
+	require.Len(t, r.Results, 1)
+	require.Equal(t, ledger.ResultDefer, r.Results[0].Code)
 }
 
 // This is like TestDroppedReproposalDoesNotRefuseTheOthers, but settling frees the first item's
@@ -133,13 +138,19 @@ func TestDeferralsOfOneRequestAreBounded(t *testing.T) {
 func TestDroppedFundedReproposalDoesNotRefuseTheOthers(t *testing.T) {
 	b := newBank(t).boot()
 	lead := b.leader(1)
-	b.prepare(1, record(1, 3, 1003, 10))
-	b.prepare(1, record(2, 7, 2007, 10))
+	b.prepare(1, transfer{id: 1, from: 3, to: 1003, amount: 10}.record())
+	b.prepare(1, transfer{id: 2, from: 7, to: 2007, amount: 10}.record())
 	b.ask(b.leader(2), &wire.CancelRequest{IDs: []ledger.TransferID{id(1)}}) // aborts the debit of account 3
 	b.ask(b.leader(3), &wire.CancelRequest{IDs: []ledger.TransferID{id(2)}}) // aborts the debit of account 7
-	b.drop = func(l envelope) bool { _, ok := l.m.(*wire.InquireRequest); return ok }
-	n := b.call(lead, &wire.TransferRequest{Records: []ledger.Record{record(3, 3, 4, 1), record(4, 7, 8, 1)}})
+	b.dropInquiries()
+	n := b.call(lead, transferOf(
+		transfer{id: 3, from: 3, to: 4, amount: 1}.record(),
+		transfer{id: 4, from: 7, to: 8, amount: 1}.record(),
+	))
 	b.settle()
+
+	// Start a leadership transfer while the first debit's FINISH is replicated. C3 stays
+	// unreachable, so the second item keeps waiting.
 	heard, moved := false, false
 	b.drop = func(l envelope) bool {
 		if r, ok := l.m.(*wire.Reply); ok && l.to == lead && r.Request != 0 {
@@ -160,9 +171,7 @@ func TestDroppedFundedReproposalDoesNotRefuseTheOthers(t *testing.T) {
 		return l.to >= 7 && l.from == lead
 	}
 	b.tick(5)
-	if !moved {
-		t.Fatal("the leadership transfer never started")
-	}
+	require.True(t, moved, "the leadership transfer never started")
 	wantNoDefiniteRefusal(t, b.replies[n])
 }
 
@@ -171,25 +180,27 @@ func TestDroppedFundedReproposalDoesNotRefuseTheOthers(t *testing.T) {
 func TestDeferralIsBounded(t *testing.T) {
 	b := newBank(t).boot()
 	lead := b.replicas[b.leader(1)]
-	b.prepare(1, record(1, 3, 1003, 10))
+	b.prepare(1, transfer{id: 1, from: 3, to: 1003, amount: 10}.record())
 	b.dropInquiries()
-	n := b.call(b.leader(1), &wire.TransferRequest{Records: []ledger.Record{record(2, 3, 4, 1)}})
+
+	// A transfer of the reserved funds waits for deferTicks.
+	n := b.call(b.leader(1), transferOf(transfer{id: 2, from: 3, to: 4, amount: 1}.record()))
 	b.settle()
 	b.tick(deferTicks - 1)
-	if len(b.replies[n]) != 0 {
-		t.Fatalf("given up early: %s", resultText(b.replies[n][0]))
-	}
+	require.Empty(t, b.replies[n], "given up early")
+
+	// It is then given up.
 	b.tick(giveUpEveryTicks + 1)
-	if r := b.onlyReply(n); len(r.Results) != 1 || r.Results[0].Code != ledger.ResultDefer || r.Results[0].Reason != ledger.ReasonTimedOut {
-		t.Fatalf("got %+v, want: deferred, timed out", r)
-	}
-	if len(lead.settling.waits) != 0 {
-		t.Errorf("%d answers still wait", len(lead.settling.waits))
-	}
+	r := b.onlyReply(n)
+	require.Len(t, r.Results, 1)
+	require.Equal(t, ledger.ResultDefer, r.Results[0].Code)
+	require.Equal(t, ledger.ReasonTimedOut, r.Results[0].Reason)
+	require.Empty(t, lead.settling.waits)
+
+	// It is not applied when C2 is back, so its id is still free.
 	b.drop = nil
 	b.tick(200)
-	if _, known := lead.state.Lookup(id(2)); known {
-		t.Fatal("the transfer was decided after it was given up")
-	}
-	wantResult(t, b.transfer(record(2, 3, 4, 1)), "committed")
+	_, known := lead.state.Lookup(id(2))
+	require.False(t, known, "the transfer was decided after it was given up")
+	wantResult(t, b.transfer(transfer{id: 2, from: 3, to: 4, amount: 1}.record()), "committed")
 }

@@ -2,8 +2,9 @@ package replica
 
 import (
 	"math"
-	"strings"
 	"testing"
+
+	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
@@ -21,7 +22,7 @@ import (
 func (b *bank) payWithText(firstID byte) (logged int) {
 	m := &wire.PrepareRequest{}
 	for i := range byte(3) {
-		op := ledger.Operation{record(firstID+i, 1, 1001, 1)}.WithText("text")
+		op := ledger.Operation{transfer{id: firstID + i, from: 1, to: 1001, amount: 1}.record()}.WithText("text")
 		m.Records = append(m.Records, op...)
 		m.Digests = append(m.Digests, op.Digest())
 	}
@@ -32,13 +33,9 @@ func (b *bank) payWithText(firstID byte) (logged int) {
 	b.ask(b.leader(1), &wire.FinishRequest{Blocks: b.ask(b.leader(2), &other).Blocks})
 	b.tick(5)
 	entries, err := log.Entries(before+1, before+2, math.MaxUint64)
-	if err != nil {
-		b.t.Fatal(err)
-	}
+	require.NoError(b.t, err)
 	e, err := ledger.DecodeEntry(entries[0].GetData())
-	if err != nil {
-		b.t.Fatal(err)
-	}
+	require.NoError(b.t, err)
 	for _, run := range e.Commands[0].Votes {
 		if !run.SameFacts {
 			logged++
@@ -61,21 +58,18 @@ func TestOmittingRepeatedFactsNeedsTheUpgrade(t *testing.T) {
 		want  int
 	}{{ledger.LevelNames, 3}, {ledger.LevelCorrections, 1}} {
 		b.ask(b.leader(1), &wire.ChangeRequest{Changes: []ledger.Change{ledger.RaiseLevel(step.level)}})
-		if got := b.payWithText(byte(10 * step.level)); got != step.want {
-			t.Errorf("level %d: the facts are logged %d times, want %d", step.level, got, step.want)
-		}
+		require.Equal(t, step.want, b.payWithText(byte(10*step.level)), "level %d", step.level)
 	}
 	b.wantBalances(map[shard.Account]string{1: "4"})
 }
 
 func TestOneWrongDigestRefusesTheWholePrepare(t *testing.T) {
 	b := newBank(t).boot()
-	m := prepareOf(record(1, 1, 1001, 1))
-	m.Records = append(m.Records, record(2, 1, 1001, 1))
+	m := prepareOf(transfer{id: 1, from: 1, to: 1001, amount: 1}.record())
+	m.Records = append(m.Records, transfer{id: 2, from: 1, to: 1001, amount: 1}.record())
 	m.Digests = append(m.Digests, m.Digests[0])
 	r := b.ask(b.leader(1), m)
-	if r.Status != wire.StatusBadRequest || !strings.Contains(r.Text, id(2).String()+": digest does not match") {
-		t.Errorf("got %s, want StatusBadRequest for the digest of transfer 2", resultText(r))
-	}
+	require.Equal(t, wire.StatusBadRequest, r.Status)
+	require.Contains(t, r.Text, id(2).String()+": digest does not match")
 	b.wantBalances(map[shard.Account]string{1: "10"})
 }

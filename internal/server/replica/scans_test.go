@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
 	"raftbank/internal/server/view"
@@ -37,9 +39,7 @@ func (s scanner) finish(j *Job) (n int) {
 		n++
 	}
 	s.settle()
-	if free := s.r.jobs.scans.Free(); free != maxQueuedScans {
-		s.t.Errorf("%d of the quota are free, want %d", free, maxQueuedScans)
-	}
+	require.Equal(s.t, maxQueuedScans, s.r.jobs.scans.Free())
 	return n
 }
 
@@ -53,17 +53,15 @@ func TestKeepalivesDuringAScan(t *testing.T) {
 	s := newScanner(t)
 	s.statement(1)
 	s.tick(keepaliveTicks)
-	if n := s.keepalivesIn(10 * keepaliveTicks); n != 10 {
-		t.Errorf("%d keepalives for a queued scan, want 10", n)
-	}
+
+	// The client gets keepalives while its scan is queued, and while it runs.
+	require.Equal(t, 10, s.keepalivesIn(10*keepaliveTicks))
 	job := s.r.NextJob()
-	if n := s.keepalivesIn(10 * keepaliveTicks); n != 10 {
-		t.Errorf("%d keepalives for a running scan, want 10", n)
-	}
+	require.Equal(t, 10, s.keepalivesIn(10*keepaliveTicks))
+
+	// They end with the answer.
 	s.finish(job)
-	if n := s.keepalivesIn(10 * keepaliveTicks); n != 0 {
-		t.Errorf("%d keepalives after the answer", n)
-	}
+	require.Zero(t, s.keepalivesIn(10*keepaliveTicks))
 }
 
 func TestPartitionedLeaderSendsNoKeepalives(t *testing.T) {
@@ -71,9 +69,9 @@ func TestPartitionedLeaderSendsNoKeepalives(t *testing.T) {
 	s.statement(1)
 	s.cut[s.r.options.Server] = true
 	s.tick(keepaliveTicks)
-	if n := s.keepalivesIn(2 * keepaliveTicks); n != 0 || !s.r.Group.IsLeader() {
-		t.Errorf("%d keepalives; the server still leads: %t", n, s.r.Group.IsLeader())
-	}
+	n := s.keepalivesIn(2 * keepaliveTicks)
+	require.Zero(t, n)
+	require.True(t, s.r.Group.IsLeader())
 }
 
 func TestCopiesOfAQueryShareAScan(t *testing.T) {
@@ -81,40 +79,44 @@ func TestCopiesOfAQueryShareAScan(t *testing.T) {
 	want := map[uint64]string{s.statement(1): "10"}
 	running := s.r.NextJob()
 	want[s.statement(1)] = "10"
-	wantResult(t, s.transfer(record(1, 1, 2, 1)), "committed")
+	wantResult(t, s.transfer(transfer{id: 1, from: 1, to: 2, amount: 1}.record()), "committed")
+
 	// The running scan is too old for this request, which therefore queues a new scan. The next
 	// identical request shares that scan and brings it up to date.
 	want[s.statement(1)] = "8"
-	wantResult(t, s.transfer(record(2, 1, 2, 1)), "committed")
+	wantResult(t, s.transfer(transfer{id: 2, from: 1, to: 2, amount: 1}.record()), "committed")
 	want[s.statement(1)] = "8"
 	want[s.statement(2)] = "12"
-	if n := s.finish(running); n != 3 {
-		t.Errorf("%d scans ran, want 3", n)
-	}
+	require.Equal(t, 3, s.finish(running), "scans that ran")
 	for request, balance := range want {
 		page, err := view.Decode[serverapi.Period](s.onlyReply(request).Body)
-		if err != nil || page.ClosingBalance != balance {
-			t.Errorf("request %d: balance %q, want %s: %v", request, page.ClosingBalance, balance, err)
-		}
+		require.NoError(t, err, "request %d", request)
+		require.Equal(t, balance, page.ClosingBalance, "request %d", request)
 	}
 }
 
 func TestScansOfAClosedConnectionAreDropped(t *testing.T) {
 	s := newScanner(t)
+
+	// One scan runs, one is queued, and one is not admitted yet.
 	first := s.statement(1)
 	running := s.r.NextJob()
 	s.statement(2)
 	s.cut[s.r.options.Server] = true
 	s.call(s.r.options.Server, &wire.QueryRequest{Kind: query.PastAccounts.Number, Strong: true, Accounts: []shard.Account{3}, Text: "0"})
 	s.settle() // it waits for its read index
+
+	// Closing the connection ends the keepalives and the waiting read.
 	s.r.CloseConn(1)
 	clear(s.cut)
-	if n := s.keepalivesIn(4 * keepaliveTicks); n != 0 || s.r.reads.waiting != 0 {
-		t.Errorf("%d keepalives, and %d reads still wait", n, s.r.reads.waiting)
-	}
-	if n := s.finish(running); n != 1 || len(s.replies[first]) != 0 {
-		t.Errorf("%d scans ran, want 1; replies: %v", n, s.replies[first])
-	}
+	n := s.keepalivesIn(4 * keepaliveTicks)
+	require.Zero(t, n)
+	require.Zero(t, s.r.reads.waiting)
+
+	// Only the running scan completes, and it sends no reply.
+	n = s.finish(running)
+	require.Equal(t, 1, n)
+	require.Empty(t, s.replies[first])
 }
 
 func TestQueuedScansExpire(t *testing.T) {
@@ -122,8 +124,11 @@ func TestQueuedScansExpire(t *testing.T) {
 	first := s.statement(1)
 	running := s.r.NextJob()
 	second := s.statement(2)
+
+	// The running scan outlasts the timeout, but the queued one never runs.
 	s.tick(scanTimeoutTicks)
-	if n := s.finish(running); n != 1 || s.onlyReply(first).Status != wire.StatusOK || s.onlyReply(second).Status != wire.StatusBusy {
-		t.Errorf("%d scans ran, with the replies %+v and %+v", n, s.onlyReply(first), s.onlyReply(second))
-	}
+	n := s.finish(running)
+	require.Equal(t, 1, n)
+	require.Equal(t, wire.StatusOK, s.onlyReply(first).Status)
+	require.Equal(t, wire.StatusBusy, s.onlyReply(second).Status)
 }

@@ -5,6 +5,8 @@ import (
 	"math"
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/wire"
 	"raftbank/internal/server/view"
@@ -46,9 +48,7 @@ func askIndex[T any](b *bank, kind wire.QueryKind, query any) (answer T) {
 		r.JobDone(j)
 	}
 	b.tick(1)
-	if err := json.Unmarshal(b.onlyReply(n).Body, &answer); err != nil {
-		b.t.Fatalf("%+v: %v", b.onlyReply(n), err)
-	}
+	require.NoError(b.t, json.Unmarshal(b.onlyReply(n).Body, &answer), "%+v", b.onlyReply(n))
 	return answer
 }
 
@@ -57,13 +57,15 @@ func askIndex[T any](b *bank, kind wire.QueryKind, query any) (answer T) {
 func TestSearchesAndTotalsDoNotHideAnUnfinishedTransfer(t *testing.T) {
 	b := newBank(t).boot()
 	b.dropInquiries()
-	b.prepare(1, record(1, 3, 1003, 1))
+	b.prepare(1, transfer{id: 1, from: 3, to: 1003, amount: 1}.record())
 	s := b.replicas[b.leader(1)].state
 	voteNs := s.Rows(s.OldestVoteRow(), 1)[0].TimeNs
 
-	if page := askIndex[serverapi.SearchPage](b, query.Search.Number, serverapi.SearchQuery{FromNs: voteNs + 1}); len(page.Hits) != 1 {
-		t.Errorf("a search from after the vote found %+v", page)
-	}
+	// A search finds the transfer even in a period that begins after its vote.
+	page := askIndex[serverapi.SearchPage](b, query.Search.Number, serverapi.SearchQuery{FromNs: voteNs + 1})
+	require.Len(t, page.Hits, 1)
+
+	// Totals are marked as behind if the transfer could belong to them.
 	for _, c := range []struct {
 		query  serverapi.TotalsQuery
 		behind bool
@@ -73,8 +75,6 @@ func TestSearchesAndTotalsDoNotHideAnUnfinishedTransfer(t *testing.T) {
 		{serverapi.TotalsQuery{Bounds: []int64{0, math.MaxInt64}, Accounts: []uint64{4}}, false},
 		{serverapi.TotalsQuery{Bounds: []int64{0, voteNs}}, false},
 	} {
-		if got := askIndex[serverapi.PaymentTotals](b, query.PaymentTotals.Number, c.query); got.Behind != c.behind {
-			t.Errorf("%+v: behind is %v", c.query, got.Behind)
-		}
+		require.Equal(t, c.behind, askIndex[serverapi.PaymentTotals](b, query.PaymentTotals.Number, c.query).Behind, "%+v", c.query)
 	}
 }

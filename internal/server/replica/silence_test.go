@@ -1,8 +1,9 @@
 package replica
 
 import (
-	"strings"
 	"testing"
+
+	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
@@ -16,7 +17,7 @@ const untilSilentTicks = 50
 // inDoubt returns a bank in which all money of account 3 is reserved for a transfer with C2.
 func inDoubt(t *testing.T) *bank {
 	b := newBank(t).boot()
-	b.prepare(1, record(1, 3, 1003, 10))
+	b.prepare(1, transfer{id: 1, from: 3, to: 1003, amount: 10}.record())
 	return b
 }
 
@@ -31,35 +32,36 @@ func TestRequestsDoNotWaitForASilentShard(t *testing.T) {
 	b := inDoubt(t)
 	b.dropInquiries()
 	waiting := b.startRead(3)
+
+	// Once C2 counts as silent, reads of the account are refused, and name C2.
 	b.tick(untilSilentTicks)
 	for name, n := range map[string]uint64{"a waiting read": waiting, "a new read": b.sendRead(3)} {
-		if r := b.onlyReply(n); r.Status != wire.StatusBusy || r.Awaited() != 2 || !strings.Contains(r.Text, "waits for C2") {
-			t.Errorf("%s: %+v, want StatusBusy that names C2", name, r)
-		}
+		r := b.onlyReply(n)
+		require.Equal(t, wire.StatusBusy, r.Status, name)
+		require.Equal(t, shard.ID(2), r.Awaited(), name)
+		require.Contains(t, r.Text, "waits for C2", name)
 	}
-	if r := b.onlyReply(b.sendRead(4)); r.Status != wire.StatusOK {
-		t.Errorf("a read of another account: %+v", r)
-	}
-	r := b.transfer(record(2, 3, 4, 1))
-	if len(r.Results) != 1 || r.Results[0].Code != ledger.ResultDefer || r.Awaited() != 2 {
-		t.Errorf("a transfer of the reserved money: %+v", r)
-	}
+	require.Equal(t, wire.StatusOK, b.onlyReply(b.sendRead(4)).Status, "a read of another account")
+
+	// A transfer of the reserved money is not decided, and names C2 too.
+	r := b.transfer(transfer{id: 2, from: 3, to: 4, amount: 1}.record())
+	require.Len(t, r.Results, 1)
+	require.Equal(t, ledger.ResultDefer, r.Results[0].Code)
+	require.Equal(t, shard.ID(2), r.Awaited())
+
+	// Both work again when C2 is back.
 	b.drop = nil
 	b.tick(giveUpEveryTicks)
 	b.sendRead(3) // asks C2 again, before the transfer's timer does
-	if r := b.onlyReply(b.sendRead(3)); r.Status != wire.StatusOK {
-		t.Errorf("a read after the outage: %+v", r)
-	}
+	require.Equal(t, wire.StatusOK, b.onlyReply(b.sendRead(3)).Status, "a read after the outage")
 	b.tick(200)
-	wantResult(t, b.transfer(record(2, 3, 4, 1)), "committed")
+	wantResult(t, b.transfer(transfer{id: 2, from: 3, to: 4, amount: 1}.record()), "committed")
 }
 
 func TestShardThatHasNotVotedIsNotSilent(t *testing.T) {
 	b := inDoubt(t)
 	b.tick(untilSilentTicks)
-	if r := b.onlyReply(b.sendRead(3)); r.Status != wire.StatusOK {
-		t.Errorf("got %+v, want StatusOK", r)
-	}
+	require.Equal(t, wire.StatusOK, b.onlyReply(b.sendRead(3)).Status)
 }
 
 func TestWaitForAFinalTimeGetsKeepalives(t *testing.T) {
@@ -67,7 +69,5 @@ func TestWaitForAFinalTimeGetsKeepalives(t *testing.T) {
 	r := b.replicas[b.leader(1)]
 	awaitFinal(r, r.state.BookNs())
 	b.tick(4 * keepaliveTicks)
-	if n := len(b.replies[0]); n < 2 {
-		t.Errorf("%d keepalives, so the client would take this leader for dead", n)
-	}
+	require.GreaterOrEqual(t, len(b.replies[0]), 2, "without keepalives, the client takes the leader for dead")
 }

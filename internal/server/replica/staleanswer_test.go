@@ -3,6 +3,8 @@ package replica
 import (
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/wire"
 )
@@ -11,8 +13,10 @@ import (
 // the transfer is committed before a second read begins, and that read must show it.
 func TestEarlierNoneDoesNotServeALaterRead(t *testing.T) {
 	b := newBankWithoutRecoveryTimers(t)
-	rec := record(1, 3, 1003, 1)
+	rec := transfer{id: 1, from: 3, to: 1003, amount: 1}.record()
 	b.prepare(1, rec)
+
+	// Hold back C2's answer to the first read.
 	var delayed []envelope
 	b.drop = func(l envelope) bool {
 		reply, ok := l.m.(*wire.Reply)
@@ -25,16 +29,18 @@ func TestEarlierNoneDoesNotServeALaterRead(t *testing.T) {
 	earlier := b.startRead(3)
 	b.until("C2 has answered", 20, func() bool { return len(delayed) > 0 })
 
+	// C2 votes, a second read begins, and the old answer arrives. It serves the first read.
 	b.dropInquiries()
 	wantResult(t, b.prepare(2, rec), "prepared")
 	later := b.startRead(3)
 	b.bus = append(b.bus, delayed...)
 	b.settle()
-	wantRead(t, b.onlyReply(earlier), 10, 0, 0, 1)
+	wantRead(t, b.onlyReply(earlier), sums{credits: 10, pendingDebits: 1})
 
+	// The second read waits for a new answer.
 	b.drop = nil
 	b.until("the later read is answered", 50, func() bool { return len(b.replies[later]) > 0 })
-	wantRead(t, b.onlyReply(later), 10, 1, 0, 0)
+	wantRead(t, b.onlyReply(later), sums{credits: 10, debits: 1})
 }
 
 // TestDeposedLeaderConfirmsNoAudit pauses a leader that withholds results. Its successor voids the
@@ -51,17 +57,16 @@ func TestDeposedLeaderConfirmsNoAudit(t *testing.T) {
 
 	b.replicas[old] = paused
 	r := b.ask(old, &wire.AuditRequest{Step: wire.AuditConfirm, Number: number})
-	if r.Status != wire.StatusNotLeader {
-		t.Errorf("the deposed leader answered status %d %+v, want NOT_LEADER", r.Status, r.Results)
-	}
+	require.Equal(t, wire.StatusNotLeader, r.Status)
 }
 
 // TestUnconfirmedLeaderRaisesNoAlarm answers a new leader's greeting with an entry that it has not
 // applied yet. No data is lost: the leader catches up once it reaches its followers.
 func TestUnconfirmedLeaderRaisesNoAlarm(t *testing.T) {
 	b := newBankWithoutRecoveryTimers(t)
-	rec := record(1, 3, 1003, 1)
+	rec := transfer{id: 1, from: 3, to: 1003, amount: 1}.record()
 	old := b.leader(1)
+
 	// The followers log the vote, but do not learn that it is committed.
 	b.drop = func(l envelope) bool {
 		_, voted := b.replicas[old].state.Lookup(rec.ID())
@@ -72,6 +77,7 @@ func TestUnconfirmedLeaderRaisesNoAlarm(t *testing.T) {
 	b.finish(2, votes...)
 	b.kill(old)
 
+	// The new leader reaches C2, but not its own follower.
 	var known ledger.EntryID
 	b.drop = func(l envelope) bool {
 		m, ok := l.m.(*wire.GreetReply)
@@ -81,13 +87,11 @@ func TestUnconfirmedLeaderRaisesNoAlarm(t *testing.T) {
 		return wire.TypeOf(l.m) == wire.TypeRaft && l.from == b.leader(1)
 	}
 	b.until("C2 has answered the greeting", 200, func() bool { return known.Index > 0 })
-	if len(b.alarms) > 0 {
-		t.Fatalf("false alarm: %v", b.alarms)
-	}
-	if applied, _ := b.replicas[b.leader(1)].state.Applied(); applied >= known.Index {
-		t.Fatalf("the new leader has applied entry %d, want it behind %d", applied, known.Index)
-	}
+	require.Empty(t, b.alarms, "false alarm")
+	applied, _ := b.replicas[b.leader(1)].state.Applied()
+	require.Less(t, applied, known.Index)
 
+	// It catches up, and accepts the answer.
 	b.drop = nil
 	b.until("the leader has accepted the answer", 200, func() bool {
 		lead := b.replicas[b.leader(1)]

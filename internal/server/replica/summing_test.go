@@ -1,11 +1,11 @@
 package replica
 
 import (
-	"bytes"
 	"math"
 	"testing"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
+	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
@@ -21,7 +21,7 @@ import (
 func newSummingScanner(t *testing.T) scanner {
 	s := newScanner(t)
 	for n := range byte(40) {
-		s.transfer(record(1+n, shard.Account(1+n), 600, 1))
+		s.transfer(transfer{id: 1 + n, from: shard.Account(1 + n), to: 600, amount: 1}.record())
 	}
 	s.r.options.Limits.ScanBudget = 8
 	s.r.options.SumStore = sumstore.New(vfs.NewMem(), "/", datadir.Identity{})
@@ -42,22 +42,21 @@ func TestBackgroundSumsPauseOnlyDuringPayments(t *testing.T) {
 	s := newSummingScanner(t)
 	id := byte(100)
 	for i, step := range []struct{ payments, ticks, jobs int }{
-		{0, 2, 2},
-		{1, sumPauseFactor - 1, 0},
-		{0, 1, 1},
-		{4, 1, 1}, // half a block of new rows ends the pause
+		{payments: 0, ticks: 2, jobs: 2},
+		{payments: 1, ticks: sumPauseFactor - 1, jobs: 0},
+		{payments: 0, ticks: 1, jobs: 1},
+		{payments: 4, ticks: 1, jobs: 1}, // half a block of new rows ends the pause
 	} {
 		for range step.payments {
 			id++
-			s.transfer(record(id, 600, 1, 1))
+			s.transfer(transfer{id: id, from: 600, to: 1, amount: 1}.record())
 		}
-		if got := s.jobsIn(step.ticks); got != step.jobs {
-			t.Errorf("step %d: %d jobs, want %d", i, got, step.jobs)
-		}
+		require.Equal(t, step.jobs, s.jobsIn(step.ticks), "step %d", i)
 	}
-	if got, want := 4+s.jobsIn(30), int(s.r.state.RowCount()/8); got != want {
-		t.Errorf("%d jobs for %d blocks", got, want)
-	}
+
+	// In the end, each block of eight rows has had one job.
+	got, want := 4+s.jobsIn(30), int(s.r.state.RowCount()/8)
+	require.Equal(t, want, got)
 }
 
 func TestBackgroundSumsDelayNoOtherJob(t *testing.T) {
@@ -66,15 +65,15 @@ func TestBackgroundSumsDelayNoOtherJob(t *testing.T) {
 	s.r.Background(func(*ledger.Archive) {}, func() {})
 	s.statement(1)
 	for i := range 3 {
-		if s.r.NextJob() == nil {
-			t.Fatalf("only %d jobs run", i)
-		}
+		require.NotNil(t, s.r.NextJob(), "only %d jobs run", i)
 	}
 }
 
 func TestBackgroundSumsDoNotCrossASplit(t *testing.T) {
 	s := newSummingScanner(t)
 	q := serverapi.ReportQuery{Span: ledger.Span{To: math.MaxUint16, KnownNs: s.r.state.TimeNs()}, End: 8}
+
+	// A job runs before the split, and is completed only after it.
 	s.tick(1)
 	job := s.r.NextJob()
 	job.Run()
@@ -83,20 +82,16 @@ func TestBackgroundSumsDoNotCrossASplit(t *testing.T) {
 		n := s.call(s.r.options.Server, &wire.QueryRequest{Kind: query.TrialBalance.Number, Text: string(view.Encode(q))})
 		s.jobsIn(1)
 		reply := s.onlyReply(n)
-		if reply.Status != wire.StatusOK {
-			t.Fatalf("the report: %+v", reply)
-		}
+		require.Equal(t, wire.StatusOK, reply.Status, "the report")
 		return reply.Body
 	}
+
+	// Its outdated sums do not change the report.
 	store := s.r.options.SumStore
 	s.r.options.SumStore = nil
 	want := firstBlock()
 	s.r.options.SumStore = store
 	s.r.JobDone(job)
-	if got := firstBlock(); !bytes.Equal(got, want) {
-		t.Errorf("got %s, want %s", got, want)
-	}
-	if s.jobsIn(30) == 0 {
-		t.Error("nothing is added up after the split")
-	}
+	require.Equal(t, string(want), string(firstBlock()))
+	require.NotZero(t, s.jobsIn(30), "nothing is added up after the split")
 }

@@ -1,10 +1,9 @@
 package replica
 
 import (
-	"errors"
-	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/require"
 	"go.etcd.io/raft/v3/raftpb"
 
 	"raftbank/internal/core/ledger"
@@ -20,10 +19,9 @@ func (b *bank) startFromOldLogs(id shard.ID) {
 	data := ledger.EncodeEntry(&ledger.Entry{Proposer: members[0], Seq: 1, Commands: []ledger.Command{{Kind: ledger.CmdGenesis, Genesis: genesis}}})
 	for _, s := range b.topology.Cluster(id).Servers {
 		b.logs[s.ID] = newMemoryLog(members)
-		if err := b.logs[s.ID].Append(&raftpb.HardState{Term: new(uint64(1)), Vote: new(uint64(0)), Commit: new(uint64(0))},
-			[]*raftpb.Entry{{Term: new(uint64(1)), Index: new(uint64(1))}, {Term: new(uint64(1)), Index: new(uint64(2)), Data: data}}, true); err != nil {
-			b.t.Fatal(err)
-		}
+		err := b.logs[s.ID].Append(&raftpb.HardState{Term: new(uint64(1)), Vote: new(uint64(0)), Commit: new(uint64(0))},
+			[]*raftpb.Entry{{Term: new(uint64(1)), Index: new(uint64(1))}, {Term: new(uint64(1)), Index: new(uint64(2)), Data: data}}, true)
+		require.NoError(b.t, err)
 		b.start(s.ID)
 	}
 }
@@ -37,35 +35,32 @@ func TestChangesWaitForTheirFormatLevel(t *testing.T) {
 	change := func(c ledger.Change) *wire.Reply {
 		return b.ask(b.leader(1), &wire.ChangeRequest{Changes: []ledger.Change{c}})
 	}
-	if m := b.replicas[b.leader(1)].state.Marks(); m != (ledger.Marks{}) {
-		t.Fatalf("an old bank has marks: %+v", m)
-	}
+	require.Zero(t, b.replicas[b.leader(1)].state.Marks(), "an old bank has marks")
 	backup := ledger.Backup{Cut: 1, TimeNs: 1}.Change()
 	for _, x := range []struct {
 		change ledger.Change
 		want   string // part of the refusal's text; empty if the change is accepted
 	}{
-		{backup, "raftbank upgrade finish"}, {ledger.RaiseLevel(ledger.LevelMarks), ""},
-		{ledger.RefuseID(id(1), ledger.ReasonNoAccount), "raftbank upgrade finish"}, {ledger.RaiseLevel(ledger.Level), ""},
+		{backup, "raftbank upgrade finish"},
+		{ledger.RaiseLevel(ledger.LevelMarks), ""},
+		{ledger.RefuseID(id(1), ledger.ReasonNoAccount), "raftbank upgrade finish"},
+		{ledger.RaiseLevel(ledger.Level), ""},
 		{ledger.RefuseID(id(1), ledger.ReasonNoAccount), "waiting for an answer from C2"}, // like any cancel
-		{ledger.RaiseLevel(ledger.Level), ""}, {backup, ""},
+		{ledger.RaiseLevel(ledger.Level), ""},
+		{backup, ""},
 		{ledger.RaiseLevel(ledger.Level + 1), "start the newer raftbank"},
 	} {
 		r := change(x.change)
-		if (x.want == "") != (r.Status == wire.StatusOK) || !strings.Contains(r.Text, x.want) {
-			t.Errorf("change %x: status %d %q, want %q", x.change, r.Status, r.Text, x.want)
-		}
+		require.Equal(t, x.want == "", r.Status == wire.StatusOK, "change %x: %s", x.change, resultText(r))
+		require.Contains(t, r.Text, x.want, "change %x", x.change)
 	}
 
 	// A leader of a newer version would log that level. A server that applies the entry must stop.
 	leader := b.leader(1)
-	if err := b.replicas[leader].Group.Propose(ledger.EncodeEntry(&ledger.Entry{Commands: []ledger.Command{{Kind: ledger.CmdChange, Changes: []ledger.Change{ledger.RaiseLevel(ledger.Level + 1)}}}})); err != nil {
-		t.Fatal(err)
-	}
+	err := b.replicas[leader].Group.Propose(ledger.EncodeEntry(&ledger.Entry{Commands: []ledger.Command{{Kind: ledger.CmdChange, Changes: []ledger.Change{ledger.RaiseLevel(ledger.Level + 1)}}}}))
+	require.NoError(t, err)
 	b.settle()
-	if !errors.As(b.fatal[leader], &ledger.NewerError{}) {
-		t.Errorf("server %s goes on with a log that it cannot read: %v", leader, b.fatal[leader])
-	}
+	require.ErrorAs(t, b.fatal[leader], &ledger.NewerError{})
 }
 
 // TestRecordKindWaitsForItsLevel: a follower of the older release would stop at an extension.
@@ -76,9 +71,13 @@ func TestRecordKindWaitsForItsLevel(t *testing.T) {
 	extension := ledger.Transfer{ID: id(1), Debit: 1, UserData: ledger.MaxHoldEnd, Kind: ledger.KindExtend}.Record()
 	for _, level := range []uint32{ledger.LevelMarks, ledger.LevelFacts} {
 		b.ask(b.leader(1), &wire.ChangeRequest{Changes: []ledger.Change{ledger.RaiseLevel(level)}})
-		r := b.ask(b.leader(1), &wire.TransferRequest{Records: []ledger.Record{extension}})
-		if taken := level == ledger.LevelFacts; (r.Status == wire.StatusOK) != taken || strings.Contains(r.Text, "raftbank upgrade finish") == taken {
-			t.Errorf("at level %d: status %d %q", level, r.Status, r.Text)
+		r := b.ask(b.leader(1), transferOf(extension))
+		if level == ledger.LevelFacts {
+			require.Equal(t, wire.StatusOK, r.Status)
+			require.NotContains(t, r.Text, "raftbank upgrade finish")
+		} else {
+			require.NotEqual(t, wire.StatusOK, r.Status)
+			require.Contains(t, r.Text, "raftbank upgrade finish")
 		}
 	}
 }

@@ -3,8 +3,9 @@ package replica
 import (
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/internal/core/ledger"
-	"raftbank/internal/core/wire"
 )
 
 // TestCommitTimeOfZeroHasItsOwnReply repeats a hold that was placed at time 0, in one request with
@@ -16,13 +17,11 @@ func TestCommitTimeOfZeroHasItsOwnReply(t *testing.T) {
 	hold := ledger.Transfer{ID: id(1), Kind: ledger.KindHold, Debit: 1, Credit: 2, Amount: ledger.Units(4), UserData: 60}.Record()
 	placed := b.transfer(hold)
 	wantResult(t, placed, "committed")
-	if placed.CommitNs() != 0 {
-		t.Fatalf("the hold was placed at %d, want 0", placed.CommitNs())
-	}
+	require.Zero(t, placed.CommitNs())
 
 	b.clockNs = 1e6
 	b.tick(10)
-	n := b.send(b.leader(1), &wire.TransferRequest{Records: []ledger.Record{hold, record(2, 3, 4, 1)}})
+	n := b.send(b.leader(1), transferOf(hold, transfer{id: 2, from: 3, to: 4, amount: 1}.record()))
 	commitNs := map[uint32]int64{} // by item
 	for _, reply := range b.replies[n] {
 		for _, result := range reply.Results {
@@ -32,7 +31,7 @@ func TestCommitTimeOfZeroHasItsOwnReply(t *testing.T) {
 			commitNs[run.First] = reply.CommitNs()
 		}
 	}
-	if len(commitNs) != 2 || commitNs[0] != 0 || commitNs[1] == 0 {
-		t.Errorf("commit times by item: %v, want 0 for the hold and a later one for the transfer", commitNs)
-	}
+	require.Len(t, commitNs, 2)
+	require.Zero(t, commitNs[0], "the hold")
+	require.NotZero(t, commitNs[1], "the transfer")
 }

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
+	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/serverapi"
 	"raftbank/internal/storage/scrub"
@@ -21,9 +22,7 @@ func (b *testBank) flip(text string, offset func(size int) int) {
 			continue
 		}
 		f, err := fs.OpenReadWrite(fs.PathJoin(b.options.Dir, name), vfs.WriteCategoryUnspecified)
-		if err != nil {
-			b.Fatal(err)
-		}
+		require.NoError(b, err)
 		content, _ := io.ReadAll(f)
 		at := offset(len(content))
 		_, _ = f.WriteAt([]byte{content[at] ^ 1}, int64(at))
@@ -68,11 +67,11 @@ func TestDamageWhileRunningRebuildsTheIndex(t *testing.T) {
 			b.flush()
 			second := b.pay("4711", leg{mia, books, 1})
 			b.flush()
+
+			// Damage the tables of a running index. It notices, and is rebuilt with both payments.
 			old := b.index.db
 			b.flip(".sst", func(int) int { return 5 })
-			if !finds(b) {
-				t.Fatal("the damage was not noticed")
-			}
+			require.True(t, finds(b), "the damage was not noticed")
 			b.awaitRebuild(old)
 			b.expect(serverapi.SearchQuery{Text: "4711"}, second, first)
 		})
@@ -102,6 +101,8 @@ func TestABadHistoryBlockCountsNoPaymentTwice(t *testing.T) {
 	b.catchUp()
 	row := b.pay("4711", leg{mia, books, 10})
 	b.erase(old) // makes the indexer read the old payment
+
+	// The indexer fails twice at the damaged row.
 	b.history.damaged = true
 	for range 2 {
 		func() {
@@ -110,10 +111,11 @@ func TestABadHistoryBlockCountsNoPaymentTwice(t *testing.T) {
 			t.Error("the indexer did not read the damaged row")
 		}()
 	}
+
+	// After the repair, each payment counts once.
 	b.history.damaged = false
 	b.expect(serverapi.SearchQuery{Text: "4711"}, row)
 	got := b.index.Totals(b.state.Archive(), &serverapi.TotalsQuery{Bounds: []int64{startNs, startNs + quarterNs}})
-	if len(got.Totals) != 1 || got.Totals[0].Paid != "11" {
-		t.Errorf("the totals are %+v, want 11 paid", got)
-	}
+	require.Len(t, got.Totals, 1)
+	require.Equal(t, "11", got.Totals[0].Paid)
 }

@@ -1,8 +1,9 @@
 package search
 
 import (
-	"slices"
 	"testing"
+
+	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/serverapi"
@@ -25,6 +26,8 @@ func TestTheErasedWordsOfADeclineAreSwept(t *testing.T) {
 	hold := b.decline("pharmacy")
 	transfer := b.refuse(ledger.RowPrepare, "pharmacy", leg{hotel, mia, 1})
 	b.flush()
+
+	// proposed reports whether the index has a candidate for the word, whose row is then read.
 	proposed := func() bool {
 		before := b.history.reads
 		b.search(serverapi.SearchQuery{Holds: true, Declined: true, Text: "pharmacy"})
@@ -34,12 +37,10 @@ func TestTheErasedWordsOfADeclineAreSwept(t *testing.T) {
 	b.erase(hold)
 	b.erase(transfer)
 	b.flush()
-	if !proposed() {
-		t.Fatal("the index lacks the word before the sweep")
-	}
-	if err := b.index.db.sweep(t.Context()); err != nil || proposed() {
-		t.Errorf("the index still has the word; error: %v", err)
-	}
+	require.True(t, proposed(), "the index lacks the word before the sweep")
+	err := b.index.db.sweep(t.Context())
+	require.NoError(t, err)
+	require.False(t, proposed(), "the index still has the word")
 }
 
 func TestAnIndexFromBeforeDeclinesIsRebuilt(t *testing.T) {
@@ -52,9 +53,7 @@ func TestAnIndexFromBeforeDeclinesIsRebuilt(t *testing.T) {
 	})
 	b.flush()
 	b.restart()
-	if got := b.search(serverapi.SearchQuery{Declined: true}); !slices.Equal(got, []uint64{row}) {
-		t.Errorf("found the rows %d, want %d", got, row)
-	}
+	require.Equal(t, []uint64{row}, b.search(serverapi.SearchQuery{Declined: true}))
 }
 
 func TestDeclinedTransfersAreFoundByTheirPayers(t *testing.T) {
@@ -79,8 +78,6 @@ func TestDeclinedTransfersAreFoundByTheirPayers(t *testing.T) {
 		{serverapi.SearchQuery{FromNs: b.nowNs}, nil},
 	} {
 		c.query.Declined = true
-		if got := b.search(c.query); !slices.Equal(got, c.want) {
-			t.Errorf("%+v: found the rows %d, want %d", c.query, got, c.want)
-		}
+		require.Equal(t, c.want, b.search(c.query), "%+v", c.query)
 	}
 }

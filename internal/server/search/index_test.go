@@ -15,6 +15,7 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/cockroachdb/pebble/v2/vfs/errorfs"
+	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
@@ -23,9 +24,7 @@ import (
 
 func (b *testBank) expect(q serverapi.SearchQuery, want ...uint64) {
 	b.Helper()
-	if got := b.search(q); !slices.Equal(got, want) {
-		b.Errorf("%+v found rows %v, want %v", q, got, want)
-	}
+	require.Equal(b, want, b.search(q), "%+v", q)
 }
 
 // TestSearchAgreesWithAList compares searches with a plain list of the payments, across segments,
@@ -39,6 +38,8 @@ func TestSearchAgreesWithAList(t *testing.T) {
 	}
 	b, random := newTestBank(t), rand.New(rand.NewPCG(1, 2))
 	accounts := []shard.Account{mia, books, noah, 5, 5 + numberLists, shard.Fees}
+
+	// Make random payments, and list them.
 	var all []payment
 	for i := range 3000 {
 		pick := random.Perm(len(accounts))
@@ -60,6 +61,8 @@ func TestSearchAgreesWithAList(t *testing.T) {
 		}
 	}
 	slices.Reverse(all)
+
+	// Each query takes a random set of filters from one payment.
 	for range 150 {
 		var q serverapi.SearchQuery
 		like, filters := all[random.IntN(len(all))], random.Uint32()&random.Uint32()
@@ -82,6 +85,8 @@ func TestSearchAgreesWithAList(t *testing.T) {
 		if set(5) || q.Text+q.Reference == "" && q.Account == 0 { // to keep the lists short
 			q.FromNs, q.ToNs = like.timeNs-int64(200*time.Millisecond), like.timeNs
 		}
+
+		// The index must find what a scan of the list finds.
 		var want []uint64
 		for _, p := range all {
 			touches := func(a shard.Account) bool { return p.from == a || p.to == a }
@@ -147,9 +152,7 @@ func TestOtherMatchesAreNotRead(t *testing.T) {
 	for _, q := range []serverapi.SearchQuery{{Text: "order 4711"}, {Text: "order", Series: noah.Series()}, {Account: uint64(noah)}} {
 		b.history.reads = 0
 		b.expect(q, rare)
-		if b.history.reads > 10 {
-			t.Errorf("%+v read %d rows", q, b.history.reads)
-		}
+		require.LessOrEqual(t, b.history.reads, 10, "rows read for %+v", q)
 	}
 }
 
@@ -159,6 +162,8 @@ func TestLongListsAreSearchedAndSwept(t *testing.T) {
 	b := newTestBank(t)
 	b.options.MemoryBytes = 2 << 20
 	b.restart()
+
+	// Find a word that shares its list with "order".
 	rare := "rare"
 	for i := 0; wordTerm(hashWord(rare)).list() != wordTerm(hashWord("order")).list(); i++ {
 		rare = fmt.Sprint("rare", i)
@@ -184,28 +189,27 @@ func TestLongListsAreSearchedAndSwept(t *testing.T) {
 		b.expect(serverapi.SearchQuery{Text: "order", Series: noah.Series()}, ofNoah...)
 		b.history.reads = 0
 		b.expect(serverapi.SearchQuery{Text: rare}, rares...)
-		if b.history.reads > 5*len(rares) {
-			t.Errorf("the search for %d rows read %d", len(rares), b.history.reads)
-		}
+		require.LessOrEqual(t, b.history.reads, 5*len(rares))
 	}
+
+	// The searches work in memory and on disk.
 	check()
-	if len(b.index.open.full[wordTerm(hashWord(rare)).list()]) < 2 {
-		t.Fatal("the list does not have several runs")
-	}
+	require.GreaterOrEqual(t, len(b.index.open.full[wordTerm(hashWord(rare)).list()]), 2, "the list does not have several runs")
 	b.flush()
 	check()
 
+	// They also work after three payments are erased and swept.
 	erased := []uint64{orders[3000], rares[5], ofNoah[20]}
 	for _, row := range erased {
 		b.erase(row)
 	}
 	b.flush()
-	if err := b.index.db.sweep(t.Context()); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, b.index.db.sweep(t.Context()))
 	isErased := func(row uint64) bool { return slices.Contains(erased, row) }
 	orders, rares, ofNoah = slices.DeleteFunc(orders, isErased), slices.DeleteFunc(rares, isErased), slices.DeleteFunc(ofNoah, isErased)
 	check()
+
+	// No list of words on disk has the erased rows any more.
 	err := b.index.db.scan(name("f").prefix(0), listName(seriesLists).prefix(0), func(key, value []byte) error {
 		for offset := range storedRun(key, value).postings(key[4] == listKind) {
 			if isErased(uint64(offset)) {
@@ -214,9 +218,7 @@ func TestLongListsAreSearchedAndSwept(t *testing.T) {
 		}
 		return nil
 	})
-	if err != nil {
-		t.Error(err)
-	}
+	require.NoError(t, err)
 }
 
 func TestAnOwnersSearchThatRunsOutOfTimeStopsAtOneOfItsRows(t *testing.T) {
@@ -232,9 +234,7 @@ func TestAnOwnersSearchThatRunsOutOfTimeStopsAtOneOfItsRows(t *testing.T) {
 		set = lookup{s, recent, time.Time{}}.candidates(newMatcher(&serverapi.SearchQuery{Text: "secret", Series: noah.Series()}, nil))
 	})
 	defer s.release()
-	if stop := set.seek(b.history.Len(), 0); !slices.Contains(own, stop-1) {
-		t.Errorf("the search stopped at position %d", stop)
-	}
+	require.Contains(t, own, set.seek(b.history.Len(), 0)-1)
 }
 
 // tables returns the names and contents of the index's tables.
@@ -262,16 +262,18 @@ func TestErasedWordsAreHiddenAtOnceAndThenLeaveTheDisk(t *testing.T) {
 		}
 		return false
 	}
+
+	// Searches miss the erased word at once, although it is still on disk.
 	b.flush()
 	b.erase(erased)
 	b.expect(serverapi.SearchQuery{Text: "Zacharias"})
 	b.flush()
-	if !onDisk() {
-		t.Fatal("the test does not find the word on disk before the sweep")
-	}
-	if err := b.index.db.sweep(t.Context()); err != nil || onDisk() {
-		t.Errorf("the word is still on disk after the sweep; error: %v", err)
-	}
+	require.True(t, onDisk(), "the test does not find the word on disk before the sweep")
+
+	// The sweep removes it, and keeps other words and the accounts.
+	err := b.index.db.sweep(t.Context())
+	require.NoError(t, err)
+	require.False(t, onDisk())
 	b.expect(serverapi.SearchQuery{Text: "order"}, kept)
 	b.expect(serverapi.SearchQuery{Account: uint64(mia)}, kept, erased)
 }
@@ -334,9 +336,7 @@ func TestAHistoryThatIsStillReplayedKeepsTheIndex(t *testing.T) {
 	b.index.Update(b.state.Archive())
 	b.history.length = length
 	b.catchUp()
-	if b.index.db != db {
-		t.Error("the index was rebuilt")
-	}
+	require.Same(t, db, b.index.db, "the index was rebuilt")
 }
 
 func TestAFullDiskMakesTheIndexLag(t *testing.T) {
@@ -347,16 +347,22 @@ func TestAFullDiskMakesTheIndexLag(t *testing.T) {
 		b.pay("", leg{mia, books, 1})
 	}
 	row, last := b.pay("4711", leg{mia, books, 1}), b.pay("", leg{mia, books, 1})
+
+	// The index writes no table, and marks its answers as behind.
 	a := b.state.Archive()
-	if m := b.index.Search(a, &serverapi.SearchQuery{Text: "4711", Limit: 1}, nil, a.Len()); !m.Behind || len(b.tables()) > 0 {
-		t.Errorf("got %+v and %d tables, want an answer that is behind, and none", m, len(b.tables()))
-	}
-	if totals := b.index.Totals(a, &serverapi.TotalsQuery{Bounds: []int64{startNs, startNs + quarterNs}}); !totals.Behind {
-		t.Error("the totals are not marked as behind")
-	}
-	if m := b.index.Search(a, &serverapi.SearchQuery{Limit: 1}, nil, a.Len()); m.Behind || len(m.Found) != 1 || m.Found[0].Row.Position != last {
-		t.Errorf("the newest payment needs no index, but got %+v", m)
-	}
+	m := b.index.Search(a, &serverapi.SearchQuery{Text: "4711", Limit: 1}, nil, a.Len())
+	require.True(t, m.Behind)
+	require.Empty(t, b.tables())
+	totals := b.index.Totals(a, &serverapi.TotalsQuery{Bounds: []int64{startNs, startNs + quarterNs}})
+	require.True(t, totals.Behind, "the totals are not marked as behind")
+
+	// A query for the newest payment needs no index.
+	m = b.index.Search(a, &serverapi.SearchQuery{Limit: 1}, nil, a.Len())
+	require.False(t, m.Behind)
+	require.Len(t, m.Found, 1)
+	require.Equal(t, last, m.Found[0].Row.Position)
+
+	// The index catches up when there is space again.
 	b.index.SetDiskFull(false)
 	b.expect(serverapi.SearchQuery{Text: "4711"}, row)
 }
@@ -376,7 +382,5 @@ func TestAFailedWriteRebuildsTheIndex(t *testing.T) {
 		b.pay("", leg{mia, books, 1})
 	}
 	b.expect(serverapi.SearchQuery{Text: "4711"}, row)
-	if failures.Load() <= 3 {
-		t.Errorf("only %d writes were attempted", failures.Load())
-	}
+	require.Greater(t, failures.Load(), int32(3))
 }

@@ -1,8 +1,9 @@
 package search
 
 import (
-	"slices"
 	"testing"
+
+	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/server/view"
@@ -24,9 +25,7 @@ func (b *testBank) related(hold ledger.TransferID) (rows []uint64, requests int)
 		scan, _ := v.Related(query.RelatedArgs{Query: query.Encode(serverapi.RelatedQuery{From: from, Payments: []string{hold.String()}})})
 		scan.Run(b.state.Archive())
 		answer, err := scan.Answer(v)
-		if err != nil {
-			b.Fatal(err)
-		}
+		require.NoError(b, err)
 		page := answer.(*serverapi.RelatedPage)
 		for _, r := range page.Found {
 			rows = append(rows, r.Row)
@@ -51,12 +50,11 @@ func TestErasureReadsOnlyWhatTheIndexLacks(t *testing.T) {
 	b.catchUp()
 	want = append(want, b.capture(hold, ledger.Committed)) // not indexed
 
-	if err := b.index.db.sweepSpan(t.Context(), 0, want[:1]); err != nil {
-		t.Fatal(err)
-	}
-	if got, requests := b.related(hold); !slices.Equal(got, want) || requests != 4 {
-		t.Errorf("found %d of %d captures with %d requests, want 4", len(got), len(want), requests)
-	}
+	// The erasure finds every capture, even one whose words were swept.
+	require.NoError(t, b.index.db.sweepSpan(t.Context(), 0, want[:1]))
+	got, requests := b.related(hold)
+	require.Equal(t, want, got)
+	require.Equal(t, 4, requests)
 }
 
 func TestErasureDoesNotTrustADamagedIndex(t *testing.T) {
@@ -65,7 +63,6 @@ func TestErasureDoesNotTrustADamagedIndex(t *testing.T) {
 	want := []uint64{b.capture(hold, ledger.Committed)}
 	b.flush()
 	b.flip(".sst", func(int) int { return 5 })
-	if got, _ := b.related(hold); !slices.Equal(got, want) {
-		t.Errorf("found %v, want %v", got, want)
-	}
+	got, _ := b.related(hold)
+	require.Equal(t, want, got)
 }

@@ -3,25 +3,28 @@ package search
 import (
 	"testing"
 	"testing/synctest"
+
+	"github.com/stretchr/testify/require"
 )
 
 func TestUpdateIsPacedByRows(t *testing.T) {
 	b := newTestBank(t)
 	b.catchUp()
+
 	// These rows never fill a segment, so the writer can stay outside the synctest bubble.
 	synctest.Test(t, func(t *testing.T) {
 		b.history.rawTime = backlogTime // as on a saturated server
 		for _, step := range []struct{ gained, want uint64 }{
-			{2 * maxDueRows, maxDueRows},
-			{40 * chunkRows, 50 * chunkRows},
-			{1, 1},
+			{gained: 2 * maxDueRows, want: maxDueRows},
+			{gained: 40 * chunkRows, want: 50 * chunkRows},
+			{gained: 1, want: 1},
 		} {
 			b.skip(step.gained)
 			before := b.index.Indexed()
 			b.index.Update(b.state.Archive())
-			if got := b.index.Indexed() - before; got < step.want || got > step.want+chunkRows {
-				t.Errorf("after %d new rows, %d were indexed, want %d", step.gained, got, step.want)
-			}
+			got := b.index.Indexed() - before
+			require.GreaterOrEqual(t, got, step.want, "after %d new rows", step.gained)
+			require.LessOrEqual(t, got, step.want+chunkRows, "after %d new rows", step.gained)
 		}
 	})
 }

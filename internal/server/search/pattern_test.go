@@ -2,7 +2,6 @@ package search
 
 import (
 	"bytes"
-	"errors"
 	"fmt"
 	"math/rand/v2"
 	"regexp"
@@ -10,6 +9,8 @@ import (
 	"strings"
 	"testing"
 	"unicode"
+
+	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/serverapi"
 )
@@ -83,6 +84,8 @@ func TestSearchAgreesWithTheMatchingRule(t *testing.T) {
 		}
 		return separate(string(letters), 2+random.IntN(5))
 	}
+
+	// Store random texts, in two spans, on disk and in memory.
 	var rows []uint64
 	var texts [][][]string
 	for i := range 90 {
@@ -96,6 +99,8 @@ func TestSearchAgreesWithTheMatchingRule(t *testing.T) {
 			b.flush()
 		}
 	}
+
+	// Each query has a few words of one text, and must find what referenceMatch finds.
 	matched := 0
 	const queries = 300
 	for range queries {
@@ -118,9 +123,10 @@ func TestSearchAgreesWithTheMatchingRule(t *testing.T) {
 		b.expect(serverapi.SearchQuery{Text: query}, want...)
 		matched += min(1, len(want))
 	}
-	if matched < queries/3 || matched > queries*9/10 {
-		t.Errorf("%d of %d queries match something; the test needs many of both kinds", matched, queries)
-	}
+
+	// The test needs many queries that match something, and many that do not.
+	require.GreaterOrEqual(t, matched, queries/3)
+	require.LessOrEqual(t, matched, queries*9/10)
 }
 
 func oneOf[T any](random *rand.Rand, all []T) T { return all[random.IntN(len(all))] }
@@ -142,9 +148,7 @@ func TestAWordWithOtherSeparatorsIsFoundWithoutReadingOtherRows(t *testing.T) {
 	b.catchUp()
 	b.history.reads = 0
 	b.expect(serverapi.SearchQuery{Text: "INV000123"}, rows[123])
-	if b.history.reads > 10 {
-		t.Errorf("the search read %d rows", b.history.reads)
-	}
+	require.LessOrEqual(t, b.history.reads, 10)
 }
 
 // Indexing costs every replica time for every payment, so spellings must not add postings.
@@ -163,9 +167,8 @@ func TestEachWordIsPostedOnce(t *testing.T) {
 	before := postings()
 	b.pay(`{"id":"order-k3x9f2a1-17:1","reference":"DE89 3704 0044"}`, leg{mia, noah, 1})
 	b.catchUp()
-	if got := postings() - before; got != 2+7 {
-		t.Errorf("%d postings, want one for each of 2 accounts and 7 words", got)
-	}
+	got := postings() - before
+	require.Equal(t, 2+7, got, "one posting for each of 2 accounts and 7 words")
 }
 
 func TestAnIndexOfAnotherUnicodeVersionIsRebuilt(t *testing.T) {
@@ -176,11 +179,8 @@ func TestAnIndexOfAnotherUnicodeVersionIsRebuilt(t *testing.T) {
 	b.flush()
 	b.index.Close()
 	db, err := openDatabase(&b.options, func(error) {})
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	defer db.pebble.Close()
-	if _, err := db.progress(); !errors.Is(err, errOtherHistory) {
-		t.Errorf("opening the index: %v, want %v", err, errOtherHistory)
-	}
+	_, err = db.progress()
+	require.ErrorIs(t, err, errOtherHistory, "opening the index")
 }

@@ -1,11 +1,11 @@
 package search
 
 import (
-	"maps"
 	"math/rand/v2"
-	"reflect"
 	"testing"
 	"time"
+
+	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
@@ -22,21 +22,25 @@ func TestTotals(t *testing.T) {
 	b.pay("", leg{shard.Fees, shard.World, 9})
 	b.vote("", leg{mia, hotel, 77}) // never committed
 	_, commitOutgoing := b.vote("", leg{mia, hotel, 40})
+
 	// The other shard counts this payment in the bank's totals.
 	_, commitIncoming := b.vote("", leg{hotel, books, 7})
+
+	// On the next day, one vote commits with the first day's date, and the order is partly
+	// refunded.
 	b.nowNs = startNs + day
 	commitOutgoing(startNs + day - 1)
 	commitIncoming(startNs + day)
 	refund, _ := ledger.NewRefund(ledger.TransferID{1}, order, []ledger.Amount{ledger.Units(250), {}, ledger.Units(5)})
 	b.write(ledger.Row{Kind: ledger.RowIntra, State: ledger.Committed}, refund)
 
+	// check compares both days' totals, of some accounts or of the whole bank.
 	check := func(accounts []uint64, want ...serverapi.PeriodTotal) {
 		t.Helper()
 		b.catchUp()
 		got := b.index.Totals(b.state.Archive(), &serverapi.TotalsQuery{Bounds: []int64{startNs, startNs + day, startNs + 2*day}, Accounts: accounts})
-		if got.Behind || !reflect.DeepEqual(got.Totals, want) {
-			t.Errorf("accounts %v:\n got %+v\nwant %+v", accounts, got, want)
-		}
+		require.False(t, got.Behind, "accounts %v", accounts)
+		require.Equal(t, want, got.Totals, "accounts %v", accounts)
 	}
 	for range 2 { // in memory, and then on disk
 		check(nil,
@@ -75,6 +79,8 @@ func TestTalliesKeepTheirSums(t *testing.T) {
 		logs.add(key, &share)
 		addTo(want)(key, &share)
 	}
+
+	// The logs have the same sums as a plain map, in a tenth of the entries.
 	entries := 0
 	for series, log := range logs.series {
 		decodeTallies(uint32(series), log.data, func(key tallyKey, share *tally) {
@@ -82,7 +88,6 @@ func TestTalliesKeepTheirSums(t *testing.T) {
 			entries++
 		})
 	}
-	if !maps.Equal(got, want) || entries > 500 {
-		t.Errorf("got %d entries, want at most 500, with the sums\n%v, want\n%v", entries, got, want)
-	}
+	require.Equal(t, want, got)
+	require.LessOrEqual(t, entries, 500)
 }

@@ -6,6 +6,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/client"
 	"raftbank/internal/serverapi"
 )
@@ -87,9 +89,8 @@ func TestWordsMatchAsPeopleTypeThem(t *testing.T) {
 		b := newTestBank(t)
 		b.pay(c.text, leg{mia, books, 1})
 		for _, q := range []serverapi.SearchQuery{{Text: c.query}, {Reference: c.query, Series: mia.Series()}} {
-			if got := len(b.search(q)) == 1; got != c.want {
-				t.Errorf("%+v finds %q: %v, want %v", q, c.text, got, c.want)
-			}
+			got := len(b.search(q)) == 1
+			require.Equal(t, c.want, got, "%+v finds %q", q, c.text)
 		}
 	}
 }
@@ -100,11 +101,10 @@ func FuzzMatchesAreIndexed(f *testing.F) {
 	f.Add("O'Brien 555-0143 INV000123", "5550143 inv-000123 obrien")
 	f.Add("\xff\u0301a ก่", "ก")
 	f.Fuzz(func(t *testing.T, text, query string) {
-		if got, want := appendIndexed(nil, []byte(text)), appendWordHashes(nil, text); !slices.Equal(got, want) {
-			t.Errorf("%q has the hashes %x, want %x", text, got, want)
-		}
-		if query != "" && newPattern(query).matches(text) && !indexedUnder(text, query) {
-			t.Errorf("%q matches %q, but is not indexed under its words", text, query)
+		got, want := appendIndexed(nil, []byte(text)), appendWordHashes(nil, text)
+		require.True(t, slices.Equal(got, want), "%q has the hashes %x, want %x", text, got, want)
+		if query != "" && newPattern(query).matches(text) {
+			require.True(t, indexedUnder(text, query), "%q matches %q, but is not indexed under its words", query, text)
 		}
 	})
 }
@@ -117,8 +117,9 @@ func FuzzNoteIsReadAsTheClientReadsIt(f *testing.F) {
 		r.read([]byte(reference)) // any text must be safe, and leave nothing behind
 		text, _ := json.Marshal(client.Note{ID: id, Reference: reference, Date: "2026-12-21", Metadata: map[string]string{key: value}, HoldSeconds: 1})
 		got, want := r.read(text), client.ParseNote(string(text))
-		if string(got.id) != want.ID || string(got.reference) != want.Reference || len(got.metadata) != 1 || want.Metadata[string(got.metadata[0].key)] != string(got.metadata[0].value) {
-			t.Errorf("%s was read as %+v", text, got)
-		}
+		require.Equal(t, want.ID, string(got.id))
+		require.Equal(t, want.Reference, string(got.reference))
+		require.Len(t, got.metadata, 1)
+		require.Equal(t, want.Metadata[string(got.metadata[0].key)], string(got.metadata[0].value))
 	})
 }

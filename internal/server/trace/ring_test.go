@@ -1,6 +1,10 @@
 package trace
 
-import "testing"
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
 
 func TestReaderGetsEachKeptEventOnceAndLearnsOfTheRest(t *testing.T) {
 	const overwritten = 7
@@ -8,19 +12,19 @@ func TestReaderGetsEachKeptEventOnceAndLearnsOfTheRest(t *testing.T) {
 	for i := range ringEvents + overwritten {
 		r.add(Event{Count: i})
 	}
+
+	// The reader is told how many events it has missed, and gets the others in order.
 	next := 0
 	page := Page{More: true, Cursor: Cursor{Process: 2, Next: 100}} // a cursor of an earlier process
 	for page.More {
 		page = r.read(page.Cursor)
 		next += int(page.Missed)
 		for _, e := range page.Events {
-			if e.Count != next || next < overwritten {
-				t.Fatalf("got event %d, want %d", e.Count, next)
-			}
+			require.Equal(t, next, e.Count)
+			require.GreaterOrEqual(t, next, overwritten)
 			next++
 		}
 	}
-	if next != ringEvents+overwritten || len(r.read(page.Cursor).Events) != 0 {
-		t.Errorf("the reader has stopped at event %d", next)
-	}
+	require.Equal(t, ringEvents+overwritten, next)
+	require.Empty(t, r.read(page.Cursor).Events)
 }

@@ -40,9 +40,7 @@ func (b *summedBank) sumAll() (blocks int) {
 
 func (b *summedBank) wantSummed(when string, want int) {
 	b.t.Helper()
-	if got := b.sumAll(); got != want {
-		b.t.Errorf("%s, %d blocks were read, want %d", when, got, want)
-	}
+	require.Equal(b.t, want, b.sumAll(), "blocks read %s", when)
 }
 
 func (b *summedBank) blocks() int { return int(b.State.RowCount() / feeBankBlock) }
@@ -58,9 +56,9 @@ func TestWarmerFollowsTheCalendar(t *testing.T) {
 		b.wantSummed("in a new zone", b.blocks())
 		q := b.firstDays(5)
 		q.From, q.Calendar = 0, b.calendar
-		if r := b.trial(q); r.fees != c.fees || r.rows >= feeBankBlock {
-			t.Errorf("the first report at offset %d: %+v", c.seconds, r)
-		}
+		r := b.trial(q)
+		require.Equal(t, c.fees, r.fees, "the first report at offset %d", c.seconds)
+		require.Less(t, r.rows, feeBankBlock, "the first report at offset %d", c.seconds)
 	}
 }
 
@@ -87,9 +85,7 @@ func TestWarmerSkipsADamagedBlock(t *testing.T) {
 	}()
 	b.warmer.Done(j)
 	b.wantSummed("after the damage", b.blocks()-1)
-	if r := b.trial(b.firstDays(20)); r.fees != 2000 {
-		t.Errorf("after the repair: %+v", r)
-	}
+	require.Equal(t, 2000, b.trial(b.firstDays(20)).fees, "after the repair")
 }
 
 func TestWarmerStopsIfReportsNeedPatterns(t *testing.T) {

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
@@ -76,9 +78,9 @@ func (s *feeStatement) checkPage(b *feeBank, first, limit int) {
 	}
 	slices.SortFunc(keys, descending)
 	got, want := keys[:min(limit, len(keys))], s.want[first:min(first+limit, len(s.want))]
-	if !slices.Equal(got, want) || closing.Int64() != s.closing || int(credits.Int64()) != len(s.want) {
-		b.t.Fatalf("from line %d: got %v, closing %s, credits %s; want %v, %d, %d", first, got, &closing, &credits, want, s.closing, len(s.want))
-	}
+	require.Equal(b.t, want, got, "from line %d", first)
+	require.Equal(b.t, s.closing, closing.Int64(), "from line %d", first)
+	require.Equal(b.t, len(s.want), int(credits.Int64()), "from line %d", first)
 }
 
 // Readers jump back and forth in several statements while payments arrive and the cache overflows.
@@ -98,8 +100,8 @@ func TestDatedPagesEqualASortedList(t *testing.T) {
 			for _, r := range b.Statements.runs {
 				held += cap(r.keys)
 			}
-			if maxKeys > 0 && held > maxKeys {
-				t.Fatalf("the cache has %d keys, and may have %d", held, maxKeys)
+			if maxKeys > 0 {
+				require.LessOrEqual(t, held, maxKeys)
 			}
 		}
 	}
@@ -128,9 +130,11 @@ func TestDatedStatementReadsEachRowAFewTimes(t *testing.T) {
 				s.checkPage(b, first, limit)
 				b.payFees(1, atRandom)
 			}
-			if runs := len(b.Statements.runs); b.rows.read > c.perLine*lines || runs > 2+lines/feeBankBlock {
-				t.Errorf("%s: %d lines took %d reads, and left %d runs", c.name, lines, b.rows.read, runs)
-			}
+
+			// The reads grow linearly with the lines, and leave about one cached run per block.
+			runs := len(b.Statements.runs)
+			require.LessOrEqual(t, b.rows.read, c.perLine*lines, c.name)
+			require.LessOrEqual(t, runs, 2+lines/feeBankBlock, c.name)
 		}
 	}
 }
@@ -143,9 +147,9 @@ func TestStatementCacheEvictsTheLeastRecentlyUsed(t *testing.T) {
 		c.use(active, nil)
 		c.add(cachedRun{datedRun: &datedRun{start: 1 + row}, statement: idle})
 	}
-	if len(c.runs) != maxCachedRuns || c.index(active, 1) < 0 || c.index(idle, 1) >= 0 {
-		t.Errorf("%d runs, with the active one at %d and the oldest at %d", len(c.runs), c.index(active, 1), c.index(idle, 1))
-	}
+	require.Len(t, c.runs, maxCachedRuns)
+	require.GreaterOrEqual(t, c.index(active, 1), 0, "the active statement was evicted")
+	require.Negative(t, c.index(idle, 1), "the oldest run was kept")
 }
 
 // The rows read for a period statement or a journal must grow linearly with its length. Their
@@ -171,8 +175,10 @@ func TestPeriodAndJournalAreLinear(t *testing.T) {
 		}
 		return period, b.rows.read - period
 	}
+
+	// Ten times the lines take at most twelve times the reads.
 	period, journal := reads(400)
-	if longPeriod, longJournal := reads(4000); longPeriod > 12*period || longJournal > 12*journal {
-		t.Errorf("ten times the lines: the period went from %d to %d reads, the journal from %d to %d", period, longPeriod, journal, longJournal)
-	}
+	longPeriod, longJournal := reads(4000)
+	require.LessOrEqual(t, longPeriod, 12*period)
+	require.LessOrEqual(t, longJournal, 12*journal)
 }

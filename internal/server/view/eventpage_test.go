@@ -2,9 +2,10 @@ package view
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 	"testing"
+
+	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/serverapi"
@@ -17,9 +18,7 @@ func (b *feeBank) eventPage(q query.EventsArgs) []byte {
 		scan.Run(b.State.Archive())
 		answer, err = scan.Answer(&b.View)
 	}
-	if err != nil {
-		b.t.Fatal(err)
-	}
+	require.NoError(b.t, err)
 	return Encode(answer)
 }
 
@@ -29,9 +28,9 @@ func (b *feeBank) pageSizes(encoding serverapi.EventEncoding, types ...string) (
 	for more := true; more; {
 		var page serverapi.Events
 		body := b.eventPage(q)
-		if err := page.UnmarshalBinary(body); err != nil || len(body) > serverapi.EventPageBytes(serverapi.BulkEvents)+8<<10 {
-			b.t.Fatalf("a page of %d bytes: %v", len(body), err)
-		}
+		err := page.UnmarshalBinary(body)
+		require.NoError(b.t, err, "a page of %d bytes", len(body))
+		require.LessOrEqual(b.t, len(body), serverapi.EventPageBytes(serverapi.BulkEvents)+8<<10, "a page of %d bytes", len(body))
 		sizes = append(sizes, len(page.Entries))
 		q.Cursor, more = fmt.Sprint(page.Next), page.More
 	}
@@ -41,12 +40,11 @@ func (b *feeBank) pageSizes(encoding serverapi.EventEncoding, types ...string) (
 func TestPagesEndAtTheirNumberOfEvents(t *testing.T) {
 	b := newFeeBank(t, 1200)
 	b.pay(1, 16_100)
-	if got := b.pageSizes(serverapi.CompactEvents); !slices.Equal(got, []int{16_000, 100}) {
-		t.Errorf("pages of %v payments", got)
-	}
-	if got := b.pageSizes(serverapi.CompactEvents, serverapi.EventCommitted, serverapi.EventAccountOpened); !slices.Equal(got, []int{1000, 16_000, 301}) {
-		t.Errorf("pages of %v accounts and payments", got)
-	}
+	require.Equal(t, []int{16_000, 100}, b.pageSizes(serverapi.CompactEvents))
+
+	// A page that lists opened accounts is shorter.
+	got := b.pageSizes(serverapi.CompactEvents, serverapi.EventCommitted, serverapi.EventAccountOpened)
+	require.Equal(t, []int{1000, 16_000, 301}, got)
 }
 
 func TestPagesEndAtTheirSize(t *testing.T) {
@@ -55,12 +53,12 @@ func TestPagesEndAtTheirSize(t *testing.T) {
 		x := ledger.Transfer{ID: ledger.TransferID{1, byte(i >> 8), byte(i)}, Debit: b.customers[0], Credit: b.customers[1], Amount: ledger.Units(1)}
 		b.apply(ledger.Command{Kind: ledger.CmdTransfer, Records: ledger.Operation{x.Record()}.WithText(strings.Repeat("<", ledger.MaxText))})
 	}
-	if got := b.pageSizes(""); len(got) != 2 || got[0]+got[1] != 800 {
-		t.Errorf("pages of %v events", got)
-	}
-	if body := b.eventPage(query.EventsArgs{Cursor: "0", Limit: 8000}); len(body) > 2<<20+8<<10 {
-		t.Errorf("the largest page that version 0.5.0 requests has %d bytes", len(body))
-	}
+	got := b.pageSizes("")
+	require.Len(t, got, 2)
+	require.Equal(t, 800, got[0]+got[1])
+
+	// This is the largest page that version 0.5.0 requests.
+	require.LessOrEqual(t, len(b.eventPage(query.EventsArgs{Cursor: "0", Limit: 8000})), 2<<20+8<<10)
 }
 
 // BenchmarkEventPage builds and decodes 1,000 payments, each with a fee and a reference.

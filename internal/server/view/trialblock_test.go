@@ -43,6 +43,8 @@ func TestMergedTransfersHaveTheSameSums(t *testing.T) {
 			b.rows.Append(&row)
 		}
 	}
+
+	// For each range of rows, adding up the payments one by one gives the sums of readTrialBlock.
 	q, a := b.firstDays(1), b.State.Archive()
 	for _, rows := range []ledger.RowRange{{To: a.Len()}, {From: 100, To: 1500}, {From: 1500, To: 1503}} {
 		single := sideAdder{days: newDayAdder(&q.Span), groups: &groupFinder{names: b.State.Names()}}
