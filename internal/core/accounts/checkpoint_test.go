@@ -8,6 +8,8 @@ import (
 	"math/rand/v2"
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/internal/core/shard"
 )
 
@@ -39,6 +41,7 @@ func TestCheckpointIsTheTableAtFreeze(t *testing.T) {
 	table, data, stored := tableOfSize(1000), new(countedData), map[uint32][]byte{}
 	opened := uint64(0)
 	for round := range 120 {
+		// Encode the table as it is before Freeze.
 		want := map[uint32][]byte{}
 		for slot := range table.Len() {
 			page := uint32(slot / PageSlots)
@@ -47,13 +50,13 @@ func TestCheckpointIsTheTableAtFreeze(t *testing.T) {
 		last := -1
 		store := func(pages []Page) {
 			for _, p := range pages {
-				if int(p.Number) <= last {
-					t.Fatalf("round %d: page %d follows page %d", round, p.Number, last)
-				}
+				require.Greater(t, int(p.Number), last, "round %d", round)
 				last = int(p.Number)
 				stored[p.Number] = bytes.Clone(p.Data)
 			}
 		}
+
+		// Take the checkpoint in steps, while the table changes.
 		c := table.Freeze(data)
 		var taken []Page
 		for step, done := 0, false; !done; step++ {
@@ -72,42 +75,44 @@ func TestCheckpointIsTheTableAtFreeze(t *testing.T) {
 			taken = c.Take()
 		}
 		store(taken)
+
+		// The stored pages show none of those changes, and no copy is left over.
 		maps.DeleteFunc(stored, func(page uint32, _ []byte) bool { return int(page) >= len(want) })
-		if !maps.EqualFunc(stored, want, bytes.Equal) || len(c.copies) > 0 {
-			t.Fatalf("round %d: the pages differ from the table at Freeze, or %d copies are left", round, len(c.copies))
-		}
+		require.Equal(t, want, stored, "round %d", round)
+		require.Empty(t, c.copies, "round %d", round)
 	}
 }
 
 func TestCheckpointWorkIsBounded(t *testing.T) {
 	const stepPages = 32
 	for name, bank := range map[string]struct{ accounts, attachedBytes, mostPerStep int }{
-		"many accounts":     {*checkpointAccounts, 0, stepPages * PageSlots},
-		"two million holds": {2000, 1000 * 88, PageSlots},
+		"many accounts":     {accounts: *checkpointAccounts, mostPerStep: stepPages * PageSlots},
+		"two million holds": {accounts: 2000, attachedBytes: 1000 * 88, mostPerStep: PageSlots},
 	} {
 		t.Run(name, func(t *testing.T) {
 			table := tableOfSize(bank.accounts)
 			data := &countedData{data: make([]byte, bank.attachedBytes)}
+
+			// Freeze encodes nothing, and only the first edit of an account encodes it.
 			c := table.Freeze(data)
 			table.Edit(1500)
 			table.Edit(1500)
-			if data.encoded != 1 {
-				t.Fatalf("Freeze and two edits of one account encoded %d accounts", data.encoded)
-			}
+			require.Equal(t, 1, data.encoded)
+
+			// Each step encodes a bounded number, and each account is encoded once.
 			for done := false; !done; c.Take() {
 				before := data.encoded
 				done = c.Step(stepPages)
-				if n := data.encoded - before; n > bank.mostPerStep {
-					t.Fatalf("a step encoded %d accounts, want at most %d", n, bank.mostPerStep)
-				}
+				n := data.encoded - before
+				require.LessOrEqual(t, n, bank.mostPerStep)
 			}
-			if data.encoded != table.Len() || table.dirtyPages != 1 {
-				t.Errorf("encoded %d of %d accounts, and %d pages are dirty", data.encoded, table.Len(), table.dirtyPages)
-			}
+			require.Equal(t, table.Len(), data.encoded)
+			require.Equal(t, 1, table.dirtyPages)
+
+			// The buffers are no larger than a few steps.
 			stepBytes := bank.mostPerStep * (slotSize + bank.attachedBytes)
-			if n := cap(c.buffer) + cap(c.lent); n > 4*stepBytes {
-				t.Errorf("the buffers have %d bytes, for steps of %d", n, stepBytes)
-			}
+			n := cap(c.buffer) + cap(c.lent)
+			require.LessOrEqual(t, n, 4*stepBytes)
 		})
 	}
 }
@@ -116,7 +121,6 @@ func TestCheckpointSkipsCleanPagesInSteps(t *testing.T) {
 	const most = PlainPageBytes / skipBytes
 	table := &Table{count: 10_000_000, pages: make([]pageMarks, 10_000_000/PageSlots)}
 	c := table.Freeze(new(countedData))
-	if c.Step(1) || c.next != most {
-		t.Errorf("a step passed %d pages, want %d", c.next, most)
-	}
+	require.False(t, c.Step(1))
+	require.Equal(t, most, c.next)
 }

@@ -1,6 +1,10 @@
 package accounts
 
-import "testing"
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
 
 func TestIdentitiesAreNotCopiedAsTheyGrow(t *testing.T) {
 	var list identityList
@@ -9,11 +13,13 @@ func TestIdentitiesAreNotCopiedAsTheyGrow(t *testing.T) {
 		list.add(Identity{OpenedRow: uint64(i)})
 		places = append(places, &list.last.entries[i%chunkSlots])
 	}
+
+	// Only the entries of the first chunk may have moved.
 	chunks := append(list.full, list.last)
 	for i, place := range places {
-		moved := place != &chunks[i/chunkSlots].entries[i%chunkSlots]
-		if got := list.at(i); got.OpenedRow != uint64(i) || i >= chunkSlots && moved {
-			t.Fatalf("identity %d of %d has changed or moved: %+v", i, list.len(), got)
+		require.Equal(t, uint64(i), list.at(i).OpenedRow)
+		if i >= chunkSlots {
+			require.Same(t, place, &chunks[i/chunkSlots].entries[i%chunkSlots], "identity %d", i)
 		}
 	}
 }

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/internal/core/shard"
 )
 
@@ -13,18 +15,15 @@ func TestNumbersInAnyOrder(t *testing.T) {
 	x := NewTable()
 	for i, n := range []uint64{1, 2, 12, 11, 13, 5} {
 		number := shard.InSeries(7, n)
-		if x.Find(number, 0) != NoSlot {
-			t.Errorf("number %d is there before it was opened", n)
-		}
+		require.Equal(t, NoSlot, x.Find(number, 0), "number %d is there before it was opened", n)
 		x.Add(Account{}, Identity{Number: number, Name: fmt.Sprint("a", n)})
-		if at := x.Find(number, 0); at != i || x.Number(at) != number {
-			t.Errorf("number %d is at %d, want %d", n, at, i)
-		}
+		at := x.Find(number, 0)
+		require.Equal(t, i, at, "number %d", n)
+		require.Equal(t, number, x.Number(at), "number %d", n)
 	}
-	if got := x.LastInSeries(7); got != 13 {
-		t.Errorf("the last number is %d, want 13", got)
-	}
-	if x.LastInSeries(6) != 0 || x.LastInSeries(4095) != 0 {
-		t.Error("a number was given out in a series without accounts")
-	}
+
+	// The last number of a series is its highest, or 0 if it has no accounts.
+	require.Equal(t, uint64(13), x.LastInSeries(7))
+	require.Zero(t, x.LastInSeries(6))
+	require.Zero(t, x.LastInSeries(4095))
 }

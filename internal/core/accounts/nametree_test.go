@@ -9,6 +9,8 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/internal/core/shard"
 )
 
@@ -22,9 +24,9 @@ func TestNamesAgreeWithAMap(t *testing.T) {
 	open := func(n int) {
 		for range n {
 			name := draw()
-			if found := table.FindName(name) != NoSlot; found != (numbers[name] != 0) {
-				t.Fatalf("%q is found: %t", name, found)
-			} else if found {
+			found := table.FindName(name) != NoSlot
+			require.Equal(t, numbers[name] != 0, found, "whether %q is found", name)
+			if found {
 				continue
 			}
 			opened = append(opened, name)
@@ -38,22 +40,24 @@ func TestNamesAgreeWithAMap(t *testing.T) {
 		for _, first := range []string{"", "z", draw(), draw(), draw(), draw() + "-"} {
 			var got []string
 			for name, slot := range table.NamesFrom(first) {
-				if table.Number(slot) != numbers[name] || table.FindName(name) != slot {
-					t.Fatalf("%q has the wrong slot", name)
-				}
+				require.Equal(t, numbers[name], table.Number(slot), name)
+				require.Equal(t, slot, table.FindName(name), name)
 				got = append(got, name)
 			}
 			i, _ := slices.BinarySearch(want, first)
-			if !slices.Equal(got, want[i:]) || table.Customers() != table.founding+len(want) {
-				t.Fatalf("from %q: %d names, want %d; %d customers", first, len(got), len(want)-i, table.Customers())
-			}
+			require.True(t, slices.Equal(want[i:], got), "from %q: %d names, want %d", first, len(got), len(want[i:]))
+			require.Equal(t, table.founding+len(want), table.Customers(), "from %q", first)
 		}
 	}
+
+	// The table grows, and a snapshot is taken on the way.
 	check()
 	open(2000)
 	snapshot, then := table.SortedNames(), slices.Sorted(maps.Keys(numbers))
 	open(4000)
 	check()
+
+	// The split drops the first names, and a third of the others.
 	maps.DeleteFunc(numbers, func(name string, a shard.Account) bool { return name < "12" || a%3 == 0 })
 	table.Keep(shard.Range{First: 1, Last: 4}, func(a shard.Account) bool {
 		return !a.OfBank() && numbers[opened[a-shard.InSeries(1, 1)]] != 0
@@ -61,9 +65,7 @@ func TestNamesAgreeWithAMap(t *testing.T) {
 	check()
 	open(2000)
 	check()
-	if !slices.Equal(slices.Collect(snapshot.From("")), then) {
-		t.Error("the snapshot has changed")
-	}
+	require.Equal(t, then, slices.Collect(snapshot.From("")), "the snapshot has changed")
 }
 
 // A large server can collect garbage often only if its accounts add little work to a collection.
@@ -83,7 +85,6 @@ func TestAccountsCostTheCollectorLittle(t *testing.T) {
 	live, scanned := measure()
 	runtime.KeepAlive(&table)
 	live, scanned = (live-liveBefore)/accounts, (scanned-scannedBefore)/accounts
-	if live > 230 || scanned > 10 {
-		t.Errorf("an account takes %d bytes, of which the collector scans %d", live, scanned)
-	}
+	require.LessOrEqual(t, live, 230, "bytes per account")
+	require.LessOrEqual(t, scanned, 10, "scanned bytes per account")
 }

@@ -3,20 +3,28 @@ package shard
 import (
 	"slices"
 	"testing"
+
+	"github.com/stretchr/testify/require"
 )
 
 func TestDirectory(t *testing.T) {
+	// The directory sorts the clusters, and keeps its own copy of them.
 	topology := DefaultTopology()
 	slices.Reverse(topology.Clusters)
 	d := topology.Directory()
 	topology.Clusters[1].Servers[1].Addr = "changed later"
-	if got := d.Shards(); !slices.Equal(got, []ID{1, 2, 3}) {
-		t.Errorf("shards %v, want C1, C2 and C3", got)
-	}
-	if id, ok := d.ShardOf(5); id != 2 || !ok || d.Addr(5) != "127.0.0.1:9005" || d.Servers(2)[0].ID != 4 {
-		t.Errorf("server 5 stores %s at %q, with %v", id, d.Addr(5), d.Servers(2))
-	}
-	if _, ok := d.ShardOf(10); ok || d.Addr(10) != "" || d.Servers(4) != nil {
-		t.Error("found a server or a shard that is not configured")
-	}
+	require.Equal(t, []ID{1, 2, 3}, d.Shards())
+
+	// Server 5 belongs to C2.
+	id, ok := d.ShardOf(5)
+	require.Equal(t, ID(2), id)
+	require.True(t, ok)
+	require.Equal(t, "127.0.0.1:9005", d.Addr(5))
+	require.Equal(t, ServerID(4), d.Servers(2)[0].ID)
+
+	// Server 10 and C4 do not exist.
+	_, ok = d.ShardOf(10)
+	require.False(t, ok)
+	require.Empty(t, d.Addr(10))
+	require.Nil(t, d.Servers(4))
 }

@@ -3,6 +3,8 @@ package shard
 import (
 	"fmt"
 	"testing"
+
+	"github.com/stretchr/testify/require"
 )
 
 func TestGroupOfAName(t *testing.T) {
@@ -24,13 +26,14 @@ func TestGroupOfAName(t *testing.T) {
 		{Grouping{"ab*ba"}, "aba", GroupOther}, // the two ends must not overlap
 		{Grouping{"*a*a"}, "ba", GroupOther},
 	} {
-		if got := GroupName(c.patterns.Key(c.name)); got != c.want || !c.patterns.Has(got) {
-			t.Errorf("%q is in %q by %q (a known group: %t), want %q", c.name, got, c.patterns, c.patterns.Has(got), c.want)
-		}
+		got := GroupName(c.patterns.Key(c.name))
+		require.Equal(t, c.want, got, "%q by %q", c.name, c.patterns)
+		require.True(t, c.patterns.Has(got), "%q by %q", c.name, c.patterns)
 	}
-	if (Grouping{"ana:*"}).Has("*:wallet") || (Grouping{}).Has("ana:*") {
-		t.Error("a grouping has a group into which it puts no name")
-	}
+
+	// A grouping has no group into which it puts no name.
+	require.False(t, (Grouping{"ana:*"}).Has("*:wallet"))
+	require.False(t, (Grouping{}).Has("ana:*"))
 }
 
 func TestGroupingCheck(t *testing.T) {
@@ -38,12 +41,8 @@ func TestGroupingCheck(t *testing.T) {
 	for i := range MaxPatterns {
 		most = append(most, fmt.Sprintf("*:p%d", i))
 	}
-	if err := most.Check(); err != nil {
-		t.Error(err)
-	}
+	require.NoError(t, most.Check())
 	for _, g := range []Grouping{{""}, {"@vat"}, {"a b"}, {GroupOther}, {GroupNumbered}, {"*:a", "*:a"}, append(most, "*")} {
-		if g.Check() == nil {
-			t.Errorf("%q is accepted", g)
-		}
+		require.Error(t, g.Check(), "%q is accepted", g)
 	}
 }

@@ -1,32 +1,36 @@
 package shard
 
-import "testing"
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
 
 func TestNamesThatBeginWithADigit(t *testing.T) {
 	for _, c := range []struct {
 		word               string
 		valid, name, owner bool
 	}{
-		{"550e8400-e29b-41d4-a716-446655440000:eur", true, true, false},
-		{"550e8400-e29b-41d4-a716-446655440000", true, true, true},
-		{"42:eur", true, true, false},
-		{"42:1", true, true, false},
-		{"1e5", true, true, true},
-		{"0x1f", true, true, true},
-		{"42", false, false, true},
-		{"12.50", false, false, true},
-		{"1_000", false, false, true},
-		{"2026-12-31", false, false, true},
-		{"1E5", false, false, false},
-		{"42:", false, false, false},
-		{"-1a", false, false, false},
-		{":1", false, false, false},
-		{"aB", false, true, false},
-		{"@fees", false, true, false},
-		{"", false, false, false},
+		{word: "550e8400-e29b-41d4-a716-446655440000:eur", valid: true, name: true},
+		{word: "550e8400-e29b-41d4-a716-446655440000", valid: true, name: true, owner: true},
+		{word: "42:eur", valid: true, name: true},
+		{word: "42:1", valid: true, name: true},
+		{word: "1e5", valid: true, name: true, owner: true},
+		{word: "0x1f", valid: true, name: true, owner: true},
+		{word: "42", owner: true},
+		{word: "12.50", owner: true},
+		{word: "1_000", owner: true},
+		{word: "2026-12-31", owner: true},
+		{word: "1E5"},
+		{word: "42:"},
+		{word: "-1a"},
+		{word: ":1"},
+		{word: "aB", name: true},
+		{word: "@fees", name: true},
+		{word: ""},
 	} {
-		if valid, name, owner := CheckName(c.word) == nil, IsName(c.word), IsOwner(c.word); valid != c.valid || name != c.name || owner != c.owner {
-			t.Errorf("%q: valid %t, name %t, owner %t; want %t, %t, %t", c.word, valid, name, owner, c.valid, c.name, c.owner)
-		}
+		require.Equal(t, c.valid, CheckName(c.word) == nil, "CheckName(%q)", c.word)
+		require.Equal(t, c.name, IsName(c.word), "IsName(%q)", c.word)
+		require.Equal(t, c.owner, IsOwner(c.word), "IsOwner(%q)", c.word)
 	}
 }

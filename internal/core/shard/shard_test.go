@@ -5,55 +5,55 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
 )
 
 func TestDefaultTopology(t *testing.T) {
 	d := DefaultTopology()
-	if err := d.Validate(); err != nil {
-		t.Fatal(err)
-	}
-	if got, want := d.Map().String(), "C1 1-1000, C2 1001-2000, C3 2001-3000"; got != want {
-		t.Errorf("map %q, want %q", got, want)
-	}
-	if d.Accounts() != "1-3000" || d.Total().Int64() != 30000 || d.Map().Version() != 1 || len(d.Servers()) != 9 {
-		t.Errorf("accounts %s, total %s, %d servers", d.Accounts(), d.Total(), len(d.Servers()))
-	}
+	require.NoError(t, d.Validate())
+	require.Equal(t, "C1 1-1000, C2 1001-2000, C3 2001-3000", d.Map().String())
+	require.Equal(t, "1-3000", d.Accounts())
+	require.Equal(t, int64(30000), d.Total().Int64())
+	require.Equal(t, Version(1), d.Map().Version())
+	require.Len(t, d.Servers(), 9)
+
+	// The topology and its map route accounts alike. Shard 0 means that none has the account.
 	for a, want := range map[Account]ID{
-		0: 0, 1: 1, 1000: 1, 1001: 2, 2000: 2, 2001: 3, 3000: 3, 3001: 0, seriesSize: 0, InSeries(1, 1): 1, InSeries(Series, 1): 3, InSeries(Series+1, 1): 0, World: 0, ^Account(0): 0,
+		0: 0, 1: 1, 1000: 1, 1001: 2, 2000: 2, 2001: 3, 3000: 3, 3001: 0,
+		seriesSize: 0, InSeries(1, 1): 1, InSeries(Series, 1): 3, InSeries(Series+1, 1): 0, World: 0, ^Account(0): 0,
 	} {
 		got, ok := d.ShardOf(a)
-		if got != want || ok != (want != 0) {
-			t.Errorf("ShardOf(%d) = %s %t, want %s", a, got, ok, want)
-		}
-		if byMap, okMap := d.Map().Shard(a); byMap != got || okMap != ok {
-			t.Errorf("Map().Shard(%d) = %s %t", a, byMap, okMap)
-		}
+		require.Equal(t, want, got, "account %d", a)
+		require.Equal(t, want != 0, ok, "account %d", a)
+		byMap, okMap := d.Map().Shard(a)
+		require.Equal(t, got, byMap, "account %d", a)
+		require.Equal(t, ok, okMap, "account %d", a)
 	}
+
+	// Servers, clusters and ranges are found only if they exist.
 	s, c, ok := d.Server(8)
-	if !ok || s.Addr != "127.0.0.1:9008" || c.Shard != 3 || c.Range != (Range{2001, 3000}) {
-		t.Errorf("server 8: %+v of %+v", s, c)
-	}
-	if _, _, ok := d.Server(10); ok {
-		t.Error("server 10 exists")
-	}
-	if d.Cluster(2).Servers[0].ID != 4 || d.Cluster(4) != nil {
-		t.Error("clusters")
-	}
-	if r, ok := d.Map().Range(2); !ok || r.Len() != 1000 {
-		t.Errorf("range of C2: %s", r)
-	}
-	if _, ok := d.Map().Range(4); ok {
-		t.Error("range of C4")
-	}
+	require.True(t, ok)
+	require.Equal(t, "127.0.0.1:9008", s.Addr)
+	require.Equal(t, ID(3), c.Shard)
+	require.Equal(t, Range{2001, 3000}, c.Range)
+	_, _, ok = d.Server(10)
+	require.False(t, ok, "server 10 exists")
+	require.Equal(t, ServerID(4), d.Cluster(2).Servers[0].ID)
+	require.Nil(t, d.Cluster(4))
+	r, ok := d.Map().Range(2)
+	require.True(t, ok)
+	require.Equal(t, uint64(1000), r.Len())
+	_, ok = d.Map().Range(4)
+	require.False(t, ok, "range of C4")
 }
 
 // TestNames pins a name's series, because every program must map a name to the same shard. It also
 // checks which names are valid.
 func TestNames(t *testing.T) {
-	if got := SeriesOf(OwnerOf("user-42:eur")); got != 885 || SeriesOf("user-42") != got {
-		t.Errorf("user-42 has series %d", got)
-	}
+	got := SeriesOf(OwnerOf("user-42:eur"))
+	require.Equal(t, uint32(885), got)
+	require.Equal(t, got, SeriesOf("user-42"))
 	for name, want := range map[string]string{
 		"user-42:eur": "", "a": "", "a:b:c.d_e-f": "", strings.Repeat("a", 64): "",
 		"":                      `"" has 0 characters, but must have 1 to 64`,
@@ -65,8 +65,11 @@ func TestNames(t *testing.T) {
 		"User":                  "must begin with a letter",
 		"a b":                   "contains ' '; only a to z, 0 to 9 and . _ - :",
 	} {
-		if err := CheckName(name); want == "" && err != nil || want != "" && (err == nil || !strings.Contains(err.Error(), want)) {
-			t.Errorf("%q: %v, want %q", name, err, want)
+		err := CheckName(name)
+		if want == "" {
+			require.NoError(t, err, "%q", name)
+		} else {
+			require.ErrorContains(t, err, want, "%q", name)
 		}
 	}
 }
@@ -77,30 +80,33 @@ func TestBankAccounts(t *testing.T) {
 	d.BankAccounts = []string{"@salaries"}
 	for i, name := range []string{"@world", "@fees", "@fx", "@salaries"} {
 		a, ok := d.BankAccount(name)
-		if !ok || a != World+Account(i) || !a.OfBank() || a.Series() != 0 || d.NameOf(a) != name {
-			t.Errorf("%s is %d, %t, named %q", name, a, ok, d.NameOf(a))
-		}
+		require.True(t, ok, name)
+		require.Equal(t, World+Account(i), a, name)
+		require.True(t, a.OfBank(), name)
+		require.Zero(t, a.Series(), name)
+		require.Equal(t, name, d.NameOf(a), name)
 	}
-	if _, ok := d.BankAccount("@other"); ok || d.NameOf(1) != "" || d.NameOf(World+4) != "" {
-		t.Error("an account has a name that was not configured")
-	}
+
+	// There are no other names.
+	_, ok := d.BankAccount("@other")
+	require.False(t, ok)
+	require.Empty(t, d.NameOf(1))
+	require.Empty(t, d.NameOf(World+4))
 }
 
 func TestCurrency(t *testing.T) {
 	for _, code := range []string{"", "EUR", "JPY", "USDT", "X1"} {
-		if c, err := ParseCurrency(code); err != nil || c.String() != code || !c.Valid() {
-			t.Errorf("%q: %q, %v, valid: %t", code, c, err, c.Valid())
-		}
+		c, err := ParseCurrency(code)
+		require.NoError(t, err, "%q", code)
+		require.Equal(t, code, c.String(), "%q", code)
+		require.True(t, c.Valid(), "%q", code)
 	}
 	for _, c := range []Currency{'e', '1', 'E' << 8, 'E' | 'R'<<16, 'E' | 0xff<<24} {
-		if c.Valid() {
-			t.Errorf("%#x is valid", uint32(c))
-		}
+		require.False(t, c.Valid(), "%#x is valid", uint32(c))
 	}
 	for _, code := range []string{"eur", "EURO1", "1A", "E R", "é"} {
-		if c, err := ParseCurrency(code); err == nil {
-			t.Errorf("%q is %q, want an error", code, c)
-		}
+		_, err := ParseCurrency(code)
+		require.Error(t, err, "%q", code)
 	}
 }
 
@@ -186,9 +192,7 @@ func TestValidate(t *testing.T) {
 		if err != nil {
 			got = err.Error()
 		}
-		if want := strings.Join(c.want, "\n"); got != want {
-			t.Errorf("%s:\n%s\nwant:\n%s", c.name, got, want)
-		}
+		require.Equal(t, strings.Join(c.want, "\n"), got, c.name)
 	}
 }
 
@@ -210,8 +214,10 @@ func TestAddresses(t *testing.T) {
 		"::1:9001":          "an IPv6 address must be in brackets",
 	} {
 		_, err := canonicalAddr(addr)
-		if want == "" && err != nil || want != "" && (err == nil || !strings.Contains(err.Error(), want)) {
-			t.Errorf("%q: %v, want %q", addr, err, want)
+		if want == "" {
+			require.NoError(t, err, "%q", addr)
+		} else {
+			require.ErrorContains(t, err, want, "%q", addr)
 		}
 	}
 }
@@ -224,9 +230,8 @@ func TestNewMapRefuses(t *testing.T) {
 		"shard C1: range 10-1 is empty, reversed or starts at 0": {{1, Range{10, 1}}},
 		"shard C1: range 1-1000000000000: numbers from 1000000000000 up are reserved for accounts that are opened later": {{1, Range{1, seriesSize}}},
 	} {
-		if _, err := NewMap(parts); err == nil || err.Error() != want {
-			t.Errorf("%v, want %s", err, want)
-		}
+		_, err := NewMap(parts)
+		require.EqualError(t, err, want)
 	}
 }
 
@@ -248,31 +253,31 @@ func TestValidTopologiesHaveMaps(t *testing.T) {
 		}
 		m := topology.Map()
 		n := int64(0)
+
+		// Both route the first account of each series, and none beyond the last series.
 		for series := uint32(1); series < Series+3; series++ {
 			a := InSeries(series, 1)
 			id, ok := topology.ShardOf(a)
-			if byMap, okMap := m.Shard(a); id != byMap || ok != okMap || ok != (series <= Series) {
-				t.Fatalf("account %d: %s %t by ShardOf, %s %t by Map", a, id, ok, byMap, okMap)
-			}
+			byMap, okMap := m.Shard(a)
+			require.Equal(t, byMap, id, "account %d", a)
+			require.Equal(t, okMap, ok, "account %d", a)
+			require.Equal(t, series <= Series, ok, "account %d", a)
 		}
+
+		// They also agree on the numbered accounts, and on how many there are.
 		for a := Account(0); a < 30; a++ {
 			id, ok := topology.ShardOf(a)
 			byMap, okMap := m.Shard(a)
-			if id != byMap || ok != okMap {
-				t.Fatalf("account %d: %s %t by ShardOf, %s %t by Map", a, id, ok, byMap, okMap)
-			}
+			require.Equal(t, byMap, id, "account %d", a)
+			require.Equal(t, okMap, ok, "account %d", a)
 			if ok {
 				n++
 			}
 		}
-		if topology.accounts().Cmp(big.NewInt(n)) != 0 {
-			t.Fatalf("%d accounts, want %d", topology.accounts(), n)
-		}
+		require.Equal(t, big.NewInt(n).String(), topology.accounts().String())
 	})
 }
 
 func TestEmptyTopologyHasNoAccounts(t *testing.T) {
-	if got := (&Topology{}).Accounts(); got != "no accounts" {
-		t.Errorf("got %q, want %q", got, "no accounts")
-	}
+	require.Equal(t, "no accounts", (&Topology{}).Accounts())
 }

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/cockroachdb/datadriven"
+	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
 
 	"raftbank/internal/core/ledger"
@@ -118,9 +119,8 @@ func showActions(actions []Action) string {
 //	giveup                     the caller stops waiting
 //	split                      C4 takes over accounts 501-1000 from C1
 func TestCoordinator(t *testing.T) {
-	if _, err := os.Stat("testdata/coordinator.txt"); err != nil {
-		t.Fatal(err)
-	}
+	_, err := os.Stat("testdata/coordinator.txt")
+	require.NoError(t, err)
 	datadriven.RunTest(t, "testdata/coordinator.txt", func(t *testing.T, d *datadriven.TestData) string {
 		parts := []string{"1>1001"}
 		if d.HasArg("intra") {
@@ -165,6 +165,7 @@ func TestCoordinatorDecidesSafelyInAnyOrder(t *testing.T) {
 		committed := false
 		first := Undecided
 		for range rapid.IntRange(1, 12).Draw(rt, "answers") {
+			// A random shard gives a random answer, or the deadline passes.
 			s := shard.ID(rapid.IntRange(1, 4).Draw(rt, "shard"))
 			what := rapid.SampledFrom([]string{
 				"yes", "yes", "no", "committed", "none", "bare-yes", "bare-committed", "bare-no", "other-content",
@@ -181,19 +182,19 @@ func TestCoordinatorDecidesSafelyInAnyOrder(t *testing.T) {
 				yes[s] = yes[s] || what == "yes"
 				committed = committed || what == "committed"
 			}
+
+			// The decision must be safe after every event.
 			d, _ := c.Decision()
 			if first == Undecided {
 				first = d
 			}
-			if d != first {
-				rt.Fatalf("the decision changed from %s to %s", first, d)
+			require.Equal(rt, first, d, "the decision has changed")
+			if d == DecidedCommitted && !committed {
+				for _, participant := range c.Participants() {
+					require.True(rt, yes[participant], "committed without the YES of %s", participant)
+				}
 			}
-			if d == DecidedCommitted && !committed && slices.ContainsFunc(c.Participants(), func(s shard.ID) bool { return !yes[s] }) {
-				rt.Fatalf("success without every YES: %v", yes)
-			}
-			if d == DecidedUnavailable {
-				rt.Fatal("unavailable although a copy had left")
-			}
+			require.NotEqual(rt, DecidedUnavailable, d, "unavailable although a copy had left")
 		}
 	})
 }
@@ -216,9 +217,9 @@ func TestEarlierDecisionIsReportedWithItsTime(t *testing.T) {
 		c.Start(nil)
 		x.prepare(c)
 		c.OnAnswer(nil, 1, old)
-		if d, _ := c.Decision(); d != DecidedCommitted || c.Explanation().TimeNs != x.want {
-			t.Errorf("%s: %s, decided at %d, want %d", x.name, d, c.Explanation().TimeNs, x.want)
-		}
+		d, _ := c.Decision()
+		require.Equal(t, DecidedCommitted, d, x.name)
+		require.Equal(t, x.want, c.Explanation().TimeNs, x.name)
 	}
 
 	refused := Answer{State: ledger.Aborted, Reason: ledger.ReasonInsufficientFunds, TimeNs: 7}
@@ -229,10 +230,13 @@ func TestEarlierDecisionIsReportedWithItsTime(t *testing.T) {
 		c.Start(nil)
 		c.Sent()
 		c.Sent()
+
+		// The payee's shard alone does not end the wait.
 		c.OnAnswer(nil, 2, &refused)
-		if d, _ := c.Decision(); d != Undecided {
-			t.Fatalf("%s by the payee's shard alone", d)
-		}
+		d, _ := c.Decision()
+		require.Equal(t, Undecided, d)
+
+		// The payer's answer or the deadline does.
 		want := Explanation{TimeNs: 7}
 		if answered {
 			want = Explanation{Account: 1, Available: ledger.Units(3), TimeNs: 7}
@@ -240,9 +244,10 @@ func TestEarlierDecisionIsReportedWithItsTime(t *testing.T) {
 		} else {
 			c.Expire(nil)
 		}
-		if d, reason := c.Decision(); d != DecidedAborted || reason != ledger.ReasonInsufficientFunds || *c.Explanation() != want {
-			t.Errorf("%s %s, %+v, want %+v", d, reason, *c.Explanation(), want)
-		}
+		d, reason := c.Decision()
+		require.Equal(t, DecidedAborted, d, "answered %t", answered)
+		require.Equal(t, ledger.ReasonInsufficientFunds, reason, "answered %t", answered)
+		require.Equal(t, want, *c.Explanation(), "answered %t", answered)
 	}
 }
 
@@ -269,8 +274,8 @@ func TestDeadlinePoisonsNoForcedRequestOfOneShard(t *testing.T) {
 			coordinator.Sent()
 		}
 		actions := coordinator.Expire(nil)
-		if got, _ := coordinator.Decision(); got != c.want || actions[0].Kind != c.first {
-			t.Errorf("%+v: %s, with the actions %+v", c, got, actions)
-		}
+		got, _ := coordinator.Decision()
+		require.Equal(t, c.want, got, "%+v", c)
+		require.Equal(t, c.first, actions[0].Kind, "%+v", c)
 	}
 }

@@ -3,9 +3,10 @@ package txn
 import (
 	"encoding/binary"
 	"fmt"
-	"reflect"
 	"testing"
 	"time"
+
+	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
@@ -63,30 +64,26 @@ func TestInquiriesAreSpreadOverTicks(t *testing.T) {
 	p := leaderOf(n)
 	asked := map[ledger.TransferID]int{}
 	poisoned := 0
+
+	// The first round asks about each transfer once, within the limits of each tick.
 	for p.now < DefaultTiming.InquireTicks+4 {
 		p.Tick()
 		items := 0
 		for _, a := range p.Take().Asks {
-			if len(a.Items) > maxAsk {
-				t.Fatalf("an inquiry of %d items", len(a.Items))
-			}
+			require.LessOrEqual(t, len(a.Items), maxAsk, "an inquiry of %d items", len(a.Items))
 			for i := range a.Items {
 				asked[a.Items[i].ID]++
 			}
 			items += len(a.Items)
 		}
-		if items > maxAskPerTick {
-			t.Fatalf("tick %d asks about %d transfers", p.now, items)
-		}
+		require.LessOrEqual(t, items, maxAskPerTick, "tick %d", p.now)
 	}
-	if len(asked) != n {
-		t.Fatalf("asked about %d of %d transfers", len(asked), n)
-	}
+	require.Len(t, asked, n)
 	for id, times := range asked {
-		if times != 1 {
-			t.Fatalf("asked %d times about %s", times, id)
-		}
+		require.Equal(t, 1, times, "asked %d times about %s", times, id)
 	}
+
+	// Later rounds add poison.
 	for p.now < DefaultTiming.PoisonTicks+2*DefaultTiming.InquireTicks {
 		p.Tick()
 		for _, a := range p.Take().Asks {
@@ -95,9 +92,7 @@ func TestInquiriesAreSpreadOverTicks(t *testing.T) {
 			}
 		}
 	}
-	if poisoned < n {
-		t.Errorf("asked with poison about %d of %d", poisoned, n)
-	}
+	require.GreaterOrEqual(t, poisoned, n)
 }
 
 // Each read of a busy account inquires about all of its prepared transfers, so the record of sent
@@ -122,66 +117,89 @@ func TestRememberedInquiriesAreBounded(t *testing.T) {
 		}
 		most = max(most, named)
 	}
-	if most > maxSent+2*n*reads {
-		t.Errorf("inquiries about %d transfers are remembered; want about %d at most", most, maxSent)
-	}
+	require.LessOrEqual(t, most, maxSent+2*n*reads)
 }
 
 // A FINISH that Raft has dropped is proposed again at the next tick, but one in flight is not.
 func TestWithdrawnFinishIsProposedAgain(t *testing.T) {
 	p := leaderOf(3)
-	p.OnBlocks([]Block{votesOf(2, ledger.FactAborted, 0, 1), votesOf(2, ledger.FactYes, 0, 2, 3)})
+
+	// Transfer 1 is aborted, and transfers 2 and 3 commit as one run.
+	p.OnBlocks([]Block{
+		certified{by: 2, fact: ledger.FactAborted, rows: []uint64{1}}.block(),
+		certified{by: 2, fact: ledger.FactYes, rows: []uint64{2, 3}}.block(),
+	})
 	wantFinishes := func() {
 		t.Helper()
 		e := p.Take()
-		if len(e.Aborts) != 1 || len(e.Commits) != 1 || e.Commits[0].First != 2 || e.Commits[0].Count != 2 {
-			t.Fatalf("aborts %+v, commits %+v", e.Aborts, e.Commits)
-		}
+		require.Len(t, e.Aborts, 1)
+		require.Len(t, e.Commits, 1)
+		require.Equal(t, uint64(2), e.Commits[0].First)
+		require.Equal(t, uint32(2), e.Commits[0].Count)
 	}
 	wantFinishes()
 	p.Tick()
-	if p.HasEffects() {
-		t.Fatal("a FINISH in flight was proposed again")
-	}
+	require.False(t, p.HasEffects(), "a FINISH in flight was proposed again")
+
+	// Raft drops both proposals.
 	p.ProposalDropped(preparedLedger(3).Prepared()[0])
 	p.CommitsDropped(&ledger.FinishVotes{First: 2, Count: 2})
 	p.Tick()
 	wantFinishes()
 }
 
-// votesOf returns a block in which a shard certifies the same fact for the transfers in some rows.
-func votesOf(from shard.ID, fact ledger.Fact, epoch uint32, rows ...uint64) Block {
+// certified describes a block in which a shard certifies one fact for the transfers in some rows.
+type certified struct {
+	by    shard.ID
+	fact  ledger.Fact
+	epoch uint32
+	rows  []uint64
+}
+
+func (c certified) block() Block {
 	var votes []Vote
-	for _, n := range rows {
+	for _, n := range c.rows {
 		id, _ := preparedLedger(n).VoteAt(n)
-		votes = append(votes, Vote{ID: id, Digest: ledger.Digest{1}, Fact: fact, Epoch: epoch})
+		votes = append(votes, Vote{ID: id, Digest: ledger.Digest{1}, Fact: c.fact, Epoch: c.epoch})
 	}
-	return ring().Sign(from, Stamp{}, votes)
+	return ring().Sign(c.by, Stamp{}, votes)
 }
 
 // A run has votes in consecutive rows with the same facts, and at most MaxVotes of them.
 func TestConsecutiveVotesCommitAsOneRun(t *testing.T) {
 	p := leaderOf(3 * ledger.MaxVotes)
-	p.OnBlocks([]Block{votesOf(2, ledger.FactYes, 0, 1, 2, 3, 5, 4), votesOf(2, ledger.FactYes, 7, 6, 7), votesOf(2, ledger.FactCommitted, 7, 8)})
+
+	// A run ends where the rows are out of order, or the epoch or the fact changes.
+	p.OnBlocks([]Block{
+		certified{by: 2, fact: ledger.FactYes, rows: []uint64{1, 2, 3, 5, 4}}.block(),
+		certified{by: 2, fact: ledger.FactYes, epoch: 7, rows: []uint64{6, 7}}.block(),
+		certified{by: 2, fact: ledger.FactCommitted, epoch: 7, rows: []uint64{8}}.block(),
+	})
 	yes := func(epoch uint32) []ledger.ShardFact {
 		return []ledger.ShardFact{{Shard: 2, Fact: ledger.FactYes, Epoch: epoch}}
 	}
 	want := []ledger.FinishVotes{
-		{First: 1, Count: 3, Facts: yes(0)}, {First: 5, Count: 1, Facts: yes(0)}, {First: 4, Count: 1, Facts: yes(0)},
-		{First: 6, Count: 2, Facts: yes(7)}, {First: 8, Count: 1, Facts: []ledger.ShardFact{{Shard: 2, Fact: ledger.FactCommitted, Epoch: 7}}},
+		{First: 1, Count: 3, Facts: yes(0)},
+		{First: 5, Count: 1, Facts: yes(0)},
+		{First: 4, Count: 1, Facts: yes(0)},
+		{First: 6, Count: 2, Facts: yes(7)},
+		{First: 8, Count: 1, Facts: []ledger.ShardFact{{Shard: 2, Fact: ledger.FactCommitted, Epoch: 7}}},
 	}
-	if e := p.Take(); !reflect.DeepEqual(e.Commits, want) || len(e.Aborts) > 0 {
-		t.Fatalf("proposes %+v and %+v, want %+v", e.Commits, e.Aborts, want)
-	}
+	e := p.Take()
+	require.Equal(t, want, e.Commits)
+	require.Empty(t, e.Aborts)
+
+	// It also ends after MaxVotes.
 	var rows []uint64
 	for n := range uint64(2*ledger.MaxVotes + 1) {
 		rows = append(rows, n+9)
 	}
-	p.OnBlocks([]Block{votesOf(2, ledger.FactYes, 0, rows...)})
-	e := p.Take()
-	if len(e.Commits) != 3 || e.Commits[0].Count != ledger.MaxVotes || e.Commits[1].First != 9+ledger.MaxVotes || e.Commits[2].Count != 1 {
-		t.Errorf("of %d votes it makes %+v", len(rows), e.Commits)
-	}
+	p.OnBlocks([]Block{certified{by: 2, fact: ledger.FactYes, rows: rows}.block()})
+	e = p.Take()
+	require.Len(t, e.Commits, 3)
+	require.Equal(t, uint32(ledger.MaxVotes), e.Commits[0].Count)
+	require.Equal(t, uint64(9+ledger.MaxVotes), e.Commits[1].First)
+	require.Equal(t, uint32(1), e.Commits[2].Count)
 }
 
 // An inquiry that reached a follower must not wait for the usual interval.
@@ -194,9 +212,7 @@ func TestReaskRepeatsAnInquiryAtTheNextTick(t *testing.T) {
 	}
 	p.Reask(first[0].Seq)
 	p.Tick()
-	if n := len(p.Take().Asks); n != 1 {
-		t.Errorf("%d inquiries, want 1", n)
-	}
+	require.Len(t, p.Take().Asks, 1)
 }
 
 // BenchmarkSilentPeers reports the mean and the longest time per tick of a leader that takes over n

@@ -1,8 +1,9 @@
 package txn
 
 import (
-	"slices"
 	"testing"
+
+	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
@@ -29,12 +30,12 @@ func TestPreparedTransferIsRoutedOnce(t *testing.T) {
 	p := NewParticipant(ParticipantOptions{Shard: 1, Term: 1, Keys: ring(), State: state, Timing: DefaultTiming})
 	op, digest := paymentTo(1, 1001)
 	p.Voted(op, digest, 1, 0)
-	if got := p.Participants(op, digest); !slices.Equal(got, []shard.ID{1, 2}) || state.routes != 1 {
-		t.Errorf("participants %v after %d routings, want C1 and C2 after 1", got, state.routes)
-	}
-	if got := p.Participants(paymentTo(1, 2001)); !slices.Equal(got, []shard.ID{1, 3}) {
-		t.Errorf("other content under the id has the participants %v, want C1 and C3", got)
-	}
+	got := p.Participants(op, digest)
+	require.Equal(t, []shard.ID{1, 2}, got)
+	require.Equal(t, 1, state.routes)
+
+	// Other content under the same id has its own participants.
+	require.Equal(t, []shard.ID{1, 3}, p.Participants(paymentTo(1, 2001)))
 }
 
 func TestTransferDoesNotInheritTheTimerOfAFinishedOne(t *testing.T) {
@@ -47,9 +48,8 @@ func TestTransferDoesNotInheritTheTimerOfAFinishedOne(t *testing.T) {
 	p.Voted(op, digest, 2, 0)
 	for age := uint64(1); age <= DefaultTiming.InquireTicks; age++ {
 		p.Tick()
-		if asked := len(p.Take().Asks) > 0; asked != (age == DefaultTiming.InquireTicks) {
-			t.Errorf("at the age of %d ticks: asked is %t", age, asked)
-		}
+		asked := len(p.Take().Asks) > 0
+		require.Equal(t, age == DefaultTiming.InquireTicks, asked, "at the age of %d ticks", age)
 	}
 }
 
@@ -62,7 +62,7 @@ func TestLateCertificateReadsNoRows(t *testing.T) {
 	finished := Vote{ID: ledger.TransferID{2}, Fact: ledger.FactYes}
 	prepared := Vote{ID: op.ID(), Digest: *digest, Fact: ledger.FactYes}
 	p.OnBlocks([]Block{ring().Sign(2, Stamp{}, []Vote{finished, prepared})})
-	if commits := len(p.Take().Commits); commits != 1 || state.lookups != 0 {
-		t.Errorf("%d commits after %d lookups, want 1 after none", commits, state.lookups)
-	}
+	commits := len(p.Take().Commits)
+	require.Equal(t, 1, commits)
+	require.Zero(t, state.lookups)
 }

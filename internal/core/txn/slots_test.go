@@ -1,9 +1,10 @@
 package txn
 
 import (
-	"bytes"
 	"slices"
 	"testing"
+
+	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/core/ledger"
 )
@@ -22,30 +23,32 @@ func timedVotes() []Vote {
 func TestOldClientsRelayTimes(t *testing.T) {
 	ring := &KeyRing{Keys: []Key{{ID: 1}}}
 	signed := ring.Sign(1, Stamp{}, timedVotes())
+
+	// The 100 votes take two more slots, which the old codec copies as if they were votes.
 	var relayed []byte
 	for rest := appendVoteSlots(nil, signed.Votes); len(rest) > 0; {
 		var v Vote
 		v, rest, _ = DecodeVote(rest)
 		relayed = AppendVote(relayed, &v)
 	}
-	if n := len(relayed) / VoteSize; n != 102 || n != voteSlots(signed.Votes) {
-		t.Fatalf("%d slots were written and %d announced, want 102", n, voteSlots(signed.Votes))
-	}
+	n := len(relayed) / VoteSize
+	require.Equal(t, 102, n)
+	require.Equal(t, voteSlots(signed.Votes), n)
+
+	// The relayed block is intact.
 	got := signed
 	got.Votes, _ = decodeVoteSlots(relayed)
-	if err := ring.Verify(&got); err != nil || !slices.Equal(got.Votes, signed.Votes) {
-		t.Errorf("the relayed block has other votes, or: %v", err)
-	}
+	err := ring.Verify(&got)
+	require.NoError(t, err)
+	require.Equal(t, signed.Votes, got.Votes)
+
+	// The signature covers the extra slots.
 	got.Votes, _ = decodeVoteSlots(relayed[:100*VoteSize])
-	if ring.Verify(&got) == nil {
-		t.Error("a block verifies without its times")
-	}
+	require.Error(t, ring.Verify(&got), "a block verifies without its times")
 	for name, change := range map[string]func(*Vote){"time": func(v *Vote) { v.TimeNs++ }, "text": func(v *Vote) { v.TextHash++ }} {
 		got.Votes = timedVotes()
 		change(&got.Votes[99])
-		if ring.Verify(&got) == nil {
-			t.Errorf("a block verifies with another %s", name)
-		}
+		require.Error(t, ring.Verify(&got), "a block verifies with another %s", name)
 	}
 }
 
@@ -57,8 +60,9 @@ func FuzzDecodeSlots(f *testing.F) {
 	f.Add(slots[3*VoteSize:])
 	f.Add(slices.Concat(slots, slots[3*VoteSize:]))
 	f.Fuzz(func(t *testing.T, in []byte) {
-		if votes, ok := decodeVoteSlots(in); ok && !bytes.Equal(appendVoteSlots(nil, votes), in) {
-			t.Errorf("%x decodes to %+v, which encodes differently", in, votes)
+		votes, ok := decodeVoteSlots(in)
+		if ok {
+			require.Equal(t, string(in), string(appendVoteSlots(nil, votes)))
 		}
 	})
 }

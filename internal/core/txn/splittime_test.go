@@ -3,6 +3,8 @@ package txn
 import (
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 )
@@ -17,10 +19,11 @@ func TestCommitTimeAfterASplit(t *testing.T) {
 		certifiedNs int64
 		wantNs      int64
 	}{
-		{"certified before the split", 1, 0, answerNs},
-		{"certified after the split", 2, 5, 5},
-		{"certified after the split, without a time", 2, 0, 0},
+		{name: "certified before the split", version: 1, wantNs: answerNs},
+		{name: "certified after the split", version: 2, certifiedNs: 5, wantNs: 5},
+		{name: "certified after the split, without a time", version: 2},
 	} {
+		// The transfer is sent within C1, and account 600 then moves to C4.
 		c := coordinatorOf(false, "1>600")
 		c.Start(nil)
 		c.Sent()
@@ -28,6 +31,7 @@ func TestCommitTimeAfterASplit(t *testing.T) {
 		routing, _ := ledger.Route(fourShards, c.Operation())
 		c.Reroute(nil, &routing, fourShards)
 
+		// C1 answers that it has committed.
 		a := answerOf(c, 1, "committed")
 		a.CommitNs = answerNs
 		a.Vote.TimeNs = tc.certifiedNs
@@ -35,8 +39,7 @@ func TestCommitTimeAfterASplit(t *testing.T) {
 		c.OnAnswer(nil, 1, a)
 		decision, _ := c.Decision()
 		gotNs := c.Explanation().CommitNs
-		if decision != DecidedCommitted || gotNs != tc.wantNs {
-			t.Errorf("%s: %s at %d, want committed at %d", tc.name, decision, gotNs, tc.wantNs)
-		}
+		require.Equal(t, DecidedCommitted, decision, tc.name)
+		require.Equal(t, tc.wantNs, gotNs, tc.name)
 	}
 }

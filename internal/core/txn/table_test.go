@@ -1,11 +1,10 @@
 package txn
 
 import (
-	"bytes"
-	"errors"
-	"reflect"
 	"slices"
 	"testing"
+
+	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
@@ -35,44 +34,39 @@ func TestTableSignature(t *testing.T) {
 	} {
 		table := ring().SignTable(twoSplits())
 		c.change(&table)
-		if err := ring().VerifyTable(&table); !errors.Is(err, c.want) {
-			t.Errorf("%s: got %v, want %v", name, err, c.want)
-		}
+		require.ErrorIs(t, ring().VerifyTable(&table), c.want, name)
 	}
 }
 
 func TestPlanCertificateStatesOneFact(t *testing.T) {
 	plan := ledger.Plan{Number: 1, Version: 2, Split: twoSplits()[0]}
 	opened := ring().SignPlan(PlanOpened, plan)
-	if err := ring().VerifyPlan(PlanOpened, plan, opened); err != nil {
-		t.Error(err)
-	}
-	if ring().VerifyPlan(PlanCancelled, plan, opened) == nil {
-		t.Error("an opened plan counts as cancelled")
-	}
+	require.NoError(t, ring().VerifyPlan(PlanOpened, plan, opened))
+	require.Error(t, ring().VerifyPlan(PlanCancelled, plan, opened), "an opened plan counts as cancelled")
 	for n := range opened {
-		if ring().VerifyPlan(PlanOpened, plan, opened[:n]) == nil {
-			t.Errorf("the first %d bytes of a certificate are accepted", n)
-		}
+		require.Error(t, ring().VerifyPlan(PlanOpened, plan, opened[:n]), "the first %d bytes of a certificate are accepted", n)
 	}
 }
 
 func TestBlockCarriesItsVersion(t *testing.T) {
 	signed := ring().SignAt(1, 3, Stamp{}, someVotes())
+
+	// The version travels in the slots.
 	relayed := signed
 	relayed.Votes, relayed.Placement = nil, 0
-	if !relayed.DecodeSlots(signed.AppendSlots(nil)) || !reflect.DeepEqual(relayed, signed) || ring().Verify(&relayed) != nil {
-		t.Fatalf("relayed as %+v", relayed)
-	}
+	require.True(t, relayed.DecodeSlots(signed.AppendSlots(nil)))
+	require.Equal(t, signed, relayed)
+	require.NoError(t, ring().Verify(&relayed))
+
+	// The signature covers it.
 	for _, older := range []shard.Version{0, 2} {
 		relayed.Placement = older
-		if ring().Verify(&relayed) == nil {
-			t.Errorf("version 3 passes as %d", older)
-		}
+		require.Error(t, ring().Verify(&relayed), "version 3 passes as %d", older)
 	}
-	if first := ring().SignAt(1, shard.FirstVersion, Stamp{}, someVotes()); first.Slots() != len(first.Votes) {
-		t.Errorf("a block of the first version has %d slots", first.Slots())
-	}
+
+	// The first version takes no slot.
+	first := ring().SignAt(1, shard.FirstVersion, Stamp{}, someVotes())
+	require.Equal(t, len(first.Votes), first.Slots())
 }
 
 // FuzzBlockSlots: any input decodes to a block that encodes to the same bytes, or is refused.
@@ -84,8 +78,9 @@ func FuzzBlockSlots(f *testing.F) {
 	f.Add(slots[1:])
 	f.Fuzz(func(t *testing.T, in []byte) {
 		var b Block
-		if b.DecodeSlots(in) && (!bytes.Equal(b.AppendSlots(nil), in) || b.Slots()*VoteSize != len(in)) {
-			t.Fatalf("decoded %x as %+v", in, b)
+		if b.DecodeSlots(in) {
+			require.Equal(t, string(in), string(b.AppendSlots(nil)))
+			require.Equal(t, len(in), b.Slots()*VoteSize)
 		}
 	})
 }

@@ -3,6 +3,8 @@ package txn
 import (
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/internal/core/ledger"
 )
 
@@ -24,18 +26,20 @@ func (l *countingLedger) Lookup(id ledger.TransferID) (ledger.Outcome, bool) {
 func TestTakeoverIsSpreadOverTicks(t *testing.T) {
 	state := &countingLedger{preparedLedger: 100}
 	p := NewParticipant(ParticipantOptions{Shard: 1, Term: 1, Keys: ring(), State: state, Timing: DefaultTiming, LoadPerTick: 10})
+
+	// The new leader reads ten prepared transfers in each tick.
 	for want := 10; want < 90; want += 10 {
-		if state.lookups != want {
-			t.Fatalf("%d transfers were read, want %d", state.lookups, want)
-		}
+		require.Equal(t, want, state.lookups)
 		p.Tick()
 	}
+
+	// A settlement does not overlook a transfer that has not been read yet.
 	p.Settle(state.Prepared()[99:])
-	if e := p.Take(); len(e.Settled) != 0 || len(e.Asks) != 1 {
-		t.Errorf("a settlement overlooked an unread transfer: %+v", e)
-	}
+	e := p.Take()
+	require.Empty(t, e.Settled)
+	require.Len(t, e.Asks, 1)
+
+	// In the end, all but the finished one are pending.
 	p.Tick()
-	if n := p.pending.byID.Len(); n != 99 {
-		t.Errorf("%d transfers are pending, want all but the finished one", n)
-	}
+	require.Equal(t, 99, p.pending.byID.Len())
 }

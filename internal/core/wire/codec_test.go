@@ -4,7 +4,6 @@ import (
 	"bufio"
 	"bytes"
 	"encoding/hex"
-	"errors"
 	"flag"
 	"fmt"
 	"hash/crc32"
@@ -15,6 +14,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
 
 	"raftbank/internal/core/ledger"
@@ -66,23 +66,18 @@ func TestRoundTrip(t *testing.T) {
 	for _, typ := range everyType {
 		t.Run(typ.String(), rapid.MakeCheck(func(t *rapid.T) {
 			want := checks[typ](t)
-			if want.kind() != typ {
-				t.Fatalf("type %s, want %s", want.kind(), typ)
-			}
+			require.Equal(t, want.kind(), typ)
+
+			// Two copies of the frame decode to the message, and then the stream ends cleanly.
 			frame := Append([]byte("before"), want)[len("before"):]
 			r := bufio.NewReader(bytes.NewReader(append(frame, frame...)))
 			for range 2 {
 				got, err := readFrame(r, MaxFrameBytes, 7) // 7: the buffer must grow
-				if err != nil {
-					t.Fatal(err)
-				}
-				if !reflect.DeepEqual(got, want) {
-					t.Fatalf("got %+v, want %+v", got, want)
-				}
+				require.NoError(t, err)
+				require.Equal(t, want, got)
 			}
-			if _, err := ReadFrame(r); err != io.EOF {
-				t.Fatalf("at the end: %v, want io.EOF", err)
-			}
+			_, err := ReadFrame(r)
+			require.Same(t, io.EOF, err, "at the end")
 		}))
 	}
 }
@@ -186,17 +181,11 @@ func TestGolden(t *testing.T) {
 func checkGolden(t *testing.T, file string, got *strings.Builder) {
 	t.Helper()
 	if *rewrite {
-		if err := os.WriteFile(file, []byte(got.String()), 0o644); err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, os.WriteFile(file, []byte(got.String()), 0o644))
 	}
 	want, err := os.ReadFile(file)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if got.String() != string(want) {
-		t.Errorf("the wire format changed; got\n%s", got.String())
-	}
+	require.NoError(t, err)
+	require.Equal(t, string(want), got.String(), "the wire format has changed")
 }
 
 // sample returns a message of a type with a different value in every field.
@@ -250,9 +239,8 @@ func TestHelloOfTheNextVersionIsAccepted(t *testing.T) {
 	for version, want := range map[byte]error{Version: nil, ActorsVersion: nil, ActorsVersion + 1: nil, ActorsVersion + 2: ErrVersion, LegacyVersion: nil, LegacyVersion - 1: ErrVersion} {
 		frame[8] = version
 		copy(frame[4:], appendU32(nil, crcOf(frame[8:])))
-		if _, err := ReadFrame(bufio.NewReader(bytes.NewReader(frame))); !errors.Is(err, want) {
-			t.Errorf("version %d: %v, want %v", version, err, want)
-		}
+		_, err := ReadFrame(bufio.NewReader(bytes.NewReader(frame)))
+		require.ErrorIs(t, err, want, "version %d", version)
 	}
 }
 
@@ -263,6 +251,7 @@ func TestReadFrameErrors(t *testing.T) {
 		b[at] = to
 		return b
 	}
+
 	// resealed returns a frame with an arbitrary body and a valid checksum.
 	resealed := func(version, typ byte, payload ...byte) []byte {
 		b := Append(nil, &rawMessage{Type(typ), payload})
@@ -302,23 +291,19 @@ func TestReadFrameErrors(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			_, err := ReadFrame(bufio.NewReader(bytes.NewReader(c.input)))
-			if !errors.Is(err, c.want) {
-				t.Errorf("got %v, want %v", err, c.want)
-			}
+			require.ErrorIs(t, err, c.want)
 		})
 	}
-	if _, err := ReadFrameMax(bufio.NewReader(bytes.NewReader(good)), 20); !errors.Is(err, ErrTooLarge) {
-		t.Errorf("over a smaller bound: got %v, want %v", err, ErrTooLarge)
-	}
+	_, err := ReadFrameMax(bufio.NewReader(bytes.NewReader(good)), 20)
+	require.ErrorIs(t, err, ErrTooLarge, "over a smaller bound")
 }
 
 // TestReadFrameGrows reads a frame for which the buffer must grow several times.
 func TestReadFrameGrows(t *testing.T) {
 	want := &AdminRequest{Kind: "status", Body: bytes.Repeat([]byte("raftbank"), 1<<16)}
 	got, err := ReadFrame(bufio.NewReader(bytes.NewReader(Append(nil, want))))
-	if err != nil || !reflect.DeepEqual(got, want) {
-		t.Fatalf("body of %d bytes does not come back (%v)", len(want.Body), err)
-	}
+	require.NoError(t, err)
+	require.Equal(t, want, got)
 }
 
 // repliedRuns returns the frame of a reply with these runs.
@@ -353,9 +338,9 @@ func FuzzDecode(f *testing.F) {
 		if err != nil {
 			return
 		}
-		if again := Append(nil, m); again[prefixBytes] != version || !bytes.Equal(again[HeaderBytes:], payload) {
-			t.Fatalf("%s: %x encodes as %x", m.kind(), payload, again)
-		}
+		again := Append(nil, m)
+		require.Equal(t, version, again[prefixBytes], "%s", m.kind())
+		require.Equal(t, string(payload), string(again[HeaderBytes:]), "%s", m.kind())
 	})
 }
 
@@ -383,11 +368,12 @@ func TestRaftDataFollowsItsMessage(t *testing.T) {
 		Data: [][][]byte{{[]byte("1"), []byte("22")}, nil, {[]byte("333")}}}
 	got, err := ReadFrame(bufio.NewReader(bytes.NewReader(Append(nil, sent))))
 	want := &Raft{Shard: 1, From: 2, To: 3, Messages: [][]byte{[]byte("a122"), []byte("b"), []byte("c333")}}
-	if err != nil || !reflect.DeepEqual(got, want) {
-		t.Errorf("got %+v, %v; want %+v", got, err, want)
-	}
+	require.NoError(t, err)
+	require.Equal(t, want, got)
+
+	// The same holds for a slice of the frame.
 	part := Append(nil, sent.Slice(1, 3))
-	if got, err = ReadFrame(bufio.NewReader(bytes.NewReader(part))); err != nil || !reflect.DeepEqual(got, want.Slice(1, 3)) {
-		t.Errorf("part: got %+v, %v", got, err)
-	}
+	got, err = ReadFrame(bufio.NewReader(bytes.NewReader(part)))
+	require.NoError(t, err)
+	require.Equal(t, want.Slice(1, 3), got)
 }

@@ -1,11 +1,12 @@
 package wire
 
 import (
-	"bytes"
 	"encoding/hex"
 	"fmt"
 	"strings"
 	"testing"
+
+	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/txn"
@@ -33,9 +34,7 @@ func samples8() []Message {
 func TestGoldenVersion8(t *testing.T) {
 	var got strings.Builder
 	for _, m := range samples8() {
-		if IsLegacy(m) {
-			t.Errorf("%+v is sent as version %d", m, LegacyVersion)
-		}
+		require.False(t, IsLegacy(m), "%+v is sent as version %d", m, LegacyVersion)
 		fmt.Fprintf(&got, "%s\n%s", m.kind(), hex.Dump(Append(nil, m)))
 	}
 	checkGolden(t, "testdata/golden8.txt", &got)
@@ -46,7 +45,8 @@ func TestHelloKeepsItsLayout(t *testing.T) {
 	h := sample(TypeHello).(*Hello)
 	old := Append(nil, h)
 	h.Legacy = false
-	if now := Append(nil, h); now[prefixBytes] != 8 || old[prefixBytes] != 7 || !bytes.Equal(now[prefixBytes+1:], old[prefixBytes+1:]) {
-		t.Errorf("version 8 has\n%x, and version 7\n%x", now, old)
-	}
+	now := Append(nil, h)
+	require.Equal(t, byte(8), now[prefixBytes])
+	require.Equal(t, byte(7), old[prefixBytes])
+	require.Equal(t, old[prefixBytes+1:], now[prefixBytes+1:])
 }

@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/internal/core/ledger"
 )
 
@@ -33,10 +35,12 @@ func TestActorsInFrames(t *testing.T) {
 	} {
 		frame := Append(nil, &CancelRequest{Header: Header{Actors: c.actors}})
 		m, err := ReadFrame(bufio.NewReader(bytes.NewReader(frame)))
-		if (err != nil) != (c.version == 0) {
-			t.Errorf("%s: error %v", name, err)
-		} else if err == nil && (frame[8] != c.version || !slices.Equal(actorsOf(m), c.actors)) {
-			t.Errorf("%s: version %d with %v", name, frame[8], actorsOf(m))
+		if c.version == 0 {
+			require.Error(t, err, name)
+			continue
 		}
+		require.NoError(t, err, name)
+		require.Equal(t, c.version, frame[8], name)
+		require.Equal(t, c.actors, actorsOf(m), name)
 	}
 }
