@@ -1,6 +1,10 @@
 package shard
 
-import "testing"
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
 
 func TestDifference(t *testing.T) {
 	here := DefaultTopology()
@@ -18,8 +22,6 @@ func TestDifference(t *testing.T) {
 	} {
 		there := DefaultTopology()
 		c.change(there)
-		if got := here.Difference(4, there); got != c.want {
-			t.Errorf("%s: got %q, want %q", c.name, got, c.want)
-		}
+		require.Equal(t, c.want, here.Difference(4, there), c.name)
 	}
 }

@@ -3,6 +3,8 @@ package txn
 import (
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/internal/core/ledger"
 )
 
@@ -23,9 +25,7 @@ func TestCommitIsFlaggedUnlessTheActorsAgree(t *testing.T) {
 		p.Voted(op, digest, 1, ledger.ActorLink(link))
 		for _, other := range testActors {
 			vote := Vote{TimeNs: 1, TextHash: hasher.Hash(ring(), other)}
-			if got := p.pending.get(op.ID()).confirmsText(&vote); got != (own == other) {
-				t.Errorf("a vote with the actor %q confirms %q: %t", other, own, got)
-			}
+			require.Equal(t, own == other, p.pending.get(op.ID()).confirmsText(&vote), "a vote with the actor %q confirms %q", other, own)
 		}
 	}
 }

@@ -1,9 +1,9 @@
 package txn
 
 import (
-	"bytes"
-	"errors"
 	"testing"
+
+	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/core/ledger"
 )
@@ -21,21 +21,15 @@ func someVotes() []Vote {
 
 func TestSignedBlockVerifies(t *testing.T) {
 	b := ring().Sign(1, Stamp{}, someVotes())
-	if b.KeyID != 2 {
-		t.Errorf("signed with key %d, want the first of the ring", b.KeyID)
-	}
-	if err := ring().Verify(&b); err != nil {
-		t.Error(err)
-	}
+	require.Equal(t, KeyID(2), b.KeyID, "the first key of the ring signs")
+	require.NoError(t, ring().Verify(&b))
 }
 
 // During a key rotation, blocks signed with the old key must still verify.
 func TestOldKeyIsAccepted(t *testing.T) {
 	old := &KeyRing{Bank: BankID{1}, Keys: ring().Keys[1:]}
 	b := old.Sign(1, Stamp{}, someVotes())
-	if err := ring().Verify(&b); err != nil {
-		t.Error(err)
-	}
+	require.NoError(t, ring().Verify(&b))
 }
 
 func TestForeignBlocksAreRefused(t *testing.T) {
@@ -60,9 +54,7 @@ func TestForeignBlocksAreRefused(t *testing.T) {
 	} {
 		b := ring().Sign(1, Stamp{}, someVotes())
 		c.change(&b)
-		if err := ring().Verify(&b); !errors.Is(err, c.want) {
-			t.Errorf("%s: got %v, want %v", name, err, c.want)
-		}
+		require.ErrorIs(t, ring().Verify(&b), c.want, name)
 	}
 }
 
@@ -73,14 +65,10 @@ func FuzzDecodeVote(f *testing.F) {
 	f.Fuzz(func(t *testing.T, in []byte) {
 		v, rest, ok := DecodeVote(in)
 		if !ok {
-			if len(in) >= VoteSize {
-				t.Fatalf("%d bytes refused", len(in))
-			}
+			require.Less(t, len(in), VoteSize)
 			return
 		}
-		if out := append(AppendVote(nil, &v), rest...); !bytes.Equal(out, in) {
-			t.Fatalf("decoded %x, encoded %x", in, out)
-		}
+		require.Equal(t, in, append(AppendVote(nil, &v), rest...))
 	})
 }
 
@@ -98,8 +86,6 @@ func FuzzForgery(f *testing.F) {
 		if shardID != 0 {
 			forged.Shard = 2
 		}
-		if ring().Verify(&forged) == nil {
-			t.Fatalf("accepted a forged block: %+v", forged)
-		}
+		require.Error(t, ring().Verify(&forged), "accepted a forged block")
 	})
 }

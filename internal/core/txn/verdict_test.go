@@ -4,6 +4,8 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/internal/core/ledger"
 )
 
@@ -29,10 +31,9 @@ func TestVerdict(t *testing.T) {
 		{"an answer from before the commit", 2, facts{none, committed}, DecidedCommitted},
 		{"a commit outweighs another shard's abort under the same id", 2, facts{aborted, committed}, DecidedCommitted},
 	} {
+		// The order of the facts does not matter.
 		for range 2 {
-			if got := Verdict(c.participants, c.facts); got != c.want {
-				t.Errorf("%s: facts %v give %s, want %s", c.name, c.facts, got, c.want)
-			}
+			require.Equal(t, c.want, Verdict(c.participants, c.facts), c.name)
 			slices.Reverse(c.facts)
 		}
 	}

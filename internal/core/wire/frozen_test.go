@@ -1,8 +1,9 @@
 package wire
 
 import (
-	"reflect"
 	"testing"
+
+	"github.com/stretchr/testify/require"
 )
 
 // TestFrozenTexts pins the texts that version 0.2.0 sends and matches on. Never edit a text here:
@@ -21,12 +22,8 @@ func TestFrozenTexts(t *testing.T) {
 		"server 4":                                    {Detail: "server 4"},
 		"":                                            {},
 	} {
-		if got := notice.Encode(); got != text {
-			t.Errorf("%#v is sent as %q, want %q", notice, got, text)
-		}
-		if got := DecodeNotice(text); !reflect.DeepEqual(got, notice) {
-			t.Errorf("%q is read as %#v, want %#v", text, got, notice)
-		}
+		require.Equal(t, text, notice.Encode())
+		require.Equal(t, notice, DecodeNotice(text))
 	}
 }
 
@@ -39,8 +36,6 @@ func TestNoticeForPeople(t *testing.T) {
 		"server 2 is out of space":                         "server 1 reports: server 2 is out of space",
 		"has no contact with a leader":                     "server 1 has no contact with a leader",
 	} {
-		if got := DecodeNotice(text).From(1); got != want {
-			t.Errorf("%q is shown as %q, want %q", text, got, want)
-		}
+		require.Equal(t, want, DecodeNotice(text).From(1))
 	}
 }

@@ -4,6 +4,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/txn"
@@ -33,8 +35,6 @@ func TestMemoryOfCountsEveryLargeField(t *testing.T) {
 		&AdminRequest{Kind: text},
 		&AdminRequest{Body: bytes},
 	} {
-		if n := MemoryOf(m); n < large {
-			t.Errorf("a %s message with %d bytes counts as %d", TypeOf(m), large, n)
-		}
+		require.GreaterOrEqual(t, MemoryOf(m), large, "%s", TypeOf(m))
 	}
 }

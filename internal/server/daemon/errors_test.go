@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/storage/datadir"
 )
@@ -23,8 +25,6 @@ func TestOtherFormatIsABadDirectoryButDamageIsNot(t *testing.T) {
 		{datadir.ErrDamaged, false},
 		{ledger.ErrBadEntry, false},
 	} {
-		if got := BadDirectory(fmt.Errorf("server 1: %w", c.err)); got != c.want {
-			t.Errorf("BadDirectory(%v) = %v, want %v", c.err, got, c.want)
-		}
+		require.Equal(t, c.want, BadDirectory(fmt.Errorf("server 1: %w", c.err)), "%v", c.err)
 	}
 }

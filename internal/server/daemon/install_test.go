@@ -8,6 +8,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
@@ -43,12 +45,12 @@ func TestLaggingServerFetchesACheckpoint(t *testing.T) {
 		c.start(s.ID)
 	}
 	leader := c.transfer(payment{id: 1, amount: 10})
+
+	// A follower stops, and payments continue until the others have cut their logs.
 	away := leader%3 + 1
 	c.load(1, 1)
 	c.running[away].cancel()
-	if err := c.waitForExit(away); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, c.waitForExit(away))
 	other := 6 - leader - away
 	next := 2
 	c.waitFor("both have cut their logs", func() (bool, string) {
@@ -61,24 +63,23 @@ func TestLaggingServerFetchesACheckpoint(t *testing.T) {
 		}
 		return len(names) == 0, strings.Join(names, ", ")
 	})
+
+	// It returns, and catches up from a checkpoint.
 	s := c.start(away)
 	c.load(next, 4)
 	c.transfer(payment{id: 2, amount: 10})
 	c.wantBalance(away, 20)
-	if !strings.Contains(s.log.String(), "resumed from another replica's checkpoint") {
-		t.Errorf("the server has not fetched a checkpoint; its log:\n%s", s.log.String())
-	}
+	require.Contains(t, s.log.String(), "resumed from another replica's checkpoint")
+
+	// The cluster now needs it for the majority.
 	c.running[leader].cancel()
-	if err := c.waitForExit(leader); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, c.waitForExit(leader))
 	c.transfer(payment{id: 3, amount: 10})
 	c.wantBalance(away, 30)
+
 	// The fetched state survives a restart, and equals that of the other running server.
 	c.running[away].cancel()
-	if err := c.waitForExit(away); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, c.waitForExit(away))
 	c.start(away)
 	c.waitFor("the same hash at one index", func() (bool, string) {
 		a, aText := c.status(away)

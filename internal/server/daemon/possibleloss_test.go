@@ -6,6 +6,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/stretchr/testify/require"
 )
 
 func TestLossNoticeEndsAfterADay(t *testing.T) {
@@ -14,16 +16,10 @@ func TestLossNoticeEndsAfterADay(t *testing.T) {
 		var log strings.Builder
 		sinceNs := time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC).UnixNano()
 		notice.raise(slog.New(slog.NewTextHandler(&log, nil)), sinceNs)
-		if !strings.Contains(log.String(), "since=2026-03-01T12:00:00.000Z event=possible_loss") {
-			t.Errorf("the log has %s", &log)
-		}
+		require.Contains(t, log.String(), "since=2026-03-01T12:00:00.000Z event=possible_loss")
 		<-time.After(24*time.Hour - time.Second)
-		if got := notice.since(); got != sinceNs {
-			t.Errorf("just before the end: %d, want %d", got, sinceNs)
-		}
+		require.Equal(t, sinceNs, notice.since(), "just before the end")
 		<-time.After(time.Second)
-		if got := notice.since(); got != 0 {
-			t.Errorf("after a day: %d", got)
-		}
+		require.Zero(t, notice.since(), "after a day")
 	})
 }

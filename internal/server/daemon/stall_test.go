@@ -6,6 +6,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/stretchr/testify/require"
 )
 
 func TestStallIsLoggedWhileItLasts(t *testing.T) {
@@ -13,12 +15,12 @@ func TestStallIsLoggedWhileItLasts(t *testing.T) {
 		var log safeBuffer
 		var w stallWatch
 		defer w.stop()
+
+		// Only the long gap between two ticks is logged, and before the next tick comes.
 		for _, seconds := range []time.Duration{1, 1, 1, 1, 12} {
 			w.tick(slog.New(slog.NewTextHandler(&log, nil)))
 			<-time.After(seconds * time.Second)
-			if got := strings.Count(log.String(), "stalled"); got != int(seconds/12) {
-				t.Fatalf("after %d s:\n%s", seconds, log.String())
-			}
+			require.Equal(t, int(seconds/12), strings.Count(log.String(), "stalled"), "after %d s:\n%s", seconds, log.String())
 		}
 	})
 }

@@ -92,6 +92,7 @@ func TestBackupRepairsALostBlock(t *testing.T) {
 				continue
 			}
 			t.Run(fmt.Sprint(name, servers), func(t *testing.T) {
+				// The backup is older than two erasures, which the repair must not undo.
 				s := newAgedSite(t, agedOptions{servers: servers})
 				target := s.backUp(t.TempDir(), s.rows)
 				s.erase(20, 400)

@@ -3,6 +3,8 @@ package eventloop
 import (
 	"testing"
 	"time"
+
+	"github.com/stretchr/testify/require"
 )
 
 func TestSteadyClock(t *testing.T) {
@@ -40,9 +42,7 @@ func TestSteadyClock(t *testing.T) {
 		for i, p := range c.phases {
 			for end := now + p.length; now < end; now += max(p.every, 50*time.Millisecond) {
 				got := time.Duration(clock.read(ClockReading{WallNs: int64(epoch + now + p.wall), MonotonicNs: int64(now)})) - epoch - now
-				if got != p.want {
-					t.Fatalf("%s, %v before the end of phase %d: the time is off by %v, want %v", name, end-now, i, got, p.want)
-				}
+				require.Equal(t, p.want, got, "%s, %v before the end of phase %d", name, end-now, i)
 			}
 		}
 	}

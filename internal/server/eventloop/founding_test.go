@@ -3,6 +3,8 @@ package eventloop
 import (
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
 	"raftbank/internal/serverapi/query"
@@ -11,6 +13,7 @@ import (
 func TestEmptyServersFoundNoBankIfOneMayNot(t *testing.T) {
 	s := newSite(t, siteOptions{seed: 1, servers: 3})
 	for _, forbidden := range []shard.ServerID{3, 1} {
+		// All servers restart empty. Those up to this id may not found a bank, even with force.
 		for _, id := range s.servers(1) {
 			s.empty(id)
 			s.nodes[id].force = id <= forbidden
@@ -34,9 +37,8 @@ func TestServersThatMayNotFoundStillJoin(t *testing.T) {
 	s.finish()
 	s.replace(5)
 	s.checkBank()
-	if parent, child := s.leader(1).state().Rows(0, 1)[0], s.leader(2).state().Rows(0, 1)[0]; parent.TimeNs != child.TimeNs {
-		t.Error("clients would take the new cluster for another bank")
-	}
+	parent, child := s.leader(1).state().Rows(0, 1)[0], s.leader(2).state().Rows(0, 1)[0]
+	require.Equal(t, child.TimeNs, parent.TimeNs, "clients would take the new cluster for another bank")
 }
 
 func TestDamagedFirstRowDoesNotDelayNewConnections(t *testing.T) {

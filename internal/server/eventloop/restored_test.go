@@ -4,10 +4,11 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
-	"slices"
 	"strings"
 	"testing"
 	"testing/cryptotest"
+
+	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
@@ -43,9 +44,7 @@ func newRestoredSite(t *testing.T, seed uint64, backups string) *restoredSite {
 
 func (s *restoredSite) must(err error) {
 	s.t.Helper()
-	if err != nil {
-		s.t.Fatal(err)
-	}
+	require.NoError(s.t, err)
 }
 
 // restore writes a server's directory as package restore does. The letters 'a' and 'A' mean the
@@ -115,20 +114,24 @@ func (s *restoredSite) serving() (ids []shard.ServerID) {
 
 func (s *restoredSite) wantServing(want ...shard.ServerID) {
 	s.t.Helper()
-	if got := s.serving(); !slices.Equal(got, want) {
-		s.t.Fatalf("the servers %v serve, want %v", got, want)
-	}
+	require.Equal(s.t, want, s.serving())
 }
 
 func TestClustersFromDifferentBackupsWait(t *testing.T) {
 	s := newRestoredSite(t, 1, "AAABBB")
+
+	// C1 alone waits for C2.
 	s.launch(1, 2, 3)
 	s.wantStatusText(1, "restored from backup A of bank 09000000, and is waiting for C2")
+
+	// With C2 from another backup, no server serves.
 	s.killAll()
 	s.launch(1, 2, 3, 4, 5, 6)
 	s.wantServing()
 	s.wantStatusText(1, "server 4 has backup B")
 	s.wantStatusText(4, "restore them again")
+
+	// They serve once C2 is restored from the same backup.
 	for _, id := range s.servers(2) {
 		s.restore(id, 'A')
 	}
@@ -145,13 +148,19 @@ func TestMinorityDoesNotConfirmABackup(t *testing.T) {
 func TestWronglyRestoredServerDoesNotStopOthers(t *testing.T) {
 	for backups, note := range map[string]string{"AABAAA": "server 1 has backup A", "AAaAAA": "another --restore-time"} {
 		s := newRestoredSite(t, 1, backups)
+
+		// Server 3 differs, so it does not confirm server 1's backup.
 		s.launch(3, 4, 5, 6)
 		s.launch(1)
 		s.wantStatusText(1, "waiting for C1 to confirm it: server 3")
+
+		// Server 2 does, and all but server 3 serve.
 		s.launch(2)
 		s.kill(1)
 		s.launch(1)
 		s.wantServing(1, 2, 4, 5, 6)
+
+		// Server 3 says what is wrong, and can be replaced.
 		s.wantStatusText(3, note)
 		s.wantStatusText(3, "raftbank replace 3")
 		s.replace(3)
@@ -195,9 +204,7 @@ func TestEmptyServerFoundsNoClusterBesideWaitingOnes(t *testing.T) {
 	s.empty(3)
 	s.nodes[3].force = true
 	s.launch(1, 2, 3)
-	if err := s.nodes[3].failed; !errors.Is(err, raftgroup.ErrEmptied) {
-		t.Errorf("got %v, want ErrEmptied", err)
-	}
+	require.ErrorIs(t, s.nodes[3].failed, raftgroup.ErrEmptied)
 }
 
 // Every mix of two backups runs with lost messages and power cuts after any step. A server must
@@ -212,11 +219,13 @@ func TestMixedRestoresUnderFaults(t *testing.T) {
 					want = append(want, shard.ServerID(i+1))
 				}
 			}
+
+			// During the faults, no other server ever serves.
 			s := newRestoredSite(t, mix, backups)
 			s.drop = func(_, _ shard.ServerID, _ wire.Message) bool { return s.random.IntN(3) == 0 }
 			s.crash = func(n *node) bool {
-				if n.serves() && !slices.Contains(want, n.id) {
-					t.Fatalf("server %s serves", n.id)
+				if n.serves() {
+					require.Contains(t, want, n.id)
 				}
 				return s.random.IntN(50) == 0
 			}
@@ -225,6 +234,8 @@ func TestMixedRestoresUnderFaults(t *testing.T) {
 				s.tick(1)
 				s.serving()
 			}
+
+			// After them, all the expected ones do.
 			s.drop, s.crash = nil, nil
 			s.launch(1, 2, 3, 4, 5, 6)
 			s.wantServing(want...)

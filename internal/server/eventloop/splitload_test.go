@@ -1,8 +1,9 @@
 package eventloop
 
 import (
-	"errors"
 	"testing"
+
+	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
@@ -16,6 +17,8 @@ func TestSplitOntoDistantServers(t *testing.T) {
 	s := newSite(t, siteOptions{seed: 1, servers: 1})
 	s.begin(childOptions{parent: 1, servers: 1})
 	parent, learner := s.nodes[1], s.nodes[2]
+
+	// Every message to the learner takes delayTicks.
 	var underWay [delayTicks][]Input
 	s.drop = func(from, to shard.ServerID, m wire.Message) bool {
 		if to == 2 {
@@ -28,9 +31,7 @@ func TestSplitOntoDistantServers(t *testing.T) {
 		copy(underWay[:], underWay[1:])
 		underWay[delayTicks-1] = nil
 		for range entriesPerTick {
-			if err := parent.group().Propose(nil); err != nil {
-				t.Fatal(err)
-			}
+			require.NoError(t, parent.group().Propose(nil))
 		}
 		return s.isSplit()
 	})
@@ -74,9 +75,8 @@ func TestLogIsKeptForALearnerThatHasFetched(t *testing.T) {
 
 			// The log was kept if the parent still has the learner's next entry.
 			first, _ := parent.server.Log().FirstIndex()
-			if kept := first <= learner.lastIndex()+1; kept != c.kept {
-				t.Errorf("the parent's log begins at %d, and the learner's ends at %d", first, learner.lastIndex())
-			}
+			kept := first <= learner.lastIndex()+1
+			require.Equal(t, c.kept, kept, "the parent's log begins at %d, and the learner's ends at %d", first, learner.lastIndex())
 			s.finish()
 		})
 	}
@@ -94,9 +94,7 @@ func TestEmptiedParentDoesNotFoundAgain(t *testing.T) {
 	s.empty(1)
 	s.start(1)
 	s.tick(60)
-	if n := s.nodes[1]; !errors.Is(n.failed, raftgroup.ErrGone) {
-		t.Errorf("server 1: %s, want ErrGone", n.statusText())
-	}
+	require.ErrorIs(t, s.nodes[1].failed, raftgroup.ErrGone, "server 1")
 }
 
 // The servers of a cancelled plan keep running, and the next plan gives their ids to a cluster with
@@ -111,14 +109,16 @@ func TestNoSplitOntoLearnersOfAnotherCluster(t *testing.T) {
 		s.log(ledger.StepCancel)
 		s.until("the learner is removed", s.finished)
 		s.tick(wait)
+
+		// The next plan names C7. It waits, and the server says why.
 		s.plan.Number++
 		s.plan.Split.Child = 7
 		s.log(ledger.StepAccept)
 		s.tick(40)
-		if s.stage() != ledger.HandoverFollowing {
-			t.Fatalf("stage %d, want HandoverFollowing", s.stage())
-		}
+		require.Equal(t, ledger.HandoverFollowing, s.stage(), "after a wait of %d ticks", wait)
 		s.wantStatusText(2, "is configured for C2, but the planned split makes it a server of C7")
+
+		// The split completes once the server is set up for C7.
 		s.topology, _ = founding.Grow(s.plan.Split)
 		s.empty(2)
 		s.finish()

@@ -3,6 +3,8 @@ package raftgroup
 import (
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
 )
@@ -14,9 +16,7 @@ func TestEmptyAddedServersDoNotShowThatTheirClusterIsNew(t *testing.T) {
 	})
 	f.Step(5, &wire.GreetReply{Shard: 2, State: wire.GreetEmpty})
 	f.Step(6, &wire.GreetReply{Shard: 2, State: wire.GreetEmpty})
-	if len(f.WaitingForClusters()) != 1 {
-		t.Error("it does not wait for the only server of C2 that has data")
-	}
+	require.Len(t, f.WaitingForClusters(), 1, "it does not wait for the only server of C2 that has data")
 }
 
 // A cluster's only voter must start with a fresh term even if its learners answer. It can elect
@@ -26,14 +26,11 @@ func TestPendingServersDoNotVouchForATerm(t *testing.T) {
 	for _, s := range f.options.Added {
 		f.Step(s, &wire.ProbeReply{Shard: 1, Server: s, State: wire.ReplicaInitialised, About: founding[0], Verdict: wire.VerdictOK, Lead: founding[0], Term: 5})
 	}
-	if f.StartHardState(f.options.Log, 1) == nil {
-		t.Error("it begins without a fresh term")
-	}
+	require.NotNil(t, f.StartHardState(f.options.Log, 1), "it begins without a fresh term")
 }
 
 func TestNewMemberIgnoresALateVerdictOnItsEmptyDirectory(t *testing.T) {
 	self := &wire.Probe{Shard: 1, Server: 4, State: wire.ReplicaInitialised, Founding: founding}
-	if err := verdictError(self, &wire.ProbeReply{Server: 5, Verdict: wire.VerdictNotMember, Founding: founding}); err != nil {
-		t.Error(err)
-	}
+	err := verdictError(self, &wire.ProbeReply{Server: 5, Verdict: wire.VerdictNotMember, Founding: founding})
+	require.NoError(t, err)
 }

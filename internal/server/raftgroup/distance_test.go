@@ -1,6 +1,10 @@
 package raftgroup
 
-import "testing"
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
 
 // roundTrip is the duration of a round trip, and how much of it the leader is busy.
 type roundTrip struct {
@@ -35,21 +39,19 @@ func TestOnlyALongNetworkPathIsDistant(t *testing.T) {
 		phases []phase
 		want   bool
 	}{
-		"fast network":           {[]phase{{200, 1, 0}}, false},
-		"long path":              {[]phase{{100, 30, 5}}, true},
-		"long path, brief load":  {[]phase{{200, 30, 5}, {20, 60, 60}}, true},
-		"path became short":      {[]phase{{200, 30, 0}, {3, 1, 0}}, false},
-		"throttled leader":       {[]phase{{200, 90, 88}}, false},
-		"leader became too busy": {[]phase{{200, 30, 0}, {60, 40, 40}}, false},
-		"throttled followers":    {[]phase{{80, 85, 0}, {3, 2, 0}, {80, 85, 0}}, false},
+		"fast network":           {[]phase{{ticks: 200, tripMs: 1}}, false},
+		"long path":              {[]phase{{ticks: 100, tripMs: 30, busyMs: 5}}, true},
+		"long path, brief load":  {[]phase{{ticks: 200, tripMs: 30, busyMs: 5}, {ticks: 20, tripMs: 60, busyMs: 60}}, true},
+		"path became short":      {[]phase{{ticks: 200, tripMs: 30}, {ticks: 3, tripMs: 1}}, false},
+		"throttled leader":       {[]phase{{ticks: 200, tripMs: 90, busyMs: 88}}, false},
+		"leader became too busy": {[]phase{{ticks: 200, tripMs: 30}, {ticks: 60, tripMs: 40, busyMs: 40}}, false},
+		"throttled followers":    {[]phase{{ticks: 80, tripMs: 85}, {ticks: 3, tripMs: 2}, {ticks: 80, tripMs: 85}}, false},
 	} {
 		c := newCluster(t, 3).boot()
 		for _, p := range test.phases {
 			c.measure(p.ticks, roundTrip{tripMs: p.tripMs, busyMs: p.busyMs})
 		}
-		if got := c.members[c.leader()].Distant(); got != test.want {
-			t.Errorf("%s: distant is %t", name, got)
-		}
+		require.Equal(t, test.want, c.members[c.leader()].Distant(), name)
 	}
 }
 
@@ -60,9 +62,7 @@ func TestOneStallOfManyReadsIsNotDistance(t *testing.T) {
 		leader.ReadIndex()
 	}
 	c.measure(1, roundTrip{tripMs: 400})
-	if leader.Distant() {
-		t.Error("the followers count as distant")
-	}
+	require.False(t, leader.Distant(), "the followers count as distant")
 }
 
 func TestDistantReplacementMayLackOnlyRecentEntries(t *testing.T) {
@@ -70,19 +70,27 @@ func TestDistantReplacementMayLackOnlyRecentEntries(t *testing.T) {
 		tripMs   int64
 		ageTicks int
 		promoted bool
-	}{{1, 0, false}, {30, 0, true}, {30, inFlightTicks, true}, {30, inFlightTicks + 1, false}} {
+	}{
+		{tripMs: 1, ageTicks: 0, promoted: false},
+		{tripMs: 30, ageTicks: 0, promoted: true},
+		{tripMs: 30, ageTicks: inFlightTicks, promoted: true},
+		{tripMs: 30, ageTicks: inFlightTicks + 1, promoted: false},
+	} {
 		c := newCluster(t, 3).boot()
 		c.measure(100, roundTrip{tripMs: tc.tripMs})
+
+		// One server misses more entries than a nearby learner may lack.
 		leader := c.members[c.leader()]
 		far := c.leader()%3 + 1
 		c.cut[far] = true
 		for range 2 * maxLearnerLag {
 			c.commit()
 		}
+
+		// The leader tries to promote it when those entries are ageTicks old.
 		c.measure(tc.ageTicks, roundTrip{tripMs: tc.tripMs})
 		leader.replacement.promote(c.members[far].id)
-		if promoted := leader.replacement.changeAt != 0; promoted != tc.promoted {
-			t.Errorf("at %d ms and after %d ticks, promoted is %t", tc.tripMs, tc.ageTicks, promoted)
-		}
+		promoted := leader.replacement.changeAt != 0
+		require.Equal(t, tc.promoted, promoted, "%+v", tc)
 	}
 }

@@ -3,6 +3,8 @@ package raftgroup
 import (
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/internal/core/wire"
 )
 
@@ -12,9 +14,7 @@ func TestPeerBehindTheFirstEntryIsNotRolledBack(t *testing.T) {
 	c, leader, follower, _, _ := newClusterWithLaggingFollower(t)
 	for _, m := range c.answer(leader, follower, c.members[follower].probe()) {
 		if reply, ok := m.(*wire.ProbeReply); ok {
-			if reply.Verdict != wire.VerdictOK {
-				t.Errorf("a follower with all that it acknowledged is refused: %+v", reply)
-			}
+			require.Equal(t, wire.VerdictOK, reply.Verdict, "a follower with all that it acknowledged is refused")
 			return
 		}
 	}

@@ -1,6 +1,10 @@
 package raftgroup
 
-import "testing"
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
 
 // The followers confirm the leader for one read. Before their answers arrive, the leader loses
 // contact with them and gets a second read, by which time there could be another leader.
@@ -9,6 +13,7 @@ func TestEarlierConfirmationDoesNotServeALaterRead(t *testing.T) {
 	id := c.leader()
 	leader := c.members[id]
 
+	// Hold back the answers for the first read.
 	var delayed []envelope
 	c.drop = func(l envelope) bool {
 		if l.to == id {
@@ -19,15 +24,12 @@ func TestEarlierConfirmationDoesNotServeALaterRead(t *testing.T) {
 	earlier := leader.ReadIndex()
 	c.settle()
 
+	// Deliver them after the second read has begun.
 	c.drop = func(l envelope) bool { return l.from == id }
 	later := leader.ReadIndex()
 	c.bus = delayed
 	c.settle()
 
-	if !leader.ReadIndexApplied(earlier) {
-		t.Error("the confirmed read is not served")
-	}
-	if leader.ReadIndexApplied(later) {
-		t.Error("a read is served by confirmations that were sent before it began")
-	}
+	require.True(t, leader.ReadIndexApplied(earlier), "the confirmed read is not served")
+	require.False(t, leader.ReadIndexApplied(later), "a read is served by confirmations that were sent before it began")
 }

@@ -20,9 +20,7 @@ func (c *cluster) sendsType(out Output, typ raftpb.MessageType) bool {
 		}
 		for _, data := range frame.Messages {
 			m, err := decodeRaft(data, frame.From, frame.To)
-			if err != nil {
-				c.t.Fatal(err)
-			}
+			require.NoError(c.t, err)
 			if m.GetType() == typ {
 				return true
 			}
@@ -78,9 +76,7 @@ func TestRefusedCandidateDoesNotLead(t *testing.T) {
 		c.start(s.ID)
 	}
 	campaign := func(m *member) {
-		if err := m.node.Campaign(); err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, m.node.Campaign())
 		c.settle()
 	}
 	c.cut[3] = true
@@ -92,11 +88,7 @@ func TestRefusedCandidateDoesNotLead(t *testing.T) {
 	c.start(2)
 	delete(c.cut, 3)
 	campaign(c.members[3])
-	if c.members[3].IsLeader() {
-		t.Fatal("server 3 was elected although it lacks a committed entry")
-	}
+	require.False(t, c.members[3].IsLeader(), "server 3 was elected although it lacks a committed entry")
 	campaign(c.members[2])
-	if !c.members[2].IsLeader() {
-		t.Fatal("server 2 was not elected although it has every entry")
-	}
+	require.True(t, c.members[2].IsLeader(), "server 2 was not elected although it has every entry")
 }

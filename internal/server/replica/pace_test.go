@@ -22,8 +22,8 @@ func TestFinishWaitsForAWriteATickOrAQuery(t *testing.T) {
 	}
 	for name, test := range map[string]struct {
 		then    func(*bank)
-		entries uint64
-		balance string
+		entries uint64 // how many the leader proposes
+		balance string // of account 3 afterwards
 	}{
 		"lookup": {send(wire.NewLookup(wire.Header{}, []ledger.TransferID{id(9)})), 0, "10 in 4"},
 		"write":  {send(transferOf(transfer{id: 2, from: 3, to: 4, amount: 14}.record())), 1, "0"},
@@ -34,12 +34,16 @@ func TestFinishWaitsForAWriteATickOrAQuery(t *testing.T) {
 	} {
 		b := newBank(t).boot()
 		s := b.leader(1)
+
+		// A FINISH arrives for a credit of 4 to account 3.
 		b.call(s, b.decided())
 		counters := b.replicas[s].Group.Counters
 		before := counters["proposals"]
 		b.settle()
 		test.then(b)
 		b.settle()
+
+		// Every event but the lookup makes the leader propose it.
 		n, got := counters["proposals"]-before, b.balanceAt(s, 3)
 		require.Equal(t, test.entries, n, name)
 		require.Equal(t, test.balance, got, name)

@@ -210,6 +210,8 @@ func TestNewerCertificateIsIgnored(t *testing.T) {
 func TestInheritedVotesFinishPromptly(t *testing.T) {
 	for _, greetings := range []bool{true, false} { // without them, the table has to travel with the inquiries
 		b := newBankWithoutRecoveryTimers(t)
+
+		// Three transfers have all their votes, and C2 refuses a fourth.
 		for _, op := range []ledger.Operation{
 			{transfer{id: 1, from: 600, to: 1001, amount: 1}.record()},
 			{transfer{id: 2, from: 1002, to: 2, amount: 2}.record()},
@@ -227,6 +229,8 @@ func TestInheritedVotesFinishPromptly(t *testing.T) {
 		if !greetings {
 			b.keepTablesFrom(2, 3)
 		}
+
+		// Two ticks after the split, all four are finished.
 		b.split(1)
 		b.tick(2)
 		b.wantBalances(map[shard.Account]string{600: "9", 1001: "11", 1002: "8", 2: "12", 3: "7", 603: "6", 1003: "17", 604: "10"})

@@ -288,6 +288,6 @@ func TestConnectionsOfATokenShareItsCancellations(t *testing.T) {
 				accepted += len(ids)
 			}
 		}
-		require.Equal(t, x.want, accepted)
+		require.Equal(t, x.want, accepted, x.token)
 	}
 }

@@ -36,6 +36,7 @@ func TestRestrictedRefundTakesNothingThatWasPassedOn(t *testing.T) {
 		wantResult(t, b.ask(b.leader(1), &wire.TransferRequest{Records: ledger.Link(payment...)}), "committed")
 		if !c.allowed {
 			wantBadRequest(t, refund(true), "passed money on")
+
 			// Commit the refund as an earlier release would, so that the next request is a retry.
 			wantResult(t, refund(false), "committed")
 		}
@@ -60,14 +61,18 @@ func TestLeaderEnforcesTheRefundSetting(t *testing.T) {
 			op, _ := ledger.NewRefund(id(n), payment, []ledger.Amount{ledger.Units(1)})
 			return b.askLocally(&wire.TransferRequest{Records: op, Restricted: true})
 		}
+
+		// The payment can be refunded at first.
 		add(0, ledger.ChartEntry{Kind: ledger.ChartOpen, Account: network, Type: ledger.TypeLiability, Text: "@network"})
 		wantResult(t, b.ask(b.leader(1), &wire.TransferRequest{Records: ledger.Link(payment...)}), "committed")
 		wantResult(t, refund(2), "committed")
 
+		// With the setting, a new refund is refused, but a retry is still answered.
 		add(0, ledger.ChartEntry{Kind: ledger.ChartNoRefund, Account: network})
 		wantBadRequest(t, refund(3), why)
 		wantResult(t, refund(2), "committed")
 
+		// Without it, the refused id succeeds.
 		add(1, ledger.ChartEntry{Kind: ledger.ChartAllowRefund, Account: network})
 		wantResult(t, refund(3), "committed")
 	}

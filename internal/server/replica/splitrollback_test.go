@@ -1,8 +1,9 @@
 package replica
 
 import (
-	"strings"
 	"testing"
+
+	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
@@ -23,6 +24,8 @@ func TestLostEntryIsNoticedBelowTheLevel(t *testing.T) {
 	for _, typ := range []wire.Type{wire.TypeGreet, wire.TypeGreetReply} {
 		for _, lost := range []bool{true, false} {
 			b, leader := shardBelowTheLevel(t)
+
+			// A greeting of C2, or its reply to one, has the new table and an entry of C1.
 			table := b.keys.SignTable([]shard.Split{b.topology.NextSplit(2, "a")})
 			known := leader.newestEntry()
 			if lost {
@@ -37,9 +40,7 @@ func TestLostEntryIsNoticedBelowTheLevel(t *testing.T) {
 			}
 			leader.StepPeer(4, b.copied(m))
 			b.tick(10)
-			if alarm := leader.Group.Alarm(); (alarm != "") != lost {
-				t.Errorf("%s: alarm %q, want one: %t", typ, alarm, lost)
-			}
+			require.Equal(t, lost, leader.Group.Alarm() != "", "%s: alarm %q", typ, leader.Group.Alarm())
 		}
 	}
 }
@@ -49,7 +50,5 @@ func TestLostSplitIsNoticedBelowTheLevel(t *testing.T) {
 	b, leader := shardBelowTheLevel(t)
 	table := b.keys.SignTable([]shard.Split{b.topology.NextSplit(1, "a")})
 	b.ask(b.leader(1), &wire.TableRequest{Table: table})
-	if alarm := leader.Group.Alarm(); !strings.Contains(alarm, "C4 was split from C1") {
-		t.Errorf("alarm %q, want one about the lost split", alarm)
-	}
+	require.Contains(t, leader.Group.Alarm(), "C4 was split from C1")
 }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
+	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
@@ -212,9 +213,7 @@ func (b *testBank) search(q serverapi.SearchQuery) (rows []uint64) {
 	b.catchUp()
 	for q.Limit = 7; ; {
 		m := b.index.Search(b.state.Archive(), &q, nil, min(b.history.Len(), b.oldestPrepared))
-		if m.Behind {
-			b.Fatalf("%+v: the index is behind", q)
-		}
+		require.False(b, m.Behind, "%+v: the index is behind", q)
 		for i := range m.Found {
 			rows = append(rows, m.Found[i].Row.Position)
 		}

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/go-json-experiment/json/jsontext"
+	"github.com/stretchr/testify/require"
 )
 
 // decodeNote is the reference for noteReader.read, written with only the JSON library's decoder.
@@ -48,9 +49,7 @@ const fullNote = `{"id":"a-1","reference":"\"Bücher\"","date":"2026-12-21","met
 func checkNote(t *testing.T, r *noteReader, text string) {
 	t.Helper()
 	got := fmt.Sprintf("%q", *r.read([]byte(text)))
-	if want := fmt.Sprintf("%q", decodeNote(text)); got != want {
-		t.Errorf("%q was read as %s, want %s", text, got, want)
-	}
+	require.Equal(t, fmt.Sprintf("%q", decodeNote(text)), got, "%q", text)
 }
 
 func FuzzNoteIsReadAsTheLibraryReadsIt(f *testing.F) {
@@ -66,6 +65,7 @@ func FuzzNoteIsReadAsTheLibraryReadsIt(f *testing.F) {
 func TestNoteWithOneMistakeIsReadAsTheLibraryReadsIt(t *testing.T) {
 	var r noteReader
 	for i := range len(fullNote) + 1 {
+		// Cut the note at each position, and insert or replace one character there.
 		before, after := fullNote[:i], fullNote[i:]
 		checkNote(t, &r, before)
 		for _, c := range append(strings.Split("{}[],:\"\\ \t\r\n\x00\x7f\xff1u", ""), "") {
@@ -78,7 +78,5 @@ func TestNoteWithOneMistakeIsReadAsTheLibraryReadsIt(t *testing.T) {
 func TestReadingANoteDoesNotAllocate(t *testing.T) {
 	var r noteReader
 	text := []byte(fullNote)
-	if n := testing.AllocsPerRun(10, func() { r.read(text) }); n != 0 {
-		t.Errorf("%v allocations, want none", n)
-	}
+	require.Zero(t, testing.AllocsPerRun(10, func() { r.read(text) }))
 }

@@ -3,8 +3,9 @@ package view
 import (
 	"fmt"
 	"math"
-	"reflect"
 	"testing"
+
+	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
@@ -22,22 +23,17 @@ func TestCachedGroupsChangeNoSums(t *testing.T) {
 	want := readTrialBlock(a, &groupFinder{names: b.State.Names()}, &q.Span, rows)
 	cached := &groupFinder{names: b.State.Names(), cache: new(groupCache)}
 	for pass := range 2 {
-		if got := readTrialBlock(a, cached, &q.Span, rows); !reflect.DeepEqual(got, want) {
-			t.Errorf("pass %d has other sums than one without a cache", pass)
-		}
+		got := readTrialBlock(a, cached, &q.Span, rows)
+		require.Equal(t, want, got, "pass %d has other sums than one without a cache", pass)
 	}
-	if n := len(cached.cache.keys); n != math.MaxUint8 {
-		t.Errorf("%d groups are cached, want %d", n, math.MaxUint8)
-	}
+	require.Len(t, cached.cache.keys, math.MaxUint8)
 }
 
 func TestWarmerRemembersGroups(t *testing.T) {
 	b := newSummedBank(t)
 	b.sumAll()
 	for _, account := range b.customers[:10] {
-		if got := b.warmer.groups.get(account); got != ":wallet" {
-			t.Errorf("account %s has the cached group %q, want :wallet", account, got)
-		}
+		require.Equal(t, ":wallet", b.warmer.groups.get(account), "account %s", account)
 	}
 }
 
@@ -45,15 +41,11 @@ func TestGroupCacheReservesNothingForSkippedNumbers(t *testing.T) {
 	var c groupCache
 	c.put(shard.InSeries(7, 2), ":eur")
 	c.put(shard.InSeries(7, 86_400_000), ":eur") // opened after a restore
-	if n := len(c.bySeries[7]); n != 3 {
-		t.Errorf("the series takes %d bytes, want 3", n)
-	}
+	require.Equal(t, 3, len(c.bySeries[7]), "bytes for the series")
 	for account, want := range map[shard.Account]string{
 		shard.InSeries(7, 2): ":eur", shard.InSeries(7, 1): "", shard.InSeries(7, 86_400_000): "",
 		shard.InSeries(8, 2): "", 2: "", shard.Fees: "",
 	} {
-		if got := c.get(account); got != want {
-			t.Errorf("account %s has the cached group %q, want %q", account, got, want)
-		}
+		require.Equal(t, want, c.get(account), "account %s", account)
 	}
 }

@@ -2,8 +2,9 @@ package view
 
 import (
 	"encoding/binary"
-	"reflect"
 	"testing"
+
+	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
@@ -53,9 +54,8 @@ func TestMergedTransfersHaveTheSameSums(t *testing.T) {
 			return true
 		})
 		single.flush()
-		if got := readTrialBlock(a, single.groups, &q.Span, rows); !reflect.DeepEqual(got.daySums, single.days.finish()) {
-			t.Errorf("rows %v have other sums if they are merged", rows)
-		}
+		got := readTrialBlock(a, single.groups, &q.Span, rows)
+		require.Equal(t, single.days.finish(), got.daySums, "rows %v have other sums if they are merged", rows)
 	}
 }
 
@@ -87,7 +87,8 @@ func benchmarkLastRows(t *testing.B, b *feeBank) {
 	groups := &groupFinder{names: b.State.Names(), cache: new(groupCache)}
 	t.ReportAllocs()
 	for t.Loop() {
-		if block := readTrialBlock(b.State.Archive(), groups, &q.Span, rows); len(block.cells) == 0 {
+		block := readTrialBlock(b.State.Archive(), groups, &q.Span, rows)
+		if len(block.cells) == 0 {
 			t.Fatal("the rows have no committed payment")
 		}
 	}
