@@ -43,6 +43,10 @@ func TestSDKReleasesPassTheirScenarios(t *testing.T) {
 	t.Parallel()
 	releases := sdkReleases(t)
 	for i, release := range releases {
+		oldestOrNewest := i == 0 || i == len(releases)-1
+		if testing.Short() && !oldestOrNewest {
+			continue
+		}
 		t.Run(release, func(t *testing.T) {
 			table := slices.DeleteFunc(scenarios(), func(s scenario) bool { return slices.Contains(releases[i:], s.after) })
 			startSDKBank(t).runDrivers(t, releasedSDKs(t, release), table)
