@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"time"
 
@@ -125,6 +126,9 @@ func (a *agedBank) disk(context.Context) (metrics, error) {
 func (a *agedBank) trialBalance(ctx context.Context) (metrics, error) {
 	return a.trialBalanceOf(ctx, a.original)
 }
+
+// knownAt matches the time at which a report was made.
+var knownAt = regexp.MustCompile(`[\d-]+T[\d:.]+Z`)
 
 // trialBalanceOf times a report of the whole history, which must equal the first one.
 func (a *agedBank) trialBalanceOf(ctx context.Context, b *bank) (metrics, error) {

@@ -12,7 +12,6 @@ import (
 	"runtime"
 	"slices"
 	"strings"
-	"syscall"
 	"time"
 
 	"raftbank/client"
@@ -38,8 +37,8 @@ type bank struct {
 func clustersText(n int) string { return human.Plural(n, "cluster") }
 
 // startBank starts a bank with the settings that raftbank bench --spawn uses, and suspends it.
-func (s *sitting) startBank(ctx context.Context, program string, clusters, replicas int) (*bank, error) {
-	b, err := s.newBank(program, clusters, replicas)
+func (s *sitting) startBank(ctx context.Context, program string, clusters int) (*bank, error) {
+	b, err := s.newBank(program, clusters)
 	if err != nil {
 		return nil, err
 	}
@@ -47,7 +46,8 @@ func (s *sitting) startBank(ctx context.Context, program string, clusters, repli
 }
 
 // newBank prepares such a bank.
-func (s *sitting) newBank(program string, clusters, replicas int) (*bank, error) {
+func (s *sitting) newBank(program string, clusters int) (*bank, error) {
+	const replicas = 3
 	ports, err := freeport.Take(clusters * replicas)
 	if err != nil {
 		return nil, err
@@ -130,7 +130,7 @@ func shopLoad(o *options, batch, inFlight int) loadtest.Options {
 // startShop starts a replicated bank with the accounts of a load.
 func (s *sitting) startShop(ctx context.Context, program string, clusters int, load loadtest.Options) (*bank, error) {
 	s.logf("opening %s in %s", human.Plural(load.Customers, "customer"), clustersText(clusters))
-	b, err := s.startBank(ctx, program, clusters, 3)
+	b, err := s.startBank(ctx, program, clusters)
 	if err != nil {
 		return nil, err
 	}
@@ -245,31 +245,4 @@ func request(ctx context.Context, method, url, lines string) ([]byte, error) {
 		err = fmt.Errorf("%s: %s", url, response.Status)
 	}
 	return body, err
-}
-
-// startDefault runs raftbank start with the default layout on free ports, and suspends it.
-func (s *sitting) startDefault(ctx context.Context, program string) (*system, error) {
-	dir, err := s.tempDir()
-	if err != nil {
-		return nil, err
-	}
-	layout, err := process.NewBank(program, dir, nil)
-	if err != nil {
-		return nil, err
-	}
-	_ = layout.Close() // only its configuration is needed; a connected client would not be idle
-	port := fmt.Sprint(layout.Ports[0])
-	p, err := process.Start(program, filepath.Join(dir, "start.log"), nil, "start", "--config", layout.Config, "--data-dir", filepath.Join(dir, "data"), "--port", port)
-	if err != nil {
-		return nil, err
-	}
-	b := &system{pids: []int{p.Pid()}, caughtUp: func(ctx context.Context) error { return awaitHTTP(ctx, "http://127.0.0.1:"+port) }}
-	s.cleanups = append(s.cleanups, func() {
-		_ = b.signal(syscall.SIGCONT) // it may have exited
-		p.Stop(syscall.SIGTERM)
-	})
-	if _, _, err := b.suspend(ctx); err != nil {
-		return nil, fmt.Errorf("%w\n%s", err, p.Log())
-	}
-	return b, nil
 }

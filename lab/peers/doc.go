@@ -5,9 +5,9 @@
 // PostgreSQL driver. Load, clocks and histograms are those of raftbank's package loadtest: only the
 // target differs.
 //
-// The command "report" runs the comparisons in docs/internals/benchmarks.md, and others, and prints Markdown tables.
+// The command "report" runs the comparisons in docs/internals/benchmarks.md, and prints Markdown tables.
 // report.go lists its sections, and turns.go has the method by which they compare systems.
-// The files large_*.go have the aged bank and its readers, which report_large*.go measure.
+// The files large_*.go have the aged bank and its readers, which report_large.go measures.
 // The files age_*.go have the steps that report_age.go runs on banks of different ages.
 //
 // Fairness: every system runs with the same durability (what is acknowledged has been synced to disk, by

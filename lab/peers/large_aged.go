@@ -22,7 +22,6 @@ const backupFolder = "backup"
 // largeOptions are the sizes of the sections on a large bank.
 type largeOptions struct {
 	earlier    int           // payments that the aged bank has behind it
-	numbered   uint64        // accounts of the bank that is audited
 	interval   time.Duration // between backups, and between reports
 	keep       string        // directory that keeps the aged bank between reports; "": none
 	steadyRate int           // payments per second in the section large-steady
@@ -35,13 +34,12 @@ type largeBench struct {
 	s            *sitting
 	size         bankSize
 	own, release build
-	backlog      string // the position at which feed readers start in the section large-reads
 }
 
 // largeSection makes a section of a measurement.
 func largeSection(measure func(*largeBench, context.Context) error) func(*sitting, context.Context) error {
 	return func(s *sitting, ctx context.Context) error {
-		old, err := s.release(lastRelease)
+		old, err := s.release()
 		if err != nil {
 			return err
 		}
@@ -50,38 +48,20 @@ func largeSection(measure func(*largeBench, context.Context) error) func(*sittin
 			s:            s,
 			size:         bankSize{numbered: s.o.accounts, customers: s.o.customers},
 			own:          build{thisVersion, s.o.raftbank},
-			release:      build{versionOf[lastRelease], old},
+			release:      build{lastVersion, old},
 		}, ctx)
 	}
 }
 
-func (l *largeBench) versions() []build { return []build{l.own, l.release} }
-
-// rounds is the number of pairs behind a ratio. There are few, because each run is long.
-func (l *largeBench) rounds() int { return min(l.s.o.runs, 3) }
-
 // start starts a bank that lasts until the section cleans up.
-func (l *largeBench) start(ctx context.Context, v build, dir string, size bankSize) (*protectedBank, error) {
-	b, err := startProtected(ctx, v, dir, size)
+func (l *largeBench) start(ctx context.Context, v build, dir string) (*protectedBank, error) {
+	b, err := startProtected(ctx, v, dir, l.size)
 	l.s.cleanups = append(l.s.cleanups, func() {
 		if err := b.close(); err != nil {
 			l.s.fail(err)
 		}
 	})
 	return b, err
-}
-
-// startNew starts a bank whose customers have made no payment, and suspends it.
-func (l *largeBench) startNew(ctx context.Context, v build, size bankSize) (*protectedBank, error) {
-	dir, err := l.s.tempDir()
-	if err != nil {
-		return nil, err
-	}
-	b, err := l.start(ctx, v, dir, size)
-	if err != nil {
-		return nil, err
-	}
-	return b, b.during(ctx, func() error { return b.target.OpenShop(ctx) })
 }
 
 // startAged starts a copy of the aged bank, and suspends it.
@@ -101,7 +81,7 @@ func (l *largeBench) startAged(ctx context.Context, v build) (*protectedBank, er
 	if err := copyBank(aged, dir); err != nil {
 		return nil, err
 	}
-	b, err := l.start(ctx, v, dir, l.size)
+	b, err := l.start(ctx, v, dir)
 	if err != nil {
 		return nil, err
 	}

@@ -126,12 +126,6 @@ func (b *protectedBank) close() error {
 	return b.servers.Close()
 }
 
-// discard kills the servers and frees their disk space before the section ends.
-func (b *protectedBank) discard() error {
-	err := b.close()
-	return errors.Join(err, os.RemoveAll(b.servers.Dir))
-}
-
 func (b *protectedBank) environment(as holder) []string {
 	return []string{"RAFTBANK_CONFIG=" + b.servers.Config, "RAFTBANK_TOKEN=" + b.tokens[as]}
 }
@@ -165,11 +159,11 @@ func (b *protectedBank) backUp(ctx context.Context) error {
 	return err
 }
 
-// trialBalance returns the trial balance of an earlier month, or with 0 that of this month.
-func (b *protectedBank) trialBalance(ctx context.Context, monthsAgo int) (string, error) {
-	now := time.Now().UTC()
-	month := now.AddDate(0, -monthsAgo, 1-now.Day()).Format("2006-01")
-	return b.run(ctx, accountantHolder, "books", "trial-balance", "--month", month, "-o", "csv")
+// trialBalance requests the trial balance of this month.
+func (b *protectedBank) trialBalance(ctx context.Context) error {
+	month := time.Now().UTC().Format("2006-01")
+	_, err := b.run(ctx, accountantHolder, "books", "trial-balance", "--month", month, "-o", "csv")
+	return err
 }
 
 // pay makes a number of shop payments.
@@ -194,19 +188,6 @@ func (b *protectedBank) term() (term uint64, err error) {
 		return term != 0, fmt.Sprint(cluster)
 	})
 	return term, err
-}
-
-// replaceLeader kills the leader, and waits until another server leads.
-func (b *protectedBank) replaceLeader() error {
-	leader, err := b.servers.Leader(1, 0)
-	if err != nil {
-		return err
-	}
-	if err := b.servers.Kill(leader); err != nil {
-		return err
-	}
-	_, err = b.servers.Leader(1, leader)
-	return err
 }
 
 // electionsDuring runs a task and counts the elections meanwhile.

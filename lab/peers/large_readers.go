@@ -97,8 +97,7 @@ func (r *readers) search(ctx context.Context) error {
 
 func (r *readers) report(ctx context.Context) error {
 	r.run.Reports.repeat(ctx, r.interval, func() error {
-		_, err := r.bank.trialBalance(ctx, 0)
-		return err
+		return r.bank.trialBalance(ctx)
 	})
 	return nil
 }

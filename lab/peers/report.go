@@ -17,16 +17,11 @@ import (
 	"raftbank/lab/fixtures/process"
 )
 
-// The releases that the report compares with: the one for most sections, the last one before packing
-// and the present shop workload, and the last one without a search index.
+// The commit and the version of the release that the report compares with.
 const (
-	lastRelease     = "ffe1d5062e86dfc339ea01cad40b995c2f41a416"
-	previousRelease = "718673aba0e19055d0fa40156f9baa8feb1ab06d"
-	plainRelease    = "8c4924efb01d57bb22836e75ceebadab56de82c1"
+	lastRelease = "ffe1d5062e86dfc339ea01cad40b995c2f41a416"
+	lastVersion = "0.7.0"
 )
-
-// versionOf names those releases in the tables.
-var versionOf = map[string]string{lastRelease: "0.7.0", previousRelease: "0.2.1-dev", plainRelease: "0.2.0"}
 
 // clusterCounts are the sizes of bank for which the comparisons are made.
 var clusterCounts = []int{1, 3}
@@ -37,19 +32,20 @@ type section struct {
 	run  func(*sitting, context.Context) error
 }
 
+// sections are those that docs/internals/benchmarks.md or .ci/run uses.
 var sections = []section{
-	{"shop", (*sitting).shop}, {"disk", (*sitting).disk}, {"plain", (*sitting).plain}, {"summary", (*sitting).summary},
-	{"latency", (*sitting).latency}, {"idle", (*sitting).idle}, {"failover", (*sitting).failover}, {"clusters", (*sitting).clusters},
-	{"ids", (*sitting).ids}, {"search", (*sitting).search}, {"books", (*sitting).books}, {"peers", (*sitting).peers},
-	{"capacity", (*sitting).capacity}, {"sustained", (*sitting).sustained}, {"distance", (*sitting).distance},
-	{"sdks", (*sitting).sdks}, {"release", (*sitting).againstRelease}, {"costs", (*sitting).costs},
+	{"shop", (*sitting).shop},
+	{"disk", (*sitting).disk},
+	{"failover", (*sitting).failover},
+	{"clusters", (*sitting).clusters},
+	{"capacity", (*sitting).capacity},
+	{"sustained", (*sitting).sustained},
+	{"distance", (*sitting).distance},
+	{"sdks", (*sitting).sdks},
+	{"release", (*sitting).againstRelease},
+	{"costs", (*sitting).costs},
 	{"large", largeSection((*largeBench).busy)},
-	{"large-costs", largeSection((*largeBench).costs)},
 	{"large-steady", largeSection((*largeBench).steady)},
-	{"large-failover", largeSection((*largeBench).failover)},
-	{"large-reads", largeSection((*largeBench).reads)},
-	{"large-statement", largeSection((*largeBench).statements)},
-	{"large-audits", largeSection((*largeBench).audits)},
 	{"age", (*sitting).byAge},
 }
 
@@ -67,9 +63,8 @@ type sitting struct {
 	age      ageOptions
 	dir      string
 	out, log io.Writer
-	releases map[string]string // programs, by commit
-	ratios   [][]string        // rows of the summary
-	cleanups []func()          // of the current section
+	released string   // the last release's program, once it is built
+	cleanups []func() // of the current section
 
 	long         time.Duration // of a run that includes checkpoints
 	quotaPercent int
@@ -82,19 +77,18 @@ func reportFlags(o *options) func(context.Context, *options) error {
 		names = append(names, section.name)
 	}
 	only := flag.String("sections", "", "only these sections, separated by commas: "+strings.Join(names, ", "))
-	payments := flag.Int("payments", 200_000, "payments of a run in the sections disk and age; ids, search and books use multiples of it")
+	payments := flag.Int("payments", 200_000, "payments of a run in the sections disk and age")
 	flag.IntVar(&o.customers, "customers", loadtest.MaxCustomers, "customers in the sections shop, sustained, costs, sdks and large; disk, release, capacity, clusters and age have a tenth of them")
 	flag.IntVar(&o.runs, "runs", 5, "alternating runs behind each ratio")
-	flag.DurationVar(&o.duration, "duration", 3*time.Second, "measured window in the sections shop, sdks, plain, release, distance and idle; the others use a part of it")
+	flag.DurationVar(&o.duration, "duration", 3*time.Second, "measured window in the sections shop, sdks, clusters, release and distance")
 	flag.DurationVar(&o.warmup, "warmup", 500*time.Millisecond, "load before it")
 	flag.StringVar(&o.json, "json", "", "write the tables and all runs to this file")
 	long := flag.Duration("long", 20*time.Second, "measured window in the sections capacity, costs and sustained")
 	quota := flag.Int("quota", 10, "percent of a core for each server in the section capacity; 0 estimates the capacity without cgroups")
 	var large largeOptions
 	flag.IntVar(&large.earlier, "earlier", 10_000_000, "payments that the large bank has behind it")
-	flag.Uint64Var(&large.numbered, "audited-accounts", 10_000_000, "numbered accounts in the section large-audits")
 	flag.DurationVar(&large.interval, "interval", time.Minute, "time between the large bank's backups and reports; the section large lasts --runs of them")
-	flag.IntVar(&large.steadyRate, "steady-rate", 12_000, "payments per second in the section large-steady; choose half of the aged bank's rate in large-costs")
+	flag.IntVar(&large.steadyRate, "steady-rate", 12_000, "payments per second in the section large-steady; choose 80% of the rate in the section large")
 	flag.StringVar(&large.keep, "keep-aged", "", "keep the aged banks of the sections large and age in this directory, and reuse them")
 	ages := flag.String("ages", "1000000,10000000,100000000", "payments that the banks of the section age have behind them, separated by commas")
 	extrapolateAbove := flag.Int("extrapolate-above", 10_000_000, "above this age, extrapolate the verification, the restore of three servers and the replacement")
@@ -107,13 +101,13 @@ func reportFlags(o *options) func(context.Context, *options) error {
 		if *payments < 1 || o.duration < 10*time.Millisecond || o.warmup < 0 {
 			return errors.New("--payments must be positive, --duration at least 10ms, and --warmup at least 0")
 		}
-		if min(large.earlier, large.steadyRate) < 1000 || large.numbered < 2 || large.interval < time.Second {
-			return errors.New("--earlier and --steady-rate must be at least 1000, --audited-accounts at least 2, and --interval at least 1s")
+		if min(large.earlier, large.steadyRate) < 1000 || large.interval < time.Second {
+			return errors.New("--earlier and --steady-rate must be at least 1000, and --interval at least 1s")
 		}
 		if *long < time.Second || *quota != 0 && *quota < minQuotaPercent {
 			return fmt.Errorf("--long must be at least 1s, and --quota 0 or at least %d", minQuotaPercent)
 		}
-		s := &sitting{Started: time.Now(), Machine: loadtest.Machine(), o: o, payments: *payments, large: large, out: os.Stdout, log: os.Stderr, releases: map[string]string{}}
+		s := &sitting{Started: time.Now(), Machine: loadtest.Machine(), o: o, payments: *payments, large: large, out: os.Stdout, log: os.Stderr}
 		s.long, s.quotaPercent = *long, *quota
 		s.age.extrapolateAbove = *extrapolateAbove
 		var err error
@@ -193,27 +187,11 @@ func (s *sitting) print(tables ...*table) {
 	}
 }
 
-// printRatios prints rows with a ratio for each of clusterCounts, and keeps them for the summary.
-func (s *sitting) printRatios(title string, rows ...[]string) {
-	s.print(ratioTable(title, rows))
-	s.ratios = append(s.ratios, rows...)
-}
-
-func ratioTable(title string, rows [][]string) *table {
-	return &table{Title: title, Header: []string{"Ratio: median (range)", ">One cluster", ">Three clusters"}, Rows: rows}
-}
-
-// summary prints the ratios of the sections before it in one table.
-func (s *sitting) summary(context.Context) error {
-	s.print(ratioTable("Summary", s.ratios))
-	return nil
-}
-
-// release returns the program of a release, which it builds the first time.
-func (s *sitting) release(commit string) (program string, err error) {
-	if s.releases[commit] == "" {
-		s.logf("building %s", versionOf[commit])
-		s.releases[commit], err = process.BuildRelease(s.dir, commit)
+// release returns the program of the last release, which it builds the first time.
+func (s *sitting) release() (program string, err error) {
+	if s.released == "" {
+		s.logf("building %s", lastVersion)
+		s.released, err = process.BuildRelease(s.dir, lastRelease)
 	}
-	return s.releases[commit], err
+	return s.released, err
 }

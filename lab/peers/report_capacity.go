@@ -58,7 +58,7 @@ func (s *sitting) capacity(ctx context.Context) error {
 
 // start starts the banks and lists their loads.
 func (b *capacityBench) start(ctx context.Context) error {
-	old, err := b.release(lastRelease)
+	old, err := b.release()
 	if err != nil {
 		return err
 	}
@@ -66,7 +66,7 @@ func (b *capacityBench) start(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	released.Name += ", " + versionOf[lastRelease]
+	released.Name += ", " + lastVersion
 	var shop, sales [3]*contender
 	for i := range shop {
 		shop[i], sales[i], err = b.startLoads(ctx, b.o.raftbank, i+1)

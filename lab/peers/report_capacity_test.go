@@ -62,9 +62,9 @@ func smallSitting(t *testing.T) *sitting {
 	}
 	return &sitting{
 		o:        &options{raftbank: program, accounts: 100, customers: 200, runs: 1, duration: 50 * time.Millisecond},
-		large:    largeOptions{earlier: 3000, numbered: 1000, steadyRate: 3000, interval: time.Second},
+		large:    largeOptions{earlier: 3000, steadyRate: 3000, interval: time.Second},
 		long:     3 * time.Second,
-		releases: map[string]string{lastRelease: program},
+		released: program,
 		dir:      dir, out: t.Output(), log: io.Discard,
 	}
 }

@@ -11,7 +11,7 @@ import (
 // costs compares what a shop payment costs with the last release and the fair PostgreSQL, in runs
 // that are long enough for checkpoints. Both banks are paid through this version's client.
 func (s *sitting) costs(ctx context.Context) error {
-	old, err := s.release(lastRelease)
+	old, err := s.release()
 	if err != nil {
 		return err
 	}
@@ -19,7 +19,7 @@ func (s *sitting) costs(ctx context.Context) error {
 	load.Duration = s.long
 	var banks []*bank
 	var pair []*contender
-	for _, v := range []build{{thisVersion, s.o.raftbank}, {versionOf[lastRelease], old}} {
+	for _, v := range []build{{thisVersion, s.o.raftbank}, {lastVersion, old}} {
 		b, err := s.startShop(ctx, v.program, 1, load)
 		if err != nil {
 			return err

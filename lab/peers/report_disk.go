@@ -88,52 +88,37 @@ func (b *bank) stored(ctx context.Context) (sum stored, err error) {
 	return sum, err
 }
 
-// disk compares the bytes per payment and the servers' peak memory with the previous release. Both
-// get the same payments from this version's client, without the id check, which the release lacks.
+// disk measures the bytes per payment and the servers' peak memory.
 func (s *sitting) disk(ctx context.Context) error {
-	old, err := s.release(previousRelease)
-	if err != nil {
-		return err
-	}
 	total := func(r *result) float64 { return r.Stored.total() }
 	peakMiB := func(r *result) float64 { return float64(r.PeakBytes) / (1 << 20) }
-	bytesRow := []string{"Bytes per payment with indexes, against " + versionOf[previousRelease]}
-	memoryRow := []string{"Peak memory of a server, against " + versionOf[previousRelease]}
 	t := newTable("Bytes per payment, summed over one replica of each cluster",
 		"Bank", ">History", ">Id index and accounts", ">Search index", ">Total", ">Peak memory of a server, MiB")
 	for _, clusters := range clusterCounts {
-		var pair []*contender
-		for _, v := range [][2]string{{thisVersion, s.o.raftbank}, {versionOf[previousRelease], old}} {
-			c, err := s.diskContender(ctx, clustersText(clusters)+", "+v[0], v[1], clusters)
-			if err != nil {
-				return err
-			}
-			pair = append(pair, c)
+		c, err := s.diskContender(ctx, clusters)
+		if err != nil {
+			return err
 		}
-		s.alternate(ctx, s.o.runs, pair...)
+		s.alternate(ctx, s.o.runs, c)
 		s.cleanUp()
-		bytesRow, memoryRow = append(bytesRow, ratio(pair[0], pair[1], total)), append(memoryRow, ratio(pair[0], pair[1], peakMiB))
-		for _, c := range pair {
-			mean := func(f figure) string { return number(c.mean(f, (*result).payments)) }
-			t.add(c.Name, mean(func(r *result) float64 { return r.Stored.History }), mean(func(r *result) float64 { return r.Stored.Tables }),
-				mean(func(r *result) float64 { return r.Stored.Search }), mean(total), number(c.median(peakMiB)))
-		}
+		mean := func(f figure) string { return number(c.mean(f, (*result).payments)) }
+		t.add(c.Name, mean(func(r *result) float64 { return r.Stored.History }), mean(func(r *result) float64 { return r.Stored.Tables }),
+			mean(func(r *result) float64 { return r.Stored.Search }), mean(total), number(c.median(peakMiB)))
 	}
-	s.printRatios("Disk and memory: ratios", bytesRow, memoryRow)
 	s.print(t)
 	return nil
 }
 
 // diskContender starts a bank whose runs measure the growth of its data per payment.
-func (s *sitting) diskContender(ctx context.Context, name, program string, clusters int) (*contender, error) {
+func (s *sitting) diskContender(ctx context.Context, clusters int) (*contender, error) {
 	load := shopLoad(s.o, shopBatch, shopBatchesInFlight)
-	load.Customers, load.SkipIDCheck = max(load.Customers/10, 1), true
+	load.Customers = max(load.Customers/10, 1)
 	load.Transfers, load.Warmup, load.Duration = s.payments, 0, 10*time.Minute
-	b, err := s.startShop(ctx, program, clusters, load)
+	b, err := s.startShop(ctx, s.o.raftbank, clusters, load)
 	if err != nil {
 		return nil, err
 	}
-	c := b.contender(name, load, false)
+	c := b.contender(clustersText(clusters), load, false)
 	pay, before := c.run, stored{}
 	c.run = func(ctx context.Context, seed uint64) (*result, error) {
 		r, err := pay(ctx, seed)

@@ -15,7 +15,7 @@ const distanceRate = 100
 // distance compares the latency of shop payments if all processes are some way apart.
 func (s *sitting) distance(ctx context.Context) error {
 	t := newTable("Latency between machines", "Bank", ">Round trip, ms", ">p50, ms", ">p99, ms",
-		">p50 of "+versionOf[lastRelease]+", ms", ">Ratio: median (range)")
+		">p50 of "+lastVersion+", ms", ">Ratio: median (range)")
 	for _, roundTrip := range []time.Duration{time.Millisecond, 30 * time.Millisecond} {
 		for _, clusters := range clusterCounts {
 			if err := s.compareAtDistance(ctx, t, clusters, roundTrip); err != nil {
@@ -30,13 +30,13 @@ func (s *sitting) distance(ctx context.Context) error {
 // compareAtDistance adds one row. Each program is its own client.
 func (s *sitting) compareAtDistance(ctx context.Context, t *table, clusters int, roundTrip time.Duration) error {
 	defer s.cleanUp()
-	old, err := s.release(lastRelease)
+	old, err := s.release()
 	if err != nil {
 		return err
 	}
 	var pair []*contender
-	for _, v := range [][2]string{{thisVersion, s.o.raftbank}, {versionOf[lastRelease], old}} {
-		b, err := s.newBank(v[1], clusters, 3)
+	for _, v := range [][2]string{{thisVersion, s.o.raftbank}, {lastVersion, old}} {
+		b, err := s.newBank(v[1], clusters)
 		if err != nil {
 			return err
 		}
@@ -51,7 +51,7 @@ func (s *sitting) compareAtDistance(ctx context.Context, t *table, clusters int,
 			return err
 		}
 		name := fmt.Sprintf("%s at %s, %s", clustersText(clusters), roundTrip, v[0])
-		pair = append(pair, benchContender(name, v[1], nil, "bench", "--config", b.servers.Config, "--workload", "shop",
+		pair = append(pair, benchContender(name, v[1], "bench", "--config", b.servers.Config, "--workload", "shop",
 			"--customers", fmt.Sprint(max(s.o.customers/1000, 1)), "--rate", fmt.Sprint(distanceRate), "--in-flight", fmt.Sprint(shopCallers),
 			"--warmup", s.o.warmup.String(), "--duration", s.o.duration.String()))
 	}

@@ -11,13 +11,13 @@ import (
 
 // failover compares the time from the crash of an idle cluster's leader to the next committed transfer.
 func (s *sitting) failover(ctx context.Context) error {
-	old, err := s.release(lastRelease)
+	old, err := s.release()
 	if err != nil {
 		return err
 	}
 	var pair []*contender
-	for _, v := range [][2]string{{thisVersion, s.o.raftbank}, {versionOf[lastRelease], old}} {
-		b, err := s.startBank(ctx, v[1], 1, 3)
+	for _, v := range [][2]string{{thisVersion, s.o.raftbank}, {lastVersion, old}} {
+		b, err := s.startBank(ctx, v[1], 1)
 		if err != nil {
 			return err
 		}

@@ -2,8 +2,6 @@ package main
 
 import (
 	"context"
-	"errors"
-	"fmt"
 	"math"
 	"slices"
 	"time"
@@ -50,9 +48,10 @@ func (l *largeBench) busy(ctx context.Context) error {
 	return l.compare(ctx, "A large bank at its top rate", l.load(l.s.o.runs), scenario{l.own, allReaders}, scenario{l.release, allReaders})
 }
 
-// steady is busy at a fixed rate. This version also runs without searches and reports.
+// steady is busy at a fixed rate, for at most three intervals. This version also runs without
+// searches and reports.
 func (l *largeBench) steady(ctx context.Context) error {
-	load := l.load(l.rounds())
+	load := l.load(min(l.s.o.runs, 3))
 	load.Rate = float64(l.steadyRate)
 	followed := scenario{l.own, []reader{(*readers).follow, (*readers).backUp}}
 	followed.name += ", feed and backup only"
@@ -75,110 +74,6 @@ func (l *largeBench) compare(ctx context.Context, title string, load loadtest.Op
 			return err
 		}
 		l.s.cleanUp()
-	}
-	return nil
-}
-
-// failover times the first trial balance of a new leader, while payments continue at the top rate.
-func (l *largeBench) failover(ctx context.Context) error {
-	t := newTable("The first trial balance after a failover", "Version", ">Seconds")
-	defer l.s.print(t)
-	load := l.size.load()
-	load.Duration = time.Hour
-	for _, v := range l.versions() {
-		b, err := l.startAged(ctx, v)
-		if err != nil {
-			return err
-		}
-		if err := b.resume(ctx); err != nil {
-			return err
-		}
-		_, err = b.payDuring(ctx, load, func(ctx context.Context, _ *busyRun) error {
-			wait(ctx, l.interval/2)
-			if err := b.replaceLeader(); err != nil {
-				return err
-			}
-			seconds, err := timeTrialBalance(0)(ctx, b)
-			if err == nil {
-				t.add(v.name, number(seconds))
-			}
-			return err
-		})
-		if err != nil {
-			return err
-		}
-		l.s.cleanUp()
-	}
-	return nil
-}
-
-// costs measures what age, backups and reports cost.
-func (l *largeBench) costs(ctx context.Context) error {
-	aged, err := l.startAged(ctx, l.own)
-	if err != nil {
-		return err
-	}
-	young := &contender{Name: "new bank", run: func(ctx context.Context, seed uint64) (*result, error) {
-		b, err := l.startNew(ctx, l.own, l.size)
-		if err != nil {
-			return nil, err
-		}
-		r, err := l.contender("", b, l.load(1)).turn(ctx, seed)
-		return r, errors.Join(err, b.discard())
-	}}
-	alone := l.contender("aged bank", aged, l.load(1))
-	pay := alone.run
-	// Both readers catch up first. Their next run then has one interval's payments to read, as in a
-	// steady state.
-	alone.run = func(ctx context.Context, seed uint64) (*result, error) {
-		_, err := aged.trialBalance(ctx, 0)
-		if err := errors.Join(err, aged.backUp(ctx)); err != nil {
-			return nil, err
-		}
-		return pay(ctx, seed)
-	}
-	read := l.contender("aged bank with backups and reports", aged, l.load(1), (*readers).backUp, (*readers).report)
-	l.s.alternate(ctx, l.rounds(), young, alone, read)
-
-	t := newTable("The cost of age, backups and reports", "Throughput", ">Ratio: median (range)")
-	t.add("Aged bank, against a new one", ratio(alone, young, (*result).rate))
-	t.add("With backups and reports, against without", ratio(read, alone, (*result).rate))
-	l.s.print(t, rateTable("The cost of age, backups and reports: rates", young, alone, read))
-	return nil
-}
-
-// audits counts the elections while audits and backups alternate under full load.
-func (l *largeBench) audits(ctx context.Context) error {
-	size := bankSize{numbered: l.numbered, customers: max(l.size.customers/100, 1)}
-	load := size.load()
-	load.Duration = time.Hour
-	t := newTable(fmt.Sprintf("Audits and backups with %s numbered accounts", number(float64(l.numbered))),
-		"Version", ">Audits, and as many backups", ">Failed", ">Elections", ">Median audit, s", ">Payments/s", ">Longest pause, ms", ">Peak memory of a server, MiB")
-	defer l.s.print(t)
-	count := 4 * l.s.o.runs
-	for _, v := range l.versions() {
-		b, err := l.startNew(ctx, v, size)
-		if err != nil {
-			return err
-		}
-		c := &contender{Name: "audits, " + v.name, system: &b.system, run: func(ctx context.Context, _ uint64) (*result, error) {
-			return b.payDuring(ctx, load, func(ctx context.Context, run *busyRun) error {
-				for range count {
-					run.Reports.time(ctx, func() error {
-						_, err := b.run(ctx, operatorHolder, "audit")
-						return err
-					})
-					run.Backups.time(ctx, func() error { return b.backUp(ctx) })
-				}
-				return ctx.Err()
-			})
-		}}
-		l.s.alternate(ctx, 1, c)
-		l.s.cleanUp()
-		for _, r := range c.Runs {
-			t.add(v.name, fmt.Sprint(count), fmt.Sprint(r.Busy.failures()), fmt.Sprint(r.Busy.Elections),
-				number(r.Busy.Reports.percentile(50)), number(r.rate()), number(1000*r.Busy.PauseSeconds), number(float64(r.PeakBytes>>20)))
-		}
 	}
 	return nil
 }
@@ -208,6 +103,7 @@ var busyRows = []struct {
 	figure
 }{
 	{"Payments per second", (*result).rate},
+	{"p50 of a payment, ms", func(r *result) float64 { return r.p50Us() / 1000 }},
 	{"p99 of a payment, ms", func(r *result) float64 { return float64(r.Bench.LatencyUs.P99) / 1000 }},
 	{"Longest pause of payments, ms", func(r *result) float64 { return 1000 * r.Busy.PauseSeconds }},
 	{"Payments without an answer", func(r *result) float64 { return float64(r.Bench.Unavailable + r.Bench.Unknown) }},

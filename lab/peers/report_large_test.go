@@ -2,9 +2,11 @@ package main
 
 import (
 	"reflect"
-	"slices"
+	"strings"
 	"testing"
 	"time"
+
+	"github.com/stretchr/testify/require"
 )
 
 func TestBackupTimings(t *testing.T) {
@@ -24,32 +26,16 @@ not JSON
 }
 
 // TestLargeSections runs the sections at a tiny size, with this version in place of the release.
-// They check statements, reports and conservation themselves. No time or rate is judged.
+// They check conservation themselves. No time or rate is judged.
 func TestLargeSections(t *testing.T) {
 	s := smallSitting(t)
-	wantRows := map[string][]int{ // of each table
-		"large":           {len(busyRows)},
-		"large-costs":     {2, 3},
-		"large-steady":    {len(busyRows)},
-		"large-failover":  {2},
-		"large-reads":     {6},
-		"large-statement": {5},
-		"large-audits":    {2},
-	}
 	for _, x := range sections {
-		if wantRows[x.name] == nil || testing.Short() && x.name != "large" {
+		if !strings.HasPrefix(x.name, "large") || testing.Short() && x.name != "large" {
 			continue
 		}
 		s.Tables = nil
-		if err := s.measure(t.Context(), []section{x}); err != nil {
-			t.Fatal(err)
-		}
-		var rows []int
-		for _, table := range s.Tables {
-			rows = append(rows, len(table.Rows))
-		}
-		if !slices.Equal(rows, wantRows[x.name]) {
-			t.Errorf("the tables of %s have %v rows, want %v", x.name, rows, wantRows[x.name])
-		}
+		require.NoError(t, s.measure(t.Context(), []section{x}))
+		require.Len(t, s.Tables, 1, x.name)
+		require.Len(t, s.Tables[0].Rows, len(busyRows), x.name)
 	}
 }

@@ -59,13 +59,14 @@ func (s *sitting) shop(ctx context.Context) error {
 	s.alternate(ctx, min(s.o.runs, 2), one.batchesHTTP, three.batchesHTTP, one.singles, three.singles)
 
 	rate := (*result).rate
-	s.printRatios("Shop workload: ratios",
-		[]string{"Batches, against the fair PostgreSQL", ratio(one.batches, fair.batches, rate), ratio(three.batches, fair.batches, rate)},
-		[]string{"Batches, against the minimal PostgreSQL", ratio(one.batches, minimal.batches, rate), ratio(three.batches, minimal.batches, rate)},
-		[]string{"64 callers over HTTP, against the fair PostgreSQL", ratio(one.singlesHTTP, fair.singles, rate), ratio(three.singlesHTTP, fair.singles, rate)},
-		[]string{"64 callers over HTTP, against the minimal PostgreSQL", ratio(one.singlesHTTP, minimal.singles, rate), ratio(three.singlesHTTP, minimal.singles, rate)},
-		[]string{"Batches, cold name cache against warm", ratio(one.cold, one.batches, rate), ratio(three.cold, three.batches, rate)})
+	ratios := newTable("Shop workload: ratios", "Ratio: median (range)", ">One cluster", ">Three clusters")
+	ratios.add("Batches, against the fair PostgreSQL", ratio(one.batches, fair.batches, rate), ratio(three.batches, fair.batches, rate))
+	ratios.add("Batches, against the minimal PostgreSQL", ratio(one.batches, minimal.batches, rate), ratio(three.batches, minimal.batches, rate))
+	ratios.add("64 callers over HTTP, against the fair PostgreSQL", ratio(one.singlesHTTP, fair.singles, rate), ratio(three.singlesHTTP, fair.singles, rate))
+	ratios.add("64 callers over HTTP, against the minimal PostgreSQL", ratio(one.singlesHTTP, minimal.singles, rate), ratio(three.singlesHTTP, minimal.singles, rate))
+	ratios.add("Batches, cold name cache against warm", ratio(one.cold, one.batches, rate), ratio(three.cold, three.batches, rate))
 	s.print(
+		ratios,
 		rateTable("Shop workload: batches of 1,000", one.batches, one.cold, one.batchesHTTP, three.batches, three.cold, three.batchesHTTP, fair.batches, minimal.batches),
 		rateTable("Shop workload: 64 callers", one.singles, one.singlesHTTP, three.singles, three.singlesHTTP, fair.singles, minimal.singles),
 		bankTable(one, three))

@@ -52,8 +52,10 @@ func TestReportSurvivesFailures(t *testing.T) {
 		{"second", func(s *sitting, ctx context.Context) error {
 			a, b, c := rates("a", 100, 900, 400, 300), rates("b", 100, 100, 200, 100), rates("c", 50, 100)
 			s.alternate(ctx, 4, a, b, c)
-			s.printRatios("Rates", []string{"a", ratio(a, b, (*result).rate), ratio(a, c, (*result).rate)},
-				[]string{"none", ratio(a, rates("d"), (*result).rate), number(123_456)})
+			ratios := newTable("Rates", "Ratio: median (range)", ">One cluster", ">Three clusters")
+			ratios.add("a", ratio(a, b, (*result).rate), ratio(a, c, (*result).rate))
+			ratios.add("none", ratio(a, rates("d"), (*result).rate), number(123_456))
+			s.print(ratios)
 			return nil
 		}},
 	})
@@ -114,7 +116,7 @@ func TestSuspendReachesChildren(t *testing.T) {
 func TestStoredIn(t *testing.T) {
 	for _, test := range []struct{ full, wantHistory int64 }{
 		{historyFileBytes / 4, historyFileBytes/4 + 1000}, // packed, as the newest file will be
-		{4 * historyFileBytes, 4*historyFileBytes + 4000}, // of a release that does not pack
+		{4 * historyFileBytes, 4*historyFileBytes + 4000}, // not packed
 	} {
 		dir := t.TempDir()
 		for name, size := range map[string]int64{

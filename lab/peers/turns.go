@@ -106,14 +106,12 @@ type result struct {
 	BusiestDeferredUs float64 `json:"busiest_deferred_us"`
 	// Throttled is the share of the periods in which the busiest server has used up its CPU quota.
 	Throttled float64 `json:"throttled,omitempty"`
-	// Stored is set by the section on disk space, and IdlePercent by that on an idle bank.
-	Stored      *stored `json:"stored,omitempty"`
-	IdlePercent float64 `json:"idle_percent,omitempty"`
+	// Stored is set by the section on disk space.
+	Stored *stored `json:"stored,omitempty"`
 	// FailoverMs is set by the section on failover.
 	FailoverMs float64 `json:"failover_ms,omitempty"`
-	// The sections on a large bank set Busy for payments, and Figure for a time or rate of reading.
-	Busy   *busyRun `json:"busy,omitempty"`
-	Figure float64  `json:"figure,omitempty"`
+	// Busy is set by the sections on a large bank.
+	Busy *busyRun `json:"busy,omitempty"`
 }
 
 // loadSeconds is the length of the load, whose warm-up has deferred work too.
