@@ -2,8 +2,8 @@
 //
 // The table in rules_test.go says which packages each package may import, and which must be pure.
 // The list in allowed_test.go says what frontends may call on the client without package bank.
-// Other rules limit the length of files, require doc comments, and refuse dead links, sleeping
-// tests, duplicate answer types, and if statements that hide an unrelated statement.
+// Other rules limit the length of files and pages, require doc comments, and refuse dead links,
+// sleeping tests, duplicate answer types, and if statements that hide an unrelated statement.
 //
 // Each rule must also fire on the planted tree in testdata, which shows that it still works.
 package tidy
