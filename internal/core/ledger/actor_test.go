@@ -1,11 +1,12 @@
 package ledger
 
 import (
-	"bytes"
 	"fmt"
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/core/shard"
 )
@@ -22,7 +23,8 @@ func openAtLevel(id shard.ID, level uint32) *machine {
 func (m *machine) payAs(firstID uint64, callers ...string) {
 	c := Command{Kind: CmdTransfer}
 	for i, by := range callers {
-		c.Add(&Command{Kind: CmdTransfer, Records: []Record{testRecord(firstID+uint64(i), 1, 2, 1)}, Actors: Actors{{Actor: viaWeb(by)}}})
+		payment := transfer{id: firstID + uint64(i), from: 1, to: 2, amount: 1}.record()
+		c.Add(&Command{Kind: CmdTransfer, Records: []Record{payment}, Actors: Actors{{Actor: viaWeb(by)}}})
 	}
 	m.do(c)
 }
@@ -30,21 +32,21 @@ func (m *machine) payAs(firstID uint64, callers ...string) {
 func wantActor(t *testing.T, s *State, id uint64, want Actor) {
 	t.Helper()
 	o, _ := s.Lookup(testID(id))
-	if got := s.ActorOf(&s.Rows(o.FinalPos, 1)[0]); got != want {
-		t.Fatalf("payment %d has the actor %q, want %q", id, got, want)
-	}
+	require.Equal(t, want, s.ActorOf(&s.Rows(o.FinalPos, 1)[0]), "payment %d", id)
 }
 
 func TestFirstSenderIsTheActor(t *testing.T) {
 	m := openAtLevel(1, LevelControls)
 	callers := []string{"ann", "", strings.Repeat("ü ", MaxCallerBytes/3), "ann"}
 	m.payAs(1, callers...)
+
+	// Another caller retries two of the payments.
 	rows := m.RowCount()
 	m.payAs(1, "eve", "eve")
-	if m.RowCount() != rows {
-		t.Error("a retry has written rows")
-	}
-	m.transfer(testRecord(9, 1, 2, 1))
+	require.Equal(t, rows, m.RowCount(), "a retry has written rows")
+	m.transfer(transfer{id: 9, from: 1, to: 2, amount: 1}.record())
+
+	// The first actors remain, also in a checkpoint and in a replay.
 	for _, s := range []*State{m.State, viaCheckpoint(t, m.State), replayed(t, m.State, m.RowCount()).State()} {
 		for i, by := range callers {
 			wantActor(t, s, uint64(i+1), viaWeb(by))
@@ -60,6 +62,7 @@ func TestNoActorBelowItsLevel(t *testing.T) {
 }
 
 func TestActorsAreWrittenAgainWhenOutOfReach(t *testing.T) {
+	// Ann pays again after many rows, and once more after many other actors.
 	callers := slices.Concat([]string{"ann"}, slices.Repeat([]string{"bob"}, linkPeriod), []string{"ann"})
 	for i := range maxRecentActors {
 		callers = append(callers, fmt.Sprint("user ", i))
@@ -68,17 +71,20 @@ func TestActorsAreWrittenAgainWhenOutOfReach(t *testing.T) {
 	for first := 0; first < len(callers); first += 100 {
 		m.payAs(uint64(first+1), callers[first:min(first+100, len(callers))]...)
 	}
+
+	// A restarted replica writes the same rows as one that kept running.
 	restarted := &machine{State: viaCheckpoint(t, m.State), next: m.next}
 	for _, replica := range []*machine{m, restarted} {
 		replica.payAs(uint64(len(callers)+1), "user 0", "ann")
 	}
 	callers = append(callers, "user 0", "ann")
-	if !bytes.Equal(m.RawRows(0, 1<<20), restarted.RawRows(0, 1<<20)) {
-		t.Error("a restarted replica has written other rows")
-	}
-	if got, want := int(m.RowCount())-1-len(callers), 3+2+maxRecentActors; got != want {
-		t.Errorf("%d rows with names, want %d: three for ann and two for bob", got, want)
-	}
+	require.Equal(t, restarted.RawRows(0, 1<<20), m.RawRows(0, 1<<20), "a restarted replica has written other rows")
+
+	// Ann's name was written three times, Bob's twice, and each other name once.
+	got, want := int(m.RowCount())-1-len(callers), 3+2+maxRecentActors
+	require.Equal(t, want, got)
+
+	// Every payment has the right actor.
 	for _, s := range []*State{m.State, replayed(t, m.State, m.RowCount()).State()} {
 		for i, by := range callers {
 			wantActor(t, s, uint64(i+1), viaWeb(by))
@@ -88,13 +94,11 @@ func TestActorsAreWrittenAgainWhenOutOfReach(t *testing.T) {
 
 func TestLostSideGetsTheActorOfTheOther(t *testing.T) {
 	payer, payee := openAtLevel(1, LevelControls), openAtLevel(2, LevelControls)
-	r := testRecord(1, 1, 11, 5)
+	r := transfer{id: 1, from: 1, to: 11, amount: 5}.record()
 	payer.do(Command{Kind: CmdPrepare, Records: []Record{r}, Digests: []Digest{DigestOf(r)}, Actors: Actors{{Actor: viaWeb("ann")}}})
 	payer.finish(r, true, ShardFact{Shard: 2, Fact: FactYes})
 	p := replayed(t, payee.State, payee.RowCount(), lostBy(payee.State, payer.State)...)
-	if err := p.End(1, nil); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, p.End(1, nil))
 	for _, s := range []*State{payer.State, p.State(), replayed(t, p.State(), p.State().RowCount()).State()} {
 		wantActor(t, s, 1, viaWeb("ann"))
 	}
@@ -103,10 +107,6 @@ func TestLostSideGetsTheActorOfTheOther(t *testing.T) {
 func TestTokenCannotHideItsName(t *testing.T) {
 	claims := Actors{{1, Actor{Via: "admin", By: "ann"}}, {2, Actor{Via: "admin"}}, {3, Actor{By: "web"}}, {4, Actor{}}}
 	want := Actors{{0, viaWeb("")}, {1, viaWeb("ann")}, {2, viaWeb("")}}
-	if got := claims.Through("web"); !slices.Equal(got, want) {
-		t.Errorf("got %v, want %v", got, want)
-	}
-	if got := claims.Through(""); got != nil {
-		t.Errorf("an open bank records %v", got)
-	}
+	require.Equal(t, want, claims.Through("web"))
+	require.Nil(t, claims.Through(""), "an open bank records no actor")
 }

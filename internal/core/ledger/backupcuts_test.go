@@ -1,6 +1,10 @@
 package ledger
 
-import "testing"
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
 
 // takeCut runs an audit on the only shard of a bank, and returns its number.
 func takeCut(s *State) uint32 {
@@ -17,25 +21,30 @@ func TestBackupsKeepAudits(t *testing.T) {
 		"noted by an older client": func(n uint32) Change { return Backup{Cut: n, TimeNs: 1}.Change() },
 	} {
 		s, change := shardAt(t, LevelNames)
+
+		// Thirty audits are followed by more backups than a shard keeps cuts.
 		for range 30 {
 			takeCut(s)
 		}
 		for range 10 { // 40 backups, four at a time
 			for _, n := range []uint32{takeCut(s), takeCut(s), takeCut(s), takeCut(s)} {
-				if _, ok := s.Cut(n); !ok || change(mark(n)).Code != ResultChanged {
-					t.Fatalf("%s: running backup %d has lost its cut, or cannot mark it", name, n)
-				}
+				_, ok := s.Cut(n)
+				require.True(t, ok, "%s, backup %d", name, n)
+				require.Equal(t, ResultChanged, change(mark(n)).Code, "%s, backup %d", name, n)
 			}
 		}
+
+		// A checkpoint still has the last 16 audits, and the newest backup.
 		loaded := viaCheckpoint(t, s)
 		for n := uint32(15); n <= 30; n++ {
-			if list, _, ok := loaded.Closing(n, ClosingPlace{}, 10); !ok || len(list) != 3 {
-				t.Errorf("%s: audit %d has the closing balances %v", name, n, list)
-			}
+			list, _, ok := loaded.Closing(n, ClosingPlace{}, 10)
+			require.True(t, ok, "%s, audit %d", name, n)
+			require.Len(t, list, 3, "%s, audit %d", name, n)
 		}
-		if c, _ := loaded.Cut(s.Epoch()); !c.Backup || c.Stage != StageReleased || len(s.audit.cuts) != maxCuts(LevelNames) {
-			t.Errorf("%s: %d cuts, and the newest is loaded as %+v", name, len(s.audit.cuts), c)
-		}
+		c, _ := loaded.Cut(s.Epoch())
+		require.True(t, c.Backup, name)
+		require.Equal(t, StageReleased, c.Stage, name)
+		require.Len(t, s.audit.cuts, maxCuts(LevelNames), name)
 	}
 }
 
@@ -45,11 +54,10 @@ func TestBackupCutsNeedTheirLevel(t *testing.T) {
 		n := takeCut(s)
 		change(Backup{Cut: n, TimeNs: 1}.Change())
 		res := change(MarkBackupCut(n))
-		if c, _ := s.Cut(n); c.Backup || res.Code != ResultNoEffect {
-			t.Fatalf("cut %+v, result %s", c, res.Code)
-		}
+		c, _ := s.Cut(n)
+		require.False(t, c.Backup)
+		require.Equal(t, ResultNoEffect, res.Code)
 	}
-	if len(s.audit.cuts) != keptCuts || MarkBackupCut(1).Level() != LevelNames {
-		t.Errorf("%d cuts, and a mark has level %d", len(s.audit.cuts), MarkBackupCut(1).Level())
-	}
+	require.Len(t, s.audit.cuts, keptCuts)
+	require.Equal(t, LevelNames, MarkBackupCut(1).Level())
 }

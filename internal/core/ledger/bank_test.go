@@ -1,7 +1,6 @@
 package ledger
 
 import (
-	"bytes"
 	"encoding/binary"
 	"fmt"
 	"maps"
@@ -9,6 +8,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
 
 	"raftbank/internal/core/shard"
@@ -90,9 +90,10 @@ func (b *bank) erase(id TransferID) {
 		o, known := s.Lookup(id)
 		got := b.do(home, Command{Kind: CmdChange, Changes: []Change{EraseText(id)}})
 		after, _ := s.Lookup(id)
-		if known != (got.Code == ResultChanged) || after.Operation().Text() != "" || after.State != o.State || !slices.Equal(texts(s), before) {
-			b.t.Fatalf("%s without its text: %+v, %+v, want %+v", id, got, after, o)
-		}
+		require.Equal(b.t, known, got.Code == ResultChanged, "%s without its text", id)
+		require.Empty(b.t, after.Operation().Text(), "%s without its text", id)
+		require.Equal(b.t, o.State, after.State, "%s without its text", id)
+		require.Equal(b.t, before, texts(s), "%s without its text", id)
 	}
 }
 
@@ -264,15 +265,14 @@ func (b *bank) finish(p sent) {
 			return b.do(id, Command{Kind: CmdFinish, Finishes: []Finish{{ID: p.op.ID(), Digest: p.op.Digest(), Commit: true, Facts: facts}}})
 		}
 		missing := int(b.last) % len(facts)
-		if got := finish(slices.Delete(slices.Clone(facts), missing, missing+1)...); got.State != Prepared {
-			b.t.Fatalf("finish on %s without the vote of %s: %+v", id, facts[missing].Shard, got)
-		}
+		got := finish(slices.Delete(slices.Clone(facts), missing, missing+1)...)
+		require.Equal(b.t, Prepared, got.State, "finish on %s without the vote of %s", id, facts[missing].Shard)
 		if i > 0 && p.op.ID()[15]%2 == 0 {
 			facts = []ShardFact{{Shard: p.parts[0], Fact: FactCommitted, Epoch: epoch}}
 		}
-		if got := finish(facts...); got.State != Committed || got.Epoch != epoch {
-			b.t.Fatalf("finish on %s: %+v, want committed in epoch %d", id, got, epoch)
-		}
+		got = finish(facts...)
+		require.Equal(b.t, Committed, got.State, "finish on %s", id)
+		require.Equal(b.t, epoch, got.Epoch, "finish on %s", id)
 	}
 	b.applyToReference(p.op, 0)
 }
@@ -282,9 +282,8 @@ func (b *bank) refusedBelowLevel(op Operation, parts []shard.ID, reason Reason) 
 	for _, id := range parts {
 		rows := b.shards[id].RowCount()
 		got := b.do(id, Command{Kind: CmdPrepare, Records: op, Digests: []Digest{op.Digest()}})
-		if got != (Result{Code: ResultNoEffect, Reason: reason}) || b.shards[id].RowCount() != rows {
-			b.t.Fatalf("%v on %s: %+v, want %s and no row", op, id, got, reason)
-		}
+		require.Equal(b.t, Result{Code: ResultNoEffect, Reason: reason}, got, "%v on %s", op, id)
+		require.Equal(b.t, rows, b.shards[id].RowCount(), "%v on %s", op, id)
 	}
 }
 
@@ -312,22 +311,18 @@ func (b *bank) submit(op Operation, later bool) {
 			c.Kind, c.Digests = CmdPrepare, []Digest{op.Digest()}
 		}
 		if votes[i] = b.do(id, c); votes[i].Code == ResultDefer {
-			if alone {
-				b.t.Fatalf("deferred, although no operation is prepared: %+v", votes[i])
-			}
+			require.False(b.t, alone, "deferred, although no operation is prepared: %+v", votes[i])
 			b.finishAll()
 			want = b.shouldCommit(op)
 			c.Settled, alone = votes[i].Account, true
 			votes[i] = b.do(id, c)
 		}
 		b.forgetLapsed(id)
-		if votes[i].Code != ResultState {
-			b.t.Fatalf("%v on %s: %+v, want ResultState", op, id, votes[i])
-		}
+		require.Equal(b.t, ResultState, votes[i].Code, "%v on %s", op, id)
 	}
 	yes := !slices.ContainsFunc(votes, func(r Result) bool { return r.State == Aborted })
-	if alone && yes != want {
-		b.t.Fatalf("%v: %+v, want %t", op, votes, want)
+	if alone {
+		require.Equal(b.t, want, yes, "whether %v commits; the votes are %+v", op, votes)
 	}
 	switch {
 	case len(parts) == 1 && yes:
@@ -341,9 +336,7 @@ func (b *bank) submit(op Operation, later bool) {
 		for i, id := range parts {
 			if votes[i].State == Prepared {
 				f := Finish{ID: op.ID(), Digest: op.Digest(), Reason: votes[no].Reason, Facts: []ShardFact{{Shard: parts[no], Fact: FactAborted}}}
-				if got := b.do(id, Command{Kind: CmdFinish, Finishes: []Finish{f}}); got.State != Aborted {
-					b.t.Fatalf("abort: %+v, want aborted", got)
-				}
+				require.Equal(b.t, Aborted, b.do(id, Command{Kind: CmdFinish, Finishes: []Finish{f}}).State, "abort")
 			}
 		}
 	}
@@ -370,34 +363,34 @@ func (b *bank) check() {
 				zero[a.Currency] = new(big.Int)
 			}
 			zero[a.Currency].Add(zero[a.Currency], a.Balance())
-			if held := b.held(s.accounts.Number(i)); held.Cmp(a.Held.Big()) != 0 || a.DebitsPending != (Amount{}) || a.CreditsPending != (Amount{}) {
-				b.t.Fatalf("account %d holds %s, want %s: %+v", s.accounts.Number(i), a.Held, held, a.Account)
-			}
+			held := b.held(s.accounts.Number(i))
+			wantBig(b.t, held, a.Held.Big(), "held on account %d", s.accounts.Number(i))
+			require.Zero(b.t, a.DebitsPending, "account %d", s.accounts.Number(i))
+			require.Zero(b.t, a.CreditsPending, "account %d", s.accounts.Number(i))
 			var from *Cursor
 			for more := true; more; more = from != nil {
 				lines, next, err := s.Statement(s.accounts.Number(i), a.Currency, from, 3)
-				if err != nil {
-					b.t.Fatalf("statement of %d: %v", s.accounts.Number(i), err)
-				}
+				require.NoError(b.t, err, "statement of %d", s.accounts.Number(i))
 				if from == nil && len(lines) > 0 && !a.Bank { // its settings may have changed since its newest line
 					now, _ := s.SettingsBefore(s.accounts.Number(i), s.RowCount())
 					now.ApplyTo(&lines[0].After)
 				}
-				if from == nil && len(lines) > 0 && lines[0].After != a.Account {
-					b.t.Fatalf("account %d is %+v, its newest line says %+v", s.accounts.Number(i), a.Account, lines[0].After)
+				if from == nil && len(lines) > 0 {
+					require.Equal(b.t, a.Account, lines[0].After, "the newest line of account %d", s.accounts.Number(i))
 				}
 				from = next
 			}
 		}
 		// The expiry heap must be in order, and contain every hold.
 		for i, d := range s.holds.due {
-			if h := s.holds.get(d.at); h.due != int32(i) || h.End != d.end || i > 0 && s.holds.due[(i-1)/2].end > d.end {
-				b.t.Fatalf("%s: hold %s is misplaced in the expiry heap", id, h.ID)
+			h := s.holds.get(d.at)
+			require.Equal(b.t, int32(i), h.due, "%s", id)
+			require.Equal(b.t, d.end, h.End, "%s", id)
+			if i > 0 {
+				require.LessOrEqual(b.t, s.holds.due[(i-1)/2].end, d.end, "%s", id)
 			}
 		}
-		if len(s.holds.due) != s.holds.byID.used {
-			b.t.Fatalf("%s: %d holds, but %d in the expiry heap", id, s.holds.byID.used, len(s.holds.due))
-		}
+		require.Len(b.t, s.holds.due, s.holds.byID.used, "%s", id)
 		for i, a := range s.accounts.All { // a forged cursor must not cause a panic
 			row := 1 + (b.last*31+uint64(i))%s.RowCount()
 			c := Cursor{Account: s.accounts.Number(i), Currency: a.Currency, Row: row, Sums: Sums{Held: Units(1000), DebitsPosted: Units(1000), CreditsPosted: Units(1000)}}
@@ -406,19 +399,19 @@ func (b *bank) check() {
 				s.TextOf(&l.Row)
 			}
 		}
-		if back := viaCheckpoint(b.t, s); !bytes.Equal(stateBytes(back), stateBytes(s)) || back.Hash() != s.Hash() {
-			b.t.Fatalf("%s differs after a restore from its checkpoint", id)
-		}
+		back := viaCheckpoint(b.t, s)
+		require.Equal(b.t, stateBytes(s), stateBytes(back), "%s after a restore from its checkpoint", id)
+		require.Equal(b.t, s.Hash(), back.Hash(), "%s after a restore from its checkpoint", id)
 	}
 	for key, want := range b.balance {
-		if got := parts[key]; want.Sign() != 0 && (got == nil || got.Cmp(want) != 0) {
-			b.t.Fatalf("account %x has %v, want %s", key, got, want)
+		got := parts[key]
+		if want.Sign() != 0 {
+			require.NotNil(b.t, got, "account %x", key)
+			wantBig(b.t, want, got, "account %x", key)
 		}
 	}
 	for c, sum := range zero {
-		if sum.Sign() != 0 {
-			b.t.Fatalf("all accounts in %q together are %s", c, sum)
-		}
+		require.Zero(b.t, sum.Sign(), "all accounts in %q together are %s", c, sum)
 	}
 }
 
@@ -428,12 +421,16 @@ func TestRandomOperationsMatchTheReference(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		pick := func(n int) int { return rapid.IntRange(0, n-1).Draw(t, "pick") }
 		b := newBank(t, 3+pick(2))
+
+		// Most banks have the newest format level. Some are in the grace period after a restore.
 		if pick(3) < 2 {
 			b.holdsUntil = int64(pick(2)) * (b.now + int64(pick(300)))
 			for _, m := range b.shards {
 				m.SetMarks(Marks{Level: Level, HoldsUntil: b.holdsUntil})
 			}
 		}
+
+		// An audit or a restart may come between the votes on one operation.
 		b.betweenVotes = func() {
 			switch pick(12) {
 			case 0:
@@ -444,6 +441,8 @@ func TestRandomOperationsMatchTheReference(t *testing.T) {
 		}
 		eur, _ := shard.ParseCurrency("EUR")
 		names := []string{"ann", "ann:a", "ann:b", "bob", "shop:a", "hotel", "x-1", "y_2:z"}
+
+		// account picks a named, a founding or a company account.
 		account := func() (shard.Account, shard.Currency) {
 			switch n := pick(10); {
 			case n < 5 && len(b.names) > 0:
@@ -462,12 +461,13 @@ func TestRandomOperationsMatchTheReference(t *testing.T) {
 				home, _ := b.placement.Shard(shard.InSeries(shard.SeriesOf(shard.OwnerOf(o.Name)), 1))
 				got := b.do(home, Command{Kind: CmdChange, Changes: []Change{o.Change()}})
 				i := slices.IndexFunc(b.names, func(n Named) bool { return n.Name == o.Name })
-				switch {
-				case i >= 0 && (got.Account != b.names[i].Number || (got.Code == ResultChanged) != (b.names[i].Currency == o.Currency && b.names[i].CreditLine == o.CreditLine)):
-					t.Fatalf("%+v again: %+v, want %+v", o, got, b.names[i])
-				case i < 0 && got.Code != ResultChanged:
-					t.Fatalf("%+v: %+v", o, got)
-				case i < 0:
+				if i >= 0 { // the name exists, so only an exact retry succeeds
+					old := b.names[i]
+					retry := old.Currency == o.Currency && old.CreditLine == o.CreditLine
+					require.Equal(t, old.Number, got.Account, "%+v again", o)
+					require.Equal(t, retry, got.Code == ResultChanged, "%+v again: %+v", o, got)
+				} else {
+					require.Equal(t, ResultChanged, got.Code, "%+v", o)
 					b.names = append(b.names, Named{Name: o.Name, Number: got.Account, Account: Account{Currency: o.Currency, CreditLine: o.CreditLine}})
 					b.currency[got.Account], b.line[got.Account] = o.Currency, o.CreditLine.Big()
 				}
@@ -482,8 +482,8 @@ func TestRandomOperationsMatchTheReference(t *testing.T) {
 				for range 2 {
 					if got := b.do(home, Command{Kind: CmdChange, Changes: []Change{v.Change()}}); got.Code == ResultChanged {
 						b.line[a.Number], b.state[a.Number] = v.CreditLine.Big(), v.State
-					} else if now.State != AccountClosed && v.State != AccountClosed {
-						t.Fatalf("%+v: %+v", v, got)
+					} else { // only closing, or a change to a closed account, may fail
+						require.Contains(t, []AccountState{now.State, v.State}, AccountClosed, "%+v: %+v", v, got)
 					}
 				}
 			case n == 4 && len(b.placed) > 0: // release or expire a hold
@@ -501,9 +501,9 @@ func TestRandomOperationsMatchTheReference(t *testing.T) {
 				ends := kind == KindRelease || b.isDue(h.End)
 				if got.Code == ResultDefer && len(b.pending) > 0 {
 					continue
-				} else if ends != (got.State == Committed) {
-					t.Fatalf("%d of %+v at %d: %+v", kind, h, b.now, got)
-				} else if ends {
+				}
+				require.Equal(t, ends, got.State == Committed, "%d of %+v at %d: %+v", kind, h, b.now, got)
+				if ends {
 					delete(b.holds, id)
 				}
 			case n == 5 && pick(3) == 0:
@@ -529,10 +529,10 @@ func TestRandomOperationsMatchTheReference(t *testing.T) {
 				var op Operation
 				for i := range 2 + pick(3) {
 					from, to := 10*((i+pick(4))%len(b.ids))+1, 10*pick(len(b.ids))+3
-					op = append(op, testRecord(b.last, shard.Account(from), shard.Account(to), uint64(pick(4)+1)))
+					op = append(op, transfer{id: b.last, from: shard.Account(from), to: shard.Account(to), amount: uint64(pick(4) + 1)}.record())
 				}
 				b.submit(Link(op...), pick(3) == 0)
-			default:
+			default: // a payment of up to three parts, which may capture from holds
 				var op Operation
 				for range 1 + pick(2)*pick(3) {
 					from, c := account()

@@ -1,9 +1,9 @@
 package ledger
 
 import (
-	"bytes"
 	"math/big"
-	"slices"
+
+	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/core/shard"
 )
@@ -26,9 +26,7 @@ func epochsOf(votes []Result) (epochs []uint32) {
 func (b *bank) cut() {
 	n := b.do(1, Command{Kind: CmdAllocate, Numbers: []uint32{0}}).Epoch
 	for _, id := range b.ids {
-		if r := b.do(id, Command{Kind: CmdBarrier, Numbers: []uint32{n}}); r.Code != ResultWithholding {
-			b.t.Fatalf("barrier %d: %+v, want ResultWithholding", n, r)
-		}
+		require.Equal(b.t, ResultWithholding, b.do(id, Command{Kind: CmdBarrier, Numbers: []uint32{n}}).Code, "barrier %d", n)
 	}
 	for _, id := range b.ids {
 		b.do(id, Command{Kind: CmdRelease, Numbers: []uint32{n}})
@@ -63,14 +61,11 @@ func (b *bank) restart() {
 	for _, id := range b.ids {
 		m := b.shards[id]
 		back := viaCheckpoint(b.t, m.State)
-		if !bytes.Equal(stateBytes(back), stateBytes(m.State)) || back.Hash() != m.State.Hash() {
-			b.t.Fatalf("%s differs after a restore from its checkpoint", id)
-		}
+		require.Equal(b.t, stateBytes(m.State), stateBytes(back), "%s after a restore from its checkpoint", id)
+		require.Equal(b.t, m.State.Hash(), back.Hash(), "%s after a restore from its checkpoint", id)
 		for a := range m.accounts.Len() {
 			was, is := m.prepared.ids(m.accounts.At(a).Prepared), back.prepared.ids(back.accounts.At(a).Prepared)
-			if !slices.Equal(was, is) {
-				b.t.Fatalf("on the account at place %d %v were prepared, and are %v", a, was, is)
-			}
+			wantList(b.t, was, is, "prepared on slot %d of %s", a, id)
 		}
 		m.State = back
 	}
@@ -84,9 +79,8 @@ func (b *bank) checkCuts() {
 		for _, id := range b.ids {
 			s := b.shards[id]
 			totals, ok := s.Snapshot(c.number)
-			if !ok || len(s.PreparedBefore(c.number)) > 0 {
-				b.t.Fatalf("%s knows no finished cut %d", id, c.number)
-			}
+			require.True(b.t, ok, "cut %d of %s", c.number, id)
+			require.Empty(b.t, s.PreparedBefore(c.number), "cut %d of %s", c.number, id)
 			customers := map[shard.Currency]*big.Int{}
 			for _, t := range totals.Totals {
 				if sums[t.Currency] == nil {
@@ -98,9 +92,8 @@ func (b *bank) checkCuts() {
 			}
 			for from := new(ClosingPlace); from != nil; {
 				var list []Named
-				if list, from, ok = s.Closing(c.number, *from, 3); !ok {
-					b.t.Fatalf("%s cannot close the books at cut %d", id, c.number)
-				}
+				list, from, ok = s.Closing(c.number, *from, 3)
+				require.True(b.t, ok, "%s cannot close the books at cut %d", id, c.number)
 				for _, a := range list {
 					total := closed.of(numberKey(a.Number, a.Currency))
 					total.Add(total, a.Balance())
@@ -110,23 +103,17 @@ func (b *bank) checkCuts() {
 				}
 			}
 			for currency, left := range customers {
-				if left.Sign() != 0 {
-					b.t.Fatalf("cut %d of %s: customers have %s of %q more in the totals than in the closing", c.number, id, left, currency)
-				}
+				require.Zero(b.t, left.Sign(), "cut %d of %s: customers have %s of %q more in the totals than in the closing", c.number, id, left, currency)
 			}
 		}
 		for currency, sum := range sums {
-			if sum.Sign() != 0 {
-				b.t.Fatalf("cut %d: all accounts in %q together are %s", c.number, currency, sum)
-			}
+			require.Zero(b.t, sum.Sign(), "cut %d: all accounts in %q together are %s", c.number, currency, sum)
 		}
 		for key := range closed.balance {
 			c.of(key)
 		}
 		for key, want := range c.balance {
-			if got := closed.of(key); got.Cmp(want) != 0 {
-				b.t.Fatalf("cut %d: account %x had %s, want %s", c.number, key, got, want)
-			}
+			wantBig(b.t, want, closed.of(key), "cut %d, account %x", c.number, key)
 		}
 	}
 }

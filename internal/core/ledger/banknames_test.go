@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/internal/core/shard"
 )
 
@@ -43,9 +45,10 @@ func TestBankNamesNeverChange(t *testing.T) {
 		{name(2, "@vat"), ResultNoEffect, "@tax @escrow"}, // GENESIS has no such account
 	} {
 		r := change(step.change)
-		if got := s.BankAccounts(); r.Code != step.code || strings.Join(got, " ") != step.want || s.RowCount() != uint64(1+2*len(got)) {
-			t.Fatalf("step %d: %v, the names %q and %d rows; want %v and %q", i, r.Code, got, s.RowCount(), step.code, step.want)
-		}
+		got := s.BankAccounts()
+		require.Equal(t, step.code, r.Code, "step %d", i)
+		require.Equal(t, step.want, strings.Join(got, " "), "step %d", i)
+		require.Equal(t, uint64(1+2*len(got)), s.RowCount(), "step %d", i)
 	}
 }
 
@@ -54,28 +57,22 @@ func TestBankNamesSurviveCheckpointAndReplay(t *testing.T) {
 	want := []string{"@tax", "@revenue:" + strings.Repeat("x", shard.MaxName-8)}
 	change(NameBankAccounts(want)...)
 
+	// A checkpoint has the names, and is refused if it points at a wrong row for one.
 	f := s.Freeze()
 	f.Step(1 << 10)
 	saved := pagesOfCheckpoints{}.take(f)
 	restored, err := Restore(1, s.history, s.ids, saved)
-	if err != nil || !slices.Equal(restored.BankAccounts(), want) {
-		t.Fatalf("the checkpoint does not have %q: %v", want, err)
-	}
+	require.NoError(t, err)
+	require.Equal(t, want, restored.BankAccounts())
 	for _, position := range []uint64{0, 1, 2, 99} { // genesis, the other name, its text, no row
 		binary.LittleEndian.PutUint64(saved.Head[len(saved.Head)-20:], position)
-		if _, err := Restore(1, s.history, s.ids, saved); !errors.Is(err, ErrBadState) {
-			t.Errorf("a checkpoint whose second name is in row %d: %v", position, err)
-		}
+		_, err := Restore(1, s.history, s.ids, saved)
+		require.ErrorIs(t, err, ErrBadState, "a checkpoint whose second name is in row %d", position)
 	}
 
+	// A replay has them too, and refuses a repeated one.
 	replay, rows := NewReplay(nil, *s.genesis), s.Rows(0, int(s.RowCount()))
-	if err := errors.Join(replay.Add(rows[:1]), replay.Add(rows[1:3]), replay.Add(rows[3:])); err != nil {
-		t.Fatal(err)
-	}
-	if got := replay.State().BankAccounts(); !slices.Equal(got, want) {
-		t.Errorf("the replay has %q, want %q", got, want)
-	}
-	if replay.Add(rows[3:]) == nil {
-		t.Error("a history may name an account twice")
-	}
+	require.NoError(t, errors.Join(replay.Add(rows[:1]), replay.Add(rows[1:3]), replay.Add(rows[3:])))
+	require.Equal(t, want, replay.State().BankAccounts())
+	require.Error(t, replay.Add(rows[3:]), "a history may name an account twice")
 }

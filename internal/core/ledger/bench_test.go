@@ -83,7 +83,7 @@ func benchPrepareFinish(b *testing.B, votes bool) {
 	for range b.N {
 		for i := range benchBatch {
 			n++
-			r := testRecord(n, shard.Account(n%1000+1), shard.Account(n%1000+1001), 1)
+			r := transfer{id: n, from: shard.Account(n%1000 + 1), to: shard.Account(n%1000 + 1001), amount: 1}.record()
 			r.SetID(benchID(n))
 			var d Digest
 			copy(d[:], r[:])

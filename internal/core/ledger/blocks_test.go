@@ -14,7 +14,7 @@ func (o *owners) block(name string, state AccountState) {
 // wantReason sends an operation, and requires a recorded outcome. ReasonNone means a commit.
 func (o *owners) wantReason(t *testing.T, op Operation, want Reason) {
 	t.Helper()
-	got := o.send(op, 0)
+	got := o.send(op)
 	require.Equal(t, ResultState, got.Code)
 	require.Equal(t, want, got.Reason)
 }

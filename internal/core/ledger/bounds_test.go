@@ -3,6 +3,8 @@ package ledger
 import (
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/internal/core/shard"
 )
 
@@ -13,17 +15,25 @@ func TestRefusedPaymentLeavesNoAccount(t *testing.T) {
 	before := m.accounts.Len()
 	xyz, _ := shard.ParseCurrency("XYZ")
 	pay := func(id uint64, from shard.Account, c shard.Currency) Result {
-		return m.do(Command{Kind: CmdTransfer, Records: []Record{edit(testRecord(id, from, shard.Fees, 1), func(t *Transfer) { t.Currency = c })}})
+		fee := edit(transfer{id: id, from: from, to: shard.Fees, amount: 1}.record(), func(t *Transfer) { t.Currency = c })
+		return m.do(Command{Kind: CmdTransfer, Records: []Record{fee}})
 	}
-	if r := pay(1, 1, xyz); r.Reason != ReasonBadCurrency || r.State != Aborted || m.accounts.Len() != before {
-		t.Errorf("in a currency other than the payer's: %+v, %d accounts more", r, m.accounts.Len()-before)
-	}
-	if r := pay(2, 1, 0xff000001); r.Reason != ReasonBadCurrency || r.Code != ResultNoEffect {
-		t.Errorf("in an invalid currency: %+v", r)
-	}
-	if r := pay(3, shard.World, xyz); r.State != Committed || m.accounts.Len() != before+2 {
-		t.Errorf("from @world: %+v, %d accounts more", r, m.accounts.Len()-before)
-	}
+
+	// A payment in a currency other than the payer's creates no account.
+	r := pay(1, 1, xyz)
+	require.Equal(t, ReasonBadCurrency, r.Reason)
+	require.Equal(t, Aborted, r.State)
+	require.Equal(t, before, m.accounts.Len())
+
+	// An invalid currency has no effect at all.
+	r = pay(2, 1, 0xff000001)
+	require.Equal(t, ReasonBadCurrency, r.Reason)
+	require.Equal(t, ResultNoEffect, r.Code)
+
+	// A payment that commits creates @world and @fees in its currency.
+	r = pay(3, shard.World, xyz)
+	require.Equal(t, Committed, r.State)
+	require.Equal(t, before+2, m.accounts.Len())
 }
 
 // The limit survives a checkpoint, and releasing a hold makes room for exactly one more.
@@ -33,21 +43,15 @@ func TestHoldsPerAccountAreLimited(t *testing.T) {
 		return m.do(Command{Kind: CmdTransfer, Records: []Record{Transfer{ID: testID(id), Debit: 1, Credit: 2, Amount: Units(1), UserData: MaxHoldEnd, Kind: KindHold}.Record()}})
 	}
 	for id := range uint64(MaxHolds) {
-		if r := hold(id + 1); r.State != Committed {
-			t.Fatalf("hold %d: %+v, want committed", id, r)
-		}
+		require.Equal(t, Committed, hold(id+1).State, "hold %d", id)
 	}
-	if r := hold(MaxHolds + 1); r.Reason != ReasonFull || r.Account != 1 {
-		t.Errorf("one more: %+v", r)
-	}
+	r := hold(MaxHolds + 1)
+	require.Equal(t, ReasonFull, r.Reason)
+	require.Equal(t, shard.Account(1), r.Account)
 	m.State = viaCheckpoint(t, m.State)
 	m.do(Command{Kind: CmdTransfer, Records: []Record{Transfer{ID: testID(7), Debit: 1, Kind: KindRelease}.Record()}})
-	if r := hold(MaxHolds + 2); r.State != Committed {
-		t.Errorf("after one has ended: %+v", r)
-	}
-	if r := hold(MaxHolds + 3); r.Reason != ReasonFull {
-		t.Errorf("one more again: %+v", r)
-	}
+	require.Equal(t, Committed, hold(MaxHolds+2).State, "after one has ended")
+	require.Equal(t, ReasonFull, hold(MaxHolds+3).Reason, "one more again")
 }
 
 // PreparedOn must find a company account's prepared transfers in any currency, so that a statement
@@ -55,21 +59,20 @@ func TestHoldsPerAccountAreLimited(t *testing.T) {
 func TestPreparedOnBankAccount(t *testing.T) {
 	m := open(1, 20)
 	eur, _ := shard.ParseCurrency("EUR")
+
+	// Open a euro account with a name that belongs to C1.
 	name := "a"
 	for home := shard.ID(0); home != 1; name += "a" {
 		home, _ = testMap().Shard(shard.InSeries(shard.SeriesOf(name+"a"), 1))
 	}
 	a := m.do(Command{Kind: CmdChange, Changes: []Change{Opening{Name: name, Currency: eur, CreditLine: Units(9)}.Change()}}).Account
-	op := parts(1, a, shard.Fees, shard.Exchange, 11)
+
+	// It pays @fees in euros, as part of a transfer with C2.
+	op := parts(1, []sides{{from: a, to: shard.Fees}, {from: shard.Exchange, to: 11}})
 	op[0] = edit(op[0], func(t *Transfer) { t.Currency, t.Amount = eur, Units(3) })
 	op = Link(op...)
-	if r := m.do(Command{Kind: CmdPrepare, Records: op, Digests: []Digest{op.Digest()}}); r.State != Prepared {
-		t.Fatalf("got %+v, want prepared", r)
-	}
-	if ids := m.PreparedOn(shard.Fees); len(ids) != 1 {
-		t.Errorf("prepared on @fees: %v", ids)
-	}
-	if r := m.do(Command{Kind: CmdChange, Changes: []Change{Settings{Account: a, State: AccountClosed}.Change()}}); r.Reason != ReasonNotEmpty {
-		t.Errorf("closing an account with a prepared transfer: %+v", r)
-	}
+	require.Equal(t, Prepared, m.do(Command{Kind: CmdPrepare, Records: op, Digests: []Digest{op.Digest()}}).State)
+	require.Len(t, m.PreparedOn(shard.Fees), 1, "prepared on @fees")
+	r := m.do(Command{Kind: CmdChange, Changes: []Change{Settings{Account: a, State: AccountClosed}.Change()}})
+	require.Equal(t, ReasonNotEmpty, r.Reason, "closing an account with a prepared transfer")
 }

@@ -1,10 +1,11 @@
 package ledger
 
 import (
-	"bytes"
 	"slices"
 	"testing"
 	"unsafe"
+
+	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/core/accounts"
 	"raftbank/internal/core/shard"
@@ -26,7 +27,9 @@ func (m *machine) setCap(a shard.Account, limit Cap) Result {
 }
 
 func TestCapRefusesNetCreditsAboveIt(t *testing.T) {
-	pay := func(from, to shard.Account, n uint64) Record { return testRecord(1, from, to, n) }
+	pay := func(from, to shard.Account, n uint64) Record {
+		return transfer{id: 1, from: from, to: to, amount: n}.record()
+	}
 	all := edit(pay(1, 2, 0), func(t *Transfer) { t.All = true })
 	for name, c := range map[string]struct {
 		limit uint64
@@ -49,23 +52,26 @@ func TestCapRefusesNetCreditsAboveIt(t *testing.T) {
 		"passing through":      {0, Link(pay(1, 2, 5), pay(2, 3, 5)), ReasonNone},
 	} {
 		m := cappedShard(c.limit)
-		got := m.send(c.op, 0)
-		if got.Code != ResultState || got.Reason != c.want {
-			t.Errorf("%s: %+v, want %s", name, got, c.want)
-		}
-		if c.want == ReasonMaxBalance && (got.Account != 2 || !got.Available.IsZero()) {
-			t.Errorf("%s: the refusal must name the payee and no figure: %+v", name, got)
+		got := m.send(c.op)
+		require.Equal(t, ResultState, got.Code, name)
+		require.Equal(t, c.want, got.Reason, name)
+
+		// A refusal for the cap names the payee, but reveals no amount.
+		if c.want == ReasonMaxBalance {
+			require.Equal(t, shard.Account(2), got.Account, name)
+			require.Zero(t, got.Available, name)
 		}
 		m.wantReplayable(t)
 	}
 }
 
 func TestCapExemptsRefunds(t *testing.T) {
-	m, purchase := cappedShard(100), Link(testRecord(1, 2, 3, 10))
+	m := cappedShard(100)
+	purchase := Link(transfer{id: 1, from: 2, to: 3, amount: 10}.record())
 	m.wantCommitted(t, purchase)
-	m.wantCommitted(t, Link(testRecord(2, 1, 2, 10)))
+	m.wantCommitted(t, Link(transfer{id: 2, from: 1, to: 2, amount: 10}.record()))
 	m.wantCommitted(t, mustRefund(t, 3, purchase, 10))
-	wantAccount(t, m.State, 2, 110, 110, 0, 0)
+	wantAccount(t, m.State, 2, amounts{balance: 110, spendable: 110})
 	m.wantReplayable(t)
 }
 
@@ -73,44 +79,49 @@ func TestCapAppliesToCapturesAndNotToHolds(t *testing.T) {
 	m := cappedShard(101)
 	wantOutcome(t, m.transfer(m.holdTwo(t, 1, 2)), ResultState, Aborted, ReasonMaxBalance)
 	m.setCap(1, capAt(100))
-	wantOutcome(t, m.transfer(testRecord(2, 3, 1, 1)), ResultState, Aborted, ReasonMaxBalance) // held money counts
+	wantOutcome(t, m.transfer(transfer{id: 2, from: 3, to: 1, amount: 1}.record()), ResultState, Aborted, ReasonMaxBalance) // held money counts
 	capture := m.holdTwo(t, 3, 4)
 	cashback := Transfer{ID: capture.ID(), Debit: 4, Credit: 1, Amount: Units(1)}.Record()
 	m.wantCommitted(t, Link(capture, cashback))
 }
 
 func TestCapWaitsForPreparedTransfers(t *testing.T) {
-	credit, debit := Link(testRecord(1, 11, 2, 100)), Link(testRecord(1, 2, 11, 100))
-	topUp := Link(testRecord(2, 1, 2, 100))
-	all := Link(edit(testRecord(2, 1, 2, 0), func(t *Transfer) { t.All = true }))
+	credit := Link(transfer{id: 1, from: 11, to: 2, amount: 100}.record())
+	debit := Link(transfer{id: 1, from: 2, to: 11, amount: 100}.record())
+	topUp := Link(transfer{id: 2, from: 1, to: 2, amount: 100}.record())
+	all := Link(edit(transfer{id: 2, from: 1, to: 2, amount: 0}.record(), func(t *Transfer) { t.All = true }))
 	for _, op := range []Operation{topUp, all} {
 		for _, c := range []struct {
 			limit    uint64
 			prepared Operation
 			frees    TransferState
-		}{{250, credit, Aborted}, {150, debit, Committed}} {
+		}{
+			{limit: 250, prepared: credit, frees: Aborted},
+			{limit: 150, prepared: debit, frees: Committed},
+		} {
+			// The top-up is deferred, because one outcome of the prepared transfer would make room.
 			m := cappedShard(c.limit)
-			wantOutcome(t, m.send(c.prepared, 0), ResultState, Prepared, ReasonNone)
-			wantOutcome(t, m.send(op, 0), ResultDefer, None, ReasonMaxBalance)
+			wantOutcome(t, m.send(c.prepared), ResultState, Prepared, ReasonNone)
+			wantOutcome(t, m.send(op), ResultDefer, None, ReasonMaxBalance)
 			for _, end := range []TransferState{Committed, Aborted} {
 				funds := m.FundsFor(op, 2)
 				funds.Finish(c.prepared, end)
-				if funds.Short() == (end == c.frees) {
-					t.Errorf("cap %d, after the prepared transfer is %s: short %t", c.limit, end, funds.Short())
-				}
+				require.Equal(t, end != c.frees, funds.Short(), "cap %d, after the prepared transfer is %s", c.limit, end)
 			}
-			wantOutcome(t, m.send(op, 2), ResultState, Aborted, ReasonMaxBalance)
+
+			// If settling leaves that transfer undecided, the top-up is refused.
+			wantOutcome(t, m.sendSettled(op, 2), ResultState, Aborted, ReasonMaxBalance)
 		}
 	}
 }
 
 func TestTransferOfEverythingWaitsForItsPayerBeforeTheCap(t *testing.T) {
 	m := cappedShard(200)
-	m.prepare(testRecord(1, 11, 1, 1))
-	m.prepare(testRecord(2, 11, 2, 1))
-	all := Link(edit(testRecord(3, 1, 2, 0), func(t *Transfer) { t.All = true }))
-	wantOutcome(t, m.send(all, 0), ResultDefer, None, ReasonInsufficientFunds)
-	wantOutcome(t, m.send(all, SettledOnce), ResultDefer, None, ReasonMaxBalance)
+	m.prepare(transfer{id: 1, from: 11, to: 1, amount: 1}.record())
+	m.prepare(transfer{id: 2, from: 11, to: 2, amount: 1}.record())
+	all := Link(edit(transfer{id: 3, from: 1, to: 2, amount: 0}.record(), func(t *Transfer) { t.All = true }))
+	wantOutcome(t, m.send(all), ResultDefer, None, ReasonInsufficientFunds)
+	wantOutcome(t, m.sendSettled(all, SettledOnce), ResultDefer, None, ReasonMaxBalance)
 }
 
 func TestOtherChangesKeepTheCap(t *testing.T) {
@@ -120,23 +131,24 @@ func TestOtherChangesKeepTheCap(t *testing.T) {
 		Settings{Account: 2, Version: 2, SetsMetadata: true, Metadata: "{}"}.Change(),
 		Freeze{Account: 2, Version: 3, State: AccountFrozen}.Change(),
 	} {
-		if res := m.do(changeCommand(c)); res.Code != ResultChanged || m.CapOf(2) != capAt(7) {
-			t.Errorf("change %d: %+v, cap %q", i, res, m.CapOf(2))
-		}
+		res := m.do(changeCommand(c))
+		require.Equal(t, ResultChanged, res.Code, "change %d", i)
+		require.Equal(t, capAt(7), m.CapOf(2), "change %d", i)
 	}
+
+	// Only a change that sets the cap removes it.
 	m.setCap(2, Cap{})
-	if c, _ := m.AccountChange(2, 5); c.Cap.Set || c.Before.Cap != capAt(7) || m.accounts.Caps() != 0 {
-		t.Errorf("after the removal: %+v", c)
-	}
+	c, _ := m.AccountChange(2, 5)
+	require.False(t, c.Cap.Set)
+	require.Equal(t, capAt(7), c.Before.Cap)
+	require.Zero(t, m.accounts.Caps())
 	m.wantReplayable(t)
 }
 
 func TestCapChangeIsARetryOnlyWithTheSameCap(t *testing.T) {
 	m := cappedShard(7)
 	for limit, want := range map[Cap]ResultCode{capAt(7): ResultChanged, capAt(8): ResultConflict, {}: ResultConflict} {
-		if res := m.do(changeCommand(Settings{Account: 2, SetsCap: true, Cap: limit}.Change())); res.Code != want {
-			t.Errorf("cap %q: %s, want %s", limit, res.Code, want)
-		}
+		require.Equal(t, want, m.do(changeCommand(Settings{Account: 2, SetsCap: true, Cap: limit}.Change())).Code, "cap %q", limit)
 	}
 }
 
@@ -151,9 +163,7 @@ func TestMalformedCapChangesHaveNoEffect(t *testing.T) {
 	}
 	for _, c := range changes {
 		m.PrereadChange(c)
-		if res := m.do(changeCommand(c)); res.Code != ResultNoEffect {
-			t.Errorf("%x: %+v, want ResultNoEffect", c, res)
-		}
+		require.Equal(t, ResultNoEffect, m.do(changeCommand(c)).Code, "%x", c)
 	}
 }
 
@@ -161,9 +171,9 @@ func TestCapsAndFreezesNeedTheirLevel(t *testing.T) {
 	m := open(1, 100)
 	m.do(changeCommand(RaiseLevel(LevelNames)))
 	for _, c := range []Change{Settings{Account: 2, SetsCap: true}.Change(), Freeze{Account: 2, State: AccountFrozen}.Change()} {
-		if res := m.do(changeCommand(c)); res.Code != ResultNoEffect || c.Level() != LevelCorrections {
-			t.Errorf("kind %d has level %d: %+v", c.Kind(), c.Level(), res)
-		}
+		res := m.do(changeCommand(c))
+		require.Equal(t, ResultNoEffect, res.Code, "kind %d", c.Kind())
+		require.Equal(t, LevelCorrections, c.Level(), "kind %d", c.Kind())
 	}
 }
 
@@ -172,9 +182,7 @@ func TestCapIsHashed(t *testing.T) {
 	for _, limit := range []Cap{{}, capAt(0), capAt(1), {Max: Amount{Hi: 1}, Set: true}} {
 		m := cappedShard(7)
 		m.setCap(2, limit)
-		if seen[m.accounts.Hash()] {
-			t.Errorf("the cap %q has the hash of another", limit)
-		}
+		require.False(t, seen[m.accounts.Hash()], "the cap %q has the hash of another", limit)
 		seen[m.accounts.Hash()] = true
 	}
 }
@@ -182,6 +190,8 @@ func TestCapIsHashed(t *testing.T) {
 func TestCapsSurviveSplitsCheckpointsAndReplays(t *testing.T) {
 	w := newWorld(t)
 	w.everywhere(RaiseLevel(Level))
+
+	// Give caps to founding accounts and to named ones.
 	want := map[shard.Account]Cap{1: capAt(0), 2: {}, 6: {}, 10: {Max: MaxAmount, Set: true}}
 	for a, limit := range want {
 		w.do(1, changeCommand(Settings{Account: a, SetsCap: true, Cap: limit}.Change()))
@@ -191,24 +201,21 @@ func TestCapsSurviveSplitsCheckpointsAndReplays(t *testing.T) {
 		home := w.home(shard.InSeries(shard.SeriesOf(name), 1))
 		want[w.do(home.Shard(), changeCommand(o.Change())).Account] = o.Cap
 	}
+
+	// Each has its cap after a split, and in copies of its shard.
 	w.split(1)
 	for a, limit := range want {
 		s := w.shard(w.home(a).Shard()).State
-		if got := s.CapOf(a); got != limit {
-			t.Fatalf("account %s has the cap %q, want %q", a, got, limit)
-		}
+		require.Equal(t, limit, s.CapOf(a), "account %s", a)
 		for _, other := range []*State{viaCheckpoint(t, s), replayed(t, s, s.RowCount()).State()} {
-			if other.CapOf(a) != limit || !bytes.Equal(slotsOf(other), slotsOf(s)) {
-				t.Errorf("a copy of account %s has the cap %q, want %q", a, other.CapOf(a), limit)
-			}
+			require.Equal(t, limit, other.CapOf(a), "account %s", a)
+			require.Equal(t, slotsOf(s), slotsOf(other), "account %s", a)
 		}
 	}
 }
 
 func TestCapsDoNotEnlargeOtherAccounts(t *testing.T) {
-	if size := unsafe.Sizeof(accounts.Slot{}); size > 128 {
-		t.Errorf("a slot has %d bytes, more than two cache lines", size)
-	}
+	require.LessOrEqual(t, unsafe.Sizeof(accounts.Slot{}), uintptr(128), "a slot must fit in two cache lines")
 }
 
 func TestFreezeOnlyAddsBlocks(t *testing.T) {
@@ -226,12 +233,14 @@ func TestFreezeOnlyAddsBlocks(t *testing.T) {
 			if slices.Contains(allowed, state) {
 				want = state
 			}
+
+			// The freeze and its retry have the same result, and keep the credit line.
 			for range 2 {
 				res := m.do(changeCommand(Freeze{Account: 1, Version: 1, State: state}.Change()))
 				now, _ := m.Account(1)
-				if now.State != want || now.CreditLine != Units(5) || (res.Code == ResultChanged) != slices.Contains(allowed, state) {
-					t.Errorf("from state %d to %d: %s, %+v", old, state, res.Code, now)
-				}
+				require.Equal(t, want, now.State, "from state %d to %d", old, state)
+				require.Equal(t, Units(5), now.CreditLine, "from state %d to %d", old, state)
+				require.Equal(t, slices.Contains(allowed, state), res.Code == ResultChanged, "from state %d to %d", old, state)
 			}
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/cespare/xxhash/v2"
+	"github.com/stretchr/testify/require"
 )
 
 func chainAfter(level uint32, data string, state TransferState) chain {
@@ -18,9 +19,8 @@ func TestChainSeesBytesAndResults(t *testing.T) {
 	for _, level := range []uint32{LevelControls, LevelSafeguards} {
 		first := chainAfter(level, "entry", Committed)
 		for what, other := range map[string]chain{"bytes": chainAfter(level, "entrz", Committed), "results": chainAfter(level, "entry", Aborted)} {
-			if other.sum == first.sum || other.crc == first.crc {
-				t.Errorf("level %d: other %s give the same chain", level, what)
-			}
+			require.NotEqual(t, first.sum, other.sum, "level %d, other %s", level, what)
+			require.NotEqual(t, first.crc, other.crc, "level %d, other %s", level, what)
 		}
 	}
 }
@@ -37,8 +37,6 @@ func TestChainChangesOnlyAfterTheUpgrade(t *testing.T) {
 		link = le.AppendUint64(link, 2)
 		link = append(link, covered...)
 		link = append(link, 0, byte(Committed), 0)
-		if got, want := chainAfter(level, "entry", Committed).sum, sha256.Sum256(link); got != want {
-			t.Errorf("level %d: the chain is %x, want %x", level, got, want)
-		}
+		require.Equal(t, sha256.Sum256(link), chainAfter(level, "entry", Committed).sum, "level %d", level)
 	}
 }

@@ -2,8 +2,9 @@ package ledger
 
 import (
 	"fmt"
-	"slices"
 	"testing"
+
+	"github.com/stretchr/testify/require"
 )
 
 // A revocation is idempotent and survives a checkpoint. Expired ones make room in a full list.
@@ -13,28 +14,25 @@ func TestRevocations(t *testing.T) {
 		return m.do(Command{Kind: CmdChange, Changes: []Change{Revocation{Token: token, Until: until}.Change()}})
 	}
 	for range 2 {
-		if got := revoke("b", 2); got.Code != ResultChanged {
-			t.Fatalf("got %+v, want ResultChanged", got)
-		}
+		require.Equal(t, ResultChanged, revoke("b", 2).Code)
 	}
+
+	// A full list refuses one more.
 	for n := range MaxRevoked - 1 {
 		revoke(fmt.Sprintf("t%04d", n), 1e9)
 	}
-	if got := revoke("a", 5); got.Reason != ReasonFull || got.Code != ResultNoEffect {
-		t.Errorf("one too many: %+v", got)
-	}
-	m.Apply(m.next, 1, &Entry{TimeNs: 3e9}) // b has expired
+	got := revoke("a", 5)
+	require.Equal(t, ReasonFull, got.Reason)
+	require.Equal(t, ResultNoEffect, got.Code)
+
+	// Once b has expired, a takes its place.
+	m.Apply(m.next, 1, &Entry{TimeNs: 3e9})
 	m.next++
-	if got := revoke("a", 5); got.Code != ResultChanged {
-		t.Errorf("an ended token makes no room: %+v", got)
-	}
-	if got := m.Revoked(); len(got) != MaxRevoked || got[0] != (Revocation{Token: "a", Until: 5}) || got[1].Token != "t0000" {
-		t.Errorf("%d are revoked: %+v", len(got), got[:2])
-	}
-	if back := viaCheckpoint(t, m.State); !slices.Equal(back.Revoked(), m.Revoked()) {
-		t.Error("a checkpoint has other revoked tokens")
-	}
-	if got := revoke("", 5); got.Reason != ReasonBadID {
-		t.Errorf("no id: %+v", got)
-	}
+	require.Equal(t, ResultChanged, revoke("a", 5).Code, "an ended token makes no room")
+	revoked := m.Revoked()
+	require.Len(t, revoked, MaxRevoked)
+	require.Equal(t, Revocation{Token: "a", Until: 5}, revoked[0])
+	require.Equal(t, "t0000", revoked[1].Token)
+	require.Equal(t, m.Revoked(), viaCheckpoint(t, m.State).Revoked(), "a checkpoint has other revoked tokens")
+	require.Equal(t, ReasonBadID, revoke("", 5).Reason, "no id")
 }

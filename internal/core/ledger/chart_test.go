@@ -1,10 +1,10 @@
 package ledger
 
 import (
-	"reflect"
-	"slices"
 	"strings"
 	"testing"
+
+	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/core/shard"
 )
@@ -34,25 +34,28 @@ func withChart(t *testing.T, entries ...ChartEntry) *machine {
 func (m *machine) addEntries(t *testing.T, entries ...ChartEntry) {
 	t.Helper()
 	for _, e := range entries {
-		if r := m.do(changeCommand(e.Change(len(m.Chart().List(e.Kind.List()))))); r.Code != ResultChanged {
-			t.Fatalf("entry %+v: %+v, want ResultChanged", e, r)
-		}
+		require.Equal(t, ResultChanged, m.do(changeCommand(e.Change(len(m.Chart().List(e.Kind.List()))))).Code, "entry %+v", e)
 	}
 }
 
 func wantChart(t *testing.T, whose string, s *State, want *Chart) {
 	t.Helper()
 	encoded, _ := s.EncodedChart()
-	if read, _ := ReadChart(nil, encoded); !reflect.DeepEqual(s.Chart(), want) || !reflect.DeepEqual(read, want) {
-		t.Errorf("%s has the chart %+v, encoded as %+v; want %+v", whose, s.Chart(), read, want)
-	}
+	read, _ := ReadChart(nil, encoded)
+	require.Equal(t, want, s.Chart(), whose)
+	require.Equal(t, want, read, whose)
 }
 
 func TestChartFollowsItsEntries(t *testing.T) {
 	c := withChart(t, testEntries...).Chart()
-	if c.Zone != "Europe/Berlin" || c.Locked != 90 || c.Closed != 90 || c.Usable != 4 || len(c.Accounts) != 5 || c.Account(shard.Fees).Type != TypeExpense {
-		t.Errorf("the chart is %+v", c)
-	}
+	require.Equal(t, "Europe/Berlin", c.Zone)
+	require.Equal(t, Day(90), c.Locked)
+	require.Equal(t, Day(90), c.Closed)
+	require.Equal(t, 4, c.Usable)
+	require.Len(t, c.Accounts, 5)
+	require.Equal(t, TypeExpense, c.Account(shard.Fees).Type)
+
+	// Entries that do not fit this chart are refused.
 	for name, e := range map[string]ChartEntry{
 		"a used name":             {Kind: ChartOpen, Account: c.NextNumber(), Type: TypeAsset, Text: "@vat"},
 		"a built-in name":         {Kind: ChartOpen, Account: c.NextNumber(), Type: TypeAsset, Text: "@world"},
@@ -67,13 +70,12 @@ func TestChartFollowsItsEntries(t *testing.T) {
 		"a field of another kind": {Kind: ChartConfirm, Day: 1},
 		"an unknown kind":         {Kind: ChartNoPayout + 1},
 	} {
-		if got := c.Refusal(e); got != ReasonSettings {
-			t.Errorf("%s: %s, want a refusal", name, got)
-		}
+		require.Equal(t, ReasonSettings, c.Refusal(e), name)
 	}
-	if locked := withChart(t, ChartEntry{Kind: ChartLock, Day: 1}, ChartEntry{Kind: ChartReopen}).Chart(); locked.Refusal(testEntries[1]) == ReasonNone {
-		t.Error("the zone can be set after a lock")
-	}
+
+	// A period that was ever locked prevents setting the zone.
+	locked := withChart(t, ChartEntry{Kind: ChartLock, Day: 1}, ChartEntry{Kind: ChartReopen}).Chart()
+	require.NotEqual(t, ReasonNone, locked.Refusal(testEntries[1]), "the zone can be set after a lock")
 }
 
 func TestChartEntriesKeepTheirIndex(t *testing.T) {
@@ -89,49 +91,46 @@ func TestChartEntriesKeepTheirIndex(t *testing.T) {
 		"a second @vat":  {testEntries[0].Change(1), ResultNoEffect},
 		"truncated":      {testEntries[1].Change(1)[:20], ResultNoEffect},
 	} {
-		if r := m.do(changeCommand(c.change)); r.Code != c.want || m.RowCount() != rows {
-			t.Errorf("%s: %+v and %d new rows, want code %d and none", name, r, m.RowCount()-rows, c.want)
-		}
+		r := m.do(changeCommand(c.change))
+		require.Equal(t, c.want, r.Code, name)
+		require.Equal(t, rows, m.RowCount(), name)
 	}
-	if _, change := shardAt(t, LevelFacts); change(testEntries[0].Change(0)).Code != ResultNoEffect {
-		t.Error("a shard below the level takes an entry")
-	}
+	_, change := shardAt(t, LevelFacts)
+	require.Equal(t, ResultNoEffect, change(testEntries[0].Change(0)).Code, "a shard below the level takes an entry")
 }
 
 func TestChartSurvivesCheckpointAndReplay(t *testing.T) {
 	m := withChart(t)
-	wantState(t, "before the opening", m.transfer(testRecord(1, 1, testVAT, 2)), Aborted, ReasonNoAccount)
+	wantState(t, "before the opening", m.transfer(transfer{id: 1, from: 1, to: testVAT, amount: 2}.record()), Aborted, ReasonNoAccount)
 	m.addEntries(t, testEntries...)
-	wantState(t, "after the opening", m.transfer(testRecord(2, 1, testVAT, 2)), Committed, ReasonNone)
+	wantState(t, "after the opening", m.transfer(transfer{id: 2, from: 1, to: testVAT, amount: 2}.record()), Committed, ReasonNone)
 	_, want := m.EncodedChart()
 	for whose, s := range map[string]*State{"a checkpoint": viaCheckpoint(t, m.State), "a replay": replayed(t, m.State, m.RowCount()).State()} {
 		wantChart(t, whose, s, m.Chart())
-		if _, times := s.EncodedChart(); !slices.Equal(times, want) {
-			t.Errorf("%s has the times %v, want %v", whose, times, want)
-		}
-		if vat, _ := s.Share(testVAT, 0); vat.CreditsPosted != Units(2) {
-			t.Errorf("%s has @vat as %+v", whose, vat)
-		}
+		_, times := s.EncodedChart()
+		require.Equal(t, want, times, whose)
+		vat, _ := s.Share(testVAT, 0)
+		require.Equal(t, Units(2), vat.CreditsPosted, whose)
 	}
 }
 
 func TestReplayCompletesTheChart(t *testing.T) {
 	longest := withChart(t, testEntries...).Chart()
+
+	// A restore adds the entries that a shard lacks.
 	for have := range len(testEntries) + 1 {
 		m := withChart(t, testEntries[:have]...)
 		p := replayed(t, m.State, m.RowCount())
 		p.CompleteChart(longest)
-		if err := p.End(1, nil); err != nil {
-			t.Fatalf("with %d entries: %v", have, err)
-		}
+		require.NoError(t, p.End(1, nil), "with %d entries", have)
 		wantChart(t, "a restored shard", p.State(), longest)
 	}
+
+	// It fails if the shard has another entry in their place.
 	m := withChart(t, testEntries[1])
 	p := replayed(t, m.State, m.RowCount())
 	p.CompleteChart(longest)
-	if err := p.End(1, nil); err == nil {
-		t.Error("a restore accepts charts that contradict each other")
-	}
+	require.Error(t, p.End(1, nil), "a restore accepts charts that contradict each other")
 }
 
 // TestBooksSurviveASplit checks that the child inherits the chart and its period lock, and that the
@@ -142,13 +141,21 @@ func TestBooksSurviveASplit(t *testing.T) {
 	for i, e := range testEntries {
 		w.everywhere(e.Change(i))
 	}
-	w.ask(1, Link(testRecord(1, 9, 1, 3), testRecord(1, 9, testVAT, 2))) // account 9 moves
+	w.ask(1, Link(
+		transfer{id: 1, from: 9, to: 1, amount: 3}.record(),
+		transfer{id: 1, from: 9, to: testVAT, amount: 2}.record(),
+	)) // account 9 moves
 	w.split(1)
+
+	// The child has the chart, and enforces its lock.
 	child := w.shard(3)
 	wantChart(t, "the child", child.State, w.shard(1).Chart())
-	wantState(t, "a locked day", w.ask(3, Operation{withTerms(testRecord(2, 9, testVAT, 1), Terms{Day: 90})}), Aborted, ReasonPeriodLocked)
-	wantState(t, "an open day", w.ask(3, Operation{withTerms(testRecord(3, 9, testVAT, 4), Terms{Day: 91})}), Committed, ReasonNone)
+	onLockedDay := withTerms(transfer{id: 2, from: 9, to: testVAT, amount: 1}.record(), Terms{Day: 90})
+	wantState(t, "a locked day", w.ask(3, Operation{onLockedDay}), Aborted, ReasonPeriodLocked)
+	onOpenDay := withTerms(transfer{id: 3, from: 9, to: testVAT, amount: 4}.record(), Terms{Day: 91})
+	wantState(t, "an open day", w.ask(3, Operation{onOpenDay}), Committed, ReasonNone)
 
+	// Add up the sides that all shards report. Account 0 stands for the opening balances.
 	got := map[shard.Account]int64{}
 	for _, id := range w.table.Shards() {
 		a := w.shard(id).Archive()
@@ -163,19 +170,20 @@ func TestBooksSurviveASplit(t *testing.T) {
 			return true
 		})
 	}
-	if want := map[shard.Account]int64{shard.World: -2000, 0: 2000, 9: -9, 1: 3, testVAT: 6}; !reflect.DeepEqual(got, want) {
-		t.Errorf("the sides add up to %v, want %v", got, want)
-	}
+	require.Equal(t, map[shard.Account]int64{shard.World: -2000, 0: 2000, 9: -9, 1: 3, testVAT: 6}, got)
 }
 
 func TestCalendar(t *testing.T) {
 	const hourNs = DayNs / 24
 	summer := Calendar{{SinceNs: 50 * DayNs, Seconds: 3600}, {SinceNs: 100 * DayNs, Seconds: 7200}}
 	for timeNs, want := range map[int64]Day{
-		0: 1, 11*DayNs - hourNs: 11, 100*DayNs - hourNs - 1: 99, 100*DayNs - hourNs: 100, 101*DayNs - 2*hourNs - 1: 100, 101*DayNs - 2*hourNs: 101,
+		0:                        1,
+		11*DayNs - hourNs:        11,
+		100*DayNs - hourNs - 1:   99,
+		100*DayNs - hourNs:       100,
+		101*DayNs - 2*hourNs - 1: 100,
+		101*DayNs - 2*hourNs:     101,
 	} {
-		if got := summer.DayOf(timeNs); got != want {
-			t.Errorf("%d is on day %d, want %d", timeNs, got, want)
-		}
+		require.Equal(t, want, summer.DayOf(timeNs), "at %d ns", timeNs)
 	}
 }

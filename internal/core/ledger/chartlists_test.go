@@ -1,8 +1,9 @@
 package ledger
 
 import (
-	"reflect"
 	"testing"
+
+	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/core/shard"
 )
@@ -25,9 +26,7 @@ func TestInvalidRefundSettingsHaveNoEffect(t *testing.T) {
 	} {
 		m := withChart(t)
 		m.do(changeCommand(RaiseLevel(level)))
-		if r := m.do(changeCommand(e.Change(0))); r.Code != ResultNoEffect {
-			t.Errorf("%+v at level %d: %+v", e, level, r)
-		}
+		require.Equal(t, ResultNoEffect, m.do(changeCommand(e.Change(0))).Code, "%+v at level %d", e, level)
 	}
 }
 
@@ -35,27 +34,30 @@ func TestRefundSettingsAreKeptOutsideTheReleasedLists(t *testing.T) {
 	m := withRefundSettings(t, feesNoRefund)
 	for whose, s := range map[string]*State{"a checkpoint": viaCheckpoint(t, m.State), "a replay": replayed(t, m.State, m.RowCount()).State()} {
 		entries, timesNs := s.EncodedChart()
-		if s.Chart().Refundable(shard.Fees) || len(entries)+len(timesNs)+len(s.EncodedList(OffsetList)) > 0 {
-			t.Errorf("%s has the chart %+v", whose, s.Chart())
-		}
+		require.False(t, s.Chart().Refundable(shard.Fees), whose)
+		require.Empty(t, entries, whose)
+		require.Empty(t, timesNs, whose)
+		require.Empty(t, s.EncodedList(OffsetList), whose)
 	}
 }
 
 func TestRestoreTakesTheLongestCopyOfEachList(t *testing.T) {
 	for _, main := range [][]ChartEntry{nil, testEntries} {
+		// One shard has only the main entries, and the other only a refund setting.
 		var replays []*Replay
 		for _, m := range []*machine{withRefundSettings(t, main...), withRefundSettings(t, feesNoRefund)} {
 			replays = append(replays, replayed(t, m.State, m.RowCount()))
 		}
+
+		// After the restore, each has both.
 		want := withRefundSettings(t, main...)
 		want.addEntries(t, feesNoRefund)
 		longest := LongestChart(replays)
 		for _, p := range replays {
 			p.CompleteChart(longest)
 			err := p.End(1, nil)
-			if err != nil || !reflect.DeepEqual(p.State().Chart(), want.Chart()) {
-				t.Errorf("got %+v, %v; want %+v", p.State().Chart(), err, want.Chart())
-			}
+			require.NoError(t, err)
+			require.Equal(t, want.Chart(), p.State().Chart())
 		}
 	}
 }

@@ -2,11 +2,11 @@ package ledger
 
 import (
 	"bytes"
-	"errors"
 	"math/rand/v2"
-	"reflect"
 	"slices"
 	"testing"
+
+	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/core/shard"
 )
@@ -18,9 +18,7 @@ func wideMap(t *testing.T) shard.Map {
 		{Shard: 1, Range: shard.Range{First: 1, Last: 300}},
 		{Shard: 2, Range: shard.Range{First: 301, Last: 400}},
 	})
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	return m
 }
 
@@ -89,9 +87,7 @@ func restoreFrom(t failer, s *State, rows uint64, c Saved) *State {
 		}
 	}
 	restored, err := Restore(s.shard, h, x, c)
-	if err != nil {
-		t.Fatalf("restore: %v", err)
-	}
+	require.NoError(t, err, "restore")
 	restored.UseRefundIndex(refunds)
 	restored.IndexSettings(0, int(rows)) // as a store does
 	return restored
@@ -112,6 +108,8 @@ func TestCheckpointAndLaterEntriesGiveTheSameState(t *testing.T) {
 			index, rows uint64
 			saved       Saved
 		}
+
+		// Apply all entries, and keep a copy of each checkpoint.
 		var points []kept
 		for i, e := range entries {
 			s.Apply(uint64(i)+1, 1, e)
@@ -128,27 +126,24 @@ func TestCheckpointAndLaterEntriesGiveTheSameState(t *testing.T) {
 				points, frozen = append(points, kept{index: frozen.Index, rows: frozen.Rows, saved: c}), nil
 			}
 		}
-		if len(points) < 3 {
-			t.Fatalf("seed %d: %d checkpoints", seed, len(points))
-		}
+		require.GreaterOrEqual(t, len(points), 3, "seed %d", seed)
+
+		// Restore each checkpoint, and apply the entries after it.
 		want := stateBytes(s)
 		for _, p := range points {
 			again := restoreFrom(t, s, p.rows, p.saved)
-			if i, _ := again.Applied(); i != p.index {
-				t.Fatalf("seed %d: restored at %d, not at %d", seed, i, p.index)
-			}
+			i, _ := again.Applied()
+			require.Equal(t, p.index, i, "seed %d", seed)
 			for i := p.index; i < uint64(len(entries)); i++ {
 				again.Apply(i+1, 1, entries[i])
 			}
-			if !bytes.Equal(stateBytes(again), want) {
-				t.Fatalf("seed %d: the checkpoint at %d and the entries after it come to another state", seed, p.index)
-			}
+			require.Equal(t, want, stateBytes(again), "seed %d: the checkpoint at %d and the entries after it come to another state", seed, p.index)
 			for a := shard.Account(1); a <= 300; a++ {
 				was, _, err := s.Statement(a, 0, nil, 1000)
-				is, _, err2 := again.Statement(a, 0, nil, 1000)
-				if !reflect.DeepEqual(was, is) || err != nil || err2 != nil {
-					t.Fatalf("seed %d: account %d has another statement", seed, a)
-				}
+				require.NoError(t, err, "seed %d, account %d", seed, a)
+				is, _, err := again.Statement(a, 0, nil, 1000)
+				require.NoError(t, err, "seed %d, account %d", seed, a)
+				require.Equal(t, was, is, "seed %d, account %d", seed, a)
 			}
 		}
 	}
@@ -172,30 +167,33 @@ func TestRestoreRejectsDamagedCheckpoints(t *testing.T) {
 	for i := range c.Head {
 		bad := Saved{Head: bytes.Clone(c.Head), Page: c.Page}
 		bad.Head[i] ^= 0x40
+
 		// Restore cannot detect damage to a hash or a time. The database's checksums cover those.
 		want := ErrBadState
 		if i == len(checkpointMagic) {
 			want = ErrFormat
 		}
-		if _, err := Restore(1, s.history, s.ids, bad); err != nil && !errors.Is(err, want) {
-			t.Errorf("byte %d: %v, want %v or no error", i, err, want)
+		_, err := Restore(1, s.history, s.ids, bad)
+		if err != nil {
+			require.ErrorIs(t, err, want, "byte %d", i)
 		}
 	}
+
+	// In the pages, it detects all damage to an account's fields.
 	for n, data := range pages {
 		for i := range data {
 			data[i] ^= 1
-			if _, err := Restore(1, s.history, s.ids, c); !errors.Is(err, ErrBadState) && i%slotSize < accountSize {
-				t.Errorf("page %d, byte %d: %v", n, i, err)
+			_, err := Restore(1, s.history, s.ids, c)
+			if i%slotSize < accountSize {
+				require.ErrorIs(t, err, ErrBadState, "page %d, byte %d", n, i)
 			}
 			data[i] ^= 1
 		}
 	}
-	if _, err := Restore(1, &memoryHistory{}, s.ids, c); !errors.Is(err, ErrBadState) {
-		t.Errorf("history too short: %v", err)
-	}
-	if _, err := Restore(2, s.history, s.ids, c); !errors.Is(err, ErrBadState) {
-		t.Errorf("another shard's checkpoint: %v", err)
-	}
+	_, err := Restore(1, &memoryHistory{}, s.ids, c)
+	require.ErrorIs(t, err, ErrBadState, "history too short")
+	_, err = Restore(2, s.history, s.ids, c)
+	require.ErrorIs(t, err, ErrBadState, "another shard's checkpoint")
 }
 
 // A leader whose log is damaged takes a checkpoint at once, even before GENESIS. A new server of a
@@ -210,10 +208,6 @@ func TestChildRestoresParentsCheckpointBeforeGenesis(t *testing.T) {
 		return pagesOfCheckpoints{}.take(f)
 	}
 	restored, err := Restore(4, parent.history, parent.ids, head(parent))
-	if err != nil {
-		t.Fatal(err)
-	}
-	if !bytes.Equal(head(restored).Head, head(child).Head) {
-		t.Error("the state differs from that of a server which has applied the entry itself")
-	}
+	require.NoError(t, err)
+	require.Equal(t, head(child).Head, head(restored).Head, "the state differs from that of a server which has applied the entry itself")
 }

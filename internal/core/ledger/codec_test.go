@@ -1,20 +1,20 @@
 package ledger
 
 import (
-	"bytes"
 	"encoding/binary"
 	"encoding/hex"
-	"errors"
-	"reflect"
 	"slices"
 	"testing"
+
+	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/core/shard"
 )
 
 // sampleEntry returns an entry with GENESIS and the commands for transfers and audits.
 func sampleEntry() *Entry {
-	a, b := testRecord(1, 1, 2, 3), testRecord(2, 1, 11, 4)
+	a := transfer{id: 1, from: 1, to: 2, amount: 3}.record()
+	b := transfer{id: 2, from: 1, to: 11, amount: 4}.record()
 	return &Entry{Proposer: 1<<32 | 9, Seq: 77, TimeNs: 1234567890, Commands: []Command{
 		{Kind: CmdGenesis, Genesis: testGenesis(1, 10)},
 		{Kind: CmdTransfer, Settled: 1, Records: []Record{a}},
@@ -41,17 +41,16 @@ func TestEntryRoundTrip(t *testing.T) {
 	want := sampleEntry()
 	data := EncodeEntry(want)
 	got, err := DecodeEntry(data)
-	if err != nil || !reflect.DeepEqual(got, want) {
-		t.Fatalf("decoded %+v, %v; want %+v", got, err, want)
-	}
+	require.NoError(t, err)
+	require.Equal(t, want, got)
+
+	// A truncated or extended entry is refused.
 	for n := range data {
-		if _, err := DecodeEntry(data[:n]); !errors.Is(err, ErrBadEntry) {
-			t.Fatalf("cut to %d bytes: %v", n, err)
-		}
+		_, err := DecodeEntry(data[:n])
+		require.ErrorIs(t, err, ErrBadEntry, "cut to %d bytes", n)
 	}
-	if _, err := DecodeEntry(append(slices.Clone(data), 0)); !errors.Is(err, ErrBadEntry) {
-		t.Fatalf("with a byte more: %v", err)
-	}
+	_, err = DecodeEntry(append(slices.Clone(data), 0))
+	require.ErrorIs(t, err, ErrBadEntry, "with a byte more")
 }
 
 // TestRecordLayout pins the 64 bytes that clients send, logs hold and digests cover.
@@ -65,12 +64,8 @@ func TestRecordLayout(t *testing.T) {
 	want := "a00102030405060708090a0b0c0d0eaf" + "0807060504030201" + "1817161514131211" +
 		"2827262524232221" + "3837363534333231" + "4847464544434241" + "54535251" + "6261" + "0000"
 	r := transfer.Record()
-	if hex.EncodeToString(r[:]) != want {
-		t.Errorf("encoded %x, want %s", r, want)
-	}
-	if back := TransferOf(&r); back != transfer {
-		t.Errorf("decoded %+v, want %+v", back, transfer)
-	}
+	require.Equal(t, want, hex.EncodeToString(r[:]))
+	require.Equal(t, transfer, TransferOf(&r))
 }
 
 // applyMixedEntries passes GENESIS and then a fixed pseudo-random sequence of entries to apply.
@@ -101,32 +96,31 @@ func applyMixedEntries(entries int, apply func(index uint64, e *Entry)) {
 // The same entries must give a byte-identical state, whether they are applied directly, after
 // encoding and decoding, or to a replica that was restored halfway.
 func TestDeterminism(t *testing.T) {
+	// a applies the entries directly, b decodes them, and c is restored at index 250.
 	a, b, c := New(1), New(1), New(1)
 	applyMixedEntries(500, func(index uint64, e *Entry) {
 		want := a.Apply(index, 2, e)
 		data := EncodeEntry(e)
 		decoded, err := DecodeEntry(data)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if got := b.ApplyEncoded(index, 2, decoded, data); !slices.Equal(got, want) {
-			t.Fatalf("index %d: results %+v and %+v", index, got, want)
-		}
+		require.NoError(t, err)
+		wantList(t, want, b.ApplyEncoded(index, 2, decoded, data), "index %d", index)
 		if index == 250 {
 			c = viaCheckpoint(t, a)
-		} else if got := c.Apply(index, 2, e); index > 250 && !slices.Equal(got, want) {
-			t.Fatalf("restored, index %d: results %+v and %+v", index, got, want)
+			return
+		}
+		got := c.Apply(index, 2, e)
+		if index > 250 {
+			wantList(t, want, got, "restored, index %d", index)
 		}
 	})
-	for _, s := range []*State{b, c} {
+	for name, s := range map[string]*State{"decoded": b, "restored": c} {
 		crcA, sumA := a.Chain()
 		crcB, sumB := s.Chain()
-		if a.Hash() != s.Hash() || crcA != crcB || sumA != sumB || !slices.Equal(a.Hashes(), s.Hashes()) {
-			t.Errorf("hash %x, chain %x; want %x, %x", s.Hash(), sumB, a.Hash(), sumA)
-		}
-		if !bytes.Equal(stateBytes(a), stateBytes(s)) {
-			t.Error("states differ")
-		}
+		require.Equal(t, a.Hash(), s.Hash(), name)
+		require.Equal(t, crcA, crcB, name)
+		require.Equal(t, sumA, sumB, name)
+		require.Equal(t, a.Hashes(), s.Hashes(), name)
+		require.Equal(t, stateBytes(a), stateBytes(s), name)
 	}
 }
 
@@ -147,9 +141,9 @@ func TestChainTellsEntriesApart(t *testing.T) {
 		s := New(1)
 		run(s)
 		crc, sum := s.Chain()
-		if was, twice := seen[sum]; twice || crc == 0 {
-			t.Errorf("%s has the chain of %s, CRC %x", name, was, crc)
-		}
+		was, twice := seen[sum]
+		require.False(t, twice, "%s has the chain of %s", name, was)
+		require.NotZero(t, crc, name)
 		seen[sum] = name
 	}
 }
@@ -159,13 +153,13 @@ func TestHashPoints(t *testing.T) {
 	for i := uint64(1); i <= 64*3000; i++ {
 		s.Skip(i, 1)
 	}
+
+	// The state keeps a point for every 64th entry, but only the last 1,024.
 	points := s.Hashes()
-	if len(points) != 1024 || points[0].Index != 64*1977 || points[1023].Index != 64*3000 {
-		t.Errorf("%d points, %d to %d", len(points), points[0].Index, points[len(points)-1].Index)
-	}
-	if !slices.Equal(viaCheckpoint(t, s).Hashes(), points) {
-		t.Error("a checkpoint has other points")
-	}
+	require.Len(t, points, 1024)
+	require.Equal(t, uint64(64*1977), points[0].Index)
+	require.Equal(t, uint64(64*3000), points[1023].Index)
+	require.Equal(t, points, viaCheckpoint(t, s).Hashes(), "a checkpoint has other points")
 }
 
 func FuzzDecodeEntry(f *testing.F) {
@@ -179,15 +173,12 @@ func FuzzDecodeEntry(f *testing.F) {
 		if err != nil {
 			return
 		}
-		if got := EncodeEntry(e); !bytes.Equal(got, data) {
-			t.Fatalf("re-encoded %x, want %x", got, data)
-		}
+		require.Equal(t, data, EncodeEntry(e))
+
 		// Every entry that decodes can be applied.
 		s := New(1)
 		got := s.ApplyEncoded(1, 1, e, data)
-		if s.Negative() != 0 {
-			t.Fatalf("applied: %+v, want no negative balance", got)
-		}
+		require.Zero(t, s.Negative(), "results %+v", got)
 	})
 }
 
@@ -208,14 +199,12 @@ func FuzzRestore(f *testing.F) {
 		if back.genesis == nil { // Restore has replaced the shard's id
 			back.shard = shard.ID(binary.LittleEndian.Uint32(head[len(checkpointMagic)+1:]))
 		}
-		if got := back.Freeze(); !bytes.Equal(got.Head(), head) {
-			t.Fatalf("the head is again %x, not %x", got.Head(), head)
-		}
+		require.Equal(t, head, back.Freeze().Head())
 	})
 }
 
 func TestCheckRecord(t *testing.T) {
-	ok := testRecord(1, 1, 2, 3)
+	ok := transfer{id: 1, from: 1, to: 2, amount: 3}.record()
 	cases := []struct {
 		name   string
 		change func(*Transfer)
@@ -233,15 +222,11 @@ func TestCheckRecord(t *testing.T) {
 	}
 	for _, c := range cases {
 		r := edit(ok, c.change)
-		if got := Check(Operation{r}); got != c.want {
-			t.Errorf("%s: %s, want %s", c.name, got, c.want)
-		}
+		require.Equal(t, c.want, Check(Operation{r}), c.name)
 	}
 	for name, at := range map[string]int{"linked": 62, "unknown kind": 63} {
 		r := ok
 		r[at] = 255
-		if Check(Operation{r}) != ReasonBadFlags {
-			t.Errorf("%s: %s, want ReasonBadFlags", name, Check(Operation{r}))
-		}
+		require.Equal(t, ReasonBadFlags, Check(Operation{r}), name)
 	}
 }

@@ -6,6 +6,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/internal/core/shard"
 )
 
@@ -72,20 +74,21 @@ func TestMoneyDoesNotPassThroughAFrozenAccount(t *testing.T) {
 		"eva eva:eur 9, 2 eva:eur 2, eva:eur @fees 1, eva:eur @world 2": ReasonNoDebits,
 		"2 1 9, 1 @fees 1":                                              ReasonNone,
 	} {
+		// The rule applies from LevelControls on, in any order of the parts.
 		for level, want := range map[uint32]Reason{LevelCorrections: ReasonNone, LevelControls: want} {
 			o := newOwners(t, level)
 			op, reversed := o.operation(parts), o.operation(parts)
 			slices.Reverse(reversed)
 			o.blockDebits("eva:eur", "eva:save", "1")
 			for _, op := range []Operation{op, Link(reversed...)} {
-				if got := o.send(op, 0); got.Code != ResultState || got.Reason != want {
-					t.Errorf("level %d, %s: %s %s, want %s", level, parts, got.Code, got.Reason, want)
-				}
+				got := o.send(op)
+				require.Equal(t, ResultState, got.Code, "level %d, %s", level, parts)
+				require.Equal(t, want, got.Reason, "level %d, %s", level, parts)
 			}
+
+			// A retry after the upgrade has the same outcome.
 			o.do(changeCommand(RaiseLevel(Level)))
-			if got := o.send(op, 0); got.Reason != want {
-				t.Errorf("level %d, %s: a retry after the upgrade gets %s, want %s", level, parts, got.Reason, want)
-			}
+			require.Equal(t, want, o.send(op).Reason, "level %d, %s", level, parts)
 			o.wantReplayable(t)
 		}
 	}
@@ -127,18 +130,21 @@ func TestFrozenAccountIsNotPaidOut(t *testing.T) {
 		"@fx eva:eur 3, 2 eva:eur 9, eva:eur @fx 2, eva:eur @fx 2":    ReasonNoDebits,
 		"bob:eur eva:eur 9, bob:eur @world 9":                         ReasonNone,
 	} {
+		// The rule applies from LevelSafeguards on.
 		for level, want := range map[uint32]Reason{LevelControls: ReasonNone, LevelSafeguards: want} {
 			o := newOwners(t, level)
 			o.openCompanyAccounts(t)
 			op, forced := o.operation(parts), o.operation(strings.ReplaceAll(parts, " held", ""))
 			o.blockDebits("eva:eur")
-			if got := o.send(op, 0); got.Code != ResultState || got.Reason != want {
-				t.Errorf("level %d, %s: %s %s, want %s", level, parts, got.Code, got.Reason, want)
-			}
+			got := o.send(op)
+			require.Equal(t, ResultState, got.Code, "level %d, %s", level, parts)
+			require.Equal(t, want, got.Reason, "level %d, %s", level, parts)
+
+			// A retry after the upgrade has the same outcome.
 			o.do(changeCommand(RaiseLevel(Level)))
-			if got := o.send(op, 0); got.Reason != want {
-				t.Errorf("level %d, %s: a retry after the upgrade gets %s, want %s", level, parts, got.Reason, want)
-			}
+			require.Equal(t, want, o.send(op).Reason, "level %d, %s", level, parts)
+
+			// With force, the same parts commit.
 			forced.SetTerms(Terms{Force: true})
 			o.wantCommitted(t, forced)
 			o.wantReplayable(t)
@@ -173,6 +179,7 @@ func TestRefundWithinOneOwnerObeysCaps(t *testing.T) {
 		"passed on to a payer":  {"bob:eur eva:save 50, eva:save eva 50", []uint64{50, 50}, Terms{}, ReasonNone},
 		"more than the payment": {circle, []uint64{51}, Terms{}, ReasonRefundExceeded},
 	} {
+		// After each payment, eva:save has 100 again, which is 10 below its cap.
 		o := newOwners(t, Level)
 		o.setCap(o.numbers["eva:save"], capAt(110))
 		payment := o.operation(c.payment)
@@ -180,12 +187,12 @@ func TestRefundWithinOneOwnerObeysCaps(t *testing.T) {
 		refund := mustRefund(t, o.nextID(), payment, c.amounts...)
 		refund.SetTerms(c.terms)
 		funds := o.FundsFor(refund, o.numbers["eva:save"])
-		if got := o.send(refund, 0); got.Code != ResultState || got.Reason != c.want {
-			t.Errorf("%s: %s %s, want %s", name, got.Code, got.Reason, c.want)
-		}
-		if funds.Short() != (c.want != ReasonNone) {
-			t.Errorf("%s: a leader that had deferred it would find it short: %t", name, funds.Short())
-		}
+		got := o.send(refund)
+		require.Equal(t, ResultState, got.Code, name)
+		require.Equal(t, c.want, got.Reason, name)
+
+		// A leader that had deferred the refund would come to the same answer.
+		require.Equal(t, c.want != ReasonNone, funds.Short(), name)
 		o.wantReplayable(t)
 	}
 }
@@ -208,27 +215,29 @@ func forcedSweep(id uint64, to shard.Account) Record {
 
 func TestForcedSweepSkipsStatesAndNeverOverdraws(t *testing.T) {
 	m := forcingShard(1)
+
+	// Account 1 has 10, of which 2 are held. Both accounts are frozen, and the payee has a cap.
 	m.transfer(authorize(1, 2))
 	m.do(changeCommand(Settings{Account: 1, State: AccountFrozen, CreditLine: Units(50)}.Change()))
 	m.do(changeCommand(Settings{Account: 2, State: AccountFrozen, SetsCap: true, Cap: capAt(0)}.Change()))
 	wantOutcome(t, m.transfer(forcedSweep(1, 2)), ResultNoEffect, None, ReasonBadFlags)
 
+	// From LevelControls on, the sweep takes the other 8, but nothing from the credit line.
 	m.do(changeCommand(RaiseLevel(LevelControls)))
 	m.wantCommitted(t, Link(forcedSweep(1, 2)))
-	wantWallet(t, m.State, 2, 2)
+	wantWallet(t, m.State, wallet{balance: 2, held: 2})
 	wantOutcome(t, m.transfer(forcedSweep(2, 2)), ResultState, Aborted, ReasonInsufficientFunds)
 	invented := Link(forcedSweep(3, 2)).WithAmount(Units(51))
-	wantOutcome(t, m.send(invented, 0), ResultState, Aborted, ReasonInsufficientFunds)
+	wantOutcome(t, m.send(invented), ResultState, Aborted, ReasonInsufficientFunds)
 
+	// After the hold's release, a sweep to another shard takes the last 2.
 	m.transfer(Transfer{ID: testID(authorization), Debit: 1, Kind: KindRelease}.Record())
 	wantOutcome(t, m.transfer(forcedSweep(4, 11)), ResultState, Prepared, ReasonNone)
 	m.decideBy(Link(forcedSweep(4, 11)).WithAmount(Units(2)), 2, FactCommitted)
-	wantWallet(t, m.State, 0, 0)
+	wantWallet(t, m.State, wallet{balance: 0, held: 0})
 }
 
 func TestForcedCaptureCannotTakeEverything(t *testing.T) {
 	op := Link(forcedSweep(1, 2)).WithHoldLink(HoldLink{Hold: testID(authorization)})
-	if got := Check(op); got != ReasonBadFlags {
-		t.Errorf("got %s, want %s", got, ReasonBadFlags)
-	}
+	require.Equal(t, ReasonBadFlags, Check(op))
 }

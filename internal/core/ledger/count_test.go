@@ -3,8 +3,9 @@ package ledger
 import (
 	"fmt"
 	"math/rand/v2"
-	"reflect"
 	"testing"
+
+	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/core/shard"
 )
@@ -22,10 +23,14 @@ func TestSlicedCountEqualsWholeCount(t *testing.T) {
 			for range 10 {
 				b.step()
 			}
+
+			// Count a random shard at once.
 			id := pickFrom(b.rng, b.grown.table.Shards())
 			s := b.grown.shard(id).State
 			want := s.Count()
 			wantSnapshot, _ := s.Snapshot(number)
+
+			// Count it in slices, while the bank keeps changing.
 			got, walk := s.BeginCount()
 			splits := number%3 == 0
 			for step := 0; !walk.Step(b.rng.IntN(2)); step++ {
@@ -37,13 +42,13 @@ func TestSlicedCountEqualsWholeCount(t *testing.T) {
 					b.grown.split(id)
 				}
 			}
+
+			// The counts are equal, as are the audit's snapshots.
 			got.last, want.last = nil, nil
-			if !reflect.DeepEqual(got, want) {
-				t.Fatalf("seed %d: counted %v, want %v", seed, got.Totals(), want.Totals())
-			}
+			require.Equal(t, want, got, "seed %d", seed)
 			snapshot := s.Archive().Snapshot(wantSnapshot.Cut, got) // a server discards it after a split
-			if !splits && fmt.Sprint(snapshot) != fmt.Sprint(wantSnapshot) {
-				t.Fatalf("seed %d: snapshot %v, want %v", seed, snapshot, wantSnapshot)
+			if !splits {
+				require.Equal(t, fmt.Sprint(wantSnapshot), fmt.Sprint(snapshot), "seed %d", seed)
 			}
 		}
 	}
@@ -52,7 +57,5 @@ func TestSlicedCountEqualsWholeCount(t *testing.T) {
 func TestCountFindsOverdrawnAccount(t *testing.T) {
 	m := open(1, 10)
 	m.accounts.At(3).DebitsPosted = Units(11)
-	if n := m.Count().Negative; n != 1 {
-		t.Errorf("%d accounts are below their floor, want 1", n)
-	}
+	require.Equal(t, 1, m.Count().Negative)
 }

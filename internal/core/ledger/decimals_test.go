@@ -1,8 +1,9 @@
 package ledger
 
 import (
-	"slices"
 	"testing"
+
+	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/core/shard"
 )
@@ -11,9 +12,7 @@ import (
 func shardAt(t *testing.T, level uint32) (*State, func(...Change) Result) {
 	s := New(1)
 	m, err := shard.NewMap([]shard.Assignment{{Shard: 1, Range: shard.Range{First: 1, Last: 2}}})
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	s.Apply(1, 1, &Entry{Commands: []Command{{Kind: CmdGenesis, Genesis: &Genesis{Shard: 1, Map: m, Members: []uint64{1}, BankAccounts: 3}}}})
 	change := func(changes ...Change) Result {
 		results := s.Apply(s.index+1, 1, &Entry{TimeNs: int64(s.index+1) * 10, Commands: []Command{{Kind: CmdChange, Changes: changes}}})
@@ -26,12 +25,10 @@ func shardAt(t *testing.T, level uint32) (*State, func(...Change) Result) {
 func TestNameWithADigitNeedsTheLevel(t *testing.T) {
 	_, change := shardAt(t, LevelMarks)
 	open := Opening{Name: "42:eur"}.Change()
-	if r := change(open); r.Code != ResultNoEffect || r.Reason != ReasonBadName {
-		t.Errorf("before the upgrade: %+v, want what 0.2.0 decides", r)
-	}
-	if r := change(RaiseLevel(LevelFacts), open); r.Code != ResultChanged {
-		t.Errorf("after the upgrade: %+v", r)
-	}
+	r := change(open)
+	require.Equal(t, ResultNoEffect, r.Code)
+	require.Equal(t, ReasonBadName, r.Reason)
+	require.Equal(t, ResultChanged, change(RaiseLevel(LevelFacts), open).Code, "after the upgrade")
 }
 
 func TestDecimalsNeverChange(t *testing.T) {
@@ -55,9 +52,10 @@ func TestDecimalsNeverChange(t *testing.T) {
 		{AddDecimals(b), ResultChanged, []shard.Decimals{a, b}},
 	} {
 		r := change(step.change)
-		if got, confirmed := s.Decimals(); r.Code != step.code || !slices.Equal(got, step.want) || confirmed != (step.want != nil) {
-			t.Fatalf("step %d: %+v and %v (confirmed: %t), want %v and %v", i, r, got, confirmed, step.code, step.want)
-		}
+		got, confirmed := s.Decimals()
+		require.Equal(t, step.code, r.Code, "step %d", i)
+		wantList(t, step.want, got, "step %d", i)
+		require.Equal(t, step.want != nil, confirmed, "step %d", i)
 	}
 }
 
@@ -67,25 +65,23 @@ func TestDecimalsLimitAndCheckpoint(t *testing.T) {
 	for n := range shard.Currency(MaxCurrencies) {
 		table = append(table, shard.Decimals{Currency: 'A' + n%26 | ('A'+n/26%26)<<8 | ('A'+n/26/26)<<16, Digits: uint8(n % 19)})
 	}
-	if r := change(ConfirmDecimals(table)...); r.Code != ResultChanged {
-		t.Fatalf("a full table: %+v", r)
-	}
-	if r := change(AddDecimals(shard.Decimals{Currency: 'Z'})); r.Reason != ReasonFull {
-		t.Errorf("one more: %+v", r)
-	}
+	require.Equal(t, ResultChanged, change(ConfirmDecimals(table)...).Code, "a full table")
+	require.Equal(t, ReasonFull, change(AddDecimals(shard.Decimals{Currency: 'Z'})).Reason, "one more")
+
+	// A checkpoint has the full table.
 	f := s.Freeze()
 	f.Step(1 << 10)
 	restored, err := Restore(1, s.history, s.ids, pagesOfCheckpoints{}.take(f))
-	if err != nil {
-		t.Fatal(err)
-	}
-	if got, confirmed := restored.Decimals(); !confirmed || !slices.Equal(got, table) {
-		t.Errorf("the checkpoint has %d entries (confirmed: %t), want the %d that were recorded", len(got), confirmed, len(table))
-	}
+	require.NoError(t, err)
+	got, confirmed := restored.Decimals()
+	require.True(t, confirmed)
+	require.Equal(t, table, got)
 }
 
 func TestPastSettings(t *testing.T) {
 	s, change := shardAt(t, LevelMarks)
+
+	// Version n of the account has a credit line of 100 + n.
 	a := change(Opening{Name: "ana", CreditLine: Units(100)}.Change()).Account
 	times := []int64{s.timeNs}
 	for version := range uint32(9) {
@@ -93,18 +89,22 @@ func TestPastSettings(t *testing.T) {
 		times = append(times, s.timeNs)
 	}
 	s.UseSettingsIndex(memorySettings{}) // as after an upgrade
-	if lines, _, _ := s.Statement(a, 0, nil, 1); lines[0].SettingsKnown {
-		t.Error("settings are reported as known before the history is scanned")
-	}
+	lines, _, _ := s.Statement(a, 0, nil, 1)
+	require.False(t, lines[0].SettingsKnown, "settings are reported as known before the history is scanned")
+
+	// After the scan, each version is found from its own time until the next one's.
 	s.IndexSettings(0, int(s.RowCount()))
 	for version, at := range times {
 		for _, at := range []int64{at, at + 9} {
-			if v, ok := s.SettingsAt(a, at); !ok || v.CreditLine != Units(100+uint64(version)) || v.Version != uint32(version) {
-				t.Errorf("at %d: %+v, %t; want version %d", at, v, ok, version)
-			}
+			v, ok := s.SettingsAt(a, at)
+			require.True(t, ok, "at %d", at)
+			require.Equal(t, Units(100+uint64(version)), v.CreditLine, "at %d", at)
+			require.Equal(t, uint32(version), v.Version, "at %d", at)
 		}
 	}
-	if lines, _, _ := s.Statement(a, 0, nil, 1); !lines[0].SettingsKnown || lines[0].After.Spendable() != Units(100) {
-		t.Errorf("the opening: %+v, want 100 available", lines[0].After)
-	}
+
+	// The statement's opening line uses the credit line of that time.
+	lines, _, _ = s.Statement(a, 0, nil, 1)
+	require.True(t, lines[0].SettingsKnown)
+	require.Equal(t, Units(100), lines[0].After.Spendable())
 }

@@ -3,9 +3,10 @@ package ledger
 import (
 	"bytes"
 	"math/rand/v2"
-	"reflect"
 	"runtime"
 	"testing"
+
+	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/core/shard"
 )
@@ -88,19 +89,15 @@ func TestReusedEntryDecodesLikeANewOne(t *testing.T) {
 			_ = used.Decode(damaged[:rng.IntN(len(data))+1])
 		}
 		fresh, err := DecodeEntry(data)
-		if err != nil {
-			t.Fatalf("entry %d: %v", n, err)
-		}
-		if err := used.Decode(data); err != nil {
-			t.Fatalf("entry %d, again: %v", n, err)
-		}
-		if got := withoutBuffers(&used); !reflect.DeepEqual(got, withoutBuffers(fresh)) || !reflect.DeepEqual(got, withoutBuffers(want)) {
-			t.Fatalf("entry %d decoded to\n%+v, new to\n%+v, want\n%+v", n, got, fresh, want)
-		}
+		require.NoError(t, err, "entry %d", n)
+		require.NoError(t, used.Decode(data), "entry %d, again", n)
+		got := withoutBuffers(&used)
+		require.Equal(t, withoutBuffers(fresh), got, "entry %d", n)
+		require.Equal(t, withoutBuffers(want), got, "entry %d", n)
 	}
 }
 
-// withoutBuffers returns an entry's contents in a form that reflect.DeepEqual can compare: without
+// withoutBuffers returns an entry's contents in a form that require.Equal can compare: without
 // the decoder's buffers, and with nil for an empty list of commands.
 func withoutBuffers(e *Entry) Entry {
 	return Entry{Proposer: e.Proposer, Seq: e.Seq, TimeNs: e.TimeNs, Commands: append([]Command(nil), e.Commands...)}
@@ -109,31 +106,27 @@ func withoutBuffers(e *Entry) Entry {
 func TestDecodeOfAnUnknownVersionClearsTheEntry(t *testing.T) {
 	var e Entry
 	data := EncodeEntry(sampleEntry())
-	if err := e.Decode(data); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, e.Decode(data))
 	data[0]++
-	if err := e.Decode(data); err == nil || len(e.Commands) != 0 || e.Seq != 0 {
-		t.Errorf("error %v, the entry still has %d commands", err, len(e.Commands))
-	}
+	err := e.Decode(data)
+	require.Error(t, err)
+	require.Empty(t, e.Commands)
+	require.Zero(t, e.Seq)
 }
 
 // Appending to one command's items must not overwrite those of the next command.
 func TestDecodedCommandsDoNotOverlap(t *testing.T) {
-	a, b := testRecord(1, 1, 2, 3), testRecord(2, 2, 3, 4)
+	a := transfer{id: 1, from: 1, to: 2, amount: 3}.record()
+	b := transfer{id: 2, from: 2, to: 3, amount: 4}.record()
 	data := EncodeEntry(&Entry{Commands: []Command{
 		{Kind: CmdTransfer, Records: []Record{a}}, {Kind: CmdTransfer, Settled: 1, Records: []Record{b}},
 	}})
 	var e Entry
 	for range 3 { // the commands share a buffer only once the entry is reused
-		if err := e.Decode(data); err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, e.Decode(data))
 	}
 	e.Commands[0].Records = append(e.Commands[0].Records, Record{})
-	if e.Commands[1].Records[0] != b {
-		t.Errorf("the next command has %+v", e.Commands[1].Records[0])
-	}
+	require.Equal(t, b, e.Commands[1].Records[0])
 }
 
 // heapBytes returns the size of the live heap.
@@ -168,18 +161,14 @@ func TestReusedEntryRetainsBoundedMemory(t *testing.T) {
 			e.Commands[2*position] = l
 			data := EncodeEntry(e)
 			largest = max(largest, len(data))
-			if used.Decode(data) != nil {
-				t.Fatal("an entry cannot be decoded")
-			}
+			require.NoError(t, used.Decode(data), "an entry cannot be decoded")
 		}
 	}
 	kept := heapBytes() - before
 	runtime.KeepAlive(large)
 	runtime.KeepAlive(used)
 	t.Logf("%d bytes kept, the largest entry has %d", kept, largest)
-	if kept > 8*largest {
-		t.Errorf("%d bytes are kept of entries of at most %d", kept, largest)
-	}
+	require.LessOrEqual(t, kept, 8*largest)
 }
 
 func TestReusedEntryDecodesWithoutAllocating(t *testing.T) {
@@ -192,8 +181,6 @@ func TestReusedEntryDecodesWithoutAllocating(t *testing.T) {
 				t.Fatal(err)
 			}
 		})
-		if allocations > 0 {
-			t.Errorf("kind %d: %.1f allocations per entry", kind, allocations)
-		}
+		require.Zero(t, allocations, "kind %d", kind)
 	}
 }

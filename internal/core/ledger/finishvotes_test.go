@@ -5,6 +5,8 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/internal/core/accounts"
 	"raftbank/internal/core/shard"
 )
@@ -19,8 +21,10 @@ func TestFinishVotesEqualsIndividualFinishes(t *testing.T) {
 		rng := rand.New(rand.NewPCG(seed, 11))
 		a, b := open(1, 20), open(1, 20)
 		both := func(c Command) { a.do(c); b.do(c) }
+
+		// Both states get the same votes, cancellations and aborts.
 		for n := range uint64(60) {
-			r := testRecord(n+1, shard.Account(rng.IntN(10)+1), shard.Account(rng.IntN(10)+11), uint64(rng.IntN(9)+1))
+			r := transfer{id: n + 1, from: shard.Account(rng.IntN(10) + 1), to: shard.Account(rng.IntN(10) + 11), amount: uint64(rng.IntN(9) + 1)}.record()
 			if rng.IntN(3) == 0 {
 				r = edit(r, func(t *Transfer) { t.Debit, t.Credit = t.Credit, t.Debit })
 			}
@@ -35,6 +39,8 @@ func TestFinishVotesEqualsIndividualFinishes(t *testing.T) {
 				}}})
 			}
 		}
+
+		// Pick a run of rows, and list its prepared transfers one by one.
 		v := FinishVotes{First: uint64(rng.IntN(70)), Count: uint32(rng.IntN(70) + 1), Facts: []ShardFact{{Shard: 2, Fact: FactYes}}}
 		if rng.IntN(10) == 0 {
 			v.Facts[0].Shard = 3 // a shard that is not a participant
@@ -49,46 +55,42 @@ func TestFinishVotesEqualsIndividualFinishes(t *testing.T) {
 				single.Finishes = append(single.Finishes, Finish{ID: id, Digest: o.Digest, Commit: true, Facts: v.Facts})
 			}
 		}
+
+		// A prepared vote has the same result either way. Any other row has no effect.
 		got := a.Apply(a.next, 1, &Entry{TimeNs: 99, Commands: []Command{{Kind: CmdFinishVotes, Votes: []FinishVotes{v}}}})
 		want := b.Apply(b.next, 1, &Entry{TimeNs: 99, Commands: []Command{single}})
-		if len(got) != int(v.Count) {
-			t.Fatalf("seed %d: %d results for %d votes", seed, len(got), v.Count)
-		}
+		require.Len(t, got, int(v.Count), "seed %d", seed)
 		var ended []Concluded
 		for i, ok := range in {
 			if !ok {
 				left++
-				if got[i] != (Result{Code: ResultNoEffect}) {
-					t.Fatalf("seed %d: row %d is not a prepared vote, but has the result %+v", seed, v.First+uint64(i), got[i])
-				}
+				require.Equal(t, Result{Code: ResultNoEffect}, got[i], "seed %d: row %d is not a prepared vote", seed, v.First+uint64(i))
 				continue
 			}
-			if got[i] != want[0] {
-				t.Fatalf("seed %d: row %d answers %+v, want %+v", seed, v.First+uint64(i), got[i], want[0])
-			}
+			require.Equal(t, want[0], got[i], "seed %d, row %d", seed, v.First+uint64(i))
 			if want[0].Code == ResultState {
 				finished++
 				ended = append(ended, Concluded{ID: single.Finishes[0].ID, State: want[0].State, Reason: want[0].Reason})
 			}
 			want, single.Finishes = want[1:], single.Finishes[1:]
 		}
-		if done, _ := a.Finished(); !slices.Equal(done, ended) {
-			t.Fatalf("seed %d: finished %v, want %v", seed, done, ended)
-		}
-		if a.Hash() != b.Hash() || !slices.Equal(a.Prepared(), b.Prepared()) || a.RowCount() != b.RowCount() {
-			t.Fatalf("seed %d: the states differ", seed)
-		}
+
+		// The states are equal afterwards.
+		done, _ := a.Finished()
+		wantList(t, ended, done, "seed %d", seed)
+		require.Equal(t, b.Hash(), a.Hash(), "seed %d", seed)
+		wantList(t, b.Prepared(), a.Prepared(), "seed %d", seed)
+		require.Equal(t, b.RowCount(), a.RowCount(), "seed %d", seed)
 		for i, r := range a.Rows(0, int(a.RowCount())) {
 			other := b.Rows(uint64(i), 1)[0]
 			r.Item, other.Item = 0, 0
-			if r != other { // except Item, which also counts the run's skipped rows
-				t.Fatalf("seed %d: row %d is %+v, want %+v", seed, i, r, other)
-			}
+			require.Equal(t, other, r, "seed %d", seed) // except Item, which also counts the run's skipped rows
 		}
 	}
-	if finished < 1000 || left < 1000 {
-		t.Errorf("%d finished, %d were not prepared: too few to say anything", finished, left)
-	}
+
+	// The seeds have covered many rows of both kinds.
+	require.GreaterOrEqual(t, finished, 1000)
+	require.GreaterOrEqual(t, left, 1000)
 }
 
 // The test adds votes to the prepared set and removes them in random order. The set must compact
@@ -106,9 +108,7 @@ func TestPreparedVotesStaySortedAfterRemovals(t *testing.T) {
 			id := testID(position)
 			p.add(&node{record: Transfer{ID: id}.Record(), position: position}, []posting{{slot: 0}}, &x)
 			in[position] = id
-			if p.cleared > len(p.votes)/2 {
-				t.Fatalf("%d of %d slots belong to removed votes", p.cleared, len(p.votes))
-			}
+			require.LessOrEqual(t, p.cleared, len(p.votes)/2)
 			continue
 		}
 		for at, id := range in { // order does not matter: any of them
@@ -117,20 +117,20 @@ func TestPreparedVotesStaySortedAfterRemovals(t *testing.T) {
 			break
 		}
 	}
+
+	// The remaining votes are listed in order, and each is found by its row.
 	var listed []uint64
 	for n := range p.all {
-		if in[n.position] != n.record.ID() {
-			t.Fatalf("row %d is listed with %s", n.position, n.record.ID())
-		}
+		require.Equal(t, n.record.ID(), in[n.position], "row %d is listed with %s", n.position, n.record.ID())
 		listed = append(listed, n.position)
 	}
-	if len(listed) != len(in) || !slices.IsSorted(listed) || len(p.ids(x.At(0).Prepared)) != len(in) {
-		t.Fatalf("%d votes listed, %d of the account, want %d", len(listed), len(p.ids(x.At(0).Prepared)), len(in))
-	}
+	require.Len(t, listed, len(in))
+	require.True(t, slices.IsSorted(listed))
+	require.Len(t, p.ids(x.At(0).Prepared), len(in))
 	for at := range in { // order does not matter: each is looked for
-		if i := p.search(at); p.votes[i].position != at || p.votes[i].at == 0 {
-			t.Fatalf("the vote of row %d is not found", at)
-		}
+		i := p.search(at)
+		require.Equal(t, at, p.votes[i].position, "row %d", at)
+		require.NotZero(t, p.votes[i].at, "row %d", at)
 	}
 }
 
@@ -149,6 +149,7 @@ func TestFinishVotesDecidesEachVoteSeparately(t *testing.T) {
 		m := open(1, 1000)
 		var votes []vote
 		var epoch uint32
+
 		// Cuts write no rows, so the votes form one run even with cuts between them.
 		first := m.RowCount()
 		for n := range uint64(30) {
@@ -157,12 +158,14 @@ func TestFinishVotesDecidesEachVoteSeparately(t *testing.T) {
 				m.do(Command{Kind: CmdBarrier, Numbers: []uint32{epoch}})
 			}
 			v := vote{epoch: epoch, other: shard.ID(2 + rng.IntN(2))}
-			r := testRecord(n+1, shard.Account(rng.IntN(10)+1), shard.Account(10*(v.other-1))+1, 1)
-			if got := m.prepare(r); got.State != Prepared || got.Epoch != v.epoch {
-				t.Fatalf("seed %d: vote %d is %+v, want YES with epoch %d", seed, n, got, v.epoch)
-			}
+			r := transfer{id: n + 1, from: shard.Account(rng.IntN(10) + 1), to: shard.Account(10*(v.other-1)) + 1, amount: 1}.record()
+			got := m.prepare(r)
+			require.Equal(t, Prepared, got.State, "seed %d", seed)
+			require.Equal(t, v.epoch, got.Epoch, "seed %d", seed)
 			votes = append(votes, v)
 		}
+
+		// Finish the whole run with votes of C2 and C3, of random epochs.
 		facts := map[shard.ID]uint32{2: uint32(rng.IntN(int(epoch) + 2)), 3: uint32(rng.IntN(int(epoch) + 2))}
 		if rng.IntN(4) == 0 {
 			delete(facts, shard.ID(2+rng.IntN(2))) // one set cannot commit
@@ -174,6 +177,8 @@ func TestFinishVotesDecidesEachVoteSeparately(t *testing.T) {
 			}
 		}
 		got := m.Apply(m.next, 1, &Entry{Commands: []Command{{Kind: CmdFinishVotes, Votes: []FinishVotes{f}}}})
+
+		// Check each vote's result, and its stored outcome.
 		for i, v := range votes {
 			code, state, want := ResultState, Committed, max(v.epoch, facts[v.other])
 			if _, ok := facts[v.other]; !ok {
@@ -183,17 +188,21 @@ func TestFinishVotesDecidesEachVoteSeparately(t *testing.T) {
 				committed++
 				epochs[want] = true
 			}
-			if got[i].Code != code || got[i].State != state || got[i].Epoch != want {
-				t.Fatalf("seed %d: vote %d of epoch %d with %s is %+v, want epoch %d of %s", seed, i, v.epoch, v.other, got[i], want, state)
-			}
-			if o, _ := m.Lookup(testID(uint64(i) + 1)); o.State != state || state == Committed && o.CommitEpoch != want {
-				t.Fatalf("seed %d: vote %d is kept as %+v, want epoch %d of %s", seed, i, o, want, state)
+			require.Equal(t, code, got[i].Code, "seed %d, vote %d", seed, i)
+			require.Equal(t, state, got[i].State, "seed %d, vote %d", seed, i)
+			require.Equal(t, want, got[i].Epoch, "seed %d, vote %d", seed, i)
+			o, _ := m.Lookup(testID(uint64(i) + 1))
+			require.Equal(t, state, o.State, "seed %d, vote %d", seed, i)
+			if state == Committed {
+				require.Equal(t, want, o.CommitEpoch, "seed %d, vote %d", seed, i)
 			}
 		}
 	}
-	if committed < 1000 || stayed < 300 || len(epochs) < 5 {
-		t.Errorf("%d committed, %d stayed, %d epochs: too few to say anything", committed, stayed, len(epochs))
-	}
+
+	// The seeds have covered both outcomes, and several epochs.
+	require.GreaterOrEqual(t, committed, 1000)
+	require.GreaterOrEqual(t, stayed, 300)
+	require.GreaterOrEqual(t, len(epochs), 5)
 }
 
 // TestFinishVotesOfSeveralParts finishes operations with parts and text in runs that repeat, come in
@@ -205,16 +214,19 @@ func TestFinishVotesOfSeveralParts(t *testing.T) {
 	s := open(1, 1_000_000)
 	waiting := map[uint64]Operation{} // by the position of the vote
 	for round := range uint64(rounds) {
+		// Prepare operations of up to four parts, half of them with text.
 		var positions []uint64
 		for n := range uint64(perRound) {
 			var parts []Record
 			for range 1 + rng.IntN(maxParts) {
-				parts = append(parts, testRecord(round*perRound+n+1, 1, shard.Account(11+rng.IntN(10)), uint64(1+rng.IntN(9))))
+				parts = append(parts, transfer{id: round*perRound + n + 1, from: 1, to: shard.Account(11 + rng.IntN(10)), amount: uint64(1 + rng.IntN(9))}.record())
 			}
 			op := Link(parts...).WithText("Invoice"[:7*rng.IntN(2)])
 			positions, waiting[s.RowCount()] = append(positions, s.RowCount()), op.Parts()
 			s.do(Command{Kind: CmdPrepare, Records: op, Digests: []Digest{op.Digest()}})
 		}
+
+		// Send runs until all have committed.
 		for len(waiting) > 0 {
 			runs := make([]FinishVotes, perRound)
 			for i := range runs {
@@ -229,23 +241,22 @@ func TestFinishVotesOfSeveralParts(t *testing.T) {
 			s.next++
 			for i, run := range runs {
 				parts, prepared := waiting[run.First]
-				if want := prepared && run.Facts[0].Shard == 2; (results[i].State == Committed) != want {
-					t.Fatalf("round %d, run %d: %+v, want committed: %v", round, i, results[i], want)
-				} else if !want {
+				commits := prepared && run.Facts[0].Shard == 2
+				require.Equal(t, commits, results[i].State == Committed, "round %d, run %d: %+v", round, i, results[i])
+				if !commits {
 					continue
 				}
 				delete(waiting, run.First)
 				for k, row := range s.Rows(results[i].Row, len(parts)) {
-					if row.Kind != RowCommit || row.Record != parts[k] {
-						t.Fatalf("round %d, run %d: row of part %d is %+v, want %+v", round, i, k, row, parts[k])
-					}
+					require.Equal(t, RowCommit, row.Kind, "round %d, run %d", round, i)
+					require.Equal(t, parts[k], row.Record, "round %d, run %d", round, i)
 				}
 			}
 		}
 	}
-	if n := len(s.prepared.later); n > perRound*maxParts {
-		t.Errorf("%d elements for the later parts of %d operations at a time", n, perRound)
-	}
+
+	// The memory for parts is no more than one round needs.
+	require.LessOrEqual(t, len(s.prepared.later), perRound*maxParts)
 }
 
 // TestFinishVotesAfterPeerSplit prepares two transfers with C2, which then splits. The second payee
@@ -253,17 +264,18 @@ func TestFinishVotesOfSeveralParts(t *testing.T) {
 func TestFinishVotesAfterPeerSplit(t *testing.T) {
 	m := open(1, 20)
 	first := m.RowCount()
-	for _, r := range []Record{testRecord(1, 1, 11, 1), testRecord(2, 1, 20, 1)} {
+	for _, r := range []Record{
+		transfer{id: 1, from: 1, to: 11, amount: 1}.record(),
+		transfer{id: 2, from: 1, to: 20, amount: 1}.record(),
+	} {
 		m.do(Command{Kind: CmdPrepare, Records: []Record{r}, Digests: []Digest{DigestOf(r)}})
 	}
 	child := m.Table().Shards()[len(m.Table().Shards())-1] + 1
 	m.logSplit(shard.Split{Parent: 2, Child: child, Servers: []shard.Server{{ID: 99}}})
-	if home, _ := m.Table().Shard(20); home != child {
-		t.Fatalf("account 20 is on %s, want %s", home, child)
-	}
+	home, _ := m.Table().Shard(20)
+	require.Equal(t, child, home)
 	votes := []FinishVotes{{First: first, Count: 2, Facts: []ShardFact{{Shard: 2, Fact: FactYes}}}}
 	got := m.Apply(m.next, 1, &Entry{Commands: []Command{{Kind: CmdFinishVotes, Version: m.Version(), Votes: votes}}})
-	if got[0].State != Committed || got[1].State != Prepared {
-		t.Errorf("got %s and %s, want committed and prepared", got[0].State, got[1].State)
-	}
+	require.Equal(t, Committed, got[0].State)
+	require.Equal(t, Prepared, got[1].State)
 }

@@ -3,6 +3,8 @@ package ledger
 import (
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/internal/core/shard"
 )
 
@@ -13,9 +15,8 @@ func TestFinishReadsNoHistory(t *testing.T) {
 	s.Apply(2, 1, &Entry{TimeNs: 1, Commands: commands[:1]})
 	prepared := s.PreparedCount()
 	s.Apply(3, 1, &Entry{TimeNs: 2, Commands: commands[2:]})
-	if prepared == 0 || s.PreparedCount() != 0 {
-		t.Errorf("%d of %d transfers are still prepared", s.PreparedCount(), prepared)
-	}
+	require.NotZero(t, prepared)
+	require.Zero(t, s.PreparedCount())
 }
 
 func TestIsTextShardAgreesWithRoute(t *testing.T) {
@@ -31,9 +32,7 @@ func TestIsTextShardAgreesWithRoute(t *testing.T) {
 		for _, second := range parts {
 			op := Operation{first, second}.WithText("text")
 			route, _ := s.Route(op)
-			if got := s.IsTextShard(op); got != (route.TextShard() == s.Shard()) {
-				t.Errorf("%v and %v: got %t, but the text shard is %s", first.Accounts(), second.Accounts(), got, route.TextShard())
-			}
+			require.Equal(t, route.TextShard() == s.Shard(), s.IsTextShard(op), "%v and %v", first.Accounts(), second.Accounts())
 		}
 	}
 }

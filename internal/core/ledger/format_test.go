@@ -1,9 +1,10 @@
 package ledger
 
 import (
-	"errors"
 	"strings"
 	"testing"
+
+	"github.com/stretchr/testify/require"
 )
 
 // TestUnknownFormats checks that data from another version is reported as such, and never as invalid.
@@ -50,15 +51,16 @@ func TestUnknownFormats(t *testing.T) {
 		{rowWith(99, 128), "unknown row flags 128" + newer},
 		{rowWith(RecordSize-1, 200), "unknown record kind 200" + newer},
 	} {
-		invalid := errors.Is(c.err, ErrBadEntry) || errors.Is(c.err, ErrBadState) || errors.Is(c.err, errRow)
-		if !errors.Is(c.err, ErrFormat) || invalid || !strings.HasSuffix(c.err.Error(), c.want) {
-			t.Errorf("got %v, want an ErrFormat that ends with %q", c.err, c.want)
-		}
+		require.ErrorIs(t, c.err, ErrFormat, c.want)
+		require.NotErrorIs(t, c.err, ErrBadEntry)
+		require.NotErrorIs(t, c.err, ErrBadState)
+		require.NotErrorIs(t, c.err, errRow)
+		require.True(t, strings.HasSuffix(c.err.Error(), c.want), "%q must end with %q", c.err, c.want)
 	}
+
 	// No version writes a kind of zero.
 	for _, err := range []error{entryWith(transfer, entryHeaderSize, 0), entryWith(change, item+4, 0), rowWith(96, 0)} {
-		if err == nil || errors.Is(err, ErrFormat) {
-			t.Errorf("kind 0: got %v, want it reported as invalid", err)
-		}
+		require.Error(t, err)
+		require.NotErrorIs(t, err, ErrFormat)
 	}
 }

@@ -2,7 +2,11 @@ package ledger
 
 import (
 	"encoding/binary"
+	"math/big"
+	"slices"
 	"testing"
+
+	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/core/accounts"
 	"raftbank/internal/core/shard"
@@ -41,9 +45,15 @@ func edit(r Record, change func(*Transfer)) Record {
 	return t.Record()
 }
 
-// testRecord is a well-formed record.
-func testRecord(id uint64, debit, credit shard.Account, amount uint64) Record {
-	return Transfer{ID: testID(id), Debit: debit, Credit: credit, Amount: Units(amount)}.Record()
+// transfer describes a plain transfer.
+type transfer struct {
+	id       uint64
+	from, to shard.Account
+	amount   uint64
+}
+
+func (x transfer) record() Record {
+	return Transfer{ID: testID(x.id), Debit: x.from, Credit: x.to, Amount: Units(x.amount)}.Record()
 }
 
 // machine applies commands one entry at a time.
@@ -131,17 +141,37 @@ func dirtyPages(s *State) {
 	}
 }
 
+// amounts are the expected amounts of an account.
+type amounts struct {
+	balance               int64
+	spendable             uint64
+	pendingOut, pendingIn uint64
+}
+
 // wantAccount checks posted balance, spendable and the pending sums.
-func wantAccount(t *testing.T, s *State, a shard.Account, balance int64, spendable, out, in uint64) {
+func wantAccount(t *testing.T, s *State, a shard.Account, want amounts) {
 	t.Helper()
 	acc, ok := s.Account(a)
-	if !ok {
-		t.Fatalf("account %d does not exist", a)
+	require.True(t, ok, "account %d does not exist", a)
+	require.Equal(t, want.balance, acc.Balance().Int64(), "balance of account %d", a)
+	require.Equal(t, Units(want.spendable), acc.Spendable(), "spendable amount of account %d", a)
+	require.Equal(t, Units(want.pendingOut), acc.DebitsPending, "pending debits of account %d", a)
+	require.Equal(t, Units(want.pendingIn), acc.CreditsPending, "pending credits of account %d", a)
+}
+
+// wantBig is require.Equal for big numbers, which can be equal with different representations.
+func wantBig(t failer, want, got *big.Int, message ...any) {
+	if want.Cmp(got) != 0 {
+		t.Helper()
+		require.Equal(t, want.String(), got.String(), message...)
 	}
-	if got := acc.Balance().Int64(); got != balance || acc.Spendable() != Units(spendable) ||
-		acc.DebitsPending != Units(out) || acc.CreditsPending != Units(in) {
-		t.Errorf("account %d: balance %d spendable %s out %s in %s, want %d %d %d %d", a, got, acc.Spendable(),
-			acc.DebitsPending, acc.CreditsPending, balance, spendable, out, in)
+}
+
+// wantList is require.Equal for lists in which nil and empty mean the same.
+func wantList[T comparable](t failer, want, got []T, message ...any) {
+	if !slices.Equal(want, got) {
+		t.Helper()
+		require.Equal(t, want, got, message...)
 	}
 }
 

@@ -1,6 +1,10 @@
 package ledger
 
-import "testing"
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
 
 // TestCaptureIsRefusedOnceItsHoldIsDue captures from a hold that no entry has ended yet.
 func TestCaptureIsRefusedOnceItsHoldIsDue(t *testing.T) {
@@ -18,9 +22,9 @@ func TestCaptureIsRefusedOnceItsHoldIsDue(t *testing.T) {
 		capture := m.holdTwo(t, 1, 2)
 		m.timeNs = c.nowNs
 		m.bookNs = c.nowNs
-		if r := m.transfer(capture); r.State != c.state || r.Reason != c.reason {
-			t.Errorf("at %d ns: %s (%s), want %s (%s)", c.nowNs, r.State, r.Reason, c.state, c.reason)
-		}
+		r := m.transfer(capture)
+		require.Equal(t, c.state, r.State, "at %d ns", c.nowNs)
+		require.Equal(t, c.reason, r.Reason, "at %d ns", c.nowNs)
 	}
 }
 
@@ -35,16 +39,15 @@ func TestEndOfAHoldWaitsForItsPreparedCapture(t *testing.T) {
 			m.prepare(capture)
 			m.timeNs = 100e9
 			m.bookNs = 100e9
-			end := Transfer{ID: testID(1), Debit: 1, Kind: kind}.Record()
-			if r := m.transfer(end); r.Code != ResultDefer {
-				t.Fatalf("while the capture is prepared, the end is %s, want it deferred", r.State)
-			}
 
+			// While the capture is prepared, the end is deferred.
+			end := Transfer{ID: testID(1), Debit: 1, Kind: kind}.Record()
+			require.Equal(t, ResultDefer, m.transfer(end).Code)
+
+			// After its abort, the hold ends and all money is available.
 			m.finish(capture, false, ShardFact{Shard: 2, Fact: FactAborted})
-			if r := m.transfer(end); r.State != Committed {
-				t.Fatalf("after the capture is aborted, the end is %s, want committed", r.State)
-			}
-			wantAccount(t, m.State, 1, 10, 10, 0, 0)
+			require.Equal(t, Committed, m.transfer(end).State)
+			wantAccount(t, m.State, 1, amounts{balance: 10, spendable: 10})
 		})
 	}
 }
@@ -54,11 +57,7 @@ func TestCaptureWaitsForWhatAnotherHasReserved(t *testing.T) {
 	m := open(1, 10)
 	m.raiseToFacts()
 	capture := m.holdTwo(t, 1, 11)
-	if r := m.prepare(capture); r.State != Prepared {
-		t.Fatalf("the first capture is %s, want prepared", r.State)
-	}
+	require.Equal(t, Prepared, m.prepare(capture).State)
 	capture.SetID(testID(999))
-	if r := m.prepare(capture); r.Code != ResultDefer {
-		t.Errorf("the second capture is %s, want it deferred", r.State)
-	}
+	require.Equal(t, ResultDefer, m.prepare(capture).Code)
 }

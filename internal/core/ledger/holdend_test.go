@@ -1,9 +1,10 @@
 package ledger
 
 import (
-	"bytes"
 	"math"
 	"testing"
+
+	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/core/shard"
 )
@@ -16,35 +17,35 @@ func (m *machine) raiseToFacts() {
 func (m *machine) holdTwo(t *testing.T, id uint64, payee shard.Account) (capture Record) {
 	t.Helper()
 	r := m.transfer(Transfer{ID: testID(id), Debit: 1, Credit: payee, Amount: Units(2), UserData: 100, Kind: KindHold}.Record())
-	if r.State != Committed {
-		t.Fatalf("hold %d: %+v, want committed", id, r)
-	}
+	require.Equal(t, Committed, r.State, "hold %d", id)
 	return Transfer{ID: testID(id + 1<<32), Debit: 1, Credit: payee, Amount: Units(2), UserData: r.Row + 1, Kind: KindCapture}.Record()
 }
 
 func (m *machine) wantReplayable(t *testing.T) {
 	t.Helper()
-	if !bytes.Equal(slotsOf(replayed(t, m.State, m.RowCount()).State()), slotsOf(m.State)) {
-		t.Error("replaying the history gives other accounts or holds")
-	}
+	require.Equal(t, slotsOf(m.State), slotsOf(replayed(t, m.State, m.RowCount()).State()), "replaying the history gives other accounts or holds")
 }
 
 func TestCapturedHoldsFreeTheirSlots(t *testing.T) {
 	m := open(1, 1<<40)
 	m.raiseToFacts()
+
+	// More holds than the limit can be placed, if each is captured in full.
 	for id := uint64(1); id <= MaxHolds+1; id++ {
 		capture := m.holdTwo(t, id, 2)
 		first, retry := m.transfer(capture), m.transfer(capture)
-		if first.State != Committed || retry.State != Committed || retry.Row != first.Row {
-			t.Fatalf("capture %d: %+v, then %+v", id, first, retry)
-		}
+		require.Equal(t, Committed, first.State, "capture %d", id)
+		require.Equal(t, Committed, retry.State, "capture %d", id)
+		require.Equal(t, first.Row, retry.Row, "capture %d", id)
 	}
-	if h, ok := m.EndedHold(testID(1)); !ok || !h.Rest.IsZero() || h.End != 100 {
-		t.Errorf("the first hold: %+v, ended: %v", h, ok)
-	}
-	if r := m.transfer(Transfer{ID: testID(1), Debit: 1, Kind: KindRelease}.Record()); r.State != Committed {
-		t.Errorf("a release after the capture: %+v", r)
-	}
+
+	// A captured hold has ended, and a late release still succeeds.
+	h, ok := m.EndedHold(testID(1))
+	require.True(t, ok)
+	require.Zero(t, h.Rest)
+	require.Equal(t, int64(100), h.End)
+	r := m.transfer(Transfer{ID: testID(1), Debit: 1, Kind: KindRelease}.Record())
+	require.Equal(t, Committed, r.State, "a release after the capture")
 	m.wantReplayable(t)
 }
 
@@ -54,16 +55,14 @@ func TestHoldEndsWhenItsLastCaptureCommits(t *testing.T) {
 		m.raiseToFacts()
 		capture := m.holdTwo(t, 1, 11)
 		m.prepare(capture)
-		if _, active := m.Hold(testID(1)); !active {
-			t.Fatal("the hold has ended while its capture is prepared")
-		}
+		_, active := m.Hold(testID(1))
+		require.True(t, active, "the hold has ended while its capture is prepared")
+
+		// A commit ends the hold, but an abort does not.
 		fact := map[bool]Fact{false: FactAborted, true: FactYes}[commit]
-		if r := m.finish(capture, commit, ShardFact{Shard: 2, Fact: fact}); (r.State == Committed) != commit {
-			t.Fatalf("finish: %+v, want committed=%t", r, commit)
-		}
-		if _, active := m.Hold(testID(1)); active == commit {
-			t.Errorf("capture committed: %v, hold active: %v", commit, active)
-		}
+		require.Equal(t, commit, m.finish(capture, commit, ShardFact{Shard: 2, Fact: fact}).State == Committed, "commit %t", commit)
+		_, active = m.Hold(testID(1))
+		require.Equal(t, !commit, active, "commit %t", commit)
 		m.wantReplayable(t)
 	}
 }
@@ -72,19 +71,25 @@ func TestEmptyHoldsAreReleasedAfterTheUpgrade(t *testing.T) {
 	m := open(1, 10)
 	m.transfer(m.holdTwo(t, 1, 2))
 	m.holdTwo(t, 2, 2)
-	if _, active := m.Hold(testID(1)); !active || len(m.DueHolds(0, 9)) > 0 {
-		t.Fatal("an empty hold ends below LevelFacts, where servers of 0.2.0 keep it")
-	}
+
+	// Below LevelFacts, the captured hold stays, as it does on servers of 0.2.0.
+	_, active := m.Hold(testID(1))
+	require.True(t, active)
+	require.Empty(t, m.DueHolds(0, 9))
+
+	// After the upgrade, it is due at once.
 	m.raiseToFacts()
 	for _, s := range []*State{m.State, viaCheckpoint(t, m.State)} {
-		if due := s.DueHolds(0, 9); len(due) != 1 || due[0].ID() != testID(1) {
-			t.Fatalf("due: %v, want the empty hold", due)
-		}
+		due := s.DueHolds(0, 9)
+		require.Len(t, due, 1)
+		require.Equal(t, testID(1), due[0].ID())
 	}
+
+	// Only the hold that was not captured remains.
 	m.transfer(m.DueHolds(0, 9)[0])
-	if left := m.HoldsOf(1, math.MaxUint64, 9); len(left) != 1 || left[0].ID != testID(2) {
-		t.Errorf("active: %+v, want the hold that was not captured", left)
-	}
+	left := m.HoldsOf(1, math.MaxUint64, 9)
+	require.Len(t, left, 1)
+	require.Equal(t, testID(2), left[0].ID)
 	m.wantReplayable(t)
 }
 
@@ -100,28 +105,33 @@ func TestExtendHold(t *testing.T) {
 		reason Reason
 		end    int64
 	}{
-		{50, 2, KindExtend, 200, ReasonNoHold, 100},
-		{50, 1, KindExtend, 200, ReasonNone, 200},
-		{60, 1, KindExtend, 150, ReasonNone, 200},
-		{199, 1, KindExpire, 0, ReasonNone, 200},
-		{199, 1, KindExtend, 300, ReasonNone, 300},
-		{300, 1, KindExtend, 400, ReasonNoHold, 300},
+		{now: 50, payer: 2, kind: KindExtend, to: 200, reason: ReasonNoHold, end: 100}, // not its payer
+		{now: 50, payer: 1, kind: KindExtend, to: 200, end: 200},
+		{now: 60, payer: 1, kind: KindExtend, to: 150, end: 200}, // never shortens it
+		{now: 199, payer: 1, kind: KindExpire, end: 200},         // too early
+		{now: 199, payer: 1, kind: KindExtend, to: 300, end: 300},
+		{now: 300, payer: 1, kind: KindExtend, to: 400, reason: ReasonNoHold, end: 300}, // too late
 	} {
 		m.timeNs, m.bookNs = step.now*1e9, step.now*1e9
 		r := m.transfer(Transfer{ID: testID(1), Debit: step.payer, UserData: step.to, Kind: step.kind}.Record())
-		if h, _ := m.Hold(testID(1)); r.Reason != step.reason || h.End != step.end || len(m.DueHolds((step.end-1)*1e9, 1)) > 0 {
-			t.Fatalf("step %d: %+v, hold %+v", i, r, h)
-		}
+		h, _ := m.Hold(testID(1))
+		require.Equal(t, step.reason, r.Reason, "step %d", i)
+		require.Equal(t, step.end, h.End, "step %d", i)
+		require.Empty(t, m.DueHolds((step.end-1)*1e9, 1), "step %d", i)
 		m.State = viaCheckpoint(t, m.State)
 		m.wantReplayable(t)
 	}
+
+	// The expired hold keeps its extended time.
 	m.transfer(m.DueHolds(m.timeNs, 1)[0])
 	for _, s := range []*State{m.State, replayed(t, m.State, m.RowCount()).State()} {
-		if h, ok := s.EndedHold(testID(1)); !ok || h.End != 300 {
-			t.Errorf("after the expiry: %+v, want the extended time", h)
-		}
+		h, ok := s.EndedHold(testID(1))
+		require.True(t, ok)
+		require.Equal(t, int64(300), h.End)
 	}
-	if lines, _, err := m.Statement(1, 0, nil, 9); err != nil || len(lines) != 3 {
-		t.Errorf("the statement has %d lines, want the opening, the hold and its end: %v", len(lines), err)
-	}
+
+	// The statement has only the opening, the hold and its end.
+	lines, _, err := m.Statement(1, 0, nil, 9)
+	require.NoError(t, err)
+	require.Len(t, lines, 3)
 }

@@ -3,6 +3,8 @@ package ledger
 import (
 	"encoding/binary"
 	"testing"
+
+	"github.com/stretchr/testify/require"
 )
 
 // An id's hash does not depend on what was hashed before. Consecutive ids of one group get
@@ -21,20 +23,20 @@ func TestIDHash(t *testing.T) {
 		first[n] = h.Of(&i)
 		places[first[n]&(1<<20-1)] = true
 		tags[first[n]>>40] = true
-		if g := id(n &^ (idGroup - 1)); h.Of(&g)^first[n] != n%idGroup|n%idGroup<<61 {
-			t.Fatalf("id %d is not hashed next to the first of its group", n)
-		}
+		g := id(n &^ (idGroup - 1))
+		require.Equal(t, n%idGroup|n%idGroup<<61, h.Of(&g)^first[n], "id %d is not hashed next to the first of its group", n)
 	}
+
+	// The ids have the same hashes in another order.
 	for n := range uint64(4096) {
 		i := id(n * 2654435761 % 4096)
-		if got := h.Of(&i); got != first[n*2654435761%4096] {
-			t.Fatalf("id %d has two hashes", n)
-		}
+		require.Equal(t, first[n*2654435761%4096], h.Of(&i), "id %d has two hashes", n)
 	}
-	if len(places) < 4000 || len(tags) < 4000 {
-		t.Errorf("4096 ids have %d places of 2^20 and %d tags", len(places), len(tags))
-	}
-	if other := NewIDHash(); other.Of(&TransferID{1}) == h.Of(&TransferID{1}) && other.Of(&TransferID{2}) == h.Of(&TransferID{2}) {
-		t.Error("two processes have one seed")
-	}
+	require.GreaterOrEqual(t, len(places), 4000)
+	require.GreaterOrEqual(t, len(tags), 4000)
+
+	// Another table has another seed. Two ids rule out a chance collision.
+	other := NewIDHash()
+	own := []uint64{h.Of(&TransferID{1}), h.Of(&TransferID{2})}
+	require.NotEqual(t, own, []uint64{other.Of(&TransferID{1}), other.Of(&TransferID{2})})
 }

@@ -4,6 +4,8 @@ import (
 	"encoding/binary"
 	"math/rand/v2"
 	"testing"
+
+	"github.com/stretchr/testify/require"
 )
 
 func TestIDTableAgreesWithAMap(t *testing.T) {
@@ -15,32 +17,24 @@ func TestIDTableAgreesWithAMap(t *testing.T) {
 			binary.BigEndian.PutUint64(ids[i][:], rng.Uint64()>>1)
 			binary.BigEndian.PutUint64(ids[i][8:], uint64(i))
 		}
+
+		// Put, Delete and Get each return the value that the map had.
 		for n := range 20_000 {
 			id := ids[rng.IntN(len(ids))]
 			switch rng.IntN(3) {
 			case 0:
-				if before := table.Put(id, int32(n+1)); before != want[id] {
-					t.Fatalf("seed %d: put found %d, want %d", seed, before, want[id])
-				}
+				require.Equal(t, want[id], table.Put(id, int32(n+1)), "seed %d", seed)
 				want[id] = int32(n + 1)
 			case 1:
-				if before := table.Delete(id); before != want[id] {
-					t.Fatalf("seed %d: deleted %d, want %d", seed, before, want[id])
-				}
+				require.Equal(t, want[id], table.Delete(id), "seed %d", seed)
 				delete(want, id)
 			default:
-				if got := table.Get(id); got != want[id] {
-					t.Fatalf("seed %d: got %d, want %d", seed, got, want[id])
-				}
+				require.Equal(t, want[id], table.Get(id), "seed %d", seed)
 			}
-			if table.Len() != len(want) {
-				t.Fatalf("seed %d: %d ids, want %d", seed, table.Len(), len(want))
-			}
+			require.Equal(t, len(want), table.Len(), "seed %d", seed)
 		}
 		for _, id := range ids {
-			if got := table.Get(id); got != want[id] {
-				t.Fatalf("seed %d: at the end %d, want %d", seed, got, want[id])
-			}
+			require.Equal(t, want[id], table.Get(id), "seed %d", seed)
 		}
 	}
 }
@@ -53,27 +47,27 @@ func TestHoldTableAgreesWithAMap(t *testing.T) {
 	for row := range uint64(20_000) {
 		id := testID(1 + rng.Uint64N(500))
 		at := table.find(id)
-		if got := table.get(at).Row; at != 0 != (want[id] != 0) || got != want[id] {
-			t.Fatalf("hold %s: row %d, want %d", id, got, want[id])
-		}
+		got := table.get(at).Row
+		require.Equal(t, want[id] != 0, at != 0, "hold %s", id)
+		require.Equal(t, want[id], got, "hold %s", id)
+
+		// Remove the hold if it exists, and add it otherwise.
 		if at != 0 {
-			if table.placedBy(want[id]) != at {
-				t.Fatalf("hold %s is not found by its row %d", id, want[id])
-			}
+			require.Equal(t, at, table.placedBy(want[id]), "hold %s", id)
 			table.remove(at)
-			if table.placedBy(want[id]) != 0 {
-				t.Fatalf("hold %s has ended, and is found by its row %d", id, want[id])
-			}
+			require.Zero(t, table.placedBy(want[id]), "hold %s", id)
 			delete(want, id)
 		} else {
 			table.add(&Hold{ID: id, Row: row + 1}, 0)
 			want[id] = row + 1
 		}
 	}
-	if table.byID.used != len(want) || table.byRow.used != len(want) || int(table.of(0).count) != len(want) {
-		t.Errorf("%d ids, %d holds of the account, want %d", table.byID.used, table.of(0).count, len(want))
-	}
-	if places := len(table.chunks[0]); len(table.chunks) > 1 || places > 1+2*500+1 {
-		t.Errorf("%d places for 500 holds at most: those of ended ones are not used again", places)
-	}
+	require.Equal(t, len(want), table.byID.used)
+	require.Equal(t, len(want), table.byRow.used)
+	require.Equal(t, len(want), int(table.of(0).count))
+
+	// At most 500 holds exist at a time, so the table stays small.
+	places := len(table.chunks[0])
+	require.Len(t, table.chunks, 1)
+	require.LessOrEqual(t, places, 1+2*500+1)
 }

@@ -1,36 +1,38 @@
 package ledger
 
 import (
-	"slices"
 	"testing"
+
+	"github.com/stretchr/testify/require"
 )
 
 // TestMembersSurviveACheckpoint checks that voters, learners and removed members are restored, and
 // that Members returns a copy.
 func TestMembersSurviveACheckpoint(t *testing.T) {
 	s := New(1)
-	if _, ok := s.Members(); ok {
-		t.Error("a new state knows members")
-	}
+	_, ok := s.Members()
+	require.False(t, ok, "a new state knows members")
 	want := Members{Voters: []uint64{2, 7}, Learners: []uint64{5}, Removed: []uint64{1, 9}}
 	s.ChangeMembers(1, 1, want)
+
+	// A change to the returned copy does not reach the checkpoint.
 	got, _ := s.Members()
 	got.Voters[0] = 99
 	f := s.Freeze()
 	for !f.Step(1) {
 	}
 	again, err := Restore(1, s.history, s.ids, Saved{Head: f.Head()})
-	if err != nil {
-		t.Fatal(err)
-	}
-	got, ok := again.Members()
-	if !ok || !slices.Equal(got.Voters, want.Voters) || !slices.Equal(got.Learners, want.Learners) || !slices.Equal(got.Removed, want.Removed) {
-		t.Errorf("%+v %v, want %+v", got, ok, want)
-	}
-	if got.Has(1) || !got.Has(5) || !slices.Equal(got.All(), []uint64{2, 5, 7}) {
-		t.Errorf("%+v: all %v, want the members 2, 5 and 7", got, got.All())
-	}
-	if index, _ := again.Applied(); index != 1 {
-		t.Errorf("applied %d, want 1", index)
-	}
+	require.NoError(t, err)
+	got, ok = again.Members()
+	require.True(t, ok)
+	require.Equal(t, want.Voters, got.Voters)
+	require.Equal(t, want.Learners, got.Learners)
+	require.Equal(t, want.Removed, got.Removed)
+
+	// A learner is a member, but a removed server is not.
+	require.False(t, got.Has(1))
+	require.True(t, got.Has(5))
+	require.Equal(t, []uint64{2, 5, 7}, got.All())
+	index, _ := again.Applied()
+	require.Equal(t, uint64(1), index)
 }

@@ -1,11 +1,11 @@
 package ledger
 
 import (
-	"bytes"
 	"math/big"
 	"slices"
 	"testing"
 
+	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
 
 	"raftbank/internal/core/shard"
@@ -232,9 +232,8 @@ func (n *naive) compareAudits(t failer, s *State) {
 	if n.numbers[n.epoch] == ResultWithholding {
 		held = n.epoch
 	}
-	if s.Epoch() != n.epoch || s.Withholding() != held {
-		t.Fatalf("epoch %d withholding %d, want %d %d", s.Epoch(), s.Withholding(), n.epoch, held)
-	}
+	require.Equal(t, n.epoch, s.Epoch())
+	require.Equal(t, held, s.Withholding())
 	equity, _ := s.Account(shard.World)
 	for number := uint32(0); number <= n.epoch; number++ {
 		got, ok := s.Snapshot(number)
@@ -252,9 +251,7 @@ func (n *naive) compareAudits(t failer, s *State) {
 				want.Add(want, TransferOf(&o.record).Amount.Big())
 			}
 		}
-		if got.Totals[0].Customers.Cmp(want) != 0 {
-			t.Fatalf("snapshot %d: total %s, want %s: %+v", number, got.Totals[0].Customers, want, got)
-		}
+		wantBig(t, want, got.Totals[0].Customers, "snapshot %d", number)
 		sum, accounts := [2]big.Int{}, uint64(0)
 		for from := new(ClosingPlace); from != nil; {
 			var list []Named
@@ -264,9 +261,9 @@ func (n *naive) compareAudits(t failer, s *State) {
 				accounts += uint64(1 - totalsIndex(a.Bank))
 			}
 		}
-		if sum[0].Cmp(want) != 0 || sum[1].Cmp(got.Totals[0].Bank) != 0 || accounts != got.Accounts {
-			t.Fatalf("snapshot %d: accounts hold %s and %s, want %s and %s", number, &sum[0], &sum[1], want, got.Totals[0].Bank)
-		}
+		wantBig(t, want, &sum[0], "snapshot %d", number)
+		wantBig(t, got.Totals[0].Bank, &sum[1], "snapshot %d", number)
+		require.Equal(t, got.Accounts, accounts, "snapshot %d", number)
 	}
 }
 
@@ -364,37 +361,39 @@ func (n *naive) apply(c *Command) (ResultCode, *naiveOutcome) {
 
 type failer interface {
 	Helper()
-	Fatalf(format string, args ...any)
+	require.TestingT
 }
 
 // compare checks a result and the whole state against the reference.
 func (n *naive) compare(t failer, s *State, c *Command, got Result, code ResultCode, want *naiveOutcome) {
 	t.Helper()
-	if got.Code != code {
-		t.Fatalf("%+v: code %s, want %s", c, got.Code, code)
-	}
-	if want != nil && (got.State != want.state || got.Reason != want.reason || got.Epoch != want.epoch ||
-		want.state == Aborted && (got.Account != want.account || got.Available.Big().Cmp(want.available) != 0)) {
-		t.Fatalf("%+v: %+v, want %+v", c, got, want)
+	require.Equal(t, code, got.Code, "%+v", c)
+	if want != nil {
+		require.Equal(t, want.state, got.State, "%+v", c)
+		require.Equal(t, want.reason, got.Reason, "%+v", c)
+		require.Equal(t, want.epoch, got.Epoch, "%+v", c)
+		if want.state == Aborted {
+			require.Equal(t, want.account, got.Account, "%+v", c)
+			wantBig(t, want.available, got.Available.Big(), "%+v", c)
+		}
 	}
 	n.compareAudits(t, s)
 	total, pending := new(big.Int), 0
 	for a, w := range n.acc {
 		is, ok := s.Account(a)
-		if !ok || is.DebitsPosted.Big().Cmp(w.debits) != 0 || is.CreditsPosted.Big().Cmp(w.credits) != 0 ||
-			is.DebitsPending.Big().Cmp(w.out) != 0 || is.CreditsPending.Big().Cmp(w.in) != 0 ||
-			len(s.PreparedOn(a)) != w.pending {
-			t.Fatalf("%+v: account %d is %+v, want %+v", c, a, is, w)
-		}
-		if w.spendable().Sign() < 0 {
-			t.Fatalf("%+v: account %d is overdrawn: %+v", c, a, w)
-		}
+		require.True(t, ok, "account %d after %+v", a, c)
+		wantBig(t, w.debits, is.DebitsPosted.Big(), "account %d after %+v", a, c)
+		wantBig(t, w.credits, is.CreditsPosted.Big(), "account %d after %+v", a, c)
+		wantBig(t, w.out, is.DebitsPending.Big(), "account %d after %+v", a, c)
+		wantBig(t, w.in, is.CreditsPending.Big(), "account %d after %+v", a, c)
+		require.Len(t, s.PreparedOn(a), w.pending, "account %d after %+v", a, c)
+		require.GreaterOrEqual(t, w.spendable().Sign(), 0, "account %d after %+v", a, c)
 		total.Add(total, is.Balance())
 		pending += w.pending
 	}
-	if s.PreparedCount() != pending || s.Negative() != 0 || s.Total().Cmp(total) != 0 {
-		t.Fatalf("%+v: %d prepared, %d negative, total %s; want %d, 0, %s", c, s.PreparedCount(), s.Negative(), s.Total(), pending, total)
-	}
+	require.Equal(t, pending, s.PreparedCount(), "%+v", c)
+	require.Zero(t, s.Negative(), "%+v", c)
+	wantBig(t, total, s.Total(), "%+v", c)
 	// Conservation: only committed cross-shard transfers change the shard's opening total.
 	equity, _ := s.Account(shard.World)
 	expected := new(big.Int).Neg(equity.Balance())
@@ -407,9 +406,7 @@ func (n *naive) compare(t failer, s *State, c *Command, got Result, code ResultC
 			}
 		}
 	}
-	if total.Cmp(expected) != 0 {
-		t.Fatalf("%+v: total %s, want %s", c, total, expected)
-	}
+	wantBig(t, expected, total, "%+v", c)
 }
 
 // runAgainstModel applies random commands to a State and to the reference, and compares them after
@@ -425,9 +422,8 @@ func runAgainstModel(t failer, steps int, choose func(n int) int) {
 		code, want := ref.apply(&c)
 		ref.compare(t, m.State, &c, got, code, want)
 	}
-	if back := viaCheckpoint(t, m.State); !bytes.Equal(stateBytes(back), stateBytes(m.State)) {
-		t.Fatalf("the state of a checkpoint differs")
-	}
+	back := viaCheckpoint(t, m.State)
+	require.Equal(t, stateBytes(m.State), stateBytes(back), "the state of a checkpoint differs")
 }
 
 func TestAgainstModel(t *testing.T) {

@@ -8,6 +8,8 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/internal/core/shard"
 )
 
@@ -24,10 +26,10 @@ func lateCommits(votes int) (m *machine, want []dated) {
 	var prepared []Record
 	voteNs := map[TransferID]int64{}
 	for i := range uint64(votes) {
-		r := testRecord(2*i+1, 11, 1, 10+i)
+		r := transfer{id: 2*i + 1, from: 11, to: 1, amount: 10 + i}.record()
 		m.prepare(r)
 		prepared, voteNs[r.ID()] = append(prepared, r), m.BookNs()
-		m.transfer(testRecord(2*i+2, 2, 1, 1))
+		m.transfer(transfer{id: 2*i + 2, from: 2, to: 1, amount: 1}.record())
 		want = append(want, dated{m.BookNs(), 1})
 	}
 	rng.Shuffle(votes, func(i, j int) { prepared[i], prepared[j] = prepared[j], prepared[i] })
@@ -56,15 +58,12 @@ func rewound(t *testing.T, s *State, a shard.Account, atNs int64) []PastAccount 
 	t.Helper()
 	for w := s.Rewind([]shard.Account{a, 2}); ; {
 		rows, done, err := s.Archive().Rewind(w, atNs, 50, nil)
-		if err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, err)
 		if done {
 			return s.PastAccounts(w, rows)
 		}
-		if w, err = ParseRewind(w.String()); err != nil {
-			t.Fatal(err)
-		}
+		w, err = ParseRewind(w.String())
+		require.NoError(t, err)
 	}
 }
 
@@ -73,13 +72,11 @@ func readPeriod(t *testing.T, s *State, q Period) (got []dated, page PeriodPage)
 	t.Helper()
 	for cursor := ""; ; cursor = page.Next.String() {
 		from, err := s.PeriodCursor(1, 0, cursor)
-		if err == nil {
-			page, err = s.Archive().Period(from, q)
-		}
-		if err != nil || len(cursor) > 1000 || len(page.Lines) > q.Lines {
-			t.Fatalf("%+v: got %d lines, a cursor of %d bytes and error %v; want at most %d lines, at most 1000 bytes and no error",
-				q, len(page.Lines), len(cursor), err, q.Lines)
-		}
+		require.NoError(t, err, "%+v", q)
+		page, err = s.Archive().Period(from, q)
+		require.NoError(t, err, "%+v", q)
+		require.LessOrEqual(t, len(cursor), 1000, "%+v", q)
+		require.LessOrEqual(t, len(page.Lines), q.Lines, "%+v", q)
 		for _, l := range page.Lines {
 			if l.Row.State == Committed && !l.Opening {
 				got = append(got, dated{l.Row.DateNs(), int64(l.Amount.Lo)})
@@ -94,13 +91,9 @@ func readPeriod(t *testing.T, s *State, q Period) (got []dated, page PeriodPage)
 
 func TestPastBalancesCountCommitsThatFinishedLater(t *testing.T) {
 	m, want := lateCommits(20)
-	if list := rewound(t, m.State, 1, 0); len(list) != 0 {
-		t.Errorf("before the shard was opened: %+v", list)
-	}
+	require.Empty(t, rewound(t, m.State, 1, 0), "before the shard was opened")
 	for atNs := int64(1); atNs <= m.BookNs(); atNs++ {
-		if got := rewound(t, m.State, 1, atNs)[0].Balance(); got.Cmp(balanceAt(want, atNs)) != 0 {
-			t.Errorf("at %d: %s, want %s", atNs, got, balanceAt(want, atNs))
-		}
+		wantBig(t, balanceAt(want, atNs), rewound(t, m.State, 1, atNs)[0].Balance(), "at %d", atNs)
 	}
 }
 
@@ -117,12 +110,10 @@ func TestPeriodsAreSortedByDateAcrossPages(t *testing.T) {
 		} {
 			want := slices.DeleteFunc(slices.Clone(all), func(p dated) bool { return p.dateNs < q.FromNs || p.dateNs >= q.ToNs })
 			got, last := readPeriod(t, m.State, q)
-			if !slices.Equal(got, want) {
-				t.Errorf("%d votes, %+v: got %v, want %v", votes, q, got, want)
-			}
-			if opening, closing := balanceAt(all, q.FromNs-1), balanceAt(all, q.ToNs-1); last.Opening.Cmp(opening) != 0 || last.Closing.Cmp(closing) != 0 {
-				t.Errorf("%d votes, %+v: from %s to %s, want from %s to %s", votes, q, last.Opening, last.Closing, opening, closing)
-			}
+			wantList(t, want, got, "%d votes, %+v", votes, q)
+			opening, closing := balanceAt(all, q.FromNs-1), balanceAt(all, q.ToNs-1)
+			wantBig(t, opening, last.Opening, "%d votes, %+v", votes, q)
+			wantBig(t, closing, last.Closing, "%d votes, %+v", votes, q)
 		}
 	}
 }
@@ -132,28 +123,27 @@ func TestPeriodsAreSortedByDateAcrossPages(t *testing.T) {
 // transfer at its commit time.
 func TestPastOfALostSide(t *testing.T) {
 	m := open(1, 1000)
+
+	// The shard has a payment at time 50, and has lost one that committed at time 20.
 	m.next = 50
 	m.index = 49
-	m.transfer(testRecord(1, 2, 1, 1))
+	m.transfer(transfer{id: 1, from: 2, to: 1, amount: 1}.record())
 	p := NewReplay(New(1), *m.Genesis())
-	p.SetLost([]Lost{{Operation: Operation{testRecord(2, 11, 1, 7)}, CommitNs: 20}})
+	p.SetLost([]Lost{{Operation: Operation{transfer{id: 2, from: 11, to: 1, amount: 7}.record()}, CommitNs: 20}})
 	for _, row := range m.Rows(0, 2) {
-		if err := p.Add([]Row{row}); err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, p.Add([]Row{row}))
 	}
-	if err := p.End(1, nil); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, p.End(1, nil))
+
+	// Each counts from its own commit time.
 	want := []dated{{20, 7}, {50, 1}}
 	for _, atNs := range []int64{19, 20, 49, 50} {
-		if got := rewound(t, p.State(), 1, atNs)[0]; got.Balance().Cmp(balanceAt(want, atNs)) != 0 || !got.CreditsPending.IsZero() {
-			t.Errorf("at %d: %+v, want the balance %s", atNs, got, balanceAt(want, atNs))
-		}
+		got := rewound(t, p.State(), 1, atNs)[0]
+		wantBig(t, balanceAt(want, atNs), got.Balance(), "at %d", atNs)
+		require.Zero(t, got.CreditsPending, "at %d", atNs)
 	}
-	if got, _ := readPeriod(t, p.State(), Period{ToNs: 100, Lines: 1, Budget: 1}); !slices.Equal(got, want) {
-		t.Errorf("got %v, want %v", got, want)
-	}
+	got, _ := readPeriod(t, p.State(), Period{ToNs: 100, Lines: 1, Budget: 1})
+	require.Equal(t, want, got)
 }
 
 // FuzzPastCursors checks that a cursor with a valid checksum and any content causes no panic.
@@ -176,8 +166,8 @@ func FuzzPastCursors(f *testing.F) {
 			_, periodErr = m.Archive().Period(from, Period{ToNs: 100, Lines: 9, Budget: 100})
 		}
 		for _, err := range []error{err, periodErr} {
-			if err != nil && !errors.Is(err, ErrCursor) && !errors.Is(err, ErrStatement) {
-				t.Error(err)
+			if err != nil && !errors.Is(err, ErrCursor) {
+				require.ErrorIs(t, err, ErrStatement)
 			}
 		}
 	})

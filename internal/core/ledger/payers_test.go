@@ -3,13 +3,19 @@ package ledger
 import (
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/internal/core/shard"
 )
 
-func parts(id uint64, sides ...shard.Account) Operation {
+// sides are the payer and the payee of one part.
+type sides struct{ from, to shard.Account }
+
+// parts returns an operation in which each part moves 10.
+func parts(id uint64, all []sides) Operation {
 	var op Operation
-	for i := 0; i < len(sides); i += 2 {
-		op = append(op, Transfer{ID: testID(id), Debit: sides[i], Credit: sides[i+1], Amount: Units(10)}.Record())
+	for _, s := range all {
+		op = append(op, transfer{id: id, from: s.from, to: s.to, amount: 10}.record())
 	}
 	return Link(op...)
 }
@@ -18,26 +24,33 @@ func parts(id uint64, sides ...shard.Account) Operation {
 // transfers the leader has settled (Command.Settled), and must defer for the other.
 func TestOnlyTheSettledPayerIsRefusedForFunds(t *testing.T) {
 	m := open(1, 20)
-	first := testRecord(1, 1, 11, 15)
+	first := transfer{id: 1, from: 1, to: 11, amount: 15}.record()
 	m.prepare(first)
-	m.prepare(testRecord(2, 2, 11, 15))
-	op := parts(3, 1, 3, 2, 3) // each pays 10, but has only 5 available
-	if r := m.do(Command{Kind: CmdTransfer, Records: op}); r.Code != ResultDefer || r.Account != 1 {
-		t.Fatalf("with both short: %+v", r)
-	}
-	if first, second := m.FundsFor(op, 1), m.FundsFor(op, 2); !first.Short() || !second.Short() {
-		t.Error("an account with 5 left can pay 10")
-	}
+	m.prepare(transfer{id: 2, from: 2, to: 11, amount: 15}.record())
+	op := parts(3, []sides{{from: 1, to: 3}, {from: 2, to: 3}}) // each pays 10, but has only 5 available
+
+	// With both short, the operation is deferred for the first.
+	r := m.do(Command{Kind: CmdTransfer, Records: op})
+	require.Equal(t, ResultDefer, r.Code)
+	require.Equal(t, shard.Account(1), r.Account)
+	funds1, funds2 := m.FundsFor(op, 1), m.FundsFor(op, 2)
+	require.True(t, funds1.Short())
+	require.True(t, funds2.Short())
+
+	// An abort frees the funds of account 1. Settling that account does not refuse account 2.
 	m.finish(first, false, ShardFact{Shard: 2, Fact: FactAborted})
-	if first, second := m.FundsFor(op, 1), m.FundsFor(op, 2); first.Short() || !second.Short() {
-		t.Error("FundsFor confuses the two payers")
-	}
-	if r := m.do(Command{Kind: CmdTransfer, Records: op, Settled: 1}); r.Code != ResultDefer || r.Account != 2 {
-		t.Errorf("what was settled for account 1 refused account 2: %+v", r)
-	}
-	if r := m.do(Command{Kind: CmdTransfer, Records: op, Settled: 2}); r.State != Aborted || r.Reason != ReasonInsufficientFunds || r.Account != 2 {
-		t.Errorf("settled for account 2, which is short: %+v", r)
-	}
+	funds1, funds2 = m.FundsFor(op, 1), m.FundsFor(op, 2)
+	require.False(t, funds1.Short())
+	require.True(t, funds2.Short())
+	r = m.do(Command{Kind: CmdTransfer, Records: op, Settled: 1})
+	require.Equal(t, ResultDefer, r.Code)
+	require.Equal(t, shard.Account(2), r.Account)
+
+	// Settling account 2 does.
+	r = m.do(Command{Kind: CmdTransfer, Records: op, Settled: 2})
+	require.Equal(t, Aborted, r.State)
+	require.Equal(t, ReasonInsufficientFunds, r.Reason)
+	require.Equal(t, shard.Account(2), r.Account)
 }
 
 // The sum of 16 parts of MaxMoved fits in an Amount. Larger parts, whose sum could wrap around at
@@ -46,16 +59,16 @@ func TestSumOfPartsCannotOverflow(t *testing.T) {
 	m := open(1, 20)
 	var op Operation
 	for range MaxParts {
-		op = append(op, edit(testRecord(1, 1, 2, 1), func(t *Transfer) { t.Amount = MaxMoved }))
+		op = append(op, edit(transfer{id: 1, from: 1, to: 2, amount: 1}.record(), func(t *Transfer) { t.Amount = MaxMoved }))
 	}
-	if r := m.do(Command{Kind: CmdTransfer, Records: Link(op...)}); r.Reason != ReasonInsufficientFunds || r.Available != Units(20) {
-		t.Errorf("16 of the largest parts: %+v", r)
-	}
+	r := m.do(Command{Kind: CmdTransfer, Records: Link(op...)})
+	require.Equal(t, ReasonInsufficientFunds, r.Reason)
+	require.Equal(t, Units(20), r.Available)
+
+	// Three parts that add up to 2^128 are invalid.
 	op = op[:4]
 	for i := range 3 {
-		op[i] = edit(testRecord(1, 1, shard.World+shard.Account(i), 1), func(t *Transfer) { t.Amount = Amount{Hi: 1<<64/3 + uint64(i/2)} })
+		op[i] = edit(transfer{id: 1, from: 1, to: shard.World + shard.Account(i), amount: 1}.record(), func(t *Transfer) { t.Amount = Amount{Hi: 1<<64/3 + uint64(i/2)} })
 	}
-	if r := m.do(Command{Kind: CmdTransfer, Records: Link(op...)}); r.Reason != ReasonBadAmount {
-		t.Errorf("parts that come to 2^128: %+v", r)
-	}
+	require.Equal(t, ReasonBadAmount, m.do(Command{Kind: CmdTransfer, Records: Link(op...)}).Reason, "parts that come to 2^128")
 }

@@ -1,6 +1,10 @@
 package ledger
 
-import "testing"
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
 
 // watchedHistory notes which rows are read or erased.
 type watchedHistory struct {
@@ -25,7 +29,7 @@ func TestPrereadCoversTheOldRowsThatApplyUses(t *testing.T) {
 	m.raiseToFacts()
 	h := &watchedHistory{History: m.history}
 	m.history = h
-	payment := Operation{testRecord(1, 1, 2, 10)}.WithText("private")
+	payment := Operation{transfer{id: 1, from: 1, to: 2, amount: 10}.record()}.WithText("private")
 	hold := Transfer{ID: testID(4), Debit: 1, Credit: 2, Amount: Units(1), UserData: MaxHoldEnd, Kind: KindHold}
 	release := Transfer{ID: hold.ID, Debit: 1, Kind: KindRelease}
 	transfer := func(op ...Record) Command { return Command{Kind: CmdTransfer, Records: op} }
@@ -47,6 +51,7 @@ func TestPrereadCoversTheOldRowsThatApplyUses(t *testing.T) {
 		{change(Settings{Account: 1, SetsMetadata: true, Metadata: "a"}.Change()), false},
 		{change(Settings{Account: 1, Version: 1, SetsMetadata: true}.Change()), true},
 	} {
+		// Record the rows that the preread touches.
 		preread := map[uint64]bool{}
 		h.used = preread
 		if step.command.Kind == CmdChange {
@@ -54,15 +59,16 @@ func TestPrereadCoversTheOldRowsThatApplyUses(t *testing.T) {
 		} else {
 			m.PrereadOperation(step.command.Records)
 		}
-		if reads := len(preread) > 0; reads != step.reads {
-			t.Errorf("step %d: preread %v, want any rows: %v", i, preread, step.reads)
-		}
+		reads := len(preread) > 0
+		require.Equal(t, step.reads, reads, "step %d", i)
+
+		// Applying the command uses no other old row.
 		h.used = map[uint64]bool{}
 		old := h.Len()
 		m.do(step.command)
 		for position := range h.used {
-			if position < old && !preread[position] {
-				t.Errorf("step %d: apply uses row %d, which was not preread", i, position)
+			if position < old {
+				require.True(t, preread[position], "step %d: apply uses row %d, which was not preread", i, position)
 			}
 		}
 	}

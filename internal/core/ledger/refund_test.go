@@ -4,6 +4,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
 
 	"raftbank/internal/core/shard"
@@ -16,6 +17,8 @@ func upgraded(id shard.ID) *machine {
 	return m
 }
 
+// mustRefund returns a refund under the given id. units has the amount for each part of the
+// payment.
 func mustRefund(t failer, id uint64, payment Operation, units ...uint64) Operation {
 	t.Helper()
 	amounts := make([]Amount, len(units))
@@ -23,14 +26,15 @@ func mustRefund(t failer, id uint64, payment Operation, units ...uint64) Operati
 		amounts[i] = Units(n)
 	}
 	op, reason := NewRefund(testID(id), payment, amounts)
-	if reason != ReasonNone {
-		t.Fatalf("refund %d of %v: %s", id, units, reason)
-	}
+	require.Equal(t, ReasonNone, reason, "refund %d of %v", id, units)
 	return op
 }
 
 // send posts an operation, or votes on it if it has other participants.
-func (m *machine) send(op Operation, settled shard.Account) Result {
+func (m *machine) send(op Operation) Result { return m.sendSettled(op, 0) }
+
+// sendSettled is send for an operation that was deferred before (see Command.Settled).
+func (m *machine) sendSettled(op Operation, settled shard.Account) Result {
 	if route, _ := m.Route(op); route.Cross() {
 		return m.do(Command{Kind: CmdPrepare, Settled: settled, Records: op, Digests: []Digest{op.Digest()}})
 	}
@@ -46,14 +50,14 @@ func (m *machine) decideBy(op Operation, other shard.ID, fact Fact) {
 
 func wantOutcome(t *testing.T, got Result, code ResultCode, state TransferState, reason Reason) {
 	t.Helper()
-	if got.Code != code || got.State != state || got.Reason != reason {
-		t.Fatalf("got %s %s %s, want %s %s %s", got.Code, got.State, got.Reason, code, state, reason)
-	}
+	require.Equal(t, code, got.Code)
+	require.Equal(t, state, got.State)
+	require.Equal(t, reason, got.Reason)
 }
 
 func (m *machine) wantCommitted(t *testing.T, op Operation) {
 	t.Helper()
-	wantOutcome(t, m.send(op, 0), ResultState, Committed, ReasonNone)
+	wantOutcome(t, m.send(op), ResultState, Committed, ReasonNone)
 }
 
 const dollar shard.Currency = 'U' | 'S'<<8 | 'D'<<16
@@ -62,48 +66,66 @@ func inDollars(r Record) Record { return edit(r, func(x *Transfer) { x.Currency 
 
 func TestRefundsNeverExceedThePayment(t *testing.T) {
 	m := open(1, 1000)
-	payment := Link(testRecord(1, 1, 2, 100), testRecord(1, 2, shard.Fees, 3)).WithText("order")
+	payment := Link(
+		transfer{id: 1, from: 1, to: 2, amount: 100}.record(),
+		transfer{id: 1, from: 2, to: shard.Fees, amount: 3}.record(),
+	).WithText("order")
 	m.wantCommitted(t, payment) // stored before the upgrade
+
+	// A refund of 60 commits once the shard is upgraded.
 	first := mustRefund(t, 2, payment, 60).WithText("damaged")
-	wantOutcome(t, m.send(first, 0), ResultNoEffect, None, ReasonBadFlags)
+	wantOutcome(t, m.send(first), ResultNoEffect, None, ReasonBadFlags)
 	m.raiseToFacts()
 	m.wantCommitted(t, first)
 	m.wantCommitted(t, first) // a retry
+
+	// Another 60 is refused, because only 40 are left.
 	second := mustRefund(t, 3, payment, 60, 1)
 	for range 2 {
-		got := m.send(second, 0)
+		got := m.send(second)
 		wantOutcome(t, got, ResultState, Aborted, ReasonRefundExceeded)
-		if got.Account != 2 || got.Available != Units(40) {
-			t.Errorf("refused for account %d with %s left, want 2 and 40", got.Account, got.Available)
-		}
+		require.Equal(t, shard.Account(2), got.Account)
+		require.Equal(t, Units(40), got.Available)
 	}
-	m.wantCommitted(t, mustRefund(t, 4, payment, 40, 3).AsReversal())
-	wantOutcome(t, m.send(mustRefund(t, 5, payment, 0, 1), 0), ResultState, Aborted, ReasonRefundExceeded)
-	wantAccount(t, m.State, 1, 1000, 1000, 0, 0)
-	wantAccount(t, m.State, 2, 1000, 1000, 0, 0)
 
+	// Reversing the rest, with the fee, restores both balances.
+	m.wantCommitted(t, mustRefund(t, 4, payment, 40, 3).AsReversal())
+	wantOutcome(t, m.send(mustRefund(t, 5, payment, 0, 1)), ResultState, Aborted, ReasonRefundExceeded)
+	wantAccount(t, m.State, 1, amounts{balance: 1000, spendable: 1000})
+	wantAccount(t, m.State, 2, amounts{balance: 1000, spendable: 1000})
+
+	// The statement links the refund to its payment.
 	lines, _, err := m.Statement(1, 0, nil, 10)
-	if err != nil || lines[1].RefundOf != payment.ID() || lines[1].Amount != Units(60) || len(lines[1].Parts) != 1 || !lines[2].RefundOf.IsZero() {
-		t.Errorf("statement: %+v, %v", lines, err)
-	}
+	require.NoError(t, err)
+	require.Equal(t, payment.ID(), lines[1].RefundOf)
+	require.Equal(t, Units(60), lines[1].Amount)
+	require.Len(t, lines[1].Parts, 1)
+	require.True(t, lines[2].RefundOf.IsZero())
+
+	// A refund still counts after its text is erased.
 	m.do(Command{Kind: CmdChange, Changes: []Change{EraseText(first.ID())}})
-	if o, _ := m.Lookup(first.ID()); o.Operation().Text() != "" || !o.Operation().Same(first) {
-		t.Errorf("after erasing the text: %+v", o)
-	}
-	if n := replayed(t, m.State, m.RowCount()).State().RefundCount(payment.ID()); n != 2 {
-		t.Errorf("a restored shard finds %d refunds, want 2", n)
-	}
+	o, _ := m.Lookup(first.ID())
+	require.Empty(t, o.Operation().Text())
+	require.True(t, o.Operation().Same(first))
+	require.Equal(t, 2, replayed(t, m.State, m.RowCount()).State().RefundCount(payment.ID()))
 }
 
 func TestFalseRefundsAreRefused(t *testing.T) {
 	m := upgraded(1)
-	payment := Link(testRecord(1, 1, 2, 100), testRecord(1, 2, 1, 90))
-	refund, refused := mustRefund(t, 2, payment, 10), Operation{testRecord(3, 1, 2, 5000)}
+
+	// The ids 1 to 5 are a payment, its refund, a refused payment, a hold and a cancellation.
+	payment := Link(
+		transfer{id: 1, from: 1, to: 2, amount: 100}.record(),
+		transfer{id: 1, from: 2, to: 1, amount: 90}.record(),
+	)
+	refund, refused := mustRefund(t, 2, payment, 10), Operation{transfer{id: 3, from: 1, to: 2, amount: 5000}.record()}
 	m.wantCommitted(t, payment)
 	m.wantCommitted(t, refund)
-	m.send(refused, 0)
+	m.send(refused)
 	m.holdTwo(t, 4, 2)
 	m.cancel(testID(5))
+
+	// Each refund is built from what its sender claims that the payment was.
 	for i, c := range []struct {
 		name    string
 		claimed Operation
@@ -112,35 +134,42 @@ func TestFalseRefundsAreRefused(t *testing.T) {
 	}{
 		{"more than the leg", payment, []uint64{0, 91}, ReasonRefundExceeded},
 		{"more than the leg, with a net that fits", payment, []uint64{91, 90}, ReasonRefundExceeded},
-		{"to another account", Operation{testRecord(1, 3, 2, 100)}, []uint64{1}, ReasonBadRefund},
-		{"from another account", Operation{testRecord(1, 1, 3, 100)}, []uint64{1}, ReasonBadRefund},
-		{"from the bank", Operation{testRecord(1, 1, shard.World, 100)}, []uint64{1}, ReasonBadRefund},
+		{"to another account", Operation{transfer{id: 1, from: 3, to: 2, amount: 100}.record()}, []uint64{1}, ReasonBadRefund},
+		{"from another account", Operation{transfer{id: 1, from: 1, to: 3, amount: 100}.record()}, []uint64{1}, ReasonBadRefund},
+		{"from the bank", Operation{transfer{id: 1, from: 1, to: shard.World, amount: 100}.record()}, []uint64{1}, ReasonBadRefund},
 		{"in another currency", Operation{inDollars(payment[0])}, []uint64{1}, ReasonBadRefund},
 		{"under another leg's number", payment[1:], []uint64{1}, ReasonBadRefund},
 		{"a leg that does not exist", Link(payment[0], payment[1], payment[0]), []uint64{0, 0, 1}, ReasonBadRefund},
 		{"a refund", refund.Parts(), []uint64{1}, ReasonNotRefundable},
-		{"a hold", Operation{testRecord(4, 1, 2, 2)}, []uint64{1}, ReasonNotRefundable},
+		{"a hold", Operation{transfer{id: 4, from: 1, to: 2, amount: 2}.record()}, []uint64{1}, ReasonNotRefundable},
 		{"a refused payment", refused, []uint64{1}, ReasonNoPayment},
-		{"a cancelled id", Operation{testRecord(5, 1, 2, 9)}, []uint64{1}, ReasonNoPayment},
-		{"an unknown id", Operation{testRecord(6, 1, 2, 9)}, []uint64{1}, ReasonNoPayment},
+		{"a cancelled id", Operation{transfer{id: 5, from: 1, to: 2, amount: 9}.record()}, []uint64{1}, ReasonNoPayment},
+		{"an unknown id", Operation{transfer{id: 6, from: 1, to: 2, amount: 9}.record()}, []uint64{1}, ReasonNoPayment},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			wantOutcome(t, m.send(mustRefund(t, uint64(100+i), c.claimed, c.units...), 0), ResultState, Aborted, c.want)
+			wantOutcome(t, m.send(mustRefund(t, uint64(100+i), c.claimed, c.units...)), ResultState, Aborted, c.want)
 		})
 	}
 	m.wantReplayable(t)
 }
 
 func TestMalformedRefunds(t *testing.T) {
-	payment := Link(testRecord(1, 1, 2, 100), testRecord(1, 1, 3, 100))
+	payment := Link(
+		transfer{id: 1, from: 1, to: 2, amount: 100}.record(),
+		transfer{id: 1, from: 1, to: 3, amount: 100}.record(),
+	)
 	good := mustRefund(t, 2, payment, 1, 1)
 	for at := range RecordSize { // every byte of the link is checked, or changes the digest
 		op := slices.Clone(good)
 		op[2][at] ^= 2
-		if op.Digest() == good.Digest() || op.Same(good) || at >= 16 && Check(op) == ReasonNone {
-			t.Errorf("byte %d of the link can be changed", at)
+		require.NotEqual(t, good.Digest(), op.Digest(), "byte %d", at)
+		require.False(t, op.Same(good), "byte %d", at)
+		if at >= 16 {
+			require.NotEqual(t, ReasonNone, Check(op), "byte %d", at)
 		}
 	}
+
+	// A refund has plain parts, followed by one link.
 	part := func(change func(*Transfer)) Operation { return Link(good[0], edit(good[1], change), good[2]) }
 	own := slices.Clone(good)
 	own[2].SetID(good.ID())
@@ -155,13 +184,14 @@ func TestMalformedRefunds(t *testing.T) {
 		"everything":         part(func(x *Transfer) { x.All = true }),
 		"within the bank":    part(func(x *Transfer) { x.Debit, x.Credit = shard.Fees, shard.World }),
 	} {
-		if Check(op) == ReasonNone {
-			t.Errorf("%s is accepted", name)
-		}
+		require.NotEqual(t, ReasonNone, Check(op), "%s is accepted", name)
 	}
-	if good.IsReversal() || !good.AsReversal().IsReversal() || good.Same(good.AsReversal()) || good.Level() != LevelFacts {
-		t.Error("the mark of a reversal or the level is wrong")
-	}
+
+	// The mark of a reversal is part of the content.
+	require.False(t, good.IsReversal())
+	require.True(t, good.AsReversal().IsReversal())
+	require.False(t, good.Same(good.AsReversal()))
+	require.Equal(t, LevelFacts, good.Level())
 }
 
 func TestExchangesAreReversedWhole(t *testing.T) {
@@ -171,44 +201,57 @@ func TestExchangesAreReversedWhole(t *testing.T) {
 		name += "b" // until the name belongs to this shard
 	}
 	dollars, _ := m.Find(name)
-	exchange := Link(testRecord(1, 1, shard.Exchange, 10), inDollars(testRecord(1, shard.Exchange, dollars.Number, 11)),
-		testRecord(1, shard.Exchange, shard.Fees, 1))
+	exchange := Link(
+		transfer{id: 1, from: 1, to: shard.Exchange, amount: 10}.record(),
+		inDollars(transfer{id: 1, from: shard.Exchange, to: dollars.Number, amount: 11}.record()),
+		transfer{id: 1, from: shard.Exchange, to: shard.Fees, amount: 1}.record(),
+	)
 	m.wantCommitted(t, exchange)
+
+	// NewRefund refuses a part of the exchange, and so does the ledger.
 	for _, amounts := range [][]Amount{{Units(10)}, {Units(10), Units(10)}} {
-		if _, reason := NewRefund(testID(2), exchange, amounts); reason != ReasonPartialExchange {
-			t.Errorf("a refund of %v: %s", amounts, reason)
-		}
+		_, reason := NewRefund(testID(2), exchange, amounts)
+		require.Equal(t, ReasonPartialExchange, reason, "a refund of %v", amounts)
 	}
-	wantOutcome(t, m.send(mustRefund(t, 2, exchange[:1], 10), 0), ResultState, Aborted, ReasonPartialExchange)
+	wantOutcome(t, m.send(mustRefund(t, 2, exchange[:1], 10)), ResultState, Aborted, ReasonPartialExchange)
+
+	// The whole exchange can be reversed once.
 	m.wantCommitted(t, mustRefund(t, 3, exchange, 10, 11))
-	wantOutcome(t, m.send(mustRefund(t, 4, exchange, 10, 11), 0), ResultState, Aborted, ReasonRefundExceeded)
+	wantOutcome(t, m.send(mustRefund(t, 4, exchange, 10, 11)), ResultState, Aborted, ReasonRefundExceeded)
 }
 
 func TestRefundsOfCapturesAndOfEverything(t *testing.T) {
 	m := upgraded(1)
+
+	// The refund of a capture does not go back into its hold.
 	capture := Operation{edit(m.holdTwo(t, 1, 2), func(x *Transfer) { x.Amount = Units(1) })}
 	m.wantCommitted(t, capture)
 	m.wantCommitted(t, mustRefund(t, 2, capture, 1))
-	if h, _ := m.Hold(testID(1)); h.Rest != Units(1) {
-		t.Errorf("the hold has %s left after the refund, want 1", h.Rest)
-	}
-	wantAccount(t, m.State, 1, 1000, 999, 0, 0)
+	h, _ := m.Hold(testID(1))
+	require.Equal(t, Units(1), h.Rest)
+	wantAccount(t, m.State, 1, amounts{balance: 1000, spendable: 999})
 
+	// A transfer of everything can be refunded up to the amount that it moved.
 	request := Operation{Transfer{ID: testID(3), Debit: 3, Credit: 4, All: true}.Record()}
 	m.wantCommitted(t, request)
-	wantOutcome(t, m.send(mustRefund(t, 4, request, 1001), 0), ResultState, Aborted, ReasonRefundExceeded)
+	wantOutcome(t, m.send(mustRefund(t, 4, request, 1001)), ResultState, Aborted, ReasonRefundExceeded)
 	m.wantCommitted(t, mustRefund(t, 5, request, 1000))
 }
 
 func TestFinalRefundIsAlwaysAllowed(t *testing.T) {
 	m := upgraded(1)
-	payment := Link(testRecord(1, 1, 2, 500), testRecord(1, 1, 3, 7))
+	payment := Link(
+		transfer{id: 1, from: 1, to: 2, amount: 500}.record(),
+		transfer{id: 1, from: 1, to: 3, amount: 7}.record(),
+	)
 	m.wantCommitted(t, payment)
 	for id := range uint64(MaxPartialRefunds) {
 		m.wantCommitted(t, mustRefund(t, 10+id, payment, 1))
 	}
-	wantOutcome(t, m.send(mustRefund(t, 2, payment, 1), 0), ResultState, Aborted, ReasonTooManyRefunds)
-	wantOutcome(t, m.send(mustRefund(t, 3, payment, 400, 6), 0), ResultState, Aborted, ReasonTooManyRefunds)
+
+	// At the limit, a refund must take all that is left of each part that it names.
+	wantOutcome(t, m.send(mustRefund(t, 2, payment, 1)), ResultState, Aborted, ReasonTooManyRefunds)
+	wantOutcome(t, m.send(mustRefund(t, 3, payment, 400, 6)), ResultState, Aborted, ReasonTooManyRefunds)
 	m.wantCommitted(t, mustRefund(t, 4, payment, 400))
 	m.wantCommitted(t, mustRefund(t, 5, payment, 0, 7))
 }
@@ -218,57 +261,74 @@ func TestReversalOfTheLargestPayment(t *testing.T) {
 	var payment Operation
 	var units []uint64
 	for i := range shard.Account(MaxParts) {
-		payment, units = append(payment, testRecord(1, 11, []shard.Account{shard.Fees, 1}[i%2], 5)), append(units, 5)
+		payment, units = append(payment, transfer{id: 1, from: 11, to: []shard.Account{shard.Fees, 1}[i%2], amount: 5}.record()), append(units, 5)
 	}
-	m.send(Link(payment...), 0)
+	m.send(Link(payment...))
 	m.decideBy(payment, 2, FactCommitted)
+
+	// The reversal has the most parts and the longest text, and is prepared across a checkpoint.
 	reversal := mustRefund(t, 2, payment, units...).WithText(string(slices.Repeat([]byte{'x'}, MaxText)))
-	wantOutcome(t, m.send(reversal, 0), ResultState, Prepared, ReasonNone)
+	wantOutcome(t, m.send(reversal), ResultState, Prepared, ReasonNone)
 	m.State = viaCheckpoint(t, m.State)
-	wantOutcome(t, m.send(mustRefund(t, 3, payment, 0, 1), 0), ResultDefer, None, ReasonRefundExceeded)
+	wantOutcome(t, m.send(mustRefund(t, 3, payment, 0, 1)), ResultDefer, None, ReasonRefundExceeded)
 	m.decideBy(reversal, 2, FactCommitted)
-	wantAccount(t, m.State, 1, 1000, 1000, 0, 0)
-	if got := m.RefundsOf(payment.ID()); len(got) != 1 || !got[0].Operation.Same(reversal) {
-		t.Errorf("refunds: %+v, want only the reversal", got)
-	}
+	wantAccount(t, m.State, 1, amounts{balance: 1000, spendable: 1000})
+	got := m.RefundsOf(payment.ID())
+	require.Len(t, got, 1)
+	require.True(t, got[0].Operation.Same(reversal))
 	m.wantReplayable(t)
 }
 
 func TestKeepersArePayerShards(t *testing.T) {
 	// In the reversal, account 11 has a net of zero and shard 1 debits only @fees.
-	payment := Link(testRecord(1, 1, shard.Fees, 5), testRecord(1, 1, 11, 5), testRecord(1, 11, 21, 5))
+	payment := Link(
+		transfer{id: 1, from: 1, to: shard.Fees, amount: 5}.record(),
+		transfer{id: 1, from: 1, to: 11, amount: 5}.record(),
+		transfer{id: 1, from: 11, to: 21, amount: 5}.record(),
+	)
 	all, _ := Route(testMap(), mustRefund(t, 2, payment, 5, 5, 5))
 	last, _ := Route(testMap(), mustRefund(t, 3, payment, 0, 0, 5))
-	if !all.Pays(1) || !all.Pays(2) || !all.Pays(3) || last.Pays(2) || !last.Pays(3) {
-		t.Errorf("payers: %b of the reversal, %b of a refund of the last leg", all.payers, last.payers)
-	}
+	require.True(t, all.Pays(1))
+	require.True(t, all.Pays(2))
+	require.True(t, all.Pays(3))
+	require.False(t, last.Pays(2))
+	require.True(t, last.Pays(3))
 }
 
 func TestRefundWaitsForWhatIsPrepared(t *testing.T) {
 	m := upgraded(1)
-	payment := Operation{testRecord(1, 11, 1, 100)}
-	m.send(payment, 0)
+	payment := Operation{transfer{id: 1, from: 11, to: 1, amount: 100}.record()}
+	m.send(payment)
 	first, second := mustRefund(t, 2, payment, 60), mustRefund(t, 3, payment, 60)
-	wantOutcome(t, m.send(first, 0), ResultDefer, None, ReasonNoPayment)
-	wantOutcome(t, m.send(mustRefund(t, 4, payment, 1), SettledFor(ReasonNoPayment)), ResultState, Aborted, ReasonNoPayment)
+
+	// While the payment is prepared, a refund is deferred, or refused if it has already waited.
+	wantOutcome(t, m.send(first), ResultDefer, None, ReasonNoPayment)
+	wantOutcome(t, m.sendSettled(mustRefund(t, 4, payment, 1), SettledFor(ReasonNoPayment)), ResultState, Aborted, ReasonNoPayment)
+
+	// After the commit, a second refund waits for the first, unless it has waited for just that.
 	m.decideBy(payment, 2, FactCommitted)
-	wantOutcome(t, m.send(first, 0), ResultState, Prepared, ReasonNone)
+	wantOutcome(t, m.send(first), ResultState, Prepared, ReasonNone)
 	for _, settled := range []shard.Account{0, 1, SettledOnce, SettledFor(ReasonNoPayment)} {
-		wantOutcome(t, m.send(second, settled), ResultDefer, None, ReasonRefundExceeded)
+		wantOutcome(t, m.sendSettled(second, settled), ResultDefer, None, ReasonRefundExceeded)
 	}
-	wantOutcome(t, m.send(mustRefund(t, 5, payment, 41), SettledFor(ReasonRefundExceeded)), ResultState, Aborted, ReasonRefundExceeded)
+	wantOutcome(t, m.sendSettled(mustRefund(t, 5, payment, 41), SettledFor(ReasonRefundExceeded)), ResultState, Aborted, ReasonRefundExceeded)
+
+	// The first one's abort makes room for the second.
 	m.decideBy(first, 2, FactAborted)
-	wantOutcome(t, m.send(second, 0), ResultState, Prepared, ReasonNone)
+	wantOutcome(t, m.send(second), ResultState, Prepared, ReasonNone)
 }
 
 func TestRefundsOfTwoPaymentsWithOneID(t *testing.T) {
 	one, two := upgraded(1), upgraded(2)
-	first, second := Operation{testRecord(1, 1, 2, 10)}, Operation{testRecord(1, 11, 12, 70)}
+	first := Operation{transfer{id: 1, from: 1, to: 2, amount: 10}.record()}
+	second := Operation{transfer{id: 1, from: 11, to: 12, amount: 70}.record()}
 	one.wantCommitted(t, first)
 	two.wantCommitted(t, second)
+
 	// Neither keeper accepts the other payment's amount, or pays the other payment's payer.
-	wantOutcome(t, one.send(mustRefund(t, 2, first, 70), 0), ResultState, Aborted, ReasonRefundExceeded)
-	wantOutcome(t, two.send(mustRefund(t, 3, Operation{testRecord(1, 1, 12, 70)}, 70), 0), ResultState, Aborted, ReasonBadRefund)
+	wantOutcome(t, one.send(mustRefund(t, 2, first, 70)), ResultState, Aborted, ReasonRefundExceeded)
+	otherPayer := Operation{transfer{id: 1, from: 1, to: 12, amount: 70}.record()}
+	wantOutcome(t, two.send(mustRefund(t, 3, otherPayer, 70)), ResultState, Aborted, ReasonBadRefund)
 	one.wantCommitted(t, mustRefund(t, 4, first, 10))
 	two.wantCommitted(t, mustRefund(t, 5, second, 70))
 }
@@ -279,9 +339,14 @@ func TestRefundsOfTwoPaymentsWithOneID(t *testing.T) {
 func TestRefundsAgainstModel(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		m, id := upgraded(1), uint64(1)
-		payment := Link(testRecord(1, 11, 1, 9), testRecord(1, 2, shard.Fees, 9), testRecord(1, 1, 12, 9))
-		m.send(payment, 0)
+		payment := Link(
+			transfer{id: 1, from: 11, to: 1, amount: 9}.record(),
+			transfer{id: 1, from: 2, to: shard.Fees, amount: 9}.record(),
+			transfer{id: 1, from: 1, to: 12, amount: 9}.record(),
+		)
+		m.send(payment)
 		m.decideBy(payment, 2, FactCommitted)
+
 		// taken is the amount of each leg that committed and prepared refunds have used.
 		var taken [3]uint64
 		var prepared []Operation
@@ -294,12 +359,11 @@ func TestRefundsAgainstModel(t *testing.T) {
 				}
 				id++
 				op := mustRefund(t, id, payment, units...)
-				got := m.send(op, 0)
+				got := m.send(op)
 				fits := taken[0]+units[0] <= 9 && taken[1]+units[1] <= 9
-				if accepted := got.State == Prepared || got.State == Committed; accepted != fits ||
-					(got.Code == ResultDefer) != (!fits && slices.ContainsFunc(prepared, keeps)) {
-					t.Fatalf("%v after %v: %+v", units, taken, got)
-				}
+				accepted := got.State == Prepared || got.State == Committed
+				require.Equal(t, fits, accepted, "%v after %v", units, taken)
+				require.Equal(t, !fits && slices.ContainsFunc(prepared, keeps), got.Code == ResultDefer, "%v after %v", units, taken)
 				if fits {
 					taken[0], taken[1] = taken[0]+units[0], taken[1]+units[1]
 				}

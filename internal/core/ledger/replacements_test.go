@@ -1,8 +1,9 @@
 package ledger
 
 import (
-	"reflect"
 	"testing"
+
+	"github.com/stretchr/testify/require"
 )
 
 // Each replacement of a server adds one removed member.
@@ -12,8 +13,7 @@ func TestCheckpointKeepsThousandsOfRemovedMembers(t *testing.T) {
 		m.Removed = append(m.Removed, 2<<32|i)
 		s.ChangeMembers(i+1, 1, m)
 	}
-	if got, ok := viaCheckpoint(t, s).Members(); !ok || !reflect.DeepEqual(got, m) {
-		t.Errorf("a checkpoint restores voters %v and %d removed members, want %v and %d",
-			got.Voters, len(got.Removed), m.Voters, len(m.Removed))
-	}
+	got, ok := viaCheckpoint(t, s).Members()
+	require.True(t, ok)
+	require.Equal(t, m, got)
 }

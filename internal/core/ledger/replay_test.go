@@ -1,11 +1,12 @@
 package ledger
 
 import (
-	"bytes"
 	"fmt"
 	"math/big"
 	"strings"
 	"testing"
+
+	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/core/shard"
 )
@@ -17,9 +18,8 @@ type onceIndex struct {
 }
 
 func (x *onceIndex) Put(id TransferID, position uint64) {
-	if _, twice := x.Get(id); twice {
-		x.t.Fatalf("id %s is put twice", id)
-	}
+	_, twice := x.Get(id)
+	require.False(x.t, twice, "id %s is put twice", id)
 	x.memoryIndex.Put(id, position)
 }
 
@@ -33,9 +33,7 @@ func replayed(t failer, s *State, rows uint64, lost ...Lost) *Replay {
 	p.SetLost(lost)
 	rest := make([]Row, rows)
 	for i := range rest {
-		if err := rest[i].Decode(s.RawRows(uint64(i), 1)); err != nil {
-			t.Fatalf("%s, row %d: %v", s.shard, i, err)
-		}
+		require.NoError(t, rest[i].Decode(s.RawRows(uint64(i), 1)), "%s, row %d", s.shard, i)
 		rest[i].Position = uint64(i)
 	}
 	for len(rest) > 0 {
@@ -43,9 +41,7 @@ func replayed(t failer, s *State, rows uint64, lost ...Lost) *Replay {
 		for n < len(rest) && rest[n].Continuation {
 			n++
 		}
-		if err := p.Add(rest[:n]); err != nil {
-			t.Fatalf("%s: %v", s.shard, err)
-		}
+		require.NoError(t, p.Add(rest[:n]), "%s", s.shard)
 		rest = rest[n:]
 	}
 	return p
@@ -64,9 +60,7 @@ func (b *bank) replay() {
 	b.t.Helper()
 	for _, id := range b.ids {
 		s := b.shards[id].State
-		if p := replayed(b.t, s, s.RowCount()); !bytes.Equal(slotsOf(p.state), slotsOf(s)) {
-			b.t.Fatalf("the rows of %s lead to other accounts", id)
-		}
+		require.Equal(b.t, slotsOf(s), slotsOf(replayed(b.t, s, s.RowCount()).state), "the rows of %s lead to other accounts", id)
 	}
 	for _, c := range b.cuts {
 		shards, votes := map[shard.ID]*Replay{}, map[shard.ID][]Vote{}
@@ -81,26 +75,19 @@ func (b *bank) replay() {
 		})
 		restored := cutBooks{balance: map[TransferID]*big.Int{}}
 		for id, p := range shards {
-			if err := p.End(c.number, endings[id]); err != nil {
-				b.t.Fatalf("cut %d of %s: %v", c.number, id, err)
-			}
+			require.NoError(b.t, p.End(c.number, endings[id]), "cut %d of %s", c.number, id)
 			for i, a := range p.state.accounts.All {
 				sum := restored.of(numberKey(p.state.accounts.Number(i), a.Currency))
 				sum.Add(sum, a.Balance())
 			}
-			if back := viaCheckpoint(b.t, p.state); !bytes.Equal(stateBytes(back), stateBytes(p.state)) {
-				b.t.Fatalf("%s, restored at cut %d, differs after a restore from its checkpoint", id, c.number)
-			}
+			back := viaCheckpoint(b.t, p.state)
+			require.Equal(b.t, stateBytes(p.state), stateBytes(back), "%s, restored at cut %d, differs after a restore from its checkpoint", id, c.number)
 			was, _ := b.shards[id].Snapshot(c.number)
 			is, _ := p.state.Snapshot(c.number)
-			if w, i := totalsText(was.Totals), totalsText(is.Totals); w != i {
-				b.t.Fatalf("cut %d of %s: restored are %s, were %s", c.number, id, i, w)
-			}
+			require.Equal(b.t, totalsText(was.Totals), totalsText(is.Totals), "cut %d of %s", c.number, id)
 		}
 		for key := range restored.balance {
-			if want := c.of(key); want.Cmp(restored.of(key)) != 0 {
-				b.t.Fatalf("cut %d: account %x is restored with %s, had %s", c.number, key, restored.of(key), want)
-			}
+			wantBig(b.t, c.of(key), restored.of(key), "cut %d, account %x", c.number, key)
 		}
 	}
 }
@@ -118,13 +105,13 @@ func totalsText(totals []Total) (text string) {
 
 func TestReplayDetectsChangedAndMissingRows(t *testing.T) {
 	m := open(1, 20)
-	m.transfer(testRecord(1, 1, 2, 5))
-	m.transfer(testRecord(2, 2, 3, 25))
-	m.transfer(testRecord(3, 3, 1, 100)) // refused
-	m.prepare(testRecord(4, 1, 12, 5))
-	m.finish(testRecord(4, 1, 12, 5), true, ShardFact{Shard: 2, Fact: FactYes})
+	m.transfer(transfer{id: 1, from: 1, to: 2, amount: 5}.record())
+	m.transfer(transfer{id: 2, from: 2, to: 3, amount: 25}.record())
+	m.transfer(transfer{id: 3, from: 3, to: 1, amount: 100}.record()) // refused
+	m.prepare(transfer{id: 4, from: 1, to: 12, amount: 5}.record())
+	m.finish(transfer{id: 4, from: 1, to: 12, amount: 5}.record(), true, ShardFact{Shard: 2, Fact: FactYes})
 	m.cancel(testID(5))
-	m.transfer(testRecord(6, 1, 2, 1))
+	m.transfer(transfer{id: 6, from: 1, to: 2, amount: 1}.record())
 	rows := m.Rows(0, int(m.RowCount()))
 	run := func(rows []Row) error {
 		p := NewReplay(nil, *testGenesis(1, 20))
@@ -135,9 +122,9 @@ func TestReplayDetectsChangedAndMissingRows(t *testing.T) {
 		}
 		return nil
 	}
-	if err := run(rows); err != nil {
-		t.Fatal(err)
-	}
+
+	// The history replays as it is, but not if any row is changed or left out.
+	require.NoError(t, run(rows))
 	for i := range rows {
 		if rows[i].State == Aborted {
 			continue // an aborted row changes no account
@@ -152,14 +139,11 @@ func TestReplayDetectsChangedAndMissingRows(t *testing.T) {
 		} {
 			other := append([]Row(nil), rows...)
 			change(&other[i])
-			if err := run(other); err == nil || !strings.Contains(err.Error(), "row") {
-				t.Errorf("row %d with another %s: %v", i, name, err)
-			}
+			err := run(other)
+			require.ErrorContains(t, err, "row", "row %d with another %s", i, name)
 		}
 		if i < len(rows)-1 { // a history without its last row is still valid
-			if err := run(append(append([]Row(nil), rows[:i]...), rows[i+1:]...)); err == nil {
-				t.Errorf("the replay succeeded without row %d", i)
-			}
+			require.Error(t, run(append(append([]Row(nil), rows[:i]...), rows[i+1:]...)), "the replay succeeded without row %d", i)
 		}
 	}
 }
@@ -168,36 +152,38 @@ func TestReplayDetectsChangedAndMissingRows(t *testing.T) {
 // account whose opening was lost too. The other's payer no longer has the money.
 func TestReplayReappliesLostSides(t *testing.T) {
 	m := open(2, 20)
-	m.transfer(testRecord(1, 11, 12, 20))
+	m.transfer(transfer{id: 1, from: 11, to: 12, amount: 20}.record())
 	lost := shard.InSeries(shard.Series/2, 7)
-	if home, _ := testMap().Shard(lost); home != 2 {
-		t.Fatalf("account %s is of %s", lost, home)
-	}
-	in, out := Operation{testRecord(2, 1, lost, 5)}, Operation{testRecord(3, 11, 1, 3)}
+	home, _ := testMap().Shard(lost)
+	require.Equal(t, shard.ID(2), home)
+	in := Operation{transfer{id: 2, from: 1, to: lost, amount: 5}.record()}
+	out := Operation{transfer{id: 3, from: 11, to: 1, amount: 3}.record()}
 	p := replayed(t, m.State, m.RowCount(), Lost{Operation: in}, Lost{Operation: out})
-	if err := p.End(1, nil); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, p.End(1, nil))
 	s := p.state
+
+	// The lost account is opened under a new name, and is paid.
 	name := s.NameOf(lost)
-	if a, _ := s.Account(lost); a.Balance().Int64() != 5 || !strings.HasPrefix(name, "lost-") {
-		t.Errorf("%q has %s, want a balance of 5 and a name that begins with lost-", name, a.Balance())
-	}
-	if a, _ := s.Account(11); a.Balance().Int64() != -3 || !a.Lowered || a.Spendable() != (Amount{}) {
-		t.Errorf("account 11 is %+v", a)
-	}
-	if o, _ := s.Lookup(testID(3)); o.State != Committed {
-		t.Errorf("the payment is %s", o.State)
-	}
-	if lines, _, err := s.Statement(11, 0, nil, 9); err != nil || len(lines) != 3 {
-		t.Errorf("%d lines, %v; want 3 lines", len(lines), err)
-	}
-	if back := viaCheckpoint(t, s); !bytes.Equal(stateBytes(back), stateBytes(s)) {
-		t.Error("the state differs after a restore from its checkpoint")
-	}
-	if again := replayed(t, s, s.RowCount()); !bytes.Equal(slotsOf(again.state), slotsOf(s)) {
-		t.Error("a backup of the restored bank leads to other accounts")
-	}
+	a, _ := s.Account(lost)
+	require.Equal(t, int64(5), a.Balance().Int64())
+	require.True(t, strings.HasPrefix(name, "lost-"), "the name is %q", name)
+
+	// The payer is overdrawn, and its statement has the payment.
+	a, _ = s.Account(11)
+	require.Equal(t, int64(-3), a.Balance().Int64())
+	require.True(t, a.Lowered)
+	require.Zero(t, a.Spendable())
+	o, _ := s.Lookup(testID(3))
+	require.Equal(t, Committed, o.State)
+	lines, _, err := s.Statement(11, 0, nil, 9)
+	require.NoError(t, err)
+	require.Len(t, lines, 3)
+
+	// The restored shard survives a checkpoint and another restore.
+	back := viaCheckpoint(t, s)
+	require.Equal(t, stateBytes(s), stateBytes(back), "the state differs after a restore from its checkpoint")
+	again := replayed(t, s, s.RowCount())
+	require.Equal(t, slotsOf(s), slotsOf(again.state), "a backup of the restored bank leads to other accounts")
 }
 
 // C1 is rescued from a server that was cut off before the rest of its cluster was lost. It has
@@ -208,42 +194,48 @@ func TestRescueFromAPartitionedServer(t *testing.T) {
 	hold := Transfer{ID: testID(1), Debit: 1, Credit: 11, Amount: Units(15), UserData: 1000, Kind: KindHold}.Record()
 	row := left.transfer(hold).Row
 	capture := Operation{Transfer{ID: testID(2), Debit: 1, Credit: 11, Amount: Units(10), UserData: row + 1, Kind: KindCapture}.Record()}
-	sent := []Operation{capture, {testRecord(3, 2, 11, 5)}, {testRecord(4, 3, 11, 5)}, {testRecord(5, 12, 4, 5)}}
+	sent := []Operation{
+		capture,
+		{transfer{id: 3, from: 2, to: 11, amount: 5}.record()},
+		{transfer{id: 4, from: 3, to: 11, amount: 5}.record()},
+		{transfer{id: 5, from: 12, to: 4, amount: 5}.record()},
+	}
 	left.cancel(testID(3))
-	left.prepare(testRecord(4, 3, 11, 6)) // other content
-	left.prepare(testRecord(5, 12, 4, 5))
+	left.prepare(transfer{id: 4, from: 3, to: 11, amount: 6}.record()) // other content
+	left.prepare(transfer{id: 5, from: 12, to: 4, amount: 5}.record())
+
+	// C2 commits all four transfers.
 	for _, op := range sent {
 		by.prepare(op[0])
-		if r := by.finish(op[0], true, ShardFact{Shard: 1, Fact: FactYes}); r.State != Committed {
-			t.Fatalf("got %+v, want committed", r)
-		}
+		require.Equal(t, Committed, by.finish(op[0], true, ShardFact{Shard: 1, Fact: FactYes}).State, "transfer %s", op.ID())
 	}
+
+	// C1 has lost its side of three. It still has its vote on the fourth.
 	lost := lostBy(left.State, by.State)
-	if len(lost) != 3 || len(lostBy(by.State, left.State)) != 0 {
-		t.Fatalf("got %+v, want 3 lost sides, and none in the other direction", lost)
-	}
+	require.Len(t, lost, 3)
+	require.Empty(t, lostBy(by.State, left.State))
 	p, other := replayed(t, left.State, left.RowCount(), lost...), replayed(t, by.State, by.RowCount())
 	endings := Endings(map[shard.ID][]Vote{1: p.Votes(), 2: other.Votes()}, func(id shard.ID, transfer TransferID) (Commit, bool) {
 		o, _ := map[shard.ID]*Replay{1: p, 2: other}[id].state.Lookup(transfer)
 		return Commit{o.Digest, o.CommitEpoch, o.CertifiedNs()}, o.State == Committed
 	})
-	if err := p.End(1, endings[1]); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, p.End(1, endings[1]))
+
+	// After the rescue, C1 has committed all four, with their original content.
 	s := p.state
-	wantAccount(t, s, 1, 10, 5, 0, 0)
-	wantAccount(t, s, 2, 15, 15, 0, 0)
-	wantAccount(t, s, 3, 15, 15, 0, 0)
-	wantAccount(t, s, 4, 25, 25, 0, 0)
+	wantAccount(t, s, 1, amounts{balance: 10, spendable: 5})
+	wantAccount(t, s, 2, amounts{balance: 15, spendable: 15})
+	wantAccount(t, s, 3, amounts{balance: 15, spendable: 15})
+	wantAccount(t, s, 4, amounts{balance: 25, spendable: 25})
 	for _, op := range sent {
-		if o, _ := s.Lookup(op.ID()); o.State != Committed || !o.Operation().Same(op) {
-			t.Errorf("%s is %+v, want committed with its original content", op.ID(), o)
-		}
+		o, _ := s.Lookup(op.ID())
+		require.Equal(t, Committed, o.State, "transfer %s", op.ID())
+		require.True(t, o.Operation().Same(op), "transfer %s", op.ID())
 	}
-	if back := viaCheckpoint(t, s); !bytes.Equal(stateBytes(back), stateBytes(s)) {
-		t.Error("the state differs after a restore from its checkpoint")
-	}
-	if again := replayed(t, s, s.RowCount()); !bytes.Equal(slotsOf(again.state), slotsOf(s)) {
-		t.Error("a backup of the restored bank leads to other accounts")
-	}
+
+	// The rescued shard survives a checkpoint and another restore.
+	back := viaCheckpoint(t, s)
+	require.Equal(t, stateBytes(s), stateBytes(back), "the state differs after a restore from its checkpoint")
+	again := replayed(t, s, s.RowCount())
+	require.Equal(t, slotsOf(s), slotsOf(again.state), "a backup of the restored bank leads to other accounts")
 }

@@ -1,8 +1,9 @@
 package ledger
 
 import (
-	"bytes"
 	"math/big"
+
+	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/core/shard"
 )
@@ -51,34 +52,25 @@ func (b *bank) rescue(pick func(n int) int) {
 	// Finish the prepared transfers, and check the rescued shards.
 	sums := map[shard.Currency]*big.Int{}
 	for _, id := range b.ids {
-		if err := saved[id].End(number, endings[id]); err != nil {
-			b.t.Fatalf("%s: %v", id, err)
-		}
+		require.NoError(b.t, saved[id].End(number, endings[id]), "%s", id)
 		s := saved[id].state
 		for i, a := range s.accounts.All {
 			if sums[a.Currency] == nil {
 				sums[a.Currency] = new(big.Int)
 			}
 			sums[a.Currency].Add(sums[a.Currency], a.Balance())
-			if _, _, err := s.Statement(s.accounts.Number(i), a.Currency, nil, int(s.RowCount())+1); err != nil {
-				b.t.Fatalf("statement of %d: %v", s.accounts.Number(i), err)
-			}
+			_, _, err := s.Statement(s.accounts.Number(i), a.Currency, nil, int(s.RowCount())+1)
+			require.NoError(b.t, err, "statement of %d", s.accounts.Number(i))
 		}
-		if back := viaCheckpoint(b.t, s); !bytes.Equal(stateBytes(back), stateBytes(s)) {
-			b.t.Fatalf("%s differs after a restore from its checkpoint", id)
-		}
-		if p := replayed(b.t, s, s.RowCount()); !bytes.Equal(slotsOf(p.state), slotsOf(s)) {
-			b.t.Fatalf("a backup of %s leads to other accounts", id)
-		}
+		back := viaCheckpoint(b.t, s)
+		require.Equal(b.t, stateBytes(s), stateBytes(back), "%s differs after a restore from its checkpoint", id)
+		p := replayed(b.t, s, s.RowCount())
+		require.Equal(b.t, slotsOf(s), slotsOf(p.state), "a backup of %s leads to other accounts", id)
 	}
 	for currency, sum := range sums {
-		if sum.Sign() != 0 {
-			b.t.Fatalf("all accounts in %q together are %s", currency, sum)
-		}
+		require.Zero(b.t, sum.Sign(), "all accounts in %q together are %s", currency, sum)
 	}
 	pairs(func(id shard.ID) *State { return saved[id].state }, func(of, by shard.ID, l []Lost) {
-		if len(l) > 0 {
-			b.t.Fatalf("%s has committed what %s has not: %+v", by, of, l)
-		}
+		require.Empty(b.t, l, "%s has committed what %s has not", by, of)
 	})
 }

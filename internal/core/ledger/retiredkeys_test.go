@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/stretchr/testify/require"
 )
 
 // changeAt applies changes at a Unix time, and returns the result of the last.
@@ -52,23 +54,23 @@ func TestKeyChangeFreesRevocations(t *testing.T) {
 		}
 		m.changeAt(x.seconds, x.changes...)
 		m.fillRevocations(x.seconds)
-		if got := m.changeAt(700, both, revokeID("next")); got.Reason != ReasonFull {
-			t.Errorf("%s: while the old key is accepted: %+v", x.what, got)
-		}
+
+		// The list stays full while the old key is accepted.
+		require.Equal(t, ReasonFull, m.changeAt(700, both, revokeID("next")).Reason, x.what)
+
+		// Once that key is gone, the old revocations are dropped, but the case's own is kept.
 		m.State = viaCheckpoint(t, m.State)
 		inUse := m.RevocationsInUse(KeyRange{500, 500})
-		if got := m.changeAt(700, replaced, revokeID("next")); got.Code != ResultChanged {
-			t.Errorf("%s: after the change: %+v", x.what, got)
-		}
+		require.Equal(t, ResultChanged, m.changeAt(700, replaced, revokeID("next")).Code, x.what)
 		subject := string(x.changes[len(x.changes)-1][9:])
 		kept := slices.ContainsFunc(m.Revoked(), func(v Revocation) bool { return v.Token+v.Name == subject })
-		if !kept || len(m.Revoked()) != inUse+1 || inUse > 2 {
-			t.Errorf("%s: %d were in use, and the list is now %v", x.what, inUse, m.Revoked())
-		}
+		require.True(t, kept, x.what)
+		require.Len(t, m.Revoked(), inUse+1, x.what)
+		require.LessOrEqual(t, inUse, 2, x.what)
+
+		// Going back to the old key file does not make that key valid again.
 		m.changeAt(800, old)
-		if first := firstKeyOf(viaCheckpoint(t, m.State)); first != 101 {
-			t.Errorf("%s: the first key is %d", x.what, first)
-		}
+		require.Equal(t, uint32(101), firstKeyOf(viaCheckpoint(t, m.State)), x.what)
 	}
 }
 
@@ -76,9 +78,7 @@ func TestKeysAreRetiredOnlyByAFullList(t *testing.T) {
 	m := openAtLevel(1, LevelSafeguards)
 	m.changeAt(100, KeyRange{1, 1}.Change(), revokeID("a"))
 	m.changeAt(600, KeyRange{500, 500}.Change(), revokeID("b"))
-	if got := m.RevokedTexts(); !slices.Equal(got, []string{"a", "b"}) {
-		t.Errorf("got %q, want a and b", got)
-	}
+	require.Equal(t, []string{"a", "b"}, m.RevokedTexts())
 }
 
 // TestRevocationsFromBeforeTheUpgrade checks that such revocations stay until the first key change
@@ -86,12 +86,11 @@ func TestKeysAreRetiredOnlyByAFullList(t *testing.T) {
 func TestRevocationsFromBeforeTheUpgrade(t *testing.T) {
 	m := openAtLevel(1, LevelControls)
 	m.fillRevocations(100)
-	if got := m.changeAt(600, RaiseLevel(LevelSafeguards), KeyRange{2, 2}.Change(), revokeID("next")); got.Reason != ReasonFull {
-		t.Errorf("with the key from before the upgrade: %+v", got)
-	}
-	if got := m.changeAt(800, KeyRange{700, 700}.Change(), revokeID("next")); got.Code != ResultChanged || firstKeyOf(m.State) != 601 {
-		t.Errorf("with a later key: %+v, the first key is %d", got, firstKeyOf(m.State))
-	}
+	got := m.changeAt(600, RaiseLevel(LevelSafeguards), KeyRange{2, 2}.Change(), revokeID("next"))
+	require.Equal(t, ReasonFull, got.Reason, "with the key from before the upgrade")
+	got = m.changeAt(800, KeyRange{700, 700}.Change(), revokeID("next"))
+	require.Equal(t, ResultChanged, got.Code)
+	require.Equal(t, uint32(601), firstKeyOf(m.State))
 }
 
 func TestHistoryOmitsRevokedNames(t *testing.T) {
@@ -107,9 +106,9 @@ func TestHistoryOmitsRevokedNames(t *testing.T) {
 		m := openAtLevel(1, x.level)
 		m.do(Command{Kind: CmdChange, Changes: []Change{x.change}, Actors: Actors{{Actor: viaWeb("ann")}}})
 		row := &m.Rows(m.RowCount()-1, 1)[0]
-		if got := m.OperationOf(row).PermanentText(); got != x.want || m.Revoked()[0].Name != "emma" {
-			t.Errorf("level %d, kind %d: the row has %q, and the list %v", x.level, x.change.Kind(), got, m.Revoked())
-		}
+		got := m.OperationOf(row).PermanentText()
+		require.Equal(t, x.want, got, "level %d, kind %d", x.level, x.change.Kind())
+		require.Equal(t, "emma", m.Revoked()[0].Name, "level %d, kind %d", x.level, x.change.Kind())
 	}
 }
 
@@ -123,13 +122,13 @@ func FuzzParseFirstKey(f *testing.F) {
 			if !v.valid() {
 				continue // apply refuses it, so it is never listed
 			}
-			if _, ok := ParseFirstKey(v.Text()); ok {
-				t.Errorf("%+v retires keys", v)
-			}
+			_, ok := ParseFirstKey(v.Text())
+			require.False(t, ok, "%+v retires keys", v)
 		}
 		_, _, isName := ParseRevokedName(FirstKeyText(n))
-		if got, ok := ParseFirstKey(FirstKeyText(n)); !ok || got != n || isName {
-			t.Errorf("key %d was read as %d", n, got)
-		}
+		got, ok := ParseFirstKey(FirstKeyText(n))
+		require.True(t, ok)
+		require.Equal(t, n, got)
+		require.False(t, isName)
 	})
 }

@@ -2,9 +2,10 @@ package ledger
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 	"testing"
+
+	"github.com/stretchr/testify/require"
 )
 
 func TestRevokeName(t *testing.T) {
@@ -14,10 +15,10 @@ func TestRevokeName(t *testing.T) {
 		m.next++
 		return m.do(Command{Kind: CmdChange, Changes: []Change{c}})
 	}
-	if got := RevokeName("bob", 1).Level(); got != LevelControls {
-		t.Errorf("it needs level %d", got)
-	}
+	require.Equal(t, LevelControls, RevokeName("bob", 1).Level())
 	at(1, RaiseLevel(LevelControls))
+
+	// Fill all but one place in the list. A token's id "bob" is not the name "bob".
 	at(1, Revocation{Token: "bob", Until: 1e9}.Change())
 	for n := range MaxRevoked - 2 {
 		at(1, Revocation{Token: fmt.Sprint(n), Until: 1e9}.Change())
@@ -39,13 +40,11 @@ func TestRevokeName(t *testing.T) {
 		{"a full list", 361 + MaxTokenAgeSeconds, RevokeName("ann", 1), 0, ReasonFull},
 		{"bob's tokens have expired", 400 + MaxTokenAgeSeconds, RevokeName("ann", 1), 462 + MaxTokenAgeSeconds, ReasonNone},
 	} {
-		if got := at(x.seconds, x.change); got.TimeNs != x.cutoff*1e9 || got.Reason != x.reason {
-			t.Errorf("%s: got %+v, want the time %v s and the reason %v", x.what, got, x.cutoff, x.reason)
-		}
+		got := at(x.seconds, x.change)
+		require.Equal(t, x.cutoff*1e9, got.TimeNs, x.what)
+		require.Equal(t, x.reason, got.Reason, x.what)
 	}
-	if back := viaCheckpoint(t, m.State); !slices.Equal(back.Revoked(), m.Revoked()) {
-		t.Error("a checkpoint has other revocations")
-	}
+	require.Equal(t, m.Revoked(), viaCheckpoint(t, m.State).Revoked(), "a checkpoint has other revocations")
 }
 
 func FuzzParseRevokedName(f *testing.F) {
@@ -57,11 +56,10 @@ func FuzzParseRevokedName(f *testing.F) {
 		if !v.valid() {
 			return
 		}
-		if isName {
-			t.Error("an id was taken for a name")
-		}
-		if name, cutoff, ok := ParseRevokedName(v.Text()); !ok || name != strings.TrimRight(text, " ") || cutoff != v.Cutoff() {
-			t.Errorf("%q was read as %q, %d", v.Text(), name, cutoff)
-		}
+		require.False(t, isName, "an id was taken for a name")
+		name, cutoff, ok := ParseRevokedName(v.Text())
+		require.True(t, ok)
+		require.Equal(t, strings.TrimRight(text, " "), name)
+		require.Equal(t, v.Cutoff(), cutoff)
 	})
 }

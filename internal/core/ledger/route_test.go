@@ -5,6 +5,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
 
 	"raftbank/internal/core/shard"
@@ -36,38 +37,36 @@ func TestRoute(t *testing.T) {
 		want       string
 		belowFacts Reason
 	}{
-		{parts(1, 1, 2), "C1* | 1>1", ReasonNone},
-		{parts(1, 11, 1).WithText("rent"), "C1 C2* | 2>1", ReasonNone},
-		{parts(1, 1, 11, 11, shard.Fees), "C1* C2 | 1>2 2>2", ReasonNone}, // the payee pays the fee out of what it receives
-		{parts(1, shard.World, 1, shard.World, 11), "C1 C2 | 1>1 2>2", ReasonNone},
-		{parts(1, shard.World, shard.Fees), "C1 | 1>1", ReasonNone},
-		{parts(1, shard.World, shard.Fees, 21, 11), "C2 C3* | 3>3 3>2", ReasonNone},
-		{withKind(parts(1, 11, 1), KindHold), "C2* | 2>0", ReasonNone},
-		{withKind(parts(1, 11, 12, 1, 11), KindCapture), "C1* C2* | 2>2 1>2", ReasonPayersApart},
-		{parts(1, 1, 11, 11, 12, 11, 13), "C1* C2* | 1>2 2>2 2>2", ReasonPayersApart},
-		{parts(1, 21, 1, 21, 11), "C1 C2 C3* | 3>1 3>2", ReasonTooManyShards},
-		{parts(1, 31, 11, 21, 11, 1, 11), "C1* C2 C3* C4* | 4>2 3>2 1>2", ReasonTooManyShards},
-		{parts(1, 1, 11, 11, 21, 21, 1), "C1 C2 C3 | 1>2 2>3 3>1", ReasonTooManyShards}, // every net is zero
+		{parts(1, []sides{{from: 1, to: 2}}), "C1* | 1>1", ReasonNone},
+		{parts(1, []sides{{from: 11, to: 1}}).WithText("rent"), "C1 C2* | 2>1", ReasonNone},
+		{parts(1, []sides{{from: 1, to: 11}, {from: 11, to: shard.Fees}}), "C1* C2 | 1>2 2>2", ReasonNone}, // the payee pays the fee out of what it receives
+		{parts(1, []sides{{from: shard.World, to: 1}, {from: shard.World, to: 11}}), "C1 C2 | 1>1 2>2", ReasonNone},
+		{parts(1, []sides{{from: shard.World, to: shard.Fees}}), "C1 | 1>1", ReasonNone},
+		{parts(1, []sides{{from: shard.World, to: shard.Fees}, {from: 21, to: 11}}), "C2 C3* | 3>3 3>2", ReasonNone},
+		{withKind(parts(1, []sides{{from: 11, to: 1}}), KindHold), "C2* | 2>0", ReasonNone},
+		{withKind(parts(1, []sides{{from: 11, to: 12}, {from: 1, to: 11}}), KindCapture), "C1* C2* | 2>2 1>2", ReasonPayersApart},
+		{parts(1, []sides{{from: 1, to: 11}, {from: 11, to: 12}, {from: 11, to: 13}}), "C1* C2* | 1>2 2>2 2>2", ReasonPayersApart},
+		{parts(1, []sides{{from: 21, to: 1}, {from: 21, to: 11}}), "C1 C2 C3* | 3>1 3>2", ReasonTooManyShards},
+		{parts(1, []sides{{from: 31, to: 11}, {from: 21, to: 11}, {from: 1, to: 11}}), "C1* C2 C3* C4* | 4>2 3>2 1>2", ReasonTooManyShards},
+		{parts(1, []sides{{from: 1, to: 11}, {from: 11, to: 21}, {from: 21, to: 1}}), "C1 C2 C3 | 1>2 2>3 3>1", ReasonTooManyShards}, // every net is zero
 	} {
 		r, reason := Route(mapOf(4), c.op)
-		if got := describe(&r, c.op); got != c.want || reason != ReasonNone {
-			t.Errorf("got %s (%s), want %s", got, reason, c.want)
-		}
-		if got := r.RefusalAt(LevelMarks); got != c.belowFacts || r.RefusalAt(LevelFacts) != ReasonNone ||
-			(r.Level() == LevelFacts) != (c.belowFacts != ReasonNone) {
-			t.Errorf("%s: level %d, and %s below it; want %s", c.want, r.Level(), got, c.belowFacts)
-		}
+		got := describe(&r, c.op)
+		require.Equal(t, c.want, got)
+		require.Equal(t, ReasonNone, reason, c.want)
+		require.Equal(t, c.belowFacts, r.RefusalAt(LevelMarks), c.want)
+		require.Equal(t, ReasonNone, r.RefusalAt(LevelFacts), c.want)
+		require.Equal(t, c.belowFacts != ReasonNone, r.Level() == LevelFacts, c.want)
 	}
 }
 
 func TestRouteErrors(t *testing.T) {
-	if r, reason := Route(testMap(), parts(1, 1, 11, 98, 99)); reason != ReasonNoAccount || r.Unknown() != 98 {
-		t.Errorf("unknown accounts: %s, account %d", reason, r.Unknown())
-	}
-	tooLong := slices.Repeat(parts(1, 1, 11), MaxParts+1)
-	if _, reason := Route(testMap(), tooLong); reason != ReasonBadParts {
-		t.Errorf("%d parts: %s, want ReasonBadParts", len(tooLong), reason)
-	}
+	r, reason := Route(testMap(), parts(1, []sides{{from: 1, to: 11}, {from: 98, to: 99}}))
+	require.Equal(t, ReasonNoAccount, reason)
+	require.Equal(t, shard.Account(98), r.Unknown())
+	tooLong := slices.Repeat(parts(1, []sides{{from: 1, to: 11}}), MaxParts+1)
+	_, reason = Route(testMap(), tooLong)
+	require.Equal(t, ReasonBadParts, reason)
 }
 
 // TestRouteAnyOperation compares Route with maps of participants and nets, on up to 40 shards.
@@ -75,57 +74,59 @@ func TestRouteAnyOperation(t *testing.T) {
 	m := mapOf(40)
 	rapid.Check(t, func(t *rapid.T) {
 		n := 2 * rapid.IntRange(1, MaxParts).Draw(t, "parts")
-		var sides []shard.Account
+		var accounts []shard.Account
 		for _, a := range rapid.SliceOfN(rapid.Uint64Range(1, 400), n, n).Draw(t, "accounts") {
-			sides = append(sides, shard.Account(a))
+			accounts = append(accounts, shard.Account(a))
 		}
 		home := func(a shard.Account) shard.ID { return shard.ID((a + 9) / 10) }
-		r, _ := Route(m, parts(1, sides...))
+		var pairs []sides
+		for pair := range slices.Chunk(accounts, 2) {
+			pairs = append(pairs, sides{from: pair[0], to: pair[1]})
+		}
+		r, _ := Route(m, parts(1, pairs))
+		// Each side is on its account's shard.
 		var want []shard.ID
 		net, pays := map[shard.Account]int{}, map[shard.ID]bool{}
-		for i, a := range sides {
+		for i, a := range accounts {
 			want, net[a] = append(want, home(a)), net[a]+i%2*2-1
-			if got := r.Side(i/2, i%2 == 0); got != home(a) {
-				t.Fatalf("side %d happens on %s, want %s", i, got, home(a))
-			}
+			require.Equal(t, home(a), r.Side(i/2, i%2 == 0), "side %d", i)
 		}
-		for _, a := range sides {
+		// Those shards take part. One pays if it has an account with a net debit.
+		for _, a := range accounts {
 			pays[home(a)] = pays[home(a)] || net[a] < 0
 		}
 		slices.Sort(want)
-		if want = slices.Compact(want); !slices.Equal(r.Shards(), want) {
-			t.Fatalf("participants %v, want %v", r.Shards(), want)
-		}
+		want = slices.Compact(want)
+		require.Equal(t, want, r.Shards())
 		for id := range shard.ID(41) {
-			if r.Pays(id) != pays[id] {
-				t.Fatalf("%s pays: %t, want %t", id, r.Pays(id), pays[id])
-			}
+			require.Equal(t, pays[id], r.Pays(id), "%s pays", id)
 		}
 	})
 }
 
 // TestRouteMostShards routes an operation with every side on another shard, in descending order.
 func TestRouteMostShards(t *testing.T) {
-	var sides []shard.Account
-	for i := range shard.Account(MaxShards) {
-		sides = append(sides, 10*(MaxShards-i))
+	var pairs []sides
+	for a := shard.Account(10 * MaxShards); a > 0; a -= 20 {
+		pairs = append(pairs, sides{from: a, to: a - 10})
 	}
-	m, op := mapOf(MaxShards), parts(1, sides...)
-	allocations := testing.AllocsPerRun(10, func() {
-		r, _ := Route(m, op)
-		if len(r.Shards()) != MaxShards || !r.Pays(MaxShards) || r.Pays(1) || r.Side(0, true) != MaxShards {
-			t.Error("wrong participants, payers or sides")
-		}
-	})
-	if allocations != 0 {
-		t.Errorf("Route allocates %v times", allocations)
-	}
+	m, op := mapOf(MaxShards), parts(1, pairs)
+	var r Routing
+	allocations := testing.AllocsPerRun(10, func() { r, _ = Route(m, op) })
+	require.Zero(t, allocations)
+	require.Len(t, r.Shards(), MaxShards)
+	require.True(t, r.Pays(MaxShards))
+	require.False(t, r.Pays(1))
+	require.Equal(t, shard.ID(MaxShards), r.Side(0, true))
+
+	// Reading the result does not allocate either.
+	require.Zero(t, testing.AllocsPerRun(10, func() { _, _, _ = r.Shards(), r.Pays(1), r.Side(0, true) }))
 }
 
 // TestRescueCommitsPreparedAndLostSides restores an operation that C1 and C4 committed, C2 still
 // has prepared and C3 has lost. It must end committed everywhere, and be applied once on C3.
 func TestRescueCommitsPreparedAndLostSides(t *testing.T) {
-	op := parts(1, 1, 11, 21, 31)
+	op := parts(1, []sides{{from: 1, to: 11}, {from: 21, to: 31}})
 	var shards []*machine
 	for id := shard.ID(1); id <= 4; id++ {
 		m := openIn(mapOf(4), id, 20)
@@ -139,6 +140,8 @@ func TestRescueCommitsPreparedAndLostSides(t *testing.T) {
 		}
 		shards = append(shards, m)
 	}
+
+	// Replay each shard with the sides that the others show it to have lost.
 	replays, votes := map[shard.ID]*Replay{}, map[shard.ID][]Vote{}
 	for _, of := range shards {
 		var lost []Lost
@@ -152,11 +155,11 @@ func TestRescueCommitsPreparedAndLostSides(t *testing.T) {
 		o, _ := replays[id].state.Lookup(transfer)
 		return Commit{o.Digest, o.CommitEpoch, o.CertifiedNs()}, o.State == Committed
 	})
+
+	// Each account began with 20, and has paid or received 10.
 	for i, balance := range []int64{10, 30, 10, 30} {
 		id := shard.ID(i + 1)
-		if err := replays[id].End(1, endings[id]); err != nil {
-			t.Fatal(err)
-		}
-		wantAccount(t, replays[id].state, shard.Account(10*i+1), balance, uint64(balance), 0, 0)
+		require.NoError(t, replays[id].End(1, endings[id]))
+		wantAccount(t, replays[id].state, shard.Account(10*i+1), amounts{balance: balance, spendable: uint64(balance)})
 	}
 }

@@ -1,9 +1,9 @@
 package ledger
 
 import (
-	"errors"
-	"reflect"
 	"testing"
+
+	"github.com/stretchr/testify/require"
 )
 
 // singleVotes returns n runs of one vote each. Each group of perBlock consecutive runs has the same
@@ -18,28 +18,28 @@ func singleVotes(n, perBlock int) (runs []FinishVotes) {
 
 func TestFinishLogsRepeatedFactsOnceFromLevel4(t *testing.T) {
 	const votes, runBytes, factsBytes = MaxVotes + 100, 12, 43
+
 	// There are five blocks, and the last one is divided between two commands.
 	for level, wantFacts := range map[uint32]int{LevelNames: votes, LevelCorrections: 6} {
 		first, rest := NextFinish(singleVotes(votes, 1000), level)
 		second, rest := NextFinish(rest, level)
-		if first.Items() != MaxVotes || second.Items() != 100 || len(rest) != 0 {
-			t.Fatalf("level %d: commands of %d and %d votes, and %d left", level, first.Items(), second.Items(), len(rest))
-		}
+		require.Equal(t, MaxVotes, first.Items(), "level %d", level)
+		require.Equal(t, 100, second.Items(), "level %d", level)
+		require.Empty(t, rest, "level %d", level)
+
+		// The entry's size shows how often it has the facts.
 		data := EncodeEntry(&Entry{Commands: []Command{first, second}})
-		if want := entryHeaderSize + 2*commandHeaderSize + votes*runBytes + wantFacts*factsBytes; len(data) != want {
-			t.Errorf("level %d: %d bytes, want %d", level, len(data), want)
-		}
+		want := entryHeaderSize + 2*commandHeaderSize + votes*runBytes + wantFacts*factsBytes
+		require.Len(t, data, want, "level %d", level)
+
+		// Decoding gives every run its facts back.
 		e, err := DecodeEntry(data)
-		if err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, err)
 		got := append(e.Commands[0].Votes, e.Commands[1].Votes...)
 		for i := range got {
 			got[i].SameFacts = false
 		}
-		if !reflect.DeepEqual(got, singleVotes(votes, 1000)) {
-			t.Errorf("level %d: the log changed the votes or their facts", level)
-		}
+		require.Equal(t, singleVotes(votes, 1000), got, "level %d: the log changed the votes or their facts", level)
 	}
 }
 
@@ -48,7 +48,6 @@ func TestFirstRunOfAFinishNeedsItsOwnFacts(t *testing.T) {
 	data := EncodeEntry(&Entry{Commands: []Command{c}})
 	data = data[:entryHeaderSize+commandHeaderSize+finishVotesSize]
 	data[len(data)-1] |= votesSameFacts >> 24
-	if _, err := DecodeEntry(data); !errors.Is(err, ErrBadEntry) {
-		t.Errorf("got %v, want %v", err, ErrBadEntry)
-	}
+	_, err := DecodeEntry(data)
+	require.ErrorIs(t, err, ErrBadEntry)
 }

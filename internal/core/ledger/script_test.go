@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/cockroachdb/datadriven"
+	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/core/shard"
 )
@@ -138,10 +139,9 @@ func scanOperation(t *testing.T, d *datadriven.TestData, id uint64) (op Operatio
 			var debit, credit shard.Account
 			var amount uint64
 			part = strings.ReplaceAll(part, "@fees", shard.Fees.String())
-			if _, err := fmt.Sscanf(part, "%d>%d:%d", &debit, &credit, &amount); err != nil {
-				t.Fatalf("%s: %v", d.Pos, err)
-			}
-			op = append(op, testRecord(id, debit, credit, amount))
+			_, err := fmt.Sscanf(part, "%d>%d:%d", &debit, &credit, &amount)
+			require.NoError(t, err, d.Pos)
+			op = append(op, transfer{id: id, from: debit, to: credit, amount: amount}.record())
 		}
 		return Link(op...)
 	}
@@ -154,18 +154,17 @@ func scanOperation(t *testing.T, d *datadriven.TestData, id uint64) (op Operatio
 	a := MaxMoved
 	if amount != "max" {
 		var err error
-		if a, err = ParseAmount(amount); err != nil {
-			t.Fatalf("%s: %v", d.Pos, err)
-		}
+		a, err = ParseAmount(amount)
+		require.NoError(t, err, d.Pos)
 	}
-	r := edit(testRecord(id, shard.Account(debit), shard.Account(credit), 0), func(t *Transfer) { t.Code, t.Amount = uint16(code), a })
+	r := edit(transfer{id: id, from: shard.Account(debit), to: shard.Account(credit), amount: 0}.record(), func(t *Transfer) { t.Code, t.Amount = uint16(code), a })
 	return Operation{r}
 }
 
 func (s *script) content(t *testing.T, d *datadriven.TestData, id uint64) Operation {
 	op, ok := s.records[id]
 	if !ok {
-		op = Operation{testRecord(id, 1, 11, 1)}
+		op = Operation{transfer{id: id, from: 1, to: 11, amount: 1}.record()}
 	}
 	var code uint64
 	d.MaybeScanArgs(t, "code", &code)

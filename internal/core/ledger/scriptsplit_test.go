@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/cockroachdb/datadriven"
+	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/core/shard"
 )
@@ -72,9 +73,8 @@ func (s *script) runSplit(t *testing.T, d *datadriven.TestData) string {
 }
 
 func scanSplit(t *testing.T, text string) (s shard.Split) {
-	if _, err := fmt.Sscanf(text, "%d>%d", &s.Parent, &s.Child); err != nil {
-		t.Fatal(err)
-	}
+	_, err := fmt.Sscanf(text, "%d>%d", &s.Parent, &s.Child)
+	require.NoError(t, err)
 	s.Servers = []shard.Server{{ID: shard.ServerID(s.Child)}}
 	return s
 }

@@ -1,7 +1,6 @@
 package ledger
 
 import (
-	"bytes"
 	"fmt"
 	"maps"
 	"math"
@@ -10,6 +9,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/core/shard"
 )
@@ -177,9 +178,9 @@ func (w *world) describeAccount(a shard.Account, atNs int64) string {
 			}
 		}
 		past := s.Rewind([]shard.Account{a})
-		if _, done, err := s.Archive().Rewind(past, atNs, math.MaxInt, nil); err != nil || !done {
-			w.t.Fatalf("rewind %s on %s: %v", a, id, err)
-		}
+		_, done, err := s.Archive().Rewind(past, atNs, math.MaxInt, nil)
+		require.NoError(w.t, err, "rewind %s on %s", a, id)
+		require.True(w.t, done, "rewind %s on %s", a, id)
 		then.add(past[0].Sums)
 		for _, l := range statementOf(w.t, s, a, 3) {
 			amount := int64(l.Amount.Lo)
@@ -199,14 +200,12 @@ func (w *world) describeAccount(a shard.Account, atNs int64) string {
 
 func (w *world) closingBalance(s *State, a shard.Account, atNs int64) *big.Int {
 	for cursor := ""; ; {
-		var page PeriodPage
 		from, err := s.PeriodCursor(a, 0, cursor)
-		if err == nil {
-			page, err = s.Archive().Period(from, Period{ToNs: atNs, Lines: 4, Budget: 20})
-		}
-		if err != nil || slices.ContainsFunc(page.Lines, func(l StatementLine) bool { return l.Row.Kind == RowMoved }) {
-			w.t.Fatalf("statement of %s on %s: %+v, %v", a, s.shard, page, err)
-		}
+		require.NoError(w.t, err, "cursor of %s on %s", a, s.shard)
+		page, err := s.Archive().Period(from, Period{ToNs: atNs, Lines: 4, Budget: 20})
+		require.NoError(w.t, err, "statement of %s on %s", a, s.shard)
+		moved := slices.ContainsFunc(page.Lines, func(l StatementLine) bool { return l.Row.Kind == RowMoved })
+		require.False(w.t, moved, "the statement of %s on %s shows the split", a, s.shard)
 		if page.Next == nil {
 			return page.Closing
 		}
@@ -241,9 +240,7 @@ func (w *world) closing(number uint32) map[shard.Account]int64 {
 	balances := map[shard.Account]int64{}
 	for _, id := range w.table.Shards() {
 		list, _, ok := w.shard(id).Closing(number, ClosingPlace{}, 1000)
-		if !ok {
-			w.t.Fatalf("%s lacks cut %d", id, number)
-		}
+		require.True(w.t, ok, "%s lacks cut %d", id, number)
 		for _, a := range list {
 			balances[a.Number] += a.Balance().Int64()
 		}
@@ -264,43 +261,32 @@ func (b *twins) finish(cuts uint32) {
 	}
 	b.compare()
 	for _, id := range b.grown.table.Shards() {
-		if l := b.grown.shard(id); l.PreparedCount() > 0 {
-			b.t.Errorf("%s still has votes: %v", id, l.Prepared())
-		}
+		require.Zero(b.t, b.grown.shard(id).PreparedCount(), "%s still has votes", id)
 	}
 	for number := range cuts {
-		if got, want := b.grown.closing(number+1), b.whole.closing(number+1); !maps.Equal(got, want) {
-			b.t.Errorf("cut %d: %v, want %v", number+1, got, want)
-		}
+		require.Equal(b.t, b.whole.closing(number+1), b.grown.closing(number+1), "cut %d", number+1)
 	}
 }
 
 func (b *twins) compare() {
 	t, atNs := b.t, b.rng.Int64N(b.whole.now+1)*1e9
 	for _, a := range append([]shard.Account{shard.World, shard.Fees}, b.customers...) {
-		if got, want := b.grown.describeAccount(a, atNs), b.whole.describeAccount(a, atNs); got != want {
-			t.Fatalf("account %s at %d:\n%s\nwant\n%s", a, atNs, got, want)
-		}
+		require.Equal(t, b.whole.describeAccount(a, atNs), b.grown.describeAccount(a, atNs), "account %s at %d", a, atNs)
 	}
-	if got, want := b.grown.pastTotals(atNs), b.whole.pastTotals(atNs); got != want {
-		t.Fatalf("totals at %d: %v, want %v", atNs, got, want)
-	}
+	require.Equal(t, b.whole.pastTotals(atNs), b.grown.pastTotals(atNs), "totals at %d", atNs)
 	for _, id := range b.grown.table.Shards() {
 		l := b.grown.shard(id)
-		if p := replayed(t, l.State, l.RowCount()); !bytes.Equal(slotsOf(p.state), slotsOf(l.State)) || p.state.RowCount() != l.RowCount() {
-			t.Fatalf("the rows of %s lead to another state", id)
-		}
+		p := replayed(t, l.State, l.RowCount())
+		require.Equal(t, slotsOf(l.State), slotsOf(p.state), "a replay of %s", id)
+		require.Equal(t, l.RowCount(), p.state.RowCount(), "a replay of %s", id)
 		back := viaCheckpoint(t, l.State)
-		if !bytes.Equal(stateBytes(back), stateBytes(l.State)) || back.Hash() != l.Hash() {
-			t.Fatalf("%s differs after a restore from its checkpoint", id)
-		}
+		require.Equal(t, stateBytes(l.State), stateBytes(back), "a checkpoint of %s", id)
+		require.Equal(t, l.Hash(), back.Hash(), "a checkpoint of %s", id)
 		if b.rng.IntN(2) == 0 {
 			l.State = back
 		}
 		for _, r := range l.Rows(0, int(l.RowCount())) {
-			if text := (Operation{Record{}, r.Record}).Text(); slices.Contains(b.erased, text) {
-				t.Fatalf("%s still has %s in row %d", id, text, r.Position)
-			}
+			require.NotContains(t, b.erased, (Operation{Record{}, r.Record}).Text(), "row %d of %s", r.Position, id)
 		}
 	}
 }
@@ -321,6 +307,8 @@ func TestSplitBankEqualsWholeBank(t *testing.T) {
 			if seed%4 != 0 {
 				b.both(raise)
 			}
+
+			// Each round has random steps and an audit. All but the last end with a split.
 			for round := range 4 {
 				for i := range 20 + b.rng.IntN(50) {
 					b.step()

@@ -1,12 +1,11 @@
 package ledger
 
 import (
-	"bytes"
-	"errors"
 	"fmt"
-	"reflect"
 	"slices"
 	"testing"
+
+	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/core/shard"
 )
@@ -21,27 +20,27 @@ func placementEntry() *Entry {
 
 func TestPlacementEntryRoundTrip(t *testing.T) {
 	data := EncodeEntry(placementEntry())
-	if got, err := DecodeEntry(data); err != nil || !reflect.DeepEqual(got, placementEntry()) {
-		t.Fatalf("decoded %+v, %v; want %+v", got, err, placementEntry())
-	}
+	got, err := DecodeEntry(data)
+	require.NoError(t, err)
+	require.Equal(t, placementEntry(), got)
 	for n := range data {
-		if _, err := DecodeEntry(data[:n]); !errors.Is(err, ErrBadEntry) {
-			t.Fatalf("cut to %d bytes: %v", n, err)
-		}
+		_, err := DecodeEntry(data[:n])
+		require.ErrorIs(t, err, ErrBadEntry, "cut to %d bytes", n)
 	}
 	first := sampleEntry()
 	first.Commands[1].Version = shard.FirstVersion
-	if !bytes.Equal(EncodeEntry(first), EncodeEntry(sampleEntry())) {
-		t.Error("the first version changes the encoding")
-	}
+	require.Equal(t, EncodeEntry(sampleEntry()), EncodeEntry(first), "the first version changes the encoding")
 }
 
 // splitOf splits C1, in which a vote and a hold are open, and returns both sides.
 func splitOf(t *testing.T) (parent, child *loggedShard) {
 	w := newWorld(t)
 	w.everywhere(RaiseLevel(LevelFacts))
-	w.start(Link(testRecord(1, 9, 11, 3), testRecord(1, 9, shard.Fees, 1)))
-	w.start(Operation{edit(testRecord(2, 1, 2, 3), func(t *Transfer) { t.Kind, t.UserData = KindHold, 100 })})
+	w.start(Link(
+		transfer{id: 1, from: 9, to: 11, amount: 3}.record(),
+		transfer{id: 1, from: 9, to: shard.Fees, amount: 1}.record(),
+	))
+	w.start(Operation{edit(transfer{id: 2, from: 1, to: 2, amount: 3}.record(), func(t *Transfer) { t.Kind, t.UserData = KindHold, 100 })})
 	w.split(1)
 	return w.shards[1], w.shards[3]
 }
@@ -54,12 +53,13 @@ func TestSplitIsAloneInItsEntry(t *testing.T) {
 	m.ChangeMembers(m.next, 1, Members{Voters: []uint64{1 << 32}, Learners: voters})
 	m.next++
 	split := stepCommand(Step{Kind: StepSplit, Plan: plan, Voters: voters})
+
+	// Only the last of these entries splits the shard.
 	for i, commands := range [][]Command{{{Kind: CmdCancel}, split}, {split, split}, {stepCommand(Step{Kind: StepTable})}, {split}} {
 		m.do(commands...)
 		holds, done := IsSplitEntry(EncodeEntry(&Entry{Commands: commands})), m.Version() == 2
-		if holds != done || done != (i == 3) {
-			t.Errorf("entry %d: IsSplitEntry %t, split %t", i, holds, done)
-		}
+		require.Equal(t, done, holds, "entry %d", i)
+		require.Equal(t, i == 3, done, "entry %d", i)
 	}
 }
 
@@ -73,9 +73,8 @@ func savedOf(s *State) Saved {
 func TestCheckpointOfTheOtherSideIsRefused(t *testing.T) {
 	parent, child := splitOf(t)
 	for id, other := range map[shard.ID]*loggedShard{1: child, 3: parent} {
-		if _, err := Restore(id, other.history, other.ids, savedOf(other.State)); !errors.Is(err, ErrBadState) {
-			t.Errorf("%s restored the checkpoint of %s: %v", id, other.Shard(), err)
-		}
+		_, err := Restore(id, other.history, other.ids, savedOf(other.State))
+		require.ErrorIs(t, err, ErrBadState, "%s restored the checkpoint of %s", id, other.Shard())
 	}
 }
 
@@ -85,20 +84,20 @@ func TestReplayAppliesMissingSplits(t *testing.T) {
 	row, _ := parent.SplitRow(2)
 	for _, side := range []*loggedShard{parent, child} {
 		p := replayed(t, side.State, row)
-		if votes := p.Votes(); len(votes) != side.PreparedCount() || p.state.Shard() != side.Shard() || !bytes.Equal(slotsOf(p.state), slotsOf(side.State)) {
-			t.Fatalf("%s is rebuilt as %s with the votes %v", side.Shard(), p.state.Shard(), votes)
-		}
+		votes := p.Votes()
+		require.Len(t, votes, side.PreparedCount(), "%s", side.Shard())
+		require.Equal(t, side.Shard(), p.state.Shard(), "%s", side.Shard())
+		require.Equal(t, slotsOf(side.State), slotsOf(p.state), "%s", side.Shard())
+
+		// The rebuilt shard can finish its votes, and survives a checkpoint.
 		var endings []Ending
 		for _, id := range side.Prepared() {
 			endings = append(endings, Ending{ID: id, Commit: true})
 		}
-		if err := p.End(1, endings); err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, p.End(1, endings))
 		p.state.SetMarks(Marks{Level: Level})
-		if back := viaCheckpoint(t, p.state); !bytes.Equal(stateBytes(back), stateBytes(p.state)) {
-			t.Errorf("the restored %s differs after a restore from its checkpoint", side.Shard())
-		}
+		back := viaCheckpoint(t, p.state)
+		require.Equal(t, stateBytes(p.state), stateBytes(back), "the restored %s differs after a restore from its checkpoint", side.Shard())
 	}
 }
 
@@ -108,6 +107,8 @@ func TestReplayRefusesTheOtherSidesRows(t *testing.T) {
 		g := *other.genesis
 		g.Shard, g.Map = id, other.Table()
 		p := NewReplay(nil, g)
+
+		// The replay takes one operation at a time, and fails at the first row after the split.
 		var err error
 		rows := other.Rows(0, 100)
 		for err == nil && len(rows) > 0 {
@@ -116,9 +117,8 @@ func TestReplayRefusesTheOtherSidesRows(t *testing.T) {
 				rows = rows[n:]
 			}
 		}
-		if err == nil || rows[0].Position != child.FirstOwnRow() {
-			t.Errorf("%s from the rows of %s: %v", id, other.Shard(), err)
-		}
+		require.Error(t, err, "%s from the rows of %s", id, other.Shard())
+		require.Equal(t, child.FirstOwnRow(), rows[0].Position, "%s from the rows of %s", id, other.Shard())
 	}
 }
 
@@ -137,9 +137,9 @@ func FuzzRestoreSplit(f *testing.F) {
 		if err != nil {
 			return
 		}
-		if got := back.Freeze().Head(); !bytes.Equal(got, head) || pages != back.Pages() {
-			t.Fatalf("%d pages, and the head is again %x, not %x", pages, got, head)
-		}
+		got := back.Freeze().Head()
+		require.Equal(t, head, got)
+		require.Equal(t, back.Pages(), pages)
 	})
 }
 

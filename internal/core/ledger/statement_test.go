@@ -3,10 +3,11 @@ package ledger
 import (
 	"encoding/base64"
 	"encoding/binary"
-	"errors"
 	"math/rand/v2"
 	"slices"
 	"testing"
+
+	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/core/shard"
 )
@@ -75,19 +76,15 @@ func statementOf(t *testing.T, s *State, a shard.Account, n int) []StatementLine
 	var from *Cursor
 	for {
 		lines, next, err := s.Statement(a, 0, from, n)
-		if err != nil {
-			t.Fatalf("account %s, %d lines read: %v", a, len(all), err)
-		}
+		require.NoError(t, err, "account %s, %d lines read", a, len(all))
 		all = append(all, lines...)
 		if next == nil {
 			return all
 		}
-		if len(lines) != n {
-			t.Fatalf("account %s: a page of %d lines, want %d because more follow", a, len(lines), n)
-		}
-		if from, err = ParseCursor(next.String()); err != nil || *from != *next {
-			t.Fatalf("cursor %+v comes back as %+v (%v)", next, from, err)
-		}
+		require.Len(t, lines, n, "account %s", a)
+		from, err = ParseCursor(next.String())
+		require.NoError(t, err)
+		require.Equal(t, *next, *from)
 	}
 }
 
@@ -96,19 +93,18 @@ func (r *replay) check(t *testing.T, s *State, n int) {
 	t.Helper()
 	for a, want := range r.lines {
 		got := statementOf(t, s, a, n)
-		if len(got) != len(want) {
-			t.Fatalf("account %s: %d lines, want %d", a, len(got), len(want))
-		}
+		require.Len(t, got, len(want), "account %s", a)
 		for i := range got {
 			l, w := &got[i], &want[len(want)-1-i]
-			if l.After.Sums != w.sums || l.Row.Record.ID() != w.id || l.Opening != (i == len(got)-1) ||
-				!l.Opening && l.Debit != (TransferOf(&l.Row.Record).Debit == a) {
-				t.Fatalf("account %s, line %d: %+v, want %+v", a, i, l, w)
+			require.Equal(t, w.sums, l.After.Sums, "account %s, line %d", a, i)
+			require.Equal(t, w.id, l.Row.Record.ID(), "account %s, line %d", a, i)
+			require.Equal(t, i == len(got)-1, l.Opening, "account %s, line %d", a, i)
+			if !l.Opening {
+				require.Equal(t, TransferOf(&l.Row.Record).Debit == a, l.Debit, "account %s, line %d", a, i)
 			}
 		}
-		if now, _ := s.Account(a); got[0].After != now {
-			t.Fatalf("account %s is %+v, its newest line says %+v", a, now, got[0].After)
-		}
+		now, _ := s.Account(a)
+		require.Equal(t, now, got[0].After, "the newest line of account %s", a)
 	}
 }
 
@@ -129,6 +125,7 @@ func TestStatementEqualsReplay(t *testing.T) {
 					c.Digests[0] = DigestOf(c.Records[0])
 				}
 			}
+
 			// Make most FINISH commands refer to an existing transfer.
 			if c.Kind == CmdFinish && rng.IntN(8) > 0 {
 				if open := m.Prepared(); len(open) > 0 {
@@ -140,6 +137,8 @@ func TestStatementEqualsReplay(t *testing.T) {
 				o, _ := m.Lookup(open[rng.IntN(len(open))])
 				c.Votes[0].First = o.VotePos
 			}
+
+			// Apply the command to the shard and to the reference.
 			id := ref.idOf(&c)
 			m.do(c)
 			code, o := ref.apply(&c)
@@ -153,6 +152,8 @@ func TestStatementEqualsReplay(t *testing.T) {
 					votes++
 				}
 			}
+
+			// Sometimes restore the shard from a checkpoint, or compare its statements.
 			switch rng.IntN(60) {
 			case 0:
 				m.State = viaCheckpoint(t, m.State)
@@ -168,42 +169,52 @@ func TestStatementEqualsReplay(t *testing.T) {
 		}
 		ref.check(t, m.State, 1+rng.IntN(50))
 	}
-	if cross < 400 || votes < 100 || aborted < 100 || restored < 100 {
-		t.Errorf("%d cross-shard transfers finished, %d by their votes, %d aborted, %d checkpoints: too little was tried", cross, votes, aborted, restored)
-	}
+
+	// The seeds have covered each kind of finish, and many restores.
+	require.GreaterOrEqual(t, cross, 400)
+	require.GreaterOrEqual(t, votes, 100)
+	require.GreaterOrEqual(t, aborted, 100)
+	require.GreaterOrEqual(t, restored, 100)
 }
 
 func TestCursorStaysValidAfterNewTransfers(t *testing.T) {
 	m := open(1, 100)
 	for i := range uint64(10) {
-		m.transfer(testRecord(i+1, 1, 2, i+1))
+		m.transfer(transfer{id: i + 1, from: 1, to: 2, amount: i + 1}.record())
 	}
 	want := statementOf(t, m.State, 1, 100)
 	first, next, err := m.Statement(1, 0, nil, 4)
-	if err != nil || next == nil {
-		t.Fatalf("next %+v, %v; want a cursor", next, err)
-	}
+	require.NoError(t, err)
+	require.NotNil(t, next)
+
+	// More transfers arrive between the first page and the rest.
 	for i := range uint64(5) {
-		m.transfer(testRecord(i+100, 2, 1, 3))
-		m.prepare(testRecord(i+200, 1, 11, 1))
+		m.transfer(transfer{id: i + 100, from: 2, to: 1, amount: 3}.record())
+		m.prepare(transfer{id: i + 200, from: 1, to: 11, amount: 1}.record())
 	}
 	rest, next, err := m.Statement(1, 0, next, 100)
-	if err != nil || next != nil || !slices.EqualFunc(append(first, rest...), want, func(a, b StatementLine) bool {
-		return a.Row == b.Row && a.After.Sums == b.After.Sums
-	}) {
-		t.Errorf("the pages do not make the statement of before: next %+v, %v", next, err)
+	require.NoError(t, err)
+	require.Nil(t, next)
+
+	// The two pages are the statement from before those transfers.
+	got := append(first, rest...)
+	require.Len(t, got, len(want))
+	for i := range want {
+		require.Equal(t, want[i].Row, got[i].Row, "line %d", i)
+		require.Equal(t, want[i].After.Sums, got[i].After.Sums, "line %d", i)
 	}
 }
 
 func TestStatementRejectsInvalidCursors(t *testing.T) {
 	m := open(1, 100)
-	m.transfer(testRecord(1, 1, 2, 10))
-	m.transfer(testRecord(2, 3, 4, 10))
-	m.transfer(testRecord(3, 1, 2, 10))
+	m.transfer(transfer{id: 1, from: 1, to: 2, amount: 10}.record())
+	m.transfer(transfer{id: 2, from: 3, to: 4, amount: 10}.record())
+	m.transfer(transfer{id: 3, from: 1, to: 2, amount: 10}.record())
 	_, good, err := m.Statement(1, 0, nil, 1)
-	if err != nil || good == nil {
-		t.Fatalf("cursor %+v, %v; want a cursor", good, err)
-	}
+	require.NoError(t, err)
+	require.NotNil(t, good)
+
+	// A cursor that does not fit the account's history is refused.
 	change := func(f func(c *Cursor)) *Cursor {
 		c := *good
 		f(&c)
@@ -221,28 +232,31 @@ func TestStatementRejectsInvalidCursors(t *testing.T) {
 		{"too much money", change(func(c *Cursor) { c.Sums.CreditsPosted = Units(101) }), ErrStatement},
 		{"too little paid", change(func(c *Cursor) { c.Sums.DebitsPosted = Units(9) }), ErrStatement},
 	} {
-		if lines, next, err := m.Statement(1, 0, c.from, 10); !errors.Is(err, c.want) || lines != nil || next != nil {
-			t.Errorf("%s: %d lines, next %+v, %v; want %v", c.name, len(lines), next, err, c.want)
-		}
+		lines, next, err := m.Statement(1, 0, c.from, 10)
+		require.ErrorIs(t, err, c.want, c.name)
+		require.Nil(t, lines, c.name)
+		require.Nil(t, next, c.name)
 	}
-	if lines, next, err := m.Statement(999, 0, nil, 10); lines != nil || next != nil || err != nil {
-		t.Errorf("an account that is not here: %v %v %v", lines, next, err)
-	}
+
+	// An account that is not on this shard has no lines, which is not an error.
+	lines, next, err := m.Statement(999, 0, nil, 10)
+	require.Nil(t, lines)
+	require.Nil(t, next)
+	require.NoError(t, err)
+
+	// A cursor's text does not parse if it is changed or truncated.
 	text := good.String()
 	raw, _ := base64.RawURLEncoding.DecodeString(text)
 	for i := range raw {
 		bad := slices.Clone(raw)
 		bad[i]++
-		if c, err := ParseCursor(base64.RawURLEncoding.EncodeToString(bad)); !errors.Is(err, ErrCursor) {
-			t.Errorf("byte %d changed: %+v, %v", i, c, err)
-		}
-		if c, err := ParseCursor(base64.RawURLEncoding.EncodeToString(raw[:i])); !errors.Is(err, ErrCursor) {
-			t.Errorf("cut to %d bytes: %+v, %v", i, c, err)
-		}
+		_, err := ParseCursor(base64.RawURLEncoding.EncodeToString(bad))
+		require.ErrorIs(t, err, ErrCursor, "byte %d changed", i)
+		_, err = ParseCursor(base64.RawURLEncoding.EncodeToString(raw[:i]))
+		require.ErrorIs(t, err, ErrCursor, "cut to %d bytes", i)
 	}
-	if c, err := ParseCursor("what?"); !errors.Is(err, ErrCursor) {
-		t.Errorf("got %+v, %v; want ErrCursor", c, err)
-	}
+	_, err = ParseCursor("what?")
+	require.ErrorIs(t, err, ErrCursor)
 }
 
 // FuzzCursor checks that every cursor that parses survives a round trip through its text.
@@ -254,9 +268,9 @@ func FuzzCursor(f *testing.F) {
 		if err != nil {
 			return
 		}
-		if again, err := ParseCursor(c.String()); err != nil || *again != *c {
-			t.Fatalf("%q: %+v, again %+v, %v; want the same cursor twice", text, c, again, err)
-		}
+		again, err := ParseCursor(c.String())
+		require.NoError(t, err, "%q", text)
+		require.Equal(t, *c, *again, "%q", text)
 	})
 }
 
@@ -266,12 +280,10 @@ func TestForgedCursor(t *testing.T) {
 	m := open(1, 10)
 	m.transfer(Transfer{ID: testID(1), Debit: 1, Credit: shard.World, Amount: Units(3), UserData: 1 << 31, Kind: KindHold}.Record())
 	end := m.transfer(Transfer{ID: testID(1), Debit: 1, Kind: KindRelease}.Record())
-	if end.State != Committed {
-		t.Fatalf("got %+v, want committed", end)
-	}
+	require.Equal(t, Committed, end.State)
 	lines, next, err := m.Statement(shard.World, 0, &Cursor{Account: shard.World, Row: end.Row + 1}, 10)
-	if err == nil && next == nil && len(lines) == 0 {
-		t.Error("neither lines nor an error")
+	if err == nil && next == nil {
+		require.NotEmpty(t, lines, "neither lines nor an error")
 	}
 }
 
@@ -284,11 +296,7 @@ func TestAuditDoesNotCountTextAsMoney(t *testing.T) {
 	text := Record{63: byte(KindText)}
 	binary.LittleEndian.PutUint64(text[16:], 1)
 	text[32] = 5
-	if r := m.do(Command{Kind: CmdTransfer, Records: Link(testRecord(1, 1, 2, 1), text)}); r.State != Committed {
-		t.Fatalf("got %+v, want committed", r)
-	}
+	require.Equal(t, Committed, m.do(Command{Kind: CmdTransfer, Records: Link(transfer{id: 1, from: 1, to: 2, amount: 1}.record(), text)}).State)
 	after, _ := m.Snapshot(1)
-	if b, a := before.Totals[0].Customers, after.Totals[0].Customers; b.Cmp(a) != 0 {
-		t.Errorf("the same cut has %s, then %s", b, a)
-	}
+	wantBig(t, before.Totals[0].Customers, after.Totals[0].Customers)
 }

@@ -3,6 +3,8 @@ package ledger
 import (
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/internal/core/shard"
 )
 
@@ -13,7 +15,8 @@ func withTerms(r Record, terms Terms) Record {
 
 func TestCheckOfTerms(t *testing.T) {
 	dated, overdraw := Terms{Day: 100}, Terms{Overdraw: true}
-	pay, fee := testRecord(1, 1, 2, 5), testRecord(1, 2, shard.Fees, 1)
+	pay := transfer{id: 1, from: 1, to: 2, amount: 5}.record()
+	fee := transfer{id: 1, from: 2, to: shard.Fees, amount: 1}.record()
 	ofKind := func(kind Kind, terms Terms) Operation {
 		return Operation{edit(pay, func(t *Transfer) { t.Kind, t.UserData, t.Terms = kind, 9, terms })}
 	}
@@ -22,10 +25,10 @@ func TestCheckOfTerms(t *testing.T) {
 	}
 	noDay := pay
 	noDay[62] |= byte(FlagDated)
+
+	// A refund does not inherit the terms of its payment.
 	refund, _ := NewRefund(testID(2), Operation{withTerms(pay, Terms{Day: 7, Overdraw: true})}, []Amount{Units(1)})
-	if refund.Terms() != (Terms{}) {
-		t.Errorf("a refund has the terms %+v of its payment", refund.Terms())
-	}
+	require.Zero(t, refund.Terms())
 	refund.SetTerms(Terms{Day: 100, Overdraw: true})
 	for name, c := range map[string]struct {
 		op   Operation
@@ -45,20 +48,22 @@ func TestCheckOfTerms(t *testing.T) {
 		"overdrawn capture":  {ofKind(KindCapture, overdraw), ReasonBadFlags},
 		"an overdrawn sweep": {all(overdraw), ReasonBadFlags},
 	} {
-		if got := Check(c.op); got != c.want {
-			t.Errorf("%s: %s, want %s", name, got, c.want)
-		}
+		require.Equal(t, c.want, Check(c.op), name)
 	}
 }
 
 func TestDigestCoversTerms(t *testing.T) {
 	seen := map[Digest]bool{}
 	for _, terms := range []Terms{{}, {Day: 100}, {Day: 101}, {Overdraw: true}, {Day: 100, Overdraw: true}} {
-		for _, op := range []Operation{{testRecord(1, 1, 2, 5)}, Link(testRecord(1, 1, 2, 5), testRecord(1, 2, 3, 1))} {
+		for _, op := range []Operation{
+			{transfer{id: 1, from: 1, to: 2, amount: 5}.record()},
+			Link(
+				transfer{id: 1, from: 1, to: 2, amount: 5}.record(),
+				transfer{id: 1, from: 2, to: 3, amount: 1}.record(),
+			),
+		} {
 			op.SetTerms(terms)
-			if seen[op.Digest()] {
-				t.Errorf("%d parts with %+v have the digest of other terms", len(op), terms)
-			}
+			require.False(t, seen[op.Digest()], "%d parts with %+v have the digest of other terms", len(op), terms)
 			seen[op.Digest()] = true
 		}
 	}
@@ -71,73 +76,81 @@ func TestPlausibleDays(t *testing.T) {
 		hour int64
 		want bool
 	}{
-		{today, 0, true}, {today + 1, 8, false}, {today + 1, 9, true}, {today + 2, 23, false},
-		{today - MaxDaysBack - 1, 23, true}, {today - MaxDaysBack - 2, 0, false},
+		{day: today, hour: 0, want: true},
+		{day: today + 1, hour: 8, want: false},
+		{day: today + 1, hour: 9, want: true},
+		{day: today + 2, hour: 23, want: false},
+		{day: today - MaxDaysBack - 1, hour: 23, want: true},
+		{day: today - MaxDaysBack - 2, hour: 0, want: false},
 	} {
-		if got := c.day.Plausible(today*DayNs + c.hour*hourNs); got != c.want {
-			t.Errorf("day %d at hour %d of day %d: %t, want %t", c.day, c.hour, today, got, c.want)
-		}
+		require.Equal(t, c.want, c.day.Plausible(today*DayNs+c.hour*hourNs), "day %d at hour %d of day %d", c.day, c.hour, today)
 	}
 }
 
 func wantState(t *testing.T, what string, got Result, state TransferState, reason Reason) {
 	t.Helper()
-	if got.State != state || got.Reason != reason {
-		t.Errorf("%s: %s (%s), want %s (%s)", what, got.State, got.Reason, state, reason)
-	}
+	require.Equal(t, state, got.State, what)
+	require.Equal(t, reason, got.Reason, what)
 }
 
 func TestTermsNeedTheLevel(t *testing.T) {
 	m := open(1, 10)
 	m.do(changeCommand(RaiseLevel(LevelFacts)))
-	if r := m.transfer(withTerms(testRecord(1, 1, 2, 5), Terms{Day: 100})); r.Code != ResultNoEffect || r.Reason != ReasonBadFlags {
-		t.Errorf("below the level: %+v, want what an earlier release decides", r)
-	}
+	r := m.transfer(withTerms(transfer{id: 1, from: 1, to: 2, amount: 5}.record(), Terms{Day: 100}))
+	require.Equal(t, ResultNoEffect, r.Code)
+	require.Equal(t, ReasonBadFlags, r.Reason)
 }
 
 func TestOverdrawSkipsOnlyTheFunds(t *testing.T) {
 	m := withChart(t)
-	overdraw := func(id uint64, from, to shard.Account) Record {
-		return withTerms(testRecord(id, from, to, 25), Terms{Overdraw: true})
-	}
-	m.do(changeCommand(Settings{Account: 3, State: AccountNoDebits}.Change()))
-	wantState(t, "a frozen payer", m.transfer(overdraw(1, 3, 2)), Aborted, ReasonNoDebits)
-	wantState(t, "a missing payee", m.transfer(overdraw(2, 1, shard.Exchange+1)), Aborted, ReasonNoAccount)
-	wantState(t, "a date alone", m.transfer(withTerms(testRecord(3, 1, 2, 25), Terms{Day: 100})), Aborted, ReasonInsufficientFunds)
-	wantState(t, "an overdraw", m.transfer(overdraw(4, 1, 2)), Committed, ReasonNone)
-	wantState(t, "an overdraw to another shard", m.prepare(overdraw(5, 4, 11)), Prepared, ReasonNone)
+	overdraw := func(x transfer) Record { return withTerms(x.record(), Terms{Overdraw: true}) }
 
+	// Each account has 10.
+	m.do(changeCommand(Settings{Account: 3, State: AccountNoDebits}.Change()))
+	wantState(t, "a frozen payer", m.transfer(overdraw(transfer{id: 1, from: 3, to: 2, amount: 25})), Aborted, ReasonNoDebits)
+	wantState(t, "a missing payee", m.transfer(overdraw(transfer{id: 2, from: 1, to: shard.Exchange + 1, amount: 25})), Aborted, ReasonNoAccount)
+	dated := withTerms(transfer{id: 3, from: 1, to: 2, amount: 25}.record(), Terms{Day: 100})
+	wantState(t, "a date alone", m.transfer(dated), Aborted, ReasonInsufficientFunds)
+	wantState(t, "an overdraw", m.transfer(overdraw(transfer{id: 4, from: 1, to: 2, amount: 25})), Committed, ReasonNone)
+	wantState(t, "an overdraw to another shard", m.prepare(overdraw(transfer{id: 5, from: 4, to: 11, amount: 25})), Prepared, ReasonNone)
+
+	// An overdrawn account can pay again only once it is covered.
 	m.State = viaCheckpoint(t, m.State)
-	wantAccount(t, m.State, 1, -15, 0, 0, 0)
-	wantAccount(t, m.State, 4, 10, 0, 25, 0)
-	wantState(t, "below the floor", m.transfer(testRecord(6, 1, 2, 1)), Aborted, ReasonInsufficientFunds)
-	wantState(t, "covering it", m.transfer(testRecord(7, 2, 1, 16)), Committed, ReasonNone)
-	wantState(t, "above the floor", m.transfer(testRecord(8, 1, 2, 1)), Committed, ReasonNone)
-	wantAccount(t, replayed(t, m.State, m.RowCount()).State(), 4, 10, 0, 25, 0)
+	wantAccount(t, m.State, 1, amounts{balance: -15, spendable: 0})
+	wantAccount(t, m.State, 4, amounts{balance: 10, spendable: 0, pendingOut: 25})
+	wantState(t, "below the floor", m.transfer(transfer{id: 6, from: 1, to: 2, amount: 1}.record()), Aborted, ReasonInsufficientFunds)
+	wantState(t, "covering it", m.transfer(transfer{id: 7, from: 2, to: 1, amount: 16}.record()), Committed, ReasonNone)
+	wantState(t, "above the floor", m.transfer(transfer{id: 8, from: 1, to: 2, amount: 1}.record()), Committed, ReasonNone)
+	wantAccount(t, replayed(t, m.State, m.RowCount()).State(), 4, amounts{balance: 10, spendable: 0, pendingOut: 25})
 }
 
 func TestLockAppliesOnlyToNewVotes(t *testing.T) {
 	m := withChart(t)
-	on := func(day Day, id uint64, to shard.Account) Record {
-		return withTerms(testRecord(id, 1, to, 1), Terms{Day: day})
-	}
-	m.transfer(on(100, 1, 2))
-	m.prepare(on(100, 2, 11))
-	m.addEntries(t, ChartEntry{Kind: ChartLock, Day: 100})
-	sweep := edit(on(100, 7, 2), func(t *Transfer) { t.All, t.Amount = true, Amount{} })
+	on := func(day Day, x transfer) Record { return withTerms(x.record(), Terms{Day: day}) }
 
-	wantState(t, "a retry", m.transfer(on(100, 1, 2)), Committed, ReasonNone)
-	wantState(t, "a repeated vote", m.prepare(on(100, 2, 11)), Prepared, ReasonNone)
-	wantState(t, "an earlier vote", m.finish(on(100, 2, 11), true, ShardFact{Shard: 2, Fact: FactYes}), Committed, ReasonNone)
-	wantState(t, "the last locked day", m.transfer(on(100, 3, 2)), Aborted, ReasonPeriodLocked)
-	wantState(t, "a new vote", m.prepare(on(99, 4, 11)), Aborted, ReasonPeriodLocked)
-	wantState(t, "the next day", m.transfer(on(101, 5, 2)), Committed, ReasonNone)
-	wantState(t, "no date", m.transfer(testRecord(6, 1, 2, 1)), Committed, ReasonNone)
+	// Day 100 is locked after one transfer has committed and another is prepared.
+	m.transfer(on(100, transfer{id: 1, from: 1, to: 2, amount: 1}))
+	m.prepare(on(100, transfer{id: 2, from: 1, to: 11, amount: 1}))
+	m.addEntries(t, ChartEntry{Kind: ChartLock, Day: 100})
+	sweep := edit(on(100, transfer{id: 7, from: 1, to: 2, amount: 1}), func(t *Transfer) { t.All, t.Amount = true, Amount{} })
+
+	// Those two are unaffected.
+	wantState(t, "a retry", m.transfer(on(100, transfer{id: 1, from: 1, to: 2, amount: 1})), Committed, ReasonNone)
+	wantState(t, "a repeated vote", m.prepare(on(100, transfer{id: 2, from: 1, to: 11, amount: 1})), Prepared, ReasonNone)
+	yes := ShardFact{Shard: 2, Fact: FactYes}
+	wantState(t, "an earlier vote", m.finish(on(100, transfer{id: 2, from: 1, to: 11, amount: 1}), true, yes), Committed, ReasonNone)
+
+	// New transfers are refused only if they are dated on a locked day.
+	wantState(t, "the last locked day", m.transfer(on(100, transfer{id: 3, from: 1, to: 2, amount: 1})), Aborted, ReasonPeriodLocked)
+	wantState(t, "a new vote", m.prepare(on(99, transfer{id: 4, from: 1, to: 11, amount: 1})), Aborted, ReasonPeriodLocked)
+	wantState(t, "the next day", m.transfer(on(101, transfer{id: 5, from: 1, to: 2, amount: 1})), Committed, ReasonNone)
+	wantState(t, "no date", m.transfer(transfer{id: 6, from: 1, to: 2, amount: 1}.record()), Committed, ReasonNone)
 	wantState(t, "a sweep", m.transfer(sweep), Aborted, ReasonPeriodLocked)
 
+	// Reopening day 100 admits new ids on that day.
 	m.addEntries(t, ChartEntry{Kind: ChartReopen, Day: 99})
-	wantState(t, "a refused id", m.transfer(on(100, 3, 2)), Aborted, ReasonPeriodLocked)
-	wantState(t, "a reopened day", m.transfer(on(100, 8, 2)), Committed, ReasonNone)
-	wantState(t, "a day that stays locked", m.transfer(on(99, 9, 2)), Aborted, ReasonPeriodLocked)
-	wantAccount(t, m.State, 1, 5, 5, 0, 0)
+	wantState(t, "a refused id", m.transfer(on(100, transfer{id: 3, from: 1, to: 2, amount: 1})), Aborted, ReasonPeriodLocked)
+	wantState(t, "a reopened day", m.transfer(on(100, transfer{id: 8, from: 1, to: 2, amount: 1})), Committed, ReasonNone)
+	wantState(t, "a day that stays locked", m.transfer(on(99, transfer{id: 9, from: 1, to: 2, amount: 1})), Aborted, ReasonPeriodLocked)
+	wantAccount(t, m.State, 1, amounts{balance: 5, spendable: 5})
 }

@@ -1,10 +1,11 @@
 package ledger
 
 import (
-	"errors"
 	"math/big"
 	"strings"
 	"testing"
+
+	"github.com/stretchr/testify/require"
 )
 
 func TestAccountStateNames(t *testing.T) {
@@ -12,26 +13,25 @@ func TestAccountStateNames(t *testing.T) {
 	for i := range 256 {
 		s := AccountState(i)
 		name := AccountStateName(s)
-		if back, ok := ParseAccountState(name); name != names[s] || ok != (name != "") || ok && back != s {
-			t.Errorf("state %d has the name %q, which parses as %d, %t; want the name %q", s, name, back, ok, names[s])
+		back, ok := ParseAccountState(name)
+		require.Equal(t, names[s], name, "state %d", i)
+		require.Equal(t, name != "", ok, "state %d", i)
+		if ok {
+			require.Equal(t, s, back, "state %d", i)
 		}
 	}
-	if _, ok := ParseAccountState("Open"); ok {
-		t.Error(`"Open" parses as a state`)
-	}
+	_, ok := ParseAccountState("Open")
+	require.False(t, ok, "\"Open\" parses as a state")
 }
 
 func TestEnumNames(t *testing.T) {
 	seen := map[string]bool{"": true}
 	for r, name := range reasonNames {
-		if seen[name] || Reason(r).String() != name {
-			t.Errorf("reason %d has no name of its own: %q", r, name)
-		}
+		require.False(t, seen[name], "reason %d has no name of its own", r)
+		require.Equal(t, name, Reason(r).String(), "reason %d has no name of its own", r)
 		seen[name] = true
 	}
-	if len(reasonNames) <= int(ReasonBadID) {
-		t.Errorf("only %d reasons have names", len(reasonNames))
-	}
+	require.Greater(t, len(reasonNames), int(ReasonBadID))
 	for got, want := range map[string]string{
 		ReasonInsufficientFunds.String(): "insufficient_funds",
 		Reason(200).String():             "reason_200",
@@ -48,9 +48,7 @@ func TestEnumNames(t *testing.T) {
 		CmdAllocate.String():             "allocate",
 		CommandKind(0).String():          "command_0",
 	} {
-		if got != want {
-			t.Errorf("%q, want %q", got, want)
-		}
+		require.Equal(t, want, got)
 	}
 }
 
@@ -61,9 +59,9 @@ func TestParseTransferID(t *testing.T) {
 		"123e4567-e89b-12d3-a456-426614174000": "0J7S2PFT4V2B9T8NJ2CRA1EG00",
 		"123E4567E89B12D3A456426614174000":     "0J7S2PFT4V2B9T8NJ2CRA1EG00",
 	} {
-		if id, err := ParseTransferID(text); err != nil || id.String() != want {
-			t.Errorf("%q reads as %s, %v; want %s", text, id, err, want)
-		}
+		id, err := ParseTransferID(text)
+		require.NoError(t, err, text)
+		require.Equal(t, want, id.String(), text)
 	}
 	for text, want := range map[string]string{
 		"":                                     `invalid transfer id: "" must be a ULID (26 characters) or a UUID`,
@@ -74,13 +72,14 @@ func TestParseTransferID(t *testing.T) {
 		"123e4567e-89b-12d3-a456-426614174000": `invalid transfer id: "123e4567e-89b-12d3-a456-426614174000" is not a UUID`,
 		"123e4567e89b12d3a4564266141740001234": `invalid transfer id: "123e4567e89b12d3a4564266141740001234" is not a UUID`,
 	} {
-		if id, err := ParseTransferID(text); err == nil || err.Error() != want || !errors.Is(err, ErrBadID) {
-			t.Errorf("%q reads as %s, %v; want %s", text, id, err, want)
-		}
+		_, err := ParseTransferID(text)
+		require.EqualError(t, err, want)
+		require.ErrorIs(t, err, ErrBadID)
 	}
-	if testID(1).Compare(testID(2)) != -1 || testID(2).Compare(testID(2)) != 0 {
-		t.Error("Compare")
-	}
+
+	// Ids compare by their bytes.
+	require.Equal(t, -1, testID(1).Compare(testID(2)))
+	require.Zero(t, testID(2).Compare(testID(2)))
 }
 
 func FuzzParseTransferID(f *testing.F) {
@@ -94,16 +93,16 @@ func FuzzParseTransferID(f *testing.F) {
 	f.Fuzz(func(t *testing.T, s string) {
 		id, err := ParseTransferID(s)
 		if err != nil {
-			if !errors.Is(err, ErrBadID) || !id.IsZero() {
-				t.Fatalf("%q: %v, %s; want ErrBadID and a zero id", s, err, id)
-			}
+			require.ErrorIs(t, err, ErrBadID, "%q", s)
+			require.True(t, id.IsZero(), "%q", s)
 			return
 		}
-		if back, err := ParseTransferID(id.String()); err != nil || back != id || id.IsZero() {
-			t.Fatalf("%q reads as %s, which reads as %s, %v", s, id, back, err)
-		}
-		if len(s) == 26 && !strings.EqualFold(s, id.String()) {
-			t.Fatalf("%q reads as %s", s, id)
+		back, err := ParseTransferID(id.String())
+		require.NoError(t, err)
+		require.Equal(t, id, back)
+		require.False(t, id.IsZero())
+		if len(s) == 26 {
+			require.True(t, strings.EqualFold(s, id.String()), "%q reads as %s", s, id)
 		}
 	})
 }
@@ -119,34 +118,34 @@ func FuzzParseAmount(f *testing.F) {
 	f.Fuzz(func(t *testing.T, s string) {
 		a, err := ParseAmount(s)
 		if err != nil {
-			if a != (Amount{}) {
-				t.Fatalf("%q: %s with %v, want a zero amount", s, a, err)
-			}
+			require.Zero(t, a, "%q", s)
 			return
 		}
 		want, ok := new(big.Int).SetString(s, 10)
-		if !ok || a.Big().Cmp(want) != 0 || a.Cmp(MaxAmount) > 0 || a.String() != want.String() {
-			t.Fatalf("%q reads as %s", s, a)
-		}
+		require.True(t, ok)
+		wantBig(t, want, a.Big())
+		require.LessOrEqual(t, a.Cmp(MaxAmount), 0)
+		require.Equal(t, want.String(), a.String())
 	})
 }
 
 func TestAmountArithmetic(t *testing.T) {
 	one := Units(1)
 	low := Amount{Lo: ^uint64(0)}
-	if got, ok := low.Add(one); !ok || got != (Amount{Hi: 1}) {
-		t.Errorf("carry: %s %t, want 2^64", got, ok)
-	}
-	if _, ok := MaxAmount.Add(one); ok {
-		t.Error("the largest amount plus one fits")
-	}
-	if _, ok := (Amount{Lo: 1, Hi: ^uint64(0)}).Add(Amount{Hi: 1}); ok {
-		t.Error("a sum above 2^128 fits")
-	}
-	if got, ok := (Amount{Hi: 1}).Sub(one); !ok || got != low {
-		t.Errorf("borrow: %s %t, want %s", got, ok, low)
-	}
-	if _, ok := one.Sub(Units(2)); ok {
-		t.Error("1 - 2 fits")
-	}
+
+	// Add carries into the high word, and reports an overflow.
+	got, ok := low.Add(one)
+	require.True(t, ok)
+	require.Equal(t, Amount{Hi: 1}, got)
+	_, ok = MaxAmount.Add(one)
+	require.False(t, ok, "the largest amount plus one fits")
+	_, ok = (Amount{Lo: 1, Hi: ^uint64(0)}).Add(Amount{Hi: 1})
+	require.False(t, ok, "a sum above 2^128 fits")
+
+	// Sub borrows from it, and reports a negative result.
+	got, ok = (Amount{Hi: 1}).Sub(one)
+	require.True(t, ok)
+	require.Equal(t, low, got)
+	_, ok = one.Sub(Units(2))
+	require.False(t, ok, "1 - 2 fits")
 }

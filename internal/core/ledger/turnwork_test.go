@@ -8,6 +8,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/internal/core/shard"
 )
 
@@ -24,16 +26,12 @@ func holdOn(a shard.Account, id uint64) Record {
 
 func TestEntryLeavesFewAccountsToHash(t *testing.T) {
 	m := openLarge(70_000)
-	if n := reflect.ValueOf(m.accounts).FieldByName("stale").Len(); n > 1<<16 {
-		t.Errorf("%d accounts are left for the next hash", n)
-	}
+	require.LessOrEqual(t, reflect.ValueOf(m.accounts).FieldByName("stale").Len(), 1<<16)
 	hash := m.Hash()
 	for slot := range m.accounts.Len() {
 		m.accounts.Edit(slot)
 	}
-	if m.Hash() != hash {
-		t.Error("hashing in portions gives another hash")
-	}
+	require.Equal(t, hash, m.Hash(), "hashing in portions gives another hash")
 }
 
 func TestHoldIndexGrowsInSteps(t *testing.T) {
@@ -46,24 +44,24 @@ func TestHoldIndexGrowsInSteps(t *testing.T) {
 		return n
 	}
 	for at := holdRef(1); at <= 1000; at++ {
+		// Each put moves only a few holds out of the old table.
 		before, size := inOld(), len(x.slots)
 		hashes[at] = rng.Uint32() | 3 // long chains, which wrap around
 		x.put(hashes[at], at)
 		if len(x.slots) > size {
 			before = x.used - 1
 		}
-		if moved := before - inOld(); moved > holdMoves {
-			t.Fatalf("one put moved %d holds", moved)
-		}
+		moved := before - inOld()
+		require.LessOrEqual(t, moved, holdMoves, "holds moved by put %d", at)
+
+		// Meanwhile, a removed hold is gone, and all others are found.
 		if gone := 1 + holdRef(rng.IntN(int(at))); at%3 == 0 && hashes[gone] != 0 {
 			x.remove(hashes[gone], gone)
-			if x.find(hashes[gone], func(h holdRef) bool { return h == gone }) != 0 {
-				t.Fatalf("hold %d was not removed", gone)
-			}
+			require.Zero(t, x.find(hashes[gone], func(h holdRef) bool { return h == gone }), "hold %d was not removed", gone)
 			delete(hashes, gone)
 		}
 		for want, hash := range hashes {
-			if x.find(hash, func(h holdRef) bool { return h == want }) != want {
+			if x.find(hash, func(h holdRef) bool { return h == want }) != want { // too hot for require
 				t.Fatalf("hold %d is lost after %d puts", want, at)
 			}
 		}
@@ -73,17 +71,21 @@ func TestHoldIndexGrowsInSteps(t *testing.T) {
 func TestOldestVoteIsFoundAtOnce(t *testing.T) {
 	m := open(1, 100)
 	for id := range uint64(50) {
-		m.prepare(testRecord(id+1, 1, 11, 1))
+		m.prepare(transfer{id: id + 1, from: 1, to: 11, amount: 1}.record())
 	}
 	for id := range uint64(40) {
-		m.finish(testRecord(40-id, 1, 11, 1), false, ShardFact{Shard: 2, Fact: FactAborted})
+		m.finish(transfer{id: 40 - id, from: 1, to: 11, amount: 1}.record(), false, ShardFact{Shard: 2, Fact: FactAborted})
 	}
-	if got := m.FirstPrepared(3); m.prepared.first != 40 || len(got) != 3 || got[0] != testID(41) {
-		t.Errorf("the search begins at vote %d and finds %v", m.prepared.first, got)
-	}
+
+	// The search begins after the 40 finished votes.
+	got := m.FirstPrepared(3)
+	require.Equal(t, 40, m.prepared.first)
+	require.Len(t, got, 3)
+	require.Equal(t, testID(41), got[0])
 }
 
 func TestListsStopAtTheirLimits(t *testing.T) {
+	// The shard has more accounts and holds than any of the calls below may visit.
 	m := openLarge(2 * maxSkippedSlots)
 	for i := range MaxAccountsScanned + 10 {
 		m.do(changeCommand(Opening{Name: fmt.Sprint("u", i)}.Change()))
@@ -108,9 +110,7 @@ func TestListsStopAtTheirLimits(t *testing.T) {
 		{"holds of a payer", len(m.HoldsOf(1, math.MaxUint64, 5)), 5},
 		{"holds for a payee", len(m.HoldsFor(shard.Fees, math.MaxUint64, 5)), 5},
 	} {
-		if c.got != c.want {
-			t.Errorf("%s: %d, want %d", c.what, c.got, c.want)
-		}
+		require.Equal(t, c.want, c.got, c.what)
 	}
 }
 

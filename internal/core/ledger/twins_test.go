@@ -1,10 +1,11 @@
 package ledger
 
 import (
-	"bytes"
 	"maps"
 	"slices"
 	"testing"
+
+	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/core/shard"
 )
@@ -93,9 +94,10 @@ func (w *world) do(id shard.ID, c Command) Result {
 	l := w.shard(id)
 	if c.Version = w.table.Version() - 1; c.Version > 0 {
 		rows, hash := l.RowCount(), l.Hash()
-		if got := l.at(w.now, c); got.Code != ResultWrongShard || l.RowCount() != rows || l.Hash() != hash {
-			w.t.Fatalf("%s applied a %s of version %d: %+v", id, c.Kind, c.Version, got)
-		}
+		got := l.at(w.now, c)
+		require.Equal(w.t, ResultWrongShard, got.Code, "%s applied a %s of version %d", id, c.Kind, c.Version)
+		require.Equal(w.t, rows, l.RowCount(), "%s applied a %s of version %d", id, c.Kind, c.Version)
+		require.Equal(w.t, hash, l.Hash(), "%s applied a %s of version %d", id, c.Kind, c.Version)
 	}
 	c.Version++
 	return l.at(w.now, c)
@@ -164,9 +166,7 @@ func (w *world) advance(id TransferID, family shard.ID) {
 	}
 	for _, p := range w.participants(op, family) {
 		f := Finish{ID: id, Digest: op.Digest(), Commit: true, Facts: facts}
-		if res := w.do(p, Command{Kind: CmdFinish, Finishes: []Finish{f}}); res.State != Committed {
-			w.t.Fatalf("%s does not commit %s: %+v", p, id, res)
-		}
+		require.Equal(w.t, Committed, w.do(p, Command{Kind: CmdFinish, Finishes: []Finish{f}}).State, "%s does not commit %s", p, id)
 	}
 	if !slices.ContainsFunc(all, func(p shard.ID) bool { o, _ := w.shards[p].Lookup(id); return o.State != Committed }) {
 		delete(w.open, id)
@@ -218,9 +218,8 @@ func (w *world) split(id shard.ID) {
 	}
 	dirtyPages(parent.State)
 	frozen := parent.Freeze()
-	if res := parent.at(w.now, stepCommand(Step{Kind: StepSplit, Plan: plan, Voters: voters})); res.Code != ResultChanged {
-		w.t.Fatalf("SPLIT: %+v, want ResultChanged", res)
-	}
+	res := parent.at(w.now, stepCommand(Step{Kind: StepSplit, Plan: plan, Voters: voters}))
+	require.Equal(w.t, ResultChanged, res.Code, "SPLIT")
 	frozen.Step(1 << 20)
 	w.table = parent.Table()
 	child := &loggedShard{State: New(plan.Split.Child)}
@@ -232,18 +231,14 @@ func (w *world) split(id shard.ID) {
 	saved := pagesOfCheckpoints{}.take(frozen)
 	for _, side := range []*loggedShard{parent, child} {
 		restored := restoreFrom(w.t, side.State, frozen.Rows, saved)
-		if restored.Following() != (side == child) || side.Following() {
-			w.t.Fatalf("%s: Following() is %t before SPLIT and %t after it, want %t and false",
-				side.Shard(), restored.Following(), side.Following(), side == child)
-		}
+		require.Equal(w.t, side == child, restored.Following(), "%s", side.Shard())
+		require.False(w.t, side.Following(), "%s", side.Shard())
 		parent.log[len(parent.log)-1](restored)
-		if !bytes.Equal(stateBytes(restored), stateBytes(side.State)) || restored.Hash() != side.Hash() {
-			w.t.Fatalf("%s differs between a replica with a checkpoint and one with the log", side.Shard())
-		}
+		require.Equal(w.t, stateBytes(side.State), stateBytes(restored), "%s from a checkpoint", side.Shard())
+		require.Equal(w.t, side.Hash(), restored.Hash(), "%s from a checkpoint", side.Shard())
 		for _, id := range ids {
-			if _, known := side.Lookup(id); !known {
-				w.t.Fatalf("%s forgot the id %s", side.Shard(), id)
-			}
+			_, known := side.Lookup(id)
+			require.True(w.t, known, "%s forgot the id %s", side.Shard(), id)
 		}
 	}
 	parent.at(w.now, stepCommand(Step{Kind: StepFinish, Plan: plan}))

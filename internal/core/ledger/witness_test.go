@@ -1,6 +1,10 @@
 package ledger
 
-import "testing"
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
 
 // After a greeting from another shard's leader, that shard's certificates of earlier terms have no
 // effect. The witness keeps its newest entry that has finished a transfer, by commit or by abort.
@@ -9,42 +13,41 @@ func TestWitness(t *testing.T) {
 	greet := func(term uint64) ResultCode {
 		return m.do(Command{Kind: CmdGreet, Greetings: []Greeting{{Shard: 2, Term: term}}}).Code
 	}
-	fact := func(f Fact, signed, index uint64) ShardFact {
-		return ShardFact{Shard: 2, Fact: f, SignedTerm: signed, Entry: EntryID{Index: index, Term: signed}}
+	// fact is certified by C2's leader in the term of its entry.
+	fact := func(f Fact, entry EntryID) ShardFact {
+		return ShardFact{Shard: 2, Fact: f, SignedTerm: entry.Term, Entry: entry}
 	}
-	want := func(asked, index, term uint64) {
+	wantNewest := func(entry EntryID) {
 		t.Helper()
-		if got := m.Witness(2); got != (Witness{Shard: 2, GreetedIn: asked, Newest: EntryID{Index: index, Term: term}}) {
-			t.Errorf("got %+v, want asked %d, entry %d of term %d", got, asked, index, term)
-		}
+		require.Equal(t, Witness{Shard: 2, GreetedIn: 5, Newest: entry}, m.Witness(2))
 	}
-	if code := greet(5); code != ResultGreeted {
-		t.Fatalf("a greeting: %s", code)
-	}
-	if code := greet(4); code != ResultNoEffect {
-		t.Errorf("a greeting of an earlier leader: %s", code)
-	}
-	want(5, 0, 0)
 
-	r := testRecord(1, 1, 11, 3)
+	// C2's leader of term 5 greets this shard.
+	require.Equal(t, ResultGreeted, greet(5), "a greeting")
+	require.Equal(t, ResultNoEffect, greet(4), "a greeting of an earlier leader")
+	wantNewest(EntryID{})
+
+	// A certificate of term 4 no longer finishes a transfer, but one of term 5 does.
+	r := transfer{id: 1, from: 1, to: 11, amount: 3}.record()
 	m.prepare(r)
-	if got := m.finish(r, true, fact(FactYes, 4, 9)); got.Code != ResultNoEffect || got.State != Prepared {
-		t.Errorf("finished by a certificate of an earlier term: %+v", got)
-	}
-	if got := m.finish(r, true, fact(FactYes, 5, 9)); got.State != Committed {
-		t.Errorf("not finished: %+v", got)
-	}
-	want(5, 9, 5)
-	refused := testRecord(2, 1, 11, 3)
+	got := m.finish(r, true, fact(FactYes, EntryID{Index: 9, Term: 4}))
+	require.Equal(t, ResultNoEffect, got.Code)
+	require.Equal(t, Prepared, got.State)
+	require.Equal(t, Committed, m.finish(r, true, fact(FactYes, EntryID{Index: 9, Term: 5})).State, "not finished")
+	wantNewest(EntryID{Index: 9, Term: 5})
+
+	// An abort advances the witness too.
+	refused := transfer{id: 2, from: 1, to: 11, amount: 3}.record()
 	m.prepare(refused)
-	m.finish(refused, false, fact(FactAborted, 6, 12))
-	want(5, 12, 6)
-	stranger := testRecord(3, 1, 11, 3)
-	if got := m.finish(stranger, false, fact(FactAborted, 3, 20)); got.Code != ResultNoEffect {
-		t.Errorf("a tombstone by a certificate of an earlier term: %+v", got)
-	}
-	m.finish(stranger, false, fact(FactAborted, 6, 10)) // older than the entry that the witness has
-	want(5, 12, 6)
+	m.finish(refused, false, fact(FactAborted, EntryID{Index: 12, Term: 6}))
+	wantNewest(EntryID{Index: 12, Term: 6})
+
+	// The same rules apply to a transfer that this shard has not voted on.
+	stranger := transfer{id: 3, from: 1, to: 11, amount: 3}.record()
+	got = m.finish(stranger, false, fact(FactAborted, EntryID{Index: 20, Term: 3}))
+	require.Equal(t, ResultNoEffect, got.Code, "a tombstone by a certificate of an earlier term")
+	m.finish(stranger, false, fact(FactAborted, EntryID{Index: 10, Term: 6})) // older than the entry that the witness has
+	wantNewest(EntryID{Index: 12, Term: 6})
 }
 
 // TermAt knows the terms of the applied entries, but only for the last keptTerms terms.
@@ -54,13 +57,12 @@ func TestTermAt(t *testing.T) {
 		s.Skip(i+1, i/4+3)
 	}
 	for _, i := range []uint64{10 * keptTerms, 10*keptTerms - 5, 10*keptTerms - 4*keptTerms + 9} {
-		if term, ok := s.TermAt(i); !ok || term != (i-1)/4+3 {
-			t.Errorf("entry %d: term %d %v, want %d", i, term, ok, (i-1)/4+3)
-		}
+		term, ok := s.TermAt(i)
+		require.True(t, ok, "entry %d", i)
+		require.Equal(t, (i-1)/4+3, term, "entry %d", i)
 	}
 	for _, i := range []uint64{0, 1, 10*keptTerms + 1} {
-		if term, ok := s.TermAt(i); ok {
-			t.Errorf("entry %d: term %d", i, term)
-		}
+		term, ok := s.TermAt(i)
+		require.False(t, ok, "entry %d: term %d", i, term)
 	}
 }
