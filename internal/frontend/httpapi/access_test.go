@@ -23,7 +23,7 @@ var externalRoutes = []string{"GET /{$}", "GET /metrics", "GET /performance",
 // TestEveryRouteHasARight checks that every entry of rights is served, and that a route without an
 // entry cannot be registered.
 func TestEveryRouteHasARight(t *testing.T) {
-	api := newAPI(&fake{})
+	api := newAPI(newBank(t))
 	for _, pattern := range externalRoutes {
 		api.HandleFunc(pattern, func(http.ResponseWriter, *http.Request) {})
 	}
@@ -67,12 +67,12 @@ func TestOpenBankServesOnlyLocalCallers(t *testing.T) {
 		{"0.0.0.0", nil, "/readyz", 200},
 		{"0.0.0.0", nil, "/docs", 200},
 	} {
-		api := New(Options{Bank: &fake{}, Listen: &net.TCPAddr{IP: net.ParseIP(x.listen)}})
+		api := New(Options{Bank: newBank(t), Listen: &net.TCPAddr{IP: net.ParseIP(x.listen)}})
 		if got, text, _ := send(t, api, request("GET", x.path, "", x.headers...)); got != x.want {
 			t.Errorf("on %s, %v, %s: %d %s; want status %d", x.listen, x.headers, x.path, got, text, x.want)
 		}
 	}
-	b := &fake{}
+	b := newBank(t)
 	for _, h := range []string{"Sec-Fetch-Site: cross-site", "Origin: http://evil.example"} {
 		if _, text, p := send(t, newAPI(b), request("POST", "/v1/batches", `{"id":"`+idA+`",`+five[1:], h)); p == nil || p.Code != codeForbidden || b.sent != nil {
 			t.Errorf("%s: got %s, want the batch to be forbidden and nothing sent", h, text)
@@ -117,7 +117,7 @@ func newProtectedAPI(t *testing.T, b Bank) (api *API, sign, foreign func(rights 
 
 // Each route gets missing, invalid and insufficient tokens, and then a valid one.
 func TestProtectedRoutesRequireATokenWithTheirRight(t *testing.T) {
-	b := &fake{}
+	b := newBank(t)
 	api, sign, foreign := newProtectedAPI(t, b)
 	// For each required right, another right that does not include it. Every right includes "read".
 	without := map[right]string{refund: "operate", transfer: "refund", operate: "accounts", accounts: "support", release: "refund", freeze: "transfer"}
@@ -173,7 +173,7 @@ func TestProtectedRoutesRequireATokenWithTheirRight(t *testing.T) {
 // TestLogin exchanges a token for a cookie.
 // The cookie must grant the same rights as the token, and other sites must not be able to use it.
 func TestLogin(t *testing.T) {
-	b := &fake{}
+	b := newBank(t)
 	api, sign, foreign := newProtectedAPI(t, b)
 	login := func(token string, headers ...string) (*http.Cookie, *httptest.ResponseRecorder) {
 		w := httptest.NewRecorder()
@@ -234,7 +234,7 @@ func TestLogin(t *testing.T) {
 // An open stream must not give access to events beyond the token's lifetime.
 func TestStreamEndsWhenItsTokenExpires(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		api, sign, _ := newProtectedAPI(t, &fake{})
+		api, sign, _ := newProtectedAPI(t, &feed{})
 		start := time.Now()
 		send(t, api, request("GET", "/v1/events", "", "Authorization: Bearer "+sign("read", time.Minute)))
 		if took := time.Since(start); took != time.Minute {

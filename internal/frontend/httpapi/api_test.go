@@ -1,6 +1,7 @@
 package httpapi
 
 import (
+	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -9,6 +10,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/client"
 	"raftbank/internal/bank"
 	"raftbank/internal/serverapi/errcode"
@@ -16,7 +19,7 @@ import (
 )
 
 func TestInvalidRequestsAreRefusedBeforeAnyTransfer(t *testing.T) {
-	b := &fake{}
+	b := newBank(t)
 	api := newAPI(b)
 	put := "/v1/transfers/" + idA
 	for _, x := range []struct {
@@ -32,8 +35,8 @@ func TestInvalidRequestsAreRefusedBeforeAnyTransfer(t *testing.T) {
 		{"PUT", put, `{"parts":[{"from":"1","to":"1001","amount":"5.00"}]}`, "", codeInvalid, "parts.0.amount: must be a whole number of minor units in quotes"},
 		{"PUT", put, `{"parts":[{"from":"1","to":"1001","amount":"0"}]}`, "", codeInvalid, "must be a positive whole number"},
 		{"PUT", put, `{"parts":[{"from":"1","to":"1001","amount":"170141183460469231731687303715884105728"}]}`, "", codeInvalid, "amount"},
-		{"PUT", put, `{"parts":[{"from":"1","to":"99999999999999999999","amount":"5"}]}`, "", string(client.ReasonNoAccount),
-			"there is no account"},
+		{"PUT", put, `{"parts":[{"from":"1","to":"99999999999999999999","amount":"5"}]}`, "", codeInvalid, "invalid account name"},
+		{"PUT", "/v1/transfers/" + idB, orderOf("1 nobody 5"), "", string(client.ReasonNoAccount), "there is no account"},
 		{"PUT", put, `{"parts":[{"to":"1","amount":"5"}]}`, "", codeInvalid, "parts.0.from is missing"},
 		{"PUT", put, `{"parts":[{"from":"1","amount":"5"}]}`, "", codeInvalid, "parts.0.to is missing"},
 		{"PUT", put, `{"parts":[{"from":"A b","to":"1","amount":"5"}]}`, "", codeInvalid, "invalid account name"},
@@ -153,26 +156,37 @@ func TestClientErrorsBecomeProblems(t *testing.T) {
 	if p := problemOf(down.Err()); p.Applied != errcode.AppliedUnknown || p.Detail != "C2 has no leader" {
 		t.Errorf("want applied=unknown and only the cause as the detail: %+v", p)
 	}
-	_, text, p := send(t, newAPI(&fake{err: refused(client.ReasonInsufficientFunds)}), request("PUT", "/v1/transfers/"+idB, five))
-	if p == nil || p.ID != idB || p.Account != "1" || p.Available != "3" {
-		t.Errorf("the refusal lacks its id, account or available amount: %s", text)
-	}
-	if _, _, p := send(t, newAPI(&fake{err: client.ErrCommitted}), request("DELETE", "/v1/transfers/"+idA, "")); p.Status != 409 || p.Applied != "yes" {
-		t.Errorf("too late to cancel: %+v; want 409 with applied = yes", p)
-	}
+
+	// A refusal by the ledger has its id, its account and the available amount.
+	api := newAPI(newBank(t))
+	_, text, p := send(t, api, request("PUT", "/v1/transfers/"+idB, orderOf("1 1001 11")))
+	require.NotNil(t, p, text)
+	require.Equal(t, idB, p.ID)
+	require.Equal(t, "1", p.Account)
+	require.Equal(t, "10", p.Available)
+
+	// It is too late to cancel a committed transfer.
+	wantOK(t, api, "PUT /v1/transfers/"+idA, five)
+	status, text, p := send(t, api, request("DELETE", "/v1/transfers/"+idA, ""))
+	require.Equal(t, 409, status, text)
+	require.Equal(t, "yes", p.Applied)
 }
 
 func TestTransferIs404OnlyIfEveryClusterResponds(t *testing.T) {
+	b := newBank(t)
+	expect(t, newAPI(b), "GET /v1/transfers/"+idA, 404)
+
+	key, err := client.ParseID(idA)
+	require.NoError(t, err)
 	for _, x := range []struct {
 		record client.TransferRecord
 		want   int
 	}{
-		{client.TransferRecord{Outcome: client.NotFound}, 404},
 		{client.TransferRecord{Error: client.ErrUnavailable.(*client.Error)}, 503},
 		{client.TransferRecord{Outcome: client.Undecided, Error: client.ErrUnavailable.(*client.Error)}, 503},
 		{client.TransferRecord{Outcome: client.Undecided}, 200},
 	} {
-		if got, text, _ := send(t, newAPI(&fake{record: x.record}), request("GET", "/v1/transfers/"+idA, "")); got != x.want {
+		if got, text, _ := send(t, newAPI(stuckTransfer{Bank: b, key: key, record: x.record}), request("GET", "/v1/transfers/"+idA, "")); got != x.want {
 			t.Errorf("%+v: got %d %s, want status %d", x.record, got, text, x.want)
 		}
 	}
@@ -180,29 +194,32 @@ func TestTransferIs404OnlyIfEveryClusterResponds(t *testing.T) {
 
 // An unknown outcome must never be reported as a failure.
 func TestBatchReturnsOneResultPerLineInOrder(t *testing.T) {
-	text := `{"id":"` + idB + `",` + five[1:] + "\r\n\n" + `{"parts":[{"amount":"7","to":"3","from":"2"}],"id":"` + idA + `"}`
 	for _, x := range []struct {
-		err    error
-		status client.Outcome
-		code   string
+		bank         Bank
+		amount, want string
 	}{
-		{nil, client.Committed, ""},
-		{client.ErrInsufficientFunds, client.Aborted, "insufficient_funds"},
-		{client.ErrUnavailable, client.Unknown, codeUnavailable},
+		{newBank(t), "7", "committed"},
+		{newBank(t), "11", "aborted insufficient_funds no"},
+		{outage{newBank(t)}, "7", "unknown unavailable unknown"},
 	} {
-		status, answer, _ := send(t, newAPI(&fake{err: x.err}), request("POST", "/v1/batches", text))
-		lines := strings.Split(strings.TrimSpace(answer), "\n")
-		if status != 200 || len(lines) != 2 {
-			t.Fatalf("%v: got %d %s, want 200 with two lines", x.err, status, answer)
-		}
-		for i, id := range []string{idB, idA} {
-			var got transferAnswer
-			if err := json.Unmarshal([]byte(lines[i]), &got); err != nil || got.ID != id || got.Status != x.status ||
-				(got.Problem == nil) != (x.code == "") || got.Problem != nil && got.Problem.Code != x.code {
-				t.Errorf("%v: %v in %s", x.err, err, lines[i])
-			}
-		}
+		// Line ends, blank lines and the order of fields do not matter.
+		first := `{"id":"` + idB + `",` + orderOf("1 1001 " + x.amount)[1:]
+		second := `{"parts":[{"amount":"` + x.amount + `","to":"3","from":"2"}],"id":"` + idA + `"}`
+		require.Equal(t, idB+" "+x.want+", "+idA+" "+x.want, outcomes(t, newAPI(x.bank), first+"\r\n\n"+second))
 	}
+}
+
+// otherConfiguration is a bank that has more accounts than its client knows.
+type otherConfiguration struct {
+	Bank
+	known []client.Known // the result of LookUp, which fails if this is nil
+}
+
+func (b otherConfiguration) LookUp(_ context.Context, ts []client.Transfer) ([]client.Known, error) {
+	if len(b.known) != len(ts) {
+		return nil, &client.Error{Code: client.CodeUsage, Cause: client.CauseOtherConfiguration, Message: "the configurations differ: accounts"}
+	}
+	return b.known, nil
 }
 
 // A transfer to an account that this server's configuration lacks may have been paid through
@@ -214,20 +231,22 @@ func TestTransferToAnUnlistedAccountIsLookedUpFirst(t *testing.T) {
 		t.Fatal(err)
 	}
 	paid := client.Result{Transfer: client.Transfer{ID: id, From: 20, To: unlisted, Amount: client.Units(5)}, Outcome: client.Committed}
+	taken := newBank(t)
+	wantOK(t, newAPI(taken), "PUT /v1/transfers/"+idA, orderOf("20 21 5"))
 	for _, x := range []struct {
 		name          string
-		known         []client.Known
+		bank          Bank
 		status        int
 		line          client.Outcome // the expected outcome in a batch
 		code, applied string
 	}{
-		{"paid", []client.Known{{Result: paid}}, 200, client.Committed, "", ""},
-		{"another transfer", []client.Known{{Other: &client.Result{}}}, 409, client.Aborted, codeIDConflict, errcode.AppliedNo},
-		{"never seen", []client.Known{{}}, 422, client.Aborted, "no_account", errcode.AppliedNo},
-		{"no answer", nil, 503, client.Unknown, codeConfigurations, errcode.AppliedUnknown},
+		{"paid", otherConfiguration{newBank(t), []client.Known{{Result: paid}}}, 200, client.Committed, "", ""},
+		{"another transfer", taken, 409, client.Aborted, codeIDConflict, errcode.AppliedNo},
+		{"never seen", newBank(t), 422, client.Aborted, "no_account", errcode.AppliedNo},
+		{"no answer", otherConfiguration{Bank: newBank(t)}, 503, client.Unknown, codeConfigurations, errcode.AppliedUnknown},
 	} {
 		var seen []client.Outcome
-		api := New(Options{Bank: &fake{known: x.known}, Listen: loopback, Observe: func(r client.Result, _ bank.Part) { seen = append(seen, r.Outcome) }})
+		api := New(Options{Bank: x.bank, Listen: loopback, Observe: func(r client.Result, _ bank.Part) { seen = append(seen, r.Outcome) }})
 		status, text, p := send(t, api, request("PUT", "/v1/transfers/"+idA, order))
 		if status != x.status || p != nil && (p.Code != x.code || p.Applied != x.applied || p.ID != idA) {
 			t.Errorf("%s: got %d %s, want status %d, and in any problem code %q, applied %q and the id", x.name, status, text, x.status, x.code, x.applied)
@@ -247,8 +266,7 @@ func TestTransferToAnUnlistedAccountIsLookedUpFirst(t *testing.T) {
 
 // An exhausted quota refuses only its own kind of request, and never a health check.
 func TestRequestsBeyondALimitAreRefused(t *testing.T) {
-	b := &fake{wait: make(chan struct{})}
-	api := newAPI(b)
+	api := newAPI(newBank(t))
 	exhaust(api.limits.uploads)
 	exhaust(api.limits.audits)
 	for _, r := range []*http.Request{request("POST", "/v1/batches", `{"id":"`+idA+`",`+five[1:]), request("POST", "/v1/audits", "")} {
@@ -266,7 +284,7 @@ func TestRequestsBeyondALimitAreRefused(t *testing.T) {
 			t.Errorf("%s with exhausted quotas: %d %s; want 200", path, status, text)
 		}
 	}
-	api = newAPI(&fake{})
+	api = newAPI(newBank(t))
 	exhaust(api.limits.reads)
 	if _, text, p := send(t, api, request("GET", "/v1/accounts/1", "")); p == nil || p.Code != codeBusy {
 		t.Errorf("a read beyond the quota was not refused as busy: %s", text)
@@ -302,43 +320,66 @@ func TestAnyServerMayStopOnlyIfAllAreUpAndCaughtUp(t *testing.T) {
 		{func(s *client.ServerStatus) { s.Up, s.Note = false, "connection refused" }, false, "[\"server 3 of C1: connection refused\"]"},
 		{func(s *client.ServerStatus) { s.Applied = 1000 }, false, "server 3 of C1 is 49000 entries behind"},
 	} {
-		_, text, _ := send(t, newAPI(&fake{status: servers(x.change)}), request("GET", "/v1/status", ""))
+		_, text, _ := send(t, newAPI(withStatus{newBank(t), servers(x.change)}), request("GET", "/v1/status", ""))
 		if !strings.Contains(text, fmt.Sprintf(`"any_server_may_stop":%t`, x.may)) || !strings.Contains(text, x.problem) {
 			t.Errorf("want %t and %q: %s", x.may, x.problem, text)
 		}
 	}
 }
 
+// silentCluster is a bank in which one cluster does not report its load.
+type silentCluster struct{ Bank }
+
+func (silentCluster) Capacity(context.Context) (client.Capacity, error) {
+	return client.Capacity{Clusters: []client.ClusterCapacity{{Cluster: "C3"}}, Error: &client.Error{Code: client.CodeUnavailable, Message: "no server of C3 answers"}}, nil
+}
+
 func TestClusterListFailsIfAClusterIsDown(t *testing.T) {
-	const want = `{"placement_version":2,"clusters":[{"shard":4,"cluster":"C4","parent":1,"accounts":500,`
-	if status, text, _ := send(t, newAPI(&fake{}), request("GET", "/v1/clusters", "")); status != 200 || !strings.HasPrefix(text, want) {
-		t.Errorf("got %d %s, want 200 and a body that begins with %s", status, text, want)
-	}
-	silent := client.Status{Error: &client.Error{Code: client.CodeUnavailable, Message: "no server of C4 answers"}}
-	if status, text, _ := send(t, newAPI(&fake{status: silent}), request("GET", "/v1/clusters", "")); status != 503 || !strings.Contains(text, "no server of C4") {
-		t.Errorf("with a silent cluster: %d %s; want 503 that names C4", status, text)
-	}
+	t.Parallel() // the load is measured for a second
+	b := newBank(t)
+	b.served.Split(1)
+	expect(t, newAPI(b), "GET /v1/clusters", 200, `{"placement_version":2,"clusters":[`, `{"shard":3,"cluster":"C3","parent":1,"accounts":`)
+	expect(t, newAPI(silentCluster{b}), "GET /v1/clusters", 503, "no server of C3")
+}
+
+// brokenClosing is a bank that goes down after some pages of closing balances.
+type brokenClosing struct {
+	Bank
+	pages int
+}
+
+func (b brokenClosing) Closing(ctx context.Context, epoch uint32, each func([]client.AccountInfo) error) error {
+	return b.Bank.Closing(ctx, epoch, func(page []client.AccountInfo) error {
+		if b.pages == 0 {
+			return errOutage
+		}
+		b.pages--
+		return each(page)
+	})
 }
 
 // A truncated list of balances must not look like a complete one.
 func TestIncompleteClosingDownloadIsAborted(t *testing.T) {
-	if status, text, _ := send(t, newAPI(&fake{}), request("GET", "/v1/audits/3/accounts", "")); status != 200 || text != `{"account":"1","balance":"7","state":"open"}`+"\n" {
-		t.Errorf("got %d %s, want 200 and only the open account 1 with balance 7", status, text)
-	}
-	broken := newAPI(&fake{err: client.ErrUnavailable})
-	if status, _, p := send(t, broken, request("GET", "/v1/audits/0/accounts", "")); status != 503 || p == nil {
-		t.Errorf("a cluster is down: %d %v", status, p)
-	}
-	defer func() {
-		if recover() != http.ErrAbortHandler {
-			t.Error("an incomplete download was not aborted")
-		}
-	}()
-	send(t, broken, request("GET", "/v1/audits/1/accounts", ""))
+	const path = "/v1/audits/1/accounts"
+	b := newBank(t)
+	api := newAPI(b)
+	wantOK(t, api, "POST /v1/audits", "")
+
+	// The complete list has a line for each numbered and each named account, and for @world.
+	lines := slices.Collect(strings.Lines(wantOK(t, api, "GET "+path, "")))
+	require.Equal(t, 2004, len(lines))
+	require.Contains(t, strings.Join(lines, ""), "@world")
+	require.JSONEq(t, `{"account":"1","balance":"10","credit_line":"0","state":"open"}`, lines[0])
+
+	// A failure before the first page is a problem, and a later one aborts the response.
+	expect(t, newAPI(brokenClosing{Bank: b}), "GET "+path, 503)
+	require.PanicsWithValue(t, http.ErrAbortHandler, func() {
+		send(t, newAPI(brokenClosing{Bank: b, pages: 1}), request("GET", path, ""))
+	})
 }
 
 func TestDocsPageIsSelfContainedAndListsEveryCode(t *testing.T) {
-	_, page, _ := send(t, newAPI(&fake{}), request("GET", "/docs", ""))
+	_, page, _ := send(t, newAPI(newBank(t)), request("GET", "/docs", ""))
 	for _, bad := range []string{"<script", "<link", "<img", "@import", "url(", "https:", "http:"} {
 		if strings.Contains(page, bad) {
 			t.Errorf("the page has %s", bad)
@@ -403,7 +444,7 @@ func TestProblemsShortenLongInput(t *testing.T) {
 		request("PUT", "/v1/transfers/a", `{"parts":[{"from":"1","to":"`+long+`","amount":"5"}]}`),
 		request("POST", "/v1/batches", `{"id":"`+long+`",`+five[1:]),
 	} {
-		if _, text, p := send(t, newAPI(&fake{}), r); p == nil || strings.Contains(text, long[:101]) {
+		if _, text, p := send(t, newAPI(newBank(t)), r); p == nil || strings.Contains(text, long[:101]) {
 			t.Errorf("%s %.40s: %d bytes: %.300s; want a problem that quotes at most 100 bytes of the input", r.Method, r.URL, len(text), text)
 		}
 	}

@@ -83,16 +83,10 @@ func TestBatchWithMissingAccounts(t *testing.T) {
 // A line with a missing account could still be paid by a retry, until the bank has recorded a
 // refusal under its id.
 func TestMissingAccountWhileAClusterIsDown(t *testing.T) {
-	api := newAPI(cannotCancel{&fake{}})
+	api := newAPI(cannotRefuse{newBank(t)})
 	if got, want := outcomes(t, api, batchLine("a", "1", "nobody")+batchLine("b", "1", "2")), "a unknown outcome_unknown unknown, b committed"; got != want {
 		t.Errorf("got %s, want %s", got, want)
 	}
-}
-
-type cannotCancel struct{ *fake }
-
-func (cannotCancel) Refuse(context.Context, client.ID, client.Reason) (client.Result, error) {
-	return client.Result{Outcome: client.Unknown}, client.ErrUnknownOutcome
 }
 
 // TestLimitsWhileReading: refusing a request takes little more memory than its body, whatever is
@@ -103,7 +97,7 @@ func TestLimitsWhileReading(t *testing.T) {
 	for i := 0; keys.Len() < maxBodyBytes-100; i++ {
 		fmt.Fprintf(&keys, `"%x":"",`, i)
 	}
-	api := newAPI(&fake{})
+	api := newAPI(newBank(t))
 	for _, x := range []struct{ method, path, body, detail string }{
 		{"POST", "/v1/batches", `{"id":"a",` + parts(maxBatchBytes), "line 1: the transfer has"},
 		{"POST", "/v1/batches", strings.Repeat(`{"id":"a",`+parts(maxBodyBytes), 10), "at most 16 parts"},
@@ -122,7 +116,7 @@ func TestLimitsWhileReading(t *testing.T) {
 			t.Errorf("%s %.30s: allocated %d bytes, want at most %d and %q: %.300s", x.path, x.body, took, most, x.detail, w.Body)
 		}
 	}
-	part := `{"from":"1","to":"2","amount":"5"}` + strings.Repeat(" ", 100)
+	part := `{"from":"ann:eur","to":"bob:eur","amount":"5"}` + strings.Repeat(" ", 100)
 	if got := outcomes(t, api, `{"id":"a","parts":[`+strings.Repeat(part+",", client.MaxParts-1)+part+"]}"); got != "a committed" {
 		t.Errorf("a transfer at the limit: %s; want it committed", got)
 	}

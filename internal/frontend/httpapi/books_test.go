@@ -269,7 +269,7 @@ func TestOrderedBatch(t *testing.T) {
 
 // searchRecorder remembers the last search.
 type searchRecorder struct {
-	fake
+	Bank
 	query client.SearchQuery
 }
 
@@ -279,7 +279,7 @@ func (b *searchRecorder) Search(_ context.Context, q client.SearchQuery) (client
 }
 
 func TestSearchByEffectiveDate(t *testing.T) {
-	b := &searchRecorder{}
+	b := &searchRecorder{Bank: newBank(t)}
 	m := marketplace{t, newAPI(b)}
 	m.want("", "GET /v1/transfers?effective_from="+paidIn+"&effective_to="+sold, "", 200)
 	if b.query.EffectiveFrom != paidIn || b.query.EffectiveTo != sold {

@@ -30,7 +30,7 @@ func TestEventPollWaitsUpTo30SecondsForAnEvent(t *testing.T) {
 			{nil, `{"events":[],"next":"start"}`, 30 * time.Second},
 		} {
 			start := time.Now()
-			_, text, _ := send(t, newAPI(&fake{events: x.events}), request("GET", "/v1/events?after=start&types=committed", "", "Accept: application/json"))
+			_, text, _ := send(t, newAPI(&feed{events: x.events}), request("GET", "/v1/events?after=start&types=committed", "", "Accept: application/json"))
 			if took := time.Since(start); took != x.takes || !strings.Contains(text, x.want) {
 				t.Errorf("after %v, not %v: %s", took, x.takes, text)
 			}
@@ -46,7 +46,7 @@ func TestEmptyPageSaysIfMoreRowsFollow(t *testing.T) {
 	for i := range 100 {
 		reads = append(reads, client.Events{Next: strings.Repeat("a", i+1), More: true})
 	}
-	_, text, _ := send(t, newAPI(&fake{events: reads}), request("GET", "/v1/events/page?after=start", ""))
+	_, text, _ := send(t, newAPI(&feed{events: reads}), request("GET", "/v1/events/page?after=start", ""))
 	if !strings.Contains(text, `"events":[]`) || !strings.Contains(text, `"more":true`) {
 		t.Errorf("got %s, want an empty page with more", text)
 	}
@@ -55,7 +55,7 @@ func TestEmptyPageSaysIfMoreRowsFollow(t *testing.T) {
 // A webhook whose first page had events would have no position until its receiver accepts one, and
 // each retry would start at a later "now".
 func TestTheFeedReturnsNowAsAPositionWithoutEvents(t *testing.T) {
-	busy := &fake{events: []client.Events{{Next: "a"}, oneEvent("b")}}
+	busy := &feed{events: []client.Events{{Next: "a"}, oneEvent("b")}}
 	page, err := bank.New(busy, nil).EventPage(t.Context(), bank.Unrestricted(), bank.EventQuery{EventQuery: client.EventQuery{After: client.Now}})
 	if err != nil || len(page.Events) > 0 || page.Next != "a" {
 		t.Errorf("page %+v, error %v; want no events and the next position a", page, err)
@@ -65,7 +65,7 @@ func TestTheFeedReturnsNowAsAPositionWithoutEvents(t *testing.T) {
 // When the bank ends the stream, the reader's quota must be released.
 func TestEventStreamSendsAPositionWithEachEvent(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		b := &fake{events: []client.Events{oneEvent("a"), {Next: "b"}, oneEvent("c")}, ended: make(chan struct{})}
+		b := &feed{events: []client.Events{oneEvent("a"), {Next: "b"}, oneEvent("c")}, ended: make(chan struct{})}
 		api, w := newAPI(b), httptest.NewRecorder()
 		done := make(chan struct{})
 		go func() {
@@ -85,13 +85,13 @@ func TestEventStreamSendsAPositionWithEachEvent(t *testing.T) {
 			t.Error("the reader's quota was not released")
 		}
 	})
-	if status, _, p := send(t, newAPI(&fake{err: client.ErrOtherBank}), request("GET", "/v1/events?after=x", "")); status != 410 || p.Code != codeOtherBank {
+	if status, _, p := send(t, newAPI(&feed{err: client.ErrOtherBank}), request("GET", "/v1/events?after=x", "")); status != 410 || p.Code != codeOtherBank {
 		t.Errorf("another bank: %d %+v; want 410 with code %s", status, p, codeOtherBank)
 	}
 }
 
 // restoredBank is older than every event position.
-type restoredBank struct{ *fake }
+type restoredBank struct{ Bank }
 
 func (restoredBank) EventsOf(context.Context, client.EventQuery) (client.Events, error) {
 	return client.Events{Resume: "backup"}, client.ErrOtherBank
@@ -103,14 +103,14 @@ func TestPositionAfterTheBackupSaysWhereToResume(t *testing.T) {
 		request("GET", "/v1/events?after=x", "", "Accept: application/json"),
 		request("GET", "/v1/events?after=x", "", eventSourceHeaders...),
 	} {
-		if status, _, p := send(t, newAPI(restoredBank{&fake{}}), r); status != 410 || p.Code != codeOtherBank || p.Resume != "backup" {
+		if status, _, p := send(t, newAPI(restoredBank{newBank(t)}), r); status != 410 || p.Code != codeOtherBank || p.Resume != "backup" {
 			t.Errorf("%s with %v: %d %+v; want 410 with code %s and resume = backup", r.URL, r.Header, status, p, codeOtherBank)
 		}
 	}
 }
 
 func TestEventReaderCountsAgainstItsTokensShare(t *testing.T) {
-	api, sign, _ := newProtectedAPI(t, &fake{events: []client.Events{oneEvent("a")}})
+	api, sign, _ := newProtectedAPI(t, newBank(t))
 	useShare(api.limits.readers, "tester")
 	r := request("GET", "/v1/events", "", "Accept: application/json", "Authorization: Bearer "+sign("read", time.Hour))
 	if _, text, p := send(t, api, r); p == nil || p.Code != codeBusy || !strings.Contains(p.Detail, "token tester") {

@@ -11,41 +11,50 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/require"
 	"github.com/xuri/excelize/v2"
 
 	"raftbank/client"
+	"raftbank/internal/core/shard"
 )
 
-// longStatement is a bank in which ann:eur has a statement of many pages.
-type longStatement struct {
-	fake
-	failAt int // the number of lines after which the cluster is down; 0: never
-}
+// brokenStatement is a bank that goes down after the first page of a statement.
+type brokenStatement struct{ Bank }
 
-func (b *longStatement) History(_ context.Context, _ client.Account, o client.HistoryOptions) (client.History, error) {
-	at, _ := strconv.Atoi(o.Cursor)
-	if b.failAt > 0 && at >= b.failAt {
+func (b brokenStatement) History(ctx context.Context, a client.Account, o client.HistoryOptions) (client.History, error) {
+	if o.From.IsZero() && o.To.IsZero() {
+		return client.History{}, errors.New("an export must ask for a period, because only that is sorted by commit time")
+	}
+	if o.Cursor != "" {
 		return client.History{}, &client.Error{Code: client.CodeUnavailable, Message: "C2 has no leader"}
 	}
-	end := min(at+o.Limit, len(b.lines))
-	if o.From.IsZero() && o.To.IsZero() {
-		return client.History{}, errors.New("only a period is sorted by commit time")
-	}
-	h := client.History{Currency: "EUR", Provisional: o.To.IsZero(), Lines: b.lines[at:end]}
-	if end < len(b.lines) {
-		h.Next = strconv.Itoa(end)
-	}
-	return h, nil
+	return b.Bank.History(ctx, a, o)
 }
 
-// statementOf returns a statement in which each of n payments of one cent is announced, then posted.
-func statementOf(n int) *longStatement {
-	b := &longStatement{}
-	for i := n; i > 0; i-- {
-		line := client.HistoryLine{TimeNs: at(i).UnixNano(), ID: fmt.Sprint("p", i), Counterparty: fakeAccount(2).String(), Amount: "1", Balance: strconv.Itoa(i)}
-		for _, line.Result = range []string{client.LinePosted, client.LineAnnounced} {
-			b.lines = append(b.lines, line)
-		}
+const paymentsPerMinute = 500
+
+// farPayer is an account on another cluster than ann's.
+var farPayer = ownerOn("payer", shard.SeriesOf("ann") < 2000) + ":eur"
+
+// statementOf returns a bank in which farPayer has paid ann one cent n times, from at(1) on, with
+// the ids p1, p2 and so on. The payments cross clusters, so ann's statement also announces each.
+func statementOf(t *testing.T, n int) *testBank {
+	t.Helper()
+	b := newBank(t)
+	payer, err := b.OpenAccount(t.Context(), client.Opening{Name: farPayer, Currency: "EUR", CreditLine: client.Units(100_00)})
+	require.NoError(t, err)
+	var all []client.Transfer
+	for i := range n {
+		id := fmt.Sprint("p", i+1)
+		key, err := client.TransferID(id)
+		require.NoError(t, err)
+		all = append(all, client.Transfer{ID: key, From: payer, To: b.ann, Amount: client.Units(1), Note: client.Note{ID: id}})
+	}
+	for i, batch := range slices.Collect(slices.Chunk(all, paymentsPerMinute)) {
+		b.served.StopClockAt(at(1 + i))
+		results, err := b.TransferBatch(t.Context(), batch)
+		require.NoError(t, err)
+		require.Equal(t, client.Cross, results[0].Kind)
 	}
 	return b
 }
@@ -55,35 +64,40 @@ const annsStatement = "/v1/accounts/ann:eur/entries"
 func TestExportIsWholeAndOldestFirst(t *testing.T) {
 	const payments = 6000 // more than a spool keeps in memory
 	t.Setenv("TMPDIR", t.TempDir())
-	api, w := newAPI(statementOf(payments)), httptest.NewRecorder()
+	api, w := newAPI(statementOf(t, payments)), httptest.NewRecorder()
 	api.ServeHTTP(w, request("GET", annsStatement, "", "Accept: text/csv"))
 	if got := w.Header().Get("Content-Length"); w.Code != 200 || got != strconv.Itoa(w.Body.Len()) {
 		t.Fatalf("status %d, Content-Length %s, but %d bytes: %.200s", w.Code, got, w.Body.Len(), w.Body)
 	}
 	lines, err := csv.NewReader(w.Body).ReadAll()
-	if err != nil || len(lines) != 1+payments {
-		t.Fatalf("%d lines: %v; want %d lines", len(lines), err, 1+payments)
+	if err != nil || len(lines) != 2+payments {
+		t.Fatalf("%d lines: %v; want %d lines", len(lines), err, 2+payments)
 	}
+
+	// After the header and the opening, every payment appears once. Those of one minute may be in
+	// any order.
+	seen := map[string]bool{}
 	for i := 1; i <= payments; i++ {
-		want := []string{at(i).UTC().Format("2006-01-02T15:04:05.000000Z"), fmt.Sprint("p", i), "bob:eur", "0.01", "EUR", fmt.Sprintf("%d.%02d", i/100, i%100)}
-		if !slices.Equal(lines[i][:len(want)], want) {
-			t.Fatalf("line %d is %q, want %q", i, lines[i], want)
-		}
+		id, minute := lines[1+i][1], 1+(i-1)/paymentsPerMinute
+		seen[id] = true
+		want := []string{at(minute).Format("2006-01-02T15:04:05.000000Z"), id, farPayer, "0.01", "EUR", fmt.Sprintf("%d.%02d", i/100, i%100)}
+		require.Equal(t, want, lines[1+i][:len(want)], "line %d", i)
 	}
+	require.Equal(t, payments, len(seen))
 	if used(api.limits.exports) != 0 {
 		t.Error("the export still holds its quota")
 	}
 }
 
 func TestExportKeepsTextAsText(t *testing.T) {
-	ann, bob := fakeAccount(0), fakeAccount(2)
-	b := &longStatement{fake: fake{lines: []client.HistoryLine{{TimeNs: at(1).UnixNano(), ID: idA, Amount: "-1250", Balance: "-5", Result: client.LinePosted,
-		Parts: []client.Part{{From: ann, To: bob, Amount: client.Units(1200)}, {From: ann, To: 1, Amount: client.Units(50)}, {From: bob, To: 2, Amount: client.Units(7)}},
-		Text:  `{"reference":"=HYPERLINK(\"x\",\"Café\")","date":"2026-05-01","metadata":{"k":"<b>"}}`}}}}
+	b := newBank(t)
+	const text = `"reference":"=HYPERLINK(\"x\",\"Café\")","date":"2026-05-01","metadata":{"k":"<b>"}`
+	wantOK(t, newAPI(b), "PUT /v1/transfers/"+idA, withFields(orderOf("ann:eur bob:eur 1200", "ann:eur @fees 50", "bob:eur @world 7"), text))
 	w := httptest.NewRecorder()
 	newAPI(b).ServeHTTP(w, request("GET", annsStatement+"?format=csv", "", "Accept: text/html"))
 	want := "\ufefftime,id,counterparty,amount,currency,balance,reference,value_date,metadata,refund_of,key,hold,result,available,committed_at,effective_date,overdraw,forced,actor_by,actor_via,uuid\n" +
-		`2026-05-03T12:01:00.000000Z,` + idA + `,bob:eur + 1,-12.50,EUR,-0.05,"'=HYPERLINK(""x"",""Café"")",2026-05-01,"{""k"":""<b>""}",,` + idA + ",,posted,,2026-05-03T12:01:00.000000Z,,,,,," + uuidA + "\n"
+		"2026-05-03T12:00:00.000000Z,,,0.00,EUR,0.00,,,,,,,opening,100.00,,,,,,,\n" +
+		`2026-05-03T12:00:00.000000Z,` + idA + `,bob:eur + @fees,-12.50,EUR,-12.50,"'=HYPERLINK(""x"",""Café"")",2026-05-01,"{""k"":""<b>""}",,` + idA + ",,posted,87.50,2026-05-03T12:00:00.000000Z,,,,,," + uuidA + "\n"
 	if w.Body.String() != want {
 		t.Errorf("got  %q\nwant %q", w.Body, want)
 	}
@@ -96,7 +110,7 @@ func TestExportKeepsTextAsText(t *testing.T) {
 }
 
 func TestExportAsAWorkbookInATimeZone(t *testing.T) {
-	api := newAPI(statementOf(1))
+	api := newAPI(statementOf(t, 1))
 	if _, text, _ := send(t, api, request("GET", annsStatement+"?time_zone=Asia/Tokyo", "", "Accept: text/csv")); !strings.Contains(text, "\n2026-05-03T21:01:00.000000+09:00,p1,") {
 		t.Errorf("the CSV is not in the time zone:\n%s", text)
 	}
@@ -112,20 +126,21 @@ func TestExportAsAWorkbookInATimeZone(t *testing.T) {
 			t.Fatal(err)
 		}
 		rows, err := book.GetRows("statement")
-		if want := []string{"2026-05-03 21:01:00", "p1", "bob:eur", "0.01"}; errors.Join(err, book.Close()) != nil || len(rows) != 2 || !slices.Equal(rows[1][:4], want) {
-			t.Errorf("rows %q, %v; want a header and one row that begins with %q", rows, err, want)
+		if want := []string{"2026-05-03 21:01:00", "p1", farPayer, "0.01"}; errors.Join(err, book.Close()) != nil || len(rows) != 3 || !slices.Equal(rows[2][:4], want) {
+			t.Errorf("rows %q, %v; want a header, the opening and one row that begins with %q", rows, err, want)
 		}
 	}
 }
 
 // twoPages is a bank whose search finds an exchange, and on the next page an older split payment.
+// A testBank has no search index. TestSearchAndTotals in package cli searches real servers.
 type twoPages struct {
-	fake
+	*testBank
 	last client.Coverage // the coverage of the second page
 }
 
 func (b *twoPages) Search(_ context.Context, q client.SearchQuery) (client.SearchPage, error) {
-	ann, annUSD, bob := fakeAccount(0), fakeAccount(1), fakeAccount(2)
+	ann, annUSD, bob := b.ann, b.annUSD, b.bob
 	found := func(minute int, parts ...client.Part) []client.FoundTransfer {
 		return []client.FoundTransfer{{Key: client.ID{1}, Outcome: client.Committed, CommittedAt: at(minute), Parts: parts, Note: client.Note{Reference: "+" + q.Reference}}}
 	}
@@ -138,7 +153,7 @@ func (b *twoPages) Search(_ context.Context, q client.SearchQuery) (client.Searc
 }
 
 func TestExportOfASearchHasOneLinePerPayment(t *testing.T) {
-	_, text, _ := send(t, newAPI(&twoPages{}), request("GET", "/v1/transfers?reference=4711", "", "Accept: text/csv"))
+	_, text, _ := send(t, newAPI(&twoPages{testBank: newBank(t)}), request("GET", "/v1/transfers?reference=4711", "", "Accept: text/csv"))
 	want := `time,id,key,status,from,to,amount,currency,reference,value_date,metadata,parts,hold,refund_of,total,sent_id,effective_date,overdraw,forced,actor_by,actor_via,uuid
 2026-05-03T12:01:00.000000Z,K,K,committed,ann:eur,bob:eur + 2,10.50,EUR,'+4711,,,ann:eur -> bob:eur 9.00 EUR + ann:eur -> 2 1.50 EUR,,,10.50,,,,,,,01000000-0000-0000-0000-000000000000
 2026-05-03T12:02:00.000000Z,K,K,committed,ann:eur,1,1.00,EUR,'+4711,,,ann:eur -> 1 1.00 EUR + 1 -> ann:usd 1.10 USD,,,1.00,,,,,,,01000000-0000-0000-0000-000000000000
@@ -149,16 +164,19 @@ func TestExportOfASearchHasOneLinePerPayment(t *testing.T) {
 }
 
 func TestExportFailsAsAWhole(t *testing.T) {
-	down, small, busy := statementOf(1500), newAPI(statementOf(1500)), newAPI(statementOf(1))
-	down.failAt, small.limits.exportBytes = 2000, 50_000
+	b := statementOf(t, 1500)
+	down := brokenStatement{b}
+	small := newAPI(b)
+	small.limits.exportBytes = 50_000
+	busy := newAPI(b)
 	busy.limits.exports.charge("", busy.limits.exports.quota.Size())
 	for _, x := range []struct {
 		api                *API
 		path, code, detail string
 	}{
 		{newAPI(down), annsStatement, codeUnavailable, "C2 has no leader"},
-		{newAPI(&twoPages{last: client.Coverage{Silent: []string{"C3"}}}), "/v1/transfers", codeUnavailable, "C3 did not respond"},
-		{newAPI(&twoPages{last: client.Coverage{Behind: []string{"C1"}}}), "/v1/transfers", codeUnavailable, "index of C1 is behind"},
+		{newAPI(&twoPages{testBank: b, last: client.Coverage{Silent: []string{"C3"}}}), "/v1/transfers", codeUnavailable, "C3 did not respond"},
+		{newAPI(&twoPages{testBank: b, last: client.Coverage{Behind: []string{"C1"}}}), "/v1/transfers", codeUnavailable, "index of C1 is behind"},
 		{small, annsStatement, codeInvalid, "larger than the limit"},
 		{busy, annsStatement, codeBusy, "too many concurrent exports"},
 		{small, annsStatement + "?limit=5", codeInvalid, "query.limit: an export always has the whole list"},
@@ -168,9 +186,9 @@ func TestExportFailsAsAWhole(t *testing.T) {
 		{small, annsStatement + "?time_zone=Local", codeInvalid, "query.time_zone: unknown time zone"},
 		{small, annsStatement + "?format=xml", codeInvalid, "query.format: must be csv"},
 		{small, annsStatement + "?form=2026-01-01T00:00:00Z", codeInvalid, "query.form"},
-		{apiForOwner(statementOf(1), "bob"), annsStatement, codeNoAccount, "there is no account ann:eur"},
-		{apiForOwner(&fake{}, "bob"), "/v1/accounts/ann:eur/holds", codeNoAccount, "there is no account ann:eur"},
-		{apiForOwner(&fake{}, "bob"), "/v1/audits/1/balances", codeForbidden, "operate"},
+		{apiForOwner(b, "bob"), annsStatement, codeNoAccount, "there is no account ann:eur"},
+		{apiForOwner(b, "bob"), "/v1/accounts/ann:eur/holds", codeNoAccount, "there is no account ann:eur"},
+		{apiForOwner(b, "bob"), "/v1/audits/1/balances", codeForbidden, "operate"},
 	} {
 		_, text, p := send(t, x.api, request("GET", x.path, "", "Accept: text/csv", "Authorization: Bearer x"))
 		if p == nil || p.Code != x.code || !strings.Contains(p.Detail, x.detail) {
@@ -180,9 +198,11 @@ func TestExportFailsAsAWhole(t *testing.T) {
 }
 
 func TestExportNeedsAPreferenceForCSV(t *testing.T) {
-	api := newAPI(&fake{})
+	b := newBank(t)
+	b.holdForBob(t)
+	api := newAPI(b)
 	holds := "id,from,to,amount,captured,rest,currency,expires_at,reference,value_date,metadata,status,key,time,sent_id,ended_by,forced,requested,initial,actor_by,actor_via,end_actor_by,end_actor_via,uuid\n" +
-		idA + ",ann:eur,bob:eur,0.05,,0.05,,1970-01-01T00:00:00.000000Z,,,,held," + idA + ",,,,,,,,,,," + uuidA + "\n"
+		idA + ",ann:eur,bob:eur,0.05,0.00,0.05,EUR,2099-01-01T00:00:00.000000Z,,,,held," + idA + ",2026-05-03T12:00:00.000000Z,,,,,,,,,," + uuidA + "\n"
 	for accept, wantCSV := range map[string]bool{
 		"text/csv": true, "text/csv, */*;q=0.1": true, "": false, "*/*": false, "text/csv, application/json": false, "text/csv;q=0": false,
 	} {

@@ -46,7 +46,7 @@ func TestJSONBatch(t *testing.T) {
 }
 
 func TestMalformedJSONBatch(t *testing.T) {
-	b := &fake{}
+	b := newBank(t)
 	api, good := newAPI(b), batchLine("a", "1", "2")
 	many := make([]string, maxLines+1)
 	for i := range many {
@@ -79,7 +79,7 @@ func TestMalformedJSONBatch(t *testing.T) {
 
 // TestJSONBatchLimitsWhileReading is TestLimitsWhileReading for the JSON form.
 func TestJSONBatchLimitsWhileReading(t *testing.T) {
-	api := newAPI(&fake{})
+	api := newAPI(newBank(t))
 	empties := func(bytes int) string { return strings.Repeat("{},", bytes/3-100) + "{}" }
 	for body, want := range map[string]string{
 		listed(empties(2 << 20)):                                 "transfers.9: id is missing",
@@ -170,14 +170,16 @@ func TestNegotiate(t *testing.T) {
 			t.Errorf("Accept: %s: got %q, want %q", header, got, want)
 		}
 	}
+	api := newAPI(newBank(t))
+	wantOK(t, api, "PUT /v1/transfers/a", five)
+	wantOK(t, api, "POST /v1/audits", "")
 	for header, want := range map[string]string{"application/*": linesContentType, bytesContentType: bytesContentType, bytesContentType + ", " + linesContentType: linesContentType} {
 		w := httptest.NewRecorder()
-		newAPI(&fake{}).ServeHTTP(w, request("GET", "/v1/audits/1/accounts", "", "Accept: "+header))
+		api.ServeHTTP(w, request("GET", "/v1/audits/1/accounts", "", "Accept: "+header))
 		if got := w.Header().Get("Content-Type"); got != want {
 			t.Errorf("a download with Accept: %s is %s, want %s", header, got, want)
 		}
 	}
-	api := newAPI(&fake{events: []client.Events{oneEvent("a")}})
 	if _, text, _ := send(t, api, request("GET", "/v1/events", "", "Accept: application/json, text/event-stream;q=0")); !json.Valid([]byte(text)) {
 		t.Errorf("no page: %s", text)
 	}
@@ -200,7 +202,7 @@ func TestEventPageWaits(t *testing.T) {
 			{"", []client.Events{{Next: "a"}, {Next: "b"}, oneEvent("c")}, 1, 0},
 		} {
 			start := time.Now()
-			page := fetch[bank.Events](t, newAPI(&fake{events: x.events}), "GET", "/v1/events/page?after=start"+x.query, "")
+			page := fetch[bank.Events](t, newAPI(&feed{events: x.events}), "GET", "/v1/events/page?after=start"+x.query, "")
 			if took := time.Since(start); took != x.takes || len(page.Events) != x.want || page.Events == nil {
 				t.Errorf("%q: %+v after %v; want an array of %d events after %v", x.query, page, took, x.want, x.takes)
 			}

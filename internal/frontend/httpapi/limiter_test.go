@@ -66,7 +66,7 @@ func TestLimiter(t *testing.T) {
 
 func TestRefusalsAreCountedByQuota(t *testing.T) {
 	counts := map[string]int{}
-	api := New(Options{Bank: instantBank{}, Listen: loopback, Throttled: func(quota string) func() {
+	api := New(Options{Bank: newBank(t), Listen: loopback, Throttled: func(quota string) func() {
 		return func() { counts[quota]++ }
 	}})
 	for range 35 {
@@ -79,7 +79,7 @@ func TestRefusalsAreCountedByQuota(t *testing.T) {
 
 // TestTokenAtItsShareDoesNotStopOthers checks each quota that payments depend on.
 func TestTokenAtItsShareDoesNotStopOthers(t *testing.T) {
-	api := New(Options{Bank: instantBank{}, Listen: loopback, Verify: func(token string) (client.Holder, error) {
+	api := New(Options{Bank: newBank(t), Listen: loopback, Verify: func(token string) (client.Holder, error) {
 		return client.Holder{Name: token, Rights: []string{"read", "transfer"}, Until: time.Now().Add(time.Hour)}, nil
 	}})
 	for _, x := range []struct {
@@ -103,7 +103,7 @@ func TestTokenAtItsShareDoesNotStopOthers(t *testing.T) {
 // Revoking a stolen token must also end the streams that are already open.
 func TestStreamEndsWhenItsTokenIsRevoked(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		api, sign, _ := newProtectedAPI(t, &fake{})
+		api, sign, _ := newProtectedAPI(t, &feed{})
 		good, start := api.verify, time.Now()
 		api.verify = func(token string) (client.Holder, error) {
 			if time.Since(start) > time.Minute {
@@ -120,7 +120,7 @@ func TestStreamEndsWhenItsTokenIsRevoked(t *testing.T) {
 
 // Unfinished uploads take memory, so a token may use only its share of their quota.
 func TestUploadsAreLimitedPerToken(t *testing.T) {
-	api, sign, _ := newProtectedAPI(t, &fake{})
+	api, sign, _ := newProtectedAPI(t, newBank(t))
 	useShare(api.limits.uploads, "tester")
 	r := request("POST", "/v1/batches", five, "Authorization: Bearer "+sign("transfer", time.Hour))
 	if _, text, p := send(t, api, r); p == nil || p.Code != codeBusy {

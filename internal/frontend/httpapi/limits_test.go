@@ -128,7 +128,7 @@ func TestRefusalsNameTheirLimit(t *testing.T) {
 		"within 15s":         late(request("PUT", "/v1/transfers/a", five)),
 		"within 1m0s":        late(request("POST", "/v1/batches", five)),
 	} {
-		if _, text, _ := send(t, newAPI(&fake{}), r); !strings.Contains(text, want) {
+		if _, text, _ := send(t, newAPI(newBank(t)), r); !strings.Contains(text, want) {
 			t.Errorf("want %q: %s", want, text)
 		}
 	}
@@ -139,7 +139,7 @@ func TestRefusalsNameTheirLimit(t *testing.T) {
 func TestUnreadPagesAreBounded(t *testing.T) {
 	for path, most := range map[string]int{"/v1/accounts/1/entries?limit=1000": 32, "/v1/events/page": 64} {
 		synctest.Test(t, func(t *testing.T) {
-			api, slow := newAPI(quiet{&fake{}}), stalled{wait: make(chan struct{})}
+			api, slow := newAPI(quiet{}), stalled{wait: make(chan struct{})}
 			for range most {
 				go api.ServeHTTP(slow, request("GET", path, ""))
 				synctest.Wait()
@@ -156,8 +156,16 @@ func TestUnreadPagesAreBounded(t *testing.T) {
 	}
 }
 
-// quiet is a bank without events.
-type quiet struct{ *fake }
+// quiet is a bank whose reads return nothing, for tests on the clock of synctest.
+type quiet struct{ instantBank }
+
+func (quiet) History(context.Context, client.Account, client.HistoryOptions) (client.History, error) {
+	return client.History{}, nil
+}
+
+func (quiet) Status(context.Context) (client.Status, error) { return client.Status{}, nil }
+
+func (quiet) Decimals() map[client.Currency]int { return nil }
 
 func (quiet) EventsOf(context.Context, client.EventQuery) (client.Events, error) {
 	return client.Events{}, nil
@@ -167,7 +175,7 @@ func TestEventStreamIsNotBuffered(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 	w := httptest.NewRecorder()
-	newAPI(quiet{&fake{}}).ServeHTTP(w, request("GET", "/v1/events", "").WithContext(ctx))
+	newAPI(quiet{}).ServeHTTP(w, request("GET", "/v1/events", "").WithContext(ctx))
 	if got := w.Result().Header.Get("X-Accel-Buffering"); got != "no" {
 		t.Errorf("X-Accel-Buffering: %q; want the value no", got)
 	}
@@ -190,7 +198,7 @@ func TestTimeLimits(t *testing.T) {
 		{"GET /v1/events" + head + "\r\n", false, writeTimeout},
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			s, l := newAPI(quiet{&fake{}}).Server(nil), make(pipes)
+			s, l := newAPI(quiet{}).Server(nil), make(pipes)
 			closed := make(chan time.Time, 1)
 			s.http.ConnState = func(_ net.Conn, state http.ConnState) {
 				if state == http.StateClosed {

@@ -36,7 +36,7 @@ func (o object) at(names ...string) object {
 // servedDocument returns the OpenAPI document of a protected bank.
 func servedDocument(t *testing.T) (doc object) {
 	t.Helper()
-	api, _, _ := newProtectedAPI(t, &fake{})
+	api, _, _ := newProtectedAPI(t, newBank(t))
 	_, text, _ := send(t, api, request("GET", "/v1/openapi.json", ""))
 	if err := json.Unmarshal([]byte(text), &doc); err != nil {
 		t.Fatal(err)

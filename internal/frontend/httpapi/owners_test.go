@@ -1,11 +1,12 @@
 package httpapi
 
 import (
-	"context"
 	"encoding/json"
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/stretchr/testify/require"
 
 	"raftbank/client"
 	"raftbank/internal/serverapi/errcode"
@@ -32,7 +33,9 @@ func TestOwnerTokenIsRestrictedToItsAccounts(t *testing.T) {
 		}
 		return `{"parts":[` + strings.Join(parts, ",") + `]}`
 	}
-	const hold = `{"from":"ann:eur","to":"bob:eur","amount":"5","expires_at":"2030-01-01T00:00:00Z"}`
+	const hold = `{"from":"ann:eur","to":"bob:eur","amount":"5","expires_at":"2099-01-01T00:00:00Z"}`
+	const held = "/v1/holds/" + idA       // see holdForBob
+	bobsNumber := newBank(t).bob.String() // the same in every such bank
 	for _, x := range []struct {
 		owner, method, path, body string
 		want                      int
@@ -56,24 +59,25 @@ func TestOwnerTokenIsRestrictedToItsAccounts(t *testing.T) {
 		{"ann", "PUT", "/v1/transfers/a", order("bob:eur", "ann:eur"), 403, "can pay only from the accounts of ann"},
 		{"ann", "PUT", "/v1/transfers/a", order("@world", "ann:eur"), 403, ""},
 		{"ann", "PUT", "/v1/transfers/a", order("1", "ann:eur"), 403, ""},
-		{"ann", "PUT", "/v1/transfers/a", order(fakeAccount(2).String(), "ann:eur"), 403, ""},
+		{"ann", "PUT", "/v1/transfers/a", order(bobsNumber, "ann:eur"), 403, ""},
 		{"ann", "PUT", "/v1/transfers/a", order("ann:eur", "bob:eur", "bob:eur", "ann:eur"), 403, ""},
 		{"ann", "POST", "/v1/batches", `{"id":"a",` + order("ann:eur", "1")[1:] + "\n" + `{"id":"b",` + order("bob:eur", "1")[1:], 403, ""},
 
 		{"ann", "PUT", "/v1/holds/h", hold, 200, ""},
 		{"bob", "PUT", "/v1/holds/h", hold, 403, ""},
-		{"ann", "GET", "/v1/holds/h", "", 200, `"from":"ann:eur"`},
-		{"bob", "GET", "/v1/holds/h", "", 200, ""},
-		{"carl", "GET", "/v1/holds/h", "", 404, ""},
-		{"ann", "PUT", "/v1/holds/h/release", "", 403, "only the payee of a hold"},
-		{"bob", "PUT", "/v1/holds/h/release", "", 200, ""},
-		{"ann", "PUT", "/v1/holds/h/captures/c", `{"amount":"5"}`, 403, ""},
-		{"carl", "PUT", "/v1/holds/h/captures/c", `{"amount":"5"}`, 422, ""},
-		{"bob", "PUT", "/v1/holds/h/captures/c", `{"amount":"5"}`, 200, ""},
-		{"bob", "PUT", "/v1/holds/h/captures/c", `{"amount":"5","to":"ann:usd"}`, 403, ""},
-		{"bob", "PUT", "/v1/holds/h/captures/c", `{"amount":"5",` + order("ann:eur", "bob:eur")[1:], 403, ""},
+		{"ann", "GET", held, "", 200, `"from":"ann:eur"`},
+		{"bob", "GET", held, "", 200, ""},
+		{"carl", "GET", held, "", 404, ""},
+		{"ann", "PUT", held + "/release", "", 403, "only the payee of a hold"},
+		{"bob", "PUT", held + "/release", "", 200, ""},
+		{"ann", "PUT", held + "/captures/c", `{"amount":"5"}`, 403, ""},
+		{"carl", "PUT", held + "/captures/c", `{"amount":"5"}`, 422, ""},
+		{"bob", "PUT", held + "/captures/c", `{"amount":"5"}`, 200, ""},
+		{"bob", "PUT", held + "/captures/c", `{"amount":"5","to":"ann:usd"}`, 403, ""},
+		{"bob", "PUT", held + "/captures/c", `{"amount":"5",` + order("ann:eur", "bob:eur")[1:], 403, ""},
 	} {
-		b := &fake{}
+		b := newBank(t)
+		b.holdForBob(t)
 		status, text, _ := send(t, apiForOwner(b, x.owner), request(x.method, x.path, x.body, "Authorization: Bearer x"))
 		if status != x.want || !strings.Contains(text, x.has) {
 			t.Errorf("%s: %s %s %s: %d, want %d with %q: %s", x.owner, x.method, x.path, x.body, status, x.want, x.has, text)
@@ -82,59 +86,59 @@ func TestOwnerTokenIsRestrictedToItsAccounts(t *testing.T) {
 			t.Errorf("%s: %s %s moved money: %v", x.owner, x.method, x.path, b.sent)
 		}
 	}
+}
 
-	// The same text id gives a different key for each owner.
-	b := &fake{}
-	send(t, apiForOwner(b, "ann"), request("PUT", "/v1/transfers/"+idA, order("ann:eur", "1"), "Authorization: Bearer x"))
-	send(t, apiForOwner(b, "bob"), request("PUT", "/v1/transfers/"+idA, order("bob:eur", "1"), "Authorization: Bearer x"))
-	send(t, newAPI(b), request("PUT", "/v1/transfers/"+idA, order("bob:eur", "1")))
-	if b.sent[0].ID == b.sent[1].ID || b.sent[2].ID == b.sent[1].ID || b.sent[2].ID.String() != idA {
-		t.Errorf("the same text id must give each caller a different key: %v", b.sent)
-	}
+func TestTheSameIDGivesEachOwnerAnotherKey(t *testing.T) {
+	b := newBank(t)
+	const pay = "PUT /v1/transfers/" + idA + " "
+	expect(t, apiForOwner(b, "ann"), pay+orderOf("ann:eur bob:eur 5"), 200)
+	expect(t, apiForOwner(b, "bob"), pay+orderOf("bob:eur ann:eur 5"), 200)
+	expect(t, newAPI(b), pay+orderOf("bob:eur ann:eur 5"), 200)
+	require.Len(t, b.sent, 3)
+	require.NotEqual(t, b.sent[0], b.sent[1])
+	require.NotEqual(t, b.sent[1], b.sent[2])
+	require.Equal(t, idA, b.sent[2].String())
+}
 
-	// Each owner sees only its own parts of a transfer.
-	parts := []client.Part{{From: fakeAccount(0), To: fakeAccount(2), Amount: client.Units(5)}, {From: fakeAccount(2), To: client.Fees, Amount: client.Units(1)}}
-	for owner, want := range map[string]int{"ann": 1, "bob": 2, "carl": 0} {
-		b := &fake{record: client.TransferRecord{Outcome: client.Committed, Parts: parts}}
-		_, text, p := send(t, apiForOwner(b, owner), request("GET", "/v1/transfers/x", "", "Authorization: Bearer x"))
-		if got := strings.Count(text, `"from"`); got != want || (p != nil) != (want == 0) {
-			t.Errorf("%s sees %d parts, want %d: %s", owner, got, want, text)
-		}
-		b = &fake{events: []client.Events{{Events: []client.Event{{Parts: parts}}, Next: "n"}}}
-		gone, leave := context.WithCancel(t.Context())
-		leave() // otherwise the request would wait for an event that the owner may see
-		_, text, _ = send(t, apiForOwner(b, owner), request("GET", "/v1/events", "", "Authorization: Bearer x", "Accept: application/json").WithContext(gone))
-		if got := strings.Count(text, `"from"`); got != want {
-			t.Errorf("%s gets events with %d parts, want %d: %s", owner, got, want, text)
-		}
+func TestOwnerGetsItsUUIDBackAsTheID(t *testing.T) {
+	api := apiForOwner(newBank(t), "ann")
+	expect(t, api, "PUT /v1/transfers/"+uuidA+" "+orderOf("ann:eur bob:eur 5"), 200)
+	for _, path := range []string{annsStatement, "/v1/events/page", "/v1/transfers/" + uuidA} {
+		expect(t, api, "GET "+path, 200, `"id":"`+uuidA+`"`, `!"uuid"`)
 	}
 }
 
-// The payee looks up another owner's operations by their keys.
+func TestOwnerSeesOnlyItsPartsOfATransfer(t *testing.T) {
+	b := newBank(t)
+	wantOK(t, newAPI(b), "PUT /v1/transfers/"+idA, orderOf("ann:eur bob:eur 5", "bob:eur @fees 1"))
+	for owner, parts := range map[string]int{"ann": 1, "bob": 2} {
+		api := apiForOwner(b, owner)
+		var payment transferAnswer
+		require.NoError(t, json.Unmarshal([]byte(expect(t, api, "GET /v1/transfers/"+idA, 200)), &payment))
+		require.Len(t, payment.Parts, parts, owner)
+		_, events, _ := send(t, api, request("GET", "/v1/events", "", "Authorization: Bearer x", "Accept: application/json"))
+		require.Equal(t, parts, strings.Count(events, `"from"`), events)
+	}
+
+	// An owner without a part sees neither the transfer nor its event.
+	carl := apiForOwner(b, "carl")
+	expect(t, carl, "GET /v1/transfers/"+idA, 404, `!"from"`)
+	expect(t, carl, "GET /v1/events/page", 200, `"events":[]`)
+}
+
+// The payee looks up another caller's operations by their keys.
 func TestPayeeSeesOnlyCommittedPayments(t *testing.T) {
-	parts := []client.Part{{From: fakeAccount(0), To: fakeAccount(2), Amount: client.Units(5)}} // ann pays bob
-	key, err := client.ParseID(idA)
-	if err != nil {
-		t.Fatal(err)
-	}
-	of := func(outcome client.Outcome, kind string) client.TransferRecord {
-		return client.TransferRecord{Outcome: outcome, Parts: parts, Shards: []client.ShardTransfer{{Entries: []client.Entry{{Kind: kind}}}}}
-	}
-	for _, x := range []struct {
-		what   string
-		record client.TransferRecord
-		want   int
-	}{
-		{"committed payment", of(client.Committed, "intra"), 200},
-		{"aborted payment", of(client.Aborted, "intra"), 404},
-		{"committed hold", of(client.Committed, "hold"), 404},
-	} {
-		b := &singleTransferBank{fake: fake{record: x.record}, key: key}
-		status, text, _ := send(t, apiForOwner(b, "bob"), request("GET", "/v1/transfers/"+idA, "", "Authorization: Bearer x"))
-		if status != x.want {
-			t.Errorf("%s: %d, want %d: %s", x.what, status, x.want, text)
-		}
-	}
+	b := newBank(t)
+	api := newAPI(b)
+	expect(t, api, "PUT /v1/transfers/paid "+orderOf("ann:eur bob:eur 5"), 200)
+	expect(t, api, "PUT /v1/transfers/refused "+orderOf("ann:eur bob:eur 99999"), 422)
+	b.holdForBob(t)
+
+	// Neither the refused payment nor the hold is a transfer that bob may see.
+	bob := apiForOwner(b, "bob")
+	expect(t, bob, "GET /v1/transfers/"+keyOf("paid"), 200)
+	expect(t, bob, "GET /v1/transfers/"+keyOf("refused"), 404)
+	expect(t, bob, "GET /v1/transfers/"+idA, 404)
 }
 
 // A payer can see a charge that another caller makes to its account, but must not be able to cancel
@@ -145,25 +149,13 @@ func TestOwnerCancelsOnlyTransfersThatItSent(t *testing.T) {
 		t.Fatal(err)
 	}
 	for text, want := range map[string]int{`{"id":"charge-1"}`: 403, "": 403, `{"id":"rent"}`: 200} {
-		b := &singleTransferBank{fake: fake{record: client.TransferRecord{Outcome: "in-doubt", Text: text, Parts: []client.Part{{From: fakeAccount(0), To: fakeAccount(2), Amount: client.Units(5)}}}}, key: key}
-		if status, body, _ := send(t, apiForOwner(b, "ann"), request("DELETE", "/v1/transfers/"+key.String(), "", "Authorization: Bearer x")); status != want {
+		b := newBank(t)
+		parts := []client.Part{{From: b.ann, To: b.bob, Amount: client.Units(5)}}
+		stuck := stuckTransfer{Bank: b, key: key, record: client.TransferRecord{Outcome: client.Undecided, Text: text, Parts: parts}}
+		if status, body, _ := send(t, apiForOwner(stuck, "ann"), request("DELETE", "/v1/transfers/"+key.String(), "", "Authorization: Bearer x")); status != want {
 			t.Errorf("%s: %d, want %d: %s", text, status, want, body)
 		}
 	}
-}
-
-// singleTransferBank has a transfer only under key. A lookup that takes the key's text for one of
-// the caller's own text ids finds nothing.
-type singleTransferBank struct {
-	fake
-	key client.ID
-}
-
-func (b *singleTransferBank) GetTransfer(_ context.Context, id client.ID) (client.TransferRecord, error) {
-	if id != b.key {
-		return client.TransferRecord{Outcome: client.NotFound}, nil
-	}
-	return b.record, nil
 }
 
 // The key in a DELETE must refer to the existing payment, and not be taken for a new text id.
@@ -195,18 +187,11 @@ func TestOwnerCancelByKeyFindsTheCommittedPayment(t *testing.T) {
 	}
 }
 
-// cannotRefuse is a Bank that cannot confirm that an id is used up: Refuse has an unknown outcome.
-type cannotRefuse struct{ *fake }
-
-func (cannotRefuse) Refuse(_ context.Context, id client.ID, _ client.Reason) (client.Result, error) {
-	return client.Result{Transfer: client.Transfer{ID: id}, Outcome: client.Unknown}, client.ErrUnknownOutcome
-}
-
 // A hold for an account that this server's configuration lacks may have been placed through another
 // server. Its outcome is unknown until the bank has recorded the refusal.
 func TestHoldForAnUnlistedAccountMayHaveBeenApplied(t *testing.T) {
-	const order = `{"from":"20","to":"2600","amount":"5","expires_at":"2030-01-01T00:00:00Z"}`
-	if _, text, p := send(t, newAPI(cannotRefuse{&fake{}}), request("PUT", "/v1/holds/h", order)); p == nil || p.Applied != errcode.AppliedUnknown {
+	const order = `{"from":"20","to":"2600","amount":"5","expires_at":"2099-01-01T00:00:00Z"}`
+	if _, text, p := send(t, newAPI(cannotRefuse{newBank(t)}), request("PUT", "/v1/holds/h", order)); p == nil || p.Applied != errcode.AppliedUnknown {
 		t.Errorf("want applied=unknown for an unconfirmed refusal: %s", text)
 	}
 }

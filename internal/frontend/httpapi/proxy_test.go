@@ -8,7 +8,7 @@ import (
 )
 
 func TestOriginBehindAProxy(t *testing.T) {
-	api := newAPI(instantBank{})
+	api := newAPI(newBank(t))
 	for _, x := range []struct {
 		headers []string
 		status  int
@@ -26,7 +26,7 @@ func TestOriginBehindAProxy(t *testing.T) {
 }
 
 func TestCookieKeepsThePrefix(t *testing.T) {
-	api, sign, _ := newProtectedAPI(t, &fake{})
+	api, sign, _ := newProtectedAPI(t, newBank(t))
 	for path, want := range map[string]string{
 		"/": cookieName + " /", "/apps/bank/": prefixCookieName + " /apps/bank/", "/a; Domain=example/": cookieName + " /",
 	} {

@@ -91,7 +91,7 @@ func TestEveryChangingRouteLogsItsIDsAndAccounts(t *testing.T) {
 func TestSignInsAreLogged(t *testing.T) {
 	var text bytes.Buffer
 	log := requestlog.New(&text, func(int, error) { t.Error("lines were lost") })
-	api := New(Options{Bank: &fake{}, Listen: loopback, Requests: log, Verify: func(token string) (client.Holder, error) {
+	api := New(Options{Bank: newBank(t), Listen: loopback, Requests: log, Verify: func(token string) (client.Holder, error) {
 		if token == "wrong" {
 			return client.Holder{}, &client.Error{Code: client.CodeUnauthorised}
 		}

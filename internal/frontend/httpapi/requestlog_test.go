@@ -24,7 +24,7 @@ func TestChangingRequestsAreLoggedWithoutErasableText(t *testing.T) {
 		}
 		return client.Holder{Name: "shop", Rights: []string{"read", "transfer"}}, nil
 	}
-	api := New(Options{Bank: &fake{}, Listen: &net.TCPAddr{IP: net.IPv4zero}, Verify: verify, Requests: log})
+	api := New(Options{Bank: newBank(t), Listen: &net.TCPAddr{IP: net.IPv4zero}, Verify: verify, Requests: log})
 	const payment = `"reference":"secret","parts":[{"from":"1","to":"2","amount":"5"}]}`
 	for _, r := range [][4]string{
 		{"shop", "PUT", "/v1/transfers/secret-1", "{" + payment},
@@ -57,8 +57,8 @@ func TestChangingRequestsAreLoggedWithoutErasableText(t *testing.T) {
 func TestOnlySuccessfulPaymentsAreNotRetained(t *testing.T) {
 	dir := t.TempDir()
 	log := requestlog.New(requestlog.NewFile(filepath.Join(dir, "requests.log"), 1<<20), func(int, error) { t.Error("lines were lost") })
-	api := New(Options{Bank: &fake{}, Listen: &net.TCPAddr{IP: net.IPv6loopback}, Requests: log})
-	const parts = `"parts":[{"from":"1","to":"2","amount":"5"}]}`
+	api := New(Options{Bank: newBank(t), Listen: &net.TCPAddr{IP: net.IPv6loopback}, Requests: log})
+	const parts = `"parts":[{"from":"1","to":"2","amount":"1"}]}`
 	send(t, api, request("PUT", "/v1/transfers/a", "{"+parts))
 	send(t, api, request("POST", "/v1/batches", `{"id":"b",`+parts+"\n"+`{"id":"c",`+parts))
 	send(t, api, request("GET", "/v1/accounts/ann:eur/holds?format=csv", ""))

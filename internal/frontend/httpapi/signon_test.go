@@ -17,7 +17,7 @@ func idToken(kind string) string {
 	return "e30." + base64.RawURLEncoding.EncodeToString([]byte(`{"aud":"bank"}`)) + "." + kind
 }
 
-func signOnAPI() *API {
+func signOnAPI(b Bank) *API {
 	refused := &client.Error{Code: client.CodeUnauthorised, Message: "refused"}
 	bank := func(token string) (client.Holder, error) {
 		if token != "shop" {
@@ -37,12 +37,12 @@ func signOnAPI() *API {
 		return client.Holder{}, &client.Error{Code: client.CodeUnavailable, Message: "outage"}
 	}
 	describe := func(token string) string { return "Groups of " + strings.TrimPrefix(token, idToken("")) }
-	return New(Options{Bank: &fake{}, Verify: bank, SignOn: &SignOn{Verify: provider, DescribeGroups: describe, SignOutURL: "/out"}})
+	return New(Options{Bank: b, Verify: bank, SignOn: &SignOn{Verify: provider, DescribeGroups: describe, SignOutURL: "/out"}})
 }
 
 func TestSignOn(t *testing.T) {
 	const login, own = "GET /console/login", "Sec-Fetch-Site: same-origin"
-	api := signOnAPI()
+	api := signOnAPI(newBank(t))
 	for _, x := range []struct {
 		route, token, header string
 		status               int
@@ -82,7 +82,7 @@ func TestSignOn(t *testing.T) {
 
 func TestSignOnRequestEndsWithItsToken(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		api := signOnAPI()
+		api := signOnAPI(&feed{})
 		api.HandleFunc("GET /console/live", func(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() })
 		start := time.Now()
 		api.ServeHTTP(httptest.NewRecorder(), request("GET", "/console/live", "", "Authorization: Bearer "+idToken("reader")))

@@ -14,10 +14,7 @@ import (
 	"raftbank/internal/bank"
 )
 
-var (
-	eventSourceHeaders = []string{"Accept: text/event-stream", "Cache-Control: no-cache"}
-	errOutage          = &client.Error{Code: client.CodeUnavailable, Message: "no leader\nin C1"}
-)
+var eventSourceHeaders = []string{"Accept: text/event-stream", "Cache-Control: no-cache"}
 
 // record serves a request, and cancels it if it takes a minute.
 func record(api *API, r *http.Request) *httptest.ResponseRecorder {
@@ -38,12 +35,12 @@ func TestEventSourceIsToldToRetry(t *testing.T) {
 		"readers":  {429, func(a *API) { exhaust(a.limits.readers) }},
 		"reads":    {429, func(a *API) { exhaust(a.limits.reads) }},
 		"requests": {429, func(a *API) { exhaust(a.limits.requests) }},
-		"clusters": {503, func(a *API) { a.payments = bank.New(&fake{err: errOutage}, nil) }},
-		"shutdown": {503, func(a *API) { a.payments = bank.New(&fake{err: client.ErrClosed}, nil) }},
+		"clusters": {503, func(a *API) { a.payments = bank.New(&feed{err: errOutage}, nil) }},
+		"shutdown": {503, func(a *API) { a.payments = bank.New(&feed{err: client.ErrClosed}, nil) }},
 		"tokens":   {503, func(a *API) { a.verify = func(string) (client.Holder, error) { return client.Holder{}, errOutage } }},
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			api := newAPI(&fake{})
+			api := newAPI(&feed{})
 			x.setUp(api)
 			get := func(headers ...string) *httptest.ResponseRecorder {
 				return record(api, request("GET", "/v1/events", "", append(headers, "Authorization: Bearer x")...))
@@ -59,14 +56,14 @@ func TestEventSourceIsToldToRetry(t *testing.T) {
 			}
 		})
 	}
-	if w := record(newAPI(&fake{err: client.ErrOtherBank}), request("GET", "/v1/events", "", eventSourceHeaders...)); w.Code != 410 {
+	if w := record(newAPI(&feed{err: client.ErrOtherBank}), request("GET", "/v1/events", "", eventSourceHeaders...)); w.Code != 410 {
 		t.Errorf("a permanent error: %d, want 410", w.Code)
 	}
 }
 
 // recovering is a bank whose events are unavailable until a given time.
 type recovering struct {
-	*fake
+	*feed
 	at time.Time
 }
 
@@ -74,12 +71,12 @@ func (b recovering) EventsOf(ctx context.Context, q client.EventQuery) (client.E
 	if time.Now().Before(b.at) {
 		return client.Events{Next: q.After}, errOutage
 	}
-	return b.fake.EventsOf(ctx, q)
+	return b.feed.EventsOf(ctx, q)
 }
 
 func TestEventSourceWaitsForTheBank(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		api := newAPI(recovering{&fake{events: []client.Events{oneEvent("a")}}, time.Now().Add(2 * time.Second)})
+		api := newAPI(recovering{&feed{events: []client.Events{oneEvent("a")}}, time.Now().Add(2 * time.Second)})
 		text := record(api, request("GET", "/v1/events", "", eventSourceHeaders...)).Body.String()
 		if want := strings.Repeat("retry: 1000\n: unavailable: no leader in C1\n\n", 2) + "id: a\ndata: "; !strings.HasPrefix(text, want) || used(api.limits.readers) != 0 {
 			t.Errorf("%d readers left, stream %q, want %q", used(api.limits.readers), text, want)
@@ -90,7 +87,7 @@ func TestEventSourceWaitsForTheBank(t *testing.T) {
 func TestHeadOfEventsEnds(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		for _, kind := range []string{streamType, "application/json"} {
-			api, start := newAPI(&fake{}), time.Now()
+			api, start := newAPI(&feed{}), time.Now()
 			w := record(api, request("HEAD", "/v1/events", "", "Accept: "+kind))
 			if took := time.Since(start); took != 0 || w.Code != 200 || w.Header().Get("Content-Type") != kind || used(api.limits.readers) != 0 {
 				t.Errorf("%s: %d %v after %v, %d readers left; want an immediate 200 of type %s, and no readers", kind, w.Code, w.Header(), took, used(api.limits.readers), kind)
@@ -100,11 +97,13 @@ func TestHeadOfEventsEnds(t *testing.T) {
 }
 
 func TestEmptyObjectCountsAsAnAbsentBody(t *testing.T) {
-	for _, target := range [][2]string{{"PUT", "/v1/holds/" + idA + "/release"}, {"POST", "/v1/audits"}, {"DELETE", "/v1/transfers/" + idA}} {
-		status := func(body string) int { return record(newAPI(&fake{}), request(target[0], target[1], body)).Code }
-		without := status("")
-		for body, want := range map[string]int{"{}": without, "{ }\n": without, `{"a":1}`: 400, "{}" + strings.Repeat(" ", 100) + "x": 400} {
-			if got := status(body); got != want || without == 400 {
+	for _, target := range [][2]string{{"PUT", "/v1/holds/" + idA + "/release"}, {"POST", "/v1/audits"}, {"DELETE", "/v1/transfers/" + idB}} {
+		b := newBank(t)
+		b.holdForBob(t)
+		api := newAPI(b)
+		status := func(body string) int { return record(api, request(target[0], target[1], body)).Code }
+		for body, want := range map[string]int{"": 200, "{}": 200, "{ }\n": 200, `{"a":1}`: 400, "{}" + strings.Repeat(" ", 100) + "x": 400} {
+			if got := status(body); got != want {
 				t.Errorf("%v with %q: %d, want %d", target, body, got, want)
 			}
 		}
@@ -113,7 +112,7 @@ func TestEmptyObjectCountsAsAnAbsentBody(t *testing.T) {
 
 func TestMediaTypeSpellings(t *testing.T) {
 	for kind, want := range map[string]int{"application/json ; charset=utf-8": 200, "Application/JSON": 200, "application/json\t;": 200, "text/plain ; a=b": 415} {
-		if got, text, _ := send(t, newAPI(&fake{}), request("PUT", "/v1/transfers/"+idA, five, "Content-Type: "+kind)); got != want {
+		if got, text, _ := send(t, newAPI(newBank(t)), request("PUT", "/v1/transfers/"+idA, five, "Content-Type: "+kind)); got != want {
 			t.Errorf("Content-Type %q: got %d %s, want status %d", kind, got, text, want)
 		}
 	}
@@ -121,27 +120,27 @@ func TestMediaTypeSpellings(t *testing.T) {
 
 func TestIfMatch(t *testing.T) {
 	const opening = `{"currency":"EUR"}`
+	b := newBank(t)
 	for _, x := range []struct {
 		method, path, body, condition string
-		err                           error
+		bank                          Bank
 		want                          int
 	}{
-		{"PUT", "/v1/accounts/nobody:eur", opening, "*", nil, 412},
-		{"PUT", "/v1/transfers/" + idA, five, "*", client.ErrNotFound, 412},
-		{"PUT", "/v1/transfers/" + idA, five, "*", errOutage, 503},
-		{"PUT", "/v1/transfers/" + idA, five, `"1"`, nil, 412},
-		{"POST", "/v1/audits", "", "*", nil, 412},
-		{"PATCH", "/v1/accounts/1", `{"version":0}`, "*", nil, 200},
+		{"PUT", "/v1/accounts/nobody:eur", opening, "*", b, 412},
+		{"PUT", "/v1/transfers/" + idA, five, "*", b, 412},
+		{"PUT", "/v1/transfers/" + idA, five, "*", outage{b}, 503},
+		{"PUT", "/v1/transfers/" + idA, five, `"1"`, b, 412},
+		{"POST", "/v1/audits", "", "*", b, 412},
+		{"PATCH", "/v1/accounts/1", `{"version":0}`, "*", b, 200},
 	} {
-		b := &fake{err: x.err}
-		if got, text, _ := send(t, newAPI(b), request(x.method, x.path, x.body, "If-Match: "+x.condition)); got != x.want || b.sent != nil {
+		if got, text, _ := send(t, newAPI(x.bank), request(x.method, x.path, x.body, "If-Match: "+x.condition)); got != x.want || b.sent != nil {
 			t.Errorf("%+v: %d %s, sent %v; want status %d and nothing sent", x, got, text, b.sent, x.want)
 		}
 	}
 }
 
 func TestForbiddenChallenge(t *testing.T) {
-	api, sign, _ := newProtectedAPI(t, &fake{})
+	api, sign, _ := newProtectedAPI(t, newBank(t))
 	for header, want := range map[string]string{
 		"Authorization: Bearer " + sign("read", time.Hour): `Bearer error="insufficient_scope"`,
 		"Sec-Fetch-Site: cross-site":                       "",
@@ -153,7 +152,7 @@ func TestForbiddenChallenge(t *testing.T) {
 }
 
 func TestNotReady(t *testing.T) {
-	api := New(Options{Bank: &fake{}, Ready: func() error { return errors.New("token http is revoked") }})
+	api := New(Options{Bank: newBank(t), Ready: func() error { return errors.New("token http is revoked") }})
 	for path, want := range map[string]int{"/readyz": 503, "/livez": 200, "/healthz": 200} {
 		if w := record(api, request("GET", path, "")); w.Code != want {
 			t.Errorf("%s: got %d %s, want status %d", path, w.Code, w.Body, want)

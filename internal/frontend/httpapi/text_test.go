@@ -1,12 +1,16 @@
 package httpapi
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/require"
 	"golang.org/x/text/encoding"
 	"golang.org/x/text/encoding/charmap"
 	"golang.org/x/text/encoding/unicode"
+
+	"raftbank/client"
 )
 
 func TestEncodingsOfBodies(t *testing.T) {
@@ -33,19 +37,30 @@ func TestEncodingsOfBodies(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			b := &fake{}
+			b := newBank(t)
 			_, text, p := send(t, newAPI(b), request(route.method, route.path, body))
-			if c.refusal == "" && (len(b.sent) != 1 || b.sent[0].Note.Reference != "Café") ||
-				c.refusal != "" && (p == nil || b.sent != nil || !strings.Contains(p.Detail, c.refusal)) {
-				t.Errorf("%s in %v: sent %v: %.300s", route.path, c.enc, b.sent, text)
+			which := fmt.Sprintf("%s in %v: %.300s", route.path, c.enc, text)
+
+			// A body that cannot be decoded sends nothing.
+			if c.refusal != "" {
+				require.NotNil(t, p, which)
+				require.Contains(t, p.Detail, c.refusal, which)
+				require.Empty(t, b.sent, which)
+				continue
 			}
+
+			// Otherwise the ledger stores the decoded text.
+			require.Len(t, b.sent, 1, which)
+			stored, err := b.GetTransfer(t.Context(), b.sent[0])
+			require.NoError(t, err, which)
+			require.Equal(t, "Café", client.ParseNote(stored.Text).Reference, which)
 		}
 	}
 }
 
 func TestResponsesEscapeControlCharacters(t *testing.T) {
 	body := `{"parts":[{"from":"1","to":"1001","amount":"5"}],"reference":"a` + "\u009b\u202e\u200c" + `b"}`
-	_, text, _ := send(t, newAPI(&fake{}), request("PUT", "/v1/transfers/"+idA, body))
+	_, text, _ := send(t, newAPI(newBank(t)), request("PUT", "/v1/transfers/"+idA, body))
 	if !strings.Contains(text, `a\u009b\u202e`+"\u200cb") {
 		t.Errorf("got %q, want U+009B and U+202E escaped, and U+200C unchanged", text)
 	}

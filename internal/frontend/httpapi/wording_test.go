@@ -38,7 +38,7 @@ func TestRefusalWording(t *testing.T) {
 func TestLeaderlessClusterAffectsNamedAccounts(t *testing.T) {
 	status := client.Status{Shards: []client.ShardStatus{{Cluster: "C2", First: "1001", Last: "2000"}}}
 	const want = "C2 has no leader: its named accounts and accounts 1001 to 2000 cannot be used"
-	if _, text, _ := send(t, newAPI(&fake{status: status}), request("GET", "/v1/status", "")); !strings.Contains(text, want) {
+	if _, text, _ := send(t, newAPI(withStatus{newBank(t), status}), request("GET", "/v1/status", "")); !strings.Contains(text, want) {
 		t.Errorf("got %s, want %q", text, want)
 	}
 }
