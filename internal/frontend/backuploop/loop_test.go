@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
+	"github.com/stretchr/testify/require"
 
 	"raftbank/client"
 )
@@ -50,29 +51,31 @@ func TestOutageIsRetriedAndLoggedOnce(t *testing.T) {
 			}
 			return nil
 		})
-		if s.Ready() == nil {
-			t.Error("ready before the first backup")
-		}
-		if err := errors.Join(s.runFor(t, 7*time.Minute), s.Ready()); err != nil {
-			t.Fatal(err)
-		}
+
+		// The loop is ready after its first backup, and retries with growing pauses during the
+		// outage.
+		require.Error(t, s.Ready(), "ready before the first backup")
+		require.NoError(t, s.runFor(t, 7*time.Minute))
+		require.NoError(t, s.Ready())
 		want := []string{"0s listed", "1m0s", "2m0s", "2m3s listed", "2m8s listed", "2m17s listed", "2m34s listed", "3m7s listed", "4m8s listed", "5m9s listed", "6m9s"}
-		if !slices.Equal(s.attempts, want) {
-			t.Errorf("attempts: %q\nwant:     %q", s.attempts, want)
-		}
-		if log := s.log.String(); strings.Count(log, "\n") != 3 || !strings.Contains(log, "down at 2m0s") || !strings.Contains(log, "failed_attempts=7") {
-			t.Errorf("want the first backup, the failure and the recovery:\n%s", log)
-		}
+		require.Equal(t, want, s.attempts, "attempts")
+
+		// The log has only the first backup, the failure and the recovery.
+		log := s.log.String()
+		require.Equal(t, 3, strings.Count(log, "\n"), log)
+		require.Contains(t, log, "down at 2m0s")
+		require.Contains(t, log, "failed_attempts=7")
+
+		// The metrics begin with the failures, the interval and the last success.
 		registry := prometheus.NewRegistry()
 		s.RegisterMetrics(registry)
 		families, err := registry.Gather()
+		require.NoError(t, err)
 		var got []float64
 		for _, f := range families {
 			got = append(got, f.Metric[0].GetCounter().GetValue()+f.Metric[0].GetGauge().GetValue())
 		}
-		if want := []float64{7, 60, float64(began.Unix() + 369), 0, 0}; err != nil || !slices.Equal(got, want) {
-			t.Errorf("failures, interval and last success: %v (%v), want %v", got, err, want)
-		}
+		require.Equal(t, []float64{7, 60, float64(began.Unix() + 369), 0, 0}, got)
 	})
 }
 

@@ -6,6 +6,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/client"
 	"raftbank/internal/frontend/report"
 )
@@ -28,35 +30,29 @@ func sample() *report.Bench {
 
 func TestReport(t *testing.T) {
 	page, err := Report(sample())
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	text := string(page)
+
+	// The page has the figures and charts, and loads nothing from elsewhere.
 	for _, want := range []string{"1,234", "0.35", "2.50", "insufficient funds", "0.1.0 &lt;b&gt;", "not measured", "a processor", "until 1.0 s: p99 900 us"} {
-		if !strings.Contains(text, want) {
-			t.Errorf("the page lacks %q", want)
-		}
+		require.Contains(t, text, want)
 	}
 	for _, bad := range []string{"http:", "https:", "src=", "href=", "@import", "url(", "<script", "NaN", "Inf"} {
-		if strings.Contains(text, bad) {
-			t.Errorf("the page holds %q", bad)
-		}
+		require.NotContains(t, text, bad)
 	}
-	if n := strings.Count(text, "<svg"); n != 3 {
-		t.Errorf("%d charts, want 3", n)
-	}
+	require.Equal(t, 3, strings.Count(text, "<svg"))
 	checkCharts(t, text)
-	if strings.Contains(text, "The run failed") {
-		t.Error("a whole run is shown as a failed one")
-	}
+	require.NotContains(t, text, "The run failed", "a whole run is shown as a failed one")
+
+	// A failed run is shown with its cause.
 	failed := sample()
 	failed.Error = &client.Error{Message: "server 2 ended"}
-	if page, err := Report(failed); err != nil || !strings.Contains(string(page), "The run failed") || !strings.Contains(string(page), "server 2 ended") {
-		t.Errorf("the page does not say that the run failed: %v", err)
-	}
-	if _, err := Report(&report.Bench{}); err != nil {
-		t.Errorf("an empty result: %v", err)
-	}
+	page, err = Report(failed)
+	require.NoError(t, err)
+	require.Contains(t, string(page), "The run failed")
+	require.Contains(t, string(page), "server 2 ended")
+	_, err = Report(&report.Bench{})
+	require.NoError(t, err, "an empty result")
 }
 
 // TestReportShowsWhatTheLoadWas renders loads with only reads, with reads and transfers, with

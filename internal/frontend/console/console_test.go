@@ -10,6 +10,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/client"
 )
 
@@ -71,19 +73,21 @@ func TestFailuresAreListedUntilARetryCommits(t *testing.T) {
 		poor.Transfer.ID = client.NewID()
 		s.Observe(poor)
 	}
-	if v := getLive(t, s); len(v.Failed) != maxFailed || v.Failed[0].ID != poor.Transfer.ID || v.Failed[0].Available != "2" || v.Failed[0].From != "name-1" {
-		t.Errorf("after %d refusals: %+v; want %d failures, the newest from name-1 with 2 available", maxFailed+1, v.Failed, maxFailed)
-	}
+
+	// The list is bounded, and has the newest failure first.
+	v := getLive(t, s)
+	require.Len(t, v.Failed, maxFailed)
+	require.Equal(t, poor.Transfer.ID, v.Failed[0].ID)
+	require.Equal(t, "2", v.Failed[0].Available)
+	require.Equal(t, "name-1", v.Failed[0].From)
+
+	// An unknown outcome is listed until its retry commits.
 	retried := result(client.Unknown, client.Cross, time.Second)
 	s.Observe(retried)
-	if v := getLive(t, s); v.Failed[0].Outcome != client.Unknown {
-		t.Errorf("an unknown outcome is not listed: %+v", v.Failed[0])
-	}
+	require.Equal(t, client.Unknown, getLive(t, s).Failed[0].Outcome, "an unknown outcome is not listed")
 	retried.Outcome = client.Committed
 	s.Observe(retried)
-	if v := getLive(t, s); v.Failed[0].ID != poor.Transfer.ID {
-		t.Errorf("a committed transfer is still listed: %+v", v.Failed[0])
-	}
+	require.Equal(t, poor.Transfer.ID, getLive(t, s).Failed[0].ID, "a committed transfer is still listed")
 }
 
 func TestOnlyRecentTracesAreKept(t *testing.T) {

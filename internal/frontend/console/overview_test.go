@@ -2,10 +2,11 @@ package console
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/stretchr/testify/require"
 
 	"raftbank/client"
 )
@@ -62,13 +63,16 @@ func TestActivityHasEveryDayOfTheBusiestCurrencyFirst(t *testing.T) {
 	for _, a := range got.Currencies {
 		currencies = append(currencies, a.Currency)
 	}
-	if !slices.Equal(currencies, []client.Currency{"USD", "EUR", ""}) || got.Days[0] != "2026-04-04" || got.Days[29] != "2026-05-03" {
-		t.Fatalf("got %q on %v; want USD, EUR and the unnamed currency, from 2026-04-04 to 2026-05-03", currencies, got.Days)
-	}
+
+	// The unnamed currency comes last, and there are 30 days.
+	require.Equal(t, []client.Currency{"USD", "EUR", ""}, currencies)
+	require.Equal(t, "2026-04-04", got.Days[0])
+	require.Equal(t, "2026-05-03", got.Days[29])
+
+	// Days without payments are 0.
 	f := got.Currencies[0].Figures[0]
-	if want := "5" + strings.Repeat(" 0", 28) + " -5"; strings.Join(f.Days, " ") != want || f.Total != "0" {
-		t.Errorf("got %+v, want the days %s", f, want)
-	}
+	require.Equal(t, "5"+strings.Repeat(" 0", 28)+" -5", strings.Join(f.Days, " "))
+	require.Equal(t, "0", f.Total)
 }
 
 func TestTodayIsComparedWithYesterdayAtTheSameTime(t *testing.T) {

@@ -2,6 +2,7 @@ package httpapi
 
 import (
 	"cmp"
+	"fmt"
 	"net"
 	"net/http"
 	"net/http/httptest"
@@ -9,6 +10,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/stretchr/testify/require"
 
 	"raftbank/client"
 	"raftbank/internal/core/txn"
@@ -68,15 +71,17 @@ func TestOpenBankServesOnlyLocalCallers(t *testing.T) {
 		{"0.0.0.0", nil, "/docs", 200},
 	} {
 		api := New(Options{Bank: newBank(t), Listen: &net.TCPAddr{IP: net.ParseIP(x.listen)}})
-		if got, text, _ := send(t, api, request("GET", x.path, "", x.headers...)); got != x.want {
-			t.Errorf("on %s, %v, %s: %d %s; want status %d", x.listen, x.headers, x.path, got, text, x.want)
-		}
+		got, text, _ := send(t, api, request("GET", x.path, "", x.headers...))
+		require.Equal(t, x.want, got, "on %s, %v, %s: %s", x.listen, x.headers, x.path, text)
 	}
+
+	// A batch from a page of another site sends nothing.
 	b := newBank(t)
 	for _, h := range []string{"Sec-Fetch-Site: cross-site", "Origin: http://evil.example"} {
-		if _, text, p := send(t, newAPI(b), request("POST", "/v1/batches", `{"id":"`+idA+`",`+five[1:], h)); p == nil || p.Code != codeForbidden || b.sent != nil {
-			t.Errorf("%s: got %s, want the batch to be forbidden and nothing sent", h, text)
-		}
+		_, _, p := send(t, newAPI(b), request("POST", "/v1/batches", `{"id":"`+idA+`",`+five[1:], h))
+		require.NotNil(t, p, h)
+		require.Equal(t, codeForbidden, p.Code, h)
+		require.Nil(t, b.sent, h)
 	}
 }
 
@@ -145,29 +150,34 @@ func TestProtectedRoutesRequireATokenWithTheirRight(t *testing.T) {
 			}
 			r := request(method, path, "", "Authorization: "+x.header)
 			status, text, p := send(t, api, r)
-			if p == nil || p.Code != x.code || !strings.Contains(p.Detail, x.detail) || !strings.Contains(p.Detail, "raftbank token create") && x.detail != "not valid yet" {
-				t.Errorf("%s with %q: %d %s; want code %s with %q, and advice if a new token would help", pattern, x.header, status, text, x.code, x.detail)
+			which := fmt.Sprintf("%s with %q: %d %s", pattern, x.header, status, text)
+			require.NotNil(t, p, which)
+			require.Equal(t, x.code, p.Code, which)
+			require.Contains(t, p.Detail, x.detail, which)
+			if x.detail != "not valid yet" { // then a new token would not help
+				require.Contains(t, p.Detail, "raftbank token create", which)
 			}
 		}
 		if pattern == "GET /v1/events" { // it would wait for events
 			continue
 		}
-		if _, text, p := send(t, api, request(method, path, "", "Authorization: bearer "+sign(need.alternatives()[0], time.Hour))); p != nil && (p.Status == 401 || p.Status == 403) {
-			t.Errorf("%s with the right %s: %s; want the request to be admitted", pattern, need, text)
+
+		// With the right, the request is admitted, although it may fail for another reason.
+		_, _, p := send(t, api, request(method, path, "", "Authorization: bearer "+sign(need.alternatives()[0], time.Hour)))
+		if p != nil {
+			require.NotEqual(t, 401, p.Status, "%s with the right %s", pattern, need)
+			require.NotEqual(t, 403, p.Status, "%s with the right %s", pattern, need)
 		}
 	}
-	if b.sent != nil {
-		t.Errorf("money moved: %v", b.sent)
-	}
+	require.Nil(t, b.sent, "money moved")
+
+	// The OpenAPI document and the health check need no token.
 	_, text, _ := send(t, api, request("GET", "/v1/openapi.json", ""))
 	for _, want := range []string{`"securitySchemes":{"token":{`, `"scheme":"bearer"`, `"security":[{"token":["transfer"]}]`} {
-		if !strings.Contains(text, want) {
-			t.Errorf("the OpenAPI document lacks %s", want)
-		}
+		require.Contains(t, text, want)
 	}
-	if status, _, _ := send(t, api, request("GET", "/livez", "")); status != 200 {
-		t.Errorf("/livez: %d; want 200", status)
-	}
+	status, _, _ := send(t, api, request("GET", "/livez", ""))
+	require.Equal(t, 200, status, "/livez")
 }
 
 // TestLogin exchanges a token for a cookie.
@@ -183,6 +193,8 @@ func TestLogin(t *testing.T) {
 		}
 		return nil, w
 	}
+
+	// A bad token or another site gets no cookie.
 	for _, x := range []struct {
 		token, header string
 		want          int
@@ -192,19 +204,27 @@ func TestLogin(t *testing.T) {
 		{sign("read", time.Hour), "Origin: https://evil.example", 403}, // that site could watch what the user does with its token
 		{sign("read", time.Hour), "Sec-Fetch-Site: same-site", 403},
 	} {
-		if c, w := login(x.token, cmp.Or(x.header, "X: y")); c != nil || w.Code != x.want {
-			t.Errorf("%.20q, %s: %d, cookie %v; want status %d and no cookie", x.token, x.header, w.Code, c, x.want)
-		}
+		c, w := login(x.token, cmp.Or(x.header, "X: y"))
+		require.Nil(t, c, "%.20q, %s", x.token, x.header)
+		require.Equal(t, x.want, w.Code, "%.20q, %s", x.token, x.header)
 	}
+
+	// A valid token gets a cookie that scripts cannot read, and that expires with the token.
 	c, w := login(sign("transfer", time.Hour))
-	if c == nil || c.Name != "__Host-raftbank" || !c.HttpOnly || !c.Secure || c.SameSite != http.SameSiteStrictMode || c.Path != "/" || c.Domain != "" ||
-		time.Until(c.Expires) > time.Hour || time.Until(c.Expires) < 59*time.Minute {
-		t.Fatalf("%d, cookie %+v: %s", w.Code, c, w.Body)
-	}
+	require.NotNil(t, c)
+	require.Equal(t, "__Host-raftbank", c.Name)
+	require.True(t, c.HttpOnly)
+	require.True(t, c.Secure)
+	require.Equal(t, http.SameSiteStrictMode, c.SameSite)
+	require.Equal(t, "/", c.Path)
+	require.Empty(t, c.Domain)
+	require.LessOrEqual(t, time.Until(c.Expires), time.Hour)
+	require.GreaterOrEqual(t, time.Until(c.Expires), 59*time.Minute)
+
+	// The cookie has the token's rights, but only the bank's own pages can pay with it.
 	cookie := "Cookie: " + c.Name + "=" + c.Value
-	if _, text, _ := send(t, api, request("GET", "/console/login", "", cookie)); !strings.Contains(text, `"name":"tester","rights":["read","transfer"]`) {
-		t.Errorf("wrong signed-in user: %s", text)
-	}
+	_, text, _ := send(t, api, request("GET", "/console/login", "", cookie))
+	require.Contains(t, text, `"name":"tester","rights":["read","transfer"]`, "wrong signed-in user")
 	for _, x := range []struct {
 		method, path, body, header string
 		want                       int
@@ -217,18 +237,19 @@ func TestLogin(t *testing.T) {
 		{"PUT", "/v1/transfers/" + idA, five, "Sec-Fetch-Site: same-site", 403},
 		{"PUT", "/v1/transfers/" + idA, five, "Sec-Fetch-Site: same-origin", 200},
 	} {
-		if got, text, _ := send(t, api, request(x.method, x.path, x.body, cookie, x.header)); got != x.want {
-			t.Errorf("%s %s, %s: got %d %s, want status %d", x.method, x.path, x.header, got, text, x.want)
-		}
+		got, text, _ := send(t, api, request(x.method, x.path, x.body, cookie, x.header))
+		require.Equal(t, x.want, got, "%s %s, %s: %s", x.method, x.path, x.header, text)
 	}
-	if len(b.sent) != 1 {
-		t.Errorf("%d transfers, want 1", len(b.sent))
-	}
+	require.Len(t, b.sent, 1)
+
+	// Logging out deletes the cookie.
 	w = httptest.NewRecorder()
 	api.ServeHTTP(w, request("POST", "/console/logout", "", cookie))
-	if c := w.Result().Cookies(); len(c) != 1 || c[0].MaxAge >= 0 || c[0].Value != "" || c[0].Name != cookieName {
-		t.Errorf("after the logout: %v; want the login cookie to be deleted", c)
-	}
+	cookies := w.Result().Cookies()
+	require.Len(t, cookies, 1)
+	require.Negative(t, cookies[0].MaxAge)
+	require.Empty(t, cookies[0].Value)
+	require.Equal(t, cookieName, cookies[0].Name)
 }
 
 // An open stream must not give access to events beyond the token's lifetime.

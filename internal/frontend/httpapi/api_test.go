@@ -94,12 +94,10 @@ func TestInvalidRequestsAreRefusedBeforeAnyTransfer(t *testing.T) {
 				r.Header.Set(name, value)
 			}
 			_, text, p := send(t, api, r)
-			if p == nil || p.Code != x.code || !strings.Contains(p.Detail, x.detail) {
-				t.Errorf("want %s with %q, got %s", x.code, x.detail, text)
-			}
-			if b.sent != nil {
-				t.Errorf("invalid requests sent transfers: %v", b.sent)
-			}
+			require.NotNil(t, p, text)
+			require.Equal(t, x.code, p.Code, text)
+			require.Contains(t, p.Detail, x.detail, text)
+			require.Nil(t, b.sent, "invalid requests sent transfers")
 		})
 	}
 }
@@ -139,23 +137,23 @@ func TestClientErrorsBecomeProblems(t *testing.T) {
 		{errors.New("surprise"), 500, "unknown", "same_id", 500},
 	} {
 		p := problemOf(fmt.Errorf("transfer 1 of 2: %w", x.err))
-		if p.Status != x.status || p.Applied != x.applied || p.Retry != x.retry {
-			t.Errorf("%v: got %+v, want status %d, applied %q and retry %q", x.err, p, x.status, x.applied, x.retry)
-		}
-		if got := readProblem(x.err).Status; got != x.read {
-			t.Errorf("%v: reading an account gave status %d; want %d", x.err, got, x.read)
-		}
-		if again := p.GetHeaders().Get("Retry-After"); (again != "") != (x.status == 503 || x.status == 504) {
-			t.Errorf("%v: Retry-After %q; want the header exactly for 503 and 504", x.err, again)
-		}
+		require.Equal(t, x.status, p.Status, "%v", x.err)
+		require.Equal(t, x.applied, p.Applied, "%v", x.err)
+		require.Equal(t, x.retry, p.Retry, "%v", x.err)
+		require.Equal(t, x.read, readProblem(x.err).Status, "reading: %v", x.err)
+		require.Equal(t, x.status == 503 || x.status == 504, p.GetHeaders().Get("Retry-After") != "", "Retry-After for %v", x.err)
 	}
-	if p := problemOf(client.ErrUnauthorised); p.Status != 403 || !strings.Contains(p.Detail, "the client server's own token, not yours") {
-		t.Errorf("the caller is not told whose token was rejected: %+v", p)
-	}
+
+	// The caller is told whose token was rejected.
+	p := problemOf(client.ErrUnauthorised)
+	require.Equal(t, 403, p.Status)
+	require.Contains(t, p.Detail, "the client server's own token, not yours")
+
+	// An outage leaves the outcome unknown, and the detail has only its cause.
 	down := client.Result{Outcome: client.Unavailable, Detail: "C2 has no leader"}
-	if p := problemOf(down.Err()); p.Applied != errcode.AppliedUnknown || p.Detail != "C2 has no leader" {
-		t.Errorf("want applied=unknown and only the cause as the detail: %+v", p)
-	}
+	p = problemOf(down.Err())
+	require.Equal(t, errcode.AppliedUnknown, p.Applied)
+	require.Equal(t, "C2 has no leader", p.Detail)
 
 	// A refusal by the ledger has its id, its account and the available amount.
 	api := newAPI(newBank(t))
@@ -186,9 +184,8 @@ func TestTransferIs404OnlyIfEveryClusterResponds(t *testing.T) {
 		{client.TransferRecord{Outcome: client.Undecided, Error: client.ErrUnavailable.(*client.Error)}, 503},
 		{client.TransferRecord{Outcome: client.Undecided}, 200},
 	} {
-		if got, text, _ := send(t, newAPI(stuckTransfer{Bank: b, key: key, record: x.record}), request("GET", "/v1/transfers/"+idA, "")); got != x.want {
-			t.Errorf("%+v: got %d %s, want status %d", x.record, got, text, x.want)
-		}
+		got, text, _ := send(t, newAPI(stuckTransfer{Bank: b, key: key, record: x.record}), request("GET", "/v1/transfers/"+idA, ""))
+		require.Equal(t, x.want, got, "%+v: %s", x.record, text)
 	}
 }
 
@@ -227,9 +224,7 @@ func (b otherConfiguration) LookUp(_ context.Context, ts []client.Transfer) ([]c
 func TestTransferToAnUnlistedAccountIsLookedUpFirst(t *testing.T) {
 	order := `{"parts":[{"from":"20","to":"2600","amount":"5"}]}`
 	id, err := client.ParseID(idA)
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	paid := client.Result{Transfer: client.Transfer{ID: id, From: 20, To: unlisted, Amount: client.Units(5)}, Outcome: client.Committed}
 	taken := newBank(t)
 	wantOK(t, newAPI(taken), "PUT /v1/transfers/"+idA, orderOf("20 21 5"))
@@ -248,19 +243,27 @@ func TestTransferToAnUnlistedAccountIsLookedUpFirst(t *testing.T) {
 		var seen []client.Outcome
 		api := New(Options{Bank: x.bank, Listen: loopback, Observe: func(r client.Result, _ bank.Part) { seen = append(seen, r.Outcome) }})
 		status, text, p := send(t, api, request("PUT", "/v1/transfers/"+idA, order))
-		if status != x.status || p != nil && (p.Code != x.code || p.Applied != x.applied || p.ID != idA) {
-			t.Errorf("%s: got %d %s, want status %d, and in any problem code %q, applied %q and the id", x.name, status, text, x.status, x.code, x.applied)
+		require.Equal(t, x.status, status, "%s: %s", x.name, text)
+		if p != nil {
+			require.Equal(t, x.code, p.Code, x.name)
+			require.Equal(t, x.applied, p.Applied, x.name)
+			require.Equal(t, idA, p.ID, x.name)
 		}
+
+		// A line of a batch gets the same answer.
 		_, text, _ = send(t, api, request("POST", "/v1/batches", `{"id":"`+idB+`",`+five[1:]+"\n"+`{"id":"`+idA+`",`+order[1:]))
 		_, second, _ := strings.Cut(text, "\n")
 		var l transferAnswer
-		if err := json.Unmarshal([]byte(second), &l); err != nil || l.ID != idA || l.Status != x.line || (l.Problem == nil) != (x.code == "") ||
-			l.Problem != nil && (l.Problem.Code != x.code || l.Problem.Applied != x.applied || l.Problem.ID != idA) {
-			t.Errorf("%s, in a batch: %v in %s", x.name, err, text)
+		require.NoError(t, json.Unmarshal([]byte(second), &l), "%s, in a batch", x.name)
+		require.Equal(t, idA, l.ID, "%s, in a batch", x.name)
+		require.Equal(t, x.line, l.Status, "%s, in a batch", x.name)
+		require.Equal(t, x.code == "", l.Problem == nil, "%s, in a batch", x.name)
+		if l.Problem != nil {
+			require.Equal(t, x.code, l.Problem.Code, "%s, in a batch", x.name)
+			require.Equal(t, x.applied, l.Problem.Applied, "%s, in a batch", x.name)
+			require.Equal(t, idA, l.Problem.ID, "%s, in a batch", x.name)
 		}
-		if want := []client.Outcome{x.line, client.Committed, x.line}; !slices.Equal(seen, want) {
-			t.Errorf("%s: observed %v, want %v", x.name, seen, want)
-		}
+		require.Equal(t, []client.Outcome{x.line, client.Committed, x.line}, seen, x.name)
 	}
 }
 
@@ -396,24 +399,27 @@ func TestDocsPageIsSelfContainedAndListsEveryCode(t *testing.T) {
 func TestTransfersAndHoldsThroughARealClient(t *testing.T) {
 	c := clienttest.Open(t)
 	key, err := client.ParseID(idB)
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	keyB, results := key.String(), 0
 	api := New(Options{Bank: c, Listen: loopback, Observe: func(client.Result, bank.Part) { results++ }})
 	path := "/v1/transfers/" + idA
+
+	// Send a transfer, its retry, and another transfer under its id.
 	_, first, _ := send(t, api, request("PUT", path, five))
-	if _, second, _ := send(t, api, request("PUT", path, five)); second != first || !strings.Contains(first, `"status":"committed"`) {
-		t.Errorf("a retry got a different response:\n%s%s", first, second)
-	}
-	if status, text, _ := send(t, api, request("PUT", path, strings.Replace(five, "5", "6", 1))); status != 409 {
-		t.Errorf("another transfer under the same id: %s; want 409", text)
-	}
+	_, second, _ := send(t, api, request("PUT", path, five))
+	require.Equal(t, first, second)
+	require.Contains(t, first, `"status":"committed"`)
+	status, _, _ := send(t, api, request("PUT", path, strings.Replace(five, "5", "6", 1)))
+	require.Equal(t, 409, status, "another transfer under the same id")
+
+	// A capture names its hold by the key.
 	held, hold, _ := send(t, api, request("PUT", "/v1/holds/"+idB, `{"from":"2","to":"1002","amount":"5","expires_at":"2030-01-01T00:00:00Z"}`))
 	captured, capture, _ := send(t, api, request("PUT", "/v1/holds/"+idB+"/captures/booking-12:1", `{"amount":"5"}`))
-	if held != 200 || captured != 200 || !strings.Contains(capture, `"hold":"`+keyB+`"`) {
-		t.Errorf("got hold %s and capture %s, want 200 for both and the hold's key in the capture", hold, capture)
-	}
+	require.Equal(t, 200, held, hold)
+	require.Equal(t, 200, captured, capture)
+	require.Contains(t, capture, `"hold":"`+keyB+`"`)
+
+	// Reads and the audit show the results.
 	for path, want := range map[string]string{
 		"/v1/accounts/1":         `"balance":"5"`,
 		"/v1/accounts/1/entries": `"amount":"-5"`,
@@ -421,19 +427,16 @@ func TestTransfersAndHoldsThroughARealClient(t *testing.T) {
 
 		"/v1/transfers/booking-12:1": `"hold":"` + keyB + `"`,
 	} {
-		if _, text, _ := send(t, api, request("GET", path, "")); !strings.Contains(text, want) {
-			t.Errorf("%s lacks %s: %s", path, want, text)
-		}
+		_, text, _ := send(t, api, request("GET", path, ""))
+		require.Contains(t, text, want, path)
 	}
-	if _, text, _ := send(t, api, request("POST", "/v1/audits", "")); !strings.Contains(text, `"ok":true`) {
-		t.Errorf("audit: %s; want ok = true", text)
-	}
-	if status, text, _ := send(t, api, request("GET", "/v1/accounts/9999", "")); status != 404 {
-		t.Errorf("an account that no shard has: %s", text)
-	}
-	if results != 5 {
-		t.Errorf("Observe got %d results, want 5", results)
-	}
+	_, text, _ := send(t, api, request("POST", "/v1/audits", ""))
+	require.Contains(t, text, `"ok":true`, "audit")
+	status, _, _ = send(t, api, request("GET", "/v1/accounts/9999", ""))
+	require.Equal(t, 404, status, "an account that no shard has")
+
+	// Observe has seen each of the five PUT requests.
+	require.Equal(t, 5, results)
 }
 
 func TestProblemsShortenLongInput(t *testing.T) {

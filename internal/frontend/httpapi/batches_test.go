@@ -14,6 +14,7 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 	"github.com/danielgtaylor/huma/v2/adapters/humago"
+	"github.com/stretchr/testify/require"
 
 	"raftbank/client"
 	"raftbank/internal/bank"
@@ -50,33 +51,34 @@ func TestBatchWithMissingAccounts(t *testing.T) {
 	api := newAPI(c)
 	open := func(name string) client.Account {
 		a, err := c.OpenAccount(t.Context(), client.Opening{Name: name, Currency: "EUR"})
-		if err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, err)
 		return a
 	}
 	ann := open("ann:eur")
+
+	// Only the lines with a missing account are refused, also in a retry.
 	batch := batchLine("a", "@world", "ann:eur") + batchLine("b", "@world", "bob:eur") + batchLine("c", "@nobody", "ann:eur") + batchLine("d", "@world", "ann:eur")
 	for range 2 {
-		if got, want := outcomes(t, api, batch), "a committed, b aborted no_account no, c aborted no_account no, d committed"; got != want {
-			t.Fatalf("got %s, want %s", got, want)
-		}
+		require.Equal(t, "a committed, b aborted no_account no, c aborted no_account no, d committed", outcomes(t, api, batch))
 	}
+
+	// The refusal is final.
 	bob := open("bob:eur")
-	if got := outcomes(t, api, batch); !strings.HasPrefix(got, "a committed, b aborted ") {
-		t.Errorf("after the account was opened: %s", got)
-	}
-	if got, want := outcomes(t, api, batchLine("a", "@world", "eve:eur")), "a aborted id_conflict no"; got != want {
-		t.Errorf("an id that has paid: got %s, want %s", got, want)
-	}
+	got := outcomes(t, api, batch)
+	require.True(t, strings.HasPrefix(got, "a committed, b aborted "), "after the account was opened: %s", got)
+	require.Equal(t, "a aborted id_conflict no", outcomes(t, api, batchLine("a", "@world", "eve:eur")), "an id that has paid")
+
+	// An invalid name refuses the whole batch.
 	_, text, p := send(t, api, request("POST", "/v1/batches", batchLine("e", "@world", "ann:eur")+"\n"+batchLine("f", "@world", "Ann")))
-	if p == nil || p.Code != codeInvalid || !strings.HasPrefix(p.Detail, "no transfer was sent: line 3: ") {
-		t.Errorf("an invalid name: %s; want the whole batch refused because of line 3", text)
-	}
+	require.NotNil(t, p, text)
+	require.Equal(t, codeInvalid, p.Code)
+	require.True(t, strings.HasPrefix(p.Detail, "no transfer was sent: line 3: "), p.Detail)
+
+	// Only lines a and d have paid, once each.
 	for account, want := range map[client.Account]string{ann: "10", bob: "0"} {
-		if b, err := c.Balance(t.Context(), account); err != nil || b.Balance != want {
-			t.Errorf("%s has %s, want %s: %v", b.Name, b.Balance, want, err)
-		}
+		b, err := c.Balance(t.Context(), account)
+		require.NoError(t, err)
+		require.Equal(t, want, b.Balance, "account %s", account)
 	}
 }
 

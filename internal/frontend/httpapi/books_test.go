@@ -12,6 +12,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/client"
 	"raftbank/internal/bank"
 )
@@ -85,12 +87,13 @@ func TestReportsAndTheirFiles(t *testing.T) {
 	t.Parallel()
 	c := newCompany(t)
 	period := "?from=" + sold + "&to=" + sold
+
+	// The reports show the sale, and refuse invalid parameters.
 	trial := get[client.TrialBalance](c, "/v1/books/trial-balance"+period+"&groups=dora:*,ann:*")
 	want := client.TrialLine{Name: "dora:*", Kind: "group", Type: client.Liability, Currency: "EUR",
 		TrialSums: client.TrialSums{OpeningDebit: "0", OpeningCredit: "5000", Debits: "1190", Credits: "0", ClosingDebit: "0", ClosingCredit: "3810"}}
-	if len(trial.Currencies) != 1 || !slices.Contains(trial.Currencies[0].Lines, want) {
-		t.Errorf("the trial balance lacks %+v: %+v", want, trial)
-	}
+	require.Len(t, trial.Currencies, 1)
+	require.Contains(t, trial.Currencies[0].Lines, want)
 	c.want("clerk", "GET /v1/books/income-statement"+period, "", 200, `"net_income":"1000"`)
 	c.want("clerk", "GET /v1/books/balance-sheet?to="+sold, "", 200, `"claims":"5000"`, `"owed_to_customers":"3810"`)
 	c.want("clerk", "GET /v1/books/balance-sheet?gross=true&year_start=01-01&to="+sold, "", 200, `"owed_gross":"3810","overdrawn":"0"`, `"kind":"year_earnings"`)
@@ -102,6 +105,7 @@ func TestReportsAndTheirFiles(t *testing.T) {
 	c.want("clerk", "GET /v1/books/trial-balance?to=2026-02-30", "", 400, "query.to")
 	c.want("clerk", "GET /v1/books/group", "", 400, "query.name is missing")
 
+	// Together, the pages have the four customers and both payments.
 	var names []string
 	for query := "name=*:eur"; query != "after="; {
 		page := get[client.GroupPage](c, "/v1/books/group?limit=3&"+query)
@@ -117,10 +121,9 @@ func TestReportsAndTheirFiles(t *testing.T) {
 		}
 		query = "after=" + page.Next
 	}
-	if got := strings.Join(names, " "); got != "ann:eur bob:eur carl:eur dora:eur paid-in sale" {
-		t.Errorf("the pages have %s; want the four customers, paid-in and sale", got)
-	}
+	require.Equal(t, "ann:eur bob:eur carl:eur dora:eur paid-in sale", strings.Join(names, " "))
 
+	// Each report is also a file. All but the chart say when they were known.
 	days := sold + "-" + sold
 	for _, x := range []struct{ path, file, text string }{
 		{"?format=csv", "chart.csv", "\n@vat,liability,"},
@@ -135,11 +138,14 @@ func TestReportsAndTheirFiles(t *testing.T) {
 		w := httptest.NewRecorder()
 		c.api.ServeHTTP(w, request("GET", "/v1/books"+x.path, "", "Authorization: Bearer clerk"))
 		words := bytes.FieldsFunc(w.Body.Bytes(), func(r rune) bool { return r == ' ' })
-		if h := w.Header(); !bytes.Contains(bytes.Join(words, []byte(" ")), []byte(x.text)) || h.Get("Content-Disposition") != "attachment; filename="+x.file ||
-			h.Get("Content-Length") != fmt.Sprint(w.Body.Len()) || (h.Get(knownAtHeader) == "") != (x.file == "chart.csv") {
-			t.Errorf("%s: want %s with %q, got %d %v\n%s", x.path, x.file, x.text, w.Code, h, w.Body)
-		}
+		h := w.Header()
+		require.Contains(t, string(bytes.Join(words, []byte(" "))), x.text, x.path)
+		require.Equal(t, "attachment; filename="+x.file, h.Get("Content-Disposition"), x.path)
+		require.Equal(t, fmt.Sprint(w.Body.Len()), h.Get("Content-Length"), x.path)
+		require.Equal(t, x.file == "chart.csv", h.Get(knownAtHeader) == "", x.path)
 	}
+
+	// Only the whole journal can be exported for hledger.
 	c.want("clerk", "GET /v1/books/trial-balance?format=hledger", "", 400, "must be csv or xlsx")
 	c.want("clerk", "GET /v1/books/journal?format=hledger&limit=5", "", 400, "the whole list")
 	c.api.limits.exportBytes = 200

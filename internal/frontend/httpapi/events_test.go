@@ -10,6 +10,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/client"
 	"raftbank/internal/bank"
 )
@@ -57,9 +59,9 @@ func TestEmptyPageSaysIfMoreRowsFollow(t *testing.T) {
 func TestTheFeedReturnsNowAsAPositionWithoutEvents(t *testing.T) {
 	busy := &feed{events: []client.Events{{Next: "a"}, oneEvent("b")}}
 	page, err := bank.New(busy, nil).EventPage(t.Context(), bank.Unrestricted(), bank.EventQuery{EventQuery: client.EventQuery{After: client.Now}})
-	if err != nil || len(page.Events) > 0 || page.Next != "a" {
-		t.Errorf("page %+v, error %v; want no events and the next position a", page, err)
-	}
+	require.NoError(t, err)
+	require.Empty(t, page.Events)
+	require.Equal(t, "a", page.Next)
 }
 
 // When the bank ends the stream, the reader's quota must be released.
@@ -103,9 +105,10 @@ func TestPositionAfterTheBackupSaysWhereToResume(t *testing.T) {
 		request("GET", "/v1/events?after=x", "", "Accept: application/json"),
 		request("GET", "/v1/events?after=x", "", eventSourceHeaders...),
 	} {
-		if status, _, p := send(t, newAPI(restoredBank{newBank(t)}), r); status != 410 || p.Code != codeOtherBank || p.Resume != "backup" {
-			t.Errorf("%s with %v: %d %+v; want 410 with code %s and resume = backup", r.URL, r.Header, status, p, codeOtherBank)
-		}
+		status, _, p := send(t, newAPI(restoredBank{newBank(t)}), r)
+		require.Equal(t, 410, status, "%s with %v", r.URL, r.Header)
+		require.Equal(t, codeOtherBank, p.Code, "%s with %v", r.URL, r.Header)
+		require.Equal(t, "backup", p.Resume, "%s with %v", r.URL, r.Header)
 	}
 }
 
@@ -113,7 +116,8 @@ func TestEventReaderCountsAgainstItsTokensShare(t *testing.T) {
 	api, sign, _ := newProtectedAPI(t, newBank(t))
 	useShare(api.limits.readers, "tester")
 	r := request("GET", "/v1/events", "", "Accept: application/json", "Authorization: Bearer "+sign("read", time.Hour))
-	if _, text, p := send(t, api, r); p == nil || p.Code != codeBusy || !strings.Contains(p.Detail, "token tester") {
-		t.Errorf("got %s, want code %s with the name of the token", text, codeBusy)
-	}
+	_, _, p := send(t, api, r)
+	require.NotNil(t, p)
+	require.Equal(t, codeBusy, p.Code)
+	require.Contains(t, p.Detail, "token tester")
 }

@@ -8,6 +8,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/internal/bank"
 )
 
@@ -33,9 +35,10 @@ func TestSlowStreamDropsTheRestOfABulkPage(t *testing.T) {
 			s := eventStream{w: w}
 			err := s.send(page)
 			s.w = nil
-			if written := strings.Count(w.Body.String(), "\ndata: "); err != nil || s != want || written != want.sent {
-				t.Errorf("delay %s: %+v after %d events, %v; want %+v", delay, s, written, err, want)
-			}
+			written := strings.Count(w.Body.String(), "\ndata: ")
+			require.NoError(t, err, "delay %s", delay)
+			require.Equal(t, want, s, "delay %s", delay)
+			require.Equal(t, want.sent, written, "delay %s", delay)
 		})
 	}
 }

@@ -66,13 +66,11 @@ func TestExportIsWholeAndOldestFirst(t *testing.T) {
 	t.Setenv("TMPDIR", t.TempDir())
 	api, w := newAPI(statementOf(t, payments)), httptest.NewRecorder()
 	api.ServeHTTP(w, request("GET", annsStatement, "", "Accept: text/csv"))
-	if got := w.Header().Get("Content-Length"); w.Code != 200 || got != strconv.Itoa(w.Body.Len()) {
-		t.Fatalf("status %d, Content-Length %s, but %d bytes: %.200s", w.Code, got, w.Body.Len(), w.Body)
-	}
+	require.Equal(t, 200, w.Code, "%.200s", w.Body)
+	require.Equal(t, strconv.Itoa(w.Body.Len()), w.Header().Get("Content-Length"))
 	lines, err := csv.NewReader(w.Body).ReadAll()
-	if err != nil || len(lines) != 2+payments {
-		t.Fatalf("%d lines: %v; want %d lines", len(lines), err, 2+payments)
-	}
+	require.NoError(t, err)
+	require.Equal(t, 2+payments, len(lines))
 
 	// After the header and the opening, every payment appears once. Those of one minute may be in
 	// any order.
@@ -84,9 +82,7 @@ func TestExportIsWholeAndOldestFirst(t *testing.T) {
 		require.Equal(t, want, lines[1+i][:len(want)], "line %d", i)
 	}
 	require.Equal(t, payments, len(seen))
-	if used(api.limits.exports) != 0 {
-		t.Error("the export still holds its quota")
-	}
+	require.Zero(t, used(api.limits.exports), "the export still holds its quota")
 }
 
 func TestExportKeepsTextAsText(t *testing.T) {
@@ -111,24 +107,26 @@ func TestExportKeepsTextAsText(t *testing.T) {
 
 func TestExportAsAWorkbookInATimeZone(t *testing.T) {
 	api := newAPI(statementOf(t, 1))
-	if _, text, _ := send(t, api, request("GET", annsStatement+"?time_zone=Asia/Tokyo", "", "Accept: text/csv")); !strings.Contains(text, "\n2026-05-03T21:01:00.000000+09:00,p1,") {
-		t.Errorf("the CSV is not in the time zone:\n%s", text)
-	}
+	_, text, _ := send(t, api, request("GET", annsStatement+"?time_zone=Asia/Tokyo", "", "Accept: text/csv"))
+	require.Contains(t, text, "\n2026-05-03T21:01:00.000000+09:00,p1,", "the CSV is not in the time zone")
+
+	// Either the query or the Accept header can ask for a workbook.
 	for query, accept := range map[string]string{"&format=xlsx": "text/csv", "": xlsxContentType} {
 		w := httptest.NewRecorder()
 		api.ServeHTTP(w, request("GET", annsStatement+"?time_zone=Asia/Tokyo"+query, "", "Accept: "+accept))
 		h := w.Header()
-		if h.Get("Content-Type") != xlsxContentType || h.Get("Content-Disposition") != "attachment; filename=statement-ann-eur.xlsx" || h.Get("Content-Length") != strconv.Itoa(w.Body.Len()) {
-			t.Errorf("%d bytes with %v; want the headers of statement-ann-eur.xlsx with that length", w.Body.Len(), h)
-		}
+		require.Equal(t, xlsxContentType, h.Get("Content-Type"))
+		require.Equal(t, "attachment; filename=statement-ann-eur.xlsx", h.Get("Content-Disposition"))
+		require.Equal(t, strconv.Itoa(w.Body.Len()), h.Get("Content-Length"))
+
+		// Its rows are the header, the opening and the payment.
 		book, err := excelize.OpenReader(w.Body)
-		if err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, err)
 		rows, err := book.GetRows("statement")
-		if want := []string{"2026-05-03 21:01:00", "p1", farPayer, "0.01"}; errors.Join(err, book.Close()) != nil || len(rows) != 3 || !slices.Equal(rows[2][:4], want) {
-			t.Errorf("rows %q, %v; want a header, the opening and one row that begins with %q", rows, err, want)
-		}
+		require.NoError(t, err)
+		require.NoError(t, book.Close())
+		require.Len(t, rows, 3)
+		require.Equal(t, []string{"2026-05-03 21:01:00", "p1", farPayer, "0.01"}, rows[2][:4])
 	}
 }
 
@@ -191,9 +189,9 @@ func TestExportFailsAsAWhole(t *testing.T) {
 		{apiForOwner(b, "bob"), "/v1/audits/1/balances", codeForbidden, "operate"},
 	} {
 		_, text, p := send(t, x.api, request("GET", x.path, "", "Accept: text/csv", "Authorization: Bearer x"))
-		if p == nil || p.Code != x.code || !strings.Contains(p.Detail, x.detail) {
-			t.Errorf("%s: want %s with %q, got %.200s", x.path, x.code, x.detail, text)
-		}
+		require.NotNil(t, p, "%s: %.200s", x.path, text)
+		require.Equal(t, x.code, p.Code, x.path)
+		require.Contains(t, p.Detail, x.detail, x.path)
 	}
 }
 
@@ -207,8 +205,10 @@ func TestExportNeedsAPreferenceForCSV(t *testing.T) {
 		"text/csv": true, "text/csv, */*;q=0.1": true, "": false, "*/*": false, "text/csv, application/json": false, "text/csv;q=0": false,
 	} {
 		_, text, _ := send(t, api, request("GET", "/v1/accounts/ann:eur/holds", "", "Accept: "+accept))
-		if wantCSV && text != holds || !wantCSV && !strings.HasPrefix(text, "{") {
-			t.Errorf("Accept: %s gives %s; want CSV: %t", accept, text, wantCSV)
+		if wantCSV {
+			require.Equal(t, holds, text, accept)
+		} else {
+			require.Regexp(t, `^\{`, text, accept)
 		}
 	}
 }

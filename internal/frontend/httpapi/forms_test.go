@@ -12,6 +12,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/client"
 	"raftbank/internal/bank"
 	"raftbank/lab/fixtures/clienttest"
@@ -22,9 +24,9 @@ func fetch[T any](t *testing.T, api *API, method, path, body string) (v T) {
 	t.Helper()
 	w := httptest.NewRecorder()
 	api.ServeHTTP(w, request(method, path, body))
-	if err := json.Unmarshal(w.Body.Bytes(), &v); err != nil || w.Code != http.StatusOK || w.Header().Get("Content-Type") != jsonContentType {
-		t.Fatalf("%s %s: %d %s %.300s: %v; want 200 with valid JSON", method, path, w.Code, w.Header().Get("Content-Type"), w.Body, err)
-	}
+	require.Equal(t, http.StatusOK, w.Code, "%s %s: %.300s", method, path, w.Body)
+	require.NoError(t, json.Unmarshal(w.Body.Bytes(), &v), "%s %s", method, path)
+	require.Equal(t, jsonContentType, w.Header().Get("Content-Type"), "%s %s", method, path)
 	return v
 }
 
@@ -35,14 +37,16 @@ func listed(transfers ...string) string {
 func TestJSONBatch(t *testing.T) {
 	api := newAPI(clienttest.Open(t))
 	got := fetch[batchResults](t, api, "POST", "/v1/batches", "\n "+listed(batchLine("a", "1", "1001"), batchLine("b", "1", "nobody"))).Results
-	if len(got) != 2 || got[0].Status != client.Committed || got[1].ID != "b" || got[1].Problem.Code != string(client.ReasonNoAccount) {
-		t.Errorf("got %+v, want one committed transfer, and then b refused for a missing account", got)
-	}
-	w := httptest.NewRecorder() // a batch sent as lines is answered in lines, whatever the headers say
+	require.Len(t, got, 2)
+	require.Equal(t, client.Committed, got[0].Status)
+	require.Equal(t, "b", got[1].ID)
+	require.Equal(t, string(client.ReasonNoAccount), got[1].Problem.Code)
+
+	// A batch sent as lines is answered in lines, whatever the headers say.
+	w := httptest.NewRecorder()
 	api.ServeHTTP(w, request("POST", "/v1/batches", batchLine("a", "1", "1001"), "Accept: application/json"))
-	if w.Header().Get("Content-Type") != linesContentType || !strings.HasPrefix(w.Body.String(), `{"id":"a"`) {
-		t.Errorf("one line as application/json: %s %s; want a response in lines", w.Header().Get("Content-Type"), w.Body)
-	}
+	require.Equal(t, linesContentType, w.Header().Get("Content-Type"))
+	require.True(t, strings.HasPrefix(w.Body.String(), `{"id":"a"`), w.Body.String())
 }
 
 func TestMalformedJSONBatch(t *testing.T) {
@@ -203,9 +207,9 @@ func TestEventPageWaits(t *testing.T) {
 		} {
 			start := time.Now()
 			page := fetch[bank.Events](t, newAPI(&feed{events: x.events}), "GET", "/v1/events/page?after=start"+x.query, "")
-			if took := time.Since(start); took != x.takes || len(page.Events) != x.want || page.Events == nil {
-				t.Errorf("%q: %+v after %v; want an array of %d events after %v", x.query, page, took, x.want, x.takes)
-			}
+			require.Equal(t, x.takes, time.Since(start), "%q", x.query)
+			require.Len(t, page.Events, x.want, "%q", x.query)
+			require.NotNil(t, page.Events, "%q", x.query)
 		}
 	})
 }

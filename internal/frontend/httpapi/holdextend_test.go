@@ -4,6 +4,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/lab/fixtures/sessiontest"
 )
 
@@ -48,8 +50,12 @@ func TestOwnersExtendAndListHolds(t *testing.T) {
 		}
 		method, path, _ := strings.Cut(step.line, " ")
 		status, text, _ := send(t, api, request(method, path, step.body, headers...))
-		if status != step.status || !strings.Contains(text, step.text) || strings.Contains(text, `"from":"1003"`) && step.owner != "owner1003" {
-			t.Fatalf("%s %s: got %d %s, want %d with %s", step.owner, step.line, status, text, step.status, step.text)
+		require.Equal(t, step.status, status, "%s %s", step.owner, step.line)
+		require.Contains(t, text, step.text, "%s %s", step.owner, step.line)
+
+		// Only its payer sees the hold of account 1003.
+		if step.owner != "owner1003" {
+			require.NotContains(t, text, `"from":"1003"`, "%s %s", step.owner, step.line)
 		}
 	}
 }

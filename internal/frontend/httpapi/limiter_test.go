@@ -11,6 +11,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/client"
 )
 
@@ -33,34 +35,39 @@ func TestLimiter(t *testing.T) {
 			go func() { _, p := take(token, mib); results <- p }()
 			synctest.Wait()
 		}
+
+		// Token a waits beyond its share and is refused. That does not delay token b.
 		first, _ := take("a", 2)
 		wait("a", 1)
 		start := time.Now()
-		if _, p := take("b", 1); p != nil || time.Since(start) > 0 {
-			t.Errorf("a token waited %s behind another's share: %v", time.Since(start), p)
-		}
-		if p := <-results; p == nil || !strings.Contains(p.Detail, "token a has used its share") {
-			t.Errorf("beyond a token's share: %v; want a refusal that names token a", p)
-		}
+		_, p := take("b", 1)
+		require.Nil(t, p)
+		require.Zero(t, time.Since(start))
+		p = <-results
+		require.NotNil(t, p)
+		require.Contains(t, p.Detail, "token a has used its share")
+
+		// A small request waits behind a large one, until that is refused for exceeding the total.
 		wait("c", 2)
 		start = time.Now()
 		<-time.After(time.Second / 2)
 		small, p := take("d", 1)
-		if p != nil || time.Since(start) != time.Second {
-			t.Errorf("a small request waited %s behind a large one, want 1s: %v", time.Since(start), p)
-		}
-		if p := <-results; p == nil || !strings.Contains(p.Detail, "the limit is 4 MiB") {
-			t.Errorf("beyond the total: %v; want a refusal that names the limit of 4 MiB", p)
-		}
+		require.Nil(t, p)
+		require.Equal(t, time.Second, time.Since(start))
+		p = <-results
+		require.NotNil(t, p)
+		require.Contains(t, p.Detail, "the limit is 4 MiB")
+
+		// A release admits the request that is waiting.
 		small.release()
 		wait("c", 2)
 		first.release()
-		if p := <-results; p != nil || used(l) != 3<<20 || len(l.waiting) != 0 {
-			t.Errorf("after a release: %v, %d bytes are in use; want no refusal, 3 MiB in use and no waiting request", p, used(l))
-		}
-		if throttled != 4 {
-			t.Errorf("%d requests count as throttled, want the 4 that waited", throttled)
-		}
+		require.Nil(t, <-results)
+		require.Equal(t, 3<<20, used(l))
+		require.Empty(t, l.waiting)
+
+		// The four requests that waited count as throttled.
+		require.Equal(t, 4, throttled)
 	})
 }
 

@@ -16,6 +16,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/client"
 	"raftbank/internal/core/shard"
 )
@@ -85,59 +87,59 @@ func TestOpenAPIFile(t *testing.T) {
 func TestOpenAPIConventions(t *testing.T) {
 	doc := servedDocument(t)
 	ops, schemas := operations(doc), doc.at("components", "schemas")
+
+	// Every entry of examples.go has an operation and a known tag.
 	for id, x := range examples {
-		if ops[id] == nil || !strings.Contains(jsonText(t, doc["tags"]), `"name":"`+x.tag+`"`) {
-			t.Errorf("examples.go: %s is no operation, or its tag %q is not in tags", id, x.tag)
-		}
+		require.NotNil(t, ops[id], "%s, %q", id, x.tag)
+		require.Contains(t, jsonText(t, doc["tags"]), `"name":"`+x.tag+`"`, "%s, %q", id, x.tag)
 	}
+
+	// Every operation has its texts, examples and the common responses.
 	for id, op := range ops {
-		if op["tags"] == nil || op["summary"] == nil || op["description"] == nil {
-			t.Errorf("%s needs a summary, a description, and an entry in examples.go", id)
-			continue
-		}
+		require.NotNil(t, op["tags"], "%s needs an entry in examples.go", id)
+		require.NotNil(t, op["summary"], "%s needs a summary", id)
+		require.NotNil(t, op["description"], "%s needs a description", id)
 		content := op.at("responses", "200", "content")
-		if plain := len(content) == 1 && content[jsonContentType] != nil; plain == (examples[id].tag == "streams") {
-			t.Errorf("%s must either return only JSON, or have the tag streams", id)
-		}
+		plain := len(content) == 1 && content[jsonContentType] != nil
+		require.NotEqual(t, examples[id].tag == "streams", plain, "%s must either return only JSON, or have the tag streams", id)
 		for _, m := range []object{content.at(jsonContentType), op.at("requestBody", "content", jsonContentType)} {
 			if m != nil {
 				checkExample(t, schemas, m.at("schema"), m["example"], id)
 			}
 		}
-		if op.at("responses", "431") == nil || op.at("responses", "429", "headers", "Retry-After") == nil {
-			t.Errorf("%s lacks the common responses", id)
-		}
+		require.NotNil(t, op.at("responses", "431"), id)
+		require.NotNil(t, op.at("responses", "429", "headers", "Retry-After"), id)
 		parameters, _ := op["parameters"].([]any)
 		for _, p := range parameters {
-			if p := object(p.(map[string]any)); p["description"] == nil || p["in"] == "path" && p["example"] == nil {
-				t.Errorf("%s: the parameter %s needs a doc tag, and in a path an example tag", id, p["name"])
+			p := object(p.(map[string]any))
+			require.NotNil(t, p["description"], "%s: the parameter %s needs a doc tag", id, p["name"])
+			if p["in"] == "path" {
+				require.NotNil(t, p["example"], "%s: the parameter %s needs an example tag", id, p["name"])
 			}
 		}
 	}
+
+	// Every schema and field is described, in a form that generators of clients accept.
 	for name := range schemas {
 		s := schemas.at(name)
-		if s["description"] == nil {
-			t.Errorf("the schema %s needs an entry in schemaNames", name)
-		}
-		if strings.HasSuffix(name, "Response") || strings.HasSuffix(name, "Params") {
-			t.Errorf("the schema %s needs another name: oapi-codegen makes types with this ending for each operation", name)
-		}
+		require.NotNil(t, s["description"], "the schema %s needs an entry in schemaNames", name)
+		require.NotRegexp(t, "(Response|Params)$", name, "oapi-codegen makes types with this ending for each operation")
 		for field := range s.at("properties") {
 			p := s.at("properties", field)
-			_, nullable := p["type"].([]any)
-			switch {
-			case p["description"] == nil && field != "metadata":
-				t.Errorf("%s.%s needs a doc tag or an entry in fieldRules", name, field)
-			case p["enum"] != nil:
-				t.Errorf("%s.%s needs a valueSet in fieldRules instead of an enum tag", name, field)
-			case nullable && s["additionalProperties"] == false:
-				t.Errorf("%s.%s is nullable, but requests must not contain null", name, field)
+			if field != "metadata" {
+				require.NotNil(t, p["description"], "%s.%s needs a doc tag or an entry in fieldRules", name, field)
+			}
+			require.Nil(t, p["enum"], "%s.%s needs a valueSet in fieldRules instead of an enum tag", name, field)
+			if s["additionalProperties"] == false {
+				_, nullable := p["type"].([]any)
+				require.False(t, nullable, "%s.%s is nullable, but requests must not contain null", name, field)
 			}
 		}
 	}
 	for key := range fieldRules {
-		if name, field, qualified := strings.Cut(key, "."); qualified && schemas.at(name, "properties", field) == nil {
-			t.Errorf("fieldRules has %s, which is no field", key)
+		name, field, qualified := strings.Cut(key, ".")
+		if qualified {
+			require.NotNil(t, schemas.at(name, "properties", field), "fieldRules has %s, which is no field", key)
 		}
 	}
 }

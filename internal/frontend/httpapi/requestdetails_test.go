@@ -10,6 +10,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/client"
 	"raftbank/internal/bank"
 	"raftbank/internal/support/requestlog"
@@ -55,6 +57,8 @@ func TestEveryChangingRouteLogsItsIDsAndAccounts(t *testing.T) {
 		{"GET /v1/audits/1/accounts", "", "export:ndjson"},
 		{"POST /console/login", `{"token":"clerk"}`, "token:clerk operation:sign_in"},
 	}
+
+	// Send every request.
 	var text bytes.Buffer
 	log := requestlog.New(&text, func(int, error) { t.Error("lines were lost") })
 	m := newLoggedMarketplace(t, log)
@@ -70,20 +74,21 @@ func TestEveryChangingRouteLogsItsIDsAndAccounts(t *testing.T) {
 		m.api.ServeHTTP(httptest.NewRecorder(), r)
 	}
 	log.Close()
+
+	// The steps cover every route that changes something.
 	for pattern, need := range rights {
-		if need != open && !strings.HasPrefix(pattern, "GET") && !tried[pattern] {
-			t.Errorf("%s has no step in this test", pattern)
+		if need != open && !strings.HasPrefix(pattern, "GET") {
+			require.True(t, tried[pattern], "%s has no step in this test", pattern)
 		}
 	}
+
+	// Each line of the log has its ids and accounts, but no erasable text.
 	lines := slices.Collect(strings.Lines(text.String()))
 	for i, line := range lines[len(lines)-len(steps):] {
-		if !json.Valid([]byte(line)) || strings.Contains(line, "secret") {
-			t.Errorf("%s: invalid JSON or erasable text in %s", steps[i].request, line)
-		}
+		require.True(t, json.Valid([]byte(line)), steps[i].request)
+		require.NotContains(t, line, "secret", steps[i].request)
 		for want := range strings.FieldsSeq(steps[i].want) {
-			if !strings.Contains(strings.ReplaceAll(line, `"`, ""), want) {
-				t.Errorf("%s: no %s in %s", steps[i].request, want, line)
-			}
+			require.Contains(t, strings.ReplaceAll(line, `"`, ""), want, steps[i].request)
 		}
 	}
 }
@@ -102,10 +107,12 @@ func TestSignInsAreLogged(t *testing.T) {
 	}
 	api.ServeHTTP(httptest.NewRecorder(), request("POST", "/console/login", `{"token":"wrong"}`))
 	log.Close()
+
+	// The log has the single sign-on, and one line for both wrong tokens.
 	lines := slices.Collect(strings.Lines(text.String()))
-	if len(lines) != 2 || !strings.Contains(lines[0], `"token":"sso:zoë"`) || !strings.Contains(lines[1], `"tokens_refused","items":2,`) {
-		t.Errorf("the log is\n%s", &text)
-	}
+	require.Len(t, lines, 2)
+	require.Contains(t, lines[0], `"token":"sso:zoë"`)
+	require.Contains(t, lines[1], `"tokens_refused","items":2,`)
 }
 
 // BenchmarkLoggedBatch measures all that the log does for payments of two parts, including the writes.

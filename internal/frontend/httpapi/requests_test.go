@@ -2,16 +2,18 @@ package httpapi
 
 import (
 	"encoding/json"
+	"fmt"
 	"io"
 	"net"
 	"net/http"
 	"net/http/httptest"
-	"slices"
 	"strconv"
 	"strings"
 	"sync"
 	"testing"
 	"time"
+
+	"github.com/stretchr/testify/assert"
 
 	"raftbank/internal/serverapi/errcode"
 )
@@ -45,38 +47,39 @@ func request(method, path, body string, headers ...string) *http.Request {
 }
 
 // send serves a request and checks the rules that apply to every response. It returns the status,
-// the body, and the Problem if the status is an error.
+// the body, and the Problem if the status is an error. Any goroutine may call it.
 func send(t *testing.T, api *API, r *http.Request) (int, string, *Problem) {
 	t.Helper()
 	w := httptest.NewRecorder()
 	api.ServeHTTP(w, r)
 	a := w.Result()
 	text, err := io.ReadAll(a.Body)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if got := a.Header.Get("Cache-Control"); got != "no-store" {
-		t.Errorf("%s %s: Cache-Control %q; want no-store", r.Method, r.URL, got)
-	}
-	if strings.Contains(string(text), "$schema") {
-		t.Errorf("%s %s: the answer has a $schema", r.Method, r.URL)
-	}
+	assert.NoError(t, err)
+	which := fmt.Sprintf("%s %.200s: %.300s", r.Method, r.URL, text)
+	assert.Equal(t, "no-store", a.Header.Get("Cache-Control"), which)
+	assert.NotContains(t, string(text), "$schema", which)
 	if a.StatusCode < 400 {
 		return a.StatusCode, string(text), nil
 	}
+
+	// An error is a problem that agrees with its code in errcode.
 	var p Problem
-	if err := json.Unmarshal(text, &p); err != nil || a.Header.Get("Content-Type") != problemContentType {
-		t.Fatalf("%s %s: want a problem, got decoding error %v, Content-Type %s and body %s", r.Method, r.URL, err, a.Header.Get("Content-Type"), text)
-	}
+	assert.NoError(t, json.Unmarshal(text, &p), which)
+	assert.Equal(t, problemContentType, a.Header.Get("Content-Type"), which)
 	m := errcode.Of(p.Code)
 	if strings.Contains(p.Detail, "applied and then replaced") {
 		m = m.Overtaken()
 	}
-	if p.Status != a.StatusCode || p.Status != m.Status || p.Title != m.Title || p.Applied != m.Applied || p.Retry != m.Retry {
-		t.Errorf("%s %s: status %d, but the problem does not match its code in errcode: %s", r.Method, r.URL, a.StatusCode, text)
-	}
-	if op := documentedAt(api, r); op != nil && p.Code != codeNoRoute && !slices.Contains(op, strconv.Itoa(p.Status)) {
-		t.Errorf("%s %s: status %d is not documented: %v", r.Method, r.URL, p.Status, op)
+	assert.Equal(t, a.StatusCode, p.Status, which)
+	assert.Equal(t, m.Status, p.Status, which)
+	assert.Equal(t, m.Title, p.Title, which)
+	assert.Equal(t, m.Applied, p.Applied, which)
+	assert.Equal(t, m.Retry, p.Retry, which)
+
+	// The OpenAPI document lists its status.
+	op := documentedAt(api, r)
+	if op != nil && p.Code != codeNoRoute {
+		assert.Contains(t, op, strconv.Itoa(p.Status), which)
 	}
 	return a.StatusCode, string(text), &p
 }

@@ -5,11 +5,12 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"net/http/httptest"
-	"slices"
 	"strconv"
-	"strings"
 	"sync"
 	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"raftbank/client"
 	"raftbank/internal/serverapi/errcode"
@@ -120,17 +121,14 @@ func (q *reuseRequest) send(t *testing.T, bank *sessiontest.Bank, server *API) {
 		id, _ := client.ParseID(q.id)
 		from, _ := strconv.ParseUint(q.pair[0], 10, 64)
 		to, _ := strconv.ParseUint(q.pair[1], 10, 64)
-		if err := bank.PlantHold(t.Context(), id, from, to, reuseHold); err != nil {
-			t.Error(err)
-		}
+		assert.NoError(t, bank.PlantHold(t.Context(), id, from, to, reuseHold))
 		return
 	}
 	w := httptest.NewRecorder()
 	server.ServeHTTP(w, request("PUT", q.path, q.body))
 	got := reuseResponse{status: w.Code, text: w.Body.String()}
-	if err := json.Unmarshal(w.Body.Bytes(), &got); err != nil || got.Code == codeInvalid || got.Code == codeInternal {
-		t.Errorf("%s: %s (%v)", q.path, got.text, err)
-	}
+	assert.NoError(t, json.Unmarshal(w.Body.Bytes(), &got), "%s: %s", q.path, got.text)
+	assert.NotContains(t, []string{codeInvalid, codeInternal}, got.Code, "%s %s: %s", q.path, q.body, got.text)
 	q.responses = append(q.responses, got)
 }
 
@@ -139,47 +137,52 @@ func checkMovements(t *testing.T, c *client.Client, requests []reuseRequest) {
 	gain := func(text string) int64 {
 		a, _ := client.ParseAccount(text)
 		b, err := c.Balance(t.Context(), a)
-		if err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, err)
 		n, _ := strconv.ParseInt(b.Balance, 10, 64)
 		return n - 10 // the opening balance
 	}
+
+	// Each payee has received what its payer paid.
 	moved := map[[2]string]uint64{}
 	for _, pair := range reusePairs {
 		paid, received := -gain(pair[0]), gain(pair[1])
-		if paid != received {
-			t.Errorf("account %s paid %#x, but its payee %s received %#x", pair[0], paid, pair[1], received)
-		}
+		require.Equal(t, received, paid, "%s, %s", pair[0], pair[1])
 		moved[pair] = uint64(received)
 	}
+
+	// A success matches what moved, and every retry repeats it.
 	for _, q := range requests {
 		if q.kind != "transfer" && q.kind != "capture" {
 			continue
 		}
 		first := ""
 		for _, got := range q.responses {
-			if first != "" && got.text != first {
-				t.Errorf("%s: the retry got %s after %s", q.path, got.text, first)
+			if first != "" {
+				require.Equal(t, first, got.text, q.path)
 			}
 			if got.status == 200 && first == "" {
 				first = got.text
 				p := got.Parts[0]
 				pair := [2]string{p.From, p.To}
-				if moved[pair]&q.amount == 0 || p.Amount != fmt.Sprint(q.amount) || q.pair[0] != "" && pair != q.pair {
-					t.Errorf("%s %s: the response does not match what moved: %s", q.path, q.body, got.text)
+				which := q.path + " " + q.body
+				require.NotZero(t, moved[pair]&q.amount, which)
+				require.Equal(t, fmt.Sprint(q.amount), p.Amount, which)
+				if q.pair[0] != "" {
+					require.Equal(t, q.pair, pair, which)
 				}
 				moved[pair] &^= q.amount
 			}
 		}
-		if got := q.responses[0]; first != "" && got.Applied == errcode.AppliedNo {
-			t.Errorf("%s: money moved after %s", q.path, got.text)
+
+		// No money moved after a response that ruled it out.
+		if first != "" {
+			require.NotEqual(t, errcode.AppliedNo, q.responses[0].Applied, q.path)
 		}
 	}
+
+	// No money moved without a response that reports it.
 	for pair, amounts := range moved {
-		if amounts != 0 {
-			t.Errorf("%#x moved from %s to %s, but no response reports it", amounts, pair[0], pair[1])
-		}
+		require.Zero(t, amounts, "%s, %s", pair[0], pair[1])
 	}
 }
 
@@ -191,6 +194,8 @@ func checkHolds(t *testing.T, c *client.Client, requests []reuseRequest) {
 		h, _ := c.SelectHold(t.Context(), client.HoldQuery{ID: id, From: from}) // zero if there is none
 		return h
 	}
+
+	// Each success describes a stored hold.
 	released := map[[2]string]bool{} // by id and payer
 	for _, q := range requests {
 		for _, got := range q.responses {
@@ -198,23 +203,27 @@ func checkHolds(t *testing.T, c *client.Client, requests []reuseRequest) {
 				continue
 			}
 			pair, h := [2]string{got.From, got.To}, stored(q.id, got.From)
-			if !slices.Contains(reusePairs, pair) || q.pair[0] != "" && pair != q.pair || h.To != got.To {
-				t.Errorf("%s %s: got %s, but the bank has %+v", q.path, q.body, got.text, h)
+			require.Contains(t, reusePairs, pair, "%s %s", q.path, q.body)
+			if q.pair[0] != "" {
+				require.Equal(t, q.pair, pair, "%s %s", q.path, q.body)
 			}
+			require.Equal(t, got.To, h.To, "%s %s", q.path, q.body)
 			if q.kind == "release" {
 				released[[2]string{q.id, got.From}] = true
-				if h.Status != "ended" || !strings.Contains(got.text, `"status":"ended"`) {
-					t.Errorf("%s: got %s, but the bank has %+v", q.path, got.text, h)
-				}
+				require.Equal(t, "ended", h.Status, q.path)
+				require.Contains(t, got.text, `"status":"ended"`, q.path)
 			}
 		}
 	}
+
+	// No hold has ended without a response that reports it.
 	for _, q := range requests {
 		if q.kind != "hold" && q.kind != "plant" {
 			continue
 		}
-		if h := stored(q.id, q.pair[0]); h.Status == "ended" && !released[[2]string{q.id, h.From}] {
-			t.Errorf("hold %+v has ended, but no response reports it", h)
+		h := stored(q.id, q.pair[0])
+		if h.Status == "ended" {
+			require.True(t, released[[2]string{q.id, h.From}], "hold %s of account %s", q.id, h.From)
 		}
 	}
 }

@@ -16,6 +16,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/client"
 )
 
@@ -155,30 +157,29 @@ func TestShutdownCompletesHTTP2Requests(t *testing.T) {
 	other.StartTLS()
 	defer other.Close()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	bank := blockingBank{asked: make(chan struct{}), answer: make(chan struct{})}
 	s, ended := newAPI(bank).Server(other.TLS), make(chan error)
 	go func() { ended <- s.Serve(l) }()
+
+	// The bank answers only once the shutdown has begun.
 	go func() {
 		<-bank.asked
 		go s.Shutdown(context.Background())
 		<-ended
 		bank.answer <- struct{}{}
 	}()
+
+	// The caller still gets a complete response.
 	r, err := http.NewRequest("PUT", "https://"+l.Addr().String()+"/v1/transfers/"+idA, strings.NewReader(five))
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	r.Header.Set("Content-Type", "application/json")
 	a, err := other.Client().Do(r)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if text, err := io.ReadAll(a.Body); a.ProtoMajor != 2 || a.StatusCode != 200 || err != nil {
-		t.Errorf("got %s %s %s and error %v, want a complete 200 response over HTTP/2", a.Proto, a.Status, text, err)
-	}
+	require.NoError(t, err)
+	_, err = io.ReadAll(a.Body)
+	require.NoError(t, err)
+	require.Equal(t, 2, a.ProtoMajor)
+	require.Equal(t, 200, a.StatusCode)
 }
 
 // Serve and Shutdown run concurrently, so that the race detector can check them.
@@ -299,9 +300,7 @@ func TestTLSPortServesHTTP1AndHTTP2(t *testing.T) {
 	other := httptest.NewTLSServer(nil) // started only for its certificate and client
 	defer other.Close()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	s := newAPI(instantBank{}).Server(other.TLS)
 	go func() { _ = s.Serve(l) }()
 	defer s.Shutdown(t.Context())
@@ -313,21 +312,19 @@ func TestTLSPortServesHTTP1AndHTTP2(t *testing.T) {
 		}
 		for _, path := range []string{"/v1/transfers/" + idA, "/v1/transfers/" + idB} {
 			r, err := http.NewRequest("PUT", "https://"+l.Addr().String()+path, strings.NewReader(five))
-			if err != nil {
-				t.Fatal(err)
-			}
+			require.NoError(t, err)
 			r.Header.Set("Content-Type", "application/json")
 			a, err := transport.RoundTrip(r)
-			if err != nil {
-				t.Fatal(err)
-			}
-			if text, err := io.ReadAll(a.Body); a.StatusCode != 200 || a.Proto != proto || err != nil {
-				t.Errorf("want %s: %s %s %s %v", proto, a.Proto, a.Status, text, err)
-			}
+			require.NoError(t, err)
+			_, err = io.ReadAll(a.Body)
+			require.NoError(t, err, "want %s", proto)
+			require.Equal(t, 200, a.StatusCode, "want %s", proto)
+			require.Equal(t, proto, a.Proto, "want %s", proto)
 		}
 		transport.CloseIdleConnections()
 	}
-	if responses := sendRaw(t, l.Addr().String(), []byte(payment("/v1/transfers/"+idA, five))); !strings.Contains(responses, "400 Bad Request HTTP/1.0") {
-		t.Errorf("plain HTTP got %q; want 400 Bad Request", responses)
-	}
+
+	// Send plain HTTP to the same port.
+	responses := sendRaw(t, l.Addr().String(), []byte(payment("/v1/transfers/"+idA, five)))
+	require.Contains(t, responses, "400 Bad Request HTTP/1.0")
 }

@@ -8,6 +8,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/client"
 )
 
@@ -59,13 +61,16 @@ func TestShutdownAnswersRequestsInProgress(t *testing.T) {
 				status, err := answerOn(far)
 				answered <- status == 200 && err == nil
 			}()
+
+			// Shut down while the request is in progress.
 			synctest.Wait()
 			began := time.Now()
 			s.Shutdown(t.Context())
 			close(over)
-			if took, got := time.Since(began), <-answered; got != x.answered || took < x.took || took > x.took+time.Second {
-				t.Errorf("%s: answered is %t after %s, want %t after %s", x.name, got, took, x.answered, x.took)
-			}
+			took, got := time.Since(began), <-answered
+			require.Equal(t, x.answered, got, x.name)
+			require.GreaterOrEqual(t, took, x.took, x.name)
+			require.LessOrEqual(t, took, x.took+time.Second, x.name)
 		})
 	}
 }

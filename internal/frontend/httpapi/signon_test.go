@@ -9,6 +9,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/client"
 )
 
@@ -70,14 +72,12 @@ func TestSignOn(t *testing.T) {
 		method, path, _ := strings.Cut(x.route, " ")
 		w := httptest.NewRecorder()
 		api.ServeHTTP(w, request(method, path, "", "Authorization: Bearer "+x.token, x.header))
-		if w.Code != x.status || !strings.Contains(w.Body.String(), x.says) || w.Header().Get(signOutHeader) != x.signOut {
-			t.Errorf("%s, %s, %.40s: %d %v %s; want status %d, the text %q and the sign-out URL %q", x.route, x.token, x.header, w.Code, w.Header(), w.Body, x.status, x.says, x.signOut)
-		}
+		require.Equal(t, x.status, w.Code, "%s, %s, %.40s", x.route, x.token, x.header)
+		require.Contains(t, w.Body.String(), x.says, "%s, %s, %.40s", x.route, x.token, x.header)
+		require.Equal(t, x.signOut, w.Header().Get(signOutHeader), "%s, %s, %.40s", x.route, x.token, x.header)
 	}
 	status, text, _ := send(t, api, request("POST", "/console/login", `{"token":"`+idToken("reader")+`"}`))
-	if status != http.StatusBadRequest {
-		t.Errorf("an ID token in the sign-in form: %d %s; want 400", status, text)
-	}
+	require.Equal(t, http.StatusBadRequest, status, "an ID token in the sign-in form: %s", text)
 }
 
 func TestSignOnRequestEndsWithItsToken(t *testing.T) {

@@ -10,6 +10,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/client"
 	"raftbank/internal/bank"
 )
@@ -45,20 +47,23 @@ func TestEventSourceIsToldToRetry(t *testing.T) {
 			get := func(headers ...string) *httptest.ResponseRecorder {
 				return record(api, request("GET", "/v1/events", "", append(headers, "Authorization: Bearer x")...))
 			}
+
+			// An EventSource gets a stream that begins with the retry delay.
 			w := get(eventSourceHeaders...)
-			if w.Code != 200 || w.Header().Get("Content-Type") != streamType || !strings.HasPrefix(w.Body.String(), "retry: 1000\n: ") {
-				t.Errorf("%s: got %d %v %q, want 200 and an event stream that begins with the retry delay", name, w.Code, w.Header(), w.Body)
-			}
+			require.Equal(t, 200, w.Code, name)
+			require.Equal(t, streamType, w.Header().Get("Content-Type"), name)
+			require.Regexp(t, "^retry: 1000\n: ", w.Body.String(), name)
+
+			// Other clients get the status.
 			for _, header := range []string{"Accept: */*", "Accept: application/json", eventSourceHeaders[0], eventSourceHeaders[1]} {
-				if w := get(header); w.Code != x.status || w.Header().Get("Retry-After") != "1" {
-					t.Errorf("%s, %s: %d %v, want %d", name, header, w.Code, w.Header(), x.status)
-				}
+				w := get(header)
+				require.Equal(t, x.status, w.Code, "%s, %s", name, header)
+				require.Equal(t, "1", w.Header().Get("Retry-After"), "%s, %s", name, header)
 			}
 		})
 	}
-	if w := record(newAPI(&feed{err: client.ErrOtherBank}), request("GET", "/v1/events", "", eventSourceHeaders...)); w.Code != 410 {
-		t.Errorf("a permanent error: %d, want 410", w.Code)
-	}
+	w := record(newAPI(&feed{err: client.ErrOtherBank}), request("GET", "/v1/events", "", eventSourceHeaders...))
+	require.Equal(t, 410, w.Code, "a permanent error")
 }
 
 // recovering is a bank whose events are unavailable until a given time.
@@ -89,9 +94,10 @@ func TestHeadOfEventsEnds(t *testing.T) {
 		for _, kind := range []string{streamType, "application/json"} {
 			api, start := newAPI(&feed{}), time.Now()
 			w := record(api, request("HEAD", "/v1/events", "", "Accept: "+kind))
-			if took := time.Since(start); took != 0 || w.Code != 200 || w.Header().Get("Content-Type") != kind || used(api.limits.readers) != 0 {
-				t.Errorf("%s: %d %v after %v, %d readers left; want an immediate 200 of type %s, and no readers", kind, w.Code, w.Header(), took, used(api.limits.readers), kind)
-			}
+			require.Zero(t, time.Since(start), kind)
+			require.Equal(t, 200, w.Code, kind)
+			require.Equal(t, kind, w.Header().Get("Content-Type"), kind)
+			require.Zero(t, used(api.limits.readers), kind)
 		}
 	})
 }

@@ -34,9 +34,7 @@ func TestEncodingsOfBodies(t *testing.T) {
 			{utf16, route.body + strings.Repeat("語", route.maxBytes/3+1), "the limit is"}, // within the limit as UTF-16, but not as UTF-8
 		} {
 			body, err := c.enc.NewEncoder().String(c.body)
-			if err != nil {
-				t.Fatal(err)
-			}
+			require.NoError(t, err)
 			b := newBank(t)
 			_, text, p := send(t, newAPI(b), request(route.method, route.path, body))
 			which := fmt.Sprintf("%s in %v: %.300s", route.path, c.enc, text)

@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/client"
 	"raftbank/lab/fixtures/sessiontest"
 )
@@ -14,16 +16,16 @@ func TestRefusalWording(t *testing.T) {
 	t.Cleanup(stop)
 	api := newAPI(clientOf(t, bank))
 	open := func(name string) {
-		if _, text, p := send(t, api, request("PUT", "/v1/accounts/"+name, `{"currency":"EUR"}`)); p != nil {
-			t.Fatal(text)
-		}
+		wantOK(t, api, "PUT /v1/accounts/"+name, `{"currency":"EUR"}`)
 	}
 	pay := func(id, from, to string, status int, detail string) {
 		t.Helper()
 		order := fmt.Sprintf(`{"parts":[{"from":%q,"to":%q,"amount":"1"}]}`, from, to)
 		got, text, p := send(t, api, request("PUT", "/v1/transfers/"+id, order))
-		if got != status || p != nil && (!strings.Contains(p.Detail, detail) || strings.Count(p.Detail, "new id") > 1) {
-			t.Errorf("%s, %s -> %s: got %d %s, want %d and %q", id, from, to, got, text, status, detail)
+		require.Equal(t, status, got, "%s, %s -> %s: %s", id, from, to, text)
+		if p != nil {
+			require.Contains(t, p.Detail, detail, "%s, %s -> %s", id, from, to)
+			require.LessOrEqual(t, strings.Count(p.Detail, "new id"), 1, "%s, %s -> %s", id, from, to)
 		}
 	}
 	open("emma:eur")

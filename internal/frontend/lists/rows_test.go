@@ -4,6 +4,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/client"
 	"raftbank/internal/bank"
 )
@@ -11,9 +13,10 @@ import (
 func TestSummaryOfARefundMirrorsItsPayment(t *testing.T) {
 	refund := bank.Payment{RefundOf: "a", Parts: []bank.Part{
 		{From: "shop", To: "ann", Amount: bank.Amount{Units: client.Units(810)}}, {From: "@fees", To: "ann", Amount: bank.Amount{Units: client.Units(90)}}}}
-	if from, to, amount, _ := summarize(&refund); from != "shop + @fees" || to != "ann" || amount != "900" {
-		t.Errorf("%s paid %s to %s; want shop + @fees to pay 900 to ann", from, amount, to)
-	}
+	from, to, amount, _ := summarize(&refund)
+	require.Equal(t, "shop + @fees", from)
+	require.Equal(t, "ann", to)
+	require.Equal(t, "900", amount)
 }
 
 func TestOwnerSeesOnlyItsOwnSentIDs(t *testing.T) {

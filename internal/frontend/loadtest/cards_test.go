@@ -7,6 +7,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/client"
 	"raftbank/internal/frontend/report"
 )
@@ -79,9 +81,11 @@ func TestAnAuthorizationsLatencyBeginsWhenItWasDue(t *testing.T) {
 func TestADeclinedPurchaseIsNotCaptured(t *testing.T) {
 	f := &fakeIssuer{fakeSystem: fakeSystem{result: client.Result{Outcome: client.Aborted, Reason: "no_debits"}}}
 	all, authorizations := runCards(t, f, 0)
-	if f.adjustments+f.captures+all.Committed != 0 || all.Aborted["no_debits"] != 1999 || authorizations.Aborted["no_debits"] != 1999 {
-		t.Errorf("%d adjustments, %d captures: %+v; want nothing but 1999 authorizations refused with no_debits", f.adjustments, f.captures, all.Kinds)
-	}
+	require.Zero(t, f.adjustments)
+	require.Zero(t, f.captures)
+	require.Zero(t, all.Committed)
+	require.Equal(t, 1999, all.Aborted["no_debits"])
+	require.Equal(t, 1999, authorizations.Aborted["no_debits"])
 }
 
 func TestPurchasesCannotBeBatched(t *testing.T) {

@@ -3,11 +3,12 @@ package loadtest
 import (
 	"math"
 	"math/rand/v2"
-	"reflect"
 	"slices"
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/stretchr/testify/require"
 
 	"raftbank/client"
 	"raftbank/internal/core/shard"
@@ -44,25 +45,24 @@ func draw(t *shard.Topology, o Options, n int) []client.Transfer {
 func TestSameSeedGeneratesSameTransfers(t *testing.T) {
 	bank := testTopology(3, 1000)
 	a, b := draw(bank, testOptions(nil), 1000), draw(bank, testOptions(nil), 1000)
-	if !reflect.DeepEqual(a, b) {
-		t.Error("the same seed drew other transfers")
-	}
-	if c := draw(bank, testOptions(func(o *Options) { o.Seed = 2 }), 1000); reflect.DeepEqual(a, c) {
-		t.Error("another seed drew the same transfers")
-	}
+	require.Equal(t, b, a, "the same seed drew other transfers")
+	c := draw(bank, testOptions(func(o *Options) { o.Seed = 2 }), 1000)
+	require.NotEqual(t, c, a, "another seed drew the same transfers")
 	other := make([]client.Transfer, 1000)
 	NewGenerator(bank, testOptions(nil), 0, 1).Fill(other)
-	if reflect.DeepEqual(a, other) {
-		t.Error("another slot drew the same transfers")
-	}
+	require.NotEqual(t, other, a, "another slot drew the same transfers")
+
+	// Each transfer has two different accounts of the bank, an amount within the limit, and no id.
 	for i := range a {
 		x := &a[i]
-		if x.From == x.To || x.From < 1 || x.From > 3000 || x.To < 1 || x.To > 3000 {
-			t.Fatalf("transfer %d goes from %d to %d; want two different accounts in [1, 3000]", i, x.From, x.To)
-		}
-		if x.Amount.IsZero() || x.Amount.Cmp(client.Units(maxAmount)) > 0 || !x.ID.IsZero() {
-			t.Fatalf("transfer %d: amount %s, id %s; want an amount in [1, %d] and the zero id", i, x.Amount, x.ID, maxAmount)
-		}
+		require.NotEqual(t, x.To, x.From, "transfer %d", i)
+		require.GreaterOrEqual(t, x.From, client.Account(1), "transfer %d", i)
+		require.LessOrEqual(t, x.From, client.Account(3000), "transfer %d", i)
+		require.GreaterOrEqual(t, x.To, client.Account(1), "transfer %d", i)
+		require.LessOrEqual(t, x.To, client.Account(3000), "transfer %d", i)
+		require.False(t, x.Amount.IsZero(), "transfer %d", i)
+		require.LessOrEqual(t, x.Amount.Cmp(client.Units(maxAmount)), 0, "transfer %d", i)
+		require.True(t, x.ID.IsZero(), "transfer %d", i)
 	}
 }
 

@@ -4,18 +4,19 @@ import (
 	"os"
 	"strings"
 	"testing"
+
+	"github.com/stretchr/testify/require"
 )
 
 func TestParseStat(t *testing.T) {
 	line := "42 (a ) name) S 7 1 1 0 -1 4194560 1 2 3 4 100 20 3 1 20 0 5 0 9 1 1"
 	p, err := parseStat(line)
-	if err != nil || p.parent != 7 || p.cpuUs != 1_240_000 {
-		t.Errorf("got %+v, %v; want parent 7 and 1240000 us of CPU time", p, err)
-	}
+	require.NoError(t, err)
+	require.Equal(t, 7, p.parent)
+	require.Equal(t, uint64(1_240_000), p.cpuUs)
 	for _, bad := range []string{"", "42 (x) S", strings.Replace(line, " 100 ", " much ", 1)} {
-		if _, err := parseStat(bad); err == nil {
-			t.Errorf("%q was accepted", bad)
-		}
+		_, err := parseStat(bad)
+		require.Error(t, err, "%q was accepted", bad)
 	}
 }
 

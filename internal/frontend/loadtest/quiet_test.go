@@ -4,6 +4,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/stretchr/testify/require"
 )
 
 func TestAwaitQuiet(t *testing.T) {
@@ -20,9 +22,10 @@ func TestAwaitQuiet(t *testing.T) {
 				working := max(time.Since(began)-test.pause, 0)
 				return time.Minute + min(working, test.busy) + time.Since(began)/10, nil
 			})
-			if waited := time.Since(began); err != nil || cpu != test.wantCPU || waited != test.wantWait {
-				t.Errorf("busy for %s after a pause of %s: %s of CPU time after %s, %v; want %s after %s", test.busy, test.pause, cpu, waited, err, test.wantCPU, test.wantWait)
-			}
+			waited := time.Since(began)
+			require.NoError(t, err, "busy for %s after a pause of %s", test.busy, test.pause)
+			require.Equal(t, test.wantCPU, cpu, "busy for %s after a pause of %s", test.busy, test.pause)
+			require.Equal(t, test.wantWait, waited, "busy for %s after a pause of %s", test.busy, test.pause)
 		})
 	}
 }

@@ -8,6 +8,9 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"raftbank/client"
 	"raftbank/internal/frontend/report"
 )
@@ -107,34 +110,37 @@ func TestClosedLoop(t *testing.T) {
 			o.Warmup, o.Duration = time.Second, time.Second
 		}), func(p Progress) {
 			seen++
-			if p.Whole != 2*time.Second || p.Committed == 0 {
-				t.Errorf("progress %+v; want a total length of 2 s and some commits", p)
-			}
+			assert.Equal(t, 2*time.Second, p.Whole)
+			assert.NotZero(t, p.Committed)
 		})
-		if err != nil || seen == 0 {
-			t.Fatal(err, seen)
-		}
+		require.NoError(t, err)
+		require.NotZero(t, seen)
 		r := m.Result()
 		// 6 requests of 2 transfers, 100 times a second.
-		if r.Committed < 1180 || r.Committed > 1212 || r.TPS != float64(r.Committed) || len(r.Kinds) != 1 || r.Kinds[0].Kind != "intra" {
-			t.Errorf("%d committed, %g/s, kinds %+v; want about 1200 intra", r.Committed, r.TPS, r.Kinds)
-		}
-		if r.LatencyUs.P50 < 9_990 || r.LatencyUs.Max > 10_010 {
-			t.Errorf("latency %+v, want 10 ms", r.LatencyUs)
-		}
-		if *r.CPUUsPerTransfer.Servers != 12_000/float64(r.Committed) || *r.RSSBytes != 7 || *r.LogBytesPerTransfer != 0 {
-			t.Errorf("usage %v %v %v; want 12000 us divided by the commits, 7 and 0", *r.CPUUsPerTransfer.Servers, *r.RSSBytes, *r.LogBytesPerTransfer)
-		}
-		if r.SyncsPerTransfer != nil || r.DiskBytesPerTransfer != nil {
-			t.Error("a metric that was not measured has a value")
-		}
+		require.GreaterOrEqual(t, r.Committed, 1180)
+		require.LessOrEqual(t, r.Committed, 1212)
+		require.Equal(t, float64(r.Committed), r.TPS)
+		require.Len(t, r.Kinds, 1)
+		require.Equal(t, "intra", r.Kinds[0].Kind)
+
+		// Every request takes 10 ms.
+		require.GreaterOrEqual(t, r.LatencyUs.P50, int64(9_990))
+		require.LessOrEqual(t, r.LatencyUs.Max, int64(10_010))
+
+		// The usage follows from the two samples. What was not measured has no value.
+		require.Equal(t, 12_000/float64(r.Committed), *r.CPUUsPerTransfer.Servers)
+		require.Equal(t, uint64(7), *r.RSSBytes)
+		require.Zero(t, *r.LogBytesPerTransfer)
+		require.Nil(t, r.SyncsPerTransfer)
+		require.Nil(t, r.DiskBytesPerTransfer)
+
+		// The timeline accounts for every transfer.
 		sum := 0
 		for _, s := range r.Timeline {
 			sum += s.Committed
 		}
-		if len(r.Timeline) != 10 || sum != r.Committed {
-			t.Errorf("%d slices with %d transfers, want 10 with %d", len(r.Timeline), sum, r.Committed)
-		}
+		require.Len(t, r.Timeline, 10)
+		require.Equal(t, r.Committed, sum)
 	})
 }
 
@@ -187,19 +193,21 @@ func TestOpenLoopShedsRequestsBeyondItsQueue(t *testing.T) {
 			o.Rate = 4 * 400 * 5
 			o.Warmup, o.Duration = time.Second, 5*time.Second
 		}), nil)
-		if err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, err)
 		r := m.Result()
-		if r.Committed < 9_500 || r.Committed > 10_500 || r.Shed < 28_000 || r.Unavailable != r.Shed {
-			t.Errorf("%d committed, %d shed, %d unavailable; want 10,000 and 30,000", r.Committed, r.Shed, r.Unavailable)
-		}
-		if r.LatencyUs.Max > 21_000 {
-			t.Errorf("latency %+v; the queue is one request deep", r.LatencyUs)
-		}
-		if due := r.Committed + r.Shed; due%5 != 0 || due < 39_000 || due > 41_000 {
-			t.Errorf("%d of 40,000 transfers accounted for", due)
-		}
+
+		// About 10,000 transfers commit, and 30,000 are shed.
+		require.InDelta(t, 10_000, r.Committed, 500)
+		require.GreaterOrEqual(t, r.Shed, 28_000)
+		require.Equal(t, r.Shed, r.Unavailable)
+
+		// The queue is one request deep.
+		require.LessOrEqual(t, r.LatencyUs.Max, int64(21_000))
+
+		// All transfers are accounted for, in whole batches.
+		due := r.Committed + r.Shed
+		require.Zero(t, due%5)
+		require.InDelta(t, 40_000, due, 1_000)
 	})
 }
 
@@ -216,9 +224,7 @@ func TestUnsentReadsAreNotCountedAsTransfers(t *testing.T) {
 					o.Batch, o.Reads, o.Queue, o.Rate = 5, reads, queue, 5*1000 // capacity: 100 requests a second
 					o.Warmup, o.Duration, o.Drain = 0, 10*time.Second, time.Second
 				}), nil)
-				if err != nil {
-					t.Fatal(err)
-				}
+				require.NoError(t, err)
 				r := m.Result()
 				k, failed := readsOf(&r), 0
 				for _, s := range r.Timeline {
@@ -226,13 +232,18 @@ func TestUnsentReadsAreNotCountedAsTransfers(t *testing.T) {
 				}
 				// A tenth of the 10,000 requests is sent, and in the drain another 100.
 				share := float64(reads) / 100
-				if due := float64(k.Committed + k.Unavailable); due < 9_500*share || due > 10_500*share || k.Unavailable < int(8_500*share) || failed != k.Unavailable {
-					t.Errorf("%d %% reads: %d answered and %d not, %d in the timeline; %g were due", reads, k.Committed, k.Unavailable, failed, 10_000*share)
-				}
+				due := float64(k.Committed + k.Unavailable)
+				require.GreaterOrEqual(t, due, 9_500*share, "%d %% reads", reads)
+				require.LessOrEqual(t, due, 10_500*share, "%d %% reads", reads)
+				require.GreaterOrEqual(t, k.Unavailable, int(8_500*share), "%d %% reads", reads)
+				require.Equal(t, k.Unavailable, failed, "%d %% reads", reads)
+
+				// Only the unsent batches count as transfers.
 				unsent := r.Shed + r.Undrained
-				if want := 9_000 * 5 * (1 - share); float64(unsent) < want*8/10 || float64(unsent) > want*12/10 || unsent != r.Unavailable {
-					t.Errorf("%d %% reads: %d shed and %d late transfers, %d unavailable; want %g", reads, r.Shed, r.Undrained, r.Unavailable, want)
-				}
+				want := 9_000 * 5 * (1 - share)
+				require.GreaterOrEqual(t, float64(unsent), want*8/10, "%d %% reads", reads)
+				require.LessOrEqual(t, float64(unsent), want*12/10, "%d %% reads", reads)
+				require.Equal(t, r.Unavailable, unsent, "%d %% reads", reads)
 			})
 		}
 	}
@@ -260,30 +271,35 @@ func TestDrainIsBounded(t *testing.T) {
 				o.Clients, o.Batch, o.Rate, o.Queue = 2, 5, 20_000, test.queue // capacity: 1,000 transfers a second
 				o.Warmup, o.Duration, o.Drain = 0, time.Duration(test.secs)*time.Second, 3*time.Second
 			}), func(p Progress) { draining = draining || p.Phase == Draining })
-			if err != nil {
-				t.Fatal(err)
-			}
+			require.NoError(t, err)
 			r := m.Result()
 			want := 20_000 * test.secs
-			if took := time.Since(began); took > time.Duration(test.secs)*time.Second+3100*time.Millisecond || !draining {
-				t.Errorf("%s: the run took %s, draining shown: %t; want the drain to be shown and to end at its deadline", test.name, took, draining)
-			}
+
+			// The drain is shown, and ends at its deadline.
+			require.LessOrEqual(t, time.Since(began), time.Duration(test.secs)*time.Second+3100*time.Millisecond, test.name)
+			require.True(t, draining, test.name)
+
+			// The result and the timeline account for the transfers that were due.
 			sum := 0
 			for _, s := range r.Timeline {
 				sum += s.Committed + s.Failed
 			}
-			if due := r.Committed + r.Unavailable + r.Unknown; due < want*95/100 || due > want*105/100 {
-				t.Errorf("%s: %d of %d transfers accounted for", test.name, due, want)
+			due := r.Committed + r.Unavailable + r.Unknown
+			require.GreaterOrEqual(t, due, want*95/100, test.name)
+			require.LessOrEqual(t, due, want*105/100, test.name)
+			require.NotZero(t, r.Undrained, test.name)
+			require.Equal(t, r.Unavailable+r.Unknown-r.Shed, r.Undrained, test.name)
+			if test.f.cancellable {
+				require.NotZero(t, r.Unknown, test.name)
 			}
-			if r.Undrained == 0 || r.Undrained != r.Unavailable+r.Unknown-r.Shed || (test.f.cancellable && r.Unknown == 0) || sum < want*9/10 {
-				t.Errorf("%s: undrained %d, unavailable %d, unknown %d, shed %d; in the timeline %d", test.name, r.Undrained, r.Unavailable, r.Unknown, r.Shed, sum)
-			}
+			require.GreaterOrEqual(t, sum, want*9/10, test.name)
 		})
 	}
 }
 
 func TestOutcomesAndReads(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
+		// Transfers that do not commit are counted under their outcome.
 		for _, test := range []struct {
 			result client.Result
 			check  func(unavailable, unknown, aborted int) bool
@@ -296,33 +312,36 @@ func TestOutcomesAndReads(t *testing.T) {
 				func(unavailable, unknown, aborted int) bool { return unknown > 80 && aborted+unavailable == 0 }},
 		} {
 			m, err := runFake(t.Context(), &fakeSystem{took: 10 * time.Millisecond, result: test.result}, testOptions(nil), nil)
-			if err != nil {
-				t.Fatal(err)
-			}
+			require.NoError(t, err)
 			r := m.Result()
-			if !test.check(r.Unavailable, r.Unknown, r.Aborted["insufficient_funds"]) || r.Committed != 0 || r.TPS != 0 {
-				t.Errorf("%s: got %+v, want the transfers counted under that outcome and none committed", test.result.Outcome, r)
-			}
+			require.True(t, test.check(r.Unavailable, r.Unknown, r.Aborted["insufficient_funds"]), "%s", test.result.Outcome)
+			require.Zero(t, r.Committed, "%s", test.result.Outcome)
+			require.Zero(t, r.TPS, "%s", test.result.Outcome)
 		}
+
+		// Reads are counted apart from transfers, also in the timeline and the distribution.
 		reads := testOptions(func(o *Options) { o.Reads = 100 })
 		m, err := runFake(t.Context(), &fakeSystem{took: 10 * time.Millisecond}, reads, nil)
-		if err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, err)
 		r := m.Result()
-		if r.Committed != 0 || len(r.Kinds) != 1 || r.Kinds[0].Kind != "read" || r.Kinds[0].Committed < 90 {
-			t.Errorf("reads: %+v; want at least 90 reads and no transfers", r.Kinds)
-		}
-		if s := r.Timeline[3]; s.Reads < 9 || s.ReadP50Us < 9_900 || s.ReadsFailed != 0 || len(r.ReadDistribution) == 0 || len(r.Distribution) != 0 {
-			t.Errorf("reads in the timeline: %+v, distribution %v", s, r.ReadDistribution)
-		}
+		require.Zero(t, r.Committed)
+		require.Len(t, r.Kinds, 1)
+		require.Equal(t, "read", r.Kinds[0].Kind)
+		require.GreaterOrEqual(t, r.Kinds[0].Committed, 90)
+		s := r.Timeline[3]
+		require.GreaterOrEqual(t, s.Reads, 9)
+		require.GreaterOrEqual(t, s.ReadP50Us, int64(9_900))
+		require.Zero(t, s.ReadsFailed)
+		require.NotEmpty(t, r.ReadDistribution)
+		require.Empty(t, r.Distribution)
+
+		// Unanswered reads count as unavailable.
 		m, err = runFake(t.Context(), &fakeSystem{took: 10 * time.Millisecond, noReads: true}, reads, nil)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if r := m.Result(); r.Kinds[0].Unavailable < 90 || r.Kinds[0].Committed != 0 || r.Timeline[3].ReadsFailed < 9 {
-			t.Errorf("unanswered reads: %+v; want at least 90 unavailable, also in the timeline, and none committed", r.Kinds)
-		}
+		require.NoError(t, err)
+		r = m.Result()
+		require.GreaterOrEqual(t, r.Kinds[0].Unavailable, 90)
+		require.Zero(t, r.Kinds[0].Committed)
+		require.GreaterOrEqual(t, r.Timeline[3].ReadsFailed, 9)
 	})
 }
 
@@ -353,15 +372,19 @@ func TestInterruptedRunReportsAPartialResult(t *testing.T) {
 			m, err := runFake(ctx, f, testOptions(func(o *Options) {
 				o.Warmup, o.Duration, o.Rate = time.Second, 2*time.Second, rate
 			}), nil)
-			if err != nil {
-				t.Fatal(err)
-			}
+			require.NoError(t, err)
 			r := m.Result()
-			if !r.Interrupted || r.Seconds < 0.49 || r.Seconds > 0.61 || len(r.Timeline) > 7 || r.RSSBytes == nil {
-				t.Errorf("rate %g: %+v; want an interrupted result of about 0.5 s, with memory usage", rate, r)
-			}
-			if rate != 0.01 && (r.Committed < 400 || r.TPS < 800 || r.TPS > 1100) {
-				t.Errorf("rate %g: %d committed, %g/s; want about 500 and 1000", rate, r.Committed, r.TPS)
+
+			// The result covers the half second that was measured.
+			require.True(t, r.Interrupted, "rate %g", rate)
+			require.GreaterOrEqual(t, r.Seconds, 0.49, "rate %g", rate)
+			require.LessOrEqual(t, r.Seconds, 0.61, "rate %g", rate)
+			require.LessOrEqual(t, len(r.Timeline), 7, "rate %g", rate)
+			require.NotNil(t, r.RSSBytes, "rate %g", rate)
+			if rate != 0.01 {
+				require.GreaterOrEqual(t, r.Committed, 400, "rate %g", rate)
+				require.GreaterOrEqual(t, r.TPS, float64(800), "rate %g", rate)
+				require.LessOrEqual(t, r.TPS, float64(1100), "rate %g", rate)
 			}
 		})
 	}

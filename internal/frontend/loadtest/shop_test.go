@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"maps"
 	"net/http"
 	"net/http/httptest"
 	"slices"
@@ -14,6 +13,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/stretchr/testify/require"
 
 	"raftbank/client"
 )
@@ -35,20 +36,18 @@ func TestFixedNumberOfTransfers(t *testing.T) {
 				o.Clients, o.InFlight, o.Batch, o.Transfers, o.Stretch = 1, 2, 10, 1005, 400
 				o.Warmup, o.Duration = 0, time.Hour
 			}), nil)
-			if err != nil {
-				t.Fatal(err)
-			}
+			require.NoError(t, err)
 			r := m.Result()
 			var ends []int
 			for _, s := range r.Stretches {
 				ends = append(ends, s.Committed)
-				if s.TPS != 2000 || s.MaxUs != 10_000 {
-					t.Errorf("%s: stretch %+v; want 2000 transfers a second and a maximum latency of 10 ms", test.name, s)
-				}
+				require.Equal(t, float64(2000), s.TPS, test.name)
+				require.Equal(t, int64(10_000), s.MaxUs, test.name)
 			}
-			if r.Committed != test.committed || r.Seconds != 0.51 || !slices.Equal(ends, test.stretches) || !maps.Equal(r.Causes, test.causes) {
-				t.Errorf("%s: %d committed in %g s, stretches end at %v, causes %v; want %d in 0.51 s, %v and %v", test.name, r.Committed, r.Seconds, ends, r.Causes, test.committed, test.stretches, test.causes)
-			}
+			require.Equal(t, test.committed, r.Committed, test.name)
+			require.Equal(t, 0.51, r.Seconds, test.name)
+			require.Equal(t, test.stretches, ends, test.name)
+			require.Equal(t, test.causes, r.Causes, test.name)
 		})
 	}
 }
@@ -62,9 +61,12 @@ func TestIDsAreNew(t *testing.T) {
 			NewGenerator(testTopology(1, 100), Options{Workload: Shop, IDs: form, Customers: 10}, 0, 0).FillPayments(ps)
 			for _, p := range ps {
 				id, err := client.TransferID(p.ID)
-				if _, hashed := client.ParseID(p.ID); err != nil || seen[id] || (hashed != nil) != (form == TextIDs) {
-					t.Fatalf("%s: id %s: seen %t, %v; want a new, valid id that is hashed only if it is a text id", form, p.ID, seen[id], err)
-				}
+
+				// The id is valid and new, and only a text id is hashed.
+				_, hashed := client.ParseID(p.ID)
+				require.NoError(t, err, "%s: id %s", form, p.ID)
+				require.False(t, seen[id], "%s: id %s", form, p.ID)
+				require.Equal(t, form == TextIDs, hashed != nil, "%s: id %s", form, p.ID)
 				seen[id] = true
 			}
 		}
@@ -112,20 +114,25 @@ func TestShopHasBusyCustomersAndVaryingReferences(t *testing.T) {
 	for _, p := range ps {
 		paid[p.Customer]++
 		lengths[len(p.Reference)], sum = true, sum+len(p.Reference)
-		if len(p.Reference) > 140 || strings.ContainsAny(p.Reference, `"\`) {
-			t.Fatalf("reference %q is too long, or needs escaping", p.Reference)
-		}
+
+		// A reference fits its limit, and needs no escaping.
+		require.LessOrEqual(t, len(p.Reference), 140, "%q", p.Reference)
+		require.False(t, strings.ContainsAny(p.Reference, `"\`), "%q", p.Reference)
 	}
+
+	// The 100 busy customers make a tenth of the payments, and most others pay once.
 	busy := 0
 	for i := range 100 {
 		busy += paid[customerName(i)]
 	}
-	if busy < 1800 || busy > 2200 || len(paid) < 17_000 {
-		t.Errorf("the 100 busy customers made %d of %d payments, and %d customers paid; want 1800 to 2200 such payments and at least 17000 customers", busy, len(ps), len(paid))
-	}
-	if mean := sum / len(ps); len(lengths) < 80 || mean < 25 || mean > 30 {
-		t.Errorf("references have %d different lengths, with a mean of %d; want at least 80 lengths and a mean of 25 to 30", len(lengths), mean)
-	}
+	require.InDelta(t, 2000, busy, 200)
+	require.GreaterOrEqual(t, len(paid), 17_000)
+
+	// References vary in length.
+	mean := sum / len(ps)
+	require.GreaterOrEqual(t, len(lengths), 80)
+	require.GreaterOrEqual(t, mean, 25)
+	require.LessOrEqual(t, mean, 30)
 }
 
 func TestInvalidWorkloads(t *testing.T) {

@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/require"
 	"github.com/xuri/excelize/v2"
 )
 
@@ -127,17 +128,16 @@ func TestFilesOfTheLastReleaseAreRead(t *testing.T) {
 		"from,to,amount,note\n1,2,3," + long[:140]: "",
 	} {
 		f, err := ReadPayments(t.Context(), strings.NewReader(text), Options{})
-		if err != nil {
-			t.Fatalf("%q: got %v, want no error", text, err)
-		}
+		require.NoError(t, err, "%q", text)
 		f.Close()
-		if f.Entries != 1 || f.Problems.Count != 0 || (f.NoteWarning == "") != (want == "") || !strings.HasSuffix(f.NoteWarning, want) {
-			t.Errorf("%q: %d entries, problems %v, warning %q; want one entry, no problems and the warning suffix %q", text, f.Entries, f.Problems, f.NoteWarning, want)
-		}
+		require.Equal(t, 1, f.Entries, "%q", text)
+		require.Zero(t, f.Problems.Count, "%q", text)
+		require.Equal(t, want == "", f.NoteWarning == "", "%q", text)
+		require.True(t, strings.HasSuffix(f.NoteWarning, want), "%q", text)
 	}
+
+	// A long reference is refused, and so is a long note after columns in another order.
 	for _, text := range []string{"from,to,amount,reference\n1,2,3,", "to,from,amount,note\n1,2,3,"} {
-		if got := describePayments(strings.NewReader(text+long), Options{}); !strings.Contains(got, "the limit is 140") {
-			t.Errorf("%q: got %s, want a refusal", text, got)
-		}
+		require.Contains(t, describePayments(strings.NewReader(text+long), Options{}), "the limit is 140", "%q", text)
 	}
 }

@@ -3,6 +3,8 @@ package payfile
 import (
 	"strings"
 	"testing"
+
+	"github.com/stretchr/testify/require"
 )
 
 func TestExpiredAccounts(t *testing.T) {
@@ -16,14 +18,13 @@ func TestExpiredAccounts(t *testing.T) {
 	wantEach(t, o, "name,currency,balance,state,Expires\na:x,EUR,1,*,2020-01-01", "frozen", "a:x 1 0 frozen")
 	wantEach(t, Options{Today: o.Today, Columns: []string{"ignore=D"}}, values, "2020-01-01", opened)
 
+	// An expiry that has not passed gets a warning, unless it means "never".
 	for value, warns := range map[string]bool{"2026-05-10": true, "05/26": true, "next summer": true, "": false, "never": false, "9999-12-31": false} {
 		f, err := ReadAccounts(t.Context(), strings.NewReader(strings.Replace(values, "*", value, 1)), o)
-		if err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, err)
 		f.Close()
-		if f.Entries != 1 || (f.ExpiryWarning != "") != warns || len(f.UnusedDates) > 0 {
-			t.Errorf("%q: got %+v, want one entry, no unused dates, and expiry warning = %t", value, f.Summary, warns)
-		}
+		require.Equal(t, 1, f.Entries, "%q", value)
+		require.Equal(t, warns, f.ExpiryWarning != "", "%q", value)
+		require.Empty(t, f.UnusedDates, "%q", value)
 	}
 }

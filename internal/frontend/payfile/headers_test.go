@@ -3,6 +3,8 @@ package payfile
 import (
 	"strings"
 	"testing"
+
+	"github.com/stretchr/testify/require"
 )
 
 func TestFailedAttemptsAreRefused(t *testing.T) {
@@ -37,16 +39,17 @@ func TestIgnoredIDs(t *testing.T) {
 			text += "\na:x,b:x,1.50," + value
 		}
 		f, err := ReadPayments(t.Context(), strings.NewReader(text), Options{Strict: true, Columns: c.columns})
-		if err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, err)
 		f.Close()
 		offer := ""
 		for _, u := range f.Unnamed {
 			offer += u.Choice
 		}
-		if f.HasIDs || offer != c.offer || !strings.Contains(f.IDWarning, c.warning) || c.warning == "" && f.IDWarning != "" {
-			t.Errorf("%v: ids: %t, offer %q, warning %q; want no ids, offer %q and warning %q", c, f.HasIDs, offer, f.IDWarning, c.offer, c.warning)
+		require.False(t, f.HasIDs, "%v", c)
+		require.Equal(t, c.offer, offer, "%v", c)
+		require.Contains(t, f.IDWarning, c.warning, "%v", c)
+		if c.warning == "" {
+			require.Empty(t, f.IDWarning, "%v", c)
 		}
 	}
 }

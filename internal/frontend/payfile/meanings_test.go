@@ -3,6 +3,8 @@ package payfile
 import (
 	"strings"
 	"testing"
+
+	"github.com/stretchr/testify/require"
 )
 
 // wantEach reads a file once for each of the texts, which replaces the * in the file, and checks
@@ -17,8 +19,10 @@ func wantEach(t *testing.T, o Options, file, texts, want string) {
 		content := strings.Replace(file, "*", text, 1)
 		got := read(strings.NewReader(content), o)
 		part, refused := strings.CutPrefix(want, "refused: ")
-		if refused && !strings.Contains(got, part) || !refused && got != want {
-			t.Errorf("%q\n got %s\nwant %s", content, got, want)
+		if refused {
+			require.Contains(t, got, part, "%q", content)
+		} else {
+			require.Equal(t, want, got, "%q", content)
 		}
 	}
 }

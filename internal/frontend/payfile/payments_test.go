@@ -6,6 +6,8 @@ import (
 	"io"
 	"strings"
 	"testing"
+
+	"github.com/stretchr/testify/require"
 )
 
 // describePayments reads a payment file and returns one phrase for each thing that it found.
@@ -218,9 +220,8 @@ func (e *endless) Read(b []byte) (int, error) {
 func TestLongLineIsRefusedQuickly(t *testing.T) {
 	in := &endless{}
 	_, err := ReadAccounts(t.Context(), io.MultiReader(strings.NewReader("name,currency,balance\n"), in), Options{})
-	if err == nil || !strings.Contains(err.Error(), "line 2: the line is longer than the limit of 65536 bytes") || in.read > 1<<20 {
-		t.Errorf("%v after %d bytes; want the error for a long line 2 within 1 MiB", err, in.read)
-	}
+	require.ErrorContains(t, err, "line 2: the line is longer than the limit of 65536 bytes")
+	require.LessOrEqual(t, in.read, 1<<20)
 }
 
 func TestAccounts(t *testing.T) {
@@ -240,10 +241,7 @@ func TestAccounts(t *testing.T) {
 		{"i:x,EUR,5\ni:x,EUR,6", "line 2: the account already appears on line 1"},
 	} {
 		f, err := ReadAccounts(t.Context(), strings.NewReader(c[0]), Options{})
-		if err != nil {
-			t.Errorf("%q: got %v, want no error", c[0], err)
-			continue
-		}
+		require.NoError(t, err, "%q", c[0])
 		got := ""
 		for a := range f.All() {
 			got += fmt.Sprintf("%s %s %s %s %s;", a.Name, a.Currency, a.Balance, a.CreditLine, a.State)
@@ -251,8 +249,9 @@ func TestAccounts(t *testing.T) {
 		for _, p := range f.Problems.First {
 			got += p.Error()
 		}
-		if !strings.Contains(got, c[1]) || strings.HasSuffix(c[1], ";") && got != c[1] {
-			t.Errorf("%q\n got %s\nwant %s", c[0], got, c[1])
+		require.Contains(t, got, c[1], "%q", c[0])
+		if strings.HasSuffix(c[1], ";") {
+			require.Equal(t, c[1], got, "%q", c[0])
 		}
 		f.Close()
 	}

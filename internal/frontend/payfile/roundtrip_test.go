@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/require"
 	"github.com/xuri/excelize/v2"
 	"golang.org/x/text/encoding"
 	"golang.org/x/text/encoding/charmap"
@@ -41,6 +42,7 @@ func pick[T any](t *rapid.T, label string, values ...T) T {
 // Random payments, written in any supported form, read back the same.
 func TestRoundTrip(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
+		// Draw a form and the payments.
 		header := pick(t, "header", []any{"from", "to", "amount", "reference", "date"}, []any{"Auftraggeber", "Empfänger", "Betrag (EUR)", "Verwendungszweck", "Datum"},
 			[]any{"DbtrAcct", "CdtrAcct", "InstdAmt", "RmtInf", "ReqdExctnDt"}, []any{"ORDENANTE", "BENEFICIARIO", "IMPORTE", "CONCEPTO", "FECHA"})
 		marks := pick(t, "marks", [2]string{"", "."}, [2]string{"", ","}, [2]string{",", "."}, [2]string{".", ","}, [2]string{"\u00a0", ","}, [2]string{"'", "."})
@@ -68,6 +70,8 @@ func TestRoundTrip(t *testing.T) {
 		if rapid.Bool().Draw(t, "title") {
 			rows = append([][]any{{"Payout 1/2026"}, {}}, rows...)
 		}
+
+		// Write them as a workbook or as text.
 		in := &bytes.Buffer{}
 		if isWorkbook {
 			in = workbookOf(t, rows, func(*excelize.File) {})
@@ -86,17 +90,20 @@ func TestRoundTrip(t *testing.T) {
 				unicode.UTF16(unicode.LittleEndian, unicode.UseBOM), unicode.UTF16(unicode.BigEndian, unicode.UseBOM)).NewEncoder().Bytes(in.Bytes())
 			in = bytes.NewBuffer(encoded)
 		}
+
+		// Every payment is read back, without a problem or a guess.
 		text := in.String()
 		f, err := ReadPayments(t.Context(), in, Options{})
-		if err != nil || f.Problems.Count > 0 || f.Guess != "" || f.Entries != len(want) {
-			t.Fatalf("want every payment without problems or guesses, got %v, %+v\n%.2000q", err, f, text)
-		}
+		require.NoError(t, err, text)
+		require.Zero(t, f.Problems.Count, "%v in %q", f.Problems.First, text)
+		require.Empty(t, f.Guess, text)
+		require.Equal(t, len(want), f.Entries, text)
 		defer f.Close()
 		for p := range f.All() {
 			cents, err := p.Amount.MinorUnits("EUR", 2)
-			if got := fmt.Sprintln(p.From, p.To, cents, p.Reference, p.Date); err != nil || got != want[p.Place-1] || p.Amount.CheckCurrency("EUR") != nil {
-				t.Fatalf("read %s (%v), want %s", got, err, want[p.Place-1])
-			}
+			require.NoError(t, err, text)
+			require.Equal(t, want[p.Place-1], fmt.Sprintln(p.From, p.To, cents, p.Reference, p.Date), text)
+			require.NoError(t, p.Amount.CheckCurrency("EUR"))
 		}
 	})
 }

@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/require"
 	"github.com/xuri/excelize/v2"
 )
 
@@ -25,8 +26,11 @@ func TestTerms(t *testing.T) {
 		{"overdraw" + line + "500", "", `invalid value "500": write yes or no`},
 	} {
 		got := describePayments(strings.NewReader(head+c.text), Options{Columns: strings.Fields(c.columns)})
-		if isResult := strings.HasPrefix(c.want, "a:x"); got != c.want && (isResult || !strings.Contains(got, c.want)) {
-			t.Errorf("%q: got %s, want %s", c.text, got, c.want)
+		isResult := strings.HasPrefix(c.want, "a:x")
+		if isResult {
+			require.Equal(t, c.want, got, "%q", c.text)
+		} else {
+			require.Contains(t, got, c.want, "%q", c.text)
 		}
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/require"
 	"github.com/xuri/excelize/v2"
 )
 
@@ -128,12 +129,13 @@ func TestNumericIDsAreReadAsShown(t *testing.T) {
 		{2026122600000010, "0", "2026122600000010", "only 15 digits"},
 	} {
 		f, err := ReadPayments(t.Context(), workbookOf(t, [][]any{{"from", "to", "amount", "id"}, {1, 2, 3, c.value}}, setFormat("D2", c.format)), Options{})
-		if err != nil || f.Entries != 1 {
-			t.Fatal(c, f, err)
-		}
+		require.NoError(t, err, "%v", c)
+		require.Equal(t, 1, f.Entries, "%v", c)
 		for p := range f.All() {
-			if p.ID != c.id || !strings.Contains(f.IDWarning, c.warning) || c.warning == "" && f.IDWarning != "" {
-				t.Errorf("%v: id %s, warning %q; want %s and %q", c, p.ID, f.IDWarning, c.id, c.warning)
+			require.Equal(t, c.id, p.ID, "%v", c)
+			require.Contains(t, f.IDWarning, c.warning, "%v", c)
+			if c.warning == "" {
+				require.Empty(t, f.IDWarning, "%v", c)
 			}
 		}
 		f.Close()

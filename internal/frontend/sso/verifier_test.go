@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/coreos/go-oidc/v3/oidc/oidctest"
+	"github.com/stretchr/testify/require"
 
 	"raftbank/client"
 	"raftbank/internal/network/keys"
@@ -92,10 +93,9 @@ func TestUsers(t *testing.T) {
 		{claims{"email": longest}, "sso:" + longest + " [read refund]"},
 	} {
 		user, err := newFixture().Verify(signed(1, x.claims))
-		got := fmt.Sprint(user.Name, " ", user.Rights)
-		if err != nil || got != x.want || time.Until(user.Until).Round(time.Hour) != time.Hour {
-			t.Errorf("got %+v, %v; want %s", user, err, x.want)
-		}
+		require.NoError(t, err, x.want)
+		require.Equal(t, x.want, fmt.Sprint(user.Name, " ", user.Rights))
+		require.Equal(t, time.Hour, time.Until(user.Until).Round(time.Hour), x.want)
 	}
 }
 
@@ -158,9 +158,11 @@ func TestTokensOfOtherClients(t *testing.T) {
 		f := newFixture()
 		for _, says := range []string{x.byDefault, x.ifTrusted} {
 			_, err := f.Verify(signed(1, x.claims))
-			refused := errors.Is(err, client.ErrUnauthorised) && strings.Contains(err.Error(), says)
-			if says == "" && err != nil || says != "" && !refused {
-				t.Errorf("%v, trusting %q: got %v, want %q", x.claims, f.options.TrustedClients, err, says)
+			if says == "" {
+				require.NoError(t, err, "%v", x.claims)
+			} else {
+				require.ErrorIs(t, err, client.ErrUnauthorised, "%v", x.claims)
+				require.ErrorContains(t, err, says, "%v", x.claims)
 			}
 			f.options.TrustedClients = []string{"wiki"}
 		}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/cockroachdb/pebble/v2/vfs/errorfs"
+	"github.com/stretchr/testify/require"
 )
 
 // TestPowerFailureRepeatsAtMostOneEvent looks at what a power failure would leave before every disk
@@ -18,14 +19,16 @@ func TestPowerFailureRepeatsAtMostOneEvent(t *testing.T) {
 	disk := vfs.NewCrashableMem()
 	random := rand.New(rand.NewPCG(1, 2))
 	var received, accepted, syncs int
+
+	// The position that a crash leaves repeats at most one event, and skips none.
 	crash := func() {
 		for _, percent := range []int{0, 50, 100} {
 			left := positions{fs: disk.CrashClone(vfs.CrashCloneCfg{UnsyncedDataPercent: percent, RNG: random}), dir: "/hooks"}
 			text, err := left.load("a")
 			saved, _ := strconv.Atoi(text)
-			if err != nil || saved < received-1 || saved > accepted {
-				t.Fatalf("with %d events received and %d accepted, a crash leaves position %q: %v", received, accepted, text, err)
-			}
+			require.NoError(t, err)
+			require.GreaterOrEqual(t, saved, received-1)
+			require.LessOrEqual(t, saved, accepted)
 		}
 	}
 	p, err := openPositions(errorfs.Wrap(disk, errorfs.InjectorFunc(func(op errorfs.Op) error {
@@ -35,25 +38,22 @@ func TestPowerFailureRepeatsAtMostOneEvent(t *testing.T) {
 		crash()
 		return nil
 	})), "/hooks")
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	r := &receiver{answer: func(attempt int, r *http.Request, _ http.ResponseWriter) {
-		if id := r.Header.Get("webhook-id"); id != "evt_"+strconv.Itoa(attempt) {
-			t.Errorf("request %d has event %s", attempt, id)
-		}
+		require.Equal(t, "evt_"+strconv.Itoa(attempt), r.Header.Get("webhook-id"), "request %d", attempt)
 		received++
 		crash()
 		accepted++
 	}}
+
+	// Deliver all events, with about one sync each.
 	var feed fakeFeed
 	feed.add(events)
 	d := &delivery{Endpoint: Endpoint{Name: "a", url: unusedURL}, feed: feed.read, positions: p, transport: r, log: slog.New(slog.DiscardHandler)}
 	syncs = 0
-	if again, err := d.sendPage(t.Context()); again != nil || err != nil || accepted != events {
-		t.Fatalf("%d events were delivered: %+v, %v", accepted, again, err)
-	}
-	if syncs > events+3 {
-		t.Errorf("%d events took %d syncs; want at most %d", events, syncs, events+3)
-	}
+	again, err := d.sendPage(t.Context())
+	require.NoError(t, err)
+	require.Nil(t, again)
+	require.Equal(t, events, accepted)
+	require.LessOrEqual(t, syncs, events+3)
 }

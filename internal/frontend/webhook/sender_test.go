@@ -19,6 +19,8 @@ import (
 	"time"
 
 	standardwebhooks "github.com/standard-webhooks/standard-webhooks/libraries/go"
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"raftbank/client"
 )
@@ -273,9 +275,8 @@ func TestOverHTTP(t *testing.T) {
 		body, _ := io.ReadAll(r.Body)
 		for _, secret := range []string{secretA, secretB} {
 			verifier, _ := standardwebhooks.NewWebhook(secret)
-			if err := verifier.Verify(body, r.Header); err != nil || string(body) != `{"n":1,"owner":"shop"}` {
-				t.Errorf("got body %s and verification error %v, want the shop's event 1 with a valid signature", body, err)
-			}
+			assert.NoError(t, verifier.Verify(body, r.Header))
+			assert.Equal(t, `{"n":1,"owner":"shop"}`, string(body))
 		}
 		http.Redirect(w, r, "/elsewhere", http.StatusTemporaryRedirect)
 		paths <- r.URL.Path
@@ -284,19 +285,22 @@ func TestOverHTTP(t *testing.T) {
 	h := newHarness(t)
 	h.feed.add(1)
 	h.start("[[endpoint]]\nname = 'a'\nurl = '" + server.URL + "/hunter2'\nsecret_file = 'secrets'\nowner = 'shop'\n" + fromBeginning)
+
+	// The second request is a retry, and not the target of the redirect.
 	first, second := <-paths, <-paths
 	server.Close()
 	err := h.deliveries[0].post(t.Context(), FeedEvent{})
-	if stopped := h.stop(); stopped != nil || first != "/hunter2" || second != first {
-		t.Errorf("requested %s, then %s: %v; want /hunter2 twice and no error", first, second, stopped)
-	}
+	require.NoError(t, h.stop())
+	require.Equal(t, "/hunter2", first)
+	require.Equal(t, first, second)
+
+	// The log and the error of a failed request reveal neither the URL nor the secret.
 	log := fmt.Sprint(h.log.String(), err)
-	if err == nil || !strings.Contains(log, "redirects are not followed") || strings.Contains(log, "hunter2") || strings.Contains(log, "QUFB") {
-		t.Errorf("log and error: %s; want an error, a note on redirects, and neither the URL nor the secret", log)
-	}
-	if newTransport().Proxy != nil {
-		t.Error("the transport uses a proxy")
-	}
+	require.Error(t, err)
+	require.Contains(t, log, "redirects are not followed")
+	require.NotContains(t, log, "hunter2")
+	require.NotContains(t, log, "QUFB")
+	require.Nil(t, newTransport().Proxy, "the transport uses a proxy")
 }
 
 func TestResumesAfterARestore(t *testing.T) {
