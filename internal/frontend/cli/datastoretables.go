@@ -10,8 +10,8 @@ import (
 )
 
 const indexFootnote = `
-  The index is that of the Raft log entry. It skips entries that add no row, such
-  as a new leader's first, and repeats if one entry has several rows.
+  The index is that of the Raft log entry. It skips entries that add no row,
+  such as a new leader's first, and repeats if one entry has several rows.
 `
 
 // serverTables prints a table for each server, all in one layout. After each cluster it says
