@@ -57,7 +57,7 @@ type App struct {
 	now     func() time.Time
 }
 
-// backend is what the commands need of a client. connect returns one; tests have a fake.
+// backend is what the commands need of a client. connect returns one; tests wrap it.
 type backend interface {
 	httpapi.Bank
 	Replicas(ctx context.Context, a client.Account) (client.Balance, error)

@@ -15,21 +15,19 @@ import (
 	"raftbank/internal/client/clienthook"
 )
 
-func (b *fakeBank) Ready(context.Context) error {
-	if b.scenario == "down" {
-		return &client.Error{Code: client.CodeUnavailable, Cause: client.CauseNoServer, Message: "no server of the bank answers"}
-	}
-	return nil
-}
-
 func TestOutageIsLoggedOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var bank atomic.Pointer[fakeBank]
+		var down atomic.Bool
+		ready := func(context.Context) error {
+			if down.Load() {
+				return &client.Error{Code: client.CodeUnavailable, Cause: client.CauseNoServer, Message: "no server of the bank answers"}
+			}
+			return nil
+		}
 		var log strings.Builder
-		bank.Store(newFakeBank(""))
-		stop := logReadiness(func(ctx context.Context) error { return bank.Load().Ready(ctx) }, &log)
-		for _, scenario := range []string{"", "down", ""} {
-			bank.Store(newFakeBank(scenario))
+		stop := logReadiness(ready, &log)
+		for _, isDown := range []bool{false, true, false} {
+			down.Store(isDown)
 			<-time.After(10 * logReadinessEvery)
 		}
 		stop()
@@ -41,10 +39,15 @@ func TestOutageIsLoggedOnce(t *testing.T) {
 }
 
 func TestClientServerWithoutServersIsUnreadyAndCountsItsFailures(t *testing.T) {
-	bank := newFakeBank("down")
+	servers := newMemServers()
+	allDown(t, servers)
 	a := NewApp(strings.NewReader(""), io.Discard, io.Discard)
-	a.Topology = bank.topology
-	a.connect = func(clienthook.Hook, client.Options) (backend, error) { return bank, nil }
+	a.Topology = servers.bank.Topology
+	a.connect = func(hook clienthook.Hook, options client.Options) (backend, error) {
+		hook.Connect = servers.dial
+		options.Deadline = 100 * time.Millisecond // no server will ever answer
+		return connect(hook, options)
+	}
 	server, stop, err := a.serveClient(portOptions{Host: "127.0.0.1"})
 	if err != nil {
 		t.Fatal(err)

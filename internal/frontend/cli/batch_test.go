@@ -1,18 +1,20 @@
 package cli
 
 import (
+	"context"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
 
+	"raftbank/client"
 	"raftbank/internal/frontend/cli/exit"
 )
 
 // A file that is run twice without --batch pays once. The second run explains this, and the
 // commands that it suggests work.
 func TestFileNameIsTheDefaultBatch(t *testing.T) {
-	b := newFakeBank("")
+	b := newMemBank(t)
 	dir := t.TempDir()
 	path := filepath.Join(dir, "payroll.csv")
 	run := func(text string, code int, says string, paid uint64, args ...string) (errs string) {
@@ -21,8 +23,8 @@ func TestFileNameIsTheDefaultBatch(t *testing.T) {
 			t.Fatal(err)
 		}
 		got, _, errs := runFake(b, text, nil, append([]string{"file-transfer"}, args...)...)
-		if got != code || !strings.Contains(errs, says) || b.credited[9] != paid {
-			t.Fatalf("%v: exit %d, account 9 got %d; want %d, %d and %q\n%s", args, got, b.credited[9], code, paid, says, errs)
+		if got != code || !strings.Contains(errs, says) || b.credited(t, 9) != paid {
+			t.Fatalf("%v: exit %d, account 9 got %d; want %d, %d and %q\n%s", args, got, b.credited(t, 9), code, paid, says, errs)
 		}
 		return errs
 	}
@@ -46,22 +48,28 @@ func TestFileNameIsTheDefaultBatch(t *testing.T) {
 	run(june, exit.Usage, "standard input has no file name", 13, "-")
 }
 
+type failingLookUp struct{ backend }
+
+func (failingLookUp) LookUp(context.Context, []client.Transfer) ([]client.Known, error) {
+	return nil, noServer(1)
+}
+
 // With --unchanged, a file is sent even if its earlier runs cannot be looked up. It keeps its ids,
 // so nothing is paid twice.
 func TestUnchangedFileIsSentWithoutALookup(t *testing.T) {
-	b := newFakeBank("deaf")
+	b := newMemBank(t)
 	path := filepath.Join(t.TempDir(), "may.csv")
 	if err := os.WriteFile(path, []byte("1,9,3\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	code, _, errs := runFake(b, "", nil, "file-transfer", path)
+	code, _, errs := runFake(failingLookUp{b}, "", nil, "file-transfer", path)
 	if want := "you can send it anyway: raftbank file-transfer " + path + " --batch may.csv --unchanged\n"; code != exit.Unavailable ||
 		!strings.HasSuffix(errs, want) || len(b.sent) != 0 {
 		t.Fatalf("exit %d, %d sent; want %d, none and %q\n%s", code, len(b.sent), exit.Unavailable, want, errs)
 	}
 	for range 2 {
-		if code, _, errs := runFake(b, "", nil, "file-transfer", path, "--unchanged"); code != exit.OK || b.credited[9] != 3 {
-			t.Fatalf("exit %d, account 9 got %d, want 3\n%s", code, b.credited[9], errs)
+		if code, _, errs := runFake(failingLookUp{b}, "", nil, "file-transfer", path, "--unchanged"); code != exit.OK || b.credited(t, 9) != 3 {
+			t.Fatalf("exit %d, account 9 got %d, want 3\n%s", code, b.credited(t, 9), errs)
 		}
 	}
 }

@@ -8,17 +8,23 @@ import (
 	"raftbank/client"
 )
 
-func (b *fakeBank) CheckStorage(_ context.Context, progress func(client.StorageCheck)) (client.StorageCheck, error) {
+// withDisks stubs the storage check, because memServers have no disks. Server 1 is repaired.
+type withDisks struct {
+	backend
+	server2 string // "unchecked" or "damaged"; otherwise it is intact
+}
+
+func (b withDisks) CheckStorage(_ context.Context, progress func(client.StorageCheck)) (client.StorageCheck, error) {
 	v := client.StorageCheck{Servers: []client.ServerStorageCheck{
 		{Server: 1, Cluster: "C1", Result: client.StorageRepaired, Percent: 100, RepairedBlocks: 2, SearchRebuilt: true},
 		{Server: 2, Cluster: "C1", Result: client.StorageChecking, Percent: 100},
 	}}
 	progress(v)
-	switch s := &v.Servers[1]; b.scenario {
-	case "down":
+	switch s := &v.Servers[1]; b.server2 {
+	case "unchecked":
 		s.Result, s.Note = client.StorageUnchecked, "connection refused"
 		v.Error = &client.Error{Code: client.CodeUnavailable, Message: "1 of 2 servers could not be checked"}
-	case "violation":
+	case "damaged":
 		s.Result, s.Note = client.StorageDamaged, "its id index is damaged"
 		v.Error = &client.Error{Code: client.CodeViolation, Message: "damage remains on 1 of 2 servers"}
 	default:
@@ -44,7 +50,7 @@ func TestDamageForbidsAStopOnlyIfARepairOrAStartIsAtRisk(t *testing.T) {
 		{client.StorageStatus{LogDamage: "a file"}, current, false, "Keep the server running"},
 		{client.StorageStatus{FileDamage: "the key"}, current, false, "would not start again: the key"},
 	} {
-		v, err := onMachines().Status(t.Context())
+		v, err := onMachines(t).Status(t.Context())
 		if err != nil {
 			t.Fatal(err)
 		}

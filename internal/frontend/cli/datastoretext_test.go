@@ -32,7 +32,7 @@ func (revokedAtPageEnd) Datastore(_ context.Context, _ int, q client.DatastoreQu
 }
 
 func TestDatastoreHasWholeTextsAndTimes(t *testing.T) {
-	rows := csvOf(t, mustRun(t, revokedAtPageEnd{newFakeBank("")}, "datastore", "-o", "csv"))
+	rows := csvOf(t, mustRun(t, revokedAtPageEnd{newMemBank(t)}, "datastore", "-o", "csv"))
 	for i, want := range [][]string{
 		{"text", "time"},
 		{`all tokens of "shop"`, "1970-01-02T00:00:00.000000Z"},

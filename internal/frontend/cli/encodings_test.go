@@ -40,9 +40,9 @@ func TestSavedOnWindows(t *testing.T) {
 			}
 			return data
 		}
-		s, _, notes := scriptShell(saved("Transfer 3 1003 4 --reference Café\nTransfer 5 6 1\n"))
+		s, _, notes := scriptShell(t, saved("Transfer 3 1003 4 --reference Café\nTransfer 5 6 1\n"))
 		s.runShell(t.Context(), false)
-		if sent := s.Client.(*fakeBank).sent; len(sent) != 2 || sent[0].Note.Reference != "Café" {
+		if sent := s.Client.(*memBank).sent; len(sent) != 2 || sent[0].Note.Reference != "Café" {
 			t.Errorf("%v: the script sent %+v: %s; want 2 transfers, the first with the reference Café", enc, sent, notes)
 		}
 		config := newFile(t, "bank.toml", saved("opening_balance = 77 # Zürich\n"))
@@ -62,9 +62,9 @@ func TestSavedOnWindows(t *testing.T) {
 }
 
 func TestScriptStopsAtLongLine(t *testing.T) {
-	s, out, notes := scriptShell("Transfer 1 2 1\n" + strings.Repeat("x", 2e6) + "\nTransfer 1 2 1\n")
+	s, out, notes := scriptShell(t, "Transfer 1 2 1\n"+strings.Repeat("x", 2e6)+"\nTransfer 1 2 1\n")
 	code := s.runShell(t.Context(), false)
-	if sent := s.Client.(*fakeBank).sent; code != exit.Usage || len(sent) != 1 || out.Len() > 1000 ||
+	if sent := s.Client.(*memBank).sent; code != exit.Usage || len(sent) != 1 || out.Len() > 1000 ||
 		!strings.Contains(notes.String(), "line 2 is too long: the limit is 1048576 bytes") {
 		t.Errorf("exit %d after %d transfers: %.200s; want a stop because line 2 is too long", code, len(sent), notes)
 	}
@@ -79,7 +79,7 @@ func TestNewBankNeedsKnownCurrency(t *testing.T) {
 			t.Fatalf("%s: exit %d; want a usage error about the currency EURO, and no files: %s", args[0], code, errs)
 		}
 	}
-	if code, _, errs := runFake(newFakeBank(""), "", nil, "status", "--config", config); code != exit.OK {
+	if code, _, errs := runFake(newMemBank(t), "", nil, "status", "--config", config); code != exit.OK {
 		t.Errorf("an existing bank is refused: %s", errs)
 	}
 	config = newFile(t, "bank.toml", "currency = \"EURO\"\n[decimals]\nEURO = 2\n")

@@ -81,10 +81,10 @@ func TestUsersTextInExports(t *testing.T) {
 }
 
 func TestWorkbookHasTheColumnsOfCSV(t *testing.T) {
-	for _, line := range []string{"status", "audit", "balance 1", "check conservation", "in-doubt", "transfer 1 2 3", "get-transfer " + fakeID} {
+	for _, line := range []string{"status", "audit", "balance 1", "check conservation", "in-doubt", "transfer 1 2 3", "get-transfer " + sampleID} {
 		args := strings.Fields(line)
-		header, _, _ := strings.Cut(mustRun(t, newFakeBank(""), append(args, "-o", "csv")...), "\n")
-		if rows := sheetOf(t, mustRun(t, newFakeBank(""), append(args, "-o", "xlsx")...)); strings.Join(rows[0], ",") != header {
+		header, _, _ := strings.Cut(mustRun(t, newMemBank(t, paid), append(args, "-o", "csv")...), "\n")
+		if rows := sheetOf(t, mustRun(t, newMemBank(t, paid), append(args, "-o", "xlsx")...)); strings.Join(rows[0], ",") != header {
 			t.Errorf("%s: %q, want %s", line, rows, header)
 		}
 	}
@@ -136,7 +136,7 @@ func (b *pagedBank) run(t *testing.T, line string) int {
 }
 
 // longHistory is a bank whose server 1 has 9,000 rows, of which two thirds involve account 1.
-type longHistory struct{ *fakeBank }
+type longHistory struct{ *memBank }
 
 func (longHistory) Datastore(_ context.Context, _ int, q client.DatastoreQuery) (client.Datastore, error) {
 	s := client.ServerDatastore{Server: 1, Shard: 1, Cluster: "C1", Up: true, Entries: []client.Entry{}}
@@ -166,7 +166,7 @@ func (longHistory) History(_ context.Context, _ client.Account, o client.History
 }
 
 func TestDatastoreIsPrintedPageByPage(t *testing.T) {
-	long := longHistory{newFakeBank("")}
+	long := longHistory{newMemBank(t)}
 	for flags, q := range map[string]client.DatastoreQuery{
 		"--all": {}, "--limit 7000": {Limit: 7000}, "--all --from 100": {From: 100},
 		"--all --account 1": {Account: "1"}, "--limit 5000 --account 1": {Limit: 5000, Account: "1"},
@@ -184,7 +184,7 @@ func TestDatastoreIsPrintedPageByPage(t *testing.T) {
 
 func TestFailedExportIsMarkedIncomplete(t *testing.T) {
 	for _, line := range []string{"datastore --server 1 --all", "history 1 --limit 100000"} {
-		b := &pagedBank{staysOpen: staysOpen{longHistory{newFakeBank("")}}, failAt: 4}
+		b := &pagedBank{staysOpen: staysOpen{longHistory{newMemBank(t)}}, failAt: 4}
 		code := b.run(t, line+" -o json")
 		var got struct{ Error *client.Error }
 		if err := json.Unmarshal(b.out.Bytes(), &got); code != exit.Unavailable || err != nil || got.Error == nil || !b.printedEarly {

@@ -12,6 +12,8 @@ import (
 	"time"
 	"unicode/utf8"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/client"
 	"raftbank/internal/client/clienthook"
 	"raftbank/internal/core/shard"
@@ -24,31 +26,39 @@ import (
 // TestTablesFitTheTerminal checks that tables fit 80 columns, and that a wide terminal shows full
 // ids.
 func TestTablesFitTheTerminal(t *testing.T) {
-	for _, line := range []string{"transfer 1 1002 3", "transfer 1 2 99", "file-transfer testdata/files/good.txt --batch x", "balance 1", "history 3",
-		"get-transfer " + fakeID, "datastore --server 3", "status", "check conservation", "audit", "in-doubt"} {
-		args := append(strings.Fields(line), "-o", "table")
-		_, narrow, _ := runFake(newFakeBank(""), "", nil, args...)
-		_, wide, _ := runFake(newFakeBank(""), "", map[string]string{"COLUMNS": "200"}, args...)
-		for l := range strings.SplitSeq(narrow, "\n") {
-			if n := utf8.RuneCountInString(l); n > 80 && !strings.Contains(l, "raftbank file-transfer") { // commands are never wrapped
-				t.Errorf("%s: %d columns, want at most 80: %s", line, n, l)
+	synctest.Test(t, func(t *testing.T) {
+		for _, line := range []string{"transfer 1 1002 3", "transfer 1 2 99", "file-transfer testdata/files/good.txt --batch x", "balance 1", "history 3",
+			"get-transfer " + sampleID, "datastore --server 3", "status", "check conservation", "audit", "in-doubt"} {
+			args := append(strings.Fields(line), "-o", "table")
+			sample := paid
+			if line == "in-doubt" {
+				sample = inDoubt
+			}
+			_, narrow, _ := runFake(newMemBank(t, funded, timedOut, sample), "", nil, args...)
+			_, wide, _ := runFake(newMemBank(t, funded, timedOut, sample), "", map[string]string{"COLUMNS": "200"}, args...)
+			for l := range strings.SplitSeq(narrow, "\n") {
+				if n := utf8.RuneCountInString(l); n > 80 && !strings.Contains(l, "raftbank file-transfer") { // commands are never wrapped
+					t.Errorf("%s: %d columns, want at most 80: %s", line, n, l)
+				}
+			}
+			if strings.Contains(narrow, "…") && !strings.Contains(line, "file") && strings.Contains(wide, "…") {
+				t.Errorf("%s: a shortened id on a wide terminal:\n%s", line, wide)
 			}
 		}
-		if strings.Contains(narrow, "…") && !strings.Contains(line, "file") && strings.Contains(wide, "…") {
-			t.Errorf("%s: a shortened id on a wide terminal:\n%s", line, wide)
-		}
-	}
+	})
 }
 
 // TestCommandsAcceptUniqueIDSuffixes refers to recently shown ids by their last characters.
 func TestCommandsAcceptUniqueIDSuffixes(t *testing.T) {
-	s, out, notes := scriptShell("History 3\nGetTransfer …9V1W3Y\nresolve ...9v1w3y\nCancel 9V1W3Z\nGetTransfer …ABCDEF\nGetTransfer V1W3\n")
+	s, out, notes := scriptShell(t, "History 3\nGetTransfer …9V1W3Y\nresolve ...9v1w3y\nCancel 9V1W3Y\nGetTransfer …ABCDEF\nGetTransfer V1W3\n", timedOut, paid)
 	s.Format = output.Table
 	s.ids.shorten([]string{"01J9ZQ6X3K4M8N2P5R7T9AV1W3", "01J9ZQ6X3K4M8N2P5R7T9BV1W3"})
 	s.runShell(context.Background(), false)
-	if n := strings.Count(out.String(), "COMMITTED  3 -> 1003: 4"); n != 3 {
-		t.Errorf("%d of 3 short ids were understood:\n%s%s", n, out, notes)
-	}
+
+	// GetTransfer shows the transfer. Resolve and Cancel each find that it is committed.
+	require.Contains(t, out.String(), "COMMITTED  3 -> 1003: 4", notes)
+	require.Equal(t, 2, strings.Count(out.String(), "already COMMITTED"), "%s%s", out, notes)
+
 	for _, want := range []string{"No recently shown id ends with ABCDEF", "2 recently shown ids end with V1W3"} {
 		if !strings.Contains(notes.String(), want) {
 			t.Errorf("notes lack %q:\n%s", want, notes)
@@ -100,13 +110,13 @@ func TestTerminalLogPrintsEachChangeOnce(t *testing.T) {
 }
 
 func TestWaitingServersAreNotShownAsDown(t *testing.T) {
-	_, out, _ := runFake(newFakeBank("waiting"), "", nil, "status", "-o", "table")
+	_, out, _ := runFake(newMemBank(t, waitingForPeers), "", nil, "status", "-o", "table")
 	for _, want := range []string{"1 waiting, 2 waiting, 3 waiting", "server 1 is waiting for servers 7 and 8 of C1"} {
 		if !strings.Contains(out, want) {
 			t.Errorf("%q is not in\n%s", want, out)
 		}
 	}
-	if _, out, _ = runFake(newFakeBank("waiting"), "", nil, "status"); !strings.Contains(out, "9001\twaiting") || !strings.Contains(out, "7_and_8") {
+	if _, out, _ = runFake(newMemBank(t, waitingForPeers), "", nil, "status"); !strings.Contains(out, "9001\twaiting") || !strings.Contains(out, "7_and_8") {
 		t.Errorf("plain output does not show server 1 as waiting, or does not name servers 7 and 8:\n%s", out)
 	}
 }
@@ -115,7 +125,7 @@ func TestWaitingServersAreNotShownAsDown(t *testing.T) {
 // 10,000", which looks like a loss.
 func TestHealthyCheckOmitsTheExpectedTotal(t *testing.T) {
 	for _, line := range []string{"check conservation", "audit"} {
-		_, out, _ := runFake(newFakeBank(""), "", nil, append(strings.Fields(line), "-o", "table")...)
+		_, out, _ := runFake(newMemBank(t), "", nil, append(strings.Fields(line), "-o", "table")...)
 		if strings.Contains(out, "expected") || !strings.Contains(out, "none lost, none added") || !strings.Contains(out, " OK\n") {
 			t.Errorf("%s; want an OK verdict without the expected total:\n%s", line, out)
 		}
@@ -123,50 +133,50 @@ func TestHealthyCheckOmitsTheExpectedTotal(t *testing.T) {
 }
 
 func TestRetryIsShownAsAlreadyCommitted(t *testing.T) {
-	b := newFakeBank("")
-	args := []string{"transfer", "1", "2", "3", "--id", fakeID, "-o", "table"}
+	b := newMemBank(t)
+	args := []string{"transfer", "1", "2", "3", "--id", sampleID, "-o", "table"}
 	runFake(b, "", nil, args...)
 	if code, out, _ := runFake(b, "", nil, args...); code != exit.OK || out != "  already COMMITTED at 2026-05-03 16:03, this request moved no money\n" {
 		t.Errorf("exit %d; want success and only the line that says already COMMITTED: %s", code, out)
 	}
-	today := &App{now: func() time.Time { return fakePast.Add(time.Hour) }}
-	if got := today.clockText(fakePast.UnixNano()); got != "16:03:07" {
+	today := &App{now: func() time.Time { return bankTime.Add(time.Hour) }}
+	if got := today.clockText(bankTime.UnixNano()); got != "16:03:07" {
 		t.Errorf("today at %s; want 16:03:07", got)
 	}
 }
 
 func TestIntraShardRefusalIsNotShownAsAVote(t *testing.T) {
-	for to, want := range map[string]string{"2": "refused: insufficient_funds", "1002": "voted NO: insufficient_funds"} {
-		if _, out, _ := runFake(newFakeBank(""), "", nil, "transfer", "1", to, "99", "-o", "json"); !strings.Contains(out, want) {
-			t.Errorf("to %s: no %q in %s", to, want, out)
+	synctest.Test(t, func(t *testing.T) {
+		for to, want := range map[string]string{"2": "refused: insufficient_funds", "1002": "voted NO: insufficient_funds"} {
+			if _, out, _ := runFake(newMemBank(t), "", nil, "transfer", "1", to, "99", "-o", "json"); !strings.Contains(out, want) {
+				t.Errorf("to %s: no %q in %s", to, want, out)
+			}
 		}
-	}
-	if _, out, _ := runFake(newFakeBank(""), "", nil, "transfer", "1", "1002", "99", "-o", "table"); !strings.Contains(out, "C1 voted NO after 3.0 ms") {
-		t.Errorf("between shards; want the NO vote of C1 after 3.0 ms:\n%s", out)
-	}
+		if _, out, _ := runFake(newMemBank(t, timed), "", nil, "transfer", "1", "1002", "99", "-o", "table"); !strings.Contains(out, "C1 voted NO after 2.1 ms") {
+			t.Errorf("between shards; want the NO vote of C1 after 2.1 ms:\n%s", out)
+		}
+	})
 }
 
 // interruptingBank simulates Ctrl-C during a request.
 type interruptingBank struct {
-	*fakeBank
+	*memBank
 	interrupt context.CancelFunc
 }
 
 func (b interruptingBank) Datastore(ctx context.Context, n int, q client.DatastoreQuery) (client.Datastore, error) {
 	b.interrupt()
-	return b.fakeBank.Datastore(ctx, n, q)
+	return b.memBank.Datastore(ctx, n, q)
 }
 
 func (b interruptingBank) CheckConservation(ctx context.Context) (client.Check, error) {
 	b.interrupt()
-	b.scenario = "busy"
-	return b.fakeBank.CheckConservation(ctx)
+	return b.memBank.CheckConservation(ctx)
 }
 
 func (b interruptingBank) Replicas(ctx context.Context, a client.Account) (client.Balance, error) {
 	b.interrupt()
-	b.scenario = "minority"
-	return b.fakeBank.Replicas(ctx, a)
+	return b.memBank.Replicas(ctx, a)
 }
 
 func (b interruptingBank) Transfer(_ context.Context, t client.Transfer) (client.Result, error) {
@@ -175,17 +185,19 @@ func (b interruptingBank) Transfer(_ context.Context, t client.Transfer) (client
 }
 
 func TestInterruptedCommandsExitAsInterrupted(t *testing.T) {
-	for _, line := range []string{"datastore --all", "check conservation", "balance 1", "transfer 1 2 3", "check conservation -o json"} {
-		ctx, cancel := context.WithCancel(t.Context())
-		a := NewApp(strings.NewReader(""), &bytes.Buffer{}, &bytes.Buffer{})
-		a.Getenv = func(string) string { return "" }
-		a.connect = func(clienthook.Hook, client.Options) (backend, error) {
-			return interruptingBank{newFakeBank(""), cancel}, nil
+	synctest.Test(t, func(t *testing.T) {
+		for _, line := range []string{"datastore --all", "check conservation", "balance 1", "transfer 1 2 3", "check conservation -o json"} {
+			ctx, cancel := context.WithCancel(t.Context())
+			a := NewApp(strings.NewReader(""), &bytes.Buffer{}, &bytes.Buffer{})
+			a.Getenv = func(string) string { return "" }
+			a.connect = func(clienthook.Hook, client.Options) (backend, error) {
+				return interruptingBank{newMemBank(t, timed), cancel}, nil
+			}
+			if code := a.main(ctx, strings.Fields(line)); code != exit.Interrupted {
+				t.Errorf("%s: exit %d, want %d", line, code, exit.Interrupted)
+			}
 		}
-		if code := a.main(ctx, strings.Fields(line)); code != exit.Interrupted {
-			t.Errorf("%s: exit %d, want %d", line, code, exit.Interrupted)
-		}
-	}
+	})
 }
 
 // TestPortInUseSuggestsAnotherPort checks that the hint omits --second, which helps only on the
@@ -197,28 +209,29 @@ func TestPortInUseSuggestsAnotherPort(t *testing.T) {
 	}
 	defer l.Close()
 	port := l.Addr().(*net.TCPAddr).Port
-	if code, _, errs := runFake(newFakeBank(""), "", nil, "client", "--port", fmt.Sprint(port)); code != exit.Usage ||
+	if code, _, errs := runFake(newMemBank(t), "", nil, "client", "--port", fmt.Sprint(port)); code != exit.Usage ||
 		!strings.Contains(errs, "raftbank client --port N") || strings.Contains(errs, "--second") {
 		t.Errorf("exit %d; want a hint with --port and without --second: %s", code, errs)
 	}
 }
 
 // slowBank answers after two seconds.
-type slowBank struct{ *fakeBank }
+type slowBank struct{ *memBank }
 
 func (b slowBank) Replicas(ctx context.Context, a client.Account) (client.Balance, error) {
 	<-time.After(2 * time.Second) // synctest's fake time
-	return b.fakeBank.Replicas(ctx, a)
+	return b.memBank.Replicas(ctx, a)
 }
 
 func TestSlowCommandSaysWhatItWaitsFor(t *testing.T) {
-	for scenario, want := range map[string]string{"minority": "waiting for a majority of C1: servers 1 and 2 do not answer\n",
-		"": "the strong read includes log entries not yet applied by servers 2 and 3\n"} {
+	for want, fault := range map[string]scenario{
+		"waiting for a majority of C1: servers 1 and 2 do not answer\n":             minority,
+		"the strong read includes log entries not yet applied by servers 2 and 3\n": laggingFollowers,
+	} {
 		synctest.Test(t, func(t *testing.T) {
-			_, _, errs := runFake(slowBank{newFakeBank(scenario)}, "", nil, "balance", "1")
-			if said, _, _ := strings.Cut(errs, "raftbank: "); said != want {
-				t.Errorf("%s: said %q, want %q", scenario, said, want)
-			}
+			_, _, errs := runFake(slowBank{newMemBank(t, paid, fault)}, "", nil, "balance", "3")
+			said, _, _ := strings.Cut(errs, "raftbank: ")
+			require.Equal(t, want, said)
 		})
 	}
 }
@@ -226,21 +239,23 @@ func TestSlowCommandSaysWhatItWaitsFor(t *testing.T) {
 // TestAdviceWorksWhereItIsGiven checks that hints use the shell's syntax in a shell, Restart in the
 // demo, and --config where it is needed.
 func TestAdviceWorksWhereItIsGiven(t *testing.T) {
-	for _, c := range []struct {
-		faults demoControls
-		want   string
-	}{{nil, "Start one: raftbank server 1"}, {&fakeFaults{}, "Restart its servers: Restart C1"}} {
-		s, _, notes := scriptShell("PrintBalance 1\nTransfer 1 2 1 --id " + fakeID + "\nHistory 1 --limit x\n")
-		s.Client, s.Faults = newFakeBank("down"), c.faults
-		s.runShell(context.Background(), false)
-		for _, want := range []string{c.want, "If you used this id before, check its outcome: Resolve " + fakeID, "See: History --help"} {
-			if !strings.Contains(notes.String(), want) {
-				t.Errorf("no %q in\n%s", want, notes)
+	synctest.Test(t, func(t *testing.T) {
+		for _, c := range []struct {
+			faults demoControls
+			want   string
+		}{{nil, "Start a server with raftbank server 1"}, {&fakeFaults{}, "Restart its servers: Restart C1"}} {
+			s, _, notes := scriptShell(t, "PrintBalance 1\nTransfer 1 2 1 --id "+sampleID+"\nHistory 1 --limit x\n", allDown)
+			s.Faults = c.faults
+			s.runShell(context.Background(), false)
+			for _, want := range []string{c.want, "If you used this id before, check its outcome: Resolve " + sampleID, "See: History --help"} {
+				if !strings.Contains(notes.String(), want) {
+					t.Errorf("no %q in\n%s", want, notes)
+				}
 			}
 		}
-	}
-	a := &App{ConfigPath: "my bank.toml", Getenv: func(string) string { return "" }}
-	if got := a.command("resolve ID"); got != "raftbank --config "+cmdline.Word("my bank.toml")+" resolve ID" {
-		t.Errorf("with a configuration: %s; want the command with --config and the quoted file", got)
-	}
+		a := &App{ConfigPath: "my bank.toml", Getenv: func(string) string { return "" }}
+		if got := a.command("resolve ID"); got != "raftbank --config "+cmdline.Word("my bank.toml")+" resolve ID" {
+			t.Errorf("with a configuration: %s; want the command with --config and the quoted file", got)
+		}
+	})
 }

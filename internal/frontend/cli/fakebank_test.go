@@ -123,14 +123,6 @@ func (b *fakeBank) EventsOf(_ context.Context, q client.EventQuery) (client.Even
 	return client.Events{Next: after}, nil
 }
 
-// noServer returns the client's error for a cluster of which no server answers.
-func noServer(id int) *client.Error {
-	first := 3*id - 2
-	return &client.Error{Code: client.CodeUnavailable, Cause: client.CauseNoServer, Shard: id, Retryable: true,
-		Message: fmt.Sprintf("no server of C%d answers (127.0.0.1:900%d, 900%d, 900%d)", id, first, first+1, first+2),
-		Hint:    fmt.Sprintf("start one: raftbank server %d, or try: raftbank demo", first)}
-}
-
 // fakePast is the time that the fake bank reports for earlier outcomes.
 var fakePast = time.Date(2026, 5, 3, 16, 3, 7, 0, time.UTC)
 

@@ -11,6 +11,7 @@ import (
 	"runtime"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/cockroachdb/datadriven"
@@ -21,7 +22,8 @@ import (
 	"raftbank/internal/frontend/cli/exit"
 )
 
-// runFake runs one command line on a fake bank and returns the exit code and both streams.
+// runFake runs one command line on b, with a fake clock and environment.
+// It returns the exit code and both streams.
 func runFake(b backend, stdin string, env map[string]string, args ...string) (code int, out, errs string) {
 	var stdout, stderr bytes.Buffer
 	a := NewApp(strings.NewReader(stdin), &stdout, &stderr)
@@ -43,7 +45,7 @@ func TestUnwritableOutputKeepsTheExitCode(t *testing.T) {
 		var errs bytes.Buffer
 		a := NewApp(strings.NewReader(""), &failingWriter{fails: 9}, &errs)
 		a.Getenv = func(string) string { return "" }
-		a.connect = func(clienthook.Hook, client.Options) (backend, error) { return newFakeBank(""), nil }
+		a.connect = func(clienthook.Hook, client.Options) (backend, error) { return newMemBank(t), nil }
 		if code := a.main(t.Context(), strings.Fields(line+" -o json")); code != want || errs.Len() == 0 {
 			t.Errorf("%s: exit %d, want %d; %s", line, code, want, &errs)
 		}
@@ -54,16 +56,19 @@ func TestUnwritableOutputKeepsTheExitCode(t *testing.T) {
 var unixText = regexp.MustCompile(`no such file or directory|/nonexistent/| '`)
 
 // TestGolden runs the command lines of testdata/golden. A directive "raftbank" has optional
-// arguments bank=SCENARIO, env=NAME:VALUE and stdin=FILE; its input is the command line, one
-// argument per line or, on a single line, separated by spaces.
+// arguments bank=(SCENARIO,...), storage=RESULT, env=NAME:VALUE and stdin=FILE; its input is the
+// command line, one argument per line or, on a single line, separated by spaces.
+//
+// Each line runs on a new bank, after the goldenScenarios that it names. A synctest bubble makes
+// its times repeatable, and its timeouts instant. The flag -rewrite renews the files. A line must
+// leave the client no choice that it prints, such as which of several silent clusters to name.
 func TestGolden(t *testing.T) {
 	datadriven.Walk(t, filepath.Join("testdata", "golden"), func(t *testing.T, path string) {
 		datadriven.RunTest(t, path, func(t *testing.T, d *datadriven.TestData) string {
 			if d.Cmd != "raftbank" {
 				d.Fatalf(t, "unknown directive %q", d.Cmd)
 			}
-			var scenario, stdin string
-			d.MaybeScanArgs(t, "bank", &scenario)
+			var stdin string
 			env := map[string]string{}
 			if d.HasArg("env") {
 				var pair string
@@ -84,7 +89,7 @@ func TestGolden(t *testing.T) {
 			if len(args) == 1 {
 				args = strings.Fields(args[0])
 			}
-			code, out, errs := runFake(newFakeBank(scenario), stdin, env, args...)
+			code, out, errs := runGolden(t, d, func(b backend) (int, string, string) { return runFake(b, stdin, env, args...) })
 			checkJSON(t, d.Pos, args, out)
 			if runtime.GOOS == "windows" && unixText.MatchString(d.Expected) {
 				require.Contains(t, d.Expected, fmt.Sprintf("exit %d\n", code), d.Pos)
@@ -93,6 +98,29 @@ func TestGolden(t *testing.T) {
 			return show(code, out, errs)
 		})
 	})
+}
+
+// runGolden runs a command on the bank that a directive describes.
+func runGolden(t *testing.T, d *datadriven.TestData, run func(backend) (int, string, string)) (code int, out, errs string) {
+	// A server has no client, and its output goroutines would outlive a bubble.
+	if strings.HasPrefix(d.Input, "server ") {
+		return run(nil)
+	}
+	scenarios := []scenario{timed}
+	names, _ := d.Arg("bank")
+	for _, name := range names.Vals {
+		require.Contains(t, goldenScenarios, name, d.Pos)
+		scenarios = append(scenarios, goldenScenarios[name])
+	}
+	synctest.Test(t, func(t *testing.T) {
+		b := withDisks{backend: newMemBank(t, scenarios...)}
+		d.MaybeScanArgs(t, "storage", &b.server2)
+
+		// Start between two ticks of the client, so that the command's timers do not tie with them.
+		<-time.After(5 * time.Millisecond)
+		code, out, errs = run(b)
+	})
+	return code, out, errs
 }
 
 // show formats a run for a golden file.

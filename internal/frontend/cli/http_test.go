@@ -25,7 +25,7 @@ func TestClientServerHandlers(t *testing.T) {
 	if err := s.listen("127.0.0.1", 0); err != nil {
 		t.Fatal(err)
 	}
-	s.serve(newFakeBank(""))
+	s.serve(newMemBank(t))
 	defer s.close()
 	r.Observe(client.Result{Kind: client.Cross, Outcome: client.Committed, Latency: 2 * time.Millisecond})
 	r.Observe(client.Result{Kind: client.Intra, Outcome: client.Unknown, Latency: 3 * time.Second})
@@ -97,7 +97,7 @@ func TestClientServerPortInUse(t *testing.T) {
 // slowStatus fetches url during a status query, to check that the port is served while a slow
 // server delays that query.
 type slowStatus struct {
-	*fakeBank
+	*memBank
 	url string
 	err error
 }
@@ -108,7 +108,7 @@ func (b *slowStatus) Status(ctx context.Context) (client.Status, error) {
 	if err == nil {
 		_ = resp.Body.Close()
 	}
-	return b.fakeBank.Status(ctx)
+	return b.memBank.Status(ctx)
 }
 
 // TestServe runs a client server without a shell until its context ends.
@@ -122,7 +122,7 @@ func TestServe(t *testing.T) {
 		t.Fatal(err)
 	}
 	port := free[0]
-	b := &slowStatus{fakeBank: newFakeBank(""), url: fmt.Sprintf("http://127.0.0.1:%d/livez", port), err: errors.New("not asked")}
+	b := &slowStatus{memBank: newMemBank(t), url: fmt.Sprintf("http://127.0.0.1:%d/livez", port), err: errors.New("not asked")}
 	a.connect = func(clienthook.Hook, client.Options) (backend, error) {
 		stop() // simulates a signal
 		return b, nil

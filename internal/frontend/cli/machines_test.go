@@ -9,6 +9,7 @@ import (
 	"runtime"
 	"strings"
 	"testing"
+	"testing/synctest"
 
 	"raftbank/client"
 	"raftbank/internal/config"
@@ -112,29 +113,34 @@ func TestInitSuggestsKeyFileIfTheDefaultDiffers(t *testing.T) {
 	}
 }
 
-// onMachines is a fake bank with one server of every cluster on each of three machines.
-func onMachines() *fakeBank {
-	b := newFakeBank("")
-	b.topology.Place("a.example", "b.example", "c.example")
-	return b
+// onMachines is a bank with one server of every cluster on each of three machines.
+func onMachines(t *testing.T) *memBank {
+	return newMemBank(t, onHosts("a.example", "b.example", "c.example"))
 }
 
 // TestMachineMayStopOnlyIfMajoritiesRemain checks that only healthy, caught-up voters count towards
 // a majority.
 func TestMachineMayStopOnlyIfMajoritiesRemain(t *testing.T) {
 	const now = "Any one machine may be stopped now: "
+	// fallBehind lets servers 1 and 3 apply entries that server 2 lacks.
+	fallBehind := func(of func(int) *client.ServerStatus, entries uint64) {
+		for _, server := range []int{1, 3} {
+			of(server).Commit += entries
+			of(server).Applied += entries
+		}
+	}
 	for _, c := range []struct {
 		want   string
 		change func(of func(server int) *client.ServerStatus)
 	}{
 		{"yes", func(func(int) *client.ServerStatus) {}},
-		{"yes", func(of func(int) *client.ServerStatus) { of(2).Applied = 300 }},
+		{"yes", func(of func(int) *client.ServerStatus) { fallBehind(of, 904) }},
 		{"no, disk space is nearly used up on servers 1 and 5", func(of func(int) *client.ServerStatus) { of(1).DiskNearlyFull, of(5).DiskNearlyFull = true, true }},
 		{"no, it needs server 3", func(of func(int) *client.ServerStatus) { of(3).Note = "is far behind and is fetching a checkpoint" }},
 		{"no, it needs server 1", func(of func(int) *client.ServerStatus) { of(1).Note = "an older server's disk is nearly full" }},
 		{"no, it needs server 3", func(of func(int) *client.ServerStatus) { of(3).Up = false }},
 		{"no, it needs servers 3 and 6", func(of func(int) *client.ServerStatus) { of(3).Up, of(6).Role = false, "learner" }},
-		{"no, it needs server 2", func(of func(int) *client.ServerStatus) { of(2).Applied = 100 }},
+		{"no, it needs server 2", func(of func(int) *client.ServerStatus) { fallBehind(of, 1104) }},
 		{"no, it needs server 4", func(of func(int) *client.ServerStatus) { of(5).Role, of(5).Term = "leader", 3 }}, // 4 led before
 		{"no, it needs server 8", func(of func(int) *client.ServerStatus) { of(8).Leader = nil }},
 		{"no, C1 and C3 have no leader and it needs server 5", func(of func(int) *client.ServerStatus) {
@@ -146,7 +152,7 @@ func TestMachineMayStopOnlyIfMajoritiesRemain(t *testing.T) {
 		{"no, C3 has no leader", func(of func(int) *client.ServerStatus) { of(7).Role = "candidate" }},
 		{"no, C1 has none to spare", func(of func(int) *client.ServerStatus) { of(2).Addr = "a.example:9002" }},
 	} {
-		v, err := onMachines().Status(context.Background())
+		v, err := onMachines(t).Status(context.Background())
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -159,13 +165,13 @@ func TestMachineMayStopOnlyIfMajoritiesRemain(t *testing.T) {
 
 // recovering is a bank whose server 3 is back by the third status query.
 type recovering struct {
-	*fakeBank
+	*memBank
 	looks int
 }
 
 func (b *recovering) Status(ctx context.Context) (client.Status, error) {
 	b.looks++
-	v, err := b.fakeBank.Status(ctx)
+	v, err := b.memBank.Status(ctx)
 	v.Shards[0].Servers[2].Up = b.looks > 2
 	return v, err
 }
@@ -173,27 +179,28 @@ func (b *recovering) Status(ctx context.Context) (client.Status, error) {
 // TestStatusWaits checks the three ways in which status --wait ends: a machine may be stopped
 // again, the bank has no redundancy to wait for, or the timeout expires.
 func TestStatusWaits(t *testing.T) {
-	alone := newFakeBank("")
-	alone.topology.Place("a.example")
-	for want, b := range map[string]backend{"may be stopped now: yes": &recovering{fakeBank: onMachines()}, "may be stopped now": alone} {
-		if code, out, errs := runFake(b, "", nil, "status", "--wait", "-o", "table"); code != exit.OK || !strings.Contains(out, want) {
-			t.Errorf("exit %d, want %q: %s%s", code, want, out, errs)
+	synctest.Test(t, func(t *testing.T) {
+		alone := newMemBank(t, onHosts("a.example"))
+		for want, b := range map[string]backend{"may be stopped now: yes": &recovering{memBank: onMachines(t)}, "may be stopped now": alone} {
+			if code, out, errs := runFake(b, "", nil, "status", "--wait", "-o", "table"); code != exit.OK || !strings.Contains(out, want) {
+				t.Errorf("exit %d, want %q: %s%s", code, want, out, errs)
+			}
 		}
-	}
-	code, _, errs := runFake(newFakeBank("minority"), "", nil, "status", "--wait=300ms")
-	if code != exit.Unavailable || !strings.Contains(errs, "waited for 300ms. Any one server may be stopped now: no, C1 has no leader") {
-		t.Errorf("timeout: exit %d; want unavailable after 300ms, because C1 has no leader: %s", code, errs)
-	}
+		code, _, errs := runFake(newMemBank(t, minority), "", nil, "status", "--wait=300ms")
+		if code != exit.Unavailable || !strings.Contains(errs, "waited for 300ms. Any one server may be stopped now: no, C1 has no leader") {
+			t.Errorf("timeout: exit %d; want unavailable after 300ms, because C1 has no leader: %s", code, errs)
+		}
+	})
 }
 
 // paused is a bank in whose first clusters all servers answer, but do not serve.
 type paused struct {
-	*fakeBank
+	*memBank
 	clusters int
 }
 
 func (b paused) Status(ctx context.Context) (client.Status, error) {
-	v, err := b.fakeBank.Status(ctx)
+	v, err := b.memBank.Status(ctx)
 	v.Error = &client.Error{Code: client.CodeUnavailable, Message: "no server of C1 answers"}
 	for i := range b.clusters {
 		c := &v.Shards[i]
@@ -208,7 +215,7 @@ func (b paused) Status(ctx context.Context) (client.Status, error) {
 func TestStatusFailsIfNoServerServesAndStillGivesItsVerdict(t *testing.T) {
 	for clusters, want := range map[int]int{1: exit.OK, 3: exit.Unavailable} {
 		for _, format := range []string{"table", "plain"} {
-			code, out, errs := runFake(paused{onMachines(), clusters}, "", nil, "status", "-o", format)
+			code, out, errs := runFake(paused{onMachines(t), clusters}, "", nil, "status", "-o", format)
 			if code != want || !strings.Contains(out+errs, "may be stopped now: no, C1") {
 				t.Errorf("%d paused clusters: exit %d, want %d: %s%s", clusters, code, want, out, errs)
 			}

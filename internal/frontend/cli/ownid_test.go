@@ -1,11 +1,9 @@
 package cli
 
 import (
-	"context"
 	"strings"
 	"testing"
 
-	"raftbank/client"
 	"raftbank/internal/frontend/cli/output"
 )
 
@@ -37,9 +35,4 @@ func TestCommandsShowTheUsersID(t *testing.T) {
 			}
 		}
 	}
-}
-
-// SelectHold knows no holds.
-func (b *fakeBank) SelectHold(context.Context, client.HoldQuery) (client.HoldInfo, error) {
-	return client.HoldInfo{}, client.ErrNotFound
 }

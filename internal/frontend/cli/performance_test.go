@@ -86,12 +86,12 @@ func TestPerformanceWithoutAClientServer(t *testing.T) {
 // Interrupting status --watch is the normal way to end it, so it exits with 0.
 func TestStatusWatchUntilInterrupted(t *testing.T) {
 	ctx, cancel := context.WithCancel(context.Background())
-	b := newFakeBank("")
+	b := newMemBank(t)
 	var out bytes.Buffer
 	a := NewApp(strings.NewReader(""), &out, &bytes.Buffer{})
 	a.Getenv = func(string) string { return "" }
 	a.connect = func(clienthook.Hook, client.Options) (backend, error) {
-		return &endingBank{fakeBank: b, end: cancel}, nil
+		return &endingBank{memBank: b, end: cancel}, nil
 	}
 	if code := a.main(ctx, []string{"status", "--watch", "-o", "jsonl"}); code != exit.OK {
 		t.Errorf("exit %d; want 0", code)
@@ -103,11 +103,11 @@ func TestStatusWatchUntilInterrupted(t *testing.T) {
 
 // endingBank interrupts the command during the first status query.
 type endingBank struct {
-	*fakeBank
+	*memBank
 	end context.CancelFunc
 }
 
 func (b *endingBank) Status(ctx context.Context) (client.Status, error) {
 	b.end()
-	return b.fakeBank.Status(ctx)
+	return b.memBank.Status(ctx)
 }

@@ -19,18 +19,18 @@ import (
 	"raftbank/internal/frontend/report"
 )
 
-// scriptShell returns an App on a fake bank with its output streams.
-func scriptShell(script string) (a *App, out, notes *bytes.Buffer) {
+// scriptShell returns an App on a new memBank with its output streams.
+func scriptShell(t *testing.T, script string, scenarios ...scenario) (a *App, out, notes *bytes.Buffer) {
 	out, notes = &bytes.Buffer{}, &bytes.Buffer{}
 	a = NewApp(strings.NewReader(script), out, notes)
-	b := newFakeBank("")
+	b := newMemBank(t, scenarios...)
 	a.Getenv = func(string) string { return "" }
-	a.Client, a.Topology, a.Recorder = b, b.topology, NewRecorder()
+	a.Client, a.Topology, a.Recorder = b, b.Topology(), NewRecorder()
 	return a, out, notes
 }
 
 func TestScriptEchoesAndContinuesAfterFailures(t *testing.T) {
-	s, out, notes := scriptShell(`# first
+	s, out, notes := scriptShell(t, `# first
 Transfer 1 2 3
 
 Trasnfer 1 2 3
@@ -54,7 +54,7 @@ Transfer 1 2 1
 			t.Errorf("errors lack %q:\n%s", want, notes)
 		}
 	}
-	if n := len(s.Client.(*fakeBank).sent); n != 2 {
+	if n := len(s.Client.(*memBank).sent); n != 2 {
 		t.Errorf("%d transfers sent, want 2: nothing runs after exit", n)
 	}
 	if p := s.Recorder.Performance(); p.Total.Committed != 1 {
@@ -72,11 +72,11 @@ func TestScriptStopsOnError(t *testing.T) {
 		{"Heal", exit.Usage},
 		{"(1,2,1)", exit.OK},
 	} {
-		s, _, _ := scriptShell(c.line + "\n(3,4,1)\n")
+		s, _, _ := scriptShell(t, c.line+"\n(3,4,1)\n")
 		if code := s.runShell(context.Background(), true); code != c.want {
 			t.Errorf("%s: exit code %d, want %d", c.line, code, c.want)
 		}
-		sent := len(s.Client.(*fakeBank).sent)
+		sent := len(s.Client.(*memBank).sent)
 		if c.want != exit.OK && sent > 1 {
 			t.Errorf("%s: went on after the failure", c.line)
 		}
@@ -84,7 +84,7 @@ func TestScriptStopsOnError(t *testing.T) {
 }
 
 func TestScriptEndsWhileItWaitsForALine(t *testing.T) {
-	s, out, _ := scriptShell("")
+	s, out, _ := scriptShell(t, "")
 	in, lines := io.Pipe() // stays open, so the script never reaches EOF
 	defer lines.Close()
 	s.In = in
@@ -99,7 +99,7 @@ func TestScriptEndsWhileItWaitsForALine(t *testing.T) {
 }
 
 func TestScriptFlagsApplyOnlyToTheirLine(t *testing.T) {
-	s, out, _ := scriptShell("transfer 1 2 1 -o json\nPerformance\n")
+	s, out, _ := scriptShell(t, "transfer 1 2 1 -o json\nPerformance\n")
 	s.runShell(context.Background(), false)
 	lines := strings.SplitN(out.String(), "\n", 4)
 	var v report.Transfer
@@ -112,7 +112,7 @@ func TestScriptFlagsApplyOnlyToTheirLine(t *testing.T) {
 }
 
 func TestScriptInJSONPrintsOnlyJSONOnStdout(t *testing.T) {
-	s, out, notes := scriptShell("# note\ntransfer 1 2 1\nnonsense\n")
+	s, out, notes := scriptShell(t, "# note\ntransfer 1 2 1\nnonsense\n")
 	s.Format = output.JSON
 	s.runShell(context.Background(), false)
 	for _, line := range strings.Split(strings.TrimSpace(out.String()), "\n") {
@@ -126,7 +126,7 @@ func TestScriptInJSONPrintsOnlyJSONOnStdout(t *testing.T) {
 }
 
 func TestPerformanceReset(t *testing.T) {
-	s, _, _ := scriptShell("transfer 1 2 1\nperformance RESET\n")
+	s, _, _ := scriptShell(t, "transfer 1 2 1\nperformance RESET\n")
 	s.runShell(context.Background(), false)
 	if p := s.Recorder.Performance(); p.Total.Committed != 0 {
 		t.Errorf("after reset: %+v; want no committed transfers", p.Total)
@@ -169,7 +169,7 @@ func (f *fakeFaults) Servers(id shard.ID, in ...supervisor.State) ([]int, error)
 }
 
 func TestFaultLines(t *testing.T) {
-	s, _, notes := scriptShell(`kill 3
+	s, _, notes := scriptShell(t, `kill 3
 Kill C2
 Restart 3
 restart c1

@@ -11,12 +11,12 @@ import (
 
 // splitting is a bank whose C3 came from a split, and which reports another one.
 type splitting struct {
-	*fakeBank
+	*memBank
 	split client.SplitStatus
 }
 
 func (b *splitting) Status(ctx context.Context) (client.Status, error) {
-	v, err := b.fakeBank.Status(ctx)
+	v, err := b.memBank.Status(ctx)
 	v.Placement, v.Split = 2, &b.split
 	v.Shards[2].Parent, v.Shards[2].First, v.Shards[2].Last = 2, "0", "0"
 	return v, err
@@ -36,7 +36,7 @@ func TestStatusShowsASplit(t *testing.T) {
 		{"handover", "table", "C1 is handing accounts over to C4."},
 		{"cancelled", "table", "The split of C1 was cancelled."},
 	} {
-		b := &splitting{onMachines(), client.SplitStatus{Parent: 1, Child: 4, Stage: c.stage, Learners: learners}}
+		b := &splitting{onMachines(t), client.SplitStatus{Parent: 1, Child: 4, Stage: c.stage, Learners: learners}}
 		code, out, errs := runFake(b, "", nil, "status", "-o", c.format)
 		if code != exit.OK || !strings.Contains(strings.Join(strings.Fields(out), " "), c.want) {
 			t.Errorf("%s: exit %d, want %q:\n%s%s", c.stage, code, c.want, out, errs)

@@ -30,7 +30,7 @@ func TestProgressIsNotMixedIntoJSON(t *testing.T) {
 		a := NewApp(strings.NewReader(file.String()), program, program)
 		a.Getenv = func(string) string { return "" }
 		a.ids.file = ""
-		b := newFakeBank("")
+		b := newMemBank(t)
 		a.connect = func(clienthook.Hook, client.Options) (backend, error) { return b, nil }
 		begin, looks := a.now(), 0
 		a.now = func() time.Time { looks++; return begin.Add(time.Duration(looks) * time.Second) }
@@ -55,7 +55,7 @@ func TestUnclearDirectionIsAskedOnATerminal(t *testing.T) {
 		if err != nil {
 			t.Skip(err)
 		}
-		a, b := NewApp(program, program, program), newFakeBank("")
+		a, b := NewApp(program, program, program), newMemBank(t)
 		a.Getenv = func(string) string { return "" }
 		a.ids.file = ""
 		a.connect = func(clienthook.Hook, client.Options) (backend, error) { return b, nil }
@@ -85,6 +85,7 @@ func TestTerminalWithoutEscapesGetsPlainText(t *testing.T) {
 		a := NewApp(program, program, program)
 		a.Getenv = func(variable string) string { return map[string]string{"TERM": name}[variable] }
 		a.ids.file = ""
+		a.connect = func(clienthook.Hook, client.Options) (backend, error) { return newMemBank(t), nil }
 
 		// Print a progress line, and the coloured result of a transfer that is refused before it is sent.
 		a.progress("3 of 10 lines")

@@ -60,7 +60,7 @@ func TestSavedTokenIsNotPrintedAndReplacesOnlyAToken(t *testing.T) {
 		{[]string{"--save-to", file}, exit.OK, "token shop"},
 	} {
 		before, _ := readTokenFile(file)
-		code, out, errs := runFake(newFakeBank(""), "", nil, append([]string{"token", "create", "shop", "--rights=read", "--key-file", key}, x.flags...)...)
+		code, out, errs := runFake(newMemBank(t), "", nil, append([]string{"token", "create", "shop", "--rights=read", "--key-file", key}, x.flags...)...)
 		if code != x.code || out != "" || !strings.Contains(errs, x.says) || strings.Contains(errs, "eyJ") {
 			t.Errorf("%v: exit %d\n%s%s\nwant exit %d with %q, and no token printed", x.flags, code, out, errs, x.code, x.says)
 		}

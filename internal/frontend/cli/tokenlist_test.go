@@ -23,7 +23,7 @@ func TestTokensWithAKeyInAReadOnlyDirectory(t *testing.T) {
 		t.Skip(err)
 	}
 	token := func(args ...string) (int, string, string) {
-		return runFake(newFakeBank(""), "", nil, append([]string{"token", "--key-file=" + key, "-q"}, args...)...)
+		return runFake(newMemBank(t), "", nil, append([]string{"token", "--key-file=" + key, "-q"}, args...)...)
 	}
 	code, out, errs := token("create", "shop", "--rights=read")
 	made, err := keys.ParseUnverified(strings.TrimSpace(out))

@@ -20,10 +20,14 @@ func TestTokensCreatedAfterRevokingAName(t *testing.T) {
 		if _, err := daemon.Init(daemon.InitOptions{KeyFile: key}); err != nil {
 			t.Fatal(err)
 		}
+
+		// Advance the bubble's clock to that of the bank, 16:03:07.
+		<-time.After(time.Until(bankTime))
+		b := newMemBank(t)
 		run := func(line, says string, more ...string) string {
 			t.Helper()
 			args := append(strings.Fields("token -q "+line), "--key-file", key)
-			code, out, errs := runFake(newFakeBank(""), "", nil, append(args, more...)...)
+			code, out, errs := runFake(b, "", nil, append(args, more...)...)
 			if code != exit.OK || !strings.Contains(out+errs, says) {
 				t.Fatalf("%s: exit %d, want %q in\n%s%s", line, code, says, out, errs)
 			}
@@ -36,14 +40,14 @@ func TestTokensCreatedAfterRevokingAName(t *testing.T) {
 				t.Errorf("got %+v, %v; want a token from %s", made, err, want)
 			}
 		}
-		run("revoke bob --all --no-wait", "after 2000-01-01T00:01:02Z")
-		begins(run("create bob --rights=read", "works from 2000-01-01T00:00:02Z"), "00:01:02")
-		begins(run("create ann --rights=read", ""), "00:00:00")
+		run("revoke bob --all --no-wait", "after 2026-05-03T16:04:09Z")
+		begins(run("create bob --rights=read", "works from 2026-05-03T16:03:09Z"), "16:04:09")
+		begins(run("create ann --rights=read", ""), "16:03:07")
 		if list := run("list", "good"); strings.Count(list, "bob") != 1 {
 			t.Errorf("want bob exactly once in the list:\n%s", list)
 		}
 
-		run("revoke bob --all -o json", `"2000-01-01T00:01:02Z"`)
-		begins(run("create bob --rights=read", "", "--token-list", key+".elsewhere"), "00:01:02")
+		run("revoke bob --all -o json", `"2026-05-03T16:04:09Z"`)
+		begins(run("create bob --rights=read", "", "--token-list", key+".elsewhere"), "16:04:09")
 	})
 }
