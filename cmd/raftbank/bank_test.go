@@ -10,7 +10,10 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/internal/support/freeport"
+	"raftbank/lab/fixtures/process"
 	"raftbank/lab/fixtures/skip"
 )
 
@@ -145,16 +148,12 @@ func (n *network) want(code int, args []string, texts ...string) {
 // wantSoon runs a command until it succeeds and prints a text.
 func (n *network) wantSoon(text string, args ...string) {
 	n.t.Helper()
-	for end := time.Now().Add(wait); ; {
+	_, err := process.Await(wait, text, func() (bool, string) {
 		code, out := n.run(args...)
-		if code == 0 && strings.Contains(out, text) {
-			return
-		}
-		if time.Now().After(end) {
-			log, _ := os.ReadFile(filepath.Join(n.dir, "1.log"))
-			n.t.Fatalf("exit %d: %s\n%s", code, out, log)
-		}
-	}
+		return code == 0 && strings.Contains(out, text), fmt.Sprintf("exit %d: %s", code, out)
+	})
+	log, _ := os.ReadFile(filepath.Join(n.dir, "1.log"))
+	require.NoError(n.t, err, "the log of server 1:\n%s", log)
 }
 
 // wantTransfer retries a transfer until it commits.

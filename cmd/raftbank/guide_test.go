@@ -14,6 +14,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/internal/config"
 	"raftbank/internal/core/shard"
 	"raftbank/lab/fixtures/process"
@@ -257,18 +259,21 @@ func (r *guideReader) build(code string) string {
 // while the outcome is unknown. It also repeats a read of events, which can lag behind a transfer.
 func (r *guideReader) wantShown(e pageExample, token string) {
 	r.t.Helper()
-	for end := time.Now().Add(wait); ; {
-		status, output := r.send(e, token)
-		if status == e.wantStatus() && (e.want == "" || e.shownBy(output)) {
-			if m := regexp.MustCompile(`"next":"(.*?)"`).FindStringSubmatch(output); m != nil && !strings.Contains(e.code, "$NEXT") {
-				r.variables += "NEXT=" + m[1] + "\n"
-			}
-			return
-		}
+	var status, output string
+	request := e.place + ":\n" + e.code
+	_, err := process.Await(wait, request, func() (bool, string) {
+		status, output = r.send(e, token)
+		shown := status == e.wantStatus() && (e.want == "" || e.shownBy(output))
 		again := strings.Contains(output, `"retry":"same_id"`) || status == "200" && strings.Contains(e.code, "/v1/events")
-		if !again || time.Now().After(end) {
-			r.t.Fatalf("%s:\n%s\ngot %s %s\nwant %s %s", e.place, e.code, status, output, e.wantStatus(), e.want)
+		difference := fmt.Sprintf("got %s %s\nwant %s %s", status, output, e.wantStatus(), e.want)
+		if !again {
+			require.True(r.t, shown, "%s\n%s", request, difference)
 		}
+		return shown, difference
+	})
+	require.NoError(r.t, err)
+	if m := regexp.MustCompile(`"next":"(.*?)"`).FindStringSubmatch(output); m != nil && !strings.Contains(e.code, "$NEXT") {
+		r.variables += "NEXT=" + m[1] + "\n"
 	}
 }
 

@@ -10,12 +10,12 @@ import (
 	"regexp"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/network/keys"
 	"raftbank/internal/support/freeport"
+	"raftbank/lab/fixtures/process"
 )
 
 // serveHTTP starts a client server with the current token on every interface, waits until it is
@@ -37,15 +37,12 @@ func (n *network) serveHTTP(flags ...string) (addr string) {
 		n.t.Fatal(err)
 	}
 	n.t.Cleanup(func() { _ = cmd.Process.Kill(); _ = cmd.Wait() })
-	for end := time.Now().Add(wait); ; {
+	_, err = process.Await(wait, "the client server is ready", func() (bool, string) {
 		text, _ := os.ReadFile(log.Name())
-		if strings.Contains(string(text), "It serves the bank") {
-			return fmt.Sprint("127.0.0.1:", port[0])
-		}
-		if time.Now().After(end) {
-			n.t.Fatalf("the client server did not become ready: %s", text)
-		}
-	}
+		return strings.Contains(string(text), "It serves the bank"), string(text)
+	})
+	require.NoError(n.t, err)
+	return fmt.Sprint("127.0.0.1:", port[0])
 }
 
 // wantPinned checks with curl that the printed pin identifies the client server, and another does not.

@@ -8,9 +8,11 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
+
+	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/network/keys"
+	"raftbank/lab/fixtures/process"
 )
 
 // TestOwnTokenOfAClientServer takes a client server through the warning about its token, the
@@ -55,11 +57,11 @@ func TestOwnTokenOfAClientServer(t *testing.T) {
 	}
 	await := func(read func(string) string, path, want string) {
 		t.Helper()
-		for end, poll := time.Now().Add(wait), time.Tick(50*time.Millisecond); !strings.Contains(read(path), want); <-poll {
-			if time.Now().After(end) {
-				t.Fatalf("%s lacks %q: %s\nlog: %s", path, want, read(path), log(""))
-			}
-		}
+		_, err := process.Await(wait, path+" has "+want, func() (bool, string) {
+			text := read(path)
+			return strings.Contains(text, want), text
+		})
+		require.NoError(t, err, "log: %s", log(""))
 	}
 	await(log, "the log", `level=WARN msg="token http expires at `)
 	await(get, "/metrics", metric)

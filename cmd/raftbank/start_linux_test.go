@@ -14,7 +14,10 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/internal/support/freeport"
+	"raftbank/lab/fixtures/process"
 )
 
 // started is a running raftbank start.
@@ -127,15 +130,18 @@ func (s *started) stop(signal syscall.Signal, code int) {
 		s.n.t.Fatal(err)
 	}
 	s.wantExit(code)
+
+	// start waits for its servers, unless it is killed. Then they need a moment to notice.
+	var bound time.Duration
+	if signal == syscall.SIGKILL {
+		bound = wait
+	}
 	for _, pid := range pids {
-		for end := time.Now().Add(wait); ; {
-			if state, _ := processState(pid); state == "" || state == "Z" {
-				break
-			}
-			if signal != syscall.SIGKILL || time.Now().After(end) {
-				s.n.t.Fatalf("server process %d outlives start", pid)
-			}
-		}
+		_, err := process.Await(bound, "the server ends", func() (bool, string) {
+			state, _ := processState(pid)
+			return state == "" || state == "Z", state
+		})
+		require.NoError(s.n.t, err, "server process %d outlives start", pid)
 	}
 }
 
