@@ -13,13 +13,16 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/client"
 )
 
 var restarts = flag.Int("restarts", 3, "how often TestRevokedTokenThroughRestarts restarts the bank")
 
 // TestRevokedTokenThroughRestarts keeps retrying with a revoked token while all processes restart in
-// random order.
+// random order. During a restart, a request may fail in any way. After it, the revoked token must be
+// refused as unauthorised, where the same request succeeds with a valid token.
 func TestRevokedTokenThroughRestarts(t *testing.T) {
 	b := newProtectedBank(t)
 	revoked, valid := b.token("former"), b.token("current")
@@ -27,7 +30,12 @@ func TestRevokedTokenThroughRestarts(t *testing.T) {
 	port := b.freePort()
 	url := fmt.Sprintf("http://127.0.0.1:%d/v1/", port)
 	gateway := b.serve(port, "", "--plain-http")
+	pay := func(token, id, payee string) (int, string) {
+		return call(http.DefaultClient, token, "PUT", url+"transfers/"+id, `{"parts":[{"from":"@world","to":"`+payee+`","amount":"1"}]}`)
+	}
+	read := func(token string) (int, string) { return call(http.DefaultClient, token, "GET", url+"accounts/1", "") }
 
+	// The revoked token keeps trying in the background.
 	ctx, stop := context.WithCancel(t.Context())
 	var retrying sync.WaitGroup
 	defer retrying.Wait()
@@ -52,15 +60,17 @@ func TestRevokedTokenThroughRestarts(t *testing.T) {
 		return true
 	}
 	keepTrying("pay", func(n int) bool {
-		return admitted(call(http.DefaultClient, revoked, "PUT", fmt.Sprint(url, "transfers/t", n), `{"parts":[{"from":"@world","to":"1","amount":"1"}]}`))
+		return admitted(pay(revoked, fmt.Sprint("t", n), "1"))
 	})
-	keepTrying("read", func(int) bool { return admitted(call(http.DefaultClient, revoked, "GET", url+"accounts/1", "")) })
+	keepTrying("read", func(int) bool { return admitted(read(revoked)) })
 	keepTrying("read from a server", func(n int) bool {
-		return b.readsDirectly(ctx, revoked, 1+n%3)
+		ctx, cancel := context.WithTimeout(ctx, 200*time.Millisecond)
+		defer cancel()
+		return b.readDirectly(ctx, revoked, 1+n%3) == nil
 	})
 
 	random := rand.New(rand.NewPCG(1, 2))
-	for range *restarts {
+	for round := range *restarts {
 		gateway.Kill()
 		for _, server := range b.All() {
 			b.Kill(server)
@@ -73,21 +83,38 @@ func TestRevokedTokenThroughRestarts(t *testing.T) {
 			}
 		}
 		b.until("a valid token reads the old balance", func() (bool, string) {
-			_, body := call(http.DefaultClient, valid, "GET", url+"accounts/1", "")
+			_, body := read(valid)
 			return t.Failed() || strings.Contains(body, `"balance":"10"`), body
 		})
+		b.until("a valid token pays", func() (bool, string) {
+			_, body := pay(valid, fmt.Sprint("valid", round), "2")
+			return strings.Contains(body, `"committed"`), body
+		})
+
+		// The client server works, so it must refuse the revoked token.
+		status, body := read(revoked)
+		require.Equal(t, http.StatusUnauthorized, status, body)
+		status, body = pay(revoked, fmt.Sprint("revoked", round), "1")
+		require.Equal(t, http.StatusUnauthorized, status, body)
+
+		// So must each server of the account's cluster.
+		for server := 1; server <= 3; server++ {
+			b.until(fmt.Sprintf("server %d serves a valid token", server), func() (bool, string) {
+				err := b.readDirectly(ctx, valid, server)
+				return err == nil, fmt.Sprint(err)
+			})
+			require.ErrorIs(t, b.readDirectly(ctx, revoked, server), client.ErrUnauthorised, "server %d", server)
+		}
 	}
 }
 
-// readsDirectly reports whether a token gets a balance from one server, on a new connection.
-func (b *protectedBank) readsDirectly(ctx context.Context, token string, server int) bool {
-	ctx, cancel := context.WithTimeout(ctx, 200*time.Millisecond)
-	defer cancel()
+// readDirectly reads a balance with a token from one server, on a new connection.
+func (b *protectedBank) readDirectly(ctx context.Context, token string, server int) error {
 	c, err := client.OpenWith(ctx, b.Topology.Servers()[server-1].Addr, client.Options{Token: token})
 	if err != nil {
-		return false
+		return err
 	}
 	defer func() { _ = c.Close() }()
 	_, err = c.BalanceAt(ctx, server, 1)
-	return err == nil
+	return err
 }
