@@ -2,7 +2,6 @@ package main
 
 import (
 	"bytes"
-	"errors"
 	"flag"
 	"os"
 	"os/exec"
@@ -11,6 +10,8 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+
+	"github.com/stretchr/testify/require"
 )
 
 // asProgram is the environment variable that makes this test binary run as raftbank.
@@ -45,9 +46,7 @@ func TestExitCodes(t *testing.T) {
 	for name, text := range map[string]string{
 		"bank.toml": bankTOML, "bad.toml": "opening_balance = [", "bad.txt": "1 2\n1 2 3\nx y z\n",
 	} {
-		if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600); err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600))
 	}
 	for _, c := range []struct {
 		line           string
@@ -89,15 +88,15 @@ func TestExitCodes(t *testing.T) {
 			cmd.Stdout, cmd.Stderr = &out, &errs
 			err := cmd.Run()
 			var failed *exec.ExitError
-			if err != nil && !errors.As(err, &failed) {
-				t.Fatal(err)
+			if err != nil {
+				require.ErrorAs(t, err, &failed)
 			}
-			if got := cmd.ProcessState.ExitCode(); got != c.code {
-				t.Errorf("exit code %d, want %d", got, c.code)
-			}
+			require.Equal(t, c.code, cmd.ProcessState.ExitCode(), errs.String())
 			for _, stream := range []struct{ name, got, want string }{{"stdout", out.String(), c.stdout}, {"stderr", errs.String(), c.stderr}} {
-				if stream.want == "-" && stream.got != "" || stream.want != "-" && !strings.Contains(stream.got, stream.want) {
-					t.Errorf("%s is %q, want %q", stream.name, stream.got, stream.want)
+				if stream.want == "-" {
+					require.Empty(t, stream.got, stream.name)
+				} else {
+					require.Contains(t, stream.got, stream.want, stream.name)
 				}
 			}
 		})

@@ -13,6 +13,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/client"
 )
 
@@ -103,14 +105,15 @@ func TestTemporaryBankLeavesNothing(t *testing.T) {
 		}
 		dir := t.TempDir()
 		b := startTemporary(t, dir)
-		if err := b.cmd.Process.Signal(s); err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, b.cmd.Process.Signal(s))
+
+		// The bank ends cleanly, prints nothing more, and removes its files.
 		more, _ := io.ReadAll(b.stdout)
 		err := b.cmd.Wait()
-		if files, _ := os.ReadDir(dir); err != nil || len(more) > 0 || len(files) > 0 {
-			t.Errorf("after %s: %v, further output %q, files %v", s, err, more, files)
-		}
+		files, _ := os.ReadDir(dir)
+		require.NoError(t, err, "after %s", s)
+		require.Empty(t, more, "after %s", s)
+		require.Empty(t, files, "after %s", s)
 	}
 }
 

@@ -3,6 +3,8 @@ package cli
 import (
 	"strings"
 	"testing"
+
+	"github.com/stretchr/testify/require"
 )
 
 func TestAccountDetailsAndEvents(t *testing.T) {
@@ -34,8 +36,10 @@ func TestAccountDetailsAndEvents(t *testing.T) {
 	} {
 		code, text := runLine(t, c, x.line)
 		text = strings.Join(strings.Fields(text), " ")
-		if code != x.code || !strings.Contains(text, x.want) || x.absent != "" && strings.Contains(text, x.absent) {
-			t.Errorf("%s: exit %d, want %d with %q and without %q: %s", x.line, code, x.code, x.want, x.absent, text)
+		require.Equal(t, x.code, code, "%s: %s", x.line, text)
+		require.Contains(t, text, x.want, x.line)
+		if x.absent != "" {
+			require.NotContains(t, text, x.absent, x.line)
 		}
 	}
 }

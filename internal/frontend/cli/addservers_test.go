@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/client"
 	"raftbank/internal/core/ledger"
 )
@@ -32,10 +34,12 @@ func TestOnlyVotersCountAsSpare(t *testing.T) {
 		for _, n := range c.down {
 			v.Shards[0].Servers[n-1].Up = false
 		}
+
+		// The verdict and its text agree, and the advice is to finish the addition.
 		problems, mayStop := v.Health()
-		if mayStop != c.want || strings.HasSuffix(spareText(v), "yes") != c.want || !strings.Contains(fmt.Sprint(problems), "add-servers finish") {
-			t.Errorf("%+v: %v, %q, %q; want mayStop %v, a text that agrees, and advice to run add-servers finish", c, mayStop, spareText(v), problems, c.want)
-		}
+		require.Equal(t, c.want, mayStop, "%+v", c)
+		require.Equal(t, c.want, strings.HasSuffix(spareText(v), "yes"), "%+v", c)
+		require.Contains(t, fmt.Sprint(problems), "add-servers finish", "%+v", c)
 	}
 }
 

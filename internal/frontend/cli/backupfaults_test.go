@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"filippo.io/age"
+	"github.com/stretchr/testify/require"
 
 	"raftbank/client"
 	"raftbank/internal/core/ledger"
@@ -37,9 +38,9 @@ func (o backupOperator) run(want int, words string, args ...string) {
 	o.Helper()
 	code, out, errs := runFake(staysOpen{o.bank}, "", map[string]string{"COLUMNS": "200"}, args...)
 	text := strings.Join(strings.Fields(out+errs), " ")
-	if code != want || !strings.Contains(text, words) || strings.Contains(text, "warning:") != strings.Contains(words, "warning:") {
-		o.Fatalf("%s: exit %d, want %d with %q:\n%s%s", strings.Join(args, " "), code, want, words, out, errs)
-	}
+	require.Equal(o, want, code, "%q: %s", args, text)
+	require.Contains(o, text, words, "%q", args)
+	require.Equal(o, strings.Contains(words, "warning:"), strings.Contains(text, "warning:"), "%q: %s", args, text)
 }
 
 func (o backupOperator) check(err error) {

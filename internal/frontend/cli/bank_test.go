@@ -9,6 +9,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/client"
 	"raftbank/internal/client/clienthook"
 	"raftbank/internal/core/shard"
@@ -63,14 +65,10 @@ func TestBank(t *testing.T) {
 	c := newBank(t)
 	dir := t.TempDir()
 	book := filepath.Join(dir, "book.csv")
-	if err := os.WriteFile(book, []byte("name,currency,balance,credit line\nann:eur,EUR,10.00\nbob:eur,EUR,0,5\nann:usd,USD,3.07,\n"), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, os.WriteFile(book, []byte("name,currency,balance,credit line\nann:eur,EUR,10.00\nbob:eur,EUR,0,5\nann:usd,USD,3.07,\n"), 0o600))
 	run := func(line string) (int, string) { return runLine(t, c, line) }
 	booking, err := client.HoldID("booking")
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	for _, x := range []struct {
 		line string
 		code int
@@ -143,40 +141,42 @@ func TestBank(t *testing.T) {
 		{"datastore --account shop:eur --limit 3 --server 1 -o table", 0, "shop:eur"},
 	} {
 		code, text := run(x.line)
-		if code != x.code || !strings.Contains(strings.Join(strings.Fields(text), " "), x.want) {
-			t.Errorf("%s: exit %d, want %d with %q:\n%s", x.line, code, x.code, x.want, text)
-		}
-	}
-	if _, text := run("history user-42:eur -o csv"); !strings.Contains(text, "15.40") || strings.Contains(text, "night") || strings.Contains(text, "top-up") {
-		t.Errorf("the statement lacks the balance or still has erased text:\n%s", text)
-	}
-	closing, err := os.ReadFile(filepath.Join(dir, "closing.csv"))
-	for _, want := range []string{"name,currency,balance,credit_line,state,max_balance\n", "\nuser-42:eur,EUR,15.40,0.00,open,\n", "\nshop:eur,EUR,34.25,100.00,no_credits,\n",
-		"\n@world,EUR,-56.79,,open,\n", "\n@fees,EUR,0.35,,open,\n", "\n1,,6,0,open,\n"} {
-		if !strings.Contains(string(closing), want) {
-			t.Errorf("%v: the closing lacks %q:\n%s", err, want, closing)
-		}
+		require.Equal(t, x.code, code, "%s: %s", x.line, text)
+		require.Contains(t, strings.Join(strings.Fields(text), " "), x.want, x.line)
 	}
 
+	// The statement keeps its amounts, but not the erased text.
+	_, text := run("history user-42:eur -o csv")
+	require.Contains(t, text, "15.40")
+	require.NotContains(t, text, "night")
+	require.NotContains(t, text, "top-up")
+
+	// The export has the balances and settings of all kinds of account.
+	closing, err := os.ReadFile(filepath.Join(dir, "closing.csv"))
+	require.NoError(t, err)
+	for _, want := range []string{"name,currency,balance,credit_line,state,max_balance\n", "\nuser-42:eur,EUR,15.40,0.00,open,\n", "\nshop:eur,EUR,34.25,100.00,no_credits,\n",
+		"\n@world,EUR,-56.79,,open,\n", "\n@fees,EUR,0.35,,open,\n", "\n1,,6,0,open,\n"} {
+		require.Contains(t, string(closing), want)
+	}
+
+	// A bank refuses to import its own accounts.
 	own := filepath.Join(dir, "own.csv")
-	if err := os.WriteFile(own, []byte("ann:eur,EUR,10.00\nuser-42:eur,EUR,15.40\n"), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	if code, text := run("account import " + own); code != 3 || !strings.Contains(text, "that did not come from an import") {
-		t.Errorf("importing a bank's own accounts was not refused: exit %d\n%s", code, text)
-	}
-	second := staysOpen{newBank(t)} // imports all accounts, and must then export the same file
+	require.NoError(t, os.WriteFile(own, []byte("ann:eur,EUR,10.00\nuser-42:eur,EUR,15.40\n"), 0o600))
+	code, text := run("account import " + own)
+	require.Equal(t, 3, code, text)
+	require.Contains(t, text, "that did not come from an import")
+
+	// A second bank imports all accounts, and then exports the same file. A repeat changes nothing.
+	second := staysOpen{newBank(t)}
 	for range 2 {
-		if code, out, errs := runFake(second, "", nil, "account", "import", filepath.Join(dir, "closing.csv")); code != 0 {
-			t.Fatalf("exit %d; want success: %s%s", code, out, errs)
-		}
+		code, _, errs := runFake(second, "", nil, "account", "import", filepath.Join(dir, "closing.csv"))
+		require.Zero(t, code, errs)
 		again := filepath.Join(t.TempDir(), "again.csv")
-		if code, out, errs := runFake(second, "", nil, "audit", "--accounts", again); code != 0 {
-			t.Fatalf("exit %d; want success: %s%s", code, out, errs)
-		}
-		if got, err := os.ReadFile(again); err != nil || string(got) != string(closing) {
-			t.Errorf("%v: the second bank's book differs:\n%s", err, got)
-		}
+		code, _, errs = runFake(second, "", nil, "audit", "--accounts", again)
+		require.Zero(t, code, errs)
+		got, err := os.ReadFile(again)
+		require.NoError(t, err)
+		require.Equal(t, string(closing), string(got))
 	}
 }
 
@@ -185,9 +185,8 @@ func TestBank(t *testing.T) {
 func TestOwnerListsOnlyOwnAccounts(t *testing.T) {
 	c := newBank(t)
 	for _, name := range []string{"ann", "ann:eur", "ann:usd", "ann-b:eur", "ann.c", "anna:eur", "bob:eur"} {
-		if _, err := c.OpenAccount(t.Context(), client.Opening{Name: name, Currency: "EUR"}); err != nil {
-			t.Fatal(err)
-		}
+		_, err := c.OpenAccount(t.Context(), client.Opening{Name: name, Currency: "EUR"})
+		require.NoError(t, err)
 	}
 	for _, x := range []struct{ owner, prefix, want string }{
 		{"ann", "", "ann ann:eur ann:usd"}, {"ann", "a", "ann ann:eur ann:usd"}, {"ann", "ann:u", "ann:usd"}, {"ann", "b", ""}, {"bob", "ann", ""}, {"an", "", ""},
@@ -198,17 +197,17 @@ func TestOwnerListsOnlyOwnAccounts(t *testing.T) {
 			for more := true; more; more = q.After != "" {
 				infos, next, err := c.Accounts(t.Context(), q)
 				name, _, _ := strings.Cut(next, ",") // the filters follow it
-				if err != nil || len(infos) > limit || next != "" && name != x.owner && !strings.HasPrefix(name, x.owner+":") {
-					t.Fatalf("%+v, %v: %d accounts, next %q; want a page within the limit, and a cursor that names no other owner's account", q, err, len(infos), next)
+				require.NoError(t, err, "%+v", q)
+				require.LessOrEqual(t, len(infos), limit, "%+v", q)
+				if next != "" && name != x.owner {
+					require.True(t, strings.HasPrefix(name, x.owner+":"), name)
 				}
 				for _, i := range infos {
 					names = append(names, i.Name)
 				}
 				q = client.AccountQuery{After: next, Limit: limit} // the cursor keeps the filters
 			}
-			if got := strings.Join(names, " "); got != x.want {
-				t.Errorf("%+v: %q, want %q", q, got, x.want)
-			}
+			require.Equal(t, x.want, strings.Join(names, " "), "%+v, limit %d", x, limit)
 		}
 	}
 }
@@ -298,9 +297,10 @@ func TestDatastoreOmitsTextOnlyRows(t *testing.T) {
 // be imported.
 func TestAccountsOnStdoutMoveTotalsToStderr(t *testing.T) {
 	code, out, errs := runFake(staysOpen{newBank(t)}, "", nil, "audit", "--accounts", "-", "-o", "csv")
-	if code != exit.OK || !strings.HasPrefix(out, "name,currency,") || strings.Contains(out, "cluster,") || !strings.Contains(errs, "cluster,currency,") {
-		t.Errorf("exit %d; want success, with the accounts on stdout and the totals on stderr\n%.200s...\n%s", code, out, errs)
-	}
+	require.Equal(t, exit.OK, code, errs)
+	require.True(t, strings.HasPrefix(out, "name,currency,"), out)
+	require.NotContains(t, out, "cluster,")
+	require.Contains(t, errs, "cluster,currency,")
 }
 
 type failingClosing struct{ staysOpen }
@@ -315,9 +315,9 @@ func TestFailedAccountExportLeavesNoFile(t *testing.T) {
 	dir := t.TempDir()
 	code, _, errs := runFake(failingClosing{staysOpen{newBank(t)}}, "", nil, "audit", "--accounts", filepath.Join(dir, "book.csv"))
 	left, err := os.ReadDir(dir)
-	if code != exit.Unavailable || err != nil || len(left) != 0 {
-		t.Errorf("exit %d, left %v, %v; want unavailable and no files: %s", code, left, err, errs)
-	}
+	require.NoError(t, err)
+	require.Equal(t, exit.Unavailable, code, errs)
+	require.Empty(t, left)
 }
 
 type failingRelease struct{ staysOpen }
@@ -367,21 +367,23 @@ func TestRetryByKeyMatchesTheTextID(t *testing.T) {
 func TestRemovingALinePaysNothingTwice(t *testing.T) {
 	c, path := newBank(t), filepath.Join(t.TempDir(), "pay.csv")
 	for i, text := range []string{"5,9999,4\n1,9,3\n", "1,9,3\n", "1,9,3\n"} {
-		if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, os.WriteFile(path, []byte(text), 0o600))
 		line := "file-transfer " + path
 		if i == 2 {
 			line += " --batch pay.csv"
 		}
 		want := []string{1: "has changed since it was run", 2: "lines have been removed"}[i]
-		if code, out := runLine(t, c, line); i > 0 && (code != exit.Usage || !strings.Contains(out, want)) {
-			t.Errorf("%s: exit %d\n%s\nwant a usage error with %q", line, code, out, want)
+		code, out := runLine(t, c, line)
+		if i > 0 {
+			require.Equal(t, exit.Usage, code, out)
+			require.Contains(t, out, want)
 		}
 	}
-	if b, err := c.Balance(t.Context(), 9); err != nil || b.Balance != "13" {
-		t.Errorf("balance %s, want 13: %v", b.Balance, err)
-	}
+
+	// Account 9 was paid once.
+	b, err := c.Balance(t.Context(), 9)
+	require.NoError(t, err)
+	require.Equal(t, "13", b.Balance)
 }
 
 // TestRemovingARefusedLineIsDetected moves a paid line to the position of a refused one. The paid
@@ -390,12 +392,11 @@ func TestRemovingARefusedLineIsDetected(t *testing.T) {
 	c, dir := newBank(t), t.TempDir()
 	path := filepath.Join(dir, "pay.csv")
 	for i, text := range []string{"5,9999,4\n1,9,3\n", "1,9,3\n"} {
-		if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, os.WriteFile(path, []byte(text), 0o600))
 		code, out := runLine(t, c, fmt.Sprintf("file-transfer %s --batch may --rejected %s/rest%d.csv", path, dir, i))
-		if i == 1 && (code != exit.Usage || !strings.Contains(out, "lines have been removed")) {
-			t.Errorf("exit %d; want a usage error about removed lines\n%s", code, out)
+		if i == 1 {
+			require.Equal(t, exit.Usage, code, out)
+			require.Contains(t, out, "lines have been removed")
 		}
 	}
 }

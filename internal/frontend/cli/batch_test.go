@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/client"
 	"raftbank/internal/frontend/cli/exit"
 )
@@ -19,15 +21,15 @@ func TestFileNameIsTheDefaultBatch(t *testing.T) {
 	path := filepath.Join(dir, "payroll.csv")
 	run := func(text string, code int, says string, paid uint64, args ...string) (errs string) {
 		t.Helper()
-		if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, os.WriteFile(path, []byte(text), 0o600))
 		got, _, errs := runFake(b, text, nil, append([]string{"file-transfer"}, args...)...)
-		if got != code || !strings.Contains(errs, says) || b.credited(t, 9) != paid {
-			t.Fatalf("%v: exit %d, account 9 got %d; want %d, %d and %q\n%s", args, got, b.credited(t, 9), code, paid, says, errs)
-		}
+		require.Equal(t, code, got, "%v: %s", args, errs)
+		require.Contains(t, errs, says, "%v", args)
+		require.Equal(t, paid, b.credited(t, 9), "%v", args)
 		return errs
 	}
+
+	// The second run is refused, and the command that it suggests pays under a new batch.
 	const june = "1,9,3\n2,9,3\n"
 	run(june, exit.OK, "batch payroll.csv\n", 6, path)
 	errs := run(june, exit.Usage, "payroll.csv was run before, on 2026-05-03 at 16:03 UTC: 2 committed; nothing was sent.\nTo pay it again, run: ", 6, path)
@@ -41,6 +43,7 @@ func TestFileNameIsTheDefaultBatch(t *testing.T) {
 	run(june+"3,9,1\n", exit.OK, "1 new, 2 already done", 13, path, "--batch", "payroll.csv")
 	run("1,9,4\n2,9,3\n", exit.Usage, path+":1: was 1 -> 9: 3, committed on ", 13, path, "--batch", "payroll.csv")
 
+	// A link has the batch of its target, and standard input has none.
 	link := filepath.Join(dir, "latest.csv")
 	if err := os.Symlink(path, link); err == nil && exists(link) { // some systems restrict symbolic links
 		run(june, exit.Usage, "payroll.csv was run before", 13, link)
@@ -59,17 +62,19 @@ func (failingLookUp) LookUp(context.Context, []client.Transfer) ([]client.Known,
 func TestUnchangedFileIsSentWithoutALookup(t *testing.T) {
 	b := newMemBank(t)
 	path := filepath.Join(t.TempDir(), "may.csv")
-	if err := os.WriteFile(path, []byte("1,9,3\n"), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, os.WriteFile(path, []byte("1,9,3\n"), 0o600))
+
+	// Without the flag, nothing is sent.
 	code, _, errs := runFake(failingLookUp{b}, "", nil, "file-transfer", path)
-	if want := "you can send it anyway: raftbank file-transfer " + path + " --batch may.csv --unchanged\n"; code != exit.Unavailable ||
-		!strings.HasSuffix(errs, want) || len(b.sent) != 0 {
-		t.Fatalf("exit %d, %d sent; want %d, none and %q\n%s", code, len(b.sent), exit.Unavailable, want, errs)
-	}
+	want := "you can send it anyway: raftbank file-transfer " + path + " --batch may.csv --unchanged\n"
+	require.Equal(t, exit.Unavailable, code, errs)
+	require.True(t, strings.HasSuffix(errs, want), errs)
+	require.Empty(t, b.sent)
+
+	// With it, two runs pay once.
 	for range 2 {
-		if code, _, errs := runFake(failingLookUp{b}, "", nil, "file-transfer", path, "--unchanged"); code != exit.OK || b.credited(t, 9) != 3 {
-			t.Fatalf("exit %d, account 9 got %d, want 3\n%s", code, b.credited(t, 9), errs)
-		}
+		code, _, errs := runFake(failingLookUp{b}, "", nil, "file-transfer", path, "--unchanged")
+		require.Equal(t, exit.OK, code, errs)
+		require.Equal(t, uint64(3), b.credited(t, 9))
 	}
 }

@@ -8,6 +8,8 @@ import (
 	"testing"
 	"testing/synctest"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/client"
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/frontend/cli/output"
@@ -29,29 +31,24 @@ func TestBenchRefusesInvalidFlags(t *testing.T) {
 		{"bench --spawn --server-procs -1", "--server-procs -1: must be positive"},
 	} {
 		code, out, errs := runFake(nil, "", nil, strings.Fields(test.args)...)
-		if code != exit.Usage || out != "" || strings.Count(errs, test.want) != 1 || strings.Contains(errs, "building") {
-			t.Errorf("%s: exit %d\n%s%swant %q", test.args, code, out, errs, test.want)
-		}
+		require.Equal(t, exit.Usage, code, "%s: %s", test.args, errs)
+		require.Empty(t, out, test.args)
+		require.Equal(t, 1, strings.Count(errs, test.want), test.args)
+		require.NotContains(t, errs, "building", test.args)
 	}
 }
 
 func TestBenchTopology(t *testing.T) {
 	got, err := benchTopology(benchBankArgs{Shards: 3, Replicas: 3, Accounts: 10})
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := got.Validate(); err != nil {
-		t.Error(err)
-	}
-	if a, n := got.Accounts(), len(got.Servers()); a != "1-10" || n != 9 || got.Clusters[0].Range.Len() != 4 {
-		t.Errorf("accounts %s, %d servers, the first shard holds %s; want accounts 1-10, 9 servers, and 4 accounts in the first shard", a, n, got.Clusters[0].Range)
-	}
-	if got := serverProcs(benchBankArgs{Shards: 1000, Replicas: 3}); got != 1 {
-		t.Errorf("3000 servers get GOMAXPROCS %d each, want 1", got)
-	}
-	if got := serverProcs(benchBankArgs{Shards: 1000, Replicas: 3, ServerProcs: 4}); got != 4 {
-		t.Errorf("GOMAXPROCS is %d, want the 4 that were asked for", got)
-	}
+	require.NoError(t, err)
+	require.NoError(t, got.Validate())
+	require.Equal(t, "1-10", got.Accounts())
+	require.Len(t, got.Servers(), 9)
+	require.Equal(t, uint64(4), got.Clusters[0].Range.Len())
+
+	// Each of 3,000 servers gets one thread, unless more are asked for.
+	require.Equal(t, 1, serverProcs(benchBankArgs{Shards: 1000, Replicas: 3}))
+	require.Equal(t, 4, serverProcs(benchBankArgs{Shards: 1000, Replicas: 3, ServerProcs: 4}))
 }
 
 func benchSample() *report.Bench {
@@ -149,23 +146,25 @@ func TestBenchRepeatsAnIncompleteCheck(t *testing.T) {
 		return whole, nil
 	}
 	r := &report.Bench{Config: report.BenchConfig{Spawned: true, Replicas: 3}}
+
+	// The first check is incomplete, and the second succeeds.
 	a.benchCheck(t.Context(), ask, r, func() error { return nil })
-	if looks != 2 || r.Error != nil || !*r.HashesOK {
-		t.Errorf("%d checks, want 2 and success: %+v", looks, r)
-	}
-	if !strings.Contains(errs.String(), "checking that no money was lost") {
-		t.Errorf("the check said %q; want a note that it is checking that no money was lost", errs.String())
-	}
+	require.Equal(t, 2, looks)
+	require.Nil(t, r.Error)
+	require.True(t, *r.HashesOK)
+	require.Contains(t, errs.String(), "checking that no money was lost")
+
+	// With a dead server, there is no second check.
 	looks = 0
 	a.benchCheck(t.Context(), ask, r, func() error { return errors.New("server 3 ended") })
-	if looks != 1 || r.Error == nil {
-		t.Errorf("with a dead server: %d checks and error %v, want 1 check and an error", looks, r.Error)
-	}
+	require.Equal(t, 1, looks)
+	require.NotNil(t, r.Error)
+
+	// If the check fails, the note has the cause.
 	ask = func(context.Context) (client.Check, error) { return client.Check{}, errors.New("closed") }
 	a.benchCheck(t.Context(), ask, r, func() error { return nil })
-	if r.Error == nil || !strings.Contains(r.CheckNote, "closed") {
-		t.Errorf("a check that failed: %+v; want an error, and its cause in CheckNote", r)
-	}
+	require.NotNil(t, r.Error)
+	require.Contains(t, r.CheckNote, "closed")
 }
 
 // TestBenchCheckKeepsFindingsAfterATimeout has two attempts confirm the total without comparing the
@@ -182,12 +181,17 @@ func TestBenchCheckKeepsFindingsAfterATimeout(t *testing.T) {
 		}
 		r := &report.Bench{Config: report.BenchConfig{Spawned: true, Replicas: 3}}
 		NewApp(nil, io.Discard, io.Discard).benchCheck(t.Context(), ask, r, func() error { return nil })
-		if looks != 3 || r.ConservationOK == nil || !*r.ConservationOK || r.CheckNote != "" {
-			t.Errorf("after %d checks: conservation %v, note %q; want 3 checks, conservation confirmed, and no note", looks, r.ConservationOK, r.CheckNote)
-		}
-		if r.Error == nil || r.Error.Code != client.CodeUnavailable || !strings.Contains(r.Error.Message, "not all replicas could be compared") {
-			t.Errorf("got %v; want unavailable, because not all replicas could be compared", r.Error)
-		}
+
+		// The total stays confirmed.
+		require.Equal(t, 3, looks)
+		require.NotNil(t, r.ConservationOK)
+		require.True(t, *r.ConservationOK)
+		require.Empty(t, r.CheckNote)
+
+		// The error is only about the replicas.
+		require.NotNil(t, r.Error)
+		require.Equal(t, client.CodeUnavailable, r.Error.Code)
+		require.Contains(t, r.Error.Message, "not all replicas could be compared")
 	})
 }
 
@@ -196,17 +200,20 @@ func TestInterruptedBench(t *testing.T) {
 	cancel()
 	a := NewApp(nil, io.Discard, io.Discard)
 	r := &report.Bench{Seconds: 1.25, Config: report.BenchConfig{Spawned: true, DurationMs: 10_000}}
+
+	// An interruption of the load leaves a partial result.
 	a.benchCheck(ctx, nil, r, func() error { return nil })
-	if r.Error == nil || exit.Wrap(r.Error).Code != exit.Interrupted || !strings.Contains(r.Error.Message, "after 1.2 s of 10.0 s; the result is partial") {
-		t.Errorf("got %v; want an interruption after 1.2 s of 10.0 s, with a partial result", r.Error)
-	}
+	require.NotNil(t, r.Error)
+	require.Equal(t, exit.Interrupted, exit.Wrap(r.Error).Code)
+	require.Contains(t, r.Error.Message, "after 1.2 s of 10.0 s; the result is partial")
+
+	// An interruption of the check is reported too.
 	ctx, cancel = context.WithCancel(t.Context())
 	ask := func(context.Context) (client.Check, error) {
 		cancel()
 		return client.Check{Note: "not comparable"}, nil
 	}
 	a.benchCheck(ctx, ask, r, func() error { return nil })
-	if r.Error == nil || r.Error.Code != exit.CodeInterrupted {
-		t.Errorf("interrupted in the check: %v; want the code interrupted", r.Error)
-	}
+	require.NotNil(t, r.Error)
+	require.Equal(t, exit.CodeInterrupted, r.Error.Code)
 }

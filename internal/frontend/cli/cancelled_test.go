@@ -3,8 +3,9 @@ package cli
 import (
 	"os"
 	"path/filepath"
-	"strings"
 	"testing"
+
+	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/frontend/cli/exit"
 )
@@ -15,8 +16,10 @@ func TestRejectedFileLeavesOutCancelledLines(t *testing.T) {
 	rejected := filepath.Join(t.TempDir(), "again.csv")
 	run("cancel z", "", exit.OK, "cancelled")
 	run("file-transfer FILE --global-ids --rejected "+rejected, "id,from,to,amount\nz,1,2,3\ny,1,2,99\n", exit.OK, "cancelled")
+
+	// Only the cancelled line is a comment.
 	text, err := os.ReadFile(rejected)
-	if err != nil || !strings.Contains(string(text), "\n# 1,2,3,") || !strings.Contains(string(text), "\n1,2,99,") {
-		t.Errorf("want only the cancelled line as a comment: %v\n%s", err, text)
-	}
+	require.NoError(t, err)
+	require.Contains(t, string(text), "\n# 1,2,3,")
+	require.Contains(t, string(text), "\n1,2,99,")
 }

@@ -8,6 +8,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/lab/fixtures/certs"
 )
@@ -107,8 +109,12 @@ func TestPortVariableOfAService(t *testing.T) {
 	for value, want := range map[string]string{"tcp://10.96.0.12:9000": "9000", "8080": "8080", "eighty": ""} {
 		a := &App{Getenv: func(name string) string { return map[string]string{"RAFTBANK_PORT": value}[name] }}
 		flags := newClientCmd(a).Flags()
-		if err := a.applyEnv(flags); (err != nil) != (want == "") || err == nil && flags.Lookup("port").Value.String() != want {
-			t.Errorf("RAFTBANK_PORT=%s: port %s, %v; want port %q (empty means an error)", value, flags.Lookup("port").Value, err, want)
+		err := a.applyEnv(flags)
+		if want == "" {
+			require.Error(t, err, value)
+		} else {
+			require.NoError(t, err, value)
+			require.Equal(t, want, flags.Lookup("port").Value.String(), value)
 		}
 	}
 }

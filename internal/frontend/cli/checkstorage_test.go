@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/client"
 )
 
@@ -51,17 +53,16 @@ func TestDamageForbidsAStopOnlyIfARepairOrAStartIsAtRisk(t *testing.T) {
 		{client.StorageStatus{FileDamage: "the key"}, current, false, "would not start again: the key"},
 	} {
 		v, err := onMachines(t).Status(t.Context())
-		if err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, err)
 		v.Shards[0].Servers[0].Storage, v.Shards[0].Servers[1].Storage = &c.damaged, c.peer
+
+		// All three verdicts agree, and the damage is the only problem.
 		text, settled := spare(v)
 		problems, mayStop := v.Health()
-		if strings.HasSuffix(text, "yes") != c.mayStop || settled != c.mayStop || mayStop != c.mayStop || len(problems) != 1 {
-			t.Errorf("%+v: %s; settled: %v; health: %q, %v; want one problem, and all three verdicts to be %v", c.damaged, text, settled, problems, mayStop, c.mayStop)
-		}
-		if notes := strings.Join(storageNotes(v), "\n"); !strings.Contains(notes, c.note) {
-			t.Errorf("the notes are %q, want %q", notes, c.note)
-		}
+		require.Equal(t, c.mayStop, strings.HasSuffix(text, "yes"), "%+v", c.damaged)
+		require.Equal(t, c.mayStop, settled, "%+v", c.damaged)
+		require.Equal(t, c.mayStop, mayStop, "%+v", c.damaged)
+		require.Len(t, problems, 1, "%+v", c.damaged)
+		require.Contains(t, strings.Join(storageNotes(v), "\n"), c.note)
 	}
 }

@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/client"
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/frontend/report"
@@ -45,32 +47,40 @@ func TestOnErrorSkip(t *testing.T) {
 	send := func(text string, flags ...string) (code int, v report.FileTransfer) {
 		t.Helper()
 		code, out, errs := runFake(c, text, nil, append([]string{"file-transfer", "-", "--batch", "b", "-o", "json"}, flags...)...)
-		if err := json.Unmarshal([]byte(out), &v); err != nil {
-			t.Fatalf("the summary is not valid JSON: %v\n%s%s", err, out, errs)
-		}
+		require.NoError(t, json.Unmarshal([]byte(out), &v), out+errs)
 		return code, v
 	}
 	const broken = "1 2 1\n3 4\n5 6 1\n7 x 1\n7 8 1.5\n"
+
+	// With any other value, nothing is paid.
 	for _, flag := range []string{"--on-error=stop", "--on-error=ignore"} {
-		if code, v := send(broken, flag); code != exit.Usage || v.Committed != 0 {
-			t.Errorf("%s: exit %d, %+v; want a usage error and nothing committed", flag, code, v)
-		}
+		code, v := send(broken, flag)
+		require.Equal(t, exit.Usage, code, flag)
+		require.Zero(t, v.Committed, flag)
 	}
-	if code, v := send(broken, "--on-error=skip"); code != exit.OK || v.Total != 2 || v.Committed != 2 || v.Skipped != 3 {
-		t.Errorf("skip: exit %d, %+v; want success, with 2 of 2 committed and 3 skipped", code, v)
-	}
-	if code, v := send("1 2 1\n3 4 1\n5 6 1\n"); code != exit.OK || v.Committed != 1 || v.AlreadyCommitted != 2 {
-		t.Errorf("after the fix: exit %d, %+v; want success, with 1 committed now and 2 earlier", code, v)
-	}
+
+	// The two good lines are paid.
+	code, v := send(broken, "--on-error=skip")
+	require.Equal(t, exit.OK, code)
+	require.Equal(t, 2, v.Total)
+	require.Equal(t, 2, v.Committed)
+	require.Equal(t, 3, v.Skipped)
+
+	// After the fix, only the second line is new.
+	code, v = send("1 2 1\n3 4 1\n5 6 1\n")
+	require.Equal(t, exit.OK, code)
+	require.Equal(t, 1, v.Committed)
+	require.Equal(t, 2, v.AlreadyCommitted)
 }
 
 func TestMovedCommandsNameRaftlab(t *testing.T) {
 	t.Setenv("PATH", t.TempDir())
 	for _, line := range []string{"sim --seeds 1", "check linearizability", "bench suite --quick", "bench compare a b", "bench peers"} {
 		code, out, errs := runFake(nil, "", nil, strings.Fields(line)...)
-		if code != exit.Usage || out != "" || !strings.Contains(errs, "has moved to raftlab, which is not installed") || !strings.Contains(errs, "go install ./cmd/raftlab") {
-			t.Errorf("%s: exit %d; want a usage error that says how to install raftlab\n%s%s", line, code, out, errs)
-		}
+		require.Equal(t, exit.Usage, code, "%s: %s", line, errs)
+		require.Empty(t, out, line)
+		require.Contains(t, errs, "has moved to raftlab, which is not installed", line)
+		require.Contains(t, errs, "go install ./cmd/raftlab", line)
 	}
 }
 

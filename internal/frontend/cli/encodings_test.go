@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
+	"github.com/stretchr/testify/require"
 	"golang.org/x/text/encoding"
 	"golang.org/x/text/encoding/charmap"
 	"golang.org/x/text/encoding/unicode"
@@ -64,26 +65,30 @@ func TestSavedOnWindows(t *testing.T) {
 func TestScriptStopsAtLongLine(t *testing.T) {
 	s, out, notes := scriptShell(t, "Transfer 1 2 1\n"+strings.Repeat("x", 2e6)+"\nTransfer 1 2 1\n")
 	code := s.runShell(t.Context(), false)
-	if sent := s.Client.(*memBank).sent; code != exit.Usage || len(sent) != 1 || out.Len() > 1000 ||
-		!strings.Contains(notes.String(), "line 2 is too long: the limit is 1048576 bytes") {
-		t.Errorf("exit %d after %d transfers: %.200s; want a stop because line 2 is too long", code, len(sent), notes)
-	}
+	require.Equal(t, exit.Usage, code)
+	require.Len(t, s.Client.(*memBank).sent, 1)
+	require.LessOrEqual(t, out.Len(), 1000)
+	require.Contains(t, notes.String(), "line 2 is too long: the limit is 1048576 bytes")
 }
 
 func TestNewBankNeedsKnownCurrency(t *testing.T) {
 	dir := t.TempDir()
 	config := newFile(t, "bank.toml", "currency = \"EURO\"\n")
+
+	// No bank is created with an unknown currency.
 	for _, args := range [][]string{{"init", "--key-file", filepath.Join(dir, "bank.key")}, {"server", "1", "--data-dir", filepath.Join(dir, "1")}} {
 		code, _, errs := runFake(nil, "", nil, append(args, "--config", config)...)
-		if code != exit.Usage || !strings.Contains(errs, `unknown currency "EURO"`) || !isEmptyDir(dir) {
-			t.Fatalf("%s: exit %d; want a usage error about the currency EURO, and no files: %s", args[0], code, errs)
-		}
+		require.Equal(t, exit.Usage, code, "%s: %s", args[0], errs)
+		require.Contains(t, errs, `unknown currency "EURO"`, args[0])
+		require.True(t, isEmptyDir(dir), args[0])
 	}
-	if code, _, errs := runFake(newMemBank(t), "", nil, "status", "--config", config); code != exit.OK {
-		t.Errorf("an existing bank is refused: %s", errs)
-	}
+
+	// An existing bank still works.
+	code, _, errs := runFake(newMemBank(t), "", nil, "status", "--config", config)
+	require.Equal(t, exit.OK, code, errs)
+
+	// So does a new bank that defines the currency.
 	config = newFile(t, "bank.toml", "currency = \"EURO\"\n[decimals]\nEURO = 2\n")
-	if code, _, errs := runFake(nil, "", nil, "init", "--key-file", filepath.Join(dir, "bank.key"), "--config", config); code != exit.OK {
-		t.Errorf("a defined currency is refused: %s", errs)
-	}
+	code, _, errs = runFake(nil, "", nil, "init", "--key-file", filepath.Join(dir, "bank.key"), "--config", config)
+	require.Equal(t, exit.OK, code, errs)
 }

@@ -18,6 +18,7 @@ import (
 	"testing"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
+	"github.com/stretchr/testify/require"
 
 	"raftbank/client"
 	"raftbank/internal/core/ledger"
@@ -416,9 +417,8 @@ var erasures = []struct {
 		}
 	}},
 	{"HTTP by account", true, func(b *plantedBank) {
-		if text := b.must(200, "DELETE", "/v1/accounts/ANN/text", ""); !strings.Contains(text, `"erased":20,"related":6,"account_metadata":true`) {
-			b.Error(text)
-		}
+		text := b.must(200, "DELETE", "/v1/accounts/ANN/text", "")
+		require.Contains(b, text, `"erased":20,"related":6,"account_metadata":true`)
 	}},
 }
 
@@ -433,28 +433,29 @@ func TestErasedTextIsNowhere(t *testing.T) {
 		t.Run(x.name, func(t *testing.T) {
 			t.Parallel()
 			b := newPlantedBank(t)
+
+			// At first, every word can be found.
 			words, before := b.words(x.byAccount), b.readEverything()
 			for _, word := range words {
 				for _, kind := range []string{"command", "backup"} {
-					if before.find(kind, word) == "" {
-						t.Errorf("before the erasure, no %s has %s", kind, word)
-					}
+					require.NotEmpty(t, before.find(kind, word), "before the erasure, no %s has %s", kind, word)
 				}
 			}
+
+			// After the erasure, none can, by any kind of read that found one before.
 			x.erase(b)
 			after := b.readEverything()
 			for _, kind := range strings.Fields("route csv xlsx events search retry command backup") {
-				if !slices.ContainsFunc(words, func(word string) bool { return before.find(kind, word) != "" }) {
-					t.Errorf("before the erasure, no word was found by %s", kind)
-				}
+				require.True(t, slices.ContainsFunc(words, func(word string) bool { return before.find(kind, word) != "" }), "before the erasure, no word was found by %s", kind)
 				for _, word := range words {
-					if request := after.find(kind, word); request != "" {
-						t.Errorf("%s: %s still has %s", kind, request, word)
-					}
+					require.Empty(t, after.find(kind, word), "%s still has %s", kind, word)
 				}
 			}
-			if after.find("route", bystanderWord) == "" || !x.byAccount && after.find("route", accountValue) == "" {
-				t.Error("other text was erased too")
+
+			// Other text is kept.
+			require.NotEmpty(t, after.find("route", bystanderWord))
+			if !x.byAccount {
+				require.NotEmpty(t, after.find("route", accountValue))
 			}
 			b.checkErasureEvents(x.byAccount)
 			b.checkOtherRoutes(words)

@@ -6,11 +6,11 @@ import (
 	"encoding/csv"
 	"encoding/json"
 	"fmt"
-	"reflect"
 	"slices"
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/require"
 	"github.com/xuri/excelize/v2"
 
 	"raftbank/client"
@@ -56,42 +56,49 @@ func TestUsersTextInExports(t *testing.T) {
 	} {
 		mustRun(t, c, "transfer", "ann:eur", "@fees", "1000", "--reference="+x.reference)
 		history := func(format string) string { return mustRun(t, c, "history", "ann:eur", "--limit", "1", "-o", format) }
+
+		// CSV guards the reference against formulas, but not the account or the amount.
 		rows, err := csv.NewReader(strings.NewReader(history("csv"))).ReadAll()
-		if err != nil || rows[1][9] != x.csv || rows[1][2] != "@fees" || rows[1][3] != "-1000.00" {
-			t.Errorf("csv: %q, %v; want @fees, -1000.00 and the reference %q", rows, err, x.csv)
-		}
-		if rows := sheetOf(t, history("xlsx")); rows[1][9] != x.shown || rows[1][3] != "-1,000.00" {
-			t.Errorf("xlsx: %q; want -1,000.00 and the reference %q", rows, x.shown)
-		}
-		if out := history("table"); !strings.Contains(out, x.shown) {
-			t.Errorf("table: %q; want the reference %q", out, x.shown)
-		}
+		require.NoError(t, err)
+		require.Equal(t, x.csv, rows[1][9])
+		require.Equal(t, "@fees", rows[1][2])
+		require.Equal(t, "-1000.00", rows[1][3])
+
+		// A workbook and a table need no such guard.
+		rows = sheetOf(t, history("xlsx"))
+		require.Equal(t, x.shown, rows[1][9])
+		require.Equal(t, "-1,000.00", rows[1][3])
+		require.Contains(t, history("table"), x.shown, "table")
+
+		// JSON has the exact reference, with control characters escaped.
 		var v client.History
 		out := history("json")
-		if err := json.Unmarshal([]byte(out), &v); err != nil || strings.ContainsAny(out, "\u009b\u202e") || client.ParseNote(v.Lines[0].Text).Reference != x.reference {
-			t.Errorf("json: %q, %v; want the reference %q, with control characters escaped", out, err, x.reference)
-		}
+		require.NoError(t, json.Unmarshal([]byte(out), &v))
+		require.False(t, strings.ContainsAny(out, "\u009b\u202e"), out)
+		require.Equal(t, x.reference, client.ParseNote(v.Lines[0].Text).Reference)
 	}
+
+	// The datastore has both the number and the name of the account.
 	number := csvOf(t, mustRun(t, c, "account", "list", "-o", "csv"))[1][1]
-	if !slices.ContainsFunc(sheetOf(t, mustRun(t, c, "datastore", "-o", "xlsx")), func(row []string) bool {
+	require.True(t, slices.ContainsFunc(sheetOf(t, mustRun(t, c, "datastore", "-o", "xlsx")), func(row []string) bool {
 		return len(row) == 19 && row[7] == number && slices.Equal(row[12:15], []string{"ann:eur", "@fees", "EUR"})
-	}) {
-		t.Errorf("datastore has no row with the name and the number %s of ann:eur", number)
-	}
+	}), "datastore has no row with the name and the number %s of ann:eur", number)
 }
 
 func TestWorkbookHasTheColumnsOfCSV(t *testing.T) {
 	for _, line := range []string{"status", "audit", "balance 1", "check conservation", "in-doubt", "transfer 1 2 3", "get-transfer " + sampleID} {
 		args := strings.Fields(line)
 		header, _, _ := strings.Cut(mustRun(t, newMemBank(t, paid), append(args, "-o", "csv")...), "\n")
-		if rows := sheetOf(t, mustRun(t, newMemBank(t, paid), append(args, "-o", "xlsx")...)); strings.Join(rows[0], ",") != header {
-			t.Errorf("%s: %q, want %s", line, rows, header)
-		}
+		rows := sheetOf(t, mustRun(t, newMemBank(t, paid), append(args, "-o", "xlsx")...))
+		require.Equal(t, header, strings.Join(rows[0], ","), line)
 	}
+
+	// Commands that cannot write a workbook refuse the format.
 	for _, line := range []string{"version", "token create x --rights read", "status --watch", "audit --accounts -"} {
-		if code, out, errs := runFake(nil, "", nil, strings.Fields(line+" -o xlsx")...); code != exit.Usage || out != "" || !strings.Contains(errs, "-o xlsx") {
-			t.Errorf("%s: exit %d: %q, %s; want a usage error about -o xlsx, and nothing on stdout", line, code, out, errs)
-		}
+		code, out, errs := runFake(nil, "", nil, strings.Fields(line+" -o xlsx")...)
+		require.Equal(t, exit.Usage, code, "%s: %s", line, errs)
+		require.Empty(t, out, line)
+		require.Contains(t, errs, "-o xlsx", line)
 	}
 }
 
@@ -176,9 +183,13 @@ func TestDatastoreIsPrintedPageByPage(t *testing.T) {
 		var got client.Datastore
 		err := json.Unmarshal(b.out.Bytes(), &got)
 		want, _ := long.Datastore(t.Context(), 1, q)
-		if code != exit.OK || err != nil || b.unbounded || !b.printedEarly || !reflect.DeepEqual(got, want) {
-			t.Errorf("%s: exit %d, %v, unbounded %t, printed early %t; want the expected rows, read and printed page by page: %.300s", flags, code, err, b.unbounded, b.printedEarly, b.out)
-		}
+
+		// All rows arrive, and are read and printed page by page.
+		require.NoError(t, err, flags)
+		require.Equal(t, exit.OK, code, flags)
+		require.False(t, b.unbounded, flags)
+		require.True(t, b.printedEarly, flags)
+		require.Equal(t, want, got, flags)
 	}
 }
 
@@ -186,10 +197,14 @@ func TestFailedExportIsMarkedIncomplete(t *testing.T) {
 	for _, line := range []string{"datastore --server 1 --all", "history 1 --limit 100000"} {
 		b := &pagedBank{staysOpen: staysOpen{longHistory{newMemBank(t)}}, failAt: 4}
 		code := b.run(t, line+" -o json")
+
+		// The output is valid JSON, with an error after the first rows.
 		var got struct{ Error *client.Error }
-		if err := json.Unmarshal(b.out.Bytes(), &got); code != exit.Unavailable || err != nil || got.Error == nil || !b.printedEarly {
-			t.Errorf("%s: exit %d, %v, printed early %t; want unavailable, and valid JSON with an error after the first rows", line, code, err, b.printedEarly)
-		}
+		err := json.Unmarshal(b.out.Bytes(), &got)
+		require.NoError(t, err, line)
+		require.Equal(t, exit.Unavailable, code, line)
+		require.NotNil(t, got.Error, line)
+		require.True(t, b.printedEarly, line)
 	}
 }
 

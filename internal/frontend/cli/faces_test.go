@@ -37,12 +37,12 @@ func TestTablesFitTheTerminal(t *testing.T) {
 			_, narrow, _ := runFake(newMemBank(t, funded, timedOut, sample), "", nil, args...)
 			_, wide, _ := runFake(newMemBank(t, funded, timedOut, sample), "", map[string]string{"COLUMNS": "200"}, args...)
 			for l := range strings.SplitSeq(narrow, "\n") {
-				if n := utf8.RuneCountInString(l); n > 80 && !strings.Contains(l, "raftbank file-transfer") { // commands are never wrapped
-					t.Errorf("%s: %d columns, want at most 80: %s", line, n, l)
+				if !strings.Contains(l, "raftbank file-transfer") { // commands are never wrapped
+					require.LessOrEqual(t, utf8.RuneCountInString(l), 80, "%s: %s", line, l)
 				}
 			}
-			if strings.Contains(narrow, "…") && !strings.Contains(line, "file") && strings.Contains(wide, "…") {
-				t.Errorf("%s: a shortened id on a wide terminal:\n%s", line, wide)
+			if strings.Contains(narrow, "…") && !strings.Contains(line, "file") {
+				require.NotContains(t, wide, "…", "%s: a shortened id on a wide terminal", line)
 			}
 		}
 	})
@@ -59,16 +59,17 @@ func TestCommandsAcceptUniqueIDSuffixes(t *testing.T) {
 	require.Contains(t, out.String(), "COMMITTED  3 -> 1003: 4", notes)
 	require.Equal(t, 2, strings.Count(out.String(), "already COMMITTED"), "%s%s", out, notes)
 
+	// Unknown and ambiguous suffixes are refused.
 	for _, want := range []string{"No recently shown id ends with ABCDEF", "2 recently shown ids end with V1W3"} {
-		if !strings.Contains(notes.String(), want) {
-			t.Errorf("notes lack %q:\n%s", want, notes)
-		}
+		require.Contains(t, notes.String(), want)
 	}
+
+	// Short ids are equal exactly if the full ids are.
 	cells := []string{"01J9ZQ6X3K4M8N2P5R7TX9V1W3", "01J9ZQ6X3K4M8N2P5R7TZ9V1W3", "", "01J9ZQ6X3K4M8N2P5R7TX9V1W3"}
 	(&shownIDs{}).shorten(cells)
-	if cells[0] == cells[1] || cells[0] != cells[3] || cells[2] != "" {
-		t.Errorf("short ids must be equal exactly if the full ids are: %q", cells)
-	}
+	require.NotEqual(t, cells[1], cells[0])
+	require.Equal(t, cells[3], cells[0])
+	require.Empty(t, cells[2])
 }
 
 // TestTerminalLogPrintsEachChangeOnce also checks that other info records are dropped.
@@ -126,9 +127,9 @@ func TestWaitingServersAreNotShownAsDown(t *testing.T) {
 func TestHealthyCheckOmitsTheExpectedTotal(t *testing.T) {
 	for _, line := range []string{"check conservation", "audit"} {
 		_, out, _ := runFake(newMemBank(t), "", nil, append(strings.Fields(line), "-o", "table")...)
-		if strings.Contains(out, "expected") || !strings.Contains(out, "none lost, none added") || !strings.Contains(out, " OK\n") {
-			t.Errorf("%s; want an OK verdict without the expected total:\n%s", line, out)
-		}
+		require.NotContains(t, out, "expected", line)
+		require.Contains(t, out, "none lost, none added", line)
+		require.Contains(t, out, " OK\n", line)
 	}
 }
 
@@ -204,15 +205,13 @@ func TestInterruptedCommandsExitAsInterrupted(t *testing.T) {
 // default port.
 func TestPortInUseSuggestsAnotherPort(t *testing.T) {
 	l, err := net.Listen("tcp", localAddr(0))
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	defer l.Close()
 	port := l.Addr().(*net.TCPAddr).Port
-	if code, _, errs := runFake(newMemBank(t), "", nil, "client", "--port", fmt.Sprint(port)); code != exit.Usage ||
-		!strings.Contains(errs, "raftbank client --port N") || strings.Contains(errs, "--second") {
-		t.Errorf("exit %d; want a hint with --port and without --second: %s", code, errs)
-	}
+	code, _, errs := runFake(newMemBank(t), "", nil, "client", "--port", fmt.Sprint(port))
+	require.Equal(t, exit.Usage, code, errs)
+	require.Contains(t, errs, "raftbank client --port N")
+	require.NotContains(t, errs, "--second")
 }
 
 // slowBank answers after two seconds.

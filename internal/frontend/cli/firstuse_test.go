@@ -4,6 +4,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/internal/frontend/cli/exit"
 )
 
@@ -18,16 +20,17 @@ func TestUnknownCommandsGetSuggestions(t *testing.T) {
 		"import":             "file-transfer FILE, or raftbank account import",
 	} {
 		code, _, errs := runFake(nil, "", nil, strings.Fields(line)...)
-		if code != exit.Usage || !strings.HasSuffix(errs, "Did you mean: raftbank "+want+"\n") {
-			t.Errorf("%s: exit %d: %s\nwant a usage error that suggests %q", line, code, errs, want)
-		}
+		require.Equal(t, exit.Usage, code, "%s: %s", line, errs)
+		require.True(t, strings.HasSuffix(errs, "Did you mean: raftbank "+want+"\n"), "%s: want %q in %s", line, want, errs)
 	}
+
+	// Every suggestion is a valid command.
 	for _, s := range synonyms {
 		cmd, rest, err := fullTree().Find(strings.Fields(s.command))
 		cmd.InitDefaultHelpFlag()
-		if err != nil || !cmd.HasParent() || cmd.ParseFlags(rest) != nil {
-			t.Errorf("raftbank %s is not a valid command", s.command)
-		}
+		require.NoError(t, err, s.command)
+		require.True(t, cmd.HasParent(), s.command)
+		require.NoError(t, cmd.ParseFlags(rest), s.command)
 	}
 }
 
@@ -48,8 +51,10 @@ func TestInitSaysWhatItsClustersCost(t *testing.T) {
 	for flags, want := range map[string]bool{"": true, "--clusters 3": false, "--clusters 1": false, "-q": false, "-o json": false} {
 		args := append([]string{"init", "--hosts", "127.0.0.1", "--out", t.TempDir()}, strings.Fields(flags)...)
 		code, out, errs := runFake(nil, "", nil, args...)
-		if code != exit.OK || strings.Contains(errs, "3 clusters (the default)") != want || strings.Contains(out, "slower") {
-			t.Errorf("init %s: exit %d\n%s%s\nwant success, and a note about the clusters (only on stderr) = %v", flags, code, out, errs, want)
-		}
+
+		// The note about the clusters appears only on stderr.
+		require.Equal(t, exit.OK, code, "init %s: %s", flags, errs)
+		require.Equal(t, want, strings.Contains(errs, "3 clusters (the default)"), "init %s", flags)
+		require.NotContains(t, out, "slower", "init %s", flags)
 	}
 }

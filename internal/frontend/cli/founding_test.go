@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/internal/frontend/cli/exit"
 )
 
@@ -14,7 +16,7 @@ func TestStartFoundsNoBankIfThatIsForbidden(t *testing.T) {
 	a.Getenv = func(name string) string { return map[string]string{"RAFTBANK_ALLOW_FOUNDING": "false"}[name] }
 	dir := filepath.Join(t.TempDir(), "data")
 	code := a.main(t.Context(), []string{"start", "--data-dir", dir})
-	if code != exit.Usage || !strings.Contains(out.String(), "forbids a new bank") || exists(dir) {
-		t.Errorf("exit %d; want a usage error that forbids a new bank, and no directory\n%s", code, out.String())
-	}
+	require.Equal(t, exit.Usage, code, out.String())
+	require.Contains(t, out.String(), "forbids a new bank")
+	require.False(t, exists(dir))
 }

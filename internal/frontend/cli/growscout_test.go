@@ -7,6 +7,8 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/txn"
 	"raftbank/internal/core/wire"
@@ -33,8 +35,10 @@ func TestScoutIdentifiesWhatAnswersAtAnAddress(t *testing.T) {
 	} {
 		sc := scout{greet: func(string) (wire.HelloReply, error) { return c.hello, c.err }, bankID: func() txn.BankID { return own }}
 		got := strings.Join(sc.obstacles(split), "")
-		if runs := sc.runs(split.Servers[0]); runs != c.runs || !strings.Contains(got, c.want) || (got == "") != (c.want == "") {
-			t.Errorf("got %t, %q; want %t, %q", runs, got, c.runs, c.want)
+		require.Equal(t, c.runs, sc.runs(split.Servers[0]), "%+v", c)
+		require.Contains(t, got, c.want, "%+v", c)
+		if c.want == "" {
+			require.Empty(t, got, "%+v", c)
 		}
 	}
 }

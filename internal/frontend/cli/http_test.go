@@ -12,6 +12,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/client"
 	"raftbank/internal/client/clienthook"
 	"raftbank/internal/frontend/cli/exit"
@@ -22,9 +24,7 @@ import (
 func TestClientServerHandlers(t *testing.T) {
 	r := NewRecorder()
 	s := newClientServer(r)
-	if err := s.listen("127.0.0.1", 0); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, s.listen("127.0.0.1", 0))
 	s.serve(newMemBank(t))
 	defer s.close()
 	r.Observe(client.Result{Kind: client.Cross, Outcome: client.Committed, Latency: 2 * time.Millisecond})
@@ -33,46 +33,45 @@ func TestClientServerHandlers(t *testing.T) {
 	get := func(path string) (int, string) {
 		t.Helper()
 		resp, err := http.Get("http://" + s.addr + path)
-		if err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, err)
 		defer resp.Body.Close()
 		b, err := io.ReadAll(resp.Body)
-		if err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, err)
 		return resp.StatusCode, string(b)
 	}
+
+	// The probes and the API answer.
 	for _, path := range []string{"/livez", "/readyz"} {
-		if code, body := get(path); code != 200 || body != "ok\n" {
-			t.Errorf("%s: %d %q; want 200 ok", path, code, body)
-		}
+		code, body := get(path)
+		require.Equal(t, 200, code, path)
+		require.Equal(t, "ok\n", body, path)
 	}
-	if code, body := get("/v1/accounts/3"); code != 200 || !strings.Contains(body, `"available":"10"`) {
-		t.Errorf("an account: %d %q; want 200 with 10 available", code, body)
-	}
-	_, body := get("/metrics")
+	code, body := get("/v1/accounts/3")
+	require.Equal(t, 200, code)
+	require.Contains(t, body, `"available":"10"`)
+
+	// The metrics count both transfers.
+	_, body = get("/metrics")
 	for _, want := range []string{
 		`raftbank_transfers_total{kind="cross",outcome="committed",reason=""} 1`,
 		`raftbank_transfers_total{kind="intra",outcome="unknown",reason=""} 1`,
 		`raftbank_transfer_seconds_count{kind="cross"} 1`,
 		`raftbank_build_info{version="` + version + `"} 1`,
 	} {
-		if !strings.Contains(body, want) {
-			t.Errorf("/metrics lacks %s", want)
-		}
+		require.Contains(t, body, want)
 	}
+
+	// So does the performance report.
 	_, body = get("/performance")
 	var p report.Performance
-	if err := json.Unmarshal([]byte(body), &p); err != nil {
-		t.Fatalf("/performance: %v in %s", err, body)
-	}
-	if p.Total.Committed != 1 || p.Total.Unknown != 1 || !p.Reachable {
-		t.Errorf("/performance: %+v; want reachable, with 1 committed and 1 unknown", p)
-	}
-	if code, _ := get("/nothing"); code != 404 {
-		t.Errorf("/nothing: %d, want 404", code)
-	}
+	require.NoError(t, json.Unmarshal([]byte(body), &p), "/performance")
+	require.Equal(t, 1, p.Total.Committed)
+	require.Equal(t, 1, p.Total.Unknown)
+	require.True(t, p.Reachable)
+
+	// Other paths do not exist.
+	code, _ = get("/nothing")
+	require.Equal(t, 404, code, "/nothing")
 }
 
 func TestClientServerPortInUse(t *testing.T) {

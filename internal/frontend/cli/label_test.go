@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/internal/config"
 	"raftbank/internal/frontend/cli/exit"
 )
@@ -19,14 +21,15 @@ func TestInitLabel(t *testing.T) {
 		{"--label", "staging", "--key-file", out},
 	} {
 		code, _, errs := runFake(nil, "", nil, append([]string{"init"}, args...)...)
-		if code != exit.Usage || !strings.Contains(errs, "--label") || exists(out) {
-			t.Errorf("%q: exit %d; want a usage error about --label, and no files: %s", args, code, errs)
-		}
+		require.Equal(t, exit.Usage, code, "%q: %s", args, errs)
+		require.Contains(t, errs, "--label", "%q", args)
+		require.False(t, exists(out), "%q", args)
 	}
+
+	// A label keeps its quotes, its backslash and its accent.
 	const label = `Zürich "2" \`
 	_, _, errs := runFake(nil, "", nil, "init", "--label", label, "--hosts", "a.example", "--out", out)
 	topology, _, err := config.Load(filepath.Join(out, "bank.toml"))
-	if err != nil || topology.Label != label {
-		t.Errorf("%+v, %v: %s\nwant a configuration with the label %q", topology, err, errs, label)
-	}
+	require.NoError(t, err, errs)
+	require.Equal(t, label, topology.Label)
 }

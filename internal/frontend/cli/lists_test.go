@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+	"github.com/stretchr/testify/require"
 
 	"raftbank/client"
 	"raftbank/internal/frontend/httpapi"
@@ -266,6 +267,7 @@ func (l exportedList) compare(t *testing.T, command, route map[string]map[string
 // TestEveryListHasAnExportTest finds the lists among the commands and the routes, so that a new one
 // must be added to exportedLists.
 func TestEveryListHasAnExportTest(t *testing.T) {
+	// A command is a list if it has pages, or if its help says so.
 	var visit func(*cobra.Command)
 	var commands []string
 	visit = func(cmd *cobra.Command) {
@@ -280,21 +282,25 @@ func TestEveryListHasAnExportTest(t *testing.T) {
 	visit(newRootCmd(NewApp(nil, nil, nil)))
 	for _, name := range commands {
 		tested := slices.ContainsFunc(exportedLists, func(l exportedList) bool { return strings.HasPrefix(l.command+" ", name+" ") })
-		if !tested && !slices.Contains(unpagedCommands, name) {
-			t.Errorf("the command %s is not in exportedLists", name)
+		if !tested {
+			require.Contains(t, unpagedCommands, name, "the command %s is not in exportedLists", name)
 		}
 	}
+
+	// The same goes for the routes.
 	paths := listingPaths(t)
 	for _, path := range paths {
 		pattern := regexp.MustCompile("^" + regexp.MustCompile(`\{\w+\}`).ReplaceAllString(path, "[^/]+") + `(\?|$)`)
 		tested := slices.ContainsFunc(exportedLists, func(l exportedList) bool { return pattern.MatchString(l.route) })
-		if !tested && !slices.Contains(unexportedPaths, path) {
-			t.Errorf("GET %s is not in exportedLists", path)
+		if !tested {
+			require.Contains(t, unexportedPaths, path, "GET %s is not in exportedLists", path)
 		}
 	}
-	if !slices.Contains(commands, "hold list") || !slices.Contains(commands, "history") || !slices.Contains(paths, "/v1/transfers") {
-		t.Errorf("the search for lists found only %q and %q", commands, paths)
-	}
+
+	// Both searches have found the lists that are known to exist.
+	require.Contains(t, commands, "hold list")
+	require.Contains(t, commands, "history")
+	require.Contains(t, paths, "/v1/transfers")
 }
 
 // listingPaths returns the paths in the OpenAPI description that have pages, or are named as lists.

@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"bytes"
 	"context"
 	"io/fs"
 	"os"
@@ -10,6 +9,8 @@ import (
 	"strings"
 	"testing"
 	"testing/synctest"
+
+	"github.com/stretchr/testify/require"
 
 	"raftbank/client"
 	"raftbank/internal/config"
@@ -22,49 +23,56 @@ import (
 func TestInitHosts(t *testing.T) {
 	dir := t.TempDir()
 	out, given := filepath.Join(dir, "new", "bank"), filepath.Join(dir, "given.toml")
-	if err := os.WriteFile(given, []byte("opening_balance = 7\ncurrency = \"EUR\"\n[storage]\nmax_log_mib = 9\n"), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, os.WriteFile(given, []byte("opening_balance = 7\ncurrency = \"EUR\"\n[storage]\nmax_log_mib = 9\n"), 0o600))
+
+	// init prints the commands that set up each machine.
 	args := []string{"init", "--hosts", "A.example,[FD00:0::1],10.0.0.3", "--clusters", "2", "--config", given, "--out", out}
 	code, text, errs := runFake(nil, "", nil, args...)
+	require.Equal(t, exit.OK, code, errs)
 	for _, want := range []string{
 		"/bank.* root@a.example:/etc/raftbank/\n", "/bank.* 'root@[fd00::1]:/etc/raftbank/'\n",
 		"  ssh root@a.example systemctl enable --now raftbank@1 raftbank@4\n", "  ssh root@fd00::1 systemctl enable --now raftbank@2 raftbank@5\n",
 		"ports 9001 to 9006", "--key-file " + out + "/bank.key > admin.token\n",
 	} {
-		if runtime.GOOS != "windows" && (code != exit.OK || !strings.Contains(text, want)) {
-			t.Errorf("exit %d, no %q: %s%s", code, want, text, errs)
+		if runtime.GOOS != "windows" {
+			require.Contains(t, text, want)
 		}
 	}
+
+	// The configuration has the given settings, and two clusters on the hosts.
 	topology, storage, err := config.Load(filepath.Join(out, "bank.toml"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	if c := topology.Clusters[1]; topology.OpeningBalance != 7 || topology.Currency.String() != "EUR" || storage.MaxLogMiB != 9 ||
-		len(topology.Clusters) != 2 || c.Range.String() != "1001-2000" || c.Servers[1].Addr != "[fd00::1]:9005" {
-		t.Errorf("%+v, %+v; want the given settings, and 2 clusters placed on the hosts", topology, storage)
-	}
+	require.NoError(t, err)
+	require.Equal(t, uint64(7), topology.OpeningBalance)
+	require.Equal(t, "EUR", topology.Currency.String())
+	require.Equal(t, int64(9), storage.MaxLogMiB)
+	require.Len(t, topology.Clusters, 2)
+	c := topology.Clusters[1]
+	require.Equal(t, "1001-2000", c.Range.String())
+	require.Equal(t, "[fd00::1]:9005", c.Servers[1].Addr)
+
+	// Only the key is private.
 	for name, mode := range map[string]fs.FileMode{"bank.key": 0o600, "bank.toml": 0o644, "raftbank@.service": 0o644} {
 		info, err := os.Stat(filepath.Join(out, name))
-		if err != nil || runtime.GOOS != "windows" && info.Mode() != mode {
-			t.Errorf("%s: %v, %v; want mode %v", name, info, err, mode)
+		require.NoError(t, err, name)
+		if runtime.GOOS != "windows" {
+			require.Equal(t, mode, info.Mode(), name)
 		}
 	}
 	key, err := os.ReadFile(filepath.Join(out, "bank.key"))
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
+
 	// A configuration with several machines works without --hosts.
 	code, text, errs = runFake(nil, "", nil, "init", "--config", filepath.Join(out, "bank.toml"), "--out", out+"-again", "-o", "json")
-	if code != exit.OK || !strings.Contains(text, `{"host":"fd00::1","servers":[2,5]}`) {
-		t.Errorf("from a configuration: exit %d; want success, with servers 2 and 5 on fd00::1: %s%s", code, text, errs)
-	}
-	if code, _, errs = runFake(nil, "", nil, args...); code != exit.Usage || !strings.Contains(errs, "already exists: nothing was created") {
-		t.Errorf("again: exit %d; want a usage error that says that nothing was created: %s", code, errs)
-	}
-	if now, err := os.ReadFile(filepath.Join(out, "bank.key")); err != nil || !bytes.Equal(now, key) {
-		t.Errorf("the key has changed: %v", err)
-	}
+	require.Equal(t, exit.OK, code, errs)
+	require.Contains(t, text, `{"host":"fd00::1","servers":[2,5]}`)
+
+	// A second init in the same directory is refused, and keeps the key.
+	code, _, errs = runFake(nil, "", nil, args...)
+	require.Equal(t, exit.Usage, code, errs)
+	require.Contains(t, errs, "already exists: nothing was created")
+	now, err := os.ReadFile(filepath.Join(out, "bank.key"))
+	require.NoError(t, err)
+	require.Equal(t, key, now)
 }
 
 // TestInitRefusesInvalidHosts checks each error message, and that no files are created.

@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"errors"
 	"os"
 	"path/filepath"
 	"strings"
@@ -9,6 +8,9 @@ import (
 	"sync/atomic"
 	"testing"
 	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"raftbank/client"
 	"raftbank/internal/frontend/cli/exit"
@@ -81,9 +83,7 @@ func TestMaxBalance(t *testing.T) {
 
 // topUpConcurrently sends 64 payments of 2 from both clusters to account 1, which has room for 15.
 func topUpConcurrently(t *testing.T, c *client.Client) {
-	if err := c.ChangeAccount(t.Context(), 1, client.Settings{State: client.AccountOpen, MaxBalance: new(client.Units(41))}); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, c.ChangeAccount(t.Context(), 1, client.Settings{State: client.AccountOpen, MaxBalance: new(client.Units(41))}))
 	var committed atomic.Int32
 	var wg sync.WaitGroup
 	for i := range client.Account(64) {
@@ -91,13 +91,16 @@ func topUpConcurrently(t *testing.T, c *client.Client) {
 			_, err := c.Transfer(t.Context(), client.Transfer{From: 3 + i%16, To: 1, Amount: client.Units(2)})
 			if err == nil {
 				committed.Add(1)
-			} else if !errors.Is(err, client.ErrMaxBalance) {
-				t.Error(err)
+			} else {
+				assert.ErrorIs(t, err, client.ErrMaxBalance)
 			}
 		})
 	}
 	wg.Wait()
-	if now, err := c.Balance(t.Context(), 1); err != nil || now.Balance != "40" || committed.Load() != 15 {
-		t.Errorf("%d top-ups committed, and the account is %+v, %v; want 15 top-ups and a balance of 40", committed.Load(), now, err)
-	}
+
+	// Exactly the top-ups that fit have committed.
+	now, err := c.Balance(t.Context(), 1)
+	require.NoError(t, err)
+	require.Equal(t, "40", now.Balance)
+	require.Equal(t, int32(15), committed.Load())
 }

@@ -4,22 +4,20 @@ import (
 	"os"
 	"regexp"
 	"testing"
+
+	"github.com/stretchr/testify/require"
 )
 
 // TestNeedrestartSkipsEveryUnit: installing the package must not restart any of its services.
 func TestNeedrestartSkipsEveryUnit(t *testing.T) {
 	conf, err := os.ReadFile("../../../packaging/deb/needrestart.conf")
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	rule := regexp.MustCompile(`\{qr\((.*)\)\} = 0;`).FindSubmatch(conf)
 	units, err := os.ReadDir("deploy/systemd")
-	if rule == nil || err != nil || len(units) == 0 {
-		t.Fatalf("rule %q, units %v: %v; want a rule and at least one unit", rule, units, err)
-	}
+	require.NoError(t, err)
+	require.NotNil(t, rule)
+	require.NotEmpty(t, units)
 	for _, unit := range units {
-		if !regexp.MustCompile(string(rule[1])).MatchString(unit.Name()) {
-			t.Errorf("needrestart would restart %s", unit.Name())
-		}
+		require.Regexp(t, string(rule[1]), unit.Name(), "needrestart would restart this unit")
 	}
 }

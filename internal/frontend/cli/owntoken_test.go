@@ -2,9 +2,10 @@ package cli
 
 import (
 	"bytes"
-	"strings"
 	"testing"
 	"time"
+
+	"github.com/stretchr/testify/require"
 
 	"raftbank/client"
 	"raftbank/internal/core/txn"
@@ -16,16 +17,12 @@ func TestOwnTokenWarnsAndRenews(t *testing.T) {
 	authority, start := keys.New(&txn.KeyRing{Keys: []txn.Key{{ID: 1}}}), time.Now()
 	sign := func(days time.Duration, owner string) string {
 		text, err := authority.Sign(keys.Token{Name: "http", Rights: keys.Read, Owner: owner, From: start, Until: start.Add(days * day)})
-		if err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, err)
 		return text
 	}
 	first, second := sign(90, ""), sign(180, "")
 	credential, err := client.NewCredential(first)
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	var log bytes.Buffer
 	var file string
 	own := &ownToken{credential: credential, log: &log, latest: func() (string, error) { return file, nil },
@@ -54,9 +51,12 @@ func TestOwnTokenWarnsAndRenews(t *testing.T) {
 		log.Reset()
 		file = step.file
 		own.check(start.Add(step.day * day))
-		if got := log.String(); !strings.Contains(got, step.logs) || step.logs == "" && got != "" || credential.Token() != step.inUse {
-			t.Errorf("step %d: logged %q, want %q; right token in use: %t", i, got, step.logs, credential.Token() == step.inUse)
+		got := log.String()
+		require.Contains(t, got, step.logs, "step %d", i)
+		if step.logs == "" {
+			require.Empty(t, got, "step %d", i)
 		}
+		require.Equal(t, step.inUse, credential.Token(), "step %d", i)
 	}
 }
 

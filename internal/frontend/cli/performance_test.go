@@ -9,6 +9,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/client"
 	"raftbank/internal/client/clienthook"
 	"raftbank/internal/frontend/cli/exit"
@@ -71,16 +73,20 @@ func TestPerformanceAsksAClientServer(t *testing.T) {
 func TestPerformanceWithoutAClientServer(t *testing.T) {
 	server := httptest.NewServer(http.NotFoundHandler())
 	addr := strings.TrimPrefix(server.URL, "http://")
+
+	// Another program answers on the port.
 	code, _, errs := runFake(nil, "", nil, "performance", "--client", addr)
-	if code != exit.Unavailable || !strings.Contains(errs, "404 Not Found: check that it is a raftbank client server") {
-		t.Errorf("another server: exit %d; want unavailable, with advice about the 404: %s", code, errs)
-	}
+	require.Equal(t, exit.Unavailable, code, errs)
+	require.Contains(t, errs, "404 Not Found: check that it is a raftbank client server")
+
+	// Nothing answers. The JSON still has its list of clients.
 	server.Close()
 	code, out, _ := runFake(nil, "", nil, "performance", "--client", addr, "-o", "json")
 	var v report.Performances
-	if err := json.Unmarshal([]byte(out), &v); err != nil || code != exit.Unavailable || v.Error == nil || v.Clients == nil {
-		t.Errorf("no server: exit %d, %v; want unavailable, and JSON with an error and a list of clients: %s", code, err, out)
-	}
+	require.NoError(t, json.Unmarshal([]byte(out), &v))
+	require.Equal(t, exit.Unavailable, code, out)
+	require.NotNil(t, v.Error)
+	require.NotNil(t, v.Clients)
 }
 
 // Interrupting status --watch is the normal way to end it, so it exits with 0.

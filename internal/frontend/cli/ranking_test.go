@@ -12,6 +12,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/client"
 	"raftbank/internal/frontend/httpapi"
 )
@@ -100,17 +102,19 @@ func TestRankingExplainsItsLimits(t *testing.T) {
 		{"--currency EUR --sort balance --after ann", 2, "no further pages"},
 	} {
 		code, text := runLine(t, c, "account list "+x.flags)
-		if code != x.code || !strings.Contains(text, x.want) || strings.Contains(text, incompleteLine) {
-			t.Errorf("%s: exit code %d, want %d and %q in:\n%s", x.flags, code, x.code, x.want, text)
-		}
+		require.Equal(t, x.code, code, "%s: %s", x.flags, text)
+		require.Contains(t, text, x.want, x.flags)
+		require.NotContains(t, text, incompleteLine, x.flags)
 	}
+
+	// The HTTP API has the same limits.
 	for query, want := range map[string]string{
 		"sort=balance":                         "needs a currency",
 		"sort=balance&currency=EUR&after=ann":  "no further pages",
 		"sort=balance&currency=EUR&format=csv": "an export always has the whole list",
 	} {
-		if w := getAs(c, "", "/v1/accounts?"+query); w.Code != 400 || !strings.Contains(w.Body.String(), want) {
-			t.Errorf("%s: status %d, want 400 and %q in %s", query, w.Code, want, w.Body)
-		}
+		w := getAs(c, "", "/v1/accounts?"+query)
+		require.Equal(t, 400, w.Code, query)
+		require.Contains(t, w.Body.String(), want, query)
 	}
 }

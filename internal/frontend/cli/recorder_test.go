@@ -4,6 +4,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/client"
 	"raftbank/internal/bank"
 )
@@ -14,6 +16,8 @@ func TestRecorderCountsByKindAndOutcome(t *testing.T) {
 	r.Reset()
 	var told int
 	r.Also = func(client.Result, bank.Part) { told++ }
+
+	// Record ten commits of 1 to 10 ms, and one result of each other outcome.
 	for i := range 10 {
 		now = now.Add(10 * time.Millisecond)
 		r.Observe(client.Result{Kind: client.Intra, Outcome: client.Committed, Latency: time.Duration(i+1) * time.Millisecond})
@@ -22,24 +26,31 @@ func TestRecorderCountsByKindAndOutcome(t *testing.T) {
 	r.Observe(client.Result{Kind: client.Intra, Outcome: client.Unavailable, Latency: time.Second})
 	r.Observe(client.Result{Outcome: client.Aborted, Reason: client.ReasonNoAccount}) // asked no server
 	p := r.Performance()
-	if r := p.Kinds[2]; r.Kind != kindRefused || r.Aborted["no_account"] != 1 || p.Total.Aborted["no_account"] != 1 {
-		t.Errorf("refused: %+v, total %+v; want one no_account in each", r, p.Total)
-	}
+
+	// Each result counts under its kind, and in the total.
+	refused := p.Kinds[2]
+	require.Equal(t, kindRefused, refused.Kind)
+	require.Equal(t, 1, refused.Aborted["no_account"])
+	require.Equal(t, 1, p.Total.Aborted["no_account"])
 	intra, cross := p.Kinds[0], p.Kinds[1]
-	if intra.Committed != 10 || intra.Unavailable != 1 || cross.Unknown != 1 || p.Total.Committed != 10 {
-		t.Errorf("counts: %+v; want 10 committed and 1 unavailable within a shard, and 1 unknown across shards", p)
-	}
-	if intra.LatencyUs.Max != 10_000+7 && intra.LatencyUs.Max/10 != 1000 {
-		t.Errorf("max latency %d us, want about 10,000", intra.LatencyUs.Max)
-	}
-	if p.BusyMs != 55 { // time before the previous answer is not added
-		t.Errorf("busy %d ms, want 55", p.BusyMs)
-	}
-	if told != 13 {
-		t.Errorf("Also received %d results, want 13", told)
-	}
+	require.Equal(t, 10, intra.Committed)
+	require.Equal(t, 1, intra.Unavailable)
+	require.Equal(t, 1, cross.Unknown)
+	require.Equal(t, 10, p.Total.Committed)
+
+	// The histogram rounds the longest latency, 10 ms, up by a few microseconds.
+	require.GreaterOrEqual(t, intra.LatencyUs.Max, int64(10_000))
+	require.Less(t, intra.LatencyUs.Max, int64(10_010))
+
+	// Time before the previous answer is not added to the busy time.
+	require.Equal(t, int64(55), p.BusyMs)
+
+	// Also has received every result.
+	require.Equal(t, 13, told)
+
+	// Reset clears the counts and the busy time.
 	r.Reset()
-	if p := r.Performance(); p.Total.Committed != 0 || p.BusyMs != 0 {
-		t.Errorf("after Reset: %+v; want no commits and no busy time", p)
-	}
+	p = r.Performance()
+	require.Zero(t, p.Total.Committed)
+	require.Zero(t, p.BusyMs)
 }

@@ -8,6 +8,8 @@ import (
 	"testing"
 	"testing/synctest"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/client"
 	"raftbank/internal/config"
 	"raftbank/internal/frontend/cli/exit"
@@ -42,35 +44,39 @@ func (b *replacing) Replace(_ context.Context, q client.ReplaceRequest) (client.
 func TestReplace(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := newReplacing(newMemBank(t))
+
+		// A replacement reports each of its phases.
 		b.replaced = -replaceQuietly // stay in the waiting phase until it is printed
 		code, out, errs := runFake(b, "", nil, "replace", "3")
-		if code != exit.OK || out != "server 3: it takes part\n" {
-			t.Errorf("exit %d; want success, and the line that server 3 takes part: %q", code, out)
-		}
+		require.Equal(t, exit.OK, code, out)
+		require.Equal(t, "server 3: it takes part\n", out)
 		for _, want := range []string{"to be started with an empty data directory", "removed", "receiving a checkpoint, 60%", "learner, 80% of the log"} {
-			if !strings.Contains(errs, want) {
-				t.Errorf("progress lacks %q: %s", want, errs)
-			}
+			require.Contains(t, errs, want)
 		}
-		if code, out, _ = runFake(b, "", nil, "replace", "3", "-o", "json"); code != exit.OK || !strings.Contains(out, `"phase":"promoted"`) {
-			t.Errorf("json: exit %d; want success and the phase promoted: %q", code, out)
-		}
-		if _, out, _ = runFake(newReplacing(newMemBank(t)), "", nil, "replace", "3", "-o", "table"); out != "server 3: voting member\n" {
-			t.Errorf("table: %q; want server 3 as a voting member", out)
-		}
-		if len(b.attempts) != 2 {
-			t.Errorf("two commands used %d attempt numbers, want one each", len(b.attempts))
-		}
-		if code, _, errs = runFake(b, "", nil, "replace", "9"); code != exit.Refused || !strings.Contains(errs, "nothing to replace") || strings.Contains(errs, "waiting") {
-			t.Errorf("a refusal: exit %d; want a refusal that says nothing to replace, without waiting: %q", code, errs)
-		}
-		if code, _, errs = runFake(b, "", nil, "replace", "x"); code != exit.Usage {
-			t.Errorf("invalid server number: exit %d; want a usage error: %q", code, errs)
-		}
+
+		// JSON and the table show the last phase.
+		code, out, _ = runFake(b, "", nil, "replace", "3", "-o", "json")
+		require.Equal(t, exit.OK, code, out)
+		require.Contains(t, out, `"phase":"promoted"`)
+		_, out, _ = runFake(newReplacing(newMemBank(t)), "", nil, "replace", "3", "-o", "table")
+		require.Equal(t, "server 3: voting member\n", out, "table")
+
+		// The two commands on b have used one attempt number each.
+		require.Len(t, b.attempts, 2)
+
+		// A live server is refused, without a word about waiting.
+		code, _, errs = runFake(b, "", nil, "replace", "9")
+		require.Equal(t, exit.Refused, code, errs)
+		require.Contains(t, errs, "nothing to replace")
+		require.NotContains(t, errs, "waiting")
+		code, _, errs = runFake(b, "", nil, "replace", "x")
+		require.Equal(t, exit.Usage, code, "invalid server number: %s", errs)
+
+		// A timeout gives the command to repeat.
 		b.replaced = 0
-		if code, _, errs = runFake(b, "", nil, "replace", "3", "--timeout", "1ms"); code != exit.Unavailable || !strings.Contains(errs, "raftbank replace 3") {
-			t.Errorf("timeout: exit %d; want unavailable, with the command to repeat: %q", code, errs)
-		}
+		code, _, errs = runFake(b, "", nil, "replace", "3", "--timeout", "1ms")
+		require.Equal(t, exit.Unavailable, code, errs)
+		require.Contains(t, errs, "raftbank replace 3")
 	})
 }
 
@@ -102,32 +108,35 @@ func TestReplaceHost(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := newReplacing(onMachines(t))
 		file := filepath.Join(t.TempDir(), "bank.toml")
-		if err := os.WriteFile(file, []byte(config.Format(b.Topology())), 0o600); err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, os.WriteFile(file, []byte(config.Format(b.Topology())), 0o600))
+
+		// The host's name may be in any case.
 		code, out, errs := runFake(b, "", nil, "replace", "--host", "C.example", "--config", file)
 		want := "server 3: it takes part\nserver 6: it takes part\nserver 9: it takes part\nAny one machine may be stopped now: yes\n"
-		if code != exit.OK || out != want || !strings.Contains(errs, "server 3: receiving a checkpoint, 60%") {
-			t.Errorf("exit %d, %s%s\nwant success, progress on stderr, and the output %q", code, out, errs, want)
-		}
+		require.Equal(t, exit.OK, code, errs)
+		require.Equal(t, want, out)
+		require.Contains(t, errs, "server 3: receiving a checkpoint, 60%")
+
+		// JSON lists all three servers.
 		code, out, errs = runFake(b, "", nil, "replace", "--host", "c.example", "--config", file, "-o", "json")
-		if code != exit.OK || strings.Count(out, `"phase":"promoted"`) != 3 {
-			t.Errorf("json: exit %d; want success and 3 promoted servers: %s%s", code, out, errs)
-		}
+		require.Equal(t, exit.OK, code, errs)
+		require.Equal(t, 3, strings.Count(out, `"phase":"promoted"`))
+
+		// The command needs either a known host or a server.
 		for line, want := range map[string]string{
 			"--host d.example":   "unknown machine d.example: the configuration lists a.example, b.example and c.example",
 			"":                   "specify either a server number or --host NAME",
 			"3 --host c.example": "specify either a server number or --host NAME",
 		} {
 			code, _, errs = runFake(b, "", nil, append([]string{"replace", "--config", file}, strings.Fields(line)...)...)
-			if code != exit.Usage || !strings.Contains(errs, want) {
-				t.Errorf("%q: exit %d, %s\nwant a usage error with %q", line, code, errs, want)
-			}
+			require.Equal(t, exit.Usage, code, "%q: %s", line, errs)
+			require.Contains(t, errs, want, "%q", line)
 		}
+
+		// A timeout gives the command to repeat.
 		b.replaced = 0
-		if code, _, errs = runFake(b, "", nil, "replace", "--host", "c.example", "--config", file, "--timeout", "1ms"); code != exit.Unavailable ||
-			!strings.Contains(errs, "replace --host c.example") {
-			t.Errorf("timeout: exit %d; want unavailable, with the command to repeat: %q", code, errs)
-		}
+		code, _, errs = runFake(b, "", nil, "replace", "--host", "c.example", "--config", file, "--timeout", "1ms")
+		require.Equal(t, exit.Unavailable, code, errs)
+		require.Contains(t, errs, "replace --host c.example")
 	})
 }

@@ -2,7 +2,6 @@ package cli
 
 import (
 	"encoding/json"
-	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -10,6 +9,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/stretchr/testify/require"
 
 	"raftbank/client"
 	"raftbank/internal/config"
@@ -134,6 +135,7 @@ func (g generation) statementCursor(o client.HistoryOptions) string {
 // Event positions and statement cursors from before a backup stay valid in the restored bank. Later
 // positions make the reader resume from the backup, and later cursors are refused.
 func TestPositionsAcrossRestores(t *testing.T) {
+	// Bank a makes payments before and after its backup.
 	a := newGeneration(t)
 	early := a.pay(1, "a1")
 	a.pay(1, "a2")
@@ -142,6 +144,7 @@ func TestPositionsAcrossRestores(t *testing.T) {
 	late := a.pay(1, "lost1", "lost2", "lost3", "lost4")
 	lostCursor := a.statementCursor(client.HistoryOptions{})
 
+	// Bank b is restored from it, and lacks the later ones.
 	b := a.restore(first, "")
 	b.wantEvents(late, "resume:") // beyond the end of the new history
 	inB := b.pay(1, "b1")
@@ -161,17 +164,23 @@ func TestPositionsAcrossRestores(t *testing.T) {
 	period := client.HistoryOptions{From: time.Unix(1, 0)}
 	for cursor, valid := range map[string]bool{oldCursor: true, lostCursor: false, b.statementCursor(client.HistoryOptions{}): true, b.statementCursor(period): true} {
 		h, err := b.c.History(t.Context(), 1, client.HistoryOptions{Cursor: cursor, Limit: 1})
-		if valid && (err != nil || len(h.Lines) != 1) || !valid && (!errors.Is(err, client.ErrRefused) || !strings.Contains(err.Error(), "before this bank was restored")) {
-			t.Errorf("the cursor %s, valid %t: %v, %+v; want one line for a valid cursor, and otherwise a refusal that mentions the restore", cursor, valid, err, h.Lines)
+		if valid {
+			require.NoError(t, err, cursor)
+			require.Len(t, h.Lines, 1, cursor)
+		} else {
+			require.ErrorIs(t, err, client.ErrRefused, cursor)
+			require.ErrorContains(t, err, "before this bank was restored", cursor)
 		}
 	}
 
+	// After a second restore, the positions of both earlier banks work.
 	c := b.restore(second, "")
 	c.wantEvents(early, "a2 b1 a3 b2")
 	c.wantEvents(late, "resume: b1 b2")
 	c.wantEvents(inB, "b2")
 	c.wantEvents(lateInB, "resume:")
 
+	// Another restore of the first backup does not know the positions of b.
 	sibling := a.restore(first, "")
 	sibling.wantEvents(early, "a2 a3")
 	sibling.wantEvents(inB, "other bank")

@@ -1,10 +1,10 @@
 package cli
 
 import (
-	"strings"
 	"testing"
 
 	"github.com/spf13/pflag"
+	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/config"
 )
@@ -12,35 +12,41 @@ import (
 // TestStorageFlagsOverrideTheConfiguration checks the precedence: flag, then file, then default.
 func TestStorageFlagsOverrideTheConfiguration(t *testing.T) {
 	_, file, err := config.Parse([]byte("[storage]\nlog_memory_mib = 7\nhistory_memory_mib = 9\n"), "bank.toml")
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	a := &App{Storage: file}
 	parse := func(args ...string) (config.Storage, error) {
 		var given config.Storage
 		f := pflag.NewFlagSet("server", pflag.ContinueOnError)
 		addStorageFlags(f, &given)
-		if err := f.Parse(args); err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, f.Parse(args))
 		return a.effectiveStorage(f, given)
 	}
+
+	// A flag overrides the file, which overrides the default.
 	want := config.DefaultStorage()
 	want.LogMemoryMiB, want.HistoryMemoryMiB, want.LogSegmentMiB = 7, 11, 64
 	got, err := parse("--history-memory", "11", "--log-segment=64")
-	if err != nil || got != want {
-		t.Errorf("got %+v, %v, want %+v", got, err, want)
-	}
+	require.NoError(t, err)
+	require.Equal(t, want, got)
+
+	// The server gets the sizes in bytes.
 	m := storageOf(got)
-	if m.LogBytes != 7<<20 || m.HistoryBytes != 11<<20 || m.SegmentSize != 64<<20 || m.IndexWindow != 1<<18 ||
-		m.IndexBytes != 32<<20 || m.FilterBytes != 0 || m.CheckpointSize != 64<<20 || m.MaxLogSize != 1<<30 {
-		t.Errorf("memory %+v", m)
-	}
-	if _, err = parse("--index-window", "5"); err == nil || !strings.Contains(err.Error(), "--index-window is 5: must be between 1024 and 67108864") {
-		t.Errorf("an index window of 5: %v; want an error that gives the valid range", err)
-	}
+	require.Equal(t, int64(7<<20), m.LogBytes)
+	require.Equal(t, int64(11<<20), m.HistoryBytes)
+	require.Equal(t, int64(64<<20), m.SegmentSize)
+	require.Equal(t, 1<<18, m.IndexWindow)
+	require.Equal(t, int64(32<<20), m.IndexBytes)
+	require.Zero(t, m.FilterBytes)
+	require.Equal(t, int64(64<<20), m.CheckpointSize)
+	require.Equal(t, int64(1<<30), m.MaxLogSize)
+
+	// An invalid value is refused with the valid range.
+	_, err = parse("--index-window", "5")
+	require.ErrorContains(t, err, "--index-window is 5: must be between 1024 and 67108864", "an index window of 5")
+
+	// Without a file or flags, the defaults apply.
 	a.Storage = config.Storage{}
-	if got, err := parse(); err != nil || got != config.DefaultStorage() {
-		t.Errorf("without a file: %+v, %v; want the defaults", got, err)
-	}
+	got, err = parse()
+	require.NoError(t, err)
+	require.Equal(t, config.DefaultStorage(), got)
 }

@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/internal/core/shard"
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/network/transport"
@@ -25,14 +27,17 @@ func TestFindServer(t *testing.T) {
 	} {
 		_, _, err := a.findServer(c.id, c.port)
 		var e *exit.Error
-		if !errors.As(err, &e) || e.Code != exit.Usage || e.Err.Message != c.want {
-			t.Errorf("server %s %s: %v, want %q", c.id, c.port, err, c.want)
-		}
+		require.ErrorAs(t, err, &e, "server %s %s", c.id, c.port)
+		require.Equal(t, exit.Usage, e.Code, "server %s %s", c.id, c.port)
+		require.Equal(t, c.want, e.Err.Message, "server %s %s", c.id, c.port)
 	}
+
+	// A known server is found with or without its port.
 	for _, port := range []string{"", "9008"} {
-		if me, cluster, err := a.findServer("8", port); err != nil || me.Addr != "127.0.0.1:9008" || cluster.Shard != 3 {
-			t.Errorf("server 8 %s: %+v %v; want 127.0.0.1:9008 in C3", port, me, err)
-		}
+		me, cluster, err := a.findServer("8", port)
+		require.NoError(t, err, "server 8 %s", port)
+		require.Equal(t, "127.0.0.1:9008", me.Addr, "server 8 %s", port)
+		require.Equal(t, shard.ID(3), cluster.Shard, "server 8 %s", port)
 	}
 }
 
@@ -67,11 +72,10 @@ func TestServerFailure(t *testing.T) {
 		{errors.New("fsync: input/output error"), exit.Internal, "server 2: fsync: input/output error"},
 	} {
 		e := exit.From(serverFailure(me, c.err))
-		if e == nil || e.Code != c.code || e.Err.Message != c.text || e.Err.Hint == "" {
-			t.Errorf("%v: %+v; want exit %d, the message %q and a hint", c.err, e, c.code, c.text)
-		}
+		require.NotNil(t, e, c.text)
+		require.Equal(t, c.code, e.Code, c.text)
+		require.Equal(t, c.text, e.Err.Message)
+		require.NotEmpty(t, e.Err.Hint, c.text)
 	}
-	if err := serverFailure(me, nil); err != nil {
-		t.Errorf("serverFailure(nil) = %v, want nil", err)
-	}
+	require.NoError(t, serverFailure(me, nil))
 }

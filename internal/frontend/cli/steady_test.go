@@ -8,6 +8,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/stretchr/testify/require"
 )
 
 // TestSteadyWriterNeverWaits overfills the queue while the reader is stalled. The reader must then
@@ -61,15 +63,17 @@ func TestSteadyWriterReportsFailedWrites(t *testing.T) {
 		w.flush(t.Context())
 	}
 	w.flush(t.Context()) // waits for the report that follows the previous flush
+
+	// Each of the four lines was either written or reported as lost.
 	got, told := out.String(), 0
 	for line := range strings.Lines(got) {
 		n := 1
 		_, _ = fmt.Sscanf(line, "lost %d", &n)
 		told += n
 	}
-	if told != 4 || !strings.Contains(got, "lost ") || !strings.Contains(got, "3\n") {
-		t.Errorf("%d lines were written or reported lost, want 4: %q", told, got)
-	}
+	require.Equal(t, 4, told, got)
+	require.Contains(t, got, "lost ")
+	require.Contains(t, got, "3\n")
 }
 
 type failingWriter struct {

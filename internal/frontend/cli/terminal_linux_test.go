@@ -43,8 +43,10 @@ func TestProgressIsNotMixedIntoJSON(t *testing.T) {
 		_ = program.Close()
 		text := <-read
 		_ = user.Close()
-		if code != exit.OK || strings.Contains(text, "of 500 lines") != shown || strings.Contains(text, "\x1b[K") && !shown {
-			t.Errorf("%s: exit %d\n%q; want success, and a progress line = %v", format, code, text, shown)
+		require.Equal(t, exit.OK, code, "%s: %s", format, text)
+		require.Equal(t, shown, strings.Contains(text, "of 500 lines"), format)
+		if !shown {
+			require.NotContains(t, text, "\x1b[K", format)
 		}
 	}
 }
@@ -69,9 +71,11 @@ func TestUnclearDirectionIsAskedOnATerminal(t *testing.T) {
 		_ = program.Close()
 		text := <-read
 		_ = user.Close()
-		if len(b.sent) != sent || !strings.Contains(text, "--columns from=A,to=B") || !strings.Contains(text, "Is that correct?") {
-			t.Errorf("after %q, %d sent\n%s\nwant %d sent, after a prompt that suggests --columns", answer, len(b.sent), text, sent)
-		}
+
+		// The prompt suggests --columns, and the answer decides whether the line is sent.
+		require.Len(t, b.sent, sent, "%q", answer)
+		require.Contains(t, text, "--columns from=A,to=B", "%q", answer)
+		require.Contains(t, text, "Is that correct?", "%q", answer)
 	}
 }
 

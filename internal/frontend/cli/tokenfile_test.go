@@ -9,6 +9,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/server/daemon"
 )
@@ -61,11 +63,13 @@ func TestSavedTokenIsNotPrintedAndReplacesOnlyAToken(t *testing.T) {
 	} {
 		before, _ := readTokenFile(file)
 		code, out, errs := runFake(newMemBank(t), "", nil, append([]string{"token", "create", "shop", "--rights=read", "--key-file", key}, x.flags...)...)
-		if code != x.code || out != "" || !strings.Contains(errs, x.says) || strings.Contains(errs, "eyJ") {
-			t.Errorf("%v: exit %d\n%s%s\nwant exit %d with %q, and no token printed", x.flags, code, out, errs, x.code, x.says)
-		}
-		if after, _ := readTokenFile(file); (after != before) != (code == exit.OK) {
-			t.Errorf("%v: the file must change exactly if the command succeeds", x.flags)
-		}
+
+		// The token, which begins with eyJ, is on neither stream.
+		require.Equal(t, x.code, code, "%v: %s", x.flags, errs)
+		require.Empty(t, out, "%v", x.flags)
+		require.Contains(t, errs, x.says, "%v", x.flags)
+		require.NotContains(t, errs, "eyJ", "%v", x.flags)
+		after, _ := readTokenFile(file)
+		require.Equal(t, code == exit.OK, after != before, "%v: the file must change exactly if the command succeeds", x.flags)
 	}
 }

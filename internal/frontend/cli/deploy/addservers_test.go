@@ -3,10 +3,10 @@ package deploy
 import (
 	"os"
 	"path/filepath"
-	"reflect"
-	"slices"
 	"strings"
 	"testing"
+
+	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/config"
 	"raftbank/internal/core/shard"
@@ -25,36 +25,35 @@ func smallBank(t *testing.T) *shard.Topology {
 
 func TestAdditionIsSavedAndCanBeRepeated(t *testing.T) {
 	bank, path := smallBank(t), filepath.Join(t.TempDir(), "bank.toml")
-	if err := os.WriteFile(path, []byte(config.Format(bank.Founding())), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, os.WriteFile(path, []byte(config.Format(bank.Founding())), 0o600))
 	var commands []string
 	for _, r := range []AddRequest{{Size: 3, Hosts: []string{"b", "c"}}, {Size: 5, Hosts: []string{"d", "e"}}} {
+		// The saved file has the planned bank.
 		a, err := r.Plan(bank)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if err := a.Save(path, bank); err != nil {
-			t.Fatal(err)
-		}
-		if bank, _, err = config.Load(path); err != nil || !reflect.DeepEqual(bank, a.Bank) {
-			t.Fatalf("the file has %+v, %v; want %+v", bank, err, a.Bank)
-		}
+		require.NoError(t, err)
+		require.NoError(t, a.Save(path, bank))
+		bank, _, err = config.Load(path)
+		require.NoError(t, err)
+		require.Equal(t, a.Bank, bank)
+
+		// A repeated request names the same servers, and none is missing.
 		again, err := r.Plan(bank)
-		if err != nil || len(again.Missing) > 0 || !slices.Equal(again.Servers, a.Servers) {
-			t.Errorf("repeated: %+v, %v; want the same servers, with none missing", again, err)
-		}
+		require.NoError(t, err)
+		require.Empty(t, again.Missing)
+		require.Equal(t, a.Servers, again.Servers)
 		commands = a.Commands("bank.toml", "bank.key")
 	}
+
+	// The commands start the new servers and restart the old ones.
 	for _, want := range []string{"ssh root@d systemctl enable --now raftbank@8 raftbank@10",
 		"ssh root@b systemctl stop raftbank@4 raftbank@6", "ssh root@z systemctl start raftbank@3"} {
-		if !slices.Contains(commands, want) {
-			t.Errorf("%q is not among %q", want, commands)
-		}
+		require.Contains(t, commands, want)
 	}
-	if parsed, _, err := config.Parse([]byte(config.Format(bank)), "backup"); err != nil || !reflect.DeepEqual(parsed, bank) {
-		t.Errorf("formatted and parsed: %+v, %v; want %+v", parsed, err, bank)
-	}
+
+	// The grown configuration survives formatting and parsing.
+	parsed, _, err := config.Parse([]byte(config.Format(bank)), "backup")
+	require.NoError(t, err)
+	require.Equal(t, bank, parsed)
 }
 
 func TestAdditionsThatAreRefused(t *testing.T) {

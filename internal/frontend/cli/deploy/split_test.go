@@ -1,7 +1,6 @@
 package deploy
 
 import (
-	"errors"
 	"net"
 	"os"
 	"path/filepath"
@@ -9,6 +8,8 @@ import (
 	"runtime"
 	"strings"
 	"testing"
+
+	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/config"
 	"raftbank/internal/core/shard"
@@ -89,8 +90,9 @@ func TestChoose(t *testing.T) {
 		if err != nil {
 			got = "error: " + err.Error()
 		}
-		if !strings.Contains(got, c.want) || c.name == "address taken" && err == nil {
-			t.Errorf("%s: %s, want %s", c.name, got, c.want)
+		require.Contains(t, got, c.want, c.name)
+		if c.name == "address taken" {
+			require.Error(t, err, c.name)
 		}
 	}
 }
@@ -114,25 +116,29 @@ func TestAppendAndRemove(t *testing.T) {
 	want := grown(t, grown(t, founded, 1, "d"), 4, "e")
 	path := filepath.Join(t.TempDir(), "bank.toml")
 	text := "\ufeff# ours\n" + config.Format(founded) + "[storage]\nmax_log_mib = 9 # no newline"
-	if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, os.WriteFile(path, []byte(text), 0o600))
+
+	// Only the first call changes the file, and the other settings are kept.
 	for _, first := range []bool{true, false} {
 		changed, err := AppendSplits(path, want)
 		got, storage, loadErr := config.Load(path)
-		if changed != first || err != nil || loadErr != nil || !reflect.DeepEqual(got, want) || storage.MaxLogMiB != 9 {
-			t.Fatalf("changed %v, %v: %v, %v; want changed %v, the topology %v, and MaxLogMiB still 9", changed, err, got, loadErr, first, want)
-		}
+		require.NoError(t, err)
+		require.Equal(t, first, changed)
+		require.NoError(t, loadErr)
+		require.Equal(t, want, got)
+		require.Equal(t, int64(9), storage.MaxLogMiB)
 	}
-	if _, err := AppendSplits(path, grown(t, founded, 2, "g")); !errors.Is(err, ErrOtherSplit) {
-		t.Error("a split that contradicts the file was accepted")
-	}
-	if RemoveSplit(path, want.Splits()[0]) == nil || RemoveSplit(path, want.Splits()[1]) != nil || RemoveSplit(path, want.Splits()[0]) != nil {
-		t.Error("splits must be removable, the last one first")
-	}
-	if got, _ := os.ReadFile(path); string(got) != text {
-		t.Errorf("the file is now:\n%s\nwant the original text:\n%s", got, text)
-	}
+	_, err := AppendSplits(path, grown(t, founded, 2, "g"))
+	require.ErrorIs(t, err, ErrOtherSplit, "a split that contradicts the file was accepted")
+
+	// Splits can be removed only from the end.
+	require.Error(t, RemoveSplit(path, want.Splits()[0]))
+	require.NoError(t, RemoveSplit(path, want.Splits()[1]))
+	require.NoError(t, RemoveSplit(path, want.Splits()[0]))
+
+	// That restores the original text.
+	got, _ := os.ReadFile(path)
+	require.Equal(t, text, string(got))
 }
 
 func TestAFileThatCannotBeExtendedIsLeftAlone(t *testing.T) {

@@ -8,6 +8,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/internal/core/shard"
 	"raftbank/internal/server/trace"
 )
@@ -163,11 +165,13 @@ func TestHistoryAndScenesAreBounded(t *testing.T) {
 			s.request(1, trace.Prepare, fmt.Sprint(i))
 		}
 		r := s.Report(s.t.Context(), 0)
-		if len(s.History.events) != maxEvents || len(r.Actions) != 1 {
-			s.t.Errorf("%d events and %d actions are kept; want %d events and 1 action", len(s.History.events), len(r.Actions), maxEvents)
-		}
-		if steps := r.Scene.Steps; len(steps) != maxSteps || !r.Scene.Shortened || steps[0].Style != Gap {
-			s.t.Errorf("the scene has %d steps, and begins with %+v; want it shortened to %d steps, beginning with a gap", len(steps), steps[0], maxSteps)
-		}
+		require.Len(s.t, s.History.events, maxEvents)
+		require.Len(s.t, r.Actions, 1)
+
+		// The scene is shortened, and begins with a gap.
+		steps := r.Scene.Steps
+		require.Len(s.t, steps, maxSteps)
+		require.True(s.t, r.Scene.Shortened)
+		require.Equal(s.t, Gap, steps[0].Style)
 	})
 }

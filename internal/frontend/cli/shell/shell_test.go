@@ -1,11 +1,12 @@
 package shell
 
 import (
-	"errors"
 	"reflect"
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/stretchr/testify/require"
 
 	"raftbank/examples"
 	"raftbank/internal/frontend/cli/exit"
@@ -93,13 +94,10 @@ func TestParseRefusesInvalidShellLines(t *testing.T) {
 	} {
 		_, err := Parse(c.line)
 		var e *exit.Error
-		if !errors.As(err, &e) {
-			t.Errorf("%q: %v, want a usage error", c.line, err)
-			continue
-		}
-		if e.Code != exit.Usage || !strings.Contains(e.Err.Message, c.message) || !strings.Contains(e.Err.Hint, c.hint) {
-			t.Errorf("%q: %d %q, hint %q; want a usage error with %q and the hint %q", c.line, e.Code, e.Err.Message, e.Err.Hint, c.message, c.hint)
-		}
+		require.ErrorAs(t, err, &e, "%q", c.line)
+		require.Equal(t, exit.Usage, e.Code, "%q", c.line)
+		require.Contains(t, e.Err.Message, c.message, "%q", c.line)
+		require.Contains(t, e.Err.Hint, c.hint, "%q", c.line)
 	}
 }
 
@@ -129,18 +127,22 @@ func TestShellHelp(t *testing.T) {
 
 func TestShellCompletion(t *testing.T) {
 	s := &Shell{}
-	if _, got, _ := s.complete("pri", 3); len(got) != 2 || got[0] != "printBalance " {
-		t.Errorf("pri completes to %q; want 2 completions, starting with printBalance", got)
-	}
-	if _, got, _ := s.complete("printb", 6); len(got) != 1 || got[0] != "PrintBalance " {
-		t.Errorf("printb completes to %q; want only PrintBalance", got)
-	}
-	if _, got, _ := s.complete("kil", 3); len(got) != 0 {
-		t.Errorf("kil completes to %q outside the demo; want no completions", got)
-	}
-	if head, got, _ := s.complete("FileTransfer shell_te", 21); head != "FileTransfer " || len(got) != 1 || got[0] != "shell_test.go" {
-		t.Errorf("file completes to %q %q; want FileTransfer with only shell_test.go", head, got)
-	}
+
+	// A prefix completes to the commands that it begins.
+	_, got, _ := s.complete("pri", 3)
+	require.Len(t, got, 2)
+	require.Equal(t, "printBalance ", got[0])
+	_, got, _ = s.complete("printb", 6)
+	require.Equal(t, []string{"PrintBalance "}, got)
+
+	// Kill exists only in the demo.
+	_, got, _ = s.complete("kil", 3)
+	require.Empty(t, got)
+
+	// The argument of FileTransfer completes to a file name.
+	head, got, _ := s.complete("FileTransfer shell_te", 21)
+	require.Equal(t, "FileTransfer ", head)
+	require.Equal(t, []string{"shell_test.go"}, got)
 }
 
 // Every line of every lesson is valid shell syntax.
