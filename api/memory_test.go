@@ -3,6 +3,8 @@ package api
 import (
 	"strings"
 	"testing"
+
+	"github.com/stretchr/testify/require"
 )
 
 func TestHealthOfDisksAndMemory(t *testing.T) {
@@ -17,13 +19,17 @@ func TestHealthOfDisksAndMemory(t *testing.T) {
 		"a full disk":      {ServerStatus{DiskNearlyFull: true, Note: "free some space"}, false, "free some space"},
 		"one of five late": {ServerStatus{Note: "is fetching"}, true, "is fetching"},
 	} {
+		// The fifth server of an otherwise healthy cluster has the status under test.
 		c := ShardStatus{Cluster: "C1", Leader: new(1), Servers: []ServerStatus{{}, {}, {}, {}, x.server}}
 		for i := range c.Servers {
 			c.Servers[i].Server, c.Servers[i].Up = i+1, true
 		}
 		problems, mayStop := (&Status{Shards: []ShardStatus{c}}).Health()
-		if text := strings.Join(problems, "; "); mayStop != x.mayStop || !strings.Contains(text, x.problem) || x.problem == "" && text != "" {
-			t.Errorf("%s: any server may stop: %t; problems: %q", name, mayStop, text)
+		text := strings.Join(problems, "; ")
+		require.Equal(t, x.mayStop, mayStop, name)
+		require.Contains(t, text, x.problem, name)
+		if x.problem == "" {
+			require.Empty(t, text, name)
 		}
 	}
 }

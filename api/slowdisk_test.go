@@ -1,15 +1,17 @@
 package api
 
 import (
-	"strings"
 	"testing"
+
+	"github.com/stretchr/testify/require"
 )
 
 func TestSlowDisksAreProblemsButDoNotBlockMaintenance(t *testing.T) {
 	servers := []ServerStatus{{Server: 1, Up: true, SlowSyncMs: 205}, {Server: 2, Up: true, StalledSyncMs: 12_000}, {Server: 3, Up: true}}
 	s := Status{Shards: []ShardStatus{{Cluster: "C1", Leader: new(1), Servers: servers}}}
 	problems, mayStop := s.Health()
-	if !mayStop || len(problems) != 2 || !strings.Contains(problems[0], "takes 205ms") || !strings.Contains(problems[1], "stalled for 12s") {
-		t.Errorf("may stop: %t, problems: %q", mayStop, problems)
-	}
+	require.True(t, mayStop)
+	require.Len(t, problems, 2)
+	require.Contains(t, problems[0], "takes 205ms")
+	require.Contains(t, problems[1], "stalled for 12s")
 }

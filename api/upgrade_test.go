@@ -1,8 +1,9 @@
 package api
 
 import (
-	"strings"
 	"testing"
+
+	"github.com/stretchr/testify/require"
 )
 
 // Servers that are old or unreachable must be dealt with before `upgrade finish` is advised. A
@@ -28,8 +29,8 @@ func TestUpgradeAdvisesTheNextStep(t *testing.T) {
 		{"finished, one down", [4]ServerStatus{server(1, 1, 1), server(2, 1, 1), server(3, 1, 1), down(4)}, ""},
 	} {
 		s := Status{Shards: []ShardStatus{{Cluster: "C1", Servers: x.servers[:2]}, {Cluster: "C2", Servers: x.servers[2:]}}}
-		if u := s.Upgrade(); !strings.Contains(u.Next, x.want) || (x.want == "") != (u.Next == "") {
-			t.Errorf("%s: %+v; want %q", x.what, u, x.want)
-		}
+		u := s.Upgrade()
+		require.Contains(t, u.Next, x.want, x.what)
+		require.Equal(t, x.want == "", u.Next == "", x.what)
 	}
 }

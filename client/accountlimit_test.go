@@ -1,8 +1,9 @@
 package client
 
 import (
-	"strings"
 	"testing"
+
+	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/client/conn"
 	"raftbank/internal/core/ledger"
@@ -13,7 +14,5 @@ import (
 func TestAFullClusterNamesItsAccountLimit(t *testing.T) {
 	c := new(shared).at(&conn.View{Topology: shard.DefaultTopology(), Routes: shard.DefaultTopology().Map()})
 	err := c.openError(t.Context(), &wire.Result{Code: ledger.ResultNoEffect, Reason: ledger.ReasonFull}, &Opening{Name: "alice"})
-	if err == nil || !strings.Contains(err.Error(), "the limit of 67108864 accounts") {
-		t.Errorf("opening an account in a full cluster: %v", err)
-	}
+	require.ErrorContains(t, err, "the limit of 67108864 accounts", "opening an account in a full cluster")
 }

@@ -2,9 +2,10 @@ package client
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 	"testing"
+
+	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/core/ledger"
 )
@@ -13,6 +14,7 @@ import (
 // accounts than it examines per request, so its pages end at different names than the others'.
 func TestAccountFilters(t *testing.T) {
 	inBubble(t, Options{}, func(t *testing.T, _ *network, c *Client) {
+		// Owner m has many accounts, of which one near each end is in USD. Account r is frozen.
 		var all []Opening
 		for i := range ledger.MaxAccountsScanned + 300 {
 			all = append(all, Opening{Name: fmt.Sprintf("m:%05d", i), Currency: "EUR"})
@@ -22,12 +24,11 @@ func TestAccountFilters(t *testing.T) {
 			all = append(all, Opening{Name: name, Currency: "USD"})
 		}
 		numbers, err := c.OpenAccounts(t.Context(), all...)
-		if err == nil {
-			err = c.ChangeAccount(t.Context(), numbers[len(all)-1], Settings{State: AccountFrozen})
-		}
-		if err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, err)
+		err = c.ChangeAccount(t.Context(), numbers[len(all)-1], Settings{State: AccountFrozen})
+		require.NoError(t, err)
+
+		// Each filter finds the same accounts, whatever the size of the pages.
 		const last = "m:08490"
 		for _, x := range []struct {
 			q    AccountQuery
@@ -46,9 +47,8 @@ func TestAccountFilters(t *testing.T) {
 				for q := x.q; ; {
 					q.Limit = limit
 					page, next, err := c.Accounts(t.Context(), q)
-					if err != nil || len(page) > limit {
-						t.Fatalf("%+v: %d accounts, %v; want at most %d accounts", q, len(page), err, limit)
-					}
+					require.NoError(t, err, "%+v", q)
+					require.LessOrEqual(t, len(page), limit, "%+v", q)
 					for _, a := range page {
 						got = append(got, a.Name)
 					}
@@ -57,9 +57,7 @@ func TestAccountFilters(t *testing.T) {
 						break
 					}
 				}
-				if !slices.Equal(got, strings.Fields(x.want)) {
-					t.Errorf("%+v in pages of %d: got %.200s, want %s", x.q, limit, strings.Join(got, " "), x.want)
-				}
+				require.Equal(t, x.want, strings.Join(got, " "), "%+v in pages of %d", x.q, limit)
 			}
 		}
 	})

@@ -1,12 +1,13 @@
 package client
 
 import (
-	"errors"
 	"fmt"
 	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
@@ -23,9 +24,8 @@ func (b *indexedBank) accountNames(q AccountQuery, limit int) string {
 	for {
 		q.Limit = limit
 		page, next, err := b.c.Accounts(b.t.Context(), q)
-		if err != nil || len(page) > limit {
-			b.t.Fatalf("%+v: %d accounts, %v; want at most %d accounts", q, len(page), err, limit)
-		}
+		require.NoError(b.t, err, "%+v", q)
+		require.LessOrEqual(b.t, len(page), limit, "%+v", q)
 		for _, a := range page {
 			names = append(names, a.Name)
 		}
@@ -54,6 +54,8 @@ func TestAccountsAreFoundByTheirMetadata(t *testing.T) {
 		numbers := must(b.c.OpenAccounts(t.Context(), append(all,
 			Opening{Name: "berg", Currency: "EUR", Metadata: &Metadata{"email": "berg.mia@example.com", "crm": "88410"}},
 			Opening{Name: "mia", Currency: "EUR", Metadata: &Metadata{"email": "Mia.Berg@example.com", "crm": "8841", "tier": "golden"}})...))
+
+		// Each filter finds the same accounts, whatever the size of the pages.
 		const golden = "a b:1 c m m-1 m:00003 m:01090 m:08490 n:1 o p"
 		for _, x := range []struct {
 			q    AccountQuery
@@ -73,28 +75,26 @@ func TestAccountsAreFoundByTheirMetadata(t *testing.T) {
 			{AccountQuery{Text: "crm"}, ""},
 		} {
 			for _, limit := range []int{2, 256} {
-				if got := b.accountNames(x.q, limit); got != x.want {
-					t.Errorf("%s in pages of %d: got %.200s, want %s", asJSON(x.q), limit, got, x.want)
-				}
+				require.Equal(t, x.want, b.accountNames(x.q, limit), "%s in pages of %d", asJSON(x.q), limit)
 			}
 		}
 
+		// Erased metadata is no longer found.
 		must(b.c.EraseMetadata(t.Context(), numbers[len(numbers)-1]))
-		if got := b.accountNames(AccountQuery{Text: "8841"}, 5); got != "" {
-			t.Errorf("erased metadata finds %s", got)
-		}
-		b.splitAfter(1, 1, false)
-		if got := b.accountNames(AccountQuery{Metadata: gold}, 3); got != golden {
-			t.Errorf("during a split: got %.200s, want %s", got, golden)
-		}
+		require.Empty(t, b.accountNames(AccountQuery{Text: "8841"}, 5))
 
+		// A split between two pages does not change the list.
+		b.splitAfter(1, 1, false)
+		require.Equal(t, golden, b.accountNames(AccountQuery{Metadata: gold}, 3), "during a split")
+
+		// Invalid queries are refused, and so are searches of past metadata.
 		_, next, _ := b.c.Accounts(t.Context(), AccountQuery{Metadata: gold, Limit: 1})
 		for _, q := range []AccountQuery{
 			{Metadata: gold, At: time.Now()}, {After: next, At: time.Now()}, {After: next[:len(next)-3]}, {Text: strings.Repeat("a", MaxSearchText+1)},
 		} {
-			if page, _, err := b.c.Accounts(t.Context(), q); err == nil || !strings.Contains(err.Error(), "past metadata") != q.At.IsZero() {
-				t.Errorf("%s: %d accounts, %v; want a refusal", asJSON(q), len(page), err)
-			}
+			_, _, err := b.c.Accounts(t.Context(), q)
+			require.Error(t, err, asJSON(q))
+			require.Equal(t, q.At.IsZero(), !strings.Contains(err.Error(), "past metadata"), asJSON(q))
 		}
 	})
 }
@@ -106,20 +106,20 @@ func TestAnAccountThatChangesDuringASearchIsCheckedAgain(t *testing.T) {
 		for _, name := range []string{"m:leaves", "m:stays"} {
 			numbers = append(numbers, must(b.c.OpenAccount(t.Context(), Opening{Name: name, Currency: "EUR", Metadata: &Metadata{"crm": "1"}})))
 		}
+
+		// Both accounts change while the server scans, but only one stops matching.
 		home := b.c.homeOf("m")
 		v := &view.View{State: b.bank.State(home), Index: b.bank.Search[home]}
 		scan := must(replica.HandleQuery(v, &wire.QueryRequest{Kind: query.AccountSearch.Number, Strong: true, Text: `{"metadata":{"crm":"1"}}`})).(*view.Scan)
 		change := func(a Account, m Metadata) {
-			if err := b.c.ChangeAccount(t.Context(), a, Settings{Version: 1, State: AccountOpen, Metadata: &m}); err != nil {
-				t.Fatal(err)
-			}
+			require.NoError(t, b.c.ChangeAccount(t.Context(), a, Settings{Version: 1, State: AccountOpen, Metadata: &m}))
 		}
 		change(numbers[1], Metadata{"crm": "1", "tier": "gold"})
 		scan.Run(v.State.Archive())
 		change(numbers[0], Metadata{"crm": "2"})
-		if got := asJSON(must(scan.Answer(v))); !strings.Contains(got, "m:stays") || strings.Contains(got, "m:leaves") {
-			t.Errorf("got %s, want only m:stays", got)
-		}
+		got := asJSON(must(scan.Answer(v)))
+		require.Contains(t, got, "m:stays")
+		require.NotContains(t, got, "m:leaves")
 	})
 }
 
@@ -129,8 +129,7 @@ func TestAServerThatCannotFilterByMetadataFailsTheList(t *testing.T) {
 		b := newIndexedBank(t)
 		b.set(func() { delete(b.bank.Search, shard.ID(2)) })
 		_, _, err := b.c.Accounts(t.Context(), AccountQuery{Text: "mia"})
-		if !errors.Is(err, ErrRefused) || !strings.Contains(err.Error(), "servers of C2 are upgraded") {
-			t.Errorf("got %v, want a refusal that names C2", err)
-		}
+		require.ErrorIs(t, err, ErrRefused)
+		require.ErrorContains(t, err, "servers of C2 are upgraded")
 	})
 }

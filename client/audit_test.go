@@ -7,6 +7,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
 )
@@ -14,17 +16,25 @@ import (
 func TestAudit(t *testing.T) {
 	n := newNetwork()
 	c := n.open(t, Options{})
-	if r, err := c.Transfer(t.Context(), Transfer{From: 1, To: 11, Amount: Units(4)}); err != nil || r.Outcome != Committed {
-		t.Fatalf("got %+v %v, want committed", r, err)
-	}
+
+	// Each cluster begins with 100, and 4 move from C1 to C2.
+	r, err := c.Transfer(t.Context(), Transfer{From: 1, To: 11, Amount: Units(4)})
+	require.NoError(t, err)
+	require.Equal(t, Committed, r.Outcome)
+
+	// The audit finds the same total, and each cluster's new share.
 	a, err := c.Audit(t.Context())
-	if err != nil || a.OK == nil || !*a.OK || a.Error != nil {
-		t.Fatalf("got %+v %v, want a successful audit", a, err)
-	}
-	if a.Total != "200" || a.Expected != "200" || a.Accounts != 20 || a.Epoch != 1 || len(a.Shards) != 2 ||
-		a.Shards[0].Totals[0].Customers != "96" || a.Shards[1].Totals[0].Customers != "104" {
-		t.Errorf("%+v", a)
-	}
+	require.NoError(t, err)
+	require.NotNil(t, a.OK)
+	require.True(t, *a.OK)
+	require.Nil(t, a.Error)
+	require.Equal(t, "200", a.Total)
+	require.Equal(t, "200", a.Expected)
+	require.Equal(t, uint64(20), a.Accounts)
+	require.Equal(t, uint32(1), a.Epoch)
+	require.Len(t, a.Shards, 2)
+	require.Equal(t, "96", a.Shards[0].Totals[0].Customers)
+	require.Equal(t, "104", a.Shards[1].Totals[0].Customers)
 }
 
 // C2's reply is changed to report 103 instead of 100, so the totals at the cut do not add up.
@@ -43,10 +53,12 @@ func TestAuditReportsAWrongTotalAsAViolation(t *testing.T) {
 		return err
 	}
 	a, err := n.open(t, Options{}).Audit(t.Context())
-	if err != nil || a.OK == nil || *a.OK || a.Error == nil || a.Error.Code != "violation" ||
-		a.Error.Message != "at cut 1 customer accounts hold 203, but the company accounts show 200" {
-		t.Errorf("%+v %v %v", a, a.Error, err)
-	}
+	require.NoError(t, err)
+	require.NotNil(t, a.OK)
+	require.False(t, *a.OK)
+	require.NotNil(t, a.Error)
+	require.Equal(t, "violation", a.Error.Code)
+	require.Equal(t, "at cut 1 customer accounts hold 203, but the company accounts show 200", a.Error.Message)
 }
 
 func TestAuditWithoutACut(t *testing.T) {
@@ -55,18 +67,26 @@ func TestAuditWithoutACut(t *testing.T) {
 		n.down[s] = true
 	}
 	c := n.open(t, Options{})
+
+	// Without C2, the audit has no verdict and names that cluster.
 	a, err := c.Audit(t.Context())
-	if err != nil || a.OK != nil || a.Error == nil || a.Error.Code != "unavailable" || a.Error.Shard != 2 ||
-		!strings.Contains(a.Error.Message, "the audit could not take a consistent snapshot: no server of C2 answers") {
-		t.Errorf("%+v %v", a.Error, err)
-	}
+	require.NoError(t, err)
+	require.Nil(t, a.OK)
+	require.NotNil(t, a.Error)
+	require.Equal(t, "unavailable", a.Error.Code)
+	require.Equal(t, 2, a.Error.Shard)
+	require.Contains(t, a.Error.Message, "the audit could not take a consistent snapshot: no server of C2 answers")
+
+	// An audit that times out has no verdict either.
 	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Millisecond)
 	defer cancel()
-	if a, err = c.Audit(ctx); err != nil || a.OK != nil || !strings.HasPrefix(a.Error.Message, "the audit was cancelled or timed out") {
-		t.Errorf("got %+v %v, want a cancelled audit without a verdict", a.Error, err)
-	}
+	a, err = c.Audit(ctx)
+	require.NoError(t, err)
+	require.Nil(t, a.OK)
+	require.True(t, strings.HasPrefix(a.Error.Message, "the audit was cancelled or timed out"), a.Error.Message)
+
+	// A closed client returns an error instead of a report.
 	c.Close()
-	if _, err = c.Audit(t.Context()); err != ErrClosed {
-		t.Errorf("a closed client: %v", err)
-	}
+	_, err = c.Audit(t.Context())
+	require.Equal(t, ErrClosed, err, "a closed client")
 }

@@ -2,11 +2,13 @@ package client
 
 import (
 	"context"
-	"errors"
 	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/client/clienthook"
 	"raftbank/internal/client/conn"
@@ -43,10 +45,10 @@ func TestBacklogLongerThanTheDeadlineCommits(t *testing.T) {
 					link, hello, err := n.dial(ctx, addr)
 					return slowLink{link}, hello, err
 				}})
-				if err != nil {
-					t.Fatal(err)
-				}
+				require.NoError(t, err)
 				defer c.Close()
+
+				// Queue 400 transfers for a slow bank.
 				ts, results := backlog(400), make([]Result, 400)
 				var wg sync.WaitGroup
 				for i := 0; i < len(ts); i += size {
@@ -60,15 +62,19 @@ func TestBacklogLongerThanTheDeadlineCommits(t *testing.T) {
 					})
 					synctest.Wait()
 				}
+
+				// A read does not wait behind the backlog.
 				start := time.Now()
-				if _, err := c.Balance(t.Context(), 1); err != nil || time.Since(start) > time.Second {
-					t.Errorf("a read behind the backlog took %v: %v", time.Since(start), err)
-				}
+				_, err = c.Balance(t.Context(), 1)
+				require.NoError(t, err)
+				require.LessOrEqual(t, time.Since(start), time.Second)
+
+				// Every transfer commits, and its result is in the right place.
 				wg.Wait()
 				for i := range results {
-					if r := &results[i]; r.Outcome != Committed || r.Transfer.UserData != ts[i].UserData {
-						t.Fatalf("transfer %d: %v, with the user data %d", i, r.Err(), r.Transfer.UserData)
-					}
+					r := &results[i]
+					require.Equal(t, Committed, r.Outcome, "transfer %d", i)
+					require.Equal(t, ts[i].UserData, r.Transfer.UserData, "transfer %d", i)
 				}
 			})
 		})
@@ -90,28 +96,30 @@ func TestWaitingTransfersEndUnsent(t *testing.T) {
 				n.set(func() { n.mute[1], n.mute[2], n.mute[3] = true, true, true })
 				ctx, cancel := context.WithCancel(t.Context())
 				defer cancel()
+
+				// Only the first four transfers of a batch are sent to the silent cluster.
 				var wg sync.WaitGroup
 				wg.Go(func() {
 					results, _ := c.TransferBatch(ctx, backlog(40))
 					for i := range results {
-						if want := map[bool]Outcome{true: Unknown, false: Unavailable}[i < 4]; results[i].Outcome != want {
-							t.Errorf("transfer %d of the batch is %s, want %s", i, results[i].Outcome, want)
-						}
+						assert.Equal(t, map[bool]Outcome{true: Unknown, false: Unavailable}[i < 4], results[i].Outcome, "transfer %d", i)
 					}
 				})
 				synctest.Wait()
+
+				// A single transfer waits behind them, and is never sent.
 				wg.Go(func() {
-					if r, err := c.Transfer(ctx, backlog(1)[0]); !errors.Is(err, ErrUnavailable) || r.Cause != CauseOverloaded {
-						t.Errorf("a single transfer: %v, with the cause %q", err, r.Cause)
-					}
+					r, err := c.Transfer(ctx, backlog(1)[0])
+					assert.ErrorIs(t, err, ErrUnavailable)
+					assert.Equal(t, CauseOverloaded, r.Cause)
 				})
 				synctest.Wait()
+
+				// Both calls end in time.
 				start := time.Now()
 				x.end(c, cancel)
 				wg.Wait()
-				if time.Since(start) > x.within {
-					t.Errorf("the calls ended after %v", time.Since(start))
-				}
+				require.LessOrEqual(t, time.Since(start), x.within)
 			})
 		})
 	}

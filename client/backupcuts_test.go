@@ -5,6 +5,8 @@ import (
 	"errors"
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
@@ -27,28 +29,28 @@ func voidEvenNumbers(_ shard.ServerID, r *wire.Reply) error {
 
 func TestAnAuditOutlastsBackups(t *testing.T) {
 	inBubble(t, Options{}, func(t *testing.T, n *network, c *Client) {
-		if _, err := c.view.ChangeAll(t.Context(), ledger.RaiseLevel(ledger.LevelNames)); err != nil {
-			t.Fatal(err)
-		}
+		_, err := c.view.ChangeAll(t.Context(), ledger.RaiseLevel(ledger.LevelNames))
+		require.NoError(t, err)
 		a, err := c.Audit(t.Context())
-		if err != nil || a.Error != nil {
-			t.Fatal(err, a.Error)
-		}
+		require.NoError(t, err)
+		require.Nil(t, a.Error)
+
+		// After the audit, 80 backups take a cut each.
 		n.set(func() { n.editReply = voidEvenNumbers }) // each backup needs two attempts
 		dir := t.TempDir()
 		for range 40 {
-			if _, err := c.Backup(t.Context(), dir, BackupOptions{}); err != nil {
-				t.Fatal(err)
-			}
+			_, err := c.Backup(t.Context(), dir, BackupOptions{})
+			require.NoError(t, err)
 		}
 		for range 40 { // these fail after their cut
-			if b, err := c.BackupTo(t.Context(), backup.Plain(fullStore{backup.Dir(dir)}), BackupOptions{}); err == nil || b.Cut <= 80 {
-				t.Fatalf("a backup to a full disk, at cut %d: %v", b.Cut, err)
-			}
+			b, err := c.BackupTo(t.Context(), backup.Plain(fullStore{backup.Dir(dir)}), BackupOptions{})
+			require.Error(t, err)
+			require.Greater(t, b.Cut, uint32(80))
 		}
+
+		// The audit's closing balances can still be read.
 		accounts := 0
-		if err := c.Closing(t.Context(), a.Epoch, func(page []AccountInfo) error { accounts += len(page); return nil }); err != nil || accounts < 20 {
-			t.Errorf("audit %d has %d closing balances: %v", a.Epoch, accounts, err)
-		}
+		require.NoError(t, c.Closing(t.Context(), a.Epoch, func(page []AccountInfo) error { accounts += len(page); return nil }))
+		require.GreaterOrEqual(t, accounts, 20)
 	})
 }

@@ -11,6 +11,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/internal/storage/backup"
 	"raftbank/internal/storage/proof"
 )
@@ -71,16 +73,19 @@ func TestBackupRecopiesExactlyTheDeletedRowsWithoutTheIdentity(t *testing.T) {
 			must(c.BackupTo(ctx, s, BackupOptions{}))
 		}
 		for _, f := range must(backup.ListRows(ctx, s)).Files() {
+			// A file that only one listing misses is not copied again.
 			s.unlisted = f.Name // as if a prune were running
-			if b := must(c.BackupTo(ctx, s, BackupOptions{})); b.New > 0 || b.Recopied > 0 {
-				t.Errorf("one listing missed %s: %+v", f.Name, b)
-			}
+			b := must(c.BackupTo(ctx, s, BackupOptions{}))
+			require.Zero(t, b.New, "one listing missed %s", f.Name)
+			require.Zero(t, b.Recopied, "one listing missed %s", f.Name)
+
+			// A deleted file is copied again, with the same content.
 			content := must(backup.ReadFile(ctx, s.Dir, f.Name))
 			must(0, s.Remove(ctx, f.Name))
-			b := must(c.BackupTo(ctx, s, BackupOptions{}))
-			if b.Recopied != f.To-f.From || b.New != b.Recopied || !slices.Equal(must(backup.ReadFile(ctx, s.Dir, f.Name)), content) {
-				t.Errorf("%s was deleted: %+v", f.Name, b)
-			}
+			b = must(c.BackupTo(ctx, s, BackupOptions{}))
+			require.Equal(t, f.To-f.From, b.Recopied, "%s was deleted", f.Name)
+			require.Equal(t, b.Recopied, b.New, "%s was deleted", f.Name)
+			require.Equal(t, content, must(backup.ReadFile(ctx, s.Dir, f.Name)), "%s was deleted", f.Name)
 		}
 	})
 }
@@ -88,6 +93,9 @@ func TestBackupRecopiesExactlyTheDeletedRowsWithoutTheIdentity(t *testing.T) {
 func TestRecipientsOfInterruptedBackupsAndConcurrentPrunesAreKept(t *testing.T) {
 	inIndexedBank(t, func(t *testing.T, _ *indexedBank, c *Client) {
 		s, ctx := newWriteOnlyStore(t), t.Context()
+
+		// backUp encrypts for key, and checks the recorded recipients. It calls atPoint when the
+		// point is written.
 		backUp := func(key, want string, atPoint func() error) {
 			t.Helper()
 			s.key = key
@@ -97,9 +105,8 @@ func TestRecipientsOfInterruptedBackupsAndConcurrentPrunesAreKept(t *testing.T) 
 				}
 				return nil
 			}
-			if b, err := c.BackupTo(ctx, s, BackupOptions{}); fmt.Sprint(b.Recipients) != want {
-				t.Errorf("got %v (%v), want %s", b.Recipients, err, want)
-			}
+			b, _ := c.BackupTo(ctx, s, BackupOptions{})
+			require.Equal(t, want, fmt.Sprint(b.Recipients))
 		}
 		record := func(r backup.Recipients) error {
 			return backup.UpdateRecipients(ctx, s, func(backup.Recipients) backup.Recipients { return r })
@@ -116,6 +123,8 @@ func TestRecipientsOfInterruptedBackupsAndConcurrentPrunesAreKept(t *testing.T) 
 func TestBackupIsSignedEvenIfTheHeadCannotBeReplaced(t *testing.T) {
 	inIndexedBank(t, func(t *testing.T, _ *indexedBank, c *Client) {
 		s := newWriteOnlyStore(t)
+
+		// The store accepts new files, but refuses to replace any.
 		s.commit = func(ctx context.Context, name string) error {
 			if _, err := backup.ReadFile(ctx, s.Dir, name); err == nil {
 				return &backup.AccessError{Err: errors.New("access denied")}
@@ -124,10 +133,11 @@ func TestBackupIsSignedEvenIfTheHeadCannotBeReplaced(t *testing.T) {
 		}
 		o := BackupOptions{SigningKeyFile: filepath.Join(t.TempDir(), "key"), CheckpointDir: t.TempDir()}
 		must(proof.CreateKey(o.SigningKeyFile))
+
+		// The backup reports that, and still signs a checkpoint for each cluster.
 		b, err := c.BackupTo(t.Context(), s, o)
-		if len(b.Checkpoints) != 2 || !strings.Contains(fmt.Sprint(err), "HEAD must stay replaceable") {
-			t.Errorf("signed %q, and ended with %v", b.Checkpoints, err)
-		}
+		require.Len(t, b.Checkpoints, 2)
+		require.Contains(t, fmt.Sprint(err), "HEAD must stay replaceable")
 	})
 }
 
@@ -136,6 +146,8 @@ func TestInterruptedBackupGivesUpAStalledUpload(t *testing.T) {
 		ctx, interrupt := context.WithCancel(t.Context())
 		defer interrupt()
 		s, began := newWriteOnlyStore(t), time.Now()
+
+		// The user interrupts the backup while an upload hangs.
 		s.commit = func(ctx context.Context, name string) error {
 			if name == backup.HeadName {
 				return nil
@@ -147,8 +159,10 @@ func TestInterruptedBackupGivesUpAStalledUpload(t *testing.T) {
 			}
 			return ctx.Err()
 		}
-		if _, err := c.BackupTo(ctx, s, BackupOptions{}); !errors.Is(err, context.Canceled) || time.Since(began) > 7*time.Second {
-			t.Errorf("ended with %v after %v", err, time.Since(began))
-		}
+
+		// The backup ends long before the upload would.
+		_, err := c.BackupTo(ctx, s, BackupOptions{})
+		require.ErrorIs(t, err, context.Canceled)
+		require.LessOrEqual(t, time.Since(began), 7*time.Second)
 	})
 }

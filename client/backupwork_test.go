@@ -9,6 +9,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
@@ -35,6 +37,8 @@ func TestBackupReadsOnlyNewRowsInGrowingPages(t *testing.T) {
 			x := Transfer{From: 2, To: 3, Amount: Units(1), Note: Note{Metadata: Metadata{"a": strings.Repeat("x", 900)}}}
 			must(c.TransferBatch(t.Context(), slices.Repeat([]Transfer{x}, n)))
 		}
+
+		// Count the rows that the servers return.
 		var rows, largest int
 		b.set(func() {
 			b.editReply = func(_ shard.ServerID, r *wire.Reply) error {
@@ -45,18 +49,20 @@ func TestBackupReadsOnlyNewRowsInGrowingPages(t *testing.T) {
 				return nil
 			}
 		})
+
+		// The pages of a large backup grow to their limit.
 		pay(800)
 		dir := t.TempDir()
 		first := must(c.Backup(t.Context(), dir, BackupOptions{}))
-		if largest != 8192 {
-			t.Errorf("the largest page had %d of %d rows", largest, first.Rows)
-		}
+		require.Equal(t, 8192, largest)
+
+		// The next backup fetches only what is new.
 		pay(1)
 		b.set(func() { rows = 0 })
 		second := must(c.BackupTo(t.Context(), headOnlyStore{backup.Dir(dir)}, BackupOptions{SkipListing: true}))
 		// Each cluster also returns the last row of the earlier backup, for comparison.
-		if added := int(second.Rows - first.Rows); added == 0 || rows != added+2 {
-			t.Errorf("%d rows were fetched for %d new ones", rows, added)
-		}
+		added := int(second.Rows - first.Rows)
+		require.NotZero(t, added)
+		require.Equal(t, added+2, rows)
 	})
 }

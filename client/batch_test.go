@@ -2,9 +2,10 @@ package client
 
 import (
 	"context"
-	"errors"
 	"testing"
 	"time"
+
+	"github.com/stretchr/testify/require"
 )
 
 func TestTransferBatch(t *testing.T) {
@@ -15,10 +16,11 @@ func TestTransferBatch(t *testing.T) {
 			{From: 1, To: 2, Amount: Units(100)},
 			{From: 1, To: 1, Amount: Units(1)},
 		}
+
+		// The batch returns its first refusal, and a result for every transfer.
 		got, err := c.TransferBatch(t.Context(), batch)
-		if !errors.Is(err, ErrInsufficientFunds) || len(got) != len(batch) {
-			t.Fatalf("%d results, %v; want %d results and ErrInsufficientFunds", len(got), err, len(batch))
-		}
+		require.ErrorIs(t, err, ErrInsufficientFunds)
+		require.Len(t, got, len(batch))
 		for i, want := range []struct {
 			kind    Kind
 			outcome Outcome
@@ -30,22 +32,23 @@ func TestTransferBatch(t *testing.T) {
 			{Intra, Aborted, ReasonSameAccount},
 		} {
 			r := &got[i]
-			if r.Kind != want.kind || r.Outcome != want.outcome || r.Reason != want.reason {
-				t.Errorf("transfer %d: got %s %s %s, want %+v", i, r.Kind, r.Outcome, r.Reason, want)
-			}
-			if r.Transfer.ID.IsZero() || r.Transfer.To != batch[i].To {
-				t.Errorf("transfer %d: the result is of %+v", i, r.Transfer)
-			}
+			require.Equal(t, want.kind, r.Kind, "transfer %d", i)
+			require.Equal(t, want.outcome, r.Outcome, "transfer %d", i)
+			require.Equal(t, want.reason, r.Reason, "transfer %d", i)
+			require.False(t, r.Transfer.ID.IsZero(), "transfer %d", i)
+			require.Equal(t, batch[i].To, r.Transfer.To, "transfer %d", i)
 		}
-		if b, err := c.Balance(t.Context(), 1); err != nil || b.Balance != "4" {
-			t.Errorf("balance of 1: %+v, %v, want 4", b, err)
-		}
-		if !batch[0].ID.IsZero() {
-			t.Error("the caller's transfers were changed")
-		}
-		if got, err := c.TransferBatch(t.Context(), nil); err != nil || len(got) != 0 {
-			t.Errorf("no transfers: %v, %v", got, err)
-		}
+
+		// Only the first two transfers have moved money.
+		b, err := c.Balance(t.Context(), 1)
+		require.NoError(t, err)
+		require.Equal(t, "4", b.Balance)
+		require.True(t, batch[0].ID.IsZero(), "the caller's transfers were changed")
+
+		// An empty batch is no error.
+		results, err := c.TransferBatch(t.Context(), nil)
+		require.NoError(t, err)
+		require.Empty(t, results)
 	})
 }
 
@@ -58,24 +61,20 @@ func TestTransferBatchEndsWithItsContext(t *testing.T) {
 		got, err := c.TransferBatch(ctx, []Transfer{
 			{From: 1, To: 2, Amount: Units(1)}, {From: 11, To: 12, Amount: Units(1)},
 		})
-		if !errors.Is(err, ErrUnknownOutcome) {
-			t.Fatal(err)
-		}
-		if got[0].Outcome != Unknown || got[1].Outcome != Committed {
-			t.Errorf("got %s and %s, want unknown and committed", got[0].Outcome, got[1].Outcome)
-		}
-		if got[1].Latency >= got[0].Latency {
-			t.Errorf("latencies %v and %v: want each to its own end", got[1].Latency, got[0].Latency)
-		}
+		require.ErrorIs(t, err, ErrUnknownOutcome)
+
+		// Only the transfer on the silent cluster waited for the context.
+		require.Equal(t, Unknown, got[0].Outcome)
+		require.Equal(t, Committed, got[1].Outcome)
+		require.Less(t, got[1].Latency, got[0].Latency)
 	})
 }
 
 func TestTransferBatchOfAClosedClient(t *testing.T) {
 	inBubble(t, Options{}, func(t *testing.T, n *network, c *Client) {
 		c.Close()
-		if _, err := c.TransferBatch(t.Context(), []Transfer{{From: 1, To: 2}}); !errors.Is(err, ErrClosed) {
-			t.Errorf("got %v, want %v", err, ErrClosed)
-		}
+		_, err := c.TransferBatch(t.Context(), []Transfer{{From: 1, To: 2}})
+		require.ErrorIs(t, err, ErrClosed)
 	})
 }
 
@@ -85,20 +84,23 @@ func TestBatchRetryWithoutTextIsReportedAsCommitted(t *testing.T) {
 	inBubble(t, Options{}, func(t *testing.T, _ *network, c *Client) {
 		for _, to := range []Account{2, 11} {
 			x := Transfer{ID: NewID(), From: 1, To: to, Amount: Units(1), Note: Note{Reference: "rent"}}
-			if _, err := c.Transfer(t.Context(), x); err != nil {
-				t.Fatal(err)
-			}
+			_, err := c.Transfer(t.Context(), x)
+			require.NoError(t, err)
+
+			// Both batch calls report the retry without text as committed.
 			x.Note = Note{}
-			if rs, err := c.TransferBatch(t.Context(), []Transfer{x}); err != nil || rs[0].Outcome != Committed {
-				t.Errorf("to %s: %s %s, %v; want committed", to, rs[0].Outcome, rs[0].Reason, err)
-			}
-			if tally, err := c.TransferMany(t.Context(), []Transfer{x}); err != nil || len(tally.Others) > 0 || len(tally.Committed) != 1 {
-				t.Errorf("to %s, of many: %+v, %v", to, tally, err)
-			}
+			rs, err := c.TransferBatch(t.Context(), []Transfer{x})
+			require.NoError(t, err, "to %s", to)
+			require.Equal(t, Committed, rs[0].Outcome, "to %s", to)
+			tally, err := c.TransferMany(t.Context(), []Transfer{x})
+			require.NoError(t, err, "to %s, of many", to)
+			require.Empty(t, tally.Others, "to %s, of many", to)
+			require.Len(t, tally.Committed, 1, "to %s, of many", to)
+
+			// Another amount is a conflict.
 			x.Amount = Units(2)
-			if rs, _ := c.TransferBatch(t.Context(), []Transfer{x}); rs[0].Reason != ReasonIDConflict {
-				t.Errorf("another payment to %s: %s %s", to, rs[0].Outcome, rs[0].Reason)
-			}
+			rs, _ = c.TransferBatch(t.Context(), []Transfer{x})
+			require.Equal(t, ReasonIDConflict, rs[0].Reason, "another payment to %s", to)
 		}
 	})
 }

@@ -1,12 +1,12 @@
 package client
 
 import (
-	"errors"
-	"slices"
-	"strings"
 	"sync"
 	"testing"
 	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
@@ -32,54 +32,56 @@ func withBooks(t *testing.T, f func(t *testing.T, n *network, c *Client)) {
 func ok[T any](t *testing.T) func(T, error) T {
 	return func(value T, err error) T {
 		t.Helper()
-		if err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, err)
 		return value
 	}
 }
 
 func wantMessage(t *testing.T, err error, code, words string) {
 	t.Helper()
-	if e := apiError(t, err, code); !strings.Contains(e.Message, words) {
-		t.Errorf("got %q, want %q in it", e.Message, words)
-	}
+	require.Contains(t, apiError(t, err, code).Message, words)
 }
 
 func TestCompanyAccountsOpenOnceOnEveryCluster(t *testing.T) {
 	withBooks(t, func(t *testing.T, n *network, c *Client) {
 		ctx, names := t.Context(), []string{"@vat", "@revenue:usage", "@bank:main", "@vat"}
 		opened := make([]CompanyAccount, len(names))
+
+		// Open the accounts concurrently, one of them twice.
 		var wg sync.WaitGroup
 		for i, name := range names {
 			wg.Go(func() {
 				var err error
-				if opened[i], err = c.Books().OpenAccount(ctx, name, Liability); err != nil {
-					t.Error(err)
-				}
+				opened[i], err = c.Books().OpenAccount(ctx, name, Liability)
+				assert.NoError(t, err)
 			})
 		}
 		wg.Wait()
-		if chart := ok[Chart](t)(c.Books().Chart(ctx)); opened[0] != opened[3] || len(chart.Accounts) != 6 {
-			t.Fatalf("opened %+v, the chart has %+v", opened, chart.Accounts)
-		}
+
+		// The chart has the three built-in accounts and three new ones.
+		chart := ok[Chart](t)(c.Books().Chart(ctx))
+		require.Equal(t, opened[3], opened[0])
+		require.Len(t, chart.Accounts, 6)
+
+		// Another client finds them, and pays into them from both clusters.
 		other := n.open(t, Options{})
 		defer other.Close()
 		for i, payer := range []Account{1, 11, 2} {
-			if name := other.NameOf(ctx, opened[i].Account); name != names[i] {
-				t.Errorf("%s is called %s", names[i], name)
-			}
+			require.Equal(t, names[i], other.NameOf(ctx, opened[i].Account))
 			ok[Result](t)(other.Transfer(ctx, Transfer{From: payer, To: ok[Account](t)(other.Find(ctx, names[i])), Amount: Units(1)}))
 		}
-		if _, err := c.Books().OpenAccount(ctx, "@vat", Asset); !errors.Is(err, ErrOtherSettings) {
-			t.Errorf("opening with another type: %v", err)
-		}
-		if a := ok[CompanyAccount](t)(c.Books().SetType(ctx, "@bank:main", Asset)); a.Type != Asset || a.Refundable || !opened[2].Refundable {
-			t.Errorf("%+v became %+v", opened[2], a)
-		}
-		if _, err := c.Transfer(ctx, Transfer{From: 1, To: World + 6, Amount: Units(1)}); !errors.Is(err, ErrNoAccount) {
-			t.Errorf("a payment to the next free number: %v", err)
-		}
+
+		// Only SetType changes an account's type.
+		_, err := c.Books().OpenAccount(ctx, "@vat", Asset)
+		require.ErrorIs(t, err, ErrOtherSettings, "opening with another type")
+		a := ok[CompanyAccount](t)(c.Books().SetType(ctx, "@bank:main", Asset))
+		require.Equal(t, Asset, a.Type)
+		require.False(t, a.Refundable)
+		require.True(t, opened[2].Refundable)
+
+		// No further account was opened.
+		_, err = c.Transfer(ctx, Transfer{From: 1, To: World + 6, Amount: Units(1)})
+		require.ErrorIs(t, err, ErrNoAccount, "a payment to the next free number")
 	})
 }
 
@@ -90,12 +92,9 @@ func TestInterruptedOpeningResolvesOnlyOnceItIsRepeated(t *testing.T) {
 		n.set(func() {
 			n.bank.Handle(1, &wire.ChangeRequest{Header: wire.Header{Shard: 1}, Changes: []ledger.Change{entry.Change(0)}})
 		})
-		if len(n.bank.State(1).Chart().Entries) != 1 {
-			t.Fatal("C1 lacks the entry")
-		}
-		if _, err := c.Find(ctx, "@vat"); !errors.Is(err, ErrNoAccount) {
-			t.Fatalf("a name that C2 lacks: %v", err)
-		}
+		require.Len(t, n.bank.State(1).Chart().Entries, 1, "C1 lacks the entry")
+		_, err := c.Find(ctx, "@vat")
+		require.ErrorIs(t, err, ErrNoAccount, "a name that C2 lacks")
 		ok[CompanyAccount](t)(c.Books().OpenAccount(ctx, "@vat", Liability))
 		n.set(func() { n.down[1], n.down[2], n.down[3] = true, true, true })
 		other := n.open(t, Options{})
@@ -109,38 +108,43 @@ func TestClosedPeriodRefusesDatedPayments(t *testing.T) {
 		ctx := t.Context()
 		early := Transfer{ID: NewID(), From: 1, To: 11, Amount: Units(4), EffectiveDate: "2031-02-28"}
 		ok[Result](t)(c.Transfer(ctx, early))
+
+		// A day can be closed only after it has ended.
 		_, err := c.Books().Close(ctx, "2031-03-27")
 		wantMessage(t, err, CodeUsage, "before it has ended")
-		if chart := ok[Chart](t)(c.Books().Close(ctx, "2031-02-28")); chart.ClosedThrough != "2031-02-28" || chart.ClosingThrough != "" {
-			t.Errorf("got %+v, want books closed through 2031-02-28, and no close in progress", chart)
-		}
+		chart := ok[Chart](t)(c.Books().Close(ctx, "2031-02-28"))
+		require.Equal(t, "2031-02-28", chart.ClosedThrough)
+		require.Empty(t, chart.ClosingThrough)
+
+		// New payments into the closed period are refused.
 		ok[Result](t)(c.Transfer(ctx, early)) // a retry gets its first answer
 		for _, late := range []Transfer{{From: 1, To: 2, Amount: Units(1)}, {From: 1, To: 12, Amount: Units(1)}, {From: 1, To: 12, All: true}, {From: World, To: Fees, Amount: Units(1)}} {
 			late.EffectiveDate = "2031-02-28"
-			if _, err := c.Transfer(ctx, late); !errors.Is(err, ErrPeriodLocked) {
-				t.Errorf("%+v: %v, want ErrPeriodLocked", late, err)
-			}
+			_, err := c.Transfer(ctx, late)
+			require.ErrorIs(t, err, ErrPeriodLocked, "%+v", late)
 		}
+
+		// A refund needs an open date too, and its retry must have the same date.
 		refund := Refund{ID: NewID(), Payment: early.ID, Amount: Units(1), EffectiveDate: "2031-02-01"}
-		if _, err := c.Refund(ctx, refund); !errors.Is(err, ErrPeriodLocked) {
-			t.Errorf("a refund: %v", err)
-		}
+		_, err = c.Refund(ctx, refund)
+		require.ErrorIs(t, err, ErrPeriodLocked, "a refund")
 		refund.ID, refund.EffectiveDate = NewID(), "2031-03-01"
 		ok[Result](t)(c.Refund(ctx, refund))
 		refund.EffectiveDate = "2031-03-02"
-		if !errors.Is(second(c.Refund(ctx, refund)), ErrIDConflict) {
-			t.Error("the retry of a refund with another date was no conflict")
-		}
-		if report := ok[TrialBalance](t)(c.Books().TrialBalance(ctx, ReportQuery{Period: Period{To: "2031-02-28"}})); !report.Closed {
-			t.Errorf("got %+v, want a closed period", report.ReportHead)
-		}
-		if _, err := c.Books().SetTimeZone(ctx, "Europe/Berlin"); !errors.Is(err, ErrOtherSettings) {
-			t.Errorf("a zone after a close: %v", err)
-		}
-		chart := ok[Chart](t)(c.Books().Reopen(ctx, "2031-02-15"))
-		if chart.ClosedThrough != "2031-02-14" || len(chart.Changes) != 2 || chart.Changes[1].Action != "reopened" || chart.Changes[1].Date != "2031-02-15" {
-			t.Errorf("got %+v, want books reopened from 2031-02-15", chart)
-		}
+		require.ErrorIs(t, second(c.Refund(ctx, refund)), ErrIDConflict, "the retry of a refund with another date was no conflict")
+
+		// Reports show the period as closed, and the time zone can no longer change.
+		report := ok[TrialBalance](t)(c.Books().TrialBalance(ctx, ReportQuery{Period: Period{To: "2031-02-28"}}))
+		require.True(t, report.Closed, "got %+v, want a closed period", report.ReportHead)
+		_, err = c.Books().SetTimeZone(ctx, "Europe/Berlin")
+		require.ErrorIs(t, err, ErrOtherSettings, "a zone after a close")
+
+		// Reopened days accept payments again.
+		chart = ok[Chart](t)(c.Books().Reopen(ctx, "2031-02-15"))
+		require.Equal(t, "2031-02-14", chart.ClosedThrough)
+		require.Len(t, chart.Changes, 2)
+		require.Equal(t, "reopened", chart.Changes[1].Action)
+		require.Equal(t, "2031-02-15", chart.Changes[1].Date)
 		ok[Result](t)(c.Transfer(ctx, Transfer{From: 1, To: 12, Amount: Units(1), EffectiveDate: "2031-02-15"}))
 	})
 }
@@ -161,9 +165,7 @@ func TestInvalidTermsLeaveTheIDUnusedAndSpareTheBatch(t *testing.T) {
 			change(&bad)
 			results, _ := c.TransferBatch(ctx, []Transfer{bad, {From: 2, To: 12, Amount: Units(1), EffectiveDate: "2031-01-01"}})
 			wantMessage(t, results[0].Err(), CodeUsage, words)
-			if results[1].Err() != nil {
-				t.Errorf("beside %q: %v", words, results[1].Err())
-			}
+			require.NoError(t, results[1].Err(), "beside %q", words)
 		}
 		ok[Result](t)(c.Transfer(ctx, good))
 	})
@@ -180,16 +182,24 @@ func TestBooksNeedTheUpgrade(t *testing.T) {
 func TestOverdrawnAccountPaysNothingButItsHolds(t *testing.T) {
 	withBooks(t, func(t *testing.T, _ *network, c *Client) {
 		ctx, hold := t.Context(), NewID()
+
+		// Account 1 has 10. It holds 3, and then overdraws by paying 25.
 		ok[Result](t)(c.PlaceHold(ctx, Hold{ID: hold, From: 1, To: 2, Amount: Units(3), End: booksStart.Add(time.Hour)}))
 		ok[Result](t)(c.Transfer(ctx, Transfer{From: 1, To: 11, Amount: Units(25), Overdraw: true}))
-		if _, err := c.Transfer(ctx, Transfer{From: 1, To: 2, Amount: Units(1)}); !errors.Is(err, ErrInsufficientFunds) {
-			t.Errorf("a payment while overdrawn: %v", err)
-		}
+
+		// A new payment is refused, but the hold can be captured.
+		_, err := c.Transfer(ctx, Transfer{From: 1, To: 2, Amount: Units(1)})
+		require.ErrorIs(t, err, ErrInsufficientFunds, "a payment while overdrawn")
 		ok[Result](t)(c.CaptureHold(ctx, Capture{Hold: hold, Amount: Units(3), EffectiveDate: "2031-03-01"}))
+
+		// The statement marks only the payment that asked to overdraw.
 		h := ok[History](t)(c.History(ctx, 1, HistoryOptions{}))
-		if h.Balance != "-18" || h.Lines[1].EffectiveDate != "2031-03-01" || h.Lines[1].Overdraw || !h.Lines[2].Overdraw {
-			t.Errorf("%+v", h)
-		}
+		require.Equal(t, "-18", h.Balance)
+		require.Equal(t, "2031-03-01", h.Lines[1].EffectiveDate)
+		require.False(t, h.Lines[1].Overdraw)
+		require.True(t, h.Lines[2].Overdraw)
+
+		// After a top-up, the account pays again.
 		ok[Result](t)(c.Transfer(ctx, Transfer{From: World, To: 1, Amount: Units(19)}))
 		ok[Result](t)(c.Transfer(ctx, Transfer{From: 1, To: 2, Amount: Units(1)}))
 	})
@@ -205,9 +215,11 @@ func TestEndOfDayInEveryKindOfZone(t *testing.T) {
 			end := z.EndOf(day)
 			for ns := end - int64(3*time.Hour); ns < end+int64(3*time.Hour); ns += int64(15 * time.Minute) {
 				date := time.Unix(0, ns).In(local).Format(time.DateOnly)
-				if dateOf(calendar.DayOf(ns)) != date || ns >= end && date <= dateOf(day) || calendar.DayOf(end-1) != day {
-					t.Fatalf("%s: %s ends at %s, and %s is on %s", name, dateOf(day), time.Unix(0, end).UTC(), time.Unix(0, ns).UTC(), dateOf(calendar.DayOf(ns)))
+				require.Equal(t, date, dateOf(calendar.DayOf(ns)), name)
+				if ns >= end {
+					require.Greater(t, date, dateOf(day), name)
 				}
+				require.Equal(t, day, calendar.DayOf(end-1), name)
 			}
 		}
 	}
@@ -222,14 +234,19 @@ func TestFinancialStatementsFollowTheTypes(t *testing.T) {
 		} {
 			ok[Result](t)(c.Transfer(ctx, x))
 		}
+
+		// March's income statement leaves out the fee from February.
 		report := ok[TrialBalance](t)(c.Books().TrialBalance(ctx, ReportQuery{Period: Period{From: "2031-03-01"}}))
-		if income := report.IncomeStatement().Currencies[0]; income.Revenue.Total != "7" || income.Expenses.Total != "2" || income.NetIncome != "5" {
-			t.Errorf("got %+v, want revenue 7, expenses 2 and net income 5", income)
-		}
+		income := report.IncomeStatement().Currencies[0]
+		require.Equal(t, "7", income.Revenue.Total)
+		require.Equal(t, "2", income.Expenses.Total)
+		require.Equal(t, "5", income.NetIncome)
+
+		// The balance sheet retains the earnings of both months.
 		sheet := report.BalanceSheet().Currencies[0]
-		if sheet.Assets.Total != "198" || sheet.Claims != "198" || sheet.OwedToCustomers != "188" ||
-			!slices.Equal(sheet.Equity.Lines, []ReportLine{{"retained earnings", LineEarnings, "10"}}) {
-			t.Errorf("%+v", sheet)
-		}
+		require.Equal(t, "198", sheet.Assets.Total)
+		require.Equal(t, "198", sheet.Claims)
+		require.Equal(t, "188", sheet.OwedToCustomers)
+		require.Equal(t, []ReportLine{{"retained earnings", LineEarnings, "10"}}, sheet.Equity.Lines)
 	})
 }

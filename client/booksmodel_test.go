@@ -11,6 +11,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/internal/core/shard"
 )
 
@@ -44,14 +46,18 @@ func TestReportsMatchAListOfPayments(t *testing.T) {
 			known := m.now
 			n.set(func() { n.bank.Split(1) })
 			m.pay(60)
+
+			// The report of a closed period survives a split and later payments.
 			ok[Chart](t)(c.Books().Close(t.Context(), "2031-03-29"))
 			closed := ReportQuery{Period: Period{From: "2031-03-25", To: "2031-03-29"}}
 			before := ok[TrialBalance](t)(c.Books().TrialBalance(t.Context(), closed))
 			n.set(func() { n.bank.Split(shard.ID(2 + seed%2)) })
 			m.pay(60)
-			if after := ok[TrialBalance](t)(c.Books().TrialBalance(t.Context(), closed)); fmt.Sprint(after.Currencies) != fmt.Sprint(before.Currencies) || !after.Closed {
-				t.Errorf("a closed period changed from %+v to %+v", before, after)
-			}
+			after := ok[TrialBalance](t)(c.Books().TrialBalance(t.Context(), closed))
+			require.Equal(t, fmt.Sprint(before.Currencies), fmt.Sprint(after.Currencies))
+			require.True(t, after.Closed)
+
+			// Every report agrees with the model.
 			for _, p := range []Period{{}, closed.Period, {From: "2031-03-30", To: "2031-03-30"}, {From: "2031-03-26", To: "2031-04-30", KnownAt: known}} {
 				m.compareTrialBalance(p)
 				m.compareGrossSheet(p)
@@ -96,8 +102,8 @@ func (m *booksModel) pay(n int) {
 			x.EffectiveDate = m.now.AddDate(0, 0, -1-m.random.IntN(5)).Format(time.DateOnly)
 		}
 		res, err := m.c.Transfer(ctx, x)
-		if err != nil && res.Reason != ReasonInsufficientFunds && res.Reason != ReasonPeriodLocked {
-			m.t.Fatal(err)
+		if err != nil {
+			require.Contains(m.t, []Reason{ReasonInsufficientFunds, ReasonPeriodLocked}, res.Reason, "%v", err)
 		}
 		for i := 0; err == nil && i < len(parts); i++ {
 			amount, _ := strconv.ParseInt(parts[i].Amount.String(), 10, 64)
@@ -164,18 +170,17 @@ func (m *booksModel) compareTrialBalance(p Period) {
 		}
 		q := GroupQuery{ReportQuery: ReportQuery{Period: p, Groups: patterns}, Group: "*:wallet", Limit: 3}
 		report := ok[TrialBalance](m.t)(m.c.Books().TrialBalance(m.t.Context(), q.ReportQuery))
-		if got, want := linesIn(report.Currencies[1].Lines), m.lines(p, groupOf); !maps.Equal(got, want) {
-			m.t.Errorf("trial balance of %+v: got %v, want %v", p, got, want)
-		}
+		require.Equal(m.t, m.lines(p, groupOf), linesIn(report.Currencies[1].Lines), "trial balance of %+v", p)
+
+		// The pages of one group list each of its accounts once.
 		var lines []TrialLine
 		for first := true; first || q.After != ""; first = false {
 			page := ok[GroupPage](m.t)(m.c.Books().GroupAccounts(m.t.Context(), q))
 			lines, q.After = append(lines, page.Lines...), page.Next
 		}
 		want := m.lines(p, func(account string) string { return map[string]string{q.Group: account}[groupOf(account)] })
-		if got := linesIn(lines); !maps.Equal(got, want) || len(lines) != len(want) {
-			m.t.Errorf("group of %+v: got %v, want %v", p, got, want)
-		}
+		require.Equal(m.t, want, linesIn(lines))
+		require.Len(m.t, lines, len(want))
 	}
 }
 
@@ -190,9 +195,9 @@ func (m *booksModel) compareGrossSheet(p Period) {
 	}
 	q := BalanceSheetQuery{ReportQuery: ReportQuery{Period: p}, Gross: true}
 	got := ok[BalanceSheet](m.t)(m.c.Books().BalanceSheet(m.t.Context(), q)).Currencies[1]
-	if got.OwedGross != fmt.Sprint(owed) || got.Overdrawn != fmt.Sprint(overdrawn) || got.Claims != got.Assets.Total {
-		m.t.Errorf("gross balance sheet of %+v: got %+v, want %d owed and %d overdrawn", p, got, owed, overdrawn)
-	}
+	require.Equal(m.t, fmt.Sprint(owed), got.OwedGross, "%+v", p)
+	require.Equal(m.t, fmt.Sprint(overdrawn), got.Overdrawn, "%+v", p)
+	require.Equal(m.t, got.Assets.Total, got.Claims, "%+v", p)
 }
 
 func (m *booksModel) compareJournal(p Period) {
@@ -213,9 +218,8 @@ func (m *booksModel) compareJournal(p Period) {
 	}
 	// A commit's row may be written only after the next payment, and so later than its date.
 	slices.SortStableFunc(got, func(a, b modelPosting) int { return a.at.Compare(b.at) })
-	if _, want := m.split(p); !slices.EqualFunc(got, want, samePosting) {
-		m.t.Errorf("journal of %+v: got %v, want %v", p, got, want)
-	}
+	_, want := m.split(p)
+	require.True(m.t, slices.EqualFunc(got, want, samePosting), "journal of %+v: got %v, want %v", p, got, want)
 }
 
 func samePosting(a, b modelPosting) bool {
@@ -229,16 +233,16 @@ func (m *booksModel) statement(name string, o HistoryOptions) (keys []string, ne
 	for balance := ""; ; {
 		last = ok[History](m.t)(m.c.History(m.t.Context(), a, o))
 		for _, l := range last.Lines {
-			if want := cmp.Or(balance, last.ClosingBalance, last.Balance); l.Balance != want {
-				m.t.Fatalf("%s: the balance after %+v should be %s", name, l, want)
-			}
+			// Each line has the balance from before the newer line above it.
+			require.Equal(m.t, cmp.Or(balance, last.ClosingBalance, last.Balance), l.Balance, name)
 			balance, nets[l.ID] = minus(l.Balance, l.Amount), nets[l.ID]+bigOf(l.Amount).Int64()
 			keys = append(keys, l.ID)
 		}
 		o = HistoryOptions{Limit: 4, Cursor: last.Next}
 		if last.Next == "" {
-			if balance != "" && balance != cmp.Or(last.OpeningBalance, "0") {
-				m.t.Errorf("%s: the lines lead back to %s, not to %q", name, balance, last.OpeningBalance)
+			// The lines lead back to the opening balance.
+			if balance != "" {
+				require.Equal(m.t, cmp.Or(last.OpeningBalance, "0"), balance, name)
 			}
 			slices.Reverse(keys)
 			return slices.Compact(keys), nets, last
@@ -265,21 +269,24 @@ func (m *booksModel) compareStatement(name string, p Period) {
 	_, _, opening := netsOf(name, before)
 	wantKeys, wantNets, change := netsOf(name, during)
 	keys, nets, last := m.statement(name, HistoryOptions{Effective: p})
-	if !slices.Equal(keys, wantKeys) || !maps.Equal(nets, wantNets) || last.OpeningBalance != fmt.Sprint(opening) || last.ClosingBalance != fmt.Sprint(opening+change) {
-		m.t.Errorf("statement of %s in %+v: got %v from %s, want %v from %d", name, p, nets, last.OpeningBalance, wantNets, opening)
-	}
+	require.Equal(m.t, wantKeys, keys, "%s in %+v", name, p)
+	require.Equal(m.t, wantNets, nets, "%s in %+v", name, p)
+	require.Equal(m.t, fmt.Sprint(opening), last.OpeningBalance, "%s in %+v", name, p)
+	require.Equal(m.t, fmt.Sprint(opening+change), last.ClosingBalance, "%s in %+v", name, p)
+
+	// The dated balance is the statement's closing balance.
 	p.From = ""
 	_, balances, err := m.c.Books().Balance(m.t.Context(), ok[Account](m.t)(m.c.Find(m.t.Context(), name)), p)
-	if err != nil || !slices.Contains(balances, DatedBalance{"EUR", fmt.Sprint(opening + change)}) {
-		m.t.Errorf("balance of %s in %+v: got %v, %v, want %d", name, p, balances, err, opening+change)
-	}
+	require.NoError(m.t, err, "%s in %+v", name, p)
+	require.Contains(m.t, balances, DatedBalance{"EUR", fmt.Sprint(opening + change)}, "%s in %+v", name, p)
 }
 
 func (m *booksModel) compareMerged(name string, from, to time.Time) {
 	wantKeys, wantNets, _ := netsOf(name, slices.DeleteFunc(slices.Clone(m.postings), func(x modelPosting) bool {
 		return x.at.Before(from) || !to.IsZero() && !x.at.Before(to)
 	}))
-	if keys, nets, _ := m.statement(name, HistoryOptions{From: from, To: to}); !slices.Equal(keys, wantKeys) || !maps.Equal(nets, wantNets) || len(keys) < 3 {
-		m.t.Errorf("statement of %s: got %v, want %v", name, nets, wantNets)
-	}
+	keys, nets, _ := m.statement(name, HistoryOptions{From: from, To: to})
+	require.Equal(m.t, wantKeys, keys, "statement of %s", name)
+	require.Equal(m.t, wantNets, nets, "statement of %s", name)
+	require.GreaterOrEqual(m.t, len(keys), 3, "statement of %s", name)
 }

@@ -1,10 +1,10 @@
 package client
 
 import (
-	"errors"
-	"strings"
 	"testing"
 	"time"
+
+	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/client/conn"
 )
@@ -19,10 +19,14 @@ func TestLookupDoesNotWaitForABystanderThatIsDown(t *testing.T) {
 			t.Helper()
 			start := time.Now()
 			r, err := c.GetTransfer(t.Context(), id)
-			if took := time.Since(start); err != nil || r.Outcome != Committed || r.Error != nil || took != want {
-				t.Errorf("%s after %v, want %v: %v, %v", r.Outcome, took, want, err, r.Error)
-			}
+			took := time.Since(start)
+			require.NoError(t, err)
+			require.Equal(t, Committed, r.Outcome)
+			require.Nil(t, r.Error)
+			require.Equal(t, want, took)
 		}
+
+		// Only the first lookup waits for the silent cluster.
 		lookUp(conn.StragglerWait)
 		<-time.After(time.Second) // on the fake clock
 		lookUp(0)
@@ -37,8 +41,8 @@ func TestUnconfirmedConflictAdvisesARetry(t *testing.T) {
 		id := mustTransfer(t, c, 1, 2, 3).Transfer.ID
 		n.set(func() { n.down[4], n.down[5], n.down[6] = true, true, true })
 		_, err := c.Transfer(t.Context(), Transfer{ID: id, From: 3, To: 4, Amount: Units(1)})
-		if !errors.Is(err, ErrUnknownOutcome) || !strings.Contains(err.Error(), "repeat the request") || strings.Contains(err.Error(), "resolve") {
-			t.Error(err)
-		}
+		require.ErrorIs(t, err, ErrUnknownOutcome)
+		require.ErrorContains(t, err, "repeat the request")
+		require.NotContains(t, err.Error(), "resolve")
 	})
 }

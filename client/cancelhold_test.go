@@ -4,6 +4,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/internal/network/keys"
 )
 
@@ -18,11 +20,13 @@ func TestCancellingWithTheWrongPayerIsRefusedOnEveryCluster(t *testing.T) {
 				wantError(t, "cancelling from "+wrong.String(), err, ErrIDConflict)
 			}
 		}
+
+		// The hold is still open, and its real payer can cancel it.
 		_, err := c.CaptureHold(t.Context(), Capture{Hold: hold.ID, To: 11, Amount: Units(1)})
 		wantError(t, "a capture", err, nil)
-		if h, err := c.CancelHold(t.Context(), hold.ID, hold.From); err != nil || h.Status != "ended" {
-			t.Errorf("cancelling from the payer: %+v, %v", h, err)
-		}
+		h, err := c.CancelHold(t.Context(), hold.ID, hold.From)
+		require.NoError(t, err)
+		require.Equal(t, "ended", h.Status)
 	})
 }
 
@@ -31,9 +35,10 @@ func TestCancellingAHoldNeedsOnlyThePayersCluster(t *testing.T) {
 		muteFirstCluster(n, true)
 		start := time.Now()
 		h, err := c.CancelHold(t.Context(), NewID(), 11)
-		if waited := time.Since(start); err != nil || h.Status != HoldCancelled || waited > 2*c.holdWait {
-			t.Errorf("after %s: %+v, %v", waited, h, err)
-		}
+		waited := time.Since(start)
+		require.NoError(t, err)
+		require.Equal(t, HoldCancelled, h.Status)
+		require.LessOrEqual(t, waited, 2*c.holdWait)
 	})
 }
 

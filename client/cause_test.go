@@ -1,9 +1,10 @@
 package client
 
 import (
-	"errors"
-	"strings"
+	"fmt"
 	"testing"
+
+	"github.com/stretchr/testify/require"
 )
 
 // An error's text may quote user input or a server, so it must not affect the error's code.
@@ -16,9 +17,12 @@ func TestErrorsAreClassifiedByCauseNotText(t *testing.T) {
 			r := Result{Outcome: Unavailable, Cause: cause, Detail: text}
 			e := apiError(t, r.Err(), want)
 			retry := want == CodeUnavailable
-			if e.Retryable != retry || r.Unfit() == retry || e.OtherConfiguration() != (want == CodeUsage) || e.Cause != cause || e.Detail != text {
-				t.Errorf("cause %q, text %q: got %#v", cause, text, e)
-			}
+			which := fmt.Sprintf("cause %q, text %q", cause, text)
+			require.Equal(t, retry, e.Retryable, which)
+			require.NotEqual(t, retry, r.Unfit(), which)
+			require.Equal(t, want == CodeUsage, e.OtherConfiguration(), which)
+			require.Equal(t, cause, e.Cause, which)
+			require.Equal(t, text, e.Detail, which)
 		}
 	}
 }
@@ -27,19 +31,21 @@ func TestErrorsAreClassifiedByCauseNotText(t *testing.T) {
 func TestQuotedInputDoesNotChangeAnErrorsCause(t *testing.T) {
 	inBubble(t, Options{}, func(t *testing.T, _ *network, c *Client) {
 		_, err := c.Events(t.Context(), "the configurations differ: x")
-		if e := (*Error)(nil); !errors.As(err, &e) || !strings.Contains(e.Message, "the configurations differ: ") || e.OtherConfiguration() {
-			t.Errorf("got %#v", err)
-		}
+		e := (*Error)(nil)
+		require.ErrorAs(t, err, &e)
+		require.Contains(t, e.Message, "the configurations differ: ")
+		require.False(t, e.OtherConfiguration())
 	})
 }
 
 func TestStatusHasCauses(t *testing.T) {
 	inBubble(t, Options{}, func(t *testing.T, n *network, c *Client) {
+		// Server 1 introduces itself as server 7, as if it had another configuration.
 		n.set(func() { n.helloAs[1] = 7 })
 		v, err := c.Status(t.Context())
-		if err != nil || v.Shards[0].Servers[0].Cause != CauseOtherConfiguration || v.Shards[0].Servers[1].Cause != "" {
-			t.Errorf("a server with another configuration: %+v, %v", v, err)
-		}
+		require.NoError(t, err)
+		require.Equal(t, CauseOtherConfiguration, v.Shards[0].Servers[0].Cause)
+		require.Empty(t, v.Shards[0].Servers[1].Cause)
 	})
 }
 
@@ -56,9 +62,11 @@ func TestStepsHaveKinds(t *testing.T) {
 					answer = s.Kind
 				}
 			}
-			if first := steps[0]; first.Kind != StepSent || first.Request != x.request || first.To != "C1" || answer != x.answer {
-				t.Errorf("%d to %d: got %+v", x.amount, x.to, steps)
-			}
+			first := steps[0]
+			require.Equal(t, StepSent, first.Kind, "%d to %d", x.amount, x.to)
+			require.Equal(t, x.request, first.Request, "%d to %d", x.amount, x.to)
+			require.Equal(t, "C1", first.To, "%d to %d", x.amount, x.to)
+			require.Equal(t, x.answer, answer, "%d to %d", x.amount, x.to)
 		}
 	})
 }
@@ -69,8 +77,8 @@ func TestRefusalsCanShowTheAccountName(t *testing.T) {
 		ReasonInsufficientFunds, ReasonNoAccount, ReasonOverflow, ReasonAccountClosed, ReasonBadCurrency, ReasonNoDebits, ReasonNoCredits, ReasonFull,
 	} {
 		r := Result{Outcome: Aborted, Reason: reason, Account: 4711}
-		if got := apiError(t, r.Err(), CodeRefused).Naming("shop:eur"); !strings.Contains(got, "shop:eur") || strings.Contains(got, "4711") {
-			t.Errorf("%s: %s, want the account's name instead of its number", reason, got)
-		}
+		got := apiError(t, r.Err(), CodeRefused).Naming("shop:eur")
+		require.Contains(t, got, "shop:eur", "%s", reason)
+		require.NotContains(t, got, "4711", "%s", reason)
 	}
 }

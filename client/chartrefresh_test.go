@@ -4,6 +4,8 @@ import (
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
+
+	"github.com/stretchr/testify/require"
 )
 
 func TestCallersShareARefreshOfTheChart(t *testing.T) {
@@ -20,15 +22,16 @@ func TestCallersShareARefreshOfTheChart(t *testing.T) {
 				returned.Add(1)
 			}()
 		}
+
+		// All ten callers wait for the answer.
 		synctest.Wait()
-		early := returned.Load()
+		require.Zero(t, returned.Load())
+
+		// One read serves them all.
 		close(answer)
 		synctest.Wait()
-		if early != 0 || reads.Load() != 1 || returned.Load() != 10 {
-			t.Errorf("%d reads; %d callers returned before the answer, and %d after it", reads.Load(), early, returned.Load())
-		}
-		if !cache.shareRefresh(t.Context(), func() {}) {
-			t.Error("a later caller did not refresh")
-		}
+		require.Equal(t, int32(1), reads.Load())
+		require.Equal(t, int32(10), returned.Load())
+		require.True(t, cache.shareRefresh(t.Context(), func() {}), "a later caller did not refresh")
 	})
 }

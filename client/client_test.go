@@ -4,12 +4,15 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
-	"errors"
+	"fmt"
 	"strings"
 	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/client/clienthook"
 	"raftbank/internal/core/shard"
@@ -31,18 +34,15 @@ func inBubble(t *testing.T, o Options, f func(t *testing.T, n *network, c *Clien
 func mustTransfer(t *testing.T, c *Client, from, to, amount uint64) Result {
 	t.Helper()
 	r, err := c.Transfer(t.Context(), Transfer{From: Account(from), To: Account(to), Amount: Units(amount)})
-	if errors.Is(err, ErrClosed) {
-		t.Error(err)
-	}
+	assert.NotErrorIs(t, err, ErrClosed)
 	return r
 }
 
 func apiError(t *testing.T, err error, code string) *Error {
 	t.Helper()
 	var e *Error
-	if !errors.As(err, &e) || e.Code != code {
-		t.Fatalf("got error %v (%T), want an Error with code %s", err, err, code)
-	}
+	require.ErrorAs(t, err, &e)
+	require.Equal(t, code, e.Code, "%v", err)
 	return e
 }
 
@@ -64,35 +64,39 @@ func TestOutcomes(t *testing.T) {
 			{1, 2, 0, Intra, Aborted, ReasonBadAmount, 0},
 		} {
 			r := mustTransfer(t, c, x.from, x.to, x.amount)
-			if r.Kind != x.kind || r.Outcome != x.outcome || r.Reason != x.reason || r.Account != x.account {
-				t.Errorf("%d -> %d %d: got %s %s %s account %s", x.from, x.to, x.amount, r.Kind, r.Outcome, r.Reason, r.Account)
-			}
-			if r.Transfer.ID.IsZero() {
-				t.Errorf("%d -> %d %d: no id was drawn", x.from, x.to, x.amount)
-			}
+			which := fmt.Sprintf("%d -> %d %d", x.from, x.to, x.amount)
+			require.Equal(t, x.kind, r.Kind, which)
+			require.Equal(t, x.outcome, r.Outcome, which)
+			require.Equal(t, x.reason, r.Reason, which)
+			require.Equal(t, x.account, r.Account, which)
+			require.False(t, r.Transfer.ID.IsZero(), "%d -> %d %d: no id was drawn", x.from, x.to, x.amount)
 		}
+
+		// Only the first two transfers have moved money out of account 1, which had 10.
 		b, err := c.Balance(t.Context(), 1)
-		if err != nil || b.Balance != "4" || b.Role != "leader" {
-			t.Errorf("balance of 1: got %+v, %v, want 4", b, err)
-		}
+		require.NoError(t, err)
+		require.Equal(t, "4", b.Balance)
+		require.Equal(t, "leader", b.Role)
 	})
 }
 
 func TestSameIDIsAppliedOnce(t *testing.T) {
 	inBubble(t, Options{}, func(t *testing.T, n *network, c *Client) {
 		x := Transfer{ID: NewID(), From: 1, To: 11, Amount: Units(2)}
+
+		// Every attempt reports the commit, but the money moves once.
 		for range 3 {
-			if r, _ := c.Transfer(t.Context(), x); r.Outcome != Committed {
-				t.Fatalf("got %s %s, want committed", r.Outcome, r.Reason)
-			}
+			r, _ := c.Transfer(t.Context(), x)
+			require.Equal(t, Committed, r.Outcome)
 		}
-		if b, _ := c.Balance(t.Context(), 1); b.Balance != "8" {
-			t.Errorf("balance is %s, want 8", b.Balance)
-		}
+		b, _ := c.Balance(t.Context(), 1)
+		require.Equal(t, "8", b.Balance)
+
+		// Another amount under the same id is a conflict.
 		x.Amount = Units(3)
-		if r, _ := c.Transfer(t.Context(), x); r.Outcome != Aborted || r.Reason != ReasonIDConflict {
-			t.Errorf("other content: got %s %s, want aborted id_conflict", r.Outcome, r.Reason)
-		}
+		r, _ := c.Transfer(t.Context(), x)
+		require.Equal(t, Aborted, r.Outcome)
+		require.Equal(t, ReasonIDConflict, r.Reason)
 	})
 }
 
@@ -102,20 +106,26 @@ func TestRetryReportsTheOriginalRefusal(t *testing.T) {
 	inBubble(t, Options{}, func(t *testing.T, n *network, c *Client) {
 		for _, x := range []Transfer{{From: 1, To: 2}, {From: 3, To: 13}, {From: 14, To: 4}} {
 			x.ID, x.Amount = NewID(), Units(15)
-			if r, _ := c.Transfer(t.Context(), x); r.Outcome != Aborted || r.Err().Error() != "aborted: account "+x.From.String()+" has 10 available, 15 requested" {
-				t.Errorf("%s -> %s: got %s, %v", x.From, x.To, r.Outcome, r.Err())
-			}
+			r, _ := c.Transfer(t.Context(), x)
+			require.Equal(t, Aborted, r.Outcome, "%s -> %s", x.From, x.To)
+			require.Equal(t, "aborted: account "+x.From.String()+" has 10 available, 15 requested", r.Err().Error(), "%s -> %s", x.From, x.To)
+
+			// Retries get the first answer, although the payer's balance grows.
 			for range 2 {
 				mustTransfer(t, c, 5, uint64(x.From), 2)
 				<-time.After(30 * time.Millisecond) // on the fake clock; FINISH is sent within 20 ms
 				const want = "aborted: refused on 2023-11-14 at 22:13 UTC, when only 10 was available; use a new id to try again"
-				if r, _ := c.Transfer(t.Context(), x); r.Outcome != Aborted || r.Err().Error() != want {
-					t.Errorf("%s -> %s again: got %s, %v, want %q", x.From, x.To, r.Outcome, r.Err(), want)
-				}
+				r, _ := c.Transfer(t.Context(), x)
+				require.Equal(t, Aborted, r.Outcome, "%s -> %s again", x.From, x.To)
+				require.Equal(t, want, r.Err().Error(), "%s -> %s again", x.From, x.To)
 			}
-			if r, err := c.Resolve(t.Context(), x.ID); !errors.Is(err, ErrInsufficientFunds) || r.Available != Units(10) || r.Already.IsZero() {
-				t.Errorf("%s -> %s resolved: %+v, %v", x.From, x.To, r, err)
-			}
+
+			// So does Resolve.
+			r, err := c.Resolve(t.Context(), x.ID)
+			which := fmt.Sprintf("%s -> %s resolved", x.From, x.To)
+			require.ErrorIs(t, err, ErrInsufficientFunds, which)
+			require.Equal(t, Units(10), r.Available, which)
+			require.False(t, r.Already.IsZero(), which)
 		}
 	})
 }
@@ -128,9 +138,8 @@ func TestRetryReportsTheEarlierCommit(t *testing.T) {
 			x.ID, x.Amount = NewID(), Units(5)
 			for i := range 4 {
 				r, _ := c.Transfer(t.Context(), x)
-				if r.Outcome != Committed || r.Already.IsZero() != (i == 0) {
-					t.Errorf("%s -> %s, time %d: %s, already %s", x.From, x.To, i+1, r.Outcome, r.Already)
-				}
+				require.Equal(t, Committed, r.Outcome, "%s -> %s, time %d", x.From, x.To, i+1)
+				require.Equal(t, i == 0, r.Already.IsZero(), "%s -> %s, time %d", x.From, x.To, i+1)
 				if i > 0 {
 					<-time.After(30 * time.Millisecond) // on the fake clock; FINISH is sent within 20 ms
 				}
@@ -147,171 +156,212 @@ func TestConcurrentCallers(t *testing.T) {
 		}
 		wg.Wait()
 		out, err := c.CheckConservation(t.Context())
-		if err != nil || out.OK == nil || !*out.OK || out.Total != "200" {
-			t.Errorf("check: %+v, %v; want OK with a total of 200", out, err)
-		}
+		require.NoError(t, err)
+		require.NotNil(t, out.OK)
+		require.True(t, *out.OK)
+		require.Equal(t, "200", out.Total)
 	})
 }
 
 func TestClusterThatIsDownIsReportedAsUnavailable(t *testing.T) {
 	inBubble(t, Options{}, func(t *testing.T, n *network, c *Client) {
 		n.set(func() { n.down[1], n.down[2], n.down[3] = true, true, true })
+
+		// A transfer names the cluster and its addresses.
 		r := mustTransfer(t, c, 1, 11, 1)
-		if r.Outcome != Unavailable || r.Shard != 1 || r.Detail != "no server of C1 answers (127.0.0.1:9001, 9002, 9003)" {
-			t.Errorf("got %s %d %q, want unavailable because no server of C1 answers", r.Outcome, r.Shard, r.Detail)
-		}
+		require.Equal(t, Unavailable, r.Outcome)
+		require.Equal(t, 1, r.Shard)
+		require.Equal(t, "no server of C1 answers (127.0.0.1:9001, 9002, 9003)", r.Detail)
 		apiError(t, r.Err(), "unavailable")
+
+		// A read can be retried, and says how to start a server.
 		_, err := c.Balance(t.Context(), 1)
 		e := apiError(t, err, "unavailable")
-		if e.Hint != "start a server with raftbank server 1, or a whole bank on this machine with raftbank start" || !e.Retryable || e.Shard != 1 {
-			t.Errorf("got %+v, want a retryable error for C1 with the hint to start a server", e)
-		}
+		require.Equal(t, "start a server with raftbank server 1, or a whole bank on this machine with raftbank start", e.Hint)
+		require.True(t, e.Retryable)
+		require.Equal(t, 1, e.Shard)
+
+		// A read from one server names that server.
 		_, err = c.BalanceAt(t.Context(), 2, 1)
-		if e := apiError(t, err, "unavailable"); !strings.HasPrefix(e.Message, "server 2 of C1 (127.0.0.1:9002) does not answer") {
-			t.Errorf("got %q, want it to say that server 2 does not answer", e.Message)
-		}
-		if r := mustTransfer(t, c, 11, 12, 1); r.Outcome != Committed {
-			t.Errorf("the other cluster: got %s, want committed", r.Outcome)
-		}
+		e = apiError(t, err, "unavailable")
+		require.True(t, strings.HasPrefix(e.Message, "server 2 of C1 (127.0.0.1:9002) does not answer"), e.Message)
+
+		// The other cluster still works.
+		require.Equal(t, Committed, mustTransfer(t, c, 11, 12, 1).Outcome, "the other cluster")
 	})
 }
 
 func TestUnknownAndResolve(t *testing.T) {
 	inBubble(t, Options{}, func(t *testing.T, n *network, c *Client) {
 		mustTransfer(t, c, 2, 12, 1) // everything is connected
+
+		// C2 never answers, so the outcome is unknown.
 		n.set(func() { n.mute[4], n.mute[5], n.mute[6] = true, true, true })
 		begin := time.Now()
 		r := mustTransfer(t, c, 1, 11, 1)
-		if r.Outcome != Unknown || r.Shard != 2 {
-			t.Fatalf("got %s %d %q, want an unknown outcome on shard 2", r.Outcome, r.Shard, r.Detail)
-		}
-		if took := time.Since(begin); took < 3900*time.Millisecond || took > 4200*time.Millisecond {
-			t.Errorf("it took %s, want the deadline of 3 s and the grace of 1 s", took)
-		}
-		if e := apiError(t, r.Err(), "unknown"); e.Message != "outcome unknown; to find out, run: raftbank resolve "+r.Transfer.ID.String() {
-			t.Errorf("got %q", e.Message)
-		}
+		require.Equal(t, Unknown, r.Outcome)
+		require.Equal(t, 2, r.Shard)
+
+		// The call waited for the deadline of 3 s and the grace period of 1 s.
+		took := time.Since(begin)
+		require.GreaterOrEqual(t, took, 3900*time.Millisecond)
+		require.LessOrEqual(t, took, 4200*time.Millisecond)
+		e := apiError(t, r.Err(), "unknown")
+		require.Equal(t, "outcome unknown; to find out, run: raftbank resolve "+r.Transfer.ID.String(), e.Message)
+
+		// C1 lists the transfer as in doubt. The list is incomplete without C2.
 		doubt, err := c.InDoubt(t.Context())
-		if err != nil || len(doubt.Transfers) != 1 || doubt.Error == nil {
-			t.Errorf("in doubt: %+v, %v", doubt, err)
-		}
-		if s := doubt.Shards; len(s) != 2 || s[0].Leader == nil || s[0].Total != 1 || s[1].Server != nil {
-			t.Errorf("in doubt, by cluster: %+v", s)
-		}
+		require.NoError(t, err)
+		require.Len(t, doubt.Transfers, 1)
+		require.NotNil(t, doubt.Error)
+		s := doubt.Shards
+		require.Len(t, s, 2)
+		require.NotNil(t, s[0].Leader)
+		require.Equal(t, 1, s[0].Total)
+		require.Nil(t, s[1].Server)
+
+		// Once C2 answers, Resolve aborts the transfer.
 		n.set(func() { clear(n.mute) })
 		res, err := c.Resolve(t.Context(), r.Transfer.ID)
-		if !errors.Is(err, ErrTimedOut) || res.Outcome != Aborted || res.Transfer.From != 1 {
-			t.Errorf("resolve: %+v, %v", res, err)
-		}
+		require.ErrorIs(t, err, ErrTimedOut)
+		require.Equal(t, Aborted, res.Outcome)
+		require.Equal(t, Account(1), res.Transfer.From)
 	})
 }
 
 func TestTransferEndsWithItsContext(t *testing.T) {
 	inBubble(t, Options{}, func(t *testing.T, n *network, c *Client) {
+		// A transfer that was sent has an unknown outcome.
 		n.set(func() { n.mute[1] = true })
 		ctx, cancel := context.WithTimeout(t.Context(), 100*time.Millisecond)
 		defer cancel()
 		r, err := c.Transfer(ctx, Transfer{From: 1, To: 2, Amount: Units(1)})
-		if !errors.Is(err, ErrUnknownOutcome) || r.Latency != 100*time.Millisecond {
-			t.Errorf("got %s after %s, %v; want ErrUnknownOutcome after 100ms", r.Outcome, r.Latency, err)
-		}
+		require.ErrorIs(t, err, ErrUnknownOutcome)
+		require.Equal(t, 100*time.Millisecond, r.Latency)
+
+		// One that was never sent is only unavailable.
 		done, stop := context.WithCancel(t.Context())
 		stop()
 		n.set(func() { n.down[4], n.down[5], n.down[6] = true, true, true })
-		if r, err := c.Transfer(done, Transfer{From: 11, To: 12, Amount: Units(1)}); !errors.Is(err, ErrUnavailable) || r.Outcome != Unavailable {
-			t.Errorf("got %s, %v, want unavailable: nothing was ever sent", r.Outcome, err)
-		}
+		r, err = c.Transfer(done, Transfer{From: 11, To: 12, Amount: Units(1)})
+		require.ErrorIs(t, err, ErrUnavailable)
+		require.Equal(t, Unavailable, r.Outcome)
 	})
 }
 
 func TestTransferCommitsSoonAfterALeaderChange(t *testing.T) {
 	inBubble(t, Options{}, func(t *testing.T, n *network, c *Client) {
 		mustTransfer(t, c, 1, 2, 1)
+
+		// The leader dies, and the election takes 700 ms.
 		n.set(func() { n.down[1], n.bank.Leaders[1] = true, 0 })
 		time.AfterFunc(700*time.Millisecond, func() { n.set(func() { n.bank.Leaders[1] = 3 }) })
 		r := mustTransfer(t, c, 1, 2, 1)
-		if r.Outcome != Committed || r.Latency < 700*time.Millisecond || r.Latency > 800*time.Millisecond {
-			t.Errorf("got %s after %s, want committed soon after the new leader", r.Outcome, r.Latency)
-		}
+		require.Equal(t, Committed, r.Outcome)
+		require.GreaterOrEqual(t, r.Latency, 700*time.Millisecond)
+		require.LessOrEqual(t, r.Latency, 800*time.Millisecond)
 	})
 }
 
 func TestResolveAndCancel(t *testing.T) {
 	inBubble(t, Options{}, func(t *testing.T, n *network, c *Client) {
+		// An unused id is not found.
 		id := NewID()
-		if _, err := c.Resolve(t.Context(), id); !errors.Is(err, ErrNotFound) {
-			t.Errorf("resolve of nothing: %v, want ErrNotFound", err)
-		}
-		if r, err := c.Cancel(t.Context(), id); err != nil || r.Outcome != Aborted || r.Reason != ReasonCancelled {
-			t.Errorf("cancel: %+v, %v; want aborted with ReasonCancelled", r, err)
-		}
-		r, _ := c.Transfer(t.Context(), Transfer{ID: id, From: 1, To: 2, Amount: Units(1)})
-		if r.Outcome != Aborted || r.Reason != ReasonCancelled {
-			t.Errorf("transfer after cancel: %s %s", r.Outcome, r.Reason)
-		}
+		_, err := c.Resolve(t.Context(), id)
+		require.ErrorIs(t, err, ErrNotFound, "resolve of nothing")
+
+		// It can be cancelled, which refuses a later transfer.
+		r, err := c.Cancel(t.Context(), id)
+		require.NoError(t, err)
+		require.Equal(t, Aborted, r.Outcome)
+		require.Equal(t, ReasonCancelled, r.Reason)
+		r, _ = c.Transfer(t.Context(), Transfer{ID: id, From: 1, To: 2, Amount: Units(1)})
+		require.Equal(t, Aborted, r.Outcome)
+		require.Equal(t, ReasonCancelled, r.Reason)
+
+		// A committed transfer cannot be cancelled.
 		x := mustTransfer(t, c, 1, 11, 1)
-		if r, err := c.Cancel(t.Context(), x.Transfer.ID); !errors.Is(err, ErrCommitted) || r.Outcome != Committed || r.Kind != Cross {
-			t.Errorf("cancel of what is committed: %+v, %v", r, err)
-		}
-		if _, err := c.Resolve(t.Context(), ID{}); err == nil {
-			t.Error("a zero id was accepted")
-		}
+		r, err = c.Cancel(t.Context(), x.Transfer.ID)
+		require.ErrorIs(t, err, ErrCommitted)
+		require.Equal(t, Committed, r.Outcome)
+		require.Equal(t, Cross, r.Kind)
+
+		// The zero id is invalid.
+		_, err = c.Resolve(t.Context(), ID{})
+		require.Error(t, err, "a zero id was accepted")
 	})
 }
 
 func TestReplicas(t *testing.T) {
 	inBubble(t, Options{}, func(t *testing.T, n *network, c *Client) {
+		// With one follower down, the balance is still read from the leader.
 		n.set(func() { n.down[2] = true })
 		b, err := c.Replicas(t.Context(), 1)
-		if err != nil || !b.Strong || b.Balance != "10" || b.Available != "10" || len(b.Replicas) != 3 {
-			t.Fatalf("got %+v, %v; want a strong balance of 10 and 3 replicas", b, err)
-		}
-		if !b.Replicas[0].Up || b.Replicas[0].Role != "leader" || b.Replicas[1].Up || b.Replicas[2].Role != "follower" {
-			t.Errorf("got %+v, want a leader, a server that is down and a follower", b.Replicas)
-		}
+		require.NoError(t, err)
+		require.True(t, b.Strong)
+		require.Equal(t, "10", b.Balance)
+		require.Equal(t, "10", b.Available)
+		require.Len(t, b.Replicas, 3)
+
+		// Each server is listed with its state.
+		require.True(t, b.Replicas[0].Up)
+		require.Equal(t, "leader", b.Replicas[0].Role)
+		require.False(t, b.Replicas[1].Up)
+		require.Equal(t, "follower", b.Replicas[2].Role)
+
+		// Without a leader, the balance may be stale, and comes with an error.
 		n.set(func() { n.bank.Leaders[1] = 0 })
 		b, err = c.Replicas(t.Context(), 1)
-		if err != nil || b.Strong || b.Error == nil || b.Balance != "10" {
-			t.Errorf("without a leader: %+v, %v", b, err)
-		}
-		if b.Error.Message != "C1 has no leader (2 of 3 servers answer)" {
-			t.Errorf("got %q, want it to say that C1 has no leader", b.Error.Message)
-		}
+		require.NoError(t, err)
+		require.False(t, b.Strong)
+		require.NotNil(t, b.Error)
+		require.Equal(t, "10", b.Balance)
+		require.Equal(t, "C1 has no leader (2 of 3 servers answer)", b.Error.Message)
+
+		// The error for an unknown account names the bank's range.
 		_, err = c.Replicas(t.Context(), 21)
-		if e := apiError(t, err, "refused"); e.Message != "account 21 does not exist: this bank holds 1-20" {
-			t.Errorf("got %q, want it to say that account 21 is outside 1-20", e.Message)
-		}
+		require.Equal(t, "account 21 does not exist: this bank holds 1-20", apiError(t, err, "refused").Message)
 	})
 }
 
 func TestStatusAndExplain(t *testing.T) {
 	inBubble(t, Options{}, func(t *testing.T, n *network, c *Client) {
+		// A follower that is down is no error.
 		n.set(func() { n.down[6] = true })
 		st, err := c.Status(t.Context())
-		if err != nil || len(st.Shards) != 2 || st.Shards[1].Leader == nil || *st.Shards[1].Leader != 4 || st.Error != nil {
-			t.Fatalf("got %+v, %v; want 2 shards, with server 4 leading the second", st, err)
-		}
-		if s := st.Shards[1].Servers[2]; s.Up || s.Server != 6 || s.Addr != "127.0.0.1:9006" || s.Note == "" {
-			t.Errorf("got %+v, want server 6 down, with its address and a note", s)
-		}
+		require.NoError(t, err)
+		require.Len(t, st.Shards, 2)
+		require.NotNil(t, st.Shards[1].Leader)
+		require.Equal(t, 4, *st.Shards[1].Leader)
+		require.Nil(t, st.Error)
+
+		// It is listed with its address and a note.
+		s := st.Shards[1].Servers[2]
+		require.False(t, s.Up)
+		require.Equal(t, 6, s.Server)
+		require.Equal(t, "127.0.0.1:9006", s.Addr)
+		require.NotEmpty(t, s.Note)
+
+		// Explain shows which servers have recorded each step of a transfer.
 		x := mustTransfer(t, c, 1, 11, 2)
 		<-time.After(30 * time.Millisecond) // on the fake clock; FINISH is sent within 20 ms
 		e, err := c.Explain(t.Context(), x.Transfer.ID)
-		if err != nil || len(e.Servers) != 6 || e.Servers[5].Up || e.Servers[0].State != "committed" {
-			t.Fatalf("got %+v, %v", e, err)
-		}
+		require.NoError(t, err)
+		require.Len(t, e.Servers, 6)
+		require.False(t, e.Servers[5].Up)
+		require.Equal(t, "committed", e.Servers[0].State)
 		var lines []string
 		for _, ev := range e.Events {
 			b, _ := json.Marshal(ev.Servers)
 			lines = append(lines, ev.Cluster+" "+ev.Kind+" "+string(b))
 		}
 		want := "C1 prepare [1,2,3]; C1 commit [1,2,3]; C2 prepare [4,5]; C2 commit [4,5]"
-		if got := strings.Join(lines, "; "); got != want {
-			t.Errorf("timeline:\n got %s\nwant %s", got, want)
-		}
-		if e, _ := c.Explain(t.Context(), NewID()); len(e.Events) > 0 || e.Servers[0].State != "none" {
-			t.Errorf("of an unknown transfer: %+v", e)
-		}
+		require.Equal(t, want, strings.Join(lines, "; "), "timeline")
+
+		// An unknown transfer has no steps.
+		e, _ = c.Explain(t.Context(), NewID())
+		require.Empty(t, e.Events)
+		require.Equal(t, "none", e.Servers[0].State)
 	})
 }
 
@@ -389,31 +439,29 @@ func TestCheckConservation(t *testing.T) {
 			inBubble(t, Options{}, func(t *testing.T, n *network, c *Client) {
 				x.change(n)
 				out, err := c.CheckConservation(t.Context())
-				if err != nil {
-					t.Fatal(err)
-				}
+				require.NoError(t, err)
 				ok, _ := json.Marshal(out.OK)
-				if string(ok) != x.want || out.Note != x.note {
-					t.Errorf("got ok %s, note %q, want %s, %q", ok, out.Note, x.want, x.note)
-				}
-				if (out.Error != nil) == (x.want == "true") {
-					t.Errorf("got error %+v", out.Error)
-				}
+				require.Equal(t, x.want, string(ok))
+				require.Equal(t, x.note, out.Note)
+				require.NotEqual(t, x.want == "true", out.Error != nil)
 			})
 		})
 	}
 }
 
 func TestTraceAndCrash(t *testing.T) {
+	// A trace lists the client's steps.
 	inBubble(t, Options{Trace: true}, func(t *testing.T, n *network, c *Client) {
 		var got []string
 		for _, s := range mustTransfer(t, c, 1, 11, 1).Steps {
 			got = append(got, s.Actor+": "+s.Text)
 		}
-		if s := strings.Join(got, "; "); !strings.Contains(s, "client: PREPARE to C1 (server 1)") || !strings.HasSuffix(s, "client: committed") {
-			t.Errorf("steps: %s", s)
-		}
+		s := strings.Join(got, "; ")
+		require.Contains(t, s, "client: PREPARE to C1 (server 1)")
+		require.True(t, strings.HasSuffix(s, "client: committed"), s)
 	})
+
+	// Wherever the client crashes, recovery leaves no transfer prepared.
 	for point := 1; point <= 8; point++ {
 		crashed := make(chan struct{})
 		var once sync.Once
@@ -431,9 +479,7 @@ func TestTraceAndCrash(t *testing.T) {
 			<-crashed
 			n.set(n.bank.Recover)
 			n.set(func() {
-				if p := n.bank.Prepared(); p != 0 {
-					t.Errorf("point %d: %d transfers stay prepared", point, p)
-				}
+				assert.Zero(t, n.bank.Prepared(), "point %d", point)
 			})
 		})
 	}
@@ -451,24 +497,21 @@ func TestSilentClusterOfAnotherBank(t *testing.T) {
 		_, err := c.Balance(t.Context(), 1)
 		apiError(t, err, "usage")
 		_, err = c.Balance(t.Context(), 11)
-		if e := apiError(t, err, "unavailable"); !strings.Contains(e.Hint, "--config FILE") {
-			t.Errorf("got %+v, want a hint about --config", e)
-		}
+		require.Contains(t, apiError(t, err, "unavailable").Hint, "--config FILE")
 	})
 }
 
 func TestWrongServerAtAddress(t *testing.T) {
 	inBubble(t, Options{}, func(t *testing.T, n *network, c *Client) {
+		// Server 7 answers at the address of server 1.
 		n.set(func() { n.helloAs[1] = 7 })
 		_, err := c.BalanceAt(t.Context(), 1, 1)
 		e := apiError(t, err, "usage")
-		if !strings.Contains(e.Message, "the configurations differ: 127.0.0.1:9001 is server 7 of C1, not server 1 of C1") {
-			t.Errorf("got %q, want it to say that the address belongs to server 7", e.Message)
-		}
+		require.Contains(t, e.Message, "the configurations differ: 127.0.0.1:9001 is server 7 of C1, not server 1 of C1")
+
+		// The cluster's other servers can still be used.
 		n.set(func() { n.bank.Leaders[1] = 2 })
-		if r := mustTransfer(t, c, 1, 2, 1); r.Outcome != Committed {
-			t.Errorf("got %s, want committed", r.Outcome)
-		}
+		require.Equal(t, Committed, mustTransfer(t, c, 1, 2, 1).Outcome)
 	})
 }
 
@@ -476,27 +519,23 @@ func TestClose(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := newNetwork()
 		c := n.open(t, Options{})
-		if r := mustTransfer(t, c, 1, 11, 1); r.Outcome != Committed {
-			t.Fatal(r.Outcome)
-		}
+		require.Equal(t, Committed, mustTransfer(t, c, 1, 11, 1).Outcome)
+
+		// Close the client while a transfer waits for a silent cluster.
 		n.set(func() { n.mute[1], n.mute[2], n.mute[3] = true, true, true })
 		done := make(chan Result, 1)
 		go func() { done <- mustTransfer(t, c, 1, 2, 1) }()
 		synctest.Wait()
 		c.Close()
-		if r := <-done; r.Outcome != Unknown {
-			t.Errorf("a transfer in flight at Close: got %s, want unknown", r.Outcome)
-		}
+		require.Equal(t, Unknown, (<-done).Outcome, "a transfer in flight at Close")
+
+		// Closing again is harmless, and later calls fail.
 		c.Close()
-		if _, err := c.Transfer(t.Context(), Transfer{From: 1, To: 2, Amount: Units(1)}); !errors.Is(err, ErrClosed) {
-			t.Errorf("got %v, want ErrClosed", err)
-		}
-		if _, err := c.Status(t.Context()); !errors.Is(err, ErrClosed) {
-			t.Errorf("got %v, want ErrClosed", err)
-		}
-		if p := n.bank.State(2).PreparedCount(); p != 0 {
-			t.Error("Close lost a FINISH")
-		}
+		_, err := c.Transfer(t.Context(), Transfer{From: 1, To: 2, Amount: Units(1)})
+		require.ErrorIs(t, err, ErrClosed)
+		_, err = c.Status(t.Context())
+		require.ErrorIs(t, err, ErrClosed)
+		require.Zero(t, n.bank.State(2).PreparedCount(), "Close lost a FINISH")
 	})
 }
 
@@ -506,27 +545,22 @@ func TestOpenFindsTheBank(t *testing.T) {
 		n.down[1] = true
 		o := Options{dial: n.dial}
 		c, err := OpenWith(t.Context(), "127.0.0.1:9001, 127.0.0.1:9002", o)
-		if err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, err)
 		defer c.Close()
 		n.set(func() { n.bank.Leaders[1] = 2 })
-		if _, err := c.Transfer(t.Context(), Transfer{From: 1, To: 11, Amount: Units(1)}); err != nil {
-			t.Error(err)
-		}
+		_, err = c.Transfer(t.Context(), Transfer{From: 1, To: 11, Amount: Units(1)})
+		require.NoError(t, err)
 		for servers, want := range map[string]error{"127.0.0.1:9001": ErrUnavailable, " , ": &Error{Code: CodeUsage}} {
-			if _, err := OpenWith(t.Context(), servers, o); !errors.Is(err, want) {
-				t.Errorf("%q: %v, want %v", servers, err, want)
-			}
+			_, err := OpenWith(t.Context(), servers, o)
+			require.ErrorIs(t, err, want, "%q", servers)
 		}
 	})
 }
 
 func TestInvalidHooksAreRejected(t *testing.T) {
 	for _, h := range []clienthook.Hook{{CrashPoint: 9, Crash: func() {}}, {CrashPoint: 1}, {Topology: &shard.Topology{}}} {
-		if _, err := Open(clienthook.With(t.Context(), h), ""); err == nil {
-			t.Errorf("hook %+v was accepted", h)
-		}
+		_, err := Open(clienthook.With(t.Context(), h), "")
+		require.Error(t, err, "hook %+v was accepted", h)
 	}
 }
 
@@ -534,10 +568,15 @@ func TestRefusalSupportsErrorsIsAndAs(t *testing.T) {
 	inBubble(t, Options{}, func(t *testing.T, n *network, c *Client) {
 		_, err := c.Transfer(t.Context(), Transfer{From: 1, To: 2, Amount: Units(15)})
 		var e *Error
-		if !errors.Is(err, ErrInsufficientFunds) || !errors.Is(err, ErrRefused) || errors.Is(err, ErrNoAccount) || errors.Is(err, ErrUnavailable) ||
-			!errors.As(err, &e) || e.Account != 1 || e.Available != Units(10) || e.Asked != Units(15) || e.ID == "" {
-			t.Errorf("%v: %+v", err, e)
-		}
+		require.ErrorIs(t, err, ErrInsufficientFunds)
+		require.ErrorIs(t, err, ErrRefused)
+		require.NotErrorIs(t, err, ErrNoAccount)
+		require.NotErrorIs(t, err, ErrUnavailable)
+		require.ErrorAs(t, err, &e)
+		require.Equal(t, Account(1), e.Account)
+		require.Equal(t, Units(10), e.Available)
+		require.Equal(t, Units(15), e.Asked)
+		require.NotEmpty(t, e.ID)
 	})
 }
 
@@ -545,9 +584,7 @@ func TestNewIDIsOrdered(t *testing.T) {
 	last := NewID()
 	for range 1000 {
 		next := NewID()
-		if bytes.Compare(next[:], last[:]) <= 0 {
-			t.Fatalf("%s after %s, want increasing ids", next, last)
-		}
+		require.Positive(t, bytes.Compare(next[:], last[:]))
 		last = next
 	}
 }

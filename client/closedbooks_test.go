@@ -4,6 +4,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
@@ -37,23 +39,25 @@ func TestReportsUseTheTypesOfTheirClose(t *testing.T) {
 		for range 2 {
 			ok[Result](t)(c.Transfer(ctx, Transfer{From: hosting.Account, To: World, Amount: Units(4), Currency: "EUR", EffectiveDate: "2031-01-05"}))
 		}
+
+		// want checks the type of @hosting in the trial balance and in each page of the journal.
 		want := func(to string, knownAt time.Time, want AccountType) {
 			t.Helper()
 			p := Period{From: "2031-01-01", To: to, KnownAt: knownAt}
 			for _, l := range ok[TrialBalance](t)(books.TrialBalance(ctx, ReportQuery{Period: p})).Currencies[1].Lines {
-				if l.Name == hosting.Name && l.Type != want {
-					t.Errorf("the trial balance has the type %s, want %s", l.Type, want)
+				if l.Name == hosting.Name {
+					require.Equal(t, want, l.Type, "in the trial balance")
 				}
 			}
 			q := JournalQuery{Period: p, Limit: 1}
 			for range 2 {
 				page := ok[JournalPage](t)(books.Journal(ctx, q))
-				if got := page.Payments[0].Postings[0].Type; got != want {
-					t.Errorf("the journal has the type %s, want %s", got, want)
-				}
+				require.Equal(t, want, page.Payments[0].Postings[0].Type, "in the journal")
 				q.After = page.Next
 			}
 		}
+
+		// January closes with the account as an expense, and February with it as an asset.
 		beforeClose := n.advance(time.Hour)
 		ok[CompanyAccount](t)(books.SetType(ctx, hosting.Name, Expense))
 		ok[Chart](t)(books.Close(ctx, "2031-01-31"))
@@ -65,14 +69,17 @@ func TestReportsUseTheTypesOfTheirClose(t *testing.T) {
 		want("2031-02-01", time.Time{}, Asset)
 		want("2031-03-01", time.Time{}, Liability)
 
+		// Reopened days take the current type, unless the report asks what was known before.
 		beforeReopening := n.advance(time.Hour)
 		chart := ok[Chart](t)(books.Reopen(ctx, "2031-01-20"))
 		want("2031-01-19", time.Time{}, Expense)
 		want("2031-01-31", time.Time{}, Liability)
 		want("2031-01-31", beforeReopening, Expense)
-		if got := chart.TypeChanges; len(got) != 3 || got[1] != (TypeChange{got[1].Time, hosting.Name, Expense, Asset, Actor{}}) {
-			t.Errorf("the changes of type are %+v", got)
-		}
+
+		// The chart lists all three changes.
+		got := chart.TypeChanges
+		require.Len(t, got, 3)
+		require.Equal(t, TypeChange{got[1].Time, hosting.Name, Expense, Asset, Actor{}}, got[1])
 	})
 }
 
@@ -86,43 +93,42 @@ func TestClosedDaysFollowTheRecordedOffsets(t *testing.T) {
 			for i, wait := range []time.Duration{0, 14 * time.Hour, 2 * time.Hour} {
 				n.advance(wait)
 				ok[Result](t)(c.Transfer(ctx, Transfer{From: 1, To: Fees, Amount: Units(1 << i)}))
-				if _, err := c.Books().Close(ctx, dateOf(day)); (err == nil) != (i == 2) {
-					t.Errorf("%s, closing after payment %d: %v", name, i, err)
-				}
+				_, err := c.Books().Close(ctx, dateOf(day))
+				require.Equal(t, i == 2, err == nil, "%s, closing after payment %d: %v", name, i, err)
 			}
+
+			// The day has only the first two payments, of 1 and 2.
 			got := ok[IncomeStatement](t)(c.Books().IncomeStatement(ctx, ReportQuery{Period: Period{To: dateOf(day)}}))
-			if got.Currencies[0].NetIncome != "3" || !got.Closed {
-				t.Errorf("%s: got %+v, want the first two payments", name, got)
-			}
+			require.Equal(t, "3", got.Currencies[0].NetIncome, name)
+			require.True(t, got.Closed, name)
 		})
 	}
 }
 
 func TestEarlierClosesGetTheirOffsets(t *testing.T) {
 	withBooks(t, func(t *testing.T, n *network, c *Client) {
+		// The books were closed without recording the zone's offsets.
 		day := ok[ledger.Day](t)(parseDay("", "2031-03-31"))
 		n.addToChart(ledger.ChartEntry{Kind: ledger.ChartZone, Text: "posix/Europe/Berlin"},
 			ledger.ChartEntry{Kind: ledger.ChartLock, Day: day}, ledger.ChartEntry{Kind: ledger.ChartConfirm})
-		if err := c.Books().recordOffsets(t.Context()); err != nil {
-			t.Fatal(err)
-		}
+
+		// Afterwards the chart has the offsets on both sides of the change to summer time.
+		require.NoError(t, c.Books().recordOffsets(t.Context()))
 		chart := n.bank.State(2).Chart()
 		winter, untilNs := chart.Offsets.At(booksStart.UnixNano())
 		summer, _ := chart.Offsets.At(untilNs)
-		if winter != 3600 || summer != 7200 || untilNs != time.Date(2031, 3, 30, 1, 0, 0, 0, time.UTC).UnixNano() || chart.NeedsZoneData(day) {
-			t.Errorf("the offsets are %+v", chart.Offsets)
-		}
-		if again := ok[Chart](t)(c.Books().SetTimeZone(t.Context(), chart.Zone)); !again.Unchanged {
-			t.Error("setting the bank's own zone again changed something")
-		}
+		require.Equal(t, int32(3600), winter)
+		require.Equal(t, int32(7200), summer)
+		require.Equal(t, time.Date(2031, 3, 30, 1, 0, 0, 0, time.UTC).UnixNano(), untilNs)
+		require.False(t, chart.NeedsZoneData(day))
+		again := ok[Chart](t)(c.Books().SetTimeZone(t.Context(), chart.Zone))
+		require.True(t, again.Unchanged, "setting the bank's own zone again changed something")
 	})
 }
 
 func TestNewZoneNeedsAnIANAName(t *testing.T) {
 	for _, name := range []string{"UTC", "Etc/GMT+5", "America/Argentina/Buenos_Aires", "America/Port-au-Prince"} {
-		if err := checkZoneName(name); err != nil {
-			t.Error(err)
-		}
+		require.NoError(t, checkZoneName(name))
 	}
 	withBooks(t, func(t *testing.T, _ *network, c *Client) {
 		for _, name := range []string{"", "posix/Europe/Berlin", "right/UTC", "posixrules", "Europe//Berlin", "./UTC", "Factory", "Local", "Europe"} {

@@ -1,11 +1,12 @@
 package client
 
 import (
-	"errors"
 	"fmt"
 	"math/rand/v2"
 	"slices"
 	"testing"
+
+	"github.com/stretchr/testify/require"
 )
 
 // nonZeroBalances lists the current balances of the accounts, and those at both ends of some
@@ -38,6 +39,7 @@ func TestReversalWithCompanyPartsUndoesAnyPayment(t *testing.T) {
 			customers, byCurrency[currency] = append(customers, a), append(byCurrency[currency], a)
 		}
 		for round := range 48 {
+			// Draw a payment of 1 to 16 parts, in up to three currencies.
 			var parts []Part
 			kinds, choices := 1+rng.IntN(3), len(company)+rng.IntN(5)
 			for range 1 + round%16 {
@@ -50,21 +52,26 @@ func TestReversalWithCompanyPartsUndoesAnyPayment(t *testing.T) {
 			if round%7 == 0 { // add a payment that is never refunded
 				must(c.Transfer(ctx, payment))
 			}
+
+			// The payment changes some balance.
 			before := nonZeroBalances(t, c, customers)
 			q := Refund{Payment: must(c.Transfer(ctx, payment)).Transfer.ID, EffectiveDate: date, Overdraw: true}
-			if slices.Equal(nonZeroBalances(t, c, customers), before) {
-				t.Fatalf("%v has changed no figure", parts)
-			}
+			require.NotEqual(t, before, nonZeroBalances(t, c, customers), "%+v", payment)
+
+			// A second reversal succeeds only if the first has left company parts.
 			q.CompanyParts = rng.IntN(3) > 0
 			q.ID = NewID()
 			res := must(c.Reverse(ctx, q))
 			q.CompanyParts, q.ID = true, NewID()
-			if _, err := c.Reverse(ctx, q); res.NotRefunded != nil && err != nil || res.NotRefunded == nil && !errors.Is(err, ErrRefundExceeded) {
-				t.Fatalf("the second reversal of %v, with %v left: %v", parts, res.NotRefunded, err)
+			_, err := c.Reverse(ctx, q)
+			if res.NotRefunded != nil {
+				require.NoError(t, err)
+			} else {
+				require.ErrorIs(t, err, ErrRefundExceeded)
 			}
-			if after := nonZeroBalances(t, c, customers); !slices.Equal(after, before) {
-				t.Fatalf("%v and its reversal change\n%v to\n%v", parts, before, after)
-			}
+
+			// Together they restore every balance.
+			require.Equal(t, before, nonZeroBalances(t, c, customers), "%+v", payment)
 		}
 	})
 }
@@ -75,16 +82,21 @@ func TestCompanyRefundIsFoundOnItsKeeper(t *testing.T) {
 		payment := pay(t, c, ID{}, 11, uint64(Fees), 5, uint64(Fees), uint64(World), 2)
 		q := Refund{ID: NewID(), Payment: payment, Amounts: units(0, 2), Note: Note{Reference: "first"}}
 		must(c.Refund(t.Context(), q))
+
+		// A retry with another text finds the stored refund.
 		q.Note.Reference = "second"
-		if retry := must(c.Refund(t.Context(), q)); !retry.TextDiffers || retry.StoredNote.Reference != "first" {
-			t.Errorf("a retry with another text: %+v", retry)
-		}
-		if res := must(c.Resolve(t.Context(), q.ID)); res.RefundOf != payment || res.Transfer.UserData != 0 {
-			t.Errorf("resolved as %+v", res)
-		}
-		if r := must(c.GetTransfer(t.Context(), q.ID)); len(r.Shards) != 1 || r.Shards[0].Shard != 2 || r.Shards[0].UserData != 0 {
-			t.Errorf("stored as %+v", r)
-		}
+		retry := must(c.Refund(t.Context(), q))
+		require.True(t, retry.TextDiffers)
+		require.Equal(t, "first", retry.StoredNote.Reference)
+
+		// So do Resolve and GetTransfer.
+		res := must(c.Resolve(t.Context(), q.ID))
+		require.Equal(t, payment, res.RefundOf)
+		require.Zero(t, res.Transfer.UserData)
+		r := must(c.GetTransfer(t.Context(), q.ID))
+		require.Len(t, r.Shards, 1)
+		require.Equal(t, 2, r.Shards[0].Shard)
+		require.Zero(t, r.Shards[0].UserData)
 	})
 }
 
@@ -100,9 +112,7 @@ func TestRefundBeforeItsPaymentWarns(t *testing.T) {
 		} {
 			paid := must(c.Transfer(t.Context(), Transfer{From: 1, To: 11, Amount: Units(1), EffectiveDate: x.paid}))
 			res := must(c.Reverse(t.Context(), Refund{Payment: paid.Transfer.ID, EffectiveDate: x.refunded}))
-			if res.DatedBeforePayment != x.want {
-				t.Errorf("%+v: got %q, want %q", x, res.DatedBeforePayment, x.want)
-			}
+			require.Equal(t, x.want, res.DatedBeforePayment, "%+v", x)
 		}
 	})
 }

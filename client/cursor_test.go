@@ -1,10 +1,10 @@
 package client
 
 import (
-	"errors"
-	"reflect"
 	"testing"
 	"time"
+
+	"github.com/stretchr/testify/require"
 )
 
 func TestStatementCursorKeepsItsFilters(t *testing.T) {
@@ -16,9 +16,7 @@ func TestStatementCursorKeepsItsFilters(t *testing.T) {
 		read := func(o HistoryOptions) History {
 			t.Helper()
 			h, err := c.History(t.Context(), 1, o)
-			if err != nil {
-				t.Fatal(err)
-			}
+			require.NoError(t, err)
 			return h
 		}
 		all := read(HistoryOptions{}).Lines
@@ -26,6 +24,8 @@ func TestStatementCursorKeepsItsFilters(t *testing.T) {
 		first := read(HistoryOptions{Limit: 2, From: from, To: time.Date(9999, 1, 1, 0, 0, 0, 0, time.UTC)})
 		second := read(HistoryOptions{Limit: 2, Cursor: first.Next})
 		bare := read(HistoryOptions{Limit: 2}).Next // as raftbank 0.2.0 returned it
+
+		// Each cursor leads to the remaining lines of its filter.
 		for name, x := range map[string]struct {
 			o    HistoryOptions
 			want []HistoryLine
@@ -36,14 +36,15 @@ func TestStatementCursorKeepsItsFilters(t *testing.T) {
 			"bare cursor":           {HistoryOptions{Cursor: bare}, all[2:]},
 			"bare cursor with from": {HistoryOptions{Cursor: bare, From: from}, all[2:5]},
 		} {
-			if got := read(x.o); !reflect.DeepEqual(got.Lines, x.want) || got.Next != "" {
-				t.Errorf("%s: %d lines and next %q, want %d and none", name, len(got.Lines), got.Next, len(x.want))
-			}
+			got := read(x.o)
+			require.Equal(t, x.want, got.Lines, name)
+			require.Empty(t, got.Next, name)
 		}
+
+		// A truncated cursor is refused.
 		for n := 1; n < len(first.Next); n++ {
-			if _, err := c.History(t.Context(), 1, HistoryOptions{Cursor: first.Next[:n]}); !errors.Is(err, ErrRefused) {
-				t.Errorf("truncated cursor %s: %v", first.Next[:n], err)
-			}
+			_, err := c.History(t.Context(), 1, HistoryOptions{Cursor: first.Next[:n]})
+			require.ErrorIs(t, err, ErrRefused, "the first %d bytes", n)
 		}
 	})
 }
@@ -51,25 +52,25 @@ func TestStatementCursorKeepsItsFilters(t *testing.T) {
 func TestCursorOfABankAccount(t *testing.T) {
 	first := HistoryOptions{Cluster: 2, Currency: "USD"}
 	next := HistoryOptions{Cursor: first.cursorAt(Fees, "AQ")}
-	if err := next.resume(); err != nil || next.Cursor != "AQ" || next.Cluster != 2 || next.Currency != "USD" {
-		t.Errorf("got %+v, %v", next, err)
-	}
+	require.NoError(t, next.resume())
+	require.Equal(t, "AQ", next.Cursor)
+	require.Equal(t, 2, next.Cluster)
+	require.Equal(t, Currency("USD"), next.Currency)
 }
 
 func TestAccountCursor(t *testing.T) {
 	for _, want := range []AccountQuery{{}, {Owner: "ann"}, {Prefix: "a"}, {Owner: "ann", Prefix: "ann:e"}} {
 		want.After = "ann:eur"
 		got := AccountQuery{After: want.cursorAt(want.After)}
-		if got.After >= "ann:eur-" {
-			t.Errorf("%s sorts after the next possible name", got.After)
-		}
-		if err := got.resume(); err != nil || got != want {
-			t.Errorf("got %+v, %v, want %+v", got, err, want)
-		}
+
+		// The cursor sorts before the next possible name, and restores the filters.
+		require.Less(t, got.After, "ann:eur-")
+		require.NoError(t, got.resume())
+		require.Equal(t, want, got)
 	}
+
+	// Malformed cursors are refused.
 	for _, after := range []string{"ann,", "ann,3", "ann,4,0", "ann,0,-1", ",0,0"} {
-		if q := (AccountQuery{After: after}); !errors.Is(q.resume(), ErrRefused) {
-			t.Errorf("%s was accepted", after)
-		}
+		require.ErrorIs(t, (&AccountQuery{After: after}).resume(), ErrRefused, "%s was accepted", after)
 	}
 }

@@ -3,8 +3,9 @@ package client
 import (
 	"encoding/json"
 	"errors"
-	"strings"
 	"testing"
+
+	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
@@ -22,6 +23,7 @@ func page(n int) ServerDatastore {
 
 func TestDatastoreInPages(t *testing.T) {
 	inBubble(t, Options{}, func(t *testing.T, n *network, c *Client) {
+		// Each server has three pages of two rows. Server 2 dies before its last page.
 		asked := map[shard.ServerID]int{}
 		n.set(func() {
 			n.editReply = func(to shard.ServerID, r *wire.Reply) error {
@@ -36,33 +38,34 @@ func TestDatastoreInPages(t *testing.T) {
 				return err
 			}
 		})
+
+		// The result has all rows that could be read, oldest first.
 		v, err := c.Datastore(t.Context(), 0, DatastoreQuery{})
-		if err != nil || len(v.Servers) != 6 {
-			t.Fatalf("%d servers, %v; want 6 servers", len(v.Servers), err)
-		}
+		require.NoError(t, err)
+		require.Len(t, v.Servers, 6)
 		for i, s := range v.Servers {
 			rows := 6
 			if i == 1 {
 				rows = 4
-				if s.Up || !strings.Contains(s.Note, "older rows could not be read") {
-					t.Errorf("the server that died is shown as up %v with note %q", s.Up, s.Note)
-				}
-			} else if !s.Up || s.Next != 0 || s.Truncated != 0 {
-				t.Errorf("server %d: %+v", i+1, s)
+				require.False(t, s.Up)
+				require.Contains(t, s.Note, "older rows could not be read")
+			} else {
+				require.True(t, s.Up, "server %d", i+1)
+				require.Zero(t, s.Next, "server %d", i+1)
+				require.Zero(t, s.Truncated, "server %d", i+1)
 			}
-			if len(s.Entries) != rows || s.Total != 6 {
-				t.Fatalf("server %d: %d rows of %d, want %d of 6", i+1, len(s.Entries), s.Total, rows)
-			}
+			require.Len(t, s.Entries, rows, "server %d", i+1)
+			require.Equal(t, uint64(6), s.Total, "server %d", i+1)
 			for j, e := range s.Entries {
-				if e.Row != uint64(6-rows+j) {
-					t.Errorf("server %d: row %d at position %d", i+1, e.Row, j)
-				}
+				require.Equal(t, uint64(6-rows+j), e.Row, "server %d", i+1)
 			}
 		}
+
+		// A limit that fits one page takes one query.
 		clear(asked)
 		v, err = c.Datastore(t.Context(), 1, DatastoreQuery{Limit: 2})
-		if err != nil || len(v.Servers[0].Entries) != 2 || asked[1] != 1 {
-			t.Errorf("two rows took %d queries: %+v, %v", asked[1], v, err)
-		}
+		require.NoError(t, err)
+		require.Len(t, v.Servers[0].Entries, 2)
+		require.Equal(t, 1, asked[1])
 	})
 }

@@ -1,10 +1,11 @@
 package client
 
 import (
-	"errors"
 	"math/rand/v2"
 	"slices"
 	"testing"
+
+	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/core/shard"
 )
@@ -19,15 +20,20 @@ func TestDatedStatementOutlastsChanges(t *testing.T) {
 			m.pay(80)
 			p := Period{To: "2031-12-31"}
 			m.compareStatement(name, p)
+
+			// Read the whole statement in one page.
 			a := ok[Account](t)(c.Find(t.Context(), name))
 			o := HistoryOptions{Effective: p, Currency: "EUR", Limit: 1000}
 			want := ok[History](t)(c.History(t.Context(), a, o))
+
+			// Read it again in small pages, and change the bank after each.
 			var got []HistoryLine
 			for round := 0; round == 0 || o.Cursor != ""; round++ {
 				o.Limit = 1 + m.random.IntN(2)
 				page := ok[History](t)(c.History(t.Context(), a, o))
-				if page.ClosingBalance != want.ClosingBalance || page.Next == "" && page.OpeningBalance != want.OpeningBalance {
-					t.Fatalf("%s: page %d is %+v, of %+v", name, round, page, want)
+				require.Equal(t, want.ClosingBalance, page.ClosingBalance, name)
+				if page.Next == "" {
+					require.Equal(t, want.OpeningBalance, page.OpeningBalance, name)
 				}
 				got = append(got, page.Lines...)
 				o = HistoryOptions{Cursor: page.Next}
@@ -41,10 +47,11 @@ func TestDatedStatementOutlastsChanges(t *testing.T) {
 					}
 				})
 			}
+
+			// Both have the same lines.
 			same := func(a, b HistoryLine) bool { return a.ID == b.ID && a.Amount == b.Amount && a.Balance == b.Balance }
-			if !slices.EqualFunc(got, want.Lines, same) || len(got) < 10 {
-				t.Errorf("%s: got %+v, want %+v", name, got, want.Lines)
-			}
+			require.True(t, slices.EqualFunc(got, want.Lines, same), name)
+			require.GreaterOrEqual(t, len(got), 10, name)
 		})
 	}
 }
@@ -58,8 +65,7 @@ func TestDamagedDatedCursorIsRefused(t *testing.T) {
 			_, err := c.History(t.Context(), 1, HistoryOptions{Cursor: damaged})
 			wantMessage(t, err, CodeRefused, "invalid cursor")
 		}
-		if _, err := c.History(t.Context(), 2, HistoryOptions{Cursor: cursor}); !errors.Is(err, ErrRefused) {
-			t.Errorf("the cursor of another account: %v", err)
-		}
+		_, err := c.History(t.Context(), 2, HistoryOptions{Cursor: cursor})
+		require.ErrorIs(t, err, ErrRefused, "the cursor of another account")
 	})
 }

@@ -1,9 +1,11 @@
 package client
 
 import (
-	"errors"
 	"fmt"
 	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
@@ -24,6 +26,8 @@ func (n *network) confirmDecimals() {
 func TestDecimalsPrecedeAccounts(t *testing.T) {
 	inBubble(t, Options{}, func(t *testing.T, n *network, c *Client) {
 		n.confirmDecimals()
+
+		// Find a name that belongs on C2.
 		name := "a:eur"
 		for i := 0; c.homeOf(name) != 2; i++ {
 			name = fmt.Sprintf("a%d:eur", i)
@@ -33,17 +37,20 @@ func TestDecimalsPrecedeAccounts(t *testing.T) {
 			n.editReply = func(shard.ServerID, *wire.Reply) error {
 				first, _ := n.bank.State(1).Decimals()
 				home, _ := n.bank.State(2).Decimals()
-				if opened = n.bank.State(2).Customers() > founding; len(home) > len(first) || opened && len(home) == 0 {
-					t.Errorf("C1 has %v, C2 has %v, the account is open: %t", first, home, opened)
+				opened = n.bank.State(2).Customers() > founding
+				assert.LessOrEqual(t, len(home), len(first))
+				if opened {
+					assert.NotEmpty(t, home)
 				}
 				return nil
 			}
 		})
+
+		// Opening the first account in EUR records the currency.
 		_, err := c.OpenAccount(t.Context(), Opening{Name: name, Currency: "EUR"})
 		n.set(func() {
-			if err != nil || !opened {
-				t.Errorf("the account is open: %t, %v", opened, err)
-			}
+			assert.NoError(t, err)
+			assert.True(t, opened)
 		})
 	})
 }
@@ -56,12 +63,11 @@ func TestMissingDecimalsNeedTheFirstLeader(t *testing.T) {
 			n.bank.Handle(n.bank.Leaders[1], &wire.ChangeRequest{Changes: []ledger.Change{ledger.AddDecimals(shard.Decimals{Currency: shard.CurrencyOf(Currency("COP"))})}})
 			n.mute[1], n.mute[2], n.mute[3] = true, true, true
 		})
-		if digits, err := c.DecimalPlaces(t.Context(), "COP"); !errors.Is(err, ErrUnavailable) {
-			t.Errorf("with only C2: %d, %v", digits, err)
-		}
+		_, err := c.DecimalPlaces(t.Context(), "COP")
+		require.ErrorIs(t, err, ErrUnavailable, "with only C2")
 		n.set(func() { clear(n.mute) })
-		if digits, err := c.DecimalPlaces(t.Context(), "COP"); digits != 0 || err != nil {
-			t.Errorf("got %d, %v, want the recorded 0", digits, err)
-		}
+		digits, err := c.DecimalPlaces(t.Context(), "COP")
+		require.NoError(t, err)
+		require.Zero(t, digits)
 	})
 }

@@ -1,10 +1,11 @@
 package client
 
 import (
-	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/storage/backup"
@@ -20,6 +21,8 @@ func TestAnEmptyBankHidesItsPlaceholdersUntilTheyHaveMoney(t *testing.T) {
 		n.bank.RaiseTo(ledger.Level)
 		c := n.open(t, Options{})
 		defer c.Close()
+
+		// books audits the bank, and lists its closing balances.
 		books := func() (a Audit, accounts []string) {
 			a = ok[Audit](t)(c.Audit(ctx))
 			err := c.Closing(ctx, a.Epoch, func(page []AccountInfo) error {
@@ -28,26 +31,29 @@ func TestAnEmptyBankHidesItsPlaceholdersUntilTheyHaveMoney(t *testing.T) {
 				}
 				return nil
 			})
-			if err != nil || a.OK == nil || !*a.OK {
-				t.Fatalf("audit %+v, closing: %v", a, err)
-			}
+			require.NoError(t, err)
+			require.NotNil(t, a.OK)
+			require.True(t, *a.OK)
 			return a, accounts
 		}
-		if a, accounts := books(); a.Accounts != 0 || len(a.Totals) != 0 || len(a.Shards[0].Totals) != 0 || accounts != nil {
-			t.Errorf("a new bank has the audit %+v and the accounts %v", a, accounts)
-		}
-		if shares := ok[[]AccountInfo](t)(c.BankAccount(ctx, World)); len(shares) != 0 {
-			t.Errorf("@world has %+v", shares)
-		}
+
+		// A new bank shows no account, and has no default currency.
+		a, accounts := books()
+		require.Zero(t, a.Accounts)
+		require.Empty(t, a.Totals)
+		require.Empty(t, a.Shards[0].Totals)
+		require.Nil(t, accounts)
+		require.Empty(t, ok[[]AccountInfo](t)(c.BankAccount(ctx, World)))
 		_, err := c.Transfer(ctx, Transfer{From: World, To: Fees, Amount: Units(5)})
 		wantMessage(t, err, CodeUsage, "needs a currency")
 
+		// A placeholder appears once it has money.
 		placeholder, _ := topology.Placeholder(1)
 		ok[Result](t)(c.Transfer(ctx, Transfer{From: World, To: Account(placeholder), Amount: Units(5)}))
-		a, accounts := books()
-		if want := []string{"999999990001 5", "9000000000000001 -5"}; !slices.Equal(accounts, want) || a.Total != "5" || len(a.Totals) != 1 {
-			t.Errorf("audit %+v with the accounts %v, want %v", a, accounts, want)
-		}
+		a, accounts = books()
+		require.Equal(t, []string{"999999990001 5", "9000000000000001 -5"}, accounts)
+		require.Equal(t, "5", a.Total)
+		require.Len(t, a.Totals, 1)
 	})
 }
 
@@ -58,9 +64,12 @@ func TestAPastAuditOfAnEmptyBankHasNoPlaceholders(t *testing.T) {
 		Totals: []PastTotal{{Accounts: 1, Customers: "0", Bank: "0", InTransit: "0"}, {Currency: "EUR", Accounts: 2, Customers: "0", Bank: "0"}},
 		Shards: []PastShard{{Shard: 1, Totals: []PastTotal{{Accounts: 1, Customers: "0", Bank: "0"}}}}}
 	hideInPastAudit(topology, &a)
-	if a.Accounts != 2 || len(a.Totals) != 1 || a.Totals[0].Accounts != 2 || len(a.Shards[0].Totals) != 0 {
-		t.Errorf("got %+v, want only the two accounts in EUR", a)
-	}
+
+	// Only the two accounts in EUR remain.
+	require.Equal(t, int64(2), a.Accounts)
+	require.Len(t, a.Totals, 1)
+	require.Equal(t, int64(2), a.Totals[0].Accounts)
+	require.Empty(t, a.Shards[0].Totals)
 }
 
 func TestABackupHasAClusterThatASplitLeftWithoutAccounts(t *testing.T) {
@@ -71,11 +80,8 @@ func TestABackupHasAClusterThatASplitLeftWithoutAccounts(t *testing.T) {
 		n.bank.Split(1)
 		c := n.open(t, Options{})
 		defer c.Close()
-		if b := ok[Backup](t)(c.Backup(ctx, dir, BackupOptions{})); len(b.Totals) != 0 {
-			t.Errorf("the backup reports the totals %+v", b.Totals)
-		}
-		if points := ok[[]backup.Point](t)(backup.Points(ctx, backup.Plain(backup.Dir(dir)))); len(points[0].Shards) != len(topology.Founding().Clusters)+1 {
-			t.Errorf("the backup has the clusters %+v", points[0].Shards)
-		}
+		require.Empty(t, ok[Backup](t)(c.Backup(ctx, dir, BackupOptions{})).Totals)
+		points := ok[[]backup.Point](t)(backup.Points(ctx, backup.Plain(backup.Dir(dir))))
+		require.Len(t, points[0].Shards, len(topology.Founding().Clusters)+1)
 	})
 }

@@ -1,11 +1,12 @@
 package client
 
 import (
-	"errors"
 	"fmt"
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
@@ -27,6 +28,7 @@ func orderAcrossClusters(t *testing.T, c *Client) (hold ID) {
 func TestInterruptedErasureIsCompletedByARepeat(t *testing.T) {
 	for _, q := range []Erasure{{IDs: []ID{{1}}}, {Account: 1}} {
 		for replies, finished := 1, false; !finished; replies++ {
+			// C2 falls silent. If the erasure fails, it names C2, and a repeat completes it.
 			inIndexedBank(t, func(t *testing.T, b *indexedBank, c *Client) {
 				orderAcrossClusters(t, c)
 				left := replies
@@ -42,23 +44,23 @@ func TestInterruptedErasureIsCompletedByARepeat(t *testing.T) {
 				b.set(func() { finished, b.editReply = left > 0, nil })
 				b.silence(2, false)
 				if err != nil {
-					if !errors.Is(err, ErrUnavailable) || !strings.Contains(err.Error(), "C2") {
-						t.Errorf("%+v, silent after %d replies: %v", q, replies, err)
-					}
+					require.ErrorIs(t, err, ErrUnavailable, "%+v, silent after %d replies", q, replies)
+					require.ErrorContains(t, err, "C2", "%+v, silent after %d replies", q, replies)
 					must(c.Erase(t.Context(), q))
 				}
-				if text := b.storedText(); strings.Contains(text, "secret") {
-					t.Errorf("%+v, silent after %d replies (%v): the clusters still have %s", q, replies, err, text)
-				}
+				require.NotContains(t, b.storedText(), "secret", "%+v, after %d", q, replies)
 			})
+
+			// C1 splits, and the erasure completes without a repeat.
 			inIndexedBank(t, func(t *testing.T, b *indexedBank, c *Client) {
 				orderAcrossClusters(t, c)
 				b.splitAfter(replies, 1, false)
 				done := must(c.Erase(t.Context(), q))
 				b.set(func() { b.editReply = nil })
-				if text := b.storedText(); strings.Contains(text, "secret") || done.Operations != 1 || done.Related != 2 {
-					t.Errorf("%+v, split after %d replies: %+v, and the clusters have %s", q, replies, done, text)
-				}
+				which := fmt.Sprintf("%+v, split after %d replies", q, replies)
+				require.NotContains(t, b.storedText(), "secret", which)
+				require.Equal(t, 1, done.Operations, which)
+				require.Equal(t, 2, done.Related, which)
 			})
 		}
 	}
@@ -67,16 +69,16 @@ func TestInterruptedErasureIsCompletedByARepeat(t *testing.T) {
 func TestErasureOfAHoldFindsACaptureThatNeverReachedIt(t *testing.T) {
 	inIndexedBank(t, func(t *testing.T, b *indexedBank, c *Client) {
 		hold := orderAcrossClusters(t, c)
+
+		// Only the payee's cluster receives the capture.
 		capture := ledger.Transfer{ID: ledger.TransferID{4}, Debit: 9, Credit: 13, Amount: ledger.Units(1), Kind: ledger.KindCapture,
 			UserData: must(c.FindHold(t.Context(), hold)).Row + 1}
 		b.vote(ledger.Operation{capture.Record()}.WithText("stray"), 2)
-		if !strings.Contains(b.storedText(), "stray") {
-			t.Fatal("the payee's cluster does not have the text")
-		}
+		require.Contains(t, b.storedText(), "stray", "the payee's cluster does not have the text")
+
+		// Erasing the hold's text erases the capture's too.
 		must(c.EraseText(t.Context(), hold))
-		if text := b.storedText(); text != "" {
-			t.Errorf("the clusters still have %s", text)
-		}
+		require.Empty(t, b.storedText())
 	})
 }
 
@@ -100,10 +102,14 @@ func TestErasureReadsLongHistories(t *testing.T) {
 					return nil
 				}
 			})
+
+			// The erasure covers the hold and all 1,500 transfers, and reports the unknown id.
 			done := must(c.Erase(t.Context(), Erasure{IDs: []ID{hold, {9}}, Account: 3}))
-			if text := b.storedText(); text != "" || done.Operations != 1501 || done.Related != 2 || len(done.Unknown) != 1 || earlier != (refusals > 0) {
-				t.Errorf("%+v after %d refusals, and the clusters have %.100s", done, refusals, text)
-			}
+			require.Empty(t, b.storedText())
+			require.Equal(t, 1501, done.Operations)
+			require.Equal(t, 2, done.Related)
+			require.Len(t, done.Unknown, 1)
+			require.Equal(t, refusals > 0, earlier)
 		})
 	}
 }
@@ -115,16 +121,20 @@ func TestErasureOfAStatementOrABankOwnedAccount(t *testing.T) {
 		wantError(t, "a company account", err, &Error{Code: CodeUsage})
 		_, err = c.Erase(t.Context(), Erasure{Account: 99})
 		wantError(t, "an unknown account", err, ErrNoAccount)
+
+		// Erasing only the payee's statement leaves the hold's text, on three servers.
 		done := must(c.Erase(t.Context(), Erasure{Account: 12, StatementOnly: true}))
-		if text := b.storedText(); done.Operations != 2 || strings.Count(text, "secret") != 3 { // the hold's, on three servers
-			t.Errorf("%+v, and the clusters have %s", done, text)
-		}
+		text := b.storedText()
+		require.Equal(t, 2, done.Operations)
+		require.Equal(t, 3, strings.Count(text, "secret"))
 	})
 }
 
 func TestErasureContinuesAfterTheMetadataHasFailed(t *testing.T) {
 	inIndexedBank(t, func(t *testing.T, b *indexedBank, c *Client) {
 		orderAcrossClusters(t, c)
+
+		// Damage the first reply that describes the account.
 		failed := false
 		b.set(func() {
 			b.editReply = func(_ shard.ServerID, r *wire.Reply) error {
@@ -134,8 +144,10 @@ func TestErasureContinuesAfterTheMetadataHasFailed(t *testing.T) {
 				return nil
 			}
 		})
-		if _, err := c.Erase(t.Context(), Erasure{Account: 9}); err == nil || b.storedText() != "" {
-			t.Errorf("%v, and the clusters have %s", err, b.storedText())
-		}
+
+		// The erasure reports the failure, but has erased the payments' text.
+		_, err := c.Erase(t.Context(), Erasure{Account: 9})
+		require.Error(t, err)
+		require.Empty(t, b.storedText())
 	})
 }

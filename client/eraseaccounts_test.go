@@ -4,9 +4,10 @@ import (
 	"encoding/json"
 	"fmt"
 	"math"
-	"slices"
 	"strings"
 	"testing"
+
+	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
@@ -22,9 +23,8 @@ func payInACircle(t *testing.T, c *Client) {
 		id := ID{10, byte(i)}
 		must(c.Transfer(t.Context(), Transfer{ID: id, From: from, To: to, Amount: Units(2), And: []Part{{From: to, To: 17, Amount: Units(1)}}, Note: note("paid")}))
 		must(c.Refund(t.Context(), Refund{ID: ID{11, byte(i)}, Payment: id, Amounts: []Amount{{}, Units(1)}, Note: note("refunded")}))
-		if _, err := c.Transfer(t.Context(), Transfer{From: from, To: from%2 + 1 + i/10*10, Amount: Units(1 << 50), Note: note("refused")}); err == nil {
-			t.Fatal("the transfer was not refused")
-		}
+		_, err := c.Transfer(t.Context(), Transfer{From: from, To: from%2 + 1 + i/10*10, Amount: Units(1 << 50), Note: note("refused")})
+		require.Error(t, err, "the transfer was not refused")
 	}
 }
 
@@ -56,23 +56,26 @@ func TestErasureOfManyAccountsEqualsErasingEach(t *testing.T) {
 		})
 		return text, searches
 	}
+
+	// Erase the accounts one by one, which leaves the text of other accounts.
 	var each []Erasure
 	for _, a := range accounts {
 		each = append(each, Erasure{Account: a})
 	}
 	want, _ := erase(math.MaxInt, each...)
-	if !strings.Contains(want, "<paid 8>") || strings.Contains(want, "<refunded 7>") || strings.Contains(want, "secret") {
-		t.Fatalf("erasing one by one leaves %s", want)
-	}
+	require.Contains(t, want, "<paid 8>")
+	require.NotContains(t, want, "<refunded 7>")
+	require.NotContains(t, want, "secret")
+
+	// One erasure of them all leaves the same text.
 	for _, releasedFrom := range []int{math.MaxInt, 1, 0} {
 		got, searches := erase(releasedFrom, Erasure{Account: accounts[0], Accounts: accounts[1:]})
-		if got != want {
-			t.Errorf("with released leaders from search %d on, the clusters have\n%s\nwant\n%s", releasedFrom, got, want)
-		}
+		require.Equal(t, want, got, "search %d", releasedFrom)
+
 		// Each of two clusters looks for the accounts, their captures, and the refunds of those
 		// captures.
-		if releasedFrom == math.MaxInt && searches != 2*3 {
-			t.Errorf("the clusters were searched %d times", searches)
+		if releasedFrom == math.MaxInt {
+			require.Equal(t, 2*3, searches)
 		}
 	}
 }
@@ -81,17 +84,20 @@ func TestErasureChecksAllAccountsFirst(t *testing.T) {
 	inIndexedBank(t, func(t *testing.T, b *indexedBank, c *Client) {
 		orderAcrossClusters(t, c)
 		ann := must(c.OpenAccount(t.Context(), Opening{Name: "ann:eur", Currency: "EUR", Metadata: &Metadata{"crm": "1"}}))
+
+		// One invalid account refuses the whole erasure.
 		before := b.storedText()
 		for bad, want := range map[Account]error{0: ErrNoAccount, 99: ErrNoAccount, ann + 1: ErrNoAccount, Fees: &Error{Code: CodeUsage}} {
 			_, err := c.Erase(t.Context(), Erasure{Accounts: []Account{ann, 9, bad}})
 			wantError(t, bad.String(), err, want)
 		}
-		if after := b.storedText(); after != before {
-			t.Errorf("refused erasures have left %s of %s", after, before)
-		}
+		require.Equal(t, before, b.storedText())
+
+		// With valid accounts, the text is erased.
 		done := must(c.Erase(t.Context(), Erasure{Accounts: []Account{ann, 9, 12}, StatementOnly: true}))
-		if text := b.storedText(); done.Operations != 3 || !slices.Equal(done.WithMetadata, []Account{ann}) || strings.Contains(text, "secret") {
-			t.Errorf("%+v, and the clusters have %s", done, text)
-		}
+		text := b.storedText()
+		require.Equal(t, 3, done.Operations)
+		require.Equal(t, []Account{ann}, done.WithMetadata)
+		require.NotContains(t, text, "secret")
 	})
 }

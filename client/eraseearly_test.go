@@ -1,9 +1,10 @@
 package client
 
 import (
-	"strings"
 	"testing"
 	"time"
+
+	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/serverapi"
@@ -19,9 +20,8 @@ func captureEarly(t *testing.T, c *Client) {
 	must(c.CaptureHold(ctx, Capture{ID: ID{4}, Hold: ID{8}, From: 9, To: 11, Amount: Units(5), Force: true, Note: Note{Reference: "kept"}}))
 	inEuros := []Part{{From: 9, To: Fees, Amount: Units(1), Currency: "EUR"}}
 	r, err := c.CaptureHold(ctx, Capture{ID: ID{5}, Hold: ID{1}, From: 9, To: 2, Amount: Units(5), And: inEuros, Force: true, Note: note})
-	if r.Outcome != Aborted || r.RefusedLocally() {
-		t.Fatalf("the bank did not refuse the capture: %v", err)
-	}
+	require.Equal(t, Aborted, r.Outcome, "%v", err)
+	require.False(t, r.RefusedLocally())
 }
 
 // catchUp brings every search index up to date.
@@ -55,6 +55,7 @@ func TestErasureOfAHoldIncludesEarlierCaptures(t *testing.T) {
 	} {
 		for index, prepare := range indexes {
 			inIndexedBank(t, func(t *testing.T, b *indexedBank, c *Client) {
+				// The captures arrive before their hold is placed, declined or cancelled.
 				b.set(func() { b.bank.RaiseTo(ledger.Level) })
 				captureEarly(t, c)
 				prepare(b)
@@ -64,13 +65,16 @@ func TestErasureOfAHoldIncludesEarlierCaptures(t *testing.T) {
 					end := time.Date(2030, 1, 1, 0, 0, 0, 0, time.UTC)
 					_, _ = c.PlaceHold(t.Context(), Hold{ID: ID{1}, From: 9, To: 1, Amount: Units(hold.amount), End: end})
 				}
+
+				// The erasure finds both captures and the refund, and leaves the other hold's
+				// capture.
 				done := must(c.Erase(t.Context(), hold.erasure))
-				if done.Operations != 1 || done.Related != 3 || len(done.Unknown) > 0 {
-					t.Errorf("%s, %s: %+v", name, index, done)
-				}
-				if text := b.storedText(); strings.Contains(text, "secret") || !strings.Contains(text, "kept") {
-					t.Errorf("%s, %s: the clusters have %.60s", name, index, text)
-				}
+				require.Equal(t, 1, done.Operations, "%s, %s", name, index)
+				require.Equal(t, 3, done.Related, "%s, %s", name, index)
+				require.Empty(t, done.Unknown, "%s, %s", name, index)
+				text := b.storedText()
+				require.NotContains(t, text, "secret", "%s, %s", name, index)
+				require.Contains(t, text, "kept", "%s, %s", name, index)
 			})
 		}
 	}
@@ -83,9 +87,7 @@ func TestErasureEndsIfCapturesNameEachOther(t *testing.T) {
 			must(c.CaptureHold(t.Context(), Capture{ID: id, Hold: hold, From: 9, To: 1, Amount: Units(1), Force: true, Note: Note{Reference: "secret"}}))
 		}
 		must(c.EraseText(t.Context(), ID{2}))
-		if text := b.storedText(); strings.Contains(text, "secret") {
-			t.Errorf("the clusters still have %s", text)
-		}
+		require.NotContains(t, b.storedText(), "secret")
 	})
 }
 
@@ -96,8 +98,7 @@ func TestErasureFindsEveryKindOfLinkInTheIndex(t *testing.T) {
 		_, _ = c.AdjustHold(t.Context(), Adjustment{Hold: hold, From: 9, Increase: Units(1), Note: Note{Reference: "secret"}})
 		b.catchUp()
 		done := must(c.Erase(t.Context(), Erasure{IDs: []ID{hold}}))
-		if text := b.storedText(); strings.Contains(text, "secret") || done.Related != 3 {
-			t.Errorf("%+v, and the clusters have %s", done, text)
-		}
+		require.NotContains(t, b.storedText(), "secret")
+		require.Equal(t, 3, done.Related)
 	})
 }

@@ -1,10 +1,11 @@
 package client
 
 import (
-	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
@@ -31,9 +32,8 @@ func wantTopUps(t *testing.T, events []Event, n int) {
 	for _, e := range events {
 		seen[e.Amount.Lo-1] = true
 	}
-	if len(events) != n || slices.Contains(seen, false) {
-		t.Errorf("got %d events, want each of %d once", len(events), n)
-	}
+	require.Len(t, events, n)
+	require.NotContains(t, seen, false)
 }
 
 // asksForALaterPage reports whether a request is for events of the first cluster after its first page.
@@ -48,23 +48,25 @@ func TestBulkReadsAheadOnlyWithinACall(t *testing.T) {
 		topUps(t, c, bulkRounds*bulkPage)
 		must(c.Transfer(ctx, Transfer{ID: ID{1}, From: 1, To: 2, Amount: Units(1), Note: Note{Reference: "secret"}}))
 
+		// The first call ends just before the payment with text.
 		first := must(c.EventsOf(ctx, EventQuery{Bulk: true}))
 		wantTopUps(t, first.Events, bulkRounds*bulkPage)
-		if !first.More {
-			t.Error("the call does not report the waiting event")
-		}
+		require.True(t, first.More, "the call does not report the waiting event")
 		synctest.Wait() // anything that reads on in the background has the text now
+
+		// The next call does not return text that was erased in between.
 		must(c.EraseText(ctx, ID{1}))
 		last := must(c.EventsOf(ctx, EventQuery{After: first.Next, Bulk: true}))
-		if len(last.Events) != 1 || last.Events[0].ID != (ID{1}) || !last.Events[0].Note.empty() || last.More {
-			t.Errorf("after the erasure: %+v", last)
-		}
+		require.Len(t, last.Events, 1)
+		require.Equal(t, ID{1}, last.Events[0].ID)
+		require.True(t, last.Events[0].Note.empty())
+		require.False(t, last.More)
 
+		// A reader can resume on either side of a page boundary.
 		for _, i := range []int{bulkPage - 1, bulkPage} {
 			again := must(c.EventsOf(ctx, EventQuery{After: first.Events[i].After, Bulk: true, PageSize: 1}))
-			if got, want := again.Events[0].EventID, first.Events[i+1].EventID; got != want || len(again.Events) != bulkPage/2 {
-				t.Errorf("after event %d come %d events from %s, want one page from %s", i, len(again.Events), got, want)
-			}
+			require.Equal(t, first.Events[i+1].EventID, again.Events[0].EventID, "event %d", i)
+			require.Len(t, again.Events, bulkPage/2, "event %d", i)
 		}
 	})
 }
@@ -86,11 +88,13 @@ func TestBulkKeepsItsFirstPageIfTheNextFails(t *testing.T) {
 			{start: func() { n.refuse = refuse }},
 			{start: func() { n.lose = asksForALaterPage }, silent: []string{"C1"}},
 		} {
+			// The second page fails, and the call returns the first.
 			n.set(fault.start)
 			first := must(c.EventsOf(t.Context(), EventQuery{Bulk: true}))
-			if len(first.Events) != bulkPage || !slices.Equal(first.Silent, fault.silent) {
-				t.Errorf("got %d events with %v silent, want %d with %v", len(first.Events), first.Silent, bulkPage, fault.silent)
-			}
+			require.Len(t, first.Events, bulkPage)
+			require.Equal(t, fault.silent, first.Silent)
+
+			// The next call returns the rest.
 			n.set(func() { n.refuse, n.lose = nil, nil })
 			<-time.After(2 * time.Second) // lets the client find the leader again
 			rest := must(c.EventsOf(t.Context(), EventQuery{After: first.Next, Bulk: true}))

@@ -1,11 +1,11 @@
 package client
 
 import (
-	"errors"
-	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
@@ -38,9 +38,7 @@ func errorOf[T any](_ T, err error) error { return err }
 
 func (s scene) must(_ any, err error) {
 	s.t.Helper()
-	if err != nil {
-		s.t.Fatal(err)
-	}
+	require.NoError(s.t, err)
 }
 
 func (s scene) upgrade()                      { raiseLevel(s.t, s.c) }
@@ -186,13 +184,16 @@ func TestFinalRefusalsStayFinal(t *testing.T) {
 				if test.reason != ReasonTooManyShards && test.reason != ReasonPayersApart {
 					s.upgrade()
 				}
+
+				// The request and its retry are refused, and the bank has recorded that.
 				send, fix := test.provoke(s)
 				for range 2 {
 					wantError(s.t, "the request", send(), refusedFor(test.reason))
 				}
-				if r, err := s.c.Resolve(s.t.Context(), s.id); r.Outcome != Aborted {
-					s.t.Errorf("the bank has the id as %s: %v", r.Outcome, err)
-				}
+				r, _ := s.c.Resolve(s.t.Context(), s.id)
+				require.Equal(s.t, Aborted, r.Outcome)
+
+				// The refusal outlasts its cause.
 				if fix != nil {
 					fix()
 					wantError(s.t, "without its cause", send(), ErrRefused)
@@ -200,9 +201,11 @@ func TestFinalRefusalsStayFinal(t *testing.T) {
 			})
 		})
 	}
+
+	// Every code that uses up an id needs a case.
 	for _, code := range errcode.Codes() {
-		if errcode.Of(code).UsesUpID() && !slices.Contains(covered, Reason(code)) {
-			t.Errorf("no case provokes %s", code)
+		if errcode.Of(code).UsesUpID() {
+			require.Contains(t, covered, Reason(code), "no case provokes %s", code)
 		}
 	}
 }
@@ -212,9 +215,7 @@ func TestRefusalThatCannotBeRecorded(t *testing.T) {
 		s.upgrade()
 		s.n.set(func() { s.n.down[7] = true })
 		_, err := s.c.CaptureHold(s.t.Context(), Capture{ID: s.id, Hold: NewID(), From: 1, Amount: Units(1)})
-		if !errors.Is(err, ErrUnknownOutcome) {
-			s.t.Errorf("while a cluster is down: %v", err)
-		}
+		require.ErrorIs(s.t, err, ErrUnknownOutcome, "while a cluster is down")
 	})
 	inScene(t, func(s scene) {
 		s.upgrade()

@@ -10,6 +10,9 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"raftbank/internal/client/clienthook"
 	"raftbank/internal/client/conn"
 	"raftbank/internal/core/shard"
@@ -132,26 +135,30 @@ func TestFirstCallAfterSplit(t *testing.T) {
 		for _, idle := range []bool{true, false} {
 			t.Run(fmt.Sprintf("%s/idle=%t", x.name, idle), func(t *testing.T) {
 				inBubble(t, Options{}, func(t *testing.T, n *network, c *Client) {
+					// Before the split, the bank has a payment, a hold and a named account.
 					n.set(n.bank.RaiseLevel)
 					_, paying := c.Transfer(t.Context(), paid)
 					_, holding := c.PlaceHold(t.Context(), hold)
 					other := n.open(t, Options{})
 					defer other.Close()
 					_, opening := other.OpenAccount(t.Context(), Opening{Name: name, Currency: "EUR"})
-					if _, err := c.Status(t.Context()); errors.Join(paying, holding, opening, err) != nil {
-						t.Fatal(paying, holding, opening, err)
-					}
+					_, err := c.Status(t.Context())
+					require.NoError(t, errors.Join(paying, holding, opening, err))
 					if !idle {
 						c = n.open(t, Options{})
 						defer c.Close()
 					}
+
+					// The first call after the split gives the right answer.
 					n.set(func() { n.bank.Split(1) })
 					began := time.Now()
-					if got, err := x.call(t.Context(), c); err != nil || fmt.Sprint(got) != x.want {
-						t.Errorf("got %q, %v; want %q", fmt.Sprint(got), err, x.want)
-					}
-					if took := time.Since(began); took > 2*conn.Tick && x.name != "capacity" {
-						t.Errorf("it waited for %v", took)
+					got, err := x.call(t.Context(), c)
+					require.NoError(t, err)
+					require.Equal(t, x.want, fmt.Sprint(got))
+
+					// Only Capacity may take more than two ticks.
+					if x.name != "capacity" {
+						require.LessOrEqual(t, time.Since(began), 2*conn.Tick)
 					}
 				})
 			})
@@ -165,9 +172,7 @@ func TestRevocationReachesTheChild(t *testing.T) {
 		mustTransfer(t, c, 1, 11, 1)
 		n.set(func() { n.bank.Split(1); n.down[7], n.down[8], n.down[9] = true, true, true })
 		err := c.RevokeToken(t.Context(), "0123456789abcdef", time.Unix(4e9, 0))
-		if err == nil || !strings.Contains(err.Error(), "has not reached C3") {
-			t.Errorf("got %v, want an error that names C3", err)
-		}
+		require.ErrorContains(t, err, "has not reached C3")
 	})
 }
 
@@ -178,13 +183,10 @@ func TestOpenAfterSplits(t *testing.T) {
 			n := newNetwork()
 			n.bank.Split(n.bank.Split(1))
 			c, err := OpenWith(t.Context(), addr, Options{dial: n.dial})
-			if err != nil {
-				t.Fatal(err)
-			}
+			require.NoError(t, err)
 			defer c.Close()
-			if r := mustTransfer(t, c, 10, 11, 1); r.Outcome != Committed || c.Topology().Version() != 3 {
-				t.Errorf("through %s: %v, version %d", addr, r.Err(), c.Topology().Version())
-			}
+			require.Equal(t, Committed, mustTransfer(t, c, 10, 11, 1).Outcome, "through %s", addr)
+			require.Equal(t, shard.Version(3), c.Topology().Version(), "through %s", addr)
 		})
 	}
 }
@@ -195,24 +197,22 @@ func TestConfiguredSplitIsIgnoredUntilItHappens(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := newNetwork()
 		file, err := n.bank.Topology.Grow(n.bank.Topology.NextSplit(1, "moved", "moved", "moved"))
-		if err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, err)
 		n.hook.Topology = file
 		c, err := OpenWith(clienthook.With(t.Context(), n.hook), "", Options{dial: func(ctx context.Context, addr string) (conn.Link, wire.HelloReply, error) {
-			if strings.HasPrefix(addr, "127.") && addr >= "127.0.0.1:9007" {
-				t.Errorf("dialled the logged address %s", addr)
+			if strings.HasPrefix(addr, "127.") {
+				assert.Less(t, addr, "127.0.0.1:9007", "dialled the logged address %s", addr)
 			}
 			return n.dial(ctx, strings.Replace(addr, "moved", "127.0.0.1", 1))
 		}})
-		if err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, err)
 		defer c.Close()
+
+		// Server 1 has the account before the split, and server 7 afterwards.
 		for _, want := range []int{1, 7} {
-			if b, err := c.Balance(t.Context(), 9); err != nil || b.Server != want {
-				t.Errorf("server %d answered, %v; want server %d", b.Server, err, want)
-			}
+			b, err := c.Balance(t.Context(), 9)
+			require.NoError(t, err)
+			require.Equal(t, want, b.Server)
 			n.set(func() { n.bank.Split(1) })
 		}
 	})
@@ -226,9 +226,7 @@ func TestSplitWhoseParentIsDown(t *testing.T) {
 			n.bank.Spread()
 			n.down[1], n.down[2], n.down[3] = true, true, true
 		})
-		if r := mustTransfer(t, c, 6, 7, 1); r.Outcome != Committed {
-			t.Error(r.Err())
-		}
+		require.Equal(t, Committed, mustTransfer(t, c, 6, 7, 1).Outcome)
 	})
 }
 
@@ -236,32 +234,39 @@ func TestSplitWhoseParentIsDown(t *testing.T) {
 func TestIncompatibleTableFailsAtOnce(t *testing.T) {
 	inBubble(t, Options{}, func(t *testing.T, n *network, c *Client) {
 		mustTransfer(t, c, 1, 2, 1)
+
+		// Every reply reports a split of a cluster that does not exist.
 		n.set(func() {
 			n.editReply = func(_ shard.ServerID, r *wire.Reply) error {
 				r.Status, r.Table.Splits = wire.StatusWrongShard, []shard.Split{{Parent: 9, Child: 10}}
 				return nil
 			}
 		})
+
+		// Reads and transfers both fail.
 		_, err := c.Balance(t.Context(), 1)
 		apiError(t, err, CodeUsage)
-		if r := mustTransfer(t, c, 1, 2, 1); r.Outcome != Unavailable || r.Latency > conn.Tick {
-			t.Errorf("got %s after %v, want unavailable within one tick", r.Outcome, r.Latency)
-		}
+		r := mustTransfer(t, c, 1, 2, 1)
+		require.Equal(t, Unavailable, r.Outcome)
+		require.LessOrEqual(t, r.Latency, conn.Tick)
 	})
 }
 
 // TestStaleReadOfServerWithoutTable: the server is asked again for a moment, and then the error says why.
 func TestStaleReadOfServerWithoutTable(t *testing.T) {
 	inBubble(t, Options{}, func(t *testing.T, n *network, c *Client) {
+		// C2 has no leader, so it cannot log the new table.
 		n.set(func() { n.bank.Split(1); n.bank.Leaders[2] = 0 })
 		mustTransfer(t, c, 1, 2, 1)
-		if _, err := c.BalanceAt(t.Context(), 5, 11); !errors.Is(err, ErrUnavailable) || !strings.Contains(err.Error(), "has not applied the latest split") {
-			t.Errorf("while C2 cannot log the table: %v", err)
-		}
+		_, err := c.BalanceAt(t.Context(), 5, 11)
+		require.ErrorIs(t, err, ErrUnavailable)
+		require.ErrorContains(t, err, "has not applied the latest split")
+
+		// With a leader, the same read succeeds.
 		n.set(func() { n.bank.Leaders[2] = 4 })
-		if b, err := c.BalanceAt(t.Context(), 5, 11); err != nil || b.Balance != "10" {
-			t.Errorf("afterwards: %q, %v; want a balance of 10", b.Balance, err)
-		}
+		b, err := c.BalanceAt(t.Context(), 5, 11)
+		require.NoError(t, err)
+		require.Equal(t, "10", b.Balance)
 	})
 }
 
@@ -276,13 +281,16 @@ func TestSplitsUnderLoad(t *testing.T) {
 				for range 10 {
 					to := (from+2)%20 + 1
 					r, err := c.Transfer(t.Context(), Transfer{From: from, To: to, Amount: Units(1)})
-					if _, reading := c.Balance(t.Context(), to); err != nil || reading != nil || r.Latency > election+100*time.Millisecond {
-						t.Errorf("%s -> %s after %v: %v, %v", from, to, r.Latency, err, reading)
-					}
+					_, reading := c.Balance(t.Context(), to)
+					assert.NoError(t, err, "%s", from)
+					assert.NoError(t, reading, "%s", from)
+					assert.LessOrEqual(t, r.Latency, election+100*time.Millisecond, "%s", from)
 					<-time.After(200 * time.Millisecond) // on the fake clock
 				}
 			})
 		}
+
+		// Meanwhile, split three clusters.
 		for _, parent := range []shard.ID{1, 3, 2} {
 			<-time.After(400 * time.Millisecond)
 			var child shard.ID
@@ -292,10 +300,12 @@ func TestSplitsUnderLoad(t *testing.T) {
 			n.set(func() { n.bank.Leaders[child] = leader })
 		}
 		wg.Wait()
+
+		// Every account has received as much as it has paid.
 		for a := Account(1); a <= 20; a++ {
-			if b, err := c.Balance(t.Context(), a); err != nil || b.Balance != "10" {
-				t.Errorf("account %s has %q, %v; want 10", a, b.Balance, err)
-			}
+			b, err := c.Balance(t.Context(), a)
+			require.NoError(t, err, "%s", a)
+			require.Equal(t, "10", b.Balance, "%s", a)
 		}
 	})
 }

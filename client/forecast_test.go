@@ -4,6 +4,8 @@ import (
 	"context"
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/internal/client/forecast"
 )
 
@@ -18,6 +20,7 @@ func TestSampleIsBoundedAndComplete(t *testing.T) {
 		{coverage: Coverage{Behind: []string{"C2"}}},
 		{err: ErrUnavailable},
 	} {
+		// The pages never end. From the second on, they have the coverage or error under test.
 		var s paymentSample
 		err := s.read(t.Context(), func(_ context.Context, q SearchQuery) (SearchPage, error) {
 			page := SearchPage{Transfers: make([]FoundTransfer, min(q.Limit, 700)), Next: "more"}
@@ -27,8 +30,9 @@ func TestSampleIsBoundedAndComplete(t *testing.T) {
 			page.Coverage = second.coverage
 			return page, second.err
 		})
-		if (err == nil) != second.usable || second.usable && len(s.payments) != forecast.MaxSample {
-			t.Errorf("%+v: %d payments, %v", second, len(s.payments), err)
+		require.Equal(t, second.usable, err == nil, "%+v: %v", second, err)
+		if second.usable {
+			require.Len(t, s.payments, forecast.MaxSample, "%+v", second)
 		}
 	}
 }

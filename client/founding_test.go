@@ -8,6 +8,8 @@ import (
 	"testing"
 	"testing/synctest"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
 	"raftbank/internal/serverapi"
@@ -31,6 +33,8 @@ func (n *network) restartEmpty(founding func(*wire.Reply)) {
 
 func TestClientComparesTheFoundingOnEachConnection(t *testing.T) {
 	refusals := 0
+
+	// later is like foundedAt, but the first nine replies say that the server is not ready.
 	later := func(ns int64) func(*wire.Reply) {
 		return func(r *wire.Reply) {
 			foundedAt(ns)(r)
@@ -57,23 +61,32 @@ func TestClientComparesTheFoundingOnEachConnection(t *testing.T) {
 			n.founding = foundedAt(1)
 			c := n.open(t, Options{})
 			defer c.Close()
-			if _, err := c.Transfer(t.Context(), Transfer{From: 1, To: 2, Amount: Units(1)}); err != nil {
-				t.Fatal(err)
-			}
+			_, err := c.Transfer(t.Context(), Transfer{From: 1, To: 2, Amount: Units(1)})
+			require.NoError(t, err)
+
+			// The servers restart without their data.
 			n.set(func() { n.restartEmpty(x.founding) })
 			synctest.Wait()
+
+			// Payments are sent only if it is still the same bank.
 			for _, from := range []Account{1, 11} { // the client has never used the second cluster
 				home, _ := n.bank.Topology.ShardOf(shard.Account(from))
 				rows := n.bank.State(home).RowCount()
 				r, err := c.Transfer(t.Context(), Transfer{From: from, To: from + 1, Amount: Units(1)})
-				if paid := n.bank.State(home).RowCount() > rows; r.Cause != x.want || paid != (x.want == "") || r.Outcome == Unknown {
-					t.Errorf("%s: from %s: paid %t, %s, %v", name, from, paid, r.Outcome, err)
-				}
+				paid := n.bank.State(home).RowCount() > rows
+				require.Equal(t, x.want, r.Cause, "%s: from %s: %v", name, from, err)
+				require.Equal(t, x.want == "", paid, "%s: from %s", name, from)
+				require.NotEqual(t, Unknown, r.Outcome, "%s: from %s", name, from)
 			}
+
+			// Reads and pings fail for the same cause, and cannot be retried.
 			_, readErr := c.Balance(t.Context(), 1)
 			for _, err := range []error{readErr, c.Ping(t.Context())} {
-				if e, failed := errors.AsType[*Error](err); failed != (x.want != "") || failed && (e.Cause != x.want || e.Retryable) {
-					t.Errorf("%s: %v", name, err)
+				e, failed := errors.AsType[*Error](err)
+				require.Equal(t, x.want != "", failed, name)
+				if failed {
+					require.Equal(t, x.want, e.Cause, name)
+					require.False(t, e.Retryable, name)
 				}
 			}
 		})
@@ -95,12 +108,12 @@ func TestPaymentSentToTheLostBankStaysUnknown(t *testing.T) {
 		c := n.open(t, Options{})
 		defer c.Close()
 		r, err := c.Transfer(t.Context(), Transfer{From: 1, To: 2, Amount: Units(1)})
-		if !errors.Is(err, ErrUnknownOutcome) || r.Cause != CauseOtherBank {
-			t.Errorf("%s, cause %q: %v; want ErrUnknownOutcome with CauseOtherBank", r.Outcome, r.Cause, err)
-		}
-		if again, err := c.Resolve(t.Context(), r.Transfer.ID); again.Outcome != Unknown {
-			t.Errorf("resolved as %s: %v", again.Outcome, err)
-		}
+		require.ErrorIs(t, err, ErrUnknownOutcome)
+		require.Equal(t, CauseOtherBank, r.Cause)
+
+		// The new bank cannot resolve the payment either.
+		again, _ := c.Resolve(t.Context(), r.Transfer.ID)
+		require.Equal(t, Unknown, again.Outcome)
 	})
 }
 
@@ -111,12 +124,8 @@ func TestPingNeedsOneServer(t *testing.T) {
 		n.mute[5] = true
 		c := n.open(t, Options{})
 		defer c.Close()
-		if err := c.Ping(t.Context()); err != nil {
-			t.Error(err)
-		}
+		require.NoError(t, c.Ping(t.Context()))
 		n.set(func() { n.down[6] = true })
-		if err := c.Ping(t.Context()); !errors.Is(err, ErrUnavailable) {
-			t.Errorf("without a server: %v", err)
-		}
+		require.ErrorIs(t, c.Ping(t.Context()), ErrUnavailable, "without a server")
 	})
 }

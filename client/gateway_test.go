@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"testing"
+
+	"github.com/stretchr/testify/require"
 )
 
 // storedBank has one transfer from ann's account 1 to bob's account 2, and on to eve's account 3.
@@ -49,11 +51,13 @@ func TestGatewayShowsOnlyAnOwnersParts(t *testing.T) {
 	} {
 		b := newStoredBank(test.outcome)
 		got, err := Gateway{b, test.owner}.GetTransfer(t.Context(), b.key.String())
-		if len(got.Parts) != test.parts || errors.Is(err, ErrNotFound) != (test.parts == 0) || (got.Shards != nil) != (test.owner == "") {
-			t.Errorf("%+v: got %+v, %v", test, got, err)
-		}
-		if err == nil && test.outcome == Committed && got.CommittedAt.UnixNano() != 5 {
-			t.Errorf("%+v: committed at %v, want the time of the vote", test, got.CommittedAt)
+		require.Len(t, got.Parts, test.parts, "%+v", test)
+		require.Equal(t, test.parts == 0, errors.Is(err, ErrNotFound), "%+v", test)
+		require.Equal(t, test.owner == "", got.Shards != nil, "%+v", test)
+
+		// The commit has the time of the vote.
+		if err == nil && test.outcome == Committed {
+			require.Equal(t, int64(5), got.CommittedAt.UnixNano(), "%+v", test)
 		}
 	}
 }
@@ -66,15 +70,17 @@ func TestGatewayCancelsOnlyAnOwnersTransfers(t *testing.T) {
 		want      error
 	}{{"ann", Undecided, true, nil}, {"max", Undecided, false, nil}, {"bob", Committed, false, ErrCommitted}} {
 		b := newStoredBank(test.outcome)
-		if _, err := (Gateway{b, test.owner}).Cancel(t.Context(), b.key.String()); err != test.want || (b.cancelled == b.key) != test.cancelled {
-			t.Errorf("%+v: cancelled %s, %v", test, b.cancelled, err)
-		}
+		_, err := (Gateway{b, test.owner}).Cancel(t.Context(), b.key.String())
+		require.Equal(t, test.want, err, "%+v", test)
+		require.Equal(t, test.cancelled, b.cancelled == b.key, "%+v", test)
 	}
+
+	// Paying for a transfer gives no right to cancel it.
 	b := newStoredBank(Undecided)
 	b.record.Parts = b.record.Parts[1:] // ann has sent it, but it pays from bob's account
-	if _, err := (Gateway{b, "bob"}).Cancel(t.Context(), b.key.String()); err != ErrNotSender || !b.cancelled.IsZero() {
-		t.Errorf("cancelled %s, %v; want ErrNotSender", b.cancelled, err)
-	}
+	_, err := (Gateway{b, "bob"}).Cancel(t.Context(), b.key.String())
+	require.Equal(t, ErrNotSender, err)
+	require.True(t, b.cancelled.IsZero())
 }
 
 type fixedRefuser struct {
@@ -101,8 +107,7 @@ func TestRefuseMissing(t *testing.T) {
 		{ErrNoHold, fixedRefuser{outcome: Committed, err: ErrCommitted}, ReasonNoHold, ErrIDConflict},
 		{ErrNoAccount, fixedRefuser{outcome: Unknown, err: ErrUnknownOutcome}, ReasonNoAccount, ErrUnknownOutcome},
 	} {
-		if err := RefuseMissing(t.Context(), &test.bank, NewID(), test.cause); !errors.Is(err, test.want) || test.bank.asked != test.asked {
-			t.Errorf("%v: got %v after refusing for %q, want %v and %q", test.cause, err, test.bank.asked, test.want, test.asked)
-		}
+		require.ErrorIs(t, RefuseMissing(t.Context(), &test.bank, NewID(), test.cause), test.want, "cause %v", test.cause)
+		require.Equal(t, test.asked, test.bank.asked, "cause %v", test.cause)
 	}
 }

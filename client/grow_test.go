@@ -4,9 +4,10 @@ import (
 	"context"
 	"errors"
 	"slices"
-	"strings"
 	"testing"
 	"time"
+
+	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
@@ -21,29 +22,36 @@ func thirdCluster() Split {
 func TestGrow(t *testing.T) {
 	inBubble(t, Options{}, func(t *testing.T, n *network, c *Client) {
 		n.set(n.bank.RaiseLevel)
-		if g, err := c.CheckGrow(t.Context(), thirdCluster()); err != nil || g.Stage != GrowNotStarted {
-			t.Fatalf("check: %+v, %v; want GrowNotStarted", g, err)
-		}
-		if _, open := n.bank.State(1).OpenPlan(); open {
-			t.Error("the check has opened a plan")
-		}
+
+		// A check changes nothing.
+		g, err := c.CheckGrow(t.Context(), thirdCluster())
+		require.NoError(t, err)
+		require.Equal(t, GrowNotStarted, g.Stage)
+		_, open := n.bank.State(1).OpenPlan()
+		require.False(t, open, "the check has opened a plan")
+
+		// The split reports each stage in order.
 		var stages []GrowStage
-		g, err := c.Grow(t.Context(), thirdCluster(), func(g Growth) { stages = append(stages, g.Stage) })
-		if err != nil || g.Placement != 2 || g.AlreadyDone {
-			t.Fatalf("got %+v, %v; want a new split to placement 2", g, err)
-		}
-		if want := []GrowStage{GrowPlanned, GrowCopying, GrowHandover, GrowAnnouncing, GrowDone}; !slices.Equal(slices.Compact(stages), want) {
-			t.Errorf("stages %v, want %v", stages, want)
-		}
-		if b, err := c.Balance(t.Context(), 20); err != nil || b.Server != 7 {
-			t.Errorf("server %d has account 20, %v; want server 7", b.Server, err)
-		}
+		g, err = c.Grow(t.Context(), thirdCluster(), func(g Growth) { stages = append(stages, g.Stage) })
+		require.NoError(t, err)
+		require.Equal(t, 2, g.Placement)
+		require.False(t, g.AlreadyDone)
+		want := []GrowStage{GrowPlanned, GrowCopying, GrowHandover, GrowAnnouncing, GrowDone}
+		require.Equal(t, want, slices.Compact(stages))
+
+		// The new cluster serves its accounts.
+		b, err := c.Balance(t.Context(), 20)
+		require.NoError(t, err)
+		require.Equal(t, 7, b.Server)
+
+		// Checking or growing again finds the split done.
 		checked, checking := c.CheckGrow(t.Context(), thirdCluster())
 		again, err := c.Grow(t.Context(), thirdCluster(), nil)
 		for _, g := range []Growth{checked, again} {
-			if g.Stage != GrowDone || !g.AlreadyDone || errors.Join(checking, err) != nil || n.bank.Topology.Version() != 2 {
-				t.Errorf("again: %+v, %v, %v", g, checking, err)
-			}
+			require.Equal(t, GrowDone, g.Stage, "%+v", g)
+			require.True(t, g.AlreadyDone, "%+v", g)
+			require.NoError(t, errors.Join(checking, err), "%+v", g)
+			require.Equal(t, shard.Version(2), n.bank.Topology.Version(), "%+v", g)
 		}
 	})
 }
@@ -53,6 +61,8 @@ func TestGrowWaitsAndIsCancelled(t *testing.T) {
 		n.set(func() { n.bank.RaiseLevel(); n.bank.LearnersDown = true })
 		ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
 		defer cancel()
+
+		// The new servers never start, and C2 briefly loses its leader. Grow reports each wait.
 		var waits []string
 		g, err := c.Grow(ctx, thirdCluster(), func(g Growth) {
 			if waits = slices.Compact(append(waits, g.Waiting)); len(waits) == 2 {
@@ -62,23 +72,29 @@ func TestGrowWaitsAndIsCancelled(t *testing.T) {
 			}
 		})
 		const start = "servers 7, 8, 9 to start"
-		if want := []string{"", start, "a cluster: C2 has no leader (3 of 3 servers answer)", start}; !slices.Equal(waits, want) {
-			t.Errorf("waited for %q, want %q", waits, want)
-		}
-		if e := apiError(t, err, CodeUnavailable); !e.Retryable || g.Stage != GrowCopying {
-			t.Errorf("interrupted: %+v, %+v; want a retryable error at the stage GrowCopying", g, e)
-		}
-		if v, err := c.Capacity(t.Context()); err != nil || v.Growth == nil || v.Growth.Child != 3 || len(v.Growth.Servers) != 3 || v.Growth.Waiting != start {
-			t.Errorf("capacity: %+v, %v", v.Growth, err)
-		}
+		require.Equal(t, []string{"", start, "a cluster: C2 has no leader (3 of 3 servers answer)", start}, waits)
+
+		// After the timeout, the split is still open.
+		require.True(t, apiError(t, err, CodeUnavailable).Retryable)
+		require.Equal(t, GrowCopying, g.Stage)
+		v, err := c.Capacity(t.Context())
+		require.NoError(t, err)
+		require.NotNil(t, v.Growth)
+		require.Equal(t, 3, v.Growth.Child)
+		require.Len(t, v.Growth.Servers, 3)
+		require.Equal(t, start, v.Growth.Waiting)
+
+		// It blocks any other split.
 		other := Split{Parent: 1, Child: 3, Servers: []SplitServer{{Server: 7, Addr: "h:1"}}}
-		if _, err := c.CheckGrow(t.Context(), other); !errors.Is(err, ErrRefused) || !strings.Contains(err.Error(), "C3 from C2") {
-			t.Errorf("another split: %v", err)
-		}
+		_, err = c.CheckGrow(t.Context(), other)
+		require.ErrorIs(t, err, ErrRefused)
+		require.ErrorContains(t, err, "C3 from C2")
+
+		// It can be cancelled, and a second cancellation finds nothing.
 		for _, want := range []GrowStage{GrowCancelled, GrowNotStarted} {
-			if g, err := c.CancelGrow(t.Context()); err != nil || g.Stage != want {
-				t.Errorf("cancel: %+v, %v; want %s", g, err, want)
-			}
+			g, err := c.CancelGrow(t.Context())
+			require.NoError(t, err)
+			require.Equal(t, want, g.Stage)
 		}
 	})
 }
@@ -111,9 +127,8 @@ func TestGrowRefusals(t *testing.T) {
 			n.set(func() { n.bank.RaiseLevel(); x.change(n, &s) })
 			_, err := c.Grow(t.Context(), s, nil)
 			_, open := n.bank.State(1).OpenPlan()
-			if e := apiError(t, err, x.code); !strings.Contains(e.Message, x.text) || open {
-				t.Errorf("got %q, a plan is open: %t; want %q", e.Message, open, x.text)
-			}
+			require.Contains(t, apiError(t, err, x.code).Message, x.text)
+			require.False(t, open, x.text)
 		})
 	}
 }

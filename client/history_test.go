@@ -1,10 +1,10 @@
 package client
 
 import (
-	"errors"
-	"reflect"
 	"testing"
 	"time"
+
+	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
@@ -19,31 +19,36 @@ func TestHistoryInPages(t *testing.T) {
 		}
 		mustTransfer(t, c, 1, 11, 3)
 		mustTransfer(t, c, 1, 2, 100) // refused
+
+		// One page has all twelve transfers, and ends with the opening balance.
 		all, err := c.History(t.Context(), 1, HistoryOptions{})
-		if err != nil || all.Next != "" || len(all.Lines) != 13 || all.Lines[12].Result != "opening" || all.Balance != "7" ||
-			all.Lines[0].Balance != "7" || !all.Strong || all.Server != 1 || all.Cluster != "C1" || all.Behind != 0 {
-			t.Fatalf("%d lines, %+v, %v", len(all.Lines), all, err)
-		}
+		require.NoError(t, err)
+		require.Empty(t, all.Next)
+		require.Len(t, all.Lines, 13)
+		require.Equal(t, "opening", all.Lines[12].Result)
+		require.Equal(t, "7", all.Balance)
+		require.Equal(t, "7", all.Lines[0].Balance)
+		require.True(t, all.Strong)
+		require.Equal(t, 1, all.Server)
+		require.Equal(t, "C1", all.Cluster)
+		require.Zero(t, all.Behind)
+
+		// Pages of any size add up to the same statement, and all but the last are full.
 		for limit := 1; limit < 14; limit++ {
 			var lines []HistoryLine
 			o := HistoryOptions{Limit: limit, Stale: limit%2 == 0}
 			for {
 				h, err := c.History(t.Context(), 1, o)
-				if err != nil || h.Strong == o.Stale {
-					t.Fatalf("limit %d after %d lines: %+v, %v", limit, len(lines), h, err)
-				}
+				require.NoError(t, err, "limit %d", limit)
+				require.NotEqual(t, o.Stale, h.Strong, "limit %d", limit)
 				lines = append(lines, h.Lines...)
 				o.Cursor = h.Next
 				if h.Next == "" {
 					break
 				}
-				if len(h.Lines) != limit {
-					t.Fatalf("limit %d: a page of %d lines", limit, len(h.Lines))
-				}
+				require.Len(t, h.Lines, limit, "limit %d", limit)
 			}
-			if !reflect.DeepEqual(lines, all.Lines) {
-				t.Errorf("limit %d: %d lines, not the statement", limit, len(lines))
-			}
+			require.Equal(t, all.Lines, lines, "limit %d", limit)
 		}
 	})
 }
@@ -55,9 +60,7 @@ func TestHistoryPagesAreStableDuringNewPayments(t *testing.T) {
 			mustTransfer(t, c, 1, 2, 1)
 		}
 		all, err := c.History(t.Context(), 2, HistoryOptions{})
-		if err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, err)
 		n.set(func() {
 			n.editReply = func(_ shard.ServerID, r *wire.Reply) error {
 				for range min(2, len(r.Body)) { // two payments after each reply to a query
@@ -67,27 +70,27 @@ func TestHistoryPagesAreStableDuringNewPayments(t *testing.T) {
 				return nil
 			}
 		})
+
+		// The pages have exactly the lines from before those payments.
 		var lines []HistoryLine
 		for o := (HistoryOptions{Limit: 4, To: time.Unix(0, all.Lines[0].TimeNs+1)}); ; {
 			h, err := c.History(t.Context(), 2, o)
-			if err != nil {
-				t.Fatal(err)
-			}
+			require.NoError(t, err)
 			lines = append(lines, h.Lines...)
 			o.Cursor = h.Next
 			if h.Next == "" {
 				break
 			}
 		}
-		if !reflect.DeepEqual(lines, all.Lines) {
-			t.Errorf("%d lines, want the %d that were there then", len(lines), len(all.Lines))
-		}
+		require.Equal(t, all.Lines, lines)
 	})
 }
 
 func TestStaleHistoryReportsItsLag(t *testing.T) {
 	inBubble(t, Options{}, func(t *testing.T, n *network, c *Client) {
 		mustTransfer(t, c, 1, 2, 1)
+
+		// Server 1 claims to have committed entry 50, so server 2 is 48 entries behind.
 		n.set(func() {
 			n.down[3] = true
 			n.editReply = func(to shard.ServerID, r *wire.Reply) error {
@@ -98,16 +101,25 @@ func TestStaleHistoryReportsItsLag(t *testing.T) {
 			}
 		})
 		h, err := c.History(t.Context(), 1, HistoryOptions{Server: 2})
-		if err != nil || h.Strong || h.Server != 2 || h.Heard != 2 || h.Applied != 2 || h.Behind != 48 {
-			t.Errorf("%+v, %v", h, err)
-		}
+		require.NoError(t, err)
+		require.False(t, h.Strong)
+		require.Equal(t, 2, h.Server)
+		require.Equal(t, 2, h.Heard)
+		require.Equal(t, uint64(2), h.Applied)
+		require.Equal(t, uint64(48), h.Behind)
+
+		// A stale read finds the only server that is up, which knows of no lag.
 		n.set(func() { n.down[1], n.editReply = true, nil })
 		for range 5 {
 			h, err = c.History(t.Context(), 1, HistoryOptions{Stale: true})
-			if err != nil || h.Server != 2 || h.Heard != 1 || h.Behind != 0 || len(h.Lines) != 2 {
-				t.Errorf("the one that is up: %+v, %v", h, err)
-			}
+			require.NoError(t, err)
+			require.Equal(t, 2, h.Server)
+			require.Equal(t, 1, h.Heard)
+			require.Zero(t, h.Behind)
+			require.Len(t, h.Lines, 2)
 		}
+
+		// Reads that need another server fail.
 		_, err = c.History(t.Context(), 1, HistoryOptions{Server: 3})
 		apiError(t, err, "unavailable")
 		_, err = c.History(t.Context(), 1, HistoryOptions{})
@@ -120,6 +132,8 @@ func TestInterruptedHistoryResumesFromItsCursor(t *testing.T) {
 		for range 10 {
 			mustTransfer(t, c, 1, 2, 1)
 		}
+
+		// The third page fails, so the result has two pages, the error and a cursor.
 		pages := 0
 		n.set(func() {
 			n.editReply = func(_ shard.ServerID, r *wire.Reply) error {
@@ -130,13 +144,20 @@ func TestInterruptedHistoryResumesFromItsCursor(t *testing.T) {
 			}
 		})
 		h, err := c.History(t.Context(), 1, HistoryOptions{})
-		if err != nil || h.Error == nil || h.Error.Code != "refused" || len(h.Lines) != 8 || h.Next == "" {
-			t.Fatalf("%d lines, next %q, %+v, %v", len(h.Lines), h.Next, h.Error, err)
-		}
+		require.NoError(t, err)
+		require.NotNil(t, h.Error)
+		require.Equal(t, "refused", h.Error.Code)
+		require.Len(t, h.Lines, 8)
+		require.NotEmpty(t, h.Next)
+
+		// The cursor leads to the remaining lines.
 		rest, err := c.History(t.Context(), 1, HistoryOptions{Cursor: h.Next})
-		if err != nil || len(rest.Lines) != 3 || rest.Lines[0].Balance != "8" || rest.Next != "" {
-			t.Errorf("got %+v, %v; want a last page of 3 lines, beginning with balance 8", rest, err)
-		}
+		require.NoError(t, err)
+		require.Len(t, rest.Lines, 3)
+		require.Equal(t, "8", rest.Lines[0].Balance)
+		require.Empty(t, rest.Next)
+
+		// Invalid options, an unknown account and another account's cursor are rejected.
 		for _, o := range []HistoryOptions{
 			{Limit: -1}, {Limit: MaxHistoryLines + 1}, {Server: 99}, {Server: 4},
 		} {
@@ -156,31 +177,38 @@ func TestGetTransfer(t *testing.T) {
 		want := func(what string, id ID, outcome Outcome, reason Reason) TransferRecord {
 			t.Helper()
 			v, err := c.GetTransfer(t.Context(), id)
-			if err != nil || v.Error != nil || v.Outcome != outcome || v.Reason != reason {
-				t.Errorf("%s: %+v, %v; want %s %s", what, v, err, outcome, reason)
-			}
+			require.NoError(t, err, what)
+			require.Nil(t, v.Error, what)
+			require.Equal(t, outcome, v.Outcome, what)
+			require.Equal(t, reason, v.Reason, what)
 			return v
 		}
+
+		// A cross-shard transfer is in doubt after one vote, and committed after both.
 		x := Transfer{ID: NewID(), From: 1, To: 11, Amount: Units(3)}
 		want("never sent", x.ID, "not-found", "")
 		n.prepare(1, x)
 		v := want("one vote", x.ID, "in-doubt", "")
-		if v.From != "1" || v.To != "11" || v.Amount != "3" || v.Kind != "cross" || len(v.Shards) != 2 || v.Shards[0].State != "prepared" || v.Shards[1].State != "none" {
-			t.Errorf("got %+v, want a transfer of 3 from 1 to 11, prepared only on the first shard", v)
-		}
+		require.Equal(t, "1", v.From)
+		require.Equal(t, "11", v.To)
+		require.Equal(t, "3", v.Amount)
+		require.Equal(t, Kind("cross"), v.Kind)
+		require.Len(t, v.Shards, 2)
+		require.Equal(t, "prepared", v.Shards[0].State)
+		require.Equal(t, "none", v.Shards[1].State)
 		n.prepare(2, x)
 		want("all votes", x.ID, "committed", "")
 
+		// Finished transfers have their recorded outcome.
 		refused := mustTransfer(t, c, 12, 2, 1000)
 		want("refused", refused.Transfer.ID, "aborted", "insufficient_funds")
 		intra := mustTransfer(t, c, 3, 4, 1)
-		if v := want("intra", intra.Transfer.ID, "committed", ""); v.Kind != "intra" {
-			t.Errorf("got %+v, want the kind intra", v)
-		}
+		require.Equal(t, Kind("intra"), want("intra", intra.Transfer.ID, "committed", "").Kind)
+
+		// A cancellation counts only once every cluster has it.
 		gone := NewID()
-		if _, err := c.Cancel(t.Context(), gone); err != nil {
-			t.Fatal(err)
-		}
+		_, err := c.Cancel(t.Context(), gone)
+		require.NoError(t, err)
 		want("cancelled", gone, "aborted", "cancelled")
 		half := NewID()
 		n.set(func() {
@@ -214,26 +242,36 @@ func TestGetTransferWhileAClusterIsDown(t *testing.T) {
 				n.down[s] = true
 			}
 		})
+
+		// A transfer within C1 is found without a long wait.
 		start := time.Now()
 		v, err := c.GetTransfer(t.Context(), intra.Transfer.ID)
-		if err != nil || v.Outcome != "committed" || v.Error != nil || time.Since(start) > time.Second {
-			t.Errorf("after %s: %+v, %v; want committed within a second", time.Since(start), v, err)
-		}
+		require.NoError(t, err)
+		require.Equal(t, Outcome("committed"), v.Outcome)
+		require.Nil(t, v.Error)
+		require.LessOrEqual(t, time.Since(start), time.Second)
+
+		// C1 also knows the outcome of the cross-shard transfer.
 		v, err = c.GetTransfer(t.Context(), cross.Transfer.ID)
-		if err != nil || v.Outcome != "committed" || v.Error != nil || v.Shards[1].Up {
-			t.Errorf("got %+v, %v; want committed, with the second shard down", v, err)
-		}
+		require.NoError(t, err)
+		require.Equal(t, Outcome("committed"), v.Outcome)
+		require.Nil(t, v.Error)
+		require.False(t, v.Shards[1].Up)
+
+		// An unknown id has no outcome.
 		v, err = c.GetTransfer(t.Context(), NewID())
-		if err != nil || v.Outcome != "" || v.Error == nil || v.Error.Code != "unavailable" || v.Error.Shard != 2 {
-			t.Errorf("got %+v, %v; want no outcome, because C2 is unavailable", v, err)
-		}
+		require.NoError(t, err)
+		require.Empty(t, v.Outcome)
+		require.NotNil(t, v.Error)
+		require.Equal(t, "unavailable", v.Error.Code)
+		require.Equal(t, 2, v.Error.Shard)
+
+		// A closed client returns an error instead of a record.
 		c.Close()
-		if _, err := c.GetTransfer(t.Context(), NewID()); !errors.Is(err, ErrClosed) {
-			t.Errorf("closed: %v, want ErrClosed", err)
-		}
-		if _, err := c.History(t.Context(), 1, HistoryOptions{}); !errors.Is(err, ErrClosed) {
-			t.Errorf("closed: %v, want ErrClosed", err)
-		}
+		_, err = c.GetTransfer(t.Context(), NewID())
+		require.ErrorIs(t, err, ErrClosed, "closed")
+		_, err = c.History(t.Context(), 1, HistoryOptions{})
+		require.ErrorIs(t, err, ErrClosed, "closed")
 	})
 }
 
@@ -244,17 +282,21 @@ func TestGetTransferListsOnlyParticipants(t *testing.T) {
 		intra, cross := mustTransfer(t, c, 1, 2, 1), mustTransfer(t, c, 1, 11, 1)
 		n.set(func() { n.mute[4], n.mute[5], n.mute[6] = true, true, true }) // up, but slower than C1
 		v, err := c.GetTransfer(t.Context(), intra.Transfer.ID)
-		if err != nil || v.Outcome != "committed" || len(v.Shards) != 1 || !v.Shards[0].Up || v.Shards[0].Shard != 1 {
-			t.Errorf("got %+v, %v; want committed, listing only C1", v, err)
-		}
+		require.NoError(t, err)
+		require.Equal(t, Outcome("committed"), v.Outcome)
+		require.Len(t, v.Shards, 1)
+		require.True(t, v.Shards[0].Up)
+		require.Equal(t, 1, v.Shards[0].Shard)
+
+		// Even if all clusters answer, only participants are listed.
 		n.set(func() { clear(n.mute) })
 		for _, x := range []struct {
 			id    ID
 			parts int
 		}{{intra.Transfer.ID, 1}, {cross.Transfer.ID, 2}} {
-			if v, err := c.GetTransfer(t.Context(), x.id); err != nil || len(v.Shards) != x.parts {
-				t.Errorf("with all clusters answering: %+v, %v; want %d clusters", v, err, x.parts)
-			}
+			v, err := c.GetTransfer(t.Context(), x.id)
+			require.NoError(t, err)
+			require.Len(t, v.Shards, x.parts)
 		}
 	})
 }

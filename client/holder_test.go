@@ -8,6 +8,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/internal/client/conn"
 	"raftbank/internal/core/txn"
 	"raftbank/internal/core/wire"
@@ -24,9 +26,7 @@ func TestVerify(t *testing.T) {
 		id := "here"
 		sign := func(a *keys.Authority, owner string) string {
 			text, err := a.Sign(keys.Token{Name: "shop", ID: id, Rights: keys.Transfer, From: time.Now(), Until: time.Now().Add(time.Minute), Owner: owner})
-			if err != nil {
-				t.Fatal(err)
-			}
+			require.NoError(t, err)
 			return text
 		}
 		// These are guarded by n.mu, because the client also dials in the background.
@@ -46,13 +46,21 @@ func TestVerify(t *testing.T) {
 		first, second := sign(old, ""), sign(next, "")
 		id = "lost"
 		lost := sign(old, "")
+
+		// want verifies a token. text is part of the wanted error, or else the token's rights.
 		want := func(token string, wanted error, text string) {
 			t.Helper()
 			h, err := c.Verify(token)
-			if !errors.Is(err, wanted) || err != nil && !strings.Contains(err.Error(), text) || err == nil && (h.Name != "shop" || strings.Join(h.Rights, ",") != text) {
-				t.Errorf("got %+v, %v; want %v with %q", h, err, wanted, text)
+			require.ErrorIs(t, err, wanted, "%q", text)
+			if err != nil {
+				require.ErrorContains(t, err, text, "%q", text)
+			} else {
+				require.Equal(t, "shop", h.Name, "%q", text)
+				require.Equal(t, text, strings.Join(h.Rights, ","), "%q", text)
 			}
 		}
+
+		// Tokens are accepted once a server has sent the key that signed them.
 		want(first, ErrUnavailable, "no server has sent its keys")
 		n.set(func() { up = true })
 		<-time.After(conn.DialTimeout)
@@ -60,9 +68,13 @@ func TestVerify(t *testing.T) {
 			want(first, nil, "read,transfer")
 		}
 		want(second, ErrUnauthorised, "no longer has")
-		if h, err := c.Verify(sign(old, "ann")); err != nil || h.Owner != "ann" {
-			t.Errorf("a token with an owner: %+v, %v", h, err)
-		}
+
+		// The holder has the token's owner.
+		h, err := c.Verify(sign(old, "ann"))
+		require.NoError(t, err)
+		require.Equal(t, "ann", h.Owner)
+
+		// A revocation takes effect with the next refresh.
 		synctest.Wait() // lets any refresh of the keys finish
 		n.set(func() { revoked = []string{"lost"} })
 		want(lost, nil, "read,transfer")
@@ -75,6 +87,8 @@ func TestVerify(t *testing.T) {
 		<-time.After(keysRefreshEvery)
 		want(lost, ErrUnauthorised, "was revoked")
 		synctest.Wait()
+
+		// In an outage, the cached keys serve until they are too old.
 		n.set(func() { up = false })
 		<-time.After(keysMaxAge / 2)
 		want(first, nil, "read,transfer")
@@ -82,6 +96,8 @@ func TestVerify(t *testing.T) {
 		want(first, ErrUnavailable, "cannot tell whether the token is revoked")
 		want(second, ErrUnavailable, "no server has sent its keys")
 		synctest.Wait()
+
+		// After a change of keys, only the new key's token works, until it expires.
 		n.set(func() { up, has = true, next.Keys })
 		<-time.After(keysMaxAge)
 		want(first, ErrUnauthorised, "no longer has")

@@ -1,11 +1,11 @@
 package client
 
 import (
-	"errors"
 	"slices"
-	"strings"
 	"testing"
 	"time"
+
+	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
@@ -19,12 +19,15 @@ func TestHoldDurationIdentifiesARetry(t *testing.T) {
 			h := Hold{ID: NewID(), From: 1, To: 2, Amount: Units(amount), For: week, End: start.Add(week)}
 			first, err := c.PlaceHold(t.Context(), h)
 			wantError(t, "first request", err, firstAnswer)
+
+			// A retry has a later end but the same duration, and gets the first answer.
 			h.End = h.End.Add(time.Hour)
 			retry, err := c.PlaceHold(t.Context(), h)
 			wantError(t, "retry an hour later", err, firstAnswer)
-			if retry.Transfer.UserData != first.Transfer.UserData || retry.Already.IsZero() {
-				t.Errorf("the retry got %+v, want the first answer", retry)
-			}
+			require.Equal(t, first.Transfer.UserData, retry.Transfer.UserData)
+			require.False(t, retry.Already.IsZero())
+
+			// Another duration is another hold.
 			h.For += time.Second
 			_, err = c.PlaceHold(t.Context(), h)
 			wantError(t, "another duration", err, ErrIDConflict)
@@ -37,10 +40,12 @@ func TestHoldDurationIdentifiesARetry(t *testing.T) {
 		h.For, h.End = week, h.End.Add(time.Hour)
 		_, err = c.PlaceHold(t.Context(), h)
 		wantError(t, "retry of the old hold", err, nil)
+
+		// The conflict advises extending the hold instead.
 		h.For = 2 * week
-		if _, err = c.PlaceHold(t.Context(), h); !errors.Is(err, ErrIDConflict) || !strings.Contains(err.Error(), "extend") {
-			t.Errorf("the old hold for two weeks: %v", err)
-		}
+		_, err = c.PlaceHold(t.Context(), h)
+		require.ErrorIs(t, err, ErrIDConflict)
+		require.ErrorContains(t, err, "extend")
 	})
 }
 
@@ -71,15 +76,16 @@ func TestRefusalSaysThatTheTimeIsAhead(t *testing.T) {
 	inBubble(t, Options{}, func(t *testing.T, _ *network, c *Client) {
 		for lasts, want := range map[time.Duration]string{time.Hour: "the bank's time is ahead", -time.Hour: "had already passed"} {
 			r, err := c.PlaceHold(t.Context(), Hold{From: 1, To: 2, Amount: Units(1), End: time.Now().Add(lasts)})
-			if !errors.Is(err, ErrNoHold) || !strings.Contains(err.Error(), want) || !strings.Contains(r.Why(), want) {
-				t.Errorf("a hold for %v: %v, want %q", lasts, err, want)
-			}
+			require.ErrorIs(t, err, ErrNoHold, "a hold for %v", lasts)
+			require.ErrorContains(t, err, want, "a hold for %v", lasts)
+			require.Contains(t, r.Why(), want, "a hold for %v", lasts)
 		}
 	})
 }
 
 func TestIncomingHolds(t *testing.T) {
 	inBubble(t, Options{}, func(t *testing.T, n *network, c *Client) {
+		// Place holds from both clusters. The fourth has another payee, and the fifth is released.
 		var want []string
 		for i, payer := range []Account{1, 11, 11, 3, 1, 12, 11, 1} {
 			h := Hold{ID: NewID(), From: payer, To: 2, Amount: Units(1), End: time.Unix(1_900_000_000, 0)}
@@ -95,12 +101,16 @@ func TestIncomingHolds(t *testing.T) {
 			wantError(t, "hold", err, nil)
 		}
 		slices.Sort(want)
+
+		// Pages of any size list the others.
 		for limit := range 8 {
 			var got []string
 			for q, more := (IncomingQuery{Payee: 2, Limit: limit}), true; more; more = q.After != "" {
 				page, next, err := c.IncomingHolds(t.Context(), q)
-				if err != nil || len(page) == 0 || limit > 0 && len(page) > limit {
-					t.Fatalf("%+v: %d holds, %v", q, len(page), err)
+				require.NoError(t, err, "%+v", q)
+				require.NotEmpty(t, page, "%+v", q)
+				if limit > 0 {
+					require.LessOrEqual(t, len(page), limit, "%+v", q)
 				}
 				for _, h := range page {
 					got = append(got, h.ID)
@@ -108,15 +118,14 @@ func TestIncomingHolds(t *testing.T) {
 				q.After = next
 			}
 			slices.Sort(got)
-			if !slices.Equal(got, want) {
-				t.Errorf("pages of %d: %v, want %v", limit, got, want)
-			}
+			require.Equal(t, want, got, "pages of %d", limit)
 		}
-		if _, _, err := c.IncomingHolds(t.Context(), IncomingQuery{Payee: 2, After: "7"}); err == nil {
-			t.Error("an invalid cursor was accepted")
-		}
+
+		// The list needs a valid cursor, and an answer from every cluster.
+		_, _, err := c.IncomingHolds(t.Context(), IncomingQuery{Payee: 2, After: "7"})
+		require.Error(t, err, "an invalid cursor was accepted")
 		muteFirstCluster(n, true)
-		_, _, err := c.IncomingHolds(t.Context(), IncomingQuery{Payee: 12})
+		_, _, err = c.IncomingHolds(t.Context(), IncomingQuery{Payee: 12})
 		wantError(t, "during an outage", err, ErrUnavailable)
 	})
 }

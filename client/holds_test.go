@@ -3,6 +3,8 @@ package client
 import (
 	"testing"
 	"time"
+
+	"github.com/stretchr/testify/require"
 )
 
 // GetTransfer names the hold of a capture, even if the payee is on another cluster. It names no
@@ -12,20 +14,20 @@ func TestCaptureReportsItsHold(t *testing.T) {
 		mustTransfer(t, c, 12, 13, 1) // so that a row of C2 has the number of the hold's row on C1
 		for _, to := range []Account{2, 11} {
 			h, err := c.PlaceHold(t.Context(), Hold{ID: NewID(), From: 1, To: to, Amount: Units(3), End: time.Unix(1_900_000_000, 0)})
-			if err != nil {
-				t.Fatal(err)
-			}
+			require.NoError(t, err)
 			paid, err := c.CaptureHold(t.Context(), Capture{Hold: h.Transfer.ID, Amount: Units(2)})
-			if err != nil {
-				t.Fatal(err)
-			}
-			if r, err := c.GetTransfer(t.Context(), paid.Transfer.ID); err != nil || r.Hold != h.Transfer.ID.String() || r.Outcome != Committed {
-				t.Errorf("captured for %s: %+v, %v", to, r, err)
-			}
+			require.NoError(t, err)
+			r, err := c.GetTransfer(t.Context(), paid.Transfer.ID)
+			require.NoError(t, err, "captured for %s", to)
+			require.Equal(t, h.Transfer.ID.String(), r.Hold, "captured for %s", to)
+			require.Equal(t, Committed, r.Outcome, "captured for %s", to)
+
+			// An ordinary transfer copies the capture's user data.
 			other, _ := c.Transfer(t.Context(), Transfer{From: 1, To: to, Amount: Units(1), UserData: paid.Transfer.UserData})
-			if r, err := c.GetTransfer(t.Context(), other.Transfer.ID); err != nil || r.Hold != "" || r.Outcome != Committed {
-				t.Errorf("a transfer to %s: %+v, %v", to, r, err)
-			}
+			r, err = c.GetTransfer(t.Context(), other.Transfer.ID)
+			require.NoError(t, err, "a transfer to %s", to)
+			require.Empty(t, r.Hold, "a transfer to %s", to)
+			require.Equal(t, Committed, r.Outcome, "a transfer to %s", to)
 		}
 	})
 }

@@ -2,10 +2,11 @@ package client
 
 import (
 	"context"
-	"errors"
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/client/clienthook"
 	"raftbank/internal/client/conn"
@@ -25,8 +26,10 @@ func TestUnfinishedResultsOfAClosedBatchReportErrClosed(t *testing.T) {
 		time.AfterFunc(time.Second, func() { c.Close() })
 		rs, _ := c.TransferBatch(t.Context(), ts)
 		for i := range rs {
-			if err := rs[i].Err(); rs[i].Outcome == "" && !errors.Is(err, ErrClosed) { // Err must not panic
-				t.Fatalf("%d: %v", i, err)
+			// Err must not panic on any result.
+			err := rs[i].Err()
+			if rs[i].Outcome == "" {
+				require.ErrorIs(t, err, ErrClosed, "%d", i)
 			}
 		}
 	})
@@ -55,17 +58,15 @@ func TestEventsArriveFromADistantCluster(t *testing.T) {
 			}
 			return farConn{k.(*memoryConn)}, hello, nil
 		}})
-		if err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, err)
 		defer c.Close()
 		mustTransfer(t, c, 11, 12, 1)
+
+		// The event arrives within 100 queries.
 		after := ""
 		for range 100 {
 			e, err := c.Events(t.Context(), after)
-			if err != nil {
-				t.Fatal(err)
-			}
+			require.NoError(t, err)
 			if len(e.Events) > 0 {
 				return
 			}

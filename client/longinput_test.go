@@ -3,6 +3,8 @@ package client
 import (
 	"strings"
 	"testing"
+
+	"github.com/stretchr/testify/require"
 )
 
 func TestErrorsShortenLongInput(t *testing.T) {
@@ -10,8 +12,8 @@ func TestErrorsShortenLongInput(t *testing.T) {
 		for _, long := range []string{strings.Repeat("x", 1000), strings.Repeat("9", 1000), strings.Repeat("0", 1000)} {
 			check := func(_ any, err error) {
 				t.Helper()
-				if err != nil && strings.Contains(err.Error(), long[:101]) {
-					t.Errorf("the error repeats more than 100 characters of the input: %.200s", err)
+				if err != nil {
+					require.NotContains(t, err.Error(), long[:101], "the error repeats more than 100 characters of the input")
 				}
 			}
 			check(ParseID(long))

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"testing"
 	"time"
+
+	"github.com/stretchr/testify/require"
 )
 
 func TestLookUp(t *testing.T) {
@@ -11,9 +13,8 @@ func TestLookUp(t *testing.T) {
 		send := func(from, to, amount uint64) Transfer { return mustTransfer(t, c, from, to, amount).Transfer }
 		intra, cross, poor, poorer := send(1, 2, 3), send(3, 13, 3), send(4, 5, 50), send(14, 6, 50)
 		gone := Transfer{ID: NewID(), From: 7, To: 17, Amount: Units(1)}
-		if _, err := c.Cancel(t.Context(), gone.ID); err != nil {
-			t.Fatal(err)
-		}
+		_, err := c.Cancel(t.Context(), gone.ID)
+		require.NoError(t, err)
 		half := Transfer{ID: NewID(), From: 8, To: 18, Amount: Units(1)}
 		n.prepare(1, half)
 		<-time.After(30 * time.Millisecond) // on the fake clock; FINISH is sent within 20 ms
@@ -38,6 +39,8 @@ func TestLookUp(t *testing.T) {
 			{"one account of another cluster", as(cross, 3, 4, 3), "  0", "3 -> 13: 3 committed"},
 			{"a refused amount that was made smaller", as(poor, 4, 5, 5), "  0", "4 -> 5: 50 aborted"},
 		}
+
+		// Look up all cases at once, with more ids than fit one request.
 		var all []Transfer
 		for _, x := range cases {
 			all = append(all, x.x)
@@ -46,26 +49,23 @@ func TestLookUp(t *testing.T) {
 			all = append(all, intra)
 		}
 		held, err := c.LookUp(t.Context(), all)
-		if err != nil || len(held) != len(all) || held[lookUpIDs].Result.Outcome != Committed {
-			t.Fatalf("%d of %d answers, %v", len(held), len(all), err)
-		}
+		require.NoError(t, err)
+		require.Len(t, held, len(all))
+		require.Equal(t, Committed, held[lookUpIDs].Result.Outcome)
 		for i, x := range cases {
 			r := held[i].Result
-			if got := fmt.Sprintf("%s %s %s", r.Outcome, r.Reason, r.Available); got != x.own || r.Already.IsZero() == (r.Outcome != "") {
-				t.Errorf("%s: %s, already %s; want %s", x.name, got, r.Already, x.own)
-			}
+			require.Equal(t, x.own, fmt.Sprintf("%s %s %s", r.Outcome, r.Reason, r.Available), x.name)
+			require.NotEqual(t, r.Outcome != "", r.Already.IsZero(), x.name)
 			got := ""
 			if o := held[i].Other; o != nil {
 				got = fmt.Sprintf("%s -> %s: %s %s", o.Transfer.From, o.Transfer.To, o.Transfer.Amount, o.Outcome)
 			}
-			if got != x.other {
-				t.Errorf("%s: the id belongs to %q, want %q", x.name, got, x.other)
-			}
+			require.Equal(t, x.other, got, x.name)
 		}
+
+		// A lookup needs every cluster, because any of them may know the id.
 		n.set(func() { n.down[4], n.down[5], n.down[6] = true, true, true })
 		_, err = c.LookUp(t.Context(), []Transfer{intra})
-		if e := apiError(t, err, "unavailable"); e.Shard != 2 {
-			t.Errorf("a silent cluster: %+v", e)
-		}
+		require.Equal(t, 2, apiError(t, err, "unavailable").Shard, "a silent cluster")
 	})
 }

@@ -1,10 +1,11 @@
 package client
 
 import (
-	"errors"
-	"strings"
 	"testing"
 	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
@@ -26,18 +27,22 @@ func TestLackOfMemoryIsRetryable(t *testing.T) {
 				return nil
 			}
 		})
+
+		// The client sends one request, and does not wait.
 		start := time.Now()
 		_, transferErr := c.Transfer(t.Context(), Transfer{From: 1, To: 2, Amount: Units(1)})
 		n.set(func() {
-			if requests != 1 || time.Since(start) > 0 {
-				t.Errorf("%d requests in %v, want 1 request and no delay: the client must not retry or cancel the id", requests, time.Since(start))
-			}
+			assert.Equal(t, 1, requests)
+			assert.Zero(t, time.Since(start))
 		})
+
+		// Transfers and openings report the same cause.
 		for _, err := range []error{transferErr, c.openError(t.Context(), &full, &Opening{Name: "ann:eur"})} {
 			e := apiError(t, err, CodeUnavailable)
-			if errors.Is(err, ErrRefused) || !e.Retryable || e.Cause != CauseMemoryFull || !strings.Contains(e.Message, "has no memory for more accounts or holds") {
-				t.Errorf("got %+v, want a retryable error with CauseMemoryFull", *e)
-			}
+			require.NotErrorIs(t, err, ErrRefused)
+			require.True(t, e.Retryable)
+			require.Equal(t, CauseMemoryFull, e.Cause)
+			require.Contains(t, e.Message, "has no memory for more accounts or holds")
 		}
 	})
 }

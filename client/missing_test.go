@@ -3,6 +3,8 @@ package client
 import (
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/internal/core/shard"
 )
 
@@ -18,13 +20,11 @@ func TestBatchWithMissingAccounts(t *testing.T) {
 		for range 2 {
 			results, _ := c.TransferBatch(t.Context(), batch)
 			for i, want := range []string{"aborted no_account", "aborted no_account", "committed ", "aborted no_account", "aborted no_account", "committed "} {
-				if got := string(results[i].Outcome) + " " + string(results[i].Reason); got != want {
-					t.Errorf("transfer %d: %s, want %s", i, got, want)
-				}
+				require.Equal(t, want, string(results[i].Outcome)+" "+string(results[i].Reason), "transfer %d", i)
 			}
 		}
-		if b, err := c.Balance(t.Context(), 1); err != nil || b.Balance != "8" {
-			t.Errorf("the payer has %s, want 8: %v", b.Balance, err)
-		}
+		b, err := c.Balance(t.Context(), 1)
+		require.NoError(t, err)
+		require.Equal(t, "8", b.Balance)
 	})
 }

@@ -1,9 +1,10 @@
 package client
 
 import (
-	"errors"
 	"fmt"
 	"testing"
+
+	"github.com/stretchr/testify/require"
 )
 
 // TestMixedBatch sends transfers with text in several chunks, among plain and invalid ones, and
@@ -17,26 +18,34 @@ func TestMixedBatch(t *testing.T) {
 			ts = append(ts, Transfer{ID: id, From: World, To: Account(1 + i%20), Amount: Units(2), Note: Note{ID: text},
 				And: []Part{{From: Account(1 + i%20), To: Account(1 + (i+10)%20), Amount: Units(1)}}})
 		}
+
+		// One transfer has no text, one has an invalid date, and one lacks funds.
 		const plain, badDate, short = 1, chunkTransfers + 1, chunkTransfers + 2
 		ts[plain].And, ts[plain].Note = nil, Note{}
 		ts[badDate].Note.Date = "tomorrow"
 		ts[short].And[0].Amount = Units(1 << 40)
 		for _, again := range []bool{false, true} {
 			results, err := c.TransferBatch(t.Context(), ts)
-			if !errors.Is(err, &Error{Code: CodeUsage}) || len(results) != len(ts) {
-				t.Fatalf("%d results, error %v", len(results), err)
-			}
+			require.ErrorIs(t, err, &Error{Code: CodeUsage})
+			require.Len(t, results, len(ts))
 			for i, r := range results {
-				switch {
-				case r.Transfer.ID != ts[i].ID || r.Transfer.Note.ID != ts[i].Note.ID:
-					t.Fatalf("result %d is that of %+v", i, r.Transfer)
-				case i == badDate:
-				case i == short != errors.Is(r.Err(), ErrInsufficientFunds), i != short && r.Outcome != Committed:
-					t.Fatalf("result %d: %s, %v", i, r.Outcome, r.Err())
-				case !again && !r.Already.IsZero():
-					t.Fatalf("result %d was decided before it was sent", i)
-				case again && i == 0 && r.Already.IsZero():
-					t.Fatal("a duplicate is not reported as one")
+				require.Equal(t, ts[i].ID, r.Transfer.ID, "result %d", i)
+				require.Equal(t, ts[i].Note.ID, r.Transfer.Note.ID, "result %d", i)
+				switch i {
+				case badDate:
+					continue
+				case short:
+					require.ErrorIs(t, r.Err(), ErrInsufficientFunds)
+				default:
+					require.NoError(t, r.Err(), "result %d", i)
+					require.Equal(t, Committed, r.Outcome, "result %d", i)
+				}
+
+				// Only the second batch has duplicates.
+				if !again {
+					require.Zero(t, r.Already, "result %d", i)
+				} else if i == 0 {
+					require.False(t, r.Already.IsZero(), "a duplicate is not reported as one")
 				}
 			}
 		}

@@ -6,6 +6,8 @@ import (
 	"runtime"
 	"strconv"
 	"testing"
+
+	"github.com/stretchr/testify/require"
 )
 
 func TestFullCacheEvictsAPart(t *testing.T) {
@@ -19,46 +21,53 @@ func TestFullCacheEvictsAPart(t *testing.T) {
 			infos[i] = AccountInfo{Account: number, Name: names[i], Currency: "EUR"}
 		}
 		k.note(infos)
+
+		// The accounts that were just added are found by name and by number.
 		found := make([]Account, atOnce)
 		k.fill(found, names)
 		for i, a := range found {
-			if info, _ := k.of(a); a != Account(first+i) || info != (accountIdentity{names[i], "EUR"}) {
-				t.Fatalf("%s was just added, and is %d, %+v", names[i], a, info)
-			}
+			info, _ := k.of(a)
+			require.Equal(t, Account(first+i), a)
+			require.Equal(t, accountIdentity{names[i], "EUR"}, info)
 		}
-		if n, least := k.byNumber.used, min(first, limit-limit/evictedShare); n < least || n > limit || k.byName.used != n {
-			t.Fatalf("%d numbers and %d names are cached, want %d to %d of both", n, k.byName.used, least, limit)
-		}
+
+		// The cache stays nearly full, and both tables have the same size.
+		n, least := k.byNumber.used, min(first, limit-limit/evictedShare)
+		require.GreaterOrEqual(t, n, least)
+		require.LessOrEqual(t, n, limit)
+		require.Equal(t, n, k.byName.used)
 	}
 }
 
 func TestNameWithTheHashOfAnotherIsNotFound(t *testing.T) {
 	var c nameCache
 	c.note([]AccountInfo{{Account: "7", Name: "alice"}})
+
+	// Make the hashes of bob and of account 8 point to alice's entry.
 	c.byName.insert(positionSlot{c.hashName("bob"), c.oldest})
 	c.byNumber.insert(positionSlot{c.hashNumber(8), c.oldest})
 	var found [2]Account
 	c.fill(found[:], []string{"alice", "bob"})
-	if found != [2]Account{7, 0} {
-		t.Errorf("alice and bob are %v", found)
-	}
+	require.Equal(t, [2]Account{7, 0}, found)
+
+	// The real entry is found despite the collision.
 	c.note([]AccountInfo{{Account: "8", Name: "bob"}})
 	c.fill(found[:], []string{"alice", "bob"})
-	if info, _ := c.of(8); found != [2]Account{7, 8} || info.Name != "bob" {
-		t.Errorf("alice and bob are %v, and account 8 is %+v", found, info)
-	}
+	info, _ := c.of(8)
+	require.Equal(t, [2]Account{7, 8}, found)
+	require.Equal(t, "bob", info.Name)
 }
 
 // A restored bank can give a name another number.
 func TestCacheKeepsTheLatestNumberOfAName(t *testing.T) {
 	var c nameCache
 	c.note([]AccountInfo{{Account: "7", Name: "alice"}, {Account: "8", Name: "alice"}})
+
+	// The name has its new number, before and after the old entry is evicted.
 	for range 2 {
 		var found [1]Account
 		c.fill(found[:], []string{"alice"})
-		if found[0] != 8 {
-			t.Errorf("with %d entries, alice is %d", c.entries, found[0])
-		}
+		require.Equal(t, Account(8), found[0])
 		c.evictOldest()
 	}
 }
@@ -68,9 +77,9 @@ func TestCacheKeepsTheLatestDescriptionOfAnAccount(t *testing.T) {
 	alice := AccountInfo{Account: "7", Name: "alice", Currency: "EUR"}
 	c.note([]AccountInfo{{Account: "7"}, alice, alice})
 	c.evictOldest()
-	if info, _ := c.of(7); info != (accountIdentity{"alice", "EUR"}) || c.entries != 1 {
-		t.Errorf("account 7 is %+v, in %d entries", info, c.entries)
-	}
+	info, _ := c.of(7)
+	require.Equal(t, accountIdentity{"alice", "EUR"}, info)
+	require.Equal(t, 1, c.entries)
 }
 
 // BenchmarkCollectionWithFullNameCache measures one garbage collection.

@@ -104,6 +104,7 @@ func (n *network) dial(ctx context.Context, addr string) (conn.Link, wire.HelloR
 }
 
 // set changes the network and breaks the connections of servers that are down.
+// change runs under a lock that a failed require would not release, so it must use assert.
 func (n *network) set(change func()) {
 	n.mu.Lock()
 	change()

@@ -5,6 +5,8 @@ import (
 	"reflect"
 	"strings"
 	"testing"
+
+	"github.com/stretchr/testify/require"
 )
 
 // encodedByLibrary returns the bytes that every release has stored for a note.
@@ -21,9 +23,7 @@ func wantParsedAsByLibrary(t *testing.T, text string) {
 	if json.Unmarshal([]byte(text), &want) != nil {
 		want = Note{Reference: text}
 	}
-	if got := ParseNote(text); !reflect.DeepEqual(got, want) {
-		t.Errorf("%q is read as %#v, want %#v", text, got, want)
-	}
+	require.Equal(t, want, ParseNote(text), "%q", text)
 }
 
 func FuzzNoteEncoding(f *testing.F) {
@@ -40,9 +40,7 @@ func FuzzNoteEncoding(f *testing.F) {
 			}
 		}
 		got := string(appendNote(nil, &n))
-		if want := encodedByLibrary(n); got != want {
-			t.Errorf("got %q, want %q", got, want)
-		}
+		require.Equal(t, encodedByLibrary(n), got)
 		wantParsedAsByLibrary(t, got)
 	})
 }
@@ -65,17 +63,13 @@ func FuzzParseNote(f *testing.F) {
 func TestNoteWithEveryFieldNeedsNoReflection(t *testing.T) {
 	n := Note{ID: "order-1", Reference: "Grüße", Date: "2026-12-31", Metadata: map[string]string{"b": "2", "a": "1"}, HoldSeconds: 60}
 	for field, value := range reflect.ValueOf(n).Fields() {
-		if value.IsZero() {
-			t.Errorf("the test does not set %s", field.Name)
-		}
+		require.False(t, value.IsZero(), "the test does not set %s", field.Name)
 	}
 	const want = `{"id":"order-1","reference":"Grüße","date":"2026-12-31","metadata":{"a":"1","b":"2"},"hold_seconds":60}`
-	if got := must(n.text()); got != want {
-		t.Errorf("got %s, want %s", got, want)
-	}
-	if got, ok := scanNote(want); !ok || !reflect.DeepEqual(got, n) {
-		t.Errorf("got %+v, %t; want %+v", got, ok, n)
-	}
+	require.Equal(t, want, must(n.text()))
+	got, ok := scanNote(want)
+	require.True(t, ok)
+	require.Equal(t, n, got)
 }
 
 func BenchmarkNote(b *testing.B) {

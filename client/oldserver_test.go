@@ -9,6 +9,8 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/internal/client/clienthook"
 	"raftbank/internal/core/shard"
 )
@@ -18,9 +20,7 @@ import (
 func TestOldServerIsNotReportedAsDown(t *testing.T) {
 	for _, old := range []bool{true, false} {
 		l, err := net.Listen("tcp", "127.0.0.1:0")
-		if err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, err)
 		var wg sync.WaitGroup
 		wg.Go(func() {
 			for nc, err := l.Accept(); err == nil; nc, err = l.Accept() {
@@ -33,15 +33,15 @@ func TestOldServerIsNotReportedAsDown(t *testing.T) {
 				_ = nc.Close()
 			}
 		})
+
+		// Only the server that answers the old handshake is reported as old.
 		c, err := Open(clienthook.Topology(&shard.Topology{Clusters: []shard.Cluster{
 			{Shard: 1, Range: shard.Range{First: 1, Last: 9}, Servers: []shard.Server{{ID: 1, Addr: l.Addr().String()}}}}}), "")
-		if err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, err)
 		_, err = c.Datastore(t.Context(), 1, DatastoreQuery{})
-		if e := (*Error)(nil); !errors.As(err, &e) || (e.Cause == CauseOldServer) != old {
-			t.Errorf("old server %t: %#v", old, err)
-		}
+		e := (*Error)(nil)
+		require.ErrorAs(t, err, &e, "old server %t", old)
+		require.Equal(t, old, e.Cause == CauseOldServer, "old server %t", old)
 		_ = errors.Join(c.Close(), l.Close())
 		wg.Wait()
 	}

@@ -1,12 +1,13 @@
 package client
 
 import (
-	"errors"
 	"strings"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
@@ -25,11 +26,13 @@ var outagesOfC2 = map[string]func(*network){
 func takeOutC2(t *testing.T, n *network, c *Client, outage func(*network)) {
 	must(c.Balance(t.Context(), 11))
 	n.set(func() { outage(n) })
+
+	// The first read waits for its whole deadline.
 	began := time.Now()
 	_, err := c.Balance(t.Context(), 11)
-	if took := time.Since(began); !errors.Is(err, ErrUnavailable) || took < 2900*time.Millisecond {
-		t.Fatalf("the first read must wait for its deadline, but returned %v after %v", err, took)
-	}
+	took := time.Since(began)
+	require.ErrorIs(t, err, ErrUnavailable)
+	require.GreaterOrEqual(t, took, 2900*time.Millisecond)
 	<-time.After(time.Second)
 }
 
@@ -43,9 +46,11 @@ func restoreC2(n *network) {
 
 func wantBlamesC2(t *testing.T, what string, err error) {
 	t.Helper()
-	if e := apiError(t, err, CodeUnavailable); e.Shard != 2 || !e.Retryable || !strings.Contains(e.Message, "C2") || strings.Contains(e.Message, "C1") {
-		t.Errorf("%s: %+v, want a retryable error that names only C2", what, *e)
-	}
+	e := apiError(t, err, CodeUnavailable)
+	require.Equal(t, 2, e.Shard, what)
+	require.True(t, e.Retryable, what)
+	require.Contains(t, e.Message, "C2", what)
+	require.NotContains(t, e.Message, "C1", what)
 }
 
 func TestFailFastDoesNotWaitForAClusterThatIsDown(t *testing.T) {
@@ -54,6 +59,8 @@ func TestFailFastDoesNotWaitForAClusterThatIsDown(t *testing.T) {
 			inBubble(t, Options{FailFast: true}, func(t *testing.T, n *network, c *Client) {
 				ctx := t.Context()
 				takeOutC2(t, n, c, outage)
+
+				// Every call that needs C2 fails, and names it.
 				began := time.Now()
 				across := Transfer{ID: ID{1}, From: 1, To: 11, Amount: Units(10)}
 				_, err := c.Transfer(ctx, across)
@@ -65,30 +72,29 @@ func TestFailFastDoesNotWaitForAClusterThatIsDown(t *testing.T) {
 				wantBlamesC2(t, "an audit", must(c.Audit(ctx)).Error)
 				_, err = c.AuditAt(ctx, began.Add(-time.Hour), AuditAtOptions{})
 				wantBlamesC2(t, "an audit of the past", err)
-				if r, _ := c.Cancel(ctx, across.ID); r.Outcome != Unknown || r.Shard != 2 {
-					t.Errorf("a cancellation: %+v", r)
-				}
-				results, _ := c.TransferBatch(ctx, []Transfer{{From: 12, To: 13, Amount: Units(1)}, {ID: ID{2}, From: 2, To: 3, Amount: Units(1)}})
-				if !results[0].FailedFast || results[1].Outcome != Committed {
-					t.Errorf("a batch: %+v", results)
-				}
-				must(c.Resolve(ctx, ID{2}))
-				if page := must(c.Events(ctx, "")); len(page.Events) != 1 || len(page.Silent) != 1 {
-					t.Errorf("the feed: %+v", page)
-				}
-				if b := must(c.Balance(ctx, 1)); b.Available != Units(10) {
-					t.Errorf("the failed transfer has reserved money: %+v", b)
-				}
-				if took := time.Since(began); took != 0 {
-					t.Errorf("the calls waited for %v", took)
-				}
+				r, _ := c.Cancel(ctx, across.ID)
+				require.Equal(t, Unknown, r.Outcome)
+				require.Equal(t, 2, r.Shard)
 
+				// Whatever needs only C1 still works.
+				results, _ := c.TransferBatch(ctx, []Transfer{{From: 12, To: 13, Amount: Units(1)}, {ID: ID{2}, From: 2, To: 3, Amount: Units(1)}})
+				require.True(t, results[0].FailedFast)
+				require.Equal(t, Committed, results[1].Outcome)
+				must(c.Resolve(ctx, ID{2}))
+				page := must(c.Events(ctx, ""))
+				require.Len(t, page.Events, 1)
+				require.Len(t, page.Silent, 1)
+				require.Equal(t, Units(10), must(c.Balance(ctx, 1)).Available, "the failed transfer has reserved money")
+
+				// None of these calls has waited.
+				require.Zero(t, time.Since(began))
+
+				// The client notices the end of the outage by itself.
 				<-time.After(time.Minute)
 				restoreC2(n)
 				<-time.After(2 * time.Second) // without traffic
-				if _, err := c.Transfer(ctx, across); err != nil {
-					t.Errorf("the same id after the outage: %v", err)
-				}
+				_, err = c.Transfer(ctx, across)
+				require.NoError(t, err, "the same id after the outage")
 			})
 		})
 	}
@@ -98,9 +104,7 @@ func TestClientWaitsForAClusterByDefault(t *testing.T) {
 	inBubble(t, Options{}, func(t *testing.T, n *network, c *Client) {
 		takeOutC2(t, n, c, outagesOfC2["killed"])
 		time.AfterFunc(time.Second, func() { restoreC2(n) })
-		if r := mustTransfer(t, c, 1, 11, 1); r.Outcome != Committed {
-			t.Error(r.Err())
-		}
+		require.Equal(t, Committed, mustTransfer(t, c, 1, 11, 1).Outcome)
 	})
 }
 
@@ -109,9 +113,7 @@ func TestRepeatedElectionsDoNotFailFast(t *testing.T) {
 		for range 5 {
 			n.set(func() { n.bank.Leaders[2] = 0 })
 			time.AfterFunc(2500*time.Millisecond, func() { restoreC2(n) })
-			if r := mustTransfer(t, c, 1, 11, 1); r.Outcome != Committed {
-				t.Fatal(r.Err())
-			}
+			require.Equal(t, Committed, mustTransfer(t, c, 1, 11, 1).Outcome)
 		}
 	})
 }
@@ -131,10 +133,12 @@ func TestSlowClusterIsNotDown(t *testing.T) {
 						return nil
 					}
 				})
+
+				// The transfers fail, but each is attempted.
 				for range 20 {
-					if r := mustTransfer(t, c, 1, 11, 1); r.FailedFast || r.Outcome == Committed {
-						t.Fatalf("%s: %v", r.Outcome, r.Err())
-					}
+					r := mustTransfer(t, c, 1, 11, 1)
+					require.False(t, r.FailedFast)
+					require.NotEqual(t, Committed, r.Outcome)
 				}
 			})
 		})
@@ -164,9 +168,11 @@ func TestTransferInDoubtBlamesTheOtherCluster(t *testing.T) {
 			wantBlamesC2(t, "a read", err)
 			_, err = c.Transfer(t.Context(), Transfer{From: 1, To: 2, Amount: Units(11)})
 			wantBlamesC2(t, "a transfer that needs the money in doubt", err)
-			if took := time.Since(began); took < wait || took > wait*11/10 {
-				t.Errorf("with FailFast %t, the calls took %v, want %v", failFast, took, wait)
-			}
+
+			// Without FailFast, the calls wait for their deadlines.
+			took := time.Since(began)
+			require.GreaterOrEqual(t, took, wait, "%t", failFast)
+			require.LessOrEqual(t, took, wait*11/10, "%t", failFast)
 		})
 	}
 }
@@ -183,19 +189,18 @@ func TestUnreachableLeaderIsNamed(t *testing.T) {
 				n.hook.Health = func(_ shard.ID, _ bool, leader shard.ServerID) { reported.Store(int64(leader)) }
 				c := n.open(t, Options{FailFast: true})
 				defer c.Close()
+
+				// While the leader is cut off, both the results and the health hook name it.
 				n.set(func() { cut(n) })
 				for range 20 {
 					r := mustTransfer(t, c, 1, 2, 1)
-					if !strings.HasPrefix(r.Detail, "the leader of C1 is server 1 (127.0.0.1:9001), but this client cannot reach it") || reported.Load() != 1 {
-						t.Fatalf("%s; the metric is %d", r.Detail, reported.Load())
-					}
+					require.True(t, strings.HasPrefix(r.Detail, "the leader of C1 is server 1 (127.0.0.1:9001), but this client cannot reach it"), r.Detail)
+					require.Equal(t, int64(1), reported.Load())
 					<-time.After(170 * time.Millisecond) // meets every phase of the probes
 				}
 				restoreC2(n) // also ends the faults of C1
 				<-time.After(2 * time.Second)
-				if reported.Load() != 0 {
-					t.Error("the leader is still reported as unreachable")
-				}
+				require.Zero(t, reported.Load(), "the leader is still reported as unreachable")
 			})
 		})
 	}

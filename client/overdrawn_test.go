@@ -5,6 +5,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/internal/server/view"
 )
 
@@ -17,14 +19,17 @@ func TestOverdrawnAccountsAreSummedAndListed(t *testing.T) {
 		pay := func(from, to Account, amount uint64) {
 			ok[Result](t)(c.Transfer(ctx, Transfer{From: from, To: to, Amount: Units(amount), Overdraw: true}))
 		}
+
+		// Three customers overdraw. Later, dan's account is topped up to zero.
 		pay(open("ben"), open("cy"), 80)
 		pay(open("dan"), open("eve"), 15)
 		pay(open("fay"), open("eve"), 5)
 		then := n.advance(time.Hour)
 		pay(World, open("dan"), 15)
-		if got := ok[map[Currency]CustomerBalances](t)(c.Books().CustomerBalances(ctx))["EUR"]; got != (CustomerBalances{"100", "85", "15"}) {
-			t.Errorf("the balances are %+v", got)
-		}
+		got := ok[map[Currency]CustomerBalances](t)(c.Books().CustomerBalances(ctx))["EUR"]
+		require.Equal(t, CustomerBalances{"100", "85", "15"}, got)
+
+		// The list has dan only at the earlier time.
 		for at, want := range map[time.Time]string{{}: "[ben fay]", then: "[ben dan fay]"} {
 			var names []string
 			for q := (AccountQuery{Overdrawn: true, At: at, Limit: 1}); q.Overdrawn || q.After != ""; {
@@ -34,9 +39,7 @@ func TestOverdrawnAccountsAreSummedAndListed(t *testing.T) {
 				}
 				q = AccountQuery{After: next, Limit: 1}
 			}
-			if fmt.Sprint(names) != want {
-				t.Errorf("overdrawn at %v: %v, want %s", at, names, want)
-			}
+			require.Equal(t, want, fmt.Sprint(names), "overdrawn at %v", at)
 		}
 	})
 }
@@ -53,8 +56,8 @@ func TestReportsOfManyAccountsAndGroups(t *testing.T) {
 		wantMessage(t, err, CodeUsage, "1000 groups")
 		income := ok[IncomeStatement](t)(c.Books().IncomeStatement(ctx, ReportQuery{}))
 		sheet := ok[BalanceSheet](t)(c.Books().BalanceSheet(ctx, BalanceSheetQuery{ReportQuery{Groups: []string{"*"}}, true}))
-		if want := fmt.Sprint(count); income.Currencies[0].NetIncome != want || sheet.Currencies[1].Overdrawn != want {
-			t.Errorf("got %+v and %+v, want %s in both", income, sheet, want)
-		}
+		want := fmt.Sprint(count)
+		require.Equal(t, want, income.Currencies[0].NetIncome)
+		require.Equal(t, want, sheet.Currencies[1].Overdrawn)
 	})
 }

@@ -3,6 +3,8 @@ package client
 import (
 	"testing"
 	"time"
+
+	"github.com/stretchr/testify/require"
 )
 
 func TestOwedAgreesWithTheBalanceSheet(t *testing.T) {
@@ -16,11 +18,13 @@ func TestOwedAgreesWithTheBalanceSheet(t *testing.T) {
 			ok[Result](t)(c.Transfer(ctx, x))
 		}
 		sheet := ok[TrialBalance](t)(c.Books().TrialBalance(ctx, ReportQuery{})).BalanceSheet()
-		if now := owed(time.Time{}); now != plus(before, "42") || now != sheet.Currencies[0].OwedToCustomers {
-			t.Errorf("owed %s, then %s; the balance sheet has %+v", before, now, sheet.Currencies)
-		}
-		if then := owed(booksStart.Add(time.Minute)); then != before {
-			t.Errorf("owed %s before the payments, want %s", then, before)
-		}
+
+		// The customers have gained 42, and the balance sheet agrees.
+		now := owed(time.Time{})
+		require.Equal(t, plus(before, "42"), now)
+		require.Equal(t, sheet.Currencies[0].OwedToCustomers, now)
+
+		// The figure for an earlier time is unchanged.
+		require.Equal(t, before, owed(booksStart.Add(time.Minute)))
 	})
 }

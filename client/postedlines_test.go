@@ -1,15 +1,19 @@
 package client
 
 import (
-	"reflect"
+	"fmt"
 	"slices"
 	"testing"
 	"time"
+
+	"github.com/stretchr/testify/require"
 )
 
 func TestAStatementOfPostedLines(t *testing.T) {
 	inBubble(t, Options{}, func(t *testing.T, _ *network, c *Client) {
 		ctx := t.Context()
+
+		// Five payments alternate with runs of released holds, which post nothing.
 		for i, holds := range []int{0, 1, linesPerSkip/2 + 1, 0, 2} {
 			mustTransfer(t, c, 9, 11, 1)
 			for n := range holds {
@@ -18,6 +22,8 @@ func TestAStatementOfPostedLines(t *testing.T) {
 				must(c.ReleaseHold(ctx, h.ID))
 			}
 		}
+
+		// Pages of any size have the posted lines of the full statement, and the same balances.
 		for _, base := range []HistoryOptions{{}, {Stale: true}, {From: time.Unix(0, 0)}} {
 			base.Limit = MaxHistoryLines
 			all := must(c.History(ctx, 9, base))
@@ -28,14 +34,14 @@ func TestAStatementOfPostedLines(t *testing.T) {
 				var page History
 				for lines := range slices.Chunk(want, limit) {
 					page = must(c.History(ctx, 9, o))
-					if !reflect.DeepEqual(page.Lines, lines) {
-						t.Fatalf("%+v: got %+v, want %+v", o, page.Lines, lines)
-					}
+					require.Equal(t, lines, page.Lines, "%+v in pages of %d", base, limit)
 					o = HistoryOptions{Cursor: page.Next, Limit: limit}
 				}
-				if len(want) != 6 || page.Next != "" || page.OpeningBalance != all.OpeningBalance || page.ClosingBalance != all.ClosingBalance {
-					t.Errorf("%+v in pages of %d: %d lines end with %+v", base, limit, len(want), page)
-				}
+				which := fmt.Sprintf("%+v in pages of %d", base, limit)
+				require.Len(t, want, 6, which)
+				require.Empty(t, page.Next, which)
+				require.Equal(t, all.OpeningBalance, page.OpeningBalance, which)
+				require.Equal(t, all.ClosingBalance, page.ClosingBalance, which)
 			}
 		}
 	})

@@ -2,13 +2,15 @@ package client
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
@@ -42,9 +44,7 @@ func newRankedBank(t *testing.T, empty int) *indexedBank {
 			must(b.c.Transfer(t.Context(), payment))
 		}
 		if name == "user-3" || name == "user-9" {
-			if err := b.c.ChangeAccount(t.Context(), account, Settings{Version: 1, CreditLine: amount, State: AccountFrozen}); err != nil {
-				t.Fatal(err)
-			}
+			require.NoError(t, b.c.ChangeAccount(t.Context(), account, Settings{Version: 1, CreditLine: amount, State: AccountFrozen}))
 		}
 	}
 	var openings []Opening
@@ -82,9 +82,9 @@ func wantRanking(t *testing.T, c *Client, q AccountQuery, byName []AccountInfo) 
 	})
 	want = want[:min(len(want), cmp.Or(q.Limit, 256))]
 	got, next, err := c.Accounts(t.Context(), q)
-	if err != nil || next != "" || asJSON(got) != asJSON(want) {
-		t.Errorf("%+v: next %q, error %v\n got %.900s\nwant %.900s", q, next, err, asJSON(got), asJSON(want))
-	}
+	require.NoError(t, err, "%+v", q)
+	require.Empty(t, next, "%+v", q)
+	require.Equal(t, asJSON(want), asJSON(got), "%+v", q)
 }
 
 func TestRankingEqualsTheSortedList(t *testing.T) {
@@ -107,9 +107,7 @@ func TestRankingEqualsTheSortedList(t *testing.T) {
 			{AccountQuery{Currency: "EUR", State: AccountFrozen}, 2},
 		} {
 			byName := listByName(t, b.c, x.q)
-			if len(byName) != x.matches {
-				t.Fatalf("%+v lists %d accounts, want %d", x.q, len(byName), x.matches)
-			}
+			require.Len(t, byName, x.matches, "%+v", x.q)
 			for _, x.q.Sort = range []AccountSort{LowestBalanceFirst, HighestBalanceFirst} {
 				for _, x.q.Limit = range []int{0, 1, 4} {
 					wantRanking(t, b.c, x.q, byName)
@@ -127,10 +125,10 @@ func TestSplitDuringARanking(t *testing.T) {
 			byName := listByName(t, b.c, AccountQuery{Currency: "EUR"})
 			b.splitAfter(replies, b.c.homeOf("m"), true)
 			wantRanking(t, b.c, AccountQuery{Currency: "EUR", Sort: HighestBalanceFirst}, byName)
+
+			// The split did happen during the ranking.
 			b.set(func() {
-				if got := len(b.bank.Topology.Clusters); got != 3 {
-					t.Errorf("the bank has %d clusters, so it did not split after %d replies", got, replies)
-				}
+				assert.Len(t, b.bank.Topology.Clusters, 3, "after %d", replies)
 			})
 		})
 	}
@@ -140,6 +138,8 @@ func TestRankingIsNeverPartial(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := newRankedBank(t, 0)
 		q := AccountQuery{Currency: "EUR", Sort: LowestBalanceFirst}
+
+		// The leader of C2 is too old to know the query.
 		b.set(func() {
 			b.refuse = func(to shard.ServerID, m wire.Message) string {
 				if r, ok := m.(*wire.QueryRequest); ok && r.Kind == query.Ranking.Number && to > 3 {
@@ -149,14 +149,15 @@ func TestRankingIsNeverPartial(t *testing.T) {
 			}
 		})
 		got, _, err := b.c.Accounts(t.Context(), q)
-		if got != nil || !errors.Is(err, ErrRefused) || !strings.Contains(err.Error(), "servers of C2 are upgraded") {
-			t.Errorf("with an old leader: %d accounts and %v, want a refusal that names C2", len(got), err)
-		}
+		require.Nil(t, got)
+		require.ErrorIs(t, err, ErrRefused)
+		require.ErrorContains(t, err, "servers of C2 are upgraded")
+
+		// C2 is silent.
 		b.set(func() { b.mute = map[shard.ServerID]bool{4: true, 5: true, 6: true} })
 		got, _, err = b.c.Accounts(t.Context(), q)
-		if got != nil || !errors.Is(err, ErrUnavailable) {
-			t.Errorf("with a silent cluster: %d accounts and %v, want unavailable", len(got), err)
-		}
+		require.Nil(t, got)
+		require.ErrorIs(t, err, ErrUnavailable)
 	})
 }
 
@@ -173,9 +174,7 @@ func TestRankingRefusesWhatItWouldIgnore(t *testing.T) {
 			"metadata cannot":     {Sort: LowestBalanceFirst, Currency: "EUR", Metadata: &Metadata{"crm": "1"}},
 		} {
 			_, _, err := c.Accounts(t.Context(), q)
-			if e := apiError(t, err, CodeUsage); !strings.Contains(e.Message, want) {
-				t.Errorf("%+v: got %q, want %q", q, e.Message, want)
-			}
+			require.Contains(t, apiError(t, err, CodeUsage).Message, want, "%+v", q)
 		}
 	})
 }

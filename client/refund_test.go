@@ -3,9 +3,11 @@ package client
 import (
 	"errors"
 	"slices"
-	"strings"
 	"sync"
 	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
@@ -32,9 +34,7 @@ func pay(t *testing.T, c *Client, id ID, triples ...uint64) ID {
 	t.Helper()
 	parts := partsOf(triples...)
 	r, err := c.Transfer(t.Context(), Transfer{ID: id, From: parts[0].From, To: parts[0].To, Amount: parts[0].Amount, And: parts[1:]})
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	return r.Transfer.ID
 }
 
@@ -49,6 +49,8 @@ func moved(r Result) []Amount {
 func TestRefundAndRetries(t *testing.T) {
 	inBubble(t, Options{}, func(t *testing.T, _ *network, c *Client) {
 		raiseLevel(t, c)
+
+		// Account 1 pays 8 to account 11 and a fee of 2. The steps refund it piece by piece.
 		payment := pay(t, c, ID{}, 1, 11, 8, 1, uint64(Fees), 2)
 		a, b, x, y, z := NewID(), NewID(), NewID(), NewID(), NewID()
 		for i, step := range []struct {
@@ -91,24 +93,34 @@ func TestRefundAndRetries(t *testing.T) {
 				step.q.Payment = payment
 			}
 			r, err := c.Refund(t.Context(), step.q)
-			if !errors.Is(err, step.err) || err != nil && !strings.Contains(err.Error(), step.text) || err == nil && !slices.Equal(moved(r), step.moved) {
-				t.Errorf("step %d: moved %v, error %v; want %v, %v with %q", i, moved(r), err, step.moved, step.err, step.text)
+			require.ErrorIs(t, err, step.err, "step %d", i)
+			if err != nil {
+				require.ErrorContains(t, err, step.text, "step %d", i)
+			} else {
+				require.Equal(t, step.moved, moved(r), "step %d", i)
 			}
 		}
 
+		// Three refunds have returned everything.
 		all, err := c.Refunds(t.Context(), RefundQuery{Payment: payment})
-		if err != nil || !slices.Equal(all.Refunded, units(8, 2)) || !slices.Equal(all.Refundable, units(0, 0)) || len(all.Refunds) != 3 {
-			t.Fatalf("refunds: %+v, %v", all, err)
-		}
-		if r, err := c.GetTransfer(t.Context(), a); err != nil || r.RefundOf != payment.String() || len(r.Parts) != 2 {
-			t.Errorf("the refund: %+v, %v", r, err)
-		}
-		if r, err := c.Resolve(t.Context(), y); err != nil || r.RefundOf != payment {
-			t.Errorf("the resolved reversal: %+v, %v", r, err)
-		}
-		if b, err := c.Balance(t.Context(), 1); err != nil || b.Balance != "10" {
-			t.Errorf("the payer has %s, want 10: %v", b.Balance, err)
-		}
+		require.NoError(t, err)
+		require.Equal(t, units(8, 2), all.Refunded)
+		require.Equal(t, units(0, 0), all.Refundable)
+		require.Len(t, all.Refunds, 3)
+
+		// A refund and a reversal both name their payment.
+		r, err := c.GetTransfer(t.Context(), a)
+		require.NoError(t, err)
+		require.Equal(t, payment.String(), r.RefundOf)
+		require.Len(t, r.Parts, 2)
+		result, err := c.Resolve(t.Context(), y)
+		require.NoError(t, err)
+		require.Equal(t, payment, result.RefundOf)
+
+		// The payer has its opening balance again.
+		balance, err := c.Balance(t.Context(), 1)
+		require.NoError(t, err)
+		require.Equal(t, "10", balance.Balance)
 	})
 }
 
@@ -120,15 +132,15 @@ func TestCopiesOfAReversalAtOnce(t *testing.T) {
 			var wg sync.WaitGroup
 			for range 4 {
 				wg.Go(func() {
-					if r, err := c.Reverse(t.Context(), q); err != nil || !slices.Equal(moved(r), units(6, 4)) {
-						t.Errorf("moved %v: %v, want 6 and 4", moved(r), err)
-					}
+					r, err := c.Reverse(t.Context(), q)
+					assert.NoError(t, err)
+					assert.Equal(t, units(6, 4), moved(r))
 				})
 			}
 			wg.Wait()
-			if b, err := c.Balance(t.Context(), 1); err != nil || b.Balance != "10" {
-				t.Fatalf("the payer has %s, want 10: %v", b.Balance, err)
-			}
+			b, err := c.Balance(t.Context(), 1)
+			require.NoError(t, err)
+			require.Equal(t, "10", b.Balance)
 		}
 	})
 }
@@ -145,9 +157,10 @@ func TestReversalOvertakenByItsCopy(t *testing.T) {
 			_, again := c.Reverse(t.Context(), q)
 			return errors.Join(partial, again)
 		}
-		if r, err := c.Reverse(t.Context(), slow); err != nil || r.Transfer.Amount != Units(7) || r.Already.IsZero() {
-			t.Errorf("%+v, %v; want the copy's 7", r, err)
-		}
+		r, err := c.Reverse(t.Context(), slow)
+		require.NoError(t, err)
+		require.Equal(t, Units(7), r.Transfer.Amount)
+		require.False(t, r.Already.IsZero())
 	})
 }
 
@@ -173,45 +186,51 @@ func TestReversalRefusedOnAClusterThatItsCopySkips(t *testing.T) {
 				return nil
 			}
 		})
-		if r, err := c.Reverse(t.Context(), q); err != nil || !slices.Equal(moved(r), units(4)) {
-			t.Errorf("moved %v: %v; want the copy's 4", moved(r), err)
-		}
+
+		// The reversal reports what its copy has moved.
+		r, err := c.Reverse(t.Context(), q)
+		require.NoError(t, err)
+		require.Equal(t, units(4), moved(r))
 	})
 }
 
 func TestRefundOfAmbiguousID(t *testing.T) {
 	inBubble(t, Options{SkipIDCheck: true}, func(t *testing.T, _ *network, c *Client) {
 		raiseLevel(t, c)
+
+		// Two payments on different clusters share an id, so a refund must name a payer.
 		q := Refund{ID: NewID(), Payment: pay(t, c, NewID(), 1, 2, 3), All: true}
 		pay(t, c, q.Payment, 11, 12, 4)
-		if _, err := c.Refund(t.Context(), q); !errors.Is(err, ErrPaymentAmbiguous) {
-			t.Errorf("without the payer: %v", err)
-		}
+		_, err := c.Refund(t.Context(), q)
+		require.ErrorIs(t, err, ErrPaymentAmbiguous, "without the payer")
 		q.From = 13
-		if _, err := c.Refund(t.Context(), q); !errors.Is(err, ErrNoPayment) {
-			t.Errorf("with another account: %v", err)
-		}
+		_, err = c.Refund(t.Context(), q)
+		require.ErrorIs(t, err, ErrNoPayment, "with another account")
+
+		// With the right payer, that payment is refunded.
 		q.ID = NewID() // that refusal was final
 		q.From = 11
-		if r, err := c.Refund(t.Context(), q); err != nil || r.Transfer.From != 12 || r.Transfer.Amount != Units(4) {
-			t.Errorf("with the payer: %+v, %v", r, err)
-		}
+		r, err := c.Refund(t.Context(), q)
+		require.NoError(t, err)
+		require.Equal(t, Account(12), r.Transfer.From)
+		require.Equal(t, Units(4), r.Transfer.Amount)
+
+		// A retry finds the refund even without the payer.
 		q.From = 0
-		if r, err := c.Refund(t.Context(), q); err != nil || r.Transfer.From != 12 || r.Already.IsZero() {
-			t.Errorf("a retry without the payer: %+v, %v", r, err)
-		}
+		r, err = c.Refund(t.Context(), q)
+		require.NoError(t, err)
+		require.Equal(t, Account(12), r.Transfer.From)
+		require.False(t, r.Already.IsZero())
 	})
 }
 
 func TestRefundNeedsUpgrade(t *testing.T) {
 	inBubble(t, Options{}, func(t *testing.T, _ *network, c *Client) {
 		q := Refund{ID: NewID(), Payment: pay(t, c, ID{}, 1, 11, 3), All: true}
-		if _, err := c.Refund(t.Context(), q); err == nil || !strings.Contains(err.Error(), "raftbank upgrade finish") {
-			t.Errorf("before the upgrade: %v", err)
-		}
+		_, err := c.Refund(t.Context(), q)
+		require.ErrorContains(t, err, "raftbank upgrade finish", "before the upgrade")
 		raiseLevel(t, c)
-		if _, err := c.Refund(t.Context(), q); err != nil {
-			t.Errorf("after the upgrade: %v", err)
-		}
+		_, err = c.Refund(t.Context(), q)
+		require.NoError(t, err, "after the upgrade")
 	})
 }

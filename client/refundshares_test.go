@@ -1,11 +1,12 @@
 package client
 
 import (
-	"errors"
 	"slices"
-	"strings"
 	"sync"
 	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
@@ -44,29 +45,34 @@ func TestRefundReturnsWhatWasAsked(t *testing.T) {
 			payment := pay(t, c, ID{}, test.payment...)
 			for _, q := range test.refunds {
 				q.ID, q.Payment = NewID(), payment
-				if first, again := must(c.Refund(t.Context(), q)), must(c.Refund(t.Context(), q)); !slices.Equal(moved(first), moved(again)) {
-					t.Errorf("%s: moved %v, but the retry reports %v", test.name, moved(first), moved(again))
-				}
+				first := must(c.Refund(t.Context(), q))
+				retry := must(c.Refund(t.Context(), q))
+				require.Equal(t, moved(first), moved(retry), test.name)
 			}
 			got := must(c.Refunds(t.Context(), RefundQuery{Payment: payment}))
-			if !slices.Equal(got.Refunded, test.refunded) || got.Whole != Units(test.whole) || got.Left != Units(test.left) ||
-				got.Currency != "EUR" || got.ByTotal != (test.name == "a coupon") {
-				t.Errorf("%s: %+v", test.name, got)
-			}
+			require.Equal(t, test.refunded, got.Refunded, test.name)
+			require.Equal(t, Units(test.whole), got.Whole, test.name)
+			require.Equal(t, Units(test.left), got.Left, test.name)
+			require.Equal(t, Currency("EUR"), got.Currency, test.name)
+			require.Equal(t, test.name == "a coupon", got.ByTotal, test.name)
 		}
 	})
 }
 
 func TestAmbiguousAmountLeavesTheIDUnused(t *testing.T) {
 	inIndexedBank(t, func(t *testing.T, _ *indexedBank, c *Client) {
+		// With two payers, Amount is ambiguous, and the error names the alternatives.
 		q := Refund{ID: NewID(), Payment: pay(t, c, ID{}, 2, 11, 500, 1, 11, 9500), Amount: Units(500)}
-		if _, err := c.Refund(t.Context(), q); !errors.Is(err, ErrAmountAmbiguous) || !strings.Contains(err.Error(), "total") || !strings.Contains(err.Error(), "amounts") {
-			t.Errorf("the amount: %v", err)
-		}
+		_, err := c.Refund(t.Context(), q)
+		require.ErrorIs(t, err, ErrAmountAmbiguous)
+		require.ErrorContains(t, err, "total")
+		require.ErrorContains(t, err, "amounts")
+
+		// The corrected request succeeds under the same id.
 		q.Amount, q.Total = Amount{}, q.Amount
-		if r, err := c.Refund(t.Context(), q); err != nil || !slices.Equal(moved(r), units(25, 475)) {
-			t.Errorf("the total: moved %v, %v", moved(r), err)
-		}
+		r, err := c.Refund(t.Context(), q)
+		require.NoError(t, err)
+		require.Equal(t, units(25, 475), moved(r))
 	})
 }
 
@@ -74,13 +80,14 @@ func TestOwnerRefundsOnlyWhatItReceived(t *testing.T) {
 	inIndexedBank(t, func(t *testing.T, _ *indexedBank, c *Client) {
 		a := openFunded(t, c, "platform:eur", "other:eur", "ann:eur", "shop:eur")
 		payment := pay(t, c, ID{}, a[0], a[1], 9000, a[2], a[3], 1000, a[3], uint64(Fees), 30)
-		if r, err := c.Refund(t.Context(), Refund{Payment: payment, Owner: "shop", Amount: Units(100)}); err != nil || !slices.Equal(moved(r), units(100)) {
-			t.Errorf("moved %v, %v; want 100", moved(r), err)
-		}
+		r, err := c.Refund(t.Context(), Refund{Payment: payment, Owner: "shop", Amount: Units(100)})
+		require.NoError(t, err)
+		require.Equal(t, units(100), moved(r))
 		for owner, want := range map[string][]Amount{"shop": units(1000, 900), "ann": units(0, 0), "": units(10000, 9900)} {
-			if got := must(c.Refunds(t.Context(), RefundQuery{Payment: payment, Owner: owner})); got.Whole != want[0] || got.Left != want[1] || got.ByTotal != (owner == "") {
-				t.Errorf("owner %q: %+v, want %v", owner, got, want)
-			}
+			got := must(c.Refunds(t.Context(), RefundQuery{Payment: payment, Owner: owner}))
+			require.Equal(t, want[0], got.Whole, "owner %q", owner)
+			require.Equal(t, want[1], got.Left, "owner %q", owner)
+			require.Equal(t, owner == "", got.ByTotal, "owner %q", owner)
 		}
 	})
 }
@@ -96,15 +103,12 @@ func TestSimultaneousHalvesBothSucceed(t *testing.T) {
 			wg.Go(func() {
 				once := sync.OnceFunc(read.Done)
 				allow := func(Account) error { once(); read.Wait(); return nil }
-				if _, err := c.Refund(t.Context(), Refund{ID: NewID(), Payment: payment, Amount: Units(101), Allow: allow}); err != nil {
-					t.Error(err)
-				}
+				_, err := c.Refund(t.Context(), Refund{ID: NewID(), Payment: payment, Amount: Units(101), Allow: allow})
+				assert.NoError(t, err)
 			})
 		}
 		wg.Wait()
-		if len(c.refunding.byPayment) > 0 {
-			t.Error("the queue is left behind")
-		}
+		require.Empty(t, c.refunding.byPayment, "the queue is left behind")
 	})
 }
 
@@ -136,10 +140,13 @@ func TestCopyOnAnotherCluster(t *testing.T) {
 				})
 				return nil
 			}
+
+			// The request reports the copy, and refunds nothing more.
 			r, err := c.Refund(t.Context(), q)
-			if all := must(c.Refunds(t.Context(), RefundQuery{Payment: q.Payment})); err != nil || r.Transfer.From != other || !slices.Equal(all.Refunded, units(0, 1)) {
-				t.Errorf("account %d: the refund is from %d, %v, and %v is refunded", other, r.Transfer.From, err, all.Refunded)
-			}
+			all := must(c.Refunds(t.Context(), RefundQuery{Payment: q.Payment}))
+			require.NoError(t, err, "account %d", other)
+			require.Equal(t, other, r.Transfer.From, "account %d", other)
+			require.Equal(t, units(0, 1), all.Refunded, "account %d", other)
 		})
 	}
 }

@@ -4,6 +4,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/stretchr/testify/require"
 )
 
 // TestRetriedRefusalNamesAccount retries in both directions, so that in one of them the cluster
@@ -12,9 +14,7 @@ func TestRetriedRefusalNamesAccount(t *testing.T) {
 	inBubble(t, Options{}, func(t *testing.T, n *network, c *Client) {
 		for _, x := range []Transfer{{From: 1, To: 12}, {From: 11, To: 2}, {From: 3, To: 14, Note: Note{Reference: "a"}}, {From: 13, To: 4, Note: Note{Reference: "b"}}} {
 			x.ID, x.Amount = NewID(), Units(1)
-			if err := c.ChangeAccount(t.Context(), x.To, Settings{State: AccountNoCredits}); err != nil {
-				t.Fatal(err)
-			}
+			require.NoError(t, c.ChangeAccount(t.Context(), x.To, Settings{State: AccountNoCredits}))
 			first, _ := c.Transfer(t.Context(), x)
 			<-time.After(time.Second) // lets both clusters learn the outcome
 			again, _ := c.Transfer(t.Context(), x)
@@ -22,9 +22,8 @@ func TestRetriedRefusalNamesAccount(t *testing.T) {
 			batch, _ := c.TransferBatch(t.Context(), []Transfer{x})
 			tally, _ := c.TransferMany(t.Context(), []Transfer{x})
 			for i, r := range []Result{first, again, resolved, batch[0], tally.Others[0].Result} {
-				if r.Reason != ReasonNoCredits || r.Account != x.To {
-					t.Errorf("%s -> %s, answer %d: account %s: %s", x.From, x.To, i, r.Account, r.Why())
-				}
+				require.Equal(t, ReasonNoCredits, r.Reason, "%s -> %s, answer %d", x.From, x.To, i)
+				require.Equal(t, x.To, r.Account, "%s -> %s, answer %d", x.From, x.To, i)
 			}
 		}
 	})
@@ -39,12 +38,11 @@ func TestRefusalWithoutAccount(t *testing.T) {
 			if !already.IsZero() || reason == ReasonNoAccount {
 				advice = 1
 			}
-			if why := r.Why(); strings.Contains(why, " 0 ") || strings.Count(why, "new id") != advice {
-				t.Errorf("%s: %s", reason, why)
-			}
-			if why := r.ReasonIn(Account.String, Amount.String); strings.Contains(why, "new id") {
-				t.Errorf("%s: the reason alone has advice: %s", reason, why)
-			}
+			why := r.Why()
+			require.NotContains(t, why, " 0 ", "%s", reason)
+			require.Equal(t, advice, strings.Count(why, "new id"), "%s", reason)
+			why = r.ReasonIn(Account.String, Amount.String)
+			require.NotContains(t, why, "new id", "%s: the reason alone has advice", reason)
 		}
 	}
 }

@@ -6,6 +6,8 @@ import (
 	"time"
 	_ "time/tzdata" // the machine may have no time zones
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/internal/core/shard"
 )
 
@@ -24,17 +26,14 @@ func TestPeriodsFollowTheTimeZone(t *testing.T) {
 		{"Pacific/Apia", "2011-12-30", ByDay, "2011-12-31T00:00:00+14:00", 1, 0},           // this zone skipped the day
 	} {
 		zone, err := time.LoadLocation(c.zone)
-		if err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, err)
 		bounds, err := (&TotalsQuery{To: c.day, Location: zone, Interval: c.interval}).bounds(time.Time{})
-		if err != nil || len(bounds) != c.periods+1 || !slices.IsSorted(bounds) {
-			t.Fatalf("%+v: %d bounds, error %v", c, len(bounds), err)
-		}
+		require.NoError(t, err, "%+v", c)
+		require.Len(t, bounds, c.periods+1, "%+v", c)
+		require.True(t, slices.IsSorted(bounds), "%+v", c)
 		start, hours := time.Unix(0, bounds[0]).In(zone).Format(time.RFC3339), time.Duration(bounds[c.periods]-bounds[0]).Hours()
-		if start != c.start || hours != c.hours {
-			t.Errorf("%+v: starts at %s and has %v hours", c, start, hours)
-		}
+		require.Equal(t, c.start, start, "%+v", c)
+		require.Equal(t, c.hours, hours, "%+v", c)
 	}
 }
 
@@ -42,9 +41,9 @@ func FuzzParseSearchCursor(f *testing.F) {
 	f.Add((&searchCursor{Owner: "shop", Before: map[shard.ID]uint64{2: 7}}).String())
 	f.Fuzz(func(t *testing.T, text string) {
 		if c, err := parseSearchCursor(text); err == nil {
-			if again, err := parseSearchCursor(c.String()); err != nil || again.String() != c.String() {
-				t.Errorf("%q does not survive encoding: %v", text, err)
-			}
+			again, err := parseSearchCursor(c.String())
+			require.NoError(t, err, "%q does not survive encoding", text)
+			require.Equal(t, c.String(), again.String(), "%q does not survive encoding", text)
 		}
 	})
 }

@@ -2,12 +2,13 @@ package client
 
 import (
 	"bytes"
-	"errors"
 	"fmt"
 	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
@@ -22,10 +23,14 @@ func fuelHold(n int, amount uint64) Hold {
 func TestDeclinedHoldsAreListed(t *testing.T) {
 	inIndexedBank(t, func(t *testing.T, b *indexedBank, c *Client) {
 		ctx := t.Context()
+
+		// Only the first hold is covered.
 		for n, amount := range []uint64{1, 9000001, 9000002, 9000003} {
 			_, _ = c.PlaceHold(ctx, fuelHold(n, amount))
 		}
 		mustTransfer(t, c, 9, 10, 9000004) // refused, but not a hold
+
+		// expect follows the cursors of a search, and compares the requested amounts.
 		expect := func(q SearchQuery, want ...string) {
 			t.Helper()
 			var got []string
@@ -34,43 +39,45 @@ func TestDeclinedHoldsAreListed(t *testing.T) {
 				page := must(c.SearchHolds(ctx, q))
 				for _, h := range page.Holds {
 					got = append(got, h.Requested)
-					if h.Reason != string(ReasonInsufficientFunds) || page.Silent != nil {
-						t.Errorf("got %+v", page)
-					}
+					require.Equal(t, string(ReasonInsufficientFunds), h.Reason)
+					require.Nil(t, page.Silent)
 				}
 				q = SearchQuery{Cursor: page.Next}
 			}
-			if !slices.Equal(got, want) {
-				t.Errorf("found %q, want %q", got, want)
-			}
+			require.Equal(t, want, got)
 		}
+
+		// Declined holds are listed for their payer, newest first, but not for their payee.
 		ofPayer := SearchQuery{Declined: true, Account: 9, Limit: 1}
 		expect(ofPayer, "9000003", "9000002", "9000001")
 		expect(SearchQuery{Declined: true, Account: 11, Text: fuelHold(1, 0).ID.String()})
 
+		// A cursor survives a split.
 		cursor := must(c.SearchHolds(ctx, ofPayer)).Next
 		b.set(func() { b.split(1, true) })
 		expect(SearchQuery{Cursor: cursor}, "9000002", "9000001")
 		expect(SearchQuery{Declined: true}, "9000003", "9000002", "9000001")
 
+		// Erased text is neither found nor shown.
 		must(c.EraseText(ctx, fuelHold(3, 0).ID))
 		expect(SearchQuery{Declined: true, Text: "fuel"}, "9000002", "9000001")
-		if h := must(c.SearchHolds(ctx, ofPayer)).Holds; len(h) != 1 || h[0].Text != "" {
-			t.Errorf("the erased text is listed: %+v", h)
-		}
+		h := must(c.SearchHolds(ctx, ofPayer)).Holds
+		require.Len(t, h, 1)
+		require.Empty(t, h[0].Text)
 
+		// The payer's list does not need the payee's cluster.
 		b.silence(2, true)
 		expect(ofPayer, "9000003", "9000002", "9000001")
 
+		// An answer that does not confirm the filter is refused.
 		b.set(func() {
 			b.editReply = func(_ shard.ServerID, r *wire.Reply) error {
 				r.Body = bytes.ReplaceAll(r.Body, []byte(`,"declined":true`), nil)
 				return nil
 			}
 		})
-		if _, err := c.SearchHolds(ctx, ofPayer); !errors.Is(err, ErrRefused) {
-			t.Errorf("a server that ignores the filter: %v", err)
-		}
+		_, err := c.SearchHolds(ctx, ofPayer)
+		require.ErrorIs(t, err, ErrRefused, "a server that ignores the filter")
 	})
 }
 
@@ -79,9 +86,8 @@ func TestTheClientHidesADeclineFromItsPayee(t *testing.T) {
 	for account, want := range map[uint64]bool{9: true, 11: false} {
 		hit := serverapi.SearchHit{Payment: serverapi.Payment{Parts: []Part{{From: 9, To: 11}}, CommitNs: 1}}
 		q := serverapi.SearchQuery{Declined: true, Accounts: []uint64{account}}
-		if got := must(new(Client).restrictHit(t.Context(), &hit, &q, "owner")); got != want {
-			t.Errorf("visible to the owner of %d: %t", account, got)
-		}
+		got := must(new(Client).restrictHit(t.Context(), &hit, &q, "owner"))
+		require.Equal(t, want, got, "visible to the owner of %d", account)
 	}
 }
 
@@ -94,9 +100,11 @@ func declines(t *testing.T, c *Client, q SearchQuery) (got []string) {
 		page := must(c.Search(t.Context(), q))
 		for _, x := range page.Transfers {
 			got = append(got, fmt.Sprintf("%s: %s of %d", x.Note.Reference, x.Reason, x.ReasonAccount))
-			if x.Outcome != Aborted || x.RefusedAt.IsZero() || !x.CommittedAt.IsZero() || page.Silent != nil || page.Behind != nil {
-				t.Errorf("got %+v", page)
-			}
+			require.Equal(t, Aborted, x.Outcome)
+			require.False(t, x.RefusedAt.IsZero())
+			require.True(t, x.CommittedAt.IsZero())
+			require.Nil(t, page.Silent)
+			require.Nil(t, page.Behind)
 		}
 		q = SearchQuery{Cursor: page.Next}
 	}
@@ -110,9 +118,7 @@ func TestDeclinedTransfersAreListed(t *testing.T) {
 		ctx := t.Context()
 		// The accounts up to 10 are on the first cluster. 8 and 12 are frozen, and 3 is empty.
 		for _, a := range []Account{8, 12} {
-			if err := c.ChangeAccount(ctx, a, Settings{State: AccountFrozen}); err != nil {
-				t.Fatal(err)
-			}
+			require.NoError(t, c.ChangeAccount(ctx, a, Settings{State: AccountFrozen}))
 		}
 		mustTransfer(t, c, 3, 4, 1_000_000)
 		_, _ = c.PlaceHold(ctx, fuelHold(0, tooMuch))
@@ -129,15 +135,12 @@ func TestDeclinedTransfersAreListed(t *testing.T) {
 			{"all", Transfer{From: 3, To: 11, All: true}},
 		} {
 			x.ID, x.Note.Reference = ID{2, byte(i)}, x.name
-			if r, _ := c.Transfer(ctx, x.Transfer); r.Outcome != Aborted {
-				t.Fatalf("%s: %+v, want aborted", x.name, r)
-			}
+			r, _ := c.Transfer(ctx, x.Transfer)
+			require.Equal(t, Aborted, r.Outcome, x.name)
 		}
 		expect := func(q SearchQuery, want ...string) {
 			t.Helper()
-			if got := declines(t, c, q); !slices.Equal(got, want) {
-				t.Errorf("%+v: found %q, want %q", q, got, want)
-			}
+			require.Equal(t, want, declines(t, c, q))
 		}
 		all, byBoth := "all: insufficient_funds of 3", "by both: insufficient_funds of 13"
 		byPayee, byPayer := "by payee: no_credits of 12", "by payer: insufficient_funds of 9"
@@ -151,35 +154,38 @@ func TestDeclinedTransfersAreListed(t *testing.T) {
 			expect(SearchQuery{Account: 11})
 			expect(SearchQuery{Text: ID{2, 2}.String()}, byPayee)
 		}
+
+		// Each transfer is listed once, even if two clusters have refused it, and after splits.
 		synctest.Wait()
-		if r := must(c.GetTransfer(ctx, ID{2, 3})); r.Shards[0].Reason == r.Shards[1].Reason {
-			t.Fatalf("both clusters should have refused: %+v", r.Shards)
-		}
+		r := must(c.GetTransfer(ctx, ID{2, 3}))
+		require.NotEqual(t, r.Shards[1].Reason, r.Shards[0].Reason, "both clusters should have refused")
 		expectAll()
 		for _, parent := range []shard.ID{1, 2} {
 			b.set(func() { b.split(parent, parent == 1) })
 			expectAll()
 		}
 
+		// Erased text is neither found nor shown.
 		must(c.EraseText(ctx, ID{2, 2}))
 		must(c.EraseText(ctx, ID{2, 4}))
 		expect(SearchQuery{Text: "by"}, byBoth, byPayer)
 		expect(SearchQuery{Account: 9}, ": insufficient_funds of 9", ": no_credits of 12", byPayer, local)
 
+		// Some filters do not apply to declined transfers.
 		for _, q := range []SearchQuery{{Hold: "h"}, {RefundOf: "p"}, {EffectiveFrom: "2026-01-01"}} {
 			q.Declined = true
 			_, err := c.Search(ctx, q)
 			apiError(t, err, CodeUsage)
 		}
 
+		// An answer that does not confirm the filter is refused.
 		b.set(func() { // as release 0.5.0 answers
 			b.editReply = func(_ shard.ServerID, r *wire.Reply) error {
 				r.Body = bytes.ReplaceAll(r.Body, []byte(`,"declined_transfers":true`), nil)
 				return nil
 			}
 		})
-		if _, err := c.Search(ctx, SearchQuery{Declined: true, Account: 11}); !errors.Is(err, ErrRefused) {
-			t.Errorf("a server that lists only declined holds: %v", err)
-		}
+		_, err := c.Search(ctx, SearchQuery{Declined: true, Account: 11})
+		require.ErrorIs(t, err, ErrRefused, "a server that lists only declined holds")
 	})
 }

@@ -2,12 +2,12 @@ package client
 
 import (
 	"errors"
-	"reflect"
-	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/stretchr/testify/require"
 )
 
 func TestSearchListsTheRefundsOfAPayment(t *testing.T) {
@@ -27,6 +27,7 @@ func TestSearchListsTheRefundsOfAPayment(t *testing.T) {
 		second := refund(order, "second", 10, 0)
 		refund(order, "fee", 0, 5)
 
+		// RefundOf combines with the other filters, and lists the newest refund first.
 		key := order.String()
 		for _, x := range []struct {
 			q    SearchQuery
@@ -53,26 +54,26 @@ func TestSearchListsTheRefundsOfAPayment(t *testing.T) {
 					break
 				}
 			}
-			if !slices.Equal(got, strings.Fields(x.want)) {
-				t.Errorf("%+v found %q, want %s", x.q, got, x.want)
-			}
+			require.Equal(t, x.want, strings.Join(got, " "), "%+v", x.q)
 		}
 
+		// A refund looks the same as in a search by words.
 		filtered := must(c.Search(t.Context(), SearchQuery{RefundOf: key, Owner: "ann"})).Transfers[1]
-		if indexed := must(c.Search(t.Context(), SearchQuery{Text: "first", Owner: "ann"})).Transfers[0]; !reflect.DeepEqual(filtered, indexed) {
-			t.Errorf("the filter finds %+v, and the words find %+v", filtered, indexed)
-		}
+		require.Equal(t, must(c.Search(t.Context(), SearchQuery{Text: "first", Owner: "ann"})).Transfers[0], filtered)
+
+		// The payment must exist, and be visible to the owner.
 		for _, q := range []SearchQuery{{RefundOf: "unknown"}, {RefundOf: key, Owner: "rival"}, {RefundOf: "order", Owner: "shop"}} {
-			if _, err := c.Search(t.Context(), q); !errors.Is(err, ErrNoPayment) {
-				t.Errorf("%+v: %v, want ErrNoPayment", q, err)
-			}
+			_, err := c.Search(t.Context(), q)
+			require.ErrorIs(t, err, ErrNoPayment, "%+v", q)
 		}
+
+		// RefundOf combines neither with words nor with another search's cursor.
 		unfiltered := must(c.Search(t.Context(), SearchQuery{Limit: 1})).Next
 		for _, q := range []SearchQuery{{RefundOf: key, Text: "first"}, {RefundOf: key, Cursor: unfiltered}} {
 			_, err := c.Search(t.Context(), q)
-			if e, ok := errors.AsType[*Error](err); !ok || e.Code != CodeUsage {
-				t.Errorf("%+v: %v, want a usage error", q, err)
-			}
+			e, ok := errors.AsType[*Error](err)
+			require.True(t, ok, "%+v", q)
+			require.Equal(t, CodeUsage, e.Code, "%+v", q)
 		}
 	})
 }

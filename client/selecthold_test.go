@@ -1,9 +1,10 @@
 package client
 
 import (
-	"errors"
 	"testing"
 	"time"
+
+	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
@@ -27,9 +28,7 @@ func muteFirstCluster(n *network, mute bool) {
 
 func wantError(t *testing.T, what string, got, want error) {
 	t.Helper()
-	if !errors.Is(got, want) {
-		t.Fatalf("%s: got %v, want %v", what, got, want)
-	}
+	require.ErrorIs(t, got, want, what)
 }
 
 // TestSecondHoldIsRefused checks that a hold cannot reuse the id of a hold on another cluster. The
@@ -44,12 +43,15 @@ func TestSecondHoldIsRefused(t *testing.T) {
 			_, err = c.PlaceHold(ctx, second)
 			wantError(t, "second hold", err, ErrIDConflict)
 		}
+
+		// The id means the first hold.
 		r, err := c.CaptureHold(ctx, Capture{Hold: first.ID, To: 2, Amount: Units(1)})
-		if err != nil || r.Transfer.From != 1 {
-			t.Errorf("capture: %+v, %v; want account 1 as the payer", r.Transfer, err)
-		}
+		require.NoError(t, err)
+		require.Equal(t, Account(1), r.Transfer.From)
 		_, err = c.Cancel(ctx, first.ID)
 		wantError(t, "cancel", err, ErrCommitted)
+
+		// The second hold stays refused without the first one's cluster.
 		muteFirstCluster(n, true)
 		_, err = c.PlaceHold(ctx, second)
 		wantError(t, "second hold during an outage", err, ErrRefused)
@@ -63,10 +65,13 @@ func TestAmbiguousHold(t *testing.T) {
 		id := first.ID
 		capture := func(q Capture, from, to Account) {
 			t.Helper()
-			if r, err := c.CaptureHold(ctx, q); err != nil || r.Transfer.From != from || r.Transfer.To != to {
-				t.Fatalf("capture %+v: %+v, %v", q, r.Transfer, err)
-			}
+			r, err := c.CaptureHold(ctx, q)
+			require.NoError(t, err)
+			require.Equal(t, from, r.Transfer.From)
+			require.Equal(t, to, r.Transfer.To)
 		}
+
+		// The first hold has one capture that commits, and one that is refused.
 		_, err := c.PlaceHold(ctx, first)
 		wantError(t, "first hold", err, nil)
 		early := Capture{ID: NewID(), Hold: id, Amount: Units(1)}
@@ -75,6 +80,7 @@ func TestAmbiguousHold(t *testing.T) {
 		_, err = c.CaptureHold(ctx, tooLarge)
 		wantError(t, "large capture", err, ErrHoldExceeded)
 
+		// While its cluster is silent, the second hold takes the same id.
 		muteFirstCluster(n, true)
 		_, err = c.PlaceHold(ctx, second)
 		wantError(t, "second hold during an outage", err, nil)
@@ -83,6 +89,7 @@ func TestAmbiguousHold(t *testing.T) {
 		muteFirstCluster(n, false)
 		<-time.After(time.Minute)
 
+		// The id alone no longer selects a hold.
 		late := Capture{ID: NewID(), Hold: id, To: 2, Amount: Units(2)}
 		_, err = c.CaptureHold(ctx, late)
 		wantError(t, "new capture", err, ErrHoldAmbiguous)
@@ -93,6 +100,7 @@ func TestAmbiguousHold(t *testing.T) {
 		_, err = c.CaptureHold(ctx, Capture{Hold: id, From: 3, Amount: Units(1)})
 		wantError(t, "capture from a third account", err, ErrNoHold)
 
+		// Retries still get their first answers, and new captures work if they name the payer.
 		capture(early, 1, 2)
 		_, err = c.CaptureHold(ctx, tooLarge)
 		wantError(t, "retry of the large capture", err, ErrHoldExceeded)
@@ -103,20 +111,24 @@ func TestAmbiguousHold(t *testing.T) {
 			_, err = c.PlaceHold(ctx, h)
 			wantError(t, "retry of a hold", err, nil)
 		}
+
+		// Cancelling and erasing need no payer.
 		_, err = c.Cancel(ctx, id)
 		wantError(t, "cancel", err, ErrCommitted)
 		_, err = c.EraseText(ctx, id)
 		wantError(t, "erase", err, nil)
 
+		// Each hold is still open, has lost its text, and is released by naming its payer.
 		for _, want := range []HoldInfo{{From: "1", Captured: "3"}, {From: "11", Captured: "4"}} {
 			h, err := c.SelectHold(ctx, HoldQuery{ID: id, From: want.Payer()})
-			if err != nil || h.Status != "held" || ParseNote(h.Text).Reference != "" {
-				t.Fatalf("before the release: %+v, %v", h, err)
-			}
+			require.NoError(t, err)
+			require.Equal(t, "held", h.Status)
+			require.Empty(t, ParseNote(h.Text).Reference)
 			h, err = c.ReleaseHoldFrom(ctx, id, want.Payer())
-			if err != nil || h.Status != "ended" || h.From != want.From || h.Captured != want.Captured {
-				t.Fatalf("release: %+v, %v", h, err)
-			}
+			require.NoError(t, err)
+			require.Equal(t, "ended", h.Status)
+			require.Equal(t, want.From, h.From)
+			require.Equal(t, want.Captured, h.Captured)
 			_, err = c.ReleaseHold(ctx, id)
 			wantError(t, "release after one hold has ended", err, ErrHoldAmbiguous)
 		}

@@ -1,13 +1,13 @@
 package client
 
 import (
-	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
@@ -39,25 +39,27 @@ func TestChildsEventsWaitForItsParent(t *testing.T) {
 	inIndexedBank(t, func(t *testing.T, b *indexedBank, c *Client) {
 		ctx, q := t.Context(), EventQuery{Types: EventTypes()}
 		q.After = must(c.Events(ctx, Now)).Next
+
+		// A hold is placed on C1, moves to C3 in a split, and is released there.
 		hold := Hold{ID: ID{1}, From: 9, To: 11, Amount: Units(1), End: time.Date(2030, 1, 1, 0, 0, 0, 0, time.UTC)}
 		must(c.PlaceHold(ctx, hold))
 		b.set(func() { b.split(1, true) })
 		must(c.ReleaseHold(ctx, hold.ID))
 
+		// The release is not reported while the earlier event cannot be read.
 		b.silence(1, true)
 		page := must(c.EventsOf(ctx, q))
-		if len(page.Events) > 0 || !slices.Equal(page.Silent, []string{"C1"}) {
-			t.Fatalf("while the parent is silent: %+v", page)
-		}
+		require.Empty(t, page.Events)
+		require.Equal(t, []string{"C1"}, page.Silent)
+
+		// Then both arrive in order.
 		b.silence(1, false)
 		q.After = page.Next
 		var got []string
 		for _, e := range must(c.EventsOf(ctx, q)).Events {
 			got = append(got, fmt.Sprint(e.Cluster, " ", e.Type))
 		}
-		if want := []string{"C1 hold_placed", "C3 hold_ended"}; !slices.Equal(got, want) {
-			t.Errorf("got %q, want %q", got, want)
-		}
+		require.Equal(t, []string{"C1 hold_placed", "C3 hold_ended"}, got)
 	})
 }
 
@@ -72,15 +74,17 @@ func TestEventsKeepTheirIDsAndWaitForAMovedAccount(t *testing.T) {
 			}
 			return list
 		}
+
+		// A split changes neither event.
 		before := ids()
 		b.set(func() { b.split(1, true) })
-		if after := ids(); len(before) != 2 || !slices.Equal(after, before) {
-			t.Errorf("the events were %q and are now %q", before, after)
-		}
+		after := ids()
+		require.Len(t, before, 2)
+		require.Equal(t, before, after)
+
+		// The account's event needs the cluster that it has moved to.
 		b.silence(3, true)
-		if got := ids(); !slices.Equal(got, before[:1]) {
-			t.Errorf("while the account's cluster is silent: %q", got)
-		}
+		require.Equal(t, before[:1], ids(), "while the account's cluster is silent")
 	})
 }
 
@@ -93,6 +97,8 @@ func TestCursorsFromANewerTable(t *testing.T) {
 			must(c.PlaceHold(ctx, Hold{ID: ID{1, i}, From: 9, To: 11, Amount: Units(1), End: time.Date(2030, 1, 1, 0, 0, 0, 0, time.UTC)}))
 		}
 		epoch := must(c.Audit(ctx)).Epoch
+
+		// Five clients connect before the split, one for each kind of read.
 		var behind []*Client
 		for range 5 {
 			behind = append(behind, b.client())
@@ -100,32 +106,40 @@ func TestCursorsFromANewerTable(t *testing.T) {
 		b.set(func() { b.split(1, true) })
 		mustTransfer(t, c, 9, uint64(Fees), 1)
 
-		if page, err := behind[0].Events(ctx, must(c.Events(ctx, "")).Events[0].After); err != nil || len(page.Events) != 2 {
-			t.Errorf("events: %+v, %v; want 2 events", page, err)
-		}
-		if page, err := behind[1].Search(ctx, SearchQuery{Cursor: must(c.Search(ctx, SearchQuery{Limit: 1})).Next}); err != nil || len(page.Transfers) != 2 {
-			t.Errorf("search: %+v, %v; want 2 transfers", page, err)
-		}
+		// Events continue from a position of the client that knows of the split.
+		page, err := behind[0].Events(ctx, must(c.Events(ctx, "")).Events[0].After)
+		require.NoError(t, err)
+		require.Len(t, page.Events, 2)
+
+		// So does a search.
+		got, err := behind[1].Search(ctx, SearchQuery{Cursor: must(c.Search(ctx, SearchQuery{Limit: 1})).Next})
+		require.NoError(t, err)
+		require.Len(t, got.Transfers, 2)
+
+		// So does a list of incoming holds.
 		_, next, _ := c.IncomingHolds(ctx, IncomingQuery{Payee: 11, Limit: 1})
-		if holds, _, err := behind[2].IncomingHolds(ctx, IncomingQuery{Payee: 11, After: next}); err != nil || len(holds) != 1 {
-			t.Errorf("incoming holds: %+v, %v", holds, err)
-		}
+		holds, _, err := behind[2].IncomingHolds(ctx, IncomingQuery{Payee: 11, After: next})
+		require.NoError(t, err)
+		require.Len(t, holds, 1)
+
+		// So do closing balances.
 		_, next, _ = c.ClosingPage(ctx, epoch, "", 7)
-		if accounts, _, err := behind[3].ClosingPage(ctx, epoch, next, 1); err != nil || len(accounts) != 1 || accounts[0].Account != "8" {
-			t.Errorf("closing: %+v, %v; want only account 8", accounts, err)
-		}
-		if h, err := behind[4].History(ctx, Fees, HistoryOptions{Cluster: 3}); err != nil || len(h.Lines) != 1 {
-			t.Errorf("statement of a company account: %+v, %v", h, err)
-		}
+		accounts, _, err := behind[3].ClosingPage(ctx, epoch, next, 1)
+		require.NoError(t, err)
+		require.Len(t, accounts, 1)
+		require.Equal(t, "8", accounts[0].Account)
+
+		// A statement can name the new cluster.
+		h, err := behind[4].History(ctx, Fees, HistoryOptions{Cluster: 3})
+		require.NoError(t, err)
+		require.Len(t, h.Lines, 1)
 
 		// A bank that was restored from a backup before the split has fewer clusters, and another id.
 		position := must(c.Events(ctx, Now)).Next
-		if _, err := c.Events(ctx, "ff"+position[2:]+".7"); !errors.Is(err, ErrOtherBank) {
-			t.Errorf("a position of a larger bank: %v", err)
-		}
-		if _, err := c.Events(ctx, position+".7"); !errors.Is(err, ErrRefused) {
-			t.Errorf("a position with too many clusters: %v", err)
-		}
+		_, err = c.Events(ctx, "ff"+position[2:]+".7")
+		require.ErrorIs(t, err, ErrOtherBank, "a position of a larger bank")
+		_, err = c.Events(ctx, position+".7")
+		require.ErrorIs(t, err, ErrRefused, "a position with too many clusters")
 	})
 }
 
@@ -156,31 +170,43 @@ func TestClosingCrossesASplit(t *testing.T) {
 			}))
 			return slices.Sorted(slices.Values(all))
 		}
+
+		// The list is the same with and without the split.
 		before := closing()
 		b.splitAfter(1, 1, true)
-		if during := closing(); len(before) != 20+len(stays)+len(moves)+2 || !slices.Equal(during, before) || len(c.latest().topology.Clusters) != 3 {
-			t.Errorf("%d accounts before the split, and %d others during it", len(before), len(during))
-		}
+		during := closing()
+		require.Len(t, before, 20+len(stays)+len(moves)+2)
+		require.Equal(t, before, during)
+		require.Len(t, c.latest().topology.Clusters, 3)
 	})
 }
 
 func TestParentsTombstoneDoesNotDecideAMovedTransfer(t *testing.T) {
 	inIndexedBank(t, func(t *testing.T, b *indexedBank, c *Client) {
 		ctx, id := t.Context(), ID{1}
+
+		// Both clusters vote, and then the payer moves from C1 to C3.
 		op := ledger.Operation{ledger.Transfer{ID: ledger.TransferID(id), Debit: 9, Credit: 11, Amount: ledger.Units(1)}.Record()}
 		b.vote(op, 1, 2)
 		b.set(func() { b.split(1, true) })
 
+		// The parent's answer alone gives no outcome.
 		b.silence(2, true)
 		b.silence(3, true)
-		if r := must(c.GetTransfer(ctx, id)); r.Outcome != "" || r.Reason != "" || r.Error == nil {
-			t.Errorf("while only the parent answers: %+v", r)
-		}
+		r := must(c.GetTransfer(ctx, id))
+		require.Empty(t, r.Outcome)
+		require.Empty(t, r.Reason)
+		require.NotNil(t, r.Error)
+
+		// The votes of C2 and C3 commit the transfer.
 		b.silence(2, false)
 		b.silence(3, false)
-		if r := must(c.GetTransfer(ctx, id)); r.Outcome != Committed || len(r.Shards) != 2 || r.Shards[1].Cluster != "C3" {
-			t.Errorf("once all answer: %+v", r)
-		}
+		r = must(c.GetTransfer(ctx, id))
+		require.Equal(t, Committed, r.Outcome)
+		require.Len(t, r.Shards, 2)
+		require.Equal(t, "C3", r.Shards[1].Cluster)
+
+		// Explain shows the vote on both parent and child, and the move.
 		b.finish(op, 1)
 		var got []string
 		for _, e := range must(c.Explain(ctx, id)).Events {
@@ -188,9 +214,7 @@ func TestParentsTombstoneDoesNotDecideAMovedTransfer(t *testing.T) {
 		}
 		slices.Sort(got)
 		want := []string{"C1 prepare yes [1 2 3 7 8 9]", "C1 tombstone moved [1 2 3]", "C2 prepare yes [4 5 6]", "C3 commit committed [7 8 9]"}
-		if !slices.Equal(got, want) {
-			t.Errorf("the timeline is %q, want %q", got, want)
-		}
+		require.Equal(t, want, got)
 	})
 }
 
@@ -199,9 +223,10 @@ func TestAnEarlierTransferKeepsItsKind(t *testing.T) {
 		before := mustTransfer(t, c, 1, 9, 1).Transfer.ID
 		b.set(func() { b.split(1, true) })
 		for id, want := range map[ID]Kind{before: Intra, mustTransfer(t, c, 1, 9, 1).Transfer.ID: Cross} {
-			if r := must(c.GetTransfer(t.Context(), id)); r.Kind != want || r.Outcome != Committed || len(r.Shards) != 2 {
-				t.Errorf("want the kind %s, got %+v", want, r)
-			}
+			r := must(c.GetTransfer(t.Context(), id))
+			require.Equal(t, want, r.Kind)
+			require.Equal(t, Committed, r.Outcome)
+			require.Len(t, r.Shards, 2)
 		}
 	})
 }
@@ -227,11 +252,12 @@ func TestMoneyInTransitSurvivesASplit(t *testing.T) {
 			}
 			return all
 		}
+
+		// The audits show money in transit, and a split changes none of them.
 		before := audits()
 		n.set(func() { n.bank.Split(1) })
-		if after := audits(); asJSON(after) != asJSON(before) || !strings.Contains(asJSON(before), `"not_posted":["C1"]`) {
-			t.Errorf("the audits were\n%s\nand are now\n%s", asJSON(before), asJSON(after))
-		}
+		require.Equal(t, asJSON(before), asJSON(audits()))
+		require.Contains(t, asJSON(before), `"not_posted":["C1"]`)
 	})
 }
 
@@ -251,9 +277,7 @@ func TestErasureRacesWithASplit(t *testing.T) {
 			b.splitAfter(replies, 3, true)
 			must(c.EraseText(ctx, paid, ID{1}))
 			must(c.EraseMetadata(ctx, 7))
-			if text := b.storedText(); strings.Contains(text, "secret") {
-				t.Errorf("with a split after %d replies, the clusters still have %q", replies, text)
-			}
+			require.NotContains(t, b.storedText(), "secret", "split after %d replies", replies)
 		})
 	}
 }
@@ -264,16 +288,18 @@ func TestErasingMetadataNamesACopyThatItMissed(t *testing.T) {
 		must(0, c.ChangeAccount(ctx, 9, Settings{State: AccountOpen, Metadata: &Metadata{"k": "secret"}}))
 		b.set(func() { b.split(1, true) })
 		must(c.Describe(ctx, 9))
+
+		// The account has moved to C3, but C1 has a copy and is not ready.
 		b.set(func() { b.bank.Status[1] = wire.StatusNotReady })
 		_, err := c.EraseMetadata(ctx, 9)
-		if e := apiError(t, err, CodeUnavailable); !e.Retryable || !strings.Contains(e.Message, "may not be erased yet on C1") {
-			t.Errorf("got %+v, want a retryable error that names C1", e)
-		}
+		e := apiError(t, err, CodeUnavailable)
+		require.True(t, e.Retryable)
+		require.Contains(t, e.Message, "may not be erased yet on C1")
+
+		// A retry succeeds once C1 is back.
 		b.set(func() { b.bank.Status[1], b.bank.Status[2] = 0, wire.StatusNotReady }) // C2 never had a copy
 		must(c.EraseMetadata(ctx, 9))
-		if text := b.storedText(); strings.Contains(text, "secret") {
-			t.Errorf("the clusters still have %q", text)
-		}
+		require.NotContains(t, b.storedText(), "secret")
 	})
 }
 
@@ -286,11 +312,16 @@ func FuzzParseClosingCursor(f *testing.F) {
 		if !ok {
 			return
 		}
-		if again, ok := parseClosingCursor(c.String(), 7); !ok || again.String() != c.String() {
-			t.Errorf("%q does not survive encoding", text)
-		}
-		if cluster, _, fits := c.place(table, 7); fits && !c.atBank() && table.Position(cluster) < 0 {
-			t.Errorf("%q names the cluster %s", text, cluster)
+
+		// An accepted cursor survives encoding.
+		again, ok := parseClosingCursor(c.String(), 7)
+		require.True(t, ok, "%q", text)
+		require.Equal(t, c.String(), again.String(), "%q", text)
+
+		// It never leads to a cluster that does not exist.
+		cluster, _, fits := c.place(table, 7)
+		if fits && !c.atBank() {
+			require.GreaterOrEqual(t, table.Position(cluster), 0, "%q", text)
 		}
 	})
 }

@@ -3,10 +3,12 @@ package client
 import (
 	"errors"
 	"fmt"
-	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/core/shard"
 	"raftbank/internal/serverapi"
@@ -93,9 +95,7 @@ func TestRepeatedChangeKeepsInheritedMetadata(t *testing.T) {
 		b.set(func() { b.split(1, true) })
 		must(0, c.ChangeAccount(t.Context(), 9, change))
 		b.set(func() {
-			if !strings.Contains(string(b.bank.State(1).RawRows(0, 100)), "current") {
-				t.Error("the parent has erased the account's current metadata")
-			}
+			assert.Contains(t, string(b.bank.State(1).RawRows(0, 100)), "current", "the parent has erased the account's current metadata")
 		})
 	})
 }
@@ -108,9 +108,8 @@ func TestCancelledAfterARestore(t *testing.T) {
 		{Shard: 2, Up: true, State: string(Aborted), Reason: string(ReasonCancelled)},
 	}}
 	deriveOutcome(&r)
-	if r.Outcome != Aborted || r.Reason != ReasonCancelled {
-		t.Errorf("got %s, %s; want aborted with ReasonCancelled", r.Outcome, r.Reason)
-	}
+	require.Equal(t, Aborted, r.Outcome)
+	require.Equal(t, ReasonCancelled, r.Reason)
 }
 
 // TestGetTransferWaitsForWhatMoved: a hold moves to C3, and its id was also given to a transfer that
@@ -121,7 +120,5 @@ func TestGetTransferWaitsForWhatMoved(t *testing.T) {
 		{Shard: 2, Up: true, State: string(Aborted), Parts: []Part{{From: 2, To: 11, Amount: Units(1)}}, Participants: []int{1, 2}},
 		unanswered(3),
 	}}
-	if deriveOutcome(&r) {
-		t.Errorf("the outcome %s is final without C3", r.Outcome)
-	}
+	require.False(t, deriveOutcome(&r), "the outcome %s is final without C3", r.Outcome)
 }

@@ -4,6 +4,9 @@ import (
 	"errors"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
@@ -26,9 +29,7 @@ func (n *network) atLevelFacts() {
 // voteFirst makes one cluster vote on a transfer, as if a concurrent sender had reached only it.
 func (n *network) voteFirst(t *testing.T, c *Client, s shard.ID, x Transfer) {
 	op, err := c.operation(t.Context(), nil, &x, ledger.KindTransfer)
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	n.set(func() {
 		n.bank.Handle(n.bank.Leaders[s], &wire.PrepareRequest{Records: op, Digests: []ledger.Digest{op.Digest()}})
 	})
@@ -41,9 +42,7 @@ func referencesOf(t *testing.T, c *Client, id ID) map[string]int {
 	for _, a := range []Account{1, 11} {
 		for o := (HistoryOptions{Limit: 1}); ; { // a vote and its commit are on different pages
 			h, err := c.History(t.Context(), a, o)
-			if err != nil {
-				t.Fatal(err)
-			}
+			require.NoError(t, err)
 			if h.Lines[0].ID == id.String() {
 				seen[ParseNote(h.Lines[0].Text).Reference]++
 			}
@@ -61,47 +60,46 @@ func referencesOf(t *testing.T, c *Client, id ID) map[string]int {
 			seen[e.Note.Reference]++
 		}
 	}
-	if err := errors.Join(err, failed); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, errors.Join(err, failed))
 	return seen
 }
 
 func TestAllReadersSeeTheSameText(t *testing.T) {
 	inBubble(t, Options{}, func(t *testing.T, n *network, c *Client) {
 		n.atLevelFacts()
+
+		// Two senders give one transfer different texts. The text on the payer's cluster counts.
 		id := NewID()
 		n.voteFirst(t, c, 1, withReference(id, "payee's"))
-		if r, err := c.Transfer(t.Context(), withReference(id, "payer's")); err != nil || r.TextDiffers {
-			t.Fatalf("the sender whose text counts: %+v, %v", r, err)
-		}
+		r, err := c.Transfer(t.Context(), withReference(id, "payer's"))
+		require.NoError(t, err)
+		require.False(t, r.TextDiffers)
 		const readers = 6 // two lines in each statement, GetTransfer and the event
-		if got := referencesOf(t, c, id); got["payer's"] != readers {
-			t.Errorf("readers got %v, want the payer's text for all %d", got, readers)
-		}
+		require.Equal(t, readers, referencesOf(t, c, id)["payer's"])
+
 		// C1 has flagged its copy of the text as not authoritative. Its reply alone must tell the
 		// other sender that a different text was stored.
 		retry := withReference(id, "payee's")
 		op, _ := c.operation(t.Context(), nil, &retry, ledger.KindTransfer)
 		n.set(func() {
 			reply := n.bank.Handle(n.bank.Leaders[1], &wire.PrepareRequest{Records: op, Digests: []ledger.Digest{op.Digest()}})
-			if reply.Results[0].Reason != ledger.ReasonOtherText {
-				t.Errorf("the flagged cluster answered %+v", reply.Results[0])
-			}
+			assert.Equal(t, ledger.ReasonOtherText, reply.Results[0].Reason)
 		})
-		if r, err := c.Transfer(t.Context(), retry); err != nil || !r.TextDiffers || r.StoredNote.Reference != "payer's" || r.Transfer.Note.Reference != "payee's" {
-			t.Errorf("the other sender: %+v, %v", r, err)
-		}
-		if _, err := c.EraseText(t.Context(), id); err != nil {
-			t.Fatal(err)
-		}
-		if got := referencesOf(t, c, id); got[""] != readers {
-			t.Errorf("after the erasure, readers got %v", got)
-		}
+
+		// The other sender's result has both texts.
+		r, err = c.Transfer(t.Context(), retry)
+		require.NoError(t, err)
+		require.True(t, r.TextDiffers)
+		require.Equal(t, "payer's", r.StoredNote.Reference)
+		require.Equal(t, "payee's", r.Transfer.Note.Reference)
+
+		// An erasure removes the text for all readers, and from both clusters.
+		_, err = c.EraseText(t.Context(), id)
+		require.NoError(t, err)
+		require.Equal(t, readers, referencesOf(t, c, id)[""])
 		for s := range shard.ID(2) {
-			if op, _ := n.bank.State(s + 1).StoredText(ledger.TransferID(id)); op.Text() != "" {
-				t.Errorf("%s still has %q", s+1, op.Text())
-			}
+			op, _ := n.bank.State(s + 1).StoredText(ledger.TransferID(id))
+			require.Empty(t, op.Text(), "%s", s+1)
 		}
 	})
 }
@@ -114,30 +112,40 @@ func TestOnlyFlaggedTextNeedsItsCluster(t *testing.T) {
 		same, other := NewID(), NewID()
 		n.voteFirst(t, c, 1, withReference(other, "wrong"))
 		for _, id := range []ID{other, same} {
-			if _, err := c.Transfer(t.Context(), withReference(id, "right")); err != nil {
-				t.Fatal(err)
-			}
+			_, err := c.Transfer(t.Context(), withReference(id, "right"))
+			require.NoError(t, err)
 			referencesOf(t, c, id) // waits for the FINISH
 		}
+
+		// Without the payer's cluster, the transfer with matching texts can still be read.
 		n.set(func() { n.bank.Status[2] = wire.StatusNotReady })
-		if h, err := c.History(t.Context(), 1, HistoryOptions{Limit: 2}); err != nil || ParseNote(h.Lines[0].Text).Reference != "right" {
-			t.Errorf("confirmed lines: %+v, %v", h.Lines, err)
-		}
-		if r, err := c.GetTransfer(t.Context(), same); err != nil || r.Error != nil || ParseNote(r.Text).Reference != "right" {
-			t.Errorf("a confirmed transfer: %+v, %v", r, err)
-		}
-		if _, err := c.History(t.Context(), 1, HistoryOptions{}); !errors.Is(err, ErrUnavailable) {
-			t.Errorf("flagged lines: %v", err)
-		}
-		if h, err := c.History(t.Context(), 1, HistoryOptions{Stale: true}); err != nil || h.Lines[2].Text != "" || h.Lines[2].TextAt != 2 {
-			t.Errorf("a stale read: %+v, %v", h.Lines, err)
-		}
-		if r, err := c.GetTransfer(t.Context(), other); err != nil || r.Error == nil || r.Text != "" {
-			t.Errorf("a flagged transfer: %+v, %v", r, err)
-		}
-		if e, err := c.Events(t.Context(), ""); err != nil || len(e.Events) != 0 || len(e.Silent) != 1 {
-			t.Errorf("events: %+v, %v; want no events and one silent cluster", e, err)
-		}
+		h, err := c.History(t.Context(), 1, HistoryOptions{Limit: 2})
+		require.NoError(t, err)
+		require.Equal(t, "right", ParseNote(h.Lines[0].Text).Reference)
+		r, err := c.GetTransfer(t.Context(), same)
+		require.NoError(t, err)
+		require.Nil(t, r.Error)
+		require.Equal(t, "right", ParseNote(r.Text).Reference)
+
+		// For the other transfer, a strong statement fails, and a stale one says where the text is.
+		_, err = c.History(t.Context(), 1, HistoryOptions{})
+		require.ErrorIs(t, err, ErrUnavailable, "flagged lines")
+		h, err = c.History(t.Context(), 1, HistoryOptions{Stale: true})
+		require.NoError(t, err)
+		require.Empty(t, h.Lines[2].Text)
+		require.Equal(t, 2, h.Lines[2].TextAt)
+
+		// A lookup has an error instead of the text.
+		r, err = c.GetTransfer(t.Context(), other)
+		require.NoError(t, err)
+		require.NotNil(t, r.Error)
+		require.Empty(t, r.Text)
+
+		// Its event waits.
+		e, err := c.Events(t.Context(), "")
+		require.NoError(t, err)
+		require.Empty(t, e.Events)
+		require.Len(t, e.Silent, 1)
 	})
 }
 
@@ -148,25 +156,25 @@ func TestRetryWithOtherText(t *testing.T) {
 			for _, x := range []struct{ first, retry string }{{"a", "a"}, {"a", "b"}, {"a", ""}, {"", "b"}, {"", ""}} {
 				sent := withReference(NewID(), x.first)
 				sent.To = to
-				if r, err := c.Transfer(t.Context(), sent); err != nil || r.TextDiffers {
-					t.Fatalf("got %+v, %v; want success without TextDiffers", r, err)
-				}
+				r, err := c.Transfer(t.Context(), sent)
+				require.NoError(t, err)
+				require.False(t, r.TextDiffers)
+
+				// All three calls report the retry as committed, and say whether its text differs.
 				sent.Note.Reference = x.retry
 				one, err := c.Transfer(t.Context(), sent)
 				batch, batchErr := c.TransferBatch(t.Context(), []Transfer{sent})
 				tally, tallyErr := c.TransferMany(t.Context(), []Transfer{sent})
-				if err := errors.Join(err, batchErr, tallyErr); err != nil {
-					t.Fatal(err)
-				}
+				require.NoError(t, errors.Join(err, batchErr, tallyErr))
 				differs := x.first != x.retry
 				for _, r := range []Result{one, batch[0]} {
-					if r.TextDiffers != differs || differs && r.StoredNote.Reference != x.first {
-						t.Errorf("%q after %q, to %s: %+v", x.retry, x.first, to, r)
+					require.Equal(t, differs, r.TextDiffers, "%q after %q, to %s", x.retry, x.first, to)
+					if differs {
+						require.Equal(t, x.first, r.StoredNote.Reference, "%q after %q, to %s", x.retry, x.first, to)
 					}
 				}
-				if (len(tally.TextDiffers) == 1) != differs || len(tally.Committed) != 1 {
-					t.Errorf("%q after %q, to %s: %+v", x.retry, x.first, to, tally)
-				}
+				require.Equal(t, differs, len(tally.TextDiffers) == 1, "%q after %q, to %s", x.retry, x.first, to)
+				require.Len(t, tally.Committed, 1, "%q after %q, to %s", x.retry, x.first, to)
 			}
 		}
 	})

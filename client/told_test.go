@@ -8,6 +8,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
@@ -18,15 +21,15 @@ import (
 func TestTimedOutLookupIsNotReportedAsNotFound(t *testing.T) {
 	inBubble(t, Options{}, func(t *testing.T, n *network, c *Client) {
 		r := mustTransfer(t, c, 11, 12, 1)
-		if r.Outcome != Committed {
-			t.Fatal(r.Outcome)
-		}
+		require.Equal(t, Committed, r.Outcome)
 		n.set(func() { n.mute[4], n.mute[5], n.mute[6] = true, true, true })
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
 		got, err := c.GetTransfer(ctx, r.Transfer.ID)
-		if err == nil && got.Error == nil && got.Outcome == NotFound {
-			t.Errorf("a committed transfer is reported as %s, error %v, Error %v", got.Outcome, err, got.Error)
+
+		// The lookup may fail, but must not deny that the transfer exists.
+		if err == nil && got.Error == nil {
+			require.NotEqual(t, NotFound, got.Outcome)
 		}
 	})
 }
@@ -35,6 +38,7 @@ func TestTimedOutLookupIsNotReportedAsNotFound(t *testing.T) {
 // silent during the cancellation.
 func TestCancelFailsIfAnotherPaymentMayHaveCommitted(t *testing.T) {
 	inBubble(t, Options{}, func(t *testing.T, _ *network, _ *Client) {
+		// The bank needs a third cluster.
 		top := smallTopology()
 		third := shard.Cluster{Shard: 3, Range: shard.Range{First: 21, Last: 30}}
 		for i := 7; i <= 9; i++ {
@@ -45,23 +49,23 @@ func TestCancelFailsIfAnotherPaymentMayHaveCommitted(t *testing.T) {
 		n.bank = sessiontest.New(top)
 		c := n.open(t, Options{})
 		defer c.Close()
+
+		// Send both payments, and cancel their id.
 		id := NewID()
-		if r, _ := c.Transfer(t.Context(), Transfer{ID: id, From: 1, To: 2, Amount: Units(100)}); r.Outcome != Aborted {
-			t.Fatal(r.Outcome)
-		}
+		r, _ := c.Transfer(t.Context(), Transfer{ID: id, From: 1, To: 2, Amount: Units(100)})
+		require.Equal(t, Aborted, r.Outcome)
 		b := Transfer{ID: id, From: 11, To: 21, Amount: Units(3)}
 		n.prepare(2, b)
 		n.prepare(3, b) // all votes are YES: it is committed
 		n.set(func() { n.mute[7], n.mute[8], n.mute[9] = true, true, true })
 		r, err := c.Cancel(t.Context(), id)
-		if err == nil {
-			t.Errorf("Cancel promises that nothing is applied: %s", r.Outcome)
-		}
+		require.Error(t, err, "Cancel promises that nothing is applied")
+
+		// The second payment has indeed committed.
 		n.set(func() { clear(n.mute) })
 		<-time.After(3 * time.Second)
-		if r, _ = c.Resolve(t.Context(), id); r.Outcome != Committed {
-			t.Errorf("it has all votes, and is %s", r.Outcome)
-		}
+		r, _ = c.Resolve(t.Context(), id)
+		require.Equal(t, Committed, r.Outcome)
 	})
 }
 
@@ -71,6 +75,8 @@ func TestCloseDuringABatchKeepsItsResults(t *testing.T) {
 	inBubble(t, Options{}, func(t *testing.T, n *network, c *Client) {
 		mustTransfer(t, c, 1, 2, 1)
 		mustTransfer(t, c, 13, 14, 1)
+
+		// The batch begins with five transfers on C1, and then waits for the silent C2.
 		var ts []Transfer
 		for range 5 {
 			ts = append(ts, Transfer{From: 1, To: 2, Amount: Units(1), Note: Note{Reference: "x"}})
@@ -87,14 +93,14 @@ func TestCloseDuringABatchKeepsItsResults(t *testing.T) {
 		})
 		rs, err := c.TransferBatch(t.Context(), ts)
 		wg.Wait()
+
+		// Those five have committed, so ErrClosed must come with results.
 		c2 := n.open(t, Options{})
 		defer c2.Close()
 		b, _ := c2.Balance(t.Context(), 2)
-		if b.Balance != "16" {
-			t.Fatalf("the balance is %q, want 16 after the first 5 transfers", b.Balance)
-		}
-		if errors.Is(err, ErrClosed) && len(rs) == 0 {
-			t.Errorf("5 transfers have committed, but the caller got %q and no results", err)
+		require.Equal(t, "16", b.Balance)
+		if errors.Is(err, ErrClosed) {
+			require.NotEmpty(t, rs)
 		}
 	})
 }
@@ -107,15 +113,13 @@ func TestFindAllResolvesMoreNamesThanItCaches(t *testing.T) {
 			names = append(names, fmt.Sprintf("shop:%d", i)) // one owner, so one cluster
 			os = append(os, Opening{Name: names[i]})
 		}
-		if _, err := c.OpenAccounts(t.Context(), os...); err != nil {
-			t.Fatal(err)
-		}
+		_, err := c.OpenAccounts(t.Context(), os...)
+		require.NoError(t, err)
 		c2 := n.open(t, Options{})
 		defer c2.Close()
 		c2.accounts.limit = 100
-		if _, err := c2.FindAll(t.Context(), names...); err != nil {
-			t.Errorf("all are there: %v", err)
-		}
+		_, err = c2.FindAll(t.Context(), names...)
+		require.NoError(t, err, "all are there")
 	})
 }
 
@@ -123,6 +127,7 @@ func TestFindAllResolvesMoreNamesThanItCaches(t *testing.T) {
 // must stay zero, because the refusal happened during this call.
 func TestResentRefusalIsNotReportedAsEarlier(t *testing.T) {
 	inBubble(t, Options{}, func(t *testing.T, n *network, c *Client) {
+		// lose drops the next reply that has a refusal.
 		lose := func() {
 			once := false
 			n.set(func() {
@@ -138,14 +143,10 @@ func TestResentRefusalIsNotReportedAsEarlier(t *testing.T) {
 		mustTransfer(t, c, 1, 2, 1)
 		lose()
 		rs, err := c.TransferBatch(t.Context(), []Transfer{{From: 1, To: 2, Amount: Units(100)}})
-		if !rs[0].Already.IsZero() {
-			t.Errorf("batch: %v, want Result.Already to be zero", err)
-		}
+		require.True(t, rs[0].Already.IsZero(), "batch: %v, want Result.Already to be zero", err)
 		lose()
 		r, err := c.Transfer(t.Context(), Transfer{ID: NewID(), From: 1, To: 2, Amount: Units(100)})
-		if !r.Already.IsZero() {
-			t.Errorf("single: %v, want Result.Already to be zero", err)
-		}
+		require.True(t, r.Already.IsZero(), "single: %v, want Result.Already to be zero", err)
 	})
 }
 
@@ -165,9 +166,7 @@ func TestRejectedTransferDoesNotShortenOtherDeadlines(t *testing.T) {
 			n.set(func() { clear(n.down) })
 		}()
 		rs, _ := c.TransferBatch(t.Context(), []Transfer{{From: 1, To: 12, Amount: Units(1)}, {From: 3, To: 4, Amount: Units(1)}})
-		if rs[1].Outcome != Committed {
-			t.Errorf("3 -> 4 had 30 s, and was given up after %v: %s %s", rs[1].Latency, rs[1].Outcome, rs[1].Reason)
-		}
+		require.Equal(t, Committed, rs[1].Outcome)
 	})
 }
 
@@ -183,9 +182,7 @@ func TestRejectedRequestNamesTheServer(t *testing.T) {
 			}
 		})
 		_, err := c.Balance(t.Context(), 1)
-		if err.Error() != "server 2 refused the request: no" {
-			t.Errorf("server 2 has refused: %v", err)
-		}
+		require.Equal(t, "server 2 refused the request: no", err.Error(), "server 2 has refused")
 	})
 }
 
@@ -209,6 +206,8 @@ func TestHistoryRepeatsNoLineAfterAFailedRequest(t *testing.T) {
 					return nil
 				}
 			})
+
+			// Read until the end, or until the failure is reported.
 			o := HistoryOptions{Limit: 700, To: time.Now().Add(24 * 365 * 100 * time.Hour)}
 			seen := map[uint64]bool{}
 			for {
@@ -217,9 +216,7 @@ func TestHistoryRepeatsNoLineAfterAFailedRequest(t *testing.T) {
 					break // the failure was reported
 				}
 				for _, l := range h.Lines {
-					if seen[l.Row] {
-						t.Fatalf("request %d failed without an error, and line %d appears twice", fail, l.Row)
-					}
+					require.False(t, seen[l.Row], "request %d failed without an error, and line %d appears twice", fail, l.Row)
 					seen[l.Row] = true
 				}
 				o.Cursor = h.Next
@@ -227,10 +224,10 @@ func TestHistoryRepeatsNoLineAfterAFailedRequest(t *testing.T) {
 					break
 				}
 			}
+
+			// The statement was long enough to reach the failing request.
 			n.set(func() {
-				if asked < fail {
-					t.Errorf("the statement needed only %d requests, so request %d never failed", asked, fail)
-				}
+				assert.GreaterOrEqual(t, asked, fail)
 			})
 		}
 	})

@@ -3,6 +3,8 @@ package client
 import (
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/internal/client/session"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/wire"
@@ -11,11 +13,10 @@ import (
 func raiseLevel(t *testing.T, c *Client) {
 	t.Helper()
 	for _, cluster := range c.topology.Clusters {
-		if _, err := c.view.Ask(t.Context(), session.Call{Shard: cluster.Shard, Build: func(h wire.Header) wire.Message {
+		_, err := c.view.Ask(t.Context(), session.Call{Shard: cluster.Shard, Build: func(h wire.Header) wire.Message {
 			return &wire.ChangeRequest{Header: h, Changes: []ledger.Change{ledger.RaiseLevel(ledger.Level)}}
-		}}, "raise"); err != nil {
-			t.Fatal(err)
-		}
+		}}, "raise")
+		require.NoError(t, err)
 	}
 }
 
@@ -26,19 +27,23 @@ func TestTransferAllAcrossClusters(t *testing.T) {
 		payee := Account(c.topology.Clusters[1].Range.First)
 		request := Transfer{ID: NewID(), From: 1, To: payee, All: true}
 		raiseLevel(t, c)
+
+		// The transfer moves the opening balance. Its retry reports the same, despite a deposit.
 		for range 2 {
 			r, err := c.Transfer(ctx, request)
-			if err != nil || r.Kind != Cross || r.Transfer.Amount != Units(c.topology.OpeningBalance) {
-				t.Fatalf("got %+v, %v; want the opening balance across clusters", r, err)
-			}
+			require.NoError(t, err)
+			require.Equal(t, Cross, r.Kind)
+			require.Equal(t, Units(c.topology.OpeningBalance), r.Transfer.Amount)
 			_, err = c.Transfer(ctx, Transfer{From: World, To: 1, Amount: Units(3)})
 			wantError(t, "deposit", err, nil)
 		}
+
+		// If the payee refuses, the result has no amount.
 		wantError(t, "freeze", c.ChangeAccount(ctx, payee, Settings{State: AccountFrozen}), nil)
 		request.ID = NewID()
-		if r, _ := c.Transfer(ctx, request); r.Reason != ReasonNoCredits || !r.Transfer.Amount.IsZero() {
-			t.Errorf("to a frozen account: %+v", r)
-		}
+		r, _ := c.Transfer(ctx, request)
+		require.Equal(t, ReasonNoCredits, r.Reason)
+		require.True(t, r.Transfer.Amount.IsZero())
 	})
 }
 
@@ -55,9 +60,12 @@ func TestLookUpOfAnAbandonedTransferAll(t *testing.T) {
 		}
 		answers[0][0] = wire.Result{State: ledger.Prepared, Content: &wire.Content{Records: fixed}}
 		answers[1][0] = wire.Result{State: ledger.Aborted, Reason: ledger.ReasonTimedOut, Content: &wire.Content{Digest: fixed.Digest()}}
-		if known := c.interpretStates(own, answers, 0); known.Other != nil || known.Result.Reason != ReasonTimedOut || !known.Result.Transfer.Amount.IsZero() {
-			t.Errorf("got %+v, want its own abort", known)
-		}
+
+		// The lookup recognizes the abort as the request's own.
+		known := c.interpretStates(own, answers, 0)
+		require.Nil(t, known.Other)
+		require.Equal(t, ReasonTimedOut, known.Result.Reason)
+		require.True(t, known.Result.Transfer.Amount.IsZero())
 	})
 }
 
@@ -67,13 +75,14 @@ func TestRefusalWithPayersApart(t *testing.T) {
 	inBubble(t, Options{}, func(t *testing.T, _ *network, c *Client) {
 		other := Account(c.topology.Clusters[1].Range.First)
 		order := Transfer{ID: NewID(), From: 1, To: 2, Amount: Units(1), And: []Part{{From: other, To: 2, Amount: Units(c.topology.OpeningBalance + 1)}}}
-		if r, _ := c.Transfer(t.Context(), order); r.Reason != ReasonPayersApart || !r.RefusedLocally() {
-			t.Errorf("before the upgrade: %+v", r)
-		}
+		r, _ := c.Transfer(t.Context(), order)
+		require.Equal(t, ReasonPayersApart, r.Reason)
+		require.True(t, r.RefusedLocally())
 		raiseLevel(t, c)
 		order.ID = NewID()
-		if r, _ := c.Transfer(t.Context(), order); r.Reason != ReasonInsufficientFunds || r.Kind != Cross || r.RefusedLocally() {
-			t.Errorf("after the upgrade: %+v", r)
-		}
+		r, _ = c.Transfer(t.Context(), order)
+		require.Equal(t, ReasonInsufficientFunds, r.Reason)
+		require.Equal(t, Cross, r.Kind)
+		require.False(t, r.RefusedLocally())
 	})
 }

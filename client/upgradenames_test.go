@@ -2,8 +2,9 @@ package client
 
 import (
 	"bytes"
-	"slices"
 	"testing"
+
+	"github.com/stretchr/testify/assert"
 
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
@@ -24,18 +25,24 @@ func TestUpgradeBeginsWithTheFirstCluster(t *testing.T) {
 				return nil
 			}
 		})
+
+		// C1 does not confirm, so C2 stays at its level.
 		u, err := c.FinishUpgrade(t.Context())
 		n.set(func() {
-			if level := n.bank.State(2).Marks().Level; err == nil || u.BankAccounts != nil || level >= ledger.LevelNames {
-				t.Errorf("without an answer from C1: C2 has level %d, the names are %q, %v", level, u.BankAccounts, err)
-			}
+			level := n.bank.State(2).Marks().Level
+			assert.Error(t, err)
+			assert.Nil(t, u.BankAccounts)
+			assert.Less(t, level, ledger.LevelNames)
 			confirms = true
 		})
+
+		// Once C1 confirms, C2 follows.
 		u, err = c.FinishUpgrade(t.Context())
 		n.set(func() {
-			if level := n.bank.State(2).Marks().Level; err != nil || !slices.Equal(u.BankAccounts, []string{"@world", "@fees", "@fx"}) || level != ledger.LevelNames {
-				t.Errorf("with an answer: C2 has level %d, the names are %q, %v", level, u.BankAccounts, err)
-			}
+			level := n.bank.State(2).Marks().Level
+			assert.NoError(t, err)
+			assert.Equal(t, []string{"@world", "@fees", "@fx"}, u.BankAccounts)
+			assert.Equal(t, ledger.LevelNames, level)
 		})
 	})
 }

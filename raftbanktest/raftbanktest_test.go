@@ -1,7 +1,6 @@
 package raftbanktest_test
 
 import (
-	"errors"
 	"fmt"
 	"io"
 	"net/http"
@@ -11,6 +10,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/stretchr/testify/require"
 
 	"raftbank/client"
 	"raftbank/lab/fixtures/process"
@@ -25,9 +26,7 @@ func TestExample(test *testing.T) {
 
 func must(t *testing.T, err error) {
 	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 }
 
 // request sends an HTTP request, and checks that it succeeds with a response that contains want.
@@ -41,9 +40,9 @@ func request(t *testing.T, methodAndURL, body, want string) {
 	must(t, err)
 	defer func() { _ = response.Body.Close() }()
 	text, err := io.ReadAll(response.Body)
-	if err != nil || response.StatusCode >= 300 || !strings.Contains(string(text), want) {
-		t.Fatalf("%s: %d %s, %v; want %s", methodAndURL, response.StatusCode, text, err, want)
-	}
+	require.NoError(t, err, methodAndURL)
+	require.Less(t, response.StatusCode, 300, methodAndURL)
+	require.Contains(t, string(text), want, methodAndURL)
 }
 
 // wallets opens two accounts on different clusters, and gives the first one 100 cents.
@@ -61,15 +60,20 @@ func TestPaymentsBetweenClusters(t *testing.T) {
 	t.Parallel()
 	bank, url := raftbanktest.New(t)
 	ana, ben := wallets(t, bank)
+
+	// A payment through the client is visible over HTTP.
 	paid, err := bank.Transfer(t.Context(), client.Transfer{From: ana, To: ben, Amount: client.Units(30)})
-	if err != nil || paid.Kind != "cross" {
-		t.Fatalf("a payment of kind %q, %v; want one between clusters", paid.Kind, err)
-	}
+	require.NoError(t, err)
+	require.Equal(t, client.Kind("cross"), paid.Kind)
 	request(t, "GET "+url+"/v1/accounts/ben:wallet", "", `"balance":"30"`)
+
+	// A payment over HTTP is visible to the client.
 	request(t, "PUT "+url+"/v1/transfers/order-1", `{"parts":[{"from":"ana:wallet","to":"ben:wallet","amount":"12"}]}`, `"committed"`)
-	if b, err := bank.Balance(t.Context(), ben); err != nil || b.Balance != "42" {
-		t.Errorf("balance %s, %v; want 42", b.Balance, err)
-	}
+	b, err := bank.Balance(t.Context(), ben)
+	require.NoError(t, err)
+	require.Equal(t, "42", b.Balance)
+
+	// The HTTP API outlives the test's client.
 	must(t, bank.Close())
 	request(t, "GET "+url+"/v1/accounts/ana:wallet", "", `"balance":"58"`)
 }
@@ -92,13 +96,15 @@ func TestReportsShowOnlyTheTest(t *testing.T) {
 	must(t, err)
 	_, err = bank.Refund(ctx, client.Refund{Payment: paid.Transfer.ID, Amount: client.Units(4)})
 	must(t, err)
+
+	// The reports, the search and the feed have only these payments.
 	trial, err := bank.Books().TrialBalance(ctx, client.ReportQuery{})
-	if err != nil || len(trial.Currencies) != 1 || trial.Currencies[0].Total.ClosingCredit != "100" {
-		t.Errorf("trial balance: %+v, %v; want 100 cents", trial, err)
-	}
-	if found, err := bank.Search(ctx, client.SearchQuery{Text: "4711"}); err != nil || len(found.Transfers) != 1 {
-		t.Errorf("search: %+v, %v; want 1 payment", found, err)
-	}
+	require.NoError(t, err)
+	require.Len(t, trial.Currencies, 1)
+	require.Equal(t, "100", trial.Currencies[0].Total.ClosingCredit)
+	found, err := bank.Search(ctx, client.SearchQuery{Text: "4711"})
+	require.NoError(t, err)
+	require.Len(t, found.Transfers, 1)
 	_, err = process.Await(time.Minute, "there are 3 events", func() (bool, string) {
 		feed, err := bank.Events(ctx, "")
 		must(t, err)
@@ -112,9 +118,8 @@ func TestReportsShowOnlyTheTest(t *testing.T) {
 func TestBalanceOfFees(t *testing.T) {
 	t.Parallel()
 	bank, _ := raftbanktest.New(t)
-	if _, err := bank.Balance(t.Context(), client.Fees); err == nil || !strings.Contains(err.Error(), "Client.BankAccount") {
-		t.Errorf("got %v, want an error that names the right method", err)
-	}
+	_, err := bank.Balance(t.Context(), client.Fees)
+	require.ErrorContains(t, err, "Client.BankAccount")
 }
 
 func TestBanksAreIndependent(t *testing.T) {
@@ -122,9 +127,8 @@ func TestBanksAreIndependent(t *testing.T) {
 	first, _ := raftbanktest.New(t)
 	second, _ := raftbanktest.New(t)
 	wallets(t, first)
-	if a, err := second.Find(t.Context(), "ana:wallet"); !errors.Is(err, client.ErrNoAccount) {
-		t.Errorf("the second bank has account %s of the first: %v", a, err)
-	}
+	_, err := second.Find(t.Context(), "ana:wallet")
+	require.ErrorIs(t, err, client.ErrNoAccount)
 }
 
 // TestBankLeaksNoResources is not parallel, so no other bank runs meanwhile.
@@ -147,11 +151,13 @@ func TestBankLeaksNoResources(t *testing.T) {
 	before := descriptors()
 	t.Run("second", use)
 
-	if files, err := os.ReadDir(dir); err != nil || len(files) > 0 {
-		t.Errorf("files are left: %v, %v", files, err)
-	}
+	// Neither bank has left a file.
+	files, err := os.ReadDir(dir)
+	require.NoError(t, err)
+	require.Empty(t, files)
+
 	// A goroutine may still be listed just after it has reported its end.
-	_, err := process.Await(time.Minute, "goroutines have ended and ports are closed", func() (bool, string) {
+	_, err = process.Await(time.Minute, "goroutines have ended and ports are closed", func() (bool, string) {
 		stacks := make([]byte, 1<<20)
 		stacks = stacks[:runtime.Stack(stacks, true)]
 		for stack := range strings.SplitSeq(string(stacks), "\n\n") {

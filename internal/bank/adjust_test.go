@@ -2,10 +2,11 @@ package bank
 
 import (
 	"context"
-	"errors"
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/stretchr/testify/require"
 
 	"raftbank/client"
 )
@@ -33,54 +34,50 @@ func TestOwnerIncreasesAsPayerAndDecreasesAsPayee(t *testing.T) {
 		{who: clerk, force: true},
 	} {
 		_, err := m.AdjustHold(t.Context(), c.who, AdjustmentOrder{Hold: hold, Amount: Amount{Units: client.Units(1)}, Decrease: c.decrease, Force: c.force})
-		if c.allowed && err != nil || !c.allowed && !errors.As(err, new(*ForbiddenError)) {
-			t.Errorf("%+v: %v", c, err)
+		if c.allowed {
+			require.NoError(t, err, "%+v", c)
+		} else {
+			require.ErrorAs(t, err, new(*ForbiddenError), "%+v", c)
 		}
 	}
+
+	// Another owner gets the same answer as for a hold that has not arrived.
 	_, err := m.AdjustHold(t.Context(), owner("carl"), AdjustmentOrder{Hold: hold, Amount: Amount{Units: client.Units(1)}})
-	if !errors.Is(err, client.ErrUnavailable) {
-		t.Errorf("another owner gets %v, want the answer for a hold that has not arrived", err)
-	}
+	require.ErrorIs(t, err, client.ErrUnavailable)
 }
 
 func TestOwnerCancelsOnlyAKnownHoldAsPayee(t *testing.T) {
 	m := newMarket(t, client.Options{})
 	key, _ := client.HoldID("h")
 	hold := HoldRef{ID: key.String(), From: "ann:eur"}
-	if _, err := m.CancelHold(t.Context(), owner("bob"), hold); !errors.Is(err, client.ErrNoHold) {
-		t.Errorf("an unknown hold: %v", err)
-	}
-	if _, err := m.holdForBob("h", 100); err != nil {
-		t.Fatal(err)
-	}
-	if _, err := m.CancelHold(t.Context(), owner("ann"), hold); !errors.As(err, new(*ForbiddenError)) {
-		t.Errorf("the payer: %v", err)
-	}
-	if h, err := m.CancelHold(t.Context(), owner("bob"), hold); err != nil || h.Status != "ended" {
-		t.Errorf("the payee: %+v, %v", h, err)
-	}
+	_, err := m.CancelHold(t.Context(), owner("bob"), hold)
+	require.ErrorIs(t, err, client.ErrNoHold, "an unknown hold")
+	_, err = m.holdForBob("h", 100)
+	require.NoError(t, err)
+	_, err = m.CancelHold(t.Context(), owner("ann"), hold)
+	require.ErrorAs(t, err, new(*ForbiddenError), "the payer")
+	h, err := m.CancelHold(t.Context(), owner("bob"), hold)
+	require.NoError(t, err)
+	require.Equal(t, "ended", h.Status)
 }
 
 func TestOnlyThePayerSeesADeclinedHold(t *testing.T) {
 	m := newMarket(t, client.Options{})
 	hold, _ := m.holdForBob("h", 1e6)
-	if h, err := m.HoldDetails(t.Context(), owner("ann"), hold); err != nil || h.Reason != client.ReasonInsufficientFunds {
-		t.Errorf("the payer: %+v, %v", h, err)
-	}
-	if h, err := m.HoldDetails(t.Context(), owner("bob"), hold); !errors.Is(err, client.ErrNoHold) {
-		t.Errorf("the payee: %+v, %v", h, err)
-	}
+	h, err := m.HoldDetails(t.Context(), owner("ann"), hold)
+	require.NoError(t, err)
+	require.Equal(t, client.ReasonInsufficientFunds, h.Reason)
+	_, err = m.HoldDetails(t.Context(), owner("bob"), hold)
+	require.ErrorIs(t, err, client.ErrNoHold, "the payee")
 }
 
 func TestCancellationOvertakesItsHold(t *testing.T) {
 	m := newMarket(t, client.Options{})
-	if _, err := m.CancelHold(t.Context(), clerk, HoldRef{ID: "h", From: "ann:eur"}); err != nil {
-		t.Fatal(err)
-	}
-	_, err := m.holdForBob("h", 100)
-	if !errors.Is(err, client.ErrRefused) || !strings.HasSuffix(err.Error(), "the hold was cancelled before it was placed") {
-		t.Errorf("the hold after its cancellation: %v", err)
-	}
+	_, err := m.CancelHold(t.Context(), clerk, HoldRef{ID: "h", From: "ann:eur"})
+	require.NoError(t, err)
+	_, err = m.holdForBob("h", 100)
+	require.ErrorIs(t, err, client.ErrRefused)
+	require.True(t, strings.HasSuffix(err.Error(), "the hold was cancelled before it was placed"), err.Error())
 }
 
 // oneTombstone is a bank of one cluster in which every id is cancelled.
@@ -93,8 +90,6 @@ func (oneTombstone) GetTransfer(context.Context, client.ID) (client.TransferReco
 func TestCancelledIDInABankOfOneCluster(t *testing.T) {
 	h := client.HoldInfo{ID: client.NewID().String(), Status: client.HoldCancelled}
 	for ref, want := range map[HoldRef]bool{{ID: h.ID}: true, {ID: h.ID, From: "ann:eur"}: false, {ID: "text"}: false} {
-		if got := ref.namesTransfer(t.Context(), oneTombstone{}, &h); got != want {
-			t.Errorf("%+v names a transfer: %t", ref, got)
-		}
+		require.Equal(t, want, ref.namesTransfer(t.Context(), oneTombstone{}, &h), "%+v names a transfer", ref)
 	}
 }

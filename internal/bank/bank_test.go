@@ -7,6 +7,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/client"
 	"raftbank/internal/client/clienthook"
 	"raftbank/internal/core/ledger"
@@ -34,9 +36,7 @@ func newMarket(t *testing.T, o client.Options) market {
 	t.Cleanup(stop)
 	served.RaiseTo(ledger.Level)
 	c, err := client.OpenWith(clienthook.With(t.Context(), clienthook.Hook{Topology: served.Topology, HoldWait: time.Minute}), "", o)
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	t.Cleanup(func() { _ = c.Close() })
 	m := market{New(c, nil), t, c}
 	m.open("ann:eur", "bob:eur", "carl:eur", "dora:eur")
@@ -46,9 +46,8 @@ func newMarket(t *testing.T, o client.Options) market {
 
 func (m market) open(names ...string) {
 	for _, name := range names {
-		if _, err := m.client.OpenAccount(m.t.Context(), client.Opening{Name: name, Currency: "EUR"}); err != nil {
-			m.t.Fatal(err)
-		}
+		_, err := m.client.OpenAccount(m.t.Context(), client.Opening{Name: name, Currency: "EUR"})
+		require.NoError(m.t, err)
 	}
 }
 
@@ -66,9 +65,7 @@ func order(who Caller, id string, parts ...string) (o Order) {
 func (m market) pay(who Caller, id string, parts ...string) Payment {
 	m.t.Helper()
 	p, err := m.Pay(m.t.Context(), who, order(who, id, parts...))
-	if err != nil {
-		m.t.Fatalf("%s: %v", id, err)
-	}
+	require.NoError(m.t, err, id)
 	return p
 }
 
@@ -85,9 +82,8 @@ func TestOwnerSeesOnlyItsParts(t *testing.T) {
 	key := m.pay(operator, "order", "ann:eur bob:eur 6000", "ann:eur carl:eur 3000", "bob:eur @fees 100").Key
 	for _, name := range []string{"ann:eur", "bob:eur", "carl:eur"} { // a strong read finishes the payment, which makes its event
 		account, _ := m.client.Find(t.Context(), name)
-		if _, err := m.client.Balance(t.Context(), account); err != nil {
-			t.Fatal(err)
-		}
+		_, err := m.client.Balance(t.Context(), account)
+		require.NoError(t, err)
 	}
 	for name, want := range map[string]string{
 		"":     "ann:eur bob:eur 6000, ann:eur carl:eur 3000, bob:eur @fees 100, [{EUR 9000}]",
@@ -96,10 +92,13 @@ func TestOwnerSeesOnlyItsParts(t *testing.T) {
 		"carl": "ann:eur carl:eur 3000, [{EUR 3000}]",
 		"dora": "[]",
 	} {
+		// A lookup has the owner's parts. Only a caller without an owner sees the steps.
 		p, err := m.Payment(t.Context(), owner(name), key.String())
-		if got := summary(p.Parts, p.Total); got != want || errors.Is(err, client.ErrNotFound) != (name == "dora") || (p.Steps != nil) != (name == "") {
-			t.Errorf("%q looks up %s with %d steps (%v), want %s", name, got, len(p.Steps), err, want)
-		}
+		require.Equal(t, want, summary(p.Parts, p.Total), "%q", name)
+		require.Equal(t, name == "dora", errors.Is(err, client.ErrNotFound), "%q", name)
+		require.Equal(t, name == "", p.Steps != nil, "%q", name)
+
+		// The event has the same parts.
 		page, err := m.EventPage(t.Context(), owner(name), EventQuery{})
 		var event Payment
 		for _, e := range page.Events {
@@ -108,24 +107,28 @@ func TestOwnerSeesOnlyItsParts(t *testing.T) {
 			}
 		}
 		// Only the sender knows the payment by its own id.
-		if got := summary(event.Parts, event.Total); err != nil || got != want || (event.ID == "order") != (name == "") {
-			t.Errorf("%q gets the event %s: %s (%v), want %s", name, event.ID, got, err, want)
-		}
+		got := summary(event.Parts, event.Total)
+		require.NoError(t, err, "%q", name)
+		require.Equal(t, want, got, "%q", name)
+		require.Equal(t, name == "", event.ID == "order", "%q", name)
 	}
 }
 
 func TestOwnerDoesNotSeeFailedAttemptsToPayIt(t *testing.T) {
 	m := newMarket(t, client.Options{})
 	refused, err := m.Pay(t.Context(), owner("ann"), order(owner("ann"), "too-much", "ann:eur bob:eur 20001"))
-	if !errors.Is(err, client.ErrInsufficientFunds) || !strings.Contains(err.Error(), "ann:eur") {
-		t.Fatal(err)
-	}
-	if p, err := m.Payment(t.Context(), owner("ann"), "too-much"); err != nil || p.Reason != client.ReasonInsufficientFunds || p.Total != nil {
-		t.Errorf("the payer sees %+v, %v", p, err)
-	}
-	if p, err := m.Payment(t.Context(), owner("bob"), refused.Key.String()); !errors.Is(err, client.ErrNotFound) {
-		t.Errorf("the payee sees %+v, %v", p, err)
-	}
+	require.ErrorIs(t, err, client.ErrInsufficientFunds)
+	require.ErrorContains(t, err, "ann:eur")
+
+	// The payer sees the refusal.
+	p, err := m.Payment(t.Context(), owner("ann"), "too-much")
+	require.NoError(t, err)
+	require.Equal(t, client.ReasonInsufficientFunds, p.Reason)
+	require.Nil(t, p.Total)
+
+	// The payee sees nothing.
+	_, err = m.Payment(t.Context(), owner("bob"), refused.Key.String())
+	require.ErrorIs(t, err, client.ErrNotFound)
 }
 
 func TestRightsToPay(t *testing.T) {
@@ -145,8 +148,10 @@ func TestRightsToPay(t *testing.T) {
 		_, single := m.Pay(t.Context(), x.who, o)
 		_, batch := m.PayAll(t.Context(), x.who, []Order{o})
 		for _, err := range []error{single, batch} {
-			if _, forbidden := errors.AsType[*ForbiddenError](err); forbidden == x.allowed || x.allowed && err != nil {
-				t.Errorf("%s pays %v: %v", x.who.Name, x.parts, err)
+			_, forbidden := errors.AsType[*ForbiddenError](err)
+			require.NotEqual(t, x.allowed, forbidden, "%s pays %v", x.who.Name, x.parts)
+			if x.allowed {
+				require.NoError(t, err, "%s pays %v", x.who.Name, x.parts)
 			}
 		}
 	}
@@ -156,20 +161,16 @@ func TestRefusalForAMissingAccountIsFinal(t *testing.T) {
 	m := newMarket(t, client.Options{})
 	single, inBatch := order(operator, "single", "ann:eur eve:eur 5"), order(operator, "in-batch", "ann:eur eve:eur 5")
 	for range 2 {
-		if p, err := m.Pay(t.Context(), operator, single); !errors.Is(err, client.ErrNoAccount) || p.Status != client.Aborted {
-			t.Errorf("%s: %v", p.Status, err)
-		}
+		p, err := m.Pay(t.Context(), operator, single)
+		require.ErrorIs(t, err, client.ErrNoAccount)
+		require.Equal(t, client.Aborted, p.Status)
 		payments, err := m.PayAll(t.Context(), operator, []Order{inBatch, order(operator, "good", "ann:eur bob:eur 5")})
-		if err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, err)
 		got := ""
 		for p := range payments {
 			got += fmt.Sprintf("%s %s %s; ", p.ID, p.Status, p.Reason)
 		}
-		if want := "in-batch aborted no_account; good committed ; "; got != want {
-			t.Errorf("got %s, want %s", got, want)
-		}
+		require.Equal(t, "in-batch aborted no_account; good committed ; ", got)
 		m.open("eve:eur")
 	}
 }
@@ -179,9 +180,10 @@ func TestRetryGetsTheStoredNote(t *testing.T) {
 	o := order(operator, "rent", "ann:eur bob:eur 5")
 	for _, reference := range []string{"May", "June"} {
 		o.Note.Reference = reference
-		if p, err := m.Pay(t.Context(), operator, o); err != nil || p.Reference != "May" || p.TextDiffers != (reference != "May") {
-			t.Errorf("sent with %s: %+v, %v", reference, p, err)
-		}
+		p, err := m.Pay(t.Context(), operator, o)
+		require.NoError(t, err, "sent with %s", reference)
+		require.Equal(t, "May", p.Reference, "sent with %s", reference)
+		require.Equal(t, reference != "May", p.TextDiffers, "sent with %s", reference)
 	}
 }
 
@@ -197,31 +199,36 @@ func TestAmbiguousIDListsWhatTheCallerMaySee(t *testing.T) {
 			key, paid = p.Key, append(paid, name)
 		}
 	}
-	if len(paid) != 2 {
-		t.Fatalf("paid %v", paid)
-	}
+	require.Len(t, paid, 2)
+
+	// The operator sees both payments.
 	p, err := m.Payment(t.Context(), operator, "invoice")
-	if err != nil || !p.Ambiguous || len(p.Others) != 1 || p.Others[0].Parts[0].To == p.Parts[0].To || p.Others[0].CommittedAt.IsZero() {
-		t.Errorf("%+v, %v", p, err)
-	}
+	require.NoError(t, err)
+	require.True(t, p.Ambiguous)
+	require.Len(t, p.Others, 1)
+	require.NotEqual(t, p.Parts[0].To, p.Others[0].Parts[0].To)
+	require.False(t, p.Others[0].CommittedAt.IsZero())
+
+	// Each payee sees only its own.
 	for _, name := range paid {
 		p, err := m.Payment(t.Context(), owner(name), key.String())
-		if err != nil || p.Ambiguous || p.Others != nil || p.Parts[0].To != name+":eur" {
-			t.Errorf("%s sees %+v, %v", name, p, err)
-		}
+		require.NoError(t, err, name)
+		require.False(t, p.Ambiguous, name)
+		require.Nil(t, p.Others, name)
+		require.Equal(t, name+":eur", p.Parts[0].To, name)
 	}
 }
 
 // A refused transfer and a payment under one id do not make it ambiguous, and the payment counts.
 func TestLookupPrefersThePaymentToARefusal(t *testing.T) {
 	m := newMarket(t, client.Options{})
-	if _, err := m.Pay(t.Context(), operator, order(operator, "x", "1 2 11")); !errors.Is(err, client.ErrInsufficientFunds) {
-		t.Fatal(err)
-	}
+	_, err := m.Pay(t.Context(), operator, order(operator, "x", "1 2 11"))
+	require.ErrorIs(t, err, client.ErrInsufficientFunds)
 	m.pay(operator, "x", "1001 1002 1")
 	for range 20 { // whichever cluster answers first
-		if p, err := m.Payment(t.Context(), operator, "x"); err != nil || p.Status != client.Committed || p.Ambiguous {
-			t.Fatalf("%+v, %v", p, err)
-		}
+		p, err := m.Payment(t.Context(), operator, "x")
+		require.NoError(t, err)
+		require.Equal(t, client.Committed, p.Status)
+		require.False(t, p.Ambiguous)
 	}
 }

@@ -3,6 +3,8 @@ package bank
 import (
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/client"
 )
 
@@ -16,11 +18,8 @@ func TestErrorsDoNotListCompanyAccountsToAnOwner(t *testing.T) {
 	_, errs["payer"] = m.Pay(ctx, ann, order(ann, "b", "@x ann:eur 1"))
 	_, errs["hold"] = m.PlaceHold(ctx, ann, HoldOrder{Part: order(ann, "c", "ann:eur @x 1").Parts[0]})
 	for name, err := range errs {
-		if err == nil || err.Error() != "there is no account @x" {
-			t.Errorf("%s: %v", name, err)
-		}
+		require.EqualError(t, err, "there is no account @x", name)
 	}
-	if _, err := m.Account(ctx, ann, "@fees"); err == nil || err.Error() != "there is no account @fees" {
-		t.Errorf("an account that exists: %v", err)
-	}
+	_, err := m.Account(ctx, ann, "@fees")
+	require.EqualError(t, err, "there is no account @fees", "an account that exists")
 }

@@ -5,6 +5,8 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/client"
 )
 
@@ -25,6 +27,8 @@ func TestConcurrentReadersOfATokenGetSmallerPages(t *testing.T) {
 	b := New(feed, nil)
 	ctx, stop := context.WithCancel(t.Context())
 	var readers sync.WaitGroup
+
+	// Each reader stays blocked, so the next one of its token gets a smaller share.
 	for i, x := range []struct {
 		token       string
 		limit, want int
@@ -32,13 +36,11 @@ func TestConcurrentReadersOfATokenGetSmallerPages(t *testing.T) {
 		who := Unrestricted()
 		who.Name = x.token
 		readers.Go(func() { _, _ = b.AwaitEvents(ctx, who, EventQuery{Limit: x.limit}) })
-		if got := <-feed.queries; got.PageSize != x.want || !got.Named {
-			t.Errorf("reader %d asks for %+v, want %d events with names", i, got, x.want)
-		}
+		got := <-feed.queries
+		require.Equal(t, x.want, got.PageSize, "reader %d", i)
+		require.True(t, got.Named, "reader %d", i)
 	}
 	stop()
 	readers.Wait()
-	if len(b.reads.counts) != 0 {
-		t.Errorf("reads that have ended are still counted: %v", b.reads.counts)
-	}
+	require.Empty(t, b.reads.counts, "reads that have ended are still counted")
 }

@@ -4,9 +4,10 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
-	"slices"
 	"strings"
 	"testing"
+
+	"github.com/stretchr/testify/require"
 
 	"raftbank/client"
 )
@@ -14,6 +15,8 @@ import (
 func TestOrderedBatchEqualsOneOrderAtATime(t *testing.T) {
 	names := []string{"@world", "ann:eur", "bob:eur", "carl:eur", "dora:eur", "nobody:eur"}
 	random := rand.New(rand.NewPCG(1, 2))
+
+	// Draw orders that compete for the same funds. A few name an unknown account.
 	var orders []Order
 	for i := range 150 {
 		var parts []string
@@ -23,32 +26,34 @@ func TestOrderedBatchEqualsOneOrderAtATime(t *testing.T) {
 		}
 		orders = append(orders, order(operator, fmt.Sprint("o", i), parts...))
 	}
+
+	// Pay them one at a time. Enough must commit, and enough must lack funds, to test the order.
 	var want []string
 	single := newMarket(t, client.Options{})
 	for _, o := range orders {
 		p, _ := single.Pay(t.Context(), operator, o)
 		want = append(want, fmt.Sprint(p.ID, " ", p.Status, " ", p.Reason))
 	}
-	if all := strings.Join(want, ","); strings.Count(all, "committed") < 30 || strings.Count(all, "insufficient") < 10 {
-		t.Fatalf("the orders test too little: %s", all)
-	}
+	all := strings.Join(want, ",")
+	require.GreaterOrEqual(t, strings.Count(all, "committed"), 30)
+	require.GreaterOrEqual(t, strings.Count(all, "insufficient"), 10)
+
+	// A batch in another bank gets the same answers.
 	batch := newMarket(t, client.Options{})
 	for range 2 { // a repetition gets the same answers
 		payments, err := batch.PayInOrder(t.Context(), operator, orders)
-		if err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, err)
 		var got []string
 		for p := range payments {
 			got = append(got, fmt.Sprint(p.ID, " ", p.Status, " ", p.Reason))
 		}
-		if !slices.Equal(got, want) {
-			t.Fatalf("got  %q\nwant %q", got, want)
-		}
+		require.Equal(t, want, got)
 	}
 }
 
 func TestRoundsOfAnOrderedBatch(t *testing.T) {
+	// "a:w1" is transfer a from @world to account 1. open lists the transfers whose outcome stays
+	// unknown, and "c<a" means that c is held back because of a.
 	for _, c := range []struct{ name, transfers, open, rounds, heldBack string }{
 		{"independent ones go together", "a:w1 b:w2 c:13 d:23 e:34 f:w5", "", "abf cd e", ""},
 		{"dependent ones are held back", "a:w1 b:w2 c:13 d:24 e:35 f:46", "a", "ab d f", "c<a e<a"},
@@ -66,6 +71,8 @@ func TestRoundsOfAnOrderedBatch(t *testing.T) {
 			id, _ := operator.TransferID(text[:1])
 			ts = append(ts, client.Transfer{ID: id.Key, Note: client.Note{ID: id.Text}, From: account(text[2]), To: account(text[3])})
 		}
+
+		// Record the ids of each round.
 		var rounds, heldBack []string
 		sent := sendInOrder(operator, ts, nil, func(round []client.Transfer) (s sentBatch, _ error) {
 			ids := ""
@@ -80,35 +87,31 @@ func TestRoundsOfAnOrderedBatch(t *testing.T) {
 			rounds = append(rounds, ids)
 			return s, nil
 		})
+
+		// A transfer that was held back names the one that it depends on.
 		for _, r := range sent.results {
 			if e, ok := errors.AsType[*client.Error](r.Err()); ok && errors.Is(e, client.ErrUnavailable) && e.Retryable {
 				_, cause, _ := strings.Cut(e.Message, "because transfer ")
 				heldBack = append(heldBack, r.Transfer.Note.ID+"<"+cause[:1])
 			}
 		}
-		if strings.Join(rounds, " ") != c.rounds || strings.Join(heldBack, " ") != c.heldBack {
-			t.Errorf("%s: sent %q and held back %q, want %q and %q", c.name, rounds, heldBack, c.rounds, c.heldBack)
-		}
+		require.Equal(t, c.rounds, strings.Join(rounds, " "), c.name)
+		require.Equal(t, c.heldBack, strings.Join(heldBack, " "), c.name)
 	}
 }
 
 func TestOrderedBatchFillsACapInOrder(t *testing.T) {
 	m := newMarket(t, client.Options{})
-	if _, err := m.Accounts(operator).Open(t.Context(), client.Opening{Name: "wallet:eur", Currency: "EUR", MaxBalance: new(client.Units(10))}); err != nil {
-		t.Fatal(err)
-	}
+	_, err := m.Accounts(operator).Open(t.Context(), client.Opening{Name: "wallet:eur", Currency: "EUR", MaxBalance: new(client.Units(10))})
+	require.NoError(t, err)
 	payments, err := m.PayInOrder(t.Context(), operator, []Order{
 		order(operator, "a", "@world bob:eur 10"),
 		order(operator, "b", "bob:eur wallet:eur 10"),
 		order(operator, "c", "@world wallet:eur 10"), // only the cap makes it wait
 	})
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	for p := range payments {
-		if (p.Reason == client.ReasonMaxBalance) != (p.ID == "c") {
-			t.Errorf("%s is %s: %s", p.ID, p.Status, p.Reason)
-		}
+		require.Equal(t, p.ID == "c", p.Reason == client.ReasonMaxBalance, "%s is %s: %s", p.ID, p.Status, p.Reason)
 	}
 }
 
@@ -117,9 +120,7 @@ func TestHeldBackByAMissingRight(t *testing.T) {
 	sent := sendInOrder(operator, ts, nil, func(round []client.Transfer) (sentBatch, error) {
 		return sentBatch{results: []client.Result{{Transfer: round[0], Outcome: client.Unavailable, Cause: client.CauseUnauthorised}}}, nil
 	})
-	if err := sent.results[1].Err(); !errors.Is(err, client.ErrUnauthorised) {
-		t.Errorf("the dependent transfer: %v", err)
-	}
+	require.ErrorIs(t, sent.results[1].Err(), client.ErrUnauthorised, "the dependent transfer")
 }
 
 func TestFastFailuresHoldBackOnlyDependentTransfers(t *testing.T) {
@@ -141,9 +142,9 @@ func TestFastFailuresHoldBackOnlyDependentTransfers(t *testing.T) {
 		}
 		return b, nil
 	})
+
+	// Only the transfers that pass money on have committed.
 	for _, r := range sent.results {
-		if x := r.Transfer; (r.Outcome == client.Committed) != (x.To < dependent.To) {
-			t.Errorf("%s to %s is %s: %s", x.From, x.To, r.Outcome, r.Detail)
-		}
+		require.Equal(t, r.Transfer.To < dependent.To, r.Outcome == client.Committed, "%s, %s", r.Outcome, r.Detail)
 	}
 }

@@ -6,6 +6,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/client"
 )
 
@@ -18,9 +20,7 @@ func TestMalformedRequestUnderAPaidIDIsAConflict(t *testing.T) {
 		_, err := m.PlaceHold(ctx, clerk, HoldOrder{ID: key, For: time.Hour, Part: order(clerk, id, part).Parts[0]})
 		return err
 	}
-	if err := hold("paid", "ann:eur bob:eur 50"); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, hold("paid", "ann:eur bob:eur 50"))
 	requests := map[string]func(id, part string) error{
 		"hold": hold,
 		"transfer": func(id, part string) error {
@@ -29,9 +29,7 @@ func TestMalformedRequestUnderAPaidIDIsAConflict(t *testing.T) {
 		},
 		"batch": func(id, part string) error {
 			answers, err := m.PayAll(ctx, clerk, []Order{order(clerk, id, part)})
-			if err != nil {
-				t.Fatal(err)
-			}
+			require.NoError(t, err)
 			for _, failure := range answers {
 				err = failure
 			}
@@ -43,13 +41,15 @@ func TestMalformedRequestUnderAPaidIDIsAConflict(t *testing.T) {
 			return err
 		},
 	}
+
+	// Under an unused id, each kind of request is refused for its own fault instead.
 	for part, reason := range map[string]client.Reason{"ann:eur ann:eur 5": client.ReasonSameAccount, "ann:eur bob:eur 0": client.ReasonBadAmount} {
 		for name, send := range requests {
 			for id, want := range map[string]client.Reason{"paid": client.ReasonIDConflict, "unused": reason} {
 				err := send(id, part)
-				if e, ok := errors.AsType[*client.Error](err); !ok || e.Reason != want {
-					t.Errorf("%s %s under the id %q: %v, want %s", name, part, id, err, want)
-				}
+				e, ok := errors.AsType[*client.Error](err)
+				require.True(t, ok, "%s %s under the id %q", name, part, id)
+				require.Equal(t, want, e.Reason, "%s %s under the id %q", name, part, id)
 			}
 		}
 	}
@@ -60,21 +60,21 @@ func TestOnlyACancellationBlocksARefusedIDEverywhere(t *testing.T) {
 	for _, cancel := range []bool{false, true} {
 		id := fmt.Sprint("cancel-", cancel)
 		refused := order(clerk, id, "1 2 1000000")
-		if _, err := m.Pay(t.Context(), clerk, refused); !errors.Is(err, client.ErrInsufficientFunds) {
-			t.Fatal(err)
-		}
+		_, err := m.Pay(t.Context(), clerk, refused)
+		require.ErrorIs(t, err, client.ErrInsufficientFunds)
 		if cancel {
-			if _, err := m.Cancel(t.Context(), clerk, id); err != nil {
-				t.Fatal(err)
-			}
+			_, err := m.Cancel(t.Context(), clerk, id)
+			require.NoError(t, err)
 		}
-		if _, err := m.Pay(t.Context(), clerk, order(clerk, id, "1001 1002 1")); (err != nil) != cancel {
-			t.Errorf("%s: another payment on another cluster: %v", id, err)
-		}
+
+		// Another cluster accepts a payment under the id, unless it was cancelled.
+		_, err = m.Pay(t.Context(), clerk, order(clerk, id, "1001 1002 1"))
+		require.Equal(t, cancel, err != nil, "cancelled: %t: %v", cancel, err)
+
+		// The refused request stays refused even with funds.
 		m.pay(operator, id+"-in", "@world 1 1000000")
-		if _, err := m.Pay(t.Context(), clerk, refused); !errors.Is(err, client.ErrRefused) {
-			t.Errorf("%s: the refused request, now with funds: %v", id, err)
-		}
+		_, err = m.Pay(t.Context(), clerk, refused)
+		require.ErrorIs(t, err, client.ErrRefused, "cancelled: %t", cancel)
 		m.pay(operator, id+"-out", "1 @world 1000000")
 	}
 }

@@ -8,6 +8,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/client"
 )
 
@@ -84,9 +86,7 @@ func callWithZeros(ctx context.Context, who Caller, method reflect.Value) (last 
 
 func TestZeroCallerMayDoNothing(t *testing.T) {
 	for name, refused := range refusals(t.Context(), Caller{}) {
-		if !refused {
-			t.Errorf("%s does not refuse the zero Caller", name)
-		}
+		require.True(t, refused, "%s does not refuse the zero Caller", name)
 	}
 }
 
@@ -102,20 +102,19 @@ func TestEachRequestNeedsItsRight(t *testing.T) {
 		"read transfer accounts operate": "read refund transfer accounts operate",
 	} {
 		for _, owner := range []string{"", "ann"} {
+			// Try every request. An owner is refused those that concern the whole bank.
 			refused := refusals(t.Context(), Caller{Rights: strings.Fields(token), Owner: owner})
 			for _, n := range needs {
 				for name := range strings.FieldsSeq(n.requests) {
 					supports := token == "read support" && slices.Contains([]string{"ReleaseHold", "Accounts.Update", "Accounts.Patch"}, name)
 					want := !supports && !slices.Contains(strings.Fields(allows), n.right) || n.bankWide && owner != ""
-					if got, exists := refused[name]; !exists || got != want {
-						t.Errorf("%s, rights %q, owner %q: exists %t, refused %t, want %t", name, token, owner, exists, got, want)
-					}
+					got, exists := refused[name]
+					require.True(t, exists, "%s, rights %q, owner %q", name, token, owner)
+					require.Equal(t, want, got, "%s, rights %q, owner %q", name, token, owner)
 					delete(refused, name)
 				}
 			}
-			if len(refused) > 0 {
-				t.Fatalf("add these requests to needs: %v", refused)
-			}
+			require.Empty(t, refused, "add these requests to needs")
 		}
 	}
 }
@@ -123,15 +122,12 @@ func TestEachRequestNeedsItsRight(t *testing.T) {
 func TestOwnerCannotReadOtherAccountsByNumber(t *testing.T) {
 	m := newMarket(t, client.Options{})
 	ann, err := m.Account(t.Context(), operator, "ann:eur")
-	if err != nil {
-		t.Fatal(err)
-	}
-	if got, err := m.Accounts(owner("ann")).Get(t.Context(), ann); err != nil || got.Balance != "20000" {
-		t.Errorf("its owner gets %+v, %v", got, err)
-	}
-	if got, err := m.Accounts(owner("bob")).Get(t.Context(), ann); !isNoAccount(err) {
-		t.Errorf("another owner gets %+v, %v", got, err)
-	}
+	require.NoError(t, err)
+	got, err := m.Accounts(owner("ann")).Get(t.Context(), ann)
+	require.NoError(t, err)
+	require.Equal(t, "20000", got.Balance)
+	got, err = m.Accounts(owner("bob")).Get(t.Context(), ann)
+	require.True(t, isNoAccount(err), "another owner gets %+v, %v", got, err)
 }
 
 func TestSendNeedsTheRightsOfPay(t *testing.T) {
@@ -141,8 +137,7 @@ func TestSendNeedsTheRightsOfPay(t *testing.T) {
 		{From: 1, To: 2, Overdraw: true},
 		{From: 1, To: 2, EffectiveDate: "2020-01-01"},
 	} {
-		if _, err := New(noClient{}, nil).Transfers(clerk).Send(t.Context(), transfer); !errors.As(err, new(*ForbiddenError)) {
-			t.Errorf("%+v: %v", transfer, err)
-		}
+		_, err := New(noClient{}, nil).Transfers(clerk).Send(t.Context(), transfer)
+		require.ErrorAs(t, err, new(*ForbiddenError), "%+v", transfer)
 	}
 }

@@ -1,8 +1,9 @@
 package bank
 
 import (
-	"errors"
 	"testing"
+
+	"github.com/stretchr/testify/require"
 
 	"raftbank/client"
 )
@@ -10,15 +11,15 @@ import (
 func TestSupportOnlyFreezes(t *testing.T) {
 	m, ctx := newMarket(t, client.Options{}), t.Context()
 	ann, err := m.Account(ctx, operator, "ann:eur")
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	staff := m.Accounts(Caller{Name: "staff", Rights: []string{rightRead, rightSupport}})
+
+	// Support may restrict an account, and may repeat that.
 	for range 2 {
-		if err := staff.Update(ctx, ann, AccountUpdate{State: new(client.AccountNoDebits)}); err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, staff.Update(ctx, ann, AccountUpdate{State: new(client.AccountNoDebits)}))
 	}
+
+	// It may not lift the restriction, or change any other setting.
 	frozen, one := new(client.AccountFrozen), new(client.Units(1))
 	for i, u := range []AccountUpdate{
 		{State: new(client.AccountOpen)}, {State: new(client.AccountNoCredits)}, {State: new(client.AccountClosed)},
@@ -26,14 +27,14 @@ func TestSupportOnlyFreezes(t *testing.T) {
 		{State: frozen, Metadata: &client.Metadata{}},
 	} {
 		u.Version = 1
-		if err := staff.Update(ctx, ann, u); !errors.As(err, new(*ForbiddenError)) {
-			t.Errorf("update %d: %v", i, err)
-		}
+		require.ErrorAs(t, staff.Update(ctx, ann, u), new(*ForbiddenError), "update %d", i)
 	}
-	if err := staff.Patch(ctx, ann, client.AccountPatch{State: new(client.AccountOpen)}); !errors.As(err, new(*ForbiddenError)) {
-		t.Errorf("a patch that unfreezes: %v", err)
-	}
-	if now, err := staff.Get(ctx, ann); err != nil || now.State != client.AccountNoDebits || now.Version != 1 {
-		t.Errorf("the account is %+v, %v", now, err)
-	}
+	err = staff.Patch(ctx, ann, client.AccountPatch{State: new(client.AccountOpen)})
+	require.ErrorAs(t, err, new(*ForbiddenError), "a patch that unfreezes")
+
+	// Only the first update has taken effect.
+	now, err := staff.Get(ctx, ann)
+	require.NoError(t, err)
+	require.Equal(t, client.AccountNoDebits, now.State)
+	require.Equal(t, uint32(1), now.Version)
 }

@@ -3,11 +3,11 @@ package config
 import (
 	"os"
 	"path/filepath"
-	"reflect"
 	"strings"
 	"testing"
 
 	"github.com/cockroachdb/datadriven"
+	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/core/shard"
 )
@@ -38,40 +38,44 @@ func TestFormatReadsBack(t *testing.T) {
 		*f.Value = f.Min + int64(i)
 	}
 	got, storage, err := Parse([]byte(Format(want)+FormatStorage(values)), "formatted")
-	if err != nil || !reflect.DeepEqual(got, want) || storage != values {
-		t.Errorf("%+v, %+v, %v", got, storage, err)
-	}
-	if text := FormatStorage(DefaultStorage()); text != "" {
-		t.Errorf("the defaults become %q", text)
-	}
+	require.NoError(t, err)
+	require.Equal(t, want, got)
+	require.Equal(t, values, storage)
+
+	// Default values are not written.
+	require.Empty(t, FormatStorage(DefaultStorage()))
 }
 
 func TestLoad(t *testing.T) {
 	dir := t.TempDir()
 	path := filepath.Join(dir, "bank.toml")
-	if err := os.WriteFile(path, []byte("opening_balance = 7\n"), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	if got, _, err := Load(path); err != nil || got.OpeningBalance != 7 || len(got.Clusters) != 3 {
-		t.Errorf("%+v, %v", got, err)
-	}
-	if got, storage, err := Load(""); err != nil || !reflect.DeepEqual(got, shard.DefaultTopology()) || storage != DefaultStorage() {
-		t.Errorf("%+v, %v", got, err)
-	}
+
+	// A file changes only the settings that it has.
+	require.NoError(t, os.WriteFile(path, []byte("opening_balance = 7\n"), 0o600))
+	got, _, err := Load(path)
+	require.NoError(t, err)
+	require.Equal(t, uint64(7), got.OpeningBalance)
+	require.Len(t, got.Clusters, 3)
+
+	// Without a file, all settings have their defaults.
+	got, storage, err := Load("")
+	require.NoError(t, err)
+	require.Equal(t, shard.DefaultTopology(), got)
+	require.Equal(t, DefaultStorage(), storage)
+
+	// A file that cannot be read is named, with the cause.
 	missing := filepath.Join(dir, "missing.toml")
 	large := filepath.Join(dir, "large.toml")
-	if err := os.WriteFile(large, []byte(strings.Repeat("#", maxFileBytes+1)), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, os.WriteFile(large, []byte(strings.Repeat("#", maxFileBytes+1)), 0o600))
 	_, notFound := os.Stat(missing)
 	for path, want := range map[string]string{
 		missing: "cannot read the configuration: " + notFound.Error(),
 		dir:     "cannot read the configuration: " + dir + " is a directory, not a TOML file",
 		large:   "cannot read the configuration: " + large + " is too long: the limit is 1048576 bytes",
 	} {
-		if _, _, err := Load(path); err == nil || !strings.HasPrefix(err.Error(), want) {
-			t.Errorf("%v, want %s", err, want)
-		}
+		_, _, err := Load(path)
+		require.Error(t, err)
+		require.True(t, strings.HasPrefix(err.Error(), want), err.Error())
 	}
 }
 
@@ -86,14 +90,14 @@ func FuzzParse(f *testing.F) {
 	f.Fuzz(func(t *testing.T, data []byte) {
 		topology, storage, err := Parse(data, "fuzz")
 		if err != nil {
-			if !strings.HasPrefix(err.Error(), "fuzz:") {
-				t.Fatalf("the error does not name the file: %v", err)
-			}
+			require.True(t, strings.HasPrefix(err.Error(), "fuzz:"), "the error does not name the file: %v", err)
 			return
 		}
+
+		// An accepted configuration survives formatting.
 		back, kept, err := Parse([]byte(Format(topology)+FormatStorage(storage)), "back")
-		if err != nil || !reflect.DeepEqual(back, topology) || kept != storage {
-			t.Fatalf("%+v reads back as %+v, %v", topology, back, err)
-		}
+		require.NoError(t, err)
+		require.Equal(t, topology, back)
+		require.Equal(t, storage, kept)
 	})
 }

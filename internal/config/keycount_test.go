@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+
+	"github.com/stretchr/testify/require"
 )
 
 func TestErrorsAreShortAndNameTheCause(t *testing.T) {
@@ -20,8 +22,8 @@ func TestErrorsAreShortAndNameTheCause(t *testing.T) {
 		"opening_balance =\u00a010": "f:1: the line contains a no-break space",
 		"currency = “EUR”":          "typographic quotes",
 	} {
-		if _, _, err := Parse([]byte(text), "f"); err == nil || !strings.Contains(err.Error(), want) || len(err.Error()) > 1000 {
-			t.Errorf("want %q, got %.200v", want, err)
-		}
+		_, _, err := Parse([]byte(text), "f")
+		require.ErrorContains(t, err, want)
+		require.LessOrEqual(t, len(err.Error()), 1000)
 	}
 }

@@ -2,11 +2,11 @@ package config
 
 import (
 	"fmt"
-	"maps"
 	"os"
 	"path/filepath"
-	"strings"
 	"testing"
+
+	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/core/shard"
 )
@@ -17,14 +17,10 @@ func watchedBank(t *testing.T) (bank *shard.Topology, w *Watcher, write func(tex
 	bank = shard.DefaultTopology()
 	bank.Place("a.example", "b.example", "c.example")
 	bank, err := bank.Grow(bank.NextSplit(1, "d.example", "e.example", "f.example"))
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	path := filepath.Join(t.TempDir(), "bank.toml")
 	write = func(text string) {
-		if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, os.WriteFile(path, []byte(text), 0o600))
 	}
 	write(Format(bank))
 	return bank, NewWatcher(path, bank), write
@@ -47,17 +43,15 @@ func TestWatcherReportsEachContentOnce(t *testing.T) {
 		// because the file may be half written. The second check reports it, and the third must not
 		// report it again.
 		for i, want := range []string{"[] <nil>", step.want, "[] <nil>"} {
-			if got := fmt.Sprintln(w.Check(false)); !strings.Contains(got, want) {
-				t.Errorf("check %d of %.30q: got %s, want %s", i, step.text, got, want)
-			}
+			require.Contains(t, fmt.Sprintln(w.Check(false)), want, "check %d of %.30q", i, step.text)
 		}
 	}
-	if err := os.Remove(w.path); err != nil {
-		t.Fatal(err)
-	}
-	if _, err := w.Check(true); err == nil || !maps.Equal(*w.Addresses.Load(), bank.Addresses().With(moved)) {
-		t.Errorf("without the file: %v, addresses %v", err, *w.Addresses.Load())
-	}
+
+	// A missing file is reported, and the last good addresses remain.
+	require.NoError(t, os.Remove(w.path))
+	_, err := w.Check(true)
+	require.Error(t, err)
+	require.Equal(t, bank.Addresses().With(moved), *w.Addresses.Load())
 }
 
 func TestWatcherKeepsAddressesWhereverTheFileIsCut(t *testing.T) {
@@ -65,16 +59,14 @@ func TestWatcherKeepsAddressesWhereverTheFileIsCut(t *testing.T) {
 	text := Format(bank)
 	for n := range len(text) {
 		write(text[:n])
-		if moved, _ := w.Check(true); moved != nil || !maps.Equal(*w.Addresses.Load(), bank.Addresses()) {
-			t.Fatalf("%q changed the addresses to %v", text[:n], *w.Addresses.Load())
-		}
+		moved, _ := w.Check(true)
+		require.Nil(t, moved, "the first %d bytes", n)
+		require.Equal(t, bank.Addresses(), *w.Addresses.Load(), "the first %d bytes", n)
 	}
 }
 
 func TestWatcherNeedsARegularFile(t *testing.T) {
 	for _, path := range []string{"", os.DevNull} {
-		if NewWatcher(path, shard.DefaultTopology()) != nil {
-			t.Errorf("%q is watched", path)
-		}
+		require.Nil(t, NewWatcher(path, shard.DefaultTopology()), "%q is watched", path)
 	}
 }

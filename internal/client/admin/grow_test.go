@@ -1,8 +1,9 @@
 package admin
 
 import (
-	"strings"
 	"testing"
+
+	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/core/shard"
 )
@@ -16,8 +17,9 @@ func TestLoopbackInABankOnSeveralMachines(t *testing.T) {
 	}
 	for addr, refused := range map[string]bool{"127.0.0.2:1": true, "LocalHost:1": true, "[::1]:1": true, "0.0.0.0:1": true, "d.example:1": false} {
 		err := checkNewServers(bank, shard.Split{Parent: 1, Child: 4, Servers: []shard.Server{{ID: 10, Addr: addr}}})
-		if (err != nil) != refused || refused && !strings.Contains(err.Error(), "cannot reach") {
-			t.Errorf("%s: %v", addr, err)
+		require.Equal(t, refused, err != nil, addr)
+		if refused {
+			require.ErrorContains(t, err, "cannot reach", addr)
 		}
 	}
 }

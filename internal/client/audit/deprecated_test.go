@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/api"
 	"raftbank/internal/client/conn"
 	"raftbank/internal/core/shard"
@@ -16,12 +18,15 @@ func TestDeprecatedSums(t *testing.T) {
 	}}}}
 	s := api.ShardAudit{Shard: 2, Totals: []api.Total{{Currency: "USD", Customers: "5"}, {Customers: "107", Bank: "-100", In: "9", Out: "2"}}}
 	c.addAuditSums(&s)
-	if got := fmt.Sprint(s.Posted, " ", s.In, " ", s.Out, " ", s.Total, " ", s.Opened); got != "100 9 2 107 100" {
-		t.Errorf("posted, in, out, total, opened: %s", got)
-	}
+	got := fmt.Sprint(s.Posted, " ", s.In, " ", s.Out, " ", s.Total, " ", s.Opened)
+	require.Equal(t, "100 9 2 107 100", got, "posted, in, out, total, opened")
+
+	// In a check, a cluster without a leader has sums only for the servers that are up.
 	check := api.ShardCheck{Shard: 1, Servers: []api.ServerCheck{{Up: true, Totals: []api.Total{{Customers: "93", Bank: "-100"}}}, {}}}
 	c.addCheckSums(&check)
-	if up, down := check.Servers[0], check.Servers[1]; check.Total != "0" || up.Total != "93" || up.Expected != "100" || down.Total != "" {
-		t.Errorf("a cluster without a leader: %+v", check)
-	}
+	up, down := check.Servers[0], check.Servers[1]
+	require.Equal(t, "0", check.Total)
+	require.Equal(t, "93", up.Total)
+	require.Equal(t, "100", up.Expected)
+	require.Empty(t, down.Total)
 }

@@ -2,11 +2,12 @@ package backups
 
 import (
 	"context"
-	"errors"
 	"io"
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/core/ledger"
 )
@@ -22,9 +23,7 @@ func TestPagesFitTheNetwork(t *testing.T) {
 		for range 5 {
 			rows = nextPageRows(rows, time.Duration(rows)*time.Second/time.Duration(x.rowsPerSecond))
 		}
-		if rows != x.want {
-			t.Errorf("%+v: pages have %d rows", x, rows)
-		}
+		require.Equal(t, x.want, rows, "%+v", x)
 	}
 }
 
@@ -38,6 +37,8 @@ func TestReadIsOnePageAhead(t *testing.T) {
 	}{{end, end, end, nil}, {6, end, 6, io.EOF}, {end, 4, 4, io.ErrShortWrite}} {
 		synctest.Test(t, func(t *testing.T) {
 			var asked uint64
+
+			// Each page has one row, which begins with its own number.
 			source := pageSource(func(ctx context.Context, first, _ uint64) ([]byte, error) {
 				asked = first
 				if first == x.lost {
@@ -49,18 +50,18 @@ func TestReadIsOnePageAhead(t *testing.T) {
 			next := uint64(2)
 			err := source.read(t.Context(), next, end, func(raw []byte) error {
 				synctest.Wait()
-				if uint64(raw[0]) != next || asked != min(next+1, end-1) {
-					t.Errorf("%+v: got row %d for %d, while %d was asked for", x, raw[0], next, asked)
-				}
+
+				// While a row is being written, the next one has been requested.
+				require.Equal(t, next, uint64(raw[0]), "%+v", x)
+				require.Equal(t, min(next+1, end-1), asked, "%+v", x)
 				if next == x.unwritable {
 					return io.ErrShortWrite
 				}
 				next++
 				return nil
 			})
-			if !errors.Is(err, x.err) || next != x.want {
-				t.Errorf("%+v: the copy ended at row %d: %v", x, next, err)
-			}
+			require.ErrorIs(t, err, x.err, "%+v", x)
+			require.Equal(t, x.want, next, "%+v", x)
 		})
 	}
 }

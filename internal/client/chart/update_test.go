@@ -2,9 +2,10 @@ package chart
 
 import (
 	"encoding/binary"
-	"errors"
 	"slices"
 	"testing"
+
+	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
@@ -28,9 +29,7 @@ func newBank(t *testing.T) *bank {
 func (b *bank) read() (copies []Copy) {
 	for i, answer := range b.shards {
 		c, err := Read(shard.ID(i+1), answer, nil)
-		if err != nil {
-			b.t.Fatal(err)
-		}
+		require.NoError(b.t, err)
 		copies = append(copies, c)
 	}
 	return copies
@@ -39,9 +38,7 @@ func (b *bank) read() (copies []Copy) {
 func (b *bank) next(u *Update) Step {
 	b.t.Helper()
 	step, err := u.Next(b.read())
-	if err != nil {
-		b.t.Fatalf("%+v: %v", u.Entry, err)
-	}
+	require.NoError(b.t, err)
 	return step
 }
 
@@ -79,18 +76,15 @@ func (b *bank) run(u *Update, steps int) Step {
 
 func (b *bank) complete(u *Update) {
 	b.t.Helper()
-	if step := b.run(u, 10); !step.Done() {
-		b.t.Fatalf("%+v is not complete: %+v", u.Entry, step)
-	}
+	step := b.run(u, 10)
+	require.True(b.t, step.Done(), "%+v is not complete: %+v", u.Entry, step)
 }
 
 // want checks the kinds of the entries on all shards.
 func (b *bank) want(want ...ledger.ChartKind) {
 	b.t.Helper()
 	for _, c := range b.read() {
-		if !slices.EqualFunc(c.Chart.Entries, want, func(e ledger.ChartEntry, k ledger.ChartKind) bool { return e.Kind == k }) {
-			b.t.Errorf("%s has %+v, want the kinds %v", c.Shard, c.Chart.Entries, want)
-		}
+		require.True(b.t, slices.EqualFunc(c.Chart.Entries, want, func(e ledger.ChartEntry, k ledger.ChartKind) bool { return e.Kind == k }), "%s has %+v, want the kinds %v", c.Shard, c.Chart.Entries, want)
 	}
 }
 
@@ -110,9 +104,7 @@ func TestRepetitionCompletesAnInterruptedUpdate(t *testing.T) {
 	for steps := range 5 {
 		b := newBank(t)
 		b.run(opening("@vat"), steps)
-		if usable := b.read()[0].Chart.Usable == 4; usable != (steps >= 3) {
-			t.Errorf("after %d steps, the account is usable: %t", steps, usable)
-		}
+		require.Equal(t, steps >= 3, b.read()[0].Chart.Usable == 4, "after %d steps, the account is usable", steps)
 		b.complete(opening("@vat"))
 		b.run(closing(7), steps)
 		b.complete(closing(7))
@@ -127,27 +119,31 @@ func TestLoserOfARaceTakesTheNextNumber(t *testing.T) {
 	b.send(slow, late)
 	b.complete(slow)
 	b.want(ledger.ChartOpen, ledger.ChartOpen, ledger.ChartConfirm)
-	if c := b.read()[2].Chart; c.Named("@tax").Number != c.Named("@vat").Number+1 || c.Usable != 5 {
-		t.Errorf("the chart is %+v", c)
-	}
+	c := b.read()[2].Chart
+	require.Equal(t, c.Named("@vat").Number+1, c.Named("@tax").Number)
+	require.Equal(t, 5, c.Usable)
 }
 
 func TestCloseWaitsForFinalTimes(t *testing.T) {
 	b, u := newBank(t), closing(7)
 	b.shards[1].BookNs, b.shards[2].FinalBeforeNs = 300, 49
-	if step := b.run(u, 10); step.Waiting != 3 || step.FinalNs != 49 {
-		t.Errorf("before the day's end: %+v", step)
-	}
+
+	// The close waits while the day has not ended on C3.
+	step := b.run(u, 10)
+	require.Equal(t, shard.ID(3), step.Waiting)
+	require.Equal(t, int64(49), step.FinalNs)
 	b.want()
 
+	// The day is then locked, but not confirmed.
 	b.shards[2].FinalBeforeNs = 300                   // a vote that is as old as the lock on C2 is still prepared
 	for _, u := range []*Update{u, opening("@vat")} { // an opening would confirm the lock too
-		if step := b.run(u, 10); step.Waiting != 3 || step.FinalNs != 300 {
-			t.Errorf("with a prepared vote: %+v", step)
-		}
+		step := b.run(u, 10)
+		require.Equal(t, shard.ID(3), step.Waiting)
+		require.Equal(t, int64(300), step.FinalNs)
 	}
 	b.want(ledger.ChartLock, ledger.ChartOpen)
 
+	// Once that vote is finished, the close is confirmed.
 	b.shards[2].FinalBeforeNs++
 	b.complete(u)
 	b.want(ledger.ChartLock, ledger.ChartOpen, ledger.ChartConfirm)
@@ -157,9 +153,8 @@ func TestUpdateDoesNotUndoALaterOne(t *testing.T) {
 	b, lock, reopen := newBank(t), closing(7), reopening(3)
 	b.run(lock, 1)
 	b.run(reopen, 2)
-	if _, err := lock.Next(b.read()); !errors.Is(err, ErrReopened) {
-		t.Errorf("a close that was overtaken: %v", err)
-	}
+	_, err := lock.Next(b.read())
+	require.ErrorIs(t, err, ErrReopened, "a close that was overtaken")
 	b.complete(closing(9))
 	b.complete(reopen)
 	b.want(ledger.ChartLock, ledger.ChartReopen, ledger.ChartLock, ledger.ChartConfirm)
@@ -169,27 +164,26 @@ func TestRefusedUpdates(t *testing.T) {
 	b := newBank(t)
 	b.complete(opening("@vat"))
 	b.complete(closing(7))
+
+	// These updates contradict the chart.
 	for want, e := range map[error]ledger.ChartEntry{
 		ErrOtherType: {Kind: ledger.ChartOpen, Text: "@vat", Type: ledger.TypeAsset},
 		ErrNoAccount: {Kind: ledger.ChartType, Text: "@tax", Type: ledger.TypeAsset},
 		ErrZoneFixed: {Kind: ledger.ChartZone, Text: "Europe/Berlin"},
 	} {
-		if _, err := (&Update{Entry: e}).Next(b.read()); !errors.Is(err, want) {
-			t.Errorf("%+v: %v, want %v", e, err, want)
-		}
+		_, err := (&Update{Entry: e}).Next(b.read())
+		require.ErrorIs(t, err, want, "%+v", e)
 	}
 
+	// No update begins from copies that are inconsistent or too old.
 	other := newBank(t)
 	other.complete(opening("@tax"))
 	b.shards[1] = other.shards[1]
-	if _, err := closing(8).Next(b.read()); !errors.Is(err, ErrInvalid) {
-		t.Errorf("charts that differ: %v", err)
-	}
+	_, err := closing(8).Next(b.read())
+	require.ErrorIs(t, err, ErrInvalid, "charts that differ")
 	b.shards[1] = serverapi.ChartCopy{Level: ledger.LevelFacts}
-	if _, err := closing(8).Next(b.read()); !errors.Is(err, ErrLevel) {
-		t.Errorf("a shard below the level: %v", err)
-	}
-	if _, err := Read(1, serverapi.ChartCopy{Entries: b.shards[0].Entries}, nil); !errors.Is(err, ErrInvalid) {
-		t.Errorf("entries without times: %v", err)
-	}
+	_, err = closing(8).Next(b.read())
+	require.ErrorIs(t, err, ErrLevel, "a shard below the level")
+	_, err = Read(1, serverapi.ChartCopy{Entries: b.shards[0].Entries}, nil)
+	require.ErrorIs(t, err, ErrInvalid, "entries without times")
 }

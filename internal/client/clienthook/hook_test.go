@@ -1,8 +1,9 @@
 package clienthook_test
 
 import (
-	"errors"
 	"testing"
+
+	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/client/clienthook"
 	"raftbank/internal/core/ledger"
@@ -25,9 +26,10 @@ func TestLatePrepareOfACancelledIDIsRefused(t *testing.T) {
 		bank.Handle(server.ID, &wire.CancelRequest{IDs: []ledger.TransferID{late.ID()}})
 	}
 	a, err := clienthook.SendLatePrepare(t.Context(), bank.Topology, late)
-	if err != nil || a.Shard != 2 || a.State != ledger.Aborted || a.Reason != ledger.ReasonCancelled {
-		t.Errorf("late copy: %+v, %v", a, err)
-	}
+	require.NoError(t, err)
+	require.Equal(t, shard.ID(2), a.Shard)
+	require.Equal(t, ledger.Aborted, a.State)
+	require.Equal(t, ledger.ReasonCancelled, a.Reason)
 }
 
 func TestForgedCertificatesDoNotFinishATransfer(t *testing.T) {
@@ -35,26 +37,24 @@ func TestForgedCertificatesDoNotFinishATransfer(t *testing.T) {
 	defer stop()
 	r := record(2, 1, 1001)
 	report, err := clienthook.Lie(t.Context(), bank.Topology, r)
-	if err != nil || len(report.After) != 2 {
-		t.Fatal(report, err)
-	}
-	if report.Bank != bank.Keys.Bank {
-		t.Errorf("the forged blocks name bank %x, want %x", report.Bank, bank.Keys.Bank)
-	}
+	require.NoError(t, err)
+	require.Len(t, report.After, 2)
+
+	// The forged blocks name the right bank and key, so only their signature is wrong.
+	require.Equal(t, bank.Keys.Bank, report.Bank)
 	seen := txn.Block{Bank: report.Bank, KeyID: bank.Keys.Keys[0].ID}
 	lie := clienthook.Forged(seen, []shard.ID{1}, []ledger.Record{r}, ledger.FactYes)
-	if err := bank.Keys.Verify(&lie[0]); !errors.Is(err, txn.ErrForged) {
-		t.Errorf("a forged block is refused with %v, want %v", err, txn.ErrForged)
-	}
+	require.ErrorIs(t, bank.Keys.Verify(&lie[0]), txn.ErrForged)
+
+	// Both shards stay prepared.
 	for i := range report.After {
-		if report.Prepared[i].State != ledger.Prepared || report.After[i].State != ledger.Prepared {
-			t.Errorf("%s: before %s, after the forged blocks %s, want prepared", report.After[i].Shard, report.Prepared[i].State, report.After[i].State)
-		}
+		require.Equal(t, ledger.Prepared, report.Prepared[i].State)
+		require.Equal(t, ledger.Prepared, report.After[i].State)
 	}
-	if _, err := clienthook.Lie(t.Context(), bank.Topology, record(3, 1, 2)); err == nil {
-		t.Error("Lie accepted a single-shard transfer")
-	}
-	if err := clienthook.Fault(t.Context(), bank.Topology, 1, transport.Faults{}); err == nil {
-		t.Error("a server without faults took one")
-	}
+
+	// The hooks refuse what they cannot do.
+	_, err = clienthook.Lie(t.Context(), bank.Topology, record(3, 1, 2))
+	require.Error(t, err, "Lie accepted a single-shard transfer")
+	err = clienthook.Fault(t.Context(), bank.Topology, 1, transport.Faults{})
+	require.Error(t, err, "a server without faults took one")
 }

@@ -2,10 +2,11 @@ package conn
 
 import (
 	"context"
-	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/stretchr/testify/require"
 )
 
 func TestGatherUntil(t *testing.T) {
@@ -41,12 +42,12 @@ func TestGatherUntil(t *testing.T) {
 				wait, enough := c.waits[i]
 				return wait, enough
 			})
-			if took := time.Since(began); took != c.took || !slices.Equal(arrived, c.arrived) || !slices.Equal(errs, c.errs) {
-				t.Errorf("%s: took %v, saw %v, errors %v; want %v, %v, %v", c.name, took, arrived, errs, c.took, c.arrived, c.errs)
-			}
+			require.Equal(t, c.took, time.Since(began), c.name)
+			require.Equal(t, c.arrived, arrived, c.name)
+			require.Equal(t, c.errs, errs, c.name)
 			for i, v := range values {
-				if errs[i] == nil && v != targets[i] {
-					t.Errorf("%s: value %d is %v, want %v", c.name, i, v, targets[i])
+				if errs[i] == nil {
+					require.Equal(t, targets[i], v, c.name)
 				}
 			}
 		})

@@ -2,13 +2,14 @@ package conn
 
 import (
 	"context"
-	"errors"
 	"io"
 	"log/slog"
 	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/txn"
@@ -73,9 +74,7 @@ func (b *movedBank) open(t *testing.T, protected bool) (*View, shard.Server) {
 		o.Claims = func() *keys.Token { return &keys.Token{} }
 	}
 	v, err := Open(t.Context(), "127.0.0.1:9001", o)
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	old, _, _ := b.known.Server(b.moved)
 	return v, old
 }
@@ -101,11 +100,15 @@ func TestReachFallsBackOnLearnedAddresses(t *testing.T) {
 			ctx, cancel := context.WithTimeout(t.Context(), DialTimeout)
 			defer cancel()
 			hello, err := v.Hello(ctx, old)
-			if found := err == nil && hello.Server == old.ID && v.AddrOf(old) == x.bank.newAddr; found != x.found || !found && !errors.Is(err, io.ErrClosedPipe) {
-				t.Errorf("%s: found %t at %s, error %v", name, found, v.AddrOf(old), err)
+			found := err == nil && hello.Server == old.ID && v.AddrOf(old) == x.bank.newAddr
+			require.Equal(t, x.found, found, name)
+			if !found {
+				require.ErrorIs(t, err, io.ErrClosedPipe, name)
 			}
-			if x.bank.newAddr == far && !x.protected && x.bank.dials[far] > 0 {
-				t.Errorf("%s: the client has dialled %s", name, far)
+
+			// The client of an open bank never dials another host that a server names.
+			if x.bank.newAddr == far && !x.protected {
+				require.Zero(t, x.bank.dials[far], name)
 			}
 		})
 	}
@@ -119,14 +122,14 @@ func TestAddressLookupsAreRateLimited(t *testing.T) {
 			_, _ = v.Hello(t.Context(), old)
 		}
 		v.Close()
+
+		// The other servers were dialled once by Open, and by a single lookup.
 		others := 0
 		for addr, n := range b.dials {
 			if addr != old.Addr {
 				others += n
 			}
 		}
-		if others != 1+blindLookups {
-			t.Errorf("%d connections to other servers, want that of Open and those of one lookup", others)
-		}
+		require.Equal(t, 1+blindLookups, others)
 	})
 }

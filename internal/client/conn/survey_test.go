@@ -3,6 +3,8 @@ package conn
 import (
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/api"
 	"raftbank/internal/client/session"
 	"raftbank/internal/core/shard"
@@ -22,15 +24,16 @@ func TestSilentPrefersAnAuthorisationError(t *testing.T) {
 		{nil, nil, ""}, {nil, ErrUnavailable, api.CodeUnavailable}, {ErrUnavailable, Unauthorised("no token", "open"), api.CodeUnauthorised}, {nil, Unauthorised("no token", "open"), api.CodeUnauthorised},
 	} {
 		got := Silent([]Answers[int]{of(0, x.first), of(1, x.second)}, "status")
-		if (got == nil) != (x.want == "") || got != nil && got.Code != x.want {
-			t.Errorf("%v, %v: got %v, want %q", x.first, x.second, got, x.want)
+		require.Equal(t, x.want == "", got == nil)
+		if got != nil {
+			require.Equal(t, x.want, got.Code)
 		}
 	}
 }
 
 func TestAWaitingServerSaysWhy(t *testing.T) {
 	waiting := &session.Result{Server: 1, Reply: &wire.Reply{Status: wire.StatusNotReady, Text: "server 1 waits to hear from server 2, 3 of C1"}}
-	if e, detail := refusal(waiting, ""), failureDetail(waiting); e.Cause != api.CauseNotServing || detail != "server 1 is waiting for servers 2 and 3 of C1" {
-		t.Errorf("got the cause %q and the detail %q", e.Cause, detail)
-	}
+	e, detail := refusal(waiting, ""), failureDetail(waiting)
+	require.Equal(t, api.CauseNotServing, e.Cause)
+	require.Equal(t, "server 1 is waiting for servers 2 and 3 of C1", detail)
 }

@@ -2,9 +2,10 @@ package forecast
 
 import (
 	"fmt"
-	"math"
 	"math/rand/v2"
 	"testing"
+
+	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
@@ -44,25 +45,27 @@ func TestSplitOfTheFirstCluster(t *testing.T) {
 		{"the other clusters stay the limit", shard.DefaultTopology(), sales, 0, 1, 1.05},
 	} {
 		f := Splits(c.bank, sampleOf(MaxSample, c.accounts))
-		if s := f.Of("C1"); s == nil || math.Abs(s.CrossShare-c.crossing) > 0.03 || s.Capacity < c.least || s.Capacity > c.most {
-			t.Errorf("%s: got %+v, want a crossing share of %g and a capacity of %g to %g", c.name, f, c.crossing, c.least, c.most)
-		}
+		s := f.Of("C1")
+		require.NotNil(t, s, c.name)
+		require.InDelta(t, c.crossing, s.CrossShare, 0.03, c.name)
+		require.GreaterOrEqual(t, s.Capacity, c.least, c.name)
+		require.LessOrEqual(t, s.Capacity, c.most, c.name)
 	}
 }
 
 // With n clusters, a payment between two random owners crosses with a probability of (n-1)/n.
 func TestSplitOfEveryCluster(t *testing.T) {
 	f := Splits(shard.DefaultTopology(), sampleOf(MaxSample, direct))
-	if math.Abs(f.CrossShare-2./3) > 0.03 || math.Abs(f.All.CrossShare-5./6) > 0.03 || f.All.Capacity < 1.3 {
-		t.Errorf("got %+v and %+v, want crossing shares of 2/3 and 5/6, and a capacity of at least 1.3", f, f.All)
-	}
+	require.InDelta(t, 2./3, f.CrossShare, 0.03)
+	require.InDelta(t, 5./6, f.All.CrossShare, 0.03)
+	require.GreaterOrEqual(t, f.All.Capacity, 1.3)
 }
 
 // The split of one cluster into two needs a sample of 2 * minPerCluster = 500 payments.
 func TestSmallSampleCannotTell(t *testing.T) {
 	for _, n := range []int{0, 499} {
-		if f := Splits(oneCluster(), sampleOf(n, direct)); f.CannotTell == "" || f.Splits != nil {
-			t.Errorf("%d payments: got %+v, want no forecast", n, f)
-		}
+		f := Splits(oneCluster(), sampleOf(n, direct))
+		require.NotEmpty(t, f.CannotTell, "%d payments", n)
+		require.Nil(t, f.Splits, "%d payments", n)
 	}
 }

@@ -3,9 +3,9 @@ package growth
 import (
 	"errors"
 	"slices"
-	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
 
 	"raftbank/internal/core/shard"
@@ -50,9 +50,7 @@ func run(b *sessiontest.Bank, g *Growth, limit int) (ended bool, err error) {
 func complete(t rapid.TB, b *sessiontest.Bank, g *Growth) (Progress, error) {
 	t.Helper()
 	ended, err := run(b, g, 100)
-	if !ended {
-		t.Fatalf("no end after 100 requests: %+v", g.Progress())
-	}
+	require.True(t, ended, "no end after 100 requests: %+v", g.Progress())
 	return g.Progress(), err
 }
 
@@ -60,13 +58,10 @@ func complete(t rapid.TB, b *sessiontest.Bank, g *Growth) (Progress, error) {
 func checkSettled(t rapid.TB, b *sessiontest.Bank, want shard.Version) {
 	t.Helper()
 	for _, s := range b.Topology.Map().Shards() {
-		if got := b.State(s).Version(); got != want {
-			t.Errorf("%s has version %d, want %d", s, got, want)
-		}
+		require.Equal(t, want, b.State(s).Version(), "%s", s)
 	}
-	if plan, open := b.State(1).OpenPlan(); open {
-		t.Errorf("plan %d is still open", plan.Number)
-	}
+	plan, open := b.State(1).OpenPlan()
+	require.False(t, open, "plan %d is still open", plan.Number)
 }
 
 func TestSplitReportsItsStagesInOrder(t *testing.T) {
@@ -74,17 +69,15 @@ func TestSplitReportsItsStagesInOrder(t *testing.T) {
 	g, stages := New(b.Topology.Map(), nextSplit(b, 2)), []Stage{}
 	for ended := false; !ended; {
 		var err error
-		if ended, err = run(b, g, 1); err != nil {
-			t.Fatal(err)
-		}
+		ended, err = run(b, g, 1)
+		require.NoError(t, err)
 		stages = append(stages, g.Progress().Stage)
 	}
-	if got, want := slices.Compact(stages), []Stage{NotStarted, Planned, Copying, Handover, Announcing, Done}; !slices.Equal(got, want) {
-		t.Errorf("stages %v, want %v", got, want)
-	}
-	if p := g.Progress(); p.Version != 2 || p.AlreadyDone {
-		t.Errorf("got %+v, want version 2, made by this run", p)
-	}
+	got, want := slices.Compact(stages), []Stage{NotStarted, Planned, Copying, Handover, Announcing, Done}
+	require.Equal(t, want, got)
+	p := g.Progress()
+	require.Equal(t, shard.Version(2), p.Version)
+	require.False(t, p.AlreadyDone)
 	checkSettled(t, b, 2)
 }
 
@@ -93,24 +86,33 @@ func TestSplitReportsItsStagesInOrder(t *testing.T) {
 func TestRerunAfterEveryRequest(t *testing.T) {
 	for _, parent := range []shard.ID{1, 2} {
 		for limit, ended := 0, false; !ended; limit++ {
+			// Interrupt the split, and run it again.
 			b := newBank()
 			split := nextSplit(b, parent)
 			ended, _ = run(b, New(b.Topology.Map(), split), limit)
 			happened := b.Topology.Version() == 2
-			if p, err := complete(t, b, New(b.Topology.Map(), split)); err != nil || p.Stage != Done || ended && !p.AlreadyDone || !happened && p.AlreadyDone {
-				t.Errorf("%s, rerun after %d requests: %+v, %v", parent, limit, p, err)
+			p, err := complete(t, b, New(b.Topology.Map(), split))
+			require.NoError(t, err, "%s, rerun after %d requests", parent, limit)
+			require.Equal(t, Done, p.Stage, "%s, rerun after %d requests", parent, limit)
+			if ended {
+				require.True(t, p.AlreadyDone, "%s, rerun after %d requests", parent, limit)
+			}
+			if !happened {
+				require.False(t, p.AlreadyDone, "%s, rerun after %d requests", parent, limit)
 			}
 			checkSettled(t, b, 2)
 
+			// Interrupt it in a new bank, and run another split.
 			b = newBank()
 			_, _ = run(b, New(b.Topology.Map(), split), limit)
 			_, open := b.State(1).OpenPlan()
 			before := b.Topology.Version()
 			other := b.Topology.NextSplit(3, "g")
-			_, err := complete(t, b, New(b.Topology.Map(), other))
-			if blocked := open && before == 1; blocked != (err != nil) || blocked && !strings.Contains(err.Error(), split.String()) {
-				t.Errorf("%s, another split after %d requests: %v; want it refused: %t", parent, limit, err, blocked)
-			} else if !blocked {
+			_, err = complete(t, b, New(b.Topology.Map(), other))
+			if open && before == 1 {
+				require.ErrorContains(t, err, split.String(), "%s, another split after %d requests", parent, limit)
+			} else {
+				require.NoError(t, err, "%s, another split after %d requests", parent, limit)
 				checkSettled(t, b, before+1)
 			}
 		}
@@ -131,9 +133,8 @@ func TestInterruptedCancel(t *testing.T) {
 			if again {
 				b.LearnersDown, g, want = false, New(b.Topology.Map(), split), 2
 			}
-			if _, err := complete(t, b, g); err != nil {
-				t.Errorf("after %d requests, splitting again %t: %v", limit, again, err)
-			}
+			_, err := complete(t, b, g)
+			require.NoError(t, err, "after %d requests, splitting again %t", limit, again)
 			checkSettled(t, b, want)
 		}
 	}
@@ -156,60 +157,70 @@ func TestConcurrentRuns(t *testing.T) {
 			reply := send(b, q)
 			if rapid.IntRange(0, 4).Draw(t, "lost") < 4 {
 				err := g.Take(reply)
-				if err != nil && !errors.As(err, new(*RefusedError)) && !errors.As(err, new(*InvalidError)) {
-					t.Fatal(err)
+				if err != nil && !errors.As(err, new(*RefusedError)) {
+					require.ErrorAs(t, err, new(*InvalidError))
 				}
 			}
 		}
+
+		// Let all runs end. A run that reports success has its split in the table.
 		b.LearnersDown = false
 		for _, g := range runs {
 			p, _ := complete(t, b, g)
-			if made, _, ok := b.Topology.Map().Origin(4); p.Stage == Done && !(ok && made.Same(p.Split)) {
-				t.Fatalf("%s was reported as done, but the table has %s", p.Split, made)
+			made, _, ok := b.Topology.Map().Origin(4)
+			if p.Stage == Done {
+				require.True(t, ok)
+				require.True(t, made.Same(p.Split))
 			}
 		}
-		if v := b.Topology.Version(); v > 2 {
-			t.Fatalf("the bank has version %d", v)
-		}
+
+		// At most one split has happened.
+		require.LessOrEqual(t, b.Topology.Version(), shard.Version(2))
 	})
 }
 
 func TestRefusals(t *testing.T) {
+	// A bank at format level 1 cannot split, and has nothing to cancel.
 	old := sessiontest.New(shard.DefaultTopology())
 	var level *LevelError
-	if _, err := complete(t, old, New(old.Topology.Map(), nextSplit(old, 1))); !errors.As(err, &level) || level.Shard != 1 {
-		t.Errorf("a bank at level 1: %v", err)
-	}
-	if p, err := complete(t, old, NewCancel(old.Topology.Map())); err != nil || p.Stage != NotStarted {
-		t.Errorf("cancelling in a bank at level 1: %+v, %v", p, err)
-	}
+	_, err := complete(t, old, New(old.Topology.Map(), nextSplit(old, 1)))
+	require.ErrorAs(t, err, &level)
+	require.Equal(t, shard.ID(1), level.Shard)
+	p, err := complete(t, old, NewCancel(old.Topology.Map()))
+	require.NoError(t, err)
+	require.Equal(t, NotStarted, p.Stage)
 
+	// A split that has happened cannot be cancelled.
 	b := newBank()
 	split := nextSplit(b, 2)
 	g := New(b.Topology.Map(), split)
 	for b.Topology.Version() == 1 {
 		_, _ = run(b, g, 1)
 	}
-	if _, err := complete(t, b, NewCancel(b.Topology.Map())); !errors.As(err, new(*RefusedError)) {
-		t.Errorf("cancelling after the split: %v", err)
-	}
+	_, err = complete(t, b, NewCancel(b.Topology.Map()))
+	require.ErrorAs(t, err, new(*RefusedError), "cancelling after the split")
+
+	// A split needs an existing parent and an unused id.
 	for name, bad := range map[string]shard.Split{
 		"an unknown parent":       nextSplit(b, 9),
 		"a founding cluster's id": {Parent: 1, Child: 3, Servers: split.Servers},
 		"another child's id":      {Parent: 1, Child: 4, Servers: split.Servers},
 	} {
-		if _, err := complete(t, b, New(b.Topology.Map(), bad)); !errors.As(err, new(*InvalidError)) {
-			t.Errorf("%s: %v", name, err)
-		}
+		_, err := complete(t, b, New(b.Topology.Map(), bad))
+		require.ErrorAs(t, err, new(*InvalidError), name)
 	}
 
+	// A split that waits for its servers can be cancelled.
 	b.LearnersDown = true
 	g = New(b.Topology.Map(), b.Topology.NextSplit(3, "g"))
 	_, _ = run(b, g, 20)
-	if p, err := complete(t, b, NewCancel(b.Topology.Map())); err != nil || p.Stage != Cancelled || p.Split.Child != 5 {
-		t.Errorf("cancelling: %+v, %v", p, err)
-	}
-	if p, err := complete(t, b, g); !errors.As(err, new(*RefusedError)) || p.Stage != Cancelled {
-		t.Errorf("a split that is cancelled while it waits: %+v, %v", p, err)
-	}
+	p, err = complete(t, b, NewCancel(b.Topology.Map()))
+	require.NoError(t, err)
+	require.Equal(t, Cancelled, p.Stage)
+	require.Equal(t, shard.ID(5), p.Split.Child)
+
+	// Its own run then reports the cancellation.
+	p, err = complete(t, b, g)
+	require.ErrorAs(t, err, new(*RefusedError))
+	require.Equal(t, Cancelled, p.Stage)
 }

@@ -5,6 +5,8 @@ import (
 	"strconv"
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/api"
 	"raftbank/internal/serverapi"
 )
@@ -28,6 +30,7 @@ func TestOnlyLinksBetweenRunningServersAreBroken(t *testing.T) {
 		{"moved", 60_000, 3000, api.ServerStatus{Cause: api.CauseNotServing, Addr: "g:9004"}, cut + ". Server 4 answers at g:9004"},
 		{"moved, and in no configuration", 60_000, 3000, api.ServerStatus{Cause: api.CauseUnreachable}, cut + ". Server 4 is running, and connects from 192.0.2.7"},
 	} {
+		// The leader of C1 reports that it cannot reach the peer.
 		link := api.BrokenLink{Server: 1, Peer: 4, Addr: "b:9004", Cause: "no response", DownMs: x.downMs, PeerConnectedMs: x.connectedMs}
 		if x.connectedMs > 0 {
 			link.PeerHost = "192.0.2.7"
@@ -39,8 +42,10 @@ func TestOnlyLinksBetweenRunningServersAreBroken(t *testing.T) {
 		}}
 		s.BrokenLinks = brokenLinks(&s)
 		problems, _ := s.Health()
-		if x.want == "" && len(s.BrokenLinks) > 0 || x.want != "" && !slices.Contains(problems, x.want) {
-			t.Errorf("%s: got %q, want %q", x.name, problems, x.want)
+		if x.want == "" {
+			require.Empty(t, s.BrokenLinks, x.name)
+		} else {
+			require.Contains(t, problems, x.want, x.name)
 		}
 	}
 }
@@ -54,10 +59,8 @@ func TestLongInDoubtNamesTheOldestTransfersOnce(t *testing.T) {
 	}
 	s := api.Status{LongInDoubt: oldestTransfers([]serverapi.ServerInDoubt{list(11_000, 10_000, 9_999), list(65_400)})}
 	want := []string{"transfer 0 between C1 and C2 has been in doubt for 1m5s", "transfer 1 between C1 and C2 has been in doubt for 10s"}
-	if got := s.Stalls(); !slices.Equal(got, want) {
-		t.Errorf("got %q, want %q", got, want)
-	}
-	if many := oldestTransfers([]serverapi.ServerInDoubt{list(slices.Repeat([]int64{20_000}, 9)...)}); len(many) != 5 {
-		t.Errorf("got %d of 9 transfers, want 5", len(many))
-	}
+	require.Equal(t, want, s.Stalls())
+
+	// At most five transfers are named.
+	require.Len(t, oldestTransfers([]serverapi.ServerInDoubt{list(slices.Repeat([]int64{20_000}, 9)...)}), 5)
 }

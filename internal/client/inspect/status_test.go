@@ -4,6 +4,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/api"
 )
 
@@ -11,9 +13,10 @@ func TestMissingCountersAreReportedAsZero(t *testing.T) {
 	counters := map[string]uint64{"reads": 3}
 	addZeroCounters(counters)
 	addZeroCounters(nil)
-	if n, ok := counters["poisons"]; !ok || n != 0 || counters["reads"] != 3 {
-		t.Errorf("%v", counters)
-	}
+	n, ok := counters["poisons"]
+	require.True(t, ok)
+	require.Zero(t, n)
+	require.Equal(t, uint64(3), counters["reads"])
 }
 
 func TestClusterCapacity(t *testing.T) {
@@ -21,13 +24,14 @@ func TestClusterCapacity(t *testing.T) {
 	now := api.ShardStatus{Shard: 1, Cluster: "C1", Servers: []api.ServerStatus{
 		{Up: true, Applied: 5, Accounts: 7, Transfers: 20, DiskBytes: 900}, {Up: true, Applied: 9, Accounts: 8, Transfers: 700, DiskBytes: 800}, {},
 	}}
-	if got, want := clusterCapacity(now, before, 2*time.Second), (api.ClusterCapacity{Shard: 1, Cluster: "C1", Accounts: 8, TransfersPerSecond: 300, DiskBytes: 900}); got != want {
-		t.Errorf("got %+v, want %+v", got, want)
-	}
+	got, want := clusterCapacity(now, before, 2*time.Second), (api.ClusterCapacity{Shard: 1, Cluster: "C1", Accounts: 8, TransfersPerSecond: 300, DiskBytes: 900})
+	require.Equal(t, want, got)
+
+	// A restarted server and a new cluster show no load.
 	now.Servers[1].Transfers = 3
-	if restarted, added := clusterCapacity(now, before, time.Second), clusterCapacity(now, api.ShardStatus{}, time.Second); restarted.TransfersPerSecond+added.TransfersPerSecond != 0 {
-		t.Errorf("after a restart %+v, for a new cluster %+v; want no load", restarted, added)
-	}
+	restarted, added := clusterCapacity(now, before, time.Second), clusterCapacity(now, api.ShardStatus{}, time.Second)
+	require.Zero(t, restarted.TransfersPerSecond)
+	require.Zero(t, added.TransfersPerSecond)
 }
 
 func TestStatusPicksTheSplit(t *testing.T) {
@@ -54,21 +58,25 @@ func TestStatusPicksTheSplit(t *testing.T) {
 		for i, servers := range c.clusters {
 			s.Shards = append(s.Shards, api.ShardStatus{Shard: i + 1, Servers: servers})
 		}
-		if got := splitUnderWay(&s); (got == nil) != (c.want == "") || got != nil && got.Stage != c.want {
-			t.Errorf("%s: %+v, want the stage %q", c.name, got, c.want)
+		got := splitUnderWay(&s)
+		require.Equal(t, c.want == "", got == nil, c.name)
+		if got != nil {
+			require.Equal(t, c.want, got.Stage, c.name)
 		}
 	}
 }
 
 func TestStatusSaysWhyAServerDoesNotServe(t *testing.T) {
+	// A waiting server has a cause, and says what it waits for.
 	var s api.ServerStatus
 	explainStatus(&s, &api.Error{Cause: api.CauseNotServing, Message: "server 1 is not ready"}, "server 1 is waiting")
-	if s.Cause != api.CauseNotServing || s.Note != "server 1 is not ready" || s.Detail != "server 1 is waiting" {
-		t.Errorf("a waiting server: %+v", s)
-	}
+	require.Equal(t, api.CauseNotServing, s.Cause)
+	require.Equal(t, "server 1 is not ready", s.Note)
+	require.Equal(t, "server 1 is waiting", s.Detail)
+
+	// A server with the alarm has only the detail.
 	s = api.ServerStatus{Server: 2, Up: true, Note: "lost data: entry 7"}
 	explainStatus(&s, nil, "")
-	if s.Cause != "" || s.Detail != "server 2 reports: lost data: entry 7" {
-		t.Errorf("a server with the alarm: %+v", s)
-	}
+	require.Empty(t, s.Cause)
+	require.Equal(t, "server 2 reports: lost data: entry 7", s.Detail)
 }

@@ -5,6 +5,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/api"
 	"raftbank/internal/serverapi"
 )
@@ -39,12 +41,11 @@ func TestStorageVerdict(t *testing.T) {
 		"the search index":     {up, replies{done(storage{SearchRebuilds: 1})}, api.StorageRepaired},
 	} {
 		t.Run(name, func(t *testing.T) {
+			// The check keeps running until the last reply.
 			var now time.Time
 			check := newServerCheck("C1", &c.status, now)
 			for i, reply := range c.replies {
-				if !check.running() {
-					t.Fatalf("the result is %s before reply %d", check.Result, i)
-				}
+				require.True(t, check.running(), "the result is %s before reply %d", check.Result, i)
 				now = now.Add(storageStallTimeout / 2)
 				if reply == nil {
 					check.failed(errors.New("no answer"), now)
@@ -52,13 +53,14 @@ func TestStorageVerdict(t *testing.T) {
 					check.answered(*reply, now)
 				}
 			}
+
+			// The result decides the error code of the whole check.
 			code := ""
 			if err := storageError([]api.ServerStorageCheck{{Result: api.StorageIntact}, check.ServerStorageCheck}); err != nil {
 				code = err.Code
 			}
-			if check.Result != c.want || code != codes[c.want] {
-				t.Errorf("the result is %s with code %q, want %s", check.Result, code, c.want)
-			}
+			require.Equal(t, c.want, check.Result)
+			require.Equal(t, codes[c.want], code)
 		})
 	}
 }

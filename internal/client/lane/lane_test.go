@@ -1,6 +1,10 @@
 package lane
 
-import "testing"
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
 
 const testDeadlineTicks = 300
 
@@ -31,10 +35,15 @@ func send(l *Lane[*testEntry], now uint64) []*testEntry {
 func TestWindowShrinksAndGrows(t *testing.T) {
 	l := New[*testEntry](NewLoad(testDeadlineTicks), 4000)
 	push(l, 20000, testEntry{start: 100, batch: 1})
+
+	// The lane sends one full window, and then nothing.
 	inFlight := len(send(l, 100))
-	if inFlight != 4000 || !l.Full() || len(send(l, 100)) != 0 || l.CanBypass(1) {
-		t.Fatalf("sent %d transfers, want 4000 and then nothing", inFlight)
-	}
+	require.Equal(t, 4000, inFlight)
+	require.True(t, l.Full())
+	require.Empty(t, send(l, 100))
+	require.False(t, l.CanBypass(1))
+
+	// Each event changes how much it sends next.
 	for _, step := range []struct {
 		name  string
 		event func()
@@ -47,9 +56,9 @@ func TestWindowShrinksAndGrows(t *testing.T) {
 	} {
 		step.event()
 		l.Release(inFlight)
-		if inFlight = len(send(l, 200)); inFlight != step.want || l.InFlight() != step.want {
-			t.Errorf("after %s: sent %d transfers, want %d", step.name, inFlight, step.want)
-		}
+		inFlight = len(send(l, 200))
+		require.Equal(t, step.want, inFlight, "after %s", step.name)
+		require.Equal(t, step.want, l.InFlight(), "after %s", step.name)
 	}
 }
 
@@ -60,18 +69,21 @@ func TestNewestGoFirstOnlyUnderOverload(t *testing.T) {
 	}{{false, 1}, {true, 100}} {
 		load := NewLoad(testDeadlineTicks)
 		l := New[*testEntry](load, 10)
+
+		// Thirty old transfers and ten new ones wait for a window of ten.
 		push(l, 40, testEntry{start: 1, batch: 1})
 		l.Release(len(send(l, 1)))
 		push(l, 10, testEntry{start: 100, batch: 1})
 		if test.overloaded {
 			load.MarkOverloaded(100)
 		}
-		if got := send(l, 100); len(got) != 10 || got[0].start != test.wantStart {
-			t.Errorf("overloaded %v: sent %d transfers, want 10 of tick %d", test.overloaded, len(got), test.wantStart)
-		}
-		if !l.Backlogged(1) || l.Backlogged(30) {
-			t.Error("want 30 queued transfers to be a backlog, unless they are one batch")
-		}
+		got := send(l, 100)
+		require.Len(t, got, 10, "overloaded %v", test.overloaded)
+		require.Equal(t, test.wantStart, got[0].start, "overloaded %v", test.overloaded)
+
+		// The thirty that remain are a backlog, unless they are one batch.
+		require.True(t, l.Backlogged(1))
+		require.False(t, l.Backlogged(30))
 	}
 }
 
@@ -82,14 +94,14 @@ func TestShedStopsAtTheFirstTransferThatStays(t *testing.T) {
 		l.Push(&testEntry{start: start})
 	}
 	l.Shed(270, func(*testEntry) {})
-	if load.Overloaded(270) {
-		t.Error("overloaded before a transfer has waited for 90% of its deadline")
-	}
+	require.False(t, load.Overloaded(270), "overloaded before a transfer has waited for 90% of its deadline")
+
+	// The last transfer is old enough to be shed, but is behind one that stays.
 	l.Shed(271, func(e *testEntry) { e.ended = e.start < 3 })
 	l.Trim()
-	if l.Queued() != 2 || !load.Overloaded(271) || load.Overloaded(271+calmTicks) {
-		t.Errorf("%d transfers are queued, want 2 and a short overload", l.Queued())
-	}
+	require.Equal(t, 2, l.Queued())
+	require.True(t, load.Overloaded(271))
+	require.False(t, load.Overloaded(271+calmTicks))
 }
 
 func TestOverloadNeedsAGrowingBacklogAndReplies(t *testing.T) {
@@ -107,8 +119,6 @@ func TestOverloadNeedsAGrowingBacklogAndReplies(t *testing.T) {
 			load.Served(test.served)
 			load.Tick(uint64(now), test.backlog+now*test.growth)
 		}
-		if got := load.Overloaded(100); got != test.want {
-			t.Errorf("%s: overloaded is %v", name, got)
-		}
+		require.Equal(t, test.want, load.Overloaded(100), name)
 	}
 }

@@ -1,10 +1,11 @@
 package refund
 
 import (
-	"errors"
 	"math/rand/v2"
 	"slices"
 	"testing"
+
+	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
@@ -87,9 +88,7 @@ func attemptOf(t *testing.T, q Request, p *Payment) *Attempt {
 	t.Helper()
 	q.ID = ledger.TransferID{2}
 	plan, err := NewPlan(q, p)
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	return NewAttempt(plan)
 }
 
@@ -124,9 +123,13 @@ func TestCopiesHaveOneOutcome(t *testing.T) {
 		for copies < 3 {
 			send()
 		}
+
+		// At most one copy has committed, and every caller was told the truth.
 		committed := len(b.committed())
-		if want := map[int]txn.Decision{0: txn.DecidedAborted, 1: txn.DecidedCommitted}[committed]; len(slices.Compact(append(slices.Clone(outcomes), want))) != 1 {
-			t.Fatalf("seed %d: %d copies are committed, and the callers were told %v", seed, committed, outcomes)
+		require.LessOrEqual(t, committed, 1, "seed %d", seed)
+		want := map[int]txn.Decision{0: txn.DecidedAborted, 1: txn.DecidedCommitted}[committed]
+		for _, outcome := range outcomes {
+			require.Equal(t, want, outcome, "seed %d", seed)
 		}
 	}
 }
@@ -147,9 +150,8 @@ func TestTombstonesOnlyWhereACopyCouldCommit(t *testing.T) {
 		b := bank{}
 		_, outcome := b.run(attemptOf(t, c.q, paymentOf(c.payment...)), never)
 		got := slices.DeleteFunc([]shard.ID{1, 2, 3}, func(s shard.ID) bool { return b[s].State != ledger.Aborted })
-		if outcome != txn.DecidedCommitted || !slices.Equal(got, c.want) {
-			t.Errorf("%s: %s, with tombstones on %v; want %v", c.name, outcome, got, c.want)
-		}
+		require.Equal(t, txn.DecidedCommitted, outcome, c.name)
+		require.ElementsMatch(t, c.want, got, c.name)
 	}
 }
 
@@ -159,31 +161,40 @@ func TestRetryOfAnEarlierRelease(t *testing.T) {
 	for _, payer := range []uint64{platform, annGift} { // ambiguous today, or divided differently
 		p, b := paymentOf(payer, shop, 20, annEUR, shop, 80), bank{}
 		a := attemptOf(t, amount(10), p)
-		if sent, _ := (bank{}).run(a, never); payer == platform && (sent != nil || a.Err() != ErrAmbiguous) {
-			t.Errorf("under an unused id: sent %v, %v", sent, a.Err())
+		sent, _ := (bank{}).run(a, never)
+		if payer == platform {
+			require.Nil(t, sent, "under an unused id")
+			require.Equal(t, ErrAmbiguous, a.Err(), "under an unused id")
 		}
+
+		// The retry finds the stored refund.
 		stored, _ := b.run(attemptOf(t, byPart(10, 40), p), never)
-		if sent, outcome := b.run(attemptOf(t, amount(10), p), never); outcome != txn.DecidedCommitted || !stored.Same(sent) {
-			t.Errorf("payer %d: the retry is %s", payer, outcome)
-		}
+		sent, outcome := b.run(attemptOf(t, amount(10), p), never)
+		require.Equal(t, txn.DecidedCommitted, outcome, "payer %d", payer)
+		require.True(t, stored.Same(sent), "payer %d", payer)
+
+		// Another amount is a conflict.
 		var no *Refusal
 		a = attemptOf(t, amount(11), p)
 		b.run(a, never)
-		if !errors.As(a.Err(), &no) || no.Reason != ledger.ReasonIDConflict {
-			t.Errorf("payer %d, another amount: %v", payer, a.Err())
-		}
+		require.ErrorAs(t, a.Err(), &no, "payer %d, another amount", payer)
+		require.Equal(t, ledger.ReasonIDConflict, no.Reason, "payer %d, another amount", payer)
 	}
 }
 
 func TestSplitRestartsACopy(t *testing.T) {
 	a, m := attemptOf(t, amount(1), paymentOf(world, 6, 9, world, 7, 9)), threeShards()
 	a.Looked(m, []wire.Result{{}})
-	if step, _ := a.Next(m); step.Send == nil || step.Pin != m.Version() {
-		t.Fatalf("a split could separate the parts, but the step is %+v", step)
-	}
+
+	// A split could separate the parts, so the request is pinned to this table.
+	step, _ := a.Next(m)
+	require.NotNil(t, step.Send)
+	require.Equal(t, m.Version(), step.Pin)
+
+	// After a split, the copy looks its id up again.
 	a.pin++ // as if the table had changed since
 	a.Sent(m, txn.DecidedUnknown)
-	if step, ok := a.Next(m); !ok || step.Look == nil {
-		t.Errorf("after the split: %+v", step)
-	}
+	step, ok := a.Next(m)
+	require.True(t, ok)
+	require.NotNil(t, step.Look)
 }

@@ -1,10 +1,11 @@
 package refund
 
 import (
-	"errors"
 	"math/rand/v2"
 	"slices"
 	"testing"
+
+	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
@@ -15,6 +16,8 @@ import (
 func TestCompanyPartsDoNotChangeTheRequestedAmount(t *testing.T) {
 	for seed := range uint64(150) {
 		rng := rand.New(rand.NewPCG(seed, 4))
+
+		// Draw a payment, and turn some of its accounts into company accounts.
 		p, company := randomPayment(rng), shard.Account(rng.IntN(12))
 		for i := range p.Parts {
 			for _, a := range []*shard.Account{&p.Parts[i].From, &p.Parts[i].To} {
@@ -23,6 +26,8 @@ func TestCompanyPartsDoNotChangeTheRequestedAmount(t *testing.T) {
 				}
 			}
 		}
+
+		// Each refund takes exactly its amount from what is left.
 		for range 4 {
 			q, ok := proportional(p, rng)
 			if !ok {
@@ -31,19 +36,19 @@ func TestCompanyPartsDoNotChangeTheRequestedAmount(t *testing.T) {
 			q.CompanyParts = rng.IntN(3) > 0
 			want := p.Summary().Left.MustSub(q.Amount.WideAdd(q.Total))
 			got, err := p.refund(q)
-			if err != nil || p.Summary().Left != want {
-				t.Fatalf("seed %d: %+v of %v: got %v, %v", seed, q, p.Parts, got, err)
-			}
+			require.NoError(t, err, "seed %d", seed)
+			require.Equal(t, want, p.Summary().Left, "seed %d", seed)
 			for i := range got {
-				if p.Optional(i) && !q.CompanyParts && positive(got[i]) {
-					t.Fatalf("seed %d: part %d of %v is refunded without the option", seed, i+1, p.Parts)
+				// Optional parts are refunded only with CompanyParts.
+				if p.Optional(i) && !q.CompanyParts {
+					require.False(t, positive(got[i]), "seed %d", seed)
 				}
 			}
 		}
+
+		// A reversal leaves nothing.
 		_, err := p.refund(Request{All: true, CompanyParts: true})
-		if slices.ContainsFunc(p.Left(), positive) {
-			t.Fatalf("seed %d: a reversal leaves %v: %v", seed, p.Left(), err)
-		}
+		require.False(t, slices.ContainsFunc(p.Left(), positive), "seed %d: a reversal leaves %v: %v", seed, p.Left(), err)
 	}
 }
 
@@ -61,8 +66,7 @@ func TestOnlyTheKeepersVotePermitsARetry(t *testing.T) {
 		b.vote(voter, op, ledger.Prepared)
 		a.Restrict(&ledger.Chart{})
 		_, outcome := b.run(a, func() bool { return false })
-		if !errors.Is(a.Err(), want) || (outcome == txn.DecidedCommitted) != (want == nil) {
-			t.Errorf("with the vote of %s: %s, %v", voter, outcome, a.Err())
-		}
+		require.ErrorIs(t, a.Err(), want, "with the vote of %s", voter)
+		require.Equal(t, want == nil, outcome == txn.DecidedCommitted, "with the vote of %s", voter)
 	}
 }

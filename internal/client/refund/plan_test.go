@@ -5,6 +5,8 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 )
@@ -112,8 +114,9 @@ func TestShares(t *testing.T) {
 		for _, q := range c.requests {
 			got, err = p.refund(q)
 		}
-		if !errors.Is(err, c.err) || err == nil && !slices.Equal(got, units(c.want...)) {
-			t.Errorf("%s: got %v, %v; want %v, %v", c.name, got, err, c.want, c.err)
+		require.ErrorIs(t, err, c.err, c.name)
+		if err == nil {
+			require.Equal(t, units(c.want...), got, c.name)
 		}
 	}
 }
@@ -121,67 +124,62 @@ func TestShares(t *testing.T) {
 func TestSmallRefundsReturnTheirShareOfAFee(t *testing.T) {
 	p := paymentOf(annEUR, shop, 10000, shop, fees, 40)
 	for range 30 {
-		if _, err := p.refund(amount(100)); err != nil {
-			t.Fatal(err)
-		}
+		_, err := p.refund(amount(100))
+		require.NoError(t, err)
 	}
-	if got := p.Parts[1].Refunded; got != ledger.Units(12) {
-		t.Errorf("%s of the fee is refunded, want 12", got)
-	}
+	require.Equal(t, ledger.Units(12), p.Parts[1].Refunded)
 }
 
 // TestRoundingOfOtherClientsIsCorrected commits two refunds that were planned at the same moment.
 func TestRoundingOfOtherClientsIsCorrected(t *testing.T) {
 	p := paymentOf(annEUR, shop, 10000, shop, fees, 40)
 	for _, q := range []Request{byPart(100, 0), byPart(100, 0), amount(9800)} {
-		if _, err := p.refund(q); err != nil {
-			t.Fatal(err)
-		}
+		_, err := p.refund(q)
+		require.NoError(t, err)
 	}
-	if left := p.Left(); slices.ContainsFunc(left, positive) {
-		t.Errorf("%v is left", left)
-	}
+	left := p.Left()
+	require.False(t, slices.ContainsFunc(left, positive), "%v is left", left)
 }
 
 func TestCircleHasNoTotal(t *testing.T) {
-	if _, err := paymentOf(6, 7, 100, 7, 6, 100).refund(total(10)); !errors.As(err, new(UsageError)) {
-		t.Errorf("got %v, want a usage error", err)
-	}
+	_, err := paymentOf(6, 7, 100, 7, 6, 100).refund(total(10))
+	require.ErrorAs(t, err, new(UsageError))
 }
 
 func TestExchangeIsRefundedWhole(t *testing.T) {
 	p := paymentOf(annGift, fx, 20, annEUR, fx, 80, fx, annSavings, 110)
 	p.Parts[2].Currency++
+
+	// The amount of the first part alone is refused.
 	var no *Refusal
-	if _, err := p.refund(amount(20)); !errors.As(err, &no) || no.Reason != ledger.ReasonPartialExchange {
-		t.Errorf("the amount of the first part: %v", err)
-	}
-	if got, err := p.refund(amount(100)); err != nil || !slices.Equal(got, units(20, 80, 110)) {
-		t.Errorf("the whole: %v, %v", got, err)
-	}
+	_, err := p.refund(amount(20))
+	require.ErrorAs(t, err, &no)
+	require.Equal(t, ledger.ReasonPartialExchange, no.Reason)
+
+	// The whole amount refunds all parts.
+	got, err := p.refund(amount(100))
+	require.NoError(t, err)
+	require.Equal(t, units(20, 80, 110), got)
 }
 
 // TestOwnerSeesOnlyItsParts checks that a shop learns nothing about the rest of an order.
 func TestOwnerSeesOnlyItsParts(t *testing.T) {
 	p := paymentOf(platform, seller, 9000, annEUR, shop, 1000, shop, fees, 30)
 	p.Parts[0].Hidden, p.Parts[0].Foreign, p.Parts[2].Foreign = true, true, true
-	if got, want := p.Summary(), (Summary{Whole: ledger.Units(1000), Left: ledger.Units(1000)}); got != want {
-		t.Errorf("summary %+v, want %+v", got, want)
-	}
+	require.Equal(t, Summary{Whole: ledger.Units(1000), Left: ledger.Units(1000)}, p.Summary())
 	for _, q := range []Request{amount(100), total(100), byPart(100, 0)} {
-		if got, err := p.refund(q); err != nil || !slices.Equal(got, units(0, 100, 0)) {
-			t.Errorf("%+v: got %v, %v", q, got, err)
-		}
+		got, err := p.refund(q)
+		require.NoError(t, err, "%+v", q)
+		require.Equal(t, units(0, 100, 0), got, "%+v", q)
 	}
-	if _, err := p.refund(byPart(0, 1)); !errors.Is(err, ErrNotPayee) {
-		t.Errorf("the fee: %v", err)
-	}
+	_, err := p.refund(byPart(0, 1))
+	require.ErrorIs(t, err, ErrNotPayee, "the fee")
 }
 
 func TestNeedOwners(t *testing.T) {
 	a, b, c := shard.InSeries(7, 1), shard.InSeries(7, 2), shard.InSeries(8, 1)
 	p := paymentOf(uint64(a), uint64(c), 1, uint64(b), uint64(c), 1, 1, 2, 1, uint64(c), fees, 1)
-	if got := p.NeedOwners(); !slices.Equal(got, []shard.Account{a, b}) {
-		t.Errorf("got %v, want the two accounts of series 7", got)
-	}
+
+	// Only the two accounts of one series may have the same owner.
+	require.Equal(t, []shard.Account{a, b}, p.NeedOwners())
 }

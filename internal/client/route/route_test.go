@@ -1,8 +1,9 @@
 package route
 
 import (
-	"slices"
 	"testing"
+
+	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
@@ -34,6 +35,8 @@ func TestRefusals(t *testing.T) {
 		"unknown status":          {reply: wire.Reply{Status: 99}, target: 1, pauseTicks: 5},
 	} {
 		const now = 10
+
+		// Server 1 has been the leader, and now refuses.
 		c, s := threeServers(1, 2, 3)
 		s[1].Served()
 		s[1].Refused(now, &test.reply)
@@ -41,13 +44,15 @@ func TestRefusals(t *testing.T) {
 		for c.Paused(now + pause) {
 			pause++
 		}
-		if c.Target(now) != s[test.target] || pause != test.pauseTicks || c.Doubtful() != test.doubtful || c.Busy() != test.busy {
-			t.Errorf("%s: target %s, pause %d, doubtful %v, busy %v", name, c.Target(now).ID(), pause, c.Doubtful(), c.Busy())
-		}
+		require.Same(t, s[test.target], c.Target(now), name)
+		require.Equal(t, test.pauseTicks, pause, name)
+		require.Equal(t, test.doubtful, c.Doubtful(), name)
+		require.Equal(t, test.busy, c.Busy(), name)
+
+		// The refusal is forgotten once another server has served.
 		s[2].Served()
-		if c.Leader() != s[2] || c.Busy() {
-			t.Errorf("%s: the refusal still counts after server 2 has served", name)
-		}
+		require.Same(t, s[2], c.Leader(), name)
+		require.False(t, c.Busy(), name)
 	}
 }
 
@@ -55,9 +60,7 @@ func TestHintsInACirclePause(t *testing.T) {
 	c, s := threeServers(1, 2, 3)
 	for hop := 1; hop <= maxHops+1; hop++ {
 		s[1+hop%2].Refused(1, &wire.Reply{Status: wire.StatusNotLeader, Leader: s[2-hop%2].ID()})
-		if c.Paused(1) != (hop > maxHops) {
-			t.Errorf("after %d hints: paused is %v", hop, c.Paused(1))
-		}
+		require.Equal(t, hop > maxHops, c.Paused(1), "after %d hints", hop)
 	}
 }
 
@@ -65,29 +68,31 @@ func TestRequestsWaitBrieflyForTheLeadersConnection(t *testing.T) {
 	c, s := threeServers(1)
 	s[1].Refused(1, &wire.Reply{Status: wire.StatusNotLeader, Leader: 2})
 	c.Dial(nil, 1, true)
-	if c.Target(1+connectWaitTicks) != nil || c.Target(2+connectWaitTicks) != s[1] {
-		t.Error("want no target during the wait, and server 1 after it")
-	}
+
+	// There is no target while the client waits for server 2. Then it falls back on server 1.
+	require.Nil(t, c.Target(1+connectWaitTicks))
+	require.Same(t, s[1], c.Target(2+connectWaitTicks))
 }
 
 func TestSuspectedServerIsTheLastChoice(t *testing.T) {
 	c, s := threeServers(1)
 	s[1].Served()
-	if got := c.Dial(nil, 2, false); got != nil {
-		t.Errorf("dialled %v with nothing to send", got)
-	}
+
+	// With a leader and nothing to send, no other server is dialled.
+	require.Nil(t, c.Dial(nil, 2, false))
+
+	// A suspected leader stays the target only until another server is connected.
 	s[1].Suspect(100)
-	if got := c.Dial(nil, 2, false); c.Target(2) != s[1] || !slices.Equal(got, []shard.ServerID{2, 3}) {
-		t.Errorf("dialled %v, want 2 and 3 while server 1 stays the target", got)
-	}
+	got := c.Dial(nil, 2, false)
+	require.Same(t, s[1], c.Target(2))
+	require.Equal(t, []shard.ServerID{2, 3}, got)
 	s[3].Up(3)
-	if c.Target(3) != s[3] {
-		t.Error("the suspected server is preferred to server 3")
-	}
+	require.Same(t, s[3], c.Target(3), "the suspected server is preferred to server 3")
+
+	// Its heartbeat ends the suspicion.
 	s[1].Heard(4, &wire.Reply{Leader: 1})
-	if c.Target(4) != s[1] || s[1].SilentTicks(6) != 2 {
-		t.Error("a heartbeat of the leader did not end the suspicion")
-	}
+	require.Same(t, s[1], c.Target(4))
+	require.Equal(t, uint64(2), s[1].SilentTicks(6))
 }
 
 func TestReconnectingBacksOff(t *testing.T) {
@@ -99,9 +104,7 @@ func TestReconnectingBacksOff(t *testing.T) {
 		for c.Dial(nil, now, true) == nil {
 			now++
 		}
-		if now-since != want {
-			t.Fatalf("dialled again after %d ticks, want %d", now-since, want)
-		}
+		require.Equal(t, want, now-since)
 	}
 }
 
@@ -109,21 +112,27 @@ func TestExplain(t *testing.T) {
 	c, s := threeServers()
 	check := func(explain func() (Cause, string), cause Cause, text string) {
 		t.Helper()
-		if gotCause, got := explain(); gotCause != cause || got != text {
-			t.Errorf("got %d %q, want %d %q", gotCause, got, cause, text)
-		}
+		gotCause, got := explain()
+		require.Equal(t, cause, gotCause)
+		require.Equal(t, text, got)
 	}
+
+	// No server is connected.
 	s[1].Down(1, CauseOther, "refused")
 	check(s[1].Explain, CauseUnreachable, "server 1 of C1 (a:1) does not answer: refused")
 	check(c.Explain, CauseNoServer, c.config.Silence())
 	s[2].Down(1, CauseUnauthorised, "bad token")
 	check(c.Explain, CauseUnauthorised, "bad token")
+
+	// Servers are connected, but none is the leader.
 	s[1].Up(2)
 	check(c.Explain, CauseOther, "C1 did not answer in time (1 of 3 servers connected)")
 	s[1].Refused(2, &wire.Reply{Status: wire.StatusNotLeader})
 	check(c.Explain, CauseOther, "this client reaches no leader of C1, and only 1 of its 3 servers: the others are down, or cut off from this machine")
 	s[3].Up(2)
 	check(c.Explain, CauseOther, "C1 has no leader (2 of 3 servers answer)")
+
+	// A server is busy.
 	s[1].RefusedQuery("many queries")
 	check(s[1].Explain, CauseOther, "server 1 of C1 (a:1) is busy: many queries")
 	s[1].Refused(3, &wire.Reply{Status: wire.StatusBusy, Text: "full"})

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/txn"
@@ -54,9 +56,9 @@ func benchCross(b *testing.B, encoded, refusals bool) {
 	if refusals {
 		want /= 2
 	}
-	if c.ended != want || c.e.InFlight() > 0 || c.e.Finishing() > 0 {
-		b.Fatalf("%d of %d committed, %d in flight, %d FINISH open", c.ended, want, c.e.InFlight(), c.e.Finishing())
-	}
+	require.Equal(b, want, c.ended)
+	require.Zero(b, c.e.InFlight())
+	require.Zero(b, c.e.Finishing())
 	b.ReportMetric(float64(b.Elapsed().Nanoseconds())/float64(b.N*benchBatch), "ns/transfer")
 }
 
@@ -132,9 +134,7 @@ func (c *crossBench) answer() {
 			continue
 		}
 		m, err := wire.ReadFrame(bufio.NewReader(bytes.NewReader(a.frame)))
-		if err != nil {
-			c.b.Fatal(err)
-		}
+		require.NoError(c.b, err)
 		c.e.StepReply(s.to, m)
 	}
 	clear(c.sent)

@@ -4,6 +4,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/wire"
 )
@@ -31,9 +33,7 @@ func TestIsOtherPayment(t *testing.T) {
 		"its fixed form": {own.WithAmount(ledger.Units(7)), ledger.Committed, false},
 	} {
 		found := &wire.Result{State: c.state, Content: &wire.Content{Records: c.found}}
-		if got := isOtherPayment(found, own); got != c.want {
-			t.Errorf("%s: got %t, want %t", name, got, c.want)
-		}
+		require.Equal(t, c.want, isOtherPayment(found, own), name)
 	}
 }
 
@@ -48,18 +48,21 @@ func TestBatchUnderOneID(t *testing.T) {
 		from := uint64(1 + i%2*10)
 		records[i], origins[i] = record(w.id("a"), from, from+1, uint64(1+i)), Chosen
 	}
+
+	// While the batch runs, the id has one claim.
 	op := w.e.TransferBatch(records, origins)
 	w.ops[op], w.batches[op] = "batch", true
 	w.live(5)
-	if len(w.e.claims) != 1 {
-		t.Fatalf("%d claims while the batch runs, want 1", len(w.e.claims))
-	}
+	require.Len(t, w.e.claims, 1)
+
+	// Afterwards one transfer has committed, and nothing is left.
 	w.e.Abandon(op)
 	w.live(5)
 	out := w.out.String()
-	if n := strings.Count(out, " committed"); n != 1 || !strings.Contains(out, "id_conflict") || len(w.e.claims) != 0 || w.e.InFlight() != 0 {
-		t.Errorf("%d transfers committed; %d claims and %d operations are left", n, len(w.e.claims), w.e.InFlight())
-	}
+	require.Equal(t, 1, strings.Count(out, " committed"))
+	require.Contains(t, out, "id_conflict")
+	require.Empty(t, w.e.claims)
+	require.Zero(t, w.e.InFlight())
 }
 
 // A new placement table ends a transfer that is pinned to the old table. Its id passes to the next
@@ -74,12 +77,12 @@ func TestIDHandedOnAtASplit(t *testing.T) {
 		f := strings.Fields(line)
 		w.command(f[0], f[1:])
 	}
-	if out := w.out.String(); !strings.Contains(out, "LOOKUP a (v2)") || strings.Contains(out, "TRANSFER") {
-		t.Fatalf("while C3 is not connected:\n%s", out)
-	}
+
+	// The transfer is not sent while C3 cannot answer the check.
+	out := w.out.String()
+	require.Contains(t, out, "LOOKUP a (v2)")
+	require.NotContains(t, out, "TRANSFER")
 	w.connect(7, 8, 9)
 	w.live(5)
-	if !strings.Contains(w.out.String(), "done next committed") {
-		t.Fatalf("after C3 has answered:\n%s", &w.out)
-	}
+	require.Contains(t, w.out.String(), "done next committed", "after C3 has answered")
 }

@@ -1,8 +1,9 @@
 package session
 
 import (
-	"strings"
 	"testing"
+
+	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
@@ -17,12 +18,10 @@ func TestLevelsDoNotShareARequest(t *testing.T) {
 	s.e.Transfer(ledger.Operation{ledger.Transfer{ID: ledger.TransferID{2}, Debit: 1, UserData: ledger.MaxHoldEnd, Kind: ledger.KindExtend}.Record()}, Generated)
 	s.e.Transfer(ledger.Operation{record(ledger.TransferID{3}, 1, 2, 1)}, Generated)
 	s.tick(1)
-	if s.waiting != 3 {
-		t.Fatalf("%d records were sent, want 3", s.waiting)
-	}
+	require.Equal(t, 3, s.waiting)
 	for _, m := range s.queue {
-		if ledger.Operation(m.Records).Level() == ledger.LevelFacts && len(m.Records) > 1 {
-			t.Errorf("the extension shares a request with %d transfers", len(m.Records)-1)
+		if ledger.Operation(m.Records).Level() == ledger.LevelFacts {
+			require.LessOrEqual(t, len(m.Records), 1, "the extension shares a request with %d transfers", len(m.Records)-1)
 		}
 	}
 }
@@ -45,22 +44,24 @@ func TestTransferWaitsForEveryLevel(t *testing.T) {
 	for _, next := range []shard.ID{1, 2} {
 		w.e.Transfer(op, Generated)
 		w.live(3)
-		if out := w.out.String(); !strings.Contains(out, "payers_apart") || strings.Contains(out, "PREPARE") {
-			t.Fatalf("before %s is upgraded:\n%s", next, out)
-		}
+		out := w.out.String()
+		require.Contains(t, out, "payers_apart", "before %s is upgraded", next)
+		require.NotContains(t, out, "PREPARE", "before %s is upgraded", next)
 		w.out.Reset()
 		w.raise(next)
 	}
+
+	// After the upgrade, the refused id stays refused.
 	w.e.Transfer(op, Generated)
 	w.live(5)
-	if out := w.out.String(); !strings.Contains(out, "cancelled") || strings.Contains(out, "committed") {
-		t.Fatalf("the same id after the upgrade:\n%s", out)
-	}
+	out := w.out.String()
+	require.Contains(t, out, "cancelled")
+	require.NotContains(t, out, "committed")
+
+	// A new id commits.
 	w.e.Transfer(ledger.Link(record(w.id("b"), 11, 2, 1), record(w.id("b"), 1, 2, 1)), Generated)
 	w.live(5)
-	if !strings.Contains(w.out.String(), "committed") {
-		t.Fatalf("after the upgrade:\n%s", &w.out)
-	}
+	require.Contains(t, w.out.String(), "committed", "after the upgrade")
 }
 
 // TestCrashAfterAllPreparesInOrder: that crash point comes after the last payer shard's PREPARE.
@@ -70,7 +71,7 @@ func TestCrashAfterAllPreparesInOrder(t *testing.T) {
 	w.raise(2)
 	w.e.Transfer(op, Generated)
 	w.live(5)
-	if w.bank.Prepared() != 2 || !strings.Contains(w.out.String(), "CRASH") || strings.Contains(w.out.String(), "done") {
-		t.Fatalf("%d shards have voted:\n%s", w.bank.Prepared(), &w.out)
-	}
+	require.Equal(t, 2, w.bank.Prepared())
+	require.Contains(t, w.out.String(), "CRASH")
+	require.NotContains(t, w.out.String(), "done")
 }

@@ -3,6 +3,8 @@ package session
 import (
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/internal/core/txn"
 )
 
@@ -18,6 +20,8 @@ func TestCallersThatWaitAreNotRefused(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			s := newSlowServer(fast)
 			sent := 0
+
+			// The trouble lasts for 120 of every 500 ticks.
 			for tick := range uint64(1500) {
 				s.takes, s.busy = fast, false
 				if tick%500 >= 100 && tick%500 < 220 {
@@ -29,9 +33,10 @@ func TestCallersThatWaitAreNotRefused(t *testing.T) {
 				}
 				s.tick(tick)
 			}
-			if s.outcomes[txn.DecidedCommitted] != sent || s.slowest <= s.e.o.BusyTicks {
-				t.Errorf("outcomes of %d transfers: %v; the slowest took %d ticks", sent, s.outcomes, s.slowest)
-			}
+
+			// Everything commits, although some transfers waited long enough to be shed.
+			require.Equal(t, sent, s.outcomes[txn.DecidedCommitted])
+			require.Greater(t, s.slowest, s.e.o.BusyTicks)
 		})
 	}
 }
@@ -61,18 +66,18 @@ func TestOverloadIsRefusedEarly(t *testing.T) {
 				s.submit(tick, test.perTick)
 				s.tick(tick)
 			}
-			if s.soonest == 0 || s.soonest > test.within || s.outcomes[txn.DecidedUnknown] > 0 {
-				t.Errorf("first refusal at tick %d, want by %d; outcomes %v", s.soonest, test.within, s.outcomes)
-			}
-			if open := s.e.InFlight(); open > test.backlog {
-				t.Errorf("the requests of %d ticks are still open", open)
-			}
+
+			// Refusals begin in time, leave no outcome unknown, and keep the backlog small.
+			require.NotZero(t, s.soonest)
+			require.LessOrEqual(t, s.soonest, test.within)
+			require.Zero(t, s.outcomes[txn.DecidedUnknown])
+			require.LessOrEqual(t, s.e.InFlight(), test.backlog)
+
+			// The overload ends with the load.
 			for tick := range uint64(400) {
 				s.tick(loadTicks + tick)
 			}
-			if s.e.load.Overloaded(s.e.now) {
-				t.Error("still overloaded after the load has ended")
-			}
+			require.False(t, s.e.load.Overloaded(s.e.now), "still overloaded after the load has ended")
 		})
 	}
 }

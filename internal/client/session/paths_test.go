@@ -4,6 +4,8 @@ import (
 	"encoding/binary"
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
@@ -58,9 +60,8 @@ func benchSubmission(b *testing.B, credit uint64, batch bool) {
 	c.e.Drain()
 	c.flush()
 	c.answer()
-	if want := b.N * size; c.ended != want || c.e.InFlight() > 0 {
-		b.Fatalf("%d of %d committed, %d in flight", c.ended, want, c.e.InFlight())
-	}
+	require.Equal(b, b.N*size, c.ended)
+	require.Zero(b, c.e.InFlight())
 	b.ReportMetric(float64(b.Elapsed().Nanoseconds())/float64(b.N*size), "ns/transfer")
 }
 

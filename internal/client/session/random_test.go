@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"testing"
 
+	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
 
 	"raftbank/internal/core/ledger"
@@ -250,14 +251,13 @@ func (c *chaos) dropReplies(client int, s shard.ServerID) {
 }
 
 func (c *chaos) check() {
+	// Every operation has ended.
 	for _, e := range c.engines {
-		if e.InFlight() != 0 {
-			c.rt.Fatalf("%d operations never ended", e.InFlight())
-		}
+		require.Zero(c.rt, e.InFlight())
 	}
-	if c.ended != c.begun {
-		c.rt.Fatalf("%d of %d transfers in batches ended", c.ended, c.begun)
-	}
+	require.Equal(c.rt, c.begun, c.ended)
+
+	// What the callers were told agrees with what the bank has recorded.
 	for n := 1; n <= 4; n++ {
 		id := nameID(fmt.Sprint(n))
 		held := ledger.None
@@ -267,30 +267,26 @@ func (c *chaos) check() {
 				held = o.State
 			}
 		}
-		committed := false
 		for _, r := range c.outcomes[id] {
-			committed = committed || r.Decision == txn.DecidedCommitted
-			switch {
-			case r.Decision == txn.DecidedCommitted && held != ledger.Committed:
-				c.rt.Fatalf("%d was reported committed, the bank holds %s", n, held)
-			case r.Decision == txn.DecidedAborted && held == ledger.Committed:
-				c.rt.Fatalf("%d was reported aborted (%s), the bank holds %s", n, r.Reason, held)
-			case r.Decision == txn.Undecided:
-				c.rt.Fatalf("%d ended undecided", n)
+			require.NotEqual(c.rt, txn.Undecided, r.Decision, "transfer %d", n)
+			if r.Decision == txn.DecidedCommitted {
+				require.Equal(c.rt, ledger.Committed, held, "transfer %d was reported as committed", n)
+			}
+			if r.Decision == txn.DecidedAborted {
+				require.NotEqual(c.rt, ledger.Committed, held, "transfer %d was reported as aborted (%s)", n, r.Reason)
 			}
 		}
 		unavailableOnly := len(c.outcomes[id]) > 0
 		for _, r := range c.outcomes[id] {
 			unavailableOnly = unavailableOnly && r.Decision == txn.DecidedUnavailable
 		}
-		if unavailableOnly && held == ledger.Committed {
-			c.rt.Fatalf("%d was reported surely not applied by everyone, the bank holds it", n)
+		if unavailableOnly {
+			require.NotEqual(c.rt, ledger.Committed, held, "%d was reported surely not applied by everyone, the bank holds it", n)
 		}
 	}
-	if p := c.w.bank.Prepared(); p != 0 {
-		c.rt.Fatalf("%d transfers stay prepared", p)
-	}
-	if total, expected := c.w.bank.Total(); total != expected {
-		c.rt.Fatalf("total is %s, want %s", total, expected)
-	}
+
+	// Nothing stays prepared, and no money was created or lost.
+	require.Zero(c.rt, c.w.bank.Prepared())
+	total, expected := c.w.bank.Total()
+	require.Equal(c.rt, expected, total)
 }

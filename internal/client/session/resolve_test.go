@@ -1,8 +1,9 @@
 package session
 
 import (
-	"strings"
 	"testing"
+
+	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/wire"
@@ -18,23 +19,21 @@ func TestTwoAnswersOfOneShardAreOneTombstone(t *testing.T) {
 	w.arrive()
 	w.answer()
 	w.flush() // CANCEL to both
+
+	// Wait until CANCEL is resent, and deliver both copies to C1.
 	for range 120 {
 		w.e.Tick()
 		w.flush()
 	}
 	w.arrive(1)
-	if len(w.replies) < 2 {
-		t.Fatalf("want a copy of CANCEL, got %d replies\n%s", len(w.replies), w.out.String())
-	}
+	require.GreaterOrEqual(t, len(w.replies), 2)
+
+	// The cancellation ends only when C2 has answered too.
 	w.answer(1)
 	w.flush()
-	if strings.Contains(w.out.String(), "done a") {
-		t.Fatalf("cancelled without a tombstone in C2:\n%s", w.out.String())
-	}
+	require.NotContains(t, w.out.String(), "done a", "cancelled without a tombstone in C2")
 	w.run()
-	if !strings.Contains(w.out.String(), "done a aborted cancelled") {
-		t.Errorf("not cancelled in the end:\n%s", w.out.String())
-	}
+	require.Contains(t, w.out.String(), "done a aborted cancelled", "not cancelled in the end")
 }
 
 // answerSent answers every request that is in flight with reply, instead of asking the bank.
@@ -55,11 +54,15 @@ func TestRefuseCancelsBeforeTheUpgrade(t *testing.T) {
 	w.arrive()
 	w.answer()
 	w.flush()
+
+	// The servers reject the request, as they do before the upgrade.
 	w.answerSent(wire.Reply{Status: wire.StatusBadRequest})
 	w.live(50)
-	if o, _ := w.bank.State(2).Lookup(w.id("a")); o.Reason != ledger.ReasonCancelled || !strings.Contains(w.out.String(), "done a aborted no_account") {
-		t.Errorf("C2 recorded %s:\n%s", o.Reason, w.out.String())
-	}
+
+	// They record a cancellation instead, and the caller still gets its own reason.
+	o, _ := w.bank.State(2).Lookup(w.id("a"))
+	require.Equal(t, ledger.ReasonCancelled, o.Reason)
+	require.Contains(t, w.out.String(), "done a aborted no_account")
 }
 
 // TestDroppedDeferral: a transfer that its shard has stopped deferring is sent again if there is
@@ -75,9 +78,9 @@ func TestDroppedDeferral(t *testing.T) {
 		}
 		w.answerSent(wire.Reply{Status: wire.StatusOK, Results: []wire.Result{{Code: ledger.ResultDefer, Reason: ledger.ReasonTimedOut}}})
 		w.live(200)
-		if out := w.out.String(); !strings.Contains(out, want) || strings.Contains(out, "INQUIRE") {
-			t.Errorf("deadline %d: want %q without an inquiry:\n%s", deadline, want, out)
-		}
+		out := w.out.String()
+		require.Contains(t, out, want, "deadline %d", deadline)
+		require.NotContains(t, out, "INQUIRE", "deadline %d", deadline)
 	}
 }
 
@@ -88,6 +91,8 @@ func TestMovedVoteThatARestoreDiscarded(t *testing.T) {
 	w.connect(1, 4)
 	w.ops[w.e.Resolve(w.id("a"))] = "a"
 	w.flush()
+
+	// C1 answers that the vote has moved, and C2 does not know the id.
 	for _, f := range w.sent {
 		res := wire.Result{Code: ledger.ResultState}
 		if f.to == 1 {
@@ -97,7 +102,9 @@ func TestMovedVoteThatARestoreDiscarded(t *testing.T) {
 	}
 	w.sent = nil
 	w.run()
-	if out := w.out.String(); !strings.Contains(out, "done a not found") || strings.Contains(out, "CANCEL") {
-		t.Errorf("want the id to stay unused:\n%s", out)
-	}
+
+	// The id stays unused.
+	out := w.out.String()
+	require.Contains(t, out, "done a not found")
+	require.NotContains(t, out, "CANCEL")
 }

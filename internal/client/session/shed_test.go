@@ -4,6 +4,8 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/internal/client/route"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/txn"
@@ -105,19 +107,18 @@ func TestOverloadIsShed(t *testing.T) {
 				}
 				s.tick(tick)
 			}
-			if n := s.e.InFlight(); n != 0 {
-				t.Errorf("%d operations never ended", n)
-			}
+
+			// Every transfer has either committed or been shed.
+			require.Zero(t, s.e.InFlight())
 			shed := s.outcomes[txn.DecidedUnavailable] > 0
-			if shed != test.sheds || s.outcomes[txn.DecidedUnknown]+s.outcomes[txn.DecidedAborted] > 0 {
-				t.Errorf("outcomes %v", s.outcomes)
-			}
-			if n := s.outcomes[txn.DecidedCommitted]; n < 200*shedBatch {
-				t.Errorf("only %d transfers committed", n)
-			}
-			if s.slowest > 150 || s.most > 20*shedBatch {
-				t.Errorf("the slowest commit took %d ticks, and up to %d transfers were in flight", s.slowest, s.most)
-			}
+			require.Equal(t, test.sheds, shed)
+			require.Zero(t, s.outcomes[txn.DecidedUnknown])
+			require.Zero(t, s.outcomes[txn.DecidedAborted])
+			require.GreaterOrEqual(t, s.outcomes[txn.DecidedCommitted], 200*shedBatch)
+
+			// Latency and the number in flight stayed bounded.
+			require.LessOrEqual(t, s.slowest, uint64(150))
+			require.LessOrEqual(t, s.most, 20*shedBatch)
 		})
 	}
 }
@@ -143,6 +144,7 @@ func TestLatencyStaysLowUnderOverload(t *testing.T) {
 	var late []uint64 // latencies in ticks of the commits from tick 500 on
 	n, room := 0, 0
 	for tick := uint64(0); tick < ticks; tick++ {
+		// The callers submit their batches.
 		batches := 4 * takes
 		if tick < 100 {
 			batches = 1
@@ -155,6 +157,8 @@ func TestLatencyStaysLowUnderOverload(t *testing.T) {
 			n++
 			begun[e.TransferBatch(records, nil)] = tick
 		}
+
+		// The server answers as many as it has capacity for.
 		for room += takes * size; len(queue) > 0 && room >= len(queue[0].Records); queue = queue[1:] {
 			count := len(queue[0].Records)
 			room -= count
@@ -163,6 +167,8 @@ func TestLatencyStaysLowUnderOverload(t *testing.T) {
 		if len(queue) == 0 {
 			room = 0
 		}
+
+		// The engine sends requests, and reports commits.
 		out := e.Flush()
 		for _, send := range out.Sends {
 			for _, m := range send.Messages {
@@ -180,16 +186,14 @@ func TestLatencyStaysLowUnderOverload(t *testing.T) {
 		}
 		e.Tick()
 	}
+
+	// The server stayed busy, and both latency and backlog stayed low.
 	slices.Sort(late)
-	if len(late) < size*takes*(ticks-500)*9/10 {
-		t.Fatalf("%d transfers were accepted, of %d that the server could take", len(late), size*takes*(ticks-500))
-	}
-	if p50, p99 := late[len(late)/2], late[len(late)*99/100]; p50 > 5 || p99 > e.o.BusyTicks+2 {
-		t.Errorf("accepted transfers took %d ticks, 99 %% of them %d", p50, p99)
-	}
-	if waiting := e.InFlight(); waiting > 4*takes*int(e.o.BusyTicks+2) {
-		t.Errorf("%d batches wait", waiting)
-	}
+	require.GreaterOrEqual(t, len(late), size*takes*(ticks-500)*9/10)
+	p50, p99 := late[len(late)/2], late[len(late)*99/100]
+	require.LessOrEqual(t, p50, uint64(5))
+	require.LessOrEqual(t, p99, e.o.BusyTicks+2)
+	require.LessOrEqual(t, e.InFlight(), 4*takes*int(e.o.BusyTicks+2))
 }
 
 // A batch that is much larger than the window waits only for its own transfers, which does not
@@ -200,9 +204,7 @@ func TestABulkLoadIsNotShed(t *testing.T) {
 	for tick := range uint64(300) {
 		s.tick(tick)
 	}
-	if n := s.outcomes[txn.DecidedCommitted]; n != 16*wire.MaxBatch {
-		t.Errorf("outcomes %v, want all %d committed", s.outcomes, 16*wire.MaxBatch)
-	}
+	require.Equal(t, 16*wire.MaxBatch, s.outcomes[txn.DecidedCommitted])
 }
 
 // A server rejects a whole request that has too many records, so the engine must count records
@@ -218,6 +220,8 @@ func TestRequestsAreBoundedInRecords(t *testing.T) {
 			}
 			s.e.Transfer(ledger.Link(op...).WithText("rent"), Generated)
 		}
+
+		// All transfers are sent, and no request is too large.
 		sent := map[ledger.TransferID]bool{}
 		for _, send := range s.e.Flush().Sends {
 			for _, m := range send.Messages {
@@ -228,9 +232,7 @@ func TestRequestsAreBoundedInRecords(t *testing.T) {
 				case *wire.PrepareRequest:
 					records = m.Records
 				}
-				if len(records) > wire.MaxBatch {
-					t.Errorf("to account %d: a request with %d records", payee, len(records))
-				}
+				require.LessOrEqual(t, len(records), wire.MaxBatch, "to account %d", payee)
 				for len(records) > 0 {
 					var op ledger.Operation
 					op, records = ledger.First(records)
@@ -238,8 +240,6 @@ func TestRequestsAreBoundedInRecords(t *testing.T) {
 				}
 			}
 		}
-		if len(sent) != transfers {
-			t.Errorf("to account %d: %d of %d transfers were sent", payee, len(sent), transfers)
-		}
+		require.Len(t, sent, transfers, "to account %d", payee)
 	}
 }

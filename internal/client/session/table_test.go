@@ -3,6 +3,7 @@ package session
 import (
 	"testing"
 
+	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
 )
 
@@ -16,15 +17,17 @@ func TestTable(t *testing.T) {
 			model[n] = v
 			last = max(last, n)
 		}
+
+		// Add, overwrite and remove values at random.
 		for range rapid.IntRange(0, 2000).Draw(t, "steps") {
 			v := rapid.IntRange(1, 9).Draw(t, "value")
 			n := last - min(last, uint64(rapid.IntRange(0, 400).Draw(t, "back")))
 			switch rapid.IntRange(0, 6).Draw(t, "what") {
 			case 0, 1:
 				want := table.Next()
-				if got := table.Add(v); got != want || got != last+1 {
-					t.Fatalf("Add gave %d, want %d after %d", got, want, last)
-				}
+				got := table.Add(v)
+				require.Equal(t, want, got)
+				require.Equal(t, last+1, got)
 				put(last+1, v)
 			case 2:
 				table.Put(last+3, v)
@@ -35,26 +38,24 @@ func TestTable(t *testing.T) {
 					put(n, v)
 				}
 			default:
-				if _, known := model[n]; table.Remove(n) != known {
-					t.Fatalf("Remove(%d) of a table that holds it: %v", n, known)
-				}
+				_, known := model[n]
+				require.Equal(t, known, table.Remove(n))
 				delete(model, n)
 			}
-			if table.Get(n) != model[n] || table.Len() != len(model) {
-				t.Fatalf("%d: %d of %d values, want %d of %d", n, table.Get(n), table.Len(), model[n], len(model))
-			}
+			require.Equal(t, model[n], table.Get(n))
+			require.Equal(t, len(model), table.Len())
 		}
+
+		// All visits every value in order, even while they are removed.
 		seen := uint64(0)
 		table.All(func(n uint64, v int) {
-			if n <= seen || model[n] != v {
-				t.Fatalf("All gave %d: %d after %d", n, v, seen)
-			}
+			require.Greater(t, n, seen, "All gave %d", n)
+			require.Equal(t, v, model[n], "All gave %d", n)
 			seen = n
 			table.Remove(n)
 			delete(model, n)
 		})
-		if len(model) != 0 || table.Len() != 0 {
-			t.Fatalf("All left %d values out", len(model))
-		}
+		require.Empty(t, model)
+		require.Zero(t, table.Len())
 	})
 }

@@ -3,6 +3,8 @@ package session
 import (
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/txn"
@@ -23,20 +25,20 @@ func TestVoteFinder(t *testing.T) {
 		f := voteFinder{blocks: blocks}
 		for _, n := range order {
 			v, b := f.find(1, ledger.TransferID{n}, ledger.Digest{n})
-			if v == nil || v.ID[0] != n || b.Shard != 1 {
-				t.Errorf("order %v: vote %d: %+v", order, n, v)
-			}
+			require.NotNil(t, v, "order %v", order)
+			require.Equal(t, n, v.ID[0], "order %v", order)
+			require.Equal(t, shard.ID(1), b.Shard, "order %v", order)
 		}
+
+		// The shard, the id and the digest must all match.
 		for _, ask := range []struct {
 			shard      shard.ID
 			id, digest byte
 		}{{1, 6, 6}, {2, 1, 1}, {1, 9, 9}, {1, 3, 4}, {3, 1, 1}} {
-			if v, _ := f.find(ask.shard, ledger.TransferID{ask.id}, ledger.Digest{ask.digest}); v != nil {
-				t.Errorf("order %v: %+v: %+v", order, ask, v)
-			}
+			v, _ := f.find(ask.shard, ledger.TransferID{ask.id}, ledger.Digest{ask.digest})
+			require.Nil(t, v, "order %v: %+v", order, ask)
 		}
 	}
-	if v, _ := (&voteFinder{}).find(1, ledger.TransferID{1}, ledger.Digest{1}); v != nil {
-		t.Errorf("without blocks: %+v", v)
-	}
+	v, _ := (&voteFinder{}).find(1, ledger.TransferID{1}, ledger.Digest{1})
+	require.Nil(t, v, "without blocks")
 }

@@ -6,12 +6,12 @@ import (
 	"crypto/tls"
 	"encoding/base64"
 	"encoding/json"
-	"errors"
 	"net"
-	"reflect"
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/core/txn"
 	"raftbank/internal/text/cmdline"
@@ -27,42 +27,33 @@ var (
 func signed(t testing.TB, a *Authority, token Token) string {
 	t.Helper()
 	text, err := a.Sign(token)
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	return text
 }
 
 // Key derivation and signing must never change, or an upgrade would invalidate every token.
 func TestKeysAndTokensMatchKnownVectors(t *testing.T) {
-	if got, want := pin(bank.Keys[0].Servers).String(), "6qkG261tziXptoZ7fxjF5RVIHEZPPPastAbt6UOTBsc="; got != want {
-		t.Errorf("pin %s, want %s", got, want)
-	}
+	require.Equal(t, "6qkG261tziXptoZ7fxjF5RVIHEZPPPastAbt6UOTBsc=", pin(bank.Keys[0].Servers).String())
 	const want = "eyJhbGciOiJFZERTQSIsInR5cCI6IkpXVCJ9.eyJpc3MiOiIwMTAwMDAwMDAwMDAwMDAwMDAwMDAwMDAwMDAwMDAwMCIsInN1YiI6InNob3AiLCJqdGkiOiIwMSIs" +
 		"Im5iZiI6MTgwMDAwMDAwMCwiZXhwIjoxODAwMDAzNjAwLCJyaWdodHMiOlsicmVhZCIsInRyYW5zZmVyIl0sInNlcnZlcnMiOiI2cWtHMjYxdHppWHB0b1o3" +
 		"ZnhqRjVSVklIRVpQUFBhc3RBYnQ2VU9UQnNjPSJ9.TNMdfNLSj3cxpeSIUSWYCWbF_lJLKX9GKPCjLfhVWyot4gr6Le-8uYry6uxDRapyE5ZpGgSJqKH8m0z69uf2Cg"
-	if got := signed(t, bank, shop); got != want {
-		t.Errorf("token\n%s, want\n%s", got, want)
-	}
+	require.Equal(t, want, signed(t, bank, shop))
+
 	// RFC 8037, appendix A.4.
 	seed, err := base64.RawURLEncoding.DecodeString("nWGxne_9WmC6hEr0kuwsxERJxWl7MmkZcDusAxyuf2A")
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	const jws = "eyJhbGciOiJFZERTQSJ9.RXhhbXBsZSBvZiBFZDI1NTE5IHNpZ25pbmc." +
 		"hgyY0il_MGCjP0JzlnLWG1PPOt7-09PGcvMg3AIbQR6dWbhijcNR4ki4iylGjg5BhVsPt9g7sVvpAr_MuM0KAg"
-	if got := sign(ed25519.NewKeyFromSeed(seed), "eyJhbGciOiJFZERTQSJ9.", []byte("Example of Ed25519 signing")); got != jws {
-		t.Errorf("got %s, want %s", got, jws)
-	}
+	got := sign(ed25519.NewKeyFromSeed(seed), "eyJhbGciOiJFZERTQSJ9.", []byte("Example of Ed25519 signing"))
+	require.Equal(t, jws, got)
 }
 
 func TestTokenRoundTrip(t *testing.T) {
 	for _, token := range []Token{shop, {Name: "a@b.c_d-1", ID: "02", Rights: Accounts | Operate, From: now, Until: now.Add(MaxAge), Owner: "user-42"}} {
 		got, err := bank.Check(signed(t, bank, token), now)
 		token.SignedBy = bank.Keys[0].ID
-		if err != nil || !reflect.DeepEqual(*got, token) {
-			t.Errorf("got %+v, %v, want %+v", got, err, token)
-		}
+		require.NoError(t, err)
+		require.Equal(t, token, *got)
 	}
 }
 
@@ -75,14 +66,10 @@ func TestInvalidTokensAreRefused(t *testing.T) {
 	good := signed(t, bank, shop)
 	parts := strings.Split(good, ".")
 	raw, err := base64.RawURLEncoding.DecodeString(parts[1])
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	content := string(raw)
 	change := func(from, to string) string {
-		if !strings.Contains(content, from) {
-			t.Fatalf("%s has no %s", content, from)
-		}
+		require.Contains(t, content, from)
 		return strings.Replace(content, from, to, 1)
 	}
 	encode := base64.RawURLEncoding.EncodeToString
@@ -119,9 +106,9 @@ func TestInvalidTokensAreRefused(t *testing.T) {
 		{"two contents, signed", crafted(header, content+content), now, ErrMalformed, "token create"},
 	} {
 		got, err := bank.Check(c.token, c.at)
-		if got != nil || !errors.Is(err, c.want) || !strings.Contains(err.Error(), c.text) {
-			t.Errorf("%s: got %+v, %v; want %v with %q", c.name, got, err, c.want, c.text)
-		}
+		require.Nil(t, got, c.name)
+		require.ErrorIs(t, err, c.want, c.name)
+		require.ErrorContains(t, err, c.text, c.name)
 	}
 }
 
@@ -140,9 +127,8 @@ func TestSignRefusesInvalidClaims(t *testing.T) {
 	} {
 		token := shop
 		change(&token)
-		if text, err := bank.Sign(token); err == nil {
-			t.Errorf("%+v became %s", token, text)
-		}
+		_, err := bank.Sign(token)
+		require.Error(t, err)
 	}
 }
 
@@ -159,13 +145,16 @@ func TestRightsIncludeTheWeakerOnes(t *testing.T) {
 		{"operate, transfer", Operate | Transfer, "read,transfer,operate"},
 	} {
 		got, err := ParseRights(strings.Split(c.names, ",")...)
-		if err != nil || got != c.want || got.String() != c.all {
-			t.Errorf("%s: got %s, %v, want %s", c.names, got, err, c.all)
-		}
+		require.NoError(t, err, c.names)
+		require.Equal(t, c.want, got, c.names)
+		require.Equal(t, c.all, got.String(), c.names)
 	}
-	if Transfer.Allow(Operate) || Operate.Allow(Transfer) || Transfer.Allow(Accounts) || Read.Allow(Transfer) {
-		t.Error("a right allows what it does not include")
-	}
+
+	// A right does not allow what it does not include.
+	require.False(t, Transfer.Allow(Operate))
+	require.False(t, Operate.Allow(Transfer))
+	require.False(t, Transfer.Allow(Accounts))
+	require.False(t, Read.Allow(Transfer))
 }
 
 // handshake runs a TLS handshake over a pipe, and returns the client's error.
@@ -196,39 +185,37 @@ func TestKeyRotation(t *testing.T) {
 	for i, client := range steps {
 		token := signed(t, client, shop)
 		config, err := ClientTLS(token)
-		if err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, err)
 		for j, server := range steps {
+			// One server calls another.
 			near := j == i || j == i+1 || j == i-1
-			if err := handshake(t, client.PeerTLS(), server.ServerTLS()); near && err != nil {
-				t.Errorf("a server at step %d calls one at step %d: %v", i, j, err)
+			err := handshake(t, client.PeerTLS(), server.ServerTLS())
+			if near {
+				require.NoError(t, err, "a server at step %d calls one at step %d", i, j)
 			}
+
+			// A client connects, and shows its token.
 			known := i < 2 && j < 3 || i >= 2 && j > 0
-			if err := handshake(t, config, server.ServerTLS()); known != (err == nil) || !known && !errors.Is(err, ErrUnknownServer) {
-				t.Errorf("a token of step %d meets a server at step %d: %v", i, j, err)
+			err = handshake(t, config, server.ServerTLS())
+			require.Equal(t, known, err == nil, "a token of step %d meets a server at step %d: %v", i, j, err)
+			if !known {
+				require.ErrorIs(t, err, ErrUnknownServer, "a token of step %d meets a server at step %d", i, j)
 			}
-			if _, err := server.Check(token, now); known != (err == nil) {
-				t.Errorf("a server at step %d is shown a token of step %d: %v", j, i, err)
-			}
+			_, err = server.Check(token, now)
+			require.Equal(t, known, err == nil, "a server at step %d is shown a token of step %d: %v", j, i, err)
 		}
 	}
 }
 
 func TestClientRefusesTokenWithoutPin(t *testing.T) {
 	c, err := parseClaims(signed(t, bank, shop))
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	c.Servers = "AAAA"
 	b, err := json.Marshal(c)
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	for _, token := range []string{"", crafted(header, string(b))} {
-		if _, err := ClientTLS(token); !errors.Is(err, ErrMalformed) {
-			t.Errorf("%q: got %v, want ErrMalformed", token, err)
-		}
+		_, err := ClientTLS(token)
+		require.ErrorIs(t, err, ErrMalformed, "%q", token)
 	}
 }
 
@@ -240,14 +227,13 @@ func FuzzCheck(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, text string) {
 		got, err := bank.Check(text, now)
-		if (got == nil) == (err == nil) {
-			t.Fatalf("got %+v and %v", got, err)
+		require.NotEqual(t, err == nil, got == nil)
+		if err == nil {
+			require.Equal(t, text, signed(t, bank, *got), "%q", text)
 		}
-		if err == nil && signed(t, bank, *got) != text {
-			t.Errorf("%q was accepted as %+v", text, got)
-		}
-		if _, err := ClientTLS(text); err == nil && !strings.HasPrefix(text, header) {
-			t.Errorf("%q has another header, but was accepted", text)
+		_, err = ClientTLS(text)
+		if err == nil {
+			require.True(t, strings.HasPrefix(text, header), "%q has another header, but was accepted", text)
 		}
 	})
 }
@@ -261,13 +247,11 @@ func TestAdviceKeepsTheLimitsOfAToken(t *testing.T) {
 		token.From, token.Until = now, now.Add(time.Hour)
 		_, expired := bank.Check(signed(t, bank, token), now.Add(2*time.Hour))
 		for _, err := range []error{expired, token.Revoked()} {
-			if err == nil || !strings.HasSuffix(err.Error(), limits) {
-				t.Errorf("%v: want%s", err, limits)
-			}
+			require.Error(t, err, "%s", limits)
+			require.True(t, strings.HasSuffix(err.Error(), limits), "%s", limits)
 		}
 	}
 	forged := Token{Name: "-x", Owner: "a --rights accounts", PaysFrom: "$(x)", UpTo: `"`}
-	if got, want := forged.Command(), `raftbank token create NAME --rights RIGHTS --owner OWNER --pays-from ACCOUNT --up-to AMOUNT`; got != want {
-		t.Errorf("got %s, want %s", got, want)
-	}
+	got, want := forged.Command(), `raftbank token create NAME --rights RIGHTS --owner OWNER --pays-from ACCOUNT --up-to AMOUNT`
+	require.Equal(t, want, got)
 }

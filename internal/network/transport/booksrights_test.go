@@ -4,6 +4,8 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
@@ -14,9 +16,7 @@ import (
 func wantAllowed(t *testing.T, what string, m wire.Message, want ...keys.Rights) {
 	t.Helper()
 	for _, held := range []keys.Rights{keys.Read, keys.Refund, keys.Support, keys.Transfer, keys.Accounts, keys.Operate} {
-		if refusal := Refusal("test", held, m); (refusal == "") != slices.Contains(want, held) {
-			t.Errorf("%s with the rights %s: refusal %q", what, held, refusal)
-		}
+		require.Equal(t, slices.Contains(want, held), Refusal("test", held, m) == "", "%s with the rights %s", what, held)
 	}
 }
 
@@ -61,9 +61,8 @@ func TestRefundRightIsRestricted(t *testing.T) {
 		transfer, prepare := &wire.TransferRequest{}, &wire.PrepareRequest{}
 		Restrict(held, transfer)
 		Restrict(held, prepare)
-		if transfer.Restricted != want || prepare.Restricted != want {
-			t.Errorf("with the rights %s: restricted %t and %t, want %t", held, transfer.Restricted, prepare.Restricted, want)
-		}
+		require.Equal(t, want, transfer.Restricted, "with the rights %s", held)
+		require.Equal(t, want, prepare.Restricted, "with the rights %s", held)
 	}
 }
 

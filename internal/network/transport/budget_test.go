@@ -5,6 +5,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/internal/core/wire"
 	"raftbank/internal/network/keys"
 )
@@ -18,9 +20,7 @@ func TestClientsShareABudget(t *testing.T) {
 	var clients []*Conn
 	for range 2 {
 		c := dialClient(t, s)
-		if err := c.Send(&wire.StatusRequest{}); err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, c.Send(&wire.StatusRequest{}))
 		clients, conns = append(clients, c), append(conns, s.in.next(t).conn)
 	}
 	reply := &wire.Reply{Body: make([]byte, mib)}
@@ -32,29 +32,30 @@ func TestClientsShareABudget(t *testing.T) {
 	for range 40 {
 		s.Send(Envelope{Conn: conns[1], Message: reply})
 	}
-	if a := s.in.next(t); !a.closed || a.conn != conns[1] {
-		t.Fatalf("got %+v, want the end of connection %d", a, conns[1])
-	}
+
+	// Only the second client is disconnected.
+	a := s.in.next(t)
+	require.True(t, a.closed)
+	require.Equal(t, conns[1], a.conn)
 	s.log.await(t, "memory limit for client connections")
-	if n := s.Dropped(); n != 1 {
-		t.Errorf("dropped %d clients, want 1", n)
-	}
+	require.Equal(t, uint64(1), s.Dropped())
+
+	// The first gets all its replies.
 	for range 11 {
-		if m, err := clients[0].Receive(); err != nil || len(m.(*wire.Reply).Body) != mib {
-			t.Fatalf("the client that holds less got %v, %v", m, err)
-		}
+		m, err := clients[0].Receive()
+		require.NoError(t, err)
+		require.Len(t, m.(*wire.Reply).Body, mib)
 	}
+
+	// Once all clients have left, no memory is counted.
 	third := dialClient(t, s)
 	third.Close()
-	if a := s.in.next(t); !a.closed {
-		t.Fatalf("got %+v", a)
-	}
+	a = s.in.next(t)
+	require.True(t, a.closed, "got %+v", a)
 	clients[0].Close()
 	s.in.next(t)
 	for deadline := time.Now().Add(wait); s.budget.Load() != 0; {
-		if time.Now().After(deadline) {
-			t.Fatalf("%d bytes are still counted", s.budget.Load())
-		}
+		require.False(t, time.Now().After(deadline), "%d bytes are still counted", s.budget.Load())
 	}
 }
 
@@ -66,28 +67,26 @@ func TestLimitsCloseConnectionsOfTheHeaviestToken(t *testing.T) {
 	var closed []uint64
 	connect := func(name string) uint64 {
 		text, err := authority.Sign(keys.Token{Name: name, ID: name, Rights: keys.Transfer, From: time.Now().Add(-time.Hour), Until: time.Now().Add(time.Hour)})
-		if err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, err)
 		nc, _, _ := dialWithToken(t, s, text)
 		send(t, nc, &wire.StatusRequest{})
 		a := s.in.next(t)
 		for ; a.closed; a = s.in.next(t) {
 			closed = append(closed, a.conn)
 		}
-		if a.token != name {
-			t.Errorf("a request of token %s arrived with the name %q", name, a.token)
-		}
+		require.Equal(t, name, a.token)
 		return a.conn
 	}
+
+	// The fifth connection closes the greedy token's oldest.
 	other := connect("other")
 	greedy := []uint64{connect("greedy"), connect("greedy"), connect("greedy"), connect("greedy")}
 	if len(closed) == 0 {
 		closed = append(closed, s.in.next(t).conn)
 	}
-	if closed[0] != greedy[0] {
-		t.Fatalf("the connection limit closed connection %d, want %d", closed[0], greedy[0])
-	}
+	require.Equal(t, greedy[0], closed[0])
+
+	// The memory limit closes that token's largest.
 	s.mu.Lock()
 	for id, kib := range map[uint64]int{other: 400, greedy[1]: 250, greedy[2]: 300, greedy[3]: 250} {
 		c := s.clients[id]
@@ -97,9 +96,9 @@ func TestLimitsCloseConnectionsOfTheHeaviestToken(t *testing.T) {
 	}
 	s.mu.Unlock()
 	s.enforceBudget()
-	if a := s.in.next(t); !a.closed || a.conn != greedy[2] {
-		t.Errorf("the memory limit caused %+v, want the end of connection %d", a, greedy[2])
-	}
+	a := s.in.next(t)
+	require.True(t, a.closed)
+	require.Equal(t, greedy[2], a.conn)
 }
 
 // Three clients each send most of a large request and then pause, which exceeds the memory budget.
@@ -111,25 +110,25 @@ func TestPartialRequestsShareTheBudget(t *testing.T) {
 	var halves []net.Conn
 	for i := range 3 {
 		nc, err := net.Dial("tcp", s.Addr())
-		if err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, err)
 		defer nc.Close()
 		nc.SetWriteDeadline(time.Now().Add(wait))
-		if _, err := nc.Write(wire.Append(nil, &wire.Hello{Role: wire.RoleClient})); err != nil {
-			t.Fatal(err)
-		}
+		_, err = nc.Write(wire.Append(nil, &wire.Hello{Role: wire.RoleClient}))
+		require.NoError(t, err)
+
 		// While the third client sends, the server closes the connection that uses the most memory.
 		// That may be the third one itself, if the server has read less from the others by then.
-		if _, err := nc.Write(large[:len(large)-(3-i)*mib/2]); err != nil && i < 2 {
-			t.Fatal(err)
+		_, err = nc.Write(large[:len(large)-(3-i)*mib/2])
+		if i < 2 {
+			require.NoError(t, err, "client %d", i)
 		}
 		halves = append(halves, nc)
 	}
-	if a := s.in.next(t); !a.closed {
-		t.Fatalf("got %+v, want the end of a connection", a)
-	}
+	a := s.in.next(t)
+	require.True(t, a.closed, "got %+v, want the end of a connection", a)
 	s.log.await(t, "memory limit for client connections")
+
+	// The two remaining clients complete their requests.
 	rest := 0
 	for i, nc := range halves {
 		if _, err := nc.Write(large[len(large)-(3-i)*mib/2:]); err == nil {
@@ -142,13 +141,13 @@ func TestPartialRequestsShareTheBudget(t *testing.T) {
 			whole++
 		}
 	}
-	if whole != 2 || rest < 2 || s.Dropped() != 1 {
-		t.Errorf("%d of 2 requests arrived, %d were sent, %d clients dropped", whole, rest, s.Dropped())
-	}
+	require.Equal(t, 2, whole)
+	require.GreaterOrEqual(t, rest, 2)
+	require.Equal(t, uint64(1), s.Dropped())
+
+	// Their memory is released.
 	for deadline := time.Now().Add(wait); s.budget.Load() != 0; {
-		if time.Now().After(deadline) {
-			t.Fatalf("%d bytes are still counted", s.budget.Load())
-		}
+		require.False(t, time.Now().After(deadline), "%d bytes are still counted", s.budget.Load())
 	}
 }
 
@@ -159,17 +158,13 @@ func TestIdleHandshakesAreEvicted(t *testing.T) {
 	var silent []net.Conn
 	for range maxHandshakes {
 		nc, err := net.Dial("tcp", s.Addr())
-		if err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, err)
 		defer nc.Close()
 		silent = append(silent, nc)
 	}
 	began := time.Now()
 	dialClient(t, s)
-	if d := time.Since(began); d >= handshakeTimeout/2 {
-		t.Errorf("a newcomer waited %v", d)
-	}
+	require.Less(t, time.Since(began), handshakeTimeout/2)
 	wantClosed(t, silent[0])
 	s.log.await(t, "closed the one that was idle longest")
 }

@@ -4,13 +4,14 @@ import (
 	"bufio"
 	"bytes"
 	"context"
-	"errors"
 	"io"
 	"net"
 	"os"
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/core/wire"
 )
@@ -19,20 +20,16 @@ import (
 func socketPair(t *testing.T) (near, far net.Conn) {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	defer l.Close()
 	ctx, cancel := context.WithTimeout(t.Context(), wait)
 	defer cancel()
 	var d net.Dialer
-	if near, err = d.DialContext(ctx, "tcp", l.Addr().String()); err != nil {
-		t.Fatal(err)
-	}
+	near, err = d.DialContext(ctx, "tcp", l.Addr().String())
+	require.NoError(t, err)
 	t.Cleanup(func() { near.Close() })
-	if far, err = l.Accept(); err != nil {
-		t.Fatal(err)
-	}
+	far, err = l.Accept()
+	require.NoError(t, err)
 	t.Cleanup(func() { far.Close() })
 	far.SetDeadline(time.Now().Add(wait))
 	return near, far
@@ -43,20 +40,17 @@ func TestSendWritesDirectlyToTheSocket(t *testing.T) {
 	near, far := socketPair(t)
 	c := newConn(near, bufio.NewReader(near), 1<<20)
 	for i := range uint64(3) {
-		if err := c.Send(probe(i)); err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, c.Send(probe(i)))
 	}
 	r := bufio.NewReader(far)
 	for i := range uint64(3) {
 		m, err := wire.ReadFrame(r)
-		if err != nil || m.(*wire.Probe).Term != i {
-			t.Fatalf("message %d: got %+v, %v", i, m, err)
-		}
+		require.NoError(t, err, "message %d", i)
+		require.Equal(t, i, m.(*wire.Probe).Term, "message %d", i)
 	}
-	if c.charged() != 0 {
-		t.Errorf("%d bytes still count as held", c.charged())
-	}
+
+	// No bytes count as queued.
+	require.Zero(t, c.charged())
 }
 
 // TestWriterWritesTheRest fills a socket that is not being read. Send must not block, the queued
@@ -66,30 +60,24 @@ func TestWriterWritesTheRest(t *testing.T) {
 	c := newConn(near, bufio.NewReader(near), 256<<20)
 	const n = 200
 	for i := range n {
-		if err := c.Send(&wire.AdminRequest{Header: wire.Header{Request: uint64(i)}, Body: make([]byte, 100_000)}); err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, c.Send(&wire.AdminRequest{Header: wire.Header{Request: uint64(i)}, Body: make([]byte, 100_000)}))
 		if i == n/2 {
-			if c.charged() == 0 {
-				t.Fatal("the socket took 10 MB that nobody read")
-			}
+			require.NotZero(t, c.charged(), "the socket took 10 MB that nobody read")
 			go c.writeLoop()
 		}
 	}
 	r := bufio.NewReader(far)
 	for i := range n {
 		m, err := wire.ReadFrame(r)
-		if err != nil || m.(*wire.AdminRequest).Request != uint64(i) {
-			t.Fatalf("message %d: %v", i, err)
-		}
+		require.NoError(t, err, "message %d", i)
+		require.Equal(t, uint64(i), m.(*wire.AdminRequest).Request, "message %d", i)
 	}
+
+	// After Close, the stream ends and no bytes count as queued.
 	c.Close()
-	if _, err := r.ReadByte(); err != io.EOF {
-		t.Errorf("after the last message: %v, want the end", err)
-	}
-	if c.charged() != 0 {
-		t.Errorf("%d bytes still count as held", c.charged())
-	}
+	_, err := r.ReadByte()
+	require.Equal(t, io.EOF, err, "after the last message")
+	require.Zero(t, c.charged())
 }
 
 // The test sends large, distinct replies to a socket that is not being read. The buffer with the
@@ -103,9 +91,7 @@ func TestUnwrittenBytesAreNotOverwritten(t *testing.T) {
 	send := func() {
 		t.Helper()
 		sent++
-		if err := c.Send(&wire.Reply{Request: uint64(sent), Body: bytes.Repeat([]byte{sent}, size)}); err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, c.Send(&wire.Reply{Request: uint64(sent), Body: bytes.Repeat([]byte{sent}, size)}))
 	}
 	for round := range 3 {
 		for left = 0; left == 0; { // send until bytes are queued or the writer is busy
@@ -123,16 +109,16 @@ func TestUnwrittenBytesAreNotOverwritten(t *testing.T) {
 		if round == 0 {
 			go c.writeLoop()
 		}
+
+		// Each reply consists of its own number.
 		for came < sent {
 			came++
 			m, err := wire.ReadFrame(r)
-			if err != nil {
-				t.Fatal(err)
-			}
+			require.NoError(t, err)
 			reply := m.(*wire.Reply)
-			if reply.Request != uint64(came) || len(reply.Body) != size || bytes.Count(reply.Body, []byte{came}) != size {
-				t.Fatalf("reply %d: request %d, %d of %d bytes are its own", came, reply.Request, bytes.Count(reply.Body, []byte{came}), size)
-			}
+			require.Equal(t, uint64(came), reply.Request)
+			require.Len(t, reply.Body, size)
+			require.Equal(t, size, bytes.Count(reply.Body, []byte{came}))
 		}
 	}
 	c.Close()
@@ -141,12 +127,15 @@ func TestUnwrittenBytesAreNotOverwritten(t *testing.T) {
 func TestSocketReaderReadsUntilEOF(t *testing.T) {
 	near, far := socketPair(t)
 	r := newReader(near)
-	if _, ok := r.(readerFunc); !ok {
-		t.Fatalf("the reader of a socket is a %T", r)
-	}
-	if n, err := r.Read(nil); n != 0 || err != nil {
-		t.Fatalf("read of nothing: %d, %v", n, err)
-	}
+	_, ok := r.(readerFunc)
+	require.True(t, ok, "the reader of a socket is a %T", r)
+
+	// An empty buffer reads nothing.
+	n, err := r.Read(nil)
+	require.NoError(t, err)
+	require.Zero(t, n)
+
+	// The reader returns all writes, and then EOF.
 	go func() {
 		for _, part := range []string{"one", "two", "three"} {
 			far.Write([]byte(part))
@@ -155,12 +144,11 @@ func TestSocketReaderReadsUntilEOF(t *testing.T) {
 	}()
 	near.SetDeadline(time.Now().Add(wait))
 	got, err := io.ReadAll(r)
-	if string(got) != "onetwothree" || err != nil {
-		t.Fatalf("got %q, %v", got, err)
-	}
-	if n, err := r.Read(make([]byte, 1)); n != 0 || err != io.EOF {
-		t.Fatalf("after the end: %d, %v", n, err)
-	}
+	require.NoError(t, err)
+	require.Equal(t, "onetwothree", string(got))
+	n, err = r.Read(make([]byte, 1))
+	require.Zero(t, n)
+	require.Equal(t, io.EOF, err)
 }
 
 // TestSocketReaderReturnsErrors reads after a deadline, after a reset by the peer, and after a
@@ -169,20 +157,24 @@ func TestSocketReaderReturnsErrors(t *testing.T) {
 	near, far := socketPair(t)
 	r := newReader(near)
 	b := make([]byte, 10)
+
+	// The deadline has passed.
 	near.SetReadDeadline(time.Unix(1, 0))
-	if n, err := r.Read(b); n != 0 || !errors.Is(err, os.ErrDeadlineExceeded) {
-		t.Errorf("past the deadline: %d, %v", n, err)
-	}
+	n, err := r.Read(b)
+	require.Zero(t, n)
+	require.ErrorIs(t, err, os.ErrDeadlineExceeded)
+
+	// The peer resets the connection.
 	near.SetReadDeadline(time.Now().Add(wait))
-	if err := far.(*net.TCPConn).SetLinger(0); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, far.(*net.TCPConn).SetLinger(0))
 	far.Close() // with a linger time of 0, this sends a reset
-	if n, err := r.Read(b); n != 0 || !errors.Is(err, syscall.ECONNRESET) {
-		t.Errorf("after a reset: %d, %v", n, err)
-	}
+	n, err = r.Read(b)
+	require.Zero(t, n)
+	require.ErrorIs(t, err, syscall.ECONNRESET)
+
+	// The connection is closed locally.
 	near.Close()
-	if n, err := r.Read(b); n != 0 || !errors.Is(err, net.ErrClosed) {
-		t.Errorf("after closing: %d, %v", n, err)
-	}
+	n, err = r.Read(b)
+	require.Zero(t, n)
+	require.ErrorIs(t, err, net.ErrClosed)
 }

@@ -1,10 +1,12 @@
 package transport
 
 import (
+	"fmt"
 	"slices"
-	"strings"
 	"testing"
 	"time"
+
+	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/wire"
@@ -35,28 +37,32 @@ func forcedRequests() (all []wire.Message) {
 func TestForcingNeedsTheAccountsRight(t *testing.T) {
 	own := keys.New(testKeys)
 	s := start(t, 1, func(o *Options) { o.Authority = own })
+
+	// No other right allows forcing, and the request is not delivered.
 	for _, held := range []keys.Rights{keys.Transfer, keys.Refund, keys.Support, keys.Transfer | keys.Refund | keys.Support | keys.Operate} {
 		nc, r, _ := dialWithToken(t, s, token(t, own, held, time.Hour))
 		for i, m := range forcedRequests() {
 			send(t, nc, m)
 			got, err := wire.ReadFrame(r)
-			if reply, ok := got.(*wire.Reply); !ok || reply.Status != wire.StatusBadRequest || len(s.in) > 0 {
-				t.Fatalf("request %d with the rights %s: got %+v, %v", i, held, got, err)
-			}
+			require.NoError(t, err)
+			reply, ok := got.(*wire.Reply)
+			which := fmt.Sprintf("request %d with the rights %s", i, held)
+			require.True(t, ok, which)
+			require.Equal(t, wire.StatusBadRequest, reply.Status, which)
+			require.Empty(t, s.in, which)
 		}
 	}
+
+	// With the right accounts, it is delivered.
 	nc, _, _ := dialWithToken(t, s, token(t, own, keys.Accounts, time.Hour))
 	for _, m := range forcedRequests() {
 		send(t, nc, m)
-		if got := s.in.next(t); wire.TypeOf(got.m) != wire.TypeOf(m) {
-			t.Fatalf("with the right accounts: got %+v", got)
-		}
+		require.Equal(t, wire.TypeOf(m), wire.TypeOf(s.in.next(t).m), "with the right accounts")
 	}
+
+	// An owner's token cannot connect at all.
 	owned, err := own.Sign(keys.Token{Name: "a", Rights: keys.Transfer, From: time.Now(), Until: time.Now().Add(time.Hour), Owner: "b"})
-	if err != nil {
-		t.Fatal(err)
-	}
-	if _, _, reply := dialWithToken(t, s, owned); !strings.Contains(reply.Refuse, "restricted") {
-		t.Errorf("an owner's token: got %+v", reply)
-	}
+	require.NoError(t, err)
+	_, _, reply := dialWithToken(t, s, owned)
+	require.Contains(t, reply.Refuse, "restricted", "an owner's token")
 }

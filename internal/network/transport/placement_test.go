@@ -1,12 +1,12 @@
 package transport
 
 import (
-	"errors"
 	"fmt"
-	"reflect"
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/txn"
@@ -34,15 +34,11 @@ func tableWith(s shard.Split) txn.Table { return testKeys.SignTable([]shard.Spli
 func startChild(t *testing.T, parent *testServer) *testServer {
 	t.Helper()
 	ports, err := freeport.Take(1)
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	addr := fmt.Sprintf("127.0.0.1:%d", ports[0])
 	founding := oneCluster(parent.Addr())
 	grown, err := founding.Grow(splitAt(addr))
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	return start(t, 2, func(o *Options) { o.Shard, o.Topology, o.Peers, o.Listen = 2, *grown, grown.Servers(), addr })
 }
 
@@ -51,9 +47,9 @@ func wantDelivery(t *testing.T, from, to *testServer) {
 	from.log.await(t, `msg="connected to peer" peer=`+to.o.Server.String())
 	m := &wire.TableRequest{Table: tableWith(splitAt(nowhere))}
 	from.Send(toPeer(to.o.Server, m)...)
-	if a := to.in.next(t); a.peer != from.o.Server || !reflect.DeepEqual(a.m, m) {
-		t.Fatalf("got %+v", a)
-	}
+	a := to.in.next(t)
+	require.Equal(t, from.o.Server, a.peer)
+	require.Equal(t, m, a.m)
 }
 
 func TestNewServerIsAnswered(t *testing.T) {
@@ -72,29 +68,30 @@ func TestNewServerIsAnswered(t *testing.T) {
 
 func TestAnnouncedAddresses(t *testing.T) {
 	s := start(t, 1, nil)
+
+	// Invalid addresses are refused.
 	for _, addr := range []string{"no port", strings.Repeat("x", maxAddrBytes) + ":1"} {
-		if _, err := s.peers.announce(shard.Server{ID: 2, Addr: addr}); err == nil {
-			t.Errorf("%q was accepted", addr)
-		}
+		_, err := s.peers.announce(shard.Server{ID: 2, Addr: addr})
+		require.Error(t, err, "%q was accepted", addr)
 	}
+
+	// A link lasts as long as any connection that has announced it.
 	first, _ := s.peers.announce(shard.Server{ID: 2, Addr: nowhere})
 	second, _ := s.peers.announce(shard.Server{ID: 2, Addr: nowhere})
 	first()
-	if s.peers.link(2) == nil {
-		t.Error("the link ended with the first of two connections")
-	}
+	require.NotNil(t, s.peers.link(2), "the link ended with the first of two connections")
 	second()
-	if s.peers.link(2) != nil {
-		t.Error("the link outlives its connections")
-	}
+	require.Nil(t, s.peers.link(2), "the link outlives its connections")
+
+	// The number of announced servers is limited.
 	s.peers.change(func() {
 		for range maxAnnounced {
 			s.peers.announced = append(s.peers.announced, &shard.Server{ID: 2, Addr: nowhere})
 		}
 	})
-	if _, err := s.peers.announce(shard.Server{ID: 3, Addr: nowhere}); err == nil || s.peers.link(3) != nil {
-		t.Errorf("a server over the limit was accepted (%v)", err)
-	}
+	_, err := s.peers.announce(shard.Server{ID: 3, Addr: nowhere})
+	require.Error(t, err)
+	require.Nil(t, s.peers.link(3))
 }
 
 func TestLinksFollowTheLog(t *testing.T) {
@@ -105,15 +102,11 @@ func TestLinksFollowTheLog(t *testing.T) {
 	wantDelivery(t, one, two)
 	planned := one.peers.link(2)
 	one.SetPlacement(tableWith(split), nil)
-	if one.peers.link(2) != planned {
-		t.Error("the link of the plan was not kept for the table")
-	}
+	require.Same(t, planned, one.peers.link(2), "the link of the plan was not kept for the table")
 
 	one.SetPlacement(tableWith(split), []shard.Server{{ID: 3, Addr: nowhere}})
 	one.SetPlacement(tableWith(split), nil)
-	if one.peers.link(3) != nil {
-		t.Error("a server of a cancelled plan is still dialled")
-	}
+	require.Nil(t, one.peers.link(3), "a server of a cancelled plan is still dialled")
 
 	moved := start(t, 1, func(o *Options) { o.Peers = split.Servers })
 	moved.SetPlacement(tableWith(splitAt(nowhere)), nil)
@@ -129,61 +122,59 @@ func dialAs(t *testing.T, s *testServer, legacy bool) (*Conn, wire.HelloReply, e
 	c, reply, err := Dial(t.Context(), s.Addr(), h)
 	if err == nil {
 		t.Cleanup(func() { c.Close() })
-		if err := c.Send(&wire.TableRequest{}); err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, c.Send(&wire.TableRequest{}))
 	}
 	return c, reply, err
 }
 
 func TestOldClientsAreDisconnectedByASplit(t *testing.T) {
 	s, table := start(t, 1, nil), tableWith(splitAt(nowhere))
+
+	// Before a split, both an old and a current client can connect.
 	old, reply, err := dialAs(t, s, true)
-	if err != nil || !reply.Legacy {
-		t.Fatalf("before a split: %+v, %v", reply, err)
-	}
+	require.NoError(t, err)
+	require.True(t, reply.Legacy)
 	s.in.next(t)
 	current, reply, err := dialAs(t, s, false)
-	if err != nil || reply.Legacy {
-		t.Fatalf("a current client: %+v, %v", reply, err)
-	}
+	require.NoError(t, err)
+	require.False(t, reply.Legacy)
 	conn := s.in.next(t).conn
-	s.SetPlacement(txn.Table{}, table.Splits[0].Servers)
-	if s.LegacyClients() != 1 {
-		t.Errorf("%d old clients are counted, want 1", s.LegacyClients())
-	}
 
+	// A split that is only planned leaves the old client connected.
+	s.SetPlacement(txn.Table{}, table.Splits[0].Servers)
+	require.Equal(t, 1, s.LegacyClients())
+
+	// The split itself disconnects it, and it cannot return.
 	s.SetPlacement(table, nil)
-	if m, err := old.Receive(); err == nil {
-		t.Errorf("the old client got %+v", m)
-	}
+	_, err = old.Receive()
+	require.Error(t, err)
 	var refused *RefusedError
-	if _, _, err := dialAs(t, s, true); !errors.As(err, &refused) || !strings.Contains(refused.Reason, "upgrade this client") {
-		t.Errorf("an old client connects: %v", err)
-	}
-	if s.LegacyHellos() != 2 {
-		t.Errorf("%d attempts of old clients are counted, want 2", s.LegacyHellos())
-	}
+	_, _, err = dialAs(t, s, true)
+	require.ErrorAs(t, err, &refused)
+	require.Contains(t, refused.Reason, "upgrade this client")
+	require.Equal(t, uint64(2), s.LegacyHellos())
+
+	// The current client stays connected.
 	want := &wire.Reply{Status: wire.StatusWrongShard, Table: table}
 	s.Send(Envelope{Conn: conn, Message: want})
-	if got, err := current.Receive(); err != nil || !reflect.DeepEqual(got, want) {
-		t.Errorf("the current client got %+v, %v", got, err)
-	}
-	if _, reply, err := dialAs(t, s, false); err != nil || reply.Placement != 2 || !reflect.DeepEqual(reply.Table, table) {
-		t.Errorf("after the split: %+v, %v", reply, err)
-	}
+	got, err := current.Receive()
+	require.NoError(t, err)
+	require.Equal(t, want, got)
+
+	// A new client gets the table in its handshake.
+	_, reply, err = dialAs(t, s, false)
+	require.NoError(t, err)
+	require.Equal(t, shard.Version(2), reply.Placement)
+	require.Equal(t, table, reply.Table)
 }
 
 func TestOldClientGetsNoTable(t *testing.T) {
 	s := start(t, 1, nil)
 	old, _, err := dialAs(t, s, true)
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	s.Send(Envelope{Conn: s.in.next(t).conn, Message: &wire.Reply{Table: tableWith(splitAt(nowhere))}})
-	if m, err := old.Receive(); err == nil {
-		t.Errorf("the old client got %+v", m)
-	}
+	_, err = old.Receive()
+	require.Error(t, err)
 }
 
 // TestPlannedServerMustBeReached has a new server connect before the plan is logged.
@@ -193,18 +184,21 @@ func TestPlannedServerMustBeReached(t *testing.T) {
 	wantDelivery(t, child, parent)
 	wantDelivery(t, parent, child)
 
+	// The plan has a wrong address for the server. The report names both addresses.
 	wrong := splitAt(nowhere)
 	parent.SetPlacement(txn.Table{}, wrong.Servers)
 	parent.Send(toPeer(2, probe(1))...)
 	parent.log.await(t, `msg="no connection to peer" peer=2 addr=`+nowhere)
-	if ok, why := parent.Reached(2); ok || !strings.Contains(why, child.Addr()) || !strings.Contains(why, nowhere) {
-		t.Errorf("reached: %t, %q; want both addresses", ok, why)
-	}
+	ok, why := parent.Reached(2)
+	require.False(t, ok)
+	require.Contains(t, why, child.Addr())
+	require.Contains(t, why, nowhere)
+
+	// No message is delivered in either direction.
 	child.Send(toPeer(1, probe(2), &wire.Hello{})...) // the second message ends the connection
 	parent.log.await(t, "peer connection closed")
-	if len(parent.in)+len(child.in) > 0 {
-		t.Errorf("the parent got %d messages and the planned server %d", len(parent.in), len(child.in))
-	}
+	require.Empty(t, parent.in)
+	require.Empty(t, child.in)
 }
 
 func TestAddressesOfANewServer(t *testing.T) {
@@ -220,15 +214,13 @@ func TestAddressesOfANewServer(t *testing.T) {
 		{at("file"), at("table"), nil, "[file announced]"},
 	} {
 		p := peers{s: &Server{o: Options{Peers: c.configured}}, logged: c.logged, planned: c.planned, announced: []*shard.Server{&at("announced")[0]}}
-		if got := fmt.Sprint(p.addresses()[2]); got != c.want {
-			t.Errorf("got %s, want %s", got, c.want)
-		}
+		require.Equal(t, c.want, fmt.Sprint(p.addresses()[2]))
 	}
 }
 
 func TestPortInUseOfANewServer(t *testing.T) {
 	o := startChild(t, start(t, 1, nil)).o
-	if _, err := Listen(o); !errors.Is(err, ErrPortInUse) || !strings.Contains(err.Error(), "raftbank grow --cancel") {
-		t.Errorf("got %v", err)
-	}
+	_, err := Listen(o)
+	require.ErrorIs(t, err, ErrPortInUse)
+	require.ErrorContains(t, err, "raftbank grow --cancel")
 }

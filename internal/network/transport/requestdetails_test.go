@@ -9,6 +9,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
@@ -47,13 +49,11 @@ func TestLinesHaveEveryItemOfARequest(t *testing.T) {
 		"kind:revoke_token,token_name:shop",
 		"name:@vat,type:liability",
 	} {
-		if !strings.Contains(got, want) {
-			t.Errorf("the log lacks %s", want)
-		}
+		require.Contains(t, got, want)
 	}
-	if t.Failed() || strings.Contains(got, "secret") {
-		t.Errorf("the log is\n%s", got)
-	}
+
+	// Metadata is never logged.
+	require.NotContains(t, got, "secret")
 }
 
 func TestShortcutLogsWhatTheGeneralPathLogs(t *testing.T) {
@@ -74,6 +74,8 @@ func TestShortcutLogsWhatTheGeneralPathLogs(t *testing.T) {
 		change(&p)
 		records = append(records, p.Record(), p.Record())
 	}
+
+	// Log the same records through both paths.
 	var text bytes.Buffer
 	log := requestlog.New(&text, func(int, error) { t.Error("lines were lost") })
 	var actors ledger.Actors
@@ -86,12 +88,13 @@ func TestShortcutLogsWhatTheGeneralPathLogs(t *testing.T) {
 	log.Add(&requestlog.Entry{Details: general})
 	log.Add(&requestlog.Entry{Details: paymentDetails(log, records, actors)})
 	log.Close()
+
+	// The details of the two lines are equal.
 	lines := strings.Split(text.String(), "\n")
 	_, want, _ := strings.Cut(lines[0], "details")
 	_, got, _ := strings.Cut(lines[1], "details")
-	if got != want || want == "" {
-		t.Errorf("got  %s\nwant %s", got, want)
-	}
+	require.Equal(t, want, got)
+	require.NotEmpty(t, want)
 }
 
 func TestMalformedRequestsGiveValidLines(t *testing.T) {
@@ -113,9 +116,7 @@ func TestMalformedRequestsGiveValidLines(t *testing.T) {
 	}
 	log.Close()
 	for line := range bytes.Lines(text.Bytes()) {
-		if !json.Valid(line) {
-			t.Fatalf("invalid line %s", line)
-		}
+		require.True(t, json.Valid(line), "invalid line %s", line)
 	}
 }
 
@@ -126,14 +127,11 @@ func TestARefusedTokenIsCounted(t *testing.T) {
 	s := start(t, 1, func(o *Options) { o.Authority, o.Requests = own, log })
 	forged := []byte(token(t, own, keys.Read, time.Hour))
 	copy(forged[len(forged)-20:], "AAAAAAAA")
-	if _, _, err := Dial(t.Context(), s.Addr(), wire.Hello{Token: string(forged)}); err == nil {
-		t.Fatal("the token was accepted")
-	}
+	_, _, err := Dial(t.Context(), s.Addr(), wire.Hello{Token: string(forged)})
+	require.Error(t, err, "the token was accepted")
 	s.Close()
 	log.Close()
-	if !strings.Contains(text.String(), `"tokens_refused","items":1,`) {
-		t.Errorf("the log is %q", &text)
-	}
+	require.Contains(t, text.String(), `"tokens_refused","items":1,`)
 }
 
 // BenchmarkLoggedBatch measures all that the log does for payments of two parts, including the writes.
@@ -160,8 +158,7 @@ func BenchmarkLoggedBatch(b *testing.B) {
 
 func TestReopeningIsLoggedWithItsFirstDay(t *testing.T) {
 	for kind, want := range map[ledger.ChartKind]string{ledger.ChartLock: "1970-01-31", ledger.ChartReopen: "1970-02-01"} {
-		if _, got := subjectOf(ledger.ChartEntry{Kind: kind, Day: 30}.Change(0)); got != want {
-			t.Errorf("%s: got %s, want %s", chartNames[kind], got, want)
-		}
+		_, got := subjectOf(ledger.ChartEntry{Kind: kind, Day: 30}.Change(0))
+		require.Equal(t, want, got)
 	}
 }

@@ -7,6 +7,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/wire"
 	"raftbank/internal/network/keys"
@@ -25,20 +27,15 @@ func loggedBy(t *testing.T, held keys.Rights, logsCallers bool, talk func(ask fu
 		h.SetLogsCallers()
 	}
 	c, _, err := Dial(t.Context(), s.Addr(), h)
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	number := uint64(0)
 	talk(func(m wire.Message, replies ...wire.Reply) {
 		number++
 		wire.HeaderOf(m).Request = number
-		if err := c.Send(m); err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, c.Send(m))
 		if Refusal("tester", held, m) != "" {
-			if _, err := c.Receive(); err != nil {
-				t.Fatal(err)
-			}
+			_, err := c.Receive()
+			require.NoError(t, err)
 			return
 		}
 		conn := s.in.next(t).conn
@@ -64,9 +61,7 @@ func payments(ids ...byte) (records []ledger.Record) {
 func wantLines(t *testing.T, got string, want ...string) {
 	t.Helper()
 	got = regexp.MustCompile(`,details:.*`).ReplaceAllString(got, "") // see requestdetails_test.go
-	if want := strings.Join(want, "\n") + "\n"; got != want {
-		t.Errorf("the request log is\n%swant\n%s", got, want)
-	}
+	require.Equal(t, strings.Join(want, "\n")+"\n", got)
 }
 
 var (
@@ -112,14 +107,14 @@ func TestEveryRequestThatNeedsMoreThanReadingIsDescribed(t *testing.T) {
 		switch logged := r.describe(m); m.(type) {
 		case *wire.FinishRequest, *wire.InquireRequest, *wire.AuditRequest, *wire.QueryRequest: // only in some forms, or never
 		default:
-			if need != 0 && logged == (need == keys.Read) {
-				t.Errorf("%s needs %s; logged: %v", what, need, logged)
+			if need != 0 {
+				require.Equal(t, need != keys.Read, logged, what)
 			}
 		}
 	}
 	for kind := ledger.ChangeKind(1); (ledger.Change{byte(kind)}).Known(); kind++ {
-		if changeNames[kind] == "" && kind != ledger.ChangeChart {
-			t.Errorf("change %d has no name", kind)
+		if kind != ledger.ChangeChart {
+			require.NotEmpty(t, changeNames[kind], "change %d has no name", kind)
 		}
 	}
 }

@@ -1,10 +1,11 @@
 package transport
 
 import (
-	"errors"
 	"slices"
 	"testing"
 	"time"
+
+	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/txn"
@@ -17,9 +18,11 @@ func revokedName(name string, cutoff int64) []string {
 }
 
 func TestRevokedNames(t *testing.T) {
-	if ledger.MaxTokenAgeSeconds*time.Second < keys.MaxAge || ledger.CutoffAheadSeconds*time.Second <= keys.Skew {
-		t.Error("the revocation of a name does not cover every token that servers accept")
-	}
+	// The revocation of a name must cover every token that servers accept.
+	require.GreaterOrEqual(t, ledger.MaxTokenAgeSeconds*time.Second, keys.MaxAge)
+	require.Greater(t, ledger.CutoffAheadSeconds*time.Second, keys.Skew)
+
+	// The tokens named bob from before second 1000 are revoked.
 	var r Revocations
 	r.Add(revokedName("bob", 1000))
 	r.Add(revokedName("bob", 500)) // from a server that is behind
@@ -37,17 +40,15 @@ func TestRevokedNames(t *testing.T) {
 		{"ann", 999, time.Hour, nil},
 	} {
 		from := time.Unix(x.from, 0)
-		if err := r.Check(&keys.Token{Name: x.name, From: from, Until: from.Add(x.age)}); !errors.Is(err, x.want) {
-			t.Errorf("%+v: got %v", x, err)
-		}
+		require.ErrorIs(t, r.Check(&keys.Token{Name: x.name, From: from, Until: from.Add(x.age)}), x.want, "%+v", x)
 	}
 }
 
 func TestRevokedNamesFitTheHandshake(t *testing.T) {
 	reply := &wire.HelloReply{Revoked: slices.Repeat(revokedName("bob", 2e9), ledger.MaxRevoked)}
-	if n := len(wire.Append(nil, reply)); n > handshakeBytes*2/3 {
-		t.Errorf("%d bytes leave too little for the topology", n)
-	}
+
+	// A third of the handshake must remain for the topology.
+	require.LessOrEqual(t, len(wire.Append(nil, reply)), handshakeBytes*2/3)
 }
 
 // TestRetiredKeys: a server with an old key file refuses the tokens of a retired key, and does not
@@ -62,23 +63,21 @@ func TestRetiredKeys(t *testing.T) {
 		o.Keys = &txn.KeyRing{Bank: testKeys.Bank, Keys: []txn.Key{oldKey, newKey}}
 		o.Authority = keys.New(o.Keys)
 	})
+
+	// Retire all keys below 101.
 	s.Revoke([]string{ledger.FirstKeyText(101)})
-	if _, _, err := Dial(t.Context(), s.Addr(), signedBy(oldKey)); !errors.Is(err, ErrRefused) {
-		t.Errorf("a token of the old key: %v", err)
-	}
+	_, _, err := Dial(t.Context(), s.Addr(), signedBy(oldKey))
+	require.ErrorIs(t, err, ErrRefused, "a token of the old key")
+
+	// A token of the new key works, and the handshake has only that key.
 	c, reply, err := Dial(t.Context(), s.Addr(), signedBy(newKey))
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	defer c.Close()
-	if len(reply.Keys) != 1 || reply.Keys[0].ID != newKey.ID {
-		t.Errorf("the server announces %v", reply.Keys)
-	}
+	require.Len(t, reply.Keys, 1)
+	require.Equal(t, newKey.ID, reply.Keys[0].ID)
 
 	var r Revocations // as a client server keeps them
 	r.Add(reply.Revoked)
 	r.Add([]string{ledger.FirstKeyText(1)}) // from a server that is behind
-	if err := r.Check(&keys.Token{SignedBy: oldKey.ID}); !errors.Is(err, keys.ErrRevoked) {
-		t.Errorf("a client server: %v", err)
-	}
+	require.ErrorIs(t, r.Check(&keys.Token{SignedBy: oldKey.ID}), keys.ErrRevoked, "a client server")
 }

@@ -9,6 +9,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/wire"
 	"raftbank/internal/network/keys"
@@ -38,9 +40,7 @@ func declaredKinds(t *testing.T) map[string]any {
 	files, _ := filepath.Glob("../../core/wire/*.go")
 	for _, name := range files {
 		file, err := parser.ParseFile(gotoken.NewFileSet(), name, nil, parser.SkipObjectResolution)
-		if err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, err)
 		for n := range ast.Preorder(file) {
 			spec, ok := n.(*ast.ValueSpec)
 			if !ok {
@@ -57,6 +57,7 @@ func declaredKinds(t *testing.T) map[string]any {
 // TestEveryRequestHasARight fails when a request is added without an entry in the table, or when an
 // entry outlives its request.
 func TestEveryRequestHasARight(t *testing.T) {
+	// Collect every kind of query, message and change.
 	all := declaredKinds(t)
 	for i := range 256 {
 		switch m := wire.New(wire.Type(i)); m.(type) {
@@ -70,14 +71,12 @@ func TestEveryRequestHasARight(t *testing.T) {
 			all["change kind "+strconv.Itoa(i)] = c.Kind()
 		}
 	}
+
+	// The table has exactly these.
 	for name, key := range all {
-		if rights[key] == 0 {
-			t.Errorf("%s has no entry in the table of rights", name)
-		}
+		require.NotZero(t, rights[key], "%s has no entry in the table of rights", name)
 	}
-	if len(rights) != len(all) {
-		t.Errorf("the table has %d entries for %d requests", len(rights), len(all))
-	}
+	require.Len(t, rights, len(all))
 }
 
 func TestRightsOfQueries(t *testing.T) {
@@ -85,9 +84,9 @@ func TestRightsOfQueries(t *testing.T) {
 	for kind, want := range map[wire.QueryKind]keys.Rights{
 		query.Statement.Number: keys.Read, query.Closing.Number: keys.Operate, query.Rows.Number: keys.Operate, unknown: keys.Read,
 	} {
-		if got, _, ok := rightFor(keys.Read, &wire.QueryRequest{Kind: kind}); !ok || got != want {
-			t.Errorf("query kind %d needs %s (allowed: %t), want %s", kind, got, ok, want)
-		}
+		got, _, ok := rightFor(keys.Read, &wire.QueryRequest{Kind: kind})
+		require.True(t, ok, "kind %d", kind)
+		require.Equal(t, want, got, "kind %d", kind)
 	}
 }
 
@@ -95,9 +94,8 @@ func TestRightsOfQueries(t *testing.T) {
 func TestEveryChangeHasARight(t *testing.T) {
 	for kind := range 256 {
 		c := ledger.Change{byte(kind)}
-		if _, listed := rights[c.Kind()]; listed != c.Known() {
-			t.Errorf("change %d: known %t, has a right %t", kind, c.Known(), listed)
-		}
+		_, listed := rights[c.Kind()]
+		require.Equal(t, c.Known(), listed, "change %d", kind)
 	}
 }
 
@@ -111,8 +109,6 @@ func TestRefusalNamesAChangeOfTheChart(t *testing.T) {
 		for i, kind := range kinds {
 			m.Changes = append(m.Changes, ledger.ChartEntry{Kind: kind}.Change(i))
 		}
-		if got := Refusal("clerk", keys.Read, &m); !strings.Contains(got, want) {
-			t.Errorf("got %q, want %q", got, want)
-		}
+		require.Contains(t, Refusal("clerk", keys.Read, &m), want)
 	}
 }

@@ -3,15 +3,14 @@ package transport
 import (
 	"bufio"
 	"crypto/tls"
-	"errors"
 	"log/slog"
 	"net"
 	"reflect"
 	"slices"
-	"strings"
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/core/ledger"
@@ -55,9 +54,7 @@ func token(t testing.TB, a *keys.Authority, r keys.Rights, end time.Duration) st
 	t.Helper()
 	until := time.Now().Add(end)
 	text, err := a.Sign(keys.Token{Name: "tester", ID: "1", Rights: r, From: until.Add(-2 * time.Hour), Until: until})
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	return text
 }
 
@@ -88,17 +85,13 @@ func requests() (all []wire.Message) {
 func dialWithToken(t *testing.T, s *testServer, token string) (net.Conn, *bufio.Reader, *wire.HelloReply) {
 	t.Helper()
 	nc, err := tls.Dial("tcp", s.Addr(), &tls.Config{InsecureSkipVerify: true})
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	t.Cleanup(func() { nc.Close() })
 	nc.SetDeadline(time.Now().Add(wait))
 	send(t, nc, &wire.Hello{Role: wire.RoleClient, Token: token})
 	r := bufio.NewReader(nc)
 	m, err := wire.ReadFrame(r)
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	return nc, r, m.(*wire.HelloReply)
 }
 
@@ -109,14 +102,12 @@ func TestEveryRequestNeedsItsRight(t *testing.T) {
 	s := start(t, 1, func(o *Options) { o.Authority = own })
 	foreign := keys.New(&txn.KeyRing{Bank: txn.BankID{9}, Keys: testKeys.Keys})
 	owned, err := own.Sign(keys.Token{Name: "a", Rights: keys.Transfer, From: time.Now(), Until: time.Now().Add(time.Hour), Owner: "b"})
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	lost, err := own.Sign(keys.Token{Name: "lost", ID: "stolen", Rights: keys.Operate, From: time.Now(), Until: time.Now().Add(time.Hour)})
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	s.Revoke([]string{"older", "stolen"})
+
+	// An invalid token gets a refusal that reveals nothing else, and is disconnected.
 	for _, c := range []struct{ name, token, want string }{
 		{"none", "", "raftbank token create"},
 		{"garbage", "x", "raftbank token create"},
@@ -127,22 +118,19 @@ func TestEveryRequestNeedsItsRight(t *testing.T) {
 	} {
 		for _, m := range requests() {
 			nc, _, reply := dialWithToken(t, s, c.token)
-			if !strings.Contains(reply.Refuse, c.want) || !reflect.DeepEqual(reply, &wire.HelloReply{Refuse: reply.Refuse}) {
-				t.Fatalf("%s: got %+v, want a refusal with %q and nothing else", c.name, reply, c.want)
-			}
+			require.Contains(t, reply.Refuse, c.want, c.name)
+			require.Equal(t, &wire.HelloReply{Refuse: reply.Refuse}, reply, c.name)
 			_, _ = nc.Write(wire.Append(nil, m)) // the server may have closed already
 			wantClosed(t, nc)
 		}
 	}
-	if len(s.in) > 0 {
-		t.Fatalf("a request came through without a token: %+v", <-s.in)
-	}
+	require.Empty(t, s.in, "a request came through without a token")
+
+	// With a valid token, each request is either delivered or refused.
 	allowed := map[keys.Rights]int{}
 	for _, right := range []keys.Rights{keys.Read, keys.Transfer, keys.Accounts, keys.Operate} {
 		nc, r, reply := dialWithToken(t, s, token(t, own, right, time.Hour))
-		if reply.Refuse != "" {
-			t.Fatal(reply.Refuse)
-		}
+		require.Empty(t, reply.Refuse)
 		for i, m := range requests() {
 			wire.HeaderOf(m).Request = uint64(i)
 			why := Refusal("tester", right, m)
@@ -163,28 +151,22 @@ func TestEveryRequestNeedsItsRight(t *testing.T) {
 				if prepare, ok := m.(*wire.PrepareRequest); ok {
 					prepare.CheckDigests() // sets DigestsMatch, as the transport does
 				}
-				if a := s.in.next(t); !reflect.DeepEqual(a.m, m) {
-					t.Fatalf("%s: got %+v, want %+v", right, a.m, m)
-				}
+				require.Equal(t, m, s.in.next(t).m, "%s", right)
 				continue
 			}
 			want := &wire.Reply{Request: uint64(i), Status: wire.StatusBadRequest, Text: why}
-			if got, err := wire.ReadFrame(r); err != nil || !reflect.DeepEqual(got, want) {
-				t.Fatalf("%s: got %+v, %v, want %+v", right, got, err, want)
-			}
-			if len(s.in) > 0 {
-				t.Fatalf("%s: a request came through that was refused: %+v", right, <-s.in)
-			}
+			got, err := wire.ReadFrame(r)
+			require.NoError(t, err, "%s", right)
+			require.Equal(t, want, got, "%s", right)
+			require.Empty(t, s.in, "%s: a request came through that was refused", right)
 		}
 		nc.Close()
-		for a := s.in.next(t); !a.closed; a = s.in.next(t) {
-			t.Fatalf("%s: got %+v", right, a)
-		}
+		last := s.in.next(t)
+		require.True(t, last.closed, "%s: got %+v", right, last)
 	}
 	// These counts deliberately duplicate the table of rights, so that an accidental change fails.
-	if want := map[keys.Rights]int{keys.Read: 11, keys.Transfer: 17, keys.Accounts: 29, keys.Operate: 29}; !reflect.DeepEqual(allowed, want) {
-		t.Errorf("requests that each right allows: %v, want %v", allowed, want)
-	}
+	want := map[keys.Rights]int{keys.Read: 11, keys.Transfer: 17, keys.Accounts: 29, keys.Operate: 29}
+	require.Equal(t, want, allowed, "requests that each right allows")
 }
 
 // A client never sends its token to a server that lacks the bank's key.
@@ -193,29 +175,27 @@ func TestClientAuthenticatesTheServer(t *testing.T) {
 	stranger := start(t, 1, func(o *Options) {
 		o.Authority = keys.New(&txn.KeyRing{Bank: testKeys.Bank, Keys: []txn.Key{{ID: 7, Secret: [32]byte{9}}}})
 	})
-	if _, _, err := Dial(t.Context(), stranger.Addr(), wire.Hello{Token: token(t, own, keys.Read, time.Hour)}); !errors.Is(err, keys.ErrUnknownServer) {
-		t.Errorf("got %v, want %v", err, keys.ErrUnknownServer)
-	}
+	_, _, err := Dial(t.Context(), stranger.Addr(), wire.Hello{Token: token(t, own, keys.Read, time.Hour)})
+	require.ErrorIs(t, err, keys.ErrUnknownServer)
+
+	// The bank's own server accepts the token, and sends the keys that verify it.
 	s := start(t, 1, func(o *Options) { o.Authority = own })
 	text := token(t, own, keys.Read, time.Hour)
 	c, reply, err := Dial(t.Context(), s.Addr(), wire.Hello{Token: text})
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	c.Close()
 	verifier := keys.Verifier{Bank: reply.Bank, Keys: reply.Keys} // as a client server builds it
-	if _, err := verifier.Check(text, time.Now()); err != nil {
-		t.Errorf("the keys from the handshake do not verify the token: %v", err)
-	}
-	if a := s.in.next(t); !a.closed {
-		t.Fatalf("got %+v", a)
-	}
-	if _, _, err := Dial(t.Context(), s.Addr(), wire.Hello{}); !errors.Is(err, ErrRefused) || !strings.Contains(err.Error(), noToken) {
-		t.Errorf("without a token: got %v", err)
-	}
-	if len(s.in)+len(stranger.in) > 0 {
-		t.Error("something came through")
-	}
+	_, err = verifier.Check(text, time.Now())
+	require.NoError(t, err, "the keys from the handshake do not verify the token")
+	a := s.in.next(t)
+	require.True(t, a.closed, "got %+v", a)
+
+	// A client without a token is refused.
+	_, _, err = Dial(t.Context(), s.Addr(), wire.Hello{})
+	require.ErrorIs(t, err, ErrRefused)
+	require.ErrorContains(t, err, noToken)
+	require.Empty(t, s.in)
+	require.Empty(t, stranger.in)
 }
 
 // A client with a token uses TLS, which an open bank does not. Both sides must report that, rather
@@ -223,9 +203,8 @@ func TestClientAuthenticatesTheServer(t *testing.T) {
 func TestTokenForAnOpenBankIsExplained(t *testing.T) {
 	s := start(t, 1, nil)
 	_, _, err := Dial(t.Context(), s.Addr(), wire.Hello{Token: token(t, keys.New(testKeys), keys.Read, time.Hour)})
-	if !errors.Is(err, ErrRefused) || !strings.Contains(err.Error(), takesNoToken) {
-		t.Errorf("got %v, want %q", err, takesNoToken)
-	}
+	require.ErrorIs(t, err, ErrRefused)
+	require.ErrorContains(t, err, takesNoToken)
 	s.log.await(t, "the client uses TLS, as clients with a token do, but "+takesNoToken)
 	dialClient(t, s) // a client without a token can connect
 }
@@ -235,20 +214,13 @@ func TestConnectionClosesWhenItsTokenExpires(t *testing.T) {
 	s := start(t, 1, func(o *Options) { o.Authority = own })
 	until := time.Now().Truncate(time.Second).Add(2 * time.Second) // a token's times are whole seconds
 	text, err := own.Sign(keys.Token{Name: "short", Rights: keys.Read, From: until.Add(-time.Minute), Until: until})
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	c, _, err := Dial(t.Context(), s.Addr(), wire.Hello{Token: text})
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	defer c.Close()
-	if m, err := c.Receive(); err == nil {
-		t.Fatalf("got %+v", m)
-	}
-	if time.Now().Before(until) {
-		t.Error("the connection ended before its token")
-	}
+	_, err = c.Receive()
+	require.Error(t, err)
+	require.False(t, time.Now().Before(until), "the connection ended before its token")
 }
 
 // Once a token is revoked, its open connections deliver no more requests. New clients learn of the
@@ -257,28 +229,24 @@ func TestConnectionClosesWhenItsTokenIsRevoked(t *testing.T) {
 	own := keys.New(testKeys)
 	s := start(t, 1, func(o *Options) { o.Authority = own })
 	text, err := own.Sign(keys.Token{Name: "lost", ID: "stolen", Rights: keys.Read, From: time.Now(), Until: time.Now().Add(time.Hour)})
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	c, reply, err := Dial(t.Context(), s.Addr(), wire.Hello{Token: text})
-	if err != nil || reply.Revoked != nil {
-		t.Fatal(reply.Revoked, err)
-	}
+	require.NoError(t, err)
+	require.Nil(t, reply.Revoked)
 	defer c.Close()
+
+	// The next request after the revocation closes the connection.
 	s.Revoke([]string{"stolen"})
-	if err := c.Send(&wire.StatusRequest{}); err != nil {
-		t.Fatal(err)
-	}
-	if m, err := c.Receive(); err == nil {
-		t.Errorf("got %+v", m)
-	}
-	if a := s.in.next(t); !a.closed {
-		t.Errorf("a request came through: %+v", a)
-	}
+	require.NoError(t, c.Send(&wire.StatusRequest{}))
+	_, err = c.Receive()
+	require.Error(t, err)
+	a := s.in.next(t)
+	require.True(t, a.closed, "a request came through: %+v", a)
+
+	// A new client is told of the revoked token.
 	other, reply, err := Dial(t.Context(), s.Addr(), wire.Hello{Token: token(t, own, keys.Read, time.Hour)})
-	if err != nil || !slices.Equal(reply.Revoked, []string{"stolen"}) {
-		t.Fatalf("revoked tokens in the handshake: %q, %v", reply.Revoked, err)
-	}
+	require.NoError(t, err)
+	require.Equal(t, []string{"stolen"}, reply.Revoked)
 	other.Close()
 }
 
@@ -298,23 +266,22 @@ func TestFramesOfAllSizesPassThroughTLS(t *testing.T) {
 		}
 		want = append(want, m)
 	}
+
+	// The client keeps sending while the server echoes each request.
 	go func() {
 		for _, m := range want {
-			if err := c.Send(m); err != nil {
-				t.Error(err)
-			}
+			assert.NoError(t, c.Send(m))
 		}
 	}()
 	for _, m := range want {
 		a := s.in.next(t)
-		if !reflect.DeepEqual(a.m, m) {
-			t.Fatalf("request %d differs from what was sent", wire.HeaderOf(m).Request)
-		}
+		// Equal would take very long to print the difference between megabytes.
+		require.True(t, reflect.DeepEqual(m, a.m), "request %d differs from what was sent", wire.HeaderOf(m).Request)
 		answer := &wire.Reply{Request: wire.HeaderOf(m).Request, Status: wire.StatusOK, Body: m.(*wire.AdminRequest).Body}
 		s.Send(Envelope{Conn: a.conn, Message: answer})
-		if got, err := c.Receive(); err != nil || !reflect.DeepEqual(got, answer) {
-			t.Fatalf("answer %d differs from what was sent: %v", answer.Request, err)
-		}
+		got, err := c.Receive()
+		require.NoError(t, err)
+		require.True(t, reflect.DeepEqual(answer, got), "answer %d differs from what was sent", answer.Request)
 	}
 }
 

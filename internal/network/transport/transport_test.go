@@ -17,6 +17,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/txn"
 	"raftbank/internal/core/wire"
@@ -114,9 +116,7 @@ func start(t *testing.T, id shard.ServerID, change func(*Options)) *testServer {
 		change(&o)
 	}
 	s, err := Listen(o)
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	ts.Server = s
 	t.Cleanup(s.Close)
 	s.Serve(ts.in)
@@ -157,9 +157,8 @@ func TestPeersKeepOrder(t *testing.T) {
 	}
 	for i := range uint64(2 * n) {
 		a := two.in.next(t)
-		if a.peer != 1 || !reflect.DeepEqual(a.m, probe(i)) {
-			t.Fatalf("message %d: got %+v", i, a)
-		}
+		require.Equal(t, shard.ServerID(1), a.peer, "message %d", i)
+		require.Equal(t, probe(i), a.m, "message %d", i)
 	}
 	// Unknown destinations are dropped.
 	one.Send(toPeer(9, probe(1))...)
@@ -171,6 +170,8 @@ func TestRestartedPeerIsReconnected(t *testing.T) {
 	one, two := pair(t, nil)
 	one.Send(toPeer(2, probe(1))...)
 	two.in.next(t)
+
+	// Restart server 2 at the same address.
 	addr := two.Addr()
 	two.Close()
 	one.log.await(t, "no connection to peer")
@@ -188,9 +189,7 @@ func TestRestartedPeerIsReconnected(t *testing.T) {
 		case <-time.After(5 * time.Millisecond):
 		}
 	}
-	if a := again.in.next(t); !reflect.DeepEqual(a.m, probe(2)) {
-		t.Fatalf("got %+v", a)
-	}
+	require.Equal(t, probe(2), again.in.next(t).m)
 }
 
 func TestMismatchedPeersAreRefused(t *testing.T) {
@@ -216,9 +215,7 @@ func TestMismatchedPeersAreRefused(t *testing.T) {
 			one, two := pair(t, c.change)
 			one.Send(append(toPeer(2, probe(1)), toPeer(5, probe(1))...)...)
 			one.log.await(t, c.want)
-			if len(two.in) > 0 {
-				t.Errorf("a message came through: %+v", <-two.in)
-			}
+			require.Empty(t, two.in, "a message came through")
 		})
 	}
 }
@@ -234,9 +231,7 @@ func rawPeer(t *testing.T, addr string, key *txn.Key) net.Conn {
 		config = keys.New(testKeys).PeerTLS()
 	}
 	g, err := Dialer(connectTCP).greet(ctx, addr, h, config)
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	nc, reply := g.nc, g.reply
 	t.Cleanup(func() { nc.Close() })
 	nc.SetDeadline(time.Now().Add(wait))
@@ -247,9 +242,8 @@ func rawPeer(t *testing.T, addr string, key *txn.Key) net.Conn {
 func send(t *testing.T, w io.Writer, ms ...wire.Message) {
 	t.Helper()
 	for _, m := range ms {
-		if _, err := w.Write(wire.Append(nil, m)); err != nil {
-			t.Fatal(err)
-		}
+		_, err := w.Write(wire.Append(nil, m))
+		require.NoError(t, err)
 	}
 }
 
@@ -259,8 +253,8 @@ func wantClosed(t *testing.T, nc net.Conn) {
 	nc.SetReadDeadline(time.Now().Add(wait))
 	_, err := io.Copy(io.Discard, nc)
 	var timeout net.Error
-	if errors.As(err, &timeout) && timeout.Timeout() {
-		t.Fatal("the connection is still open")
+	if errors.As(err, &timeout) {
+		require.False(t, timeout.Timeout(), "the connection is still open")
 	}
 }
 
@@ -286,12 +280,11 @@ func dialClient(t *testing.T, s *testServer) *Conn {
 		h.Token = token(t, keys.New(testKeys), keys.Accounts|keys.Operate, time.Hour)
 	}
 	c, reply, err := Dial(t.Context(), s.Addr(), h)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if reply.Server != s.o.Server || reply.Shard != 1 || reply.Placement != 1 || reply.Bank != testKeys.Bank {
-		t.Fatalf("hello-reply %+v", reply)
-	}
+	require.NoError(t, err)
+	require.Equal(t, s.o.Server, reply.Server)
+	require.Equal(t, shard.ID(1), reply.Shard)
+	require.Equal(t, shard.Version(1), reply.Placement)
+	require.Equal(t, testKeys.Bank, reply.Bank)
 	t.Cleanup(func() { c.Close() })
 	return c
 }
@@ -300,30 +293,26 @@ func TestClientAsksAndIsAnswered(t *testing.T) {
 	s := start(t, 1, nil)
 	c := dialClient(t, s)
 	ask := &wire.AdminRequest{Header: wire.Header{Request: 3, Shard: 1}, Kind: wire.AdminStatus}
-	if err := c.Send(ask); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, c.Send(ask))
 	a := s.in.next(t)
-	if !reflect.DeepEqual(a.m, ask) {
-		t.Fatalf("got %+v", a.m)
-	}
+	require.Equal(t, ask, a.m)
 	answer := &wire.Reply{Request: 3, Status: wire.StatusOK, Body: []byte("{}")}
 	s.Send(Envelope{Conn: a.conn, Message: answer})
-	if m, err := c.Receive(); err != nil || !reflect.DeepEqual(m, answer) {
-		t.Fatalf("got %+v, %v", m, err)
-	}
+	m, err := c.Receive()
+	require.NoError(t, err)
+	require.Equal(t, answer, m)
+
 	// A reply that is too large for a frame is replaced by an error.
 	s.Send(Envelope{Conn: a.conn, Message: &wire.Reply{Request: 3, Body: make([]byte, wire.MaxFrameBytes)}})
-	if m, err := c.Receive(); err != nil || m.(*wire.Reply).Status != wire.StatusBadRequest {
-		t.Fatalf("got %+v, %v", m, err)
-	}
+	m, err = c.Receive()
+	require.NoError(t, err)
+	require.Equal(t, wire.StatusBadRequest, m.(*wire.Reply).Status)
+
+	// The server is told when the client leaves.
 	c.Close()
-	if a := s.in.next(t); !a.closed {
-		t.Fatalf("got %+v, want the end of the connection", a)
-	}
-	if err := c.Send(ask); !errors.Is(err, ErrClosed) {
-		t.Errorf("send after close: %v", err)
-	}
+	a = s.in.next(t)
+	require.True(t, a.closed, "got %+v, want the end of the connection", a)
+	require.ErrorIs(t, c.Send(ask), ErrClosed, "send after close")
 }
 
 func TestCloseSendsWhatIsQueued(t *testing.T) {
@@ -331,15 +320,11 @@ func TestCloseSendsWhatIsQueued(t *testing.T) {
 	c := dialClient(t, s)
 	const n = 100
 	for range n {
-		if err := c.Send(&wire.FinishRequest{}); err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, c.Send(&wire.FinishRequest{}))
 	}
 	c.Close()
 	for range n {
-		if a := s.in.next(t); a.closed {
-			t.Fatal("closed before the last message")
-		}
+		require.False(t, s.in.next(t).closed, "closed before the last message")
 	}
 }
 
@@ -365,19 +350,15 @@ func TestProtocolViolationsCloseTheConnection(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			s := start(t, 1, nil)
 			nc, err := net.Dial("tcp", s.Addr())
-			if err != nil {
-				t.Fatal(err)
-			}
+			require.NoError(t, err)
 			defer nc.Close()
-			if _, err := nc.Write(c.input); err != nil {
-				t.Fatal(err)
-			}
+			_, err = nc.Write(c.input)
+			require.NoError(t, err)
 			wantClosed(t, nc)
 			s.log.await(t, c.want)
 			for len(s.in) > 0 {
-				if a := <-s.in; !a.closed {
-					t.Errorf("a message came through: %+v", a.m)
-				}
+				a := <-s.in
+				require.True(t, a.closed, "a message came through: %+v", a.m)
 			}
 		})
 	}
@@ -386,18 +367,15 @@ func TestProtocolViolationsCloseTheConnection(t *testing.T) {
 func TestClientThatDoesNotReadIsDisconnected(t *testing.T) {
 	s := start(t, 1, func(o *Options) { o.QueueBytes = 1 << 20 })
 	c := dialClient(t, s)
-	if err := c.Send(&wire.StatusRequest{}); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, c.Send(&wire.StatusRequest{}))
 	conn := s.in.next(t).conn
 	reply := &wire.Reply{Body: make([]byte, 256<<10)}
 	// Send far more than the queue and the kernel's buffers can hold together.
 	for range 1000 {
 		s.Send(Envelope{Conn: conn, Message: reply})
 	}
-	if a := s.in.next(t); !a.closed {
-		t.Fatalf("got %+v, want the end of the connection", a)
-	}
+	a := s.in.next(t)
+	require.True(t, a.closed, "got %+v, want the end of the connection", a)
 	s.log.await(t, "client disconnected")
 }
 
@@ -413,12 +391,8 @@ func TestClientQueueIsBounded(t *testing.T) {
 			break
 		}
 	}
-	if !errors.Is(err, ErrQueueFull) {
-		t.Errorf("got %v, want %v", err, ErrQueueFull)
-	}
-	if err := c.Send(&wire.AdminRequest{Body: make([]byte, wire.MaxFrameBytes)}); !errors.Is(err, wire.ErrTooLarge) {
-		t.Errorf("got %v, want %v", err, wire.ErrTooLarge)
-	}
+	require.ErrorIs(t, err, ErrQueueFull)
+	require.ErrorIs(t, c.Send(&wire.AdminRequest{Body: make([]byte, wire.MaxFrameBytes)}), wire.ErrTooLarge)
 	c.closeWithin(0)
 }
 
@@ -426,6 +400,8 @@ func TestClientQueueIsBounded(t *testing.T) {
 // that have made a request, or are waiting for a reply, stay connected.
 func TestIdleClientsAreEvictedFirst(t *testing.T) {
 	s := start(t, 1, func(o *Options) { o.MaxClients = 4 })
+
+	// enter connects a client, and waits until the server has registered it.
 	enter := func() *Conn {
 		t.Helper()
 		s.mu.Lock()
@@ -445,44 +421,45 @@ func TestIdleClientsAreEvictedFirst(t *testing.T) {
 	}
 	ask := func(c *Conn) uint64 {
 		t.Helper()
-		if err := c.Send(&wire.StatusRequest{Header: wire.Header{Request: 1}}); err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, c.Send(&wire.StatusRequest{Header: wire.Header{Request: 1}}))
 		for {
 			if got := s.in.next(t); got.m != nil {
 				return got.conn
 			}
 		}
 	}
+
+	// Of four clients, one waits for a reply, one has had a reply, and two are silent.
 	waits, asked := enter(), enter()
 	ask(waits)
 	s.Send(Envelope{Conn: ask(asked), Message: &wire.Reply{Request: 1, Status: wire.StatusOK}})
-	if _, err := asked.Receive(); err != nil {
-		t.Fatal(err)
-	}
+	_, err := asked.Receive()
+	require.NoError(t, err)
 	silent := []*Conn{enter(), enter()}
+
+	// Each newcomer evicts the oldest silent client.
 	for i := range 6 {
 		silent = append(silent, enter())
 		silent[i].nc.SetReadDeadline(time.Now().Add(wait))
-		if _, err := silent[i].Receive(); err == nil || errors.Is(err, os.ErrDeadlineExceeded) {
-			t.Fatalf("silent client %d keeps its place: %v", i, err)
-		}
+		_, err := silent[i].Receive()
+		require.Error(t, err, "silent client %d keeps its place", i)
+		require.NotErrorIs(t, err, os.ErrDeadlineExceeded, "silent client %d keeps its place", i)
 	}
+
+	// The two active clients are still connected.
 	ask(waits)
 	ask(asked)
-	if n := s.Displaced(); n != 6 {
-		t.Errorf("%d clients made room, want 6", n)
-	}
+	require.Equal(t, uint64(6), s.Displaced())
 }
 
 func TestFaultsBlockDropAndDelayMessages(t *testing.T) {
 	one, two := pair(t, nil)
 	set := func(s *testServer, f Faults) {
 		t.Helper()
-		if err := s.SetFaults(f); err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, s.SetFaults(f))
 	}
+
+	// The first probe is blocked and the second is dropped. The third arrives late.
 	set(one, Faults{Block: []shard.ServerID{2}})
 	one.Send(toPeer(2, probe(1))...)
 	set(one, Faults{DropPercent: 100})
@@ -490,12 +467,9 @@ func TestFaultsBlockDropAndDelayMessages(t *testing.T) {
 	set(one, Faults{DelayMs: 30})
 	before := time.Now()
 	one.Send(toPeer(2, probe(3))...)
-	if a := two.in.next(t); !reflect.DeepEqual(a.m, probe(3)) {
-		t.Fatalf("got %+v, want the third probe", a.m)
-	}
-	if d := time.Since(before); d < 30*time.Millisecond {
-		t.Errorf("a delay of 30 ms took %v", d)
-	}
+	require.Equal(t, probe(3), two.in.next(t).m)
+	require.GreaterOrEqual(t, time.Since(before), 30*time.Millisecond)
+
 	// The receiving side blocks too.
 	set(one, Faults{})
 	set(two, Faults{Block: []shard.ServerID{1}})
@@ -505,15 +479,12 @@ func TestFaultsBlockDropAndDelayMessages(t *testing.T) {
 	// has read the probe.
 	send(t, nc, probe(6), &wire.TransferRequest{})
 	wantClosed(t, nc)
-	if len(two.in) > 0 {
-		t.Errorf("a blocked message came through: %+v", (<-two.in).m)
-	}
-	if err := one.SetFaults(Faults{DropPercent: 101}); err == nil {
-		t.Error("a drop rate of 101 percent was accepted")
-	}
-	if err := start(t, 3, func(o *Options) { o.AllowFaults = false }).SetFaults(Faults{}); !errors.Is(err, ErrFaultsForbidden) {
-		t.Errorf("without AllowFaults: %v", err)
-	}
+	require.Empty(t, two.in, "a blocked message came through")
+
+	// Faults must be valid, and allowed by the server's options.
+	require.Error(t, one.SetFaults(Faults{DropPercent: 101}), "a drop rate of 101 percent was accepted")
+	err := start(t, 3, func(o *Options) { o.AllowFaults = false }).SetFaults(Faults{})
+	require.ErrorIs(t, err, ErrFaultsForbidden, "without AllowFaults")
 }
 
 // BlockIn and BlockOut each affect only their own direction. DuplicatePercent delivers frames
@@ -522,63 +493,54 @@ func TestFaultsBlockOneDirectionAndDuplicate(t *testing.T) {
 	one, two := pair(t, nil)
 	set := func(s *testServer, f Faults) {
 		t.Helper()
-		if err := s.SetFaults(f); err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, s.SetFaults(f))
 	}
 	set(one, Faults{BlockIn: []shard.ServerID{2}, DuplicatePercent: 100}) // blocks only the opposite direction
 	one.Send(toPeer(2, probe(3))...)
 	for range 2 {
-		if a := two.in.next(t); !reflect.DeepEqual(a.m, probe(3)) {
-			t.Fatalf("twice: got %+v", a.m)
-		}
+		require.Equal(t, probe(3), two.in.next(t).m, "twice")
 	}
+
+	// BlockOut stops the fourth probe at its sender, but not the fifth at its receiver.
 	set(one, Faults{BlockOut: []shard.ServerID{2}})
 	one.Send(toPeer(2, probe(4))...)
 	set(two, Faults{BlockOut: []shard.ServerID{1}})
 	set(one, Faults{})
 	one.Send(toPeer(2, probe(5))...)
-	if a := two.in.next(t); !reflect.DeepEqual(a.m, probe(5)) {
-		t.Fatalf("got %+v, want the fifth probe, which nothing cuts off", a.m)
-	}
+	require.Equal(t, probe(5), two.in.next(t).m)
+
+	// BlockIn stops a probe at its receiver.
 	set(two, Faults{BlockIn: []shard.ServerID{1}})
 	nc := rawPeer(t, two.Addr(), &testKeys.Keys[0])
 	// A peer may not send the second message, so the server closes the link. That proves that it
 	// has read the probe.
 	send(t, nc, probe(6), &wire.TransferRequest{})
 	wantClosed(t, nc)
-	if len(two.in) > 0 {
-		t.Errorf("a blocked message came through: %+v", (<-two.in).m)
-	}
+	require.Empty(t, two.in, "a blocked message came through")
 }
 
 func TestSeverEndsAConnectionMidFrame(t *testing.T) {
 	here, there := net.Pipe()
 	c := newConn(here, bufio.NewReader(here), 1<<20)
-	if err := c.queue(probe(1)); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, c.queue(probe(1)))
 	frame := wire.Append(nil, probe(2))
 	c.sever(frame[:len(frame)/2])
 	go c.writeLoop()
+
+	// The reader gets the first frame, half of the second, and then the end.
 	r := bufio.NewReader(there)
-	if m, err := wire.ReadFrame(r); err != nil || !reflect.DeepEqual(m, probe(1)) {
-		t.Fatalf("got %+v, %v", m, err)
-	}
-	if m, err := wire.ReadFrame(r); !errors.Is(err, wire.ErrTruncated) {
-		t.Fatalf("got %+v, %v; want half a frame and the end", m, err)
-	}
-	if err := c.Send(probe(3)); !errors.Is(err, ErrClosed) {
-		t.Errorf("afterwards: %v, want ErrClosed", err)
-	}
+	m, err := wire.ReadFrame(r)
+	require.NoError(t, err)
+	require.Equal(t, probe(1), m)
+	_, err = wire.ReadFrame(r)
+	require.ErrorIs(t, err, wire.ErrTruncated)
+	require.ErrorIs(t, c.Send(probe(3)), ErrClosed, "afterwards")
 }
 
 // Half of all sends reset the link between two servers. Messages must still get through.
 func TestResetLinksReconnect(t *testing.T) {
 	one, two := pair(t, nil)
-	if err := one.SetFaults(Faults{ResetPercent: 50}); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, one.SetFaults(Faults{ResetPercent: 50}))
 	arrived := 0
 	for n := range uint64(500) {
 		one.Send(toPeer(2, probe(n))...)
@@ -596,13 +558,10 @@ func TestResetLinksReconnect(t *testing.T) {
 func TestPortInUse(t *testing.T) {
 	s := start(t, 1, nil)
 	_, err := Listen(Options{Listen: s.Addr(), Keys: testKeys, Logger: slog.New(slog.DiscardHandler)})
-	if !errors.Is(err, ErrPortInUse) || !strings.Contains(err.Error(), s.Addr()) {
-		t.Errorf("got %v", err)
-	}
+	require.ErrorIs(t, err, ErrPortInUse)
+	require.ErrorContains(t, err, s.Addr())
 	_, err = Listen(Options{Listen: "192.0.2.1:0", Keys: testKeys, Logger: slog.New(slog.DiscardHandler)}) // not a local address
-	if !errors.Is(err, ErrListen) {
-		t.Errorf("got %v, want %v", err, ErrListen)
-	}
+	require.ErrorIs(t, err, ErrListen)
 }
 
 func TestLargeRaftBatchIsSplitIntoFrames(t *testing.T) {
@@ -612,15 +571,13 @@ func TestLargeRaftBatchIsSplitIntoFrames(t *testing.T) {
 	}
 	var got [][]byte
 	for _, m := range split(large) {
-		if n := len(wire.Append(nil, m)); n > wire.MaxFrameBytes {
-			t.Errorf("a part of %d bytes", n)
-		}
+		require.LessOrEqual(t, len(wire.Append(nil, m)), wire.MaxFrameBytes)
 		got = append(got, m.(*wire.Raft).Messages...)
 	}
-	if !reflect.DeepEqual(got, large.Messages) {
-		t.Error("parts do not make the whole")
-	}
-	if small := (&wire.Raft{Messages: large.Messages[:1]}); len(split(small)) != 1 || split(small)[0] != wire.Message(small) {
-		t.Error("a small message is split")
-	}
+	require.True(t, reflect.DeepEqual(large.Messages, got), "parts do not make the whole")
+
+	// A small message is left as it is.
+	small := &wire.Raft{Messages: large.Messages[:1]}
+	require.Len(t, split(small), 1)
+	require.Same(t, small, split(small)[0])
 }

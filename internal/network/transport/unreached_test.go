@@ -3,6 +3,8 @@ package transport
 import (
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
 )
@@ -14,24 +16,31 @@ func TestUnreachedPeerIsReportedUntilItsAddressIsCorrected(t *testing.T) {
 	two.log.await(t, "no connection to peer")
 	want := func(addr, cause string) {
 		t.Helper()
-		if got := two.Unreached(); len(got) != 1 || got[0].Peer != 1 || got[0].Addr != addr || got[0].Cause != cause || got[0].Caller != "127.0.0.1" {
-			t.Fatalf("got %+v, want server 1 at %s: %s", got, addr, cause)
-		}
-	}
-	want("127.0.0.1:1", "connection refused")
-	if got := one.Unreached(); got != nil {
-		t.Errorf("the other direction works, but got %+v", got)
+		got := two.Unreached()
+		require.Len(t, got, 1)
+		require.Equal(t, shard.ServerID(1), got[0].Peer)
+		require.Equal(t, addr, got[0].Addr)
+		require.Equal(t, cause, got[0].Cause)
+		require.Equal(t, "127.0.0.1", got[0].Caller)
 	}
 
+	// Only server 2 reports a problem.
+	want("127.0.0.1:1", "connection refused")
+	require.Nil(t, one.Unreached())
+
+	// An address at which another server answers is reported too.
 	three := start(t, 3, func(o *Options) { o.Peers = []shard.Server{{ID: 2, Addr: "127.0.0.1:1"}} })
 	two.SetAddresses(shard.Addresses{1: three.Addr()})
 	two.log.await(t, "server 3 answers")
 	want(three.Addr(), "server 3 answers at the address that the configuration gives to server 1")
 
+	// The right address ends the report. The address of an unknown server is ignored.
 	two.SetAddresses(shard.Addresses{1: one.Addr(), 9: three.Addr()})
 	two.log.await(t, `msg="connected to peer" peer=1`)
 	two.Send(toPeer(1, &wire.Probe{Shard: 1, Server: 2})...)
-	if a, got := one.in.next(t), two.Addresses(); a.peer != 2 || two.Unreached() != nil || len(got) != 1 || got[1] != one.Addr() {
-		t.Errorf("got a message of %s, unreached %+v, addresses %v", a.peer, two.Unreached(), got)
-	}
+	a, got := one.in.next(t), two.Addresses()
+	require.Equal(t, shard.ServerID(2), a.peer)
+	require.Nil(t, two.Unreached())
+	require.Len(t, got, 1)
+	require.Equal(t, one.Addr(), got[1])
 }

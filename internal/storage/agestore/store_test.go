@@ -2,7 +2,6 @@ package agestore
 
 import (
 	"bytes"
-	"errors"
 	"io"
 	"os"
 	"path/filepath"
@@ -11,6 +10,7 @@ import (
 	"testing"
 
 	"filippo.io/age"
+	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/storage/backup"
 )
@@ -56,9 +56,8 @@ func get(t *testing.T, s backup.Store, name string) (string, error) {
 
 func wantRefusal(t *testing.T, err error, text string) {
 	t.Helper()
-	if !errors.As(err, new(*backup.AccessError)) || !strings.Contains(err.Error(), text) {
-		t.Errorf("got %v, want an access error with %q", err, text)
-	}
+	require.ErrorAs(t, err, new(*backup.AccessError))
+	require.ErrorContains(t, err, text)
 }
 
 func TestOnlyTheIdentityReads(t *testing.T) {
@@ -69,34 +68,32 @@ func TestOnlyTheIdentityReads(t *testing.T) {
 	must(0, put(t, writer, rows))
 	must(0, backup.WriteHead(t.Context(), writer, backup.Head{Bank: "b"}))
 
-	if got := must(get(t, reader, rows)); got != content {
-		t.Errorf("read %q, want %q", got, content)
-	}
-	if head := must(backup.ReadHead(t.Context(), writer)); head.Bank != "b" {
-		t.Errorf("the writer reads the head as %+v", head)
-	}
-	if names := slices.Sorted(slices.Values(must(writer.List(t.Context())))); !slices.Equal(names, []string{rows, backup.HeadName}) {
-		t.Errorf("listed %q, want the rows file and the head", names)
-	}
+	// The reader decrypts rows. The writer can still read the head, and list the files.
+	require.Equal(t, content, must(get(t, reader, rows)))
+	require.Equal(t, "b", must(backup.ReadHead(t.Context(), writer)).Bank)
+	require.Equal(t, []string{rows, backup.HeadName}, slices.Sorted(slices.Values(must(writer.List(t.Context())))))
+
+	// Reading needs the right identity, and writing needs a recipient.
 	_, err := get(t, writer, rows)
 	wantRefusal(t, err, "use --identity")
 	_, err = get(t, must(Wrap(dir, otherKeys)), rows)
 	wantRefusal(t, err, "not encrypted for any key")
 	wantRefusal(t, put(t, reader, moreRows), "use --recipient")
 
+	// The stored file does not contain the plain text.
 	path := filepath.Join(string(dir), rows+suffix)
 	stored := must(os.ReadFile(path))
-	if bytes.Contains(stored, []byte(content)) {
-		t.Error("the file is not encrypted")
-	}
+	require.False(t, bytes.Contains(stored, []byte(content)), "the file is not encrypted")
+
+	// A truncated file counts as damaged, not as a problem of access.
 	must(0, os.WriteFile(path, stored[:len(stored)-1], 0o600))
-	if _, err := get(t, reader, rows); err == nil || errors.As(err, new(*backup.AccessError)) {
-		t.Errorf("a truncated file must count as damaged, but got %v", err)
-	}
+	_, err = get(t, reader, rows)
+	require.Error(t, err)
+	require.NotErrorAs(t, err, new(*backup.AccessError))
+
+	// The writer can remove files.
 	must(0, writer.Remove(t.Context(), rows))
-	if names := must(dir.List(t.Context())); len(names) != 1 {
-		t.Errorf("after a removal: %q", names)
-	}
+	require.Len(t, must(dir.List(t.Context())), 1, "after a removal")
 }
 
 func TestEncryptedAndPlainFilesDoNotMix(t *testing.T) {
@@ -131,8 +128,8 @@ func TestErrorsDoNotQuoteSecretKeys(t *testing.T) {
 	secret, file := must(age.GenerateX25519Identity()).String(), filepath.Join(t.TempDir(), "identity")
 	must(0, os.WriteFile(file, []byte(secret+"X\n"), 0o600))
 	for i, keys := range []Keys{{Recipients: []string{secret}}, {IdentityFile: secret}, {IdentityFile: file}} {
-		if _, err := Wrap(backup.Dir(t.TempDir()), keys); err == nil || strings.Contains(strings.ToUpper(err.Error()), secret[20:]) {
-			t.Errorf("case %d: %v, want an error that does not reveal the secret", i, err)
-		}
+		_, err := Wrap(backup.Dir(t.TempDir()), keys)
+		require.Error(t, err, "case %d", i)
+		require.NotContains(t, strings.ToUpper(err.Error()), secret[20:], "case %d", i)
 	}
 }

@@ -1,25 +1,30 @@
 package datadir
 
 import (
-	"errors"
 	"strings"
 	"testing"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
+	"github.com/stretchr/testify/require"
 )
 
 func TestAlarmOutlivesACrash(t *testing.T) {
 	mem := vfs.NewCrashableMem()
 	d := mustDir(t, mem)
-	if text, err := d.Alarm(); err != nil || text != "" {
-		t.Fatalf("a new directory has the alarm %q, %v", text, err)
-	}
+
+	// A new directory has no alarm.
+	text, err := d.Alarm()
+	require.NoError(t, err)
+	require.Empty(t, text)
+
+	// A text that is too long is cut, and survives a crash.
 	must(t, d.SetAlarm("lost data: "+strings.Repeat("x", maxBodySize)))
-	d, err := Open(mem.CrashClone(vfs.CrashCloneCfg{}), testDir, testIdentity())
+	d, err = Open(mem.CrashClone(vfs.CrashCloneCfg{}), testDir, testIdentity())
 	must(t, err)
-	if text, err := d.Alarm(); err != nil || !strings.HasPrefix(text, "lost data: x") || len(text) != maxBodySize {
-		t.Errorf("after a crash: %d bytes, %v", len(text), err)
-	}
+	text, err = d.Alarm()
+	require.NoError(t, err)
+	require.True(t, strings.HasPrefix(text, "lost data: x"), text)
+	require.Len(t, text, maxBodySize)
 }
 
 func TestDamagedAlarmIsNotMissed(t *testing.T) {
@@ -31,7 +36,6 @@ func TestDamagedAlarmIsNotMissed(t *testing.T) {
 	must(t, err)
 	raw[len(raw)-6] ^= 1
 	must(t, WriteAtomic(mem, name, raw))
-	if _, err := d.Alarm(); !errors.Is(err, ErrDamaged) {
-		t.Errorf("got %v, want %v", err, ErrDamaged)
-	}
+	_, err = d.Alarm()
+	require.ErrorIs(t, err, ErrDamaged)
 }

@@ -3,29 +3,26 @@ package datadir
 import (
 	"errors"
 	"slices"
-	"strings"
 	"testing"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
+	"github.com/stretchr/testify/require"
 )
 
 func TestOpenKeepsIncarnation(t *testing.T) {
 	mem := vfs.NewCrashableMem()
 	d := mustDir(t, mem)
-	if d.Identity() != testIdentity() {
-		t.Fatalf("identity %+v, want %+v", d.Identity(), testIdentity())
-	}
-	if _, ok := d.Members(); ok {
-		t.Fatal("a new directory has members")
-	}
+	require.Equal(t, testIdentity(), d.Identity())
+	_, ok := d.Members()
+	require.False(t, ok, "a new directory has members")
+
+	// After a crash, the stored incarnation wins over a new one.
 	crashed := mem.CrashClone(vfs.CrashCloneCfg{})
 	want := testIdentity()
 	want.Incarnation = 99
 	d, err := Open(crashed, testDir, want)
 	must(t, err)
-	if d.Identity().Incarnation != 77 {
-		t.Fatalf("incarnation %d after a crash", d.Identity().Incarnation)
-	}
+	require.Equal(t, uint32(77), d.Identity().Incarnation)
 }
 
 func TestIdentityErrors(t *testing.T) {
@@ -51,9 +48,8 @@ func TestIdentityErrors(t *testing.T) {
 			must(t, d.SetMembers([]uint64{1}))
 			must(t, d.Close())
 			_, err := Open(mem, testDir, c.want)
-			if !errors.Is(err, c.kind) || err.Error() != c.text {
-				t.Fatalf("got  %v\nwant %s", err, c.text)
-			}
+			require.ErrorIs(t, err, c.kind)
+			require.EqualError(t, err, c.text)
 			must(t, mustDir(t, mem).Close()) // the lock was released
 		})
 	}
@@ -68,9 +64,7 @@ func TestEmptyDirCanJoinAnotherBank(t *testing.T) {
 	want.Bank[0], want.Incarnation = 0xcc, 99
 	d, err := Open(mem, testDir, want)
 	must(t, err)
-	if d.Identity() != want {
-		t.Fatalf("identity %+v, want %+v", d.Identity(), want)
-	}
+	require.Equal(t, want, d.Identity())
 }
 
 func TestNewerIdentityFormatIsRefused(t *testing.T) {
@@ -82,9 +76,8 @@ func TestNewerIdentityFormatIsRefused(t *testing.T) {
 	overwrite(t, mem, name, raw)
 	_, err := Open(mem, testDir, testIdentity())
 	want := "/data/2/IDENTITY has format 2, but this raftbank reads format 1: start the newer raftbank that wrote it"
-	if !errors.Is(err, ErrNewerFormat) || err.Error() != want {
-		t.Fatalf("got %v, want ErrNewerFormat with the text %q", err, want)
-	}
+	require.ErrorIs(t, err, ErrNewerFormat)
+	require.EqualError(t, err, want)
 }
 
 func TestOpenDirectoryIsLocked(t *testing.T) {
@@ -94,9 +87,10 @@ func TestOpenDirectoryIsLocked(t *testing.T) {
 			d, err := Open(fsys, path, testIdentity())
 			must(t, err)
 			_, err = Open(fsys, path, testIdentity())
-			if !errors.Is(err, ErrLocked) || !strings.Contains(err.Error(), "is in use by another process") {
-				t.Fatalf("second open: %v", err)
-			}
+			require.ErrorIs(t, err, ErrLocked)
+			require.ErrorContains(t, err, "is in use by another process")
+
+			// Close releases the lock, and may be repeated.
 			must(t, d.Close())
 			d, err = Open(fsys, path, testIdentity())
 			must(t, err)
@@ -110,19 +104,18 @@ func TestMembersAreSetOnceAndDurable(t *testing.T) {
 	mem := vfs.NewCrashableMem()
 	d := mustDir(t, mem)
 	ids := []uint64{1<<32 | 5, 2<<32 | 77, 3<<32 | 9}
-	if err := d.SetMembers(nil); err == nil {
-		t.Fatal("an empty list of members was accepted")
-	}
+	require.Error(t, d.SetMembers(nil), "an empty list of members was accepted")
+
+	// The same members may be set again, but no others.
 	must(t, d.SetMembers(ids))
 	must(t, d.SetMembers(ids))
-	if err := d.SetMembers(ids[:2]); !errors.Is(err, ErrMembersSet) {
-		t.Fatalf("other members: %v", err)
-	}
+	require.ErrorIs(t, d.SetMembers(ids[:2]), ErrMembersSet, "other members")
+
+	// They survive a crash.
 	d = mustDir(t, mem.CrashClone(vfs.CrashCloneCfg{}))
 	got, ok := d.Members()
-	if !ok || !slices.Equal(got, ids) {
-		t.Fatalf("members %v %v after a crash", got, ok)
-	}
+	require.True(t, ok)
+	require.Equal(t, ids, got)
 }
 
 // TestDamagedIdentityOrMembersIsRefused flips every bit of both files, and truncates them at every
@@ -137,12 +130,10 @@ func TestDamagedIdentityOrMembersIsRefused(t *testing.T) {
 		good := readAll(t, mem, name)
 		check := func(what string, at int, bad []byte) {
 			overwrite(t, mem, name, bad)
-			d, err := Open(mem, testDir, testIdentity())
-			if err == nil {
-				t.Fatalf("%s: %s at %d: opened as %+v", file, what, at, d.Identity())
-			}
-			if !errors.Is(err, ErrDamaged) && !errors.Is(err, ErrNewerFormat) {
-				t.Fatalf("%s: %s at %d: %v, want ErrDamaged or ErrNewerFormat", file, what, at, err)
+			_, err := Open(mem, testDir, testIdentity())
+			require.Error(t, err, "%s: %s at %d", file, what, at)
+			if !errors.Is(err, ErrDamaged) {
+				require.ErrorIs(t, err, ErrNewerFormat, "%s: %s at %d", file, what, at)
 			}
 		}
 		for i := range good {

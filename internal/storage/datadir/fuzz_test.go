@@ -1,8 +1,9 @@
 package datadir
 
 import (
-	"reflect"
 	"testing"
+
+	"github.com/stretchr/testify/require"
 )
 
 func FuzzKeyFile(f *testing.F) {
@@ -15,9 +16,8 @@ func FuzzKeyFile(f *testing.F) {
 			return
 		}
 		again, err := decodeKeyFile("bank.key", encodeKeyFile(ring))
-		if err != nil || !reflect.DeepEqual(ring, again) {
-			t.Fatalf("got %v %v, want the same key ring", again, err)
-		}
+		require.NoError(t, err)
+		require.Equal(t, ring, again)
 	})
 }
 
@@ -29,8 +29,8 @@ func FuzzHeader(f *testing.F) {
 			return
 		}
 		id2, body2, err := decodeHeader("file", appendHeader(nil, identityMagic, id, body), identityMagic)
-		if err != nil || id != id2 || string(body) != string(body2) {
-			t.Fatalf("got %+v %v, want %+v and the same body", id2, err, id)
-		}
+		require.NoError(t, err)
+		require.Equal(t, id, id2)
+		require.Equal(t, string(body), string(body2))
 	})
 }

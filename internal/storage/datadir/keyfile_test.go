@@ -2,10 +2,8 @@ package datadir
 
 import (
 	"bytes"
-	"errors"
 	"math/rand/v2"
 	"os"
-	"reflect"
 	"runtime"
 	"strconv"
 	"strings"
@@ -13,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
+	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/txn"
@@ -45,18 +44,21 @@ func TestConcurrentServersCreateOneKeyFile(t *testing.T) {
 		})
 	}
 	wg.Wait()
+
+	// All nine servers have the same key.
 	for i := range rings {
 		must(t, errs[i])
-		if !reflect.DeepEqual(rings[i], rings[0]) {
-			t.Fatal("two servers hold different keys")
-		}
+		require.Equal(t, rings[0], rings[i], "two servers hold different keys")
 	}
+
+	// Only the key file and their directories are left, and the key is private.
 	names, err := Disk().List(vfs.Default.PathDir(path))
-	if err != nil || len(names) != 1+len(rings) {
-		t.Fatalf("left behind: %v, %v", names, err)
-	}
-	if info, err := os.Stat(path); err != nil || (runtime.GOOS == "linux" && info.Mode().Perm() != 0o600) {
-		t.Fatalf("mode %v, %v; want 0600", info.Mode(), err)
+	require.NoError(t, err)
+	require.Len(t, names, 1+len(rings))
+	info, err := os.Stat(path)
+	require.NoError(t, err)
+	if runtime.GOOS == "linux" {
+		require.EqualValues(t, 0o600, info.Mode().Perm())
 	}
 }
 
@@ -66,9 +68,8 @@ func TestKeyFileSurvivesCrash(t *testing.T) {
 	must(t, err)
 	again, err := KeyFile(mem.CrashClone(vfs.CrashCloneCfg{}), "/bank/bank.key", "")
 	must(t, err)
-	if !made || !reflect.DeepEqual(ring, again) {
-		t.Fatal("another key after a crash")
-	}
+	require.True(t, made)
+	require.Equal(t, ring, again)
 }
 
 func TestKeyFileErrors(t *testing.T) {
@@ -89,9 +90,8 @@ func TestKeyFileErrors(t *testing.T) {
 			mem := vfs.NewMem()
 			overwrite(t, mem, "/bank.key", []byte(c.content))
 			_, _, err := NewKeyFile(mem, "/bank.key", "", false, source(1))
-			if !errors.Is(err, c.kind) || err.Error() != c.text {
-				t.Fatalf("got  %v\nwant %s", err, c.text)
-			}
+			require.ErrorIs(t, err, c.kind)
+			require.EqualError(t, err, c.text)
 		})
 	}
 }
@@ -122,15 +122,20 @@ func TestLostKeyIsNotSilentlyReplaced(t *testing.T) {
 			if c.harm != nil {
 				c.harm(t, mem)
 			}
+
+			// Reading the key says why it is missing.
 			_, err := KeyFile(mem, c.path, c.dataDir)
-			if !errors.Is(err, c.kind) || !errors.Is(err, ErrKeyFile) || err.Error() != c.text {
-				t.Errorf("got  %v\nwant %s", err, c.text)
-			}
+			require.ErrorIs(t, err, c.kind)
+			require.ErrorIs(t, err, ErrKeyFile)
+			require.EqualError(t, err, c.text)
+
+			// Creating one succeeds only if no directory belongs to a bank.
 			_, made, err := NewKeyFile(mem, c.path, c.dataDir, false, source(1))
 			if c.kind == ErrNoKey {
 				must(t, err)
-			} else if made || !errors.Is(err, ErrKeyLost) {
-				t.Errorf("made %v, %v; want ErrKeyLost and no new key", made, err)
+			} else {
+				require.ErrorIs(t, err, ErrKeyLost)
+				require.False(t, made)
 			}
 		})
 	}
@@ -138,32 +143,32 @@ func TestLostKeyIsNotSilentlyReplaced(t *testing.T) {
 
 func TestRenewKeyFile(t *testing.T) {
 	mem := vfs.NewMem()
-	if _, err := RenewKeyFile(mem, "/data/bank.key", "", NewKey{ID: 7, Random: source(1)}); !errors.Is(err, ErrKeyFile) {
-		t.Fatalf("without a directory: %v", err)
-	}
+
+	// A renewal needs the data directory of a stopped server.
+	_, err := RenewKeyFile(mem, "/data/bank.key", "", NewKey{ID: 7, Random: source(1)})
+	require.ErrorIs(t, err, ErrKeyFile, "without a directory")
 	d := mustDir(t, mem)
-	if _, err := RenewKeyFile(mem, "/data/bank.key", "", NewKey{ID: 7, Random: source(1)}); !errors.Is(err, ErrLocked) {
-		t.Fatalf("while a server runs: %v", err)
-	}
+	_, err = RenewKeyFile(mem, "/data/bank.key", "", NewKey{ID: 7, Random: source(1)})
+	require.ErrorIs(t, err, ErrLocked, "while a server runs")
+
+	// The new key belongs to the same bank, and is not overwritten.
 	must(t, d.Close())
 	ring, err := RenewKeyFile(mem, "/data/bank.key", "", NewKey{ID: 7, Random: source(1)})
 	must(t, err)
-	if ring.Bank != testBank {
-		t.Fatalf("the key is of bank %x", ring.Bank)
-	}
+	require.Equal(t, testBank, ring.Bank)
 	must(t, mustDir(t, mem).Close())
-	if _, err := RenewKeyFile(mem, "/data/bank.key", "", NewKey{ID: 7, Random: source(2)}); !errors.Is(err, ErrKeyFile) {
-		t.Fatalf("over a key that is there: %v", err)
-	}
+	_, err = RenewKeyFile(mem, "/data/bank.key", "", NewKey{ID: 7, Random: source(2)})
+	require.ErrorIs(t, err, ErrKeyFile, "over a key that is there")
+
+	// With directories of two banks, it is unclear whose key to renew.
 	other := testIdentity()
 	other.Bank[0]++
 	d, err = Open(mem, "/data/5", other)
 	must(t, err)
 	must(t, d.Close())
 	must(t, mem.Remove("/data/bank.key"))
-	if _, err := RenewKeyFile(mem, "/data/bank.key", "", NewKey{ID: 7, Random: source(2)}); !errors.Is(err, ErrForeignDir) {
-		t.Fatalf("directories of two banks: %v", err)
-	}
+	_, err = RenewKeyFile(mem, "/data/bank.key", "", NewKey{ID: 7, Random: source(2)})
+	require.ErrorIs(t, err, ErrForeignDir, "directories of two banks")
 }
 
 func TestKeyFileReadableByOthersIsRefused(t *testing.T) {
@@ -174,15 +179,12 @@ func TestKeyFileReadableByOthersIsRefused(t *testing.T) {
 	must(t, os.WriteFile(path, encodeKeyFile(testRing()), 0o600))
 	must(t, os.Chmod(path, 0o644))
 	_, err := KeyFile(Disk(), path, "")
-	if want := "key file " + path + " is accessible to other users (mode 0644): run: chmod 600 " + path; err == nil || err.Error() != want {
-		t.Fatalf("got %v, want %q", err, want)
-	}
+	want := "key file " + path + " is accessible to other users (mode 0644): run: chmod 600 " + path
+	require.EqualError(t, err, want)
 	must(t, os.Chmod(path, 0o600))
 	ring, err := KeyFile(Disk(), path, "")
 	must(t, err)
-	if !reflect.DeepEqual(ring, testRing()) {
-		t.Fatalf("got %+v, want %+v", ring, testRing())
-	}
+	require.Equal(t, testRing(), ring)
 }
 
 // TestKeyFileBitFlipsNeverYieldOtherKeys flips every bit after the file's leading comment. Decoding
@@ -192,8 +194,9 @@ func TestKeyFileBitFlipsNeverYieldOtherKeys(t *testing.T) {
 	for i := bytes.Index(good, []byte("format")); i < len(good); i++ {
 		for bit := range 8 {
 			good[i] ^= 1 << bit
-			if ring, err := decodeKeyFile("bank.key", good); err == nil && !reflect.DeepEqual(ring, testRing()) {
-				t.Fatalf("byte %d bit %d: other keys", i, bit)
+			ring, err := decodeKeyFile("bank.key", good)
+			if err == nil {
+				require.Equal(t, testRing(), ring, "byte %d bit %d: other keys", i, bit)
 			}
 			good[i] ^= 1 << bit
 		}

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
+	"github.com/stretchr/testify/require"
 )
 
 type unlockableFS struct {
@@ -26,9 +27,9 @@ func TestLockFailureNamesItsCause(t *testing.T) {
 		syscall.ENOLCK: false, syscall.EAGAIN: true, syscall.EACCES: true,
 	} {
 		_, err := Open(unlockableFS{vfs.NewMem(), cause}, "/data/2", testIdentity())
-		if err == nil || errors.Is(err, ErrLocked) != held || !strings.Contains(err.Error(), cause.Error()) ||
-			strings.Contains(err.Error(), "in use by another process") != held {
-			t.Errorf("lock fails with %q: got %v", cause, err)
-		}
+		require.Error(t, err, "cause: %v", cause)
+		require.Equal(t, held, errors.Is(err, ErrLocked), "cause: %v", cause)
+		require.ErrorContains(t, err, cause.Error(), "cause: %v", cause)
+		require.Equal(t, held, strings.Contains(err.Error(), "in use by another process"), "cause: %v", cause)
 	}
 }

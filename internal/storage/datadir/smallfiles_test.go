@@ -2,18 +2,17 @@ package datadir
 
 import (
 	"bytes"
-	"errors"
-	"slices"
 	"testing"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
+	"github.com/stretchr/testify/require"
 )
 
 func wantDamagedFiles(t *testing.T, d *Dir, want ...string) {
 	t.Helper()
-	if got, err := d.DamagedFiles(d.fs); err != nil || !slices.Equal(got, want) {
-		t.Fatalf("damaged files: %v, %v; want %v", got, err, want)
-	}
+	got, err := d.DamagedFiles(d.fs)
+	require.NoError(t, err)
+	require.Equal(t, want, got)
 }
 
 func TestAnyByteOfAnySmallFileIsRepaired(t *testing.T) {
@@ -30,14 +29,12 @@ func TestAnyByteOfAnySmallFileIsRepaired(t *testing.T) {
 			content := bytes.Clone(intact)
 			content[i] ^= 2
 			overwrite(t, d.fs, d.File(name), content)
-			if lost := d.Watch().Check(nil); lost != "" {
-				t.Fatalf("the server stops because of %s", lost)
-			}
+
+			// The damage does not stop the server. It is found, and repaired.
+			require.Empty(t, d.Watch().Check(nil))
 			wantDamagedFiles(t, d, name)
 			must(t, d.Rewrite(name))
-			if !bytes.Equal(readAll(t, d.fs, d.File(name)), intact) {
-				t.Fatalf("byte %d of %s was not repaired", i, name)
-			}
+			require.Equal(t, intact, readAll(t, d.fs, d.File(name)), "byte %d of %s was not repaired", i, name)
 		}
 	}
 }
@@ -52,7 +49,5 @@ func TestRewriteLeavesRemovedAndForeignFiles(t *testing.T) {
 	wantDamagedFiles(t, d, alarmName)
 
 	overwrite(t, d.fs, d.File(alarmName), appendHeader(nil, alarmMagic, Identity{Server: 9}, nil))
-	if err := d.Rewrite(alarmName); !errors.Is(err, ErrForeignDir) {
-		t.Errorf("another server's file: %v", err)
-	}
+	require.ErrorIs(t, d.Rewrite(alarmName), ErrForeignDir, "another server's file")
 }

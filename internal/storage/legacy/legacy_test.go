@@ -5,6 +5,8 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 )
@@ -19,13 +21,9 @@ func newShard(t testing.TB) *state {
 		ranges = append(ranges, shard.Assignment{Shard: shard.ID(i + 1), Range: shard.Range{First: 10*i + 1, Last: 10*i + 10}})
 	}
 	accounts, err := shard.NewMap(ranges)
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	s := newState(1)
-	if err := s.applyGenesis(&genesis{shard: 1, openingBalance: 10, accounts: accounts}); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, s.applyGenesis(&genesis{shard: 1, openingBalance: 10, accounts: accounts}))
 	return s
 }
 
@@ -71,24 +69,20 @@ func TestRules(t *testing.T) {
 		for _, it := range c.items {
 			s.known[it.record.ID()] = false
 		}
-		if err := s.apply(2, 1, 0, c.items); err != nil {
-			t.Fatalf("%s: %v", c.name, err)
-		}
+		require.NoError(t, s.apply(2, 1, 0, c.items), c.name)
+
+		// Describe the rows that the items have added.
 		var got []string
 		for raw := range slices.Chunk(s.tail[ledger.RowSize:], ledger.RowSize) {
 			var row ledger.Row
-			if err := row.Decode(raw); err != nil {
-				t.Fatalf("%s: %v", c.name, err)
-			}
+			require.NoError(t, row.Decode(raw), c.name)
 			text := row.Kind.String() + " " + row.State.String()
 			if row.Reason != ledger.ReasonNone {
 				text += " " + row.Reason.String()
 			}
 			got = append(got, text)
 		}
-		if !slices.Equal(got, c.want) {
-			t.Errorf("%s: rows %q, want %q", c.name, got, c.want)
-		}
+		require.Equal(t, c.want, got, c.name)
 	}
 }
 
@@ -101,9 +95,7 @@ func TestConvertTombstone(t *testing.T) {
 		row := ledger.Row{Kind: ledger.RowTombstone, Reason: ledger.ReasonTimedOut, Digest: digest}
 		want.Kind, want.Reason = row.Kind, row.Reason
 		b.convert(&row)
-		if row != want {
-			t.Errorf("got %+v, want %+v", row, want)
-		}
+		require.Equal(t, want, row)
 	}
 }
 
@@ -116,9 +108,10 @@ func FuzzOldEntry(f *testing.F) {
 		if it.kind == ledger.CmdPrepare {
 			entry = append(entry, it.digest[:]...)
 		}
-		if _, items, err := decodeEntry(entry); err != nil || len(items) != 1 || items[0].record != it.record {
-			f.Fatalf("the seed decodes as %+v, %v", items, err)
-		}
+		_, items, err := decodeEntry(entry)
+		require.NoError(f, err)
+		require.Len(f, items, 1)
+		require.Equal(f, it.record, items[0].record)
 		f.Add(entry)
 	}
 	f.Add(append([]byte(checkpointMagic), make([]byte, 100)...))
@@ -132,8 +125,6 @@ func FuzzOldEntry(f *testing.F) {
 		for _, it := range items {
 			s.known[it.record.ID()] = false
 		}
-		if err := s.apply(2, 1, timeNs, items); err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, s.apply(2, 1, timeNs, items))
 	})
 }

@@ -9,6 +9,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/internal/config"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
@@ -100,9 +102,9 @@ func (b *bank) pay(id byte, from shard.Account, amount uint64, text string) uint
 	op := ledger.Operation{ledger.Transfer{ID: ledger.TransferID{15: id}, Debit: from, Credit: from + 1, Amount: ledger.Units(amount), Currency: b.topology.Currency}.Record()}
 	at := b.states[s].RowCount()
 	b.apply(s, ledger.Command{Kind: ledger.CmdTransfer, Version: b.states[s].Version(), Records: op.WithText(text), Actors: b.actors})
-	if rows := b.states[s].Rows(at, 1); len(rows) == 0 || rows[0].State != ledger.Committed {
-		b.t.Fatalf("payment %d was not committed: %+v", id, rows)
-	}
+	rows := b.states[s].Rows(at, 1)
+	require.NotEmpty(b.t, rows, "payment %d was not committed", id)
+	require.Equal(b.t, ledger.Committed, rows[0].State, "payment %d was not committed", id)
 	return at
 }
 
@@ -111,9 +113,7 @@ func (b *bank) open(name, currency, metadata string) (shard.ID, uint64) {
 	s, _ := b.topology.ShardOf(shard.InSeries(shard.SeriesOf(shard.OwnerOf(name)), 1))
 	at := b.states[s].RowCount()
 	b.change(s, ledger.Opening{Name: name, Currency: must(shard.ParseCurrency(currency)), Metadata: metadata}.Change())
-	if b.states[s].RowCount() == at {
-		b.t.Fatalf("%s was not opened", name)
-	}
+	require.NotEqual(b.t, at, b.states[s].RowCount(), "%s was not opened", name)
 	return s, at + 1
 }
 

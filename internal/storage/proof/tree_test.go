@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"crypto/ed25519"
 	"encoding/base64"
-	"errors"
 	"fmt"
 	"io/fs"
 	"math/rand/v2"
@@ -12,6 +11,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/core/ledger"
 )
@@ -23,17 +24,13 @@ func TestRootsAreThoseOfRFC6962(t *testing.T) {
 	tree, rows := &Tree{}, []byte(nil)
 	page := readFormatsPage()
 	for n := range 140 {
-		if got, want := tree.root(), page.root(rows); got != want {
-			t.Fatalf("the root of %d rows is %x, want %x", n, got, want)
-		}
+		require.EqualValues(t, page.root(rows), tree.root(), "n %d", n)
 		row := make([]byte, ledger.RowSize)
 		must(random.Read(row))
 		row[63], row[96] = byte(n%3), byte(n/3+1) // every kind of row, with and without text
 		rows = append(rows, row...)
 		tree.Append(row)
-		if !bytes.HasSuffix(rows, row) {
-			t.Fatal("Append changed its argument")
-		}
+		require.True(t, bytes.HasSuffix(rows, row), "Append changed its argument")
 		saved := b.signer.Save(p.Bank, 1, tree)
 		tree = b.signer.Resume(p, 1, func(int) []byte { return saved })
 	}
@@ -48,6 +45,8 @@ func TestCheckpointFormat(t *testing.T) {
 	b.open("ann:eur", "EUR", "")
 	b.split()
 	p := b.backUp()
+
+	// The checkpoint has the documented text, and a plain Ed25519 signature.
 	text, signature, _ := strings.Cut(string(must(os.ReadFile(filepath.Join(string(b.signed), "2026-12-01T01-01-00.000Z.C3.checkpoint")))), "\n— raftbank ")
 	root := readFormatsPage().root(b.states[3].RawRows(0, 100))
 	want := fmt.Sprintf(`raftbank/01000000000000000000000000000000/C3
@@ -63,12 +62,8 @@ decimals EUR 2
 decimals PTS 0
 decimals USD 2
 `, p.Shards[2].Rows, base64.StdEncoding.EncodeToString(root[:]))
-	if text != want {
-		t.Errorf("the checkpoint is\n%swant\n%s", text, want)
-	}
-	if !ed25519.Verify(public, []byte(text), must(base64.StdEncoding.DecodeString(strings.TrimSpace(signature)))[4:]) {
-		t.Error("the signature is invalid")
-	}
+	require.Equal(t, want, text)
+	require.True(t, ed25519.Verify(public, []byte(text), must(base64.StdEncoding.DecodeString(strings.TrimSpace(signature)))[4:]), "the signature is invalid")
 }
 
 func TestABackupHashesOnlyNewRows(t *testing.T) {
@@ -80,39 +75,41 @@ func TestABackupHashesOnlyNewRows(t *testing.T) {
 	b.split()
 	after := b.backUp()
 	// The row of the split is new to both parent and child.
-	if want := after.Rows() - before.Rows() + 1; b.hashed != want {
-		t.Errorf("the backup after a split hashed %d rows, want %d", b.hashed, want)
-	}
+	require.Equal(t, after.Rows()-before.Rows()+1, b.hashed)
+
+	// One payment adds one row.
 	b.pay(21, 600, 1, "")
 	b.backUp()
-	if b.hashed != 1 {
-		t.Errorf("a backup of one payment hashed %d rows", b.hashed)
-	}
+	require.Equal(t, uint64(1), b.hashed)
+
+	// Without usable saved trees, all rows are hashed again.
 	b.saved[1][9] ^= 1 // changed in the store
 	b.saved[2] = b.saved[3]
 	b.saved[3] = nil // the parent's tree has rows that the child lacks
 	p := b.backUp()
-	if want := p.Shards[0].Rows + p.Shards[1].Rows + p.Shards[2].Rows; b.hashed != want {
-		t.Errorf("without usable trees, a backup hashed %d rows, want all %d", b.hashed, want)
-	}
+	require.Equal(t, p.Shards[0].Rows+p.Shards[1].Rows+p.Shards[2].Rows, b.hashed)
+
+	// The result is still proven.
 	b.saved[3] = nil
 	b.backUp()
-	if !b.audit(b).Proven {
-		t.Errorf("got %+v, want a proven backup", b.audit(b))
-	}
+	report := b.audit(b)
+	require.True(t, report.Proven, "%+v", report)
 }
 
 func TestKeysAreNeitherReplacedNorConfused(t *testing.T) {
 	key := filepath.Join(t.TempDir(), "key")
 	must(CreateKey(key))
 	secret := must(os.ReadFile(key))
-	if _, err := CreateKey(key); !errors.Is(err, fs.ErrExist) || !bytes.Equal(must(os.ReadFile(key)), secret) {
-		t.Errorf("creating the key again: %v", err)
-	}
-	if _, err := ReadPublicKeys(key); err == nil || strings.Contains(err.Error(), "PRIVATE") {
-		t.Errorf("reading the secret key as a public one: %v", err)
-	}
-	if _, err := NewSigner(key+PublicSuffix, nil); err == nil {
-		t.Error("a public key was accepted for signing")
-	}
+
+	// An existing key is not replaced.
+	_, err := CreateKey(key)
+	require.ErrorIs(t, err, fs.ErrExist)
+	require.Equal(t, secret, must(os.ReadFile(key)))
+
+	// Neither key is accepted in place of the other, and the secret is not shown.
+	_, err = ReadPublicKeys(key)
+	require.Error(t, err)
+	require.NotContains(t, err.Error(), "PRIVATE")
+	_, err = NewSigner(key+PublicSuffix, nil)
+	require.Error(t, err, "a public key was accepted for signing")
 }

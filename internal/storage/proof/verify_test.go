@@ -3,7 +3,6 @@ package proof
 import (
 	"bytes"
 	"cmp"
-	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -11,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/require"
 	"golang.org/x/mod/sumdb/note"
 
 	"raftbank/internal/core/ledger"
@@ -73,9 +73,8 @@ func summary(r *Report) (lines []string) {
 
 func wantProblems(t *testing.T, r *Report, want ...string) {
 	t.Helper()
-	if got := summary(r); !slices.Equal(got, want) || r.Proven != (len(want) == 0) {
-		t.Errorf("proven: %t, with the problems %q, want %q\n%+v", r.Proven, got, want, r)
-	}
+	require.Equal(t, want, summary(r))
+	require.Equal(t, len(want) == 0, r.Proven)
 }
 
 func TestForgeriesAreLocated(t *testing.T) {
@@ -104,9 +103,8 @@ func TestForgeriesAreLocated(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			forged := c.run(t)
-			if err := restore.Verify(t.Context(), forged.store, forged.last(), nil); err != nil {
-				t.Fatalf("the forgery is not consistent in itself: %v", err)
-			}
+			err := restore.Verify(t.Context(), forged.store, forged.last(), nil)
+			require.NoError(t, err, "the forgery is not consistent in itself")
 			wantProblems(t, honest.audit(forged), c.want...)
 		})
 	}
@@ -142,9 +140,8 @@ func TestTheConfigurationCannotChange(t *testing.T) {
 		{strings.NewReplacer("split_from = 1", "split_from = 2"), []string{"setting split 1 C1 C3"}},
 		{strings.NewReplacer("127.0.0.1", "192.0.2.1"), nil}, // servers may move
 	} {
-		if b.last().Configuration = c.edit.Replace(was); b.last().Configuration == was {
-			t.Fatalf("the edit for %q does not apply to\n%s", c.want, was)
-		}
+		b.last().Configuration = c.edit.Replace(was)
+		require.NotEqual(t, was, b.last().Configuration, "the edit for %q does not apply", c.want)
 		wantProblems(t, b.audit(b), c.want...)
 	}
 }
@@ -154,9 +151,9 @@ func TestCheckpointsOfAnotherKeyProveNothing(t *testing.T) {
 	honest.signed = forged.signed
 	r := honest.audit(forged)
 	wantProblems(t, r, "invalid_checkpoint")
-	if len(r.Problems[0].Files) != 10 || r.Clusters[0].ProvenRows != 0 || !strings.Contains(r.Problems[0].Message, "unknown key") {
-		t.Errorf("got %+v, want an unknown key in 10 files, and no proven rows", r)
-	}
+	require.Len(t, r.Problems[0].Files, 10)
+	require.Zero(t, r.Clusters[0].ProvenRows)
+	require.Contains(t, r.Problems[0].Message, "unknown key")
 }
 
 func TestErasedTextIsNotReported(t *testing.T) {
@@ -164,9 +161,7 @@ func TestErasedTextIsNotReported(t *testing.T) {
 	b.change(1, ledger.EraseText(ledger.TransferID{15: 1}))
 	b.store, b.saved = backup.Dir(t.TempDir()), map[int][]byte{} // so that the erased rows are copied and hashed again
 	b.backUp()
-	if bytes.Contains(b.states[1].RawRows(0, 100), []byte("rent")) {
-		t.Fatal("the text was not erased")
-	}
+	require.False(t, bytes.Contains(b.states[1].RawRows(0, 100), []byte("rent")), "the text was not erased")
 	wantProblems(t, b.audit(b))
 }
 
@@ -178,9 +173,10 @@ func TestAChildCannotDisownItsInheritedRows(t *testing.T) {
 	b.signer.to = backup.Dir(t.TempDir()) // the auditor has only checkpoints from before the split
 	b.backUp()
 	r := b.audit(b)
-	if want := []Cluster{{1, 4, 2}, {2, 2, 1}, {3, 3, 2}}; r.Proven || r.Problems != nil || !slices.Equal(r.Clusters, want) {
-		t.Errorf("%+v, want the clusters %v", r, want)
-	}
+	want := []Cluster{{1, 4, 2}, {2, 2, 1}, {3, 3, 2}}
+	require.False(t, r.Proven)
+	require.Nil(t, r.Problems)
+	require.Equal(t, want, r.Clusters)
 	b.rewrite(func(s *backup.Shard, raw []byte) []byte {
 		if s.Shard == 3 {
 			s.Inherited, raw[ledger.RowSize+32] = 0, 9
@@ -198,17 +194,15 @@ func TestRestores(t *testing.T) {
 		restored.backUp()
 		r := old.audit(restored)
 		wantProblems(t, r)
-		if len(r.Restores) != 1 || r.Restores[0].Bank != old.last().Bank || r.Restores[0].Rows[2] != old.last().Shards[2].Rows {
-			t.Errorf("the restores are %+v", r.Restores)
-		}
+		require.Len(t, r.Restores, 1)
+		require.Equal(t, old.last().Bank, r.Restores[0].Bank)
+		require.Equal(t, old.last().Shards[2].Rows, r.Restores[0].Rows[2])
 	})
 	old = story{}.run(t)
 	t.Run("a forgery behind a restore", func(t *testing.T) {
 		r := old.audit(story{restoreAt: 1, amount: 3}.run(t))
 		wantProblems(t, r, "forked C1 rows 3 to 5", "forked C2 row 1", "forked C3 rows 3 to 5")
-		if !strings.Contains(r.Problems[0].Message, "kept the first 3 of these 6 rows") {
-			t.Error(r.Problems[0].Message)
-		}
+		require.Contains(t, r.Problems[0].Message, "kept the first 3 of these 6 rows")
 	})
 	t.Run("a forgery before a restore", func(t *testing.T) {
 		forged := story{restoreAt: 4, amount: 3}.run(t)
@@ -220,16 +214,14 @@ func TestRestores(t *testing.T) {
 		restored.pay(1, 1, 1, "")
 		restored.claimRestore(restored.backUp())
 		restored.backUp()
-		if r := old.audit(restored); r.Proven || !slices.Contains(summary(r), "forked C3 row 0") {
-			t.Errorf("got %q, want a fork of C3 at row 0", summary(r))
-		}
+		r := old.audit(restored)
+		require.False(t, r.Proven)
+		require.Contains(t, summary(r), "forked C3 row 0")
 	})
 	t.Run("another id without a restore", func(t *testing.T) {
 		r := old.audit(story{configure: func(b *bank) { b.id[0] = 9 }}.run(t))
 		wantProblems(t, r, "unknown_bank")
-		if r.Clusters[0].ProvenRows != 0 {
-			t.Errorf("got %+v, want no proven rows in the first cluster", r.Clusters)
-		}
+		require.Zero(t, r.Clusters[0].ProvenRows)
 	})
 }
 
@@ -237,31 +229,42 @@ func TestCurrenciesMayBeAddedButNotChanged(t *testing.T) {
 	b := newBank(t, func(b *bank) { b.decimals = nil })
 	b.open("ann:yen", "JPY", "")
 	b.backUp()
+
+	// A later backup may add decimal places.
 	b.decimals = map[string]int{"USD": 2, "JPY": 0, "PTS": 3}
 	b.open("ann:points", "PTS", "")
 	p := b.backUp()
 	wantProblems(t, b.audit(b))
+
+	// It may not change those that were signed.
 	p.Decimals["JPY"] = 2
-	if r := b.audit(b); r.Clusters[0].ProvenRows != 0 || !slices.Equal(summary(r), []string{"setting decimals JPY 0"}) || len(r.Problems[0].Files) != 4 {
-		t.Errorf("got %+v, want only a problem with the decimals of JPY, in 4 files", r)
-	}
+	r := b.audit(b)
+	require.Zero(t, r.Clusters[0].ProvenRows)
+	require.Equal(t, []string{"setting decimals JPY 0"}, summary(r))
+	require.Len(t, r.Problems[0].Files, 4)
+
+	// A currency whose decimal places were never signed is no problem, but prevents the proof.
 	p.Decimals["JPY"] = 0
 	b.open("ann:miles", "MLS", "") // without known decimal places
 	b.backUp()
-	if r := b.audit(b); r.Proven || r.Problems != nil || !slices.Equal(r.Unsigned, []string{"MLS"}) {
-		t.Errorf("got %+v, want an unproven backup without problems, with MLS unsigned", r)
-	}
+	r = b.audit(b)
+	require.False(t, r.Proven)
+	require.Nil(t, r.Problems)
+	require.Equal(t, []string{"MLS"}, r.Unsigned)
 }
 
 func TestMissingEvidenceIsNoProof(t *testing.T) {
 	b, ctx := story{}.run(t), t.Context()
-	if _, err := ReadCheckpoints(ctx, b.store, b.keys); !errors.Is(err, ErrNoCheckpoints) {
-		t.Errorf("a directory without checkpoints: %v", err)
-	}
+	_, err := ReadCheckpoints(ctx, b.store, b.keys)
+	require.ErrorIs(t, err, ErrNoCheckpoints, "a directory without checkpoints")
+
+	// A backup that is older than a checkpoint is not proven.
 	older := must(must(ReadCheckpoints(ctx, b.signed, b.keys)).Verify(ctx, b.store, b.points[2], nil))
-	if older.Proven || len(older.Problems) == 0 || older.Problems[0].Kind != KindShorter {
-		t.Errorf("a backup that is older than a checkpoint: %+v", older)
-	}
+	require.False(t, older.Proven)
+	require.NotEmpty(t, older.Problems)
+	require.Equal(t, KindShorter, older.Problems[0].Kind)
+
+	// A checkpoint is invalid if it is empty or altered, lacks a setting, or has an unknown one.
 	files := must(filepath.Glob(filepath.Join(string(b.signed), "*.C2"+Suffix)))
 	signed := string(must(os.ReadFile(files[0])))
 	text, _, _ := strings.Cut(signed, "\n—")
@@ -273,10 +276,11 @@ func TestMissingEvidenceIsNoProof(t *testing.T) {
 		check(os.WriteFile(files[0], []byte(bad), 0o600))
 		wantProblems(t, b.audit(b), "invalid_checkpoint")
 	}
+
+	// Every cluster needs a checkpoint.
 	for _, file := range files {
 		check(os.Remove(file))
 	}
-	if _, err := must(ReadCheckpoints(ctx, b.signed, b.keys)).Verify(ctx, b.store, b.last(), nil); !errors.Is(err, ErrNoCheckpoints) {
-		t.Errorf("no checkpoint of C2: %v", err)
-	}
+	_, err = must(ReadCheckpoints(ctx, b.signed, b.keys)).Verify(ctx, b.store, b.last(), nil)
+	require.ErrorIs(t, err, ErrNoCheckpoints, "no checkpoint of C2")
 }

@@ -9,6 +9,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/internal/config"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
@@ -94,9 +96,9 @@ func (b *bank) pay(id byte, from shard.Account, amount uint64, text string) {
 	op := ledger.Operation{ledger.Transfer{ID: ledger.TransferID{15: id}, Debit: from, Credit: from + 1, Amount: ledger.Units(amount), Currency: b.topology.Currency}.Record()}
 	at := b.states[s].RowCount()
 	b.apply(s, ledger.Command{Kind: ledger.CmdTransfer, Version: b.states[s].Version(), Records: op.WithText(text)})
-	if rows := b.states[s].Rows(at, 1); len(rows) == 0 || rows[0].State != ledger.Committed {
-		b.t.Fatalf("payment %d was not committed: %+v", id, rows)
-	}
+	rows := b.states[s].Rows(at, 1)
+	require.NotEmpty(b.t, rows, "payment %d was not committed", id)
+	require.Equal(b.t, ledger.Committed, rows[0].State, "payment %d was not committed", id)
 }
 
 // split moves the accounts 501-1000 from C1 to C3.

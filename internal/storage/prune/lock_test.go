@@ -2,12 +2,14 @@ package prune
 
 import (
 	"context"
-	"errors"
 	"sync"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/storage/backup"
 )
@@ -27,6 +29,8 @@ func TestOnlyOnePruneRunsAtATime(t *testing.T) {
 		s := remote{&memory{files: map[string][]byte{}}, func() time.Duration { return time.Millisecond }}
 		var ran atomic.Int32
 		var wg sync.WaitGroup
+
+		// Five prunes start within the ten minutes that one takes.
 		for _, start := range []time.Duration{0, 0, 0, time.Second, 5 * time.Minute} {
 			wg.Go(func() {
 				check(pause(t.Context(), start))
@@ -34,15 +38,16 @@ func TestOnlyOnePruneRunsAtATime(t *testing.T) {
 					ran.Add(1)
 					return pause(ctx, 10*time.Minute)
 				})
-				if err != nil && !errors.Is(err, ErrBusy) {
-					t.Error(err)
+				if err != nil {
+					assert.ErrorIs(t, err, ErrBusy)
 				}
 			})
 		}
 		wg.Wait()
-		if ran.Load() != 1 || len(s.files) > 0 {
-			t.Errorf("%d prunes ran, leaving %q", ran.Load(), s.files)
-		}
+
+		// Only one has run, and it has removed its lock.
+		require.Equal(t, int32(1), ran.Load())
+		require.Empty(t, s.files)
 	})
 }
 
@@ -51,9 +56,12 @@ func TestLockOfAKilledPruneIsRemoved(t *testing.T) {
 		s := &memory{files: map[string][]byte{"PRUNE-X.lock": {1}}}
 		began, watched := time.Now(), ""
 		err := Exclusively(t.Context(), s, func(name string) { watched = name }, func(context.Context) error { return nil })
-		if err != nil || watched != "PRUNE-X.lock" || time.Since(began) != staleAfter || len(s.files) > 0 {
-			t.Errorf("%v after watching %q for %v, leaving %q", err, watched, time.Since(began), s.files)
-		}
+
+		// The new prune watched the lock until it was stale.
+		require.NoError(t, err)
+		require.Equal(t, "PRUNE-X.lock", watched)
+		require.Equal(t, staleAfter, time.Since(began))
+		require.Empty(t, s.files)
 	})
 }
 
@@ -71,9 +79,8 @@ func TestPruneStopsBeforeItsLockIsStale(t *testing.T) {
 				}
 				return pause(ctx, time.Hour)
 			})
-			if !errors.Is(err, errLockLost) || time.Since(began) >= staleAfter {
-				t.Errorf("removed: %t: %v after %v", removed, err, time.Since(began))
-			}
+			require.ErrorIs(t, err, errLockLost, "removed: %t", removed)
+			require.Less(t, time.Since(began), staleAfter, "removed: %t", removed)
 		})
 	}
 }

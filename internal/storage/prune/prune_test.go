@@ -18,6 +18,8 @@ import (
 	"time"
 
 	"github.com/klauspost/compress/zstd"
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/storage/backup"
@@ -133,9 +135,7 @@ func story(t *testing.T) *bank {
 
 func wantWords(t *testing.T, s backup.Store, want string) {
 	t.Helper()
-	if got := words(s); got != want {
-		t.Fatalf("the files contain %q, want %q", got, want)
-	}
+	require.Equal(t, want, words(s))
 }
 
 func run(s backup.Store, o Options) (Result, error) {
@@ -152,44 +152,44 @@ func wantValid(t *testing.T, s backup.Store) []backup.Point {
 	t.Helper()
 	points := must(backup.Points(t.Context(), s))
 	for _, p := range points {
-		if err := restore.Verify(t.Context(), s, &p, nil); err != nil {
-			t.Fatalf("backup %s: %v", p.Name(), err)
-		}
+		require.NoError(t, restore.Verify(t.Context(), s, &p, nil), "backup %s", p.Name())
 	}
 	return points
 }
 
 func (b *bank) wantProven(s backup.Store) {
 	b.t.Helper()
-	if r := must(must(proof.ReadCheckpoints(b.t.Context(), b.signed, b.keys)).Verify(b.t.Context(), s, b.last(), nil)); !r.Proven {
-		b.t.Fatalf("the history is not proven: %+v", r)
-	}
+	r := must(must(proof.ReadCheckpoints(b.t.Context(), b.signed, b.keys)).Verify(b.t.Context(), s, b.last(), nil))
+	require.True(b.t, r.Proven, "the history is not proven: %+v", r)
 }
 
 func TestPruneRemovesErasedTextAndKeepsTheProof(t *testing.T) {
 	b := story(t)
 	before, listed := load(b.store).files, must(backup.ListRows(t.Context(), b.store))
+
+	// A dry run changes nothing, and predicts the result.
 	planned := must(run(b.store, Options{DryRun: true}))
-	if !reflect.DeepEqual(load(b.store).files, before) {
-		t.Fatal("a dry run changed the store")
-	}
+	require.Equal(t, before, load(b.store).files, "a dry run changed the store")
 	want := Result{Newest: b.last().Name(), Kept: 5, Removed: []string{}, FilesBefore: len(listed.Files()), FilesAfter: 3, FilesWritten: 3, Blanked: 6}
-	if got := must(run(b.store, Options{})); !reflect.DeepEqual(got, want) || !reflect.DeepEqual(planned, want) {
-		t.Errorf("got %+v after planning %+v, want %+v", got, planned, want)
-	}
+	require.Equal(t, want, must(run(b.store, Options{})))
+	require.Equal(t, want, planned)
+
+	// The erased text is gone, and the backups can still be proven, restored and read.
 	wantWords(t, b.store, keptWords)
 	b.wantProven(b.store)
 	points := wantValid(t, b.store)
 	for _, p := range []*backup.Point{&points[0], &points[4]} { // before and after the erasures
 		must(restore.Restore(t.Context(), restore.Options{From: b.store, Point: p, To: filepath.Join(t.TempDir(), "new")}))
 	}
-	if err := listed.Read(t.Context(), b.last(), backup.Range{Shard: 3, To: b.last().Shard(3).Rows}, func([]byte) error { return nil }); err != nil {
-		t.Errorf("a reader that began before the prune: %v", err)
-	}
+	err := listed.Read(t.Context(), b.last(), backup.Range{Shard: 3, To: b.last().Shard(3).Rows}, func([]byte) error { return nil })
+	require.NoError(t, err, "a reader that began before the prune")
+
+	// A second prune has nothing to do.
 	again := load(b.store)
 	again.after = func(operation, name string) error {
-		if name != spareName && (operation == "commit" || operation == "remove") {
-			t.Errorf("a second prune: %s %s", operation, name)
+		if name != spareName {
+			assert.NotEqual(t, "commit", operation, "a second prune: %s %s", operation, name)
+			assert.NotEqual(t, "remove", operation, "a second prune: %s %s", operation, name)
 		}
 		return nil
 	}
@@ -204,12 +204,15 @@ func TestPruneSurvivesAFailureAfterEachOperation(t *testing.T) {
 	start, o := load(b.store), Options{Rule: Rule{Last: 2}}
 	maps.Copy(start.files, load(b.signed).files)
 	start.files["notes.txt"] = []byte("not ours")
+
+	// An uninterrupted prune gives the expected files.
 	whole := load(start)
 	must(run(whole, o))
 	wantWords(t, whole, "Flamingo Giraffe owner")
-	if n := len(whole.files); n != 3+2+2*3+1 {
-		t.Fatalf("want 3 files of rows, 2 points with 3 checkpoints each, and the notes: %q", slices.Sorted(maps.Keys(whole.files)))
-	}
+	n := len(whole.files)
+	require.Equal(t, 3+2+2*3+1, n, "want 3 files of rows, 2 points with 3 checkpoints each, and the notes")
+
+	// Kill the prune after one operation, then after two, and so on.
 	var last map[string][]byte
 	for steps := 1; ; steps++ {
 		s, left := load(start), steps
@@ -219,20 +222,21 @@ func TestPruneSurvivesAFailureAfterEachOperation(t *testing.T) {
 			}
 			return nil
 		}
-		if _, err := run(s, o); (err == nil) != (left > 0) {
-			t.Fatalf("killed after %d operations, with %d left: %v", steps, left, err)
-		} else if err == nil {
+		_, err := run(s, o)
+		if left > 0 { // the prune has ended first
+			require.NoError(t, err)
 			return
 		}
+		require.Error(t, err, "killed after %d operations", steps)
 		if reflect.DeepEqual(s.files, last) {
 			continue
 		}
+
+		// The store is still valid, and a repeated prune completes the work.
 		last, s.after, s.dead = maps.Clone(s.files), nil, nil
 		wantValid(t, s)
 		must(run(s, o))
-		if !reflect.DeepEqual(s.files, whole.files) {
-			t.Fatalf("killed after %d operations and repeated: %q", steps, slices.Sorted(maps.Keys(s.files)))
-		}
+		require.Equal(t, whole.files, s.files, "killed after %d operations and repeated", steps)
 	}
 }
 
@@ -241,30 +245,33 @@ func TestPruneLeavesALaterBackupAlone(t *testing.T) {
 	seen := must(backup.Points(t.Context(), b.store))
 	b.change(1, ledger.EraseText(ledger.TransferID{15: 2}))
 	b.backUp()
+
+	// The prune does not know of the backup that was just taken.
 	must(Run(t.Context(), b.store, seen, Options{Rule: Rule{Last: 1}}))
 	wantWords(t, b.store, keptWords)
+
+	// That backup remains, and later ones build on it.
 	b.pay(9, 1, 1, "")
 	b.backUp()
-	if n := len(wantValid(t, b.store)); n != 3 {
-		t.Errorf("%d backups are left, want 3", n)
-	}
+	require.Len(t, wantValid(t, b.store), 3)
 	b.wantProven(b.store)
 }
 
 func TestAListingSkipsABackupThatIsPrunedMeanwhile(t *testing.T) {
 	b := story(t)
 	s := load(b.store)
+
+	// One of five backups disappears after the listing.
 	s.after = func(string, string) error {
 		delete(s.files, b.points[0].FileName())
 		return nil
 	}
-	if n := len(wantValid(t, s)); n != 4 {
-		t.Errorf("%d backups are listed, want 4", n)
-	}
+	require.Len(t, wantValid(t, s), 4)
+
+	// A backup that stays listed must be readable.
 	s.files[b.last().FileName()] = nil // listed, but cannot be opened
-	if _, err := backup.Points(t.Context(), s); !errors.Is(err, fs.ErrNotExist) {
-		t.Errorf("an unreadable backup: %v", err)
-	}
+	_, err := backup.Points(t.Context(), s)
+	require.ErrorIs(t, err, fs.ErrNotExist, "an unreadable backup")
 }
 
 func TestPruneChangesNothingInAnUnsoundStore(t *testing.T) {
@@ -290,9 +297,9 @@ func TestPruneChangesNothingInAnUnsoundStore(t *testing.T) {
 		s := load(b.store)
 		damage(s)
 		before := maps.Clone(s.files)
-		if _, err := run(s, Options{Rule: Rule{Last: 1}}); !errors.Is(err, ErrUnsound) || !reflect.DeepEqual(s.files, before) {
-			t.Errorf("%s: %v, leaving %q; want ErrUnsound and unchanged files", name, err, slices.Sorted(maps.Keys(s.files)))
-		}
+		_, err := run(s, Options{Rule: Rule{Last: 1}})
+		require.ErrorIs(t, err, ErrUnsound, name)
+		require.Equal(t, before, s.files, name)
 	}
 }
 
@@ -306,28 +313,28 @@ func TestPruneKeepsTheSourcesOfAFileThatItCannotReadBack(t *testing.T) {
 			}
 			return nil
 		}
-		if _, err := run(s, Options{}); err == nil || !reflect.DeepEqual(s.files, load(b.store).files) {
-			t.Errorf("spoiling %s: %v, leaving %q", spoiled, err, slices.Sorted(maps.Keys(s.files)))
-		}
+		_, err := run(s, Options{})
+		require.Error(t, err, "spoiling %s", spoiled)
+		require.Equal(t, load(b.store).files, s.files, "spoiling %s", spoiled)
 	}
 }
 
 func TestCopyHasNamesButNoTextAndTheSameRoots(t *testing.T) {
 	b := story(t)
 	c := Copy{From: b.store, To: backup.Dir(filepath.Join(t.TempDir(), "copy")), Point: b.last()}
-	if blanked := must(c.Run(t.Context())); blanked != 9 {
-		t.Errorf("blanked %d rows, want 9", blanked)
-	}
+
+	// The copy blanks nine rows, and leaves the source as it is.
+	require.Equal(t, uint64(9), must(c.Run(t.Context())))
 	wantWords(t, c.To, "owner")
 	wantWords(t, c.From, allWords)
 	wantValid(t, c.To)
 	b.wantProven(c.To)
-	if _, err := c.Run(t.Context()); !errors.Is(err, ErrNotEmpty) {
-		t.Errorf("a second copy: %v", err)
-	}
+	_, err := c.Run(t.Context())
+	require.ErrorIs(t, err, ErrNotEmpty, "a second copy")
 }
 
 func TestRuleSelectsExpiredBackups(t *testing.T) {
+	// The backups are numbered from 0. Each case lists the numbers that expire.
 	var points []backup.Point
 	for i, at := range []string{"2025-06-01T00:00", "2025-12-31T23:59", "2026-11-29T10:00", "2026-11-30T10:00", "2026-12-01T09:00", "2026-12-01T09:59", "2026-12-01T10:00", "2026-12-01T10:01"} {
 		points = append(points, backup.Point{Cut: uint32(i), Time: must(time.Parse("2006-01-02T15:04", at))})
@@ -352,9 +359,7 @@ func TestRuleSelectsExpiredBackups(t *testing.T) {
 		for _, p := range c.rule.expired(points, c.now) {
 			got += fmt.Sprint(p.Cut)
 		}
-		if got != c.expired {
-			t.Errorf("%+v expires %q, want %q", c.rule, got, c.expired)
-		}
+		require.Equal(t, c.expired, got, "%+v", c.rule)
 	}
 }
 
@@ -362,6 +367,8 @@ func TestAYearOfDailyPrunesLeavesFewFilesAndRewritesLittle(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 2))
 	var files []backup.File
 	var rows, written uint64
+
+	// Each day has a backup every minute, and then a prune.
 	for range 365 {
 		for range 24 * 60 {
 			next := rows + 1 + random.Uint64N(100)
@@ -374,12 +381,11 @@ func TestAYearOfDailyPrunesLeavesFewFilesAndRewritesLittle(t *testing.T) {
 				written += g.To - g.From
 			}
 		}
-		if len(groups(files)) != len(files) {
-			t.Fatal("a second prune would merge again")
-		}
+		require.Len(t, groups(files), len(files), "a second prune would merge again")
 	}
 	t.Logf("%d rows in %d files, each written %.1f times", rows, len(files), float64(written)/float64(rows))
-	if len(files) > 60 || written > 6*rows {
-		t.Error("want at most 60 files, and each row written at most 6 times")
-	}
+
+	// At most 60 files are left, and each row was written at most six times on average.
+	require.LessOrEqual(t, len(files), 60)
+	require.LessOrEqual(t, written, 6*rows)
 }

@@ -3,9 +3,10 @@ package prune
 import (
 	"errors"
 	"fmt"
-	"strings"
 	"testing"
 	"time"
+
+	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/storage/backup"
 )
@@ -39,8 +40,9 @@ func (l labeled) recorded(t *testing.T) string {
 	t.Helper()
 	sets := fmt.Sprint([][]string(must(backup.ReadHead(t.Context(), l)).Recipients))
 	for name := range l.files {
-		if key := map[bool]string{false: "old", true: "new"}[l.rewritten[name]]; backup.IsData(name) && !strings.Contains(sets, key) {
-			t.Fatalf("%s has the %s key, but the head lists %s", name, key, sets)
+		key := map[bool]string{false: "old", true: "new"}[l.rewritten[name]]
+		if backup.IsData(name) {
+			require.Contains(t, sets, key, name)
 		}
 	}
 	return sets
@@ -59,11 +61,14 @@ func TestHeadListsEveryKeyWhereverAPruneIsInterrupted(t *testing.T) {
 		})
 		_, err := run(s, Options{})
 		killed = err != nil
+
+		// Wherever it was killed, the head lists every key, and a repeat completes the change.
 		left, s.dead = 0, nil
 		s.recorded(t)
 		again := must(run(s, Options{}))
-		if got := s.recorded(t); got != "[[new]]" || !killed && again.Reencrypted > 0 {
-			t.Fatalf("killed after %d changes and repeated: %s, %+v", steps, got, again)
+		require.Equal(t, "[[new]]", s.recorded(t), "killed after %d changes and repeated", steps)
+		if !killed {
+			require.Zero(t, again.Reencrypted, "killed after %d changes and repeated", steps)
 		}
 	}
 }
@@ -77,7 +82,5 @@ func TestHeadKeepsTheKeyOfAServiceThatWritesDuringAPrune(t *testing.T) {
 		return nil
 	})
 	must(run(s, Options{}))
-	if got := s.recorded(t); got != "[[new] [old]]" {
-		t.Errorf("the head lists %s", got)
-	}
+	require.Equal(t, "[[new] [old]]", s.recorded(t))
 }

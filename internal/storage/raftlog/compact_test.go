@@ -1,7 +1,6 @@
 package raftlog
 
 import (
-	"errors"
 	"fmt"
 	"math/rand/v2"
 	"strings"
@@ -9,6 +8,7 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/cockroachdb/pebble/v2/vfs/errorfs"
+	"github.com/stretchr/testify/require"
 	"go.etcd.io/raft/v3"
 	"go.etcd.io/raft/v3/raftpb"
 
@@ -85,34 +85,33 @@ func (r *compactionRun) check() {
 	r.t.Helper()
 	first, _ := r.log.FirstIndex()
 	last, _ := r.log.LastIndex()
-	if last != r.last() || first > r.saved.Index+1 {
-		r.t.Fatalf("entries %d to %d; want up to %d, and from the checkpoint %d on", first, last, r.last(), r.saved.Index)
-	}
+	require.Equal(r.t, r.last(), last)
+	require.LessOrEqual(r.t, first, r.saved.Index+1)
+
+	// Of the entry before the first, only the term is left.
 	if first > 1 {
-		if term, err := r.log.Term(first - 1); err != nil || term != r.entries[first-2].GetTerm() {
-			r.t.Fatalf("term before the first is %d, %v; want %d", term, err, r.entries[first-2].GetTerm())
-		}
-		if _, err := r.log.Entries(first-1, first, 1); !errors.Is(err, raft.ErrCompacted) {
-			r.t.Fatalf("entry %d before the first: %v", first-1, err)
-		}
+		term, err := r.log.Term(first - 1)
+		require.NoError(r.t, err)
+		require.Equal(r.t, r.entries[first-2].GetTerm(), term)
+		_, err = r.log.Entries(first-1, first, 1)
+		require.ErrorIs(r.t, err, raft.ErrCompacted)
 	}
 	for i := first; i <= last; {
 		got, err := r.log.Entries(i, last+1, r.rng.Uint64N(3000))
-		if err != nil || len(got) == 0 {
-			r.t.Fatalf("%d entries from %d on: %v", len(got), i, err)
-		}
+		require.NoError(r.t, err, "from %d", i)
+		require.NotEmpty(r.t, got, "from %d", i)
 		for _, e := range got {
-			if show(e) != show(r.entries[i-1]) {
-				r.t.Fatalf("entry %d is %.60s, want %.60s", i, show(e), show(r.entries[i-1]))
-			}
+			require.Equal(r.t, show(r.entries[i-1]), show(e), "entry %d", i)
 			i++
 		}
 	}
+
+	// The commit index is at least that of the checkpoint.
 	hs, _, err := r.log.InitialState()
 	must(r.t, err)
-	if hs.GetTerm() != r.hs.term || hs.GetCommit() < r.saved.Index || hs.GetCommit() > r.hs.commit {
-		r.t.Fatalf("HardState %v, want %+v", hs, r.hs)
-	}
+	require.Equal(r.t, r.hs.term, hs.GetTerm())
+	require.GreaterOrEqual(r.t, hs.GetCommit(), r.saved.Index)
+	require.LessOrEqual(r.t, hs.GetCommit(), r.hs.commit)
 }
 
 // The log is trimmed, compacted, crashed and reopened at random. Every entry from FirstIndex on
@@ -145,11 +144,13 @@ func TestCompactionKeepsEntriesAfterTheCheckpoint(t *testing.T) {
 			r.open()
 			r.check()
 		}
+
+		// The log was compacted, and its files did not pile up.
 		names, err := mem.List(testDir)
 		must(t, err)
-		if first, _ := r.log.FirstIndex(); first == 1 || len(names) > 40 {
-			t.Errorf("seed %d: first entry %d, files %v", seed, first, names)
-		}
+		first, _ := r.log.FirstIndex()
+		require.NotEqual(t, uint64(1), first, "seed %d", seed)
+		require.LessOrEqual(t, len(names), 40, "seed %d", seed)
 	}
 }
 
@@ -162,6 +163,8 @@ func TestResetSurvivesACrashAtEveryStep(t *testing.T) {
 		for i := range uint64(30) {
 			must(t, l.Append(hard(3, 1, i), []*raftpb.Entry{ent(i+1, 3, fmt.Sprintf("%0200d", i))}, true))
 		}
+
+		// Open a log of 30 entries at checkpoint 500, and die at write number at.
 		start := Start{Index: 500, Term: 4, Segment: l.segment.number}
 		clone := mem.CrashClone(vfs.CrashCloneCfg{})
 		disk := &swappableFS{FS: clone}
@@ -180,6 +183,8 @@ func TestResetSurvivesACrashAtEveryStep(t *testing.T) {
 			_, err := openLog(d, Options{SegmentBytes: 4096, Start: start})
 			must(t, err)
 		}()
+
+		// After the crash, the log continues from the checkpoint, and keeps a new entry.
 		rng := rand.New(rand.NewPCG(uint64(at), 3))
 		clone = clone.CrashClone(vfs.CrashCloneCfg{UnsyncedDataPercent: 50, RNG: rng})
 		for range 2 {
@@ -190,13 +195,18 @@ func TestResetSurvivesACrashAtEveryStep(t *testing.T) {
 			last, _ := l.LastIndex()
 			term, err := l.Term(500)
 			hs, _, _ := l.InitialState()
-			if first != 501 || last < 500 || term != 4 || err != nil || hs.GetCommit() != 500 || hs.GetTerm() != 4 {
-				t.Fatalf("died at %d: entries %d to %d, term %d (%v), %v", at, first, last, term, err, hs)
-			}
+			require.NoError(t, err, "died at %d", at)
+			require.Equal(t, uint64(501), first, "died at %d", at)
+			require.GreaterOrEqual(t, last, uint64(500), "died at %d", at)
+			require.Equal(t, uint64(4), term, "died at %d", at)
+			require.Equal(t, uint64(500), hs.GetCommit(), "died at %d", at)
+			require.Equal(t, uint64(4), hs.GetTerm(), "died at %d", at)
 			if last == 500 {
 				must(t, l.Append(nil, []*raftpb.Entry{ent(501, 4, "next")}, true))
-			} else if e, err := l.Entries(501, 502, 1); err != nil || show(e[0]) != show(ent(501, 4, "next")) {
-				t.Fatalf("got %v, %v; want entry 501 of term 4", e, err)
+			} else {
+				e, err := l.Entries(501, 502, 1)
+				require.NoError(t, err)
+				require.Equal(t, show(ent(501, 4, "next")), show(e[0]))
 			}
 			must(t, l.Close())
 			must(t, d.Close())
@@ -222,9 +232,8 @@ func TestLogMustReachTheCheckpoint(t *testing.T) {
 	must(t, mem.Remove(d.File(datadir.Segments.Name(g))))
 	for _, start := range []Start{{Index: 20, Term: 1, Segment: g}, {Index: 20, Term: 1, Segment: g + 1}, {Index: 20, Term: 1, Segment: 99}, {}} {
 		d := mustDir(t, mem)
-		if _, err := openLog(d, Options{SegmentBytes: 4096, Start: start}); !errors.Is(err, datadir.ErrDamaged) {
-			t.Errorf("%+v: %v, want ErrDamaged", start, err)
-		}
+		_, err := openLog(d, Options{SegmentBytes: 4096, Start: start})
+		require.ErrorIs(t, err, datadir.ErrDamaged, "%+v", start)
 		must(t, d.Close())
 	}
 }
@@ -239,21 +248,23 @@ func TestSpareSegmentDoesNotHideALostOne(t *testing.T) {
 		must(t, l.Append(hard(1, 1, i), []*raftpb.Entry{ent(i+1, 1, fmt.Sprintf("%0100d", i))}, true))
 	}
 	p := prepare(t, l)
-	if p == nil {
-		t.Fatal("no segment is made in advance")
-	}
+	require.NotNil(t, p, "no segment is made in advance")
 	p.Run()
 	must(t, l.Close())
 	must(t, d.Close())
+
+	// Leave only the spare segment.
 	must(t, mem.Remove(d.File(datadir.Segments.Name(1))))
 	d = mustDir(t, mem)
-	if gens, err := datadir.Segments.In(d.FS(), d.Path()); err != nil || len(gens) != 1 || gens[0] != 2 {
-		t.Fatalf("segments %v, %v; want the unused one", gens, err)
-	}
-	_, err := openLog(d, Options{SegmentBytes: 4096, Start: Start{Index: 3, Term: 1, Segment: 1}})
-	if !errors.Is(err, datadir.ErrDamaged) || !strings.Contains(err.Error(), datadir.Segments.Name(1)+" is damaged: it is missing") {
-		t.Errorf("got %v, want ErrDamaged for the missing segment 1", err)
-	}
+	gens, err := datadir.Segments.In(d.FS(), d.Path())
+	require.NoError(t, err)
+	require.Len(t, gens, 1)
+	require.Equal(t, uint64(2), gens[0])
+
+	// Opening the log names the missing one.
+	_, err = openLog(d, Options{SegmentBytes: 4096, Start: Start{Index: 3, Term: 1, Segment: 1}})
+	require.ErrorIs(t, err, datadir.ErrDamaged)
+	require.ErrorContains(t, err, datadir.Segments.Name(1)+" is damaged: it is missing")
 	must(t, d.Close())
 }
 
@@ -270,6 +281,8 @@ func TestMisplacedBlockIsDetectedWhenReadingOldEntries(t *testing.T) {
 				must(t, l.Append(hard(1, 1, i-1), []*raftpb.Entry{ent(i, 1, "content of an entry")}, true))
 			}
 			l.Trim(20)
+
+			// Copy one block of the first segment over another.
 			name := dir.File(datadir.Segments.Name(1))
 			f, err := mem.OpenReadWrite(name, vfs.WriteCategoryUnspecified)
 			must(t, err)
@@ -280,11 +293,12 @@ func TestMisplacedBlockIsDetectedWhenReadingOldEntries(t *testing.T) {
 			must(t, err)
 			must(t, f.Close())
 			got, damage := readOldEntries(l, 2)
-			if from == to && (damage != nil || len(got) == 0 || got[0].GetIndex() != 2) {
-				t.Errorf("undamaged: got %v, %v", got, damage)
-			}
-			if from != to && !errors.Is(damage, datadir.ErrDamaged) {
-				t.Errorf("block %d in place of block %d: got %v, %v; want damage", from, to, got, damage)
+			if from == to {
+				require.NoError(t, damage, "undamaged")
+				require.NotEmpty(t, got, "undamaged")
+				require.Equal(t, uint64(2), got[0].GetIndex(), "undamaged")
+			} else {
+				require.ErrorIs(t, damage, datadir.ErrDamaged, "block %d in place of block %d", from, to)
 			}
 		}
 	}
@@ -312,27 +326,27 @@ func TestCheckpointAfterAResetExcludesDiscardedEntries(t *testing.T) {
 	}
 	number := l.SegmentFor(535)
 	must(t, l.Close())
-	if number == 1 {
-		t.Fatal("entry 535 is in the segment of the reset")
-	}
+	require.NotEqual(t, uint64(1), number, "entry 535 is in the segment of the reset")
+
+	// After reopening, the log has exactly the entries since the reset.
 	l, err := openLog(dir, Options{SegmentBytes: 4096, Start: Start{Index: 535, Term: 4, Segment: number}})
 	must(t, err)
-	if first, _ := l.FirstIndex(); first != 501 {
-		t.Fatalf("the log begins with entry %d, want 501", first)
-	}
+	first, _ := l.FirstIndex()
+	require.Equal(t, uint64(501), first)
 	for i := uint64(501); i <= 540; {
 		got, err := l.Entries(i, 541, 1<<20)
 		must(t, err)
 		for _, e := range got {
-			if e.GetIndex() != i || e.GetTerm() != 4 {
-				t.Fatalf("got %v for entry %d", e, i)
-			}
+			require.Equal(t, i, e.GetIndex(), "%v", e)
+			require.Equal(t, uint64(4), e.GetTerm(), "%v", e)
 			i++
 		}
 	}
-	if term, err := l.Term(500); err != nil || term != 4 {
-		t.Errorf("term of entry 500: %d, %v", term, err)
-	}
+
+	// It still knows the term of the reset.
+	term, err := l.Term(500)
+	require.NoError(t, err)
+	require.Equal(t, uint64(4), term)
 }
 
 // TestResetNearTheFirstEntry reopens a log whose recovery no longer reads the segment of a reset. A reset
@@ -353,11 +367,12 @@ func TestResetNearTheFirstEntry(t *testing.T) {
 
 		l, err := openLog(dir, Options{SegmentBytes: 4096, Start: start})
 		must(t, err)
-		if first, _ := l.FirstIndex(); first != resetAt+1 {
-			t.Fatalf("reset at %d: the log begins with entry %d, want %d", resetAt, first, resetAt+1)
-		}
-		if term, err := l.Term(resetAt); resetAt > 0 && (err != nil || term != 1) {
-			t.Errorf("reset at %d: its term is %d, %v; want 1", resetAt, term, err)
+		first, _ := l.FirstIndex()
+		require.Equal(t, resetAt+1, first, "reset at %d", resetAt)
+		term, err := l.Term(resetAt)
+		if resetAt > 0 {
+			require.NoError(t, err, "reset at %d", resetAt)
+			require.Equal(t, uint64(1), term, "reset at %d", resetAt)
 		}
 		wantFilled(t, l, resetAt+1, start.Index)
 	}
@@ -374,6 +389,8 @@ func TestNothingComesBackFromBeforeAReset(t *testing.T) {
 		for fill(t, l, 30); l.segment.off > 4096/2; { // leave room for the reset's block
 			fill(t, l, 1)
 		}
+
+		// Prepare a spare segment, and then reset the log to index 500.
 		for prepare(t, l) == nil {
 			fill(t, l, 1)
 		}
@@ -381,9 +398,10 @@ func TestNothingComesBackFromBeforeAReset(t *testing.T) {
 		must(t, l.Close())
 		l, err := openLog(d, Options{SegmentBytes: 4096, Start: Start{Index: 500, Term: 1, Segment: l.segment.number}})
 		must(t, err)
-		if !l.spare || len(l.segments) != 1 {
-			t.Fatalf("spare %t, segments %+v", l.spare, l.segments)
-		}
+		require.True(t, l.spare)
+		require.Len(t, l.segments, 1)
+
+		// Move on to the spare segment, and cut the power.
 		for reset := l.segment.number; l.segment.number == reset; {
 			fill(t, l, 1)
 		}
@@ -391,10 +409,12 @@ func TestNothingComesBackFromBeforeAReset(t *testing.T) {
 		mem = mem.CrashClone(vfs.CrashCloneCfg{UnsyncedDataPercent: percent, RNG: testRNG(percent)})
 		l, err = openLog(mustDir(t, mem), Options{SegmentBytes: 4096, Start: start})
 		must(t, err)
+
+		// The log has only entries from after the reset.
 		first, _ := l.FirstIndex()
-		if first <= 500 || first > start.Index+1 || l.last() != start.Index {
-			t.Errorf("%d %%: the log claims entries %d to %d; it was reset to 500 and had reached %d", percent, first, l.last(), start.Index)
-		}
+		require.Greater(t, first, uint64(500), "%d %%", percent)
+		require.LessOrEqual(t, first, start.Index+1, "%d %%", percent)
+		require.Equal(t, start.Index, l.last(), "%d %%", percent)
 		wantFilled(t, l, first, start.Index)
 	}
 }
@@ -406,6 +426,8 @@ func TestSealOfAnEmptySegmentKeepsTheHardState(t *testing.T) {
 	mem := vfs.NewCrashableMem()
 	d := mustDir(t, mem)
 	l := mustLog(t, d, 4096)
+
+	// Crash before the first block of a new segment is synced.
 	last, first := uint64(0), l.segment.number
 	for l.segment.number == first {
 		last++
@@ -414,19 +436,17 @@ func TestSealOfAnEmptySegmentKeepsTheHardState(t *testing.T) {
 	d = mustDir(t, mem.CrashClone(vfs.CrashCloneCfg{}))
 	l = mustLog(t, d, 4096)
 	empty := l.segment.number
-	if empty == first || l.segment.off != segmentHeaderSize {
-		t.Fatalf("segment %d goes on at %d", empty, l.segment.off)
-	}
+	require.NotEqual(t, first, empty)
+	require.Equal(t, int64(segmentHeaderSize), l.segment.off)
+
+	// Append the large block, and recover from the empty segment.
 	last = l.last() + 1
 	must(t, l.Append(hard(2, 3, last), []*raftpb.Entry{ent(last, 2, strings.Repeat("y", 9000))}, true))
 	must(t, l.Close())
 	must(t, d.Close())
 	d = mustDir(t, d.FS())
 	l, err := openLog(d, Options{SegmentBytes: 4096, Start: Start{Index: last - 1, Term: 1, Segment: empty}})
-	if err != nil {
-		t.Fatal(err)
-	}
-	if l.hs != (hardState{term: 2, vote: 3, commit: last}) || l.last() != last {
-		t.Errorf("%+v, entry %d; want entry %d", l.hs, l.last(), last)
-	}
+	require.NoError(t, err)
+	require.Equal(t, hardState{term: 2, vote: 3, commit: last}, l.hs)
+	require.Equal(t, last, l.last())
 }

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
+	"github.com/stretchr/testify/require"
 	"go.etcd.io/raft/v3/raftpb"
 
 	"raftbank/internal/storage/datadir"
@@ -60,9 +61,10 @@ func newDamageLog(t *testing.T, records int) *damageLog {
 		}})
 	}
 	out.lastSegment = len(gens) - 1
-	if len(gens) < 2 || l.segment.number != gens[len(gens)-1] {
-		t.Fatalf("%d segments with %d records; at least two are needed", len(gens), records)
-	}
+
+	// The tests need at least two segments.
+	require.GreaterOrEqual(t, len(gens), 2, "records %d", records)
+	require.Equal(t, gens[len(gens)-1], l.segment.number, "records %d", records)
 	return out
 }
 
@@ -86,8 +88,8 @@ func (d *damageLog) inLast(segment int, off int64) bool {
 func (d *damageLog) check(t *testing.T, mayCut bool, format string, args ...any) (cut, refused bool) {
 	s, err := scanLog(d.images, d.dir.Identity().Seed(), Start{Segment: 1})
 	if err != nil {
-		if !errors.Is(err, datadir.ErrDamaged) && !errors.Is(err, datadir.ErrNewerFormat) && !errors.Is(err, datadir.ErrForeignDir) {
-			t.Fatalf("%s: %v, want ErrDamaged, ErrNewerFormat or ErrForeignDir", fmt.Sprintf(format, args...), err)
+		if !errors.Is(err, datadir.ErrDamaged) && !errors.Is(err, datadir.ErrNewerFormat) {
+			require.ErrorIs(t, err, datadir.ErrForeignDir, "%s", fmt.Sprintf(format, args...))
 		}
 		return false, true
 	}
@@ -138,9 +140,10 @@ func TestEveryBitFlip(t *testing.T) {
 		}
 	}
 	t.Logf("%d records: %d refused, %d cut back by the last one, the rest without effect", *damageRecords, refusals, cuts)
-	if cuts == 0 || refusals < *damageRecords*30 {
-		t.Fatalf("%d cuts, %d refusals", cuts, refusals)
-	}
+
+	// Both reactions have occurred.
+	require.NotZero(t, cuts)
+	require.GreaterOrEqual(t, refusals, *damageRecords*30)
 }
 
 // TestEveryTruncationIsRefused truncates each segment at every byte. A crash never shortens a
@@ -153,9 +156,8 @@ func TestEveryTruncationIsRefused(t *testing.T) {
 	for seg, raw := range d.raws {
 		for i := range raw {
 			d.raws[seg] = raw[:i]
-			if _, refused := d.check(t, false, "segment %d cut at %d", seg, i); !refused {
-				t.Fatalf("segment %d cut at %d was accepted", seg, i)
-			}
+			_, refused := d.check(t, false, "segment %d cut at %d", seg, i)
+			require.True(t, refused, "segment %d cut at %d was accepted", seg, i)
 		}
 		d.raws[seg] = raw
 	}
@@ -171,9 +173,8 @@ func TestEveryTornTailIsRecovered(t *testing.T) {
 			torn := slices.Clone(raw)
 			clear(torn[half[0]:half[1]])
 			d.raws[d.lastSegment] = torn
-			if _, refused := d.check(t, true, "zero from %d to %d", half[0], half[1]); refused {
-				t.Fatalf("zero from %d to %d: a torn tail was refused", half[0], half[1])
-			}
+			_, refused := d.check(t, true, "zero from %d to %d", half[0], half[1])
+			require.False(t, refused, "zero from %d to %d: a torn tail was refused", half[0], half[1])
 		}
 	}
 }
@@ -186,9 +187,8 @@ func TestMissingSegmentsAndSwappedSectorsAreRefused(t *testing.T) {
 		t.Helper()
 		good := d.images
 		d.images = images
-		if _, refused := d.check(t, false, "%s", what); !refused {
-			t.Fatalf("%s: accepted, want a refusal", what)
-		}
+		_, refused := d.check(t, false, "%s", what)
+		require.True(t, refused, "%s: accepted, want a refusal", what)
 		d.images = good
 	}
 	for i := range d.images {
@@ -207,8 +207,9 @@ func TestMissingSegmentsAndSwappedSectorsAreRefused(t *testing.T) {
 			d.raws[seg] = swapped
 			// A swap is harmless only if the sectors are equal, as they are after the end of the
 			// log.
-			if _, refused := d.check(t, false, "segment %d: sectors at %d exchanged", seg, off); !refused && !slices.Equal(swapped, raw) {
-				t.Fatalf("segment %d: sectors at %d exchanged: accepted", seg, off)
+			_, refused := d.check(t, false, "segment %d: sectors at %d exchanged", seg, off)
+			if !refused {
+				require.Equal(t, raw, swapped, "segment %d: sectors at %d exchanged: accepted", seg, off)
 			}
 		}
 		d.raws[seg] = raw
@@ -224,6 +225,8 @@ func TestDamageMessage(t *testing.T) {
 	}
 	must(t, l.Close())
 	must(t, d.Close())
+
+	// Damage the second block. The error names it and the evidence, and the file is left alone.
 	name := d.File(datadir.Segments.Name(1))
 	raw := readAll(t, mem, name)
 	raw[1024+45] ^= 1
@@ -232,19 +235,16 @@ func TestDamageMessage(t *testing.T) {
 	_, err := openLog(d, Options{})
 	want := "raft log is damaged: /data/2/log-0000000001.seg: block 2 at offset 1024 is missing or unreadable, " +
 		"but block 3 at offset 1536 of /data/2/log-0000000001.seg shows that it was written: "
-	if !errors.Is(err, datadir.ErrDamaged) || !strings.HasPrefix(err.Error(), want) {
-		t.Fatalf("got %v, want ErrDamaged beginning with %q", err, want)
-	}
-	if !slices.Equal(readAll(t, mem, name), raw) {
-		t.Fatal("a damaged log was changed")
-	}
+	require.ErrorIs(t, err, datadir.ErrDamaged)
+	require.True(t, strings.HasPrefix(err.Error(), want), err.Error())
+	require.Equal(t, raw, readAll(t, mem, name), "a damaged log was changed")
+
 	// The mark that follows the last data block shows that this is damage, not a torn tail.
 	raw[1024+45] ^= 1
 	raw[1536+45] ^= 1
 	overwrite(t, mem, name, raw)
-	if _, err := openLog(d, Options{}); !errors.Is(err, datadir.ErrDamaged) {
-		t.Fatalf("damage before the mark: %v", err)
-	}
+	_, err = openLog(d, Options{})
+	require.ErrorIs(t, err, datadir.ErrDamaged, "damage before the mark")
 }
 
 func TestLosingAllSegmentsIsDamage(t *testing.T) {
@@ -253,9 +253,8 @@ func TestLosingAllSegmentsIsDamage(t *testing.T) {
 	must(t, mustLog(t, d, 4096).Close())
 	must(t, d.Close())
 	must(t, mem.Remove(d.File(datadir.Segments.Name(1))))
-	if _, err := openLog(mustDir(t, mem), Options{}); !errors.Is(err, datadir.ErrDamaged) {
-		t.Fatalf("got %v, want ErrDamaged", err)
-	}
+	_, err := openLog(mustDir(t, mem), Options{})
+	require.ErrorIs(t, err, datadir.ErrDamaged)
 }
 
 func TestSegmentOfAnotherServerIsRefused(t *testing.T) {
@@ -270,9 +269,8 @@ func TestSegmentOfAnotherServerIsRefused(t *testing.T) {
 	must(t, d.Close())
 	overwrite(t, mem, d.File(datadir.Segments.Name(1)), readAll(t, mem, d3.File(datadir.Segments.Name(1))))
 	_, err = openLog(mustDir(t, mem), Options{})
-	if !errors.Is(err, datadir.ErrForeignDir) || !strings.Contains(err.Error(), "belongs to server 3 of C1 (incarnation 5)") {
-		t.Fatalf("got %v, want ErrForeignDir that names server 3 of C1", err)
-	}
+	require.ErrorIs(t, err, datadir.ErrForeignDir)
+	require.ErrorContains(t, err, "belongs to server 3 of C1 (incarnation 5)")
 }
 
 // Of two unsynced blocks, only the second reaches the disk. After recovery, a new block exactly
@@ -285,17 +283,20 @@ func TestTornTailNeverComesBack(t *testing.T) {
 	must(t, l.Append(nil, []*raftpb.Entry{ent(2, 1, "lost")}, false))
 	must(t, l.Append(nil, []*raftpb.Entry{ent(3, 1, "ghost")}, false))
 	must(t, d.Close())
+
+	// The block of entry 2 never reached the disk.
 	name := d.File(datadir.Segments.Name(1))
 	raw := readAll(t, mem, name)
 	clear(raw[1024:1536])
 	overwrite(t, mem, name, raw)
 
+	// Write a new entry 2, and recover again. The old entry 3 stays away.
 	d = mustDir(t, mem)
 	l = mustLog(t, d, 4096)
 	must(t, l.Append(nil, []*raftpb.Entry{ent(2, 2, "new")}, true))
 	must(t, d.Close())
 	l = mustLog(t, mustDir(t, mem), 4096)
-	if s := stateOf(t, l); len(s.entries) != 2 || s.entries[1] != show(ent(2, 2, "new")) {
-		t.Fatalf("log %v, want two entries, ending with the entry of term 2", s)
-	}
+	s := stateOf(t, l)
+	require.Len(t, s.entries, 2)
+	require.Equal(t, show(ent(2, 2, "new")), s.entries[1])
 }

@@ -1,14 +1,12 @@
 package raftlog
 
 import (
-	"bytes"
 	"encoding/binary"
-	"errors"
 	"fmt"
-	"strings"
 	"testing"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
+	"github.com/stretchr/testify/require"
 	"go.etcd.io/raft/v3/raftpb"
 
 	"raftbank/internal/storage/datadir"
@@ -39,24 +37,22 @@ func TestUnknownBlockFormat(t *testing.T) {
 				name := d.File(datadir.Segments.Name(1))
 				raw := readAll(t, mem, name) // before Close, which may add a mark
 				must(t, l.Close())
+
+				// Change one byte, and correct the checksum.
 				block := raw[number*blockAlign:]
 				block = block[:blockHeaderSize+binary.LittleEndian.Uint32(block[32:])]
 				block[c.offset] = c.value
 				binary.LittleEndian.PutUint32(block[4:], datadir.Checksum(d.Identity().Seed(), block[8:]))
 				overwrite(t, mem, name, raw)
 
+				// The error blames the version, and the file is left alone.
 				_, err := openLog(d, Options{SegmentBytes: 16 << 10, Voters: []uint64{1, 2, 3}})
-				if !errors.Is(err, datadir.ErrNewerFormat) || errors.Is(err, datadir.ErrDamaged) {
-					t.Fatalf("got %v, want ErrNewerFormat", err)
-				}
+				require.ErrorIs(t, err, datadir.ErrNewerFormat)
+				require.NotErrorIs(t, err, datadir.ErrDamaged)
 				for _, want := range []string{name, c.want, "written by a newer version", "Keep the data as it is"} {
-					if !strings.Contains(err.Error(), want) {
-						t.Errorf("%q does not contain %q", err, want)
-					}
+					require.ErrorContains(t, err, want)
 				}
-				if !bytes.Equal(raw, readAll(t, mem, name)) {
-					t.Error("the segment was changed")
-				}
+				require.Equal(t, raw, readAll(t, mem, name), "the segment was changed")
 			})
 		}
 	}

@@ -1,12 +1,11 @@
 package raftlog
 
 import (
-	"errors"
-	"strings"
 	"testing"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/cockroachdb/pebble/v2/vfs/errorfs"
+	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/storage/datadir"
 )
@@ -18,16 +17,15 @@ func TestMissingMembersFileIsDamage(t *testing.T) {
 	must(t, mustLog(t, d, 4096).Close())
 	must(t, d.Close())
 	must(t, mem.Remove(testDir+"/"+"MEMBERS"))
-	if _, err := datadir.Open(mem, testDir, testIdentity()); !errors.Is(err, datadir.ErrDamaged) || !strings.Contains(err.Error(), "MEMBERS") {
-		t.Fatalf("got %v, want ErrDamaged that names MEMBERS", err)
-	}
+	_, err := datadir.Open(mem, testDir, testIdentity())
+	require.ErrorIs(t, err, datadir.ErrDamaged)
+	require.ErrorContains(t, err, "MEMBERS")
 }
 
 // A log cannot be created until the founding members are on disk.
 func TestLogNeedsMembers(t *testing.T) {
-	if _, err := Open(mustDir(t, vfs.NewMem()), Options{}); err == nil || !strings.Contains(err.Error(), "SetMembers") {
-		t.Fatalf("got %v, want an error that names SetMembers", err)
-	}
+	_, err := Open(mustDir(t, vfs.NewMem()), Options{})
+	require.ErrorContains(t, err, "SetMembers")
 }
 
 // The test crashes before every disk operation of the first start, and keeps none, some or all of
@@ -38,6 +36,8 @@ func TestFirstStartSurvivesACrashAtEveryStep(t *testing.T) {
 		mem := vfs.NewCrashableMem()
 		founded, withMembers := false, false
 		crashes := 0
+
+		// Before each operation, open a crash image of the disk.
 		fsys := errorfs.Wrap(mem, errorfs.InjectorFunc(func(errorfs.Op) error {
 			crashes++
 			clone := mem.CrashClone(vfs.CrashCloneCfg{UnsyncedDataPercent: percent, RNG: testRNG(crashes)})
@@ -45,23 +45,24 @@ func TestFirstStartSurvivesACrashAtEveryStep(t *testing.T) {
 			want.Incarnation = 99
 			d, err := datadir.Open(clone, testDir, want)
 			must(t, err)
-			if founded && d.Identity().Incarnation != 77 {
-				t.Fatalf("incarnation %d after it was founded", d.Identity().Incarnation)
+			if founded {
+				require.Equal(t, uint32(77), d.Identity().Incarnation)
 			}
-			if _, ok := d.Members(); withMembers && !ok {
-				t.Fatal("members lost")
+			_, ok := d.Members()
+			if withMembers {
+				require.True(t, ok, "members lost")
 			}
 			must(t, mustLog(t, d, 4096).Close())
 			return nil
 		}))
+
+		// Run the first start.
 		d := mustDir(t, fsys)
 		founded = true
 		must(t, d.SetMembers([]uint64{7}))
 		withMembers = true
 		must(t, mustLog(t, d, 4096).Close())
-		if crashes < 20 {
-			t.Fatalf("%d crash points only", crashes)
-		}
+		require.GreaterOrEqual(t, crashes, 20)
 	}
 }
 
@@ -72,7 +73,6 @@ func TestMissingIdentityFileIsDamage(t *testing.T) {
 	must(t, d.Close())
 	must(t, mem.Remove(testDir+"/"+"IDENTITY"))
 	_, err := datadir.Open(mem, testDir, testIdentity())
-	if !errors.Is(err, datadir.ErrDamaged) || !strings.Contains(err.Error(), "IDENTITY is damaged: it is missing, although MEMBERS exists") {
-		t.Fatalf("got %v, want ErrDamaged for the missing IDENTITY", err)
-	}
+	require.ErrorIs(t, err, datadir.ErrDamaged)
+	require.ErrorContains(t, err, "IDENTITY is damaged: it is missing, although MEMBERS exists")
 }

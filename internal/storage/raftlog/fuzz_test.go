@@ -1,9 +1,9 @@
 package raftlog
 
 import (
-	"reflect"
 	"testing"
 
+	"github.com/stretchr/testify/require"
 	"go.etcd.io/raft/v3/raftpb"
 )
 
@@ -22,26 +22,23 @@ func FuzzDecodeBlock(f *testing.F) {
 		}
 		m, body, ok, err := decodeBlock(raw, seed, 1)
 		if !ok || err != nil {
-			if payload {
-				t.Fatal("a whole block was refused")
-			}
+			require.False(t, payload, "a whole block was refused")
 			return
 		}
-		if m.segment != 1 || len(body) > len(raw) {
-			t.Fatalf("%+v", m)
-		}
+		require.Equal(t, uint64(1), m.segment)
+		require.LessOrEqual(t, len(body), len(raw))
 		hs, entries, err := decodePayload(body)
 		if err != nil {
 			return
 		}
+
+		// An accepted payload survives encoding.
 		hs2, entries2, err := decodePayload(appendPayload(nil, hs, entries))
-		if err != nil || !reflect.DeepEqual(hs, hs2) || len(entries) != len(entries2) {
-			t.Fatalf("%v %v %v", hs2, entries2, err)
-		}
+		require.NoError(t, err)
+		require.Equal(t, hs, hs2)
+		require.Len(t, entries2, len(entries))
 		for i := range entries {
-			if show(entries[i]) != show(entries2[i]) {
-				t.Fatalf("entry %s became %s", show(entries[i]), show(entries2[i]))
-			}
+			require.Equal(t, show(entries[i]), show(entries2[i]))
 		}
 	})
 }

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
+	"github.com/stretchr/testify/require"
 	"go.etcd.io/raft/v3/raftpb"
 
 	"raftbank/internal/core/txn"
@@ -35,18 +36,14 @@ func hard(term, vote, commit uint64) *raftpb.HardState {
 func mustDir(tb testing.TB, fsys vfs.FS) *datadir.Dir {
 	tb.Helper()
 	d, err := datadir.Open(fsys, testDir, testIdentity())
-	if err != nil {
-		tb.Fatal(err)
-	}
+	require.NoError(tb, err)
 	return d
 }
 
 func mustLog(tb testing.TB, d *datadir.Dir, segmentBytes int64) *Log {
 	tb.Helper()
 	l, err := openLog(d, Options{SegmentBytes: segmentBytes, Voters: []uint64{1, 2, 3}})
-	if err != nil {
-		tb.Fatal(err)
-	}
+	require.NoError(tb, err)
 	return l
 }
 
@@ -62,9 +59,7 @@ func openLog(d *datadir.Dir, o Options) (*Log, error) {
 
 func must(tb testing.TB, err error) {
 	tb.Helper()
-	if err != nil {
-		tb.Fatal(err)
-	}
+	require.NoError(tb, err)
 }
 
 // modelState is the reference model of the tests: the expected content of a log.
@@ -109,18 +104,17 @@ func stateOf(tb testing.TB, l *Log) modelState {
 	tb.Helper()
 	hs, conf, err := l.InitialState()
 	must(tb, err)
-	if conf == nil || len(conf.Voters) != 3 {
-		tb.Fatalf("configuration %v", conf)
-	}
+	require.NotNil(tb, conf)
+	require.Len(tb, conf.Voters, 3)
 	m := modelState{hs: hardStateOf(hs)}
 	last, err := l.LastIndex()
 	must(tb, err)
 	entries, err := l.Entries(1, last+1, 1<<40)
 	must(tb, err)
 	for i, e := range entries {
-		if term, err := l.Term(uint64(i) + 1); err != nil || term != e.GetTerm() {
-			tb.Fatalf("term of %d is %d, %v", i+1, term, err)
-		}
+		term, err := l.Term(uint64(i) + 1)
+		require.NoError(tb, err, "entry %d", i+1)
+		require.Equal(tb, e.GetTerm(), term, "entry %d", i+1)
 		m.entries = append(m.entries, show(e))
 	}
 	return m

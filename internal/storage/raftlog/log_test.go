@@ -11,6 +11,7 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/cockroachdb/pebble/v2/vfs/errorfs"
+	"github.com/stretchr/testify/require"
 	"go.etcd.io/raft/v3"
 	"go.etcd.io/raft/v3/raftpb"
 	"pgregory.net/rapid"
@@ -22,22 +23,25 @@ func testRNG(seed int) *rand.Rand { return rand.New(rand.NewPCG(uint64(seed), 1)
 
 func TestEmptyLogAsRaftStorage(t *testing.T) {
 	l := mustLog(t, mustDir(t, vfs.NewMem()), 4096)
+
+	// A new log has its voters, but no HardState.
 	hs, conf, err := l.InitialState()
-	if hs != nil || !slices.Equal(conf.GetVoters(), []uint64{1, 2, 3}) || err != nil {
-		t.Fatalf("initial state %v %v %v", hs, conf, err)
-	}
+	require.NoError(t, err)
+	require.Nil(t, hs)
+	require.Equal(t, []uint64{1, 2, 3}, conf.GetVoters())
+
+	// It has neither entries nor a snapshot.
 	first, _ := l.FirstIndex()
 	last, _ := l.LastIndex()
 	term, err := l.Term(0)
-	if first != 1 || last != 0 || term != 0 || err != nil {
-		t.Fatalf("first %d last %d term %d %v", first, last, term, err)
-	}
-	if _, err := l.Term(1); !errors.Is(err, raft.ErrUnavailable) {
-		t.Fatal(err)
-	}
-	if _, err := l.Snapshot(); !errors.Is(err, raft.ErrSnapshotTemporarilyUnavailable) {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
+	require.Equal(t, uint64(1), first)
+	require.Zero(t, last)
+	require.Zero(t, term)
+	_, err = l.Term(1)
+	require.ErrorIs(t, err, raft.ErrUnavailable)
+	_, err = l.Snapshot()
+	require.ErrorIs(t, err, raft.ErrSnapshotTemporarilyUnavailable)
 }
 
 func TestReturnedEntriesAreIsolatedFromAppends(t *testing.T) {
@@ -45,23 +49,25 @@ func TestReturnedEntriesAreIsolatedFromAppends(t *testing.T) {
 	must(t, l.Append(hard(1, 1, 0), []*raftpb.Entry{ent(1, 1, "a"), ent(2, 1, "b"), ent(3, 1, "c")}, true))
 	got, err := l.Entries(1, 3, math.MaxUint64)
 	must(t, err)
+
+	// The caller appends to its slice, and the log replaces entry 2. Neither affects the other.
 	_ = append(got, ent(9, 9, "intruder"))
 	must(t, l.Append(hard(2, 1, 0), []*raftpb.Entry{ent(2, 2, "B")}, true))
-	if show(got[1]) != show(ent(2, 1, "b")) {
-		t.Fatalf("an earlier slice changed: %v", got)
-	}
-	if s := stateOf(t, l); len(s.entries) != 2 || s.entries[1] != show(ent(2, 2, "B")) {
-		t.Fatalf("log %v, want two entries, ending with the entry of term 2", s)
-	}
-	if one, err := l.Entries(1, 3, 0); err != nil || len(one) != 1 {
-		t.Fatalf("limited to nothing: %v %v", one, err)
-	}
-	if _, err := l.Entries(0, 1, 1); !errors.Is(err, raft.ErrCompacted) {
-		t.Fatal(err)
-	}
-	if _, err := l.Entries(2, 4, 1); !errors.Is(err, raft.ErrUnavailable) {
-		t.Fatal(err)
-	}
+	require.Equal(t, show(ent(2, 1, "b")), show(got[1]), "an earlier slice changed")
+	s := stateOf(t, l)
+	require.Len(t, s.entries, 2)
+	require.Equal(t, show(ent(2, 2, "B")), s.entries[1])
+
+	// A read returns at least one entry, whatever its size limit.
+	one, err := l.Entries(1, 3, 0)
+	require.NoError(t, err)
+	require.Len(t, one, 1)
+
+	// Entries outside the log give Raft's errors.
+	_, err = l.Entries(0, 1, 1)
+	require.ErrorIs(t, err, raft.ErrCompacted)
+	_, err = l.Entries(2, 4, 1)
+	require.ErrorIs(t, err, raft.ErrUnavailable)
 }
 
 func TestEntryTypesAndLargeBlocks(t *testing.T) {
@@ -81,36 +87,34 @@ func TestEntryTypesAndLargeBlocks(t *testing.T) {
 		must(t, l.Append(hs, entries, true))
 		want = want.with(hs, entries)
 	}
+
+	// Reopen the log with another segment size.
 	must(t, l.Mark())
 	must(t, l.Close())
 	must(t, d.Close())
 	l = mustLog(t, mustDir(t, mem), 8192)
-	if !stateOf(t, l).equal(want) {
-		t.Fatal("the log came back different")
-	}
+	require.True(t, stateOf(t, l).equal(want), "the log came back different")
 	must(t, l.Append(hard(1, 2, 5), []*raftpb.Entry{ent(6, 1, "more")}, true))
 }
 
 func TestMarkOnlyOnce(t *testing.T) {
 	l := mustLog(t, mustDir(t, vfs.NewMem()), 4096)
 	must(t, l.Mark())
-	if l.next != 1 {
-		t.Fatal("an empty log was marked")
-	}
+	require.Equal(t, uint64(1), l.next, "an empty log was marked")
+
+	// Two marks after an append write one block.
 	must(t, l.Append(hard(1, 1, 0), []*raftpb.Entry{ent(1, 1, "a")}, true))
 	must(t, l.Mark())
 	must(t, l.Mark())
-	if l.next != 3 || l.lastKind != blockMark {
-		t.Fatalf("next block is %d", l.next)
-	}
+	require.Equal(t, uint64(3), l.next)
+	require.Equal(t, blockMark, l.lastKind)
+
+	// A new commit index waits for the next mark.
 	must(t, l.Append(hard(1, 1, 1), nil, false))
-	if l.next != 3 {
-		t.Fatal("a commit index was written by itself")
-	}
+	require.Equal(t, uint64(3), l.next, "a commit index was written by itself")
 	must(t, l.Mark())
-	if l.next != 4 || l.hsPending {
-		t.Fatal("the mark did not carry the commit index")
-	}
+	require.Equal(t, uint64(4), l.next)
+	require.False(t, l.hsPending)
 }
 
 func TestAppendPanicsOnImpossibleInput(t *testing.T) {
@@ -125,9 +129,7 @@ func TestAppendPanicsOnImpossibleInput(t *testing.T) {
 			l := mustLog(t, mustDir(t, vfs.NewMem()), 4096)
 			must(t, l.Append(hard(1, 1, 1), []*raftpb.Entry{ent(1, 1, "a")}, true))
 			defer func() {
-				if recover() == nil {
-					t.Fatal("no panic")
-				}
+				require.NotNil(t, recover(), "no panic")
 			}()
 			_ = call(l)
 		})
@@ -155,6 +157,8 @@ func TestWriteFailureIsPermanent(t *testing.T) {
 		}))
 		d := mustDir(t, fsys)
 		l := mustLog(t, d, 4096)
+
+		// Append until the failure. The test ends when twelve appends no longer reach it.
 		armed = true
 		var failed error
 		var i uint64
@@ -162,23 +166,21 @@ func TestWriteFailureIsPermanent(t *testing.T) {
 			failed = l.Append(hard(1, 1, 0), []*raftpb.Entry{ent(i, 1, "x")}, true)
 		}
 		if failed == nil {
-			if at < 24 {
-				t.Fatalf("only %d operations to fail", at)
-			}
+			require.GreaterOrEqual(t, at, 24)
 			return
 		}
-		if !errors.Is(failed, boom) || !strings.Contains(failed.Error(), "block") {
-			t.Fatalf("operation %d: %v, want the injected error, naming the block", at, failed)
-		}
-		if last, _ := l.LastIndex(); last != i-2 {
-			t.Fatalf("operation %d: last index %d after a failed append of %d", at, last, i-1)
-		}
-		if err := l.Append(nil, []*raftpb.Entry{ent(i-1, 1, "x")}, true); !errors.Is(err, ErrFailed) || !errors.Is(err, boom) {
-			t.Fatalf("operation %d: append after failure: %v", at, err)
-		}
-		if err := l.Mark(); !errors.Is(err, ErrFailed) {
-			t.Fatalf("operation %d: mark after failure: %v", at, err)
-		}
+
+		// The failed append names its block, and is not in the log.
+		require.ErrorIs(t, failed, boom, "operation %d", at)
+		require.ErrorContains(t, failed, "block", "operation %d", at)
+		last, _ := l.LastIndex()
+		require.Equal(t, i-2, last, "operation %d", at)
+
+		// Every later write fails too.
+		err := l.Append(nil, []*raftpb.Entry{ent(i-1, 1, "x")}, true)
+		require.ErrorIs(t, err, ErrFailed, "operation %d: append after failure", at)
+		require.ErrorIs(t, err, boom, "operation %d: append after failure", at)
+		require.ErrorIs(t, l.Mark(), ErrFailed, "operation %d: mark after failure", at)
 		_ = l.Close()
 		must(t, d.Close())
 		checkNextProcess(t, mem, i-2)
@@ -190,18 +192,15 @@ func checkNextProcess(t *testing.T, mem *vfs.MemFS, acknowledged uint64) {
 	l := mustLog(t, mustDir(t, mem), 4096)
 	last, err := l.LastIndex()
 	must(t, err)
-	if last < acknowledged || last > acknowledged+1 {
-		t.Fatalf("last index %d after %d were acknowledged", last, acknowledged)
-	}
+	require.GreaterOrEqual(t, last, acknowledged)
+	require.LessOrEqual(t, last, acknowledged+1)
+
+	// What was recovered survives a crash, and so does the next append.
 	read := stateOf(t, mustLog(t, mustDir(t, mem.CrashClone(vfs.CrashCloneCfg{})), 4096))
-	if !read.equal(stateOf(t, l)) {
-		t.Fatalf("read %v, after a crash %v", stateOf(t, l), read)
-	}
+	require.True(t, read.equal(stateOf(t, l)), "read %v, after a crash %v", stateOf(t, l), read)
 	must(t, l.Append(nil, []*raftpb.Entry{ent(last+1, 1, "next")}, true))
 	added := stateOf(t, mustLog(t, mustDir(t, mem.CrashClone(vfs.CrashCloneCfg{})), 4096))
-	if !added.equal(stateOf(t, l)) {
-		t.Fatalf("appended %v, after a crash %v", stateOf(t, l), added)
-	}
+	require.True(t, added.equal(stateOf(t, l)), "appended %v, after a crash %v", stateOf(t, l), added)
 }
 
 // logMachine drives a log and the model with the same random appends; it remembers every state since
@@ -234,9 +233,7 @@ func (m *logMachine) step(t *rapid.T, l *Log) {
 	}
 	next := m.model.with(hs, entries)
 	m.since = append(m.since, next) // it may be durable before Append returns
-	if err := l.Append(hs, entries, sync); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, l.Append(hs, entries, sync))
 	m.model = next
 	if sync {
 		m.settle()
@@ -252,9 +249,7 @@ func (m *logMachine) allows(s modelState) bool {
 
 // recovered checks the state that recovery found, and makes it the model's durable state.
 func (m *logMachine) recovered(t *rapid.T, got modelState) {
-	if !m.allows(got) {
-		t.Fatalf("after a crash: %v\ndurable: %v\nlater: %v", got, m.durable, m.since)
-	}
+	require.True(t, m.allows(got), "after a crash: %v\ndurable: %v\nlater: %v", got, m.durable, m.since)
 	m.model = got
 	m.settle()
 }
@@ -268,20 +263,14 @@ func TestLogAgainstModel(t *testing.T) {
 		for range rapid.IntRange(1, 40).Draw(t, "steps") {
 			switch rapid.IntRange(0, 9).Draw(t, "step") {
 			case 0:
-				if err := l.Mark(); err != nil {
-					t.Fatal(err)
-				}
+				require.NoError(t, l.Mark())
 				m.settle()
 			case 1:
-				if err := errors.Join(l.Close(), d.Close()); err != nil {
-					t.Fatal(err)
-				}
+				require.NoError(t, errors.Join(l.Close(), d.Close()))
 				m.settle()
 				d, l = reopen(t, mem)
 			case 2: // kill -9: what was written stays in the page cache, unsynced
-				if err := d.Close(); err != nil {
-					t.Fatal(err)
-				}
+				require.NoError(t, d.Close())
 				d, l = reopen(t, mem)
 				m.recovered(t, rapidState(t, l))
 			case 3: // power loss
@@ -294,22 +283,17 @@ func TestLogAgainstModel(t *testing.T) {
 			default:
 				m.step(t, l)
 			}
-			if got := rapidState(t, l); !got.equal(m.model) {
-				t.Fatalf("log %v\nmodel %v", got, m.model)
-			}
+			got := rapidState(t, l)
+			require.True(t, got.equal(m.model), "log %v\nmodel %v", got, m.model)
 		}
 	})
 }
 
 func reopen(t *rapid.T, mem *vfs.MemFS) (*datadir.Dir, *Log) {
 	d, err := datadir.Open(mem, testDir, testIdentity())
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	l, err := openLog(d, Options{SegmentBytes: 8192, Voters: []uint64{1, 2, 3}})
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	return d, l
 }
 
@@ -317,9 +301,7 @@ func rapidState(t *rapid.T, l *Log) modelState {
 	hs, _, _ := l.InitialState()
 	last, _ := l.LastIndex()
 	entries, err := l.Entries(1, last+1, math.MaxUint64)
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	m := modelState{hs: hardStateOf(hs)}
 	for _, e := range entries {
 		m.entries = append(m.entries, show(e))
@@ -341,17 +323,17 @@ func TestCrashAtEveryOperation(t *testing.T) {
 			images++
 			clone := mem.CrashClone(vfs.CrashCloneCfg{UnsyncedDataPercent: percent, RNG: testRNG(images)})
 			first := stateOf(t, mustLog(t, mustDir(t, clone), 4096))
-			if !m.allows(first) {
-				t.Fatalf("image %d (%v): %v\ndurable %v\nlater %v", images, op.Kind, first, m.durable, m.since)
-			}
+			require.True(t, m.allows(first), "image %d (%v): %v\ndurable %v\nlater %v", images, op.Kind, first, m.durable, m.since)
+
 			// A recovered state must be durable: recovery after a second crash must return the same
 			// one.
 			again := clone.CrashClone(vfs.CrashCloneCfg{})
-			if second := stateOf(t, mustLog(t, mustDir(t, again), 4096)); !second.equal(first) {
-				t.Fatalf("image %d: recovered twice: %v, then %v", images, first, second)
-			}
+			second := stateOf(t, mustLog(t, mustDir(t, again), 4096))
+			require.True(t, second.equal(first), "image %d: recovered twice: %v, then %v", images, first, second)
 			return nil
 		}))
+
+		// Append 40 entries, a third of them without a sync.
 		l := mustLog(t, mustDir(t, fsys), 4096)
 		for i := range uint64(40) {
 			hs := hard(i/5+1, 1, i/2)
@@ -367,9 +349,7 @@ func TestCrashAtEveryOperation(t *testing.T) {
 				m.settle()
 			}
 		}
-		if images < 100 {
-			t.Fatalf("%d images only", images)
-		}
+		require.GreaterOrEqual(t, images, 100)
 	}
 }
 
@@ -405,21 +385,24 @@ func TestReplacedEntryIsNotServedFromTheCache(t *testing.T) {
 	}
 	must(t, l.Append(hard(1, 1, 8), nil, true)) // 9 and 10 are not committed
 	l.Trim(8)
-	if _, err := l.Entries(2, 4, 1<<20); err != nil { // as for a lagging follower
-		t.Fatal(err)
-	}
+
+	// Read old entries, as for a lagging follower.
+	_, err = l.Entries(2, 4, 1<<20)
+	require.NoError(t, err)
+
 	// Another leader replaces 9 and 10.
 	must(t, l.Append(hard(2, 2, 8), []*raftpb.Entry{ent(9, 2, "new"+pad), ent(10, 2, "new"+pad)}, true))
 	for i := uint64(11); i <= 20; i++ {
 		must(t, l.Append(hard(2, 2, i-1), []*raftpb.Entry{ent(i, 2, "new"+pad)}, true))
 	}
+
+	// Once they are evicted too, they are read with the new term.
 	l.Trim(19)
 	for i := uint64(9); i <= 10; i++ {
 		got, err := l.Entries(i, i+1, 1<<20)
 		must(t, err)
 		term, _ := l.Term(i)
-		if got[0].GetTerm() != 2 || term != 2 {
-			t.Errorf("entry %d: term %d, %.3s; Term says %d", i, got[0].GetTerm(), got[0].GetData(), term)
-		}
+		require.Equal(t, uint64(2), got[0].GetTerm(), "entry %d", i)
+		require.Equal(t, uint64(2), term, "entry %d", i)
 	}
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/cockroachdb/pebble/v2/vfs/errorfs"
+	"github.com/stretchr/testify/require"
 	"go.etcd.io/raft/v3/raftpb"
 
 	"raftbank/internal/storage/datadir"
@@ -57,9 +58,7 @@ func TestCheckRaisesNoFalseAlarmWhileSegmentsFillAndAreReused(t *testing.T) {
 		l.EndCheck(c)
 		must(t, l.Compact(l.hs.commit))
 	}
-	if l.Damage() != "" {
-		t.Error(l.Damage())
-	}
+	require.Empty(t, l.Damage())
 }
 
 // The log has two full segments, a current one with three blocks, and a spare one. Each header and
@@ -86,15 +85,16 @@ func crashWhileMoving(t *testing.T, commit, segment uint64, offset int64) {
 	for i := uint64(1); i <= last; i++ {
 		appendAndPrepare(t, l, i, min(i, commit))
 	}
+
+	// Damage the log, and let a check find it.
 	flipDurably(t, d, segment, offset)
 	c := l.BeginCheck()
 	runCheck(t, c)
 	l.EndCheck(c)
-	if l.Damage() == "" {
-		t.Fatal("the damage was not found")
-	}
+	require.NotEmpty(t, l.Damage(), "the damage was not found")
 	must(t, l.Mark()) // a damaged end of the log has tests of its own
 
+	// From now on, recover from a crash image before every operation.
 	crash = func() {
 		disk := mem.CrashClone(vfs.CrashCloneCfg{UnsyncedDataPercent: 50, RNG: random})
 		after, err := Open(mustDir(t, disk), Options{SegmentBytes: minSegmentBytes, Start: checkpoint})
@@ -102,9 +102,8 @@ func crashWhileMoving(t *testing.T, commit, segment uint64, offset int64) {
 			return
 		}
 		must(t, err)
-		if after.hs != l.hs || after.last() != last {
-			t.Fatalf("after a crash: %+v and %d entries; want %+v and %d", after.hs, after.last(), l.hs, last)
-		}
+		require.Equal(t, l.hs, after.hs)
+		require.Equal(t, uint64(last), after.last())
 	}
 	for range 3 {
 		due, err := l.MovePastDamage(checkpoint)
@@ -114,12 +113,15 @@ func crashWhileMoving(t *testing.T, commit, segment uint64, offset int64) {
 		}
 		crash()
 	}
-	if got := stateOf(t, l); l.Damage() != "" || len(got.entries) != last {
-		t.Errorf("damage %q; %d entries are left for followers", l.Damage(), len(got.entries))
-	}
+
+	// The damage is gone, and followers can still get every entry from memory.
+	got := stateOf(t, l)
+	require.Empty(t, l.Damage())
+	require.Len(t, got.entries, last)
+
+	// Without that memory, the log begins after the commit index.
 	l.memoryBytes = 1
 	l.Trim(commit)
-	if first, _ := l.FirstIndex(); first != commit+1 {
-		t.Errorf("without its memory, the log begins at %d", first)
-	}
+	first, _ := l.FirstIndex()
+	require.Equal(t, commit+1, first)
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/cockroachdb/pebble/v2/vfs/errorfs"
+	"github.com/stretchr/testify/require"
 	"go.etcd.io/raft/v3/raftpb"
 
 	"raftbank/internal/storage/datadir"
@@ -28,9 +29,8 @@ func wantFilled(t *testing.T, l *Log, from, to uint64) {
 	t.Helper()
 	for i := from; i <= to; i++ {
 		got, err := l.Entries(i, i+1, 1)
-		if err != nil || show(got[0]) != show(ent(i, 1, fmt.Sprintf("%0200d", i))) {
-			t.Fatalf("entry %d: %v, %v", i, got, err)
-		}
+		require.NoError(t, err, "entry %d", i)
+		require.Equal(t, show(ent(i, 1, fmt.Sprintf("%0200d", i))), show(got[0]), "entry %d", i)
 	}
 }
 
@@ -44,27 +44,31 @@ func prepare(t *testing.T, l *Log) *Preparation {
 
 func TestPrepareTheNextSegment(t *testing.T) {
 	l := mustLog(t, mustDir(t, vfs.NewMem()), 4096)
-	if prepare(t, l) != nil {
-		t.Error("an empty segment has a successor")
-	}
+	require.Nil(t, prepare(t, l), "an empty segment has a successor")
+
+	// Once the segment fills, its successor is prepared exactly once.
 	fill(t, l, 2)
 	p := prepare(t, l)
-	if p == nil || prepare(t, l) != nil {
-		t.Fatal("want one preparation")
-	}
+	require.NotNil(t, p)
+	require.Nil(t, prepare(t, l))
 	before := l.Written()
 	p.Run()
-	if prepare(t, l) != nil {
-		t.Error("a second successor is prepared")
-	}
-	if after := l.Written(); !l.spare || after.Bytes-before.Bytes != 4096 || after.Syncs-before.Syncs != 2 {
-		t.Errorf("spare %t, written %+v, then %+v", l.spare, before, after)
-	}
+	require.Nil(t, prepare(t, l), "a second successor is prepared")
+
+	// The preparation has written the whole file, and synced it and its directory.
+	after := l.Written()
+	require.True(t, l.spare)
+	require.Equal(t, uint64(4096), after.Bytes-before.Bytes)
+	require.Equal(t, uint64(2), after.Syncs-before.Syncs)
+
+	// Moving on to that segment does not write it again.
 	before = l.Written()
 	fill(t, l, 8)
-	if after := l.Written(); l.segment.number != 2 || after.Bytes-before.Bytes >= 4096+1024 {
-		t.Errorf("number %d, written %+v, then %+v", l.segment.number, before, after)
-	}
+	after = l.Written()
+	require.Equal(t, uint64(2), l.segment.number)
+	require.Less(t, after.Bytes-before.Bytes, uint64(4096+1024))
+
+	// All entries survive a restart.
 	must(t, l.Close())
 	must(t, l.dir.Close())
 	wantFilled(t, mustLog(t, mustDir(t, l.dir.FS()), 4096), 1, 10)
@@ -77,20 +81,23 @@ func TestAppendsOvertakeThePreparation(t *testing.T) {
 	fill(t, l, 3)
 	p := prepare(t, l)
 	fill(t, l, 8)
-	if l.segment.number != 2 || l.spare {
-		t.Fatalf("number %d, spare %t", l.segment.number, l.spare)
-	}
+	require.Equal(t, uint64(2), l.segment.number)
+	require.False(t, l.spare)
+
+	// The overtaken preparation adds no spare segment.
 	p.Run()
-	if p = prepare(t, l); p == nil || l.spare {
-		t.Fatal("nothing is prepared in the second segment")
-	}
+	p = prepare(t, l)
+	require.NotNil(t, p)
+	require.False(t, l.spare)
+
+	// Nor does one that runs after Close.
 	must(t, l.Close())
 	p.Run()
 	must(t, l.dir.Close())
 	d := mustDir(t, l.dir.FS())
-	if gens, err := datadir.Segments.In(d.FS(), d.Path()); err != nil || len(gens) != 2 {
-		t.Errorf("segments %v, %v; want 2 segments", gens, err)
-	}
+	gens, err := datadir.Segments.In(d.FS(), d.Path())
+	require.NoError(t, err)
+	require.Len(t, gens, 2)
 	wantFilled(t, mustLog(t, d, 4096), 1, 11)
 }
 
@@ -107,12 +114,9 @@ func TestFailedPreparationIsFatal(t *testing.T) {
 		return nil
 	}))
 	prepare(t, l).Run()
-	if _, err := l.Prepare(); !errors.Is(err, cause) {
-		t.Errorf("got %v, want %v", err, cause)
-	}
-	if err := l.Append(nil, []*raftpb.Entry{ent(4, 1, "")}, true); !errors.Is(err, ErrFailed) {
-		t.Errorf("append after it: %v", err)
-	}
+	_, err := l.Prepare()
+	require.ErrorIs(t, err, cause)
+	require.ErrorIs(t, l.Append(nil, []*raftpb.Entry{ent(4, 1, "")}, true), ErrFailed, "append after it")
 }
 
 // A log that is compacted as it grows stops creating files. Recovery must ignore the stale bytes in
@@ -138,21 +142,22 @@ func TestSegmentsAreReused(t *testing.T) {
 			must(t, l.Compact(l.last()-min(l.last(), 10)))
 		}
 	}
+
+	// After the first round, the log moves through more segments without creating a file.
 	grow()
 	before := created
 	grow()
 	grow()
-	if created != before || l.segment.number < 12 {
-		t.Errorf("%d segments were created instead of reused, up to number %d", created-before, l.segment.number)
-	}
+	require.Equal(t, before, created)
+	require.GreaterOrEqual(t, l.segment.number, uint64(12))
+
+	// A restart finds exactly the entries that were written.
 	must(t, l.Close())
 	must(t, d.Close())
 	start := Start{Index: 115, Term: 1, Segment: l.segment.number - 1}
 	again, err := openLog(mustDir(t, mem), Options{SegmentBytes: 4096, Voters: []uint64{1, 2, 3}, Start: start})
 	must(t, err)
-	if again.last() != 120 {
-		t.Errorf("the log ends with entry %d, want 120", again.last())
-	}
+	require.Equal(t, uint64(120), again.last())
 	wantFilled(t, again, 116, 120)
 }
 
@@ -175,12 +180,12 @@ func TestKeepForReuse(t *testing.T) {
 		}
 		must(t, l.Compact(l.last()))
 	}
+
+	// The second round needs no new file.
 	growAndCompact()
 	before := created
 	growAndCompact()
-	if created != before {
-		t.Errorf("%d segments were filled with zeros, want none", created-before)
-	}
+	require.Equal(t, before, created)
 	must(t, l.Close())
 }
 
@@ -194,13 +199,11 @@ func TestCrashAtEveryStepOfReuse(t *testing.T) {
 		synced, written, images := uint64(0), uint64(0), 0
 		recover := func(fs vfs.FS) uint64 {
 			l, err := openLog(mustDir(t, fs), Options{SegmentBytes: 4096, Voters: []uint64{1, 2, 3}, Start: saved})
-			if err != nil {
-				t.Fatalf("image %d: %v", images, err)
-			}
+			require.NoError(t, err)
 			first, _ := l.FirstIndex()
-			if first > saved.Index+1 || l.last() < synced || l.last() > written {
-				t.Fatalf("image %d: entries %d to %d, want from %d on to %d or %d", images, first, l.last(), saved.Index+1, synced, written)
-			}
+			require.LessOrEqual(t, first, saved.Index+1, "image %d", images)
+			require.GreaterOrEqual(t, l.last(), synced, "image %d", images)
+			require.LessOrEqual(t, l.last(), written, "image %d", images)
 			wantFilled(t, l, saved.Index+1, l.last())
 			return l.last()
 		}
@@ -211,12 +214,14 @@ func TestCrashAtEveryStepOfReuse(t *testing.T) {
 			images++
 			clone := mem.CrashClone(vfs.CrashCloneCfg{UnsyncedDataPercent: percent, RNG: testRNG(images)})
 			wantOwnHeaders(t, mustDir(t, clone.CrashClone(vfs.CrashCloneCfg{})))
+
+			// A second crash after recovery changes nothing.
 			first := recover(clone)
-			if second := recover(clone.CrashClone(vfs.CrashCloneCfg{})); second != first {
-				t.Fatalf("image %d: the log ended with %d, then with %d", images, first, second)
-			}
+			require.Equal(t, first, recover(clone.CrashClone(vfs.CrashCloneCfg{})), "image %d", images)
 			return nil
 		}))
+
+		// Grow the log, and compact it after every ninth entry.
 		l := mustLog(t, mustDir(t, fsys), 4096)
 		for range 60 {
 			written++
@@ -233,9 +238,8 @@ func TestCrashAtEveryStepOfReuse(t *testing.T) {
 				must(t, l.Compact(at))
 			}
 		}
-		if images < 200 || l.segment.number < 6 {
-			t.Fatalf("%d images, %d segments", images, l.segment.number)
-		}
+		require.GreaterOrEqual(t, images, 200)
+		require.GreaterOrEqual(t, l.segment.number, uint64(6))
 	}
 }
 
@@ -253,9 +257,7 @@ func wantOwnHeaders(t *testing.T, d *datadir.Dir) {
 		_, err = f.ReadAt(got, 0)
 		must(t, err)
 		must(t, f.Close())
-		if !slices.Equal(got, want) {
-			t.Fatalf("segment %d has another one's header", number)
-		}
+		require.Equal(t, want, got, "segment %d has another one's header", number)
 	}
 }
 
@@ -269,13 +271,12 @@ func TestCloseRemovesFilesKeptForReuse(t *testing.T) {
 		fill(t, l, 1)
 	}
 	prepare(t, l)
-	if len(l.unused.pool) == 0 || l.preparing.from == "" {
-		t.Fatalf("pool %v, preparing out of %q", l.unused.pool, l.preparing.from)
-	}
+
+	// Files are waiting for reuse, and the preparation has taken one.
+	require.NotEmpty(t, l.unused.pool)
+	require.NotEmpty(t, l.preparing.from)
 	must(t, l.Close())
 	names, err := mem.List(testDir)
 	must(t, err)
-	if slices.ContainsFunc(names, func(n string) bool { return strings.HasSuffix(n, datadir.TempSuffix) }) {
-		t.Errorf("temporary files remain: %v", names)
-	}
+	require.False(t, slices.ContainsFunc(names, func(n string) bool { return strings.HasSuffix(n, datadir.TempSuffix) }), "temporary files remain: %v", names)
 }

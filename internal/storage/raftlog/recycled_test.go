@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
+	"github.com/stretchr/testify/require"
 	"go.etcd.io/raft/v3/raftpb"
 )
 
@@ -25,11 +26,13 @@ func TestReleasedTextDisappears(t *testing.T) {
 		add(strings.Repeat("x", 17<<10))
 		must(t, l.Compact(l.last()-1))
 	}
+
+	// No log file has the text any more.
 	names, err := mem.List(testDir)
 	must(t, err)
 	for _, name := range names {
-		if strings.HasPrefix(name, "log-") && bytes.Contains(readAll(t, mem, d.File(name)), []byte("ERASED")) {
-			t.Errorf("%s still has the text", name)
+		if strings.HasPrefix(name, "log-") {
+			require.False(t, bytes.Contains(readAll(t, mem, d.File(name)), []byte("ERASED")), "%s still has the text", name)
 		}
 	}
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/cockroachdb/pebble/v2/vfs/errorfs"
+	"github.com/stretchr/testify/require"
 )
 
 // cutMany compacts away more segments than the pool keeps for reuse, and returns the job that
@@ -21,9 +22,7 @@ func cutMany(t *testing.T, mem vfs.FS, removing func(Start) error) (*Log, Task) 
 		if op.Kind != errorfs.OpRemove {
 			return nil
 		}
-		if !cut {
-			t.Errorf("the log's goroutine deletes %s", op.Path)
-		}
+		require.True(t, cut, "the log's goroutine deletes %s", op.Path)
 		return removing(start)
 	}))
 	must(t, l.Compact(start.Index))
@@ -31,9 +30,8 @@ func cutMany(t *testing.T, mem vfs.FS, removing func(Start) error) (*Log, Task) 
 		p.Run()
 	}
 	task, err := l.NextTask()
-	if task == nil {
-		t.Fatalf("no removal: %v", err)
-	}
+	require.NoError(t, err)
+	require.NotNil(t, task, "no removal")
 	cut = true
 	return l, task
 }
@@ -42,9 +40,7 @@ func wantNoUnusedFiles(t *testing.T, disk vfs.FS) {
 	t.Helper()
 	names, err := disk.List(testDir)
 	must(t, err)
-	if slices.ContainsFunc(names, func(n string) bool { return strings.HasSuffix(n, freeSuffix) }) {
-		t.Errorf("the directory has %v", names)
-	}
+	require.False(t, slices.ContainsFunc(names, func(n string) bool { return strings.HasSuffix(n, freeSuffix) }), "the directory has %v", names)
 }
 
 func TestCrashAtEveryStepOfRemoval(t *testing.T) {
@@ -61,18 +57,16 @@ func TestCrashAtEveryStepOfRemoval(t *testing.T) {
 		return nil
 	})
 	task.Run()
-	if images < 9 {
-		t.Errorf("only %d images", images)
-	}
+	require.GreaterOrEqual(t, images, 9)
 }
 
 func TestFailedRemovalIsFatal(t *testing.T) {
 	cause := errors.New("input/output error")
 	l, task := cutMany(t, vfs.NewMem(), func(Start) error { return cause })
 	task.Run()
-	if _, err := l.NextTask(); !errors.Is(err, cause) || !errors.Is(l.Mark(), ErrFailed) {
-		t.Errorf("got %v, want %v and a failed log", err, cause)
-	}
+	_, err := l.NextTask()
+	require.ErrorIs(t, err, cause)
+	require.ErrorIs(t, l.Mark(), ErrFailed)
 }
 
 func TestCloseWaitsForRemoval(t *testing.T) {

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
+	"github.com/stretchr/testify/require"
 	"go.etcd.io/raft/v3/raftpb"
 )
 
@@ -22,12 +23,13 @@ func TestOpenDoesNotLoadAWholeSegment(t *testing.T) {
 	l, err := openLog(dir, Options{SegmentBytes: segment})
 	must(t, err)
 	runtime.ReadMemStats(&after)
-	if last, _ := l.LastIndex(); last != 2 || len(l.entries[0].GetData()) != 2*viewBytes || string(l.entries[1].GetData()) != "small" {
-		t.Errorf("the log ends with entry %d", last)
-	}
-	if took := after.TotalAlloc - before.TotalAlloc; took > segment/4 {
-		t.Errorf("opening a log with one block took %d bytes of memory", took)
-	}
+
+	// Both entries were read, with a fraction of the segment's size in memory.
+	last, _ := l.LastIndex()
+	require.Equal(t, uint64(2), last)
+	require.Len(t, l.entries[0].GetData(), 2*viewBytes)
+	require.Equal(t, "small", string(l.entries[1].GetData()))
+	require.LessOrEqual(t, after.TotalAlloc-before.TotalAlloc, uint64(segment/4))
 	must(t, l.Close())
 }
 
@@ -43,21 +45,20 @@ func TestEvictedEntriesOfTheCurrentSegmentAreCached(t *testing.T) {
 		must(t, l.Append(hard(1, 1, i-1), []*raftpb.Entry{ent(i, 1, data)}, true))
 	}
 	l.Trim(entries - 1)
+
+	// parts gets one element for each scan of the segment.
 	var parts []*scanner
 	for i := uint64(1); i <= entries; {
 		got, err := l.Entries(i, entries+1, 1<<20)
 		must(t, err)
-		if got[0].GetIndex() != i || len(got[0].GetData()) != len(data) {
-			t.Fatalf("got entry %d for %d", got[0].GetIndex(), i)
-		}
+		require.Equal(t, i, got[0].GetIndex())
+		require.Len(t, got[0].GetData(), len(data))
 		if len(parts) == 0 || parts[len(parts)-1] != l.cached {
 			parts = append(parts, l.cached)
 		}
 		i += uint64(len(got))
 		must(t, l.Append(nil, []*raftpb.Entry{ent(l.last()+1, 1, "goes on")}, true))
 	}
-	if len(parts) > 2 { // parts has one element per scan of the segment
-		t.Errorf("read %d times", len(parts))
-	}
+	require.LessOrEqual(t, len(parts), 2)
 	must(t, l.Close())
 }

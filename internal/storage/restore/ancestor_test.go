@@ -4,10 +4,10 @@ import (
 	"bytes"
 	"os"
 	"path/filepath"
-	"slices"
 	"testing"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
+	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/storage/backup"
@@ -20,17 +20,11 @@ func eachCluster(t *testing.T, dir string, r Restored, f func(*ledger.State)) {
 	for _, c := range r.Topology.Clusters {
 		path := filepath.Join(dir, c.Servers[0].ID.String())
 		id, err := datadir.ReadIdentity(vfs.Default, path)
-		if err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, err)
 		m, err := openMember(path, id, r.Topology.Map())
-		if err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, err)
 		f(m.state)
-		if err := m.close(); err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, m.close())
 	}
 }
 
@@ -39,23 +33,24 @@ func TestTransfersInFlightFollowTheSharedRows(t *testing.T) {
 	from, point := newGrownBank(t).backUp()
 	to := filepath.Join(t.TempDir(), "new")
 	r, err := Restore(t.Context(), Options{From: backup.Dir(from), Point: point, To: to})
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
+
+	// Every cluster records the old bank, and how many rows it shares with it.
 	shared, finished := []uint64{point.Shards[0].Rows, point.Shards[1].Rows, point.Shards[2].Rows}, []byte(nil)
 	eachCluster(t, to, r, func(s *ledger.State) {
-		if a := s.Ancestors(); len(a) != 1 || a[0].Bank != [16]byte{1} || !slices.Equal(a[0].Rows, shared) {
-			t.Errorf("%s has the ancestors %v, want bank 1 with the rows %v", s.Shard(), a, shared)
-		}
+		a := s.Ancestors()
+		require.Len(t, a, 1)
+		require.Equal(t, [16]byte{1}, a[0].Bank)
+		require.Equal(t, shared, a[0].Rows)
 		for _, row := range s.Rows(shared[s.Shard()-1], 100) {
 			if row.Kind == ledger.RowCommit {
 				finished = append(finished, row.Record.ID()[15])
 			}
 		}
 	})
-	if !slices.Equal(finished, []byte{3, 2}) {
-		t.Errorf("the rows after the shared ones commit the transfers %v, want 3 and 2", finished)
-	}
+
+	// The rows after those commit the transfers 3 and 2.
+	require.Equal(t, []byte{3, 2}, finished)
 }
 
 // The end of a minority's log may have been replaced, so the old bank's positions there mean nothing.
@@ -70,15 +65,9 @@ func TestUncommittedRowsOfAMinorityAreNotShared(t *testing.T) {
 		paths := []string{b.whole(1), b.whole(3)}
 		b.voters = c.voters
 		l, err := OpenSurvivors(append(paths, b.dir(2, len(b.logs[2]), len(b.logs[2])-2)), b.grown)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if rows := l.books.point.Shards[1].Rows; l.books.shared[1] != rows-c.lacks {
-			t.Errorf("%s: %d of %d rows are shared, want all but %d", c.name, l.books.shared[1], rows, c.lacks)
-		}
-		if err := l.Close(); err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, err)
+		require.Equal(t, l.books.point.Shards[1].Rows-c.lacks, l.books.shared[1], c.name)
+		require.NoError(t, l.Close())
 	}
 }
 
@@ -87,22 +76,19 @@ func TestUncommittedRowsAreNotSharedDespiteAServerInDoubt(t *testing.T) {
 	b := newGrownBank(t)
 	paths := []string{b.whole(1), b.whole(3)}
 	b.voters = []uint64{raftID(1), raftID(2), raftID(9)} // the restore gets two of these three voters
+
+	// Damage the last block of a log whose last two entries are not committed.
 	damaged := b.dir(2, len(b.logs[2]), len(b.logs[2])-2)
 	name := filepath.Join(damaged, datadir.Segments.Name(1))
 	raw, err := os.ReadFile(name)
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	raw[bytes.LastIndex(raw, []byte("RBLK"))] ^= 1
-	if err := os.WriteFile(name, raw, 0o600); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, os.WriteFile(name, raw, 0o600))
+
+	// Their rows are not shared.
 	l, err := OpenSurvivors(append(paths, damaged), b.grown)
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	defer l.Close()
-	if rows := l.books.point.Shards[1].Rows; l.books.shared[1] != rows-2 || !l.Clusters[1].InDoubt {
-		t.Errorf("%d of %d rows are shared, want all but 2: %+v", l.books.shared[1], rows, l.Clusters[1])
-	}
+	require.Equal(t, l.books.point.Shards[1].Rows-2, l.books.shared[1])
+	require.True(t, l.Clusters[1].InDoubt)
 }

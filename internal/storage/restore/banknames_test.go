@@ -2,13 +2,12 @@ package restore
 
 import (
 	"context"
-	"errors"
 	"path/filepath"
-	"slices"
 	"strings"
 	"testing"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
+	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
@@ -31,39 +30,33 @@ func TestBankNamesOfSurvivors(t *testing.T) {
 	b.log(1, 0, ledger.Command{Kind: ledger.CmdChange, Changes: append([]ledger.Change{ledger.RaiseLevel(ledger.LevelNames)}, ledger.NameBankAccounts(names)...)})
 	paths := []string{b.whole(1), b.whole(2)}
 	for restores := uint64(1); restores <= 2; restores++ {
+		// A configuration with other names is refused, and the error has the recorded ones.
 		for _, other := range [][]string{{"@escrow", "@tax"}, {"@tax"}} {
 			b.founding.BankAccounts = other
-			if _, err := OpenSurvivors(paths, b.founding); !errors.Is(err, shard.ErrOtherBankAccounts) || !strings.HasSuffix(err.Error(), `["@tax", "@escrow"]`) {
-				t.Fatalf("with %q: %v, want ErrOtherBankAccounts with the recorded names", other, err)
-			}
+			_, err := OpenSurvivors(paths, b.founding)
+			require.ErrorIs(t, err, shard.ErrOtherBankAccounts, "with %q", other)
+			require.True(t, strings.HasSuffix(err.Error(), `["@tax", "@escrow"]`), "with %q", other)
 		}
+
+		// With the right names, both restored clusters have them.
 		b.founding.BankAccounts = names
 		l, err := OpenSurvivors(paths, b.founding)
-		if err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, err)
 		to := filepath.Join(t.TempDir(), "new")
 		_, err = l.Restore(context.Background(), to, nil)
 		l.Close()
-		if err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, err)
 		paths = []string{filepath.Join(to, "1"), filepath.Join(to, "2")}
 		for _, path := range paths {
 			id, err := datadir.ReadIdentity(vfs.Default, path)
-			if err != nil {
-				t.Fatal(err)
-			}
+			require.NoError(t, err)
 			m, err := openMember(path, id, b.founding.Map())
-			if err != nil {
-				t.Fatal(err)
-			}
-			if got := m.state.BankAccounts(); !slices.Equal(got, names) || m.state.RowCount() != 5+2*restores { // an ancestor has a row per cluster
-				t.Errorf("%s has the names %q in %d rows", id.Shard, got, m.state.RowCount())
-			}
-			if err := m.close(); err != nil {
-				t.Fatal(err)
-			}
+			require.NoError(t, err)
+
+			// Each restore adds an ancestor, which takes one row per cluster.
+			require.Equal(t, names, m.state.BankAccounts())
+			require.Equal(t, 5+2*restores, m.state.RowCount())
+			require.NoError(t, m.close())
 		}
 	}
 }

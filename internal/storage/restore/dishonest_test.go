@@ -3,10 +3,10 @@ package restore
 import (
 	"fmt"
 	"path/filepath"
-	"slices"
-	"strings"
 	"sync/atomic"
 	"testing"
+
+	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/config"
 	"raftbank/internal/core/ledger"
@@ -28,9 +28,7 @@ func (b *grownBank) transfer(s shard.ID, op ledger.Operation) {
 // forge writes a backup without totals of the bank's logs. edit, unless nil, may change any row.
 func (b *grownBank) forge(edit func(*ledger.Row)) (backup.Store, *backup.Point) {
 	l, err := OpenSurvivors([]string{b.whole(1), b.whole(2), b.whole(3)}, b.grown)
-	if err != nil {
-		b.t.Fatal(err)
-	}
+	require.NoError(b.t, err)
 	defer l.Close()
 	store, ctx := backup.Dir(b.t.TempDir()), b.t.Context()
 	p := &backup.Point{Bank: l.Bank(), Cut: 1, Configuration: config.Format(b.grown)}
@@ -45,12 +43,8 @@ func (b *grownBank) forge(edit func(*ledger.Row)) (backup.Store, *backup.Point) 
 			row.Encode(raw[len(raw)-ledger.RowSize:])
 		}
 		w := backup.NewWriter(store, p.Bank, s.Shard, s.Inherited)
-		if err := w.Write(ctx, raw); err != nil {
-			b.t.Fatal(err)
-		}
-		if err := w.Close(ctx); err != nil {
-			b.t.Fatal(err)
-		}
+		require.NoError(b.t, w.Write(ctx, raw))
+		require.NoError(b.t, w.Close(ctx))
 		p.Shards = append(p.Shards, s)
 	}
 	return store, p
@@ -84,16 +78,17 @@ func TestOneSidedTransfersAreNamed(t *testing.T) {
 			store, p := b.forge(nil)
 			w, err := Inspect(t.Context(), store, p, nil)
 			if c.want == "" {
-				if err != nil || w.Count > 0 {
-					t.Fatalf("got %v, %+v; want no findings", err, w)
-				}
+				require.NoError(t, err)
+				require.Zero(t, w.Count)
 				return
 			}
+
+			// Both the inspection and a restore fail, and name the transfer.
 			_, restoring := Restore(t.Context(), Options{From: store, Point: p, To: filepath.Join(t.TempDir(), "new")})
 			for _, err := range []error{err, restoring} {
-				if text := fmt.Sprint(err); !strings.Contains(text, c.want) || !strings.Contains(text, ledger.TransferID{15: 8}.String()) {
-					t.Errorf("got %v, want transfer 8 and %q", err, c.want)
-				}
+				text := fmt.Sprint(err)
+				require.Contains(t, text, c.want)
+				require.Contains(t, text, ledger.TransferID{15: 8}.String())
 			}
 		})
 	}
@@ -108,33 +103,39 @@ func TestWarningsStopNothing(t *testing.T) {
 		b.transfer(1, payment)
 		b.transfer(1, refund)
 	}
+
+	// Forge the second payment to be smaller than its refund.
 	store, p := b.forge(func(r *ledger.Row) {
 		if r.Record == payments[1][0] {
 			r.Record = pay(11, 22, 23, 3)[0]
 		}
 	})
+
+	// The inspection warns of that refund, and of the reused id.
 	got, err := Inspect(t.Context(), store, p, nil)
-	if err != nil || got.Count != 2 || got.List[0].Kind != ExcessRefund || got.List[0].ID != payments[1].ID().String() ||
-		!strings.Contains(got.List[0].Message, "paid 3 minor units, and 5") || got.List[1].Kind != ReusedID || got.List[1].ID != (ledger.TransferID{15: 4}).String() {
-		t.Fatalf("%v, %+v", err, got)
-	}
+	require.NoError(t, err)
+	require.Equal(t, 2, got.Count)
+	require.Equal(t, ExcessRefund, got.List[0].Kind)
+	require.Equal(t, payments[1].ID().String(), got.List[0].ID)
+	require.Contains(t, got.List[0].Message, "paid 3 minor units, and 5")
+	require.Equal(t, ReusedID, got.List[1].Kind)
+	require.Equal(t, (ledger.TransferID{15: 4}).String(), got.List[1].ID)
+
+	// With partitions of any size, it finds the same, and reads no more rows than a replay.
 	verifying, verified := openCounting(t, store, p)
-	if err := verifying.verify(); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, verifying.verify())
 	for _, rowsPerPartition := range []uint64{1, 10, partitionRows} {
 		inspecting, read := openCounting(t, store, p)
 		w, err := inspecting.inspect(t.Context(), rowsPerPartition)
-		if err != nil || !slices.Equal(w.List, got.List) {
-			t.Errorf("with %d rows per partition: %v, %+v", rowsPerPartition, err, w)
-		}
-		if read.Load() != verified.Load() {
-			t.Errorf("with %d rows per partition, %d rows were read; the replay needs %d", rowsPerPartition, read.Load(), verified.Load())
-		}
+		which := fmt.Sprintf("with %d rows per partition", rowsPerPartition)
+		require.NoError(t, err, which)
+		require.Equal(t, got.List, w.List, which)
+		require.Equal(t, verified.Load(), read.Load(), which)
 	}
-	if _, err := Restore(t.Context(), Options{From: store, Point: p, To: filepath.Join(t.TempDir(), "new")}); err != nil {
-		t.Error(err)
-	}
+
+	// The backup can still be restored.
+	_, err = Restore(t.Context(), Options{From: store, Point: p, To: filepath.Join(t.TempDir(), "new")})
+	require.NoError(t, err)
 }
 
 func TestReusedIDOfATransferThatAnEndingCommits(t *testing.T) {
@@ -145,17 +146,15 @@ func TestReusedIDOfATransferThatAnEndingCommits(t *testing.T) {
 	store, p := b.forge(nil)
 	w, err := Inspect(t.Context(), store, p, nil)
 	want := fmt.Sprintf("2 transfers: C1 row %d, C3 row", p.Shards[0].Rows)
-	if err != nil || w.Count != 1 || !strings.Contains(w.List[0].Message, want) {
-		t.Errorf("got %v, %+v; want one finding that contains %q", err, w, want)
-	}
+	require.NoError(t, err)
+	require.Equal(t, 1, w.Count)
+	require.Contains(t, w.List[0].Message, want)
 }
 
 // openCounting opens a backup, and counts the rows that are read from it.
 func openCounting(t *testing.T, store backup.Store, p *backup.Point) (*books, *atomic.Uint64) {
 	b, err := open(t.Context(), store, p, nil)
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	var read atomic.Uint64
 	rows := b.rows
 	b.rows = func(shard int, from, to uint64, each func([]byte) error) error {
@@ -173,12 +172,10 @@ func wantSound(t *testing.T, dir string, r Restored) {
 		paths = append(paths, filepath.Join(dir, c.Servers[0].ID.String()))
 	}
 	l, err := OpenSurvivors(paths, r.Topology)
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	defer l.Close()
 	l.books.rows, l.books.ofBackup = l.rows, true
-	if w, err := l.books.inspect(t.Context(), partitionRows); err != nil || w.Count > 0 {
-		t.Errorf("a backup of the restored bank would not be sound: %v, %+v", err, w)
-	}
+	w, err := l.books.inspect(t.Context(), partitionRows)
+	require.NoError(t, err)
+	require.Zero(t, w.Count)
 }

@@ -4,10 +4,10 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
-	"strings"
 	"testing"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
+	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
@@ -34,9 +34,7 @@ func newLongerBank(t *testing.T) *grownBank {
 
 func (b *grownBank) must(err error) {
 	b.t.Helper()
-	if err != nil {
-		b.t.Fatal(err)
-	}
+	require.NoError(b.t, err)
 }
 
 // damage opens a directory, writes a checkpoint and then damages blocks of its history.
@@ -67,14 +65,19 @@ func (b *grownBank) damage(path string, blocks ...int64) *member {
 func TestDirectoriesRepairEachOther(t *testing.T) {
 	b := newLongerBank(t)
 	paths := []string{b.whole(1), b.upTo(1, "learning"), b.whole(2), b.whole(3)}
+
+	// Two directories of C1 have different damaged blocks.
 	b.must(b.damage(paths[0], 0, 2).close())
 	b.must(b.damage(paths[1], 1).close())
 	l, err := OpenSurvivors(paths, b.grown)
 	b.must(err)
 	defer l.Close()
-	if c := l.Clusters[0]; c.Path != paths[0] || c.Repaired != 2 || len(l.LeftOut) > 0 {
-		t.Errorf("C1 is %+v, and %v was left out; want 2 repaired blocks in %s, and nothing left out", c, l.LeftOut, paths[0])
-	}
+
+	// The longer one is used, with two blocks from the other.
+	c := l.Clusters[0]
+	require.Equal(t, paths[0], c.Path)
+	require.Equal(t, 2, c.Repaired)
+	require.Empty(t, l.LeftOut)
 	to := filepath.Join(t.TempDir(), "new")
 	r, err := l.Restore(t.Context(), to, nil)
 	b.must(err)
@@ -98,8 +101,9 @@ func TestOnlyTheSameHistoryRepairsADirectory(t *testing.T) {
 		b.must(err)
 		m := b.damage(b.whole(1), 1)
 		err = repairAcrossSplits([]*member{m, source}, b.grown.Map())
-		if (err == nil) != c.repairs || err != nil && !strings.Contains(err.Error(), "rows 31 to 61") {
-			t.Errorf("%s: %v, want repaired=%t (an error must name rows 31 to 61)", c.name, err, c.repairs)
+		require.Equal(t, c.repairs, err == nil, c.name)
+		if err != nil {
+			require.ErrorContains(t, err, "rows 31 to 61", c.name)
 		}
 		b.must(errors.Join(m.close(), source.close()))
 	}

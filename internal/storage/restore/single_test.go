@@ -1,17 +1,14 @@
 package restore
 
 import (
-	"bytes"
 	"encoding/hex"
-	"errors"
 	"os"
 	"path/filepath"
-	"slices"
-	"strings"
 	"testing"
 	"time"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
+	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/core/shard"
 	"raftbank/internal/storage/backup"
@@ -32,21 +29,17 @@ func restoreSingle(t *testing.T, o Options) *member {
 	t.Helper()
 	o.To = t.TempDir()
 	r, err := Restore(t.Context(), o)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if entries, _ := os.ReadDir(o.To); len(entries) != 2 {
-		t.Fatalf("the volume has %v, want only bank.toml and one server", entries)
-	}
+	require.NoError(t, err)
+
+	// The volume has only bank.toml and the server's directory.
+	entries, _ := os.ReadDir(o.To)
+	require.Len(t, entries, 2)
 	path := filepath.Join(o.To, o.Single.Server.String())
 	id, err := datadir.ReadIdentity(vfs.Default, path)
-	if err != nil || id.Bank != o.Single.Bank {
-		t.Fatalf("the directory belongs to %+v: %v", id, err)
-	}
+	require.NoError(t, err)
+	require.EqualValues(t, o.Single.Bank, id.Bank)
 	m, err := openMember(path, id, r.Topology.Map())
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	t.Cleanup(func() { _ = m.close() })
 	return m
 }
@@ -59,18 +52,20 @@ func TestServersRestoredSeparatelyAreIdentical(t *testing.T) {
 		a := restoreSingle(t, o)
 		o.Single.Server = c.Servers[1].ID
 		b := restoreSingle(t, o)
-		if !slices.Equal(a.members().Voters, b.members().Voters) {
-			t.Errorf("%s has the members %v and %v", c.Shard, a.members(), b.members())
-		}
-		if a.state.Hash() != b.state.Hash() || !bytes.Equal(history(a), history(b)) {
-			t.Errorf("the servers of %s have different states", c.Shard)
-		}
-		if name, confirmed, err := a.dir.Restored(); name != o.Point.Name() || confirmed || err != nil {
-			t.Errorf("%s would not compare its backup: %q, %v, %v", c.Shard, name, confirmed, err)
-		}
-		if got := a.state.Marks().HoldsUntil; got != o.Single.Time.Add(holdGracePeriod).Unix() {
-			t.Errorf("%s keeps holds until %d, which is not a day after the given time", c.Shard, got)
-		}
+
+		// Two servers of a cluster have the same members, state and history.
+		require.Equal(t, b.members().Voters, a.members().Voters, "%s", c.Shard)
+		require.Equal(t, b.state.Hash(), a.state.Hash(), "%s", c.Shard)
+		require.Equal(t, history(b), history(a), "%s", c.Shard)
+
+		// Each has yet to confirm that its peers restored the same backup.
+		name, confirmed, err := a.dir.Restored()
+		require.NoError(t, err, "%s", c.Shard)
+		require.Equal(t, o.Point.Name(), name, "%s", c.Shard)
+		require.False(t, confirmed, "%s", c.Shard)
+
+		// Holds stay open for the grace period after the given time.
+		require.Equal(t, o.Single.Time.Add(holdGracePeriod).Unix(), a.state.Marks().HoldsUntil, "%s", c.Shard)
 	}
 }
 
@@ -79,24 +74,21 @@ func TestServersRestoredWithDifferentTimesShareNoMember(t *testing.T) {
 	first := restoreSingle(t, o).members().Voters
 	o.Single.Time = o.Single.Time.Add(time.Second)
 	for _, id := range restoreSingle(t, o).members().Voters {
-		if slices.Contains(first, id) {
-			t.Errorf("both have the member %x", id)
-		}
+		require.NotContains(t, first, id)
 	}
 }
 
 func TestAccountNumbersDependOnTheKeyIfTheTimeIsBehind(t *testing.T) {
 	numbersFrom := func(bank byte) uint64 {
 		b := &books{newest: numbersSince.AddDate(1, 0, 0).UnixNano(), single: &Single{Bank: [16]byte{bank}}}
-		if err := b.setMarks(numbersSince); err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, b.setMarks(numbersSince))
 		return b.marks.NumbersFrom
 	}
 	first := numbersFrom(1)
-	if first != numbersFrom(1) || first == numbersFrom(2) {
-		t.Error("the servers of one bank must agree, and two banks must differ")
-	}
+
+	// The servers of one bank agree, and two banks differ.
+	require.Equal(t, numbersFrom(1), first)
+	require.NotEqual(t, numbersFrom(2), first)
 }
 
 func TestRestoreOfOneServerRefusesBadInput(t *testing.T) {
@@ -115,10 +107,12 @@ func TestRestoreOfOneServerRefusesBadInput(t *testing.T) {
 		*o.Single = valid
 		x.change(o.Single)
 		o.To = t.TempDir()
+
+		// The error names the cause, and nothing is written.
 		_, err := Restore(t.Context(), o)
 		left, _ := os.ReadDir(o.To)
-		if !errors.As(err, &InputError{}) || !strings.Contains(err.Error(), x.want) || len(left) > 0 {
-			t.Errorf("want %q and no files, got %v and %v", x.want, err, left)
-		}
+		require.ErrorAs(t, err, &InputError{})
+		require.ErrorContains(t, err, x.want)
+		require.Empty(t, left)
 	}
 }

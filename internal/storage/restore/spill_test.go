@@ -1,11 +1,11 @@
 package restore
 
 import (
-	"errors"
 	"os"
 	"path/filepath"
-	"strings"
 	"testing"
+
+	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/core/ledger"
 	"raftbank/lab/fixtures/skip"
@@ -31,28 +31,29 @@ func TestInspectWithTemporaryFiles(t *testing.T) {
 	b.transfer(2, pay(4, 1020, 1021, 1)) // C1 has used this id
 	store, p := b.forge(nil)
 
+	// The inspection finds the reused id, and removes its files.
 	dir := t.TempDir()
 	t.Setenv("TMPDIR", dir)
 	w, err := Inspect(t.Context(), store, p, nil)
-	if err != nil || w.Count != 1 || w.List[0].Kind != ReusedID {
-		t.Errorf("got %v, %+v; want one finding of the kind ReusedID", err, w)
-	}
-	if left, err := os.ReadDir(dir); err != nil || len(left) > 0 {
-		t.Errorf("left behind: %v, %v", left, err)
-	}
+	require.NoError(t, err)
+	require.Equal(t, 1, w.Count)
+	require.Equal(t, ReusedID, w.List[0].Kind)
+	left, err := os.ReadDir(dir)
+	require.NoError(t, err)
+	require.Empty(t, left)
 
+	// If it cannot create them, the error says what to do.
 	t.Setenv("TMPDIR", filepath.Join(dir, "missing"))
 	_, err = Inspect(t.Context(), store, p, nil)
-	if !errors.Is(err, ErrTemporaryFiles) || !strings.Contains(err.Error(), "set TMPDIR") {
-		t.Errorf("without room for the files: %v", err)
-	}
+	require.ErrorIs(t, err, ErrTemporaryFiles)
+	require.ErrorContains(t, err, "set TMPDIR")
 }
 
 func TestSpillHasNoText(t *testing.T) {
 	s := newSpill(1)
 	defer s.close()
 	err := s.add(&commit{op: pay(1, 20, 21, 1).WithText("secret")})
-	if err != nil || len(s.record) == 0 || strings.Contains(string(s.record), "secret") {
-		t.Errorf("%v, the record is %q", err, s.record)
-	}
+	require.NoError(t, err)
+	require.NotEmpty(t, s.record)
+	require.NotContains(t, string(s.record), "secret")
 }

@@ -3,14 +3,13 @@ package restore
 import (
 	"context"
 	"errors"
-	"maps"
 	"path/filepath"
 	"slices"
-	"strings"
 	"testing"
 	"time"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
+	"github.com/stretchr/testify/require"
 	"go.etcd.io/raft/v3/raftpb"
 	"google.golang.org/protobuf/proto"
 
@@ -110,24 +109,16 @@ func newGrownBank(t *testing.T, more ...ledger.Record) *grownBank {
 func (b *grownBank) dir(s shard.ID, entries, committed int) string {
 	path := filepath.Join(b.t.TempDir(), "data")
 	d, err := datadir.Open(vfs.Default, path, datadir.Identity{Bank: [16]byte{1}, Shard: s, Server: shard.ServerID(s), Incarnation: 7})
-	if err != nil {
-		b.t.Fatal(err)
-	}
+	require.NoError(b.t, err)
 	founders := []uint64{raftID(ledger.Lineage(b.grown.Map(), s)[0])}
 	if b.voters != nil {
 		founders = b.voters
 	}
-	if err := d.SetMembers(founders); err != nil {
-		b.t.Fatal(err)
-	}
+	require.NoError(b.t, d.SetMembers(founders))
 	l, err := raftlog.Open(d, raftlog.Options{Voters: founders})
-	if err != nil {
-		b.t.Fatal(err)
-	}
+	require.NoError(b.t, err)
 	err = l.Append(&raftpb.HardState{Term: b.logs[s][entries-1].Term, Vote: new(uint64(0)), Commit: new(uint64(committed))}, b.logs[s][:entries], true)
-	if err := errors.Join(err, l.Close(), d.Close()); err != nil {
-		b.t.Fatal(err)
-	}
+	require.NoError(b.t, errors.Join(err, l.Close(), d.Close()))
 	return path
 }
 
@@ -159,32 +150,26 @@ func wantPaid(t *testing.T, dir string, r Restored, clusters int, ids ...byte) {
 	for _, c := range r.Topology.Clusters {
 		path := filepath.Join(dir, c.Servers[0].ID.String())
 		id, err := datadir.ReadIdentity(vfs.Default, path)
-		if err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, err)
 		m, err := openMember(path, id, r.Topology.Map())
-		if err != nil {
-			t.Fatal(err)
-		}
-		if _, open := m.state.Handover(); open || m.state.PreparedCount() > 0 || !m.state.Table().Equal(r.Topology.Map()) {
-			t.Errorf("%s has a handover (%t), %d votes and the table %s", c.Shard, open, m.state.PreparedCount(), m.state.Table())
-		}
+		require.NoError(t, err)
+
+		// The cluster has nothing unfinished, and exactly the accounts of its range.
+		_, open := m.state.Handover()
+		require.False(t, open, "%s", c.Shard)
+		require.Zero(t, m.state.PreparedCount(), "%s", c.Shard)
+		require.True(t, m.state.Table().Equal(r.Topology.Map()), "%s", c.Shard)
 		for a := shard.Account(1); a <= 2000; a++ {
 			account, has := m.state.Account(a)
-			if has != c.Range.Contains(a) {
-				t.Fatalf("%s has account %d: %t", c.Shard, a, has)
-			}
+			require.Equal(t, c.Range.Contains(a), has, "%s has account %d", c.Shard, a)
 			if has && account.Balance().Int64() != 10 {
 				got[a] = account.Balance().Int64()
 			}
 		}
-		if err := m.close(); err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, m.close())
 	}
-	if !maps.Equal(got, want) || len(r.Topology.Clusters) != clusters {
-		t.Errorf("%d clusters with the balances %v, want %d with %v", len(r.Topology.Clusters), got, clusters, want)
-	}
+	require.Equal(t, want, got)
+	require.Len(t, r.Topology.Clusters, clusters)
 }
 
 func TestSurvivorsOfASplit(t *testing.T) {
@@ -213,15 +198,12 @@ func TestSurvivorsOfASplit(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			l, err := OpenSurvivors(c.paths, c.configured)
-			if err != nil {
-				t.Fatal(err)
-			}
+			require.NoError(t, err)
 			defer l.Close()
 			to := filepath.Join(t.TempDir(), "new")
 			r, err := l.Restore(context.Background(), to, nil)
-			if err != nil || len(l.OneSided) != c.again {
-				t.Fatalf("%v; %d lost sides, want %d", err, len(l.OneSided), c.again)
-			}
+			require.NoError(t, err)
+			require.Len(t, l.OneSided, c.again)
 			wantPaid(t, to, r, c.clusters, c.paid...)
 			wantSound(t, to, r)
 		})
@@ -231,20 +213,18 @@ func TestSurvivorsOfASplit(t *testing.T) {
 			wantSound(t, to, r)
 		})
 	}
-	if _, err := OpenSurvivors([]string{b.whole(1), b.whole(2)}, b.founding); err == nil || !strings.Contains(err.Error(), "no usable data directory for C3") {
-		t.Errorf("a forgotten cluster that has served: %v", err)
-	}
-	if _, err := OpenSurvivors([]string{b.rolledBack(), b.whole(1), b.whole(2), b.whole(3)}, b.grown); err == nil || !strings.Contains(err.Error(), "only one of the two") {
-		t.Errorf("a directory of the parent that was rolled back, and one that was not: %v", err)
-	}
+
+	// Some sets of directories cannot be restored.
+	_, err := OpenSurvivors([]string{b.whole(1), b.whole(2)}, b.founding)
+	require.ErrorContains(t, err, "no usable data directory for C3", "a forgotten cluster that has served")
+	_, err = OpenSurvivors([]string{b.rolledBack(), b.whole(1), b.whole(2), b.whole(3)}, b.grown)
+	require.ErrorContains(t, err, "only one of the two", "a directory of the parent that was rolled back, and one that was not")
 }
 
 // backUp writes a backup of the bank's whole logs.
 func (b *grownBank) backUp() (dir string, p *backup.Point) {
 	l, err := OpenSurvivors([]string{b.whole(1), b.whole(2), b.whole(3)}, b.grown)
-	if err != nil {
-		b.t.Fatal(err)
-	}
+	require.NoError(b.t, err)
 	defer l.Close()
 	dir = b.t.TempDir()
 	point := backup.Point{Bank: l.Bank(), Cut: 1, Configuration: config.Format(b.grown)}
@@ -253,45 +233,39 @@ func (b *grownBank) backUp() (dir string, p *backup.Point) {
 		totals := []serverapi.Total{{Customers: "4990", Bank: "-10000"}, {Customers: "10012", Bank: "-10000"}, {Customers: "4998", Bank: "0"}}
 		s := backup.Shard{Shard: int(h.Shard), Rows: h.Rows, Parent: int(b.grown.Clusters[i].Parent), Inherited: h.State.FirstOwnRow(), Totals: totals[i : i+1]}
 		w := backup.NewWriter(backup.Dir(dir), point.Bank, s.Shard, s.Inherited)
-		if err := errors.Join(l.rows(s.Shard, s.Inherited, s.Rows, func(raw []byte) error { return w.Write(b.t.Context(), raw) }), w.Close(b.t.Context())); err != nil {
-			b.t.Fatal(err)
-		}
+		err := errors.Join(l.rows(s.Shard, s.Inherited, s.Rows, func(raw []byte) error { return w.Write(b.t.Context(), raw) }), w.Close(b.t.Context()))
+		require.NoError(b.t, err)
 		point.Shards = append(point.Shards, s)
 	}
-	if err := backup.Add(b.t.Context(), backup.Dir(dir), point); err != nil {
-		b.t.Fatal(err)
-	}
+	require.NoError(b.t, backup.Add(b.t.Context(), backup.Dir(dir), point))
 	points, err := backup.Points(b.t.Context(), backup.Dir(dir))
-	if err != nil || points[0].Format != 2 {
-		b.t.Fatalf("got %+v, %v; want format 2", points, err)
-	}
+	require.NoError(b.t, err)
+	require.Equal(b.t, 2, points[0].Format)
 	return dir, &points[0]
 }
 
 func TestBackupOfAGrownBank(t *testing.T) {
 	b := newGrownBank(t)
 	from, point := b.backUp()
+
+	// A configuration may give C3 other servers, and may have a later split, which is ignored.
 	elsewhere, err := b.founding.Grow(shard.Split{Parent: 1, Child: 3, Servers: []shard.Server{{ID: 20, Addr: "x:1"}, {ID: 21, Addr: "y:1"}, {ID: 22, Addr: "z:1"}}})
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	later, err := elsewhere.Grow(elsewhere.NextSplit(2, "w"))
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	for _, other := range []*shard.Topology{nil, later} {
 		to := filepath.Join(t.TempDir(), "new")
 		r, err := Restore(context.Background(), Options{From: backup.Dir(from), Point: point, To: to, Topology: other})
-		if err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, err)
 		wantPaid(t, to, r, 3, 1, 2, 3, 4, 5, 6, 7)
-		if other != nil && !r.Topology.Map().Equal(elsewhere.Map()) {
-			t.Errorf("the restored bank has the splits %v", r.Topology.Splits())
+		if other != nil {
+			require.True(t, r.Topology.Map().Equal(elsewhere.Map()))
 		}
 	}
+
+	// It must have C3, though.
 	_, err = Restore(context.Background(), Options{From: backup.Dir(from), Point: point, To: filepath.Join(t.TempDir(), "new"), Topology: b.founding})
-	if !errors.As(err, &InputError{}) || !errors.As(err, &MismatchError{}) || !strings.Contains(err.Error(), "the configuration lacks C3") {
-		t.Errorf("a configuration without the new cluster: %v", err)
-	}
+	require.ErrorAs(t, err, &InputError{})
+	require.ErrorAs(t, err, &MismatchError{})
+	require.ErrorContains(t, err, "the configuration lacks C3")
 }

@@ -2,8 +2,9 @@ package restore
 
 import (
 	"fmt"
-	"slices"
 	"testing"
+
+	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
@@ -50,9 +51,8 @@ func (b *threeClusters) vote(s shard.ID) ledger.ShardFact {
 func (b *threeClusters) commit(t *testing.T, s shard.ID, facts ...ledger.ShardFact) ledger.ShardFact {
 	t.Helper()
 	finish := ledger.Finish{ID: b.payment.ID(), Digest: b.payment.Digest(), Commit: true, Facts: facts}
-	if r := b.apply(s, ledger.Command{Kind: ledger.CmdFinish, Finishes: []ledger.Finish{finish}}); r.State != ledger.Committed {
-		t.Fatalf("%s did not commit: %+v", s, r)
-	}
+	r := b.apply(s, ledger.Command{Kind: ledger.CmdFinish, Finishes: []ledger.Finish{finish}})
+	require.Equal(t, ledger.Committed, r.State, "%s did not commit", s)
 	return b.fact(s, ledger.FactCommitted)
 }
 
@@ -89,13 +89,13 @@ func TestCompareThreeClusters(t *testing.T) {
 			for _, side := range l.OneSided {
 				got = append(got, fmt.Sprintf("%s for %s", side.By, side.Again))
 			}
-			if !slices.Equal(got, c.want) {
-				t.Errorf("the lost sides are %q, want %q", got, c.want)
-			}
+			require.Equal(t, c.want, got)
+
+			// Each cluster that lost the payment will replay it once.
 			for _, s := range c.lost {
-				if lost := l.books.lost[s]; len(lost) != 1 || !lost[0].Operation.Same(b.payment) {
-					t.Errorf("%s would replay %d operations, want the payment once", s, len(lost))
-				}
+				lost := l.books.lost[s]
+				require.Len(t, lost, 1, "%s", s)
+				require.True(t, lost[0].Operation.Same(b.payment), "%s", s)
 			}
 		})
 	}
@@ -109,7 +109,5 @@ func TestUndecidedTransferCountsOnce(t *testing.T) {
 		l.histories = append(l.histories, historyIn(&member{state: b.states[s]}, s, l.books.topology.Map()))
 	}
 	l.compare()
-	if l.Undecided != 1 {
-		t.Errorf("%d transfers are undecided, want 1", l.Undecided)
-	}
+	require.Equal(t, 1, l.Undecided)
 }

@@ -14,6 +14,9 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"raftbank/internal/storage/backup"
 )
 
@@ -67,6 +70,7 @@ func TestEveryRequestIsRetriedForAMinute(t *testing.T) {
 		"delete": func(ctx context.Context, s *Store) error { return s.Remove(ctx, "file") },
 	} {
 		withFakeTime(t, func(t *testing.T) {
+			// An outage of 55 seconds causes only a warning.
 			until, warnings := time.Now().Add(55*time.Second), 0
 			s := inMemory(Options{Warn: func(string) { warnings++ }}, func(r *http.Request) (*http.Response, error) {
 				if time.Now().Before(until) {
@@ -74,9 +78,10 @@ func TestEveryRequestIsRetriedForAMinute(t *testing.T) {
 				}
 				return accept(r), nil
 			})
-			if err := call(t.Context(), s); err != nil || warnings != 1 {
-				t.Errorf("%s: %v, with %d warnings", name, err, warnings)
-			}
+			require.NoError(t, call(t.Context(), s), name)
+			require.Equal(t, 1, warnings, name)
+
+			// A longer one is a temporary error.
 			until = time.Now().Add(70 * time.Second)
 			wantAccessError(t, call(t.Context(), s), true, "cannot "+name)
 		})
@@ -123,8 +128,8 @@ func TestBucketWithOneWriteASecondToAName(t *testing.T) {
 	withFakeTime(t, func(t *testing.T) {
 		var last time.Time
 		s := inMemory(Options{Patience: 3 * time.Second}, func(r *http.Request) (*http.Response, error) {
-			if r.Method == http.MethodPut && string(must(io.ReadAll(r.Body))) != "rows" {
-				t.Error("a retry has other content")
+			if r.Method == http.MethodPut {
+				assert.Equal(t, "rows", string(must(io.ReadAll(r.Body))), "a retry has other content")
 			}
 			if time.Since(last) < time.Second {
 				return refusal(http.StatusTooManyRequests, "TooManyRequests"), nil
@@ -133,9 +138,7 @@ func TestBucketWithOneWriteASecondToAName(t *testing.T) {
 			return accept(r), nil
 		})
 		for range 20 {
-			if err := errors.Join(backup.WriteFile(t.Context(), s, "spare", []byte("rows")), s.Remove(t.Context(), "spare")); err != nil {
-				t.Fatal(err)
-			}
+			require.NoError(t, errors.Join(backup.WriteFile(t.Context(), s, "spare", []byte("rows")), s.Remove(t.Context(), "spare")))
 		}
 	})
 }

@@ -16,6 +16,7 @@ import (
 
 	"github.com/minio/minio-go/v7"
 	"github.com/minio/minio-go/v7/pkg/credentials"
+	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/storage/backup"
 )
@@ -50,9 +51,7 @@ func onLoopback(t *testing.T) machine {
 	return machine{testRole(), func(secure bool, caBundle string) (http.RoundTripper, error) {
 		inner, err := newTransport(secure, caBundle)
 		return roundTripFunc(func(r *http.Request) (*http.Response, error) {
-			if r.URL.Hostname() != "127.0.0.1" {
-				t.Fatalf("a request for %s", r.URL)
-			}
+			require.Equal(t, "127.0.0.1", r.URL.Hostname())
 			return inner.RoundTrip(r)
 		}), err
 	}}
@@ -73,9 +72,10 @@ func writeShared(name, content string) string {
 
 func wantAccessError(t *testing.T, err error, temporary bool, text string) {
 	t.Helper()
-	if access, ok := errors.AsType[*backup.AccessError](err); !ok || access.Temporary != temporary || !strings.Contains(access.Error(), text) {
-		t.Errorf("got %v, want an access error (temporary: %t) with %q", err, temporary, text)
-	}
+	access, ok := errors.AsType[*backup.AccessError](err)
+	require.True(t, ok, "%v is not an access error", err)
+	require.Equal(t, temporary, access.Temporary)
+	require.ErrorContains(t, access, text)
 }
 
 func TestSettings(t *testing.T) {
@@ -86,9 +86,7 @@ func TestSettings(t *testing.T) {
 	}))
 	defer server.Close()
 	file := filepath.Join(t.TempDir(), "credentials")
-	if err := os.WriteFile(file, []byte("[default]\naws_access_key_id=fileid\naws_secret_access_key=hush\n[other]\naws_access_key_id=otherid\naws_secret_access_key=hush\n"), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, os.WriteFile(file, []byte("[default]\naws_access_key_id=fileid\naws_secret_access_key=hush\n[other]\naws_access_key_id=otherid\naws_secret_access_key=hush\n"), 0o600))
 	keys, shared := "AWS_ACCESS_KEY_ID=envid AWS_SECRET_ACCESS_KEY=hush ", "AWS_SHARED_CREDENTIALS_FILE="+file
 	for _, c := range []struct{ location, variables, want string }{
 		{"s3://bucket", keys + shared, "/bucket/file AWS4-HMAC-SHA256 Credential=envid/"},
@@ -104,6 +102,7 @@ func TestSettings(t *testing.T) {
 		{"s3://bucket", keys + "AWS_ENDPOINT_URL_S3=" + strings.Replace(server.URL, "//", "//id:hush@", 1), "invalid S3 endpoint"},
 		{"s3://bucket", keys + "AWS_ENDPOINT_URL_S3=" + server.Listener.Addr().String(), "invalid S3 endpoint"},
 	} {
+		// Each case ends in a request or an error. Neither may contain the secret.
 		isolate(t, strings.Fields("AWS_REGION=eu-west-9 AWS_ENDPOINT_URL="+server.URL+" "+c.variables)...)
 		s, err := onLoopback(t).open(c.location, Options{PathStyle: true})
 		if err == nil {
@@ -115,9 +114,8 @@ func TestSettings(t *testing.T) {
 		} else {
 			got = <-requests
 		}
-		if !strings.Contains(got, c.want) || strings.Contains(got, "hush") {
-			t.Errorf("%s with %s: got %q, want %q and no secret", c.location, c.variables, got, c.want)
-		}
+		require.Contains(t, got, c.want, "%s with %s", c.location, c.variables)
+		require.NotContains(t, got, "hush", "%s with %s", c.location, c.variables)
 	}
 }
 
@@ -139,9 +137,9 @@ func TestBrokenDefaultProfileWarnsBeforeTheRoleIsUsed(t *testing.T) {
 		path, warning := writeShared(c.file, c.content), ""
 		provider := must(findCredentials(readProfile(), testRole(), func(message string) { warning = message }))
 		id := must(provider.RetrieveWithCredContext(nil)).AccessKeyID
-		if id != "roleid" || strings.Contains(warning, path) != c.warns || strings.Contains(warning, "hush") {
-			t.Errorf("%q: used %s, with the warning %q", c.content, id, warning)
-		}
+		require.Equal(t, "roleid", id, "%q", c.content)
+		require.Equal(t, c.warns, strings.Contains(warning, path), "%q", c.content)
+		require.NotContains(t, warning, "hush", "%q", c.content)
 	}
 }
 
@@ -163,9 +161,7 @@ func TestPrivateAuthorityNeedsItsBundle(t *testing.T) {
 	config := writeShared("config", "[default]\nca_bundle="+bundle)
 	for variable, works := range map[string]bool{"": true, bundle: true, config: false, bundle + ".missing": false} {
 		t.Setenv("AWS_CA_BUNDLE", variable)
-		if err := remove("any"); (err == nil) != works {
-			t.Errorf("AWS_CA_BUNDLE=%s: %v", variable, err)
-		}
+		require.Equal(t, works, remove("any") == nil, "AWS_CA_BUNDLE=%s", variable)
 	}
 }
 
@@ -192,9 +188,9 @@ func TestRegionOfTheProfileComesLastAndYieldsToTheServer(t *testing.T) {
 				return reply(http.StatusNoContent, ""), nil
 			})
 			err := errors.Join(s.Remove(t.Context(), "a"), s.Remove(t.Context(), "b"))
-			if got := strings.Join(seen, " "); err != nil || got != c.want {
-				t.Errorf("got %q (%v), want %q", got, err, c.want)
-			}
+			got := strings.Join(seen, " ")
+			require.NoError(t, err)
+			require.Equal(t, c.want, got)
 		})
 	}
 }
@@ -211,8 +207,7 @@ func TestExplicitEndpointIsNotRewritten(t *testing.T) {
 		{"s3.xx-new-1.amazonaws.com:8443", "bucket"},
 	} {
 		client := must(must(parseEndpoint("https://"+c.host)).newClient(c.bucket, options))
-		if got := must(client.PresignedGetObject(t.Context(), c.bucket, "file", time.Minute, nil)).Host; got != c.host {
-			t.Errorf("%s with %s became %s", c.host, c.bucket, got)
-		}
+		got := must(client.PresignedGetObject(t.Context(), c.bucket, "file", time.Minute, nil)).Host
+		require.Equal(t, c.host, got, "%s", c.bucket)
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
+	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/storage/datadir"
 )
@@ -42,9 +43,7 @@ type host struct {
 
 func newHost(t *testing.T, o Options) *host {
 	d, err := datadir.Open(vfs.NewMem(), "data", datadir.Identity{Shard: 1, Server: 1, Incarnation: 1})
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	return &host{Scrubber: Open(d, "SCRUB", o), t: t, history: units{reads: make([]int, 90)}, index: units{reads: make([]int, 10)}}
 }
 
@@ -64,25 +63,31 @@ func (h *host) run(ticks int) Status {
 func (h *host) wantReads(least, most int) {
 	h.t.Helper()
 	all := slices.Concat(h.history.reads, h.index.reads)
-	if slices.Min(all) != least || slices.Max(all) != most {
-		h.t.Fatalf("reads by unit: %v, want %d to %d", all, least, most)
-	}
+	require.Equal(h.t, least, slices.Min(all))
+	require.Equal(h.t, most, slices.Max(all))
 }
 
 var unitPerTick = Options{BytesPerTick: unitBytes, PauseNs: 1000}
 
 func TestAPassKeepsItsPaceAndResumesAfterARestart(t *testing.T) {
 	h := newHost(t, unitPerTick)
-	if s := h.run(50); s.Percent != 50 || s.LastPass != 0 {
-		t.Fatalf("after half of the time: %+v", s)
-	}
+
+	// Half of the pass takes 50 ticks.
+	s := h.run(50)
+	require.Equal(t, 50, s.Percent)
+	require.Zero(t, s.LastPass)
+
+	// After a restart, the other half is read, and no unit twice.
 	h.restart()
 	done := h.run(50)
 	h.wantReads(1, 1)
+
+	// Another restart does not shorten the pause before the next pass.
 	h.restart()
-	if s := h.run(900); s != done || s.Running || s.LastPass == 0 {
-		t.Fatalf("during the pause: %+v, before it: %+v", s, done)
-	}
+	s = h.run(900)
+	require.Equal(t, done, s)
+	require.False(t, s.Running)
+	require.NotZero(t, s.LastPass)
 	h.run(200)
 	h.wantReads(2, 2)
 }
@@ -90,9 +95,7 @@ func TestAPassKeepsItsPaceAndResumesAfterARestart(t *testing.T) {
 func TestADamagedPositionBeginsANewPass(t *testing.T) {
 	h := newHost(t, unitPerTick)
 	h.run(100)
-	if err := datadir.WriteAtomic(h.file.dir.FS(), "data/SCRUB", []byte("garbage")); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, datadir.WriteAtomic(h.file.dir.FS(), "data/SCRUB", []byte("garbage")))
 	h.restart()
 	h.run(100)
 	h.wantReads(2, 2)
@@ -114,9 +117,8 @@ func TestHurryReadsEverythingAgain(t *testing.T) {
 	h.restart() // before the pass has begun
 	first = h.Hurry(first, h.nowNs)
 	second := h.Hurry(0, h.nowNs)
-	if s := h.run(1); s.LastPass < max(first, second) || h.Hurry(first, h.nowNs) != first {
-		t.Fatalf("passes %d and %d: %+v", first, second, s)
-	}
+	require.GreaterOrEqual(t, h.run(1).LastPass, max(first, second))
+	require.Equal(t, first, h.Hurry(first, h.nowNs))
 	h.run(100)
 	h.wantReads(1, 2)
 }
@@ -132,14 +134,18 @@ func TestAScrubThatIsOffRunsOnlyOnRequest(t *testing.T) {
 
 func TestAFailedReadIsRepeated(t *testing.T) {
 	h := newHost(t, unitPerTick)
+
+	// While reads fail, the pass does not end.
 	h.index.err = syscall.EMFILE
-	if s := h.run(500); s.LastPass != 0 || s.Failure == nil {
-		t.Fatalf("while reads fail: %+v", s)
-	}
+	s := h.run(500)
+	require.Zero(t, s.LastPass)
+	require.Error(t, s.Failure)
+
+	// Then it completes, and has skipped nothing.
 	h.index.err = nil
-	if s := h.run(retryTicks); s.LastPass == 0 || s.Failure != nil {
-		t.Fatalf("afterwards: %+v, want a completed pass without a failure", s)
-	}
+	s = h.run(retryTicks)
+	require.NotZero(t, s.LastPass)
+	require.NoError(t, s.Failure)
 	h.wantReads(1, 1)
 }
 
@@ -149,12 +155,11 @@ func TestARestartDoesNotForgetDamage(t *testing.T) {
 	h.run(100)
 	h.damaged = []uint64{7} // as if a query had found it
 	h.run(stepTicks)
+
+	// After a restart, the index damage is still reported, and the damaged block is read again.
 	h.damaged, h.index.damage = nil, ""
 	h.restart()
-	if s := h.run(1); s.IndexDamage == "" || h.history.reads[7] != 2 {
-		t.Fatalf("%+v; the block was read %d times", s, h.history.reads[7])
-	}
-	if s := h.run(1200); s.IndexDamage != "" {
-		t.Fatalf("after a clean pass: %+v", s)
-	}
+	require.NotEmpty(t, h.run(1).IndexDamage)
+	require.Equal(t, 2, h.history.reads[7])
+	require.Empty(t, h.run(1200).IndexDamage, "after a clean pass")
 }

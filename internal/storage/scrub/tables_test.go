@@ -11,6 +11,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/bloom"
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/cockroachdb/pebble/v2/vfs/errorfs"
+	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/storage/datadir"
 )
@@ -18,9 +19,7 @@ import (
 func TestDamageToAnyByteOfATableIsFound(t *testing.T) {
 	must := func(err error) {
 		t.Helper()
-		if err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, err)
 	}
 	fs := vfs.NewMem()
 	o := &pebble.Options{FS: fs, FormatMajorVersion: pebble.FormatValueSeparation, DisableTableStats: true}
@@ -43,10 +42,9 @@ func TestDamageToAnyByteOfATableIsFound(t *testing.T) {
 		must(err)
 		return r.Damage
 	}
-	if text := damage(); text != "" {
-		t.Fatal(text)
-	}
+	require.Empty(t, damage())
 
+	// Flip a bit in each byte of the table in turn.
 	name := fmt.Sprintf("db/%06d.sst", end-1)
 	f, err := fs.Open(name)
 	must(err)
@@ -61,15 +59,15 @@ func TestDamageToAnyByteOfATableIsFound(t *testing.T) {
 			missed = append(missed, i)
 		}
 	}
-	if len(missed) > 0 {
-		t.Errorf("of %d bytes, damage to these was not found: %v", len(intact), missed)
-	}
+	require.Empty(t, missed)
+
+	// A missing file is damage too.
 	must(fs.Remove(name))
-	if damage() == "" {
-		t.Error("a missing file was not found")
-	}
+	require.NotEmpty(t, damage(), "a missing file was not found")
+
+	// A lack of file descriptors is only an error.
 	tables.FS = errorfs.Wrap(fs, errorfs.InjectorFunc(func(errorfs.Op) error { return syscall.EMFILE }))
-	if r, err := tables.Verify(Span{To: end}, 0); err == nil || r.Damage != "" {
-		t.Errorf("without file descriptors: %+v, %v; want an error and no damage", r, err)
-	}
+	r, err := tables.Verify(Span{To: end}, 0)
+	require.Error(t, err)
+	require.Empty(t, r.Damage)
 }

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
+	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
@@ -63,6 +64,7 @@ func TestCrashInStreamedCheckpoint(t *testing.T) {
 	r.durable = r.store.Last()
 	r.applyDrawn(10)
 
+	// Take crash images during the second checkpoint.
 	var images []image
 	setHook := func(before func(op, name string)) {
 		fs.mu.Lock()
@@ -81,6 +83,7 @@ func TestCrashInStreamedCheckpoint(t *testing.T) {
 	setHook(nil)
 	must(t, r.store.Close())
 
+	// Each image starts with the right accounts, and removes the staged files.
 	cameBackAt, mostLeft := map[uint64]int{}, 0
 	for _, i := range images {
 		t.Logf("a crash before %s", i.at)
@@ -89,15 +92,15 @@ func TestCrashInStreamedCheckpoint(t *testing.T) {
 		mostLeft = max(mostLeft, len(again.stagedNames()))
 		again.start()
 		again.checkIDs()
-		if left := again.stagedNames(); len(left) > 0 || again.state.Hash() != r.truth.Hash() {
-			t.Fatalf("the accounts differ, or these files are left: %v", left)
-		}
+		require.Empty(t, again.stagedNames())
+		require.Equal(t, r.truth.Hash(), again.state.Hash())
 		cameBackAt[again.store.Last().Index]++
 		must(t, again.store.Close())
 	}
-	if len(cameBackAt) != 2 || mostLeft < 4 {
-		t.Errorf("starts by checkpoint: %v; a crash left at most %d files", cameBackAt, mostLeft)
-	}
+
+	// The images covered both checkpoints, and a crash with several staged files.
+	require.Len(t, cameBackAt, 2)
+	require.GreaterOrEqual(t, mostLeft, 4)
 }
 
 func TestCloseAbandonsCheckpoint(t *testing.T) {
@@ -106,9 +109,9 @@ func TestCloseAbandonsCheckpoint(t *testing.T) {
 	must(t, r.store.Step(1).Run())
 	staged := r.stagedNames()
 	must(t, r.store.Close())
-	if left := r.stagedNames(); len(staged) != 1 || len(left) != 0 {
-		t.Errorf("files before Close: %v; after it: %v", staged, left)
-	}
+	left := r.stagedNames()
+	require.Len(t, staged, 1)
+	require.Empty(t, left)
 }
 
 func TestPinnedCheckpointOutlivesTheNextOne(t *testing.T) {
@@ -124,21 +127,19 @@ func TestPinnedCheckpointOutlivesTheNextOne(t *testing.T) {
 	must(t, r.store.Begin(1))
 	completeCheckpoint(t, r.store, func(*Job) {})
 	first := pages()
+
+	// The pinned pages stay the same during and after the next checkpoint.
 	r.applyDrawn(10)
 	must(t, r.store.Begin(1))
 	completeCheckpoint(t, r.store, func(*Job) {
 		must(t, r.store.Unpin())
-		if !slices.Equal(pages(), first) {
-			t.Fatal("staged pages are visible")
-		}
+		require.Equal(t, first, pages(), "staged pages are visible")
 	})
-	if !slices.Equal(pages(), first) {
-		t.Error("the pinned pages have changed")
-	}
+	require.Equal(t, first, pages(), "the pinned pages have changed")
+
+	// A new pin gets the new pages.
 	must(t, r.store.Unpin())
-	if slices.Equal(pages(), first) {
-		t.Error("the new pages are not visible")
-	}
+	require.NotEqual(t, first, pages(), "the new pages are not visible")
 }
 
 // newLargeRun returns a run whose accounts take 12 MB in a checkpoint.
@@ -157,31 +158,34 @@ func TestCheckpointMovesInBoundedPieces(t *testing.T) {
 	const slack = 2 * ledger.PlainPageBytes
 	s := newLargeRun(t).store
 	must(t, s.Begin(1))
+
+	// While one job stalls, no other begins, and little data piles up.
 	stalled := s.Step(stepPages)
 	for range 10 {
-		if s.Step(1<<20) != nil {
-			t.Fatal("two jobs at once")
-		}
+		require.Nil(t, s.Step(1<<20), "two jobs at once")
 	}
-	if n := s.running.frozen.ReadyBytes(); n > maxReadyJobs*defaultJobBytes+slack {
-		t.Errorf("%d bytes wait for the disk", n)
-	}
+	require.LessOrEqual(t, s.running.frozen.ReadyBytes(), maxReadyJobs*defaultJobBytes+slack)
 	must(t, stalled.Run())
 	s.Done(stalled)
+
+	// Later jobs are small, and the checkpoint counts only after the last.
 	jobs := 0
 	completeCheckpoint(t, s, func(j *Job) {
 		jobs++
-		if jobs > 1 && len(j.pages) > stepPages || s.Last().Index != 0 {
-			t.Errorf("job %d has %d pages, and the last checkpoint is %+v", jobs, len(j.pages), s.Last())
+		if jobs > 1 {
+			require.LessOrEqual(t, len(j.pages), stepPages)
 		}
+		require.Zero(t, s.Last().Index)
 	})
+
+	// Another replica gets it in small parts.
 	m, _, err := s.Pin()
 	must(t, err)
 	part, ok, err := s.Part(wire.PartPages, 0, 64<<10)
 	must(t, err)
-	if !ok || len(part) > 64<<10+slack || m.HeadBytes > 1<<10 {
-		t.Errorf("a part has %d bytes, and the head %d", len(part), m.HeadBytes)
-	}
+	require.True(t, ok)
+	require.LessOrEqual(t, len(part), 64<<10+slack)
+	require.LessOrEqual(t, m.HeadBytes, uint64(1<<10))
 }
 
 func TestShortPauseCausesNoLargeCheckpoint(t *testing.T) {
@@ -201,14 +205,14 @@ func TestShortPauseCausesNoLargeCheckpoint(t *testing.T) {
 		}
 		return ticks
 	}
+
+	// A checkpoint of all accounts waits for a long pause.
 	fillFile()
-	if got := idleTicksUntilDue(); got != longIdleTicks {
-		t.Errorf("a checkpoint of all accounts is due after %d ticks, want %d", got, longIdleTicks)
-	}
+	require.Equal(t, longIdleTicks, idleTicksUntilDue())
+
+	// A checkpoint of few accounts needs only a short one.
 	must(t, s.Begin(1))
 	completeCheckpoint(t, s, func(*Job) {})
 	fillFile()
-	if got := idleTicksUntilDue(); got != idleTicks {
-		t.Errorf("a checkpoint of few accounts is due after %d ticks, want %d", got, idleTicks)
-	}
+	require.Equal(t, idleTicks, idleTicksUntilDue())
 }

@@ -1,9 +1,11 @@
 package store
 
 import (
+	"fmt"
 	"testing"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
+	"github.com/stretchr/testify/require"
 )
 
 // awaitJob writes entries and steps the checkpointer until it returns a job. No member needs the
@@ -33,31 +35,36 @@ func newCheckpointerRun(t *testing.T) *replicaRun {
 func TestCheckpointerCompactsOnlyAfterADurableCheckpoint(t *testing.T) {
 	r := newCheckpointerRun(t)
 	first := func() uint64 { i, _ := r.log.FirstIndex(); return i }
+
+	// While a checkpoint is under way, no other begins, and the log keeps all its segments.
 	j := r.awaitJob(r.checkpointer, 1<<40)
 	for range 40 {
 		r.write()
-		if again, err := r.checkpointer.Step(1<<40, 1<<40); err != nil || again != nil {
-			t.Fatalf("a second checkpoint, %v, while one is under way (%v)", again, err)
-		}
+		again, err := r.checkpointer.Step(1<<40, 1<<40)
+		require.NoError(t, err)
+		require.Nil(t, again)
 	}
 	must(t, j.Run())
-	if first() != 1 || len(r.log.Files())-1 < 4 {
-		t.Fatalf("the log begins with entry %d in %d segments, before a checkpoint counts", first(), len(r.log.Files())-1)
-	}
+	require.Equal(t, uint64(1), first())
+	require.GreaterOrEqual(t, len(r.log.Files())-1, 4)
+
+	// Done makes it the store's last checkpoint.
 	c := r.checkpointer.Done(j)
-	if c != r.store.Last() || c.Index == 0 || c.Index != j.Checkpoint().Index {
-		t.Fatalf("the checkpoint is at %+v, the store's last at %+v", c, r.store.Last())
-	}
+	require.Equal(t, r.store.Last(), c)
+	require.NotZero(t, c.Index)
+	require.Equal(t, j.Checkpoint().Index, c.Index)
+
+	// The log is kept for a member that is halfway there.
 	_, err := r.checkpointer.Step(c.Index/2, c.Index/2)
 	must(t, err)
-	if got := first(); got > c.Index/2+1 {
-		t.Errorf("the log begins with entry %d, and a member needs it from %d on", got, c.Index/2+1)
-	}
+	require.LessOrEqual(t, first(), c.Index/2+1)
+
+	// Once no member needs it, it is compacted, but not beyond the checkpoint.
 	_, err = r.checkpointer.Step(1<<40, 1<<40)
 	must(t, err)
-	if got := first(); got == 1 || got > c.Index+1 {
-		t.Errorf("the log begins with entry %d, behind a checkpoint at %d that every member has", got, c.Index)
-	}
+	got := first()
+	require.NotEqual(t, uint64(1), got)
+	require.LessOrEqual(t, got, c.Index+1)
 }
 
 // After a large checkpoint, the next one waits for at least four times the usual amount of log.
@@ -65,9 +72,7 @@ func TestLargeCheckpointDelaysTheNextOne(t *testing.T) {
 	r := newCheckpointerRun(t)
 	j := r.awaitJob(r.checkpointer, 0)
 	must(t, j.Run())
-	if j.bytes == 0 {
-		t.Fatal("a checkpoint wrote nothing")
-	}
+	require.NotZero(t, j.bytes, "a checkpoint wrote nothing")
 	began, want := r.checkpointer.began, 4*uint64(r.checkpointer.every)
 	j.bytes = largeCheckpointBytes + 1
 	r.checkpointer.Done(j)
@@ -76,9 +81,7 @@ func TestLargeCheckpointDelaysTheNextOne(t *testing.T) {
 		_, err := r.checkpointer.Step(0, 0)
 		must(t, err)
 		if r.store.Busy() {
-			if log := r.checkpointer.began - began; log < want {
-				t.Errorf("the next one began after %d bytes of log, want %d", log, want)
-			}
+			require.GreaterOrEqual(t, r.checkpointer.began-began, want)
 			return
 		}
 	}
@@ -91,6 +94,8 @@ func TestLogIsKeptForASilentMemberUpToALimit(t *testing.T) {
 	j := r.awaitJob(r.checkpointer, 0)
 	must(t, j.Run())
 	at := r.checkpointer.Done(j).Index
+
+	// Up to the limit, the log keeps its first entry.
 	for {
 		r.write()
 		bytes := r.log.BytesFrom(0)
@@ -99,17 +104,18 @@ func TestLogIsKeptForASilentMemberUpToALimit(t *testing.T) {
 		if bytes > 3*4096 {
 			break
 		}
-		if first, _ := r.log.FirstIndex(); first != 1 {
-			t.Fatalf("cut at %d bytes", bytes)
-		}
+		first, _ := r.log.FirstIndex()
+		require.Equal(t, uint64(1), first)
 		if j != nil {
 			must(t, j.Run())
 			at = r.checkpointer.Done(j).Index
 		}
 	}
-	if first, _ := r.log.FirstIndex(); first == 1 || first > at+1 {
-		t.Errorf("the log begins with entry %d; the checkpoint is at %d, and the log was too long", first, at)
-	}
+
+	// Beyond it, the log is compacted, but not beyond the checkpoint.
+	first, _ := r.log.FirstIndex()
+	require.NotEqual(t, uint64(1), first)
+	require.LessOrEqual(t, first, at+1)
 }
 
 // The replicas of a shard have the same log, but must begin their checkpoints at different indexes.
@@ -120,17 +126,20 @@ func TestReplicasStaggerTheirCheckpoints(t *testing.T) {
 		k := NewCheckpointer(r.store, r.log, CheckpointerOptions{EveryBytes: 6000, Place: place, Places: 3})
 		at = append(at, r.awaitJob(k, 0).Checkpoint().Index)
 	}
-	if at[0] >= at[1] || at[1] >= at[2] {
-		t.Errorf("checkpoints at %v, want one after the other", at)
-	}
-	if k := NewCheckpointer(newCheckpointerRun(t).store, newCheckpointerRun(t).log, CheckpointerOptions{}); k.every != defaultCheckpointBytes || k.maxLogBytes != defaultMaxLogBytes {
-		t.Errorf("without options: every %d bytes, at most %d", k.every, k.maxLogBytes)
-	}
+	require.Less(t, at[0], at[1])
+	require.Less(t, at[1], at[2])
+
+	// Without options, the defaults apply.
+	k := NewCheckpointer(newCheckpointerRun(t).store, newCheckpointerRun(t).log, CheckpointerOptions{})
+	require.Equal(t, int64(defaultCheckpointBytes), k.every)
+	require.Equal(t, int64(defaultMaxLogBytes), k.maxLogBytes)
 }
 
 // An idle shard makes a checkpoint on all replicas at once. If it is large, they must drift apart again.
 func TestLargeCheckpointsTakeTurns(t *testing.T) {
 	const every = 3000
+
+	// Each replica waits for these bytes of log after its first and its second large checkpoint.
 	for place, want := range [][2]uint64{{4000, 12000}, {8000, 12000}, {12000, 12000}} {
 		r := newCheckpointerRun(t)
 		k := NewCheckpointer(r.store, r.log, CheckpointerOptions{EveryBytes: every, Place: place, Places: 3})
@@ -143,9 +152,7 @@ func TestLargeCheckpointsTakeTurns(t *testing.T) {
 			k.Done(j)
 			waits[i] = k.next - k.began
 		}
-		if waits != want {
-			t.Errorf("replica %d waits for %v bytes of log, want %v", place, waits, want)
-		}
+		require.Equal(t, want, waits, "replica %d", place)
 	}
 }
 
@@ -177,14 +184,14 @@ func TestCheckpointerWaitsForTheReplay(t *testing.T) {
 	}
 	applied, _ := r.store.state.Applied()
 	k := NewCheckpointer(r.store, r.log, CheckpointerOptions{EveryBytes: every})
-	if k.startCommit == 0 {
-		t.Fatal("nothing counts as committed")
-	}
+	require.NotZero(t, k.startCommit, "nothing counts as committed")
 	k.startCommit = applied + 3 // as if the last three were still to be applied
 	for n := 0; !r.store.Busy(); n++ {
-		if _, err := k.Step(0, 0); err != nil || r.store.Busy() != (n == 3) || n > 3 {
-			t.Fatalf("after %d more entries: a checkpoint is under way: %t, %v", n, r.store.Busy(), err)
-		}
+		_, err := k.Step(0, 0)
+		which := fmt.Sprintf("after %d more entries: a checkpoint is under way", n)
+		require.NoError(t, err, which)
+		require.Equal(t, n == 3, r.store.Busy(), which)
+		require.LessOrEqual(t, n, 3, which)
 		r.write()
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
+	"github.com/stretchr/testify/require"
 	"go.etcd.io/raft/v3/raftpb"
 
 	"raftbank/internal/core/ledger"
@@ -47,9 +48,7 @@ func (r *replicaRun) start(fs *dyingFS) {
 		Table: func(string) (Table, error) { return dyingTable{r.table, fs}, nil }})
 	must(r.t, err)
 	at := r.store.Last()
-	if at.Index < r.durable.Index {
-		r.t.Fatalf("comes back at %d, after a durable checkpoint at %d", at.Index, r.durable.Index)
-	}
+	require.GreaterOrEqual(r.t, at.Index, r.durable.Index)
 	r.log, err = raftlog.Open(r.dir, raftlog.Options{SegmentBytes: 4096, Voters: []uint64{1, 2, 3}, Start: at.Start, MemoryBytes: 1000})
 	must(r.t, err)
 	r.state, err = r.store.State(1)
@@ -66,17 +65,16 @@ func (r *replicaRun) replay(at Checkpoint) {
 	first, _ := r.log.FirstIndex()
 	last, _ := r.log.LastIndex()
 	written := uint64(len(r.entries))
-	if first > at.Index+1 || last < written || last > written+1 {
-		r.t.Fatalf("the log has entries %d to %d, want from %d on to %d", first, last, at.Index+1, written)
-	}
+	require.LessOrEqual(r.t, first, at.Index+1)
+	require.GreaterOrEqual(r.t, last, written)
+	require.LessOrEqual(r.t, last, written+1)
 	if last == written+1 {
 		r.wrote()
 	}
 	for i := first; i <= last; i++ { // entries before the checkpoint must be readable too
 		got, err := r.log.Entries(i, i+1, 1)
-		if err != nil || show(got[0]) != show(ent(i, 1, r.text(i))) {
-			r.t.Fatalf("entry %d is %v, %v", i, got, err)
-		}
+		require.NoError(r.t, err, "entry %d", i)
+		require.Equal(r.t, show(ent(i, 1, r.text(i))), show(got[0]), "entry %d", i)
 		if i > at.Index {
 			r.state.Apply(i, 1, r.entries[i-1])
 		}
@@ -143,9 +141,8 @@ func (r *replicaRun) stepCheckpointer(applied uint64) {
 	must(r.t, r.job.Run())
 	// The checkpoint is durable now, even if the process crashes before Done.
 	r.durable = r.job.Checkpoint()
-	if got := r.checkpointer.Done(r.job); got != r.store.Last() {
-		r.t.Fatalf("the checkpoint is at %+v, the store says %+v", got, r.store.Last())
-	}
+	done := r.checkpointer.Done(r.job)
+	require.Equal(r.t, done, r.store.Last())
 	r.job = nil
 	r.did["checkpoints"]++
 }
@@ -222,12 +219,12 @@ func TestCrashAtEveryStep(t *testing.T) {
 		for at := 1 + int(seed); crashAndRecover(t, crashPoint{seed: 7 + seed, at: at, percent: at * 7 % 101}, did); at += 9 {
 		}
 	}
+
+	// The runs must have reached the interesting cases.
 	for what, atLeast := range map[string]int{
 		"operations": 200, "checkpoints": 500, "deaths before a commit": 3, "deaths while it started": 100,
 	} {
-		if did[what] < atLeast {
-			t.Errorf("%s: %d, want %d at least", what, did[what], atLeast)
-		}
+		require.GreaterOrEqual(t, did[what], atLeast, what)
 	}
 	t.Logf("%v", did)
 }

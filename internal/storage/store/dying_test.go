@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
+	"github.com/stretchr/testify/require"
 )
 
 // simulatedCrash is the panic value with which dyingFS ends the simulated process.
@@ -154,10 +155,10 @@ func TestDyingFSCanInterruptRemoveAll(t *testing.T) {
 		overwrite(t, mem, name, nil)
 	}
 	fs := &dyingFS{FS: mem, left: 4}
-	if !runUntilCrash(func() { must(t, fs.RemoveAll("/a")) }) {
-		t.Fatal("it did not die")
-	}
-	if names, err := mem.List("/a"); err != nil || !slices.Equal(names, []string{"1"}) {
-		t.Errorf("%v remain (%v), want only the first name", names, err)
-	}
+	require.True(t, runUntilCrash(func() { must(t, fs.RemoveAll("/a")) }), "it did not die")
+
+	// Only the first name remains.
+	names, err := mem.List("/a")
+	require.NoError(t, err)
+	require.Equal(t, []string{"1"}, names)
 }

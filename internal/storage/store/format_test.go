@@ -3,12 +3,11 @@ package store
 import (
 	"bytes"
 	"encoding/binary"
-	"errors"
 	"regexp"
-	"strings"
 	"testing"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
+	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/storage/datadir"
@@ -18,16 +17,13 @@ import (
 // data damaged nor advises discarding it.
 func mustBeFormatError(t *testing.T, err, kind error, want string) {
 	t.Helper()
-	if !errors.Is(err, kind) || errors.Is(err, datadir.ErrDamaged) {
-		t.Fatalf("got %v, want %v", err, kind)
-	}
+	require.ErrorIs(t, err, kind)
+	require.NotErrorIs(t, err, datadir.ErrDamaged)
 	text := err.Error()
-	if !strings.Contains(text, want) || !strings.Contains(text, testDir) || !strings.Contains(text, "Keep the data as it is") {
-		t.Errorf("%q does not contain %q, the directory and the advice to keep it", text, want)
-	}
-	if word := regexp.MustCompile(`damage|empty|move|replace`).FindString(text); word != "" {
-		t.Errorf("%q contains %q", text, word)
-	}
+	require.Contains(t, text, want)
+	require.Contains(t, text, testDir)
+	require.Contains(t, text, "Keep the data as it is")
+	require.Empty(t, regexp.MustCompile(`damage|empty|move|replace`).FindString(text))
 }
 
 // checkpointed returns a running store with a durable checkpoint that covers several blocks of history.

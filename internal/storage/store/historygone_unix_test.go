@@ -3,12 +3,12 @@
 package store
 
 import (
-	"errors"
 	"os"
 	"strings"
 	"testing"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
+	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/storage/datadir"
@@ -28,9 +28,8 @@ func TestCheckerNoticesADeletedOrReplacedFile(t *testing.T) {
 	name := h.fileName(0)
 	content := readAll(t, vfs.Default, name)
 	check := func(state string, want error) {
-		if _, err := h.checker().Check(0, 1); !errors.Is(err, want) {
-			t.Errorf("%s: got %v, want %v", state, err, want)
-		}
+		_, err := h.checker().Check(0, 1)
+		require.ErrorIs(t, err, want, state)
 	}
 	check("intact", nil)
 	must(t, os.Remove(name))
@@ -40,7 +39,7 @@ func TestCheckerNoticesADeletedOrReplacedFile(t *testing.T) {
 
 	// The advice for a single file is to restart, which would found a new bank in an empty directory.
 	must(t, os.Rename(d.File(""), d.File("")+"-moved"))
-	if _, err := h.checker().Check(0, 1); err == nil || !strings.HasPrefix(err.Error(), "data directory ") {
-		t.Errorf("moved directory: got %v", err)
-	}
+	_, err = h.checker().Check(0, 1)
+	require.Error(t, err)
+	require.True(t, strings.HasPrefix(err.Error(), "data directory "), err.Error())
 }

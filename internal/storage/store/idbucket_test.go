@@ -4,11 +4,11 @@ import (
 	"encoding/hex"
 	"errors"
 	"slices"
-	"strings"
 	"sync/atomic"
 	"testing"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
+	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/storage/datadir"
@@ -74,9 +74,8 @@ func (r *indexRun) pay(n int, kind string) {
 	rng := testRNG(len(r.ids))
 	for range n {
 		id := idKinds[kind](rng, len(r.ids))
-		if at, ok := r.index.Get(id); ok {
-			r.t.Fatalf("a new id is found at %d", at)
-		}
+		at, ok := r.index.Get(id)
+		require.False(r.t, ok, "a new id is found at %d", at)
 		row := ledger.Row{Kind: ledger.RowIntra, State: ledger.Committed, Record: ledger.Transfer{ID: id, Amount: ledger.Units(1)}.Record()}
 		r.index.Put(id, r.history.Append(&row))
 		r.ids = append(r.ids, id)
@@ -93,9 +92,10 @@ func passesScreen(x *Index, id ledger.TransferID) bool {
 func (r *indexRun) check(step int) {
 	r.t.Helper()
 	for want := 0; want < len(r.ids); want += step {
-		if at, ok := r.index.Get(r.ids[want]); !ok || at != uint64(want) || !passesScreen(r.index, r.ids[want]) {
-			r.t.Fatalf("the id of row %d is at %d, %v", want, at, ok)
-		}
+		at, ok := r.index.Get(r.ids[want])
+		require.True(r.t, ok)
+		require.Equal(r.t, uint64(want), at)
+		require.True(r.t, passesScreen(r.index, r.ids[want]))
 	}
 }
 
@@ -109,9 +109,7 @@ func TestNewIDsSeldomReadTheTable(t *testing.T) {
 			r.pay(500, "random")
 			r.pay(500, "ordered")
 		}
-		if r.reads() > 100 {
-			t.Errorf("round %d: %d reads for 10,000 new ids", round, r.reads())
-		}
+		require.LessOrEqual(t, r.reads(), 100, "round %d", round)
 		r.reopen(r.index.state)
 	}
 	r.check(7)
@@ -120,9 +118,11 @@ func TestNewIDsSeldomReadTheTable(t *testing.T) {
 func TestOrderedIDsNeedNoFilter(t *testing.T) {
 	r := newIndexRun(t, NewMemoryTable(), indexOptions{Window: 256})
 	r.pay(3000, "counted")
-	if s := r.index.state; s.scattered != 0 || len(r.index.filter.tiers) != 0 || s.groups.indexed != s.indexed || s.indexed == 0 {
-		t.Errorf("state %+v with %d tiers", s, len(r.index.filter.tiers))
-	}
+	s := r.index.state
+	require.Zero(t, s.scattered)
+	require.Empty(t, r.index.filter.tiers)
+	require.Equal(t, s.indexed, s.groups.indexed)
+	require.NotZero(t, s.indexed)
 }
 
 // TestFilterStaysWithinItsLimit fills several tiers. With less memory there are more reads, and the
@@ -138,15 +138,17 @@ func TestFilterStaysWithinItsLimit(t *testing.T) {
 			for _, p := range slices.Concat(r.index.filter.tiers...) {
 				blocks += len(p.blocks)
 			}
-			if blocks != r.index.filter.space.usedBlocks || int64(blocks*blockBytes) > limit {
-				t.Fatalf("limit %d: %d blocks are allocated, %d counted", limit, blocks, r.index.filter.space.usedBlocks)
-			}
+
+			// The filter counts its blocks correctly, and stays within the limit.
+			require.Equal(t, r.index.filter.space.usedBlocks, blocks, "limit %d", limit)
+			require.LessOrEqual(t, int64(blocks*blockBytes), limit, "limit %d", limit)
 		}
-		if r.reads() <= reads || len(r.index.filter.tiers) != 3 {
-			t.Errorf("limit %d: %d reads after %d with more memory; %d tiers", limit, r.reads(), reads, len(r.index.filter.tiers))
-		}
-		if limit == 16<<10 && r.reads() > len(r.ids)/6 {
-			t.Errorf("%d reads for %d ids, although the filter has 9 bits for each", r.reads(), len(r.ids))
+		require.Greater(t, r.reads(), reads, "limit %d", limit)
+		require.Len(t, r.index.filter.tiers, 3, "limit %d", limit)
+
+		// With 9 bits for each id, few lookups reach the table.
+		if limit == 16<<10 {
+			require.LessOrEqual(t, r.reads(), len(r.ids)/6)
 		}
 		reads = r.reads()
 		r.check(5)
@@ -164,14 +166,14 @@ func TestRepeatedRunsAreWrittenOnce(t *testing.T) {
 		r.reopen(checkpoint)
 		r.check(1)
 	}
+
+	// The buckets have one entry for each id.
 	entries := 0
 	must(t, table.Scan([]byte{bucketPrefix}, []byte{bucketPrefix + 1}, func(_, value []byte) error {
 		entries += len(value) / entryBytes
 		return nil
 	}))
-	if uint64(entries) != r.index.state.indexed {
-		t.Errorf("the buckets have %d entries for %d ids", entries, r.index.state.indexed)
-	}
+	require.Equal(t, r.index.state.indexed, uint64(entries))
 }
 
 // TestOtherRunAtTheSamePosition gives rows behind the checkpoint other ids than they had before the
@@ -186,9 +188,8 @@ func TestOtherRunAtTheSamePosition(t *testing.T) {
 	r.pay(99, "random") // from another seed
 	r.check(1)
 	for _, id := range lost.ids[1:] {
-		if at, ok := r.index.Get(id); ok {
-			t.Fatalf("an id of a lost row is found at %d", at)
-		}
+		at, ok := r.index.Get(id)
+		require.False(t, ok, "an id of a lost row is found at %d", at)
 	}
 }
 
@@ -205,16 +206,17 @@ func TestBucketsSurviveCompaction(t *testing.T) {
 		r.reopen(r.index.state)
 		r.check(3)
 	}
+
+	// A new start finds an old id, and loads the whole first tier.
 	r.options.Background = true // several goroutines load the filter
 	x := openIndex(table, r.history, r.index.state, r.options)
 	must(t, x.loadFilter(DefaultFilterBytes))
-	if at, ok := x.Get(r.ids[5]); !ok || at != 5 || slices.ContainsFunc(x.filter.tiers[0], func(p partition) bool { return !p.loaded }) {
-		t.Errorf("after a start, an id is at %d, %v, or the first tier is not loaded", at, ok)
-	}
+	at, ok := x.Get(r.ids[5])
+	require.True(t, ok)
+	require.Equal(t, uint64(5), at)
+	require.False(t, slices.ContainsFunc(x.filter.tiers[0], func(p partition) bool { return !p.loaded }))
 	must(t, x.close())
-	if name := table.(*pebbleTable).options.Merger.Name; name != "pebble.concatenate" {
-		t.Errorf("the merge operator is named %q", name)
-	}
+	require.Equal(t, "pebble.concatenate", table.(*pebbleTable).options.Merger.Name)
 }
 
 // TestCheckpointKeysSortBeforeIDs keeps the files of checkpoints from overlapping those of ids, which
@@ -226,9 +228,7 @@ func TestCheckpointKeysSortBeforeIDs(t *testing.T) {
 		must(t, r.step())
 	}
 	for _, p := range r.job.batch() {
-		if p.Key[0] >= min(indexPrefix, bucketPrefix) {
-			t.Errorf("a checkpoint writes the key %q", p.Key)
-		}
+		require.Less(t, p.Key[0], byte(min(indexPrefix, bucketPrefix)), "a checkpoint writes the key %q", p.Key)
 	}
 }
 
@@ -242,9 +242,7 @@ func TestSortByBucket(t *testing.T) {
 		got, want := make([]hashedID, len(from)), slices.Clone(from)
 		sortByBucket(got, from, bits)
 		slices.SortStableFunc(want, func(a, b hashedID) int { return int(a.hash>>(64-bits)) - int(b.hash>>(64-bits)) })
-		if !slices.Equal(got, want) {
-			t.Errorf("%d bits: the ids are out of order", bits)
-		}
+		require.Equal(t, want, got, "%d bits: the ids are out of order", bits)
 	}
 }
 
@@ -265,15 +263,15 @@ func TestBucketFormat(t *testing.T) {
 		"6a00ffffffff0000000000000000000000022b056767ae4b784e=",
 		"010e0c0200000000000000020000000000000000",
 	}
-	if !slices.Equal(got, want) {
-		t.Errorf("got\n%s", strings.Join(got, "\n"))
-	}
+	require.Equal(t, want, got)
 }
 
 func TestTruncatedBucketIsDamage(t *testing.T) {
 	table := NewMemoryTable()
 	r := newIndexRun(t, table, indexOptions{Window: 4, Layout: smallBuckets})
 	r.pay(20, "random")
+
+	// Add one stray byte to a bucket.
 	key := bucketKey(nil, 0, smallBuckets.bucket(0, r.index.bucket.of(&r.ids[0])))
 	must(t, table.Append(func(yield func(key, value []byte) bool) { yield(key, []byte{1}) }))
 	for name, read := range map[string]func(){
@@ -287,8 +285,6 @@ func TestTruncatedBucketIsDamage(t *testing.T) {
 			defer catchReadError(&err)
 			read()
 		}()
-		if !errors.Is(err, datadir.ErrDamaged) {
-			t.Errorf("%s: %v, want ErrDamaged", name, err)
-		}
+		require.ErrorIs(t, err, datadir.ErrDamaged, name)
 	}
 }

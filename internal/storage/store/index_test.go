@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
+	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/core/ledger"
 )
@@ -62,9 +63,7 @@ func TestSortIDs(t *testing.T) {
 			slices.SortStableFunc(want, func(a, b windowEntry) int { return a.id.Compare(b.id) })
 			got := make([]windowEntry, len(from))
 			sortIDs(got, from)
-			if !slices.Equal(got, want) {
-				t.Errorf("%s: %d ids are out of order", name, n)
-			}
+			require.True(t, slices.Equal(want, got), "%s: %d ids are out of order", name, n)
 		}
 	}
 }
@@ -92,28 +91,26 @@ func TestIndexKeepsEveryID(t *testing.T) {
 				if _, twice := seen[id]; twice {
 					continue
 				}
-				if at, ok := x.Get(id); ok {
-					t.Fatalf("%s: id %d is known before it was put, at %d", name, n, at)
-				}
-				at := h.Append(&ledger.Row{Kind: ledger.RowIntra, State: ledger.Committed, Record: ledger.Transfer{ID: id, Amount: ledger.Units(1)}.Record()})
+				at, ok := x.Get(id)
+				require.False(t, ok, "%s: id %d is known before it was put, at %d", name, n, at)
+				at = h.Append(&ledger.Row{Kind: ledger.RowIntra, State: ledger.Committed, Record: ledger.Transfer{ID: id, Amount: ledger.Units(1)}.Record()})
 				x.Put(id, at)
 				seen[id] = at
 				order = append(order, id)
 				for range 5 {
 					old := order[rng.IntN(len(order))]
-					if at, ok := x.Get(old); !ok || at != seen[old] || !passesScreen(x, old) {
-						t.Fatalf("%s: after %d ids, one is at %d (%v), not at %d", name, n, at, ok, seen[old])
-					}
+					at, ok := x.Get(old)
+					require.True(t, ok, name)
+					require.Equal(t, seen[old], at, name)
+					require.True(t, passesScreen(x, old), name)
 				}
 			}
+
+			// All but the latest ids have reached the table.
 			x.awaitRun()
 			must(t, x.close())
-			if x.state.indexed < uint64(len(order))-128 {
-				t.Errorf("%s: of %d rows only those before %d are in the table", name, len(order), x.state.indexed)
-			}
-			if table.keys > len(order) {
-				t.Errorf("%s: %d keys were written for %d ids", name, table.keys, len(order))
-			}
+			require.GreaterOrEqual(t, x.state.indexed, uint64(len(order))-128, name)
+			require.LessOrEqual(t, table.keys, len(order), name)
 			must(t, table.Close())
 			must(t, h.Close())
 		}
@@ -145,6 +142,7 @@ func TestIDGroupsKeepTheLatestPosition(t *testing.T) {
 	want := map[ledger.TransferID]uint64{}
 	var stored idRanges
 	for range unlessRace(60, 10) {
+		// Draw a run of distinct ids, and ingest it.
 		drawn := map[ledger.TransferID]bool{}
 		var ids []windowEntry
 		position := rng.Uint64N(1 << 40)
@@ -168,6 +166,8 @@ func TestIDGroupsKeepTheLatestPosition(t *testing.T) {
 		for _, e := range ids {
 			want[e.id] = e.position
 		}
+
+		// Look up every possible id.
 		for hi := range uint64(2) {
 			for lo := range uint64(2000) {
 				id := testID(hi, lo)
@@ -175,27 +175,28 @@ func TestIDGroupsKeepTheLatestPosition(t *testing.T) {
 				must(t, err)
 				got, ok, err := findInGroup(value, &id)
 				must(t, err)
-				if at, there := want[id]; ok != there || got != at || ok && !stored.mayHoldAny(&id, &id) {
-					t.Fatalf("id %d %d is at %d (%v), in the ranges %v; want %d (%v)", hi, lo, got, ok, stored.mayHoldAny(&id, &id), at, there)
+				at, there := want[id]
+				require.Equal(t, there, ok, "id %d/%d", hi, lo)
+				require.Equal(t, at, got, "id %d/%d", hi, lo)
+				if ok {
+					require.True(t, stored.mayHoldAny(&id, &id), "id %d/%d", hi, lo)
 				}
 			}
 		}
 	}
+
+	// A full group takes one byte per id. A truncated one can be neither read nor merged.
 	whole := make([]windowEntry, 256)
 	for i := range whole {
 		whole[i] = windowEntry{id: testID(1, uint64(i)), position: uint64(900 + i)}
 	}
 	value := appendGroup(nil, whole)
-	if len(value) != stretchHead+256 {
-		t.Errorf("a full group of 256 ids takes %d bytes", len(value))
-	}
-	for n := range value {
-		if _, ok, err := findInGroup(value[:n], &ledger.TransferID{15: 0}); n > 0 && err == nil {
-			t.Fatalf("a value cut to %d bytes is read: %v", n, ok)
-		}
-		if _, err := mergeGroup(value[:n], whole[:1]); n > 0 && err == nil {
-			t.Fatalf("a value cut to %d bytes is added to", n)
-		}
+	require.Len(t, value, stretchHead+256)
+	for n := 1; n < len(value); n++ {
+		_, _, err := findInGroup(value[:n], &ledger.TransferID{15: 0})
+		require.Error(t, err, "a value cut to %d bytes is read", n)
+		_, err = mergeGroup(value[:n], whole[:1])
+		require.Error(t, err, "a value cut to %d bytes is added to", n)
 	}
 }
 
@@ -216,21 +217,29 @@ func TestIDRangesHaveNoFalseNegatives(t *testing.T) {
 				in[v] = true
 			}
 			exact = exact && len(x.ranges) < maxRanges
+
+			// The ranges stay sorted and disjoint.
+			var inverted, overlapping bool
 			for i := range x.ranges {
-				if less(&x.ranges[i].hi, &x.ranges[i].lo) || i > 0 && !less(&x.ranges[i-1].hi, &x.ranges[i].lo) {
-					t.Fatalf("ranges overlap: %v", x.ranges)
+				inverted = inverted || less(&x.ranges[i].hi, &x.ranges[i].lo)
+				if i > 0 && !less(&x.ranges[i-1].hi, &x.ranges[i].lo) {
+					overlapping = true
 				}
 			}
+			require.False(t, inverted, "a range ends before it begins: %v", x.ranges)
+			require.False(t, overlapping, "ranges overlap: %v", x.ranges)
 		}
+
+		// Ask for each single id, and for the interval that begins with it.
 		for v := range uint64(4100) {
 			id := testID(v, 0)
 			holds := x.mayHoldAny(&id, &id)
-			if in[v] && !holds || exact && holds && !in[v] {
-				t.Fatalf("id %d: in the set %v, in the ranges %v (%d ranges)", v, in[v], holds, len(x.ranges))
+			if in[v] || exact {
+				require.Equal(t, in[v], holds, "id %d", v)
 			}
 			end := testID(v+3, 0)
-			if any := x.mayHoldAny(&id, &end); holds && !any || (in[v+1] || in[v+3]) && !any {
-				t.Fatalf("ids from %d on: none counts as there", v)
+			if holds || in[v+1] || in[v+3] {
+				require.True(t, x.mayHoldAny(&id, &end), "ids from %d on", v)
 			}
 		}
 	}

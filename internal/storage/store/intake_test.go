@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
+	"github.com/stretchr/testify/require"
 	"go.etcd.io/raft/v3/raftpb"
 
 	"raftbank/internal/core/ledger"
@@ -94,12 +95,10 @@ func (r *fetchRun) step() bool {
 	r.t.Helper()
 	m, ok, err := r.from.store.Pin()
 	must(r.t, err)
-	if !ok {
-		r.t.Fatal("nothing to fetch")
-	}
-	if ok, err := r.intake.Aim(m); err != nil || !ok {
-		r.t.Fatalf("aim: %v %v", ok, err)
-	}
+	require.True(r.t, ok, "nothing to fetch")
+	ok, err = r.intake.Aim(m)
+	require.NoError(r.t, err)
+	require.True(r.t, ok)
 	if !r.still && r.rng.IntN(40) == 0 { // the source unpins its checkpoint and moves on
 		must(r.t, r.from.store.Unpin())
 		for range 40 {
@@ -116,28 +115,26 @@ func (r *fetchRun) step() bool {
 		}
 		ok, err := r.intake.Install(r.log.SegmentFor(m.Index))
 		must(r.t, err)
-		if !ok {
-			r.t.Fatal("a checkpoint that was fetched whole does not fit together")
-		}
+		require.True(r.t, ok, "a checkpoint that was fetched whole does not fit together")
 		return true
 	}
 	data, ok, err := r.from.store.Part(kind, position, 1+r.rng.IntN(4000))
-	if err != nil || !ok {
-		r.t.Fatalf("part %d at %d: %v %v", kind, position, ok, err)
-	}
+	require.NoError(r.t, err)
+	require.True(r.t, ok)
 	p := &wire.CheckpointPart{Manifest: m, Kind: kind, Position: position, Data: append([]byte(nil), data...), Sum: wire.PartChecksum(data)}
 	bad := r.rng.IntN(4) == 0
 	if bad {
 		p.Data[r.rng.IntN(len(p.Data))] ^= 1 << r.rng.IntN(8)
 		r.did["damaged"]++
 	}
+
+	// A part is taken unless it is damaged, and the next one follows it.
 	ok, err = r.intake.Take(p)
 	must(r.t, err)
-	if ok == bad {
-		r.t.Fatalf("part %d at %d, damaged %v: taken %v", kind, position, bad, ok)
-	}
-	if next, at := r.intake.Wants(); ok && next == kind && at != p.End() {
-		r.t.Fatalf("part %d at %d ends at %d, but %d is wanted next", kind, position, p.End(), at)
+	require.NotEqual(r.t, bad, ok)
+	next, at := r.intake.Wants()
+	if ok && next == kind {
+		require.Equal(r.t, p.End(), at)
 	}
 	return false
 }
@@ -168,6 +165,8 @@ func fetchCrash(t *testing.T, seed uint64, at int, pebble bool, did map[string]i
 	}
 	r.open(r.mem)
 	r.follow(int(seed%3) * 7)
+
+	// Fetch until the checkpoint is installed or the power fails.
 	installed := false
 	fs := &dyingFS{FS: r.mem, left: at}
 	r.disk.FS = fs
@@ -191,14 +190,18 @@ func fetchCrash(t *testing.T, seed uint64, at int, pebble bool, did map[string]i
 		must(t, r.store.Close())
 		must(t, r.dir.Close())
 	}
+
+	// The replica restarts with a consistent state and log.
 	r.open(r.mem)
-	if installed && r.store.Last() == (Checkpoint{}) {
-		t.Fatal("an installed checkpoint is gone")
+	if installed {
+		require.NotZero(t, r.store.Last(), "an installed checkpoint is gone")
 	}
 	r.check()
-	if last, err := r.log.LastIndex(); err != nil || last < r.store.Last().Index {
-		t.Fatalf("the log ends at %d, before the checkpoint at %d (%v)", last, r.store.Last().Index, err)
-	}
+	last, err := r.log.LastIndex()
+	require.NoError(t, err)
+	require.GreaterOrEqual(t, last, r.store.Last().Index)
+
+	// If that is still the old state, a second fetch completes.
 	if died && r.store.generation == 1 {
 		did["fetched after a crash"]++
 		if _, ok := r.peekProgress(); ok {
@@ -236,14 +239,12 @@ func TestFetchCrashAtEveryStep(t *testing.T) {
 		for fetchCrash(t, uint64(seed), at, false, did) {
 			at += step
 		}
-		if at < 40 {
-			t.Errorf("only %d operations", at)
-		}
+		require.GreaterOrEqual(t, at, 40)
 	}
+
+	// The runs must have reached the interesting cases.
 	for _, what := range []string{"source advanced", "damaged", "fetched after a crash", "with rows kept", "before a flush"} {
-		if did[what] == 0 {
-			t.Errorf("never %s: %v", what, did)
-		}
+		require.NotZero(t, did[what], "never %s", what)
 	}
 }
 
@@ -253,9 +254,7 @@ func TestFetchOnPebble(t *testing.T) {
 	for _, at := range []int{3, 11, 17, 23, 1 << 30} {
 		fetchCrash(t, uint64(at%3), at, true, did)
 	}
-	if did["fetched after a crash"] == 0 {
-		t.Error("no crash before the end")
-	}
+	require.NotZero(t, did["fetched after a crash"], "no crash before the end")
 }
 
 // New accounts fill more pages after a checkpoint. Pin must offer only the checkpoint's own pages.
@@ -269,20 +268,23 @@ func TestPinnedCheckpointExcludesNewerPages(t *testing.T) {
 			r.store.Done(j)
 		}
 	}
+
+	// Open accounts until there are two more pages.
 	index, _ := r.state.Applied()
 	before := r.state.Pages()
 	for i := 0; r.state.Pages() < before+2; i++ {
 		o := ledger.Opening{Name: fmt.Sprintf("user-%d", i)}
 		r.state.Apply(index+uint64(i)+1, 1, &ledger.Entry{Commands: []ledger.Command{{Kind: ledger.CmdChange, Changes: []ledger.Change{o.Change()}}}})
 	}
+
+	// The checkpoint has its old pages, and can serve them all.
 	m, ok, err := r.store.Pin()
 	must(t, err)
-	if !ok || int(m.Pages) != before {
-		t.Fatalf("the checkpoint has %d pages, want %d", m.Pages, before)
-	}
+	require.True(t, ok)
+	require.Equal(t, before, int(m.Pages))
 	for p := range m.Pages {
-		if _, ok, err := r.store.Part(wire.PartPages, uint64(p), 1); !ok || err != nil {
-			t.Fatalf("page %d of %d: %v %v", p, m.Pages, ok, err)
-		}
+		_, ok, err := r.store.Part(wire.PartPages, uint64(p), 1)
+		require.NoError(t, err, "page %d", p)
+		require.True(t, ok, "page %d", p)
 	}
 }

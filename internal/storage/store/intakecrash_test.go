@@ -4,12 +4,14 @@ import (
 	"errors"
 	"io/fs"
 	"math/rand/v2"
-	"raftbank/internal/storage/datadir"
 	"slices"
 	"strings"
 	"testing"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
+	"github.com/stretchr/testify/require"
+
+	"raftbank/internal/storage/datadir"
 )
 
 // newFetchRun returns an empty replica whose source has a checkpoint and at least nine blocks of
@@ -41,9 +43,7 @@ func TestProgressCountsDurableRows(t *testing.T) {
 	r.disk.FS = images
 	for !r.step() {
 	}
-	if len(looked) < 5 {
-		t.Errorf("PROGRESS had too few distinct values: %v", looked)
-	}
+	require.GreaterOrEqual(t, len(looked), 5, "PROGRESS had too few distinct values")
 }
 
 // rowsKept takes a crash image, checks the rows that PROGRESS counts, and returns their number.
@@ -63,19 +63,19 @@ func rowsKept(r *fetchRun) uint64 {
 	must(r.t, err)
 	block := make([]byte, historyBlock)
 	for n := range end.rows / blockRows {
-		if err := h.load(n, block); err != nil {
-			r.t.Fatalf("PROGRESS counts %d rows: %v", end.rows, err)
-		}
+		require.NoError(r.t, h.load(n, block))
 	}
+
+	// The index has the id of each of those rows.
 	x := openIndex(r.tables[clone.PathJoin(path, indexName)].Flushed(), h, ids, indexOptions{Window: 8})
 	for position := range end.rows {
 		id, outcome := h.outcomeAt(position)
 		if !outcome {
 			continue
 		}
-		if got, ok := x.Get(id); !ok || got != position {
-			r.t.Fatalf("PROGRESS counts %d rows, and the id of row %d is at %d, %v", end.rows, position, got, ok)
-		}
+		got, ok := x.Get(id)
+		require.True(r.t, ok)
+		require.Equal(r.t, position, got)
 	}
 	must(r.t, h.Close())
 	return end.rows
@@ -90,11 +90,11 @@ func TestKillAtEveryStepOfDroppingAFetch(t *testing.T) {
 	for at := 1; ; at++ {
 		r := newFetchRun(t, 2, true)
 		for r.intake.saved < 6*blockRows {
-			if r.step() {
-				t.Fatal("the fetch has come to its end")
-			}
+			require.False(t, r.step(), "the fetch has come to its end")
 		}
 		must(t, r.intake.Close())
+
+		// Kill the replica while it drops the partial fetch.
 		r.disk.FS = &dyingFS{FS: r.mem, left: at}
 		died := runUntilCrash(func() { must(t, r.intake.Drop()) })
 		must(t, r.log.Close())
@@ -104,6 +104,8 @@ func TestKillAtEveryStepOfDroppingAFetch(t *testing.T) {
 		if _, ok := r.peekProgress(); ok && died {
 			r.did["kept"]++
 		}
+
+		// The next fetch completes, and gives the right state.
 		for !r.step() {
 		}
 		must(t, r.intake.Close())
@@ -115,9 +117,7 @@ func TestKillAtEveryStepOfDroppingAFetch(t *testing.T) {
 		must(t, r.log.Close())
 		must(t, r.store.Close())
 		if !died {
-			if at < 8 {
-				t.Errorf("only %d steps", at)
-			}
+			require.GreaterOrEqual(t, at, 8)
 			return
 		}
 	}
@@ -132,6 +132,8 @@ func TestStartRemovesHistoryFilesAfterTheCheckpoint(t *testing.T) {
 	for r.durable.Index == 0 || r.store.Busy() {
 		must(t, r.step())
 	}
+
+	// Write nine blocks of rows after the checkpoint, and crash.
 	for r.state.RowCount() < r.durable.Rows+9*blockRows {
 		e := r.draw()
 		r.entries = append(r.entries, e)
@@ -143,6 +145,8 @@ func TestStartRemovesHistoryFilesAfterTheCheckpoint(t *testing.T) {
 	must(t, r.store.Close())
 	must(t, r.dir.Close())
 	r.table.Crash(0)
+
+	// The start keeps only the files that the checkpoint needs, of three blocks each.
 	d := mustDir(t, mem)
 	s, err := Open(d, Options{HistoryBytes: 3 * historyBlock, Table: func(string) (Table, error) { return r.table, nil }})
 	must(t, err)
@@ -150,7 +154,6 @@ func TestStartRemovesHistoryFilesAfterTheCheckpoint(t *testing.T) {
 	must(t, err)
 	names = slices.DeleteFunc(names, func(name string) bool { return !strings.HasPrefix(name, historyFiles.Prefix) })
 	want := int((r.durable.Rows/blockRows + 2) / 3)
-	if len(names) != want || want >= was {
-		t.Errorf("there were %d files; %v remain, want %d", was, names, want)
-	}
+	require.Len(t, names, want)
+	require.Less(t, want, was)
 }

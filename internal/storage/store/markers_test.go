@@ -9,6 +9,8 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/cockroachdb/pebble/v2/vfs/atomicfs"
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/storage/datadir"
 )
@@ -54,13 +56,11 @@ func TestFailedDirectorySyncReturnsItsCause(t *testing.T) {
 			break
 		}
 		refused++
-		if !errors.Is(err, syscall.EIO) || errors.Is(err, datadir.ErrDamaged) || !strings.Contains(err.Error(), "/t") {
-			t.Errorf("sync %d: %v, want EIO with the table's path, not ErrDamaged", n, err)
-		}
+		require.ErrorIs(t, err, syscall.EIO, "sync %d", n)
+		require.NotErrorIs(t, err, datadir.ErrDamaged, "sync %d", n)
+		require.ErrorContains(t, err, "/t", "sync %d", n)
 	}
-	if refused < 6 {
-		t.Errorf("only %d syncs", refused)
-	}
+	require.GreaterOrEqual(t, refused, 6)
 }
 
 // useTable opens a table twice, and writes to it.
@@ -86,9 +86,8 @@ func TestFailedMarkerSyncFailsTheTable(t *testing.T) {
 	p := &pebbleTable{path: "/t", failure: newPebbleFailure("/t")}
 	marker, _, err := atomicfs.LocateMarker(markersFS{fs, p.failure}, "/t", "manifest")
 	must(t, err)
-	if err := p.call("test", func() error { return marker.Move("MANIFEST-000001") }); !errors.Is(err, syscall.EIO) || !errors.Is(p.Health(), syscall.EIO) {
-		t.Error(err)
-	}
+	require.ErrorIs(t, p.call("test", func() error { return marker.Move("MANIFEST-000001") }), syscall.EIO)
+	require.ErrorIs(t, p.Health(), syscall.EIO)
 }
 
 // TestMarkersAreNeverLost checks the order of directory operations. A MANIFEST must be durable
@@ -114,8 +113,11 @@ func TestMarkersAreNeverLost(t *testing.T) {
 			return
 		}
 		for _, other := range unsynced {
-			if op == "create" && strings.Contains(other, "MANIFEST") || op == "remove" && strings.HasPrefix(other, "/t/marker.") {
-				t.Errorf("%s %s while %s is not durable", op, name, other)
+			if op == "create" {
+				assert.NotContains(t, other, "MANIFEST", "%s %s while %s is not durable", op, name, other)
+			}
+			if op == "remove" {
+				assert.False(t, strings.HasPrefix(other, "/t/marker."), "%s %s while %s is not durable", op, name, other)
 			}
 		}
 		if op == "create" {
@@ -125,7 +127,6 @@ func TestMarkersAreNeverLost(t *testing.T) {
 	for range 3 {
 		must(t, useTable(fs))
 	}
-	if created < 6 || removed < 5 {
-		t.Errorf("%d markers were created and %d removed", created, removed)
-	}
+	require.GreaterOrEqual(t, created, 6)
+	require.GreaterOrEqual(t, removed, 5)
 }

@@ -2,11 +2,11 @@ package store
 
 import (
 	"errors"
-	"strings"
 	"testing"
 
 	"github.com/cockroachdb/pebble/v2"
 	"github.com/cockroachdb/pebble/v2/vfs"
+	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/storage/datadir"
 	"raftbank/lab/fixtures/skip"
@@ -21,9 +21,10 @@ func descendingRun(yield func(key, value []byte) bool) {
 // operator replace the server.
 func wantErrorNotDamage(t *testing.T, what string, err error) {
 	t.Helper()
-	if err == nil || errors.Is(err, datadir.ErrDamaged) || !strings.Contains(err.Error(), "/t") || !strings.Contains(err.Error(), "this server must stop") {
-		t.Errorf("%s: %v, want an error other than ErrDamaged that names the table and stops the server", what, err)
-	}
+	require.Error(t, err, what)
+	require.NotErrorIs(t, err, datadir.ErrDamaged, what)
+	require.ErrorContains(t, err, "/t", what)
+	require.ErrorContains(t, err, "this server must stop", what)
 }
 
 // A bug in raftbank or a failed assertion in Pebble is no reason to replace a server, so it must
@@ -37,15 +38,12 @@ func TestBugsAreNotDamage(t *testing.T) {
 	must(t, table.Ingest(oneRun))
 	p := table.(*pebbleTable)
 	wantErrorNotDamage(t, "a bug", p.call("test", func() error { return errors.New("an assertion has failed") }))
-	if err := p.call("test", func() error { return pebble.ErrCorruption }); !errors.Is(err, datadir.ErrDamaged) {
-		t.Errorf("corruption: %v, want ErrDamaged", err)
-	}
+	require.ErrorIs(t, p.call("test", func() error { return pebble.ErrCorruption }), datadir.ErrDamaged, "corruption")
 	must(t, table.Close())
 	// Use an empty table. Otherwise Pebble might notice its missing files first, and report damage.
 	dir += "-empty"
-	if table, err = OpenPebble(vfs.Default, dir, PebbleOptions{}); err != nil {
-		t.Fatal(err)
-	}
+	table, err = OpenPebble(vfs.Default, dir, PebbleOptions{})
+	require.NoError(t, err)
 	must(t, vfs.Default.RemoveAll(dir))
 	wantErrorNotDamage(t, "no directory for a run", table.Ingest(oneRun))
 	must(t, table.Close())

@@ -6,12 +6,12 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"sync"
 	"syscall"
 	"testing"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
+	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/storage/datadir"
@@ -95,9 +95,7 @@ func (r *packRun) packAll() {
 	r.t.Helper()
 	must(r.t, r.packer.catchUp())
 	for n := range uint64(len(r.h.files)) {
-		if got := r.h.isPacked(n); got != (n < packFullFiles) {
-			r.t.Fatalf("file %d is packed: %v", n, got)
-		}
+		require.Equal(r.t, n < packFullFiles, r.h.isPacked(n), "file %d is packed", n)
 	}
 }
 
@@ -113,21 +111,21 @@ func readRows(from ledger.History) (b []byte) {
 func (r *packRun) check() {
 	r.t.Helper()
 	all := readRows(r.h)
-	if !bytes.Equal(all, readRows(r.h.Snapshot())) {
-		r.t.Fatal("a snapshot has other rows")
-	}
+	require.Equal(r.t, readRows(r.h.Snapshot()), all, "a snapshot has other rows")
 	for p := range uint64(packRows) {
 		got, blank := all[p*ledger.RowSize:][:ledger.RowSize], slices.Clone(r.rows[p])
 		ledger.EraseRow(blank)
 		kept := bytes.Equal(got, r.rows[p]) && !slices.Contains(r.erased, p)
-		if !kept && !(bytes.Equal(got, blank) && slices.Contains(r.erasing, p)) {
-			r.t.Fatalf("row %d is %x", p, got)
+		if !kept {
+			require.Equal(r.t, blank, got, "row %d", p)
+			require.Contains(r.t, r.erasing, p, "row %d", p)
 		}
 	}
 	stored := r.stored()
 	for _, p := range r.erased {
-		if secret := r.rows[p][:secretBytes]; !bytes.Contains(all, secret) && bytes.Contains(stored, secret) {
-			r.t.Fatalf("the erased text of row %d is still in a file", p)
+		secret := r.rows[p][:secretBytes]
+		if !bytes.Contains(all, secret) {
+			require.False(r.t, bytes.Contains(stored, secret), "the erased text of row %d is still in a file", p)
 		}
 	}
 }
@@ -147,15 +145,11 @@ func (r *packRun) stored() (all []byte) {
 		}
 		for i := range uint64(packFileBlocks) {
 			e, block := extentOf(file[extentOffset(i):]), make([]byte, historyBlock)
-			if !unpackBlock(block, r.h.seed, n*packFileBlocks+i, file[e.offset():e.end()]) {
-				r.t.Fatalf("block %d of %s is damaged", i, name)
-			}
+			require.True(r.t, unpackBlock(block, r.h.seed, n*packFileBlocks+i, file[e.offset():e.end()]), "block %d of %s is damaged", i, name)
 			all = append(all, block...)
 			clear(file[e.offset():e.end()])
 		}
-		if rest := bytes.Trim(file[extentOffset(packFileBlocks):], "\x00"); len(rest) > 0 {
-			r.t.Fatalf("%s keeps %d bytes of a replaced block", name, len(rest))
-		}
+		require.Empty(r.t, bytes.Trim(file[extentOffset(packFileBlocks):], "\x00"), name)
 	}
 	return all
 }
@@ -183,18 +177,14 @@ func TestErasedTextIsInNoFile(t *testing.T) {
 	mem := vfs.NewMem()
 	r := newPackRun(t, mem)
 	r.story(r.check)
-	if !bytes.Contains(r.stored(), r.rows[9][:secretBytes]) {
-		t.Fatal("the search does not find a text that was not erased")
-	}
+	require.True(t, bytes.Contains(r.stored(), r.rows[9][:secretBytes]), "the search does not find a text that was not erased")
 	var everyBlock []uint64 // more blocks than the ERASING file holds
 	for p := uint64(0); p < packRows; p += blockRows {
 		everyBlock = append(everyBlock, p)
 	}
 	size := len(readAll(t, mem, r.h.fileName(0)))
 	r.erase(everyBlock...)
-	if len(readAll(t, mem, r.h.fileName(0))) == size {
-		t.Error("no block has moved to the end of its file")
-	}
+	require.NotEqual(t, size, len(readAll(t, mem, r.h.fileName(0))), "no block has moved to the end of its file")
 	r.check()
 	r.reopen(mem)
 	r.check()
@@ -210,14 +200,15 @@ func TestCrashAtEveryStepOfPacking(t *testing.T) {
 			r := newPackRun(t, disk)
 			disk.left = at
 			if !runUntilCrash(func() { r.story(func() {}) }) {
-				if at < 70 {
-					t.Errorf("the story has only %d operations", at)
-				}
+				// Every operation has been tried.
+				require.GreaterOrEqual(t, at, 70)
 				return
 			}
 			crash := vfs.CrashCloneCfg{UnsyncedDataPercent: percent, RNG: testRNG(at)}
 			mem = mem.CrashClone(crash)
 			runUntilCrash(func() { r.open(&dyingFS{FS: mem, left: 1 + at%8}, packRows) })
+
+			// The rows are intact, and erasing and packing can be completed.
 			r.open(mem.CrashClone(crash), packRows)
 			r.check()
 			r.erase(slices.Clone(r.erasing)...) // as the log would
@@ -283,10 +274,11 @@ func TestDamageInAPackedFile(t *testing.T) {
 	refused := func(what string, content []byte) {
 		t.Helper()
 		_, err := readPackedFile(t, r.h.dir, content)
-		if !errors.Is(err, datadir.ErrDamaged) || !strings.Contains(err.Error(), historyFiles.Name(0)) {
-			t.Fatalf("%s: got %v, want damage in the file", what, err)
-		}
+		require.ErrorIs(t, err, datadir.ErrDamaged, what)
+		require.ErrorContains(t, err, historyFiles.Name(0), what)
 	}
+
+	// Flip a bit or cut the file at each byte of the header and the table, and at some of the data.
 	for at := range sound {
 		inHeader, inTable := at < 72 && at/4 != 2, at >= historyBlock && int64(at) < extentOffset(packFileBlocks)
 		if inHeader || inTable || at > historyBlock && at%97 == 0 {
@@ -298,6 +290,8 @@ func TestDamageInAPackedFile(t *testing.T) {
 			refused(fmt.Sprintf("cut at %d", at), sound[:at])
 		}
 	}
+
+	// Intact bytes in the wrong place are damage too.
 	bad := slices.Clone(sound)
 	copy(bad[extentOffset(1):], sound[extentOffset(0):extentOffset(1)])
 	refused("the extent of another block", bad)
@@ -313,15 +307,16 @@ func TestPackingWaitsForDiskSpace(t *testing.T) {
 	mem := vfs.NewMem()
 	disk := &swappableFS{mem}
 	r := newPackRun(t, disk)
+
+	// The disk is full for one tick. Afterwards, all files are packed.
 	disk.FS = noSpaceFS{mem}
 	r.packer.tick()
 	disk.FS = mem
 	for range fullDiskTicks + 2*packFullFiles {
 		r.packer.tick()
 	}
-	if r.packer.err != nil || len(r.packer.queue) > 0 {
-		t.Errorf("files %v are not packed: %v", r.packer.queue, r.packer.err)
-	}
+	require.NoError(t, r.packer.err)
+	require.Empty(t, r.packer.queue)
 }
 
 // A shard packs no history files below the format level that allows packing. It catches up on its
@@ -338,9 +333,7 @@ func TestPackingFollowsLevelAndCheckpoints(t *testing.T) {
 			r.store.Tick()
 			r.turns++
 			r.stepCheckpointer(uint64(len(r.entries)))
-			if lost := watch.Check(r.store.Files()[1:]); lost != "" {
-				t.Fatalf("%s is lost", lost)
-			}
+			require.Empty(t, watch.Check(r.store.Files()[1:]))
 		}
 		f := r.store.Metrics()
 		return f["history_files_packed"], f["history_files_to_pack"]
@@ -350,41 +343,49 @@ func TestPackingFollowsLevelAndCheckpoints(t *testing.T) {
 			r.turn()
 		}
 	}
+
+	// Below the level, no file is packed or waits for it.
 	fill(4)
-	if packed, waiting := idle(3 * idleTicks); packed+waiting > 0 || r.store.Last().Rows < 3*blockRows {
-		t.Fatalf("below the level, %d files are packed and %d wait", packed, waiting)
-	}
+	packed, waiting := idle(3 * idleTicks)
+	require.Zero(t, packed)
+	require.Zero(t, waiting)
+	require.GreaterOrEqual(t, r.store.Last().Rows, uint64(3*blockRows))
+
+	// Raising the level packs the four files.
 	r.checkpointer.next = 1 << 60 // the log brings no more checkpoints
 	r.writing = &ledger.Entry{Commands: []ledger.Command{{Kind: ledger.CmdChange, Changes: []ledger.Change{ledger.RaiseLevel(packLevel)}}}}
 	r.write()
 	r.store.packer.idle = 0
-	if packed, waiting := idle(idleTicks - 1); packed != 4 || waiting != 0 {
-		t.Fatalf("after the upgrade, %d files are packed and %d wait", packed, waiting)
-	}
+	packed, waiting = idle(idleTicks - 1)
+	require.Equal(t, uint64(4), packed)
+	require.Zero(t, waiting)
+
+	// Two more files wait for a checkpoint.
 	r.checkpointer.next = 1 << 60
 	fill(6)
-	if packed, waiting := idle(idleTicks / 2); packed != 4 || waiting != 2 {
-		t.Fatalf("before a checkpoint, %d files are packed and %d wait", packed, waiting)
-	}
-	if packed, waiting := idle(2 * idleTicks); packed != 6 || waiting != 0 {
-		t.Fatalf("when idle, %d files are packed and %d wait", packed, waiting)
-	}
+	packed, waiting = idle(idleTicks / 2)
+	require.Equal(t, uint64(4), packed)
+	require.Equal(t, uint64(2), waiting)
+
+	// An idle shard takes one, and packs them.
+	packed, waiting = idle(2 * idleTicks)
+	require.Equal(t, uint64(6), packed)
+	require.Zero(t, waiting)
 	r.check()
 }
 
 func TestFetchedRowsArePackedAsTheyArrive(t *testing.T) {
 	r := newFetchRun(t, 1, false)
 	for r.intake.saved < 6*blockRows {
-		if r.step() {
-			t.Fatal("the fetch has come to its end")
-		}
+		require.False(t, r.step(), "the fetch has come to its end")
 	}
-	if h := r.intake.next.history; !h.isPacked(0) || !h.isPacked(1) {
-		t.Error("the first two files are not packed")
-	}
-	if _, of := r.intake.Done(); of-uint64(r.intake.target.Pages)*pageBytes-r.intake.target.HeadBytes >= r.intake.target.Rows*ledger.RowSize {
-		t.Errorf("the copy asks for %d bytes of disk, as if its rows were not packed", of)
-	}
+	h := r.intake.next.history
+	require.True(t, h.isPacked(0))
+	require.True(t, h.isPacked(1))
+
+	// The copy asks for less disk space than unpacked rows would take.
+	_, of := r.intake.Done()
+	require.Less(t, of-uint64(r.intake.target.Pages)*pageBytes-r.intake.target.HeadBytes, r.intake.target.Rows*ledger.RowSize)
 }
 
 // FuzzPackedFile reads a block through any table and data. The checksum is made to match, so that the
@@ -405,8 +406,9 @@ func FuzzPackedFile(f *testing.F) {
 		packed, err := r.h.fs.Open("/fuzzed")
 		must(t, err)
 		defer packed.Close()
-		if err := r.h.loadPacked(packed, 0, make([]byte, packFileBlocks*historyBlock)); err != nil && !errors.Is(err, datadir.ErrDamaged) {
-			t.Errorf("got %v, want damage", err)
+		err = r.h.loadPacked(packed, 0, make([]byte, packFileBlocks*historyBlock))
+		if err != nil {
+			require.ErrorIs(t, err, datadir.ErrDamaged)
 		}
 	})
 }

@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
+	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/core/ledger"
 )
@@ -21,6 +22,8 @@ func TestPackingOutrunsTheHistory(t *testing.T) {
 		}
 		must(t, h.writeOut())
 	}
+
+	// Fill one file, which is then due for packing.
 	write(fileBlocks + 1)
 	p := newPacker(h, Options{})
 	p.off, p.background = false, false
@@ -29,9 +32,9 @@ func TestPackingOutrunsTheHistory(t *testing.T) {
 		write(written)
 		before := p.job().blocks
 		p.tick()
-		if packed := p.job().blocks - before; packed <= written || packed > max(busyBlocks, written*5/4) {
-			t.Errorf("%d blocks were packed after %d were written", packed, written)
-		}
+		packed := p.job().blocks - before
+		require.Greater(t, packed, written)
+		require.LessOrEqual(t, packed, max(busyBlocks, written*5/4))
 	}
 	must(t, p.close())
 	must(t, h.Close())

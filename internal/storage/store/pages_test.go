@@ -1,12 +1,12 @@
 package store
 
 import (
-	"bytes"
 	"errors"
 	"slices"
 	"testing"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
+	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/wire"
@@ -37,10 +37,9 @@ func (r *storeRun) storedPage(number uint32) []byte {
 func TestPagesAreCompressedOnlyAfterTheUpgrade(t *testing.T) {
 	r := runAtLevel(t, ledger.LevelControls)
 	plain := r.storedPage(0)
-	if len(plain) < ledger.PlainPageBytes {
-		t.Fatalf("a page has %d bytes before the upgrade, want at least %d", len(plain), ledger.PlainPageBytes)
-	}
+	require.GreaterOrEqual(t, len(plain), ledger.PlainPageBytes)
 
+	// Raise the level, and change the first page. Only that page is compressed.
 	payment := ledger.Transfer{ID: ledger.TransferID{1}, Debit: 1, Credit: 2, Amount: ledger.Units(3)}
 	r.state.Apply(2, 1, &ledger.Entry{Commands: []ledger.Command{
 		{Kind: ledger.CmdChange, Changes: []ledger.Change{ledger.RaiseLevel(ledger.LevelSafeguards)}},
@@ -48,16 +47,15 @@ func TestPagesAreCompressedOnlyAfterTheUpgrade(t *testing.T) {
 	}})
 	r.saveCheckpoint()
 	changed, unchanged := r.storedPage(0), r.storedPage(1)
-	if len(changed) > len(plain)/4 || len(unchanged) != len(plain) {
-		t.Errorf("of %d bytes, the changed page now has %d and the unchanged one %d", len(plain), len(changed), len(unchanged))
-	}
+	require.LessOrEqual(t, len(changed), len(plain)/4)
+	require.Len(t, unchanged, len(plain))
 
+	// A checkpoint with pages of both forms restores the same state.
 	want := r.state.Hash()
 	must(t, errors.Join(r.store.Close(), r.dir.Close()))
 	r.start()
-	if r.store.Last().Index != 2 || r.state.Hash() != want {
-		t.Error("a checkpoint with pages of both forms restores another state")
-	}
+	require.Equal(t, uint64(2), r.store.Last().Index)
+	require.Equal(t, want, r.state.Hash())
 }
 
 func TestOtherReplicasGetPlainPages(t *testing.T) {
@@ -70,9 +68,8 @@ func TestOtherReplicasGetPlainPages(t *testing.T) {
 		must(t, err)
 		sent = append(sent, data)
 	}
-	if len(sent[0]) == 0 || !bytes.Equal(sent[0], sent[1]) {
-		t.Errorf("sent %d bytes of plain pages, but %d of compressed ones", len(sent[0]), len(sent[1]))
-	}
+	require.NotEmpty(t, sent[0])
+	require.Equal(t, sent[1], sent[0])
 }
 
 func TestTruncatedPageIsDamage(t *testing.T) {
@@ -81,9 +78,7 @@ func TestTruncatedPageIsDamage(t *testing.T) {
 	for size := len(compressedMark); size < len(whole); size++ {
 		must(t, r.table.Apply(Batch{{pageKey(nil, 0), whole[:size]}}))
 		_, err := r.store.page(r.table, 0)
-		if !errors.Is(err, datadir.ErrDamaged) {
-			t.Fatalf("%d of %d bytes: got %v, want damage", size, len(whole), err)
-		}
+		require.ErrorIs(t, err, datadir.ErrDamaged, "size %d", size)
 	}
 }
 
@@ -97,14 +92,15 @@ func TestCompressedPagesSurviveTheGrowthOfTheBuffer(t *testing.T) {
 		}
 		pages = append(pages, ledger.Page{Number: number, Data: data})
 	}
+
+	// Every page reads back as it was.
 	job := &Job{pages: slices.Clone(pages)}
 	new(pageCompressor).compress(job.pages)
 	table := NewMemoryTable()
 	must(t, table.Apply(job.batch()))
 	for _, want := range pages {
 		got, err := new(Store).page(table, want.Number)
-		if err != nil || !bytes.Equal(got, want.Data) {
-			t.Errorf("page %d differs (%v)", want.Number, err)
-		}
+		require.NoError(t, err)
+		require.Equal(t, want.Data, got)
 	}
 }

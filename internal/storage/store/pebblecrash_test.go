@@ -4,12 +4,14 @@ import (
 	"errors"
 	"flag"
 	"math/rand/v2"
-	"raftbank/internal/storage/raftlog"
 	"strings"
 	"sync/atomic"
 	"testing"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
+	"github.com/stretchr/testify/require"
+
+	"raftbank/internal/storage/raftlog"
 )
 
 var crashEvery = flag.Int("crash-every", unlessRace(41, 97), "test a crash at every Nth file operation of Pebble")
@@ -55,13 +57,9 @@ func (c *crashImages) stop(t *testing.T, atLeast int) {
 	defer c.fs.mu.Unlock()
 	c.fs.before = nil
 	for _, op := range []string{"create", "write", "sync", "link", "rename", "remove"} {
-		if c.ops[op] == 0 {
-			t.Errorf("pebble did no %s: %v", op, c.ops)
-		}
+		require.NotZero(t, c.ops[op], "pebble did no %s", op)
 	}
-	if len(c.taken)**crashEvery < atLeast {
-		t.Errorf("%d images of %v operations, want %d", len(c.taken), c.ops, atLeast / *crashEvery)
-	}
+	require.GreaterOrEqual(t, len(c.taken)**crashEvery, atLeast)
 	t.Logf("%d images of %v operations", len(c.taken), c.ops)
 }
 
@@ -115,6 +113,8 @@ func TestFetchCrashInPebble(t *testing.T) {
 	must(t, r.intake.Close())
 	must(t, r.log.Close())
 	must(t, r.store.Close())
+
+	// Restart from each image, and fetch again if it has the old state.
 	for _, i := range c.taken {
 		t.Logf("a crash before %s", i.at)
 		again := &fetchRun{t: t, rng: rand.New(rand.NewPCG(9, 4)), from: r.from, mem: i.mem, did: r.did, still: true}
@@ -133,9 +133,7 @@ func TestFetchCrashInPebble(t *testing.T) {
 		must(t, again.log.Close())
 		must(t, again.store.Close())
 	}
-	if r.did["fetched after a crash"] == 0 {
-		t.Errorf("no crash before the end: %v", r.did)
-	}
+	require.NotZero(t, r.did["fetched after a crash"], "no crash before the end")
 }
 
 // TestCrashWhilePebbleIsOpened opens a table three times, and cuts the power at every operation. A
@@ -164,12 +162,14 @@ func TestCrashWhilePebbleIsOpened(t *testing.T) {
 			}
 			must(t, p.Close())
 		}
-		if len(images) < 60 {
-			t.Errorf("only %d images", len(images))
-		}
+		require.GreaterOrEqual(t, len(images), 60)
+
+		// Every image opens, and those after the flush have the key.
 		for i, image := range images {
-			if ok, err := keyIn(image); err != nil || !ok && i > flushed {
-				t.Fatalf("image %d of round %d: %v, %v", i, round, ok, err)
+			ok, err := keyIn(image)
+			require.NoError(t, err, "image %d of round %d", i, round)
+			if i > flushed {
+				require.True(t, ok, "image %d of round %d", i, round)
 			}
 		}
 	}

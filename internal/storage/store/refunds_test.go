@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
+	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/core/ledger"
 )
@@ -33,20 +34,22 @@ func TestRefundKeysAheadOfTheCheckpoint(t *testing.T) {
 	refund := func(id byte, want ledger.Reason) {
 		t.Helper()
 		op, _ := ledger.NewRefund(ledger.TransferID{id}, payment, []ledger.Amount{ledger.Units(3)})
-		if got := apply(op); got.Reason != want || got.Code != ledger.ResultState {
-			t.Fatalf("refund %d: %+v, want %s", id, got, want)
-		}
+		got := apply(op)
+		require.Equal(t, want, got.Reason, "refund %d", id)
+		require.Equal(t, ledger.ResultState, got.Code, "refund %d", id)
 	}
+
+	// Refund 3 of 9 before the checkpoint, and 3 during it.
 	apply(payment)
 	refund(2, ledger.ReasonNone)
 	must(t, r.store.Begin(1))
 	refund(3, ledger.ReasonNone)
 	job := r.store.Step(1 << 10)
 	must(t, job.Run())
-	if n := r.state.RefundCount(payment.ID()); n != 2 {
-		t.Fatalf("%d refunds while the checkpoint ends, want 2", n)
-	}
+	require.Equal(t, 2, r.state.RefundCount(payment.ID()))
 	r.store.Done(job)
+
+	// After a restart, exactly 3 are left.
 	must(t, r.store.Close())
 	must(t, r.dir.Close())
 	r.start()

@@ -5,12 +5,13 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"sync"
 	"syscall"
 	"testing"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/core/ledger"
 )
@@ -77,9 +78,7 @@ func (r *packRun) repair(rows RowRange) error {
 func (r *packRun) repairAll() {
 	r.t.Helper()
 	must(r.t, r.repair(RowRange{0, packRows}))
-	if left := r.h.damage.list(); left != nil {
-		r.t.Fatalf("rows %v are still listed as damaged", left)
-	}
+	require.Nil(r.t, r.h.damage.list())
 }
 
 func TestEveryRegionOfAFileIsRepaired(t *testing.T) {
@@ -88,6 +87,8 @@ func TestEveryRegionOfAFileIsRepaired(t *testing.T) {
 		r := start(mem)
 		sound, packed := readAll(t, mem, r.h.fileName(0)), r.h.isPacked(0)
 		headerEnd := len(bytes.TrimRight(sound[:historyBlock], "\x00"))
+
+		// Damage each byte of the header and of the first extents or trailer, and some of the rows.
 		for at := range sound {
 			in := at % historyBlock
 			isHeader := at < headerEnd
@@ -101,14 +102,15 @@ func TestEveryRegionOfAFileIsRepaired(t *testing.T) {
 				if restart {
 					r.reopen(mem)
 				}
+
+				// The check finds exactly that damage, unless the restart has repaired the header.
 				got := checkAll(t, r.h)
-				if got.Damaged > 1 || (got.Damaged == 1) != isBlock || (got.Headers == 1) != (isHeader && !restart) {
-					t.Fatalf("byte %d, restart %v: found %+v", at, restart, got)
-				}
+				which := fmt.Sprintf("byte %d, restart %v", at, restart)
+				require.LessOrEqual(t, got.Damaged, 1, which)
+				require.Equal(t, isBlock, got.Damaged == 1, which)
+				require.Equal(t, isHeader && !restart, got.Headers == 1, which)
 				r.repairAll()
-				if !bytes.Equal(readAll(t, mem, r.h.fileName(0)), sound) {
-					t.Fatalf("byte %d, restart %v: the repaired file differs from the original", at, restart)
-				}
+				require.Equal(t, sound, readAll(t, mem, r.h.fileName(0)), "byte %d, restart %v: the repaired file differs from the original", at, restart)
 			}
 		}
 	})
@@ -142,23 +144,26 @@ func TestShortZeroedAndMissingFilesAreRepaired(t *testing.T) {
 func TestCapacityIsFoundWithoutTheFirstHeader(t *testing.T) {
 	bothForms(t, func(t *testing.T, start func(vfs.FS) *packRun) {
 		r := start(vfs.NewMem())
+
+		// capacity damages the first header, opens the history, and returns the blocks per file.
 		capacity := func(rows uint64, o Options) uint64 {
 			flip(t, r.h, 0, 52)
 			h, err := openHistory(r.h.dir, r.h.path, historyEnd{rows: rows}, o)
 			must(t, err)
-			if got := checkAll(t, h); got.Damaged+got.Headers > 0 {
-				t.Errorf("found %+v, want no damage", got)
-			}
+			got := checkAll(t, h)
+			require.Zero(t, got.Damaged)
+			require.Zero(t, got.Headers)
 			return h.fileBlocks
 		}
-		if got := capacity(packFileRows, Options{}); got != packFileBlocks { // this removes the later files
-			t.Errorf("the other headers give %d blocks", got)
-		}
-		if got := capacity(packFileRows, Options{HistoryBytes: packFileBlocks * historyBlock}); got != packFileBlocks {
-			t.Errorf("the only file gets %d blocks", got)
-		}
-		if !r.h.isPacked(0) && capacity(packFileRows, Options{HistoryBytes: 2 * historyBlock}) != olderFileBlocks {
-			t.Error("the larger file of an older release is not recognized")
+
+		// The other headers give the capacity. Opening with fewer rows then removes their files.
+		require.Equal(t, uint64(packFileBlocks), capacity(packFileRows, Options{}))
+
+		// With a single file, the options or the file's size decide.
+		got := capacity(packFileRows, Options{HistoryBytes: packFileBlocks * historyBlock})
+		require.Equal(t, uint64(packFileBlocks), got)
+		if !r.h.isPacked(0) {
+			require.Equal(t, uint64(olderFileBlocks), capacity(packFileRows, Options{HistoryBytes: 2 * historyBlock}), "the larger file of an older release is not recognized")
 		}
 	})
 }
@@ -176,6 +181,8 @@ func TestCrashAtEveryStepOfARepair(t *testing.T) {
 				for _, n := range broken {
 					breakBlock(t, r.h, n)
 				}
+
+				// Crash while three blocks are being repaired.
 				disk.left = at
 				repaired := 0
 				died = runUntilCrash(func() {
@@ -185,19 +192,20 @@ func TestCrashAtEveryStepOfARepair(t *testing.T) {
 						repaired++
 					}
 				})
+
+				// Only blocks whose repair had not returned are still damaged.
 				r.open(mem.CrashClone(vfs.CrashCloneCfg{UnsyncedDataPercent: percent, RNG: testRNG(at)}), packRows)
 				checkAll(t, r.h)
 				for _, rows := range r.h.damage.list() {
-					if rows.End-rows.First != blockRows || !slices.Contains(broken[repaired:], rows.First/blockRows) {
-						t.Fatalf("after a crash at operation %d, rows %v are damaged", at, rows)
-					}
+					require.Equal(t, uint64(blockRows), rows.End-rows.First, "operation %d, %v", at, rows)
+					require.Contains(t, broken[repaired:], rows.First/blockRows, "operation %d, %v", at, rows)
 				}
 				r.repairAll()
 				r.erase(6, 3*blockRows+6)
 				r.check()
 			}
-			if !died && at < 12 {
-				t.Errorf("the repairs have only %d operations", at)
+			if !died {
+				require.GreaterOrEqual(t, at, 12, "the repairs have only %d operations", at)
 			}
 		}
 	})
@@ -225,10 +233,11 @@ func TestRepairLeavesNoOlderFormOfABlock(t *testing.T) {
 func TestPackingWaitsForARepair(t *testing.T) {
 	r := newPackRun(t, vfs.NewMem())
 	breakBlock(t, r.h, 1)
+
+	// Packing finds the damage, and leaves that file in the queue.
 	must(t, r.packer.catchUp())
-	if got := r.h.damage.list(); !slices.Equal(got, []RowRange{blockRange(1, 2)}) || !slices.Equal(r.packer.queue, []uint64{0}) {
-		t.Fatalf("rows %v are damaged, and files %v wait", got, r.packer.queue)
-	}
+	require.Equal(t, []RowRange{blockRange(1, 2)}, r.h.damage.list())
+	require.Equal(t, []uint64{0}, r.packer.queue)
 	r.repairAll()
 	r.packAll()
 	r.check()
@@ -242,9 +251,7 @@ func TestRepairWaitsForDiskSpace(t *testing.T) {
 	breakBlock(t, r.h, 1)
 	checkAll(t, r.h)
 	disk.FS = noSpaceFS{mem}
-	if err := r.repair(blockRange(1, 2)); !errors.Is(err, ErrNotRepaired) {
-		t.Errorf("on a full disk: %v", err)
-	}
+	require.ErrorIs(t, r.repair(blockRange(1, 2)), ErrNotRepaired, "on a full disk")
 	disk.FS = mem
 	r.repairAll()
 	r.check()
@@ -279,9 +286,8 @@ func TestUnreadableSectorIsRepaired(t *testing.T) {
 			} else {
 				f.File = &badSectorFile{f.File, at}
 			}
-			if got := checkAll(t, r.h); got.Damaged+got.Headers != 1 {
-				t.Fatalf("byte %d: found %+v", at, got)
-			}
+			got := checkAll(t, r.h)
+			require.Equal(t, 1, got.Damaged+got.Headers, "byte %d", at)
 			r.repairAll()
 			r.check()
 		}
@@ -294,9 +300,10 @@ func TestCheckerRunsBesideRepairsPackingAndErasures(t *testing.T) {
 	var checking sync.WaitGroup
 	checking.Go(func() {
 		for i := range uint64(200) {
-			if got, err := checker.Check(i%packFullFiles*packFileRows, packFileBlocks); err != nil || got.Damaged+got.Headers > 0 {
-				t.Errorf("found %+v, %v; want no damage", got, err)
-			}
+			got, err := checker.Check(i%packFullFiles*packFileRows, packFileBlocks)
+			assert.NoError(t, err)
+			assert.Zero(t, got.Damaged)
+			assert.Zero(t, got.Headers)
 		}
 	})
 	for n := range uint64(packFullFiles * packFileBlocks) {
@@ -318,9 +325,7 @@ func TestDamageSetMergesAndSplits(t *testing.T) {
 	for range 500 {
 		first, add := rng.Uint64N(34), rng.IntN(2) == 0
 		r := RowRange{first, first + 1 + rng.Uint64N(6)}
-		if set.overlaps(r) != slices.Contains(model[r.First:r.End], true) {
-			t.Fatalf("%v overlaps %v: %v", set.list(), r, set.overlaps(r))
-		}
+		require.Equal(t, slices.Contains(model[r.First:r.End], true), set.overlaps(r))
 		if add {
 			set.add(r)
 		} else {
@@ -329,10 +334,10 @@ func TestDamageSetMergesAndSplits(t *testing.T) {
 		for p := r.First; p < r.End; p++ {
 			model[p] = add
 		}
+
+		// Ranges that touch are merged.
 		for i := 1; i < len(set.ranges); i++ {
-			if set.ranges[i].First <= set.ranges[i-1].End {
-				t.Fatalf("%v is not merged", set.ranges)
-			}
+			require.Greater(t, set.ranges[i].First, set.ranges[i-1].End)
 		}
 	}
 }
@@ -383,14 +388,10 @@ func TestRepairRepeatsErasuresThatTheSourceLacks(t *testing.T) {
 	own, peer := twoReplicas(t)
 	own.eraseAll()
 	want := own.truth.RawRows(0, 8*blockRows)
-	if bytes.Equal(peer.state.RawRows(0, 8*blockRows), want) {
-		t.Fatal("no text was erased")
-	}
+	require.NotEqual(t, want, peer.state.RawRows(0, 8*blockRows), "no text was erased")
 	own.breakBlocks(0, 8)
 	own.repairFrom(peer)
-	if !bytes.Equal(own.state.RawRows(0, 8*blockRows), want) {
-		t.Error("erased text has returned")
-	}
+	require.Equal(t, want, own.state.RawRows(0, 8*blockRows), "erased text has returned")
 }
 
 func TestCopyDoesNotClaimAnErasureThatFailed(t *testing.T) {
@@ -398,13 +399,14 @@ func TestCopyDoesNotClaimAnErasureThatFailed(t *testing.T) {
 	own.breakBlocks(0, 1)
 	h, before := own.store.history, own.store.Rows()
 	h.Append(&ledger.Row{Kind: ledger.RowErase, Record: ledger.Transfer{UserData: 5, Amount: ledger.Units(1)}.Record()})
-	if err := tryReading(func() { h.EraseText([]uint64{5}) }); !isHistoryDamage(err) {
-		t.Fatalf("the erasure gives %v", err)
-	}
+	err := tryReading(func() { h.EraseText([]uint64{5}) })
+	require.True(t, isHistoryDamage(err), "the erasure gives %v", err)
+
+	// The copy leaves out the damaged block, and does not count the erasure as applied.
 	c, err := own.store.Copy(blockRange(0, 3))
-	if err != nil || c.Applied != before || (RowRange{c.First, c.end()}) != blockRange(1, 3) {
-		t.Errorf("got rows %d to %d with %d of %d applied, %v", c.First, c.end(), c.Applied, before, err)
-	}
+	require.NoError(t, err)
+	require.Equal(t, before, c.Applied)
+	require.Equal(t, blockRange(1, 3), RowRange{c.First, c.end()})
 }
 
 func TestRepairRefusesACopyThatDoesNotFit(t *testing.T) {
@@ -421,9 +423,9 @@ func TestRepairRefusesACopyThatDoesNotFit(t *testing.T) {
 		"zeros":                        {2 * blockRows, make([]byte, trailerOffset), all},
 		"a source before damaged rows": {2 * blockRows, rows(2), 5 * blockRows},
 	} {
-		if n, err := own.store.Repair(c); n != 0 || !errors.Is(err, ErrNotRepaired) {
-			t.Errorf("%s: repaired %d blocks, %v", what, n, err)
-		}
+		n, err := own.store.Repair(c)
+		require.Zero(t, n, what)
+		require.ErrorIs(t, err, ErrNotRepaired, what)
 	}
 }
 
@@ -431,16 +433,22 @@ func TestStartContinuesAfterARepair(t *testing.T) {
 	own, peer := twoReplicas(t)
 	own.breakBlocks(1, own.durable.Rows/blockRows)
 	must(t, own.store.Close())
+
+	// The start stops at the damaged history.
 	var err error
 	own.store, err = Open(own.dir, own.store.options)
 	must(t, err)
 	own.state, err = own.store.State(1)
-	if !isHistoryDamage(err) || !strings.Contains(err.Error(), "history-") || own.store.Metrics()["history_blocks_damaged"] == 0 {
-		t.Fatalf("the start gives %v", err)
-	}
+	require.True(t, isHistoryDamage(err))
+	require.ErrorContains(t, err, "history-")
+	require.NotZero(t, own.store.Metrics()["history_blocks_damaged"])
+
+	// Even so, the replica can repair its peer.
 	peer.breakBlocks(0, 1)
 	peer.repairFrom(own)
 	peer.check()
+
+	// After its own repair, the start continues.
 	checkAll(t, own.store.history)
 	own.repairFrom(peer)
 	own.state, err = own.store.State(1)

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
+	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/storage/datadir"
@@ -111,6 +112,8 @@ func TestUpgradeRebuildsScatteredIDs(t *testing.T) {
 	for r.durable.Rows < 500 {
 		must(t, r.step())
 	}
+
+	// After the upgrade, few of 1,000 new ids reach the table.
 	must(t, errors.Join(r.store.Close(), r.dir.Close()))
 	r.start()
 	r.checkIDs()
@@ -118,9 +121,7 @@ func TestUpgradeRebuildsScatteredIDs(t *testing.T) {
 	for range 1000 {
 		r.store.index.Get(testID(r.rng.Uint64(), 1))
 	}
-	if n := r.store.index.lookups - before; n > 50 {
-		t.Errorf("%d of 1000 new ids were looked up in the table", n)
-	}
+	require.LessOrEqual(t, r.store.index.lookups-before, uint64(50))
 }
 
 // TestGroupOfTheReleaseIsKept lets 0.2.0 store a few ids of one group among random ones, so that the
@@ -156,22 +157,24 @@ func TestDamagedIndexState(t *testing.T) {
 	must(t, r.store.Close())
 	good, _, err := r.table.Get(indexStateKey, nil)
 	must(t, err)
+
+	// Every truncation and every flipped byte is damage.
 	for i := range good {
 		flipped := slices.Clone(good)
 		flipped[i] ^= 1
 		for _, bad := range [][]byte{good[:i], flipped} {
 			must(t, r.table.Apply(Batch{{indexStateKey, bad}}))
-			if _, err := Open(r.dir, r.store.options); !errors.Is(err, datadir.ErrDamaged) {
-				t.Fatalf("state %x: %v, want ErrDamaged", bad, err)
-			}
+			_, err := Open(r.dir, r.store.options)
+			require.ErrorIs(t, err, datadir.ErrDamaged, "state %x", bad)
 		}
 	}
+
+	// A newer version with a correct checksum is not.
 	newer := slices.Clone(good[:len(good)-4])
 	newer[4]++
 	must(t, r.table.Apply(Batch{{indexStateKey, binary.LittleEndian.AppendUint32(newer, datadir.Checksum(0, newer))}}))
-	if _, err := Open(r.dir, r.store.options); !errors.Is(err, datadir.ErrNewerFormat) {
-		t.Errorf("a newer version: %v", err)
-	}
+	_, err = Open(r.dir, r.store.options)
+	require.ErrorIs(t, err, datadir.ErrNewerFormat, "a newer version")
 }
 
 // FuzzIndexState checks that whatever decodes is encoded the same way again.
@@ -181,8 +184,9 @@ func FuzzIndexState(f *testing.F) {
 	f.Add(s.appendTo(nil, 9))
 	f.Fuzz(func(t *testing.T, b []byte) {
 		r := codec.NewReader(b)
-		if s, err := decodeIndexState(r, groupState{}); err == nil && !bytes.Equal(s.appendTo(nil, s.indexed), b) {
-			t.Errorf("%x is decoded as %+v", b, s)
+		s, err := decodeIndexState(r, groupState{})
+		if err == nil {
+			require.Equal(t, b, s.appendTo(nil, s.indexed))
 		}
 	})
 }

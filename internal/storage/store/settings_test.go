@@ -5,6 +5,7 @@ import (
 
 	"github.com/cockroachdb/pebble/v2"
 	"github.com/cockroachdb/pebble/v2/vfs"
+	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/core/ledger"
 )
@@ -32,8 +33,10 @@ func TestSettingsIndexSurvivesRestarts(t *testing.T) {
 	defer func() { must(t, r.store.Close()); must(t, r.dir.Close()) }()
 	indexed := func(when string, want bool) {
 		t.Helper()
-		if v, ok := r.state.SettingsBefore(1, r.state.RowCount()); ok != want || ok && v.CreditLine != ledger.Units(7) {
-			t.Fatalf("%s: %+v, indexed: %t, want %t", when, v, ok, want)
+		v, ok := r.state.SettingsBefore(1, r.state.RowCount())
+		require.Equal(t, want, ok, when)
+		if ok {
+			require.Equal(t, ledger.Units(7), v.CreditLine, when)
 		}
 	}
 	r.change(ledger.Settings{Account: 1, CreditLine: ledger.Units(7)}.Change())
@@ -52,9 +55,10 @@ func TestSettingsIndexSurvivesRestarts(t *testing.T) {
 	r.change(ledger.RaiseLevel(ledger.Level))
 	r.saveAndRestart()
 	indexed("after the next restart", true)
-	if x := r.store.settings; x.next != x.end {
-		t.Errorf("rows %d to %d are scanned again", x.next, x.end)
-	}
+
+	// No rows are left to scan.
+	x := r.store.settings
+	require.Equal(t, x.end, x.next)
 }
 
 // TestPebbleFormatFollowsTheLevel pretends that the previous level had an older Pebble format.
@@ -70,12 +74,9 @@ func TestPebbleFormatFollowsTheLevel(t *testing.T) {
 	r.start()
 	defer func() { must(t, r.store.Close()); must(t, r.dir.Close()) }()
 	r.saveAndRestart()
-	if got := r.store.table.(*pebbleTable).db.FormatMajorVersion(); got != older {
-		t.Errorf("before upgrade finish: format %d, want %d", got, older)
-	}
+	require.Equal(t, older, r.store.table.(*pebbleTable).db.FormatMajorVersion(), "before upgrade finish")
 	r.change(ledger.RaiseLevel(ledger.Level))
 	r.saveAndRestart()
-	if got := r.store.table.(*pebbleTable).db.FormatMajorVersion(); got != released[ledger.Level] {
-		t.Errorf("after upgrade finish: format %d, want %d", got, released[ledger.Level])
-	}
+	got := r.store.table.(*pebbleTable).db.FormatMajorVersion()
+	require.Equal(t, released[ledger.Level], got, "after upgrade finish")
 }

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
+	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
@@ -60,9 +61,8 @@ func (r *splitReplica) change(c ledger.Change) {
 func (r *splitReplica) step(kind ledger.StepKind) {
 	plan := ledger.Plan{Number: 1, Version: 2, Split: shard.Split{Parent: 1, Child: 3, Servers: []shard.Server{{ID: 7}}}}
 	step := ledger.Step{Kind: kind, Plan: plan, Voters: []uint64{7 << 32}}
-	if res := r.apply(ledger.Command{Kind: ledger.CmdPlacement, Steps: []ledger.Step{step}}); res.Code != ledger.ResultChanged {
-		r.t.Fatalf("step %d: %+v, want ResultChanged", kind, res)
-	}
+	res := r.apply(ledger.Command{Kind: ledger.CmdPlacement, Steps: []ledger.Step{step}})
+	require.Equal(r.t, ledger.ResultChanged, res.Code, "step %d", kind)
 }
 
 func (r *splitReplica) checkpoint() {
@@ -93,9 +93,7 @@ func (r *splitReplica) fetch(from *splitReplica) bool {
 	}
 	ok, err := in.Install(1)
 	must(r.t, err)
-	if !ok {
-		r.t.Fatal("the checkpoint does not fit together")
-	}
+	require.True(r.t, ok, "the checkpoint does not fit together")
 	r.restart()
 	return true
 }
@@ -104,13 +102,12 @@ func (r *splitReplica) wantSame(other *splitReplica) {
 	r.t.Helper()
 	_, chain := r.state.Chain()
 	_, want := other.state.Chain()
-	if chain != want || r.state.Hash() != other.state.Hash() || !bytes.Equal(r.state.RawRows(0, 1000), other.state.RawRows(0, 1000)) {
-		r.t.Fatalf("the replicas of %s differ", other.state.Shard())
-	}
+	require.Equal(r.t, want, chain)
+	require.Equal(r.t, other.state.Hash(), r.state.Hash())
+	require.Equal(r.t, other.state.RawRows(0, 1000), r.state.RawRows(0, 1000))
 	for n := range byte(200) {
-		if _, known := r.state.Lookup(ledger.TransferID{1, n}); !known {
-			r.t.Fatalf("%s lacks the id of hold %d", r.state.Shard(), n)
-		}
+		_, known := r.state.Lookup(ledger.TransferID{1, n})
+		require.True(r.t, known, "%s lacks the id of hold %d", r.state.Shard(), n)
 	}
 }
 
@@ -134,21 +131,22 @@ func parentBeforeSplit(t *testing.T) *splitReplica {
 func TestLearnerFetchesOnlyItsOwnPast(t *testing.T) {
 	parent, early, late := parentBeforeSplit(t), newSplitReplica(t, 3), newSplitReplica(t, 3)
 	parent.step(ledger.StepSplit) // it now has fewer pages than its checkpoint
-	if !early.fetch(parent) || !early.state.Following() {
-		t.Fatal("a learner does not follow from the parent's checkpoint before SPLIT")
-	}
+
+	// A learner follows the parent from a checkpoint before SPLIT.
+	require.True(t, early.fetch(parent))
+	require.True(t, early.state.Following())
 	early.step(ledger.StepSplit)
 	early.restart() // as after a crash
 	early.step(ledger.StepSplit)
 	early.checkpoint()
 	early.restart()
+
+	// After SPLIT, a learner refuses the parent's checkpoint, but takes the child's.
 	parent.checkpoint()
-	if late.fetch(parent) {
-		t.Fatal("a learner took the parent's rows after SPLIT")
-	}
-	if !late.fetch(early) || late.state.Shard() != 3 || late.state.Customers() != 100 {
-		t.Fatal("a learner does not take the child's checkpoint")
-	}
+	require.False(t, late.fetch(parent), "a learner took the parent's rows after SPLIT")
+	require.True(t, late.fetch(early))
+	require.Equal(t, shard.ID(3), late.state.Shard())
+	require.Equal(t, 100, late.state.Customers())
 	late.wantSame(early)
 }
 
@@ -160,11 +158,9 @@ func TestInheritedMetadataIsErasedAfterAFetch(t *testing.T) {
 	fresh.fetch(parent)
 	for _, r := range []*splitReplica{parent, fresh} {
 		has := func() bool { return bytes.Contains(r.state.RawRows(0, 1000), []byte("private")) }
-		before := has()
+		require.True(t, has())
 		r.change(ledger.EraseMetadata(200, 1))
-		if !before || has() {
-			t.Errorf("the text is there before the erasure: %t, and after it: %t", before, has())
-		}
+		require.False(t, has())
 	}
 	fresh.wantSame(parent)
 }

@@ -2,7 +2,6 @@ package store
 
 import (
 	"bytes"
-	"errors"
 	"runtime"
 	"strings"
 	"sync/atomic"
@@ -11,6 +10,7 @@ import (
 
 	"github.com/cockroachdb/pebble/v2"
 	"github.com/cockroachdb/pebble/v2/vfs"
+	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/storage/datadir"
 )
@@ -94,21 +94,21 @@ func TestFullDiskFailsStalledWrites(t *testing.T) {
 		for _, call := range calls {
 			go func() { ended <- call(s) }()
 		}
+
+		// Once the calls have stalled, the disk reports that it is full.
 		<-s.stalled
 		close(s.fs.gate)
 		for range calls {
-			if err := <-ended; !errors.Is(err, syscall.ENOSPC) || errors.Is(err, datadir.ErrDamaged) {
-				t.Errorf("a call returns %v", err)
-			}
+			err := <-ended
+			require.ErrorIs(t, err, syscall.ENOSPC)
+			require.NotErrorIs(t, err, datadir.ErrDamaged)
 		}
+
+		// Later calls fail in the same way.
 		for what, err := range map[string]error{"flush": s.Flush(), "apply": s.Apply(bigBatch(1)), "ingest": s.Ingest(oneRun), "health": s.Health()} {
-			if !errors.Is(err, syscall.ENOSPC) {
-				t.Errorf("%s afterwards: %v, want ENOSPC", what, err)
-			}
+			require.ErrorIs(t, err, syscall.ENOSPC, "%s afterwards", what)
 		}
-		if err := s.Close(); !errors.Is(err, syscall.ENOSPC) {
-			t.Errorf("close: %v, want ENOSPC", err)
-		}
+		require.ErrorIs(t, s.Close(), syscall.ENOSPC, "close")
 		s.end()
 	}
 }
@@ -123,9 +123,7 @@ func TestFullDiskFailsAStalledClose(t *testing.T) {
 	go func() { closed <- s.Close() }()
 	close(s.fs.gate)
 	for _, ended := range []chan error{flushed, closed} {
-		if err := <-ended; !errors.Is(err, syscall.ENOSPC) {
-			t.Error(err)
-		}
+		require.ErrorIs(t, <-ended, syscall.ENOSPC)
 	}
 	s.end()
 }
@@ -137,9 +135,7 @@ func TestFailedTableCanBeClosedAndReopened(t *testing.T) {
 		table, err := OpenPebble(mem, "/t", PebbleOptions{})
 		must(t, err)
 		table.(*pebbleTable).failure.note(syscall.EIO)
-		if err := table.Apply(bigBatch(1)); !errors.Is(err, syscall.EIO) {
-			t.Errorf("apply: %v, want EIO", err)
-		}
+		require.ErrorIs(t, table.Apply(bigBatch(1)), syscall.EIO, "apply")
 		must(t, table.Close())
 	}
 }
@@ -150,8 +146,6 @@ func TestWriteAfterCloseFails(t *testing.T) {
 	must(t, err)
 	must(t, table.Close())
 	for what, err := range map[string]error{"apply": table.Apply(bigBatch(1)), "flush": table.Flush()} {
-		if !errors.Is(err, pebble.ErrClosed) {
-			t.Errorf("%s: %v, want ErrClosed", what, err)
-		}
+		require.ErrorIs(t, err, pebble.ErrClosed, what)
 	}
 }

@@ -1,14 +1,13 @@
 package store
 
 import (
-	"errors"
 	"fmt"
 	"math/rand/v2"
-	"reflect"
 	"slices"
 	"testing"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
+	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
@@ -41,9 +40,7 @@ func storeMap(t *testing.T) shard.Map {
 	m, err := shard.NewMap([]shard.Assignment{
 		{Shard: 1, Range: shard.Range{First: 1, Last: 200}}, {Shard: 2, Range: shard.Range{First: 301, Last: 400}},
 	})
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	return m
 }
 
@@ -61,23 +58,18 @@ func newStoreRun(t *testing.T, fs vfs.FS, table *MemoryTable, seed uint64) *stor
 func (r *storeRun) start() {
 	r.t.Helper()
 	var err error
-	if r.dir, err = datadir.Open(r.fs, testDir, testIdentity()); err != nil {
-		r.t.Fatal(err)
-	}
+	r.dir, err = datadir.Open(r.fs, testDir, testIdentity())
+	require.NoError(r.t, err)
 	o := Options{Window: 8, Buckets: smallBuckets, CacheBytes: 8192, HistoryBytes: 3 * historyBlock, Pebble: PebbleOptions{MemTableBytes: 64 << 10}}
 	o.JobBytes, o.Pebble.StagedFileBytes = r.jobBytes, int64(r.jobBytes)
 	if r.table != nil {
 		o.Table = func(string) (Table, error) { return r.table, nil }
 	}
-	if r.store, err = Open(r.dir, o); err != nil {
-		r.t.Fatal(err)
-	}
-	if r.store.Last().Index < r.durable.Index {
-		r.t.Fatalf("comes back at %d, after a durable checkpoint at %d", r.store.Last().Index, r.durable.Index)
-	}
-	if r.state, err = r.store.State(1); err != nil {
-		r.t.Fatal(err)
-	}
+	r.store, err = Open(r.dir, o)
+	require.NoError(r.t, err)
+	require.GreaterOrEqual(r.t, r.store.Last().Index, r.durable.Index)
+	r.state, err = r.store.State(1)
+	require.NoError(r.t, err)
 	for i := r.store.Last().Index; i < uint64(len(r.entries)); i++ {
 		r.state.Apply(i+1, 1, r.entries[i])
 	}
@@ -161,25 +153,22 @@ func (r *storeRun) step() error {
 // check compares the store with the reference ledger: the state hash, rows, ids and statements.
 func (r *storeRun) check() {
 	r.t.Helper()
-	if a, b := r.truth.Hash(), r.state.Hash(); a != b {
-		r.t.Fatalf("state hash %x, want %x", b, a)
-	}
+	require.Equal(r.t, r.truth.Hash(), r.state.Hash())
 	r.checkIDs()
 	for range 200 {
 		var id ledger.TransferID
 		for i := range id {
 			id[i] = byte(r.rng.Uint32())
 		}
-		if _, ok := r.state.Lookup(id); ok {
-			r.t.Fatalf("an id that was never seen is known: %s", id)
-		}
+		_, ok := r.state.Lookup(id)
+		require.False(r.t, ok, "an id that was never seen is known: %s", id)
 	}
 	for a := shard.Account(1); a <= 200; a++ {
 		want, _, err := r.truth.Statement(a, 0, nil, 1<<20)
-		got, _, err2 := r.state.Statement(a, 0, nil, 1<<20)
-		if !slices.EqualFunc(want, got, sameLine) || err != nil || err2 != nil {
-			r.t.Fatalf("account %d has another statement (%v, %v)", a, err, err2)
-		}
+		require.NoError(r.t, err)
+		got, _, err := r.state.Statement(a, 0, nil, 1<<20)
+		require.NoError(r.t, err)
+		require.True(r.t, slices.EqualFunc(want, got, sameLine), "account %d has another statement", a)
 	}
 }
 
@@ -193,17 +182,18 @@ func sameLine(a, b ledger.StatementLine) bool {
 func (r *storeRun) checkIDs() {
 	r.t.Helper()
 	want, got := r.truth.Rows(0, int(r.truth.RowCount())), r.state.Rows(0, int(r.state.RowCount()))
-	if !slices.Equal(want, got) {
-		r.t.Fatalf("%d rows, want %d, or other ones", len(got), len(want))
-	}
+	require.Equal(r.t, want, got)
 	for i := range want {
 		a, aOK := r.truth.Lookup(want[i].Record.ID())
 		b, bOK := r.state.Lookup(want[i].Record.ID())
-		if id := want[i].Record.ID(); want[i].RefundKey && !reflect.DeepEqual(r.truth.RefundsOf(id), r.state.RefundsOf(id)) {
-			r.t.Fatalf("row %d: payment %s has %d refunds, want %d", i, id, r.state.RefundCount(id), r.truth.RefundCount(id))
+		id := want[i].Record.ID()
+		if want[i].RefundKey {
+			require.Equal(r.t, r.truth.RefundsOf(id), r.state.RefundsOf(id), "row %d", i)
 		}
-		if want[i].Kind != ledger.RowGenesis && !want[i].Continuation && (!bOK || aOK != bOK || !reflect.DeepEqual(a, b)) {
-			r.t.Fatalf("row %d, id %s: %+v %v, want %+v %v", i, want[i].Record.ID(), b, bOK, a, aOK)
+		if want[i].Kind != ledger.RowGenesis && !want[i].Continuation {
+			require.True(r.t, bOK, "row %d", i)
+			require.True(r.t, aOK, "row %d", i)
+			require.Equal(r.t, a, b, "row %d", i)
 		}
 	}
 }
@@ -226,6 +216,8 @@ func TestBothTablesRecoverTheReferenceState(t *testing.T) {
 						must(t, r.step())
 					}
 					r.check()
+
+					// Crash, and keep some of what was not synced.
 					crash := rand.New(rand.NewPCG(seed, uint64(len(r.entries))))
 					if table != nil {
 						table.Crash(crash.IntN(table.Pending() + 1))
@@ -240,9 +232,7 @@ func TestBothTablesRecoverTheReferenceState(t *testing.T) {
 				}
 				r.start()
 				r.check()
-				if r.durable.Index == 0 {
-					t.Error("no checkpoint was made")
-				}
+				require.NotZero(t, r.durable.Index, "no checkpoint was made")
 				must(t, r.store.Close())
 			})
 		}
@@ -290,6 +280,8 @@ func TestTableMetamorphic(t *testing.T) {
 			since = append(since, b)
 			sameTable(t, m, p)
 		}
+
+		// Crash, and look for the prefix of the batches that Pebble has kept.
 		clone := mem.CrashClone(vfs.CrashCloneCfg{UnsyncedDataPercent: rng.IntN(101), RNG: rng})
 		must(t, p.Close())
 		again, err := OpenPebble(clone, "/t", PebbleOptions{})
@@ -304,18 +296,14 @@ func TestTableMetamorphic(t *testing.T) {
 				found = keep
 			}
 		}
-		if found < 0 {
-			t.Fatalf("seed %d: after a crash pebble holds no prefix of the %d batches since the last flush", seed, len(since))
-		}
+		require.GreaterOrEqual(t, found, 0, "seed %d", seed)
 		must(t, again.Close())
 	}
 }
 
 func sameTable(t *testing.T, m *MemoryTable, p Table) {
 	t.Helper()
-	if !equalTables(m, p) {
-		t.Fatal("the tables answer differently")
-	}
+	require.True(t, equalTables(m, p), "the tables answer differently")
 }
 
 func equalTables(m *MemoryTable, p Table) bool {
@@ -350,6 +338,8 @@ func TestDamagedHistoryIsDetected(t *testing.T) {
 	must(t, r.dir.Close())
 	name := r.dir.File(firstName) + "/" + historyFiles.Name(0)
 	good := readAll(t, mem, name)
+
+	// A flipped bit fails the read, unless it is in the padding after the block.
 	for at := historyBlock; at < 2*historyBlock; at += 97 {
 		bad := slices.Clone(good)
 		bad[at] ^= 4
@@ -358,8 +348,9 @@ func TestDamagedHistoryIsDetected(t *testing.T) {
 			defer func() {
 				failure, ok := recover().(*datadir.ReadError)
 				inBlock := at-historyBlock < trailerOffset+12
-				if inBlock != ok || ok && !errors.Is(failure, datadir.ErrDamaged) {
-					t.Fatalf("byte %d: %v, want ErrDamaged if and only if the byte is in a block", at, failure)
+				require.Equal(t, inBlock, ok, "byte %d", at)
+				if ok {
+					require.ErrorIs(t, failure, datadir.ErrDamaged, "byte %d", at)
 				}
 			}()
 			r.start()
@@ -367,11 +358,11 @@ func TestDamagedHistoryIsDetected(t *testing.T) {
 		}()
 		must(t, r.dir.Close())
 	}
+
+	// Cut the file in its second block.
 	overwrite(t, mem, name, good[:2*historyBlock+100])
 	d := mustDir(t, mem)
 	s, err := Open(d, Options{Table: func(string) (Table, error) { return r.table, nil }})
 	must(t, err)
-	if got := s.Damage(); !slices.Equal(got, []RowRange{blockRange(1, 3)}) {
-		t.Errorf("a short file has the damage %v", got)
-	}
+	require.Equal(t, []RowRange{blockRange(1, 3)}, s.Damage())
 }

@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
+	"github.com/stretchr/testify/require"
 	"go.etcd.io/raft/v3/raftpb"
 
 	"raftbank/internal/core/ledger"
@@ -150,13 +151,12 @@ func (d *damagedState) start(mem vfs.FS) (err error) {
 		return err
 	}
 	defer func() { must(d.t, log.Close()) }()
-	if last, err := log.LastIndex(); err != nil || last != uint64(len(r.entries)) {
-		d.t.Fatalf("the log ends at %d, not at %d (%v)", last, len(r.entries), err)
-	}
+	last, err := log.LastIndex()
+	require.NoError(d.t, err)
+	require.Equal(d.t, uint64(len(r.entries)), last)
 	for i := s.Last().Index; i < uint64(len(r.entries)); i++ {
-		if _, err := log.Entries(i+1, i+2, 1<<20); err != nil {
-			d.t.Fatalf("the log has no entry %d behind the checkpoint at %d: %v", i+1, s.Last().Index, err)
-		}
+		_, err := log.Entries(i+1, i+2, 1<<20)
+		require.NoError(d.t, err, "entry %d", i+1)
 		r.state.Apply(i+1, 1, r.entries[i])
 	}
 	r.check()
@@ -180,9 +180,12 @@ func (d *damagedState) try(kind, file string, content []byte, format string, arg
 		return // the version is checked before the checksum
 	}
 	advised := isHistoryDamage(err) || strings.Contains(err.Error(), "run raftbank replace with its number")
-	if !errors.Is(err, datadir.ErrDamaged) || !strings.Contains(err.Error(), testDir) || !advised || strings.Contains(err.Error(), "\n") {
-		d.t.Fatalf("%s: %v, want a one-line ErrDamaged with the directory and advice", what, err)
-	}
+
+	// The error is one line that names the directory, and says what to do.
+	require.ErrorIs(d.t, err, datadir.ErrDamaged, what)
+	require.ErrorContains(d.t, err, testDir, what)
+	require.True(d.t, advised, what)
+	require.NotContains(d.t, err.Error(), "\n", what)
 	if *tableDamageStride == 1 || d.noticed[kind] == 1 {
 		d.t.Logf("%s: %v", what, err)
 	}
@@ -259,9 +262,7 @@ func TestDamagedTable(t *testing.T) {
 				t.Logf("log cut %v, last tried: %s", cut, d.current)
 			}
 		}()
-		if err := d.start(d.disk("", nil)); err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, d.start(d.disk("", nil)))
 		for _, file := range d.stateFiles("") {
 			// Damage to tables and history files does not depend on the log, so it is tested only
 			// once.
@@ -272,20 +273,24 @@ func TestDamagedTable(t *testing.T) {
 			d.try("remove "+kindOf(file), file, nil, "removed")
 		}
 		t.Logf("log cut %v: noticed %v, served %v", cut, d.noticed, d.served)
+
+		// Damage to each essential kind of file was noticed.
 		for _, kind := range []string{
 			"flip MANIFEST", "cut MANIFEST", "zero MANIFEST", "remove MANIFEST", "flip CHECKPOINT", "remove .sst",
 			"remove marker.manifest", "remove marker.format", "remove " + historyFiles.Prefix,
 		} {
-			if d.noticed[kind] == 0 {
-				t.Errorf("log cut %v: never noticed: %s", cut, kind)
-			}
+			require.NotZero(t, d.noticed[kind], "log cut %v: never noticed: %s", cut, kind)
 		}
-		if cut && (d.noticed["cut "+historyFiles.Prefix] == 0 || d.noticed["flip .sst"] == 0 || d.noticed["cut .sst"] == 0 || d.noticed["zero .sst"] == 0) {
-			t.Errorf("damaged tables: %v", d.noticed)
+		if cut {
+			require.NotZero(t, d.noticed["cut "+historyFiles.Prefix])
+			require.NotZero(t, d.noticed["flip .sst"])
+			require.NotZero(t, d.noticed["cut .sst"])
+			require.NotZero(t, d.noticed["zero .sst"])
 		}
-		if d.served["remove LOCK"] == 0 || d.served["remove CHECKPOINT"] == 0 {
-			t.Errorf("refused without need: %v", d.noticed)
-		}
+
+		// A start does not need these two files.
+		require.NotZero(t, d.served["remove LOCK"])
+		require.NotZero(t, d.served["remove CHECKPOINT"])
 	}
 }
 
@@ -304,16 +309,18 @@ func TestLostCheckpointIsDamage(t *testing.T) {
 				must(t, mem.Remove(name))
 			}
 		}
-		if err := d.start(mem); !errors.Is(err, datadir.ErrDamaged) || !strings.Contains(err.Error(), c.want) {
-			t.Errorf("without %s: %v, want ErrDamaged containing %q", c.gone, err, c.want)
-		}
+		err := d.start(mem)
+		require.ErrorIs(t, err, datadir.ErrDamaged, "without %s", c.gone)
+		require.ErrorContains(t, err, c.want, "without %s", c.gone)
+
+		// An empty generation that CURRENT names is damage too.
 		dir := mustDir(t, mem)
 		must(t, setCurrent(dir, 2))
 		must(t, mem.MkdirAll(testDir+"/"+generationName(2), 0o755))
 		must(t, dir.Close())
-		if err := d.start(mem); !errors.Is(err, datadir.ErrDamaged) || !strings.Contains(err.Error(), "CURRENT refers to this generation") {
-			t.Errorf("with an empty second generation: %v", err)
-		}
+		err = d.start(mem)
+		require.ErrorIs(t, err, datadir.ErrDamaged)
+		require.ErrorContains(t, err, "CURRENT refers to this generation")
 	}
 }
 
@@ -326,22 +333,27 @@ func TestFatalPebbleErrorIsReturned(t *testing.T) {
 	var b Batch
 	b.Set([]byte("k"), []byte("v"))
 	must(t, table.Apply(b))
+
+	// The call that meets the fatal error returns it.
 	full := fmt.Errorf("no space: %w", syscall.ENOSPC)
-	if err := p.call("test", func() error { p.failure.Fatalf("MANIFEST: %s", full); return nil }); !errors.Is(err, syscall.ENOSPC) || errors.Is(err, datadir.ErrDamaged) {
-		t.Errorf("a call returns %v", err)
-	}
+	err = p.call("test", func() error { p.failure.Fatalf("MANIFEST: %s", full); return nil })
+	require.ErrorIs(t, err, syscall.ENOSPC)
+	require.NotErrorIs(t, err, datadir.ErrDamaged)
+
+	// A second fatal error does not replace it.
 	go p.failure.Fatalf("again")
 	for what, err := range map[string]error{"health": table.Health(), "apply": table.Apply(b), "flush": table.Flush()} {
-		if !errors.Is(err, syscall.ENOSPC) {
-			t.Errorf("%s: %v, want ENOSPC", what, err)
-		}
+		require.ErrorIs(t, err, syscall.ENOSPC, what)
 	}
-	if v, err := table.View(); v != nil || !errors.Is(err, syscall.ENOSPC) {
-		t.Errorf("view: %v, %v; want no view and ENOSPC", v, err)
-	}
-	if v, ok, err := table.Get([]byte("k"), nil); string(v) != "v" || !ok || err != nil {
-		t.Errorf("get: %q %v %v, want the stored value", v, ok, err)
-	}
+	v, err := table.View()
+	require.True(t, v == nil, "the view is a %T", v)
+	require.ErrorIs(t, err, syscall.ENOSPC)
+
+	// Stored values can still be read.
+	got, ok, err := table.Get([]byte("k"), nil)
+	require.NoError(t, err)
+	require.Equal(t, "v", string(got))
+	require.True(t, ok)
 	_ = table.Close() // either result is acceptable after a fatal error
 }
 
@@ -358,6 +370,8 @@ func TestFailedStartWaitsForTheIndexWriter(t *testing.T) {
 	must(t, h.writeOut())
 	name := "/h/" + historyFiles.Name(0)
 	raw := readAll(t, mem, name)
+
+	// Damage each block in turn.
 	for block := 1; block <= 20; block++ {
 		bad := slices.Clone(raw)
 		bad[block*historyBlock] ^= 1
@@ -370,9 +384,7 @@ func TestFailedStartWaitsForTheIndexWriter(t *testing.T) {
 			defer catchReadError(&err)
 			openIndex(table, again, indexState{}, indexOptions{Window: 16, Background: true})
 		}()
-		if !errors.Is(err, datadir.ErrDamaged) {
-			t.Errorf("block %d: %v, want ErrDamaged", block, err)
-		}
+		require.ErrorIs(t, err, datadir.ErrDamaged, "block %d", block)
 		must(t, table.Close())
 		must(t, again.Close())
 	}
@@ -390,8 +402,7 @@ func TestOversizedSmallFilesAreDamage(t *testing.T) {
 			_, err = Open(dir, Options{})
 			must(t, dir.Close())
 		}
-		if !errors.Is(err, datadir.ErrDamaged) || !strings.Contains(err.Error(), file+" is damaged: it is larger than 65536 bytes") {
-			t.Errorf("%s: %v, want ErrDamaged that names the file and the size limit", name, err)
-		}
+		require.ErrorIs(t, err, datadir.ErrDamaged, name)
+		require.ErrorContains(t, err, file+" is damaged: it is larger than 65536 bytes", name)
 	}
 }

@@ -2,10 +2,10 @@ package store
 
 import (
 	"errors"
-	"strings"
 	"testing"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
+	"github.com/stretchr/testify/require"
 )
 
 // slowFile is a file whose SyncTo waits for its result.
@@ -25,29 +25,25 @@ func (f *slowFile) SyncTo(offset int64) (bool, error) {
 func TestWriteBackIsPacedAndKeepsItsError(t *testing.T) {
 	f := &slowFile{calls: make(chan int64, 9), results: make(chan error)}
 	var w writeBack
+
+	// The first write-back begins at the threshold.
 	w.step(writeBackBytes-1, f, 1)
-	if w.done != nil {
-		t.Fatal("begins too early")
-	}
+	require.Nil(t, w.done, "begins too early")
 	w.step(writeBackBytes, f, 2)
-	if at := <-f.calls; at != 2 {
-		t.Fatalf("writes back up to %d", at)
-	}
+	require.Equal(t, int64(2), <-f.calls)
+
+	// The next one begins only after it has ended.
 	w.step(9*writeBackBytes, f, 3) // still under way
 	f.results <- nil
 	must(t, w.wait())
 	w.step(9*writeBackBytes, f, 4)
-	if at := <-f.calls; at != 4 {
-		t.Fatalf("writes back up to %d", at)
-	}
+	require.Equal(t, int64(4), <-f.calls)
+
+	// After an error, no more begin.
 	f.results <- errors.New("broken disk")
 	for range 2 {
-		if err := w.wait(); err == nil || !strings.Contains(err.Error(), "broken disk") {
-			t.Fatalf("the error is lost: %v", err)
-		}
+		require.ErrorContains(t, w.wait(), "broken disk", "the error is lost")
 		w.step(99*writeBackBytes, f, 5)
 	}
-	if len(f.calls) > 0 {
-		t.Error("goes on after an error")
-	}
+	require.Empty(t, f.calls, "goes on after an error")
 }

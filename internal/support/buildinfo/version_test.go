@@ -10,6 +10,8 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+
+	"github.com/stretchr/testify/require"
 )
 
 const (
@@ -54,9 +56,7 @@ func TestVersionOfEveryKindOfBuild(t *testing.T) {
 		{"release without its commit", "0.3.0", "", "", nil, "0.3.0"},
 		{"release with changes", "0.3.0", "", "", vcs("true"), "0.3.0+dirty"},
 	} {
-		if got := format(c.base, findSource(c.linked, c.archived, c.info)); got != c.want {
-			t.Errorf("%s: version %s, want %s", c.name, got, c.want)
-		}
+		require.Equal(t, c.want, format(c.base, findSource(c.linked, c.archived, c.info)), c.name)
 	}
 }
 
@@ -75,15 +75,13 @@ func TestVersionsSort(t *testing.T) {
 	_, noDpkg := exec.LookPath("dpkg")
 	for i, newer := range ascending {
 		for _, older := range ascending[:i] {
-			if compareSemver(t, older, newer) >= 0 {
-				t.Errorf("semantic versioning does not sort %s below %s", older, newer)
-			}
+			require.Negative(t, compareSemver(t, older, newer), "semantic versioning does not sort %s below %s", older, newer)
 			if noDpkg != nil {
 				continue
 			}
-			if out, err := exec.Command("dpkg", "--compare-versions", older, "lt", newer).CombinedOutput(); err != nil || len(out) > 0 {
-				t.Errorf("dpkg does not sort %s below %s: %v %s", older, newer, err, out)
-			}
+			out, err := exec.Command("dpkg", "--compare-versions", older, "lt", newer).CombinedOutput()
+			require.NoError(t, err, "dpkg does not sort %s below %s", older, newer)
+			require.Empty(t, out, "dpkg does not sort %s below %s", older, newer)
 		}
 	}
 }
@@ -94,9 +92,8 @@ func compareSemver(t *testing.T, a, b string) int {
 	const number, identifier = `(?:0|[1-9]\d*)`, `(?:0|[1-9]\d*|\d*[a-z-][0-9a-z-]*)`
 	valid := regexp.MustCompile(`^(` + number + `(?:\.` + number + `){2})(?:-(` + identifier + `(?:\.` + identifier + `)*))?$`)
 	x, y := valid.FindStringSubmatch(a), valid.FindStringSubmatch(b)
-	if x == nil || y == nil {
-		t.Fatalf("%s or %s is not a semantic version", a, b)
-	}
+	require.NotNil(t, x, "%s is not a semantic version", a)
+	require.NotNil(t, y, "%s is not a semantic version", b)
 	fields := func(a, b string) int {
 		return slices.CompareFunc(strings.Split(a, "."), strings.Split(b, "."), func(a, b string) int {
 			m, errA := strconv.ParseUint(a, 10, 64)
@@ -117,19 +114,11 @@ func compareSemver(t *testing.T, a, b string) int {
 // a release may still have the release's base; packaging/release.sh refuses to build that.
 func TestBaseFollowsChangelog(t *testing.T) {
 	changelog, err := os.ReadFile("../../../CHANGELOG.md")
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	last := regexp.MustCompile(`(?m)^## (\d+\.\d+\.)(\d+)`).FindStringSubmatch(string(changelog))
-	if last == nil {
-		t.Fatal("CHANGELOG.md has no release")
-	}
+	require.NotNil(t, last, "CHANGELOG.md has no release")
 	patch, _ := strconv.Atoi(last[2])
 	release, next := last[1]+last[2], last[1]+strconv.Itoa(patch+1)+"-dev"
-	if patch%2 != 0 {
-		t.Errorf("dpkg sorts the release %s below the builds %[1]s-dev that came before it: skip that number", release)
-	}
-	if base != release && base != next {
-		t.Errorf("base is %s, want %s: the last release in CHANGELOG.md is %s", base, next, release)
-	}
+	require.Zero(t, patch%2, "dpkg sorts the release %s below the builds %[1]s-dev that came before it: skip that number", release)
+	require.Contains(t, []string{release, next}, base, "base must follow the last release in CHANGELOG.md")
 }

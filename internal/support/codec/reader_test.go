@@ -1,19 +1,22 @@
 package codec
 
 import (
-	"errors"
 	"testing"
+
+	"github.com/stretchr/testify/require"
 )
 
 func TestFields(t *testing.T) {
 	r := NewReader([]byte{7, 1, 2, 1, 4, 3, 2, 1, 8, 7, 6, 5, 4, 3, 2, 1, 0xac, 2, 1, 0, 0, 0, 'a', 'b'})
-	if r.Byte() != 7 || !r.Bool() || r.Uint16() != 0x0102 || r.Uint32() != 0x01020304 ||
-		r.Uint64() != 0x0102030405060708 || r.Uvarint() != 300 || r.Count(2) != 1 || string(r.Rest()) != "ab" {
-		t.Errorf("wrong field before offset %d", r.offset)
-	}
-	if err := r.End(); err != nil {
-		t.Error(err)
-	}
+	require.Equal(t, byte(7), r.Byte())
+	require.True(t, r.Bool())
+	require.Equal(t, uint16(0x0102), r.Uint16())
+	require.Equal(t, uint32(0x01020304), r.Uint32())
+	require.Equal(t, uint64(0x0102030405060708), r.Uint64())
+	require.Equal(t, uint64(300), r.Uvarint())
+	require.Equal(t, 1, r.Count(2))
+	require.Equal(t, "ab", string(r.Rest()))
+	require.NoError(t, r.End())
 }
 
 // TestErrors checks that the first error is kept, and that only zeros are read after it.
@@ -33,8 +36,11 @@ func TestErrors(t *testing.T) {
 		c.read(r)
 		to := []byte{9}
 		r.Fill(to)
-		if to[0] != 0 || r.Byte() != 0 || r.Uvarint() != 0 || r.Len() != 0 || r.Bytes(0) != nil || !errors.Is(r.End(), c.want) {
-			t.Errorf("%s: error %v, want %v and only zeros", name, r.Err(), c.want)
-		}
+		require.Zero(t, to[0], name)
+		require.Zero(t, r.Byte(), name)
+		require.Zero(t, r.Uvarint(), name)
+		require.Zero(t, r.Len(), name)
+		require.Nil(t, r.Bytes(0), name)
+		require.ErrorIs(t, r.End(), c.want, name)
 	}
 }

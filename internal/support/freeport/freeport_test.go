@@ -8,45 +8,36 @@ import (
 	"runtime"
 	"sync"
 	"testing"
+
+	"github.com/stretchr/testify/require"
 )
 
 // TestTake checks that the ports are distinct, free, and outside the range used for outgoing
 // connections. Asking for more ports than exist is an error.
 func TestTake(t *testing.T) {
 	ports, err := Take(200)
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	seen := map[int]bool{}
 	for _, p := range ports {
 		l, err := net.Listen("tcp", fmt.Sprintf("127.0.0.1:%d", p))
-		if err != nil {
-			t.Fatalf("port %d: %v", p, err)
-		}
+		require.NoError(t, err, "port %d", p)
 		defer l.Close()
-		if seen[p] || p < first || p >= end {
-			t.Errorf("port %d is repeated or out of range", p)
-		}
+		require.False(t, seen[p], "port %d is repeated", p)
+		require.GreaterOrEqual(t, p, first)
+		require.Less(t, p, end)
 		seen[p] = true
 	}
-	if len(seen) != 200 {
-		t.Errorf("%d different ports; want 200", len(seen))
-	}
-	if ports, err := Take(end); err == nil {
-		t.Errorf("%d ports of %d", len(ports), end-first)
-	}
+	require.Len(t, seen, 200)
+	_, err = Take(end)
+	require.Error(t, err)
 }
 
 func TestAPortIsGivenOutOnce(t *testing.T) {
 	seen := map[int]bool{}
 	for range 500 { // without reservations, about six would repeat
 		ports, err := Take(1)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if seen[ports[0]] {
-			t.Fatalf("port %d was given out twice", ports[0])
-		}
+		require.NoError(t, err)
+		require.False(t, seen[ports[0]], "port %d was given out twice", ports[0])
 		seen[ports[0]] = true
 	}
 }
@@ -68,13 +59,9 @@ func TestPortsAreFreeWhileProcessesAreStarted(t *testing.T) {
 	}
 	for range 100 {
 		ports, err := Take(10)
-		if err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, err)
 		l, err := net.Listen("tcp", fmt.Sprintf("127.0.0.1:%d", ports[0]))
-		if err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, err)
 		defer l.Close()
 	}
 }

@@ -1,6 +1,10 @@
 package quota
 
-import "testing"
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
 
 // fill takes one unit at a time until it is refused, and returns how many it got.
 func fill(q *Quota, h Holder) (n int) {
@@ -25,31 +29,28 @@ func TestEachHolderLeavesHalf(t *testing.T) {
 		{"unidentified callers", HolderOf("", 0), 4},
 		{"a newcomer to the full quota", HolderOf("c", 6), 0},
 	} {
-		if got := fill(q, step.holder); got != step.want {
-			t.Errorf("%s got %d, want %d", step.name, got, step.want)
-		}
+		require.Equal(t, step.want, fill(q, step.holder), step.name)
 	}
+
+	// A reset frees everything.
 	q.Reset()
-	if got := fill(q, HolderOf("a", 1)); got != 32 {
-		t.Errorf("after a reset, a token got %d, want 32", got)
-	}
+	require.Equal(t, 32, fill(q, HolderOf("a", 1)))
 }
 
 func TestFirstRequestMayTakeAllThatIsFree(t *testing.T) {
 	q, h := New(10), HolderOf("a", 0)
-	if q.Take(h, 11) || !q.Take(h, 10) {
-		t.Error("want a cost of 11 refused and one of 10 admitted")
-	}
+	require.False(t, q.Take(h, 11))
+	require.True(t, q.Take(h, 10))
 }
 
 func TestOverdrawnQuotaAdmitsNothingUntilReleased(t *testing.T) {
 	q, a, b := New(10), HolderOf("a", 0), HolderOf("b", 0)
 	q.Charge(a, 12)
-	if q.Take(b, 0) {
-		t.Error("an overdrawn quota admitted a request")
-	}
+	require.False(t, q.Take(b, 0), "an overdrawn quota admitted a request")
+
+	// The release frees everything, and forgets the holder.
 	q.Release(a, 12)
-	if q.Free() != 10 || len(q.held) != 0 || !q.Take(b, 1) {
-		t.Errorf("after the release, %d is free and the holders are %v", q.Free(), q.held)
-	}
+	require.Equal(t, 10, q.Free())
+	require.Empty(t, q.held)
+	require.True(t, q.Take(b, 1))
 }

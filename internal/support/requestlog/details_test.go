@@ -8,6 +8,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/stretchr/testify/require"
 )
 
 func TestLongDetailsAreContinued(t *testing.T) {
@@ -23,6 +25,8 @@ func TestLongDetailsAreContinued(t *testing.T) {
 	}
 	l.Add(&Entry{Token: "shop", Operation: "transfer", Details: d})
 	l.write()
+
+	// Each line is valid and bounded, and continues where the last one ended.
 	seen, operation := 0, "transfer"
 	for line := range bytes.Lines(text.Bytes()) {
 		var got struct {
@@ -30,29 +34,31 @@ func TestLongDetailsAreContinued(t *testing.T) {
 			Details          []struct{ N int }
 		}
 		err := json.Unmarshal(line, &got)
-		if err != nil || len(line) > 2*fullLineBytes || got.Token != "shop" || got.Operation != operation || got.Details[0].N != seen+1 {
-			t.Fatalf("after %d items: %v in %s", seen, err, line)
-		}
+		require.NoError(t, err, "%s", line)
+		require.LessOrEqual(t, len(line), 2*fullLineBytes, "%s", line)
+		require.Equal(t, "shop", got.Token, "%s", line)
+		require.Equal(t, operation, got.Operation, "%s", line)
+		require.Equal(t, seen+1, got.Details[0].N, "%s", line)
 		seen += len(got.Details)
 		operation = "continued"
 	}
-	if seen != items {
-		t.Errorf("%d items, want %d", seen, items)
-	}
+	require.Equal(t, items, seen)
 }
 
 func TestAFullQueueDropsDetailsBeforeLines(t *testing.T) {
 	var text bytes.Buffer
 	l := &Log{sinks: []*sink{{to: &text}}}
+
+	// In each round, the details of the third entry do not fit the queue.
 	for range 2 {
 		for range 3 {
 			l.Add(&Entry{Details: &Details{text: make([]byte, 0, maxQueuedBytes/2)}})
 		}
 		l.write()
 	}
-	if got := text.String(); strings.Count(got, "\n") != 6 || strings.Count(got, `"details_lost":true`) != 2 {
-		t.Errorf("want 6 lines, 2 of them without details:\n%s", got)
-	}
+	got := text.String()
+	require.Equal(t, 6, strings.Count(got, "\n"))
+	require.Equal(t, 2, strings.Count(got, `"details_lost":true`))
 }
 
 func TestRefusedTokensTakeOneShortLineAMinute(t *testing.T) {
@@ -65,10 +71,12 @@ func TestRefusedTokensTakeOneShortLineAMinute(t *testing.T) {
 		<-time.After(5 * refusalsEvery) // on the fake clock
 		l.RefusedToken("192.0.2.1:80")
 		l.Close()
+
+		// The flood takes one short line, and the later refusal another.
 		lines := strings.Split(text.String(), "\n")
-		if len(lines) != 3 || len(lines[0]) > 1<<10 || !strings.Contains(lines[0], `"items":50000,`) ||
-			!strings.HasSuffix(lines[1], `"operation":"tokens_refused","items":1,"details":[{"host":"192.0.2.1","count":1}]}`) {
-			t.Errorf("the log is\n%s", &text)
-		}
+		require.Len(t, lines, 3)
+		require.LessOrEqual(t, len(lines[0]), 1<<10)
+		require.Contains(t, lines[0], `"items":50000,`)
+		require.True(t, strings.HasSuffix(lines[1], `"operation":"tokens_refused","items":1,"details":[{"host":"192.0.2.1","count":1}]}`), lines[1])
 	})
 }

@@ -7,12 +7,13 @@ import (
 	"io"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/stretchr/testify/require"
 )
 
 func TestLine(t *testing.T) {
@@ -20,9 +21,7 @@ func TestLine(t *testing.T) {
 		Counts: Counts{Items: 3, Committed: 2, Refused: 1}}
 	const want = `{"time":"1970-01-01T00:00:01.5Z","token":"shop","operation":"transfer","id":"00000000000000000000000001",` +
 		`"subject":"a\"\n","outcome":"answered","items":3,"committed":2,"refused":1}` + "\n"
-	if got := string(e.appendTo(nil)); got != want {
-		t.Errorf("got  %swant %s", got, want)
-	}
+	require.Equal(t, want, string(e.appendTo(nil)))
 }
 
 // disk is a writer that blocks until stall is closed, and accepts up to room bytes.
@@ -49,6 +48,8 @@ func TestASlowDestinationDoesNotBlockAndLossesAreCounted(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		d, warned := &disk{stall: make(chan struct{}), room: 1 << 30}, 0
 		l := New(d, func(lost int, _ error) { warned += lost })
+
+		// The writer stalls on the first line, and the queue overflows by seven.
 		l.Add(&Entry{Operation: "first"})
 		<-time.After(2 * gather) // on the fake clock
 		for range maxQueued + 7 {
@@ -56,10 +57,12 @@ func TestASlowDestinationDoesNotBlockAndLossesAreCounted(t *testing.T) {
 		}
 		close(d.stall)
 		l.Close()
+
+		// The loss is reported, and marked at the end of the log.
 		text := d.text.String()
-		if n := strings.Count(text, "\n"); n != maxQueued+2 || warned != 7 || !strings.HasSuffix(text, `"operation":"lines_lost","items":7}`+"\n") {
-			t.Errorf("%d lines, a warning about %d, and the end %q", n, warned, text[len(text)-80:])
-		}
+		require.Equal(t, maxQueued+2, strings.Count(text, "\n"))
+		require.Equal(t, 7, warned)
+		require.True(t, strings.HasSuffix(text, `"operation":"lines_lost","items":7}`+"\n"), text)
 	})
 }
 
@@ -68,19 +71,23 @@ func TestAFullDiskIsReportedAndTheGapIsMarked(t *testing.T) {
 		d, warnings := &disk{stall: make(chan struct{}), room: 60}, []string(nil)
 		close(d.stall)
 		l := New(d, func(lost int, cause error) { warnings = append(warnings, fmt.Sprint(lost, " ", cause)) })
+
+		// Only one of three lines fits the disk.
 		for range 3 {
 			l.Add(&Entry{Operation: "a"})
 		}
 		<-time.After(10 * time.Second) // on the fake clock
+
+		// Once there is room, the log marks the gap.
 		d.mu.Lock()
 		d.room = 1000
 		d.mu.Unlock()
 		<-time.After(2 * retryAfter) // on the fake clock
 		l.Close()
 		lines := strings.Split(d.text.String(), "\n")
-		if len(lines) != 4 || !strings.HasSuffix(lines[2], `"lines_lost","items":2}`) || !slices.Equal(warnings, []string{"2 disk full"}) {
-			t.Errorf("lines %q, warnings %q", lines, warnings)
-		}
+		require.Len(t, lines, 4)
+		require.True(t, strings.HasSuffix(lines[2], `"lines_lost","items":2}`), lines[2])
+		require.Equal(t, []string{"2 disk full"}, warnings)
 	})
 }
 
@@ -88,15 +95,13 @@ func TestFilesRotate(t *testing.T) {
 	path := filepath.Join(t.TempDir(), FileName)
 	for i := range 11 {
 		f := NewFile(path, 4*files) // as after a restart
-		if _, err := fmt.Fprintf(f, "%x\n", i); err != nil {
-			t.Fatal(err)
-		}
+		_, err := fmt.Fprintf(f, "%x\n", i)
+		require.NoError(t, err)
 		f.close()
 	}
 	for suffix, want := range map[string]string{"": "a\n", ".1": "8\n9\n", ".2": "6\n7\n", ".3": "4\n5\n", ".4": ""} {
-		if got, _ := os.ReadFile(path + suffix); string(got) != want {
-			t.Errorf("%s%s has %q, want %q", FileName, suffix, got, want)
-		}
+		got, _ := os.ReadFile(path + suffix)
+		require.Equal(t, want, string(got), suffix)
 	}
 }
 

@@ -7,6 +7,8 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"github.com/stretchr/testify/require"
 )
 
 func TestPaymentsDoNotPushOutRetainedLines(t *testing.T) {
@@ -27,45 +29,44 @@ func TestPaymentsDoNotPushOutRetainedLines(t *testing.T) {
 		e.Details.End()
 		l.Add(&e)
 	}
+
+	// Payments replace every file of the ordinary log.
 	for range 1000 {
 		l.Add(&Entry{Operation: strings.Repeat("x", 1000), Payments: true, Outcome: OK})
 	}
 	l.Close()
 	for _, suffix := range []string{"", ".1", ".2", ".3"} {
 		text, err := os.ReadFile(filepath.Join(dir, FileName+suffix))
-		if err != nil || strings.Contains(string(text), "export") {
-			t.Fatalf("the payments have not replaced %s%s: %v", FileName, suffix, err)
-		}
+		require.NoError(t, err, suffix)
+		require.NotContains(t, string(text), "export", suffix)
 	}
+
+	// The retained log still has everything except the successful payments.
 	text, err := os.ReadFile(filepath.Join(dir, "requests-retained.log"))
+	require.NoError(t, err)
 	got := regexp.MustCompile(`\{"time":"[^"]+","operation":|"`).ReplaceAllString(string(text), "")
 	const want = `export,outcome:ok,details:[{n:1}]}
 declined,outcome:refused,details:[{n:1}]}
 in doubt,outcome:unknown,details:[{n:1}]}
 half paid,outcome:answered,items:2,committed:1}
 `
-	if got != want {
-		t.Errorf("got %.500s, %v; want %s", got, err, want)
-	}
+	require.Equal(t, want, got)
 }
 
 func TestAFailingRetainedLogIsReportedAndSparesTheOther(t *testing.T) {
 	dir := t.TempDir()
-	if err := os.Mkdir(filepath.Join(dir, "requests-retained.log"), 0o700); err != nil {
-		t.Fatal(err)
-	}
+
+	// A directory is in the way of the retained log.
+	require.NoError(t, os.Mkdir(filepath.Join(dir, "requests-retained.log"), 0o700))
 	var cause error
 	l := New(NewFile(filepath.Join(dir, FileName), 1<<20), func(_ int, err error) { cause = cmp.Or(cause, err) })
 	l.Add(&Entry{Operation: "export"})
 	l.Close()
 	text, _ := os.ReadFile(filepath.Join(dir, FileName))
-	if cause == nil || !strings.Contains(cause.Error(), "requests-retained.log") || !strings.HasSuffix(string(text), `"export"}`+"\n") {
-		t.Errorf("the warning is %v, and the log %q", cause, text)
-	}
+	require.ErrorContains(t, cause, "requests-retained.log")
+	require.True(t, strings.HasSuffix(string(text), `"export"}`+"\n"))
 }
 
 func TestADeviceHasNoRetainedLog(t *testing.T) {
-	if f := retainedFile(NewFile(os.DevNull, 1<<20)); f != nil {
-		t.Errorf("it is %s", f.path)
-	}
+	require.Nil(t, retainedFile(NewFile(os.DevNull, 1<<20)))
 }

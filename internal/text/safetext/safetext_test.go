@@ -4,14 +4,16 @@ import (
 	"encoding/json"
 	"strings"
 	"testing"
+
+	"github.com/stretchr/testify/require"
 )
 
 func TestOrdinaryTextIsUnchanged(t *testing.T) {
 	for _, text := range []string{"", "Café", "می\u200cخواهم", "👩\u200d💻", "שלום\u200f!", "❤\ufe0f", `C:\temp`, "a-b=c", "refund; -5%", ";-)",
 		"🏴\U000e0067\U000e0062\U000e0073\U000e0063\U000e0074\U000e007f"} {
-		if Escape(text) != text || CSVCell(text) != text || string(JSON([]byte(text))) != text {
-			t.Errorf("%q becomes %q, %q, %q", text, Escape(text), CSVCell(text), JSON([]byte(text)))
-		}
+		require.Equal(t, text, Escape(text))
+		require.Equal(t, text, CSVCell(text))
+		require.Equal(t, text, string(JSON([]byte(text))))
 	}
 }
 
@@ -21,9 +23,7 @@ func TestCSVCell(t *testing.T) {
 		"\t=1": `\t=1`, "\r=1": `\r=1`, "a;=1+1;b": "a;'=1+1;b", `a;"-F(1)`: `a;'"-F(1)`,
 		"a\x1b[31m\u009b\u202e\xff": `a\u001b[31m\u009b\u202e` + "\ufffd",
 	} {
-		if got := CSVCell(text); got != want {
-			t.Errorf("%q becomes %q, want %q", text, got, want)
-		}
+		require.Equal(t, want, CSVCell(text), "%q", text)
 	}
 }
 
@@ -31,11 +31,9 @@ func TestJSONKeepsTheValue(t *testing.T) {
 	const text = "\\\u009b a\u202eb\x7f\x1b\u2066é"
 	var out strings.Builder
 	var back string
-	if err := json.NewEncoder(JSONWriter{&out}).Encode(text); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, json.NewEncoder(JSONWriter{&out}).Encode(text))
 	err := json.Unmarshal([]byte(out.String()), &back)
-	if err != nil || back != text || out.String() != `"\\\u009b a\u202eb\u007f\u001b\u2066é"`+"\n" {
-		t.Errorf("%q is read as %q, %v", &out, back, err)
-	}
+	require.NoError(t, err)
+	require.Equal(t, text, back)
+	require.Equal(t, `"\\\u009b a\u202eb\u007f\u001b\u2066é"`+"\n", out.String())
 }

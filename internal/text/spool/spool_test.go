@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"os"
 	"testing"
+
+	"github.com/stretchr/testify/require"
 )
 
 func TestLargeSpoolReadsBackTwice(t *testing.T) {
@@ -12,37 +14,39 @@ func TestLargeSpoolReadsBackTwice(t *testing.T) {
 		s := &Spool{Random: random}
 		const records = 60_000
 		for i := range records {
-			if err := s.Add(Record(nil).Uint(uint64(i)).Text(fmt.Sprint("line ", i), "").Bool(i%2 == 0)); err != nil {
-				t.Fatal(err)
-			}
+			require.NoError(t, s.Add(Record(nil).Uint(uint64(i)).Text(fmt.Sprint("line ", i), "").Bool(i%2 == 0)))
 		}
-		if len(s.ends) == 0 || len(s.tail) >= blockBytes {
-			t.Fatalf("%d blocks, and %d bytes in memory", len(s.ends), len(s.tail))
-		}
+
+		// Less than one block stays in memory.
+		require.NotEmpty(t, s.ends)
+		require.Less(t, len(s.tail), blockBytes)
+
+		// The records can be read forward, twice.
 		for range 2 {
 			i := 0
 			for f, err := range s.All() {
-				if err != nil || f.Uint() != uint64(i) || f.Text() != fmt.Sprint("line ", i) || f.Text() != "" || f.Bool() != (i%2 == 0) {
-					t.Fatalf("record %d differs: %v", i, err)
-				}
+				require.NoError(t, err)
+				require.Equal(t, uint64(i), f.Uint())
+				require.Equal(t, fmt.Sprint("line ", i), f.Text())
+				require.Empty(t, f.Text())
+				require.Equal(t, i%2 == 0, f.Bool())
 				i++
 			}
-			if i != records {
-				t.Fatalf("read %d records, want %d", i, records)
-			}
+			require.Equal(t, records, i)
 		}
+
+		// They can be read backward too.
 		i := records
 		for f, err := range s.Backward() {
-			if i--; err != nil || f.Uint() != uint64(i) {
-				t.Fatalf("backward, record %d differs: %v", i, err)
-			}
+			i--
+			require.NoError(t, err)
+			require.Equal(t, uint64(i), f.Uint())
 		}
-		if i != 0 {
-			t.Fatalf("backward, %d records are missing", i)
-		}
+		require.Zero(t, i)
+
+		// Close removes the file.
 		s.Close()
-		if left, _ := os.ReadDir(os.Getenv("TMPDIR")); len(left) > 0 {
-			t.Errorf("left %v", left)
-		}
+		left, _ := os.ReadDir(os.Getenv("TMPDIR"))
+		require.Empty(t, left)
 	}
 }

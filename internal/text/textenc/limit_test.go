@@ -1,13 +1,13 @@
 package textenc
 
 import (
-	"errors"
 	"io"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"testing"
+
+	"github.com/stretchr/testify/require"
 )
 
 func TestLines(t *testing.T) {
@@ -26,20 +26,16 @@ func TestLines(t *testing.T) {
 		for ; err == nil; line, err = lines.Next() {
 			got = append(got, line)
 		}
-		if !slices.Equal(got, c.want) || !errors.Is(err, c.err) {
-			t.Errorf("%q: got %q, %v", c.text, got, err)
-		}
+		require.Equal(t, c.want, got, "%q", c.text)
+		require.ErrorIs(t, err, c.err, "%q", c.text)
 	}
 }
 
 func TestReadFileLimitsDecodedText(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "f")
 	for data, want := range map[string]error{"\xff\xfea\x00b\x00c\x00d\x00": nil, "abcde": ErrTooLong, "\x80\x80": ErrTooLong} {
-		if err := os.WriteFile(path, []byte(data), 0o600); err != nil {
-			t.Fatal(err)
-		}
-		if _, err := ReadFile(path, 4); !errors.Is(err, want) {
-			t.Errorf("%q: got %v, want %v", data, err, want)
-		}
+		require.NoError(t, os.WriteFile(path, []byte(data), 0o600))
+		_, err := ReadFile(path, 4)
+		require.ErrorIs(t, err, want, "%q", data)
 	}
 }

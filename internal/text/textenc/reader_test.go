@@ -1,14 +1,13 @@
 package textenc
 
 import (
-	"bytes"
-	"errors"
 	"io"
 	"strings"
 	"testing"
 	"testing/iotest"
 	"unicode/utf8"
 
+	"github.com/stretchr/testify/require"
 	xencoding "golang.org/x/text/encoding"
 	"golang.org/x/text/encoding/charmap"
 	"golang.org/x/text/encoding/unicode"
@@ -39,17 +38,17 @@ func TestEncodings(t *testing.T) {
 		{"UTF-32BE", utf32.UTF32(utf32.BigEndian, utf32.IgnoreBOM), world},
 	} {
 		data, err := c.enc.NewEncoder().Bytes([]byte(c.text))
-		if err != nil {
-			t.Fatal(err)
-		}
-		if got, err := Decode(data); err != nil || string(got) != c.text {
-			t.Errorf("Decode %v: %.40q, %v", c.enc, got, err)
-		}
+		require.NoError(t, err)
+		got, err := Decode(data)
+		require.NoError(t, err, "Decode %v", c.enc)
+		require.Equal(t, c.text, string(got), "Decode %v", c.enc)
+
 		// Reads of 1,001 bytes split characters and line endings.
 		r := NewReader(iotest.DataErrReader(&chunks{data, 1001}))
-		if got, err := io.ReadAll(r); err != nil || string(got) != c.text || r.Encoding() != c.name {
-			t.Errorf("read %v: %.40q as %s, %v", c.enc, got, r.Encoding(), err)
-		}
+		got, err = io.ReadAll(r)
+		require.NoError(t, err, "read %v", c.enc)
+		require.Equal(t, c.text, string(got), "read %v", c.enc)
+		require.Equal(t, c.name, r.Encoding(), "read %v", c.enc)
 	}
 }
 
@@ -85,20 +84,18 @@ func TestRefusals(t *testing.T) {
 	} {
 		for _, size := range []int{1, 4096} {
 			_, err := io.ReadAll(NewReader(&chunks{[]byte(c.data), size}))
-			if !errors.Is(err, c.want) || !strings.Contains(err.Error(), c.cause) {
-				t.Errorf("%q: got %v, want %q", c.data, err, c.cause)
-			}
+			require.ErrorIs(t, err, c.want, "%q", c.data)
+			require.ErrorContains(t, err, c.cause, "%q", c.data)
 		}
 	}
-	if _, err := DecodeUnicode([]byte("caf\xe9")); !errors.Is(err, ErrInvalid) {
-		t.Errorf("DecodeUnicode of Windows-1252: %v", err)
-	}
+	_, err := DecodeUnicode([]byte("caf\xe9"))
+	require.ErrorIs(t, err, ErrInvalid, "DecodeUnicode of Windows-1252")
 }
 
 func TestConcatenatedFiles(t *testing.T) {
-	if got, err := Decode([]byte("café\ncaf\xe9\ncafé")); err != nil || string(got) != "café\ncafé\ncafé" {
-		t.Errorf("got %q, %v", got, err)
-	}
+	got, err := Decode([]byte("café\ncaf\xe9\ncafé"))
+	require.NoError(t, err)
+	require.Equal(t, "café\ncafé\ncafé", string(got))
 }
 
 // A program that drives the shell through a pipe sends the next line only after the answer.
@@ -106,9 +103,9 @@ func TestLineIsReturnedWithoutReadingAhead(t *testing.T) {
 	src := strings.NewReader("a\nb\n")
 	p := make([]byte, 10)
 	n, err := NewReader(iotest.OneByteReader(src)).Read(p)
-	if string(p[:n]) != "a\n" || err != nil || src.Len() != 2 {
-		t.Errorf("got %q, %v with %d bytes unread", p[:n], err, src.Len())
-	}
+	require.NoError(t, err)
+	require.Equal(t, "a\n", string(p[:n]))
+	require.Equal(t, 2, src.Len())
 }
 
 func FuzzDecode(f *testing.F) {
@@ -117,8 +114,8 @@ func FuzzDecode(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, data []byte) {
 		got, _ := Decode(data)
-		if !utf8.Valid(got) || bytes.IndexByte(got, 0) >= 0 || len(got) > 3*len(data) {
-			t.Errorf("%q is decoded as %q", data, got)
-		}
+		require.True(t, utf8.Valid(got))
+		require.NotContains(t, string(got), "\x00")
+		require.LessOrEqual(t, len(got), 3*len(data))
 	})
 }

@@ -2,24 +2,19 @@ package workbook
 
 import (
 	"bytes"
-	"errors"
 	"fmt"
 	"io"
-	"slices"
 	"testing"
 
+	"github.com/stretchr/testify/require"
 	"github.com/xuri/excelize/v2"
 )
 
 func reopen(t *testing.T, w *Writer, out *bytes.Buffer) *excelize.File {
 	t.Helper()
-	if err := w.Close(); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, w.Close())
 	f, err := excelize.OpenReader(out)
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	t.Cleanup(func() { _ = f.Close() })
 	return f
 }
@@ -50,9 +45,8 @@ func TestCells(t *testing.T) {
 		f := reopen(t, w, &out)
 		shown, _ := f.GetCellValue("s", "A2")
 		kind, _ := f.GetCellType("s", "A2")
-		if shown != c.shown || (kind == excelize.CellTypeInlineString) != c.isText {
-			t.Errorf("%q is shown as %q, with type %d", c.text, shown, kind)
-		}
+		require.Equal(t, c.shown, shown, "%q", c.text)
+		require.Equal(t, c.isText, kind == excelize.CellTypeInlineString, "%q", c.text)
 	}
 }
 
@@ -61,28 +55,29 @@ func TestLongTableContinuesOnNextSheet(t *testing.T) {
 	w := NewWriter(&out, "rows")
 	w.sheetRows = sampleRows + 11
 	w.Table([]Column{{"n", Text}})
+
+	// Write one row more than two sheets can take.
 	var want, got []string
 	for i := range 2*(w.sheetRows-1) + 1 {
 		want = append(want, fmt.Sprint(i))
 		_ = w.Row(want[i:])
 	}
+
+	// Each sheet repeats the header, and together they have all rows.
 	f := reopen(t, w, &out)
 	for _, sheet := range f.GetSheetList() {
 		columns, err := f.GetCols(sheet)
-		if err != nil || columns[0][0] != "n" || len(columns[0]) > w.sheetRows {
-			t.Fatalf("%s: %v, %v", sheet, columns, err)
-		}
+		require.NoError(t, err, sheet)
+		require.Equal(t, "n", columns[0][0], sheet)
+		require.LessOrEqual(t, len(columns[0]), w.sheetRows, sheet)
 		got = append(got, columns[0][1:]...)
 	}
-	if !slices.Equal(f.GetSheetList(), []string{"rows", "rows 2", "rows 3"}) || !slices.Equal(got, want) {
-		t.Errorf("sheets %q have %d rows, want %d", f.GetSheetList(), len(got), len(want))
-	}
+	require.Equal(t, []string{"rows", "rows 2", "rows 3"}, f.GetSheetList())
+	require.Equal(t, want, got)
 }
 
 func TestWriteErrorIsReturned(t *testing.T) {
 	r, out := io.Pipe()
 	_ = r.Close()
-	if err := NewWriter(out, "s").Close(); !errors.Is(err, io.ErrClosedPipe) {
-		t.Errorf("got %v, want ErrClosedPipe", err)
-	}
+	require.ErrorIs(t, NewWriter(out, "s").Close(), io.ErrClosedPipe)
 }

@@ -8,6 +8,8 @@ import (
 	"io"
 	"strings"
 	"testing"
+
+	"github.com/stretchr/testify/require"
 )
 
 // read returns the rows of a workbook whose one sheet has some XML. Conditional style 0 strikes text
@@ -32,9 +34,7 @@ func read(t *testing.T, sheet string) (all []Row, err error) {
 	}
 	_ = archive.Close()
 	book, err := Open(&file)
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	defer book.Close()
 	rows, err := book.Rows("S")
 	if err != nil {
@@ -58,6 +58,8 @@ func TestRows(t *testing.T) {
 	runs := func(strike string) string {
 		return `<row><c t="inlineStr"><is><r><rPr>` + strike + `</rPr><t>1</t></r><r><t>2</t></r></is></c></row>`
 	}
+
+	// Each sheet gives either these rows or this error.
 	for sheet, want := range map[string]string{
 		`<row r="3" hidden="1">` + one + `</row><row>` + one + `</row><row r="9" ht="0">` + one + `</row>`: "3 hidden 1; 4 1; 9 hidden 1; ",
 		runs(`<strike/>`) + runs(`<strike val="false"/>`):                                                  "1 12 mixed; 2 12; ",
@@ -75,8 +77,10 @@ func TestRows(t *testing.T) {
 			}
 			got += "; "
 		}
-		if got != want && (err == nil || !strings.Contains(err.Error(), want)) {
-			t.Errorf("%.200s: got %q, %v; want %q", sheet, got, err, want)
+		if err != nil {
+			require.ErrorContains(t, err, want, "%.200s", sheet)
+		} else {
+			require.Equal(t, want, got, "%.200s", sheet)
 		}
 	}
 }
@@ -107,6 +111,7 @@ func TestConditionalStrikethrough(t *testing.T) {
 		`<extLst><ext><conditionalFormatting><cfRule><f>Other!A1</f><dxf><font><strike/></font></dxf></cfRule><sqref>A4</sqref></conditionalFormatting></ext></extLst>`: "kkku",
 	} {
 		rows, err := read(t, data+"</sheetData>"+format)
+		require.NoError(t, err, format)
 		got := ""
 		for _, r := range rows {
 			switch {
@@ -118,8 +123,6 @@ func TestConditionalStrikethrough(t *testing.T) {
 				got += "k"
 			}
 		}
-		if got != want {
-			t.Errorf("%s: got %s, %v; want %s", format, got, err, want)
-		}
+		require.Equal(t, want, got, format)
 	}
 }
