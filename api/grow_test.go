@@ -1,6 +1,10 @@
 package api
 
-import "testing"
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
 
 func TestGrowNamesWhatItWaitsFor(t *testing.T) {
 	absent, noted := LearnerStatus{Server: 7, Phase: ReplaceWaiting}, LearnerStatus{Server: 8, Phase: ReplaceWaiting, Note: "not reachable"}
@@ -10,8 +14,6 @@ func TestGrowNamesWhatItWaitsFor(t *testing.T) {
 	} {
 		g := Growth{Stage: GrowCopying}
 		g.addLearners(&SplitStatus{Learners: learners})
-		if g.Waiting != want {
-			t.Errorf("got %q, want %q", g.Waiting, want)
-		}
+		require.Equal(t, want, g.Waiting)
 	}
 }

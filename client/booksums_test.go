@@ -2,11 +2,12 @@ package client
 
 import (
 	"fmt"
-	"maps"
 	"math/rand/v2"
 	"testing"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
@@ -66,9 +67,7 @@ func commitUntimed(t *testing.T, s *ledger.State) {
 		{Kind: ledger.CmdPrepare, Version: s.Version(), Records: op, Digests: []ledger.Digest{op.Digest()}},
 		{Kind: ledger.CmdFinish, Version: s.Version(), Finishes: []ledger.Finish{{ID: op[0].ID(), Digest: op.Digest(), Commit: true, Facts: facts}}},
 	}})
-	if results[1].State != ledger.Committed {
-		t.Errorf("the transfer without a commit time ended as %+v", results)
-	}
+	assert.Equal(t, ledger.Committed, results[1].State)
 }
 
 // restoredState replays a shard's rows as a restore does, and commits what is prepared.
@@ -81,18 +80,14 @@ func restoredState(t *testing.T, old *ledger.State) *ledger.State {
 		for n < len(rows) && rows[n].Continuation {
 			n++
 		}
-		if err := replay.Add(rows[:n]); err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, replay.Add(rows[:n]))
 		rows = rows[n:]
 	}
 	var endings []ledger.Ending
 	for _, vote := range replay.Votes() {
 		endings = append(endings, ledger.Ending{ID: vote.ID, Commit: true, Epoch: vote.Epoch, CommitNs: vote.TimeNs})
 	}
-	if err := replay.End(1000, endings); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, replay.End(1000, endings))
 	replay.State().SetMarks(old.Marks())
 	return replay.State()
 }
@@ -115,17 +110,13 @@ func (k *sumsCheck) compare(stage string, accounts []Account) {
 		q.KnownNs = max(k.someTime(), k.someTime())
 		q.From = q.Calendar.DayOf(max(k.someTime(), booksStart.UnixNano())) - ledger.Day(k.random.IntN(4))
 		q.To = q.From + ledger.Day(k.random.IntN(5))
-		if got, want := k.trial(q), scannedTrial(s, &q); !maps.Equal(got, want) {
-			k.t.Errorf("%s: trial balance %+v: got %v, want %v", stage, q, got, want)
-		}
+
+		// The cached sums agree with a scan of all rows, for each kind of query.
+		require.Equal(k.t, scannedTrial(s, &q), k.trial(q), "%s: %+v", stage, q)
 		some := []shard.Account{shard.Fees, shard.Account(accounts[k.random.IntN(len(accounts))])}
-		if got, want := k.past(&k.cached, some, q.KnownNs), k.past(plain, some, q.KnownNs); got != want {
-			k.t.Errorf("%s: accounts at %d: got %s, want %s", stage, q.KnownNs, got, want)
-		}
+		require.Equal(k.t, k.past(plain, some, q.KnownNs), k.past(&k.cached, some, q.KnownNs), "%s: %+v", stage, q)
 		for _, a := range some {
-			if got, want := k.dated(a, q), scannedBalance(s, a, &q.Span); got != want {
-				k.t.Errorf("%s: account %s in %+v: got %v, want %v", stage, a, q.Span, got, want)
-			}
+			require.Equal(k.t, scannedBalance(s, a, &q.Span), k.dated(a, q), "%s: %+v", stage, q)
 		}
 	}
 }

@@ -1,10 +1,11 @@
 package client
 
 import (
-	"errors"
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
@@ -75,6 +76,8 @@ func TestKnownIDKeepsItsAnswerWithoutACurrency(t *testing.T) {
 			fee := Part{From: Fees, To: World, Amount: Units(175), Currency: currency}
 			return Transfer{ID: id, From: wallet, To: World, Amount: Units(amount), And: []Part{fee}}
 		}
+
+		// Use up four ids in different ways. A retry without the currency gets each id's answer.
 		paid, poor, cancelled, elsewhere := NewID(), NewID(), NewID(), NewID()
 		s.must(c.Transfer(ctx, payment(paid, 1, "EUR")))
 		_, _ = c.Transfer(ctx, payment(poor, 99999, "EUR"))
@@ -89,9 +92,8 @@ func TestKnownIDKeepsItsAnswerWithoutACurrency(t *testing.T) {
 			{payment(cancelled, 1, ""), ErrCancelled},
 			{payment(elsewhere, 1, ""), ErrIDConflict},
 		} {
-			if _, err := c.Transfer(ctx, retry.transfer); !errors.Is(err, retry.want) {
-				t.Errorf("got %v, want %v", err, retry.want)
-			}
+			_, err := c.Transfer(ctx, retry.transfer)
+			require.ErrorIs(t, err, retry.want)
 		}
 
 		// Another payment that another cluster has refused does not stop this one from paying.

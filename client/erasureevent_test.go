@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
@@ -43,21 +45,22 @@ func TestEachErasureHasOneOptInEvent(t *testing.T) {
 				}
 				return ids
 			}
+
+			// Erasing twice gives one event for each subject.
 			before := others()
 			must(c.Erase(ctx, Erasure{Account: 9}))
 			must(c.Erase(ctx, Erasure{Account: 9}))
 			ids, subjects := erasureEvents(t, c)
-			if want := "account 0 9, hold 1 0, transfer 2 0, transfer 3 0, transfer 4 0"; subjects != want {
-				t.Errorf("got %s, want %s", subjects, want)
-			}
-			if after := others(); len(slices.DeleteFunc(after, func(id string) bool { return slices.Contains(before, id) })) != 1 {
-				t.Errorf("besides the change of the account, other readers got %q", after)
-			}
+			require.Equal(t, "account 0 9, hold 1 0, transfer 2 0, transfer 3 0, transfer 4 0", subjects)
+
+			// Readers that have not asked for erasures see only the change of the account.
+			require.Len(t, slices.DeleteFunc(others(), func(id string) bool { return slices.Contains(before, id) }), 1)
+
+			// A later split changes no event id.
 			if !splitFirst {
 				b.set(func() { b.split(1, true) })
-				if again, _ := erasureEvents(t, c); !slices.Equal(again, ids) {
-					t.Errorf("a split changed the events from %q to %q", ids, again)
-				}
+				again, _ := erasureEvents(t, c)
+				require.Equal(t, ids, again)
 			}
 		})
 	}
@@ -73,9 +76,8 @@ func TestErasureHasAnEventIfOnlyThePayersClusterHasText(t *testing.T) {
 		b.vote(op(), 1)
 		b.set(b.bank.Recover)
 		must(c.EraseText(t.Context(), ID{1}))
-		if _, subjects := erasureEvents(t, c); subjects != "transfer 1 0" {
-			t.Errorf("got %q", subjects)
-		}
+		_, subjects := erasureEvents(t, c)
+		require.Equal(t, "transfer 1 0", subjects)
 	})
 }
 

@@ -4,6 +4,8 @@ import (
 	"crypto/sha256"
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/internal/serverapi"
 )
 
@@ -17,9 +19,7 @@ func sampleEvent() *serverapi.Event {
 // Readers have stored these ids to recognize duplicates.
 func TestEventIDStaysAsReleased(t *testing.T) {
 	sum := sha256.Sum256([]byte("raftbank event 2 7 9 01ARZ3NDEKTSV4RRFFQ69G5FAV 3"))
-	if got, want := eventID(2, sampleEvent()), "evt_"+ID(sum[:16]).String(); got != want {
-		t.Errorf("got %s, want %s", got, want)
-	}
+	require.Equal(t, "evt_"+ID(sum[:16]).String(), eventID(2, sampleEvent()))
 }
 
 func BenchmarkEventOf(b *testing.B) {

@@ -7,6 +7,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/wire"
 )
@@ -48,21 +50,20 @@ func TestNoTimerRefusesAForcedRequest(t *testing.T) {
 						n.set(func() { n.bank.RaiseTo(ledger.Level) })
 						_, held := c.PlaceHold(t.Context(), Hold{ID: hold, From: 1, To: 11, Amount: Units(2), End: end})
 						_, paid := c.Transfer(t.Context(), Transfer{ID: payment, From: 1, To: 2, Amount: Units(2)})
-						if err := errors.Join(held, paid); err != nil {
-							t.Fatal(err)
-						}
+						require.NoError(t, errors.Join(held, paid))
+
+						// While the request is lost, its outcome is unknown.
 						n.set(func() { n.lose = isTransferRequest })
 						ctx, cancel := context.WithTimeout(t.Context(), patience)
 						defer cancel()
 						r, err := send(ctx, c, id)
-						if r.Outcome != Unknown {
-							t.Fatalf("the outcome is %q: %v", r.Outcome, err)
-						}
+						require.Equal(t, Unknown, r.Outcome, "%v", err)
 						<-time.After(time.Minute) // for timers that outlive the call
+
+						// The id is still unused, so a retry commits.
 						n.set(func() { n.lose = nil })
-						if _, err := send(t.Context(), c, r.Transfer.ID); err != nil {
-							t.Fatal("the retry: ", err)
-						}
+						_, err = send(t.Context(), c, r.Transfer.ID)
+						require.NoError(t, err)
 					})
 				})
 			}

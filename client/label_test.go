@@ -1,9 +1,10 @@
 package client
 
 import (
-	"strings"
 	"testing"
 	"testing/synctest"
+
+	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/storage/backup"
 	"raftbank/lab/fixtures/sessiontest"
@@ -17,14 +18,10 @@ func TestTheLabelIsInTheStatusButNotInBackups(t *testing.T) {
 		n.bank = sessiontest.New(topology)
 		c := n.open(t, Options{})
 		defer c.Close()
-		if got := ok[Status](t)(c.Status(t.Context())).Label; got != "staging" {
-			t.Errorf("the status has the label %q", got)
-		}
+		require.Equal(t, "staging", ok[Status](t)(c.Status(t.Context())).Label)
 		dir := t.TempDir()
 		ok[Backup](t)(c.Backup(t.Context(), dir, BackupOptions{}))
 		points := ok[[]backup.Point](t)(backup.Points(t.Context(), backup.Plain(backup.Dir(dir))))
-		if strings.Contains(points[0].Configuration, "label") {
-			t.Errorf("the backup has the configuration\n%s", points[0].Configuration)
-		}
+		require.NotContains(t, points[0].Configuration, "label")
 	})
 }

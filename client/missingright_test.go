@@ -4,6 +4,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
@@ -38,6 +40,8 @@ func TestMissingRightIsReportedAtOnce(t *testing.T) {
 	inScene(t, func(s scene) {
 		s.upgrade()
 		s.pay(1, 2, 1)
+
+		// With only the right to read, every request is refused without a wait.
 		s.n.enforce(keys.Read)
 		ctx, start := s.t.Context(), time.Now()
 		audit, _ := s.c.Audit(ctx)
@@ -53,9 +57,7 @@ func TestMissingRightIsReportedAtOnce(t *testing.T) {
 		} {
 			wantError(s.t, what, err, ErrUnauthorised)
 		}
-		if took := time.Since(start); took > time.Second {
-			s.t.Errorf("the refusals took %s", took)
-		}
+		require.LessOrEqual(s.t, time.Since(start), time.Second)
 	})
 }
 

@@ -11,6 +11,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 )
@@ -41,6 +43,8 @@ func compareWithSplits(w *twins, parents []shard.ID) {
 	for range 8 {
 		w.openAccount()
 	}
+
+	// Each split happens while lists are being read and transfers are under way.
 	var closed []func()
 	for i, parent := range parents {
 		run(40)
@@ -53,6 +57,8 @@ func compareWithSplits(w *twins, parents []shard.ID) {
 		w.finish()
 		w.grown.splitAfter(1+w.random.IntN(30), parent, i != 1)
 	}
+
+	// Afterwards, the bank that has split answers like its twin.
 	run(40)
 	w.closeBooks()
 	for _, compare := range closed {
@@ -62,19 +68,15 @@ func compareWithSplits(w *twins, parents []shard.ID) {
 	for _, l := range lists {
 		l.compare()
 	}
-	if got := len(w.grown.c.latest().topology.Clusters); got != 2+len(parents) {
-		w.t.Errorf("the bank has %d clusters", got)
-	}
+	require.Equal(w.t, 2+len(parents), len(w.grown.c.latest().topology.Clusters))
+
+	// No cluster has erased text, and no metadata was lost.
 	text := w.grown.storedText()
 	for _, word := range w.erased {
-		if strings.Contains(text, word) {
-			w.t.Errorf("a cluster still has the erased text %s", word)
-		}
+		require.NotContains(w.t, text, word)
 	}
 	for _, word := range w.metadata {
-		if !strings.Contains(text, word) {
-			w.t.Errorf("no cluster has the metadata %s", word)
-		}
+		require.Contains(w.t, text, word)
 	}
 }
 
@@ -238,9 +240,7 @@ func (w *twins) closeBooks() (compare func()) {
 	}
 	first := books()
 	return func() {
-		if later := books(); later != first {
-			w.t.Errorf("the books at %s were\n%s\nand are now\n%s", at, first, later)
-		}
+		require.Equal(w.t, first, books())
 	}
 }
 

@@ -3,8 +3,9 @@ package client
 import (
 	"fmt"
 	"math/rand/v2"
-	"slices"
 	"testing"
+
+	"github.com/stretchr/testify/require"
 )
 
 func TestTotalOf(t *testing.T) {
@@ -22,9 +23,7 @@ func TestTotalOf(t *testing.T) {
 		{"an exchange", []Part{part(Exchange, 2, 1100, "USD"), part(1, Exchange, 1000, "EUR")}, "[{EUR 1000} {USD 1100}]"},
 		{"a circle", []Part{part(1, 2, 5, ""), part(2, 1, 5, "")}, "[{ 0}]"},
 	} {
-		if got := fmt.Sprint(TotalOf(x.parts)); got != x.want {
-			t.Errorf("%s: %s, want %s", x.name, got, x.want)
-		}
+		require.Equal(t, x.want, fmt.Sprint(TotalOf(x.parts)), x.name)
 	}
 }
 
@@ -46,13 +45,9 @@ func TestTotalDoesNotDependOnTheOrderOfTheParts(t *testing.T) {
 			for _, n := range net[m.Currency] {
 				received += max(n, 0)
 			}
-			if m.Amount != Units(uint64(received)) {
-				t.Fatalf("%v: total %v, but %d %s are received", parts, total, received, m.Currency)
-			}
+			require.Equal(t, Units(uint64(received)), m.Amount, "%s of %v", m.Currency, parts)
 		}
 		rng.Shuffle(len(parts), func(i, j int) { parts[i], parts[j] = parts[j], parts[i] })
-		if shuffled := TotalOf(parts); !slices.Equal(shuffled, total) {
-			t.Fatalf("%v: total %v, and %v in another order", parts, shuffled, total)
-		}
+		require.Equal(t, total, TotalOf(parts))
 	}
 }

@@ -1,10 +1,12 @@
 package client
 
-import "testing"
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
 
 func TestSameAccountNamesThePart(t *testing.T) {
 	r := Result{Reason: ReasonSameAccount, Transfer: Transfer{From: 1, To: 2, And: []Part{{From: 3, To: 4}, {From: 5, To: 5}}}}
-	if got, want := r.Why(), "account 5 cannot pay itself"; got != want {
-		t.Errorf("got %q, want %q", got, want)
-	}
+	require.Equal(t, "account 5 cannot pay itself", r.Why())
 }

@@ -7,6 +7,8 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/client"
 	"raftbank/raftbanktest"
 )
@@ -15,12 +17,10 @@ func TestDecimals(t *testing.T) {
 	bank, _ := raftbanktest.NewWith(t, raftbanktest.Options{Decimals: map[client.Currency]int{"USD": 9, "PTS": 0}})
 	for code, want := range map[client.Currency]int{"USD": 9, "PTS": 0, "EUR": 2} {
 		_, err := bank.OpenAccount(t.Context(), client.Opening{Name: "ana:" + strings.ToLower(string(code)), Currency: code})
-		must(t, err)
+		require.NoError(t, err)
 		got, err := bank.DecimalPlaces(t.Context(), code)
-		must(t, err)
-		if got != want {
-			t.Errorf("%s has %d decimal places, want %d", code, got, want)
-		}
+		require.NoError(t, err)
+		require.Equal(t, want, got, "%s", code)
 	}
 }
 
@@ -45,8 +45,6 @@ func TestInvalidDecimalsFailTheTest(t *testing.T) {
 		var call sync.WaitGroup
 		call.Go(func() { raftbanktest.NewWith(r, raftbanktest.Options{Decimals: decimals}) })
 		call.Wait()
-		if !strings.Contains(r.message, want) {
-			t.Errorf("%v: got %q, want %q", decimals, r.message, want)
-		}
+		require.Contains(t, r.message, want, "%v", decimals)
 	}
 }

@@ -24,20 +24,15 @@ func TestExample(test *testing.T) {
 	ExampleNew()
 }
 
-func must(t *testing.T, err error) {
-	t.Helper()
-	require.NoError(t, err)
-}
-
 // request sends an HTTP request, and checks that it succeeds with a response that contains want.
 func request(t *testing.T, methodAndURL, body, want string) {
 	t.Helper()
 	method, url, _ := strings.Cut(methodAndURL, " ")
 	r, err := http.NewRequestWithContext(t.Context(), method, url, strings.NewReader(body))
-	must(t, err)
+	require.NoError(t, err)
 	r.Header.Set("Content-Type", "application/json")
 	response, err := http.DefaultClient.Do(r)
-	must(t, err)
+	require.NoError(t, err)
 	defer func() { _ = response.Body.Close() }()
 	text, err := io.ReadAll(response.Body)
 	require.NoError(t, err, methodAndURL)
@@ -50,9 +45,9 @@ func wallets(t *testing.T, bank *client.Client) (ana, ben client.Account) {
 	t.Helper()
 	accounts, err := bank.OpenAccounts(t.Context(),
 		client.Opening{Name: "ana:wallet", Currency: "EUR"}, client.Opening{Name: "ben:wallet", Currency: "EUR"})
-	must(t, err)
+	require.NoError(t, err)
 	_, err = bank.Transfer(t.Context(), client.Transfer{From: client.World, To: accounts[0], Amount: client.Units(100)})
-	must(t, err)
+	require.NoError(t, err)
 	return accounts[0], accounts[1]
 }
 
@@ -74,7 +69,7 @@ func TestPaymentsBetweenClusters(t *testing.T) {
 	require.Equal(t, "42", b.Balance)
 
 	// The HTTP API outlives the test's client.
-	must(t, bank.Close())
+	require.NoError(t, bank.Close())
 	request(t, "GET "+url+"/v1/accounts/ana:wallet", "", `"balance":"58"`)
 }
 
@@ -90,12 +85,12 @@ func TestReportsShowOnlyTheTest(t *testing.T) {
 	ana, ben := wallets(t, bank)
 	request(t, "POST "+url+"/v1/books/accounts", `{"name":"@sales","type":"revenue"}`, "@sales")
 	sales, err := bank.Find(ctx, "@sales")
-	must(t, err)
+	require.NoError(t, err)
 	paid, err := bank.Transfer(ctx, client.Transfer{From: ana, To: ben, Amount: client.Units(30),
 		And: []client.Part{{From: ana, To: sales, Amount: client.Units(10)}}, Note: client.Note{Reference: "order 4711"}})
-	must(t, err)
+	require.NoError(t, err)
 	_, err = bank.Refund(ctx, client.Refund{Payment: paid.Transfer.ID, Amount: client.Units(4)})
-	must(t, err)
+	require.NoError(t, err)
 
 	// The reports, the search and the feed have only these payments.
 	trial, err := bank.Books().TrialBalance(ctx, client.ReportQuery{})
@@ -107,10 +102,10 @@ func TestReportsShowOnlyTheTest(t *testing.T) {
 	require.Len(t, found.Transfers, 1)
 	_, err = process.Await(time.Minute, "there are 3 events", func() (bool, string) {
 		feed, err := bank.Events(ctx, "")
-		must(t, err)
+		require.NoError(t, err)
 		return len(feed.Events) == 3, fmt.Sprintf("%+v", feed)
 	})
-	must(t, err)
+	require.NoError(t, err)
 }
 
 // TestBalanceOfFees calls Balance on @fees, which is a likely mistake when testing a fee. The error
@@ -167,5 +162,5 @@ func TestBankLeaksNoResources(t *testing.T) {
 		}
 		return descriptors() <= before, "file descriptors are left"
 	})
-	must(t, err)
+	require.NoError(t, err)
 }

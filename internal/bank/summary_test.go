@@ -6,6 +6,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/client"
 )
 
@@ -36,13 +38,12 @@ func TestSummaryHasWhatItsPayersPaid(t *testing.T) {
 		{"shop", "ana 3001 60", "[ana] 60 <nil>"},
 	} {
 		s := summarize(Caller{Owner: c.owner}, partsFrom(c.parts), Roles{FeeAccounts: []string{"@fees", "@sales"}})
-		if got := fmt.Sprintf("%v %s%s %v", s.Payers, s.Amount, s.Currency, s.Owner); got != c.want {
-			t.Errorf("%s: got %s, want %s", c.parts, got, c.want)
-		}
+		require.Equal(t, c.want, fmt.Sprintf("%v %s%s %v", s.Payers, s.Amount, s.Currency, s.Owner), c.parts)
 	}
 }
 
 func TestPaymentSumsCountEachCommittedTransferOnce(t *testing.T) {
+	// The first payment has three refunds, of which two have committed. It is listed twice.
 	first := Payment{Key: client.NewID(), Status: client.Committed, Parts: partsFrom("ana @scheme 60, @costs @scheme 2, bo @scheme 5")}
 	first.Refunds.Refunds = []RefundSummary{
 		{Key: client.NewID(), Status: client.Committed, Parts: partsFrom("@scheme ana 10, @scheme bo 1")},
@@ -53,6 +54,8 @@ func TestPaymentSumsCountEachCommittedTransferOnce(t *testing.T) {
 		{Key: client.NewID(), Status: client.Committed, Parts: partsFrom("ana @scheme 30")},
 		{Key: client.NewID(), Status: client.Aborted, Parts: partsFrom("ana @scheme 900")},
 	}
+
+	// The sums are what was paid, refunded and captured, followed by each account's share.
 	for payer, want := range map[string]string{"ana": "90 10 90", "": "95 11 90"} {
 		s := sumPayments(payments, payer)
 		got := s.Paid + " " + s.Refunded + " " + s.Captured
@@ -60,9 +63,7 @@ func TestPaymentSumsCountEachCommittedTransferOnce(t *testing.T) {
 			got += fmt.Sprintf(", %s %s %s", share.Account, share.Changes[first.Key.String()], share.Total)
 		}
 		want += ", ana -60 -80, @scheme 67 84, @costs -2 0, bo -5 -4"
-		if got != want {
-			t.Errorf("payer %q: got %s, want %s", payer, got, want)
-		}
+		require.Equal(t, want, got, "payer %q", payer)
 	}
 }
 
@@ -73,9 +74,8 @@ func TestTotalsByRoleCountTheBuiltInAccountsOnce(t *testing.T) {
 		"50 10": {"@world": client.Asset, "@fees": client.Revenue},
 		"55 11": {"@world": client.Equity, "@fees": client.Liability},
 	} {
-		if payouts, fees := totalsByRole(&day, types); payouts+" "+fees != want {
-			t.Errorf("%v: got %s %s, want %s", types, payouts, fees, want)
-		}
+		payouts, fees := totalsByRole(&day, types)
+		require.Equal(t, want, payouts+" "+fees, "%v", types)
 	}
 }
 
@@ -86,8 +86,6 @@ func TestOwnersBalanceIsWholeOrAbsent(t *testing.T) {
 		{Date: "2026-05-04", Currency: "EUR", Volume: "30", Fees: "1", Payouts: "5"},
 	}
 	for copies, want := range map[int]string{1: "[{EUR 42 29 25} {USD 7 0 0}]", maxSummedAccounts: "[{EUR  29 25} {USD  0 0}]"} {
-		if got := fmt.Sprint(ownerMoney(slices.Repeat(accounts, copies), days, "2026-05-04", nil)); got != want {
-			t.Errorf("got %s, want %s", got, want)
-		}
+		require.Equal(t, want, fmt.Sprint(ownerMoney(slices.Repeat(accounts, copies), days, "2026-05-04", nil)))
 	}
 }

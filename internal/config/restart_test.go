@@ -3,8 +3,9 @@ package config
 import (
 	"fmt"
 	"os"
-	"strings"
 	"testing"
+
+	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/core/shard"
 )
@@ -16,15 +17,11 @@ func TestRestartErrorHasOnlyWhatAStartRefuses(t *testing.T) {
 		{Shard: 2, Server: shard.Server{ID: 13, Addr: "g.example:9013"}},
 		{Shard: 2, Server: shard.Server{ID: 14, Addr: "h.example:9014"}},
 	})
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	otherSplit := bank.Founding().NextSplit(1, "d.example", "e.example", "f.example")
 	otherSplit.Servers[2].ID = 20
 	renumbered, err := bank.Founding().Grow(otherSplit)
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	for _, test := range []struct {
 		name, text string
 		server     shard.ServerID
@@ -42,18 +39,10 @@ func TestRestartErrorHasOnlyWhatAStartRefuses(t *testing.T) {
 	} {
 		write(test.text)
 		_, _ = w.Check(true)
-		if got := fmt.Sprint(w.RestartError(test.server)); !strings.Contains(got, test.want) {
-			t.Errorf("%s: got %s, want %s", test.name, got, test.want)
-		}
+		require.Contains(t, fmt.Sprint(w.RestartError(test.server)), test.want, test.name)
 	}
-	if restartError(4, added, bank, "bank.toml") == nil {
-		t.Error("a file that has lost the added servers is accepted")
-	}
-	if err := os.Remove(w.path); err != nil {
-		t.Fatal(err)
-	}
+	require.Error(t, restartError(4, added, bank, "bank.toml"), "a file that has lost the added servers is accepted")
+	require.NoError(t, os.Remove(w.path))
 	_, _ = w.Check(true)
-	if w.RestartError(1) == nil {
-		t.Error("a missing file is accepted")
-	}
+	require.Error(t, w.RestartError(1), "a missing file is accepted")
 }

@@ -2,8 +2,9 @@ package admin
 
 import (
 	"fmt"
-	"strings"
 	"testing"
+
+	"github.com/stretchr/testify/require"
 
 	"raftbank/api"
 )
@@ -28,8 +29,6 @@ func TestPlanAbandon(t *testing.T) {
 		"would not help C4":                   {12, 13},
 		"has no server 99":                    {1, 99},
 	} {
-		if got := fmt.Sprint(planAbandon(status, servers)); !strings.Contains(got, want) {
-			t.Errorf("%v: got %s, want %s", servers, got, want)
-		}
+		require.Contains(t, fmt.Sprint(planAbandon(status, servers)), want, "%v", servers)
 	}
 }

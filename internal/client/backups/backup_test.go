@@ -2,11 +2,12 @@ package backups
 
 import (
 	"context"
-	"errors"
 	"io"
 	"log/slog"
 	"testing"
 	"time"
+
+	"github.com/stretchr/testify/require"
 
 	"raftbank/api"
 	"raftbank/internal/client/clienthook"
@@ -24,15 +25,12 @@ func TestInterruptedCopyFailsTheBackup(t *testing.T) {
 			return nil, wire.HelloReply{}, io.EOF
 		},
 	})
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	defer view.Close()
 	c := Copier{view}
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 	p := &backup.Point{Bank: "000102030405060708090a0b0c0d0e0f", Shards: []backup.Shard{{Shard: 1, Rows: 10}, {Shard: 2}}}
-	if _, _, err := copyRows(ctx, c.plan(&earlier{store: backup.Dir(t.TempDir())}, p, []api.ShardAudit{{Server: 1}, {Server: 4}}), nil); !errors.Is(err, context.Canceled) {
-		t.Errorf("an interrupted copy of rows ends with %v", err)
-	}
+	_, _, err = copyRows(ctx, c.plan(&earlier{store: backup.Dir(t.TempDir())}, p, []api.ShardAudit{{Server: 1}, {Server: 4}}), nil)
+	require.ErrorIs(t, err, context.Canceled)
 }

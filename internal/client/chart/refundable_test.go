@@ -1,8 +1,9 @@
 package chart
 
 import (
-	"errors"
 	"testing"
+
+	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
@@ -31,9 +32,7 @@ func (b *bank) wantRefundable(want int) {
 			got++
 		}
 	}
-	if got != want {
-		b.t.Errorf("@network is refundable on %d shards, want %d", got, want)
-	}
+	require.Equal(b.t, want, got)
 }
 
 func TestInterruptedUpdateDoesNotLeaveAnAccountRefundable(t *testing.T) {
@@ -73,8 +72,7 @@ func TestSlowUpdateDoesNotUndoALaterRefundSetting(t *testing.T) {
 func TestRefundSettingNeedsItsLevelOnEveryShard(t *testing.T) {
 	b := upgradedBank(t)
 	b.shards[2].Level = ledger.LevelCorrections
-	if _, err := ofNetwork(ledger.ChartOpen, ledger.TypeLiability, new(false)).Next(b.read()); !errors.Is(err, ErrRefundLevel) {
-		t.Errorf("the first step: %v", err)
-	}
+	_, err := ofNetwork(ledger.ChartOpen, ledger.TypeLiability, new(false)).Next(b.read())
+	require.ErrorIs(t, err, ErrRefundLevel, "the first step")
 	b.complete(ofNetwork(ledger.ChartOpen, ledger.TypeLiability, new(true)))
 }

@@ -3,6 +3,8 @@ package chart
 import (
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/serverapi"
@@ -20,12 +22,8 @@ func TestAccountWithoutATypeAtTheCloseTakesItsFirst(t *testing.T) {
 		answer.Entries = e.AppendTo(answer.Entries)
 	}
 	c, err := Read(1, answer, configured)
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	for day, want := range map[ledger.Day]ledger.AccountType{9: ledger.TypeExpense, 10: ledger.TypeAsset} {
-		if got := c.ForReport(&ledger.Span{To: day}, configured).Named("@old").Type; got != want {
-			t.Errorf("through day %d: %s, want %s", day, got, want)
-		}
+		require.Equal(t, want, c.ForReport(&ledger.Span{To: day}, configured).Named("@old").Type, "through day %d", day)
 	}
 }

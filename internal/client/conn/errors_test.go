@@ -3,6 +3,8 @@ package conn
 import (
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/internal/core/shard"
 )
 
@@ -10,7 +12,5 @@ import (
 func TestSilentRemoteCluster(t *testing.T) {
 	cluster := &shard.Cluster{Shard: 2, Servers: []shard.Server{{ID: 4, Addr: "a.example:9004"}}}
 	const want = "check that server 4 runs and that this machine can reach a.example:9004"
-	if got := SilentCluster(cluster, "").Hint; got != want {
-		t.Errorf("got %q, want %q", got, want)
-	}
+	require.Equal(t, want, SilentCluster(cluster, "").Hint)
 }

@@ -1,8 +1,9 @@
 package conn
 
 import (
-	"slices"
 	"testing"
+
+	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/core/shard"
 )
@@ -13,12 +14,12 @@ func TestSeekerPrefersServersThatAreNotDown(t *testing.T) {
 		{Shard: 2, Servers: []shard.Server{{ID: 2}}},
 		{Shard: 3, Servers: []shard.Server{{ID: 3}}},
 	}}
+
+	// The only server that is up is the only candidate.
 	s := seeker{down: map[shard.ServerID]bool{1: true, 2: true}}
-	if got := s.candidates(known, 1); !slices.Equal(got, []shard.Server{{ID: 3}}) {
-		t.Errorf("with servers 1 and 2 down, the candidates are %v", got)
-	}
+	require.Equal(t, []shard.Server{{ID: 3}}, s.candidates(known, 1))
+
+	// If all are down, those of the other clusters are tried anyway.
 	s.down[3] = true
-	if got := s.candidates(known, 1); !slices.Equal(got, []shard.Server{{ID: 2}, {ID: 3}}) {
-		t.Errorf("with all servers down, the candidates are %v", got)
-	}
+	require.Equal(t, []shard.Server{{ID: 2}, {ID: 3}}, s.candidates(known, 1))
 }

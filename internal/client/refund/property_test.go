@@ -7,6 +7,8 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 )
@@ -208,15 +210,11 @@ func TestProportionalRefunds(t *testing.T) {
 // TestNoDriftAfterAKeptPart makes many refunds of one unit, after one that was not proportional.
 func TestNoDriftAfterAKeptPart(t *testing.T) {
 	p := paymentOf(annEUR, shop, 6000, annEUR, seller, 6000, annEUR, fees, 200, annEUR, tax, 1800)
-	if _, err := p.refund(byPart(1400, 0, 0, 0)); err != nil {
-		t.Fatal(err)
-	}
+	_, err := p.refund(byPart(1400, 0, 0, 0))
+	require.NoError(t, err)
 	for range 70 {
-		if _, err := p.refund(amount(1)); err != nil {
-			t.Fatal(err)
-		}
+		_, err := p.refund(amount(1))
+		require.NoError(t, err)
 	}
-	if got, want := p.Left(), units(4570, 5970, 199, 1791); !slices.Equal(got, want) {
-		t.Errorf("%v is left, want %v", got, want)
-	}
+	require.Equal(t, units(4570, 5970, 199, 1791), p.Left())
 }

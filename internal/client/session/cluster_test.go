@@ -3,6 +3,8 @@ package session
 import (
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 )
@@ -18,9 +20,9 @@ func TestOtherServersAreDialledWhileTheConnectedOneIsSilent(t *testing.T) {
 	for _, s := range first[1:] {
 		e.ConnDown(s.ID, "connection refused")
 	}
-	if out := e.Flush(); len(out.Sends) != 1 {
-		t.Fatalf("%d sends to the server that is connected, want 1", len(out.Sends))
-	}
+	require.Len(t, e.Flush().Sends, 1)
+
+	// During a second of silence, the other servers are dialled again.
 	dialled := map[shard.ServerID]bool{}
 	for range 100 {
 		e.Tick()
@@ -29,8 +31,6 @@ func TestOtherServersAreDialledWhileTheConnectedOneIsSilent(t *testing.T) {
 		}
 	}
 	for _, s := range first[1:] {
-		if !dialled[s.ID] {
-			t.Errorf("server %s was not dialled in a second of silence", s.ID)
-		}
+		require.True(t, dialled[s.ID], "server %s was not dialled in a second of silence", s.ID)
 	}
 }

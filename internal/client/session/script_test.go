@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/cockroachdb/datadriven"
+	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
@@ -480,9 +481,7 @@ func (w *world) command(cmd string, args []string) {
 	case "spread":
 		w.bank.Spread()
 	case "hello":
-		if err := w.e.Adopt(w.bank.Hello(w.servers(args)[0]).Table); err != nil {
-			w.t.Fatal(err)
-		}
+		require.NoError(w.t, w.e.Adopt(w.bank.Hello(w.servers(args)[0]).Table))
 	case "recover":
 		w.bank.Recover()
 	case "bank":

@@ -4,6 +4,8 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
 	"raftbank/internal/serverapi/query"
@@ -35,9 +37,7 @@ func slowCall(t *testing.T, answer func(first, to shard.ServerID) *wire.Reply) (
 		}
 		e.Tick()
 	}
-	if e.InFlight() == 0 {
-		t.Error("the call was given up")
-	}
+	require.NotZero(t, e.InFlight(), "the call was given up")
 	return asked
 }
 
@@ -48,9 +48,7 @@ func TestASlowCallIsNotRepeatedToItsLeader(t *testing.T) {
 		}
 		return &wire.Reply{Status: wire.StatusOK}
 	})
-	if len(asked) != 1 {
-		t.Errorf("the call went to the servers %v, want it sent once", asked)
-	}
+	require.Len(t, asked, 1)
 }
 
 func TestASlowCallFollowsANewLeader(t *testing.T) {
@@ -60,7 +58,5 @@ func TestASlowCallFollowsANewLeader(t *testing.T) {
 		}
 		return &wire.Reply{Status: wire.StatusOK}
 	})
-	if !slices.ContainsFunc(asked, func(s shard.ServerID) bool { return s != asked[0] }) {
-		t.Errorf("the call went only to the servers %v", asked)
-	}
+	require.True(t, slices.ContainsFunc(asked, func(s shard.ServerID) bool { return s != asked[0] }), "the call went only to the servers %v", asked)
 }

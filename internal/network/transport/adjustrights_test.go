@@ -3,6 +3,8 @@ package transport
 import (
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/wire"
 	"raftbank/internal/network/keys"
@@ -16,9 +18,7 @@ func TestAdjustingNeedsTransferAndForcingAccounts(t *testing.T) {
 			{Debit: 1, Kind: ledger.KindIncrease, Terms: ledger.Terms{Force: true}}: keys.Accounts,
 		} {
 			refusal := Refusal("app", held, &wire.TransferRequest{Records: []ledger.Record{op.Record()}})
-			if (refusal == "") != held.Allow(need) {
-				t.Errorf("%+v with the rights %s: %q", op, held, refusal)
-			}
+			require.Equal(t, held.Allow(need), refusal == "", "%+v with the rights %s", op, held)
 		}
 	}
 }

@@ -3,6 +3,8 @@ package transport
 import (
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/wire"
 )
@@ -17,11 +19,7 @@ func TestDigestsAreCheckedBeforeTheEventLoop(t *testing.T) {
 		if match {
 			digests[1] = ledger.DigestOf(records[1])
 		}
-		if err := c.Send(&wire.PrepareRequest{Records: records, Digests: digests, DigestsMatch: !match}); err != nil {
-			t.Fatal(err)
-		}
-		if got := s.in.next(t).m.(*wire.PrepareRequest).DigestsMatch; got != match {
-			t.Errorf("DigestsMatch is %t, want %t", got, match)
-		}
+		require.NoError(t, c.Send(&wire.PrepareRequest{Records: records, Digests: digests, DigestsMatch: !match}))
+		require.Equal(t, match, s.in.next(t).m.(*wire.PrepareRequest).DigestsMatch)
 	}
 }

@@ -2,9 +2,10 @@ package transport
 
 import (
 	"bytes"
-	"reflect"
 	"slices"
 	"testing"
+
+	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/txn"
@@ -58,9 +59,7 @@ func wantSame(t *testing.T, got []wire.Message, made func(seed byte) []wire.Mess
 		want = append(want, made(seed)...)
 	}
 	for i := range got {
-		if !reflect.DeepEqual(got[i], want[i]) {
-			t.Errorf("message %d, a %s, is not what was sent", i, wire.TypeOf(got[i]))
-		}
+		require.Equal(t, want[i], got[i], "message %d", i)
 	}
 }
 
@@ -80,9 +79,7 @@ func messagesOutliveTheirFrames(t *testing.T, atOnce int) {
 	for seed := byte(1); seed <= 8; seed++ {
 		var conn uint64
 		for ms := range slices.Chunk(mixedRequests(seed), atOnce) {
-			if err := c.Send(ms...); err != nil {
-				t.Fatal(err)
-			}
+			require.NoError(t, c.Send(ms...))
 			for range ms {
 				a := s.in.next(t)
 				requests, conn = append(requests, a.m), a.conn
@@ -96,9 +93,7 @@ func messagesOutliveTheirFrames(t *testing.T, atOnce int) {
 			s.Send(es...)
 			for range es {
 				m, err := c.Receive()
-				if err != nil {
-					t.Fatal(err)
-				}
+				require.NoError(t, err)
 				replies = append(replies, m)
 			}
 		}

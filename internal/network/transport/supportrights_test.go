@@ -3,6 +3,8 @@ package transport
 import (
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/wire"
 	"raftbank/internal/network/keys"
@@ -30,16 +32,13 @@ func TestSupportSendsOnlyReleases(t *testing.T) {
 	for kind := range ledger.Kind(32) {
 		for _, r := range []ledger.Record{record(kind, ledger.Terms{}), record(kind, ledger.Terms{Force: true})} {
 			for _, records := range [][]ledger.Record{{r}, {release, r}, {r, release}} {
-				if refusal := Refusal("staff", keys.Support, &wire.TransferRequest{Records: records}); (refusal == "") != (r == release) {
-					t.Errorf("kind %d, forced %t: refusal %q", kind, r.Forced(), refusal)
-				}
+				refusal := Refusal("staff", keys.Support, &wire.TransferRequest{Records: records})
+				require.Equal(t, r == release, refusal == "", "kind %d, forced %t", kind, r.Forced())
 			}
 		}
 	}
 	linked := &wire.TransferRequest{Records: ledger.Link(release, record(ledger.KindTransfer, ledger.Terms{}))}
 	for _, m := range []wire.Message{linked, &wire.CancelRequest{}, &wire.InquireRequest{}} {
-		if Refusal("staff", keys.Support, m) == "" {
-			t.Errorf("support may send %+v", m)
-		}
+		require.NotEmpty(t, Refusal("staff", keys.Support, m), "support may send %+v", m)
 	}
 }

@@ -18,9 +18,9 @@ func TestAlarmOutlivesACrash(t *testing.T) {
 	require.Empty(t, text)
 
 	// A text that is too long is cut, and survives a crash.
-	must(t, d.SetAlarm("lost data: "+strings.Repeat("x", maxBodySize)))
+	require.NoError(t, d.SetAlarm("lost data: "+strings.Repeat("x", maxBodySize)))
 	d, err = Open(mem.CrashClone(vfs.CrashCloneCfg{}), testDir, testIdentity())
-	must(t, err)
+	require.NoError(t, err)
 	text, err = d.Alarm()
 	require.NoError(t, err)
 	require.True(t, strings.HasPrefix(text, "lost data: x"), text)
@@ -30,12 +30,12 @@ func TestAlarmOutlivesACrash(t *testing.T) {
 func TestDamagedAlarmIsNotMissed(t *testing.T) {
 	mem := vfs.NewMem()
 	d := mustDir(t, mem)
-	must(t, d.SetAlarm("lost data"))
+	require.NoError(t, d.SetAlarm("lost data"))
 	name := d.File(alarmName)
 	raw, err := readSmall(mem, name)
-	must(t, err)
+	require.NoError(t, err)
 	raw[len(raw)-6] ^= 1
-	must(t, WriteAtomic(mem, name, raw))
+	require.NoError(t, WriteAtomic(mem, name, raw))
 	_, err = d.Alarm()
 	require.ErrorIs(t, err, ErrDamaged)
 }

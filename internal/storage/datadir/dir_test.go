@@ -21,7 +21,7 @@ func TestOpenKeepsIncarnation(t *testing.T) {
 	want := testIdentity()
 	want.Incarnation = 99
 	d, err := Open(crashed, testDir, want)
-	must(t, err)
+	require.NoError(t, err)
 	require.Equal(t, uint32(77), d.Identity().Incarnation)
 }
 
@@ -45,12 +45,12 @@ func TestIdentityErrors(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			mem := vfs.NewMem()
 			d := mustDir(t, mem)
-			must(t, d.SetMembers([]uint64{1}))
-			must(t, d.Close())
+			require.NoError(t, d.SetMembers([]uint64{1}))
+			require.NoError(t, d.Close())
 			_, err := Open(mem, testDir, c.want)
 			require.ErrorIs(t, err, c.kind)
 			require.EqualError(t, err, c.text)
-			must(t, mustDir(t, mem).Close()) // the lock was released
+			require.NoError(t, mustDir(t, mem).Close()) // the lock was released
 		})
 	}
 }
@@ -59,17 +59,17 @@ func TestIdentityErrors(t *testing.T) {
 // has recorded no members.
 func TestEmptyDirCanJoinAnotherBank(t *testing.T) {
 	mem := vfs.NewMem()
-	must(t, mustDir(t, mem).Close())
+	require.NoError(t, mustDir(t, mem).Close())
 	want := testIdentity()
 	want.Bank[0], want.Incarnation = 0xcc, 99
 	d, err := Open(mem, testDir, want)
-	must(t, err)
+	require.NoError(t, err)
 	require.Equal(t, want, d.Identity())
 }
 
 func TestNewerIdentityFormatIsRefused(t *testing.T) {
 	mem := vfs.NewMem()
-	must(t, mustDir(t, mem).Close())
+	require.NoError(t, mustDir(t, mem).Close())
 	name := testDir + "/" + identityName
 	raw := readAll(t, mem, name)
 	raw[8] = 2
@@ -85,17 +85,17 @@ func TestOpenDirectoryIsLocked(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			path := fsys.PathJoin(t.TempDir(), "a", "b")
 			d, err := Open(fsys, path, testIdentity())
-			must(t, err)
+			require.NoError(t, err)
 			_, err = Open(fsys, path, testIdentity())
 			require.ErrorIs(t, err, ErrLocked)
 			require.ErrorContains(t, err, "is in use by another process")
 
 			// Close releases the lock, and may be repeated.
-			must(t, d.Close())
+			require.NoError(t, d.Close())
 			d, err = Open(fsys, path, testIdentity())
-			must(t, err)
-			must(t, d.Close())
-			must(t, d.Close())
+			require.NoError(t, err)
+			require.NoError(t, d.Close())
+			require.NoError(t, d.Close())
 		})
 	}
 }
@@ -107,8 +107,8 @@ func TestMembersAreSetOnceAndDurable(t *testing.T) {
 	require.Error(t, d.SetMembers(nil), "an empty list of members was accepted")
 
 	// The same members may be set again, but no others.
-	must(t, d.SetMembers(ids))
-	must(t, d.SetMembers(ids))
+	require.NoError(t, d.SetMembers(ids))
+	require.NoError(t, d.SetMembers(ids))
 	require.ErrorIs(t, d.SetMembers(ids[:2]), ErrMembersSet, "other members")
 
 	// They survive a crash.
@@ -123,8 +123,8 @@ func TestMembersAreSetOnceAndDurable(t *testing.T) {
 func TestDamagedIdentityOrMembersIsRefused(t *testing.T) {
 	mem := vfs.NewMem()
 	d := mustDir(t, mem)
-	must(t, d.SetMembers([]uint64{1, 2, 3}))
-	must(t, d.Close())
+	require.NoError(t, d.SetMembers([]uint64{1, 2, 3}))
+	require.NoError(t, d.Close())
 	for _, file := range []string{identityName, membersName} {
 		name := testDir + "/" + file
 		good := readAll(t, mem, name)

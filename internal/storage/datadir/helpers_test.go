@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
+	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/core/txn"
 )
@@ -19,25 +20,18 @@ const testDir = "/data/2"
 func mustDir(tb testing.TB, fsys vfs.FS) *Dir {
 	tb.Helper()
 	d, err := Open(fsys, testDir, testIdentity())
-	must(tb, err)
+	require.NoError(tb, err)
 	return d
-}
-
-func must(tb testing.TB, err error) {
-	tb.Helper()
-	if err != nil {
-		tb.Fatal(err)
-	}
 }
 
 func readAll(tb testing.TB, fsys vfs.FS, name string) []byte {
 	tb.Helper()
 	raw, err := readSmall(fsys, name)
-	must(tb, err)
+	require.NoError(tb, err)
 	return raw
 }
 
 func overwrite(tb testing.TB, fsys vfs.FS, name string, data []byte) {
 	tb.Helper()
-	must(tb, writeNew(fsys, name, append([]byte(nil), data...))) // vfs may modify the buffer
+	require.NoError(tb, writeNew(fsys, name, append([]byte(nil), data...))) // vfs may modify the buffer
 }

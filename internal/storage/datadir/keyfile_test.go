@@ -47,7 +47,7 @@ func TestConcurrentServersCreateOneKeyFile(t *testing.T) {
 
 	// All nine servers have the same key.
 	for i := range rings {
-		must(t, errs[i])
+		require.NoError(t, errs[i])
 		require.Equal(t, rings[0], rings[i], "two servers hold different keys")
 	}
 
@@ -65,9 +65,9 @@ func TestConcurrentServersCreateOneKeyFile(t *testing.T) {
 func TestKeyFileSurvivesCrash(t *testing.T) {
 	mem := vfs.NewCrashableMem()
 	ring, made, err := NewKeyFile(mem, "/bank/bank.key", "", false, source(1))
-	must(t, err)
+	require.NoError(t, err)
 	again, err := KeyFile(mem.CrashClone(vfs.CrashCloneCfg{}), "/bank/bank.key", "")
-	must(t, err)
+	require.NoError(t, err)
 	require.True(t, made)
 	require.Equal(t, ring, again)
 }
@@ -110,15 +110,15 @@ func TestLostKeyIsNotSilentlyReplaced(t *testing.T) {
 		{"own directory", "/data/bank.key", "/data/2", nil, ErrKeyLost, lost},
 		{"another server's directory next to the key", "/data/bank.key", "/data/3", nil, ErrKeyLost, lost},
 		{"own directory elsewhere", "/etc/bank.key", "/data/2", nil, ErrKeyLost, strings.Replace(lost, "/data/bank.key", "/etc/bank.key", 1)},
-		{"without its identity", "/data/bank.key", "/data/2", func(t *testing.T, fs vfs.FS) { must(t, fs.Remove("/data/2/"+identityName)) },
+		{"without its identity", "/data/bank.key", "/data/2", func(t *testing.T, fs vfs.FS) { require.NoError(t, fs.Remove("/data/2/"+identityName)) },
 			ErrKeyLost, strings.Replace(lost, "bank aa0102030405060708090a0b0c0d0ebb", "an unknown bank (its IDENTITY file is damaged)", 1)},
 		{"nothing there", "/etc/bank.key", "/etc/2", nil, ErrNoKey, "key file /etc/bank.key does not exist: all servers of a bank use the same key file, so copy it from another server"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			mem := vfs.NewMem()
 			d := mustDir(t, mem)
-			must(t, d.SetMembers([]uint64{1}))
-			must(t, d.Close())
+			require.NoError(t, d.SetMembers([]uint64{1}))
+			require.NoError(t, d.Close())
 			if c.harm != nil {
 				c.harm(t, mem)
 			}
@@ -132,7 +132,7 @@ func TestLostKeyIsNotSilentlyReplaced(t *testing.T) {
 			// Creating one succeeds only if no directory belongs to a bank.
 			_, made, err := NewKeyFile(mem, c.path, c.dataDir, false, source(1))
 			if c.kind == ErrNoKey {
-				must(t, err)
+				require.NoError(t, err)
 			} else {
 				require.ErrorIs(t, err, ErrKeyLost)
 				require.False(t, made)
@@ -152,11 +152,11 @@ func TestRenewKeyFile(t *testing.T) {
 	require.ErrorIs(t, err, ErrLocked, "while a server runs")
 
 	// The new key belongs to the same bank, and is not overwritten.
-	must(t, d.Close())
+	require.NoError(t, d.Close())
 	ring, err := RenewKeyFile(mem, "/data/bank.key", "", NewKey{ID: 7, Random: source(1)})
-	must(t, err)
+	require.NoError(t, err)
 	require.Equal(t, testBank, ring.Bank)
-	must(t, mustDir(t, mem).Close())
+	require.NoError(t, mustDir(t, mem).Close())
 	_, err = RenewKeyFile(mem, "/data/bank.key", "", NewKey{ID: 7, Random: source(2)})
 	require.ErrorIs(t, err, ErrKeyFile, "over a key that is there")
 
@@ -164,9 +164,9 @@ func TestRenewKeyFile(t *testing.T) {
 	other := testIdentity()
 	other.Bank[0]++
 	d, err = Open(mem, "/data/5", other)
-	must(t, err)
-	must(t, d.Close())
-	must(t, mem.Remove("/data/bank.key"))
+	require.NoError(t, err)
+	require.NoError(t, d.Close())
+	require.NoError(t, mem.Remove("/data/bank.key"))
 	_, err = RenewKeyFile(mem, "/data/bank.key", "", NewKey{ID: 7, Random: source(2)})
 	require.ErrorIs(t, err, ErrForeignDir, "directories of two banks")
 }
@@ -176,14 +176,14 @@ func TestKeyFileReadableByOthersIsRefused(t *testing.T) {
 		t.Skip("needs Linux file modes")
 	}
 	path := Disk().PathJoin(t.TempDir(), "bank.key")
-	must(t, os.WriteFile(path, encodeKeyFile(testRing()), 0o600))
-	must(t, os.Chmod(path, 0o644))
+	require.NoError(t, os.WriteFile(path, encodeKeyFile(testRing()), 0o600))
+	require.NoError(t, os.Chmod(path, 0o644))
 	_, err := KeyFile(Disk(), path, "")
 	want := "key file " + path + " is accessible to other users (mode 0644): run: chmod 600 " + path
 	require.EqualError(t, err, want)
-	must(t, os.Chmod(path, 0o600))
+	require.NoError(t, os.Chmod(path, 0o600))
 	ring, err := KeyFile(Disk(), path, "")
-	must(t, err)
+	require.NoError(t, err)
 	require.Equal(t, testRing(), ring)
 }
 

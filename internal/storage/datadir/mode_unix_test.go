@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
+	"github.com/stretchr/testify/require"
 )
 
 func TestKeyFileAccess(t *testing.T) {
@@ -25,9 +26,8 @@ func TestKeyFileAccess(t *testing.T) {
 		{0o460, 0, true, false},
 		{0o444, 0, true, false},
 	} {
-		if err := checkAccess("bank.key", x.mode, x.owner, x.ownGroup); (err == nil) != x.ok {
-			t.Errorf("mode %#o, owner %d, own group %t: %v", x.mode, x.owner, x.ownGroup, err)
-		}
+		err := checkAccess("bank.key", x.mode, x.owner, x.ownGroup)
+		require.Equal(t, x.ok, err == nil, "mode %#o, owner %d, own group %t: %v", x.mode, x.owner, x.ownGroup, err)
 	}
 }
 
@@ -37,13 +37,12 @@ func TestKeyFileMountedAsASecret(t *testing.T) {
 	}
 	dir := t.TempDir()
 	file, link := filepath.Join(dir, "..data"), filepath.Join(dir, "bank.key")
-	must(t, os.WriteFile(file, encodeKeyFile(testRing()), 0o600))
-	must(t, os.Chmod(file, 0o440))
-	must(t, os.Symlink(file, link))
+	require.NoError(t, os.WriteFile(file, encodeKeyFile(testRing()), 0o600))
+	require.NoError(t, os.Chmod(file, 0o440))
+	require.NoError(t, os.Symlink(file, link))
 	_, err := KeyFile(vfs.Default, link, "")
-	must(t, err)
-	must(t, os.Chown(file, 0, 54321))
-	if _, err := KeyFile(vfs.Default, link, ""); err == nil {
-		t.Error("a key that another group can read was accepted")
-	}
+	require.NoError(t, err)
+	require.NoError(t, os.Chown(file, 0, 54321))
+	_, err = KeyFile(vfs.Default, link, "")
+	require.Error(t, err, "a key that another group can read was accepted")
 }

@@ -17,12 +17,12 @@ func wantDamagedFiles(t *testing.T, d *Dir, want ...string) {
 
 func TestAnyByteOfAnySmallFileIsRepaired(t *testing.T) {
 	d := mustDir(t, vfs.NewMem())
-	must(t, d.SetAlarm("read at the start"))
-	must(t, d.Close())
+	require.NoError(t, d.SetAlarm("read at the start"))
+	require.NoError(t, d.Close())
 	d = mustDir(t, d.fs)
 	_, err := d.Alarm()
-	must(t, err)
-	must(t, d.Write("NEW", "RBANKNEW", []byte("written since")))
+	require.NoError(t, err)
+	require.NoError(t, d.Write("NEW", "RBANKNEW", []byte("written since")))
 	for _, name := range []string{identityName, alarmName, "NEW"} {
 		intact := readAll(t, d.fs, d.File(name))
 		for i := range intact {
@@ -33,7 +33,7 @@ func TestAnyByteOfAnySmallFileIsRepaired(t *testing.T) {
 			// The damage does not stop the server. It is found, and repaired.
 			require.Empty(t, d.Watch().Check(nil))
 			wantDamagedFiles(t, d, name)
-			must(t, d.Rewrite(name))
+			require.NoError(t, d.Rewrite(name))
 			require.Equal(t, intact, readAll(t, d.fs, d.File(name)), "byte %d of %s was not repaired", i, name)
 		}
 	}
@@ -41,10 +41,10 @@ func TestAnyByteOfAnySmallFileIsRepaired(t *testing.T) {
 
 func TestRewriteLeavesRemovedAndForeignFiles(t *testing.T) {
 	d := mustDir(t, vfs.NewMem())
-	must(t, d.SetAlarm("text"))
-	must(t, d.fs.Remove(d.File(alarmName)))
+	require.NoError(t, d.SetAlarm("text"))
+	require.NoError(t, d.fs.Remove(d.File(alarmName)))
 	wantDamagedFiles(t, d)
-	must(t, d.Rewrite(alarmName))
+	require.NoError(t, d.Rewrite(alarmName))
 	d.Require(alarmName)
 	wantDamagedFiles(t, d, alarmName)
 

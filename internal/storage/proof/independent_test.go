@@ -16,6 +16,7 @@ import (
 	"testing"
 
 	"github.com/klauspost/compress/zstd"
+	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
@@ -154,9 +155,9 @@ func TestAVerifierThatFollowsThePageAcceptsEveryKindOfRow(t *testing.T) {
 			return page.matches(string(must(os.ReadFile(file))), public, histories)
 		})
 	}
-	if files := rejected(); len(files) > 0 {
-		t.Errorf("the verifier rejects %q", files)
-	}
+	require.Empty(t, rejected())
+
+	// The page describes every kind of row correctly, and the test has written each.
 	written := map[byte]bool{}
 	for _, rows := range histories {
 		for row := range slices.Chunk(rows, 128) {
@@ -166,16 +167,17 @@ func TestAVerifierThatFollowsThePageAcceptsEveryKindOfRow(t *testing.T) {
 	for kind := byte(1); kind != 0; kind++ {
 		row, name := make([]byte, ledger.RowSize), ledger.RowKind(kind).String()
 		row[63], row[96] = 1, kind
-		switch known := !errors.Is(new(ledger.Row).Decode(row), ledger.ErrFormat); {
-		case !known && page.names[kind] == "":
-		case page.names[kind] != name || page.keepsText[kind] == ledger.Erasable(row):
-			t.Errorf("row kind %d (%s) is missing or wrong under \"Rows and leaves\" in signed-checkpoints.md", kind, name)
-		case !written[kind]:
-			t.Errorf("everyKindOfRow writes no row of kind %d (%s)", kind, name)
+		unknown := errors.Is(new(ledger.Row).Decode(row), ledger.ErrFormat)
+		if unknown && page.names[kind] == "" {
+			continue
 		}
+		const where = `row kind %d (%s) under "Rows and leaves" in signed-checkpoints.md`
+		require.Equal(t, name, page.names[kind], where, kind, name)
+		require.Equal(t, !ledger.Erasable(row), page.keepsText[kind], where, kind, name)
+		require.True(t, written[kind], "everyKindOfRow writes no row of kind %d (%s)", kind, name)
 	}
+
+	// The verifier notices a changed row.
 	histories["C1"][strings.Index(string(histories["C1"]), "@cash")+1] = 'd'
-	if len(rejected()) == 0 {
-		t.Error("the verifier accepts a renamed company account")
-	}
+	require.NotEmpty(t, rejected(), "the verifier accepts a renamed company account")
 }

@@ -35,7 +35,7 @@ func (r *compactionRun) open() {
 	r.dir, r.preparing = mustDir(r.t, r.fs), nil
 	var err error
 	r.log, err = openLog(r.dir, Options{SegmentBytes: 4096, Voters: []uint64{1, 2, 3}, Start: r.saved, MemoryBytes: 600})
-	must(r.t, err)
+	require.NoError(r.t, err)
 }
 
 func (r *compactionRun) last() uint64 { return uint64(len(r.entries)) }
@@ -56,12 +56,12 @@ func (r *compactionRun) step() {
 			add = append(add, ent(r.last()+1, r.hs.term, fmt.Sprintf("%d %0*d", r.rng.Uint32(), r.rng.IntN(700), 0)))
 			r.entries = append(r.entries[:r.last():r.last()], add[len(add)-1])
 		}
-		must(r.t, r.log.Append(hard(r.hs.term, 1, r.hs.commit), add, true))
+		require.NoError(r.t, r.log.Append(hard(r.hs.term, 1, r.hs.commit), add, true))
 	case k < 15:
 		r.hs.commit += r.rng.Uint64N(r.last() - r.hs.commit + 1)
-		must(r.t, r.log.Append(hard(r.hs.term, 1, r.hs.commit), nil, r.rng.IntN(2) == 0))
+		require.NoError(r.t, r.log.Append(hard(r.hs.term, 1, r.hs.commit), nil, r.rng.IntN(2) == 0))
 	case k < 16:
-		must(r.t, r.log.Mark())
+		require.NoError(r.t, r.log.Mark())
 		if p := prepare(r.t, r.log); p != nil {
 			r.preparing = p
 		} else if r.preparing != nil {
@@ -71,11 +71,11 @@ func (r *compactionRun) step() {
 		r.log.Trim(r.hs.commit)
 	case r.hs.commit > r.saved.Index && k == 18:
 		// Take a checkpoint, which records the segment where recovery starts.
-		must(r.t, r.log.Append(hard(r.hs.term, 1, r.hs.commit), nil, true))
+		require.NoError(r.t, r.log.Append(hard(r.hs.term, 1, r.hs.commit), nil, true))
 		g := r.log.SegmentFor(r.hs.commit)
 		r.saved = Start{Index: r.hs.commit, Term: r.entries[r.hs.commit-1].GetTerm(), Segment: g}
 	default:
-		must(r.t, r.log.Compact(r.saved.Index-min(r.saved.Index, r.rng.Uint64N(20))))
+		require.NoError(r.t, r.log.Compact(r.saved.Index-min(r.saved.Index, r.rng.Uint64N(20))))
 	}
 }
 
@@ -108,7 +108,7 @@ func (r *compactionRun) check() {
 
 	// The commit index is at least that of the checkpoint.
 	hs, _, err := r.log.InitialState()
-	must(r.t, err)
+	require.NoError(r.t, err)
 	require.Equal(r.t, r.hs.term, hs.GetTerm())
 	require.GreaterOrEqual(r.t, hs.GetCommit(), r.saved.Index)
 	require.LessOrEqual(r.t, hs.GetCommit(), r.hs.commit)
@@ -133,10 +133,10 @@ func TestCompactionKeepsEntriesAfterTheCheckpoint(t *testing.T) {
 				}
 			}
 			// Sync the commit index, which is the only thing that may still be unsynced.
-			must(t, r.log.Append(hard(r.hs.term, 1, r.hs.commit), nil, true))
+			require.NoError(t, r.log.Append(hard(r.hs.term, 1, r.hs.commit), nil, true))
 			if round%2 == 0 {
-				must(t, r.log.Close())
-				must(t, r.dir.Close())
+				require.NoError(t, r.log.Close())
+				require.NoError(t, r.dir.Close())
 			} else {
 				mem = mem.CrashClone(vfs.CrashCloneCfg{UnsyncedDataPercent: 50, RNG: rng})
 				r.fs = mem
@@ -147,7 +147,7 @@ func TestCompactionKeepsEntriesAfterTheCheckpoint(t *testing.T) {
 
 		// The log was compacted, and its files did not pile up.
 		names, err := mem.List(testDir)
-		must(t, err)
+		require.NoError(t, err)
 		first, _ := r.log.FirstIndex()
 		require.NotEqual(t, uint64(1), first, "seed %d", seed)
 		require.LessOrEqual(t, len(names), 40, "seed %d", seed)
@@ -161,7 +161,7 @@ func TestResetSurvivesACrashAtEveryStep(t *testing.T) {
 		mem := vfs.NewCrashableMem()
 		l := mustLog(t, mustDir(t, mem), 4096)
 		for i := range uint64(30) {
-			must(t, l.Append(hard(3, 1, i), []*raftpb.Entry{ent(i+1, 3, fmt.Sprintf("%0200d", i))}, true))
+			require.NoError(t, l.Append(hard(3, 1, i), []*raftpb.Entry{ent(i+1, 3, fmt.Sprintf("%0200d", i))}, true))
 		}
 
 		// Open a log of 30 entries at checkpoint 500, and die at write number at.
@@ -181,7 +181,7 @@ func TestResetSurvivesACrashAtEveryStep(t *testing.T) {
 		func() {
 			defer func() { died = recover() != nil }()
 			_, err := openLog(d, Options{SegmentBytes: 4096, Start: start})
-			must(t, err)
+			require.NoError(t, err)
 		}()
 
 		// After the crash, the log continues from the checkpoint, and keeps a new entry.
@@ -190,7 +190,7 @@ func TestResetSurvivesACrashAtEveryStep(t *testing.T) {
 		for range 2 {
 			d = mustDir(t, clone)
 			l, err := openLog(d, Options{SegmentBytes: 4096, Start: start, Voters: []uint64{1, 2, 3}})
-			must(t, err)
+			require.NoError(t, err)
 			first, _ := l.FirstIndex()
 			last, _ := l.LastIndex()
 			term, err := l.Term(500)
@@ -202,14 +202,14 @@ func TestResetSurvivesACrashAtEveryStep(t *testing.T) {
 			require.Equal(t, uint64(500), hs.GetCommit(), "died at %d", at)
 			require.Equal(t, uint64(4), hs.GetTerm(), "died at %d", at)
 			if last == 500 {
-				must(t, l.Append(nil, []*raftpb.Entry{ent(501, 4, "next")}, true))
+				require.NoError(t, l.Append(nil, []*raftpb.Entry{ent(501, 4, "next")}, true))
 			} else {
 				e, err := l.Entries(501, 502, 1)
 				require.NoError(t, err)
 				require.Equal(t, show(ent(501, 4, "next")), show(e[0]))
 			}
-			must(t, l.Close())
-			must(t, d.Close())
+			require.NoError(t, l.Close())
+			require.NoError(t, d.Close())
 		}
 		if !died {
 			return
@@ -224,17 +224,17 @@ func TestLogMustReachTheCheckpoint(t *testing.T) {
 	d := mustDir(t, mem)
 	l := mustLog(t, d, 4096)
 	for i := range uint64(60) {
-		must(t, l.Append(hard(1, 1, i), []*raftpb.Entry{ent(i+1, 1, fmt.Sprintf("%0200d", i))}, true))
+		require.NoError(t, l.Append(hard(1, 1, i), []*raftpb.Entry{ent(i+1, 1, fmt.Sprintf("%0200d", i))}, true))
 	}
 	g := l.SegmentFor(20)
-	must(t, l.Close())
-	must(t, d.Close())
-	must(t, mem.Remove(d.File(datadir.Segments.Name(g))))
+	require.NoError(t, l.Close())
+	require.NoError(t, d.Close())
+	require.NoError(t, mem.Remove(d.File(datadir.Segments.Name(g))))
 	for _, start := range []Start{{Index: 20, Term: 1, Segment: g}, {Index: 20, Term: 1, Segment: g + 1}, {Index: 20, Term: 1, Segment: 99}, {}} {
 		d := mustDir(t, mem)
 		_, err := openLog(d, Options{SegmentBytes: 4096, Start: start})
 		require.ErrorIs(t, err, datadir.ErrDamaged, "%+v", start)
-		must(t, d.Close())
+		require.NoError(t, d.Close())
 	}
 }
 
@@ -245,16 +245,16 @@ func TestSpareSegmentDoesNotHideALostOne(t *testing.T) {
 	d := mustDir(t, mem)
 	l := mustLog(t, d, 4096)
 	for i := range uint64(5) {
-		must(t, l.Append(hard(1, 1, i), []*raftpb.Entry{ent(i+1, 1, fmt.Sprintf("%0100d", i))}, true))
+		require.NoError(t, l.Append(hard(1, 1, i), []*raftpb.Entry{ent(i+1, 1, fmt.Sprintf("%0100d", i))}, true))
 	}
 	p := prepare(t, l)
 	require.NotNil(t, p, "no segment is made in advance")
 	p.Run()
-	must(t, l.Close())
-	must(t, d.Close())
+	require.NoError(t, l.Close())
+	require.NoError(t, d.Close())
 
 	// Leave only the spare segment.
-	must(t, mem.Remove(d.File(datadir.Segments.Name(1))))
+	require.NoError(t, mem.Remove(d.File(datadir.Segments.Name(1))))
 	d = mustDir(t, mem)
 	gens, err := datadir.Segments.In(d.FS(), d.Path())
 	require.NoError(t, err)
@@ -265,7 +265,7 @@ func TestSpareSegmentDoesNotHideALostOne(t *testing.T) {
 	_, err = openLog(d, Options{SegmentBytes: 4096, Start: Start{Index: 3, Term: 1, Segment: 1}})
 	require.ErrorIs(t, err, datadir.ErrDamaged)
 	require.ErrorContains(t, err, datadir.Segments.Name(1)+" is damaged: it is missing")
-	must(t, d.Close())
+	require.NoError(t, d.Close())
 }
 
 // A valid block is copied over another one, as by a misdirected write. Reading evicted entries from
@@ -276,22 +276,22 @@ func TestMisplacedBlockIsDetectedWhenReadingOldEntries(t *testing.T) {
 			mem := vfs.NewMem()
 			dir := mustDir(t, mem)
 			l, err := openLog(dir, Options{SegmentBytes: 4096, Voters: []uint64{1}, MemoryBytes: 100})
-			must(t, err)
+			require.NoError(t, err)
 			for i := uint64(1); i <= 20; i++ {
-				must(t, l.Append(hard(1, 1, i-1), []*raftpb.Entry{ent(i, 1, "content of an entry")}, true))
+				require.NoError(t, l.Append(hard(1, 1, i-1), []*raftpb.Entry{ent(i, 1, "content of an entry")}, true))
 			}
 			l.Trim(20)
 
 			// Copy one block of the first segment over another.
 			name := dir.File(datadir.Segments.Name(1))
 			f, err := mem.OpenReadWrite(name, vfs.WriteCategoryUnspecified)
-			must(t, err)
+			require.NoError(t, err)
 			block := make([]byte, blockAlign)
 			_, err = f.ReadAt(block, segmentHeaderSize+int64(from)*blockAlign)
-			must(t, err)
+			require.NoError(t, err)
 			_, err = f.WriteAt(block, segmentHeaderSize+int64(to)*blockAlign)
-			must(t, err)
-			must(t, f.Close())
+			require.NoError(t, err)
+			require.NoError(t, f.Close())
 			got, damage := readOldEntries(l, 2)
 			if from == to {
 				require.NoError(t, damage, "undamaged")
@@ -318,24 +318,24 @@ func TestCheckpointAfterAResetExcludesDiscardedEntries(t *testing.T) {
 	dir := mustDir(t, vfs.NewMem())
 	l := mustLog(t, dir, 4096)
 	for i := range uint64(3) {
-		must(t, l.Append(hard(3, 1, i), []*raftpb.Entry{ent(i+1, 3, "given up")}, true))
+		require.NoError(t, l.Append(hard(3, 1, i), []*raftpb.Entry{ent(i+1, 3, "given up")}, true))
 	}
-	must(t, l.Reset(500, 4))
+	require.NoError(t, l.Reset(500, 4))
 	for i := range uint64(40) {
-		must(t, l.Append(hard(4, 1, 500+i), []*raftpb.Entry{ent(501+i, 4, "behind")}, true))
+		require.NoError(t, l.Append(hard(4, 1, 500+i), []*raftpb.Entry{ent(501+i, 4, "behind")}, true))
 	}
 	number := l.SegmentFor(535)
-	must(t, l.Close())
+	require.NoError(t, l.Close())
 	require.NotEqual(t, uint64(1), number, "entry 535 is in the segment of the reset")
 
 	// After reopening, the log has exactly the entries since the reset.
 	l, err := openLog(dir, Options{SegmentBytes: 4096, Start: Start{Index: 535, Term: 4, Segment: number}})
-	must(t, err)
+	require.NoError(t, err)
 	first, _ := l.FirstIndex()
 	require.Equal(t, uint64(501), first)
 	for i := uint64(501); i <= 540; {
 		got, err := l.Entries(i, 541, 1<<20)
-		must(t, err)
+		require.NoError(t, err)
 		for _, e := range got {
 			require.Equal(t, i, e.GetIndex(), "%v", e)
 			require.Equal(t, uint64(4), e.GetTerm(), "%v", e)
@@ -356,17 +356,17 @@ func TestResetNearTheFirstEntry(t *testing.T) {
 		dir := mustDir(t, vfs.NewMem())
 		l := mustLog(t, dir, 4096)
 		if resetAt > 0 {
-			must(t, l.Reset(resetAt, 1))
+			require.NoError(t, l.Reset(resetAt, 1))
 		}
 		for l.segment.number == 1 {
 			fill(t, l, 1)
 		}
 		fill(t, l, 1)
 		start := Start{Index: l.last(), Term: 1, Segment: l.segment.number}
-		must(t, l.Close())
+		require.NoError(t, l.Close())
 
 		l, err := openLog(dir, Options{SegmentBytes: 4096, Start: start})
-		must(t, err)
+		require.NoError(t, err)
 		first, _ := l.FirstIndex()
 		require.Equal(t, resetAt+1, first, "reset at %d", resetAt)
 		term, err := l.Term(resetAt)
@@ -395,9 +395,9 @@ func TestNothingComesBackFromBeforeAReset(t *testing.T) {
 			fill(t, l, 1)
 		}
 		l.preparing.Run()
-		must(t, l.Close())
+		require.NoError(t, l.Close())
 		l, err := openLog(d, Options{SegmentBytes: 4096, Start: Start{Index: 500, Term: 1, Segment: l.segment.number}})
-		must(t, err)
+		require.NoError(t, err)
 		require.True(t, l.spare)
 		require.Len(t, l.segments, 1)
 
@@ -408,7 +408,7 @@ func TestNothingComesBackFromBeforeAReset(t *testing.T) {
 		start := Start{Index: l.last(), Term: 1, Segment: l.segment.number}
 		mem = mem.CrashClone(vfs.CrashCloneCfg{UnsyncedDataPercent: percent, RNG: testRNG(percent)})
 		l, err = openLog(mustDir(t, mem), Options{SegmentBytes: 4096, Start: start})
-		must(t, err)
+		require.NoError(t, err)
 
 		// The log has only entries from after the reset.
 		first, _ := l.FirstIndex()
@@ -431,7 +431,7 @@ func TestSealOfAnEmptySegmentKeepsTheHardState(t *testing.T) {
 	last, first := uint64(0), l.segment.number
 	for l.segment.number == first {
 		last++
-		must(t, l.Append(hard(1, 1, last-1), []*raftpb.Entry{ent(last, 1, strings.Repeat("x", 900))}, l.segment.off < 3000))
+		require.NoError(t, l.Append(hard(1, 1, last-1), []*raftpb.Entry{ent(last, 1, strings.Repeat("x", 900))}, l.segment.off < 3000))
 	}
 	d = mustDir(t, mem.CrashClone(vfs.CrashCloneCfg{}))
 	l = mustLog(t, d, 4096)
@@ -441,9 +441,9 @@ func TestSealOfAnEmptySegmentKeepsTheHardState(t *testing.T) {
 
 	// Append the large block, and recover from the empty segment.
 	last = l.last() + 1
-	must(t, l.Append(hard(2, 3, last), []*raftpb.Entry{ent(last, 2, strings.Repeat("y", 9000))}, true))
-	must(t, l.Close())
-	must(t, d.Close())
+	require.NoError(t, l.Append(hard(2, 3, last), []*raftpb.Entry{ent(last, 2, strings.Repeat("y", 9000))}, true))
+	require.NoError(t, l.Close())
+	require.NoError(t, d.Close())
 	d = mustDir(t, d.FS())
 	l, err := openLog(d, Options{SegmentBytes: 4096, Start: Start{Index: last - 1, Term: 1, Segment: empty}})
 	require.NoError(t, err)

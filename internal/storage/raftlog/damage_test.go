@@ -46,13 +46,13 @@ func newDamageLog(t *testing.T, records int) *damageLog {
 		before := *out.full
 		out.before = &before
 		out.lastStart = l.segment.off
-		must(t, l.Append(hs, entries, true))
+		require.NoError(t, l.Append(hs, entries, true))
 		out.full.hs = hardStateOf(hs)
 		out.full.put(entries)
 		out.lastEnd = out.lastStart + blockHeaderSize + int64(len(l.buf)-blockHeaderSize)
 	}
 	gens, err := datadir.Segments.In(d.FS(), d.Path())
-	must(t, err)
+	require.NoError(t, err)
 	for i, g := range gens {
 		name := datadir.Segments.Name(g)
 		out.raws = append(out.raws, readAll(t, mem, d.File(name)))
@@ -221,10 +221,10 @@ func TestDamageMessage(t *testing.T) {
 	d := mustDir(t, mem)
 	l := mustLog(t, d, 4096)
 	for i := range uint64(3) {
-		must(t, l.Append(nil, []*raftpb.Entry{ent(i+1, 1, "x")}, true))
+		require.NoError(t, l.Append(nil, []*raftpb.Entry{ent(i+1, 1, "x")}, true))
 	}
-	must(t, l.Close())
-	must(t, d.Close())
+	require.NoError(t, l.Close())
+	require.NoError(t, d.Close())
 
 	// Damage the second block. The error names it and the evidence, and the file is left alone.
 	name := d.File(datadir.Segments.Name(1))
@@ -250,9 +250,9 @@ func TestDamageMessage(t *testing.T) {
 func TestLosingAllSegmentsIsDamage(t *testing.T) {
 	mem := vfs.NewMem()
 	d := mustDir(t, mem)
-	must(t, mustLog(t, d, 4096).Close())
-	must(t, d.Close())
-	must(t, mem.Remove(d.File(datadir.Segments.Name(1))))
+	require.NoError(t, mustLog(t, d, 4096).Close())
+	require.NoError(t, d.Close())
+	require.NoError(t, mem.Remove(d.File(datadir.Segments.Name(1))))
 	_, err := openLog(mustDir(t, mem), Options{})
 	require.ErrorIs(t, err, datadir.ErrDamaged)
 }
@@ -262,11 +262,11 @@ func TestSegmentOfAnotherServerIsRefused(t *testing.T) {
 	other := testIdentity()
 	other.Server, other.Incarnation = 3, 5
 	d3, err := datadir.Open(mem, "/data/3", other)
-	must(t, err)
-	must(t, mustLog(t, d3, 4096).Close())
+	require.NoError(t, err)
+	require.NoError(t, mustLog(t, d3, 4096).Close())
 	d := mustDir(t, mem)
-	must(t, mustLog(t, d, 4096).Close())
-	must(t, d.Close())
+	require.NoError(t, mustLog(t, d, 4096).Close())
+	require.NoError(t, d.Close())
 	overwrite(t, mem, d.File(datadir.Segments.Name(1)), readAll(t, mem, d3.File(datadir.Segments.Name(1))))
 	_, err = openLog(mustDir(t, mem), Options{})
 	require.ErrorIs(t, err, datadir.ErrForeignDir)
@@ -279,10 +279,10 @@ func TestTornTailNeverComesBack(t *testing.T) {
 	mem := vfs.NewMem()
 	d := mustDir(t, mem)
 	l := mustLog(t, d, 4096)
-	must(t, l.Append(nil, []*raftpb.Entry{ent(1, 1, "kept")}, true))
-	must(t, l.Append(nil, []*raftpb.Entry{ent(2, 1, "lost")}, false))
-	must(t, l.Append(nil, []*raftpb.Entry{ent(3, 1, "ghost")}, false))
-	must(t, d.Close())
+	require.NoError(t, l.Append(nil, []*raftpb.Entry{ent(1, 1, "kept")}, true))
+	require.NoError(t, l.Append(nil, []*raftpb.Entry{ent(2, 1, "lost")}, false))
+	require.NoError(t, l.Append(nil, []*raftpb.Entry{ent(3, 1, "ghost")}, false))
+	require.NoError(t, d.Close())
 
 	// The block of entry 2 never reached the disk.
 	name := d.File(datadir.Segments.Name(1))
@@ -293,8 +293,8 @@ func TestTornTailNeverComesBack(t *testing.T) {
 	// Write a new entry 2, and recover again. The old entry 3 stays away.
 	d = mustDir(t, mem)
 	l = mustLog(t, d, 4096)
-	must(t, l.Append(nil, []*raftpb.Entry{ent(2, 2, "new")}, true))
-	must(t, d.Close())
+	require.NoError(t, l.Append(nil, []*raftpb.Entry{ent(2, 2, "new")}, true))
+	require.NoError(t, d.Close())
 	l = mustLog(t, mustDir(t, mem), 4096)
 	s := stateOf(t, l)
 	require.Len(t, s.entries, 2)

@@ -8,6 +8,7 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/cockroachdb/pebble/v2/vfs/errorfs"
+	"github.com/stretchr/testify/require"
 	"go.etcd.io/raft/v3/raftpb"
 
 	"raftbank/internal/storage/datadir"
@@ -29,9 +30,9 @@ func newCrashedLog(t *testing.T, blocks uint64) *crashedLog {
 	for i := uint64(1); i <= blocks; i++ {
 		if i > 1 {
 			c.start = Start{Index: i - 1, Term: 3, Segment: c.log.SegmentFor(i - 1)}
-			must(t, c.log.Compact(i-1))
+			require.NoError(t, c.log.Compact(i-1))
 		}
-		must(t, c.log.Append(hard(3, 1, i-1), []*raftpb.Entry{ent(i, 3, strings.Repeat("x", int(i*317%1200)))}, true))
+		require.NoError(t, c.log.Append(hard(3, 1, i-1), []*raftpb.Entry{ent(i, 3, strings.Repeat("x", int(i*317%1200)))}, true))
 		c.last = int(c.log.segment.off - blockSpace(len(c.log.buf)-blockHeaderSize))
 	}
 	return c
@@ -42,7 +43,7 @@ func (c *crashedLog) changed(change func(block []byte)) *vfs.MemFS {
 	fsys := c.fs.CrashClone(vfs.CrashCloneCfg{})
 	raw := readAll(c.t, fsys, c.log.segment.name)
 	change(raw[c.last:][:len(c.log.buf)])
-	must(c.t, datadir.WriteAtomic(fsys, c.log.segment.name, raw))
+	require.NoError(c.t, datadir.WriteAtomic(fsys, c.log.segment.name, raw))
 	return fsys
 }
 
@@ -57,7 +58,7 @@ func (c *crashedLog) open(fsys vfs.FS) (*Log, error) {
 func (c *crashedLog) doubt(fsys vfs.FS) Doubt {
 	c.t.Helper()
 	l, err := c.open(fsys)
-	must(c.t, err)
+	require.NoError(c.t, err)
 	return l.Doubt()
 }
 
@@ -66,15 +67,12 @@ func TestDamagedLastBlockCausesDoubt(t *testing.T) {
 		c := newCrashedLog(t, blocks)
 		want := Doubt{Term: 3, Segment: c.log.segment.number, Offset: uint64(c.last)}
 		for bit := range 8 * len(c.log.buf) {
-			if got := c.doubt(c.changed(func(b []byte) { b[bit/8] ^= 1 << (bit % 8) })); got != want {
-				t.Fatalf("%d blocks, bit %d: doubt %+v, want %+v", blocks, bit, got, want)
-			}
+			got := c.doubt(c.changed(func(b []byte) { b[bit/8] ^= 1 << (bit % 8) }))
+			require.Equal(t, want, got, "%d blocks, bit %d", blocks, bit)
 		}
 	}
 	c := newCrashedLog(t, 4)
-	if c.doubt(c.changed(func(b []byte) { copy(b, bytes.Repeat([]byte{0xa5}, len(b))) })).Term != 3 {
-		t.Error("an overwritten block of a new segment causes no doubt")
-	}
+	require.Equal(t, uint64(3), c.doubt(c.changed(func(b []byte) { copy(b, bytes.Repeat([]byte{0xa5}, len(b))) })).Term, "an overwritten block of a new segment causes no doubt")
 }
 
 // killedFile stops writing after some sectors, as a killed process does.
@@ -102,14 +100,10 @@ func TestStaleBytesAndKillsCauseNoDoubt(t *testing.T) {
 			}
 			c.log.segment.file = &killedFile{c.log.segment.file, sectors}
 			_ = c.log.Append(nil, []*raftpb.Entry{ent(blocks+1, 3, strings.Repeat("y", 1200))}, true)
-			if d := c.doubt(c.fs.CrashClone(vfs.CrashCloneCfg{})); d.Term != 0 {
-				t.Errorf("%d blocks and %d sectors: doubt %+v", blocks, sectors, d)
-			}
+			require.Zero(t, c.doubt(c.fs.CrashClone(vfs.CrashCloneCfg{})).Term, "%d blocks and %d sectors", blocks, sectors)
 		}
 	}
-	if stale < 50 {
-		t.Errorf("only %d logs were followed by stale bytes", stale)
-	}
+	require.GreaterOrEqual(t, stale, 50, "too few logs were followed by stale bytes")
 }
 
 func TestDoubtOutlastsCrashesUntilItEnds(t *testing.T) {
@@ -124,15 +118,11 @@ func TestDoubtOutlastsCrashesUntilItEnds(t *testing.T) {
 			}
 			return nil
 		})))
-		if c.doubt(fsys.CrashClone(vfs.CrashCloneCfg{})).Term != 3 {
-			t.Fatalf("no doubt after a crash at operation %d", operations)
-		}
+		require.Equal(t, uint64(3), c.doubt(fsys.CrashClone(vfs.CrashCloneCfg{})).Term, "no doubt after a crash at operation %d", operations)
 		if err == nil {
 			left = 100
-			must(t, l.EndDoubt())
-			if d := c.doubt(fsys.CrashClone(vfs.CrashCloneCfg{})); d.Term != 0 {
-				t.Fatalf("the doubt has returned: %+v", d)
-			}
+			require.NoError(t, l.EndDoubt())
+			require.Zero(t, c.doubt(fsys.CrashClone(vfs.CrashCloneCfg{})).Term, "the doubt has returned")
 			return
 		}
 	}
@@ -145,7 +135,8 @@ func TestDamagedFirstBlockOfTheCheckpointsSegment(t *testing.T) {
 	}
 	c := newCrashedLog(t, blocks)
 	c.start = Start{Index: blocks, Term: 3, Segment: c.log.segment.number}
-	if _, err := c.open(c.changed(func(b []byte) { b[0] ^= 1 })); !errors.Is(err, datadir.ErrDamaged) {
-		t.Fatalf("the log has lost its vote, and Open returns %v", err)
-	}
+
+	// The log has lost its vote, so it must not open.
+	_, err := c.open(c.changed(func(b []byte) { b[0] ^= 1 }))
+	require.ErrorIs(t, err, datadir.ErrDamaged)
 }

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
+	"github.com/stretchr/testify/require"
 	"go.etcd.io/raft/v3/raftpb"
 
 	"raftbank/internal/storage/datadir"
@@ -84,39 +85,32 @@ func failSecondAppend(t *testing.T, fs *failedSyncFS) error {
 	fs.failNext = true
 	err := l.Append(nil, []*raftpb.Entry{ent(2, 1, "unsynced")}, true)
 	_ = l.Close() // the log has failed
-	must(t, d.Close())
+	require.NoError(t, d.Close())
 	return err
 }
 
 // TestFailedSyncIsNotRetried checks that an append fails even if a second sync would succeed.
 func TestFailedSyncIsNotRetried(t *testing.T) {
 	err := failSecondAppend(t, newFailedSyncFS())
-	if !errors.Is(err, errSyncFailed) {
-		t.Errorf("Append returned %v, want %v", err, errSyncFailed)
-	}
+	require.ErrorIs(t, err, errSyncFailed)
 }
 
 // TestRecoveryRewritesWhatAFailedSyncDropped restarts a log whose last entry is only in the page
 // cache. The replica may now acknowledge that entry, so it must survive a power failure.
 func TestRecoveryRewritesWhatAFailedSyncDropped(t *testing.T) {
 	fs := newFailedSyncFS()
-	if failSecondAppend(t, fs) == nil {
-		t.Fatal("the append did not fail")
-	}
+	require.Error(t, failSecondAppend(t, fs), "the append did not fail")
 	restart := func() modelState {
 		d := mustDir(t, fs)
 		l := mustLog(t, d, 4096)
 		state := stateOf(t, l)
-		must(t, l.Close())
-		must(t, d.Close())
+		require.NoError(t, l.Close())
+		require.NoError(t, d.Close())
 		return state
 	}
 	before := restart()
-	if len(before.entries) != 2 {
-		t.Fatalf("the restart found %d entries, want 2", len(before.entries))
-	}
+	require.Len(t, before.entries, 2)
 	fs.losePower(t)
-	if after := restart(); !after.equal(before) {
-		t.Errorf("the power failure changed the log: %d of 2 entries are left", len(after.entries))
-	}
+	after := restart()
+	require.True(t, after.equal(before), "the power failure changed the log: %d of 2 entries are left", len(after.entries))
 }

@@ -32,11 +32,11 @@ func TestUnknownBlockFormat(t *testing.T) {
 				d := mustDir(t, mem)
 				l := mustLog(t, d, 16<<10)
 				for i := range uint64(blocks) {
-					must(t, l.Append(hard(1, 1, i), []*raftpb.Entry{ent(i+1, 1, "data")}, true))
+					require.NoError(t, l.Append(hard(1, 1, i), []*raftpb.Entry{ent(i+1, 1, "data")}, true))
 				}
 				name := d.File(datadir.Segments.Name(1))
 				raw := readAll(t, mem, name) // before Close, which may add a mark
-				must(t, l.Close())
+				require.NoError(t, l.Close())
 
 				// Change one byte, and correct the checksum.
 				block := raw[number*blockAlign:]

@@ -14,9 +14,9 @@ import (
 func TestMissingMembersFileIsDamage(t *testing.T) {
 	mem := vfs.NewMem()
 	d := mustDir(t, mem)
-	must(t, mustLog(t, d, 4096).Close())
-	must(t, d.Close())
-	must(t, mem.Remove(testDir+"/"+"MEMBERS"))
+	require.NoError(t, mustLog(t, d, 4096).Close())
+	require.NoError(t, d.Close())
+	require.NoError(t, mem.Remove(testDir+"/"+"MEMBERS"))
 	_, err := datadir.Open(mem, testDir, testIdentity())
 	require.ErrorIs(t, err, datadir.ErrDamaged)
 	require.ErrorContains(t, err, "MEMBERS")
@@ -44,7 +44,7 @@ func TestFirstStartSurvivesACrashAtEveryStep(t *testing.T) {
 			want := testIdentity()
 			want.Incarnation = 99
 			d, err := datadir.Open(clone, testDir, want)
-			must(t, err)
+			require.NoError(t, err)
 			if founded {
 				require.Equal(t, uint32(77), d.Identity().Incarnation)
 			}
@@ -52,16 +52,16 @@ func TestFirstStartSurvivesACrashAtEveryStep(t *testing.T) {
 			if withMembers {
 				require.True(t, ok, "members lost")
 			}
-			must(t, mustLog(t, d, 4096).Close())
+			require.NoError(t, mustLog(t, d, 4096).Close())
 			return nil
 		}))
 
 		// Run the first start.
 		d := mustDir(t, fsys)
 		founded = true
-		must(t, d.SetMembers([]uint64{7}))
+		require.NoError(t, d.SetMembers([]uint64{7}))
 		withMembers = true
-		must(t, mustLog(t, d, 4096).Close())
+		require.NoError(t, mustLog(t, d, 4096).Close())
 		require.GreaterOrEqual(t, crashes, 20)
 	}
 }
@@ -69,9 +69,9 @@ func TestFirstStartSurvivesACrashAtEveryStep(t *testing.T) {
 func TestMissingIdentityFileIsDamage(t *testing.T) {
 	mem := vfs.NewMem()
 	d := mustDir(t, mem)
-	must(t, mustLog(t, d, 4096).Close())
-	must(t, d.Close())
-	must(t, mem.Remove(testDir+"/"+"IDENTITY"))
+	require.NoError(t, mustLog(t, d, 4096).Close())
+	require.NoError(t, d.Close())
+	require.NoError(t, mem.Remove(testDir+"/"+"IDENTITY"))
 	_, err := datadir.Open(mem, testDir, testIdentity())
 	require.ErrorIs(t, err, datadir.ErrDamaged)
 	require.ErrorContains(t, err, "IDENTITY is damaged: it is missing, although MEMBERS exists")

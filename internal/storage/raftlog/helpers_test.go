@@ -57,11 +57,6 @@ func openLog(d *datadir.Dir, o Options) (*Log, error) {
 	return Open(d, o)
 }
 
-func must(tb testing.TB, err error) {
-	tb.Helper()
-	require.NoError(tb, err)
-}
-
 // modelState is the reference model of the tests: the expected content of a log.
 type modelState struct {
 	hs      hardState
@@ -103,14 +98,14 @@ func (m modelState) equal(o modelState) bool {
 func stateOf(tb testing.TB, l *Log) modelState {
 	tb.Helper()
 	hs, conf, err := l.InitialState()
-	must(tb, err)
+	require.NoError(tb, err)
 	require.NotNil(tb, conf)
 	require.Len(tb, conf.Voters, 3)
 	m := modelState{hs: hardStateOf(hs)}
 	last, err := l.LastIndex()
-	must(tb, err)
+	require.NoError(tb, err)
 	entries, err := l.Entries(1, last+1, 1<<40)
-	must(tb, err)
+	require.NoError(tb, err)
 	for i, e := range entries {
 		term, err := l.Term(uint64(i) + 1)
 		require.NoError(tb, err, "entry %d", i+1)
@@ -123,21 +118,21 @@ func stateOf(tb testing.TB, l *Log) modelState {
 func readAll(tb testing.TB, fsys vfs.FS, name string) []byte {
 	tb.Helper()
 	f, err := fsys.Open(name)
-	must(tb, err)
+	require.NoError(tb, err)
 	var b bytes.Buffer
 	_, err = b.ReadFrom(f)
-	must(tb, err)
-	must(tb, f.Close())
+	require.NoError(tb, err)
+	require.NoError(tb, f.Close())
 	return b.Bytes()
 }
 
 func overwrite(tb testing.TB, fsys vfs.FS, name string, data []byte) {
 	tb.Helper()
 	f, err := fsys.Create(name, vfs.WriteCategoryUnspecified)
-	must(tb, err)
+	require.NoError(tb, err)
 	_, err = f.Write(bytes.Clone(data)) // vfs may modify the buffer
-	must(tb, err)
-	must(tb, f.Close())
+	require.NoError(tb, err)
+	require.NoError(tb, f.Close())
 }
 
 // swappableFS is a file system that can be replaced under an open directory.

@@ -46,13 +46,13 @@ func TestEmptyLogAsRaftStorage(t *testing.T) {
 
 func TestReturnedEntriesAreIsolatedFromAppends(t *testing.T) {
 	l := mustLog(t, mustDir(t, vfs.NewMem()), 4096)
-	must(t, l.Append(hard(1, 1, 0), []*raftpb.Entry{ent(1, 1, "a"), ent(2, 1, "b"), ent(3, 1, "c")}, true))
+	require.NoError(t, l.Append(hard(1, 1, 0), []*raftpb.Entry{ent(1, 1, "a"), ent(2, 1, "b"), ent(3, 1, "c")}, true))
 	got, err := l.Entries(1, 3, math.MaxUint64)
-	must(t, err)
+	require.NoError(t, err)
 
 	// The caller appends to its slice, and the log replaces entry 2. Neither affects the other.
 	_ = append(got, ent(9, 9, "intruder"))
-	must(t, l.Append(hard(2, 1, 0), []*raftpb.Entry{ent(2, 2, "B")}, true))
+	require.NoError(t, l.Append(hard(2, 1, 0), []*raftpb.Entry{ent(2, 2, "B")}, true))
 	require.Equal(t, show(ent(2, 1, "b")), show(got[1]), "an earlier slice changed")
 	s := stateOf(t, l)
 	require.Len(t, s.entries, 2)
@@ -84,35 +84,35 @@ func TestEntryTypesAndLargeBlocks(t *testing.T) {
 		{ent(5, 1, strings.Repeat("y", 4096-512-512-64))},
 	} {
 		hs := hard(1, 2, uint64(len(want.entries)))
-		must(t, l.Append(hs, entries, true))
+		require.NoError(t, l.Append(hs, entries, true))
 		want = want.with(hs, entries)
 	}
 
 	// Reopen the log with another segment size.
-	must(t, l.Mark())
-	must(t, l.Close())
-	must(t, d.Close())
+	require.NoError(t, l.Mark())
+	require.NoError(t, l.Close())
+	require.NoError(t, d.Close())
 	l = mustLog(t, mustDir(t, mem), 8192)
 	require.True(t, stateOf(t, l).equal(want), "the log came back different")
-	must(t, l.Append(hard(1, 2, 5), []*raftpb.Entry{ent(6, 1, "more")}, true))
+	require.NoError(t, l.Append(hard(1, 2, 5), []*raftpb.Entry{ent(6, 1, "more")}, true))
 }
 
 func TestMarkOnlyOnce(t *testing.T) {
 	l := mustLog(t, mustDir(t, vfs.NewMem()), 4096)
-	must(t, l.Mark())
+	require.NoError(t, l.Mark())
 	require.Equal(t, uint64(1), l.next, "an empty log was marked")
 
 	// Two marks after an append write one block.
-	must(t, l.Append(hard(1, 1, 0), []*raftpb.Entry{ent(1, 1, "a")}, true))
-	must(t, l.Mark())
-	must(t, l.Mark())
+	require.NoError(t, l.Append(hard(1, 1, 0), []*raftpb.Entry{ent(1, 1, "a")}, true))
+	require.NoError(t, l.Mark())
+	require.NoError(t, l.Mark())
 	require.Equal(t, uint64(3), l.next)
 	require.Equal(t, blockMark, l.lastKind)
 
 	// A new commit index waits for the next mark.
-	must(t, l.Append(hard(1, 1, 1), nil, false))
+	require.NoError(t, l.Append(hard(1, 1, 1), nil, false))
 	require.Equal(t, uint64(3), l.next, "a commit index was written by itself")
-	must(t, l.Mark())
+	require.NoError(t, l.Mark())
 	require.Equal(t, uint64(4), l.next)
 	require.False(t, l.hsPending)
 }
@@ -127,7 +127,7 @@ func TestAppendPanicsOnImpossibleInput(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			l := mustLog(t, mustDir(t, vfs.NewMem()), 4096)
-			must(t, l.Append(hard(1, 1, 1), []*raftpb.Entry{ent(1, 1, "a")}, true))
+			require.NoError(t, l.Append(hard(1, 1, 1), []*raftpb.Entry{ent(1, 1, "a")}, true))
 			defer func() {
 				require.NotNil(t, recover(), "no panic")
 			}()
@@ -182,7 +182,7 @@ func TestWriteFailureIsPermanent(t *testing.T) {
 		require.ErrorIs(t, err, boom, "operation %d: append after failure", at)
 		require.ErrorIs(t, l.Mark(), ErrFailed, "operation %d: mark after failure", at)
 		_ = l.Close()
-		must(t, d.Close())
+		require.NoError(t, d.Close())
 		checkNextProcess(t, mem, i-2)
 	}
 }
@@ -191,14 +191,14 @@ func checkNextProcess(t *testing.T, mem *vfs.MemFS, acknowledged uint64) {
 	t.Helper()
 	l := mustLog(t, mustDir(t, mem), 4096)
 	last, err := l.LastIndex()
-	must(t, err)
+	require.NoError(t, err)
 	require.GreaterOrEqual(t, last, acknowledged)
 	require.LessOrEqual(t, last, acknowledged+1)
 
 	// What was recovered survives a crash, and so does the next append.
 	read := stateOf(t, mustLog(t, mustDir(t, mem.CrashClone(vfs.CrashCloneCfg{})), 4096))
 	require.True(t, read.equal(stateOf(t, l)), "read %v, after a crash %v", stateOf(t, l), read)
-	must(t, l.Append(nil, []*raftpb.Entry{ent(last+1, 1, "next")}, true))
+	require.NoError(t, l.Append(nil, []*raftpb.Entry{ent(last+1, 1, "next")}, true))
 	added := stateOf(t, mustLog(t, mustDir(t, mem.CrashClone(vfs.CrashCloneCfg{})), 4096))
 	require.True(t, added.equal(stateOf(t, l)), "appended %v, after a crash %v", stateOf(t, l), added)
 }
@@ -340,12 +340,12 @@ func TestCrashAtEveryOperation(t *testing.T) {
 			entries := []*raftpb.Entry{ent(i+1, i/5+1, strings.Repeat("e", int(i*37%700)))}
 			m.since = append(m.since, m.model.with(hs, entries))
 			m.model = m.model.with(hs, entries)
-			must(t, l.Append(hs, entries, i%3 != 0))
+			require.NoError(t, l.Append(hs, entries, i%3 != 0))
 			if i%3 != 0 {
 				m.settle()
 			}
 			if i%10 == 9 {
-				must(t, l.Mark())
+				require.NoError(t, l.Mark())
 				m.settle()
 			}
 		}
@@ -357,7 +357,7 @@ func BenchmarkAppend(b *testing.B) {
 	for _, size := range []int{64, 4096, 65536} {
 		b.Run(map[int]string{64: "64B", 4096: "4KiB", 65536: "64KiB"}[size], func(b *testing.B) {
 			d, err := datadir.Open(vfs.Default, b.TempDir(), testIdentity())
-			must(b, err)
+			require.NoError(b, err)
 			l := mustLog(b, d, 0)
 			data := strings.Repeat("b", size)
 			b.SetBytes(int64(size))
@@ -365,10 +365,10 @@ func BenchmarkAppend(b *testing.B) {
 			i := uint64(0)
 			for b.Loop() {
 				i++
-				must(b, l.Append(hard(1, 1, i-1), []*raftpb.Entry{ent(i, 1, data)}, true))
+				require.NoError(b, l.Append(hard(1, 1, i-1), []*raftpb.Entry{ent(i, 1, data)}, true))
 			}
-			must(b, l.Close())
-			must(b, d.Close())
+			require.NoError(b, l.Close())
+			require.NoError(b, d.Close())
 		})
 	}
 }
@@ -378,12 +378,12 @@ func BenchmarkAppend(b *testing.B) {
 func TestReplacedEntryIsNotServedFromTheCache(t *testing.T) {
 	d := mustDir(t, vfs.NewMem())
 	l, err := openLog(d, Options{SegmentBytes: 64 << 10, Voters: []uint64{1, 2, 3}, MemoryBytes: 200})
-	must(t, err)
+	require.NoError(t, err)
 	pad := fmt.Sprintf("%0100d", 0)
 	for i := uint64(1); i <= 10; i++ {
-		must(t, l.Append(hard(1, 1, 0), []*raftpb.Entry{ent(i, 1, "old"+pad)}, true))
+		require.NoError(t, l.Append(hard(1, 1, 0), []*raftpb.Entry{ent(i, 1, "old"+pad)}, true))
 	}
-	must(t, l.Append(hard(1, 1, 8), nil, true)) // 9 and 10 are not committed
+	require.NoError(t, l.Append(hard(1, 1, 8), nil, true)) // 9 and 10 are not committed
 	l.Trim(8)
 
 	// Read old entries, as for a lagging follower.
@@ -391,16 +391,16 @@ func TestReplacedEntryIsNotServedFromTheCache(t *testing.T) {
 	require.NoError(t, err)
 
 	// Another leader replaces 9 and 10.
-	must(t, l.Append(hard(2, 2, 8), []*raftpb.Entry{ent(9, 2, "new"+pad), ent(10, 2, "new"+pad)}, true))
+	require.NoError(t, l.Append(hard(2, 2, 8), []*raftpb.Entry{ent(9, 2, "new"+pad), ent(10, 2, "new"+pad)}, true))
 	for i := uint64(11); i <= 20; i++ {
-		must(t, l.Append(hard(2, 2, i-1), []*raftpb.Entry{ent(i, 2, "new"+pad)}, true))
+		require.NoError(t, l.Append(hard(2, 2, i-1), []*raftpb.Entry{ent(i, 2, "new"+pad)}, true))
 	}
 
 	// Once they are evicted too, they are read with the new term.
 	l.Trim(19)
 	for i := uint64(9); i <= 10; i++ {
 		got, err := l.Entries(i, i+1, 1<<20)
-		must(t, err)
+		require.NoError(t, err)
 		term, _ := l.Term(i)
 		require.Equal(t, uint64(2), got[0].GetTerm(), "entry %d", i)
 		require.Equal(t, uint64(2), term, "entry %d", i)

@@ -1,10 +1,10 @@
 package raftlog
 
 import (
-	"errors"
 	"testing"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
+	"github.com/stretchr/testify/require"
 	"go.etcd.io/raft/v3/raftpb"
 
 	"raftbank/internal/storage/datadir"
@@ -15,13 +15,13 @@ import (
 func misplaceBlock(t *testing.T, d *datadir.Dir, segment uint64, from, to int64) {
 	t.Helper()
 	f, err := d.FS().OpenReadWrite(d.File(datadir.Segments.Name(segment)), vfs.WriteCategoryUnspecified)
-	must(t, err)
+	require.NoError(t, err)
 	block := make([]byte, blockAlign)
 	_, err = f.ReadAt(block, segmentHeaderSize+from*blockAlign)
-	must(t, err)
+	require.NoError(t, err)
 	_, err = f.WriteAt(block, segmentHeaderSize+to*blockAlign)
-	must(t, err)
-	must(t, f.Close())
+	require.NoError(t, err)
+	require.NoError(t, f.Close())
 }
 
 // TestMisplacedBlockDoesNotReviveAReplacedEntry copies an entry's block over the block that
@@ -29,16 +29,17 @@ func misplaceBlock(t *testing.T, d *datadir.Dir, segment uint64, from, to int64)
 func TestMisplacedBlockDoesNotReviveAReplacedEntry(t *testing.T) {
 	d := mustDir(t, vfs.NewMem())
 	l, err := openLog(d, Options{SegmentBytes: 4096, Voters: []uint64{1}, MemoryBytes: 100})
-	must(t, err)
-	must(t, l.Append(hard(1, 1, 0), []*raftpb.Entry{ent(1, 1, "replaced")}, true))
+	require.NoError(t, err)
+	require.NoError(t, l.Append(hard(1, 1, 0), []*raftpb.Entry{ent(1, 1, "replaced")}, true))
 	for i := uint64(1); i <= 20; i++ {
-		must(t, l.Append(hard(2, 1, i), []*raftpb.Entry{ent(i, 2, "committed")}, true))
+		require.NoError(t, l.Append(hard(2, 1, i), []*raftpb.Entry{ent(i, 2, "committed")}, true))
 	}
 	l.Trim(20)
+
+	// Copy block 0 of segment 1 over block 1.
 	misplaceBlock(t, d, 1, 0, 1)
-	if got, err := readOldEntries(l, 1); !errors.Is(err, datadir.ErrDamaged) {
-		t.Errorf("got %v, %v; want damage", got, err)
-	}
+	_, err = readOldEntries(l, 1)
+	require.ErrorIs(t, err, datadir.ErrDamaged)
 }
 
 // TestMisplacedFirstBlockIsDamage lets the checkpoint's segment begin with a later block, which has
@@ -47,14 +48,15 @@ func TestMisplacedFirstBlockIsDamage(t *testing.T) {
 	d := mustDir(t, vfs.NewMem())
 	l := mustLog(t, d, 4096)
 	for i := uint64(1); i <= 40; i++ {
-		must(t, l.Append(hard(1, 1, 0), []*raftpb.Entry{ent(i, 1, "entry")}, true))
+		require.NoError(t, l.Append(hard(1, 1, 0), []*raftpb.Entry{ent(i, 1, "entry")}, true))
 	}
 	start := Start{Index: 20, Term: 1, Segment: l.SegmentFor(20)}
-	must(t, l.Close())
-	must(t, d.Close())
+	require.NoError(t, l.Close())
+	require.NoError(t, d.Close())
 	d = mustDir(t, d.FS())
+
+	// Copy block 1 over block 0.
 	misplaceBlock(t, d, start.Segment, 1, 0)
-	if _, err := openLog(d, Options{SegmentBytes: 4096, Start: start}); !errors.Is(err, datadir.ErrDamaged) {
-		t.Errorf("got %v, want damage", err)
-	}
+	_, err := openLog(d, Options{SegmentBytes: 4096, Start: start})
+	require.ErrorIs(t, err, datadir.ErrDamaged)
 }

@@ -21,7 +21,7 @@ func runCheck(t *testing.T, c *Check) {
 	end, _, _ := c.Size()
 	for span := (scrub.Span{To: end}); span.From < span.To; {
 		result, err := c.Verify(span, 0)
-		must(t, err)
+		require.NoError(t, err)
 		span.From = result.Next
 	}
 }
@@ -31,17 +31,17 @@ func flipDurably(t *testing.T, d *datadir.Dir, segment uint64, offset int64) {
 	t.Helper()
 	name := d.File(datadir.Segments.Name(segment))
 	f, err := d.FS().OpenReadWrite(name, vfs.WriteCategoryUnspecified)
-	must(t, err)
+	require.NoError(t, err)
 	_, err = f.WriteAt([]byte{readAll(t, d.FS(), name)[offset] ^ 4}, offset)
-	must(t, errors.Join(err, f.Sync(), f.Close()))
+	require.NoError(t, errors.Join(err, f.Sync(), f.Close()))
 }
 
 // appendAndPrepare appends entry i, and makes the next segment if that is due.
 func appendAndPrepare(t *testing.T, l *Log, i, commit uint64) {
 	t.Helper()
-	must(t, l.Append(hard(2, 3, commit), []*raftpb.Entry{ent(i, 2, fmt.Sprint("entry ", i))}, true))
+	require.NoError(t, l.Append(hard(2, 3, commit), []*raftpb.Entry{ent(i, 2, fmt.Sprint("entry ", i))}, true))
 	p, err := l.Prepare()
-	must(t, err)
+	require.NoError(t, err)
 	if p != nil {
 		p.Run()
 	}
@@ -56,7 +56,7 @@ func TestCheckRaisesNoFalseAlarmWhileSegmentsFillAndAreReused(t *testing.T) {
 		}
 		runCheck(t, c)
 		l.EndCheck(c)
-		must(t, l.Compact(l.hs.commit))
+		require.NoError(t, l.Compact(l.hs.commit))
 	}
 	require.Empty(t, l.Damage())
 }
@@ -92,7 +92,7 @@ func crashWhileMoving(t *testing.T, commit, segment uint64, offset int64) {
 	runCheck(t, c)
 	l.EndCheck(c)
 	require.NotEmpty(t, l.Damage(), "the damage was not found")
-	must(t, l.Mark()) // a damaged end of the log has tests of its own
+	require.NoError(t, l.Mark()) // a damaged end of the log has tests of its own
 
 	// From now on, recover from a crash image before every operation.
 	crash = func() {
@@ -101,13 +101,13 @@ func crashWhileMoving(t *testing.T, commit, segment uint64, offset int64) {
 		if datadir.IsDamage(err) && checkpoint.Index == 0 && l.Damage() != "" {
 			return
 		}
-		must(t, err)
+		require.NoError(t, err)
 		require.Equal(t, l.hs, after.hs)
 		require.Equal(t, uint64(last), after.last())
 	}
 	for range 3 {
 		due, err := l.MovePastDamage(checkpoint)
-		must(t, err)
+		require.NoError(t, err)
 		if due != 0 {
 			checkpoint = Start{Index: due, Term: 2, Segment: l.SegmentFor(due)}
 		}

@@ -20,7 +20,7 @@ func fill(t *testing.T, l *Log, n int) {
 	t.Helper()
 	for range n {
 		i := l.last() + 1
-		must(t, l.Append(hard(1, 1, i-1), []*raftpb.Entry{ent(i, 1, fmt.Sprintf("%0200d", i))}, true))
+		require.NoError(t, l.Append(hard(1, 1, i-1), []*raftpb.Entry{ent(i, 1, fmt.Sprintf("%0200d", i))}, true))
 	}
 }
 
@@ -38,7 +38,7 @@ func wantFilled(t *testing.T, l *Log, from, to uint64) {
 func prepare(t *testing.T, l *Log) *Preparation {
 	t.Helper()
 	p, err := l.Prepare()
-	must(t, err)
+	require.NoError(t, err)
 	return p
 }
 
@@ -69,8 +69,8 @@ func TestPrepareTheNextSegment(t *testing.T) {
 	require.Less(t, after.Bytes-before.Bytes, uint64(4096+1024))
 
 	// All entries survive a restart.
-	must(t, l.Close())
-	must(t, l.dir.Close())
+	require.NoError(t, l.Close())
+	require.NoError(t, l.dir.Close())
 	wantFilled(t, mustLog(t, mustDir(t, l.dir.FS()), 4096), 1, 10)
 }
 
@@ -91,9 +91,9 @@ func TestAppendsOvertakeThePreparation(t *testing.T) {
 	require.False(t, l.spare)
 
 	// Nor does one that runs after Close.
-	must(t, l.Close())
+	require.NoError(t, l.Close())
 	p.Run()
-	must(t, l.dir.Close())
+	require.NoError(t, l.dir.Close())
 	d := mustDir(t, l.dir.FS())
 	gens, err := datadir.Segments.In(d.FS(), d.Path())
 	require.NoError(t, err)
@@ -132,14 +132,14 @@ func TestSegmentsAreReused(t *testing.T) {
 	}))
 	d := mustDir(t, fsys)
 	l, err := openLog(d, Options{SegmentBytes: 4096, Voters: []uint64{1, 2, 3}})
-	must(t, err)
+	require.NoError(t, err)
 	grow := func() {
 		for range 40 {
 			fill(t, l, 1)
 			if p := prepare(t, l); p != nil {
 				p.Run()
 			}
-			must(t, l.Compact(l.last()-min(l.last(), 10)))
+			require.NoError(t, l.Compact(l.last()-min(l.last(), 10)))
 		}
 	}
 
@@ -152,11 +152,11 @@ func TestSegmentsAreReused(t *testing.T) {
 	require.GreaterOrEqual(t, l.segment.number, uint64(12))
 
 	// A restart finds exactly the entries that were written.
-	must(t, l.Close())
-	must(t, d.Close())
+	require.NoError(t, l.Close())
+	require.NoError(t, d.Close())
 	start := Start{Index: 115, Term: 1, Segment: l.segment.number - 1}
 	again, err := openLog(mustDir(t, mem), Options{SegmentBytes: 4096, Voters: []uint64{1, 2, 3}, Start: start})
-	must(t, err)
+	require.NoError(t, err)
 	require.Equal(t, uint64(120), again.last())
 	wantFilled(t, again, 116, 120)
 }
@@ -172,13 +172,13 @@ func TestKeepForReuse(t *testing.T) {
 		return nil
 	}))
 	l, err := openLog(mustDir(t, fsys), Options{SegmentBytes: segmentBytes, Voters: []uint64{1, 2, 3}})
-	must(t, err)
+	require.NoError(t, err)
 	l.KeepForReuse(released * segmentBytes)
 	growAndCompact := func() {
 		for end := l.segment.number + released; l.segment.number < end; {
 			fill(t, l, 1)
 		}
-		must(t, l.Compact(l.last()))
+		require.NoError(t, l.Compact(l.last()))
 	}
 
 	// The second round needs no new file.
@@ -186,7 +186,7 @@ func TestKeepForReuse(t *testing.T) {
 	before := created
 	growAndCompact()
 	require.Equal(t, before, created)
-	must(t, l.Close())
+	require.NoError(t, l.Close())
 }
 
 // TestCrashAtEveryStepOfReuse takes a crash image before every write operation while a log grows,
@@ -233,9 +233,9 @@ func TestCrashAtEveryStepOfReuse(t *testing.T) {
 			if written%9 == 0 {
 				at := written - 3
 				g := l.SegmentFor(at)
-				must(t, l.Append(hard(1, 1, written), nil, true))
+				require.NoError(t, l.Append(hard(1, 1, written), nil, true))
 				saved = Start{Index: at, Term: 1, Segment: g}
-				must(t, l.Compact(at))
+				require.NoError(t, l.Compact(at))
 			}
 		}
 		require.GreaterOrEqual(t, images, 200)
@@ -248,15 +248,15 @@ func TestCrashAtEveryStepOfReuse(t *testing.T) {
 func wantOwnHeaders(t *testing.T, d *datadir.Dir) {
 	t.Helper()
 	numbers, err := datadir.Segments.In(d.FS(), testDir)
-	must(t, err)
+	require.NoError(t, err)
 	for _, number := range numbers {
 		f, err := d.FS().Open(d.File(datadir.Segments.Name(number)))
-		must(t, err)
+		require.NoError(t, err)
 		want := segmentHeader(d, number, 4096)
 		got := make([]byte, len(want))
 		_, err = f.ReadAt(got, 0)
-		must(t, err)
-		must(t, f.Close())
+		require.NoError(t, err)
+		require.NoError(t, f.Close())
 		require.Equal(t, want, got, "segment %d has another one's header", number)
 	}
 }
@@ -266,7 +266,7 @@ func TestCloseRemovesFilesKeptForReuse(t *testing.T) {
 	mem := vfs.NewMem()
 	l := mustLog(t, mustDir(t, mem), 4096)
 	fill(t, l, 40)
-	must(t, l.Compact(35))
+	require.NoError(t, l.Compact(35))
 	for l.segment.off < 4096/prepareAt {
 		fill(t, l, 1)
 	}
@@ -275,8 +275,8 @@ func TestCloseRemovesFilesKeptForReuse(t *testing.T) {
 	// Files are waiting for reuse, and the preparation has taken one.
 	require.NotEmpty(t, l.unused.pool)
 	require.NotEmpty(t, l.preparing.from)
-	must(t, l.Close())
+	require.NoError(t, l.Close())
 	names, err := mem.List(testDir)
-	must(t, err)
+	require.NoError(t, err)
 	require.False(t, slices.ContainsFunc(names, func(n string) bool { return strings.HasSuffix(n, datadir.TempSuffix) }), "temporary files remain: %v", names)
 }

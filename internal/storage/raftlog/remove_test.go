@@ -25,7 +25,7 @@ func cutMany(t *testing.T, mem vfs.FS, removing func(Start) error) (*Log, Task) 
 		require.True(t, cut, "the log's goroutine deletes %s", op.Path)
 		return removing(start)
 	}))
-	must(t, l.Compact(start.Index))
+	require.NoError(t, l.Compact(start.Index))
 	if p := prepare(t, l); p != nil {
 		p.Run()
 	}
@@ -39,7 +39,7 @@ func cutMany(t *testing.T, mem vfs.FS, removing func(Start) error) (*Log, Task) 
 func wantNoUnusedFiles(t *testing.T, disk vfs.FS) {
 	t.Helper()
 	names, err := disk.List(testDir)
-	must(t, err)
+	require.NoError(t, err)
 	require.False(t, slices.ContainsFunc(names, func(n string) bool { return strings.HasSuffix(n, freeSuffix) }), "the directory has %v", names)
 }
 
@@ -50,7 +50,7 @@ func TestCrashAtEveryStepOfRemoval(t *testing.T) {
 			images++
 			clone := mem.CrashClone(vfs.CrashCloneCfg{UnsyncedDataPercent: percent, RNG: testRNG(images)})
 			l, err := openLog(mustDir(t, clone), Options{SegmentBytes: 4096, Voters: []uint64{1, 2, 3}, Start: start})
-			must(t, err)
+			require.NoError(t, err)
 			wantFilled(t, l, start.Index+1, 100)
 			wantNoUnusedFiles(t, clone)
 		}
@@ -77,8 +77,8 @@ func TestCloseWaitsForRemoval(t *testing.T) {
 	})
 	go task.Run()
 	fill(t, l, 100)
-	must(t, l.Compact(195))
+	require.NoError(t, l.Compact(195))
 	close(appended)
-	must(t, l.Close())
+	require.NoError(t, l.Close())
 	wantNoUnusedFiles(t, mem)
 }

@@ -16,12 +16,12 @@ func TestOpenDoesNotLoadAWholeSegment(t *testing.T) {
 	const segment = 32 << 20
 	dir := mustDir(t, vfs.NewMem())
 	l := mustLog(t, dir, segment)
-	must(t, l.Append(hard(1, 1, 0), []*raftpb.Entry{ent(1, 1, strings.Repeat("x", 2*viewBytes)), ent(2, 1, "small")}, true))
-	must(t, l.Close())
+	require.NoError(t, l.Append(hard(1, 1, 0), []*raftpb.Entry{ent(1, 1, strings.Repeat("x", 2*viewBytes)), ent(2, 1, "small")}, true))
+	require.NoError(t, l.Close())
 	var before, after runtime.MemStats
 	runtime.ReadMemStats(&before)
 	l, err := openLog(dir, Options{SegmentBytes: segment})
-	must(t, err)
+	require.NoError(t, err)
 	runtime.ReadMemStats(&after)
 
 	// Both entries were read, with a fraction of the segment's size in memory.
@@ -30,7 +30,7 @@ func TestOpenDoesNotLoadAWholeSegment(t *testing.T) {
 	require.Len(t, l.entries[0].GetData(), 2*viewBytes)
 	require.Equal(t, "small", string(l.entries[1].GetData()))
 	require.LessOrEqual(t, after.TotalAlloc-before.TotalAlloc, uint64(segment/4))
-	must(t, l.Close())
+	require.NoError(t, l.Close())
 }
 
 // Evicted entries are read back from the segment that is still growing. Appends between the reads
@@ -38,11 +38,11 @@ func TestOpenDoesNotLoadAWholeSegment(t *testing.T) {
 func TestEvictedEntriesOfTheCurrentSegmentAreCached(t *testing.T) {
 	dir := mustDir(t, vfs.NewMem())
 	l, err := openLog(dir, Options{SegmentBytes: 64 << 20, MemoryBytes: 1 << 20})
-	must(t, err)
+	require.NoError(t, err)
 	data := strings.Repeat("e", 1<<20)
 	const entries = 20
 	for i := uint64(1); i <= entries; i++ {
-		must(t, l.Append(hard(1, 1, i-1), []*raftpb.Entry{ent(i, 1, data)}, true))
+		require.NoError(t, l.Append(hard(1, 1, i-1), []*raftpb.Entry{ent(i, 1, data)}, true))
 	}
 	l.Trim(entries - 1)
 
@@ -50,15 +50,15 @@ func TestEvictedEntriesOfTheCurrentSegmentAreCached(t *testing.T) {
 	var parts []*scanner
 	for i := uint64(1); i <= entries; {
 		got, err := l.Entries(i, entries+1, 1<<20)
-		must(t, err)
+		require.NoError(t, err)
 		require.Equal(t, i, got[0].GetIndex())
 		require.Len(t, got[0].GetData(), len(data))
 		if len(parts) == 0 || parts[len(parts)-1] != l.cached {
 			parts = append(parts, l.cached)
 		}
 		i += uint64(len(got))
-		must(t, l.Append(nil, []*raftpb.Entry{ent(l.last()+1, 1, "goes on")}, true))
+		require.NoError(t, l.Append(nil, []*raftpb.Entry{ent(l.last()+1, 1, "goes on")}, true))
 	}
 	require.LessOrEqual(t, len(parts), 2)
-	must(t, l.Close())
+	require.NoError(t, l.Close())
 }

@@ -1,14 +1,14 @@
 package restore
 
 import (
-	"errors"
 	"fmt"
 	"math"
 	"path/filepath"
 	"slices"
-	"strings"
 	"testing"
 	"time"
+
+	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/storage/backup"
@@ -43,9 +43,7 @@ func TestClaimsOfABackupAreChecked(t *testing.T) {
 		p.Shards = slices.Clone(p.Shards)
 		c.edit(&p)
 		w, err := Inspect(t.Context(), store, &p, nil)
-		if got := fmt.Sprint(w.List, err); !strings.Contains(got, c.want) {
-			t.Errorf("%s: got %s, want %s", name, got, c.want)
-		}
+		require.Contains(t, fmt.Sprint(w.List, err), c.want, name)
 	}
 }
 
@@ -53,23 +51,17 @@ func TestOperatorKeepsOrDropsABookTimeThatIsFarAhead(t *testing.T) {
 	b := newGrownBank(t)
 	store, p := b.forge(nil)
 	p.Shards[0].BookNs = time.Date(2030, 2, 1, 0, 0, 0, 0, time.UTC).UnixNano()
-	if _, err := Restore(t.Context(), Options{From: store, Point: p, To: t.TempDir()}); !errors.As(err, &InputError{}) {
-		t.Errorf("without a choice: %v", err)
-	}
+	_, err := Restore(t.Context(), Options{From: store, Point: p, To: t.TempDir()})
+	require.ErrorAs(t, err, &InputError{}, "without a choice")
 	for choice, year := range map[BookTimeChoice]int{KeepBookTime: 2030, DropBookTime: 2026} {
 		to := t.TempDir()
-		if _, err := Restore(t.Context(), Options{From: store, Point: p, To: to, BookTime: choice}); err != nil {
-			t.Fatal(err)
-		}
+		_, err := Restore(t.Context(), Options{From: store, Point: p, To: to, BookTime: choice})
+		require.NoError(t, err)
 		l, err := OpenSurvivors([]string{filepath.Join(to, "1"), filepath.Join(to, "2"), filepath.Join(to, "3")}, b.grown)
-		if err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, err)
 		defer l.Close()
 		for _, h := range l.histories {
-			if got := time.Unix(0, h.State.BookNs()).UTC(); got.Year() != year {
-				t.Errorf("%s: the book time of %s is %v", choice, h.Shard, got)
-			}
+			require.Equal(t, year, time.Unix(0, h.State.BookNs()).UTC().Year(), "%s", choice)
 		}
 	}
 }

@@ -3,6 +3,8 @@ package restore
 import (
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/internal/storage/backup"
 )
 
@@ -14,10 +16,7 @@ import (
 func TestBackupWithAFrozenCaptureToAnotherPayeeIsRestored(t *testing.T) {
 	store := backup.Dir("testdata/frozen-capture")
 	points, err := backup.Points(t.Context(), store)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if _, err := Restore(t.Context(), Options{From: store, Point: &points[0], To: t.TempDir(), BookTime: KeepBookTime}); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
+	_, err = Restore(t.Context(), Options{From: store, Point: &points[0], To: t.TempDir(), BookTime: KeepBookTime})
+	require.NoError(t, err)
 }

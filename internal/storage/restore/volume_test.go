@@ -1,23 +1,18 @@
 package restore
 
 import (
-	"errors"
 	"io/fs"
 	"os"
 	"path/filepath"
 	"testing"
+
+	"github.com/stretchr/testify/require"
 )
 
 func TestRestoreIntoANewVolume(t *testing.T) {
 	volume := t.TempDir()
-	if err := os.Mkdir(filepath.Join(volume, "lost+found"), 0o700); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, os.Mkdir(filepath.Join(volume, "lost+found"), 0o700))
 	write := func(to string) error { return os.WriteFile(filepath.Join(to, "bank.key"), nil, 0o600) }
-	if err := writeStaged(volume, write); err != nil {
-		t.Fatal(err)
-	}
-	if err := writeStaged(volume, write); !errors.Is(err, fs.ErrExist) {
-		t.Errorf("a second restore into the volume: %v", err)
-	}
+	require.NoError(t, writeStaged(volume, write))
+	require.ErrorIs(t, writeStaged(volume, write), fs.ErrExist, "a second restore into the volume")
 }

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
+	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
@@ -59,11 +60,11 @@ func benchApply(b *testing.B, disk, random bool) {
 			state.Apply(index, 1, &ledger.Entry{Commands: []ledger.Command{{Kind: ledger.CmdTransfer, Records: records}}})
 			if s != nil {
 				if !s.Busy() && s.history.Len() > s.last.Rows+1_000_000 {
-					must(b, s.Begin(1))
+					require.NoError(b, s.Begin(1))
 				}
 				select {
 				case err := <-ended:
-					must(b, err)
+					require.NoError(b, err)
 					s.Done(job)
 				default:
 				}
@@ -76,7 +77,7 @@ func benchApply(b *testing.B, disk, random bool) {
 		n++
 	}
 	if s != nil && s.Busy() && s.running.job != nil {
-		must(b, <-ended)
+		require.NoError(b, <-ended)
 		s.Done(job)
 	}
 	if s != nil {
@@ -94,7 +95,7 @@ func benchStore(b *testing.B) (*ledger.State, *Store) {
 	if err != nil {
 		b.Fatal(err)
 	}
-	b.Cleanup(func() { must(b, s.Close()) })
+	b.Cleanup(func() { require.NoError(b, s.Close()) })
 	state, err := s.State(1)
 	if err != nil {
 		b.Fatal(err)
@@ -144,7 +145,7 @@ func BenchmarkApplyCross(b *testing.B) {
 			apply(prepare)
 			apply(ledger.Command{Kind: ledger.CmdFinishVotes, Votes: []ledger.FinishVotes{{First: first, Count: batch, Facts: facts}}})
 			if s.history.Len() > s.last.Rows+1_000_000 {
-				must(b, s.Begin(1))
+				require.NoError(b, s.Begin(1))
 				completeCheckpoint(b, s, func(*Job) {})
 			}
 			b.StartTimer()
@@ -157,8 +158,8 @@ func BenchmarkApplyCross(b *testing.B) {
 // Pebble.
 func BenchmarkIngest(b *testing.B) {
 	p, err := OpenPebble(vfs.Default, b.TempDir(), PebbleOptions{})
-	must(b, err)
-	defer func() { must(b, p.Close()) }()
+	require.NoError(b, err)
+	defer func() { require.NoError(b, p.Close()) }()
 	rng := rand.New(rand.NewPCG(1, 1))
 	run, sorted := make([]windowEntry, defaultWindow), make([]windowEntry, defaultWindow)
 	n := 0
@@ -171,7 +172,7 @@ func BenchmarkIngest(b *testing.B) {
 			b.StartTimer()
 			sortIDs(sorted, run)
 			groups := idGroups{ids: sorted, table: p, stored: &idRanges{}}
-			must(b, p.Ingest(groups.run))
+			require.NoError(b, p.Ingest(groups.run))
 		}
 		n++
 	}

@@ -29,7 +29,7 @@ func completeCheckpoint(t testing.TB, s *Store, before func(*Job)) {
 	for s.Busy() {
 		if j := s.Step(stepPages); j != nil {
 			before(j)
-			must(t, j.Run())
+			require.NoError(t, j.Run())
 			s.Done(j)
 		}
 	}
@@ -46,7 +46,7 @@ func newStreamingRun(t *testing.T, fs vfs.FS) *storeRun {
 // stagedNames lists the files of a checkpoint that Pebble has not taken.
 func (r *storeRun) stagedNames() []string {
 	names, err := r.fs.List(r.fs.PathJoin(r.store.path, indexName))
-	must(r.t, err)
+	require.NoError(r.t, err)
 	return slices.DeleteFunc(names, func(name string) bool { return !strings.HasPrefix(name, "staged-") })
 }
 
@@ -59,7 +59,7 @@ func TestCrashInStreamedCheckpoint(t *testing.T) {
 	mem := vfs.NewCrashableMem()
 	fs := &imagesFS{FS: mem}
 	r := newStreamingRun(t, fs)
-	must(t, r.store.Begin(1))
+	require.NoError(t, r.store.Begin(1))
 	completeCheckpoint(t, r.store, func(*Job) {})
 	r.durable = r.store.Last()
 	r.applyDrawn(10)
@@ -77,11 +77,11 @@ func TestCrashInStreamedCheckpoint(t *testing.T) {
 			images = append(images, image{mem: clone, at: op + " " + name})
 		}
 	})
-	must(t, r.store.Begin(1))
+	require.NoError(t, r.store.Begin(1))
 	r.applyDrawn(1)
 	completeCheckpoint(t, r.store, func(*Job) {})
 	setHook(nil)
-	must(t, r.store.Close())
+	require.NoError(t, r.store.Close())
 
 	// Each image starts with the right accounts, and removes the staged files.
 	cameBackAt, mostLeft := map[uint64]int{}, 0
@@ -95,7 +95,7 @@ func TestCrashInStreamedCheckpoint(t *testing.T) {
 		require.Empty(t, again.stagedNames())
 		require.Equal(t, r.truth.Hash(), again.state.Hash())
 		cameBackAt[again.store.Last().Index]++
-		must(t, again.store.Close())
+		require.NoError(t, again.store.Close())
 	}
 
 	// The images covered both checkpoints, and a crash with several staged files.
@@ -105,10 +105,10 @@ func TestCrashInStreamedCheckpoint(t *testing.T) {
 
 func TestCloseAbandonsCheckpoint(t *testing.T) {
 	r := newStreamingRun(t, vfs.NewMem())
-	must(t, r.store.Begin(1))
-	must(t, r.store.Step(1).Run())
+	require.NoError(t, r.store.Begin(1))
+	require.NoError(t, r.store.Step(1).Run())
 	staged := r.stagedNames()
-	must(t, r.store.Close())
+	require.NoError(t, r.store.Close())
 	left := r.stagedNames()
 	require.Len(t, staged, 1)
 	require.Empty(t, left)
@@ -116,29 +116,29 @@ func TestCloseAbandonsCheckpoint(t *testing.T) {
 
 func TestPinnedCheckpointOutlivesTheNextOne(t *testing.T) {
 	r := newStreamingRun(t, vfs.NewMem())
-	defer func() { must(t, r.store.Close()) }()
+	defer func() { require.NoError(t, r.store.Close()) }()
 	pages := func() []byte {
 		_, _, err := r.store.Pin()
-		must(t, err)
+		require.NoError(t, err)
 		data, _, err := r.store.Part(wire.PartPages, 0, 1<<20)
-		must(t, err)
+		require.NoError(t, err)
 		return data
 	}
-	must(t, r.store.Begin(1))
+	require.NoError(t, r.store.Begin(1))
 	completeCheckpoint(t, r.store, func(*Job) {})
 	first := pages()
 
 	// The pinned pages stay the same during and after the next checkpoint.
 	r.applyDrawn(10)
-	must(t, r.store.Begin(1))
+	require.NoError(t, r.store.Begin(1))
 	completeCheckpoint(t, r.store, func(*Job) {
-		must(t, r.store.Unpin())
+		require.NoError(t, r.store.Unpin())
 		require.Equal(t, first, pages(), "staged pages are visible")
 	})
 	require.Equal(t, first, pages(), "the pinned pages have changed")
 
 	// A new pin gets the new pages.
-	must(t, r.store.Unpin())
+	require.NoError(t, r.store.Unpin())
 	require.NotEqual(t, first, pages(), "the new pages are not visible")
 }
 
@@ -146,7 +146,7 @@ func TestPinnedCheckpointOutlivesTheNextOne(t *testing.T) {
 func newLargeRun(t *testing.T) *storeRun {
 	r := newStoreRun(t, vfs.NewMem(), NewMemoryTable(), 1)
 	m, err := shard.NewMap([]shard.Assignment{{Shard: 1, Range: shard.Range{First: 1, Last: 100_000}}})
-	must(t, err)
+	require.NoError(t, err)
 	r.entries[0].Commands[0].Genesis = &ledger.Genesis{Shard: 1, Map: m, OpeningBalance: 40}
 	r.start()
 	return r
@@ -157,7 +157,7 @@ func newLargeRun(t *testing.T) *storeRun {
 func TestCheckpointMovesInBoundedPieces(t *testing.T) {
 	const slack = 2 * ledger.PlainPageBytes
 	s := newLargeRun(t).store
-	must(t, s.Begin(1))
+	require.NoError(t, s.Begin(1))
 
 	// While one job stalls, no other begins, and little data piles up.
 	stalled := s.Step(stepPages)
@@ -165,7 +165,7 @@ func TestCheckpointMovesInBoundedPieces(t *testing.T) {
 		require.Nil(t, s.Step(1<<20), "two jobs at once")
 	}
 	require.LessOrEqual(t, s.running.frozen.ReadyBytes(), maxReadyJobs*defaultJobBytes+slack)
-	must(t, stalled.Run())
+	require.NoError(t, stalled.Run())
 	s.Done(stalled)
 
 	// Later jobs are small, and the checkpoint counts only after the last.
@@ -180,9 +180,9 @@ func TestCheckpointMovesInBoundedPieces(t *testing.T) {
 
 	// Another replica gets it in small parts.
 	m, _, err := s.Pin()
-	must(t, err)
+	require.NoError(t, err)
 	part, ok, err := s.Part(wire.PartPages, 0, 64<<10)
-	must(t, err)
+	require.NoError(t, err)
 	require.True(t, ok)
 	require.LessOrEqual(t, len(part), 64<<10+slack)
 	require.LessOrEqual(t, m.HeadBytes, uint64(1<<10))
@@ -211,7 +211,7 @@ func TestShortPauseCausesNoLargeCheckpoint(t *testing.T) {
 	require.Equal(t, longIdleTicks, idleTicksUntilDue())
 
 	// A checkpoint of few accounts needs only a short one.
-	must(t, s.Begin(1))
+	require.NoError(t, s.Begin(1))
 	completeCheckpoint(t, s, func(*Job) {})
 	fillFile()
 	require.Equal(t, idleTicks, idleTicksUntilDue())

@@ -15,7 +15,7 @@ func (r *replicaRun) awaitJob(k *Checkpointer, needless uint64) *Job {
 	for range 200 {
 		r.write()
 		j, err := k.Step(needless, needless)
-		must(r.t, err)
+		require.NoError(r.t, err)
 		if j != nil {
 			return j
 		}
@@ -44,7 +44,7 @@ func TestCheckpointerCompactsOnlyAfterADurableCheckpoint(t *testing.T) {
 		require.NoError(t, err)
 		require.Nil(t, again)
 	}
-	must(t, j.Run())
+	require.NoError(t, j.Run())
 	require.Equal(t, uint64(1), first())
 	require.GreaterOrEqual(t, len(r.log.Files())-1, 4)
 
@@ -56,12 +56,12 @@ func TestCheckpointerCompactsOnlyAfterADurableCheckpoint(t *testing.T) {
 
 	// The log is kept for a member that is halfway there.
 	_, err := r.checkpointer.Step(c.Index/2, c.Index/2)
-	must(t, err)
+	require.NoError(t, err)
 	require.LessOrEqual(t, first(), c.Index/2+1)
 
 	// Once no member needs it, it is compacted, but not beyond the checkpoint.
 	_, err = r.checkpointer.Step(1<<40, 1<<40)
-	must(t, err)
+	require.NoError(t, err)
 	got := first()
 	require.NotEqual(t, uint64(1), got)
 	require.LessOrEqual(t, got, c.Index+1)
@@ -71,7 +71,7 @@ func TestCheckpointerCompactsOnlyAfterADurableCheckpoint(t *testing.T) {
 func TestLargeCheckpointDelaysTheNextOne(t *testing.T) {
 	r := newCheckpointerRun(t)
 	j := r.awaitJob(r.checkpointer, 0)
-	must(t, j.Run())
+	require.NoError(t, j.Run())
 	require.NotZero(t, j.bytes, "a checkpoint wrote nothing")
 	began, want := r.checkpointer.began, 4*uint64(r.checkpointer.every)
 	j.bytes = largeCheckpointBytes + 1
@@ -79,7 +79,7 @@ func TestLargeCheckpointDelaysTheNextOne(t *testing.T) {
 	for range 1000 {
 		r.write()
 		_, err := r.checkpointer.Step(0, 0)
-		must(t, err)
+		require.NoError(t, err)
 		if r.store.Busy() {
 			require.GreaterOrEqual(t, r.checkpointer.began-began, want)
 			return
@@ -92,7 +92,7 @@ func TestLargeCheckpointDelaysTheNextOne(t *testing.T) {
 func TestLogIsKeptForASilentMemberUpToALimit(t *testing.T) {
 	r := newCheckpointerRun(t)
 	j := r.awaitJob(r.checkpointer, 0)
-	must(t, j.Run())
+	require.NoError(t, j.Run())
 	at := r.checkpointer.Done(j).Index
 
 	// Up to the limit, the log keeps its first entry.
@@ -100,14 +100,14 @@ func TestLogIsKeptForASilentMemberUpToALimit(t *testing.T) {
 		r.write()
 		bytes := r.log.BytesFrom(0)
 		j, err := r.checkpointer.Step(0, at)
-		must(t, err)
+		require.NoError(t, err)
 		if bytes > 3*4096 {
 			break
 		}
 		first, _ := r.log.FirstIndex()
 		require.Equal(t, uint64(1), first)
 		if j != nil {
-			must(t, j.Run())
+			require.NoError(t, j.Run())
 			at = r.checkpointer.Done(j).Index
 		}
 	}
@@ -147,7 +147,7 @@ func TestLargeCheckpointsTakeTurns(t *testing.T) {
 		var waits [2]uint64
 		for i := range waits {
 			j := r.awaitJob(k, 0)
-			must(t, j.Run())
+			require.NoError(t, j.Run())
 			j.bytes = largeCheckpointBytes + 1
 			k.Done(j)
 			waits[i] = k.next - k.began
@@ -166,7 +166,7 @@ func TestFrequentRestartsDoNotPreventCheckpoints(t *testing.T) {
 		for was := r.log.Appended(); r.log.Appended() < was+every/4; {
 			r.write()
 			if j, err := k.Step(0, 0); j != nil || err != nil {
-				must(t, err)
+				require.NoError(t, err)
 				return
 			}
 		}

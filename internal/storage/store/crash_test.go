@@ -42,17 +42,17 @@ func (r *replicaRun) start(fs *dyingFS) {
 	r.t.Helper()
 	var err error
 	r.dir, err = datadir.Open(fs, testDir, testIdentity())
-	must(r.t, err)
-	must(r.t, r.dir.SetMembers([]uint64{1, 2, 3}))
+	require.NoError(r.t, err)
+	require.NoError(r.t, r.dir.SetMembers([]uint64{1, 2, 3}))
 	r.store, err = Open(r.dir, Options{Window: 8, Buckets: smallBuckets, CacheBytes: 8192, HistoryBytes: 3 * historyBlock,
 		Table: func(string) (Table, error) { return dyingTable{r.table, fs}, nil }})
-	must(r.t, err)
+	require.NoError(r.t, err)
 	at := r.store.Last()
 	require.GreaterOrEqual(r.t, at.Index, r.durable.Index)
 	r.log, err = raftlog.Open(r.dir, raftlog.Options{SegmentBytes: 4096, Voters: []uint64{1, 2, 3}, Start: at.Start, MemoryBytes: 1000})
-	must(r.t, err)
+	require.NoError(r.t, err)
 	r.state, err = r.store.State(1)
-	must(r.t, err)
+	require.NoError(r.t, err)
 	r.replay(at)
 	r.checkpointer = NewCheckpointer(r.store, r.log, CheckpointerOptions{EveryBytes: 3000, MaxLogBytes: 3 * 4096})
 	r.job, r.preparing = nil, nil
@@ -96,7 +96,7 @@ func (r *replicaRun) write() (index uint64) {
 		r.writing = r.draw()
 	}
 	i := uint64(len(r.entries)) + 1
-	must(r.t, r.log.Append(hard(1, 1, i-1), []*raftpb.Entry{ent(i, 1, r.text(i))}, true))
+	require.NoError(r.t, r.log.Append(hard(1, 1, i-1), []*raftpb.Entry{ent(i, 1, r.text(i))}, true))
 	r.wrote()
 	r.state.Apply(i, 1, r.entries[i-1])
 	return i
@@ -109,7 +109,7 @@ func (r *replicaRun) turn() {
 	r.turns++
 	r.stepCheckpointer(r.write())
 	p, err := r.log.Prepare()
-	must(r.t, err)
+	require.NoError(r.t, err)
 	if p != nil {
 		r.preparing = p
 	} else if r.preparing != nil {
@@ -117,7 +117,7 @@ func (r *replicaRun) turn() {
 		r.preparing = nil
 	}
 	if r.turns%11 == 0 {
-		must(r.t, r.log.Mark())
+		require.NoError(r.t, r.log.Mark())
 	}
 }
 
@@ -130,7 +130,7 @@ func (r *replicaRun) stepCheckpointer(applied uint64) {
 		needless = r.checkpointer.compactedTo
 	}
 	job, err := r.checkpointer.Step(needless, applied-min(applied, 5))
-	must(r.t, err)
+	require.NoError(r.t, err)
 	if job != nil {
 		r.job = job
 		return
@@ -138,7 +138,7 @@ func (r *replicaRun) stepCheckpointer(applied uint64) {
 	if r.job == nil || r.turns%4 != 0 {
 		return
 	}
-	must(r.t, r.job.Run())
+	require.NoError(r.t, r.job.Run())
 	// The checkpoint is durable now, even if the process crashes before Done.
 	r.durable = r.job.Checkpoint()
 	done := r.checkpointer.Done(r.job)

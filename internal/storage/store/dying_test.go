@@ -150,12 +150,12 @@ func (t dyingTable) Flush() error {
 // RemoveAll counts as one operation for each name that it removes.
 func TestDyingFSCanInterruptRemoveAll(t *testing.T) {
 	mem := vfs.NewMem()
-	must(t, mem.MkdirAll("/a/b", 0o755))
+	require.NoError(t, mem.MkdirAll("/a/b", 0o755))
 	for _, name := range []string{"/a/1", "/a/2", "/a/b/3"} {
 		overwrite(t, mem, name, nil)
 	}
 	fs := &dyingFS{FS: mem, left: 4}
-	require.True(t, runUntilCrash(func() { must(t, fs.RemoveAll("/a")) }), "it did not die")
+	require.True(t, runUntilCrash(func() { require.NoError(t, fs.RemoveAll("/a")) }), "it did not die")
 
 	// Only the first name remains.
 	names, err := mem.List("/a")

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
+	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/core/ledger"
 )
@@ -15,7 +16,7 @@ func TestTornErasureIsRepairedAtStart(t *testing.T) {
 	r := newStoreRun(t, vfs.NewMem(), NewMemoryTable(), 3)
 	r.start()
 	for r.durable.Rows < 5*blockRows || len(r.texts) == 0 {
-		must(t, r.step())
+		require.NoError(t, r.step())
 	}
 	full := r.durable.Rows / blockRows * blockRows
 	var text ledger.Row // a text row that has been written to a file
@@ -24,9 +25,9 @@ func TestTornErasureIsRepairedAtStart(t *testing.T) {
 			text = row
 		}
 	}
-	if !text.Continuation {
-		t.Fatal("no text is in a file")
-	}
+	require.True(t, text.Continuation, "no text is in a file")
+
+	// Find the first row of its payment, and erase that payment's text.
 	first := r.state.Rows(text.Position, 1)[0]
 	for p := text.Position; first.Continuation; p-- {
 		first = r.state.Rows(p, 1)[0]
@@ -36,17 +37,16 @@ func TestTornErasureIsRepairedAtStart(t *testing.T) {
 	r.truth.Apply(uint64(len(r.entries)), 1, e)
 	r.state.Apply(uint64(len(r.entries)), 1, e)
 
+	// Tear the block, and restart.
 	h := r.store.history
 	n := text.Position / blockRows
 	f := h.files[n/h.fileBlocks]
-	if _, err := f.WriteAt(make([]byte, historyBlock/2), int64(1+n%h.fileBlocks)*historyBlock); err != nil {
-		t.Fatal(err)
-	}
-	must(t, r.store.Close())
-	must(t, r.dir.Close())
+	_, err := f.WriteAt(make([]byte, historyBlock/2), int64(1+n%h.fileBlocks)*historyBlock)
+	require.NoError(t, err)
+	require.NoError(t, r.store.Close())
+	require.NoError(t, r.dir.Close())
 	r.start()
 	r.check()
-	if _, err := r.fs.Stat(r.dir.File(r.store.history.erasing())); err == nil {
-		t.Error("ERASING stays, and would undo later erasures")
-	}
+	_, err = r.fs.Stat(r.dir.File(r.store.history.erasing()))
+	require.Error(t, err, "ERASING stays, and would undo later erasures")
 }

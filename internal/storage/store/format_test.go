@@ -31,7 +31,7 @@ func checkpointed(t *testing.T) *storeRun {
 	r := newStoreRun(t, vfs.NewMem(), NewMemoryTable(), 1)
 	r.start()
 	for r.durable.Rows < 4*blockRows || r.store.Busy() {
-		must(t, r.step())
+		require.NoError(t, r.step())
 	}
 	return r
 }
@@ -51,18 +51,18 @@ func TestUnknownCheckpointFormat(t *testing.T) {
 		{"RBCHECK", 12, datadir.ErrNewerFormat, "the ledger checkpoint has format version 12, but this program reads only versions 4 to 11: it was written by a newer"},
 	} {
 		r := checkpointed(t)
-		must(t, r.store.Close())
+		require.NoError(t, r.store.Close())
 		value, _, err := r.table.Get(checkpointKey, nil)
-		must(t, err)
+		require.NoError(t, err)
 		value = bytes.Clone(value[:len(value)-4])
 		value[bytes.Index(value, []byte(c.behind))+len(c.behind)] = c.version
-		must(t, r.table.Apply(Batch{{checkpointKey, binary.LittleEndian.AppendUint32(value, datadir.Checksum(0, value))}}))
+		require.NoError(t, r.table.Apply(Batch{{checkpointKey, binary.LittleEndian.AppendUint32(value, datadir.Checksum(0, value))}}))
 
 		s, err := Open(r.dir, Options{Table: func(string) (Table, error) { return r.table, nil }})
 		if c.behind != "" {
-			must(t, err)
+			require.NoError(t, err)
 			_, err = s.State(1)
-			must(t, s.Close())
+			require.NoError(t, s.Close())
 		}
 		mustBeFormatError(t, err, c.kind, c.want)
 	}
@@ -85,7 +85,7 @@ func TestUnknownRowFormat(t *testing.T) {
 func TestUnknownIndexFormat(t *testing.T) {
 	for _, version := range []string{"001", "999"} {
 		mem := vfs.NewMem()
-		must(t, mem.MkdirAll(testDir, 0o700))
+		require.NoError(t, mem.MkdirAll(testDir, 0o700))
 		overwrite(t, mem, testDir+"/marker.format-version.000001."+version, nil)
 		_, err := OpenPebble(mem, testDir, PebbleOptions{})
 		mustBeFormatError(t, err, datadir.ErrNewerFormat, "format that this program does not support")

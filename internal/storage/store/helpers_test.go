@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
+	"github.com/stretchr/testify/require"
 	"go.etcd.io/raft/v3/raftpb"
 
 	"raftbank/internal/core/txn"
@@ -38,7 +39,7 @@ func show(e *raftpb.Entry) string {
 func mustDir(tb testing.TB, fsys vfs.FS) *datadir.Dir {
 	tb.Helper()
 	d, err := datadir.Open(fsys, testDir, testIdentity())
-	must(tb, err)
+	require.NoError(tb, err)
 	return d
 }
 
@@ -55,38 +56,31 @@ func openLog(d *datadir.Dir, o raftlog.Options) (*raftlog.Log, error) {
 func mustLog(tb testing.TB, d *datadir.Dir) *raftlog.Log {
 	tb.Helper()
 	l, err := openLog(d, raftlog.Options{SegmentBytes: 4096, Voters: []uint64{1, 2, 3}})
-	must(tb, err)
+	require.NoError(tb, err)
 	return l
 }
 
 // swappableFS is a file system that can be replaced under an open directory.
 type swappableFS struct{ vfs.FS }
 
-func must(tb testing.TB, err error) {
-	tb.Helper()
-	if err != nil {
-		tb.Fatal(err)
-	}
-}
-
 func readAll(tb testing.TB, fsys vfs.FS, name string) []byte {
 	tb.Helper()
 	f, err := fsys.Open(name)
-	must(tb, err)
+	require.NoError(tb, err)
 	raw, err := io.ReadAll(f)
-	must(tb, err)
-	must(tb, f.Close())
+	require.NoError(tb, err)
+	require.NoError(tb, f.Close())
 	return raw
 }
 
 func overwrite(tb testing.TB, fsys vfs.FS, name string, data []byte) {
 	tb.Helper()
 	f, err := fsys.Create(name, vfs.WriteCategoryUnspecified)
-	must(tb, err)
+	require.NoError(tb, err)
 	_, err = f.Write(bytes.Clone(data)) // vfs may modify the buffer
-	must(tb, err)
-	must(tb, f.Sync())
-	must(tb, f.Close())
+	require.NoError(tb, err)
+	require.NoError(tb, f.Sync())
+	require.NoError(tb, f.Close())
 }
 
 // unlessRace returns n, or the cheaper value race if the race detector is enabled.

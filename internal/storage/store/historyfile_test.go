@@ -1,12 +1,12 @@
 package store
 
 import (
-	"errors"
 	"strings"
 	"syscall"
 	"testing"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
+	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/core/ledger"
 )
@@ -39,19 +39,17 @@ func TestFailedWriteBackFailsLaterSyncs(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			disk := lossyFS{vfs.NewMem(), make(chan int64), make(chan error)}
 			s, err := Open(mustDir(t, disk), Options{})
-			must(t, err)
+			require.NoError(t, err)
 			defer s.Close()
 			for s.history.written < writeBackBytes {
-				must(t, s.history.appendRaw(make([]byte, ledger.RowSize)))
+				require.NoError(t, s.history.appendRaw(make([]byte, ledger.RowSize)))
 			}
 			s.Step(1)
 			<-disk.calls // the write-back is under way
 			done := make(chan error)
 			go func() { done <- sync(s) }()
 			disk.results <- syscall.EIO
-			if err := <-done; !errors.Is(err, syscall.EIO) {
-				t.Errorf("got %v, want the error of the write-back", err)
-			}
+			require.ErrorIs(t, <-done, syscall.EIO)
 		})
 	}
 }

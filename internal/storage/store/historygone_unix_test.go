@@ -16,15 +16,15 @@ import (
 
 func TestCheckerNoticesADeletedOrReplacedFile(t *testing.T) {
 	d, err := datadir.Open(vfs.Default, t.TempDir()+"/data", datadir.Identity{Server: 1, Shard: 1, Incarnation: 1})
-	must(t, err)
+	require.NoError(t, err)
 	defer d.Close()
 	h, err := openHistory(d, d.File("state"), historyEnd{}, Options{})
-	must(t, err)
+	require.NoError(t, err)
 	defer h.Close()
 	for range blockRows {
-		must(t, h.appendRaw(make([]byte, ledger.RowSize)))
+		require.NoError(t, h.appendRaw(make([]byte, ledger.RowSize)))
 	}
-	must(t, h.writeOut())
+	require.NoError(t, h.writeOut())
 	name := h.fileName(0)
 	content := readAll(t, vfs.Default, name)
 	check := func(state string, want error) {
@@ -32,13 +32,13 @@ func TestCheckerNoticesADeletedOrReplacedFile(t *testing.T) {
 		require.ErrorIs(t, err, want, state)
 	}
 	check("intact", nil)
-	must(t, os.Remove(name))
+	require.NoError(t, os.Remove(name))
 	check("deleted", datadir.ErrGone)
-	must(t, os.WriteFile(name, content, 0o600))
+	require.NoError(t, os.WriteFile(name, content, 0o600))
 	check("replaced", datadir.ErrGone)
 
 	// The advice for a single file is to restart, which would found a new bank in an empty directory.
-	must(t, os.Rename(d.File(""), d.File("")+"-moved"))
+	require.NoError(t, os.Rename(d.File(""), d.File("")+"-moved"))
 	_, err = h.checker().Check(0, 1)
 	require.Error(t, err)
 	require.True(t, strings.HasPrefix(err.Error(), "data directory "), err.Error())

@@ -45,19 +45,19 @@ func (c *readCounter) Get(key, into []byte) ([]byte, bool, error) {
 
 func newIndexRun(t *testing.T, table Table, o indexOptions) *indexRun {
 	h, err := openHistory(mustDir(t, vfs.NewMem()), "/h", historyEnd{}, Options{CacheBytes: 1 << 20})
-	must(t, err)
+	require.NoError(t, err)
 	r := &indexRun{t: t, table: &readCounter{Table: table}, history: h, options: o}
 	r.index = openIndex(r.table, h, indexState{}, o)
 	r.limitFilter(DefaultFilterBytes)
-	t.Cleanup(func() { must(t, errors.Join(r.index.close(), table.Close(), h.Close())) })
+	t.Cleanup(func() { require.NoError(t, errors.Join(r.index.close(), table.Close(), h.Close())) })
 	return r
 }
 
 // reopen starts the index again, from a state that a checkpoint recorded.
 func (r *indexRun) reopen(s indexState) {
-	must(r.t, r.index.close())
+	require.NoError(r.t, r.index.close())
 	r.index = openIndex(r.table, r.history, s, r.options)
-	must(r.t, r.index.loadFilter(r.filterBytes))
+	require.NoError(r.t, r.index.loadFilter(r.filterBytes))
 }
 
 func (r *indexRun) reads() int { return int(r.table.gets.Load()) }
@@ -169,7 +169,7 @@ func TestRepeatedRunsAreWrittenOnce(t *testing.T) {
 
 	// The buckets have one entry for each id.
 	entries := 0
-	must(t, table.Scan([]byte{bucketPrefix}, []byte{bucketPrefix + 1}, func(_, value []byte) error {
+	require.NoError(t, table.Scan([]byte{bucketPrefix}, []byte{bucketPrefix + 1}, func(_, value []byte) error {
 		entries += len(value) / entryBytes
 		return nil
 	}))
@@ -198,11 +198,11 @@ func TestOtherRunAtTheSamePosition(t *testing.T) {
 func TestBucketsSurviveCompaction(t *testing.T) {
 	mem := vfs.NewMem()
 	table, err := OpenPebble(mem, "/i", PebbleOptions{})
-	must(t, err)
+	require.NoError(t, err)
 	r := newIndexRun(t, table, indexOptions{Window: 64, Layout: BucketLayout{Bits: 6, FillBits: 4}})
 	for range 3 {
 		r.pay(700, "random")
-		must(t, table.(*pebbleTable).db.Compact(t.Context(), []byte{0}, []byte{0xff}, false))
+		require.NoError(t, table.(*pebbleTable).db.Compact(t.Context(), []byte{0}, []byte{0xff}, false))
 		r.reopen(r.index.state)
 		r.check(3)
 	}
@@ -210,12 +210,12 @@ func TestBucketsSurviveCompaction(t *testing.T) {
 	// A new start finds an old id, and loads the whole first tier.
 	r.options.Background = true // several goroutines load the filter
 	x := openIndex(table, r.history, r.index.state, r.options)
-	must(t, x.loadFilter(DefaultFilterBytes))
+	require.NoError(t, x.loadFilter(DefaultFilterBytes))
 	at, ok := x.Get(r.ids[5])
 	require.True(t, ok)
 	require.Equal(t, uint64(5), at)
 	require.False(t, slices.ContainsFunc(x.filter.tiers[0], func(p partition) bool { return !p.loaded }))
-	must(t, x.close())
+	require.NoError(t, x.close())
 	require.Equal(t, "pebble.concatenate", table.(*pebbleTable).options.Merger.Name)
 }
 
@@ -225,7 +225,7 @@ func TestCheckpointKeysSortBeforeIDs(t *testing.T) {
 	r := newStoreRun(t, vfs.NewMem(), NewMemoryTable(), 1)
 	r.start()
 	for r.job == nil {
-		must(t, r.step())
+		require.NoError(t, r.step())
 	}
 	for _, p := range r.job.batch() {
 		require.Less(t, p.Key[0], byte(min(indexPrefix, bucketPrefix)), "a checkpoint writes the key %q", p.Key)
@@ -252,7 +252,7 @@ func TestBucketFormat(t *testing.T) {
 	r := newIndexRun(t, table, indexOptions{Window: 2})
 	r.pay(3, "random")
 	var got []string
-	must(t, table.Scan(nil, []byte{0xff}, func(key, value []byte) error {
+	require.NoError(t, table.Scan(nil, []byte{0xff}, func(key, value []byte) error {
 		got = append(got, hex.EncodeToString(key)+"="+hex.EncodeToString(value))
 		return nil
 	}))
@@ -273,7 +273,7 @@ func TestTruncatedBucketIsDamage(t *testing.T) {
 
 	// Add one stray byte to a bucket.
 	key := bucketKey(nil, 0, smallBuckets.bucket(0, r.index.bucket.of(&r.ids[0])))
-	must(t, table.Append(func(yield func(key, value []byte) bool) { yield(key, []byte{1}) }))
+	require.NoError(t, table.Append(func(yield func(key, value []byte) bool) { yield(key, []byte{1}) }))
 	for name, read := range map[string]func(){
 		"lookup": func() { r.index.Get(r.ids[0]) },
 		"start": func() {

@@ -78,11 +78,11 @@ func TestIndexKeepsEveryID(t *testing.T) {
 			table := &countingTable{Table: NewMemoryTable()}
 			if onDisk {
 				p, err := OpenPebble(vfs.NewMem(), "/i", PebbleOptions{})
-				must(t, err)
+				require.NoError(t, err)
 				table.Table = p
 			}
 			h, err := openHistory(mustDir(t, vfs.NewMem()), "/h", historyEnd{}, Options{CacheBytes: 1 << 20})
-			must(t, err)
+			require.NoError(t, err)
 			x := openIndex(table, h, indexState{}, indexOptions{Layout: smallBuckets, Window: 64, Background: onDisk, Place: 1, Places: 3})
 			seen := map[ledger.TransferID]uint64{}
 			var order []ledger.TransferID
@@ -108,11 +108,11 @@ func TestIndexKeepsEveryID(t *testing.T) {
 
 			// All but the latest ids have reached the table.
 			x.awaitRun()
-			must(t, x.close())
+			require.NoError(t, x.close())
 			require.GreaterOrEqual(t, x.state.indexed, uint64(len(order))-128, name)
 			require.LessOrEqual(t, table.keys, len(order), name)
-			must(t, table.Close())
-			must(t, h.Close())
+			require.NoError(t, table.Close())
+			require.NoError(t, h.Close())
 		}
 	}
 }
@@ -162,7 +162,7 @@ func TestIDGroupsKeepTheLatestPosition(t *testing.T) {
 			}
 		}
 		run := idGroups{ids: ids, table: table, stored: &stored}
-		must(t, errors.Join(table.Ingest(run.run), run.err))
+		require.NoError(t, errors.Join(table.Ingest(run.run), run.err))
 		for _, e := range ids {
 			want[e.id] = e.position
 		}
@@ -172,9 +172,9 @@ func TestIDGroupsKeepTheLatestPosition(t *testing.T) {
 			for lo := range uint64(2000) {
 				id := testID(hi, lo)
 				value, _, err := table.Get(groupKey(nil, &id), nil)
-				must(t, err)
+				require.NoError(t, err)
 				got, ok, err := findInGroup(value, &id)
-				must(t, err)
+				require.NoError(t, err)
 				at, there := want[id]
 				require.Equal(t, there, ok, "id %d/%d", hi, lo)
 				require.Equal(t, at, got, "id %d/%d", hi, lo)

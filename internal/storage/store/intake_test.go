@@ -45,8 +45,8 @@ func (r *fetchRun) open(fs vfs.FS) {
 	var err error
 	r.disk = &swappableFS{fs}
 	r.dir, err = datadir.Open(r.disk, "/data/3", r.identity())
-	must(r.t, err)
-	must(r.t, r.dir.SetMembers([]uint64{1, 2, 3}))
+	require.NoError(r.t, err)
+	require.NoError(r.t, r.dir.SetMembers([]uint64{1, 2, 3}))
 	o := Options{Window: 8, CacheBytes: 8192, HistoryBytes: 3 * historyBlock}
 	// Pebble bypasses r.disk, because a simulated crash must not panic on one of its goroutines.
 	o.Table = func(path string) (Table, error) { return OpenPebble(fs, path, PebbleOptions{MemTableBytes: 64 << 10}) }
@@ -62,11 +62,11 @@ func (r *fetchRun) open(fs vfs.FS) {
 		}
 	}
 	r.store, err = Open(r.dir, o)
-	must(r.t, err)
+	require.NoError(r.t, err)
 	r.state, err = r.store.State(1)
-	must(r.t, err)
+	require.NoError(r.t, err)
 	r.log, err = openLog(r.dir, raftlog.Options{SegmentBytes: 8 << 10, Voters: []uint64{1, 2, 3}, Start: r.store.Last().Start})
-	must(r.t, err)
+	require.NoError(r.t, err)
 	r.intake = r.store.NewIntake(IntakeOptions{ProgressRows: 2 * blockRows})
 }
 
@@ -76,12 +76,12 @@ func (r *fetchRun) follow(n int) {
 	at, _ := r.state.Applied()
 	for i := at; i < min(uint64(n), uint64(len(r.from.entries))); i++ {
 		r.state.Apply(i+1, 1, r.from.entries[i])
-		must(r.t, r.log.Append(hard(1, 0, i+1), []*raftpb.Entry{ent(i+1, 1, "x")}, true))
+		require.NoError(r.t, r.log.Append(hard(1, 0, i+1), []*raftpb.Entry{ent(i+1, 1, "x")}, true))
 		if i == uint64(n)/2 {
-			must(r.t, r.store.Begin(r.log.SegmentFor(i+1)))
+			require.NoError(r.t, r.store.Begin(r.log.SegmentFor(i+1)))
 			for r.store.Busy() {
 				if j := r.store.Step(4); j != nil {
-					must(r.t, j.Run())
+					require.NoError(r.t, j.Run())
 					r.store.Done(j)
 				}
 			}
@@ -94,27 +94,27 @@ func (r *fetchRun) follow(n int) {
 func (r *fetchRun) step() bool {
 	r.t.Helper()
 	m, ok, err := r.from.store.Pin()
-	must(r.t, err)
+	require.NoError(r.t, err)
 	require.True(r.t, ok, "nothing to fetch")
 	ok, err = r.intake.Aim(m)
 	require.NoError(r.t, err)
 	require.True(r.t, ok)
 	if !r.still && r.rng.IntN(40) == 0 { // the source unpins its checkpoint and moves on
-		must(r.t, r.from.store.Unpin())
+		require.NoError(r.t, r.from.store.Unpin())
 		for range 40 {
-			must(r.t, r.from.step())
+			require.NoError(r.t, r.from.step())
 		}
 		r.did["source advanced"]++
 		return false
 	}
-	must(r.t, r.intake.Work(1+r.rng.IntN(40)))
+	require.NoError(r.t, r.intake.Work(1+r.rng.IntN(40)))
 	kind, position := r.intake.Wants()
 	if kind == wire.PartNone {
 		if !r.intake.Complete() {
 			return false
 		}
 		ok, err := r.intake.Install(r.log.SegmentFor(m.Index))
-		must(r.t, err)
+		require.NoError(r.t, err)
 		require.True(r.t, ok, "a checkpoint that was fetched whole does not fit together")
 		return true
 	}
@@ -130,7 +130,7 @@ func (r *fetchRun) step() bool {
 
 	// A part is taken unless it is damaged, and the next one follows it.
 	ok, err = r.intake.Take(p)
-	must(r.t, err)
+	require.NoError(r.t, err)
 	require.NotEqual(r.t, bad, ok)
 	next, at := r.intake.Wants()
 	if ok && next == kind {
@@ -157,7 +157,7 @@ func fetchCrash(t *testing.T, seed uint64, at int, pebble bool, did map[string]i
 	from := newStoreRun(t, vfs.NewMem(), NewMemoryTable(), seed)
 	from.start()
 	for from.state.RowCount() < 9*blockRows || from.durable.Index < 20 {
-		must(t, from.step())
+		require.NoError(t, from.step())
 	}
 	r := &fetchRun{t: t, rng: rand.New(rand.NewPCG(seed, uint64(at))), from: from, mem: vfs.NewCrashableMem(), did: did}
 	if !pebble {
@@ -185,10 +185,10 @@ func fetchCrash(t *testing.T, seed uint64, at int, pebble bool, did map[string]i
 		}
 		r.mem = r.mem.CrashClone(vfs.CrashCloneCfg{UnsyncedDataPercent: r.rng.IntN(101), RNG: r.rng})
 	} else {
-		must(t, r.intake.Close())
-		must(t, r.log.Close())
-		must(t, r.store.Close())
-		must(t, r.dir.Close())
+		require.NoError(t, r.intake.Close())
+		require.NoError(t, r.log.Close())
+		require.NoError(t, r.store.Close())
+		require.NoError(t, r.dir.Close())
 	}
 
 	// The replica restarts with a consistent state and log.
@@ -209,15 +209,15 @@ func fetchCrash(t *testing.T, seed uint64, at int, pebble bool, did map[string]i
 		}
 		for !r.step() {
 		}
-		must(t, r.intake.Close())
-		must(t, r.log.Close())
-		must(t, r.store.Close())
-		must(t, r.dir.Close())
+		require.NoError(t, r.intake.Close())
+		require.NoError(t, r.log.Close())
+		require.NoError(t, r.store.Close())
+		require.NoError(t, r.dir.Close())
 		r.open(r.mem)
 		r.check()
 	}
-	must(t, r.log.Close())
-	must(t, r.store.Close())
+	require.NoError(t, r.log.Close())
+	require.NoError(t, r.store.Close())
 	return died
 }
 
@@ -261,10 +261,10 @@ func TestFetchOnPebble(t *testing.T) {
 func TestPinnedCheckpointExcludesNewerPages(t *testing.T) {
 	r := newStoreRun(t, vfs.NewMem(), NewMemoryTable(), 1)
 	r.start()
-	must(t, r.store.Begin(1))
+	require.NoError(t, r.store.Begin(1))
 	for r.store.Busy() {
 		if j := r.store.Step(100); j != nil {
-			must(t, j.Run())
+			require.NoError(t, j.Run())
 			r.store.Done(j)
 		}
 	}
@@ -279,7 +279,7 @@ func TestPinnedCheckpointExcludesNewerPages(t *testing.T) {
 
 	// The checkpoint has its old pages, and can serve them all.
 	m, ok, err := r.store.Pin()
-	must(t, err)
+	require.NoError(t, err)
 	require.True(t, ok)
 	require.Equal(t, before, int(m.Pages))
 	for p := range m.Pages {

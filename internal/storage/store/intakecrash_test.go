@@ -20,7 +20,7 @@ func newFetchRun(t *testing.T, seed uint64, pebble bool) *fetchRun {
 	from := newStoreRun(t, vfs.NewMem(), NewMemoryTable(), seed)
 	from.start()
 	for from.state.RowCount() < 9*blockRows || from.durable.Index < 20 {
-		must(t, from.step())
+		require.NoError(t, from.step())
 	}
 	r := &fetchRun{t: t, rng: rand.New(rand.NewPCG(seed, 4)), from: from, mem: vfs.NewCrashableMem(), did: map[string]int{}}
 	if !pebble {
@@ -52,15 +52,15 @@ func rowsKept(r *fetchRun) uint64 {
 	clone := r.mem.CrashClone(vfs.CrashCloneCfg{})
 	path := r.dir.File(generationName(2))
 	dir, err := datadir.Open(clone, r.dir.Path(), r.identity())
-	must(r.t, err)
+	require.NoError(r.t, err)
 	at := &Intake{store: &Store{dir: dir}}
 	end, ids, err := at.readProgress(clone.PathJoin(generationName(2), progressName))
 	if errors.Is(err, fs.ErrNotExist) {
 		return 0
 	}
-	must(r.t, err)
+	require.NoError(r.t, err)
 	h, err := openHistory(dir, path, end, Options{})
-	must(r.t, err)
+	require.NoError(r.t, err)
 	block := make([]byte, historyBlock)
 	for n := range end.rows / blockRows {
 		require.NoError(r.t, h.load(n, block))
@@ -77,7 +77,7 @@ func rowsKept(r *fetchRun) uint64 {
 		require.True(r.t, ok)
 		require.Equal(r.t, position, got)
 	}
-	must(r.t, h.Close())
+	require.NoError(r.t, h.Close())
 	return end.rows
 }
 
@@ -92,14 +92,14 @@ func TestKillAtEveryStepOfDroppingAFetch(t *testing.T) {
 		for r.intake.saved < 6*blockRows {
 			require.False(t, r.step(), "the fetch has come to its end")
 		}
-		must(t, r.intake.Close())
+		require.NoError(t, r.intake.Close())
 
 		// Kill the replica while it drops the partial fetch.
 		r.disk.FS = &dyingFS{FS: r.mem, left: at}
-		died := runUntilCrash(func() { must(t, r.intake.Drop()) })
-		must(t, r.log.Close())
-		must(t, r.store.Close())
-		must(t, r.dir.Close())
+		died := runUntilCrash(func() { require.NoError(t, r.intake.Drop()) })
+		require.NoError(t, r.log.Close())
+		require.NoError(t, r.store.Close())
+		require.NoError(t, r.dir.Close())
 		r.open(r.mem) // only the process was killed, so unsynced data survives
 		if _, ok := r.peekProgress(); ok && died {
 			r.did["kept"]++
@@ -108,14 +108,14 @@ func TestKillAtEveryStepOfDroppingAFetch(t *testing.T) {
 		// The next fetch completes, and gives the right state.
 		for !r.step() {
 		}
-		must(t, r.intake.Close())
-		must(t, r.log.Close())
-		must(t, r.store.Close())
-		must(t, r.dir.Close())
+		require.NoError(t, r.intake.Close())
+		require.NoError(t, r.log.Close())
+		require.NoError(t, r.store.Close())
+		require.NoError(t, r.dir.Close())
 		r.open(r.mem)
 		r.check()
-		must(t, r.log.Close())
-		must(t, r.store.Close())
+		require.NoError(t, r.log.Close())
+		require.NoError(t, r.store.Close())
 		if !died {
 			require.GreaterOrEqual(t, at, 8)
 			return
@@ -130,7 +130,7 @@ func TestStartRemovesHistoryFilesAfterTheCheckpoint(t *testing.T) {
 	r := newStoreRun(t, mem, NewMemoryTable(), 3)
 	r.start()
 	for r.durable.Index == 0 || r.store.Busy() {
-		must(t, r.step())
+		require.NoError(t, r.step())
 	}
 
 	// Write nine blocks of rows after the checkpoint, and crash.
@@ -140,18 +140,18 @@ func TestStartRemovesHistoryFilesAfterTheCheckpoint(t *testing.T) {
 		r.truth.Apply(uint64(len(r.entries)), 1, e)
 		r.state.Apply(uint64(len(r.entries)), 1, e)
 	}
-	must(t, r.store.history.writeOut())
+	require.NoError(t, r.store.history.writeOut())
 	was := len(r.store.history.files)
-	must(t, r.store.Close())
-	must(t, r.dir.Close())
+	require.NoError(t, r.store.Close())
+	require.NoError(t, r.dir.Close())
 	r.table.Crash(0)
 
 	// The start keeps only the files that the checkpoint needs, of three blocks each.
 	d := mustDir(t, mem)
 	s, err := Open(d, Options{HistoryBytes: 3 * historyBlock, Table: func(string) (Table, error) { return r.table, nil }})
-	must(t, err)
+	require.NoError(t, err)
 	names, err := mem.List(s.path)
-	must(t, err)
+	require.NoError(t, err)
 	names = slices.DeleteFunc(names, func(name string) bool { return !strings.HasPrefix(name, historyFiles.Prefix) })
 	want := int((r.durable.Rows/blockRows + 2) / 3)
 	require.Len(t, names, want)

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
+	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/core/ledger"
 )
@@ -32,17 +33,16 @@ func TestFetchErasesTextInRowsThatItAlreadyHas(t *testing.T) {
 		})
 	}
 	stop := func() {
-		must(t, r.intake.Close())
-		must(t, r.log.Close())
-		must(t, r.store.Close())
-		must(t, r.dir.Close())
+		require.NoError(t, r.intake.Close())
+		require.NoError(t, r.log.Close())
+		require.NoError(t, r.store.Close())
+		require.NoError(t, r.dir.Close())
 	}
 	r.open(r.mem)
 	r.follow(len(from.entries))
-	if !hasText() {
-		t.Fatal("the replica lacks the text before the erasure")
-	}
+	require.True(t, hasText(), "the replica lacks the text before the erasure")
 
+	// The source erases the text, and the replica fetches its checkpoint.
 	from.change(ledger.EraseText(payment.ID()))
 	from.saveAndRestart()
 	for !r.step() {
@@ -50,10 +50,6 @@ func TestFetchErasesTextInRowsThatItAlreadyHas(t *testing.T) {
 	stop()
 	r.open(r.mem)
 	defer stop()
-	if got, want := r.state.RowCount(), from.state.RowCount(); got != want {
-		t.Fatalf("the replica has %d rows, want %d", got, want)
-	}
-	if hasText() {
-		t.Error("the erased text is still in the history after the fetch")
-	}
+	require.Equal(t, from.state.RowCount(), r.state.RowCount())
+	require.False(t, hasText(), "the erased text is still in the history after the fetch")
 }

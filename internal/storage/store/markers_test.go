@@ -52,7 +52,7 @@ func TestFailedDirectorySyncReturnsItsCause(t *testing.T) {
 		fs.left.Store(n)
 		err := useTable(fs)
 		if fs.left.Load() > 0 {
-			must(t, err)
+			require.NoError(t, err)
 			break
 		}
 		refused++
@@ -82,10 +82,10 @@ func useTable(fs vfs.FS) error {
 func TestFailedMarkerSyncFailsTheTable(t *testing.T) {
 	fs := &failingDirSyncFS{FS: vfs.NewMem(), dir: "/t"}
 	fs.left.Store(2) // the first sync comes before the marker is created
-	must(t, fs.MkdirAll("/t", 0o755))
+	require.NoError(t, fs.MkdirAll("/t", 0o755))
 	p := &pebbleTable{path: "/t", failure: newPebbleFailure("/t")}
 	marker, _, err := atomicfs.LocateMarker(markersFS{fs, p.failure}, "/t", "manifest")
-	must(t, err)
+	require.NoError(t, err)
 	require.ErrorIs(t, p.call("test", func() error { return marker.Move("MANIFEST-000001") }), syscall.EIO)
 	require.ErrorIs(t, p.Health(), syscall.EIO)
 }
@@ -125,7 +125,7 @@ func TestMarkersAreNeverLost(t *testing.T) {
 		}
 	}
 	for range 3 {
-		must(t, useTable(fs))
+		require.NoError(t, useTable(fs))
 	}
 	require.GreaterOrEqual(t, created, 6)
 	require.GreaterOrEqual(t, removed, 5)

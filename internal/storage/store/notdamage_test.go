@@ -33,18 +33,18 @@ func TestBugsAreNotDamage(t *testing.T) {
 	skip.OnWindows(t, "to remove open files")
 	dir := t.TempDir() + "/t"
 	table, err := OpenPebble(vfs.Default, dir, PebbleOptions{})
-	must(t, err)
+	require.NoError(t, err)
 	wantErrorNotDamage(t, "keys out of order", table.Ingest(descendingRun))
-	must(t, table.Ingest(oneRun))
+	require.NoError(t, table.Ingest(oneRun))
 	p := table.(*pebbleTable)
 	wantErrorNotDamage(t, "a bug", p.call("test", func() error { return errors.New("an assertion has failed") }))
 	require.ErrorIs(t, p.call("test", func() error { return pebble.ErrCorruption }), datadir.ErrDamaged, "corruption")
-	must(t, table.Close())
+	require.NoError(t, table.Close())
 	// Use an empty table. Otherwise Pebble might notice its missing files first, and report damage.
 	dir += "-empty"
 	table, err = OpenPebble(vfs.Default, dir, PebbleOptions{})
 	require.NoError(t, err)
-	must(t, vfs.Default.RemoveAll(dir))
+	require.NoError(t, vfs.Default.RemoveAll(dir))
 	wantErrorNotDamage(t, "no directory for a run", table.Ingest(oneRun))
-	must(t, table.Close())
+	require.NoError(t, table.Close())
 }

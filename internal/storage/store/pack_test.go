@@ -55,13 +55,13 @@ func newPackRun(t testing.TB, fs vfs.FS) *packRun {
 			copy(row, r.rows[i-2])
 		}
 		r.rows = append(r.rows, row)
-		must(t, r.h.appendRaw(row))
+		require.NoError(t, r.h.appendRaw(row))
 	}
-	must(t, r.h.writeOut())
+	require.NoError(t, r.h.writeOut())
 	for _, f := range r.h.files {
-		must(t, f.SyncData())
+		require.NoError(t, f.SyncData())
 	}
-	must(t, datadir.SyncDir(fs, r.h.path))
+	require.NoError(t, datadir.SyncDir(fs, r.h.path))
 	r.reopen(fs)
 	return r
 }
@@ -74,14 +74,14 @@ func (r *packRun) open(fs vfs.FS, rows uint64) {
 	r.t.Helper()
 	var err error
 	r.h, err = openPackHistory(mustDir(r.t, fs), rows)
-	must(r.t, err)
+	require.NoError(r.t, err)
 	r.packer = packer{history: r.h}
 	r.packer.cover(rows, packLevel)
 }
 
 func (r *packRun) reopen(fs vfs.FS) {
 	r.t.Helper()
-	must(r.t, errors.Join(r.packer.close(), r.h.Close(), r.h.dir.Close()))
+	require.NoError(r.t, errors.Join(r.packer.close(), r.h.Close(), r.h.dir.Close()))
 	r.open(fs, packRows)
 }
 
@@ -93,7 +93,7 @@ func (r *packRun) erase(positions ...uint64) {
 
 func (r *packRun) packAll() {
 	r.t.Helper()
-	must(r.t, r.packer.catchUp())
+	require.NoError(r.t, r.packer.catchUp())
 	for n := range uint64(len(r.h.files)) {
 		require.Equal(r.t, n < packFullFiles, r.h.isPacked(n), "file %d is packed", n)
 	}
@@ -135,7 +135,7 @@ func (r *packRun) check() {
 func (r *packRun) stored() (all []byte) {
 	r.t.Helper()
 	names, err := r.h.fs.List(r.h.path)
-	must(r.t, err)
+	require.NoError(r.t, err)
 	for _, name := range names {
 		file := readAll(r.t, r.h.fs, r.h.fs.PathJoin(r.h.path, name))
 		all = append(all, file...)
@@ -404,7 +404,7 @@ func FuzzPackedFile(f *testing.F) {
 		}
 		overwrite(t, r.h.fs, "/fuzzed", file)
 		packed, err := r.h.fs.Open("/fuzzed")
-		must(t, err)
+		require.NoError(t, err)
 		defer packed.Close()
 		err = r.h.loadPacked(packed, 0, make([]byte, packFileBlocks*historyBlock))
 		if err != nil {

@@ -14,13 +14,13 @@ func TestPackingOutrunsTheHistory(t *testing.T) {
 	const fileBlocks = 2560
 	d := mustDir(t, vfs.NewMem())
 	h, err := openHistory(d, d.File(firstName), historyEnd{}, Options{HistoryBytes: fileBlocks * historyBlock})
-	must(t, err)
+	require.NoError(t, err)
 	row := make([]byte, ledger.RowSize)
 	write := func(blocks uint64) {
 		for range blocks * blockRows {
-			must(t, h.appendRaw(row))
+			require.NoError(t, h.appendRaw(row))
 		}
-		must(t, h.writeOut())
+		require.NoError(t, h.writeOut())
 	}
 
 	// Fill one file, which is then due for packing.
@@ -36,7 +36,7 @@ func TestPackingOutrunsTheHistory(t *testing.T) {
 		require.Greater(t, packed, written)
 		require.LessOrEqual(t, packed, max(busyBlocks, written*5/4))
 	}
-	must(t, p.close())
-	must(t, h.Close())
-	must(t, d.Close())
+	require.NoError(t, p.close())
+	require.NoError(t, h.Close())
+	require.NoError(t, d.Close())
 }

@@ -23,13 +23,13 @@ func runAtLevel(t *testing.T, level uint32) *storeRun {
 }
 
 func (r *storeRun) saveCheckpoint() {
-	must(r.t, r.store.Begin(1))
+	require.NoError(r.t, r.store.Begin(1))
 	completeCheckpoint(r.t, r.store, func(*Job) {})
 }
 
 func (r *storeRun) storedPage(number uint32) []byte {
 	data, _, err := r.table.Get(pageKey(nil, number), nil)
-	must(r.t, err)
+	require.NoError(r.t, err)
 	return data
 }
 
@@ -52,7 +52,7 @@ func TestPagesAreCompressedOnlyAfterTheUpgrade(t *testing.T) {
 
 	// A checkpoint with pages of both forms restores the same state.
 	want := r.state.Hash()
-	must(t, errors.Join(r.store.Close(), r.dir.Close()))
+	require.NoError(t, errors.Join(r.store.Close(), r.dir.Close()))
 	r.start()
 	require.Equal(t, uint64(2), r.store.Last().Index)
 	require.Equal(t, want, r.state.Hash())
@@ -63,9 +63,9 @@ func TestOtherReplicasGetPlainPages(t *testing.T) {
 	for _, level := range []uint32{ledger.LevelControls, ledger.LevelSafeguards} {
 		r := runAtLevel(t, level)
 		_, _, err := r.store.Pin()
-		must(t, err)
+		require.NoError(t, err)
 		data, _, err := r.store.Part(wire.PartPages, 0, 1<<20)
-		must(t, err)
+		require.NoError(t, err)
 		sent = append(sent, data)
 	}
 	require.NotEmpty(t, sent[0])
@@ -76,7 +76,7 @@ func TestTruncatedPageIsDamage(t *testing.T) {
 	r := runAtLevel(t, ledger.Level)
 	whole := r.storedPage(0)
 	for size := len(compressedMark); size < len(whole); size++ {
-		must(t, r.table.Apply(Batch{{pageKey(nil, 0), whole[:size]}}))
+		require.NoError(t, r.table.Apply(Batch{{pageKey(nil, 0), whole[:size]}}))
 		_, err := r.store.page(r.table, 0)
 		require.ErrorIs(t, err, datadir.ErrDamaged, "size %d", size)
 	}
@@ -97,7 +97,7 @@ func TestCompressedPagesSurviveTheGrowthOfTheBuffer(t *testing.T) {
 	job := &Job{pages: slices.Clone(pages)}
 	new(pageCompressor).compress(job.pages)
 	table := NewMemoryTable()
-	must(t, table.Apply(job.batch()))
+	require.NoError(t, table.Apply(job.batch()))
 	for _, want := range pages {
 		got, err := new(Store).page(table, want.Number)
 		require.NoError(t, err)

@@ -78,18 +78,18 @@ func TestCrashInPebble(t *testing.T) {
 	r := newStoreRun(t, c.fs, nil, 1)
 	r.start()
 	for range 500 {
-		must(t, r.step())
+		require.NoError(t, r.step())
 		c.durable.Store(r.durable.Index)
 	}
 	c.stop(t, 400)
-	must(t, r.store.Close())
+	require.NoError(t, r.store.Close())
 	for _, i := range c.taken {
 		t.Logf("a crash before %s", i.at)
 		again := *r
 		again.fs, again.durable = i.mem, Checkpoint{Start: raftlog.Start{Index: i.durable}}
 		again.start()
 		again.check()
-		must(t, again.store.Close())
+		require.NoError(t, again.store.Close())
 	}
 }
 
@@ -102,17 +102,17 @@ func TestFetchCrashInPebble(t *testing.T) {
 	}
 	r := newFetchRun(t, 2, true)
 	c := takeImages(r.mem, 2)
-	must(t, r.log.Close())
-	must(t, r.store.Close())
-	must(t, r.dir.Close())
+	require.NoError(t, r.log.Close())
+	require.NoError(t, r.store.Close())
+	require.NoError(t, r.dir.Close())
 	r.open(c.fs)
 	r.follow(12)
 	for !r.step() {
 	}
 	c.stop(t, 100)
-	must(t, r.intake.Close())
-	must(t, r.log.Close())
-	must(t, r.store.Close())
+	require.NoError(t, r.intake.Close())
+	require.NoError(t, r.log.Close())
+	require.NoError(t, r.store.Close())
 
 	// Restart from each image, and fetch again if it has the old state.
 	for _, i := range c.taken {
@@ -123,15 +123,15 @@ func TestFetchCrashInPebble(t *testing.T) {
 			again.did["fetched after a crash"]++
 			for !again.step() {
 			}
-			must(t, again.intake.Close())
-			must(t, again.log.Close())
-			must(t, again.store.Close())
-			must(t, again.dir.Close())
+			require.NoError(t, again.intake.Close())
+			require.NoError(t, again.log.Close())
+			require.NoError(t, again.store.Close())
+			require.NoError(t, again.dir.Close())
 			again.open(again.mem)
 		}
 		again.check()
-		must(t, again.log.Close())
-		must(t, again.store.Close())
+		require.NoError(t, again.log.Close())
+		require.NoError(t, again.store.Close())
 	}
 	require.NotZero(t, r.did["fetched after a crash"], "no crash before the end")
 }
@@ -152,15 +152,15 @@ func TestCrashWhilePebbleIsOpened(t *testing.T) {
 		}}
 		for range 3 {
 			p, err := OpenPebble(fsys, "/data/index", PebbleOptions{})
-			must(t, err)
+			require.NoError(t, err)
 			if flushed == 0 {
 				var b Batch
 				b.Set([]byte("key"), []byte("value"))
-				must(t, p.Apply(b))
-				must(t, p.Flush())
+				require.NoError(t, p.Apply(b))
+				require.NoError(t, p.Flush())
 				flushed = len(images)
 			}
-			must(t, p.Close())
+			require.NoError(t, p.Close())
 		}
 		require.GreaterOrEqual(t, len(images), 60)
 

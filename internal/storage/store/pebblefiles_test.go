@@ -7,6 +7,7 @@ import (
 
 	"github.com/cockroachdb/pebble/v2"
 	"github.com/cockroachdb/pebble/v2/vfs"
+	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/storage/scrub"
 )
@@ -14,42 +15,38 @@ import (
 func TestManifestIsVerifiedWhileItGrows(t *testing.T) {
 	fs := vfs.NewMem()
 	table, err := OpenPebble(fs, "/t", PebbleOptions{})
-	must(t, err)
+	require.NoError(t, err)
 	defer table.Close()
 	damage := func() string {
 		result, err := table.(*pebbleTable).files.Verify(scrub.Span{To: 1}, 0)
-		must(t, err)
+		require.NoError(t, err)
 		return result.Damage
 	}
 	for i := range 20 {
-		must(t, table.Stage(Batch{{checkpointKey, fmt.Append(nil, i)}}))
+		require.NoError(t, table.Stage(Batch{{checkpointKey, fmt.Append(nil, i)}}))
 		done := make(chan error)
 		go func() { done <- table.Commit() }()
-		if text := damage(); text != "" {
-			t.Errorf("a false alarm: %s", text)
-		}
-		must(t, <-done)
+		require.Empty(t, damage(), "a false alarm")
+		require.NoError(t, <-done)
 	}
 }
 
 func TestDamageToAnyByteOfTheManifestIsFound(t *testing.T) {
 	fs := vfs.NewMem()
 	table, err := OpenPebble(fs, "/t", PebbleOptions{})
-	must(t, err)
+	require.NoError(t, err)
 	defer table.Close()
-	must(t, table.Stage(Batch{{checkpointKey, []byte("head")}}))
-	must(t, table.Commit())
+	require.NoError(t, table.Stage(Batch{{checkpointKey, []byte("head")}}))
+	require.NoError(t, table.Commit())
 	names, err := pebble.Peek("/t", fs)
-	must(t, err)
+	require.NoError(t, err)
 	intact := readAll(t, fs, names.ManifestFilename)
 	for i := range intact {
 		flipped := bytes.Clone(intact)
 		flipped[i] ^= 1
 		for _, content := range [][]byte{flipped, intact[:i]} {
 			overwrite(t, fs, names.ManifestFilename, content)
-			if table.(*pebbleTable).files.verifyManifest() == nil {
-				t.Errorf("damage at byte %d was not found", i)
-			}
+			require.Error(t, table.(*pebbleTable).files.verifyManifest(), "damage at byte %d was not found", i)
 		}
 	}
 }

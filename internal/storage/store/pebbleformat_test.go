@@ -4,14 +4,13 @@ import (
 	"testing"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
+	"github.com/stretchr/testify/require"
 )
 
 // The number is spelled out so that no update of Pebble can change what is written to disk.
 func TestPebbleFormatIsTheReleasedOne(t *testing.T) {
 	table, err := OpenPebble(vfs.NewMem(), "/index", PebbleOptions{})
-	must(t, err)
+	require.NoError(t, err)
 	defer table.Close()
-	if got := table.(*pebbleTable).db.FormatMajorVersion(); got != 24 {
-		t.Errorf("the id index has Pebble format %d, but 0.2.0 reads at most 24", got)
-	}
+	require.EqualValues(t, 24, table.(*pebbleTable).db.FormatMajorVersion())
 }

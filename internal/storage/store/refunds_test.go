@@ -25,7 +25,7 @@ func (r *storeRun) drawRefunds() *ledger.Entry {
 func TestRefundKeysAheadOfTheCheckpoint(t *testing.T) {
 	r := newStoreRun(t, vfs.NewMem(), nil, 1)
 	r.start()
-	defer func() { must(t, r.store.Close()); must(t, r.dir.Close()) }()
+	defer func() { require.NoError(t, r.store.Close()); require.NoError(t, r.dir.Close()) }()
 	apply := func(op ledger.Operation) ledger.Result {
 		r.entries = append(r.entries, &ledger.Entry{Commands: []ledger.Command{{Kind: ledger.CmdTransfer, Records: op}}})
 		return r.state.Apply(uint64(len(r.entries)), 1, r.entries[len(r.entries)-1])[0]
@@ -42,16 +42,16 @@ func TestRefundKeysAheadOfTheCheckpoint(t *testing.T) {
 	// Refund 3 of 9 before the checkpoint, and 3 during it.
 	apply(payment)
 	refund(2, ledger.ReasonNone)
-	must(t, r.store.Begin(1))
+	require.NoError(t, r.store.Begin(1))
 	refund(3, ledger.ReasonNone)
 	job := r.store.Step(1 << 10)
-	must(t, job.Run())
+	require.NoError(t, job.Run())
 	require.Equal(t, 2, r.state.RefundCount(payment.ID()))
 	r.store.Done(job)
 
 	// After a restart, exactly 3 are left.
-	must(t, r.store.Close())
-	must(t, r.dir.Close())
+	require.NoError(t, r.store.Close())
+	require.NoError(t, r.dir.Close())
 	r.start()
 	refund(4, ledger.ReasonNone)
 	refund(5, ledger.ReasonRefundExceeded)

@@ -36,10 +36,10 @@ func flip(tb testing.TB, h *History, file uint64, at int64) {
 	tb.Helper()
 	f, b := h.files[file].current(), []byte{0}
 	_, err := f.ReadAt(b, at)
-	must(tb, err)
+	require.NoError(tb, err)
 	b[0] ^= 1 << (at % 8)
 	_, err = f.WriteAt(b, at)
-	must(tb, errors.Join(err, f.Sync()))
+	require.NoError(tb, errors.Join(err, f.Sync()))
 }
 
 // breakBlock damages block n, or its extent. Its text stays in the file.
@@ -57,7 +57,7 @@ func checkAll(tb testing.TB, h *History) (sum Checked) {
 	tb.Helper()
 	for c := h.checker(); sum.Next < c.Rows(); {
 		got, err := c.Check(sum.Next, 5)
-		must(tb, err)
+		require.NoError(tb, err)
 		sum = Checked{got.Next, sum.Bytes + got.Bytes, sum.Damaged + got.Damaged, sum.Headers + got.Headers}
 	}
 	return sum
@@ -77,7 +77,7 @@ func (r *packRun) repair(rows RowRange) error {
 
 func (r *packRun) repairAll() {
 	r.t.Helper()
-	must(r.t, r.repair(RowRange{0, packRows}))
+	require.NoError(r.t, r.repair(RowRange{0, packRows}))
 	require.Nil(r.t, r.h.damage.list())
 }
 
@@ -128,7 +128,7 @@ func TestShortZeroedAndMissingFilesAreRepaired(t *testing.T) {
 				left := [][]byte{nil, sound[:20], sound[:historyBlock+12], sound[:len(sound)-1], make([]byte, len(sound)), nil}
 				overwrite(t, mem, name, left[kind])
 				if kind == 0 {
-					must(t, mem.Remove(name))
+					require.NoError(t, mem.Remove(name))
 				}
 				r.reopen(mem)
 				r.repairAll() // the start has found all the damage
@@ -149,7 +149,7 @@ func TestCapacityIsFoundWithoutTheFirstHeader(t *testing.T) {
 		capacity := func(rows uint64, o Options) uint64 {
 			flip(t, r.h, 0, 52)
 			h, err := openHistory(r.h.dir, r.h.path, historyEnd{rows: rows}, o)
-			must(t, err)
+			require.NoError(t, err)
 			got := checkAll(t, h)
 			require.Zero(t, got.Damaged)
 			require.Zero(t, got.Headers)
@@ -188,7 +188,7 @@ func TestCrashAtEveryStepOfARepair(t *testing.T) {
 				died = runUntilCrash(func() {
 					checkAll(t, r.h)
 					for _, n := range broken {
-						must(t, r.repair(blockRange(n, n+1)))
+						require.NoError(t, r.repair(blockRange(n, n+1)))
 						repaired++
 					}
 				})
@@ -235,7 +235,7 @@ func TestPackingWaitsForARepair(t *testing.T) {
 	breakBlock(t, r.h, 1)
 
 	// Packing finds the damage, and leaves that file in the queue.
-	must(t, r.packer.catchUp())
+	require.NoError(t, r.packer.catchUp())
 	require.Equal(t, []RowRange{blockRange(1, 2)}, r.h.damage.list())
 	require.Equal(t, []uint64{0}, r.packer.queue)
 	r.repairAll()
@@ -348,7 +348,7 @@ func twoReplicas(t *testing.T) (own, peer *storeRun) {
 		r := newStoreRun(t, vfs.NewMem(), NewMemoryTable(), 1)
 		r.start()
 		for r.durable.Rows < 8*blockRows || r.store.Busy() {
-			must(t, r.step())
+			require.NoError(t, r.step())
 		}
 		return r
 	}
@@ -359,9 +359,9 @@ func (r *storeRun) repairFrom(peer *storeRun) {
 	r.t.Helper()
 	for _, rows := range r.store.Damage() {
 		c, err := peer.store.Copy(rows)
-		must(r.t, err)
+		require.NoError(r.t, err)
 		_, err = r.store.Repair(c)
-		must(r.t, err)
+		require.NoError(r.t, err)
 	}
 }
 
@@ -432,12 +432,12 @@ func TestRepairRefusesACopyThatDoesNotFit(t *testing.T) {
 func TestStartContinuesAfterARepair(t *testing.T) {
 	own, peer := twoReplicas(t)
 	own.breakBlocks(1, own.durable.Rows/blockRows)
-	must(t, own.store.Close())
+	require.NoError(t, own.store.Close())
 
 	// The start stops at the damaged history.
 	var err error
 	own.store, err = Open(own.dir, own.store.options)
-	must(t, err)
+	require.NoError(t, err)
 	own.state, err = own.store.State(1)
 	require.True(t, isHistoryDamage(err))
 	require.ErrorContains(t, err, "history-")
@@ -452,7 +452,7 @@ func TestStartContinuesAfterARepair(t *testing.T) {
 	checkAll(t, own.store.history)
 	own.repairFrom(peer)
 	own.state, err = own.store.State(1)
-	must(t, err)
+	require.NoError(t, err)
 	for i := own.store.Last().Index; i < uint64(len(own.entries)); i++ {
 		own.state.Apply(i+1, 1, own.entries[i])
 	}
@@ -469,7 +469,7 @@ func TestIntakeFetchesItsOwnDamagedRows(t *testing.T) {
 	checkAll(t, r.store.history)
 	for !r.step() {
 	}
-	must(t, errors.Join(r.log.Close(), r.store.Close(), r.dir.Close()))
+	require.NoError(t, errors.Join(r.log.Close(), r.store.Close(), r.dir.Close()))
 	r.open(mem)
 	r.check()
 }

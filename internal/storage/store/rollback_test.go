@@ -34,7 +34,7 @@ func (x releasedIndex) Get(id ledger.TransferID) (uint64, bool) {
 func (x releasedIndex) Put(id ledger.TransferID, position uint64) {
 	g := &x.store.index.state.groups
 	groups := idGroups{ids: []windowEntry{{id, position}}, table: x.store.table, stored: &g.ranges}
-	must(x.t, errors.Join(x.store.table.Ingest(groups.run), groups.err))
+	require.NoError(x.t, errors.Join(x.store.table.Ingest(groups.run), groups.err))
 	g.indexed = position + 1
 }
 
@@ -51,9 +51,9 @@ func (r *storeRun) startReleased() {
 	r.dir = mustDir(r.t, r.fs)
 	s, err := Open(r.dir, Options{WithoutIndex: true, HistoryBytes: 3 * historyBlock,
 		Table: func(string) (Table, error) { return releasedTable{r.table}, nil }})
-	must(r.t, err)
+	require.NoError(r.t, err)
 	v, _, err := s.checkpoint(s.table)
-	must(r.t, err)
+	require.NoError(r.t, err)
 	s.index = &Index{table: s.table, history: s.history, state: indexState{groups: v.groups}}
 	x := releasedIndex{r.t, s}
 	for position := v.groups.indexed; position < s.history.Len(); position++ {
@@ -64,7 +64,7 @@ func (r *storeRun) startReleased() {
 	s.state = ledger.NewOn(1, s.history, x)
 	if s.last.Index > 0 {
 		s.state, err = ledger.Restore(1, s.history, x, ledger.Saved{Head: s.head, Page: func(n uint32) ([]byte, error) { return s.page(s.table, n) }})
-		must(r.t, err)
+		require.NoError(r.t, err)
 	}
 	r.store, r.state, r.job = s, s.state, nil
 	for i := s.last.Index; i < uint64(len(r.entries)); i++ {
@@ -93,7 +93,7 @@ func TestRollbackAndUpgrade(t *testing.T) {
 				r.drawID = func() ledger.TransferID { drawn++; return testID(5, drawn^0x155) }
 			}
 			for range 10 + r.rng.IntN(60) {
-				must(t, r.step())
+				require.NoError(t, r.step())
 			}
 			r.checkIDs()
 			r.table.Crash(r.rng.IntN(r.table.Pending() + 1))
@@ -110,11 +110,11 @@ func TestUpgradeRebuildsScatteredIDs(t *testing.T) {
 	r.rollsBack = true
 	r.startReleased()
 	for r.durable.Rows < 500 {
-		must(t, r.step())
+		require.NoError(t, r.step())
 	}
 
 	// After the upgrade, few of 1,000 new ids reach the table.
-	must(t, errors.Join(r.store.Close(), r.dir.Close()))
+	require.NoError(t, errors.Join(r.store.Close(), r.dir.Close()))
 	r.start()
 	r.checkIDs()
 	before := r.store.index.lookups
@@ -141,9 +141,9 @@ func TestGroupOfTheReleaseIsKept(t *testing.T) {
 		start()
 		r.checkIDs()
 		for r.durable.Rows < uint64(400+200*turn) {
-			must(t, r.step())
+			require.NoError(t, r.step())
 		}
-		must(t, errors.Join(r.store.Close(), r.dir.Close()))
+		require.NoError(t, errors.Join(r.store.Close(), r.dir.Close()))
 	}
 }
 
@@ -152,18 +152,18 @@ func TestDamagedIndexState(t *testing.T) {
 	r.rollsBack = true
 	r.start()
 	for r.durable.Rows < 100 {
-		must(t, r.step())
+		require.NoError(t, r.step())
 	}
-	must(t, r.store.Close())
+	require.NoError(t, r.store.Close())
 	good, _, err := r.table.Get(indexStateKey, nil)
-	must(t, err)
+	require.NoError(t, err)
 
 	// Every truncation and every flipped byte is damage.
 	for i := range good {
 		flipped := slices.Clone(good)
 		flipped[i] ^= 1
 		for _, bad := range [][]byte{good[:i], flipped} {
-			must(t, r.table.Apply(Batch{{indexStateKey, bad}}))
+			require.NoError(t, r.table.Apply(Batch{{indexStateKey, bad}}))
 			_, err := Open(r.dir, r.store.options)
 			require.ErrorIs(t, err, datadir.ErrDamaged, "state %x", bad)
 		}
@@ -172,7 +172,7 @@ func TestDamagedIndexState(t *testing.T) {
 	// A newer version with a correct checksum is not.
 	newer := slices.Clone(good[:len(good)-4])
 	newer[4]++
-	must(t, r.table.Apply(Batch{{indexStateKey, binary.LittleEndian.AppendUint32(newer, datadir.Checksum(0, newer))}}))
+	require.NoError(t, r.table.Apply(Batch{{indexStateKey, binary.LittleEndian.AppendUint32(newer, datadir.Checksum(0, newer))}}))
 	_, err = Open(r.dir, r.store.options)
 	require.ErrorIs(t, err, datadir.ErrNewerFormat, "a newer version")
 }

@@ -18,19 +18,19 @@ func (r *storeRun) change(c ledger.Change) {
 
 // saveAndRestart makes a checkpoint and opens the store again.
 func (r *storeRun) saveAndRestart() {
-	must(r.t, r.store.Begin(1))
+	require.NoError(r.t, r.store.Begin(1))
 	job := r.store.Step(1 << 10)
-	must(r.t, job.Run())
+	require.NoError(r.t, job.Run())
 	r.store.Done(job)
-	must(r.t, r.store.Close())
-	must(r.t, r.dir.Close())
+	require.NoError(r.t, r.store.Close())
+	require.NoError(r.t, r.dir.Close())
 	r.start()
 }
 
 func TestSettingsIndexSurvivesRestarts(t *testing.T) {
 	r := newStoreRun(t, vfs.NewMem(), NewMemoryTable(), 1)
 	r.start()
-	defer func() { must(t, r.store.Close()); must(t, r.dir.Close()) }()
+	defer func() { require.NoError(t, r.store.Close()); require.NoError(t, r.dir.Close()) }()
 	indexed := func(when string, want bool) {
 		t.Helper()
 		v, ok := r.state.SettingsBefore(1, r.state.RowCount())
@@ -46,7 +46,7 @@ func TestSettingsIndexSurvivesRestarts(t *testing.T) {
 	// A directory written by 0.2.0 has no keys of the settings index.
 	delete(r.table.live, string(settingsKey(ledger.SettingsKey{Account: 1, Version: 1})))
 	delete(r.table.live, string(settingsScannedKey))
-	must(t, r.store.settings.open(r.table, r.store.path, r.state))
+	require.NoError(t, r.store.settings.open(r.table, r.store.path, r.state))
 	indexed("before the scan", false)
 	r.change(ledger.RaiseLevel(ledger.Level))
 	r.saveAndRestart() // this checkpoint must not claim that the scan is done
@@ -72,7 +72,7 @@ func TestPebbleFormatFollowsTheLevel(t *testing.T) {
 	r := newStoreRun(t, vfs.NewMem(), nil, 1)
 	r.entries[0].Commands[1].Changes[0] = ledger.RaiseLevel(ledger.Level - 1)
 	r.start()
-	defer func() { must(t, r.store.Close()); must(t, r.dir.Close()) }()
+	defer func() { require.NoError(t, r.store.Close()); require.NoError(t, r.dir.Close()) }()
 	r.saveAndRestart()
 	require.Equal(t, older, r.store.table.(*pebbleTable).db.FormatMajorVersion(), "before upgrade finish")
 	r.change(ledger.RaiseLevel(ledger.Level))

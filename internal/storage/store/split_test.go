@@ -26,7 +26,7 @@ func newSplitReplica(t *testing.T, id shard.ID) *splitReplica {
 	identity := testIdentity()
 	identity.Shard = id
 	dir, err := datadir.Open(vfs.NewMem(), testDir, identity)
-	must(t, err)
+	require.NoError(t, err)
 	r := &splitReplica{t: t, dir: dir, tables: map[string]*MemoryTable{}}
 	r.restart()
 	return r
@@ -34,7 +34,7 @@ func newSplitReplica(t *testing.T, id shard.ID) *splitReplica {
 
 func (r *splitReplica) restart() {
 	if r.store != nil {
-		must(r.t, r.store.Close())
+		require.NoError(r.t, r.store.Close())
 	}
 	var err error
 	r.store, err = Open(r.dir, Options{Window: 8, Buckets: smallBuckets, HistoryBytes: 3 * historyBlock, Table: func(path string) (Table, error) {
@@ -43,9 +43,9 @@ func (r *splitReplica) restart() {
 		}
 		return r.tables[path], nil
 	}})
-	must(r.t, err)
+	require.NoError(r.t, err)
 	r.state, err = r.store.State(r.dir.Identity().Shard)
-	must(r.t, err)
+	require.NoError(r.t, err)
 }
 
 func (r *splitReplica) apply(c ledger.Command) ledger.Result {
@@ -66,33 +66,33 @@ func (r *splitReplica) step(kind ledger.StepKind) {
 }
 
 func (r *splitReplica) checkpoint() {
-	must(r.t, r.store.Begin(1))
+	require.NoError(r.t, r.store.Begin(1))
 	job := r.store.Step(1 << 20)
-	must(r.t, job.Run())
+	require.NoError(r.t, job.Run())
 	r.store.Done(job)
 }
 
 // fetch installs another replica's checkpoint. It returns false if a part is refused.
 func (r *splitReplica) fetch(from *splitReplica) bool {
 	m, _, err := from.store.Pin()
-	must(r.t, err)
+	require.NoError(r.t, err)
 	in := r.store.NewIntake(IntakeOptions{ProgressRows: blockRows})
-	defer func() { must(r.t, in.Close()); must(r.t, from.store.Unpin()) }()
+	defer func() { require.NoError(r.t, in.Close()); require.NoError(r.t, from.store.Unpin()) }()
 	_, err = in.Aim(m)
-	must(r.t, err)
-	must(r.t, in.Work(1<<20))
+	require.NoError(r.t, err)
+	require.NoError(r.t, in.Work(1<<20))
 	for !in.Complete() {
 		kind, position := in.Wants()
 		data, _, err := from.store.Part(kind, position, 1000)
-		must(r.t, err)
+		require.NoError(r.t, err)
 		ok, err := in.Take(&wire.CheckpointPart{Manifest: m, Kind: kind, Position: position, Data: data, Sum: wire.PartChecksum(data)})
-		must(r.t, err)
+		require.NoError(r.t, err)
 		if !ok {
 			return false
 		}
 	}
 	ok, err := in.Install(1)
-	must(r.t, err)
+	require.NoError(r.t, err)
 	require.True(r.t, ok, "the checkpoint does not fit together")
 	r.restart()
 	return true

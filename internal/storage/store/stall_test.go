@@ -57,11 +57,11 @@ func newStalledTable(t *testing.T) *stalledTable {
 	s := &stalledTable{fs: &fullFS{FS: vfs.NewMem(), gate: make(chan struct{})}, stalled: make(chan struct{})}
 	s.fs.full.Store(true)
 	table, err := OpenPebble(s.fs, "/t", PebbleOptions{MemTableBytes: memTable})
-	must(t, err)
+	require.NoError(t, err)
 	s.pebbleTable = table.(*pebbleTable)
 	s.options.EventListener.WriteStallBegin = func(pebble.WriteStallBeginInfo) { close(s.stalled) }
 	s.grace = 0
-	must(t, s.Apply(bigBatch(5*memTable)))
+	require.NoError(t, s.Apply(bigBatch(5*memTable)))
 	return s
 }
 
@@ -133,18 +133,18 @@ func TestFailedTableCanBeClosedAndReopened(t *testing.T) {
 	mem := vfs.NewMem()
 	for range 2 {
 		table, err := OpenPebble(mem, "/t", PebbleOptions{})
-		must(t, err)
+		require.NoError(t, err)
 		table.(*pebbleTable).failure.note(syscall.EIO)
 		require.ErrorIs(t, table.Apply(bigBatch(1)), syscall.EIO, "apply")
-		must(t, table.Close())
+		require.NoError(t, table.Close())
 	}
 }
 
 // An abandoned checkpoint may still write after Close. It must get an error rather than panic.
 func TestWriteAfterCloseFails(t *testing.T) {
 	table, err := OpenPebble(vfs.NewMem(), "/t", PebbleOptions{})
-	must(t, err)
-	must(t, table.Close())
+	require.NoError(t, err)
+	require.NoError(t, table.Close())
 	for what, err := range map[string]error{"apply": table.Apply(bigBatch(1)), "flush": table.Flush()} {
 		require.ErrorIs(t, err, pebble.ErrClosed, what)
 	}

@@ -3,6 +3,8 @@ package store
 import (
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/internal/core/ledger"
 )
 
@@ -16,12 +18,14 @@ func TestReadsCountForAStartUntilALaterCheckpointIsDurable(t *testing.T) {
 	check := func(want map[uint64]bool) {
 		t.Helper()
 		for n, read := range want {
-			if s.StartMayRead(blockRange(n, n+1)) != read {
-				t.Errorf("block %d: want %t", n, read)
-			}
+			require.Equal(t, read, s.StartMayRead(blockRange(n, n+1)), "block %d", n)
 		}
 	}
+
+	// A start may read the blocks that were read recently, and those after the checkpoint.
 	check(map[uint64]bool{1: true, 2: true, 9: false, 10: true})
+
+	// The next checkpoint forgets what was read before it began.
 	r.durable(11*blockRows + 1)
 	check(map[uint64]bool{1: false, 2: true, 10: false, 11: true})
 }

@@ -213,7 +213,7 @@ func TestBothTablesRecoverTheReferenceState(t *testing.T) {
 					r.start()
 					r.check()
 					for range 300 {
-						must(t, r.step())
+						require.NoError(t, r.step())
 					}
 					r.check()
 
@@ -226,14 +226,14 @@ func TestBothTablesRecoverTheReferenceState(t *testing.T) {
 					if table == nil {
 						// Stop the goroutines of the crashed store. Their writes no longer reach
 						// the crash image.
-						must(t, r.store.Close())
+						require.NoError(t, r.store.Close())
 					}
 					mem, r.fs = next, next
 				}
 				r.start()
 				r.check()
 				require.NotZero(t, r.durable.Index, "no checkpoint was made")
-				must(t, r.store.Close())
+				require.NoError(t, r.store.Close())
 			})
 		}
 	}
@@ -250,13 +250,13 @@ func TestTableMetamorphic(t *testing.T) {
 		rng := rand.New(rand.NewPCG(seed, 9))
 		mem := vfs.NewCrashableMem()
 		p, err := OpenPebble(mem, "/t", PebbleOptions{MemTableBytes: 64 << 10})
-		must(t, err)
+		require.NoError(t, err)
 		m := NewMemoryTable()
 		var since []Batch
 		for range 300 {
 			if rng.IntN(40) == 0 {
-				must(t, p.Flush())
-				must(t, m.Flush())
+				require.NoError(t, p.Flush())
+				require.NoError(t, m.Flush())
 				since = nil
 			}
 			if rng.IntN(8) == 0 {
@@ -268,36 +268,36 @@ func TestTableMetamorphic(t *testing.T) {
 				slices.SortFunc(ids, func(a, b windowEntry) int { return a.id.Compare(b.id) })
 				for _, table := range []Table{p, m} {
 					run := idGroups{ids: ids, table: m, stored: &idRanges{}}
-					must(t, table.Ingest(run.run))
+					require.NoError(t, table.Ingest(run.run))
 				}
 			}
 			var b Batch
 			for range 1 + rng.IntN(40) {
 				b.Set(fmt.Appendf(nil, "key %d", rng.IntN(500)), fmt.Appendf(nil, "value %d %0*d", rng.Uint32(), rng.IntN(80), 0))
 			}
-			must(t, p.Apply(b))
-			must(t, m.Apply(b))
+			require.NoError(t, p.Apply(b))
+			require.NoError(t, m.Apply(b))
 			since = append(since, b)
 			sameTable(t, m, p)
 		}
 
 		// Crash, and look for the prefix of the batches that Pebble has kept.
 		clone := mem.CrashClone(vfs.CrashCloneCfg{UnsyncedDataPercent: rng.IntN(101), RNG: rng})
-		must(t, p.Close())
+		require.NoError(t, p.Close())
 		again, err := OpenPebble(clone, "/t", PebbleOptions{})
-		must(t, err)
+		require.NoError(t, err)
 		found := -1
 		for keep := 0; keep <= len(since) && found < 0; keep++ {
 			c := m.Flushed()
 			for _, b := range since[:keep] {
-				must(t, c.Apply(b))
+				require.NoError(t, c.Apply(b))
 			}
 			if equalTables(c, again) {
 				found = keep
 			}
 		}
 		require.GreaterOrEqual(t, found, 0, "seed %d", seed)
-		must(t, again.Close())
+		require.NoError(t, again.Close())
 	}
 }
 
@@ -332,10 +332,10 @@ func TestDamagedHistoryIsDetected(t *testing.T) {
 	r := newStoreRun(t, mem, NewMemoryTable(), 1)
 	r.start()
 	for r.state.RowCount() < 8*blockRows || r.durable.Index == 0 || r.store.Busy() {
-		must(t, r.step())
+		require.NoError(t, r.step())
 	}
-	must(t, r.store.Close())
-	must(t, r.dir.Close())
+	require.NoError(t, r.store.Close())
+	require.NoError(t, r.dir.Close())
 	name := r.dir.File(firstName) + "/" + historyFiles.Name(0)
 	good := readAll(t, mem, name)
 
@@ -356,13 +356,13 @@ func TestDamagedHistoryIsDetected(t *testing.T) {
 			r.start()
 			r.state.Rows(0, blockRows)
 		}()
-		must(t, r.dir.Close())
+		require.NoError(t, r.dir.Close())
 	}
 
 	// Cut the file in its second block.
 	overwrite(t, mem, name, good[:2*historyBlock+100])
 	d := mustDir(t, mem)
 	s, err := Open(d, Options{Table: func(string) (Table, error) { return r.table, nil }})
-	must(t, err)
+	require.NoError(t, err)
 	require.Equal(t, []RowRange{blockRange(1, 3)}, s.Damage())
 }

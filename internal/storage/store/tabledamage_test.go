@@ -41,13 +41,13 @@ func newDamagedState(t *testing.T, cut bool) *damagedState {
 	mem := vfs.NewMem()
 	r := newStoreRun(t, mem, nil, 3)
 	r.start()
-	must(t, r.dir.SetMembers([]uint64{1, 2, 3}))
+	require.NoError(t, r.dir.SetMembers([]uint64{1, 2, 3}))
 	log := mustLog(t, r.dir)
-	must(t, log.Append(hard(1, 0, 1), []*raftpb.Entry{ent(1, 1, "genesis")}, true))
+	require.NoError(t, log.Append(hard(1, 0, 1), []*raftpb.Entry{ent(1, 1, "genesis")}, true))
 	for i := uint64(2); i <= 180; i++ {
 		e := r.draw()
 		r.entries = append(r.entries, e)
-		must(t, log.Append(hard(1, 0, i), []*raftpb.Entry{ent(i, 1, fmt.Sprintf("entry %d %100d", i, i))}, true))
+		require.NoError(t, log.Append(hard(1, 0, i), []*raftpb.Entry{ent(i, 1, fmt.Sprintf("entry %d %100d", i, i))}, true))
 		r.truth.Apply(i, 1, e)
 		r.state.Apply(i, 1, e)
 		if i%50 != 0 {
@@ -56,16 +56,16 @@ func newDamagedState(t *testing.T, cut bool) *damagedState {
 		previous := r.store.Last().Index
 		checkpointNow(t, r.store, log, i)
 		if cut {
-			must(t, log.Compact(previous))
+			require.NoError(t, log.Compact(previous))
 		}
 	}
-	must(t, log.Close())
-	must(t, r.store.Close())
-	must(t, r.dir.Close())
+	require.NoError(t, log.Close())
+	require.NoError(t, r.store.Close())
+	require.NoError(t, r.dir.Close())
 	d := &damagedState{t: t, run: r, files: map[string][]byte{}, noticed: map[string]int{}, served: map[string]int{}}
 	for _, dir := range []string{testDir, testDir + "/state", testDir + "/state/index"} {
 		names, err := mem.List(dir)
-		must(t, err)
+		require.NoError(t, err)
 		for _, name := range names {
 			if info, err := mem.Stat(dir + "/" + name); err == nil && !info.IsDir() {
 				d.files[dir+"/"+name] = readAll(t, mem, dir+"/"+name)
@@ -78,10 +78,10 @@ func newDamagedState(t *testing.T, cut bool) *damagedState {
 func checkpointNow(t *testing.T, s *Store, log *raftlog.Log, at uint64) {
 	t.Helper()
 	generation := log.SegmentFor(at)
-	must(t, s.Begin(generation))
+	require.NoError(t, s.Begin(generation))
 	for s.Busy() {
 		if j := s.Step(100); j != nil {
-			must(t, j.Run())
+			require.NoError(t, j.Run())
 			s.Done(j)
 		}
 	}
@@ -102,7 +102,7 @@ func (d *damagedState) stateFiles(text string) []string {
 // is nil, that file is missing.
 func (d *damagedState) disk(changed string, content []byte) *vfs.MemFS {
 	mem := vfs.NewMem()
-	must(d.t, mem.MkdirAll(testDir+"/state/index", 0o755))
+	require.NoError(d.t, mem.MkdirAll(testDir+"/state/index", 0o755))
 	for name, data := range d.files {
 		if name == changed {
 			data = content
@@ -119,8 +119,8 @@ func (d *damagedState) disk(changed string, content []byte) *vfs.MemFS {
 func (d *damagedState) start(mem vfs.FS) (err error) {
 	d.t.Helper()
 	dir, err := datadir.Open(mem, testDir, testIdentity())
-	must(d.t, err)
-	defer func() { must(d.t, dir.Close()) }()
+	require.NoError(d.t, err)
+	defer func() { require.NoError(d.t, dir.Close()) }()
 	s, err := Open(dir, Options{
 		Window: 8, CacheBytes: 8192, HistoryBytes: 3 * historyBlock, Pebble: PebbleOptions{MemTableBytes: 64 << 10, CacheBytes: 1 << 20},
 	})
@@ -150,7 +150,7 @@ func (d *damagedState) start(mem vfs.FS) (err error) {
 	if err != nil {
 		return err
 	}
-	defer func() { must(d.t, log.Close()) }()
+	defer func() { require.NoError(d.t, log.Close()) }()
 	last, err := log.LastIndex()
 	require.NoError(d.t, err)
 	require.Equal(d.t, uint64(len(r.entries)), last)
@@ -306,7 +306,7 @@ func TestLostCheckpointIsDamage(t *testing.T) {
 		mem := d.disk("", nil)
 		for name := range d.files {
 			if strings.Contains(name, c.gone) {
-				must(t, mem.Remove(name))
+				require.NoError(t, mem.Remove(name))
 			}
 		}
 		err := d.start(mem)
@@ -315,9 +315,9 @@ func TestLostCheckpointIsDamage(t *testing.T) {
 
 		// An empty generation that CURRENT names is damage too.
 		dir := mustDir(t, mem)
-		must(t, setCurrent(dir, 2))
-		must(t, mem.MkdirAll(testDir+"/"+generationName(2), 0o755))
-		must(t, dir.Close())
+		require.NoError(t, setCurrent(dir, 2))
+		require.NoError(t, mem.MkdirAll(testDir+"/"+generationName(2), 0o755))
+		require.NoError(t, dir.Close())
 		err = d.start(mem)
 		require.ErrorIs(t, err, datadir.ErrDamaged)
 		require.ErrorContains(t, err, "CURRENT refers to this generation")
@@ -328,11 +328,11 @@ func TestLostCheckpointIsDamage(t *testing.T) {
 // writes, View and Health must return the first error, and nothing may panic. Get still works.
 func TestFatalPebbleErrorIsReturned(t *testing.T) {
 	table, err := OpenPebble(vfs.NewMem(), "/t", PebbleOptions{})
-	must(t, err)
+	require.NoError(t, err)
 	p := table.(*pebbleTable)
 	var b Batch
 	b.Set([]byte("k"), []byte("v"))
-	must(t, table.Apply(b))
+	require.NoError(t, table.Apply(b))
 
 	// The call that meets the fatal error returns it.
 	full := fmt.Errorf("no space: %w", syscall.ENOSPC)
@@ -363,11 +363,11 @@ func TestFailedStartWaitsForTheIndexWriter(t *testing.T) {
 	mem := vfs.NewMem()
 	dir := mustDir(t, mem)
 	h, err := openHistory(dir, "/h", historyEnd{}, Options{CacheBytes: historyBlock})
-	must(t, err)
+	require.NoError(t, err)
 	for i := range uint64(20 * blockRows) {
 		h.Append(&ledger.Row{Kind: ledger.RowIntra, State: ledger.Committed, Record: ledger.Transfer{ID: testID(i<<20, 1), Amount: ledger.Units(1)}.Record()})
 	}
-	must(t, h.writeOut())
+	require.NoError(t, h.writeOut())
 	name := "/h/" + historyFiles.Name(0)
 	raw := readAll(t, mem, name)
 
@@ -377,16 +377,16 @@ func TestFailedStartWaitsForTheIndexWriter(t *testing.T) {
 		bad[block*historyBlock] ^= 1
 		overwrite(t, mem, name, bad)
 		again, err := openHistory(dir, "/h", h.end(), Options{CacheBytes: historyBlock})
-		must(t, err)
+		require.NoError(t, err)
 		table, err := OpenPebble(vfs.NewMem(), "/t", PebbleOptions{})
-		must(t, err)
+		require.NoError(t, err)
 		func() {
 			defer catchReadError(&err)
 			openIndex(table, again, indexState{}, indexOptions{Window: 16, Background: true})
 		}()
 		require.ErrorIs(t, err, datadir.ErrDamaged, "block %d", block)
-		must(t, table.Close())
-		must(t, again.Close())
+		require.NoError(t, table.Close())
+		require.NoError(t, again.Close())
 	}
 }
 
@@ -400,7 +400,7 @@ func TestOversizedSmallFilesAreDamage(t *testing.T) {
 		dir, err := datadir.Open(mem, testDir, testIdentity())
 		if err == nil {
 			_, err = Open(dir, Options{})
-			must(t, dir.Close())
+			require.NoError(t, dir.Close())
 		}
 		require.ErrorIs(t, err, datadir.ErrDamaged, name)
 		require.ErrorContains(t, err, file+" is damaged: it is larger than 65536 bytes", name)

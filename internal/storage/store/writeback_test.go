@@ -35,7 +35,7 @@ func TestWriteBackIsPacedAndKeepsItsError(t *testing.T) {
 	// The next one begins only after it has ended.
 	w.step(9*writeBackBytes, f, 3) // still under way
 	f.results <- nil
-	must(t, w.wait())
+	require.NoError(t, w.wait())
 	w.step(9*writeBackBytes, f, 4)
 	require.Equal(t, int64(4), <-f.calls)
 

@@ -5,6 +5,8 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"github.com/stretchr/testify/require"
 )
 
 // Between releases the manifests only have to agree, because packaging/release.sh then replaces
@@ -18,18 +20,12 @@ func TestSDKsAndChartHaveTheVersionOfTheRelease(t *testing.T) {
 		{"packaging/helm/raftbank/Chart.yaml", `appVersion: "?([^"\s]+)`},
 	} {
 		text, err := os.ReadFile("../../../" + manifest.path)
-		if err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, err)
 		found := regexp.MustCompile("(?m)^" + manifest.pattern).FindStringSubmatch(string(text))
-		if found == nil {
-			t.Fatalf("no line of %s matches %s", manifest.path, manifest.pattern)
-		}
+		require.NotNil(t, found, "no line of %s matches %s", manifest.path, manifest.pattern)
 		if i == 0 && strings.HasSuffix(base, "-dev") {
 			want = found[1]
 		}
-		if found[1] != want {
-			t.Errorf("%s has %s, want version %s", manifest.path, found[0], want)
-		}
+		require.Equal(t, want, found[1], "%s", manifest.path)
 	}
 }

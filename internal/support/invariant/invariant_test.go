@@ -1,16 +1,15 @@
 package invariant
 
 import (
-	"slices"
 	"testing"
+
+	"github.com/stretchr/testify/require"
 )
 
 func TestCheck(t *testing.T) {
 	Check(true, "fine")
 	defer func() {
-		if got, want := recover(), "invariant violated: 3 apples, want 4"; got != want {
-			t.Errorf("panic %v, want %q", got, want)
-		}
+		require.Equal(t, "invariant violated: 3 apples, want 4", recover())
 	}()
 	Check(false, "%d apples, want %d", 3, 4)
 }
@@ -29,11 +28,7 @@ func TestSometimes(t *testing.T) {
 	for range 4 {
 		<-done
 	}
-	if got := Reached(); !slices.Equal(got, []string{"a", "b", "c"}) {
-		t.Errorf("reached %v", got)
-	}
+	require.Equal(t, []string{"a", "b", "c"}, Reached())
 	Forget()
-	if got := Reached(); got != nil {
-		t.Errorf("reached after Forget: %v", got)
-	}
+	require.Nil(t, Reached(), "reached after Forget")
 }

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+
+	"github.com/stretchr/testify/require"
 )
 
 func TestMessage(t *testing.T) {
@@ -22,8 +24,6 @@ func TestMessage(t *testing.T) {
 		{"token", "cannot open eyJhbGciOiJFZERTQSIsInR5cCI6IkpXVCJ9.eyJpc3Mi.c2ln-_. Try again", "cannot open [token]. Try again"},
 		{"many words", r("a ", 30_000), r("a ", 100) + "..." + r("a ", 100)},
 	} {
-		if got := Message(x.text); got != x.want {
-			t.Errorf("%s: got %.500s, want %s", x.name, got, x.want)
-		}
+		require.Equal(t, x.want, Message(x.text), x.name)
 	}
 }

@@ -3,15 +3,15 @@ package human
 import (
 	"testing"
 	"time"
+
+	"github.com/stretchr/testify/require"
 )
 
 func TestThousands(t *testing.T) {
 	for in, want := range map[string]string{
 		"": "", "0": "0", "999": "999", "1204": "1,204", "-30000": "-30,000", "1234567": "1,234,567", "1.5": "1.5", "-": "-", "x1234": "x1234",
 	} {
-		if got := Thousands(in); got != want {
-			t.Errorf("Thousands(%q) = %q, want %q", in, got, want)
-		}
+		require.Equal(t, want, Thousands(in), "%q", in)
 	}
 }
 
@@ -23,8 +23,6 @@ func TestListsAndDurations(t *testing.T) {
 		{Duration(1234 * time.Millisecond), "1.2 s"},
 		{Ranges([]int{1, 2, 3, 5, 7, 8}), "1-3,5,7,8"},
 	} {
-		if c.got != c.want {
-			t.Errorf("%q, want %q", c.got, c.want)
-		}
+		require.Equal(t, c.want, c.got)
 	}
 }
