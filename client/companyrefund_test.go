@@ -79,7 +79,7 @@ func TestReversalWithCompanyPartsUndoesAnyPayment(t *testing.T) {
 // The parts of this refund name no customer, but it is stored on the second cluster.
 func TestCompanyRefundIsFoundOnItsKeeper(t *testing.T) {
 	withBooks(t, func(t *testing.T, _ *network, c *Client) {
-		payment := pay(t, c, ID{}, 11, uint64(Fees), 5, uint64(Fees), uint64(World), 2)
+		payment := pay(t, c, ID{}, testPart{from: 11, to: Fees, amount: 5}, testPart{from: Fees, to: World, amount: 2})
 		q := Refund{ID: NewID(), Payment: payment, Amounts: units(0, 2), Note: Note{Reference: "first"}}
 		must(c.Refund(t.Context(), q))
 

@@ -42,7 +42,7 @@ func (s scene) must(_ any, err error) {
 }
 
 func (s scene) upgrade()                      { raiseLevel(s.t, s.c) }
-func (s scene) pay(triples ...uint64)         { pay(s.t, s.c, s.other, triples...) }
+func (s scene) pay(parts ...testPart)         { pay(s.t, s.c, s.other, parts...) }
 func (s scene) fund()                         { mustTransfer(s.t, s.c, uint64(World), 1, 5000) }
 func (s scene) set(a Account, p AccountPatch) { s.must(nil, p.Apply(s.t.Context(), s.c, a)) }
 
@@ -99,7 +99,7 @@ var finalRefusals = []struct {
 		return func() error { return errorOf(s.c.PlaceHold(s.t.Context(), h)) }, nil
 	}},
 	{ReasonAccountClosed, func(s scene) (func() error, func()) {
-		s.pay(2, 3, 10)
+		s.pay(testPart{from: 2, to: 3, amount: 10})
 		s.set(2, AccountPatch{State: new(AccountState("closed"))})
 		return s.transfer(2, 1), nil
 	}},
@@ -150,13 +150,15 @@ var finalRefusals = []struct {
 		s.must(s.hold(s.other, 1))
 		return s.capture(2), func() { s.must(s.c.AdjustHold(s.t.Context(), Adjustment{Hold: s.other, Increase: Units(1)})) }
 	}},
-	{ReasonNoPayment, func(s scene) (func() error, func()) { return s.refund(1), func() { s.pay(1, 2, 5) } }},
+	{ReasonNoPayment, func(s scene) (func() error, func()) {
+		return s.refund(1), func() { s.pay(testPart{from: 1, to: 2, amount: 5}) }
+	}},
 	{ReasonNotRefundable, func(s scene) (func() error, func()) {
 		s.must(s.hold(s.other, 1))
 		return s.refund(1), nil
 	}},
 	{ReasonRefundExceeded, func(s scene) (func() error, func()) {
-		s.pay(1, 2, 5)
+		s.pay(testPart{from: 1, to: 2, amount: 5})
 		return s.refund(6), nil
 	}},
 	{ReasonPartialExchange, func(s scene) (func() error, func()) {
@@ -166,7 +168,7 @@ var finalRefusals = []struct {
 	}},
 	{ReasonTooManyRefunds, func(s scene) (func() error, func()) {
 		s.fund()
-		s.pay(1, 2, 200)
+		s.pay(testPart{from: 1, to: 2, amount: 200})
 		for range 100 {
 			s.must(s.c.Refund(s.t.Context(), Refund{Payment: s.other, Amount: Units(1)}))
 		}
@@ -219,7 +221,7 @@ func TestRefusalThatCannotBeRecorded(t *testing.T) {
 	})
 	inScene(t, func(s scene) {
 		s.upgrade()
-		pay(s.t, s.c, s.id, 1, 2, 1)
+		pay(s.t, s.c, s.id, testPart{from: 1, to: 2, amount: 1})
 		wantError(s.t, "under an id that has paid", s.refund(1)(), ErrIDConflict)
 	})
 }

@@ -39,7 +39,7 @@ func TestMissingRightFailsOnlyItsTransfer(t *testing.T) {
 func TestMissingRightIsReportedAtOnce(t *testing.T) {
 	inScene(t, func(s scene) {
 		s.upgrade()
-		s.pay(1, 2, 1)
+		s.pay(testPart{from: 1, to: 2, amount: 1})
 
 		// With only the right to read, every request is refused without a wait.
 		s.n.enforce(keys.Read)
@@ -66,7 +66,7 @@ func TestMissingRightIsReportedAtOnce(t *testing.T) {
 func TestLeaderRefusesForARight(t *testing.T) {
 	inBubble(t, Options{}, func(t *testing.T, n *network, c *Client) {
 		raiseLevel(t, c)
-		payment := pay(t, c, NewID(), 1, 11, 5)
+		payment := pay(t, c, NewID(), testPart{from: 1, to: 11, amount: 5})
 		n.set(func() {
 			n.refuse = func(to shard.ServerID, m wire.Message) string {
 				if p, ok := m.(*wire.PrepareRequest); ok && to == n.bank.Leaders[2] {

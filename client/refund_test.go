@@ -2,7 +2,6 @@ package client
 
 import (
 	"errors"
-	"slices"
 	"sync"
 	"testing"
 
@@ -14,12 +13,10 @@ import (
 	"raftbank/internal/core/wire"
 )
 
-// partsOf builds parts from triples of payer, payee and amount.
-func partsOf(triples ...uint64) (parts []Part) {
-	for t := range slices.Chunk(triples, 3) {
-		parts = append(parts, Part{From: Account(t[0]), To: Account(t[1]), Amount: Units(t[2])})
-	}
-	return parts
+// A testPart is a Part with a small amount, and without a currency.
+type testPart struct {
+	from, to Account
+	amount   uint64
 }
 
 func units(numbers ...uint64) (amounts []Amount) {
@@ -29,10 +26,13 @@ func units(numbers ...uint64) (amounts []Amount) {
 	return amounts
 }
 
-// pay commits a payment of triples as in partsOf.
-func pay(t *testing.T, c *Client, id ID, triples ...uint64) ID {
+// pay commits a payment and returns its id, which is a new one if id is zero.
+func pay(t *testing.T, c *Client, id ID, payment ...testPart) ID {
 	t.Helper()
-	parts := partsOf(triples...)
+	var parts []Part
+	for _, p := range payment {
+		parts = append(parts, Part{From: p.from, To: p.to, Amount: Units(p.amount)})
+	}
 	r, err := c.Transfer(t.Context(), Transfer{ID: id, From: parts[0].From, To: parts[0].To, Amount: parts[0].Amount, And: parts[1:]})
 	require.NoError(t, err)
 	return r.Transfer.ID
@@ -51,7 +51,7 @@ func TestRefundAndRetries(t *testing.T) {
 		raiseLevel(t, c)
 
 		// Account 1 pays 8 to account 11 and a fee of 2. The steps refund it piece by piece.
-		payment := pay(t, c, ID{}, 1, 11, 8, 1, uint64(Fees), 2)
+		payment := pay(t, c, ID{}, testPart{from: 1, to: 11, amount: 8}, testPart{from: 1, to: Fees, amount: 2})
 		a, b, x, y, z := NewID(), NewID(), NewID(), NewID(), NewID()
 		for i, step := range []struct {
 			q     Refund
@@ -128,7 +128,7 @@ func TestCopiesOfAReversalAtOnce(t *testing.T) {
 	inBubble(t, Options{}, func(t *testing.T, _ *network, c *Client) {
 		raiseLevel(t, c)
 		for range 20 {
-			q := Refund{ID: NewID(), Payment: pay(t, c, ID{}, 1, 11, 6, 1, 2, 4)}
+			q := Refund{ID: NewID(), Payment: pay(t, c, ID{}, testPart{from: 1, to: 11, amount: 6}, testPart{from: 1, to: 2, amount: 4})}
 			var wg sync.WaitGroup
 			for range 4 {
 				wg.Go(func() {
@@ -150,7 +150,7 @@ func TestCopiesOfAReversalAtOnce(t *testing.T) {
 func TestReversalOvertakenByItsCopy(t *testing.T) {
 	inBubble(t, Options{}, func(t *testing.T, _ *network, c *Client) {
 		raiseLevel(t, c)
-		q := Refund{ID: NewID(), Payment: pay(t, c, ID{}, 1, 11, 10)}
+		q := Refund{ID: NewID(), Payment: pay(t, c, ID{}, testPart{from: 1, to: 11, amount: 10})}
 		slow := q
 		slow.Allow = func(Account) error {
 			_, partial := c.Refund(t.Context(), Refund{Payment: q.Payment, Amount: Units(3)})
@@ -170,7 +170,7 @@ func TestReversalOvertakenByItsCopy(t *testing.T) {
 func TestReversalRefusedOnAClusterThatItsCopySkips(t *testing.T) {
 	inBubble(t, Options{}, func(t *testing.T, n *network, c *Client) {
 		raiseLevel(t, c)
-		q := Refund{ID: NewID(), Payment: pay(t, c, ID{}, 1, 2, 3, 11, 12, 4)}
+		q := Refund{ID: NewID(), Payment: pay(t, c, ID{}, testPart{from: 1, to: 2, amount: 3}, testPart{from: 11, to: 12, amount: 4})}
 		paid := ledger.Link(
 			ledger.Transfer{ID: ledger.TransferID(q.Payment), Debit: 1, Credit: 2, Amount: ledger.Units(3)}.Record(),
 			ledger.Transfer{ID: ledger.TransferID(q.Payment), Debit: 11, Credit: 12, Amount: ledger.Units(4)}.Record())
@@ -199,8 +199,8 @@ func TestRefundOfAmbiguousID(t *testing.T) {
 		raiseLevel(t, c)
 
 		// Two payments on different clusters share an id, so a refund must name a payer.
-		q := Refund{ID: NewID(), Payment: pay(t, c, NewID(), 1, 2, 3), All: true}
-		pay(t, c, q.Payment, 11, 12, 4)
+		q := Refund{ID: NewID(), Payment: pay(t, c, NewID(), testPart{from: 1, to: 2, amount: 3}), All: true}
+		pay(t, c, q.Payment, testPart{from: 11, to: 12, amount: 4})
 		_, err := c.Refund(t.Context(), q)
 		require.ErrorIs(t, err, ErrPaymentAmbiguous, "without the payer")
 		q.From = 13
@@ -226,7 +226,7 @@ func TestRefundOfAmbiguousID(t *testing.T) {
 
 func TestRefundNeedsUpgrade(t *testing.T) {
 	inBubble(t, Options{}, func(t *testing.T, _ *network, c *Client) {
-		q := Refund{ID: NewID(), Payment: pay(t, c, ID{}, 1, 11, 3), All: true}
+		q := Refund{ID: NewID(), Payment: pay(t, c, ID{}, testPart{from: 1, to: 11, amount: 3}), All: true}
 		_, err := c.Refund(t.Context(), q)
 		require.ErrorContains(t, err, "raftbank upgrade finish", "before the upgrade")
 		raiseLevel(t, c)

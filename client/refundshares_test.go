@@ -14,11 +14,11 @@ import (
 )
 
 // openFunded opens accounts in euros with 1,000.00 each.
-func openFunded(t *testing.T, c *Client, names ...string) (accounts []uint64) {
+func openFunded(t *testing.T, c *Client, names ...string) (accounts []Account) {
 	for _, name := range names {
 		a := must(c.OpenAccount(t.Context(), Opening{Name: name, Currency: "EUR"}))
 		must(c.Transfer(t.Context(), Transfer{From: World, To: a, Amount: Units(100_000)}))
-		accounts = append(accounts, uint64(a))
+		accounts = append(accounts, a)
 	}
 	return accounts
 }
@@ -26,21 +26,51 @@ func openFunded(t *testing.T, c *Client, names ...string) (accounts []uint64) {
 func TestRefundReturnsWhatWasAsked(t *testing.T) {
 	inIndexedBank(t, func(t *testing.T, _ *indexedBank, c *Client) {
 		a := openFunded(t, c, "ann:gift", "ann:eur", "shop:eur", "platform:eur")
-		gift, ann, shop, platform, fees := a[0], a[1], a[2], a[3], uint64(Fees)
+		gift, ann, shop, platform, fees := a[0], a[1], a[2], a[3], Fees
 		for _, test := range []struct {
 			name     string
-			payment  []uint64
+			payment  []testPart
 			refunds  []Refund
 			refunded []Amount
 			whole    uint64
 			left     uint64
 		}{
-			{"a gift card and an account", []uint64{gift, shop, 2000, ann, shop, 8000}, []Refund{{Amount: Units(1000)}}, units(200, 800), 10000, 9000},
-			{"the fee first", []uint64{shop, fees, 290, ann, shop, 10000}, []Refund{{Amount: Units(200)}}, units(6, 200), 10000, 9800},
-			{"a coupon", []uint64{platform, shop, 500, ann, shop, 9500}, []Refund{{Total: Units(500)}}, units(25, 475), 10000, 9500},
-			{"the first part is empty", []uint64{gift, shop, 2000, ann, shop, 8000}, []Refund{{Amounts: units(2000, 0)}, {Amount: Units(500)}}, units(2000, 500), 10000, 7500},
-			{"a kept fee", []uint64{ann, shop, 10000, shop, fees, 1000}, []Refund{{Amounts: units(9000, 0)}, {Amount: Units(500)}}, units(9500, 50), 10000, 500},
-			{"thirty small refunds", []uint64{ann, shop, 10000, shop, fees, 40}, slices.Repeat([]Refund{{Amount: Units(100)}}, 30), units(3000, 12), 10000, 7000},
+			{
+				name:     "a gift card and an account",
+				payment:  []testPart{{from: gift, to: shop, amount: 2000}, {from: ann, to: shop, amount: 8000}},
+				refunds:  []Refund{{Amount: Units(1000)}},
+				refunded: units(200, 800), whole: 10000, left: 9000,
+			},
+			{
+				name:     "the fee first",
+				payment:  []testPart{{from: shop, to: fees, amount: 290}, {from: ann, to: shop, amount: 10000}},
+				refunds:  []Refund{{Amount: Units(200)}},
+				refunded: units(6, 200), whole: 10000, left: 9800,
+			},
+			{
+				name:     "a coupon",
+				payment:  []testPart{{from: platform, to: shop, amount: 500}, {from: ann, to: shop, amount: 9500}},
+				refunds:  []Refund{{Total: Units(500)}},
+				refunded: units(25, 475), whole: 10000, left: 9500,
+			},
+			{
+				name:     "the first part is empty",
+				payment:  []testPart{{from: gift, to: shop, amount: 2000}, {from: ann, to: shop, amount: 8000}},
+				refunds:  []Refund{{Amounts: units(2000, 0)}, {Amount: Units(500)}},
+				refunded: units(2000, 500), whole: 10000, left: 7500,
+			},
+			{
+				name:     "a kept fee",
+				payment:  []testPart{{from: ann, to: shop, amount: 10000}, {from: shop, to: fees, amount: 1000}},
+				refunds:  []Refund{{Amounts: units(9000, 0)}, {Amount: Units(500)}},
+				refunded: units(9500, 50), whole: 10000, left: 500,
+			},
+			{
+				name:     "thirty small refunds",
+				payment:  []testPart{{from: ann, to: shop, amount: 10000}, {from: shop, to: fees, amount: 40}},
+				refunds:  slices.Repeat([]Refund{{Amount: Units(100)}}, 30),
+				refunded: units(3000, 12), whole: 10000, left: 7000,
+			},
 		} {
 			payment := pay(t, c, ID{}, test.payment...)
 			for _, q := range test.refunds {
@@ -62,7 +92,7 @@ func TestRefundReturnsWhatWasAsked(t *testing.T) {
 func TestAmbiguousAmountLeavesTheIDUnused(t *testing.T) {
 	inIndexedBank(t, func(t *testing.T, _ *indexedBank, c *Client) {
 		// With two payers, Amount is ambiguous, and the error names the alternatives.
-		q := Refund{ID: NewID(), Payment: pay(t, c, ID{}, 2, 11, 500, 1, 11, 9500), Amount: Units(500)}
+		q := Refund{ID: NewID(), Payment: pay(t, c, ID{}, testPart{from: 2, to: 11, amount: 500}, testPart{from: 1, to: 11, amount: 9500}), Amount: Units(500)}
 		_, err := c.Refund(t.Context(), q)
 		require.ErrorIs(t, err, ErrAmountAmbiguous)
 		require.ErrorContains(t, err, "total")
@@ -79,7 +109,11 @@ func TestAmbiguousAmountLeavesTheIDUnused(t *testing.T) {
 func TestOwnerRefundsOnlyWhatItReceived(t *testing.T) {
 	inIndexedBank(t, func(t *testing.T, _ *indexedBank, c *Client) {
 		a := openFunded(t, c, "platform:eur", "other:eur", "ann:eur", "shop:eur")
-		payment := pay(t, c, ID{}, a[0], a[1], 9000, a[2], a[3], 1000, a[3], uint64(Fees), 30)
+		payment := pay(t, c, ID{},
+			testPart{from: a[0], to: a[1], amount: 9000},
+			testPart{from: a[2], to: a[3], amount: 1000},
+			testPart{from: a[3], to: Fees, amount: 30},
+		)
 		r, err := c.Refund(t.Context(), Refund{Payment: payment, Owner: "shop", Amount: Units(100)})
 		require.NoError(t, err)
 		require.Equal(t, units(100), moved(r))
@@ -96,7 +130,7 @@ func TestOwnerRefundsOnlyWhatItReceived(t *testing.T) {
 // from that state, both would take the odd cent of the same part.
 func TestSimultaneousHalvesBothSucceed(t *testing.T) {
 	inIndexedBank(t, func(t *testing.T, _ *indexedBank, c *Client) {
-		payment := pay(t, c, ID{}, uint64(World), 1, 101, uint64(World), 11, 101)
+		payment := pay(t, c, ID{}, testPart{from: World, to: 1, amount: 101}, testPart{from: World, to: 11, amount: 101})
 		var wg, read sync.WaitGroup
 		read.Add(2)
 		for range 2 {
@@ -119,7 +153,7 @@ func TestCopyOnAnotherCluster(t *testing.T) {
 		inIndexedBank(t, func(t *testing.T, b *indexedBank, _ *Client) {
 			c := b.open(t, Options{SkipIDCheck: true}) // which misses a copy that is sent at the same moment
 			defer c.Close()
-			q := Refund{ID: NewID(), Payment: pay(t, c, ID{}, uint64(World), 1, 100, uint64(World), uint64(other), 100), Amount: Units(1)}
+			q := Refund{ID: NewID(), Payment: pay(t, c, ID{}, testPart{from: World, to: 1, amount: 100}, testPart{from: World, to: other, amount: 100}), Amount: Units(1)}
 			paid := ledger.Link(
 				ledger.Transfer{ID: ledger.TransferID(q.Payment), Debit: shard.World, Credit: 1, Amount: ledger.Units(100)}.Record(),
 				ledger.Transfer{ID: ledger.TransferID(q.Payment), Debit: shard.World, Credit: shard.Account(other), Amount: ledger.Units(100)}.Record())

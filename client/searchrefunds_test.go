@@ -13,9 +13,9 @@ import (
 func TestSearchListsTheRefundsOfAPayment(t *testing.T) {
 	inIndexedBank(t, func(t *testing.T, _ *indexedBank, c *Client) {
 		a := openFunded(t, c, "ann:eur", "shop:eur", "rival:eur")
-		ann, shop, fees := a[0], a[1], uint64(Fees)
-		order := pay(t, c, must(TextID("transfer", "ann", "order")), ann, shop, 1000, shop, fees, 100)
-		other := pay(t, c, ID{}, ann, shop, 500)
+		ann, shop, fees := a[0], a[1], Fees
+		order := pay(t, c, must(TextID("transfer", "ann", "order")), testPart{from: ann, to: shop, amount: 1000}, testPart{from: shop, to: fees, amount: 100})
+		other := pay(t, c, ID{}, testPart{from: ann, to: shop, amount: 500})
 		refund := func(payment ID, reference string, amounts ...uint64) Result {
 			<-time.After(time.Second) // on the fake clock, so that each refund has a time of its own
 			synctest.Wait()

@@ -95,7 +95,11 @@ func attemptOf(t *testing.T, q Request, p *Payment) *Attempt {
 // TestCopiesHaveOneOutcome lets other copies, which have seen other refunds, run between any two
 // requests of a copy. Any shard may refuse.
 func TestCopiesHaveOneOutcome(t *testing.T) {
-	payments := [][]uint64{{world, 6, 9, world, 16, 9, world, 26, 9}, {6, 7, 9, 16, 26, 9}, {6, 16, 9, 6, 26, 9}}
+	payments := [][]testPart{
+		{{from: world, to: 6, amount: 9}, {from: world, to: 16, amount: 9}, {from: world, to: 26, amount: 9}},
+		{{from: 6, to: 7, amount: 9}, {from: 16, to: 26, amount: 9}},
+		{{from: 6, to: 16, amount: 9}, {from: 6, to: 26, amount: 9}},
+	}
 	for seed := range uint64(1500) {
 		rng, b := rand.New(rand.NewPCG(seed, 0)), bank{}
 		parts, q := payments[seed%3], total(1+seed/3%2)
@@ -137,15 +141,15 @@ func TestCopiesHaveOneOutcome(t *testing.T) {
 func TestTombstonesOnlyWhereACopyCouldCommit(t *testing.T) {
 	for _, c := range []struct {
 		name    string
-		payment []uint64
+		payment []testPart
 		q       Request
 		want    []shard.ID
 	}{
-		{"parts without a common shard", []uint64{world, 6, 9, world, 16, 9}, amount(1), []shard.ID{2}},
-		{"both parts are refunded", []uint64{world, 6, 9, world, 16, 9}, amount(2), nil},
-		{"every copy reaches the payer", []uint64{6, 16, 9, 6, 26, 9}, amount(1), nil},
-		{"amounts by part never differ", []uint64{world, 6, 9, world, 16, 9}, byPart(1, 0), nil},
-		{"a drawn id has no copies", []uint64{world, 6, 9, world, 16, 9}, Request{Amount: ledger.Units(1), Sole: true}, nil},
+		{"parts without a common shard", []testPart{{from: world, to: 6, amount: 9}, {from: world, to: 16, amount: 9}}, amount(1), []shard.ID{2}},
+		{"both parts are refunded", []testPart{{from: world, to: 6, amount: 9}, {from: world, to: 16, amount: 9}}, amount(2), nil},
+		{"every copy reaches the payer", []testPart{{from: 6, to: 16, amount: 9}, {from: 6, to: 26, amount: 9}}, amount(1), nil},
+		{"amounts by part never differ", []testPart{{from: world, to: 6, amount: 9}, {from: world, to: 16, amount: 9}}, byPart(1, 0), nil},
+		{"a drawn id has no copies", []testPart{{from: world, to: 6, amount: 9}, {from: world, to: 16, amount: 9}}, Request{Amount: ledger.Units(1), Sole: true}, nil},
 	} {
 		b := bank{}
 		_, outcome := b.run(attemptOf(t, c.q, paymentOf(c.payment...)), never)
@@ -159,7 +163,7 @@ func TestTombstonesOnlyWhereACopyCouldCommit(t *testing.T) {
 // interpreted an amount as the first account's.
 func TestRetryOfAnEarlierRelease(t *testing.T) {
 	for _, payer := range []uint64{platform, annGift} { // ambiguous today, or divided differently
-		p, b := paymentOf(payer, shop, 20, annEUR, shop, 80), bank{}
+		p, b := paymentOf(testPart{from: payer, to: shop, amount: 20}, testPart{from: annEUR, to: shop, amount: 80}), bank{}
 		a := attemptOf(t, amount(10), p)
 		sent, _ := (bank{}).run(a, never)
 		if payer == platform {
@@ -183,7 +187,7 @@ func TestRetryOfAnEarlierRelease(t *testing.T) {
 }
 
 func TestSplitRestartsACopy(t *testing.T) {
-	a, m := attemptOf(t, amount(1), paymentOf(world, 6, 9, world, 7, 9)), threeShards()
+	a, m := attemptOf(t, amount(1), paymentOf(testPart{from: world, to: 6, amount: 9}, testPart{from: world, to: 7, amount: 9})), threeShards()
 	a.Looked(m, []wire.Result{{}})
 
 	// A split could separate the parts, so the request is pinned to this table.

@@ -19,11 +19,13 @@ const (
 	world, fees, fx             = uint64(shard.World), uint64(shard.Fees), uint64(shard.Exchange)
 )
 
-// paymentOf builds a payment from triples of payer, payee and amount.
-func paymentOf(triples ...uint64) *Payment {
+// A testPart is a Part with a small amount, of which nothing is refunded.
+type testPart struct{ from, to, amount uint64 }
+
+func paymentOf(parts ...testPart) *Payment {
 	p := &Payment{ID: ledger.TransferID{1}, Owners: map[shard.Account]string{1: "ann", 2: "ann", 3: "ann", 4: "shop", 5: "shop"}}
-	for t := range slices.Chunk(triples, 3) {
-		p.Parts = append(p.Parts, Part{From: shard.Account(t[0]), To: shard.Account(t[1]), Amount: ledger.Units(t[2])})
+	for _, part := range parts {
+		p.Parts = append(p.Parts, Part{From: shard.Account(part.from), To: shard.Account(part.to), Amount: ledger.Units(part.amount)})
 	}
 	return p
 }
@@ -65,48 +67,49 @@ func (p *Payment) refund(q Request) ([]ledger.Amount, error) {
 
 func TestShares(t *testing.T) {
 	type requests = []Request
+	type parts = []testPart
 	type numbers = []uint64
 	for _, c := range []struct {
 		name     string
-		payment  numbers
+		payment  parts // each is {from, to, amount}
 		requests requests
 		want     numbers // of the last request
 		err      error
 	}{
-		{"one part", numbers{annEUR, shop, 2000}, requests{amount(1250)}, numbers{1250}, nil},
-		{"the payer paid the fee", numbers{annEUR, shop, 9500, annEUR, fees, 500}, requests{amount(1000)}, numbers{950, 50}, nil},
-		{"the shop paid the fee", numbers{annEUR, shop, 10000, shop, fees, 290}, requests{amount(2500)}, numbers{2500, 73}, nil},
-		{"the fee comes first", numbers{shop, fees, 290, annEUR, shop, 10000}, requests{amount(200)}, numbers{6, 200}, nil},
-		{"the shop paid the fee from another account", numbers{shopCosts, fees, 290, annEUR, shop, 10000}, requests{amount(200)}, numbers{6, 200}, nil},
-		{"the largest remainder gets the cent", numbers{2, 6, 10, 2, 7, 20, 2, 8, 70}, requests{amount(9)}, numbers{1, 2, 6}, nil},
-		{"the larger part wins a tie", numbers{annEUR, fees, 500, annEUR, shop, 9500}, requests{amount(10)}, numbers{0, 10}, nil},
-		{"then the lower account", numbers{2, 8, 100, 2, 6, 100, 2, 7, 100}, requests{amount(100)}, numbers{33, 34, 33}, nil},
-		{"a platform passes everything on", numbers{2, 6, 100, 6, 7, 33, 6, 8, 33, 6, 9, 34}, requests{amount(50)}, numbers{50, 17, 16, 17}, nil},
+		{"one part", parts{{annEUR, shop, 2000}}, requests{amount(1250)}, numbers{1250}, nil},
+		{"the payer paid the fee", parts{{annEUR, shop, 9500}, {annEUR, fees, 500}}, requests{amount(1000)}, numbers{950, 50}, nil},
+		{"the shop paid the fee", parts{{annEUR, shop, 10000}, {shop, fees, 290}}, requests{amount(2500)}, numbers{2500, 73}, nil},
+		{"the fee comes first", parts{{shop, fees, 290}, {annEUR, shop, 10000}}, requests{amount(200)}, numbers{6, 200}, nil},
+		{"the shop paid the fee from another account", parts{{shopCosts, fees, 290}, {annEUR, shop, 10000}}, requests{amount(200)}, numbers{6, 200}, nil},
+		{"the largest remainder gets the cent", parts{{2, 6, 10}, {2, 7, 20}, {2, 8, 70}}, requests{amount(9)}, numbers{1, 2, 6}, nil},
+		{"the larger part wins a tie", parts{{annEUR, fees, 500}, {annEUR, shop, 9500}}, requests{amount(10)}, numbers{0, 10}, nil},
+		{"then the lower account", parts{{2, 8, 100}, {2, 6, 100}, {2, 7, 100}}, requests{amount(100)}, numbers{33, 34, 33}, nil},
+		{"a platform passes everything on", parts{{2, 6, 100}, {6, 7, 33}, {6, 8, 33}, {6, 9, 34}}, requests{amount(50)}, numbers{50, 17, 16, 17}, nil},
 
-		{"two accounts of one owner", numbers{annGift, shop, 2000, annEUR, shop, 8000}, requests{amount(1000)}, numbers{200, 800}, nil},
-		{"a shortfall goes to the other part", numbers{annGift, shop, 2000, annEUR, shop, 8000}, requests{byPart(2000, 0), amount(500)}, numbers{0, 500}, nil},
-		{"a part within the source does not count", numbers{annSavings, annEUR, 5000, annEUR, shop, 10000}, requests{amount(1000)}, numbers{500, 1000}, nil},
-		{"a payment within one owner", numbers{annEUR, annGift, 10, annSavings, annEUR, 100}, requests{amount(50)}, numbers{5, 50}, nil},
-		{"money that passes through the bank", numbers{world, shop, 100, fees, world, 100, annEUR, fees, 100}, requests{amount(10)}, numbers{10, 0, 10}, nil},
-		{"cashback does not reduce an amount", numbers{shop, annEUR, 10, annEUR, shop, 100}, requests{amount(50)}, numbers{5, 50}, nil},
-		{"cashback reduces a total", numbers{shop, annEUR, 10, annEUR, shop, 100}, requests{total(45)}, numbers{5, 50}, nil},
-		{"a total above the net", numbers{shop, annEUR, 10, annEUR, shop, 100}, requests{total(91)}, nil, errExceeded},
-		{"a circle", numbers{6, 7, 100, 7, 8, 100, 8, 6, 100}, requests{amount(10)}, numbers{10, 10, 10}, nil},
+		{"two accounts of one owner", parts{{annGift, shop, 2000}, {annEUR, shop, 8000}}, requests{amount(1000)}, numbers{200, 800}, nil},
+		{"a shortfall goes to the other part", parts{{annGift, shop, 2000}, {annEUR, shop, 8000}}, requests{byPart(2000, 0), amount(500)}, numbers{0, 500}, nil},
+		{"a part within the source does not count", parts{{annSavings, annEUR, 5000}, {annEUR, shop, 10000}}, requests{amount(1000)}, numbers{500, 1000}, nil},
+		{"a payment within one owner", parts{{annEUR, annGift, 10}, {annSavings, annEUR, 100}}, requests{amount(50)}, numbers{5, 50}, nil},
+		{"money that passes through the bank", parts{{world, shop, 100}, {fees, world, 100}, {annEUR, fees, 100}}, requests{amount(10)}, numbers{10, 0, 10}, nil},
+		{"cashback does not reduce an amount", parts{{shop, annEUR, 10}, {annEUR, shop, 100}}, requests{amount(50)}, numbers{5, 50}, nil},
+		{"cashback reduces a total", parts{{shop, annEUR, 10}, {annEUR, shop, 100}}, requests{total(45)}, numbers{5, 50}, nil},
+		{"a total above the net", parts{{shop, annEUR, 10}, {annEUR, shop, 100}}, requests{total(91)}, nil, errExceeded},
+		{"a circle", parts{{6, 7, 100}, {7, 8, 100}, {8, 6, 100}}, requests{amount(10)}, numbers{10, 10, 10}, nil},
 
-		{"a kept fee stays kept", numbers{annEUR, shop, 10000, shop, fees, 1000}, requests{byPart(9000, 0), amount(500)}, numbers{500, 50}, nil},
-		{"also at the end", numbers{annEUR, shop, 10000, shop, fees, 1000}, requests{byPart(9000, 0), amount(1000)}, numbers{1000, 100}, nil},
-		{"a fee follows a shortfall", numbers{2, 6, 50, 2, shop, 50, shop, fees, 10}, requests{byPart(50, 0, 0), amount(50)}, numbers{0, 50, 10}, nil},
-		{"a returned fee is not taken from another", numbers{2, shop, 100, shop, fees, 10, shop, tax, 10}, requests{byPart(0, 10, 0), amount(50)}, numbers{50, 0, 5}, nil},
-		{"a platform returns what it already has", numbers{2, 6, 100, 6, 7, 60, 6, 8, 40}, requests{byPart(0, 60, 0), amount(50)}, numbers{50, 0, 20}, nil},
-		{"a platform collects from the other sellers", numbers{2, 6, 100, 6, 7, 60, 6, 8, 20, 6, 9, 20}, requests{byPart(60, 60, 0, 0), amount(20)}, numbers{20, 0, 10, 10}, nil},
+		{"a kept fee stays kept", parts{{annEUR, shop, 10000}, {shop, fees, 1000}}, requests{byPart(9000, 0), amount(500)}, numbers{500, 50}, nil},
+		{"also at the end", parts{{annEUR, shop, 10000}, {shop, fees, 1000}}, requests{byPart(9000, 0), amount(1000)}, numbers{1000, 100}, nil},
+		{"a fee follows a shortfall", parts{{2, 6, 50}, {2, shop, 50}, {shop, fees, 10}}, requests{byPart(50, 0, 0), amount(50)}, numbers{0, 50, 10}, nil},
+		{"a returned fee is not taken from another", parts{{2, shop, 100}, {shop, fees, 10}, {shop, tax, 10}}, requests{byPart(0, 10, 0), amount(50)}, numbers{50, 0, 5}, nil},
+		{"a platform returns what it already has", parts{{2, 6, 100}, {6, 7, 60}, {6, 8, 40}}, requests{byPart(0, 60, 0), amount(50)}, numbers{50, 0, 20}, nil},
+		{"a platform collects from the other sellers", parts{{2, 6, 100}, {6, 7, 60}, {6, 8, 20}, {6, 9, 20}}, requests{byPart(60, 60, 0, 0), amount(20)}, numbers{20, 0, 10, 10}, nil},
 
-		{"a coupon first", numbers{platform, shop, 500, annEUR, shop, 9500}, requests{amount(500)}, nil, ErrAmbiguous},
-		{"a coupon last", numbers{annEUR, shop, 9500, platform, shop, 500}, requests{amount(950)}, numbers{950, 50}, nil},
-		{"equal sources", numbers{annEUR, shop, 500, platform, shop, 500}, requests{amount(100)}, nil, ErrAmbiguous},
-		{"a total over two sources", numbers{platform, shop, 500, annEUR, shop, 9500}, requests{total(1000)}, numbers{50, 950}, nil},
-		{"one source paid the other", numbers{psp, annEUR, 10000, platform, psp, 175}, requests{total(10000)}, numbers{10000, 175}, nil},
-		{"a reversal is never ambiguous", numbers{platform, shop, 5, annEUR, shop, 5}, requests{{All: true}}, numbers{5, 5}, nil},
-		{"nor is a second one", numbers{platform, shop, 5, annEUR, shop, 5}, requests{{All: true}, {All: true}}, nil, errExceeded},
+		{"a coupon first", parts{{platform, shop, 500}, {annEUR, shop, 9500}}, requests{amount(500)}, nil, ErrAmbiguous},
+		{"a coupon last", parts{{annEUR, shop, 9500}, {platform, shop, 500}}, requests{amount(950)}, numbers{950, 50}, nil},
+		{"equal sources", parts{{annEUR, shop, 500}, {platform, shop, 500}}, requests{amount(100)}, nil, ErrAmbiguous},
+		{"a total over two sources", parts{{platform, shop, 500}, {annEUR, shop, 9500}}, requests{total(1000)}, numbers{50, 950}, nil},
+		{"one source paid the other", parts{{psp, annEUR, 10000}, {platform, psp, 175}}, requests{total(10000)}, numbers{10000, 175}, nil},
+		{"a reversal is never ambiguous", parts{{platform, shop, 5}, {annEUR, shop, 5}}, requests{{All: true}}, numbers{5, 5}, nil},
+		{"nor is a second one", parts{{platform, shop, 5}, {annEUR, shop, 5}}, requests{{All: true}, {All: true}}, nil, errExceeded},
 	} {
 		p := paymentOf(c.payment...)
 		var got []ledger.Amount
@@ -122,7 +125,7 @@ func TestShares(t *testing.T) {
 }
 
 func TestSmallRefundsReturnTheirShareOfAFee(t *testing.T) {
-	p := paymentOf(annEUR, shop, 10000, shop, fees, 40)
+	p := paymentOf(testPart{from: annEUR, to: shop, amount: 10000}, testPart{from: shop, to: fees, amount: 40})
 	for range 30 {
 		_, err := p.refund(amount(100))
 		require.NoError(t, err)
@@ -132,7 +135,7 @@ func TestSmallRefundsReturnTheirShareOfAFee(t *testing.T) {
 
 // TestRoundingOfOtherClientsIsCorrected commits two refunds that were planned at the same moment.
 func TestRoundingOfOtherClientsIsCorrected(t *testing.T) {
-	p := paymentOf(annEUR, shop, 10000, shop, fees, 40)
+	p := paymentOf(testPart{from: annEUR, to: shop, amount: 10000}, testPart{from: shop, to: fees, amount: 40})
 	for _, q := range []Request{byPart(100, 0), byPart(100, 0), amount(9800)} {
 		_, err := p.refund(q)
 		require.NoError(t, err)
@@ -142,12 +145,16 @@ func TestRoundingOfOtherClientsIsCorrected(t *testing.T) {
 }
 
 func TestCircleHasNoTotal(t *testing.T) {
-	_, err := paymentOf(6, 7, 100, 7, 6, 100).refund(total(10))
+	_, err := paymentOf(testPart{from: 6, to: 7, amount: 100}, testPart{from: 7, to: 6, amount: 100}).refund(total(10))
 	require.ErrorAs(t, err, new(UsageError))
 }
 
 func TestExchangeIsRefundedWhole(t *testing.T) {
-	p := paymentOf(annGift, fx, 20, annEUR, fx, 80, fx, annSavings, 110)
+	p := paymentOf(
+		testPart{from: annGift, to: fx, amount: 20},
+		testPart{from: annEUR, to: fx, amount: 80},
+		testPart{from: fx, to: annSavings, amount: 110},
+	)
 	p.Parts[2].Currency++
 
 	// The amount of the first part alone is refused.
@@ -164,7 +171,11 @@ func TestExchangeIsRefundedWhole(t *testing.T) {
 
 // TestOwnerSeesOnlyItsParts checks that a shop learns nothing about the rest of an order.
 func TestOwnerSeesOnlyItsParts(t *testing.T) {
-	p := paymentOf(platform, seller, 9000, annEUR, shop, 1000, shop, fees, 30)
+	p := paymentOf(
+		testPart{from: platform, to: seller, amount: 9000},
+		testPart{from: annEUR, to: shop, amount: 1000},
+		testPart{from: shop, to: fees, amount: 30},
+	)
 	p.Parts[0].Hidden, p.Parts[0].Foreign, p.Parts[2].Foreign = true, true, true
 	require.Equal(t, Summary{Whole: ledger.Units(1000), Left: ledger.Units(1000)}, p.Summary())
 	for _, q := range []Request{amount(100), total(100), byPart(100, 0)} {
@@ -178,7 +189,12 @@ func TestOwnerSeesOnlyItsParts(t *testing.T) {
 
 func TestNeedOwners(t *testing.T) {
 	a, b, c := shard.InSeries(7, 1), shard.InSeries(7, 2), shard.InSeries(8, 1)
-	p := paymentOf(uint64(a), uint64(c), 1, uint64(b), uint64(c), 1, 1, 2, 1, uint64(c), fees, 1)
+	p := paymentOf(
+		testPart{from: uint64(a), to: uint64(c), amount: 1},
+		testPart{from: uint64(b), to: uint64(c), amount: 1},
+		testPart{from: 1, to: 2, amount: 1},
+		testPart{from: uint64(c), to: fees, amount: 1},
+	)
 
 	// Only the two accounts of one series may have the same owner.
 	require.Equal(t, []shard.Account{a, b}, p.NeedOwners())

@@ -209,7 +209,12 @@ func TestProportionalRefunds(t *testing.T) {
 
 // TestNoDriftAfterAKeptPart makes many refunds of one unit, after one that was not proportional.
 func TestNoDriftAfterAKeptPart(t *testing.T) {
-	p := paymentOf(annEUR, shop, 6000, annEUR, seller, 6000, annEUR, fees, 200, annEUR, tax, 1800)
+	p := paymentOf(
+		testPart{from: annEUR, to: shop, amount: 6000},
+		testPart{from: annEUR, to: seller, amount: 6000},
+		testPart{from: annEUR, to: fees, amount: 200},
+		testPart{from: annEUR, to: tax, amount: 1800},
+	)
 	_, err := p.refund(byPart(1400, 0, 0, 0))
 	require.NoError(t, err)
 	for range 70 {

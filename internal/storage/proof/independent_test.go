@@ -104,7 +104,7 @@ func everyKindOfRow(b *bank) {
 		return ledger.Transfer{ID: ledger.TransferID{15: id}, Kind: kind, Debit: from, Credit: to, Amount: ledger.Units(1), Currency: b.topology.Currency}
 	}
 	b.actors = ledger.Actors{{Actor: ledger.Actor{Via: "web", By: "ann"}}}
-	b.pay(1, 1, 5, "rent")
+	b.pay(testPayment{id: 1, from: 1, amount: 5, text: "rent"})
 	b.apply(1, ledger.Command{Kind: ledger.CmdChange, Changes: []ledger.Change{ledger.RevokeName("bob", 1)}, Actors: b.actors})
 	b.open("ann:eur", "EUR", `{"a":"b"}`)
 	b.change(1, ledger.NameBankAccounts(b.topology.BankAccounts)...)

@@ -41,7 +41,7 @@ func TestCheckpointFormat(t *testing.T) {
 	b, key := newBank(t, nil), filepath.Join(t.TempDir(), "key")
 	public := must(base64.StdEncoding.DecodeString(strings.SplitN(must(CreateKey(key)), "+", 3)[2]))[1:]
 	b.signer = must(NewSigner(key, b.signed))
-	b.pay(1, 1, 5, "rent")
+	b.pay(testPayment{id: 1, from: 1, amount: 5, text: "rent"})
 	b.open("ann:eur", "EUR", "")
 	b.split()
 	p := b.backUp()
@@ -69,7 +69,7 @@ decimals USD 2
 func TestABackupHashesOnlyNewRows(t *testing.T) {
 	b := newBank(t, nil)
 	for id := range byte(20) {
-		b.pay(id+1, 1, 1, "")
+		b.pay(testPayment{id: id + 1, from: 1, amount: 1})
 	}
 	before := b.backUp()
 	b.split()
@@ -78,7 +78,7 @@ func TestABackupHashesOnlyNewRows(t *testing.T) {
 	require.Equal(t, after.Rows()-before.Rows()+1, b.hashed)
 
 	// One payment adds one row.
-	b.pay(21, 600, 1, "")
+	b.pay(testPayment{id: 21, from: 600, amount: 1})
 	b.backUp()
 	require.Equal(t, uint64(1), b.hashed)
 

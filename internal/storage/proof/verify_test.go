@@ -37,9 +37,9 @@ func (s story) run(t *testing.T) *bank {
 			b.claimRestore(b.last())
 		}
 	}
-	b.pay(1, 1, 1, "Ann's rent") // rows 1 and 2 of C1
+	b.pay(testPayment{id: 1, from: 1, amount: 1, text: "Ann's rent"}) // rows 1 and 2 of C1
 	backUp()
-	b.pay(2, 3, cmp.Or(s.amount, 2), "") // row 3
+	b.pay(testPayment{id: 2, from: 3, amount: cmp.Or(s.amount, 2)}) // row 3
 	ids := []byte{3, 4}
 	if s.swap {
 		slices.Reverse(ids)
@@ -47,15 +47,15 @@ func (s story) run(t *testing.T) *bank {
 		ids = ids[1:]
 	}
 	for _, id := range ids {
-		b.pay(id, 10*shard.Account(id), 1, "") // rows 4 and 5
+		b.pay(testPayment{id: id, from: 10 * shard.Account(id), amount: 1}) // rows 4 and 5
 	}
 	backUp()
-	b.pay(5, 1, 1, "") // row 6
-	b.split()          // rows 7 and 8; C3 inherits 8 rows
-	b.pay(6, 600, cmp.Or(s.childAmount, 2), "")
+	b.pay(testPayment{id: 5, from: 1, amount: 1}) // row 6
+	b.split()                                     // rows 7 and 8; C3 inherits 8 rows
+	b.pay(testPayment{id: 6, from: 600, amount: cmp.Or(s.childAmount, 2)})
 	backUp()
 	b.open(cmp.Or(s.name, "bob:savings"), "USD", `{"city":"Oslo"}`)
-	b.pay(7, 1001, 1, "")
+	b.pay(testPayment{id: 7, from: 1001, amount: 1})
 	backUp()
 	return b
 }
@@ -116,7 +116,7 @@ func TestChangedActorIsFound(t *testing.T) {
 		b.backUp()
 		for i, name := range names {
 			b.actors = ledger.Actors{{Actor: ledger.Actor{Via: "web", By: name}}}
-			b.pay(byte(i+1), 1, 1, "")
+			b.pay(testPayment{id: byte(i + 1), from: 1, amount: 1})
 		}
 		b.backUp()
 		return b
@@ -167,7 +167,7 @@ func TestErasedTextIsNotReported(t *testing.T) {
 
 func TestAChildCannotDisownItsInheritedRows(t *testing.T) {
 	b := newBank(t, nil)
-	b.pay(1, 600, 1, "")
+	b.pay(testPayment{id: 1, from: 600, amount: 1})
 	b.backUp()
 	b.split()
 	b.signer.to = backup.Dir(t.TempDir()) // the auditor has only checkpoints from before the split
@@ -211,7 +211,7 @@ func TestRestores(t *testing.T) {
 	})
 	t.Run("a restore from before a split", func(t *testing.T) {
 		restored := newBank(t, nil)
-		restored.pay(1, 1, 1, "")
+		restored.pay(testPayment{id: 1, from: 1, amount: 1})
 		restored.claimRestore(restored.backUp())
 		restored.backUp()
 		r := old.audit(restored)

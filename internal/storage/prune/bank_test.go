@@ -90,15 +90,22 @@ func (b *bank) change(s shard.ID, changes ...ledger.Change) {
 	b.apply(s, ledger.Command{Kind: ledger.CmdChange, Version: b.states[s].Version(), Changes: changes})
 }
 
+type testPayment struct {
+	id     byte // the last byte of its id
+	from   shard.Account
+	amount uint64
+	text   string
+}
+
 // pay moves money from an account to the next one.
-func (b *bank) pay(id byte, from shard.Account, amount uint64, text string) {
-	s, _ := b.topology.ShardOf(from)
-	op := ledger.Operation{ledger.Transfer{ID: ledger.TransferID{15: id}, Debit: from, Credit: from + 1, Amount: ledger.Units(amount), Currency: b.topology.Currency}.Record()}
+func (b *bank) pay(p testPayment) {
+	s, _ := b.topology.ShardOf(p.from)
+	op := ledger.Operation{ledger.Transfer{ID: ledger.TransferID{15: p.id}, Debit: p.from, Credit: p.from + 1, Amount: ledger.Units(p.amount), Currency: b.topology.Currency}.Record()}
 	at := b.states[s].RowCount()
-	b.apply(s, ledger.Command{Kind: ledger.CmdTransfer, Version: b.states[s].Version(), Records: op.WithText(text)})
+	b.apply(s, ledger.Command{Kind: ledger.CmdTransfer, Version: b.states[s].Version(), Records: op.WithText(p.text)})
 	rows := b.states[s].Rows(at, 1)
-	require.NotEmpty(b.t, rows, "payment %d was not committed", id)
-	require.Equal(b.t, ledger.Committed, rows[0].State, "payment %d was not committed", id)
+	require.NotEmpty(b.t, rows, "payment %d was not committed", p.id)
+	require.Equal(b.t, ledger.Committed, rows[0].State, "payment %d was not committed", p.id)
 }
 
 // split moves the accounts 501-1000 from C1 to C3.

@@ -113,15 +113,15 @@ const (
 // story returns a bank with five backups, a split, and erasures of text that was copied before.
 func story(t *testing.T) *bank {
 	b := newBank(t)
-	b.pay(1, 1, 1, strings.Repeat("Aardvark ", 20))
-	b.pay(2, 3, 1, "Beaver")
+	b.pay(testPayment{id: 1, from: 1, amount: 1, text: strings.Repeat("Aardvark ", 20)})
+	b.pay(testPayment{id: 2, from: 3, amount: 1, text: "Beaver"})
 	moving := b.open(`{"a":"Cheetah"}`, 3)
 	b.backUp()
 	staying := b.open(`{"a":"Dolphin"}`, 2)
 	b.backUp()
 	b.split()
-	b.pay(3, 600, 1, "Elephant")
-	b.pay(4, 5, 1, "Flamingo") // at the same row positions, but on the parent
+	b.pay(testPayment{id: 3, from: 600, amount: 1, text: "Elephant"})
+	b.pay(testPayment{id: 4, from: 5, amount: 1, text: "Flamingo"}) // at the same row positions, but on the parent
 	b.backUp()
 	b.change(1, ledger.EraseText(ledger.TransferID{15: 1}))
 	b.change(3, ledger.EraseText(ledger.TransferID{15: 3}))
@@ -251,7 +251,7 @@ func TestPruneLeavesALaterBackupAlone(t *testing.T) {
 	wantWords(t, b.store, keptWords)
 
 	// That backup remains, and later ones build on it.
-	b.pay(9, 1, 1, "")
+	b.pay(testPayment{id: 9, from: 1, amount: 1})
 	b.backUp()
 	require.Len(t, wantValid(t, b.store), 3)
 	b.wantProven(b.store)

@@ -51,7 +51,7 @@ func (l labeled) recorded(t *testing.T) string {
 func TestHeadListsEveryKeyWhereverAPruneIsInterrupted(t *testing.T) {
 	b := newBank(t)
 	b.backUp()
-	b.pay(1, 1, 1, "")
+	b.pay(testPayment{id: 1, from: 1, amount: 1})
 	b.backUp()
 	for steps, killed := 1, true; killed; steps++ {
 		left := steps

@@ -18,7 +18,7 @@ func TestClaimsOfABackupAreChecked(t *testing.T) {
 	b := newGrownBank(t)
 	b.log(2, 2, ledger.Command{Kind: ledger.CmdBarrier, Numbers: []uint32{5}})
 	b.log(2, 2, ledger.Command{Kind: ledger.CmdVoid, Numbers: []uint32{5}})
-	b.transfer(2, pay(8, 1010, 1011, 1))
+	b.transfer(2, pay(testPayment{id: 8, from: 1010, to: 1011, amount: 1}))
 	store, honest := b.forge(nil)
 	honest.Cut = 6
 	rows := time.Date(2026, 12, 1, 0, 0, 0, 0, time.UTC)

@@ -56,20 +56,20 @@ func TestOneSidedTransfersAreNamed(t *testing.T) {
 		want  string // empty: the backup is sound
 	}{
 		"still prepared on the other cluster": {story: func(b *grownBank) {
-			b.vote(2, 2, pay(8, 10, 1010, 1))
-			b.commitOn(1, 2, pay(8, 10, 1010, 1))
+			b.vote(2, 2, pay(testPayment{id: 8, from: 10, to: 1010, amount: 1}))
+			b.commitOn(1, 2, pay(testPayment{id: 8, from: 10, to: 1010, amount: 1}))
 		}},
-		"prepared on one cluster only": {story: func(b *grownBank) { b.vote(2, 2, pay(8, 10, 1010, 1)) }},
+		"prepared on one cluster only": {story: func(b *grownBank) { b.vote(2, 2, pay(testPayment{id: 8, from: 10, to: 1010, amount: 1})) }},
 		"between parent and child": {
-			func(b *grownBank) { b.commitOn(3, 1, pay(8, 10, 910, 1)) }, `on C3 (row`,
+			func(b *grownBank) { b.commitOn(3, 1, pay(testPayment{id: 8, from: 10, to: 910, amount: 1})) }, `on C3 (row`,
 		},
 		"the totals balance": {func(b *grownBank) {
-			b.commitOn(1, 2, pay(8, 10, 1010, 1))
-			b.commitOn(2, 3, pay(9, 910, 1011, 1))
+			b.commitOn(1, 2, pay(testPayment{id: 8, from: 10, to: 1010, amount: 1}))
+			b.commitOn(2, 3, pay(testPayment{id: 9, from: 910, to: 1011, amount: 1}))
 		}, "but not on C"},
 		"another payee under the same id": {func(b *grownBank) {
-			b.commitOn(1, 2, pay(8, 10, 1010, 1))
-			b.commitOn(2, 1, pay(8, 10, 1011, 1))
+			b.commitOn(1, 2, pay(testPayment{id: 8, from: 10, to: 1010, amount: 1}))
+			b.commitOn(2, 1, pay(testPayment{id: 8, from: 10, to: 1011, amount: 1}))
 		}, "but not on C"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -96,8 +96,8 @@ func TestOneSidedTransfersAreNamed(t *testing.T) {
 
 func TestWarningsStopNothing(t *testing.T) {
 	b := newGrownBank(t)
-	b.transfer(2, pay(4, 1020, 1021, 1)) // C1 has used this id
-	payments := []ledger.Operation{pay(10, 20, 21, 5), pay(11, 22, 23, 5)}
+	b.transfer(2, pay(testPayment{id: 4, from: 1020, to: 1021, amount: 1})) // C1 has used this id
+	payments := []ledger.Operation{pay(testPayment{id: 10, from: 20, to: 21, amount: 5}), pay(testPayment{id: 11, from: 22, to: 23, amount: 5})}
 	for i, payment := range payments {
 		refund, _ := ledger.NewRefund(ledger.TransferID{15: 20 + byte(i)}, payment, []ledger.Amount{ledger.Units(5)})
 		b.transfer(1, payment)
@@ -107,7 +107,7 @@ func TestWarningsStopNothing(t *testing.T) {
 	// Forge the second payment to be smaller than its refund.
 	store, p := b.forge(func(r *ledger.Row) {
 		if r.Record == payments[1][0] {
-			r.Record = pay(11, 22, 23, 3)[0]
+			r.Record = pay(testPayment{id: 11, from: 22, to: 23, amount: 3})[0]
 		}
 	})
 
@@ -140,9 +140,9 @@ func TestWarningsStopNothing(t *testing.T) {
 
 func TestReusedIDOfATransferThatAnEndingCommits(t *testing.T) {
 	b := newGrownBank(t)
-	b.vote(1, 2, pay(8, 10, 1010, 1))
-	b.vote(2, 2, pay(8, 10, 1010, 1))
-	b.transfer(3, pay(8, 910, 911, 1))
+	b.vote(1, 2, pay(testPayment{id: 8, from: 10, to: 1010, amount: 1}))
+	b.vote(2, 2, pay(testPayment{id: 8, from: 10, to: 1010, amount: 1}))
+	b.transfer(3, pay(testPayment{id: 8, from: 910, to: 911, amount: 1}))
 	store, p := b.forge(nil)
 	w, err := Inspect(t.Context(), store, p, nil)
 	want := fmt.Sprintf("2 transfers: C1 row %d, C3 row", p.Shards[0].Rows)

@@ -27,7 +27,7 @@ func openMember(path string, id datadir.Identity, table shard.Map) (*member, err
 func newLongerBank(t *testing.T) *grownBank {
 	var refused []ledger.Record
 	for id := range byte(100) {
-		refused = append(refused, pay(100+id, 1, 2, 1000)...)
+		refused = append(refused, pay(testPayment{id: 100 + id, from: 1, to: 2, amount: 1000})...)
 	}
 	return newGrownBank(t, refused...)
 }
@@ -81,7 +81,7 @@ func TestDirectoriesRepairEachOther(t *testing.T) {
 	to := filepath.Join(t.TempDir(), "new")
 	r, err := l.Restore(t.Context(), to, nil)
 	b.must(err)
-	wantPaid(t, to, r, 3, 1, 2, 3, 4, 5, 6, 7) // 3 clusters, and the payments 1 to 7
+	wantPaid(t, to, r, bankContent{clusters: 3, paid: []byte{1, 2, 3, 4, 5, 6, 7}})
 }
 
 func TestOnlyTheSameHistoryRepairsADirectory(t *testing.T) {

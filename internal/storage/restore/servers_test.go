@@ -83,20 +83,20 @@ func TestEveryRestoredServerHasTheHistoryAndItsIndexes(t *testing.T) {
 
 	// C1 has an erasure, a refund and a change of settings, followed by three files of payments.
 	b := newGrownBank(t)
-	refunded := pay(10, 20, 21, 5)
+	refunded := pay(testPayment{id: 10, from: 20, to: 21, amount: 5})
 	refund, _ := ledger.NewRefund(ledger.TransferID{15: 11}, refunded, []ledger.Amount{ledger.Units(2)})
 	payments := scatteredPayments(200)
 	b.transfer(1, refunded)
 	b.transfer(1, refund)
-	b.transfer(1, pay(12, 22, 23, 1).WithText("public"))
-	b.transfer(1, pay(13, 22, 23, 1).WithText("secret"))
+	b.transfer(1, pay(testPayment{id: 12, from: 22, to: 23, amount: 1}).WithText("public"))
+	b.transfer(1, pay(testPayment{id: 13, from: 22, to: 23, amount: 1}).WithText("secret"))
 	b.change(1, ledger.Settings{Account: 30, CreditLine: ledger.Units(7)}.Change())
 	b.transfer(1, payments)
 	b.change(1, ledger.EraseText(ledger.TransferID{15: 13}))
 
 	// The backup has copied the text before its erasure.
 	from, point := b.forge(func(r *ledger.Row) {
-		secret := pay(13, 22, 23, 1).WithText("secret")[1]
+		secret := pay(testPayment{id: 13, from: 22, to: 23, amount: 1}).WithText("secret")[1]
 		blank := secret
 		ledger.EraseRow(blank[:])
 		if r.Record == blank {
@@ -194,8 +194,8 @@ func TestRestoreThatFailsWhileWritingLeavesNothing(t *testing.T) {
 	b := newGrownBank(t)
 	verified, point := b.forge(nil)
 	changed, _ := b.forge(func(r *ledger.Row) {
-		if r.Record == pay(4, 3, 4, 4)[0] {
-			r.Record = pay(4, 3, 4, 9)[0]
+		if r.Record == pay(testPayment{id: 4, from: 3, to: 4, amount: 4})[0] {
+			r.Record = pay(testPayment{id: 4, from: 3, to: 4, amount: 9})[0]
 		}
 	})
 	for name, c := range map[string]struct {
@@ -226,7 +226,7 @@ func TestRestoreThatFailsWhileWritingLeavesNothing(t *testing.T) {
 
 func TestPruneMayBlankTextDuringARestore(t *testing.T) {
 	b := newGrownBank(t)
-	payment := pay(10, 20, 21, 1).WithText("secret")
+	payment := pay(testPayment{id: 10, from: 20, to: 21, amount: 1}).WithText("secret")
 	b.transfer(1, payment)
 	verified, point := b.forge(nil)
 
@@ -245,7 +245,7 @@ func TestPruneMayBlankTextDuringARestore(t *testing.T) {
 
 func TestRestoreRefusesRowsThatNoServerWrites(t *testing.T) {
 	b := newGrownBank(t)
-	b.transfer(1, pay(10, 20, 21, 1).WithText("secret"))
+	b.transfer(1, pay(testPayment{id: 10, from: 20, to: 21, amount: 1}).WithText("secret"))
 	b.change(1, ledger.EraseText(ledger.TransferID{15: 10}))
 	erasing := func(position uint64) func(*ledger.Row) {
 		return func(r *ledger.Row) {
@@ -260,8 +260,8 @@ func TestRestoreRefusesRowsThatNoServerWrites(t *testing.T) {
 		"row 1 is erased, but has no erasable text": erasing(1),
 		"an erasure follows its text":               erasing(1 << 60),
 		"both have the outcome of": func(r *ledger.Row) {
-			if r.Record == pay(4, 3, 4, 4)[0] {
-				r.Record = pay(1, 3, 4, 4)[0]
+			if r.Record == pay(testPayment{id: 4, from: 3, to: 4, amount: 4})[0] {
+				r.Record = pay(testPayment{id: 1, from: 3, to: 4, amount: 4})[0]
 			}
 		},
 	} {
@@ -290,7 +290,7 @@ func (b *grownBank) endHold(id ledger.TransferID) {
 
 // lastCapture returns a forced capture from account 20 to C2 that releases the rest of a hold.
 func lastCapture(id byte, hold ledger.TransferID) ledger.Operation {
-	op := pay(id, 20, 1020, 1)
+	op := pay(testPayment{id: id, from: 20, to: 1020, amount: 1})
 	op.SetTerms(ledger.Terms{Force: true})
 	return op.WithHoldLink(ledger.HoldLink{Hold: hold, ReleaseRest: true})
 }

@@ -19,7 +19,7 @@ func TestInspectWithTemporaryFiles(t *testing.T) {
 	for i := range 40 {
 		var batch []ledger.Record
 		for j := range 250 {
-			x := ledger.TransferOf(&pay(0, 20, 21, 1)[0])
+			x := ledger.TransferOf(&pay(testPayment{id: 0, from: 20, to: 21, amount: 1})[0])
 			x.ID = ledger.TransferID{1, byte(i), byte(j)}
 			if j%2 == 1 {
 				x.Debit, x.Credit = x.Credit, x.Debit
@@ -28,7 +28,7 @@ func TestInspectWithTemporaryFiles(t *testing.T) {
 		}
 		b.transfer(1, batch)
 	}
-	b.transfer(2, pay(4, 1020, 1021, 1)) // C1 has used this id
+	b.transfer(2, pay(testPayment{id: 4, from: 1020, to: 1021, amount: 1})) // C1 has used this id
 	store, p := b.forge(nil)
 
 	// The inspection finds the reused id, and removes its files.
@@ -52,7 +52,7 @@ func TestInspectWithTemporaryFiles(t *testing.T) {
 func TestSpillHasNoText(t *testing.T) {
 	s := newSpill(1)
 	defer s.close()
-	err := s.add(&commit{op: pay(1, 20, 21, 1).WithText("secret")})
+	err := s.add(&commit{op: pay(testPayment{id: 1, from: 20, to: 21, amount: 1}).WithText("secret")})
 	require.NoError(t, err)
 	require.NotEmpty(t, s.record)
 	require.NotContains(t, string(s.record), "secret")

@@ -56,8 +56,15 @@ func (b *grownBank) commit(s shard.ID, v shard.Version, op ledger.Operation, oth
 	b.log(s, v, ledger.Command{Kind: ledger.CmdFinish, Finishes: []ledger.Finish{{ID: op.ID(), Digest: op.Digest(), Commit: true, Facts: []ledger.ShardFact{other}}}})
 }
 
-func pay(id byte, from, to shard.Account, amount uint64) ledger.Operation {
-	return ledger.Operation{ledger.Transfer{ID: ledger.TransferID{15: id}, Debit: from, Credit: to, Amount: ledger.Units(amount)}.Record()}
+// A testPayment is a payment of one part.
+type testPayment struct {
+	id       byte // the last byte of its id
+	from, to shard.Account
+	amount   uint64
+}
+
+func pay(p testPayment) ledger.Operation {
+	return ledger.Operation{ledger.Transfer{ID: ledger.TransferID{15: p.id}, Debit: p.from, Credit: p.to, Amount: ledger.Units(p.amount)}.Record()}
 }
 
 // newGrownBank builds the bank's logs. The records in more are logged in the same entry as the
@@ -73,14 +80,17 @@ func newGrownBank(t *testing.T, more ...ledger.Record) *grownBank {
 		}})
 		b.log(s, 0, ledger.Command{Kind: ledger.CmdChange, Changes: []ledger.Change{ledger.RaiseLevel(ledger.Level)}})
 	}
-	b.log(1, 0, ledger.Command{Kind: ledger.CmdTransfer, Records: append(pay(1, 1, 600, 1), more...)})
+	b.log(1, 0, ledger.Command{Kind: ledger.CmdTransfer, Records: append(pay(testPayment{id: 1, from: 1, to: 600, amount: 1}), more...)})
 	b.step(1, ledger.Step{Kind: ledger.StepAccept, Plan: plan})
 	change, _ := proto.Marshal(&raftpb.ConfChange{Type: raftpb.ConfChangeAddLearnerNode.Enum(), NodeId: new(raftID(3))})
 	b.logs[1] = append(b.logs[1], &raftpb.Entry{Index: new(uint64(len(b.logs[1]) + 1)), Term: new(uint64(1)), Type: raftpb.EntryConfChange.Enum(), Data: change})
 	b.marks["learning"] = len(b.logs[1])
 
 	// Two votes are open at SPLIT: one moves, and one stays. C2 commits both by the old table.
-	for _, op := range []ledger.Operation{pay(2, 700, 1001, 2), pay(3, 2, 1002, 3)} {
+	for _, op := range []ledger.Operation{
+		pay(testPayment{id: 2, from: 700, to: 1001, amount: 2}),
+		pay(testPayment{id: 3, from: 2, to: 1002, amount: 3}),
+	} {
 		yes := b.vote(1, 0, op)
 		b.vote(2, 0, op)
 		b.commit(2, 0, op, yes)
@@ -88,15 +98,15 @@ func newGrownBank(t *testing.T, more ...ledger.Record) *grownBank {
 	b.marks["old table"] = len(b.logs[2])
 	b.step(1, ledger.Step{Kind: ledger.StepSplit, Plan: plan, Voters: []uint64{raftID(3)}})
 	b.marks["split"], b.logs[3] = len(b.logs[1]), slices.Clone(b.logs[1])
-	b.log(1, 2, ledger.Command{Kind: ledger.CmdTransfer, Records: pay(4, 3, 4, 4)})
+	b.log(1, 2, ledger.Command{Kind: ledger.CmdTransfer, Records: pay(testPayment{id: 4, from: 3, to: 4, amount: 4})})
 	b.marks["handover"] = len(b.logs[1])
 	b.step(1, ledger.Step{Kind: ledger.StepFinish, Plan: plan})
 	b.step(2, ledger.Step{Kind: ledger.StepTable, Splits: b.grown.Splits()})
-	b.log(3, 2, ledger.Command{Kind: ledger.CmdTransfer, Records: pay(5, 800, 801, 5)})
+	b.log(3, 2, ledger.Command{Kind: ledger.CmdTransfer, Records: pay(testPayment{id: 5, from: 800, to: 801, amount: 5})})
 	for _, x := range []struct {
 		op       ledger.Operation
 		from, to shard.ID
-	}{{pay(6, 5, 900, 6), 1, 3}, {pay(7, 901, 1003, 7), 3, 2}} {
+	}{{pay(testPayment{id: 6, from: 5, to: 900, amount: 6}), 1, 3}, {pay(testPayment{id: 7, from: 901, to: 1003, amount: 7}), 3, 2}} {
 		debit, credit := b.vote(x.from, 2, x.op), b.vote(x.to, 2, x.op)
 		b.commit(x.from, 2, x.op, credit)
 		b.commit(x.to, 2, x.op, debit)
@@ -136,13 +146,26 @@ func (b *grownBank) rolledBack() string {
 	return b.whole(1)
 }
 
-// wantPaid checks that a restored bank has the given number of clusters, and has applied exactly
-// the payments with the given ids.
-func wantPaid(t *testing.T, dir string, r Restored, clusters int, ids ...byte) {
+// bankContent describes a bank that was restored from a grownBank.
+type bankContent struct {
+	clusters int
+	paid     []byte // the ids of the payments that it has applied
+}
+
+// wantPaid checks that a restored bank has exactly the given content.
+func wantPaid(t *testing.T, dir string, r Restored, content bankContent) {
 	t.Helper()
 	want := map[shard.Account]int64{}
-	for _, op := range []ledger.Operation{pay(1, 1, 600, 1), pay(2, 700, 1001, 2), pay(3, 2, 1002, 3), pay(4, 3, 4, 4), pay(5, 800, 801, 5), pay(6, 5, 900, 6), pay(7, 901, 1003, 7)} {
-		if id := op.ID()[15]; slices.Contains(ids, id) {
+	for _, op := range []ledger.Operation{
+		pay(testPayment{id: 1, from: 1, to: 600, amount: 1}),
+		pay(testPayment{id: 2, from: 700, to: 1001, amount: 2}),
+		pay(testPayment{id: 3, from: 2, to: 1002, amount: 3}),
+		pay(testPayment{id: 4, from: 3, to: 4, amount: 4}),
+		pay(testPayment{id: 5, from: 800, to: 801, amount: 5}),
+		pay(testPayment{id: 6, from: 5, to: 900, amount: 6}),
+		pay(testPayment{id: 7, from: 901, to: 1003, amount: 7}),
+	} {
+		if id := op.ID()[15]; slices.Contains(content.paid, id) {
 			want[op[0].Debit()], want[op[0].Credit()] = 10-int64(id), 10+int64(id)
 		}
 	}
@@ -169,7 +192,7 @@ func wantPaid(t *testing.T, dir string, r Restored, clusters int, ids ...byte) {
 		require.NoError(t, m.close())
 	}
 	require.Equal(t, want, got)
-	require.Len(t, r.Topology.Clusters, clusters)
+	require.Len(t, r.Topology.Clusters, content.clusters)
 }
 
 func TestSurvivorsOfASplit(t *testing.T) {
@@ -204,12 +227,12 @@ func TestSurvivorsOfASplit(t *testing.T) {
 			r, err := l.Restore(context.Background(), to, nil)
 			require.NoError(t, err)
 			require.Len(t, l.OneSided, c.again)
-			wantPaid(t, to, r, c.clusters, c.paid...)
+			wantPaid(t, to, r, bankContent{clusters: c.clusters, paid: c.paid})
 			wantSound(t, to, r)
 		})
 		t.Run(c.name+", through a backup", func(t *testing.T) {
 			to, r := restoreThroughBackup(t, c.paths, c.configured)
-			wantPaid(t, to, r, c.clusters, c.paid...)
+			wantPaid(t, to, r, bankContent{clusters: c.clusters, paid: c.paid})
 			wantSound(t, to, r)
 		})
 	}
@@ -257,7 +280,7 @@ func TestBackupOfAGrownBank(t *testing.T) {
 		to := filepath.Join(t.TempDir(), "new")
 		r, err := Restore(context.Background(), Options{From: backup.Dir(from), Point: point, To: to, Topology: other})
 		require.NoError(t, err)
-		wantPaid(t, to, r, 3, 1, 2, 3, 4, 5, 6, 7)
+		wantPaid(t, to, r, bankContent{clusters: 3, paid: []byte{1, 2, 3, 4, 5, 6, 7}})
 		if other != nil {
 			require.True(t, r.Topology.Map().Equal(elsewhere.Map()))
 		}
