@@ -45,7 +45,7 @@ func TestCancelIsUnknownWhileAClusterIsSilent(t *testing.T) {
 // under their ids must be refused on C2 as well.
 func TestCancelledIDIsRefusedOnEveryCluster(t *testing.T) {
 	inBubble(t, Options{}, func(t *testing.T, n *network, c *Client) {
-		refused := mustTransfer(t, c, 1, 2, 100).Transfer
+		refused := mustDecline(t, c, 1, 2, 100).Transfer
 		half := Transfer{ID: NewID(), From: 3, To: 13, Amount: Units(1)}
 		n.prepare(1, half)
 		for _, x := range []Transfer{refused, half} {

@@ -56,7 +56,7 @@ func TestStepsHaveKinds(t *testing.T) {
 			request    string
 			answer     StepKind
 		}{{2, 100, "TRANSFER", StepRefused}, {11, 100, "PREPARE", StepVotedNo}, {11, 1, "PREPARE", StepVotedYes}} {
-			steps, answer := mustTransfer(t, c, 1, x.to, x.amount).Steps, StepKind("")
+			steps, answer := tryTransfer(t, c, 1, x.to, x.amount).Steps, StepKind("")
 			for _, s := range steps {
 				if s.Actor == "C1" && answer == "" {
 					answer = s.Kind

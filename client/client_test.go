@@ -31,7 +31,24 @@ func inBubble(t *testing.T, o Options, f func(t *testing.T, n *network, c *Clien
 	})
 }
 
+// mustTransfer sends a transfer, and ends the test unless it commits.
 func mustTransfer(t *testing.T, c *Client, from, to, amount uint64) Result {
+	t.Helper()
+	r := tryTransfer(t, c, from, to, amount)
+	require.Equal(t, Committed, r.Outcome, "%d from %d to %d: %v", amount, from, to, r.Err())
+	return r
+}
+
+// mustDecline sends a transfer, and ends the test unless it is refused for lack of funds.
+func mustDecline(t *testing.T, c *Client, from, to, amount uint64) Result {
+	t.Helper()
+	r := tryTransfer(t, c, from, to, amount)
+	require.ErrorIs(t, r.Err(), ErrInsufficientFunds)
+	return r
+}
+
+// tryTransfer sends a transfer whose outcome the caller checks. Any goroutine may call it.
+func tryTransfer(t *testing.T, c *Client, from, to, amount uint64) Result {
 	t.Helper()
 	r, err := c.Transfer(t.Context(), Transfer{From: Account(from), To: Account(to), Amount: Units(amount)})
 	assert.NotErrorIs(t, err, ErrClosed)
@@ -63,7 +80,7 @@ func TestOutcomes(t *testing.T) {
 			{1, 1, 1, Intra, Aborted, ReasonSameAccount, 0},
 			{1, 2, 0, Intra, Aborted, ReasonBadAmount, 0},
 		} {
-			r := mustTransfer(t, c, x.from, x.to, x.amount)
+			r := tryTransfer(t, c, x.from, x.to, x.amount)
 			which := fmt.Sprintf("%d -> %d %d", x.from, x.to, x.amount)
 			require.Equal(t, x.kind, r.Kind, which)
 			require.Equal(t, x.outcome, r.Outcome, which)
@@ -110,9 +127,9 @@ func TestRetryReportsTheOriginalRefusal(t *testing.T) {
 			require.Equal(t, Aborted, r.Outcome, "%s -> %s", x.From, x.To)
 			require.Equal(t, "aborted: account "+x.From.String()+" has 10 available, 15 requested", r.Err().Error(), "%s -> %s", x.From, x.To)
 
-			// Retries get the first answer, although the payer's balance grows.
+			// Retries get the first answer, even once the payer has enough.
 			for range 2 {
-				mustTransfer(t, c, 5, uint64(x.From), 2)
+				mustTransfer(t, c, uint64(World), uint64(x.From), 3)
 				<-time.After(30 * time.Millisecond) // on the fake clock; FINISH is sent within 20 ms
 				const want = "aborted: refused on 2023-11-14 at 22:13 UTC, when only 10 was available; use a new id to try again"
 				r, _ := c.Transfer(t.Context(), x)
@@ -150,11 +167,26 @@ func TestRetryReportsTheEarlierCommit(t *testing.T) {
 
 func TestConcurrentCallers(t *testing.T) {
 	inBubble(t, Options{MaxInFlight: 7}, func(t *testing.T, n *network, c *Client) {
+		// Each of ten accounts has 10, and tries twenty times to pay 1.
+		results := make([]Result, 200)
 		var wg sync.WaitGroup
-		for i := range uint64(200) {
-			wg.Go(func() { mustTransfer(t, c, i%10+1, (i*7)%10+11, 1) })
+		for i := range uint64(len(results)) {
+			wg.Go(func() { results[i] = tryTransfer(t, c, i%10+1, (i*7)%10+11, 1) })
 		}
 		wg.Wait()
+
+		// Exactly half of the transfers commit.
+		committed := 0
+		for _, r := range results {
+			if r.Outcome == Committed {
+				committed++
+			} else {
+				require.ErrorIs(t, r.Err(), ErrInsufficientFunds)
+			}
+		}
+		require.Equal(t, 100, committed)
+
+		// No money was created or lost.
 		out, err := c.CheckConservation(t.Context())
 		require.NoError(t, err)
 		require.NotNil(t, out.OK)
@@ -168,7 +200,7 @@ func TestClusterThatIsDownIsReportedAsUnavailable(t *testing.T) {
 		n.set(func() { n.down[1], n.down[2], n.down[3] = true, true, true })
 
 		// A transfer names the cluster and its addresses.
-		r := mustTransfer(t, c, 1, 11, 1)
+		r := tryTransfer(t, c, 1, 11, 1)
 		require.Equal(t, Unavailable, r.Outcome)
 		require.Equal(t, 1, r.Shard)
 		require.Equal(t, "no server of C1 answers (127.0.0.1:9001, 9002, 9003)", r.Detail)
@@ -187,7 +219,7 @@ func TestClusterThatIsDownIsReportedAsUnavailable(t *testing.T) {
 		require.True(t, strings.HasPrefix(e.Message, "server 2 of C1 (127.0.0.1:9002) does not answer"), e.Message)
 
 		// The other cluster still works.
-		require.Equal(t, Committed, mustTransfer(t, c, 11, 12, 1).Outcome, "the other cluster")
+		mustTransfer(t, c, 11, 12, 1)
 	})
 }
 
@@ -198,7 +230,7 @@ func TestUnknownAndResolve(t *testing.T) {
 		// C2 never answers, so the outcome is unknown.
 		n.set(func() { n.mute[4], n.mute[5], n.mute[6] = true, true, true })
 		begin := time.Now()
-		r := mustTransfer(t, c, 1, 11, 1)
+		r := tryTransfer(t, c, 1, 11, 1)
 		require.Equal(t, Unknown, r.Outcome)
 		require.Equal(t, 2, r.Shard)
 
@@ -256,7 +288,7 @@ func TestTransferCommitsSoonAfterALeaderChange(t *testing.T) {
 		// The leader dies, and the election takes 700 ms.
 		n.set(func() { n.down[1], n.bank.Leaders[1] = true, 0 })
 		time.AfterFunc(700*time.Millisecond, func() { n.set(func() { n.bank.Leaders[1] = 3 }) })
-		r := mustTransfer(t, c, 1, 2, 1)
+		r := tryTransfer(t, c, 1, 2, 1)
 		require.Equal(t, Committed, r.Outcome)
 		require.GreaterOrEqual(t, r.Latency, 700*time.Millisecond)
 		require.LessOrEqual(t, r.Latency, 800*time.Millisecond)
@@ -475,7 +507,7 @@ func TestTraceAndCrash(t *testing.T) {
 			if point == 6 {
 				amount = 100
 			}
-			go mustTransfer(t, c, 1, 11, amount)
+			go tryTransfer(t, c, 1, 11, amount)
 			<-crashed
 			n.set(n.bank.Recover)
 			n.set(func() {
@@ -511,7 +543,7 @@ func TestWrongServerAtAddress(t *testing.T) {
 
 		// The cluster's other servers can still be used.
 		n.set(func() { n.bank.Leaders[1] = 2 })
-		require.Equal(t, Committed, mustTransfer(t, c, 1, 2, 1).Outcome)
+		mustTransfer(t, c, 1, 2, 1)
 	})
 }
 
@@ -519,12 +551,12 @@ func TestClose(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := newNetwork()
 		c := n.open(t, Options{})
-		require.Equal(t, Committed, mustTransfer(t, c, 1, 11, 1).Outcome)
+		mustTransfer(t, c, 1, 11, 1)
 
 		// Close the client while a transfer waits for a silent cluster.
 		n.set(func() { n.mute[1], n.mute[2], n.mute[3] = true, true, true })
 		done := make(chan Result, 1)
-		go func() { done <- mustTransfer(t, c, 1, 2, 1) }()
+		go func() { done <- tryTransfer(t, c, 1, 2, 1) }()
 		synctest.Wait()
 		c.Close()
 		require.Equal(t, Unknown, (<-done).Outcome, "a transfer in flight at Close")

@@ -185,7 +185,7 @@ func TestOpenAfterSplits(t *testing.T) {
 			c, err := OpenWith(t.Context(), addr, Options{dial: n.dial})
 			require.NoError(t, err)
 			defer c.Close()
-			require.Equal(t, Committed, mustTransfer(t, c, 10, 11, 1).Outcome, "through %s", addr)
+			require.Equal(t, Committed, tryTransfer(t, c, 10, 11, 1).Outcome, "through %s", addr)
 			require.Equal(t, shard.Version(3), c.Topology().Version(), "through %s", addr)
 		})
 	}
@@ -226,7 +226,7 @@ func TestSplitWhoseParentIsDown(t *testing.T) {
 			n.bank.Spread()
 			n.down[1], n.down[2], n.down[3] = true, true, true
 		})
-		require.Equal(t, Committed, mustTransfer(t, c, 6, 7, 1).Outcome)
+		mustTransfer(t, c, 6, 7, 1)
 	})
 }
 
@@ -246,7 +246,7 @@ func TestIncompatibleTableFailsAtOnce(t *testing.T) {
 		// Reads and transfers both fail.
 		_, err := c.Balance(t.Context(), 1)
 		apiError(t, err, CodeUsage)
-		r := mustTransfer(t, c, 1, 2, 1)
+		r := tryTransfer(t, c, 1, 2, 1)
 		require.Equal(t, Unavailable, r.Outcome)
 		require.LessOrEqual(t, r.Latency, conn.Tick)
 	})

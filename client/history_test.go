@@ -18,7 +18,7 @@ func TestHistoryInPages(t *testing.T) {
 			mustTransfer(t, c, 2, 1, 1)
 		}
 		mustTransfer(t, c, 1, 11, 3)
-		mustTransfer(t, c, 1, 2, 100) // refused
+		mustDecline(t, c, 1, 2, 100)
 
 		// One page has all twelve transfers, and ends with the opening balance.
 		all, err := c.History(t.Context(), 1, HistoryOptions{})
@@ -200,7 +200,7 @@ func TestGetTransfer(t *testing.T) {
 		want("all votes", x.ID, "committed", "")
 
 		// Finished transfers have their recorded outcome.
-		refused := mustTransfer(t, c, 12, 2, 1000)
+		refused := mustDecline(t, c, 12, 2, 1000)
 		want("refused", refused.Transfer.ID, "aborted", "insufficient_funds")
 		intra := mustTransfer(t, c, 3, 4, 1)
 		require.Equal(t, Kind("intra"), want("intra", intra.Transfer.ID, "committed", "").Kind)

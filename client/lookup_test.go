@@ -10,7 +10,7 @@ import (
 
 func TestLookUp(t *testing.T) {
 	inBubble(t, Options{}, func(t *testing.T, n *network, c *Client) {
-		send := func(from, to, amount uint64) Transfer { return mustTransfer(t, c, from, to, amount).Transfer }
+		send := func(from, to, amount uint64) Transfer { return tryTransfer(t, c, from, to, amount).Transfer }
 		intra, cross, poor, poorer := send(1, 2, 3), send(3, 13, 3), send(4, 5, 50), send(14, 6, 50)
 		gone := Transfer{ID: NewID(), From: 7, To: 17, Amount: Units(1)}
 		_, err := c.Cancel(t.Context(), gone.ID)

@@ -104,7 +104,7 @@ func TestClientWaitsForAClusterByDefault(t *testing.T) {
 	inBubble(t, Options{}, func(t *testing.T, n *network, c *Client) {
 		takeOutC2(t, n, c, outagesOfC2["killed"])
 		time.AfterFunc(time.Second, func() { restoreC2(n) })
-		require.Equal(t, Committed, mustTransfer(t, c, 1, 11, 1).Outcome)
+		mustTransfer(t, c, 1, 11, 1)
 	})
 }
 
@@ -113,7 +113,7 @@ func TestRepeatedElectionsDoNotFailFast(t *testing.T) {
 		for range 5 {
 			n.set(func() { n.bank.Leaders[2] = 0 })
 			time.AfterFunc(2500*time.Millisecond, func() { restoreC2(n) })
-			require.Equal(t, Committed, mustTransfer(t, c, 1, 11, 1).Outcome)
+			mustTransfer(t, c, 1, 11, 1)
 		}
 	})
 }
@@ -136,7 +136,7 @@ func TestSlowClusterIsNotDown(t *testing.T) {
 
 				// The transfers fail, but each is attempted.
 				for range 20 {
-					r := mustTransfer(t, c, 1, 11, 1)
+					r := tryTransfer(t, c, 1, 11, 1)
 					require.False(t, r.FailedFast)
 					require.NotEqual(t, Committed, r.Outcome)
 				}
@@ -193,7 +193,7 @@ func TestUnreachableLeaderIsNamed(t *testing.T) {
 				// While the leader is cut off, both the results and the health hook name it.
 				n.set(func() { cut(n) })
 				for range 20 {
-					r := mustTransfer(t, c, 1, 2, 1)
+					r := tryTransfer(t, c, 1, 2, 1)
 					require.True(t, strings.HasPrefix(r.Detail, "the leader of C1 is server 1 (127.0.0.1:9001), but this client cannot reach it"), r.Detail)
 					require.Equal(t, int64(1), reported.Load())
 					<-time.After(170 * time.Millisecond) // meets every phase of the probes

@@ -28,7 +28,7 @@ func TestDeclinedHoldsAreListed(t *testing.T) {
 		for n, amount := range []uint64{1, 9000001, 9000002, 9000003} {
 			_, _ = c.PlaceHold(ctx, fuelHold(n, amount))
 		}
-		mustTransfer(t, c, 9, 10, 9000004) // refused, but not a hold
+		mustDecline(t, c, 9, 10, 9000004) // not a hold
 
 		// expect follows the cursors of a search, and compares the requested amounts.
 		expect := func(q SearchQuery, want ...string) {

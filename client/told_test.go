@@ -20,7 +20,7 @@ import (
 // The transfer has committed, but its cluster stays silent until the caller's context ends.
 func TestTimedOutLookupIsNotReportedAsNotFound(t *testing.T) {
 	inBubble(t, Options{}, func(t *testing.T, n *network, c *Client) {
-		r := mustTransfer(t, c, 11, 12, 1)
+		r := tryTransfer(t, c, 11, 12, 1)
 		require.Equal(t, Committed, r.Outcome)
 		n.set(func() { n.mute[4], n.mute[5], n.mute[6] = true, true, true })
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
