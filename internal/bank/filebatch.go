@@ -48,6 +48,8 @@ type IDColumn string
 const (
 	BatchIDs  IDColumn = "batch"  // unique within the batch; see KeyID
 	GlobalIDs IDColumn = "global" // bank-wide, like the id of a single transfer
+	// RetryIDs is the column of the batch's rejected files. It is independent of the other two.
+	RetryIDs IDColumn = "retry"
 )
 
 // marker returns the id that is cancelled when a batch starts with an id column.

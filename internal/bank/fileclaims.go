@@ -16,18 +16,23 @@ const (
 	claimBase   = 128
 )
 
-// ClaimRetry reports whether a batch may offer a refused bank-wide id for a retry under a new id.
-// Several batches can contain that id, and at most one of them gets true. It gets true again later.
-//
-// A marker has no content, and does not say who wrote it first. So a batch writes its own markers, and
-// then looks for any others. If two batches do that at the same moment, at least one of them sees the
-// other, and both may get false.
-func (f Files) ClaimRetry(ctx context.Context, b FileBatch, refused client.ID) (bool, error) {
-	if err := f.who.needBankWide(rightTransfer); err != nil {
-		return false, err
-	}
+// Claim says which batch has offered a refused bank-wide id for a retry without a retry id. Release
+// 0.7.0 recorded that with markers. None are written any more.
+type Claim uint8
+
+// The claims to a refused id, as one batch sees them.
+const (
+	Unclaimed Claim = iota
+	OwnClaim
+	OtherClaim // also if both have claimed it
+)
+
+// RetryClaim reads the claim to a refused id. retried is the id under which the batch's rejected file
+// would pay the line without a retry id. Its use counts as a claim, because 0.6.0 wrote no markers.
+func (f Files) RetryClaim(ctx context.Context, b FileBatch, refused, retried client.ID) (Claim, error) {
 	name := sha256.Sum256([]byte(b.Name))
-	var own, others []client.ID
+	own := []client.ID{retried}
+	var others []client.ID
 	for position := range claimDigits {
 		for digit := range claimBase {
 			sum := sha256.Sum256(fmt.Appendf(nil, "raftbank file-transfer retry\x00%s %d %d", refused, position, digit))
@@ -38,17 +43,14 @@ func (f Files) ClaimRetry(ctx context.Context, b FileBatch, refused client.ID) (
 			}
 		}
 	}
-	alone := func() (bool, error) {
-		known, err := f.transfers().Probe(ctx, others...)
-		return err == nil && !slices.ContainsFunc(known, IsUsed), err
+	known, err := f.transfers().Probe(ctx, slices.Concat(own, others)...)
+	switch {
+	case err != nil:
+		return Unclaimed, err
+	case slices.ContainsFunc(known[len(own):], IsUsed):
+		return OtherClaim, nil
+	case slices.ContainsFunc(known, IsUsed):
+		return OwnClaim, nil
 	}
-	if ok, err := alone(); !ok { // writing now would take the claim from the batch that has it
-		return false, err
-	}
-	for _, marker := range own {
-		if _, err := f.transfers().Cancel(ctx, marker); err != nil {
-			return false, err
-		}
-	}
-	return alone()
+	return Unclaimed, nil
 }

@@ -42,8 +42,9 @@ func (f Files) Markers(payments PaymentsDigest) FileMarkers {
 
 // Repeats says when the same payments were sent before. A time is zero if they were not.
 type Repeats struct {
-	Named time.Time // the first MarkNamed with the same file name
-	Paid  time.Time // the first MarkPaid of the latest day, within RepeatDays
+	Named  time.Time // the first MarkNamed with the same file name
+	Paid   time.Time // the first MarkPaid of the latest day, within RepeatDays
+	Global bool      // that MarkPaid was for bank-wide ids
 }
 
 // MarkNamed records that a file of this name is run under another batch name than its own.
@@ -52,9 +53,13 @@ func (m FileMarkers) MarkNamed(ctx context.Context, file string) error {
 	return err
 }
 
-// MarkPaid records that some of the payments are paid today.
-func (m FileMarkers) MarkPaid(ctx context.Context, now time.Time) error {
-	_, err := m.transfers.Cancel(ctx, m.paid(now))
+// MarkPaid records that some of the payments are paid today, and whether under bank-wide ids.
+func (m FileMarkers) MarkPaid(ctx context.Context, now time.Time, global bool) error {
+	id := m.paid(now)
+	if global {
+		id = m.paidGlobally(now)
+	}
+	_, err := m.transfers.Cancel(ctx, id)
 	return err
 }
 
@@ -62,16 +67,18 @@ func (m FileMarkers) MarkPaid(ctx context.Context, now time.Time) error {
 func (m FileMarkers) Find(ctx context.Context, file string, now time.Time) (Repeats, error) {
 	ids := []client.ID{m.named(file)}
 	for day := -RepeatDays; day <= 1; day++ { // another workstation's clock may be past midnight
-		ids = append(ids, m.paid(now.UTC().AddDate(0, 0, day)))
+		at := now.UTC().AddDate(0, 0, day)
+		ids = append(ids, m.paid(at), m.paidGlobally(at))
 	}
 	known, err := m.transfers.Probe(ctx, ids...)
 	if err != nil {
 		return Repeats{}, err
 	}
 	found := Repeats{Named: known[0].Result.Already}
-	for _, day := range known[1:] {
+	for i, day := range known[1:] {
 		if day.Result.Already.After(found.Paid) {
 			found.Paid = day.Result.Already
+			found.Global = i%2 == 1
 		}
 	}
 	return found, nil
@@ -81,6 +88,10 @@ func (m FileMarkers) named(file string) client.ID { return m.id("named\x00" + fi
 
 func (m FileMarkers) paid(at time.Time) client.ID {
 	return m.id("paid\x00" + at.UTC().Format(time.DateOnly))
+}
+
+func (m FileMarkers) paidGlobally(at time.Time) client.ID {
+	return m.id("paid globally\x00" + at.UTC().Format(time.DateOnly))
 }
 
 func (m FileMarkers) id(text string) client.ID {

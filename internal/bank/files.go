@@ -48,12 +48,18 @@ func (f Files) Started(ctx context.Context, b FileBatch) (IDColumn, time.Time, e
 	return "", time.Time{}, err
 }
 
-// StartTimes returns when a batch with GlobalIDs started, once for each of some payments. Clocks
+// HasRetryIDs reports whether Start has recorded RetryIDs for a batch.
+func (f Files) HasRetryIDs(ctx context.Context, b FileBatch) (bool, error) {
+	markers, err := f.transfers().Probe(ctx, b.marker(RetryIDs))
+	return err == nil && IsUsed(markers[0]), err
+}
+
+// StartTimes returns when Start recorded c for a batch, once for each of some payments. Clocks
 // differ between clusters, so each time is read from one of the payment's own.
-func (f Files) StartTimes(ctx context.Context, b FileBatch, payments []client.Transfer) ([]time.Time, error) {
+func (f Files) StartTimes(ctx context.Context, b FileBatch, c IDColumn, payments []client.Transfer) ([]time.Time, error) {
 	markers := slices.Clone(payments)
 	for i := range markers {
-		markers[i].ID = b.marker(GlobalIDs)
+		markers[i].ID = b.marker(c)
 	}
 	known, err := f.transfers().LookUp(ctx, markers)
 	times := make([]time.Time, len(known))

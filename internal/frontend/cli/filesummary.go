@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"context"
 	"fmt"
 	"io"
 	"slices"
@@ -20,7 +19,7 @@ import (
 const refusedNamed = 10
 
 // finish prints the summary and says how the run ended. stopped is the error that ended it early.
-func (r *fileRun) finish(ctx context.Context, run *payrun.Run, elapsed time.Duration, stopped error) error {
+func (r *fileRun) finish(run *payrun.Run, elapsed time.Duration, stopped error) error {
 	r.result = run.Result()
 	v, p := &r.v, r.rec.Performance()
 	v.Committed, v.Aborted, v.Unavailable, v.Unknown = p.Total.Committed, p.Total.Aborted, p.Total.Unavailable, p.Total.Unknown
@@ -45,7 +44,7 @@ func (r *fileRun) finish(ctx context.Context, run *payrun.Run, elapsed time.Dura
 	if stopped != nil {
 		end = exit.Errorf(client.CodeInternal, "stopped after %d of %d lines: %v", r.result.Answered, v.Total, stopped).Hint("to resume, run: %s", r.resumeCommand())
 	}
-	if err := run.WriteRejected(ctx, v.NotSent+v.Unavailable+v.Unknown); err != nil {
+	if err := run.WriteRejected(v.NotSent + v.Unavailable + v.Unknown); err != nil {
 		end = exit.Errorf(client.CodeInternal, "cannot write %s: %v", r.args.Rejected, err).Hint("to write it again, run: %s", r.resumeCommand())
 	}
 	return r.app.answer(v, &v.Error, end, func(w io.Writer) {

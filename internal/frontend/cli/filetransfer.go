@@ -57,7 +57,7 @@ func newFileTransferCmd(a *App) *cobra.Command {
 			"sent. If a line that was already sent has changed, nothing is sent. With an id column, lines are recognised by their ids, so they "+
 			"can also be sorted, inserted and removed.\n\n"+
 			"A refused transfer stays refused within its batch. Use --rejected to write the refused transfers to a "+
-			"file that you can fix and run.\n\n"+
+			"file that you can fix and run. Its column retry_id identifies each line, which is then paid once, under any batch name and in any position.\n\n"+
 			"Course files with the columns Set Number, Transactions and Live Servers are also accepted. In the demo's "+
 			"shell, servers fail (F(n3)) and recover (R(n3)) as the file specifies, and balance queries are answered. Elsewhere, only the "+
 			"transfers run. Balances are not reset between sets.\n\n"+
@@ -77,7 +77,7 @@ func newFileTransferCmd(a *App) *cobra.Command {
 	flags.StringVar(&f.Batch, "batch", "", "batch `NAME`; the same name resumes the file, and a new name pays it again (default: the file's name, valid for one run)")
 	flags.BoolVar(&f.Again, "again", false, "pay the whole file as a new batch with a unique name, even if it was run before")
 	cmd.Flag("again").Annotations = map[string][]string{noVariable: nil}
-	flags.BoolVar(&f.Unchanged, "unchanged", false, "send the file even if a cluster cannot be checked for earlier runs; use only if the file is new or unchanged since its last run")
+	flags.BoolVar(&f.Unchanged, "unchanged", false, "send the file even if a cluster cannot be checked for earlier runs; use only if the file is new, or is unchanged and has run only under this batch name")
 	flags.IntVar(&f.Concurrency, "concurrency", 256, "keep at most `N` transfers in flight, from 1 to 65536")
 	flags.BoolVar(&f.Unordered, "unordered", false, "do not preserve the order of lines that share an account")
 	flags.BoolVar(&f.FailOnAbort, "fail-on-abort", false, "exit with code 3 if any transfer is aborted")
@@ -173,7 +173,7 @@ func (a *App) runFileTransfer(ctx context.Context, f fileTransferArgs) error {
 	}
 	began := a.now()
 	err = run.Send(ctx, began)
-	return r.finish(ctx, run, a.now().Sub(began), err)
+	return r.finish(run, a.now().Sub(began), err)
 }
 
 // options translates the command's flags.

@@ -264,7 +264,7 @@ func (r *fileReversal) totals() []string {
 	sums("to reverse", v.ToReverse)
 	sums("not reversed", v.NotReversed)
 	count("already reversed", v.AlreadyReversed, "line")
-	count("refused, so never paid", v.Refused, "line")
+	count("refused in this batch", v.Refused, "line")
 	count("not sent", v.NotSent, "line")
 	count("not in the file", v.NotInFile, "payment")
 	if v.DryRun {

@@ -126,7 +126,7 @@ func reverseSpent(b reversalBank) {
 	b.want(exit.OK, "refund w1 10")
 	b.want(exit.OK, "transfer bob:eur @world 15")
 	b.want(exit.OK, "reverse --dry-run -o table --file "+file, "2 firm:eur ann:eur 20.00 EUR to_reverse",
-		"to reverse: 40.00 EUR in 2 lines", "to reverse: 5.00 USD in 1 line", "never paid: 2 lines")
+		"to reverse: 40.00 EUR in 2 lines", "to reverse: 5.00 USD in 1 line", "refused in this batch: 2 lines")
 	b.has(map[string]string{"firm:eur": "6000", "cy:usd": "500"})
 	b.want(exit.Refused, "reverse -o table --reference oops --file "+file, "3 firm:eur bob:eur 20.00 EUR insufficient_funds", "bob:eur has 5.00 EUR available",
 		"reversed: 20.00 EUR in 1 line reversed: 5.00 USD in 1 line not reversed: 20.00 EUR in 1 line", "--batch wages.csv --global-ids --reference oops")

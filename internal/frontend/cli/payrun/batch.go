@@ -22,8 +22,8 @@ func datedName(name string, now time.Time) string {
 }
 
 // NextAttempt returns the batch name for retrying a batch's refused lines: may, may-again,
-// may-again-2 and so on. The name is deterministic, so those lines get the same ids whenever they
-// are run.
+// may-again-2 and so on. The name is deterministic, so even lines without retry ids get the same ids
+// whenever they are run.
 func NextAttempt(name string) string {
 	stem, number, found := strings.Cut(name, "-again")
 	switch n, err := strconv.Atoi(strings.TrimPrefix(number, "-")); {

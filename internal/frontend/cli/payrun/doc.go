@@ -4,7 +4,7 @@
 // The rule: a line is paid a second time only if the user asked for that, with --again, a new batch
 // name of their own, or a printed command that says it pays again. Where compatibility or missing
 // knowledge forbids a refusal, the run warns before it sends anything. repeats.go and rerun.go apply
-// the rule to other batches, and retries.go to the file of refused lines.
+// the rule to other batches, and the section below to refused lines.
 //
 // Package payfile has read the file before. A run passes over it twice, one window of lines at a
 // time, so its memory does not grow with the file. Call these methods in order: Check, CheckRerun,
@@ -16,4 +16,34 @@
 // its numbering, the order of sending, and the messages.
 //
 // Read first: bank.FileBatch, which explains how lines get their ids.
+//
+// # Refused lines
+//
+// A refused line has a chain of ids (bank.Attempt), which begins with the id that its batch gave it.
+// Every rejected file, of whichever generation, names that first id in the line's retry_id. The line
+// is paid at most once, because:
+//
+//  1. It has one chain. The chain depends only on the first id, and not on the batch, the position or
+//     the content of a retry. Package payfile refuses a damaged or repeated retry_id, and warns of a
+//     missing one. The original file sends nothing but the first id.
+//  2. One id of a chain can commit. Before anything is sent under an id, every cluster has promised
+//     to apply nothing under the ids before it (useUpEarlier). Had one of those committed, that promise
+//     would have failed. This does not depend on what a file or a look-up says, so it holds after a
+//     crash, an unknown outcome or a restore, and for concurrent runs.
+//  3. An id pays once. A run asks every cluster about it first, and sends no other content under an id
+//     that is committed or unfinished.
+//
+// Following a chain (retries.go) only chooses the id to try, and keeps the reports true: a line whose
+// chain has committed is reported, and reversed, as the payment that was made.
+//
+// The argument has three limits:
+//
+//   - Step 3 is the bank's id check. Two different corrections that share no cluster can both commit if
+//     each is sent before the other has reached the bank.
+//   - Without an id column, the first id is a position in the original file. If the bank has not stored
+//     a refused line's content, moving the line there can give it a second chain. moved.go warns where
+//     that leaves a trace.
+//   - Releases up to 0.7.0 identified a retry by its place in the batch that NextAttempt names. A line
+//     must never be offered in both ways, so only a batch that was marked at its start (markRetryIDs)
+//     writes retry ids. For a bank-wide id, which batches share, its bank.Claim decides; see offers.go.
 package payrun

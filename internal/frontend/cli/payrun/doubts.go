@@ -3,7 +3,6 @@ package payrun
 // This file collects the warnings that depend on single lines.
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 
@@ -28,12 +27,7 @@ type doubts struct {
 	// that assumption doubtful.
 	assumed payfile.Problems
 	other   client.Currency
-	// moved is the first unfinished line that directly follows a line refused for a missing
-	// account. The bank has not recorded the content of the refused line. If a line was inserted
-	// above, moved may therefore be the refused line itself, which the user may have paid
-	// separately since.
-	moved           int
-	afterUnrecorded bool
+	moved   movedLines
 }
 
 // compareText notes if a paid line was stored with another reference or date. Text that is absent on
@@ -59,7 +53,7 @@ func (d *doubts) compareText(ctx context.Context, transfers bank.Transfers, p *l
 // noteDoubts examines a line that has been looked up.
 func (r *Run) noteDoubts(ctx context.Context, p *line) {
 	d := &r.plan.doubts
-	if !p.finishedAt.IsZero() && p.refused == nil {
+	if p.isPaid() && p.attempt.Number == 0 { // a retry may have corrected the text
 		d.compareText(ctx, r.bank.transfers, p)
 	}
 	open := p.finishedAt.IsZero() && p.refusal == nil
@@ -73,10 +67,6 @@ func (r *Run) noteDoubts(ctx context.Context, p *line) {
 	if p.refusedElsewhere {
 		d.elsewhere.Add(p.Line, p.ID)
 	}
-	if p.finishedAt.IsZero() && d.afterUnrecorded && !r.numbering.usesColumn() {
-		d.moved = cmp.Or(d.moved, p.Line)
-	}
-	d.afterUnrecorded = p.named && p.refused != nil && p.refused.Reason == client.ReasonNoAccount
 }
 
 // Warn reports everything that the user should check before the file is paid. Call it after Check.
@@ -92,9 +82,19 @@ func (r *Run) Warn(ctx context.Context) {
 		r.host.Warnf(report.WarnOtherText, "batch %s has paid at least %s with another reference or date, and does not pay them now. "+
 			"New payments need a new batch name. The first is %v", r.batch.Name, human.Plural(d.otherText.Count, "line"), &d.otherText.First[0])
 	}
-	if d.moved != 0 {
-		r.host.Warnf(report.WarnMovedLines, "line %d is new, and follows a line that batch %s refused for a missing account. "+
-			"If lines were inserted above it, check that it was not retried separately", d.moved, r.batch.Name)
+	if text := r.movedWarning(); text != "" {
+		r.host.Warnf(report.WarnMovedLines, "%s", text)
+	}
+	if text := r.file.RetryWarning; text != "" {
+		r.host.Warnf(report.WarnIDs, "%s", text)
 	}
 	r.warnOfRefusedElsewhere(&d.elsewhere)
+	r.noteRetried()
+}
+
+func (r *Run) warnOfRefusedElsewhere(lines *payfile.Problems) {
+	if lines.Count > 0 {
+		r.host.Warnf(report.WarnRefusedElsewhere, "%s may still be unpaid: each id was refused, and another batch may have retried it under a new one, "+
+			"so --rejected writes it only as a comment. The first is %v", human.Plural(lines.Count, "line"), &lines.First[0])
+	}
 }

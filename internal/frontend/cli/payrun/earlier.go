@@ -1,6 +1,7 @@
 package payrun
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"iter"
@@ -42,7 +43,7 @@ func (r *Run) Check(ctx context.Context) error {
 		return BadLines(r.o.Name, &r.plan.bad, r.summary)
 	case r.plan.lookUpErr != nil:
 		e := exit.From(r.plan.lookUpErr)
-		if !r.o.Unchanged || e.Code != exit.Unavailable || r.file.HasIDs {
+		if !r.o.Unchanged || e.Code != exit.Unavailable || r.idsNeedLookUp() {
 			return r.lookUpFailed(e)
 		}
 		if r.numberingsDiffer() && r.maybeMigrated(ctx) {
@@ -93,6 +94,10 @@ func (r *Run) directionHint() string {
 func (r *Run) refuseChanged() error {
 	n := r.plan.changed.Count
 	r.summary.BadLines = ProblemLines(r.o.Name, r.plan.changed.First)
+	if r.onlyRetries() {
+		return exit.Usagef("%s of %s: another version of the line is being paid; nothing was sent", human.Plural(n, "line"), r.o.Name).
+			Hint("wait until the bank has decided it, then run: %s", r.resumeCommand())
+	}
 	if r.isCasual() && (r.plan.swapped < n || r.file.Columns == nil) {
 		return r.refuseEdited()
 	}
@@ -126,7 +131,18 @@ func (r *Run) findPlan(ctx context.Context, number numbering, lookUpErr error) e
 }
 
 // lookUp records the outcomes that the bank already has for lines.
-func (r *Run) lookUp(ctx context.Context, lines []*line) error {
+func (r *Run) lookUp(ctx context.Context, all []*line) error {
+	var lines, retries []*line
+	for _, p := range all {
+		if p.isRetry() {
+			retries = append(retries, p)
+		} else {
+			lines = append(lines, p)
+		}
+	}
+	if err := r.lookUpRetries(ctx, retries); err != nil {
+		return err
+	}
 	if err := r.keepEarlierIDs(ctx, lines); err != nil {
 		return err
 	}
@@ -147,11 +163,8 @@ func (r *Run) lookUp(ctx context.Context, lines []*line) error {
 	}
 	for i, p := range lines {
 		p.transfer = transfers[i]
-		if was := r.applyKnown(p, &known[i]); was != "" {
-			r.plan.changed.Add(p.Line, was)
-		}
 	}
-	return r.findRefusedElsewhere(ctx, lines)
+	return r.applyOwn(ctx, lines, known)
 }
 
 func transfersOf(lines []*line) []client.Transfer {
@@ -164,22 +177,27 @@ func transfersOf(lines []*line) []client.Transfer {
 
 // lookUpGaps counts the transfers that the batch has sent under numbers that no line has.
 func (r *Run) lookUpGaps(ctx context.Context, numbers iter.Seq[int]) error {
-	var transfers []client.Transfer
+	var ids []client.ID
 	ask := func() error {
-		known, err := r.bank.transfers.LookUp(ctx, transfers)
+		known, err := r.bank.transfers.Probe(ctx, ids...)
 		for i := range known {
-			if other := known[i].Other; other != nil {
+			r.plan.retries.begun = r.plan.retries.begun || bank.IsUsed(known[i])
+			if cmp.Or(known[i].Other, &known[i].Result).Outcome == client.Aborted {
+				r.plan.doubts.moved.refusedGap = true
+			}
+			if other := known[i].Other; other != nil && other.Transfer.From != 0 {
 				r.plan.unmatched++
 				if other.Outcome != client.Aborted {
 					r.plan.removed++
 				}
 			}
 		}
-		transfers = transfers[:0]
+		ids = ids[:0]
 		return err
 	}
 	for n := range numbers {
-		if transfers = append(transfers, client.Transfer{ID: r.batch.ID(n)}); len(transfers) == WindowLines {
+		ids = append(ids, r.batch.ID(n))
+		if len(ids) == WindowLines {
 			if err := ask(); err != nil {
 				return err
 			}
@@ -187,6 +205,9 @@ func (r *Run) lookUpGaps(ctx context.Context, numbers iter.Seq[int]) error {
 	}
 	return ask()
 }
+
+// idsNeedLookUp reports whether the ids of the lines depend on answers of the bank.
+func (r *Run) idsNeedLookUp() bool { return r.file.HasIDs || r.file.Retries > 0 }
 
 // lookUpFailed returns the error for a batch whose earlier runs could not be looked up.
 func (r *Run) lookUpFailed(e *exit.Error) error {
@@ -196,10 +217,12 @@ func (r *Run) lookUpFailed(e *exit.Error) error {
 		why = "a new batch starts only if every cluster answers"
 	}
 	e.Err.Message = fmt.Sprintf("nothing was sent, because %s: %s", why, e.Err.Message)
-	if e.Code != exit.Unavailable || r.file.HasIDs { // without the bank's answer the ids are not known
+	// Without --batch, the user may have forgotten the name under which the file was paid.
+	if e.Code != exit.Unavailable || r.idsNeedLookUp() || !r.o.BatchGiven && !r.o.Again {
 		return e
 	}
-	next := fmt.Sprintf("if %s is new or unchanged since its last run, you can send it anyway: %s --unchanged", r.o.Name, r.resumeCommand())
+	next := fmt.Sprintf("if %s is new, or is unchanged and has run only as batch %s, you can send it anyway: %s --unchanged",
+		r.o.Name, r.batch.Name, r.resumeCommand())
 	if e.Err.Hint != "" {
 		next = e.Err.Hint + ". Alternatively, " + next
 	}
@@ -207,8 +230,8 @@ func (r *Run) lookUpFailed(e *exit.Error) error {
 }
 
 // applyKnown records what the bank knows under a line's id. If that is a different transfer, it
-// returns a description of the difference.
-func (r *Run) applyKnown(p *line, known *client.Known) string {
+// adds the difference to plan.changed.
+func (r *Run) applyKnown(p *line, known *client.Known) {
 	if other := known.Other; other != nil {
 		p.changed = other.Outcome != ""
 		was, how, terms := "another transfer", "not finished", ""
@@ -233,7 +256,8 @@ func (r *Run) applyKnown(p *line, known *client.Known) string {
 		if p.named && !p.missing() {
 			is = r.host.Money(p.transfer.Amount.String(), p.transfer.Currency)
 		}
-		return fmt.Sprintf("was %s, %s; now it is %s", was, how, human.Transfer(p.From, p.To, is)+terms)
+		r.plan.changed.Add(p.Line, fmt.Sprintf("was %s, %s; now it is %s", was, how, human.Transfer(p.From, p.To, is)+terms))
+		return
 	}
 	switch known.Result.Outcome {
 	case client.Committed:
@@ -249,14 +273,13 @@ func (r *Run) applyKnown(p *line, known *client.Known) string {
 		}
 		p.refused = &t
 	default:
-		return ""
+		return
 	}
 	p.finishedAt = known.Result.Already
 	r.plan.done++
 	if p.finishedAt.After(r.plan.last) {
 		r.plan.last = p.finishedAt
 	}
-	return ""
 }
 
 // noteEarlierRuns reports how many lines are new, if earlier runs have finished some.

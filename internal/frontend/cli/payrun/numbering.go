@@ -45,6 +45,10 @@ func (n numbering) of(p *line) int {
 
 // identify gives a line its id. Error: its id column has no valid bank-wide id.
 func (r *Run) identify(p *line) (err error) {
+	if p.isRetry() {
+		p.retryUnder(bank.Attempt{First: p.Retry.First, Number: p.Retry.Attempt})
+		return nil
+	}
 	t := &p.transfer
 	if r.o.GlobalIDs {
 		if t.ID, err = client.TransferID(p.ID); err != nil {
@@ -136,6 +140,9 @@ func (g *gapFinder) before(n numbering, lines []*line) iter.Seq[int] {
 		for _, p := range lines {
 			if n.usesColumn() {
 				return
+			}
+			if p.isRetry() { // it does not use its number
+				continue
 			}
 			for g.last++; g.last < n.of(p); g.last++ {
 				if g.last <= g.places && !yield(g.last) {

@@ -37,12 +37,27 @@ type line struct {
 	changed          bool // an earlier run finished another transfer under this line's id
 	refusedElsewhere bool // its bank-wide id was refused before this batch began
 
+	// attempt is the one under which a line with a retry id is sent. For another line that an earlier run
+	// has refused, it is as in bank.Chain. Otherwise it is zero.
+	attempt  bank.Attempt
+	blank    bool // as in bank.Chain, for a line without a retry id
+	replaced bool // a retry has paid it with other content, which the line now has
+
 	invalidTerms error // why the bank would refuse the line's terms in a new transfer
 }
 
 // request returns the transfer as the file states it.
 func (p *line) request() precheck.Request {
 	return precheck.Request{From: p.From, To: p.To, Amount: p.Amount.String()}
+}
+
+// isPaid reports whether an earlier run has paid the line.
+func (p *line) isPaid() bool { return !p.finishedAt.IsZero() && p.refused == nil }
+
+// isInvalid reports whether the line would be refused without a record of its content.
+func (p *line) isInvalid() bool {
+	t := &p.transfer
+	return p.refusal != nil || t.From == t.To || t.Amount.IsZero() || t.Amount.Big().BitLen() > maxAmountBits
 }
 
 // plan is a file after every line has been checked against the bank.
@@ -64,6 +79,7 @@ type plan struct {
 	lookUpErr  error            // why the earlier runs could not be looked up; nil if they were
 
 	doubts    doubts
+	retries   retryFindings
 	digest    bank.PaymentsDigest // identifies the file's payments; see addToDigest
 	batchPaid Totals              // what all runs of the batch have paid; Send adds to it
 
@@ -129,12 +145,17 @@ func (r *Run) makePlan(ctx context.Context, number numbering, lookUpErr error) e
 		if err := r.resolve(ctx, transfers); err != nil {
 			return err
 		}
+		for _, p := range transfers {
+			r.addToDigest(p) // before a look-up replaces the line with its retry
+		}
 		if r.plan.lookUpErr == nil && r.plan.bad.Count == 0 {
 			r.plan.lookUpErr = cmp.Or(r.lookUp(ctx, transfers), r.lookUpGaps(ctx, gaps.before(number, transfers)))
 		}
+		if !number.usesColumn() {
+			r.plan.doubts.moved.add(transfers)
+		}
 		for _, p := range transfers {
 			r.count(ctx, p)
-			r.addToDigest(p)
 			r.noteDoubts(ctx, p)
 			if r.o.DryRun {
 				r.preview(p)
@@ -303,6 +324,10 @@ func (p *line) append(r spool.Record) spool.Record {
 	t := &p.transfer
 	r = p.Append(r).Text(t.EffectiveDate).Bool(t.Overdraw).Text(string(t.ID[:]), string(t.Currency), t.Note.ID, t.Note.Reference, t.Note.Date).
 		Uint(uint64(t.From), uint64(t.To), uint64(t.Amount.Hi), t.Amount.Lo).Bool(p.named).Bool(p.refusedElsewhere)
+	r = r.Bool(!p.attempt.First.IsZero())
+	if !p.attempt.First.IsZero() {
+		r = r.Text(string(p.attempt.First[:])).Uint(uint64(p.attempt.Number))
+	}
 	r = r.Bool(!p.finishedAt.IsZero())
 	if !p.finishedAt.IsZero() {
 		r = r.Uint(uint64(p.finishedAt.UnixNano()))
@@ -333,6 +358,12 @@ func spooled(s *spool.Spool) iter.Seq2[line, error] {
 			t.ID, t.Currency, t.Note = client.ID(f.Bytes()), client.Currency(f.Text()), client.Note{ID: f.Text(), Reference: f.Text(), Date: f.Text()}
 			t.From, t.To, t.Amount.Hi, t.Amount.Lo, p.named = client.Account(f.Uint()), client.Account(f.Uint()), f.Uint(), f.Uint(), f.Bool()
 			p.refusedElsewhere = f.Bool()
+			if f.Bool() {
+				p.attempt = bank.Attempt{First: client.ID(f.Bytes()), Number: int(f.Uint())}
+			}
+			if p.isRetry() {
+				p.retryUnder(p.attempt)
+			}
 			if f.Bool() {
 				p.finishedAt = time.Unix(0, int64(f.Uint()))
 			}

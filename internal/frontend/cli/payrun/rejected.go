@@ -9,12 +9,10 @@ import (
 	"os"
 	"strings"
 
-	"raftbank/client"
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/frontend/cli/output"
 	"raftbank/internal/frontend/payfile"
 	"raftbank/internal/frontend/report"
-	"raftbank/internal/serverapi/errcode"
 	"raftbank/internal/text/human"
 	"raftbank/internal/text/spool"
 )
@@ -33,13 +31,14 @@ type RefusedLine struct {
 
 // refusedLines are the lines that this run or an earlier one refused.
 type refusedLines struct {
-	count int
-	first []RefusedLine
-	all   spool.Spool // for --rejected
+	count  int
+	first  []RefusedLine
+	all    spool.Spool // for --rejected: each payment, why it was refused, and offer.held
+	offers offers
 }
 
 // noteRefused adds the refused lines of a finished window to the summary.
-func (r *Run) noteRefused(window []line) error {
+func (r *Run) noteRefused(ctx context.Context, window []line) error {
 	for i := range window {
 		p := &window[i]
 		if p.refused == nil {
@@ -53,7 +52,10 @@ func (r *Run) noteRefused(window []line) error {
 			r.summary.Refused = append(r.summary.Refused, r.refusedLine(p, p.why()))
 		}
 		if r.rejected != nil {
-			if err := r.refused.all.Add(p.append(nil)); err != nil {
+			x := r.refused.offers.make(context.WithoutCancel(ctx), p)
+			offered := p.Payment
+			offered.Retry = x.retry
+			if err := r.refused.all.Add(offered.Append(nil).Text(p.why(), x.held)); err != nil {
 				return err
 			}
 		}
@@ -91,13 +93,14 @@ func (r *Run) openRejected() error {
 		return exit.Usagef("%v; nothing was sent", err)
 	}
 	r.rejected = f
+	r.refused.offers.run = r
 	return nil
 }
 
 // WriteRejected writes the refused lines as a payment file, with the reasons as comments. open is
 // the number of lines without an outcome. Those may have been paid, so they are left out: running
 // the original file again finishes them under their own ids.
-func (r *Run) WriteRejected(ctx context.Context, open int) error {
+func (r *Run) WriteRejected(open int) error {
 	if r.rejected == nil {
 		return nil
 	}
@@ -108,53 +111,47 @@ func (r *Run) WriteRejected(ctx context.Context, open int) error {
 	if r.file.HasTerms {
 		header = payfile.TermsHeader
 	}
+	made := &r.refused.offers
+	if made.withID > 0 {
+		header += "," + payfile.RetryHeader
+	}
 	if output.IsWorkbookName(r.o.Rejected) {
 		w = sheetLines(r.rejected, header)
 	}
 	printf := w.printf
 	r.introduceRejected(printf, open)
 	// Lines are copied as they are if they mean the same without the rest of the file.
-	asTable := r.file.Columns != nil || r.file.Sheet != "" || len(r.file.Skipped) > 0 || r.o.DecimalMarkGiven || output.IsWorkbookName(r.o.Rejected)
+	asTable := made.withID > 0 || r.file.Columns != nil || r.file.Sheet != "" || len(r.file.Skipped) > 0 || r.o.DecimalMarkGiven || output.IsWorkbookName(r.o.Rejected)
 	if asTable {
 		printf("%s", header)
 	}
-	claims := retryClaims{run: r}
-	defer r.warnOfRefusedElsewhere(&claims.lost)
-	unreachable := false // a cluster did not answer, and would delay every further line
-	for p, err := range spooled(&r.refused.all) {
+	r.warnOfRefusedElsewhere(&made.elsewhere)
+	if made.unchecked > 0 {
+		r.host.Warnf(report.WarnUnchecked, "%s has %s only as comments: %v. To write them again, run: %s",
+			r.o.Rejected, human.Plural(made.unchecked, "line"), made.failed, r.resumeCommand())
+	}
+	for fields, err := range r.refused.all.All() {
 		if err != nil {
 			return errors.Join(err, w.close(), r.rejected.Close(), os.Remove(r.rejected.Name()))
 		}
-		set, text, paid := "", p.Text, false
+		p := payfile.ParsePayment(fields)
+		comment, held := fields.Text(), fields.Text()
+		set, text := "", p.Text
 		if p.Set != "" {
 			set = ", set " + p.Set
 		}
-		if asTable {
+		switch {
+		case made.withID > 0:
+			text = p.RetryRow(r.file.HasTerms)
+		case asTable:
 			text = p.Row()
-		} else if text == "" || strings.Contains(text, "\n") { // a course file: write only the transfer
+		case text == "" || strings.Contains(text, "\n"): // a course file: write only the transfer
 			text = fmt.Sprintf("(%s, %s, %s)", p.From, p.To, strings.TrimSpace(p.Amount.String()+" "+p.Amount.Currencies))
 		}
-		switch {
-		case p.refused.Reason == client.ReasonIDConflict:
-			text = "# " + text + "   (another run sent a different version of this line, and may have paid it)"
-		case p.refused.Reason == client.ReasonCancelled:
-			text = "# " + text + "   (it was cancelled, and this file would pay it under a new id)"
-		case !claims.claim(ctx, &p):
-			text = "# " + text + "   (another batch may have refused and retried this id; check that before you pay it)"
-		case errcode.Of(p.refused.Reason).MayBeUnrecorded() && !p.missing(): // a user who fixes the line in both files must not pay it twice
-			if !unreachable {
-				_, err := r.bank.transfers.Cancel(ctx, p.transfer.ID)
-				unreachable = err != nil && !errors.Is(err, client.ErrCommitted)
-				paid = errors.Is(err, client.ErrCommitted)
-			}
-			if paid {
-				text = "# " + text + "   (another run has fixed and paid it)"
-			} else if unreachable {
-				text = "# " + text + "   (fix it in the original file: batch " + r.batch.Name + " can still pay it)"
-			}
+		if held != "" {
+			text = "# " + text + "   (" + held + ")"
 		}
 		printf("")
-		comment := p.why()
 		if asTable && p.Others != "" {
 			comment += " " + p.Others
 		}
@@ -170,9 +167,15 @@ func (r *Run) WriteRejected(ctx context.Context, open int) error {
 
 // introduceRejected writes the comments at the top of the file of refused lines.
 func (r *Run) introduceRejected(printf func(string, ...any), open int) {
-	printf("# %s from %s, refused in batch %s. No money was moved for them.", human.Plural(r.refused.count, "transfer"), r.o.Name, r.batch.Name)
+	printf("# %s from %s, refused in batch %s.", human.Plural(r.refused.count, "transfer"), r.o.Name, r.batch.Name)
 	printf("# Fix them, then run this file with the command below. Repeating that command pays nothing twice:")
 	printf("#   %s", r.host.RejectedCommand())
+	if r.refused.offers.withID > 0 {
+		printf("%s", payfile.RetryNotice)
+	}
+	if r.refused.offers.withoutID > 0 {
+		printf("# Use no other batch name and do not move or delete lines. An earlier copy of this file may have paid them.")
+	}
 	if open > 0 {
 		printf("# Not listed here: %s more that may or may not have been paid. To finish those, run the original file again:", human.Count(open))
 		printf("#   %s", r.resumeCommand())

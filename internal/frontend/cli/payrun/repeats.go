@@ -41,6 +41,8 @@ type repeatGuard struct {
 	// namesake is when another batch last ran a file of this name, if this run begins the batch that
 	// is named after the file. Otherwise it is zero.
 	namesake time.Time
+	// sameAsBefore says that the batch has run a file with the same payments.
+	sameAsBefore bool
 
 	lists       []bank.BatchList // the lists to which begin adds the batch
 	namedIsOwed bool             // begin must call MarkNamed
@@ -64,10 +66,13 @@ func (r *Run) findRepeats(ctx context.Context) (err error) {
 	g.namedIsOwed = chosen && o.OwnName != ""
 	// A user who is trying out the bank should see only transfers in datastore, and no markers.
 	g.paidIsOwed = !r.isCasual()
-	if r.plan.done == 0 && !(o.GlobalIDs && chosen) {
+	if r.plan.done == 0 {
 		if g.found, err = g.markers.Find(ctx, o.OwnName, g.began); err != nil {
 			return err
 		}
+	}
+	if o.GlobalIDs && chosen && g.found.Global { // the other ids say that these are other payments
+		g.found = bank.Repeats{}
 	}
 	if r.isCasual() {
 		return nil
@@ -83,12 +88,15 @@ func (r *Run) findOtherBatches(ctx context.Context, chosen bool) error {
 	if r.o.OwnName != "" {
 		g.lists = append(g.lists, r.bank.files.BatchesOfName(r.o.OwnName))
 	}
-	if r.numbering == byGlobalID { // such batches share their ids
+	if r.numbering == byGlobalID || r.onlyRetries() { // such batches share their ids
 		return nil
 	}
 	for i, list := range g.lists {
 		place, err := list.Find(ctx, r.batch)
 		byName := i > 0
+		if !byName {
+			g.sameAsBefore = place.Listed
+		}
 		switch {
 		case err != nil:
 			return err
@@ -120,7 +128,8 @@ func (r *Run) refuseNamed() error {
 func (r *Run) warnOfRepeats() {
 	switch g := &r.repeats; {
 	case r.plan.lookUpErr != nil:
-		r.host.Warnf(report.WarnUnchecked, "earlier runs cannot be looked up, so lines that another batch has paid would be paid again")
+		r.host.Warnf(report.WarnUnchecked, "earlier runs cannot be looked up, so lines that another batch has paid would be paid again. "+
+			"This run cannot be recorded either, so the file would be paid again without a warning under any batch name but %s", r.batch.Name)
 	case !g.found.Paid.IsZero():
 		r.host.Warnf(report.WarnSamePayments, "a file with the same payers, payees and amounts was paid on %s, and batch %s pays them again",
 			timeText(g.found.Paid), r.batch.Name)
@@ -165,7 +174,7 @@ func (g *repeatGuard) begin(ctx context.Context) {
 func (g *repeatGuard) observe(ctx context.Context, outcome client.Outcome) {
 	if g.paidIsOwed && (outcome == client.Committed || outcome == client.Unknown) {
 		g.paidIsOwed = false
-		g.warnIfFailed(g.markers.MarkPaid(ctx, g.began))
+		g.warnIfFailed(g.markers.MarkPaid(ctx, g.began, g.o.GlobalIDs))
 	}
 }
 

@@ -19,6 +19,9 @@ func (r *Run) CheckRerun() error {
 	if removed > 0 && open+r.summary.AlreadyAborted > 0 { // a line in the place of a refused one would count as refused
 		return r.refuseRemoved()
 	}
+	if r.onlyRetries() {
+		return nil
+	}
 	exempt := r.o.BatchGiven || r.o.Again || r.o.GlobalIDs || r.o.Unchanged // at most, they get a warning
 	if !exempt && r.plan.open > 0 && !r.repeats.found.Named.IsZero() {
 		return r.refuseNamed()
@@ -46,6 +49,11 @@ func (r *Run) CheckRerun() error {
 
 // refuseRemoved returns the error for a file that has fewer lines than its batch has sent.
 func (r *Run) refuseRemoved() error {
+	if r.onlyRetries() {
+		return exit.Usagef("batch %s has paid %s without a retry_id, which may be in %s too; nothing was sent",
+			r.batch.Name, human.Plural(r.plan.removed, "line"), r.o.Name).
+			Hint("if those were other payments, run: %s", r.host.Command(NextAttempt(r.batch.Name)))
+	}
 	if r.isCasual() {
 		return r.refuseEdited()
 	}

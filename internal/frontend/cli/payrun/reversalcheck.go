@@ -140,7 +140,10 @@ func (v *Reversal) survey(ctx context.Context) error {
 func (v *Reversal) paymentsOf(ctx context.Context, lines []*line) (payments []*payment, err error) {
 	var ids []client.ID
 	for _, p := range lines {
-		if p.finishedAt.IsZero() {
+		if !p.isPaid() {
+			if p.attempt.Number > 0 { // a retry may be in progress
+				p.transfer.ID = p.attempt.ID()
+			}
 			ids = append(ids, p.transfer.ID)
 		}
 	}
@@ -154,13 +157,13 @@ func (v *Reversal) paymentsOf(ctx context.Context, lines []*line) (payments []*p
 	}
 	for _, p := range lines {
 		var known client.Known
-		if p.finishedAt.IsZero() {
+		if !p.isPaid() {
 			known, probed = probed[0], probed[1:]
 		}
 		switch {
 		case known.Other != nil && known.Other.Outcome != client.Aborted:
 			payments = append(payments, v.unmatched(ctx, p, known.Other))
-		case p.refused != nil || bank.IsUsed(known):
+		case p.refused != nil || p.attempt.Number > p.Retry.Attempt && !p.isPaid() || bank.IsUsed(known):
 			v.summary.Refused++
 		case p.finishedAt.IsZero():
 			v.summary.NotSent++
@@ -205,25 +208,33 @@ func sameTransfer(a, b *client.Transfer) bool {
 	return a.From == b.From && a.To == b.To && a.Amount == b.Amount && len(a.And) == len(b.And) && a.EffectiveDate == b.EffectiveDate && a.Overdraw == b.Overdraw
 }
 
-// paidByOtherRuns finds the lines that the batch skipped, because their bank-wide ids had been paid
-// before it started.
+// paidByOtherRuns finds the lines that the batch skipped, because their bank-wide ids or retry ids
+// had been paid before it started.
 func (v *Reversal) paidByOtherRuns(ctx context.Context, lines []*line) (map[*line]bool, error) {
 	r, foreign := v.run, map[*line]bool{}
-	var paid []*line
+	shared := map[bank.IDColumn][]*line{}
 	for _, p := range lines {
 		switch {
-		case !r.o.GlobalIDs || p.finishedAt.IsZero() || p.refused != nil:
-		case r.numbering != byGlobalID:
-			foreign[p] = p.transfer.ID != r.batch.ID(r.numbering.of(p))
-		default:
-			paid = append(paid, p)
+		case !p.isPaid():
+		case p.isRetry():
+			shared[bank.RetryIDs] = append(shared[bank.RetryIDs], p)
+		case r.numbering == byGlobalID:
+			shared[bank.GlobalIDs] = append(shared[bank.GlobalIDs], p)
+		case r.o.GlobalIDs:
+			foreign[p] = p.firstID() != r.batch.ID(r.numbering.of(p))
 		}
 	}
-	starts, err := v.bank.files.StartTimes(ctx, r.batch, transfersOf(paid))
-	for i := range starts {
-		foreign[paid[i]] = paid[i].finishedAt.Before(starts[i])
+	for column, paid := range shared {
+		starts, err := v.bank.files.StartTimes(ctx, r.batch, column, transfersOf(paid))
+		if err != nil {
+			return nil, err
+		}
+		for i, start := range starts {
+			neverStarted := column == bank.RetryIDs && start.IsZero()
+			foreign[paid[i]] = neverStarted || paid[i].finishedAt.Before(start)
+		}
 	}
-	return foreign, err
+	return foreign, nil
 }
 
 // readRefunds reads what is left of some payments, concurrently.

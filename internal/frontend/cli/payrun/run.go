@@ -131,6 +131,7 @@ func (r *Run) Begin(ctx context.Context) error {
 	if err := r.openRejected(); err != nil {
 		return err
 	}
+	r.markRetryIDs(ctx)
 	if err := r.markNumbering(ctx); err != nil {
 		return err
 	}

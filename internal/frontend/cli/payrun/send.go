@@ -48,7 +48,7 @@ func (r *Run) Send(ctx context.Context, began time.Time) error {
 			}
 		}
 		r.sendLines(ctx, open)
-		if err := r.noteRefused(window); err != nil {
+		if err := r.noteRefused(ctx, window); err != nil {
 			return err
 		}
 	}
@@ -84,6 +84,11 @@ func (r *Run) sendLines(ctx context.Context, lines []*line) {
 
 // send sends one line. It runs on many goroutines, and changes no shared state.
 func (r *Run) send(ctx context.Context, p *line) client.Result {
+	if p.isRetry() && (p.refusal == nil || p.missing()) {
+		if result, ok := r.useUpEarlier(ctx, p); !ok {
+			return result
+		}
+	}
 	switch {
 	case p.missing():
 		return r.refuseMissing(ctx, p)
