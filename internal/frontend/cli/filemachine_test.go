@@ -23,10 +23,8 @@ import (
 // user asked for that. A simulated clerk runs, interrupts, edits and overlaps files at random, and
 // follows printed commands in any order. Set RAFTBANK_FILE_SEEDS to run more seeds.
 func TestNoLineIsPaidTwiceUnasked(t *testing.T) {
-	seeds := 16
-	_, _ = fmt.Sscan(os.Getenv("RAFTBANK_FILE_SEEDS"), &seeds)
 	c := newBank(t)
-	for seed := range seeds {
+	for seed := range fileSeeds(16) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			k := &clerk{t: t, bank: c, random: rand.New(rand.NewPCG(uint64(seed), 1)), dir: t.TempDir(),
 				prefix: fmt.Sprint("s", seed), exports: seed%3 == 0, limits: map[string]map[string]int{}}
@@ -42,6 +40,12 @@ func TestNoLineIsPaidTwiceUnasked(t *testing.T) {
 			}
 		})
 	}
+}
+
+// fileSeeds returns the number of seeds to run: RAFTBANK_FILE_SEEDS, or else the given one.
+func fileSeeds(seeds int) int {
+	_, _ = fmt.Sscan(os.Getenv("RAFTBANK_FILE_SEEDS"), &seeds)
+	return seeds
 }
 
 // clerk is the user, and the model of what that user has asked for. Each line pays one cent to a

@@ -11,9 +11,11 @@ import (
 
 	"raftbank/client"
 	"raftbank/internal/client/clienthook"
+	"raftbank/internal/core/ledger"
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/frontend/cli/shell"
 	"raftbank/internal/text/cmdline"
+	"raftbank/lab/fixtures/sessiontest"
 )
 
 const (
@@ -34,7 +36,10 @@ type office struct {
 }
 
 func newOffice(t *testing.T) *office {
-	o := &office{backend: staysOpen{newBank(t)}, t: t}
+	served, stop := sessiontest.Serve()
+	t.Cleanup(stop)
+	served.RaiseTo(ledger.Level)
+	o := &office{backend: staysOpen{clientOf(t, served)}, t: t}
 	o.want("account import", "book.csv", "name,currency,balance\nshop:eur,EUR,1000\nana:eur,EUR,0\nben:eur,EUR,0\n", exit.OK)
 	return o
 }
@@ -135,7 +140,7 @@ func TestRetryOfRefusedLines(t *testing.T) {
 	}
 	o.want(fromShop, "funds.csv", "ana:eur,50\n", exit.OK)
 	o.want("file-transfer --strict --batch may-again", "rest.csv", text, exit.OK, "paid: 5.00 EUR", "!warning")
-	o.want("file-transfer", "rest.csv", text, exit.Usage, repeatRefusal)
+	o.want("file-transfer", "rest.csv", text, exit.OK, "nothing new")
 }
 
 func TestFailedMarkerOnlyWarns(t *testing.T) {

@@ -3,9 +3,7 @@ package cli
 import (
 	"bytes"
 	"context"
-	"errors"
 	"fmt"
-	"io/fs"
 	"maps"
 	"os"
 	"path/filepath"
@@ -14,6 +12,8 @@ import (
 	"testing"
 
 	"pgregory.net/rapid"
+
+	"github.com/stretchr/testify/require"
 
 	"raftbank/client"
 	"raftbank/internal/client/clienthook"
@@ -138,30 +138,31 @@ func TestFileTransferInterrupted(t *testing.T) {
 // A line with an unknown outcome may have been paid, so it is left out of the --rejected file,
 // which runs under new ids. That file says how many such lines there are, and how to finish them.
 func TestRejectedFileOmitsUnknownOutcomes(t *testing.T) {
-	b := newFakeBank("unknown")
-	path := filepath.Join(t.TempDir(), "again.txt")
-	code, _, errs := runFake(b, "1,2,3\n7,7,1 # who?\n", nil, "file-transfer", "-", "--batch", "may", "--rejected", path)
-	if code != exit.Unknown {
-		t.Fatalf("exit %d, want %d\n%s", code, exit.Unknown, errs)
-	}
+	b := &faultyBank{backend: newBank(t)}
+	b.losesAnswer.Store(true)
+	file := newFile(t, "pay.txt", "1,2,3\n7,7,1 # who?\n")
+	path := filepath.Join(filepath.Dir(file), "again.txt")
+	code, out := runLine(t, b, "file-transfer "+file+" --batch may --rejected "+path)
+	require.Equal(t, exit.Unknown, code, out)
+
+	// Later releases must read this retry id.
 	text, err := os.ReadFile(path)
-	const want = `# 1 transfer from -, refused in batch may. No money was moved for them.
+	require.NoError(t, err)
+	const want = `# 1 transfer from DIR/pay.txt, refused in batch may.
 # Fix them, then run this file with the command below. Repeating that command pays nothing twice:
 #   raftbank file-transfer DIR/again.txt --batch may-again --rejected DIR/again-again.txt
+# Keep the retry_id of each line. It ensures that the line is paid only once.
 # Not listed here: 1 more that may or may not have been paid. To finish those, run the original file again:
-#   raftbank file-transfer - --batch may --rejected DIR/again_2.txt
+#   raftbank file-transfer DIR/pay.txt --batch may --rejected DIR/again_2.txt
+from,to,amount,currency,reference,date,id,retry_id
 
-# line 2: account 7 cannot pay itself
-7,7,1 # who?
+# line 2: account 7 cannot pay itself [column D: # who?]
+7,7,1,,,,,rb-retry-7DV3PN7FJ11D8YDBDP90RG425X-1-f2dd2a8a
 `
-	if got := strings.ReplaceAll(string(text), filepath.Dir(path)+string(filepath.Separator), "DIR/"); err != nil || got != want {
-		t.Errorf("%v\n%s\nwant\n%s", err, got, want)
-	}
-	b.scenario = ""
-	if code, _, errs := runFake(b, "1,2,3\n", nil, "file-transfer", "-", "--batch", "june", "--rejected", path+"2"); code != exit.OK {
-		t.Errorf("exit %d; want success: %s", code, errs)
-	}
-	if _, err := os.Stat(path + "2"); !errors.Is(err, fs.ErrNotExist) {
-		t.Errorf("the --rejected file exists although no line was refused: %v", err)
-	}
+	require.Equal(t, want, strings.ReplaceAll(string(text), filepath.Dir(path)+string(filepath.Separator), "DIR/"))
+
+	// A run without refusals leaves no file.
+	code, out = runLine(t, b, "file-transfer "+newFile(t, "june.txt", "1,2,3\n")+" --batch june --rejected "+path+"2")
+	require.Equal(t, exit.OK, code, out)
+	require.NoFileExists(t, path+"2")
 }

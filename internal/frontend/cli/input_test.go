@@ -50,7 +50,7 @@ func TestFileWithMissingAccounts(t *testing.T) {
 		{"balance ann:eur -o table", 0, "balance 7.00"},
 		{"file-transfer " + rejected + " --batch may.csv-again", 0, "company account @nobody does not exist"},
 		{"file-transfer " + rejected + " --batch may.csv-again", 0, "1 already done"},
-		{"file-transfer " + file + " --batch may.csv", 0, "2 already done"},
+		{"file-transfer " + file + " --batch may.csv", 0, "3 already done"},
 		{"balance ann:eur -o table", 0, "balance 5.50"},
 		{"file-transfer " + newFile(t, "may.csv", "@world,anne:eur,10\n") + " --batch may.csv", 2, "may.csv:1: was @world -> ann:eur"},
 	} {

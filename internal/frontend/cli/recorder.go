@@ -89,8 +89,9 @@ func (r *Recorder) Performance() report.Performance {
 		total.Merge(r.kinds[kind])
 		p.Kinds = append(p.Kinds, show(r.kinds[kind], string(kind)))
 	}
-	if refused := r.kinds[""]; refused.Answered() > 0 {
-		total.Merge(refused)
+	refused := r.kinds[""]
+	total.Merge(refused) // also has the unsent transfers whose ids could not be used up
+	if refused.Answered() > 0 {
 		p.Kinds = append(p.Kinds, refused.Performance(kindRefused))
 	}
 	p.Total = show(total, "total")

@@ -35,6 +35,16 @@ func (t *table) otherCells(cells []cell) string {
 	return text
 }
 
+// withComment returns the cells of a line. If the line has only a payer, a payee and an amount, any
+// comment at its end becomes a fourth cell, so that a rejected file keeps it.
+func withComment(cells []cell, line string) []cell {
+	comment := strings.TrimPrefix(line, stripComment(line))
+	if len(cells) > 0 || comment == "" {
+		return cells
+	}
+	return []cell{3: {text: comment}}
+}
+
 // fullText returns a cell as a sheet shows it, unless that drops the digits of a long number.
 func fullText(c cell) string {
 	if c.shown == "" || scientific.MatchString(c.shown) {

@@ -172,7 +172,7 @@ func (r *paymentReader) readRow(line row, cells []cell) (err error) {
 		own := cells[min(r.free.indent, len(cells)):]
 		p.Labels = t.labelsOf(own)
 		if t.options.KeepOthers {
-			p.Others = t.otherCells(own)
+			p.Others = t.otherCells(withComment(own, p.Text))
 		}
 		t.failure = errors.Join(t.failure, r.ignored.add(cells, p.Line))
 		if t.layout != nil {
