@@ -10,6 +10,8 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/client"
 	"raftbank/internal/client/clienthook"
 	"raftbank/internal/frontend/cli/exit"
@@ -22,9 +24,9 @@ func TestAgainPaysEveryTime(t *testing.T) {
 	file := newFile(t, "t.txt", "1,9,1\n2,9,1\n")
 	for run := uint64(1); run <= 3; run++ {
 		code, _, errs := runFake(b, "", nil, "file-transfer", file, "--again", "--quiet")
-		if code != exit.OK || b.credited[9] != 2*run || !regexp.MustCompile(`^new batch t\.txt@\S+\n$`).MatchString(errs) {
-			t.Fatalf("run %d: exit %d, account 9 got %d\n%s\nwant success, a credit of %d, and a new batch name", run, code, b.credited[9], errs, 2*run)
-		}
+		require.Equal(t, exit.OK, code, "run %d: %s", run, errs)
+		require.Equal(t, 2*run, b.credited[9])
+		require.Regexp(t, `^new batch t\.txt@\S+\n$`, errs)
 	}
 }
 
@@ -45,9 +47,9 @@ func TestAgainIsRefusedOrIgnored(t *testing.T) {
 		{"--again --dry-run", nil, exit.OK, "total: 1 in 1 transfer"},
 	} {
 		code, _, errs := runFake(b, "", c.env, append([]string{"file-transfer", file}, strings.Fields(c.flags)...)...)
-		if code != c.code || !strings.Contains(errs, c.want) || b.credited[9] != 1 {
-			t.Errorf("%s %v: exit %d, account 9 got %d; want %d, 1 and %q\n%s", c.flags, c.env, code, b.credited[9], c.code, c.want, errs)
-		}
+		require.Equal(t, c.code, code, "%+v: %s", c, errs)
+		require.Contains(t, errs, c.want, "%+v", c)
+		require.Equal(t, uint64(1), b.credited[9], "%+v", c)
 	}
 }
 
@@ -72,14 +74,12 @@ func TestMessageForARepeatedFile(t *testing.T) {
 		b := newFakeBank("")
 		file := newFile(t, "t.txt", first)
 		runFake(b, "", nil, "file-transfer", file)
-		if err := os.WriteFile(file, []byte(c.text), 0o600); err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, os.WriteFile(file, []byte(c.text), 0o600))
 		code, out, errs := runFake(b, "", nil, "file-transfer", file, "-o", "table")
 		got := strings.ReplaceAll(out+errs, file, "FILE")
-		if code != exit.Usage || got != "raftbank: "+c.want || b.credited[9] != 2 {
-			t.Errorf("%s: exit %d, account 9 got %d\n%swant\n%s", name, code, b.credited[9], got, c.want)
-		}
+		require.Equal(t, exit.Usage, code, name)
+		require.Equal(t, "raftbank: "+c.want, got, name)
+		require.Equal(t, uint64(2), b.credited[9], name)
 	}
 }
 
@@ -108,16 +108,19 @@ func TestInterruptedAgainCanBeContinued(t *testing.T) {
 	a := NewApp(strings.NewReader(""), &out, &out)
 	a.Getenv = func(string) string { return "" }
 	a.connect = func(clienthook.Hook, client.Options) (backend, error) { return b, nil }
+
+	// The first transfer interrupts the run.
 	code := a.main(ctx, []string{"file-transfer", file, "--again", "--concurrency", "1", "-o", "table"})
 	_, command, _ := strings.Cut(out.String(), "To resume, run: raftbank ")
-	if code != exit.Interrupted || !strings.Contains(out.String(), ": 1 committed, 7 not sent, ") {
-		t.Fatalf("exit %d; want an interruption with 1 committed and 7 not sent\n%s", code, &out)
-	}
+	require.Equal(t, exit.Interrupted, code, out.String())
+	require.Contains(t, out.String(), ": 1 committed, 7 not sent, ")
+
+	// The printed command pays the other seven lines.
 	_, text := runLine(t, b, strings.TrimSpace(command))
-	if b.credited[9] != 8 || !strings.Contains(text, "8 lines, ") || !strings.Contains(text, ": 7 committed, 1 sent by earlier runs, ") ||
-		!strings.Contains(text, "paid: 7 in 7 transfers\npaid by all runs: 8 in 8 transfers\n") {
-		t.Errorf("%s: account 9 got %d; want 7 paid by this run and 8 by all runs\n%s", command, b.credited[9], text)
-	}
+	require.Equal(t, uint64(8), b.credited[9], text)
+	require.Contains(t, text, "8 lines, ")
+	require.Contains(t, text, ": 7 committed, 1 sent by earlier runs, ")
+	require.Contains(t, text, "paid: 7 in 7 transfers\npaid by all runs: 8 in 8 transfers\n")
 }
 
 // Another run sends the first half of the file after this one has found all its lines unsent.
@@ -136,18 +139,17 @@ func TestSummaryCountsAConcurrentRun(t *testing.T) {
 		"4 lines, batch t.txt: 1 committed, 1 refused, 2 sent by other runs, ",
 		"other runs: 1 committed, 1 refused\n  paid by all runs: 5 in 2 transfers\n  Another run sent this batch at the same time.",
 	} {
-		if !strings.Contains(out, want) {
-			t.Errorf("want %q in\n%s", want, out)
-		}
+		require.Contains(t, out, want)
 	}
+
+	// JSON has one line of each kind.
 	out, _ = run("json")
 	var v report.FileTransfer
-	if err := json.Unmarshal([]byte(out), &v); err != nil {
-		t.Fatal(err)
-	}
-	if v.Committed != 1 || sum(v.Aborted) != 1 || v.AlreadyCommitted != 1 || v.AlreadyAborted != 1 {
-		t.Errorf("want one line of each kind: %s", out)
-	}
+	require.NoError(t, json.Unmarshal([]byte(out), &v))
+	require.Equal(t, 1, v.Committed)
+	require.Equal(t, 1, sum(v.Aborted))
+	require.Equal(t, 1, v.AlreadyCommitted)
+	require.Equal(t, 1, v.AlreadyAborted)
 }
 
 // overtakenBank calls before ahead of each transfer.

@@ -4,6 +4,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/client"
 	"raftbank/internal/frontend/cli/exit"
 )
@@ -148,9 +150,9 @@ func testUnusedDates(b reversalBank) {
 		{line + "2020-03-05", "--columns effective_date=D", ""},
 	} {
 		code, out := runLine(b.T, b.c, "file-transfer -q --dry-run --batch unused "+b.file(c.text)+" "+c.flags)
-		if code != exit.OK || !strings.Contains(out, c.warning) || strings.Contains(out, "warning") != (c.warning != "") {
-			b.Errorf("%+v: exit %d\n%s", c, code, out)
-		}
+		require.Equal(b.T, exit.OK, code, "%+v: %s", c, out)
+		require.Contains(b.T, out, c.warning, "%+v", c)
+		require.Equal(b.T, c.warning != "", strings.Contains(out, "warning"), "%+v: %s", c, out)
 	}
 }
 

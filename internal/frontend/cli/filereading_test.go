@@ -7,6 +7,8 @@ import (
 
 	"github.com/xuri/excelize/v2"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/client"
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/frontend/cli/payrun"
@@ -26,9 +28,10 @@ func runFileSteps(t *testing.T, c *client.Client, steps []fileStep) {
 		code, out := runLine(t, c, strings.Replace(s.command, "FILE", newFile(t, "pay.csv", s.text), 1))
 		bob, _ := c.Find(t.Context(), "bob:eur")
 		b, err := c.Balance(t.Context(), bob)
-		if code != s.code || !strings.Contains(strings.Join(strings.Fields(out), " "), s.says) || err != nil || b.Balance != s.paid {
-			t.Fatalf("%s on %q: exit %d, balance %s, %v; want %d, %s and %q\n%s", s.command, s.text, code, b.Balance, err, s.code, s.paid, s.says, out)
-		}
+		require.Equal(t, s.code, code, "%+v: %s", s, out)
+		require.Contains(t, strings.Join(strings.Fields(out), " "), s.says, "%+v", s)
+		require.NoError(t, err, "%+v", s)
+		require.Equal(t, s.paid, b.Balance, "%+v: %s", s, out)
 	}
 }
 

@@ -4,16 +4,14 @@ import (
 	"bytes"
 	"context"
 	"fmt"
-	"maps"
 	"os"
 	"path/filepath"
 	"strings"
 	"sync"
 	"testing"
 
-	"pgregory.net/rapid"
-
 	"github.com/stretchr/testify/require"
+	"pgregory.net/rapid"
 
 	"raftbank/client"
 	"raftbank/internal/client/clienthook"
@@ -38,17 +36,15 @@ func TestConcurrentFileRunMatchesSequentialRun(t *testing.T) {
 		one, many := newFakeBank(""), newFakeBank("")
 		for b, n := range map[*fakeBank]int{one: 1, many: concurrency} {
 			args := []string{"file-transfer", "-", "--batch", "x", "--concurrency", fmt.Sprint(n), "-o", "json"}
-			if code, out, errs := runFake(b, file, nil, args...); code != exit.OK {
-				t.Fatalf("exit %d; want success: %s%s", code, out, errs)
-			}
+			code, out, errs := runFake(b, file, nil, args...)
+			require.Equal(t, exit.OK, code, out+errs)
 		}
-		if !maps.Equal(one.balances, many.balances) {
-			t.Fatalf("balances one by one %v, in parallel %v", one.balances, many.balances)
-		}
+		require.Equal(t, one.balances, many.balances)
 		for id, r := range one.seen {
-			if got := many.seen[id]; got.Outcome != r.Outcome || got.Reason != r.Reason || got.Available != r.Available {
-				t.Fatalf("transfer %s: one by one %v %v, in parallel %v %v", id, r.Outcome, r.Reason, got.Outcome, got.Reason)
-			}
+			got := many.seen[id]
+			require.Equal(t, r.Outcome, got.Outcome, "transfer %s", id)
+			require.Equal(t, r.Reason, got.Reason, "transfer %s", id)
+			require.Equal(t, r.Available, got.Available, "transfer %s", id)
 		}
 	})
 }

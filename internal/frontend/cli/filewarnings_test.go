@@ -6,6 +6,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/internal/frontend/cli/exit"
 )
 
@@ -16,14 +18,14 @@ func TestOverlappingExportsRetryALineOnce(t *testing.T) {
 		rest := filepath.Join(t.TempDir(), "rest.csv")
 		o.want(fromShop+"--global-ids --batch "+batch+" --rejected "+rest, batch+".csv", export, exit.OK, phrases...)
 		text, err := os.ReadFile(rest)
-		if err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, err)
 		return strings.Contains(string(text), "\nshop:eur,nora:eur")
 	}
-	if !offers("week1", "!warning") || offers("week2", "may still be unpaid") || !offers("week1", "!warning") {
-		t.Error("only the batch that was refused first must offer the line")
-	}
+
+	// Only the batch that was refused first offers the line.
+	require.True(t, offers("week1", "!warning"))
+	require.False(t, offers("week2", "may still be unpaid"))
+	require.True(t, offers("week1", "!warning"))
 	o.want(fromShop+"--global-ids --batch week3 --fail-on-warning", "week3.csv", export, exit.Usage, "may still be unpaid")
 }
 

@@ -9,6 +9,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/client"
 	"raftbank/internal/bank"
 	"raftbank/internal/frontend/cli/exit"
@@ -173,13 +175,17 @@ func (b *customerBank) testRelated() {
 			Holds     []bank.Hold
 		}
 		b.decode(token, "/v1/transfers?metadata[order]=4711&related=true", &page)
-		if t := page.Transfers; len(t) != 1 || len(t[0].Refunds.Refunds) != 1 || t[0].Refunds.Refunds[0].Reference != "torn" {
-			b.Fatalf("%s finds the payments %+v", token, t)
-		}
+		require.Len(b, page.Transfers, 1, token)
+		refunds := page.Transfers[0].Refunds.Refunds
+		require.Len(b, refunds, 1, token)
+		require.Equal(b, "torn", refunds[0].Reference, token)
+
+		// A hold comes with its newest 20 captures, and their refunds.
 		b.decode(token, "/v1/holds?metadata[order]=4712&related=true", &page)
-		if h := page.Holds; len(h) != 1 || len(h[0].Captures) != 20 || len(h[0].Captures[0].Refunds.Refunds) != 1 {
-			b.Fatalf("%s finds the holds %+v", token, h)
-		}
+		require.Len(b, page.Holds, 1, token)
+		captures := page.Holds[0].Captures
+		require.Len(b, captures, 20, token)
+		require.Len(b, captures[0].Refunds.Refunds, 1, token)
 		b.expect(token, "after="+page.Holds[0].MoreCaptures, "night0")
 	}
 	b.do("operator", "GET", "/v1/transfers?related=true&format=csv", "", http.StatusBadRequest)

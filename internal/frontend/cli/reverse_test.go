@@ -11,6 +11,9 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"raftbank/client"
 	"raftbank/internal/client/clienthook"
 	"raftbank/internal/frontend/cli/exit"
@@ -212,16 +215,16 @@ func reverseConcurrently(b reversalBank) {
 		wg.Go(func() {
 			var v report.FileReversal
 			code, out, errs := runFake(staysOpen{b.c}, "", nil, "reverse", "--file", file, "--batch", "both", "-o", "json")
-			if err := json.Unmarshal([]byte(out), &v); err != nil || code != exit.OK || v.Reversed.Lines+v.AlreadyReversed != lines {
-				b.Errorf("exit %d, %v\n%s%s", code, err, out, errs)
-			}
+			assert.NoError(b.T, json.Unmarshal([]byte(out), &v), out)
+			assert.Equal(b.T, exit.OK, code, errs)
+			assert.Equal(b.T, lines, v.Reversed.Lines+v.AlreadyReversed, out)
 			reversed.Add(int64(v.Reversed.Lines))
 		})
 	}
 	wg.Wait()
-	if reversed.Load() != lines {
-		b.Errorf("%d lines were reported as reversed, want %d", reversed.Load(), lines)
-	}
+
+	// Each line is reported as reversed by exactly one of the commands.
+	require.Equal(b.T, int64(lines), reversed.Load())
 	b.has(map[string]string{"x:eur": "0", "y:eur": "100000"})
 }
 

@@ -30,7 +30,8 @@ func TestScheduleKeepsOrder(t *testing.T) {
 				}
 				for before := range i {
 					a, b := jobs[before], jobs[i]
-					if !answered[before] && (a.from == b.from || a.from == b.to || a.to == b.from) {
+					depends := a.from == b.from || a.from == b.to || a.to == b.from
+					if depends && !answered[before] {
 						t.Fatalf("line %d %v was sent before the answer of line %d %v", i, b, before, a)
 					}
 				}
