@@ -15,6 +15,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"raftbank/client"
+	"raftbank/internal/bank"
 )
 
 // TestNoRetryIsPaidTwice is TestNoLineIsPaidTwiceUnasked for a clerk who never asks for a second
@@ -241,10 +242,21 @@ func (k *retryClerk) finish() {
 	for _, payee := range k.payees {
 		require.Equal(k.t, 1, paid[payee], "payments to %s\n%s", payee, &k.log)
 		if k.exports {
-			_, found := runLine(k.t, k.bank, "history -o json "+payee)
-			require.Contains(k.t, found, `"`+strings.TrimSuffix(payee, ":eur")+`"`)
+			id := strings.TrimSuffix(payee, ":eur")
+			require.Contains(k.t, k.textOfPayment(id), id)
 		}
 	}
+}
+
+// textOfPayment returns the text by which a search finds the payment of a line with a bank-wide id.
+func (k *retryClerk) textOfPayment(id string) string {
+	first, err := client.TransferID(id)
+	require.NoError(k.t, err)
+	chains, err := bank.New(k.bank, nil).Files(operator).Follow(k.t.Context(), []bank.Attempt{{First: first}})
+	require.NoError(k.t, err)
+	record, err := k.bank.GetTransfer(k.t.Context(), chains[0].ID())
+	require.NoError(k.t, err)
+	return record.Text
 }
 
 // faultyBank is a real bank with some faults.

@@ -13,7 +13,6 @@ import (
 	"strings"
 
 	"raftbank/client"
-	"raftbank/internal/text/human"
 )
 
 const (
@@ -124,9 +123,9 @@ func (r *paymentReader) checkRetryIDs() error {
 		expected = slices.ContainsFunc(l.columns, func(c column) bool { return !c.chosen && c.key() == RetryHeader })
 	}
 	if without := r.retries.without; expected && without.Count > 0 {
-		r.RetryWarning = fmt.Sprintf("the retry_id that --rejected writes is missing from %s, first from line %d. "+
+		r.RetryWarning = fmt.Sprintf("the retry_id that --rejected writes is missing from line %d (%d in all). "+
 			"Such a line is a new payment, so a refused line could be paid twice. Restore its retry_id, and put new payments in a file of their own",
-			human.Plural(without.Count, "line"), without.First[0].Line)
+			without.First[0].Line, without.Count)
 	}
 	return r.retries.firsts.repeats(func(line, first int) {
 		r.Problems.Add(line, fmt.Sprintf("the retry_id says that line %d is the same payment: delete one of the two", first))

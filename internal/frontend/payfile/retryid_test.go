@@ -65,7 +65,7 @@ func TestDamagedRetryIDIsNoticed(t *testing.T) {
 	} {
 		f := readRetries(t, file)
 		require.Empty(t, f.Problems.First, name)
-		require.Contains(t, f.RetryWarning, "missing from 1 line", name)
+		require.Contains(t, f.RetryWarning, "(1 in all)", name)
 	}
 	require.Empty(t, readRetries(t, header+line+"r7", "ignore=retry_id").RetryWarning)
 
