@@ -65,7 +65,7 @@ func TestUnchangedFileIsSentWithoutALookup(t *testing.T) {
 	require.NoError(t, os.WriteFile(path, []byte("1,9,3\n"), 0o600))
 
 	// Without the flag, nothing is sent.
-	code, _, errs := runFake(failingLookUp{b}, "", nil, "file-transfer", path)
+	code, _, errs := runFake(failingLookUp{b}, "", nil, "file-transfer", path, "--batch", "may.csv")
 	want := "you can send it anyway: raftbank file-transfer " + path + " --batch may.csv --unchanged\n"
 	require.Equal(t, exit.Unavailable, code, errs)
 	require.True(t, strings.HasSuffix(errs, want), errs)

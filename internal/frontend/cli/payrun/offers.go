@@ -78,6 +78,7 @@ func (o *offers) identify(ctx context.Context, p *line) offer {
 	}
 	switch {
 	case o.failed != nil:
+	case p.hasGlobalID() && p.finishedAt.IsZero() && p.attempt.Number == 0: // unused before this run, so unclaimed
 	case p.hasGlobalID(): // batches of either kind can share the line, so it is decided by itself
 		retried := bank.NewFileBatch(NextAttempt(r.batch.Name)).KeyID(payfile.Key(p.ID))
 		claim, o.failed = r.bank.files.RetryClaim(ctx, r.batch, p.firstID(), retried)
