@@ -28,6 +28,7 @@ func TestNoRetryIsPaidTwice(t *testing.T) {
 			k := &retryClerk{hasIDs: seed%3 > 0, old: seed%2 == 1, clerk: clerk{t: t, bank: c, dir: t.TempDir(),
 				random: rand.New(rand.NewPCG(uint64(seed), 2)), prefix: fmt.Sprint("r", seed), exports: seed%3 == 2}}
 			k.begin()
+			k.varyOriginal() // random steps seldom do this before the first retry
 			steps := []func(){k.retry, k.retry, k.retry, k.editRejected, k.editRejected, k.rerun, k.rerun, k.meetOutage, k.varyOriginal}
 			for range 2 {
 				for _, i := range k.random.Perm(len(steps)) {
@@ -147,7 +148,7 @@ func (k *retryClerk) read(path string) string {
 	return string(text)
 }
 
-// retry corrects some lines of a rejected file, and runs it. Only retry ids allow any batch.
+// retry corrects some lines of a rejected file, and runs it.
 func (k *retryClerk) retry() {
 	path, text := k.pick()
 	lines := strings.Split(text, "\n")
@@ -160,14 +161,24 @@ func (k *retryClerk) retry() {
 	if k.random.IntN(4) == 0 {
 		k.setState("open")
 	}
-	_, printed, _ := strings.Cut(text, " --batch ")
-	batch := "--batch " + strings.Fields(printed)[0]
-	if !k.old || strings.Contains(text, "retry_id") {
-		batch = []string{batch, "", "--again"}[k.random.IntN(3)]
-	}
+	batch := k.batchFlag(text, []string{printedBatchFlag(text), "", "--again"}[k.random.IntN(3)])
 	b := &faultyBank{backend: k.bank}
 	b.losesAnswer.Store(k.random.IntN(4) == 0)
 	k.pay(b, fmt.Sprintf("file-transfer '%s' %s", path, batch))
+}
+
+// batchFlag returns the wanted flag, unless the file is one of an old batch and has no retry ids.
+func (k *retryClerk) batchFlag(text, wanted string) string {
+	if k.old && !strings.Contains(text, "retry_id") {
+		return printedBatchFlag(text)
+	}
+	return wanted
+}
+
+// printedBatchFlag returns the --batch of the command at the top of a rejected file.
+func printedBatchFlag(text string) string {
+	_, rest, _ := strings.Cut(text, " --batch ")
+	return "--batch " + strings.Fields(rest)[0]
 }
 
 // editRejected deletes a line of a rejected file, or inserts one from any other. The first file stays
@@ -229,15 +240,18 @@ func (k *retryClerk) varyOriginal() {
 	}
 }
 
-// finish checks that the first rejected file can still pay every line, each with its bank-wide id.
+// finish corrects and runs every rejected file. Each line must then be paid, with any bank-wide id.
 func (k *retryClerk) finish() {
 	k.setState("open")
-	k.save(k.files[0], corrections.Replace(k.read(k.files[0])))
-	if k.old { // this batch does not retry its own refusals
-		k.pay(k.bank, fmt.Sprintf("file-transfer '%s' --batch %s-again", k.files[0], k.prefix))
+	k.pay(k.bank, k.original(k.rows)+" --batch "+k.prefix)
+	for _, path := range k.files {
+		text := corrections.Replace(k.read(path))
+		k.save(path, text)
+		k.pay(k.bank, fmt.Sprintf("file-transfer '%s' %s", path, k.batchFlag(text, "--again")))
+	}
+	if k.old { // without retry ids, only the newest generation can pay a line
 		return
 	}
-	k.pay(k.bank, fmt.Sprintf("file-transfer '%s' --again", k.files[0]))
 	paid := k.paid()
 	for _, payee := range k.payees {
 		require.Equal(k.t, 1, paid[payee], "payments to %s\n%s", payee, &k.log)

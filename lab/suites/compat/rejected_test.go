@@ -14,7 +14,7 @@ import (
 // TestRefusedLinesOfAnOlderBatchArePaidOnce continues the batches of 0.7.0, the last release whose
 // rejected files had no retry ids.
 func TestRefusedLinesOfAnOlderBatchArePaidOnce(t *testing.T) {
-	old := compile(t, release("ffe1d50").checkOut(t))
+	old := release("ffe1d50").build(t)
 	b := newBank(t, current)
 	b.do("start")
 	run := func(p programs, command string) string {
