@@ -148,6 +148,8 @@ func (r *Row) Decode(b []byte) error {
 		return unknownKind("row kind", uint8(r.Kind))
 	case flags&rowTextElsewhere != 0 && r.Kind != RowCommit, flags&rowRefundKey != 0 && !(*Record)(b).IsRefundLink():
 		return unknownKind("row flags", flags)
+	case flags&rowRefundKey != 0 && r.Kind == RowTombstone: // it has no record, so it is not a link
+		return errRow
 	}
 	r.Wildcard = flags&rowWildcard != 0
 	r.Continuation = flags&rowContinuation != 0
