@@ -20,8 +20,7 @@ import (
 // The transfer has committed, but its cluster stays silent until the caller's context ends.
 func TestTimedOutLookupIsNotReportedAsNotFound(t *testing.T) {
 	inBubble(t, Options{}, func(t *testing.T, n *network, c *Client) {
-		r := tryTransfer(t, c, 11, 12, 1)
-		require.Equal(t, Committed, r.Outcome)
+		r := mustTransfer(t, c, 11, 12, 1)
 		n.set(func() { n.mute[4], n.mute[5], n.mute[6] = true, true, true })
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
@@ -58,7 +57,7 @@ func TestCancelFailsIfAnotherPaymentMayHaveCommitted(t *testing.T) {
 		n.prepare(2, b)
 		n.prepare(3, b) // all votes are YES: it is committed
 		n.set(func() { n.mute[7], n.mute[8], n.mute[9] = true, true, true })
-		r, err := c.Cancel(t.Context(), id)
+		_, err := c.Cancel(t.Context(), id)
 		require.Error(t, err, "Cancel promises that nothing is applied")
 
 		// The second payment has indeed committed.

@@ -3,6 +3,7 @@ package store
 import (
 	"fmt"
 	"math/rand/v2"
+	"reflect"
 	"slices"
 	"testing"
 
@@ -179,21 +180,29 @@ func sameLine(a, b ledger.StatementLine) bool {
 }
 
 // checkIDs compares the rows, and what a lookup of each id returns.
+// It runs after every simulated crash, so its loop avoids the cost of require.
 func (r *storeRun) checkIDs() {
 	r.t.Helper()
 	want, got := r.truth.Rows(0, int(r.truth.RowCount())), r.state.Rows(0, int(r.state.RowCount()))
-	require.Equal(r.t, want, got)
-	for i := range want {
-		a, aOK := r.truth.Lookup(want[i].Record.ID())
-		b, bOK := r.state.Lookup(want[i].Record.ID())
-		id := want[i].Record.ID()
-		if want[i].RefundKey {
+	require.Equal(r.t, len(want), len(got), "the number of rows")
+	for i, row := range want {
+		if got[i] != row {
+			r.t.Fatalf("row %d is %+v, want %+v", i, got[i], row)
+		}
+		id := row.Record.ID()
+		if row.RefundKey {
 			require.Equal(r.t, r.truth.RefundsOf(id), r.state.RefundsOf(id), "row %d", i)
 		}
-		if want[i].Kind != ledger.RowGenesis && !want[i].Continuation {
-			require.True(r.t, bOK, "row %d", i)
-			require.True(r.t, aOK, "row %d", i)
-			require.Equal(r.t, a, b, "row %d", i)
+		wantOutcome, inReference := r.truth.Lookup(id)
+		outcome, inStore := r.state.Lookup(id)
+		switch {
+		case row.Kind == ledger.RowGenesis || row.Continuation: // these have no id of their own
+		case !inReference:
+			r.t.Fatalf("the reference lacks the id of row %d", i)
+		case !inStore:
+			r.t.Fatalf("the store lacks the id of row %d", i)
+		case !reflect.DeepEqual(outcome, wantOutcome):
+			r.t.Fatalf("the id of row %d has the outcome %+v, want %+v", i, outcome, wantOutcome)
 		}
 	}
 }
