@@ -18,6 +18,7 @@ func TestPayoutFlag(t *testing.T) {
 	b.want(exit.OK, "account open @sales:cafe --type liability -o json", `"payout":true`)
 	b.want(exit.Refused, "account open @sales:cafe --type liability --payout false", `account set "@sales:cafe" --payout false`)
 	b.want(exit.OK, "account show @sales:cafe -o csv", "refundable,payout")
+	b.want(exit.OK, "books -o table", "payout")
 
 	// Only account set removes it.
 	b.want(exit.OK, "account set @sales:cafe --payout false -o json", `"payout":false`)

@@ -36,7 +36,7 @@ func (p Printer) Accounts(w io.Writer, accounts []client.CompanyAccount) {
 		rows[i] = p.Rows.CompanyAccount(&accounts[i])
 	}
 	if p.forPeople() {
-		columns = lists.Columns{"name", "type"}
+		columns = lists.Columns{"name", "type", "refundable", "payout"}
 	}
 	p.print(w, columns, "", rows)
 }
