@@ -111,7 +111,9 @@ function openSettingDialog(name, setting, current) {
     body: labelled(label, choice),
     submit: button(`confirm-set-${setting}`, "Save", null),
     async run({ signal }) {
-      const changed = await call("PATCH", "/v1/books/accounts/{name}", { path: { name }, body: { [setting]: choice.value === "yes" }, signal });
+      const yes = choice.value === "yes";
+      const body = setting === "payout" ? { payout: yes } : { refundable: yes };
+      const changed = await call("PATCH", "/v1/books/accounts/{name}", { path: { name }, body, signal });
       return `${changed.name} is ${changed[setting] ? is : `not ${is}`}.`;
     },
   });
