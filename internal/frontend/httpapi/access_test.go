@@ -211,6 +211,7 @@ func TestLogin(t *testing.T) {
 
 	// A valid token gets a cookie that scripts cannot read, and that expires with the token.
 	c, w := login(sign("transfer", time.Hour))
+	require.Equal(t, 200, w.Code)
 	require.NotNil(t, c)
 	require.Equal(t, "__Host-raftbank", c.Name)
 	require.True(t, c.HttpOnly)
