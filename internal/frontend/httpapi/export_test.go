@@ -74,14 +74,17 @@ func TestExportIsWholeAndOldestFirst(t *testing.T) {
 
 	// After the header and the opening, every payment appears once. Those of one minute may be in
 	// any order.
-	seen := map[string]bool{}
+	minuteOf := map[string]int{}
 	for i := 1; i <= payments; i++ {
 		id, minute := lines[1+i][1], 1+(i-1)/paymentsPerMinute
-		seen[id] = true
+		minuteOf[id] = minute
 		want := []string{at(minute).Format("2006-01-02T15:04:05.000000Z"), id, farPayer, "0.01", "EUR", fmt.Sprintf("%d.%02d", i/100, i%100)}
 		require.Equal(t, want, lines[1+i][:len(want)], "line %d", i)
 	}
-	require.Equal(t, payments, len(seen))
+	for i := range payments {
+		id := fmt.Sprint("p", i+1)
+		require.Equal(t, 1+i/paymentsPerMinute, minuteOf[id], "the minute of %s", id)
+	}
 	require.Zero(t, used(api.limits.exports), "the export still holds its quota")
 }
 
