@@ -7,6 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/core/ledger"
@@ -52,8 +53,8 @@ func TestReadIsOnePageAhead(t *testing.T) {
 				synctest.Wait()
 
 				// While a row is being written, the next one has been requested.
-				require.Equal(t, next, uint64(raw[0]), "%+v", x)
-				require.Equal(t, min(next+1, end-1), asked, "%+v", x)
+				assert.Equal(t, next, uint64(raw[0]), "%+v", x)
+				assert.Equal(t, min(next+1, end-1), asked, "%+v", x)
 				if next == x.unwritable {
 					return io.ErrShortWrite
 				}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/cockroachdb/pebble/v2/vfs/errorfs"
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 )
 
@@ -22,7 +23,7 @@ func cutMany(t *testing.T, mem vfs.FS, removing func(Start) error) (*Log, Task) 
 		if op.Kind != errorfs.OpRemove {
 			return nil
 		}
-		require.True(t, cut, "the log's goroutine deletes %s", op.Path)
+		assert.True(t, cut, "the log's goroutine deletes %s", op.Path)
 		return removing(start)
 	}))
 	require.NoError(t, l.Compact(start.Index))
