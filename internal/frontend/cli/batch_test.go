@@ -71,7 +71,13 @@ func TestUnchangedFileIsSentWithoutALookup(t *testing.T) {
 	require.True(t, strings.HasSuffix(errs, want), errs)
 	require.Empty(t, b.sent)
 
-	// With it, two runs pay once.
+	// The flag is not suggested without --batch: the file may have been paid under another name.
+	code, _, errs = runFake(failingLookUp{b}, "", nil, "file-transfer", path)
+	require.Equal(t, exit.Unavailable, code, errs)
+	require.NotContains(t, errs, "--unchanged")
+	require.Empty(t, b.sent)
+
+	// With the flag, two runs pay once.
 	for range 2 {
 		code, _, errs := runFake(failingLookUp{b}, "", nil, "file-transfer", path, "--unchanged")
 		require.Equal(t, exit.OK, code, errs)
