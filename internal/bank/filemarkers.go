@@ -42,9 +42,11 @@ func (f Files) Markers(payments PaymentsDigest) FileMarkers {
 
 // Repeats says when the same payments were sent before. A time is zero if they were not.
 type Repeats struct {
-	Named  time.Time // the first MarkNamed with the same file name
-	Paid   time.Time // the first MarkPaid of the latest day, within RepeatDays
-	Global bool      // that MarkPaid was for bank-wide ids
+	Named time.Time // the first MarkNamed with the same file name
+	Paid  time.Time // the first MarkPaid of the latest day, within RepeatDays
+	// PaidLocally is like Paid, for runs that are known to have had no bank-wide ids. Releases up to
+	// 0.7.0 did not record that.
+	PaidLocally time.Time
 }
 
 // MarkNamed records that a file of this name is run under another batch name than its own.
@@ -55,11 +57,10 @@ func (m FileMarkers) MarkNamed(ctx context.Context, file string) error {
 
 // MarkPaid records that some of the payments are paid today, and whether under bank-wide ids.
 func (m FileMarkers) MarkPaid(ctx context.Context, now time.Time, global bool) error {
-	id := m.paid(now)
-	if global {
-		id = m.paidGlobally(now)
+	_, err := m.transfers.Cancel(ctx, m.paid(now))
+	if err == nil && !global {
+		_, err = m.transfers.Cancel(ctx, m.paidLocally(now))
 	}
-	_, err := m.transfers.Cancel(ctx, id)
 	return err
 }
 
@@ -68,7 +69,7 @@ func (m FileMarkers) Find(ctx context.Context, file string, now time.Time) (Repe
 	ids := []client.ID{m.named(file)}
 	for day := -RepeatDays; day <= 1; day++ { // another workstation's clock may be past midnight
 		at := now.UTC().AddDate(0, 0, day)
-		ids = append(ids, m.paid(at), m.paidGlobally(at))
+		ids = append(ids, m.paid(at), m.paidLocally(at))
 	}
 	known, err := m.transfers.Probe(ctx, ids...)
 	if err != nil {
@@ -76,9 +77,12 @@ func (m FileMarkers) Find(ctx context.Context, file string, now time.Time) (Repe
 	}
 	found := Repeats{Named: known[0].Result.Already}
 	for i, day := range known[1:] {
-		if day.Result.Already.After(found.Paid) {
-			found.Paid = day.Result.Already
-			found.Global = i%2 == 1
+		latest := &found.Paid
+		if i%2 == 1 {
+			latest = &found.PaidLocally
+		}
+		if day.Result.Already.After(*latest) {
+			*latest = day.Result.Already
 		}
 	}
 	return found, nil
@@ -90,8 +94,8 @@ func (m FileMarkers) paid(at time.Time) client.ID {
 	return m.id("paid\x00" + at.UTC().Format(time.DateOnly))
 }
 
-func (m FileMarkers) paidGlobally(at time.Time) client.ID {
-	return m.id("paid globally\x00" + at.UTC().Format(time.DateOnly))
+func (m FileMarkers) paidLocally(at time.Time) client.ID {
+	return m.id("paid locally\x00" + at.UTC().Format(time.DateOnly))
 }
 
 func (m FileMarkers) id(text string) client.ID {

@@ -28,7 +28,6 @@ var (
 	// pagesOnVersions may name releases.
 	pagesOnVersions = []string{
 		"docs/reference/builds.md",
-		"docs/reference/file-batches.md", // which releases' runs are recognized
 		"docs/reference/formats.md",
 	}
 

@@ -83,7 +83,7 @@ func TestReversalFindsRetries(t *testing.T) {
 
 	// The original file reverses both lines, and neither is paid again.
 	o.want("reverse --from shop:eur --batch may --file", "pay.csv", typoPayroll, exit.OK, "reversed: 35.00 EUR in 2 lines")
-	o.want(carefully+"--again", "rest.csv", rest, exit.OK, "nothing new")
+	o.want(carefully+"--again", "rest.csv", rest, exit.Usage, "then refunded")
 }
 
 func TestMovedRefusalsGetAWarning(t *testing.T) {

@@ -18,6 +18,9 @@ import (
 // refusedNamed is how many refused lines are listed on stderr.
 const refusedNamed = 10
 
+// onlyComments describes a rejected file that cannot pay anything.
+const onlyComments = "%s has the refused lines only as comments, so there is nothing to run. Each comment says why."
+
 // finish prints the summary and says how the run ended. stopped is the error that ended it early.
 func (r *fileRun) finish(run *payrun.Run, elapsed time.Duration, stopped error) error {
 	r.result = run.Result()
@@ -62,7 +65,7 @@ func (r *fileRun) summaryLines() []string {
 	byOthers := v.AlreadyCommitted + v.AlreadyAborted
 	committedBefore, refusedBefore := human.Count(v.AlreadyCommitted), human.Count(v.AlreadyAborted)
 	if byOthers == v.Total && v.Total > 0 && r.result.Meanwhile == 0 {
-		return []string{fmt.Sprintf("nothing new: %s committed and %s refused by earlier runs of batch %s", committedBefore, refusedBefore, v.Batch)}
+		return []string{fmt.Sprintf("nothing new: %s committed and %s refused by %s", committedBefore, refusedBefore, r.earlierRuns())}
 	}
 	others := "earlier runs"
 	if r.result.Meanwhile > 0 {
@@ -95,6 +98,14 @@ func (r *fileRun) summaryLines() []string {
 	return lines
 }
 
+// earlierRuns names the runs that have finished lines. Any batch can finish a line with a retry id.
+func (r *fileRun) earlierRuns() string {
+	if r.file.Retries > 0 {
+		return "earlier runs"
+	}
+	return "earlier runs of batch " + r.v.Batch
+}
+
 // paidLines gives the amounts that this run has paid, and those of the whole batch if they differ.
 func (r *fileRun) paidLines() []string {
 	own := r.app.totalLines("paid", r.v.Paid, "transfer")
@@ -120,6 +131,8 @@ func (r *fileRun) text(w io.Writer) {
 	r.app.grid(w, ". #. >. #. .", "", rows)
 	switch {
 	case r.result.Refused == 0:
+	case r.result.Comments == r.result.Refused:
+		_, _ = fmt.Fprintf(w, "  "+onlyComments+"\n", r.args.Rejected)
 	case r.args.Rejected != "":
 		_, _ = fmt.Fprintf(w, "  Wrote %s to %s. Fix that file, then run:\n  %s\n", human.Plural(r.result.Refused, "refused line"), r.args.Rejected,
 			cmdline.Local.Explain(r.RejectedCommand()))
@@ -167,6 +180,10 @@ func (r *fileRun) rows(w io.Writer, refused int) {
 	}
 	if r.args.Rejected == "" {
 		a.tellf("Running this batch again does not retry refused transfers. To write them to a file that you can fix and run:\n  %s --rejected FILE", r.resumeCommand())
+		return
+	}
+	if r.result.Comments == refused {
+		a.tellf(onlyComments, r.args.Rejected)
 		return
 	}
 	a.tellf("All refused transfers were written to %s. Fix them, then run:\n  %s", r.args.Rejected, r.RejectedCommand())
@@ -239,7 +256,7 @@ func (r *fileRun) finishDryRun(wouldRefuse int, end error) error {
 		a.grid(w, columns, "id date", rows)
 		var notes []string
 		if done := v.AlreadyCommitted + v.AlreadyAborted; done > 0 {
-			notes = append(notes, fmt.Sprintf("not in the total: %s from earlier runs of batch %s", human.Plural(done, "line"), v.Batch))
+			notes = append(notes, fmt.Sprintf("not in the total: %s from %s", human.Plural(done, "line"), r.earlierRuns()))
 		}
 		if wouldRefuse > 0 {
 			notes = append(notes, fmt.Sprintf("not in the total: %s that would be refused", human.Plural(wouldRefuse, "line")))

@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -58,6 +59,10 @@ func (a *App) runGetTransfer(ctx context.Context, word string) error {
 		if t.Record.Outcome == client.NotFound {
 			hold = holdStatus(ctx, c, word, id)
 		}
+		outage := slices.ContainsFunc(t.Record.Shards, func(s client.ShardTransfer) bool { return !s.Up })
+		if t.Record.Outcome == client.Aborted && !outage {
+			a.tellRetry(ctx, c, id)
+		}
 		return recordOf(&t), err
 	})
 	v.ID, v.SentID = id.String(), sentID(word, id)
@@ -85,6 +90,19 @@ func (a *App) runGetTransfer(ctx context.Context, word string) error {
 		return a.answer(&v, &v.Error, err, nil)
 	}
 	return a.answer(&v, &v.Error, err, func(w io.Writer) { a.recordTable(w, v) })
+}
+
+// tellRetry names the retry that has paid a refused line of a file, and reports whether it found one.
+// It gives up quickly and silently, because the command has its answer already.
+func (a *App) tellRetry(ctx context.Context, c backend, refused client.ID) bool {
+	ctx, cancel := context.WithTimeout(ctx, waitLook)
+	defer cancel()
+	chains, err := bank.New(c, nil).Files(operator).Follow(ctx, []bank.Attempt{{First: refused}})
+	if err != nil || chains[0].Number == 0 || !chains[0].Paid() {
+		return false
+	}
+	a.tellf("this id was refused, but a rejected file has since paid its line as transfer %s", chains[0].ID())
+	return true
 }
 
 // recordOf converts a trace for printing.

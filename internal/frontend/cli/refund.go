@@ -116,6 +116,9 @@ func (a *App) runRefund(ctx context.Context, payment string, amounts []string, o
 		}
 		return err
 	}
+	if errors.Is(err, client.ErrRefused) {
+		a.tellRetry(ctx, c, key)
+	}
 	v.RefundOf = q.Payment
 	if o.id != "" {
 		v.ID, v.SentID = q.ID.Key.String(), sentID(o.id, q.ID.Key)

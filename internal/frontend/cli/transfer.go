@@ -219,12 +219,19 @@ func (a *App) settle(ctx context.Context, word string, do func(bank.Transfers, c
 		t.ID, t.SentID = id.String(), sentID(word, id)
 		var r client.Result
 		hold := ""
+		retried := false
 		r, err = ask(ctx, a, func(c backend) (client.Result, error) {
 			r, err := do(transfersOf(c), ctx, id)
 			r.Transfer.ID = id
 			if r.Outcome != "" && r.Outcome != client.NotFound {
 				t = a.paymentOf(ctx, c, r, "")
 				t.SentID = sentID(word, id)
+			}
+			if r.Outcome == client.Aborted && a.tellRetry(ctx, c, id) {
+				retried = true
+				t.Detail = "a rejected file has paid the line, so do not pay it again. This first attempt was refused"
+				t.Error.Message = "aborted: " + t.Detail
+				t.Error.Hint = ""
 			}
 			if r.Transfer.From == 0 {
 				hold = holdStatus(ctx, c, word, id)
@@ -244,7 +251,7 @@ func (a *App) settle(ctx context.Context, word string, do func(bank.Transfers, c
 			}
 			if hold != "" {
 				a.notef("a hold also has the id %s and is not affected; to release it, run: raftbank hold release %s", word, cmdline.Word(word))
-			} else if _, text := client.ParseID(word); text != nil && r.Transfer.From == 0 && r.Outcome == client.Aborted {
+			} else if _, text := client.ParseID(word); text != nil && r.Transfer.From == 0 && r.Outcome == client.Aborted && !retried {
 				a.notef("no transfer with the id %s was found. A transfer sent with an owner-restricted token has a different id: use the key shown in the statement", word)
 			}
 			return a.printTransfer(t)

@@ -66,6 +66,7 @@ type Payments struct {
 
 	Retries      int    // the number of payments with a retry id
 	RetryWarning string // set if other payments may have lost theirs
+	Origin       Origin
 
 	amountLabel string
 	entries     spool.Spool
@@ -118,6 +119,7 @@ func ReadPayments(ctx context.Context, in io.Reader, o Options) (*Payments, erro
 	}
 	defer r.ids.close()
 	defer r.retries.firsts.close()
+	r.retries.unclaimed = t.unclaimedRetryColumn()
 	r.ignored.column = t.likelyIDColumn()
 	defer r.ignored.close()
 	if err = t.read(ctx, r.readRow); err == nil {
@@ -127,6 +129,7 @@ func ReadPayments(ctx context.Context, in io.Reader, o Options) (*Payments, erro
 		f.Close()
 		return nil, err
 	}
+	f.Origin = t.remarks.origin
 	return f, nil
 }
 

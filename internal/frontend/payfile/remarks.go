@@ -21,6 +21,7 @@ type remarks struct {
 	commentScale *Problem
 	spans        spans
 	retryNotice  bool // a comment is RetryNotice
+	origin       Origin
 }
 
 // span gives a currency to lines that were read before the footer or total that names it.
@@ -100,6 +101,9 @@ var (
 
 // readComment takes note of a comment such as "# amounts in cents". Other comments can say anything.
 func (t *table) readComment(line int, text string) {
+	if t.remarks.origin.Batch == "" {
+		t.remarks.origin = parseOrigin(text)
+	}
 	if strings.Contains(text, RetryNotice) {
 		t.remarks.retryNotice = true
 	}

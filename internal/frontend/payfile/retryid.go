@@ -95,6 +95,17 @@ func (t *table) assignRetryIDs(l *layout, sample [][]cell) {
 type retryIDs struct {
 	firsts  unique
 	without Problems // the transfers that have none
+
+	unclaimed int  // see unclaimedRetryColumn
+	foreign   bool // that column has a value that is no retry id
+}
+
+// unclaimedRetryColumn returns the column that has only the header of retry ids, or -1.
+func (t *table) unclaimedRetryColumn() int {
+	if t.layout == nil {
+		return -1
+	}
+	return slices.IndexFunc(t.layout.columns, func(c column) bool { return !c.chosen && c.key() == RetryHeader })
 }
 
 // readRetryID sets the retry id of a transfer.
@@ -110,6 +121,8 @@ func (r *paymentReader) readRetryID(p *Payment, line row, cells []cell) (err err
 		return t.failure
 	case t.layout != nil && at(cells, t.layout.index[roleRetryID]).text != "":
 		return errDamagedRetryID
+	case at(cells, r.retries.unclaimed).text != "":
+		r.retries.foreign = true
 	}
 	r.retries.without.Add(p.Line, "")
 	return nil
@@ -118,14 +131,15 @@ func (r *paymentReader) readRetryID(p *Payment, line row, cells []cell) (err err
 // checkRetryIDs refuses copies of a line, and warns of lines that may have lost their retry ids. It
 // fails only if a temporary file does.
 func (r *paymentReader) checkRetryIDs() error {
-	expected := r.Retries > 0 || r.table.remarks.retryNotice
-	if l := r.table.layout; l != nil && !expected {
-		expected = slices.ContainsFunc(l.columns, func(c column) bool { return !c.chosen && c.key() == RetryHeader })
-	}
+	own := r.Retries > 0 || r.table.remarks.retryNotice
+	expected := own || r.retries.unclaimed >= 0
 	if without := r.retries.without; expected && without.Count > 0 {
 		r.RetryWarning = fmt.Sprintf("the retry_id that --rejected writes is missing from line %d (%d in all). "+
 			"Such a line is a new payment, so a refused line could be paid twice. Restore its retry_id, and put new payments in a file of their own",
 			without.First[0].Line, without.Count)
+		if r.retries.foreign && !own && r.table.remarks.origin.Batch == "" {
+			r.RetryWarning += ". If the column comes from another system, pass --columns ignore=" + columnLetter(r.retries.unclaimed)
+		}
 	}
 	return r.retries.firsts.repeats(func(line, first int) {
 		r.Problems.Add(line, fmt.Sprintf("the retry_id says that line %d is the same payment: delete one of the two", first))

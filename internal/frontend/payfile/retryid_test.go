@@ -75,3 +75,30 @@ func TestDamagedRetryIDIsNoticed(t *testing.T) {
 	require.Len(t, f.Problems.First, 1)
 	require.Contains(t, f.Problems.First[0].Text, "line 2 is the same payment")
 }
+
+func TestRejectedFileWithEveryCellQuoted(t *testing.T) {
+	id := RetryID{First: client.ID{1}, Attempt: 1}
+	f := readRetries(t, `"# 2 transfers from a.csv"," refused in batch may.","",""
+"`+RetryNotice+`","","",""
+"from","to","amount","retry_id"
+"","","",""
+"# line 2: it was cancelled","","",""
+"# a:eur","c:eur","7","   (it was cancelled)"
+"a:eur","b:eur","5","`+id.String()+`"`)
+	require.Empty(t, f.Problems.First)
+	require.Equal(t, 1, f.Entries)
+	require.Equal(t, 1, f.Retries)
+
+	// In any other file, quotes still make # a value.
+	require.Equal(t, 1, readRetries(t, "reference,from,to,amount\n\"# rent\",a:eur,b:eur,5").Entries)
+}
+
+func TestOnlyAnotherSystemsRetryIDMayBeIgnored(t *testing.T) {
+	const advice, file = "--columns ignore=D", "from,to,amount,retry_id\na:eur,b:eur,5,"
+	require.Contains(t, readRetries(t, file+"r7").RetryWarning, advice)
+	require.Empty(t, readRetries(t, file+"r7", "ignore=D").RetryWarning)
+
+	// These may be rejected files that have lost an id.
+	require.NotContains(t, readRetries(t, file).RetryWarning, advice)
+	require.NotContains(t, readRetries(t, "# 1 transfer from a.csv, refused in batch may.\n"+file+"r7").RetryWarning, advice)
+}

@@ -283,6 +283,7 @@ func (t *table) next() (row, error) {
 		if err != nil {
 			return r, err
 		}
+		r.text = t.unquoteComment(r.text)
 		text := clean(r.text)
 		blank := isBlank(text)
 		if !blank && (!commentAt(text) || t.hidesRow(r)) {

@@ -46,4 +46,5 @@
 //   - Releases up to 0.7.0 identified a retry by its place in the batch that NextAttempt names. A line
 //     must never be offered in both ways, so only a batch that was marked at its start (markRetryIDs)
 //     writes retry ids. For a bank-wide id, which batches share, its bank.Claim decides; see offers.go.
+//     An older client can still write a marked batch's lines without them; origin.go warns of its file.
 package payrun

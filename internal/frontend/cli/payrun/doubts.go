@@ -85,9 +85,8 @@ func (r *Run) Warn(ctx context.Context) {
 	if text := r.movedWarning(); text != "" {
 		r.host.Warnf(report.WarnMovedLines, "%s", text)
 	}
-	if text := r.file.RetryWarning; text != "" {
-		r.host.Warnf(report.WarnIDs, "%s", text)
-	}
+	r.warnOfMissingRetryIDs()
+	r.warnOfRefunds()
 	r.warnOfRefusedElsewhere(&d.elsewhere)
 	r.noteRetried()
 }

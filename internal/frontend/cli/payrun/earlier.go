@@ -117,7 +117,7 @@ func (r *Run) refuseChanged() error {
 		restore += ". If the file is unchanged, raftbank 0.2.0 may have paid it without regard to its header: check those payments"
 	}
 	return exit.Usagef("%s differs from what batch %s sent in %s; nothing was sent", r.o.Name, r.batch.Name, human.Plural(n, "line")).
-		Hint("%s. To pay the whole file again, run: %s", restore, r.newBatchCommand())
+		Hint("%s. To %s", restore, r.payAgain())
 }
 
 // findPlan calls makePlan. If the plan does not match what the batch has already sent, it tries
@@ -143,6 +143,9 @@ func (r *Run) lookUp(ctx context.Context, all []*line) error {
 	if err := r.lookUpRetries(ctx, retries); err != nil {
 		return err
 	}
+	if err := r.lookUpRefunds(ctx, retries); err != nil {
+		return err
+	}
 	if err := r.keepEarlierIDs(ctx, lines); err != nil {
 		return err
 	}
@@ -164,7 +167,10 @@ func (r *Run) lookUp(ctx context.Context, all []*line) error {
 	for i, p := range lines {
 		p.transfer = transfers[i]
 	}
-	return r.applyOwn(ctx, lines, known)
+	if err := r.applyOwn(ctx, lines, known); err != nil {
+		return err
+	}
+	return r.lookUpOrigin(ctx, lines)
 }
 
 func transfersOf(lines []*line) []client.Transfer {
@@ -216,6 +222,9 @@ func (r *Run) lookUpFailed(e *exit.Error) error {
 	if r.o.Again {
 		why = "a new batch starts only if every cluster answers"
 	}
+	if r.o.Unchanged && r.idsNeedLookUp() && e.Code == exit.Unavailable {
+		why = "a file with an id or retry_id column needs every cluster, even with --unchanged"
+	}
 	e.Err.Message = fmt.Sprintf("nothing was sent, because %s: %s", why, e.Err.Message)
 	// Without --batch, the user may have forgotten the name under which the file was paid.
 	if e.Code != exit.Unavailable || r.idsNeedLookUp() || !r.o.BatchGiven && !r.o.Again {
@@ -265,11 +274,15 @@ func (r *Run) applyKnown(p *line, known *client.Known) {
 		r.plan.batchPaid.Add(r.currency(p), p.transfer.Amount.Big())
 	case client.Aborted:
 		r.summary.AlreadyAborted++
-		t := r.host.Describe(known.Result, p.named)
+		t := r.host.Describe(p.withOwnReason(known.Result), p.named)
 		if t.Reason == client.ReasonNoAccount && !p.missing() && p.refusal == nil {
 			t.Detail = "refused earlier, because the line then named an account that did not exist"
 			t.Error.Detail = t.Detail
 			r.plan.corrected = true
+		}
+		if t.Reason == client.ReasonCancelled && p.blank { // see offers.useUp
+			t.Detail = "its id was cancelled. If the line was invalid in an earlier run, correct it in that run's rejected file"
+			t.Error.Detail = t.Detail
 		}
 		p.refused = &t
 	default:
@@ -277,7 +290,7 @@ func (r *Run) applyKnown(p *line, known *client.Known) {
 	}
 	p.finishedAt = known.Result.Already
 	r.plan.done++
-	if p.finishedAt.After(r.plan.last) {
+	if p.finishedAt.After(r.plan.last) && !p.isRetry() {
 		r.plan.last = p.finishedAt
 	}
 }

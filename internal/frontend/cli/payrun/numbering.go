@@ -93,7 +93,7 @@ func (r *Run) chooseNumbering(ctx context.Context) (n numbering, lookUpErr, err 
 	case started != "":
 		how := map[bank.IDColumn]string{bank.BatchIDs: "with an id column and without --global-ids", bank.GlobalIDs: "with an id column and --global-ids"}[started]
 		return n, nil, exit.Usagef("batch %s was started %s, so its lines would now get other ids and be paid again; nothing was sent", r.batch.Name, how).
-			Hint("run it in the same way again. To pay the whole file again, run: %s", r.newBatchCommand())
+			Hint("run it in the same way again. To %s", r.payAgain())
 	}
 	// raftbank 0.2.0 ignored id columns, and a user may have added one since the last run.
 	for from := 1; from <= r.file.LastLine+placesAfterEnd; from += WindowLines {

@@ -37,6 +37,7 @@ type offers struct {
 	withID, withoutID int              // the offers so far; withoutID counts no comments
 	elsewhere         payfile.Problems // lines with heldElsewhere that Warn could not foresee
 	unchecked         int              // lines with heldUnchecked
+	held              int              // lines that are only comments, for any reason
 }
 
 // make returns the offer for a refused line.
@@ -53,6 +54,9 @@ func (o *offers) make(ctx context.Context, p *line) offer {
 		o.elsewhere.Add(p.Line, p.ID)
 	case x.held == "" && errcode.Of(reason).MayBeUnrecorded() && !p.missing() && !p.isRetry():
 		x.held = o.useUp(ctx, p)
+	}
+	if x.held != "" {
+		o.held++
 	}
 	if x.held == heldUnchecked {
 		o.unchecked++
@@ -108,4 +112,19 @@ func (o *offers) useUp(ctx context.Context, p *line) string {
 	}
 	o.failed = err
 	return heldUnchecked
+}
+
+// withOwnReason restores the reason that useUp has hidden, if the line is still invalid. Otherwise the
+// line would count as cancelled, and no later rejected file would offer it.
+func (p *line) withOwnReason(refusal client.Result) client.Result {
+	switch {
+	case refusal.Reason != client.ReasonCancelled || !p.isInvalid() || p.missing():
+	case p.refusal != nil:
+		refusal.Reason = p.refusal.Reason
+	case p.transfer.From == p.transfer.To:
+		refusal.Reason = client.ReasonSameAccount
+	default:
+		refusal.Reason = client.ReasonBadAmount
+	}
+	return refusal
 }

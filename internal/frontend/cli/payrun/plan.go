@@ -72,7 +72,7 @@ type plan struct {
 	open       int              // lines that the bank has yet to decide
 	unfinished int              // open lines that are not changed: no run has finished them in any form
 	numbered   bool             // every line is between founding accounts, given by their numbers
-	last       time.Time        // when an earlier run last got an outcome
+	last       time.Time        // when an earlier run last got an outcome for a line without a retry id
 	swapped    int              // changed lines that were sent in the opposite direction
 	otherDay   int              // lines that were paid under an earlier reading of their dates
 	corrected  bool             // a line that was refused for a missing account now has both accounts
@@ -182,6 +182,7 @@ func (r *Run) makePlan(ctx context.Context, number numbering, lookUpErr error) e
 // count adds a line that has been looked up to the plan. A recorded outcome comes before any check
 // of the line's terms or of the token.
 func (r *Run) count(ctx context.Context, p *line) {
+	r.plan.retries.local = r.plan.retries.local || !p.hasGlobalID()
 	if !p.Founding() {
 		r.plan.numbered = false
 	}

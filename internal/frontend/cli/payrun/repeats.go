@@ -34,6 +34,7 @@ type repeatGuard struct {
 	host    Host
 	markers bank.FileMarkers
 	began   time.Time
+	global  bool // the lines have bank-wide ids, or are retries of such lines
 
 	found bank.Repeats // zero if the run continues a batch
 	// overtaken is when another batch began to run the file after this one had. Otherwise it is zero.
@@ -66,18 +67,25 @@ func (r *Run) findRepeats(ctx context.Context) (err error) {
 	g.namedIsOwed = chosen && o.OwnName != ""
 	// A user who is trying out the bank should see only transfers in datastore, and no markers.
 	g.paidIsOwed = !r.isCasual()
-	if r.plan.done == 0 {
+	g.global = o.GlobalIDs || !r.plan.retries.local
+	if !r.continues() {
 		if g.found, err = g.markers.Find(ctx, o.OwnName, g.began); err != nil {
 			return err
 		}
 	}
-	if o.GlobalIDs && chosen && g.found.Global { // the other ids say that these are other payments
-		g.found = bank.Repeats{}
+	if o.GlobalIDs && chosen { // if both runs have bank-wide ids, those say that these are other payments
+		g.found = bank.Repeats{Paid: g.found.PaidLocally}
 	}
 	if r.isCasual() {
 		return nil
 	}
 	return r.findOtherBatches(ctx, chosen)
+}
+
+// continues reports whether earlier runs have finished some lines. A finished retry says nothing about
+// lines without retry ids, because any batch may have sent it.
+func (r *Run) continues() bool {
+	return !r.plan.last.IsZero() || r.onlyRetries() && r.plan.done > 0
 }
 
 // findOtherBatches looks up the other batches that have run the same payments, or a file of the same
@@ -101,7 +109,7 @@ func (r *Run) findOtherBatches(ctx context.Context, chosen bool) error {
 		case err != nil:
 			return err
 		case place.Other.IsZero():
-		case place.Listed || r.plan.done > 0:
+		case place.Listed || r.continues():
 			g.overtaken = place.Other
 		case byName && !chosen:
 			g.namesake = place.Other
@@ -121,7 +129,7 @@ func (r *Run) refuseNamed() error {
 	// the user pasted one with "--batch NAME", it would pay the file again as a batch called NAME.
 	return exit.Usagef("%s was run with the same payments under a named batch on %s; nothing was sent", r.o.Name, when).Steps(
 		"to continue that run, repeat its command with the same --batch, or with the name that --again printed. To check a name first, add --dry-run, which must report lines from earlier runs",
-		"to pay the whole file again, run: "+r.newBatchCommand())
+		"to "+r.payAgain())
 }
 
 // warnOfRepeats warns if another batch may have paid the lines that this run would send.
@@ -131,8 +139,13 @@ func (r *Run) warnOfRepeats() {
 		r.host.Warnf(report.WarnUnchecked, "earlier runs cannot be looked up, so lines that another batch has paid would be paid again. "+
 			"This run cannot be recorded either, so the file would be paid again without a warning under any batch name but %s", r.batch.Name)
 	case !g.found.Paid.IsZero():
-		r.host.Warnf(report.WarnSamePayments, "a file with the same payers, payees and amounts was paid on %s, and batch %s pays them again",
-			timeText(g.found.Paid), r.batch.Name)
+		advice := ""
+		if r.onlyRetries() {
+			advice = ". It did not use these retry ids. That is expected if it was for another period, " +
+				"but these are the same payments if the original file ran as two batches, or an older raftbank ran this file"
+		}
+		r.host.Warnf(report.WarnSamePayments, "a file with the same payers, payees and amounts was paid on %s, and batch %s pays them again%s",
+			timeText(g.found.Paid), r.batch.Name, advice)
 	case !g.overtaken.IsZero() && r.plan.open > 0:
 		r.host.Warnf(report.WarnOtherBatch, "%s, so continuing batch %s may pay its remaining lines again", g.overtakenText(), r.batch.Name)
 	case !g.namesake.IsZero():
@@ -174,7 +187,7 @@ func (g *repeatGuard) begin(ctx context.Context) {
 func (g *repeatGuard) observe(ctx context.Context, outcome client.Outcome) {
 	if g.paidIsOwed && (outcome == client.Committed || outcome == client.Unknown) {
 		g.paidIsOwed = false
-		g.warnIfFailed(g.markers.MarkPaid(ctx, g.began, g.o.GlobalIDs))
+		g.warnIfFailed(g.markers.MarkPaid(ctx, g.began, g.global))
 	}
 }
 

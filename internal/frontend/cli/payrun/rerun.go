@@ -40,11 +40,11 @@ func (r *Run) CheckRerun() error {
 	}
 	if g := &r.repeats; !g.overtaken.IsZero() {
 		return exit.Usagef("%s, %s left. But %s, and may have paid those; nothing was sent now", text, human.Count(open), g.overtakenText()).
-			Steps("to pay the whole file again, run: " + r.newBatchCommand())
+			Steps("to " + r.payAgain())
 	}
 	return exit.Usagef("%s, %s left; nothing was sent now", text, human.Count(open)).Steps(
 		"to send the remaining lines, run: "+r.resumeCommand(),
-		"to pay the whole file again, run: "+r.newBatchCommand())
+		"to "+r.payAgain())
 }
 
 // refuseRemoved returns the error for a file that has fewer lines than its batch has sent.
@@ -59,7 +59,7 @@ func (r *Run) refuseRemoved() error {
 	}
 	return exit.Usagef("batch %s sent %s beyond the end of %s: lines have been removed, so others would be paid again; nothing was sent",
 		r.batch.Name, human.Plural(r.plan.removed, "line"), r.o.Name).
-		Hint("restore the original lines, including refused ones, and add new lines at the end. To pay the whole file again, run: %s", r.newBatchCommand())
+		Hint("restore the original lines, including refused ones, and add new lines at the end. To %s", r.payAgain())
 }
 
 // isCasual reports whether the file has only numbered accounts and no batch name. Its user is
@@ -72,12 +72,20 @@ func (r *Run) isCasual() bool {
 func (r *Run) refuseEdited() error {
 	e := exit.Usagef("%s has changed since it was run; nothing was sent", r.o.Name)
 	e.Brief = true
-	again := "to pay the whole file again, run: " + r.newBatchCommand()
+	again := "to " + r.payAgain()
 	if r.plan.unfinished == 0 {
 		return e.Steps(again)
 	}
 	// The bank cannot tell lines that were added later from those that a run did not reach.
 	return e.Steps("if that run did not finish, undo the changes and continue it: "+r.resumeCommand(), again)
+}
+
+// payAgain returns the advice to use newBatchCommand, without its leading "to".
+func (r *Run) payAgain() string {
+	if r.file.Retries > 0 {
+		return "pay every line without a retry_id again, run: " + r.newBatchCommand()
+	}
+	return "pay the whole file again, run: " + r.newBatchCommand()
 }
 
 // newBatchCommand returns the command that pays the file as a new batch. For named accounts it

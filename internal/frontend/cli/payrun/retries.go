@@ -23,6 +23,9 @@ type retryFindings struct {
 	begun    bool             // the id of some line or position of the batch is used
 	paid     int              // lines that a retry has paid
 	replaced payfile.Problems // see line.replaced
+	refunded payfile.Problems // see lookUpRefunds
+	origin   originFindings
+	local    bool // some line's chain does not begin with a bank-wide id
 }
 
 // isRetry reports whether the line has a retry id.

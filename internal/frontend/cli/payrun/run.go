@@ -144,6 +144,7 @@ func (r *Run) Begin(ctx context.Context) error {
 type Result struct {
 	Answered int // lines that this run or an earlier one has an answer for
 	Refused  int // lines that this run or an earlier one refused
+	Comments int // refused lines that the rejected file has only as comments
 	// Meanwhile counts the lines that another run of the batch decided during this one.
 	Meanwhile int
 	// Paid has the sums of the lines that this run committed, and BatchPaid has the sums of all
@@ -160,6 +161,7 @@ func (r *Run) Result() Result {
 	return Result{
 		Answered:     r.sent + r.plan.done,
 		Refused:      r.refused.count,
+		Comments:     r.refused.offers.held,
 		Meanwhile:    r.meanwhile,
 		Paid:         r.paid.List(),
 		BatchPaid:    r.plan.batchPaid.List(),
