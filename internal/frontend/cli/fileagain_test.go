@@ -20,18 +20,18 @@ import (
 
 // Every run with --again pays the whole file, even if the clock shows the same time.
 func TestAgainPaysEveryTime(t *testing.T) {
-	b := newFakeBank("")
+	b := newMemBank(t)
 	file := newFile(t, "t.txt", "1,9,1\n2,9,1\n")
 	for run := uint64(1); run <= 3; run++ {
 		code, _, errs := runFake(b, "", nil, "file-transfer", file, "--again", "--quiet")
 		require.Equal(t, exit.OK, code, "run %d: %s", run, errs)
-		require.Equal(t, 2*run, b.credited[9])
+		require.Equal(t, 2*run, b.credited(t, 9))
 		require.Regexp(t, `^new batch t\.txt@\S+\n$`, errs)
 	}
 }
 
 func TestAgainIsRefusedOrIgnored(t *testing.T) {
-	b := newFakeBank("")
+	b := newMemBank(t)
 	file := newFile(t, "t.csv", "id,from,to,amount\na,1,9,1\n")
 	runFake(b, "", nil, "file-transfer", file)
 	for _, c := range []struct {
@@ -49,7 +49,7 @@ func TestAgainIsRefusedOrIgnored(t *testing.T) {
 		code, _, errs := runFake(b, "", c.env, append([]string{"file-transfer", file}, strings.Fields(c.flags)...)...)
 		require.Equal(t, c.code, code, "%+v: %s", c, errs)
 		require.Contains(t, errs, c.want, "%+v", c)
-		require.Equal(t, uint64(1), b.credited[9], "%+v", c)
+		require.Equal(t, uint64(1), b.credited(t, 9), "%+v", c)
 	}
 }
 
@@ -71,7 +71,7 @@ func TestMessageForARepeatedFile(t *testing.T) {
 		"edited and unfinished": {"1,9,2\n2,9,99\n3,3,1\n4,9,1\n5,9,1\n",
 			changed + "If that run did not finish, undo the changes and continue it: " + resume + payAgain},
 	} {
-		b := newFakeBank("")
+		b := newMemBank(t)
 		file := newFile(t, "t.txt", first)
 		runFake(b, "", nil, "file-transfer", file)
 		require.NoError(t, os.WriteFile(file, []byte(c.text), 0o600))
@@ -79,7 +79,7 @@ func TestMessageForARepeatedFile(t *testing.T) {
 		got := strings.ReplaceAll(out+errs, file, "FILE")
 		require.Equal(t, exit.Usage, code, name)
 		require.Equal(t, "raftbank: "+c.want, got, name)
-		require.Equal(t, uint64(2), b.credited[9], name)
+		require.Equal(t, uint64(2), b.credited(t, 9), name)
 	}
 }
 
@@ -99,7 +99,7 @@ func TestNamedAccountsAreOfferedANamedBatch(t *testing.T) {
 }
 
 func TestInterruptedAgainCanBeContinued(t *testing.T) {
-	b := newFakeBank("")
+	b := newMemBank(t)
 	file := newFile(t, "t.txt", strings.Repeat("1,9,1\n", 8))
 	ctx, interrupt := context.WithCancel(t.Context())
 	defer interrupt()
@@ -117,7 +117,7 @@ func TestInterruptedAgainCanBeContinued(t *testing.T) {
 
 	// The printed command pays the other seven lines.
 	_, text := runLine(t, b, strings.TrimSpace(command))
-	require.Equal(t, uint64(8), b.credited[9], text)
+	require.Equal(t, uint64(8), b.credited(t, 9), text)
 	require.Contains(t, text, "8 lines, ")
 	require.Contains(t, text, ": 7 committed, 1 sent by earlier runs, ")
 	require.Contains(t, text, "paid: 7 in 7 transfers\npaid by all runs: 8 in 8 transfers\n")
@@ -127,7 +127,7 @@ func TestInterruptedAgainCanBeContinued(t *testing.T) {
 func TestSummaryCountsAConcurrentRun(t *testing.T) {
 	const half = "1,9,1\n2,9,99\n"
 	run := func(format string) (out, errs string) {
-		b := newFakeBank("")
+		b := newMemBank(t)
 		other := newFile(t, "t.txt", half)
 		var once sync.Once
 		overtaken := overtakenBank{b, func() { once.Do(func() { runFake(b, "", nil, "file-transfer", other) }) }}
@@ -154,13 +154,13 @@ func TestSummaryCountsAConcurrentRun(t *testing.T) {
 
 // overtakenBank calls before ahead of each transfer.
 type overtakenBank struct {
-	*fakeBank
+	*memBank
 	before func()
 }
 
 func (b overtakenBank) Transfer(ctx context.Context, t client.Transfer) (client.Result, error) {
 	b.before()
-	return b.fakeBank.Transfer(ctx, t)
+	return b.memBank.Transfer(ctx, t)
 }
 
 func TestRunPrintsWhatItPaid(t *testing.T) {

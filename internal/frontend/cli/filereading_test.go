@@ -142,7 +142,7 @@ func TestFilePartlyPaidWithoutItsColumns(t *testing.T) {
 // windows, and nothing is sent if the last window has an invalid line.
 func TestFileOfSeveralWindows(t *testing.T) {
 	text := strings.Repeat("1,2,10\n2,1,10\n", payrun.WindowLines/2+3)
-	b := newFakeBank("")
+	b := newMemBank(t)
 	if code, _, errs := runFake(b, text+"1,2,0.5\n", nil, "file-transfer", "-", "--batch", "x"); code != exit.Usage || len(b.sent) > 0 {
 		t.Fatalf("exit %d, %d sent; want a usage error and nothing sent\n%s", code, len(b.sent), errs)
 	}

@@ -33,15 +33,18 @@ func TestConcurrentFileRunMatchesSequentialRun(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		file := drawLines(t)
 		concurrency := rapid.IntRange(2, 32).Draw(t, "concurrency")
-		one, many := newFakeBank(""), newFakeBank("")
-		for b, n := range map[*fakeBank]int{one: 1, many: concurrency} {
+		one, many := newMemBank(t), newMemBank(t)
+		for b, n := range map[*memBank]int{one: 1, many: concurrency} {
 			args := []string{"file-transfer", "-", "--batch", "x", "--concurrency", fmt.Sprint(n), "-o", "json"}
 			code, out, errs := runFake(b, file, nil, args...)
 			require.Equal(t, exit.OK, code, out+errs)
 		}
-		require.Equal(t, one.balances, many.balances)
-		for id, r := range one.seen {
-			got := many.seen[id]
+		for a := client.Account(1); a <= 6; a++ {
+			require.Equal(t, one.balance(t, a), many.balance(t, a), "account %d", a)
+		}
+		require.Len(t, many.results, len(one.results))
+		for id, r := range one.results {
+			got := many.results[id]
 			require.Equal(t, r.Outcome, got.Outcome, "transfer %s", id)
 			require.Equal(t, r.Reason, got.Reason, "transfer %s", id)
 			require.Equal(t, r.Available, got.Available, "transfer %s", id)
@@ -53,7 +56,7 @@ func TestConcurrentFileRunMatchesSequentialRun(t *testing.T) {
 // they run one at a time, because their order decides which are refused.
 func TestPayrollRunsInParallel(t *testing.T) {
 	for _, x := range []struct{ amount, together int }{{1, 10}, {2, 1}} { // the account holds 10
-		b := newFakeBank("")
+		b := newMemBank(t)
 		var file strings.Builder
 		for i := range 10 {
 			fmt.Fprintf(&file, "1 %d %d\n", i+2, x.amount)
@@ -77,7 +80,7 @@ func TestPayrollRunsInParallel(t *testing.T) {
 // Lines that share no account are in flight together.
 func TestScheduleRunsInParallel(t *testing.T) {
 	const lines = 8
-	b := newFakeBank("")
+	b := newMemBank(t)
 	arrived, proceed := make(chan struct{}, lines), make(chan struct{})
 	b.gate = func(client.Transfer) { arrived <- struct{}{}; <-proceed }
 	var file strings.Builder
@@ -101,7 +104,7 @@ func TestScheduleRunsInParallel(t *testing.T) {
 // An interrupted run stops sending, waits for the transfers in flight, and prints the command that
 // resumes it. After that command, every line has been applied once.
 func TestFileTransferInterrupted(t *testing.T) {
-	b := newFakeBank("")
+	b := newMemBank(t)
 	ctx, cancel := context.WithCancel(context.Background())
 	b.gate = func(tr client.Transfer) {
 		if tr.Amount == client.Units(3) { // the third line
@@ -126,8 +129,8 @@ func TestFileTransferInterrupted(t *testing.T) {
 	if code, _, errs := runFake(b, file, nil, "file-transfer", "-", "--batch", "x"); code != exit.OK {
 		t.Fatalf("exit %d; want success: %s", code, errs)
 	}
-	if b.balances[1] != 0 || b.balances[2] != 20 {
-		t.Errorf("balances %d and %d after resuming, want 0 and 20", b.balances[1], b.balances[2])
+	if payer, payee := b.balance(t, 1), b.balance(t, 2); payer != "0" || payee != "20" {
+		t.Errorf("balances %s and %s after resuming, want 0 and 20", payer, payee)
 	}
 }
 

@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"raftbank/client"
+	"raftbank/lab/fixtures/memnet"
 )
 
 // testingT is a *testing.T or a *rapid.T.
@@ -24,6 +25,7 @@ type memBank struct {
 
 	mu       sync.Mutex // guards the fields below while a command runs
 	sent     []client.Transfer
+	results  map[client.ID]client.Result
 	inFlight int
 	peak     int // the highest value of inFlight
 }
@@ -31,13 +33,14 @@ type memBank struct {
 // newMemBank returns a new bank after the given scenarios. Accounts 1 to 3000 open with 10 each.
 // If a scenario makes the client wait for a timeout, call it in a synctest bubble.
 func newMemBank(t testingT, scenarios ...scenario) *memBank {
+	t.Cleanup(memnet.AvoidRaceDetectorCrash()) // every reply is sent by a timer
 	servers := newMemServers()
 	for _, arrange := range scenarios {
 		arrange(t, servers)
 	}
 	c := servers.openClient(t)
 	t.Cleanup(func() { _ = c.Close() })
-	return &memBank{staysOpen: staysOpen{c}}
+	return &memBank{staysOpen: staysOpen{c}, results: map[client.ID]client.Result{}}
 }
 
 func (b *memBank) Transfer(ctx context.Context, t client.Transfer) (client.Result, error) {
@@ -46,15 +49,23 @@ func (b *memBank) Transfer(ctx context.Context, t client.Transfer) (client.Resul
 	b.inFlight++
 	b.peak = max(b.peak, b.inFlight)
 	b.mu.Unlock()
-	defer func() {
-		b.mu.Lock()
-		defer b.mu.Unlock()
-		b.inFlight--
-	}()
+
 	if b.gate != nil {
 		b.gate(t)
 	}
-	return b.backend.Transfer(ctx, t)
+	result, err := b.backend.Transfer(ctx, t)
+
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.inFlight--
+	b.results[t.ID] = result
+	return result, err
+}
+
+func (b *memBank) balance(t testingT, a client.Account) string {
+	balance, err := b.Balance(t.Context(), a)
+	require.NoError(t, err)
+	return balance.Balance
 }
 
 // credited returns what an account has received since its opening.
