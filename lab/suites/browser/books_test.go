@@ -29,7 +29,7 @@ func setUpChart(p *page, b *proxiedBank) {
 		p.press("Open")
 		p.shows("Opened "+name, name+" Liability")
 	}
-	p.press("Set type of @revenue:usage")
+	p.press("Liability: set type of @revenue:usage")
 	p.fill("type", "revenue")
 	p.press("Save")
 	p.shows("@revenue:usage Revenue")

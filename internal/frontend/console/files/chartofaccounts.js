@@ -30,10 +30,19 @@ const settings = {
 export const chartCard = ({ accounts }) => card("Company accounts",
   may("accounts") && button("open-company-account", "Open an account", openCompanyAccountDialog, { class: "main" }),
   el("p", "soft lead", "Each takes every currency and has no limit. Its type says where reports show it. Customers' accounts are liabilities."),
-  el("table", {}, columns(["Account"], ["Type"], ["Refundable"], ["Payout"], [""]), el("tbody", {}, accounts.map(({ name, type, refundable, payout }) => el("tr", {},
-    el("td", {}, accountLink(name)), el("td", "whole", capital(type)),
-    el("td", {}, settingCell(name, "refundable", refundable)), el("td", {}, settingCell(name, "payout", payout)),
-    el("td", "n", may("accounts") && button("set-type", "Set type", () => { openTypeDialog(name, type); }, { "aria-label": `Set type of ${name}` })))))));
+  el("table", {}, columns(["Account"], ["Type"], ["Refundable"], ["Payout"]), el("tbody", {}, accounts.map(({ name, type, refundable, payout }) => el("tr", {},
+    el("td", {}, accountLink(name)), el("td", "whole", typeCell(name, type)),
+    el("td", {}, settingCell(name, "refundable", refundable)), el("td", {}, settingCell(name, "payout", payout)))))));
+
+/**
+ * @param {string} name
+ * @param {string} type
+ */
+function typeCell(name, type) {
+  const text = capital(type);
+  if (!may("accounts")) return text;
+  return button("set-type", text, () => { openTypeDialog(name, type); }, { "aria-label": `${text}: set type of ${name}` });
+}
 
 /**
  * @param {string} name
@@ -43,7 +52,7 @@ export const chartCard = ({ accounts }) => card("Company accounts",
 function settingCell(name, setting, current) {
   const text = current ? "Yes" : "No";
   if (!may("accounts")) return text;
-  return button(`set-${setting}`, text, () => { openSettingDialog(name, setting, current); }, { "aria-label": `${text}: set whether ${name} is ${settings[setting].is}` });
+  return button("change-setting", text, () => { openSettingDialog(name, setting, current); }, { "aria-label": `${text}: set whether ${name} is ${settings[setting].is}` });
 }
 
 /** @param {string} selected */
@@ -109,7 +118,7 @@ function openSettingDialog(name, setting, current) {
     title: `Set whether ${name} is ${is}`,
     intro,
     body: labelled(label, choice),
-    submit: button(`confirm-set-${setting}`, "Save", null),
+    submit: button("confirm-change-setting", "Save", null),
     async run({ signal }) {
       const yes = choice.value === "yes";
       const body = setting === "payout" ? { payout: yes } : { refundable: yes };
