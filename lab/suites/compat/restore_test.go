@@ -3,6 +3,8 @@
 package compat
 
 import (
+	"bytes"
+	"encoding/binary"
 	"encoding/hex"
 	"path/filepath"
 	"testing"
@@ -69,10 +71,16 @@ func readStoredState(t *testing.T, path string) storedState {
 	state, err := s.State(id.Shard)
 	require.NoError(t, err)
 	require.NotZero(t, state.RowCount())
+
+	// Each program restores to its own format level, from which it also derives the servers' Raft ids.
 	marks := state.Marks()
-	marks.Level = ledger.LevelSafeguards // each program restores to its own highest level
+	marks.Level = ledger.LevelSafeguards
 	state.SetMarks(marks)
-	return storedState{head: state.Freeze().Head(), rows: state.RawRows(0, int(state.RowCount()))}
+	head := state.Freeze().Head()
+	for _, member := range state.Genesis().Members {
+		head = bytes.ReplaceAll(head, binary.LittleEndian.AppendUint64(nil, member), []byte("a member"))
+	}
+	return storedState{head: head, rows: state.RawRows(0, int(state.RowCount()))}
 }
 
 // TestRestoredBankReadsItsPackedHistory restores a release's data that fills a history file.
