@@ -22,7 +22,7 @@ type companyOpening struct {
 	Name       string             `json:"name" maxLength:"64" example:"@vat" doc:"It begins with @ and a letter, and can have segments, as in @revenue:usage."`
 	Type       client.AccountType `json:"type"`
 	Refundable *bool              `json:"refundable,omitempty" doc:"False keeps the right refund from paying from the account, also if it exists already. Opening an account again never undoes that: with true, the response is then 409."`
-	Payout     *bool              `json:"payout,omitempty" doc:"True marks it as a payout account, which an account whose debits are blocked cannot pay as a fee, also if it exists already. Opening an account again never undoes that: with false, the response is then 409."`
+	Payout     *bool              `json:"payout,omitempty" doc:"True marks it as a payout account, which an account whose debits are blocked cannot pay as a fee, also if it exists already. Opening an account again never undoes that: with false, the response is then 409. False is invalid for an asset account, or a non-revenue account that is set to not refundable."`
 }
 
 // companySettings is the body of a request to change a company account.

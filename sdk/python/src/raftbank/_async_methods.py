@@ -840,7 +840,8 @@ class AsyncMethods(ABC):
             type: Where reports show the account.
             payout: True marks it as a payout account, which an account whose debits are blocked
                 cannot pay as a fee, also if it exists already. Opening an account again never
-                undoes that: with false, the response is then 409.
+                undoes that: with false, the response is then 409. False is invalid for an asset
+                account, or a non-revenue account that is set to not refundable.
             refundable: False keeps the right refund from paying from the account, also if it exists
                 already. Opening an account again never undoes that: with true, the response is then
                 409.
