@@ -33,8 +33,9 @@ func TestScenesTellWhatHappened(t *testing.T) {
 	tour, own := all[:len(all)-6], all[len(all)-6:]
 
 	// The server that the tour restarts catches up, although it has missed only the background load.
+	// The leader's sentence depends on whether all the entries that it sends are committed yet.
 	require.Equal(t, "Kill and restart a leader under load", tour[4].Title)
-	require.Regexp(t, `(?s)is restarted.*sends that again.*has caught up`, sentencesOf(tour[4]))
+	require.Regexp(t, `(?s)is restarted.*sends (that again|entr(y|ies) \d+).*has caught up`, sentencesOf(tour[4]))
 
 	// A repeated id commits once.
 	require.Contains(t, sentencesOf(own[0]), "the money has moved")
