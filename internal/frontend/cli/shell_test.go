@@ -25,7 +25,9 @@ func scriptShell(t *testing.T, script string, scenarios ...scenario) (a *App, ou
 	a = NewApp(strings.NewReader(script), out, notes)
 	b := newMemBank(t, scenarios...)
 	a.Getenv = func(string) string { return "" }
-	a.Client, a.Topology, a.Recorder = b, b.Topology(), NewRecorder()
+	a.Client = b
+	a.Topology = b.Topology()
+	a.Recorder = NewRecorder()
 	return a, out, notes
 }
 
