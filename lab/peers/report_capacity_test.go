@@ -10,6 +10,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/lab/fixtures/process"
 )
 
@@ -69,7 +71,7 @@ func smallSitting(t *testing.T) *sitting {
 	}
 }
 
-func TestCostsSection(t *testing.T) {
+func TestSustainedSection(t *testing.T) {
 	if testing.Short() {
 		t.Skip("starts two banks and PostgreSQL")
 	}
@@ -77,17 +79,18 @@ func TestCostsSection(t *testing.T) {
 	s.long = time.Second
 	s.dir = postgresDir(t)
 	t.Cleanup(s.cleanUp)
-	err := s.costs(t.Context())
+	err := s.sustained(t.Context())
 	if errors.Is(err, errNotHere) {
 		t.Skip(err)
 	}
 	if err != nil {
 		t.Fatal(err)
 	}
-	rows := s.Tables[0].Rows
-	if len(s.Failures) > 0 || len(rows) != 6 || rows[0][3] == noFigure || rows[5][3] == noFigure {
-		t.Errorf("got the rows %v", rows)
-	}
+	require.Empty(t, s.Failures)
+	ratios := s.Tables[0].Rows
+	require.Len(t, ratios, 2)
+	require.NotEqual(t, noFigure, ratios[0][1], "batches")
+	require.NotEqual(t, noFigure, ratios[1][1], "single payments")
 }
 
 func TestCapacityAndDistanceSections(t *testing.T) {

@@ -68,12 +68,6 @@ func (s *system) cpuTimes() (times cpuTimes) {
 	return times
 }
 
-// diskBytes returns what the servers have written so far.
-func (s *system) diskBytes() float64 {
-	usage, _ := loadtest.ProcessUsage(s.pids...) // suspend reports a server that has exited
-	return float64(usage[loadtest.UsageDisk])
-}
-
 // busiestSince returns the most that one server has used since an earlier reading.
 func (t cpuTimes) busiestSince(earlier cpuTimes) (us float64) {
 	for i := range earlier {
@@ -98,8 +92,6 @@ type result struct {
 	// DeferredUs is the CPU time that the servers needed after the load, until they were quiet.
 	DeferredUs float64 `json:"deferred_us"`
 	PeakBytes  uint64  `json:"peak_bytes"`
-	// DiskBytes is what the servers wrote for the run and its deferred work, by the kernel's account.
-	DiskBytes float64 `json:"disk_bytes"`
 	// BusiestUs is the most CPU time that one server needed for the run and its deferred work, and
 	// BusiestDeferredUs the most for the deferred work alone.
 	BusiestUs         float64 `json:"busiest_us"`
@@ -159,7 +151,6 @@ func (c *contender) turn(ctx context.Context, seed uint64) (r *result, err error
 	}
 	err = c.system.resume(ctx)
 	beforeLoad := c.system.cpuTimes()
-	writtenBefore := c.system.diskBytes()
 	if err == nil {
 		r, err = c.run(ctx, seed)
 	}
@@ -169,7 +160,6 @@ func (c *contender) turn(ctx context.Context, seed uint64) (r *result, err error
 		return nil, err
 	}
 	r.DeferredUs, r.PeakBytes = float64(deferred.Microseconds()), peak
-	r.DiskBytes = c.system.diskBytes() - writtenBefore
 	quiet := c.system.cpuTimes()
 	r.BusiestUs, r.BusiestDeferredUs = quiet.busiestSince(beforeLoad), quiet.busiestSince(afterLoad)
 	return r, nil
