@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -31,8 +32,8 @@ type office struct {
 	t       *testing.T
 	day     int // counted from 1 May 2026
 	demo    bool
-	cancels int
-	broken  error // if set, every cancellation fails with this error
+	cancels atomic.Int64 // retries cancel their earlier ids concurrently
+	broken  error        // if set, every cancellation fails with this error
 }
 
 func newOffice(t *testing.T) *office {
@@ -45,7 +46,7 @@ func newOffice(t *testing.T) *office {
 }
 
 func (o *office) Cancel(ctx context.Context, id client.ID) (client.Result, error) {
-	o.cancels++
+	o.cancels.Add(1)
 	if o.broken != nil {
 		return client.Result{}, o.broken
 	}
@@ -85,8 +86,8 @@ const fromShop = "file-transfer --from shop:eur "
 func TestForgottenBatchIsRefused(t *testing.T) {
 	o := newOffice(t)
 	o.want(fromShop+"--batch may --dry-run", "pay.csv", payroll, exit.OK)
-	if o.cancels != 0 {
-		t.Errorf("a dry run wrote %d markers; want none", o.cancels)
+	if o.cancels.Load() != 0 {
+		t.Errorf("a dry run wrote %d markers; want none", o.cancels.Load())
 	}
 	o.want(fromShop+"--strict --batch may", "pay.csv", payroll, exit.OK, payrollPaid, "!warning")
 	o.day = 400
@@ -158,8 +159,8 @@ func TestNumberedAccountsNeedNoMarkers(t *testing.T) {
 	o.demo = false
 	o.want("file-transfer", "u.txt", file, exit.OK, "2 committed", "!warning")
 	o.want("file-transfer --again", "u.txt", file, exit.OK, "2 committed", "!warning")
-	if o.cancels != 0 {
-		t.Errorf("%d markers were written; want none", o.cancels)
+	if o.cancels.Load() != 0 {
+		t.Errorf("%d markers were written; want none", o.cancels.Load())
 	}
 	o.want("file-transfer --batch may", "v.txt", file, exit.OK, "2 committed")
 	o.want("file-transfer", "v.txt", file, exit.Usage, repeatRefusal, "v.txt --again")

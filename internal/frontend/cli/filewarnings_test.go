@@ -53,10 +53,10 @@ func TestWarningsHaveCodesAndCanStopARun(t *testing.T) {
 	} {
 		listed := `"code":"` + c.code + `"`
 		o.want(c.command+" -o json --dry-run", c.code+".csv", c.text, exit.OK, listed, "!effective_date=")
-		o.cancels = 0
+		o.cancels.Store(0)
 		o.want(c.command+" -o json --fail-on-warning", c.code+".csv", c.text, exit.Usage, listed, `"committed":0`)
-		if o.cancels != 0 {
-			t.Errorf("%s: a run that was stopped wrote %d markers", c.code, o.cancels)
+		if o.cancels.Load() != 0 {
+			t.Errorf("%s: a run that was stopped wrote %d markers", c.code, o.cancels.Load())
 		}
 	}
 }
