@@ -9,6 +9,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"testing/synctest"
 
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
@@ -55,25 +56,32 @@ func TestConcurrentFileRunMatchesSequentialRun(t *testing.T) {
 // Payments from one account run in parallel if it has sufficient funds for all of them. Otherwise
 // they run one at a time, because their order decides which are refused.
 func TestPayrollRunsInParallel(t *testing.T) {
-	for _, x := range []struct{ amount, together int }{{1, 10}, {2, 1}} { // the account holds 10
-		b := newMemBank(t)
-		var file strings.Builder
-		for i := range 10 {
-			fmt.Fprintf(&file, "1 %d %d\n", i+2, x.amount)
-		}
-		var mu sync.Mutex
-		flying, arrived := 0, make(chan struct{})
-		b.gate = func(client.Transfer) {
-			mu.Lock()
-			if flying++; flying == x.together {
-				close(arrived)
+	for _, x := range []struct{ amount, together int }{
+		{amount: 1, together: 10}, // the payer's 10 cover all ten lines
+		{amount: 2, together: 1},
+	} {
+		// The run gives up on a slow read of the payer's balance, so the test needs a fake clock.
+		synctest.Test(t, func(t *testing.T) {
+			b := newMemBank(t)
+			var file strings.Builder
+			for i := range 10 {
+				fmt.Fprintf(&file, "1 %d %d\n", i+2, x.amount)
 			}
-			mu.Unlock()
-			<-arrived
-		}
-		if code, _, errs := runFake(b, file.String(), nil, "file-transfer", "-", "--batch", "x"); code != exit.OK || b.peak != x.together {
-			t.Errorf("amounts of %d: exit %d, %d in flight at most, want %d\n%s", x.amount, code, b.peak, x.together, errs)
-		}
+			var mu sync.Mutex
+			flying, arrived := 0, make(chan struct{})
+			b.gate = func(client.Transfer) {
+				mu.Lock()
+				if flying++; flying == x.together {
+					close(arrived)
+				}
+				mu.Unlock()
+				<-arrived
+			}
+
+			code, _, errs := runFake(b, file.String(), nil, "file-transfer", "-", "--batch", "x")
+			require.Equal(t, exit.OK, code, errs)
+			require.Equal(t, x.together, b.peak, "lines of %d in flight", x.amount)
+		})
 	}
 }
 
