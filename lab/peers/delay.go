@@ -56,7 +56,9 @@ func (l delayedLink) forward(from, to net.Conn) {
 }
 
 // sleepUntil is more precise than Go's timers, which round up to a millisecond in an idle process.
+// Only the end of the wait is a system call, because dozens of long ones starve the other goroutines.
 func sleepUntil(due time.Time) {
+	time.Sleep(time.Until(due) - time.Millisecond)
 	for left := time.Until(due); left > 0; left = time.Until(due) {
 		wait := syscall.NsecToTimespec(left.Nanoseconds())
 		_ = syscall.Nanosleep(&wait, nil) // a signal may end it early
