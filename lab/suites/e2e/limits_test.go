@@ -357,12 +357,16 @@ func (c *capped) await(what string, done func() (bool, string)) {
 	c.must(err)
 }
 
+// maxIdleGoroutines allows a client server two connections to each of nine servers, with five
+// goroutines each, and 30 others.
+const maxIdleGoroutines = 2*9*5 + 30
+
 // settle waits until the requests of an earlier step are gone.
 func (c *capped) settle() {
 	c.t.Helper()
 	c.await("earlier requests end", func() (bool, string) {
 		n := c.metric("go_goroutines")
-		return n > 0 && n < 100, fmt.Sprint(n, " goroutines")
+		return n > 0 && n <= maxIdleGoroutines, fmt.Sprint(n, " goroutines")
 	})
 }
 
