@@ -19,8 +19,8 @@ import (
 
 // The commit and the version of the release that the report compares with.
 const (
-	lastRelease = "ffe1d5062e86dfc339ea01cad40b995c2f41a416"
-	lastVersion = "0.7.0"
+	lastRelease = "605af3629463f90bf3d3257169022165f0f61016"
+	lastVersion = "0.8.0"
 )
 
 // clusterCounts are the sizes of bank for which the comparisons are made.
