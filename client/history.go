@@ -187,7 +187,10 @@ func (c *Client) historyOfPeriod(ctx context.Context, cluster *shard.Cluster, a 
 func (c *Client) historyPage(ctx context.Context, cluster *shard.Cluster, a Account, o HistoryOptions) (out History, err error) {
 	out = History{Account: a.String(), Shard: int(cluster.Shard), Cluster: cluster.Shard.String(), Lines: []HistoryLine{}}
 	page := func(server shard.ServerID, limit int, cursor string) (History, error) {
-		q := query.StatementArgs{Account: shard.Account(a), Limit: uint32(limit), Cursor: cursor, Currency: shard.CurrencyOf(o.Currency)}
+		q := query.StatementArgs{
+			Account: shard.Account(a), Limit: uint32(limit), Cursor: cursor, Currency: shard.CurrencyOf(o.Currency),
+			Encoding: serverapi.CompactStatement,
+		}
 		if o.period != "" {
 			p, err := conn.Query(ctx, c.view, cluster.Shard, server, query.Period.With(query.PeriodArgs{StatementArgs: q, Period: o.period}))
 			return historyFrom(&p), err

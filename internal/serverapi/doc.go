@@ -7,7 +7,8 @@
 // those lack a field of the server's type.
 //
 // In JSON, ids, accounts, amounts and balances are strings; indexes, server numbers and latencies are
-// numbers; a leader is a server number or null.
+// numbers; a leader is a server number or null. Pages of events and of statements also have a binary
+// encoding, which a request can ask for: see CompactEvents and CompactStatement.
 //
 // Read first: Payment in payment.go.
 package serverapi

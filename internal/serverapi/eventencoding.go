@@ -89,10 +89,14 @@ func appendPayment(b []byte, e *Event) []byte {
 			b = append(b, id[:]...)
 		}
 	}
-	b = appendNumbers(b, uint64(len(e.Parts)))
-	for _, p := range e.Parts {
+	return appendParts(b, e.Parts)
+}
+
+func appendParts(b []byte, parts []Part) []byte {
+	b = appendNumbers(b, uint64(len(parts)))
+	for _, p := range parts {
 		b = appendNumbers(b, uint64(p.From), uint64(p.To), p.Amount.Lo, p.Amount.Hi)
-		b = appendSized(b, p.Currency)
+		b = appendText(b, string(p.Currency))
 	}
 	return b
 }
@@ -111,21 +115,29 @@ func readPayment(r *codec.Reader, e *Event) {
 			r.Fill(id[:])
 		}
 	}
-	if n := readCount(r); n > 0 {
-		e.Parts = make([]Part, n)
+	e.Parts = readParts(r, e.Currency)
+}
+
+// readParts returns nil for an empty list, because JSON omits it.
+func readParts(r *codec.Reader, likely api.Currency) []Part {
+	n := readCount(r)
+	if n == 0 {
+		return nil
 	}
-	for i := range e.Parts {
-		e.Parts[i] = Part{
+	parts := make([]Part, n)
+	for i := range parts {
+		parts[i] = Part{
 			From:     api.Account(r.Uvarint()),
 			To:       api.Account(r.Uvarint()),
 			Amount:   api.Amount{Lo: r.Uvarint(), Hi: r.Uvarint()},
-			Currency: readCurrency(r, e.Currency),
+			Currency: readCurrency(r, likely),
 		}
 	}
+	return parts
 }
 
-// readTexts reads consecutive strings with one allocation. Strings of different events share no
-// memory, so a caller that keeps one does not keep the page.
+// readTexts reads consecutive strings with one allocation. Strings of different events or lines
+// share no memory, so a caller that keeps one does not keep the page.
 func readTexts(r *codec.Reader, texts ...*string) {
 	joined := make([]byte, 0, 256) // both are on the stack
 	sizes := make([]int, 0, 16)

@@ -75,7 +75,7 @@ func (k Kind[A, R]) With(args A) Request[R] {
 		if o, ok := from.Addr().Interface().(*wire.AccountOptions); ok {
 			from = reflect.ValueOf(o.Encode())
 		}
-		to.Set(from.Convert(to.Type()))
+		assign(to, from)
 	}
 	return Request[R]{m}
 }
@@ -89,9 +89,26 @@ func (k Kind[A, R]) Args(m *wire.QueryRequest) (args A) {
 		if to.Type() == reflect.TypeFor[wire.AccountOptions]() {
 			from = reflect.ValueOf(m.AccountOptions())
 		}
-		to.Set(from.Convert(to.Type()))
+		assign(to, from)
 	}
 	return args
+}
+
+// assign copies an argument to or from the field that carries it. A list of strings carries a
+// single string as its first item, and is empty if the string is.
+func assign(to, from reflect.Value) {
+	switch {
+	case from.Kind() == reflect.String && to.Kind() == reflect.Slice:
+		if from.Len() > 0 {
+			to.Set(reflect.ValueOf([]string{from.String()}))
+		}
+	case from.Kind() == reflect.Slice && to.Kind() == reflect.String:
+		if from.Len() > 0 {
+			to.SetString(from.Index(0).String())
+		}
+	default:
+		to.Set(from.Convert(to.Type()))
+	}
 }
 
 // Request is a query whose answer is an R.

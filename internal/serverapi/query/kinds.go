@@ -41,7 +41,8 @@ var (
 	CustomerSums = declare[struct{}, []serverapi.CustomerSum](76, Report)
 )
 
-// RawRows has ledger.RowSize bytes for each row. All other answers are JSON, except serverapi.CompactEvents.
+// RawRows has ledger.RowSize bytes for each row. All other answers are JSON, unless the request
+// asks for serverapi.CompactEvents or serverapi.CompactStatement.
 type RawRows []byte
 
 // The arguments. Each travels in the field of wire.QueryRequest that has its name, or that its tag
@@ -62,6 +63,8 @@ type (
 		Currency shard.Currency // of a company account
 		Cursor   string
 		Limit    uint32
+		// Encoding is ignored by servers up to 0.8.0. The answer shows which one it has.
+		Encoding serverapi.StatementEncoding `in:"Names"`
 	}
 	PeriodArgs struct {
 		StatementArgs

@@ -23,6 +23,14 @@ func pin[A, R any](t *testing.T, k Kind[A, R], args A, want wire.QueryRequest) w
 	return want.Kind
 }
 
+// Servers up to 0.8.0 ignore the names in these requests.
+func TestStatementsAskForTheirEncodingInNames(t *testing.T) {
+	args := StatementArgs{Encoding: serverapi.CompactStatement}
+	names := []string{"compact"}
+	pin(t, Statement, args, wire.QueryRequest{Kind: 1, Names: names})
+	pin(t, Period, PeriodArgs{args, Between(1, 2)}, wire.QueryRequest{Kind: 53, Names: names, Text: "1 2"})
+}
+
 // Released clients and servers rely on these numbers and fields.
 func TestEveryKindKeepsItsRequest(t *testing.T) {
 	type m = wire.QueryRequest
@@ -31,7 +39,7 @@ func TestEveryKindKeepsItsRequest(t *testing.T) {
 		names     = []string{"n"}
 		accounts  = []shard.Account{8}
 		page      = AccountPage{7, "c", 5}
-		statement = StatementArgs{7, 3, "c", 5}
+		statement = StatementArgs{7, 3, "c", 5, ""}
 		list      = AccountList{wire.AccountOptions{Metadata: true}, 3, "c", 5}
 	)
 	pinned := []wire.QueryKind{
