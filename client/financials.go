@@ -67,14 +67,15 @@ func (s *ReportSection) add(name, kind, amount string) {
 	}
 }
 
-// IncomeStatement returns the income statement of a period. q.Groups does not affect the result,
-// but passing the Groups of an earlier report lets the servers reuse that report's cached sums.
+// IncomeStatement returns the income statement of a period. q.Groups does not affect the result.
+// Leave it empty, so that the servers can use the sums that they prepare in the background.
 //
 // Errors: as those of TrialBalance.
 func (b Books) IncomeStatement(ctx context.Context, q ReportQuery) (IncomeStatement, error) {
 	if len(q.Groups) == 0 {
 		// An income statement shows no customer groups. Put all named accounts into one group, so
-		// that the trial balance cannot exceed the limit on groups.
+		// that the trial balance cannot exceed the limit on groups. The servers derive this
+		// group's sums from those of the default groups.
 		q.Groups = []string{"*"}
 	}
 	t, err := b.TrialBalance(ctx, q)

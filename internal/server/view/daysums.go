@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
 	"raftbank/internal/serverapi"
 )
 
@@ -67,6 +68,17 @@ func (d *daySums) groups() (n int) {
 		}
 	}
 	return n
+}
+
+// mergeNamedGroups moves all named accounts into the group allNames. Several lines can then have
+// the same key, and trialSums adds them together.
+func (d *daySums) mergeNamedGroups() {
+	for i := range d.lines {
+		line := &d.lines[i]
+		if line.Group != "" && line.Group != shard.GroupNumbered {
+			line.Group = allNames
+		}
+	}
 }
 
 // cost returns the time that adding up the sums takes, in units of reading one row.

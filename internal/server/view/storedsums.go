@@ -18,6 +18,10 @@ const sumsFormat = 1
 // maxStoredBlocks is the most stored blocks that one scan loads. Each may have to wait for the disk.
 const maxStoredBlocks = 256
 
+// allNames is the pattern that puts all named accounts into one group. Clients use it for income
+// statements.
+const allNames = "*"
+
 // SumStore keeps the encoded sums of the history's blocks across restarts. Scans call it
 // concurrently, outside the event loop. patterns is empty for the default groups.
 type SumStore interface {
@@ -45,8 +49,23 @@ func (s storedSums) keeps(rows ledger.RowRange) bool {
 }
 
 // load returns the sums of some rows, or nil unless they give the same result for the span as
-// reading those rows does.
+// reading those rows does. If the pattern allNames has no sums of its own, load derives them from
+// those of the default groups, which the CacheWarmer prepares.
 func (s storedSums) load(a *ledger.Archive, rows ledger.RowRange, span *ledger.Span) *daySums {
+	sums := s.loadOwn(a, rows, span)
+	if sums != nil || s.patterns != allNames {
+		return sums
+	}
+	defaults := storedSums{store: s.store, blockRows: s.blockRows}
+	sums = defaults.loadOwn(a, rows, span)
+	if sums != nil {
+		sums.mergeNamedGroups()
+	}
+	return sums
+}
+
+// loadOwn is like load, but uses only the sums that were stored for s.patterns.
+func (s storedSums) loadOwn(a *ledger.Archive, rows ledger.RowRange, span *ledger.Span) *daySums {
 	if !s.keeps(rows) {
 		return nil
 	}

@@ -10,6 +10,7 @@ import (
 
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
+	"raftbank/internal/serverapi"
 )
 
 // memorySums is a SumStore whose content tests can count and misplace.
@@ -28,7 +29,7 @@ func TestStoredSumsAreBoundToTheirBlock(t *testing.T) {
 	b := newSummedBank(t)
 	q := b.firstDays(20)
 	b.trial(q)
-	q.Patterns = shard.Grouping{"*"}
+	q.Patterns = shard.Grouping{"user-*"}
 	b.trial(q)
 	other := newFeeBank(t, 10)
 	other.pay(20, 50)
@@ -42,7 +43,7 @@ func TestStoredSumsAreBoundToTheirBlock(t *testing.T) {
 	own := b.stored.Get("", 0)
 	require.NotNil(t, loadFirst(own))
 	require.Nil(t, loadFirst(b.stored.Get("", feeBankBlock)), "of another block")
-	require.Nil(t, loadFirst(b.stored.Get("*", 0)), "of other patterns")
+	require.Nil(t, loadFirst(b.stored.Get("user-*", 0)), "of other patterns")
 	require.Nil(t, loadFirst(other.stored.Get("", 0)), "of another history")
 	require.Nil(t, loadFirst(append([]byte{sumsFormat + 1}, own[1:]...)), "of another format")
 	require.Nil(t, loadFirst(own[:len(own)-1]), "cut short")
@@ -61,6 +62,36 @@ func TestRestartReadsOnlyBlocksWithoutSums(t *testing.T) {
 	r := b.trial(b.firstDays(20))
 	require.Equal(t, 2000, r.fees)
 	require.Equal(t, b.blocks()+int(b.State.RowCount()%feeBankBlock), r.rows)
+}
+
+// An income statement asks for the pattern *.
+func TestOneGroupForAllUsesTheDefaultSums(t *testing.T) {
+	b := newSummedBank(t)
+	b.sumAll()
+	q := b.firstDays(20)
+	byDefault := b.trial(q)
+
+	q.Patterns = shard.Grouping{"*"}
+	merged := b.trial(q)
+	require.Equal(t, 2000, merged.fees)
+	require.Equal(t, byDefault.rows, merged.rows)
+}
+
+func TestOneGroupForAllHasItsOwnSumsIfThereAreTooManyGroups(t *testing.T) {
+	b := &summedBank{feeBank: newFeeBank(t, 1)}
+	for i := range 2 * serverapi.MaxGroups {
+		b.open(fmt.Sprintf("user:%d", i))
+	}
+	b.pay(1, 3000)
+	b.ScanBudget = int(b.State.RowCount())
+	b.sumAll()
+	require.Empty(t, b.stored)
+
+	// The first report reads the only block, and the second one only its last row.
+	q := b.firstDays(1)
+	q.Patterns = shard.Grouping{"*"}
+	require.Equal(t, 3000, b.trial(q).fees)
+	require.Equal(t, 1, b.trial(q).rows)
 }
 
 func TestScansLoadABoundedNumberOfBlocks(t *testing.T) {
