@@ -118,7 +118,35 @@ func (k *sumsCheck) compare(stage string, accounts []Account) {
 		for _, a := range some {
 			require.Equal(k.t, scannedBalance(s, a, &q.Span), k.dated(a, q), "%s: %+v", stage, q)
 		}
+		if q.Patterns == nil {
+			k.compareUsersOfDefaultSums(stage, q)
+		}
 	}
+}
+
+// compareUsersOfDefaultSums checks the other reports that use the sums which q has stored.
+func (k *sumsCheck) compareUsersOfDefaultSums(stage string, q serverapi.ReportQuery) {
+	s := k.cached.State
+	q.Patterns = shard.Grouping{"*"}
+	require.Equal(k.t, scannedTrial(s, &q), k.trial(q), "%s: %+v", stage, q)
+
+	// The journal of a single day skips the most blocks.
+	for day := q.Calendar.DayOf(booksStart.UnixNano()); day <= q.Calendar.DayOf(q.KnownNs); day++ {
+		q.From = day
+		q.To = day
+		require.Equal(k.t, k.journal(&view.View{State: s}, q), k.journal(&k.cached, q), "%s: %+v", stage, q)
+	}
+}
+
+// journal returns the lines of all pages of a journal.
+func (k *sumsCheck) journal(v *view.View, q serverapi.ReportQuery) (lines []serverapi.JournalLine) {
+	q.Limit = 3
+	for more := true; more; more = q.Row != 0 {
+		page := scanPage[serverapi.JournalPage](k.t, v, wire.QueryRequest{Kind: query.Journal.Number, Text: string(view.Encode(q))})
+		lines = append(lines, page.Lines...)
+		q.Row = page.Next
+	}
+	return lines
 }
 
 // someTime returns a final time at the date of a row, or next to it.

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math/big"
 	"math/bits"
+	"slices"
 
 	"raftbank/internal/core/shard"
 )
@@ -85,6 +86,14 @@ func (a *Archive) payments(rows RowRange, merge bool, visit func(*Booked) bool) 
 func (a *Archive) afterLastSplit(position uint64) bool {
 	eras := a.rows.placement.eras
 	return position >= eras[len(eras)-1].first
+}
+
+// SplitSince reports whether this shard has given accounts to a child since the row at a position
+// was written.
+func (a *Archive) SplitSince(position uint64) bool {
+	earlier := a.TableAt(position).Splits()
+	later := a.Table().Splits()[len(earlier):]
+	return slices.ContainsFunc(later, func(s shard.Split) bool { return s.Parent == a.Shard() })
 }
 
 // isFoundingTransfer reports whether the first payment in rows can be merged: it takes a single

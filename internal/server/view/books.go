@@ -107,6 +107,6 @@ func (v *View) Journal(m query.ReportArgs) (*Scan, error) {
 	if err != nil {
 		return nil, err
 	}
-	first, budget := v.State.FirstOwnRow(), v.budget()
-	return scanOnly(func(a *ledger.Archive) (*serverapi.JournalPage, error) { return journalPage(a, q, first, budget), nil }), nil
+	j := &journalScan{query: q, firstOwn: v.State.FirstOwnRow(), budget: v.budget(), stored: v.storedSums(nil)}
+	return scanOnly(j.page), nil
 }

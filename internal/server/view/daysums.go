@@ -60,6 +60,17 @@ func (d *daySums) after(c *dayCell, span *ledger.Span) bool {
 	return c.day > span.To || span.KnownNs < d.firstNs || c.late && span.KnownNs < d.lastNs
 }
 
+// anyDuring reports whether any payment counts in a span. It requires that d.serves(span) is true.
+func (d *daySums) anyDuring(span *ledger.Span) bool {
+	for i := range d.cells {
+		c := &d.cells[i]
+		if c.day >= span.From && !d.after(c, span) {
+			return true
+		}
+	}
+	return false
+}
+
 // groups returns how many of the lines are groups of customers.
 func (d *daySums) groups() (n int) {
 	for i := range d.lines {
