@@ -34,17 +34,22 @@ func GatherUntil[K, T any](ctx context.Context, targets []K, ask func(context.Co
 	values := make([]T, len(targets))
 	errs := make([]error, len(targets))
 	returned := make(chan int, len(targets))
-	for i, target := range targets {
-		go func() {
-			values[i], errs[i] = ask(ctx, target)
-			returned <- i
-		}()
+	call := func(i int) {
+		values[i], errs[i] = ask(ctx, targets[i])
+		returned <- i
 	}
-	for range targets {
+	if len(targets) == 1 {
+		call(0) // a new goroutine would have to grow its stack, and then wake this one
+	} else {
+		for i := range targets {
+			go call(i)
+		}
+	}
+	for left := len(targets) - 1; left >= 0; left-- {
 		i := <-returned
 		if errs[i] != nil && context.Cause(ctx) == ErrNotAwaited {
 			errs[i] = ErrNotAwaited
-		} else if wait, enough := arrived(i, &values[i], errs[i]); enough {
+		} else if wait, enough := arrived(i, &values[i], errs[i]); enough && left > 0 {
 			defer time.AfterFunc(wait, func() { stop(ErrNotAwaited) }).Stop()
 		}
 	}
