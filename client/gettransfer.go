@@ -3,8 +3,8 @@ package client
 import (
 	"cmp"
 	"context"
+	"encoding/binary"
 	"errors"
-	"fmt"
 	"slices"
 	"time"
 
@@ -151,12 +151,22 @@ func unanswered(s shard.ID) ShardTransfer {
 // content identifies what a transfer does, apart from its id and note. If an id was used for
 // different transfers, the shards may have different contents under it.
 type content struct {
-	parts  string // the parts and terms, as text
+	parts  string // encoded, so that contents are comparable
 	digest string // the hash of the whole content; empty for a single-shard transfer, which has one copy
+
+	effectiveDate    string
+	overdraw, forced bool
 }
 
 func contentOf(t *ShardTransfer) (content, bool) {
-	return content{fmt.Sprint(t.Parts, t.EffectiveDate, t.Overdraw, t.Forced), t.Digest}, len(t.Parts) > 0
+	parts := make([]byte, 0, 128) // on the stack
+	for _, p := range t.Parts {
+		for _, n := range [...]uint64{uint64(p.From), uint64(p.To), p.Amount.Lo, p.Amount.Hi, uint64(len(p.Currency))} {
+			parts = binary.AppendUvarint(parts, n)
+		}
+		parts = append(parts, p.Currency...)
+	}
+	return content{string(parts), t.Digest, t.EffectiveDate, t.Overdraw, t.Forced}, len(t.Parts) > 0
 }
 
 // deriveOutcome fills in the transfer and its outcome from the shards' answers so far. final
