@@ -380,11 +380,18 @@ func (c *Client) noteMissingName(ctx context.Context, a Account) {
 
 // requireNames is like Names, but also returns an error if a cluster did not answer.
 func (c *Client) requireNames(ctx context.Context, accounts []Account) (map[Account]string, error) {
-	names := map[Account]string{}
+	distinct := slices.Clone(accounts)
+	slices.Sort(distinct)
+	distinct = slices.Compact(distinct)
+	names := make(map[Account]string, len(distinct))
 	var unknown []Account
-	for _, a := range slices.Compact(slices.Sorted(slices.Values(accounts))) {
+	for _, a := range distinct {
 		info, known := c.accounts.of(a)
-		names[a] = cmp.Or(c.Books().nameOf(ctx, a), info.Name, a.String())
+		name := cmp.Or(c.Books().nameOf(ctx, a), info.Name)
+		if name == "" {
+			name = a.String()
+		}
+		names[a] = name
 		if !known && a.Opened() {
 			unknown = append(unknown, a)
 		}

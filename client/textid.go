@@ -50,8 +50,11 @@ func TextID(kind, owner, text string) (ID, error) {
 // That is the original text, n.ID, if this owner sent it, and otherwise id. Pass an empty owner for
 // a caller without one.
 func (n *Note) SentID(owner, id string) string {
+	if n.ID == "" {
+		return id
+	}
 	for _, kind := range []string{"transfer", "hold"} {
-		if sent, err := TextID(kind, owner, n.ID); err == nil && n.ID != "" && sent.String() == id {
+		if sent, err := TextID(kind, owner, n.ID); err == nil && sent.String() == id {
 			return n.ID
 		}
 	}
