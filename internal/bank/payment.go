@@ -1,6 +1,7 @@
 package bank
 
 import (
+	"slices"
 	"time"
 
 	"raftbank/client"
@@ -103,6 +104,7 @@ func (a Amount) in(currency client.Currency) (client.Amount, error) {
 func recorded(units client.Amount) Amount { return Amount{Units: units, All: units.IsZero()} }
 
 func withNames(parts []client.Part, names map[client.Account]string) (out []Part) {
+	out = slices.Grow(out, len(parts))
 	for _, p := range parts {
 		out = append(out, Part{From: names[p.From], To: names[p.To], Amount: recorded(p.Amount), Currency: p.Currency})
 	}

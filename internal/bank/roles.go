@@ -26,16 +26,33 @@ type roleFinder struct {
 // of returns the roles of the accounts of some parts.
 func (f *roleFinder) of(ctx context.Context, parts []Part) (r Roles) {
 	for i := range parts {
-		for _, name := range [2]string{parts[i].From, parts[i].To} {
-			switch t := f.typeOf(ctx, name); {
-			case t == client.Asset && !slices.Contains(r.OutsideAccounts, name):
-				r.OutsideAccounts = append(r.OutsideAccounts, name)
-			case t == client.Revenue && !slices.Contains(r.FeeAccounts, name):
-				r.FeeAccounts = append(r.FeeAccounts, name)
-			}
+		f.add(ctx, &r, parts[i].From, parts[i].To)
+	}
+	return r
+}
+
+// ofStatement returns the roles of the accounts on a page.
+func (f *roleFinder) ofStatement(ctx context.Context, s *Statement) (r Roles) {
+	for i := range s.Entries {
+		e := &s.Entries[i]
+		f.add(ctx, &r, e.Counterparty, s.Name)
+		for j := range e.Parts {
+			f.add(ctx, &r, e.Parts[j].From, e.Parts[j].To)
 		}
 	}
 	return r
+}
+
+// add adds the accounts that have a role to r, unless it has them already.
+func (f *roleFinder) add(ctx context.Context, r *Roles, names ...string) {
+	for _, name := range names {
+		switch t := f.typeOf(ctx, name); {
+		case t == client.Asset && !slices.Contains(r.OutsideAccounts, name):
+			r.OutsideAccounts = append(r.OutsideAccounts, name)
+		case t == client.Revenue && !slices.Contains(r.FeeAccounts, name):
+			r.FeeAccounts = append(r.FeeAccounts, name)
+		}
+	}
 }
 
 // typeOf returns the type that decides an account's role, or "" if it has none.

@@ -85,26 +85,25 @@ func (a Accounts) Statement(ctx context.Context, account client.Account, o clien
 
 // statementOf converts the lines of a page that the caller may see.
 func (b *Bank) statementOf(ctx context.Context, who Caller, account client.Account, h *client.History) (Statement, error) {
-	var all []client.Part
 	others := make([]client.Account, len(h.Lines))
-	for i, l := range h.Lines {
-		others[i], _ = client.ParseAccount(l.Counterparty) // an opening has none
-		all = append(append(all, l.Parts...), client.Part{From: others[i], To: account})
+	for i := range h.Lines {
+		others[i], _ = client.ParseAccount(h.Lines[i].Counterparty) // an opening has none
 	}
 	ctx, missing := missingnames.Collect(ctx)
-	names := b.names(ctx, all)
+	names := b.client.Names(ctx, accountsOnPage(account, others, h.Lines)...)
 	out := Statement{Account: account, Name: names[account], Currency: h.Currency, Entries: make([]Entry, 0, len(h.Lines)), Next: h.Next,
 		OpeningBalance: h.OpeningBalance, ClosingBalance: h.ClosingBalance, Provisional: h.Provisional, NamesMissing: missing.Clusters()}
+	gateway := b.gateway(who)
 	for i, l := range h.Lines {
 		if who.Owner != "" && isAttemptToPay(&l) {
 			continue
 		}
-		parts, err := b.gateway(who).VisibleParts(ctx, l.Parts)
+		parts, err := gateway.VisibleParts(ctx, l.Parts)
 		if err != nil {
 			return Statement{}, err
 		}
 		// The account's cluster had voted yes, so none of its owner's accounts is the cause.
-		l.Reason = string(b.gateway(who).VisibleReason(ctx, client.Reason(l.Reason), 0, l.Parts))
+		l.Reason = string(gateway.VisibleReason(ctx, client.Reason(l.Reason), 0, l.Parts))
 		e := entryOf(who, l)
 		e.Parts = withNames(parts, names)
 		if others[i] != 0 {
@@ -113,17 +112,27 @@ func (b *Bank) statementOf(ctx context.Context, who Caller, account client.Accou
 		out.Entries = append(out.Entries, e)
 	}
 	roles := roleFinder{client: b.client}
-	out.Roles = roles.of(ctx, out.parts())
+	out.Roles = roles.ofStatement(ctx, &out)
 	return out, nil
 }
 
-// parts returns parts that name every account on the page.
-func (s *Statement) parts() (parts []Part) {
-	for i := range s.Entries {
-		parts = append(parts, Part{From: s.Entries[i].Counterparty, To: s.Name})
-		parts = append(parts, s.Entries[i].Parts...)
+// accountsOnPage returns every account that some lines of an account's statement name, with few
+// repetitions. others has the counterparty of each line.
+func accountsOnPage(account client.Account, others []client.Account, lines []client.HistoryLine) []client.Account {
+	if len(lines) == 0 {
+		return nil
 	}
-	return parts
+	all := append([]client.Account{account}, others...)
+	for i := range lines {
+		for _, p := range lines[i].Parts {
+			for _, a := range [...]client.Account{p.From, p.To} {
+				if a != account && a != others[i] {
+					all = append(all, a)
+				}
+			}
+		}
+	}
+	return all
 }
 
 // entryOf converts a line of a statement, except for its counterparty and its parts, which need names.
