@@ -7,8 +7,11 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"slices"
 	"sync"
 )
+
+const sourceDir = "./lab/speedgate"
 
 const (
 	howToAccept = `If the change is worth its cost, commit it. Then, in a second commit, set "commit" in ` + baselineFile + `
@@ -63,11 +66,43 @@ func countBaseline(ctx context.Context, b baseline) ([]cost, error) {
 	if err := b.unpack(ctx, ".", dir); err != nil {
 		return nil, err
 	}
+	costs, err := buildAndCount(ctx, dir)
+	if err != nil {
+		return nil, err
+	}
+	return countNewWorkloads(ctx, dir, costs)
+}
+
+// countNewWorkloads appends the costs of the workloads that the baseline in dir lacks. It counts
+// them with the current source of this program, built against the baseline's server and client.
+func countNewWorkloads(ctx context.Context, dir string, costs []cost) ([]cost, error) {
+	source := filepath.Join(dir, sourceDir)
+	if err := os.RemoveAll(source); err != nil {
+		return nil, err
+	}
+	if err := os.CopyFS(source, os.DirFS(sourceDir)); err != nil {
+		return nil, err
+	}
+	for _, w := range workloads {
+		if slices.ContainsFunc(costs, func(c cost) bool { return c.Workload == w.name }) {
+			continue
+		}
+		more, err := buildAndCount(ctx, dir, "--workload", w.name)
+		if err != nil {
+			return nil, fmt.Errorf("add the workload %s to the baseline: %w\n%s", w.name, err, howToChangeWorkload)
+		}
+		costs = append(costs, more...)
+	}
+	return costs, nil
+}
+
+// buildAndCount builds this program from the source in dir, and runs its command count.
+func buildAndCount(ctx context.Context, dir string, flags ...string) ([]cost, error) {
 	program, counts := filepath.Join(dir, "speedgate"), filepath.Join(dir, "counts.json")
-	if _, err := runIn(ctx, dir, "go", "build", "-buildvcs=false", "-ldflags=-w", "-o", program, "./lab/speedgate"); err != nil {
+	if _, err := runIn(ctx, dir, "go", "build", "-buildvcs=false", "-ldflags=-w", "-o", program, sourceDir); err != nil {
 		return nil, fmt.Errorf("build the baseline, which must contain lab/speedgate: %w", err)
 	}
-	if _, err := runIn(ctx, dir, program, "count", "--json", counts); err != nil {
+	if _, err := runIn(ctx, dir, program, append([]string{"count", "--json", counts}, flags...)...); err != nil {
 		return nil, fmt.Errorf("count the baseline: %w", err)
 	}
 	return readCosts(counts)

@@ -48,6 +48,9 @@ func runClient(w *workload, addrs []string, commandAddr string) (report, error) 
 	if err := d.count(ctx, w, &r); err != nil {
 		return report{}, err
 	}
+	if w.reads {
+		return r, nil
+	}
 	after, err := d.counters(ctx)
 	if err != nil {
 		return report{}, err
@@ -65,6 +68,9 @@ func (d *driver) count(ctx context.Context, w *workload, r *report) error {
 	}
 	if err := d.sendBatches(ctx, w.warmUps, w.batches); err != nil {
 		return err
+	}
+	if w.reads { // further ticks would only dilute their cost
+		return errors.Join(r.End.take(), d.tell(readEnd))
 	}
 	return errors.Join(r.End.take(), d.tell(passSettleTime), d.tell(readEnd))
 }
@@ -139,8 +145,8 @@ func (w *workload) checkPath(before, after map[string]uint64) error {
 	switch {
 	case w.idle > 0 && before["checkpoint_index"] == 0:
 		return errors.New("the count includes the first checkpoint, which writes every account: raise warmUps")
-	case w.clusters > 1 && finished != w.payments():
-		return fmt.Errorf("a participant has finished %d of %d payments", finished, w.payments())
+	case w.clusters > 1 && finished != w.operations():
+		return fmt.Errorf("a participant has finished %d of %d payments", finished, w.operations())
 	case after["inquiries"] != before["inquiries"]:
 		return errors.New("the servers have finished payments by recovery, instead of by the client's FINISH")
 	}

@@ -11,7 +11,7 @@ import (
 )
 
 var (
-	errCostsMore     = errors.New("a payment costs more than in the baseline")
+	errCostsMore     = errors.New("a payment or a read costs more than in the baseline")
 	errOtherWorkload = errors.New("the workload differs from the baseline's, so the counts cannot be compared")
 )
 
@@ -37,8 +37,18 @@ var measures = []measure{
 	{name: "bytes written", of: func(c *cost) float64 { return c.WrittenBytes }, percent: 3},
 }
 
+// readPercent is the limit of every measure of a read. Each read is a round trip of its own, so the
+// Go scheduler has a large share, and a busy machine adds up to 4% to a balance's instructions.
+const readPercent = 10
+
 // margin returns how far a count may rise above the baseline's.
-func (m *measure) margin(baseline float64) float64 { return max(baseline*m.percent/100, m.slack) }
+func (m *measure) margin(baseline *cost) float64 {
+	percent := m.percent
+	if baseline.Reads {
+		percent = readPercent
+	}
+	return max(m.of(baseline)*percent/100, m.slack)
+}
 
 // shownFunctions is how many functions are printed to explain a rise in instructions.
 const shownFunctions = 10
@@ -51,23 +61,27 @@ func compare(out io.Writer, baseline, current []cost) (gained bool, err error) {
 		return false, errOtherWorkload
 	}
 	table := tabwriter.NewWriter(out, 0, 0, 2, ' ', tabwriter.AlignRight)
-	fmt.Fprintln(table, "\tper payment\tbaseline\tnow\tchange\tlimit\t")
+	fmt.Fprintln(table, "\tper operation\tbaseline\tnow\tchange\tlimit\t")
 	for i := range current {
 		for _, m := range measures {
 			was, is := m.of(&baseline[i]), m.of(&current[i])
+			if was == 0 && is == 0 { // a read writes nothing to the disk
+				continue
+			}
+			margin := m.margin(&baseline[i])
 			verdict := ""
-			if is > was+m.margin(was) {
+			if is > was+margin {
 				verdict, err = "  TOO HIGH", errCostsMore
 			}
-			gained = gained || is < was-m.margin(was)
-			fmt.Fprintf(table, "%s\t%s\t%.2f\t%.2f\t%+.2f%%\t%.2f\t%s\n", current[i].name(), m.name, was, is, 100*(is/was-1), was+m.margin(was), verdict)
+			gained = gained || is < was-margin
+			fmt.Fprintf(table, "%s\t%s\t%.2f\t%.2f\t%+.2f%%\t%.2f\t%s\n", current[i].name(), m.name, was, is, 100*(is/was-1), was+margin, verdict)
 		}
 	}
 	_ = table.Flush() // the result does not depend on the output
 	for i := range current {
 		was, is := &baseline[i], &current[i]
-		if is.Instructions > was.Instructions+instructions.margin(was.Instructions) {
-			fmt.Fprintf(out, "\n%s: the functions with the most added instructions per payment\n", is.name())
+		if is.Instructions > was.Instructions+instructions.margin(was) {
+			fmt.Fprintf(out, "\n%s: the functions with the most added instructions per operation\n", is.name())
 			printFunctions(out, added(was.Functions, is.Functions), shownFunctions)
 		}
 	}
@@ -96,7 +110,7 @@ func printFunctions(out io.Writer, functions map[string]float64, n int) {
 // printCosts prints each cost with its n most expensive functions.
 func printCosts(out io.Writer, costs []cost, n int) {
 	for _, c := range costs {
-		fmt.Fprintf(out, "%s, per payment: %.0f instructions, %.2f allocations, %.0f bytes allocated, %.0f bytes written\n",
+		fmt.Fprintf(out, "%s, per operation: %.0f instructions, %.2f allocations, %.0f bytes allocated, %.0f bytes written\n",
 			c.name(), c.Instructions, c.Allocations, c.AllocatedBytes, c.WrittenBytes)
 		printFunctions(out, c.Functions, n)
 	}

@@ -5,6 +5,8 @@ import (
 	"io"
 	"strings"
 	"testing"
+
+	"github.com/stretchr/testify/require"
 )
 
 func someCosts() []cost {
@@ -67,6 +69,14 @@ func TestLimits(t *testing.T) {
 			t.Errorf("%s: got %v, gained %t; want %v, gained %t", tc.name, err, gained, tc.want, tc.gained)
 		}
 	}
+}
+
+func TestReadsMayRiseByTenPercent(t *testing.T) {
+	balance := func(instructions float64) []cost { return []cost{{Reads: true, Instructions: instructions}} }
+	_, err := compare(io.Discard, balance(1000), balance(1090))
+	require.NoError(t, err)
+	_, err = compare(io.Discard, balance(1000), balance(1110))
+	require.ErrorIs(t, err, errCostsMore)
 }
 
 func TestMissingCountsFail(t *testing.T) {

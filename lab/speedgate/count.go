@@ -19,12 +19,13 @@ import (
 // countTimeout ends a count that hangs. It is far more than an overloaded machine needs.
 const countTimeout = 20 * time.Minute
 
-// A cost is what one process uses for one payment of a workload. The baseline's program prints its
-// costs as JSON, so renaming a field requires a new baseline.
+// A cost is what one process uses for one operation of a workload. The baseline's program prints
+// its costs as JSON, so renaming a field requires a new baseline.
 type cost struct {
 	Workload string `json:"workload"`
 	Process  string `json:"process"`
 	Digest   string `json:"digest"` // identifies the workload
+	Reads    bool   `json:"reads"`  // the operations are reads
 
 	Instructions   float64 `json:"instructions"`
 	Allocations    float64 `json:"allocations"`
@@ -58,7 +59,7 @@ func count(ctx context.Context, w *workload) ([]cost, error) {
 	}
 	replica.Process, client.Process = "replica", "client"
 	replica.Digest = client.Digest
-	client.WrittenBytes = w.perPayment(ofReplica.Begin.ReceivedBytes, ofReplica.End.ReceivedBytes)
+	client.WrittenBytes = w.perOperation(ofReplica.Begin.ReceivedBytes, ofReplica.End.ReceivedBytes)
 	return []cost{replica, client}, checkSums(w, &replica)
 }
 
@@ -136,17 +137,17 @@ func underCachegrind(ctx context.Context, dir string, args ...string) *exec.Cmd 
 	return cmd
 }
 
-func (w *workload) perPayment(begin, end uint64) float64 {
-	return float64(end-begin) / float64(w.payments())
+func (w *workload) perOperation(begin, end uint64) float64 {
+	return float64(end-begin) / float64(w.operations())
 }
 
 // costOf returns the difference between the two readings of a report.
 func costOf(w *workload, dir string, r report) (cost, error) {
 	c := cost{
-		Workload: w.name, Digest: r.Digest, Functions: map[string]float64{},
-		Allocations:    w.perPayment(r.Begin.Allocations, r.End.Allocations),
-		AllocatedBytes: w.perPayment(r.Begin.AllocatedBytes, r.End.AllocatedBytes),
-		WrittenBytes:   w.perPayment(r.Begin.WrittenBytes, r.End.WrittenBytes),
+		Workload: w.name, Digest: r.Digest, Reads: w.reads, Functions: map[string]float64{},
+		Allocations:    w.perOperation(r.Begin.Allocations, r.End.Allocations),
+		AllocatedBytes: w.perOperation(r.Begin.AllocatedBytes, r.End.AllocatedBytes),
+		WrittenBytes:   w.perOperation(r.Begin.WrittenBytes, r.End.WrittenBytes),
 	}
 	begin, err := readInstructions(dir, r.Begin)
 	if err != nil {
@@ -158,7 +159,7 @@ func costOf(w *workload, dir string, r report) (cost, error) {
 	}
 	for function, n := range end {
 		if n > begin[function] {
-			c.Functions[function] = w.perPayment(begin[function], n)
+			c.Functions[function] = w.perOperation(begin[function], n)
 			c.Instructions += c.Functions[function]
 		}
 	}

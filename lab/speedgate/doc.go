@@ -1,11 +1,13 @@
-// Command speedgate counts what a payment costs, and fails if that has risen since a baseline commit.
-// It counts instead of timing, so a busy machine does not change the result.
+// Command speedgate counts what a payment, a statement and a balance cost, and fails if that has
+// risen since a baseline commit. It counts instead of timing, so a busy machine does not change the
+// result.
 //
 // A count runs two processes of this program under cachegrind: one with a real server for each
 // cluster, and the Go client. The client sends one batch at a time over loopback. Both run on
 // the fake clock of package testing/synctest, and the server's advances only when the client says so.
 // The server therefore sees the same ticks between the same batches in every run, and its own timers
-// start its checkpoints, packing, indexing and sums.
+// start its checkpoints, packing, indexing and sums. It runs its jobs as in production, and the
+// count covers all of its goroutines.
 //
 // Each process takes a reading before and after the counted batches, and a cost is the difference
 // between the two. So it includes neither the start nor the opening of accounts.
@@ -17,7 +19,8 @@
 //
 //   - No counted work depends on real time.
 //   - The baseline is counted by its own version of this program, in the same run. The two versions
-//     share only the command "count --json FILE" and the fields of cost.
+//     share only the command "count --json FILE" and the fields of cost. Only a workload that the
+//     baseline lacks is counted by the current version, built against the baseline's packages.
 //   - Counts of different workloads are never compared.
 //   - The check never skips. It fails without valgrind or without the baseline.
 //
@@ -26,6 +29,7 @@
 // # Where to find things
 //
 //   - Drawing the payments of a count: prepareShop in workload.go.
+//   - The workloads that read: prepareStatements in reads.go.
 //   - Deciding whether a cost is too high: compare in compare.go.
 //   - Saving cachegrind's counts in the middle of a run: saveInstructions in fork_linux.go.
 package main

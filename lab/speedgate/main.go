@@ -13,8 +13,8 @@ import (
 )
 
 const usage = `usage:
-  speedgate count [--workload shop|cross|plain|idle] [--functions N] [--json FILE]
-        count what a payment costs in this program
+  speedgate count [--workload shop|cross|plain|idle|statement|balance] [--functions N] [--json FILE]
+        count what a payment or a read costs in this program
   speedgate compare OLD.json NEW.json
         compare two counts, and fail if the second is above a limit
   speedgate check

@@ -72,7 +72,7 @@ func (r *replica) serve(w *workload, dir string) (report, error) {
 		id := shard.ServerID(i + 1)
 		options := daemon.Options{
 			Server: id, Topology: w.topology(r.relay.addrs()), DataDir: filepath.Join(dir, id.String()), KeyFile: keyFile,
-			Logger: logger, Requests: requestlog.New(&r.disk, lost), Storage: smallStorage,
+			Logger: logger, Requests: requestlog.New(&r.disk, lost), Storage: w.storage(),
 		}
 		go func() {
 			err := daemon.RunTemporary(context.Background(), options, &r.disk, p)

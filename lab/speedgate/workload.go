@@ -16,14 +16,16 @@ import (
 	"raftbank/internal/server/daemon"
 )
 
-// A workload is a fixed series of batches.
+// A workload is a fixed series of batches. Its operations are either payments or reads.
 type workload struct {
 	name      string
 	batchSize int
-	batches   int // batches that are counted
-	warmUps   int // uncounted batches that are sent first, to fill the buffers
-	clusters  int // each has one server; with two clusters, every payment crosses them
-	idle      int // further numbered accounts, which no payment uses
+	batches   int  // batches that are counted
+	warmUps   int  // uncounted batches that are sent first, to fill the buffers
+	clusters  int  // each has one server; with two clusters, every payment crosses them
+	idle      int  // further numbered accounts, which no payment uses
+	customers int  // of shop payments
+	reads     bool // the operations are reads, which cause no background work
 	// summed is set if the measured cost must include the sums that servers cache in the background
 	// for reports (package view). These sums cover only named accounts.
 	summed bool
@@ -34,14 +36,17 @@ type workload struct {
 }
 
 var workloads = []workload{
-	{name: "shop", batchSize: 1000, batches: 8, warmUps: 1, clusters: 1, summed: true, prepare: prepareShop},
-	{name: "cross", batchSize: 1000, batches: 6, warmUps: 1, clusters: 2, summed: true, prepare: prepareShop},
+	{name: "shop", batchSize: 1000, batches: 8, warmUps: 1, clusters: 1, customers: 3000, summed: true, prepare: prepareShop},
+	{name: "cross", batchSize: 1000, batches: 6, warmUps: 1, clusters: 2, customers: 3000, summed: true, prepare: prepareShop},
 	{name: "plain", batchSize: 4096, batches: 8, warmUps: 1, clusters: 1, prepare: preparePlain},
 	// The warm-up includes the first checkpoint, which has to write every account.
 	{name: "idle", batchSize: 4096, batches: 8, warmUps: 6, clusters: 1, idle: 200_000, prepare: preparePlain},
+	// No tick comes during a batch, so its reads must fit into what a server allows in one tick.
+	{name: "statement", batchSize: 5, batches: 20, warmUps: 2, clusters: 1, reads: true, prepare: prepareStatements},
+	{name: "balance", batchSize: 100, batches: 10, warmUps: 1, clusters: 1, reads: true, prepare: prepareBalances},
 }
 
-const workloadNames = "shop, cross, plain or idle"
+const workloadNames = "shop, cross, plain, idle, statement or balance"
 
 const (
 	// batchTime passes on the replica's clock after each batch.
@@ -63,6 +68,14 @@ var smallStorage = daemon.Storage{
 	SumRows:         1 << 13,
 }
 
+func (w *workload) storage() daemon.Storage {
+	s := smallStorage
+	if w.reads {
+		s.HistoryBytes = readCacheBytes
+	}
+	return s
+}
+
 func workloadNamed(name string) (*workload, error) {
 	i := slices.IndexFunc(workloads, func(w workload) bool { return w.name == name })
 	if i < 0 {
@@ -71,7 +84,7 @@ func workloadNamed(name string) (*workload, error) {
 	return &workloads[i], nil
 }
 
-func (w *workload) payments() int { return w.batchSize * w.batches }
+func (w *workload) operations() int { return w.batchSize * w.batches }
 
 // drawn returns the number of payments including those of the warm-up.
 func (w *workload) drawn() int { return w.batchSize * (w.warmUps + w.batches) }
@@ -125,13 +138,10 @@ func preparePlain(ctx context.Context, w *workload, c *client.Client, inputs io.
 	return func(batch int) error { return transferAll(ctx, c, transfers[batch*w.batchSize:][:w.batchSize]) }, err
 }
 
-const (
-	currency      = "EUR"
-	customerCount = 3000
-)
+const currency = "EUR"
 
 func prepareShop(ctx context.Context, w *workload, c *client.Client, inputs io.Writer) (func(int) error, error) {
-	o := loadtest.Options{Workload: loadtest.Shop, Customers: customerCount}
+	o := loadtest.Options{Workload: loadtest.Shop, Customers: w.customers}
 	payments := w.drawPayments(o)
 	for i := range payments {
 		p := &payments[i]
