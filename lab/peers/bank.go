@@ -25,6 +25,9 @@ import (
 // paymentDeadline is the default of raftbank bench.
 const paymentDeadline = 10 * time.Second
 
+// replicas is the number of servers in a cluster.
+const replicas = 3
+
 // bank is a raftbank that lasts until the section cleans up.
 type bank struct {
 	system
@@ -47,7 +50,6 @@ func (s *sitting) startBank(ctx context.Context, program string, clusters int) (
 
 // newBank prepares such a bank.
 func (s *sitting) newBank(program string, clusters int) (*bank, error) {
-	const replicas = 3
 	ports, err := freeport.Take(clusters * replicas)
 	if err != nil {
 		return nil, err
@@ -166,37 +168,48 @@ func (b *bank) contender(name string, load loadtest.Options, viaHTTP bool) *cont
 
 // check reports an error if the bank has lost money or its replicas differ.
 func (b *bank) check(ctx context.Context) error {
-	return b.during(ctx, func() error {
-		c, err := b.target.Check(ctx)
-		if err == nil && (c.OK == nil || !*c.OK) {
-			return fmt.Errorf("the check after the load failed: %s", c.Note)
-		}
-		return err
-	})
+	return b.during(ctx, func() error { return b.checkRunning(ctx) })
+}
+
+// checkRunning is check for a bank that is not suspended.
+func (b *bank) checkRunning(ctx context.Context) error {
+	c, err := b.target.Check(ctx)
+	if err == nil && (c.OK == nil || !*c.OK) {
+		return fmt.Errorf("the check after the load failed: %s", c.Note)
+	}
+	return err
 }
 
 // serveHTTP adds a client server to a shop's bank, with a warm name cache. Its CPU time counts as
 // the servers'.
 func (s *sitting) serveHTTP(ctx context.Context, b *bank, load loadtest.Options) error {
-	ports, err := freeport.Take(1)
-	if err != nil {
-		return err
-	}
 	return b.during(ctx, func() error {
-		p, err := process.Start(b.servers.Program, filepath.Join(b.servers.Dir, "client.log"), nil,
-			"client", "--serve", "--config", b.servers.Config, "--port", fmt.Sprint(ports[0]))
-		if err != nil {
+		if err := s.startClientServer(ctx, b); err != nil {
 			return err
-		}
-		s.cleanups = append(s.cleanups, p.Kill)
-		b.pids, b.url = append(b.pids, p.Pid()), fmt.Sprintf("http://127.0.0.1:%d", ports[0])
-		b.target.Processes = b.pids
-		if err := awaitHTTP(ctx, b.url); err != nil {
-			return fmt.Errorf("%w\n%s", err, p.Log())
 		}
 		customers, shops := loadtest.ShopAccounts(load)
 		return mention(ctx, b.url, append(customers, shops...))
 	})
+}
+
+// startClientServer adds a client server to a running bank, as the last of its processes.
+func (s *sitting) startClientServer(ctx context.Context, b *bank) error {
+	ports, err := freeport.Take(1)
+	if err != nil {
+		return err
+	}
+	p, err := process.Start(b.servers.Program, filepath.Join(b.servers.Dir, "client.log"), nil,
+		"client", "--serve", "--config", b.servers.Config, "--port", fmt.Sprint(ports[0]))
+	if err != nil {
+		return err
+	}
+	s.cleanups = append(s.cleanups, p.Kill)
+	b.pids, b.url = append(b.pids, p.Pid()), fmt.Sprintf("http://127.0.0.1:%d", ports[0])
+	b.target.Processes = b.pids
+	if err := awaitHTTP(ctx, b.url); err != nil {
+		return fmt.Errorf("%w\n%s", err, p.Log())
+	}
+	return nil
 }
 
 // awaitHTTP waits until a client server is ready.

@@ -9,6 +9,9 @@
 // report.go lists its sections, and turns.go has the method by which they compare systems.
 // The files large_*.go have the aged bank and its readers, which report_large.go measures.
 // The files age_*.go have the steps that report_age.go runs on banks of different ages.
+// The files reads_*.go have a bank with a known history, its readers, and its throttled disks. On
+// those, report_cold.go measures payments beside readers, and report_coldids.go the id check; both
+// need root and cgroup v1. report_reads.go measures reads from memory.
 //
 // Fairness: every system runs with the same durability (what is acknowledged has been synced to disk, by
 // a majority where it is replicated), alone on the machine, with the settings that its users take for

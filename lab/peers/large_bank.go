@@ -178,20 +178,24 @@ func (b *protectedBank) pay(ctx context.Context, size bankSize, payments int) er
 	return err
 }
 
-// term returns the leader's Raft term, which each election raises.
-func (b *protectedBank) term() (term uint64, err error) {
-	_, err = process.Await(startBound, "the cluster has a leader", func() (bool, string) {
-		cluster := b.servers.Status().Cluster(1)
-		if leader := cluster.LeadingServer(); leader != nil {
-			term = leader.Term
+// term returns the sum of the leaders' Raft terms, which each election raises.
+func (b *bank) term() (term uint64, err error) {
+	_, err = process.Await(startBound, "every cluster has a leader", func() (bool, string) {
+		term = 0
+		for _, cluster := range b.servers.Status().Shards {
+			leader := cluster.LeadingServer()
+			if leader == nil {
+				return false, fmt.Sprint(cluster)
+			}
+			term += leader.Term
 		}
-		return term != 0, fmt.Sprint(cluster)
+		return term != 0, "no status"
 	})
 	return term, err
 }
 
 // electionsDuring runs a task and counts the elections meanwhile.
-func (b *protectedBank) electionsDuring(task func() error) (int, error) {
+func (b *bank) electionsDuring(task func() error) (int, error) {
 	before, err := b.term()
 	if err != nil {
 		return 0, err

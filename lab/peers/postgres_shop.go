@@ -56,10 +56,7 @@ END $$;
 //
 // Splitting the text at punctuation is much cheaper than to_tsvector, and finds the same words here.
 // A long pending list lets GIN insert in bulk; searches read that list too.
-const shopIndexes = `
-CREATE INDEX payments_customer ON payments (customer, paid_at);
-CREATE INDEX payments_shop ON payments (shop, paid_at);
-CREATE INDEX payments_time ON payments (paid_at);
+const shopIndexes = statementIndexes + `
 CREATE FUNCTION words(t text) RETURNS text[] LANGUAGE sql IMMUTABLE RETURN string_to_array(replace(replace(lower(t), '-', ' '), ':', ' '), ' ');
 CREATE INDEX payments_words ON payments USING gin (words(id || ' ' || reference)) WITH (gin_pending_list_limit = 16384);
 CREATE FUNCTION statement(account bigint) RETURNS SETOF payments LANGUAGE sql STABLE AS $$
@@ -69,6 +66,12 @@ $$;
 CREATE FUNCTION search(query text) RETURNS SETOF payments LANGUAGE sql STABLE AS $$
   SELECT * FROM payments WHERE words(id || ' ' || reference) @> words(query)
 $$;
+`
+
+const statementIndexes = `
+CREATE INDEX payments_customer ON payments (customer, paid_at);
+CREATE INDEX payments_shop ON payments (shop, paid_at);
+CREATE INDEX payments_time ON payments (paid_at);
 `
 
 // openShop creates the tables and the accounts of the shop workload. The fee account has the rows

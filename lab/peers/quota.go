@@ -26,10 +26,21 @@ var cgroupLayouts = []cgroupLayout{
 	{root: "/sys/fs/cgroup/cpu", limitFile: "cpu.cfs_quota_us", unlimited: "-1", periodFile: "cpu.cfs_period_us", periodFormat: "%d"},
 }
 
+// cgroup is a control group that this program has made.
+type cgroup struct{ dir string }
+
+func (g cgroup) write(file, value string) error {
+	return os.WriteFile(filepath.Join(g.dir, file), []byte(value), 0o644)
+}
+
+func (g cgroup) add(pid int) error { return g.write("cgroup.procs", strconv.Itoa(pid)) }
+
+func (g cgroup) remove() error { return os.Remove(g.dir) }
+
 // cpuGroup is a cgroup that limits the CPU time of one server.
 type cpuGroup struct {
 	cgroupLayout
-	dir string
+	cgroup
 }
 
 // newCPUGroup makes an empty group without a limit. Remove it after its process has exited.
@@ -42,7 +53,7 @@ func newCPUGroup() (*cpuGroup, error) {
 		if err != nil {
 			return nil, err
 		}
-		g := &cpuGroup{layout, dir}
+		g := &cpuGroup{layout, cgroup{dir}}
 		if err := g.write(g.periodFile, fmt.Sprintf(g.periodFormat, quotaPeriodUs)); err != nil {
 			return nil, errors.Join(err, g.remove())
 		}
@@ -50,14 +61,6 @@ func newCPUGroup() (*cpuGroup, error) {
 	}
 	return nil, errors.New("no cgroup file system is mounted")
 }
-
-func (g *cpuGroup) write(file, value string) error {
-	return os.WriteFile(filepath.Join(g.dir, file), []byte(value), 0o644)
-}
-
-func (g *cpuGroup) add(pid int) error { return g.write("cgroup.procs", strconv.Itoa(pid)) }
-
-func (g *cpuGroup) remove() error { return os.Remove(g.dir) }
 
 // limit allows a percentage of one core; 0 removes the limit.
 func (g *cpuGroup) limit(percent int) error {

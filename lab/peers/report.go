@@ -46,6 +46,12 @@ var sections = []section{
 	{"large", largeSection((*largeBench).busy)},
 	{"large-steady", largeSection((*largeBench).steady)},
 	{"age", (*sitting).byAge},
+	{"cold", coldPlain.section},
+	{"cold-text", coldText.section},
+	{"cold-filter", coldFilter.section},
+	{"cold-budget", coldBudget.section},
+	{"cold-ids", (*sitting).coldIDs},
+	{"reads", (*sitting).warm},
 }
 
 // sitting is one invocation of the report. Its exported fields are the JSON output.
@@ -60,6 +66,7 @@ type sitting struct {
 	payments int // of a run that has a fixed size
 	large    largeOptions
 	age      ageOptions
+	reads    readOptions
 	dir      string
 	out, log io.Writer
 	released string   // the last release's program, once it is built
@@ -77,7 +84,7 @@ func reportFlags(o *options) func(context.Context, *options) error {
 	}
 	only := flag.String("sections", "", "only these sections, separated by commas: "+strings.Join(names, ", "))
 	payments := flag.Int("payments", 200_000, "payments of a run in the sections disk and age")
-	flag.IntVar(&o.customers, "customers", loadtest.MaxCustomers, "customers in the sections shop, sustained, sdks and large; disk, release, capacity, clusters and age have a tenth of them")
+	flag.IntVar(&o.customers, "customers", loadtest.MaxCustomers, "customers in the sections shop, sustained, sdks and large; disk, release, capacity, clusters, age, cold and reads have a tenth of them")
 	flag.IntVar(&o.runs, "runs", 5, "alternating runs behind each ratio")
 	flag.DurationVar(&o.duration, "duration", 3*time.Second, "measured window in the sections shop, sdks, clusters, release and distance")
 	flag.DurationVar(&o.warmup, "warmup", 500*time.Millisecond, "load before it")
@@ -88,9 +95,13 @@ func reportFlags(o *options) func(context.Context, *options) error {
 	flag.IntVar(&large.earlier, "earlier", 10_000_000, "payments that the large bank has behind it")
 	flag.DurationVar(&large.interval, "interval", time.Minute, "time between the large bank's backups and reports; the section large lasts --runs of them")
 	flag.IntVar(&large.steadyRate, "steady-rate", 12_000, "payments per second in the section large-steady; choose 80% of the rate in the section large")
-	flag.StringVar(&large.keep, "keep-aged", "", "keep the aged banks of the sections large and age in this directory, and reuse them")
+	flag.StringVar(&large.keep, "keep-aged", "", "keep the aged banks of the sections large, age, cold and reads in this directory, and reuse them")
 	ages := flag.String("ages", "1000000,10000000,100000000", "payments that the banks of the section age have behind them, separated by commas")
 	extrapolateAbove := flag.Int("extrapolate-above", 10_000_000, "above this age, extrapolate the verification, the restore of three servers and the replacement")
+	var reads readOptions
+	flag.IntVar(&reads.history, "history", 2_500_000, "payments that the bank of the sections cold and reads has behind it; cold-ids has a tenth of them")
+	flag.DurationVar(&reads.phase, "phase", 6*time.Second, "measured time for each row of the sections cold and reads")
+	flag.IntVar(&reads.iops, "iops", 1000, "operations per second of each server's disk in the cold sections")
 	return func(ctx context.Context, o *options) error {
 		for name := range strings.SplitSeq(*only, ",") {
 			if *only != "" && !slices.Contains(names, name) {
@@ -106,7 +117,10 @@ func reportFlags(o *options) func(context.Context, *options) error {
 		if *long < time.Second || *quota != 0 && *quota < minQuotaPercent {
 			return fmt.Errorf("--long must be at least 1s, and --quota 0 or at least %d", minQuotaPercent)
 		}
-		s := &sitting{Started: time.Now(), Machine: loadtest.Machine(), o: o, payments: *payments, large: large, out: os.Stdout, log: os.Stderr}
+		if reads.history < minHistory || reads.phase < 100*time.Millisecond || reads.iops < 10 {
+			return fmt.Errorf("--history must be at least %d, --phase at least 100ms, and --iops at least 10", minHistory)
+		}
+		s := &sitting{Started: time.Now(), Machine: loadtest.Machine(), o: o, payments: *payments, large: large, reads: reads, out: os.Stdout, log: os.Stderr}
 		s.long, s.quotaPercent = *long, *quota
 		s.age.extrapolateAbove = *extrapolateAbove
 		var err error
@@ -177,6 +191,12 @@ func (s *sitting) logf(format string, args ...any) {
 func (s *sitting) fail(err error) {
 	s.Failures = append(s.Failures, err.Error())
 	_, _ = fmt.Fprintf(s.out, "**Failed:** %v\n\n", err)
+}
+
+// addRow adds a row to a table, and logs it at once.
+func (s *sitting) addRow(t *table, cells ...string) {
+	t.add(cells...)
+	s.logf("%s", strings.Join(cells, " | "))
 }
 
 func (s *sitting) print(tables ...*table) {

@@ -114,10 +114,7 @@ func rateTable(title string, contenders ...*contender) *table {
 	for _, c := range contenders {
 		failed := 0
 		for _, r := range c.Runs {
-			failed += r.Bench.Unavailable + r.Bench.Unknown
-			for _, n := range r.Bench.Aborted {
-				failed += n
-			}
+			failed += r.failed()
 		}
 		p99Us := c.median((*result).p99Us)
 		clientUs := c.mean(func(r *result) float64 { return measured(r.Bench.CPUUsPerTransfer.Client) }, (*result).payments)

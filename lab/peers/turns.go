@@ -132,6 +132,15 @@ func (r *result) totalUs() float64 { return r.serverUs() + measured(r.Bench.CPUU
 // estimatedRate is the number of payments per second if the busiest server had a core of its own.
 func (r *result) estimatedRate() float64 { return r.payments() / (r.BusiestUs / 1e6) }
 
+// failed is the number of payments that did not commit.
+func (r *result) failed() int {
+	failed := r.Bench.Unavailable + r.Bench.Unknown
+	for _, n := range r.Bench.Aborted {
+		failed += n
+	}
+	return failed
+}
+
 func (r *result) p50Us() float64 { return float64(r.Bench.LatencyUs.P50) }
 func (r *result) p99Us() float64 { return float64(r.Bench.LatencyUs.P99) }
 
