@@ -18,7 +18,7 @@ import (
 func TestOnlyThrottledRunsCount(t *testing.T) {
 	for _, layout := range cgroupLayouts {
 		for throttled, want := range map[int]error{89: errNotThrottled, 90: nil} {
-			g := &cpuGroup{layout, t.TempDir()}
+			g := &cpuGroup{layout, cgroup{t.TempDir()}}
 			wantLimit := func(want string) {
 				if got, _ := os.ReadFile(filepath.Join(g.dir, g.limitFile)); string(got) != want {
 					t.Errorf("%s is %q, want %q", g.limitFile, got, want)

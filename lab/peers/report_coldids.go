@@ -4,9 +4,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math/rand/v2"
 	"net/http"
 	"regexp"
 	"strconv"
+	"strings"
 	"sync/atomic"
 	"time"
 
@@ -15,7 +17,8 @@ import (
 	"raftbank/internal/frontend/loadtest"
 )
 
-const saturatingReaders = 48
+// readersPerCluster keep to their cluster. Otherwise all would end up waiting for the slowest one.
+const readersPerCluster = 16
 
 // coldClusters has the smallest caches, because its history is short.
 var coldClusters = coldVariant{title: "Id checks in three clusters", shop: true, flags: []string{"--index-memory", "1", "--history-memory", "1"}}
@@ -40,15 +43,19 @@ func (s *sitting) coldIDs(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
+		customers := map[shard.ID][]string{}
+		for _, name := range b.old.customers {
+			customers[b.home(name)] = append(customers[b.home(name)], name)
+		}
 		for _, row := range reuseRows {
 			before, err := b.skippedIDChecks(ctx)
 			if err != nil {
 				return err
 			}
-			r := &idReuser{application: b.application, batch: row.batch}
-			readers := &callers{count: saturatingReaders, request: b.readShortPage}
+			r := &idReuser{application: b.application, customers: customers, batch: row.batch}
+			readers := b.clusterReaders(customers)
 			reusers := &callers{count: row.callers, interval: row.interval, request: r.reuse}
-			cells, err := b.payBeside(ctx, &loadtest.HTTP{Bank: b.target, URL: b.url}, readers, reusers)
+			cells, err := b.payBeside(ctx, &loadtest.HTTP{Bank: b.target, URL: b.url}, append(readers, reusers)...)
 			if err != nil {
 				return fmt.Errorf("%s: %w", row.name, err)
 			}
@@ -56,12 +63,28 @@ func (s *sitting) coldIDs(ctx context.Context) error {
 			if err != nil {
 				return err
 			}
-			cells = append(cells, readers.cell(), fmt.Sprint(after-before))
+			cells = append(cells, joinCells(readers), fmt.Sprint(after-before))
 			cells = append(cells, r.cells()...)
-			s.addRow(t, append([]string{fmt.Sprintf("%d readers, and %s", readers.count, row.name), v.name}, cells...)...)
+			s.addRow(t, append([]string{fmt.Sprintf("%d readers per cluster, and %s", readersPerCluster, row.name), v.name}, cells...)...)
 		}
 		return b.checkRunning(ctx)
 	})
+}
+
+func (a *application) clusterReaders(customers map[shard.ID][]string) (all []*callers) {
+	for _, c := range a.servers.Topology.Clusters {
+		read := func(ctx context.Context) error { return a.get(ctx, statementPath+"20", pick(customers[c.Shard])) }
+		all = append(all, &callers{count: readersPerCluster, request: read})
+	}
+	return all
+}
+
+func joinCells(all []*callers) string {
+	var cells []string
+	for _, c := range all {
+		cells = append(cells, c.cell())
+	}
+	return strings.Join(cells, "; ")
 }
 
 var skippedMetric = regexp.MustCompile(`(?m)^raftbank_client_id_checks_skipped_total\S* (\S+)$`)
@@ -90,6 +113,7 @@ func (b *bank) skippedIDChecks(ctx context.Context) (sum float64, err error) {
 // only the id check can refuse it.
 type idReuser struct {
 	*application
+	customers           map[shard.ID][]string
 	batch               int
 	sent, refused, paid atomic.Int64
 }
@@ -115,18 +139,15 @@ func (r *idReuser) reuse(ctx context.Context) error {
 	return err
 }
 
-// accountsAwayFrom returns two customers whose clusters took no part in a payment.
+// accountsAwayFrom returns two customers whose cluster took no part in a payment.
 func (r *idReuser) accountsAwayFrom(p loadtest.Payment) (payer, payee string) {
-	for _, name := range r.old.customers {
-		if home := r.home(name); home == r.home(p.Customer) || home == r.home(p.Shop) {
-			continue
+	for home, names := range r.customers {
+		if home != r.home(p.Customer) && home != r.home(p.Shop) {
+			i := rand.IntN(len(names) - 1)
+			return names[i], names[i+1]
 		}
-		if payer != "" {
-			return payer, name
-		}
-		payer = name
 	}
-	panic("unreachable: a cluster has fewer than two customers")
+	panic("unreachable: a payment has at most two of the three clusters")
 }
 
 // home returns the shard of a named account.
