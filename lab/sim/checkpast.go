@@ -164,16 +164,7 @@ func queryState(state *ledger.State, q *wire.QueryRequest) ([]byte, error) {
 
 // queryView is queryState for a view with further options.
 func queryView(v *view.View, q *wire.QueryRequest) ([]byte, error) {
-	answer, err := replica.HandleQuery(v, q)
-	// A handler may return slow work instead of an answer: a count of the accounts, or a scan of
-	// the history. Do that work here at once.
-	if after, counts := answer.(view.AfterCount); counts && err == nil {
-		answer = after(v, v.State.Count())
-	}
-	if scan, long := answer.(*view.Scan); long && err == nil {
-		scan.Run(v.State.Archive())
-		answer, err = scan.Answer(v)
-	}
+	answer, err := v.Complete(replica.HandleQuery(v, q))
 	if err != nil {
 		return nil, err
 	}

@@ -522,6 +522,7 @@ func (s *server) save(job *store.Job) {
 // runJob runs a background job after a delay, during which the replica may apply further entries.
 func (s *server) runJob(job *replica.Job) {
 	s.after(s.jobUs(), func() {
+		job.TimeIsUp = func() bool { return s.rng.chance(0.3) }
 		job.Run()
 		s.finishedJobs = append(s.finishedJobs, job)
 		s.wake()

@@ -1,9 +1,6 @@
 package ledger
 
-import (
-	"raftbank/internal/core/accounts"
-	"raftbank/internal/core/shard"
-)
+import "raftbank/internal/core/shard"
 
 // AccountChange is one version of an account's settings. Version 0 is the opening.
 type AccountChange struct {
@@ -16,31 +13,37 @@ type AccountChange struct {
 // AccountChange returns a version of a customer's account. ok is false if there is no such account
 // or version, and while the SettingsIndex is incomplete.
 func (s *State) AccountChange(a shard.Account, version uint32) (c AccountChange, ok bool) {
-	slot := s.accounts.Find(a, 0)
-	if slot == accounts.NoSlot || a.OfBank() || version > s.accounts.At(slot).Version {
+	t, ok := s.Timeline(a, 0)
+	if !ok {
+		return c, false
+	}
+	return s.accountChange(&t, version)
+}
+
+func (s *State) accountChange(t *Timeline, version uint32) (c AccountChange, ok bool) {
+	if t.number.OfBank() || version > t.account.Version {
 		return c, false
 	}
 	var row Row
-	c.Settings, ok = s.settingsVersion(slot, version, &row)
+	c.Settings, ok = s.settingsVersion(t, version, &row)
 	c.TimeNs, c.Actor = row.TimeNs, s.ActorOf(&row)
 	if ok && version > 0 {
-		c.Before, ok = s.settingsVersion(slot, version-1, &row)
+		c.Before, ok = s.settingsVersion(t, version-1, &row)
 	}
 	return c, ok
 }
 
 // settingsVersion reads one version of an account's settings, and its row.
-func (s *State) settingsVersion(slot int, version uint32, row *Row) (v Settings, ok bool) {
-	id := s.accounts.Identity(slot)
+func (s *State) settingsVersion(t *Timeline, version uint32, row *Row) (v Settings, ok bool) {
 	if version == 0 {
-		s.history.Read(id.OpenedRow, row) // the genesis row for a founding account
-		v.Account = id.Number
+		s.history.Read(t.openedRow, row) // the genesis row for a founding account
+		v.Account = t.number
 		if row.Kind == RowOpen {
 			v.CreditLine, v.Cap = row.Record.amount(), row.Record.Cap()
 		}
 		return v, true
 	}
-	position, ok := s.settings.Get(SettingsKey{id.Number, version})
+	position, ok := s.settings.Get(SettingsKey{t.number, version})
 	if !ok {
 		return v, false
 	}

@@ -6,8 +6,7 @@ import "raftbank/internal/core/shard"
 // be used by another goroutine while entries are applied, so long reads do not delay payments. One
 // goroutine uses it at a time.
 type Archive struct {
-	// rows has only a shard, a genesis, a placement, a history and recent actors. Methods that need
-	// more must not be called.
+	// rows has only the fields that Renew sets. Methods that need more must not be called.
 	rows State
 	// Pause, if set, is called between the chunks of a report's read, which can take seconds. It
 	// may sleep.
@@ -20,21 +19,31 @@ func (a *Archive) pause() {
 	}
 }
 
-// Snapshotter is a History that can be read by another goroutine while rows are appended.
-type Snapshotter interface {
-	// Snapshot returns the rows that exist now. The result must only be read.
-	Snapshot() History
+// Archive returns the rows that exist now. If the history is not a DiskHistory, the archive shares
+// it and must stay on the State's goroutine.
+func (s *State) Archive() *Archive {
+	a := new(Archive)
+	s.Renew(a)
+	return a
 }
 
-// Archive returns the rows that exist now. If the history is not a Snapshotter, as the one in
-// memory is not, the archive shares it and must stay on the State's goroutine.
-func (s *State) Archive() *Archive {
-	a := &Archive{rows: State{shard: s.shard, genesis: s.genesis, placement: s.placement, history: s.history}}
-	a.rows.actors.recent = s.actors.recent
-	if h, ok := s.history.(Snapshotter); ok {
-		a.rows.history = h.Snapshot()
+// Renew makes an idle Archive of this State, or a zero one, show the rows that exist now.
+func (s *State) Renew(a *Archive) {
+	rows := &a.rows
+	rows.shard = s.shard
+	rows.genesis = s.genesis
+	rows.placement = s.placement
+	rows.actors.recent = s.actors.recent
+	rows.settings = s.settings
+	rows.refunds.committed = s.refunds.committed
+	switch h, onDisk := s.history.(DiskHistory); {
+	case !onDisk:
+		rows.history = s.history
+	case rows.history == nil:
+		rows.history = h.Snapshot()
+	default:
+		h.Renew(rows.history)
 	}
-	return a
 }
 
 // Shard returns the shard whose rows these are.

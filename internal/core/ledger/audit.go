@@ -344,6 +344,14 @@ type ClosingPlace struct {
 // maxSkippedSlots bounds the accounts that one call of Closing examines with BankOnly.
 const maxSkippedSlots = 1 << 14
 
+// slots returns how many accounts a page of n examines at most.
+func (p ClosingPlace) slots(n int) int {
+	if p.BankOnly {
+		return maxSkippedSlots
+	}
+	return n
+}
+
 // Closing returns up to n accounts with their posted sums at an audit's cut, starting at from. next
 // is where to continue, or nil at the end. ok is false if the cut is unknown or from is invalid. No
 // transfer of the snapshot may still be prepared (see PreparedBefore).
@@ -354,10 +362,7 @@ func (s *State) Closing(number uint32, from ClosingPlace, n int) (list []Named, 
 	if c == nil {
 		return nil, nil, false
 	}
-	read, slots := 0, n
-	if from.BankOnly {
-		slots = maxSkippedSlots
-	}
+	read, slots := 0, from.slots(n)
 	for i := from.Slot; i < s.accounts.Len(); i++ {
 		if i-from.Slot == slots || len(list) == n {
 			return list, &ClosingPlace{Slot: i, BankOnly: from.BankOnly}, true

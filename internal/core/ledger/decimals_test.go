@@ -96,7 +96,8 @@ func TestPastSettings(t *testing.T) {
 	s.IndexSettings(0, int(s.RowCount()))
 	for version, at := range times {
 		for _, at := range []int64{at, at + 9} {
-			v, ok := s.SettingsAt(a, at)
+			timeline, _ := s.Timeline(a, 0)
+			v, ok := s.settingsAt(&timeline, at)
 			require.True(t, ok, "at %d", at)
 			require.Equal(t, Units(100+uint64(version)), v.CreditLine, "at %d", at)
 			require.Equal(t, uint32(version), v.Version, "at %d", at)

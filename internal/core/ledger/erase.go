@@ -36,7 +36,7 @@ func (s *State) erase(r *codec.Reader) Result {
 func (s *State) eraseText(r Record) {
 	s.write(s.newRow(RowErase, Committed, s.audit.epoch), Operation{r}, nil)
 	s.erased.rows = append(s.erased.rows, erasedBy(&r)...)
-	s.erased.announce(r.ID())
+	s.erased.announce(r)
 }
 
 func (s *State) endErasing() {

@@ -12,8 +12,8 @@ type erasures struct {
 // A watch is a node of a linked list. The State points only to the last node, so an abandoned watch
 // is garbage collected and need not be closed.
 type ErasureWatch struct {
-	id   TransferID
-	next *ErasureWatch // nil at the end, which has no id yet
+	erasure Record        // of the RowErase
+	next    *ErasureWatch // nil at the end, which has no erasure yet
 }
 
 // WatchErasures returns a watch that begins now.
@@ -24,21 +24,35 @@ func (s *State) WatchErasures() *ErasureWatch {
 	return s.erased.watch
 }
 
-// announce reports an erasure to all watches. An erasure of an account's metadata has no id, and is
-// left out.
-func (e *erasures) announce(id TransferID) {
-	if e.watch == nil || id.IsZero() {
+// announce reports an erasure to all watches.
+func (e *erasures) announce(r Record) {
+	if e.watch == nil {
 		return
 	}
-	*e.watch = ErasureWatch{id: id, next: new(ErasureWatch)}
+	*e.watch = ErasureWatch{erasure: r, next: new(ErasureWatch)}
 	e.watch = e.watch.next
 }
 
-// Erased returns the operations whose text has been erased since the watch began.
+// Erased returns the operations whose text has been erased since the watch began. An erasure of an
+// account's metadata has no id, and is left out.
 func (w *ErasureWatch) Erased() map[TransferID]bool {
 	ids := map[TransferID]bool{}
 	for ; w.next != nil; w = w.next {
-		ids[w.id] = true
+		if id := w.erasure.ID(); !id.IsZero() {
+			ids[id] = true
+		}
 	}
 	return ids
+}
+
+// Rows yields the positions of the rows that have been erased since the watch began, including
+// those of metadata.
+func (w *ErasureWatch) Rows(yield func(position uint64) bool) {
+	for ; w.next != nil; w = w.next {
+		for _, position := range erasedBy(&w.erasure) {
+			if !yield(position) {
+				return
+			}
+		}
+	}
 }

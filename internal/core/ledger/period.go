@@ -116,7 +116,7 @@ func (c *PeriodCursor) parse(sealed string) error {
 
 // PeriodPage is a page of the statement of a period.
 type PeriodPage struct {
-	// Lines are newest first. Their After has only the sums until State.CompletePeriod is called.
+	// Lines are newest first. Their After has only the sums until CompletePeriod is called.
 	Lines []StatementLine
 	// Closing is the balance at the end of the period. It is nil while pages are still skipping
 	// later lines. Opening is the balance at its start, and is only set on the last page.
@@ -260,13 +260,13 @@ func (p *periodReader) line(l *link) StatementLine {
 }
 
 // CompletePeriod gives the lines of a page the account's currency, and the settings at their dates.
-func (s *State) CompletePeriod(a shard.Account, c shard.Currency, lines []StatementLine) {
-	now, _ := s.Share(a, c)
+func (a *Archive) CompletePeriod(t *Timeline, lines []StatementLine) {
+	now := t.account
 	settings := func(l *StatementLine) (PastSettings, bool) {
 		if l.Row.DateNs() < l.Row.TimeNs {
-			return s.SettingsAt(a, l.Row.DateNs())
+			return a.rows.settingsAt(t, l.Row.DateNs())
 		}
-		return s.SettingsBefore(a, l.Row.Position)
+		return a.rows.settingsBefore(t, l.Row.Position)
 	}
 	if len(lines) == 0 {
 		return

@@ -252,8 +252,11 @@ func (s *State) Read(position uint64, r *Row) { s.history.Read(position, r) }
 
 // Screen reports for each id whether Lookup may find it. It rules out nearly all unused ids, at a
 // fraction of the cost of Lookup.
-func (s *State) Screen(ids []TransferID) (maybe []bool) {
-	maybe = make([]bool, len(ids))
+func (s *State) Screen(ids []TransferID) (maybe []bool) { return s.screen(ids, nil) }
+
+// screen is Screen, but reuses the memory of maybe.
+func (s *State) screen(ids []TransferID, maybe []bool) []bool {
+	maybe = slices.Grow(maybe[:0], len(ids))[:len(ids)]
 	for from := 0; from < len(ids); from += warmAhead {
 		to := min(from+warmAhead, len(ids))
 		s.ids.Screen(ids[from:to], maybe[from:to])

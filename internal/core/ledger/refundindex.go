@@ -21,7 +21,8 @@ type RefundKey struct {
 // it, so it must have the key of every row with Row.RefundKey, and a failure to read it is fatal.
 type RefundIndex interface {
 	// Get returns the positions in a payment's keys, in any order. The result may contain
-	// duplicates, and positions beyond the end of the history.
+	// duplicates, and positions beyond the end of the history. With a DiskHistory, any goroutine
+	// may call it.
 	Get(payment TransferID) []uint64
 	// Put adds a key.
 	Put(RefundKey)

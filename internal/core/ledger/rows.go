@@ -148,6 +148,19 @@ func (s *State) answerContent(row *Row, op Operation, digest *Digest) Result {
 	return s.answerRow(row, s.matches(row, digest))
 }
 
+// FinalResult returns what applying a valid operation would return, if its id has a final outcome.
+// That never changes, so it can be reported without a log entry. digest is as for answerContent.
+func (s *State) FinalResult(op Operation, digest *Digest) (res Result, final bool) {
+	if op.ChangesHold() { // it has the id of its hold
+		return res, false
+	}
+	row, known := s.known(op.ID())
+	if !known || row.State == Prepared {
+		return res, false
+	}
+	return s.answerContent(row, op, digest), true
+}
+
 func (s *State) answerRow(row *Row, same bool) Result {
 	if same {
 		res := row.result()
@@ -194,13 +207,16 @@ func (s *State) digestOf(r *Row) Digest {
 	return s.operationAt(r.Position).Digest()
 }
 
+// usualRecords is the length of a payment with a fee and a reference.
+const usualRecords = 4
+
 // operationAt reads the operation whose first row is at a position. The rows of a commit or an abort
 // have no text.
 func (s *State) operationAt(position uint64) Operation {
-	var op Operation
-	var r Row
+	op := make(Operation, 0, usualRecords)
+	r := &s.scratch.read
 	for p := position; p < s.history.Len(); p++ {
-		s.history.Read(p, &r)
+		s.history.Read(p, r)
 		if p > position && !r.Continuation {
 			break
 		}
@@ -221,8 +237,9 @@ func (s *State) operationOf(r *Row) (op Operation, part int) {
 		return Operation{r.Record}, 0
 	}
 	first := r.Position
-	for before := *r; before.Continuation; first-- {
-		s.history.Read(first-1, &before)
+	for later := r.Continuation; later; first-- {
+		s.history.Read(first-1, &s.scratch.read)
+		later = s.scratch.read.Continuation
 	}
 	return s.operationAt(first), int(r.Position - first)
 }

@@ -1,9 +1,6 @@
 package ledger
 
-import (
-	"raftbank/internal/core/accounts"
-	"raftbank/internal/core/shard"
-)
+import "raftbank/internal/core/shard"
 
 // Every change of an account's credit line or state leaves a row of kind RowSet with the account's
 // new version. These rows are not linked to the account's other rows, so an index finds them. The
@@ -19,7 +16,7 @@ type SettingsKey struct {
 // SettingsIndex finds the rows that changed accounts' settings. It is called like History.
 type SettingsIndex interface {
 	// Get returns the position of the row that created a version, or false if it is not indexed
-	// yet.
+	// yet. With a DiskHistory, any goroutine may call it.
 	Get(SettingsKey) (position uint64, ok bool)
 	// Put notes that position. It may be called more than once for a row.
 	Put(key SettingsKey, position uint64)
@@ -90,25 +87,32 @@ type PastSettings struct {
 // SettingsBefore returns the settings of a customer's account as the rows before a position left
 // them. ok is false if the shard has no such account, or while the index is incomplete.
 func (s *State) SettingsBefore(a shard.Account, position uint64) (v PastSettings, ok bool) {
-	return s.settingsAfter(a, func(r *Row) bool { return r.Position < position })
+	t, ok := s.Timeline(a, 0)
+	if !ok {
+		return v, false
+	}
+	return s.settingsBefore(&t, position)
 }
 
-// SettingsAt is SettingsBefore for a time in Unix nanoseconds. Changes at that very time count.
-func (s *State) SettingsAt(a shard.Account, timeNs int64) (v PastSettings, ok bool) {
-	return s.settingsAfter(a, func(r *Row) bool { return r.TimeNs <= timeNs })
+func (s *State) settingsBefore(t *Timeline, position uint64) (v PastSettings, ok bool) {
+	return s.settingsAfter(t, func(r *Row) bool { return r.Position < position })
+}
+
+// settingsAt is settingsBefore for a time in Unix nanoseconds. Changes at that very time count.
+func (s *State) settingsAt(t *Timeline, timeNs int64) (v PastSettings, ok bool) {
+	return s.settingsAfter(t, func(r *Row) bool { return r.TimeNs <= timeNs })
 }
 
 // settingsAfter returns the settings after the newest change whose row satisfies counts. It does a
 // binary search over the account's versions, so counts must be true for all changes before one for
 // which it is true.
-func (s *State) settingsAfter(a shard.Account, counts func(*Row) bool) (v PastSettings, ok bool) {
-	slot := s.accounts.Find(a, 0)
-	if slot == accounts.NoSlot || a.OfBank() {
+func (s *State) settingsAfter(t *Timeline, counts func(*Row) bool) (v PastSettings, ok bool) {
+	a, now := t.number, &t.account
+	if a.OfBank() {
 		return v, false
 	}
-	now := s.accounts.At(slot)
 	if now.Version == 0 {
-		return PastSettings{Settings: Settings{Account: a, CreditLine: now.CreditLine, Cap: s.accounts.Cap(slot)}}, true
+		return PastSettings{Settings: Settings{Account: a, CreditLine: now.CreditLine, Cap: t.cap}}, true
 	}
 	var row Row
 	for lo, hi := uint32(0), now.Version; lo < hi; {
@@ -125,8 +129,8 @@ func (s *State) settingsAfter(a shard.Account, counts func(*Row) bool) (v PastSe
 		}
 	}
 	v.Account = a
-	if id := s.accounts.Identity(slot); v.Version == 0 && id.Name != "" {
-		s.history.Read(id.OpenedRow, &row)
+	if v.Version == 0 && !t.founding {
+		s.history.Read(t.openedRow, &row)
 		v.CreditLine, v.Cap = row.Record.amount(), row.Record.Cap()
 	}
 	return v, true
@@ -140,13 +144,13 @@ func (v Settings) ApplyTo(a *Account) {
 
 // usePastSettings gives each line of a statement the settings at its row. The lines must be newest
 // first.
-func (s *State) usePastSettings(a shard.Account, lines []StatementLine) {
+func (s *State) usePastSettings(t *Timeline, lines []StatementLine) {
 	var then PastSettings
 	known := false
 	for i := range lines {
 		l := &lines[i]
 		if !known || then.Since > l.Row.Position {
-			if then, known = s.SettingsBefore(a, l.Row.Position); !known {
+			if then, known = s.settingsBefore(t, l.Row.Position); !known {
 				return
 			}
 		}

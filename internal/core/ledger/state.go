@@ -60,12 +60,15 @@ type scratch struct {
 	results  []Result
 	postings []posting
 	row      Row
+	read     Row // of operationAt and operationOf
 	parts    [MaxParts + 1]Record
-	votes    []int    // of applyFinishVotes
-	ahead    []Record // of warmVotes
-	slots    []int32  // of warmAccounts and warmVotes
-	warmed   uint64   // see warm.go
-	alone    bool     // the entry has one command with one item
+	votes    []int        // of applyFinishVotes
+	ahead    []Record     // of warmVotes
+	slots    []int32      // of warmAccounts and warmVotes
+	ids      []TransferID // of ScreenOperations, as is maybe
+	maybe    []bool
+	warmed   uint64 // see warm.go
+	alone    bool   // the entry has one command with one item
 }
 
 // New returns the state of a shard before its first entry, with history and index in memory. On a

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"hash/crc32"
 
-	"raftbank/internal/core/accounts"
 	"raftbank/internal/core/shard"
 )
 
@@ -41,14 +40,13 @@ func (s *State) rowOf(a shard.Account, at uint64, r *Row) (before uint64, ok boo
 // that row on. r must be in the account's chain, so no earlier part names the account.
 func (s *State) effectOn(a shard.Account, c shard.Currency, r *Row) (rest Operation, e effect) {
 	op, first := s.operationOf(r)
-	op = op.WithoutText()
 	if r.Kind == RowIntra && r.Reason == ReasonRestored {
 		defer func() { e = e.withoutHold() }()
 	}
 	if !a.OfBank() {
-		return op[first:], op.net(a)
+		return op[first:], op.WithoutText().net(a)
 	}
-	return op[first:], s.placement.eras[s.placement.eraAt(r.Position)].bankEffect(op, &Cursor{Account: a, Currency: c})
+	return op[first:], s.placement.eras[s.placement.eraAt(r.Position)].bankEffect(op.WithoutText(), &Cursor{Account: a, Currency: c})
 }
 
 // sumsBefore undoes a row: given an account's sums s after the row, it returns those before it. e
@@ -97,6 +95,7 @@ func sumsBefore(s Sums, r *Row, e *effect) (Sums, bool) {
 type StatementLine struct {
 	Row     Row
 	Parts   Operation // the operation's parts, from the first that names the account
+	Records Operation // Parts, and the link and text that follow their rows
 	Debit   bool      // Amount was debited, not credited
 	Amount  Amount    // the net amount, including what was captured from a hold
 	Opening bool      // the line is the account's opening
@@ -118,6 +117,7 @@ func (l *StatementLine) describe(op Operation, e effect) {
 	if l.Row.Record.kind() == KindDecrease {
 		whole = effect{amount: l.Row.Available}
 	}
+	l.Records = op
 	l.Parts = op.Parts()
 	l.Debit = whole.debit
 	l.Amount = whole.amount
@@ -141,28 +141,43 @@ type Cursor struct {
 // For an account that is not on this shard, it returns no lines and no error. Errors: ErrCursor,
 // ErrStatement.
 func (s *State) Statement(a shard.Account, c shard.Currency, from *Cursor, n int) (lines []StatementLine, next *Cursor, err error) {
-	lines, next, err = s.statement(a, c, from, n)
-	s.usePastSettings(a, lines)
+	t, ok := s.Timeline(a, c)
+	if !ok {
+		return nil, nil, nil
+	}
+	return s.statement(&t, from, n)
+}
+
+// Statement is State.Statement at the moment of a Timeline, which must be no newer than a.
+func (a *Archive) Statement(t *Timeline, from *Cursor, n int) (lines []StatementLine, next *Cursor, err error) {
+	return a.rows.statement(t, from, n)
+}
+
+func (s *State) statement(t *Timeline, from *Cursor, n int) (lines []StatementLine, next *Cursor, err error) {
+	lines, next, err = s.statementLines(t, from, n)
+	s.usePastSettings(t, lines)
 	return lines, next, err
 }
 
-// statement is Statement with the account's current settings in every line.
-func (s *State) statement(a shard.Account, c shard.Currency, from *Cursor, n int) (lines []StatementLine, next *Cursor, err error) {
-	i := s.accounts.Find(a, c)
-	if i == accounts.NoSlot {
-		return nil, nil, nil
-	}
-	account := s.accounts.At(i).Account
-	at := Cursor{Account: a, Currency: account.Currency, Row: s.accounts.At(i).LastRow, Sums: account.Sums}
+// usualLines is how many lines of a statement are allocated at first. Most pages have no more.
+const usualLines = 50
+
+// statementLines is statement with the account's current settings in every line.
+func (s *State) statementLines(t *Timeline, from *Cursor, n int) (lines []StatementLine, next *Cursor, err error) {
+	a, account := t.number, t.account
+	at := Cursor{Account: a, Currency: account.Currency, Row: t.lastRow, Sums: account.Sums}
 	if from != nil {
 		at = *from
-		if from.Account != a || from.Currency != account.Currency || from.Row > s.history.Len() {
+		if from.Account != a || from.Currency != account.Currency || from.Row > t.rows {
 			return nil, nil, fmt.Errorf("%w: it is for account %s at row %d, but the request is for account %s, and %s has %d rows",
-				ErrCursor, from.Account, from.Row, a, s.shard, s.history.Len())
+				ErrCursor, from.Account, from.Row, a, s.shard, t.rows)
 		}
 	}
+	lines = make([]StatementLine, 0, min(n, usualLines))
+	var l StatementLine // outside the loop, because reading a row moves it to the heap
 	for at.Row > 0 && len(lines) < n {
-		l, row := StatementLine{After: account}, at.Row
+		row := at.Row
+		l = StatementLine{After: account}
 		l.After.Sums = at.Sums
 		before, ok := s.rowOf(a, row, &l.Row)
 		if !ok {

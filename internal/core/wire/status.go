@@ -28,6 +28,13 @@ func (m *Reply) SetDistant() { m.Body = append(m.Body, 1) }
 // Distant reports whether SetDistant was called.
 func (m *Reply) Distant() bool { return len(m.Body) > 4 && m.Body[4]&1 != 0 }
 
+// SetCheckingIDs records in a keepalive that a lookup of its connection waits for the disk, because
+// the shard may have some of its ids. Older clients ignore it.
+func (m *Reply) SetCheckingIDs() { m.Body = []byte{1} }
+
+// CheckingIDs reports whether SetCheckingIDs was called on a keepalive.
+func (m *Reply) CheckingIDs() bool { return len(m.Body) > 0 && m.Body[0]&1 != 0 }
+
 // SetCommitNs adds a commit time to the reply to a TransferRequest. It applies to every committed
 // transfer in the reply that has no time of its own.
 func (m *Reply) SetCommitNs(ns int64) { m.Applied = uint64(ns) }

@@ -77,7 +77,7 @@ func TestBackupRepairsALostBlock(t *testing.T) {
 			s.erase(21)
 		},
 		"unable to start": func(s *agedSite) {
-			s.ask(s.leader(1), &wire.TransferRequest{Records: agedPayment(200)}) // the replay reads its row
+			s.propose(agedPayment(200)) // the replay reads its row
 			s.lose(s.rowOf(200))
 			for _, id := range s.servers(1) {
 				s.kill(id)

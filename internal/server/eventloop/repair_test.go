@@ -43,7 +43,7 @@ func newAgedSite(t *testing.T, o agedOptions) *agedSite {
 		for i := range 20 {
 			records = append(records, agedPayment(n+i)...)
 		}
-		s.ask(s.leader(1), &wire.TransferRequest{Records: records})
+		s.propose(records)
 		s.tick(2)
 	}
 	s.rows = s.leader(1).state().RawRows(0, 1600)
@@ -65,6 +65,19 @@ func (s *agedSite) ask(n *node, m wire.Message) *wire.Reply {
 	n.inbox = append(n.inbox, Input{Conn: askConn, Message: m})
 	s.run()
 	return s.reply
+}
+
+// propose puts transfers into one entry without looking up their ids first, as a leader does if few
+// of them are old.
+func (s *agedSite) propose(records []ledger.Record) {
+	s.commit(ledger.Command{Kind: ledger.CmdTransfer, Records: records})
+}
+
+func (s *agedSite) commit(c ledger.Command) {
+	n := s.leader(1)
+	require.NoError(s.t, n.group().Propose(ledger.EncodeEntry(&ledger.Entry{TimeNs: 1, Commands: []ledger.Command{c}})))
+	n.due = true
+	s.run()
 }
 
 // flip changes a bit of the first history file. A negative offset counts from its end.
@@ -139,7 +152,7 @@ func TestReadsWaitForTheRepair(t *testing.T) {
 	s := newAgedSite(t, agedOptions{servers: 3})
 	n, id := s.leader(1), agedPayment(20).ID()
 	replica := n.server.Replica()
-	for _, m := range []wire.Message{
+	for i, m := range []wire.Message{
 		allRows(),
 		&wire.QueryRequest{Kind: query.Transfer.Number, Strong: true, ID: id},
 		&wire.QueryRequest{Kind: query.Statement.Number, Strong: true, Account: 21},
@@ -152,7 +165,7 @@ func TestReadsWaitForTheRepair(t *testing.T) {
 		t.Logf("%T %+v", m, m)
 
 		// A read that meets the damage gets BUSY, and no partial answer.
-		n.state().Rows(500, 1) // this read evicts the cached block
+		s.erase(500 + i) // this empties the caches
 		s.damageRow(n.id, s.rowOf(20))
 		s.replies = 0
 		s.wantReply(s.ask(n, m), wire.StatusBusy, "rows 31 to 61 of the history of C1 are damaged")
@@ -207,7 +220,7 @@ func TestHalfAppliedEntryPaysOnce(t *testing.T) {
 	s := newAgedSite(t, agedOptions{servers: 3})
 	n := s.leader(1)
 	s.damageRow(n.id, s.rowOf(20))
-	s.ask(n, &wire.TransferRequest{Records: append(agedPayment(900), agedPayment(20)...)})
+	s.propose(append(agedPayment(900), agedPayment(20)...))
 	s.wantStalled(n.id)
 	s.checkBank()
 	s.wantRows()
@@ -296,7 +309,7 @@ func TestRestartIsUnsafeIfItNeedsALostBlock(t *testing.T) {
 		"old row":    {func(s *agedSite) uint64 { return s.rowOf(200) }, false},
 		"recent row": {func(s *agedSite) uint64 { return s.nodes[1].server.store.Last().Rows - store.BlockRows }, true},
 		"old row that the log reads": {func(s *agedSite) uint64 {
-			s.ask(s.leader(1), &wire.TransferRequest{Records: agedPayment(200)})
+			s.propose(agedPayment(200))
 			return s.rowOf(200)
 		}, true},
 	} {

@@ -17,6 +17,7 @@ import (
 	"raftbank/internal/core/wire"
 	"raftbank/internal/server/raftgroup"
 	"raftbank/internal/server/replica"
+	"raftbank/internal/server/view"
 	"raftbank/internal/storage/datadir"
 	"raftbank/internal/storage/raftlog"
 	"raftbank/internal/storage/store"
@@ -57,6 +58,10 @@ type site struct {
 	// reply is the last of the replies to askConn.
 	reply   *wire.Reply
 	replies int
+	answers []*wire.Reply // all of them but keepalives
+	watched bool          // as in siteOptions
+	// holdJobs makes servers keep their jobs in node.held, instead of running them.
+	holdJobs bool
 }
 
 // node is one server and its disk.
@@ -72,12 +77,15 @@ type node struct {
 	failed         error // why it stopped by itself
 	installs       int
 	aheadNs        int64 // how far the server's clock is ahead
+	reads          diskReads
+	held           []*replica.Job
 }
 
 // siteOptions describes the first cluster of a site.
 type siteOptions struct {
 	seed    uint64
 	servers int
+	watched bool // its servers count their reads, and have a search index
 }
 
 // newSite starts the cluster C1 and waits until it has opened the bank.
@@ -90,7 +98,7 @@ func newSite(t *testing.T, o siteOptions) *site {
 	s := &site{
 		t: t, topology: &shard.Topology{OpeningBalance: siteOpening, Clusters: []shard.Cluster{c}}, nodes: map[shard.ServerID]*node{},
 		keys:   &txn.KeyRing{Bank: txn.BankID{1}, Keys: []txn.Key{{ID: 1, Secret: [32]byte{7}}}},
-		random: rand.New(rand.NewPCG(o.seed, 0)), segmentBytes: 8 << 10,
+		random: rand.New(rand.NewPCG(o.seed, 0)), segmentBytes: 8 << 10, watched: o.watched,
 		paid: map[ledger.TransferID]shard.Account{}, sent: map[uint64]ledger.Transfer{}, leaders: map[[2]uint64]uint64{},
 	}
 	s.startAll(1)
@@ -151,15 +159,23 @@ func (s *site) start(id shard.ServerID) {
 		return
 	}
 	_, cluster, _ := n.topology.Server(id)
-	dir, err := datadir.Open(n.fs, "data", datadir.Identity{Bank: s.keys.Bank, Shard: cluster.Shard, Server: id, Incarnation: 1 + s.random.Uint32N(1<<30)})
+	var fs vfs.FS = n.fs
+	var index view.SearchIndex
+	filterBytes := int64(4096)
+	if s.watched {
+		fs = n.reads.watch(fs)
+		index = s.searchIndex()
+		filterBytes = 1 << 20
+	}
+	dir, err := datadir.Open(fs, "data", datadir.Identity{Bank: s.keys.Bank, Shard: cluster.Shard, Server: id, Incarnation: 1 + s.random.Uint32N(1<<30)})
 	require.NoError(s.t, err)
 	n.server, n.failed = New(Options{
 		Dir: dir, Random: s.random.Uint64(), Replace: n.replace, Force: n.force, NoFounding: s.noFounding,
-		Store:        store.Options{Table: n.table, Window: 64, CacheBytes: 4096, FilterBytes: 4096, HistoryBytes: s.historyBytes},
+		Store:        store.Options{Table: n.table, Window: 64, CacheBytes: 4096, FilterBytes: filterBytes, HistoryBytes: s.historyBytes},
 		Log:          raftlog.Options{SegmentBytes: s.segmentBytes, MemoryBytes: s.logMemoryBytes},
 		Scrub:        s.scrub,
 		Checkpointer: store.CheckpointerOptions{EveryBytes: 16 << 10, MaxLogBytes: s.maxLogBytes},
-		Replica:      replica.Options{Server: id, Topology: n.topology, Keys: s.keys, Limits: replica.Limits{PartBytes: 8 << 10, PartBytesPerTick: 64 << 10, ScanBudget: s.scanBudget}},
+		Replica:      replica.Options{Server: id, Topology: n.topology, Keys: s.keys, Search: index, Limits: replica.Limits{PartBytes: 8 << 10, PartBytesPerTick: 64 << 10, ScanBudget: s.scanBudget}},
 	})
 	if n.failed == nil {
 		s.runSteps(n)
@@ -171,9 +187,9 @@ func (s *site) start(id shard.ServerID) {
 func (n *node) table(path string) (store.Table, error) {
 	if _, err := n.fs.Stat(path); err != nil {
 		n.tables[path] = store.NewMemoryTable()
-		return n.tables[path], datadir.MakeDir(n.fs, path)
+		return watchedTable{n.tables[path], &n.reads}, datadir.MakeDir(n.fs, path)
 	}
-	return n.tables[path], nil
+	return watchedTable{n.tables[path], &n.reads}, nil
 }
 
 // kill cuts a server's power: it loses what was not synced.
@@ -204,7 +220,11 @@ func (s *site) runSteps(n *node) {
 		case Prepare:
 			step.Segment.Run()
 		case Work:
-			step.Job.Run()
+			if s.holdJobs {
+				n.held = append(n.held, step.Job)
+				break
+			}
+			n.work(step.Job)
 			n.server.Worked(step.Job)
 		case Install:
 			n.installs++
@@ -222,11 +242,20 @@ func (s *site) runSteps(n *node) {
 	}
 }
 
+func (n *node) work(j *replica.Job) {
+	n.reads.working = true
+	j.Run()
+	n.reads.working = false
+}
+
 func (s *site) send(n *node, out *replica.Output) {
 	for _, m := range out.Sends {
 		if reply, ok := m.Message.(*wire.Reply); ok && m.Conn == askConn {
 			s.reply = reply
 			s.replies++
+			if reply.Request != 0 {
+				s.answers = append(s.answers, reply)
+			}
 		} else if ok && m.Server == 0 {
 			p := s.sent[reply.Request]
 			if reply.Status == wire.StatusOK {

@@ -81,6 +81,10 @@ func (r *Replica) admin(c call, m *wire.AdminRequest) {
 		r.recount(c, func(count *ledger.Count) { r.answerAdmin(c, m, answer(r.view(), count), nil) })
 		return
 	}
+	if scan, ok := v.(*view.Scan); ok {
+		r.shortScan([]call{c}, m, scan)
+		return
+	}
 	r.answerAdmin(c, m, v, err)
 }
 

@@ -47,6 +47,9 @@ func (r *Replica) apply(e raftgroup.Entry) {
 	if p != nil {
 		waiters = p.waiters
 		r.refuseForMemory(p.refused...)
+		if p.oldRefunds > 0 {
+			r.lead.old.retry()
+		}
 	}
 	// Outcomes in a replayed entry were counted by the process that first applied it.
 	replayed := e.Index <= r.Group.ReplaysTo()

@@ -159,6 +159,7 @@ func (b *bank) settle() {
 					require.NoError(b.t, b.logs[s].Append(out.HardState, out.Entries, out.Sync))
 				}
 				b.take(s, r.Persisted())
+				runShortReads(r)
 				runAuditScans(r)
 				if !b.holdPages {
 					runPages(r)
@@ -179,6 +180,14 @@ func (b *bank) settle() {
 		}
 	}
 	b.t.Fatal("the bank never becomes idle")
+}
+
+// runShortReads runs the jobs of the pools.
+func runShortReads(r *Replica) {
+	for j := r.nextBatch(); j != nil; j = r.nextBatch() {
+		j.Run()
+		r.JobDone(j)
+	}
 }
 
 // copied returns a copy of a message, made by encoding and decoding it.

@@ -3,6 +3,7 @@ package replica
 import (
 	"raftbank/internal/core/wire"
 	"raftbank/internal/server/view"
+	"raftbank/internal/serverapi/query"
 )
 
 // Time for queries. Work is measured in estimated microseconds of the event loop.
@@ -72,7 +73,8 @@ const (
 // Flow control of one connection.
 const (
 	// maxExpensive is how many queries can wait in each of the classes eventQuery, rowQuery and
-	// expensiveQuery. Further ones get BUSY.
+	// expensiveQuery. Further ones get BUSY, except for statements: a client server sends those of all
+	// its readers, and a refusal would also pause its payments.
 	maxExpensive = 64
 	// The connection's queries are paused while more than maxUnsentBytes of its replies are unsent.
 	maxUnsentBytes = 256 << 10
@@ -93,4 +95,9 @@ func (r *Replica) classOf(m wire.Message) queryClass {
 		return rowFor(q.Kind).cost(r, q).class
 	}
 	return expensiveQuery
+}
+
+func isStatement(m wire.Message) bool {
+	q, ok := m.(*wire.QueryRequest)
+	return ok && q.Kind == query.Statement.Number
 }

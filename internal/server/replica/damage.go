@@ -82,14 +82,14 @@ func (r *Replica) damaged() bool { return r.options.Damage != nil && r.options.D
 // an entry may be only partly applied. All waiting clients get the given text and LOST, the only
 // status that promises nothing about the outcome.
 func (r *Replica) Abandon(text string) Output {
-	calls := slices.Concat(r.answers.order, r.queue.calls(), r.reads.drop(), r.settling.calls(), r.recounts.calls())
+	calls := slices.Concat(r.answers.order, r.queue.calls(), r.reads.drop(), r.settling.calls(), r.recounts.calls(), r.lead.old.calls())
 	for _, w := range r.lead.finalWaits {
 		calls = append(calls, w.call)
 	}
 	for _, w := range r.withheld.replies {
 		calls = append(calls, w.call)
 	}
-	for _, j := range slices.Concat(r.jobs.running, r.jobs.queued) {
+	for _, j := range r.jobs.all() {
 		calls = append(calls, j.calls...)
 	}
 	for _, class := range r.queries.classes {

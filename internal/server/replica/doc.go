@@ -41,6 +41,7 @@
 //   - pace.go: when a proposal becomes an entry, and how many entries are in flight
 //   - freshtime.go: proposals that wait for the followers' clocks, because a hold may have expired
 //   - defer.go: transfers that lack funds while other transfers are prepared on their account
+//   - oldids.go: transfers that wait while their ids are looked up on disk
 //   - reads.go: strong (linearizable) reads
 //   - settle.go: requests that wait until other shards have reported on prepared transfers
 //   - recover.go: finishing cross-shard transfers, including those whose client has gone silent
@@ -63,6 +64,8 @@
 //   - Adding up all accounts in slices: step in recount.go, and beforeEdit in
 //     internal/core/accounts/walk.go.
 //   - Running long reads outside the event loop: NextJob in jobs.go.
+//   - Sharing a few workers among short reads of the disk: nextBatch in pool.go.
+//   - Looking up the old ids of an id check or an inquiry: afterLookups in lookups.go.
 //   - Answering the retries of a long read with one job: scanOnce in scans.go.
 //   - Delaying a request that needs a damaged block: answerOrDelay in damage.go.
 //   - Detecting lost data between clusters: checkWitness in greet.go.

@@ -3,7 +3,6 @@ package replica
 import (
 	"raftbank/internal/core/wire"
 	"raftbank/internal/server/view"
-	"raftbank/internal/serverapi"
 )
 
 // Estimated work for the parts of a query, in microseconds of the event loop. Where a comment says
@@ -11,7 +10,8 @@ import (
 const (
 	baseWork       = 2   // any request
 	jsonWork       = 12  // a request that is answered in JSON
-	lookupWork     = 2   // looking up one id or account, which may read from disk
+	lookupWork     = 2   // looking up one id or account in memory
+	prefetchWork   = 28  // trying a handler without the disk, queueing a job, and running the handler again
 	poisonedWork   = 8   // an id that may need a certificate, and a row on every replica
 	statusWork     = 300 // a server's status, which needs system calls
 	revocationWork = 2   // hashing and encoding one revocation for a status
@@ -40,15 +40,8 @@ const (
 // chargeLines charges for the lines of a long statement once they are known. An estimate from the
 // limit alone would charge the many accounts with few lines for full pages.
 func (q *queries) chargeLines(conn uint64, answer any) {
-	lines := 0
-	switch a := answer.(type) {
-	case *serverapi.History:
-		lines = len(a.Lines)
-	case *serverapi.Period:
-		lines = len(a.Lines)
-	}
-	if jsonWork+lineWork*lines > cheapWork {
-		q.classes[expensiveQuery].allowance.charge(q.holder(conn), foundLineWork*lines)
+	if page, ok := answer.(view.Page); ok && jsonWork+lineWork*page.Lines > cheapWork {
+		q.classes[expensiveQuery].allowance.charge(q.holder(conn), foundLineWork*page.Lines)
 	}
 }
 

@@ -55,6 +55,16 @@ func (r *Replica) badInquiry(m *wire.InquireRequest) string {
 	return ""
 }
 
+// inquireForClient is inquire, but leaves the disk to jobs. A client that has sent many old payments
+// again inquires about all those that are unanswered at its deadline.
+func (r *Replica) inquireForClient(c call, m *wire.InquireRequest) {
+	ids := make([]ledger.TransferID, len(m.Items))
+	for i := range m.Items {
+		ids[i] = m.Items[i].ID
+	}
+	r.afterLookups(c, m, r.oldAmong(ids, r.state.Screen(ids)), func() { r.inquire(c, m) })
+}
+
 // inquire reports this shard's state of each transfer in an inquiry. Any replica answers for the
 // ids that it knows. For an unknown id, the leader either answers None after a linearizable read
 // or, if the inquiry poisons, writes a tombstone so that the shard can never vote yes on it.
@@ -119,17 +129,23 @@ func (r *Replica) lookUpOutcomes(c call, m *wire.StatusRequest) {
 			if !r.initialized(c) { // the format level is not known before GENESIS
 				return
 			}
-			r.answers.ok(c).SetLevel(r.state.Marks().Level)
-			if r.Group.Distant() {
-				r.answers.ok(c).SetDistant()
-			}
-			lookup := m.IsLookup()
-			for i, maybe := range r.state.Screen(m.IDs) {
-				if maybe || !lookup {
-					r.answerStatus(c, uint32(i), m.IDs[i], lookup)
-				}
-			}
+			maybe := r.state.Screen(m.IDs)
+			r.afterLookups(c, m, r.oldAmong(m.IDs, maybe), func() { r.answerStatuses(c, m, maybe) })
 		})
+	}
+}
+
+// answerStatuses answers a StatusRequest. maybe is the result of Screen at its read index.
+func (r *Replica) answerStatuses(c call, m *wire.StatusRequest, maybe []bool) {
+	r.answers.ok(c).SetLevel(r.state.Marks().Level)
+	if r.Group.Distant() {
+		r.answers.ok(c).SetDistant()
+	}
+	lookup := m.IsLookup()
+	for i, id := range m.IDs {
+		if maybe[i] || !lookup {
+			r.answerStatus(c, uint32(i), id, lookup)
+		}
 	}
 }
 

@@ -11,8 +11,8 @@ import (
 
 // Limits of the work outside the event loop.
 const (
-	// MaxRunningJobs is how many jobs run at once, apart from pages of events: maxSharedJobs, and
-	// one that stores sums for reports (summing.go).
+	// MaxRunningJobs is how many jobs run at once, apart from pages of events and short reads:
+	// maxSharedJobs, and one that stores sums for reports (summing.go).
 	MaxRunningJobs = maxSharedJobs + 1
 	maxSharedJobs  = 2
 	// maxQueuedScans is the quota of scans that wait or run. One token holder can use half of it.
@@ -21,18 +21,24 @@ const (
 
 // Job is work that runs outside the event loop, on a snapshot of the history.
 type Job struct {
+	// TimeIsUp may be set before Run. A job of several short reads calls it after each, and leaves
+	// the others to a later job once it returns true.
+	TimeIsUp func() bool
+
 	run     func(*ledger.Archive)
 	done    func()          // called in the event loop afterwards
 	archive *ledger.Archive // nil until it starts
 	lane    lane
 	damage  Damage
 	failure error // the damage that has interrupted run
+	dropped bool  // its result is no longer needed
 
 	// These fields are zero in the server's own jobs.
-	calls    []call  // copies of one request, from one connection
-	key      scanKey // zero unless retries may share the job
-	applied  uint64  // index of the state from which the scan starts
-	queuedAt uint64  // tick
+	calls    []call       // copies of one request, from one connection
+	request  wire.Message // of a short scan, unless that continues a long one
+	key      scanKey      // zero unless retries may share the job
+	applied  uint64       // index of the state from which the scan starts
+	queuedAt uint64       // tick
 }
 
 // lane groups the jobs that run one after the other, so that one caller's scans cannot occupy all
@@ -41,10 +47,11 @@ type lane struct {
 	holder quota.Holder
 	kind   wire.QueryKind
 	sums   bool // the background sums, which have their own goroutine and so delay no other job
+	pooled bool // short reads, which a pool schedules instead
 }
 
 // shared reports whether the lane's jobs count against maxSharedJobs.
-func (l lane) shared() bool { return !l.sums && !l.buildsPages() }
+func (l lane) shared() bool { return !l.sums && !l.pooled && !l.buildsPages() }
 
 // Run does the work, on any goroutine. It ends early at a damaged block of the history. Any other
 // failed read panics, as it does in the event loop.
@@ -57,9 +64,30 @@ func (j *Job) Archive() *ledger.Archive { return j.archive }
 type jobs struct {
 	queued, running []*Job
 	scans, pages    *quota.Quota
+	pools           [poolCount]pool
 	statements      view.StatementCache
 	sums            *view.SumCache
 	summing         summing
+}
+
+func (q *jobs) init() {
+	q.sums = view.NewSumCache()
+	q.scans = quota.New(maxQueuedScans)
+	q.pages = quota.New(maxQueuedPages)
+	for i := range q.pools {
+		q.pools[i].quota = quota.New(poolBytes)
+	}
+}
+
+// all returns the jobs and the short reads that wait or run.
+func (q *jobs) all() []*Job {
+	all := slices.Concat(q.running, q.queued)
+	for i := range q.pools {
+		for _, s := range slices.Concat(q.pools[i].started, q.pools[i].queued) {
+			all = append(all, s.Job)
+		}
+	}
+	return all
 }
 
 func (q *jobs) add(j *Job) { q.queued = append(q.queued, j) }
@@ -88,6 +116,10 @@ func (r *Replica) Background(run func(*ledger.Archive), done func()) {
 // NextJob returns a job that may start now, or nil. The caller runs it and then calls JobDone.
 func (r *Replica) NextJob() *Job {
 	q := &r.jobs
+	if j := r.nextBatch(); j != nil {
+		q.running = append(q.running, j)
+		return j
+	}
 	for i, j := range q.queued {
 		if q.mayStart(j.lane) && !q.pageWaits(j, r.options.Unsent) {
 			q.queued, q.running = slices.Delete(q.queued, i, i+1), append(q.running, j)
@@ -110,10 +142,8 @@ func (r *Replica) RunningJobs() int { return len(r.jobs.running) }
 
 // dropJobs discards all queued jobs, and replies BUSY to their clients.
 func (r *Replica) dropJobs() {
-	for _, j := range r.jobs.queued {
-		for _, c := range j.calls {
-			r.busy(c, "the server is installing a checkpoint")
-		}
+	for _, c := range r.jobs.dropScans(func(*Job) bool { return true }) {
+		r.busy(c, "the server is installing a checkpoint")
 	}
 	r.jobs.queued = nil
 }

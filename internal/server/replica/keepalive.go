@@ -13,7 +13,7 @@ import (
 const keepaliveTicks = 2
 
 // sendKeepalives sends an empty reply, which answers no request, to the clients whose requests are
-// queued, in the log, settling, withheld, being scanned or waiting for a final time. Without it,
+// queued, in the log, settling, withheld, or waiting for the disk or a final time. Without it,
 // they would resend their requests and add to the load of a leader that is already slow.
 //
 // A leader that has proposals in flight but has applied nothing since the last call sends no
@@ -39,7 +39,7 @@ func (r *Replica) sendKeepalives() {
 	// Scans and counts make progress without a majority. Their clients get keepalives only while
 	// the leader has one, so that they leave a leader that is cut off.
 	if r.Group.HearsMajority(keepaliveTicks) {
-		calls = slices.Concat(calls, r.recounts.calls(), r.jobs.overdue(r.Group.Now()))
+		calls = slices.Concat(calls, r.recounts.calls(), r.jobs.overdue(r.Group.Now()), r.lead.old.calls())
 		for _, w := range r.lead.finalWaits {
 			calls = append(calls, w.call)
 		}
@@ -51,7 +51,12 @@ func (r *Replica) sendKeepalives() {
 		}
 	}
 	slices.Sort(conns)
+	checking := r.jobs.pools[idCheckPool].conns()
 	for _, conn := range slices.Compact(conns) {
-		r.reply(call{conn: conn}, &wire.Reply{Status: wire.StatusOK})
+		keepalive := &wire.Reply{Status: wire.StatusOK}
+		if checking[conn] {
+			keepalive.SetCheckingIDs()
+		}
+		r.reply(call{conn: conn}, keepalive)
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"raftbank/internal/core/wire"
 	"raftbank/internal/server/raftgroup"
 	"raftbank/internal/support/invariant"
+	"raftbank/internal/support/quota"
 )
 
 // leadership is the volatile state of a leader. It is reset whenever the replica gains or loses
@@ -28,6 +29,7 @@ type leadership struct {
 	// at or before that time (see booktime.go).
 	finalWaits []finalWait
 	refunds    refundPace
+	old        oldRequests
 	// handoverStep is the most recent proposal of advanceHandover, which proposes one step at a
 	// time.
 	handoverStep *proposal
@@ -63,6 +65,7 @@ func (r *Replica) becomeLeader() {
 			LoadPerTick: r.options.Limits.LoadPerTick,
 		}),
 		ungreeted: map[shard.ID]bool{},
+		old:       oldRequests{memory: quota.New(oldBytes)},
 	}
 	for _, id := range r.directory.Shards() {
 		if id != r.options.Shard {
@@ -94,6 +97,9 @@ func (r *Replica) stepDown() {
 	}
 	for _, w := range r.lead.finalWaits {
 		r.answers.status(w.call, wire.StatusNotLeader, "")
+	}
+	for _, c := range r.lead.old.drop() {
+		r.answers.status(c, wire.StatusNotLeader, "")
 	}
 	r.lead = leadership{}
 	for _, c := range r.queue.drop(true) {

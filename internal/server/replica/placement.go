@@ -102,6 +102,7 @@ func (r *Replica) changeTable() {
 func (r *Replica) dropWaits() []call {
 	calls := r.reads.dropVersioned()
 	calls = append(calls, r.settling.drop()...)
+	calls = append(calls, r.lead.old.drop()...)
 	for _, w := range r.lead.finalWaits {
 		calls = append(calls, w.call)
 	}

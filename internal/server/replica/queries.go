@@ -202,7 +202,7 @@ func (r *Replica) enqueue(conn uint64, m wire.Message) {
 	}
 	class, holder := r.classOf(m), q.holder(conn)
 	switch b := q.classes[class].all[conn]; {
-	case class >= eventQuery && b != nil && len(b.queries) >= maxExpensive:
+	case class >= eventQuery && b != nil && len(b.queries) >= maxExpensive && !isStatement(m):
 		r.refuse(c, class.quota(), fmt.Sprintf("too many expensive queries from this connection: %d are queued", maxExpensive))
 	case !q.memory.Take(holder, wire.MemoryOf(m)):
 		r.refuse(c, queuedQuota, "too many queries are queued")

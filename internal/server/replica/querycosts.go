@@ -20,8 +20,14 @@ func readCost(work int) cost { return cost{jsonWork + work, expensiveQuery} }
 // fixedCost is for a query that makes a few lookups in the loop, whatever its arguments are.
 func fixedCost[A any](*Replica, A) cost { return readCost(4 * lookupWork) }
 
+// byIDCost does not depend on the number of refunds, because counting them would read the disk.
+func byIDCost(*Replica, query.ByID) cost { return readCost(prefetchWork) }
+
 func pageCost(_ *Replica, a query.AccountPage) cost { return readCost(rowsWork * view.Lines(a.Limit)) }
 
+// statementCost is not only work in the event loop, where any page takes about 25 us. Its job takes 15 us
+// for each line, of which lineWork and foundLineWork charge a quarter. That keeps long pages from
+// taking the processors of a busy cluster. Short pages are limited only by the workers of their pool.
 func statementCost(_ *Replica, a query.StatementArgs) cost {
 	return readCost(lineWork * view.Lines(a.Limit))
 }
@@ -76,10 +82,6 @@ func closingCost(r *Replica, a query.ClosingArgs) cost {
 func decimalsCost(r *Replica, _ query.DecimalsArgs) cost {
 	recorded, _ := r.state.Decimals()
 	return readCost((len(recorded) + len(r.options.Topology.Decimals)) / 4)
-}
-
-func refundsCost(r *Replica, a query.ByID) cost {
-	return readCost(4*lookupWork + rowsWork*r.state.RefundCount(a.ID))
 }
 
 func pastAccountsCost(_ *Replica, a query.PastAccountsArgs) cost {

@@ -12,16 +12,16 @@ import (
 // for (querywaits.go), and its handler.
 var queryTable = byKind(
 	serves(query.Statement, statementCost, awaitStatement, (*view.View).Statement),
-	serves(query.Transfer, fixedCost, noWait, (*view.View).TransferByID),
+	serves(query.Transfer, byIDCost, noWait, view.Prefetching(view.WantTransfer, (*view.View).TransferByID)),
 	serves(query.Events, eventsCost, noWait, (*view.View).Events),
-	serves(query.Accounts, accountsCost, noWait, (*view.View).Accounts),
-	serves(query.Holds, holdsCost, awaitForcedCaptures, (*view.View).Holds),
-	serves(query.Closing, closingCost, noWait, (*view.View).Closing),
+	serves(query.Accounts, accountsCost, noWait, view.Prefetching(view.WantMetadata, (*view.View).Accounts)),
+	serves(query.Holds, holdsCost, awaitForcedCaptures, view.Prefetching(view.WantHolds, (*view.View).Holds)),
+	serves(query.Closing, closingCost, noWait, view.Prefetching(view.WantClosing, (*view.View).Closing)),
 	serves(query.Rows, rowsCost, noWait, (*view.View).Rows),
 	serves(query.Decimals, decimalsCost, noWait, (*view.View).Decimals),
-	serves(query.HoldsFor, pageCost, noWait, (*view.View).HoldsFor),
-	serves(query.Refunds, refundsCost, awaitRefunds, (*view.View).Refunds),
-	serves(query.AccountChanges, pageCost, noWait, (*view.View).AccountChanges),
+	serves(query.HoldsFor, pageCost, noWait, view.Prefetching(view.WantHoldsFor, (*view.View).HoldsFor)),
+	serves(query.Refunds, byIDCost, awaitRefunds, view.Prefetching(view.WantRefunds, (*view.View).Refunds)),
+	serves(query.AccountChanges, pageCost, noWait, view.Prefetching(view.WantChanges, (*view.View).AccountChanges)),
 	serves(query.Related, fixedCost, noWait, (*view.View).Related),
 
 	serves(query.Finality, fixedCost, awaitTime, (*view.View).Finality),
@@ -29,7 +29,7 @@ var queryTable = byKind(
 	serves(query.PastTotals, fixedCost, noWait, (*view.View).PastTotals),
 	serves(query.Period, periodCost, awaitPeriod, (*view.View).Period),
 
-	serves(query.Search, searchCost, noWait, (*view.View).Search),
+	serves(query.Search, searchCost, noWait, view.Prefetching(view.WantNamed, (*view.View).Search)),
 	serves(query.PaymentTotals, totalsCost, awaitTotals, (*view.View).PaymentTotals),
 	serves(query.AccountSearch, accountSearchCost, noWait, (*view.View).SearchAccounts),
 	serves(query.Ranking, rankingCost, noWait, (*view.View).Ranking),
@@ -126,11 +126,14 @@ func (q *pendingQuery) answer() {
 	case view.AfterCount:
 		q.r.answerAfterCount(q.call, q.request.Kind, result)
 	case *view.Scan:
-		if q.request.Kind == query.Events.Number { // no shared job, which would send all its long replies at once
+		switch {
+		case result.Items > 0:
+			q.r.shortScan([]call{q.call}, q.request, result)
+		case q.request.Kind == query.Events.Number: // no shared job, which would send all its long replies at once
 			q.r.scan(q.call, q.request.Kind, result)
-			return
+		default:
+			q.r.scanOnce(q.call, q.request, result, q.unsettled)
 		}
-		q.r.scanOnce(q.call, q.request, result, q.unsettled)
 	default:
 		q.r.answerWith(q.call, result, nil)
 	}

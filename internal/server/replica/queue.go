@@ -25,20 +25,23 @@ type waiter struct {
 	participants []shard.ID
 	// deferrals counts how often the item has been deferred.
 	deferrals uint8
+	// split is set if other items of the request may be in other proposals (oldids.go).
+	split bool
 }
 
 // proposal is a future log entry. It is open while it collects commands, and proposed from when it
 // is given to Raft until it is applied.
 type proposal struct {
-	commands  []ledger.Command
-	waiters   []waiter // cover all items, in the order of the entry
-	bytes     int      // an estimate while open, the encoded size once proposed
-	prepares  int      // number of items in PREPARE commands
-	growth    growth   // memory that the ledger will need for it
-	refused   []waiter // changes refused for lack of memory; a request's changes share one reply
-	term, seq uint64   // identify the entry when it is applied
-	since     uint64   // tick at which it was proposed
-	sinceNs   int64    // time at which it was proposed; ticks do not advance during a long turn
+	commands   []ledger.Command
+	waiters    []waiter // cover all items, in the order of the entry
+	bytes      int      // an estimate while open, the encoded size once proposed
+	prepares   int      // number of items in PREPARE commands
+	oldRefunds int      // see maxOldRefunds
+	growth     growth   // memory that the ledger will need for it
+	refused    []waiter // changes refused for lack of memory; a request's changes share one reply
+	term, seq  uint64   // identify the entry when it is applied
+	since      uint64   // tick at which it was proposed
+	sinceNs    int64    // time at which it was proposed; ticks do not advance during a long turn
 	// awaitsWrite is set while the proposal has only FINISH commands. Their callers already have
 	// their replies, so the proposal waits to share an entry with another write, at most until the
 	// next tick or query.
@@ -148,6 +151,14 @@ func (q *queue) oldest() *proposal {
 	return q.proposed[0]
 }
 
+// oldRefunds returns the number of refunds of old payments in all proposals.
+func (q *queue) oldRefunds() (n int) {
+	for _, p := range slices.Concat(q.proposed, q.open) {
+		n += p.oldRefunds
+	}
+	return n
+}
+
 // calls returns the requests that wait for any proposal, possibly with duplicates.
 func (q *queue) calls() (calls []call) {
 	for _, p := range slices.Concat(q.proposed, q.open) {
@@ -233,7 +244,7 @@ func (r *Replica) propose() {
 //
 // A request with a deferred item gets LOST instead of a definite refusal. A status applies to all
 // unanswered items of a request, and a deferred item is proposed separately from the others, which
-// may still commit.
+// may still commit. The same holds for a request that was split.
 func (r *Replica) rejectProposal(p *proposal, err error) {
 	r.queue.prepares -= p.prepares
 	r.queue.growth.remove(p.growth)
@@ -246,7 +257,7 @@ func (r *Replica) rejectProposal(p *proposal, err error) {
 		c := &p.commands[i]
 		for _, w := range popWaiters(&ws, c.Items()) {
 			said := status
-			if w.deferrals > 0 {
+			if w.deferrals > 0 || w.split {
 				said = wire.StatusLost
 			}
 			if w.hasCaller {

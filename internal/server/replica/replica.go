@@ -173,9 +173,7 @@ func New(o Options) (*Replica, error) {
 	r.loadPlacement()
 	r.publishPlacement()
 	r.queries.init(r.state)
-	r.jobs.sums = view.NewSumCache()
-	r.jobs.scans = quota.New(maxQueuedScans)
-	r.jobs.pages = quota.New(maxQueuedPages)
+	r.jobs.init()
 	r.recounts.quota = quota.New(maxCountWaiters)
 	r.answers.init()
 	r.settling.init()
@@ -223,6 +221,7 @@ func (r *Replica) Tick() {
 	}
 	r.expireWaits()
 	r.expireScans()
+	r.lead.old.retry()
 	r.jobs.summing.tick(r)
 	r.serveFinalWaits()
 }
@@ -232,7 +231,7 @@ func (r *Replica) State() *ledger.State { return r.state }
 
 // HasWork reports whether a turn would do anything.
 func (r *Replica) HasWork() bool {
-	if r.Group.HasWork() || r.leadershipChanged() || r.readyToPropose() {
+	if r.Group.HasWork() || r.leadershipChanged() || r.readyToPropose() || r.lead.old.due {
 		return true
 	}
 	leading := r.lead.participant != nil
@@ -250,6 +249,7 @@ func (r *Replica) Turn(nowNs int64) Output {
 	r.Group.SetClock(nowNs)
 	r.syncLeadership()
 	r.drainParticipant()
+	r.admitWaiting()
 	r.answerQueries()
 	r.propose()
 	r.issueReads()
@@ -284,6 +284,7 @@ func (r *Replica) CloseConn(conn uint64) {
 	// there, so stop delaying FINISH commands.
 	r.queue.releaseFinishes()
 	r.queries.close(conn)
+	r.lead.old.close(conn)
 	r.jobs.close(conn)
 	r.recounts.close(conn)
 	r.audits.close(conn)

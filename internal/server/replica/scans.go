@@ -16,6 +16,9 @@ import (
 // waiting then retries.
 const scanTimeoutTicks = 200
 
+// continuedBytes estimates the memory for each item of a page that waits for further rows.
+const continuedBytes = 1024
+
 // scanKey identifies a query. A retry on the same connection has the same key.
 type scanKey struct {
 	conn      uint64
@@ -39,6 +42,31 @@ func (r *Replica) scan(c call, kind wire.QueryKind, s *view.Scan) *Job {
 	r.setScan(j, s)
 	r.jobs.add(j)
 	return j
+}
+
+// shortScan queues a scan with Items for the copies of a request, or replies BUSY. m is as in Job.
+func (r *Replica) shortScan(calls []call, m wire.Message, s *view.Scan) {
+	conn := calls[0].conn
+	if !r.queries.connected(conn) {
+		return
+	}
+	j := &Job{calls: calls, request: m, queuedAt: r.Group.Now()}
+	r.setScan(j, s)
+	bytes := continuedBytes * s.Items
+	if m != nil {
+		bytes = wire.MemoryOf(m)
+	}
+	p := &r.jobs.pools[pagePool]
+	if s.Items <= idsPerRead {
+		p = &r.jobs.pools[lookupPool]
+	}
+	if p.add(r.queries.holder(conn), bytes, &shortRead{Job: j, items: s.Items}) {
+		return
+	}
+	r.throttled(conn, scansQuota)
+	for _, c := range calls {
+		r.busy(c, tooManyReads)
+	}
 }
 
 // scanOnce is like scan, but lets one job answer a query and its retries. A retry cannot be
@@ -89,7 +117,8 @@ func (r *Replica) setScan(j *Job, s *view.Scan) {
 	j.run = s.Run
 	j.done = func() {
 		calls := r.jobs.release(j)
-		if r.state.Version() != version { // the answer would lack the accounts that have moved
+		_, admin := j.request.(*wire.AdminRequest)  // it is about the server, under any table
+		if !admin && r.state.Version() != version { // the answer would lack the accounts that have moved
 			for _, c := range calls {
 				r.wrongShard(c)
 			}
@@ -100,15 +129,34 @@ func (r *Replica) setScan(j *Job, s *view.Scan) {
 		if j.failure == nil {
 			j.failure = tryRead(r.options.Damage, func() { v, err = s.Answer(r.view()) })
 		}
-		for i, c := range calls {
-			if j.failure != nil {
+		if j.failure != nil {
+			for _, c := range calls {
 				r.delay(c, j.failure)
-				continue
 			}
-			if i == 0 || err != nil {
-				r.answerWith(c, v, err)
-				continue
-			}
+		} else if len(calls) > 0 {
+			r.concludeScan(calls, j.request, v, err)
+		}
+	}
+}
+
+// concludeScan replies with what Scan.Answer has returned, or queues the next scan.
+func (r *Replica) concludeScan(calls []call, m wire.Message, v any, err error) {
+	next, more := v.(*view.Scan)
+	admin, isAdmin := m.(*wire.AdminRequest)
+	switch {
+	case err != nil:
+		for _, c := range calls {
+			r.answerWith(c, nil, err)
+		}
+	case more && next.Items > 0:
+		r.shortScan(calls, m, next)
+	case more: // it follows the short scan with which a search began
+		r.scanOnce(calls[0], m.(*wire.QueryRequest), next, false)
+	case isAdmin:
+		r.answerAdmin(calls[0], admin, v, nil)
+	default:
+		r.answerWith(calls[0], v, nil)
+		for _, c := range calls[1:] {
 			r.answers.ok(c).Body = r.answers.ok(calls[0]).Body // encoded only once
 		}
 	}
@@ -117,11 +165,14 @@ func (r *Replica) setScan(j *Job, s *view.Scan) {
 // release removes and returns a job's calls, and frees their quota.
 func (q *jobs) release(j *Job) []call {
 	calls := j.calls
+	j.calls = nil
+	if j.lane.pooled { // its pool frees the quota
+		return calls
+	}
 	queued, _ := q.quotaOf(j.lane)
 	for range calls {
 		queued.Release(j.lane.holder, 1)
 	}
-	j.calls = nil
 	return calls
 }
 
@@ -134,7 +185,10 @@ func (q *jobs) dropScans(match func(*Job) bool) (calls []call) {
 		calls = append(calls, q.release(j)...)
 		return true
 	})
-	return calls
+	for i := range q.pools {
+		calls = append(calls, q.pools[i].drop(func(j *Job) bool { return j.dropped || len(j.calls) > 0 && match(j) })...)
+	}
+	return slices.Compact(calls) // the reads of one request are usually adjacent
 }
 
 // close drops the scans of a connection that has ended. A running scan completes its page, which
@@ -142,8 +196,9 @@ func (q *jobs) dropScans(match func(*Job) bool) (calls []call) {
 func (q *jobs) close(conn uint64) {
 	gone := func(j *Job) bool { return len(j.calls) > 0 && j.calls[0].conn == conn }
 	q.dropScans(gone)
-	for _, j := range q.running {
+	for _, j := range q.all() {
 		if gone(j) {
+			j.dropped = true
 			q.release(j)
 		}
 	}
@@ -159,7 +214,7 @@ func (r *Replica) expireScans() {
 
 // overdue returns the calls that have waited long enough for a keepalive.
 func (q *jobs) overdue(now uint64) (calls []call) {
-	for _, j := range slices.Concat(q.running, q.queued) {
+	for _, j := range q.all() {
 		if now-j.queuedAt >= keepaliveTicks {
 			calls = append(calls, j.calls...)
 		}

@@ -76,7 +76,7 @@ func (r *Replica) serve(conn uint64, m wire.Message) {
 	case *wire.ChangeRequest:
 		r.answerOrDelay(c, func() { r.change(c, m) })
 	case *wire.InquireRequest:
-		r.inquire(c, m)
+		r.inquireForClient(c, m)
 	case *wire.StatusRequest:
 		r.lookUpOutcomes(c, m)
 	case *wire.CancelRequest:

@@ -18,43 +18,18 @@ func (r *Replica) acceptTransfers(c call, cmd ledger.Command, again bool) {
 	items := cmd.Items()
 	r.Group.Counters[cmd.Kind.String()+"s"] += uint64(items)
 	r.queries.load.accepted += items
-	records, digests := cmd.Records[:0], cmd.Digests[:0] // filtered in place: the items to propose
-	var ws []waiter
-	var grows growth
-	damaged := r.damaged()
-	for item, rest := uint32(0), cmd.Records; len(rest) > 0; item++ {
-		op, others := ledger.First(rest)
-		rest = others
-		var digest *ledger.Digest // nil for a single-shard transfer
-		if cmd.Digests != nil {
-			digest = &cmd.Digests[item]
-		}
-		w := oneWaiter(c, item)
-		if r.answeredAtOnce(op, digest, w, again) {
-			continue
-		}
-		if damaged && r.delayItem(w, func() { r.state.PrereadOperation(op) }) {
-			continue
-		}
-		if !grows.admitOperation(r, op) {
-			r.refuseForMemory(w)
-			continue
-		}
-		records = append(records, op...)
-		if digest != nil {
-			digests = append(digests, *digest)
-		}
-		if n := len(ws); n > 0 && ws[n-1].item+ws[n-1].count == item {
-			ws[n-1].count++
-		} else {
-			ws = append(ws, w)
-		}
+	request := transferRequest{call: c, kind: cmd.Kind, actors: cmd.Actors, again: again}
+	if ages := r.agesOf(cmd.Records, items); ages != nil {
+		r.acceptWithOld(request, &cmd, ages)
+		return
 	}
-	if len(records) > 0 && r.hasDiskSpace(c) {
-		cmd.Records, cmd.Digests = slices.Clip(records), slices.Clip(digests)
-		cmd.Actors = actorsFor(ws, cmd.Actors)
-		r.queue.add(cmd, ws, len(records)*ledger.RecordSize+len(digests)*len(ledger.Digest{}))
-		r.queue.reserveGrowth(grows, nil)
+	a := r.newAdmission(request)
+	a.records, a.digests = cmd.Records[:0], cmd.Digests[:0] // filtered in place
+	for it := range itemsOf(&cmd) {
+		a.add(it)
+	}
+	if len(a.waiters) > 0 && r.hasDiskSpace(c) {
+		a.propose()
 	}
 }
 
@@ -62,24 +37,8 @@ func (r *Replica) acceptTransfers(c call, cmd ledger.Command, again bool) {
 // retry of a known id gets the recorded result. A transfer that must not be proposed yet gets
 // DEFER.
 func (r *Replica) answeredAtOnce(op ledger.Operation, digest *ledger.Digest, w waiter, again bool) bool {
-	if again && !op.ChangesHold() {
-		var res *ledger.Result
-		lookUp := func() {
-			if o, known := r.state.Lookup(op.ID()); known {
-				res = recordedResult(&o, op.Digest())
-				r.options.Keys.CompareText(r.state, op, res, true)
-			}
-		}
-		if r.delayItem(w, lookUp) {
-			return true
-		}
-		if res != nil {
-			if res.Reason != ledger.ReasonOtherText && (res.State == ledger.Prepared || digest == nil && res.State == ledger.Committed) {
-				res.TimeNs = 0 // not reported as a duplicate: an earlier copy of this same request may have caused it
-			}
-			r.answerTransfer(op, digest, res, w)
-			return true
-		}
+	if again && r.answeredAsRetry(op, digest, w) {
+		return true
 	}
 	if payment, ok := op.RefundOf(); ok && !r.mayRefund(w.call, payment) {
 		r.answers.result(w.call, w.item, &ledger.Result{Code: ledger.ResultDefer}) // "not voted": the caller retries
@@ -90,6 +49,32 @@ func (r *Replica) answeredAtOnce(op ledger.Operation, digest *ledger.Digest, w w
 		return true
 	}
 	return false
+}
+
+// answeredAsRetry answers an item of a request that may have been sent before, if its id is known. It
+// reports whether the item has an answer.
+func (r *Replica) answeredAsRetry(op ledger.Operation, digest *ledger.Digest, w waiter) bool {
+	if op.ChangesHold() {
+		return false
+	}
+	var res *ledger.Result
+	lookUp := func() {
+		if o, known := r.state.Lookup(op.ID()); known {
+			res = recordedResult(&o, op.Digest())
+			r.options.Keys.CompareText(r.state, op, res, true)
+		}
+	}
+	if r.delayItem(w, lookUp) {
+		return true
+	}
+	if res == nil {
+		return false
+	}
+	if res.Reason != ledger.ReasonOtherText && (res.State == ledger.Prepared || digest == nil && res.State == ledger.Committed) {
+		res.TimeNs = 0 // not reported as a duplicate: an earlier copy of this same request may have caused it
+	}
+	r.answerTransfer(op, digest, res, w)
+	return true
 }
 
 // acceptable checks that every operation is well formed, belongs to this shard, and is allowed at

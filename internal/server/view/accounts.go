@@ -93,19 +93,24 @@ func (v *View) Accounts(m query.AccountsArgs) (any, error) {
 	if m.Options.Identity {
 		return v.identities(m), nil
 	}
-	out, o := &serverapi.Accounts{Accounts: []serverapi.Account{}}, m.Options
-	list := v.named(m)
-	if len(m.Names)+len(m.Accounts) == 0 {
-		list, out.Next = v.State.Filter(m.Prefix, m.Cursor, Lines(m.Limit), accountFilter(m.AccountList))
-	}
+	list, next := v.listed(m)
+	out := &serverapi.Accounts{Accounts: []serverapi.Account{}, Next: next}
 	for i := range list {
 		a := accountOf(&list[i])
-		if o.Metadata {
+		if m.Options.Metadata {
 			a.Metadata = metadataOf(v.State.MetadataOf(&list[i]))
 		}
 		out.Accounts = append(out.Accounts, a)
 	}
 	return out, nil
+}
+
+// listed returns the accounts of View.Accounts, and the cursor of the next page.
+func (v *View) listed(m query.AccountsArgs) (list []ledger.Named, next string) {
+	if len(m.Names)+len(m.Accounts) > 0 {
+		return v.named(m), ""
+	}
+	return v.State.Filter(m.Prefix, m.Cursor, Lines(m.Limit), accountFilter(m.AccountList))
 }
 
 // identities returns the immutable fields of the accounts that a request gives by name or number.
@@ -163,9 +168,25 @@ func metadataOf(text string) *api.Metadata {
 // AccountChanges returns a page of the versions of an account, newest first.
 func (v *View) AccountChanges(m query.AccountPage) (*serverapi.AccountChanges, error) {
 	out := &serverapi.AccountChanges{Changes: []serverapi.AccountChange{}}
+	versions, err := v.versions(m)
+	if err != nil {
+		return nil, err
+	}
+	for _, version := range versions {
+		c, ok := v.accountChange(m.Account, version)
+		if !ok {
+			return &serverapi.AccountChanges{Indexing: true}, nil
+		}
+		out.Changes = append(out.Changes, c)
+	}
+	return out, nil
+}
+
+// versions returns the versions on a page of AccountChanges.
+func (v *View) versions(m query.AccountPage) (versions []uint32, err error) {
 	now, ok := v.State.Account(m.Account)
 	if !ok || m.Account.OfBank() {
-		return out, nil
+		return nil, nil
 	}
 	end := uint64(now.Version) + 1
 	if m.Cursor != "" {
@@ -175,14 +196,10 @@ func (v *View) AccountChanges(m query.AccountPage) (*serverapi.AccountChanges, e
 		}
 		end = min(end, before)
 	}
-	for ; end > 0 && len(out.Changes) < Lines(m.Limit); end-- {
-		c, ok := v.accountChange(m.Account, uint32(end-1))
-		if !ok {
-			return &serverapi.AccountChanges{Indexing: true}, nil
-		}
-		out.Changes = append(out.Changes, c)
+	for ; end > 0 && len(versions) < Lines(m.Limit); end-- {
+		versions = append(versions, uint32(end-1))
 	}
-	return out, nil
+	return versions, nil
 }
 
 // accountChange returns one version of an account. ok is as for ledger.State.AccountChange.
@@ -224,14 +241,22 @@ func (v *View) HoldsFor(m query.AccountPage) (*serverapi.Holds, error) {
 	return v.holdPage(m, v.State.HoldsFor), nil
 }
 
-func (v *View) holdPage(m query.AccountPage, list func(a shard.Account, before uint64, limit int) []ledger.Hold) *serverapi.Holds {
-	out := &serverapi.Holds{Holds: []serverapi.Hold{}, TimeNs: v.State.TimeNs()}
+// holdList is ledger.State.HoldsOf or HoldsFor.
+type holdList func(a shard.Account, before uint64, limit int) []ledger.Hold
+
+// holdCursor returns the row below which a page of holds begins.
+func (v *View) holdCursor(m query.AccountPage) uint64 {
 	before, err := strconv.ParseUint(m.Cursor, 10, 64)
 	if err != nil {
-		before = v.State.RowCount()
+		return v.State.RowCount()
 	}
+	return before
+}
+
+func (v *View) holdPage(m query.AccountPage, list holdList) *serverapi.Holds {
+	out := &serverapi.Holds{Holds: []serverapi.Hold{}, TimeNs: v.State.TimeNs()}
 	limit := Lines(m.Limit)
-	holds := list(m.Account, before, limit+1)
+	holds := list(m.Account, v.holdCursor(m), limit+1)
 	for i := range holds[:min(len(holds), limit)] {
 		out.Holds = append(out.Holds, holdInfo(v.State, &holds[i], "held"))
 	}

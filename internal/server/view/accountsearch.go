@@ -43,7 +43,8 @@ func (v *View) SearchAccounts(m query.AccountSearchArgs) (*Scan, error) {
 	} else if first, _ := v.State.MetadataPlaces(q.Prefix, "", 1, accountFilter(s.request)); len(first) == 1 && first[0].Name == q.Prefix {
 		s.places = first
 	}
-	return &Scan{Answer: s.answer, Run: func(a *ledger.Archive) {
+	answer := func(v *View) (any, error) { return v.prefetching(s.want, s.answer) }
+	return &Scan{Answer: answer, Run: func(a *ledger.Archive) {
 		s.matches = index.MetadataFilter(&q)
 		s.read(a)
 	}}, nil
@@ -64,6 +65,15 @@ func (s *accountSearch) read(a *ledger.Archive) {
 func (s *accountSearch) matchesText(text string) bool {
 	metadata := metadataOf(text)
 	return metadata != nil && s.matches(*metadata)
+}
+
+// want says what answer reads, apart from metadata that has just been written.
+func (s *accountSearch) want(p *ledger.Prefetch) {
+	for i, matched := range s.matched {
+		if matched {
+			p.Metadata(s.places[i].Account)
+		}
+	}
 }
 
 // answer returns the matching accounts in their current state. Changing an account's metadata

@@ -3,8 +3,8 @@
 //
 // The package never modifies the ledger. Its only state is derived data, in a SumCache, a
 // StatementCache and the caller's SumStore. Handlers run in the server's event loop, between
-// transfers, so the work for every answer is bounded. A query that has to read more returns a Scan,
-// which runs outside the loop.
+// transfers, so the work for every answer is bounded. A query that needs the disk returns a Scan,
+// which runs outside the loop. It either builds the answer, or fetches the rows for the handler.
 //
 // After a shard is split, the parent and the new child shard both have the rows from before the
 // split. Queries about a customer's account are answered by the shard that has the account now.
@@ -19,6 +19,8 @@
 // # Where to find things
 //
 //   - Reading a payment from the ledger's records: paymentOf in payment.go.
+//   - Fetching a handler's rows outside the event loop: prefetching in prefetch.go.
+//   - Keeping erased text out of a statement: corrected in statementpage.go.
 //   - Adding up a trial balance: trialPage in trialbalance.go, and Sides in
 //     internal/core/ledger/booked.go.
 //   - Deciding whether stored sums answer a report: load in storedsums.go, and serves in
@@ -33,5 +35,5 @@
 //   - Sorting a statement by effective date: page in dated.go.
 //   - Limiting the cache of sorted statements: shrink in statementcache.go.
 //   - Deciding which shard reports a transfer as an event: transferEvent in events.go.
-//   - Keeping erased text out of a page of events: finish in eventpage.go.
+//   - Keeping erased text out of a page of events: complete in eventpage.go.
 package view

@@ -29,8 +29,9 @@ type eventPage struct {
 	erasures *ledger.ErasureWatch
 
 	drafts  []eventDraft
-	entries []byte  // the encoded drafts
-	body    encoded // the finished answer; nil if a draft needs the state, and stale after an erasure
+	unbuilt []ledger.Row // of the drafts that need the state
+	entries []byte       // the encoded drafts
+	body    encoded      // the finished answer; nil if a draft needs the state, and stale after an erasure
 }
 
 // eventDraft is an event between build and finish.
@@ -77,10 +78,10 @@ func (p *eventPage) build(history eventSource) {
 	p.drafts = make([]eventDraft, 0, rows/RowsPerEvent)
 	p.entries = make([]byte, 0, rows*usualRowBytes)
 	var row ledger.Row
-	empty := 0
+	p.unbuilt = nil
 	for position := p.first; position < p.head.Next; position++ {
 		enough := position-p.first >= MaxRows && len(p.drafts) >= p.limit
-		if enough || len(p.entries) >= serverapi.EventPageBytes(p.limit) || empty == maxLoopEvents {
+		if enough || len(p.entries) >= serverapi.EventPageBytes(p.limit) || len(p.unbuilt) == maxLoopEvents {
 			p.head.Next, p.head.More = position, true
 			break
 		}
@@ -89,12 +90,12 @@ func (p *eventPage) build(history eventSource) {
 		case kind == "" || !p.types[kind]: // most rows continue an operation, and need no lookup
 		case needsState(kind):
 			p.drafts = append(p.drafts, eventDraft{row: position})
-			empty++
+			p.unbuilt = append(p.unbuilt, row)
 		default:
 			p.draft(history, &row)
 		}
 	}
-	if empty == 0 {
+	if len(p.unbuilt) == 0 {
 		p.body = p.encoding.Page(p.head, len(p.drafts), p.entries)
 	}
 }
@@ -114,8 +115,30 @@ func (p *eventPage) draft(history eventSource, row *ledger.Row) {
 	p.drafts = append(p.drafts, d)
 }
 
-// finish returns the answer.
-func (p *eventPage) finish(v *View) (any, error) {
+// finish returns the answer, or a Scan for the rows that it still needs.
+func (p *eventPage) finish(v *View) (any, error) { return v.prefetching(p.want, p.complete) }
+
+// want says what complete reads.
+func (p *eventPage) want(wanted *ledger.Prefetch) {
+	for i := range p.unbuilt {
+		row := &p.unbuilt[i]
+		wanted.Row(row.Position)
+		if row.Kind != ledger.RowErase {
+			wanted.AccountChange(row.ChangedAccount())
+		} else if id := row.Record.ID(); !id.IsZero() {
+			wanted.ID(id)
+		}
+	}
+	erased := p.erasures.Erased()
+	for _, d := range p.drafts {
+		if erased[d.subject] || erased[d.adjustment] {
+			wanted.Row(d.row)
+		}
+	}
+}
+
+// complete builds the missing events, and returns the answer.
+func (p *eventPage) complete(v *View) (any, error) {
 	erased := p.erasures.Erased()
 	if p.body != nil && len(erased) == 0 {
 		return p.body, nil

@@ -37,8 +37,8 @@ func EventRows(s *ledger.State, m query.EventsArgs) (first uint64, n int, ok boo
 	return first, int(min(count-first, uint64(rows))), true
 }
 
-// inlineRows is the size, in rows, up to which a page is built in the event loop. Reading so few
-// rows is faster than taking a snapshot for a Scan, so a reader that has caught up causes no Scan.
+// inlineRows is the size, in rows, up to which a page that needs no disk is built in the event loop.
+// That is faster than taking a snapshot for a Scan, so a reader that has caught up causes no Scan.
 const inlineRows = 64
 
 // Events returns the events of the requested types in some rows, oldest first: an encoded
@@ -49,8 +49,7 @@ func (v *View) Events(m query.EventsArgs) (any, error) {
 		return nil, fmt.Errorf("row %q does not exist in the history", m.Cursor)
 	}
 	page := newEventPage(v.State, m, first, n)
-	if n <= inlineRows {
-		page.build(v.State)
+	if n <= inlineRows && v.State.InMemory(func() { page.build(v.State) }) {
 		return page.finish(v)
 	}
 	return &Scan{Run: func(a *ledger.Archive) { page.build(a) }, Answer: page.finish}, nil

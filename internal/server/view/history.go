@@ -2,117 +2,13 @@ package view
 
 import (
 	"fmt"
-	"slices"
-	"sort"
-	"strconv"
 
 	"raftbank/api"
 	"raftbank/internal/core/ledger"
-	"raftbank/internal/core/shard"
 	"raftbank/internal/server/raftgroup"
 	"raftbank/internal/serverapi"
 	"raftbank/internal/serverapi/query"
 )
-
-// Datastore returns the newest history rows that match q, up to the limits of one request. If there
-// may be more, Next is the value of q.Before for the following page.
-func (v *View) Datastore(q *serverapi.DatastoreQuery) (*serverapi.ServerDatastore, error) {
-	s := v.State.Shard()
-	d := &serverapi.ServerDatastore{Server: int(v.Server), Shard: int(s), Cluster: s.String(), Up: true, Entries: []serverapi.Entry{}}
-	limit := q.Limit
-	if limit <= 0 || limit > MaxRows {
-		limit = MaxRows
-	}
-	// The rows asked for are [lo, hi) of the history, which is in index order.
-	hi := v.State.RowCount()
-	lo := uint64(sort.Search(int(hi), func(i int) bool { return v.State.Rows(uint64(i), 1)[0].Index >= q.From }))
-	if q.Before > 0 {
-		hi = min(hi, q.Before)
-	}
-	lo = min(lo, hi)
-	account, err := parseAccount(q.Account)
-	switch {
-	case err != nil:
-		return nil, err
-	case q.ID != "":
-		id, err := ledger.ParseTransferID(q.ID)
-		if err != nil {
-			return nil, err
-		}
-		rows := v.State.RowsOf(id)
-		for i := len(rows) - 1; i >= 0; i-- {
-			if row := &rows[i]; row.Position >= lo && row.Position < hi {
-				v.addRow(d, row, account)
-			}
-		}
-	case account != 0:
-		v.findAccountRows(d, account, lo, hi, limit)
-	case hi > lo:
-		// Without a filter, the older rows can be counted without reading them.
-		from := hi - min(hi-lo, uint64(limit))
-		rows := v.State.Rows(from, int(hi-from))
-		for i := len(rows) - 1; i >= 0; i-- {
-			v.addRow(d, &rows[i], 0)
-		}
-		d.Total, d.FirstIndex = hi-lo, v.State.Rows(lo, 1)[0].Index
-		if from > lo {
-			d.Truncated, d.Next = from-lo, from
-		}
-	}
-	slices.Reverse(d.Entries)
-	return d, nil
-}
-
-// findAccountRows adds to d the rows in [lo, hi) that touch an account, newest first. It stops
-// after limit matches or MaxScanned rows, and then sets d.Next.
-func (v *View) findAccountRows(d *serverapi.ServerDatastore, account shard.Account, lo, hi uint64, limit int) {
-	stop := hi - min(hi-lo, MaxScanned)
-	const page = 1024
-	for end := hi; end > stop; {
-		from := end - min(end-stop, page)
-		rows := v.State.Rows(from, int(end-from))
-		for i := len(rows) - 1; i >= 0; i-- {
-			if len(d.Entries) == limit {
-				d.Next = rows[i].Position + 1
-				return
-			}
-			v.addRow(d, &rows[i], account)
-		}
-		end = from
-	}
-	if stop > lo {
-		d.Next = stop
-	}
-}
-
-// addRow adds a row to d if it touches the account, or if account is 0.
-func (v *View) addRow(d *serverapi.ServerDatastore, row *ledger.Row, account shard.Account) {
-	if account == 0 || row.Record.Touches(account) {
-		d.Total++
-		d.FirstIndex = row.Index
-		d.Entries = append(d.Entries, v.entry(row))
-	}
-}
-
-func parseAccount(text string) (shard.Account, error) {
-	if text == "" {
-		return 0, nil
-	}
-	n, err := strconv.ParseUint(text, 10, 64)
-	if err != nil || n == 0 {
-		return 0, fmt.Errorf("account %q is not a positive number", text)
-	}
-	return shard.Account(n), nil
-}
-
-// Rows returns rows of the history in their stored form, which is the same on every replica.
-func (v *View) Rows(m query.RowsArgs) (any, error) {
-	first, err := strconv.ParseUint(m.Cursor, 10, 64)
-	if err != nil {
-		return nil, fmt.Errorf("invalid row number %q", m.Cursor)
-	}
-	return encoded(v.State.RawRows(first, int(min(m.Limit, MaxRawRows)))), nil
-}
 
 // Lines returns how many lines a page has at most, given the limit in its query.
 func Lines(limit uint32) int {
@@ -122,8 +18,8 @@ func Lines(limit uint32) int {
 	return int(limit)
 }
 
-// Statement returns a page of an account's history, together with its current balances.
-func (v *View) Statement(m query.StatementArgs) (*serverapi.History, error) {
+// Statement returns a scan for a page of an account's history, together with its current balances.
+func (v *View) Statement(m query.StatementArgs) (any, error) {
 	h, err := v.statementHead(m)
 	if err != nil {
 		return nil, err
@@ -136,18 +32,22 @@ func (v *View) Statement(m query.StatementArgs) (*serverapi.History, error) {
 	if err != nil {
 		return nil, err
 	}
-	lines, next, err := v.State.Statement(m.Account, m.Currency, from, Lines(m.Limit))
-	if err != nil {
-		return nil, err
+	account, ok := v.State.Timeline(m.Account, m.Currency)
+	if !ok { // see emptyOnChild
+		return h, nil
 	}
-	for i := range lines {
-		h.Lines = append(h.Lines, historyLine(v.State, &lines[i]))
-	}
-	v.markVotes(lines, h.Lines)
-	if next != nil {
-		h.Next = v.State.TagCursor(next.String())
-	}
-	return h, nil
+	p := v.newStatementPage(account, h, func() []byte { return serverapi.EncodeHistory(m.Encoding, h) })
+	scan := p.scan(func(a *ledger.Archive) error {
+		lines, next, err := a.Statement(&p.account, from, Lines(m.Limit))
+		p.setLines(a, lines)
+		p.markVotes()
+		if next != nil {
+			h.Next = p.cursorTag + next.String()
+		}
+		return err
+	})
+	scan.Items = Lines(m.Limit)
+	return scan, nil
 }
 
 // statementHead returns a statement without its lines.
@@ -178,25 +78,12 @@ func (v *View) emptyOnChild(m query.StatementArgs) bool {
 	return child && !has && m.Account.OfBank()
 }
 
-// markVotes sets TextAt in the lines of votes. Only the row that commits a transfer records whether
-// its text must be read from another shard. Most commits are on the same page as their votes, which
-// saves looking them up.
-// looking them up.
-func (v *View) markVotes(lines []ledger.StatementLine, out []serverapi.HistoryLine) {
-	finished := map[string]int{}
-	for i := range lines {
-		switch row, l := &lines[i].Row, &out[i]; {
-		case !row.Continuation && !row.Record.Linked() && l.Actor.IsZero(): // no text or actor that could differ between shards
-		case row.Kind != ledger.RowPrepare:
-			finished[l.ID] = l.TextAt
-		default:
-			var seen bool
-			if l.TextAt, seen = finished[l.ID]; !seen {
-				_, at := v.State.StoredText(row.Record.ID())
-				l.TextAt = int(at)
-			}
-		}
+// balanceOf formats an account's balance. It avoids big.Int, which is slow for the lines of a page.
+func balanceOf(a *ledger.Account) string {
+	if balance, positive := a.CreditsPosted.Sub(a.DebitsPosted); positive {
+		return balance.String()
 	}
+	return "-" + a.DebitsPosted.MustSub(a.CreditsPosted).String()
 }
 
 // availableOf formats the amount that an account can spend. Company accounts have no limit.
@@ -213,7 +100,7 @@ func linePayment(rows rowSource, l *ledger.StatementLine) serverapi.Payment {
 	if l.Opening {
 		return serverapi.Payment{}
 	}
-	p := paymentAt(rows, &l.Row, l.Parts)
+	p := paymentAt(rows, &l.Row, l.Records)
 	p.RefundOf = api.ID(l.RefundOf)
 	switch {
 	case l.Debit && p.Forced && !l.Row.Continuation: // l.Parts lacks the record that links to the hold
@@ -230,13 +117,13 @@ func historyLine(rows rowSource, l *ledger.StatementLine) serverapi.HistoryLine 
 	out := payment.HistoryLine()
 	out.Row, out.TimeNs = row.Position, row.TimeNs
 	out.Index, out.Term = row.Index, raftgroup.Elections(row.Term)
-	out.Balance, out.Available = l.After.Balance().String(), availableOf(&l.After)
+	out.Balance, out.Available = balanceOf(&l.After), availableOf(&l.After)
 	if l.SettingsKnown {
 		out.MaxBalance = l.Cap.String()
 		out.CreditLine, out.State = l.After.CreditLine.String(), ledger.AccountStateName(l.After.State)
 	}
 	if l.Opening {
-		out.Result, out.Amount = serverapi.LineOpening, l.After.Balance().String()
+		out.Result, out.Amount = serverapi.LineOpening, out.Balance
 		return out
 	}
 	t := ledger.TransferOf(&row.Record)

@@ -74,16 +74,29 @@ func (v *View) PastAccounts(m query.PastAccountsArgs) (*Scan, error) {
 			}
 			return out, err
 		}
-		for _, then := range v.State.PastAccounts(accounts, rows) {
-			a := accountOf(&then.Named)
-			if !then.SettingsKnown && !then.Bank {
-				a.CreditLine, a.State = "", ""
-				a.MaxBalance = ""
+		want := func(p *ledger.Prefetch) {
+			for i := range accounts {
+				p.SettingsBefore(accounts[i].Account, rows)
 			}
-			out.Accounts = append(out.Accounts, a)
 		}
-		return out, nil
+		return v.prefetching(want, func(v *View) (any, error) {
+			out.Accounts = pastAccountsOf(v.State.PastAccounts(accounts, rows))
+			return out, nil
+		})
 	}}, nil
+}
+
+func pastAccountsOf(list []ledger.PastAccount) []serverapi.Account {
+	out := []serverapi.Account{}
+	for _, then := range list {
+		a := accountOf(&then.Named)
+		if !then.SettingsKnown && !then.Bank {
+			a.CreditLine, a.State = "", ""
+			a.MaxBalance = ""
+		}
+		out = append(out, a)
+	}
+	return out
 }
 
 // PastTotals returns a page of the shard's totals at a final time, as an AfterCount or a *Scan. The
@@ -156,27 +169,24 @@ func (v *View) Period(m query.PeriodArgs) (*Scan, error) {
 	if m.Cursor == "" {
 		from.Provisional = !v.State.Final(toNs - 1)
 	}
-	var page ledger.PeriodPage
-	run := func(a *ledger.Archive) {
-		page, err = a.Period(from, ledger.Period{FromNs: fromNs, ToNs: toNs, Lines: Lines(m.Limit), Budget: v.budget()})
-	}
-	return &Scan{Run: run, Answer: func(v *View) (any, error) {
+	account, _ := v.State.Timeline(m.Account, m.Currency)
+	out := &serverapi.Period{History: *head, Provisional: from.Provisional}
+	p := v.newStatementPage(account, &out.History, func() []byte { return serverapi.EncodePeriod(m.Encoding, out) })
+	return p.scan(func(a *ledger.Archive) error {
+		page, err := a.Period(from, ledger.Period{FromNs: fromNs, ToNs: toNs, Lines: Lines(m.Limit), Budget: v.budget()})
 		if err != nil {
-			return nil, err
+			return err
 		}
-		out := &serverapi.Period{History: *head, Provisional: from.Provisional}
-		v.State.CompletePeriod(m.Account, m.Currency, page.Lines)
-		for i := range page.Lines {
-			out.Lines = append(out.Lines, historyLine(v.State, &page.Lines[i]))
-		}
+		a.CompletePeriod(&p.account, page.Lines)
+		p.setLines(a, page.Lines)
 		if page.Closing != nil {
 			out.ClosingBalance = page.Closing.String()
 		}
 		if page.Next != nil {
-			out.Next = v.State.TagCursor(page.Next.String())
+			out.Next = p.cursorTag + page.Next.String()
 		} else {
 			out.OpeningBalance = page.Opening.String()
 		}
-		return out, nil
-	}}, nil
+		return nil
+	}), nil
 }

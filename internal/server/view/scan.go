@@ -8,8 +8,28 @@ type Scan struct {
 	// Run does the reading, on another goroutine. It must be bounded, and must not touch the State.
 	Run func(*ledger.Archive)
 	// Answer is called in the event loop after Run, and returns the answer. The State may have
-	// advanced since the query arrived.
+	// advanced since the query arrived. It returns another *Scan if it needs further rows.
 	Answer func(*View) (any, error)
+	// Items is not 0 for a short scan, which reads a few blocks for each of that many lines, ids or
+	// accounts. A long scan is bounded only by View.ScanBudget.
+	Items int
+}
+
+// Complete does at once the counts and scans that a handler has returned in place of an answer. It is
+// for tests that have a state but no replica.
+func (v *View) Complete(answer any, err error) (any, error) {
+	for err == nil {
+		switch work := answer.(type) {
+		case AfterCount:
+			answer = work(v, v.State.Count())
+		case *Scan:
+			work.Run(v.State.Archive())
+			answer, err = work.Answer(v)
+		default:
+			return answer, nil
+		}
+	}
+	return nil, err
 }
 
 // encoded is an answer that is already in its wire form. Encode returns it unchanged.

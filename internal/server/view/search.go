@@ -87,9 +87,23 @@ func (v *View) Search(m query.SearchArgs) (*Scan, error) {
 	oldestPrepared := v.State.OldestVoteRow()
 	matches := Matches{}
 	return &Scan{
-		Run:    func(a *ledger.Archive) { matches = index.Search(a, &q, named, oldestPrepared) },
-		Answer: func(v *View) (any, error) { return v.searchPage(&q, &matches), nil },
+		Run: func(a *ledger.Archive) { matches = index.Search(a, &q, named, oldestPrepared) },
+		Answer: func(v *View) (any, error) {
+			return v.prefetching(matches.want, func(v *View) (any, error) { return v.searchPage(&q, &matches), nil })
+		},
 	}, nil
+}
+
+// want says what searchPage reads. A plain payment within the shard needs nothing more.
+func (m *Matches) want(p *ledger.Prefetch) {
+	for i := range m.Found {
+		switch row := &m.Found[i].Row; {
+		case row.Kind == ledger.RowPrepare || m.Found[i].Operation.PlacesHold():
+			p.Hold(row.Record.ID(), 0)
+		case ledger.TransferOf(&row.Record).Kind != ledger.KindTransfer:
+			p.Row(row.Position)
+		}
+	}
 }
 
 func (v *View) searchPage(q *serverapi.SearchQuery, matches *Matches) *serverapi.SearchPage {

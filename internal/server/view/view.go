@@ -14,9 +14,8 @@ import (
 	"raftbank/internal/serverapi/query"
 )
 
-// Limits on the work for one answer. Answers are built in the server's event loop, between
-// transfers, and every row may have to be read from disk. A client gets more by requesting the next
-// page.
+// Limits on the work for one answer, whose every row may have to be read from disk. A client gets
+// more by requesting the next page.
 const (
 	MaxRows       = 512    // rows in a page of the datastore
 	MaxLines      = 256    // lines in a page of a statement
@@ -59,8 +58,11 @@ type View struct {
 
 // Encode returns an answer as the body of a reply. That is JSON, unless v is already encoded.
 func Encode(v any) []byte {
-	if body, ok := v.(encoded); ok {
-		return body
+	switch v := v.(type) {
+	case encoded:
+		return v
+	case Page:
+		return v.Body
 	}
 	body, err := json.Marshal(v)
 	if err != nil {
@@ -90,9 +92,12 @@ func (v *View) Admin(m *wire.AdminRequest) (any, error) {
 			return nil, err
 		}
 		id, err := ledger.ParseTransferID(q.ID)
-		return v.Transfer(id, false), err
+		if err != nil {
+			return nil, err
+		}
+		return Prefetching(WantTransfer, (*View).TransferByID)(v, query.ByID{ID: id})
 	case wire.AdminInDoubt:
-		return v.InDoubt(), nil
+		return v.prefetching(v.wantPrepared, func(v *View) (any, error) { return v.InDoubt(), nil })
 	case wire.AdminCheck:
 		return AfterCount((*View).Check), nil
 	}
@@ -155,7 +160,7 @@ func (v *View) Transfer(id ledger.TransferID, strong bool) *serverapi.ShardTrans
 		t.Digest = hex.EncodeToString(o.Digest[:])
 	}
 	for i := range rows {
-		t.Entries = append(t.Entries, v.entry(&rows[i]))
+		t.Entries = append(t.Entries, entryAt(v.State, &rows[i]))
 	}
 	return t
 }
@@ -238,13 +243,20 @@ func reasonText(r ledger.Reason) string {
 	return r.String()
 }
 
-// entry is like entryOf, but adds the actor. For a row from before the split that created this
+// entrySource is a ledger.State or a ledger.Archive.
+type entrySource interface {
+	rowSource
+	Inherited(position uint64) bool
+	ShardAt(position uint64) shard.ID
+}
+
+// entryAt is like entryOf, but adds the actor. For a row from before the split that created this
 // shard, it also adds the shard that wrote the row.
-func (v *View) entry(row *ledger.Row) serverapi.Entry {
+func entryAt(history entrySource, row *ledger.Row) serverapi.Entry {
 	e := entryOf(row)
-	e.Actor = actorOf(v.State, row)
-	if v.State.Inherited(row.Position) {
-		e.WrittenBy = v.State.ShardAt(row.Position).String()
+	e.Actor = actorOf(history, row)
+	if history.Inherited(row.Position) {
+		e.WrittenBy = history.ShardAt(row.Position).String()
 	}
 	return e
 }

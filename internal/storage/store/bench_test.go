@@ -81,7 +81,7 @@ func benchApply(b *testing.B, disk, random bool) {
 		s.Done(job)
 	}
 	if s != nil {
-		b.ReportMetric(float64(s.index.lookups)/float64(n), "lookups/op")
+		b.ReportMetric(float64(s.index.lookups.Load())/float64(n), "lookups/op")
 	}
 }
 

@@ -40,8 +40,8 @@ func (s *Store) Busy() bool { return s.running != nil }
 // last applied entry. No other checkpoint may be in progress.
 func (s *Store) Begin(segment uint64) error {
 	invariant.Check(!s.Busy(), "one checkpoint at a time")
-	if s.settings.err != nil {
-		return s.settings.err // Apply may have missed a row
+	if err := s.settings.failure(); err != nil {
+		return err // Apply may have missed a row
 	}
 	if err := s.history.writeOut(); err != nil {
 		return err
@@ -116,7 +116,8 @@ func (s *Store) Done(j *Job) {
 	s.running = nil
 	s.last = j.to
 	s.history.start.durable(j.indexed)
-	s.settings.saving, s.refunds.saving = nil, nil
+	s.settings.saved()
+	s.refunds.saved()
 	s.packer.cover(j.to.Rows, j.level)
 }
 

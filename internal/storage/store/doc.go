@@ -1,9 +1,9 @@
 // Package store keeps one replica's applied state on disk: the ledger's history, the id index, and
 // checkpoints, including those fetched from another replica.
 //
-// A Store must be used only by the goroutine that owns the replica. Job.Run and a Checker may run
-// on other goroutines. Pebble has background goroutines of its own, whose failures Store.Health
-// reports.
+// A Store must be used only by the goroutine that owns the replica. Job.Run, a Checker and the
+// reads of a ledger.Archive may run on other goroutines. Pebble has background goroutines of its own,
+// whose failures Store.Health reports.
 //
 // # Invariants
 //
@@ -31,6 +31,7 @@
 //	idranges.go    rules out the groups for a new id
 //	idbucket.go    scattered ids (hashes of text, random UUIDs), many under one key, appended without a read
 //	idfilter.go    rules out the buckets for a new id; it is loaded from them and never stored
+//	idsearch.go    reads groups and buckets, on any goroutine
 //	indexstate.go  what a checkpoint records, and how the index survives an upgrade from or rollback to 0.2.0
 //
 // The filter's size follows its ids and the memory that is available:

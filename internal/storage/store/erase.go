@@ -26,6 +26,7 @@ const (
 // They are first saved in ERASING, so that a restart can repair a torn write. It panics on failure,
 // like Append.
 func (h *History) EraseText(positions []uint64) {
+	h.rewrites++
 	slices.Sort(positions)
 	var blocks []byte
 	for len(positions) > 0 {

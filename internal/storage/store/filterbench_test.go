@@ -62,7 +62,7 @@ func BenchmarkFilterByAge(b *testing.B) {
 				for b.Loop() {
 					x.Get(testID(rng.Uint64(), rng.Uint64()))
 				}
-				b.ReportMetric(float64(x.lookups)/float64(b.N), "reads/op")
+				b.ReportMetric(float64(x.lookups.Load())/float64(b.N), "reads/op")
 				b.ReportMetric(float64(x.filter.space.usedBlocks*blockBytes>>20), "MiB")
 				require.NoError(b, x.close())
 			})

@@ -64,6 +64,7 @@ type History struct {
 	// rewriting keeps snapshots from reading a block while an erasure overwrites it, or while its
 	// file is replaced.
 	rewriting *sync.RWMutex
+	rewrites  uint64   // counts erasures and repairs, after which copies of blocks are outdated
 	packing   *packJob // the job in progress, or nil
 	// damage is shared with readers. They update it while they hold rewriting, so what they found
 	// before a repair is never recorded after it.

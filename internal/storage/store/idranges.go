@@ -57,6 +57,14 @@ func (x *idRanges) mayHoldAny(lo, hi *ledger.TransferID) bool {
 	return i < len(x.ranges) && !less(hi, &x.ranges[i].lo)
 }
 
+// highest returns the end of the last range, or zero if there is none.
+func (x *idRanges) highest() ledger.TransferID {
+	if len(x.ranges) == 0 {
+		return ledger.TransferID{}
+	}
+	return x.ranges[len(x.ranges)-1].hi
+}
+
 // cover adds all ids in [lo, hi] to the set.
 func (x *idRanges) cover(lo, hi ledger.TransferID) {
 	from := x.place(&lo)

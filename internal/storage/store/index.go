@@ -3,6 +3,8 @@ package store
 import (
 	"cmp"
 	"runtime"
+	"slices"
+	"sync/atomic"
 
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/storage/datadir"
@@ -50,14 +52,15 @@ type Index struct {
 	bucket     bucketHash
 	filter     idFilter
 	loader     filterLoader
+	search     idSearch
 
-	puts       uint64 // since the index was opened
-	lookups    uint64 // reads of the table
-	waits      uint64 // times that the window was full before the previous run was written
-	key, value []byte
-	warmed     uint32      // keeps the compiler from dropping the loads of Warm
-	hashes     [2][]uint64 // buffers of Warm and Screen
-	buffers    runBuffers
+	puts      uint64        // since the index was opened
+	lookups   atomic.Uint64 // reads of the table, on any goroutine
+	rotations uint64
+	waits     uint64      // times that the window was full before the previous run was written
+	warmed    uint32      // keeps the compiler from dropping the loads of Warm
+	hashes    [2][]uint64 // buffers of Warm and Screen
+	buffers   runBuffers
 }
 
 // indexOptions say how to open an index.
@@ -80,7 +83,9 @@ func openIndex(table Table, h *History, state indexState, o indexOptions) *Index
 		cur: newWindowGeneration(o.Window), old: newWindowGeneration(o.Window), limit: o.Window,
 		bucket: newBucketHash(h.dir.Identity()),
 		filter: idFilter{layout: state.layout},
+		search: idSearch{table: table, layout: state.layout, history: h},
 	}
+	x.search.reads = &x.lookups
 	x.loader = filterLoader{filter: &x.filter, table: table, state: &x.state}
 	x.filter.extend(state.scattered)
 	if state.indexed == 0 { // later runs keep their bounds across a restart, so that their receipts match
@@ -123,7 +128,7 @@ func (x *Index) Warm(records []ledger.Record) {
 		}
 		id := records[i].ID()
 		inWindow = append(inWindow, x.hash.Of(&id))
-		probesOld = probesOld || high(&id) <= x.old.highest
+		probesOld = probesOld || !less(&x.old.highest, &id)
 		if x.state.scattered > 0 {
 			inBuckets = append(inBuckets, x.bucket.of(&id))
 		}
@@ -137,6 +142,10 @@ func (x *Index) Warm(records []ledger.Record) {
 
 // Screen implements ledger.Index. It hashes each id once, and never reads the table.
 func (x *Index) Screen(ids []ledger.TransferID, maybe []bool) {
+	if x.areAboveAll(ids) {
+		clear(maybe)
+		return
+	}
 	inWindow, inBuckets := x.hashes[0][:0], x.hashes[1][:0]
 	for i := range ids {
 		inWindow = append(inWindow, x.hash.Of(&ids[i]))
@@ -157,36 +166,71 @@ func (x *Index) Screen(ids []ledger.TransferID, maybe []bool) {
 	}
 }
 
+// areAboveAll reports whether some ids are higher than all in the index, as new ids that are ordered
+// by time usually are.
+func (x *Index) areAboveAll(ids []ledger.TransferID) bool {
+	if x.state.scattered > 0 {
+		return false
+	}
+	highest := slices.MaxFunc([]ledger.TransferID{x.cur.highest, x.old.highest, x.state.ordered.highest()}, ledger.TransferID.Compare)
+	for i := range ids {
+		if !less(&highest, &ids[i]) {
+			return false
+		}
+	}
+	return true
+}
+
 // Get implements ledger.Index.
 func (x *Index) Get(id ledger.TransferID) (uint64, bool) {
-	hash := x.hash.Of(&id)
+	if position, ok := x.findInWindow(&id); ok {
+		return position, true
+	}
+	in := x.placesOf(&id)
+	if in.none() {
+		return 0, false
+	}
+	return x.search.find(&id, in)
+}
+
+// Locate implements ledger.DiskIndex.
+func (x *Index) Locate(id ledger.TransferID) ledger.Location {
+	if position, ok := x.findInWindow(&id); ok {
+		return ledger.Location{Position: position, Found: true}
+	}
+	in := x.placesOf(&id)
+	if in.none() {
+		return ledger.Location{}
+	}
+	return ledger.Location{Generation: x.rotations, Search: x.search.later(id, in)}
+}
+
+func (x *Index) findInWindow(id *ledger.TransferID) (uint64, bool) {
 	for _, g := range []*windowGeneration{x.cur, x.old} {
-		if high(&id) > g.highest {
+		if less(&g.highest, id) {
 			continue
 		}
-		if _, n := g.probe(&id, hash); n != 0 {
+		if _, n := g.probe(id, x.hash.Of(id)); n != 0 {
 			return g.entries[n-1].position, true
 		}
 	}
-	if x.state.ordered.mayHoldAny(&id, &id) {
-		if position, ok := x.findInGroups(&id); ok {
-			return position, true
-		}
-	}
-	if x.state.scattered == 0 {
-		return 0, false
-	}
-	return x.findInBuckets(&id)
+	return 0, false
 }
 
-// read returns the value of x.key, which is empty if the table has none. It is valid until the next
-// read.
-func (x *Index) read() []byte {
-	x.lookups++
-	var err error
-	x.value, _, err = x.table.Get(x.key, x.value[:0])
-	panicIfFailed(err)
-	return x.value
+// placesOf returns the places in the table that the ranges and the filter do not rule out.
+func (x *Index) placesOf(id *ledger.TransferID) idPlaces {
+	in := idPlaces{group: x.state.ordered.mayHoldAny(id, id)}
+	if x.state.scattered == 0 {
+		return in
+	}
+	in.hash = x.bucket.of(id)
+	in.tierCount = len(x.filter.tiers)
+	for tier := range x.filter.tiers {
+		if x.filter.mayHold(tier, in.hash) {
+			in.tiers |= 1 << tier
+		}
+	}
+	return in
 }
 
 // panicIfFailed turns an error of the table into the panic that stops the server.
@@ -194,44 +238,6 @@ func panicIfFailed(err error) {
 	if err != nil {
 		panic(&datadir.ReadError{Err: err})
 	}
-}
-
-func (x *Index) findInGroups(id *ledger.TransferID) (uint64, bool) {
-	x.key = groupKey(x.key[:0], id)
-	position, ok, err := findInGroup(x.read(), id)
-	panicIfFailed(err)
-	return position, ok && x.confirms(position, id)
-}
-
-func (x *Index) findInBuckets(id *ledger.TransferID) (uint64, bool) {
-	hash := x.bucket.of(id)
-	for tier := len(x.filter.tiers) - 1; tier >= 0; tier-- {
-		if !x.filter.mayHold(tier, hash) {
-			continue
-		}
-		x.key = bucketKey(x.key[:0], tier, x.state.layout.bucket(tier, hash))
-		value := x.read()
-		panicIfFailed(checkBucket(value))
-		for want := fingerprint(hash); len(value) > 0; value = value[entryBytes:] {
-			if got, position := firstEntry(value); got == want && x.confirms(position, id) {
-				if tier < len(x.filter.tiers)-1 {
-					invariant.Sometimes("storage: found an id in an older tier of buckets")
-				}
-				return position, true
-			}
-		}
-	}
-	return 0, false
-}
-
-// confirms reports whether the history has the outcome of an id at a position that the table gave.
-func (x *Index) confirms(position uint64, id *ledger.TransferID) bool {
-	if position >= x.history.Len() {
-		invariant.Sometimes("storage: an id in the index was of a row that is not there yet")
-		return false
-	}
-	got, outcome := x.history.outcomeAt(position)
-	return outcome && got == *id
 }
 
 // Put implements ledger.Index.
@@ -256,6 +262,7 @@ func (x *Index) rotate() {
 		x.waits++
 	}
 	x.awaitRun()
+	x.rotations++
 	x.old.empty()
 	x.limit = cap(x.cur.entries)
 	x.cur, x.old = x.old, x.cur

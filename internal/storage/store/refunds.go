@@ -3,6 +3,7 @@ package store
 import (
 	"encoding/binary"
 	"slices"
+	"sync"
 
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/storage/datadir"
@@ -22,6 +23,8 @@ const refundKeySize = 1 + 16 + 8
 type refundIndex struct {
 	table Table
 	path  string
+
+	mu sync.Mutex // guards unsaved and saving, because jobs call Get
 	// unsaved has the keys that were added since the last checkpoint began. saving has those that
 	// the running checkpoint is writing to the table.
 	unsaved, saving map[ledger.TransferID][]uint64
@@ -40,7 +43,9 @@ func refundKey(k ledger.RefundKey) []byte {
 
 // Get implements ledger.RefundIndex.
 func (x *refundIndex) Get(payment ledger.TransferID) []uint64 {
+	x.mu.Lock()
 	positions := slices.Concat(x.saving[payment], x.unsaved[payment])
+	x.mu.Unlock()
 	from, to := refundKey(ledger.RefundKey{Payment: payment}), refundKey(ledger.RefundKey{Payment: payment, Position: 1<<64 - 1})
 	panicIfFailed(x.table.Scan(from, to, func(key, _ []byte) error {
 		if len(key) != refundKeySize {
@@ -54,11 +59,15 @@ func (x *refundIndex) Get(payment ledger.TransferID) []uint64 {
 
 // Put implements ledger.RefundIndex.
 func (x *refundIndex) Put(k ledger.RefundKey) {
+	x.mu.Lock()
+	defer x.mu.Unlock()
 	x.unsaved[k.Payment] = append(x.unsaved[k.Payment], k.Position)
 }
 
 // save returns the new keys for a checkpoint. They may include keys of rows after it.
 func (x *refundIndex) save() pendingKeys {
+	x.mu.Lock()
+	defer x.mu.Unlock()
 	saving := x.unsaved
 	x.saving, x.unsaved = saving, map[ledger.TransferID][]uint64{}
 	return func(b *Batch) {
@@ -68,4 +77,11 @@ func (x *refundIndex) save() pendingKeys {
 			}
 		}
 	}
+}
+
+// saved notes that the table has the keys that save returned.
+func (x *refundIndex) saved() {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	x.saving = nil
 }

@@ -19,6 +19,7 @@ func (h *History) replaceDamaged(c Copy) (repaired int, err error) {
 	// The source may have erased text that this replica has yet to erase. That erasure will find
 	// nothing to do, so no older form of the block may remain: not in the packer's copy, not in
 	// ERASING and not in the cache. ERASING also has offsets, which change in a packed file.
+	h.rewrites++
 	if h.packing != nil {
 		if err := h.packing.cancel(); err != nil {
 			return 0, err

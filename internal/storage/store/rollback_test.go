@@ -28,7 +28,7 @@ func (x releasedIndex) Get(id ledger.TransferID) (uint64, bool) {
 	if !x.store.index.state.groups.ranges.mayHoldAny(&id, &id) {
 		return 0, false
 	}
-	return x.store.index.findInGroups(&id)
+	return x.store.index.search.findInGroups(&id)
 }
 
 func (x releasedIndex) Put(id ledger.TransferID, position uint64) {
@@ -55,6 +55,7 @@ func (r *storeRun) startReleased() {
 	v, _, err := s.checkpoint(s.table)
 	require.NoError(r.t, err)
 	s.index = &Index{table: s.table, history: s.history, state: indexState{groups: v.groups}}
+	s.index.search = idSearch{table: s.table, history: s.history, reads: &s.index.lookups}
 	x := releasedIndex{r.t, s}
 	for position := v.groups.indexed; position < s.history.Len(); position++ {
 		if id, ok := s.history.outcomeAt(position); ok {
@@ -117,11 +118,11 @@ func TestUpgradeRebuildsScatteredIDs(t *testing.T) {
 	require.NoError(t, errors.Join(r.store.Close(), r.dir.Close()))
 	r.start()
 	r.checkIDs()
-	before := r.store.index.lookups
+	before := r.store.index.lookups.Load()
 	for range 1000 {
 		r.store.index.Get(testID(r.rng.Uint64(), 1))
 	}
-	require.LessOrEqual(t, r.store.index.lookups-before, uint64(50))
+	require.LessOrEqual(t, r.store.index.lookups.Load()-before, uint64(50))
 }
 
 // TestGroupOfTheReleaseIsKept lets 0.2.0 store a few ids of one group among random ones, so that the

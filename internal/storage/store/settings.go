@@ -3,6 +3,7 @@ package store
 import (
 	"cmp"
 	"encoding/binary"
+	"sync"
 
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/storage/datadir"
@@ -29,12 +30,14 @@ type settingsIndex struct {
 	table Table
 	path  string
 	state *ledger.State
+	// The rows from next up to end have yet to be scanned.
+	next, end uint64
+
+	mu sync.Mutex // guards the fields below, because jobs call Get
 	// unsaved has the entries that were added since the last checkpoint began. saving has those
 	// that the running checkpoint is writing to the table.
 	unsaved, saving map[ledger.SettingsKey]uint64
-	// The rows from next up to end have yet to be scanned.
-	next, end uint64
-	err       error // the first failure to read the table
+	err             error // the first failure to read the table
 }
 
 // open attaches the index to a state that was just restored.
@@ -58,29 +61,56 @@ func (x *settingsIndex) number(key []byte) (uint64, bool) {
 	if err == nil && ok && len(value) != 8 {
 		err = datadir.Damaged(x.path, "contains an invalid entry in the index of account settings")
 	}
-	x.err = cmp.Or(x.err, err)
+	x.fail(err)
 	if err != nil || !ok {
 		return 0, false
 	}
 	return binary.LittleEndian.Uint64(value), true
 }
 
-// Get implements ledger.SettingsIndex.
+// fail records the first error that is not nil.
+func (x *settingsIndex) fail(err error) {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	x.err = cmp.Or(x.err, err)
+}
+
+func (x *settingsIndex) failure() error {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	return x.err
+}
+
+// Get implements ledger.SettingsIndex. An entry leaves the memory only once the table has it, so
+// looking in this order cannot miss it.
 func (x *settingsIndex) Get(k ledger.SettingsKey) (uint64, bool) {
-	if position, ok := x.unsaved[k]; ok {
-		return position, true
-	}
-	if position, ok := x.saving[k]; ok {
+	if position, ok := x.inMemory(k); ok {
 		return position, true
 	}
 	return x.number(settingsKey(k))
 }
 
+func (x *settingsIndex) inMemory(k ledger.SettingsKey) (uint64, bool) {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	if position, ok := x.unsaved[k]; ok {
+		return position, true
+	}
+	position, ok := x.saving[k]
+	return position, ok
+}
+
 // Put implements ledger.SettingsIndex.
-func (x *settingsIndex) Put(k ledger.SettingsKey, position uint64) { x.unsaved[k] = position }
+func (x *settingsIndex) Put(k ledger.SettingsKey, position uint64) {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	x.unsaved[k] = position
+}
 
 // save returns the new entries for a checkpoint that has a number of rows.
 func (x *settingsIndex) save(rows uint64) pendingKeys {
+	x.mu.Lock()
+	defer x.mu.Unlock()
 	saving := x.unsaved
 	x.saving, x.unsaved = saving, map[ledger.SettingsKey]uint64{}
 	if x.next < x.end {
@@ -92,6 +122,13 @@ func (x *settingsIndex) save(rows uint64) pendingKeys {
 		}
 		b.Set(settingsScannedKey, binary.LittleEndian.AppendUint64(nil, rows))
 	}
+}
+
+// saved notes that the table has the keys that save returned.
+func (x *settingsIndex) saved() {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	x.saving = nil
 }
 
 // Complete implements ledger.SettingsIndex.
@@ -107,7 +144,7 @@ func (x *settingsIndex) tick(damage *damageSet) {
 		return
 	}
 	if err := tryReading(x.scan); !isHistoryDamage(err) {
-		x.err = cmp.Or(x.err, err)
+		x.fail(err)
 	}
 }
 

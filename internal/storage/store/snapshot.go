@@ -11,14 +11,35 @@ import (
 // evict the blocks that payments need.
 const snapshotBlocks = 64
 
-// Snapshot implements ledger.Snapshotter. The snapshot copies the blocks that are not written yet
+// FirstInMemory implements ledger.DiskHistory.
+func (h *History) FirstInMemory() uint64 { return h.firstUnwritten() * blockRows }
+
+// Snapshot implements ledger.DiskHistory. The snapshot copies the blocks that are not written yet
 // and shares the files, so it must not be used after Close.
 func (h *History) Snapshot() ledger.History {
 	r := h.reader()
 	r.rows = h.rows
+	r.rewrites = h.rewrites
 	r.buf = slices.Clone(h.buf)
 	r.cache = make([]cachedBlock, snapshotBlocks)
 	return snapshot{r}
+}
+
+// Renew implements ledger.DiskHistory. It copies only the blocks that have changed. The snapshot
+// keeps its cache, unless an erasure or a repair may have outdated it.
+func (h *History) Renew(old ledger.History) {
+	r := old.(snapshot)
+	kept := 0
+	switch {
+	case r.rewrites != h.rewrites:
+		clear(r.cache)
+	case r.firstUnwritten() == h.firstUnwritten():
+		kept = len(r.full())
+	}
+	r.rows = h.rows
+	r.rewrites = h.rewrites
+	r.buf = append(r.buf[:kept], h.buf[kept:]...)
+	r.files = append(r.files, h.files[len(r.files):]...)
 }
 
 // reader returns a History with which another goroutine can load the blocks that are in files now.

@@ -327,7 +327,7 @@ func (s *Store) Tick() {
 
 // Health returns the error that has stopped background work, or nil.
 func (s *Store) Health() error {
-	return errors.Join(s.table.Health(), s.writeBack.err, s.settings.err, s.packer.err)
+	return errors.Join(s.table.Health(), s.writeBack.err, s.settings.failure(), s.packer.err)
 }
 
 // Metrics returns the store's counters and gauges by name. Counters start at 0 when the store is
@@ -344,7 +344,7 @@ func (s *Store) Metrics() map[string]uint64 {
 	s.history.damage.addMetrics(figures)
 	if x := s.index; x != nil {
 		figures["index_puts"] = x.puts
-		figures["index_lookups"] = x.lookups
+		figures["index_lookups"] = x.lookups.Load()
 		figures["index_waits"] = x.waits
 		figures["index_filter_bytes"] = uint64(x.filter.space.usedBlocks * blockBytes)
 	}

@@ -21,9 +21,9 @@ type windowGeneration struct {
 	// and the high bits come from the id's hash. 0 is an empty slot.
 	slots   []uint32
 	numbers uint32 // mask for the low bits of a slot
-	// highest is the maximum of high(id) over all entries. An id above it cannot be present, so
-	// lookups of ascending ids need no probe.
-	highest uint64
+	// highest is the highest id of all entries. An id above it cannot be present, so lookups of
+	// ascending ids need no probe.
+	highest ledger.TransferID
 }
 
 func newWindowGeneration(window int) *windowGeneration {
@@ -62,7 +62,9 @@ func (g *windowGeneration) warm(hashes []uint64) (sum uint32) {
 // add puts an entry into the slot that a probe has returned for its id.
 func (g *windowGeneration) add(slot, hash uint64, e windowEntry) {
 	g.entries = append(g.entries, e)
-	g.highest = max(g.highest, high(&e.id))
+	if less(&g.highest, &e.id) {
+		g.highest = e.id
+	}
 	g.slots[slot] = uint32(hash>>32)&^g.numbers | uint32(len(g.entries))
 }
 
@@ -70,5 +72,5 @@ func (g *windowGeneration) add(slot, hash uint64, e windowEntry) {
 func (g *windowGeneration) empty() {
 	clear(g.slots)
 	g.entries = g.entries[:0]
-	g.highest = 0
+	g.highest = ledger.TransferID{}
 }

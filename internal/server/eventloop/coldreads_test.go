@@ -1,0 +1,217 @@
+package eventloop
+
+import (
+	"bytes"
+	"fmt"
+	"slices"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/core/wire"
+	"raftbank/internal/serverapi"
+	"raftbank/internal/serverapi/query"
+)
+
+func strong[A, R any](kind query.Kind[A, R], args A) *wire.QueryRequest {
+	return kind.With(args).Message(wire.Header{}, true)
+}
+
+func datastore(body string) wire.Message {
+	return &wire.AdminRequest{Kind: wire.AdminDatastore, Body: []byte(body)}
+}
+
+func searchFor(q serverapi.SearchQuery) wire.Message {
+	return strong(query.Search, query.SearchArgs{Query: query.Encode(q)})
+}
+
+func metadataList() wire.Message {
+	return strong(query.Accounts, query.AccountsArgs{AccountList: query.AccountList{Options: wire.AccountOptions{Metadata: true}}})
+}
+
+// coldQuery is a request for a page of old things.
+type coldQuery struct {
+	name    string
+	request wire.Message
+	// each occurs in the answer at least coldItems times, which shows that the page is a long one.
+	// It is empty for an answer without a list of old things.
+	each string
+	// loopReads is how many reads the query may make in the event loop, whatever its page.
+	loopReads int
+}
+
+func (s *coldSite) queries() []coldQuery {
+	paid := coldID(coldPayment, 7)
+	now := query.At(1)
+	report := query.ReportArgs{Query: query.Encode(serverapi.ReportQuery{
+		Span: ledger.Span{To: 60000, KnownNs: 1}, End: s.lead.state().RowCount(), Limit: 100,
+	})}
+	accountEvents := []string{serverapi.EventAccountOpened, serverapi.EventAccountChanged}
+	return []coldQuery{
+		{name: "statement", request: strong(query.Statement, query.StatementArgs{Account: 1}), each: "private"},
+		{name: "statement with holds", request: strong(query.Statement, query.StatementArgs{Account: 5}), each: "hold_ended"},
+		{name: "period", request: strong(query.Period, query.PeriodArgs{StatementArgs: query.StatementArgs{Account: 1}, Period: query.Between(0, 2)}), each: "private"},
+		{name: "payment", request: strong(query.Transfer, query.ByID{ID: paid})},
+		{name: "capture", request: strong(query.Transfer, query.ByID{ID: coldID(coldCapture, 7)})},
+		{name: "refunds", request: strong(query.Refunds, query.ByID{ID: refundedPayment().ID()}), each: "refund_of", loopReads: 1},
+		{name: "payer's holds", request: strong(query.Holds, query.HoldsArgs{AccountPage: query.AccountPage{Account: 5}}), each: "private"},
+		{name: "payee's holds", request: strong(query.HoldsFor, query.AccountPage{Account: 6}), each: "private"},
+		{name: "adjustments", request: strong(query.Holds, query.HoldsArgs{ID: coldID(coldHold, 0), AccountPage: query.AccountPage{Limit: 100}}), each: "increase"},
+		{name: "ended hold", request: strong(query.Holds, query.HoldsArgs{ID: coldID(coldEndedHold, 7)})},
+		{name: "metadata", request: metadataList(), each: "private"},
+		{name: "account changes", request: strong(query.AccountChanges, query.AccountPage{Account: 1}), each: "version"},
+		{name: "past accounts", request: strong(query.PastAccounts, query.PastAccountsArgs{At: now, Accounts: s.named}), each: "customer-"},
+		{name: "closing balances", request: strong(query.Closing, query.ClosingArgs{Cursor: "1"}), each: "balance"},
+		{name: "events", request: strong(query.Events, query.EventsArgs{Cursor: "0", Limit: 8000}), each: "private"},
+		{name: "events of accounts", request: strong(query.Events, query.EventsArgs{Cursor: "0", Limit: 8000, Types: accountEvents}), each: "customer-"},
+		{name: "rows", request: strong(query.Rows, query.RowsArgs{Cursor: "0", Limit: 8000}), each: "private"},
+		{name: "search for captures", request: searchFor(serverapi.SearchQuery{Account: 5}), each: "hold_id"},
+		{name: "search for holds", request: searchFor(serverapi.SearchQuery{Account: 5, Holds: true}), each: `"ended"`},
+		{name: "search by id", request: searchFor(serverapi.SearchQuery{Text: "x", IDs: []string{paid.String()}})},
+		{name: "account search", request: strong(query.AccountSearch, query.AccountSearchArgs{Query: `{"text":"private"}`}), each: "private"},
+		{name: "related", request: strong(query.Related, query.RelatedArgs{Query: `{"accounts":[1]}`}), each: `"id"`},
+		{name: "journal", request: strong(query.Journal, report), each: "parts"},
+		{name: "dated statement", request: strong(query.Dated, query.DatedArgs{Query: report.Query, Account: 1}), each: "private"},
+		{name: "trial balance", request: strong(query.TrialBalance, report)},
+		{name: "group", request: strong(query.Group, report)},
+		{name: "overdrawn", request: strong(query.Overdrawn, report)},
+		{name: "past totals", request: strong(query.PastTotals, query.PastTotalsArgs{At: now})},
+		{name: "payment totals", request: strong(query.PaymentTotals, query.TotalsArgs{Query: `{"bounds":[0,2]}`})},
+		{name: "customer sums", request: strong(query.CustomerSums, struct{}{})},
+		{name: "ranking", request: strong(query.Ranking, query.RankingArgs{Query: "{}"})},
+		{name: "decimals", request: strong(query.Decimals, query.DecimalsArgs{})},
+		{name: "finality", request: strong(query.Finality, query.AtTime{At: now}), loopReads: 1},
+		{name: "chart", request: strong(query.Chart, query.AtTime{}), loopReads: 1},
+		{name: "datastore", request: datastore(`{"from":3}`), each: "intra"},
+		{name: "datastore of an account", request: datastore(`{"account":"3","before":4000}`), each: "intra"},
+		{name: "datastore of an id", request: datastore(fmt.Sprintf(`{"id":%q}`, paid))},
+		{name: "explain", request: &wire.AdminRequest{Kind: wire.AdminExplain, Body: fmt.Appendf(nil, `{"id":%q}`, paid)}},
+	}
+}
+
+// makePastFinal moves the clocks on from time 1, at which all rows so far were written.
+func (s *coldSite) makePastFinal() {
+	for _, n := range s.nodes {
+		n.aheadNs = 1e6
+	}
+	s.until("time 1 is final", func() bool { return s.lead.state().Final(1) })
+}
+
+func TestQueriesReadTheDiskOutsideTheLoop(t *testing.T) {
+	s := newColdSite(t)
+	s.makePastFinal()
+	var kinds []wire.QueryKind
+	for _, q := range s.queries() {
+		s.tick(10) // renews the time for queries
+		t.Run(q.name, func(t *testing.T) {
+			reply := s.request(q.request)
+			require.Equal(t, wire.StatusOK, reply.Status, reply.Text)
+			require.LessOrEqual(t, s.lead.reads.inLoop, q.loopReads)
+			if q.each != "" {
+				require.GreaterOrEqual(t, bytes.Count(reply.Body, []byte(q.each)), coldItems)
+			}
+		})
+		if m, ok := q.request.(*wire.QueryRequest); ok {
+			kinds = append(kinds, m.Kind)
+		}
+	}
+
+	// A new kind of query needs a row in queries.
+	slices.Sort(kinds)
+	require.Equal(t, query.Numbers(), slices.Compact(kinds))
+}
+
+func TestAnswersInMemoryNeedNoJob(t *testing.T) {
+	s := newColdSite(t)
+	s.holdJobs = true
+	paid := coldOperation(newPayment, 0)
+	s.propose(paid)
+	for name, m := range map[string]wire.Message{
+		"balance":     &wire.BalanceRequest{Strong: true, Accounts: []shard.Account{1}},
+		"account":     strong(query.Accounts, query.AccountsArgs{Accounts: s.named[:1]}),
+		"new payment": strong(query.Transfer, query.ByID{ID: paid.ID()}),
+		"id check":    wire.NewLookup(wire.Header{}, []ledger.TransferID{paid.ID()}),
+	} {
+		require.Equal(t, wire.StatusOK, s.request(m).Status, name)
+		require.Empty(t, s.lead.held, name)
+	}
+}
+
+func TestStatementShowsOneMoment(t *testing.T) {
+	s := newColdSite(t)
+	statement := strong(query.Statement, query.StatementArgs{Account: 1})
+	before := s.request(statement).Body
+	require.GreaterOrEqual(t, s.lead.reads.inJobs, coldItems)
+
+	// The balance and the credit line change while the same statement waits for the disk.
+	s.holdJobs = true
+	s.request(statement)
+	s.propose(coldOperation(newPayment, 0))
+	s.change(ledger.Settings{Account: 1, Version: coldItems}.Change())
+	s.runHeld()
+	s.finishHeld()
+	require.Equal(t, string(before), string(s.reply.Body))
+}
+
+func TestAnswersLackTextErasedMeanwhile(t *testing.T) {
+	for name, m := range map[string]wire.Message{
+		"statement": strong(query.Statement, query.StatementArgs{Account: 1}),
+		"period":    strong(query.Period, query.PeriodArgs{StatementArgs: query.StatementArgs{Account: 1}, Period: query.Between(0, 2)}),
+		"payment":   strong(query.Transfer, query.ByID{ID: coldID(coldPayment, 0)}),
+		"holds":     strong(query.HoldsFor, query.AccountPage{Account: 6}),
+		"metadata":  metadataList(),
+		"rows":      allRows(),
+		"datastore": datastore(`{"before":100}`),
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := newColdSite(t)
+			s.makePastFinal()
+			require.Contains(t, string(s.request(m).Body), "private")
+
+			// All texts are erased after the job has read them.
+			s.tick(2)
+			s.holdJobs = true
+			s.request(m)
+			s.runHeld()
+			var erasures []ledger.Change
+			for n, a := range s.named {
+				erasures = append(erasures, ledger.EraseText(coldID(coldPayment, n)), ledger.EraseText(coldID(coldHold, n)))
+				erasures = append(erasures, ledger.Settings{Account: a, Version: 1, SetsMetadata: true}.Change())
+			}
+			s.change(erasures...)
+			s.finishHeld()
+			require.NotEmpty(t, s.reply.Body)
+			require.NotContains(t, string(s.reply.Body), "private")
+
+			// The next job does not find them in its cache either.
+			s.tick(2)
+			require.NotEmpty(t, s.request(m).Body)
+			require.NotContains(t, string(s.reply.Body), "private")
+		})
+	}
+}
+
+func TestStatementsWaitInsteadOfBeingRefused(t *testing.T) {
+	const readers = 500
+	s := newColdSite(t)
+	s.holdJobs = true
+	for n := range uint64(readers) {
+		m := strong(query.Statement, query.StatementArgs{Account: 1, Limit: 50})
+		m.Header = wire.Header{Request: 1 + n, Shard: 1, Placement: shard.FirstVersion}
+		s.lead.inbox = append(s.lead.inbox, Input{Conn: askConn, Message: m})
+	}
+	s.answers = nil
+	s.tick(10)
+	require.Len(t, s.lead.held, 3, "one caller runs several jobs, but only a few")
+	require.Empty(t, s.answers)
+
+	s.runHeld()
+	s.finishHeld()
+	s.tick(20)
+	require.Len(t, s.answers, readers)
+	for _, reply := range s.answers {
+		require.Equal(t, wire.StatusOK, reply.Status, reply.Text)
+	}
+}

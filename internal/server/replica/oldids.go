@@ -1,0 +1,319 @@
+package replica
+
+import (
+	"slices"
+
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/support/invariant"
+	"raftbank/internal/support/quota"
+)
+
+// Applying a transfer looks up its id, and the outcome of an old id is on disk. A batch of old
+// payments that is sent again would thus stall every replica. So the leader looks up such ids in
+// jobs first, and reports final outcomes without a log entry. It proposes the other items as usual.
+// Apply still checks every id, so no decision depends on this file.
+
+const (
+	// A request does not wait if at most one in rareOld of its items may be old. The id filter
+	// takes a few new ids for old ones, and they would otherwise split most large batches.
+	rareOld = 100
+	// cachedRows is how many of the newest rows on disk are likely to be in every replica's page
+	// cache. A refund of an earlier payment is called old.
+	cachedRows = 1 << 17
+	// maxOldRefunds is the number of old refunds in flight at which further ones wait. Every replica
+	// reads a refund's payment while it applies the entry, so they go as fast as the disks allow, and
+	// another payment waits for only a few of them.
+	maxOldRefunds = 16
+	// oldBytes is the quota of the requests that have waiting items.
+	oldBytes = 32 << 20
+)
+
+// oldRequests holds a leader's requests that have waiting items.
+type oldRequests struct {
+	waiting []*oldRequest
+	memory  *quota.Quota
+	due     bool // admitWaiting may be able to admit something
+}
+
+// oldRequest is the waiting items of a TRANSFER or a PREPARE.
+type oldRequest struct {
+	transferRequest
+	holder quota.Holder
+	bytes  int         // charged to oldRequests.memory
+	groups []*oldGroup // in the order of the request
+	// proposed is set once any item of the request may be in the log. A status would apply to that
+	// item too, so the others can then only be refused one by one.
+	proposed bool
+}
+
+// oldGroup is the items that wait for one short read.
+type oldGroup struct {
+	items   []waitingItem
+	fetched *ledger.Prefetch // nil once the read has ended
+	job     *Job
+}
+
+type waitingItem struct {
+	transferItem
+	oldRefund bool
+}
+
+// age says why an item needs the disk. It is zero for nearly all items.
+type age struct{ oldID, oldRefund bool }
+
+// agesOf returns the age of each operation, or nil if the request need not wait.
+func (r *Replica) agesOf(records []ledger.Record, items int) (ages []age) {
+	old := 0
+	for item, op := range r.state.ScreenOperations(records) {
+		payment, refund := op.RefundOf()
+		a := age{
+			oldID:     !op.ChangesHold() && r.state.MayBeOld(op.ID(), 0),
+			oldRefund: refund && r.state.MayBeOld(payment, cachedRows),
+		}
+		if a == (age{}) {
+			continue
+		}
+		if ages == nil {
+			ages = make([]age, items)
+		}
+		ages[item] = a
+		old++
+	}
+	if old*rareOld <= items {
+		return nil
+	}
+	return ages
+}
+
+// acceptWithOld admits the items of a request that need no disk, and lets the others wait. An item
+// also waits behind an earlier one with the same customer, whose money it may be about to spend.
+func (r *Replica) acceptWithOld(request transferRequest, cmd *ledger.Command, ages []age) {
+	request.split = true
+	now := r.newAdmission(request)
+	later := &oldRequest{transferRequest: request, holder: r.queries.holder(request.call.conn)}
+	customers := waitingCustomers{}
+	for it := range itemsOf(cmd) {
+		if a := ages[it.number]; a != (age{}) || customers.anyOf(it.op) {
+			customers.add(it.op)
+			later.add(r.state, it, a)
+		} else {
+			now.add(it)
+		}
+	}
+	later.proposed = len(now.waiters) > 0
+	if later.proposed && !r.hasDiskSpace(request.call) {
+		return
+	}
+	now.propose()
+	r.lookUpOld(later, len(cmd.Records)*ledger.RecordSize+len(later.groups)*readBytes)
+}
+
+// waitingCustomers has the customers' accounts that the waiting items of a request name.
+type waitingCustomers map[shard.Account]bool
+
+func (w waitingCustomers) add(op ledger.Operation) {
+	for i := range op.Parts() {
+		for _, a := range op[i].Accounts() {
+			w[a] = a != 0 && !a.OfBank()
+		}
+	}
+}
+
+func (w waitingCustomers) anyOf(op ledger.Operation) bool {
+	return slices.ContainsFunc(op.Parts(), func(part ledger.Record) bool { return w[part.Debit()] || w[part.Credit()] })
+}
+
+// add appends an item to the last group, or to a new one.
+func (q *oldRequest) add(state *ledger.State, it transferItem, a age) {
+	if n := len(q.groups); n == 0 || a != (age{}) && q.groups[n-1].fetched.Len() >= idsPerRead {
+		q.groups = append(q.groups, &oldGroup{fetched: state.Prefetch()})
+	}
+	g := q.groups[len(q.groups)-1]
+	g.items = append(g.items, waitingItem{it, a.oldRefund})
+	if a.oldID {
+		g.fetched.ID(it.op.ID())
+	}
+	if a.oldRefund {
+		payment, _ := it.op.RefundOf()
+		g.fetched.Refunds(payment)
+	}
+}
+
+// lookUpOld queues the reads of a request. Their jobs have no calls, because a job that is dropped
+// replies BUSY.
+func (r *Replica) lookUpOld(q *oldRequest, bytes int) {
+	reads := make([]*shortRead, len(q.groups))
+	for i, g := range q.groups {
+		g.job = &Job{run: g.fetched.Run, done: func() { r.answerFinal(q, g) }}
+		reads[i] = &shortRead{Job: g.job, items: g.fetched.Len()}
+	}
+	if r.lead.old.memory.Take(q.holder, bytes) {
+		q.bytes = bytes
+	}
+	if q.bytes == 0 || !r.queueLookups(&r.jobs.pools[oldIDPool], q.call, 0, reads) {
+		r.busy(q.refusable(), tooManyReads)
+		r.refuseWaiting(q)
+		return
+	}
+	r.lead.old.waiting = append(r.lead.old.waiting, q)
+}
+
+// answerFinal answers the items of a group whose ids have a final outcome, after its read.
+func (r *Replica) answerFinal(q *oldRequest, g *oldGroup) {
+	if g.job.dropped {
+		return
+	}
+	r.state.WithPrefetched(g.fetched, func() {
+		g.items = slices.DeleteFunc(g.items, func(it waitingItem) bool { return r.answeredAsFinal(q, it.transferItem) })
+	})
+	g.fetched = nil
+	g.job.run = nil // frees the rows while the group waits
+	r.lead.old.due = true
+}
+
+// answeredAsFinal answers an item as apply would if its id has a final outcome, and reports whether
+// the item has an answer.
+func (r *Replica) answeredAsFinal(q *oldRequest, it transferItem) bool {
+	w := oneWaiter(q.call, it.number)
+	if q.again {
+		return r.answeredAsRetry(it.op, it.digest, w)
+	}
+	var res ledger.Result
+	final := false
+	lookUp := func() {
+		res, final = r.state.FinalResult(it.op, it.digest)
+		r.options.Keys.CompareText(r.state, it.op, &res, res.TimeNs != 0)
+	}
+	if r.delayItem(w, lookUp) {
+		return true
+	}
+	if final {
+		invariant.Sometimes("replica: answered an old id without a log entry")
+		r.answerTransfer(it.op, it.digest, &res, w)
+	}
+	return final
+}
+
+// admitWaiting admits the items whose reads have ended. A request that gets a turn moves to the
+// back, so that requests share the pace of old refunds.
+func (r *Replica) admitWaiting() {
+	old := &r.lead.old
+	if !old.due {
+		return
+	}
+	old.due = false
+	var served []*oldRequest
+	old.waiting = slices.DeleteFunc(old.waiting, func(q *oldRequest) bool {
+		before := len(q.groups)
+		for len(q.groups) > 0 && r.isReady(q.groups[0]) {
+			r.admitGroup(q)
+		}
+		if len(q.groups) == 0 {
+			old.end(q)
+		} else if len(q.groups) < before {
+			served = append(served, q)
+		}
+		return len(q.groups) < before
+	})
+	old.waiting = append(old.waiting, served...)
+}
+
+// isReady reports whether a group waits neither for its read nor for earlier old refunds.
+func (r *Replica) isReady(g *oldGroup) bool {
+	return g.fetched == nil && (g.oldRefunds() == 0 || r.queue.oldRefunds() < maxOldRefunds)
+}
+
+func (g *oldGroup) oldRefunds() (n int) {
+	for i := range g.items {
+		if g.items[i].oldRefund {
+			n++
+		}
+	}
+	return n
+}
+
+// admitGroup admits the first group of a request, with the checks whose result may have changed
+// during its wait. If they fail, it refuses all groups.
+func (r *Replica) admitGroup(q *oldRequest) {
+	g := q.groups[0]
+	prepares := 0
+	if q.kind == ledger.CmdPrepare {
+		prepares = len(g.items)
+	}
+	if c := q.refusable(); len(g.items) > 0 && !(r.hasCapacity(c, prepares) && r.hasDiskSpace(c)) {
+		r.refuseWaiting(q)
+		return
+	}
+	q.groups = q.groups[1:]
+	a := r.newAdmission(q.transferRequest)
+	for _, it := range g.items {
+		a.add(it.transferItem)
+	}
+	if p := a.propose(); p != nil {
+		invariant.Sometimes("replica: proposed an item that had waited for a lookup")
+		p.oldRefunds += g.oldRefunds()
+		q.proposed = true
+	}
+}
+
+// refusable returns the call to which a status may be sent, or the zero call, which gets no reply.
+func (q *oldRequest) refusable() call {
+	if q.proposed {
+		return call{}
+	}
+	return q.call
+}
+
+// refuseWaiting ends a request after a refusal of q.refusable(). If that could not be sent, each
+// waiting item is reported as dropped.
+func (r *Replica) refuseWaiting(q *oldRequest) {
+	if q.proposed {
+		for _, g := range q.groups {
+			for _, it := range g.items {
+				r.answers.result(q.call, it.number, &ledger.Result{Code: ledger.ResultDefer, Reason: ledger.ReasonTimedOut})
+			}
+		}
+	}
+	r.lead.old.end(q)
+}
+
+// end discards what is left of a request. The next tick removes its reads from the pool.
+func (o *oldRequests) end(q *oldRequest) {
+	for _, g := range q.groups {
+		g.job.dropped = true
+	}
+	q.groups = nil
+	o.memory.Release(q.holder, q.bytes)
+	q.bytes = 0
+}
+
+// drop discards all waiting items, and returns their requests.
+func (o *oldRequests) drop() []call {
+	calls := o.calls()
+	for _, q := range o.waiting {
+		o.end(q)
+	}
+	o.waiting = nil
+	return calls
+}
+
+// close discards the waiting items of a connection that has ended.
+func (o *oldRequests) close(conn uint64) {
+	o.waiting = slices.DeleteFunc(o.waiting, func(q *oldRequest) bool {
+		if q.call.conn == conn {
+			o.end(q)
+		}
+		return q.call.conn == conn
+	})
+}
+
+// retry makes admitWaiting check the waiting requests again.
+func (o *oldRequests) retry() { o.due = len(o.waiting) > 0 }
+
+func (o *oldRequests) calls() (calls []call) {
+	for _, q := range o.waiting {
+		calls = append(calls, q.call)
+	}
+	return calls
+}
