@@ -156,6 +156,9 @@ func (e *Engine) heard(s *route.Server, reply *wire.Reply) {
 	c := e.cluster(s.Shard())
 	if keepalive := reply.Request == 0; keepalive && reply.Leader == s.ID() {
 		c.health.markAlive(e.now)
+		if reply.CheckingIDs() {
+			c.lookups.checkingTick = e.now
+		}
 	}
 	c.stalled = slices.DeleteFunc(c.stalled, func(r *request) bool {
 		if r.server == s {

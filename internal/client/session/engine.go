@@ -234,7 +234,7 @@ func (e *Engine) complete(o *op, r Result) {
 	case c == nil:
 		e.out.Dones = append(e.out.Dones, Done{Op: o.id, Result: r})
 	case o.lookup != nil:
-		e.lookupEnded(c, o.lookup, &r)
+		e.lookupEnded(o, &r)
 	case c.delivery == o:
 		e.delivered(c, r.Reply)
 	default:

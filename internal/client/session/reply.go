@@ -3,6 +3,7 @@ package session
 import (
 	"cmp"
 	"fmt"
+	"slices"
 
 	"raftbank/internal/client/route"
 	"raftbank/internal/core/ledger"
@@ -96,14 +97,20 @@ func (e *Engine) onAnswers(r *request, reply *wire.Reply) {
 			e.onVote(r, it, res, &votes)
 		}
 	}
-	if r.open > 0 {
-		return
-	}
-	if r.kind == itemTransfer {
+	// A leader answers old payments in parts, as fast as its disk finds them. They are no load on the
+	// log, so they must neither fill nor shrink the window that new payments need.
+	if r.kind == itemTransfer && !r.measured && (r.open == 0 || slices.ContainsFunc(reply.Results, isDuplicate)) {
+		r.measured = true
 		r.cluster.lane.Answered(e.now, e.now-r.sentTick)
+		r.release()
 	}
-	e.forget(r)
+	if r.open == 0 {
+		e.forget(r)
+	}
 }
+
+// isDuplicate reports whether a transfer had its outcome before the request.
+func isDuplicate(res wire.Result) bool { return res.TimeNs != 0 }
 
 // onRuns handles ranges of items that have all reached the same state.
 func (e *Engine) onRuns(r *request, runs []wire.Run, state ledger.TransferState, votes *voteFinder) {

@@ -28,6 +28,7 @@ type request struct {
 	kind     itemKind
 	slow     bool // expensive to repeat, so it is sent again only if another server leads
 	silent   bool // its server has said nothing for AnswerTicks
+	measured bool // its lane has been told how long it took
 	copied   bool // its items were queued again for the leader
 }
 
