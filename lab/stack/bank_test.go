@@ -58,6 +58,7 @@ type bank struct {
 type server struct {
 	disk     *vfs.MemFS
 	syncTime atomic.Int64 // of its log, as a time.Duration
+	readTime atomic.Int64 // of its history
 	monitor  *daemon.Monitor
 	stop     context.CancelFunc
 }
@@ -143,7 +144,7 @@ func (b *bank) start(node memnet.Node) {
 		Logger:  slog.New(slog.DiscardHandler),
 		Storage: daemon.Storage{SegmentSize: 1 << 18, CheckpointSize: 1 << 16, IndexWindow: 1 << 10, FilterBytes: 1 << 20},
 	}
-	disk, port := slowDisk{s.disk, &s.syncTime}, b.network.Start(node)
+	disk, port := slowDisk{s.disk, &s.syncTime, &s.readTime}, b.network.Start(node)
 	b.processes.Go(func() {
 		err := daemon.RunOn(ctx, options, disk, port)
 		if ctx.Err() == nil {

@@ -10,10 +10,11 @@ import (
 	"raftbank/lab/fixtures/memnet"
 )
 
-// A slowDisk delays the syncs of the Raft log, for which the event loop waits.
+// A slowDisk delays the syncs of the Raft log, for which the event loop waits, and reads of the
+// history.
 type slowDisk struct {
 	vfs.FS
-	syncTime *atomic.Int64
+	syncTime, readTime *atomic.Int64
 }
 
 func (d slowDisk) OpenReadWrite(name string, category vfs.DiskWriteCategory, options ...vfs.OpenOption) (vfs.File, error) {
@@ -27,6 +28,9 @@ func (d slowDisk) Create(name string, category vfs.DiskWriteCategory) (vfs.File,
 }
 
 func (d slowDisk) slowed(name string, f vfs.File) vfs.File {
+	if f != nil && strings.Contains(name, "/history-") {
+		return slowHistory{f, d.readTime}
+	}
 	if f == nil || !strings.HasPrefix(name, dataDir+"/log") {
 		return f
 	}
@@ -49,5 +53,24 @@ func (f slowFile) SyncData() error {
 func (b *bank) setSyncTime(d time.Duration, nodes ...memnet.Node) {
 	for _, node := range nodes {
 		b.servers[node].syncTime.Store(int64(d))
+	}
+}
+
+type slowHistory struct {
+	vfs.File
+	readTime *atomic.Int64
+}
+
+func (f slowHistory) ReadAt(b []byte, offset int64) (int, error) {
+	if d := f.readTime.Load(); d > 0 {
+		pass(time.Duration(d))
+	}
+	return f.File.ReadAt(b, offset)
+}
+
+// setReadTime sets how long each read of the history takes on some servers.
+func (b *bank) setReadTime(d time.Duration, nodes ...memnet.Node) {
+	for _, node := range nodes {
+		b.servers[node].readTime.Store(int64(d))
 	}
 }

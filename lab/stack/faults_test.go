@@ -19,6 +19,8 @@ type damage struct {
 	crashed []memnet.Node // servers to start again
 	down    []shard.ID    // clusters without a majority
 	cutOff  *clientServer // reaches no leader
+	// stopReaders ends the load that belongs to the fault. It may be nil.
+	stopReaders func()
 }
 
 var faults = []fault{
@@ -86,12 +88,21 @@ var faults = []fault{
 		b.setSyncTime(time.Duration(100+random.IntN(501))*time.Millisecond, slow...)
 		return damage{}
 	}},
+	{"reads are slow", func(b *bank, random *rand.Rand) damage {
+		b.age(100) // also moves the customers' payments on C1 out of memory
+		b.setReadTime(time.Duration(5+random.IntN(6))*time.Millisecond, b.serversOf(b.clusters()...)...)
+		return damage{stopReaders: pick(random, b.fronts[:]).keepReading()}
+	}},
 }
 
 // repair ends a fault. Connections that hang stay so, because the product must have replaced them.
 func (b *bank) repair(d damage) {
 	b.network.Heal()
 	b.setSyncTime(0, b.serversOf(b.clusters()...)...)
+	b.setReadTime(0, b.serversOf(b.clusters()...)...)
+	if d.stopReaders != nil {
+		d.stopReaders()
+	}
 	for _, node := range d.crashed {
 		b.start(node)
 	}

@@ -20,7 +20,7 @@ import (
 
 var (
 	firstSeed = flag.Uint64("seed", 1, "the first seed of TestSeeds")
-	seeds     = flag.Uint64("seeds", 3, "how many seeds TestSeeds runs")
+	seeds     = flag.Uint64("seeds", 4, "how many seeds TestSeeds runs")
 )
 
 const (
@@ -33,7 +33,7 @@ const (
 )
 
 // TestSeeds runs customers and a thief through faults. Consecutive seeds go through the list of
-// faults, so three seeds meet each of them.
+// faults, so four seeds meet each of them.
 func TestSeeds(t *testing.T) {
 	if testing.Short() {
 		t.Skip("it takes several seconds")

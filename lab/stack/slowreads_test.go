@@ -1,0 +1,146 @@
+package stack
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"raftbank/client"
+	"raftbank/internal/core/shard"
+)
+
+const (
+	// coldRead makes a statement of 100 lines take as long as the longest election timeout.
+	coldRead = 10 * time.Millisecond
+	// oldAccount takes part in each of the payments that age returns.
+	oldAccount = 900
+)
+
+// age fills the history of C1, and returns some payments of which each is in another block.
+func (b *bank) age(payments int) (old []client.Transfer) {
+	const apart = 31 // the rows of a block
+	var all []client.Transfer
+	for n := range payments * apart {
+		t := client.Transfer{ID: client.NewID(), From: 902, To: 903, Amount: client.Units(1)}
+		if n%apart == 0 {
+			t.From, t.To = oldAccount, 901
+		}
+		if n%2 == 1 { // the money goes back and forth
+			t.From, t.To = t.To, t.From
+		}
+		if n%apart == 0 {
+			old = append(old, t)
+		}
+		all = append(all, t)
+	}
+	_, err := b.operator.TransferBatch(b.t.Context(), all)
+	require.NoError(b.t, err)
+	pass(settleTime)
+	return old
+}
+
+// keepReading has eight callers read statements until stop is called.
+func (s *clientServer) keepReading() (stop func()) {
+	ctx, cancel := context.WithCancel(context.Background())
+	var readers sync.WaitGroup
+	for range 8 {
+		readers.Go(func() {
+			for ; ctx.Err() == nil; pass(retryPause) {
+				r := s.send(request{token: s.bank.admin, method: "GET", path: fmt.Sprintf("/v1/accounts/%d/entries?limit=100", oldAccount)})
+				assert.Equal(s.bank.t, http.StatusOK, r.status, r)
+			}
+		})
+	}
+	return func() {
+		cancel()
+		readers.Wait()
+	}
+}
+
+// wantPromptPayments makes four payments a second, and checks that none waits for a read.
+func (s *clientServer) wantPromptPayments(cluster shard.ID, times int) {
+	for range times {
+		r := s.pay(cluster, cluster)
+		assert.Equal(s.bank.t, http.StatusOK, r.status, r)
+		assert.Less(s.bank.t, r.took, coldRead)
+		pass(retryPause)
+	}
+}
+
+func TestPaymentsDoNotWaitForSlowStatements(t *testing.T) {
+	withBank(t, 1, func(t *testing.T, b *bank) {
+		b.age(200)
+		b.setReadTime(coldRead, b.serversOf(1)...)
+		defer b.fronts[0].keepReading()()
+		b.fronts[0].wantPromptPayments(1, 40)
+	})
+}
+
+func TestPaymentsDoNotWaitForOldOnesOfTheSameClient(t *testing.T) {
+	withBank(t, 1, func(t *testing.T, b *bank) {
+		old, front := b.age(700), b.fronts[0]
+		b.setReadTime(coldRead, b.serversOf(1)...)
+		var payer sync.WaitGroup
+		defer payer.Wait()
+		payer.Go(func() { front.wantPromptPayments(1, 40) })
+		for range 3 {
+			results, err := front.client.TransferBatch(t.Context(), old)
+			require.NoError(t, err)
+			for _, r := range results {
+				require.NoError(t, r.Err())
+				require.NotZero(t, r.Already)
+			}
+		}
+	})
+}
+
+func TestReusedIDsAreRefusedOnASlowDisk(t *testing.T) {
+	withBank(t, 3, func(t *testing.T, b *bank) {
+		reused, front := b.age(200), b.fronts[0]
+		b.setReadTime(coldRead, b.serversOf(b.clusters()...)...)
+		defer front.keepReading()()
+		pass(time.Second)
+
+		// Only C1 knows the ids, and it takes no part in these payments.
+		for i := range reused {
+			reused[i].From, reused[i].To = client.Account(1001+i), 2001
+		}
+		results, err := front.client.TransferBatch(t.Context(), reused)
+		require.ErrorIs(t, err, client.ErrIDConflict)
+		require.Len(t, results, len(reused))
+		for _, r := range results {
+			require.ErrorIs(t, r.Err(), client.ErrIDConflict)
+		}
+		require.Zero(t, front.metrics.skippedChecks[1].Load())
+	})
+}
+
+func TestIDCheckThatOutlastsTheDeadlinePaysNothing(t *testing.T) {
+	withBank(t, 2, func(t *testing.T, b *bank) {
+		reused, front := b.age(300)[:200], b.fronts[0]
+		b.setReadTime(20*coldRead, b.leader(1))
+		for i := range reused {
+			reused[i].From, reused[i].To = client.Account(1501+i), 2000
+		}
+
+		// Payments with new ids go on meanwhile, although C1 checks them too.
+		var payer sync.WaitGroup
+		defer payer.Wait()
+		payer.Go(func() {
+			pass(retryPause)
+			front.wantPromptPayments(2, 8)
+		})
+		results, _ := front.client.TransferBatch(t.Context(), reused)
+		require.Len(t, results, len(reused))
+		for _, r := range results {
+			require.Equal(t, client.Unavailable, r.Outcome)
+		}
+		require.Zero(t, front.metrics.skippedChecks[1].Load())
+	})
+}
