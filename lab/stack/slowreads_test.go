@@ -144,3 +144,26 @@ func TestIDCheckThatOutlastsTheDeadlinePaysNothing(t *testing.T) {
 		require.Zero(t, front.metrics.skippedChecks[1].Load())
 	})
 }
+
+// The pace of old refunds must not make them miss their deadlines on an ordinary cloud disk.
+func TestManyOldRefundsCommitInTime(t *testing.T) {
+	withBank(t, 1, func(t *testing.T, b *bank) {
+		var payments []client.Transfer
+		for n := range client.Account(800) {
+			payments = append(payments, client.Transfer{ID: client.NewID(), From: 1 + n, To: 950, Amount: client.Units(1)})
+		}
+		_, err := b.operator.TransferBatch(t.Context(), payments)
+		require.NoError(t, err)
+		b.age(100)
+		b.setReadTime(time.Millisecond, b.serversOf(1)...)
+		b.setSyncTime(5*time.Millisecond, b.serversOf(1)...)
+		var callers sync.WaitGroup
+		for _, p := range payments {
+			callers.Go(func() {
+				_, err := b.operator.Refund(t.Context(), client.Refund{ID: client.NewID(), Payment: p.ID, All: true})
+				assert.NoError(t, err)
+			})
+		}
+		callers.Wait()
+	})
+}

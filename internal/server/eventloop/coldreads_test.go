@@ -66,6 +66,7 @@ func (s *coldSite) queries() []coldQuery {
 		{name: "closing balances", request: strong(query.Closing, query.ClosingArgs{Cursor: "1"}), each: "balance"},
 		{name: "events", request: strong(query.Events, query.EventsArgs{Cursor: "0", Limit: 8000}), each: "private"},
 		{name: "events of accounts", request: strong(query.Events, query.EventsArgs{Cursor: "0", Limit: 8000, Types: accountEvents}), each: "customer-"},
+		{name: "events of erasures", request: strong(query.Events, query.EventsArgs{Cursor: "0", Limit: 8000, Types: []string{serverapi.EventTextErased}}), each: "erased"},
 		{name: "rows", request: strong(query.Rows, query.RowsArgs{Cursor: "0", Limit: 8000}), each: "private"},
 		{name: "search for captures", request: searchFor(serverapi.SearchQuery{Account: 5}), each: "hold_id"},
 		{name: "search for holds", request: searchFor(serverapi.SearchQuery{Account: 5, Holds: true}), each: `"ended"`},

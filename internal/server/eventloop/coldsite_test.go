@@ -73,6 +73,7 @@ const (
 	coldIncrease
 	coldCapture
 	coldEndedHold
+	coldErased
 	coldFiller
 	newPayment
 )
@@ -137,6 +138,9 @@ func (s *coldSite) addItems(n int) {
 	increase := ledger.Transfer{ID: coldID(coldIncrease, n), Kind: ledger.KindIncrease, Debit: 5, Credit: 6, Amount: ledger.Units(1), UserData: first.Row + 1}
 	capture := ledger.Transfer{ID: coldID(coldCapture, n), Kind: ledger.KindCapture, Debit: 5, Credit: 6, Amount: hold.Amount, UserData: last.Row + 1}
 	s.propose([]ledger.Record{increase.Record(), capture.Record()})
+
+	s.propose(coldOperation(coldErased, n))
+	s.change(ledger.EraseText(coldID(coldErased, n)))
 
 	opening := ledger.Opening{Name: fmt.Sprint("customer-", n), Metadata: `{"note":"private"}`}
 	s.change(opening.Change(), ledger.Settings{Account: 1, Version: uint32(n), CreditLine: ledger.Units(uint64(n + 1))}.Change())

@@ -221,7 +221,11 @@ func (r *Replica) admitWaiting() {
 
 // isReady reports whether a group waits neither for its read nor for earlier old refunds.
 func (r *Replica) isReady(g *oldGroup) bool {
-	return g.fetched == nil && (g.oldRefunds() == 0 || r.queue.oldRefunds() < maxOldRefunds)
+	limit := maxOldRefunds
+	if r.Group.Distant() { // most of them are then in the network, and not waiting for a disk
+		limit *= burstEntries
+	}
+	return g.fetched == nil && (g.oldRefunds() == 0 || r.queue.oldRefunds() < limit)
 }
 
 func (g *oldGroup) oldRefunds() (n int) {
