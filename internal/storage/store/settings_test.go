@@ -57,7 +57,7 @@ func TestSettingsIndexSurvivesRestarts(t *testing.T) {
 	indexed("after the next restart", true)
 
 	// No rows are left to scan.
-	x := r.store.settings
+	x := &r.store.settings
 	require.Equal(t, x.end, x.next)
 }
 
