@@ -17,7 +17,7 @@ type StatementEncoding string
 //
 // Released clients read exactly the fields in this file, so a page that uses a field added later
 // must be sent as JSON, or in an encoding with another name.
-const CompactStatement StatementEncoding = "compact"
+const CompactStatement StatementEncoding = "c1"
 
 // Estimated sizes in the compact encoding, which spare most pages a second allocation.
 const (
