@@ -215,7 +215,7 @@ func correctionAdvice(a *App, e *bank.ImportError) string {
 func (a *App) bookLine(x payfile.Account) (l bookLine, err error) {
 	l.ImportLine = bank.ImportLine{Line: x.Line, Opening: client.Opening{Name: x.Name, Currency: x.Currency}, Owes: x.Balance.Negative(), State: x.State}
 	o, founding := &l.Opening, client.Currency(a.Topology.Currency.String())
-	if own, ok, err := (companyAccounts{a}).number(o.Name); err != nil {
+	if own, ok, err := a.companyNumber(o.Name); err != nil {
 		return l, err
 	} else if ok {
 		l.Account = own

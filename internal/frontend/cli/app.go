@@ -42,6 +42,10 @@ type App struct {
 	Files    string       // directory of the demo's payment files; "" outside the demo
 	InShell  bool         // hints use shell syntax: "Resolve ID", not "raftbank resolve ID"
 
+	// RunCommand runs a command line on an App, and returns its exit code. The shell calls it with a
+	// copy of this App.
+	RunCommand func(ctx context.Context, a *App, args []string) int
+
 	ids         *shownIDs
 	known       *bankDecimals   // cache of the running command; nil: the bank is not asked for decimal places
 	screen      io.Writer       // the original Out, which may be a terminal
@@ -111,9 +115,9 @@ func connect(h clienthook.Hook, o client.Options) (backend, error) {
 	return connected{c, h.Latest}, nil
 }
 
-// NewApp returns an App on the given streams with the process's environment. Its Format is plain
-// until main chooses one from the flags and the terminal.
-func NewApp(in io.Reader, out, err io.Writer) *App {
+// newApp returns an App on the given streams with the process's environment. Its Format is plain
+// until a command line chooses one from the flags and the terminal.
+func newApp(in io.Reader, out, err io.Writer) *App {
 	a := &App{
 		In: in, Out: out, Err: err, Getenv: os.Getenv, Format: output.Plain, ids: &shownIDs{}, screen: out,
 		interrupted: func() bool { return false }, now: time.Now, warnExpiry: new(sync.Once),

@@ -17,6 +17,7 @@ import (
 	"raftbank/internal/frontend/report"
 	"raftbank/internal/storage/backup"
 	"raftbank/internal/storage/restore"
+	"raftbank/internal/support/buildinfo"
 	"raftbank/internal/text/cmdline"
 	"raftbank/internal/text/human"
 )
@@ -26,7 +27,7 @@ func newBackupCmd(a *App) *cobra.Command {
 	var service backupService
 	var fromData []string
 	var cmd *cobra.Command
-	o := client.BackupOptions{Version: version}
+	o := client.BackupOptions{Version: buildinfo.Version()}
 	cmd = a.newCommand("backup DIR", "Back up the bank to a directory or an S3 bucket",
 		"Takes a consistent backup of all clusters while the bank keeps running. An audit fixes the point in "+
 			"time, and the history up to that point is copied from followers. On a protected bank, the token needs "+

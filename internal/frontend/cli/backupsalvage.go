@@ -10,6 +10,7 @@ import (
 	"raftbank/internal/frontend/report"
 	"raftbank/internal/storage/backup"
 	"raftbank/internal/storage/restore"
+	"raftbank/internal/support/buildinfo"
 )
 
 // backUpSurvivors writes the data directories of stopped servers as a backup. Unlike a restore, it
@@ -31,7 +32,7 @@ func (a *App) backUpSurvivors(ctx context.Context, store backup.Store, paths []s
 	a.printSurvivors(left)
 
 	began := a.now()
-	s, err := left.Salvage(ctx, restore.SalvageOptions{To: store, Version: version, Progress: a.restoreProgress("rebuilding")})
+	s, err := left.Salvage(ctx, restore.SalvageOptions{To: store, Version: buildinfo.Version(), Progress: a.restoreProgress("rebuilding")})
 	a.progress("")
 	if err != nil {
 		return salvageError(err)

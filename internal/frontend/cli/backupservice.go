@@ -59,7 +59,7 @@ func (s *backupService) run(ctx context.Context, a *App, store backup.Store, o c
 	registry := newRegistry()
 	loop.RegisterMetrics(registry)
 	if token != nil {
-		defer token.watch(a)()
+		defer token.watch(a.hangups)()
 		registry.MustRegister(token.expiryMetric())
 	}
 	if s.metrics != "" {

@@ -15,21 +15,22 @@ import (
 // logReadinessEvery is how often a client server looks for a change of its readiness to log.
 const logReadinessEvery = time.Second
 
-// watch makes the client server unready while its session is. Call it before serve.
-func (s *clientServer) watch(bank backend, log io.Writer) (stop func()) {
-	sessionReady := func(ctx context.Context) error {
-		err := bank.Ready(ctx)
-		if s.verify != nil && errors.Is(err, client.ErrUnauthorised) {
-			return nil // ownToken reports it
-		}
+// ready returns the reason why requests cannot be served, or nil.
+func (s *clientServer) ready() error {
+	err := s.sessionReady(context.Background())
+	if s.token == nil {
 		return err
 	}
-	tokenReady := s.ready
-	s.ready = func() error {
-		err := sessionReady(context.Background())
-		return cmp.Or(tokenReady(), err)
+	return cmp.Or(s.options.Key.ready(), s.token.ready(), err)
+}
+
+// sessionReady returns the reason why the client cannot use the bank, apart from a refused token.
+func (s *clientServer) sessionReady(ctx context.Context) error {
+	err := s.bank.Ready(ctx)
+	if s.token != nil && errors.Is(err, client.ErrUnauthorised) {
+		return nil // the token reports it
 	}
-	return logReadiness(sessionReady, cmp.Or(log, io.Discard))
+	return err
 }
 
 // logReadiness logs each change of readiness once, until stop is called.

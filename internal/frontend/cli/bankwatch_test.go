@@ -11,6 +11,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/client"
 	"raftbank/internal/client/clienthook"
 )
@@ -41,18 +43,17 @@ func TestOutageIsLoggedOnce(t *testing.T) {
 func TestClientServerWithoutServersIsUnreadyAndCountsItsFailures(t *testing.T) {
 	servers := newMemServers()
 	allDown(t, servers)
-	a := NewApp(strings.NewReader(""), io.Discard, io.Discard)
-	a.Topology = servers.bank.Topology
-	a.connect = func(hook clienthook.Hook, options client.Options) (backend, error) {
+	o := portOptions{Topology: servers.bank.Topology, Log: io.Discard, Host: "127.0.0.1"}
+	o.Connect = func(hook clienthook.Hook, options client.Options) (servedBank, error) {
 		hook.Connect = servers.dial
 		options.Deadline = 100 * time.Millisecond // no server will ever answer
 		return connect(hook, options)
 	}
-	server, stop, err := a.serveClient(portOptions{Host: "127.0.0.1"})
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer stop()
+	listener, err := o.listen()
+	require.NoError(t, err)
+	server, err := startClientServer(o, listener)
+	require.NoError(t, err)
+	defer server.close()
 	var last *httptest.ResponseRecorder
 	for _, path := range []string{"/readyz", "/livez", "/v1/accounts/1001", "/secret", "//secret", "/metrics"} {
 		last = httptest.NewRecorder()

@@ -21,6 +21,7 @@ import (
 	"raftbank/internal/frontend/cli/sandbox"
 	"raftbank/internal/frontend/loadtest"
 	"raftbank/internal/frontend/report"
+	"raftbank/internal/support/buildinfo"
 	"raftbank/internal/text/human"
 )
 
@@ -238,7 +239,7 @@ func (a *App) measure(ctx context.Context, p benchArgs, t *shard.Topology, own *
 		}
 	}
 	bank.Processes, bank.Dirs = own.PIDs(), own.DataDirs()
-	target, stop, err := a.benchTarget(ctx, p, bank)
+	target, stop, err := a.benchTarget(ctx, p, t, bank)
 	if err != nil {
 		return nil, err
 	}
@@ -255,7 +256,7 @@ func (a *App) measure(ctx context.Context, p benchArgs, t *shard.Topology, own *
 	result.System = "raftbank"
 	result.Config = loadtest.ConfigOf(t, p.Load, p.Deadline)
 	result.Config.HTTP = p.HTTP
-	result.Versions = loadtest.Versions(version)
+	result.Versions = loadtest.Versions(buildinfo.Version())
 	if v, err := bank.Versions(ctx); err == nil && v != "" {
 		result.Versions["servers"] = v
 	}

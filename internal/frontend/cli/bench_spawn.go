@@ -72,7 +72,7 @@ func benchTopology(b benchBankArgs) (*shard.Topology, error) {
 
 // benchTarget prepares a bank for the workload, and returns what the load is sent to. With --http
 // that is a client server in this process, on a free loopback port, until stop is called.
-func (a *App) benchTarget(ctx context.Context, p benchArgs, bank *loadtest.Bank) (target loadtest.Target, stop func(), err error) {
+func (a *App) benchTarget(ctx context.Context, p benchArgs, t *shard.Topology, bank *loadtest.Bank) (target loadtest.Target, stop func(), err error) {
 	if p.Load.Workload.Named() {
 		a.notef("opening the accounts of %s", human.Plural(cmp.Or(p.Load.Customers, loadtest.DefaultCustomers), "customer"))
 		if err := bank.OpenShop(ctx); err != nil {
@@ -86,18 +86,30 @@ func (a *App) benchTarget(ctx context.Context, p benchArgs, bank *loadtest.Bank)
 	if !p.HTTP {
 		return bank, func() {}, nil
 	}
-	c, release, err := bank.Client(ctx, 0)
+	options := portOptions{Topology: t, Log: a.Err, Host: "127.0.0.1"}
+	options.Connect = func(clienthook.Hook, client.Options) (servedBank, error) {
+		c, release, err := bank.Client(ctx, 0)
+		return loadClient{c, release}, err
+	}
+	listener, err := options.listen()
+	if err != nil {
+		return nil, nil, exit.Errorf(client.CodeInternal, "cannot start the HTTP server: %v", err)
+	}
+	server, err := startClientServer(options, listener)
 	if err != nil {
 		return nil, nil, err
 	}
-	server := newClientServer(NewRecorder())
-	if err := server.listen("127.0.0.1", 0); err != nil {
-		_ = release()
-		return nil, nil, exit.Errorf(client.CodeInternal, "cannot start the HTTP server: %v", err)
-	}
-	server.serve(c)
-	return &loadtest.HTTP{Bank: bank, URL: "http://" + server.addr}, func() { server.close(); _ = release() }, nil
+	return &loadtest.HTTP{Bank: bank, URL: "http://" + server.addr}, server.close, nil
 }
+
+// loadClient is a client with the workload's deadline and name cache.
+type loadClient struct {
+	*client.Client
+	release func() error
+}
+
+// Close returns the client to the load.
+func (c loadClient) Close() error { return c.release() }
 
 // timeRestart kills all servers, starts them again, and returns the milliseconds until every
 // cluster serves.

@@ -42,13 +42,10 @@ func (t *tlsArgs) certificate() (*portCertificate, error) {
 	case t.PlainHTTP:
 		return nil, exit.Usagef("--plain-http cannot be used with --tls-cert: use only one of them")
 	}
-	c := &portCertificate{certFile: t.CertFile, keyFile: t.KeyFile}
-	pair, digest, err := c.read()
+	c, err := loadCertificate(t.CertFile, t.KeyFile)
 	if err != nil {
 		return nil, exit.Usagef("cannot use --tls-cert %s with --tls-key %s: %v", t.CertFile, t.KeyFile, err)
 	}
-	c.current.Store(pair)
-	c.loaded, c.seen = digest, digest
 	return c, nil
 }
 
@@ -62,6 +59,18 @@ type portCertificate struct {
 	loaded, seen [sha256.Size]byte // digests of the files: in use, and at the last check
 	failure      string            // the last error that was logged
 	warned       time.Time         // when the last expiry warning was logged
+}
+
+// loadCertificate reads a certificate chain and its private key from PEM files.
+func loadCertificate(certFile, keyFile string) (*portCertificate, error) {
+	c := &portCertificate{certFile: certFile, keyFile: keyFile}
+	pair, digest, err := c.read()
+	if err != nil {
+		return nil, err
+	}
+	c.current.Store(pair)
+	c.loaded, c.seen = digest, digest
+	return c, nil
 }
 
 // portTLS returns the TLS configuration of the HTTP port, or nil for plain HTTP. Either argument

@@ -18,7 +18,7 @@ import (
 // Until then, the previous certificate stays in use.
 func TestCertificateRenewal(t *testing.T) {
 	ca := certs.New(t)
-	c, err := (&tlsArgs{CertFile: ca.CertFile, KeyFile: ca.KeyFile}).certificate()
+	c, err := loadCertificate(ca.CertFile, ca.KeyFile)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -1,21 +1,22 @@
 package cli
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"io"
 	"net"
-	"time"
+	"sync/atomic"
 
 	"github.com/spf13/cobra"
 
 	"raftbank/client"
 	"raftbank/internal/client/clienthook"
+	"raftbank/internal/core/shard"
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/frontend/httpapi"
 	"raftbank/internal/network/keys"
 	"raftbank/internal/server/daemon"
+	"raftbank/internal/support/buildinfo"
 	"raftbank/internal/support/platform"
 	"raftbank/internal/support/requestlog"
 	"raftbank/internal/text/human"
@@ -157,7 +158,7 @@ func (a *App) runClient(ctx context.Context, c clientArgs) error {
 		// A space follows the pin, so that a script which cuts it out of the log gets no quotation mark.
 		a.notef("The port uses TLS with the bank's key: curl -k --pinnedpubkey %s URL", authority.Pin())
 	}
-	greeting := fmt.Sprintf("raftbank %s client on port %d: %s", version, c.Port, human.Plural(len(a.Client.Topology().Clusters), "cluster"))
+	greeting := fmt.Sprintf("raftbank %s client on port %d: %s", buildinfo.Version(), c.Port, human.Plural(len(a.Client.Topology().Clusters), "cluster"))
 	if !a.Topology.Empty() {
 		greeting += ", accounts " + a.Topology.Accounts()
 	}
@@ -208,6 +209,16 @@ func (a *App) portAuthority(c clientArgs) (*keys.Authority, error) {
 
 // portOptions say how a client server serves HTTP.
 type portOptions struct {
+	Topology *shard.Topology
+	// Addresses replace those of Topology when servers move. May be nil.
+	Addresses *atomic.Pointer[shard.Addresses]
+	// Connect opens the client that serves HTTP requests. The client server closes it.
+	Connect func(clienthook.Hook, client.Options) (servedBank, error)
+	// Log gets lines about the token, the certificate and the memory limit.
+	Log io.Writer
+	// Hangups lets SIGHUP reload the token and the certificate. May be nil.
+	Hangups *hangups
+
 	Host  string
 	Port  int
 	Token string // the client server's own token; "" for an open bank
@@ -232,6 +243,11 @@ type portOptions struct {
 	Requests *requestlog.Log
 }
 
+// listen binds the port. Incoming connections wait until the listener is passed to startClientServer.
+func (o portOptions) listen() (net.Listener, error) {
+	return net.Listen("tcp", net.JoinHostPort(o.Host, fmt.Sprint(o.Port)))
+}
+
 // consoleURL returns the address at which a browser on this machine finds the console.
 func (o portOptions) consoleURL() string {
 	scheme, host := "http", o.Host
@@ -249,74 +265,37 @@ func (o portOptions) consoleURL() string {
 
 // serveClient opens the session's client and its port. stop ends both.
 func (a *App) serveClient(o portOptions) (server *clientServer, stop func(), err error) {
-	a.Recorder = NewRecorder()
-	server = newClientServer(a.Recorder)
-	server.label = a.Topology.Label
-	server.tls, server.requests = portTLS(o.Certificate, o.Authority), o.Requests
-	if o.LimitMemory {
-		server.memoryLog = a.Err
-		setHeadroom(clientGCPercent)
-	}
-	if err := server.listen(o.Host, o.Port); err != nil {
+	listener, err := o.listen()
+	if err != nil {
 		return nil, nil, portError(o.Port, err)
 	}
-	options, token := client.Options{SkipIDCheck: o.SkipIDCheck}, &ownToken{latest: o.Latest, key: o.Key, log: a.Err}
-	if o.Token != "" { // an open bank refuses connections with a credential
-		if token.credential, err = client.NewCredential(o.Token); err != nil {
-			server.close()
-			return nil, nil, fmt.Errorf("cannot connect to the bank: %w", err)
-		}
-		options = options.WithCredential(token.credential)
+	addresses, unwatch := a.watchClientAddresses()
+	o.Topology = a.Topology
+	o.Addresses = addresses
+	o.Log = a.Err
+	o.Hangups = a.hangups
+	o.Connect = func(hook clienthook.Hook, options client.Options) (servedBank, error) {
+		return a.connect(hook, options)
 	}
-	addresses, unwatchAddresses := a.watchClientAddresses()
-	defer func() {
-		if err != nil {
-			unwatchAddresses()
-		}
-	}()
-	hook := clienthook.Hook{Topology: a.Topology, Addresses: addresses}
+	server, err = startClientServer(o, listener)
+	if err != nil {
+		unwatch()
+		return nil, nil, err
+	}
+
+	options := server.ClientOptions
 	options.Trace = true
-	session, err := a.connect(hook, options)
+	session, err := a.connect(clienthook.Hook{Topology: a.Topology, Addresses: addresses}, options)
 	if err != nil {
 		server.close()
+		unwatch()
 		return nil, nil, fmt.Errorf("cannot connect to the bank: %w", err)
 	}
 	a.Client = session
-	hook.LogsCallers = o.Requests != nil
-	clusters := newClusterMetrics(server.registry, a.Topology)
-	hook.Health = clusters.set
-	hook.SkippedIDChecks = clusters.countSkippedChecks
-	options.Trace = o.Trace
-	options.FailFast = true // unlike the shell, whose one user can wait
-	own, err := a.connect(hook, options)
-	if err != nil {
-		_ = session.Close()
-		server.close()
-		return nil, nil, fmt.Errorf("cannot connect to the bank: %w", err)
-	}
-	unwatchToken, unwatchCertificate := func() {}, func() {}
-	if o.Token != "" {
-		token.verify = own.Verify
-		server.verify = token.verifyCaller
-		server.ownName = token.name
-		server.ready = func() error { return cmp.Or(o.Key.ready(), token.ready()) }
-		server.signOn = o.SignOn
-		server.registry.MustRegister(token.expiryMetric())
-		unwatchToken = token.watch(a)
-	}
-	if c, log := o.Certificate, a.Err; c != nil {
-		server.registry.MustRegister(c.expiryMetric())
-		unwatchCertificate = a.keepReloading(func(now time.Time, asked bool) { c.check(log, now, asked) })
-	}
-	unwatchBank := server.watch(own, o.Outages)
-	server.serve(own)
+	a.Recorder = server.recorder
 	return server, func() {
 		server.close()
-		unwatchBank()
-		unwatchToken()
-		unwatchCertificate()
-		unwatchAddresses()
-		_ = own.Close()
+		unwatch()
 		_ = session.Close()
 	}, nil
 }

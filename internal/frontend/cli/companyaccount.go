@@ -165,10 +165,9 @@ func (k companyAccounts) print(account client.CompanyAccount, err error) error {
 	})
 }
 
-// number looks up a company account by its name. ok is false if there is no such account, and err
+// companyNumber looks up a company account by its name. ok is false if there is no such account, and err
 // is set if the bank could not be queried. A command queries the bank at most once.
-func (k companyAccounts) number(name string) (account client.Account, ok bool, err error) {
-	a := k.app
+func (a *App) companyNumber(name string) (account client.Account, ok bool, err error) {
 	if a.Topology == nil {
 		return 0, false, nil
 	}
@@ -179,14 +178,14 @@ func (k companyAccounts) number(name string) (account client.Account, ok bool, e
 	defer a.known.mu.Unlock()
 	if a.known.company == nil {
 		a.known.company = map[string]client.Account{}
-		a.known.companyErr = k.read(a.known.company)
+		a.known.companyErr = a.readCompanyNumbers(a.known.company)
 	}
 	account, ok = a.known.company[name]
 	return account, ok, a.known.companyErr
 }
 
-func (k companyAccounts) read(into map[string]client.Account) error {
-	c, done, err := k.app.open(clienthook.Hook{})
+func (a *App) readCompanyNumbers(into map[string]client.Account) error {
+	c, done, err := a.open(clienthook.Hook{})
 	if err != nil {
 		return err
 	}

@@ -23,7 +23,7 @@ type bankDecimals struct {
 	// guarded by mu
 	byCode map[client.Currency]decimalPlaces
 	table  map[client.Currency]int // nil until isCurrency needs it
-	// company is nil until companyAccounts.number needs it.
+	// company is nil until companyNumber needs it.
 	company    map[string]client.Account
 	companyErr error
 }

@@ -14,6 +14,7 @@ import (
 	"raftbank/internal/frontend/cli/output"
 	"raftbank/internal/frontend/cli/sandbox"
 	"raftbank/internal/frontend/cli/scenes"
+	"raftbank/internal/support/buildinfo"
 	"raftbank/internal/support/freeport"
 	"raftbank/internal/text/cmdline"
 	"raftbank/internal/text/human"
@@ -143,7 +144,7 @@ func announceDemo(d *demo.Demo, args demoArgs, console string) {
 	}
 	_, _ = fmt.Fprintf(d.Out, "%s: 3 clusters of 3 servers. %s accounts hold 10 each\n"+
 		"Raft and two-phase commit, step by step: %s/#/consensus\nweb console: %s\ndata in %s, %s. For other terminals:\n%s",
-		d.Bold("raftbank "+version+" demo"), human.Count(args.Accounts), console, console, d.Bank.Dir, fate,
+		d.Bold("raftbank "+buildinfo.Version()+" demo"), human.Count(args.Accounts), console, console, d.Bank.Dir, fate,
 		cmdline.Local.Export(cmdline.Variable{Name: envName("config"), Value: d.Bank.ConfigPath}))
 }
 

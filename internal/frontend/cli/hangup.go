@@ -41,18 +41,18 @@ func (h *hangups) untilHangup(ctx context.Context) (context.Context, context.Can
 	return ctx, func() { cancel(); signal.Stop(signals) }
 }
 
-// becomeService keeps SIGHUP from ending this process, unless it runs on a terminal.
-func (a *App) becomeService() {
-	if a.hangups != nil && !isTerminal(a.In) && !isTerminal(a.Out) && !isTerminal(a.Err) {
-		a.hangups.service.Store(true)
+// becomeService keeps SIGHUP from ending this process. A nil hangups ignores it.
+func (h *hangups) becomeService() {
+	if h != nil {
+		h.service.Store(true)
 	}
 }
 
 // keepReloading calls check regularly until stop is called. In a service it also calls it, with
-// asked set, at every SIGHUP.
-func (a *App) keepReloading(check func(now time.Time, asked bool)) (stop func()) {
+// asked set, at every SIGHUP. A nil hangups handles no signal.
+func (h *hangups) keepReloading(check func(now time.Time, asked bool)) (stop func()) {
 	signals := make(chan os.Signal, 1)
-	if a.hangups != nil && a.hangups.service.Load() {
+	if h != nil && h.service.Load() {
 		signal.Notify(signals, syscall.SIGHUP)
 	}
 	done := make(chan struct{})

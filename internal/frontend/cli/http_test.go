@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"net/netip"
 	"strings"
 	"testing"
 	"time"
@@ -18,15 +19,26 @@ import (
 	"raftbank/internal/client/clienthook"
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/frontend/report"
+	"raftbank/internal/support/buildinfo"
 	"raftbank/internal/support/freeport"
+	"raftbank/internal/support/platform"
 )
 
+// serveBank starts a client server on a free port, until the test ends.
+func serveBank(t *testing.T, c backend) *clientServer {
+	options := portOptions{Topology: c.Topology(), Log: io.Discard, Host: "127.0.0.1"}
+	options.Connect = func(clienthook.Hook, client.Options) (servedBank, error) { return staysOpen{c}, nil }
+	listener, err := options.listen()
+	require.NoError(t, err)
+	s, err := startClientServer(options, listener)
+	require.NoError(t, err)
+	t.Cleanup(s.close)
+	return s
+}
+
 func TestClientServerHandlers(t *testing.T) {
-	r := NewRecorder()
-	s := newClientServer(r)
-	require.NoError(t, s.listen("127.0.0.1", 0))
-	s.serve(newMemBank(t))
-	defer s.close()
+	s := serveBank(t, newMemBank(t))
+	r := s.recorder
 	r.Observe(client.Result{Kind: client.Cross, Outcome: client.Committed, Latency: 2 * time.Millisecond})
 	r.Observe(client.Result{Kind: client.Intra, Outcome: client.Unknown, Latency: 3 * time.Second})
 
@@ -56,7 +68,7 @@ func TestClientServerHandlers(t *testing.T) {
 		`raftbank_transfers_total{kind="cross",outcome="committed",reason=""} 1`,
 		`raftbank_transfers_total{kind="intra",outcome="unknown",reason=""} 1`,
 		`raftbank_transfer_seconds_count{kind="cross"} 1`,
-		`raftbank_build_info{version="` + version + `"} 1`,
+		`raftbank_build_info{version="` + buildinfo.Version() + `"} 1`,
 	} {
 		require.Contains(t, body, want)
 	}
@@ -75,22 +87,9 @@ func TestClientServerHandlers(t *testing.T) {
 }
 
 func TestClientServerPortInUse(t *testing.T) {
-	first, second := newClientServer(NewRecorder()), newClientServer(NewRecorder())
-	if err := first.listen("127.0.0.1", 0); err != nil {
-		t.Fatal(err)
-	}
-	defer first.close()
-	var port int
-	if _, p, ok := strings.Cut(first.addr, ":"); ok {
-		for _, c := range p {
-			port = port*10 + int(c-'0')
-		}
-	}
-	if err := second.listen("127.0.0.1", port); err == nil {
-		second.close()
-		t.Error("two client servers share a port")
-	}
-	second.close() // safe even though it never started
+	first := netip.MustParseAddrPort(serveBank(t, newMemBank(t)).addr)
+	_, err := portOptions{Host: "127.0.0.1", Port: int(first.Port())}.listen()
+	require.True(t, platform.IsAddrInUse(err), "%v", err)
 }
 
 // slowStatus fetches url during a status query, to check that the port is served while a slow
@@ -164,7 +163,7 @@ func TestServeMetrics(t *testing.T) {
 			t.Errorf("%s: %d %q, want %d %q", path, resp.StatusCode, b, status, want)
 		}
 	}
-	get("/metrics", `raftbank_build_info{version="`+version+`"} 1`, 200)
+	get("/metrics", `raftbank_build_info{version="`+buildinfo.Version()+`"} 1`, 200)
 	get("/readyz", "ok\n", 200)
 	wrong = errors.New("hears no leader")
 	get("/readyz", "hears no leader", 503)

@@ -260,9 +260,9 @@ func firstSteps(system cmdline.System, keyFile, config, token string) string {
 	text += " > " + token + "\n"
 	var variables []cmdline.Variable
 	if config != "" {
-		variables = append(variables, cmdline.Variable{Name: envName("config"), Value: config})
+		variables = append(variables, cmdline.Variable{Name: "RAFTBANK_CONFIG", Value: config})
 	}
-	variables = append(variables, cmdline.Variable{Name: envName("token-file"), Value: token})
+	variables = append(variables, cmdline.Variable{Name: "RAFTBANK_TOKEN_FILE", Value: token})
 	return text + system.Export(variables...) + "  raftbank status --wait\n"
 }
 

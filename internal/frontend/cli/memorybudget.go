@@ -26,15 +26,14 @@ type memoryBudget struct {
 	collectorBytes int64 // the garbage collector's limit, as it was last set
 }
 
-// applyMemoryBudget returns the budget of a server with a memory limit, which may be 0, on a machine
-// that runs the given number of servers. It sets the garbage collector's limit, unless GOMEMLIMIT
-// does.
-func (s *serverArgs) applyMemoryBudget(limit uint64, servers int) *memoryBudget {
+// applyMemoryBudget returns the budget of a server with a memory limit, which may be 0, and sets the
+// garbage collector's limit, unless GOMEMLIMIT does.
+func applyMemoryBudget(limit uint64, s sharing) *memoryBudget {
 	shared, _ := memlimit.FromSystem() // 0 if it is not known
-	if s.ExitWithStdin {               // the servers of a supervisor are all in its cgroup
+	if s.Supervised {
 		shared = lowerLimit(limit, shared)
 	}
-	b := &memoryBudget{ownBytes: int64(lowerLimit(limit, shared/uint64(servers)))}
+	b := &memoryBudget{ownBytes: int64(lowerLimit(limit, shared/uint64(s.Servers)))}
 	if os.Getenv("GOMEMLIMIT") == "" {
 		b.limitBytes = int64(limit)
 	}

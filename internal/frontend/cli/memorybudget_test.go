@@ -36,10 +36,9 @@ func TestCollectorLimitFollowsTheFilter(t *testing.T) {
 	defer debug.SetMemoryLimit(debug.SetMemoryLimit(-1))
 	limitMiB := func() int { return int(debug.SetMemoryLimit(-1) >> 20) }
 	t.Setenv("GOMEMLIMIT", "")
-	var s serverArgs
 
 	// The collector starts with three quarters.
-	b := s.applyMemoryBudget(8<<30, 1)
+	b := applyMemoryBudget(8<<30, sharing{Servers: 1})
 	require.Equal(t, 6144, limitMiB())
 
 	// It keeps a quarter beside an oversized filter.
@@ -51,18 +50,17 @@ func TestCollectorLimitFollowsTheFilter(t *testing.T) {
 	require.Equal(t, 5144, limitMiB())
 
 	// A server without a memory limit leaves it alone.
-	s.applyMemoryBudget(0, 1).SetMapped(2 << 30)
+	applyMemoryBudget(0, sharing{Servers: 1}).SetMapped(2 << 30)
 	require.Equal(t, 5144, limitMiB())
 
 	// So does a server with GOMEMLIMIT.
 	t.Setenv("GOMEMLIMIT", "4GiB")
-	s.applyMemoryBudget(8<<30, 1).SetMapped(2 << 30)
+	applyMemoryBudget(8<<30, sharing{Servers: 1}).SetMapped(2 << 30)
 	require.Equal(t, 5144, limitMiB())
 }
 
 func TestServersOnOneMachineShareItsMemory(t *testing.T) {
 	t.Setenv("GOMEMLIMIT", "off")
-	var s serverArgs
 
 	// One of nine servers is on another machine.
 	topology := shard.DefaultTopology()
@@ -72,12 +70,11 @@ func TestServersOnOneMachineShareItsMemory(t *testing.T) {
 	require.Equal(t, 8, serversOnHost(topology, servers[1]))
 
 	// Servers without a limit divide the machine's memory.
-	machine := s.applyMemoryBudget(0, 1).ownBytes
+	machine := applyMemoryBudget(0, sharing{Servers: 1}).ownBytes
 	require.Positive(t, machine)
-	require.Equal(t, machine/3, s.applyMemoryBudget(0, 3).ownBytes)
+	require.Equal(t, machine/3, applyMemoryBudget(0, sharing{Servers: 3}).ownBytes)
 
 	// A limit is the server's own, unless a supervisor runs all of them under it.
-	require.EqualValues(t, 300<<20, s.applyMemoryBudget(300<<20, 3).ownBytes)
-	s.ExitWithStdin = true
-	require.EqualValues(t, 100<<20, s.applyMemoryBudget(300<<20, 3).ownBytes)
+	require.EqualValues(t, 300<<20, applyMemoryBudget(300<<20, sharing{Servers: 3}).ownBytes)
+	require.EqualValues(t, 100<<20, applyMemoryBudget(300<<20, sharing{Servers: 3, Supervised: true}).ownBytes)
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
 	"raftbank/internal/frontend/cli/exit"
+	"raftbank/internal/support/buildinfo"
 )
 
 const (
@@ -25,7 +26,7 @@ const (
 func newRegistry() *prometheus.Registry {
 	r := prometheus.NewRegistry()
 	build := prometheus.NewGaugeVec(prometheus.GaugeOpts{Name: "raftbank_build_info", Help: "Version of this program, as a label."}, []string{"version"})
-	build.WithLabelValues(version).Set(1)
+	build.WithLabelValues(buildinfo.Version()).Set(1)
 	r.MustRegister(build, collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
 	return r
 }

@@ -27,7 +27,7 @@ func expiryWarning(token string, now time.Time) string {
 		t.Name, t.Until.UTC().Format(time.RFC3339), t.Command())
 }
 
-// ownToken looks after the token with which a client server uses the bank. It picks up a renewed
+// ownToken looks after the token with which a service uses the bank. It picks up a renewed
 // token, and reports when the token is about to expire or is refused.
 type ownToken struct {
 	credential *client.Credential
@@ -70,11 +70,11 @@ func (o *ownToken) verifyCaller(token string) (client.Holder, error) {
 }
 
 // watch checks the token regularly, and at a SIGHUP, until stop is called.
-func (o *ownToken) watch(a *App) (stop func()) {
+func (o *ownToken) watch(h *hangups) (stop func()) {
 	if expiryWarning(o.credential.Token(), time.Now()) != "" {
 		o.warned = time.Now() // reading the token has printed the first warning
 	}
-	return a.keepReloading(func(now time.Time, asked bool) {
+	return h.keepReloading(func(now time.Time, asked bool) {
 		if asked {
 			o.renewalError = "" // the operator wants to know the result
 		}

@@ -18,6 +18,7 @@ import (
 	"raftbank/internal/config"
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/frontend/cli/output"
+	"raftbank/internal/support/buildinfo"
 	"raftbank/internal/support/missingnames"
 	"raftbank/internal/support/platform"
 )
@@ -41,6 +42,13 @@ func Main(args []string, in io.Reader, out, err io.Writer) int {
 	ctx, end := a.hangups.untilHangup(ctx)
 	defer end()
 	return a.main(ctx, args)
+}
+
+// NewApp returns an App on the given streams whose shell knows every command.
+func NewApp(in io.Reader, out, err io.Writer) *App {
+	a := newApp(in, out, err)
+	a.RunCommand = func(ctx context.Context, a *App, args []string) int { return a.main(ctx, args) }
+	return a
 }
 
 // main runs one command line on the App.
@@ -85,7 +93,7 @@ func newRootCmd(a *App) *cobra.Command {
 			"For the exceptions, see docs/reference/configuration.md.\n\n" +
 			"Exit codes: 0 success, 1 internal error, 2 invalid usage, 3 refused by the ledger, 4 unavailable, " +
 			"5 outcome unknown, 6 not authorised, 7 a check found a violation, 130 interrupted.",
-		Version:       version,
+		Version:       buildinfo.Version(),
 		SilenceErrors: true, SilenceUsage: true,
 		SuggestionsMinimumDistance: 2,
 		Annotations:                map[string]string{needsNoConfig: ""},

@@ -25,6 +25,7 @@ import (
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/network/transport"
 	"raftbank/internal/server/daemon"
+	"raftbank/internal/support/buildinfo"
 	"raftbank/internal/support/requestlog"
 )
 
@@ -140,10 +141,11 @@ func (a *App) runServer(ctx context.Context, s serverArgs) error {
 	if err := checkFoundingMemory(cluster.Range); err != nil {
 		return err
 	}
-	memory := memoryLimit()
-	s.Storage.FilterBudget = s.applyMemoryBudget(memory, serversOnHost(a.Topology, me))
-	setHeadroom(gcPercent)
-	s.MaxPrepared, s.MaxStateBytes, s.Storage.SearchBytes = preparedLimit(memory), stateLimit(memory), searchMemory(memory)
+	limits := configureServer(sharing{Servers: serversOnHost(a.Topology, me), Supervised: s.ExitWithStdin})
+	s.MaxPrepared = limits.Prepared
+	s.MaxStateBytes = limits.StateBytes
+	s.Storage.SearchBytes = limits.SearchBytes
+	s.Storage.FilterBudget = limits.Filter
 	if s.SilentAfter <= 0 {
 		return exit.Usagef("--silent-after must be positive: %v", s.SilentAfter)
 	}
@@ -198,7 +200,7 @@ func (a *App) runServer(ctx context.Context, s serverArgs) error {
 	}
 	unwatch := a.watchServerConfig(me, &s.Options)
 	defer unwatch()
-	s.Server, s.Topology, s.Version = me.ID, a.Topology, version
+	s.Server, s.Topology, s.Version = me.ID, a.Topology, buildinfo.Version()
 	s.Ready = func(addr string) {
 		accounts := fmt.Sprintf(", accounts %s,", cluster.Range)
 		if a.Topology.Empty() {

@@ -42,7 +42,7 @@ func (a *App) runShellLine(ctx context.Context, line shell.Line) int {
 	if line.Fault || line.Name == shell.Grow && a.Faults != nil {
 		return own.runFault(ctx, line)
 	}
-	return own.main(ctx, line.Argv(string(a.Format)))
+	return a.RunCommand(ctx, &own, line.Argv(string(a.Format)))
 }
 
 // runFault runs a fault command, or the demo's Grow, and returns its exit code.

@@ -12,6 +12,7 @@ import (
 
 	"raftbank/internal/core/shard"
 	"raftbank/internal/frontend/cli/output"
+	"raftbank/internal/support/buildinfo"
 	"raftbank/internal/text/cmdline"
 	"raftbank/internal/text/human"
 )
@@ -62,7 +63,7 @@ func (a *App) announce(s startArgs, access *bankAccess, servers int) (err error)
 func (a *App) banner(system cmdline.System, r *startReport, access *bankAccess) string {
 	var b strings.Builder
 	line := func(format string, args ...any) { fmt.Fprintf(&b, format+"\n", args...) }
-	line("raftbank %s is ready at %s", version, r.URL)
+	line("raftbank %s is ready at %s", buildinfo.Version(), r.URL)
 	line("  Console:  %s/\n  API docs: %s/docs", r.URL, r.URL)
 	state := "existing"
 	if access.isNew {

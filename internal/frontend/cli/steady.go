@@ -13,8 +13,6 @@ import (
 const (
 	steadyLines = 8192 // lines that are queued while the reader is stalled
 	steadyLast  = 64   // extra capacity for the process's final messages
-	// exitFlushTimeout is how long an exiting process waits for a stalled reader.
-	exitFlushTimeout = 2 * time.Second
 )
 
 // steadyWriter writes to a stream from its own goroutine, so that a reader that has stalled
@@ -35,11 +33,18 @@ type steadyLine struct {
 	reached chan struct{}
 }
 
+// newSteadyWriter starts the goroutine that writes to a stream. tell reports dropped lines there.
 func newSteadyWriter(to io.Writer, tell func(io.Writer, int)) *steadyWriter {
 	w := &steadyWriter{to: to, tell: tell, lines: make(chan steadyLine, steadyLines+steadyLast)}
 	go w.run()
 	return w
 }
+
+// Unwrap returns the stream.
+func (w *steadyWriter) Unwrap() io.Writer { return w.to }
+
+// beginExit makes room for the process's final messages.
+func (w *steadyWriter) beginExit() { w.ending.Store(true) }
 
 // Write implements io.Writer. It does not wait, and never fails.
 func (w *steadyWriter) Write(line []byte) (int, error) {
@@ -95,7 +100,9 @@ func (w *steadyWriter) flush(ctx context.Context) {
 // steady makes this process a service: from now on, neither a reader of its output nor a SIGHUP
 // without a terminal stops it. format is that of the log.
 func (a *App) steady(format string) {
-	a.becomeService()
+	if !isTerminal(a.In) && !isTerminal(a.Out) && !isTerminal(a.Err) {
+		a.hangups.becomeService()
+	}
 	steadyStreams(a, format)
 }
 
@@ -111,11 +118,14 @@ func steadyStreams(a *App, format string) {
 	a.Out, a.Err, a.streams = out, errs, []*steadyWriter{out, errs}
 }
 
+// exitFlushTimeout is how long an exiting process waits for a stalled reader.
+const exitFlushTimeout = 2 * time.Second
+
 // lastReport reports a command's error, flushes the output for at most exitFlushTimeout, and
 // returns the exit code.
 func (a *App) lastReport(err error) int {
 	for _, s := range a.streams {
-		s.ending.Store(true)
+		s.beginExit()
 	}
 	a.interrupted() // starts a new line after ^C
 	code := a.report(err)

@@ -14,7 +14,7 @@ import (
 func (a *App) style() output.Style {
 	s := output.Style{Format: a.Format, Width: a.width(), NoColor: a.NoColor, ShortenIDs: a.ids.shorten}
 	s.IsBankAccount = func(name string) bool {
-		_, ok, _ := companyAccounts{a}.number(name) // a name that cannot be confirmed is escaped
+		_, ok, _ := a.companyNumber(name) // a name that cannot be confirmed is escaped
 		return ok
 	}
 	if out, ok := a.Out.(*workbookOutput); ok {

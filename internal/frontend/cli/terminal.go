@@ -13,7 +13,7 @@ import (
 // terminalOf returns the terminal behind a stream, or nil.
 func terminalOf(stream any) *os.File {
 	if s, ok := stream.(*steadyWriter); ok {
-		stream = s.to
+		stream = s.Unwrap()
 	}
 	f, ok := stream.(*os.File)
 	if !ok || !term.IsTerminal(int(f.Fd())) {

@@ -93,7 +93,7 @@ func (a *App) usualKeyFile() string {
 			return beside
 		}
 	}
-	return daemon.KeyFileOf(initArgs{}.serverDir("ID"))
+	return daemon.KeyFileOf(filepath.Join(defaultDataDir, "ID"))
 }
 
 // day is the unit of a token's lifetime.

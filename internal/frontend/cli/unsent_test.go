@@ -38,9 +38,8 @@ func TestConsoleListsUnsentRequestsAsTheyWereTyped(t *testing.T) {
 			a := NewApp(strings.NewReader(""), &out, &out)
 			a.Getenv = func(string) string { return "" }
 			a.connect = func(clienthook.Hook, client.Options) (backend, error) { return staysOpen{c}, nil }
-			a.Recorder = NewRecorder()
-			server := newClientServer(a.Recorder)
-			server.console.Bank = c
+			server := serveBank(t, c)
+			a.Recorder = server.recorder
 			a.main(t.Context(), x.args)
 
 			// The console has the names, and no amount of zero.

@@ -14,12 +14,9 @@ import (
 	"raftbank/internal/support/buildinfo"
 )
 
-// version is this program's version.
-var version = buildinfo.Version()
-
 func newVersionCmd(a *App) *cobra.Command {
 	cmd := a.newCommand("version", "Print the version", "", func(context.Context, []string) error {
-		v := report.Version{Version: version, Go: runtime.Version(), Platform: runtime.GOOS + "/" + runtime.GOARCH, Revision: buildinfo.Revision()}
+		v := report.Version{Version: buildinfo.Version(), Go: runtime.Version(), Platform: runtime.GOOS + "/" + runtime.GOARCH, Revision: buildinfo.Revision()}
 		if a.Format.IsJSON() {
 			return a.print(&v)
 		}

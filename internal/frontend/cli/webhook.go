@@ -83,7 +83,7 @@ func (a *App) runWebhook(ctx context.Context, file string, w webhookArgs) error 
 	registry, ready := newRegistry(), sender.Ready
 	sender.RegisterMetrics(registry)
 	if token != nil {
-		defer token.watch(a)()
+		defer token.watch(a.hangups)()
 		registry.MustRegister(token.expiryMetric())
 		ready = func() error { return cmp.Or(token.ready(), sender.Ready()) }
 	}

@@ -16,6 +16,36 @@ import (
 	"raftbank/internal/text/human"
 )
 
+// sharing describes the servers that run on one machine.
+type sharing struct {
+	Servers    int  // how many there are; at least 1
+	Supervised bool // one process has started them all, so they are in its cgroup
+}
+
+// serverLimits are the limits that follow from a server's memory.
+type serverLimits struct {
+	Prepared    int    // prepared transfers; 0 means the default
+	StateBytes  uint64 // accounts and holds; 0 means no limit
+	SearchBytes int64  // the search index; 0 means the default
+	Filter      *memoryBudget
+}
+
+// configureServer sets up the garbage collector for a server, and returns that server's limits.
+func configureServer(s sharing) serverLimits {
+	limit := memoryLimit()
+	filter := applyMemoryBudget(limit, s)
+	setHeadroom(gcPercent)
+	return serverLimits{
+		Prepared:    preparedLimit(limit),
+		StateBytes:  stateLimit(limit),
+		SearchBytes: searchMemory(limit),
+		Filter:      filter,
+	}
+}
+
+// configureClientServer sets up the garbage collector for a client server.
+func configureClientServer() { setHeadroom(clientGCPercent) }
+
 // memoryLimit returns the smallest memory limit, in bytes, that Linux sets for this process, for its
 // cgroup or for an ancestor of that. It returns 0 if none is known.
 func memoryLimit() uint64 {
