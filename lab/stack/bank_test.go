@@ -85,7 +85,7 @@ func newBank(t *testing.T, clusters int) *bank {
 	}
 	pass(settleTime)
 
-	b.operator = b.connect(operatorNode, clienthook.Hook{}, client.Options{})
+	b.operator = b.connect(operatorNode, clienthook.Hook{}, client.Options{Token: b.admin})
 	for i := range b.fronts {
 		b.fronts[i] = &clientServer{bank: b, node: firstClientServer + memnet.Node(i)}
 		b.fronts[i].start()
@@ -127,7 +127,6 @@ func (b *bank) newToken(rights keys.Rights) (string, keys.Token) {
 func (b *bank) connect(node memnet.Node, hook clienthook.Hook, o client.Options) *client.Client {
 	hook.Topology = b.topology
 	hook.Connect = b.network.Start(node).Connect
-	o.Token = b.admin
 	c, err := client.OpenWith(clienthook.With(context.Background(), hook), "", o)
 	require.NoError(b.t, err)
 	return c

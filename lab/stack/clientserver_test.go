@@ -1,60 +1,74 @@
 package stack
 
 import (
-	"context"
 	"encoding/json"
 	"fmt"
+	"io"
 	"net/http"
 	"net/http/httptest"
 	"strings"
-	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/stretchr/testify/require"
 
 	"raftbank/client"
 	"raftbank/internal/client/clienthook"
 	"raftbank/internal/core/shard"
-	"raftbank/internal/frontend/httpapi"
+	"raftbank/internal/frontend/clientserver"
 	"raftbank/lab/fixtures/memnet"
 )
 
-// A clientServer is the HTTP API over a client, put together as by "raftbank client --serve".
+// A clientServer is the process of "raftbank client --serve", without a listener.
 type clientServer struct {
 	bank    *bank
 	node    memnet.Node
-	api     atomic.Pointer[httpapi.API]
-	client  *client.Client
+	process atomic.Pointer[clientserver.Server]
+	client  *client.Client // of the process; nil once it is killed
 	lastID  atomic.Int64
-	metrics metrics
-}
-
-// metrics has what the client reports for the metrics of a client server, by cluster.
-type metrics struct {
-	down, unreachedLeader sync.Map
-	skippedChecks         [4]atomic.Int64
 }
 
 // start starts a process with empty caches.
 func (s *clientServer) start() {
-	hook := clienthook.Hook{
-		Health: func(cluster shard.ID, down bool, unreachedLeader shard.ServerID) {
-			s.metrics.down.Store(cluster, down)
-			s.metrics.unreachedLeader.Store(cluster, memnet.Node(unreachedLeader))
-		},
-		SkippedIDChecks: func(cluster shard.ID, payments int) { s.metrics.skippedChecks[cluster].Add(int64(payments)) },
+	options := clientserver.Options{Topology: s.bank.topology, Token: s.bank.admin, Log: io.Discard}
+	options.Connect = func(hook clienthook.Hook, o client.Options) (clientserver.Bank, error) {
+		s.client = s.bank.connect(s.node, hook, o)
+		return s.client, nil
 	}
-	c := s.bank.connect(s.node, hook, client.Options{FailFast: true})
-	ready := func() error { return c.Ready(context.Background()) }
-	s.client = c
-	s.api.Store(httpapi.New(httpapi.Options{Bank: c, Verify: c.Verify, Ready: ready}))
-	s.bank.processes.Go(func() { _ = ready() })
+	process, err := clientserver.Start(options, nil)
+	require.NoError(s.bank.t, err)
+	s.process.Store(process)
 }
 
 // kill ends the process before it can send anything more.
 func (s *clientServer) kill() {
+	if s.client == nil {
+		return
+	}
 	s.bank.network.Kill(s.node)
 	old := s.client
-	s.bank.processes.Go(func() { _ = old.Close() })
+	s.client = nil
+	s.bank.processes.Go(func() { _ = old.Close() }) // ends the requests in progress
+	s.bank.processes.Go(s.process.Load().Close)
+}
+
+// metric returns the value of a gauge or counter for one cluster.
+func (s *clientServer) metric(name string, cluster shard.ID) int {
+	families, err := s.process.Load().Registry.Gather()
+	require.NoError(s.bank.t, err)
+	for _, family := range families {
+		for _, m := range family.Metric {
+			if family.GetName() == name && m.Label[0].GetValue() == cluster.String() {
+				return int(m.GetGauge().GetValue() + m.GetCounter().GetValue())
+			}
+		}
+	}
+	s.bank.t.Fatalf("there is no metric %s for %s", name, cluster)
+	return 0
+}
+
+func (s *clientServer) skippedChecks(cluster shard.ID) int {
+	return s.metric("raftbank_client_id_checks_skipped_total", cluster)
 }
 
 func (s *clientServer) restart() {
@@ -89,7 +103,7 @@ func (s *clientServer) send(q request) response {
 	sent.Header.Set("Content-Type", "application/json")
 	sent.Header.Set("Authorization", "Bearer "+q.token)
 	recorded, began := httptest.NewRecorder(), time.Now()
-	s.api.Load().ServeHTTP(recorded, sent)
+	s.process.Load().API.ServeHTTP(recorded, sent)
 	r := response{status: recorded.Code, closes: recorded.Header().Get("Connection") == "close", took: time.Since(began)}
 	_ = json.Unmarshal(recorded.Body.Bytes(), &r) // /readyz answers "ok"
 	return r

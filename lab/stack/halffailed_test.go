@@ -11,7 +11,6 @@ import (
 
 	"raftbank/client"
 	"raftbank/internal/client/clienthook"
-	"raftbank/internal/core/shard"
 	"raftbank/internal/network/keys"
 	"raftbank/lab/fixtures/memnet"
 )
@@ -64,7 +63,7 @@ func TestClientServerNamesTheLeaderThatItCannotReach(t *testing.T) {
 		r := front.pay(1, 1)
 		require.Contains(t, r.Detail, "("+leader.Addr()+"), but this client cannot reach it")
 		require.Zero(t, r.took)
-		unreached, _ := front.metrics.unreachedLeader.Load(shard.ID(1))
+		unreached := memnet.Node(front.metric("raftbank_client_unreached_leader", 1))
 		require.Equal(t, leader, unreached)
 		requireStatus(t, http.StatusServiceUnavailable, front.readyz())
 
@@ -110,8 +109,8 @@ func TestCutOffClientServerIsUnreadyAndSendsCallersAway(t *testing.T) {
 		pass(2500 * time.Millisecond)
 		requireStatus(t, http.StatusServiceUnavailable, front.readyz())
 		requireStatus(t, http.StatusOK, b.fronts[1].readyz())
-		down, _ := front.metrics.down.Load(shard.ID(1))
-		require.Equal(t, true, down)
+		down := front.metric("raftbank_client_cluster_down", 1)
+		require.Equal(t, 1, down)
 
 		// A batch has its failures in a 200, which must send the caller away too.
 		batch := `{"transfers": [{"id": "b", "parts": [{"from": "1", "to": "2", "amount": "1"}]}]}`
@@ -239,9 +238,8 @@ func TestNewClientServerWaitsForTheListOfEveryCluster(t *testing.T) {
 func TestSkippedIDChecksAreCounted(t *testing.T) {
 	withBank(t, 2, func(t *testing.T, b *bank) {
 		front := b.fronts[0]
-		skipped := &front.metrics.skippedChecks[2]
 		payFor(t, front, 2*time.Second)
-		require.Zero(t, skipped.Load())
+		require.Zero(t, front.skippedChecks(2))
 
 		// The first payment waits for C2 in vain, and the others do not ask.
 		for _, node := range b.serversOf(2) {
@@ -250,7 +248,7 @@ func TestSkippedIDChecksAreCounted(t *testing.T) {
 		for range 3 {
 			requireStatus(t, http.StatusOK, front.pay(1, 1))
 		}
-		require.EqualValues(t, 3, skipped.Load())
+		require.EqualValues(t, 3, front.skippedChecks(2))
 	})
 }
 

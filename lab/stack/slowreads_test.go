@@ -118,7 +118,7 @@ func TestReusedIDsAreRefusedOnASlowDisk(t *testing.T) {
 		for _, r := range results {
 			require.ErrorIs(t, r.Err(), client.ErrIDConflict)
 		}
-		require.Zero(t, front.metrics.skippedChecks[1].Load())
+		require.Zero(t, front.skippedChecks(1))
 	})
 }
 
@@ -142,7 +142,7 @@ func TestIDCheckThatOutlastsTheDeadlinePaysNothing(t *testing.T) {
 		for _, r := range results {
 			require.Equal(t, client.Unavailable, r.Outcome)
 		}
-		require.Zero(t, front.metrics.skippedChecks[1].Load())
+		require.Zero(t, front.skippedChecks(1))
 	})
 }
 

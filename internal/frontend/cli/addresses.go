@@ -17,7 +17,7 @@ func (a *App) watchAddresses(report func(moved []shard.Server, err error)) (w *c
 	if w == nil {
 		return nil, func() {}
 	}
-	return w, a.hangups.keepReloading(func(_ time.Time, asked bool) { report(w.Check(asked)) })
+	return w, a.hangups.KeepReloading(func(_ time.Time, asked bool) { report(w.Check(asked)) })
 }
 
 // watchServerConfig is watchAddresses for a server, which keeps listening at its own address. It

@@ -18,6 +18,7 @@ import (
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/frontend/report"
 	"raftbank/internal/text/cmdline"
+	"raftbank/internal/text/human"
 )
 
 func newAddServersCmd(a *App) *cobra.Command {
@@ -36,7 +37,7 @@ func newAddServersCmd(a *App) *cobra.Command {
 // addStartDirFlag defines --data-dir for a command whose default configuration depends on it.
 func addStartDirFlag(cmd *cobra.Command, dir *string) {
 	cmd.Annotations = map[string]string{needsNoConfig: ""}
-	cmd.Flags().StringVar(dir, "data-dir", defaultDataDir, "data `DIR` of a bank that raftbank start runs; without --config, its bank.toml is the configuration")
+	cmd.Flags().StringVar(dir, "data-dir", deploy.DefaultDataDir, "data `DIR` of a bank that raftbank start runs; without --config, its bank.toml is the configuration")
 }
 
 // addPrepare is one run of add-servers prepare.
@@ -80,7 +81,7 @@ func (p *addPrepare) run(ctx context.Context, args []string) (err error) {
 	if err != nil {
 		return err
 	}
-	path := cmp.Or(a.ConfigPath, ownConfig(p.dataDir))
+	path := cmp.Or(a.ConfigPath, deploy.OwnConfig(p.dataDir))
 	keyFile, err := p.findKey(path)
 	if err != nil {
 		return err
@@ -158,7 +159,7 @@ func mayAddServers(status *client.Status, configured *shard.Topology) error {
 		return exit.Errorf(client.CodeRefused, "cannot add servers while a split is prepared or under way").
 			Hint("finish it, or run: raftbank grow --cancel")
 	case len(u.Silent) > 0:
-		return exit.Temporaryf("cannot add servers without an answer from %s", serversText(u.Silent)).
+		return exit.Temporaryf("cannot add servers without an answer from %s", human.Servers(u.Silent)).
 			Hint("check the servers: raftbank status")
 	case u.Next != "" || u.Level < ledger.LevelControls: // earlier releases cannot read the file, so a rollback would fail
 		return exit.Errorf(client.CodeRefused, "cannot add servers before the bank is upgraded").

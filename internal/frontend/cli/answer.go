@@ -155,20 +155,12 @@ func awaitedClusters(s client.Status) (texts []string) {
 			if len(away) > 1 {
 				verb = "do"
 			}
-			texts = append(texts, fmt.Sprintf("a majority of %s: %s %s not answer", c.Cluster, serversText(away), verb))
+			texts = append(texts, fmt.Sprintf("a majority of %s: %s %s not answer", c.Cluster, human.Servers(away), verb))
 		case c.LeadingServer() == nil:
 			texts = append(texts, fmt.Sprintf("a leader of %s", c.Cluster))
 		}
 	}
 	return texts
-}
-
-// serversText is "server 4" or "servers 4 and 5".
-func serversText(ns []int) string {
-	if len(ns) == 1 {
-		return fmt.Sprintf("server %d", ns[0])
-	}
-	return "servers " + human.Numbers(ns)
 }
 
 // open returns a client and a function that releases it. In a shell, it returns the shared client,

@@ -17,6 +17,8 @@ import (
 	"raftbank/internal/frontend/cli/sandbox"
 	"raftbank/internal/frontend/cli/shell"
 	"raftbank/internal/frontend/httpapi"
+	"raftbank/internal/frontend/service"
+	"raftbank/internal/frontend/tally"
 	"raftbank/internal/support/missingnames"
 	"raftbank/internal/text/cmdline"
 )
@@ -36,23 +38,23 @@ type App struct {
 	Topology   *shard.Topology // the configuration; loaded before a command runs
 	Storage    config.Storage  // loaded with Topology; zero means the defaults
 
-	Client   backend      // the shell's client; nil: each command opens its own and closes it
-	Recorder *Recorder    // counts transfers of a session; nil in one-shot commands
-	Faults   demoControls // nil outside the demo
-	Files    string       // directory of the demo's payment files; "" outside the demo
-	InShell  bool         // hints use shell syntax: "Resolve ID", not "raftbank resolve ID"
+	Client   backend         // the shell's client; nil: each command opens its own and closes it
+	Recorder *tally.Recorder // counts transfers of a session; nil in one-shot commands
+	Faults   demoControls    // nil outside the demo
+	Files    string          // directory of the demo's payment files; "" outside the demo
+	InShell  bool            // hints use shell syntax: "Resolve ID", not "raftbank resolve ID"
 
 	// RunCommand runs a command line on an App, and returns its exit code. The shell calls it with a
 	// copy of this App.
 	RunCommand func(ctx context.Context, a *App, args []string) int
 
 	ids         *shownIDs
-	known       *bankDecimals   // cache of the running command; nil: the bank is not asked for decimal places
-	screen      io.Writer       // the original Out, which may be a terminal
-	streams     []*steadyWriter // the non-blocking Out and Err; nil before steadyStreams
-	interrupted func() bool     // reports whether the user has interrupted the command
-	hangups     *hangups        // nil: this App does not handle SIGHUP
-	warnExpiry  *sync.Once      // warns that the token expires soon; nil: no warning
+	known       *bankDecimals                // cache of the running command; nil: the bank is not asked for decimal places
+	screen      io.Writer                    // the original Out, which may be a terminal
+	streams     []*service.NonblockingWriter // the non-blocking Out and Err; nil before steadyStreams
+	interrupted func() bool                  // reports whether the user has interrupted the command
+	hangups     *service.Hangups             // nil: this App does not handle SIGHUP
+	warnExpiry  *sync.Once                   // warns that the token expires soon; nil: no warning
 
 	missingNames *missingnames.List // of the running command; nil between commands
 

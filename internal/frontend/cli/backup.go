@@ -114,22 +114,11 @@ func (a *App) printBackup(v *report.Backup, err error, checkpointDir string) err
 			return
 		}
 		a.style().Spread(w, fmt.Sprintf("  backup %s at audit cut %d: %s, %s new", v.Point, v.Cut, human.Plural(int(v.Rows), "row"), human.Count(v.New)), "OK")
-		_, _ = fmt.Fprintf(w, "  %s written in %s\n", sizeText(v.Bytes), human.Duration(time.Duration(v.ElapsedMs)*time.Millisecond))
+		_, _ = fmt.Fprintf(w, "  %s written in %s\n", human.Size(v.Bytes), human.Duration(time.Duration(v.ElapsedMs)*time.Millisecond))
 		if n := len(v.Checkpoints); n > 0 {
 			_, _ = fmt.Fprintf(w, "  %s written to %s\n", human.Plural(n, "signed checkpoint"), checkpointDir)
 		}
 	})
-}
-
-// sizeText formats a size in bytes, kB or MB.
-func sizeText(n int64) string {
-	switch {
-	case n < 10_000:
-		return fmt.Sprintf("%d bytes", n)
-	case n < 10_000_000:
-		return fmt.Sprintf("%d kB", n/1000)
-	}
-	return fmt.Sprintf("%s MB", human.Count(uint64(n/1_000_000)))
 }
 
 // pointsOf returns the backups in a store. A store without backups is an error.

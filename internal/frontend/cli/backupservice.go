@@ -11,6 +11,7 @@ import (
 	"raftbank/internal/client/clienthook"
 	"raftbank/internal/frontend/backuploop"
 	"raftbank/internal/frontend/cli/exit"
+	"raftbank/internal/frontend/service"
 	"raftbank/internal/storage/backup"
 )
 
@@ -56,14 +57,14 @@ func (s *backupService) run(ctx context.Context, a *App, store backup.Store, o c
 		o.SkipListing = skipListing
 		return c.BackupTo(ctx, store, o)
 	}})
-	registry := newRegistry()
+	registry := service.NewRegistry()
 	loop.RegisterMetrics(registry)
 	if token != nil {
-		defer token.watch(a.hangups)()
-		registry.MustRegister(token.expiryMetric())
+		defer token.Watch(a.hangups)()
+		registry.MustRegister(token.ExpiryMetric())
 	}
 	if s.metrics != "" {
-		url, stop, err := serveMetrics(metricsAddr(s.metrics, backupMetricsPort-metricsOffset), registry, loop.Ready)
+		url, stop, err := service.ServeMetrics(service.MetricsAddr(s.metrics, backupMetricsPort-service.MetricsOffset), registry, loop.Ready)
 		if err != nil {
 			return err
 		}

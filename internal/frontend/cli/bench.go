@@ -17,6 +17,7 @@ import (
 	"raftbank/client"
 	"raftbank/internal/config"
 	"raftbank/internal/core/shard"
+	"raftbank/internal/frontend/cli/deploy"
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/frontend/cli/sandbox"
 	"raftbank/internal/frontend/loadtest"
@@ -154,7 +155,7 @@ func (a *App) runBench(ctx context.Context, p benchArgs) error {
 		p.Load.Seed, p.Drawn = uint64(rand.Uint32()), true
 	}
 	if !p.Spawn {
-		a.findLocalBank(defaultDataDir)
+		a.findLocalBank(deploy.DefaultDataDir)
 		if err := a.loadConfig(); err != nil {
 			return err
 		}

@@ -13,6 +13,7 @@ import (
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/frontend/cli/sandbox"
 	"raftbank/internal/frontend/cli/supervisor"
+	"raftbank/internal/frontend/clientserver"
 	"raftbank/internal/frontend/loadtest"
 	"raftbank/internal/support/freeport"
 	"raftbank/internal/text/human"
@@ -86,20 +87,20 @@ func (a *App) benchTarget(ctx context.Context, p benchArgs, t *shard.Topology, b
 	if !p.HTTP {
 		return bank, func() {}, nil
 	}
-	options := portOptions{Topology: t, Log: a.Err, Host: "127.0.0.1"}
-	options.Connect = func(clienthook.Hook, client.Options) (servedBank, error) {
+	options := clientserver.Options{Topology: t, Log: a.Err, Host: "127.0.0.1"}
+	options.Connect = func(clienthook.Hook, client.Options) (clientserver.Bank, error) {
 		c, release, err := bank.Client(ctx, 0)
 		return loadClient{c, release}, err
 	}
-	listener, err := options.listen()
+	listener, err := options.Listen()
 	if err != nil {
 		return nil, nil, exit.Errorf(client.CodeInternal, "cannot start the HTTP server: %v", err)
 	}
-	server, err := startClientServer(options, listener)
+	server, err := clientserver.Start(options, listener)
 	if err != nil {
 		return nil, nil, err
 	}
-	return &loadtest.HTTP{Bank: bank, URL: "http://" + server.addr}, server.close, nil
+	return &loadtest.HTTP{Bank: bank, URL: "http://" + server.Addr}, server.Close, nil
 }
 
 // loadClient is a client with the workload's deadline and name cache.

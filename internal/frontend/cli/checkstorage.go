@@ -11,6 +11,7 @@ import (
 	"raftbank/client"
 	"raftbank/internal/client/clienthook"
 	"raftbank/internal/frontend/cli/output"
+	"raftbank/internal/text/human"
 )
 
 // storageNoteEvery is the time between two lines of progress in a script.
@@ -55,7 +56,7 @@ func storageProgress(a *App) func(client.StorageCheck) {
 				running = append(running, s.Server)
 			}
 		}
-		text := fmt.Sprintf("checking %s: %d%%", serversText(running), percent)
+		text := fmt.Sprintf("checking %s: %d%%", human.Servers(running), percent)
 		if damaged > 0 {
 			text += fmt.Sprintf(", blocks to repair: %d", damaged)
 		}

@@ -3,22 +3,18 @@ package cli
 import (
 	"context"
 	"fmt"
-	"io"
-	"net"
-	"sync/atomic"
 
 	"github.com/spf13/cobra"
 
 	"raftbank/client"
 	"raftbank/internal/client/clienthook"
-	"raftbank/internal/core/shard"
 	"raftbank/internal/frontend/cli/exit"
-	"raftbank/internal/frontend/httpapi"
+	"raftbank/internal/frontend/clientserver"
+	"raftbank/internal/frontend/service"
 	"raftbank/internal/network/keys"
 	"raftbank/internal/server/daemon"
 	"raftbank/internal/support/buildinfo"
 	"raftbank/internal/support/platform"
-	"raftbank/internal/support/requestlog"
 	"raftbank/internal/text/human"
 )
 
@@ -54,14 +50,14 @@ func newClientCmd(a *App) *cobra.Command {
 	cmd.Example = "  raftbank client\n  raftbank client --serve --port 9100\n" + scriptExample("client --second", "examples/conflict.txt")
 	f := cmd.Flags()
 	f.BoolVar(&c.Second, "second", false, "listen on port 8999, as a second client server")
-	f.IntVar(&c.Port, "port", clientPort, "listen on port `N`")
+	f.IntVar(&c.Port, "port", clientserver.DefaultPort, "listen on port `N`")
 	f.StringVar(&c.Listen, "listen", "127.0.0.1", "listen on interface `HOST`; an open bank is served on loopback only")
 	f.BoolVar(&c.Serve, "serve", false, "serve HTTP without a shell, until Ctrl-C or SIGTERM")
 	f.BoolVar(&c.TLS.PlainHTTP, "plain-http", false, plainHTTPUsage)
 	c.TLS.addCertificateFlags(f)
 	c.SignOn.addFlags(f)
 	c.KeyFile = a.keyFileFlag(f)
-	f.StringVar(&c.Metrics, "metrics", "", metricsUsage)
+	f.StringVar(&c.Metrics, "metrics", "", service.MetricsUsage)
 	c.Requests.addFlags(f, "stderr with --serve, otherwise off")
 	f.StringVar(&c.LogLevel, "log-level", "info", "with --serve, log `LEVEL`: debug, info, warn or error")
 	f.StringVar(&c.LogFormat, "log-format", "", "with --serve, log `FORMAT`: text or json (default: plain lines on a terminal, otherwise text)")
@@ -72,11 +68,11 @@ func newClientCmd(a *App) *cobra.Command {
 		case c.Port < 1 || c.Port > 65535:
 			return exit.Usagef("--port must be between 1 and 65535, got %d", c.Port)
 		case given && c.Second:
-			return exit.Usagef("--port %d conflicts with --second (port %d): use only one of them", c.Port, secondClientPort)
+			return exit.Usagef("--port %d conflicts with --second (port %d): use only one of them", c.Port, clientserver.SecondPort)
 		case c.Serve && c.StopOnError:
 			return exit.Usagef("--stop-on-error cannot be used with --serve, which runs no script")
 		case c.Second:
-			c.Port = secondClientPort
+			c.Port = clientserver.SecondPort
 		}
 		if err := c.SignOn.parse(); err != nil {
 			return err
@@ -120,10 +116,10 @@ func (a *App) runClient(ctx context.Context, c clientArgs) error {
 	if err := c.SignOn.checkBank(token != ""); err != nil {
 		return err
 	}
-	port := portOptions{Host: c.Listen, Port: c.Port, Certificate: certificate, Authority: authority, Token: token, LimitMemory: c.Serve, SkipIDCheck: c.SkipIDCheck,
+	port := clientserver.Options{Host: c.Listen, Port: c.Port, Certificate: certificate, Authority: authority, Token: token, LimitMemory: c.Serve, SkipIDCheck: c.SkipIDCheck,
 		Requests: requests}
 	if authority != nil {
-		port.Key = &portKey{authority: authority, file: c.KeyFile(), optional: certificate != nil, log: a.Err}
+		port.Key = &service.PortKey{Authority: authority, File: c.KeyFile(), Optional: certificate != nil, Log: a.Err}
 	}
 	port.SignOn = c.SignOn.build(a.Err)
 	if c.Serve { // a shell reports the failures of its commands
@@ -141,11 +137,11 @@ func (a *App) runClient(ctx context.Context, c clientArgs) error {
 	if err := a.checkAdmitted(ctx); err != nil {
 		return err
 	}
-	if err := port.Key.checkStart(token); err != nil {
+	if err := port.Key.CheckStart(token); err != nil {
 		return err
 	}
 	if c.Metrics != "" {
-		url, stop, err := serveMetrics(metricsAddr(c.Metrics, c.Port), server.registry, server.ready)
+		url, stop, err := service.ServeMetrics(service.MetricsAddr(c.Metrics, c.Port), server.Registry, server.Ready)
 		if err != nil {
 			return err
 		}
@@ -164,13 +160,13 @@ func (a *App) runClient(ctx context.Context, c clientArgs) error {
 	}
 	if c.Serve {
 		a.notef("%s. It serves the bank over HTTP until Ctrl-C: see /docs", greeting)
-		a.notef("web console: %s", port.consoleURL())
+		a.notef("web console: %s", port.ConsoleURL())
 		a.tellSystemd()
 		<-ctx.Done()
 		return nil
 	}
 	a.notef("%s. Type help for the commands", greeting)
-	a.notef("web console: %s", port.consoleURL())
+	a.notef("web console: %s", port.ConsoleURL())
 	if code := a.runShell(ctx, c.StopOnError); code != exit.OK {
 		return exit.Reported(code)
 	}
@@ -207,65 +203,9 @@ func (a *App) portAuthority(c clientArgs) (*keys.Authority, error) {
 	return authority, nil
 }
 
-// portOptions say how a client server serves HTTP.
-type portOptions struct {
-	Topology *shard.Topology
-	// Addresses replace those of Topology when servers move. May be nil.
-	Addresses *atomic.Pointer[shard.Addresses]
-	// Connect opens the client that serves HTTP requests. The client server closes it.
-	Connect func(clienthook.Hook, client.Options) (servedBank, error)
-	// Log gets lines about the token, the certificate and the memory limit.
-	Log io.Writer
-	// Hangups lets SIGHUP reload the token and the certificate. May be nil.
-	Hangups *hangups
-
-	Host  string
-	Port  int
-	Token string // the client server's own token; "" for an open bank
-	Trace bool   // record the steps of transfers that arrive over HTTP, which takes time
-	// SkipIDCheck is passed on as client.Options.SkipIDCheck.
-	SkipIDCheck bool
-	// LimitMemory keeps the process below 1 GiB. A shell needs memory for its commands, so it has no limit.
-	LimitMemory bool
-	// If both Certificate and Authority are nil, the port serves plain HTTP.
-	Certificate *portCertificate
-	Authority   *keys.Authority
-	// Key compares Authority with the token. May be nil.
-	Key *portKey
-	// SignOn needs a Token. May be nil.
-	SignOn *httpapi.SignOn
-	// Latest returns the token that should replace Token, or the same one. nil: it cannot change.
-	Latest func() (string, error)
-	// Outages gets a line when the bank becomes unusable, and when it is back. May be nil.
-	Outages io.Writer
-	// Requests logs the HTTP requests that change the bank. If it is nil, the servers log the
-	// payments.
-	Requests *requestlog.Log
-}
-
-// listen binds the port. Incoming connections wait until the listener is passed to startClientServer.
-func (o portOptions) listen() (net.Listener, error) {
-	return net.Listen("tcp", net.JoinHostPort(o.Host, fmt.Sprint(o.Port)))
-}
-
-// consoleURL returns the address at which a browser on this machine finds the console.
-func (o portOptions) consoleURL() string {
-	scheme, host := "http", o.Host
-	if host == "" || net.ParseIP(host).IsUnspecified() {
-		host = "127.0.0.1"
-	}
-	if o.Certificate != nil {
-		host = o.Certificate.host(host)
-	}
-	if o.Certificate != nil || o.Authority != nil {
-		scheme = "https"
-	}
-	return scheme + "://" + net.JoinHostPort(host, fmt.Sprint(o.Port))
-}
-
 // serveClient opens the session's client and its port. stop ends both.
-func (a *App) serveClient(o portOptions) (server *clientServer, stop func(), err error) {
-	listener, err := o.listen()
+func (a *App) serveClient(o clientserver.Options) (server *clientserver.Server, stop func(), err error) {
+	listener, err := o.Listen()
 	if err != nil {
 		return nil, nil, portError(o.Port, err)
 	}
@@ -274,10 +214,10 @@ func (a *App) serveClient(o portOptions) (server *clientServer, stop func(), err
 	o.Addresses = addresses
 	o.Log = a.Err
 	o.Hangups = a.hangups
-	o.Connect = func(hook clienthook.Hook, options client.Options) (servedBank, error) {
+	o.Connect = func(hook clienthook.Hook, options client.Options) (clientserver.Bank, error) {
 		return a.connect(hook, options)
 	}
-	server, err = startClientServer(o, listener)
+	server, err = clientserver.Start(o, listener)
 	if err != nil {
 		unwatch()
 		return nil, nil, err
@@ -287,14 +227,14 @@ func (a *App) serveClient(o portOptions) (server *clientServer, stop func(), err
 	options.Trace = true
 	session, err := a.connect(clienthook.Hook{Topology: a.Topology, Addresses: addresses}, options)
 	if err != nil {
-		server.close()
+		server.Close()
 		unwatch()
 		return nil, nil, fmt.Errorf("cannot connect to the bank: %w", err)
 	}
 	a.Client = session
-	a.Recorder = server.recorder
+	a.Recorder = server.Recorder
 	return server, func() {
-		server.close()
+		server.Close()
 		unwatch()
 		_ = session.Close()
 	}, nil
@@ -305,8 +245,8 @@ func portError(port int, err error) error {
 	switch {
 	case !platform.IsAddrInUse(err):
 		return exit.Usagef("the client server cannot listen: %v", err).Hint("--listen must be an address of this machine")
-	case port == clientPort:
-		return exit.Usagef("port %d is in use, perhaps by another client server. Start this one with --second (port %d) or --port N", port, secondClientPort)
+	case port == clientserver.DefaultPort:
+		return exit.Usagef("port %d is in use, perhaps by another client server. Start this one with --second (port %d) or --port N", port, clientserver.SecondPort)
 	}
 	return exit.Usagef("port %d is in use. Start this one on another: raftbank client --port N", port)
 }

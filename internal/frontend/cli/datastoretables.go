@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"raftbank/client"
+	"raftbank/internal/text/human"
 )
 
 const indexFootnote = `
@@ -77,15 +78,15 @@ func agreement(cluster []client.ServerDatastore) string {
 	if len(cluster) == 1 || len(current) == 0 {
 		return ""
 	}
-	text := serversText(current) + " agree"
+	text := human.Servers(current) + " agree"
 	if len(current) == 1 {
 		text = "no rows conflict"
 	}
 	if len(behind) > 0 {
-		text += "; the newest rows have not reached " + serversText(behind) + " yet"
+		text += "; the newest rows have not reached " + human.Servers(behind) + " yet"
 	}
 	if len(silent) > 0 {
-		text += "; " + serversText(silent) + " did not answer"
+		text += "; " + human.Servers(silent) + " did not answer"
 	}
 	return text
 }

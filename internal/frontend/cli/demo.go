@@ -10,10 +10,12 @@ import (
 	"raftbank/client"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/frontend/cli/demo"
+	"raftbank/internal/frontend/cli/deploy"
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/frontend/cli/output"
 	"raftbank/internal/frontend/cli/sandbox"
 	"raftbank/internal/frontend/cli/scenes"
+	"raftbank/internal/frontend/clientserver"
 	"raftbank/internal/support/buildinfo"
 	"raftbank/internal/support/freeport"
 	"raftbank/internal/text/cmdline"
@@ -77,7 +79,7 @@ func (a *App) runDemo(ctx context.Context, args demoArgs) error {
 		return err
 	}
 	a.Files, a.Topology = bank.Dir, bank.Topology()
-	served := portOptions{Host: "127.0.0.1", Port: port, Certificate: certificate, Trace: true}
+	served := clientserver.Options{Host: "127.0.0.1", Port: port, Certificate: certificate, Trace: true}
 	server, stop, err := a.serveClient(served)
 	if err != nil {
 		return err
@@ -86,8 +88,8 @@ func (a *App) runDemo(ctx context.Context, args demoArgs) error {
 	bank.Client = a.Client
 	d := a.newDemo(bank)
 	d.Marketplace = args.Marketplace
-	defer d.ServeConsole(server.api, server.console.Observe)()
-	announceDemo(d, args, served.consoleURL())
+	defer d.ServeConsole(server.API, server.Console.Observe)()
+	announceDemo(d, args, served.ConsoleURL())
 	if args.Acts {
 		err = d.Tour(ctx)
 		a.Recorder.Reset() // Performance shows the user's own transfers, without the tour's failover
@@ -174,12 +176,12 @@ func demoTopology(accounts int) (*shard.Topology, int, error) {
 	for i := range t.Clusters {
 		t.Clusters[i].Range = shard.Range{First: shard.Account(i*each + 1), Last: shard.Account((i + 1) * each)}
 	}
-	usual := isFree(localAddr(clientPort))
+	usual := isFree(deploy.LocalAddr(clientserver.DefaultPort))
 	for _, s := range t.Servers() {
 		usual = usual && isFree(s.Addr)
 	}
 	if usual {
-		return t, clientPort, nil
+		return t, clientserver.DefaultPort, nil
 	}
 	ports, err := freeport.Take(len(t.Servers()) + 1)
 	if err != nil {
@@ -189,7 +191,7 @@ func demoTopology(accounts int) (*shard.Topology, int, error) {
 	for i := range t.Clusters {
 		for j := range t.Clusters[i].Servers {
 			ports = ports[1:]
-			t.Clusters[i].Servers[j].Addr = localAddr(ports[0])
+			t.Clusters[i].Servers[j].Addr = deploy.LocalAddr(ports[0])
 		}
 	}
 	return t, client, nil

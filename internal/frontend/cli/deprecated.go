@@ -278,7 +278,7 @@ func (a *App) runStaleTransfer(ctx context.Context, word string, server int) err
 		for _, s := range v.Shards {
 			asked = append(asked, s.Server)
 		}
-		err = exit.Errorf(client.CodeRefused, "transfer %s was not found on %s, which may be behind", v.ID, serversText(asked)).
+		err = exit.Errorf(client.CodeRefused, "transfer %s was not found on %s, which may be behind", v.ID, human.Servers(asked)).
 			Hint("ask the leaders: raftbank get-transfer %s", v.ID)
 	}
 	if err != nil {

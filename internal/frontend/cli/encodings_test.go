@@ -16,6 +16,7 @@ import (
 
 	"raftbank/client"
 	"raftbank/internal/frontend/cli/exit"
+	"raftbank/internal/frontend/service"
 	"raftbank/internal/server/daemon"
 	"raftbank/internal/storage/datadir"
 )
@@ -28,7 +29,7 @@ func TestSavedOnWindows(t *testing.T) {
 		t.Fatal(err)
 	}
 	key, _ := os.ReadFile(keyFile)
-	token, _, err := daemon.CreateToken(daemon.TokenOptions{KeyFile: keyFile, Name: "shop", Rights: []string{"read"}, Age: day})
+	token, _, err := daemon.CreateToken(daemon.TokenOptions{KeyFile: keyFile, Name: "shop", Rights: []string{"read"}, Age: service.Day})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -17,8 +17,10 @@ import (
 	"raftbank/client"
 	"raftbank/internal/client/clienthook"
 	"raftbank/internal/core/shard"
+	"raftbank/internal/frontend/cli/deploy"
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/frontend/cli/output"
+	"raftbank/internal/frontend/service"
 	"raftbank/internal/server/daemon"
 	"raftbank/internal/text/cmdline"
 )
@@ -75,7 +77,7 @@ func TestCommandsAcceptUniqueIDSuffixes(t *testing.T) {
 // TestTerminalLogPrintsEachChangeOnce also checks that other info records are dropped.
 func TestTerminalLogPrintsEachChangeOnce(t *testing.T) {
 	var out bytes.Buffer
-	level, err := newLogger(&out, "info", "")
+	level, err := service.NewLogger(&out, "info", "")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -204,7 +206,7 @@ func TestInterruptedCommandsExitAsInterrupted(t *testing.T) {
 // TestPortInUseSuggestsAnotherPort checks that the hint omits --second, which helps only on the
 // default port.
 func TestPortInUseSuggestsAnotherPort(t *testing.T) {
-	l, err := net.Listen("tcp", localAddr(0))
+	l, err := net.Listen("tcp", deploy.LocalAddr(0))
 	require.NoError(t, err)
 	defer l.Close()
 	port := l.Addr().(*net.TCPAddr).Port

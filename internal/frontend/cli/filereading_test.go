@@ -5,9 +5,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/xuri/excelize/v2"
-
 	"github.com/stretchr/testify/require"
+	"github.com/xuri/excelize/v2"
 
 	"raftbank/client"
 	"raftbank/internal/frontend/cli/exit"

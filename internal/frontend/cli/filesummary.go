@@ -11,6 +11,7 @@ import (
 	"raftbank/internal/frontend/cli/output"
 	"raftbank/internal/frontend/cli/payrun"
 	"raftbank/internal/frontend/report"
+	"raftbank/internal/frontend/tally"
 	"raftbank/internal/text/cmdline"
 	"raftbank/internal/text/human"
 )
@@ -28,9 +29,9 @@ func (r *fileRun) finish(run *payrun.Run, elapsed time.Duration, stopped error) 
 	v.Committed, v.Aborted, v.Unavailable, v.Unknown = p.Total.Committed, p.Total.Aborted, p.Total.Unavailable, p.Total.Unknown
 	v.ElapsedMs, v.LatencyUs, v.Kinds = elapsed.Milliseconds(), p.Total.LatencyUs, p.Kinds
 	for i, k := range v.Kinds {
-		v.Kinds[i].TPS = perSecond(k.Committed+sum(k.Aborted), elapsed)
+		v.Kinds[i].TPS = tally.PerSecond(k.Committed+sum(k.Aborted), elapsed)
 	}
-	v.TPS = perSecond(v.Committed+sum(v.Aborted), elapsed)
+	v.TPS = tally.PerSecond(v.Committed+sum(v.Aborted), elapsed)
 	v.NotSent = v.Total - r.result.Answered
 	if r.result.Meanwhile == 0 {
 		v.Paid = r.result.Paid

@@ -19,6 +19,7 @@ import (
 	"raftbank/internal/frontend/cli/payrun"
 	"raftbank/internal/frontend/payfile"
 	"raftbank/internal/frontend/report"
+	"raftbank/internal/frontend/tally"
 	"raftbank/internal/text/human"
 )
 
@@ -100,7 +101,7 @@ type fileRun struct {
 	args   fileTransferArgs
 	file   *payfile.Payments
 	bank   backend
-	rec    *Recorder           // counts this file's transfers
+	rec    *tally.Recorder     // counts this file's transfers
 	v      report.FileTransfer // the summary so far
 	result payrun.Result
 
@@ -131,7 +132,7 @@ func (r *fileRun) Warnf(code report.WarningCode, format string, args ...any) {
 
 // runFileTransfer runs a payment file and prints the summary.
 func (a *App) runFileTransfer(ctx context.Context, f fileTransferArgs) error {
-	r := &fileRun{app: a, args: f, rec: NewRecorder(), v: report.FileTransfer{Batch: f.Batch}}
+	r := &fileRun{app: a, args: f, rec: tally.NewRecorder(), v: report.FileTransfer{Batch: f.Batch}}
 	r.warnings = fileWarnings{a, &r.args.tableArgs, &r.v.Reading}
 	err := output.CheckExtension("--rejected", f.Rejected, ".csv", ".xlsx")
 	if err == nil {

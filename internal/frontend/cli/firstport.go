@@ -3,13 +3,13 @@ package cli
 import (
 	"fmt"
 	"net"
-	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/spf13/pflag"
 
 	"raftbank/internal/core/shard"
+	"raftbank/internal/frontend/cli/deploy"
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/text/cmdline"
 )
@@ -20,21 +20,10 @@ const (
 	portStep = 100
 )
 
-// firstPortOf returns the port of server 1 if every server N is on loopback, N-1 ports above it, as
-// in the default bank. Otherwise it returns 0.
-func firstPortOf(t *shard.Topology) int {
-	_, port, _ := net.SplitHostPort(t.Servers()[0].Addr)
-	first, _ := strconv.Atoi(port) // a configuration has valid ports
-	if slices.ContainsFunc(t.Servers(), func(s shard.Server) bool { return s.Addr != localAddr(first+int(s.ID)-1) }) {
-		return 0
-	}
-	return first
-}
-
 // canMovePorts reports whether --first-port applies to a bank. A bank that has grown has recorded
 // the addresses of its new servers.
 func canMovePorts(t *shard.Topology) bool {
-	return firstPortOf(t) != 0 && len(t.Splits()) == 0 && len(t.AddedServers()) == 0
+	return deploy.FirstPortOf(t) != 0 && len(t.Splits()) == 0 && len(t.AddedServers()) == 0
 }
 
 // movePorts applies --first-port to the loaded configuration.
@@ -48,7 +37,7 @@ func (a *App) movePorts(first int) error {
 	}
 	for _, cluster := range a.Topology.Clusters {
 		for i, s := range cluster.Servers {
-			cluster.Servers[i].Addr = localAddr(first + int(s.ID) - 1)
+			cluster.Servers[i].Addr = deploy.LocalAddr(first + int(s.ID) - 1)
 		}
 	}
 	return nil
@@ -56,7 +45,7 @@ func (a *App) movePorts(first int) error {
 
 // chooseFirstPort applies start's --first-port. It never changes a file that was given with --config.
 func (a *App) chooseFirstPort(s *startArgs) error {
-	if s.FirstPort == nil || *s.FirstPort > 0 && *s.FirstPort == firstPortOf(a.Topology) {
+	if s.FirstPort == nil || *s.FirstPort > 0 && *s.FirstPort == deploy.FirstPortOf(a.Topology) {
 		return nil
 	}
 	if !a.ownsConfig(s.DataDir) {
@@ -70,7 +59,7 @@ func (a *App) chooseFirstPort(s *startArgs) error {
 // ownsConfig reports whether start may write the configuration: it is the default, or the file in
 // the data directory.
 func (a *App) ownsConfig(dataDir string) bool {
-	return a.ConfigPath == "" || a.ConfigPath == ownConfig(dataDir)
+	return a.ConfigPath == "" || a.ConfigPath == deploy.OwnConfig(dataDir)
 }
 
 // serverPortTaken returns the error of a start that finds a server's port in use.
@@ -159,11 +148,11 @@ func (a *App) defaultPortTaken(me shard.Server) error {
 // freeFirstPort returns a value of --first-port for which the servers' ports and the one below them
 // are free, or 0 if it finds none.
 func freeFirstPort(t *shard.Topology) int {
-	now, servers := firstPortOf(t), len(t.Servers())
+	now, servers := deploy.FirstPortOf(t), len(t.Servers())
 	for first := now + portStep; first <= min(maxPort-servers, now+20*portStep); first += portStep {
 		free := true
 		for port := first - 1; free && port < first+servers; port++ {
-			free = isFree(localAddr(port))
+			free = isFree(deploy.LocalAddr(port))
 		}
 		if free {
 			return first

@@ -12,8 +12,10 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/config"
+	"raftbank/internal/frontend/cli/deploy"
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/frontend/cli/shell"
+	"raftbank/internal/frontend/clientserver"
 	"raftbank/internal/support/freeport"
 )
 
@@ -21,7 +23,7 @@ import (
 func takePort(t *testing.T) int {
 	ports, err := freeport.Take(1)
 	require.NoError(t, err)
-	l, err := net.Listen("tcp", localAddr(ports[0]))
+	l, err := net.Listen("tcp", deploy.LocalAddr(ports[0]))
 	require.NoError(t, err)
 	t.Cleanup(func() { _ = l.Close() })
 	return ports[0]
@@ -56,7 +58,7 @@ func TestStartAdvisesTheSameCommandOnFreePorts(t *testing.T) {
 func TestFirstPortIsSavedAndFound(t *testing.T) {
 	dir, first := t.TempDir(), 9101
 	a := NewApp(nil, io.Discard, io.Discard)
-	s := startArgs{DataDir: dir, Port: clientPort, LogLevel: "warn", FirstPort: &first}
+	s := startArgs{DataDir: dir, Port: clientserver.DefaultPort, LogLevel: "warn", FirstPort: &first}
 	require.NoError(t, a.configureStart(&s))
 	require.True(t, s.unsaved)
 	require.NoError(t, a.saveClusters(dir))

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"raftbank/client"
+	"raftbank/internal/text/human"
 )
 
 // awaitedFounders names the servers to start if no server serves yet, and those that run are
@@ -28,7 +29,7 @@ func awaitedFounders(s client.Status) string {
 		return ""
 	}
 	slices.Sort(silent)
-	names := serversText(silent)
+	names := human.Servers(silent)
 	first, last := silent[0], silent[len(silent)-1]
 	if len(silent) > 2 && last-first+1 == len(silent) {
 		names = fmt.Sprintf("servers %d to %d", first, last)

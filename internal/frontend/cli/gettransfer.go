@@ -195,7 +195,7 @@ func (a *App) recordTable(w io.Writer, v transferRecord) {
 		}
 	}
 	if len(down) > 0 {
-		a.notef("%s did not answer", serversText(down))
+		a.notef("%s did not answer", human.Servers(down))
 	}
 	if v.Outcome == client.Undecided {
 		a.notef("the transfer is not finished yet; to settle it, run: %s", a.command("resolve %s", cmdline.Word(cmp.Or(v.SentID, v.ID))))

@@ -38,12 +38,16 @@ func runFake(b backend, stdin string, env map[string]string, args ...string) (co
 	return code, stdout.String(), stderr.String()
 }
 
+type brokenWriter struct{}
+
+func (brokenWriter) Write([]byte) (int, error) { return 0, os.ErrClosed }
+
 // TestUnwritableOutputKeepsTheExitCode checks that a command whose JSON cannot be written still
 // reports its outcome, on stderr and in its exit code.
 func TestUnwritableOutputKeepsTheExitCode(t *testing.T) {
 	for line, want := range map[string]int{"transfer 1 2 3": exit.OK, "transfer 1 2 99": exit.Refused, "balance 9999": exit.Refused} {
 		var errs bytes.Buffer
-		a := NewApp(strings.NewReader(""), &failingWriter{fails: 9}, &errs)
+		a := NewApp(strings.NewReader(""), brokenWriter{}, &errs)
 		a.Getenv = func(string) string { return "" }
 		a.connect = func(clienthook.Hook, client.Options) (backend, error) { return newMemBank(t), nil }
 		if code := a.main(t.Context(), strings.Fields(line+" -o json")); code != want || errs.Len() == 0 {

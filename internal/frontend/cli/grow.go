@@ -137,8 +137,8 @@ func (a *App) runGrow(ctx context.Context, g growArgs) error {
 	}
 	run := growRun{app: a, args: g, client: c, file: a.Topology, open: deploy.UnderWay(status)}
 	if a.InShell { // the shell read the file when it started
-		if a.ConfigPath == "" && exists(ownConfig(g.DataDir)) {
-			a.ConfigPath = ownConfig(g.DataDir)
+		if a.ConfigPath == "" && exists(deploy.OwnConfig(g.DataDir)) {
+			a.ConfigPath = deploy.OwnConfig(g.DataDir)
 		}
 		if run.file, _, err = config.Load(a.ConfigPath); err != nil {
 			return exit.Usagef("%v", err)
@@ -270,7 +270,7 @@ func (r *growRun) writeFiles(after *shard.Topology, s shard.Split, happened bool
 	a := r.app
 	n := deploy.NewServers{Bank: after, Split: s, Config: a.ConfigPath}
 	if n.Config == "" {
-		n.Config = ownConfig(r.args.DataDir)
+		n.Config = deploy.OwnConfig(r.args.DataDir)
 	}
 	if given := r.args.KeyFile; given != "" && !exists(given) {
 		return n, exit.Usagef("--key-file %s does not exist", given)
@@ -319,7 +319,7 @@ func (r *growRun) runByStart(n deploy.NewServers) bool {
 	if !deploy.IsLocal(n.Bank) {
 		return false
 	}
-	f, err := os.Open(filepath.Join(filepath.Dir(n.KeyFile), startLockName))
+	f, err := os.Open(filepath.Join(filepath.Dir(n.KeyFile), deploy.StartLockName))
 	if err != nil {
 		return false
 	}

@@ -28,7 +28,7 @@ func (a *App) capacityText(w io.Writer, v *report.Clusters) {
 	for _, c := range v.Clusters {
 		row := []string{c.Cluster, fmt.Sprint(c.Accounts), fmt.Sprintf("%.0f", c.TransfersPerSecond), fmt.Sprint(c.DiskBytes), ""}
 		if a.Format == output.Table {
-			row[1], row[2], row[3] = human.Count(c.Accounts), human.Thousands(row[2]), sizeText(int64(c.DiskBytes))
+			row[1], row[2], row[3] = human.Count(c.Accounts), human.Thousands(row[2]), human.Size(int64(c.DiskBytes))
 		}
 		if c.DiskBytes == 0 { // no server has answered
 			clear(row[1:])
@@ -196,5 +196,5 @@ func cancelledText(w io.Writer, v *report.Grow, happened []shard.Split) {
 		_, _ = fmt.Fprintf(w, "Removed %s from %s.\n", shard.ID(v.Child), v.Config)
 	}
 	_, _ = fmt.Fprintf(w, "If you have started %s, stop them and delete their data directories, which may have a copy of the data of %s.\n",
-		serversText(servers), shard.ID(v.Parent))
+		human.Servers(servers), shard.ID(v.Parent))
 }

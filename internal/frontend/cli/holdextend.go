@@ -3,9 +3,9 @@ package cli
 import (
 	"context"
 
-	"raftbank/internal/bank"
-
 	"github.com/spf13/cobra"
+
+	"raftbank/internal/bank"
 )
 
 func newHoldExtendCmd(a *App) *cobra.Command {

@@ -1,13 +1,10 @@
 package cli
 
 import (
-	"bytes"
-	"context"
 	"encoding/json"
-	"errors"
-	"fmt"
 	"io"
 	"net/http"
+	"net/http/httptest"
 	"net/netip"
 	"strings"
 	"testing"
@@ -17,34 +14,33 @@ import (
 
 	"raftbank/client"
 	"raftbank/internal/client/clienthook"
-	"raftbank/internal/frontend/cli/exit"
+	"raftbank/internal/frontend/clientserver"
 	"raftbank/internal/frontend/report"
 	"raftbank/internal/support/buildinfo"
-	"raftbank/internal/support/freeport"
 	"raftbank/internal/support/platform"
 )
 
 // serveBank starts a client server on a free port, until the test ends.
-func serveBank(t *testing.T, c backend) *clientServer {
-	options := portOptions{Topology: c.Topology(), Log: io.Discard, Host: "127.0.0.1"}
-	options.Connect = func(clienthook.Hook, client.Options) (servedBank, error) { return staysOpen{c}, nil }
-	listener, err := options.listen()
+func serveBank(t *testing.T, c backend) *clientserver.Server {
+	options := clientserver.Options{Topology: c.Topology(), Log: io.Discard, Host: "127.0.0.1"}
+	options.Connect = func(clienthook.Hook, client.Options) (clientserver.Bank, error) { return staysOpen{c}, nil }
+	listener, err := options.Listen()
 	require.NoError(t, err)
-	s, err := startClientServer(options, listener)
+	s, err := clientserver.Start(options, listener)
 	require.NoError(t, err)
-	t.Cleanup(s.close)
+	t.Cleanup(s.Close)
 	return s
 }
 
 func TestClientServerHandlers(t *testing.T) {
 	s := serveBank(t, newMemBank(t))
-	r := s.recorder
+	r := s.Recorder
 	r.Observe(client.Result{Kind: client.Cross, Outcome: client.Committed, Latency: 2 * time.Millisecond})
 	r.Observe(client.Result{Kind: client.Intra, Outcome: client.Unknown, Latency: 3 * time.Second})
 
 	get := func(path string) (int, string) {
 		t.Helper()
-		resp, err := http.Get("http://" + s.addr + path)
+		resp, err := http.Get("http://" + s.Addr + path)
 		require.NoError(t, err)
 		defer resp.Body.Close()
 		b, err := io.ReadAll(resp.Body)
@@ -87,88 +83,39 @@ func TestClientServerHandlers(t *testing.T) {
 }
 
 func TestClientServerPortInUse(t *testing.T) {
-	first := netip.MustParseAddrPort(serveBank(t, newMemBank(t)).addr)
-	_, err := portOptions{Host: "127.0.0.1", Port: int(first.Port())}.listen()
+	first := netip.MustParseAddrPort(serveBank(t, newMemBank(t)).Addr)
+	_, err := clientserver.Options{Host: "127.0.0.1", Port: int(first.Port())}.Listen()
 	require.True(t, platform.IsAddrInUse(err), "%v", err)
 }
 
-// slowStatus fetches url during a status query, to check that the port is served while a slow
-// server delays that query.
-type slowStatus struct {
-	*memBank
-	url string
-	err error
-}
-
-func (b *slowStatus) Status(ctx context.Context) (client.Status, error) {
-	resp, err := http.Get(b.url)
-	b.err = err
-	if err == nil {
-		_ = resp.Body.Close()
+func TestClientServerWithoutServersIsUnreadyAndCountsItsFailures(t *testing.T) {
+	servers := newMemServers()
+	allDown(t, servers)
+	o := clientserver.Options{Topology: servers.bank.Topology, Log: io.Discard, Host: "127.0.0.1"}
+	o.Connect = func(hook clienthook.Hook, options client.Options) (clientserver.Bank, error) {
+		hook.Connect = servers.dial
+		options.Deadline = 100 * time.Millisecond // no server will ever answer
+		return connect(hook, options)
 	}
-	return b.memBank.Status(ctx)
-}
-
-// TestServe runs a client server without a shell until its context ends.
-func TestServe(t *testing.T) {
-	var out, errs bytes.Buffer
-	a := NewApp(strings.NewReader(""), &out, &errs)
-	a.Getenv = func(string) string { return "" }
-	ctx, stop := context.WithCancel(t.Context())
-	free, err := freeport.Take(1)
-	if err != nil {
-		t.Fatal(err)
+	listener, err := o.Listen()
+	require.NoError(t, err)
+	server, err := clientserver.Start(o, listener)
+	require.NoError(t, err)
+	defer server.Close()
+	var last *httptest.ResponseRecorder
+	for _, path := range []string{"/readyz", "/livez", "/v1/accounts/1001", "/secret", "//secret", "/metrics"} {
+		last = httptest.NewRecorder()
+		server.API.ServeHTTP(last, httptest.NewRequest(http.MethodGet, "http://localhost"+path, nil))
 	}
-	port := free[0]
-	b := &slowStatus{memBank: newMemBank(t), url: fmt.Sprintf("http://127.0.0.1:%d/livez", port), err: errors.New("not asked")}
-	a.connect = func(clienthook.Hook, client.Options) (backend, error) {
-		stop() // simulates a signal
-		return b, nil
-	}
-	if code := a.main(ctx, []string{"client", "--serve", "--port", fmt.Sprint(port), "--metrics", "127.0.0.1:0"}); code != 0 {
-		t.Errorf("exit %d; want 0", code)
-	}
-	if b.err != nil {
-		t.Errorf("the port was not served during the status query: %v", b.err)
-	}
-	for _, want := range []string{fmt.Sprintf("client on port %d", port), "Metrics on http://127.0.0.1:"} {
-		if !strings.Contains(errs.String(), want) {
-			t.Errorf("stderr lacks %q:\n%s", want, errs.String())
-		}
-	}
-}
-
-func TestServeMetrics(t *testing.T) {
-	for given, want := range map[string]string{
-		"127.0.0.1": "127.0.0.1:9101", "127.0.0.1:7": "127.0.0.1:7", "::1": "[::1]:9101", "[::1]": "[::1]:9101", "[::1]:7": "[::1]:7", "a.example": "a.example:9101",
+	for _, want := range []string{
+		`raftbank_client_ready 0`,
+		`_response_seconds_count{route="GET /readyz",status="503"} 1`,
+		`_response_seconds_count{route="GET /livez",status="200"} 1`,
+		`_response_seconds_count{route="GET /v1/accounts/{account}",status="503"} 1`,
+		`_response_seconds_count{route="other",status="404"} 2`,
 	} {
-		if got := metricsAddr(given, 9001); got != want {
-			t.Errorf("%s: %s, want %s", given, got, want)
+		if !strings.Contains(last.Body.String(), want) {
+			t.Errorf("the metrics lack %s", want)
 		}
-	}
-	var wrong error
-	url, stop, err := serveMetrics("127.0.0.1:0", newRegistry(), func() error { return wrong })
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer stop()
-	get := func(path, want string, status int) {
-		t.Helper()
-		resp, err := http.Get(strings.Replace(url, "/metrics", path, 1))
-		if err != nil {
-			t.Fatal(err)
-		}
-		defer resp.Body.Close()
-		if b, _ := io.ReadAll(resp.Body); resp.StatusCode != status || !strings.Contains(string(b), want) {
-			t.Errorf("%s: %d %q, want %d %q", path, resp.StatusCode, b, status, want)
-		}
-	}
-	get("/metrics", `raftbank_build_info{version="`+buildinfo.Version()+`"} 1`, 200)
-	get("/readyz", "ok\n", 200)
-	wrong = errors.New("hears no leader")
-	get("/readyz", "hears no leader", 503)
-	get("/livez", "ok\n", 200)
-	if _, _, err := serveMetrics(strings.Trim(strings.TrimSuffix(url, "/metrics"), "htp:/"), newRegistry(), nil); exit.From(err) == nil || exit.From(err).Code != exit.Usage {
-		t.Errorf("port in use: got %v, want a usage error", err)
 	}
 }

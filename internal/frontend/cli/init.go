@@ -22,9 +22,6 @@ import (
 	"raftbank/internal/text/wrap"
 )
 
-// defaultDataDir is where servers keep their directories.
-const defaultDataDir = "raftbank-data"
-
 // initArgs are the arguments of init. KeyFile and DataDir locate the key file as they do for a
 // server.
 type initArgs struct {
@@ -117,7 +114,7 @@ func (a *App) runInit(i initArgs) (err error) {
 	var b strings.Builder
 	if v.Machines != nil {
 		deploy.Instructions(&b, a.Topology, &v, i.Out)
-		b.WriteString(firstSteps(cmdline.Local, v.KeyFile, filepath.Join(i.Out, "bank.toml"), "admin.token"))
+		b.WriteString(deploy.FirstSteps(cmdline.Local, v.KeyFile, filepath.Join(i.Out, "bank.toml"), "admin.token"))
 	} else {
 		a.keyText(&b, &v, i)
 	}
@@ -167,7 +164,7 @@ func setLabel(t *shard.Topology, label string, writesConfig bool) error {
 // the bank is empty.
 func (a *App) makeEmptyBank(i initArgs) (report.Init, error) {
 	dataDir := filepath.Dir(i.serverDir("ID"))
-	a.ConfigPath = ownConfig(dataDir)
+	a.ConfigPath = deploy.OwnConfig(dataDir)
 	if exists(a.ConfigPath) || hasData(a.Topology, dataDir) {
 		return report.Init{}, exit.Usagef("--empty applies only to a new bank, but %s already contains one, or its configuration", dataDir).
 			Hint("choose another directory with --data-dir DIR/1")
@@ -207,7 +204,7 @@ func (a *App) makeKey(i initArgs) (report.Init, error) {
 // serverDir returns the data directory of a server.
 func (i initArgs) serverDir(id string) string {
 	if i.DataDir == "" {
-		return filepath.Join(defaultDataDir, id)
+		return filepath.Join(deploy.DefaultDataDir, id)
 	}
 	return filepath.Join(filepath.Dir(filepath.Clean(i.DataDir)), id)
 }
@@ -240,30 +237,10 @@ func (a *App) keyText(b *strings.Builder, v *report.Init, i initArgs) {
 	if keyFile == a.usualKeyFile() {
 		keyFile = ""
 	}
-	b.WriteString(firstSteps(cmdline.Local, keyFile, a.ConfigPath, "admin.token"))
+	b.WriteString(deploy.FirstSteps(cmdline.Local, keyFile, a.ConfigPath, "admin.token"))
 	if a.ConfigPath == "" {
 		b.WriteString("\nThese servers are reachable only from this machine. For several machines: raftbank init --hosts NAME,NAME,NAME\n")
 	}
-}
-
-// firstSteps explains how to create and use the first token. keyFile and config are "" for their
-// default locations.
-func firstSteps(system cmdline.System, keyFile, config, token string) string {
-	text := "\nClients need a token. Create the first one on this machine:\n"
-	if system != cmdline.Windows {
-		text += "  umask 077\n"
-	}
-	text += "  raftbank token create admin --rights accounts,operate"
-	if keyFile != "" {
-		text += " --key-file " + system.Word(keyFile)
-	}
-	text += " > " + token + "\n"
-	var variables []cmdline.Variable
-	if config != "" {
-		variables = append(variables, cmdline.Variable{Name: "RAFTBANK_CONFIG", Value: config})
-	}
-	variables = append(variables, cmdline.Variable{Name: "RAFTBANK_TOKEN_FILE", Value: token})
-	return text + system.Export(variables...) + "  raftbank status --wait\n"
 }
 
 // keyFailure returns an error with the message text, and advice that fits the key file problem err.

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"os"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -32,4 +33,18 @@ func TestInitLabel(t *testing.T) {
 	topology, _, err := config.Load(filepath.Join(out, "bank.toml"))
 	require.NoError(t, err, errs)
 	require.Equal(t, label, topology.Label)
+}
+
+// A directory that has only lost+found counts as empty. A second init there is refused, and leaves
+// the key file in place.
+func TestInitOnANewVolume(t *testing.T) {
+	volume := t.TempDir()
+	if err := os.Mkdir(filepath.Join(volume, "lost+found"), 0o700); err != nil {
+		t.Fatal(err)
+	}
+	for _, want := range []int{exit.OK, exit.Usage} {
+		if code, _, errs := runFake(nil, "", nil, "init", "--hosts", "a.example", "--out", volume); code != want || !exists(filepath.Join(volume, "bank.key")) {
+			t.Errorf("exit %d, want %d and a key: %s", code, want, errs)
+		}
+	}
 }

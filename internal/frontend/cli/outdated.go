@@ -6,6 +6,7 @@ import (
 
 	"raftbank/client"
 	"raftbank/internal/core/ledger"
+	"raftbank/internal/text/human"
 )
 
 // outdatedNotes returns one note that lists the outdated clients, or nil if there are none.
@@ -43,7 +44,7 @@ func revokedNameWarning(v client.Status) string {
 	case len(v.Shards) == 0:
 		return risk + "No server has reported whether one is connected"
 	case len(silent) > 0:
-		return risk + fmt.Sprintf("One may be connected to %s, whose clients are unknown", serversText(silent))
+		return risk + fmt.Sprintf("One may be connected to %s, whose clients are unknown", human.Servers(silent))
 	}
 	return ""
 }

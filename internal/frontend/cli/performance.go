@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"io"
 	"maps"
-	"net"
 	"net/http"
 	"slices"
 	"strings"
@@ -17,9 +16,12 @@ import (
 	"github.com/spf13/cobra"
 
 	"raftbank/client"
+	"raftbank/internal/frontend/cli/deploy"
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/frontend/cli/output"
+	"raftbank/internal/frontend/clientserver"
 	"raftbank/internal/frontend/report"
+	"raftbank/internal/frontend/tally"
 	"raftbank/internal/network/keys"
 	"raftbank/internal/support/platform"
 	"raftbank/internal/text/human"
@@ -59,7 +61,7 @@ func newPerformanceCmd(a *App) *cobra.Command {
 func (a *App) runPerformance(ctx context.Context, addr string) error {
 	addrs := []string{addr}
 	if addr == "" {
-		addrs = []string{localAddr(clientPort), localAddr(secondClientPort)}
+		addrs = []string{deploy.LocalAddr(clientserver.DefaultPort), deploy.LocalAddr(clientserver.SecondPort)}
 	}
 	token, err := a.token()
 	if err != nil {
@@ -93,8 +95,6 @@ func (a *App) runPerformance(ctx context.Context, addr string) error {
 	return a.answer(&v, &v.Error, exit.Errorf(client.CodeUnavailable, "no client server answers (%s): %v", strings.Join(addrs, ", "), last).
 		Hint("start one: raftbank client"), nil)
 }
-
-func localAddr(port int) string { return net.JoinHostPort("127.0.0.1", fmt.Sprint(port)) }
 
 // sessionPerformance prints this shell session's measurements, and clears them if reset is set.
 func (a *App) sessionPerformance(reset bool) error {
@@ -190,7 +190,7 @@ func latencyCells(l report.LatencyUs, text func(us float64) string, figures ...i
 }
 
 // kindWords has the label of each kind of transfer in the table format.
-var kindWords = map[string]string{string(client.Intra): "intra", string(client.Cross): "cross", kindRefused: "not sent"}
+var kindWords = map[string]string{string(client.Intra): "intra", string(client.Cross): "cross", tally.KindRefused: "not sent"}
 
 // performanceTables prints the measurements of client servers or of this shell session.
 func (a *App) performanceTables(w io.Writer, clients []report.Performance) {

@@ -215,7 +215,7 @@ func missingPartner(v *client.Status, n int) error {
 		e := exit.Errorf(client.CodeUnavailable, "server %d has caught up, but can become a voting member only together with a second server", n)
 		switch {
 		case len(pending) > 0:
-			return e.Hint("start %s with an empty data directory, and run: raftbank add-servers finish", serversText(pending))
+			return e.Hint("start %s with an empty data directory, and run: raftbank add-servers finish", human.Servers(pending))
 		case len(absent) > 0:
 			return e.Hint("start server %d with an empty data directory if it was abandoned or has lost its data, and run: raftbank replace %[1]d", absent[0])
 		}

@@ -77,7 +77,7 @@ func newRestoreCmd(a *App) *cobra.Command {
 				if err := deploy.NormalizeHosts(o.Hosts); err != nil {
 					return err
 				}
-				if own := ownConfig(args[0]); a.ConfigPath == "" && exists(own) { // the file that raftbank start uses
+				if own := deploy.OwnConfig(args[0]); a.ConfigPath == "" && exists(own) { // the file that raftbank start uses
 					a.ConfigPath = own
 				}
 			}
@@ -120,7 +120,7 @@ func newRestoreCmd(a *App) *cobra.Command {
 	pointFlag(cmd, &o.Point)
 	o.where.forReading(cmd)
 	o.singleFlags.add(cmd.Flags())
-	cmd.Flags().StringVar(&o.To, "to", defaultDataDir, "create the new bank in `DIR`, which must be empty or not exist")
+	cmd.Flags().StringVar(&o.To, "to", deploy.DefaultDataDir, "create the new bank in `DIR`, which must be empty or not exist")
 	cmd.Flags().StringVar(&o.Bank, "bank", "", "when restoring from data directories, confirm with the old bank's `ID` instead of at the prompt")
 	cmd.Flags().StringSliceVar(&o.Hosts, "hosts", nil, "run the new bank on 1, 3 or 5 machines with these comma-separated `NAMES`; server N listens on port 9000 + N")
 	cmd.Flags().StringToIntVar(&o.Decimals, "decimals", nil, "if the old bank had not recorded decimal places, record these comma-separated `CODE=N` pairs")
@@ -241,7 +241,7 @@ func (a *App) makeBank(v report.Restored, notes newBankNotes, write func() (rest
 		case !r.Open:
 			a.restoredText(&b, r.Topology, v.To)
 			const token = "restored.token" // the old bank may still need admin.token
-			b.WriteString(firstSteps(cmdline.Local, filepath.Join(v.To, "bank.key"), filepath.Join(v.To, "bank.toml"), token))
+			b.WriteString(deploy.FirstSteps(cmdline.Local, filepath.Join(v.To, "bank.key"), filepath.Join(v.To, "bank.toml"), token))
 			fmt.Fprintf(&b, "\nThe bank has a new key. From now on, use the files in %s instead of the old bank's.\n", v.To)
 		default:
 			a.restoredText(&b, r.Topology, v.To)
@@ -313,7 +313,7 @@ func (a *App) restoredText(w io.Writer, t *shard.Topology, to string) {
 	text := "\nRun the whole bank:\n  raftbank start --data-dir " + cmdline.Word(to) + "\nOr start the servers one by one:\n"
 	for _, s := range t.Servers() {
 		line := "raftbank server " + s.ID.String() + flag
-		if to != defaultDataDir {
+		if to != deploy.DefaultDataDir {
 			line += " --data-dir " + cmdline.Word(filepath.Join(to, s.ID.String()))
 		}
 		text += "  " + line + "\n"

@@ -16,8 +16,10 @@ import (
 	"github.com/spf13/pflag"
 
 	"raftbank/internal/config"
+	"raftbank/internal/frontend/cli/deploy"
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/frontend/cli/output"
+	"raftbank/internal/frontend/service"
 	"raftbank/internal/support/buildinfo"
 	"raftbank/internal/support/missingnames"
 	"raftbank/internal/support/platform"
@@ -38,8 +40,8 @@ func Main(args []string, in io.Reader, out, err io.Writer) int {
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGINT, syscall.SIGTERM)
 	defer stop()
 	context.AfterFunc(ctx, stop)
-	a.hangups = &hangups{}
-	ctx, end := a.hangups.untilHangup(ctx)
+	a.hangups = &service.Hangups{}
+	ctx, end := a.hangups.UntilHangup(ctx)
 	defer end()
 	return a.main(ctx, args)
 }
@@ -235,7 +237,7 @@ func (a *App) prepare(cmd *cobra.Command) error {
 	if _, ok := cmd.Annotations[needsNoConfig]; ok {
 		return nil
 	}
-	dataDir := defaultDataDir
+	dataDir := deploy.DefaultDataDir
 	// The --data-dir of these commands is that of one server.
 	if f := cmd.Flags().Lookup("data-dir"); (cmd.Name() == "server" || cmd.Name() == "init") && f.Value.String() != "" {
 		dataDir = filepath.Dir(filepath.Clean(f.Value.String()))

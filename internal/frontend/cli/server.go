@@ -10,6 +10,7 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+	"reflect"
 	"runtime/pprof"
 	"strconv"
 	"strings"
@@ -21,12 +22,17 @@ import (
 
 	"raftbank/client"
 	"raftbank/internal/config"
+	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
+	"raftbank/internal/frontend/cli/deploy"
 	"raftbank/internal/frontend/cli/exit"
+	"raftbank/internal/frontend/service"
 	"raftbank/internal/network/transport"
 	"raftbank/internal/server/daemon"
+	"raftbank/internal/server/memory"
 	"raftbank/internal/support/buildinfo"
 	"raftbank/internal/support/requestlog"
+	"raftbank/internal/text/human"
 )
 
 // serverArgs are the arguments of server.
@@ -77,7 +83,7 @@ func newServerCmd(a *App) *cobra.Command {
 	f.StringVar(&s.LogLevel, "log-level", "info", "log `LEVEL`: debug, info, warn or error")
 	f.StringVar(&s.LogFormat, "log-format", "", "log `FORMAT`: text or json (default: short lines on a terminal, otherwise text)")
 	s.RequestLog.addFlags(f, requestlog.FileName+" in the data directory")
-	f.StringVar(&s.Metrics, "metrics", "", metricsUsage)
+	f.StringVar(&s.Metrics, "metrics", "", service.MetricsUsage)
 	f.BoolVar(&s.AllowFaults, "allow-faults", false, "let clients inject network faults into this server; for the demo and tests only")
 	f.BoolVar(&s.ForceBootstrap, "force-bootstrap", false, "create a new cluster even if some of its servers do not answer; if one of those has data, this can lose an existing bank")
 	f.BoolVar(&s.ExitWithStdin, "exit-with-stdin", false, "exit when standard input closes")
@@ -141,7 +147,7 @@ func (a *App) runServer(ctx context.Context, s serverArgs) error {
 	if err := checkFoundingMemory(cluster.Range); err != nil {
 		return err
 	}
-	limits := configureServer(sharing{Servers: serversOnHost(a.Topology, me), Supervised: s.ExitWithStdin})
+	limits := memory.ConfigureServer(memory.Sharing{Servers: memory.ServersOnHost(a.Topology, me), Supervised: s.ExitWithStdin})
 	s.MaxPrepared = limits.Prepared
 	s.MaxStateBytes = limits.StateBytes
 	s.Storage.SearchBytes = limits.SearchBytes
@@ -151,12 +157,12 @@ func (a *App) runServer(ctx context.Context, s serverArgs) error {
 	}
 	stderr := a.Err
 	a.steady(s.LogFormat)
-	if s.Logger, err = newLogger(a.Err, s.LogLevel, s.LogFormat); err != nil {
+	if s.Logger, err = service.NewLogger(a.Err, s.LogLevel, s.LogFormat); err != nil {
 		return err
 	}
 	keys := initArgs{KeyFile: s.KeyFile, DataDir: s.DataDir}
 	if s.DataDir == "" {
-		s.DataDir = filepath.Join(defaultDataDir, me.ID.String())
+		s.DataDir = filepath.Join(deploy.DefaultDataDir, me.ID.String())
 	}
 	if err := a.refuseOldData(s.DataDir); err != nil {
 		return err
@@ -238,9 +244,9 @@ func (s *serverArgs) showMetrics(me shard.Server, cluster shard.ID) (url string,
 		return "", nil, err
 	}
 	s.Monitor = daemon.NewMonitor()
-	r := newRegistry()
+	r := service.NewRegistry()
 	prometheus.WrapRegistererWith(prometheus.Labels{"server": me.ID.String(), "shard": cluster.String()}, r).MustRegister(s.Monitor)
-	return serveMetrics(metricsAddr(s.Metrics, port), r, s.Monitor.Ready)
+	return service.ServeMetrics(service.MetricsAddr(s.Metrics, port), r, s.Monitor.Ready)
 }
 
 // findSplitOf extends the configuration if it lacks the server, which a split may have added. It
@@ -254,8 +260,8 @@ func (a *App) findSplitOf(ctx context.Context, s serverArgs) {
 	if err != nil || has(a.Topology) {
 		return
 	}
-	dir := cmp.Or(s.DataDir, filepath.Join(defaultDataDir, s.ID))
-	if own, _, err := config.Load(ownConfig(filepath.Dir(filepath.Clean(dir)))); err == nil && a.ConfigPath == "" && has(own) {
+	dir := cmp.Or(s.DataDir, filepath.Join(deploy.DefaultDataDir, s.ID))
+	if own, _, err := config.Load(deploy.OwnConfig(filepath.Dir(filepath.Clean(dir)))); err == nil && a.ConfigPath == "" && has(own) {
 		a.Topology = own
 		return
 	}
@@ -315,4 +321,15 @@ func serverFailure(me shard.Server, err error) error {
 	}
 	return exit.Errorf(client.CodeInternal, "%s", text).
 		Hint("acknowledged transfers are stored on a majority of the servers. Fix the cause, then start the server again")
+}
+
+// checkFoundingMemory refuses to start a server whose founding accounts alone exceed its memory
+// limit. It would create the bank and then run out of memory at every start.
+func checkFoundingMemory(accounts shard.Range) error {
+	need, limit := accounts.Len()*uint64(reflect.TypeFor[ledger.Account]().Size()), memory.Limit()
+	if limit == 0 || need <= limit {
+		return nil
+	}
+	return exit.Usagef("the %s founding accounts of this server need more than %s MiB of memory, but the process is limited to %s MiB",
+		human.Count(accounts.Len()), human.Count(need>>20), human.Count(limit>>20)).Hint("raise the memory limit, or configure a new bank with fewer accounts per cluster")
 }

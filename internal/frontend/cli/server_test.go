@@ -11,6 +11,7 @@ import (
 
 	"raftbank/internal/core/shard"
 	"raftbank/internal/frontend/cli/exit"
+	"raftbank/internal/frontend/service"
 	"raftbank/internal/network/transport"
 	"raftbank/internal/server/raftgroup"
 	"raftbank/internal/storage/datadir"
@@ -44,11 +45,11 @@ func TestFindServer(t *testing.T) {
 func TestNewLogger(t *testing.T) {
 	var out bytes.Buffer
 	for _, c := range []struct{ level, format string }{{"loud", "text"}, {"info", "xml"}} {
-		if _, err := newLogger(&out, c.level, c.format); exit.From(err) == nil || exit.From(err).Code != exit.Usage {
+		if _, err := service.NewLogger(&out, c.level, c.format); exit.From(err) == nil || exit.From(err).Code != exit.Usage {
 			t.Errorf("%+v: %v, want a usage error", c, err)
 		}
 	}
-	l, err := newLogger(&out, "WARN", "json")
+	l, err := service.NewLogger(&out, "WARN", "json")
 	if err != nil {
 		t.Fatal(err)
 	}

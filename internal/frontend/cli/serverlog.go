@@ -10,26 +10,9 @@ import (
 	"time"
 
 	"raftbank/internal/core/shard"
-	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/server/daemon"
 	"raftbank/internal/text/human"
 )
-
-// newLogger returns a structured logger for the values of --log-level and --log-format.
-func newLogger(w io.Writer, level, format string) (*slog.Logger, error) {
-	var l slog.Level
-	if err := l.UnmarshalText([]byte(level)); err != nil {
-		return nil, exit.Usagef("--log-level must be debug, info, warn or error, got %q", level)
-	}
-	o := &slog.HandlerOptions{Level: l}
-	switch format {
-	case "text", "":
-		return slog.New(slog.NewTextHandler(w, o)), nil
-	case "json":
-		return slog.New(slog.NewJSONHandler(w, o)), nil
-	}
-	return nil, exit.Usagef("--log-format must be text or json, got %q", format)
-}
 
 // terminalLog is the log handler of a server that runs on a terminal. It prints one short line per
 // change of state, and passes on warnings and errors. Other records are dropped; --log-format text

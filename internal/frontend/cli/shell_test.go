@@ -17,6 +17,7 @@ import (
 	"raftbank/internal/frontend/cli/shell"
 	"raftbank/internal/frontend/cli/supervisor"
 	"raftbank/internal/frontend/report"
+	"raftbank/internal/frontend/tally"
 )
 
 // scriptShell returns an App on a new memBank with its output streams.
@@ -27,7 +28,7 @@ func scriptShell(t *testing.T, script string, scenarios ...scenario) (a *App, ou
 	a.Getenv = func(string) string { return "" }
 	a.Client = b
 	a.Topology = b.Topology()
-	a.Recorder = NewRecorder()
+	a.Recorder = tally.NewRecorder()
 	return a, out, notes
 }
 

@@ -23,13 +23,12 @@ import (
 	"raftbank/internal/frontend/cli/deploy"
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/frontend/cli/supervisor"
+	"raftbank/internal/frontend/clientserver"
+	"raftbank/internal/frontend/service"
 	"raftbank/internal/storage/datadir"
 	"raftbank/internal/support/platform"
 	"raftbank/internal/support/requestlog"
 )
-
-// startLockName is the file in the data directory that a running start keeps locked.
-const startLockName = "start.lock"
 
 // startArgs are the arguments of start.
 type startArgs struct {
@@ -47,10 +46,10 @@ type startArgs struct {
 	Empty      *bool // nil: as in the configuration
 	Decimals   []shard.Decimals
 
-	certificate *portCertificate // loaded from TLS; nil: none was given
-	requests    *requestlog.Log  // opened from RequestLog; nil: it is off
-	unsaved     bool             // Clusters, FirstPort, Empty or Decimals has changed the configuration
-	otherFlags  string           // the command line's flags except for the ports, for advice
+	certificate *clientserver.Certificate // loaded from TLS; nil: none was given
+	requests    *requestlog.Log           // opened from RequestLog; nil: it is off
+	unsaved     bool                      // Clusters, FirstPort, Empty or Decimals has changed the configuration
+	otherFlags  string                    // the command line's flags except for the ports, for advice
 }
 
 // newStartCmd builds the command start.
@@ -107,13 +106,13 @@ func newStartCmd(a *App) *cobra.Command {
 	// The default configuration depends on --data-dir.
 	cmd.Annotations = map[string]string{needsNoConfig: ""}
 	f := cmd.Flags()
-	f.StringVar(&s.DataDir, "data-dir", defaultDataDir, "`DIR` for the bank's key and one subdirectory per server")
+	f.StringVar(&s.DataDir, "data-dir", deploy.DefaultDataDir, "`DIR` for the bank's key and one subdirectory per server")
 	f.IntVar(&clusters, "clusters", 0, "create a new bank with `N` clusters of 3 servers and 1,000 accounts each (default: as in the configuration, normally 3)")
 	f.BoolVar(&empty, "empty", false, emptyUsage)
 	decimals = addDecimalsFlag(f)
 	f.BoolVar(&temporary, "temporary", false, "run a bank for tests, in memory and on free ports, and print its addresses as JSON")
 	f.StringVar(&s.Listen, "listen", "127.0.0.1", "serve HTTP on interface `HOST`")
-	f.IntVar(&s.Port, "port", clientPort, "serve HTTP on port `N`")
+	f.IntVar(&s.Port, "port", clientserver.DefaultPort, "serve HTTP on port `N`")
 	f.IntVar(&firstPort, "first-port", 0, "run the servers on consecutive ports from `N`, and save that in bank.toml (default: as in the configuration, normally 9001)")
 	f.BoolVar(&s.TLS.PlainHTTP, "plain-http", false, plainHTTPUsage)
 	allowFounding = addFoundingFlag(f)
@@ -175,7 +174,7 @@ func (a *App) runStart(ctx context.Context, s startArgs) error {
 	servers, err := supervisor.NewBank(supervisor.BankOptions{
 		Topology: a.Topology, ConfigPath: a.ConfigPath, DataDir: s.DataDir, LogLevel: s.LogLevel, Env: serverEnv,
 		Log: serverLog, Notef: a.notef, Warnf: a.tellf,
-		Reload:    watchConfig(cmp.Or(a.ConfigPath, ownConfig(s.DataDir))),
+		Reload:    watchConfig(cmp.Or(a.ConfigPath, deploy.OwnConfig(s.DataDir))),
 		Cancelled: func(ctx context.Context, c shard.Cluster) bool { return a.lacksCluster(ctx, access, c) },
 	})
 	if err != nil {
@@ -221,7 +220,7 @@ func (a *App) configureStart(s *startArgs) (err error) {
 		return exit.Usagef("--data-dir is empty")
 	}
 	s.Listen = strings.Trim(s.Listen, "[]")
-	if _, err := newLogger(io.Discard, s.LogLevel, s.LogFormat); err != nil {
+	if _, err := service.NewLogger(io.Discard, s.LogLevel, s.LogFormat); err != nil {
 		return err
 	}
 	if s.certificate, err = s.TLS.certificate(); err != nil {
@@ -310,7 +309,7 @@ func lockBank(dir string) (io.Closer, error) {
 	var file *os.File
 	err := datadir.MakeDir(datadir.Disk(), dir)
 	if err == nil {
-		file, err = os.OpenFile(filepath.Join(dir, startLockName), os.O_RDWR|os.O_CREATE, 0o600)
+		file, err = os.OpenFile(filepath.Join(dir, deploy.StartLockName), os.O_RDWR|os.O_CREATE, 0o600)
 	}
 	if err != nil {
 		return nil, exit.Usagef("cannot use data directory %s: %v", dir, err).Hint("choose a writable directory with --data-dir DIR")
@@ -380,7 +379,7 @@ func (a *App) serveStartedHTTP(s startArgs, access *bankAccess) (stop func(), er
 	if err != nil {
 		return nil, err
 	}
-	port := portOptions{Host: s.Listen, Port: s.Port, Certificate: s.certificate, Token: token, Latest: latest, LimitMemory: true, Requests: s.requests}
+	port := clientserver.Options{Host: s.Listen, Port: s.Port, Certificate: s.certificate, Token: token, Latest: latest, LimitMemory: true, Requests: s.requests}
 	if !s.TLS.PlainHTTP {
 		port.Authority = access.authority
 	}

@@ -11,6 +11,7 @@ import (
 
 	"raftbank/internal/frontend/cli/deploy"
 	"raftbank/internal/frontend/cli/exit"
+	"raftbank/internal/frontend/service"
 	"raftbank/internal/network/keys"
 	"raftbank/internal/server/daemon"
 	"raftbank/internal/storage/datadir"
@@ -20,7 +21,7 @@ const (
 	// firstTokenFile is where start stores the first token of a protected bank.
 	firstTokenFile = "admin.token"
 	// firstTokenAge is the lifetime of the first token, which equals the default of token create.
-	firstTokenAge = 90 * day
+	firstTokenAge = 90 * service.Day
 	// ownTokenAge is the lifetime of the token with which start itself uses the bank.
 	ownTokenAge = keys.MaxAge
 )
@@ -65,7 +66,7 @@ func (a *App) prepareAccess(s startArgs) (*bankAccess, error) {
 	return access, nil
 }
 
-// ownToken signs a token with all rights, which is never stored. It is "" for an open bank.
+// OwnToken signs a token with all rights, which is never stored. It is "" for an open bank.
 func (b *bankAccess) ownToken() (string, error) { return b.ownTokenAt(time.Now()) }
 
 // renewing returns a function that supplies the token with which start uses the bank. The function

@@ -46,7 +46,7 @@ func (a *App) announce(s startArgs, access *bankAccess, servers int) (err error)
 		}
 	}
 	if s.certificate != nil {
-		scheme, host = "https", s.certificate.host(host)
+		scheme, host = "https", s.certificate.Host(host)
 	}
 	r.URL = scheme + "://" + net.JoinHostPort(host, strconv.Itoa(s.Port))
 	if a.Format.IsJSON() {

@@ -6,6 +6,7 @@ import (
 
 	"raftbank/internal/config"
 	"raftbank/internal/core/shard"
+	"raftbank/internal/frontend/cli/deploy"
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/storage/datadir"
 	"raftbank/internal/text/human"
@@ -44,7 +45,7 @@ func (a *App) chooseClusters(clusters int, dataDir string) (changed bool, err er
 	}
 	const existing = "omit --clusters to start this bank, or create another with --data-dir DIR. To add a cluster, use: raftbank grow"
 	switch has := human.Plural(have, "cluster"); {
-	case a.ConfigPath == ownConfig(dataDir):
+	case a.ConfigPath == deploy.OwnConfig(dataDir):
 		return false, exit.Usagef("--clusters %d contradicts the bank in %s, which has %s", clusters, dataDir, has).Hint(existing)
 	case a.ConfigPath != "":
 		return false, exit.Usagef("--clusters %d contradicts the configuration %s, which has %s", clusters, a.ConfigPath, has).
@@ -68,7 +69,7 @@ func (a *App) chooseEmpty(dataDir string) error {
 	}
 	const existing = "omit --empty to start this bank, or create another with --data-dir DIR"
 	switch {
-	case a.ConfigPath == ownConfig(dataDir):
+	case a.ConfigPath == deploy.OwnConfig(dataDir):
 		return exit.Usagef("%s contradicts the bank in %s, which %s", flag, dataDir, has).Hint(existing)
 	case a.ConfigPath != "":
 		return exit.Usagef("%s contradicts the configuration %s, which %s", flag, a.ConfigPath, has).
@@ -87,7 +88,7 @@ func hasData(t *shard.Topology, dataDir string) bool {
 
 // saveClusters writes the configuration to the data directory, for the servers and the next start.
 func (a *App) saveClusters(dataDir string) error {
-	a.ConfigPath = ownConfig(dataDir)
+	a.ConfigPath = deploy.OwnConfig(dataDir)
 	text := config.Format(a.Topology)
 	if a.Storage != (config.Storage{}) {
 		text += config.FormatStorage(a.Storage)
@@ -106,14 +107,14 @@ func (a *App) findLocalBank(dataDir string) {
 	if a.ConfigPath != "" || a.Topology != nil {
 		return
 	}
-	t, _, err := config.Load(ownConfig(dataDir))
+	t, _, err := config.Load(deploy.OwnConfig(dataDir))
 	if err != nil {
 		return
 	}
 	grown := len(t.AddedServers()) > 0
 	t = t.Founding().WithoutAdded()
 	differs := grown || t.Empty() || !slices.Equal(t.Servers(), shard.DefaultTopology().Servers())
-	if differs && firstPortOf(t) != 0 && len(t.Servers()) == 3*len(t.Clusters) {
-		a.ConfigPath = ownConfig(dataDir)
+	if differs && deploy.FirstPortOf(t) != 0 && len(t.Servers()) == 3*len(t.Clusters) {
+		a.ConfigPath = deploy.OwnConfig(dataDir)
 	}
 }

@@ -9,13 +9,15 @@ import (
 
 	"raftbank/internal/config"
 	"raftbank/internal/core/shard"
+	"raftbank/internal/frontend/cli/deploy"
+	"raftbank/internal/frontend/clientserver"
 )
 
 // configuredStart returns what start would run, and saves the configuration as start does.
 func configuredStart(dataDir, configPath string, clusters *int) (*shard.Topology, error) {
 	a := NewApp(nil, io.Discard, io.Discard)
 	a.ConfigPath = configPath
-	s := startArgs{DataDir: dataDir, Port: clientPort, LogLevel: "warn", Clusters: clusters}
+	s := startArgs{DataDir: dataDir, Port: clientserver.DefaultPort, LogLevel: "warn", Clusters: clusters}
 	err := a.configureStart(&s)
 	if err == nil && s.unsaved {
 		err = a.saveClusters(dataDir)
@@ -28,7 +30,7 @@ func configuredStart(dataDir, configPath string, clusters *int) (*shard.Topology
 func TestStartClusters(t *testing.T) {
 	one, grown, existing := t.TempDir(), t.TempDir(), t.TempDir()
 	split := shard.Split{Parent: 1, Child: 2, Servers: localBank(2).Clusters[1].Servers}
-	if err := os.WriteFile(ownConfig(grown), []byte(config.Format(localBank(1))+config.FormatSplit(split)), 0o600); err != nil {
+	if err := os.WriteFile(deploy.OwnConfig(grown), []byte(config.Format(localBank(1))+config.FormatSplit(split)), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	if err := os.MkdirAll(filepath.Join(existing, "7", "search"), 0o700); err != nil {
@@ -51,8 +53,8 @@ func TestStartClusters(t *testing.T) {
 		{dataDir: grown, clusters: new(2), servers: 6},
 		{dataDir: existing, clusters: new(3), servers: 9},
 		{dataDir: existing, clusters: new(1), failure: "applies only to a new bank"},
-		{dataDir: t.TempDir(), config: ownConfig(one), clusters: new(1), servers: 3},
-		{dataDir: t.TempDir(), config: ownConfig(one), clusters: new(2), failure: "contradicts the configuration"},
+		{dataDir: t.TempDir(), config: deploy.OwnConfig(one), clusters: new(1), servers: 3},
+		{dataDir: t.TempDir(), config: deploy.OwnConfig(one), clusters: new(2), failure: "contradicts the configuration"},
 	} {
 		got, err := configuredStart(c.dataDir, c.config, c.clusters)
 		if c.failure != "" {
@@ -70,7 +72,7 @@ func TestCommandsFindOnlyALocalBank(t *testing.T) {
 	remote.Place("a.example", "b.example", "c.example")
 	for bank, want := range map[*shard.Topology]bool{localBank(1): true, localBank(4): true, localBank(3): false, remote: false} {
 		dir := t.TempDir()
-		if err := os.WriteFile(ownConfig(dir), []byte(config.Format(bank)), 0o600); err != nil {
+		if err := os.WriteFile(deploy.OwnConfig(dir), []byte(config.Format(bank)), 0o600); err != nil {
 			t.Fatal(err)
 		}
 		a := NewApp(nil, io.Discard, io.Discard)
@@ -100,11 +102,11 @@ func TestStartEmpty(t *testing.T) {
 		{args: startArgs{DataDir: numbered, Empty: new(false), Clusters: new(1)}},
 		{args: startArgs{DataDir: numbered, Empty: new(true)}, failure: "--empty contradicts the bank in " + numbered + ", which has the accounts 1-1000"},
 		{args: startArgs{DataDir: existing, Empty: new(true)}, failure: "applies only to a new bank"},
-		{args: startArgs{DataDir: t.TempDir(), Empty: new(true)}, config: ownConfig(numbered), failure: "contradicts the configuration"},
-		{args: startArgs{DataDir: t.TempDir(), Empty: new(true)}, config: ownConfig(empty), empty: true},
+		{args: startArgs{DataDir: t.TempDir(), Empty: new(true)}, config: deploy.OwnConfig(numbered), failure: "contradicts the configuration"},
+		{args: startArgs{DataDir: t.TempDir(), Empty: new(true)}, config: deploy.OwnConfig(empty), empty: true},
 	} {
 		a, s := NewApp(nil, io.Discard, io.Discard), c.args
-		a.ConfigPath, s.Port, s.LogLevel = c.config, clientPort, "warn"
+		a.ConfigPath, s.Port, s.LogLevel = c.config, clientserver.DefaultPort, "warn"
 		err := a.configureStart(&s)
 		if err == nil && s.unsaved {
 			err = a.saveClusters(s.DataDir)
@@ -136,7 +138,7 @@ func TestInitEmpty(t *testing.T) {
 		if err := a.runInit(args); err != nil {
 			t.Fatal(err)
 		}
-		if got, _, err := config.Load(ownConfig(path)); err != nil || !got.Empty() {
+		if got, _, err := config.Load(deploy.OwnConfig(path)); err != nil || !got.Empty() {
 			t.Errorf("%s: %+v, %v, want an empty bank", path, got, err)
 		}
 	}

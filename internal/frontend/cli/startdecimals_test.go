@@ -9,6 +9,8 @@ import (
 	"testing"
 
 	"raftbank/internal/core/shard"
+	"raftbank/internal/frontend/cli/deploy"
+	"raftbank/internal/frontend/clientserver"
 )
 
 func TestStartDecimals(t *testing.T) {
@@ -28,17 +30,17 @@ func TestStartDecimals(t *testing.T) {
 		{args: startArgs{DataDir: saved, Decimals: flag("USD", 9)}, want: "map[USD:9]"},
 		{args: startArgs{DataDir: saved}, want: "map[USD:9]"},
 		{args: startArgs{DataDir: saved, Decimals: flag("USD", 9)}, want: "map[USD:9]"},
-		{args: startArgs{DataDir: saved, Decimals: flag("USD", 2)}, want: "--decimals USD=2 contradicts the configuration " + ownConfig(saved) + ", where USD has 9 decimal places"},
+		{args: startArgs{DataDir: saved, Decimals: flag("USD", 2)}, want: "--decimals USD=2 contradicts the configuration " + deploy.OwnConfig(saved) + ", where USD has 9 decimal places"},
 		{args: startArgs{DataDir: t.TempDir(), Decimals: flag("PTS", 0), Clusters: new(1), Empty: new(true)}, want: "map[PTS:0]"},
-		{args: startArgs{DataDir: t.TempDir(), Decimals: flag("EUR", 2)}, config: ownConfig(saved), want: "map[USD:9]"},
-		{args: startArgs{DataDir: t.TempDir(), Decimals: flag("EUR", 9)}, config: ownConfig(saved), want: "where EUR has 2 decimal places"},
-		{args: startArgs{DataDir: t.TempDir(), Decimals: flag("PTS", 0)}, config: ownConfig(saved), want: "which does not define PTS"},
+		{args: startArgs{DataDir: t.TempDir(), Decimals: flag("EUR", 2)}, config: deploy.OwnConfig(saved), want: "map[USD:9]"},
+		{args: startArgs{DataDir: t.TempDir(), Decimals: flag("EUR", 9)}, config: deploy.OwnConfig(saved), want: "where EUR has 2 decimal places"},
+		{args: startArgs{DataDir: t.TempDir(), Decimals: flag("PTS", 0)}, config: deploy.OwnConfig(saved), want: "which does not define PTS"},
 		// The flag never reaches the servers of an existing bank. confirmDecimals checks it.
 		{args: startArgs{DataDir: existing, Decimals: flag("USD", 9)}, want: "map[]"},
 	} {
 		a := NewApp(nil, io.Discard, io.Discard)
 		a.ConfigPath = c.config
-		c.args.Port = clientPort
+		c.args.Port = clientserver.DefaultPort
 		c.args.LogLevel = "warn"
 		err := a.configureStart(&c.args)
 		if err == nil && c.args.unsaved {

@@ -11,6 +11,8 @@ import (
 	"raftbank/internal/core/shard"
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/frontend/cli/output"
+	"raftbank/internal/frontend/clientserver"
+	"raftbank/internal/frontend/service"
 	"raftbank/internal/frontend/tempbank"
 )
 
@@ -31,7 +33,7 @@ func runTemporary(ctx context.Context, a *App, s startArgs, given []string) erro
 		return err
 	}
 	steadyStreams(a, "text") // a temporary bank is not a service, so SIGHUP still ends it
-	if o.Logger, err = newLogger(a.Err, s.LogLevel, "text"); err != nil {
+	if o.Logger, err = service.NewLogger(a.Err, s.LogLevel, "text"); err != nil {
 		return err
 	}
 	bank, err := tempbank.Start(ctx, o)
@@ -65,7 +67,7 @@ func temporaryOptions(a *App, s startArgs, given []string) (tempbank.Options, er
 // serveTemporary serves HTTP and announces the bank. It returns when ctx ends or a server fails.
 func serveTemporary(ctx context.Context, a *App, bank *tempbank.Bank) error {
 	a.ConfigPath, a.Topology = "", bank.Topology
-	server, stop, err := a.serveClient(portOptions{Host: "127.0.0.1"})
+	server, stop, err := a.serveClient(clientserver.Options{Host: "127.0.0.1"})
 	if err != nil {
 		return err
 	}
@@ -75,7 +77,7 @@ func serveTemporary(ctx context.Context, a *App, bank *tempbank.Bank) error {
 		return fmt.Errorf("cannot write the configuration: %w", err)
 	}
 	defer func() { _ = os.Remove(path) }() // before stop, which may wait, and a second signal ends the process
-	if err := a.print(&temporaryReport{URL: "http://" + server.addr, Servers: bank.Servers(), Config: path}); err != nil {
+	if err := a.print(&temporaryReport{URL: "http://" + server.Addr, Servers: bank.Servers(), Config: path}); err != nil {
 		return err
 	}
 	a.Format = output.Plain // the one JSON value is printed, so a later failure goes to stderr

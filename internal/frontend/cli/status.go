@@ -395,15 +395,15 @@ func spare(v client.Status) (text string, settled bool) {
 		why = append(why, human.List(leaderless)+" have no leader")
 	}
 	if len(needed) > 0 {
-		why = append(why, "it needs "+serversText(needed))
+		why = append(why, "it needs "+human.Servers(needed))
 	}
 	if len(damaged) > 0 {
-		why = append(why, "damaged history awaits repair on "+serversText(damaged))
+		why = append(why, "damaged history awaits repair on "+human.Servers(damaged))
 	}
 	risks := restartRisks(v)
 	why = append(why, risks...)
 	if len(full) > 0 {
-		why = append(why, "disk space is nearly used up on "+serversText(full))
+		why = append(why, "disk space is nearly used up on "+human.Servers(full))
 	}
 	if len(v.BrokenLinks) > 0 {
 		l := v.BrokenLinks[0]

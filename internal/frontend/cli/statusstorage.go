@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"raftbank/client"
+	"raftbank/internal/text/human"
 )
 
 // scrubOverdueDays is the age at which status reports a scrub as overdue. The alert
@@ -24,7 +25,7 @@ func storageNotes(v client.Status) []string {
 		}
 	}
 	if len(overdue) > 0 {
-		notes = append(notes, fmt.Sprintf("No complete scrub of %s for %d days. Run: raftbank check storage", serversText(overdue), scrubOverdueDays))
+		notes = append(notes, fmt.Sprintf("No complete scrub of %s for %d days. Run: raftbank check storage", human.Servers(overdue), scrubOverdueDays))
 	}
 	return notes
 }
@@ -48,13 +49,13 @@ func restartRisks(v client.Status) (risks []string) {
 		}
 	}
 	if len(lost) > 0 {
-		risks = append(risks, serversText(lost)+" may not start again without the lost history (first take it from a backup: raftbank repair DIR)")
+		risks = append(risks, human.Servers(lost)+" may not start again without the lost history (first take it from a backup: raftbank repair DIR)")
 	}
 	if len(damaged) > 0 {
-		risks = append(risks, serversText(damaged)+" may not start again because of damaged files")
+		risks = append(risks, human.Servers(damaged)+" may not start again because of damaged files")
 	}
 	if len(misconfigured) > 0 {
-		risks = append(risks, serversText(misconfigured)+" would not start again because of the configuration file")
+		risks = append(risks, human.Servers(misconfigured)+" would not start again because of the configuration file")
 	}
 	return risks
 }

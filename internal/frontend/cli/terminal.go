@@ -7,12 +7,13 @@ import (
 	"golang.org/x/term"
 
 	"raftbank/internal/frontend/cli/output"
+	"raftbank/internal/frontend/service"
 	"raftbank/internal/support/platform"
 )
 
 // terminalOf returns the terminal behind a stream, or nil.
 func terminalOf(stream any) *os.File {
-	if s, ok := stream.(*steadyWriter); ok {
+	if s, ok := stream.(*service.NonblockingWriter); ok {
 		stream = s.Unwrap()
 	}
 	f, ok := stream.(*os.File)

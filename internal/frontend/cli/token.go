@@ -14,11 +14,14 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"raftbank/internal/frontend/cli/deploy"
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/frontend/report"
+	"raftbank/internal/frontend/service"
 	"raftbank/internal/network/keys"
 	"raftbank/internal/server/daemon"
 	"raftbank/internal/text/cmdline"
+	"raftbank/internal/text/human"
 	"raftbank/internal/text/textenc"
 )
 
@@ -27,7 +30,7 @@ import (
 // warning, even with --quiet: scheduled jobs use that flag, and need the warning most.
 func (a *App) token() (string, error) {
 	token, err := a.readToken()
-	if warning := expiryWarning(token, time.Now()); warning != "" && a.warnExpiry != nil {
+	if warning := service.ExpiryWarning(token, time.Now()); warning != "" && a.warnExpiry != nil {
 		a.warnExpiry.Do(func() { _, _ = fmt.Fprintln(a.Err, warning) })
 	}
 	return token, err
@@ -93,11 +96,8 @@ func (a *App) usualKeyFile() string {
 			return beside
 		}
 	}
-	return daemon.KeyFileOf(filepath.Join(defaultDataDir, "ID"))
+	return daemon.KeyFileOf(filepath.Join(deploy.DefaultDataDir, "ID"))
 }
-
-// day is the unit of a token's lifetime.
-const day = 24 * time.Hour
 
 func newTokenCreateCmd(a *App) *cobra.Command {
 	var rights []string
@@ -117,7 +117,7 @@ func newTokenCreateCmd(a *App) *cobra.Command {
 			"- accounts: transfer, and also open and change accounts, create money, backdate, overdraw, force and close the books\n"+
 			"- operate: read, and also audit, back up, replace servers and reopen the books",
 		func(ctx context.Context, args []string) error {
-			o := daemon.TokenOptions{KeyFile: keyFile(), List: tokenList, Name: args[0], Rights: rights, Owner: owner, Age: time.Duration(days) * day}
+			o := daemon.TokenOptions{KeyFile: keyFile(), List: tokenList, Name: args[0], Rights: rights, Owner: owner, Age: time.Duration(days) * service.Day}
 			if err := payer.apply(&o); err != nil {
 				return err
 			}
@@ -254,7 +254,7 @@ func newKeyCmd(a *App) *cobra.Command {
 				return a.print(&v)
 			}
 			if len(v.Silent) > 0 {
-				a.notef("no answer from %s: copy the key file there before the next start", serversText(v.Silent))
+				a.notef("no answer from %s: copy the key file there before the next start", human.Servers(v.Silent))
 			}
 			a.keyChangeText(a.Out, &v, done.Step)
 			return nil

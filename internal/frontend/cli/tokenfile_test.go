@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/frontend/cli/exit"
+	"raftbank/internal/frontend/service"
 	"raftbank/internal/server/daemon"
 )
 
@@ -31,11 +32,11 @@ func TestRenewedTokenOutlivesTheFirst(t *testing.T) {
 		t.Fatal(err)
 	}
 	synctest.Test(t, func(t *testing.T) {
-		ctx, cancel := context.WithTimeout(t.Context(), 5*day+time.Hour)
+		ctx, cancel := context.WithTimeout(t.Context(), 5*service.Day+time.Hour)
 		defer cancel()
-		saver := tokenSaver{file: key + ".token", every: day}
+		saver := tokenSaver{file: key + ".token", every: service.Day}
 		a := NewApp(strings.NewReader(""), io.Discard, io.Discard)
-		if err := saver.run(ctx, a, daemon.TokenOptions{KeyFile: key, Name: "backup", Rights: []string{"operate"}, Age: 2 * day}); err != nil {
+		if err := saver.run(ctx, a, daemon.TokenOptions{KeyFile: key, Name: "backup", Rights: []string{"operate"}, Age: 2 * service.Day}); err != nil {
 			t.Fatal(err)
 		}
 		text, _ := readTokenFile(saver.file)

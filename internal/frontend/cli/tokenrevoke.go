@@ -14,6 +14,7 @@ import (
 	"raftbank/internal/client/clienthook"
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/frontend/report"
+	"raftbank/internal/frontend/service"
 	"raftbank/internal/network/keys"
 	"raftbank/internal/server/daemon"
 )
@@ -133,7 +134,7 @@ func (r *revoker) find(arg string) ([]keys.Token, error) {
 	case len(valid) > 0:
 		return valid, nil
 	case !listed && tokenID.MatchString(arg):
-		return []keys.Token{{ID: arg, Until: r.app.now().Add(keys.MaxAge + day)}}, nil
+		return []keys.Token{{ID: arg, Until: r.app.now().Add(keys.MaxAge + service.Day)}}, nil
 	}
 	return nil, exit.Usagef("no valid token %s was created with this key file", arg).
 		Hint("if it was created on another machine, give its id or the token itself, or revoke all tokens of its name with --all")

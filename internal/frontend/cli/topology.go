@@ -2,7 +2,6 @@ package cli
 
 import (
 	"context"
-	"path/filepath"
 	"time"
 
 	"raftbank/internal/client/clienthook"
@@ -18,12 +17,9 @@ import (
 // topologyWait bounds the wait for silent servers when a command asks the bank for its clusters.
 const topologyWait = 3 * time.Second
 
-// ownConfig is the configuration file in a bank's data directory. restore, demo and grow write it.
-func ownConfig(dataDir string) string { return filepath.Join(dataDir, "bank.toml") }
-
 // loadConfigIn is loadConfig, with the data directory's own file, if it has one, as the default.
 func (a *App) loadConfigIn(dataDir string) error {
-	if own := ownConfig(dataDir); a.ConfigPath == "" && a.Topology == nil && exists(own) {
+	if own := deploy.OwnConfig(dataDir); a.ConfigPath == "" && a.Topology == nil && exists(own) {
 		a.ConfigPath = own
 	}
 	return a.loadConfig()

@@ -39,12 +39,12 @@ func TestConsoleListsUnsentRequestsAsTheyWereTyped(t *testing.T) {
 			a.Getenv = func(string) string { return "" }
 			a.connect = func(clienthook.Hook, client.Options) (backend, error) { return staysOpen{c}, nil }
 			server := serveBank(t, c)
-			a.Recorder = server.recorder
+			a.Recorder = server.Recorder
 			a.main(t.Context(), x.args)
 
 			// The console has the names, and no amount of zero.
 			w := httptest.NewRecorder()
-			server.console.Live(w, httptest.NewRequest("GET", "/console/live", nil))
+			server.Console.Live(w, httptest.NewRequest("GET", "/console/live", nil))
 			var live struct{ Failed []failure }
 			require.NoError(t, json.Unmarshal(w.Body.Bytes(), &live))
 			require.Equal(t, []failure{x.want}, live.Failed, out.String())

@@ -11,6 +11,7 @@ import (
 	"raftbank/internal/bank"
 	"raftbank/internal/client/clienthook"
 	"raftbank/internal/frontend/cli/exit"
+	"raftbank/internal/frontend/service"
 	"raftbank/internal/frontend/webhook"
 	"raftbank/internal/text/human"
 )
@@ -80,15 +81,15 @@ func (a *App) runWebhook(ctx context.Context, file string, w webhookArgs) error 
 		return exit.Usagef("--data-dir: %v", err)
 	}
 	defer sender.Close()
-	registry, ready := newRegistry(), sender.Ready
+	registry, ready := service.NewRegistry(), sender.Ready
 	sender.RegisterMetrics(registry)
 	if token != nil {
-		defer token.watch(a.hangups)()
-		registry.MustRegister(token.expiryMetric())
-		ready = func() error { return cmp.Or(token.ready(), sender.Ready()) }
+		defer token.Watch(a.hangups)()
+		registry.MustRegister(token.ExpiryMetric())
+		ready = func() error { return cmp.Or(token.Ready(), sender.Ready()) }
 	}
 	if w.Metrics != "" {
-		url, stop, err := serveMetrics(metricsAddr(w.Metrics, webhookMetricsPort-metricsOffset), registry, ready)
+		url, stop, err := service.ServeMetrics(service.MetricsAddr(w.Metrics, webhookMetricsPort-service.MetricsOffset), registry, ready)
 		if err != nil {
 			return err
 		}
@@ -101,27 +102,27 @@ func (a *App) runWebhook(ctx context.Context, file string, w webhookArgs) error 
 }
 
 // connectService opens a client whose token can be renewed while it runs. In an open bank, token is nil.
-func (a *App) connectService(hook clienthook.Hook) (c backend, token *ownToken, err error) {
+func (a *App) connectService(hook clienthook.Hook) (c backend, token *service.OwnToken, err error) {
 	text, err := a.token()
 	if err != nil {
 		return nil, nil, err
 	}
 	options := client.Options{FailFast: true}
 	if text != "" {
-		token = &ownToken{log: a.Err}
+		token = &service.OwnToken{Log: a.Err}
 		if file := a.TokenFile; file != "" {
-			token.latest = func() (string, error) { return readTokenFile(file) }
+			token.Latest = func() (string, error) { return readTokenFile(file) }
 		}
-		if token.credential, err = client.NewCredential(text); err != nil {
+		if token.Credential, err = client.NewCredential(text); err != nil {
 			return nil, nil, fmt.Errorf("cannot connect to the bank: %w", err)
 		}
-		options = options.WithCredential(token.credential)
+		options = options.WithCredential(token.Credential)
 	}
 	if c, err = a.connect(hook, options); err != nil {
 		return nil, nil, fmt.Errorf("cannot connect to the bank: %w", err)
 	}
 	if token != nil {
-		token.verify = c.Verify
+		token.Verify = c.Verify
 	}
 	return c, token, nil
 }

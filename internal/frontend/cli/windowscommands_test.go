@@ -8,6 +8,7 @@ import (
 
 	"raftbank/internal/core/shard"
 	"raftbank/internal/frontend/cli/demo"
+	"raftbank/internal/frontend/cli/deploy"
 	"raftbank/internal/frontend/cli/sandbox"
 	"raftbank/internal/text/cmdline"
 )
@@ -40,7 +41,7 @@ Clients need a token. Create the first one on this machine:
   In cmd.exe:
     set "RAFTBANK_TOKEN_FILE=admin.token"
   raftbank status --wait
-`, firstSteps(cmdline.Windows, `bank\bank.key`, "", "admin.token"))
+`, deploy.FirstSteps(cmdline.Windows, `bank\bank.key`, "", "admin.token"))
 }
 
 func TestDemoQuotesThePathOfItsConfiguration(t *testing.T) {

@@ -1,4 +1,4 @@
-package cli
+package service
 
 import (
 	"errors"
@@ -13,7 +13,7 @@ import (
 )
 
 func TestMetricsPortLimitsConnections(t *testing.T) {
-	url, stop, err := serveMetrics("127.0.0.1:0", newRegistry(), func() error { return nil })
+	url, stop, err := ServeMetrics("127.0.0.1:0", NewRegistry(), func() error { return nil })
 	if err != nil {
 		t.Fatal(err)
 	}

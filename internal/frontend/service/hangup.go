@@ -1,4 +1,4 @@
-package cli
+package service
 
 import (
 	"context"
@@ -13,14 +13,14 @@ import (
 // reloadEvery is how often a client server rereads its token and its certificate.
 const reloadEvery = time.Second
 
-// hangups decides what SIGHUP means. For a command on a terminal it means that the terminal was
+// Hangups decides what SIGHUP means. For a command on a terminal it means that the terminal was
 // closed, and the command ends. For a service it is a request to reload.
-type hangups struct{ service atomic.Bool }
+type Hangups struct{ service atomic.Bool }
 
-// untilHangup returns a context that ends at a SIGHUP, unless the process has become a service. A
+// UntilHangup returns a context that ends at a SIGHUP, unless the process has become a service. A
 // closing terminal sends the signal more than once, so it stays caught while the process cleans
 // up. Under nohup it stays ignored.
-func (h *hangups) untilHangup(ctx context.Context) (context.Context, context.CancelFunc) {
+func (h *Hangups) UntilHangup(ctx context.Context) (context.Context, context.CancelFunc) {
 	if signal.Ignored(syscall.SIGHUP) {
 		return ctx, func() {}
 	}
@@ -41,16 +41,16 @@ func (h *hangups) untilHangup(ctx context.Context) (context.Context, context.Can
 	return ctx, func() { cancel(); signal.Stop(signals) }
 }
 
-// becomeService keeps SIGHUP from ending this process. A nil hangups ignores it.
-func (h *hangups) becomeService() {
+// BecomeService keeps SIGHUP from ending this process. A nil hangups ignores it.
+func (h *Hangups) BecomeService() {
 	if h != nil {
 		h.service.Store(true)
 	}
 }
 
-// keepReloading calls check regularly until stop is called. In a service it also calls it, with
+// KeepReloading calls check regularly until stop is called. In a service it also calls it, with
 // asked set, at every SIGHUP. A nil hangups handles no signal.
-func (h *hangups) keepReloading(check func(now time.Time, asked bool)) (stop func()) {
+func (h *Hangups) KeepReloading(check func(now time.Time, asked bool)) (stop func()) {
 	signals := make(chan os.Signal, 1)
 	if h != nil && h.service.Load() {
 		signal.Notify(signals, syscall.SIGHUP)

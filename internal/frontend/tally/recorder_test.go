@@ -1,4 +1,4 @@
-package cli
+package tally
 
 import (
 	"testing"
@@ -29,7 +29,7 @@ func TestRecorderCountsByKindAndOutcome(t *testing.T) {
 
 	// Each result counts under its kind, and in the total.
 	refused := p.Kinds[2]
-	require.Equal(t, kindRefused, refused.Kind)
+	require.Equal(t, KindRefused, refused.Kind)
 	require.Equal(t, 1, refused.Aborted["no_account"])
 	require.Equal(t, 1, p.Total.Aborted["no_account"])
 	intra, cross := p.Kinds[0], p.Kinds[1]

@@ -1,4 +1,4 @@
-package cli
+package memory
 
 import (
 	"net"
@@ -18,22 +18,22 @@ const (
 	cacheBytes = 256 << 20
 )
 
-// memoryBudget shares a server's memory between the id filter and the Go heap. It implements
+// Budget shares a server's memory between the id filter and the Go heap. It implements
 // store.FilterBudget.
-type memoryBudget struct {
+type Budget struct {
 	ownBytes       int64 // the memory that this server can count on, or 0 if that is not known
 	limitBytes     int64 // the limit of the process, or 0 to leave the garbage collector's alone
 	collectorBytes int64 // the garbage collector's limit, as it was last set
 }
 
-// applyMemoryBudget returns the budget of a server with a memory limit, which may be 0, and sets the
+// applyBudget returns the budget of a server with a memory limit, which may be 0, and sets the
 // garbage collector's limit, unless GOMEMLIMIT does.
-func applyMemoryBudget(limit uint64, s sharing) *memoryBudget {
+func applyBudget(limit uint64, s Sharing) *Budget {
 	shared, _ := memlimit.FromSystem() // 0 if it is not known
 	if s.Supervised {
 		shared = lowerLimit(limit, shared)
 	}
-	b := &memoryBudget{ownBytes: int64(lowerLimit(limit, shared/uint64(s.Servers)))}
+	b := &Budget{ownBytes: int64(lowerLimit(limit, shared/uint64(s.Servers)))}
 	if os.Getenv("GOMEMLIMIT") == "" {
 		b.limitBytes = int64(limit)
 	}
@@ -41,8 +41,8 @@ func applyMemoryBudget(limit uint64, s sharing) *memoryBudget {
 	return b
 }
 
-// serversOnHost returns how many servers have the same host as me, including me.
-func serversOnHost(t *shard.Topology, me shard.Server) int {
+// ServersOnHost returns how many servers have the same host as me, including me.
+func ServersOnHost(t *shard.Topology, me shard.Server) int {
 	mine, _, _ := net.SplitHostPort(me.Addr) // the addresses have been validated
 	n := 1
 	for _, other := range t.Servers() {
@@ -56,13 +56,13 @@ func serversOnHost(t *shard.Topology, me shard.Server) int {
 
 // Limit lends the id filter what accounts and holds have not used of their half of the memory. An
 // eighth of the memory fits beside them even when they have used all of it.
-func (b *memoryBudget) Limit(stateBytes uint64) int64 {
+func (b *Budget) Limit(stateBytes uint64) int64 {
 	unused := b.ownBytes/2 - int64(stateBytes) - cacheBytes
 	return max(unused, b.ownBytes/8, leastFilterBytes)
 }
 
 // SetMapped adapts the garbage collector's limit to the id filter, which the collector cannot see.
-func (b *memoryBudget) SetMapped(bytes int64) {
+func (b *Budget) SetMapped(bytes int64) {
 	limit := b.collectorLimit(bytes)
 	if b.limitBytes == 0 || limit == b.collectorBytes {
 		return
@@ -78,7 +78,7 @@ func (b *memoryBudget) SetMapped(bytes int64) {
 //
 // The heap keeps a quarter even beside an oversized index_filter_mib, or the collector would never
 // rest. Growth counts in whole MiB, because changing the limit stops the world.
-func (b *memoryBudget) collectorLimit(mappedBytes int64) int64 {
+func (b *Budget) collectorLimit(mappedBytes int64) int64 {
 	growthMiB := max(0, mappedBytes-leastFilterBytes) >> 20
 	quarter := b.limitBytes / 4
 	return max(3*quarter-growthMiB<<20, quarter)

@@ -1,16 +1,11 @@
-package cli
+package clientserver
 
 import (
 	"bytes"
-	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 	"time"
 
-	"github.com/stretchr/testify/require"
-
-	"raftbank/internal/frontend/cli/exit"
 	"raftbank/lab/fixtures/certs"
 )
 
@@ -18,7 +13,7 @@ import (
 // Until then, the previous certificate stays in use.
 func TestCertificateRenewal(t *testing.T) {
 	ca := certs.New(t)
-	c, err := loadCertificate(ca.CertFile, ca.KeyFile)
+	c, err := LoadCertificate(ca.CertFile, ca.KeyFile)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -70,51 +65,5 @@ func TestCertificateRenewal(t *testing.T) {
 	}
 	if strings.Count(log.String(), "the certificate expired at") != 1 {
 		t.Errorf("after the expiry: %q; want exactly one line that says that the certificate expired", &log)
-	}
-}
-
-func TestCertificateFlags(t *testing.T) {
-	ca := certs.New(t)
-	for _, command := range []string{"client", "start", "demo"} {
-		for want, flags := range map[string][]string{
-			"must be given together": {"--tls-cert", ca.CertFile},
-			"missing.key":            {"--tls-cert", ca.CertFile, "--tls-key", "missing.key"},
-			"does not match":         {"--tls-cert", ca.RootFile, "--tls-key", ca.KeyFile},
-			"--plain-http":           {"--tls-cert", ca.CertFile, "--tls-key", ca.KeyFile, "--plain-http"},
-		} {
-			if code, _, errs := runFake(nil, "", nil, append([]string{command}, flags...)...); code != exit.Usage || !strings.Contains(errs, want) {
-				t.Errorf("%s %v: exit %d, %s\nwant a usage error with %q", command, flags, code, errs, want)
-			}
-		}
-	}
-}
-
-// A directory that has only lost+found counts as empty. A second init there is refused, and leaves
-// the key file in place.
-func TestInitOnANewVolume(t *testing.T) {
-	volume := t.TempDir()
-	if err := os.Mkdir(filepath.Join(volume, "lost+found"), 0o700); err != nil {
-		t.Fatal(err)
-	}
-	for _, want := range []int{exit.OK, exit.Usage} {
-		if code, _, errs := runFake(nil, "", nil, "init", "--hosts", "a.example", "--out", volume); code != want || !exists(filepath.Join(volume, "bank.key")) {
-			t.Errorf("exit %d, want %d and a key: %s", code, want, errs)
-		}
-	}
-}
-
-// Kubernetes sets RAFTBANK_PORT to a URL for a Service named raftbank. That value is ignored, but
-// any other invalid port is an error.
-func TestPortVariableOfAService(t *testing.T) {
-	for value, want := range map[string]string{"tcp://10.96.0.12:9000": "9000", "8080": "8080", "eighty": ""} {
-		a := &App{Getenv: func(name string) string { return map[string]string{"RAFTBANK_PORT": value}[name] }}
-		flags := newClientCmd(a).Flags()
-		err := a.applyEnv(flags)
-		if want == "" {
-			require.Error(t, err, value)
-		} else {
-			require.NoError(t, err, value)
-			require.Equal(t, want, flags.Lookup("port").Value.String(), value)
-		}
 	}
 }

@@ -1,4 +1,4 @@
-package cli
+package tally
 
 import (
 	"sync"
@@ -10,8 +10,8 @@ import (
 	"raftbank/internal/frontend/report"
 )
 
-// kindRefused is the kind of a transfer that was refused before it was sent.
-const kindRefused = "refused"
+// KindRefused is the kind of a transfer that was refused before it was sent.
+const KindRefused = "refused"
 
 // Recorder counts the transfers of a session: outcomes per kind, latencies, and the time in which
 // at least one transfer was in flight. It is safe for concurrent use.
@@ -82,7 +82,7 @@ func (r *Recorder) Performance() report.Performance {
 	total := loadtest.NewFigures()
 	show := func(f *loadtest.Figures, name string) report.KindPerformance {
 		k := f.Performance(name)
-		k.TPS = perSecond(f.Answered(), r.busy)
+		k.TPS = PerSecond(f.Answered(), r.busy)
 		return k
 	}
 	for _, kind := range []client.Kind{client.Intra, client.Cross} {
@@ -92,13 +92,14 @@ func (r *Recorder) Performance() report.Performance {
 	refused := r.kinds[""]
 	total.Merge(refused) // also has the unsent transfers whose ids could not be used up
 	if refused.Answered() > 0 {
-		p.Kinds = append(p.Kinds, refused.Performance(kindRefused))
+		p.Kinds = append(p.Kinds, refused.Performance(KindRefused))
 	}
 	p.Total = show(total, "total")
 	return p
 }
 
-func perSecond(n int, elapsed time.Duration) float64 {
+// PerSecond returns a rate, or 0 if no time has elapsed.
+func PerSecond(n int, elapsed time.Duration) float64 {
 	if elapsed <= 0 {
 		return 0
 	}

@@ -1,4 +1,4 @@
-package cli
+package service
 
 import (
 	"io"
@@ -17,13 +17,14 @@ import (
 )
 
 const (
-	// metricsOffset is added to the process's port if --metrics gives only a host.
-	metricsOffset = 100
-	metricsUsage  = "serve /metrics, /livez and /readyz on `ADDR` over plain HTTP, without a token; give HOST:PORT, or only HOST to use this process's port + 100 (default: off)"
+	// MetricsOffset is added to the process's port if --metrics gives only a host.
+	MetricsOffset = 100
+	// MetricsUsage describes the flag --metrics.
+	MetricsUsage = "serve /metrics, /livez and /readyz on `ADDR` over plain HTTP, without a token; give HOST:PORT, or only HOST to use this process's port + 100 (default: off)"
 )
 
-// newRegistry returns a registry with the build, Go runtime and process metrics.
-func newRegistry() *prometheus.Registry {
+// NewRegistry returns a registry with the build, Go runtime and process metrics.
+func NewRegistry() *prometheus.Registry {
 	r := prometheus.NewRegistry()
 	build := prometheus.NewGaugeVec(prometheus.GaugeOpts{Name: "raftbank_build_info", Help: "Version of this program, as a label."}, []string{"version"})
 	build.WithLabelValues(buildinfo.Version()).Set(1)
@@ -31,27 +32,28 @@ func newRegistry() *prometheus.Registry {
 	return r
 }
 
-func metricsOf(r *prometheus.Registry) http.Handler {
+// MetricsOf returns the handler of /metrics.
+func MetricsOf(r *prometheus.Registry) http.Handler {
 	return promhttp.HandlerFor(r, promhttp.HandlerOpts{MaxRequestsInFlight: 8})
 }
 
-// metricsAddr returns the address for --metrics. If addr has no port, it uses port + metricsOffset.
-func metricsAddr(addr string, port int) string {
+// MetricsAddr returns the address for --metrics. If addr has no port, it uses port + MetricsOffset.
+func MetricsAddr(addr string, port int) string {
 	if _, _, err := net.SplitHostPort(addr); err == nil {
 		return addr
 	}
-	return net.JoinHostPort(strings.Trim(addr, "[]"), strconv.Itoa(port+metricsOffset))
+	return net.JoinHostPort(strings.Trim(addr, "[]"), strconv.Itoa(port+MetricsOffset))
 }
 
-// serveMetrics serves /metrics, /livez and /readyz on addr until stop is called. /readyz fails
+// ServeMetrics serves /metrics, /livez and /readyz on addr until stop is called. /readyz fails
 // while ready returns an error.
-func serveMetrics(addr string, r *prometheus.Registry, ready func() error) (url string, stop func(), err error) {
+func ServeMetrics(addr string, r *prometheus.Registry, ready func() error) (url string, stop func(), err error) {
 	l, err := net.Listen("tcp", addr)
 	if err != nil {
 		return "", nil, exit.Usagef("--metrics %s: %v", addr, err).Hint("give another address: --metrics HOST:PORT")
 	}
 	mux := http.NewServeMux()
-	mux.Handle("GET /metrics", metricsOf(r))
+	mux.Handle("GET /metrics", MetricsOf(r))
 	mux.HandleFunc("GET /livez", func(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(w, "ok\n") })
 	mux.HandleFunc("GET /readyz", func(w http.ResponseWriter, _ *http.Request) {
 		if err := ready(); err != nil {

@@ -1,4 +1,4 @@
-package cli
+package service
 
 import (
 	"bufio"
@@ -16,7 +16,7 @@ import (
 // get the queued lines, the number of dropped lines, and the final message.
 func TestSteadyWriterNeverWaits(t *testing.T) {
 	r, to := io.Pipe()
-	w := newSteadyWriter(to, func(w io.Writer, lost int) { _, _ = fmt.Fprintf(w, "lost %d\n", lost) })
+	w := NewNonblockingWriter(to, func(w io.Writer, lost int) { _, _ = fmt.Fprintf(w, "lost %d\n", lost) })
 	const lines = 30_000
 	line := strings.Repeat("x", 99) + "\n"
 	for range lines {
@@ -28,7 +28,7 @@ func TestSteadyWriterNeverWaits(t *testing.T) {
 	_, _ = io.WriteString(w, "last words\n")
 	late, cancel := context.WithTimeout(t.Context(), time.Millisecond)
 	defer cancel()
-	w.flush(late) // times out, because the reader is stalled
+	w.Flush(late) // times out, because the reader is stalled
 	read, lost, last := 0, 0, false
 	for in := bufio.NewScanner(r); read+lost < lines || !last; {
 		if !in.Scan() {
@@ -47,22 +47,22 @@ func TestSteadyWriterNeverWaits(t *testing.T) {
 			lost += n
 		}
 	}
-	if read < steadyLines || lost == 0 {
-		t.Errorf("%d lines read, %d lost; want at least %d read, and some lost", read, lost, steadyLines)
+	if read < maxQueuedLines || lost == 0 {
+		t.Errorf("%d lines read, %d lost; want at least %d read, and some lost", read, lost, maxQueuedLines)
 	}
-	w.flush(t.Context())
+	w.Flush(t.Context())
 }
 
 // TestSteadyWriterReportsFailedWrites checks that lost lines are reported once the stream works
 // again.
 func TestSteadyWriterReportsFailedWrites(t *testing.T) {
 	out := &failingWriter{fails: 3}
-	w := newSteadyWriter(out, func(w io.Writer, lost int) { _, _ = fmt.Fprintf(w, "lost %d\n", lost) })
+	w := NewNonblockingWriter(out, func(w io.Writer, lost int) { _, _ = fmt.Fprintf(w, "lost %d\n", lost) })
 	for i := range 4 {
 		_, _ = fmt.Fprintf(w, "%d\n", i)
-		w.flush(t.Context())
+		w.Flush(t.Context())
 	}
-	w.flush(t.Context()) // waits for the report that follows the previous flush
+	w.Flush(t.Context()) // waits for the report that follows the previous flush
 
 	// Each of the four lines was either written or reported as lost.
 	got, told := out.String(), 0

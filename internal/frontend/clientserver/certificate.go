@@ -1,4 +1,4 @@
-package cli
+package clientserver
 
 import (
 	"bytes"
@@ -15,43 +15,14 @@ import (
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
-	"github.com/spf13/pflag"
 
-	"raftbank/internal/frontend/cli/exit"
+	"raftbank/internal/frontend/service"
 	"raftbank/internal/network/keys"
 )
 
-// tlsArgs are the flags that choose how the HTTP port is encrypted.
-type tlsArgs struct {
-	CertFile, KeyFile string
-	PlainHTTP         bool
-}
-
-func (t *tlsArgs) addCertificateFlags(f *pflag.FlagSet) {
-	f.StringVar(&t.CertFile, "tls-cert", "", "serve HTTPS with the PEM certificate chain in `FILE`, which is reloaded when it changes")
-	f.StringVar(&t.KeyFile, "tls-key", "", "PEM `FILE` with the private key of --tls-cert")
-}
-
-// certificate loads the certificate that the flags name. It returns nil if they name none.
-func (t *tlsArgs) certificate() (*portCertificate, error) {
-	switch {
-	case t.CertFile == "" && t.KeyFile == "":
-		return nil, nil
-	case t.CertFile == "" || t.KeyFile == "":
-		return nil, exit.Usagef("--tls-cert and --tls-key must be given together").Hint("if one file contains both, give it to both flags")
-	case t.PlainHTTP:
-		return nil, exit.Usagef("--plain-http cannot be used with --tls-cert: use only one of them")
-	}
-	c, err := loadCertificate(t.CertFile, t.KeyFile)
-	if err != nil {
-		return nil, exit.Usagef("cannot use --tls-cert %s with --tls-key %s: %v", t.CertFile, t.KeyFile, err)
-	}
-	return c, nil
-}
-
-// portCertificate is the operator's own certificate for the HTTP port. It is reloaded when its
+// Certificate is the operator's own certificate for the HTTP port. It is reloaded when its
 // files change. The previous certificate and key stay in use until the files contain a usable pair.
-type portCertificate struct {
+type Certificate struct {
 	certFile, keyFile string
 	current           atomic.Pointer[tls.Certificate]
 
@@ -61,9 +32,9 @@ type portCertificate struct {
 	warned       time.Time         // when the last expiry warning was logged
 }
 
-// loadCertificate reads a certificate chain and its private key from PEM files.
-func loadCertificate(certFile, keyFile string) (*portCertificate, error) {
-	c := &portCertificate{certFile: certFile, keyFile: keyFile}
+// LoadCertificate reads a certificate chain and its private key from PEM files.
+func LoadCertificate(certFile, keyFile string) (*Certificate, error) {
+	c := &Certificate{certFile: certFile, keyFile: keyFile}
 	pair, digest, err := c.read()
 	if err != nil {
 		return nil, err
@@ -76,7 +47,7 @@ func loadCertificate(certFile, keyFile string) (*portCertificate, error) {
 // portTLS returns the TLS configuration of the HTTP port, or nil for plain HTTP. Either argument
 // may be nil. With both, the bank's certificate goes only to callers that ask for it by name, as
 // raftbank's commands do.
-func portTLS(own *portCertificate, bank *keys.Authority) *tls.Config {
+func portTLS(own *Certificate, bank *keys.Authority) *tls.Config {
 	switch {
 	case own == nil && bank == nil:
 		return nil
@@ -94,7 +65,7 @@ func portTLS(own *portCertificate, bank *keys.Authority) *tls.Config {
 }
 
 // read parses both files. The digest identifies their content, whether or not it is usable.
-func (c *portCertificate) read() (_ *tls.Certificate, digest [sha256.Size]byte, err error) {
+func (c *Certificate) read() (_ *tls.Certificate, digest [sha256.Size]byte, err error) {
 	chain, err := os.ReadFile(c.certFile)
 	if err != nil {
 		return nil, digest, err
@@ -129,7 +100,7 @@ func completePEM(text []byte) bool {
 // check switches to a renewed certificate, and logs each change of state once. Files are written
 // in several steps, so they must be the same at two checks in a row, unless the operator has asked
 // for a reload.
-func (c *portCertificate) check(log io.Writer, now time.Time, asked bool) {
+func (c *Certificate) check(log io.Writer, now time.Time, asked bool) {
 	logf := func(format string, args ...any) { _, _ = fmt.Fprintf(log, format+"\n", args...) }
 	pair, digest, err := c.read()
 	settled := asked || digest == c.seen
@@ -151,7 +122,7 @@ func (c *portCertificate) check(log io.Writer, now time.Time, asked bool) {
 	default:
 		c.failure = ""
 	}
-	if err := validAt(c.leaf(), now); err != nil && now.Sub(c.warned) >= day {
+	if err := validAt(c.leaf(), now); err != nil && now.Sub(c.warned) >= service.Day {
 		c.warned = now
 		logf("warning: callers will reject the TLS certificate in %s: %v. Replace it; no restart is needed", c.certFile, err)
 	}
@@ -167,10 +138,10 @@ func validAt(leaf *x509.Certificate, now time.Time) error {
 	return nil
 }
 
-func (c *portCertificate) leaf() *x509.Certificate { return c.current.Load().Leaf }
+func (c *Certificate) leaf() *x509.Certificate { return c.current.Load().Leaf }
 
 // names returns the host names and addresses for which the certificate is valid.
-func (c *portCertificate) names() []string {
+func (c *Certificate) names() []string {
 	leaf := c.leaf()
 	names := append([]string(nil), leaf.DNSNames...)
 	for _, ip := range leaf.IPAddresses {
@@ -180,13 +151,13 @@ func (c *portCertificate) names() []string {
 }
 
 // String describes the certificate in use.
-func (c *portCertificate) String() string {
+func (c *Certificate) String() string {
 	return fmt.Sprintf("for [%s], valid until %s", strings.Join(c.names(), " "), c.leaf().NotAfter.UTC().Format(time.RFC3339))
 }
 
-// host returns the host to show in URLs. That is listening if the certificate is valid for it, and
+// Host returns the host to show in URLs. That is listening if the certificate is valid for it, and
 // otherwise a host that the certificate names.
-func (c *portCertificate) host(listening string) string {
+func (c *Certificate) Host(listening string) string {
 	if c.leaf().VerifyHostname(listening) != nil {
 		for _, name := range c.names() {
 			if !strings.Contains(name, "*") {
@@ -197,8 +168,8 @@ func (c *portCertificate) host(listening string) string {
 	return listening
 }
 
-// expiryMetric exports when the certificate in use expires.
-func (c *portCertificate) expiryMetric() prometheus.Collector {
+// ExpiryMetric exports when the certificate in use expires.
+func (c *Certificate) expiryMetric() prometheus.Collector {
 	return prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 		Name: "raftbank_client_certificate_expiry_timestamp_seconds",
 		Help: "When the certificate given with --tls-cert expires, in seconds since the Unix epoch.",

@@ -1,4 +1,4 @@
-package cli
+package memory
 
 import (
 	"os"
@@ -55,7 +55,7 @@ func TestMemoryLimitComesFromTheOwnCgroup(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		if got := memoryLimit(); got != x.want {
+		if got := Limit(); got != x.want {
 			t.Errorf("%s: the limit is %d, want %d", x.name, got, x.want)
 		}
 	}

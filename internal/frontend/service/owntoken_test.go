@@ -1,4 +1,4 @@
-package cli
+package service
 
 import (
 	"bytes"
@@ -16,7 +16,7 @@ import (
 func TestOwnTokenWarnsAndRenews(t *testing.T) {
 	authority, start := keys.New(&txn.KeyRing{Keys: []txn.Key{{ID: 1}}}), time.Now()
 	sign := func(days time.Duration, owner string) string {
-		text, err := authority.Sign(keys.Token{Name: "http", Rights: keys.Read, Owner: owner, From: start, Until: start.Add(days * day)})
+		text, err := authority.Sign(keys.Token{Name: "http", Rights: keys.Read, Owner: owner, From: start, Until: start.Add(days * Day)})
 		require.NoError(t, err)
 		return text
 	}
@@ -25,8 +25,8 @@ func TestOwnTokenWarnsAndRenews(t *testing.T) {
 	require.NoError(t, err)
 	var log bytes.Buffer
 	var file string
-	own := &ownToken{credential: credential, log: &log, latest: func() (string, error) { return file, nil },
-		verify: func(token string) (client.Holder, error) {
+	own := &OwnToken{Credential: credential, Log: &log, Latest: func() (string, error) { return file, nil },
+		Verify: func(token string) (client.Holder, error) {
 			k, err := authority.Check(token, start)
 			if err != nil {
 				return client.Holder{}, &client.Error{Code: client.CodeUnauthorised, Message: err.Error()}
@@ -50,26 +50,12 @@ func TestOwnTokenWarnsAndRenews(t *testing.T) {
 	} {
 		log.Reset()
 		file = step.file
-		own.check(start.Add(step.day * day))
+		own.check(start.Add(step.day * Day))
 		got := log.String()
 		require.Contains(t, got, step.logs, "step %d", i)
 		if step.logs == "" {
 			require.Empty(t, got, "step %d", i)
 		}
 		require.Equal(t, step.inUse, credential.Token(), "step %d", i)
-	}
-}
-
-func TestStartRenewsItsToken(t *testing.T) {
-	access, now := &bankAccess{authority: keys.New(&txn.KeyRing{Keys: []txn.Key{{ID: 1}}})}, time.Now()
-	latest := access.renewing(func() time.Time { return now })
-	first, _ := latest()
-	now = now.Add(day)
-	if same, err := latest(); err != nil || same != first {
-		t.Errorf("renewed after a day: %v", err)
-	}
-	now = now.Add(ownTokenAge - expiryNotice)
-	if next, err := latest(); err != nil || next == first {
-		t.Errorf("not renewed before the expiry: %v", err)
 	}
 }

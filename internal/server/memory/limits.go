@@ -1,41 +1,36 @@
-package cli
+package memory
 
 import (
 	"cmp"
 	"os"
-	"reflect"
 	"regexp"
 	"strconv"
 
 	"github.com/KimMachineGun/automemlimit/memlimit"
 
-	"raftbank/internal/core/ledger"
-	"raftbank/internal/core/shard"
-	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/server/daemon"
-	"raftbank/internal/text/human"
 )
 
-// sharing describes the servers that run on one machine.
-type sharing struct {
+// Sharing describes the servers that run on one machine.
+type Sharing struct {
 	Servers    int  // how many there are; at least 1
 	Supervised bool // one process has started them all, so they are in its cgroup
 }
 
-// serverLimits are the limits that follow from a server's memory.
-type serverLimits struct {
+// Limits are the limits that follow from a server's memory.
+type Limits struct {
 	Prepared    int    // prepared transfers; 0 means the default
 	StateBytes  uint64 // accounts and holds; 0 means no limit
 	SearchBytes int64  // the search index; 0 means the default
-	Filter      *memoryBudget
+	Filter      *Budget
 }
 
-// configureServer sets up the garbage collector for a server, and returns that server's limits.
-func configureServer(s sharing) serverLimits {
-	limit := memoryLimit()
-	filter := applyMemoryBudget(limit, s)
+// ConfigureServer sets up the garbage collector for a server, and returns that server's limits.
+func ConfigureServer(s Sharing) Limits {
+	limit := Limit()
+	filter := applyBudget(limit, s)
 	setHeadroom(gcPercent)
-	return serverLimits{
+	return Limits{
 		Prepared:    preparedLimit(limit),
 		StateBytes:  stateLimit(limit),
 		SearchBytes: searchMemory(limit),
@@ -43,12 +38,12 @@ func configureServer(s sharing) serverLimits {
 	}
 }
 
-// configureClientServer sets up the garbage collector for a client server.
-func configureClientServer() { setHeadroom(clientGCPercent) }
+// ConfigureClientServer sets up the garbage collector for a client server.
+func ConfigureClientServer() { setHeadroom(clientGCPercent) }
 
-// memoryLimit returns the smallest memory limit, in bytes, that Linux sets for this process, for its
+// Limit returns the smallest memory limit, in bytes, that Linux sets for this process, for its
 // cgroup or for an ancestor of that. It returns 0 if none is known.
-func memoryLimit() uint64 {
+func Limit() uint64 {
 	cgroup, _ := memlimit.FromCgroup()          // 0 without a limit, and on other systems
 	text, _ := os.ReadFile("/proc/self/limits") // other systems have no such file
 	var data uint64
@@ -89,15 +84,4 @@ func searchMemory(limit uint64) int64 {
 		return 0
 	}
 	return max(int64(limit/share), leastBytes)
-}
-
-// checkFoundingMemory refuses to start a server whose founding accounts alone exceed its memory
-// limit. It would create the bank and then run out of memory at every start.
-func checkFoundingMemory(accounts shard.Range) error {
-	need, limit := accounts.Len()*uint64(reflect.TypeFor[ledger.Account]().Size()), memoryLimit()
-	if limit == 0 || need <= limit {
-		return nil
-	}
-	return exit.Usagef("the %s founding accounts of this server need more than %s MiB of memory, but the process is limited to %s MiB",
-		human.Count(accounts.Len()), human.Count(need>>20), human.Count(limit>>20)).Hint("raise the memory limit, or configure a new bank with fewer accounts per cluster")
 }

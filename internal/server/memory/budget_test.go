@@ -1,4 +1,4 @@
-package cli
+package memory
 
 import (
 	"runtime/debug"
@@ -25,7 +25,7 @@ func TestFilterLimitFollowsMemory(t *testing.T) {
 		{"unknown memory", 0, 100, 128, 0},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			b := memoryBudget{ownBytes: c.memoryMiB << 20, limitBytes: c.memoryMiB << 20}
+			b := Budget{ownBytes: c.memoryMiB << 20, limitBytes: c.memoryMiB << 20}
 			require.Equal(t, c.filterMiB<<20, b.Limit(uint64(c.stateMiB<<20)))
 			require.Equal(t, c.collectorMiB<<20, b.collectorLimit(c.filterMiB<<20))
 		})
@@ -38,7 +38,7 @@ func TestCollectorLimitFollowsTheFilter(t *testing.T) {
 	t.Setenv("GOMEMLIMIT", "")
 
 	// The collector starts with three quarters.
-	b := applyMemoryBudget(8<<30, sharing{Servers: 1})
+	b := applyBudget(8<<30, Sharing{Servers: 1})
 	require.Equal(t, 6144, limitMiB())
 
 	// It keeps a quarter beside an oversized filter.
@@ -50,12 +50,12 @@ func TestCollectorLimitFollowsTheFilter(t *testing.T) {
 	require.Equal(t, 5144, limitMiB())
 
 	// A server without a memory limit leaves it alone.
-	applyMemoryBudget(0, sharing{Servers: 1}).SetMapped(2 << 30)
+	applyBudget(0, Sharing{Servers: 1}).SetMapped(2 << 30)
 	require.Equal(t, 5144, limitMiB())
 
 	// So does a server with GOMEMLIMIT.
 	t.Setenv("GOMEMLIMIT", "4GiB")
-	applyMemoryBudget(8<<30, sharing{Servers: 1}).SetMapped(2 << 30)
+	applyBudget(8<<30, Sharing{Servers: 1}).SetMapped(2 << 30)
 	require.Equal(t, 5144, limitMiB())
 }
 
@@ -66,15 +66,15 @@ func TestServersOnOneMachineShareItsMemory(t *testing.T) {
 	topology := shard.DefaultTopology()
 	servers := topology.Clusters[0].Servers
 	servers[0].Addr = "other.example:9001"
-	require.Equal(t, 1, serversOnHost(topology, servers[0]))
-	require.Equal(t, 8, serversOnHost(topology, servers[1]))
+	require.Equal(t, 1, ServersOnHost(topology, servers[0]))
+	require.Equal(t, 8, ServersOnHost(topology, servers[1]))
 
 	// Servers without a limit divide the machine's memory.
-	machine := applyMemoryBudget(0, sharing{Servers: 1}).ownBytes
+	machine := applyBudget(0, Sharing{Servers: 1}).ownBytes
 	require.Positive(t, machine)
-	require.Equal(t, machine/3, applyMemoryBudget(0, sharing{Servers: 3}).ownBytes)
+	require.Equal(t, machine/3, applyBudget(0, Sharing{Servers: 3}).ownBytes)
 
 	// A limit is the server's own, unless a supervisor runs all of them under it.
-	require.EqualValues(t, 300<<20, applyMemoryBudget(300<<20, sharing{Servers: 3}).ownBytes)
-	require.EqualValues(t, 100<<20, applyMemoryBudget(300<<20, sharing{Servers: 3, Supervised: true}).ownBytes)
+	require.EqualValues(t, 300<<20, applyBudget(300<<20, Sharing{Servers: 3}).ownBytes)
+	require.EqualValues(t, 100<<20, applyBudget(300<<20, Sharing{Servers: 3, Supervised: true}).ownBytes)
 }

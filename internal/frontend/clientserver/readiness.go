@@ -1,4 +1,4 @@
-package cli
+package clientserver
 
 import (
 	"cmp"
@@ -15,17 +15,17 @@ import (
 // logReadinessEvery is how often a client server looks for a change of its readiness to log.
 const logReadinessEvery = time.Second
 
-// ready returns the reason why requests cannot be served, or nil.
-func (s *clientServer) ready() error {
+// Ready returns the reason why requests cannot be served, or nil.
+func (s *Server) Ready() error {
 	err := s.sessionReady(context.Background())
 	if s.token == nil {
 		return err
 	}
-	return cmp.Or(s.options.Key.ready(), s.token.ready(), err)
+	return cmp.Or(s.options.Key.Ready(), s.token.Ready(), err)
 }
 
 // sessionReady returns the reason why the client cannot use the bank, apart from a refused token.
-func (s *clientServer) sessionReady(ctx context.Context) error {
+func (s *Server) sessionReady(ctx context.Context) error {
 	err := s.bank.Ready(ctx)
 	if s.token != nil && errors.Is(err, client.ErrUnauthorised) {
 		return nil // the token reports it
