@@ -50,7 +50,7 @@ func newAccountCmd(a *App) *cobra.Command {
 			if meansCompany(open, args[0]) {
 				return companyAccounts{a}.change(open, args[0], bank.Books.OpenAccountWith)
 			}
-			return a.accountDo(ctx, args[0], bank.Accounts.GetOrSettled, func(c backend) (client.Account, error) {
+			return accountDo(ctx, a, args[0], bank.Accounts.GetOrSettled, func(c backend) (client.Account, error) {
 				o := client.Opening{Name: args[0], Currency: client.Currency(currency), Metadata: metadataFlag(metadata)}
 				if !open.Flags().Changed("currency") {
 					if o.Currency = client.Currency(a.Topology.Currency.String()); o.Currency == "" {
@@ -68,7 +68,7 @@ func newAccountCmd(a *App) *cobra.Command {
 				}
 				account, err := accountsOf(c).Open(ctx, o)
 				if err == nil {
-					a.warnWithdrawn(o.Currency)
+					warnWithdrawn(a, o.Currency)
 				}
 				return account, err
 			})
@@ -88,7 +88,7 @@ func newAccountCmd(a *App) *cobra.Command {
 			if isCompanyName(args[0]) {
 				return companyAccounts{a}.show(ctx, args[0])
 			}
-			return a.accountDo(ctx, args[0], bank.Accounts.Get, func(c backend) (client.Account, error) { return find(ctx, c, args[0]) })
+			return accountDo(ctx, a, args[0], bank.Accounts.Get, func(c backend) (client.Account, error) { return find(ctx, c, args[0]) })
 		})
 
 	var q client.AccountQuery
@@ -117,7 +117,7 @@ func newAccountCmd(a *App) *cobra.Command {
 			if a.Format != output.Table && !list.Flags().Changed("limit") && q.Sort == "" {
 				q.Limit = math.MaxInt
 			}
-			return a.listAccounts(ctx, q, givenFlags(list, "owner", "prefix", "currency", "state", "limit", "output"))
+			return listAccounts(ctx, a, q, givenFlags(list, "owner", "prefix", "currency", "state", "limit", "output"))
 		})
 	list.Flags().StringVar(&at, "at", "", "list the accounts as they were"+atUsage)
 	list.Flags().StringVar(&q.Owner, "owner", "", "list only the accounts of `OWNER`")
@@ -147,7 +147,7 @@ func newAccountCmd(a *App) *cobra.Command {
 			"only once.",
 		func(ctx context.Context, args []string) error {
 			file.File = args[0]
-			return a.importAccounts(ctx, file)
+			return importAccounts(ctx, a, file)
 		})
 	file.addFlags(load.Flags(), "name, currency, balance, credit_line, state, effective_date, type, max_balance")
 	load.Example = "  raftbank account import accounts.csv --strict"
@@ -181,7 +181,7 @@ func find(ctx context.Context, c backend, text string) (client.Account, error) {
 type accountReader func(bank.Accounts, context.Context, client.Account) (bank.Account, error)
 
 // accountDo runs do, then reads and prints the account that do returned.
-func (a *App) accountDo(ctx context.Context, word string, read accountReader, do func(backend) (client.Account, error)) error {
+func accountDo(ctx context.Context, a *App, word string, read accountReader, do func(backend) (client.Account, error)) error {
 	now, err := ask(ctx, a, func(c backend) (bank.Account, error) {
 		account, err := do(c)
 		if err != nil {
@@ -233,7 +233,7 @@ func (a *App) accountDo(ctx context.Context, word string, read accountReader, do
 const accountColumns = "name account currency state #balance #available #held #credit_line #max_balance"
 
 // listAccounts prints accounts. given has the flags to repeat in the command for the next page.
-func (a *App) listAccounts(ctx context.Context, q client.AccountQuery, given string) error {
+func listAccounts(ctx context.Context, a *App, q client.AccountQuery, given string) error {
 	if q.Limit <= 0 {
 		return exit.Usagef("--limit must be positive: %d", q.Limit)
 	}
@@ -262,7 +262,7 @@ func (a *App) listAccounts(ctx context.Context, q client.AccountQuery, given str
 				if a.Format.IsJSON() {
 					e.item(&page[i])
 				} else {
-					e.row(columns.Cells(a.accountRow(&page[i])))
+					e.row(columns.Cells(accountRow(a, &page[i])))
 				}
 			}
 			v.Next, q.After, left = next, next, left-len(page)
@@ -282,7 +282,7 @@ func (a *App) listAccounts(ctx context.Context, q client.AccountQuery, given str
 }
 
 // accountRow returns the row of an account. The table format shows only unusual states.
-func (a *App) accountRow(x *client.AccountInfo) lists.Row {
+func accountRow(a *App, x *client.AccountInfo) lists.Row {
 	row := a.listFormat().Account(x)
 	if a.Format == output.Table && x.State == client.AccountOpen {
 		delete(row, "state")

@@ -44,7 +44,7 @@ func newAccountChangesCmd(a *App) *cobra.Command {
 			if a.Format != output.Table && !cmd.Flags().Changed("limit") {
 				q.Limit = math.MaxInt
 			}
-			return a.listAccountChanges(ctx, args[0], q, givenFlags(cmd, "limit", "output"))
+			return listAccountChanges(ctx, a, args[0], q, givenFlags(cmd, "limit", "output"))
 		})
 	cmd.Flags().StringVar(&q.After, "after", "", "list only the versions before `VERSION`")
 	cmd.Flags().IntVar(&q.Limit, "limit", 100, "list at most `N` changes (default: 100 in table format, otherwise all)")
@@ -54,7 +54,7 @@ func newAccountChangesCmd(a *App) *cobra.Command {
 }
 
 // listAccountChanges prints an account's versions. given are the flags for the next page's command.
-func (a *App) listAccountChanges(ctx context.Context, word string, q client.ChangesQuery, given string) error {
+func listAccountChanges(ctx context.Context, a *App, word string, q client.ChangesQuery, given string) error {
 	if q.Limit <= 0 {
 		return exit.Usagef("--limit must be positive: %d", q.Limit)
 	}

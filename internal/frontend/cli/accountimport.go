@@ -35,12 +35,12 @@ type bookLine struct {
 }
 
 // checkBook checks a whole file of accounts, and fills in what a dry run shows.
-func (a *App) checkBook(ctx context.Context, t *tableArgs, k *importCheck, v *report.Import) error {
+func checkBook(ctx context.Context, a *App, t *tableArgs, k *importCheck, v *report.Import) error {
 	if err := cmp.Or(k.run(ctx), a.placesError()); err != nil {
 		return err
 	}
 	book := k.book
-	v.Reading = a.explainTable(t, &book.Summary, "account")
+	v.Reading = explainTable(a, t, &book.Summary, "account")
 	warnings := fileWarnings{a, t, &v.Reading}
 	switch bad := &book.Problems; {
 	case bad.Count == 1:
@@ -48,7 +48,7 @@ func (a *App) checkBook(ctx context.Context, t *tableArgs, k *importCheck, v *re
 		return exit.Usagef("%s: %v. Nothing was sent", t.File, &bad.First[0])
 	case bad.Count > 1:
 		v.BadLines = payrun.ProblemLines(t.File, bad.First)
-		a.tellBadLines(v.BadLines)
+		tellBadLines(a, v.BadLines)
 		return exit.Usagef("%s in %s; nothing was sent", human.Plural(bad.Count, "bad line"), t.File)
 	case book.Entries == 0:
 		return exit.Usagef("%s: the file contains no accounts. Nothing was sent", t.File)
@@ -68,16 +68,16 @@ func (a *App) checkBook(ctx context.Context, t *tableArgs, k *importCheck, v *re
 		return exit.Errorf(client.CodeUnauthorised, "%v; nothing was sent", err)
 	}
 	if err := k.compare(ctx, warnings); err != nil {
-		return a.importError(err)
+		return importError(a, err)
 	}
 	if err := warnings.verdict(); err != nil {
 		return err
 	}
-	return a.confirmGuess(ctx, t, &book.Summary)
+	return confirmGuess(ctx, a, t, &book.Summary)
 }
 
 // printBookPreview prints the dry run of an import.
-func (a *App) printBookPreview(w io.Writer, v *report.Import) {
+func printBookPreview(a *App, w io.Writer, v *report.Import) {
 	var rows [][]string
 	more := slices.ContainsFunc(v.Preview, func(x report.PlannedAccount) bool { return x.Type != "" || x.EffectiveDate != "" })
 	capped := slices.ContainsFunc(v.Preview, func(x report.PlannedAccount) bool { return x.MaxBalance != "" })
@@ -100,17 +100,17 @@ func (a *App) printBookPreview(w io.Writer, v *report.Import) {
 		columns += " #max_balance"
 	}
 	a.grid(w, columns, "", rows)
-	a.printTotals(w, v.Totals, "account")
+	printTotals(a, w, v.Totals, "account")
 }
 
 // importAll imports a book that checkBook has accepted.
-func (a *App) importAll(ctx context.Context, k *importCheck, v *report.Import) error {
+func importAll(ctx context.Context, a *App, k *importCheck, v *report.Import) error {
 	return k.inBatches(ctx, func(lines []bank.ImportLine) error {
 		err := k.imported.Add(ctx, lines)
 		v.Accounts = k.imported.Accounts
 		v.Deposits, v.New = k.imported.Deposits, k.imported.New
 		if err != nil {
-			return a.importError(err)
+			return importError(a, err)
 		}
 		a.progress(fmt.Sprintf("%s of %s", human.Count(v.Accounts), human.Plural(k.book.Entries, "account")))
 		return nil
@@ -118,10 +118,10 @@ func (a *App) importAll(ctx context.Context, k *importCheck, v *report.Import) e
 }
 
 // importAccounts imports a file of accounts. It checks the whole file before it sends anything.
-func (a *App) importAccounts(ctx context.Context, t tableArgs) error {
+func importAccounts(ctx context.Context, a *App, t tableArgs) error {
 	var v report.Import
 	var book *payfile.Accounts
-	err := a.readTable(&t, func(in io.Reader, o payfile.Options) (err error) {
+	err := readTable(a, &t, func(in io.Reader, o payfile.Options) (err error) {
 		book, err = payfile.ReadAccounts(ctx, in, o)
 		return err
 	})
@@ -135,15 +135,15 @@ func (a *App) importAccounts(ctx context.Context, t tableArgs) error {
 	}
 	defer done()
 	k := &importCheck{app: a, book: book, calendar: payrun.NewCalendar(c), imported: bank.New(c, nil).Import(tokenHolder(a, c), a.Topology.OpeningBalance)}
-	if err := a.checkBook(ctx, &t, k, &v); err != nil {
+	if err := checkBook(ctx, a, &t, k, &v); err != nil {
 		return a.answer(&v, &v.Error, err, nil)
 	}
 	if t.DryRun {
-		return a.answer(&v, &v.Error, nil, func(w io.Writer) { a.printBookPreview(w, &v) })
+		return a.answer(&v, &v.Error, nil, func(w io.Writer) { printBookPreview(a, w, &v) })
 	}
 	began := a.now()
 	told := a.tellWaiting(ctx, c)
-	err = a.importAll(ctx, k, &v)
+	err = importAll(ctx, a, k, &v)
 	told()
 	a.progress("")
 	if n := k.imported.Undated; n > 0 {
@@ -163,7 +163,7 @@ func (a *App) importAccounts(ctx context.Context, t tableArgs) error {
 }
 
 // importError turns an error of bank.Import into a message for the user.
-func (a *App) importError(err error) error {
+func importError(a *App, err error) error {
 	e, ok := errors.AsType[*bank.ImportError](err)
 	if !ok {
 		return err
@@ -211,8 +211,8 @@ func correctionAdvice(a *App, e *bank.ImportError) string {
 	return "Remove the line from the file. To correct the balance, reopen its period if that is closed, and run what you have not done yet: " + strings.Join(steps, "; ")
 }
 
-// bookLine checks an account of a file against the bank's configuration.
-func (a *App) bookLine(x payfile.Account) (l bookLine, err error) {
+// bookLineOf checks an account of a file against the bank's configuration.
+func bookLineOf(a *App, x payfile.Account) (l bookLine, err error) {
 	l.ImportLine = bank.ImportLine{Line: x.Line, Opening: client.Opening{Name: x.Name, Currency: x.Currency}, Owes: x.Balance.Negative(), State: x.State}
 	o, founding := &l.Opening, client.Currency(a.Topology.Currency.String())
 	if own, ok, err := a.companyNumber(o.Name); err != nil {

@@ -46,7 +46,7 @@ func (k *importCheck) run(ctx context.Context) error {
 		if err = cmp.Or(err, ctx.Err()); err != nil {
 			return err
 		}
-		l, invalid := k.app.bookLine(x)
+		l, invalid := bookLineOf(k.app, x)
 		if invalid != nil {
 			k.book.Problems.Add(x.Line, invalid.Error())
 			continue
@@ -83,7 +83,7 @@ func (k *importCheck) inBatches(ctx context.Context, do func([]bank.ImportLine) 
 			}
 			lines = lines[:0]
 		}
-		l, err := k.app.bookLine(x)
+		l, err := bookLineOf(k.app, x)
 		if err != nil {
 			return err
 		}

@@ -37,7 +37,7 @@ func newAccountSetCmd(a *App) *cobra.Command {
 			if meansCompany(cmd, args[0]) {
 				return companyAccounts{a}.change(cmd, args[0], companyAccounts{a}.set)
 			}
-			return a.setAccount(ctx, args[0], &f)
+			return setAccount(ctx, a, args[0], &f)
 		})
 	cmd.Flags().String("type", "", "new "+typeUsage)
 	addSettingFlags(cmd)
@@ -83,12 +83,12 @@ func (f *accountSetFlags) patch() (client.AccountPatch, error) {
 	return p, nil
 }
 
-func (a *App) setAccount(ctx context.Context, word string, f *accountSetFlags) error {
+func setAccount(ctx context.Context, a *App, word string, f *accountSetFlags) error {
 	p, err := f.patch()
 	if err != nil {
 		return err
 	}
-	return a.accountDo(ctx, word, bank.Accounts.GetOrSettled, func(c backend) (client.Account, error) {
+	return accountDo(ctx, a, word, bank.Accounts.GetOrSettled, func(c backend) (client.Account, error) {
 		account, err := find(ctx, c, word)
 		if err != nil || account.OfBank() {
 			return account, err

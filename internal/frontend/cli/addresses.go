@@ -22,7 +22,7 @@ func (a *App) watchAddresses(report func(moved []shard.Server, err error)) (w *c
 
 // watchServerConfig is watchAddresses for a server, which keeps listening at its own address. It
 // sets o.Addresses and o.ConfigError.
-func (a *App) watchServerConfig(me shard.Server, o *daemon.Options) (stop func()) {
+func watchServerConfig(a *App, me shard.Server, o *daemon.Options) (stop func()) {
 	log := o.Logger.With("node", me.ID)
 	w, stop := a.watchAddresses(func(moved []shard.Server, err error) {
 		if err != nil {

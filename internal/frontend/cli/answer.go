@@ -169,11 +169,7 @@ func (a *App) open(h clienthook.Hook) (backend, func(), error) {
 	if a.Client != nil && h.CrashPoint == 0 {
 		return a.Client, func() {}, nil
 	}
-	readToken := a.token
-	if a.known != nil {
-		readToken = a.known.token
-	}
-	token, err := readToken()
+	token, err := a.commandToken()
 	if err != nil {
 		return nil, nil, err
 	}

@@ -56,12 +56,12 @@ func newBackupCmd(a *App) *cobra.Command {
 				if cmd.Flags().Changed("every") || o.SigningKeyFile != "" || o.CheckpointDir != "" {
 					return exit.Usagef("--from-data cannot be used with --every, --signing-key or --checkpoints")
 				}
-				return a.backUpSurvivors(ctx, store, fromData)
+				return backUpSurvivors(ctx, a, store, fromData)
 			}
 			if cmd.Flags().Changed("every") {
 				return service.run(ctx, a, store, o)
 			}
-			return a.runBackup(ctx, store, o)
+			return runBackup(ctx, a, store, o)
 		})
 	where.forWriting(cmd)
 	service.addFlags(cmd)
@@ -71,7 +71,7 @@ func newBackupCmd(a *App) *cobra.Command {
 	list := a.newCommand("list DIR", "List the backups in a directory or an S3 bucket",
 		"Each backup is named after the time at which it was taken. Pass that name to --point of \"raftbank backup "+
 			"verify\" or \"raftbank restore\". No running bank is needed.",
-		where.with(a, a.listBackups))
+		where.with(a, func(ctx context.Context, store backup.Store) error { return listBackups(ctx, a, store) }))
 	where.forReading(list)
 	list.Annotations = map[string]string{needsNoConfig: ""}
 	cmd.AddCommand(newVerifyCmd(a), list, newPruneCmd(a), newRedactCmd(a), newKeygenCmd(a))
@@ -82,7 +82,7 @@ func pointFlag(cmd *cobra.Command, point *string) {
 	cmd.Flags().StringVar(point, "point", "", "use the backup taken at `TIME`, such as 2026-12-26T13:09, or a unique prefix of a name in backup list (default: the newest)")
 }
 
-func (a *App) runBackup(ctx context.Context, store backup.Store, o client.BackupOptions) error {
+func runBackup(ctx context.Context, a *App, store backup.Store, o client.BackupOptions) error {
 	v, began := report.Backup{}, a.now()
 	o.Progress = func(done, of uint64) {
 		a.progress(fmt.Sprintf("%s of %s", human.Count(done), human.Plural(int(of), "row")))
@@ -96,7 +96,7 @@ func (a *App) runBackup(ctx context.Context, store backup.Store, o client.Backup
 		a.tellf("warning: %s", warning)
 	}
 	v.Backup, v.ElapsedMs = taken, a.now().Sub(began).Milliseconds()
-	printed := a.printBackup(&v, err, o.CheckpointDir)
+	printed := printBackup(a, &v, err, o.CheckpointDir)
 	if err == nil && !v.Noted && a.Format == output.Table {
 		a.notef("the backup succeeded, but not every cluster could record its time, so status and metrics may show an earlier backup")
 	}
@@ -104,7 +104,7 @@ func (a *App) runBackup(ctx context.Context, store backup.Store, o client.Backup
 }
 
 // printBackup prints a backup that was taken, or else err.
-func (a *App) printBackup(v *report.Backup, err error, checkpointDir string) error {
+func printBackup(a *App, v *report.Backup, err error, checkpointDir string) error {
 	return a.answer(v, &v.Error, err, func(w io.Writer) {
 		if err != nil {
 			return
@@ -147,7 +147,7 @@ func earlierBackupHint(dir string) string {
 	return fmt.Sprintf("try an earlier backup with --point; to list the backups, run: raftbank backup list %s", cmdline.Word(dir))
 }
 
-func (a *App) listBackups(ctx context.Context, store backup.Store) error {
+func listBackups(ctx context.Context, a *App, store backup.Store) error {
 	points, err := pointsOf(ctx, store)
 	if err != nil {
 		return err
@@ -167,7 +167,7 @@ func (a *App) listBackups(ctx context.Context, store backup.Store) error {
 }
 
 // restoreProgress returns a callback that shows the percentage done, at most once a second.
-func (a *App) restoreProgress(doing string) restore.Progress {
+func restoreProgress(a *App, doing string) restore.Progress {
 	var mu sync.Mutex
 	var last time.Time // guarded by mu
 	return func(done, of uint64) {

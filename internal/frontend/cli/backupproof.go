@@ -89,7 +89,7 @@ func historyError(p *backup.Point, r *proof.Report) error {
 }
 
 // printHistory prints how much of the history the checkpoints prove, and every problem.
-func (a *App) printHistory(w io.Writer, r *proof.Report) {
+func printHistory(a *App, w io.Writer, r *proof.Report) {
 	var rows [][]string
 	for _, c := range r.Clusters {
 		rows = append(rows, []string{fmt.Sprint("C", c.Shard), fmt.Sprint(c.Rows), fmt.Sprint(c.ProvenRows), fmt.Sprint(c.Rows - c.ProvenRows)})

@@ -17,6 +17,7 @@ import (
 	"raftbank/internal/storage/agestore"
 	"raftbank/internal/storage/backup"
 	"raftbank/internal/storage/prune"
+	"raftbank/internal/storage/restore"
 	"raftbank/internal/storage/s3store"
 	"raftbank/internal/text/human"
 )
@@ -24,7 +25,7 @@ import (
 func newPruneCmd(a *App) *cobra.Command {
 	var where storeFlags
 	var within string
-	o := prune.Options{Progress: a.restoreProgress}
+	o := prune.Options{Progress: func(doing string) restore.Progress { return restoreProgress(a, doing) }}
 	cmd := a.newCommand("prune DIR", "Remove old backups and erased text, and merge small files",
 		"Keeps the newest backup and each one that any --keep flag selects. Without such a flag, it keeps all of them. "+
 			"Hours, days, weeks, months and years are in UTC, and only those that have a backup count.\n\n"+
@@ -38,7 +39,7 @@ func newPruneCmd(a *App) *cobra.Command {
 			if o.Rule.Within, err = parseWithin(within); err != nil {
 				return err
 			}
-			return a.pruneBackups(ctx, store, o)
+			return pruneBackups(ctx, a, store, o)
 		}))
 	where.forWriting(cmd)
 	flags := cmd.Flags()
@@ -85,7 +86,7 @@ func pruneLocked(ctx context.Context, store backup.Store, o prune.Options, waiti
 	return result, err
 }
 
-func (a *App) pruneBackups(ctx context.Context, store backup.Store, o prune.Options) error {
+func pruneBackups(ctx context.Context, a *App, store backup.Store, o prune.Options) error {
 	// List the backups first, so that no lock is created in a mistyped location.
 	_, err := backup.Times(ctx, store)
 	if err != nil {
@@ -129,12 +130,12 @@ func (a *App) pruneBackups(ctx context.Context, store backup.Store, o prune.Opti
 				v.Newest, fmt.Sprint(v.Kept), fmt.Sprint(len(v.Removed)), fmt.Sprint(v.FilesBefore), fmt.Sprint(v.FilesAfter), fmt.Sprint(v.FilesWritten), fmt.Sprint(v.Blanked),
 			}})
 		default:
-			a.printPruned(w, &v.Result, o.DryRun)
+			printPruned(a, w, &v.Result, o.DryRun)
 		}
 	})
 }
 
-func (a *App) printPruned(w io.Writer, r *prune.Result, dryRun bool) {
+func printPruned(a *App, w io.Writer, r *prune.Result, dryRun bool) {
 	a.style().Spread(w, fmt.Sprintf("  %s kept, %s removed", human.Plural(r.Kept, "backup"), human.Count(len(r.Removed))), "OK")
 	_, _ = fmt.Fprintf(w, "  files of rows: %s before, %s after, %s written\n", human.Count(r.FilesBefore), human.Count(r.FilesAfter), human.Count(r.FilesWritten))
 	_, _ = fmt.Fprintf(w, "  text erased before %s: blanked in %s\n", r.Newest, human.Plural(int(r.Blanked), "row"))
@@ -165,14 +166,14 @@ func newRedactCmd(a *App) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			c := prune.Copy{From: source, Progress: a.restoreProgress("copying")}
+			c := prune.Copy{From: source, Progress: restoreProgress(a, "copying")}
 			if c.To, err = to.open(a, args[1]); err != nil {
 				return err
 			}
 			if c.Point, err = pointOf(ctx, source, point); err != nil {
 				return err
 			}
-			return a.redactBackup(ctx, c)
+			return redactBackup(ctx, a, c)
 		})
 	where.forWriting(cmd)
 	pointFlag(cmd, &point)
@@ -181,7 +182,7 @@ func newRedactCmd(a *App) *cobra.Command {
 	return cmd
 }
 
-func (a *App) redactBackup(ctx context.Context, c prune.Copy) error {
+func redactBackup(ctx context.Context, a *App, c prune.Copy) error {
 	blanked, err := c.Run(ctx)
 	a.progress("")
 	switch denied := accessError(err); {

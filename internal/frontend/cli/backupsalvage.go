@@ -15,7 +15,7 @@ import (
 
 // backUpSurvivors writes the data directories of stopped servers as a backup. Unlike a restore, it
 // asks for no confirmation: the operator accepts the loss by restoring that backup.
-func (a *App) backUpSurvivors(ctx context.Context, store backup.Store, paths []string) error {
+func backUpSurvivors(ctx context.Context, a *App, store backup.Store, paths []string) error {
 	dirs, without := dataDirs(paths)
 	if without != "" {
 		return exit.Usagef("--from-data: %s contains no server data that this user can read", without)
@@ -29,17 +29,17 @@ func (a *App) backUpSurvivors(ctx context.Context, store backup.Store, paths []s
 		return exit.Usagef("%v", err).Hint("no backup was written")
 	}
 	defer func() { _ = left.Close() }() // they were only read
-	a.printSurvivors(left)
+	printSurvivors(a, left)
 
 	began := a.now()
-	s, err := left.Salvage(ctx, restore.SalvageOptions{To: store, Version: buildinfo.Version(), Progress: a.restoreProgress("rebuilding")})
+	s, err := left.Salvage(ctx, restore.SalvageOptions{To: store, Version: buildinfo.Version(), Progress: restoreProgress(a, "rebuilding")})
 	a.progress("")
 	if err != nil {
 		return salvageError(err)
 	}
 	p := &s.Point
 	taken := client.Backup{Dir: store.String(), Point: p.Name(), Time: p.Time, Bank: p.Bank, Cut: p.Cut, Rows: p.Rows(), New: p.Rows(), Bytes: s.Bytes}
-	return a.printBackup(&report.Backup{Backup: taken, ElapsedMs: a.now().Sub(began).Milliseconds()}, nil, "")
+	return printBackup(a, &report.Backup{Backup: taken, ElapsedMs: a.now().Sub(began).Milliseconds()}, nil, "")
 }
 
 func salvageError(err error) error {

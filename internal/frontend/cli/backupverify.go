@@ -33,7 +33,7 @@ func newVerifyCmd(a *App) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return a.verifyBackup(ctx, store, point, checkpoints)
+			return verifyBackup(ctx, a, store, point, checkpoints)
 		}))
 	cmd.Example = "  raftbank backup verify /backups/bank\n  raftbank backup verify copy --checkpoints received --public-key acme.pub"
 	cmd.Annotations = map[string]string{needsNoConfig: ""}
@@ -45,21 +45,21 @@ func newVerifyCmd(a *App) *cobra.Command {
 
 // verifyBackup compares a backup with the checkpoints, unless they are nil, and then replays it. In
 // that order, a forgery is located even if it also breaks the replay.
-func (a *App) verifyBackup(ctx context.Context, store backup.Store, name string, checkpoints *proof.Checkpoints) error {
+func verifyBackup(ctx context.Context, a *App, store backup.Store, name string, checkpoints *proof.Checkpoints) error {
 	p, err := pointOf(ctx, store, name)
 	if err != nil {
 		return err
 	}
 	v, began := report.Verified{Point: p.Name(), Rows: p.Rows()}, a.now()
 	if checkpoints != nil {
-		v.History, err = checkpoints.Verify(ctx, store, p, a.restoreProgress("comparing with the checkpoints"))
+		v.History, err = checkpoints.Verify(ctx, store, p, restoreProgress(a, "comparing with the checkpoints"))
 		if err = verifyError(store, p, err); err == nil {
 			err = historyError(p, v.History)
 		}
 	}
 	if err == nil {
 		var warnings restore.Warnings
-		warnings, err = restore.Inspect(ctx, store, p, a.restoreProgress("verifying"))
+		warnings, err = restore.Inspect(ctx, store, p, restoreProgress(a, "verifying"))
 		v.WarningCount = warnings.Count
 		for _, w := range warnings.List {
 			v.Warnings = append(v.Warnings, report.Warning{Kind: string(w.Kind), ID: w.ID, Message: w.Message})
@@ -79,7 +79,7 @@ func (a *App) verifyBackup(ctx context.Context, store backup.Store, name string,
 			a.grid(w, "point #rows #elapsed_ms", "", [][]string{{v.Point, fmt.Sprint(v.Rows), fmt.Sprint(v.ElapsedMs)}})
 		}
 		if v.History != nil {
-			a.printHistory(w, v.History)
+			printHistory(a, w, v.History)
 		}
 		for _, warning := range v.Warnings {
 			a.notef("warning: %s", warning.Message)

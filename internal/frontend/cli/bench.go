@@ -97,7 +97,7 @@ func newBenchCmd(a *App) *cobra.Command {
 			// the run.
 			p.Load.Customers = max(loadtest.MaxCustomers/max(p.Load.Clients, 1), loadtest.DefaultCustomers)
 		}
-		return a.runBench(cmd.Context(), p)
+		return runBench(cmd.Context(), a, p)
 	}
 	cmd.Example = "  raftbank bench --spawn --workload shop --batch 1000 --in-flight 4\n" +
 		"  raftbank bench --spawn --workload cards --in-flight 256 --rate 1000\n" +
@@ -150,7 +150,7 @@ func bankFlags(f *pflag.FlagSet, b *benchBankArgs) {
 }
 
 // runBench runs one load and prints its result.
-func (a *App) runBench(ctx context.Context, p benchArgs) error {
+func runBench(ctx context.Context, a *App, p benchArgs) error {
 	if p.Load.Seed == 0 {
 		p.Load.Seed, p.Drawn = uint64(rand.Uint32()), true
 	}
@@ -160,7 +160,7 @@ func (a *App) runBench(ctx context.Context, p benchArgs) error {
 			return err
 		}
 	}
-	result, err := a.benchOnce(ctx, p)
+	result, err := benchOnce(ctx, a, p)
 	if err != nil {
 		return exit.From(err)
 	}
@@ -168,11 +168,11 @@ func (a *App) runBench(ctx context.Context, p benchArgs) error {
 		err = result.Error
 	}
 	keepBenchResult(ctx, result)
-	return a.answer(result, &result.Error, err, func(w io.Writer) { a.benchTables(w, result) })
+	return a.answer(result, &result.Error, err, func(w io.Writer) { benchTables(a, w, result) })
 }
 
 // benchOnce runs one load on a running or a spawned bank.
-func (a *App) benchOnce(ctx context.Context, p benchArgs) (result *report.Bench, err error) {
+func benchOnce(ctx context.Context, a *App, p benchArgs) (result *report.Bench, err error) {
 	topology := a.Topology
 	if p.Spawn {
 		if topology, err = benchTopology(p.Bank); err != nil {
@@ -192,7 +192,7 @@ func (a *App) benchOnce(ctx context.Context, p benchArgs) (result *report.Bench,
 	var own *sandbox.Bank
 	if p.Spawn {
 		var end func()
-		own, end, err = a.spawnBank(ctx, p, topology)
+		own, end, err = spawnBank(ctx, a, p, topology)
 		defer end()
 		if err != nil {
 			return nil, err
@@ -209,7 +209,7 @@ func (a *App) benchOnce(ctx context.Context, p benchArgs) (result *report.Bench,
 		}
 		defer stop()
 	}
-	result, err = a.measure(ctx, p, topology, own)
+	result, err = measure(ctx, a, p, topology, own)
 	if err != nil {
 		return nil, errors.Join(own.Died(), err)
 	}
@@ -218,7 +218,7 @@ func (a *App) benchOnce(ctx context.Context, p benchArgs) (result *report.Bench,
 
 // measure runs the load against a running bank, and then checks the bank. A failed check is
 // reported in the result's Error. own is nil unless this process spawned the bank.
-func (a *App) measure(ctx context.Context, p benchArgs, t *shard.Topology, own *sandbox.Bank) (*report.Bench, error) {
+func measure(ctx context.Context, a *App, p benchArgs, t *shard.Topology, own *sandbox.Bank) (*report.Bench, error) {
 	token := ""
 	if own == nil {
 		var err error
@@ -240,12 +240,12 @@ func (a *App) measure(ctx context.Context, p benchArgs, t *shard.Topology, own *
 		}
 	}
 	bank.Processes, bank.Dirs = own.PIDs(), own.DataDirs()
-	target, stop, err := a.benchTarget(ctx, p, t, bank)
+	target, stop, err := benchTarget(ctx, a, p, t, bank)
 	if err != nil {
 		return nil, err
 	}
 	defer stop()
-	measured, err := loadtest.Run(ctx, target, t, p.Load, a.benchProgress)
+	measured, err := loadtest.Run(ctx, target, t, p.Load, func(p loadtest.Progress) { benchProgress(a, p) })
 	a.progress("")
 	if err != nil {
 		return nil, err
@@ -271,7 +271,7 @@ func (a *App) measure(ctx context.Context, p benchArgs, t *shard.Topology, own *
 			a.notef("the restart was not measured: %v", err)
 		}
 	}
-	a.benchCheck(ctx, bank.Check, &result, own.Died)
+	benchCheck(ctx, a, bank.Check, &result, own.Died)
 	return &result, nil
 }
 
@@ -294,7 +294,7 @@ func startProfile(name string) (stop func(), err error) {
 }
 
 // benchProgress shows the progress of a run.
-func (a *App) benchProgress(p loadtest.Progress) {
+func benchProgress(a *App, p loadtest.Progress) {
 	done := p.Elapsed.Seconds() / p.Whole.Seconds()
 	if p.Transfers > 0 {
 		done = max(done, float64(p.Committed)/float64(p.Transfers))

@@ -16,7 +16,7 @@ const benchCheckWait = 60 * time.Second
 // benchCheck checks the bank after a run, and stores the verdict and any failure in result. It
 // repeats an inconclusive check for up to benchCheckWait. died returns an error if a spawned server
 // has exited, in which case the check is not repeated.
-func (a *App) benchCheck(ctx context.Context, ask func(context.Context) (client.Check, error), result *report.Bench, died func() error) {
+func benchCheck(ctx context.Context, a *App, ask func(context.Context) (client.Check, error), result *report.Bench, died func() error) {
 	if ctx.Err() != nil {
 		result.CheckNote = noteInterrupted
 		result.Error = verdictOf(result, died())

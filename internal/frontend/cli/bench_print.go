@@ -13,7 +13,7 @@ import (
 )
 
 // benchTables prints a result in any format other than JSON.
-func (a *App) benchTables(w io.Writer, r *report.Bench) {
+func benchTables(a *App, w io.Writer, r *report.Bench) {
 	var rows [][]string
 	for _, k := range r.Kinds {
 		row := kindRow(k)

@@ -20,7 +20,7 @@ import (
 )
 
 // spawnBank starts a bank for one run. The caller must call end, even after an error.
-func (a *App) spawnBank(ctx context.Context, p benchArgs, t *shard.Topology) (b *sandbox.Bank, end func(), err error) {
+func spawnBank(ctx context.Context, a *App, p benchArgs, t *shard.Topology) (b *sandbox.Bank, end func(), err error) {
 	b, end, err = sandbox.New(p.Bank.DataDir, t)
 	if err != nil {
 		return nil, end, err
@@ -73,7 +73,7 @@ func benchTopology(b benchBankArgs) (*shard.Topology, error) {
 
 // benchTarget prepares a bank for the workload, and returns what the load is sent to. With --http
 // that is a client server in this process, on a free loopback port, until stop is called.
-func (a *App) benchTarget(ctx context.Context, p benchArgs, t *shard.Topology, bank *loadtest.Bank) (target loadtest.Target, stop func(), err error) {
+func benchTarget(ctx context.Context, a *App, p benchArgs, t *shard.Topology, bank *loadtest.Bank) (target loadtest.Target, stop func(), err error) {
 	if p.Load.Workload.Named() {
 		a.notef("opening the accounts of %s", human.Plural(cmp.Or(p.Load.Customers, loadtest.DefaultCustomers), "customer"))
 		if err := bank.OpenShop(ctx); err != nil {

@@ -68,9 +68,9 @@ func benchSample() *report.Bench {
 
 func TestBenchTables(t *testing.T) {
 	var out strings.Builder
-	a := NewApp(nil, &out, &out)
+	a := newApp(nil, &out, &out)
 	a.Format, a.NoColor = output.Table, true
-	a.benchTables(&out, benchSample())
+	benchTables(a, &out, benchSample())
 	const want = `raftbank: 1 client, batches of 1, 1 in flight each, target rate 2000/s, 100 % cross-shard, 1 hot account, 5 % reads; 2 shards x 3 replicas, 3,000 accounts; seed 7
   kind   per second  committed  refused    mean     p50     p95     p99     max
   cross       1,234     12,345        2  0.8 ms  0.8 ms  1.2 ms  2.5 ms  9.0 ms
@@ -137,7 +137,7 @@ func TestBenchRepeatsAnIncompleteCheck(t *testing.T) {
 	ok := true
 	whole := client.Check{OK: &ok, Shards: []client.ShardCheck{{HashesOK: &ok}}}
 	var errs strings.Builder
-	a := NewApp(nil, io.Discard, &errs)
+	a := newApp(nil, io.Discard, &errs)
 	looks := 0
 	ask := func(context.Context) (client.Check, error) {
 		if looks++; looks < 2 {
@@ -148,7 +148,7 @@ func TestBenchRepeatsAnIncompleteCheck(t *testing.T) {
 	r := &report.Bench{Config: report.BenchConfig{Spawned: true, Replicas: 3}}
 
 	// The first check is incomplete, and the second succeeds.
-	a.benchCheck(t.Context(), ask, r, func() error { return nil })
+	benchCheck(t.Context(), a, ask, r, func() error { return nil })
 	require.Equal(t, 2, looks)
 	require.Nil(t, r.Error)
 	require.True(t, *r.HashesOK)
@@ -156,13 +156,13 @@ func TestBenchRepeatsAnIncompleteCheck(t *testing.T) {
 
 	// With a dead server, there is no second check.
 	looks = 0
-	a.benchCheck(t.Context(), ask, r, func() error { return errors.New("server 3 ended") })
+	benchCheck(t.Context(), a, ask, r, func() error { return errors.New("server 3 ended") })
 	require.Equal(t, 1, looks)
 	require.NotNil(t, r.Error)
 
 	// If the check fails, the note has the cause.
 	ask = func(context.Context) (client.Check, error) { return client.Check{}, errors.New("closed") }
-	a.benchCheck(t.Context(), ask, r, func() error { return nil })
+	benchCheck(t.Context(), a, ask, r, func() error { return nil })
 	require.NotNil(t, r.Error)
 	require.Contains(t, r.CheckNote, "closed")
 }
@@ -180,7 +180,7 @@ func TestBenchCheckKeepsFindingsAfterATimeout(t *testing.T) {
 			return client.Check{}, ctx.Err()
 		}
 		r := &report.Bench{Config: report.BenchConfig{Spawned: true, Replicas: 3}}
-		NewApp(nil, io.Discard, io.Discard).benchCheck(t.Context(), ask, r, func() error { return nil })
+		benchCheck(t.Context(), newApp(nil, io.Discard, io.Discard), ask, r, func() error { return nil })
 
 		// The total stays confirmed.
 		require.Equal(t, 3, looks)
@@ -198,11 +198,11 @@ func TestBenchCheckKeepsFindingsAfterATimeout(t *testing.T) {
 func TestInterruptedBench(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	a := NewApp(nil, io.Discard, io.Discard)
+	a := newApp(nil, io.Discard, io.Discard)
 	r := &report.Bench{Seconds: 1.25, Config: report.BenchConfig{Spawned: true, DurationMs: 10_000}}
 
 	// An interruption of the load leaves a partial result.
-	a.benchCheck(ctx, nil, r, func() error { return nil })
+	benchCheck(ctx, a, nil, r, func() error { return nil })
 	require.NotNil(t, r.Error)
 	require.Equal(t, exit.Interrupted, exit.Wrap(r.Error).Code)
 	require.Contains(t, r.Error.Message, "after 1.2 s of 10.0 s; the result is partial")
@@ -213,7 +213,7 @@ func TestInterruptedBench(t *testing.T) {
 		cancel()
 		return client.Check{Note: "not comparable"}, nil
 	}
-	a.benchCheck(ctx, ask, r, func() error { return nil })
+	benchCheck(ctx, a, ask, r, func() error { return nil })
 	require.NotNil(t, r.Error)
 	require.Equal(t, exit.CodeInterrupted, r.Error.Code)
 }

@@ -31,7 +31,7 @@ type book struct {
 
 // newBook begins a book, unless path is empty. The file gets its name only when it is complete,
 // because account import could not tell a partial file from a complete one. Error: usage.
-func (a *App) newBook(path string) (*book, error) {
+func newBook(a *App, path string) (*book, error) {
 	switch path {
 	case "":
 		return nil, nil

@@ -141,7 +141,7 @@ func (b booksCommands) heading(w io.Writer, title string, h *client.ReportHead) 
 // balance prints an account's balance by effective date.
 func (b booksCommands) balance(ctx context.Context, word string, p client.Period, knownAt string) error {
 	a, v := b.app, report.DatedBalances{Account: word}
-	p, err := a.knownAt(p, knownAt)
+	p, err := withKnownAt(a, p, knownAt)
 	if err == nil {
 		v.Balances, err = ask(ctx, a, func(c backend) (balances []client.DatedBalance, _ error) {
 			account, err := a.accountOf(ctx, c, word)

@@ -23,7 +23,7 @@ func TestOnlySlowReportsShowProgress(t *testing.T) {
 			t.Skip(err)
 		}
 		defer user.Close()
-		a := NewApp(strings.NewReader(""), io.Discard, program)
+		a := newApp(strings.NewReader(""), io.Discard, program)
 		a.Getenv = func(string) string { return "" }
 		a.connect = func(clienthook.Hook, client.Options) (backend, error) { return staysOpen{c}, nil }
 		now := time.Now()
@@ -31,7 +31,7 @@ func TestOnlySlowReportsShowProgress(t *testing.T) {
 			now = now.Add(pageTime)
 			return now
 		}
-		require.Equal(t, exit.OK, a.main(t.Context(), []string{"books", report}))
+		require.Equal(t, exit.OK, Run(t.Context(), a, []string{"books", report}))
 		require.NoError(t, program.Close())
 		text, _ := io.ReadAll(user) // reading a closed terminal ends with an error
 		return string(text)

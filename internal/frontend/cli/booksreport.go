@@ -119,7 +119,7 @@ func (f *reportFlags) complete(a *App) (err error) {
 			return err
 		}
 	}
-	f.Period, err = a.knownAt(f.Period, f.knownAt)
+	f.Period, err = withKnownAt(a, f.Period, f.knownAt)
 	return err
 }
 

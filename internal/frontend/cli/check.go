@@ -35,7 +35,7 @@ func newCheckCmd(a *App) *cobra.Command {
 			"company accounts add up to zero. The sums are exact only while no transfers run, so it waits up to 10 seconds for the "+
 			"bank to be idle. Use raftbank audit to check the sums under load.\n\n"+
 			"Exit codes: 0 the check passed, 4 the bank was not idle or a cluster has no majority, 7 a violation was found.",
-		func(ctx context.Context, _ []string) error { return a.runCheck(ctx) }))
+		func(ctx context.Context, _ []string) error { return runCheck(ctx, a) }))
 	check.AddCommand(newCheckIDsCmd(a), newCheckStorageCmd(a))
 	return check
 }
@@ -52,9 +52,9 @@ func newAuditCmd(a *App) *cobra.Command {
 			"Exit codes: 0 the totals are correct, 4 no snapshot could be taken or the time did not become final, 7 a total is wrong.",
 		func(ctx context.Context, _ []string) error {
 			if at != "" {
-				return a.auditAt(ctx, at, wait, books)
+				return auditAt(ctx, a, at, wait, books)
 			}
-			return a.runAudit(ctx, books)
+			return runAudit(ctx, a, books)
 		})
 	cmd.Example = "  raftbank audit\n  raftbank audit --at 2026-12-31 --accounts closing.csv"
 	cmd.Flags().StringVar(&at, "at", "", "close the books"+atUsage)
@@ -76,7 +76,7 @@ type bankTotal struct {
 
 // totalText prints t. It shows the expected total only after a violation, so that a healthy bank
 // does not seem to have lost money.
-func (a *App) totalText(w io.Writer, t bankTotal) {
+func totalText(a *App, w io.Writer, t bankTotal) {
 	word, verdict := t.note, ""
 	switch {
 	case t.ok == nil:
@@ -110,16 +110,16 @@ func checkFailure(e *client.Error) error {
 }
 
 // runCheck prints the conservation check.
-func (a *App) runCheck(ctx context.Context) error {
+func runCheck(ctx context.Context, a *App) error {
 	v, err := ask(ctx, a, func(c backend) (client.Check, error) { return c.CheckConservation(ctx) })
 	if err != nil {
 		return a.answer(&v, &v.Error, err, nil)
 	}
-	return a.answer(&v, &v.Error, checkFailure(v.Error), func(w io.Writer) { a.checkTable(w, v) })
+	return a.answer(&v, &v.Error, checkFailure(v.Error), func(w io.Writer) { checkTable(a, w, v) })
 }
 
 // checkTable prints one row per cluster in the table format, and otherwise one per replica.
-func (a *App) checkTable(w io.Writer, v client.Check) {
+func checkTable(a *App, w io.Writer, v client.Check) {
 	t := bankTotal{ok: v.OK, total: v.Total, expected: v.Expected, note: v.Note, moving: "No money is in transit."}
 	t.lead(a.Topology, v.Totals)
 	var rows [][]string
@@ -129,7 +129,7 @@ func (a *App) checkTable(w io.Writer, v client.Check) {
 			row := []string{sh.Cluster, fmt.Sprint(s.Server), "down", "", "", "", "", "", ""}
 			if s.Up {
 				up++
-				own := a.totalIn(s.Totals, t.currency)
+				own := totalIn(a, s.Totals, t.currency)
 				row = append(row[:2], "follower", fmt.Sprint(s.Applied), fmt.Sprint(s.Prepared), own.Customers, own.Bank, s.Hash.State, verdict(sh.HashesOK, "yes", "no"))
 				if s.Leader {
 					row[2] = "leader"
@@ -144,11 +144,11 @@ func (a *App) checkTable(w io.Writer, v client.Check) {
 		if sh.Note != "" {
 			text += ". " + sh.Note
 		}
-		t.rows = append(t.rows, [3]string{sh.Cluster, a.totalIn(sh.Totals, t.currency).Customers, text})
+		t.rows = append(t.rows, [3]string{sh.Cluster, totalIn(a, sh.Totals, t.currency).Customers, text})
 	}
 	if a.Format == output.Table {
-		a.totalText(w, t)
-		a.otherTotals(w, v.Totals, t.currency)
+		totalText(a, w, t)
+		otherTotals(a, w, v.Totals, t.currency)
 		if len(v.Shards) > 1 { // one cluster accepts an id only once
 			a.notef("to look for ids that have paid more than once, run: raftbank check ids")
 		}
@@ -182,7 +182,7 @@ func difference(a, b string) string {
 }
 
 // totalIn returns the total in one currency, with decimal amounts.
-func (a *App) totalIn(totals []client.Total, currency string) client.Total {
+func totalIn(a *App, totals []client.Total, currency string) client.Total {
 	for _, t := range totals {
 		if t.Currency == currency {
 			t.Customers, t.Bank = a.decimals(t.Customers, client.Currency(currency)), a.decimals(t.Bank, client.Currency(currency))
@@ -194,7 +194,7 @@ func (a *App) totalIn(totals []client.Total, currency string) client.Total {
 
 // otherTotals prints what customers hold in the currencies that the table omits. It also names the
 // table's currency, leading, unless that is the currency of the founding accounts.
-func (a *App) otherTotals(w io.Writer, totals []client.Total, leading string) {
+func otherTotals(a *App, w io.Writer, totals []client.Total, leading string) {
 	if leading != a.Topology.Currency.String() {
 		_, _ = fmt.Fprintf(w, "  these amounts are in %s\n", leading)
 	}
@@ -225,8 +225,8 @@ func verdict(ok *bool, yes, no string) string {
 }
 
 // runAudit prints the total at one cut.
-func (a *App) runAudit(ctx context.Context, books string) error {
-	out, err := a.newBook(books)
+func runAudit(ctx context.Context, a *App, books string) error {
+	out, err := newBook(a, books)
 	if err != nil {
 		return err
 	}
@@ -248,7 +248,7 @@ func (a *App) runAudit(ctx context.Context, books string) error {
 		own := *a
 		own.Out, a = a.Err, &own
 	}
-	return a.answer(&v, &v.Error, err, func(w io.Writer) { a.auditTable(w, v) })
+	return a.answer(&v, &v.Error, err, func(w io.Writer) { auditTable(a, w, v) })
 }
 
 // accountsIn returns how many customer accounts the clusters have in a currency. It returns "" if a
@@ -269,7 +269,7 @@ func accountsIn(currency string, shards ...client.ShardAudit) string {
 }
 
 // auditTable prints one row per cluster and their sum.
-func (a *App) auditTable(w io.Writer, v client.Audit) {
+func auditTable(a *App, w io.Writer, v client.Audit) {
 	t := bankTotal{ok: v.OK, total: v.Total, expected: v.Expected, moving: "No money was in transit."}
 	t.lead(a.Topology, v.Totals)
 	moving := v.InFlight
@@ -285,11 +285,11 @@ func (a *App) auditTable(w io.Writer, v client.Audit) {
 			money := func(n string) string { return a.decimals(n, client.Currency(t.Currency)) }
 			rows = append(rows, []string{s.Cluster, t.Currency, accountsIn(t.Currency, s), money(t.Customers), money(t.Bank), money(t.In), money(t.Out), fmt.Sprint(s.Unfinished), fmt.Sprint(s.CutIndex)})
 		}
-		t.rows = append(t.rows, [3]string{s.Cluster, a.totalIn(s.Totals, t.currency).Customers, "cut at entry " + human.Count(s.CutIndex)})
+		t.rows = append(t.rows, [3]string{s.Cluster, totalIn(a, s.Totals, t.currency).Customers, "cut at entry " + human.Count(s.CutIndex)})
 	}
 	if a.Format == output.Table {
-		a.totalText(w, t)
-		a.otherTotals(w, v.Totals, t.currency)
+		totalText(a, w, t)
+		otherTotals(a, w, v.Totals, t.currency)
 		took := (time.Duration(v.DurationUs) * time.Microsecond).Round(100 * time.Microsecond)
 		_, _ = fmt.Fprintf(w, "  cut %d, taken in %s and %s\n", v.Epoch, took, human.Plural(v.Retries+1, "attempt"))
 		return

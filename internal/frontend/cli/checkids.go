@@ -29,12 +29,12 @@ func newCheckIDsCmd(a *App) *cobra.Command {
 			if v.More && a.Format.IsSpreadsheet() {
 				err = exit.Errorf(client.CodeUnavailable, "the list is incomplete").Hint("to see its first ids, use -o table or -o json")
 			}
-			return a.answerList(&v, &v.Error, err, func(w io.Writer) { a.reusedIDsTable(w, v) })
+			return a.answerList(&v, &v.Error, err, func(w io.Writer) { reusedIDsTable(a, w, v) })
 		})
 }
 
 // reusedIDsTable prints one row per id, and the warning.
-func (a *App) reusedIDsTable(w io.Writer, v client.IDCheck) {
+func reusedIDsTable(a *App, w io.Writer, v client.IDCheck) {
 	if len(v.Reused) == 0 && a.Format == output.Table {
 		_, _ = fmt.Fprintf(w, "  no id has paid more than once (payments checked: %s)\n", human.Count(v.Payments))
 		return

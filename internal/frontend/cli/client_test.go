@@ -70,7 +70,7 @@ func (b *slowStatus) Status(ctx context.Context) (client.Status, error) {
 // TestServe runs a client server without a shell until its context ends.
 func TestServe(t *testing.T) {
 	var out, errs bytes.Buffer
-	a := NewApp(strings.NewReader(""), &out, &errs)
+	a := newApp(strings.NewReader(""), &out, &errs)
 	a.Getenv = func(string) string { return "" }
 	ctx, stop := context.WithCancel(t.Context())
 	free, err := freeport.Take(1)
@@ -83,7 +83,7 @@ func TestServe(t *testing.T) {
 		stop() // simulates a signal
 		return b, nil
 	}
-	if code := a.main(ctx, []string{"client", "--serve", "--port", fmt.Sprint(port), "--metrics", "127.0.0.1:0"}); code != 0 {
+	if code := Run(ctx, a, []string{"client", "--serve", "--port", fmt.Sprint(port), "--metrics", "127.0.0.1:0"}); code != 0 {
 		t.Errorf("exit %d; want 0", code)
 	}
 	if b.err != nil {

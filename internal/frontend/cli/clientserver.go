@@ -77,13 +77,13 @@ func newClientCmd(a *App) *cobra.Command {
 		if err := c.SignOn.parse(); err != nil {
 			return err
 		}
-		return a.runClient(cmd.Context(), c)
+		return runClient(cmd.Context(), a, c)
 	}
 	return cmd
 }
 
 // runClient serves the port and runs the shell.
-func (a *App) runClient(ctx context.Context, c clientArgs) error {
+func runClient(ctx context.Context, a *App, c clientArgs) error {
 	stderr, logTo := a.Err, requestLogOff
 	if c.Serve {
 		a.steady(c.LogFormat)
@@ -105,7 +105,7 @@ func (a *App) runClient(ctx context.Context, c clientArgs) error {
 	if err != nil {
 		return err
 	}
-	authority, err := a.portAuthority(c)
+	authority, err := portAuthority(a, c)
 	if err != nil {
 		return err
 	}
@@ -128,13 +128,13 @@ func (a *App) runClient(ctx context.Context, c clientArgs) error {
 	if file := a.TokenFile; file != "" {
 		port.Latest = func() (string, error) { return readTokenFile(file) }
 	}
-	server, stop, err := a.serveClient(port)
+	server, stop, err := serveClient(a, port)
 	if err != nil {
 		return err
 	}
 	defer stop()
 	// An unresponsive server delays this check, so the port is already being served.
-	if err := a.checkAdmitted(ctx); err != nil {
+	if err := checkAdmitted(ctx, a); err != nil {
 		return err
 	}
 	if err := port.Key.CheckStart(token); err != nil {
@@ -167,7 +167,7 @@ func (a *App) runClient(ctx context.Context, c clientArgs) error {
 	}
 	a.notef("%s. Type help for the commands", greeting)
 	a.notef("web console: %s", port.ConsoleURL())
-	if code := a.runShell(ctx, c.StopOnError); code != exit.OK {
+	if code := runShell(ctx, a, c.StopOnError); code != exit.OK {
 		return exit.Reported(code)
 	}
 	return nil
@@ -175,7 +175,7 @@ func (a *App) runClient(ctx context.Context, c clientArgs) error {
 
 // checkAdmitted fails if a server rejects the token, or requires one and none was given, because
 // every request would then fail. Servers that are down are not an error: they may start later.
-func (a *App) checkAdmitted(ctx context.Context) error {
+func checkAdmitted(ctx context.Context, a *App) error {
 	c, done, err := a.open(clienthook.Hook{})
 	if err != nil {
 		return err
@@ -189,7 +189,7 @@ func (a *App) checkAdmitted(ctx context.Context) error {
 
 // portAuthority returns the bank's key, which token holders pin, or nil if the port does not use
 // it. With --tls-cert the key is optional.
-func (a *App) portAuthority(c clientArgs) (*keys.Authority, error) {
+func portAuthority(a *App, c clientArgs) (*keys.Authority, error) {
 	if token, err := a.token(); err != nil || token == "" || c.TLS.PlainHTTP {
 		return nil, err
 	}
@@ -204,7 +204,7 @@ func (a *App) portAuthority(c clientArgs) (*keys.Authority, error) {
 }
 
 // serveClient opens the session's client and its port. stop ends both.
-func (a *App) serveClient(o clientserver.Options) (server *clientserver.Server, stop func(), err error) {
+func serveClient(a *App, o clientserver.Options) (server *clientserver.Server, stop func(), err error) {
 	listener, err := o.Listen()
 	if err != nil {
 		return nil, nil, portError(o.Port, err)

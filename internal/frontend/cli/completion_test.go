@@ -20,9 +20,9 @@ func TestCompletionWithoutDescriptions(t *testing.T) {
 // collector would take most of their time.
 func TestFinishedCommandIsFreed(t *testing.T) {
 	run := func() weak.Pointer[App] {
-		a := NewApp(strings.NewReader(""), io.Discard, io.Discard)
+		a := newApp(strings.NewReader(""), io.Discard, io.Discard)
 		a.Getenv = func(string) string { return "" }
-		if code := a.main(context.Background(), []string{"version"}); code != 0 {
+		if code := Run(context.Background(), a, []string{"version"}); code != 0 {
 			t.Fatalf("exit code %d; want 0", code)
 		}
 		return weak.Make(a)

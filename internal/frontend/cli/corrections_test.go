@@ -7,8 +7,8 @@ import (
 	"raftbank/internal/frontend/cli/exit"
 )
 
-// advice runs a line, and returns the commands that it recommends.
-func (b reversalBank) advice(code int, line string) (commands []string) {
+// adviceOf runs a line, and returns the commands that it recommends.
+func adviceOf(b reversalBank, code int, line string) (commands []string) {
 	b.Helper()
 	got, out := runLine(b.T, b.c, line)
 	for _, match := range regexp.MustCompile(`[:;] raftbank ((?:[^;"\n]|"@[\w:]+")+)`).FindAllStringSubmatch(out, -1) {
@@ -24,14 +24,14 @@ func TestAdviceAboutCompanyPartsIsSafeToFollow(t *testing.T) {
 	b := reversalBank{t, booksBank(t)}
 	b.want(exit.OK, "transfer @world bob:wallet 119000")
 	b.want(exit.OK, "transfer bob:wallet @revenue:usage 119000 + @revenue:usage @vat 19000 --currency EUR --id s1")
-	first, second := b.advice(exit.OK, "refund s1 11900 -o table"), b.advice(exit.OK, "refund s1 11.90")
+	first, second := adviceOf(b, exit.OK, "refund s1 11900 -o table"), adviceOf(b, exit.OK, "refund s1 11.90")
 	for range 2 {
 		b.want(exit.OK, first[0])
 		b.want(exit.OK, second[0])
 	}
 	b.want(exit.OK, "get-transfer s1 -o json", `"refunded":["1191190","190190"]`)
 	b.want(exit.OK, "refund s1 0.01", "No share of them is due")
-	b.want(exit.OK, b.advice(exit.OK, "reverse s1")[0])
+	b.want(exit.OK, adviceOf(b, exit.OK, "reverse s1")[0])
 	b.want(exit.OK, "get-transfer s1 -o json", `"refunded":["11900000","1900000"]`)
 }
 
@@ -75,10 +75,10 @@ func TestImportSaysHowToCorrectABalance(t *testing.T) {
 		b.want(exit.Refused, right+flag, "already imported")
 		b.want(exit.Refused, "account import "+b.file("ana:wallet,EUR,5\n")+flag, "did not come from an import")
 	}
-	for _, command := range b.advice(exit.Refused, right) {
+	for _, command := range adviceOf(b, exit.Refused, right) {
 		b.want(exit.OK, command)
 	}
-	for _, command := range b.advice(exit.Refused, right) {
+	for _, command := range adviceOf(b, exit.Refused, right) {
 		runLine(t, b.c, command)
 	}
 	b.want(exit.OK, wrong, "skipping 1 balance")

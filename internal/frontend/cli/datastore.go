@@ -40,7 +40,7 @@ func newDatastoreCmd(a *App) *cobra.Command {
 			case q.Limit <= 0:
 				return exit.Usagef("--limit must be positive: %d", q.Limit).Hint("to show all rows, use --all")
 			}
-			return a.runDatastore(ctx, server, q)
+			return runDatastore(ctx, a, server, q)
 		})
 	cmd.Example = "  raftbank datastore --server 3 --limit 10\n  raftbank datastore --id 01J9ZQ6X3K4M8N2P5R7T9V1W3Y"
 	f := cmd.Flags()
@@ -55,7 +55,7 @@ func newDatastoreCmd(a *App) *cobra.Command {
 }
 
 // runDatastore prints the committed rows of one server, or of all servers if server is 0.
-func (a *App) runDatastore(ctx context.Context, server int, q client.DatastoreQuery) error {
+func runDatastore(ctx context.Context, a *App, server int, q client.DatastoreQuery) error {
 	var v client.Datastore
 	var err error
 	if server != 0 {
@@ -85,18 +85,18 @@ func (a *App) runDatastore(ctx context.Context, server int, q client.DatastoreQu
 			return err
 		}
 		if a.Format == output.Table {
-			err = e.serverTables(ctx, c, newest.Servers, q)
+			err = exportServerTables(ctx, e, c, newest.Servers, q)
 		} else {
 			e.beginWith(&v, "servers", ">server cluster "+datastoreColumns+" from_name to_name currency actor_by actor_via text time", "")
 			for _, s := range newest.Servers {
-				err = cmp.Or(err, e.serverRows(ctx, c, s, q))
+				err = cmp.Or(err, exportServerRows(ctx, e, c, s, q))
 			}
 		}
 		if !slices.ContainsFunc(newest.Servers, func(s client.ServerDatastore) bool { return s.Up }) {
 			if advice := foundingAdvice(ctx, c); advice != "" {
 				return exit.Temporaryf("the servers are waiting for %s", advice)
 			}
-			return a.noDatastore(c.Topology(), server, newest.Error)
+			return noDatastore(a, c.Topology(), server, newest.Error)
 		}
 		if a.Format.IsSpreadsheet() && err == nil {
 			return silentCluster(newest.Servers)
@@ -116,7 +116,7 @@ func silentCluster(servers []client.ServerDatastore) error {
 }
 
 // noDatastore reports that none of the servers that were asked has answered in full.
-func (a *App) noDatastore(t *shard.Topology, server int, found *client.Error) error {
+func noDatastore(a *App, t *shard.Topology, server int, found *client.Error) error {
 	s, cluster, ok := t.Server(shard.ServerID(server))
 	if !ok {
 		return a.noServerAtAll(found)
@@ -143,9 +143,9 @@ func rowsNote(s *client.ServerDatastore, shown int) string {
 
 const datastoreColumns = "#index >position #term kind id >from >to #amount outcome reason"
 
-// serverRows prints one server's rows, oldest first. s is the newest page. The table format has one
+// exportServerRows prints one server's rows, oldest first. s is the newest page. The table format has one
 // table per server; the other formats have one table for all.
-func (e *export) serverRows(ctx context.Context, c backend, s client.ServerDatastore, q client.DatastoreQuery) error {
+func exportServerRows(ctx context.Context, e *export, c backend, s client.ServerDatastore, q client.DatastoreQuery) error {
 	a := e.app
 	older, shown, err := planPages(ctx, c, &s, q)
 	newest := s.Entries
@@ -179,34 +179,34 @@ func (e *export) serverRows(ctx context.Context, c backend, s client.ServerDatas
 		for last > 0 && rows[last].Later {
 			last--
 		}
-		e.entries(ctx, c, &s, rows[:last])
+		exportEntries(ctx, e, c, &s, rows[:last])
 		held = rows[last:]
 	}
 	if err != nil {
-		e.entries(ctx, c, &s, held)
+		exportEntries(ctx, e, c, &s, held)
 		end := exit.Errorf(client.CodeUnavailable, "the rows of server %d of %s are incomplete: %v", s.Server, s.Cluster, err)
 		end.Err.Shard, end.Err.Phase, end.Err.Retryable = s.Shard, "read", true
 		return end.Hint("run the command again")
 	}
-	e.entries(ctx, c, &s, append(held, newest...))
+	exportEntries(ctx, e, c, &s, append(held, newest...))
 	return nil
 }
 
-// entries prints one page of a server's rows.
-func (e *export) entries(ctx context.Context, c backend, s *client.ServerDatastore, entries []client.Entry) {
+// exportEntries prints one page of a server's rows.
+func exportEntries(ctx context.Context, e *export, c backend, s *client.ServerDatastore, entries []client.Entry) {
 	if e.app.Format.IsJSON() {
 		for i := range entries {
 			e.item(&entries[i])
 		}
 		return
 	}
-	for _, row := range e.entryCells(ctx, c, s, entries) {
+	for _, row := range entryCells(ctx, e, c, s, entries) {
 		e.row(row)
 	}
 }
 
 // entryCells returns the cells of some of a server's rows.
-func (e *export) entryCells(ctx context.Context, c backend, s *client.ServerDatastore, entries []client.Entry) (rows [][]string) {
+func entryCells(ctx context.Context, e *export, c backend, s *client.ServerDatastore, entries []client.Entry) (rows [][]string) {
 	a := e.app
 	names := make([][2]string, len(entries))
 	var texts []*string

@@ -15,19 +15,19 @@ const indexFootnote = `
   such as a new leader's first, and repeats if one entry has several rows.
 `
 
-// serverTables prints a table for each server, all in one layout. After each cluster it says
+// exportServerTables prints a table for each server, all in one layout. After each cluster it says
 // whether the cluster's servers agree. servers has each server's newest page of rows.
-func (e *export) serverTables(ctx context.Context, c backend, servers []client.ServerDatastore, q client.DatastoreQuery) (err error) {
+func exportServerTables(ctx context.Context, e *export, c backend, servers []client.ServerDatastore, q client.DatastoreQuery) (err error) {
 	e.begin()
 	for i := range servers {
-		e.alignWith = append(e.alignWith, e.entryCells(ctx, c, &servers[i], servers[i].Entries)...)
+		e.alignWith = append(e.alignWith, entryCells(ctx, e, c, &servers[i], servers[i].Entries)...)
 	}
 	first := 0 // index of the current cluster's first server
 	for i, s := range servers {
 		if i > 0 && (i == first || len(servers[i-1].Entries) > 0) {
 			e.write([]byte("\n"))
 		}
-		err = cmp.Or(err, e.serverRows(ctx, c, s, q))
+		err = cmp.Or(err, exportServerRows(ctx, e, c, s, q))
 		if i+1 < len(servers) && servers[i+1].Shard == s.Shard {
 			continue
 		}

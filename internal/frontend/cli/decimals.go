@@ -28,8 +28,9 @@ type bankDecimals struct {
 	companyErr error
 }
 
-func (a *App) newBankDecimals() *bankDecimals {
-	return &bankDecimals{token: sync.OnceValues(a.token), byCode: map[client.Currency]decimalPlaces{}}
+// beginCommand forgets what an earlier command has learned from the bank.
+func (a *App) beginCommand() {
+	a.known = &bankDecimals{token: sync.OnceValues(a.token), byCode: map[client.Currency]decimalPlaces{}}
 }
 
 // decimalPlaces is a result of client.DecimalPlaces.
@@ -116,7 +117,7 @@ func (a *App) isCurrency(code string) bool {
 
 // warnWithdrawn warns about a new account in a currency that is no longer issued. It stays allowed,
 // because earlier releases allowed it and old books need it.
-func (a *App) warnWithdrawn(code client.Currency) {
+func warnWithdrawn(a *App, code client.Currency) {
 	if warning := withdrawnWarning(a.Topology, code); warning != "" {
 		a.notef("warning: %s", warning)
 	}

@@ -41,7 +41,7 @@ func newDemoCmd(a *App) *cobra.Command {
 			"There, Kill and Partition inject faults, and Grow adds a cluster while payments run. "+
 			"The console's page Consensus replays the messages that each command caused.\n\n"+
 			"When the demo exits, its servers stop and its data is removed. For a bank that keeps its data, use raftbank start.",
-		func(ctx context.Context, _ []string) error { return a.runDemo(ctx, d) })
+		func(ctx context.Context, _ []string) error { return runDemo(ctx, a, d) })
 	cmd.Example = "  raftbank demo\n" + scriptExample("demo --acts=false", "examples/lessons/2-kill-a-leader.txt")
 	// The demo brings its own configuration: a variable left by an earlier demo must not stop it.
 	cmd.Annotations = map[string]string{needsNoConfig: ""}
@@ -57,7 +57,7 @@ func newDemoCmd(a *App) *cobra.Command {
 }
 
 // runDemo starts a temporary bank, runs the tour, and then runs the shell.
-func (a *App) runDemo(ctx context.Context, args demoArgs) error {
+func runDemo(ctx context.Context, a *App, args demoArgs) error {
 	if a.ConfigPath != "" && a.ConfigPath != a.Getenv(envName("config")) {
 		return exit.Usagef("the demo uses its own configuration and does not accept --config").Hint("to run your own configuration, use: raftbank start --config FILE")
 	}
@@ -80,13 +80,13 @@ func (a *App) runDemo(ctx context.Context, args demoArgs) error {
 	}
 	a.Files, a.Topology = bank.Dir, bank.Topology()
 	served := clientserver.Options{Host: "127.0.0.1", Port: port, Certificate: certificate, Trace: true}
-	server, stop, err := a.serveClient(served)
+	server, stop, err := serveClient(a, served)
 	if err != nil {
 		return err
 	}
 	defer stop()
 	bank.Client = a.Client
-	d := a.newDemo(bank)
+	d := newDemo(a, bank)
 	d.Marketplace = args.Marketplace
 	defer d.ServeConsole(server.API, server.Console.Observe)()
 	announceDemo(d, args, served.ConsoleURL())
@@ -102,8 +102,8 @@ func (a *App) runDemo(ctx context.Context, args demoArgs) error {
 	if err != nil {
 		return err
 	}
-	failed := a.demoVerdict(&d.Report, args.Acts)
-	if code := a.runShell(ctx, args.StopOnError); code != exit.OK {
+	failed := demoVerdict(a, &d.Report, args.Acts)
+	if code := runShell(ctx, a, args.StopOnError); code != exit.OK {
 		return exit.Reported(code)
 	}
 	return failed
@@ -111,7 +111,7 @@ func (a *App) runDemo(ctx context.Context, args demoArgs) error {
 
 // newDemo returns a demo that runs the App's commands. With a JSON format the tour goes to Err, and
 // Out gets only the report. Any other format becomes a table, even in a pipe.
-func (a *App) newDemo(bank *sandbox.Bank) *demo.Demo {
+func newDemo(a *App, bank *sandbox.Bank) *demo.Demo {
 	d := &demo.Demo{Began: time.Now()}
 	a.Faults = struct {
 		sandbox.Faults
@@ -124,7 +124,7 @@ func (a *App) newDemo(bank *sandbox.Bank) *demo.Demo {
 	} else {
 		a.Format = output.Table
 	}
-	lines := tour.newShell()
+	lines := newShell(&tour)
 	history := scenes.NewHistory(bank)
 	bank.Observer = history
 	d.Options = demo.Options{
@@ -151,7 +151,7 @@ func announceDemo(d *demo.Demo, args demoArgs, console string) {
 }
 
 // demoVerdict returns an error if a check of the tour failed. With a JSON format it prints the report.
-func (a *App) demoVerdict(r *demo.Report, acts bool) error {
+func demoVerdict(a *App, r *demo.Report, acts bool) error {
 	var failed error
 	if len(r.Failures) > 0 {
 		failed = exit.Errorf(client.CodeViolation, "%s", r.Failures[0]).

@@ -34,7 +34,7 @@ import (
 
 // addDeprecated adds the commands and flags that only scripts written for earlier releases use.
 // They are hidden from --help. It runs after every current command has been added to root.
-func (a *App) addDeprecated(root *cobra.Command) {
+func addDeprecated(a *App, root *cobra.Command) {
 	find := func(name string) *cobra.Command {
 		cmd, _, err := root.Find([]string{name})
 		if err != nil || cmd == root {
@@ -42,12 +42,12 @@ func (a *App) addDeprecated(root *cobra.Command) {
 		}
 		return cmd
 	}
-	root.AddCommand(a.movedCommand("sim"))
-	find("check").AddCommand(a.movedCommand("check", "linearizability"))
-	find("bench").AddCommand(a.movedCommand("bench", "suite"), a.movedCommand("bench", "compare"), a.movedCommand("bench", "peers"))
+	root.AddCommand(movedCommand(a, "sim"))
+	find("check").AddCommand(movedCommand(a, "check", "linearizability"))
+	find("bench").AddCommand(movedCommand(a, "bench", "suite"), movedCommand(a, "bench", "compare"), movedCommand(a, "bench", "peers"))
 
-	a.addBenchFiles(find("bench"))
-	a.addStaleReads(find("get-transfer"))
+	addBenchFiles(a, find("bench"))
+	addStaleReads(a, find("get-transfer"))
 	addOnError(find("file-transfer"))
 	addLatePrepare(find("transfer"))
 	addHidden(find("server"), func(f *pflag.FlagSet) { // the command itself reads it
@@ -76,17 +76,17 @@ func around(cmd *cobra.Command, wrapper func(ctx context.Context, args []string,
 
 // movedCommand returns a hidden command that raftlab now implements. raftlab also parses its flags
 // and reads their environment variables.
-func (a *App) movedCommand(words ...string) *cobra.Command {
+func movedCommand(a *App, words ...string) *cobra.Command {
 	return &cobra.Command{
 		Use: words[len(words)-1], Short: "Deprecated: this command has moved to raftlab",
 		Hidden: true, DisableFlagParsing: true, Args: cobra.ArbitraryArgs,
 		Annotations: map[string]string{needsNoConfig: ""},
-		RunE:        func(cmd *cobra.Command, args []string) error { return a.forward(cmd.Context(), words, args) },
+		RunE:        func(cmd *cobra.Command, args []string) error { return forward(cmd.Context(), a, words, args) },
 	}
 }
 
 // forward runs a moved command in raftlab and ends with its exit code.
-func (a *App) forward(ctx context.Context, words, args []string) error {
+func forward(ctx context.Context, a *App, words, args []string) error {
 	self, err := os.Executable()
 	if err != nil {
 		return exit.Errorf(client.CodeInternal, "cannot find the path of this program: %v", err)
@@ -157,7 +157,7 @@ func keepBenchResult(ctx context.Context, r *report.Bench) {
 
 // addBenchFiles adds --json and --report to bench. The files are also written if the run failed or
 // was interrupted, as long as it has a result.
-func (a *App) addBenchFiles(cmd *cobra.Command) {
+func addBenchFiles(a *App, cmd *cobra.Command) {
 	var jsonFile, pageFile string
 	addHidden(cmd, func(f *pflag.FlagSet) {
 		f.StringVar(&jsonFile, "json", "", "Deprecated: use -o json. Write the result to `FILE` as JSON")
@@ -239,7 +239,7 @@ type staleReader interface {
 }
 
 // addStaleReads adds --stale and --server to get-transfer.
-func (a *App) addStaleReads(cmd *cobra.Command) {
+func addStaleReads(a *App, cmd *cobra.Command) {
 	var stale bool
 	var server int
 	addHidden(cmd, func(f *pflag.FlagSet) {
@@ -250,13 +250,13 @@ func (a *App) addStaleReads(cmd *cobra.Command) {
 		if !stale && server == 0 {
 			return run(ctx)
 		}
-		return a.runStaleTransfer(ctx, args[0], server)
+		return runStaleTransfer(ctx, a, args[0], server)
 	})
 }
 
 // runStaleTransfer prints what one server, or with server 0 any replica of each cluster, has
 // applied of a transfer.
-func (a *App) runStaleTransfer(ctx context.Context, word string, server int) error {
+func runStaleTransfer(ctx context.Context, a *App, word string, server int) error {
 	v := client.TransferRecord{ID: word}
 	id, err := a.knownID("transfer", word)
 	if err == nil && server != 0 {
@@ -288,12 +288,12 @@ func (a *App) runStaleTransfer(ctx context.Context, word string, server int) err
 			return a.answer(&v, &v.Error, err, nil)
 		}
 	}
-	return a.answer(&v, &v.Error, err, func(w io.Writer) { a.staleTransferTable(w, &v) })
+	return a.answer(&v, &v.Error, err, func(w io.Writer) { staleTransferTable(a, w, &v) })
 }
 
 // staleTransferTable prints the columns of version 0.1.0, the only release with these flags: first
 // the transfer, with "bank" as its cluster, then its rows on each cluster.
-func (a *App) staleTransferTable(w io.Writer, v *client.TransferRecord) {
+func staleTransferTable(a *App, w io.Writer, v *client.TransferRecord) {
 	rows := [][]string{{"bank", "", "", "", string(v.Kind), "", "", "", "", v.From, v.To, v.Amount, string(v.Outcome), string(v.Reason)}}
 	for _, s := range v.Shards {
 		if !s.Up {

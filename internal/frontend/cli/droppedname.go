@@ -19,7 +19,7 @@ var takesAccount = regexp.MustCompile(`\b(X Y AMT|ACCOUNT|account open NAME)\b`)
 
 // droppedArgumentNote returns droppedNameNote if a dropped name can explain why a command's
 // arguments are wrong, and otherwise "".
-func (a *App) droppedArgumentNote(cmd *cobra.Command, args []string) string {
+func droppedArgumentNote(a *App, cmd *cobra.Command, args []string) string {
 	if a.InShell {
 		return ""
 	}
@@ -35,7 +35,7 @@ func (a *App) droppedArgumentNote(cmd *cobra.Command, args []string) string {
 }
 
 // droppedValueNote returns droppedNameNote if err says that a flag lacks its account, and otherwise "".
-func (a *App) droppedValueNote(err error) string {
+func droppedValueNote(a *App, err error) string {
 	var missing *pflag.ValueRequiredError
 	if a.InShell || !errors.As(err, &missing) || !isAccountFlag(missing.GetFlag()) {
 		return ""

@@ -43,7 +43,7 @@ func TestSavedOnWindows(t *testing.T) {
 			return data
 		}
 		s, _, notes := scriptShell(t, saved("Transfer 3 1003 4 --reference Café\nTransfer 5 6 1\n"))
-		s.runShell(t.Context(), false)
+		runShell(t.Context(), s, false)
 		if sent := s.Client.(*memBank).sent; len(sent) != 2 || sent[0].Note.Reference != "Café" {
 			t.Errorf("%v: the script sent %+v: %s; want 2 transfers, the first with the reference Café", enc, sent, notes)
 		}
@@ -65,7 +65,7 @@ func TestSavedOnWindows(t *testing.T) {
 
 func TestScriptStopsAtLongLine(t *testing.T) {
 	s, out, notes := scriptShell(t, "Transfer 1 2 1\n"+strings.Repeat("x", 2e6)+"\nTransfer 1 2 1\n")
-	code := s.runShell(t.Context(), false)
+	code := runShell(t.Context(), s, false)
 	require.Equal(t, exit.Usage, code)
 	require.Len(t, s.Client.(*memBank).sent, 1)
 	require.LessOrEqual(t, out.Len(), 1000)

@@ -31,7 +31,7 @@ func newEraseCmd(a *App) *cobra.Command {
 			"The text remains in the Raft logs until they are overwritten, which takes up to about 256 MiB of new "+
 			"entries (1 GiB with a million accounts), and longer while a server is down. It also remains in backups. To remove it there, take a new "+
 			"backup, and then run \"raftbank backup prune\". If you restore a backup from before the erasure, erase the text again.",
-		func(ctx context.Context, args []string) error { return a.erase(ctx, args, accounts, statementOnly) })
+		func(ctx context.Context, args []string) error { return erase(ctx, a, args, accounts, statementOnly) })
 	cmd.Args = cobra.ArbitraryArgs
 	cmd.Example = "  raftbank erase order-4711:1 booking-12\n  raftbank erase --account user-42:eur --account user-57:eur"
 	cmd.Flags().StringArrayVar(&accounts, "account", nil, "erase the metadata of `ACCOUNT` and the text of its transfers and holds; may be repeated")
@@ -39,7 +39,7 @@ func newEraseCmd(a *App) *cobra.Command {
 	return cmd
 }
 
-func (a *App) erase(ctx context.Context, words, accounts []string, statementOnly bool) error {
+func erase(ctx context.Context, a *App, words, accounts []string, statementOnly bool) error {
 	if slices.Equal(accounts, []string{""}) { // an empty value means that the flag is not set
 		accounts = nil
 	}

@@ -315,7 +315,7 @@ func (b *plantedBank) readPages(all readings, target string) {
 
 func (b *plantedBank) readCommands(all readings) {
 	read := func(line string) {
-		code, text := runLine(b.T, connected{Client: b.client}, line)
+		code, text := runLine(b.T, b.client, line)
 		all.add("command", line, text)
 		if code != 0 && code != 3 { // 3: the transfer was refused
 			b.Errorf("%s: exit %d: %s", line, code, text)

@@ -37,7 +37,7 @@ func newEventsCmd(a *App) *cobra.Command {
 			for _, t := range types {
 				q.Types = append(q.Types, client.EventType(t))
 			}
-			return a.listEvents(ctx, q, limit)
+			return listEvents(ctx, a, q, limit)
 		})
 	cmd.Flags().StringVar(&q.After, "after", "", "start after `POSITION`, or at the end of the feed with \"now\" (default: at the first event)")
 	cmd.Flags().StringSliceVar(&types, "types", nil, "list the events of these comma-separated `TYPES` (default: committed)")
@@ -49,7 +49,7 @@ func newEventsCmd(a *App) *cobra.Command {
 }
 
 // listEvents prints events until it has limit of them or has caught up.
-func (a *App) listEvents(ctx context.Context, q client.EventQuery, limit int) error {
+func listEvents(ctx context.Context, a *App, q client.EventQuery, limit int) error {
 	if limit <= 0 {
 		return exit.Usagef("--limit must be positive: %d", limit)
 	}
@@ -66,12 +66,12 @@ func (a *App) listEvents(ctx context.Context, q client.EventQuery, limit int) er
 				return err
 			}
 			if !e.begun {
-				e.beginWith(&v, "events", a.eventColumns().String(), "total refund_of id")
+				e.beginWith(&v, "events", eventColumns(a).String(), "total refund_of id")
 			}
 			if len(page.Events) > limit {
 				page.Events, page.Next = page.Events[:limit], page.Events[limit-1].After
 			}
-			a.printEvents(e, page.Events)
+			printEvents(a, e, page.Events)
 			v.Next, v.Silent, limit = page.Next, page.Silent, limit-len(page.Events)
 			v.Waiting = page.Waiting
 			unnamed = unnamed || slices.ContainsFunc(page.Events, func(x bank.Event) bool { return x.Unnamed != nil })
@@ -107,21 +107,21 @@ func otherBank(resume string) error {
 		Hint("to continue from the backup, use: --after %s", resume)
 }
 
-func (a *App) eventColumns() lists.Columns {
+func eventColumns(a *App) lists.Columns {
 	if a.Format == output.Table {
 		return strings.Fields("time effective_date type from to #amount currency detail id #total refund_of actor")
 	}
 	return lists.Events.Command
 }
 
-func (a *App) printEvents(e *export, events []bank.Event) {
+func printEvents(a *App, e *export, events []bank.Event) {
 	if a.Format.IsJSON() {
 		for i := range events {
 			e.item(report.EventOf(events[i].Stored))
 		}
 		return
 	}
-	columns := a.eventColumns()
+	columns := eventColumns(a)
 	for i := range events {
 		for _, row := range a.listFormat().Event(&events[i]) {
 			if a.Format == output.Table {

@@ -136,10 +136,10 @@ func (b *pagedBank) History(ctx context.Context, a client.Account, o client.Hist
 
 func (b *pagedBank) run(t *testing.T, line string) int {
 	b.out = &bytes.Buffer{}
-	a := NewApp(nil, b.out, &bytes.Buffer{})
+	a := newApp(nil, b.out, &bytes.Buffer{})
 	a.Getenv = func(string) string { return "" }
 	a.connect = func(clienthook.Hook, client.Options) (backend, error) { return b, nil }
-	return a.main(t.Context(), strings.Fields(line))
+	return Run(t.Context(), a, strings.Fields(line))
 }
 
 // longHistory is a bank whose server 1 has 9,000 rows, of which two thirds involve account 1.

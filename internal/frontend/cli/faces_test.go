@@ -55,7 +55,7 @@ func TestCommandsAcceptUniqueIDSuffixes(t *testing.T) {
 	s, out, notes := scriptShell(t, "History 3\nGetTransfer …9V1W3Y\nresolve ...9v1w3y\nCancel 9V1W3Y\nGetTransfer …ABCDEF\nGetTransfer V1W3\n", timedOut, paid)
 	s.Format = output.Table
 	s.ids.shorten([]string{"01J9ZQ6X3K4M8N2P5R7T9AV1W3", "01J9ZQ6X3K4M8N2P5R7T9BV1W3"})
-	s.runShell(context.Background(), false)
+	runShell(context.Background(), s, false)
 
 	// GetTransfer shows the transfer. Resolve and Cancel each find that it is committed.
 	require.Contains(t, out.String(), "COMMITTED  3 -> 1003: 4", notes)
@@ -191,12 +191,12 @@ func TestInterruptedCommandsExitAsInterrupted(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		for _, line := range []string{"datastore --all", "check conservation", "balance 1", "transfer 1 2 3", "check conservation -o json"} {
 			ctx, cancel := context.WithCancel(t.Context())
-			a := NewApp(strings.NewReader(""), &bytes.Buffer{}, &bytes.Buffer{})
+			a := newApp(strings.NewReader(""), &bytes.Buffer{}, &bytes.Buffer{})
 			a.Getenv = func(string) string { return "" }
 			a.connect = func(clienthook.Hook, client.Options) (backend, error) {
 				return interruptingBank{newMemBank(t, timed), cancel}, nil
 			}
-			if code := a.main(ctx, strings.Fields(line)); code != exit.Interrupted {
+			if code := Run(ctx, a, strings.Fields(line)); code != exit.Interrupted {
 				t.Errorf("%s: exit %d, want %d", line, code, exit.Interrupted)
 			}
 		}
@@ -247,7 +247,7 @@ func TestAdviceWorksWhereItIsGiven(t *testing.T) {
 		}{{nil, "Start a server with raftbank server 1"}, {&fakeFaults{}, "Restart its servers: Restart C1"}} {
 			s, _, notes := scriptShell(t, "PrintBalance 1\nTransfer 1 2 1 --id "+sampleID+"\nHistory 1 --limit x\n", allDown)
 			s.Faults = c.faults
-			s.runShell(context.Background(), false)
+			runShell(context.Background(), s, false)
 			for _, want := range []string{c.want, "If you used this id before, check its outcome: Resolve " + sampleID, "See: History --help"} {
 				if !strings.Contains(notes.String(), want) {
 					t.Errorf("no %q in\n%s", want, notes)

@@ -105,12 +105,12 @@ func TestInterruptedAgainCanBeContinued(t *testing.T) {
 	defer interrupt()
 	b.gate = func(client.Transfer) { interrupt() }
 	var out strings.Builder
-	a := NewApp(strings.NewReader(""), &out, &out)
+	a := newApp(strings.NewReader(""), &out, &out)
 	a.Getenv = func(string) string { return "" }
 	a.connect = func(clienthook.Hook, client.Options) (backend, error) { return b, nil }
 
 	// The first transfer interrupts the run.
-	code := a.main(ctx, []string{"file-transfer", file, "--again", "--concurrency", "1", "-o", "table"})
+	code := Run(ctx, a, []string{"file-transfer", file, "--again", "--concurrency", "1", "-o", "table"})
 	_, command, _ := strings.Cut(out.String(), "To resume, run: raftbank ")
 	require.Equal(t, exit.Interrupted, code, out.String())
 	require.Contains(t, out.String(), ": 1 committed, 7 not sent, ")

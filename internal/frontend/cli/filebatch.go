@@ -24,7 +24,7 @@ func (r *fileRun) batchName() (string, error) {
 	case f.Batch != "":
 		return f.Batch, nil
 	}
-	name, err := r.app.ownName(f.File)
+	name, err := ownName(r.app, f.File)
 	if err != nil || !f.Again {
 		return name, err
 	}
@@ -98,8 +98,8 @@ func (r *fileRun) outcomeFlags(rejected string) (line string) {
 // Two files with the same name therefore share a batch, which stops the second before it pays. With
 // the full path, a file that was moved would be paid twice. A pipe has no name, which is a usage
 // error.
-func (a *App) ownName(file string) (string, error) {
-	path := a.locate(file)
+func ownName(a *App, file string) (string, error) {
+	path := locate(a, file)
 	if info, err := os.Stat(path); file == "-" || err == nil && !info.Mode().IsRegular() && !info.IsDir() {
 		what := file
 		if file == "-" {

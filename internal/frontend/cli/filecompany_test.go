@@ -22,7 +22,7 @@ func companyBank(t *testing.T, empty bool) func(command, text string, code int, 
 	return func(command, text string, code int, says string) string {
 		t.Helper()
 		var out strings.Builder
-		a := NewApp(strings.NewReader(""), &out, &out)
+		a := newApp(strings.NewReader(""), &out, &out)
 		a.Getenv = func(name string) string { return map[string]string{"COLUMNS": "200"}[name] }
 		a.connect = func(clienthook.Hook, client.Options) (backend, error) {
 			if empty { // only the command's own checks depend on it
@@ -30,7 +30,7 @@ func companyBank(t *testing.T, empty bool) func(command, text string, code int, 
 			}
 			return staysOpen{c}, nil
 		}
-		got := a.main(t.Context(), strings.Fields(strings.Replace(command, "FILE", newFile(t, "pay.csv", text), 1)))
+		got := Run(t.Context(), a, strings.Fields(strings.Replace(command, "FILE", newFile(t, "pay.csv", text), 1)))
 		printed := strings.Join(strings.Fields(out.String()), " ")
 		if got != code || !strings.Contains(printed, says) {
 			t.Errorf("%s on %q: exit %d, want %d and %q\n%s", command, text, got, code, says, &out)

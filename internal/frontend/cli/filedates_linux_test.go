@@ -28,7 +28,7 @@ func paidInClosedMonth(t *testing.T) (reversalBank, string) {
 func TestReversalOfAClosedPeriodIsAskedOnATerminal(t *testing.T) {
 	b, file := paidInClosedMonth(t)
 	for _, c := range []struct{ answer, balance string }{{"n\n", "13"}, {"y\n", "10"}} {
-		if text := b.onTerminal(c.answer, "reverse --file "+file); !strings.Contains(text, "Continue?") {
+		if text := onTerminal(b, c.answer, "reverse --file "+file); !strings.Contains(text, "Continue?") {
 			t.Errorf("no question in %s", text)
 		}
 		b.has(map[string]string{"2": c.balance})
@@ -36,7 +36,7 @@ func TestReversalOfAClosedPeriodIsAskedOnATerminal(t *testing.T) {
 }
 
 // onTerminal runs a line on a terminal, and returns what that shows. A final > redirects the output.
-func (b reversalBank) onTerminal(typed, line string) string {
+func onTerminal(b reversalBank, typed, line string) string {
 	user, program, err := process.Terminal()
 	if err != nil {
 		b.Skip(err)
@@ -47,12 +47,12 @@ func (b reversalBank) onTerminal(typed, line string) string {
 	if redirected {
 		out = io.Discard
 	}
-	a := NewApp(program, out, program)
+	a := newApp(program, out, program)
 	a.Getenv = func(string) string { return "" }
-	a.ids.file = ""
+	a.ids = new(shownIDs) // without a file
 	a.connect = func(clienthook.Hook, client.Options) (backend, error) { return staysOpen{b.c}, nil }
 	_, _ = user.WriteString(typed)
-	a.main(b.Context(), strings.Fields(line))
+	Run(b.Context(), a, strings.Fields(line))
 	_ = program.Close()
 	text, _ := io.ReadAll(user) // reading a closed terminal ends with an error
 	return string(text)
@@ -71,7 +71,7 @@ func TestScriptOnATerminalGetsNoNewQuestions(t *testing.T) {
 			{"reverse --file " + dated + script, false},
 			{"account import " + b.file("name,currency,xyz,limit\nbob:eur,EUR,1.00,5.00\n") + script, true},
 		} {
-			text := b.onTerminal("n\n", c.line)
+			text := onTerminal(b, "n\n", c.line)
 			if strings.Contains(text, "[y/N]") != c.asks || !strings.Contains(text, "warning") {
 				t.Errorf("%s:\n%s\nwant a warning, and a prompt = %v", c.line, text, c.asks)
 			}

@@ -42,8 +42,8 @@ func TestFileDates(t *testing.T) {
 
 const datedHeader = "from,to,amount,effective_date\n"
 
-// had checks an account's balance at the end of a day.
-func (b reversalBank) had(account, date, balance string) {
+// wantDatedBalance checks an account's balance at the end of a day.
+func wantDatedBalance(b reversalBank, account, date, balance string) {
 	b.Helper()
 	b.want(exit.OK, "balance "+account+" --effective-date "+date, "EUR "+balance)
 }
@@ -67,7 +67,7 @@ func testReversalOfClosedPeriod(b reversalBank, file string) {
 	b.want(exit.Refused, command+" --effective-date 2019-07-01 --dry-run", "period_locked")
 	b.want(exit.OK, command+" --dry-run", "first run: raftbank books reopen 2019-06-01")
 	b.want(exit.OK, command+" -q", "1 line will be reversed in today's books", "closed through 2019-12-31")
-	b.had("old:eur", "2020-06-01", "5.00")
+	wantDatedBalance(b, "old:eur", "2020-06-01", "5.00")
 	b.has(map[string]string{"old:eur": "0"})
 }
 
@@ -119,7 +119,7 @@ func testRightsOfAFile(b reversalBank) {
 	clerk.want(exit.OK, "file-transfer "+file+token, "2 already done")
 	clerk.want(6, "reverse --dry-run --effective-date 2022-02-01 --file "+file+token)
 	clerk.want(exit.OK, "reverse --file "+file+token, "1 line will be reversed in today's books", "requires the right accounts")
-	b.had("rb:eur", "2022-01-05", "2.00")
+	wantDatedBalance(b, "rb:eur", "2022-01-05", "2.00")
 }
 
 func testTwoDateColumns(b reversalBank) {
@@ -131,9 +131,9 @@ func testTwoDateColumns(b reversalBank) {
 	b.want(exit.OK, pay+part+" --columns effective_date=C") // as 0.3.0 read it
 	b.want(exit.OK, pay+part, "1 already done")
 	b.want(exit.OK, pay+whole+" --columns effective_date=D", "1 new, 1 already done", "read the dates differently")
-	b.had("emp:eur", "2023-12-26", "24.00")
+	wantDatedBalance(b, "emp:eur", "2023-12-26", "24.00")
 	b.want(exit.OK, "reverse --from @world --batch salaries --columns effective_date=D --file "+whole)
-	b.had("emp:eur", "2023-12-26", "0.00")
+	wantDatedBalance(b, "emp:eur", "2023-12-26", "0.00")
 }
 
 func testUnusedDates(b reversalBank) {
@@ -178,7 +178,7 @@ func testEarlierReadings(b reversalBank) {
 	file := b.file(datedHeader+line+"2023-11-30T23:00:00Z\n"+line+"2023-01-01\n"+line+"2999-01-01\n"+line+"2023-02-01\n") + " --batch earlier"
 	b.want(exit.OK, "file-transfer "+file, "1 new, 3 already done", "paid 3 lines with another effective date")
 	b.want(exit.OK, "reverse --file "+file, "4.00 EUR in 4 lines")
-	b.had("ea:eur", "2023-11-30", "0.00")
+	wantDatedBalance(b, "ea:eur", "2023-11-30", "0.00")
 
 	file = b.file("Cr Account,Dr Account,Amount\n@world,ea:eur,3\n") + " --batch backwards"
 	b.want(exit.OK, "file-transfer --columns from=A,to=B "+file)
@@ -197,8 +197,8 @@ func testOpeningBalances(b reversalBank) {
 		b.want(exit.OK, "account import -o json "+file, paid, "1 balance without the effective date", "uwe:eur owes more than its credit line")
 	}
 	b.has(map[string]string{"ida:eur": "12000", "olaf:eur": "3550", "uwe:eur": "-800"})
-	b.had("olaf:eur", "2022-12-31", "35.50")
-	b.had("uwe:eur", "2022-12-30", "0.00")
+	wantDatedBalance(b, "olaf:eur", "2022-12-31", "35.50")
+	wantDatedBalance(b, "uwe:eur", "2022-12-30", "0.00")
 	b.want(exit.OK, "account import --dry-run "+b.file("name,currency,balance,As of\nvera:eur,EUR,1.00,2022-12-31\n"), "--columns effective_date=D")
 }
 

@@ -223,12 +223,12 @@ func (k *clerk) run(line string) string {
 		b.disturb = func() { _, other = runLine(k.t, k.bank, second) }
 	}
 	var out strings.Builder
-	a := NewApp(strings.NewReader(""), &out, &out)
+	a := newApp(strings.NewReader(""), &out, &out)
 	a.Getenv = func(string) string { return "" }
 	a.connect = func(clienthook.Hook, client.Options) (backend, error) { return b, nil }
 	now := time.Date(2026, 5, 1, 12, k.runs, 0, 0, time.UTC)
 	a.now = func() time.Time { return now }
-	a.main(ctx, args)
+	Run(ctx, a, args)
 	fmt.Fprintf(&k.log, "$ %s\n%s%s", line, &out, other)
 	return out.String() + other
 }

@@ -61,14 +61,14 @@ func (o *office) want(command, name, text string, code int, phrases ...string) s
 		o.t.Fatal(err)
 	}
 	var out strings.Builder
-	a := NewApp(strings.NewReader(""), &out, &out)
+	a := newApp(strings.NewReader(""), &out, &out)
 	a.Getenv = func(string) string { return "" }
 	a.connect = func(clienthook.Hook, client.Options) (backend, error) { return o, nil }
 	a.now = func() time.Time { return time.Date(2026, 5, 1+o.day, 12, 0, 0, 0, time.UTC) }
 	if o.demo {
 		a.Faults = struct{ demoControls }{}
 	}
-	got := a.main(o.t.Context(), append(args, newFile(o.t, name, text)))
+	got := Run(o.t.Context(), a, append(args, newFile(o.t, name, text)))
 	for _, phrase := range phrases {
 		phrase, absent := strings.CutPrefix(phrase, "!")
 		if strings.Contains(out.String(), phrase) == absent {

@@ -109,8 +109,8 @@ func (r *fileRun) earlierRuns() string {
 
 // paidLines gives the amounts that this run has paid, and those of the whole batch if they differ.
 func (r *fileRun) paidLines() []string {
-	own := r.app.totalLines("paid", r.v.Paid, "transfer")
-	return append(own, r.app.totalLines("paid by all runs", r.v.BatchPaid, "transfer")...)
+	own := totalLines(r.app, "paid", r.v.Paid, "transfer")
+	return append(own, totalLines(r.app, "paid by all runs", r.v.BatchPaid, "transfer")...)
 }
 
 // text prints the summary in the table format, with the first refused lines.
@@ -215,7 +215,7 @@ func (r *fileRun) ending() error {
 }
 
 // totalLines describes the sum in each currency, after a label.
-func (a *App) totalLines(label string, totals []report.CurrencyTotal, thing string) []string {
+func totalLines(a *App, label string, totals []report.CurrencyTotal, thing string) []string {
 	var lines []string
 	for _, t := range totals {
 		lines = append(lines, fmt.Sprintf("%s: %s in %s", label, a.money(t.Amount, client.Currency(t.Currency)), human.Plural(t.Lines, thing)))
@@ -224,8 +224,8 @@ func (a *App) totalLines(label string, totals []report.CurrencyTotal, thing stri
 }
 
 // printTotals ends a dry run. In formats for programs, the totals go to stderr.
-func (a *App) printTotals(w io.Writer, totals []report.CurrencyTotal, thing string, notes ...string) {
-	lines := a.totalLines("total", totals, thing)
+func printTotals(a *App, w io.Writer, totals []report.CurrencyTotal, thing string, notes ...string) {
+	lines := totalLines(a, "total", totals, thing)
 	for _, line := range append(append(lines, notes...), "dry run: nothing was sent") {
 		if a.Format == output.Table {
 			_, _ = fmt.Fprintln(w, "  "+line)
@@ -263,6 +263,6 @@ func (r *fileRun) finishDryRun(wouldRefuse int, end error) error {
 			notes = append(notes, fmt.Sprintf("not in the total: %s that would be refused", human.Plural(wouldRefuse, "line")))
 			notes = append(notes, v.Refused[:min(len(v.Refused), refusedNamed)]...)
 		}
-		a.printTotals(w, v.Totals, "transfer", notes...)
+		printTotals(a, w, v.Totals, "transfer", notes...)
 	})
 }

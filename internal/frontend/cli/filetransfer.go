@@ -67,7 +67,7 @@ func newFileTransferCmd(a *App) *cobra.Command {
 			"transfer was unavailable; 3 a transfer was aborted (only with --fail-on-abort); otherwise 0.",
 		func(ctx context.Context, args []string) error {
 			f.File, f.SkipBad = args[0], skipsBadLines(ctx)
-			return a.runFileTransfer(ctx, f)
+			return runFileTransfer(ctx, a, f)
 		})
 	cmd.Example = "  raftbank file-transfer payroll.xlsx --strict --dry-run\n  raftbank file-transfer transactions.txt --batch payday-7 -o json\n" +
 		"  raftbank file-transfer transactions.txt --again\n" +
@@ -116,7 +116,7 @@ func (r *fileRun) Money(n string, code client.Currency) string { return r.app.mo
 
 func (r *fileRun) Describe(result client.Result, names bool) report.Transfer {
 	if names {
-		return r.app.paymentOf(context.Background(), r.bank, result, "") // the names are cached
+		return paymentOf(context.Background(), r.app, r.bank, result, "") // the names are cached
 	}
 	return transferOf(result)
 }
@@ -131,7 +131,7 @@ func (r *fileRun) Warnf(code report.WarningCode, format string, args ...any) {
 }
 
 // runFileTransfer runs a payment file and prints the summary.
-func (a *App) runFileTransfer(ctx context.Context, f fileTransferArgs) error {
+func runFileTransfer(ctx context.Context, a *App, f fileTransferArgs) error {
 	r := &fileRun{app: a, args: f, rec: tally.NewRecorder(), v: report.FileTransfer{Batch: f.Batch}}
 	r.warnings = fileWarnings{a, &r.args.tableArgs, &r.v.Reading}
 	err := output.CheckExtension("--rejected", f.Rejected, ".csv", ".xlsx")
@@ -186,7 +186,7 @@ func (r *fileRun) options() payrun.Options {
 		DryRun: f.DryRun, GlobalIDs: f.GlobalIDs, EarlierIDs: f.EarlierIDs, Unchanged: f.Unchanged, Unordered: f.Unordered,
 		Concurrency: f.Concurrency, Rejected: f.Rejected, Demo: a.Faults != nil,
 	}
-	o.OwnName, _ = a.ownName(f.File) // a pipe has none
+	o.OwnName, _ = ownName(a, f.File) // a pipe has none
 	if a.Format == output.JSONL {
 		o.OnLine = r.printLine
 	}
@@ -208,7 +208,7 @@ func (r *fileRun) read(ctx context.Context) (err error) {
 	if f.Again && !f.DryRun {
 		a.tellf("new batch %s", f.Batch) // also with --quiet: only this name can continue the run
 	}
-	err = a.readTable(&f.tableArgs, func(in io.Reader, o payfile.Options) (err error) {
+	err = readTable(a, &f.tableArgs, func(in io.Reader, o payfile.Options) (err error) {
 		o.PlainOnly, o.EarlierIDs = f.SkipBad, f.EarlierIDs
 		o.KeepOthers = f.Rejected != ""
 		r.file, err = payfile.ReadPayments(ctx, in, o)
@@ -218,7 +218,7 @@ func (r *fileRun) read(ctx context.Context) (err error) {
 		return err
 	}
 	file := r.file
-	r.v.Reading = a.explainTable(&f.tableArgs, &file.Summary, "transfer")
+	r.v.Reading = explainTable(a, &f.tableArgs, &file.Summary, "transfer")
 	if f.SkipBad {
 		r.skipLines()
 	} else if file.Problems.Count > 0 {
@@ -251,11 +251,11 @@ func (r *fileRun) read(ctx context.Context) (err error) {
 	if a.Format != output.Table && !f.Again {
 		a.notef("batch %s", r.v.Batch)
 	}
-	return a.confirmGuess(ctx, &f.tableArgs, &file.Summary)
+	return confirmGuess(ctx, a, &f.tableArgs, &file.Summary)
 }
 
 // locate finds a payment file in the current directory, or else among the demo's example files.
-func (a *App) locate(name string) string {
+func locate(a *App, name string) string {
 	if _, err := os.Stat(name); err == nil || a.Files == "" || filepath.Base(name) != name {
 		return name
 	}
@@ -269,7 +269,7 @@ func (a *App) locate(name string) string {
 // nothingSent prints a summary that says why nothing was sent, and lists the invalid lines.
 func (r *fileRun) nothingSent(err error) error {
 	if !exit.From(err).Brief {
-		r.app.tellBadLines(r.v.BadLines)
+		tellBadLines(r.app, r.v.BadLines)
 	}
 	return r.app.answer(&r.v, &r.v.Error, err, nil)
 }

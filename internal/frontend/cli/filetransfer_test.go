@@ -121,10 +121,10 @@ func TestFileTransferInterrupted(t *testing.T) {
 	}
 	const file = "1 2 1\n1 2 2\n1 2 3\n1 2 4\n"
 	var out, errs bytes.Buffer
-	a := NewApp(strings.NewReader(file), &out, &errs)
+	a := newApp(strings.NewReader(file), &out, &errs)
 	a.Getenv = func(string) string { return "" }
 	a.connect = func(clienthook.Hook, client.Options) (backend, error) { return b, nil }
-	code := a.main(ctx, []string{"file-transfer", "-", "--batch", "x", "--concurrency", "1"})
+	code := Run(ctx, a, []string{"file-transfer", "-", "--batch", "x", "--concurrency", "1"})
 	if code != exit.Interrupted || len(b.sent) != 3 {
 		t.Fatalf("exit %d after %d lines, want %d after 3\n%s", code, len(b.sent), exit.Interrupted, errs.String())
 	}

@@ -46,7 +46,7 @@ func newFindCmd(a *App) *cobra.Command {
 				q.Limit = allRows
 			}
 			flags.holds = flags.holds || q.Declined && !flags.transfers
-			return a.runFind(ctx, q, &flags, givenFlags(cmd, "holds", "transfers", "declined", "related", "limit", "output"))
+			return runFind(ctx, a, q, &flags, givenFlags(cmd, "holds", "transfers", "declined", "related", "limit", "output"))
 		})
 	cmd.Args = cobra.ArbitraryArgs
 	cmd.Example = "  raftbank find 4711\n  raftbank find --metadata order=4711 --related\n  raftbank find book --account mia:eur --from 2026-12-01 -o csv\n" +
@@ -73,7 +73,7 @@ func newFindCmd(a *App) *cobra.Command {
 }
 
 // completeSearch adds the flags to a query, except for the account. Error: usage.
-func (a *App) completeSearch(q *client.SearchQuery, f *findFlags) (err error) {
+func completeSearch(a *App, q *client.SearchQuery, f *findFlags) (err error) {
 	if q.Limit <= 0 {
 		return exit.Usagef("--limit must be positive: %d", q.Limit)
 	}
@@ -94,9 +94,9 @@ func (a *App) completeSearch(q *client.SearchQuery, f *findFlags) (err error) {
 }
 
 // runFind prints the results of a search. again has the flags of the command for the next page.
-func (a *App) runFind(ctx context.Context, q client.SearchQuery, flags *findFlags, again string) error {
+func runFind(ctx context.Context, a *App, q client.SearchQuery, flags *findFlags, again string) error {
 	v := report.Found{Results: []report.FoundItem{}}
-	if err := a.completeSearch(&q, flags); err != nil {
+	if err := completeSearch(a, &q, flags); err != nil {
 		return a.answer(&v, &v.Error, err, nil)
 	}
 	return a.export(ctx, &v, &v.Error, func(c backend, e *export) (err error) {
@@ -105,10 +105,10 @@ func (a *App) runFind(ctx context.Context, q client.SearchQuery, flags *findFlag
 				return err
 			}
 		}
-		wanted, printed, columns := q.Limit, 0, a.foundColumns(flags.holds, q.Declined)
+		wanted, printed, columns := q.Limit, 0, foundColumns(a, flags.holds, q.Declined)
 		for ; !e.begun || v.Next != "" && printed < wanted && e.err == nil; q.Cursor = v.Next {
 			q.Limit = min(wanted-printed, client.MaxSearchLimit)
-			page, err := a.findPage(ctx, c, q, flags)
+			page, err := findPage(ctx, a, c, q, flags)
 			if err != nil {
 				return err
 			}
@@ -116,14 +116,14 @@ func (a *App) runFind(ctx context.Context, q client.SearchQuery, flags *findFlag
 				e.beginWith(&v, "results", columns.String(), "")
 			}
 			for i := range page.Items {
-				a.printFound(e, columns, &page.Items[i])
+				printFound(a, e, columns, &page.Items[i])
 			}
 			v.Next, printed = page.Next, printed+len(page.Items)
 			v.Coverage = bank.MergeCoverage(v.Coverage, page.Coverage)
 		}
 		e.endTable()
 		if printed == 0 {
-			a.warnOfUnknownOwner(ctx, c, q.Owner)
+			warnOfUnknownOwner(ctx, a, c, q.Owner)
 		}
 		err = coverageError(v.Coverage, "the search index of %s is not up to date")
 		switch {
@@ -137,14 +137,14 @@ func (a *App) runFind(ctx context.Context, q client.SearchQuery, flags *findFlag
 			a.notef("this lists only holds; to list declined transfers, use --declined --transfers")
 		}
 		if err == nil && e.err == nil {
-			a.suggestRelated(ctx, c, q, flags, printed > 0)
+			suggestRelated(ctx, a, c, q, flags, printed > 0)
 		}
 		return err
 	})
 }
 
 // warnOfUnknownOwner explains an empty result if --owner names an owner without accounts.
-func (a *App) warnOfUnknownOwner(ctx context.Context, c backend, owner string) {
+func warnOfUnknownOwner(ctx context.Context, a *App, c backend, owner string) {
 	if owner == "" {
 		return
 	}
@@ -155,7 +155,7 @@ func (a *App) warnOfUnknownOwner(ctx context.Context, c backend, owner string) {
 
 // suggestRelated says how to see the rest of an order after a search by its text. Captures and refunds
 // have their own text, and holds are a list of their own.
-func (a *App) suggestRelated(ctx context.Context, c backend, q client.SearchQuery, flags *findFlags, found bool) {
+func suggestRelated(ctx context.Context, a *App, c backend, q client.SearchQuery, flags *findFlags, found bool) {
 	if a.Format != output.Table || q.Text == "" && q.Reference == "" && len(q.Metadata) == 0 || q.Hold != "" || q.RefundOf != "" {
 		return
 	}
@@ -200,7 +200,7 @@ type searchResult struct {
 }
 
 // findPage reads a page of payments or holds.
-func (a *App) findPage(ctx context.Context, c backend, q client.SearchQuery, flags *findFlags) (bank.Found[searchResult], error) {
+func findPage(ctx context.Context, a *App, c backend, q client.SearchQuery, flags *findFlags) (bank.Found[searchResult], error) {
 	b, format, search := bank.New(c, nil), a.listFormat(), bank.Search{SearchQuery: q, Related: flags.related}
 	if flags.holds {
 		page, err := b.SearchHolds(ctx, operator, search)
@@ -225,7 +225,7 @@ func convertPage[T any](page bank.Found[T], convert func(*T) searchResult) bank.
 	return out
 }
 
-func (a *App) foundColumns(holds, declined bool) lists.Columns {
+func foundColumns(a *App, holds, declined bool) lists.Columns {
 	switch {
 	case a.Format == output.Table:
 		return strings.Fields("time effective_date from to #amount .currency status reference id actor")
@@ -240,12 +240,12 @@ func (a *App) foundColumns(holds, declined bool) lists.Columns {
 }
 
 // printFound prints one row for each part of a result.
-func (a *App) printFound(e *export, columns lists.Columns, f *searchResult) {
+func printFound(a *App, e *export, columns lists.Columns, f *searchResult) {
 	switch {
 	case a.Format.IsJSON():
 		e.item(&f.FoundItem)
 	case a.Format == output.Table:
-		a.foundLines(e, &f.FoundItem)
+		foundLines(a, e, &f.FoundItem)
 	default:
 		for _, row := range f.rows {
 			e.row(columns.Cells(row))
@@ -254,7 +254,7 @@ func (a *App) printFound(e *export, columns lists.Columns, f *searchResult) {
 }
 
 // foundLines prints a result in the table format, followed by its captures and refunds.
-func (a *App) foundLines(e *export, f *report.FoundItem) {
+func foundLines(a *App, e *export, f *report.FoundItem) {
 	for i, p := range f.Parts {
 		at, amount := "", a.decimals(cmp.Or(f.Requested, p.Amount), client.Currency(p.Currency))
 		switch {
@@ -288,7 +288,7 @@ func (a *App) foundLines(e *export, f *report.FoundItem) {
 		}
 	}
 	for _, related := range slices.Concat(f.Captures, f.Refunds) {
-		a.foundLines(e, &related)
+		foundLines(a, e, &related)
 	}
 	if f.MoreCaptures != "" {
 		a.notef("older captures: %s", a.command("find --cursor %s --related", f.MoreCaptures))

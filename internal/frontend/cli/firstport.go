@@ -27,7 +27,7 @@ func canMovePorts(t *shard.Topology) bool {
 }
 
 // movePorts applies --first-port to the loaded configuration.
-func (a *App) movePorts(first int) error {
+func movePorts(a *App, first int) error {
 	if highest := maxPort - int(a.Topology.LastServer()) + 1; first < 1 || first > highest {
 		return exit.Usagef("--first-port must be between 1 and %d, got %d", highest, first)
 	}
@@ -44,29 +44,29 @@ func (a *App) movePorts(first int) error {
 }
 
 // chooseFirstPort applies start's --first-port. It never changes a file that was given with --config.
-func (a *App) chooseFirstPort(s *startArgs) error {
+func chooseFirstPort(a *App, s *startArgs) error {
 	if s.FirstPort == nil || *s.FirstPort > 0 && *s.FirstPort == deploy.FirstPortOf(a.Topology) {
 		return nil
 	}
-	if !a.ownsConfig(s.DataDir) {
+	if !ownsConfig(a, s.DataDir) {
 		return exit.Usagef("--first-port %d contradicts the configuration %s", *s.FirstPort, a.ConfigPath).
 			Hint("omit --first-port, and change the addresses in that file")
 	}
 	s.unsaved = true
-	return a.movePorts(*s.FirstPort)
+	return movePorts(a, *s.FirstPort)
 }
 
 // ownsConfig reports whether start may write the configuration: it is the default, or the file in
 // the data directory.
-func (a *App) ownsConfig(dataDir string) bool {
+func ownsConfig(a *App, dataDir string) bool {
 	return a.ConfigPath == "" || a.ConfigPath == deploy.OwnConfig(dataDir)
 }
 
 // serverPortTaken returns the error of a start that finds a server's port in use.
-func (a *App) serverPortTaken(s startArgs, server shard.Server) error {
+func serverPortTaken(a *App, s startArgs, server shard.Server) error {
 	e := exit.Usagef("address %s of server %s is already in use", server.Addr, server.ID)
 	const stop = "stop the bank or program that uses it"
-	if !a.ownsConfig(s.DataDir) || !canMovePorts(a.Topology) {
+	if !ownsConfig(a, s.DataDir) || !canMovePorts(a.Topology) {
 		return e.Hint(stop+", or give server %s another port in %s", server.ID, a.ConfigPath)
 	}
 	first := freeFirstPort(a.Topology)
@@ -82,7 +82,7 @@ func (a *App) serverPortTaken(s startArgs, server shard.Server) error {
 }
 
 // httpPortTaken returns the error of a start that finds its HTTP port in use.
-func (a *App) httpPortTaken(s startArgs) error {
+func httpPortTaken(s startArgs) error {
 	e := exit.Usagef("HTTP port %d is already in use", s.Port)
 	for port := s.Port + portStep; port <= min(maxPort, s.Port+20*portStep); port += portStep {
 		if isFree(net.JoinHostPort(s.Listen, strconv.Itoa(port))) {
@@ -129,7 +129,7 @@ func flagsExceptPorts(flags *pflag.FlagSet) (line string) {
 
 // defaultPortTaken returns the error of a server that finds its port in use, and has no configuration
 // file in which to change it.
-func (a *App) defaultPortTaken(me shard.Server) error {
+func defaultPortTaken(a *App, me shard.Server) error {
 	e := exit.Usagef("server %s: its port is in use by another process (%s). No data was changed", me.ID, me.Addr)
 	const check = "check whether this server is already running: raftbank status"
 	first := freeFirstPort(a.Topology)

@@ -57,14 +57,14 @@ func TestStartAdvisesTheSameCommandOnFreePorts(t *testing.T) {
 
 func TestFirstPortIsSavedAndFound(t *testing.T) {
 	dir, first := t.TempDir(), 9101
-	a := NewApp(nil, io.Discard, io.Discard)
+	a := newApp(nil, io.Discard, io.Discard)
 	s := startArgs{DataDir: dir, Port: clientserver.DefaultPort, LogLevel: "warn", FirstPort: &first}
-	require.NoError(t, a.configureStart(&s))
+	require.NoError(t, configureStart(a, &s))
 	require.True(t, s.unsaved)
-	require.NoError(t, a.saveClusters(dir))
+	require.NoError(t, saveClusters(a, dir))
 
 	// Other commands use the bank's ports, and not the default ones of some other program.
-	other := NewApp(nil, io.Discard, io.Discard)
+	other := newApp(nil, io.Discard, io.Discard)
 	other.findLocalBank(dir)
 	require.NoError(t, other.loadConfig())
 	require.Equal(t, "127.0.0.1:9109", other.Topology.Servers()[8].Addr)
@@ -89,8 +89,8 @@ func TestServerAdvisesHowToMakeAConfiguration(t *testing.T) {
 	t.Chdir(t.TempDir())
 	require.NoError(t, os.WriteFile("ports.toml", nil, 0o600))
 	a := &App{Topology: localBank(3)}
-	require.NoError(t, a.movePorts(takePort(t)))
-	steps := strings.Split(exit.From(a.defaultPortTaken(a.Topology.Servers()[0])).Err.Hint, "\n")
+	require.NoError(t, movePorts(a, takePort(t)))
+	steps := strings.Split(exit.From(defaultPortTaken(a, a.Topology.Servers()[0])).Err.Hint, "\n")
 
 	// The advice does not overwrite a file.
 	command, file, _ := strings.Cut(steps[2], " > ")

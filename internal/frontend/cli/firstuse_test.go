@@ -19,7 +19,7 @@ func TestUnknownCommandsGetSuggestions(t *testing.T) {
 		"trial-balance":      "books trial-balance",
 		"import":             "file-transfer FILE, or raftbank account import",
 	} {
-		code, _, errs := runFake(nil, "", nil, strings.Fields(line)...)
+		code, _, errs := runWithoutBank(strings.Fields(line)...)
 		require.Equal(t, exit.Usage, code, "%s: %s", line, errs)
 		require.True(t, strings.HasSuffix(errs, "Did you mean: raftbank "+want+"\n"), "%s: want %q in %s", line, want, errs)
 	}

@@ -12,10 +12,10 @@ import (
 
 func TestStartFoundsNoBankIfThatIsForbidden(t *testing.T) {
 	var out strings.Builder
-	a := NewApp(strings.NewReader(""), &out, &out)
+	a := newApp(strings.NewReader(""), &out, &out)
 	a.Getenv = func(name string) string { return map[string]string{"RAFTBANK_ALLOW_FOUNDING": "false"}[name] }
 	dir := filepath.Join(t.TempDir(), "data")
-	code := a.main(t.Context(), []string{"start", "--data-dir", dir})
+	code := Run(t.Context(), a, []string{"start", "--data-dir", dir})
 	require.Equal(t, exit.Usage, code, out.String())
 	require.Contains(t, out.String(), "forbids a new bank")
 	require.False(t, exists(dir))

@@ -28,7 +28,7 @@ func newGetTransferCmd(a *App) *cobra.Command {
 			"A payment is shown with its refunds and what is left of each part, and a refund with its payment.\n\n"+
 			"The command changes nothing. To settle a transfer that is in doubt, use raftbank resolve.\n\n"+
 			"Exit codes: 0 the transfer was found, whatever its outcome; 3 no cluster knows the id; 4 a cluster that may know it did not answer.",
-		func(ctx context.Context, args []string) error { return a.runGetTransfer(ctx, args[0]) })
+		func(ctx context.Context, args []string) error { return runGetTransfer(ctx, a, args[0]) })
 	cmd.Aliases = []string{"explain"}
 	return cmd
 }
@@ -47,7 +47,7 @@ type transferRecord struct {
 }
 
 // runGetTransfer looks up a transfer by its id and prints it.
-func (a *App) runGetTransfer(ctx context.Context, word string) error {
+func runGetTransfer(ctx context.Context, a *App, word string) error {
 	v := transferRecord{TransferRecord: client.TransferRecord{ID: word}}
 	id, err := a.knownID("transfer", word)
 	if err != nil {
@@ -61,7 +61,7 @@ func (a *App) runGetTransfer(ctx context.Context, word string) error {
 		}
 		outage := slices.ContainsFunc(t.Record.Shards, func(s client.ShardTransfer) bool { return !s.Up })
 		if t.Record.Outcome == client.Aborted && !outage {
-			a.tellRetry(ctx, c, id)
+			tellRetry(ctx, a, c, id)
 		}
 		return recordOf(&t), err
 	})
@@ -89,12 +89,12 @@ func (a *App) runGetTransfer(ctx context.Context, word string) error {
 	if len(v.Events) == 0 {
 		return a.answer(&v, &v.Error, err, nil)
 	}
-	return a.answer(&v, &v.Error, err, func(w io.Writer) { a.recordTable(w, v) })
+	return a.answer(&v, &v.Error, err, func(w io.Writer) { recordTable(a, w, v) })
 }
 
 // tellRetry names the retry that has paid a refused line of a file, and reports whether it found one.
 // It gives up quickly and silently, because the command has its answer already.
-func (a *App) tellRetry(ctx context.Context, c backend, refused client.ID) bool {
+func tellRetry(ctx context.Context, a *App, c backend, refused client.ID) bool {
 	ctx, cancel := context.WithTimeout(ctx, waitLook)
 	defer cancel()
 	chains, err := bank.New(c, nil).Files(operator).Follow(ctx, []bank.Attempt{{First: refused}})
@@ -120,8 +120,8 @@ func recordOf(t *bank.Trace) transferRecord {
 }
 
 // partRows returns a row of get-transfer for each part of the payment.
-func (a *App) partRows(v *transferRecord) (rows []lists.Row) {
-	total := a.totalColumn(v.Total)
+func partRows(a *App, v *transferRecord) (rows []lists.Row) {
+	total := totalColumn(a, v.Total)
 	for i, p := range payments(&v.shown) {
 		currency := client.Currency(p.Currency)
 		row := lists.Row{"cluster": "bank", "kind": string(v.Kind), "outcome": string(v.Outcome), "reason": string(v.Reason),
@@ -138,13 +138,13 @@ func (a *App) partRows(v *transferRecord) (rows []lists.Row) {
 // recordTable prints the transfer, and a row for each of its events. The times come from the
 // leaders' clocks and are only for display. Except in the table format, the first rows are the
 // transfer's parts and refunds.
-func (a *App) recordTable(w io.Writer, v transferRecord) {
+func recordTable(a *App, w io.Writer, v transferRecord) {
 	var rows [][]string
 	columns := lists.Timeline
 	first := v.Events[0].TimeNs
 	if a.Format != output.Table {
 		columns = lists.Lookup
-		for _, row := range append(a.partRows(&v), a.refundRows(&v)...) {
+		for _, row := range append(partRows(a, &v), refundRows(a, &v)...) {
 			rows = append(rows, columns.Cells(row))
 		}
 	} else {
@@ -152,7 +152,7 @@ func (a *App) recordTable(w io.Writer, v transferRecord) {
 		if v.Reason != "" {
 			h.suffix = "  " + human.Words(string(v.Reason))
 		}
-		a.paymentLines(w, &v.shown, h)
+		paymentLines(a, w, &v.shown, h)
 		_, _ = fmt.Fprintf(w, "  first seen at %s%s\n", a.clockText(first), lists.ByActor(v.Actor))
 		if terms := termsText(v.EffectiveDate, v.Overdraw, v.Forced); terms != "" {
 			_, _ = fmt.Fprintf(w, "  %s\n", terms)
@@ -166,7 +166,7 @@ func (a *App) recordTable(w io.Writer, v transferRecord) {
 		if v.RefundOf != "" {
 			_, _ = fmt.Fprintf(w, "  refund of %s\n", v.RefundOf)
 		}
-		a.refundLines(w, v.shown.Parts, &v.Refunds)
+		refundLines(a, w, v.shown.Parts, &v.Refunds)
 	}
 	for _, e := range v.Events {
 		after := fmt.Sprint((e.TimeNs - first) / 1000)
@@ -178,7 +178,7 @@ func (a *App) recordTable(w io.Writer, v transferRecord) {
 	}
 	a.grid(w, columns.String(), "term", rows)
 	for _, other := range v.trace.Others {
-		a.tellf("warning: the id is ambiguous: another payment has committed under it: %s", strings.Join(a.partTexts(reportParts(other)), ", "))
+		a.tellf("warning: the id is ambiguous: another payment has committed under it: %s", strings.Join(partTexts(a, reportParts(other)), ", "))
 	}
 	if v.RefundsUnknown {
 		a.notef("the payment's refunds are not shown, because a cluster did not answer")

@@ -26,7 +26,7 @@ import (
 // It returns the exit code and both streams.
 func runFake(b backend, stdin string, env map[string]string, args ...string) (code int, out, errs string) {
 	var stdout, stderr bytes.Buffer
-	a := NewApp(strings.NewReader(stdin), &stdout, &stderr)
+	a := newApp(strings.NewReader(stdin), &stdout, &stderr)
 	a.Getenv = func(name string) string { return env[name] }
 	a.connect = func(clienthook.Hook, client.Options) (backend, error) { return b, nil }
 	ticks := 0
@@ -34,7 +34,7 @@ func runFake(b backend, stdin string, env map[string]string, args ...string) (co
 		ticks++
 		return time.UnixMilli(int64(ticks) * 250)
 	}
-	code = a.main(context.Background(), args)
+	code = Run(context.Background(), a, args)
 	return code, stdout.String(), stderr.String()
 }
 
@@ -47,10 +47,10 @@ func (brokenWriter) Write([]byte) (int, error) { return 0, os.ErrClosed }
 func TestUnwritableOutputKeepsTheExitCode(t *testing.T) {
 	for line, want := range map[string]int{"transfer 1 2 3": exit.OK, "transfer 1 2 99": exit.Refused, "balance 9999": exit.Refused} {
 		var errs bytes.Buffer
-		a := NewApp(strings.NewReader(""), brokenWriter{}, &errs)
+		a := newApp(strings.NewReader(""), brokenWriter{}, &errs)
 		a.Getenv = func(string) string { return "" }
 		a.connect = func(clienthook.Hook, client.Options) (backend, error) { return newMemBank(t), nil }
-		if code := a.main(t.Context(), strings.Fields(line+" -o json")); code != want || errs.Len() == 0 {
+		if code := Run(t.Context(), a, strings.Fields(line+" -o json")); code != want || errs.Len() == 0 {
 			t.Errorf("%s: exit %d, want %d; %s", line, code, want, &errs)
 		}
 	}
@@ -59,14 +59,16 @@ func TestUnwritableOutputKeepsTheExitCode(t *testing.T) {
 // unixText matches what Windows words differently: a missing file, its path, and a quoted word of a command.
 var unixText = regexp.MustCompile(`no such file or directory|/nonexistent/| '`)
 
-// TestGolden runs the command lines of testdata/golden. A directive "raftbank" has optional
+func TestGolden(t *testing.T) { golden(t) }
+
+// golden runs the command lines of testdata/golden. A directive "raftbank" has optional
 // arguments bank=(SCENARIO,...), storage=RESULT, env=NAME:VALUE and stdin=FILE; its input is the
 // command line, one argument per line or, on a single line, separated by spaces.
 //
 // Each line runs on a new bank, after the goldenScenarios that it names. A synctest bubble makes
 // its times repeatable, and its timeouts instant. The flag -rewrite renews the files. A line must
 // leave the client no choice that it prints, such as which of several silent clusters to name.
-func TestGolden(t *testing.T) {
+func golden(t *testing.T) {
 	datadriven.Walk(t, filepath.Join("testdata", "golden"), func(t *testing.T, path string) {
 		datadriven.RunTest(t, path, func(t *testing.T, d *datadriven.TestData) string {
 			if d.Cmd != "raftbank" {

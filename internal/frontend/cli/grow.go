@@ -57,7 +57,7 @@ func newGrowCmd(a *App) *cobra.Command {
 			if cmd.Flags().Changed("hosts") && len(g.Hosts) == 0 {
 				return exit.Usagef("--hosts is empty")
 			}
-			return a.runGrow(ctx, g)
+			return runGrow(ctx, a, g)
 		})
 	cmd.Example = "  raftbank grow\n  raftbank grow C1 --hosts d.example,e.example,f.example\n  raftbank grow --cancel"
 	cmd.ValidArgsFunction = func(_ *cobra.Command, args []string, _ string) (names []string, _ cobra.ShellCompDirective) {
@@ -105,7 +105,7 @@ func (g *growArgs) request() (r deploy.SplitRequest, err error) {
 }
 
 // runGrow lists the clusters, splits one, or cancels a split.
-func (a *App) runGrow(ctx context.Context, g growArgs) error {
+func runGrow(ctx context.Context, a *App, g growArgs) error {
 	request, err := g.request()
 	if err == nil {
 		err = a.loadConfigIn(g.DataDir)
@@ -124,7 +124,7 @@ func (a *App) runGrow(ctx context.Context, g growArgs) error {
 	}
 	defer done()
 	if g.Cluster == "" && !g.Cancel {
-		return a.listClusters(ctx, c)
+		return listClusters(ctx, a, c)
 	}
 	status, err := c.Status(ctx)
 	if err != nil {
@@ -151,7 +151,7 @@ func (a *App) runGrow(ctx context.Context, g growArgs) error {
 }
 
 // listClusters prints the load of each cluster, and the forecast for its split.
-func (a *App) listClusters(ctx context.Context, c backend) error {
+func listClusters(ctx context.Context, a *App, c backend) error {
 	capacity, err := c.Capacity(ctx)
 	if err == nil && capacity.Error != nil {
 		err = capacity.Error
@@ -160,7 +160,7 @@ func (a *App) listClusters(ctx context.Context, c backend) error {
 	if err == nil {
 		v.Forecast = c.Forecast(ctx)
 	}
-	return a.answer(&v, &v.Error, err, func(w io.Writer) { a.capacityText(w, &v) })
+	return a.answer(&v, &v.Error, err, func(w io.Writer) { capacityText(a, w, &v) })
 }
 
 // growRun is one run of grow that prepares, carries out or cancels a split.

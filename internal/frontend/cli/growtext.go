@@ -20,7 +20,7 @@ import (
 
 // capacityText lists the clusters, with the measurements that help to choose which cluster to
 // split.
-func (a *App) capacityText(w io.Writer, v *report.Clusters) {
+func capacityText(a *App, w io.Writer, v *report.Clusters) {
 	if len(v.Clusters) == 0 {
 		return
 	}

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"context"
 	"io"
 	"slices"
 	"strings"
@@ -14,9 +15,19 @@ import (
 	"raftbank/internal/text/wrap"
 )
 
+// runWithoutBank runs a command line that opens no client. Tests in this package cannot use clitest,
+// which imports it.
+func runWithoutBank(args ...string) (code int, out, errs string) {
+	var stdout, stderr strings.Builder
+	a := newApp(strings.NewReader(""), &stdout, &stderr)
+	a.Getenv = func(string) string { return "" }
+	code = Run(context.Background(), a, args)
+	return code, stdout.String(), stderr.String()
+}
+
 // fullTree returns the commands, with those that cobra adds when it runs.
 func fullTree() *cobra.Command {
-	root := newRootCmd(NewApp(strings.NewReader(""), io.Discard, io.Discard))
+	root := newRootCmd(newApp(strings.NewReader(""), io.Discard, io.Discard))
 	root.InitDefaultHelpCmd()
 	root.InitDefaultCompletionCmd()
 	return root
@@ -37,7 +48,7 @@ func TestHelpFits80Columns(t *testing.T) {
 		if cmd.DisableFlagParsing { // it hands --help to another program
 			return
 		}
-		code, out, errs := runFake(nil, "", nil, append(strings.Fields(cmd.CommandPath())[1:], "--help")...)
+		code, out, errs := runWithoutBank(append(strings.Fields(cmd.CommandPath())[1:], "--help")...)
 		if code != exit.OK || !strings.Contains(out, "Usage:\n  "+cmd.CommandPath()) {
 			t.Errorf("%s --help: exit %d; want success and the command's usage\n%s%s", cmd.CommandPath(), code, out, errs)
 		}
@@ -52,7 +63,7 @@ func TestHelpFits80Columns(t *testing.T) {
 
 func TestHelpGroupsCommandsByTask(t *testing.T) {
 	groups := groupsOf(fullTree())
-	_, page, _ := runFake(nil, "", nil, "--help")
+	_, page, _ := runWithoutBank("--help")
 	for i, g := range groups {
 		want := "completion help version" // every other command belongs in tasks
 		if i < len(tasks) {

@@ -50,7 +50,7 @@ func newHistoryCmd(a *App) *cobra.Command {
 				o.To, err = a.parseEnd(to)
 			}
 			if err == nil {
-				o.Effective, err = a.knownAt(o.Effective, knownAt)
+				o.Effective, err = withKnownAt(a, o.Effective, knownAt)
 			}
 			if err != nil {
 				return err
@@ -62,7 +62,7 @@ func newHistoryCmd(a *App) *cobra.Command {
 				o.Limit = allRows
 			}
 			o.Currency = client.Currency(code)
-			return a.runHistory(ctx, args[0], o, givenFlags(cmd, "from", "to", "effective-from", "effective-to", "cluster", "currency", "server", "stale", "limit", "output"))
+			return runHistory(ctx, a, args[0], o, givenFlags(cmd, "from", "to", "effective-from", "effective-to", "cluster", "currency", "server", "stale", "limit", "output"))
 		})
 	cmd.Example = "  raftbank history 17 --limit 100\n  raftbank history user-42:eur --from 2026-12-01 --to 2026-12-31 -o csv\n" +
 		"  raftbank history \"@vat\" --effective-from 2026-11-01 --effective-to 2026-11-30"
@@ -97,7 +97,7 @@ func givenFlags(cmd *cobra.Command, names ...string) (given string) {
 }
 
 // runHistory prints an account's statement. flags are those for the command that prints the next page.
-func (a *App) runHistory(ctx context.Context, word string, o client.HistoryOptions, flags string) error {
+func runHistory(ctx context.Context, a *App, word string, o client.HistoryOptions, flags string) error {
 	v := client.History{Account: word}
 	var err error
 	switch {
@@ -111,7 +111,7 @@ func (a *App) runHistory(ctx context.Context, word string, o client.HistoryOptio
 	}
 	return a.export(ctx, &v, &v.Error, func(c backend, e *export) error {
 		s := &statement{export: e, word: word, head: &v}
-		err := a.exportStatement(ctx, c, s, o)
+		err := exportStatement(ctx, a, c, s, o)
 		if errors.Is(err, client.ErrCurrencyNeeded) {
 			return exit.Usagef("%s with --currency", exit.From(err).Err.Message)
 		}
@@ -155,7 +155,7 @@ type statement struct {
 const shownIDsMax = 100_000
 
 // exportStatement reads and prints pages until it has o.Limit lines.
-func (a *App) exportStatement(ctx context.Context, c backend, s *statement, o client.HistoryOptions) error {
+func exportStatement(ctx context.Context, a *App, c backend, s *statement, o client.HistoryOptions) error {
 	account, err := a.accountOf(ctx, c, s.word)
 	if err != nil {
 		return err

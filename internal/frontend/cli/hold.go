@@ -39,11 +39,11 @@ func newHoldCmd(a *App) *cobra.Command {
 			"and \"raftbank hold extend ID\" to make it last longer. "+
 			"Exit codes are the same as for \"raftbank transfer\".",
 		func(ctx context.Context, args []string) error {
-			end, lasts, err := a.endOf(forHow, until)
+			end, lasts, err := endOf(a, forHow, until)
 			if err != nil {
 				return err
 			}
-			return a.placeHold(ctx, args, id, bank.HoldOrder{End: end, For: lasts, UpTo: upTo, Force: force, Note: note})
+			return placeHold(ctx, a, args, id, bank.HoldOrder{End: end, For: lasts, UpTo: upTo, Force: force, Note: note})
 		})
 	cmd.Example = "  raftbank hold user-42:eur hotel:eur 80.00 --for 7d --id booking-12"
 	cmd.Flags().StringVar(&id, "id", "", "`ID` of the hold: 1 to 64 letters, digits and . _ - : @ (default: a generated id)")
@@ -66,7 +66,7 @@ func newHoldCmd(a *App) *cobra.Command {
 			"the capture committed but the release failed. In that case, do not capture again: run \"raftbank hold "+
 			"release ID\".",
 		func(ctx context.Context, args []string) error {
-			return a.captureHold(ctx, args, o)
+			return captureHold(ctx, a, args, o)
 		})
 	capture.Use += " [+ X Y AMT]..."
 	capture.Args = func(_ *cobra.Command, args []string) error {
@@ -93,7 +93,7 @@ func newHoldCmd(a *App) *cobra.Command {
 	release := a.newCommand("release ID", "End a hold and make the remainder available again",
 		"The release waits for any captures that are in progress.",
 		func(ctx context.Context, args []string) error {
-			return a.showHold(ctx, args[0], payer, (*bank.Bank).ReleaseHold)
+			return showHold(ctx, a, args[0], payer, (*bank.Bank).ReleaseHold)
 		})
 	show := a.newCommand("show ID", "Show a hold",
 		"Shows the payer and payee, the amount and its adjustments, how much has been captured, how much is left, and when "+
@@ -101,9 +101,9 @@ func newHoldCmd(a *App) *cobra.Command {
 			"A hold that was declined or cancelled is shown too, with exit code 3.",
 		func(ctx context.Context, args []string) error {
 			if a.Format == output.Table {
-				return a.showHold(ctx, args[0], payer, holdWithCaptures)
+				return showHold(ctx, a, args[0], payer, holdWithCaptures)
 			}
-			return a.showHold(ctx, args[0], payer, placedHold)
+			return showHold(ctx, a, args[0], payer, placedHold)
 		})
 	payerFlag(release, &payer)
 	payerFlag(show, &payer)
@@ -112,7 +112,7 @@ func newHoldCmd(a *App) *cobra.Command {
 	list := a.newCommand("list ACCOUNT", "List an account's active holds",
 		"Lists the holds of which ACCOUNT is the payer or, with --incoming, the payee. Holds are listed newest first. "+
 			"Holds that have ended are omitted.",
-		func(ctx context.Context, args []string) error { return a.listHolds(ctx, args[0], incoming) })
+		func(ctx context.Context, args []string) error { return listHolds(ctx, a, args[0], incoming) })
 	list.Flags().BoolVar(&incoming, "incoming", false, "list the holds placed for ACCOUNT; every cluster must be available")
 	list.Example = "  raftbank hold list user-42:eur\n  raftbank hold list hotel:eur --incoming"
 
@@ -141,7 +141,7 @@ func expiryFlags(cmd *cobra.Command, forHow, until *string) {
 
 // endOf returns a hold's expiry from the values of --for and --until. lasts is the duration that
 // --for gives, and 0 with --until.
-func (a *App) endOf(forHow, until string) (end time.Time, lasts time.Duration, err error) {
+func endOf(a *App, forHow, until string) (end time.Time, lasts time.Duration, err error) {
 	const day = 24 * time.Hour
 	switch {
 	case (forHow == "") == (until == ""):
@@ -161,9 +161,9 @@ func (a *App) endOf(forHow, until string) (end time.Time, lasts time.Duration, e
 	return a.now().Add(lasts), lasts, nil
 }
 
-func (a *App) placeHold(ctx context.Context, args []string, word string, o bank.HoldOrder) (err error) {
-	v := a.unsentReport(report.Transfer{ID: word, From: args[0], To: args[1], Amount: args[2]})
-	o.Part = bank.Part{From: args[0], To: args[1], Amount: a.typedAmount(args[2])}
+func placeHold(ctx context.Context, a *App, args []string, word string, o bank.HoldOrder) (err error) {
+	v := unsentReport(a, report.Transfer{ID: word, From: args[0], To: args[1], Amount: args[2]})
+	o.Part = bank.Part{From: args[0], To: args[1], Amount: typedAmount(a, args[2])}
 	if o.UpTo && o.Force {
 		return a.answer(&v, &v.Error, exit.Usagef("--up-to cannot be combined with --force"), nil)
 	}
@@ -183,11 +183,11 @@ func (a *App) placeHold(ctx context.Context, args []string, word string, o bank.
 	}
 	h, err := b.PlaceHold(ctx, operator, o)
 	if !wasSent(h.Result) || h.Result.Outcome == client.Unavailable && word != "" && o.For > 0 {
-		return a.printUnsent(v, h.Result, unsent(err, word, "hold show"))
+		return printUnsent(a, v, h.Result, unsent(err, word, "hold show"))
 	}
-	v = a.paymentOf(ctx, c, *h.Result, word)
+	v = paymentOf(ctx, a, c, *h.Result, word)
 	if h.Result.Outcome != client.Committed || a.Format != output.Table {
-		return a.printTransfer(v)
+		return printTransfer(a, v)
 	}
 	// The hold may have been extended, or have ended, since the first request.
 	suffix := " until " + a.timeText(time.Unix(cmp.Or(h.Info.End, int64(h.Result.Transfer.UserData)), 0))
@@ -197,14 +197,14 @@ func (a *App) placeHold(ctx context.Context, args []string, word string, o bank.
 	if h.Status == "ended" {
 		suffix += ". It has ended"
 	}
-	a.paymentLines(a.Out, &v, headline{verdict: "HELD", suffix: suffix, right: cmp.Or(v.SentID, a.ids.note(v.ID))})
-	a.warnOtherText(&v)
+	paymentLines(a, a.Out, &v, headline{verdict: "HELD", suffix: suffix, right: cmp.Or(v.SentID, a.ids.note(v.ID))})
+	warnOtherText(a, &v)
 	return nil
 }
 
 // printResolvedHold prints the result of resolving an id that is a hold's. Its outcome is the hold's
 // status, because "committed" would mean that money has moved.
-func (a *App) printResolvedHold(t report.Transfer, h *client.HoldInfo) error {
+func printResolvedHold(a *App, t report.Transfer, h *client.HoldInfo) error {
 	money := func(n string) string { return a.money(n, client.Currency(h.Currency)) }
 	t.Outcome = client.Outcome(h.Status)
 	t.Detail = fmt.Sprintf("this is a hold, not a payment: %s was captured, and %s is held until %s", money(h.Captured), money(h.Rest), a.timeText(time.Unix(h.End, 0)))
@@ -220,18 +220,18 @@ func (a *App) printResolvedHold(t report.Transfer, h *client.HoldInfo) error {
 			t.Error.Hint = "to end it, run: raftbank hold release " + h.ID
 		}
 	}
-	if err := a.printTransfer(t); err != nil || a.Format != output.Table {
+	if err := printTransfer(a, t); err != nil || a.Format != output.Table {
 		return err
 	}
 	_, _ = fmt.Fprintf(a.Out, "  %s\n", t.Detail)
 	return nil
 }
 
-func (a *App) captureHold(ctx context.Context, args []string, o captureOptions) error {
-	v := a.unsentReport(report.Transfer{ID: o.id, Amount: args[1]})
+func captureHold(ctx context.Context, a *App, args []string, o captureOptions) error {
+	v := unsentReport(a, report.Transfer{ID: o.id, Amount: args[1]})
 	also := slices.Index(append(slices.Clone(args), "+"), "+")
-	parts := a.typedParts(args[also:], "", "a currency, so send it separately with raftbank transfer --currency")
-	q := bank.CaptureOrder{Amount: a.typedAmount(args[1]), Parts: parts, ReleaseRest: o.release, Note: o.note, EffectiveDate: o.effectiveDate, Force: o.force}
+	parts := typedParts(a, args[also:], "", "a currency, so send it separately with raftbank transfer --currency")
+	q := bank.CaptureOrder{Amount: typedAmount(a, args[1]), Parts: parts, ReleaseRest: o.release, Note: o.note, EffectiveDate: o.effectiveDate, Force: o.force}
 	if also > 2 {
 		q.To = args[2]
 	}
@@ -239,7 +239,7 @@ func (a *App) captureHold(ctx context.Context, args []string, o captureOptions) 
 		return a.answer(&v, &v.Error, exit.Usagef("--force requires --from and the payee's ACCOUNT, because the hold may not exist"), nil)
 	}
 	var err error
-	if q.Hold, err = a.holdRef(args[0], o.payer); err == nil {
+	if q.Hold, err = holdRef(a, args[0], o.payer); err == nil {
 		q.ID, err = a.attemptID("transfer", o.id)
 	}
 	if err != nil {
@@ -252,9 +252,9 @@ func (a *App) captureHold(ctx context.Context, args []string, o captureOptions) 
 	defer done()
 	p, err := bank.New(c, a.Recorder.ObserveRequest).Capture(ctx, operator, q)
 	if !wasSent(p.Result) {
-		return a.printUnsent(v, p.Result, unsent(err, o.id, "resolve"))
+		return printUnsent(a, v, p.Result, unsent(err, o.id, "resolve"))
 	}
-	if err := a.printTransfer(a.paymentOf(ctx, c, *p.Result, o.id)); err != nil {
+	if err := printTransfer(a, paymentOf(ctx, a, c, *p.Result, o.id)); err != nil {
 		return err
 	}
 	// An error at this point means that the capture committed, but releasing the remainder failed.
@@ -276,17 +276,17 @@ func (a *App) captureHold(ctx context.Context, args []string, o captureOptions) 
 }
 
 // holdRef reads the id of a hold that was placed before.
-func (a *App) holdRef(word, payer string) (bank.HoldRef, error) {
+func holdRef(a *App, word, payer string) (bank.HoldRef, error) {
 	key, err := a.knownID("hold", word)
 	return bank.HoldRef{ID: cmp.Or(sentID(word, key), key.String()), From: payer}, err
 }
 
 // showHold runs do on the hold whose id is word, and prints the resulting hold.
-func (a *App) showHold(ctx context.Context, word, payer string, do func(*bank.Bank, context.Context, bank.Caller, bank.HoldRef) (bank.Hold, error)) error {
+func showHold(ctx context.Context, a *App, word, payer string, do func(*bank.Bank, context.Context, bank.Caller, bank.HoldRef) (bank.Hold, error)) error {
 	var v report.Hold
 	v.ID = word
 	var h bank.Hold
-	ref, err := a.holdRef(word, payer)
+	ref, err := holdRef(a, word, payer)
 	if err == nil {
 		h, err = ask(ctx, a, func(c backend) (bank.Hold, error) { return do(bank.New(c, nil), ctx, operator, ref) })
 	}
@@ -299,7 +299,7 @@ func (a *App) showHold(ctx context.Context, word, payer string, do func(*bank.Ba
 	v.ListedHold = listedHold(&h)
 	v.Adjustments, v.MoreAdjustments = h.Adjustments, h.MoreAdjustments
 	return a.answer(&v, &v.Error, err, func(w io.Writer) {
-		a.holdTable(w, []bank.Hold{h})
+		holdTable(a, w, []bank.Hold{h})
 		if a.Format == output.Table {
 			printHoldStory(a, w, &h)
 		}
@@ -317,7 +317,7 @@ func holdAmbiguous(err error) *exit.Error {
 	return exit.Errorf(client.CodeRefused, "%v with --from ACCOUNT", err)
 }
 
-func (a *App) listHolds(ctx context.Context, word string, incoming bool) error {
+func listHolds(ctx context.Context, a *App, word string, incoming bool) error {
 	v := report.Holds{Account: word}
 	holds, err := ask(ctx, a, func(c backend) (all []bank.Hold, err error) {
 		b := bank.New(c, nil)
@@ -350,7 +350,7 @@ func (a *App) listHolds(ctx context.Context, word string, incoming bool) error {
 			_, _ = fmt.Fprintln(w, "  "+text)
 			return
 		}
-		a.holdTable(w, holds)
+		holdTable(a, w, holds)
 	})
 }
 
@@ -368,7 +368,7 @@ func incomingHolds(ctx context.Context, b *bank.Bank, payee string) (all []bank.
 	}
 }
 
-func (a *App) holdTable(w io.Writer, holds []bank.Hold) {
+func holdTable(a *App, w io.Writer, holds []bank.Hold) {
 	columns := lists.ActiveHolds.Command
 	if a.Format == output.Table {
 		columns = strings.Fields("from to #amount #captured #rest currency status ended_by until id")

@@ -55,8 +55,8 @@ func (h *holdAdjustment) order(hold string) (o bank.AdjustmentOrder, err error) 
 	case h.force && h.decrease != "":
 		return o, exit.Usagef("--force requires --increase")
 	}
-	o = bank.AdjustmentOrder{Amount: h.app.typedAmount(cmp.Or(h.increase, h.decrease)), Decrease: h.decrease != "", Force: h.force, Note: h.note}
-	if o.Hold, err = h.app.holdRef(hold, h.payer); err == nil {
+	o = bank.AdjustmentOrder{Amount: typedAmount(h.app, cmp.Or(h.increase, h.decrease)), Decrease: h.decrease != "", Force: h.force, Note: h.note}
+	if o.Hold, err = holdRef(h.app, hold, h.payer); err == nil {
 		o.ID, err = h.app.attemptID("transfer", h.id)
 	}
 	return o, err
@@ -75,18 +75,18 @@ func (h *holdAdjustment) run(ctx context.Context, args []string) error {
 	defer done()
 	adjusted, err := bank.New(c, nil).AdjustHold(ctx, operator, o)
 	if !wasSent(adjusted.Result) {
-		return a.printUnsent(a.unsentReport(v), adjusted.Result, unsent(err, h.id, "resolve"))
+		return printUnsent(a, unsentReport(a, v), adjusted.Result, unsent(err, h.id, "resolve"))
 	}
-	v = a.paymentOf(ctx, c, *adjusted.Result, h.id)
+	v = paymentOf(ctx, a, c, *adjusted.Result, h.id)
 	if err != nil || a.Format != output.Table {
-		return a.printTransfer(v)
+		return printTransfer(a, v)
 	}
 	verdict := "INCREASED"
 	if o.Decrease {
 		verdict = "DECREASED"
 	}
-	a.paymentLines(a.Out, &v, headline{verdict: verdict, right: cmp.Or(v.SentID, a.ids.note(v.ID))})
-	a.warnOtherText(&v)
+	paymentLines(a, a.Out, &v, headline{verdict: verdict, right: cmp.Or(v.SentID, a.ids.note(v.ID))})
+	warnOtherText(a, &v)
 	return nil
 }
 
@@ -99,7 +99,7 @@ func newHoldCancelCmd(a *App) *cobra.Command {
 			if payer == "" {
 				return exit.Usagef("--from is required, because the hold may not exist")
 			}
-			return a.showHold(ctx, args[0], payer, (*bank.Bank).CancelHold)
+			return showHold(ctx, a, args[0], payer, (*bank.Bank).CancelHold)
 		})
 	cmd.Example = "  raftbank hold cancel booking-12 --from user-42:eur"
 	cmd.Flags().StringVar(&payer, "from", "", "the payer's `ACCOUNT` (required)")

@@ -17,11 +17,11 @@ func newHoldExtendCmd(a *App) *cobra.Command {
 			"Exit codes: 0 extended; 2 the hold already expires later; 3 refused; 4 unavailable; 5 the outcome is "+
 			"unknown, so run the command again.",
 		func(ctx context.Context, args []string) error {
-			end, _, err := a.endOf(forHow, until)
+			end, _, err := endOf(a, forHow, until)
 			if err != nil {
 				return err
 			}
-			return a.showHold(ctx, args[0], payer, func(b *bank.Bank, ctx context.Context, who bank.Caller, ref bank.HoldRef) (bank.Hold, error) {
+			return showHold(ctx, a, args[0], payer, func(b *bank.Bank, ctx context.Context, who bank.Caller, ref bank.HoldRef) (bank.Hold, error) {
 				return b.ExtendHold(ctx, who, ref, end)
 			})
 		})

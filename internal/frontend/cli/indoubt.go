@@ -37,12 +37,12 @@ func newInDoubtCmd(a *App) *cobra.Command {
 			if err == nil && total > len(v.Transfers) && a.Format.IsSpreadsheet() {
 				err = exit.Errorf(client.CodeUnavailable, "the servers list only %d of %d transfers in doubt", len(v.Transfers), total).Hint("to see those, use -o table or -o json")
 			}
-			return a.answerList(&v, &v.Error, err, func(w io.Writer) { a.inDoubtTable(w, v) })
+			return a.answerList(&v, &v.Error, err, func(w io.Writer) { inDoubtTable(a, w, v) })
 		})
 }
 
-func (a *App) inDoubtTable(w io.Writer, v client.InDoubt) {
-	confirmed := a.tellUnconfirmed(v)
+func inDoubtTable(a *App, w io.Writer, v client.InDoubt) {
+	confirmed := tellUnconfirmed(a, v)
 	if len(v.Transfers) == 0 && a.Format == output.Table {
 		if v.Error == nil && confirmed {
 			_, _ = fmt.Fprintln(w, "  no transfers are in doubt")
@@ -62,7 +62,7 @@ func (a *App) inDoubtTable(w io.Writer, v client.InDoubt) {
 
 // tellUnconfirmed prints a note for each cluster whose list is missing, possibly stale or
 // truncated. It reports whether every cluster's leader confirmed its list.
-func (a *App) tellUnconfirmed(v client.InDoubt) (confirmed bool) {
+func tellUnconfirmed(a *App, v client.InDoubt) (confirmed bool) {
 	confirmed = true
 	rows := map[int]int{}
 	for _, t := range v.Transfers {

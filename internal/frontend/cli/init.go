@@ -47,7 +47,7 @@ func newInitCmd(a *App) *cobra.Command {
 			if cmd.Flags().Changed("clusters") && i.Clusters < 1 {
 				return exit.Usagef("--clusters must be at least 1, got %d", i.Clusters)
 			}
-			return a.runInit(i)
+			return runInit(a, i)
 		})
 	cmd.Example = "  raftbank init --empty --clusters 1 --hosts a.example,b.example,c.example\n  raftbank init --config bank.toml"
 	f := cmd.Flags()
@@ -63,7 +63,7 @@ func newInitCmd(a *App) *cobra.Command {
 }
 
 // runInit creates the files of a new bank and prints the next steps.
-func (a *App) runInit(i initArgs) (err error) {
+func runInit(a *App, i initArgs) (err error) {
 	if !i.LostKey {
 		a.Topology = a.Topology.Founding() // a new bank has not split
 	}
@@ -84,7 +84,7 @@ func (a *App) runInit(i initArgs) (err error) {
 	if i.Empty && !a.Topology.Empty() || wasEmpty && i.Clusters != 0 {
 		a.Topology.MakeEmpty()
 	}
-	if err := a.checkNewBank(); err != nil && !i.LostKey {
+	if err := checkNewBank(a); err != nil && !i.LostKey {
 		return err
 	}
 	note := i.clustersNote(len(a.Topology.Clusters), a.ConfigPath)
@@ -101,9 +101,9 @@ func (a *App) runInit(i initArgs) (err error) {
 	case machines:
 		v, err = deploy.Write(i.Out, a.Topology, a.Storage)
 	case i.Empty && !wasEmpty:
-		v, err = a.makeEmptyBank(i)
+		v, err = makeEmptyBank(a, i)
 	default:
-		v, err = a.makeKey(i)
+		v, err = makeKey(a, i)
 	}
 	if err != nil {
 		return err
@@ -116,7 +116,7 @@ func (a *App) runInit(i initArgs) (err error) {
 		deploy.Instructions(&b, a.Topology, &v, i.Out)
 		b.WriteString(deploy.FirstSteps(cmdline.Local, v.KeyFile, filepath.Join(i.Out, "bank.toml"), "admin.token"))
 	} else {
-		a.keyText(&b, &v, i)
+		keyText(a, &b, &v, i)
 	}
 	_, err = io.WriteString(a.Out, cmdline.Local.Explain(b.String()))
 	if note != "" {
@@ -162,32 +162,32 @@ func setLabel(t *shard.Topology, label string, writesConfig bool) error {
 
 // makeEmptyBank makes the key file, and next to the data directories the configuration that says that
 // the bank is empty.
-func (a *App) makeEmptyBank(i initArgs) (report.Init, error) {
+func makeEmptyBank(a *App, i initArgs) (report.Init, error) {
 	dataDir := filepath.Dir(i.serverDir("ID"))
 	a.ConfigPath = deploy.OwnConfig(dataDir)
 	if exists(a.ConfigPath) || hasData(a.Topology, dataDir) {
 		return report.Init{}, exit.Usagef("--empty applies only to a new bank, but %s already contains one, or its configuration", dataDir).
 			Hint("choose another directory with --data-dir DIR/1")
 	}
-	v, err := a.makeKey(i)
+	v, err := makeKey(a, i)
 	if err != nil {
 		return v, err
 	}
 	if err := datadir.MakeDir(datadir.Disk(), dataDir); err != nil {
 		return v, exit.Usagef("cannot write the configuration: %v", err)
 	}
-	return v, a.saveClusters(dataDir)
+	return v, saveClusters(a, dataDir)
 }
 
 // makeKey creates only the key file.
-func (a *App) makeKey(i initArgs) (report.Init, error) {
+func makeKey(a *App, i initArgs) (report.Init, error) {
 	keyFile := i.KeyFile
 	if keyFile == "" {
 		keyFile = daemon.KeyFileOf(i.serverDir("ID"))
 	}
 	bank, err := daemon.Init(daemon.InitOptions{KeyFile: keyFile, DataDir: i.DataDir, LostKey: i.LostKey})
 	if err != nil {
-		return report.Init{}, a.keyFailure(err, "init: "+err.Error(), i)
+		return report.Init{}, keyFailure(a, err, "init: "+err.Error(), i)
 	}
 	v := report.Init{Bank: bank, KeyFile: keyFile}
 	for _, s := range a.Topology.Servers() {
@@ -220,7 +220,7 @@ func (i initArgs) withFlags(line, config, dataDir string) string {
 }
 
 // keyText describes the new key, and how to start each server.
-func (a *App) keyText(b *strings.Builder, v *report.Init, i initArgs) {
+func keyText(a *App, b *strings.Builder, v *report.Init, i initArgs) {
 	what := "a new bank"
 	if i.LostKey {
 		what = "a new key for an existing bank"
@@ -244,7 +244,7 @@ func (a *App) keyText(b *strings.Builder, v *report.Init, i initArgs) {
 }
 
 // keyFailure returns an error with the message text, and advice that fits the key file problem err.
-func (a *App) keyFailure(err error, text string, i initArgs) *exit.Error {
+func keyFailure(a *App, err error, text string, i initArgs) *exit.Error {
 	command := i.withFlags("raftbank init", a.ConfigPath, i.DataDir)
 	switch {
 	case daemon.NoKey(err):

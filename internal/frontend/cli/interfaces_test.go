@@ -337,7 +337,7 @@ func sendAsCommand(t *testing.T, c *client.Client, q storyRequest) storyAnswer {
 	if q.verb == "pay" && euros {
 		command += "--currency EUR " // for the parts between company accounts
 	}
-	code, text := runLine(t, connected{Client: c}, fmt.Sprintf("%s%s --id %s -o json", command, strings.Join(parts, " + "), q.id))
+	code, text := runLine(t, c, fmt.Sprintf("%s%s --id %s -o json", command, strings.Join(parts, " + "), q.id))
 	a := decodeStory(t, []byte(text))
 	if (code == 0) != (a.Outcome == "committed") || (code == 3) != (a.Reason != "") {
 		t.Errorf("exit code %d; want 0 exactly for a commit, and 3 exactly for a refusal: %s", code, text)

@@ -279,7 +279,7 @@ func TestEveryListHasAnExportTest(t *testing.T) {
 			visit(sub)
 		}
 	}
-	visit(newRootCmd(NewApp(nil, nil, nil)))
+	visit(newRootCmd(newApp(nil, nil, nil)))
 	for _, name := range commands {
 		tested := slices.ContainsFunc(exportedLists, func(l exportedList) bool { return strings.HasPrefix(l.command+" ", name+" ") })
 		if !tested {

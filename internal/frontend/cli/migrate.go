@@ -17,7 +17,7 @@ import (
 
 // refuseOldData returns an error if a server's data directory must be migrated first, or belongs to an
 // unfinished restore. It runs before the server opens anything, so the directory stays as it is.
-func (a *App) refuseOldData(dataDir string) error {
+func refuseOldData(a *App, dataDir string) error {
 	bank := filepath.Dir(filepath.Clean(dataDir))
 	if unfinished := restore.Unfinished(bank); unfinished != "" { // a server would found a new bank here
 		return exit.Usagef("a restore or migration into %s has not finished", bank).
@@ -39,12 +39,12 @@ func (a *App) refuseOldData(dataDir string) error {
 
 // migrate creates a bank from the data directories of raftbank 0.1. If some servers' directories are
 // missing, the user confirms with the bank's id.
-func (a *App) migrate(ctx context.Context, paths []string, o restoreArgs) error {
+func migrate(ctx context.Context, a *App, paths []string, o restoreArgs) error {
 	to, bank := o.To, o.Bank
 	if err := a.loadConfig(); err != nil {
 		return err
 	}
-	a.noteDefaultAddresses(o)
+	noteDefaultAddresses(a, o)
 	var rows uint64
 	confirm := func(old *legacy.Bank) error {
 		for _, c := range a.Topology.Clusters {
@@ -59,9 +59,9 @@ func (a *App) migrate(ctx context.Context, paths []string, o restoreArgs) error 
 		for _, server := range old.Missing {
 			a.tellf("Server %s of bank %s has no usable directory. The rest of its cluster is a majority, which has every acknowledged transfer.", server, old.ID)
 		}
-		return a.confirmBank(ctx, old.ID, bank, to)
+		return confirmBank(ctx, a, old.ID, bank, to)
 	}
-	return a.makeBank(report.Restored{To: to}, newBankNotes{
+	return makeBank(a, report.Restored{To: to}, newBankNotes{
 		source: "the data of raftbank 0.1",
 		more: func(w io.Writer) {
 			_, _ = fmt.Fprintf(w, "\nThe migration is complete: every balance was recomputed from %s of history.\n"+
@@ -70,7 +70,7 @@ func (a *App) migrate(ctx context.Context, paths []string, o restoreArgs) error 
 		},
 	}, func() (restore.Restored, error) {
 		return restore.Migrate(ctx, restore.MigrateOptions{
-			From: paths, To: to, Topology: a.Topology, Choices: o.Choices, Confirm: confirm, Progress: a.restoreProgress("migrating"),
+			From: paths, To: to, Topology: a.Topology, Choices: o.Choices, Confirm: confirm, Progress: restoreProgress(a, "migrating"),
 		})
 	})
 }

@@ -60,7 +60,7 @@ func isCompanyAccount(word string) bool {
 // amount is read in the currency of the founding accounts. If that currency has no name, the user
 // must mean another currency when the amount has decimals or the bank has no founding accounts.
 // That is a usage error, whose message ends with the text in needs.
-func (a *App) companyAmount(word, needs string) bank.Amount {
+func companyAmount(a *App, word, needs string) bank.Amount {
 	return bank.Amount{Decimal: func(founding client.Currency) (client.Amount, error) {
 		if founding == "" && (a.Topology.Empty() || strings.ContainsAny(word, ".,")) {
 			return client.Amount{}, exit.Usagef("a transfer between two company accounts needs %s", needs)

@@ -9,7 +9,7 @@ import (
 
 // checkNewBank refuses a configuration that a new bank must not be created with. It is not applied
 // to existing banks, which keep the currency that they were created with.
-func (a *App) checkNewBank() error {
+func checkNewBank(a *App) error {
 	code := a.Topology.Currency.String()
 	if code == "" || a.isConfiguredCurrency(code) {
 		return nil

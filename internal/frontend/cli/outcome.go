@@ -59,7 +59,7 @@ func transferOf(r client.Result) report.Transfer {
 }
 
 // printTransfer writes one outcome and returns the error that goes with it.
-func (a *App) printTransfer(t report.Transfer) error {
+func printTransfer(a *App, t report.Transfer) error {
 	var end *exit.Error
 	if t.Error != nil {
 		a.advise(t.Error)
@@ -83,9 +83,9 @@ func (a *App) printTransfer(t report.Transfer) error {
 			a.notef("%s", t.Detail)
 		}
 	default:
-		a.outcomeText(a.Out, t)
+		outcomeText(a, a.Out, t)
 	}
-	a.warnOtherText(&t)
+	warnOtherText(a, &t)
 	if end == nil {
 		return nil
 	}
@@ -94,7 +94,7 @@ func (a *App) printTransfer(t report.Transfer) error {
 }
 
 // warnOtherText says that the text of a retry was not stored.
-func (a *App) warnOtherText(t *report.Transfer) {
+func warnOtherText(a *App, t *report.Transfer) {
 	if !t.TextDiffers || a.Format.IsJSON() {
 		return
 	}
@@ -107,14 +107,14 @@ func (a *App) warnOtherText(t *report.Transfer) {
 }
 
 // outcomeText prints a transfer's votes, outcome and reason in the table format.
-func (a *App) outcomeText(w io.Writer, t report.Transfer) {
+func outcomeText(a *App, w io.Writer, t report.Transfer) {
 	if t.Outcome == client.Committed && t.AlreadyNs != 0 {
 		_, _ = fmt.Fprintf(w, "  already %s at %s, this request moved no money\n", a.style().Color("COMMITTED"), a.clockText(t.AlreadyNs))
 		if t.All {
 			_, _ = fmt.Fprintf(w, "  the first request moved %s\n", a.money(t.Amount, client.Currency(t.Currency)))
 		}
 		if t.RefundOf != "" {
-			a.paymentLines(w, &t, headline{verdict: "the first request moved"})
+			paymentLines(a, w, &t, headline{verdict: "the first request moved"})
 		}
 		if t.SentID != "" {
 			_, _ = fmt.Fprintf(w, "  id %s\n", t.SentID)
@@ -133,7 +133,7 @@ func (a *App) outcomeText(w io.Writer, t report.Transfer) {
 	if t.Error != nil && t.Error.Code == client.CodeUnauthorised {
 		verdict = t.Error.Code
 	}
-	a.paymentLines(w, &t, headline{verdict: strings.ToUpper(verdict), right: cmp.Or(t.SentID, id) + "  " + human.Millis(float64(t.LatencyUs))})
+	paymentLines(a, w, &t, headline{verdict: strings.ToUpper(verdict), right: cmp.Or(t.SentID, id) + "  " + human.Millis(float64(t.LatencyUs))})
 	switch {
 	case t.Outcome == client.Aborted:
 		_, _ = fmt.Fprintf(w, "  %s. Nothing moved\n", t.Detail)

@@ -35,7 +35,7 @@ func (a *App) parseMoment(text string) (time.Time, error) {
 const provisionalNote = "provisional: that time has not passed on the cluster, or a payment from before it is unfinished, so the result can still change"
 
 // balanceAt prints what an account had at a time.
-func (a *App) balanceAt(ctx context.Context, word, text string) error {
+func balanceAt(ctx context.Context, a *App, word, text string) error {
 	v := report.BalanceThen{Account: word}
 	at, err := a.parseMoment(text)
 	if err != nil {
@@ -62,14 +62,14 @@ func (a *App) balanceAt(ctx context.Context, word, text string) error {
 		return a.answer(&v, &v.Error, err, nil)
 	}
 	if account.OfBank() {
-		return a.bankBalanceAt(word, past)
+		return bankBalanceAt(a, word, past)
 	}
 	then := past.Balances[0]
 	v.Currency, v.Balance, v.Available = then.Currency, then.Balance, then.Available
 	v.MaxBalance = then.MaxBalance
 	v.CreditLine, v.State, v.Held, v.Provisional = then.CreditLine, string(then.State), then.Held, then.Provisional
 	return a.answer(&v, &v.Error, nil, func(w io.Writer) {
-		a.printBalanceAt(w, &v, shown)
+		printBalanceAt(a, w, &v, shown)
 		switch {
 		case then.Account == "":
 			a.notef("%s had not been opened at that time", word)
@@ -79,7 +79,7 @@ func (a *App) balanceAt(ctx context.Context, word, text string) error {
 	})
 }
 
-func (a *App) printBalanceAt(w io.Writer, v *report.BalanceThen, at time.Time) {
+func printBalanceAt(a *App, w io.Writer, v *report.BalanceThen, at time.Time) {
 	code := client.Currency(v.Currency)
 	money := func(n string) string { return a.decimals(n, code) }
 	if a.Format != output.Table {
@@ -110,7 +110,7 @@ func (a *App) printBalanceAt(w io.Writer, v *report.BalanceThen, at time.Time) {
 }
 
 // bankBalanceAt prints what a company account had in each currency.
-func (a *App) bankBalanceAt(word string, past client.PastBalances) error {
+func bankBalanceAt(a *App, word string, past client.PastBalances) error {
 	infos := past.Balances
 	v := report.Accounts{Accounts: append([]client.AccountInfo{}, infos...), Provisional: past.Provisional}
 	return a.answer(&v, &v.Error, nil, func(w io.Writer) {
@@ -129,7 +129,7 @@ func (a *App) bankBalanceAt(word string, past client.PastBalances) error {
 }
 
 // auditAt prints the totals at a past time, and writes all balances to the file books, if it is set.
-func (a *App) auditAt(ctx context.Context, text string, wait time.Duration, books string) error {
+func auditAt(ctx context.Context, a *App, text string, wait time.Duration, books string) error {
 	var failed struct {
 		Error *client.Error `json:"error"`
 	}
@@ -140,7 +140,7 @@ func (a *App) auditAt(ctx context.Context, text string, wait time.Duration, book
 	case wait <= 0:
 		err = exit.Usagef("--wait must be positive: %s", wait)
 	default:
-		out, err = a.newBook(books)
+		out, err = newBook(a, books)
 	}
 	if err != nil {
 		return a.answer(&failed, &failed.Error, err, nil)
@@ -159,14 +159,14 @@ func (a *App) auditAt(ctx context.Context, text string, wait time.Duration, book
 		own := *a
 		own.Out, a = a.Err, &own
 	}
-	return a.answer(&v, &v.Error, checkFailure(v.Error), func(w io.Writer) { a.pastAuditTable(w, &v) })
+	return a.answer(&v, &v.Error, checkFailure(v.Error), func(w io.Writer) { pastAuditTable(a, w, &v) })
 }
 
 // inTransitShown limits how many transfers in transit are listed, except in JSON.
 const inTransitShown = 20
 
 // pastAuditTable prints a row for each cluster and currency, and the sums.
-func (a *App) pastAuditTable(w io.Writer, v *client.PastAudit) {
+func pastAuditTable(a *App, w io.Writer, v *client.PastAudit) {
 	var rows [][]string
 	add := func(cluster string, totals []client.PastTotal) {
 		for _, t := range totals {

@@ -24,9 +24,9 @@ import (
 	"raftbank/internal/text/human"
 )
 
-// simple reports whether a transfer can be sent without any lookup: it has one part, between
+// isSimple reports whether a transfer can be sent without any lookup: it has one part, between
 // founding accounts, in whole units, with no text or terms.
-func (a *App) simple(t *transferArgs) bool {
+func isSimple(a *App, t *transferArgs) bool {
 	if t.Terms != (bank.Terms{}) || !a.wholeUnits() {
 		return false
 	}
@@ -105,13 +105,13 @@ func numbersToNames(ctx context.Context, c backend, texts ...*string) {
 
 // runPayment sends a transfer that is not simple, such as one with account names, several parts or
 // a reference.
-func (a *App) runPayment(ctx context.Context, t transferArgs) error {
-	v := a.unsentReport(report.Transfer{ID: t.ID, From: t.From, To: t.To, Amount: t.Amount})
+func runPayment(ctx context.Context, a *App, t transferArgs) error {
+	v := unsentReport(a, report.Transfer{ID: t.ID, From: t.From, To: t.To, Amount: t.Amount})
 	id, err := a.attemptID("transfer", t.ID)
 	if err != nil {
 		return a.answer(&v, &v.Error, err, nil)
 	}
-	parts := a.typedParts(append([]string{"+", t.From, t.To, t.Amount}, t.Also...), client.Currency(t.Currency), "--currency, for example --currency EUR")
+	parts := typedParts(a, append([]string{"+", t.From, t.To, t.Amount}, t.Also...), client.Currency(t.Currency), "--currency, for example --currency EUR")
 	o := bank.Order{ID: id, Note: t.Note, Terms: t.Terms, Parts: parts}
 	o.Offline = !slices.ContainsFunc(o.Parts, func(p bank.Part) bool { return shard.IsName(p.From) || shard.IsName(p.To) })
 	c, done, err := a.open(clienthook.Hook{CrashPoint: t.CrashPoint, Crash: platform.KillSelf})
@@ -122,18 +122,18 @@ func (a *App) runPayment(ctx context.Context, t transferArgs) error {
 	defer a.tellWaiting(ctx, c)()
 	p, err := bank.New(c, a.Recorder.ObserveRequest).Pay(ctx, operator, o)
 	if !wasSent(p.Result) {
-		return a.printUnsent(v, p.Result, unsent(err, t.ID, "resolve"))
+		return printUnsent(a, v, p.Result, unsent(err, t.ID, "resolve"))
 	}
-	return a.printTransfer(a.paymentOf(ctx, c, *p.Result, t.ID))
+	return printTransfer(a, paymentOf(ctx, a, c, *p.Result, t.ID))
 }
 
 // typedParts parses the parts of a payment. Each part is four words, such as "+ ann:eur @fees
 // 1.50". needs is the advice on how to give a missing currency; see companyAmount.
-func (a *App) typedParts(words []string, currency client.Currency, needs string) (parts []bank.Part) {
+func typedParts(a *App, words []string, currency client.Currency, needs string) (parts []bank.Part) {
 	for w := range slices.Chunk(words, 4) {
-		amount := a.amountOrAll(w[3])
+		amount := amountOrAll(a, w[3])
 		if currency == "" && !amount.All && isCompanyAccount(w[1]) && isCompanyAccount(w[2]) {
-			amount = a.companyAmount(w[3], needs)
+			amount = companyAmount(a, w[3], needs)
 		}
 		parts = append(parts, bank.Part{From: w[1], To: w[2], Amount: amount, Currency: currency})
 	}
@@ -141,21 +141,21 @@ func (a *App) typedParts(words []string, currency client.Currency, needs string)
 }
 
 // typedAmount is a decimal amount, which is read once its currency is known.
-func (a *App) typedAmount(word string) bank.Amount {
+func typedAmount(a *App, word string) bank.Amount {
 	return bank.Amount{Decimal: func(currency client.Currency) (client.Amount, error) { return a.parseMoney(word, currency) }}
 }
 
-func (a *App) amountOrAll(word string) bank.Amount {
+func amountOrAll(a *App, word string) bank.Amount {
 	if isAll(word) {
 		return bank.Amount{All: true}
 	}
-	return a.typedAmount(word)
+	return typedAmount(a, word)
 }
 
 // unsentReport turns what the user typed into the report of a request that may not be sent. Amounts
 // are reported in minor units, so a typed amount is included only if its currency has no decimal
 // places.
-func (a *App) unsentReport(typed report.Transfer) report.Transfer {
+func unsentReport(a *App, typed report.Transfer) report.Transfer {
 	founding := func(word string) bool {
 		account, err := client.ParseAccount(word)
 		return err == nil && !account.Opened() && !account.OfBank()
@@ -174,7 +174,7 @@ func (a *App) unsentReport(typed report.Transfer) report.Transfer {
 func wasSent(r *client.Result) bool { return r != nil && r.Transfer.From != 0 }
 
 // printUnsent prints the error of a request that was not sent. v has what the user typed, and r may be nil.
-func (a *App) printUnsent(v report.Transfer, r *client.Result, err error) error {
+func printUnsent(a *App, v report.Transfer, r *client.Result, err error) error {
 	e := exit.From(err)
 	switch v.Reason = e.Err.Reason; {
 	case errors.Is(err, client.ErrHoldAmbiguous):
@@ -214,7 +214,7 @@ func attemptNotApplied(e *client.Error) string {
 
 // paymentOf is like transferOf, but adds account names and uses decimal amounts in messages. id is
 // the id as the user typed it.
-func (a *App) paymentOf(ctx context.Context, c backend, r client.Result, id string) report.Transfer {
+func paymentOf(ctx context.Context, a *App, c backend, r client.Result, id string) report.Transfer {
 	v, t := transferOf(r), &r.Transfer
 	v.SentID = sentID(cmp.Or(id, t.Note.ID), t.ID)
 	if t.From == 0 { // a tombstone has only an id
@@ -272,10 +272,10 @@ type headline struct {
 
 // paymentLines prints what a transfer moves. If that does not fit on one line, each part of the
 // transfer gets its own line.
-func (a *App) paymentLines(w io.Writer, t *report.Transfer, h headline) {
+func paymentLines(a *App, w io.Writer, t *report.Transfer, h headline) {
 	verdict, suffix, right := "  "+h.verdict, h.suffix, h.right
-	parts := a.partTexts(payments(t))
-	if total := a.moneyText(t.Total); len(parts) > 1 && total != "" {
+	parts := partTexts(a, payments(t))
+	if total := moneyText(a, t.Total); len(parts) > 1 && total != "" {
 		parts = append(parts, "total "+total)
 	}
 	fits := func(left string) bool { return output.TextWidth(left)+2+output.TextWidth(right) <= a.width() }
@@ -302,7 +302,7 @@ func reportParts(parts []bank.Part) (out []report.Part) {
 }
 
 // partTexts formats each part of a transfer, such as "ann:eur -> bob:eur: 1.50 EUR".
-func (a *App) partTexts(parts []report.Part) (texts []string) {
+func partTexts(a *App, parts []report.Part) (texts []string) {
 	for _, p := range parts {
 		if p.From != "" { // a tombstone has only an id
 			texts = append(texts, human.Transfer(p.From, p.To, a.money(p.Amount, client.Currency(p.Currency))))
@@ -312,7 +312,7 @@ func (a *App) partTexts(parts []report.Part) (texts []string) {
 }
 
 // moneyText formats the total of a payment.
-func (a *App) moneyText(total []client.Money) string {
+func moneyText(a *App, total []client.Money) string {
 	words := make([]string, len(total))
 	for i, m := range total {
 		words[i] = a.money(m.Amount.String(), m.Currency)
@@ -322,7 +322,7 @@ func (a *App) moneyText(total []client.Money) string {
 
 // totalColumn returns a function that gives the cell of a payment's total for each of its parts in
 // turn. Only the first part in each currency shows the total, so that the column adds up.
-func (a *App) totalColumn(total []client.Money) func(client.Currency) string {
+func totalColumn(a *App, total []client.Money) func(client.Currency) string {
 	left := slices.Clone(total)
 	return func(currency client.Currency) string {
 		i := slices.IndexFunc(left, func(m client.Money) bool { return m.Currency == currency })

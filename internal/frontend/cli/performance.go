@@ -45,11 +45,11 @@ func newPerformanceCmd(a *App) *cobra.Command {
 			case reset && !strings.EqualFold(args[0], "reset"):
 				return exit.Usagef("performance: unexpected argument %q; the only valid argument is reset", args[0])
 			case a.Recorder != nil && addr == "":
-				return a.sessionPerformance(reset)
+				return sessionPerformance(a, reset)
 			case reset:
 				return exit.Usagef("measurements can be reset only from the client server's own shell").Hint("in that shell, run: Performance reset")
 			}
-			return a.runPerformance(ctx, addr)
+			return runPerformance(ctx, a, addr)
 		})
 	cmd.Annotations = map[string]string{needsNoConfig: ""}
 	cmd.Flags().StringVar(&addr, "client", "", "query the client server at `HOST:PORT` or at a URL, such as http://HOST:PORT if it runs with --plain-http")
@@ -58,7 +58,7 @@ func newPerformanceCmd(a *App) *cobra.Command {
 
 // runPerformance prints the measurements of the client server at addr, or of those on the two
 // default ports.
-func (a *App) runPerformance(ctx context.Context, addr string) error {
+func runPerformance(ctx context.Context, a *App, addr string) error {
 	addrs := []string{addr}
 	if addr == "" {
 		addrs = []string{deploy.LocalAddr(clientserver.DefaultPort), deploy.LocalAddr(clientserver.SecondPort)}
@@ -80,7 +80,7 @@ func (a *App) runPerformance(ctx context.Context, addr string) error {
 		v.Clients = append(v.Clients, one)
 	}
 	if len(v.Clients) > 0 {
-		return a.answer(&v, &v.Error, nil, func(w io.Writer) { a.performanceTables(w, v.Clients) })
+		return a.answer(&v, &v.Error, nil, func(w io.Writer) { performanceTables(a, w, v.Clients) })
 	}
 	if errors.Is(last, client.ErrUnauthorised) {
 		return a.answer(&v, &v.Error, exit.Errorf(client.CodeUnauthorised, "%v", last), nil)
@@ -97,13 +97,13 @@ func (a *App) runPerformance(ctx context.Context, addr string) error {
 }
 
 // sessionPerformance prints this shell session's measurements, and clears them if reset is set.
-func (a *App) sessionPerformance(reset bool) error {
+func sessionPerformance(a *App, reset bool) error {
 	v := a.Recorder.Performance()
 	if reset {
 		a.Recorder.Reset()
 		a.notef("session measurements reset; the previous values were:")
 	}
-	return a.answer(&v, &v.Error, nil, func(w io.Writer) { a.performanceTables(w, []report.Performance{v}) })
+	return a.answer(&v, &v.Error, nil, func(w io.Writer) { performanceTables(a, w, []report.Performance{v}) })
 }
 
 // getFromClientServer sends a GET to the client server at HOST:PORT or at a URL. Before it sends
@@ -193,7 +193,7 @@ func latencyCells(l report.LatencyUs, text func(us float64) string, figures ...i
 var kindWords = map[string]string{string(client.Intra): "intra", string(client.Cross): "cross", tally.KindRefused: "not sent"}
 
 // performanceTables prints the measurements of client servers or of this shell session.
-func (a *App) performanceTables(w io.Writer, clients []report.Performance) {
+func performanceTables(a *App, w io.Writer, clients []report.Performance) {
 	var rows [][]string
 	for _, p := range clients {
 		var shown [][]string

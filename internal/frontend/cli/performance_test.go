@@ -94,12 +94,12 @@ func TestStatusWatchUntilInterrupted(t *testing.T) {
 	ctx, cancel := context.WithCancel(context.Background())
 	b := newMemBank(t)
 	var out bytes.Buffer
-	a := NewApp(strings.NewReader(""), &out, &bytes.Buffer{})
+	a := newApp(strings.NewReader(""), &out, &bytes.Buffer{})
 	a.Getenv = func(string) string { return "" }
 	a.connect = func(clienthook.Hook, client.Options) (backend, error) {
 		return &endingBank{memBank: b, end: cancel}, nil
 	}
-	if code := a.main(ctx, []string{"status", "--watch", "-o", "jsonl"}); code != exit.OK {
+	if code := Run(ctx, a, []string{"status", "--watch", "-o", "jsonl"}); code != exit.OK {
 		t.Errorf("exit %d; want 0", code)
 	}
 	if n := strings.Count(out.String(), "\n"); n != 1 {

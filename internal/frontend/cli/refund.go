@@ -53,7 +53,7 @@ func newRefundCmd(a *App) *cobra.Command {
 			"A refund is a transfer with its own id. Repeating it with the same --id returns the first outcome, and the "+
 			"same id with another amount is refused.\n\n"+
 			"Exit codes are the same as for \"raftbank transfer\".",
-		func(ctx context.Context, args []string) error { return a.runRefund(ctx, args[0], args[1:], o) })
+		func(ctx context.Context, args []string) error { return runRefund(ctx, a, args[0], args[1:], o) })
 	cmd.Use += " [AMT]..."
 	cmd.Args = func(_ *cobra.Command, args []string) error {
 		if len(args) < 2 {
@@ -73,7 +73,7 @@ func newRefundCmd(a *App) *cobra.Command {
 }
 
 // runRefund carries out one refund and prints its outcome.
-func (a *App) runRefund(ctx context.Context, payment string, amounts []string, o refundOptions) error {
+func runRefund(ctx context.Context, a *App, payment string, amounts []string, o refundOptions) error {
 	v, q := report.Transfer{ID: o.id}, bank.RefundOrder{From: o.payer, Note: o.note, Terms: o.terms, CompanyParts: o.companyParts}
 	var key client.ID
 	var err error
@@ -85,13 +85,13 @@ func (a *App) runRefund(ctx context.Context, payment string, amounts []string, o
 	}
 	q.Payment = key.String()
 	if len(amounts) == 1 {
-		q.Amount = positive(amounts[0], a.amountOrAll(amounts[0]))
+		q.Amount = positive(amounts[0], amountOrAll(a, amounts[0]))
 		if o.total {
 			q.Amount, q.Total = bank.Amount{}, q.Amount
 		}
 	} else {
 		for _, word := range amounts {
-			q.Amounts = append(q.Amounts, a.typedAmount(word))
+			q.Amounts = append(q.Amounts, typedAmount(a, word))
 		}
 	}
 	c, done, err := a.open(clienthook.Hook{})
@@ -102,14 +102,14 @@ func (a *App) runRefund(ctx context.Context, payment string, amounts []string, o
 	defer a.tellWaiting(ctx, c)()
 	p, err := bank.New(c, a.Recorder.ObserveRequest).Refund(ctx, operator, q)
 	if wasSent(p.Result) {
-		v = a.paymentOf(ctx, c, *p.Result, o.id)
+		v = paymentOf(ctx, a, c, *p.Result, o.id)
 		v.NotRefunded = reportParts(p.NotRefunded)
 		v.CompanyAmounts = p.CompanyAmounts
 		v.DatedBeforePayment = p.DatedBeforePayment
-		err = a.printTransfer(v)
+		err = printTransfer(a, v)
 		if v.NotRefunded != nil && !a.Format.IsJSON() {
 			a.tellf("warning: without --company-parts, a refund leaves out the parts between the company accounts: %s. %s",
-				strings.Join(a.partTexts(v.NotRefunded), ", "), o.companyAdvice(a, payment, p.Result))
+				strings.Join(partTexts(a, v.NotRefunded), ", "), o.companyAdvice(a, payment, p.Result))
 		}
 		if v.DatedBeforePayment != "" && !a.Format.IsJSON() {
 			a.tellf("warning: the refund counts on %s, which is before its payment on %s", o.terms.EffectiveDate, v.DatedBeforePayment)
@@ -117,13 +117,13 @@ func (a *App) runRefund(ctx context.Context, payment string, amounts []string, o
 		return err
 	}
 	if errors.Is(err, client.ErrRefused) {
-		a.tellRetry(ctx, c, key)
+		tellRetry(ctx, a, c, key)
 	}
 	v.RefundOf = q.Payment
 	if o.id != "" {
 		v.ID, v.SentID = q.ID.Key.String(), sentID(o.id, q.ID.Key)
 	}
-	return a.printUnsent(v, p.Result, unsent(err, o.id, "resolve"))
+	return printUnsent(a, v, p.Result, unsent(err, o.id, "resolve"))
 }
 
 // companyAdvice returns the advice for a refund that left out the payment's company parts, which
@@ -186,7 +186,7 @@ func refundsOf(t *bank.Trace) report.Refunds {
 }
 
 // refundLines prints a payment's refunds and what is left of its parts, in the table format.
-func (a *App) refundLines(w io.Writer, parts []report.Part, all *report.Refunds) {
+func refundLines(a *App, w io.Writer, parts []report.Part, all *report.Refunds) {
 	list := func(amounts []client.Amount) string {
 		words := make([]string, len(amounts))
 		for i, amount := range amounts {
@@ -212,7 +212,7 @@ func (a *App) refundLines(w io.Writer, parts []report.Part, all *report.Refunds)
 
 // refundRows returns the rows that get-transfer prints for a payment's refunds. Each refund has a
 // row for every part of which it pays back a non-zero amount.
-func (a *App) refundRows(v *transferRecord) (rows []lists.Row) {
+func refundRows(a *App, v *transferRecord) (rows []lists.Row) {
 	for _, r := range v.Refunds.Refunds {
 		for i, amount := range r.Amounts {
 			p := v.shown.Parts[i]

@@ -34,7 +34,7 @@ func newRepairCmd(a *App) *cobra.Command {
 			o := client.RepairOptions{Time: p.Time, Progress: storageProgress(a)}
 			if !skipVerify {
 				o.Verify = func() error {
-					_, err := restore.Inspect(ctx, store, p, a.restoreProgress("verifying the backup"))
+					_, err := restore.Inspect(ctx, store, p, restoreProgress(a, "verifying the backup"))
 					return verifyError(store, p, err)
 				}
 			}

@@ -55,7 +55,7 @@ func newReplaceCmd(a *App) *cobra.Command {
 			"timeout expired, or that another command has to be run first, which the message names.",
 		func(ctx context.Context, args []string) error {
 			r.Server = strings.Join(args, "")
-			return a.runReplace(ctx, r)
+			return runReplace(ctx, a, r)
 		})
 	cmd.Example = "  raftbank replace 3\n  raftbank replace --host c.example"
 	cmd.Flags().StringVar(&r.Host, "host", "", "replace all servers on the machine `NAME`, one at a time")
@@ -65,7 +65,7 @@ func newReplaceCmd(a *App) *cobra.Command {
 }
 
 // runReplace replaces one server, or those of a machine.
-func (a *App) runReplace(ctx context.Context, r replaceArgs) error {
+func runReplace(ctx context.Context, a *App, r replaceArgs) error {
 	servers, err := r.servers(a.Topology)
 	if err != nil && (r.Host == "" || r.Server != "") {
 		return err
@@ -82,13 +82,13 @@ func (a *App) runReplace(ctx context.Context, r replaceArgs) error {
 	}
 	var all []client.ReplaceReply
 	for _, n := range servers {
-		reply, err := a.replaceServer(ctx, c, n, r)
+		reply, err := replaceServer(ctx, a, c, n, r)
 		if err != nil {
 			return err
 		}
 		all = append(all, reply)
 		if !a.Format.IsJSON() {
-			_, _ = fmt.Fprintf(a.Out, "server %d: %s\n", n, a.replacedText(reply))
+			_, _ = fmt.Fprintf(a.Out, "server %d: %s\n", n, replacedText(a, reply))
 		}
 	}
 	switch {
@@ -130,7 +130,7 @@ func (r replaceArgs) servers(t *shard.Topology) ([]int, error) {
 
 // replaceServer drives the replacement of server n and prints each phase, until the server is a
 // voting member. With --host, a server that needs no replacement counts as done.
-func (a *App) replaceServer(ctx context.Context, c backend, n int, args replaceArgs) (client.ReplaceReply, error) {
+func replaceServer(ctx context.Context, a *App, c backend, n int, args replaceArgs) (client.ReplaceReply, error) {
 	ctx, cancel := context.WithTimeout(ctx, args.Timeout)
 	defer cancel()
 	ticker := time.NewTicker(replaceEvery)
@@ -258,7 +258,7 @@ func stateOf(ctx context.Context, c backend, n int) (s client.ServerStatus, leve
 
 // replacedText is the result line of a replacement. Plain and CSV output keep the words of version
 // 0.2.0, which scripts may match.
-func (a *App) replacedText(r client.ReplaceReply) string {
+func replacedText(a *App, r client.ReplaceReply) string {
 	if a.Format != output.Table && r.Phase == client.ReplacePromoted {
 		return "it takes part"
 	}

@@ -96,7 +96,7 @@ func newRestoreCmd(a *App) *cobra.Command {
 				if o.Bank != "" {
 					return exit.Usagef("--bank applies only to data directories, but %s contains backups", args[0]).Hint("to select a backup, use --point TIME")
 				}
-				return a.runRestore(ctx, store, o)
+				return runRestore(ctx, a, store, o)
 			}
 			left, without := dataDirs(args)
 			switch {
@@ -105,14 +105,14 @@ func newRestoreCmd(a *App) *cobra.Command {
 			case len(left) > 0 && without == "" && o.BookTime != "":
 				return exit.Usagef("--book-time applies only to backups")
 			case without == "" && slices.ContainsFunc(left, legacy.Wrote):
-				return a.migrate(ctx, left, o)
+				return migrate(ctx, a, left, o)
 			case len(left) > 0 && without == "":
 				a.findLocalBank(filepath.Dir(filepath.Clean(left[0])))
-				return a.restoreSurvivors(ctx, left, o)
+				return restoreSurvivors(ctx, a, left, o)
 			case len(args) > 1:
 				return exit.Usagef("%s contains no readable server data: specify either one backup directory or only data directories", without)
 			}
-			return a.runRestore(ctx, store, o)
+			return runRestore(ctx, a, store, o)
 		})
 	cmd.Use, cmd.Args = "restore DIR...", cobra.MinimumNArgs(1)
 	cmd.Example = "  raftbank restore /backups/bank\n  raftbank restore /backups/bank --point 2026-12-24 --to /var/lib/raftbank\n" +
@@ -135,7 +135,7 @@ func hasBackups(ctx context.Context, store backup.Store) bool {
 	return err == nil
 }
 
-func (a *App) runRestore(ctx context.Context, store backup.Store, o restoreArgs) error {
+func runRestore(ctx context.Context, a *App, store backup.Store, o restoreArgs) error {
 	dir := store.String()
 	if !isURL(dir) {
 		if _, err := os.Stat(dir); errors.Is(err, fs.ErrNotExist) {
@@ -156,9 +156,9 @@ func (a *App) runRestore(ctx context.Context, store backup.Store, o restoreArgs)
 		}
 		other = a.Topology
 	}
-	return a.makeBank(report.Restored{Point: p.Name(), To: o.To}, newBankNotes{source: "backup " + p.Name(), single: o.single}, func() (restore.Restored, error) {
+	return makeBank(a, report.Restored{Point: p.Name(), To: o.To}, newBankNotes{source: "backup " + p.Name(), single: o.single}, func() (restore.Restored, error) {
 		r, err := restore.Restore(ctx, restore.Options{
-			From: store, Point: p, To: o.To, Topology: other, Choices: o.Choices, BookTime: o.BookTime, Single: o.single, Progress: a.restoreProgress("restoring"),
+			From: store, Point: p, To: o.To, Topology: other, Choices: o.Choices, BookTime: o.BookTime, Single: o.single, Progress: restoreProgress(a, "restoring"),
 		})
 		if denied := accessError(err); denied != nil {
 			return r, denied
@@ -190,7 +190,7 @@ type newBankNotes struct {
 }
 
 // makeBank calls write to create a new bank, and prints the result and how to start the bank.
-func (a *App) makeBank(v report.Restored, notes newBankNotes, write func() (restore.Restored, error)) error {
+func makeBank(a *App, v report.Restored, notes newBankNotes, write func() (restore.Restored, error)) error {
 	began := a.now()
 	r, err := write()
 	a.progress("")
@@ -239,12 +239,12 @@ func (a *App) makeBank(v report.Restored, notes newBankNotes, write func() (rest
 		case notes.single != nil:
 			fmt.Fprintf(&b, "\nOnly server %s was restored. Restore all others in the same way before you start any.\n", notes.single.Server)
 		case !r.Open:
-			a.restoredText(&b, r.Topology, v.To)
+			restoredText(&b, r.Topology, v.To)
 			const token = "restored.token" // the old bank may still need admin.token
 			b.WriteString(deploy.FirstSteps(cmdline.Local, filepath.Join(v.To, "bank.key"), filepath.Join(v.To, "bank.toml"), token))
 			fmt.Fprintf(&b, "\nThe bank has a new key. From now on, use the files in %s instead of the old bank's.\n", v.To)
 		default:
-			a.restoredText(&b, r.Topology, v.To)
+			restoredText(&b, r.Topology, v.To)
 			b.WriteString("\nThe source records an open bank, so the new one needs no token either.\n")
 		}
 		b.WriteString("Use a new directory for this bank's backups.\n")
@@ -290,7 +290,7 @@ const takeOver = `systemctl stop "raftbank@*"; cd /var/lib && mkdir -p raftbank 
 	`mkdir -m 700 raftbank && cd raftbank && tar xo && mv bank.* /etc/raftbank/ && chown -R raftbank: .`
 
 // restoredText says how to start the servers of a restored bank.
-func (a *App) restoredText(w io.Writer, t *shard.Topology, to string) {
+func restoredText(w io.Writer, t *shard.Topology, to string) {
 	if machines := deploy.Machines(t); !machines[0].Local() {
 		_, _ = fmt.Fprintln(w, "\nInstall raftbank on each machine. Then copy each machine's data to it with the commands below.\nThey stop the old bank and keep its data in /var/lib/raftbank.old:")
 		if cmdline.Local == cmdline.Windows {
@@ -349,36 +349,36 @@ func dataDirsIn(path string, depth int) (found []string) {
 }
 
 // restoreSurvivors creates a new bank from the surviving data directories.
-func (a *App) restoreSurvivors(ctx context.Context, paths []string, o restoreArgs) error {
+func restoreSurvivors(ctx context.Context, a *App, paths []string, o restoreArgs) error {
 	if err := a.loadConfig(); err != nil {
 		return err
 	}
-	a.noteDefaultAddresses(o)
+	noteDefaultAddresses(a, o)
 	left, err := restore.OpenSurvivors(paths, a.Topology)
 	if err != nil {
 		return exit.Usagef("%v", err).Hint("nothing was created")
 	}
 	defer func() { _ = left.Close() }() // they were only read
 	left.Choices = o.Choices
-	a.printSurvivors(left)
-	if err := a.confirmBank(ctx, left.Bank(), o.Bank, o.To); err != nil {
+	printSurvivors(a, left)
+	if err := confirmBank(ctx, a, left.Bank(), o.Bank, o.To); err != nil {
 		return err
 	}
-	return a.makeBank(report.Restored{To: o.To}, newBankNotes{source: "the surviving data"}, func() (restore.Restored, error) {
-		return left.Restore(ctx, o.To, a.restoreProgress("restoring"))
+	return makeBank(a, report.Restored{To: o.To}, newBankNotes{source: "the surviving data"}, func() (restore.Restored, error) {
+		return left.Restore(ctx, o.To, restoreProgress(a, "restoring"))
 	})
 }
 
 // noteDefaultAddresses tells the user if the new bank gets the default addresses. A restore from
 // data directories needs this note, because they do not record their servers' addresses.
-func (a *App) noteDefaultAddresses(o restoreArgs) {
+func noteDefaultAddresses(a *App, o restoreArgs) {
 	if a.ConfigPath == "" && len(o.Hosts) == 0 {
 		a.notef("No --config was given: the new bank's servers will use the default addresses on this machine")
 	}
 }
 
 // confirmBank checks that the user has named the old bank's id, and asks for it if given is empty.
-func (a *App) confirmBank(ctx context.Context, id, given, to string) error {
+func confirmBank(ctx context.Context, a *App, id, given, to string) error {
 	if given == "" {
 		_, _ = fmt.Fprintf(a.Err, "To create a new bank from this in %s, type the old bank's id: ", to)
 		line, _ := shell.ReadLine(ctx, func() (string, error) { return bufio.NewReader(a.In).ReadString('\n') })
@@ -395,7 +395,7 @@ const maxListed = 20
 
 // printSurvivors describes the surviving data. The cross-shard transfers that will be applied again
 // come first, so that a long list does not push the summary off the screen.
-func (a *App) printSurvivors(left *restore.Survivors) {
+func printSurvivors(a *App, left *restore.Survivors) {
 	say := func(format string, args ...any) { _, _ = fmt.Fprintf(a.Err, format+"\n", args...) }
 	for i, t := range left.OneSided {
 		if i == maxListed {

@@ -47,10 +47,10 @@ func newReverseCmd(a *App) *cobra.Command {
 			"3 a payment was not reversed; 0 everything that was paid is reversed.",
 		func(ctx context.Context, args []string) error {
 			if len(args) > 0 {
-				return a.runRefund(ctx, args[0], []string{"all"}, o)
+				return runRefund(ctx, a, args[0], []string{"all"}, o)
 			}
 			f.From, f.SkipBad = o.payer, skipsBadLines(ctx)
-			return a.runFileReversal(ctx, f, o)
+			return runFileReversal(ctx, a, f, o)
 		})
 	cmd.Example = "  raftbank reverse order-4712:1 --id order-4712:undo\n  raftbank reverse top-up-88 --overdraw --id chargeback-88\n" +
 		"  raftbank reverse --file payroll.xlsx --dry-run\n" +
@@ -120,9 +120,9 @@ func noteWords(n client.Note) (line string) {
 }
 
 // runFileReversal reverses a run of a payment file and prints the summary.
-func (a *App) runFileReversal(ctx context.Context, f fileTransferArgs, o refundOptions) error {
+func runFileReversal(ctx context.Context, a *App, f fileTransferArgs, o refundOptions) error {
 	r := &fileReversal{fileRun: &fileRun{app: a, args: f}, note: o.note, terms: o.terms}
-	if _, err := a.ownName(f.File); err != nil && f.Batch == "" {
+	if _, err := ownName(a, f.File); err != nil && f.Batch == "" {
 		return r.nothingReversed(exit.Usagef("%s has no file name to identify its run; nothing was reversed", f.File).Hint("name the run with --batch NAME"))
 	}
 	if err := o.note.Check(); err != nil {
@@ -163,7 +163,7 @@ func (a *App) runFileReversal(ctx context.Context, f fileTransferArgs, o refundO
 		r.warnings.add(report.WarnDates, warning)
 		a.tellf("warning: a reversal cannot be undone. To reverse each line on its own date, %s", remedy)
 		a.tellf("to move a reversal afterwards, transfer its amount again on the reversal's date, and back with the payment's --effective-date")
-		if !f.DryRun && !f.FailOnWarning && a.canAsk(&f.tableArgs) && !a.seemsScripted() && !a.askYes(ctx, "Continue?") {
+		if !f.DryRun && !f.FailOnWarning && canAsk(a, &f.tableArgs) && !seemsScripted(a) && !a.askYes(ctx, "Continue?") {
 			return r.nothingReversed(exit.Usagef("the date was not confirmed; nothing was reversed").
 				Hint("reopen the period, use a token with the right accounts, or choose a day with --effective-date"))
 		}
@@ -194,7 +194,7 @@ func belowLevel(ctx context.Context, c backend, level uint32) bool {
 
 // nothingReversed prints a summary that says why nothing was sent, and lists the invalid lines.
 func (r *fileReversal) nothingReversed(err error) error {
-	r.app.tellBadLines(r.summary.BadLines)
+	tellBadLines(r.app, r.summary.BadLines)
 	v := report.FileReversal{Batch: r.v.Batch, Total: r.v.Total, BadLines: r.summary.BadLines, Reading: r.v.Reading}
 	return r.app.answer(&v, &v.Error, err, nil)
 }

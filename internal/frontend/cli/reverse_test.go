@@ -236,7 +236,7 @@ func reverseWithFaults(b reversalBank) {
 	ctx, interrupt := context.WithCancel(b.Context())
 	defer interrupt()
 	var out bytes.Buffer
-	a := NewApp(strings.NewReader(""), &out, &out)
+	a := newApp(strings.NewReader(""), &out, &out)
 	a.Getenv = func(string) string { return "" }
 	a.connect = func(clienthook.Hook, client.Options) (backend, error) {
 		return staysOpen{afterRefund{unfinished{b.c}, func(r client.Result, err error) (client.Result, error) {
@@ -244,7 +244,7 @@ func reverseWithFaults(b reversalBank) {
 			return r, err
 		}}}, nil
 	}
-	if code := a.main(ctx, strings.Fields(line)); code != exit.Interrupted || !strings.Contains(out.String(), "2 lines left to reverse") {
+	if code := Run(ctx, a, strings.Fields(line)); code != exit.Interrupted || !strings.Contains(out.String(), "2 lines left to reverse") {
 		b.Fatalf("exit %d\n%s", code, &out)
 	}
 	b.has(map[string]string{"18": "13"})

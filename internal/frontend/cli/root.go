@@ -36,27 +36,21 @@ const negativeMark = "\x00"
 // gracefully; a second one kills the process.
 func Main(args []string, in io.Reader, out, err io.Writer) int {
 	platform.KeepNewFilesPrivate()
-	a := NewApp(in, out, err)
+	a := newApp(in, out, err)
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGINT, syscall.SIGTERM)
 	defer stop()
 	context.AfterFunc(ctx, stop)
 	a.hangups = &service.Hangups{}
 	ctx, end := a.hangups.UntilHangup(ctx)
 	defer end()
-	return a.main(ctx, args)
+	return Run(ctx, a, args)
 }
 
-// NewApp returns an App on the given streams whose shell knows every command.
-func NewApp(in io.Reader, out, err io.Writer) *App {
-	a := newApp(in, out, err)
-	a.RunCommand = func(ctx context.Context, a *App, args []string) int { return a.main(ctx, args) }
-	return a
-}
-
-// main runs one command line on the App.
-func (a *App) main(ctx context.Context, args []string) int {
+// Run runs one command line on the App.
+func Run(ctx context.Context, a *App, args []string) int {
+	a.RunCommand = Run
 	// Choose the format first, so that errors in the flags are printed in it.
-	a.Format = a.formatOf(args)
+	a.Format = formatOf(a, args)
 	var line sync.Once
 	a.interrupted = func() bool {
 		if !errors.Is(ctx.Err(), context.Canceled) {
@@ -134,10 +128,10 @@ func newRootCmd(a *App) *cobra.Command {
 		if errors.Is(err, errMetadataSyntax) {
 			message += ": " + errMetadataSyntax.Error()
 		}
-		return exit.Usagef("%s", unmark(message)).Hint("see: %s --help%s", cmd.CommandPath(), a.droppedValueNote(err))
+		return exit.Usagef("%s", unmark(message)).Hint("see: %s --help%s", cmd.CommandPath(), droppedValueNote(a, err))
 	})
-	a.addDeprecated(root)
-	a.prepareAll(root)
+	addDeprecated(a, root)
+	prepareAll(a, root)
 	return root
 }
 
@@ -175,21 +169,21 @@ func (a *App) newCommand(use, short, more string, run func(ctx context.Context, 
 
 // prepareAll wraps cmd and its subcommands. The wrappers remove negativeMark from the arguments,
 // turn invalid arguments into usage errors, and call prepare before a command runs.
-func (a *App) prepareAll(cmd *cobra.Command) {
+func prepareAll(a *App, cmd *cobra.Command) {
 	for _, c := range cmd.Commands() {
-		a.prepareAll(c)
+		prepareAll(a, c)
 	}
 	if check := cmd.Args; check != nil {
 		cmd.Args = func(cmd *cobra.Command, args []string) error {
 			if err := check(cmd, unmarkAll(args)); err != nil {
-				return exit.Usagef("%s: %v", cmd.Name(), err).Hint("usage: %s%s", cmd.UseLine(), a.droppedArgumentNote(cmd, args))
+				return exit.Usagef("%s: %v", cmd.Name(), err).Hint("usage: %s%s", cmd.UseLine(), droppedArgumentNote(a, cmd, args))
 			}
 			return nil
 		}
 	}
 	if run := cmd.RunE; run != nil {
 		cmd.RunE = func(cmd *cobra.Command, args []string) error {
-			if err := a.prepare(cmd); err != nil {
+			if err := prepare(a, cmd); err != nil {
 				return err
 			}
 			return a.runFormatted(cmd, func() error { return run(cmd, unmarkAll(args)) })
@@ -204,7 +198,7 @@ var neverEmpty = []string{"id", "batch", "owner", "account", "at", "from", "to",
 	"effective-date", "effective-from", "effective-to", "known-at", "month", "type"}
 
 // prepare reads the environment, the output format and the configuration.
-func (a *App) prepare(cmd *cobra.Command) error {
+func prepare(a *App, cmd *cobra.Command) error {
 	inherited := termsFromEnvironment(cmd, a.Getenv)
 	if err := a.applyEnv(cmd.Flags()); err != nil {
 		return err
@@ -243,7 +237,7 @@ func (a *App) prepare(cmd *cobra.Command) error {
 		dataDir = filepath.Dir(filepath.Clean(f.Value.String()))
 	}
 	a.findLocalBank(dataDir)
-	a.known = a.newBankDecimals()
+	a.beginCommand()
 	return a.loadConfig()
 }
 
@@ -286,7 +280,7 @@ func envName(flag string) string {
 
 // formatOf finds the output format before the flags are parsed. It ignores an invalid format, which
 // prepare reports later.
-func (a *App) formatOf(args []string) output.Format {
+func formatOf(a *App, args []string) output.Format {
 	value := a.Getenv(envName("output"))
 	for i, arg := range args {
 		switch {

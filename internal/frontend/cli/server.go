@@ -63,7 +63,7 @@ func newServerCmd(a *App) *cobra.Command {
 	allowFounding := addFoundingFlag(f)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		s.ID, s.Port = args[0], strings.Join(args[1:], "")
-		effective, err := a.effectiveStorage(f, storage)
+		effective, err := effectiveStorage(a, f, storage)
 		if err != nil {
 			return err
 		}
@@ -74,7 +74,7 @@ func newServerCmd(a *App) *cobra.Command {
 		}
 		s.NoFounding = !*allowFounding
 		s.Replace, _ = f.GetBool("replace") // see addDeprecated
-		return a.runServer(cmd.Context(), s)
+		return runServer(cmd.Context(), a, s)
 	}
 	f.StringVar(&s.DataDir, "data-dir", "", "`DIR` for this server's data (default: ./raftbank-data/ID)")
 	f.StringVar(&s.Listen, "listen", "", "listen on interface `HOST`, for example 0.0.0.0 (default: the host in the configuration)")
@@ -111,7 +111,7 @@ func addStorageFlags(f *pflag.FlagSet, s *config.Storage) {
 }
 
 // effectiveStorage takes the values from the flags that were given, and the others from the configuration.
-func (a *App) effectiveStorage(f *pflag.FlagSet, given config.Storage) (config.Storage, error) {
+func effectiveStorage(a *App, f *pflag.FlagSet, given config.Storage) (config.Storage, error) {
 	s := a.Storage
 	if s == (config.Storage{}) { // the topology did not come from a file
 		s = config.DefaultStorage()
@@ -138,9 +138,9 @@ func storageOf(s config.Storage) daemon.Storage {
 }
 
 // runServer runs a server until ctx ends or a fatal error occurs.
-func (a *App) runServer(ctx context.Context, s serverArgs) error {
-	a.findSplitOf(ctx, s)
-	me, cluster, err := a.findServer(s.ID, s.Port)
+func runServer(ctx context.Context, a *App, s serverArgs) error {
+	findSplitOf(ctx, a, s)
+	me, cluster, err := findServer(a, s.ID, s.Port)
 	if err != nil {
 		return err
 	}
@@ -164,10 +164,10 @@ func (a *App) runServer(ctx context.Context, s serverArgs) error {
 	if s.DataDir == "" {
 		s.DataDir = filepath.Join(deploy.DefaultDataDir, me.ID.String())
 	}
-	if err := a.refuseOldData(s.DataDir); err != nil {
+	if err := refuseOldData(a, s.DataDir); err != nil {
 		return err
 	}
-	if err := a.checkNewBank(); err != nil && isEmptyDir(s.DataDir) {
+	if err := checkNewBank(a); err != nil && isEmptyDir(s.DataDir) {
 		if !exists(cmp.Or(s.KeyFile, daemon.KeyFileOf(s.DataDir))) {
 			return err
 		}
@@ -204,7 +204,7 @@ func (a *App) runServer(ctx context.Context, s serverArgs) error {
 		defer stop()
 		shows = ". Metrics on " + url
 	}
-	unwatch := a.watchServerConfig(me, &s.Options)
+	unwatch := watchServerConfig(a, me, &s.Options)
 	defer unwatch()
 	s.Server, s.Topology, s.Version = me.ID, a.Topology, buildinfo.Version()
 	s.Ready = func(addr string) {
@@ -225,10 +225,10 @@ func (a *App) runServer(ctx context.Context, s serverArgs) error {
 		err = daemon.Run(ctx, s.Options)
 	}
 	if daemon.NoKey(err) || daemon.KeyLost(err) {
-		return a.keyFailure(err, fmt.Sprintf("server %s: %v", me.ID, err), keys)
+		return keyFailure(a, err, fmt.Sprintf("server %s: %v", me.ID, err), keys)
 	}
 	if errors.Is(err, transport.ErrPortInUse) && a.ConfigPath == "" {
-		return a.defaultPortTaken(me)
+		return defaultPortTaken(a, me)
 	}
 	return serverFailure(me, err)
 }
@@ -251,7 +251,7 @@ func (s *serverArgs) showMetrics(me shard.Server, cluster shard.ID) (url string,
 
 // findSplitOf extends the configuration if it lacks the server, which a split may have added. It
 // reads the file that grow writes next to the data directories, or else asks the bank.
-func (a *App) findSplitOf(ctx context.Context, s serverArgs) {
+func findSplitOf(ctx context.Context, a *App, s serverArgs) {
 	n, err := strconv.ParseUint(s.ID, 10, 32)
 	has := func(t *shard.Topology) bool {
 		_, _, ok := t.Server(shard.ServerID(n))
@@ -269,7 +269,7 @@ func (a *App) findSplitOf(ctx context.Context, s serverArgs) {
 }
 
 // findServer returns the server that the arguments name.
-func (a *App) findServer(id, port string) (shard.Server, *shard.Cluster, error) {
+func findServer(a *App, id, port string) (shard.Server, *shard.Cluster, error) {
 	n, err := strconv.ParseUint(id, 10, 32)
 	if err != nil {
 		return shard.Server{}, nil, exit.Usagef("not a server number: %q", id).Hint("for example: raftbank server 1")

@@ -19,7 +19,7 @@ func TestStorageFlagsOverrideTheConfiguration(t *testing.T) {
 		f := pflag.NewFlagSet("server", pflag.ContinueOnError)
 		addStorageFlags(f, &given)
 		require.NoError(t, f.Parse(args))
-		return a.effectiveStorage(f, given)
+		return effectiveStorage(a, f, given)
 	}
 
 	// A flag overrides the file, which overrides the default.

@@ -18,7 +18,7 @@ import (
 )
 
 func TestFindServer(t *testing.T) {
-	a := NewApp(nil, &bytes.Buffer{}, &bytes.Buffer{})
+	a := newApp(nil, &bytes.Buffer{}, &bytes.Buffer{})
 	a.Topology = shard.DefaultTopology()
 	for _, c := range []struct{ id, port, want string }{
 		{"8", "9001", "server 8 has port 9008 in the configuration, not 9001"},
@@ -26,7 +26,7 @@ func TestFindServer(t *testing.T) {
 		{"one", "", `not a server number: "one"`},
 		{"-1", "", `not a server number: "-1"`},
 	} {
-		_, _, err := a.findServer(c.id, c.port)
+		_, _, err := findServer(a, c.id, c.port)
 		var e *exit.Error
 		require.ErrorAs(t, err, &e, "server %s %s", c.id, c.port)
 		require.Equal(t, exit.Usage, e.Code, "server %s %s", c.id, c.port)
@@ -35,7 +35,7 @@ func TestFindServer(t *testing.T) {
 
 	// A known server is found with or without its port.
 	for _, port := range []string{"", "9008"} {
-		me, cluster, err := a.findServer("8", port)
+		me, cluster, err := findServer(a, "8", port)
 		require.NoError(t, err, "server 8 %s", port)
 		require.Equal(t, "127.0.0.1:9008", me.Addr, "server 8 %s", port)
 		require.Equal(t, shard.ID(3), cluster.Shard, "server 8 %s", port)

@@ -13,17 +13,17 @@ import (
 )
 
 // runShell runs commands from In, and returns the shell's exit code.
-func (a *App) runShell(ctx context.Context, stopOnError bool) int {
-	s := a.newShell()
+func runShell(ctx context.Context, a *App, stopOnError bool) int {
+	s := newShell(a)
 	s.StopOnError = stopOnError
 	return s.Run(ctx)
 }
 
 // newShell returns a shell that runs the App's commands.
-func (a *App) newShell() *shell.Shell {
+func newShell(a *App) *shell.Shell {
 	a.InShell = true
 	s := &shell.Shell{
-		In: a.In, Out: a.Out, Echo: a.Out, Exec: a.runShellLine, Report: a.report,
+		In: a.In, Out: a.Out, Echo: a.Out, Exec: func(ctx context.Context, line shell.Line) int { return runShellLine(ctx, a, line) }, Report: a.report,
 		Interactive: isTerminal(a.In) && isTerminal(a.Out),
 		Faults:      a.Faults != nil, Files: a.Files, HistoryFile: cacheFile("history"),
 	}
@@ -34,19 +34,19 @@ func (a *App) newShell() *shell.Shell {
 }
 
 // runShellLine runs a line on a copy of the App, so that its flags apply to that line only.
-func (a *App) runShellLine(ctx context.Context, line shell.Line) int {
+func runShellLine(ctx context.Context, a *App, line shell.Line) int {
 	own := *a
 	if a.Faults != nil {
 		defer a.Faults.BeginScene(line)()
 	}
 	if line.Fault || line.Name == shell.Grow && a.Faults != nil {
-		return own.runFault(ctx, line)
+		return runFault(ctx, &own, line)
 	}
 	return a.RunCommand(ctx, &own, line.Argv(string(a.Format)))
 }
 
 // runFault runs a fault command, or the demo's Grow, and returns its exit code.
-func (a *App) runFault(ctx context.Context, l shell.Line) int {
+func runFault(ctx context.Context, a *App, l shell.Line) int {
 	if a.Faults == nil {
 		return a.report(exit.Usagef("%s is only available in the demo, on the servers that the demo started", l.Name).
 			Hint("start it with: raftbank demo"))

@@ -23,9 +23,10 @@ import (
 // scriptShell returns an App on a new memBank with its output streams.
 func scriptShell(t *testing.T, script string, scenarios ...scenario) (a *App, out, notes *bytes.Buffer) {
 	out, notes = &bytes.Buffer{}, &bytes.Buffer{}
-	a = NewApp(strings.NewReader(script), out, notes)
+	a = newApp(strings.NewReader(script), out, notes)
 	b := newMemBank(t, scenarios...)
 	a.Getenv = func(string) string { return "" }
+	a.RunCommand = Run
 	a.Client = b
 	a.Topology = b.Topology()
 	a.Recorder = tally.NewRecorder()
@@ -44,7 +45,7 @@ Kill 3
 exit
 Transfer 1 2 1
 `)
-	if code := s.runShell(context.Background(), false); code != exit.OK {
+	if code := runShell(context.Background(), s, false); code != exit.OK {
 		t.Errorf("exit code %d, want 0", code)
 	}
 	for _, want := range []string{"# first\n", "> Transfer 1 2 3\n", "> (1,2,999)\n", "> PrintBalance 1\n", "> exit\n"} {
@@ -76,7 +77,7 @@ func TestScriptStopsOnError(t *testing.T) {
 		{"(1,2,1)", exit.OK},
 	} {
 		s, _, _ := scriptShell(t, c.line+"\n(3,4,1)\n")
-		if code := s.runShell(context.Background(), true); code != c.want {
+		if code := runShell(context.Background(), s, true); code != c.want {
 			t.Errorf("%s: exit code %d, want %d", c.line, code, c.want)
 		}
 		sent := len(s.Client.(*memBank).sent)
@@ -96,14 +97,14 @@ func TestScriptEndsWhileItWaitsForALine(t *testing.T) {
 		_, _ = io.WriteString(lines, "# one\n")
 		interrupt()
 	}()
-	if code := s.runShell(ctx, false); code != exit.Interrupted {
+	if code := runShell(ctx, s, false); code != exit.Interrupted {
 		t.Errorf("an interrupted script ends with %d, want %d; it printed %q", code, exit.Interrupted, out)
 	}
 }
 
 func TestScriptFlagsApplyOnlyToTheirLine(t *testing.T) {
 	s, out, _ := scriptShell(t, "transfer 1 2 1 -o json\nPerformance\n")
-	s.runShell(context.Background(), false)
+	runShell(context.Background(), s, false)
 	lines := strings.SplitN(out.String(), "\n", 4)
 	var v report.Transfer
 	if err := json.Unmarshal([]byte(lines[1]), &v); err != nil || v.Outcome != client.Committed {
@@ -117,7 +118,7 @@ func TestScriptFlagsApplyOnlyToTheirLine(t *testing.T) {
 func TestScriptInJSONPrintsOnlyJSONOnStdout(t *testing.T) {
 	s, out, notes := scriptShell(t, "# note\ntransfer 1 2 1\nnonsense\n")
 	s.Format = output.JSON
-	s.runShell(context.Background(), false)
+	runShell(context.Background(), s, false)
 	for _, line := range strings.Split(strings.TrimSpace(out.String()), "\n") {
 		if !json.Valid([]byte(line)) {
 			t.Errorf("not JSON: %q", line)
@@ -130,7 +131,7 @@ func TestScriptInJSONPrintsOnlyJSONOnStdout(t *testing.T) {
 
 func TestPerformanceReset(t *testing.T) {
 	s, _, _ := scriptShell(t, "transfer 1 2 1\nperformance RESET\n")
-	s.runShell(context.Background(), false)
+	runShell(context.Background(), s, false)
 	if p := s.Recorder.Performance(); p.Total.Committed != 0 {
 		t.Errorf("after reset: %+v; want no committed transfers", p.Total)
 	}
@@ -193,7 +194,7 @@ Partition 1
 `)
 	f := &fakeFaults{}
 	s.Faults = f
-	s.runShell(context.Background(), false)
+	runShell(context.Background(), s, false)
 	want := []string{
 		"kill 3", "kill 5", "restart 3", "restart 1", "restart 3", "pause 4", "resume 7", "resume 9",
 		"partition [[1 2] [3]]", "partition [[2] [1 3]]", "heal", "kill 3", "restart 3", "restart 4", "crash 4 []", "crash 2 [7 2007 5]",

@@ -96,7 +96,7 @@ func newStartCmd(a *App) *cobra.Command {
 				return runTemporary(ctx, a, s, given)
 			}
 			s.NoFounding = !*allowFounding
-			return a.runStart(ctx, s)
+			return runStart(ctx, a, s)
 		})
 	cmd.PreRun = func(*cobra.Command, []string) { // before the environment is applied
 		cmd.Flags().Visit(func(f *pflag.Flag) { given = append(given, f.Name) })
@@ -125,8 +125,8 @@ func newStartCmd(a *App) *cobra.Command {
 }
 
 // runStart runs the bank until ctx ends or the bank cannot continue.
-func (a *App) runStart(ctx context.Context, s startArgs) error {
-	if err := a.configureStart(&s); err != nil {
+func runStart(ctx context.Context, a *App, s startArgs) error {
+	if err := configureStart(a, &s); err != nil {
 		return err
 	}
 	if s.NoFounding && !hasData(a.Topology, s.DataDir) {
@@ -135,16 +135,16 @@ func (a *App) runStart(ctx context.Context, s startArgs) error {
 	}
 	// The servers would refuse too, but by then this process would have written to the directory.
 	for _, server := range a.Topology.Servers() {
-		if err := a.refuseOldData(filepath.Join(s.DataDir, server.ID.String())); err != nil {
+		if err := refuseOldData(a, filepath.Join(s.DataDir, server.ID.String())); err != nil {
 			return err
 		}
 	}
-	lock, err := a.claim(s)
+	lock, err := claim(a, s)
 	if err != nil {
 		return err
 	}
 	defer func() { _ = lock.Close() }()
-	access, err := a.prepareAccess(s)
+	access, err := prepareAccess(a, s)
 	if err != nil {
 		return err
 	}
@@ -152,7 +152,7 @@ func (a *App) runStart(ctx context.Context, s startArgs) error {
 		return err
 	}
 	if s.unsaved {
-		if err := a.saveClusters(s.DataDir); err != nil {
+		if err := saveClusters(a, s.DataDir); err != nil {
 			return err
 		}
 	}
@@ -175,15 +175,15 @@ func (a *App) runStart(ctx context.Context, s startArgs) error {
 		Topology: a.Topology, ConfigPath: a.ConfigPath, DataDir: s.DataDir, LogLevel: s.LogLevel, Env: serverEnv,
 		Log: serverLog, Notef: a.notef, Warnf: a.tellf,
 		Reload:    watchConfig(cmp.Or(a.ConfigPath, deploy.OwnConfig(s.DataDir))),
-		Cancelled: func(ctx context.Context, c shard.Cluster) bool { return a.lacksCluster(ctx, access, c) },
+		Cancelled: func(ctx context.Context, c shard.Cluster) bool { return bankLacksCluster(ctx, a, access, c) },
 	})
 	if err != nil {
 		return err
 	}
 	defer servers.Stop()
-	err = a.startServers(ctx, s, servers, access)
+	err = startServers(ctx, a, s, servers, access)
 	if err == nil {
-		err = a.serveStarted(ctx, s, access, servers)
+		err = serveStarted(ctx, a, s, access, servers)
 	}
 	if ctx.Err() == nil {
 		return err
@@ -195,7 +195,7 @@ func (a *App) runStart(ctx context.Context, s startArgs) error {
 }
 
 // startServers starts the servers, waits until the bank is ready, and checks its decimal places.
-func (a *App) startServers(ctx context.Context, s startArgs, servers *supervisor.Bank, access *bankAccess) error {
+func startServers(ctx context.Context, a *App, s startArgs, servers *supervisor.Bank, access *bankAccess) error {
 	token, err := access.ownToken()
 	if err != nil {
 		return err
@@ -212,7 +212,7 @@ func (a *App) startServers(ctx context.Context, s startArgs, servers *supervisor
 }
 
 // configureStart checks the flags and loads the configuration.
-func (a *App) configureStart(s *startArgs) (err error) {
+func configureStart(a *App, s *startArgs) (err error) {
 	switch {
 	case s.Port < 1 || s.Port > 65535:
 		return exit.Usagef("--port must be between 1 and 65535, got %d", s.Port)
@@ -233,20 +233,20 @@ func (a *App) configureStart(s *startArgs) (err error) {
 		return err
 	}
 	if s.Clusters != nil {
-		if s.unsaved, err = a.chooseClusters(*s.Clusters, s.DataDir); err != nil {
+		if s.unsaved, err = chooseClusters(a, *s.Clusters, s.DataDir); err != nil {
 			return err
 		}
 	}
 	if s.Empty != nil && *s.Empty != a.Topology.Empty() {
-		if err = a.chooseEmpty(s.DataDir); err != nil {
+		if err = chooseEmpty(a, s.DataDir); err != nil {
 			return err
 		}
 		s.unsaved = true
 	}
-	if err = a.chooseFirstPort(s); err != nil {
+	if err = chooseFirstPort(a, s); err != nil {
 		return err
 	}
-	return a.chooseDecimals(s)
+	return chooseDecimals(a, s)
 }
 
 // watchConfig returns a function that reads a configuration file if it has changed since the last
@@ -264,8 +264,8 @@ func watchConfig(path string) func() (string, *shard.Topology) {
 	}
 }
 
-// lacksCluster reports whether the bank confirms that it neither has a cluster nor plans to add it.
-func (a *App) lacksCluster(ctx context.Context, access *bankAccess, cluster shard.Cluster) bool {
+// bankLacksCluster reports whether the bank confirms that it neither has a cluster nor plans to add it.
+func bankLacksCluster(ctx context.Context, a *App, access *bankAccess, cluster shard.Cluster) bool {
 	token, err := access.ownToken()
 	if err != nil {
 		return false
@@ -285,9 +285,9 @@ func (a *App) lacksCluster(ctx context.Context, access *bankAccess, cluster shar
 // claim locks the data directory and checks that every port is free. An existing directory is
 // locked first, because a second start finds the ports taken too. A new directory is created last,
 // so that a failed start leaves nothing behind.
-func (a *App) claim(s startArgs) (io.Closer, error) {
+func claim(a *App, s startArgs) (io.Closer, error) {
 	if !exists(s.DataDir) {
-		if err := a.checkPorts(s); err != nil {
+		if err := checkPorts(a, s); err != nil {
 			return nil, err
 		}
 		return lockBank(s.DataDir)
@@ -296,7 +296,7 @@ func (a *App) claim(s startArgs) (io.Closer, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := a.checkPorts(s); err != nil {
+	if err := checkPorts(a, s); err != nil {
 		_ = lock.Close()
 		return nil, err
 	}
@@ -323,7 +323,7 @@ func lockBank(dir string) (io.Closer, error) {
 }
 
 // checkPorts reports the first address of the bank on which this machine cannot listen.
-func (a *App) checkPorts(s startArgs) error {
+func checkPorts(a *App, s startArgs) error {
 	var held []net.Listener // kept open, so that a port that is named twice is noticed
 	defer func() {
 		for _, l := range held {
@@ -335,7 +335,7 @@ func (a *App) checkPorts(s startArgs) error {
 		if _, cluster, _ := a.Topology.Server(server.ID); err != nil && cluster.Parent != 0 {
 			continue // its split may only be planned, and cancelling it needs the bank. The server reports the error
 		} else if platform.IsAddrInUse(err) {
-			return a.serverPortTaken(s, server)
+			return serverPortTaken(a, s, server)
 		} else if err != nil {
 			return exit.Usagef("server %s cannot listen on %s: %v", server.ID, server.Addr, err).
 				Hint("this command runs all servers on this machine; for a bank on several machines, use: raftbank server ID")
@@ -344,7 +344,7 @@ func (a *App) checkPorts(s startArgs) error {
 	}
 	l, err := net.Listen("tcp", net.JoinHostPort(s.Listen, strconv.Itoa(s.Port)))
 	if platform.IsAddrInUse(err) {
-		return a.httpPortTaken(s)
+		return httpPortTaken(s)
 	} else if err != nil {
 		return exit.Usagef("cannot serve HTTP: %v", err).Hint("--listen takes an address of this machine, without a port")
 	}
@@ -352,13 +352,13 @@ func (a *App) checkPorts(s startArgs) error {
 }
 
 // serveStarted serves HTTP and keeps the servers running until ctx ends or a cluster is lost.
-func (a *App) serveStarted(ctx context.Context, s startArgs, access *bankAccess, servers *supervisor.Bank) error {
-	stop, err := a.serveStartedHTTP(s, access)
+func serveStarted(ctx context.Context, a *App, s startArgs, access *bankAccess, servers *supervisor.Bank) error {
+	stop, err := serveStartedHTTP(a, s, access)
 	if err != nil {
 		return err
 	}
 	defer stop()
-	if err := a.announce(s, access, servers.Size()); err != nil {
+	if err := announce(a, s, access, servers.Size()); err != nil {
 		return err
 	}
 	a.tellSystemd()
@@ -373,7 +373,7 @@ func (a *App) serveStarted(ctx context.Context, s startArgs, access *bankAccess,
 }
 
 // serveStartedHTTP opens the HTTP port with a fresh token of its own.
-func (a *App) serveStartedHTTP(s startArgs, access *bankAccess) (stop func(), err error) {
+func serveStartedHTTP(a *App, s startArgs, access *bankAccess) (stop func(), err error) {
 	latest := access.renewing(time.Now)
 	token, err := latest()
 	if err != nil {
@@ -385,7 +385,7 @@ func (a *App) serveStartedHTTP(s startArgs, access *bankAccess) (stop func(), er
 	}
 	port.Outages = a.Err
 	port.SignOn = s.SignOn.build(a.Err)
-	_, stop, err = a.serveClient(port)
+	_, stop, err = serveClient(a, port)
 	return stop, err
 }
 

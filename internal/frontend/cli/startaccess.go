@@ -35,7 +35,7 @@ type bankAccess struct {
 
 // prepareAccess reads the bank's key. For a new bank that other machines can reach, it creates the
 // key; a new open bank gets its key from its servers.
-func (a *App) prepareAccess(s startArgs) (*bankAccess, error) {
+func prepareAccess(a *App, s startArgs) (*bankAccess, error) {
 	exposed := ""
 	for _, m := range append(deploy.Machines(a.Topology), deploy.Machine{Host: s.Listen}) {
 		if !m.Local() {
@@ -46,7 +46,7 @@ func (a *App) prepareAccess(s startArgs) (*bankAccess, error) {
 	access := &bankAccess{keyFile: daemon.KeyFileOf(first)}
 	ring, err := datadir.KeyFile(datadir.Disk(), access.keyFile, "")
 	if access.isNew = daemon.NoKey(err); access.isNew {
-		if err := a.checkNewBank(); err != nil {
+		if err := checkNewBank(a); err != nil {
 			return nil, err
 		}
 		if exposed == "" {
@@ -56,7 +56,7 @@ func (a *App) prepareAccess(s startArgs) (*bankAccess, error) {
 	}
 	switch {
 	case err != nil:
-		return nil, a.keyFailure(err, err.Error(), initArgs{DataDir: first})
+		return nil, keyFailure(a, err, err.Error(), initArgs{DataDir: first})
 	case !ring.Open:
 		access.authority = keys.New(ring)
 	case exposed != "":

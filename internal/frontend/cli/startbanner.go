@@ -31,7 +31,7 @@ type startReport struct {
 }
 
 // announce prints where the bank is and how to use it.
-func (a *App) announce(s startArgs, access *bankAccess, servers int) (err error) {
+func announce(a *App, s startArgs, access *bankAccess, servers int) (err error) {
 	host, scheme := s.Listen, "http"
 	if ip, _ := netip.ParseAddr(host); host == "" || ip.IsUnspecified() {
 		host = "127.0.0.1"
@@ -54,13 +54,13 @@ func (a *App) announce(s startArgs, access *bankAccess, servers int) (err error)
 		a.Format = output.Plain // the one JSON value is printed, so a later failure goes to stderr
 		return err
 	}
-	_, err = io.WriteString(a.Out, a.banner(cmdline.Local, &r, access))
+	_, err = io.WriteString(a.Out, banner(a, cmdline.Local, &r, access))
 	return err
 }
 
 // banner is the text form of a startReport, with commands that can be pasted into the shell
 // of a system.
-func (a *App) banner(system cmdline.System, r *startReport, access *bankAccess) string {
+func banner(a *App, system cmdline.System, r *startReport, access *bankAccess) string {
 	var b strings.Builder
 	line := func(format string, args ...any) { fmt.Fprintf(&b, format+"\n", args...) }
 	line("raftbank %s is ready at %s", buildinfo.Version(), r.URL)

@@ -34,7 +34,7 @@ func localBank(clusters int) *shard.Topology {
 
 // chooseClusters applies --clusters to the loaded configuration. It reports whether the
 // configuration has changed, and so must be saved with saveClusters.
-func (a *App) chooseClusters(clusters int, dataDir string) (changed bool, err error) {
+func chooseClusters(a *App, clusters int, dataDir string) (changed bool, err error) {
 	if err := checkStartClusters(clusters); err != nil {
 		return false, err
 	}
@@ -62,7 +62,7 @@ const emptyUsage = "create a new bank without numbered accounts and play money"
 
 // chooseEmpty applies an --empty that differs from the loaded configuration, which must then be saved
 // with saveClusters.
-func (a *App) chooseEmpty(dataDir string) error {
+func chooseEmpty(a *App, dataDir string) error {
 	flag, has := "--empty", "has the accounts "+a.Topology.Accounts()
 	if a.Topology.Empty() {
 		flag, has = "--empty=false", "has no numbered accounts"
@@ -87,7 +87,7 @@ func hasData(t *shard.Topology, dataDir string) bool {
 }
 
 // saveClusters writes the configuration to the data directory, for the servers and the next start.
-func (a *App) saveClusters(dataDir string) error {
+func saveClusters(a *App, dataDir string) error {
 	a.ConfigPath = deploy.OwnConfig(dataDir)
 	text := config.Format(a.Topology)
 	if a.Storage != (config.Storage{}) {

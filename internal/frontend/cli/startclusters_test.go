@@ -15,12 +15,12 @@ import (
 
 // configuredStart returns what start would run, and saves the configuration as start does.
 func configuredStart(dataDir, configPath string, clusters *int) (*shard.Topology, error) {
-	a := NewApp(nil, io.Discard, io.Discard)
+	a := newApp(nil, io.Discard, io.Discard)
 	a.ConfigPath = configPath
 	s := startArgs{DataDir: dataDir, Port: clientserver.DefaultPort, LogLevel: "warn", Clusters: clusters}
-	err := a.configureStart(&s)
+	err := configureStart(a, &s)
 	if err == nil && s.unsaved {
-		err = a.saveClusters(dataDir)
+		err = saveClusters(a, dataDir)
 	}
 	return a.Topology, err
 }
@@ -75,7 +75,7 @@ func TestCommandsFindOnlyALocalBank(t *testing.T) {
 		if err := os.WriteFile(deploy.OwnConfig(dir), []byte(config.Format(bank)), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		a := NewApp(nil, io.Discard, io.Discard)
+		a := newApp(nil, io.Discard, io.Discard)
 		a.findLocalBank(dir)
 		if (a.ConfigPath != "") != want {
 			t.Errorf("servers %v: the configuration is %q, want it found: %v", bank.Servers(), a.ConfigPath, want)
@@ -105,12 +105,12 @@ func TestStartEmpty(t *testing.T) {
 		{args: startArgs{DataDir: t.TempDir(), Empty: new(true)}, config: deploy.OwnConfig(numbered), failure: "contradicts the configuration"},
 		{args: startArgs{DataDir: t.TempDir(), Empty: new(true)}, config: deploy.OwnConfig(empty), empty: true},
 	} {
-		a, s := NewApp(nil, io.Discard, io.Discard), c.args
+		a, s := newApp(nil, io.Discard, io.Discard), c.args
 		a.ConfigPath, s.Port, s.LogLevel = c.config, clientserver.DefaultPort, "warn"
-		err := a.configureStart(&s)
+		err := configureStart(a, &s)
 		if err == nil && s.unsaved {
-			err = a.saveClusters(s.DataDir)
-			found := NewApp(nil, io.Discard, io.Discard)
+			err = saveClusters(a, s.DataDir)
+			found := newApp(nil, io.Discard, io.Discard)
 			found.findLocalBank(s.DataDir)
 			if found.ConfigPath == "" {
 				t.Errorf("case %d: other commands do not find the configuration", i)
@@ -133,9 +133,9 @@ func TestInitEmpty(t *testing.T) {
 		machines: {Empty: true, Hosts: []string{"a.example"}, Clusters: 2, Out: machines},
 		local:    {Empty: true, DataDir: filepath.Join(local, "1")},
 	} {
-		a := NewApp(nil, io.Discard, io.Discard)
+		a := newApp(nil, io.Discard, io.Discard)
 		a.Topology, a.Storage = shard.DefaultTopology(), config.DefaultStorage()
-		if err := a.runInit(args); err != nil {
+		if err := runInit(a, args); err != nil {
 			t.Fatal(err)
 		}
 		if got, _, err := config.Load(deploy.OwnConfig(path)); err != nil || !got.Empty() {

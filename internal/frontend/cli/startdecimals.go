@@ -58,7 +58,7 @@ func (d *decimalsFlag) table() ([]shard.Decimals, error) {
 
 // chooseDecimals applies --decimals to a new bank without a configuration file. In any other case it
 // changes nothing, and refuses what the file contradicts.
-func (a *App) chooseDecimals(s *startArgs) error {
+func chooseDecimals(a *App, s *startArgs) error {
 	if len(s.Decimals) == 0 {
 		return nil
 	}

@@ -38,13 +38,13 @@ func TestStartDecimals(t *testing.T) {
 		// The flag never reaches the servers of an existing bank. confirmDecimals checks it.
 		{args: startArgs{DataDir: existing, Decimals: flag("USD", 9)}, want: "map[]"},
 	} {
-		a := NewApp(nil, io.Discard, io.Discard)
+		a := newApp(nil, io.Discard, io.Discard)
 		a.ConfigPath = c.config
 		c.args.Port = clientserver.DefaultPort
 		c.args.LogLevel = "warn"
-		err := a.configureStart(&c.args)
+		err := configureStart(a, &c.args)
 		if err == nil && c.args.unsaved {
-			err = a.saveClusters(c.args.DataDir)
+			err = saveClusters(a, c.args.DataDir)
 		}
 		got := fmt.Sprint(err)
 		if err == nil {

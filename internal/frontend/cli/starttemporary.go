@@ -67,7 +67,7 @@ func temporaryOptions(a *App, s startArgs, given []string) (tempbank.Options, er
 // serveTemporary serves HTTP and announces the bank. It returns when ctx ends or a server fails.
 func serveTemporary(ctx context.Context, a *App, bank *tempbank.Bank) error {
 	a.ConfigPath, a.Topology = "", bank.Topology
-	server, stop, err := a.serveClient(clientserver.Options{Host: "127.0.0.1"})
+	server, stop, err := serveClient(a, clientserver.Options{Host: "127.0.0.1"})
 	if err != nil {
 		return err
 	}

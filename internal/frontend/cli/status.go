@@ -40,14 +40,14 @@ func newStatusCmd(a *App) *cobra.Command {
 			"another, if transfers stay in doubt although every cluster has a leader, or if --wait times out.",
 		func(ctx context.Context, _ []string) error {
 			if wait != 0 {
-				if err := a.waitForSpare(ctx, wait); err != nil {
+				if err := waitForSpare(ctx, a, wait); err != nil {
 					return err
 				}
 			}
 			if watch {
-				return a.watchStatus(ctx)
+				return watchStatus(ctx, a)
 			}
-			return a.runStatus(ctx)
+			return runStatus(ctx, a)
 		})
 	cmd.Flags().BoolVarP(&watch, "watch", "w", false, "refresh every second until interrupted")
 	cmd.Flags().DurationVar(&wait, "wait", 0, "wait up to `DURATION` until any one machine can be stopped")
@@ -58,7 +58,7 @@ func newStatusCmd(a *App) *cobra.Command {
 
 // waitForSpare waits until any one machine may be stopped, or until the bank is healthy but has too
 // few machines for that. most is the timeout.
-func (a *App) waitForSpare(ctx context.Context, most time.Duration) error {
+func waitForSpare(ctx context.Context, a *App, most time.Duration) error {
 	c, done, err := a.open(clienthook.Hook{})
 	if err != nil {
 		return err
@@ -94,7 +94,7 @@ func (a *App) waitForSpare(ctx context.Context, most time.Duration) error {
 }
 
 // watchStatus prints the status repeatedly until ctx ends, which counts as success.
-func (a *App) watchStatus(ctx context.Context) error {
+func watchStatus(ctx context.Context, a *App) error {
 	if a.Format == output.JSON {
 		return exit.Usagef("--watch cannot be used with -o json, which prints a single value").Hint("use -o jsonl")
 	}
@@ -102,7 +102,7 @@ func (a *App) watchStatus(ctx context.Context) error {
 	for ctx.Err() == nil {
 		var screen bytes.Buffer
 		a.Out = &screen
-		err := a.runStatus(ctx)
+		err := runStatus(ctx, a)
 		a.Out = out
 		if ctx.Err() != nil && screen.Len() == 0 {
 			break
@@ -123,7 +123,7 @@ func (a *App) watchStatus(ctx context.Context) error {
 }
 
 // runStatus prints the state of every server.
-func (a *App) runStatus(ctx context.Context) error {
+func runStatus(ctx context.Context, a *App) error {
 	c, done, err := a.open(clienthook.Hook{})
 	if err != nil {
 		return err
@@ -160,20 +160,20 @@ func (a *App) runStatus(ctx context.Context) error {
 		verdict = spareText(v)
 	}
 	if complete {
-		verdict += a.backupText(v.Backup())
+		verdict += backupText(a, v.Backup())
 	}
 	return a.answer(&v, &v.Error, err, func(w io.Writer) {
 		if a.Format == output.Table {
 			if v.Label != "" {
 				_, _ = fmt.Fprintln(w, "  Bank: "+v.Label)
 			}
-			a.statusText(w, v, complete)
+			statusText(a, w, v, complete)
 			if verdict != "" {
 				_, _ = fmt.Fprintln(w, "  "+verdict)
 			}
 			return
 		}
-		a.statusRows(w, v)
+		statusRows(a, w, v)
 		for _, note := range slices.Concat(awaitNotes(v), v.LossWarnings(), v.ConfigWarnings(), v.PendingWarnings(), v.Stalls(), v.MemoryWarnings(), v.SlowDiskWarnings(), clockNotes(v), storageNotes(v), accessNotes(v)) {
 			a.notef("%s", note)
 		}
@@ -201,7 +201,7 @@ func accessNotes(v client.Status) []string {
 }
 
 // statusRows prints one row per server.
-func (a *App) statusRows(w io.Writer, v client.Status) {
+func statusRows(a *App, w io.Writer, v client.Status) {
 	var rows [][]string
 	for _, sh := range v.Shards {
 		for _, s := range sh.Servers {
@@ -223,7 +223,7 @@ func (a *App) statusRows(w io.Writer, v client.Status) {
 
 // statusText prints one line per cluster with its leader, followers and other servers, and then the
 // servers' notes. complete says that every cluster has answered.
-func (a *App) statusText(w io.Writer, v client.Status, complete bool) {
+func statusText(a *App, w io.Writer, v client.Status, complete bool) {
 	var rows [][]string
 	var notes []string
 	for _, sh := range v.Shards {
@@ -257,7 +257,7 @@ func (a *App) statusText(w io.Writer, v client.Status, complete bool) {
 			case s.Cause == client.CauseOldServer:
 				away = append(away, name+" TOO OLD")
 			default:
-				away = append(away, name+" DOWN"+a.downFor(s.Server))
+				away = append(away, name+" DOWN"+downFor(a, s.Server))
 			}
 			if s.Note != "" && (s.Up || s.Role == "waiting") {
 				notes = append(notes, s.Detail)
@@ -283,7 +283,7 @@ func (a *App) statusText(w io.Writer, v client.Status, complete bool) {
 		columns = ". . . . .index"
 	}
 	a.grid(w, columns, "index", rows)
-	for _, note := range slices.Concat(notes, v.LossWarnings(), v.ConfigWarnings(), v.PendingWarnings(), v.Stalls(), v.MemoryWarnings(), v.SlowDiskWarnings(), clockNotes(v), a.splitNotes(v), storageNotes(v), accessNotes(v)) {
+	for _, note := range slices.Concat(notes, v.LossWarnings(), v.ConfigWarnings(), v.PendingWarnings(), v.Stalls(), v.MemoryWarnings(), v.SlowDiskWarnings(), clockNotes(v), splitNotes(a, v), storageNotes(v), accessNotes(v)) {
 		_, _ = fmt.Fprintln(w, "  "+note)
 	}
 	if complete {
@@ -296,7 +296,7 @@ func (a *App) statusText(w io.Writer, v client.Status, complete bool) {
 }
 
 // backupText says when the last backup was taken.
-func (a *App) backupText(last time.Time) string {
+func backupText(a *App, last time.Time) string {
 	if token, _ := a.token(); last.IsZero() && token == "" { // an open bank is usually for testing
 		return ""
 	}
@@ -307,7 +307,7 @@ func (a *App) backupText(last time.Time) string {
 }
 
 // downFor says how long a server of the demo has been down.
-func (a *App) downFor(server int) string {
+func downFor(a *App, server int) string {
 	if a.Faults == nil {
 		return ""
 	}

@@ -18,7 +18,7 @@ func foundingText(c client.ShardStatus) string {
 }
 
 // splitNotes describes the splits that have happened, and the one that is under way.
-func (a *App) splitNotes(v client.Status) (notes []string) {
+func splitNotes(a *App, v client.Status) (notes []string) {
 	var origins []string
 	for _, c := range v.Shards {
 		if c.Parent != 0 {

@@ -18,7 +18,7 @@ var suggestedColumns = regexp.MustCompile(`--columns (?:['"]([^'"]*)['"]|(\S+))`
 
 // dryRuns returns the preview of a file, and the flags that --strict asks for. It checks that --strict
 // with those flags gives the same preview.
-func (b reversalBank) dryRuns(command, text string) (preview, asked string) {
+func dryRuns(b reversalBank, command, text string) (preview, asked string) {
 	b.Helper()
 	args := append(strings.Fields(command), b.file(text), "--dry-run", "-o", "csv")
 	run := func(more ...string) (int, string, string) {
@@ -59,7 +59,7 @@ func TestStrictSuggestsColumnsThatKeepTheReading(t *testing.T) {
 		{load, "name,currency,balance,limit\nc:eur,EUR,1.50,5.00", "credit_line=limit"},
 		{load, mustRun(t, b.c, "account", "list", "-o", "csv"), ""},
 	} {
-		_, asked := b.dryRuns(c[0], c[1])
+		_, asked := dryRuns(b, c[0], c[1])
 		if strings.Trim(strings.TrimPrefix(asked, "--columns "), `'"`) != c[2] {
 			t.Errorf("%q: got %s, want %s", c[1], asked, c[2])
 		}
@@ -68,7 +68,7 @@ func TestStrictSuggestsColumnsThatKeepTheReading(t *testing.T) {
 	for i := range 40 {
 		wide += fmt.Sprintf(",custom_field_%d", i)
 	}
-	b.dryRuns(pay, wide+"\na:eur,b:eur,1.50")
+	dryRuns(b, pay, wide+"\na:eur,b:eur,1.50")
 }
 
 func TestStrictSendsNothingUntilAllIsNamed(t *testing.T) {
@@ -120,7 +120,7 @@ func TestFilesSavedInOtherWaysReadAlike(t *testing.T) {
 		"file-transfer":  "from,to,amount,reference,Région\na:eur,b:eur,1234.50,Café,Süd\n",
 		"account import": "name,currency,balance,credit_line,Région\nc:eur,EUR,1234.50,5,Süd\n",
 	} {
-		want, _ := b.dryRuns(command, text)
+		want, _ := dryRuns(b, command, text)
 		for _, enc := range []encoding.Encoding{unicode.UTF8BOM, charmap.Windows1252, unicode.UTF16(unicode.LittleEndian, unicode.UseBOM)} {
 			for _, changes := range [][]string{
 				{",", ";", "1234.50", "1.234,50 €", "amount", "Betrag", "balance", "Saldo"},
@@ -131,7 +131,7 @@ func TestFilesSavedInOtherWaysReadAlike(t *testing.T) {
 				if err != nil {
 					t.Fatal(err)
 				}
-				got, asked := b.dryRuns(command, saved)
+				got, asked := dryRuns(b, command, saved)
 				if got != want || !strings.Contains(asked, "ignore=Région") {
 					t.Errorf("%q needs %s, and reads as\n%swant\n%s", saved, asked, got, want)
 				}

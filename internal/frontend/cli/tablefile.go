@@ -79,10 +79,10 @@ func (t *tableArgs) safeguards() (line string) {
 }
 
 // readTable opens the file, passes it to read, and shows the progress.
-func (a *App) readTable(t *tableArgs, read func(io.Reader, payfile.Options) error) error {
+func readTable(a *App, t *tableArgs, read func(io.Reader, payfile.Options) error) error {
 	o := payfile.Options{Columns: t.Columns, Sheet: t.Sheet, From: t.From, Unitless: a.Topology.Currency == 0, DateOrder: payfile.DateOrder(t.DateOrder)}
 	o.IsCurrency = func(code string) bool { return code == a.Topology.Currency.String() || a.isCurrency(code) }
-	o.CanConfirm = a.canAsk(t)
+	o.CanConfirm = canAsk(a, t)
 	o.Strict = t.Strict
 	o.Today = a.now().Format(time.DateOnly)
 	switch t.DecimalMark {
@@ -98,7 +98,7 @@ func (a *App) readTable(t *tableArgs, read func(io.Reader, payfile.Options) erro
 	o.Progress = func(line int) { a.progress("reading line " + human.Count(line)) }
 	in := a.In
 	if t.File != "-" {
-		file, err := os.Open(a.locate(t.File))
+		file, err := os.Open(locate(a, t.File))
 		if err != nil {
 			return exit.Usagef("%v", err)
 		}
@@ -120,11 +120,7 @@ func (a *App) readTable(t *tableArgs, read func(io.Reader, payfile.Options) erro
 // checked against them. If no token can be verified, as in an open bank, it returns an unrestricted
 // caller and leaves the check to the servers.
 func tokenHolder(a *App, c backend) bank.Caller {
-	read := a.token
-	if a.known != nil {
-		read = a.known.token
-	}
-	if token, err := read(); err == nil && token != "" {
+	if token, err := a.commandToken(); err == nil && token != "" {
 		if holder, err := c.Verify(token); err == nil {
 			return bank.Caller{Name: holder.Name, Rights: holder.Rights, Owner: holder.Owner}
 		}
@@ -134,7 +130,7 @@ func tokenHolder(a *App, c backend) bank.Caller {
 
 // explainTable says how a file was understood. The warning about an unclear header is printed in
 // every format, even with --quiet.
-func (a *App) explainTable(t *tableArgs, s *payfile.Summary, thing string) (v report.Reading) {
+func explainTable(a *App, t *tableArgs, s *payfile.Summary, thing string) (v report.Reading) {
 	file := t.File
 	var used []string
 	for _, c := range s.Columns {
@@ -187,8 +183,8 @@ func (a *App) explainTable(t *tableArgs, s *payfile.Summary, thing string) (v re
 }
 
 // confirmGuess asks a user at a terminal whether an unclear header was read correctly.
-func (a *App) confirmGuess(ctx context.Context, t *tableArgs, s *payfile.Summary) error {
-	if s.Guess == "" || t.DryRun || t.FailOnWarning || !a.canAsk(t) || s.OnlyLimitGuessed && a.seemsScripted() {
+func confirmGuess(ctx context.Context, a *App, t *tableArgs, s *payfile.Summary) error {
+	if s.Guess == "" || t.DryRun || t.FailOnWarning || !canAsk(a, t) || s.OnlyLimitGuessed && seemsScripted(a) {
 		return nil
 	}
 	if !a.askYes(ctx, "Is that correct?") {
@@ -197,13 +193,13 @@ func (a *App) confirmGuess(ctx context.Context, t *tableArgs, s *payfile.Summary
 	return nil
 }
 
-func (a *App) canAsk(t *tableArgs) bool {
+func canAsk(a *App, t *tableArgs) bool {
 	return t.File != "-" && isTerminal(a.In) && isTerminal(a.Err)
 }
 
 // seemsScripted reports whether a script may be running the command, even on a terminal. Questions that
 // 0.3.0 did not ask are then only warnings, so that its scripts do not wait for an answer.
-func (a *App) seemsScripted() bool { return a.Quiet || !isTerminal(a.screen) }
+func seemsScripted(a *App) bool { return a.Quiet || !isTerminal(a.screen) }
 
 // askYes asks a question on the terminal, and reports whether the answer is yes.
 func (a *App) askYes(ctx context.Context, question string) bool {
@@ -220,7 +216,7 @@ func (a *App) askYes(ctx context.Context, question string) bool {
 }
 
 // tellBadLines prints the first bad lines, unless they are part of the JSON output.
-func (a *App) tellBadLines(lines []string) {
+func tellBadLines(a *App, lines []string) {
 	if a.Format.IsJSON() {
 		return
 	}

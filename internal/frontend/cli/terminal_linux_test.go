@@ -27,9 +27,9 @@ func TestProgressIsNotMixedIntoJSON(t *testing.T) {
 		if err != nil {
 			t.Skip(err)
 		}
-		a := NewApp(strings.NewReader(file.String()), program, program)
+		a := newApp(strings.NewReader(file.String()), program, program)
 		a.Getenv = func(string) string { return "" }
-		a.ids.file = ""
+		a.ids = new(shownIDs) // without a file
 		b := newMemBank(t)
 		a.connect = func(clienthook.Hook, client.Options) (backend, error) { return b, nil }
 		begin, looks := a.now(), 0
@@ -39,7 +39,7 @@ func TestProgressIsNotMixedIntoJSON(t *testing.T) {
 			text, _ := io.ReadAll(user) // reading a closed terminal ends with an error
 			read <- string(text)
 		}()
-		code := a.main(t.Context(), []string{"file-transfer", "-", "--batch", "x", "-o", format})
+		code := Run(t.Context(), a, []string{"file-transfer", "-", "--batch", "x", "-o", format})
 		_ = program.Close()
 		text := <-read
 		_ = user.Close()
@@ -57,9 +57,9 @@ func TestUnclearDirectionIsAskedOnATerminal(t *testing.T) {
 		if err != nil {
 			t.Skip(err)
 		}
-		a, b := NewApp(program, program, program), newMemBank(t)
+		a, b := newApp(program, program, program), newMemBank(t)
 		a.Getenv = func(string) string { return "" }
-		a.ids.file = ""
+		a.ids = new(shownIDs) // without a file
 		a.connect = func(clienthook.Hook, client.Options) (backend, error) { return b, nil }
 		read := make(chan string)
 		go func() {
@@ -67,7 +67,7 @@ func TestUnclearDirectionIsAskedOnATerminal(t *testing.T) {
 			read <- string(text)
 		}()
 		_, _ = user.WriteString(answer)
-		a.main(t.Context(), []string{"file-transfer", newFile(t, "pay.csv", "merchant,customer,refund\n1,2,3\n")})
+		Run(t.Context(), a, []string{"file-transfer", newFile(t, "pay.csv", "merchant,customer,refund\n1,2,3\n")})
 		_ = program.Close()
 		text := <-read
 		_ = user.Close()
@@ -86,14 +86,14 @@ func TestTerminalWithoutEscapesGetsPlainText(t *testing.T) {
 		if err != nil {
 			t.Skip(err)
 		}
-		a := NewApp(program, program, program)
+		a := newApp(program, program, program)
 		a.Getenv = func(variable string) string { return map[string]string{"TERM": name}[variable] }
-		a.ids.file = ""
+		a.ids = new(shownIDs) // without a file
 		a.connect = func(clienthook.Hook, client.Options) (backend, error) { return newMemBank(t), nil }
 
 		// Print a progress line, and the coloured result of a transfer that is refused before it is sent.
 		a.progress("3 of 10 lines")
-		a.main(t.Context(), []string{"transfer", "1", "1", "5"})
+		Run(t.Context(), a, []string{"transfer", "1", "1", "5"})
 		require.NoError(t, program.Close())
 		text, _ := io.ReadAll(user) // reading a closed terminal ends with an error
 		require.NoError(t, user.Close())

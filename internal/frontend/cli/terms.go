@@ -90,8 +90,8 @@ func knownAtFlag(f *pflag.FlagSet, text *string) {
 	f.StringVar(text, "known-at", "", "go by the books as they stood"+atUsage)
 }
 
-// knownAt returns a period with the value of --known-at, which may be empty. Error: usage.
-func (a *App) knownAt(p client.Period, text string) (_ client.Period, err error) {
+// withKnownAt returns a period with the value of --known-at, which may be empty. Error: usage.
+func withKnownAt(a *App, p client.Period, text string) (_ client.Period, err error) {
 	if text != "" {
 		p.KnownAt, err = a.parseMoment(text)
 	}

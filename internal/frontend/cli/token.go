@@ -36,6 +36,14 @@ func (a *App) token() (string, error) {
 	return token, err
 }
 
+// commandToken is Token, but reads it only once in a command.
+func (a *App) commandToken() (string, error) {
+	if a.known != nil {
+		return a.known.token()
+	}
+	return a.token()
+}
+
 // readToken is token without the warning.
 func (a *App) readToken() (string, error) {
 	switch {
@@ -124,12 +132,12 @@ func newTokenCreateCmd(a *App) *cobra.Command {
 			if saver != (tokenSaver{}) {
 				return saver.run(ctx, a, o)
 			}
-			text, t, err := a.createToken(o)
+			text, t, err := createToken(a, o)
 			if err != nil {
 				return err
 			}
 			if !a.Format.IsJSON() {
-				a.noteToken(t)
+				noteToken(a, t)
 				_, err := fmt.Fprintln(a.Out, text)
 				return err
 			}
@@ -157,7 +165,7 @@ func newTokenCmd(a *App) *cobra.Command {
 		func(context.Context, []string) error {
 			all, err := daemon.Tokens(listFile(), tokenList)
 			if err != nil {
-				return a.keyUseFailure(err, listFile())
+				return keyUseFailure(err, listFile())
 			}
 			var v report.Tokens
 			for _, t := range all {
@@ -193,12 +201,12 @@ func newTokenCmd(a *App) *cobra.Command {
 }
 
 // createToken signs a token, and warns if the default list cannot record it.
-func (a *App) createToken(o daemon.TokenOptions) (string, keys.Token, error) {
+func createToken(a *App, o daemon.TokenOptions) (string, keys.Token, error) {
 	text, t, err := daemon.CreateToken(o)
 	if errors.Is(err, daemon.ErrUnlisted) && o.List == "" {
 		a.tellf("warning: %v. The token works, but to revoke it you need the token or its id, %s. To keep the list elsewhere, use --token-list FILE", err, t.ID)
 	} else if err != nil {
-		return "", t, a.keyUseFailure(err, o.KeyFile)
+		return "", t, keyUseFailure(err, o.KeyFile)
 	}
 	if strings.HasPrefix(t.PaysFrom, "@") {
 		a.tellf("warning: the company account %s has no credit line, so nothing limits the sum of this token's payments", t.PaysFrom)
@@ -210,7 +218,7 @@ func (a *App) createToken(o daemon.TokenOptions) (string, keys.Token, error) {
 }
 
 // noteToken describes a new token without revealing it.
-func (a *App) noteToken(t keys.Token) {
+func noteToken(a *App, t keys.Token) {
 	whose := ""
 	if t.Owner != "" {
 		whose = ", only for the accounts of " + t.Owner
@@ -228,7 +236,7 @@ func (a *App) noteToken(t keys.Token) {
 }
 
 // keyUseFailure says why a key file cannot be used.
-func (a *App) keyUseFailure(err error, keyFile string) *exit.Error {
+func keyUseFailure(err error, keyFile string) *exit.Error {
 	if daemon.NoKey(err) || daemon.KeyLost(err) {
 		return exit.Usagef("%v", err).Hint("give the key file with --key-file FILE, or create one for a new bank with: raftbank init")
 	}
@@ -244,7 +252,7 @@ func newKeyCmd(a *App) *cobra.Command {
 		func(ctx context.Context, _ []string) error {
 			done, err := daemon.ChangeKey(ctx, keyFile(), a.topologyByKey(ctx, keyFile()))
 			if err != nil {
-				return a.keyUseFailure(err, keyFile())
+				return keyUseFailure(err, keyFile())
 			}
 			v := report.KeyChange{KeyFile: keyFile(), Step: int(done.Step), NewPin: done.NewPin}
 			for _, id := range done.Silent {
@@ -256,7 +264,7 @@ func newKeyCmd(a *App) *cobra.Command {
 			if len(v.Silent) > 0 {
 				a.notef("no answer from %s: copy the key file there before the next start", human.Servers(v.Silent))
 			}
-			a.keyChangeText(a.Out, &v, done.Step)
+			keyChangeText(a.Out, &v, done.Step)
 			return nil
 		})
 	keyFile = a.keyFileFlag(change.Flags())
@@ -264,7 +272,7 @@ func newKeyCmd(a *App) *cobra.Command {
 }
 
 // keyChangeText prints what a step of a key rotation did, and the next step.
-func (a *App) keyChangeText(w io.Writer, v *report.KeyChange, step daemon.KeyStep) {
+func keyChangeText(w io.Writer, v *report.KeyChange, step daemon.KeyStep) {
 	did := map[daemon.KeyStep]string{
 		daemon.KeyAdded:   "a new key is accepted; the old one still signs",
 		daemon.KeyUsed:    "the new key signs; the old one is still accepted",

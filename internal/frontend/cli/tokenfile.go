@@ -59,14 +59,14 @@ func (s *tokenSaver) run(ctx context.Context, a *App, o daemon.TokenOptions) err
 		return err
 	}
 	for {
-		text, t, err := a.createToken(o)
+		text, t, err := createToken(a, o)
 		if err != nil {
 			return err
 		}
 		if err := datadir.WriteAtomic(datadir.Disk(), s.file, []byte(text+"\n")); err != nil {
 			return exit.Usagef("--save-to: %v", err)
 		}
-		a.noteToken(t)
+		noteToken(a, t)
 		if s.every == 0 {
 			return nil
 		}

@@ -34,12 +34,12 @@ func TestRenewedTokenOutlivesTheFirst(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ctx, cancel := context.WithTimeout(t.Context(), 5*service.Day+time.Hour)
 		defer cancel()
-		saver := tokenSaver{file: key + ".token", every: service.Day}
-		a := NewApp(strings.NewReader(""), io.Discard, io.Discard)
-		if err := saver.run(ctx, a, daemon.TokenOptions{KeyFile: key, Name: "backup", Rights: []string{"operate"}, Age: 2 * service.Day}); err != nil {
-			t.Fatal(err)
-		}
-		text, _ := readTokenFile(saver.file)
+		file := key + ".token"
+		a := newApp(strings.NewReader(""), io.Discard, io.Discard)
+		a.Getenv = func(string) string { return "" }
+		args := strings.Fields("token create backup --rights operate --days 2 --renew-every 24h")
+		require.Zero(t, Run(ctx, a, append(args, "--key-file", key, "--save-to", file)))
+		text, _ := readTokenFile(file)
 		if _, err := authority.Check(text, time.Now()); err != nil || ctx.Err() == nil {
 			t.Errorf("after five days: token %v, context %v; want a valid token and an ended context", err, ctx.Err())
 		}

@@ -85,7 +85,7 @@ func newRevoker(a *App, keyFile, list string) (r *revoker, err error) {
 		}
 		return r, err
 	case err != nil:
-		return nil, a.keyUseFailure(err, keyFile)
+		return nil, keyUseFailure(err, keyFile)
 	case r.authToken == "":
 		return nil, exit.Usagef("%s is the key of an open bank, which does not use tokens", keyFile)
 	}

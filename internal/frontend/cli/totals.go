@@ -27,7 +27,7 @@ func newTotalsCmd(a *App) *cobra.Command {
 			"Those amounts include @world and @fees.\n\n"+
 			"Days without any of these are left out. If a cluster does not respond or its search index is being rebuilt, "+
 			"the command prints the totals that it has, names the cluster, and exits with code 4.",
-		func(ctx context.Context, _ []string) error { return a.runTotals(ctx, q, zone) })
+		func(ctx context.Context, _ []string) error { return runTotals(ctx, a, q, zone) })
 	cmd.Example = "  raftbank totals\n  raftbank totals --from 2026-12-01 --to 2026-12-31 --owner bookshop -o csv"
 	f := cmd.Flags()
 	f.StringVar(&q.From, "from", "", "the first `DATE`, such as 2026-12-01 (default: the last date)")
@@ -38,7 +38,7 @@ func newTotalsCmd(a *App) *cobra.Command {
 	return cmd
 }
 
-func (a *App) runTotals(ctx context.Context, q client.TotalsQuery, zone string) (err error) {
+func runTotals(ctx context.Context, a *App, q client.TotalsQuery, zone string) (err error) {
 	v := report.Totals{Totals: []client.PeriodTotal{}}
 	q.Location = time.Local
 	if zone != "" {
@@ -51,7 +51,7 @@ func (a *App) runTotals(ctx context.Context, q client.TotalsQuery, zone string) 
 	got, err := ask(ctx, a, func(c backend) (client.PaymentTotals, error) {
 		got, err := bank.New(c, nil).Totals(ctx, operator, q)
 		if err == nil && len(got.Totals) == 0 {
-			a.warnOfUnknownOwner(ctx, c, q.Owner)
+			warnOfUnknownOwner(ctx, a, c, q.Owner)
 		}
 		return got, err
 	})

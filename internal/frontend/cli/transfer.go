@@ -74,7 +74,7 @@ func newTransferCmd(a *App) *cobra.Command {
 				}
 			}
 			t.From, t.To, t.Amount, t.Also = args[0], args[1], args[2], args[3:]
-			return a.runTransfer(ctx, t)
+			return runTransfer(ctx, a, t)
 		})
 	cmd.Use += " [+ X Y AMT]..."
 	cmd.Args = func(_ *cobra.Command, args []string) error {
@@ -115,9 +115,9 @@ func checkExtraParts(args []string) error {
 }
 
 // runTransfer carries out one transfer and prints its outcome.
-func (a *App) runTransfer(ctx context.Context, t transferArgs) error {
-	if !a.simple(&t) {
-		return a.runPayment(ctx, t)
+func runTransfer(ctx context.Context, a *App, t transferArgs) error {
+	if !isSimple(a, &t) {
+		return runPayment(ctx, a, t)
 	}
 	id := client.NewID()
 	var err error
@@ -141,7 +141,7 @@ func (a *App) runTransfer(ctx context.Context, t transferArgs) error {
 	}
 	if why != nil {
 		a.Recorder.ObserveRequest(why.Result(), bank.Part{From: t.From, To: t.To})
-		return a.printTransfer(r.Refused(id, why))
+		return printTransfer(a, r.Refused(id, why))
 	}
 	if t.ID != "" { // an id that the client generates needs no check
 		transfer.ID = id
@@ -164,7 +164,7 @@ func (a *App) runTransfer(ctx context.Context, t transferArgs) error {
 		shown.Error.Message = attemptNotApplied(shown.Error)
 		shown.Error.Hint = "if you used this id before, check its outcome: raftbank resolve " + shown.ID
 	}
-	err = a.printTransfer(shown)
+	err = printTransfer(a, shown)
 	if t.CrashPoint != 0 { // the crash point may come after the outcome
 		select {
 		case <-time.After(crashWait):
@@ -184,7 +184,7 @@ func newResolveCmd(a *App) *cobra.Command {
 			"Exit codes: 0 committed, or a hold that was placed; 3 aborted, or no cluster knows the id; 4 unavailable; 5 the outcome is still "+
 			"unknown, so try again later.",
 		func(ctx context.Context, args []string) error {
-			return a.settle(ctx, args[0], bank.Transfers.Resolve, nil)
+			return settle(ctx, a, args[0], bank.Transfers.Resolve, nil)
 		})
 }
 
@@ -195,7 +195,7 @@ func newCancelCmd(a *App) *cobra.Command {
 			"Exit codes: 0 every cluster has confirmed that no money will ever move under this id; 3 the transfer has "+
 			"already committed; 5 a cluster has not confirmed the cancellation, so run the command again later.",
 		func(ctx context.Context, args []string) error {
-			return a.settle(ctx, args[0], bank.Transfers.Cancel, func(t *report.Transfer, r *client.Result) {
+			return settle(ctx, a, args[0], bank.Transfers.Cancel, func(t *report.Transfer, r *client.Result) {
 				switch t.Outcome {
 				case client.Aborted: // the cancellation succeeded
 					t.Error = nil
@@ -212,7 +212,7 @@ func newCancelCmd(a *App) *cobra.Command {
 
 // settle runs Resolve or Cancel on an id and prints the outcome. judge, unless it is nil, adjusts
 // the report first.
-func (a *App) settle(ctx context.Context, word string, do func(bank.Transfers, context.Context, client.ID) (client.Result, error), judge func(*report.Transfer, *client.Result)) error {
+func settle(ctx context.Context, a *App, word string, do func(bank.Transfers, context.Context, client.ID) (client.Result, error), judge func(*report.Transfer, *client.Result)) error {
 	id, err := a.knownID("transfer", word)
 	t := report.Transfer{ID: word}
 	if err == nil {
@@ -224,10 +224,10 @@ func (a *App) settle(ctx context.Context, word string, do func(bank.Transfers, c
 			r, err := do(transfersOf(c), ctx, id)
 			r.Transfer.ID = id
 			if r.Outcome != "" && r.Outcome != client.NotFound {
-				t = a.paymentOf(ctx, c, r, "")
+				t = paymentOf(ctx, a, c, r, "")
 				t.SentID = sentID(word, id)
 			}
-			if r.Outcome == client.Aborted && a.tellRetry(ctx, c, id) {
+			if r.Outcome == client.Aborted && tellRetry(ctx, a, c, id) {
 				retried = true
 				t.Detail = "a rejected file has paid the line, so do not pay it again. This first attempt was refused"
 				t.Error.Message = "aborted: " + t.Detail
@@ -247,14 +247,14 @@ func (a *App) settle(ctx context.Context, word string, do func(bank.Transfers, c
 				judge(&t, &r)
 			}
 			if r.Hold != nil {
-				return a.printResolvedHold(t, r.Hold)
+				return printResolvedHold(a, t, r.Hold)
 			}
 			if hold != "" {
 				a.notef("a hold also has the id %s and is not affected; to release it, run: raftbank hold release %s", word, cmdline.Word(word))
 			} else if _, text := client.ParseID(word); text != nil && r.Transfer.From == 0 && r.Outcome == client.Aborted && !retried {
 				a.notef("no transfer with the id %s was found. A transfer sent with an owner-restricted token has a different id: use the key shown in the statement", word)
 			}
-			return a.printTransfer(t)
+			return printTransfer(a, t)
 		case hold != "":
 			return a.answer(&t, &t.Error, holdInstead(word, hold), nil)
 		}

@@ -35,12 +35,12 @@ func TestConsoleListsUnsentRequestsAsTheyWereTyped(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			// Run the command with a recorder that feeds a console.
 			var out strings.Builder
-			a := NewApp(strings.NewReader(""), &out, &out)
+			a := newApp(strings.NewReader(""), &out, &out)
 			a.Getenv = func(string) string { return "" }
 			a.connect = func(clienthook.Hook, client.Options) (backend, error) { return staysOpen{c}, nil }
 			server := serveBank(t, c)
 			a.Recorder = server.Recorder
-			a.main(t.Context(), x.args)
+			Run(t.Context(), a, x.args)
 
 			// The console has the names, and no amount of zero.
 			w := httptest.NewRecorder()

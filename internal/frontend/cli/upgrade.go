@@ -22,7 +22,7 @@ func newUpgradeCmd(a *App) *cobra.Command {
 			"shows it as a follower, continue with the next server. Then restart the client servers, which work with "+
 			"both versions. Finally, run \"raftbank upgrade finish\". Both commands list the connected clients of 0.5.0 or older.\n\n"+
 			"Until you run \"raftbank upgrade finish\", you can roll back by starting the previous version again.",
-		func(ctx context.Context, _ []string) error { return a.runUpgrade(ctx, backend.Upgrade) })
+		func(ctx context.Context, _ []string) error { return runUpgrade(ctx, a, backend.Upgrade) })
 	var decimals map[string]int
 	finish := a.newCommand("finish", "Enable the new version's format on every cluster",
 		"Raises the format level of every cluster. After this you cannot roll back: the previous version refuses "+
@@ -40,7 +40,7 @@ func newUpgradeCmd(a *App) *cobra.Command {
 			for code, digits := range decimals {
 				o.Decimals[client.Currency(code)] = digits
 			}
-			return a.runUpgrade(ctx, func(c backend, ctx context.Context) (client.Upgrade, error) { return c.FinishUpgradeWith(ctx, o) })
+			return runUpgrade(ctx, a, func(c backend, ctx context.Context) (client.Upgrade, error) { return c.FinishUpgradeWith(ctx, o) })
 		})
 	finish.Flags().StringToIntVar(&decimals, "decimals", nil, "record these decimal places, as comma-separated `CODE=N` pairs, whatever the configurations say")
 	finish.Example = "  raftbank upgrade finish\n  raftbank upgrade finish --decimals COP=0,BTC=8"
@@ -49,7 +49,7 @@ func newUpgradeCmd(a *App) *cobra.Command {
 }
 
 // runUpgrade runs call, and prints a row for each version in use and the next step.
-func (a *App) runUpgrade(ctx context.Context, call func(backend, context.Context) (client.Upgrade, error)) error {
+func runUpgrade(ctx context.Context, a *App, call func(backend, context.Context) (client.Upgrade, error)) error {
 	u, err := ask(ctx, a, func(c backend) (client.Upgrade, error) { return call(c, ctx) })
 	if err == nil && len(u.Versions) == 0 {
 		err = a.noServerAtAll(u.Error)

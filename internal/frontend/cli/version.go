@@ -37,12 +37,12 @@ func newConfigCmd(a *App) *cobra.Command {
 			a.Topology.MakeEmpty()
 		}
 		if cmd.Flags().Changed("first-port") {
-			if err := a.movePorts(firstPort); err != nil {
+			if err := movePorts(a, firstPort); err != nil {
 				return err
 			}
 		}
 		if a.Format.IsJSON() {
-			v := a.configuration()
+			v := configuration(a)
 			return a.print(&v)
 		}
 		_, _ = io.WriteString(a.Out, config.Format(a.Topology))
@@ -56,7 +56,7 @@ func newConfigCmd(a *App) *cobra.Command {
 	return cmd
 }
 
-func (a *App) configuration() report.Config {
+func configuration(a *App) report.Config {
 	v := report.Config{OpeningBalance: fmt.Sprint(a.Topology.OpeningBalance), Total: a.Topology.Total().String(), Label: a.Topology.Label}
 	for _, c := range a.Topology.Clusters {
 		numbered := a.Topology.Numbered(&c)

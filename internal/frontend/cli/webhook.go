@@ -38,7 +38,7 @@ func newWebhookCmd(a *App) *cobra.Command {
 			"owner (send only this owner's events), types (default: [\"committed\"]) and start (\"now\", the default, or \"beginning\"). "+
 			"Create a secret with: echo \"whsec_$(openssl rand -base64 32)\"\n\n"+
 			"In a protected bank, the command needs a token with the right read and without an owner.",
-		func(ctx context.Context, args []string) error { return a.runWebhook(ctx, args[0], w) })
+		func(ctx context.Context, args []string) error { return runWebhook(ctx, a, args[0], w) })
 	cmd.Example = "  raftbank webhook webhooks.toml --check\n  raftbank webhook webhooks.toml --data-dir /srv/webhook --metrics 127.0.0.1"
 	f := cmd.Flags()
 	f.StringVar(&w.DataDir, "data-dir", "raftbank-webhook", "`DIR` in which each endpoint's position is saved")
@@ -50,7 +50,7 @@ func newWebhookCmd(a *App) *cobra.Command {
 	return cmd
 }
 
-func (a *App) runWebhook(ctx context.Context, file string, w webhookArgs) error {
+func runWebhook(ctx context.Context, a *App, file string, w webhookArgs) error {
 	endpoints, err := webhook.Load(file)
 	switch {
 	case err != nil:
@@ -65,7 +65,7 @@ func (a *App) runWebhook(ctx context.Context, file string, w webhookArgs) error 
 		return err
 	}
 	defer stopLog()
-	if err := a.checkAdmitted(ctx); err != nil {
+	if err := checkAdmitted(ctx, a); err != nil {
 		return err
 	}
 	addresses, unwatch := a.watchClientAddresses()

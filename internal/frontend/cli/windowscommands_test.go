@@ -16,7 +16,7 @@ import (
 func TestBannerOnWindowsHasCommandsForBothShells(t *testing.T) {
 	a := &App{Topology: shard.DefaultTopology()}
 	r := &startReport{URL: "https://127.0.0.1:9000", Config: `C:\my bank\bank.toml`, Protected: true, Pin: "sha256//x"}
-	banner := a.banner(cmdline.Windows, r, &bankAccess{isNew: true, keyFile: `C:\my bank\bank.key`})
+	banner := banner(a, cmdline.Windows, r, &bankAccess{isNew: true, keyFile: `C:\my bank\bank.key`})
 
 	_, commands, _ := strings.Cut(banner, "create one:\n")
 	require.Equal(t, `  raftbank token create me --rights accounts,operate --key-file "C:\my bank\bank.key" > my.token
