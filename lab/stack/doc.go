@@ -1,7 +1,7 @@
 // Package stack tests the whole product under faults: real servers, the transport with TLS and tokens,
-// packages client and bank, and the HTTP API. They run in one synctest bubble, on a network and disks
-// in memory, so a minute of faults takes seconds. The simulator runs only the core, and cannot see a
-// fault of these layers.
+// packages client and bank, and the client server. They run in one synctest bubble, on a network and
+// disks in memory, so a minute of faults takes seconds. The simulator runs only the core, and cannot
+// see a fault of these layers.
 //
 // A seed chooses the faults and the payments. It does not fix the order of goroutines or Raft's
 // jitter, so a failure may need several runs to recur:

@@ -20,8 +20,8 @@ var (
 var readsText = map[string]string{
 	"api/error.go":                            "Naming replaces the account number that the client wrote",
 	"api/health.go":                           "does not repeat a server's name that its note begins with",
-	"internal/frontend/cli/errors.go":         "adapts the commands in a hint to the shell and the demo",
-	"internal/frontend/cli/payment.go":        "replaces the id in a hint with the text that the user typed",
+	"internal/frontend/cli/app/errors.go":     "adapts the commands in a hint to the shell and the demo",
+	"internal/frontend/cli/paycmd/payment.go": "replaces the id in a hint with the text that the user typed",
 	"internal/config/config.go":               "the TOML library has no error codes",
 	"internal/frontend/httpapi/problem.go":    "the HTTP library has no codes for its validation errors",
 	"internal/storage/store/pebblefailure.go": "puts an error of Pebble on one line",

@@ -17,7 +17,7 @@ var jsonOutputs = []jsonOutput{
 	{"transfer, refund, reverse, resolve, cancel", "report.Transfer", "After `insufficient_funds`, `available` is what the payer had. A step's `actor` is `client` or a cluster, and its `text` describes it. " +
 		"`hold`, `hold adjust` and `hold capture` print the same. For the key of a hold, " +
 		"`resolve`, `cancel` and `get-transfer` give the `outcome` `held` or `ended`, and `detail` says how much was captured."},
-	{"get-transfer", cliDir + ".transferRecord", "The `state` of a shard that did not answer is `unknown`."},
+	{"get-transfer", cliDir + "/paycmd.transferRecord", "The `state` of a shard that did not answer is `unknown`."},
 	{"hold list", "report.Holds", ""},
 	{"hold show, extend, release, cancel", "report.Hold", ""},
 	{"account open, show, set", "report.Account", ""},
@@ -44,8 +44,8 @@ var jsonOutputs = []jsonOutput{
 	{"books income-statement", "client.IncomeStatement", ""},
 	{"books balance-sheet", "client.BalanceSheet", ""},
 	{"books journal", "report.Journal", ""},
-	{"start", cliDir + ".startReport", "This is printed once, when the bank is ready."},
-	{"start --temporary", cliDir + ".temporaryReport", ""},
+	{"start", cliDir + "/runcmd.startReport", "This is printed once, when the bank is ready."},
+	{"start --temporary", cliDir + "/runcmd.temporaryReport", ""},
 	{"init", "report.Init", ""},
 	{"config", "report.Config", ""},
 	{"token create", "report.Token", "With `--save-to`, nothing is printed."},

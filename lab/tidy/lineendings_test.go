@@ -25,7 +25,7 @@ func TestCloneForWindowsHasTheSameBytes(t *testing.T) {
 		require.NoError(t, err, "%s", out)
 	}
 	files := map[string]string{".gitattributes": "", ".ci/run": "", "docs/reference/commands.md": "", "examples/transactions.txt": "",
-		"internal/frontend/cli/testdata/files/windows.txt": "", "internal/frontend/cli/testdata/filerecords.txt": ""}
+		"internal/frontend/cli/filecmd/testdata/files/windows.txt": "", "internal/frontend/cli/filecmd/testdata/filerecords.txt": ""}
 
 	// The samples are scripts, pages, and test data with LF and with CRLF.
 	for name := range files {

@@ -34,7 +34,7 @@ var remedies = map[string]string{
 	"finish that replacement first":                       "daemon.TestReplacementsRunOneAtATime",
 	"and then run again: raftbank replace":                "eventloop.TestReplacementSaysThatTheCopyDoesNotFit",
 	"to resume, run: raftbank replace":                    "e2e.TestAServerMovesWithoutRestarts",
-	"start the newer raftbank on the same data directory": "cli.TestReplaceRefusesAnOutdatedServer",
+	"start the newer raftbank on the same data directory": "clustercmd.TestReplaceRefusesAnOutdatedServer",
 
 	// A cluster has lost its data.
 	"which raftbank replace cannot repair":    "e2e.TestRemediesOfOneOfThreeServers raftbank.TestLostMajorityIsAdvisedToRestoreDirectories",
@@ -104,7 +104,7 @@ var notRemedies = []string{
 }
 
 // helpTexts matches the functions and fields whose strings are the help of a command.
-var helpTexts = regexp.MustCompile(`\b(newCommand|Example|Long)$`)
+var helpTexts = regexp.MustCompile(`\b(NewCommand|Example|Long)$`)
 
 // literals returns the strings that an expression concatenates, joined.
 func literals(e ast.Expr) string {
@@ -181,7 +181,7 @@ func TestListOfRemediesMatchesTheSource(t *testing.T) {
 func TestAdviceIsFound(t *testing.T) {
 	for code, want := range map[string]int{
 		`fail("lost: run raftbank " + "replace " + n)`:                      1,
-		`newCommand("see raftbank restore", func() { a("raftbank grow") })`: 1,
+		`NewCommand("see raftbank restore", func() { a("raftbank grow") })`: 1,
 		`cmd.Example = "raftbank replace 3"`:                                0,
 		`fail("see raftbank status")`:                                       0,
 	} {

@@ -272,7 +272,7 @@ func (t *tree) commands(document string) {
 	}
 	flag := regexp.MustCompile(`^(String|Bool|Int|Uint|Float|Duration)[A-Za-z0-9]*(Var)?P?$`)
 	for _, f := range t.files {
-		if f.test || f.dir != "internal/frontend/cli" || strings.HasPrefix(path.Base(f.path), "deprecated") {
+		if f.test || !strings.HasPrefix(f.dir+"/", cliDir+"/") || strings.HasPrefix(path.Base(f.path), "deprecated") {
 			continue
 		}
 		ast.Inspect(f.File, func(n ast.Node) bool {

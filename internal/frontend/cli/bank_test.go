@@ -1,8 +1,6 @@
-package cli
+package cli_test
 
 import (
-	"cmp"
-	"context"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -12,61 +10,17 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"raftbank/client"
-	"raftbank/internal/client/clienthook"
-	"raftbank/internal/core/shard"
 	"raftbank/internal/frontend/cli/exit"
-	"raftbank/internal/frontend/cli/shell"
-	"raftbank/lab/fixtures/sessiontest"
+	"raftbank/lab/fixtures/clitest"
 )
-
-// staysOpen ignores Close, so that the commands of a test can share one client.
-type staysOpen struct{ backend }
-
-func (staysOpen) Close() error { return nil }
-
-func newBank(t *testing.T) *client.Client {
-	served, stop := sessiontest.Serve()
-	t.Cleanup(stop)
-	return clientOf(t, served)
-}
-
-func clientOf(t *testing.T, served *sessiontest.Bank) *client.Client {
-	c, err := client.OpenWith(clienthook.With(t.Context(), clienthook.Hook{Topology: served.Topology}), "", client.Options{})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _ = c.Close() })
-	return c
-}
-
-// runLine runs a line as a user types it, on a wide screen, and returns the exit code and all that it prints.
-func runLine(t *testing.T, c backend, line string) (code int, text string) {
-	t.Helper()
-	args, err := shell.SplitWords(line)
-	if err != nil {
-		t.Fatal(err)
-	}
-	code, out, errs := runFake(staysOpen{c}, "", map[string]string{"COLUMNS": "200"}, args...)
-	return code, out + errs
-}
-
-// newFile writes text to a temporary file and returns its path.
-func newFile(t *testing.T, name, text string) string {
-	t.Helper()
-	name = filepath.Join(t.TempDir(), name)
-	if err := os.WriteFile(name, []byte(text), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	return name
-}
 
 // TestBank runs a shop's everyday commands on one bank, and checks each exit code and output.
 func TestBank(t *testing.T) {
-	c := newBank(t)
+	c := clitest.NewBank(t)
 	dir := t.TempDir()
 	book := filepath.Join(dir, "book.csv")
 	require.NoError(t, os.WriteFile(book, []byte("name,currency,balance,credit line\nann:eur,EUR,10.00\nbob:eur,EUR,0,5\nann:usd,USD,3.07,\n"), 0o600))
-	run := func(line string) (int, string) { return runLine(t, c, line) }
+	run := func(line string) (int, string) { return clitest.RunLine(t, c, line) }
 	booking, err := client.HoldID("booking")
 	require.NoError(t, err)
 	for _, x := range []struct {
@@ -167,12 +121,12 @@ func TestBank(t *testing.T) {
 	require.Contains(t, text, "that did not come from an import")
 
 	// A second bank imports all accounts, and then exports the same file. A repeat changes nothing.
-	second := staysOpen{newBank(t)}
+	second := clitest.StaysOpen{Backend: clitest.NewBank(t)}
 	for range 2 {
-		code, _, errs := runFake(second, "", nil, "account", "import", filepath.Join(dir, "closing.csv"))
+		code, _, errs := clitest.Run(second, "", nil, "account", "import", filepath.Join(dir, "closing.csv"))
 		require.Zero(t, code, errs)
 		again := filepath.Join(t.TempDir(), "again.csv")
-		code, _, errs = runFake(second, "", nil, "audit", "--accounts", again)
+		code, _, errs = clitest.Run(second, "", nil, "audit", "--accounts", again)
 		require.Zero(t, code, errs)
 		got, err := os.ReadFile(again)
 		require.NoError(t, err)
@@ -180,42 +134,10 @@ func TestBank(t *testing.T) {
 	}
 }
 
-// TestOwnerListsOnlyOwnAccounts pages through an owner's accounts. Neither a page nor its cursor
-// may reveal the name of another owner's account.
-func TestOwnerListsOnlyOwnAccounts(t *testing.T) {
-	c := newBank(t)
-	for _, name := range []string{"ann", "ann:eur", "ann:usd", "ann-b:eur", "ann.c", "anna:eur", "bob:eur"} {
-		_, err := c.OpenAccount(t.Context(), client.Opening{Name: name, Currency: "EUR"})
-		require.NoError(t, err)
-	}
-	for _, x := range []struct{ owner, prefix, want string }{
-		{"ann", "", "ann ann:eur ann:usd"}, {"ann", "a", "ann ann:eur ann:usd"}, {"ann", "ann:u", "ann:usd"}, {"ann", "b", ""}, {"bob", "ann", ""}, {"an", "", ""},
-	} {
-		for limit := 1; limit < 5; limit++ {
-			var names []string
-			q := client.AccountQuery{Owner: x.owner, Prefix: x.prefix, Limit: limit}
-			for more := true; more; more = q.After != "" {
-				infos, next, err := c.Accounts(t.Context(), q)
-				name, _, _ := strings.Cut(next, ",") // the filters follow it
-				require.NoError(t, err, "%+v", q)
-				require.LessOrEqual(t, len(infos), limit, "%+v", q)
-				if next != "" && name != x.owner {
-					require.True(t, strings.HasPrefix(name, x.owner+":"), name)
-				}
-				for _, i := range infos {
-					names = append(names, i.Name)
-				}
-				q = client.AccountQuery{After: next, Limit: limit} // the cursor keeps the filters
-			}
-			require.Equal(t, x.want, strings.Join(names, " "), "%+v, limit %d", x, limit)
-		}
-	}
-}
-
 // TestCommonMistakesAreExplained also checks that control characters in untrusted text are escaped.
 func TestCommonMistakesAreExplained(t *testing.T) {
-	c := newBank(t)
-	file := func(name, text string) string { return newFile(t, name, text) }
+	c := clitest.NewBank(t)
+	file := func(name, text string) string { return clitest.NewFile(t, name, text) }
 	for _, x := range []struct {
 		line string
 		code int
@@ -266,7 +188,7 @@ func TestCommonMistakesAreExplained(t *testing.T) {
 		{"transfer ann:eur bob:eur 1 + bob:eur @fees 0.25 -o csv", 0, "bob:eur,@fees,0.25,intra,committed"},
 		{"hold ann:eur bob:eur 1 --for 99999d -o table", 0, "HELD ann:eur -> bob:eur: 1.00 EUR until 2"},
 	} {
-		code, text := runLine(t, c, x.line)
+		code, text := clitest.RunLine(t, c, x.line)
 		if code != x.code || !strings.Contains(strings.Join(strings.Fields(text), " "), x.want) {
 			t.Errorf("%s: exit %d, want %d with %q:\n%s", x.line, code, x.code, x.want, text)
 		}
@@ -277,151 +199,21 @@ func TestCommonMistakesAreExplained(t *testing.T) {
 		t.Fatal(err)
 	}
 	path := file("numbers.csv", fmt.Sprintf("%s,%s,2\n", numbers[0], numbers[1]))
-	_, _ = runLine(t, c, "file-transfer "+path)
-	if _, text := runLine(t, c, "history bob:eur --limit 1 -o csv"); !strings.Contains(text, ",2.00,") {
+	_, _ = clitest.RunLine(t, c, "file-transfer "+path)
+	if _, text := clitest.RunLine(t, c, "history bob:eur --limit 1 -o csv"); !strings.Contains(text, ",2.00,") {
 		t.Errorf("the statement lacks the 2.00 that was paid by account number: %s", text)
 	}
 }
 
-// TestDatastoreOmitsTextOnlyRows checks that the history row which stores a payment's reference is
-// not printed as another payment.
-func TestDatastoreOmitsTextOnlyRows(t *testing.T) {
-	c := newBank(t)
-	_, text := runLine(t, c, "transfer 1 2 99999 --reference rent")
-	if _, rows := runLine(t, c, "datastore -o csv"); !strings.Contains(rows, ",99999,aborted,") || strings.Contains(rows, ",intra,,") {
-		t.Errorf("want the aborted transfer of 99999, and no row for its text alone:\n%s%s", text, rows)
+func TestHelpStartsWithAnExampleThatWorks(t *testing.T) {
+	_, page, _ := clitest.Run(nil, "", nil, "--help")
+	lines := strings.Split(strings.Split(page, "\n\n")[1], "\n")
+	if !strings.HasPrefix(lines[0], "  raftbank start") {
+		t.Fatalf("no example in\n%s", page)
 	}
-}
-
-// TestAccountsOnStdoutMoveTotalsToStderr checks that stdout has only the accounts, so that it can
-// be imported.
-func TestAccountsOnStdoutMoveTotalsToStderr(t *testing.T) {
-	code, out, errs := runFake(staysOpen{newBank(t)}, "", nil, "audit", "--accounts", "-", "-o", "csv")
-	require.Equal(t, exit.OK, code, errs)
-	require.True(t, strings.HasPrefix(out, "name,currency,"), out)
-	require.NotContains(t, out, "cluster,")
-	require.Contains(t, errs, "cluster,currency,")
-}
-
-type failingClosing struct{ staysOpen }
-
-func (failingClosing) Closing(_ context.Context, _ uint32, each func([]client.AccountInfo) error) error {
-	return cmp.Or(each([]client.AccountInfo{{Account: "1"}}), error(&client.Error{Code: client.CodeUnavailable, Message: "it broke off"}))
-}
-
-// TestFailedAccountExportLeavesNoFile guards against a partial file, which could be imported as if
-// it were complete.
-func TestFailedAccountExportLeavesNoFile(t *testing.T) {
-	dir := t.TempDir()
-	code, _, errs := runFake(failingClosing{staysOpen{newBank(t)}}, "", nil, "audit", "--accounts", filepath.Join(dir, "book.csv"))
-	left, err := os.ReadDir(dir)
-	require.NoError(t, err)
-	require.Equal(t, exit.Unavailable, code, errs)
-	require.Empty(t, left)
-}
-
-type failingRelease struct{ staysOpen }
-
-func (failingRelease) ReleaseHoldFrom(context.Context, client.ID, client.Account) (client.HoldInfo, error) {
-	return client.HoldInfo{}, &client.Error{Code: client.CodeUnavailable, Message: "something is captured from it"}
-}
-
-// TestFailedReleaseAfterCaptureReportsThePayment checks that the exit code is not "unavailable".
-// That code means that nothing was paid, so the user would retry and pay twice.
-func TestFailedReleaseAfterCaptureReportsThePayment(t *testing.T) {
-	c := failingRelease{staysOpen{newBank(t)}}
-	if code, out, errs := runFake(c, "", nil, strings.Fields("hold 1 2 8 --until 2099-01-01 --id booking")...); code != exit.OK {
-		t.Fatalf("exit %d; want success\n%s%s", code, out, errs)
+	b := clitest.Teller{T: t, Bank: clitest.NewBank(t)}
+	for _, line := range lines[2:] { // the second line is a comment
+		b.Want(exit.OK, strings.TrimPrefix(line, "  raftbank "))
 	}
-	code, out, errs := runFake(c, "", nil, "hold", "capture", "booking", "3", "--release-rest")
-	if code != exit.Unknown || !strings.Contains(errs, "the payment is committed") {
-		t.Errorf("exit %d; want an unknown outcome that says that the payment is committed\n%s%s", code, out, errs)
-	}
-}
-
-// TestRetryByKeyMatchesTheTextID retries a payment under the 26-character key of its text id. The
-// retry must return the original outcome, not an id conflict.
-func TestRetryByKeyMatchesTheTextID(t *testing.T) {
-	c := newBank(t)
-	for word, to := range map[string]string{"pay-1": "4", "pay-2": "1004"} {
-		id, err := client.TransferID(word)
-		if err != nil {
-			t.Fatal(err)
-		}
-		for _, form := range []string{word, id.String()} {
-			if code, text := runLine(t, c, "transfer 3 "+to+" 1 --id "+form); code != exit.OK {
-				t.Errorf("--id %s: exit %d; want success\n%s", form, code, text)
-			}
-		}
-		if code, text := runLine(t, c, "transfer 3 "+to+" 2 --id "+id.String()); code != exit.Refused {
-			t.Errorf("another payment under the id: exit %d; want a refusal\n%s", code, text)
-		}
-	}
-	if b, err := c.Balance(t.Context(), 3); err != nil || b.Balance != "8" {
-		t.Errorf("balance %s, %v; want 8", b.Balance, err)
-	}
-}
-
-// TestRemovingALinePaysNothingTwice reruns a file without its first line, which moves a paid line
-// to another position.
-func TestRemovingALinePaysNothingTwice(t *testing.T) {
-	c, path := newBank(t), filepath.Join(t.TempDir(), "pay.csv")
-	for i, text := range []string{"5,9999,4\n1,9,3\n", "1,9,3\n", "1,9,3\n"} {
-		require.NoError(t, os.WriteFile(path, []byte(text), 0o600))
-		line := "file-transfer " + path
-		if i == 2 {
-			line += " --batch pay.csv"
-		}
-		want := []string{1: "has changed since it was run", 2: "lines have been removed"}[i]
-		code, out := runLine(t, c, line)
-		if i > 0 {
-			require.Equal(t, exit.Usage, code, out)
-			require.Contains(t, out, want)
-		}
-	}
-
-	// Account 9 was paid once.
-	b, err := c.Balance(t.Context(), 9)
-	require.NoError(t, err)
-	require.Equal(t, "13", b.Balance)
-}
-
-// TestRemovingARefusedLineIsDetected moves a paid line to the position of a refused one. The paid
-// line must not be reported as refused.
-func TestRemovingARefusedLineIsDetected(t *testing.T) {
-	c, dir := newBank(t), t.TempDir()
-	path := filepath.Join(dir, "pay.csv")
-	for i, text := range []string{"5,9999,4\n1,9,3\n", "1,9,3\n"} {
-		require.NoError(t, os.WriteFile(path, []byte(text), 0o600))
-		code, out := runLine(t, c, fmt.Sprintf("file-transfer %s --batch may --rejected %s/rest%d.csv", path, dir, i))
-		if i == 1 {
-			require.Equal(t, exit.Usage, code, out)
-			require.Contains(t, out, "lines have been removed")
-		}
-	}
-}
-
-// TestDecimalPlacesFollowISO4217 matters because other systems read minor units by that standard.
-func TestDecimalPlacesFollowISO4217(t *testing.T) {
-	for code, want := range map[client.Currency]int{"COP": 2, "IDR": 2, "IQD": 3, "JPY": 0, "KWD": 3, "EUR": 2, "XXL": 0, "XCG": 2, "DEM": 2} {
-		if got := digitsOf(&shard.Topology{}, code); got != want {
-			t.Errorf("%s has %d digits, want %d", code, got, want)
-		}
-	}
-}
-
-// TestLineFixedInBothFilesIsPaidOnce corrects a refused line in the original file and in the
-// --rejected file, and runs both.
-func TestLineFixedInBothFilesIsPaidOnce(t *testing.T) {
-	c, dir := newBank(t), t.TempDir()
-	pay, rest := filepath.Join(dir, "pay.csv"), filepath.Join(dir, "rest.csv")
-	for _, x := range [][3]string{{pay, "5,9999,4\n", "--batch may --rejected " + rest}, {rest, "5,9,4\n", "--batch may-again"}, {pay, "5,9,4\n1,2,1\n", "--batch may"}} {
-		if err := os.WriteFile(x[0], []byte(x[1]), 0o600); err != nil {
-			t.Fatal(err)
-		}
-		runLine(t, c, "file-transfer "+x[0]+" "+x[2])
-	}
-	if b, err := c.Balance(t.Context(), 9); err != nil || b.Balance != "14" {
-		t.Errorf("balance %s, want 14: %v", b.Balance, err)
-	}
+	b.Has(map[string]string{"ana:eur": "5000"})
 }

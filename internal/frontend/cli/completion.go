@@ -7,17 +7,18 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"raftbank/internal/frontend/cli/accountcmd"
 	"raftbank/internal/frontend/cli/output"
 )
 
 // flagValues lists the completions of the flags that have a fixed set of values.
 var flagValues = map[string][]string{
 	"output":     {string(output.Table), string(output.Plain), string(output.CSV), string(output.XLSX), string(output.JSON), string(output.JSONL)},
-	"type":       accountTypes,
+	"type":       accountcmd.AccountTypes,
 	"refundable": {"true", "false"},
 	"payout":     {"true", "false"},
-	"sort":       accountSorts,
-	"state":      accountStates,
+	"sort":       accountcmd.AccountSorts,
+	"state":      accountcmd.AccountStates,
 	"log-level":  {"debug", "info", "warn", "error"},
 	"log-format": {"text", "json"},
 }

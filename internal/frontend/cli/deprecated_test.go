@@ -1,4 +1,4 @@
-package cli
+package cli_test
 
 import (
 	"encoding/json"
@@ -12,15 +12,16 @@ import (
 	"raftbank/client"
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/frontend/report"
+	"raftbank/lab/fixtures/clitest"
 )
 
-// sharedClient is like staysOpen, but keeps the methods that the interface backend lacks.
+// sharedClient is like StaysOpen, but keeps the methods that the interface backend lacks.
 type sharedClient struct{ *client.Client }
 
 func (sharedClient) Close() error { return nil }
 
 func TestGetTransferStale(t *testing.T) {
-	c := sharedClient{newBank(t)}
+	c := sharedClient{clitest.NewBank(t)}
 	const id = "01J9ZQ6X3K4M8N2P5R7T9V1W3B"
 	for _, test := range []struct {
 		line string
@@ -35,7 +36,7 @@ func TestGetTransferStale(t *testing.T) {
 		{"get-transfer -o json --server 2 " + id, nil, exit.Refused, `"outcome":"not-found"`},
 		{"get-transfer -o json --server 77 " + id, nil, exit.Usage, `"code":"usage"`},
 	} {
-		if code, out, errs := runFake(c, "", test.env, strings.Fields(test.line)...); code != test.code || !strings.Contains(out, test.want) {
+		if code, out, errs := clitest.Run(c, "", test.env, strings.Fields(test.line)...); code != test.code || !strings.Contains(out, test.want) {
 			t.Errorf("%s: exit %d\n%s%swant exit %d and %q", test.line, code, out, errs, test.code, test.want)
 		}
 	}
@@ -43,10 +44,10 @@ func TestGetTransferStale(t *testing.T) {
 
 // TestOnErrorSkip: bad lines are left out, and fixing one later pays that line alone.
 func TestOnErrorSkip(t *testing.T) {
-	c := sharedClient{newBank(t)}
+	c := sharedClient{clitest.NewBank(t)}
 	send := func(text string, flags ...string) (code int, v report.FileTransfer) {
 		t.Helper()
-		code, out, errs := runFake(c, text, nil, append([]string{"file-transfer", "-", "--batch", "b", "-o", "json"}, flags...)...)
+		code, out, errs := clitest.Run(c, text, nil, append([]string{"file-transfer", "-", "--batch", "b", "-o", "json"}, flags...)...)
 		require.NoError(t, json.Unmarshal([]byte(out), &v), out+errs)
 		return code, v
 	}
@@ -76,7 +77,7 @@ func TestOnErrorSkip(t *testing.T) {
 func TestMovedCommandsNameRaftlab(t *testing.T) {
 	t.Setenv("PATH", t.TempDir())
 	for _, line := range []string{"sim --seeds 1", "check linearizability", "bench suite --quick", "bench compare a b", "bench peers"} {
-		code, out, errs := runFake(nil, "", nil, strings.Fields(line)...)
+		code, out, errs := clitest.Run(nil, "", nil, strings.Fields(line)...)
 		require.Equal(t, exit.Usage, code, "%s: %s", line, errs)
 		require.Empty(t, out, line)
 		require.Contains(t, errs, "has moved to raftlab, which is not installed", line)
@@ -89,7 +90,7 @@ func TestDeprecatedNamesAreHidden(t *testing.T) {
 		"": {"\n  sim "}, "check": {"\n  linearizability "}, "bench": {"\n  suite ", "\n  compare ", "\n  peers ", "--json", "--report"},
 		"get-transfer": {"--stale", "--server"}, "file-transfer": {"--on-error"}, "server": {"--replace"}, "transfer": {"--late-prepare"},
 	} {
-		code, out, _ := runFake(nil, "", nil, strings.Fields(command+" --help")...)
+		code, out, _ := clitest.Run(nil, "", nil, strings.Fields(command+" --help")...)
 		for _, name := range names {
 			if code != exit.OK || strings.Contains(out, name) {
 				t.Errorf("%s --help: exit %d, or it shows %q", command, code, name)
@@ -101,9 +102,9 @@ func TestDeprecatedNamesAreHidden(t *testing.T) {
 // TestBenchChecksItsFilesFirst: a file that cannot be written stops the run before any load, and
 // the check leaves other files as they were.
 func TestBenchChecksItsFilesFirst(t *testing.T) {
-	kept, absent := newFile(t, "kept.json", "old"), filepath.Join(t.TempDir(), "new.json")
+	kept, absent := clitest.NewFile(t, "kept.json", "old"), filepath.Join(t.TempDir(), "new.json")
 	for _, file := range []string{kept, absent} {
-		code, _, errs := runFake(nil, "", nil, "bench", "--spawn", "--json", file, "--report", filepath.Join(absent, "page.html"))
+		code, _, errs := clitest.Run(nil, "", nil, "bench", "--spawn", "--json", file, "--report", filepath.Join(absent, "page.html"))
 		if code != exit.Usage || !strings.Contains(errs, "Nothing was measured") {
 			t.Errorf("exit %d; want a usage error that says that nothing was measured\n%s", code, errs)
 		}

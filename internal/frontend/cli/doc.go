@@ -1,5 +1,8 @@
-// Package cli defines the commands of raftbank, one file per command. Its subpackages do the larger
-// jobs, and none of them imports it:
+// Package cli builds the tree of raftbank's commands, and runs a command line on it. It also has the
+// help, completion, suggestions and deprecated names.
+//
+// The commands are in the subpackages whose names end in cmd, and app has what they share.
+// docs/internals/architecture.md lists them. The other subpackages need no App:
 //
 //   - exit: exit codes, and the error that carries one
 //   - output: tables and JSON in the format of -o
@@ -7,23 +10,14 @@
 //   - shell: the interactive shell and scripts
 //   - precheck: checks of a transfer that need no server
 //   - payrun: running a payment file
-//   - deploy: the files that init writes
+//   - deploy: the files that init writes, and the paths and ports of a local bank
 //   - supervisor: starting and watching server processes
 //   - sandbox: a throwaway bank with injected faults
-//   - demo: the demo's tour
+//   - demo and scenes: the demo's tour, and its replay in the console
 //
-// A command queries the bank with ask, and passes the result to answer, which prints it in the
-// App's format: as one JSON value, or as text and rows. Data goes to Out, and notes and progress go
-// to Err. The shell and the demo run the same commands.
+// To add a command, add its file to the package of its task, a line in NewRootCmd and in the shell's
+// list of commands, and its name in tasks. Help texts need no line breaks. TestCommandReference
+// generates docs/reference/commands.md from them.
 //
-// To add a command, add its file, a line in newRootCmd and in the shell's list of commands, and its
-// name in tasks. Help texts need no line breaks. TestCommandReference generates docs/reference/commands.md
-// from them. Write advice as it is typed on the system's command line ("raftbank resolve ID");
-// localCommands translates it for the shell.
-//
-// Invariants: an unknown outcome is always reported as unknown, with the id and the command that
-// resolves it. With -o json, a run prints exactly one value on Out, even if it fails. No code here
-// decides anything about money.
-//
-// Read first: App in app.go, answer in answer.go, and balance.go as an example.
+// Read first: Run in root.go, and then package app.
 package cli

@@ -8,6 +8,8 @@ import (
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
+
+	"raftbank/internal/frontend/cli/app"
 )
 
 // droppedNameNote ends a usage error that PowerShell may have caused. The program cannot see that a
@@ -19,11 +21,11 @@ var takesAccount = regexp.MustCompile(`\b(X Y AMT|ACCOUNT|account open NAME)\b`)
 
 // droppedArgumentNote returns droppedNameNote if a dropped name can explain why a command's
 // arguments are wrong, and otherwise "".
-func droppedArgumentNote(a *App, cmd *cobra.Command, args []string) string {
+func droppedArgumentNote(a *app.App, cmd *cobra.Command, args []string) string {
 	if a.InShell {
 		return ""
 	}
-	possible := takesAccount.MatchString(cmd.UseLine()) && !slices.ContainsFunc(args, isCompanyName)
+	possible := takesAccount.MatchString(cmd.UseLine()) && !slices.ContainsFunc(args, app.IsCompanyName)
 	cmd.Flags().Visit(func(f *pflag.Flag) {
 		// A flag that has lost its value takes the next flag for it.
 		possible = possible || isAccountFlag(f) && strings.HasPrefix(f.Value.String(), "-")
@@ -35,7 +37,7 @@ func droppedArgumentNote(a *App, cmd *cobra.Command, args []string) string {
 }
 
 // droppedValueNote returns droppedNameNote if err says that a flag lacks its account, and otherwise "".
-func droppedValueNote(a *App, err error) string {
+func droppedValueNote(a *app.App, err error) string {
 	var missing *pflag.ValueRequiredError
 	if a.InShell || !errors.As(err, &missing) || !isAccountFlag(missing.GetFlag()) {
 		return ""

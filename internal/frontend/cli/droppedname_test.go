@@ -1,14 +1,13 @@
-package cli
+package cli_test
 
 import (
 	"strings"
 	"testing"
 
-	"github.com/spf13/cobra"
 	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/frontend/cli/exit"
-	"raftbank/internal/text/wrap"
+	"raftbank/lab/fixtures/clitest"
 )
 
 func TestUsageErrorsMentionPowerShell(t *testing.T) {
@@ -27,25 +26,8 @@ func TestUsageErrorsMentionPowerShell(t *testing.T) {
 		"resolve":                 false,
 		"find --limit":            false,
 	} {
-		code, _, errs := runFake(nil, "", nil, strings.Fields(line)...)
+		code, _, errs := clitest.Run(nil, "", nil, strings.Fields(line)...)
 		require.Equal(t, exit.Usage, code, line)
 		require.Equal(t, want, strings.Contains(errs, "PowerShell"), "%s: %s", line, errs)
 	}
-}
-
-// Each shell continues a line in its own way, and cmd.exe has neither comments nor single quotes.
-func TestHelpExamplesSuitEveryShell(t *testing.T) {
-	var visit func(*cobra.Command)
-	visit = func(cmd *cobra.Command) {
-		for line := range strings.Lines(cmd.Example) {
-			if strings.Contains(line, "raftbank ") {
-				require.LessOrEqual(t, len(strings.TrimRight(line, "\n")), wrap.Width, line)
-				require.NotRegexp(t, `[#']`, line)
-			}
-		}
-		for _, c := range cmd.Commands() {
-			visit(c)
-		}
-	}
-	visit(fullTree())
 }

@@ -7,6 +7,8 @@ import (
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
+
+	"raftbank/internal/frontend/cli/app"
 )
 
 // payingCommands move or hold money.
@@ -16,17 +18,6 @@ var payingCommands = []string{"transfer", "hold", "hold capture", "hold adjust",
 // change what is paid.
 var runFlags = []string{"help", "concurrency", "fail-on-abort", "fail-on-warning", "rejected"}
 
-// noVariable is the annotation of a flag that only the command line can set.
-const noVariable = "no-variable"
-
-// variableOf returns the value that the environment gives a flag, or "".
-func variableOf(f *pflag.Flag, getenv func(string) string) string {
-	if _, none := f.Annotations[noVariable]; none {
-		return ""
-	}
-	return getenv(envName(f.Name))
-}
-
 // termsFromEnvironment returns a warning for each term of a payment that a variable is about to set.
 // A forgotten RAFTBANK_ID, for example, turns every later payment into a retry of the first.
 func termsFromEnvironment(cmd *cobra.Command, getenv func(string) string) (warnings []string) {
@@ -35,8 +26,8 @@ func termsFromEnvironment(cmd *cobra.Command, getenv func(string) string) (warni
 		return nil
 	}
 	cmd.LocalFlags().VisitAll(func(f *pflag.Flag) {
-		name := envName(f.Name)
-		value := variableOf(f, getenv)
+		name := app.EnvName(f.Name)
+		value := app.VariableOf(f, getenv)
 		if f.Changed || value == "" || value == f.DefValue || slices.Contains(runFlags, f.Name) {
 			return
 		}

@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"raftbank/internal/frontend/cli/app"
 	"raftbank/internal/text/wrap"
 )
 
@@ -108,7 +109,7 @@ func usagePage(cmd *cobra.Command) string {
 // usageLines returns the forms in which a command can be typed.
 func usageLines(cmd *cobra.Command) (lines []string) {
 	parent := cmd.HasAvailableSubCommands()
-	if !parent || strings.Contains(cmd.Use, " ") || cmd.HasParent() && cmd.Runnable() && cmd.Annotations[onlyGroups] == "" {
+	if !parent || strings.Contains(cmd.Use, " ") || cmd.HasParent() && cmd.Runnable() && cmd.Annotations[app.OnlyGroups] == "" {
 		lines = append(lines, strings.TrimSuffix(cmd.UseLine(), " [flags]")+" [flags]")
 	}
 	if parent {
@@ -116,9 +117,6 @@ func usageLines(cmd *cobra.Command) (lines []string) {
 	}
 	return lines
 }
-
-// onlyGroups marks a command that does nothing without a subcommand.
-const onlyGroups = "only-groups"
 
 // flagRows describes the visible flags of a set, with their defaults.
 func flagRows(flags *pflag.FlagSet) (rows []wrap.Row) {
@@ -144,10 +142,4 @@ func flagRows(flags *pflag.FlagSet) (rows []wrap.Row) {
 		rows = append(rows, wrap.Row{Term: name, Text: text})
 	})
 	return rows
-}
-
-// scriptExample returns the examples in which a command reads a script. PowerShell has no <, and
-// cmd.exe has no cat.
-func scriptExample(command, file string) string {
-	return fmt.Sprintf("  raftbank %s < %s\n  # the same in PowerShell\n  cat %[2]s | raftbank %[1]s", command, file)
 }

@@ -9,7 +9,9 @@ import (
 	"unicode/utf8"
 
 	"github.com/spf13/cobra"
+	"github.com/stretchr/testify/require"
 
+	"raftbank/internal/frontend/cli/app"
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/frontend/cli/shell"
 	"raftbank/internal/text/wrap"
@@ -19,7 +21,7 @@ import (
 // which imports it.
 func runWithoutBank(args ...string) (code int, out, errs string) {
 	var stdout, stderr strings.Builder
-	a := newApp(strings.NewReader(""), &stdout, &stderr)
+	a := app.New(strings.NewReader(""), &stdout, &stderr)
 	a.Getenv = func(string) string { return "" }
 	code = Run(context.Background(), a, args)
 	return code, stdout.String(), stderr.String()
@@ -27,7 +29,7 @@ func runWithoutBank(args ...string) (code int, out, errs string) {
 
 // fullTree returns the commands, with those that cobra adds when it runs.
 func fullTree() *cobra.Command {
-	root := newRootCmd(newApp(strings.NewReader(""), io.Discard, io.Discard))
+	root := NewRootCmd(app.New(strings.NewReader(""), io.Discard, io.Discard))
 	root.InitDefaultHelpCmd()
 	root.InitDefaultCompletionCmd()
 	return root
@@ -106,4 +108,21 @@ func TestWrapping(t *testing.T) {
 			t.Errorf("got\n%s\nwant\n%s", c.got, c.want)
 		}
 	}
+}
+
+// Each shell continues a line in its own way, and cmd.exe has neither comments nor single quotes.
+func TestHelpExamplesSuitEveryShell(t *testing.T) {
+	var visit func(*cobra.Command)
+	visit = func(cmd *cobra.Command) {
+		for line := range strings.Lines(cmd.Example) {
+			if strings.Contains(line, "raftbank ") {
+				require.LessOrEqual(t, len(strings.TrimRight(line, "\n")), wrap.Width, line)
+				require.NotRegexp(t, `[#']`, line)
+			}
+		}
+		for _, c := range cmd.Commands() {
+			visit(c)
+		}
+	}
+	visit(fullTree())
 }

@@ -1,16 +1,11 @@
-package cli
+package cli_test
 
 import (
-	"os"
 	"testing"
-	"time"
+
+	"raftbank/lab/fixtures/clitest"
 )
 
-func TestMain(m *testing.M) { runTests(m) }
+func TestMain(m *testing.M) { clitest.Main(m) }
 
-// runTests is the TestMain of a package of commands. It sets the local zone to UTC,
-// so that printed times are the same on every machine.
-func runTests(m *testing.M) {
-	time.Local = time.UTC
-	os.Exit(m.Run())
-}
+func TestGolden(t *testing.T) { clitest.Golden(t) }

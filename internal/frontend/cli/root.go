@@ -15,18 +15,23 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"raftbank/internal/config"
+	"raftbank/internal/frontend/cli/accountcmd"
+	"raftbank/internal/frontend/cli/app"
+	"raftbank/internal/frontend/cli/backupcmd"
+	"raftbank/internal/frontend/cli/benchcmd"
+	"raftbank/internal/frontend/cli/checkcmd"
+	"raftbank/internal/frontend/cli/clustercmd"
 	"raftbank/internal/frontend/cli/deploy"
 	"raftbank/internal/frontend/cli/exit"
+	"raftbank/internal/frontend/cli/filecmd"
 	"raftbank/internal/frontend/cli/output"
+	"raftbank/internal/frontend/cli/paycmd"
+	"raftbank/internal/frontend/cli/runcmd"
+	"raftbank/internal/frontend/cli/tokencmd"
 	"raftbank/internal/frontend/service"
 	"raftbank/internal/support/buildinfo"
-	"raftbank/internal/support/missingnames"
 	"raftbank/internal/support/platform"
 )
-
-// needsNoConfig marks commands that work without a configuration.
-const needsNoConfig = "needs-no-config"
 
 // negativeMark is prefixed to a negative number on the command line, so that pflag does not parse
 // it as a flag. A real argument cannot contain NUL.
@@ -36,45 +41,45 @@ const negativeMark = "\x00"
 // gracefully; a second one kills the process.
 func Main(args []string, in io.Reader, out, err io.Writer) int {
 	platform.KeepNewFilesPrivate()
-	a := newApp(in, out, err)
+	a := app.New(in, out, err)
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGINT, syscall.SIGTERM)
 	defer stop()
 	context.AfterFunc(ctx, stop)
-	a.hangups = &service.Hangups{}
-	ctx, end := a.hangups.UntilHangup(ctx)
+	a.Hangups = &service.Hangups{}
+	ctx, end := a.Hangups.UntilHangup(ctx)
 	defer end()
 	return Run(ctx, a, args)
 }
 
 // Run runs one command line on the App.
-func Run(ctx context.Context, a *App, args []string) int {
+func Run(ctx context.Context, a *app.App, args []string) int {
 	a.RunCommand = Run
 	// Choose the format first, so that errors in the flags are printed in it.
 	a.Format = formatOf(a, args)
 	var line sync.Once
-	a.interrupted = func() bool {
+	a.Interrupted = func() bool {
 		if !errors.Is(ctx.Err(), context.Canceled) {
 			return false
 		}
-		line.Do(a.endLine)
+		line.Do(a.EndLine)
 		return true
 	}
-	root := newRootCmd(a)
+	root := NewRootCmd(a)
 	if asksForCompletion(args) {
 		prepareCompletion(root)
 	}
-	keepPayersNamedLikeCommands(root, args)
+	paycmd.KeepPayersNamedLikeCommands(root, args)
 	root.SetArgs(markNegatives(args))
 	root.SetIn(a.In)
 	root.SetOut(a.Out)
 	root.SetErr(a.Err)
-	code := a.lastReport(root.ExecuteContext(ctx))
-	a.ids.save()
+	code := a.LastReport(root.ExecuteContext(ctx))
+	a.IDs.Save()
 	return code
 }
 
-// newRootCmd builds the tree of commands.
-func newRootCmd(a *App) *cobra.Command {
+// NewRootCmd builds the tree of commands.
+func NewRootCmd(a *app.App) *cobra.Command {
 	root := &cobra.Command{
 		Use:   "raftbank",
 		Short: "A replicated, sharded ledger for accounts and payments",
@@ -92,7 +97,7 @@ func newRootCmd(a *App) *cobra.Command {
 		Version:       buildinfo.Version(),
 		SilenceErrors: true, SilenceUsage: true,
 		SuggestionsMinimumDistance: 2,
-		Annotations:                map[string]string{needsNoConfig: ""},
+		Annotations:                map[string]string{app.NeedsNoConfig: ""},
 		Args:                       cobra.ArbitraryArgs,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) == 0 {
@@ -110,10 +115,10 @@ func newRootCmd(a *App) *cobra.Command {
 	flags.BoolVarP(&a.Quiet, "quiet", "q", a.Quiet, "do not print notes or progress on stderr")
 	flags.BoolVar(&a.NoColor, "no-color", a.NoColor, "disable colours; setting NO_COLOR does the same")
 	root.AddCommand(
-		newTransferCmd(a), newAccountCmd(a), newHoldCmd(a), newRefundCmd(a), newReverseCmd(a), newFileTransferCmd(a), newBalanceCmd(a), newHistoryCmd(a), newGetTransferCmd(a), newFindCmd(a), newTotalsCmd(a), newBooksCmd(a), newEventsCmd(a), newEraseCmd(a), newDatastoreCmd(a),
-		newPerformanceCmd(a), newStatusCmd(a), newResolveCmd(a), newCancelCmd(a), newInDoubtCmd(a),
-		newAuditCmd(a), newCheckCmd(a), newReplaceCmd(a), newAbandonCmd(a), newUpgradeCmd(a), newGrowCmd(a), newAddServersCmd(a), newBackupCmd(a), newRepairCmd(a), newRestoreCmd(a), newBenchCmd(a), newConfigCmd(a), newVersionCmd(a),
-		newStartCmd(a), newInitCmd(a), newTokenCmd(a), newKeyCmd(a), newServerCmd(a), newClientCmd(a), newWebhookCmd(a), newDemoCmd(a),
+		paycmd.NewTransferCmd(a), accountcmd.NewAccountCmd(a), paycmd.NewHoldCmd(a), paycmd.NewRefundCmd(a), filecmd.NewReverseCmd(a), filecmd.NewFileTransferCmd(a), accountcmd.NewBalanceCmd(a), accountcmd.NewHistoryCmd(a), paycmd.NewGetTransferCmd(a), accountcmd.NewFindCmd(a), accountcmd.NewTotalsCmd(a), accountcmd.NewBooksCmd(a), accountcmd.NewEventsCmd(a), accountcmd.NewEraseCmd(a), checkcmd.NewDatastoreCmd(a),
+		benchcmd.NewPerformanceCmd(a), clustercmd.NewStatusCmd(a), paycmd.NewResolveCmd(a), paycmd.NewCancelCmd(a), checkcmd.NewInDoubtCmd(a),
+		checkcmd.NewAuditCmd(a), checkcmd.NewCheckCmd(a), clustercmd.NewReplaceCmd(a), clustercmd.NewAbandonCmd(a), clustercmd.NewUpgradeCmd(a), clustercmd.NewGrowCmd(a), clustercmd.NewAddServersCmd(a), backupcmd.NewBackupCmd(a), backupcmd.NewRepairCmd(a), backupcmd.NewRestoreCmd(a), benchcmd.NewBenchCmd(a), runcmd.NewConfigCmd(a), newVersionCmd(a),
+		runcmd.NewStartCmd(a), runcmd.NewInitCmd(a), tokencmd.NewTokenCmd(a), tokencmd.NewKeyCmd(a), runcmd.NewServerCmd(a), runcmd.NewClientCmd(a), runcmd.NewWebhookCmd(a), runcmd.NewDemoCmd(a),
 	)
 	root.SetFlagErrorFunc(func(cmd *cobra.Command, err error) error {
 		if words := cmd.Flags().Args(); cmd == root && len(words) > 0 { // the flag belongs to the command that was meant
@@ -125,8 +130,8 @@ func newRootCmd(a *App) *cobra.Command {
 			kind := strings.Replace(bad.GetFlag().Value.Type(), "stringToInt", "KEY=NUMBER", 1)
 			message = fmt.Sprintf("--%s: invalid %s value %q", bad.GetFlag().Name, kind, unmark(bad.GetValue()))
 		}
-		if errors.Is(err, errMetadataSyntax) {
-			message += ": " + errMetadataSyntax.Error()
+		if errors.Is(err, app.ErrMetadataSyntax) {
+			message += ": " + app.ErrMetadataSyntax.Error()
 		}
 		return exit.Usagef("%s", unmark(message)).Hint("see: %s --help%s", cmd.CommandPath(), droppedValueNote(a, err))
 	})
@@ -135,41 +140,9 @@ func newRootCmd(a *App) *cobra.Command {
 	return root
 }
 
-// newCommand builds a command that checks its number of arguments against use, such as "server ID
-// [PORT]". Optional arguments are in brackets. more follows short in the help.
-func (a *App) newCommand(use, short, more string, run func(ctx context.Context, args []string) error) *cobra.Command {
-	names := strings.Fields(use)[1:]
-	needed := len(slices.DeleteFunc(slices.Clone(names), func(name string) bool { return name[0] == '[' }))
-	if more != "" {
-		more = short + ".\n\n" + more
-	}
-	return &cobra.Command{
-		Use: use, Short: short, Long: more,
-		Args: func(_ *cobra.Command, args []string) error {
-			switch {
-			case len(args) < needed:
-				return fmt.Errorf("missing %s", strings.Join(names[len(args):needed], " "))
-			case len(args) > len(names):
-				return fmt.Errorf("too many arguments: unexpected %q", strings.Join(args[len(names):], " "))
-			}
-			return nil
-		},
-		RunE: func(cmd *cobra.Command, args []string) error {
-			ctx, missing := missingnames.Collect(cmd.Context())
-			a.missingNames = missing
-			err := run(ctx, args)
-			a.missingNames = nil
-			if clusters := missing.Clusters(); clusters != nil {
-				a.tellf("warning: %s did not respond, so some accounts appear by number instead of by name", strings.Join(clusters, " and "))
-			}
-			return err
-		},
-	}
-}
-
 // prepareAll wraps cmd and its subcommands. The wrappers remove negativeMark from the arguments,
 // turn invalid arguments into usage errors, and call prepare before a command runs.
-func prepareAll(a *App, cmd *cobra.Command) {
+func prepareAll(a *app.App, cmd *cobra.Command) {
 	for _, c := range cmd.Commands() {
 		prepareAll(a, c)
 	}
@@ -186,7 +159,7 @@ func prepareAll(a *App, cmd *cobra.Command) {
 			if err := prepare(a, cmd); err != nil {
 				return err
 			}
-			return a.runFormatted(cmd, func() error { return run(cmd, unmarkAll(args)) })
+			return a.RunFormatted(cmd, func() error { return run(cmd, unmarkAll(args)) })
 		}
 	}
 }
@@ -198,13 +171,13 @@ var neverEmpty = []string{"id", "batch", "owner", "account", "at", "from", "to",
 	"effective-date", "effective-from", "effective-to", "known-at", "month", "type"}
 
 // prepare reads the environment, the output format and the configuration.
-func prepare(a *App, cmd *cobra.Command) error {
+func prepare(a *app.App, cmd *cobra.Command) error {
 	inherited := termsFromEnvironment(cmd, a.Getenv)
-	if err := a.applyEnv(cmd.Flags()); err != nil {
+	if err := a.ApplyEnv(cmd.Flags()); err != nil {
 		return err
 	}
 	for _, warning := range inherited {
-		a.tellf("%s", warning)
+		a.Tellf("%s", warning)
 	}
 	var err error
 	cmd.Flags().Visit(func(f *pflag.Flag) {
@@ -225,10 +198,10 @@ func prepare(a *App, cmd *cobra.Command) error {
 	if a.Format == output.Hledger && cmd.Name() != "journal" {
 		return exit.Usagef("-o hledger is available only for the journal").Hint("raftbank books journal -o hledger")
 	}
-	if a.Getenv("NO_COLOR") != "" || !a.takesEscapes(a.screen) {
+	if a.Getenv("NO_COLOR") != "" || !a.TakesEscapes(a.Screen) {
 		a.NoColor = true
 	}
-	if _, ok := cmd.Annotations[needsNoConfig]; ok {
+	if _, ok := cmd.Annotations[app.NeedsNoConfig]; ok {
 		return nil
 	}
 	dataDir := deploy.DefaultDataDir
@@ -236,52 +209,15 @@ func prepare(a *App, cmd *cobra.Command) error {
 	if f := cmd.Flags().Lookup("data-dir"); (cmd.Name() == "server" || cmd.Name() == "init") && f.Value.String() != "" {
 		dataDir = filepath.Dir(filepath.Clean(f.Value.String()))
 	}
-	a.findLocalBank(dataDir)
-	a.beginCommand()
-	return a.loadConfig()
-}
-
-// loadConfig reads the configuration, unless it is already loaded.
-func (a *App) loadConfig() error {
-	if a.Topology != nil {
-		return nil
-	}
-	topology, storage, err := config.Load(a.ConfigPath)
-	if err != nil {
-		return exit.Usagef("%v", err).Hint("see docs/reference/configuration.md")
-	}
-	a.Topology, a.Storage = topology, storage
-	return nil
-}
-
-// applyEnv sets each flag that is not on the command line from its environment variable.
-func (a *App) applyEnv(flags *pflag.FlagSet) error {
-	var failed error
-	flags.VisitAll(func(f *pflag.Flag) {
-		value := variableOf(f, a.Getenv)
-		if f.Changed || f.Name == "help" || f.Name == "version" || failed != nil || value == "" {
-			return
-		}
-		// Kubernetes, for a Service named raftbank, and Docker links set RAFTBANK_PORT to a URL.
-		if f.Name == "port" && (strings.HasPrefix(value, "tcp://") || strings.HasPrefix(value, "udp://")) {
-			return
-		}
-		if err := flags.Set(f.Name, value); err != nil {
-			failed = exit.Usagef("environment variable %s: invalid %s value %q", envName(f.Name), f.Value.Type(), value)
-		}
-	})
-	return failed
-}
-
-// envName returns the environment variable of a flag: data-dir is RAFTBANK_DATA_DIR.
-func envName(flag string) string {
-	return "RAFTBANK_" + strings.ToUpper(strings.ReplaceAll(flag, "-", "_"))
+	a.FindLocalBank(dataDir)
+	a.BeginCommand()
+	return a.LoadConfig()
 }
 
 // formatOf finds the output format before the flags are parsed. It ignores an invalid format, which
 // prepare reports later.
-func formatOf(a *App, args []string) output.Format {
-	value := a.Getenv(envName("output"))
+func formatOf(a *app.App, args []string) output.Format {
+	value := a.Getenv(app.EnvName("output"))
 	for i, arg := range args {
 		switch {
 		case (arg == "-o" || arg == "--output") && i+1 < len(args):
@@ -295,7 +231,7 @@ func formatOf(a *App, args []string) output.Format {
 	if f, err := output.ParseFormat(value); err == nil {
 		return f
 	}
-	if isTerminal(a.screen) {
+	if app.IsTerminal(a.Screen) {
 		return output.Table
 	}
 	return output.Plain

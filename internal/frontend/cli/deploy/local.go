@@ -3,6 +3,7 @@ package deploy
 import (
 	"fmt"
 	"net"
+	"os"
 	"path/filepath"
 	"slices"
 	"strconv"
@@ -32,3 +33,17 @@ const StartLockName = "start.lock"
 
 // OwnConfig is the configuration file in a bank's data directory. restore, demo and grow write it.
 func OwnConfig(dataDir string) string { return filepath.Join(dataDir, "bank.toml") }
+
+// Exists reports whether a file or directory can be found at path.
+func Exists(path string) bool {
+	_, err := os.Stat(path)
+	return err == nil
+}
+
+// LocalBank returns the default configuration with another number of clusters.
+func LocalBank(clusters int) *shard.Topology {
+	t := shard.DefaultTopology()
+	t.Clusters = shard.NewClusters(clusters)
+	t.Place("127.0.0.1", "127.0.0.1", "127.0.0.1")
+	return t
+}

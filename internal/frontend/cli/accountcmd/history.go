@@ -1,0 +1,290 @@
+package accountcmd
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"math"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"raftbank/client"
+	"raftbank/internal/bank"
+	"raftbank/internal/frontend/cli/app"
+	"raftbank/internal/frontend/cli/exit"
+	"raftbank/internal/frontend/cli/output"
+	"raftbank/internal/frontend/lists"
+	"raftbank/internal/text/cmdline"
+	"raftbank/internal/text/human"
+)
+
+// NewHistoryCmd builds the command history.
+func NewHistoryCmd(a *app.App) *cobra.Command {
+	var o client.HistoryOptions
+	var from, to, code, knownAt string
+	var cmd *cobra.Command
+	cmd = a.NewCommand("history ACCOUNT", "Show an account's statement, newest first",
+		"Each line shows the running balance. A transfer within one cluster is a single line with the result "+
+			"\"posted\". A transfer between clusters is first \"reserved\" (outgoing) or \"announced\" (incoming), and then "+
+			"\"posted\", or \"released\" if it was aborted. A hold appears as \"held\", and as \"hold_ended\" when the "+
+			"remainder becomes available again. The account's first line is \"opening\".\n\n"+
+			"The table format shows each finished transfer once, and the amounts of holds under result; the other formats include every line. In plain and "+
+			"CSV output, money that has not moved is in the pending column, so the amount column adds up to the "+
+			"balance.\n\n"+
+			"With --from or --to, payments are selected and sorted by their commit times, and the opening balance plus "+
+			"their amounts is the closing balance.\n\n"+
+			"A transfer that this account's cluster refused does not appear in its statement. To see those, "+
+			"run \"raftbank find --declined --transfers --account ACCOUNT\". Without --transfers, it lists declined holds.\n\n"+
+			"If there are older lines, the command for the next page is printed on stderr. All pages show the "+
+			"statement as it was when the first page was read.\n\n"+
+			"With --effective-from, --effective-to or --known-at, payments are selected and sorted by the day on which they "+
+			"count in the books, and only the lines that moved money are listed.\n\n"+
+			"A company account such as @fees has one statement for each currency, which covers the whole bank and lists "+
+			"the lines that moved money. Choose it with --currency if the account has several. With --cluster, the statement "+
+			"has all lines of that cluster's share instead.",
+		func(ctx context.Context, args []string) (err error) {
+			if from != "" {
+				o.From, err = a.ParseStart(from)
+			}
+			if to != "" && err == nil {
+				o.To, err = a.ParseEnd(to)
+			}
+			if err == nil {
+				o.Effective, err = withKnownAt(a, o.Effective, knownAt)
+			}
+			if err != nil {
+				return err
+			}
+			if to != "" && !o.From.Before(o.To) { // not an error, because 0.2.0 exits with 0
+				a.Tellf("warning: the period is empty, because --from %s is not before --to %s", from, to)
+			}
+			if a.ExportsAll(cmd) || (from != "" || o.Effective.From != "") && !cmd.Flags().Changed("limit") {
+				o.Limit = allRows
+			}
+			o.Currency = client.Currency(code)
+			return runHistory(ctx, a, args[0], o, givenFlags(cmd, "from", "to", "effective-from", "effective-to", "cluster", "currency", "server", "stale", "limit", "output"))
+		})
+	cmd.Example = "  raftbank history 17 --limit 100\n  raftbank history user-42:eur --from 2026-12-01 --to 2026-12-31 -o csv\n" +
+		"  raftbank history \"@vat\" --effective-from 2026-11-01 --effective-to 2026-11-30"
+	f := cmd.Flags()
+	f.IntVar(&o.Limit, "limit", client.DefaultHistoryLines, "show the newest `N` lines (default: all with --from or --effective-from and in plain, CSV and xlsx output, otherwise 50)")
+	cmd.Flag("limit").DefValue = "0" // hides the default, which the usage text explains
+	f.StringVar(&o.Cursor, "cursor", "", "continue from the `CURSOR` printed with the previous page")
+	f.BoolVar(&o.Stale, "stale", false, "read from any replica, and report how far behind it is")
+	f.IntVar(&o.Server, "server", 0, "read from server `N`, and report how far behind it is")
+	f.BoolVar(&o.Posted, "posted", false, "show only the posted lines and the opening, without holds and pending transfers")
+	f.StringVar(&from, "from", "", "omit lines before `TIME`, such as 2026-12-01 or 2026-12-01T18:00:00Z")
+	f.StringVar(&to, "to", "", "omit lines after `TIME`; a date includes the whole day")
+	effectiveFlags(f, &o.Effective.From, &o.Effective.To)
+	knownAtFlag(f, &knownAt)
+	f.IntVar(&o.Cluster, "cluster", 0, "for a company account, show only its share on cluster `N`")
+	f.StringVar(&code, "currency", "", "for a company account, show its statement in currency `CODE`")
+	return cmd
+}
+
+// givenFlags formats those of the named flags that were set, such as " --limit 5 --stale", for the
+// command that prints the next page.
+func givenFlags(cmd *cobra.Command, names ...string) (given string) {
+	for _, name := range names {
+		if f := cmd.Flag(name); f != nil && f.Changed {
+			given += " --" + name
+			if f.NoOptDefVal == "" {
+				given += " " + cmdline.Word(f.Value.String())
+			}
+		}
+	}
+	return given
+}
+
+// runHistory prints an account's statement. flags are those for the command that prints the next page.
+func runHistory(ctx context.Context, a *app.App, word string, o client.HistoryOptions, flags string) error {
+	v := client.History{Account: word}
+	var err error
+	switch {
+	case o.Limit <= 0:
+		err = exit.Usagef("--limit must be positive: %d", o.Limit)
+	case o.Server != 0:
+		err = a.KnownServer(ctx, o.Server)
+	}
+	if err != nil {
+		return a.Answer(&v, &v.Error, err, nil)
+	}
+	return a.Export(ctx, &v, &v.Error, func(c app.Backend, e *app.Export) error {
+		s := &statement{Export: e, word: word, head: &v}
+		err := exportStatement(ctx, a, c, s, o)
+		if errors.Is(err, client.ErrCurrencyNeeded) {
+			return exit.Usagef("%s with --currency", exit.From(err).Err.Message)
+		}
+		if end := exit.From(err); end != nil && end.Code == exit.Unavailable && !e.Begun && !o.Stale && o.Server == 0 && end.Err.Hint == "" && o.Effective == (client.Period{}) {
+			words := cmdline.Word(word)
+			if app.IsCompanyName(word) {
+				words += " --cluster " + fmt.Sprint(cmp.Or(o.Cluster, end.Err.Shard, 1))
+			}
+			return end.Hint("to read possibly stale data from a replica, run: raftbank history %s --stale", words)
+		}
+		e.EndTable()
+		if a.Format == output.Table && v.OpeningBalance != "" && e.Err == nil {
+			code := client.Currency(v.Currency)
+			a.Notef("opening balance %s, closing balance %s", a.Money(v.OpeningBalance, code), a.Money(v.ClosingBalance, code))
+		}
+		if byCommit := !o.From.IsZero() || !o.To.IsZero(); byCommit && a.Format == output.Table && s.lines == 0 && o.Cursor == "" && err == nil {
+			a.Notef("--from and --to go by commit time; for backdated or imported payments, use --effective-from and --effective-to")
+		}
+		if v.Provisional && !o.To.IsZero() && !a.Format.IsJSON() {
+			a.Notef(provisionalNote)
+		}
+		if e.Begun && v.Next != "" && !a.Format.IsJSON() && e.Err == nil {
+			a.Notef("older lines: %s", a.Command("history %s --cursor %s%s", cmdline.Word(word), v.Next, flags))
+		}
+		return err
+	})
+}
+
+// statement is a statement that is being printed.
+type statement struct {
+	*app.Export
+	word  string          // the account, as the user typed it
+	head  *client.History // the first page without its lines, and with the latest cursor
+	lines int             // how many were read
+	// shown has the ids in the table format, which shows each transfer once. It has two generations,
+	// so that it stays small; the lines of one transfer are close together.
+	shown [2]map[string]bool
+}
+
+// shownIDsMax is the size of one generation of statement.shown.
+const shownIDsMax = 100_000
+
+// exportStatement reads and prints pages until it has o.Limit lines.
+func exportStatement(ctx context.Context, a *app.App, c app.Backend, s *statement, o client.HistoryOptions) error {
+	account, err := a.AccountOf(ctx, c, s.word)
+	if err != nil {
+		return err
+	}
+	if !account.OfBank() && (o.Cluster != 0 || o.Currency != "") {
+		return exit.Usagef("%s is a customer account: --cluster and --currency apply only to company accounts", s.word)
+	}
+	for left := o.Limit; ; o.Cursor = s.head.Next {
+		o.Limit = min(left, client.MaxHistoryLines)
+		page, err := app.AccountsOf(c).Statement(ctx, account, o)
+		if !s.Begun {
+			*s.head = page.Head
+			s.head.Account = cmp.Or(page.Head.Account, s.word)
+		}
+		if err != nil {
+			return err
+		}
+		if !s.Begun {
+			s.printHeader()
+		}
+		for i := range page.Entries {
+			entry := &page.Entries[i]
+			entry.Counterparty = cmp.Or(lists.Counterparties(page.Name, entry.Parts), entry.Counterparty)
+			s.printLine(entry)
+		}
+		s.lines += len(page.Entries)
+		s.head.Next, left = page.Next, left-len(page.Entries)
+		s.head.OpeningBalance, s.head.ClosingBalance = page.OpeningBalance, page.ClosingBalance
+		if page.Head.Error != nil { // the page broke off
+			return page.Head.Error
+		}
+		if page.Next == "" || left <= 0 || s.Err != nil {
+			return nil
+		}
+	}
+}
+
+// FreshText says which server answered a stale read, and how far behind it was.
+func FreshText(f client.Freshness) string {
+	return fmt.Sprintf("stale read from server %d (%s) at index %d, %d behind the most up-to-date of %s that answered",
+		f.Server, f.Role, f.Applied, f.Behind, human.Plural(f.Heard, "replica"))
+}
+
+func (s *statement) printHeader() {
+	names := lists.Statement.Command.String()
+	if s.App.Format == output.Table {
+		names = "time effective_date with #amount #balance result reference id actor"
+	}
+	s.BeginWith(s.head, "lines", names, "id")
+	if !s.head.Strong && !s.App.Format.IsJSON() {
+		s.App.Notef("%s", FreshText(s.head.Freshness))
+	}
+}
+
+func (s *statement) printLine(l *bank.Entry) {
+	a := s.App
+	if a.Format.IsJSON() {
+		stored := l.HistoryLine
+		stored.ID, stored.Counterparty = l.Key, l.Counterparty
+		s.Item(struct {
+			*client.HistoryLine
+			CommittedAt time.Time `json:"committed_at,omitzero"`
+			UUID        string    `json:"uuid,omitempty"` // the key as a UUID, unless a text id is stored
+		}{&stored, l.CommittedAt, l.UUID})
+		return
+	}
+	if a.Format != output.Table {
+		s.Row(lists.Statement.Command.Cells(a.ListFormat().Entry(l, s.head.Currency)))
+		return
+	}
+	money := func(n string) string { return a.Decimals(n, client.Currency(s.head.Currency)) }
+	amount := money(l.Amount)
+	holdChange := holdLineText(l, strings.TrimPrefix(amount, "-"))
+	if holdChange == "" && !s.markShown(l.Key) {
+		return
+	}
+	with, result := l.Counterparty, l.Result
+	switch l.Result {
+	case client.LineOpening:
+		with, result, amount = "opening", "", ""
+	case client.LineHeld, client.LineHoldAdjusted, client.LineHoldLowered, client.LineHoldEnded:
+		amount, result = "", holdChange
+	case client.LinePosted:
+		result = ""
+		if l.RefundOf != "" {
+			result = "refund"
+		}
+	case client.LineReleased:
+		result = human.Words(l.Reason) + ", nothing moved"
+	}
+	s.Row([]string{a.ClockText(cmp.Or(l.HistoryLine.CommitNs, l.HistoryLine.TimeNs)), l.EffectiveDate, with, amount, money(l.Balance), output.WithMarks(result, l.Overdraw, l.Forced), l.Reference, l.ID, l.Actor.String()})
+}
+
+// markShown records that the table has a transfer, and reports whether that is new.
+func (s *statement) markShown(key string) bool {
+	if key != "" && (s.shown[0][key] || s.shown[1][key]) {
+		return false
+	}
+	if len(s.shown[0])%shownIDsMax == 0 {
+		s.shown[0], s.shown[1] = map[string]bool{}, s.shown[0]
+	}
+	s.shown[0][key] = true
+	return true
+}
+
+// holdLineText says what a line did to a hold, given its amount without a sign, or returns "" for
+// any other line. In the column of payments, that amount would look like money that has moved.
+func holdLineText(l *bank.Entry, amount string) string {
+	switch l.Result {
+	case client.LineHeld:
+		return "held " + amount
+	case client.LineHoldAdjusted:
+		if strings.HasPrefix(l.Amount, "-") {
+			return "hold increased by " + amount
+		}
+		return "hold decreased by " + amount
+	case client.LineHoldLowered:
+		return "hold lowered by " + amount
+	case client.LineHoldEnded:
+		if l.Amount == "0" {
+			return "hold ended"
+		}
+		return "hold ended, " + amount + " freed"
+	}
+	return ""
+}
+
+// allRows is the limit of a list that is to be complete.
+const allRows = math.MaxInt

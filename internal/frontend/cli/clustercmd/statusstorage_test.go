@@ -1,0 +1,54 @@
+package clustercmd_test
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"raftbank/client"
+	"raftbank/internal/frontend/cli/clustercmd"
+	"raftbank/lab/fixtures/clitest"
+)
+
+func TestDamageForbidsAStopOnlyIfARepairOrAStartIsAtRisk(t *testing.T) {
+	repairing := client.StorageStatus{RepairingBlocks: 1, HistoryDamage: "rows 0 to 30"}
+	current := &client.StorageStatus{Scrubbed: true, ScrubAgeMs: 15 * 86_400_000}
+	for _, c := range []struct {
+		damaged client.StorageStatus
+		peer    *client.StorageStatus
+		mayStop bool
+		note    string
+	}{
+		{repairing, current, false, "server 1 of C1: rows 0 to 30\nNo complete scrub of server 2 for 14 days"},
+		{repairing, nil, true, "rows 0 to 30"}, // both peers await their upgrade
+		{client.StorageStatus{LostBlocks: 1, HistoryDamage: "no copy"}, current, true, "no copy"},
+		{client.StorageStatus{LostBlocks: 1, RestartUnsafe: true, HistoryDamage: "no copy"}, current, false, "no copy"},
+		{client.StorageStatus{IndexDamage: "a file"}, current, false, "raftbank replace 1"},
+		{client.StorageStatus{LogDamage: "a file"}, current, false, "Keep the server running"},
+		{client.StorageStatus{FileDamage: "the key"}, current, false, "would not start again: the key"},
+	} {
+		v, err := onMachines(t).Status(t.Context())
+		require.NoError(t, err)
+		v.Shards[0].Servers[0].Storage, v.Shards[0].Servers[1].Storage = &c.damaged, c.peer
+
+		// All three verdicts agree, and the damage is the only problem.
+		text, settled := clustercmd.Spare(v)
+		problems, mayStop := v.Health()
+		require.Equal(t, c.mayStop, strings.HasSuffix(text, "yes"), "%+v", c.damaged)
+		require.Equal(t, c.mayStop, settled, "%+v", c.damaged)
+		require.Equal(t, c.mayStop, mayStop, "%+v", c.damaged)
+		require.Len(t, problems, 1, "%+v", c.damaged)
+		require.Contains(t, strings.Join(clustercmd.StorageNotes(v), "\n"), c.note)
+	}
+}
+
+// onHosts spreads the servers of each cluster over the given machines.
+func onHosts(hosts ...string) clitest.Scenario {
+	return func(_ clitest.TestingT, s *clitest.MemServers) {
+		s.Bank.Topology.Place(hosts...)
+		for _, c := range s.Bank.Topology.Clusters {
+			s.Bank.Leaders[c.Shard] = c.Servers[0].ID
+		}
+	}
+}

@@ -1,0 +1,198 @@
+package filecmd
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"raftbank/client"
+	"raftbank/internal/bank"
+	"raftbank/internal/frontend/cli/app"
+	"raftbank/internal/frontend/cli/payrun"
+	"raftbank/internal/frontend/payfile"
+	"raftbank/internal/frontend/report"
+	"raftbank/internal/text/cmdline"
+	"raftbank/internal/text/human"
+)
+
+// importCheck compares a file of accounts with the bank before anything is sent.
+type importCheck struct {
+	app      *app.App
+	book     *payfile.Accounts // collects the problems that the check finds
+	imported *bank.Import
+	calendar *payrun.Calendar
+
+	totals    payrun.Totals
+	breakdown payrun.Breakdown
+	first     []report.PlannedAccount
+	dating    payrun.Dating
+	overdrawn payfile.Problems
+	company   payfile.Problems // warnings about company accounts
+	newTypes  map[string]client.AccountType
+
+	// refusable has the lines whose terms the bank would refuse now. That is a problem only for a
+	// line that no earlier import has sent.
+	refusable []bank.ImportLine
+	reasons   []error
+}
+
+// run checks every line. It returns an error only if a request to the bank or an operation on a
+// temporary file fails.
+func (k *importCheck) run(ctx context.Context) error {
+	k.totals, k.newTypes = payrun.Totals{}, map[string]client.AccountType{}
+	k.breakdown = payrun.NewBreakdown(&k.book.Summary)
+	for x, err := range k.book.All() {
+		if err = cmp.Or(err, ctx.Err()); err != nil {
+			return err
+		}
+		l, invalid := bookLineOf(k.app, x)
+		if invalid != nil {
+			k.book.Problems.Add(x.Line, invalid.Error())
+			continue
+		}
+		if err := k.checkTerms(ctx, &l.ImportLine, x.ZonedTime); err != nil {
+			return err
+		}
+		if app.IsCompanyName(x.Name) {
+			k.checkCompany(ctx, &l.ImportLine, &x)
+		}
+		k.totals.Add(x.Currency, l.stated)
+		k.breakdown.Add(x.Labels, x.Currency, l.stated)
+		if len(k.first) < payrun.PreviewLines {
+			k.first = append(k.first, report.PlannedAccount{Line: x.Line, Name: x.Name, Currency: string(x.Currency), Balance: l.stated.String(),
+				CreditLine: l.Opening.CreditLine.String(), State: x.State, Type: l.Type, EffectiveDate: l.Terms.EffectiveDate})
+			if limit := l.Opening.MaxBalance; limit != nil {
+				k.first[len(k.first)-1].MaxBalance = limit.String()
+			}
+		}
+	}
+	return k.refuseUnsent(ctx)
+}
+
+// inBatches passes the lines of a valid book to a function, importedAtOnce at a time.
+func (k *importCheck) inBatches(ctx context.Context, do func([]bank.ImportLine) error) error {
+	var lines []bank.ImportLine
+	for x, err := range k.book.All() {
+		if err != nil {
+			return err
+		}
+		if len(lines) == importedAtOnce {
+			if err := do(lines); err != nil {
+				return err
+			}
+			lines = lines[:0]
+		}
+		l, err := bookLineOf(k.app, x)
+		if err != nil {
+			return err
+		}
+		if l.Terms, _, err = k.calendar.Terms(ctx, l.Terms, x.ZonedTime); err != nil {
+			return err
+		}
+		lines = append(lines, l.ImportLine)
+	}
+	return do(lines)
+}
+
+// compare checks a valid book against earlier imports. Errors: those of bank.Import.Check.
+func (k *importCheck) compare(ctx context.Context, warnings fileWarnings) error {
+	file := warnings.args.File
+	earlier := 0
+	err := k.inBatches(ctx, func(lines []bank.ImportLine) error {
+		paid, err := k.imported.Check(ctx, slices.DeleteFunc(lines, func(l bank.ImportLine) bool { return l.Amount.IsZero() }))
+		earlier += paid
+		return err
+	})
+	switch {
+	case errors.Is(err, client.ErrUnavailable): // the import may not need that cluster, and checks again
+		warnings.add(report.WarnUnchecked, fmt.Sprintf("it was not compared with earlier imports: %v", err))
+	case err != nil:
+		return err
+	case earlier > 0:
+		k.app.Tellf("%s: skipping %s that an earlier import paid in. A reversed balance is not imported again; pay it in with raftbank transfer",
+			file, human.Plural(earlier, "balance"))
+	}
+	return nil
+}
+
+// checkTerms checks whether the bank would refuse a line's effective date or overdraw. This must be
+// known before the line is sent, because a refusal would use up the id of the opening balance.
+func (k *importCheck) checkTerms(ctx context.Context, l *bank.ImportLine, zonedTime string) error {
+	terms, invalid, err := k.calendar.Terms(ctx, l.Terms, zonedTime)
+	if err != nil || l.Amount.IsZero() {
+		return err
+	}
+	l.Terms = terms
+	k.dating.Add(l.Line, terms.EffectiveDate)
+	if terms.Overdraw {
+		owes := l.Opening.Name + " owes more than its credit line"
+		k.overdrawn.Add(l.Line, owes)
+		if invalid != nil && terms.EffectiveDate == "" {
+			invalid = fmt.Errorf("%s: %w", owes, invalid)
+		}
+	}
+	if why := cmp.Or(invalid, k.calendar.Locked(terms.EffectiveDate)); why != nil {
+		k.refusable = append(k.refusable, *l)
+		k.reasons = append(k.reasons, why)
+	}
+	if len(k.refusable) < importedAtOnce {
+		return nil
+	}
+	return k.refuseUnsent(ctx)
+}
+
+func (k *importCheck) refuseUnsent(ctx context.Context) error {
+	sent, err := k.imported.Sent(ctx, k.refusable)
+	for i := range sent {
+		if !sent[i] {
+			k.book.Problems.Add(k.refusable[i].Line, k.reasons[i].Error())
+		}
+	}
+	k.refusable, k.reasons = nil, nil
+	return err
+}
+
+// checkCompany checks the type of a company account, and the sign of its balance.
+func (k *importCheck) checkCompany(ctx context.Context, l *bank.ImportLine, x *payfile.Account) {
+	t := l.Type
+	if t != "" {
+		if other := k.newTypes[x.Name]; other != "" && other != t {
+			k.book.Problems.Add(x.Line, fmt.Sprintf("an earlier line gives %s the type %s", x.Name, other))
+		}
+		k.newTypes[x.Name] = t
+	} else if chart, err := k.calendar.Chart(ctx); err == nil { // advice must not stop an import
+		account, _ := chart.Named(x.Name)
+		t = account.Type
+		if stated := typeWords[x.Type]; stated != "" && stated != t {
+			k.company.Add(x.Line, fmt.Sprintf("%s exists and keeps its type. To change it, run: raftbank account set %s --type %s", x.Name, cmdline.Word(x.Name), stated))
+		}
+	}
+	switch {
+	case l.Amount.IsZero():
+	case !l.Owes && (t == client.Asset || t == client.Expense):
+		k.company.Add(x.Line, fmt.Sprintf("a positive balance is a credit, so reports will show the %s %s as -%s. For a debit balance, write -%[3]s", t, x.Name, x.Balance))
+	case l.Owes && (t == client.Liability || t == client.Revenue):
+		k.company.Add(x.Line, fmt.Sprintf("a negative balance is a debit, so reports will show the %s %s as %s. For a credit balance, remove the minus", t, x.Name, x.Balance))
+	}
+}
+
+// warn prints what may surprise the user.
+func (k *importCheck) warn(ctx context.Context, warnings fileWarnings) {
+	for _, text := range k.calendar.Warnings(ctx, &k.book.Summary, k.dating) {
+		warnings.add(report.WarnDates, text)
+	}
+	if n := k.overdrawn.Count; n > 0 {
+		warnings.add(report.WarnAccounts, fmt.Sprintf("%s will be overdrawn. The first is in %v", human.Plural(n, "account"), &k.overdrawn.First[0]))
+	}
+	for _, p := range k.company.First {
+		warnings.add(report.WarnAccounts, p.Error())
+	}
+}
+
+// typeWords maps the words used in charts of accounts to the types of company accounts.
+var typeWords = map[string]client.AccountType{
+	"asset": client.Asset, "assets": client.Asset, "liability": client.Liability, "liabilities": client.Liability, "equity": client.Equity,
+	"revenue": client.Revenue, "revenues": client.Revenue, "income": client.Revenue, "expense": client.Expense, "expenses": client.Expense,
+}

@@ -1,0 +1,116 @@
+package filecmd
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"raftbank/internal/frontend/cli/app"
+	"raftbank/internal/frontend/cli/exit"
+	"raftbank/internal/frontend/cli/payrun"
+	"raftbank/internal/text/cmdline"
+)
+
+// batchName returns the name of the batch that the flags select.
+func (r *fileRun) batchName() (string, error) {
+	f := r.args
+	switch {
+	case f.Again && f.Batch != "":
+		return "", exit.Usagef("--again starts a new batch, but --batch names one; nothing was sent").
+			Hint("use --again to pay the whole file again, or --batch to continue a batch")
+	case f.Again && f.GlobalIDs:
+		return "", exit.Usagef("--again cannot be used with --global-ids, which pays each id only once; nothing was sent").
+			Hint("give the lines new ids")
+	case f.Batch != "":
+		return f.Batch, nil
+	}
+	name, err := ownName(r.app, f.File)
+	if err != nil || !f.Again {
+		return name, err
+	}
+	return payrun.UniqueName(name, r.app.Now()), nil
+}
+
+// resumeCommand returns the command that runs the same file under the same batch.
+func (r *fileRun) resumeCommand() string { return r.Command(r.v.Batch) }
+
+// Command returns the command that runs the same file under a batch's name.
+func (r *fileRun) Command(batch string) string {
+	return r.app.Command("file-transfer %s", r.words(batch))
+}
+
+// AgainCommand returns the command that pays the same file as a new batch.
+func (r *fileRun) AgainCommand() string {
+	return r.app.Command("file-transfer %s --again%s", cmdline.Word(r.args.File), r.flags())
+}
+
+// words returns the file's name and the flags with which it is run again under a batch's name.
+func (r *fileRun) words(batch string) string {
+	return fmt.Sprintf("%s --batch %s%s", cmdline.Word(r.args.File), cmdline.Word(batch), r.flags())
+}
+
+// flags returns the flags that another run of the file must repeat.
+func (r *fileRun) flags() string {
+	line := r.args.flags()
+	if r.args.GlobalIDs {
+		line += " --global-ids"
+	}
+	if r.args.EarlierIDs {
+		line += " --earlier-ids"
+	}
+	if r.args.Unordered {
+		line += " --unordered"
+	}
+	if r.args.SkipBad {
+		line += " --on-error=skip"
+	}
+	return line + r.outcomeFlags(r.args.Rejected)
+}
+
+// RejectedCommand returns the command that pays the file of refused lines.
+func (r *fileRun) RejectedCommand() string {
+	name := r.args.Rejected
+	extension := filepath.Ext(name)
+	next := filepath.Join(filepath.Dir(name), payrun.NextAttempt(strings.TrimSuffix(filepath.Base(name), extension))+extension)
+	return r.app.Command("file-transfer %s --batch %s%s%s", cmdline.Word(name), cmdline.Word(payrun.NextAttempt(r.v.Batch)),
+		r.args.safeguards(), r.outcomeFlags(next))
+}
+
+// outcomeFlags returns the flags with which another run reports refused lines as this one does. It
+// gives --rejected a name that does not exist yet, unless rejected is empty.
+func (r *fileRun) outcomeFlags(rejected string) (line string) {
+	if r.args.FailOnAbort {
+		line += " --fail-on-abort"
+	}
+	if rejected == "" {
+		return line
+	}
+	name, extension := rejected, filepath.Ext(rejected)
+	for n := 2; ; n++ {
+		if _, err := os.Lstat(name); err != nil {
+			return line + " --rejected " + cmdline.Word(name)
+		}
+		name = fmt.Sprintf("%s_%d%s", strings.TrimSuffix(rejected, extension), n, extension)
+	}
+}
+
+// ownName returns the default batch name of a file: its base name, after following symbolic links.
+// Two files with the same name therefore share a batch, which stops the second before it pays. With
+// the full path, a file that was moved would be paid twice. A pipe has no name, which is a usage
+// error.
+func ownName(a *app.App, file string) (string, error) {
+	path := locate(a, file)
+	if info, err := os.Stat(path); file == "-" || err == nil && !info.Mode().IsRegular() && !info.IsDir() {
+		what := file
+		if file == "-" {
+			what = "standard input"
+		}
+		return "", exit.Usagef("%s has no file name, so a repeated run could not be detected; nothing was sent", what).
+			Hint("give the batch a name: raftbank file-transfer %s --batch NAME", cmdline.Word(file))
+	}
+	if target, err := filepath.EvalSymlinks(path); err == nil {
+		path = target
+	}
+	return filepath.Base(path), nil
+}

@@ -1,0 +1,174 @@
+package filecmd_test
+
+import (
+	"context"
+	"encoding/binary"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"raftbank/client"
+	"raftbank/internal/bank"
+	"raftbank/internal/frontend/cli/app"
+	"raftbank/internal/frontend/cli/exit"
+	"raftbank/lab/fixtures/clitest"
+)
+
+// olderComment begins a rejected file that has no retry ids.
+const olderComment = "# 2 transfers from pay.csv, refused in batch may. No money was moved for them.\n"
+
+// payTypo pays typoPayroll and its corrected rejected file, whose text it returns.
+func (o *office) payTypo() string {
+	o.t.Helper()
+	rest := strings.ReplaceAll(o.reject(fromShop+"--batch may", "pay.csv", typoPayroll), "bne:", "ben:")
+	o.want(carefully+"--batch may-again", "rest.csv", rest, exit.OK, "paid: 20.00 EUR")
+	return rest
+}
+
+func TestRejectedFileOfAnOlderClientGetsAWarning(t *testing.T) {
+	o := newOffice(t)
+	o.payTypo()
+	o.want(carefully+"--batch may-again", "old.csv", olderComment+"from,to,amount\nshop:eur,ben:eur,21\n", exit.Usage, "batch may gives its refused lines a retry_id")
+}
+
+func TestRejectedFileWithoutRetryIDsUnderAnotherBatch(t *testing.T) {
+	for name, c := range map[string]struct{ header, ana, ben string }{
+		"by position": {"from,to,amount\n", "shop:eur,ana:eur,1\n", "shop:eur,ben:eur,2\n"},
+		"by id":       {"id,from,to,amount\n", "a,shop:eur,ana:eur,1\n", "b,shop:eur,ben:eur,2\n"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			const warning = "batch may-again has paid"
+			o := newOffice(t)
+			top := olderComment + c.header
+
+			// Any batch will do until the printed one has paid Ana.
+			o.want(carefully+"--dry-run", "a.csv", top+c.ana+c.ben, exit.OK)
+			o.want(carefully+"--batch may-again", "b.csv", top+c.ana+strings.Replace(c.ben, "ben:", "bne:", 1), exit.OK, "1 committed")
+
+			// Her line is recognized alone, and with another payee.
+			o.want(carefully, "c.csv", top+c.ana, exit.Usage, warning)
+			o.want(carefully+"--batch other", "d.csv", top+strings.Replace(c.ana, "ana:", "ben:", 1)+c.ben, exit.Usage, warning)
+
+			// The unpaid line alone gets no warning.
+			o.want(carefully, "e.csv", top+c.ben, exit.OK, "paid: 2.00 EUR")
+		})
+	}
+}
+
+func TestRejectedLineThatWasRefundedGetsAWarning(t *testing.T) {
+	o := newOffice(t)
+	rest := o.payTypo()
+	o.want("reverse --batch may-again --file", "rest.csv", rest, exit.OK, "reversed: 20.00 EUR", "!can still pay")
+
+	// Repeating the command asks for no new payment, but a correction or a new batch does.
+	o.want(carefully+"--batch may-again", "rest.csv", rest, exit.OK)
+	o.want(carefully+"--batch may-again", "rest.csv", strings.ReplaceAll(rest, "ben:", "ana:"), exit.Usage, "then refunded")
+	o.want("file-transfer --batch fixed", "rest.csv", rest, exit.OK, "then refunded", "!runs of batch fixed")
+
+	// The warning's advice pays the line.
+	o.want(carefully, "new.csv", "from,to,amount\nshop:eur,ana:eur,20\n", exit.OK, "paid: 20.00 EUR")
+}
+
+func TestRejectedFileOutlivesAReversal(t *testing.T) {
+	o := newOffice(t)
+	o.reject(fromShop+"--batch may", "pay.csv", typoPayroll)
+	o.want("reverse --fail-on-warning --from shop:eur --batch may --file", "pay.csv", typoPayroll, exit.OK, "a rejected file can still pay")
+}
+
+// patientBank ignores the deadlines of look-ups, so that a slow machine gets the same answers.
+type patientBank struct{ app.Backend }
+
+func (b patientBank) LookUp(ctx context.Context, ts []client.Transfer) ([]client.Known, error) {
+	return b.Backend.LookUp(context.WithoutCancel(ctx), ts)
+}
+
+func TestRejectedIDNamesItsRetry(t *testing.T) {
+	o := newOffice(t)
+	rest := o.reject(fromShop+"--global-ids --batch may", "pay.csv", "id,to,amount\nG2,bne:eur,2\n")
+	o.want(carefully, "rest.csv", strings.ReplaceAll(rest, "bne:", "ben:"), exit.OK, "1 committed")
+	first, err := client.TransferID("G2")
+	require.NoError(t, err)
+	retry := bank.Attempt{First: first, Number: 1}.ID().String()
+
+	for _, command := range []string{"resolve G2", "resolve G2 -o json", "resolve G2 -o table", "cancel G2", "get-transfer G2", "reverse G2"} {
+		code, out := clitest.RunLine(t, patientBank{o}, command)
+		require.Contains(t, out, retry, command)
+		require.NotContains(t, out, "new id", command)
+
+		// A failed look-up only loses the note.
+		without, out := clitest.RunLine(t, &faultyBank{Backend: o, down: true}, command)
+		require.Equal(t, code, without, command)
+		require.NotContains(t, out, retry, command)
+	}
+
+	// The retry counts as a payment with bank-wide ids, so next month's export gets no warning.
+	o.want(fromShop+"--fail-on-warning --global-ids --batch june", "pay.csv", "id,to,amount\nG3,ben:eur,2\n", exit.OK, "1 committed")
+}
+
+func TestRejectedZeroAmount(t *testing.T) {
+	const command, zero = fromShop + "--batch may", "to,amount\nana:eur,0\n"
+	o := newOffice(t)
+	o.reject(command, "pay.csv", zero)
+
+	// Corrected in the original file, the line is only a comment.
+	for _, format := range []string{"table", "csv"} {
+		rest := o.reject(command+" -o "+format, "pay.csv", "to,amount\nana:eur,5\n", "only as comments", "!then run")
+		require.Contains(t, rest, "was invalid")
+	}
+
+	// The unchanged file still offers it.
+	rest := o.reject(command, "pay.csv", zero, "then run", "!cancelled")
+	o.want(carefully, "rest.csv", strings.Replace(rest, "ana:eur,0", "ana:eur,5", 1), exit.OK, "paid: 5.00 EUR")
+}
+
+func TestRejectedFileWithAnAddedLine(t *testing.T) {
+	o := newOffice(t)
+	more := o.payTypo() + "shop:eur,ana:eur,3,,,,,\n"
+	o.want("file-transfer", "more.csv", more, exit.OK, "is a new payment", "paid: 3.00 EUR")
+
+	// The added line has the protection of any other.
+	o.want("file-transfer", "more.csv", more, exit.Usage, "was run before")
+	o.want("file-transfer --batch named", "copy.csv", more, exit.OK, repeatWarning)
+	o.want("file-transfer", "copy.csv", more, exit.Usage, repeatRefusal, "!whole file")
+}
+
+func TestRejectedFilesOfTwoBatchesGetAWarning(t *testing.T) {
+	const file = "to,amount\nbne:eur,2\n"
+	o := newOffice(t)
+
+	// Neither batch pays anything, so neither warns, and the line gets two retry ids.
+	first := o.reject(fromShop+"--fail-on-warning --batch a", "pay.csv", file)
+	second := o.reject(fromShop+"--fail-on-warning --batch b", "pay.csv", file)
+	o.want(carefully, "a.csv", strings.ReplaceAll(first, "bne:", "ben:"), exit.OK)
+	o.want(carefully, "b.csv", strings.ReplaceAll(second, "bne:", "ben:"), exit.Usage, repeatWarning, "ran as two batches")
+}
+
+func TestUnchangedSaysWhyItCannotSendIDs(t *testing.T) {
+	o := newOffice(t)
+	o.Backend = &faultyBank{Backend: o.Backend, down: true}
+	o.want(fromShop+"--batch may --unchanged", "pay.csv", "id,to,amount\na,ana:eur,1\n", exit.Unavailable, "even with --unchanged")
+}
+
+func TestGlobalRunsShareThePaidMarkerWithOlderClients(t *testing.T) {
+	o := newOffice(t)
+	var digest bank.PaymentsDigest
+	digest.Add("shop:eur", "ana:eur", "1e1", "")
+	var words []byte
+	for _, word := range digest {
+		words = binary.BigEndian.AppendUint64(words, word)
+	}
+	marker := func(day string) client.ID {
+		return hashedID("raftbank file-transfer payments\x00%spaid\x00%s", words, day)
+	}
+
+	// Last month's marker does not say which ids were used, so it stops nothing.
+	_, err := o.Cancel(t.Context(), marker("2026-04-01"))
+	require.NoError(t, err)
+	o.want(fromShop+"--fail-on-warning --global-ids --batch may", "pay.csv", "id,to,amount\nA-2,ana:eur,10\n", exit.OK)
+
+	// This run has left the same kind of marker.
+	known, err := app.TransfersOf(o).Probe(t.Context(), marker("2026-05-01"))
+	require.NoError(t, err)
+	require.Equal(t, client.Aborted, known[0].Result.Outcome)
+}

@@ -1,0 +1,183 @@
+package filecmd_test
+
+import (
+	"context"
+	"errors"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"raftbank/client"
+	"raftbank/internal/client/clienthook"
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/frontend/cli"
+	"raftbank/internal/frontend/cli/app"
+	"raftbank/internal/frontend/cli/exit"
+	"raftbank/internal/frontend/cli/shell"
+	"raftbank/internal/text/cmdline"
+	"raftbank/lab/fixtures/clitest"
+	"raftbank/lab/fixtures/sessiontest"
+)
+
+const (
+	payroll       = "to,amount\nana:eur,10.00\nben:eur,20.00\n"
+	payrollPaid   = "paid: 30.00 EUR in 2 transfers"
+	repeatRefusal = "was run with the same payments under a named batch on "
+	repeatWarning = "a file with the same payers, payees and amounts was paid on "
+)
+
+// office runs commands against one bank, each from a new workstation.
+type office struct {
+	app.Backend
+	t       *testing.T
+	day     int // counted from 1 May 2026
+	demo    bool
+	cancels atomic.Int64 // retries cancel their earlier ids concurrently
+	broken  error        // if set, every cancellation fails with this error
+}
+
+func newOffice(t *testing.T) *office {
+	served, stop := sessiontest.Serve()
+	t.Cleanup(stop)
+	served.RaiseTo(ledger.Level)
+	o := &office{Backend: clitest.StaysOpen{Backend: clitest.ClientOf(t, served)}, t: t}
+	o.want("account import", "book.csv", "name,currency,balance\nshop:eur,EUR,1000\nana:eur,EUR,0\nben:eur,EUR,0\n", exit.OK)
+	return o
+}
+
+func (o *office) Cancel(ctx context.Context, id client.ID) (client.Result, error) {
+	o.cancels.Add(1)
+	if o.broken != nil {
+		return client.Result{}, o.broken
+	}
+	return o.Backend.Cancel(ctx, id)
+}
+
+// want runs a command on a new file, and checks its output. A phrase that begins with ! must be absent.
+func (o *office) want(command, name, text string, code int, phrases ...string) string {
+	o.t.Helper()
+	args, err := shell.SplitWords(command)
+	if err != nil {
+		o.t.Fatal(err)
+	}
+	var out strings.Builder
+	a := app.New(strings.NewReader(""), &out, &out)
+	a.Getenv = func(string) string { return "" }
+	a.Connect = func(clienthook.Hook, client.Options) (app.Backend, error) { return o, nil }
+	a.Now = func() time.Time { return time.Date(2026, 5, 1+o.day, 12, 0, 0, 0, time.UTC) }
+	if o.demo {
+		a.Faults = struct{ app.DemoControls }{}
+	}
+	got := cli.Run(o.t.Context(), a, append(args, clitest.NewFile(o.t, name, text)))
+	for _, phrase := range phrases {
+		phrase, absent := strings.CutPrefix(phrase, "!")
+		if strings.Contains(out.String(), phrase) == absent {
+			o.t.Errorf("%s %s: %q must be absent: %t\n%s", command, name, phrase, absent, &out)
+		}
+	}
+	if got != code {
+		o.t.Errorf("%s %s: exit %d, want %d\n%s", command, name, got, code, &out)
+	}
+	return out.String()
+}
+
+const fromShop = "file-transfer --from shop:eur "
+
+func TestForgottenBatchIsRefused(t *testing.T) {
+	o := newOffice(t)
+	o.want(fromShop+"--batch may --dry-run", "pay.csv", payroll, exit.OK)
+	if o.cancels.Load() != 0 {
+		t.Errorf("a dry run wrote %d markers; want none", o.cancels.Load())
+	}
+	o.want(fromShop+"--strict --batch may", "pay.csv", payroll, exit.OK, payrollPaid, "!warning")
+	o.day = 400
+	for _, spelling := range []string{
+		payroll,
+		"\ufeffBetrag;Empfänger;Verwendungszweck\r\n20 €;BEN:EUR;Mai\r\n10,0;ana:eur;Mai\r\n",
+		"id\tto\tamount_cents\n1\tana:eur\t1000\n2\tben:eur\t2000\n",
+		"to,amount_minor\nana:eur,1000\nben:eur,2000\n",
+	} {
+		for _, flags := range []string{"", "--dry-run"} {
+			text := o.want(fromShop+flags, "pay.csv", spelling, exit.Usage, repeatRefusal, "!paid:")
+			if i := strings.Index(text, "To continue that run"); i < 0 || i > strings.Index(text, "To pay the whole file again") {
+				t.Errorf("continuing must come first:\n%s", text)
+			}
+		}
+	}
+	o.want(fromShop+"--batch may", "pay.csv", payroll, exit.OK, "nothing new", "!warning")
+	o.want(fromShop+"--batch june", "pay.csv", payroll, exit.OK, payrollPaid, "!warning")
+	o.want(fromShop+"--again", "pay.csv", payroll, exit.OK, payrollPaid, repeatWarning)
+	o.want(fromShop+"--unchanged --dry-run", "pay.csv", payroll, exit.OK, repeatWarning)
+	o.want(fromShop+"--global-ids --dry-run", "pay.csv", "id,to,amount\na,ana:eur,10\nb,ben:eur,20\n", exit.OK, repeatWarning)
+	for _, other := range []string{"ana:eur,20\nben:eur,10", "ana:eur,100\nben:eur,20", "ana:eur,10", "ana:eur,10\nben:eur,20\nben:eur,20\nben:eur,20"} {
+		o.want(fromShop+"--dry-run", "pay.csv", "to,amount\n"+other, exit.OK, "!"+repeatWarning, "a file of this name ran under a named batch")
+	}
+}
+
+func TestSamePaymentsGetAWarning(t *testing.T) {
+	o := newOffice(t)
+	o.want(fromShop+"--again", "pay.csv", payroll, exit.OK, "!warning")
+	o.day = 36
+	o.want(fromShop+"--dry-run", "copy.csv", payroll, exit.OK, "!warning")
+	o.day = 35
+	o.want(fromShop+"--dry-run -q -o json", "copy.csv", payroll, exit.OK, repeatWarning)
+	o.want(fromShop, "pay.csv", payroll, exit.Usage, repeatRefusal)
+	o.want(fromShop, "copy.csv", payroll, exit.OK, payrollPaid, repeatWarning)
+	o.day = 70
+	o.want(fromShop+"--batch part", "start.csv", "to,amount\nana:eur,10\n", exit.OK, "!warning")
+	o.want(fromShop+"--batch part", "start.csv", payroll, exit.OK, "1 new, 1 already done", "!"+repeatWarning)
+	o.want(fromShop, "start.csv", payroll, exit.Usage, repeatRefusal)
+}
+
+func TestRetryOfRefusedLines(t *testing.T) {
+	o := newOffice(t)
+	rest := filepath.Join(t.TempDir(), "rest.csv")
+	const file = "Payout ID,Name,Payee,Amount\nPO-12,\"Ek,=1+1 \"\"Nils\"\"\n#N/A in cents\",ben:eur,5.00\n"
+	o.want("file-transfer --from ana:eur --batch may --rejected "+rest, "pay.csv", file, exit.OK, "1 refused")
+	raw, err := os.ReadFile(rest)
+	text := string(raw)
+	if want := " [Payout ID: PO-12] [Name: Ek,'=1+1 'Nils' #N/A in cents]\nana:eur,ben:eur,5.00,"; err != nil || !strings.Contains(text, want) {
+		t.Errorf("%v: want %q in\n%s", err, want, text)
+	}
+	o.want(fromShop, "funds.csv", "ana:eur,50\n", exit.OK)
+	o.want("file-transfer --strict --batch may-again", "rest.csv", text, exit.OK, "paid: 5.00 EUR", "!warning")
+	o.want("file-transfer", "rest.csv", text, exit.OK, "nothing new")
+}
+
+func TestFailedMarkerOnlyWarns(t *testing.T) {
+	o := newOffice(t)
+	o.broken = errors.New("C2 did not answer")
+	o.want(fromShop+"--batch may", "pay.csv", payroll, exit.OK, payrollPaid, "cannot record this run")
+}
+
+func TestNumberedAccountsNeedNoMarkers(t *testing.T) {
+	const file = "1,2,1\n3,4,1\n"
+	o := newOffice(t)
+	o.demo = true
+	o.want("file-transfer --batch tour", "t.txt", file, exit.OK, "2 committed")
+	o.want("file-transfer", "t.txt", file, exit.OK, "2 committed", "!warning")
+	o.demo = false
+	o.want("file-transfer", "u.txt", file, exit.OK, "2 committed", "!warning")
+	o.want("file-transfer --again", "u.txt", file, exit.OK, "2 committed", "!warning")
+	if o.cancels.Load() != 0 {
+		t.Errorf("%d markers were written; want none", o.cancels.Load())
+	}
+	o.want("file-transfer --batch may", "v.txt", file, exit.OK, "2 committed")
+	o.want("file-transfer", "v.txt", file, exit.Usage, repeatRefusal, "v.txt --again")
+	o.want("file-transfer --again", "v.txt", file, exit.OK, "2 committed", "!warning")
+}
+
+func TestIgnoredIDsAndExpiryDatesAreReported(t *testing.T) {
+	o := newOffice(t)
+	const payouts = "Payout ID,to,amount\nPO-7,ana:eur,25\nPO-7,ana:eur,25\n"
+	o.want(fromShop+"--dry-run -q", "pay.csv", payouts, exit.OK, `are repeated: "PO-7" in line 3`)
+	o.want(fromShop+"--strict", "pay.csv", payouts, exit.Usage, "--columns "+cmdline.Word("id=Payout ID"))
+	o.want(fromShop+"--strict --columns 'id=Payout ID'", "pay.csv", payouts, exit.Usage, "line 2 has the same id")
+
+	const cards = "Code,Currency,Balance,Expires On\ngift1:eur,EUR,49.99,"
+	o.want("account import", "cards.csv", cards+"2026-04-30", exit.Usage, "has expired", "!effective_date")
+	o.want("account import --dry-run", "cards.csv", cards+"2026-05-01", exit.OK, "nothing will enforce", "!effective_date")
+}

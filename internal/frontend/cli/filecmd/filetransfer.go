@@ -1,0 +1,288 @@
+package filecmd
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"raftbank/client"
+	"raftbank/internal/bank"
+	"raftbank/internal/client/clienthook"
+	"raftbank/internal/frontend/cli/app"
+	"raftbank/internal/frontend/cli/exit"
+	"raftbank/internal/frontend/cli/output"
+	"raftbank/internal/frontend/cli/paycmd"
+	"raftbank/internal/frontend/cli/payrun"
+	"raftbank/internal/frontend/payfile"
+	"raftbank/internal/frontend/report"
+	"raftbank/internal/frontend/tally"
+	"raftbank/internal/text/human"
+)
+
+// fileTransferArgs are the arguments of file-transfer.
+type fileTransferArgs struct {
+	tableArgs
+	GlobalIDs   bool   // the id column holds bank-wide ids
+	EarlierIDs  bool   // lines count as sent under the ids that an earlier version read
+	Batch       string // "" means the file's name, if the file has not been run before
+	Again       bool   // send the whole file as a new batch with a unique name
+	Unchanged   bool   // send the file even if its earlier runs cannot be looked up
+	Concurrency int    // transfers in flight
+	Unordered   bool   // do not preserve the order of lines that share an account
+	FailOnAbort bool   // exit 3 if any transfer aborted
+	Rejected    string // file that receives the refused lines; "" means none
+	SkipBad     bool   // the deprecated --on-error=skip
+}
+
+// NewFileTransferCmd builds the command file-transfer.
+func NewFileTransferCmd(a *app.App) *cobra.Command {
+	var f fileTransferArgs
+	cmd := a.NewCommand("file-transfer FILE", "Run the transfers in a file",
+		"FILE is a table of transfers: CSV in any common encoding and with any common separator, or an .xlsx workbook. Use - to read "+
+			"standard input, which requires --batch. The header says which columns hold the payer, the payee and the amount, and "+
+			"optionally the currency, reference, date, id, effective date and overdraw. Common words of the major European languages are understood; "+
+			"--columns settles the rest. Without a header, each line is x,y,amt or (x,y,amt) or x y amt. Accounts are names or numbers.\n\n"+
+			"The whole file is checked first. If any line is invalid or has two readings, those lines are listed and nothing is sent. "+
+			"A line whose account does not exist is refused, and the other lines are sent. Use --dry-run to see what would be paid.\n\n"+
+			"The result is the same as running the lines one at a time. A line waits for the outcomes of earlier "+
+			"lines that involve the account it pays from, and continues even if one of those outcomes is unknown. "+
+			"Independent lines run in parallel.\n\n"+
+			"Running a file again under the same batch name pays nothing twice. Without --batch, a file whose name the bank has seen before is "+
+			"refused, and the command prints how to send the remaining lines or pay the whole file again. "+
+			"So is a file that was run with the same payments under a named batch or with --again. Any other repeat of the same payments within 35 days gets a warning, on which --fail-on-warning stops. "+
+			"--again pays the whole file as a new batch, and prints that batch's name first. To continue such a run, pass the name to --batch. With "+
+			"--batch, you can run the file repeatedly: finished lines are skipped and lines added at the end are "+
+			"sent. If a line that was already sent has changed, nothing is sent. With an id column, lines are recognised by their ids, so they "+
+			"can also be sorted, inserted and removed.\n\n"+
+			"A refused transfer stays refused within its batch. Use --rejected to write the refused transfers to a "+
+			"file that you can fix and run. Its column retry_id identifies each line, which is then paid once, under any batch name and in any position.\n\n"+
+			"Course files with the columns Set Number, Transactions and Live Servers are also accepted. In the demo's "+
+			"shell, servers fail (F(n3)) and recover (R(n3)) as the file specifies, and balance queries are answered. Elsewhere, only the "+
+			"transfers run. Balances are not reset between sets.\n\n"+
+			"Exit codes, in order of precedence: 2 the file is invalid or was refused, and nothing was sent; 130 "+
+			"interrupted; 5 an outcome is unknown; 6 the token does not permit some lines (nothing is sent); 4 a "+
+			"transfer was unavailable; 3 a transfer was aborted (only with --fail-on-abort); otherwise 0.",
+		func(ctx context.Context, args []string) error {
+			f.File, f.SkipBad = args[0], skipsBadLines(ctx)
+			return runFileTransfer(ctx, a, f)
+		})
+	cmd.Example = "  raftbank file-transfer payroll.xlsx --strict --dry-run\n  raftbank file-transfer transactions.txt --batch payday-7 -o json\n" +
+		"  raftbank file-transfer transactions.txt --again\n" +
+		"  raftbank file-transfer export.csv --columns from=B,to=A,amount=Net\n  raftbank file-transfer salaries.csv --from shop:eur"
+	flags := cmd.Flags()
+	f.addReadingFlags(flags)
+	flags.StringVar(&f.From, "from", "", "the `ACCOUNT` that pays every line, for a file without a payer column")
+	flags.StringVar(&f.Batch, "batch", "", "batch `NAME`; the same name resumes the file, and a new name pays it again (default: the file's name, valid for one run)")
+	flags.BoolVar(&f.Again, "again", false, "pay the whole file as a new batch with a unique name, even if it was run before")
+	cmd.Flag("again").Annotations = map[string][]string{app.NoVariable: nil}
+	flags.BoolVar(&f.Unchanged, "unchanged", false, "send the file even if a cluster cannot be checked for earlier runs; use only if the file is new, or is unchanged and has run only under this batch name")
+	flags.IntVar(&f.Concurrency, "concurrency", 256, "keep at most `N` transfers in flight, from 1 to 65536")
+	flags.BoolVar(&f.Unordered, "unordered", false, "do not preserve the order of lines that share an account")
+	flags.BoolVar(&f.FailOnAbort, "fail-on-abort", false, "exit with code 3 if any transfer is aborted")
+	flags.StringVar(&f.Rejected, "rejected", "", "write refused transfers and their reasons to the new `FILE`, a workbook if its name ends in .xlsx, so that you can fix and run them")
+	return cmd
+}
+
+// addReadingFlags adds the flags that determine a file's transfers and their ids, other than --from
+// and --batch.
+func (f *fileTransferArgs) addReadingFlags(flags *pflag.FlagSet) {
+	f.addFlags(flags, "from, to, amount, currency, reference, date, id, effective_date, overdraw")
+	flags.StringVar(&f.DateOrder, "date-order", "", "the `ORDER` of day and month, dmy or mdy (needed only if no date in the file shows it)")
+	flags.BoolVar(&f.GlobalIDs, "global-ids", false, "treat the id column like transfer --id: an id is paid once in the whole bank, not once per batch")
+	flags.BoolVar(&f.EarlierIDs, "earlier-ids", false, "count a workbook's line as sent if the bank has it under the rounded or unformatted id that an earlier version read")
+}
+
+// fileRun is one file-transfer command. It implements payrun.Host.
+type fileRun struct {
+	app    *app.App
+	args   fileTransferArgs
+	file   *payfile.Payments
+	bank   app.Backend
+	rec    *tally.Recorder     // counts this file's transfers
+	v      report.FileTransfer // the summary so far
+	result payrun.Result
+
+	warnings fileWarnings
+}
+
+func (r *fileRun) Notef(format string, args ...any)            { r.app.Notef(format, args...) }
+func (r *fileRun) Tellf(format string, args ...any)            { r.app.Tellf(format, args...) }
+func (r *fileRun) Progress(text string)                        { r.app.Progress(text) }
+func (r *fileRun) Places(code client.Currency) (int, error)    { return r.app.Places(code) }
+func (r *fileRun) Money(n string, code client.Currency) string { return r.app.Money(n, code) }
+
+func (r *fileRun) Describe(result client.Result, names bool) report.Transfer {
+	if names {
+		return paycmd.PaymentOf(context.Background(), r.app, r.bank, result, "") // the names are cached
+	}
+	return paycmd.TransferOf(result)
+}
+
+func (r *fileRun) Observe(result client.Result, requested bank.Part) {
+	r.rec.Observe(result)
+	r.app.Recorder.ObserveRequest(result, requested)
+}
+
+func (r *fileRun) Warnf(code report.WarningCode, format string, args ...any) {
+	r.warnings.add(code, fmt.Sprintf(format, args...))
+}
+
+// runFileTransfer runs a payment file and prints the summary.
+func runFileTransfer(ctx context.Context, a *app.App, f fileTransferArgs) error {
+	r := &fileRun{app: a, args: f, rec: tally.NewRecorder(), v: report.FileTransfer{Batch: f.Batch}}
+	r.warnings = fileWarnings{a, &r.args.tableArgs, &r.v.Reading}
+	err := output.CheckExtension("--rejected", f.Rejected, ".csv", ".xlsx")
+	if err == nil {
+		err = r.read(ctx)
+	}
+	if r.file != nil {
+		defer r.file.Close()
+	}
+	if err != nil {
+		return r.nothingSent(err)
+	}
+	c, done, err := a.Open(clienthook.Hook{KnownAccounts: tableAccounts, NoSteps: true})
+	if err != nil {
+		return r.nothingSent(err)
+	}
+	defer done()
+	r.bank = c
+	run := payrun.New(r.file, c, r, &r.v, r.options())
+	defer run.Close()
+	if err := run.Check(ctx); err != nil {
+		return r.nothingSent(err)
+	}
+	if err = cmp.Or(run.CheckRerun(), run.CheckRights()); err == nil {
+		r.v.IgnoredValues = f.showIgnored(r.warnings, run.Breakdown(), "transfer")
+		run.Warn(ctx)
+		err = r.warnings.verdict()
+	}
+	if f.DryRun {
+		return r.finishDryRun(run.Preview(), err)
+	}
+	if err == nil {
+		err = run.Begin(ctx)
+	}
+	if err == nil { // Begin warns if it cannot record the run
+		err = r.warnings.verdict()
+	}
+	if err != nil {
+		return r.nothingSent(err)
+	}
+	began := a.Now()
+	err = run.Send(ctx, began)
+	return r.finish(run, a.Now().Sub(began), err)
+}
+
+// options translates the command's flags.
+func (r *fileRun) options() payrun.Options {
+	a, f := r.app, r.args
+	o := payrun.Options{
+		Topology: a.Topology, Now: a.Now, Caller: tokenHolder(a, r.bank), Name: f.File, Batch: r.v.Batch,
+		BatchGiven: f.Batch != "", Again: f.Again, PayerGiven: f.From != "", DecimalMarkGiven: f.DecimalMark != "",
+		DryRun: f.DryRun, GlobalIDs: f.GlobalIDs, EarlierIDs: f.EarlierIDs, Unchanged: f.Unchanged, Unordered: f.Unordered,
+		Concurrency: f.Concurrency, Rejected: f.Rejected, Demo: a.Faults != nil,
+	}
+	o.OwnName, _ = ownName(a, f.File) // a pipe has none
+	if a.Format == output.JSONL {
+		o.OnLine = r.printLine
+	}
+	if a.Faults != nil {
+		o.OnStep = r.runStep
+	}
+	return o
+}
+
+// read reads the whole file, and says how it was understood.
+func (r *fileRun) read(ctx context.Context) (err error) {
+	a, f := r.app, r.args
+	if f.Concurrency < 1 || f.Concurrency > 1<<16 {
+		return exit.Usagef("--concurrency must be between 1 and 65536, not %d", f.Concurrency)
+	}
+	if f.Batch, err = r.batchName(); err != nil {
+		return err
+	}
+	if f.Again && !f.DryRun {
+		a.Tellf("new batch %s", f.Batch) // also with --quiet: only this name can continue the run
+	}
+	err = readTable(a, &f.tableArgs, func(in io.Reader, o payfile.Options) (err error) {
+		o.PlainOnly, o.EarlierIDs = f.SkipBad, f.EarlierIDs
+		o.KeepOthers = f.Rejected != ""
+		r.file, err = payfile.ReadPayments(ctx, in, o)
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	file := r.file
+	r.v.Reading = explainTable(a, &f.tableArgs, &file.Summary, "transfer")
+	if f.SkipBad {
+		r.skipLines()
+	} else if file.Problems.Count > 0 {
+		return payrun.BadLines(f.File, &file.Problems, &r.v).Hint("fix them, or put # before lines that are not transfers")
+	}
+	if err := f.checkStrict(a, &file.Summary); err != nil {
+		return err
+	}
+	if f.GlobalIDs && !file.HasIDs && file.Entries > 0 {
+		return exit.Usagef("--global-ids needs an id column, and %s has none; nothing was sent", f.File).Hint("name it with --columns id=COLUMN")
+	}
+	r.v.Batch, r.v.Total = payrun.BatchName(f.Batch), file.Entries
+	if a.Faults == nil {
+		r.v.ServerLines, r.v.QueryLines = file.ServerLines, file.Queries
+	}
+	if !a.Format.IsJSON() {
+		if file.Entries+file.ServerLines+file.Queries == 0 {
+			a.Tellf("%s has no transfers", f.File)
+		}
+		if n := r.v.ServerLines; n > 0 {
+			a.Notef("the server failures and recoveries on %s happen only in the shell of raftbank demo; any transfers on those lines still count", human.Plural(n, "line"))
+		}
+		if n := r.v.QueryLines; n > 0 {
+			a.Notef("the balance queries on %s are answered only in the shell of raftbank demo", human.Plural(n, "line"))
+		}
+		if file.SeveralSets {
+			a.Notef("balances carry over from one set to the next; if your course resets them, run each set on a new bank")
+		}
+	}
+	if a.Format != output.Table && !f.Again {
+		a.Notef("batch %s", r.v.Batch)
+	}
+	return confirmGuess(ctx, a, &f.tableArgs, &file.Summary)
+}
+
+// locate finds a payment file in the current directory, or else among the demo's example files.
+func locate(a *app.App, name string) string {
+	if _, err := os.Stat(name); err == nil || a.Files == "" || filepath.Base(name) != name {
+		return name
+	}
+	own := filepath.Join(a.Files, name)
+	if _, err := os.Stat(own); err != nil {
+		return name
+	}
+	return own
+}
+
+// nothingSent prints a summary that says why nothing was sent, and lists the invalid lines.
+func (r *fileRun) nothingSent(err error) error {
+	if !exit.From(err).Brief {
+		tellBadLines(r.app, r.v.BadLines)
+	}
+	return r.app.Answer(&r.v, &r.v.Error, err, nil)
+}
+
+// printLine prints one line's outcome as JSON.
+func (r *fileRun) printLine(p *payfile.Payment, t report.Transfer) {
+	r.app.Progress("")
+	_ = r.app.Print(&struct { // a write error is reported with the summary
+		Line   int    `json:"line"`
+		LineID string `json:"line_id,omitempty"`
+		report.Transfer
+	}{p.Line, p.ID, t})
+}

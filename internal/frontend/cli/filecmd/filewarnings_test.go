@@ -1,0 +1,121 @@
+package filecmd_test
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"raftbank/internal/frontend/cli/exit"
+	"raftbank/lab/fixtures/clitest"
+)
+
+func TestOverlappingExportsRetryALineOnce(t *testing.T) {
+	o := newOffice(t)
+	const export = "id,to,amount\nPO-2,nora:eur,200\n"
+	offers := func(batch string, phrases ...string) bool {
+		rest := filepath.Join(t.TempDir(), "rest.csv")
+		o.want(fromShop+"--global-ids --batch "+batch+" --rejected "+rest, batch+".csv", export, exit.OK, phrases...)
+		text, err := os.ReadFile(rest)
+		require.NoError(t, err)
+		return strings.Contains(string(text), "\nshop:eur,nora:eur")
+	}
+
+	// Only the batch that was refused first offers the line.
+	require.True(t, offers("week1", "!warning"))
+	require.False(t, offers("week2", "may still be unpaid"))
+	require.True(t, offers("week1", "!warning"))
+	o.want(fromShop+"--global-ids --batch week3 --fail-on-warning", "week3.csv", export, exit.Usage, "may still be unpaid")
+}
+
+// If a mistyped account is corrected and the batch is run again, the line is reported as "refused
+// earlier". The corrected file is also recognized as a repeat under other batch names.
+func TestCorrectedLineIsRefusedEarlier(t *testing.T) {
+	o := newOffice(t)
+	o.want(fromShop+"--batch july", "wages.csv", strings.Replace(payroll, "ben", "bne", 1), exit.OK, "there is no account bne:eur")
+	o.want(fromShop+"--batch july", "wages.csv", payroll, exit.OK, "refused earlier", "--rejected FILE", "!there is no account")
+	o.want(fromShop, "wages.csv", payroll, exit.Usage, repeatRefusal)
+	o.want(fromShop+"--fail-on-warning", "copy.csv", payroll, exit.Usage, repeatWarning)
+	o.want(fromShop+"--fail-on-warning -o json", "wages.csv", payroll+"ana:eur,1", exit.Usage, `"code":"other_batch"`, `"committed":0`)
+}
+
+func TestWarningsHaveCodesAndCanStopARun(t *testing.T) {
+	o := newOffice(t)
+	const rent = "to,amount,reference\nana:eur,75,Rent for "
+	o.want(fromShop+"--batch rent --fail-on-warning", "march.csv", rent+"March", exit.OK, "1 committed")
+	o.want(fromShop+"--batch rent --fail-on-warning", "march.csv", rent+"March", exit.OK, "nothing new")
+	for _, c := range []struct{ command, text, code string }{
+		{fromShop + "--batch rent", rent + "April", "other_text"},
+		{fromShop + "--batch Rent", rent + "March", "same_payments"},
+		{fromShop, "to,amount,Expiry Date\nana:eur,25,2025-03-01", "expiry"},
+		{"file-transfer", "from,to,amount\n@world,ana:eur,50\n@fees,@world,180", "currency"},
+	} {
+		listed := `"code":"` + c.code + `"`
+		o.want(c.command+" -o json --dry-run", c.code+".csv", c.text, exit.OK, listed, "!effective_date=")
+		o.cancels.Store(0)
+		o.want(c.command+" -o json --fail-on-warning", c.code+".csv", c.text, exit.Usage, listed, `"committed":0`)
+		if o.cancels.Load() != 0 {
+			t.Errorf("%s: a run that was stopped wrote %d markers", c.code, o.cancels.Load())
+		}
+	}
+}
+
+func TestUnknownSubunitMustBeStated(t *testing.T) {
+	o := newOffice(t)
+	const accounts = "name,currency,Balance (kobo)\ntayo:ngn,NGN,250000\n"
+	o.want("account import", "a.csv", accounts, exit.Usage, "balance_minor=C", "balance_whole=C")
+	o.want("account import --dry-run --columns balance_minor=C", "a.csv", accounts, exit.OK, "2,500.00 NGN")
+	o.want("account import --columns balance_minor=C", "a.csv", accounts, exit.OK)
+	const pay, file = "file-transfer --from @world --dry-run ", "to,Amount (kobo)\ntayo:ngn,250000\n"
+	o.want(pay, "p.csv", file, exit.Usage, "amount_minor=B", "amount_whole=B")
+	o.want(pay+"--columns amount=B", "p.csv", file, exit.Usage, "amount_minor=B")
+	o.want(pay+"--strict --columns amount_minor=B", "p.csv", file, exit.OK, " 2,500.00 NGN")
+	o.want(pay+"--strict --columns amount_whole=B", "p.csv", file, exit.OK, " 250,000.00 NGN")
+	o.want(pay, "p.csv", "to,Amount (cents)\nana:eur,250\n", exit.OK, " 2.50 EUR")
+	o.want(pay+"--strict", "p.csv", "to,Amount (blips)\nana:eur,250\n", exit.Usage, "amount_minor=", "amount_whole=")
+}
+
+func TestDisabledCardIsNotImported(t *testing.T) {
+	newOffice(t).want("account import", "cards.csv", "Account,Currency,Balance,Enabled\nc1:eur,EUR,3,true\nc2:eur,EUR,50,false\n", exit.Usage, "line 3")
+}
+
+func TestRetryAndDryRunAreAsStrictAsTheRun(t *testing.T) {
+	o := newOffice(t)
+	rest := filepath.Join(t.TempDir(), "rest")
+	const flags = " --strict --fail-on-warning --fail-on-abort --rejected "
+	o.want(fromShop+"-o table --batch aug"+flags+rest+".csv", "pay.csv", "to,amount\nsven:eur,4\n", exit.Refused,
+		"Wrote 1 refused line", "--batch aug-again"+flags+rest+"-again.csv")
+	o.want(fromShop+"--dry-run --fail-on-abort", "big.csv", "to,amount\nana:eur,792281625142643375935439503.36\n", exit.Refused)
+}
+
+func TestRefusalsAreTrueAndComplete(t *testing.T) {
+	o := newOffice(t)
+	for _, c := range [][]string{
+		{"transfer shop:eur nobody:eur 12 --id j1 -o json", `"id":"j1"`, `"sent_id":"j1"`, `"amount":""`},
+		{"hold shop:eur nobody:eur 12 --for 1h --id j2 -o json", `"sent_id":"j2"`, `"amount":""`},
+		{"hold shop:eur ana:eur 12 --for 1h --id j3"},
+		{"hold list ana:eur -o table", "--incoming"},
+		{"account set shop:eur --state closed -o json", `"reason":"`},
+		{"account set shop:eur --state frozen"},
+		{"transfer shop:eur ana:eur 1", "frozen"},
+	} {
+		_, out := clitest.RunLine(t, o, c[0])
+		for _, text := range c[1:] {
+			if !strings.Contains(out, text) {
+				t.Errorf("%s does not print %s:\n%s", c[0], text, out)
+			}
+		}
+	}
+}
+
+func TestExportWithUUIDsIsStillAPaymentFile(t *testing.T) {
+	const export = "time,id,key,status,from,to,amount,currency,reference,actor_by,actor_via,uuid\n" +
+		",a,K,committed,shop:eur,ana:eur,1.00,EUR,,,,3f2b8c1e-5d4a-4e6f-9a7b-0c1d2e3f4a5b\n" +
+		",b,L,committed,shop:eur,ana:eur,1.00,EUR,,,,\n"
+	o := newOffice(t)
+	for _, flags := range []string{"", "--strict --columns ignore=time,ignore=key,ignore=status"} {
+		o.want("file-transfer --dry-run "+flags, "found.csv", export, exit.OK, `id "id" (B)`, "total: 2.00 EUR", "!warning")
+	}
+}

@@ -1,0 +1,106 @@
+package filecmd
+
+// This file tells the user about the columns of a file that raftbank does not know.
+
+import (
+	"fmt"
+	"strings"
+
+	"raftbank/client"
+	"raftbank/internal/frontend/cli/app"
+	"raftbank/internal/frontend/cli/exit"
+	"raftbank/internal/frontend/cli/payrun"
+	"raftbank/internal/frontend/payfile"
+	"raftbank/internal/frontend/report"
+	"raftbank/internal/text/cmdline"
+	"raftbank/internal/text/human"
+)
+
+func columnName(c payfile.Column) string {
+	if c.Header == "" {
+		return "column " + c.Letter
+	}
+	return fmt.Sprintf("%s (%s)", human.Quote(c.Header), c.Letter)
+}
+
+// checkStrict returns the refusal of --strict, or nil. Call it after reporting the bad lines: the
+// --columns that it suggests would turn off the checks that found them.
+func (t *tableArgs) checkStrict(a *app.App, s *payfile.Summary) error {
+	if len(s.Unnamed) == 0 {
+		return nil
+	}
+	values := map[string][]string{}
+	for _, c := range s.Categories() {
+		for _, value := range c.Values[1:] {
+			values[c.Letter] = append(values[c.Letter], human.Quote(value))
+		}
+	}
+	var choices, advice []string
+	for _, c := range s.Unnamed {
+		if c.Units != nil {
+			quoted := payfile.UnitChoices{Minor: cmdline.Word(c.Units.Minor), Whole: cmdline.Word(c.Units.Whole)}
+			advice = append(advice, fmt.Sprintf("state the unit of %s: %s", columnName(c.Column), quoted.Advice()))
+			continue
+		}
+		if c.Choice == "" {
+			return exit.Usagef("%s: %s gives amounts in cents or minor units, which --strict does not accept there; nothing was sent", t.File, columnName(c.Column)).
+				Hint("write full amounts or move the unit to their header, and delete that column")
+		}
+		choices = append(choices, c.Choice)
+		if found := values[c.Letter]; found != nil && !a.Format.IsJSON() {
+			a.Tellf("%s: %s has %s", t.File, columnName(c.Column), strings.Join(found, ", "))
+		}
+	}
+	if choices != nil {
+		advice = append(advice, "an ignored column stops no line, whatever it says, also in later files. Check that this is right, and add it to the command: "+columnsFlags(choices))
+	}
+	return exit.Usagef("%s has %s that --strict needs you to name; nothing was sent", t.File, human.Plural(len(s.Unnamed), "column")).
+		Hint("%s", strings.Join(advice, ". As for the rest, "))
+}
+
+// columnsFlags returns entries of --columns as a user types them. It repeats the flag for a wide table,
+// because error messages cut very long words.
+func columnsFlags(choices []string) string {
+	const maxBytes = 200
+	var lists []string
+	for _, choice := range choices {
+		if last := len(lists) - 1; last >= 0 && len(lists[last])+len(choice) < maxBytes {
+			lists[last] += "," + choice
+		} else {
+			lists = append(lists, choice)
+		}
+	}
+	for i, list := range lists {
+		lists[i] = "--columns " + cmdline.Word(list)
+	}
+	return strings.Join(lists, " ")
+}
+
+// showIgnored prints the count and the sum for each value of the ignored columns, and returns them for
+// the summary. With --strict, the user has decided about every column, so it only warns of marked lines.
+func (t *tableArgs) showIgnored(warnings fileWarnings, b payrun.Breakdown, thing string) []report.IgnoredValue {
+	a := warnings.app
+	for _, c := range b.Columns() {
+		if c.Marked != "" {
+			warnings.add(report.WarnMarked, fmt.Sprintf("lines that are marked %s count too, because --columns ignores %s", human.Quote(c.Marked), columnName(c.Column)))
+		}
+	}
+	if t.Strict {
+		return nil
+	}
+	all := b.List()
+	if a.Format.IsJSON() {
+		return all
+	}
+	for i, v := range all {
+		if i == 0 || v.Column != all[i-1].Column {
+			a.Notef("%s: %s is ignored, so all of these count:", t.File, columnName(payfile.Column{Letter: v.Column, Header: v.Header}))
+		}
+		value := "empty"
+		if v.Value != "" {
+			value = human.Quote(v.Value)
+		}
+		a.Notef("  %s: %s in %s", value, a.Money(v.Amount, client.Currency(v.Currency)), human.Plural(v.Lines, thing))
+	}
+	return all
+}

@@ -1,0 +1,142 @@
+package filecmd_test
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"golang.org/x/text/encoding"
+	"golang.org/x/text/encoding/charmap"
+	"golang.org/x/text/encoding/unicode"
+
+	"raftbank/internal/frontend/cli/exit"
+	"raftbank/lab/fixtures/clitest"
+)
+
+var suggestedColumns = regexp.MustCompile(`--columns (?:['"]([^'"]*)['"]|(\S+))`)
+
+// dryRuns returns the preview of a file, and the flags that --strict asks for. It checks that --strict
+// with those flags gives the same preview.
+func dryRuns(b clitest.Teller, command, text string) (preview, asked string) {
+	b.Helper()
+	args := append(strings.Fields(command), b.File(text), "--dry-run", "-o", "csv")
+	run := func(more ...string) (int, string, string) {
+		return clitest.Run(clitest.StaysOpen{Backend: b.Bank}, "", nil, slices.Concat(args, more)...)
+	}
+	code, preview, errs := run()
+	if code != exit.OK {
+		b.Fatalf("%q: exit %d: %s", text, code, errs)
+	}
+	_, _, errs = run("--strict")
+	_, asked, _ = strings.Cut(strings.TrimSpace(errs), "add it to the command: ")
+	for _, m := range suggestedColumns.FindAllStringSubmatch(asked, -1) {
+		args = append(args, "--columns", m[1]+m[2])
+	}
+	code, strict, errs := run("--strict")
+	if code != exit.OK || strict != preview {
+		b.Errorf("%q with --strict %s: exit %d\n%s%swant\n%s", text, asked, code, errs, strict, preview)
+	}
+	return preview, asked
+}
+
+func TestStrictSuggestsColumnsThatKeepTheReading(t *testing.T) {
+	b := clitest.Teller{T: t, Bank: clitest.NewBank(t)}
+	b.Open("a:eur", "b:eur")
+	const pay, load = "file-transfer", "account import"
+	for _, c := range [][3]string{
+		{pay, "From,To,Amount,Effective date,actor_by,actor_via,\na:eur,b:eur,1.50,,ann,http,", ""},
+		{pay, "from,to,amount_minor\na:eur,b:eur,150", ""},
+		{pay + " --columns date=", "from,to,amount,date\na:eur,b:eur,1.50,soon", ""},
+		{pay, "from,Payee,amount,type\na:eur,b:eur,1.50,clawback", "to=Payee,ignore=type"},
+		{pay + " --from a:eur --columns ignore=C", "Wallet,amount,type\nb:eur,1.50,x", "to=Wallet"},
+		{pay, "from,to,amount,x,x,\"y, z\",\na:eur,b:eur,1.50,p,q,r,t", "ignore=D,ignore=E,ignore=F,ignore=G"},
+		{pay, "from,to,amount,counted\na:eur,b:eur,150,cents", "currency=counted"},
+		{pay, "from,to,amount,Business unit\na:eur,b:eur,1.50,Sales", "ignore=Business unit"},
+		{pay, "a:eur,b:eur,1.50,rent", "from=A,to=B,amount=C,ignore=D"},
+		{pay, "(1,2,3)\n4 5 6", "from=A,to=B,amount=C"},
+		{load, "c:eur,EUR,1.50,5.00", "name=A,currency=B,balance=C,credit_line=D"},
+		{load, "name,currency,balance,limit\nc:eur,EUR,1.50,5.00", "credit_line=limit"},
+		{load, clitest.MustRun(t, b.Bank, "account", "list", "-o", "csv"), ""},
+	} {
+		_, asked := dryRuns(b, c[0], c[1])
+		if strings.Trim(strings.TrimPrefix(asked, "--columns "), `'"`) != c[2] {
+			t.Errorf("%q: got %s, want %s", c[1], asked, c[2])
+		}
+	}
+	wide := "from,to,amount"
+	for i := range 40 {
+		wide += fmt.Sprintf(",custom_field_%d", i)
+	}
+	dryRuns(b, pay, wide+"\na:eur,b:eur,1.50")
+}
+
+func TestStrictSendsNothingUntilAllIsNamed(t *testing.T) {
+	b := clitest.Teller{T: t, Bank: clitest.NewBank(t)}
+	for text, want := range map[string]string{
+		"from,to,amount\n1,2,3,stop":                           "in no column",
+		"from,to,amount\n1;2;3;stop":                           "in no column",
+		"from,to,amount,action\n1,2,3,reject":                  "the line is marked",
+		"from,to,amount,currency,counted\n1,2,3,EUR,cents":     "move the unit",
+		"Set Number,Transactions,Live Servers\n1,(1,2,3),[S1]": "course file",
+	} {
+		b.Want(exit.Usage, "file-transfer --strict "+b.File(text), want)
+	}
+	file := b.File("from,to,amount,kind\n1,2,3,clawback\n3,4,99,bonus\n")
+	b.Want(exit.Usage, "file-transfer --strict "+file, `"kind" (D) has "clawback", "bonus"`)
+	b.Has(map[string]string{"2": "10"})
+	b.Want(exit.OK, "file-transfer --strict --columns ignore=kind "+file, "--strict --rejected FILE")
+	b.Want(exit.Usage, "reverse --strict --file "+file, "ignore=kind")
+	b.Has(map[string]string{"2": "13"})
+}
+
+func TestIgnoredStatusStillWarns(t *testing.T) {
+	b := clitest.Teller{T: t, Bank: clitest.NewBank(t)}
+	file := b.File("from,to,amount,Status\n1,2,3,approved\n3,4,5,Cancelled\n")
+	b.Want(exit.OK, "file-transfer -q --dry-run --strict --columns ignore=Status "+file, `lines that are marked "Cancelled" count too`)
+}
+
+func TestIgnoredValuesAreAddedUp(t *testing.T) {
+	b := clitest.Teller{T: t, Bank: clitest.NewBank(t)}
+	b.Open("a:eur", "a:jpy")
+	text := "to,amount,kind,ticket\na:jpy,7,bonus\na:eur,2.00,clawback\na:eur,0.25\n"
+	for i := range 11 {
+		text += fmt.Sprintf("a:eur,1.10,bonus,t%d\n", i)
+	}
+	line := "file-transfer --from @world " + b.File(text)
+	const sums = `"kind" (C) is ignored, so all of these count: empty: 0.25 EUR in 1 transfer ` +
+		`"bonus": 12.10 EUR in 11 transfers "bonus": 7 JPY in 1 transfer "clawback": 2.00 EUR in 1 transfer`
+	b.Want(exit.OK, line+" --dry-run", sums)
+	b.Want(exit.OK, line+" --dry-run -o jsonl", `{"column":"C","header":"kind","value":"clawback","currency":"EUR","lines":1,"amount":"200"}]`)
+	b.Want(exit.OK, line, sums, "total 14 0")
+	b.Want(exit.OK, "file-transfer --batch plain "+b.File("@world,a:eur,3.00,rent"), `"rent": 3.00 EUR in 1 transfer`)
+	b.Want(exit.OK, "account import "+b.File("name,currency,balance,phase\nc:eur,EUR,1.00,dormant\nd:eur,EUR,2.50,dormant"), `"dormant": 3.50 EUR in 2 accounts`)
+}
+
+func TestFilesSavedInOtherWaysReadAlike(t *testing.T) {
+	b := clitest.Teller{T: t, Bank: clitest.NewBank(t)}
+	b.Open("a:eur", "b:eur")
+	for command, text := range map[string]string{
+		"file-transfer":  "from,to,amount,reference,Région\na:eur,b:eur,1234.50,Café,Süd\n",
+		"account import": "name,currency,balance,credit_line,Région\nc:eur,EUR,1234.50,5,Süd\n",
+	} {
+		want, _ := dryRuns(b, command, text)
+		for _, enc := range []encoding.Encoding{unicode.UTF8BOM, charmap.Windows1252, unicode.UTF16(unicode.LittleEndian, unicode.UseBOM)} {
+			for _, changes := range [][]string{
+				{",", ";", "1234.50", "1.234,50 €", "amount", "Betrag", "balance", "Saldo"},
+				{",", "\t", "\n", "\r\n", "amount", "AMOUNT", "credit_line", "Credit Line"},
+				{",", " , ", "\n", ",,\r", "1234.50", `"1,234.50"`},
+			} {
+				saved, err := enc.NewEncoder().String(strings.NewReplacer(changes...).Replace(text))
+				if err != nil {
+					t.Fatal(err)
+				}
+				got, asked := dryRuns(b, command, saved)
+				if got != want || !strings.Contains(asked, "ignore=Région") {
+					t.Errorf("%q needs %s, and reads as\n%swant\n%s", saved, asked, got, want)
+				}
+			}
+		}
+	}
+}

@@ -1,0 +1,215 @@
+package filecmd
+
+import (
+	"context"
+	"errors"
+	"io"
+	"os"
+	"strings"
+	"time"
+
+	"github.com/spf13/pflag"
+
+	"raftbank/internal/bank"
+	"raftbank/internal/frontend/cli/app"
+	"raftbank/internal/frontend/cli/exit"
+	"raftbank/internal/frontend/cli/payrun"
+	"raftbank/internal/frontend/payfile"
+	"raftbank/internal/frontend/report"
+	"raftbank/internal/text/cmdline"
+	"raftbank/internal/text/human"
+)
+
+// linesShown is how many invalid lines are listed on stderr.
+const linesShown = 50
+
+// tableAccounts bounds the names that the client caches while it works through a file.
+const tableAccounts = 1 << 16
+
+// tableArgs are the arguments that file-transfer and account import share.
+type tableArgs struct {
+	File        string // "-" is standard input
+	Columns     []string
+	Sheet       string
+	DecimalMark string
+	DateOrder   string
+	From        string // the payer of every line; "": the file names the payers
+	DryRun      bool
+	Strict      bool
+
+	FailOnWarning bool
+}
+
+// addFlags defines the flags that say how to read a table. keys lists the keys of --columns.
+func (t *tableArgs) addFlags(f *pflag.FlagSet, keys string) {
+	f.StringSliceVar(&t.Columns, "columns", nil, "`KEY=COLUMN` pairs that say what the columns are; KEY is "+keys+" or ignore, and COLUMN is a header, a letter, a number, or empty for none. "+
+		"To state the unit of money, add _minor or _whole to its KEY")
+	f.BoolVar(&t.Strict, "strict", false, "refuse the file unless every column has one of raftbank's own headers or is named in --columns; use it for real money")
+	f.BoolVar(&t.FailOnWarning, "fail-on-warning", false, "exit with code 2 before anything is sent if the file gets a warning; use it for real money")
+	f.StringVar(&t.Sheet, "sheet", "", "read the sheet with this `NAME` or number from a workbook that has several")
+	f.StringVar(&t.DecimalMark, "decimal-mark", "", "the `CHARACTER` before the cents, . or , (needed only for amounts such as 1,234)")
+	f.BoolVar(&t.DryRun, "dry-run", false, "check the file, show its first lines and the total per currency, and change nothing")
+}
+
+// flags returns the flags with which the file is read in the same way again.
+func (t *tableArgs) flags() (line string) {
+	for _, c := range t.Columns {
+		if strings.ContainsAny(c, `,"`) {
+			c = `"` + strings.ReplaceAll(c, `"`, `""`) + `"`
+		}
+		line += " --columns " + cmdline.Word(c)
+	}
+	for _, f := range [][2]string{{"from", t.From}, {"sheet", t.Sheet}, {"decimal-mark", t.DecimalMark}, {"date-order", t.DateOrder}} {
+		if f[1] != "" {
+			line += " --" + f[0] + " " + cmdline.Word(f[1])
+		}
+	}
+	return line + t.safeguards()
+}
+
+// safeguards returns the flags that every command which is advised for a file must keep.
+func (t *tableArgs) safeguards() (line string) {
+	if t.Strict {
+		line += " --strict"
+	}
+	if t.FailOnWarning {
+		line += " --fail-on-warning"
+	}
+	return line
+}
+
+// readTable opens the file, passes it to read, and shows the progress.
+func readTable(a *app.App, t *tableArgs, read func(io.Reader, payfile.Options) error) error {
+	o := payfile.Options{Columns: t.Columns, Sheet: t.Sheet, From: t.From, Unitless: a.Topology.Currency == 0, DateOrder: payfile.DateOrder(t.DateOrder)}
+	o.IsCurrency = func(code string) bool { return code == a.Topology.Currency.String() || a.IsCurrency(code) }
+	o.CanConfirm = canAsk(a, t)
+	o.Strict = t.Strict
+	o.Today = a.Now().Format(time.DateOnly)
+	switch t.DecimalMark {
+	case "":
+	case ".", ",":
+		o.DecimalMark = t.DecimalMark[0]
+	default:
+		return exit.Usagef("invalid --decimal-mark %q: must be . or ,", t.DecimalMark)
+	}
+	if o.DateOrder != "" && o.DateOrder != payfile.DayFirst && o.DateOrder != payfile.MonthFirst {
+		return exit.Usagef("invalid --date-order %q: must be dmy or mdy", t.DateOrder)
+	}
+	o.Progress = func(line int) { a.Progress("reading line " + human.Count(line)) }
+	in := a.In
+	if t.File != "-" {
+		file, err := os.Open(locate(a, t.File))
+		if err != nil {
+			return exit.Usagef("%v", err)
+		}
+		defer func() { _ = file.Close() }()
+		in = file
+	}
+	err := read(in, o)
+	a.Progress("")
+	switch {
+	case errors.Is(err, context.Canceled):
+		return exit.Errorf(exit.CodeInterrupted, "interrupted while reading %s; nothing was sent", t.File)
+	case err != nil:
+		return exit.Usagef("cannot read %s: %v. Nothing was sent", t.File, err)
+	}
+	return nil
+}
+
+// tokenHolder returns a caller with the rights of the command's token, so that a whole file can be
+// checked against them. If no token can be verified, as in an open bank, it returns an unrestricted
+// caller and leaves the check to the servers.
+func tokenHolder(a *app.App, c app.Backend) bank.Caller {
+	if token, err := a.CommandToken(); err == nil && token != "" {
+		if holder, err := c.Verify(token); err == nil {
+			return bank.Caller{Name: holder.Name, Rights: holder.Rights, Owner: holder.Owner}
+		}
+	}
+	return app.Operator
+}
+
+// explainTable says how a file was understood. The warning about an unclear header is printed in
+// every format, even with --quiet.
+func explainTable(a *app.App, t *tableArgs, s *payfile.Summary, thing string) (v report.Reading) {
+	file := t.File
+	var used []string
+	for _, c := range s.Columns {
+		text := c.Role + " " + columnName(c)
+		if c.Unit != "" {
+			text += " in " + c.Unit
+		}
+		used = append(used, text)
+	}
+	for _, c := range s.Ignored {
+		v.Ignored = append(v.Ignored, columnName(c))
+	}
+	for _, sheet := range s.OtherSheets {
+		v.Ignored = append(v.Ignored, "sheet "+human.Quote(sheet))
+	}
+	if len(used)+len(v.Ignored) > 0 {
+		v.Understood = human.Plural(s.Entries, thing)
+		if s.Problems.Count > 0 {
+			v.Understood = "read as " + thing + "s"
+		}
+		if s.Sheet != "" {
+			v.Understood += " on sheet " + human.Quote(s.Sheet)
+		}
+		if len(used) > 0 {
+			v.Understood += ": " + strings.Join(used, ", ")
+		}
+		if len(v.Ignored) > 0 {
+			v.Understood += "; ignored: " + strings.Join(v.Ignored, ", ")
+		}
+	}
+	v.SkippedRows = payrun.ProblemLines(file, s.Skipped)
+	if !a.Format.IsJSON() {
+		if v.Understood != "" {
+			a.Notef("%s: %s", file, v.Understood)
+		}
+		for _, p := range s.Skipped {
+			a.Notef("%s:%d: skipped %s", file, p.Line, p.Text)
+		}
+	}
+	warnings := fileWarnings{a, t, &v}
+	warnings.add(report.WarnEncoding, s.EncodingWarning)
+	warnings.add(report.WarnLongNotes, s.NoteWarning)
+	warnings.add(report.WarnIDs, s.IDWarning)
+	warnings.add(report.WarnExpiry, s.ExpiryWarning)
+	warnings.add(report.WarnMarked, s.MarkWarning)
+	warnings.add(report.WarnHeader, s.Guess)
+	warnings.add(report.WarnHeader, s.UnitWarning)
+	v.Warning = s.Guess
+	return v
+}
+
+// confirmGuess asks a user at a terminal whether an unclear header was read correctly.
+func confirmGuess(ctx context.Context, a *app.App, t *tableArgs, s *payfile.Summary) error {
+	if s.Guess == "" || t.DryRun || t.FailOnWarning || !canAsk(a, t) || s.OnlyLimitGuessed && seemsScripted(a) {
+		return nil
+	}
+	if !a.AskYes(ctx, "Is that correct?") {
+		return exit.Usagef("the columns of %s were not confirmed; nothing was sent", t.File).Hint("name them with --columns")
+	}
+	return nil
+}
+
+func canAsk(a *app.App, t *tableArgs) bool {
+	return t.File != "-" && app.IsTerminal(a.In) && app.IsTerminal(a.Err)
+}
+
+// seemsScripted reports whether a script may be running the command, even on a terminal. Questions that
+// 0.3.0 did not ask are then only warnings, so that its scripts do not wait for an answer.
+func seemsScripted(a *app.App) bool { return a.Quiet || !app.IsTerminal(a.Screen) }
+
+// tellBadLines prints the first bad lines, unless they are part of the JSON output.
+func tellBadLines(a *app.App, lines []string) {
+	if a.Format.IsJSON() {
+		return
+	}
+	for _, text := range lines[:min(len(lines), linesShown)] {
+		a.Tellf("%s", text)
+	}
+	if len(lines) > linesShown {
+		a.Tellf("more lines are not shown; for a longer list, add --dry-run -o json")
+	}
+}

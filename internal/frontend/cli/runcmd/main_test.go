@@ -1,0 +1,9 @@
+package runcmd_test
+
+import (
+	"testing"
+
+	"raftbank/lab/fixtures/clitest"
+)
+
+func TestMain(m *testing.M) { clitest.Main(m) }

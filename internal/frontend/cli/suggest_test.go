@@ -1,0 +1,35 @@
+package cli
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"raftbank/internal/frontend/cli/exit"
+)
+
+func TestUnknownCommandsGetSuggestions(t *testing.T) {
+	for line, want := range map[string]string{
+		"pay":                "transfer FROM TO AMOUNT",
+		"pay a b 5 --id one": "transfer FROM TO AMOUNT",
+		"Deposit a 5":        `transfer "@world" ACCOUNT AMOUNT`,
+		"statement a":        "history ACCOUNT",
+		"serve":              "start, or raftbank client --serve",
+		"trial-balance":      "books trial-balance",
+		"import":             "file-transfer FILE, or raftbank account import",
+	} {
+		code, _, errs := runWithoutBank(strings.Fields(line)...)
+		require.Equal(t, exit.Usage, code, "%s: %s", line, errs)
+		require.True(t, strings.HasSuffix(errs, "Did you mean: raftbank "+want+"\n"), "%s: want %q in %s", line, want, errs)
+	}
+
+	// Every suggestion is a valid command.
+	for _, s := range synonyms {
+		cmd, rest, err := fullTree().Find(strings.Fields(s.command))
+		cmd.InitDefaultHelpFlag()
+		require.NoError(t, err, s.command)
+		require.True(t, cmd.HasParent(), s.command)
+		require.NoError(t, cmd.ParseFlags(rest), s.command)
+	}
+}
