@@ -10,7 +10,6 @@ import (
 
 // Limits of a SearchQuery and a TotalsQuery.
 const (
-	MaxSearchHits     = 256
 	MaxSearchText     = 256 // characters of Text, and of Reference
 	MaxSearchPairs    = 8
 	MaxSearchAccounts = 1024

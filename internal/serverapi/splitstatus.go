@@ -8,11 +8,9 @@ const (
 	SplitCancelled = "cancelled" // the parent removes the learners
 )
 
-// Phases of a LearnerStatus, in their order.
+// The first phases of a LearnerStatus, in their order. Package raftgroup names the later ones.
 const (
 	LearnerWaiting   = "waiting"   // the parent's leader has no contact with it
 	LearnerStreaming = "streaming" // it fetches a checkpoint
 	LearnerFollowing = "learner"   // it gets the log
-	LearnerCaughtUp  = "caught_up" // it is ready for the split
-	LearnerPromoted  = "promoted"  // it has applied the split, and is a voter of the new cluster
 )

@@ -47,9 +47,6 @@ func (e *HistoryDamage) Unwrap() error {
 	return datadir.DamagedAt("%s is damaged: rows %d to %d cannot be read (%v)", e.File, e.Rows.First, e.Rows.End-1, e.Cause)
 }
 
-// DamagedRows returns Rows, for packages that must not import this one.
-func (e *HistoryDamage) DamagedRows() (first, end uint64) { return e.Rows.First, e.Rows.End }
-
 // AsHistoryDamage returns the HistoryDamage in an error, or in the value of a recovered panic.
 func AsHistoryDamage(v any) (*HistoryDamage, bool) {
 	err, _ := v.(error)
