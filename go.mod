@@ -95,3 +95,9 @@ require (
 )
 
 ignore node_modules
+
+// These are dependencies of Pebble. See "Replaced modules" in docs/internals/dependencies.md.
+replace (
+	github.com/DataDog/zstd => ./third_party/zstd
+	github.com/cockroachdb/swiss => ./third_party/swiss
+)

@@ -1,6 +1,7 @@
 package client_test
 
 import (
+	"bytes"
 	"context"
 	"log"
 	"os"
@@ -51,6 +52,8 @@ func TestExamplesCompileOutside(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	// The originals of the replaced modules have not been downloaded.
+	module = bytes.ReplaceAll(module, []byte("=> ./"), []byte("=> "+here+"/"))
 	dir := t.TempDir()
 	for name, content := range map[string]string{
 		"example_test.go": string(examples),

@@ -17,7 +17,8 @@ commit=${COMMIT:-$(packaging/commit.sh)}
 CGO_ENABLED=0 go build -trimpath -buildvcs=false -tags packaged \
   -ldflags="-s -X 'raftbank/internal/support/buildinfo.linked=$commit'" -o "$out/usr/bin/" $programs
 
-contains='{{with .Module}}{{if not .Main}}{{.Path}} {{.Version}} {{.Dir}}{{end}}{{end}}'
+# A replacement without a version is a folder of this repository, which LICENSE covers.
+contains='{{with .Module}}{{if not (or .Main (and .Replace (not .Replace.Version)))}}{{.Path}} {{.Version}} {{.Dir}}{{end}}{{end}}'
 {
   cat LICENSE
   { go env GOVERSION GOROOT | xargs echo Go && CGO_ENABLED=0 go list -buildvcs=false -deps -f "$contains" $programs; } | LC_ALL=C sort -u | while read -r name version dir; do

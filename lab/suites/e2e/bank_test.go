@@ -25,7 +25,7 @@ func TestMain(m *testing.M) {
 	dir, err := os.MkdirTemp("", "raftbank-e2e-")
 	var flags []string
 	if err == nil && os.Getenv("E2E_RACE") != "" {
-		flags = []string{"-race", "-tags=pebblegozstd"}
+		flags = []string{"-race"}
 		err = os.Setenv("CGO_ENABLED", "1") // make and CI disable it
 	}
 	if err == nil {
