@@ -30,6 +30,18 @@ func namesFile(f *pflag.Flag) bool {
 	})
 }
 
+// pathArguments are the names that usage lines have for files and directories.
+var pathArguments = []string{"FILE", "DIR", "FROM", "TO"}
+
+// completeArgument offers paths if the usage line has one after the given arguments.
+func completeArgument(cmd *cobra.Command, given []string, _ string) ([]string, cobra.ShellCompDirective) {
+	names := strings.Fields(cmd.Use)[1:]
+	if len(given) < len(names) && slices.Contains(pathArguments, strings.Trim(names[len(given)], "[].")) {
+		return nil, cobra.ShellCompDirectiveDefault
+	}
+	return nil, cobra.ShellCompDirectiveNoFileComp
+}
+
 // asksForCompletion reports whether a command line may be a shell's request for completions.
 func asksForCompletion(args []string) bool {
 	return slices.Contains(args, cobra.ShellCompRequestCmd) || slices.Contains(args, cobra.ShellCompNoDescRequestCmd)
@@ -45,8 +57,8 @@ func prepareCompletion(cmd *cobra.Command) {
 		prepareCompletion(c)
 	}
 	nothing := cobra.FixedCompletions(nil, cobra.ShellCompDirectiveNoFileComp)
-	if cmd.Name() != "file-transfer" && cmd.ValidArgs == nil && cmd.ValidArgsFunction == nil {
-		cmd.ValidArgsFunction = nothing
+	if cmd.ValidArgs == nil && cmd.ValidArgsFunction == nil {
+		cmd.ValidArgsFunction = completeArgument
 	}
 	cmd.LocalFlags().VisitAll(func(f *pflag.Flag) {
 		if _, done := cmd.GetFlagCompletionFunc(f.Name); done || namesFile(f) || f.NoOptDefVal != "" {

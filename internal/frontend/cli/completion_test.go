@@ -8,6 +8,8 @@ import (
 	"testing"
 	"weak"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/internal/frontend/cli"
 	"raftbank/internal/frontend/cli/app"
 	"raftbank/lab/fixtures/clitest"
@@ -35,5 +37,22 @@ func TestFinishedCommandIsFreed(t *testing.T) {
 	runtime.GC()
 	if app.Value() != nil {
 		t.Error("the App is still reachable after its command has ended")
+	}
+}
+
+func TestCompletionOffersPathsExactlyWhereOneIsMeant(t *testing.T) {
+	offersPaths := func(line string) bool {
+		args := append(strings.Fields("__completeNoDesc "+line), "")
+		_, out, _ := clitest.Run(nil, "", nil, args...)
+		return strings.HasSuffix(out, ":0\n")
+	}
+	for _, line := range []string{
+		"backup", "backup verify", "backup list", "backup prune", "backup keygen", "backup redact", "backup redact old",
+		"restore", "repair", "webhook", "account import", "file-transfer", "restore old --to",
+	} {
+		require.True(t, offersPaths(line), line)
+	}
+	for _, line := range []string{"", "transfer", "transfer 1", "balance", "account", "status", "backup verify old"} {
+		require.False(t, offersPaths(line), line)
 	}
 }
