@@ -85,6 +85,8 @@ type Options struct {
 	// MaxStateBytes is how much memory accounts and holds may take before this server, as leader,
 	// refuses new ones. 0: there is no limit.
 	MaxStateBytes uint64
+	// MaxHoldStateBytes replaces MaxStateBytes for new holds, if it is higher.
+	MaxHoldStateBytes uint64
 }
 
 func (o *Options) preferredLeader(t *shard.Topology, id shard.ID) shard.ServerID {
@@ -194,8 +196,9 @@ func (n *node) serverOptions(ctx context.Context) eventloop.Options {
 			PreferredLeader:  n.o.preferredLeader,
 			MoreStatus:       n.describe, Unsent: n.net.Unsent, Search: n.search.index,
 			Limits: replica.Limits{
-				Prepared: n.o.MaxPrepared, StateBytes: n.o.MaxStateBytes, SilentTicks: int(n.o.SilentAfter / tickInterval),
-				ScanBudget: m.SumRows,
+				Prepared: n.o.MaxPrepared, StateBytes: n.o.MaxStateBytes, HoldStateBytes: n.o.MaxHoldStateBytes,
+				SilentTicks: int(n.o.SilentAfter / tickInterval),
+				ScanBudget:  m.SumRows,
 			},
 		},
 	}

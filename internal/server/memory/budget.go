@@ -57,7 +57,7 @@ func ServersOnHost(t *shard.Topology, me shard.Server) int {
 // Limit lends the id filter what accounts and holds have not used of their half of the memory. An
 // eighth of the memory fits beside them even when they have used all of it.
 func (b *Budget) Limit(stateBytes uint64) int64 {
-	unused := b.ownBytes/2 - int64(stateBytes) - cacheBytes
+	unused := int64(stateLimit(uint64(b.ownBytes))) - int64(stateBytes) - cacheBytes
 	return max(unused, b.ownBytes/8, leastFilterBytes)
 }
 

@@ -22,6 +22,23 @@ func gcPercent(liveBytes uint64) int {
 	return int(min(max(percent, leastGCPercent), defaultGCPercent))
 }
 
+// leastSharedGCPercent is the least headroom that a share of a cgroup causes. A small heap needs more
+// than leastGCPercent, or collections would slow down payments.
+const leastSharedGCPercent = 50
+
+// sharedGCPercent returns the headroomRule of a server whose heap should stay within three quarters of
+// its share of a cgroup. shareBytes is 0 if it shares none. The collector's memory limit is not used
+// for this, because the collector would never rest once the live data had reached it.
+func sharedGCPercent(shareBytes uint64) headroomRule {
+	if shareBytes == 0 {
+		return gcPercent
+	}
+	return func(liveBytes uint64) int {
+		percent := int(75*shareBytes/max(1, liveBytes)) - 100
+		return min(max(percent, leastSharedGCPercent), gcPercent(liveBytes))
+	}
+}
+
 // The client server of a small bank has the opposite problem: with little live data, it would
 // collect after every few hundred requests. So its heap may grow to clientHeapBytes, by up to
 // mostGCPercent.

@@ -19,23 +19,21 @@ type Sharing struct {
 
 // Limits are the limits that follow from a server's memory.
 type Limits struct {
-	Prepared    int    // prepared transfers; 0 means the default
-	StateBytes  uint64 // accounts and holds; 0 means no limit
-	SearchBytes int64  // the search index; 0 means the default
-	Filter      *Budget
+	Prepared int // prepared transfers; 0 means the default
+	// StateBytes is how much accounts and holds may take before new accounts are refused, and
+	// HoldStateBytes before new holds are. 0 means no limit.
+	StateBytes, HoldStateBytes uint64
+	SearchBytes                int64 // the search index; 0 means the default
+	Filter                     *Budget
 }
 
 // ConfigureServer sets up the garbage collector for a server, and returns that server's limits.
 func ConfigureServer(s Sharing) Limits {
-	limit := Limit()
-	filter := applyBudget(limit, s)
-	setHeadroom(gcPercent)
-	return Limits{
-		Prepared:    preparedLimit(limit),
-		StateBytes:  stateLimit(limit),
-		SearchBytes: searchMemory(limit),
-		Filter:      filter,
-	}
+	b := readBounds()
+	limits := b.serverLimits(s)
+	limits.Filter = applyBudget(b.process(), s)
+	setHeadroom(sharedGCPercent(b.share(s)))
+	return limits
 }
 
 // ConfigureClientServer sets up the garbage collector for a client server.
@@ -43,26 +41,55 @@ func ConfigureClientServer() { setHeadroom(clientGCPercent) }
 
 // Limit returns the smallest memory limit, in bytes, that Linux sets for this process, for its
 // cgroup or for an ancestor of that. It returns 0 if none is known.
-func Limit() uint64 {
-	cgroup, _ := memlimit.FromCgroup()          // 0 without a limit, and on other systems
+func Limit() uint64 { return readBounds().process() }
+
+// bounds are the amounts of memory, in bytes, that this process cannot exceed. Each is 0 if there is
+// none, or if it is not known.
+type bounds struct {
+	cgroup  uint64
+	data    uint64 // ulimit -d, which each process has for itself
+	machine uint64
+}
+
+func readBounds() (b bounds) {
+	b.cgroup, _ = memlimit.FromCgroup()
+	b.machine, _ = memlimit.FromSystem()
 	text, _ := os.ReadFile("/proc/self/limits") // other systems have no such file
-	var data uint64
 	if m := regexp.MustCompile(`Max data size +(\d+)`).FindSubmatch(text); m != nil {
-		data, _ = strconv.ParseUint(string(m[1]), 10, 64)
+		b.data, _ = strconv.ParseUint(string(m[1]), 10, 64)
 	}
-	return lowerLimit(cgroup, data)
+	return b
+}
+
+func (b bounds) process() uint64 { return lowerLimit(b.cgroup, b.data) }
+
+// share returns a server's part of a cgroup that it shares with other servers, and otherwise 0.
+// Their supervisor gets a part too, because it is the client server.
+func (b bounds) share(s Sharing) uint64 {
+	if !s.Supervised || s.Servers == 1 {
+		return 0
+	}
+	return b.cgroup / uint64(s.Servers+1)
+}
+
+// serverLimits applies a server's share to what grows permanently. The limits of payments ignore the
+// share, so that a bank that has outgrown it still pays.
+func (b bounds) serverLimits(s Sharing) Limits {
+	own := lowerLimit(b.process(), b.share(s))
+	return Limits{
+		Prepared:       preparedLimit(b.process()),
+		StateBytes:     stateLimit(lowerLimit(own, b.machine)),
+		HoldStateBytes: stateLimit(lowerLimit(b.process(), b.machine)),
+		SearchBytes:    searchMemory(own),
+	}
 }
 
 // lowerLimit returns the lower of two limits, where 0 means none.
 func lowerLimit(a, b uint64) uint64 { return min(cmp.Or(a, b), cmp.Or(b, a)) }
 
-// stateLimit returns how much memory a server's accounts and holds may take: half of its memory
-// limit or of the machine's memory, whichever is less. The rest is for prepared transfers, caches and
-// requests. It returns 0 if neither is known.
-func stateLimit(limit uint64) uint64 {
-	machine, _ := memlimit.FromSystem() // 0 if it is not known
-	return lowerLimit(limit, machine) / 2
-}
+// stateLimit returns how much of a server's memory its accounts and holds may take. The rest is for
+// prepared transfers, caches and requests.
+func stateLimit(memoryBytes uint64) uint64 { return memoryBytes / 2 }
 
 // preparedLimit returns how many prepared transfers a server with a memory limit may accept, or 0
 // if the default fits. Prepared transfers pile up while another cluster is down, and must not make

@@ -51,7 +51,7 @@ func (g *growth) admitChange(r *Replica, c ledger.Change) bool {
 // admitOperation is like admitChange, for an operation. A hold whose id is known is always
 // admitted.
 func (g *growth) admitOperation(r *Replica, op ledger.Operation) bool {
-	limit := r.options.Limits.StateBytes
+	limit := max(r.options.Limits.StateBytes, r.options.Limits.HoldStateBytes)
 	if !op.PlacesHold() || limit == 0 {
 		return true
 	}

@@ -94,3 +94,14 @@ func TestNewHoldsAreRefusedAtTheMemoryLimit(t *testing.T) {
 	require.Equal(t, "y", place(4), "the refused id after a release")
 	b.wantConsistent()
 }
+
+func TestBankAboveItsShareStillPlacesHolds(t *testing.T) {
+	// Only the higher limit has room, for two holds.
+	b, leader := bankWithMemory(t, 2*ledger.HoldBytes)
+	leader.options.Limits.HoldStateBytes = leader.options.Limits.StateBytes
+	leader.options.Limits.StateBytes = 1
+
+	hold := ledger.Transfer{ID: id(1), Kind: ledger.KindHold, Debit: 1, Credit: 2, Amount: ledger.Units(1), UserData: ledger.MaxHoldEnd}
+	require.Equal(t, "y", codes(t, b.transfer(hold.Record())))
+	require.Equal(t, "n", codes(t, b.ask(leader.options.Server, &wire.ChangeRequest{Changes: openings(leader, 1)})))
+}

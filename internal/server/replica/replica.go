@@ -31,6 +31,8 @@ type Limits struct {
 	// StateBytes limits the ledger.Footprint. The leader proposes no new accounts or holds that
 	// would exceed it. 0 means no limit.
 	StateBytes uint64
+	// HoldStateBytes replaces StateBytes for new holds, if it is higher.
+	HoldStateBytes uint64
 	// CutRows is how many rows may follow an audit's cut before it is too old to collect. The
 	// default is 1,048,576.
 	CutRows uint64

@@ -151,6 +151,7 @@ func runServer(ctx context.Context, a *app.App, s serverArgs) error {
 	limits := memory.ConfigureServer(memory.Sharing{Servers: memory.ServersOnHost(a.Topology, me), Supervised: s.ExitWithStdin})
 	s.MaxPrepared = limits.Prepared
 	s.MaxStateBytes = limits.StateBytes
+	s.MaxHoldStateBytes = limits.HoldStateBytes
 	s.Storage.SearchBytes = limits.SearchBytes
 	s.Storage.FilterBudget = limits.Filter
 	if s.SilentAfter <= 0 {
