@@ -3,6 +3,7 @@ package scenes
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"raftbank/internal/server/trace"
 	"raftbank/internal/text/human"
@@ -47,9 +48,28 @@ func (n *narrator) request(e *event, step *Step) (label, sentence string) {
 	return label, sentence
 }
 
-var refusalMeanings = map[string]string{
-	"NOT_LEADER": "it is not the leader, so the request must go to another server",
-	"LOST":       "it has lost its leadership, and cannot tell whether the entry will commit. A retry under the same id is safe",
+// refusal describes a reply with which a server declines a request. Its label is about the server,
+// and is in lower case, so that it cannot be mistaken for a vote or for the transfer's outcome.
+func (n *narrator) refusal(e *event) (label, sentence string) {
+	label = human.Words(strings.ToLower(e.Refusal))
+	to := names(e.Peer)
+	remark := ""
+	switch {
+	case e.Refusal == "LOST":
+		label = "no longer leader"
+		sentence = says(e, "tells %s that it is no longer the leader, and does not know what became of its own entry.", to)
+		remark = " A retry under the same id is safe."
+	case e.Refusal != "NOT_LEADER":
+		sentence = says(e, "cannot take the request of %s at the moment. That is not a vote.", to)
+	case e.Message == trace.Inquire || e.Message == trace.Poison:
+		sentence = says(e, "has no vote in its log. Any server can report a vote, but only the leader can be sure that there is none.")
+	default:
+		sentence = says(e, "tells %s that it is not the leader, so the request must go to another server.", to)
+	}
+	if b := n.votes[e.Transfers[0].ID]; e.Count == 1 && b != nil && b.outcome != "" {
+		remark = fmt.Sprintf(" The transfer is already %s, and this reply does not change that.", b.outcome)
+	}
+	return label, sentence + remark
 }
 
 // reply describes the reply to a request about transfers.
@@ -57,12 +77,8 @@ func (n *narrator) reply(e *event) (label, sentence string) {
 	t := e.Transfers[0]
 	to, cluster := names(e.Peer), n.cluster(e.Server)
 	switch {
-	case e.Refusal == "NOT_LEADER" && (e.Message == trace.Inquire || e.Message == trace.Poison):
-		return e.Refusal, says(e, "has no vote in its log. Any server can report a vote, but only the leader can be sure that there is none.")
-	case refusalMeanings[e.Refusal] != "":
-		return e.Refusal, says(e, "tells %s that %s.", to, refusalMeanings[e.Refusal])
 	case e.Refusal != "":
-		return e.Refusal, says(e, "cannot take the request of %s at the moment. That is not a vote.", to)
+		return n.refusal(e)
 	case e.Count > 1:
 		return "results", says(e, "sends %s results for its batch of %d transfers.", to, e.Count)
 	case t.Repeated && t.State == "prepared":
@@ -121,7 +137,6 @@ func (n *narrator) singleEffect(e *event) string {
 	return ""
 }
 
-// batchEffect names the transfer of each kind of result, or counts them if there are several.
 // sideOf says what the vote and the outcome of a transfer do on the cluster that recorded e.
 func sideOf(e *event, t trace.Transfer) (vote, outcome string) {
 	has := func(number uint64) bool {
@@ -136,6 +151,7 @@ func sideOf(e *event, t trace.Transfer) (vote, outcome string) {
 	return "marks the amount as pending", ""
 }
 
+// batchEffect names the transfer of each kind of result, or counts them if there are several.
 func (n *narrator) batchEffect(e *event) string {
 	var actions []string
 	transfers := map[string][]trace.Transfer{}
@@ -216,6 +232,7 @@ type ballots map[string]*ballot
 type ballot struct {
 	yes     []string // the clusters that have voted yes
 	decided bool
+	outcome string // "committed" or "aborted", if the deciding result is in the record
 }
 
 // count adds the results that a server of a cluster has applied, and returns a step for each transfer
@@ -226,7 +243,11 @@ func (all ballots) count(cluster string, e *event) (decisions []*Step) {
 			all[t.ID] = &ballot{}
 		}
 		outcome, sentence := all[t.ID].add(cluster, t)
-		if outcome == "" || e.Count > len(e.Transfers) {
+		if outcome == "" {
+			continue
+		}
+		all[t.ID].outcome = outcome
+		if e.Count > len(e.Transfers) {
 			continue
 		}
 		subject := "transfer"

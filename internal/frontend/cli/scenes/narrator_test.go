@@ -1,6 +1,7 @@
 package scenes
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -59,4 +60,67 @@ func TestSceneOfATransferOutlastsItsRetry(t *testing.T) {
 		s.want(1, "PREPARE to [1]; PREPARE again to [1]; commits 2")
 		require.Contains(s.t, s.scene(2).Steps[1].Sentence, "That completes the first request")
 	})
+}
+
+// refusal returns server 1's refusal of the client's transfer x.
+func refusal(status string) trace.Event {
+	return trace.Event{
+		Server: 1, Kind: trace.Sent, Count: 1, Transfers: []trace.Transfer{{ID: "x"}},
+		Envelope: trace.Envelope{Message: trace.TransferRequest, Reply: true, Refusal: status},
+	}
+}
+
+func TestRefusalsDoNotLookLikeOutcomes(t *testing.T) {
+	onStage(t, func(s *stage) {
+		s.Begin(Action{})()
+		s.add(refusal("LOST"))
+		s.add(refusal("NOT_LEADER"))
+		s.add(refusal("NOT_READY"))
+
+		s.want(1, "no longer leader to [0]; not leader to [0]; not ready to [0]")
+		require.Contains(s.t, s.scene(1).Steps[0].Sentence, "A retry under the same id is safe.")
+	})
+}
+
+func TestLateRefusalSaysThatTheOutcomeStands(t *testing.T) {
+	for _, outcome := range []string{"committed", "aborted"} {
+		onStage(t, func(s *stage) {
+			// The new leader decides the transfer before the old one answers.
+			s.Begin(Action{})()
+			s.add(commitEvent(2, 1, result("intra", outcome)))
+			s.add(refusal("LOST"))
+
+			sentence := s.scene(1).Steps[2].Sentence
+			require.Contains(s.t, sentence, "The transfer is already "+outcome+", and this reply does not change that.")
+			require.NotContains(s.t, sentence, "retry")
+		})
+	}
+}
+
+func TestHiddenPartOfATermIsMentionedOnlyIfItIsTheCause(t *testing.T) {
+	for name, c := range map[string]struct {
+		newer     trace.State
+		mentioned bool
+	}{
+		"after an election": {trace.State{Role: "follower", Term: 2, WholeTerm: 1<<24 + 2}, false},
+		"after a restart":   {trace.State{Role: "follower", Term: 1, WholeTerm: 5<<24 + 1}, true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			onStage(t, func(s *stage) {
+				s.add(trace.Event{Server: 1, Kind: trace.Changed, State: trace.State{Role: "leader", Term: 1, WholeTerm: 1<<24 + 1}})
+
+				// Server 2 has a newer term, and server 1 learns of it.
+				s.Begin(Action{})()
+				no := trace.Envelope{Message: trace.PreVote, Peer: 1, Reply: true, Refusal: "rejected"}
+				s.add(trace.Event{Server: 2, Kind: trace.Sent, State: c.newer, Envelope: no})
+				s.add(trace.Event{Server: 1, Kind: trace.Changed, State: c.newer, TermRose: true})
+
+				steps := s.scene(1).Steps
+				require.Len(s.t, steps, 2)
+				for _, step := range steps {
+					require.Equal(s.t, c.mentioned, strings.Contains(step.Sentence, "hidden part"), step.Sentence)
+				}
+			})
+		})
+	}
 }

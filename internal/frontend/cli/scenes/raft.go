@@ -10,9 +10,14 @@ import (
 
 // This file describes elections and replication.
 
-// restartNote explains why terms can differ although the page shows the same number; see
-// raftgroup.Elections.
-const restartNote = " (Terms also have a hidden part, which a restarted server raises unless both others already follow a leader.)"
+// hiddenTermNote explains why one state has a newer term than another, if the numbers on the page do
+// not show that; see raftgroup.Elections. Otherwise it returns "".
+func hiddenTermNote(newer, older Server) string {
+	if newer.wholeTerm <= older.wholeTerm || newer.Term > older.Term {
+		return ""
+	}
+	return " (Terms also have a hidden part, which a starting server has raised.)"
+}
 
 func (n *narrator) started(e *event) *Step {
 	s := n.state[e.Server]
@@ -33,7 +38,7 @@ func (n *narrator) changed(e *event) *Step {
 	case n.before.Role != "leader":
 		return nil
 	case e.TermRose:
-		return note(e, "steps down", "sees a newer term, and steps down."+restartNote)
+		return note(e, "steps down", "sees a newer term, and steps down.%s", hiddenTermNote(n.state[e.Server], n.before))
 	}
 	step := note(e, "steps down", "has not heard from a majority for an election timeout, and steps down.")
 	step.topic = isolationTopic
@@ -84,7 +89,7 @@ func (n *narrator) wrote(e *event) *Step {
 	}
 	s := spanOf(e.Index, replaced)
 	step := note(e, "overwrites "+s.short(), "discards its %s of term %d, because the leader's log differs there. "+
-		"It was never committed, so no client was told of a result that is now lost.", s.withContent(replaced), replaced[0].Term)
+		"It was never committed, so it moved no money, and no client was told that it had.", s.withContent(replaced), replaced[0].Term)
 	step.topic = overwriteTopic
 	return step
 }
@@ -136,7 +141,8 @@ func (n *narrator) vote(e *event) (label, sentence string) {
 	case e.Message == trace.PreVote && e.Refusal == "":
 		return "pre-vote: yes", says(e, "would vote for server %d: it has no leader either, and its own log is not newer.", e.Peer)
 	case e.Message == trace.PreVote:
-		return "pre-vote: no", says(e, "would not vote for server %d, because its own log or term is newer."+restartNote, e.Peer)
+		hidden := hiddenTermNote(n.state[e.Server], n.state[e.Peer])
+		return "pre-vote: no", says(e, "would not vote for server %d, because its own log or term is newer.%s", e.Peer, hidden)
 	case e.Refusal == "":
 		return "vote: yes", says(e, "gives its only vote of term %s to server %d, after writing that to disk.", n.term(e), e.Peer)
 	}
