@@ -381,20 +381,6 @@ func TestIncompleteClosingDownloadIsAborted(t *testing.T) {
 	})
 }
 
-func TestDocsPageIsSelfContainedAndListsEveryCode(t *testing.T) {
-	_, page, _ := send(t, newAPI(newBank(t)), request("GET", "/docs", ""))
-	for _, bad := range []string{"<script", "<link", "<img", "@import", "url(", "https:", "http:"} {
-		if strings.Contains(page, bad) {
-			t.Errorf("the page has %s", bad)
-		}
-	}
-	for _, want := range append(errcode.Codes(), "/v1/accounts/{account}/entries", "parts[].amount", "/v1/batches", "1 to 64 letters") {
-		if !strings.Contains(strings.ToLower(page), strings.ToLower(want)) {
-			t.Errorf("the page lacks %s", want)
-		}
-	}
-}
-
 // A retry must get the same response, and a different transfer with the same id must get 409.
 func TestTransfersAndHoldsThroughARealClient(t *testing.T) {
 	c := clienttest.Open(t)

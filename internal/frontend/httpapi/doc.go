@@ -18,7 +18,7 @@
 //     (memory.go).
 //
 // To add a route: register it with route, give it a right (access.go), a tag and an example
-// (examples.go), and name its types (schemas.go). Fields with the usual names get their patterns,
+// (examples.txt), and name its types (schemas.go). Fields with the usual names get their patterns,
 // values and descriptions from fields.go. It returns one JSON value; a list takes after and limit
 // and returns next. Then run "go test ./internal/frontend/httpapi -run OpenAPI -rewrite", which names what
 // is missing and updates docs/openapi.json, and call the route in both drivers of lab/suites/clients.

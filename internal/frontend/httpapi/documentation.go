@@ -3,7 +3,9 @@ package httpapi
 import (
 	"bytes"
 	"cmp"
+	"crypto/sha256"
 	_ "embed"
+	"encoding/base64"
 	"encoding/json"
 	"fmt"
 	"html/template"
@@ -21,6 +23,12 @@ import (
 //go:embed docs.html
 var docsText string
 
+//go:embed docs.css
+var docsStyle string
+
+//go:embed docs.js
+var docsScript string
+
 var docsPage = template.Must(template.New("docs").Parse(docsText))
 
 // documented is one operation on the documentation page.
@@ -28,7 +36,7 @@ type documented struct {
 	*huma.Operation
 	Right             right
 	Sent, Answer      []field
-	Request, Response string // the bodies in the operation's example
+	Command, Response string // the operation's example
 }
 
 // field is a parameter, or a field of a request or response.
@@ -37,20 +45,7 @@ type field struct{ Name, Type, Doc string }
 // document adds the routes that serve the OpenAPI document and its HTML page.
 func (a *API) document(api huma.API) {
 	doc := api.OpenAPI()
-	schemas := doc.Components.Schemas
-	var list []documented
-	for _, op := range a.describe(doc) {
-		x := examples[op.OperationID]
-		d := documented{Operation: op, Right: rights[op.Method+" "+op.Path], Answer: contentFields(schemas, op.Responses["200"].Content, false),
-			Request: indented(x.request), Response: indented(x.response)}
-		for _, in := range op.Parameters {
-			d.Sent = append(d.Sent, field{in.Name, in.In, in.Description + bounds(in.Schema, in.Required && in.In != "path")})
-		}
-		if op.RequestBody != nil {
-			d.Sent = append(d.Sent, contentFields(schemas, op.RequestBody.Content, true)...)
-		}
-		list = append(list, d)
-	}
+	operations := a.describe(doc)
 	// Rendering takes most of the time of New, and few processes are ever asked for either document.
 	text := sync.OnceValue(func() []byte {
 		text, err := json.Marshal(doc)
@@ -59,36 +54,71 @@ func (a *API) document(api huma.API) {
 		}
 		return text
 	})
-	page := sync.OnceValue(func() []byte {
-		var page bytes.Buffer
-		problems := map[string]errcode.Row{}
-		for _, code := range errcode.Codes() {
-			problems[code] = errcode.Of(code)
-		}
-		err := docsPage.Execute(&page, map[string]any{"Info": doc.Info, "Requests": list, "Problems": problems, "Open": a.verify == nil})
-		if err != nil {
-			panic("httpapi: the page of the documentation: " + err.Error())
-		}
-		return page.Bytes()
-	})
+	page := sync.OnceValue(func() []byte { return renderDocs(operations, doc.Components.Schemas, a.verify != nil) })
+	// The page shares its origin with the console, so it may run no other script and send no request.
+	policy := fmt.Sprintf("default-src 'none'; script-src %s; style-src %s; base-uri 'none'; form-action 'none'",
+		hashSource(docsScript), hashSource(docsStyle))
 	a.HandleFunc("GET /v1/openapi.json", func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("Content-Type", "application/json")
 		_, _ = w.Write(text())
 	})
 	a.HandleFunc("GET /docs", func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("Content-Type", "text/html; charset=utf-8")
-		w.Header().Set("Content-Security-Policy", "default-src 'none'; style-src 'unsafe-inline'")
+		w.Header().Set("Content-Security-Policy", policy)
 		_, _ = w.Write(page())
 	})
 }
 
-// indented formats an example for people. A stream stays as it is.
-func indented(text string) string {
-	var out bytes.Buffer
-	if strings.HasSuffix(text, "\n") || json.Indent(&out, []byte(text), "", "  ") != nil {
-		return text
+// hashSource returns what a Content-Security-Policy needs to allow an inline script or style.
+func hashSource(text string) string {
+	sum := sha256.Sum256([]byte(text))
+	return "'sha256-" + base64.StdEncoding.EncodeToString(sum[:]) + "'"
+}
+
+// renderDocs returns the documentation page, which has the operations in the order of their examples.
+func renderDocs(operations map[string]*huma.Operation, schemas huma.Registry, protected bool) []byte {
+	var setup []string
+	byTag := map[string][]documented{}
+	for _, x := range examples {
+		if x.tag == setupTag {
+			setup = append(setup, x.command(protected))
+			continue
+		}
+		op := operations[x.operation]
+		byTag[x.tag] = append(byTag[x.tag], documented{
+			Operation: op,
+			Right:     rights[op.Method+" "+op.Path],
+			Sent:      requestFields(schemas, op),
+			Answer:    contentFields(schemas, op.Responses["200"].Content, false),
+			Command:   x.command(protected),
+			Response:  indented(x.response, ""),
+		})
 	}
-	return out.String()
+	problems := map[string]errcode.Row{}
+	for _, code := range errcode.Codes() {
+		problems[code] = errcode.Of(code)
+	}
+	var page bytes.Buffer
+	err := docsPage.Execute(&page, map[string]any{
+		"About": about, "Protected": protected, "Setup": strings.Join(setup, "\n\n"),
+		"Tags": tags, "Operations": byTag, "Problems": problems,
+		"Style": template.CSS(docsStyle), "Script": template.JS(docsScript),
+	})
+	if err != nil {
+		panic("httpapi: the page of the documentation: " + err.Error())
+	}
+	return page.Bytes()
+}
+
+// requestFields lists an operation's parameters, and then the fields of its body.
+func requestFields(schemas huma.Registry, op *huma.Operation) (list []field) {
+	for _, in := range op.Parameters {
+		list = append(list, field{in.Name, in.In, in.Description + bounds(in.Schema, in.Required && in.In != "path")})
+	}
+	if op.RequestBody != nil {
+		list = append(list, contentFields(schemas, op.RequestBody.Content, true)...)
+	}
+	return list
 }
 
 func contentFields(schemas huma.Registry, content map[string]*huma.MediaType, sent bool) []field {

@@ -34,8 +34,8 @@ var tags = []*huma.Tag{
 }
 
 // describe completes the OpenAPI document that the library has derived from the routes, and returns
-// its operations in the order of the tags. It does not change what is validated.
-func (a *API) describe(doc *huma.OpenAPI) (list []*huma.Operation) {
+// its operations by id. It does not change what is validated.
+func (a *API) describe(doc *huma.OpenAPI) map[string]*huma.Operation {
 	doc.Info.Description = about
 	doc.Info.License = &huma.License{Name: "Apache-2.0", Identifier: "Apache-2.0"}
 	doc.Servers = []*huma.Server{{URL: "..", Description: "The client server that serves this document, under any path prefix."}}
@@ -43,6 +43,7 @@ func (a *API) describe(doc *huma.OpenAPI) (list []*huma.Operation) {
 	doc.Components.SecuritySchemes = map[string]*huma.SecurityScheme{bearer: {Type: "http", Scheme: "bearer", BearerFormat: "JWT",
 		Description: "A token created with 'raftbank token create'. An open bank does not use tokens."}}
 	describeSchemas(doc.Components.Schemas)
+	byID := map[string]*huma.Operation{}
 	for _, path := range slices.Sorted(maps.Keys(doc.Paths)) {
 		p := doc.Paths[path]
 		for _, op := range []*huma.Operation{p.Put, p.Post, p.Get, p.Patch, p.Delete} {
@@ -58,14 +59,10 @@ func (a *API) describe(doc *huma.OpenAPI) (list []*huma.Operation) {
 			describeParameters(op)
 			addExample(op)
 			documentExport(op)
-			list = append(list, op)
+			byID[op.OperationID] = op
 		}
 	}
-	place := func(op *huma.Operation) int {
-		return slices.IndexFunc(tags, func(t *huma.Tag) bool { return slices.Contains(op.Tags, t.Name) })
-	}
-	slices.SortStableFunc(list, func(a, b *huma.Operation) int { return place(a) - place(b) })
-	return list
+	return byID
 }
 
 func describeParameters(op *huma.Operation) {
@@ -88,13 +85,14 @@ func describeParameters(op *huma.Operation) {
 
 // addExample gives an operation its tag and its example.
 func addExample(op *huma.Operation) {
-	x, ok := examples[op.OperationID]
-	if !ok {
+	i := exampleIndex(op.OperationID)
+	if i < 0 {
 		return // TestOpenAPIConventions reports it
 	}
+	x := examples[i]
 	op.Tags = []string{x.tag}
 	if op.RequestBody != nil {
-		op.RequestBody.Content[jsonContentType].Example = json.RawMessage(x.request)
+		op.RequestBody.Content[jsonContentType].Example = json.RawMessage(x.body)
 	}
 	for kind, m := range op.Responses["200"].Content {
 		if kind == jsonContentType {

@@ -22,7 +22,7 @@ import (
 	"raftbank/internal/core/shard"
 )
 
-var rewrite = flag.Bool("rewrite", false, "rewrite docs/openapi.json")
+var rewrite = flag.Bool("rewrite", false, "rewrite the generated files of the tests that run")
 
 // object is a JSON object of the OpenAPI document.
 type object map[string]any
@@ -88,20 +88,24 @@ func TestOpenAPIConventions(t *testing.T) {
 	doc := servedDocument(t)
 	ops, schemas := operations(doc), doc.at("components", "schemas")
 
-	// Every entry of examples.go has an operation and a known tag.
-	for id, x := range examples {
+	// Every entry of examples.txt has an operation and a known tag.
+	for _, x := range examples {
+		if x.tag == setupTag {
+			continue
+		}
+		id := x.operation
 		require.NotNil(t, ops[id], "%s, %q", id, x.tag)
 		require.Contains(t, jsonText(t, doc["tags"]), `"name":"`+x.tag+`"`, "%s, %q", id, x.tag)
 	}
 
 	// Every operation has its texts, examples and the common responses.
 	for id, op := range ops {
-		require.NotNil(t, op["tags"], "%s needs an entry in examples.go", id)
+		require.NotNil(t, op["tags"], "%s needs an entry in examples.txt", id)
 		require.NotNil(t, op["summary"], "%s needs a summary", id)
 		require.NotNil(t, op["description"], "%s needs a description", id)
 		content := op.at("responses", "200", "content")
 		plain := len(content) == 1 && content[jsonContentType] != nil
-		require.NotEqual(t, examples[id].tag == "streams", plain, "%s must either return only JSON, or have the tag streams", id)
+		require.NotEqual(t, examples[exampleIndex(id)].tag == "streams", plain, "%s must either return only JSON, or have the tag streams", id)
 		for _, m := range []object{content.at(jsonContentType), op.at("requestBody", "content", jsonContentType)} {
 			if m != nil {
 				checkExample(t, schemas, m.at("schema"), m["example"], id)
@@ -193,7 +197,7 @@ func checkExample(t *testing.T, schemas, s object, value any, at string) {
 			}
 		}
 	case float64:
-		if v != math.Trunc(v) {
+		if v != math.Trunc(v) || s["type"] == "number" {
 			kind = "number"
 		}
 	case bool:
