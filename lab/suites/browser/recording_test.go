@@ -13,8 +13,11 @@ import (
 	"testing"
 
 	"github.com/chromedp/chromedp"
+	"github.com/chromedp/chromedp/kb"
 	"github.com/stretchr/testify/require"
 )
+
+const recordingOfTheDocs = "../../../docs/recording.html"
 
 var recordingFile = flag.String("recording", "", "write a recording of the five scenes to `FILE`")
 
@@ -51,7 +54,7 @@ func testSavedRecording(p *page, b *bank) {
 
 // testRecordingOfTheDocs replays every step of docs/recording.html from the disk.
 func testRecordingOfTheDocs(p *page) {
-	p.open("../../../docs/recording.html")
+	p.open(recordingOfTheDocs)
 	p.use(laptops[1])
 	for _, scene := range []struct{ topic, sentence, accounts string }{
 		{"Two-phase commit", "The transfer is committed at this moment", "1 on C1 moved 8 0 0 8 1001 on C2 moved 12 0 0 12"},
@@ -73,6 +76,42 @@ func testRecordingOfTheDocs(p *page) {
 	// A reload keeps the place, and the page has loaded nothing.
 	p.keepsPlace()
 	require.Empty(p.t, evaluate[[]string](p, `performance.getEntriesByType("resource").map((entry) => entry.name)`))
+}
+
+func TestLanesMarkTheLeaders(t *testing.T) {
+	p := browse(t, "about:blank")
+	p.open(recordingOfTheDocs)
+	const marked = `probe.names(".names .leader").map((name) => name.at(-1))`
+	const subject = `/Server (\d)/.exec(document.querySelector(".sentence").textContent)[1]`
+
+	// Each of a transfer's two clusters has one leader throughout.
+	p.chooseScene("Two-phase commit")
+	require.Len(t, evaluate[[]string](p, marked), 2)
+	require.Equal(t, 2, evaluate[int](p, `new Set([...document.querySelectorAll(".lane.leader")].map((line) => line.getAttribute("x1"))).size`))
+
+	// A killed leader loses the mark, and the winner of the election gets it.
+	p.chooseScene("Election")
+	p.stepTo("is killed")
+	require.Empty(t, evaluate[[]string](p, marked))
+	p.stepTo("becomes leader")
+	require.Equal(t, []string{p.until(subject)}, evaluate[[]string](p, marked))
+}
+
+func TestPhoneShowsTheBalancesAtEveryStep(t *testing.T) {
+	p := browse(t, "about:blank")
+	p.use(screen{390, 700, "light"}) // what a phone's browser leaves for the page
+	p.open(recordingOfTheDocs)
+	p.chooseScene("Two-phase commit")
+	const outOfSight = `[...document.querySelectorAll(".balances :is(th, td), .sentence, [data-action=next]")].filter((element) => {
+		const { x, y, width, height } = element.getBoundingClientRect();
+		return !element.contains(document.elementFromPoint(x + width / 2, y + height / 2));
+	}).map((element) => element.textContent)`
+	steps := evaluate[int](p, `document.querySelectorAll(".step").length`)
+	require.Positive(t, steps)
+	for step := range steps {
+		p.keys(kb.ArrowRight)
+		require.Empty(t, evaluate[[]string](p, outOfSight), "step %d", step+1)
+	}
 }
 
 // open opens a file from the disk.

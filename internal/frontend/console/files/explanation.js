@@ -8,7 +8,7 @@ export function explanation() {
   return card("How to read this page", null, el("div", "questions",
     item("When is a log entry committed?", "Each cluster has one shard of the accounts, and keeps one Raft log. Its leader, which is elected for a numbered term, appends an entry and sends it " +
       "to the followers. An entry of the leader's term is committed once two of the three servers have it on disk, and so are all entries before it. " +
-      "Until then, a new leader may overwrite it."),
+      "Until then, a new leader may overwrite it. In the diagram, a server's lane is wide and blue while it acts as a leader."),
     item("When is a transfer committed?", "Within a cluster, a transfer commits with its log entry. Between clusters, the client coordinates two-phase commit: " +
       "PREPARE asks the payer's and the payee's cluster to vote, and the transfer is committed at the moment when both have committed a YES to their logs. " +
       "FINISH only tells them afterwards. Servers sign their votes, so that a client cannot forge one."),

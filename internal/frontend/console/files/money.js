@@ -19,7 +19,7 @@ export class Money {
     }
     const earlier = current > 1 ? scene.steps[current - 2].accounts : undefined;
     update(this.element, el("table", {},
-      columns([current ? "Account" : "At the end"], ["Balance", "n"], ["Reserved", "n"], ["Pending in", "n"], ["Available", "n wide"]),
+      columns([current ? "Account" : "At the end"], ["Balance", "n"], ["Reserved", "n"], ["Pending in", "n"], ["Available", "n"]),
       el("tbody", {}, accounts.map((account, i) => accountRow(account, earlier?.at(i)?.amounts)))));
   }
 }
@@ -40,6 +40,6 @@ function accountRow({ number, amounts, effect }, earlier) {
   if (!amounts) return el("tr", {}, name, el("td", { class: "soft", colspan: amountNames.length }, "not recorded at this step"));
   return el("tr", {}, name, amountNames.map((field) => {
     const changed = earlier !== undefined && earlier[field] !== amounts[field];
-    return el("td", field === "available" ? "n wide" : "n", changed ? el("mark", {}, amounts[field]) : amounts[field]);
+    return el("td", "n", changed ? el("mark", {}, amounts[field]) : amounts[field]);
   }));
 }

@@ -108,6 +108,8 @@ export class Player {
     this.#current = step;
     this.#draw();
     this.#onMove(step);
+    // The page scrolls once, and not with every step, which would move Next from under a finger.
+    if (step) this.#diagram.scrollIntoView({ block: "nearest" });
     this.#diagram.querySelector(".current")?.scrollIntoView({ block: "nearest", inline: "nearest" });
   }
 

@@ -15,16 +15,19 @@ const maxRowHeight = 24;
  * @param {api.Group[]} clusters
  * @param {number} current the number of the step to highlight, or 0
  */
-export function sequenceDiagram({ steps }, clusters, current) {
+export function sequenceDiagram({ before, steps }, clusters, current) {
+  const leaders = leadersAfterEach(steps, before);
   const lanes = lanesOf(steps, clusters);
   const rows = rowsOf(steps, lanes);
   const rowCount = Math.max(...rows) + 1.5;
   const rowHeight = Math.max(minRowHeight, Math.min(maxRowHeight, Math.floor(fittingHeight / rowCount)));
   /** @param {number} actor */
   const percent = (actor) => (100 * (lanes.indexOf(actor) + 0.5)) / lanes.length;
-  const names = lanes.map((n) => n === client
-    ? el("b", {}, "Client")
-    : el("b", {}, el("small", {}, `${clusters.find((c) => c.servers.includes(n))?.name ?? ""} `), `Server ${n}`));
+  const names = lanes.map((n) => laneName(n, clusters, leaders.at(current - 1)?.has(n) ?? false));
+  // A step's part of a lane reaches down to the next step.
+  const tops = [0, ...rows.slice(1).map((row) => (row + 1) * rowHeight), rowCount * rowHeight];
+  const leading = leaders.flatMap((servers, i) => lanes.filter((n) => servers.has(n)).map((n) =>
+    svg("line", { class: "lane leader", x1: `${percent(n)}%`, x2: `${percent(n)}%`, y1: tops[i], y2: tops[i + 1] })));
   const drawn = steps.map((step, i) => {
     const phase = !current || i + 1 < current ? "" : i + 1 === current ? "current" : "future";
     return svg("svg", { y: (rows[i] + 1) * rowHeight, height: 1, overflow: "visible" },
@@ -32,9 +35,35 @@ export function sequenceDiagram({ steps }, clusters, current) {
   });
   const diagram = el("div", {}, el("div", "names", names),
     svg("svg", { height: rowCount * rowHeight, "aria-hidden": "true" },
-      lanes.map((n) => svg("line", { class: "lane", x1: `${percent(n)}%`, x2: `${percent(n)}%`, y1: 0, y2: "100%" })), drawn));
+      lanes.map((n) => svg("line", { class: "lane", x1: `${percent(n)}%`, x2: `${percent(n)}%`, y1: 0, y2: "100%" })), leading, drawn));
   diagram.style.setProperty("--lanes", String(lanes.length));
   return diagram;
+}
+
+/**
+ * Returns the servers that act as leaders after each step. A cluster has two while its old leader
+ * does not know that it has been replaced.
+ * @param {api.SceneStep[]} steps
+ * @param {api.Replica[]} before
+ */
+function leadersAfterEach(steps, before) {
+  const states = new Map(before.map((s) => [s.server, s]));
+  return steps.map(({ changed }) => {
+    for (const state of changed) states.set(state.server, state);
+    const leaders = [...states.values()].filter((s) => s.role === "leader" && s.condition !== "killed");
+    return new Set(leaders.map((s) => s.server));
+  });
+}
+
+/**
+ * @param {number} actor
+ * @param {api.Group[]} clusters
+ * @param {boolean} leads
+ */
+function laneName(actor, clusters, leads) {
+  if (actor === client) return el("b", {}, "Client");
+  const cluster = clusters.find((c) => c.servers.includes(actor))?.name ?? "";
+  return el("b", { class: leads && "leader" }, el("small", {}, `${cluster} `), `${leads ? "Leader" : "Server"} ${actor}`);
 }
 
 /**
