@@ -168,7 +168,7 @@ func (c *Certificate) Host(listening string) string {
 	return listening
 }
 
-// ExpiryMetric exports when the certificate in use expires.
+// expiryMetric exports when the certificate in use expires.
 func (c *Certificate) expiryMetric() prometheus.Collector {
 	return prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 		Name: "raftbank_client_certificate_expiry_timestamp_seconds",

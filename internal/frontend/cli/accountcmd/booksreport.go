@@ -237,7 +237,7 @@ func (b booksCommands) group(ctx context.Context, args []string, f *reportFlags)
 	})
 }
 
-// EndList ends a list, and prints the command for its next page. That command needs no flags for
+// endList ends a list, and prints the command for its next page. That command needs no flags for
 // the period, which is encoded in the cursor.
 func (b booksCommands) endList(e *app.Export, next, command string, f *reportFlags) {
 	e.EndTable()

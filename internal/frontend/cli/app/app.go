@@ -49,21 +49,21 @@ type App struct {
 	RunCommand func(ctx context.Context, a *App, args []string) int
 
 	IDs         *ShownIDs
-	known       *bankDecimals                // cache of the running command; nil: the bank is not asked for decimal places
-	Screen      io.Writer                    // the original Out, which may be a terminal
-	streams     []*service.NonblockingWriter // the non-blocking Out and Err; nil before UnblockStreams
-	Interrupted func() bool                  // reports whether the user has interrupted the command
-	Hangups     *service.Hangups             // nil: this App does not handle SIGHUP
-	warnExpiry  *sync.Once                   // warns that the token expires soon; nil: no warning
-
-	missingNames *missingnames.List // of the running command; nil between commands
+	Screen      io.Writer        // the original Out, which may be a terminal
+	Interrupted func() bool      // reports whether the user has interrupted the command
+	Hangups     *service.Hangups // nil: this App does not handle SIGHUP
 
 	// Replaced in tests.
 	Connect func(clienthook.Hook, client.Options) (Backend, error)
 	Now     func() time.Time
+
+	known        *bankDecimals                // cache of the running command; nil: the bank is not asked for decimal places
+	streams      []*service.NonblockingWriter // the non-blocking Out and Err; nil before UnblockStreams
+	warnExpiry   *sync.Once                   // warns that the token expires soon; nil: no warning
+	missingNames *missingnames.List           // of the running command; nil between commands
 }
 
-// Backend is what the commands need of a client. connect returns one; tests wrap it.
+// Backend is what the commands need of a client. Connect returns one; tests wrap it.
 type Backend interface {
 	httpapi.Bank
 	Replicas(ctx context.Context, a client.Account) (client.Balance, error)

@@ -20,7 +20,7 @@ import (
 const ExportKnownAccounts = 1 << 16
 
 // Export prints a result page by page, in memory that does not grow with the result. In JSON it
-// prints the same value that answer would, with its lists written item by item.
+// prints the same value that Answer would, with its lists written item by item.
 type Export struct {
 	App     *App
 	Out     *bufio.Writer
@@ -80,7 +80,7 @@ func (a *App) markIncomplete() {
 	}
 }
 
-// AnswerList is answer for a list, which lacks rows if the command fails.
+// AnswerList is Answer for a list, which lacks rows if the command fails.
 func (a *App) AnswerList(v any, field **client.Error, err error, text func(w io.Writer)) error {
 	if err = a.Answer(v, field, err, text); err != nil {
 		a.markIncomplete()

@@ -11,7 +11,7 @@ import (
 	"raftbank/internal/text/human"
 )
 
-// Ask runs call with a client from open, and reports the cause if the call has to wait.
+// Ask runs call with a client from Open, and reports the cause if the call has to wait.
 func Ask[T any](ctx context.Context, a *App, call func(Backend) (T, error)) (T, error) {
 	var none T
 	c, done, err := a.Open(clienthook.Hook{})

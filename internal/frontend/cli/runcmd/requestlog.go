@@ -30,7 +30,7 @@ type requestLogArgs struct {
 	MiB int64  // 0: the default
 }
 
-// AddFlags defines the flags. byDefault describes the command's default.
+// addFlags defines the flags. byDefault describes the command's default.
 func (r *requestLogArgs) addFlags(f *pflag.FlagSet, byDefault string) {
 	f.StringVar(&r.To, "request-log", "", "log changing requests as JSON lines to `FILE`; - is stderr, off is nowhere (default: "+byDefault+")")
 	f.Int64Var(&r.MiB, "request-log-size", defaultRequestLogMiB, "keep about `MIB` of the request log, in 4 files, and as much again of its lines other than successful payments")

@@ -67,7 +67,7 @@ func prepareAccess(a *app.App, s startArgs) (*bankAccess, error) {
 	return access, nil
 }
 
-// OwnToken signs a token with all rights, which is never stored. It is "" for an open bank.
+// ownToken signs a token with all rights, which is never stored. It is "" for an open bank.
 func (b *bankAccess) ownToken() (string, error) { return b.ownTokenAt(time.Now()) }
 
 // renewing returns a function that supplies the token with which start uses the bank. The function
