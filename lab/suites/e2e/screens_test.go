@@ -30,7 +30,7 @@ func TestScreensAgreeWithThemselves(t *testing.T) {
 	if rows := regexp.MustCompile(`(?m)(leader|follower) .* 7 +7 +0 +0$`).FindAllString(o.Out, -1); len(rows) != 3*pairs {
 		t.Errorf("%d of %d replicas show the new balance\n%s", len(rows), 3*pairs, o)
 	}
-	if headers := slices.Compact(regexp.MustCompile(`(?m)^  index .*`).FindAllString(o.Out, -1)); len(headers) != 1 {
+	if headers := slices.Compact(regexp.MustCompile(`(?m)^  index .* outcome`).FindAllString(o.Out, -1)); len(headers) != 1 {
 		t.Errorf("the servers' tables have different layouts: %q", headers)
 	}
 	for _, word := range []string{"ignored", "skipped", "scrub"} {

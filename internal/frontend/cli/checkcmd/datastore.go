@@ -3,11 +3,8 @@ package checkcmd
 import (
 	"cmp"
 	"context"
-	"errors"
-	"fmt"
 	"slices"
-	"strconv"
-	"time"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -16,24 +13,54 @@ import (
 	"raftbank/internal/frontend/cli/app"
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/frontend/cli/output"
-	"raftbank/internal/frontend/lists"
-	"raftbank/internal/text/human"
+	"raftbank/internal/frontend/payfile"
 )
+
+// overviewRows is how many rows of each cluster the table format shows by default, so that three
+// clusters fit 50 lines.
+const overviewRows = 10
+
+// datastoreScope selects a server or a cluster. The zero value selects all servers.
+type datastoreScope struct{ server, cluster int }
+
+// parse reads the command's argument, such as 4 or C2.
+func (s *datastoreScope) parse(word string) error {
+	if s.server != 0 {
+		return exit.Usagef("%s and --server %d cannot be used together", word, s.server)
+	}
+	number := &s.server
+	digits, isCluster := strings.CutPrefix(strings.ToUpper(word), "C")
+	if isCluster {
+		number = &s.cluster
+	}
+	n, err := payfile.ParseServer(digits)
+	if err != nil {
+		return exit.Usagef("not a server number or cluster: %q", word).Hint("for example: raftbank datastore 4, or raftbank datastore C2")
+	}
+	*number = n
+	return nil
+}
 
 // NewDatastoreCmd builds the command datastore.
 func NewDatastoreCmd(a *app.App) *cobra.Command {
 	var q client.DatastoreQuery
-	var server int
+	var scope datastoreScope
 	var all bool
 	var cmd *cobra.Command
-	cmd = a.NewCommand("datastore", "Show the newest committed history rows on each server",
+	cmd = a.NewCommand("datastore [SERVER|CLUSTER]", "Show the newest committed history rows on each server",
 		"There is one row for each operation and for each change of its state, including transfers that were "+
 			"refused. The kinds of row are genesis, intra (a single-shard transfer), prepare, commit, abort, "+
 			"tombstone, hold, hold-end, open, set, erase and name (of a company account). "+
 			"A split adds split, handover and moved, and the new cluster also has the rows that its parent wrote before.\n\n"+
-			"Each server reports its own copy, so you can use this command to compare replicas. For an account "+
-			"statement, use \"raftbank history\".",
-		func(ctx context.Context, _ []string) error {
+			"Each server reports its own copy, and the table format compares them. It prints a cluster's rows once, with a column for "+
+			"each server: a check mark if it has the row, no if it is behind, down, or DIFFERS. For an account statement, use \"raftbank history\".",
+		func(ctx context.Context, args []string) error {
+			if len(args) > 0 {
+				if err := scope.parse(args[0]); err != nil {
+					return err
+				}
+			}
+			isOverview := a.Format == output.Table && scope == datastoreScope{} && q.ID == ""
 			switch {
 			case all && cmd.Flags().Changed("limit"):
 				return exit.Usagef("--all and --limit %d cannot be used together", q.Limit)
@@ -41,14 +68,16 @@ func NewDatastoreCmd(a *app.App) *cobra.Command {
 				q.Limit = 0
 			case q.Limit <= 0:
 				return exit.Usagef("--limit must be positive: %d", q.Limit).Hint("to show all rows, use --all")
+			case isOverview && !cmd.Flags().Changed("limit"):
+				q.Limit = overviewRows
 			}
-			return runDatastore(ctx, a, server, q)
+			return runDatastore(ctx, a, scope, q)
 		})
-	cmd.Example = "  raftbank datastore --server 3 --limit 10\n  raftbank datastore --id 01J9ZQ6X3K4M8N2P5R7T9V1W3Y"
+	cmd.Example = "  raftbank datastore C2\n  raftbank datastore --server 3 --limit 10\n  raftbank datastore --id 01J9ZQ6X3K4M8N2P5R7T9V1W3Y"
 	f := cmd.Flags()
-	f.IntVar(&server, "server", 0, "query only server `N` (default: all servers)")
+	f.IntVar(&scope.server, "server", 0, "query only server `N` (default: all servers)")
 	f.BoolVar(&all, "all", false, "show all rows")
-	f.IntVar(&q.Limit, "limit", 50, "show the newest `N` rows per server (default: all in plain, CSV and xlsx output, otherwise 50)")
+	f.IntVar(&q.Limit, "limit", 50, "show the newest `N` rows per server (default: all in plain, CSV and xlsx output, 10 in a table of all servers, otherwise 50)")
 	cmd.Flag("limit").DefValue = "0" // hides the default, which the usage text explains
 	f.Uint64Var(&q.From, "from", 0, "show only rows at or after log `INDEX`")
 	f.StringVar(&q.ID, "id", "", "show only the rows of transfer `ID`")
@@ -56,8 +85,9 @@ func NewDatastoreCmd(a *app.App) *cobra.Command {
 	return cmd
 }
 
-// runDatastore prints the committed rows of one server, or of all servers if server is 0.
-func runDatastore(ctx context.Context, a *app.App, server int, q client.DatastoreQuery) error {
+// runDatastore prints the committed rows of the servers in scope.
+func runDatastore(ctx context.Context, a *app.App, scope datastoreScope, q client.DatastoreQuery) error {
+	server := scope.server
 	var v client.Datastore
 	var err error
 	if server != 0 {
@@ -81,26 +111,37 @@ func runDatastore(ctx context.Context, a *app.App, server int, q client.Datastor
 		}
 		first := q
 		first.Limit = pageLimit(q.Limit, 0)
+		if a.Format == output.Table {
+			first.Limit = tablePageLimit(q.Limit)
+		}
 		newest, err := c.Datastore(ctx, server, first)
 		v.Error = newest.Error
 		if err != nil {
 			return err
 		}
+		anyUp := slices.ContainsFunc(newest.Servers, func(s client.ServerDatastore) bool { return s.Up })
+		if scope.cluster != 0 {
+			v.Error = nil // it may be about another cluster
+			newest.Servers = slices.DeleteFunc(newest.Servers, func(s client.ServerDatastore) bool { return s.Shard != scope.cluster })
+			if len(newest.Servers) == 0 {
+				return exit.Usagef("this bank has no cluster C%d", scope.cluster).Hint("to list its clusters, run: raftbank status")
+			}
+		}
 		if a.Format == output.Table {
-			err = exportServerTables(ctx, e, c, newest.Servers, q)
+			err = printDatastoreTables(ctx, e, c, newest.Servers, q)
 		} else {
 			e.BeginWith(&v, "servers", ">server cluster "+datastoreColumns+" from_name to_name currency actor_by actor_via text time", "")
 			for _, s := range newest.Servers {
 				err = cmp.Or(err, exportServerRows(ctx, e, c, s, q))
 			}
 		}
-		if !slices.ContainsFunc(newest.Servers, func(s client.ServerDatastore) bool { return s.Up }) {
+		if !anyUp {
 			if advice := foundingAdvice(ctx, c); advice != "" {
 				return exit.Temporaryf("the servers are waiting for %s", advice)
 			}
 			return noDatastore(a, c.Topology(), server, newest.Error)
 		}
-		if a.Format.IsSpreadsheet() && err == nil {
+		if (a.Format.IsSpreadsheet() || scope.cluster != 0) && err == nil {
 			return silentCluster(newest.Servers)
 		}
 		return err
@@ -126,135 +167,4 @@ func noDatastore(a *app.App, t *shard.Topology, server int, found *client.Error)
 	e := exit.Errorf(client.CodeUnavailable, "server %s of %s does not answer (%s)", s.ID, cluster.Shard, s.Addr)
 	e.Err.Shard, e.Err.Phase, e.Err.Retryable = int(cluster.Shard), "read", true
 	return e.Hint("start it: raftbank server %s", s.ID)
-}
-
-// rowsNote says which of a server's rows are shown, and how to see the rest; "" if all are.
-func rowsNote(s *client.ServerDatastore, shown int) string {
-	switch {
-	case !s.Up && shown == 0:
-		return "down"
-	case !s.Up:
-		return fmt.Sprintf("stopped answering: the newest %d of %s (%s)", shown, human.Plural(int(s.Total), "row"), s.Note)
-	case s.Truncated > 0:
-		return fmt.Sprintf("the newest %d of %s (--all shows the rest)", shown, human.Plural(int(s.Total), "row"))
-	case s.Next > 0:
-		return fmt.Sprintf("the newest %d (--all also searches older rows)", shown)
-	}
-	return ""
-}
-
-const datastoreColumns = "#index >position #term kind id >from >to #amount outcome reason"
-
-// exportServerRows prints one server's rows, oldest first. s is the newest page. The table format has one
-// table per server; the other formats have one table for all.
-func exportServerRows(ctx context.Context, e *app.Export, c app.Backend, s client.ServerDatastore, q client.DatastoreQuery) error {
-	a := e.App
-	older, shown, err := planPages(ctx, c, &s, q)
-	newest := s.Entries
-	s.Entries = nil
-	switch note := rowsNote(&s, shown); {
-	case a.Format.IsJSON():
-		e.BeginList(&s, "entries")
-		defer e.EndList(&s)
-	case a.Format == output.Table:
-		e.Write(fmt.Appendf(nil, "  server %d of %s: %s\n", s.Server, s.Cluster, a.Style().Color(cmp.Or(note, human.Plural(int(s.Total), "row")))))
-		if shown > 0 {
-			e.Table(datastoreColumns+" actor", "position id term")
-			defer e.EndTable()
-		}
-	case note != "":
-		a.Notef("server %d of %s: %s", s.Server, s.Cluster, note)
-	}
-	var held []client.Entry // the last operation of a page, whose text may continue on the next
-	for next := uint64(0); len(older) > 0 && err == nil && e.Err == nil; older = older[1:] {
-		var page client.ServerDatastore
-		if page, err = readPage(ctx, c, s.Server, older[0]); err != nil {
-			break
-		}
-		if len(page.Entries) != older[0].Limit || page.Entries[0].Row < next {
-			err = errors.New("its history has become shorter, as after a restart or a replacement")
-			break
-		}
-		next = page.Entries[len(page.Entries)-1].Row + 1
-		rows := append(held, page.Entries...)
-		last := len(rows) - 1
-		for last > 0 && rows[last].Later {
-			last--
-		}
-		exportEntries(ctx, e, c, &s, rows[:last])
-		held = rows[last:]
-	}
-	if err != nil {
-		exportEntries(ctx, e, c, &s, held)
-		end := exit.Errorf(client.CodeUnavailable, "the rows of server %d of %s are incomplete: %v", s.Server, s.Cluster, err)
-		end.Err.Shard, end.Err.Phase, end.Err.Retryable = s.Shard, "read", true
-		return end.Hint("run the command again")
-	}
-	exportEntries(ctx, e, c, &s, append(held, newest...))
-	return nil
-}
-
-// exportEntries prints one page of a server's rows.
-func exportEntries(ctx context.Context, e *app.Export, c app.Backend, s *client.ServerDatastore, entries []client.Entry) {
-	if e.App.Format.IsJSON() {
-		for i := range entries {
-			e.Item(&entries[i])
-		}
-		return
-	}
-	for _, row := range entryCells(ctx, e, c, s, entries) {
-		e.Row(row)
-	}
-}
-
-// entryCells returns the cells of some of a server's rows.
-func entryCells(ctx context.Context, e *app.Export, c app.Backend, s *client.ServerDatastore, entries []client.Entry) (rows [][]string) {
-	a := e.App
-	names := make([][2]string, len(entries))
-	var texts []*string
-	for i := range entries {
-		names[i] = [2]string{entries[i].From, entries[i].To}
-		texts = append(texts, &names[i][0], &names[i][1])
-	}
-	numbersToNames(ctx, c, texts...)
-	for i := range entries {
-		x := &entries[i]
-		if x.Later && x.From == "" {
-			continue // text that belongs to the row above
-		}
-		text := rowText(entries[i:])
-		written := ""
-		if x.TimeNs != 0 {
-			written = time.Unix(0, x.TimeNs).Format(lists.TimeLayout)
-		}
-		row := []string{strconv.Itoa(s.Server), s.Cluster, fmt.Sprint(x.Index), fmt.Sprint(x.Position), fmt.Sprint(x.Term), x.Kind, x.ID, x.From, x.To,
-			a.Decimals(x.Amount, client.Currency(x.Currency)), x.Outcome, x.Reason, names[i][0], names[i][1], x.Currency, x.Actor.By, x.Actor.Via,
-			text, written}
-		if a.Format == output.Table {
-			row = append(row[2:12], x.Actor.String())
-			row[5], row[6], row[9] = names[i][0], names[i][1], human.Words(x.Reason)
-			if x.Kind == "revoke" || x.Kind == "chart" {
-				row[9] = text
-			}
-		}
-		rows = append(rows, row)
-	}
-	return rows
-}
-
-// rowText returns the text of the first row, with its continuation in the rows that follow. A
-// payment's or an account's own text is left out, because its first row has none.
-func rowText(rows []client.Entry) string {
-	text := rows[0].Text
-	if text == "" {
-		return ""
-	}
-	var rest string
-	for i := 1; i < len(rows) && rows[i].Later; i++ {
-		rest += rows[i].Text
-	}
-	if rows[0].Kind == "chart" && rest != "" { // a description, and then a name
-		return text + ": " + rest
-	}
-	return text + rest
 }

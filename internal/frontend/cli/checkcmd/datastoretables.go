@@ -3,6 +3,7 @@ package checkcmd
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 
@@ -16,86 +17,151 @@ const indexFootnote = `
   such as a new leader's first, and repeats if one entry has several rows.
 `
 
-// exportServerTables prints a table for each server, all in one layout. After each cluster it says
-// whether the cluster's servers agree. servers has each server's newest page of rows.
-func exportServerTables(ctx context.Context, e *app.Export, c app.Backend, servers []client.ServerDatastore, q client.DatastoreQuery) (err error) {
+// A datastoreTable prints the rows of one cluster, or of one server, in the table format.
+type datastoreTable struct {
+	*comparison
+	out *app.Export
+}
+
+// printDatastoreTables prints a table for each cluster, all in one layout, and then says whether each
+// cluster's servers agree. servers has each server's newest page.
+func printDatastoreTables(ctx context.Context, e *app.Export, c app.Backend, servers []client.ServerDatastore, q client.DatastoreQuery) (err error) {
 	e.Begin()
-	for i := range servers {
-		e.AlignWith = append(e.AlignWith, entryCells(ctx, e, c, &servers[i], servers[i].Entries)...)
+	var tables []datastoreTable
+	for _, cluster := range byCluster(servers) {
+		t := datastoreTable{&comparison{bank: c, query: q, servers: cluster}, e}
+		err = cmp.Or(err, t.plan(ctx))
+		tables = append(tables, t)
 	}
-	first := 0 // index of the current cluster's first server
-	for i, s := range servers {
-		if i > 0 && (i == first || len(servers[i-1].Entries) > 0) {
+	for i, t := range tables {
+		if i > 0 {
 			e.Write([]byte("\n"))
 		}
-		err = cmp.Or(err, exportServerRows(ctx, e, c, s, q))
-		if i+1 < len(servers) && servers[i+1].Shard == s.Shard {
-			continue
-		}
-		if verdict := agreement(servers[first : i+1]); verdict != "" {
-			e.Write(fmt.Appendf(nil, "\n  %s: %s\n", s.Cluster, verdict))
-		}
-		first = i + 1
+		t.alignWith(ctx, tables)
+		err = cmp.Or(err, t.print(ctx))
 	}
-	if slices.ContainsFunc(servers, irregularIndexes) {
+	if slices.ContainsFunc(tables, datastoreTable.hasIrregularIndexes) {
 		e.Write([]byte(indexFootnote))
+	}
+	separator := "\n"
+	for _, t := range tables {
+		if t.compares() {
+			e.Write(fmt.Appendf(nil, "%s  %s: %s\n", separator, t.servers[0].Cluster, t.verdict()))
+			separator = ""
+		}
 	}
 	return err
 }
 
-// irregularIndexes reports whether the indexes of a server's rows skip or repeat a number.
-func irregularIndexes(s client.ServerDatastore) bool {
-	for i := 1; i < len(s.Entries); i++ {
-		if s.Entries[i].Index != s.Entries[i-1].Index+1 {
+// byCluster groups servers, which are in the order of their clusters.
+func byCluster(servers []client.ServerDatastore) (clusters [][]client.ServerDatastore) {
+	for i, s := range servers {
+		if i == 0 || s.Shard != servers[i-1].Shard {
+			clusters = append(clusters, nil)
+		}
+		last := len(clusters) - 1
+		clusters[last] = append(clusters[last], s)
+	}
+	return clusters
+}
+
+// compares reports whether the table has a column for each server.
+func (t datastoreTable) compares() bool { return len(t.servers) > 1 }
+
+// alignWith lays out the table as if it had the newest rows of all tables.
+func (t datastoreTable) alignWith(ctx context.Context, tables []datastoreTable) {
+	t.out.AlignWith = nil
+	for _, other := range tables {
+		t.out.AlignWith = append(t.out.AlignWith, t.cells(ctx, other.newest, nil)...)
+	}
+}
+
+// print prints the heading and the rows, oldest first.
+func (t datastoreTable) print(ctx context.Context) error {
+	t.out.Write(fmt.Appendf(nil, "  %s\n", t.heading()))
+	if t.rows == 0 {
+		return nil
+	}
+	columns, optional := datastoreColumns+" actor", "position id term"
+	if t.compares() {
+		optional += " index"
+		for _, s := range t.servers {
+			columns += fmt.Sprint(" ", s.Server)
+		}
+	}
+	t.out.Table(columns, optional)
+	defer t.out.EndTable()
+	printed := 0
+	for _, page := range slices.Backward(t.pages) {
+		entries, marks := t.compare(ctx, page)
+		for _, row := range t.cells(ctx, entries, marks) {
+			t.out.Row(row)
+			printed++
+		}
+		if t.out.Err != nil {
+			return nil // the export reports it
+		}
+	}
+	if printed < t.rows {
+		return incompleteRows(t.longest(), errors.New("it has stopped answering, or its history has become shorter"))
+	}
+	return nil
+}
+
+// heading names the servers, and counts the rows of the table.
+func (t datastoreTable) heading() string {
+	var numbers []int
+	for _, s := range t.servers {
+		numbers = append(numbers, s.Server)
+	}
+	s := t.longest()
+	text := human.Plural(t.rows, "row")
+	switch {
+	case !s.Up && s.Note != "":
+		text = "stopped answering (" + s.Note + ")"
+	case !s.Up:
+		text = t.out.App.Style().Color(markDown)
+	case t.hasOlder && t.rows == 1:
+		text = "the newest row (--all shows the rest)"
+	case t.hasOlder:
+		text = "the newest " + text + " (--all shows the rest)"
+	}
+	return fmt.Sprintf("%s of %s: %s", human.Servers(numbers), s.Cluster, text)
+}
+
+// cells returns the table's rows for some entries. marks has those of each entry, by its position.
+func (t datastoreTable) cells(ctx context.Context, entries []client.Entry, marks map[uint64][]string) (rows [][]string) {
+	names := accountNames(ctx, t.bank, entries)
+	for i, x := range entries {
+		if isText(x) {
+			continue
+		}
+		outcome, reason := x.Outcome, human.Words(x.Reason)
+		if x.Kind == "revoke" || x.Kind == "chart" {
+			reason = rowText(entries[i:])
+		} else if reason != "" && t.compares() { // the servers' columns leave no room for both
+			outcome, reason = reason, ""
+		}
+		amount := t.out.App.Decimals(x.Amount, client.Currency(x.Currency))
+		row := []string{fmt.Sprint(x.Index), fmt.Sprint(x.Position), fmt.Sprint(x.Term), x.Kind, x.ID,
+			names[i][0], names[i][1], amount, outcome, reason, x.Actor.String()}
+		if t.compares() {
+			servers := make([]string, len(t.servers))
+			copy(servers, marks[x.Row])
+			row = append(row, servers...)
+		}
+		rows = append(rows, row)
+	}
+	return rows
+}
+
+// hasIrregularIndexes reports whether the indexes of the newest rows skip or repeat a number.
+func (t datastoreTable) hasIrregularIndexes() bool {
+	shown := slices.DeleteFunc(slices.Clone(t.newest), isText)
+	for i := 1; i < len(shown); i++ {
+		if shown[i].Index != shown[i-1].Index+1 {
 			return true
 		}
 	}
 	return false
-}
-
-// agreement compares the newest rows of a cluster's servers. It returns "" for a single server, and
-// if none has answered.
-func agreement(cluster []client.ServerDatastore) string {
-	var current, behind, silent []int
-	end := endOfRows(slices.MaxFunc(cluster, func(a, b client.ServerDatastore) int { return cmp.Compare(endOfRows(a), endOfRows(b)) }))
-	seen := map[uint64]string{} // by row
-	for _, s := range cluster {
-		for _, x := range s.Entries {
-			content := fmt.Sprintln(x.Index, x.Term, x.Kind, x.ID, x.From, x.To, x.Amount, x.Currency, x.Outcome, x.Reason)
-			if other, known := seen[x.Row]; known && other != content {
-				return fmt.Sprintf("the servers DISAGREE at index %d. Run: raftbank check conservation", x.Index)
-			}
-			seen[x.Row] = content
-		}
-		switch {
-		case !s.Up:
-			silent = append(silent, s.Server)
-		case endOfRows(s) < end:
-			behind = append(behind, s.Server)
-		default:
-			current = append(current, s.Server)
-		}
-	}
-	if len(cluster) == 1 || len(current) == 0 {
-		return ""
-	}
-	text := human.Servers(current) + " agree"
-	if len(current) == 1 {
-		text = "no rows conflict"
-	}
-	if len(behind) > 0 {
-		text += "; the newest rows have not reached " + human.Servers(behind) + " yet"
-	}
-	if len(silent) > 0 {
-		text += "; " + human.Servers(silent) + " did not answer"
-	}
-	return text
-}
-
-// endOfRows returns the position after a server's newest row.
-func endOfRows(s client.ServerDatastore) uint64 {
-	if len(s.Entries) == 0 {
-		return 0
-	}
-	return s.Entries[len(s.Entries)-1].Row + 1
 }

@@ -151,9 +151,9 @@ func (s Style) Color(word string) string {
 	}
 	color := 0
 	switch strings.ToLower(word) {
-	case "leader", "committed", "ok", "yes":
+	case "leader", "committed", "ok", "yes", "✓":
 		color = 32
-	case "down", "unknown", "violation":
+	case "down", "unknown", "violation", "differs":
 		color = 31
 	case "aborted", "unavailable", "unauthorised", "no", "waiting":
 		color = 33
