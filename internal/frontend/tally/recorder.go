@@ -58,6 +58,13 @@ func (r *Recorder) ObserveRequest(res client.Result, requested bank.Part) {
 	}
 }
 
+// PassOn reports a result to Also without counting it. It is for a load that the user did not send.
+func (r *Recorder) PassOn(res client.Result) {
+	if r.Also != nil {
+		r.Also(res, bank.Part{})
+	}
+}
+
 func (r *Recorder) count(res client.Result) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -73,8 +80,8 @@ func (r *Recorder) count(res client.Result) {
 	r.kinds[res.Kind].Add(res.Outcome, res.Reason, 1, res.Latency)
 }
 
-// Performance returns the measurements since the last Reset. Throughput counts answered transfers,
-// including refusals, per second of busy time.
+// Performance returns the measurements since the last Reset. Throughput counts the transfers that
+// servers have answered, including refusals, per second of busy time.
 func (r *Recorder) Performance() report.Performance {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -89,12 +96,14 @@ func (r *Recorder) Performance() report.Performance {
 		total.Merge(r.kinds[kind])
 		p.Kinds = append(p.Kinds, show(r.kinds[kind], string(kind)))
 	}
+	answered := total.Answered()
 	refused := r.kinds[""]
 	total.Merge(refused) // also has the unsent transfers whose ids could not be used up
 	if refused.Answered() > 0 {
 		p.Kinds = append(p.Kinds, refused.Performance(KindRefused))
 	}
-	p.Total = show(total, "total")
+	p.Total = total.Performance("total")
+	p.Total.TPS = PerSecond(answered, r.busy)
 	return p
 }
 

@@ -35,7 +35,7 @@ func NewPerformanceCmd(a *app.App) *cobra.Command {
 	var addr string
 	cmd := a.NewCommand("performance [reset]", "Show throughput and latency measured by client servers",
 		"The measurements cover the time since each client server was started or last reset. Throughput is the number of "+
-			"answered transfers, refused ones included, divided by the time in which at least one was in flight. This command "+
+			"transfers that servers have answered, refused ones included, divided by the time in which at least one was in flight. This command "+
 			"generates no load; use \"raftbank bench\" for that.\n\n"+
 			"By default it queries the client servers at 127.0.0.1:9000 and 127.0.0.1:8999. A protected bank requires "+
 			"a token with the read right.\n\n"+
@@ -188,19 +188,45 @@ func performanceTables(a *app.App, w io.Writer, clients []report.Performance) {
 		if len(clients) > 1 || p.Client != "session" {
 			_, _ = fmt.Fprintf(w, "  %s\n", p.Client)
 		}
+		if t := p.Total; t.Committed+tally.Sum(t.Aborted)+t.Unavailable+t.Unknown == 0 {
+			_, _ = fmt.Fprintln(w, "  No transfers yet, so there is nothing to measure.")
+			continue
+		}
 		a.Grid(w, "kind #committed #refused #no_answer >mean >p50 >p95 >p99 >max", "mean max", shown)
 		if len(p.Total.Aborted) > 0 {
 			_, _ = fmt.Fprintf(w, "  refused: %s\n", tally.ReasonsText(p.Total.Aborted))
 		}
-		answered := p.Total.Committed + tally.Sum(p.Total.Aborted)
-		_, _ = fmt.Fprintf(w, "  throughput: %.1f transfers per second (%s answered in %s)\n",
-			p.Total.TPS, human.Count(answered), human.Duration(time.Duration(p.BusyMs)*time.Millisecond))
+		_, _ = fmt.Fprintf(w, "  throughput: %s\n", throughputText(p))
 	}
 	if a.Format != output.Table {
 		a.Grid(w, "client loop #tps "+tally.KindColumns, "", rows)
 		return
 	}
-	_, _ = fmt.Fprintln(w, "  Only time with a transfer in flight counts. For the top rate, run: raftbank bench --spawn")
+	if slices.ContainsFunc(clients, func(p report.Performance) bool { return p.Total.TPS > 0 }) {
+		_, _ = fmt.Fprintln(w, "  Idle time does not count. For the top rate, run: raftbank bench --spawn")
+	}
+}
+
+// throughputText gives the rate, with the count and the time that it comes from.
+func throughputText(p report.Performance) string {
+	answered := 0
+	for _, k := range p.Kinds {
+		if k.Kind != tally.KindRefused {
+			answered += k.Committed + tally.Sum(k.Aborted)
+		}
+	}
+	if answered == 0 {
+		return "none, because no server has answered a transfer"
+	}
+	rate := fmt.Sprintf("%.1f", p.Total.TPS)
+	if p.Total.TPS < 1 {
+		rate = fmt.Sprintf("%.2g", p.Total.TPS)
+	}
+	busy := human.Duration(time.Duration(p.BusyMs) * time.Millisecond)
+	if p.BusyMs == 0 {
+		busy = "less than 1 ms"
+	}
+	return fmt.Sprintf("%s transfers per second (%s answered in %s)", rate, human.Count(answered), busy)
 }
 
 // kindTableRow returns one kind's row in the table format, with latencies in milliseconds. A count

@@ -6,11 +6,16 @@ import (
 	"net/http/httptest"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
+	"raftbank/client"
+	"raftbank/internal/frontend/cli"
+	"raftbank/internal/frontend/cli/app"
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/frontend/report"
+	"raftbank/internal/frontend/tally"
 	"raftbank/lab/fixtures/clitest"
 )
 
@@ -42,7 +47,7 @@ func TestPerformanceAsksAClientServer(t *testing.T) {
   cross        281       19          2  2.3 ms  2.0 ms  4.4 ms  7.9 ms  12.0 ms
   refused: 50 insufficient funds, 1 timed out
   throughput: 3200.0 transfers per second (1,000 answered in 310 ms)
-  Only time with a transfer in flight counts. For the top rate, run: raftbank bench --spawn
+  Idle time does not count. For the top rate, run: raftbank bench --spawn
 `
 	if code != exit.OK || out != table {
 		t.Errorf("exit %d\n%s%swant\n%s", code, out, errs, table)
@@ -84,4 +89,29 @@ func TestPerformanceWithoutAClientServer(t *testing.T) {
 	require.Equal(t, exit.Unavailable, code, out)
 	require.NotNil(t, v.Error)
 	require.NotNil(t, v.Clients)
+}
+
+func TestPerformanceCountsOnlyAnswersOfServers(t *testing.T) {
+	var out strings.Builder
+	a := app.New(nil, &out, &out)
+	a.Getenv = func(string) string { return "" }
+	a.Recorder = tally.NewRecorder()
+	now := time.Unix(100, 0)
+	a.Recorder.Now = func() time.Time { return now }
+	performance := func() string {
+		out.Reset()
+		require.Zero(t, cli.Run(t.Context(), a, []string{"performance", "-o", "table"}))
+		return out.String()
+	}
+	require.Equal(t, "  No transfers yet, so there is nothing to measure.\n", performance())
+
+	// One transfer times out, and another is never sent.
+	a.Recorder.Observe(client.Result{Kind: client.Intra, Outcome: client.Unavailable, Latency: 39 * time.Second})
+	a.Recorder.Observe(client.Result{Outcome: client.Aborted, Reason: client.ReasonNoAccount})
+	require.Contains(t, performance(), "throughput: none, because no server has answered a transfer")
+
+	// A low rate is not rounded to zero.
+	now = now.Add(time.Second)
+	a.Recorder.Observe(client.Result{Kind: client.Intra, Outcome: client.Committed, Latency: time.Second})
+	require.Contains(t, performance(), "throughput: 0.025 transfers per second (1 answered in 40")
 }
