@@ -71,9 +71,10 @@ var (
 
 // The columns of get-transfer, which HTTP does not export. They must not be modified.
 var (
-	// Timeline is for the table format, which describes the payment above the table.
-	Timeline = Columns(strings.Fields(">after_us cluster #index #term kind >from >to #amount outcome reason servers"))
-	Lookup   = slices.Concat(Timeline, strings.Fields("#refundable refund refund_of #total key effective_date overdraw currency sent_id hold reference value_date metadata forced"+actorFields+" uuid"))
+	// Timeline is for the table format, which describes the payment above the table. It has no
+	// times, because the difference between two stored times is not how long a step took.
+	Timeline = Columns(strings.Fields("cluster #index #term kind >from >to #amount outcome reason servers"))
+	Lookup   = slices.Concat(Columns{">after_us"}, Timeline, strings.Fields("#refundable refund refund_of #total key effective_date overdraw currency sent_id hold reference value_date metadata forced"+actorFields+" uuid"))
 )
 
 // define returns a list with the given fields. In each interface, the columns that earlier releases

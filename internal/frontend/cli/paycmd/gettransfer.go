@@ -172,9 +172,6 @@ func recordTable(a *app.App, w io.Writer, v transferRecord) {
 	}
 	for _, e := range v.Events {
 		after := fmt.Sprint((e.TimeNs - first) / 1000)
-		if a.Format == output.Table {
-			after = human.Millis(float64(e.TimeNs-first) / 1000)
-		}
 		rows = append(rows, columns.Cells(lists.Row{"after_us": after, "cluster": e.Cluster, "index": fmt.Sprint(e.Index), "term": fmt.Sprint(e.Term),
 			"kind": e.Kind, "outcome": e.Outcome, "reason": e.Reason, "servers": human.Ranges(e.Servers)}))
 	}
