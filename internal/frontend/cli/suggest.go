@@ -7,6 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"raftbank/internal/frontend/cli/exit"
+	"raftbank/internal/frontend/cli/shell"
 )
 
 // synonyms has the words that users try for a task, with the command that does it. They are not
@@ -42,9 +43,12 @@ func unknownCommand(root *cobra.Command, typed string) error {
 	return e.Hint("see: raftbank --help")
 }
 
-// suggestCommands returns what an unknown command may mean: synonyms and subcommands of that name, or
-// else a command with a similar spelling.
+// suggestCommands returns what an unknown command may mean: a command of the shell, synonyms and
+// subcommands of that name, or else a command with a similar spelling.
 func suggestCommands(root *cobra.Command, typed string) (lines []string) {
+	if line := shell.Outside(typed); line != "" {
+		return []string{line}
+	}
 	word := strings.ReplaceAll(strings.ToLower(typed), "_", "-")
 	for _, s := range synonyms {
 		if slices.Contains(strings.Fields(s.words), word) {

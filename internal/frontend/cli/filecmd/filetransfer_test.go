@@ -206,3 +206,9 @@ func TestFileWithMissingAccounts(t *testing.T) {
 		}
 	}
 }
+
+func TestMissingExampleFileIsLocated(t *testing.T) {
+	code, text := clitest.RunLine(t, clitest.NewMemBank(t), "file-transfer transactions.txt")
+	require.Equal(t, exit.Usage, code)
+	require.Contains(t, text, "examples/transactions.txt")
+}

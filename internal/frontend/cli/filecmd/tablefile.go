@@ -4,12 +4,14 @@ import (
 	"context"
 	"errors"
 	"io"
+	"io/fs"
 	"os"
 	"strings"
 	"time"
 
 	"github.com/spf13/pflag"
 
+	"raftbank/examples"
 	"raftbank/internal/bank"
 	"raftbank/internal/frontend/cli/app"
 	"raftbank/internal/frontend/cli/exit"
@@ -100,7 +102,7 @@ func readTable(a *app.App, t *tableArgs, read func(io.Reader, payfile.Options) e
 	if t.File != "-" {
 		file, err := os.Open(locate(a, t.File))
 		if err != nil {
-			return exit.Usagef("%v", err)
+			return openError(t.File, err)
 		}
 		defer func() { _ = file.Close() }()
 		in = file
@@ -114,6 +116,16 @@ func readTable(a *app.App, t *tableArgs, read func(io.Reader, payfile.Options) e
 		return exit.Usagef("cannot read %s: %v. Nothing was sent", t.File, err)
 	}
 	return nil
+}
+
+// openError explains why a file cannot be opened. Only the demo has the example files at hand.
+func openError(name string, err error) error {
+	e := exit.Usagef("%v", err)
+	example, notExample := fs.Stat(examples.Files, name)
+	if !errors.Is(err, fs.ErrNotExist) || notExample != nil || example.IsDir() {
+		return e
+	}
+	return e.Hint("the example is examples/%s in raftbank's source directory", name)
 }
 
 // tokenHolder returns a caller with the rights of the command's token, so that a whole file can be

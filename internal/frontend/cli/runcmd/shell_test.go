@@ -262,3 +262,14 @@ func TestAdviceWorksWhereItIsGiven(t *testing.T) {
 		}
 	})
 }
+
+func TestHelpExplainsOneCommand(t *testing.T) {
+	a, out, notes := scriptShell(t, "help transfer\nhelp Kill\nhelp Tranfser\n")
+	runcmd.RunShell(t.Context(), a, false)
+
+	require.Contains(t, out.String(), "Transfer X Y AMT  move AMT")
+	require.Contains(t, out.String(), "Transfer --help")
+	require.Contains(t, out.String(), "only in the demo")
+	require.NotContains(t, out.String(), "PrintBalance")
+	require.Contains(t, notes.String(), "Did you mean Transfer?")
+}

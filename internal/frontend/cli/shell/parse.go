@@ -30,7 +30,7 @@ func commands() []*command {
 		{name: "Transfer", aliases: "send pay", args: "X Y AMT", help: "move AMT from account X to Y; short: (X,Y,AMT)", oneShot: "transfer"},
 		{name: "FileTransfer", aliases: "file-transfer load", args: "FILE [--again]", help: "run the transfers in a file; --again sends a file that was run before", oneShot: "file-transfer"},
 		{name: "PrintBalance", aliases: "balance", args: "ID", help: "show an account on every replica of its cluster", oneShot: "balance"},
-		{name: "PrintDatastore", aliases: "datastore log", args: "[N]", help: "show what each server, or server N, has committed", oneShot: "datastore"},
+		{name: "PrintDatastore", aliases: "datastore log", args: "[N|C1]", help: "show what all servers, server N or those of C1 have committed", oneShot: "datastore"},
 		{name: "History", aliases: "statement", args: "ID [N]", help: "show the newest N lines of an account's statement", oneShot: "history"},
 		{name: "GetTransfer", aliases: "get-transfer explain", args: "ID", help: "show a transfer, its outcome and its log entries", oneShot: "get-transfer"},
 		{name: "Account", args: "open|show|set|list ...", help: "open, show, change and list accounts", oneShot: "account"},
@@ -59,7 +59,7 @@ func commands() []*command {
 		{name: "Heal", aliases: "mend", help: "remove all network partitions", fault: true},
 		{name: "CrashClient", aliases: "crash-client", args: "POINT [X Y AMT]", help: "kill a coordinator at crash point 1 to 9", fault: true},
 		{name: "CutLeader", aliases: "cut-leader", args: "X Y AMT", help: "cut off the leader of X's cluster just before it gets this transfer", fault: true},
-		{name: "help", aliases: "? h", help: "show this list"},
+		{name: "help", aliases: "? h", args: "[COMMAND]", help: "show this list, or one command"},
 		{name: "exit", aliases: "quit q bye", help: "leave the shell"},
 	}
 }

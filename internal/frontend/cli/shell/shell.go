@@ -16,7 +16,6 @@ import (
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/text/safetext"
 	"raftbank/internal/text/textenc"
-	"raftbank/internal/text/wrap"
 )
 
 // lineMaxBytes limits the length of a script's line.
@@ -112,30 +111,11 @@ func (s *Shell) RunLine(ctx context.Context, text string) (code int, leave bool)
 	case "exit":
 		leave = true
 	case "help":
-		_, _ = io.WriteString(s.Out, Help(s.Faults))
+		s.help(line.Args)
 	default:
 		code = s.Exec(ctx, line)
 	}
 	return code, leave
-}
-
-// Help returns the list of commands, with or without the fault commands.
-func Help(faults bool) string {
-	var rows, faultRows []wrap.Row
-	for _, c := range commands() {
-		row := wrap.Row{Term: strings.TrimSpace(c.name + " " + c.args), Text: c.help}
-		if c.fault {
-			faultRows = append(faultRows, row)
-		} else {
-			rows = append(rows, row)
-		}
-	}
-	text := wrap.Columns(rows)
-	if faults {
-		text += "Faults, on the demo's own servers:\n" + wrap.Columns(faultRows)
-	}
-	text += wrap.Text("Names are not case-sensitive. Commands accept their usual flags, for example: Transfer 1 2 3 -o json", wrap.Width)
-	return text
 }
 
 // runTerminal runs the shell with line editing. Ctrl-C interrupts the running command, or clears
