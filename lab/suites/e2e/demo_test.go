@@ -6,11 +6,15 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/lab/fixtures/process"
+	"raftbank/lab/fixtures/transcript"
 )
 
 // demoBound is how long the demo may take on a loaded machine; it aims at 25 s.
@@ -67,5 +71,26 @@ func TestLessonsRun(t *testing.T) {
 				t.Errorf("%s says %q\n%s", path, bad, o)
 			}
 		}
+	}
+}
+
+// TestUnavailableMeansUnavailable pays right after a leader has lost its followers, as a course's file
+// does. A leader that had not stepped down yet would log the transfer, and commit it later.
+func TestUnavailableMeansUnavailable(t *testing.T) {
+	t.Parallel()
+	demo := newDesk(t)("exec raftbank demo --acts=false", transcript.SyncRaftbank)
+	demo.Run("")
+	run := func(line string) string { return strings.Join(demo.Run(line), "\n") }
+	followersOfC1 := regexp.MustCompile(`C1 .* ([1-3]), ([1-3]) follow`)
+	for _, c := range []struct{ fault, repair string }{{"Kill FOLLOWERS", "Restart C1"}, {"Partition 1|2|3", "Heal"}} {
+		require.Contains(t, run("Transfer 3 4 1"), "COMMITTED") // the client now knows the leader
+		followers := followersOfC1.FindStringSubmatch(run("Leaders"))
+		require.NotNil(t, followers)
+		fault := strings.Replace(c.fault, "FOLLOWERS", followers[1]+" "+followers[2], 1)
+
+		require.Contains(t, run(fault), "unavailable until a majority is back")
+		require.Contains(t, run("Transfer 1 2 5"), "UNAVAILABLE", fault)
+		run(c.repair)
+		require.Contains(t, run("PrintBalance 1"), "balance 10", fault)
 	}
 }

@@ -99,6 +99,9 @@ func (b *Bank) Change(ctx context.Context, fault string, n int) (string, error) 
 func (b *Bank) awaitRecovery(ctx context.Context, did string, clusters ...shard.Cluster) (string, error) {
 	begin := time.Now()
 	for _, c := range clusters {
+		if err := b.awaitStepDown(ctx, &c); err != nil {
+			return did, err
+		}
 		if most := b.largestGroup(&c); 2*most <= len(c.Servers) {
 			state := fmt.Sprintf("%d of %d servers are running", most, len(c.Servers))
 			if running, _ := b.Servers(c.Shard, supervisor.Running); len(running) > most {
