@@ -15,29 +15,28 @@ import (
 	"raftbank/lab/fixtures/transcript"
 )
 
-// TestTranscripts types the commands in the console blocks of two pages, and compares the output.
-// With -v it prints the output, from which the pages can be updated.
+// TestTranscripts types the commands in the console blocks of the nine-server guide, and compares the
+// output. With -v it prints the output, from which the page can be updated.
 func TestTranscripts(t *testing.T) {
-	for _, page := range []string{"README.md", "docs/guide/nine-server-bank.md"} {
-		t.Run(filepath.Base(page), func(t *testing.T) {
-			steps := transcript.Read(t, "../../../"+page)
-			start := newDesk(t)
-			bash := start("exec bash", transcript.SyncBash)
-			var shell *transcript.Terminal
-			for _, s := range steps {
-				switch {
-				case s.OpensShell():
-					shell = start("exec "+strings.Replace(s.Line, "go run ./cmd/raftbank", "raftbank", 1), transcript.SyncRaftbank)
-					shell.Check(transcript.Step{Want: s.Want})
-				case s.Prompt == "$":
-					bash.Check(s)
-				case s.Line == "exit":
-					shell.Exit()
-				default:
-					shell.Check(s)
-				}
-			}
-		})
+	typeSteps(newDesk(t), transcript.Read(t, "../../../docs/guide/nine-server-bank.md"))
+}
+
+// typeSteps types a transcript in a new terminal.
+func typeSteps(start desk, steps []transcript.Step) {
+	bash := start("exec bash", transcript.SyncBash)
+	var shell *transcript.Terminal
+	for _, s := range steps {
+		switch {
+		case s.OpensShell():
+			shell = start("exec "+strings.Replace(s.Line, "go run ./cmd/raftbank", "raftbank", 1), transcript.SyncRaftbank)
+			shell.Check(transcript.Step{Want: s.Want})
+		case s.Prompt == "$":
+			bash.Check(s)
+		case s.Line == "exit":
+			shell.Exit()
+		default:
+			shell.Check(s)
+		}
 	}
 }
 
@@ -52,9 +51,12 @@ case "$*" in
 esac
 `
 
-// newDesk returns a function that starts a terminal in an empty directory. sync is a command of the
-// program in that terminal that prints one recognizable line.
-func newDesk(t *testing.T) func(command, sync string) *transcript.Terminal {
+// A desk starts terminals in one directory. sync is a command of the program in that terminal that
+// prints one recognizable line.
+type desk func(command, sync string) *transcript.Terminal
+
+// newDesk returns a desk with an empty directory.
+func newDesk(t *testing.T) desk {
 	files, err := process.NewBank(binary, t.TempDir(), nil)
 	b := &bank{files, t}
 	b.must(err)

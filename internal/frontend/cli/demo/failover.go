@@ -167,7 +167,7 @@ func (d *Demo) killLeader(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	say("%s acknowledges transfers again. The other clusters answered %s in the meantime", killedCluster, human.Count(others))
+	say("%s answers again. Meanwhile, the other clusters answered %s", killedCluster, human.Count(others))
 	if err := d.Bank.Inject(ctx, "Restart", before.Server); err != nil {
 		return err
 	}

@@ -12,6 +12,7 @@ import (
 
 	"raftbank/client"
 	"raftbank/examples"
+	"raftbank/internal/core/shard"
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/frontend/cli/sandbox"
 	"raftbank/internal/frontend/cli/scenes"
@@ -44,6 +45,7 @@ type Client interface {
 	PlaceHold(context.Context, client.Hold) (client.Result, error)
 	CaptureHold(context.Context, client.Capture) (client.Result, error)
 	Refund(context.Context, client.Refund) (client.Result, error)
+	InDoubt(context.Context) (client.InDoubt, error)
 	Audit(context.Context) (client.Audit, error)
 	ChangeAccount(context.Context, client.Account, client.Settings) error
 }
@@ -96,6 +98,9 @@ func (d *Demo) Tour(ctx context.Context) error {
 	d.run(ctx, fmt.Sprintf("Transfer 3 %s 4", clusters[1].Range.First+2), exit.OK)
 	crossed := d.LastID()
 	d.run(ctx, "Transfer 5 6 99", exit.Refused)
+	if err := d.awaitCommits(ctx, clusters[:2]); err != nil {
+		return err
+	}
 	d.run(ctx, "GetTransfer "+crossed, exit.OK)
 	d.heading("[3/7] A file of a thousand transfers")
 	own := transfersFile
@@ -103,17 +108,41 @@ func (d *Demo) Tour(ctx context.Context) error {
 		own = cmdline.Word(filepath.Join(d.Bank.Dir, own))
 	}
 	d.run(ctx, "FileTransfer "+own+" --batch demo-"+d.Began.Format("150405"), exit.OK) // leaves the file's default batch to the user
+	d.run(ctx, "Performance", exit.OK)
 	d.heading("[4/7] kill -9 the leader of " + killedCluster.String() + " while transfers run")
 	if err := d.killLeader(ctx); err != nil {
 		return err
 	}
-	d.heading("[5/7] Kill the coordinator after all shards voted YES, before it sends the outcome")
+	d.heading("[5/7] Kill the coordinator after the votes, before it sends the outcome")
 	d.run(ctx, fmt.Sprintf("CrashClient 4 7 %s 5", clusters[2].Range.First+6), exit.OK)
-	d.heading("[6/7] What a server has committed")
-	d.run(ctx, "PrintDatastore 3 --limit 3", exit.OK)
+	d.heading("[6/7] What the servers of C1 have committed")
+	d.run(ctx, "PrintDatastore C1 --limit 3", exit.OK)
 	d.heading("[7/7] Is all the money there, and do all servers agree?")
 	d.run(ctx, "Check", exit.OK)
-	d.printf("\nDone in %.1f s. Try:  Kill 5   Partition 4|5,6   CrashClient 2   Grow   help\n", time.Since(d.Began).Seconds())
+	d.printf("\nDone in %.1f s. Try:\n", time.Since(d.Began).Seconds())
+	d.printf("  Transfer 2 %[1]s 5   PrintBalance %[1]s   PrintDatastore   Performance   help\n", clusters[1].Range.First+1)
+	d.printf("  Kill 5   Restart 5   Partition C2   Heal   CrashClient 2   Grow\n")
+	return nil
+}
+
+// awaitCommits waits until all servers of the clusters have the outcomes of the transfers so far. A
+// client reports a transfer after the votes, and sends its outcome in the background.
+func (d *Demo) awaitCommits(ctx context.Context, clusters []shard.Cluster) error {
+	err := d.Bank.Await(ctx, func(ctx context.Context) error {
+		open, err := d.Client.InDoubt(ctx)
+		if err == nil && len(open.Transfers) > 0 {
+			return fmt.Errorf("transfer %s was not finished within %s", open.Transfers[0].ID, sandbox.Timeout)
+		}
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	for _, c := range clusters {
+		if _, err := d.Bank.AwaitLeader(ctx, &c); err != nil {
+			return err
+		}
+	}
 	return nil
 }
 

@@ -93,7 +93,6 @@ func runDemo(ctx context.Context, a *app.App, args demoArgs) error {
 	announceDemo(d, args, served.ConsoleURL())
 	if args.Acts {
 		err = d.Tour(ctx)
-		a.Recorder.Reset() // Performance shows the user's own transfers, without the tour's failover
 	} else {
 		err = d.Start(ctx)
 	}
@@ -130,7 +129,7 @@ func newDemo(a *app.App, bank *sandbox.Bank) *demo.Demo {
 	bank.Observer = history
 	d.Options = demo.Options{
 		Bank: bank, Client: a.Client, Out: tour.Out, Color: !a.NoColor && a.TakesEscapes(tour.Out),
-		History: history, LastID: a.IDs.Last, Observe: a.Recorder.Observe,
+		History: history, LastID: a.IDs.Last, Observe: a.Recorder.PassOn,
 		Exec: func(ctx context.Context, line string) int {
 			code, _ := lines.RunLine(ctx, line)
 			return code
