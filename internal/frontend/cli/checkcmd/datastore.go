@@ -35,7 +35,7 @@ func (s *datastoreScope) parse(word string) error {
 	}
 	n, err := payfile.ParseServer(digits)
 	if err != nil {
-		return exit.Usagef("not a server number or cluster: %q", word).Hint("for example: raftbank datastore 4, or raftbank datastore C2")
+		return exit.Usagef("not a server number or cluster: %q", word).Hint("give one such as 4 or C2, or use --all, --account or --id")
 	}
 	*number = n
 	return nil
@@ -53,7 +53,7 @@ func NewDatastoreCmd(a *app.App) *cobra.Command {
 			"tombstone, hold, hold-end, open, set, erase and name (of a company account). "+
 			"A split adds split, handover and moved, and the new cluster also has the rows that its parent wrote before.\n\n"+
 			"Each server reports its own copy, and the table format compares them. It prints a cluster's rows once, with a column for "+
-			"each server: a check mark if it has the row, no if it is behind, down, or DIFFERS. For an account statement, use \"raftbank history\".",
+			"each server: a check mark if it has the row, or else behind, down or DIFFERS. For an account statement, use \"raftbank history\".",
 		func(ctx context.Context, args []string) error {
 			if len(args) > 0 {
 				if err := scope.parse(args[0]); err != nil {

@@ -17,7 +17,7 @@ import (
 // A mark says what a server has at the position of a row.
 const (
 	markSame    = "✓"
-	markBehind  = "no"
+	markBehind  = "behind"
 	markDiffers = "DIFFERS"
 	markDown    = "down"
 	markNotRead = "?" // the row is older than the server's page
@@ -229,6 +229,9 @@ func (c *comparison) verdict() string {
 	}
 	if len(silent) > 0 {
 		findings = append(findings, human.Servers(silent)+" did not answer")
+	}
+	if len(current) > 0 && 2*len(silent) >= len(c.servers) {
+		findings = append(findings, "they may have newer rows")
 	}
 	return strings.Join(findings, "; ")
 }

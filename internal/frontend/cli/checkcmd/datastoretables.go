@@ -82,9 +82,9 @@ func (t datastoreTable) print(ctx context.Context) error {
 	if t.rows == 0 {
 		return nil
 	}
-	columns, optional := datastoreColumns+" actor", "position id term"
+	columns, optional := datastoreColumns+" text actor", "position id term"
 	if t.compares() {
-		optional += " index"
+		optional = "position id reason term"
 		for _, s := range t.servers {
 			columns += fmt.Sprint(" ", s.Server)
 		}
@@ -136,15 +136,13 @@ func (t datastoreTable) cells(ctx context.Context, entries []client.Entry, marks
 		if isText(x) {
 			continue
 		}
-		outcome, reason := x.Outcome, human.Words(x.Reason)
+		text := ""
 		if x.Kind == "revoke" || x.Kind == "chart" {
-			reason = rowText(entries[i:])
-		} else if reason != "" && t.compares() { // the servers' columns leave no room for both
-			outcome, reason = reason, ""
+			text = rowText(entries[i:])
 		}
 		amount := t.out.App.Decimals(x.Amount, client.Currency(x.Currency))
 		row := []string{fmt.Sprint(x.Index), fmt.Sprint(x.Position), fmt.Sprint(x.Term), x.Kind, x.ID,
-			names[i][0], names[i][1], amount, outcome, reason, x.Actor.String()}
+			names[i][0], names[i][1], amount, x.Outcome, human.Words(x.Reason), text, x.Actor.String()}
 		if t.compares() {
 			servers := make([]string, len(t.servers))
 			copy(servers, marks[x.Row])

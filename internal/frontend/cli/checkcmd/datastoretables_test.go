@@ -70,7 +70,8 @@ func screen(t *testing.T, b app.Backend, args string) string {
 func transfersOn(screen string) (rows []string) {
 	for line := range strings.Lines(screen) {
 		cells := strings.Fields(line)
-		if outcome := slices.Index(cells, "committed"); slices.Contains(cells, "intra") {
+		if slices.Contains(cells, "intra") {
+			outcome := slices.Index(cells, "committed")
 			rows = append(rows, strings.Join(slices.Delete(cells, outcome, outcome+1)[outcome-1:], " "))
 		}
 	}
@@ -96,6 +97,7 @@ func TestNineServersFitOneScreen(t *testing.T) {
 	for _, line := range lines {
 		require.LessOrEqual(t, output.TextWidth(line), 80, line)
 	}
+	require.Contains(t, lines[1], "index  term")
 	verdicts := []string{"  C1: servers 1, 2 and 3 agree\n", "  C2: servers 4, 5 and 6 agree\n", "  C3: servers 7, 8 and 9 agree\n"}
 	require.Equal(t, verdicts, lines[len(lines)-3:])
 }
@@ -128,9 +130,9 @@ func TestDatastoreSaysWhetherServersAgree(t *testing.T) {
 			{"one heartbeat behind", oddServer{server: 3, rows: last, catchesUp: time.Now().Add(50 * time.Millisecond)},
 				[]string{"40 ✓ ✓ ✓", "1 ✓ ✓ ✓"}, "servers 1, 2 and 3 agree\n"},
 			{"one transfer behind", oddServer{server: 3, rows: last},
-				[]string{"40 ✓ ✓ ✓", "1 ✓ ✓ no"}, "servers 1 and 2 agree; the newest rows have not reached server 3 yet\n"},
+				[]string{"40 ✓ ✓ ✓", "1 ✓ ✓ behind"}, "servers 1 and 2 agree; the newest rows have not reached server 3 yet\n"},
 			{"more than a page behind", oddServer{server: 1, rows: 1},
-				[]string{"40 no ✓ ✓", "1 no ✓ ✓"}, "servers 2 and 3 agree; the newest rows have not reached server 1 yet\n"},
+				[]string{"40 behind ✓ ✓", "1 behind ✓ ✓"}, "servers 2 and 3 agree; the newest rows have not reached server 1 yet\n"},
 			{"the first server has diverged", oddServer{server: 1, wrongRow: last},
 				[]string{"40 ✓ ✓ ✓", "1 DIFFERS ✓ ✓"}, "the servers DISAGREE at index"},
 		} {

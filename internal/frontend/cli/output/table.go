@@ -94,10 +94,13 @@ func (s Style) fit(cols []column, optional string, rows [][]string) []string {
 		width := cellWidth(cells)
 		for i, cell := range cells[:min(len(cells), len(lines))] {
 			pad := strings.Repeat(" ", width-TextWidth(cell))
+			if i > 0 { // a header reports no status
+				cell = s.Color(cell)
+			}
 			if cols[c].right {
-				lines[i] += "  " + pad + s.Color(cell)
+				lines[i] += "  " + pad + cell
 			} else {
-				lines[i] += "  " + s.Color(cell) + pad
+				lines[i] += "  " + cell + pad
 			}
 		}
 	}
@@ -155,7 +158,7 @@ func (s Style) Color(word string) string {
 		color = 32
 	case "down", "unknown", "violation", "differs":
 		color = 31
-	case "aborted", "unavailable", "unauthorised", "no", "waiting":
+	case "aborted", "unavailable", "unauthorised", "no", "waiting", "behind":
 		color = 33
 	default:
 		return word

@@ -24,7 +24,8 @@ func runShell(ctx context.Context, a *app.App, stopOnError bool) int {
 func newShell(a *app.App) *shell.Shell {
 	a.InShell = true
 	s := &shell.Shell{
-		In: a.In, Out: a.Out, Echo: a.Out, Exec: func(ctx context.Context, line shell.Line) int { return runShellLine(ctx, a, line) }, Report: a.Report,
+		In: a.In, Out: a.Out, Echo: a.Out, Report: a.Report,
+		Exec:        func(ctx context.Context, line shell.Line) int { return runShellLine(ctx, a, line) },
 		Interactive: app.IsTerminal(a.In) && app.IsTerminal(a.Out),
 		Faults:      a.Faults != nil, Files: a.Files, HistoryFile: app.CacheFile("history"),
 	}
