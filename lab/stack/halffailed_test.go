@@ -269,7 +269,7 @@ func TestSlowSyncsCloseNoConnection(t *testing.T) {
 
 func TestVerifyOfAnIdleProgramSurvivesHungConnections(t *testing.T) {
 	withBank(t, 1, func(t *testing.T, b *bank) {
-		c := b.connect(operatorNode-1, clienthook.Hook{}, client.Options{})
+		c := b.connect(operatorNode-1, clienthook.Hook{}, client.Options{Token: b.admin})
 		defer c.Close()
 		_, err := c.Verify(b.admin)
 		require.NoError(t, err)
