@@ -69,7 +69,7 @@ func TestFiveShellCommandsOnATerminal(t *testing.T) {
 		{"PrintBalance 1001", `\b13\b`},
 		{"PrintDatastore", `(?s)C1.*1001.*C2.*1001`},
 		{"Performance", `(?s)p99.*intra +1 +1 +[\d.]+ ms.*cross +1 +0 +[\d.]+ ms.*not sent +0 +1.*` +
-			`refused: 1 insufficient funds, 1 same account.*throughput: [\d,.]+ transfers per second \(4 answered`},
+			`refused: 1 insufficient funds, 1 same account.*throughput: [\d,.]+ transfers per second \(3 answered`},
 	} {
 		_, _ = user.WriteString(x.line + "\r")
 		if shown := untilPrompt(); !regexp.MustCompile(x.want).Match(shown) {

@@ -77,7 +77,6 @@ func TestLessonsRun(t *testing.T) {
 // TestUnavailableMeansUnavailable pays right after a leader has lost its followers, as a course's file
 // does. A leader that had not stepped down yet would log the transfer, and commit it later.
 func TestUnavailableMeansUnavailable(t *testing.T) {
-	t.Parallel()
 	demo := newDesk(t)("exec raftbank demo --acts=false", transcript.SyncRaftbank)
 	demo.Run("")
 	run := func(line string) string { return strings.Join(demo.Run(line), "\n") }
