@@ -6,6 +6,7 @@ import (
 	"context"
 	"flag"
 	"fmt"
+	"net"
 	"path/filepath"
 	"slices"
 	"testing"
@@ -14,6 +15,7 @@ import (
 	"github.com/chromedp/chromedp"
 
 	"raftbank/client"
+	"raftbank/lab/fixtures/process"
 )
 
 var (
@@ -97,16 +99,31 @@ func testTimelineAcrossSplit(p *page) {
 // testInDoubt resolves a payment whose second cluster was unavailable.
 func testInDoubt(p *page, b *bank) {
 	// The leader stays: a client that has lost its connection to it would not start the payment.
-	leader := *send[client.Status](p.t, b, "GET /v1/status", "").Cluster(3).Leader
+	cluster := send[client.Status](p.t, b, "GET /v1/status", "").Cluster(3)
+	leader := *cluster.Leader
 	followers := slices.DeleteFunc([]int{7, 8, 9}, func(n int) bool { return n == leader })
-	for _, n := range followers {
-		send[record](p.t, b, "POST /demo/faults", fmt.Sprintf(`{"line":"Kill %d"}`, n))
-	}
+	send[record](p.t, b, "POST /demo/faults", fmt.Sprintf(`{"line":"Kill %d"}`, followers[0]))
+
+	// Kill returns only after the leader has stepped down, so pay as soon as the last follower is dead.
+	killed := make(chan struct{})
+	go func() {
+		defer close(killed)
+		_, _, _ = b.try("POST", "/demo/faults", fmt.Sprintf(`{"line":"Kill %d"}`, followers[1])) // the wait below checks it
+	}()
+	_, err := process.Await(bound, "the last follower is dead", func() (bool, string) {
+		conn, err := net.Dial("tcp", cluster.Servers[followers[1]-7].Addr)
+		if err == nil {
+			_ = conn.Close()
+		}
+		return err != nil, ""
+	})
+	must(p.t, err)
 	sent := make(chan struct{})
 	go func() {
 		defer close(sent)
 		_, _, _ = b.try("PUT", "/v1/transfers/doubtful", `{"parts":[{"from":"50","to":"2050","amount":"1"}]}`) // the outcome is read below
 	}()
+	<-killed
 	p.shows("C3 is unavailable", "no majority")
 	p.shows("A payment is in doubt")
 	p.press("Resolve")
