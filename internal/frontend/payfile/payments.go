@@ -54,7 +54,7 @@ func Key(id string) string {
 // Payments is a payment file that has been read.
 type Payments struct {
 	Summary
-	HasIDs      bool // every payment has an ID, and no two have the same Key
+	HasIDs      bool // every payment without a retry id has an ID, whose Key no other has
 	HasTerms    bool // some payment has an effective date or may overdraw
 	ServerLines int  // the number of lines of a course file that start or stop servers
 	Queries     int  // the number of lines of a course file that ask for a balance
@@ -63,6 +63,7 @@ type Payments struct {
 	// every transfer's place is its line.
 	LastPlace, LastLine int
 	DateDoubt           error // two columns could be the effective date, so no new line may be sent
+	BooksToday          bool  // Options.Columns says that no column has the effective dates
 
 	Retries      int    // the number of payments with a retry id
 	RetryWarning string // set if other payments may have lost theirs
@@ -112,6 +113,7 @@ func ReadPayments(ctx context.Context, in io.Reader, o Options) (*Payments, erro
 	}
 	defer t.close()
 	f.dates = t.dates
+	f.BooksToday = t.booksToday()
 	r := &paymentReader{Payments: f, table: t, free: freeform{options: &o, header: t.courseHeader}, earlierDateColumn: -1}
 	if t.layout != nil {
 		f.amountLabel = t.layout.label(t.layout.index[roleAmount])
@@ -216,14 +218,29 @@ func (r *paymentReader) addTransfer(p *Payment) error {
 	r.table.totals.add(p.Amount)
 	if p.ID != "" {
 		r.HasIDs = true
-		r.table.failure = r.ids.add(Key(p.ID), p.Line)
-		if r.table.options.EarlierIDs && p.EarlierID != "" && Key(p.EarlierID) != Key(p.ID) {
-			r.table.failure = errors.Join(r.table.failure, r.ids.add(Key(p.EarlierID), p.Line))
-		}
-	} else if l := r.table.layout; l != nil && l.index[roleID] >= 0 {
+		r.table.failure = r.addID(p)
+	} else if l := r.table.layout; l != nil && l.index[roleID] >= 0 && p.Retry.IsZero() {
 		r.withoutID.Add(p.Line, "")
 	}
 	return nil
+}
+
+// addID notes the keys that no other line may have. Retries from several files may share an id, but
+// only if their payees and their amounts both differ. Otherwise they may be one line of a file that
+// ran as two batches, of which one copy was corrected.
+func (r *paymentReader) addID(p *Payment) error {
+	id := Key(p.ID)
+	if !p.Retry.IsZero() {
+		return errors.Join(
+			r.ids.addShared(id, p.Line),
+			r.ids.add(id+"\x00to "+p.To, p.Line),
+			r.ids.add(id+"\x00amount "+p.Amount.Canonical(0), p.Line))
+	}
+	err := r.ids.add(id, p.Line)
+	if r.table.options.EarlierIDs && p.EarlierID != "" && Key(p.EarlierID) != id {
+		err = errors.Join(err, r.ids.add(Key(p.EarlierID), p.Line))
+	}
+	return err
 }
 
 // isFounding reports whether an account is an integer that is not the number of a named account.
@@ -263,10 +280,13 @@ func (r *paymentReader) readCells(line row, cells []cell) (p Payment, err error)
 	if err = r.readTerms(&p, cells, line.line); err != nil {
 		return p, err
 	}
-	if err = r.identify(&p, get(roleID), line.line); err != nil {
+	id, reference := get(roleID), get(roleReference)
+	if strings.Contains(line.text, "'") && mentionsRetryID(line.text) {
+		id, reference = id.withoutApostrophes(), reference.withoutApostrophes()
+	}
+	if err = r.identify(&p, id, line.line); err != nil {
 		return p, l.blame(l.index[roleID], err)
 	}
-	reference := get(roleReference)
 	p.Reference = reference.value()
 	if shown := fullText(reference); shown != reference.text {
 		p.Reference = shown
@@ -338,7 +358,12 @@ func (r *paymentReader) finish() (err error) {
 	}
 	r.Problems.Count += r.withoutID.Count - len(r.withoutID.First)
 	return r.ids.repeats(func(line, first int) {
-		r.Problems.Add(line, fmt.Sprintf("%s: line %d has the same id: %s", label, first, otherwise))
+		if r.Retries == 0 {
+			r.Problems.Add(line, fmt.Sprintf("%s: line %d has the same id: %s", label, first, otherwise))
+		} else if !r.Problems.has(line) { // a retry has several keys
+			r.Problems.Add(line, fmt.Sprintf("%s: line %d has the same id, and may be the same payment: "+
+				"delete one of the two, or change an id if both are due", label, first))
+		}
 	})
 }
 
@@ -404,29 +429,4 @@ func (a Amount) append(r spool.Record) spool.Record {
 
 func parseStoredAmount(f *spool.Fields) Amount {
 	return Amount{Number: f.Text(), Currencies: f.Text(), Scale: Scale(f.Uint()), Unsure: f.Bool()}
-}
-
-// Header is the header of a file whose lines come from Payment.Row. Use TermsHeader instead if any
-// payment has an effective date or may overdraw.
-const (
-	Header      = "from,to,amount,currency,reference,date,id"
-	TermsHeader = Header + ",effective_date,overdraw"
-)
-
-// Row returns the payment as a line of CSV that reads back the same below its header.
-func (p *Payment) Row() string {
-	cells := []string{p.From, p.To, p.Amount.String(), p.Amount.Currencies, p.Reference, p.Date, p.ID}
-	if p.HasTerms() {
-		cells = append(cells, p.EffectiveDate, map[bool]string{true: "yes"}[p.Overdraw])
-	}
-	for i, text := range cells {
-		if i >= 4 && strings.IndexAny(text, "=+-@") == 0 { // a spreadsheet would take it for a formula
-			text = "'" + text
-		}
-		cells[i] = text
-		if strings.ContainsAny(text, separators+"\"#/\n") {
-			cells[i] = `"` + strings.ReplaceAll(text, `"`, `""`) + `"`
-		}
-	}
-	return strings.Join(cells, ",")
 }

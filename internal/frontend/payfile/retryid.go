@@ -50,6 +50,9 @@ func (id RetryID) String() string {
 	return fmt.Sprintf("%s-%x", text, sum[:4])
 }
 
+// mentionsRetryID reports whether a line has a retry id, which may be damaged.
+func mentionsRetryID(text string) bool { return strings.Contains(strings.ToLower(text), retryPrefix) }
+
 // findRetryID returns the retry id in the text of a line, or zero if it has none.
 func findRetryID(text string) (RetryID, error) {
 	text = strings.ToLower(text)
@@ -144,14 +147,4 @@ func (r *paymentReader) checkRetryIDs() error {
 	return r.retries.firsts.repeats(func(line, first int) {
 		r.Problems.Add(line, fmt.Sprintf("the retry_id says that line %d is the same payment: delete one of the two", first))
 	})
-}
-
-// RetryRow is Row for a table whose header ends with RetryHeader. terms says that the rest of the
-// header is TermsHeader.
-func (p *Payment) RetryRow(terms bool) string {
-	row := p.Row()
-	if terms && !p.HasTerms() {
-		row += ",,"
-	}
-	return row + "," + p.Retry.String()
 }

@@ -34,6 +34,9 @@ func (t *table) prepare(r row) (cells []cell, skip bool, err error) {
 	if l.header != nil && sameCells(cells, l.header) || r.line == l.subheader {
 		return nil, true, nil
 	}
+	if switched, err := t.switchHeader(cells); switched {
+		return nil, true, err
+	}
 	if first := at(cells, 0).text; commentAt(first) && !cells[0].quoted {
 		if err := spreadsheetError(first); err != nil {
 			return nil, false, l.blame(0, err)

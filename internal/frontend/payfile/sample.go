@@ -120,13 +120,19 @@ func contentOf(sample [][]cell, i int) content {
 func (t *table) peek() []row {
 	var ahead []row
 	var failure error
-	source := t.source
 	for failure == nil && len(t.queue)+len(ahead) < sampleRows {
 		var r row
-		if r, failure = source(); failure == nil {
+		if r, failure = t.source(); failure == nil {
 			ahead = append(ahead, r)
 		}
 	}
+	t.unread(ahead, failure)
+	return slices.DeleteFunc(slices.Concat(t.queue, ahead), func(r row) bool { return isBlank(clean(r.text)) || commentAt(r.text) && r.cells == nil })
+}
+
+// unread makes the source return some rows again, and then the error that followed them, if any.
+func (t *table) unread(ahead []row, failure error) {
+	source := t.source
 	t.source = func() (r row, err error) {
 		switch {
 		case len(ahead) > 0:
@@ -137,7 +143,6 @@ func (t *table) peek() []row {
 		}
 		return source()
 	}
-	return slices.DeleteFunc(slices.Concat(t.queue, ahead), func(r row) bool { return isBlank(clean(r.text)) || commentAt(r.text) && r.cells == nil })
 }
 
 func (r row) split(separator byte) []cell {

@@ -87,6 +87,11 @@ func (p *Problems) Add(line int, text string) {
 	}
 }
 
+// has reports whether First has a problem of a line.
+func (p *Problems) has(line int) bool {
+	return slices.ContainsFunc(p.First, func(x Problem) bool { return x.Line == line })
+}
+
 // Column describes a column for the user.
 type Column struct {
 	Role   string // "": it is ignored
@@ -248,6 +253,7 @@ func openTable(ctx context.Context, in io.Reader, k *kind, o *Options, s *Summar
 	if err != nil {
 		return nil, err
 	}
+	t.raiseHeader()
 	err = t.readHeader()
 	if p := (*Problem)(nil); errors.As(err, &p) && notUnicode {
 		p.Text += ". The file is not Unicode and was read as Windows-1252: if it has another encoding, such as Mac Roman or Windows-1250, " + saveAsUnicode

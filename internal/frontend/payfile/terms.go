@@ -41,10 +41,13 @@ func (d *dates) readings(c cell) string {
 	return all
 }
 
+// booksToday reports whether the user has said that no column has the effective dates.
+func (t *table) booksToday() bool { return slices.Contains(t.choices, choice{role: roleEffectiveDate}) }
+
 // noteUnusedDates adds an entry's cells to Summary.UnusedDates.
 func (t *table) noteUnusedDates(cells []cell) {
 	l, oldest := t.sheetColumns(), t.summary.UnusedDates
-	if t.layout != nil && l.index[roleEffectiveDate] >= 0 || slices.Contains(t.choices, choice{role: roleEffectiveDate}) {
+	if t.layout != nil && l.index[roleEffectiveDate] >= 0 || t.booksToday() {
 		return
 	}
 	for i, c := range cells {

@@ -71,34 +71,3 @@ func (w JSONWriter) Write(encoded []byte) (int, error) {
 	}
 	return len(encoded), nil
 }
-
-// formulaSigns begin a formula. East Asian versions of Excel also accept the full-width forms.
-const formulaSigns = "=+-@＝＋－＠"
-
-// CSVCell is [Escape] for a cell of a CSV file. It also puts an apostrophe before text that a
-// spreadsheet would read as a formula or a signed number.
-//
-// Where the list separator is a semicolon, Excel starts a new cell at each one, even inside quotes.
-// A formula after a semicolon therefore gets an apostrophe too.
-func CSVCell(text string) string {
-	text = Escape(text)
-	if beginsWithSign(text) {
-		text = "'" + text
-	}
-	if !strings.Contains(text, ";") {
-		return text
-	}
-	pieces := strings.Split(text, ";")
-	for i := 1; i < len(pieces); i++ {
-		// Without one of these characters a piece calls nothing, as in "refund; -5%".
-		if beginsWithSign(strings.TrimLeft(pieces[i], `" `)) && strings.ContainsAny(pieces[i], "=＝(（|!") {
-			pieces[i] = "'" + pieces[i]
-		}
-	}
-	return strings.Join(pieces, ";")
-}
-
-func beginsWithSign(text string) bool {
-	first, _ := utf8.DecodeRuneInString(strings.TrimLeftFunc(text, unicode.IsSpace))
-	return first != utf8.RuneError && strings.ContainsRune(formulaSigns, first)
-}

@@ -73,8 +73,11 @@ func (r *fileRun) RejectedCommand() string {
 	name := r.args.Rejected
 	extension := filepath.Ext(name)
 	next := filepath.Join(filepath.Dir(name), payrun.NextAttempt(strings.TrimSuffix(filepath.Base(name), extension))+extension)
-	return r.app.Command("file-transfer %s --batch %s%s%s", cmdline.Word(name), cmdline.Word(payrun.NextAttempt(r.v.Batch)),
-		r.args.safeguards(), r.outcomeFlags(next))
+	flags := r.args.safeguards() + r.outcomeFlags(next)
+	if r.file.BooksToday { // the file has raftbank's own columns, so no other choice applies to it
+		flags = " --columns effective_date=" + flags
+	}
+	return r.app.Command("file-transfer %s --batch %s%s", cmdline.Word(name), cmdline.Word(payrun.NextAttempt(r.v.Batch)), flags)
 }
 
 // outcomeFlags returns the flags with which another run reports refused lines as this one does. It
