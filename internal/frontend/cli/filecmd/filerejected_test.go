@@ -63,7 +63,7 @@ func TestRejectedLineThatWasRefundedGetsAWarning(t *testing.T) {
 
 	// Repeating the command asks for no new payment, but a correction or a new batch does.
 	o.want(carefully+"--batch may-again", "rest.csv", rest, exit.OK)
-	o.want(carefully+"--batch may-again", "rest.csv", strings.ReplaceAll(rest, "ben:", "ana:"), exit.Usage, "then refunded")
+	o.want(carefully+"--batch may-again", "rest.csv", strings.ReplaceAll(rest, "ben:", "ana:"), exit.Usage, "A retry_id pays only once")
 	o.want("file-transfer --batch fixed", "rest.csv", rest, exit.OK, "then refunded", "!runs of batch fixed")
 
 	// The warning's advice pays the line.

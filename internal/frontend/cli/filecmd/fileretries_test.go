@@ -65,8 +65,8 @@ func TestRetryUsesUpTheRefusedIDOnEveryCluster(t *testing.T) {
 	result, _ := o.Transfer(t.Context(), client.Transfer{ID: id, From: 2001, To: 2002, Amount: amount})
 	require.Equal(t, client.Aborted, result.Outcome)
 
-	// A later export counts the line as paid, with whichever content.
-	o.want(carefully+"--global-ids --batch june", "june.csv", "id,from,to,amount\nINV-1,2001,2002,3\n", exit.OK, "nothing new: 1 committed", "1001 -> 1002")
+	// A later export counts the refused line as paid.
+	o.want(carefully+"--global-ids --batch june", "june.csv", "id,from,to,amount\nINV-1,1,2,99\n", exit.OK, "nothing new: 1 committed", "1001 -> 1002")
 }
 
 func TestReversalFindsRetries(t *testing.T) {

@@ -3,10 +3,12 @@ package filecmd_test
 import (
 	"context"
 	"crypto/sha256"
+	"encoding/json"
 	"fmt"
 	"math/rand/v2"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -17,12 +19,14 @@ import (
 	"raftbank/client"
 	"raftbank/internal/bank"
 	"raftbank/internal/frontend/cli/app"
+	"raftbank/internal/frontend/cli/shell"
 	"raftbank/lab/fixtures/clitest"
 )
 
 // TestNoRetryIsPaidTwice is TestNoLineIsPaidTwiceUnasked for a clerk who never asks for a second
 // payment. That clerk deletes, inserts and corrects the lines of rejected files, runs them under any
-// batch, and meets outages. Every other seed starts from what release 0.7.0 leaves behind.
+// batch, and meets outages. Every other seed starts from what release 0.7.0 leaves behind. The test
+// also checks the reverse: no line is reported as committed unless it was paid.
 func TestNoRetryIsPaidTwice(t *testing.T) {
 	c := clitest.NewBank(t)
 	for seed := range fileSeeds(6) {
@@ -31,7 +35,7 @@ func TestNoRetryIsPaidTwice(t *testing.T) {
 				random: rand.New(rand.NewPCG(uint64(seed), 2)), prefix: fmt.Sprint("r", seed), exports: seed%3 == 2}}
 			k.begin()
 			k.varyOriginal() // random steps seldom do this before the first retry
-			steps := []func(){k.retry, k.retry, k.retry, k.editRejected, k.editRejected, k.rerun, k.rerun, k.meetOutage, k.varyOriginal}
+			steps := []func(){k.retry, k.retry, k.retry, k.editRejected, k.editRejected, k.rerun, k.rerun, k.meetOutage, k.varyOriginal, k.reuseIDs}
 			for range 2 {
 				for _, i := range k.random.Perm(len(steps)) {
 					steps[i]()
@@ -49,6 +53,8 @@ type retryClerk struct {
 	old    bool     // release 0.7.0 began the batch
 	rows   []string // of the original file
 	files  []string // the rejected files, oldest first
+
+	checked int // lines that were reported as committed
 }
 
 // corrections fixes the mistakes in the lines of a retryClerk.
@@ -123,8 +129,7 @@ func (k *retryClerk) original(rows []string) string {
 func (k *retryClerk) pay(b app.Backend, command string) string {
 	k.runs++
 	path := filepath.Join(k.dir, fmt.Sprintf("%s-%d.csv", k.prefix, k.runs))
-	_, out := clitest.RunLine(k.t, b, fmt.Sprintf("%s --strict --rejected '%s'", command, path))
-	fmt.Fprintf(&k.log, "$ %s\n%s", command, out)
+	out := k.runChecked(b, fmt.Sprintf("%s --rejected '%s'", command, path))
 	rejected, _ := os.ReadFile(path) // there is none without refusals
 	if len(rejected) > 0 {
 		k.files = append(k.files, path)
@@ -134,6 +139,32 @@ func (k *retryClerk) pay(b app.Backend, command string) string {
 		if n == 1 && !k.old {
 			require.NotContains(k.t, string(rejected), strings.TrimSuffix(payee, "eur"), "a paid line is called refused\n%s", &k.log)
 		}
+	}
+	return out
+}
+
+// runChecked runs a command, and returns its output. Unless the run has a warning, each line that it
+// reports as committed must have moved its money, or that of its correction.
+func (k *retryClerk) runChecked(b app.Backend, command string) string {
+	_, out := clitest.RunLine(k.t, b, command+" --strict -o jsonl")
+	fmt.Fprintf(&k.log, "$ %s\n%s", command, out)
+	if strings.Contains(out, `"warnings":`) {
+		return out
+	}
+	words, err := shell.SplitWords(command)
+	require.NoError(k.t, err)
+	rows := strings.Split(k.read(words[1]), "\n")
+	for text := range strings.Lines(out) {
+		var reported struct {
+			Line    int
+			Outcome client.Outcome
+		}
+		if json.Unmarshal([]byte(text), &reported) != nil || reported.Outcome != client.Committed {
+			continue
+		}
+		payee := strings.Split(corrections.Replace(rows[reported.Line-1]), ",")[1]
+		require.Equal(k.t, 1, k.paid()[payee], "line %d is called committed\n%s", reported.Line, &k.log)
+		k.checked++
 	}
 	return out
 }
@@ -218,14 +249,17 @@ func (k *retryClerk) rerun() {
 	k.pay(k.bank, k.original(k.rows)+" --batch "+batch)
 }
 
+// printedHint matches the command that an error in JSON advises.
+var printedHint = regexp.MustCompile(`"hint":"[^"]*raftbank (file-transfer [^"]*)"`)
+
 // meetOutage runs the original file with and without its batch during an outage, and follows any advice.
 func (k *retryClerk) meetOutage() {
 	down := &faultyBank{Backend: k.bank, down: true}
 	for _, flag := range []string{"", " --batch " + k.prefix} {
-		if advice := printedCommand.FindStringSubmatch(k.pay(down, k.original(k.rows)+flag)); advice != nil {
+		if advice := printedHint.FindStringSubmatch(k.pay(down, k.original(k.rows)+flag)); advice != nil {
 			// Without look-ups, the run cannot know of retries, so its rejected file is not checked.
-			_, out := clitest.RunLine(k.t, down, advice[2])
-			fmt.Fprintf(&k.log, "$ %s\n%s", advice[2], out)
+			_, out := clitest.RunLine(k.t, down, advice[1])
+			fmt.Fprintf(&k.log, "$ %s\n%s", advice[1], out)
 		}
 	}
 }
@@ -242,6 +276,17 @@ func (k *retryClerk) varyOriginal() {
 	}
 }
 
+// reuseIDs runs the batch with another payee in each line in turn. That payee must get nothing.
+func (k *retryClerk) reuseIDs() {
+	stranger := k.prefix + "x:eur"
+	k.open(stranger)
+	for i, row := range k.rows {
+		rows := slices.Clone(k.rows)
+		rows[i] = strings.Replace(corrections.Replace(row), k.payees[i], stranger, 1)
+		k.runChecked(k.bank, k.original(rows)+" --batch "+k.prefix)
+	}
+}
+
 // finish corrects and runs every rejected file. Each line must then be paid, with any bank-wide id.
 func (k *retryClerk) finish() {
 	k.setState("open")
@@ -251,6 +296,8 @@ func (k *retryClerk) finish() {
 		k.save(path, text)
 		k.pay(k.bank, fmt.Sprintf("file-transfer '%s' %s", path, k.batchFlag(text, "--again")))
 	}
+	k.reuseIDs()
+	require.NotZero(k.t, k.checked)
 	if k.old { // without retry ids, only the newest generation can pay a line
 		return
 	}

@@ -13,7 +13,7 @@ import (
 	"raftbank/internal/text/human"
 )
 
-// maxComparedTexts is how many paid lines have their text compared, at the cost of one request each.
+// maxComparedTexts is how many paid lines have their text compared, at the cost of one or two requests each.
 // If a batch's name is reused for another period, nearly every line differs.
 const maxComparedTexts = 100
 
@@ -30,30 +30,43 @@ type doubts struct {
 	moved   movedLines
 }
 
-// compareText notes if a paid line was stored with another reference or date. Text that is absent on
-// one side proves nothing: it may have been erased, or its column ignored.
+// compareText notes if a paid line was stored with another reference or date. A line that a retry has
+// paid may have the text of its refusal or that of the retry.
 func (d *doubts) compareText(ctx context.Context, transfers bank.Transfers, p *line) {
 	if p.Reference+p.Date == "" || d.compared == maxComparedTexts {
 		return
 	}
 	d.compared++
-	stored, err := transfers.Note(ctx, p.transfer.ID)
-	if err != nil { // every further request would wait as long
-		d.compared = maxComparedTexts
-		return
-	}
-	for _, pair := range [][2]string{{stored.Reference, p.Reference}, {stored.Date, p.Date}} {
-		if was, is := pair[0], pair[1]; was != "" && is != "" && was != is {
-			d.otherText.Add(p.Line, fmt.Sprintf("it was %s, and is now %s", human.Quote(was), human.Quote(is)))
+	stored, err := transfers.Note(ctx, p.firstID())
+	difference := p.textDifference(stored)
+	if err == nil && difference != "" && p.attempt.Number > 0 {
+		stored, err = transfers.Note(ctx, p.transfer.ID)
+		if stored.Reference == p.Reference && stored.Date == p.Date {
 			return
 		}
 	}
+	if err != nil { // every further request would wait as long
+		d.compared = maxComparedTexts
+	} else if difference != "" {
+		d.otherText.Add(p.Line, difference)
+	}
+}
+
+// textDifference describes how the line's reference or date differs from a stored one, or returns "".
+// Text that is absent on one side proves nothing: it may have been erased, or its column ignored.
+func (p *line) textDifference(stored client.Note) string {
+	for _, pair := range [][2]string{{stored.Reference, p.Reference}, {stored.Date, p.Date}} {
+		if was, is := pair[0], pair[1]; was != "" && is != "" && was != is {
+			return fmt.Sprintf("it was %s, and is now %s", human.Quote(was), human.Quote(is))
+		}
+	}
+	return ""
 }
 
 // noteDoubts examines a line that has been looked up.
 func (r *Run) noteDoubts(ctx context.Context, p *line) {
 	d := &r.plan.doubts
-	if p.isPaid() && p.attempt.Number == 0 { // a retry may have corrected the text
+	if p.isPaid() && !p.isRetry() && !p.blank { // otherwise there is no original text to compare with
 		d.compareText(ctx, r.bank.transfers, p)
 	}
 	open := p.finishedAt.IsZero() && p.refusal == nil

@@ -54,9 +54,7 @@ func (r *Run) preview(p *line) {
 			refused = &precheck.Refusal{Reason: client.ReasonSameAccount, Message: p.From + " cannot pay itself"}
 		} else if err := r.calendar.Locked(p.EffectiveDate); err != nil {
 			refused = &precheck.Refusal{Reason: client.ReasonPeriodLocked, Message: err.Error()}
-		}
-		if refused != nil {
-			r.plan.invalid++
+			r.plan.locked++
 		}
 	}
 	switch {
@@ -87,5 +85,5 @@ func (r *Run) preview(p *line) {
 func (r *Run) Preview() (wouldRefuse int) {
 	v := r.summary
 	v.DryRun, v.Preview, v.Totals, v.Refused = true, r.plan.first, r.plan.totals.List(), r.plan.willRefuse
-	return v.Total - v.AlreadyCommitted - v.AlreadyAborted - r.plan.open + r.plan.invalid
+	return r.plan.invalid + r.plan.locked
 }

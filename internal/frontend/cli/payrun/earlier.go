@@ -63,6 +63,8 @@ func (r *Run) Check(ctx context.Context) error {
 		return BadLines(r.o.Name, &r.plan.badTerms, r.summary)
 	case r.plan.changed.Count > 0:
 		return r.refuseChanged()
+	case r.plan.retries.undone.Count > 0:
+		return r.refuseUndone()
 	}
 	return nil
 }
@@ -77,55 +79,15 @@ func (r *Run) CheckRights() error {
 		human.Plural(denied.Count, "line"), r.o.Name, &denied.First[0])
 }
 
-// directionHint says what to do about lines that were sent in the opposite direction.
-func (r *Run) directionHint() string {
-	letters := map[string]string{}
-	for _, c := range r.file.Columns {
-		letters[c.Role] = c.Letter
-	}
-	if letters["payer"] == "" {
-		return "restore the payer and the payee of those lines"
-	}
-	return fmt.Sprintf("if the file is unchanged, an earlier release read its header the other way round. To take those payments back, "+
-		"run raftbank reverse --file with the same batch and --columns from=%s,to=%s. Then pay the file as a new batch", letters["payee"], letters["payer"])
-}
-
-// refuseChanged returns the error for lines whose ids belong to other transfers.
-func (r *Run) refuseChanged() error {
-	n := r.plan.changed.Count
-	r.summary.BadLines = ProblemLines(r.o.Name, r.plan.changed.First)
-	if r.onlyRetries() {
-		return exit.Usagef("%s of %s: another version of the line is being paid; nothing was sent", human.Plural(n, "line"), r.o.Name).
-			Hint("wait until the bank has decided it, then run: %s", r.resumeCommand())
-	}
-	if r.isCasual() && (r.plan.swapped < n || r.file.Columns == nil) {
-		return r.refuseEdited()
-	}
-	if r.plan.swapped == n {
-		return exit.Usagef("%s differs from what batch %s sent: %s went in the opposite direction; nothing was sent", r.o.Name, r.batch.Name, human.Plural(n, "line")).
-			Hint("%s", r.directionHint())
-	}
-	if r.numbering == byGlobalID {
-		return exit.Usagef("%s of %s: the bank already has another transfer with that id; nothing was sent", human.Plural(n, "line"), r.o.Name).
-			Hint("give new payments new ids, or omit --global-ids if the ids only number the rows")
-	}
-	restore := "restore the original lines in their original order, and add new lines at the end"
-	if r.numbering == byBatchID {
-		restore = "restore the original lines, and give new lines new ids"
-	}
-	if r.file.Columns != nil && r.file.Sheet == "" && !r.o.PayerGiven && r.numbering == byPlace {
-		restore += ". If the file is unchanged, raftbank 0.2.0 may have paid it without regard to its header: check those payments"
-	}
-	return exit.Usagef("%s differs from what batch %s sent in %s; nothing was sent", r.o.Name, r.batch.Name, human.Plural(n, "line")).
-		Hint("%s. To %s", restore, r.payAgain())
-}
-
 // findPlan calls makePlan. If the plan does not match what the batch has already sent, it tries
 // again with ids derived from line numbers.
 func (r *Run) findPlan(ctx context.Context, number numbering, lookUpErr error) error {
 	err := r.makePlan(ctx, number, lookUpErr)
 	if err == nil && r.plan.lookUpErr == nil && r.plan.bad.Count == 0 && !r.plan.matches() && r.numberingsDiffer() {
 		err = r.tryLineNumbers(ctx)
+	}
+	if err == nil && r.plan.lookUpErr == nil && r.plan.bad.Count == 0 {
+		r.plan.lookUpErr = r.lookUpEdited(ctx)
 	}
 	return err
 }
@@ -241,31 +203,8 @@ func (r *Run) lookUpFailed(e *exit.Error) error {
 // applyKnown records what the bank knows under a line's id. If that is a different transfer, it
 // adds the difference to plan.changed.
 func (r *Run) applyKnown(p *line, known *client.Known) {
-	if other := known.Other; other != nil {
-		p.changed = other.Outcome != ""
-		was, how, terms := "another transfer", "not finished", ""
-		if t := other.Transfer; t.From != 0 {
-			was = human.Transfer(t.From.String(), t.To.String(), t.Amount.String())
-			if p.named || t.Currency != "" {
-				names := r.bank.client.Names(context.Background(), t.From, t.To)
-				was = human.Transfer(names[t.From], names[t.To], r.host.Money(t.Amount.String(), t.Currency))
-			}
-			if t.From == p.transfer.To && t.To == p.transfer.From && t.Amount == p.transfer.Amount {
-				r.plan.swapped++
-			}
-			was, terms = was+termsBeside(&t, &p.transfer), termsBeside(&p.transfer, &t)
-		}
-		if other.Outcome != "" {
-			how = string(other.Outcome)
-		}
-		if when := other.When(); when != "" {
-			how += " on " + when
-		}
-		is := p.Amount.String()
-		if p.named && !p.missing() {
-			is = r.host.Money(p.transfer.Amount.String(), p.transfer.Currency)
-		}
-		r.plan.changed.Add(p.Line, fmt.Sprintf("was %s, %s; now it is %s", was, how, human.Transfer(p.From, p.To, is)+terms))
+	if known.Other != nil {
+		r.noteChanged(p, known.Other, nil)
 		return
 	}
 	switch known.Result.Outcome {
@@ -301,9 +240,15 @@ func (r *Run) noteEarlierRuns() {
 	if done+refused == 0 {
 		return
 	}
-	text := fmt.Sprintf("%s new, %s already done", human.Count(r.summary.Total-done-refused), human.Count(done))
+	text := fmt.Sprintf("%s new, %s already done", human.Count(r.linesLeft()), human.Count(done))
 	if refused > 0 {
 		text += fmt.Sprintf(", %s previously refused", human.Count(refused))
 	}
+	if r.plan.invalid > 0 {
+		text += fmt.Sprintf(", %s invalid", human.Count(r.plan.invalid))
+	}
 	r.host.Notef("%s", text)
 }
+
+// linesLeft returns the number of valid lines that have no outcome.
+func (r *Run) linesLeft() int { return r.summary.Total - r.plan.done - r.plan.invalid }

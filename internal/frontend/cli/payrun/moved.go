@@ -2,14 +2,15 @@ package payrun
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 
 	"raftbank/client"
 )
 
-// movedLines looks for a refused line that has moved in a file without ids, and so has got a second
-// identity. The bank notices that by itself only if it has stored the line's content; see line.blank.
-// The integers are line numbers, or 0.
+// movedLines looks for a refused line that has moved, and so has got a second identity. That can
+// happen in a file without ids, or whose ids only number the rows. The bank notices it by itself only if
+// it has stored the line's content; see line.blank. The integers are line numbers, or 0.
 type movedLines struct {
 	firstBlank int
 	// follower is the first new line directly below a blank refusal. If a line was inserted above,
@@ -21,12 +22,54 @@ type movedLines struct {
 	// twin is an unpaid line with the content that the retry of another line has paid.
 	twin int
 
+	// replaced says that the retry of a blank refusal has paid other content than its line now has.
+	// unproven is the first such line that is valid, so it may not be the one that was refused.
+	replaced bool
+	unproven int
+	// edited says that the batch has not run a file with the same payments. It is set only with replaced.
+	edited bool
+	// revived says that a line with a blank refusal is valid, and that no retry has paid it as it is.
+	// Such a file may have been edited, so a run does not record that the batch has run its payments.
+	revived bool
+
 	refusedGap             bool // the batch has a refusal at a position that no line has
 	afterBlank, afterValid bool // of the last line so far
 }
 
+// addUnproven notes a line that counts as paid by a retry, although nothing shows that it is the same.
+func (m *movedLines) addUnproven(p *line) {
+	m.replaced = true
+	if !p.isInvalid() {
+		m.unproven = cmp.Or(m.unproven, p.Line)
+		m.revived = true
+	}
+}
+
+// lookUpEdited sets movedLines.edited, if a warning depends on it.
+func (r *Run) lookUpEdited(ctx context.Context) error {
+	m := &r.plan.doubts.moved
+	if !m.replaced {
+		return nil
+	}
+	place, err := r.bank.files.BatchesOfPayments(r.plan.digest).Find(ctx, r.batch)
+	m.edited = !place.Listed
+	return err
+}
+
 // add examines the next window of lines.
-func (m *movedLines) add(lines []*line) {
+func (m *movedLines) add(lines []*line, n numbering) {
+	for _, p := range lines {
+		m.revived = m.revived || p.blank && !p.isPaid() && !p.isInvalid()
+	}
+	if n != byGlobalID { // bank-wide ids cannot number the rows of several files
+		m.findTwin(lines)
+	}
+	if !n.usesColumn() {
+		m.findFollower(lines)
+	}
+}
+
+func (m *movedLines) findTwin(lines []*line) {
 	content := func(p *line) client.Part {
 		return client.Part{From: p.transfer.From, To: p.transfer.To, Amount: p.transfer.Amount}
 	}
@@ -40,6 +83,11 @@ func (m *movedLines) add(lines []*line) {
 		if !p.isPaid() && paidAs[content(p)] {
 			m.twin = cmp.Or(m.twin, p.Line)
 		}
+	}
+}
+
+func (m *movedLines) findFollower(lines []*line) {
+	for _, p := range lines {
 		if p.blank {
 			m.firstBlank = cmp.Or(m.firstBlank, p.Line)
 		} else if m.afterBlank && p.finishedAt.IsZero() && !p.isRetry() {
@@ -50,10 +98,23 @@ func (m *movedLines) add(lines []*line) {
 	}
 }
 
+// unprovenWarning returns the warning moved_lines for a line that may have been mistaken for another, or "".
+func (r *Run) unprovenWarning() string {
+	m := &r.plan.doubts.moved
+	if m.unproven == 0 || !m.edited {
+		return ""
+	}
+	return fmt.Sprintf("line %d counts as paid, because its id or position was refused and then retried. But the retry paid something else, "+
+		"so this may be another payment, which is unpaid. Restore the original lines, and give new payments new ids or a new batch", m.unproven)
+}
+
 // movedWarning returns the warning moved_lines, or "".
 func (r *Run) movedWarning() string {
+	if text := r.unprovenWarning(); text != "" {
+		return text
+	}
 	switch m := &r.plan.doubts.moved; {
-	case m.twin != 0:
+	case m.twin != 0 && (m.edited || !r.numbering.usesColumn()):
 		return fmt.Sprintf("line %d has the accounts and the amount that the retry of another line has paid. "+
 			"If lines of the original file were moved, it may be that same payment", m.twin)
 	case m.follower != 0 && (m.followsValid || !r.repeats.sameAsBefore):

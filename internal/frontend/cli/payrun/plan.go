@@ -70,6 +70,7 @@ type plan struct {
 	removed    int              // the unmatched transfers that were not refused
 	done       int              // lines that have an outcome from an earlier run
 	open       int              // lines that the bank has yet to decide
+	invalid    int              // lines without an outcome that will be refused without a record
 	unfinished int              // open lines that are not changed: no run has finished them in any form
 	numbered   bool             // every line is between founding accounts, given by their numbers
 	last       time.Time        // when an earlier run last got an outcome for a line without a retry id
@@ -93,7 +94,7 @@ type plan struct {
 	first      []report.PlannedTransfer
 	totals     Totals
 	willRefuse []string
-	invalid    int // open lines that the bank is certain to refuse
+	locked     int // valid lines whose dates are in a closed period
 }
 
 // matches reports whether everything that the batch has sent is in the file.
@@ -151,9 +152,7 @@ func (r *Run) makePlan(ctx context.Context, number numbering, lookUpErr error) e
 		if r.plan.lookUpErr == nil && r.plan.bad.Count == 0 {
 			r.plan.lookUpErr = cmp.Or(r.lookUp(ctx, transfers), r.lookUpGaps(ctx, gaps.before(number, transfers)))
 		}
-		if !number.usesColumn() {
-			r.plan.doubts.moved.add(transfers)
-		}
+		r.plan.doubts.moved.add(transfers, number)
 		for _, p := range transfers {
 			r.count(ctx, p)
 			r.noteDoubts(ctx, p)
@@ -197,6 +196,9 @@ func (r *Run) count(ctx context.Context, p *line) {
 	}
 	if p.invalidTerms != nil {
 		r.plan.badTerms.Add(p.Line, p.invalidTerms.Error())
+	}
+	if p.isInvalid() {
+		r.plan.invalid++
 	}
 	if p.refusal != nil {
 		return

@@ -92,14 +92,18 @@ func (r *Run) continues() bool {
 // name. The name also finds a file that was edited in between.
 func (r *Run) findOtherBatches(ctx context.Context, chosen bool) error {
 	g := &r.repeats
-	g.lists = []bank.BatchList{r.bank.files.BatchesOfPayments(r.plan.digest)}
+	lists := []bank.BatchList{r.bank.files.BatchesOfPayments(r.plan.digest)}
 	if r.o.OwnName != "" {
-		g.lists = append(g.lists, r.bank.files.BatchesOfName(r.o.OwnName))
+		lists = append(lists, r.bank.files.BatchesOfName(r.o.OwnName))
+	}
+	g.lists = lists
+	if r.plan.doubts.moved.revived { // the next run must not take these payments for the original ones
+		g.lists = lists[1:]
 	}
 	if r.numbering == byGlobalID || r.onlyRetries() { // such batches share their ids
 		return nil
 	}
-	for i, list := range g.lists {
+	for i, list := range lists {
 		place, err := list.Find(ctx, r.batch)
 		byName := i > 0
 		if !byName {

@@ -12,11 +12,11 @@ import (
 // and only that line would be paid. Options.Rejected is allowed for a file whose lines are all
 // finished, because that pays nothing. Call it after Check.
 func (r *Run) CheckRerun() error {
-	open, removed, last := r.plan.open, r.plan.removed, r.plan.last
+	open, removed, last := r.linesLeft(), r.plan.removed, r.plan.last
 	if last.IsZero() {
 		last = r.marked
 	}
-	if removed > 0 && open+r.summary.AlreadyAborted > 0 { // a line in the place of a refused one would count as refused
+	if removed > 0 && r.plan.open+r.summary.AlreadyAborted > 0 { // a line in the place of a refused one would count as refused
 		return r.refuseRemoved()
 	}
 	if r.onlyRetries() {

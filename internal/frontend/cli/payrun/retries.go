@@ -24,8 +24,11 @@ type retryFindings struct {
 	paid     int              // lines that a retry has paid
 	replaced payfile.Problems // see line.replaced
 	refunded payfile.Problems // see lookUpRefunds
+	undone   payfile.Problems // those of refunded that are edited, and of which nothing is left
 	origin   originFindings
 	local    bool // some line's chain does not begin with a bank-wide id
+
+	correctable int // changed lines that the batch has refused, and that no retry has paid
 }
 
 // isRetry reports whether the line has a retry id.
@@ -138,7 +141,7 @@ func (r *Run) applyOwn(ctx context.Context, lines []*line, known []client.Known)
 		p.attempt, p.blank = c.Attempt, c.Blank
 		r.plan.retries.begun = r.plan.retries.begun || c.Number > 0
 		if c.Paid() && c.Number > 0 {
-			r.applyPaid(ctx, p, c)
+			r.applyRetried(ctx, p, c, known[i].Other)
 			continue
 		}
 		r.applyKnown(p, &known[i])
@@ -150,12 +153,32 @@ func (r *Run) applyOwn(ctx context.Context, lines []*line, known []client.Known)
 	return err
 }
 
+// applyRetried records a line whose own id was refused, and then paid by a retry. The id alone does not
+// show that this is the same line, so it must be the one that was refused or the one that was paid.
+// other is the refusal, if the bank knows it to be that of another transfer.
+func (r *Run) applyRetried(ctx context.Context, p *line, c *bank.Chain, other *client.Result) {
+	switch {
+	case p.matches(&c.Sent.Transfer):
+	case other != nil:
+		r.noteChanged(p, other, c.Sent)
+		return
+	case c.Blank:
+		r.plan.doubts.moved.addUnproven(p)
+	}
+	r.applyPaid(ctx, p, c)
+}
+
+// matches reports whether the line has the accounts, the amount and the terms of a payment.
+func (p *line) matches(paid *client.Transfer) bool {
+	return p.refusal == nil && sameTransfer(paid, &p.transfer)
+}
+
 // applyPaid replaces a line with the payment that its chain has made, so that reports and reversals
 // have the money that moved.
 func (r *Run) applyPaid(ctx context.Context, p *line, c *bank.Chain) {
 	paid := c.Sent.Transfer
 	paid.Currency = cmp.Or(paid.Currency, client.Currency(r.o.Topology.Currency.String()))
-	if p.refusal != nil || !sameTransfer(&paid, &p.transfer) {
+	if !p.matches(&paid) {
 		names := r.bank.client.Names(ctx, paid.From, paid.To)
 		p.From, p.To = names[paid.From], names[paid.To]
 		p.EffectiveDate, p.Overdraw = paid.EffectiveDate, paid.Overdraw

@@ -34,6 +34,9 @@ func (v *Reversal) Check(ctx context.Context) error {
 		return e
 	}
 	v.warnOfOtherDays()
+	if text := v.run.unprovenWarning(); text != "" {
+		v.run.host.Warnf(report.WarnMovedLines, "%s", text)
+	}
 	if v.early > 0 {
 		v.run.host.Warnf(report.WarnDates, "with --effective-date %s, the reversal of %s is dated before the payment", v.o.Terms.EffectiveDate, human.Plural(v.early, "line"))
 	}

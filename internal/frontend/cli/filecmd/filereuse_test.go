@@ -1,0 +1,143 @@
+package filecmd_test
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"raftbank/internal/frontend/cli/exit"
+)
+
+const (
+	idHeader = "id,from,to,amount,reference\n"
+	openGus  = "name,currency,balance\ngus:eur,EUR,0\n"
+)
+
+func TestRetriedLineDoesNotStandForOtherContent(t *testing.T) {
+	const (
+		command = carefully + "--fail-on-abort --batch coaches"
+		october = idHeader + "1,ana:eur,ben:eur,10.00,October\n"
+	)
+	o := newOffice(t)
+
+	// Ana has no money, so the bank refuses the line and stores it. The retry pays it in another form.
+	rest := o.reject(carefully+"--batch coaches", "pay.csv", october, "1 refused")
+	o.want(fromShop, "funds.csv", "ana:eur,50\n", exit.OK)
+	rest = strings.Replace(rest, "10.00,,October", "11.00,,Oct.", 1)
+	o.want(carefully+"--batch again", "rest.csv", rest, exit.OK, "paid: 11.00 EUR")
+
+	// The refused line and its correction count as paid, with either text.
+	o.want(command, "pay.csv", october, exit.OK, "nothing new: 1 committed")
+	o.want(command, "pay.csv", idHeader+"1,ana:eur,ben:eur,11.00,Oct.\n", exit.OK, "nothing new: 1 committed")
+	o.want(command, "pay.csv", idHeader+"1,ana:eur,ben:eur,11.00,October\n", exit.OK, "nothing new: 1 committed")
+
+	// Any other line does not, and cannot be corrected in a rejected file either.
+	november := idHeader + "1,ana:eur,ben:eur,13.00,November\n"
+	o.want(command, "pay.csv", november, exit.Usage, "differs from what batch coaches sent", "a retry paid", "11.00 EUR", "!--rejected")
+	o.want(command, "pay.csv", idHeader+"1,ana:eur,nobody:eur,10.00,October\n", exit.Usage, "differs from what batch coaches sent")
+	o.want(command+" -o json", "pay.csv", idHeader+"1,ana:eur,ben:eur,10.00,November\n", exit.Usage, "other_text")
+
+	// Only the line that was refused reverses the retry.
+	o.want("reverse --batch coaches --file", "pay.csv", november, exit.Usage, "paid no line")
+	o.want("reverse --batch coaches --fail-on-warning --file", "pay.csv", october, exit.OK, "reversed: 11.00 EUR")
+}
+
+func TestRetryOfAnUnstoredLineDoesNotStandForOtherContent(t *testing.T) {
+	const (
+		command = carefully + "--batch tips -o json"
+		tips    = idHeader + "1,shop:eur,gus:eur,47.00,Tips\n"
+		gusLast = "2,shop:eur,gus:eur,45.00,Tips\n"
+		moved   = idHeader + "1,shop:eur,ana:eur,12.00,Tips\n" + gusLast
+	)
+	o := newOffice(t)
+
+	// Gus has no account yet, so the bank does not store the line. The retry pays another amount.
+	rest := o.reject(command, "pay.csv", tips)
+	o.want("account import", "gus.csv", openGus, exit.OK)
+	o.want(carefully+"--batch again", "rest.csv", strings.Replace(rest, "47.00", "45.00", 1), exit.OK, "paid: 45.00 EUR")
+
+	// The unchanged file and the correction count as paid.
+	o.want(command, "pay.csv", tips, exit.OK, `"already_committed":1`)
+	o.want(command, "pay.csv", idHeader+"1,shop:eur,gus:eur,45.00,Tips\n", exit.OK, `"already_committed":1`)
+
+	// The ids only number the rows, and Gus has moved down. The line above him may be valid or not.
+	o.want(command, "pay.csv", moved, exit.Usage, "moved_lines")
+	o.want(command, "pay.csv", idHeader+"1,shop:eur,zoe:eur,12.00,Tips\n"+gusLast, exit.Usage, "moved_lines")
+	o.want("reverse --batch tips --fail-on-warning --file", "pay.csv", moved, exit.Usage, "may be another payment")
+
+	// The warning remains after a run has ignored it.
+	o.want("file-transfer --batch tips", "pay.csv", moved, exit.OK, "warning")
+	o.want(command, "pay.csv", moved, exit.Usage, "moved_lines")
+
+	o.want("reverse --batch tips --fail-on-warning --file", "pay.csv", tips, exit.OK, "reversed: 45.00 EUR")
+}
+
+func TestLaterExportMayRepeatARetriedLine(t *testing.T) {
+	const (
+		command = carefully + "--global-ids -o json --batch "
+		typo    = idHeader + "INV-1,shop:eur,bne:eur,20.00,\n"
+	)
+	o := newOffice(t)
+	rest := o.reject(command+"may", "may.csv", typo)
+	o.want(carefully+"--batch again", "rest.csv", strings.Replace(rest, "\nshop:eur,bne", "\nshop:eur,ben", 1), exit.OK, "paid: 20.00 EUR")
+
+	// Another invoice may have the accounts and the amount of the retry.
+	o.want(command+"june", "june.csv", typo+"INV-2,shop:eur,ben:eur,20.00,\n", exit.OK, `"committed":1`)
+
+	o.want(command+"july", "july.csv", idHeader+"INV-1,shop:eur,ana:eur,20.00,\n", exit.Usage, "moved_lines")
+}
+
+func TestEditedRetryThatWasReversedIsRefused(t *testing.T) {
+	o := newOffice(t)
+	rest := o.reject(fromShop+"--batch may", "pay.csv", "to,amount,reference\nbne:eur,20.00,Rent\nbne:eur,7.00,Bonus\n")
+	correct := func(payee string) string {
+		return strings.Replace(rest, "\nshop:eur,bne:eur,20", "\nshop:eur,"+payee+",20", 1)
+	}
+
+	// The first line goes to the wrong payee, and is reversed.
+	o.want("file-transfer --batch wrong", "rest.csv", correct("ana:eur"), exit.OK, "paid: 20.00 EUR")
+	o.want("reverse --batch wrong --file", "rest.csv", correct("ana:eur"), exit.OK, "reversed: 20.00 EUR")
+
+	// Its retry id cannot pay again, and the file's other line is not sent either.
+	both := strings.Replace(correct("ben:eur"), "\nshop:eur,bne", "\nshop:eur,ben", 1)
+	for _, flags := range []string{"--batch right", "--batch wrong", "--batch right --dry-run"} {
+		o.want("file-transfer "+flags, "rest.csv", both, exit.Usage, "without the retry_id column", "nothing was sent", "!paid by all runs")
+	}
+	o.want("file-transfer --batch right", "rest.csv", strings.Replace(correct("ana:eur"), "Rent", "Deposit", 1), exit.Usage, "nothing was sent")
+
+	// The file that paid it can be repeated.
+	o.want(carefully+"--batch wrong", "rest.csv", correct("ana:eur"), exit.OK)
+}
+
+func TestCorrectionInTheOriginalLeadsToARejectedFile(t *testing.T) {
+	for name, c := range map[string]struct{ flags, file string }{
+		"positions":     {file: "from,to,amount\nshop:eur,ben:eur,700\nana:eur,ben:eur,5\n"},
+		"ids":           {file: "id,from,to,amount\nE1,shop:eur,ben:eur,700\nE2,ana:eur,ben:eur,5\n"},
+		"bank-wide ids": {file: "id,from,to,amount\nE1,shop:eur,ben:eur,700\nE2,ana:eur,ben:eur,5\n", flags: " --global-ids"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			command := carefully + "--batch july" + c.flags
+			o := newOffice(t)
+			o.want(command, "pay.csv", c.file, exit.OK, "1 committed, 1 refused")
+
+			out := o.want(command, "pay.csv", strings.Replace(c.file, "ana:eur", "shop:eur", 1), exit.Usage, "Restore the original lines")
+
+			printed := printedCommand.FindAllString(out, -1)
+			require.Len(t, printed, 1)
+			require.Contains(t, printed[0], "--batch july ")
+			require.Contains(t, printed[0], "--rejected")
+		})
+	}
+}
+
+func TestInvalidLinesAreNotCountedAsNew(t *testing.T) {
+	const file = "to,amount\nana:eur,5\nben:eur,0\nshop:eur,1\n"
+	o := newOffice(t)
+	o.want(fromShop, "pay.csv", file, exit.OK, "1 committed, 2 refused")
+
+	o.want(fromShop+"--batch pay.csv", "pay.csv", file, exit.OK, "0 new, 1 already done, 2 invalid")
+	o.want(fromShop, "pay.csv", file, exit.Usage, "1 committed, 2 refused; nothing was sent")
+	o.reject(fromShop, "pay.csv", file, "2 refused")
+	o.want(fromShop+"--batch pay.csv", "pay.csv", file+"ben:eur,3\n", exit.OK, "1 new, 1 already done, 2 previously refused")
+}
