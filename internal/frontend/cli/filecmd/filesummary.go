@@ -196,7 +196,7 @@ func (r *fileRun) ending() error {
 	v, answered := &r.v, r.result.Answered
 	var e *exit.Error
 	switch refused := tally.Sum(v.Aborted) + v.AlreadyAborted; {
-	case answered < r.v.Total:
+	case answered+r.result.Withheld < r.v.Total:
 		e = exit.Errorf(exit.CodeInterrupted, "interrupted after %d of %d lines; resuming applies nothing twice", answered, r.v.Total).
 			Hint("to resume, run: %s", r.resumeCommand())
 	case v.Unknown > 0:
@@ -210,6 +210,9 @@ func (r *fileRun) ending() error {
 		return exit.Errorf(client.CodeRefused, "%s aborted", human.Plural(refused, "transfer"))
 	default:
 		return nil
+	}
+	if n := r.result.Withheld; n > 0 {
+		e.Err.Message += fmt.Sprintf("; %s not sent, to keep the order of the statements", human.Plural(n, "later line"))
 	}
 	e.Err.Retryable = true
 	return e

@@ -52,7 +52,8 @@ func NewFileTransferCmd(a *app.App) *cobra.Command {
 			"A line whose account does not exist is refused, and the other lines are sent. Use --dry-run to see what would be paid.\n\n"+
 			"The result is the same as running the lines one at a time. A line waits for the outcomes of earlier "+
 			"lines that involve the account it pays from, and continues even if one of those outcomes is unknown. "+
-			"Independent lines run in parallel.\n\n"+
+			"Independent lines run in parallel. A file with several effective dates also keeps its order in each customer's statement: "+
+			"a line waits for all earlier lines of its customers, and stays unsent if one of those has no outcome.\n\n"+
 			"Running a file again under the same batch name pays nothing twice. Without --batch, a file whose name the bank has seen before is "+
 			"refused, and the command prints how to send the remaining lines or pay the whole file again. "+
 			"So is a file that was run with the same payments under a named batch or with --again. Any other repeat of the same payments within 35 days gets a warning, on which --fail-on-warning stops. "+

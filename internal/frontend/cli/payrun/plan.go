@@ -80,6 +80,7 @@ type plan struct {
 	lookUpErr  error            // why the earlier runs could not be looked up; nil if they were
 
 	doubts    doubts
+	history   history
 	retries   retryFindings
 	digest    bank.PaymentsDigest // identifies the file's payments; see addToDigest
 	batchPaid Totals              // what all runs of the batch have paid; Send adds to it
@@ -147,7 +148,9 @@ func (r *Run) makePlan(ctx context.Context, number numbering, lookUpErr error) e
 			return err
 		}
 		for _, p := range transfers {
-			r.addToDigest(p) // before a look-up replaces the line with its retry
+			// These precede the look-up, which may replace the line with its retry.
+			r.addToDigest(p)
+			r.plan.history.addDate(p.EffectiveDate)
 		}
 		if r.plan.lookUpErr == nil && r.plan.bad.Count == 0 {
 			r.plan.lookUpErr = cmp.Or(r.lookUp(ctx, transfers), r.lookUpGaps(ctx, gaps.before(number, transfers)))

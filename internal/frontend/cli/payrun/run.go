@@ -143,6 +143,7 @@ func (r *Run) Begin(ctx context.Context) error {
 // Result is what a run has done, beyond what it records in the summary.
 type Result struct {
 	Answered int // lines that this run or an earlier one has an answer for
+	Withheld int // lines that were not sent, because an earlier one of their accounts has no outcome
 	Refused  int // lines that this run or an earlier one refused
 	Comments int // refused lines that the rejected file has only as comments
 	// Meanwhile counts the lines that another run of the batch decided during this one.
@@ -160,6 +161,7 @@ type Result struct {
 func (r *Run) Result() Result {
 	return Result{
 		Answered:     r.sent + r.plan.done,
+		Withheld:     r.plan.history.withheld,
 		Refused:      r.refused.count,
 		Comments:     r.refused.offers.held,
 		Meanwhile:    r.meanwhile,

@@ -10,7 +10,7 @@ import (
 // job has the accounts on which a line's order depends. 0 means none.
 type job struct {
 	from, to client.Account
-	capped   bool // the payee has a maximum balance
+	inTurn   bool // lines into the payee wait for each other, as those into one with a maximum balance must
 }
 
 // schedule orders the lines of a file so that the result is the same as running them one at a time;
@@ -19,6 +19,9 @@ type schedule struct {
 	waiters [][]int32 // lines that wait for line i
 	waits   []int32   // answers that line i waits for
 	ready   []int     // lines that may be sent, oldest first
+
+	// skip, if set, is asked when it is a line's turn. A skipped line is not sent, and ends the waits for it.
+	skip func(i int) bool
 }
 
 // newSchedule computes which lines wait for which. If unordered is set, no line waits.
@@ -26,7 +29,7 @@ func newSchedule(jobs []job, unordered bool) *schedule {
 	s := &schedule{waiters: make([][]int32, len(jobs)), waits: make([]int32, len(jobs))}
 	sequence := bank.Sequence{Capped: map[client.Account]bool{}}
 	for i, j := range jobs {
-		if j.capped {
+		if j.inTurn {
 			sequence.Capped[j.to] = true
 		}
 		if !unordered {
@@ -44,12 +47,15 @@ func newSchedule(jobs []job, unordered bool) *schedule {
 
 // take returns the next line to send, or false if none may be sent now.
 func (s *schedule) take() (int, bool) {
-	if len(s.ready) == 0 {
-		return 0, false
+	for len(s.ready) > 0 {
+		i := s.ready[0]
+		s.ready = s.ready[1:]
+		if s.skip == nil || !s.skip(i) {
+			return i, true
+		}
+		s.answered(i)
 	}
-	i := s.ready[0]
-	s.ready = s.ready[1:]
-	return i, true
+	return 0, false
 }
 
 // answered releases the lines that wait for line i.

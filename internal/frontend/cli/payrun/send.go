@@ -60,13 +60,17 @@ func (r *Run) sendLines(ctx context.Context, lines []*line) {
 	if ctx.Err() != nil {
 		return
 	}
-	if !r.o.Unordered {
+	history, jobOf := &r.plan.history, r.job
+	isHistory := history.severalDates && !r.o.Unordered
+	if isHistory {
+		jobOf = history.job
+	} else if !r.o.Unordered {
 		r.findSolvent(ctx, lines)
 	}
 	jobs := make([]job, len(lines))
 	var accounts []client.Account
 	for i, p := range lines {
-		jobs[i] = r.job(p)
+		jobs[i] = jobOf(p)
 		if p.named && p.refusal == nil {
 			accounts = append(accounts, p.transfer.From, p.transfer.To)
 		}
@@ -74,9 +78,14 @@ func (r *Run) sendLines(ctx context.Context, lines []*line) {
 	r.bank.client.Names(ctx, accounts...) // fills the client's cache, so that no answer has to ask for a name
 	// An interruption stops the sending, but transfers in flight keep their own deadlines.
 	uninterrupted := context.WithoutCancel(ctx)
-	runSchedule(ctx, newSchedule(jobs, r.o.Unordered), r.o.Concurrency,
+	order := newSchedule(jobs, r.o.Unordered)
+	order.skip = func(i int) bool { return history.withhold(jobs[i]) }
+	runSchedule(ctx, order, r.o.Concurrency,
 		func(i int) client.Result { return r.send(uninterrupted, lines[i]) },
 		func(i int, result client.Result) {
+			if isHistory {
+				history.observe(jobs[i], result.Outcome)
+			}
 			r.repeats.observe(uninterrupted, result.Outcome)
 			r.record(lines[i], result)
 		})
@@ -203,7 +212,7 @@ func (r *Run) job(p *line) (j job) {
 	}
 	if !r.solvent[p.transfer.To] && !p.transfer.To.OfBank() {
 		j.to = p.transfer.To
-		j.capped = r.capped[j.to]
+		j.inTurn = r.capped[j.to]
 	}
 	return j
 }

@@ -1,0 +1,66 @@
+package payrun
+
+import "raftbank/client"
+
+// history keeps the order of a file with several effective dates. A statement lists payments in the
+// order in which they were made, and that can never be repaired. So each line waits for the one
+// before it on each customer's account, even if the funds do not depend on that.
+type history struct {
+	firstDate    string
+	hasLines     bool
+	severalDates bool
+
+	// stalled has the accounts whose last line has no outcome, or was withheld.
+	stalled  map[client.Account]bool
+	withheld int
+}
+
+// addDate notes the effective date of a line, whether or not that has been paid. "" is today.
+func (h *history) addDate(date string) {
+	if !h.hasLines {
+		h.firstDate = date
+		h.hasLines = true
+	}
+	h.severalDates = h.severalDates || date != h.firstDate
+}
+
+// job returns the accounts on which a line's order depends.
+func (h *history) job(p *line) (j job) {
+	if p.refusal != nil {
+		return j
+	}
+	if !p.transfer.From.OfBank() {
+		j.from = p.transfer.From
+	}
+	if !p.transfer.To.OfBank() {
+		j.to = p.transfer.To
+		j.inTurn = true
+	}
+	return j
+}
+
+// observe stalls the accounts of a line that may still be paid, by the bank or by the next run.
+func (h *history) observe(j job, outcome client.Outcome) {
+	if outcome != client.Committed && outcome != client.Aborted {
+		h.stall(j)
+	}
+}
+
+// withhold reports whether a line must stay unsent, because it could overtake an earlier one.
+func (h *history) withhold(j job) bool {
+	if !h.stalled[j.from] && !h.stalled[j.to] {
+		return false
+	}
+	h.stall(j)
+	h.withheld++
+	return true
+}
+
+func (h *history) stall(j job) {
+	if h.stalled == nil {
+		h.stalled = map[client.Account]bool{}
+	}
+	h.stalled[j.from] = true
+	h.stalled[j.to] = true
+	delete(h.stalled, 0)
+}
