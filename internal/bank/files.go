@@ -7,6 +7,8 @@ import (
 	"slices"
 	"time"
 
+	"golang.org/x/sync/errgroup"
+
 	"raftbank/client"
 )
 
@@ -142,6 +144,25 @@ func (f Files) MaySend(ctx context.Context, from client.Account, terms Terms) er
 		return err
 	}
 	return f.bank.mayPay(ctx, f.who, from)
+}
+
+// AwaitPosted returns once every acknowledged payment of a line's customers is in their statements.
+// A payment between clusters is acknowledged before that, so the next one could be listed first. A
+// strong read posts it; see docs/internals/protocol/reads.md.
+func (f Files) AwaitPosted(ctx context.Context, line *client.Transfer) error {
+	if err := f.who.needBankWide(rightRead); err != nil {
+		return err
+	}
+	group, ctx := errgroup.WithContext(ctx)
+	for _, account := range []client.Account{line.From, line.To} {
+		if !account.OfBank() {
+			group.Go(func() error {
+				_, err := f.bank.client.Balance(ctx, account)
+				return err
+			})
+		}
+	}
+	return group.Wait()
 }
 
 // otherForm is a form in which lines may have been sent.

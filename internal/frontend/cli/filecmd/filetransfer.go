@@ -190,6 +190,7 @@ func (r *fileRun) options() payrun.Options {
 		DryRun: f.DryRun, GlobalIDs: f.GlobalIDs, EarlierIDs: f.EarlierIDs, Unchanged: f.Unchanged, Unordered: f.Unordered,
 		Concurrency: f.Concurrency, Rejected: f.Rejected, Demo: a.Faults != nil,
 	}
+	o.Clusters = func() int { return len(r.bank.Topology().Clusters) }
 	o.OwnName, _ = ownName(a, f.File) // a pipe has none
 	if a.Format == output.JSONL {
 		o.OnLine = r.printLine

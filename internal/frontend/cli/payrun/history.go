@@ -1,6 +1,12 @@
 package payrun
 
-import "raftbank/client"
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"raftbank/client"
+)
 
 // history keeps the order of a file with several effective dates. A statement lists payments in the
 // order in which they were made, and that can never be repaired. So each line waits for the one
@@ -22,6 +28,23 @@ func (h *history) addDate(date string) {
 		h.hasLines = true
 	}
 	h.severalDates = h.severalDates || date != h.firstDate
+}
+
+// isHistory reports whether the run keeps the order of the statements.
+func (r *Run) isHistory() bool { return r.plan.history.severalDates && !r.o.Unordered }
+
+// awaitTurn waits until the earlier lines of a history's line are in the statements, including those
+// of an earlier run. If ok is false, the result is that of the line.
+func (r *Run) awaitTurn(ctx context.Context, p *line) (result client.Result, ok bool) {
+	if !r.isHistory() || r.o.Clusters() == 1 { // a single cluster posts a payment before it answers
+		return result, true
+	}
+	err := r.bank.files.AwaitPosted(ctx, &p.transfer)
+	if err == nil || errors.Is(err, client.ErrNoAccount) { // the bank will refuse such a line
+		return result, true
+	}
+	detail := fmt.Sprintf("not sent, because the earlier payments of its accounts could not be read: %v", err)
+	return client.Result{Transfer: p.transfer, Outcome: client.Unavailable, Detail: detail}, false
 }
 
 // job returns the accounts on which a line's order depends.

@@ -59,6 +59,7 @@ type Host interface {
 // Options are the settings of a run.
 type Options struct {
 	Topology *shard.Topology
+	Clusters func() int // how many the bank has now, which may be more than in Topology
 	Now      func() time.Time
 	Caller   bank.Caller // has the rights of the token
 	Name     string      // the file's name, for messages

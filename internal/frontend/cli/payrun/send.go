@@ -61,8 +61,7 @@ func (r *Run) sendLines(ctx context.Context, lines []*line) {
 		return
 	}
 	history, jobOf := &r.plan.history, r.job
-	isHistory := history.severalDates && !r.o.Unordered
-	if isHistory {
+	if r.isHistory() {
 		jobOf = history.job
 	} else if !r.o.Unordered {
 		r.findSolvent(ctx, lines)
@@ -83,7 +82,7 @@ func (r *Run) sendLines(ctx context.Context, lines []*line) {
 	runSchedule(ctx, order, r.o.Concurrency,
 		func(i int) client.Result { return r.send(uninterrupted, lines[i]) },
 		func(i int, result client.Result) {
-			if isHistory {
+			if r.isHistory() {
 				history.observe(jobs[i], result.Outcome)
 			}
 			r.repeats.observe(uninterrupted, result.Outcome)
@@ -103,6 +102,9 @@ func (r *Run) send(ctx context.Context, p *line) client.Result {
 		return r.refuseMissing(ctx, p)
 	case p.refusal != nil:
 		return p.refusal.Result()
+	}
+	if result, ok := r.awaitTurn(ctx, p); !ok {
+		return result
 	}
 	result, err := r.bank.transfers.Send(ctx, p.transfer)
 	if result.Outcome == "" { // the client was closed, so the outcome is unknown
