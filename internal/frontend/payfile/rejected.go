@@ -84,7 +84,7 @@ func (t *table) raiseHeader() {
 		if first < 0 {
 			break
 		}
-		if cells, _ := t.headerCells(r); t.namesColumns(cells) {
+		if cells, _ := t.headerCells(r); t.namesColumns(cells) && strings.Contains(r.text, RetryHeader) {
 			ahead = slices.Insert(ahead[:len(ahead)-1], first, r)
 			break
 		}
@@ -108,6 +108,16 @@ func (t *table) switchHeader(cells []cell) (bool, error) {
 		t.layout = l
 	}
 	return true, err
+}
+
+// isWiderThanHeader reports whether a row has its retry id beyond the header of a rejected file. Its
+// terms would be lost.
+func (t *table) isWiderThanHeader(cells []cell) bool {
+	l := t.layout
+	if l == nil || len(cells) <= filled(l.header) || !isRetryHeader(l.header) {
+		return false
+	}
+	return !mentionsRetryID(at(cells, l.index[roleRetryID]).text)
 }
 
 // isRetryHeader reports whether cells are a header that a rejected file with retry ids is written with.

@@ -118,6 +118,8 @@ func (r *paymentReader) readRetryID(p *Payment, line row, cells []cell) (err err
 		return err
 	}
 	switch {
+	case !p.Retry.IsZero() && t.isWiderThanHeader(cells):
+		return errors.New("the line has more columns than the header above it, so it is from another rejected file: run the files separately, or join them without sorting")
 	case !p.Retry.IsZero():
 		r.Retries++
 		t.failure = errors.Join(t.failure, r.retries.firsts.add(p.Retry.First.String(), p.Line))

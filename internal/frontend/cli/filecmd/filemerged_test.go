@@ -32,6 +32,11 @@ func TestSortedRejectedFileIsPaid(t *testing.T) {
 	for column := range 8 {
 		o.want(carefully+"--batch again --dry-run", "rest.csv", sortedBelowFirstRow(rest, column), exit.OK, "total: 300.00 EUR in 300", `reference "reference"`)
 	}
+
+	// The header of another table must not reverse the lines above it.
+	foreign := strings.Replace(rest, "from,to,amount,", "# ", 1) + "to,from,amount\n"
+	o.want("file-transfer --batch again", "rest.csv", foreign, exit.Usage, "1 bad line")
+
 	o.want(carefully+"--batch again", "rest.csv", sortedBelowFirstRow(rest, 1), exit.OK, "paid: 300.00 EUR")
 
 	// In any other file, a header below the first line is a mistake.
@@ -51,6 +56,7 @@ func TestMergedRejectedFilesArePaid(t *testing.T) {
 
 	// Ana can pay only if her line keeps the columns that the other files lack.
 	o.want(carefully+"--batch all --dry-run", "all.csv", dated+plain, exit.OK, "total: 36.00 EUR in 4")
+	o.want("file-transfer --batch all", "all.csv", sortedBelowFirstRow(plain+dated, 2), exit.Usage, "more columns than the header")
 	o.want(carefully+"--batch all", "all.csv", plain+dated, exit.OK, "paid: 36.00 EUR in 4")
 }
 
