@@ -119,10 +119,8 @@ func (m *Import) Add(ctx context.Context, lines []ImportLine) error {
 		if err := m.setMaxBalance(ctx, &lines[i]); err != nil {
 			return err
 		}
-		if l := &lines[i]; l.State != client.AccountOpen {
-			if err := m.change(ctx, l, l.State); err != nil {
-				return err
-			}
+		if err := m.setState(ctx, &lines[i]); err != nil {
+			return err
 		}
 	}
 	return nil
@@ -160,7 +158,7 @@ func (m *Import) open(ctx context.Context, lines []ImportLine) error {
 		case l.Account == 0:
 			l.Account, opened = opened[0], opened[1:]
 		case !l.Opening.CreditLine.IsZero(): // founding accounts start without one
-			if err := m.change(ctx, l, ""); err != nil {
+			if err := m.setCreditLine(ctx, l); err != nil {
 				return err
 			}
 		}
@@ -309,14 +307,13 @@ func (m *Import) checkUntouched(ctx context.Context, deposits []client.Transfer,
 	return err
 }
 
-// change gives an account its credit line and a state, unless it has them. "" keeps the state.
-func (m *Import) change(ctx context.Context, l *ImportLine, state client.AccountState) error {
+// setCreditLine gives a founding account its credit line, unless it has it.
+func (m *Import) setCreditLine(ctx context.Context, l *ImportLine) error {
 	now, err := m.client.Balance(ctx, l.Account)
-	state = cmp.Or(state, now.State)
-	if err != nil || now.State == state && now.CreditLine == l.Opening.CreditLine {
+	if err != nil || now.CreditLine == l.Opening.CreditLine {
 		return err
 	}
-	return m.client.ChangeAccount(ctx, l.Account, client.Settings{Version: now.Version, CreditLine: l.Opening.CreditLine, State: state})
+	return m.client.ChangeAccount(ctx, l.Account, client.Settings{Version: now.Version, CreditLine: l.Opening.CreditLine, State: now.State})
 }
 
 // setMaxBalance gives an account the maximum balance that it was not opened with, unless it has it.

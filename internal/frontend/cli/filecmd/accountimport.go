@@ -95,6 +95,9 @@ func checkBook(ctx context.Context, a *app.App, t *tableArgs, k *importCheck, v 
 	if err := k.compare(ctx, warnings); err != nil {
 		return importError(a, err)
 	}
+	if err := k.states.report(warnings, v); err != nil {
+		return err
+	}
 	if err := warnings.verdict(); err != nil {
 		return err
 	}

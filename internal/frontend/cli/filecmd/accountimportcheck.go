@@ -31,6 +31,7 @@ type importCheck struct {
 	overdrawn payfile.Problems
 	company   payfile.Problems // warnings about company accounts
 	newTypes  map[string]client.AccountType
+	states    stateConflicts
 
 	// refusable has the lines whose terms the bank would refuse now. That is a problem only for a
 	// line that no earlier import has sent.
@@ -96,11 +97,15 @@ func (k *importCheck) inBatches(ctx context.Context, do func([]bank.ImportLine) 
 	return do(lines)
 }
 
-// compare checks a valid book against earlier imports. Errors: those of bank.Import.Check.
+// compare checks a valid book against earlier imports and the accounts' states.
+// Errors: those of bank.Import.Check.
 func (k *importCheck) compare(ctx context.Context, warnings fileWarnings) error {
 	file := warnings.args.File
 	earlier := 0
 	err := k.inBatches(ctx, func(lines []bank.ImportLine) error {
+		if err := k.checkStates(ctx, lines); err != nil {
+			return err
+		}
 		paid, err := k.imported.Check(ctx, slices.DeleteFunc(lines, func(l bank.ImportLine) bool { return l.Amount.IsZero() }))
 		earlier += paid
 		return err
