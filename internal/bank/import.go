@@ -23,6 +23,8 @@ type ImportLine struct {
 	State   client.AccountState
 	Type    client.AccountType // of a company account that has to be opened; otherwise ""
 	Terms   Terms              // of the opening balance
+
+	Payout, Refundable *bool // of a company account; nil if the line has none
 }
 
 // deposit returns the transfer of the opening balance. Its id is derived from the account's name,
@@ -74,7 +76,8 @@ type Import struct {
 	client          Client
 	who             Caller
 	foundingBalance string
-	checked         int // lines that Check has seen
+	checked         int           // lines that Check has seen
+	chart           *client.Chart // for the types of existing company accounts; nil until it is needed
 }
 
 // Import begins an import into a bank whose founding accounts were opened with a balance.
@@ -130,12 +133,8 @@ func (m *Import) Add(ctx context.Context, lines []ImportLine) error {
 func (m *Import) open(ctx context.Context, lines []ImportLine) error {
 	var openings []client.Opening
 	for i := range lines {
-		if l := &lines[i]; l.Type != "" {
-			opened, err := m.client.Books().OpenAccount(ctx, l.Opening.Name, l.Type)
-			if err != nil {
-				return err
-			}
-			l.Account = opened.Account
+		if err := m.openCompany(ctx, &lines[i]); err != nil {
+			return err
 		}
 		if lines[i].Account == 0 {
 			o := lines[i].Opening

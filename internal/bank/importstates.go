@@ -47,12 +47,13 @@ type StateConflict struct {
 }
 
 // CheckStates compares the states of lines with those of the existing accounts, and sends nothing.
-// A line with the state open changes nothing, and so has no conflict.
+// It skips company accounts, which have no state, and the state open, which changes nothing.
 // Errors: *ForbiddenError; those of the client.
 func (m *Import) CheckStates(ctx context.Context, lines []ImportLine) ([]StateConflict, error) {
 	var changing []ImportLine
 	for _, l := range lines {
-		if l.State != client.AccountOpen {
+		company := l.Type != "" || l.Account.OfBank()
+		if l.State != client.AccountOpen && !company {
 			changing = append(changing, l)
 		}
 	}

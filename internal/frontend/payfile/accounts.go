@@ -24,6 +24,8 @@ type Account struct {
 	State      client.AccountState
 	Type       string // in lower case; it means something only for a company account
 
+	Payout, Refundable *bool // the settings of a company account; nil if the file gives none
+
 	EffectiveDate, ZonedTime string // the date of the balance; see Payment
 	Labels                   Labels
 }
@@ -70,7 +72,7 @@ func ReadAccounts(ctx context.Context, in io.Reader, o Options) (*Accounts, erro
 			key += ":" + string(a.Currency)
 		}
 		record = a.CreditLine.append(a.Balance.append(record[:0].Uint(uint64(a.Line)).Text(a.Name, string(a.Currency), string(a.State), a.Type, a.EffectiveDate, a.ZonedTime)))
-		record = a.MaxBalance.append(record).Text(string(t.labelsOf(cells)))
+		record = a.MaxBalance.append(record).Text(string(t.labelsOf(cells)), settingText(a.Payout), settingText(a.Refundable))
 		t.failure = errors.Join(names.add(key, a.Line), f.entries.Add(record))
 		return nil
 	})
@@ -95,7 +97,7 @@ func (f *Accounts) All() iter.Seq2[Account, error] {
 			if err == nil {
 				a = Account{Line: int(r.Uint()), Name: r.Text(), Currency: client.Currency(r.Text()), State: client.AccountState(r.Text()),
 					Type: r.Text(), EffectiveDate: f.dates.choose(r.Text()), ZonedTime: r.Text(), Balance: parseStoredAmount(r), CreditLine: parseStoredAmount(r),
-					MaxBalance: parseStoredAmount(r), Labels: Labels(r.Text())}
+					MaxBalance: parseStoredAmount(r), Labels: Labels(r.Text()), Payout: parseSetting(r.Text()), Refundable: parseSetting(r.Text())}
 			}
 			if !yield(a, err) {
 				return
@@ -130,6 +132,9 @@ func (t *table) readAccount(cells []cell, line int) (a Account, err error) {
 	}
 	if allDigits(a.Name) && l.index[roleBalance] < 0 {
 		return a, errors.New("a founding account has money already, so it needs a balance: add a column named balance")
+	}
+	if err = t.readSettings(cells, &a); err != nil {
+		return a, err
 	}
 	if a.Balance, err = t.amount(cells, roleBalance); err != nil {
 		return a, err

@@ -30,13 +30,15 @@ const (
 	roleOverdraw
 	roleType
 	roleMaxBalance
+	rolePayout
+	roleRefundable
 	roleRetryID
 	roleCount
 )
 
 // roleKeys are the names of the roles in --columns.
 var roleKeys = [roleCount]string{"ignore", "from", "to", "amount", "name", "currency", "balance", "credit_line", "state", "reference", "date", "id",
-	"effective_date", "overdraw", "type", "max_balance", RetryHeader}
+	"effective_date", "overdraw", "type", "max_balance", "payout", "refundable", RetryHeader}
 
 func (r role) String() string {
 	return cmp.Or(map[role]string{roleFrom: "payer", roleTo: "payee", roleCreditLine: "credit line", roleEffectiveDate: "effective date",
@@ -82,6 +84,8 @@ type column struct {
 	directions directions
 	cellUnit   unit // the unit that its cells gave to an amount, including any scale
 	detail     bool // it says "payout" or "salary", but holds something other than the amount
+
+	maybeSetting bool // it has the header of a setting, and only 0 and 1, but the sample has only customers
 }
 
 // layout says what the columns of a table are.
@@ -155,6 +159,7 @@ func (t *table) newLayout(header []cell, width int, sample [][]cell) (*layout, e
 		return nil, err
 	}
 	t.assignRetryIDs(l, sample)
+	t.assignSettings(l, sample)
 	if t.kind == accountKind {
 		err = l.checkDebts()
 	} else if !settled[roleAmount] {
@@ -293,7 +298,7 @@ func parseChoices(k *kind, entries []string) (choices []choice, err error) {
 // describe fills in what the summary says about the columns.
 func (l *layout) describe(k *kind, choices []choice, s *Summary) {
 	var guessed, readings, fix, units, doubts []string
-	for _, r := range append(slices.Clone(k.roles), roleRetryID) {
+	for _, r := range slices.Concat(k.roles, settingRoles, []role{roleRetryID}) {
 		i := l.index[r]
 		if i < 0 || l.header == nil && !l.columns[i].chosen && !l.columns[i].used {
 			continue

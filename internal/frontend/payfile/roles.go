@@ -220,6 +220,9 @@ func (t *table) assignMissing(l *layout, settled [roleCount]bool) error {
 	if listed && slices.Contains(missing, roleBalance) && places == nil && l.where(column.couldBeBalance) == nil {
 		return nil // a list of new accounts
 	}
+	if listed && settled[roleBalance] && l.index[roleBalance] < 0 && places == nil && l.where(column.couldBeCurrency) == nil {
+		return nil // the same list, after the user has confirmed that it has no balances
+	}
 	if places == nil {
 		places = l.where(func(c column) bool { return c.text != "" && c.isSpare() })
 	}
@@ -247,7 +250,15 @@ func (t *table) assignMissing(l *layout, settled [roleCount]bool) error {
 	return nil
 }
 
+// numbersAccounts reports whether a column has the header of account numbers in raftbank's exports.
+func (c column) numbersAccounts() bool { return c.key() == "account" }
+
+func (c column) couldBeCurrency() bool { return c.text != "" && c.isSpare() && !c.numbersAccounts() }
+
 func (c column) couldBeBalance() bool {
+	if c.numbersAccounts() {
+		return false
+	}
 	return c.isFree() && (c.looksPayable() || c.has(balanceWord) || c.form != formText && isNumber(c.first) && !c.isCounter() && !c.has(idWord|dateWord))
 }
 

@@ -34,7 +34,7 @@ func NewAccountImportCmd(a *app.App) *cobra.Command {
 	var file tableArgs
 	cmd := a.NewCommand("import FILE", "Open and fund accounts from a CSV file or workbook",
 		"FILE is a CSV file or an .xlsx workbook with the columns name, currency and balance, and optionally credit line, "+
-			"state, max_balance, effective date and the type of a new company account. The header says which is which; without one, the first five must be in this order. Use - to read standard input. If any "+
+			"state, max_balance, effective date and a company account's type, payout and refundable. The header says which is which; without one, the first five must be in this order. Use - to read standard input. If any "+
 			"line is invalid, or an unknown column could hold money, nothing is sent.\n\n"+
 			"\"raftbank audit --accounts FILE\" writes this format, so you can use the two commands to move accounts to "+
 			"another bank. Holds are not moved.\n\n"+
@@ -91,6 +91,9 @@ func checkBook(ctx context.Context, a *app.App, t *tableArgs, k *importCheck, v 
 	k.warn(ctx, warnings)
 	if err := k.imported.Permitted(); err != nil {
 		return exit.Errorf(client.CodeUnauthorised, "%v; nothing was sent", err)
+	}
+	if err := k.checkCompanyLimit(ctx, t.File); err != nil {
+		return err
 	}
 	if err := k.compare(ctx, warnings); err != nil {
 		return importError(a, err)
@@ -242,6 +245,7 @@ func correctionAdvice(a *app.App, e *bank.ImportError) string {
 // bookLineOf checks an account of a file against the bank's configuration.
 func bookLineOf(a *app.App, x payfile.Account) (l bookLine, err error) {
 	l.ImportLine = bank.ImportLine{Line: x.Line, Opening: client.Opening{Name: x.Name, Currency: x.Currency}, Owes: x.Balance.Negative(), State: x.State}
+	l.Payout, l.Refundable = x.Payout, x.Refundable
 	o, founding := &l.Opening, client.Currency(a.Topology.Currency.String())
 	if own, ok, err := a.CompanyNumber(o.Name); err != nil {
 		return l, err

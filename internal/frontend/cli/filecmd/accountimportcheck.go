@@ -13,7 +13,6 @@ import (
 	"raftbank/internal/frontend/cli/payrun"
 	"raftbank/internal/frontend/payfile"
 	"raftbank/internal/frontend/report"
-	"raftbank/internal/text/cmdline"
 	"raftbank/internal/text/human"
 )
 
@@ -30,8 +29,10 @@ type importCheck struct {
 	dating    payrun.Dating
 	overdrawn payfile.Problems
 	company   payfile.Problems // warnings about company accounts
-	newTypes  map[string]client.AccountType
 	states    stateConflicts
+
+	companies    map[string]client.CompanySettings // what the lines so far say about each company account
+	newCompanies int                               // how many of those do not exist
 
 	// refusable has the lines whose terms the bank would refuse now. That is a problem only for a
 	// line that no earlier import has sent.
@@ -42,7 +43,7 @@ type importCheck struct {
 // run checks every line. It returns an error only if a request to the bank or an operation on a
 // temporary file fails.
 func (k *importCheck) run(ctx context.Context) error {
-	k.totals, k.newTypes = payrun.Totals{}, map[string]client.AccountType{}
+	k.totals, k.companies = payrun.Totals{}, map[string]client.CompanySettings{}
 	k.breakdown = payrun.NewBreakdown(&k.book.Summary)
 	for x, err := range k.book.All() {
 		if err = cmp.Or(err, ctx.Err()); err != nil {
@@ -159,30 +160,6 @@ func (k *importCheck) refuseUnsent(ctx context.Context) error {
 	return err
 }
 
-// checkCompany checks the type of a company account, and the sign of its balance.
-func (k *importCheck) checkCompany(ctx context.Context, l *bank.ImportLine, x *payfile.Account) {
-	t := l.Type
-	if t != "" {
-		if other := k.newTypes[x.Name]; other != "" && other != t {
-			k.book.Problems.Add(x.Line, fmt.Sprintf("an earlier line gives %s the type %s", x.Name, other))
-		}
-		k.newTypes[x.Name] = t
-	} else if chart, err := k.calendar.Chart(ctx); err == nil { // advice must not stop an import
-		account, _ := chart.Named(x.Name)
-		t = account.Type
-		if stated := typeWords[x.Type]; stated != "" && stated != t {
-			k.company.Add(x.Line, fmt.Sprintf("%s exists and keeps its type. To change it, run: raftbank account set %s --type %s", x.Name, cmdline.Word(x.Name), stated))
-		}
-	}
-	switch {
-	case l.Amount.IsZero():
-	case !l.Owes && (t == client.Asset || t == client.Expense):
-		k.company.Add(x.Line, fmt.Sprintf("a positive balance is a credit, so reports will show the %s %s as -%s. For a debit balance, write -%[3]s", t, x.Name, x.Balance))
-	case l.Owes && (t == client.Liability || t == client.Revenue):
-		k.company.Add(x.Line, fmt.Sprintf("a negative balance is a debit, so reports will show the %s %s as %s. For a credit balance, remove the minus", t, x.Name, x.Balance))
-	}
-}
-
 // warn prints what may surprise the user.
 func (k *importCheck) warn(ctx context.Context, warnings fileWarnings) {
 	for _, text := range k.calendar.Warnings(ctx, &k.book.Summary, k.dating) {
@@ -194,10 +171,4 @@ func (k *importCheck) warn(ctx context.Context, warnings fileWarnings) {
 	for _, p := range k.company.First {
 		warnings.add(report.WarnAccounts, p.Error())
 	}
-}
-
-// typeWords maps the words used in charts of accounts to the types of company accounts.
-var typeWords = map[string]client.AccountType{
-	"asset": client.Asset, "assets": client.Asset, "liability": client.Liability, "liabilities": client.Liability, "equity": client.Equity,
-	"revenue": client.Revenue, "revenues": client.Revenue, "income": client.Revenue, "expense": client.Expense, "expenses": client.Expense,
 }
