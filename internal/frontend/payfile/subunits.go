@@ -89,7 +89,8 @@ func (c *column) mayCountSubunits() bool {
 	if c.stated || c.unit.isScaled() {
 		return false
 	}
-	return c.mentionsSubunit() || c.has(unknownWord) && c.form.isNumber() && !c.decimals
+	ownHeader := c.role == roleMaxBalance && c.key() == roleKeys[roleMaxBalance] // the vocabulary lacks "max"
+	return c.mentionsSubunit() || c.has(unknownWord) && !ownHeader && c.form.isNumber() && !c.decimals
 }
 
 // unitWarning returns a warning about the columns of money that could be in a subunit, or else "".
