@@ -134,7 +134,7 @@ func checkFigures(p *page, want dailyFigures) {
 	for {
 		date := evaluate[string](p, today)
 		p.until("probe.visit(location.hash || '#/')")
-		p.shows("Owed to customers", "Today")
+		p.shows("Owed to customers", "Committed today")
 		differences := figureDifferences(p, want, date)
 		if evaluate[string](p, today) != date {
 			continue

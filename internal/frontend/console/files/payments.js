@@ -73,7 +73,7 @@ export async function paymentsPage(view) {
   const downloads = downloadButtons(() => (holds() ? prepare("GET", "/v1/holds", { query: holdFilters() }) : prepare("GET", "/v1/transfers", { query: paymentFilters() })));
   const refusals = el("div");
   showPage(view, "Payments",
-    heading("Payments", "Newest first. Search finds whole words of references, metadata and ids.",
+    heading("Payments", "Newest first. Search finds whole words of references, metadata and ids. From and To go by commit time, unless you choose the effective date under More filters.",
       (may("transfer") || session.paysFrom) && button("move-money", "Move money", () => { openPayDialog(); }, { class: "main" })),
     el("section", { class: "card", "aria-label": "Payments" },
       paymentFilterForm(view, () => list.load(), downloads), list.note, table.element, list.more),

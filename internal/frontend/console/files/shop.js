@@ -67,8 +67,8 @@ function sumCards(accounts, { currencies, payout_days }) {
   return [
     sumCard("Balance", figures("balance"),
       accounts.length ? ["Statements: ", ...accounts.flatMap((a, i) => [i > 0 && ", ", accountLink(a.name ?? a.account)])] : "You have no accounts yet."),
-    sumCard("Earned today", figures("earned_today"), "after fees and refunds"),
-    sumCard("Paid out", figures("paid_out"), `in the last ${payout_days} days`),
+    sumCard("Earned today", figures("earned_today"), "by commit time, after fees and refunds"),
+    sumCard("Paid out", figures("paid_out"), `in the last ${payout_days} days, by commit time`),
   ];
 }
 

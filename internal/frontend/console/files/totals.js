@@ -58,7 +58,8 @@ export class Totals {
     }
     const { days, currencies, silent } = this.#activities;
     const warning = incomplete(this.#activities);
-    update(this.#period, `${day(midnight(days[0]))} to today, ${clock(Date.now())}, by commit time in ${zone}.`);
+    update(this.#period, `${day(midnight(days[0]))} to today, ${clock(Date.now())}, by commit time in ${zone}. `,
+      "Imported payments count on the day of their import; ", el("a", { href: "#/books" }, "the books"), " go by effective date.");
     update(this.#note, warning && dot("warn", warning));
     this.#showCharts(days, !warning);
     this.#showOthers();
@@ -144,7 +145,7 @@ class ChartCard {
   showDays({ total, days: amounts, change }, days) {
     const last = days.length - 1;
     /** @type {import("./chart.js").Point[]} */
-    const points = days.map((date, i) => ({ label: i === last ? "Today" : day(midnight(date), "short"), amount: amounts[i] }));
+    const points = days.map((date, i) => ({ label: i === last ? "Committed today" : day(midnight(date), "short"), amount: amounts[i] }));
     points[last].remark = change && comparison(BigInt(change), this.#currency);
     this.#show(total, { name: `${this.#title} by day`, currency: this.#currency, shape: "bars", points });
   }
