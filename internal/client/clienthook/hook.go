@@ -15,6 +15,9 @@ type Hook struct {
 	// Latest, if not nil, is kept at the bank's topology under the newest placement table that the
 	// client knows. The caller must not change that topology.
 	Latest *atomic.Pointer[shard.Topology]
+	// FoundedNs, if not nil, is kept at the earliest founding time of the clusters that the client has
+	// reached. It stays 0 until a server has reported one.
+	FoundedNs *atomic.Int64
 	// Addresses, if not nil, has the servers' current addresses, which replace those of Topology.
 	Addresses *atomic.Pointer[shard.Addresses]
 	// ConfiguredOnly keeps the client from dialling addresses that it learns from servers. Tests set

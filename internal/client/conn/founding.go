@@ -150,6 +150,7 @@ func (l *loop) compareFounding(id shard.ID, answer []byte) error {
 	switch was := l.foundedNs[founder]; {
 	case was == 0:
 		l.foundedNs[founder] = now.FoundedNs
+		l.c.noteFounding(now.FoundedNs)
 	case now.FoundedNs != 0 && now.FoundedNs != was: // 0: the first row is damaged
 		text := func(ns int64) string { return time.Unix(0, ns).UTC().Format(time.RFC3339) }
 		err := fmt.Errorf("the servers now run a different bank: %s was founded at %s, but this client has used one founded at %s",
@@ -157,6 +158,17 @@ func (l *loop) compareFounding(id shard.ID, answer []byte) error {
 		l.c.refounded.CompareAndSwap(nil, &err)
 	}
 	return l.c.Refounded()
+}
+
+// noteFounding passes a cluster's founding time to the hook, which keeps the earliest.
+func (c *Conn) noteFounding(ns int64) {
+	earliest := c.Options.Hook.FoundedNs
+	if earliest == nil || ns == 0 {
+		return
+	}
+	if known := earliest.Load(); known == 0 || ns < known {
+		earliest.Store(ns)
+	}
 }
 
 // leaveBank ends all links. Clusters that the client has not used yet have probably changed too.

@@ -48,7 +48,7 @@ func NewBalanceCmd(a *app.App) *cobra.Command {
 	cmd.Flags().StringVar(&period.To, "effective-date", "", "show the balance in the books at the end of `DATE`")
 	knownAtFlag(cmd.Flags(), &knownAt)
 	cmd.Example = "  raftbank balance user-42:eur\n  raftbank balance user-42:eur --at 2026-12-31\n  raftbank balance \"@vat\" --effective-date 2026-11-30"
-	return cmd
+	return hintBeforeFounding(a, cmd, datedBalance)
 }
 
 // bankBalance prints the balance of a company account in each currency.

@@ -70,7 +70,7 @@ func NewFindCmd(a *app.App) *cobra.Command {
 	f.IntVar(&q.Limit, "limit", client.DefaultSearchLimit, "show the newest `N` results (default: all in plain, CSV and xlsx output, otherwise 50)")
 	cmd.Flag("limit").DefValue = "0" // hides the default, which the usage text explains
 	f.StringVar(&q.Cursor, "cursor", "", "continue from the `CURSOR` printed with the previous page")
-	return cmd
+	return hintBeforeFounding(a, cmd, datedSearch)
 }
 
 // completeSearch adds the flags to a query, except for the account. Error: usage.

@@ -82,7 +82,7 @@ func NewHistoryCmd(a *app.App) *cobra.Command {
 	knownAtFlag(f, &knownAt)
 	f.IntVar(&o.Cluster, "cluster", 0, "for a company account, show only its share on cluster `N`")
 	f.StringVar(&code, "currency", "", "for a company account, show its statement in currency `CODE`")
-	return cmd
+	return hintBeforeFounding(a, cmd, datedStatement)
 }
 
 // givenFlags formats those of the named flags that were set, such as " --limit 5 --stale", for the
@@ -130,7 +130,8 @@ func runHistory(ctx context.Context, a *app.App, word string, o client.HistoryOp
 			code := client.Currency(v.Currency)
 			a.Notef("opening balance %s, closing balance %s", a.Money(v.OpeningBalance, code), a.Money(v.ClosingBalance, code))
 		}
-		if byCommit := !o.From.IsZero() || !o.To.IsZero(); byCommit && a.Format == output.Table && s.lines == 0 && o.Cursor == "" && err == nil {
+		hinted := !o.To.IsZero() && o.To.Before(a.Founded()) // see hintBeforeFounding
+		if byCommit := !o.From.IsZero() || !o.To.IsZero(); byCommit && !hinted && a.Format == output.Table && s.lines == 0 && o.Cursor == "" && err == nil {
 			a.Notef("--from and --to go by commit time; for backdated or imported payments, use --effective-from and --effective-to")
 		}
 		if v.Provisional && !o.To.IsZero() && !a.Format.IsJSON() {

@@ -37,7 +37,7 @@ func NewTotalsCmd(a *app.App) *cobra.Command {
 	f.StringVar(&zone, "time-zone", "", "days begin at midnight in this `ZONE`, such as Europe/Berlin (default: the local one)")
 	f.StringVar((*string)(&q.Interval), "interval", string(client.ByDay), "the `LENGTH` of a period: day, hour or 15m")
 	f.StringVar(&q.Owner, "owner", "", "add up only the accounts of this `OWNER`")
-	return cmd
+	return hintBeforeFounding(a, cmd, datedTotals)
 }
 
 func runTotals(ctx context.Context, a *app.App, q client.TotalsQuery, zone string) (err error) {

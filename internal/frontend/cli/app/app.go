@@ -52,6 +52,7 @@ type App struct {
 	Screen      io.Writer        // the original Out, which may be a terminal
 	Interrupted func() bool      // reports whether the user has interrupted the command
 	Hangups     *service.Hangups // nil: this App does not handle SIGHUP
+	FoundedNs   *atomic.Int64    // for the hooks of clients; see Founded
 
 	// Replaced in tests.
 	Connect func(clienthook.Hook, client.Options) (Backend, error)
@@ -123,7 +124,7 @@ func New(in io.Reader, out, err io.Writer) *App {
 	a := &App{
 		In: in, Out: out, Err: err, Getenv: os.Getenv, Format: output.Plain, IDs: &ShownIDs{}, Screen: out,
 		Interrupted: func() bool { return false }, Now: time.Now, warnExpiry: new(sync.Once),
-		Connect: Connect,
+		Connect: Connect, FoundedNs: new(atomic.Int64),
 	}
 	if IsTerminal(out) {
 		a.IDs.file = CacheFile("ids")

@@ -102,9 +102,19 @@ func (a *App) Open(h clienthook.Hook) (Backend, func(), error) {
 	return a.OpenAs(token, h)
 }
 
+// Founded returns when the bank was founded, which clients learn when they connect. It is the zero
+// time until a client has reached a server that reports it.
+func (a *App) Founded() time.Time {
+	if a.FoundedNs == nil || a.FoundedNs.Load() == 0 {
+		return time.Time{}
+	}
+	return time.Unix(0, a.FoundedNs.Load())
+}
+
 // OpenAs opens a client with a token.
 func (a *App) OpenAs(token string, h clienthook.Hook) (Backend, func(), error) {
 	h.Topology = a.Topology
+	h.FoundedNs = a.FoundedNs
 	c, err := a.Connect(h, client.Options{Trace: !h.NoSteps, Token: token})
 	if err != nil {
 		return nil, nil, fmt.Errorf("cannot connect to the bank: %w", err)

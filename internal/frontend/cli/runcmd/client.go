@@ -226,7 +226,7 @@ func serveClient(a *app.App, o clientserver.Options) (server *clientserver.Serve
 
 	options := server.ClientOptions
 	options.Trace = true
-	session, err := a.Connect(clienthook.Hook{Topology: a.Topology, Addresses: addresses}, options)
+	session, err := a.Connect(clienthook.Hook{Topology: a.Topology, Addresses: addresses, FoundedNs: a.FoundedNs}, options)
 	if err != nil {
 		server.Close()
 		unwatch()
