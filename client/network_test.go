@@ -7,6 +7,7 @@ import (
 	"io"
 	"sync"
 	"testing"
+	"time"
 
 	"raftbank/internal/client/clienthook"
 	"raftbank/internal/client/conn"
@@ -33,6 +34,8 @@ type network struct {
 	founding func(*wire.Reply)
 	// refuse returns the text with which a server rejects a request, or "".
 	refuse func(to shard.ServerID, m wire.Message) string
+	// latency delays every reply.
+	latency time.Duration
 }
 
 // smallTopology has two clusters of three servers, accounts 1-10 and 11-20 with 10 each.
@@ -153,6 +156,10 @@ func (c *memoryConn) Send(ms ...wire.Message) error {
 			if err := c.n.editReply(c.server, r); err != nil {
 				return err
 			}
+		}
+		if c.n.latency > 0 {
+			time.AfterFunc(c.n.latency, func() { c.replies <- r })
+			continue
 		}
 		c.replies <- r
 	}

@@ -51,6 +51,14 @@ type SearchQuery struct {
 	Declined bool
 	// Actor must equal the actor's By or Via. It cannot be combined with Owner, which hides actors.
 	Actor string
+	// Amount must equal a part that the caller may see, or what the payers of those parts pay in net.
+	// A hold matches with the amount that it had when it was placed. Zero means any amount.
+	//
+	// Amounts are not indexed, so Amount needs Account, Owner, From or EffectiveFrom, and pages can be
+	// empty before the last one.
+	Amount Amount
+	// Currency is that of Amount. Account or Owner can imply it; see Client.SearchCurrency.
+	Currency Currency
 }
 
 // Coverage names the clusters whose payments may be missing from an answer. If both lists are
@@ -82,7 +90,7 @@ type HoldSearchPage struct {
 // Errors: ErrClosed, ErrNoHold; ErrNoPayment and ErrPaymentAmbiguous for RefundOf; ErrUnavailable
 // if no cluster responds, or if Owner's cluster does not; ErrRefused if a leader runs version
 // 0.2.0, if Actor is set and one runs 0.4.0 or earlier, or if Declined is set and one runs 0.5.0 or
-// earlier; a usage error for an invalid query or cursor.
+// earlier; a usage error for an invalid query or cursor; those of SearchCurrency for Amount.
 func (c *Client) Search(ctx context.Context, q SearchQuery) (SearchPage, error) {
 	found, err := c.search(ctx, q, false)
 	if err != nil {

@@ -80,10 +80,19 @@ func (c *Client) mergeHits(ctx context.Context, q SearchQuery, holds bool) (out 
 				break
 			}
 			filters.Limit = limit - len(out.hits) + 1 // one more shows whether a next page exists
+			if !at.Amount.IsZero() {
+				filters.Limit = max(filters.Limit, amountHitsAtOnce)
+			}
 			c.readStarved(ctx, streams, filters, at.Owner)
 			continue
 		}
 		newest := c.newestStream(streams)
+		// Other amounts are dropped only here, so that all streams go back in time together. Otherwise
+		// a cluster without a match would delay the others' matches until it had been read to its end.
+		if newest != nil && !at.matchesAmount(newest.hits[0].Parts) {
+			newest.hits = newest.hits[1:]
+			continue
+		}
 		if newest == nil || len(out.hits) == limit {
 			break
 		}

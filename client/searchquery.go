@@ -33,6 +33,9 @@ type searchCursor struct {
 	// A search for refunds continues after LastRefund, and has no Before.
 	RefundOf   string       `json:"p,omitempty"`
 	LastRefund *refundPlace `json:"l,omitempty"`
+	// Amount and Currency are not among the Filters, because only the client applies them.
+	Amount   Amount   `json:"a,omitzero"`
+	Currency Currency `json:"c,omitempty"`
 }
 
 // inherit updates the cursor for the splits since it was written: each child continues where its
@@ -46,18 +49,21 @@ func (c *searchCursor) inherit(splits []shard.Split) {
 	c.Splits = uint(len(splits))
 }
 
-// These begin a cursor with a filter on days, declines or an actor. Earlier versions refuse such a
-// cursor, and so cannot continue the search without its filter. Other cursors begin with "ey", the
-// encoding of {".
+// These begin a cursor with a filter on days, declines, an actor or an amount. Earlier versions refuse
+// such a cursor, and so cannot continue the search without its filter. Other cursors begin with "ey",
+// the encoding of {".
 const (
 	daysPrefix     = "D"
 	since050Prefix = "N"
+	amountPrefix   = "A"
 )
 
 func (c *searchCursor) String() string {
 	b, _ := json.Marshal(c) // it has only strings and numbers
 	prefix := ""
-	if c.Filters.Declined || c.Filters.Actor != "" {
+	if !c.Amount.IsZero() {
+		prefix = amountPrefix
+	} else if c.Filters.Declined || c.Filters.Actor != "" {
 		prefix = since050Prefix
 	} else if c.Filters.Days != nil {
 		prefix = daysPrefix
@@ -66,7 +72,7 @@ func (c *searchCursor) String() string {
 }
 
 func parseSearchCursor(text string) (c searchCursor, err error) {
-	b, err := base64.RawURLEncoding.DecodeString(strings.TrimLeft(text, daysPrefix+since050Prefix))
+	b, err := base64.RawURLEncoding.DecodeString(strings.TrimLeft(text, daysPrefix+since050Prefix+amountPrefix))
 	n := len(b) - 4
 	if err != nil || n < 0 || binary.LittleEndian.Uint32(b[n:]) != crc32.ChecksumIEEE(b[:n]) || json.Unmarshal(b[:n], &c) != nil ||
 		(len(c.Before) == 0) != (c.RefundOf != "" && c.LastRefund != nil) {
@@ -111,6 +117,8 @@ func (c *Client) startOf(ctx context.Context, q *SearchQuery, holds bool) (at se
 	kept := at.Filters
 	at.RefundOf = cmp.Or(q.RefundOf, at.RefundOf)
 	at.Owner, at.Hold = cmp.Or(q.Owner, at.Owner), cmp.Or(q.Hold, at.Hold)
+	at.Amount = cmp.Or(q.Amount, at.Amount)
+	at.Currency = cmp.Or(q.Currency, at.Currency)
 	at.Filters = serverapi.SearchQuery{
 		Text: cmp.Or(q.Text, kept.Text), Reference: cmp.Or(q.Reference, kept.Reference), Metadata: q.Metadata,
 		Account: cmp.Or(uint64(q.Account), kept.Account), Holds: holds, Declined: q.Declined || kept.Declined,
@@ -126,7 +134,13 @@ func (c *Client) startOf(ctx context.Context, q *SearchQuery, holds bool) (at se
 	if q.Limit < 0 || q.Limit > MaxSearchLimit {
 		return at, badQuery("the limit is %d, but must be between 1 and %d", q.Limit, MaxSearchLimit)
 	}
-	return at, at.check()
+	if err := at.check(); err != nil {
+		return at, err
+	}
+	if !at.Amount.IsZero() {
+		at.Currency, err = c.amountCurrency(ctx, at.Currency, Account(at.Filters.Account), at.Owner)
+	}
+	return at, err
 }
 
 // boundNs returns a bound of a period in Unix nanoseconds, or 0 if there is none. Times that do not
@@ -169,7 +183,7 @@ func (c *searchCursor) check() error {
 	case f.Holds && f.Days != nil:
 		return badQuery("holds have no effective date: select them by the time when they were placed")
 	}
-	return nil
+	return c.checkAmount()
 }
 
 // serverQuery completes a cursor's filters with what the clusters cannot look up themselves.
@@ -223,17 +237,24 @@ func (c *Client) serverQuery(ctx context.Context, at *searchCursor) (q serverapi
 
 // ownerAccounts returns the numbers of an owner's accounts. It stops once it has more than limit.
 func (c *Client) ownerAccounts(ctx context.Context, owner string, limit int) (numbers []uint64, err error) {
+	infos, err := c.ownerInfos(ctx, owner, limit)
+	for i := range infos {
+		numbers = append(numbers, uint64(infos[i].Number()))
+	}
+	return numbers, err
+}
+
+// ownerInfos returns an owner's accounts. It stops once it has more than limit.
+func (c *Client) ownerInfos(ctx context.Context, owner string, limit int) (all []AccountInfo, err error) {
 	if !shard.IsOwner(owner) {
 		return nil, badQuery("invalid owner %.100q: an owner is the part of an account's name before the first colon", owner)
 	}
 	for q := (AccountQuery{Owner: owner}); ; {
 		infos, next, err := c.Accounts(ctx, q)
-		for i := range infos {
-			numbers = append(numbers, uint64(infos[i].Number()))
-		}
+		all = append(all, infos...)
 		q.After = next
-		if err != nil || next == "" || len(numbers) > limit {
-			return numbers, err
+		if err != nil || next == "" || len(all) > limit {
+			return all, err
 		}
 	}
 }

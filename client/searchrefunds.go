@@ -45,7 +45,8 @@ func (c *Client) searchRefunds(ctx context.Context, at *searchCursor, limit int)
 		h := serverapi.SearchHit{Payment: r.Payment}
 		day, _ := parseDay("", r.EffectiveDate) // a server wrote it
 		counts := days.Includes(day, placeOfRefund(&h).CommitNs)
-		if counts && refundMatches(&r.Payment, &at.Filters) && (at.LastRefund == nil || placeOfRefund(&h).compare(*at.LastRefund) < 0) {
+		matches := refundMatches(&r.Payment, &at.Filters) && at.matchesAmount(r.Parts)
+		if counts && matches && (at.LastRefund == nil || placeOfRefund(&h).compare(*at.LastRefund) < 0) {
 			out.hits = append(out.hits, h)
 		}
 	}

@@ -37,6 +37,7 @@ type Client interface {
 	History(ctx context.Context, a client.Account, o client.HistoryOptions) (client.History, error)
 	Search(ctx context.Context, q client.SearchQuery) (client.SearchPage, error)
 	SearchHolds(ctx context.Context, q client.SearchQuery) (client.HoldSearchPage, error)
+	SearchCurrency(ctx context.Context, q client.SearchQuery) (client.Currency, error)
 	PaymentTotals(ctx context.Context, q client.TotalsQuery) (client.PaymentTotals, error)
 	Explain(ctx context.Context, id client.ID) (client.Explain, error)
 	Books() client.Books

@@ -43,7 +43,8 @@ func (s Sums) Summarize(ctx context.Context, payments []Payment) error {
 	return nil
 }
 
-// summarize returns the summary of a stored payment's parts, or nil if there are none.
+// summarize returns the summary of a stored payment's parts, or nil if there are none. A search by
+// amount must find its Amount; see summaryAmount in package client.
 func summarize(who Caller, parts []Part, roles Roles) *Summary {
 	if len(parts) == 0 {
 		return nil
