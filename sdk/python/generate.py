@@ -177,6 +177,11 @@ class Operation:
         query = [a.name for a in self.arguments.values() if a.place == "query"]
         return f"{self.name!r}: Route{(self.method, self.path, query, self.body, response)},"
 
+    def query_amounts(self) -> dict[str, str | list[str]]:
+        """Returns the query parameters that are amounts, as an entry of AMOUNTS."""
+        amounts = [a for a in self.arguments.values() if a.place == "query" and a.schema.get("x-amount")]
+        return {a.name: amount_words(a.schema) for a in amounts}
+
     def methods(self, flavor: str) -> list[str]:
         """Returns the method, and its iterator and export if it has them. flavor is "" or "Async"."""
         define, wait = ("async def", "await") if flavor else ("def", "")
@@ -256,7 +261,8 @@ class Route(NamedTuple):
 ROUTES = {{{routes}}}
 
 # A string names the type of a field that contains amounts. A list marks an amount, and has the
-# words that can take its place. In an array or a map, both apply to the elements.
+# words that can take its place. In an array or a map, both apply to the elements. The name of an
+# operation stands for its query.
 AMOUNTS: dict[str, dict[str, str | list[str]]] = {amounts}
 '''
 
@@ -285,9 +291,10 @@ def sources() -> dict[str, str]:
     operations = [
         Operation(method, path, source) for path, item in DOCUMENT["paths"].items() for method, source in item.items()
     ]
+    amounts = amount_table() | {o.name: o.query_amounts() for o in operations if o.query_amounts()}
     files = {
         "types.py": TYPES.format(definitions="\n".join(map(type_definition, schema_order()))),
-        "_routes.py": ROUTES.format(routes="".join(o.route() for o in operations), amounts=amount_table()),
+        "_routes.py": ROUTES.format(routes="".join(o.route() for o in operations), amounts=amounts),
     }
     for name, flavor, define in ("_methods.py", "", "def"), ("_async_methods.py", "Async", "async def"):
         methods = "\n\n".join(method for operation in operations for method in operation.methods(flavor))

@@ -79,6 +79,10 @@ function addOperation(path, method, operation) {
 
   const params = `${capitalized(name)}Params`;
   schemas[params] = fieldsOf(schemas[body], query);
+  if (query.some((p) => p.schema["x-amount"])) {
+    addShape(params, schemas[params]);
+    route.params = params;
+  }
   const positional = [...path.matchAll(/{(\w+)}/g)].map(([, segment]) => {
     const { schema } = parameters.find((p) => p.in === "path" && p.name === segment);
     return `${segment}: ${schema.type === "integer" ? "number" : "string"}, `;

@@ -44,6 +44,7 @@ var parameterPatterns = map[string]string{
 	"capture":                   idForm,
 	"refund":                    idForm,
 	"account":                   accountForm,
+	"amount":                    positiveForm,
 	"openAccount.account":       nameForm,
 	"from":                      accountForm, // unless it is a time
 	"changeCompanyAccount.name": companyForm,

@@ -79,6 +79,7 @@ func describeParameters(op *huma.Operation) {
 		}
 		s.Description, s.Examples = "", nil // the parameter has both
 		describeInteger(&s)
+		markAmount(op.OperationID+"."+in.Name, &s)
 		in.Schema = &s
 	}
 }

@@ -25,6 +25,9 @@ type SearchFilter struct {
 	Limit   int       `query:"limit" default:"50" minimum:"1" maximum:"1000" doc:"The maximum number of results per page."`
 	After   string    `query:"after" maxLength:"16000" doc:"The 'next' value of the previous page. It keeps that page's filters, unless you set them again."`
 	Actor   string    `query:"actor" minLength:"1" maxLength:"120" doc:"Return only what has this name as its actor's by or via. Owners see no actors, so it cannot be combined with owner or with an owner's token."`
+
+	Amount   string `query:"amount" doc:"Return only what has this amount, in minor units, as one of the parts that the caller sees or as its summary's amount. A hold matches with the amount that it had when it was placed. Amounts are not indexed, so it needs account, owner, an owner's token or the start of a period, and pages can be empty before the last one."`
+	Currency string `query:"currency" pattern:"^[A-Z][A-Z0-9]{0,3}$" doc:"The currency of amount, such as EUR. It is required unless account is a customer's account, or all accounts of the owner have the same currency."`
 }
 
 type transferSearch struct {
@@ -84,16 +87,29 @@ func (in *SearchFilter) check(ctx context.Context) error {
 	return nil
 }
 
-func (in *SearchFilter) search() bank.Search {
-	return bank.Search{AccountName: in.Account, Related: in.Related, SearchQuery: client.SearchQuery{Text: in.Text, Reference: in.Reference, Metadata: in.Metadata,
+func (in *SearchFilter) search() (bank.Search, error) {
+	s := bank.Search{AccountName: in.Account, Related: in.Related, SearchQuery: client.SearchQuery{Text: in.Text, Reference: in.Reference, Metadata: in.Metadata,
 		Owner: in.Owner, Actor: in.Actor, From: in.From, To: in.To, Limit: in.Limit, Cursor: in.After}}
+	s.Currency = client.Currency(in.Currency)
+	if in.Amount == "" {
+		return s, nil
+	}
+	amount, err := client.ParseAmount(in.Amount)
+	if err != nil || amount.IsZero() || amount.String() != in.Amount {
+		return s, invalid("query.amount: must be a positive whole number of minor units below 2^127, such as 1250")
+	}
+	s.Amount = amount
+	return s, nil
 }
 
 func (a *API) searchTransfers(ctx context.Context, in *transferSearch) (*body[transfersAnswer], error) {
 	if err := in.check(ctx); err != nil {
 		return nil, err
 	}
-	s := in.search()
+	s, err := in.search()
+	if err != nil {
+		return nil, err
+	}
 	s.Hold, s.RefundOf = in.Hold, in.RefundOf
 	s.EffectiveFrom, s.EffectiveTo = in.EffectiveFrom, in.EffectiveTo
 	s.Declined = in.Declined
@@ -116,7 +132,10 @@ func (a *API) searchHolds(ctx context.Context, in *holdSearch) (*body[foundHolds
 	if err := in.check(ctx); err != nil {
 		return nil, err
 	}
-	s := in.search()
+	s, err := in.search()
+	if err != nil {
+		return nil, err
+	}
 	s.Declined = in.Declined
 	found, err := a.payments.SearchHolds(ctx, callerOf(ctx), s)
 	return answerRead(foundHoldsAnswer{Holds: found.Items, Next: found.Next, Coverage: found.Coverage}, err)

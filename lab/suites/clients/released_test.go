@@ -16,6 +16,9 @@ var record = flag.Bool("record", false, "record the public names of the released
 // firstSDKs is release 0.4.0.
 const firstSDKs = "27d0dd9"
 
+// lastWithoutAmountSearch is release 0.8.0.
+const lastWithoutAmountSearch = "605af36"
+
 // sdkReleases returns the releases of lab/suites/compat that have SDKs, oldest first.
 func sdkReleases(t *testing.T) (all []string) {
 	text, err := os.ReadFile("../compat/testdata/releases.txt")

@@ -60,7 +60,7 @@ const (
 // scenarios is the table that every SDK runs.
 func scenarios() []scenario {
 	return slices.Concat(lostResponses(), proxyFailures(), foreignResponses(), refusals(), changesBetweenCopies(),
-		batches(), values(), lists(), certificates())
+		batches(), values(), lists(), amountSearches(), certificates())
 }
 
 // write is an operation that changes the bank.
@@ -340,6 +340,28 @@ func lists() []scenario {
 		{name: "events continue across lost responses", given: payments, call: `iterEvents {"limit":1,"follow":true}`, take: 3, faults: faults, owner: "$b",
 			want: `{"result":[{"transfer":{"parts":[{"amount":"1n"}]}},{"transfer":{"parts":[{"amount":"2n"}]}},{"transfer":{"parts":[{"amount":"3n"}]}}]}`, state: state},
 	}
+}
+
+func amountSearches() []scenario {
+	given := []string{payment, hold, `PUT transfers/$q {"parts":[{"from":"$a:eur","to":"$b:eur","amount":"7"}]}`, `PUT transfers/$t {` + parts + `}`}
+	all := []scenario{
+		{name: "payments are found by their amount", call: `iterSearchTransfers {"account":"$a:eur","amount":"100n","limit":1}`,
+			want: `{"result":[{"id":"$t"},{"id":"$p"}]}`, requests: 2},
+		{name: "holds are found by their amount", call: `searchHolds {"owner":"$a","amount":"300n","currency":"EUR"}`,
+			want: `{"result":{"holds":[{"id":"$h"}]}}`, requests: 1},
+		{name: "a search for the amount 0 is refused", call: `searchTransfers {"account":"$a:eur","amount":"0n"}`,
+			want: `{"error":"refused","problem":{"code":"invalid_request"}}`, requests: 1},
+	}
+	for _, amount := range []string{`12.5`, `"100"`} {
+		all = append(all, scenario{name: "a search for the amount " + amount + " is not sent",
+			call: `searchTransfers {"account":"$a:eur","amount":` + amount + `}`, want: `{"error":"invalid"}`})
+	}
+	for i := range all {
+		all[i].given = given
+		all[i].after = lastWithoutAmountSearch
+		all[i].state = `accounts/$b:eur {"balance":"207"}`
+	}
+	return all
 }
 
 func certificates() []scenario {

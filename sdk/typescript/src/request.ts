@@ -12,13 +12,15 @@ const FILE_TYPES = new Map<unknown, string>([
 ]);
 const MAX_WAIT_SECONDS = 30;
 
-/** Describes an operation. body and result are names of shapes. */
+/** Describes an operation. body, params and result are names of shapes. */
 export interface Route {
   method: string;
   path: string;
   body?: string;
   /** The fields that go into the query although there is a body. */
   query?: string[];
+  /** Describes all fields. It is set only if the query has an amount. */
+  params?: string;
   result: string;
   iterator?: { name: string; items: string };
   exporter?: string;
@@ -54,7 +56,7 @@ export function newRequest(operation: string, route: Route, path: unknown[], fie
   const id = names.includes("id") && typeof last === "string" ? last : undefined;
   const parameter = (name: string) => path[names.indexOf(name)];
   try {
-    const entries = Object.entries(encode(fields, route.body ?? "", "fields") as Fields);
+    const entries = Object.entries(encode(fields, route.params ?? route.body ?? "", "fields") as Fields);
     const inQuery = (name: string) => route.query?.includes(name) ?? true;
     const query = entries.filter(([name]) => inQuery(name)).flatMap(queryPairs);
     const body = Object.fromEntries(entries.filter(([name]) => !inQuery(name)));

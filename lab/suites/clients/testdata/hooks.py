@@ -21,6 +21,8 @@ BEYOND_THE_SCHEMA = re.compile(
             r"past metadata is not kept",
             r"sorting by balance needs a currency|sorted by balance have no further|cannot be sorted by balance",
             r"refunds of a payment cannot also select",
+            r"a search by amount needs|a currency only together with an amount|but the account is in",
+            r"query.amount: must be a positive whole number of minor units below",
             r"declined cannot be combined with related|cannot select both an actor and an owner",
             r"nothing to change: give the account's type",
             r"payout cannot be false for",

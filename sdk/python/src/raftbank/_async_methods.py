@@ -1629,6 +1629,8 @@ class AsyncMethods(ABC):
         limit: int | None = None,
         after: str | None = None,
         actor: str | None = None,
+        amount: int | None = None,
+        currency: str | None = None,
         declined: bool | None = None,
     ) -> t.HoldSearchPage:
         """Search holds (GET /v1/holds).
@@ -1653,6 +1655,12 @@ class AsyncMethods(ABC):
                 set them again.
             actor: Return only what has this name as its actor's by or via. Owners see no actors, so
                 it cannot be combined with owner or with an owner's token.
+            amount: Return only what has this amount, in minor units, as one of the parts that the
+                caller sees or as its summary's amount. A hold matches with the amount that it had
+                when it was placed. Amounts are not indexed, so it needs account, owner, an owner's
+                token or the start of a period, and pages can be empty before the last one.
+            currency: The currency of amount, such as EUR. It is required unless account is a
+                customer's account, or all accounts of the owner have the same currency.
             declined: Return the holds that were declined, with their reasons, instead of those that
                 were placed. The filters account and owner then select the payer only, and related
                 is refused. An export has the additional column reason.
@@ -1673,6 +1681,8 @@ class AsyncMethods(ABC):
                     "limit": limit,
                     "after": after,
                     "actor": actor,
+                    "amount": amount,
+                    "currency": currency,
                     "declined": declined,
                 },
             ),
@@ -1692,6 +1702,8 @@ class AsyncMethods(ABC):
         limit: int | None = None,
         after: str | None = None,
         actor: str | None = None,
+        amount: int | None = None,
+        currency: str | None = None,
         declined: bool | None = None,
     ) -> AsyncItems[t.Hold, t.HoldSearchPage]:
         """Search holds (GET /v1/holds).
@@ -1715,6 +1727,12 @@ class AsyncMethods(ABC):
                 set them again.
             actor: Return only what has this name as its actor's by or via. Owners see no actors, so
                 it cannot be combined with owner or with an owner's token.
+            amount: Return only what has this amount, in minor units, as one of the parts that the
+                caller sees or as its summary's amount. A hold matches with the amount that it had
+                when it was placed. Amounts are not indexed, so it needs account, owner, an owner's
+                token or the start of a period, and pages can be empty before the last one.
+            currency: The currency of amount, such as EUR. It is required unless account is a
+                customer's account, or all accounts of the owner have the same currency.
             declined: Return the holds that were declined, with their reasons, instead of those that
                 were placed. The filters account and owner then select the payer only, and related
                 is refused. An export has the additional column reason.
@@ -1734,6 +1752,8 @@ class AsyncMethods(ABC):
                 "limit": limit,
                 "after": after,
                 "actor": actor,
+                "amount": amount,
+                "currency": currency,
                 "declined": declined,
             },
             "holds",
@@ -1753,6 +1773,8 @@ class AsyncMethods(ABC):
         to: str | datetime.datetime | None = None,
         related: bool | None = None,
         actor: str | None = None,
+        amount: int | None = None,
+        currency: str | None = None,
         declined: bool | None = None,
     ) -> bytes:
         """Search holds (GET /v1/holds).
@@ -1775,6 +1797,12 @@ class AsyncMethods(ABC):
                 refunds. A page then has at most 10 results. Exports refuse it.
             actor: Return only what has this name as its actor's by or via. Owners see no actors, so
                 it cannot be combined with owner or with an owner's token.
+            amount: Return only what has this amount, in minor units, as one of the parts that the
+                caller sees or as its summary's amount. A hold matches with the amount that it had
+                when it was placed. Amounts are not indexed, so it needs account, owner, an owner's
+                token or the start of a period, and pages can be empty before the last one.
+            currency: The currency of amount, such as EUR. It is required unless account is a
+                customer's account, or all accounts of the owner have the same currency.
             declined: Return the holds that were declined, with their reasons, instead of those that
                 were placed. The filters account and owner then select the payer only, and related
                 is refused. An export has the additional column reason.
@@ -1795,6 +1823,8 @@ class AsyncMethods(ABC):
                     "to": to,
                     "related": related,
                     "actor": actor,
+                    "amount": amount,
+                    "currency": currency,
                     "declined": declined,
                 },
             ),
@@ -2140,6 +2170,8 @@ class AsyncMethods(ABC):
         limit: int | None = None,
         after: str | None = None,
         actor: str | None = None,
+        amount: int | None = None,
+        currency: str | None = None,
         hold: str | None = None,
         refund_of: str | None = None,
         effective_from: str | datetime.date | None = None,
@@ -2172,6 +2204,12 @@ class AsyncMethods(ABC):
                 set them again.
             actor: Return only what has this name as its actor's by or via. Owners see no actors, so
                 it cannot be combined with owner or with an owner's token.
+            amount: Return only what has this amount, in minor units, as one of the parts that the
+                caller sees or as its summary's amount. A hold matches with the amount that it had
+                when it was placed. Amounts are not indexed, so it needs account, owner, an owner's
+                token or the start of a period, and pages can be empty before the last one.
+            currency: The currency of amount, such as EUR. It is required unless account is a
+                customer's account, or all accounts of the owner have the same currency.
             hold: The id or key of a hold. Return only its captures.
             refund_of: The id or key of a payment. Return only its refunds. It cannot be combined
                 with q, reference or hold.
@@ -2200,6 +2238,8 @@ class AsyncMethods(ABC):
                     "limit": limit,
                     "after": after,
                     "actor": actor,
+                    "amount": amount,
+                    "currency": currency,
                     "hold": hold,
                     "refund_of": refund_of,
                     "effective_from": effective_from,
@@ -2223,6 +2263,8 @@ class AsyncMethods(ABC):
         limit: int | None = None,
         after: str | None = None,
         actor: str | None = None,
+        amount: int | None = None,
+        currency: str | None = None,
         hold: str | None = None,
         refund_of: str | None = None,
         effective_from: str | datetime.date | None = None,
@@ -2250,6 +2292,12 @@ class AsyncMethods(ABC):
                 set them again.
             actor: Return only what has this name as its actor's by or via. Owners see no actors, so
                 it cannot be combined with owner or with an owner's token.
+            amount: Return only what has this amount, in minor units, as one of the parts that the
+                caller sees or as its summary's amount. A hold matches with the amount that it had
+                when it was placed. Amounts are not indexed, so it needs account, owner, an owner's
+                token or the start of a period, and pages can be empty before the last one.
+            currency: The currency of amount, such as EUR. It is required unless account is a
+                customer's account, or all accounts of the owner have the same currency.
             hold: The id or key of a hold. Return only its captures.
             refund_of: The id or key of a payment. Return only its refunds. It cannot be combined
                 with q, reference or hold.
@@ -2277,6 +2325,8 @@ class AsyncMethods(ABC):
                 "limit": limit,
                 "after": after,
                 "actor": actor,
+                "amount": amount,
+                "currency": currency,
                 "hold": hold,
                 "refund_of": refund_of,
                 "effective_from": effective_from,
@@ -2300,6 +2350,8 @@ class AsyncMethods(ABC):
         to: str | datetime.datetime | None = None,
         related: bool | None = None,
         actor: str | None = None,
+        amount: int | None = None,
+        currency: str | None = None,
         hold: str | None = None,
         refund_of: str | None = None,
         effective_from: str | datetime.date | None = None,
@@ -2326,6 +2378,12 @@ class AsyncMethods(ABC):
                 refunds. A page then has at most 10 results. Exports refuse it.
             actor: Return only what has this name as its actor's by or via. Owners see no actors, so
                 it cannot be combined with owner or with an owner's token.
+            amount: Return only what has this amount, in minor units, as one of the parts that the
+                caller sees or as its summary's amount. A hold matches with the amount that it had
+                when it was placed. Amounts are not indexed, so it needs account, owner, an owner's
+                token or the start of a period, and pages can be empty before the last one.
+            currency: The currency of amount, such as EUR. It is required unless account is a
+                customer's account, or all accounts of the owner have the same currency.
             hold: The id or key of a hold. Return only its captures.
             refund_of: The id or key of a payment. Return only its refunds. It cannot be combined
                 with q, reference or hold.
@@ -2354,6 +2412,8 @@ class AsyncMethods(ABC):
                     "to": to,
                     "related": related,
                     "actor": actor,
+                    "amount": amount,
+                    "currency": currency,
                     "hold": hold,
                     "refund_of": refund_of,
                     "effective_from": effective_from,

@@ -55,7 +55,7 @@ class Request:
         try:
             self.target = self.route.path.format_map({name: quote(text, ":@") for name, text in self.path.items()})
             if query:
-                self.target += "?" + _query_string(query)
+                self.target += "?" + _query_string(encode(query, operation))
             self.body = _to_json(encode(body, self.route.body)).encode() if self.route.body else None
         except (TypeError, ValueError) as error:
             raise InvalidArgumentError(str(error), id=self.id) from None

@@ -1611,6 +1611,8 @@ class Methods(ABC):
         limit: int | None = None,
         after: str | None = None,
         actor: str | None = None,
+        amount: int | None = None,
+        currency: str | None = None,
         declined: bool | None = None,
     ) -> t.HoldSearchPage:
         """Search holds (GET /v1/holds).
@@ -1635,6 +1637,12 @@ class Methods(ABC):
                 set them again.
             actor: Return only what has this name as its actor's by or via. Owners see no actors, so
                 it cannot be combined with owner or with an owner's token.
+            amount: Return only what has this amount, in minor units, as one of the parts that the
+                caller sees or as its summary's amount. A hold matches with the amount that it had
+                when it was placed. Amounts are not indexed, so it needs account, owner, an owner's
+                token or the start of a period, and pages can be empty before the last one.
+            currency: The currency of amount, such as EUR. It is required unless account is a
+                customer's account, or all accounts of the owner have the same currency.
             declined: Return the holds that were declined, with their reasons, instead of those that
                 were placed. The filters account and owner then select the payer only, and related
                 is refused. An export has the additional column reason.
@@ -1655,6 +1663,8 @@ class Methods(ABC):
                     "limit": limit,
                     "after": after,
                     "actor": actor,
+                    "amount": amount,
+                    "currency": currency,
                     "declined": declined,
                 },
             ),
@@ -1674,6 +1684,8 @@ class Methods(ABC):
         limit: int | None = None,
         after: str | None = None,
         actor: str | None = None,
+        amount: int | None = None,
+        currency: str | None = None,
         declined: bool | None = None,
     ) -> Items[t.Hold, t.HoldSearchPage]:
         """Search holds (GET /v1/holds).
@@ -1697,6 +1709,12 @@ class Methods(ABC):
                 set them again.
             actor: Return only what has this name as its actor's by or via. Owners see no actors, so
                 it cannot be combined with owner or with an owner's token.
+            amount: Return only what has this amount, in minor units, as one of the parts that the
+                caller sees or as its summary's amount. A hold matches with the amount that it had
+                when it was placed. Amounts are not indexed, so it needs account, owner, an owner's
+                token or the start of a period, and pages can be empty before the last one.
+            currency: The currency of amount, such as EUR. It is required unless account is a
+                customer's account, or all accounts of the owner have the same currency.
             declined: Return the holds that were declined, with their reasons, instead of those that
                 were placed. The filters account and owner then select the payer only, and related
                 is refused. An export has the additional column reason.
@@ -1716,6 +1734,8 @@ class Methods(ABC):
                 "limit": limit,
                 "after": after,
                 "actor": actor,
+                "amount": amount,
+                "currency": currency,
                 "declined": declined,
             },
             "holds",
@@ -1735,6 +1755,8 @@ class Methods(ABC):
         to: str | datetime.datetime | None = None,
         related: bool | None = None,
         actor: str | None = None,
+        amount: int | None = None,
+        currency: str | None = None,
         declined: bool | None = None,
     ) -> bytes:
         """Search holds (GET /v1/holds).
@@ -1757,6 +1779,12 @@ class Methods(ABC):
                 refunds. A page then has at most 10 results. Exports refuse it.
             actor: Return only what has this name as its actor's by or via. Owners see no actors, so
                 it cannot be combined with owner or with an owner's token.
+            amount: Return only what has this amount, in minor units, as one of the parts that the
+                caller sees or as its summary's amount. A hold matches with the amount that it had
+                when it was placed. Amounts are not indexed, so it needs account, owner, an owner's
+                token or the start of a period, and pages can be empty before the last one.
+            currency: The currency of amount, such as EUR. It is required unless account is a
+                customer's account, or all accounts of the owner have the same currency.
             declined: Return the holds that were declined, with their reasons, instead of those that
                 were placed. The filters account and owner then select the payer only, and related
                 is refused. An export has the additional column reason.
@@ -1777,6 +1805,8 @@ class Methods(ABC):
                     "to": to,
                     "related": related,
                     "actor": actor,
+                    "amount": amount,
+                    "currency": currency,
                     "declined": declined,
                 },
             ),
@@ -2122,6 +2152,8 @@ class Methods(ABC):
         limit: int | None = None,
         after: str | None = None,
         actor: str | None = None,
+        amount: int | None = None,
+        currency: str | None = None,
         hold: str | None = None,
         refund_of: str | None = None,
         effective_from: str | datetime.date | None = None,
@@ -2154,6 +2186,12 @@ class Methods(ABC):
                 set them again.
             actor: Return only what has this name as its actor's by or via. Owners see no actors, so
                 it cannot be combined with owner or with an owner's token.
+            amount: Return only what has this amount, in minor units, as one of the parts that the
+                caller sees or as its summary's amount. A hold matches with the amount that it had
+                when it was placed. Amounts are not indexed, so it needs account, owner, an owner's
+                token or the start of a period, and pages can be empty before the last one.
+            currency: The currency of amount, such as EUR. It is required unless account is a
+                customer's account, or all accounts of the owner have the same currency.
             hold: The id or key of a hold. Return only its captures.
             refund_of: The id or key of a payment. Return only its refunds. It cannot be combined
                 with q, reference or hold.
@@ -2182,6 +2220,8 @@ class Methods(ABC):
                     "limit": limit,
                     "after": after,
                     "actor": actor,
+                    "amount": amount,
+                    "currency": currency,
                     "hold": hold,
                     "refund_of": refund_of,
                     "effective_from": effective_from,
@@ -2205,6 +2245,8 @@ class Methods(ABC):
         limit: int | None = None,
         after: str | None = None,
         actor: str | None = None,
+        amount: int | None = None,
+        currency: str | None = None,
         hold: str | None = None,
         refund_of: str | None = None,
         effective_from: str | datetime.date | None = None,
@@ -2232,6 +2274,12 @@ class Methods(ABC):
                 set them again.
             actor: Return only what has this name as its actor's by or via. Owners see no actors, so
                 it cannot be combined with owner or with an owner's token.
+            amount: Return only what has this amount, in minor units, as one of the parts that the
+                caller sees or as its summary's amount. A hold matches with the amount that it had
+                when it was placed. Amounts are not indexed, so it needs account, owner, an owner's
+                token or the start of a period, and pages can be empty before the last one.
+            currency: The currency of amount, such as EUR. It is required unless account is a
+                customer's account, or all accounts of the owner have the same currency.
             hold: The id or key of a hold. Return only its captures.
             refund_of: The id or key of a payment. Return only its refunds. It cannot be combined
                 with q, reference or hold.
@@ -2259,6 +2307,8 @@ class Methods(ABC):
                 "limit": limit,
                 "after": after,
                 "actor": actor,
+                "amount": amount,
+                "currency": currency,
                 "hold": hold,
                 "refund_of": refund_of,
                 "effective_from": effective_from,
@@ -2282,6 +2332,8 @@ class Methods(ABC):
         to: str | datetime.datetime | None = None,
         related: bool | None = None,
         actor: str | None = None,
+        amount: int | None = None,
+        currency: str | None = None,
         hold: str | None = None,
         refund_of: str | None = None,
         effective_from: str | datetime.date | None = None,
@@ -2308,6 +2360,12 @@ class Methods(ABC):
                 refunds. A page then has at most 10 results. Exports refuse it.
             actor: Return only what has this name as its actor's by or via. Owners see no actors, so
                 it cannot be combined with owner or with an owner's token.
+            amount: Return only what has this amount, in minor units, as one of the parts that the
+                caller sees or as its summary's amount. A hold matches with the amount that it had
+                when it was placed. Amounts are not indexed, so it needs account, owner, an owner's
+                token or the start of a period, and pages can be empty before the last one.
+            currency: The currency of amount, such as EUR. It is required unless account is a
+                customer's account, or all accounts of the owner have the same currency.
             hold: The id or key of a hold. Return only its captures.
             refund_of: The id or key of a payment. Return only its refunds. It cannot be combined
                 with q, reference or hold.
@@ -2336,6 +2394,8 @@ class Methods(ABC):
                     "to": to,
                     "related": related,
                     "actor": actor,
+                    "amount": amount,
+                    "currency": currency,
                     "hold": hold,
                     "refund_of": refund_of,
                     "effective_from": effective_from,

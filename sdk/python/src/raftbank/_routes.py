@@ -105,6 +105,8 @@ ROUTES = {
             "limit",
             "after",
             "actor",
+            "amount",
+            "currency",
             "declined",
         ],
         "",
@@ -135,6 +137,8 @@ ROUTES = {
             "limit",
             "after",
             "actor",
+            "amount",
+            "currency",
             "hold",
             "refund_of",
             "effective_from",
@@ -152,7 +156,8 @@ ROUTES = {
 }
 
 # A string names the type of a field that contains amounts. A list marks an amount, and has the
-# words that can take its place. In an array or a map, both apply to the elements.
+# words that can take its place. In an array or a map, both apply to the elements. The name of an
+# operation stands for its query.
 AMOUNTS: dict[str, dict[str, str | list[str]]] = {
     "Account": {
         "available": [],
@@ -307,4 +312,6 @@ AMOUNTS: dict[str, dict[str, str | list[str]]] = {
         "opening_debit": [],
     },
     "TypeTotals": {"asset": [], "equity": [], "expense": [], "liability": [], "revenue": [], "unclassified": []},
+    "search_holds": {"amount": []},
+    "search_transfers": {"amount": []},
 }

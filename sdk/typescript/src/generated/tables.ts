@@ -35,7 +35,7 @@ export const routes: Record<string, Route> & { batch: Route } = {
   eraseAccounts: {"method":"POST","path":"/v1/erasures","body":"ErasureRequest","result":"Erasure","query":[]},
   getEvents: {"method":"GET","path":"/v1/events","result":"EventPage"},
   listEvents: {"method":"GET","path":"/v1/events/page","result":"EventPage","exporter":"exportEvents"},
-  searchHolds: {"method":"GET","path":"/v1/holds","result":"HoldSearchPage","iterator":{"name":"iterSearchHolds","items":"holds"},"exporter":"exportSearchHolds"},
+  searchHolds: {"method":"GET","path":"/v1/holds","result":"HoldSearchPage","params":"SearchHoldsParams","iterator":{"name":"iterSearchHolds","items":"holds"},"exporter":"exportSearchHolds"},
   cancelHold: {"method":"DELETE","path":"/v1/holds/{id}","result":"Hold"},
   getHold: {"method":"GET","path":"/v1/holds/{id}","result":"Hold"},
   hold: {"method":"PUT","path":"/v1/holds/{id}","body":"HoldRequest","result":"Hold","query":[]},
@@ -46,7 +46,7 @@ export const routes: Record<string, Route> & { batch: Route } = {
   eraseHoldText: {"method":"DELETE","path":"/v1/holds/{id}/text","result":"Hold"},
   getStatus: {"method":"GET","path":"/v1/status","result":"BankStatus"},
   getTotals: {"method":"GET","path":"/v1/totals","result":"PaymentTotals","exporter":"exportTotals"},
-  searchTransfers: {"method":"GET","path":"/v1/transfers","result":"TransferPage","iterator":{"name":"iterSearchTransfers","items":"transfers"},"exporter":"exportSearchTransfers"},
+  searchTransfers: {"method":"GET","path":"/v1/transfers","result":"TransferPage","params":"SearchTransfersParams","iterator":{"name":"iterSearchTransfers","items":"transfers"},"exporter":"exportSearchTransfers"},
   cancelTransfer: {"method":"DELETE","path":"/v1/transfers/{id}","result":"Transfer"},
   getTransfer: {"method":"GET","path":"/v1/transfers/{id}","result":"Transfer"},
   transfer: {"method":"PUT","path":"/v1/transfers/{id}","body":"TransferRequest","result":"Transfer","query":[]},
@@ -148,5 +148,7 @@ export const shapes: Record<string, Shape> = {
   TrialBalanceTotal: {"required":["opening_debit","opening_credit","debits","credits","closing_debit","closing_credit"],"fields":{"closing_credit":[],"closing_debit":[],"credits":[],"debits":[],"opening_credit":[],"opening_debit":[]}},
   TypeChange: {"required":["time","name","previous","type"],"fields":{"actor":"Actor"}},
   TypeTotals: {"required":["asset","liability","equity","revenue","expense","unclassified"],"fields":{"asset":[],"equity":[],"expense":[],"liability":[],"revenue":[],"unclassified":[]}},
+  SearchHoldsParams: {"required":[],"fields":{"amount":[]}},
+  SearchTransfersParams: {"required":[],"fields":{"amount":[]}},
 };
 export const longIntegers = ["book_time_ns","backup_ns"];

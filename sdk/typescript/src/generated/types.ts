@@ -2886,6 +2886,10 @@ interface components {
             after?: string;
             /** @description Return only what has this name as its actor's by or via. Owners see no actors, so it cannot be combined with owner or with an owner's token. */
             actor?: string;
+            /** @description Return only what has this amount, in minor units, as one of the parts that the caller sees or as its summary's amount. A hold matches with the amount that it had when it was placed. Amounts are not indexed, so it needs account, owner, an owner's token or the start of a period, and pages can be empty before the last one. */
+            amount?: (bigint);
+            /** @description The currency of amount, such as EUR. It is required unless account is a customer's account, or all accounts of the owner have the same currency. */
+            currency?: string;
             /** @description Return the holds that were declined, with their reasons, instead of those that were placed. The filters account and owner then select the payer only, and related is refused. An export has the additional column reason. */
             declined?: boolean;
         };
@@ -3048,6 +3052,10 @@ interface components {
             after?: string;
             /** @description Return only what has this name as its actor's by or via. Owners see no actors, so it cannot be combined with owner or with an owner's token. */
             actor?: string;
+            /** @description Return only what has this amount, in minor units, as one of the parts that the caller sees or as its summary's amount. A hold matches with the amount that it had when it was placed. Amounts are not indexed, so it needs account, owner, an owner's token or the start of a period, and pages can be empty before the last one. */
+            amount?: (bigint);
+            /** @description The currency of amount, such as EUR. It is required unless account is a customer's account, or all accounts of the owner have the same currency. */
+            currency?: string;
             /** @description The id or key of a hold. Return only its captures. */
             hold?: string;
             /** @description The id or key of a payment. Return only its refunds. It cannot be combined with q, reference or hold. */
