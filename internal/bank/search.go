@@ -76,6 +76,15 @@ func (b *Bank) SearchHolds(ctx context.Context, who Caller, s Search) (Found[Hol
 	return found, err
 }
 
+// SearchCurrency returns the currency of a search's amount, which the search gives or implies.
+// Errors: those of Account and client.Client.SearchCurrency; *ForbiddenError.
+func (b *Bank) SearchCurrency(ctx context.Context, who Caller, s Search) (client.Currency, error) {
+	if err := b.restrict(ctx, who, &s); err != nil {
+		return "", err
+	}
+	return b.client.SearchCurrency(ctx, s.SearchQuery)
+}
+
 // Totals sums the payments that the caller may see, by period.
 // Errors: those of client.Client.PaymentTotals; *ForbiddenError.
 func (b *Bank) Totals(ctx context.Context, who Caller, q client.TotalsQuery) (totals client.PaymentTotals, err error) {

@@ -22,9 +22,10 @@ import (
 
 // findFlags are the flags of find that must be converted before they go into the query.
 type findFlags struct {
-	account, from, to         string
+	account, from, to, amount string
 	metadata                  []string
 	holds, transfers, related bool
+	hasAmount                 bool // an empty amount is an error, not a search for all amounts
 }
 
 // NewFindCmd builds the command find.
@@ -32,7 +33,7 @@ func NewFindCmd(a *app.App) *cobra.Command {
 	var q client.SearchQuery
 	var flags findFlags
 	var cmd *cobra.Command
-	cmd = a.NewCommand("find [WORDS]", "Find payments by reference, metadata, id, account or time",
+	cmd = a.NewCommand("find [WORDS]", "Find payments by reference, metadata, id, account, amount or time",
 		"Lists the payments of all clusters that have every word in their reference, their metadata values or the id "+
 			"that they were sent with, newest first. Only whole words match; case, accents and punctuation are ignored. "+
 			"Words that are joined by punctuation, as in an e-mail address, must be adjacent and in order. "+
@@ -46,17 +47,21 @@ func NewFindCmd(a *app.App) *cobra.Command {
 			if a.ExportsAll(cmd) {
 				q.Limit = allRows
 			}
+			flags.hasAmount = cmd.Flags().Changed("amount")
 			flags.holds = flags.holds || q.Declined && !flags.transfers
 			return runFind(ctx, a, q, &flags, givenFlags(cmd, "holds", "transfers", "declined", "related", "limit", "output"))
 		})
 	cmd.Args = cobra.ArbitraryArgs
 	cmd.Example = "  raftbank find 4711\n  raftbank find --metadata order=4711 --related\n  raftbank find book --account mia:eur --from 2026-12-01 -o csv\n" +
+		"  raftbank find --amount 12.50 --account mia:eur\n" +
 		"  raftbank find --declined --account mia:eur\n  raftbank find --declined --transfers --account mia:eur"
 	f := cmd.Flags()
 	f.StringVar(&q.Reference, "reference", "", "only payments with these `WORDS` in their reference")
 	f.StringArrayVar(&flags.metadata, "metadata", nil, "only payments with exactly this `KEY=VALUE` in their metadata; may be repeated")
 	f.StringVar(&flags.account, "account", "", "only payments from or to this `ACCOUNT`")
 	f.StringVar(&q.Owner, "owner", "", "only what this `OWNER` sees: the payments of its accounts")
+	f.StringVar(&flags.amount, "amount", "", "only payments of this `AMOUNT`, such as 12.50, in one part or in all; needs --account, --owner, --from or --effective-from")
+	f.StringVar((*string)(&q.Currency), "currency", "", "currency `CODE` of --amount; needed unless --account is a customer's, or --owner has only one currency")
 	f.StringVar(&q.Actor, "actor", "", "only payments made by or via the token or user with this `NAME`")
 	f.StringVar(&q.Hold, "hold", "", "only the captures of the hold with this `ID`")
 	f.StringVar(&q.RefundOf, "refund-of", "", "only the refunds of the payment with this `ID`")
@@ -73,7 +78,7 @@ func NewFindCmd(a *app.App) *cobra.Command {
 	return hintBeforeFounding(a, cmd, datedSearch)
 }
 
-// completeSearch adds the flags to a query, except for the account. Error: usage.
+// completeSearch adds the flags to a query, except for the account and the amount. Error: usage.
 func completeSearch(a *app.App, q *client.SearchQuery, f *findFlags) (err error) {
 	if q.Limit <= 0 {
 		return exit.Usagef("--limit must be positive: %d", q.Limit)
@@ -103,6 +108,11 @@ func runFind(ctx context.Context, a *app.App, q client.SearchQuery, flags *findF
 	return a.Export(ctx, &v, &v.Error, func(c app.Backend, e *app.Export) (err error) {
 		if flags.account != "" {
 			if q.Account, err = a.AccountOf(ctx, c, flags.account); err != nil {
+				return err
+			}
+		}
+		if flags.hasAmount {
+			if q.Amount, err = parseSearchAmount(ctx, a, c, q, flags.amount); err != nil {
 				return err
 			}
 		}
@@ -142,6 +152,19 @@ func runFind(ctx context.Context, a *app.App, q client.SearchQuery, flags *findF
 		}
 		return err
 	})
+}
+
+// parseSearchAmount reads a decimal amount in the currency that a search gives or implies.
+func parseSearchAmount(ctx context.Context, a *app.App, c app.Backend, q client.SearchQuery, text string) (client.Amount, error) {
+	currency, err := bank.New(c, nil).SearchCurrency(ctx, app.Operator, bank.Search{SearchQuery: q})
+	if err != nil {
+		return client.Amount{}, err
+	}
+	amount, err := a.ParseMoney(text, currency)
+	if err == nil && amount.IsZero() {
+		err = exit.Usagef("invalid amount %q: must be a positive number, such as %s", text, a.Decimals("1250", currency))
+	}
+	return amount, err
 }
 
 // warnOfUnknownOwner explains an empty result if --owner names an owner without accounts.

@@ -1,0 +1,147 @@
+package accountcmd_test
+
+import (
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"raftbank/client"
+	"raftbank/internal/frontend/httpapi"
+	"raftbank/internal/frontend/loadtest"
+	"raftbank/internal/frontend/report"
+	"raftbank/internal/support/freeport"
+	"raftbank/lab/fixtures/clitest"
+)
+
+func TestFindByAmount(t *testing.T) {
+	if testing.Short() {
+		t.Skip("starts real servers")
+	}
+	t.Parallel()
+	ports, err := freeport.Take(2)
+	require.NoError(t, err)
+	topology := loadtest.Topology(2, 30, ports)
+	defer clitest.RunServers(t, topology, t.TempDir())()
+	b := &searchBank{T: t, client: clitest.AwaitBank(t, topology)}
+	b.api = httpapi.New(httpapi.Options{Bank: b.client, Verify: func(token string) (client.Holder, error) {
+		holder := client.Holder{Name: token, Rights: []string{"read", "transfer", "accounts"}, Until: time.Now().Add(time.Hour)}
+		if token != "operator" {
+			holder.Owner = token
+		}
+		return holder, nil
+	}})
+
+	for name, currency := range map[string]string{"mia:eur": "EUR", "mia:jpy": "JPY", "shop:eur": "EUR", "courier:eur": "EUR"} {
+		b.do("operator", "PUT", "/v1/accounts/"+name, fmt.Sprintf(`{"currency":%q,"credit_line":"9000"}`, currency), http.StatusOK)
+	}
+	b.pay("operator", "yen", "@world", "mia:jpy", 1250, `,"reference":"yen"`)
+	b.pay("operator", "lamp", "mia:eur", "shop:eur", 1250, `,"reference":"lamp"`)
+	b.pay("operator", "book", "mia:eur", "shop:eur", 999, `,"reference":"book"`)
+	b.do("operator", "PUT", "/v1/transfers/order", `{"reference":"order","parts":[{"from":"mia:eur","to":"shop:eur","amount":"1000"},`+
+		`{"from":"mia:eur","to":"courier:eur","amount":"250"},{"from":"shop:eur","to":"@fees","amount":"30"},`+
+		`{"from":"@fx","to":"@world","amount":"7","currency":"EUR"}]}`, http.StatusOK)
+	for reference, amount := range map[string]int{"room": 1250, "car": 300} {
+		hold := fmt.Sprintf(`{"from":"mia:eur","to":"shop:eur","amount":"%d","reference":%q,"expires_at":"2100-01-01T00:00:00Z"}`, amount, reference)
+		b.do("operator", "PUT", "/v1/holds/"+reference, hold, http.StatusOK)
+	}
+
+	b.checkAmountsOverHTTP()
+	b.checkSummariesAreFound()
+	b.checkAmountsOnTheCommandLine()
+}
+
+func (b *searchBank) checkAmountsOverHTTP() {
+	b.expect("operator", "amount=1250&account=mia:eur", "order", "lamp")
+	b.expect("operator", "amount=1250&currency=JPY&from=2020-01-01T00:00:00Z", "yen")
+	b.expect("shop", "amount=1250", "lamp")
+	b.expect("shop", "amount=250")
+
+	const mias = "/v1/transfers?account=mia:eur&"
+	const notMinorUnits = "query.amount: must be a positive whole number of minor units"
+	b.expectAnswers([]answerCheck{
+		{"operator", "/v1/holds?account=mia:eur&amount=1250", `"room"`, `"car"`},
+		{"operator", mias + "amount=1250&format=csv", "lamp", "book"},
+		{"operator", "/v1/holds?account=mia:eur&amount=1250&format=csv", "room", ",car,"},
+	})
+	for target, want := range map[string]string{
+		mias + "amount=0":                         notMinorUnits,
+		mias + "amount=-1250":                     notMinorUnits,
+		mias + "amount=12.50":                     notMinorUnits,
+		mias + "amount=01250":                     notMinorUnits,
+		mias + "amount=1250&currency=JPY":         "the amount is in JPY, but the account is in EUR",
+		mias + "currency=EUR":                     "only together with an amount",
+		"/v1/transfers?amount=1250&owner=mia":     "needs a currency",
+		"/v1/holds?amount=1&owner=mia&currency=X": "unknown currency",
+		"/v1/holds?amount=1250&currency=EUR":      "needs an account, an owner or the start of a period",
+	} {
+		b.do("operator", "GET", target, "", http.StatusBadRequest)
+		b.expectAnswers([]answerCheck{{"operator", target, want, `"next"`}})
+	}
+}
+
+// checkSummariesAreFound checks that each caller finds a payment by the amount that its summary shows.
+func (b *searchBank) checkSummariesAreFound() {
+	for _, token := range []string{"operator", "mia", "shop", "courier"} {
+		const search = "q=order&from=2020-01-01T00:00:00Z"
+		r, w := httptest.NewRequest("GET", "/v1/transfers?"+search, nil), httptest.NewRecorder()
+		r.Header.Set("Authorization", "Bearer "+token)
+		b.api.ServeHTTP(w, r)
+		var page struct {
+			Transfers []struct {
+				Summary struct{ Amount, Currency string }
+			}
+		}
+		require.NoError(b, json.Unmarshal(w.Body.Bytes(), &page))
+		require.Len(b, page.Transfers, 1, token)
+		summary := page.Transfers[0].Summary
+		b.expect(token, search+"&amount="+summary.Amount+"&currency="+summary.Currency, "order")
+	}
+}
+
+func (b *searchBank) checkAmountsOnTheCommandLine() {
+	find := func(args ...string) (references []string, next string) {
+		code, out, errs := clitest.Run(clitest.StaysOpen{Backend: b.client}, "", nil, append([]string{"find", "-o", "json"}, args...)...)
+		require.Zero(b, code, out+errs)
+		var v report.Found
+		require.NoError(b, json.Unmarshal([]byte(out), &v))
+		for _, item := range v.Results {
+			references = append(references, item.Reference)
+		}
+		return references, v.Next
+	}
+
+	// The amount has the decimal places of the currency that is given or implied.
+	for _, x := range []struct{ args, want []string }{
+		{[]string{"--amount", "12.5", "--account", "mia:eur"}, []string{"order", "lamp"}},
+		{[]string{"--amount", "1250", "--account", "mia:jpy"}, []string{"yen"}},
+		{[]string{"--amount", "1250", "--account", "mia:eur"}, nil},
+		{[]string{"--amount", "12.50", "--owner", "shop"}, []string{"lamp"}},
+		{[]string{"--amount", "9.99", "--currency", "EUR", "--from", "2020-01-01"}, []string{"book"}},
+		{[]string{"--amount", "3", "--account", "mia:eur", "--holds"}, []string{"car"}},
+	} {
+		got, _ := find(x.args...)
+		require.Equal(b, x.want, got, x.args)
+	}
+
+	// A cursor keeps the amount, and the currency for an amount that is given again.
+	_, next := find("--amount", "12.50", "--currency", "EUR", "--owner", "mia", "--limit", "1")
+	rest, _ := find("--cursor", next)
+	require.Equal(b, []string{"lamp"}, rest)
+	rest, _ = find("--cursor", next, "--amount", "12.50")
+	require.Equal(b, []string{"lamp"}, rest)
+
+	for amount, want := range map[string]string{
+		"0.00": "must be a positive number", "-5": "must be a positive number", "": "must be a positive number",
+		"12.505": "EUR has 2 decimal places", "12,50": "use a decimal point",
+	} {
+		b.run(2, want, "find", "--account", "mia:eur", "--amount", amount)
+	}
+	b.run(2, "needs a currency", "find", "--amount", "12.50", "--owner", "mia")
+	b.run(2, "but the account is in EUR", "find", "--amount", "12", "--account", "mia:eur", "--currency", "JPY")
+	b.run(2, "needs an account, an owner or the start of a period", "find", "--amount", "12.50", "--currency", "EUR")
+}
