@@ -27,6 +27,7 @@ func testPaymentList(p *page, b *proxiedBank) {
 	p.use(laptop)
 	p.run("table", testPaymentTable)
 	p.run("filters", testPaymentFilters)
+	p.run("amount", testAmountFilter)
 	p.run("phone", testPaymentRows)
 }
 
@@ -111,7 +112,7 @@ func testPaymentFilters(p *page) {
 
 	// The others open on request, and take the focus.
 	p.press("More filters")
-	require.Equal(p.t, "From,To,Kind,Account,Owner,Actor,Metadata,Period by", fields())
+	require.Equal(p.t, "From,To,Kind,Account,Owner,Actor,Amount,Metadata,Period by", fields())
 	require.Equal(p.t, "true", expanded())
 	require.Equal(p.t, "kind", evaluate[string](p, "document.activeElement.name"))
 	p.fill("account", "sven:sek")
@@ -136,6 +137,36 @@ func testPaymentFilters(p *page) {
 	p.keys(kb.Enter)
 	p.until("location.hash === '#/transfers?q=sofa'")
 	require.Equal(p.t, "More filters", evaluate[string](p, "probe.name(document.activeElement)"))
+}
+
+func testAmountFilter(p *page) {
+	// The account implies the currency, for the list and for its download.
+	p.visit("#/transfers?account=sven:sek")
+	p.shows("Late delivery")
+	p.press("More filters")
+	p.fill("amount", "50")
+	p.lacks("Late delivery")
+	p.shows("Tip")
+	file := p.download("CSV")
+	require.Contains(p.t, file, "Tip")
+	require.NotContains(p.t, file, "Late delivery")
+
+	// So does an owner with one currency. Any other must name it.
+	p.visit("#/transfers?owner=carrier&kind=holds&amount=900.00")
+	p.shows("A bed")
+	p.visit("#/transfers?owner=sven&amount=4800")
+	p.shows("the owner sven has accounts in several currencies")
+	p.visit("#/transfers?owner=sven&amount=4,800+jpy")
+	p.shows("Cushions")
+	p.lacks("Tip")
+
+	// An unclear amount is an error, and not a list of all payments.
+	p.visit("#/transfers?from=2020-01-01&amount=50")
+	p.shows("a search by amount needs a currency")
+	for _, amount := range []string{"0", "-50", "50.001"} {
+		p.visit("#/transfers?account=sven:sek&amount=" + amount)
+		p.shows(amount + " is not a valid amount")
+	}
 }
 
 // testPaymentRows checks that a phone has rows with whole texts instead of columns.

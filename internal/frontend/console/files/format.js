@@ -76,6 +76,15 @@ export function parseMoney(text, currency = "") {
 }
 
 /**
+ * Separates a typed amount from its currency, as in "12.50 EUR". The currency is "" if it names none.
+ * @param {string} typed
+ */
+export function splitMoney(typed) {
+  const [, number = typed, named = ""] = /^(\S+)\s+([A-Za-z][A-Za-z0-9]{0,3})$/.exec(typed) ?? [];
+  return { number, named: named.toUpperCase() };
+}
+
+/**
  * Says why parseMoney has rejected a text.
  * @param {string} text
  */

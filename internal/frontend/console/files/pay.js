@@ -3,7 +3,7 @@
 import { asProblem, get, invalid, learnCurrency, prepare, Problem } from "./api.js";
 import { openDialog } from "./dialog.js";
 import { button, el, input, labelled, update } from "./dom.js";
-import { invalidAmount, money, moneyIn, parseMoney } from "./format.js";
+import { invalidAmount, money, moneyIn, parseMoney, splitMoney } from "./format.js";
 import { sendOnce, unansweredOrder } from "./once.js";
 import { isBanks, summarize, transferAddress } from "./summary.js";
 import { session } from "./session.js";
@@ -42,9 +42,9 @@ export function explainRefusal(error, parts) {
  * @returns {Promise<api.Part>}
  */
 async function toPart({ from, to, amount: typed }, signal) {
-  const [, number = typed, named = ""] = /^(\S+)\s+([A-Za-z][A-Za-z0-9]{0,3})$/.exec(typed) ?? [];
+  const { number, named } = splitMoney(typed);
   const customer = [from, to].find((name) => !isBanks(name));
-  let currency = named.toUpperCase();
+  let currency = named;
   if (currency) await learnCurrency(currency);
   else if (customer) currency = (await get("/v1/accounts/{account}", { path: { account: customer }, query: { allow_provisional: true }, signal })).currency ?? "";
   const amount = number.toLowerCase() === "all" ? "all" : parseMoney(number, currency);

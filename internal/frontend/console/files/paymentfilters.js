@@ -17,6 +17,7 @@ function otherFields() {
     fields.set("Owner", input("owner", { placeholder: "mia" }));
     fields.set("Actor", input("actor", { placeholder: "Token or user" }));
   }
+  fields.set("Amount", input("amount", { placeholder: "12.50 EUR" }));
   fields.set("Metadata", input("metadata", { placeholder: "order=4711" }));
   fields.set("Period by", select("by", { "": "Commit time", effective: "Effective date" }));
   return fields;

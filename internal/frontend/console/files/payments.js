@@ -1,13 +1,13 @@
 // The list of payments, with the filters of the bank's search.
 
-import { get, prepare } from "./api.js";
+import { get, invalid, learnCurrency, prepare } from "./api.js";
 import { button, card, dot, el, heading, update } from "./dom.js";
-import { moneyIn, reasonText } from "./format.js";
+import { invalidAmount, moneyIn, parseMoney, reasonText, splitMoney } from "./format.js";
 import { openPayDialog } from "./pay.js";
 import { paymentFilterForm } from "./paymentfilters.js";
 import { paymentTable } from "./paymenttable.js";
 import { may, session } from "./session.js";
-import { amountCells, leadingCells, shortName, transferAddress } from "./summary.js";
+import { amountCells, isBanks, leadingCells, shortName, transferAddress } from "./summary.js";
 import { downloadButtons, every, incomplete, metadataFilter, PagedList, period, showPage } from "./view.js";
 
 /**
@@ -46,6 +46,43 @@ export async function searchHolds(filters, after, signal) {
  */
 export const inUse = (list) => list.matches(":focus-within") || (list.matches(":hover") && matchMedia("(hover: hover)").matches);
 
+/**
+ * Converts the typed amount of a search to the API's parameters. Only a typed currency is sent, so that
+ * the bank decides whether the other filters imply one.
+ * @param {URLSearchParams} query
+ * @param {AbortSignal} signal
+ * @returns {Promise<{amount?: string, currency?: string}>}
+ */
+async function amountFilter(query, signal) {
+  const typed = query.get("amount");
+  if (!typed) return {};
+  const { number, named } = splitMoney(typed);
+  if (named) await learnCurrency(named);
+  const currency = named || await likelyCurrency(query, signal);
+  if (currency === null) throw invalid(`a search by amount needs a currency: add one, as in ${number} EUR, or select a customer's account`);
+  const amount = parseMoney(number, currency);
+  if (!amount) throw invalid(invalidAmount(typed, currency));
+  return { amount: String(amount), currency: named };
+}
+
+/**
+ * Returns the currency of a search's account, or of its owner's first account, or null. If the search
+ * implies a currency, it is this one.
+ * @param {URLSearchParams} query
+ * @param {AbortSignal} signal
+ */
+async function likelyCurrency(query, signal) {
+  const account = query.get("account");
+  if (account && !isBanks(account)) {
+    const { name = "", currency = "" } = await get("/v1/accounts/{account}", { path: { account }, query: { allow_provisional: true }, signal });
+    if (!isBanks(name)) return currency; // a number can be a company account's too
+  }
+  const owner = session.owner || query.get("owner");
+  if (!owner) return null;
+  const { accounts } = await get("/v1/accounts", { query: { owner, limit: 1 }, signal });
+  return accounts.length ? accounts[0].currency ?? "" : null;
+}
+
 /** @param {import("./view.js").View} view */
 export async function paymentsPage(view) {
   const { query, signal } = view;
@@ -56,21 +93,21 @@ export async function paymentsPage(view) {
     const { q, metadata } = metadataFilter(query.get("metadata"));
     return { q: [query.get("q"), q].filter(Boolean).join(" "), owner: query.get("owner"), account: query.get("account"), actor: query.get("actor"), metadata, declined: declined() };
   };
-  const paymentFilters = () => ({ ...filters(), ...days() });
-  const holdFilters = () => ({ ...filters(), ...period(query) });
+  const paymentFilters = async () => ({ ...filters(), ...days(), ...await amountFilter(query, signal) });
+  const holdFilters = async () => ({ ...filters(), ...period(query), ...await amountFilter(query, signal) });
   const table = paymentTable();
   const list = new PagedList({
     empty: "Nothing matches.",
     /** @returns {Promise<import("./view.js").Page<api.Transfer | api.Hold>>} */
-    read(after) {
-      if (holds()) return searchHolds({ ...holdFilters(), limit: 25 }, after, signal);
-      return searchPayments({ ...paymentFilters(), limit: 25 }, after, signal);
+    async read(after) {
+      if (holds()) return searchHolds({ ...await holdFilters(), limit: 25 }, after, signal);
+      return searchPayments({ ...await paymentFilters(), limit: 25 }, after, signal);
     },
     show(items) {
       table.show(items, Object.fromEntries(query));
     },
   });
-  const downloads = downloadButtons(() => (holds() ? prepare("GET", "/v1/holds", { query: holdFilters() }) : prepare("GET", "/v1/transfers", { query: paymentFilters() })));
+  const downloads = downloadButtons(async () => (holds() ? prepare("GET", "/v1/holds", { query: await holdFilters() }) : prepare("GET", "/v1/transfers", { query: await paymentFilters() })));
   const refusals = el("div");
   showPage(view, "Payments",
     heading("Payments", "Newest first. Search finds whole words of references, metadata and ids. From and To go by commit time, unless you choose the effective date under More filters.",
@@ -78,8 +115,15 @@ export async function paymentsPage(view) {
     el("section", { class: "card", "aria-label": "Payments" },
       paymentFilterForm(view, () => list.load(), downloads), list.note, table.element, list.more),
     refusals);
+  let loaded = false;
+  const refresh = async () => {
+    // A search by amount can read many payments, so it is not repeated in the background.
+    if (inUse(table.element) || (loaded && query.get("amount"))) return;
+    loaded = true;
+    await list.refresh();
+  };
   await Promise.all([
-    every(5000, signal, async () => inUse(table.element) || list.refresh()),
+    every(5000, signal, refresh),
     session.owner || every(5000, signal, async () => { update(refusals, refusalsCard(await get("/console/live", { signal }))); }),
   ]);
 }

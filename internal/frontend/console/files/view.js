@@ -150,6 +150,7 @@ export class PagedList {
     try {
       for (let pages = 0; pages === 0 || (next && found.length < atLeast && pages < maxPagesAtOnce); pages++) {
         const page = await read(next);
+        if (mine !== this.#reads) return; // a later read has replaced this one
         found.push(...page.items);
         next = page.next ?? "";
         warning ||= page.warning ?? "";
@@ -163,7 +164,6 @@ export class PagedList {
       show([], false);
       return;
     }
-    if (mine !== this.#reads) return; // a later read has replaced this one
     this.items = cursor ? [...this.items, ...found] : found;
     this.#next = next;
     this.more.hidden = !next;
@@ -242,7 +242,7 @@ export function period(query) {
 
 /**
  * Creates the buttons that download a list as CSV and as a workbook.
- * @param {() => routes.Prepared<"GET">} list returns the request with the current filters
+ * @param {() => routes.Prepared<"GET"> | Promise<routes.Prepared<"GET">>} list returns the request with the current filters
  * @param {object} options
  * @param {string} [options.prefix] of their labels
  * @param {string} [options.hint]
@@ -258,7 +258,7 @@ export function downloadButtons(list, { prefix = "", hint = "Download the whole 
     if (pressed.ariaDisabled) return;
     pressed.ariaDisabled = "true";
     try {
-      const { namesMissing } = await download(list(), format, zone);
+      const { namesMissing } = await download(await list(), format, zone);
       if (namesMissing) toast(dot("warn", withoutNames(namesMissing)));
     } catch (error) {
       toast(dot("no", asProblem(error).message));
