@@ -27,10 +27,7 @@ import (
 	"raftbank/lab/fixtures/process"
 )
 
-var (
-	historyLines   = flag.Int("history.lines", 4000, "payments in the history of TestMigration and BenchmarkMigration, at least 4000")
-	historyProgram = flag.String("history.program", "", "another raftbank program, with which BenchmarkMigration pays the history")
-)
+var historyLines = flag.Int("history.lines", 4000, "payments in the history of TestMigration and BenchmarkMigration, at least 4000")
 
 // TestMigration runs the script of the import guide on a generated history. It is interrupted once, and
 // a leader dies during its second run.
@@ -124,30 +121,6 @@ func TestMigrationFailsOnAMistake(t *testing.T) {
 			require.Equal(t, c.want == "The import is complete", code == 0, out)
 		})
 	}
-}
-
-// BenchmarkMigration measures the script's step that pays the history, on one cluster.
-func BenchmarkMigration(t *testing.B) {
-	old := newOldSystem(*historyLines)
-	b := newEmptyBank(t, 1)
-	m := newMigration(t, b.Config, old.export())
-	step := func(program, command string) (*os.ProcessState, time.Duration) {
-		line := regexp.MustCompile(`raftbank (` + command + ` .*) "\$`).FindStringSubmatch(m.script)[1]
-		cmd := exec.CommandContext(t.Context(), program, append(strings.Fields(line), "--config", b.Config)...)
-		cmd.Dir = m.dir
-		began := time.Now()
-		out, err := cmd.CombinedOutput()
-		require.NoError(t, err, "%s", out)
-		return cmd.ProcessState, time.Since(began)
-	}
-	step(binary, "account import")
-	program := binary
-	if *historyProgram != "" {
-		program = *historyProgram
-	}
-	state, took := step(program, "file-transfer")
-	t.ReportMetric(float64(old.lines)/took.Seconds(), "lines/s")
-	t.ReportMetric(float64(state.SysUsage().(*syscall.Rusage).Maxrss)/1024, "MiB")
 }
 
 var (

@@ -1,0 +1,59 @@
+//go:build e2e
+
+package e2e
+
+import (
+	"cmp"
+	"flag"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"raftbank/lab/fixtures/process"
+)
+
+var (
+	historyProgram  = flag.String("history.program", "", "another raftbank program, with which BenchmarkMigration imports")
+	historyClusters = flag.Int("history.clusters", 1, "clusters of the bank in BenchmarkMigration, up to 3")
+)
+
+// BenchmarkMigration measures the step of the import guide that pays the history.
+func BenchmarkMigration(t *testing.B) {
+	old := newOldSystem(*historyLines)
+	m := newMigration(t, newEmptyBank(t, *historyClusters).Config, old.export())
+	m.measure("account import")
+	took, peakKiB := m.measure("file-transfer")
+	t.ReportMetric(float64(old.lines)/took.Seconds(), "lines/s")
+	t.ReportMetric(float64(peakKiB)/1024, "MiB")
+}
+
+var peakMemory = regexp.MustCompile(`VmHWM:\s*(\d+)`)
+
+// measure runs the script's first use of a command. It polls the peak memory, because the one that a
+// process reports at its exit includes that of its parent.
+func (m *migration) measure(command string) (took time.Duration, peakKiB int) {
+	line := regexp.MustCompile(`raftbank (` + command + ` .*) "\$`).FindStringSubmatch(m.script)[1]
+	cmd := exec.Command(cmp.Or(*historyProgram, binary), append(strings.Fields(line), "--config", m.config)...)
+	cmd.Dir = m.dir
+	p, err := process.StartCommand(cmd, filepath.Join(m.dir, "log"))
+	require.NoError(m.t, err)
+	defer p.Kill()
+	took, err = process.Await(time.Hour, command, func() (bool, string) {
+		status, _ := os.ReadFile(fmt.Sprintf("/proc/%d/status", p.Pid())) // the process may have ended
+		if match := peakMemory.FindSubmatch(status); match != nil {
+			peakKiB, _ = strconv.Atoi(string(match[1]))
+		}
+		return !p.Running(), ""
+	})
+	require.NoError(m.t, err)
+	require.Zero(m.t, p.ExitCode(), p.Log())
+	return took, peakKiB
+}
