@@ -94,7 +94,7 @@ var layers = map[string]layer{
 
 	"internal/text/iso4217": {},
 	// Tables of payments and accounts, and the temporary storage that they are read into.
-	"internal/frontend/payfile": {Own: append(own("core/shard", "text/spool", "text/textenc", "text/worksheet"), "client")},
+	"internal/frontend/payfile": {Own: append(own("core/shard", "text/safetext", "text/spool", "text/textenc", "text/worksheet"), "client")},
 	"internal/text/spool":       {},
 
 	"internal/support/platform":     {},
