@@ -59,41 +59,45 @@ func (c cell) withoutApostrophes() cell {
 	return c
 }
 
-// raiseHeader moves the header above the first row, if that has a retry id. A spreadsheet takes the
-// first comment of a rejected file for its header, and sorts the real one among the lines.
+// raiseHeader moves the header above the first row with a retry id. A spreadsheet takes the first
+// comment of a rejected file for its header, and sorts the real one among the lines.
 func (t *table) raiseHeader() {
 	var ahead []row
-	first, size := -1, 0
-	for size < maxSortedBytes {
+	first := -1 // the index of that row
+	others := 0 // titles, and lines without retry ids
+	for size := 0; size < maxSortedBytes && others < maxTopRows; {
 		r, err := t.source()
 		if err != nil {
 			t.unread(ahead, err)
 			return
 		}
-		ahead = append(ahead, r)
 		size += len(r.text) + 1
-		if mentionsRetryID(r.text) && !isComment(r.text) {
+		ahead = append(ahead, r)
+		if isRemark(r) {
+			continue
+		}
+		if mentionsRetryID(r.text) {
 			if first < 0 {
 				first = len(ahead) - 1
 			}
 			continue
 		}
-		if isBlank(clean(r.text)) || isComment(r.text) {
-			continue
-		}
-		if first < 0 {
+		if cells, _ := t.headerCells(r); t.namesColumns(cells) {
+			if first >= 0 && strings.Contains(r.text, RetryHeader) {
+				ahead = slices.Insert(ahead[:len(ahead)-1], first, r)
+			}
 			break
 		}
-		if cells, _ := t.headerCells(r); t.namesColumns(cells) && strings.Contains(r.text, RetryHeader) {
-			ahead = slices.Insert(ahead[:len(ahead)-1], first, r)
-			break
-		}
+		others++
 	}
 	t.unread(ahead, nil)
 }
 
-// isComment reports whether a row is a comment, which a spreadsheet may have put in quotes.
-func isComment(text string) bool { return commentAt(strings.TrimPrefix(clean(text), `"`)) }
+// isRemark reports whether a row is blank or a comment, which a spreadsheet may have put in quotes.
+func isRemark(r row) bool {
+	text := clean(r.text)
+	return isBlank(text) || commentAt(strings.TrimPrefix(text, `"`))
+}
 
 // switchHeader reports whether a row is the header of another rejected file, which has the columns of
 // the terms where this one does not, or the reverse. It then applies to the rows below.

@@ -32,6 +32,7 @@ func TestSortedRejectedFileIsPaid(t *testing.T) {
 	for column := range 8 {
 		o.want(carefully+"--batch again --dry-run", "rest.csv", sortedBelowFirstRow(rest, column), exit.OK, "total: 300.00 EUR in 300", `reference "reference"`)
 	}
+	o.want(carefully+"--batch again --dry-run", "rest.csv", "sep=,\nRefused in May\n"+sortedBelowFirstRow(rest, 1), exit.OK, "total: 300.00 EUR in 300")
 
 	// The header of another table must not reverse the lines above it.
 	foreign := strings.Replace(rest, "from,to,amount,", "# ", 1) + "to,from,amount\n"
