@@ -58,6 +58,28 @@ func (f Files) ReadLeft(ctx context.Context, p *PaidLine) error {
 	return err
 }
 
+// FirstReversed returns the index of the first payment that Reverse was called for, and of which
+// nothing is left, or -1. Payments without a reversal take no request of their own.
+func (f Files) FirstReversed(ctx context.Context, payments []PaidLine) (int, error) {
+	ids := make([]client.ID, len(payments))
+	for i := range payments {
+		ids[i] = payments[i].reversalID().Key
+	}
+	known, err := f.transfers().Probe(ctx, ids...)
+	for i := range known {
+		if !IsUsed(known[i]) {
+			continue
+		}
+		if err := f.ReadLeft(ctx, &payments[i]); err != nil {
+			return -1, err
+		}
+		if payments[i].Left.IsZero() {
+			return i, nil
+		}
+	}
+	return -1, err
+}
+
 // MayReverse returns a *ForbiddenError unless the caller may reverse a payment with some terms.
 func (f Files) MayReverse(p *PaidLine, terms Terms, chart *client.Chart) error {
 	if err := cmp.Or(f.who.needBankWide(rightRefund), f.who.maySet(terms)); err != nil || !p.To.OfBank() {

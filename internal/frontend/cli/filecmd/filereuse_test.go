@@ -7,6 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/frontend/cli/exit"
+	"raftbank/lab/fixtures/clitest"
 )
 
 const (
@@ -108,6 +109,30 @@ func TestEditedRetryThatWasReversedIsRefused(t *testing.T) {
 
 	// The file that paid it can be repeated.
 	o.want(carefully+"--batch wrong", "rest.csv", correct("ana:eur"), exit.OK)
+}
+
+func TestReversedBankWideIDGetsAWarningInAnotherBatch(t *testing.T) {
+	const (
+		command = carefully + "--global-ids --batch "
+		ana     = idHeader + "11-ana,shop:eur,ana:eur,11.00,\n"
+		wrong   = ana + "11-ben,shop:eur,ben:eur,120.00,\n"
+		right   = ana + "11-ben-2,shop:eur,ben:eur,12.00,\n"
+	)
+	o := newOffice(t)
+	o.want(command+"nov", "nov.csv", wrong, exit.OK)
+
+	// An export may repeat a line that was refunded for another reason.
+	code, out := clitest.RunLine(t, o, "refund 11-ben all")
+	require.Zero(t, code, out)
+	o.want(command+"export --dry-run", "export.csv", wrong, exit.OK, "!of batch export")
+
+	// The file is undone and corrected. Ana's line has kept its id, so it would not be paid.
+	o.want("reverse --global-ids --batch nov --file", "nov.csv", wrong, exit.OK, "reversed: 11.00 EUR")
+	o.want(command+"nov-2", "nov.csv", right, exit.Usage, "line 2", "was reversed")
+	o.want(command+"nov-2", "nov.csv", strings.Replace(right, "11-ana", "11-ana-2", 1), exit.OK, "paid: 23.00 EUR")
+
+	// The batch that paid it can be repeated.
+	o.want(command+"nov", "nov.csv", wrong, exit.OK, "nothing new")
 }
 
 func TestCorrectionInTheOriginalLeadsToARejectedFile(t *testing.T) {

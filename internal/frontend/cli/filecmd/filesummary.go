@@ -100,9 +100,10 @@ func (r *fileRun) summaryLines() []string {
 	return lines
 }
 
-// earlierRuns names the runs that have finished lines. Any batch can finish a line with a retry id.
+// earlierRuns names the runs that have finished lines. Any batch can finish a line with a retry id or a
+// bank-wide id.
 func (r *fileRun) earlierRuns() string {
-	if r.file.Retries > 0 {
+	if r.file.Retries > 0 || r.args.GlobalIDs {
 		return "earlier runs"
 	}
 	return "earlier runs of batch " + r.v.Batch

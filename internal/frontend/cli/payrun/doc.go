@@ -13,7 +13,7 @@
 // A Reversal pays back what a run paid. It derives the same ids, and also works in windows.
 //
 // Every request goes through package bank. This package has what depends on the file: its windows,
-// its numbering, the order of sending, and the messages.
+// its numbering, the order of sending (schedule.go and history.go), and the messages.
 //
 // Read first: bank.FileBatch, which explains how lines get their ids.
 //
@@ -34,7 +34,8 @@
 //     that is committed or unfinished.
 //
 // Following a chain (retries.go) only chooses the id to try, and keeps the reports true: a line whose
-// chain has committed is reported, and reversed, as the payment that was made.
+// chain has committed is reported, and reversed, as the payment that was made. For that it must be the
+// refused line or its correction; see applyRetried.
 //
 // The argument has three limits:
 //

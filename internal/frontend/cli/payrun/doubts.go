@@ -22,6 +22,7 @@ type doubts struct {
 	compared  int
 	otherText payfile.Problems
 	elsewhere payfile.Problems // see line.refusedElsewhere
+	reversed  int              // the line that lookUpReversed has found, or 0
 	// assumed has the lines between company accounts that name no currency, and so got the currency
 	// of the founding accounts. other is any different currency that the file uses, which makes
 	// that assumption doubtful.

@@ -132,6 +132,9 @@ func (r *Run) lookUp(ctx context.Context, all []*line) error {
 	if err := r.applyOwn(ctx, lines, known); err != nil {
 		return err
 	}
+	if err := r.lookUpReversed(ctx, lines); err != nil {
+		return err
+	}
 	return r.lookUpOrigin(ctx, lines)
 }
 

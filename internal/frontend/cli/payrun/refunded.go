@@ -1,6 +1,6 @@
 package payrun
 
-// This file finds retries that were undone. Their chains have committed, so they cannot pay again.
+// This file finds retries and bank-wide ids that were undone. They cannot pay again under any batch.
 
 import (
 	"context"
@@ -61,7 +61,7 @@ const (
 // lookUpRefund runs on many goroutines, and changes no shared state.
 func (r *Run) lookUpRefund(ctx context.Context, p *line) (refund, error) {
 	t := &p.transfer
-	payment := bank.PaidLine{Key: t.ID, From: t.From, To: t.To, Left: t.Amount}
+	payment := p.payment()
 	switch err := r.bank.files.ReadLeft(ctx, &payment); {
 	case errors.Is(err, client.ErrRefused): // the payment cannot have refunds
 		return notRefunded, nil
@@ -79,6 +79,33 @@ func (r *Run) lookUpRefund(ctx context.Context, p *line) (refund, error) {
 	return refunded, err
 }
 
+// payment returns the payment of a line that is paid.
+func (p *line) payment() bank.PaidLine {
+	t := &p.transfer
+	return bank.PaidLine{Key: t.ID, From: t.From, To: t.To, Left: t.Amount}
+}
+
+// lookUpReversed notes a bank-wide id that another batch has paid, and that was undone with its file.
+// Other refunds do not count: an export may well list a payment that was refunded later.
+func (r *Run) lookUpReversed(ctx context.Context, lines []*line) error {
+	if r.numbering != byGlobalID || r.plan.doubts.reversed != 0 {
+		return nil
+	}
+	var payments []bank.PaidLine
+	var numbers []int
+	for _, p := range lines {
+		if p.isPaid() && (r.marked.IsZero() || p.finishedAt.Before(r.marked)) {
+			payments = append(payments, p.payment())
+			numbers = append(numbers, p.Line)
+		}
+	}
+	i, err := r.bank.files.FirstReversed(ctx, payments)
+	if i >= 0 {
+		r.plan.doubts.reversed = numbers[i]
+	}
+	return err
+}
+
 // payUndone is the advice for a retry that should be paid again.
 const payUndone = "A retry_id pays only once, so to pay such a line again, use raftbank transfer, or copy it to a new file without the retry_id column"
 
@@ -92,6 +119,10 @@ func (r *Run) refuseUndone() error {
 }
 
 func (r *Run) warnOfRefunds() {
+	if line := r.plan.doubts.reversed; line != 0 {
+		r.host.Warnf(report.WarnIDs, "line %d counts as paid, but its payment was reversed with its file. Later lines may be affected too. "+
+			"A bank-wide id pays only once, so give such lines new ids if they are due, and otherwise delete them", line)
+	}
 	if lines := &r.plan.retries.refunded; lines.Count > 0 {
 		r.host.Warnf(report.WarnIDs, "paid and then refunded, in full or in part: %s. %s. The first is %v", human.Plural(lines.Count, "line"), payUndone, &lines.First[0])
 	}
