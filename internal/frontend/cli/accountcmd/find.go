@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 	"time"
+	"unicode"
 
 	"github.com/spf13/cobra"
 
@@ -112,7 +113,7 @@ func runFind(ctx context.Context, a *app.App, q client.SearchQuery, flags *findF
 			}
 		}
 		if flags.hasAmount {
-			if q.Amount, err = parseSearchAmount(ctx, a, c, q, flags.amount); err != nil {
+			if err = setSearchAmount(ctx, a, c, &q, flags.amount); err != nil {
 				return err
 			}
 		}
@@ -154,17 +155,25 @@ func runFind(ctx context.Context, a *app.App, q client.SearchQuery, flags *findF
 	})
 }
 
-// parseSearchAmount reads a decimal amount in the currency that a search gives or implies.
-func parseSearchAmount(ctx context.Context, a *app.App, c app.Backend, q client.SearchQuery, text string) (client.Amount, error) {
-	currency, err := bank.New(c, nil).SearchCurrency(ctx, app.Operator, bank.Search{SearchQuery: q})
-	if err != nil {
-		return client.Amount{}, err
+// setSearchAmount reads a decimal amount in the currency that follows it, or that the search gives or
+// implies.
+func setSearchAmount(ctx context.Context, a *app.App, c app.Backend, q *client.SearchQuery, text string) error {
+	if words := strings.Fields(text); len(words) == 2 && unicode.IsLetter(rune(words[1][0])) {
+		code := client.Currency(strings.ToUpper(words[1]))
+		if q.Currency != "" && q.Currency != code {
+			return exit.Usagef("--amount is in %s, but --currency is %s", code, q.Currency)
+		}
+		text, q.Currency = words[0], code
 	}
-	amount, err := a.ParseMoney(text, currency)
-	if err == nil && amount.IsZero() {
+	currency, err := bank.New(c, nil).SearchCurrency(ctx, app.Operator, bank.Search{SearchQuery: *q})
+	if err != nil {
+		return err
+	}
+	q.Amount, err = a.ParseMoney(text, currency)
+	if err == nil && q.Amount.IsZero() {
 		err = exit.Usagef("invalid amount %q: must be a positive number, such as %s", text, a.Decimals("1250", currency))
 	}
-	return amount, err
+	return err
 }
 
 // warnOfUnknownOwner explains an empty result if --owner names an owner without accounts.

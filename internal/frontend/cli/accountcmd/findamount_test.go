@@ -141,6 +141,8 @@ func (b *searchBank) checkAmountsOnTheCommandLine() {
 	} {
 		b.run(2, want, "find", "--account", "mia:eur", "--amount", amount)
 	}
+	b.run(0, "12.50", "find", "--amount", "12.50 eur", "--owner", "mia")
+	b.run(2, "but --currency is JPY", "find", "--amount", "12.50 EUR", "--owner", "mia", "--currency", "JPY")
 	b.run(2, "needs a currency", "find", "--amount", "12.50", "--owner", "mia")
 	b.run(2, "but the account is in EUR", "find", "--amount", "12", "--account", "mia:eur", "--currency", "JPY")
 	b.run(2, "needs an account, an owner or the start of a period", "find", "--amount", "12.50", "--currency", "EUR")
