@@ -25,5 +25,5 @@
 // marks.go, endings.go, expiry.go, ignoredids.go, directions.go and scales.go check the ignored
 // columns. strict.go and categories.go cover the words that those do not know. payments.go and
 // accounts.go turn rows into entries; freeform.go handles lines that have no header, including
-// course files.
+// course files. rejected.go writes the rows of rejected files, and reads them after a sort.
 package payfile

@@ -88,6 +88,9 @@ func (t *table) raiseHeader() {
 			}
 			break
 		}
+		if first < 0 && t.isEntry(r) { // this is no rejected file
+			break
+		}
 		others++
 	}
 	t.unread(ahead, nil)
