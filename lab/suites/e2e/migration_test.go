@@ -94,6 +94,8 @@ func TestMigrationFailsOnAMistake(t *testing.T) {
 	for name, c := range map[string]struct{ file, old, new, want string }{
 		"no mistake":         {want: "The import is complete"},
 		"Windows line ends":  {"closing.csv", "\n", "\r\n", "The import is complete"},
+		"byte order mark":    {"closing.csv", "name,", "\ufeffname,", "The import is complete"},
+		"no header":          {"maximums.csv", "name,max_balance\nshop", "store", "store:eur"},
 		"no maximums":        {"maximums.csv", "shop:eur,10000.00\n", "", "The import is complete"},
 		"unknown column":     {"accounts.csv", "credit_line", "overdraft", "--strict"},
 		"missing account":    {"accounts.csv", "shop:eur", "store:eur", "no_account"},
