@@ -25,7 +25,7 @@ BEYOND_THE_SCHEMA = re.compile(
             r"query.amount: must be a positive whole number of minor units below",
             r"declined cannot be combined with related|cannot select both an actor and an owner",
             r"nothing to change: give the account's type",
-            r"payout cannot be false for",
+            r"payout cannot be false for|cannot be refundable",
             r"invalid [\w ]*(date|day) (\S+-02-29|\S+: must be from)",
             r"more than 30 years ago|before it has ended",
             r"give only one period|by effective date is read from the leaders|has a statement in each currency",
