@@ -134,7 +134,10 @@ func TestBankLeaksNoResources(t *testing.T) {
 		t.Setenv(name, dir)
 	}
 	descriptors := func() int {
-		open, _ := filepath.Glob("/proc/self/fd/*") // none on other systems than Linux
+		if runtime.GOOS != "linux" { // under Wine, /proc lists the descriptors of Wine itself
+			return 0
+		}
+		open, _ := filepath.Glob("/proc/self/fd/*")
 		return len(open)
 	}
 	use := func(t *testing.T) {
