@@ -73,6 +73,8 @@ type server struct {
 	wallClock
 	// slowSyncUntil and starvedUntil are when its disk and its CPU return to normal speed.
 	slowSyncUntil, starvedUntil int64
+	// extraSyncUs is added to every sync of its log, including those of mark blocks. Scenarios set it.
+	extraSyncUs int64
 	process
 }
 
@@ -298,8 +300,13 @@ func (s *server) resumeLoop() {
 		return
 	}
 	if s.waiting {
+		syncs := s.slowLogSyncs()
 		if err := s.deliverInputs(); err != nil {
 			s.exit(err)
+			return
+		}
+		if s.slowLogSyncs() > syncs { // a tick has marked the idle log
+			s.awaitMark(func() {})
 			return
 		}
 	}
@@ -387,6 +394,10 @@ func (s *server) carryOut(step *eventloop.Step) error {
 			s.wake()
 		}
 	case eventloop.Send:
+		if out := step.Output; out.Mark && s.extraSyncUs > 0 {
+			s.awaitMark(func() { s.send(out) })
+			return nil
+		}
 		s.send(step.Output)
 	case eventloop.Write:
 		return s.write(step.Output)
@@ -425,7 +436,7 @@ func (s *server) write(out *replica.Output) error {
 	}
 	s.synced.endWrite(out.HardState, out.Entries)
 	s.writing = true
-	delay := s.rng.between(s.w.plan.fsyncUs/4, s.w.plan.fsyncUs) + s.slowDiskUs()
+	delay := s.rng.between(s.w.plan.fsyncUs/4, s.w.plan.fsyncUs) + s.slowDiskUs() + s.extraSyncUs
 	if s.w.now < s.slowSyncUntil {
 		s.w.countFault(faultSlowFsync)
 		delay = s.w.capAtFaultsEnd(s.w.now+s.rng.between(100*millisecond, 10*second)) - s.w.now

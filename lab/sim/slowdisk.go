@@ -55,3 +55,21 @@ func (s *server) slowDiskUs() int64 {
 	s.w.countFault(faultSlowDisk)
 	return s.rng.between(100*millisecond, 250*millisecond)
 }
+
+// slowLogSyncs returns how often the log was synced, or 0 unless a scenario has slowed the disk.
+func (s *server) slowLogSyncs() uint64 {
+	if s.extraSyncUs == 0 || s.log == nil {
+		return 0
+	}
+	return s.log.Written().Syncs
+}
+
+// awaitMark blocks the process for the sync of a mark block, which the event loop writes itself and
+// not through a Write step. It then calls do, and resumes.
+func (s *server) awaitMark(do func()) {
+	s.writing = true
+	s.after(s.extraSyncUs, func() {
+		do()
+		s.finishWrite()
+	})
+}

@@ -195,18 +195,23 @@ func (b *steadyBank) pay(then func()) {
 // transfer starts a payment of one unit, which must commit. The callback, if not nil, runs after
 // the payment has been answered.
 func (b *steadyBank) transfer(from, to shard.Account, then func()) {
-	l, c := b.load, b.clients[0]
-	k := l.content(ledger.Transfer{ID: l.newID(), Debit: from, Credit: to, Amount: ledger.Units(1)}.Record())
-	k.submissions++
-	s := &submission{kind: askTransfer, content: k, id: k.ID}
-	s.answered = func(r *session.Result) {
+	startUs := b.now
+	b.submit(from, to, func(r *session.Result) {
 		if r.Decision != txn.DecidedCommitted {
 			b.t.Errorf("the payment from %d to %d ended as %s %s, want it committed", from, to, r.Decision, reasonText(r.Reason))
 		}
-		b.tookUs = append(b.tookUs, b.now-s.start)
+		b.tookUs = append(b.tookUs, b.now-startUs)
 		if then != nil {
 			b.after(0, then)
 		}
-	}
+	})
+}
+
+// submit starts a payment of one unit, which may have any result.
+func (b *steadyBank) submit(from, to shard.Account, answered func(*session.Result)) {
+	l, c := b.load, b.clients[0]
+	k := l.content(ledger.Transfer{ID: l.newID(), Debit: from, Credit: to, Amount: ledger.Units(1)}.Record())
+	k.submissions++
+	s := &submission{kind: askTransfer, content: k, id: k.ID, answered: answered}
 	l.track(c, c.driver.Transfer(k.op, session.Chosen), s)
 }

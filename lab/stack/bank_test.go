@@ -82,6 +82,7 @@ func newBank(t *testing.T, clusters int) *bank {
 	for _, node := range b.serversOf(b.clusters()...) {
 		b.servers[node] = &server{disk: disk.CrashClone(everything)}
 		b.start(node)
+		pass(time.Millisecond) // real servers do not tick at the same instant
 	}
 	pass(settleTime)
 

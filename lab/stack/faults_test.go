@@ -85,7 +85,7 @@ var faults = []fault{
 		if random.IntN(2) == 0 {
 			slow = []memnet.Node{b.victim(random)}
 		}
-		b.setSyncTime(time.Duration(100+random.IntN(501))*time.Millisecond, slow...)
+		b.setSyncTime(time.Duration(100+random.IntN(901))*time.Millisecond, slow...)
 		return damage{}
 	}},
 	{"reads are slow", func(b *bank, random *rand.Rand) damage {

@@ -139,14 +139,19 @@ func (s *clientServer) keepPaying(from shard.ID, payees []shard.ID, end time.Tim
 	}
 }
 
-// commit makes one payment as an application would, for up to commitLimit. It retries under the same
-// id, and under a new one if the bank has given up on the old.
+// commit is commitWithin with commitLimit.
 func (s *clientServer) commit(from, to shard.ID) response {
+	return s.commitWithin(commitLimit, from, to)
+}
+
+// commitWithin makes one payment as an application would. It retries under the same id, and under a
+// new one if the bank has given up on the old.
+func (s *clientServer) commitWithin(limit time.Duration, from, to shard.ID) response {
 	began := time.Now()
 	for {
-		r := s.insist(s.newPayment(s.bank.admin, from, to), commitLimit-time.Since(began))
+		r := s.insist(s.newPayment(s.bank.admin, from, to), limit-time.Since(began))
 		r.took = time.Since(began)
-		if r.Code != "timed_out" || r.took > commitLimit {
+		if r.Code != "timed_out" || r.took > limit {
 			return r
 		}
 	}

@@ -117,12 +117,19 @@ func (g *Group) fasterFollower() (best uint64) {
 	return best
 }
 
+// neededForMajority reports whether the other voters that answer are no majority. Every request
+// then waits for this server's disk with any leader, and an election would only add a pause.
+func (g *Group) neededForMajority() bool {
+	others := g.members.votersHeard(ElectionTicks) - 1
+	return others <= len(g.members.current.Voters)/2
+}
+
 // compareDisks counts the slow syncs at which a faster follower was available. It runs after each
 // sync instead of each tick, so that an idle leader never acts on old measurements.
 func (g *Group) compareDisks() {
 	f := &g.fitness
 	switch {
-	case !f.syncs.slow || g.now < f.retryAt || g.fasterFollower() == raft.None:
+	case !f.syncs.slow || g.now < f.retryAt || g.fasterFollower() == raft.None || g.neededForMajority():
 		f.outpaced = 0
 	case f.syncs.lastNs >= slowSyncNs:
 		f.outpaced++

@@ -42,6 +42,8 @@ func TestSlowLeaderHandsOverOnlyToAClearlyFasterFollower(t *testing.T) {
 			prepare: func(c *cluster, s shard.ServerID) { c.members[s].SetDisk(1<<20, 1<<30) }},
 		"the fast one is cut off": {ms: [3]int64{200, 4, 200},
 			prepare: func(c *cluster, s shard.ServerID) { c.cut[s] = true }},
+		"the leader is needed for a majority": {ms: [3]int64{200, 4, 4},
+			prepare: func(c *cluster, s shard.ServerID) { c.kill(s) }},
 	} {
 		c := newCluster(t, 3).boot()
 		first := c.leader()

@@ -15,7 +15,7 @@ import (
 
 // Raft's timeouts, in ticks of the caller. A server ticks every 50 ms.
 const (
-	ElectionTicks  = 10 // 500 ms to 1 s, jittered by the library
+	ElectionTicks  = 10 // 500 ms to 1 s, jittered by the library; longer on slow machines (patience.go)
 	HeartbeatTicks = 1
 )
 
@@ -103,9 +103,10 @@ type Group struct {
 	leaderCommit uint64
 	// clocks has the latest known wall clock reading of each server, including this one, in Unix
 	// nanoseconds. Peers send theirs with every frame of raft messages.
-	clocks  map[shard.ServerID]int64
-	disks   disks
-	fitness fitness
+	clocks     map[shard.ServerID]int64
+	disks      disks
+	fitness    fitness
+	slowVoters slowVoters
 }
 
 // New returns a Group that continues from o.Log and o.State. The Group adds its messages, writes
@@ -180,7 +181,7 @@ func (g *Group) Tick() {
 	}
 	g.tickAbandoned()
 	g.tickDoubt()
-	g.node.Tick()
+	g.tickRaft()
 	g.reads.retry()
 	if g.now%checkpointEveryTicks == 0 {
 		g.broadcastCheckpoint()
@@ -381,6 +382,7 @@ func (g *Group) InheritFrom(old *Group) {
 	g.checkpoints = old.checkpoints
 	g.disks = old.disks
 	g.fitness = old.fitness
+	g.slowVoters = old.slowVoters
 	g.learner.childUntil = old.learner.childUntil
 	g.learner.verdict = old.learner.verdict
 	g.learner.newest = old.learner.newest

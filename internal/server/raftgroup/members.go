@@ -97,14 +97,17 @@ func (m *members) alive(id uint64) bool {
 // within the given number of ticks. A leader that is cut off notices it here long before it steps
 // down.
 func (g *Group) HearsMajority(ticks uint64) bool {
-	voters := g.members.current.Voters
-	heard := 0
-	for _, id := range voters {
-		if at, ok := g.members.heard[id]; id == g.id || ok && g.now-at <= ticks {
+	return g.members.votersHeard(ticks) > len(g.members.current.Voters)/2
+}
+
+// votersHeard counts this server and the other voters that have sent a message within ticks.
+func (m *members) votersHeard(ticks uint64) (heard int) {
+	for _, id := range m.current.Voters {
+		if at, ok := m.heard[id]; id == m.id || ok && m.now-at <= ticks {
 			heard++
 		}
 	}
-	return heard > len(voters)/2
+	return heard
 }
 
 // others returns the servers of the other members. A server that is awaiting its SPLIT may not have

@@ -36,6 +36,7 @@ func (g *Group) sendRaft(ms []*raftpb.Message, chosen func(*raftpb.Message) bool
 			frames = append(frames, &wire.Raft{Shard: g.shardOf(ServerOf(m.GetTo())), From: g.id, To: m.GetTo(), TimeNs: g.clocks[g.options.Server]})
 			g.send(m.GetTo(), frames[i])
 		}
+		g.noteCampaign(m)
 		g.addFitReport(m)
 		g.addLogReport(m)
 		head, data := encodeRaft(m)
@@ -68,6 +69,7 @@ func (g *Group) stepRaft(from shard.ServerID, m *wire.Raft) {
 	if !g.acceptsSender(from, m.Shard, m.From) || g.alarm != "" {
 		return
 	}
+	heardAt := g.members.heard[m.From]
 	g.members.heard[m.From] = g.now
 	if g.inCluster(from) {
 		g.noteClock(from, m.TimeNs)
@@ -98,6 +100,7 @@ func (g *Group) stepRaft(from shard.ServerID, m *wire.Raft) {
 			g.out.Fail(rolledBackError(g.options.Server, from, msg.GetTerm(), msg.GetCommit()))
 			return
 		}
+		g.measureVoter(msg, heardAt)
 		// Step fails only for responses from non-members, which can safely be ignored.
 		_ = g.node.Step(msg)
 		g.peers.remember(msg, g.commit())

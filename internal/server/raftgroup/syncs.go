@@ -24,7 +24,9 @@ type syncTimes struct {
 	lastNs   int64
 	lastAt   uint64 // tick
 	medianNs int64  // 0 until there are minSyncs measurements
-	slow     bool
+	// repeatedNs is the second longest of the latest syncs, which a single stall does not raise.
+	repeatedNs int64
+	slow       bool
 	// stallNs is the duration of the last stall, or 0 once it has expired.
 	stallNs int64
 	stallAt uint64 // tick
@@ -37,12 +39,15 @@ func (s *syncTimes) add(ns int64, now uint64) {
 	if ns >= StallNs {
 		s.stallNs, s.stallAt = ns, now
 	}
-	if s.count < minSyncs {
-		return
-	}
 	sorted := s.latest
 	n := min(s.count, syncWindow)
 	slices.Sort(sorted[:n])
+	if n >= 2 {
+		s.repeatedNs = sorted[n-2]
+	}
+	if n < minSyncs {
+		return
+	}
 	s.medianNs = sorted[n/2]
 	s.slow = s.medianNs >= slowSyncNs || s.slow && s.medianNs >= slowSyncNs/2
 }
@@ -62,6 +67,7 @@ func (g *Group) Synced(ns int64) {
 	s := &g.fitness.syncs
 	wasSlow := s.slow
 	s.add(ns, g.now)
+	g.slowVoters.syncs++
 	switch {
 	case s.slow && !wasSlow:
 		g.out.Event(LevelWarn, "the disk is slow: check it, and what else uses it", "median_sync_ms", s.medianNs/1e6)

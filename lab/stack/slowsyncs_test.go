@@ -1,0 +1,85 @@
+package stack
+
+import (
+	"net/http"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"raftbank/internal/core/shard"
+)
+
+// slowCommitLimit is how long a payment may take while disks are slow, including an election.
+const slowCommitLimit = 15 * time.Second
+
+// requireCommit requires that a payment commits within slowCommitLimit.
+func requireCommit(t *testing.T, front *clientServer, from, to shard.ID) {
+	t.Helper()
+	r := front.commitWithin(slowCommitLimit, from, to)
+	t.Logf("from %s to %s: %v after %v", from, to, r, r.took)
+	requireStatus(t, http.StatusOK, r)
+	require.LessOrEqual(t, r.took, slowCommitLimit)
+}
+
+// term returns the highest term of C1's servers.
+func (b *bank) term() (term uint64) {
+	status, err := b.operator.Status(b.t.Context())
+	require.NoError(b.t, err)
+	for _, s := range status.Shards[0].Servers {
+		term = max(term, s.Term)
+	}
+	return term
+}
+
+func TestPaymentsContinueWhileSyncsAreSlow(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it takes several seconds")
+	}
+	for name, begin := range map[string]func(b *bank, syncTime time.Duration){
+		"one follower is slow, and the leader dies": func(b *bank, syncTime time.Duration) {
+			// The slow one misses a payment, so it cannot become the leader itself.
+			leader, slow := b.leader(1), b.followers(1)[0]
+			b.network.Cut(leader, slow)
+			requireCommit(b.t, b.fronts[0], 1, 1)
+			b.setSyncTime(syncTime, slow)
+			b.crash(leader)
+		},
+		"one follower is slow, and the other dies": func(b *bank, syncTime time.Duration) {
+			followers := b.followers(1)
+			b.setSyncTime(syncTime, followers[0])
+			b.crash(followers[1])
+		},
+		"the leader is slow, and a follower dies": func(b *bank, syncTime time.Duration) {
+			b.setSyncTime(syncTime, b.leader(1))
+			b.crash(b.followers(1)[0])
+		},
+		"all servers are slow, and a leader dies": func(b *bank, syncTime time.Duration) {
+			b.setSyncTime(syncTime, b.serversOf(1, 2)...)
+			b.crash(b.leader(1))
+		},
+		"all servers are slow": func(b *bank, syncTime time.Duration) {
+			b.setSyncTime(syncTime, b.serversOf(1, 2)...)
+		},
+	} {
+		for _, syncTime := range []time.Duration{600 * time.Millisecond, time.Second} {
+			t.Run(name+"/"+syncTime.String(), func(t *testing.T) {
+				withBank(t, 2, func(t *testing.T, b *bank) {
+					front := b.fronts[0]
+					begin(b, syncTime)
+					requireCommit(t, front, 1, 1)
+
+					// The leader stays, whatever the pauses between payments.
+					term := b.term()
+					for _, pause := range []time.Duration{0, 300 * time.Millisecond, 1100 * time.Millisecond, 3 * time.Second} {
+						pass(pause)
+						requireCommit(t, front, 1, 2)
+						pass(pause)
+						requireCommit(t, front, 1, 1)
+					}
+					require.Equal(t, term, b.term())
+				})
+			})
+		}
+	}
+}
