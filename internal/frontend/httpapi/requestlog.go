@@ -6,6 +6,7 @@ import (
 	"errors"
 	"net/http"
 	"strings"
+	"time"
 
 	"raftbank/client"
 	"raftbank/internal/bank"
@@ -21,6 +22,7 @@ type loggedRequest struct {
 	log   *requestlog.Log
 	entry requestlog.Entry
 	payer string // the query's from, in a request about an id
+	began time.Time
 }
 
 type loggedKey struct{}
@@ -90,6 +92,8 @@ func (a *API) beginLog(w http.ResponseWriter, r *http.Request, holder client.Hol
 		}
 	}
 	l := &loggedRequest{ResponseWriter: w, log: a.requests, entry: requestlog.Entry{Token: holder.Name, Owner: holder.Owner, Remote: r.RemoteAddr, Operation: r.Pattern}}
+	l.began = time.Now()
+	l.entry.TraceID = traceIDOf(r.Header)
 	l.entry.Payments = isPaymentRoute(r.Pattern)
 	l.describePath(r)
 	if format != "" {
@@ -187,6 +191,7 @@ func (l *loggedRequest) end() {
 	default:
 		e.Outcome = requestlog.OK
 	}
-	l.entry.Subject = strings.Clone(l.entry.Subject) // the queue must not keep the whole request
+	l.entry.Subject = strings.Clone(l.entry.Subject)              // the queue must not keep the whole request
+	l.entry.Duration = max(time.Since(l.began), time.Microsecond) // a coarse clock must not drop the field
 	l.log.Add(&l.entry)
 }

@@ -4,12 +4,17 @@ import (
 	"bytes"
 	"io"
 	"net"
+	"net/http"
 	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/stretchr/testify/require"
 
 	"raftbank/client"
 	"raftbank/internal/support/requestlog"
@@ -38,7 +43,7 @@ func TestChangingRequestsAreLoggedWithoutErasableText(t *testing.T) {
 		send(t, api, request(r[1], r[2], r[3], "Authorization: Bearer "+r[0]))
 	}
 	log.Close()
-	got := regexp.MustCompile(`,"details":.*\]|\{"time":"[^"]+",("token":"shop","remote":"[^"]+",)?"operation":|"|\}\n`).ReplaceAllString(text.String()+"\n", "")
+	got := regexp.MustCompile(`,"duration_us":\d+|,"details":.*\]|\{"time":"[^"]+",("token":"shop","remote":"[^"]+",)?"operation":|"|\}\n`).ReplaceAllString(text.String()+"\n", "")
 	for _, id := range []string{"1", "2"} {
 		key, _ := client.TextID("transfer", "", "secret-"+id)
 		got = strings.ReplaceAll(got, key.String(), "KEY"+id)
@@ -52,6 +57,25 @@ func TestChangingRequestsAreLoggedWithoutErasableText(t *testing.T) {
 	if got != want {
 		t.Errorf("got  %swant %sin\n%s", got, want, &text)
 	}
+}
+
+func TestLogHasDurationAndTraceID(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var text bytes.Buffer
+		a := &API{requests: requestlog.New(&text, func(int, error) { t.Error("lines were lost") })}
+		for _, traceparent := range []string{exampleTraceparent, "00-secret"} {
+			r := request("PUT", "/v1/transfers/a", "", "traceparent: "+traceparent)
+			l, _ := a.beginLog(httptest.NewRecorder(), r, client.Holder{})
+			time.Sleep(1500 * time.Millisecond)
+			l.WriteHeader(http.StatusOK)
+			l.end()
+		}
+		a.requests.Close()
+
+		traced, untraced, _ := strings.Cut(text.String(), "\n")
+		require.Contains(t, traced, `"status":200,"duration_us":1500000,"trace_id":"`+exampleTraceID+`"}`)
+		require.Contains(t, untraced, `"status":200,"duration_us":1500000}`)
+	})
 }
 
 func TestOnlySuccessfulPaymentsAreNotRetained(t *testing.T) {

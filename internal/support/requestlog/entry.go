@@ -2,6 +2,7 @@ package requestlog
 
 import (
 	"bytes"
+	"encoding/hex"
 	"encoding/json"
 	"strconv"
 	"strings"
@@ -34,6 +35,9 @@ type Entry struct {
 	Outcome   string
 	Reason    string // an error code, never a message
 	Status    int    // of HTTP
+	// Duration is the time from the admission of an HTTP request to the end of its response.
+	Duration time.Duration
+	TraceID  [16]byte // from the HTTP header traceparent
 	Counts
 	Details *Details // may be nil
 	// Payments marks a request for payments or holds, which the retained log omits if it succeeds.
@@ -96,6 +100,11 @@ func (e *Entry) appendSummary(b []byte) []byte {
 	b = appendNumber(b, "committed", e.Committed)
 	b = appendNumber(b, "prepared", e.Prepared)
 	b = appendNumber(b, "refused", e.Refused)
+	b = appendNumber(b, "duration_us", int(e.Duration.Microseconds()))
+	if e.TraceID != [16]byte{} {
+		b = append(appendName(b, "trace_id"), '"')
+		b = append(hex.AppendEncode(b, e.TraceID[:]), '"')
+	}
 	if e.detailsLost {
 		b = append(appendName(b, "details_lost"), "true"...)
 	}
