@@ -301,11 +301,23 @@ func showHold(ctx context.Context, a *app.App, word, payer string, do func(*bank
 	v.ListedHold = listedHold(&h)
 	v.Adjustments, v.MoreAdjustments = h.Adjustments, h.MoreAdjustments
 	return a.Answer(&v, &v.Error, err, func(w io.Writer) {
+		if a.Format == output.Table && !h.Info.Placed() && h.Info.From == "" {
+			printUnstoredHold(a, w, &h)
+			return
+		}
 		holdTable(a, w, []bank.Hold{h})
 		if a.Format == output.Table {
 			printHoldStory(a, w, &h)
 		}
 	})
+}
+
+// printUnstoredHold prints a hold of which the bank has only the id and the refusal. Its row in the
+// table would have no accounts, and zeros that look like amounts.
+func printUnstoredHold(a *app.App, w io.Writer, h *bank.Hold) {
+	_, _ = fmt.Fprintf(w, "  hold %s was %s at %s\n", h.ID, h.Status, a.TimeText(h.RefusedAt.Local()))
+	printHoldStory(a, w, h)
+	_, _ = fmt.Fprintln(w, "  the bank has not stored its accounts or its amount, because the request reached no account")
 }
 
 // listedHold converts a hold for JSON output, with the names of its accounts.

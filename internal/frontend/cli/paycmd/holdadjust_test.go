@@ -5,6 +5,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/client"
 	"raftbank/internal/client/clienthook"
 	"raftbank/internal/core/ledger"
@@ -51,6 +53,23 @@ func TestHoldCommandsReportTheAppliedAmounts(t *testing.T) {
 		if code, text := clitest.RunLine(t, c, step.line); code != step.code || !strings.Contains(text, step.text) {
 			t.Errorf("%s: exit %d, want %d and %q in:\n%s", step.line, code, step.code, step.text, text)
 		}
+	}
+}
+
+func TestHoldWithoutStoredAccountsShowsNoZeros(t *testing.T) {
+	c := clitest.NewBank(t)
+	clitest.RunSteps(t, c, []clitest.Step{
+		{"hold 1 bne:eur 5 --for 29000d --id typo", exit.Refused, "there is no account bne:eur"},
+		{"hold cancel early --from 1", exit.OK, "cancelled"},
+		{"hold show typo -o csv", exit.Refused, ",,0,0,0,,declined,"},
+	})
+	for id, want := range map[string]string{"typo": "declined: no account", "early": "cancelled"} {
+		code, text := clitest.RunLine(t, c, "hold show -o table "+id)
+		require.Equal(t, exit.Refused, code, id)
+		require.Contains(t, text, want)
+		require.Contains(t, text, "the bank has not stored its accounts or its amount")
+		require.NotContains(t, text, "captured")
+		require.NotContains(t, text, "until")
 	}
 }
 
