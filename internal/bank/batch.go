@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"iter"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -81,6 +82,7 @@ func (b *Bank) payBatch(ctx context.Context, who Caller, orders []Order, send ba
 		all[i] = &results[i]
 	}
 	b.gateway(who).RestoreNotes(ctx, all...)
+	retries := b.paidRetriesOf(ctx, who, withRefusals(all, refusals)...)
 	return func(yield func(Payment, error) bool) {
 		for i := range orders {
 			var r *client.Result
@@ -92,11 +94,25 @@ func (b *Bank) payBatch(ctx context.Context, who Caller, orders []Order, send ba
 			} else {
 				err = b.named(ctx, r.Err())
 			}
+			if retries != nil {
+				err = retries.Explain(orders[i].ID.Key, err)
+			}
 			if !yield(b.answer(ctx, orders[i].ID, orders[i].Parts, r), err) {
 				return
 			}
 		}
 	}, nil
+}
+
+// withRefusals returns the results of the transfers that were sent, followed by those of the others.
+func withRefusals(sent []*client.Result, refusals []*refusal) []*client.Result {
+	all := slices.Clip(sent)
+	for _, r := range refusals {
+		if r != nil {
+			all = append(all, &r.result)
+		}
+	}
+	return all
 }
 
 // refuseMissing resolves orders one by one, and uses up the ids of those whose accounts do not exist.

@@ -26,14 +26,15 @@ func (o *Order) Check() error {
 
 // Pay carries out an order. The payment has the parts as the order names them. The error is nil if
 // and only if it has committed.
-// Errors: those of client.Client.Transfer and client.Client.Find; *ForbiddenError.
+// Errors: those of client.Client.Transfer and client.Client.Find; *ForbiddenError; *RetriedError.
 func (b *Bank) Pay(ctx context.Context, who Caller, o Order) (Payment, error) {
 	if err := who.mayOrder(); err != nil {
 		return Payment{}, err
 	}
 	var t [1]client.Transfer
 	if err := b.resolve(ctx, who, []Order{o}, t[:]); err != nil {
-		return b.unsent(ctx, o.ID, err, o.Parts...)
+		p, err := b.unsent(ctx, o.ID, err, o.Parts...)
+		return p, b.paidRetriesOf(ctx, who, p.Result).Explain(o.ID.Key, err)
 	}
 	r, err := b.client.Transfer(ctx, t[0])
 	doubtful := r.RefusedLocally() && !o.ID.Key.IsZero()
@@ -45,8 +46,10 @@ func (b *Bank) Pay(ctx context.Context, who Caller, o Order) (Payment, error) {
 	}
 	if err == nil {
 		b.gateway(who).RestoreNotes(ctx, &r)
+	} else {
+		err = b.paidRetriesOf(ctx, who, &r).Explain(o.ID.Key, b.named(ctx, err))
 	}
-	return b.answer(ctx, o.ID, o.Parts, &r), b.named(ctx, err)
+	return b.answer(ctx, o.ID, o.Parts, &r), err
 }
 
 // resolve makes transfers of orders. It finds their accounts with one request per cluster, and checks

@@ -135,6 +135,9 @@ func problemOf(err error) *Problem {
 	if named, ok := errors.AsType[*bank.AccountError](err); ok {
 		p.Account, p.Detail = named.Account, excerpt.Message(named.Error())
 	}
+	if retried, ok := errors.AsType[*bank.RetriedError](err); ok {
+		p.Detail = retried.Error()
+	}
 	if p.Code == codeHoldAmbiguous || p.Code == codePaymentAmbiguous {
 		p.Detail += " with the query parameter from"
 	}

@@ -1,13 +1,16 @@
 package httpapi
 
 import (
+	"context"
 	"fmt"
 	"strings"
+	"sync/atomic"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 
 	"raftbank/client"
+	"raftbank/internal/bank"
 	"raftbank/lab/fixtures/sessiontest"
 )
 
@@ -35,6 +38,62 @@ func TestRefusalWording(t *testing.T) {
 	open("bob:eur")
 	pay("b", "emma:eur", "bob:eur", 422, "first used; use a new id to try again")
 	pay("c", "emma:eur", "emma:eur", 422, "emma:eur cannot pay itself")
+}
+
+// patientBank ignores the deadlines of look-ups, so that a slow machine gets the same answers.
+type patientBank struct {
+	*client.Client
+	lookUps *atomic.Int64
+}
+
+func (b patientBank) LookUp(ctx context.Context, ts []client.Transfer) ([]client.Known, error) {
+	b.lookUps.Add(1)
+	return b.Client.LookUp(context.WithoutCancel(ctx), ts)
+}
+
+func TestRefusalNamesTheRetryThatHasPaid(t *testing.T) {
+	served, stop := sessiontest.Serve()
+	t.Cleanup(stop)
+	c := patientBank{clientOf(t, served), new(atomic.Int64)}
+	api := newAPI(c)
+	parts := func(to, amount string) string {
+		return fmt.Sprintf(`"parts":[{"from":"1","to":%q,"amount":%q}]}`, to, amount)
+	}
+
+	// A payment and a cluster's first refusal need no look-up.
+	send(t, api, request("PUT", "/v1/transfers/paid", "{"+parts("2", "1")))
+	send(t, api, request("PUT", "/v1/transfers/poor", "{"+parts("2", "1000")))
+	require.Zero(t, c.lookUps.Load())
+
+	for id, line := range map[string]string{"funds": parts("2", "1000"), "typo": parts("bne:eur", "1"), "itself": parts("1", "1")} {
+		// The line is refused, and its retry pays as that of a rejected file does.
+		put := func(line string) *Problem {
+			_, _, p := send(t, api, request("PUT", "/v1/transfers/"+id, "{"+line))
+			require.NotNil(t, p, id)
+			return p
+		}
+		before := put(line)
+		require.NotContains(t, before.Detail, "rejected file", id)
+		first, err := client.TransferID(id)
+		require.NoError(t, err)
+		retry := bank.Attempt{First: first, Number: 1}.ID()
+		_, err = c.Cancel(t.Context(), first)
+		require.NoError(t, err, id)
+		_, err = c.Transfer(t.Context(), client.Transfer{ID: retry, From: 1, To: 2, Amount: client.Units(1)})
+		require.NoError(t, err, id)
+
+		// Only the words change.
+		after := put(line)
+		require.Contains(t, after.Detail, retry.String(), id)
+		require.NotContains(t, after.Detail, "new id", id)
+		require.Equal(t, before.Code, after.Code, id)
+		require.Equal(t, before.Retry, after.Retry, id)
+
+		// The corrected line and a batch get them too.
+		require.Contains(t, put(parts("2", "1")).Detail, retry.String(), id)
+		_, text, _ := send(t, api, request("POST", "/v1/batches", fmt.Sprintf(`{"id":%q,%s`, id, line)))
+		require.Contains(t, text, retry.String(), id)
+	}
 }
 
 func TestLeaderlessClusterAffectsNamedAccounts(t *testing.T) {

@@ -91,10 +91,13 @@ func TestRejectedIDNamesItsRetry(t *testing.T) {
 	require.NoError(t, err)
 	retry := bank.Attempt{First: first, Number: 1}.ID().String()
 
-	for _, command := range []string{"resolve G2", "resolve G2 -o json", "resolve G2 -o table", "cancel G2", "get-transfer G2", "reverse G2"} {
+	for _, command := range []string{"resolve G2", "resolve G2 -o json", "resolve G2 -o table", "cancel G2", "get-transfer G2", "reverse G2",
+		"transfer shop:eur bne:eur 2 --id G2", "transfer shop:eur ben:eur 2 --id G2", "transfer shop:eur ben:eur 2 --id G2 -o table",
+		"transfer shop:eur ben:eur 2 --id G2 -o json", "transfer 1 2 2 --id " + first.String()} {
 		code, out := clitest.RunLine(t, patientBank{o}, command)
 		require.Contains(t, out, retry, command)
 		require.NotContains(t, out, "new id", command)
+		require.NotContains(t, out, "new --id", command)
 
 		// A failed look-up only loses the note.
 		without, out := clitest.RunLine(t, &faultyBank{Backend: o, down: true}, command)

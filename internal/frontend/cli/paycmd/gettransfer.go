@@ -94,19 +94,6 @@ func runGetTransfer(ctx context.Context, a *app.App, word string) error {
 	return a.Answer(&v, &v.Error, err, func(w io.Writer) { recordTable(a, w, v) })
 }
 
-// tellRetry names the retry that has paid a refused line of a file, and reports whether it found one.
-// It gives up quickly and silently, because the command has its answer already.
-func tellRetry(ctx context.Context, a *app.App, c app.Backend, refused client.ID) bool {
-	ctx, cancel := context.WithTimeout(ctx, app.WaitLook)
-	defer cancel()
-	chains, err := bank.New(c, nil).Files(app.Operator).Follow(ctx, []bank.Attempt{{First: refused}})
-	if err != nil || chains[0].Number == 0 || !chains[0].Paid() {
-		return false
-	}
-	a.Tellf("this id was refused, but a rejected file has since paid its line as transfer %s", chains[0].ID())
-	return true
-}
-
 // recordOf converts a trace for printing.
 func recordOf(t *bank.Trace) transferRecord {
 	v := transferRecord{TransferRecord: t.Record, Explain: t.Logs, Refunds: refundsOf(t), Total: t.Total, trace: t}

@@ -82,7 +82,7 @@ func runPayment(ctx context.Context, a *app.App, t transferArgs) error {
 	if !wasSent(p.Result) {
 		return printUnsent(a, v, p.Result, unsent(err, t.ID, "resolve"))
 	}
-	return printTransfer(a, PaymentOf(ctx, a, c, *p.Result, t.ID))
+	return printTransfer(a, withRetry(PaymentOf(ctx, a, c, *p.Result, t.ID), err))
 }
 
 // typedParts parses the parts of a payment. Each part is four words, such as "+ ann:eur @fees
@@ -148,6 +148,7 @@ func printUnsent(a *app.App, v report.Transfer, r *client.Result, err error) err
 		if v.ID != "" && errcode.Of(r.Reason).UsesUpID() && r.Reason != client.ReasonCancelled {
 			e = e.Hint("%s", strings.TrimPrefix(e.Err.Hint+"; another attempt needs a new --id", "; "))
 		}
+		nameRetry(e.Err, err)
 	}
 	return a.Answer(&v, &v.Error, e, nil)
 }

@@ -161,6 +161,9 @@ func runTransfer(ctx context.Context, a *app.App, t transferArgs) error {
 	}
 	a.Recorder.Observe(result)
 	shown := TransferOf(result)
+	if t.ID != "" && result.Outcome == client.Aborted {
+		shown = withRetry(shown, findRetry(ctx, c, id))
+	}
 	if t.ID != "" && result.Outcome == client.Unavailable {
 		// The user chose the id, so an earlier attempt may have been applied.
 		shown.Error.Message = attemptNotApplied(shown.Error)
