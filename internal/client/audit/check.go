@@ -90,6 +90,7 @@ type shardPass struct {
 	// majority answered.
 	leader    *api.ServerCheck
 	up        int
+	rejected  bool // a server has another configuration or rejects the token
 	violation string
 }
 
@@ -113,6 +114,7 @@ func (au Auditor) checkPass(ctx context.Context) (*pass, error) {
 			}
 			if e := conn.AsSetupError(a.Err); e != nil {
 				p.setupErr = e
+				s.rejected = true
 			}
 			s.check.Servers = append(s.check.Servers, v)
 		}
@@ -154,6 +156,8 @@ func (s *shardPass) inspect() {
 		}
 	}
 	switch {
+	case s.up == 0 && s.rejected:
+		s.check.Note = "the servers refuse this client's token or configuration"
 	case s.up == 0:
 		s.check.Note = "no server answers"
 	case !s.hasMajority():

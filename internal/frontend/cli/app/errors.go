@@ -95,6 +95,12 @@ func (a *App) Command(format string, args ...any) string {
 	return "raftbank " + a.configFlag(line) + line
 }
 
+// IsRejected reports whether the servers refuse this client's token or configuration. They then
+// look as if they were down, so a command must not print their state.
+func IsRejected(e *client.Error) bool {
+	return e != nil && (e.Code == client.CodeUnauthorised || e.OtherConfiguration())
+}
+
 // NoServerAtAll returns the error for a bank of which no server answers. If found, the client's
 // error, is about usage or authorisation, it returns that instead.
 func (a *App) NoServerAtAll(found *client.Error) *exit.Error {

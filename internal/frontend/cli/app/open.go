@@ -47,7 +47,7 @@ func (a *App) TellWaiting(ctx context.Context, c Backend) (end func()) {
 		}
 		look, done := context.WithTimeout(ctx, WaitLook)
 		defer done()
-		if s, err := c.Status(look); err == nil && ctx.Err() == nil {
+		if s, err := c.Status(look); err == nil && ctx.Err() == nil && !IsRejected(s.Error) {
 			for _, text := range awaitedClusters(s) {
 				a.Notef("waiting for %s", text)
 			}

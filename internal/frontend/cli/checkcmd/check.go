@@ -118,6 +118,9 @@ func runCheck(ctx context.Context, a *app.App) error {
 	if err != nil {
 		return a.Answer(&v, &v.Error, err, nil)
 	}
+	if app.IsRejected(v.Error) {
+		return a.Answer(&v, &v.Error, v.Error, nil)
+	}
 	return a.Answer(&v, &v.Error, checkFailure(v.Error), func(w io.Writer) { checkTable(a, w, v) })
 }
 

@@ -120,6 +120,9 @@ func runDatastore(ctx context.Context, a *app.App, scope datastoreScope, q clien
 			return err
 		}
 		anyUp := slices.ContainsFunc(newest.Servers, func(s client.ServerDatastore) bool { return s.Up })
+		if !anyUp && app.IsRejected(newest.Error) && !a.Format.IsJSON() {
+			return newest.Error
+		}
 		if scope.cluster != 0 {
 			v.Error = nil // it may be about another cluster
 			newest.Servers = slices.DeleteFunc(newest.Servers, func(s client.ServerDatastore) bool { return s.Shard != scope.cluster })

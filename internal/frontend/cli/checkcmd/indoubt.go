@@ -33,6 +33,9 @@ func NewInDoubtCmd(a *app.App) *cobra.Command {
 			if err == nil && v.Error != nil {
 				err = v.Error
 			}
+			if app.IsRejected(v.Error) {
+				return a.AnswerList(&v, &v.Error, err, nil)
+			}
 			total := 0
 			for _, sh := range v.Shards {
 				total += sh.Total

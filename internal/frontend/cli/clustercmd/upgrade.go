@@ -56,6 +56,9 @@ func runUpgrade(ctx context.Context, a *app.App, call func(app.Backend, context.
 	if err == nil && len(u.Versions) == 0 {
 		err = a.NoServerAtAll(u.Error)
 	}
+	if len(u.Versions) == 0 && app.IsRejected(u.Error) {
+		return a.Answer(&u, &u.Error, err, nil)
+	}
 	return a.Answer(&u, &u.Error, err, func(w io.Writer) {
 		var rows [][]string
 		for _, v := range u.Versions {
