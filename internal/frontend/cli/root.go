@@ -21,7 +21,6 @@ import (
 	"raftbank/internal/frontend/cli/benchcmd"
 	"raftbank/internal/frontend/cli/checkcmd"
 	"raftbank/internal/frontend/cli/clustercmd"
-	"raftbank/internal/frontend/cli/deploy"
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/frontend/cli/filecmd"
 	"raftbank/internal/frontend/cli/output"
@@ -204,12 +203,12 @@ func prepare(a *app.App, cmd *cobra.Command) error {
 	if _, ok := cmd.Annotations[app.NeedsNoConfig]; ok {
 		return nil
 	}
-	dataDir := deploy.DefaultDataDir
 	// The --data-dir of these commands is that of one server.
 	if f := cmd.Flags().Lookup("data-dir"); (cmd.Name() == "server" || cmd.Name() == "init") && f.Value.String() != "" {
-		dataDir = filepath.Dir(filepath.Clean(f.Value.String()))
+		a.FindLocalBank(filepath.Dir(filepath.Clean(f.Value.String())))
+	} else {
+		a.UseLocalBank()
 	}
-	a.FindLocalBank(dataDir)
 	a.BeginCommand()
 	return a.LoadConfig()
 }

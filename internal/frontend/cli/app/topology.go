@@ -110,19 +110,31 @@ func (a *App) LoadConfig() error {
 // FindLocalBank uses the configuration file in a data directory as the default, if start or
 // add-servers wrote it for a bank on consecutive ports of this machine. A client that has the
 // built-in configuration would miss such a bank, or be refused. Any other file is used only with
-// --config, because it may describe a remote bank.
-func (a *App) FindLocalBank(dataDir string) {
+// --config, because it may describe a remote bank. It returns the first port of the bank that it
+// has chosen, or 0.
+func (a *App) FindLocalBank(dataDir string) (firstPort int) {
 	if a.ConfigPath != "" || a.Topology != nil {
-		return
+		return 0
 	}
 	t, _, err := config.Load(deploy.OwnConfig(dataDir))
 	if err != nil {
-		return
+		return 0
 	}
 	grown := len(t.AddedServers()) > 0
 	t = t.Founding().WithoutAdded()
 	differs := grown || t.Empty() || !slices.Equal(t.Servers(), shard.DefaultTopology().Servers())
 	if differs && deploy.FirstPortOf(t) != 0 && len(t.Servers()) == 3*len(t.Clusters) {
 		a.ConfigPath = deploy.OwnConfig(dataDir)
+		return deploy.FirstPortOf(t)
+	}
+	return 0
+}
+
+// UseLocalBank is FindLocalBank for the working directory. The user has not named that directory,
+// so the command says which bank it uses if that is not the one on the default ports.
+func (a *App) UseLocalBank() {
+	port := a.FindLocalBank(deploy.DefaultDataDir)
+	if port != 0 && port != deploy.FirstPortOf(shard.DefaultTopology()) {
+		a.Notef("using the bank of %s, whose first port is %d", a.ConfigPath, port)
 	}
 }

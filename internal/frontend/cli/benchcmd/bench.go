@@ -15,7 +15,6 @@ import (
 	"raftbank/internal/config"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/frontend/cli/app"
-	"raftbank/internal/frontend/cli/deploy"
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/frontend/cli/sandbox"
 	"raftbank/internal/frontend/loadtest"
@@ -155,7 +154,7 @@ func runBench(ctx context.Context, a *app.App, p benchArgs) error {
 		p.Load.Seed, p.Drawn = uint64(rand.Uint32()), true
 	}
 	if !p.Spawn {
-		a.FindLocalBank(deploy.DefaultDataDir)
+		a.UseLocalBank()
 		if err := a.LoadConfig(); err != nil {
 			return err
 		}

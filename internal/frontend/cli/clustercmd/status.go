@@ -38,7 +38,8 @@ func NewStatusCmd(a *app.App) *cobra.Command {
 			"It also names running servers that cannot reach each other, and transfers that have been in doubt for 10 seconds. "+
 			"It reports payments that may be lost, a configuration file with which a server would not start again, damaged data, and how long ago the servers last verified all their data. "+
 			"It lists connected clients of 0.5.0 or older, and warns if a cluster lacks a revocation that others have, or if the list of revoked tokens is 80% full.\n\n"+
-			"The exit code is 0 even if some servers are down. It is 4 if every server is down or waiting, if a running server cannot reach "+
+			"The exit code is 0 even if some servers are down or no cluster has a leader. For a health check, use --wait=10s, "+
+			"which fails in both cases. The exit code is 4 if every server is down or waiting, if a running server cannot reach "+
 			"another, if transfers stay in doubt although every cluster has a leader, or if --wait times out.",
 		func(ctx context.Context, _ []string) error {
 			if wait != 0 {
