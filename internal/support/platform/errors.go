@@ -9,7 +9,8 @@ import (
 // ErrUnreadable is the error of a disk that cannot read a block. Test for it with IsUnreadable.
 const ErrUnreadable = syscall.EIO
 
-// IsAddrInUse reports whether another socket has the address that a program tried to listen on.
+// IsAddrInUse reports whether another socket has the address that a program tried to listen on, or
+// Windows has reserved its port.
 func IsAddrInUse(err error) bool { return is(err, syscall.EADDRINUSE) }
 
 // IsConnRefused reports whether a machine answered that nothing listens on a port.

@@ -11,7 +11,9 @@ import (
 func equivalents(number syscall.Errno) []syscall.Errno {
 	switch number {
 	case syscall.EADDRINUSE:
-		return []syscall.Errno{windows.WSAEADDRINUSE}
+		// Windows has no privileged ports. It denies access to one that is reserved, as Hyper-V and
+		// WSL do with whole ranges, or that another socket has for its exclusive use.
+		return []syscall.Errno{windows.WSAEADDRINUSE, windows.WSAEACCES}
 	case syscall.ECONNREFUSED:
 		return []syscall.Errno{windows.WSAECONNREFUSED, windows.ERROR_CONNECTION_REFUSED}
 	case syscall.ECONNRESET:
