@@ -19,10 +19,10 @@ type CompanySettings struct {
 	// for the accounts that WhyNotRefundable lists.
 	Refundable *bool
 	// Payout, if true, marks an account through which money leaves the company, such as a shop's
-	// sales account, so that an account whose debits are blocked cannot pay it as a fee. It has no
-	// effect on refunds. False removes the mark, and is a usage error for an account that is a
-	// payout account without it: @world, @fx, an asset, or a non-revenue account that is set to not
-	// refundable.
+	// sales account, so that an account whose debits are blocked cannot pay it as a fee. Do not mark a
+	// tax account, or the tax on such an account's income is refused too. The mark has no effect on
+	// refunds. False removes it, and is a usage error for an account that is a payout account without
+	// it: @world, @fx, an asset, or a non-revenue account that is set to not refundable.
 	Payout *bool
 }
 

@@ -39,7 +39,7 @@ func addSettingFlags(cmd *cobra.Command) {
 		cmd.Flag(name).Annotations = map[string][]string{app.NoVariable: nil}
 	}
 	add("refundable", "whether the right refund may pay from a company account")
-	add("payout", "whether money leaves the company through a company account, so that a no_debits account cannot pay it as a fee")
+	add("payout", "whether money other than taxes leaves the company through a company account, so that a no_debits account cannot pay it as a fee")
 }
 
 // settingFlag reads a flag of addSettingFlags. The result is nil if the flag is absent.

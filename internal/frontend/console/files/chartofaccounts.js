@@ -17,7 +17,7 @@ const settings = {
   refundable: {
     label: "Refundable",
     is: "refundable",
-    intro: "The right refund can pay only from refundable accounts. Choose No if money leaves the company through this one. @world, @fx, assets and accounts without a type are never refundable.",
+    intro: "The right refund can pay only from refundable accounts. Choose No if money other than taxes leaves the company through this one. @world, @fx, assets and accounts without a type are never refundable.",
   },
   payout: {
     label: "Payout account",
