@@ -38,8 +38,8 @@ type shared struct {
 
 // Open connects to a bank. servers is a comma-separated list of addresses, such as
 // "host:9001,host:9002". One of them must answer, and supplies the addresses of the others. ctx
-// bounds only that first request. The client then connects to servers as it needs them, so a
-// cluster that is down causes an error only in a call that uses it.
+// bounds only that first request, and the wait for a slow name server. The client then connects to
+// servers as it needs them, so a cluster that is down causes an error only in a call that uses it.
 //
 // Errors: ErrUnavailable if none of the servers answers; ErrUnauthorised if the token is missing or
 // is not accepted; a usage error if the list is empty.

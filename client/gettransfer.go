@@ -62,7 +62,7 @@ func (c *Client) getTransfer(ctx context.Context, id ID) (TransferRecord, error)
 	// Treat a cluster that was not awaited as silent. The outcome can depend on it if a late answer
 	// revealed a different transfer under the id.
 	if i := slices.Index(errs, conn.ErrNotAwaited); i >= 0 && failed == nil {
-		failed = conn.SilentCluster(&clusters[i], "read")
+		failed = c.view.SilentCluster(&clusters[i], "read")
 	}
 	if len(out.Parts) == 1 && out.Parts[0].Amount.IsZero() {
 		// A stored amount of zero means a refused request with Transfer.All. Such a request never

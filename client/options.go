@@ -61,7 +61,7 @@ type Options struct {
 // Errors: ErrUnauthorised if Token is not a token; an error for invalid deprecated options.
 func (o *Options) connection(hook clienthook.Hook) (conn.Options, error) {
 	out := conn.Options{
-		Deadline: o.Deadline, MaxInFlight: o.MaxInFlight, FailFast: o.FailFast, Trace: o.Trace, Dial: o.dial, Hook: o.withDeprecated(hook),
+		Deadline: o.Deadline, MaxInFlight: o.MaxInFlight, FailFast: o.FailFast, Trace: o.Trace, Hook: o.withDeprecated(hook),
 		Logger: cmp.Or(o.Logger, slog.New(slog.DiscardHandler)),
 	}
 	token := keys.Clean(o.Token)
@@ -75,14 +75,15 @@ func (o *Options) connection(hook clienthook.Hook) (conn.Options, error) {
 	if credential := o.credential; credential != nil {
 		out.Claims = func() *keys.Token { return credential.current.Load().claims }
 	}
-	if out.Dial == nil {
-		out.Dial = conn.DialWith(token)
+	dial := o.dial
+	if dial == nil {
+		dial = conn.DialWith(token)
 	}
-	if hook.LogsCallers || hook.Connect != nil { // DialWith reads them from the context
-		dial := out.Dial
-		out.Dial = func(ctx context.Context, addr string) (conn.Link, wire.HelloReply, error) {
-			return dial(clienthook.With(ctx, hook), addr)
-		}
+	if o.dial == nil || o.credential != nil { // otherwise a test has replaced the network
+		out.Names, hook.Connect = conn.Network(hook)
+	}
+	out.Dial = func(ctx context.Context, addr string) (conn.Link, wire.HelloReply, error) {
+		return dial(clienthook.With(ctx, hook), addr) // DialWith reads the hook
 	}
 	return out, checkHook(&out.Hook)
 }

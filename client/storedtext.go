@@ -9,7 +9,6 @@ import (
 	"sync"
 	"time"
 
-	"raftbank/internal/client/conn"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/txn"
@@ -215,6 +214,6 @@ func (c *Client) chooseText(r *TransferRecord) {
 	}
 	if flagged && !confirmed {
 		r.Text, r.Actor = "", Actor{}
-		errors.As(textUnavailable(r.ID, at, conn.SilentCluster(c.topology.Cluster(at), "read")), &r.Error)
+		errors.As(textUnavailable(r.ID, at, c.view.SilentCluster(c.topology.Cluster(at), "read")), &r.Error)
 	}
 }

@@ -68,7 +68,8 @@ var layers = map[string]layer{
 	"internal/storage/prune":     {Own: own("core/ledger", "storage/backup", "storage/proof", "storage/restore")},
 	"internal/storage/legacy":    {Own: own("support/codec", "core/shard", "core/ledger", "storage/datadir", "storage/raftlog", "storage/store")},
 	"internal/network/keys":      {Own: own("text/cmdline", "core/txn", "text/textenc")},
-	"internal/network/transport": {Own: own("support/platform", "serverapi/query", "support/requestlog", "support/invariant", "core/shard", "core/ledger", "core/txn", "core/wire", "network/keys")},
+	"internal/network/resolver":  {},
+	"internal/network/transport": {Own: own("network/resolver", "support/platform", "serverapi/query", "support/requestlog", "support/invariant", "core/shard", "core/ledger", "core/txn", "core/wire", "network/keys")},
 	// It accesses the disk through the storage packages, and does no other I/O.
 	"internal/server/repair":    {Pure: true, Own: own("serverapi", "support/codec", "core/shard", "core/wire", "server/raftgroup", "storage/store")},
 	"internal/server/eventloop": {Pure: true, Own: own("serverapi", "storage/scrub", "storage/sumstore", "server/repair", "server/restorepoint", "core/shard", "core/ledger", "core/wire", "server/raftgroup", "server/replica", "storage/datadir", "storage/raftlog", "storage/store")},
@@ -76,7 +77,7 @@ var layers = map[string]layer{
 	"internal/server/trace":     {Own: own("text/human", "core/shard", "core/ledger", "core/wire", "server/eventloop", "server/raftgroup", "server/replica")},
 	"internal/server/daemon":    {Own: own("support/platform", "server/trace", "serverapi/zone", "storage/scrub", "support/requestlog", "server/search", "support/quota", "text/iso4217", "core/shard", "core/ledger", "core/txn", "core/wire", "serverapi", "server/raftgroup", "server/replica", "storage/datadir", "storage/raftlog", "storage/store", "server/eventloop", "network/transport", "network/keys")},
 	"client":                    {Own: append(own("text/cmdline", "support/missingnames", "serverapi/errcode", "serverapi/query", "serverapi/zone", "client/admin", "client/audit", "client/backups", "client/chart", "client/clienthook", "client/conn", "client/decimals", "client/forecast", "client/inspect", "client/pastaudit", "client/refund", "client/route", "client/session", "serverapi", "core/ledger", "core/shard", "core/txn", "core/wire", "network/keys", "network/transport", "storage/backup"), "api")},
-	"internal/client/conn":      {Own: append(own("serverapi/query", "support/invariant", "core/shard", "core/ledger", "core/txn", "core/wire", "client/clienthook", "client/route", "client/session", "network/keys", "network/transport", "text/excerpt"), "api")},
+	"internal/client/conn":      {Own: append(own("serverapi/query", "support/invariant", "core/shard", "core/ledger", "core/txn", "core/wire", "client/clienthook", "client/route", "client/session", "network/keys", "network/resolver", "network/transport", "text/excerpt"), "api")},
 	"internal/client/inspect":   {Own: append(own("client/conn", "serverapi", "core/shard", "core/wire"), "api")},
 	"internal/client/audit":     {Own: append(own("serverapi/query", "client/conn", "client/session", "serverapi", "core/ledger", "core/shard", "core/wire"), "api")},
 	"internal/client/decimals":  {Own: append(own("serverapi/query", "client/conn", "client/session", "serverapi", "core/ledger", "core/shard", "core/wire"), "api")},
@@ -84,7 +85,7 @@ var layers = map[string]layer{
 	"internal/client/repairer":  {Own: own("serverapi", "core/ledger", "storage/backup")},
 	"internal/client/backups":   {Own: append(own("serverapi", "serverapi/query", "client/repairer", "client/inspect", "client/audit", "client/conn", "client/decimals", "client/session", "core/ledger", "core/shard", "core/wire", "storage/backup", "storage/proof", "config"), "api")},
 	// Access to the client's internals for tests, the demo and the command line.
-	"internal/client/clienthook": {Own: own("core/shard", "core/ledger", "core/txn", "core/wire", "serverapi", "network/transport")},
+	"internal/client/clienthook": {Own: own("core/shard", "core/ledger", "core/txn", "core/wire", "serverapi", "network/resolver", "network/transport")},
 	// The rules of payments, between the frontends and the public client.
 	"internal/bank": {Own: append(own("support/missingnames", "core/shard"), "client")},
 	// The bank over HTTP, through the public client.
@@ -112,7 +113,7 @@ var layers = map[string]layer{
 	// The schedule of backup --every.
 	"internal/frontend/backuploop": {Own: append(own("storage/backup"), "client")},
 	// Verifies the ID tokens of single sign-on.
-	"internal/frontend/sso": {Own: append(own("network/keys"), "client")},
+	"internal/frontend/sso": {Own: append(own("network/keys", "network/resolver"), "client")},
 	// A bank in one process, for users' tests.
 	"internal/frontend/tempbank": {Own: append(own("client/clienthook", "core/shard", "server/daemon", "storage/datadir", "support/buildinfo"), "client")},
 	"raftbanktest":               {Own: append(own("core/shard", "frontend/httpapi", "frontend/tempbank", "support/buildinfo"), "client")},
@@ -143,12 +144,12 @@ var layers = map[string]layer{
 		"storage/s3store", "support/buildinfo", "support/platform", "text/cmdline", "text/human", "text/safetext"), "client")},
 	"internal/frontend/cli/benchcmd": {Own: append(own("client/clienthook", "config", "core/shard", "frontend/benchpage", "frontend/cli/app", "frontend/cli/deploy", "frontend/cli/exit",
 		"frontend/cli/output", "frontend/cli/sandbox", "frontend/cli/supervisor", "frontend/clientserver", "frontend/loadtest",
-		"frontend/report", "frontend/service", "frontend/tally", "network/keys", "support/buildinfo", "support/freeport",
+		"frontend/report", "frontend/service", "frontend/tally", "network/keys", "network/resolver", "support/buildinfo", "support/freeport",
 		"support/platform", "text/human"), "client")},
 	"internal/frontend/cli/checkcmd": {Own: append(own("client/clienthook", "core/shard", "frontend/cli/app", "frontend/cli/exit", "frontend/cli/output", "frontend/lists",
 		"frontend/payfile", "support/platform", "text/human", "text/safetext", "text/workbook"), "client")},
 	"internal/frontend/cli/clustercmd": {Own: append(own("client/clienthook", "config", "core/ledger", "core/shard", "core/txn", "core/wire", "frontend/cli/app", "frontend/cli/deploy",
-		"frontend/cli/exit", "frontend/cli/output", "frontend/report", "network/keys", "network/transport", "serverapi",
+		"frontend/cli/exit", "frontend/cli/output", "frontend/report", "network/keys", "network/resolver", "network/transport", "serverapi",
 		"support/platform", "text/cmdline", "text/human"), "client")},
 	"internal/frontend/cli/filecmd": {Own: append(own("bank", "client/clienthook", "core/ledger", "core/shard", "frontend/cli/app", "frontend/cli/exit", "frontend/cli/output",
 		"frontend/cli/paycmd", "frontend/cli/payrun", "frontend/cli/precheck", "frontend/cli/supervisor", "frontend/payfile",

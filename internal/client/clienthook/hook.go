@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"raftbank/internal/core/shard"
+	"raftbank/internal/network/resolver"
 	"raftbank/internal/network/transport"
 )
 
@@ -25,6 +26,8 @@ type Hook struct {
 	ConfiguredOnly bool
 	// Connect, if not nil, opens the client's connections in place of TCP.
 	Connect transport.Dialer
+	// Lookup, if not nil, replaces the system's name service. Connect then gets IP addresses.
+	Lookup resolver.Lookup
 	// CrashPoint, if not 0, makes the client call Crash at that crash point, 1 to 8
 	// (docs/internals/protocol/invariants.md, "Crash points"). Point 9 is Lie.
 	CrashPoint int

@@ -77,6 +77,13 @@ func (b *addressBook) reachedAt(s shard.Server) string {
 	return s.Addr
 }
 
+// isReached reports whether the last attempt to connect to a server has succeeded.
+func (b *addressBook) isReached(id shard.ServerID) bool {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return b.reached[id] != ""
+}
+
 // beginLookup returns the channel of the latest lookup. If a new one is due, it also returns the
 // servers to ask, and the caller must close the channel after asking them.
 func (b *addressBook) beginLookup(others []shard.Server) (done chan struct{}, ask []shard.Server) {

@@ -114,7 +114,7 @@ func QueryAll[T any](ctx context.Context, v *View, wait time.Duration, request f
 	})
 	for i, err := range errs {
 		if err == ErrNotAwaited {
-			errs[i] = SilentCluster(&clusters[i], "read")
+			errs[i] = v.SilentCluster(&clusters[i], "read")
 		}
 	}
 	return values, errs

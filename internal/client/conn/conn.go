@@ -13,6 +13,7 @@ import (
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/txn"
 	"raftbank/internal/network/keys"
+	"raftbank/internal/network/resolver"
 )
 
 // Options configure a connection. Deadline, Logger and Dial must be set.
@@ -23,6 +24,8 @@ type Options struct {
 	Trace       bool          // fill Call.Steps
 	Logger      *slog.Logger
 	Dial        DialFunc
+	// Names is the resolver that Dial uses, or nil if it uses none. Open takes it over.
+	Names *resolver.Resolver
 	// Claims returns the unverified claims of the token that Dial presents. It is nil without a
 	// token.
 	Claims func() *keys.Token
@@ -53,17 +56,20 @@ type Conn struct {
 }
 
 // Open starts a connection and returns its newest view. Unless the hook has the bank's
-// configuration, it asks the servers of a comma-separated list for it; ctx bounds only that.
+// configuration, it asks the servers of a comma-separated list for it; ctx bounds only that,
+// and the wait for host names.
 // Errors: *api.Error: usage, unavailable or unauthorised.
 func Open(ctx context.Context, servers string, o Options) (*View, error) {
 	configured, table := o.Hook.Topology, txn.Table{}
 	if configured == nil {
 		hello, err := o.discover(ctx, servers)
 		if err != nil {
+			o.closeNames()
 			return nil, err
 		}
 		configured, table = &hello.Topology, hello.Table
 	}
+	o.awaitNames(ctx, configured)
 	c := &Conn{Options: o, founding: configured.Founding(), ended: make(chan struct{}), wake: make(chan struct{}, 1)}
 	c.health.outages.Store(new([]session.Outage))
 	c.health.decided = make(chan struct{})
@@ -102,6 +108,7 @@ func (c *Conn) Close() {
 	c.wakeLoop()
 	<-c.ended
 	c.links.Wait()
+	c.Options.closeNames()
 }
 
 // Context ends when the connection is closed. It is for requests that have no caller's context.

@@ -56,19 +56,29 @@ type DialFunc func(ctx context.Context, addr string) (Link, wire.HelloReply, err
 const DialTimeout = time.Second
 
 // discover asks the servers of a comma-separated list for the bank's configuration, in order, until
-// one returns it.
+// one returns it. Only when all have failed does it wait for the names that were slow to resolve.
 func (o *Options) discover(ctx context.Context, servers string) (*wire.HelloReply, error) {
 	var failed []error
+	var slow []string
 	for addr := range strings.SplitSeq(servers, ",") {
 		if addr = strings.TrimSpace(addr); addr == "" {
 			continue
 		}
 		hello, err := o.configurationAt(ctx, addr)
-		if err == nil {
-			return hello, nil
+		switch {
+		case err == nil, TokenRefusal(err) != nil:
+			return hello, asOpenError(err)
+		case o.Names != nil && isSlowLookup(err):
+			slow = append(slow, addr)
+		default:
+			failed = append(failed, err)
 		}
-		if refused := TokenRefusal(err); refused != nil {
-			return nil, Unauthorised(refused.Error(), "open")
+	}
+	for _, addr := range slow {
+		o.Names.Await(ctx, addr)
+		hello, err := o.configurationAt(ctx, addr)
+		if err == nil || TokenRefusal(err) != nil {
+			return hello, asOpenError(err)
 		}
 		failed = append(failed, err)
 	}
@@ -76,6 +86,14 @@ func (o *Options) discover(ctx context.Context, servers string) (*wire.HelloRepl
 		return nil, &api.Error{Code: api.CodeUsage, Message: "no server address given: use host:port, or a comma-separated list"}
 	}
 	return nil, &api.Error{Code: api.CodeUnavailable, Message: fmt.Sprintf("no server answers: %v", errors.Join(failed...)), Phase: "open", Retryable: true}
+}
+
+// asOpenError turns a refusal of the token into the error of Open. It returns other values unchanged.
+func asOpenError(err error) error {
+	if refused := TokenRefusal(err); refused != nil {
+		return Unauthorised(refused.Error(), "open")
+	}
+	return err
 }
 
 func (o *Options) configurationAt(ctx context.Context, addr string) (*wire.HelloReply, error) {

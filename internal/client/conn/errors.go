@@ -127,9 +127,14 @@ func startServer(cluster *shard.Cluster) string {
 }
 
 // SilentCluster returns the error for a cluster of which no server answers.
-func SilentCluster(cluster *shard.Cluster, phase string) *api.Error {
+func (c *Conn) SilentCluster(cluster *shard.Cluster, phase string) *api.Error {
+	return silentCluster(cluster, phase, c.lookupFailure(cluster.Servers...))
+}
+
+func silentCluster(cluster *shard.Cluster, phase, lookupFailure string) *api.Error {
 	return &api.Error{
-		Code: api.CodeUnavailable, Cause: api.CauseNoServer, Shard: int(cluster.Shard), Phase: phase, Retryable: true, Message: cluster.Silence(), Hint: startServer(cluster),
+		Code: api.CodeUnavailable, Cause: api.CauseNoServer, Shard: int(cluster.Shard), Phase: phase, Retryable: true,
+		Message: withLookupFailure(cluster.Silence(), lookupFailure), Hint: startServer(cluster),
 	}
 }
 

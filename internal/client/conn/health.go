@@ -52,6 +52,9 @@ func (l *loop) publishReadiness(ticked bool) {
 	var why *api.Error
 	if verdict == session.Unready {
 		why = unreadyError(l.driver.ExplainUnready())
+		if !IsSetupError(why) {
+			why.Detail = withLookupFailure(why.Detail, l.c.lookupFailure(l.c.Latest().Topology.Servers()...))
+		}
 	}
 	l.c.health.unready.Store(why)
 	if l.verdict == session.Undecided {

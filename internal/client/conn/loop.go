@@ -283,6 +283,7 @@ func (l *loop) Committed(p part, c *session.Committed, _ bool) {
 // Done implements session.Host.
 func (l *loop) Done(p part, d *session.Done, _ bool) {
 	r := &d.Result
+	l.c.explainLookup(r)
 	if p.Batch == nil {
 		p.result = *r
 	} else {

@@ -45,7 +45,8 @@ func answerOf[T any](ctx context.Context, v *View, s shard.Server, kind string, 
 	if err == nil {
 		a.Err = decode(r, &a.Value, kind)
 	} else if r != nil {
-		a.Detail = failureDetail(r)
+		a.lookupFailure = v.lookupFailure(s)
+		a.Detail = cmp.Or(failureDetail(r), a.lookupFailure)
 	}
 	return a
 }
@@ -56,6 +57,8 @@ type Answer[T any] struct {
 	Value  T
 	Err    error
 	Detail string // describes Err without naming the server; may be empty
+
+	lookupFailure string // see Conn.lookupFailure
 }
 
 // Answers are those of a cluster's servers, in the order of the configuration.
@@ -98,7 +101,9 @@ func Silent[T any](all []Answers[T], phase string) *api.Error {
 	var down *api.Error
 	for _, cluster := range all {
 		up, unusable := false, (*api.Error)(nil)
+		var lookupFailure string
 		for _, a := range cluster.Servers {
+			lookupFailure = cmp.Or(lookupFailure, a.lookupFailure)
 			up = up || a.Err == nil
 			if e := AsSetupError(a.Err); e != nil {
 				unusable = e
@@ -109,7 +114,7 @@ func Silent[T any](all []Answers[T], phase string) *api.Error {
 		case unusable != nil:
 			return unusable
 		case down == nil:
-			down = SilentCluster(cluster.Cluster, phase)
+			down = silentCluster(cluster.Cluster, phase, lookupFailure)
 		}
 	}
 	return down

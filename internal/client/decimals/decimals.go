@@ -182,7 +182,7 @@ func (tab Table) collectDecimals(ctx context.Context, code *api.Currency) *bankT
 	for i := range clusters {
 		requests = append(requests, decimalsAnswer{cluster: clusters[i].Shard, strong: true}, decimalsAnswer{cluster: clusters[i].Shard})
 	}
-	t := &bankTables{recorded: map[api.Currency]int{}, configured: map[api.Currency]int{}, disputed: map[api.Currency]*api.Error{}, silent: conn.SilentCluster(&clusters[0], phaseDecimals)}
+	t := &bankTables{recorded: map[api.Currency]int{}, configured: map[api.Currency]int{}, disputed: map[api.Currency]*api.Error{}, silent: tab.SilentCluster(&clusters[0], phaseDecimals)}
 	settled := false
 	conn.GatherUntil(ctx, requests, func(ctx context.Context, q decimalsAnswer) (decimalsAnswer, error) {
 		a := askCluster(ctx, tab.View, q.cluster, q.strong)

@@ -21,7 +21,7 @@ type Options struct {
 	GroupsClaim string
 	Groups      map[string]keys.Rights
 	Log         io.Writer         // gets a line when fetching keys begins to fail, and when it recovers
-	Transport   http.RoundTripper // nil: http.DefaultTransport
+	Transport   http.RoundTripper // nil: the network
 
 	// TrustedClients are further applications whose tokens are accepted, if they have Audience too.
 	TrustedClients []string

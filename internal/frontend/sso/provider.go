@@ -11,6 +11,8 @@ import (
 
 	"github.com/coreos/go-oidc/v3/oidc"
 	"github.com/go-jose/go-jose/v4"
+
+	"raftbank/internal/network/resolver"
 )
 
 const maxResponseBytes = 1 << 20
@@ -22,8 +24,16 @@ type provider struct {
 }
 
 func newProvider(o Options) provider {
-	transport := guardedTransport{cmp.Or(o.Transport, http.DefaultTransport)}
+	transport := guardedTransport{cmp.Or(o.Transport, newTransport(nil))}
 	return provider{issuer: o.Issuer, client: &http.Client{Transport: transport}}
+}
+
+// newTransport returns the default transport with a resolver, because a slow lookup would otherwise
+// use up the time of every fetch.
+func newTransport(lookup resolver.Lookup) http.RoundTripper {
+	t := http.DefaultTransport.(*http.Transport).Clone()
+	t.DialContext = resolver.New(lookup).Dialer(t.DialContext)
+	return t
 }
 
 // fetchKeys returns the provider's signing keys. It repeats the discovery, because the URL of the

@@ -13,15 +13,19 @@ import (
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/wire"
 	"raftbank/internal/network/keys"
+	"raftbank/internal/network/resolver"
 )
 
 // Dial connects to the server at addr as a client, and sends h as its Hello. If h has a token, the
 // connection uses TLS, and the token is sent only after the server has proved that it belongs to
-// the token's bank. Connecting and the handshake end with ctx, or after 5 s.
+// the token's bank. Connecting and the handshake end with ctx, or 5 s after the host's lookup.
 //
 // Errors: *RefusedError, ErrOldServer, ErrHTTPPort, and those of the network and keys.ClientTLS.
 func Dial(ctx context.Context, addr string, h wire.Hello) (*Conn, wire.HelloReply, error) {
-	return Dialer(connectTCP).Dial(ctx, addr, h)
+	names := resolver.New(nil)
+	defer names.Close()
+	names.Await(ctx, addr)
+	return TCP(names).Dial(ctx, addr, h)
 }
 
 // A Dialer opens a connection to an address. Tests use one that needs no socket.

@@ -224,7 +224,7 @@ func (l *link) connect(ctx context.Context, addr string) (*greeting, error) {
 	if l.s.o.Authority != nil {
 		config = l.s.o.Authority.PeerTLS()
 	}
-	g, err := l.s.o.peerDialer().greet(ctx, addr, h, config)
+	g, err := l.s.peerDialer().greet(ctx, addr, h, config)
 	if err != nil {
 		return nil, err
 	}

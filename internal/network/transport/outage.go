@@ -5,6 +5,8 @@ import (
 	"errors"
 	"net"
 	"time"
+
+	"raftbank/internal/network/resolver"
 )
 
 // TCP doubles its retransmission delay up to two minutes, so a connection that survives a network
@@ -31,21 +33,27 @@ const (
 // errUnreachable is the reason for closing a connection whose packets were not acknowledged.
 var errUnreachable = errors.New("the remote host acknowledged no packets for " + unreachableAfter.String())
 
-// connectTCP opens a TCP connection. The first attempt lasts as long as ctx, so a slow network or
-// name server has all that time. If all attempts fail, connectTCP returns the first attempt's
-// error. While the first attempt is pending, short attempts run beside it one at a time, since the
-// kernel repeats a lost SYN only after a second or more.
-func connectTCP(ctx context.Context, addr string) (net.Conn, error) {
+// TCP returns a Dialer of TCP connections, which looks up hosts with names.
+func TCP(names *resolver.Resolver) Dialer {
 	d := net.Dialer{KeepAliveConfig: net.KeepAliveConfig{
 		Enable: true, Idle: keepAliveInterval, Interval: keepAliveInterval, Count: keepAliveProbes,
 	}}
+	dial := names.Dialer(d.DialContext)
+	return func(ctx context.Context, addr string) (net.Conn, error) { return connectTCP(ctx, dial, addr) }
+}
+
+// connectTCP opens a TCP connection. The first attempt lasts as long as ctx, so a slow network has
+// all that time. If all attempts fail, connectTCP returns the first attempt's error. While the first
+// attempt is pending, short attempts run beside it one at a time, since the kernel repeats a lost
+// SYN only after a second or more.
+func connectTCP(ctx context.Context, dial resolver.DialFunc, addr string) (net.Conn, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	retried := make(chan net.Conn, 1)
 	go func() {
 		defer cancel()
-		retried <- retryTCP(ctx, d, addr)
+		retried <- retryTCP(ctx, dial, addr)
 	}()
-	first, err := d.DialContext(ctx, "tcp", addr)
+	first, err := dial(ctx, "tcp", addr)
 	cancel()
 	second := <-retried
 	switch {
@@ -58,8 +66,7 @@ func connectTCP(ctx context.Context, addr string) (net.Conn, error) {
 }
 
 // retryTCP makes one attempt to connect in each interval. It returns nil when ctx ends.
-func retryTCP(ctx context.Context, d net.Dialer, addr string) net.Conn {
-	d.Timeout = outageInterval
+func retryTCP(ctx context.Context, dial resolver.DialFunc, addr string) net.Conn {
 	ticker := time.NewTicker(outageInterval)
 	defer ticker.Stop()
 	for {
@@ -68,7 +75,10 @@ func retryTCP(ctx context.Context, d net.Dialer, addr string) net.Conn {
 			return nil
 		case <-ticker.C:
 		}
-		if nc, err := d.DialContext(ctx, "tcp", addr); err == nil {
+		attempt, cancel := context.WithTimeout(ctx, outageInterval)
+		nc, err := dial(attempt, "tcp", addr)
+		cancel()
+		if err == nil {
 			return nc
 		}
 	}

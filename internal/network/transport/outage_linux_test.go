@@ -12,6 +12,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"raftbank/internal/core/wire"
+	"raftbank/internal/network/resolver"
 )
 
 // watchedPair returns a dialled connection, and its other end, which reads nothing by itself.
@@ -20,7 +21,7 @@ func watchedPair(t *testing.T) (*Conn, *net.TCPConn) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	require.NoError(t, err)
 	defer l.Close()
-	nc, err := connectTCP(t.Context(), l.Addr().String())
+	nc, err := TCP(resolver.New(nil))(t.Context(), l.Addr().String())
 	require.NoError(t, err)
 	c := newConn(nc, bufio.NewReader(nc), clientQueueBytes)
 	go c.writeAndWatch()

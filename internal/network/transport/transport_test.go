@@ -23,6 +23,7 @@ import (
 	"raftbank/internal/core/txn"
 	"raftbank/internal/core/wire"
 	"raftbank/internal/network/keys"
+	"raftbank/internal/network/resolver"
 )
 
 // wait is the timeout for everything that a test waits for. Only a failing test reaches it.
@@ -230,7 +231,7 @@ func rawPeer(t *testing.T, addr string, key *txn.Key) net.Conn {
 	if underTLS {
 		config = keys.New(testKeys).PeerTLS()
 	}
-	g, err := Dialer(connectTCP).greet(ctx, addr, h, config)
+	g, err := TCP(resolver.New(nil)).greet(ctx, addr, h, config)
 	require.NoError(t, err)
 	nc, reply := g.nc, g.reply
 	t.Cleanup(func() { nc.Close() })

@@ -7,7 +7,9 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net"
 	"net/http"
+	"net/url"
 	"slices"
 	"strings"
 	"time"
@@ -23,6 +25,7 @@ import (
 	"raftbank/internal/frontend/report"
 	"raftbank/internal/frontend/tally"
 	"raftbank/internal/network/keys"
+	"raftbank/internal/network/resolver"
 	"raftbank/internal/support/platform"
 	"raftbank/internal/text/human"
 )
@@ -107,10 +110,8 @@ func sessionPerformance(a *app.App, reset bool) error {
 	return a.Answer(&v, &v.Error, nil, func(w io.Writer) { performanceTables(a, w, []report.Performance{v}) })
 }
 
-// getFromClientServer sends a GET to the client server at HOST:PORT or at a URL. Before it sends
-// the token over TLS, it verifies the server: by the bank's key that the token names, or else by an
-// ordinary certificate. Like every other command, it connects directly and ignores HTTP_PROXY.
-func getFromClientServer(ctx context.Context, addr, path, token string) (*http.Response, error) {
+// clientServerURL returns the URL of a path on the client server at HOST:PORT or at a URL.
+func clientServerURL(addr, path, token string) (*url.URL, error) {
 	switch {
 	case strings.Contains(addr, "://"):
 	case token == "":
@@ -118,12 +119,20 @@ func getFromClientServer(ctx context.Context, addr, path, token string) (*http.R
 	default:
 		addr = "https://" + addr
 	}
-	req, err := http.NewRequestWithContext(ctx, http.MethodGet, strings.TrimSuffix(addr, "/")+path, nil)
+	return url.Parse(strings.TrimSuffix(addr, "/") + path)
+}
+
+// getFromClientServer sends a GET to a client server. Before it sends the token over TLS, it
+// verifies the server: by the bank's key that the token names, or else by an ordinary certificate.
+// Like every other command, it connects directly and ignores HTTP_PROXY.
+func getFromClientServer(ctx context.Context, names *resolver.Resolver, target *url.URL, token string) (*http.Response, error) {
+	req, err := http.NewRequestWithContext(ctx, http.MethodGet, target.String(), nil)
 	if err != nil {
 		return nil, err
 	}
+	dial := names.Dialer(new(net.Dialer).DialContext)
 	get := func(config *tls.Config) (*http.Response, error) {
-		return (&http.Transport{TLSClientConfig: config, DisableKeepAlives: true}).RoundTrip(req)
+		return (&http.Transport{DialContext: dial, TLSClientConfig: config, DisableKeepAlives: true}).RoundTrip(req)
 	}
 	if token == "" {
 		return get(nil)
@@ -144,9 +153,16 @@ func getFromClientServer(ctx context.Context, addr, path, token string) (*http.R
 
 // fetchPerformance queries one client server.
 func fetchPerformance(ctx context.Context, addr, token string) (v report.Performance, err error) {
+	target, err := clientServerURL(addr, "/performance", token)
+	if err != nil {
+		return v, err
+	}
+	names := resolver.New(nil)
+	defer names.Close()
+	names.Await(ctx, net.JoinHostPort(target.Hostname(), target.Port()))
 	ctx, cancel := context.WithTimeout(ctx, performanceWait)
 	defer cancel()
-	resp, err := getFromClientServer(ctx, addr, "/performance", token)
+	resp, err := getFromClientServer(ctx, names, target, token)
 	if err != nil {
 		return v, err
 	}

@@ -20,6 +20,7 @@ import (
 	"raftbank/internal/frontend/cli/deploy"
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/frontend/report"
+	"raftbank/internal/network/resolver"
 	"raftbank/internal/support/platform"
 )
 
@@ -178,7 +179,9 @@ type growRun struct {
 func (r *growRun) split(ctx context.Context, request deploy.SplitRequest) error {
 	a, before := r.app, r.client.Topology()
 	token, _ := a.Token() // the client was opened with it
-	sc := newScout(ctx, before, token)
+	names := resolver.New(nil)
+	defer names.Close()
+	sc := newScout(ctx, before, token, names)
 	request.Runs = sc.runs
 	s, err := request.Choose(before, r.file, r.open)
 	if err != nil {

@@ -13,6 +13,7 @@ import (
 	"raftbank/internal/core/txn"
 	"raftbank/internal/core/wire"
 	"raftbank/internal/network/keys"
+	"raftbank/internal/network/resolver"
 	"raftbank/internal/network/transport"
 )
 
@@ -26,11 +27,12 @@ type scout struct {
 }
 
 // newScout returns a scout for a bank. The token is "" for an open bank.
-func newScout(ctx context.Context, bank *shard.Topology, token string) scout {
+func newScout(ctx context.Context, bank *shard.Topology, token string, names *resolver.Resolver) scout {
 	greet := func(addr string) (wire.HelloReply, error) {
+		names.Await(ctx, addr)
 		ctx, cancel := context.WithTimeout(ctx, scoutWait)
 		defer cancel()
-		c, hello, err := transport.Dial(ctx, addr, wire.Hello{Token: token})
+		c, hello, err := transport.TCP(names).Dial(ctx, addr, wire.Hello{Token: token})
 		if err == nil {
 			err = c.Close()
 		}
