@@ -58,9 +58,6 @@ func newMemoryGuard(log io.Writer) *memoryGuard {
 func (s *Server) LimitMemory(log io.Writer) {
 	debug.SetMemoryLimit(min(debug.SetMemoryLimit(-1), collectBytes))
 	s.guard = newMemoryGuard(log)
-	s.http.ConnContext = func(ctx context.Context, c net.Conn) context.Context {
-		return context.WithValue(ctx, connKey{}, rawConn(c))
-	}
 }
 
 // usedBytes returns the runtime's memory without the pages that are free.

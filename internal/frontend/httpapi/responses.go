@@ -13,8 +13,19 @@ const otherRoute = "other"
 // statusCallerGone is counted, as in nginx, for a request that fails after its caller has hung up.
 const statusCallerGone = 499
 
+// unreadyHeader marks the failures of an unready client server. It lets a caller whose connections
+// never reach minConnAge choose another address for the next one.
+const unreadyHeader = "Raftbank-Unready"
+
+// minConnAge is how long an unready client server keeps a connection. If the whole bank is down,
+// every caller comes back, and a handshake for each retry would delay the recovery.
+const minConnAge = 5 * time.Second
+
+// acceptedKey is the context key of the time at which a request's connection was accepted.
+type acceptedKey struct{}
+
 // statusWriter remembers the status of a response. If an unready client server fails a request, it
-// also closes the connection, so that the retry can go elsewhere.
+// also says so, and closes the connection unless that is new, so that the retry can go elsewhere.
 type statusWriter struct {
 	http.ResponseWriter
 	status  int
@@ -32,9 +43,17 @@ func (w *statusWriter) WriteHeader(status int) {
 	}
 	isBatch := w.request.Pattern == "POST /v1/batches" // its failures are in a 200
 	if (status == http.StatusServiceUnavailable || isBatch) && w.ready() != nil {
-		w.Header().Set("Connection", "close") // in HTTP/2, net/http sends GOAWAY
+		w.sendAway()
 	}
 	w.ResponseWriter.WriteHeader(status)
+}
+
+func (w *statusWriter) sendAway() {
+	w.Header().Set(unreadyHeader, "true")
+	accepted, _ := w.request.Context().Value(acceptedKey{}).(time.Time) // zero without a Server
+	if time.Since(accepted) >= minConnAge {
+		w.Header().Set("Connection", "close") // in HTTP/2, net/http sends GOAWAY
+	}
 }
 
 // ServeHTTP implements http.Handler.

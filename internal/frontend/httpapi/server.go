@@ -2,11 +2,13 @@ package httpapi
 
 import (
 	"bytes"
+	"context"
 	"crypto/tls"
 	"log"
 	"net"
 	"net/http"
 	"os"
+	"time"
 )
 
 // Server serves an API on a port with net/http, within limits of time, size and connections.
@@ -33,10 +35,17 @@ func (a *API) Server(config *tls.Config) *Server {
 		MaxHeaderBytes:               maxReadHeaderBytes,
 		HTTP2:                        &http.HTTP2Config{MaxConcurrentStreams: maxStreams, MaxReadFrameSize: maxFrameBytes},
 		DisableGeneralOptionsHandler: true,
+		ConnContext:                  connContext,
 		ConnState:                    s.crowd.state,
 		ErrorLog:                     log.New(errorLogWriter{}, "", log.LstdFlags),
 	}
 	return s
+}
+
+// connContext gives requests their connection, and the time at which it was accepted.
+func connContext(ctx context.Context, c net.Conn) context.Context {
+	ctx = context.WithValue(ctx, acceptedKey{}, time.Now())
+	return context.WithValue(ctx, connKey{}, rawConn(c))
 }
 
 // Serve answers requests until Shutdown, and then returns http.ErrServerClosed.

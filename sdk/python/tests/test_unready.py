@@ -29,11 +29,15 @@ class Answer(NamedTuple):
     status: int
     connection: str = "keep-alive"
     before: Callable[[], object] = lambda: None
+    body: object = None
+    marked: bool = False  # has the header Raftbank-Unready
 
 
 OK = Answer(200)
 UNREADY = Answer(503, "close")
 CLUSTER_DOWN = Answer(503)
+PAID = {"results": [{"id": "a", "key": "A", "status": "committed"}]}
+UNPAID = {"results": [{"id": "a", "key": "A", "status": "unknown", "problem": PROBLEM}]}
 
 
 class Host:
@@ -58,12 +62,18 @@ class Host:
                 host.names.add(self.headers["Host"])
                 answer = host.answers.pop(0) if host.answers else OK
                 answer.before()
-                body = json.dumps(ACCOUNT if answer.status == 200 else PROBLEM).encode()
+                body = json.dumps(answer.body or (ACCOUNT if answer.status == 200 else PROBLEM)).encode()
                 self.send_response_only(answer.status)
                 self.send_header("Connection", answer.connection)
+                if answer.marked:
+                    self.send_header("Raftbank-Unready", "true")
                 self.send_header("Content-Length", str(len(body)))
                 self.end_headers()
                 self.wfile.write(body)
+
+            def do_POST(self) -> None:
+                self.rfile.read(int(self.headers["Content-Length"]))
+                self.do_GET()
 
         server = stack.enter_context(ThreadingHTTPServer(("127.0.0.1", 0), Handler))
         threading.Thread(target=server.serve_forever, args=[0.01]).start()
@@ -93,6 +103,35 @@ def test_unready_address_is_left_for_the_next(connect: Callable[..., Bank], host
     bank.get_account("1")
     assert host.servers == [1, 2, 3, 3]
     assert host.names == {"bank.invalid"}
+
+
+def pay_batch(bank: Bank) -> None:
+    bank.batch(transfers=[{"id": "a", "parts": [{"from": "1", "to": "2", "amount": 1}]}])
+
+
+def test_batch_leaves_an_unready_address(connect: Callable[..., Bank], host: Host) -> None:
+    host.answers = [Answer(200, "close", body=UNPAID), Answer(200, body=PAID)]
+    pay_batch(connect(URL))
+    assert host.servers == [1, 2]
+
+
+def test_batch_stays_at_a_ready_address(connect: Callable[..., Bank], host: Host) -> None:
+    # One cluster is down at first, and then a proxy closes the connection.
+    host.answers = [Answer(200, body=UNPAID), Answer(200, "close", body=PAID)]
+    bank = connect(URL)
+    pay_batch(bank)
+    bank.get_account("1")
+    assert host.servers == [1, 1, 1]
+
+
+def test_new_connection_to_an_unready_address_is_kept_but_not_repeated(host: Host) -> None:
+    host.answers = [Answer(503, marked=True), Answer(200, "close", marked=True)]
+    with Bank(URL) as bank:
+        bank.get_account("1")
+        assert host.connections[1] is host.connections[0]
+
+        bank.get_account("1")
+    assert host.servers == [1, 1, 2]
 
 
 def test_addresses_take_turns_while_all_are_unready(connect: Callable[..., Bank], host: Host) -> None:

@@ -8,8 +8,9 @@ import { promisify } from "node:util";
 import { unzip } from "node:zlib";
 import { ConnectError, Connection } from "./connection.js";
 import { messageOf, UnverifiedServerError } from "./errors.js";
+import type { BatchResult } from "./generated/types.js";
 import { JSON_TYPE, type Request } from "./request.js";
-import type { Response } from "./response.js";
+import { type Response, resultOf } from "./response.js";
 import type { Reply } from "./retry.js";
 import type { Server } from "./server.js";
 import { Slots } from "./slots.js";
@@ -102,7 +103,7 @@ export class Transport {
         outgoing.end(request.body);
       });
       const response = await Promise.race([receive(outgoing, silence), rejectOnAbort(attempt.signal)]);
-      if (socket instanceof Connection) this.#recordResponse(socket, response);
+      if (socket instanceof Connection) this.#recordResponse(socket, request, response);
       return { ...response, disconnect: () => socket?.destroy() };
     } catch (error) {
       if (error instanceof ConnectError) return { error: error.cause, sent: false };
@@ -117,14 +118,15 @@ export class Transport {
     }
   }
 
-  #recordResponse(connection: Connection, response: Response): void {
-    const unready = isUnready(response);
+  #recordResponse(connection: Connection, request: Request, response: Response): void {
+    const sentAway = sendsAway(request, response);
+    const unready = sentAway || "raftbank-unready" in response.headers;
     if (unready) connection.recordOutcome(false);
     // A late response must neither clear its address's failure nor retire the new connections.
     if (!this.#reusable.has(connection)) return;
     // Behind a load balancer, any connection may lead to the same server.
-    if (unready) this.#retireAll();
-    else connection.recordOutcome(true);
+    if (sentAway) this.#retireAll();
+    else if (!unready) connection.recordOutcome(true);
   }
 
   /** Closes the idle connections now, and those in use after their responses. */
@@ -150,11 +152,17 @@ export class Transport {
   }
 }
 
-// An unready client server closes the connection with its 503. A ready one keeps it open.
-function isUnready({ status, headers }: Response): boolean {
-  if (status !== 503) return false;
-  const options = (headers.connection ?? "").toLowerCase().split(",");
-  return options.some((option) => option.trim() === "close");
+// Only an unready client server closes the connection with a 503, which a batch has in a 200.
+function sendsAway(request: Request, response: Response): boolean {
+  const options = (response.headers.connection ?? "").toLowerCase().split(",");
+  if (!options.some((option) => option.trim() === "close")) return false;
+  if (request.operation !== "batch" || response.status !== 200) return response.status === 503;
+  try {
+    const { results } = resultOf(request, response) as BatchResult;
+    return results.some(({ problem }) => problem?.status === 503);
+  } catch {
+    return false; // the call reports an invalid response
+  }
 }
 
 function expire(attempt: AbortController, reason: string): () => void {

@@ -10,9 +10,14 @@ const ADDRESSES = ["127.0.0.1", "127.0.0.2", "127.0.0.3"];
 const ACCOUNT = { account: "1" };
 const PROBLEM = { type: "about:blank", title: "Unavailable", status: 503, code: "unavailable", applied: "unknown", retry: "same_id" };
 
-const answer = (status, connection) => (response) => {
-  response.writeHead(status, { connection }).end(JSON.stringify(status === 200 ? ACCOUNT : PROBLEM));
+const TRANSFERS = [{ id: "a", parts: [{ from: "1", to: "2", amount: 1n }] }];
+const PAID = { results: [{ id: "a", key: "A", status: "committed" }] };
+const UNPAID = { results: [{ id: "a", key: "A", status: "unknown", problem: PROBLEM }] };
+
+const answer = (status, connection, body = status === 200 ? ACCOUNT : PROBLEM) => (response) => {
+  response.writeHead(status, { connection }).end(JSON.stringify(body));
 };
+const marked = (respond) => (response) => respond(response.setHeader("Raftbank-Unready", "true"));
 const ok = answer(200, "keep-alive");
 const okAndClose = answer(200, "close");
 const unready = answer(503, "close");
@@ -50,6 +55,29 @@ for (const header of ["close", "TE, Close"]) {
     assert.deepEqual([...host.names], [`bank.invalid:${host.port}`]);
   });
 }
+
+test("a batch leaves an unready address", async (t) => {
+  const { host, bank } = await startHost(t, [answer(200, "close", UNPAID), answer(200, "keep-alive", PAID)]);
+  await bank.batch({ transfers: TRANSFERS });
+  assert.deepEqual(host.servers, [1, 2]);
+});
+
+test("a batch stays at a ready address", async (t) => {
+  // One cluster is down at first, and then a proxy closes the connection.
+  const { host, bank } = await startHost(t, [answer(200, "keep-alive", UNPAID), answer(200, "close", PAID)]);
+  await bank.batch({ transfers: TRANSFERS });
+  await bank.getAccount("1");
+  assert.deepEqual(host.servers, [1, 1, 1]);
+});
+
+test("a new connection to an unready address is kept, but not repeated", async (t) => {
+  const { host, bank } = await startHost(t, [marked(clusterDown), marked(okAndClose)]);
+  await bank.getAccount("1");
+  assert.ok(host.connections[1] === host.connections[0]);
+
+  await bank.getAccount("1");
+  assert.deepEqual(host.servers, [1, 1, 2]);
+});
 
 test("addresses take turns while all are unready", async (t) => {
   const { host, bank } = await startHost(t, [unready, unready, unready], ADDRESSES.slice(0, 2));

@@ -84,6 +84,7 @@ class Transport:
             delivery.copies += 1
             response = await self._response(connection, pool, delivery)
             reply = recognize(delivery.request, response)
+            self._record_reply(connection, pool, delivery.request, reply)
             reusable = reply.invalid is None and connection.reset()
             return reply
         finally:
@@ -101,27 +102,33 @@ class Transport:
     async def _response(self, connection: Connection, pool: Pool, delivery: Delivery) -> Response:
         addresses = self._dialer.addresses
         try:
-            response = await connection.exchange(self.server, delivery.request, delivery.deadline)
+            return await connection.exchange(self.server, delivery.request, delivery.deadline)
         except BaseException as error:  # also a cancellation, which may be the caller's own timeout
             addresses.record_failure(connection.address)
             if isinstance(error, TimeoutError) and addresses.has_several:
                 pool.close_idle()  # they probably lead to the same silent address
             raise
-        if _is_unready(response):
+
+    def _record_reply(self, connection: Connection, pool: Pool, request: Request, reply: Reply) -> None:
+        addresses = self._dialer.addresses
+        sent_away = _sends_away(request, reply)
+        unready = sent_away or "raftbank-unready" in reply.response.headers
+        if unready:
             addresses.record_failure(connection.address)
         # A late response must neither clear its address's failure nor retire the new connections.
         if pool.is_retired(connection):
-            return response
-        if _is_unready(response):
+            return
+        if sent_away:
             pool.retire_all()  # behind a load balancer, any of them may lead to the same server
-        else:
+        elif not unready:
             addresses.record_response(connection.address)
-        return response
 
 
-def _is_unready(response: Response) -> bool:
-    """An unready client server closes the connection with its 503. A ready one keeps it open."""
-    if response.status != 503:
+def _sends_away(request: Request, reply: Reply) -> bool:
+    """Only an unready client server closes the connection with a 503, which a batch has in a 200."""
+    options = reply.response.headers.get("connection", "").lower().split(",")
+    if "close" not in map(str.strip, options):
         return False
-    options = response.headers.get("connection", "").lower().split(",")
-    return "close" in map(str.strip, options)
+    if request.operation == "batch" and reply.result:
+        return any(result["problem"]["status"] == 503 for result in reply.result["results"] if "problem" in result)
+    return reply.response.status == 503

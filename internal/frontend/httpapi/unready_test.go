@@ -1,0 +1,45 @@
+package httpapi
+
+import (
+	"bufio"
+	"errors"
+	"io"
+	"net"
+	"net/http"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/stretchr/testify/require"
+)
+
+func TestUnreadyServerClosesOnlyOldConnections(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		unready := func() error { return errors.New("no leader") }
+		s := New(Options{Bank: quiet{}, Version: "test", Listen: loopback, Ready: unready}).Server(nil)
+		l := make(pipes)
+		go func() { _ = s.Serve(l) }()
+		defer s.Shutdown(t.Context())
+		near, far := net.Pipe()
+		l <- near
+		responses := bufio.NewReader(far)
+		ask := func() *http.Response {
+			_, err := io.WriteString(far, "GET /readyz HTTP/1.1\r\nHost: localhost\r\n\r\n")
+			require.NoError(t, err)
+			r, err := http.ReadResponse(responses, nil)
+			require.NoError(t, err)
+			_, err = io.Copy(io.Discard, r.Body)
+			require.NoError(t, err)
+			require.Equal(t, http.StatusServiceUnavailable, r.StatusCode)
+			require.Equal(t, "true", r.Header.Get("Raftbank-Unready"))
+			return r
+		}
+
+		// A caller that retries every second keeps its connection for five attempts.
+		for range 5 {
+			require.False(t, ask().Close)
+			<-time.After(time.Second)
+		}
+		require.True(t, ask().Close)
+	})
+}
