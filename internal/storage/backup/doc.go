@@ -12,6 +12,8 @@
 // (4 bytes), the bank (16), the shard (4) and the number of the first row (8), followed by
 // ledger.RowSize bytes for each row. Numbers are little-endian.
 //
+// Readers download the next small files while they work on one (fetch.go).
+//
 // Package prune merges files and blanks erased text, and may do so while they are being read.
 //
 // The files of a cluster that came from a split begin with its first own row. The rows before it

@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"io"
+	"iter"
 	"slices"
 )
 
@@ -24,16 +26,38 @@ func (r *Rows) Files() []File {
 	})
 }
 
+// RowReader passes all rows of one file to a callback, as Rows.Read does.
+type RowReader func(each func(raw []byte) error) error
+
+// ReadFiles yields files in order, each with a reader that can be called once, before the next file
+// is yielded.
+func ReadFiles(ctx context.Context, store Store, bank string, files []File) iter.Seq2[File, RowReader] {
+	return func(yield func(File, RowReader) bool) {
+		for f, open := range fetch(ctx, store, files) {
+			read := func(each func(raw []byte) error) error { return f.read(store, open, bank, each) }
+			if !yield(f, read) {
+				return
+			}
+		}
+	}
+}
+
 // Read passes all rows of the file to a callback, as Rows.Read does.
 func (f File) Read(ctx context.Context, store Store, bank string, each func(raw []byte) error) error {
-	content, err := store.Open(ctx, f.Name)
+	return f.read(store, func() (io.ReadCloser, error) { return store.Open(ctx, f.Name) }, bank, each)
+}
+
+func (f File) read(store Store, open opener, bank string, each func(raw []byte) error) error {
+	content, err := open()
 	if err != nil {
 		return err
 	}
 	defer func() { _ = content.Close() }() // it was only read
-	s := span{storedPath(store, f.Name), f.From, f.To}
-	return s.read(content, bank, f.Range, each)
+	return f.span(store).read(content, bank, f.Range, each)
 }
+
+// span returns the file's rows, under the name that messages use.
+func (f File) span(store Store) *span { return &span{storedPath(store, f.Name), f.From, f.To} }
 
 // FileName returns the name of the point's file.
 func (p *Point) FileName() string { return p.Name() + pointSuffix }

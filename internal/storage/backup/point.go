@@ -8,8 +8,9 @@ import (
 	"fmt"
 	"io/fs"
 	"slices"
-	"sync"
 	"time"
+
+	"golang.org/x/sync/errgroup"
 
 	"raftbank/internal/serverapi"
 )
@@ -131,34 +132,40 @@ func PointsAt(ctx context.Context, s Store, times []time.Time) ([]Point, error) 
 	return points, err
 }
 
-// pointReaders is how many points are read at once, because each takes a round trip to a remote store.
-const pointReaders = 16
-
 // readPoints reads the named points. It skips a point that a prune has removed since the listing,
 // and continues after a damaged point. Otherwise it returns the error of the first point that
 // cannot be read.
 func readPoints(ctx context.Context, store Store, names []string) ([]Point, error) {
 	points, errs := make([]Point, len(names)), make([]error, len(names))
+	readers, failed := errgroup.WithContext(ctx)
+	readers.SetLimit(Requests)
+	for i, name := range names {
+		if failed.Err() != nil {
+			errs[i] = context.Cause(failed)
+			break
+		}
+		readers.Go(func() error {
+			points[i], errs[i] = readPoint(ctx, store, name)
+			if errors.Is(errs[i], fs.ErrNotExist) || errors.As(errs[i], new(*DamagedPoint)) {
+				return nil
+			}
+			return errs[i]
+		})
+	}
+	_ = readers.Wait() // errs has the same errors, in the order of the names
+
 	missing := map[string]error{}
 	var damage error
 	damaged := 0
-	for first := 0; first < len(names); first += pointReaders {
-		var wg sync.WaitGroup
-		end := min(first+pointReaders, len(names))
-		for i := first; i < end; i++ {
-			wg.Go(func() { points[i], errs[i] = readPoint(ctx, store, names[i]) })
-		}
-		wg.Wait()
-		for i := first; i < end; i++ {
-			if errors.Is(errs[i], fs.ErrNotExist) {
-				missing[names[i]] = errs[i]
-			} else if d, ok := errors.AsType[*DamagedPoint](errs[i]); ok {
-				d.others = damaged
-				damaged++
-				damage = d
-			} else if errs[i] != nil {
-				return nil, errs[i]
-			}
+	for i, err := range errs {
+		if errors.Is(err, fs.ErrNotExist) {
+			missing[names[i]] = err
+		} else if d, ok := errors.AsType[*DamagedPoint](err); ok {
+			d.others = damaged
+			damaged++
+			damage = d
+		} else if err != nil {
+			return nil, err
 		}
 	}
 	points = slices.DeleteFunc(points, func(p Point) bool { return p.Format == 0 })

@@ -122,40 +122,56 @@ func (r *Rows) Read(ctx context.Context, p *Point, want Range, each func(raw []b
 		}
 		want.From = s.Inherited
 	}
-	for want.From < want.To {
-		s, ok := r.at(want.Shard, want.From)
-		if !ok { // the listing may have missed a merge, as ListAgain explains
-			now, err := r.ListAgain(ctx)
-			if err != nil {
-				return err
-			}
-			if _, ok := now.at(want.Shard, want.From); ok {
-				return now.Read(ctx, p, want, each)
-			}
-			return fmt.Errorf("%s lacks row %d of C%d: a file C%[3]d-*.rows is missing. Restore the file from a copy, or take a new backup", r.store, want.From, want.Shard)
-		}
-		f, err := r.store.Open(ctx, s.name)
+	var merged *Rows // a newer listing, which has a replacement for the next file
+	for f, open := range fetch(ctx, r.store, r.covering(want)) {
+		content, err := open()
 		if errors.Is(err, fs.ErrNotExist) { // a prune may have merged it since the listing
 			now, err := ListRows(ctx, r.store)
 			if err != nil {
 				return err
 			}
-			if other, ok := now.at(want.Shard, want.From); ok && other.name != s.name {
-				return now.Read(ctx, p, want, each)
+			if other, ok := now.at(want.Shard, want.From); ok && other.name != f.Name {
+				merged = now
+				break
 			}
 		}
 		if err != nil {
 			return err
 		}
-		s.name = storedPath(r.store, s.name)
-		err = s.read(f, p.Bank, want, each)
-		_ = f.Close() // it was only read
+		err = f.span(r.store).read(content, p.Bank, want, each)
+		_ = content.Close() // it was only read
 		if err != nil {
 			return err
 		}
+		want.From = f.To
+	}
+	if want.From >= want.To {
+		return nil
+	}
+	if merged != nil {
+		return merged.Read(ctx, p, want, each)
+	}
+	now, err := r.ListAgain(ctx) // the listing may have missed a merge
+	if err != nil {
+		return err
+	}
+	if _, ok := now.at(want.Shard, want.From); ok {
+		return now.Read(ctx, p, want, each)
+	}
+	return fmt.Errorf("%s lacks row %d of C%d: a file C%[3]d-*.rows is missing. Restore the file from a copy, or take a new backup", r.store, want.From, want.Shard)
+}
+
+// covering returns the files that have the wanted rows, up to the first row that none has.
+func (r *Rows) covering(want Range) (files []File) {
+	for want.From < want.To {
+		s, ok := r.at(want.Shard, want.From)
+		if !ok {
+			break
+		}
+		files = append(files, File{s.name, Range{want.Shard, s.first, s.end}})
 		want.From = s.end
 	}
-	return nil
+	return files
 }
 
 // readRows is how many rows are read at a time.

@@ -5,11 +5,9 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"raftbank/internal/storage/backup"
-	"raftbank/internal/storage/proof"
 	"raftbank/internal/storage/restore"
 )
 
@@ -75,14 +73,17 @@ func Run(ctx context.Context, store backup.Store, points []backup.Point, o Optio
 	if err := keys.announce(ctx); err != nil {
 		return result, err
 	}
-	for _, p := range o.Rule.expired(points, o.Now) {
-		if !o.DryRun {
-			if err := removePoint(ctx, store, &p, names); err != nil {
-				return result, err
-			}
-		}
+	removed := o.Rule.expired(points, o.Now)
+	if !o.DryRun {
+		removed, err = removePoints(ctx, store, removed, names)
+	}
+	for _, p := range removed {
 		keys.done[p.FileName()] = true
-		result.Kept, result.Removed = result.Kept-1, append(result.Removed, p.Name())
+		result.Kept--
+		result.Removed = append(result.Removed, p.Name())
+	}
+	if err != nil {
+		return result, err
 	}
 	all, progress := groups(w.files), o.stage("rewriting")
 	for i, g := range all {
@@ -150,26 +151,4 @@ func checkPoints(points []backup.Point, names []string) error {
 		}
 	}
 	return nil
-}
-
-// removePoint removes a backup, after any of its signed checkpoints that are among the sorted names.
-func removePoint(ctx context.Context, store backup.Store, p *backup.Point, names []string) error {
-	prefix := p.Name() + ".C"
-	for i, _ := slices.BinarySearch(names, prefix); i < len(names) && strings.HasPrefix(names[i], prefix); i++ {
-		if strings.HasSuffix(names[i], proof.Suffix) {
-			if err := remove(ctx, store, names[i]); err != nil {
-				return err
-			}
-		}
-	}
-	return remove(ctx, store, p.FileName())
-}
-
-// remove removes a file unless ctx has ended. It checks ctx itself, because a backup.Dir ignores
-// it.
-func remove(ctx context.Context, store backup.Store, name string) error {
-	if err := ctx.Err(); err != nil {
-		return err
-	}
-	return store.Remove(ctx, name)
 }

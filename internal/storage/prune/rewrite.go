@@ -52,11 +52,16 @@ func (w *rewriter) replace(ctx context.Context, g group) (err error) {
 	default:
 		err = w.merge(ctx, target, g.files)
 	}
+	if err != nil {
+		return err
+	}
+	var covered [][]string
 	for _, f := range g.files {
-		if err == nil && f != target {
-			err = remove(ctx, w.store, f.Name)
+		if f != target {
+			covered = append(covered, []string{f.Name})
 		}
 	}
+	_, err = remove(ctx, w.store, covered)
 	return err
 }
 
@@ -67,8 +72,9 @@ func (w *rewriter) merge(ctx context.Context, target backup.File, sources []back
 	if !unconfirmed {
 		return err
 	}
-	for _, f := range sources { // keep the target if a source is gone: another prune may have removed it
-		if f.Read(ctx, w.store, w.newest.Bank, func([]byte) error { return nil }) != nil {
+	// Keep the target if a source is gone: another prune may have removed it.
+	for _, rows := range backup.ReadFiles(ctx, w.store, w.newest.Bank, sources) {
+		if rows(func([]byte) error { return nil }) != nil {
 			return err
 		}
 	}

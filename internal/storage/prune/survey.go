@@ -46,8 +46,8 @@ func newSurvey(ctx context.Context, store backup.Store, rows *backup.Rows, newes
 	for _, f := range s.files {
 		of += f.To - f.From
 	}
-	for _, f := range s.files {
-		if err := s.read(ctx, store, f); err != nil {
+	for f, rows := range backup.ReadFiles(ctx, store, newest.Bank, s.files) {
+		if err := s.read(ctx, f, rows); err != nil {
 			return nil, err
 		}
 		done += f.To - f.From
@@ -56,10 +56,10 @@ func newSurvey(ctx context.Context, store backup.Store, rows *backup.Rows, newes
 	return s, nil
 }
 
-func (s *survey) read(ctx context.Context, store backup.Store, f backup.File) error {
+func (s *survey) read(ctx context.Context, f backup.File, rows backup.RowReader) error {
 	var text bitset
 	position, end := f.From, s.newest.Shard(f.Shard).Rows
-	err := f.Read(ctx, store, s.newest.Bank, func(raw []byte) error {
+	err := rows(func(raw []byte) error {
 		for row := range slices.Chunk(raw, ledger.RowSize) {
 			for _, erased := range ledger.ErasedBy(row) {
 				// Ignore an erasure that follows the newest backup. If it erases an account's old

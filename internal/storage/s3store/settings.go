@@ -140,6 +140,7 @@ func newTransport(secure bool, caBundle string) (http.RoundTripper, error) {
 			return nil, fmt.Errorf("invalid AWS_CA_BUNDLE, or ca_bundle of the AWS profile: %w", err)
 		}
 	}
+	t.MaxIdleConnsPerHost = t.MaxIdleConns // each cluster's reader has backup.Requests connections
 	t.IdleConnTimeout = stallTimeout / 2
 	t.DialContext = func(ctx context.Context, network, addr string) (net.Conn, error) {
 		c, err := (&net.Dialer{Timeout: stallTimeout / 3}).DialContext(ctx, network, addr)
