@@ -44,13 +44,12 @@ func (d Dir) Make() error {
 
 func isDraft(name string) bool { return strings.HasSuffix(name, tempSuffix) }
 
-func (d Dir) names() ([]string, error) {
-	f, err := os.Open(string(d))
-	if err != nil {
-		return nil, err
+func (d Dir) names() (names []string, err error) {
+	entries, err := platform.Contents(string(d))
+	for _, e := range entries {
+		names = append(names, e.Name())
 	}
-	defer func() { _ = f.Close() }() // it was only read
-	return f.Readdirnames(0)
+	return names, err
 }
 
 // List implements Store.

@@ -4,8 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io/fs"
-	"os"
+	"io"
 	"path/filepath"
 	"strconv"
 	"strings"
@@ -26,7 +25,7 @@ type Bank struct {
 	Skipped []error
 
 	best    map[shard.ID]*replica // the most up-to-date one of each cluster
-	locks   []*os.File
+	locks   []io.Closer
 	digests map[ledger.Digest]ledger.Digest // from old to new, for tombstones
 	commits ledger.Digest                   // see Complete
 }
@@ -105,17 +104,11 @@ func (b *Bank) lock(paths []string, t *shard.Topology) (ids []datadir.Identity, 
 			return nil, fmt.Errorf("%s was written by a later release than 0.1: specify only the directories that 0.1 wrote", path)
 		}
 		b.ID = fmt.Sprintf("%x", id.Bank)
-		f, err := os.Open(filepath.Join(path, lockName))
-		if errors.Is(err, fs.ErrNotExist) { // a copy that no server has run on
-			continue
-		}
+		lock, err := datadir.LockShared(path)
 		if err != nil {
 			return nil, err
 		}
-		b.locks = append(b.locks, f)
-		if err := lockShared(f); err != nil {
-			return nil, datadir.Explain(datadir.ErrLocked, "%s is in use by a running server (%v): stop all servers of the bank first", path, err)
-		}
+		b.locks = append(b.locks, lock)
 	}
 	return ids, nil
 }

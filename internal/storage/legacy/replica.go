@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"io/fs"
 	"os"
 	"sync"
 
@@ -52,7 +51,7 @@ func openReplica(path, scratch string, id datadir.Identity) (_ *replica, err err
 		}
 	}()
 	defer catchReadError(&err)
-	if err := os.CopyFS(scratch, withoutLock{os.DirFS(path)}); err != nil {
+	if err := datadir.Copy(path, scratch); err != nil {
 		return nil, err
 	}
 	dir, err := datadir.Open(datadir.Disk(), scratch, id)
@@ -85,23 +84,6 @@ func openReplica(path, scratch string, id datadir.Identity) (_ *replica, err err
 	}
 	return r, nil
 }
-
-// withoutLock hides the lock file from a copy: closing any descriptor of a file releases this
-// process's lock on it. It also hides lost+found, which only root may read.
-type withoutLock struct{ fs.FS }
-
-func (w withoutLock) ReadDir(name string) (kept []fs.DirEntry, err error) {
-	entries, err := fs.ReadDir(w.FS, name)
-	for _, e := range entries {
-		if e.Name() != lockName && e.Name() != "lost+found" {
-			kept = append(kept, e)
-		}
-	}
-	return kept, err
-}
-
-// lockName is the file that a running server has locked.
-const lockName = "LOCK"
 
 // catchReadError stores in *err the error of a failed read, which is raised as a panic. It must be
 // deferred.

@@ -95,7 +95,8 @@ func (in *inventory) openReplicas(paths []string, ids map[string]datadir.Identit
 		}
 	}()
 	for _, path := range paths {
-		d, err := datadir.Open(datadir.Disk(), path, ids[path])
+		m := &member{path: path}
+		err := m.openDir(ids[path])
 		if errors.Is(err, datadir.ErrDamaged) {
 			in.leaveOut(path, err)
 			continue
@@ -103,7 +104,6 @@ func (in *inventory) openReplicas(paths []string, ids map[string]datadir.Identit
 		if err != nil {
 			return nil, err
 		}
-		m := &member{path: path, dir: d}
 		m.failure = m.load(table)
 		replicas = append(replicas, m)
 	}

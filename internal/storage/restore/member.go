@@ -20,6 +20,7 @@ import (
 // A member is an open data directory, with the state that results from applying its whole log.
 type member struct {
 	path  string
+	copy  *workingCopy // nil unless path is read-only
 	dir   *datadir.Dir
 	store *store.Store
 	log   *raftlog.Log
@@ -116,7 +117,12 @@ var (
 // load opens the store and the log, and applies the log.
 func (m *member) load(table shard.Map) (err error) {
 	id := m.dir.Identity().Shard
-	defer func() { err = readError(recover(), err) }()
+	defer func() {
+		err = readError(recover(), err)
+		if m.copy != nil {
+			err = inTempDir(err)
+		}
+	}()
 	founders, ok := m.dir.Members()
 	if !ok {
 		return errNeverJoined
@@ -212,7 +218,13 @@ func (m *member) changeMembers(e *raftpb.Entry) error {
 	return nil
 }
 
-func (m *member) close() error { return errors.Join(m.unload(), m.dir.Close()) }
+func (m *member) close() error {
+	err := errors.Join(m.unload(), m.dir.Close())
+	if m.copy != nil {
+		err = errors.Join(err, m.copy.remove())
+	}
+	return err
+}
 
 // unload undoes load.
 func (m *member) unload() error {

@@ -132,7 +132,7 @@ func Unfinished(dir string) string {
 // if write succeeds. path must be empty or not exist.
 func writeStaged(path string, write func(to string) error) (err error) {
 	to := filepath.Join(path, restoring)
-	entries, err := datadir.Contents(path)
+	entries, err := platform.Contents(path)
 	isNew := errors.Is(err, os.ErrNotExist)
 	switch {
 	case err != nil && !isNew:

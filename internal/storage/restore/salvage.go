@@ -13,6 +13,7 @@ import (
 	"raftbank/internal/core/shard"
 	"raftbank/internal/serverapi"
 	"raftbank/internal/storage/backup"
+	"raftbank/internal/support/platform"
 )
 
 // SalvageOptions configure Survivors.Salvage.
@@ -27,7 +28,7 @@ type SalvageOptions struct {
 // Salvaged describes the backup that Salvage has written.
 type Salvaged struct {
 	Point backup.Point
-	Bytes int64 // written to the store, after compression
+	Bytes int64 // written to the store, after compression; also set after an error
 }
 
 // Salvage writes the surviving data as an ordinary backup, for servers that must each restore their
@@ -48,7 +49,7 @@ func (l *Survivors) Salvage(ctx context.Context, o SalvageOptions) (s Salvaged, 
 	}
 	scratch, err := os.MkdirTemp("", "raftbank-salvage-")
 	if err != nil {
-		return s, err
+		return s, platform.TempDirError(err)
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(scratch)) }()
 
@@ -57,7 +58,7 @@ func (l *Survivors) Salvage(ctx context.Context, o SalvageOptions) (s Salvaged, 
 	l.books.topology = oneServerEach(&configured)
 	r, err := l.Restore(ctx, scratch, o.Progress)
 	if err != nil {
-		return s, err
+		return s, inTempDir(err)
 	}
 	var paths []string
 	for _, server := range r.Topology.Servers() {
@@ -65,7 +66,7 @@ func (l *Survivors) Salvage(ctx context.Context, o SalvageOptions) (s Salvaged, 
 	}
 	whole, err := OpenSurvivors(paths, r.Topology)
 	if err != nil {
-		return s, err
+		return s, inTempDir(err)
 	}
 	defer func() { err = errors.Join(err, whole.Close()) }()
 
@@ -125,10 +126,11 @@ func (l *Survivors) copyRows(ctx context.Context, to backup.Store) (bytes int64,
 	for _, s := range l.books.point.Shards {
 		w := backup.NewWriter(to, l.Bank(), s.Shard, 0)
 		err := rows(s.Shard, 0, s.Rows, func(raw []byte) error { return w.Write(ctx, raw) })
-		if err := errors.Join(err, w.Close(ctx)); err != nil {
+		err = errors.Join(err, w.Close(ctx))
+		bytes += w.Bytes
+		if err != nil {
 			return bytes, err
 		}
-		bytes += w.Bytes
 	}
 	return bytes, nil
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/minio/minio-go/v7"
 
 	"raftbank/internal/storage/backup"
+	"raftbank/internal/support/platform"
 )
 
 // Store is a backup.Store whose files are the objects directly below a prefix of a bucket.
@@ -63,7 +64,7 @@ func (s *Store) Remove(ctx context.Context, name string) error {
 func (s *Store) Create(context.Context) (backup.Draft, error) {
 	f, err := os.CreateTemp("", "raftbank-upload-*")
 	if err != nil {
-		return nil, err
+		return nil, platform.TempDirError(err)
 	}
 	// Where an open file can be removed, a killed process leaves nothing behind.
 	return &draft{File: f, store: s, removed: os.Remove(f.Name()) == nil}, nil
@@ -74,6 +75,14 @@ type draft struct {
 	*os.File
 	store   *Store
 	removed bool
+}
+
+func (d *draft) Write(b []byte) (int, error) {
+	n, err := d.File.Write(b)
+	if err != nil {
+		return n, platform.TempDirError(err)
+	}
+	return n, nil
 }
 
 func (d *draft) Commit(ctx context.Context, name string) error {

@@ -24,6 +24,9 @@ func IsConnLost(err error) bool {
 // IsDiskFull reports whether a disk, or the user's quota on it, has no space left.
 func IsDiskFull(err error) bool { return is(err, syscall.ENOSPC, syscall.EDQUOT) }
 
+// IsReadOnly reports whether a write failed because the file system is mounted read-only.
+func IsReadOnly(err error) bool { return is(err, syscall.EROFS) }
+
 // IsUnreadable reports whether a disk failed to read a block.
 func IsUnreadable(err error) bool { return is(err, ErrUnreadable) }
 

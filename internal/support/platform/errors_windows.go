@@ -26,6 +26,8 @@ func equivalents(number syscall.Errno) []syscall.Errno {
 		return []syscall.Errno{windows.ERROR_DISK_FULL, windows.ERROR_HANDLE_DISK_FULL}
 	case syscall.EDQUOT:
 		return []syscall.Errno{windows.ERROR_DISK_QUOTA_EXCEEDED}
+	case syscall.EROFS:
+		return []syscall.Errno{windows.ERROR_WRITE_PROTECT}
 	case syscall.EIO:
 		return []syscall.Errno{windows.ERROR_CRC, windows.ERROR_IO_DEVICE, windows.ERROR_READ_FAULT, windows.ERROR_SECTOR_NOT_FOUND}
 	case syscall.EAGAIN:

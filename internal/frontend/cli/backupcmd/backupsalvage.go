@@ -3,6 +3,7 @@ package backupcmd
 import (
 	"context"
 	"errors"
+	"fmt"
 	"path/filepath"
 
 	"raftbank/client"
@@ -36,23 +37,27 @@ func backUpSurvivors(ctx context.Context, a *app.App, store backup.Store, paths 
 	s, err := left.Salvage(ctx, restore.SalvageOptions{To: store, Version: buildinfo.Version(), Progress: restoreProgress(a, "rebuilding")})
 	a.Progress("")
 	if err != nil {
-		return salvageError(err)
+		return salvageError(err, store, s.Bytes > 0)
 	}
 	p := &s.Point
 	taken := client.Backup{Dir: store.String(), Point: p.Name(), Time: p.Time, Bank: p.Bank, Cut: p.Cut, Rows: p.Rows(), New: p.Rows(), Bytes: s.Bytes}
 	return printBackup(a, &report.Backup{Backup: taken, ElapsedMs: a.Now().Sub(began).Milliseconds()}, nil, "")
 }
 
-func salvageError(err error) error {
-	const again = "no backup was written. Run the command again with an empty location"
+// salvageError returns the error for the user. partial says that the store may have received files.
+func salvageError(err error, store backup.Store, partial bool) error {
+	left := "no backup was written"
+	if partial {
+		left = fmt.Sprintf("the backup is incomplete: delete any files in %s before you run the command again", store)
+	}
 	if denied := accessError(err); denied != nil {
 		return denied
 	}
 	switch {
 	case errors.Is(err, context.Canceled):
-		return exit.Errorf(exit.CodeInterrupted, "interrupted before the backup was complete").Hint(again)
+		return exit.Errorf(exit.CodeInterrupted, "interrupted before the backup was complete").Hint("%s", left)
 	case errors.As(err, &restore.InputError{}):
 		return exit.Usagef("%v", err)
 	}
-	return exit.Errorf(client.CodeInternal, "%v", err).Hint(again)
+	return exit.Errorf(client.CodeInternal, "%v", err).Hint("%s", left)
 }

@@ -18,7 +18,7 @@ import (
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/frontend/report"
 	"raftbank/internal/server/daemon"
-	"raftbank/internal/storage/datadir"
+	"raftbank/internal/support/platform"
 	"raftbank/internal/text/cmdline"
 	"raftbank/internal/text/human"
 )
@@ -157,7 +157,7 @@ func Write(out string, t *shard.Topology, storage config.Storage) (v report.Init
 	err = os.Mkdir(out, 0o700)
 	isNew := err == nil
 	if errors.Is(err, fs.ErrExist) {
-		if entries, err := datadir.Contents(out); err != nil || len(entries) > 0 {
+		if entries, err := platform.Contents(out); err != nil || len(entries) > 0 {
 			return v, exit.Usagef("%s already exists: nothing was created", out).Hint("choose a new or empty directory with --out DIR")
 		}
 	} else if err != nil {
@@ -167,7 +167,7 @@ func Write(out string, t *shard.Topology, storage config.Storage) (v report.Init
 		if err == nil || errors.Is(err, daemon.ErrHasKey) { // the files are those of another init
 			return
 		}
-		entries, _ := datadir.Contents(out) // files that cannot be listed are left in place
+		entries, _ := platform.Contents(out) // files that cannot be listed are left in place
 		for _, e := range entries {
 			err = errors.Join(err, os.Remove(filepath.Join(out, e.Name())))
 		}

@@ -2,7 +2,6 @@ package runcmd
 
 import (
 	"fmt"
-	"os"
 	"path/filepath"
 	"strings"
 
@@ -10,6 +9,7 @@ import (
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/storage/legacy"
 	"raftbank/internal/storage/restore"
+	"raftbank/internal/support/platform"
 	"raftbank/internal/text/cmdline"
 )
 
@@ -24,9 +24,9 @@ func checkNewBank(a *app.App) error {
 		Hint("use an ISO 4217 code such as EUR, or define your own currency with a line such as %s = 2 under [decimals]", code)
 }
 
-// isEmptyDir reports whether a directory is missing or has no entries.
+// isEmptyDir reports whether a directory is missing or has no contents.
 func isEmptyDir(path string) bool {
-	entries, _ := os.ReadDir(path)
+	entries, _ := platform.Contents(path)
 	return len(entries) == 0
 }
 

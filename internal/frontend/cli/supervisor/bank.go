@@ -17,6 +17,7 @@ import (
 	"raftbank/client"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/frontend/cli/exit"
+	"raftbank/internal/support/platform"
 )
 
 const (
@@ -127,7 +128,7 @@ func (b *Bank) Start(ctx context.Context, c Client) error {
 	// The configuration may lack splits. Their servers ask the bank for what they need.
 	b.present = c.Topology()
 	for _, cluster := range b.present.Clusters {
-		if files, _ := os.ReadDir(b.serverDir(int(cluster.Servers[0].ID))); len(files) > 0 && b.o.Topology.Cluster(cluster.Shard) == nil {
+		if files, _ := platform.Contents(b.serverDir(int(cluster.Servers[0].ID))); len(files) > 0 && b.o.Topology.Cluster(cluster.Shard) == nil {
 			b.clusters = append(b.clusters, cluster)
 			if err := b.startCluster(cluster); err != nil {
 				return err
@@ -336,7 +337,7 @@ func (b *Bank) watch(ctx context.Context, id shard.ServerID) error {
 			return nil
 		}
 		// Servers that restart without their data would create a new, empty bank.
-		if files, _ := os.ReadDir(b.serverDir(n)); len(files) == 0 {
+		if files, _ := platform.Contents(b.serverDir(n)); len(files) == 0 {
 			return fmt.Errorf("data directory %s is missing or empty", b.serverDir(n))
 		}
 		if err := b.sup.Start(n); err != nil {

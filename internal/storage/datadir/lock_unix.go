@@ -1,6 +1,6 @@
 //go:build unix
 
-package legacy
+package datadir
 
 import (
 	"io"
