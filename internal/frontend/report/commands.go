@@ -328,11 +328,18 @@ type Backups struct {
 
 // BackupPoint is one entry of Backups.
 type BackupPoint struct {
-	Point string    `json:"point"` // its name
-	Time  time.Time `json:"time"`  // of the cut
-	Bank  string    `json:"bank"`
-	Cut   uint32    `json:"cut"`
-	Rows  uint64    `json:"rows"`
+	Point    string    `json:"point"` // its name
+	Time     time.Time `json:"time"`  // of the cut
+	Bank     string    `json:"bank"`
+	Cut      uint32    `json:"cut"`
+	Rows     uint64    `json:"rows"`
+	DataEnds []DataEnd `json:"data_ends,omitempty"` // only for a backup of surviving data
+}
+
+// DataEnd says where a cluster's surviving data ends.
+type DataEnd struct {
+	Shard int       `json:"shard"`
+	Time  time.Time `json:"time"` // of its newest row
 }
 
 // Verified is the result of verifying a backup.
@@ -365,14 +372,15 @@ type SigningKey struct {
 
 // Restored describes a bank that was restored from a backup.
 type Restored struct {
-	Point     string        `json:"point"`
-	Bank      string        `json:"bank"`                     // the new one's id
-	Closed    string        `json:"closed_through,omitempty"` // the last day of its closed periods
-	To        string        `json:"to"`
-	ElapsedMs int64         `json:"elapsed_ms"`
-	Overdue   []OverdueHold `json:"overdue_holds"`
-	Expiring  []OverdueHold `json:"expiring_holds"` // their expiry is within the bank's first 24 hours
-	Error     *client.Error `json:"error,omitempty"`
+	Point      string        `json:"point"`
+	Bank       string        `json:"bank"`                     // the new one's id
+	Closed     string        `json:"closed_through,omitempty"` // the last day of its closed periods
+	ResendFrom time.Time     `json:"resend_from,omitzero"`     // the earliest end of a cluster's surviving data
+	To         string        `json:"to"`
+	ElapsedMs  int64         `json:"elapsed_ms"`
+	Overdue    []OverdueHold `json:"overdue_holds"`
+	Expiring   []OverdueHold `json:"expiring_holds"` // their expiry is within the bank's first 24 hours
+	Error      *client.Error `json:"error,omitempty"`
 }
 
 // OverdueHold is a restore.OverdueHold.

@@ -45,6 +45,9 @@ type Shard struct {
 	Totals   []serverapi.Total `json:"totals"` // as the audit recorded them
 	// BookNs is the cluster's book time, at the cut or later. Backups by 0.2.0 lack it.
 	BookNs int64 `json:"book_time_ns,omitempty"`
+	// DataEnd is set only in a backup of surviving data, which can be much older than the point's
+	// Time. It is the time of the newest row that has survived of this cluster.
+	DataEnd time.Time `json:"data_ends_at,omitzero"`
 	// A cluster that came from a split has the first Inherited rows in common with the cluster Parent.
 	// They count in Rows, but are stored only in the parent's files.
 	Parent    int    `json:"split_from,omitempty"`
@@ -71,6 +74,17 @@ func (p *Point) Rows() (n uint64) {
 		n += p.Shards[i].Rows - p.Shards[i].Inherited
 	}
 	return n
+}
+
+// EarliestDataEnd returns the time from which a backup of surviving data may lack requests. It is
+// zero for any other backup.
+func (p *Point) EarliestDataEnd() (earliest time.Time) {
+	for _, s := range p.Shards {
+		if !s.DataEnd.IsZero() && (earliest.IsZero() || s.DataEnd.Before(earliest)) {
+			earliest = s.DataEnd
+		}
+	}
+	return earliest
 }
 
 // timeLayout formats the time in a point's file name. It has no colons, which Windows forbids.

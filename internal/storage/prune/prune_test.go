@@ -9,6 +9,7 @@ import (
 	"io/fs"
 	"maps"
 	"math/rand/v2"
+	"os"
 	"path/filepath"
 	"reflect"
 	"slices"
@@ -331,6 +332,14 @@ func TestCopyHasNamesButNoTextAndTheSameRoots(t *testing.T) {
 	b.wantProven(c.To)
 	_, err := c.Run(t.Context())
 	require.ErrorIs(t, err, ErrNotEmpty, "a second copy")
+}
+
+func TestCopyIntoANewVolume(t *testing.T) {
+	b := newBank(t)
+	volume := t.TempDir()
+	require.NoError(t, os.Mkdir(filepath.Join(volume, "lost+found"), 0o700))
+	_, err := Copy{From: b.store, To: backup.Dir(volume), Point: b.backUp()}.Run(t.Context())
+	require.NoError(t, err)
 }
 
 func TestRuleSelectsExpiredBackups(t *testing.T) {

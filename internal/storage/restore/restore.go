@@ -64,6 +64,9 @@ type Restored struct {
 	Decimals map[string]int
 	// Closed is the last day of the closed periods, such as 2026-11-30, or "" if there is none.
 	Closed string
+	// ResendFrom is the earliest time at which a cluster's surviving data ends. It is zero if the
+	// source is an ordinary backup, or has lost nothing.
+	ResendFrom time.Time
 	// Warnings lists doubtful values in the backup that the new bank has adopted.
 	Warnings []Warning
 	// Overdue are the holds that OverdueFile lists, in the order of their expiry.
@@ -85,6 +88,7 @@ func Restore(ctx context.Context, o Options) (r Restored, err error) {
 		}
 		b.chosen = o.Choices
 		r.Warnings = b.decimalsWarnings()
+		r.ResendFrom = o.Point.EarliestDataEnd()
 		if o.Topology != nil {
 			other := o.Topology.At(b.topology.Version()) // the bank may have grown since the backup
 			if err := sameBooks(b.topology, other); err != nil && b.topology.Version() > shard.FirstVersion {

@@ -71,6 +71,9 @@ func (l *Survivors) Salvage(ctx context.Context, o SalvageOptions) (s Salvaged, 
 	defer func() { err = errors.Join(err, whole.Close()) }()
 
 	s.Point = whole.point()
+	for _, old := range l.books.point.Shards { // the temporary bank's rows end at its restore
+		s.Point.Shard(old.Shard).DataEnd = old.DataEnd
+	}
 	s.Point.Raftbank = o.Version
 	s.Point.Open = l.books.point.Open
 	s.Point.Configuration = config.Format(&configured)

@@ -30,6 +30,7 @@ type grownBank struct {
 	founding, grown *shard.Topology
 	logs            map[shard.ID][]*raftpb.Entry
 	marks           map[string]int
+	now             time.Time // of the next entry
 	// voters is recorded in the directories that dir writes. If nil, there is a single voter.
 	voters []uint64
 }
@@ -39,7 +40,7 @@ func raftID(s shard.ID) uint64 { return uint64(s)<<32 | 7 }
 func (b *grownBank) log(s shard.ID, v shard.Version, c ledger.Command) ledger.ShardFact {
 	c.Version = v
 	index := uint64(len(b.logs[s]) + 1)
-	data := ledger.EncodeEntry(&ledger.Entry{TimeNs: time.Date(2026, 12, 1, 0, 0, 0, 0, time.UTC).UnixNano(), Commands: []ledger.Command{c}})
+	data := ledger.EncodeEntry(&ledger.Entry{TimeNs: b.now.UnixNano(), Commands: []ledger.Command{c}})
 	b.logs[s] = append(b.logs[s], &raftpb.Entry{Index: &index, Term: new(uint64(1)), Data: data})
 	return ledger.ShardFact{Shard: s, Fact: ledger.FactYes, SignedTerm: 1, Entry: ledger.EntryID{Index: index, Term: 1}}
 }
@@ -71,6 +72,7 @@ func pay(p testPayment) ledger.Operation {
 // first payment.
 func newGrownBank(t *testing.T, more ...ledger.Record) *grownBank {
 	b := &grownBank{t: t, founding: &shard.Topology{OpeningBalance: 10, Clusters: shard.NewClusters(2)}, logs: map[shard.ID][]*raftpb.Entry{}, marks: map[string]int{}}
+	b.now = time.Date(2026, 12, 1, 0, 0, 0, 0, time.UTC)
 	b.founding.Place("127.0.0.1")
 	plan := ledger.Plan{Number: 1, Version: 2, Split: b.founding.NextSplit(1, "127.0.0.1")}
 	b.grown, _ = b.founding.Grow(plan.Split)

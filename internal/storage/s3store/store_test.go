@@ -211,3 +211,11 @@ func TestExplicitEndpointIsNotRewritten(t *testing.T) {
 		require.Equal(t, c.host, got, "%s", c.bucket)
 	}
 }
+
+func TestAnUploadWithoutTemporarySpaceNamesTheRemedy(t *testing.T) {
+	missing := filepath.Join(t.TempDir(), "missing")
+	t.Setenv("TMPDIR", missing)
+	t.Setenv("TMP", missing) // for Windows
+	_, err := new(Store).Create(t.Context())
+	require.ErrorContains(t, err, "set TMPDIR")
+}

@@ -41,7 +41,8 @@ func NewBackupCmd(a *app.App) *cobra.Command {
 			"With --every, the command runs until Ctrl-C or SIGTERM, and retries through outages of the bank and the store.\n\n"+
 			"With --from-data, the command reads the data directories of stopped servers instead, at least one per cluster, as "+
 			"\"raftbank restore\" does after the loss of a majority. It shows what is lost, and writes the rest to an empty DIR, for "+
-			"servers that each restore their own directory. It needs temporary space for one server of every cluster.\n\n"+
+			"servers that each restore their own directory. It needs temporary space for one server of every cluster, and for a "+
+			"copy of each read-only directory.\n\n"+
 			"The files contain customer data, but no keys; --recipient encrypts them. To use a backup, run \"raftbank restore\".",
 		func(ctx context.Context, args []string) error {
 			if cmd.Flags().Changed("every") {
@@ -72,7 +73,8 @@ func NewBackupCmd(a *app.App) *cobra.Command {
 	cmd.Example = "  raftbank backup /backups/bank\n  raftbank backup s3://acme-backups/bank --every 1m\n  raftbank backup verify /backups/bank"
 	list := a.NewCommand("list DIR", "List the backups in a directory or an S3 bucket",
 		"Each backup is named after the time at which it was taken. Pass that name to --point of \"raftbank backup "+
-			"verify\" or \"raftbank restore\". No running bank is needed.",
+			"verify\" or \"raftbank restore\". A backup of surviving data is older than its name, so the list shows where each "+
+			"cluster's data ends. No running bank is needed.",
 		where.with(a, func(ctx context.Context, store backup.Store) error { return listBackups(ctx, a, store) }))
 	where.forReading(list)
 	list.Annotations = map[string]string{app.NeedsNoConfig: ""}
@@ -147,25 +149,6 @@ func pointsError(store backup.Store, err error) error {
 // earlierBackupHint returns the advice for a backup that cannot be used.
 func earlierBackupHint(dir string) string {
 	return fmt.Sprintf("try an earlier backup with --point; to list the backups, run: raftbank backup list %s", cmdline.Word(dir))
-}
-
-func listBackups(ctx context.Context, a *app.App, store backup.Store) error {
-	points, err := pointsOf(ctx, store)
-	if err != nil {
-		return err
-	}
-	v := report.Backups{Dir: store.String()}
-	for i := range points {
-		p := &points[i]
-		v.Points = append(v.Points, report.BackupPoint{Point: p.Name(), Time: p.Time, Bank: p.Bank, Cut: p.Cut, Rows: p.Rows()})
-	}
-	return a.Answer(&v, &v.Error, nil, func(w io.Writer) {
-		var rows [][]string
-		for _, p := range v.Points {
-			rows = append(rows, []string{p.Point, fmt.Sprint(p.Rows), fmt.Sprint(p.Cut), p.Bank})
-		}
-		a.Grid(w, "point #rows #cut bank", "bank", rows)
-	})
 }
 
 // restoreProgress returns a callback that shows the percentage done, at most once a second.

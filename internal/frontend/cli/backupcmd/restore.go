@@ -202,6 +202,7 @@ func makeBank(a *app.App, v report.Restored, notes newBankNotes, write func() (r
 	// file that lists them stays on that server's volume.
 	overdue := overdueList{holds: r.Overdue, dir: v.To, whole: notes.single != nil && !app.IsTerminal(a.Screen) && !app.IsTerminal(a.Err)}
 	if err == nil {
+		v.ResendFrom = r.ResendFrom
 		v.Overdue = reportHolds(r.Overdue)
 		v.Expiring = reportHolds(r.Expiring)
 	}
@@ -250,13 +251,7 @@ func makeBank(a *app.App, v report.Restored, notes newBankNotes, write func() (r
 			b.WriteString("\nThe source records an open bank, so the new one needs no token either.\n")
 		}
 		b.WriteString("Use a new directory for this bank's backups.\n")
-		if v.Point != "" {
-			b.WriteString("Repeat the requests made since the backup in their original order: opened and changed accounts, payments and erasures.\n" +
-				"Leave out those that were refused or cancelled, because this bank may pay them.\n" +
-				"Cancel their ids first if they can arrive again, as after a card clearing that timed out.\n" +
-				"Resend \"all\" and holds of up to an amount with the amounts that were first answered.\n" +
-				"A resent payment is booked on the day on which you resend it, unless it has an effective date.\n")
-		}
+		b.WriteString(resendText(&v))
 		b.WriteString(closedText(r.Closed))
 		b.WriteString(overdue.text(a.Style()))
 		b.WriteString(expiringText(r.Expiring, v.To))
@@ -265,6 +260,25 @@ func makeBank(a *app.App, v report.Restored, notes newBankNotes, write func() (r
 		}
 		_, _ = io.WriteString(w, b.String())
 	})
+}
+
+// resendText says which requests a restored bank has lost, and how to send them again.
+func resendText(v *report.Restored) string {
+	var text string
+	switch {
+	case !v.ResendFrom.IsZero():
+		text = "The surviving data of at least one cluster ends at " + dataEndText(v.ResendFrom) + ".\n" +
+			"Repeat the requests made since shortly before that time"
+	case v.Point != "":
+		text = "Repeat the requests made since the backup"
+	default:
+		return ""
+	}
+	return text + " in their original order: opened and changed accounts, payments and erasures.\n" +
+		"Leave out those that were refused or cancelled, because this bank may pay them.\n" +
+		"Cancel their ids first if they can arrive again, as after a card clearing that timed out.\n" +
+		"Resend \"all\" and holds of up to an amount with the amounts that were first answered.\n" +
+		"A resent payment is booked on the day on which you resend it, unless it has an effective date.\n"
 }
 
 // closedText says which periods of a restored bank are closed.
@@ -448,7 +462,7 @@ func printSurvivors(a *app.App, left *restore.Survivors) {
 			say("  The data of %s ends %s before that of the newest cluster. Anything it accepted after that is lost, except cross-cluster transfers", c.Shard, human.Duration(short))
 		}
 	}
-	if slices.ContainsFunc(left.Clusters, func(c restore.SurvivingCluster) bool { return len(c.Without) > 0 || c.From != 0 }) {
+	if !left.Complete() {
 		say("Anything that was stored only on the servers not included is lost.")
 	} else if len(left.Hosts) > 0 {
 		say("No server's directory is missing, so nothing is lost. Do not start the old bank again once the new one runs.")

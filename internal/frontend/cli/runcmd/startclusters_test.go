@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/internal/config"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/frontend/cli/app"
@@ -143,4 +145,10 @@ func TestInitEmpty(t *testing.T) {
 			t.Errorf("%s: %+v, %v, want an empty bank", path, got, err)
 		}
 	}
+}
+
+func TestANewVolumeForAServerIsNoBank(t *testing.T) {
+	dataDir := t.TempDir()
+	require.NoError(t, os.MkdirAll(filepath.Join(dataDir, "1", "lost+found"), 0o700))
+	require.False(t, hasData(shard.DefaultTopology(), dataDir))
 }
