@@ -175,7 +175,7 @@ var layers = map[string]layer{
 	"internal/frontend/cli/shell":      {Own: own("frontend/cli/exit", "text/safetext", "text/textenc", "text/wrap")},
 	"internal/frontend/cli/precheck":   {Own: append(own("core/shard", "frontend/report"), "client")},
 	"internal/frontend/cli/payrun":     {Own: append(own("serverapi/errcode", "bank", "core/shard", "text/workbook", "frontend/cli/output", "frontend/cli/exit", "frontend/cli/precheck", "frontend/report", "storage/legacy", "text/excerpt", "text/human", "frontend/payfile", "text/safetext", "text/spool"), "client")},
-	"internal/frontend/cli/deploy":     {Own: append(own("text/cmdline", "core/shard", "frontend/cli/exit", "frontend/report", "server/daemon", "support/platform", "config", "text/human"), "client")},
+	"internal/frontend/cli/deploy":     {Own: append(own("text/cmdline", "core/shard", "frontend/cli/exit", "frontend/report", "server/daemon", "storage/datadir", "support/platform", "config", "text/human"), "client")},
 	"internal/frontend/cli/supervisor": {Own: append(own("support/platform", "core/shard", "frontend/cli/exit"), "client")},
 	"internal/frontend/cli/scenes":     {Own: own("core/shard", "server/trace", "text/human")},
 	"internal/frontend/cli/sandbox":    {Own: append(own("storage/datadir", "support/platform", "core/wire", "server/trace", "client/clienthook", "core/ledger", "core/shard", "frontend/cli/deploy", "frontend/cli/exit", "frontend/cli/precheck", "frontend/cli/supervisor", "frontend/report", "network/transport", "config", "support/freeport", "text/human", "frontend/payfile"), "client")},

@@ -89,7 +89,8 @@ func TestABackupOutlastsItsCheckpoints(t *testing.T) {
 	})
 	require.Contains(t, s.files, stuck)
 	for name := range s.files {
-		if point, _, _ := strings.Cut(name, ".C"); strings.HasSuffix(name, proof.Suffix) {
+		point, _, _ := strings.Cut(name, ".C")
+		if strings.HasSuffix(name, proof.Suffix) {
 			require.Contains(t, s.files, point+".json")
 		}
 	}

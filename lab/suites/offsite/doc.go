@@ -5,5 +5,7 @@
 //	go test -tags offsite -v ./lab/suites/offsite -run S3/Disaster -every 1m -payers 64
 //	go test -tags offsite -v ./lab/suites/offsite -run '^$' -bench . -benchtime 1x -timeout 20m
 //
-// The server listens only on loopback, and no test uses the machine's own AWS settings.
+// BenchmarkDistantBucket has its own server, and needs no SeaweedFS.
+//
+// The servers listen only on loopback, and no test uses the machine's own AWS settings.
 package offsite

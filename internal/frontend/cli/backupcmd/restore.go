@@ -268,7 +268,7 @@ func resendText(v *report.Restored) string {
 	switch {
 	case !v.ResendFrom.IsZero():
 		text = "The surviving data of at least one cluster ends at " + dataEndText(v.ResendFrom) + ".\n" +
-			"Repeat the requests made since shortly before that time"
+			"Repeat the requests made since shortly before that time,"
 	case v.Point != "":
 		text = "Repeat the requests made since the backup"
 	default:
