@@ -265,6 +265,20 @@ tests:
               summary: "The token of the client server at a:9110 expires in less than 14 days, or has expired. Run raftbank token create and overwrite its token file; no restart is needed. Renew the tokens of applications and backups too."
       - {eval_time: 125m, alertname: RaftbankTokenExpires}
 
+  - name: a certificate that expires in 14 days and one hour, and is renewed two hours from now
+    interval: 1m
+    input_series:
+      - {series: 'raftbank_client_certificate_expiry_timestamp_seconds{instance="a:9110"}', values: "1213200x120 7776000x60"}
+    alert_rule_test:
+      - {eval_time: 1h, alertname: RaftbankCertificateExpires}
+      - eval_time: 70m
+        alertname: RaftbankCertificateExpires
+        exp_alerts:
+          - exp_labels: {severity: ticket, instance: "a:9110"}
+            exp_annotations:
+              summary: "The certificate of the client server at a:9110 expires in less than 14 days, or has expired. Overwrite the files of --tls-cert and --tls-key; no restart is needed."
+      - {eval_time: 125m, alertname: RaftbankCertificateExpires}
+
   - name: an endpoint that fails for half an hour
     interval: 1m
     input_series:

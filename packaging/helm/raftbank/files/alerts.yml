@@ -247,6 +247,13 @@ groups:
         annotations:
           summary: "The token of the client server at {{ $labels.instance }} expires in less than 14 days, or has expired. Run raftbank token create and overwrite its token file; no restart is needed. Renew the tokens of applications and backups too."
 
+      - alert: RaftbankCertificateExpires
+        expr: raftbank_client_certificate_expiry_timestamp_seconds - time() < 14 * 86400
+        for: 5m
+        labels: {severity: ticket}
+        annotations:
+          summary: "The certificate of the client server at {{ $labels.instance }} expires in less than 14 days, or has expired. Overwrite the files of --tls-cert and --tls-key; no restart is needed."
+
       - alert: RaftbankWebhookLag
         expr: raftbank_webhook_lag_seconds > 600
         for: 5m
