@@ -48,7 +48,7 @@ var jsonOutputs = []jsonOutput{
 	{"start --temporary", cliDir + "/runcmd.temporaryReport", ""},
 	{"init", "report.Init", ""},
 	{"config", "report.Config", ""},
-	{"token create", "report.Token", "With `--save-to`, nothing is printed."},
+	{"token create", "report.Token", "With `--save-to`, nothing is printed. Neither does `token renew` print anything."},
 	{"token list, revoke", "report.Tokens", "A token that was created elsewhere and is revoked by its id has only `id` and `state`. " +
 		"`revoke --all` lists the tokens that this machine knows."},
 	{"key change", "report.KeyChange", ""},

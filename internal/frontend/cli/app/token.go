@@ -48,12 +48,12 @@ func (a *App) ReadToken() (string, error) {
 	return ReadTokenFile(a.TokenFile)
 }
 
-// tokenFileMaxBytes leaves ample space for white space around a token.
-const tokenFileMaxBytes = 64 << 10
+// TokenFileMaxBytes leaves ample space for white space around a token.
+const TokenFileMaxBytes = 64 << 10
 
 // ReadTokenFile returns the token in the file of --token-file.
 func ReadTokenFile(path string) (string, error) {
-	text, err := textenc.ReadFile(path, tokenFileMaxBytes)
+	text, err := textenc.ReadFile(path, TokenFileMaxBytes)
 	if err != nil {
 		return "", exit.Usagef("--token-file: %v", err)
 	}

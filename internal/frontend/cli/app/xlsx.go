@@ -14,7 +14,7 @@ import (
 )
 
 // withoutTable lists the commands that print no table, and so cannot write a workbook.
-var withoutTable = []string{"abandon", "client", "config", "demo", "init", "key change", "replace", "server", "start", "token create", "token revoke", "version", "webhook"}
+var withoutTable = []string{"abandon", "client", "config", "demo", "init", "key change", "replace", "server", "start", "token create", "token renew", "token revoke", "version", "webhook"}
 
 // paying lists the commands whose exit code reports what became of the money, even if their output
 // cannot be written.

@@ -111,7 +111,7 @@ func NewTokenCmd(a *app.App) *cobra.Command {
 	listFile = a.KeyFileFlag(list.Flags())
 	addTokenListFlag(list.Flags(), &tokenList)
 
-	g := app.Group("token", "Create, list and revoke access tokens", create, list, newRevokeCmd(a))
+	g := app.Group("token", "Create, list, renew and revoke access tokens", create, list, newRenewCmd(a), newRevokeCmd(a))
 	g.Annotations[app.NeedsNoConfig] = ""
 	for _, c := range []*cobra.Command{create, list} {
 		c.Annotations = map[string]string{app.NeedsNoConfig: ""}

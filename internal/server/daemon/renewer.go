@@ -1,0 +1,95 @@
+package daemon
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"time"
+
+	"raftbank/internal/core/shard"
+	"raftbank/internal/core/txn"
+	"raftbank/internal/network/keys"
+	"raftbank/internal/storage/datadir"
+)
+
+// ErrNotAccepted means that a token was not renewed because the bank refuses it.
+var ErrNotAccepted = errors.New("the bank does not accept this token")
+
+// A Renewer signs successors of the tokens that the bank accepts. It asks the bank once, so it is
+// for immediate use.
+//
+// A successor has its own id, and revoking an id ends only that token. Revoking a name ends the
+// successors too, even if it happens during a renewal: a successor begins before the bank was asked,
+// and so before the cutoff of any revocation that the answers lack. This machine's clock cannot
+// defeat that, because servers refuse a clock that is further ahead than a cutoff.
+type Renewer struct {
+	ring    *txn.KeyRing
+	list    string    // path of the token list
+	askedAt time.Time // before the first leader was asked
+	leaders leaderHellos
+}
+
+// NewRenewer asks the leaders of all clusters which tokens they accept, and waits for them until ctx
+// ends. list is as in TokenOptions.
+//
+// Errors: ErrNoLeader, and datadir's ErrKeyFile, ErrNoKey and ErrKeyLost.
+func NewRenewer(ctx context.Context, keyFile, list string, t *shard.Topology) (*Renewer, error) {
+	ring, err := datadir.KeyFile(datadir.Disk(), keyFile, "")
+	if err != nil {
+		return nil, err
+	}
+	if ring.Open {
+		return nil, fmt.Errorf("%w: %s is the key of an open bank, which does not use tokens", datadir.ErrKeyFile, keyFile)
+	}
+	if list != "" { // a mistyped name must not damage another file
+		if _, err := Tokens(keyFile, list); err != nil {
+			return nil, err
+		}
+	}
+	r := &Renewer{ring: ring, list: tokenList(keyFile, list), askedAt: time.Now().UTC().Truncate(time.Second)}
+	own, err := ShortToken(keyFile, "token-renew", keys.Read)
+	if err != nil {
+		return nil, err
+	}
+	if r.leaders, err = askLeaders(ctx, t, own); err != nil {
+		return nil, err
+	}
+	return r, nil
+}
+
+// RenewalTime returns when a token is due for renewal, which is after half of its lifetime. Earlier
+// renewals would leave many valid tokens, each of which takes an entry in the list of revocations.
+func RenewalTime(t keys.Token) time.Time { return t.From.Add(t.Until.Sub(t.From) / 2) }
+
+// Renew returns a token that differs from the given one only in its id and its start, and records it
+// in the token list. If the given token is not due, it returns no text, and that token's contents.
+//
+// Errors: ErrNotAccepted, ErrUnlisted, and others for a token that must not be renewed here.
+func (r *Renewer) Renew(token string) (text string, t keys.Token, err error) {
+	old, err := r.leaders.check(token, time.Now())
+	if err != nil {
+		return "", t, fmt.Errorf("%w: %w", ErrNotAccepted, err)
+	}
+	lifetime := old.Until.Sub(old.From)
+	signer := r.ring.Keys[0].ID
+	switch {
+	case lifetime <= keys.CommandAge: // revoking its name would not end the renewals
+		return "", t, fmt.Errorf("a token that is valid for only %v cannot be renewed", lifetime)
+	case old.SignedBy > signer: // its successor would end with the key change
+		return "", t, errors.New("the token was signed with a newer key than this machine signs with: copy the newest bank.key here")
+	case r.askedAt.Before(RenewalTime(*old)):
+		return "", *old, nil
+	}
+	t = *old
+	t.ID = rand.Text()
+	t.From = r.askedAt
+	t.Until = t.From.Add(lifetime)
+	if text, err = keys.New(r.ring).Sign(t); err != nil {
+		return "", t, err
+	}
+	if err := note(r.list, TokenNote{Token: t, Key: signer}); err != nil {
+		return "", t, err
+	}
+	return text, t, nil
+}
