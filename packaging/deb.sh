@@ -30,7 +30,7 @@ fi
 version=$("$raftbank" --version | cut -d ' ' -f 2)
 
 mkdir -p "$root/etc/raftbank"
-install -D -m 644 -t "$root/usr/lib/systemd/system" internal/frontend/cli/deploy/systemd/*.service
+install -D -m 644 -t "$root/usr/lib/systemd/system" internal/frontend/cli/deploy/systemd/*
 install -D -m 644 packaging/deb/needrestart.conf "$root/etc/needrestart/conf.d/raftbank.conf"
 mkdir -p "$share/bash-completion/completions" "$share/zsh/vendor-completions" "$share/fish/vendor_completions.d" "$share/man/man1"
 "$raftbank" completion bash >"$share/bash-completion/completions/raftbank"

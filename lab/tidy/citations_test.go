@@ -28,7 +28,7 @@ var (
 // citingExtensions are the extensions of the files besides Go and Markdown whose citations are
 // checked: alerts, the chart, the SDKs, the console, models, scripts and the files of the Debian
 // package.
-var citingExtensions = []string{"", ".html", ".js", ".json", ".mjs", ".pml", ".py", ".service", ".sh", ".toml", ".tpl", ".ts", ".txt", ".yaml", ".yml"}
+var citingExtensions = []string{"", ".html", ".js", ".json", ".mjs", ".pml", ".py", ".service", ".sh", ".timer", ".toml", ".tpl", ".ts", ".txt", ".yaml", ".yml"}
 
 // citations checks the pages and sections that the comments and messages of a file name.
 func (t *tree) citations(name, text string, documents map[string]string) {

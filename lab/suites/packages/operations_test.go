@@ -131,6 +131,13 @@ var occasions = map[string]occasion{
 		},
 	},
 	"Verify the backups in the bucket": {says: "totals match the audit", after: func(s *site, _ string) { s.want(late, "COMMITTED") }},
+	"Prune every day": {
+		before: func(s *site) { s.run("cp backup.env prune.env") },
+		after: func(s *site, _ string) {
+			s.machines["c.example"].want("systemctl is-active raftbank-prune.timer")
+			s.machines["a.example"].want("systemctl is-active raftbank-renew.timer; systemctl start --wait raftbank-renew")
+		},
+	},
 	"Upgrade one machine at a time": {
 		before: func(s *site) {
 			s.giveNext()
@@ -227,6 +234,13 @@ var occasions = map[string]occasion{
 			s.machines["d.example"].want("systemctl stop raftbank@4")
 			s.want("raftbank transfer 900 107 1 --config rescued/bank.toml", "COMMITTED") // a file without the split
 			s.want("raftbank audit", "C2", "none lost, none added")
+
+			// A renewal needs the revocations of the new cluster too.
+			const renew = "raftbank token renew admin.token --config rescued/bank.toml"
+			s.machines["e.example"].want("systemctl stop raftbank@5")
+			s.operator.want("cd; until ! "+renew+"; do sleep 0.2; done", "C2: no leader has answered")
+			s.machines["e.example"].want("systemctl start raftbank@5")
+			s.want(renew, "is not due")
 		},
 	},
 	"Give each busy shop a sales account": {

@@ -162,7 +162,8 @@ func TestDebianPackage(t *testing.T) {
 	m.want("raftlab version", "raftlab "+version)
 	m.want("PATH=/nowhere /usr/bin/raftbank sim --seed 1 --seeds 1") // forwarded to the raftlab beside it
 	m.want("systemctl list-units --all 'raftbank*'", "0 loaded units")
-	m.want("systemd-analyze verify raftbank@1.service raftbank-client.service raftbank-webhook.service raftbank-backup.service")
+	m.want("systemd-analyze verify raftbank@1.service raftbank-client.service raftbank-webhook.service raftbank-backup.service " +
+		"raftbank-renew.service raftbank-renew.timer raftbank-prune.service raftbank-prune.timer")
 	m.want("gzip -dc /usr/share/man/man1/raftbank.1.gz | grep -e ^.SH -e '^raftbank server'", "raftbank server ID [PORT]", ".SH USAGE")
 	// The documentation keeps its folders, so that its relative links work.
 	m.want("cd /usr/share/doc/raftbank/operate; ls deploy.md ../README.md ../guide/accounts.md ../reference/commands.md " +
@@ -209,7 +210,9 @@ func TestDebianPackage(t *testing.T) {
 	m.want(transfer + "second")
 
 	// Without the package nothing runs, and the bank's data and key are there.
+	m.want("systemctl enable --now raftbank-renew.timer raftbank-prune.timer")
 	m.want("dpkg --no-triggers --remove raftbank")
+	m.want("! systemctl is-active raftbank-renew.timer raftbank-prune.timer")
 	m.want("! grep -qs raftbank /proc/[0-9]*/comm && ! command -v raftbank")
 	m.want("dpkg --no-triggers --purge raftbank", "/etc/raftbank was kept", "/var/lib/raftbank was kept")
 	const left = "/etc/raftbank\n/var/lib/raftbank"

@@ -25,7 +25,7 @@ import (
 
 // units are the systemd units. They expect bank.toml and bank.key in /etc/raftbank.
 //
-//go:embed systemd/*.service
+//go:embed systemd/*.service systemd/*.timer
 var units embed.FS
 
 // Machine is a host that runs servers of a bank.
