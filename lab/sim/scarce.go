@@ -7,8 +7,9 @@ import "slices"
 // cluster refuse new transfers (docs/operate/capacity.md).
 //
 // The fault "scarce" provokes both refusals, while the usual checkers watch the outcomes. It gives
-// servers a small memory limit, and sometimes reports that only 1% of a disk is free; writes to
-// that disk still succeed. The fault happens only if Options.Faults names it.
+// servers a small memory limit, and sometimes reports that only 1% of a disk is free, or 4%,
+// which still admits captures and releases. Writes to that disk succeed. The fault happens only if
+// Options.Faults names it.
 
 // scarceIntervalUs is the time between draws of whether a disk is nearly full.
 const scarceIntervalUs = 3 * second
@@ -44,8 +45,12 @@ func (s *server) measureDisk() {
 	free := uint64(size / 2)
 	// This seed gives the same draw for one server throughout an interval.
 	intervalSeed := s.w.o.Seed<<24 ^ uint64(s.w.now/scarceIntervalUs)<<8 ^ uint64(s.id)
-	if !s.w.faultsStopped && newRandom(intervalSeed, "disk").chance(0.3) {
+	rng := newRandom(intervalSeed, "disk")
+	if !s.w.faultsStopped && rng.chance(0.3) {
 		free = size / 100
+		if rng.chance(0.5) {
+			free = size / 25
+		}
 		if !s.machine.Group.DiskNearlyFull() {
 			s.w.countFault(faultScarce)
 		}

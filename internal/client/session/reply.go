@@ -69,7 +69,7 @@ func (e *Engine) onReply(s *route.Server, reply *wire.Reply) {
 
 // onAnswers passes the results in a reply to the items that they answer.
 func (e *Engine) onAnswers(r *request, reply *wire.Reply) {
-	votes := voteFinder{blocks: reply.Blocks, commitNs: reply.CommitNs(), awaited: reply.Awaited()}
+	votes := voteFinder{blocks: reply.Blocks, commitNs: reply.CommitNs(), awaited: reply.Awaited(), diskFull: reply.Text}
 	switch r.kind {
 	case itemTransfer:
 		e.onRuns(r, reply.Committed, ledger.Committed, &votes)
@@ -157,15 +157,24 @@ func (e *Engine) onVote(r *request, it *item, res *wire.Result, votes *voteFinde
 	case dropped && e.cluster(votes.awaited) != nil:
 		e.awaitFunds(it, e.awaitedCluster(votes.awaited))
 	case dropped && !t.coord.MayBeApplied() && e.now+deferTicks >= t.op.startTick+e.o.DeadlineTicks:
+		cause, detail := explainDrop(from, votes.diskFull)
 		e.endTransfer(t, &Result{
-			Decision: txn.DecidedUnavailable, Operation: t.coord.Operation(), Cross: t.coord.Cross(), Shard: from, Cause: route.CauseOther,
-			Detail: fmt.Sprintf("%s cannot tell whether the funds are sufficient: another cluster has not reported the outcome of pending transfers on the account", from),
+			Decision: txn.DecidedUnavailable, Operation: t.coord.Operation(), Cross: t.coord.Cross(), Shard: from, Cause: cause, Detail: detail,
 		})
 	case t.coord.Cross() && a.Vote == nil || res.State == ledger.None && res.Code != ledger.ResultConflict:
 		e.retryLater(it, route.ElectionTicks) // the shard did not vote
 	default:
 		it.closed = true
 	}
+}
+
+// explainDrop says why a shard has dropped a transfer. A full disk has the same cause as when it
+// makes the shard refuse a whole request.
+func explainDrop(from shard.ID, diskFull string) (route.Cause, string) {
+	if diskFull != "" {
+		return route.CauseOverloaded, fmt.Sprintf("%s is unavailable: %s", from, diskFull)
+	}
+	return route.CauseOther, fmt.Sprintf("%s cannot tell whether the funds are sufficient: another cluster has not reported the outcome of pending transfers on the account", from)
 }
 
 // awaitFunds handles a transfer whose funds depend on an outcome from a silent cluster. Its own shard

@@ -19,6 +19,7 @@ type voteFinder struct {
 	// commitNs is the reply's commit time, for transfers of one shard, which have no votes.
 	commitNs int64
 	awaited  shard.ID // see wire.Reply.Awaited
+	diskFull string   // the reply's text: why it has dropped items, if that is a full disk
 }
 
 func (f *voteFinder) find(s shard.ID, id ledger.TransferID, d ledger.Digest) (*txn.Vote, *txn.Block) {

@@ -3,6 +3,7 @@ package ledger
 import (
 	"crypto/sha256"
 	"encoding/binary"
+	"slices"
 
 	"raftbank/internal/core/shard"
 )
@@ -215,6 +216,15 @@ func (o Operation) EndsHold() bool { return o[0].kind() == KindRelease || o[0].k
 
 // ChangesHold reports whether the operation ends or extends a hold. Both reuse the hold's id.
 func (o Operation) ChangesHold() bool { return o.EndsHold() || o[0].kind() == KindExtend }
+
+// CapturesOrReleases reports whether the operation takes money out of a hold: it is a capture, forced
+// or not and with any further parts, a release, or a decrease.
+func (o Operation) CapturesOrReleases() bool {
+	return slices.ContainsFunc(o, func(r Record) bool {
+		k := r.kind()
+		return k == KindCapture || k == KindHoldLink || k == KindRelease || k == KindDecrease
+	})
+}
 
 // Digest returns the SHA-256 hash of the operation's records. It excludes text, so that text can be
 // erased.

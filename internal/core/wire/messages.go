@@ -497,9 +497,9 @@ type Reply struct {
 	Request   uint64
 	Status    Status
 	Leader    shard.ServerID // with StatusNotLeader: the leader, or 0 if unknown
-	Text      string
-	Committed []Run // for a TransferRequest: ascending, disjoint and not empty
-	Voted     []Run // for a PrepareRequest, in the same form: the items that are prepared
+	Text      string         // with StatusOK for transfers: why items were dropped, if that is a full disk
+	Committed []Run          // for a TransferRequest: ascending, disjoint and not empty
+	Voted     []Run          // for a PrepareRequest, in the same form: the items that are prepared
 	Results   []Result
 	Blocks    []txn.Block // certificates for PREPARE and INQUIRE, in the order of the items
 	Balances  []Balance

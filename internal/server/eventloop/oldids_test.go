@@ -139,6 +139,32 @@ func TestWaitingItemIsAdmittedAgain(t *testing.T) {
 	})
 }
 
+func TestWaitingCaptureIsAdmittedOnFullDisks(t *testing.T) {
+	s := newColdSite(t)
+	for _, n := range s.nodes {
+		n.group().SetDisk(3<<29, 1<<40)
+	}
+	s.tick(5)
+
+	// The capture waits behind an old payment of its payer. The refund before it is in another group,
+	// and the last payment does not wait.
+	hold, _ := s.lead.state().Hold(coldID(coldHold, 1))
+	capture := ledger.Transfer{ID: coldID(newPayment, 5), Kind: ledger.KindCapture, Debit: 5, Credit: 6, Amount: ledger.Units(1), UserData: hold.Row + 1}
+	old := ledger.Transfer{ID: coldID(coldCapture, 0), Debit: 5, Credit: 6, Amount: ledger.Units(1)}
+	refund, payment := refundNumber(coldItems), paymentBetween(200, 201, 1)
+	batch := []ledger.Operation{refund}
+	for n := range coldItems {
+		batch = append(batch, coldOperation(coldPayment, n))
+	}
+	s.request(transfers(append(batch, ledger.Operation{old.Record()}, ledger.Operation{capture.Record()}, payment)...))
+	s.tick(5)
+
+	require.Equal(t, ledger.Committed, s.stateOf(capture.ID))
+	require.Equal(t, ledger.None, s.stateOf(refund.ID()))
+	require.Equal(t, ledger.None, s.stateOf(payment.ID()))
+	require.Equal(t, wire.StatusOK, s.reply.Status)
+}
+
 func TestWaitingItemEndsWithTheLeadership(t *testing.T) {
 	s := newColdSite(t)
 	refund := refundNumber(coldItems)

@@ -48,10 +48,11 @@ type admission struct {
 	digests []ledger.Digest
 	waiters []waiter
 	grows   growth
+	disk    diskAdmission
 }
 
 func (r *Replica) newAdmission(request transferRequest) admission {
-	return admission{transferRequest: request, r: r, damaged: r.damaged()}
+	return admission{transferRequest: request, r: r, damaged: r.damaged(), disk: r.newDiskAdmission()}
 }
 
 // add answers an item if it needs no log entry or cannot have one yet, and collects it otherwise.
@@ -62,6 +63,9 @@ func (a *admission) add(it transferItem) {
 		return
 	}
 	if a.damaged && r.delayItem(w, func() { r.state.PrereadOperation(op) }) {
+		return
+	}
+	if !a.disk.admit(it.number, op) {
 		return
 	}
 	if !a.grows.admitOperation(r, op) {

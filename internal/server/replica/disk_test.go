@@ -1,6 +1,7 @@
 package replica
 
 import (
+	"slices"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -69,6 +70,135 @@ func TestFullDisksRefuseOnlyNewWork(t *testing.T) {
 	b.setFreeSpace(gib, one)
 	b.tick(3 * 40) // until the server's report of a full disk expires
 	takes(5, "when a majority has room again", true)
+	b.wantConsistent()
+}
+
+// The free space on a disk of 10 GiB, whose reserve is 512 MiB.
+const (
+	halfOfReserve = 256 << 20
+	belowHalf     = halfOfReserve - 1
+)
+
+// newBankWithHold returns a bank in which account 3 holds 9 for a payee, under the id 1. ofHold makes
+// a record of amount 1 that names this hold.
+func newBankWithHold(t *testing.T, payee shard.Account) (b *bank, ofHold func(n byte, kind ledger.Kind) ledger.Record) {
+	b = newBank(t).boot()
+	hold := ledger.Transfer{ID: id(1), Kind: ledger.KindHold, Debit: 3, Credit: payee, Amount: ledger.Units(9), UserData: ledger.MaxHoldEnd}
+	row := b.transfer(hold.Record()).Results[0].Row
+	return b, func(n byte, kind ledger.Kind) ledger.Record {
+		return ledger.Transfer{ID: id(n), Kind: kind, Debit: 3, Credit: payee, Amount: ledger.Units(1), UserData: row + 1}.Record()
+	}
+}
+
+func TestHalfOfTheReserveIsForCapturesAndReleases(t *testing.T) {
+	b, ofHold := newBankWithHold(t, 4)
+	forced := ledger.Operation{transfer{id: 4, from: 3, to: 4, amount: 1}.record()}
+	forced.SetTerms(ledger.Terms{Force: true})
+	fee := transfer{id: 3, from: 4, to: 5, amount: 1}.record()
+	other := ledger.Transfer{ID: id(8), Kind: ledger.KindHold, Debit: 6, Credit: 4, Amount: ledger.Units(1), UserData: ledger.MaxHoldEnd}
+	cases := []struct {
+		name     string
+		op       ledger.Operation
+		admitted bool
+	}{
+		{"a payment", ledger.Operation{transfer{id: 9, from: 1, to: 2, amount: 1}.record()}, false},
+		{"a forced payment", forced, false},
+		{"a hold", ledger.Operation{other.Record()}, false},
+		{"an increase", ledger.Operation{ofHold(7, ledger.KindIncrease)}, false},
+		{"a capture", ledger.Operation{ofHold(2, ledger.KindCapture)}, true},
+		{"a capture with a fee", ledger.Link(ofHold(3, ledger.KindCapture), fee).WithText("text"), true},
+		{"a forced capture", slices.Clone(forced).WithHoldLink(ledger.HoldLink{Hold: id(1)}), true},
+		{"a decrease", ledger.Operation{ofHold(5, ledger.KindDecrease)}, true},
+		{"a release", ledger.Operation{ofHold(1, ledger.KindRelease)}, true},
+	}
+
+	b.setFreeSpace(belowHalf, 1, 2, 3)
+	for _, c := range cases {
+		require.Equal(t, wire.StatusBusy, b.ask(b.leader(1), transferOf(c.op...)).Status, c.name)
+	}
+
+	b.setFreeSpace(halfOfReserve, 1, 2, 3)
+	for _, c := range cases {
+		reply := b.ask(b.leader(1), transferOf(c.op...))
+		if c.admitted {
+			require.Equal(t, "committed", resultText(reply), c.name)
+		} else {
+			require.Equal(t, wire.StatusBusy, reply.Status, c.name)
+		}
+	}
+	b.wantBalances(map[shard.Account]string{3: "7", 4: "12", 5: "11"})
+	b.wantConsistent()
+}
+
+func TestCapturesNeedAMajorityWithHalfOfItsReserve(t *testing.T) {
+	b, ofHold := newBankWithHold(t, 4)
+	lead := b.leader(1)
+	one, other := lead%3+1, (lead+1)%3+1
+	capture := func(n byte) wire.Status { return b.transfer(ofHold(n, ledger.KindCapture)).Status }
+	b.setFreeSpace(halfOfReserve, 1, 2, 3)
+
+	b.setFreeSpace(belowHalf, one)
+	require.Equal(t, wire.StatusOK, capture(2), "one follower is below half")
+
+	b.setFreeSpace(belowHalf, other)
+	require.Equal(t, wire.StatusBusy, capture(3), "both followers are below half")
+
+	b.setFreeSpace(halfOfReserve, other)
+	require.Equal(t, wire.StatusOK, capture(3), "one has recovered")
+
+	// The warning of an old server does not say how much is left.
+	b.replicas[lead].StepPeer(other, &wire.Reply{Status: wire.StatusBusy, Text: "free some space"})
+	require.Equal(t, wire.StatusBusy, capture(4), "the majority needs an old server")
+}
+
+// dropped is the result of an item that is not in the log, beside others that are.
+func dropped(item uint32) wire.Result {
+	return wire.Result{Item: item, Code: ledger.ResultDefer, Reason: ledger.ReasonTimedOut}
+}
+
+func TestFullDisksTakeOnlyTheCapturesOfABatch(t *testing.T) {
+	b, ofHold := newBankWithHold(t, 4)
+	b.setFreeSpace(halfOfReserve, 1, 2, 3)
+	payment := func(n byte) ledger.Record { return transfer{id: n, from: 1, to: 2, amount: 1}.record() }
+
+	n := b.call(b.leader(1), transferOf(payment(2), ofHold(3, ledger.KindCapture), payment(4), ofHold(5, ledger.KindCapture)))
+	b.settle()
+
+	// No reply has a status, which would deny that the captures are in the log.
+	require.Len(t, b.replies[n], 2)
+	refusals, commits := b.replies[n][0], b.replies[n][1]
+	require.Equal(t, wire.StatusOK, refusals.Status)
+	require.Equal(t, []wire.Result{dropped(0), dropped(2)}, refusals.Results)
+	require.Contains(t, refusals.Text, "free on its disk")
+	require.Equal(t, []wire.Run{{First: 1, Count: 1}, {First: 3, Count: 1}}, commits.Committed)
+	b.tick(2) // until the followers have applied the entry
+	b.wantBalances(map[shard.Account]string{1: "10", 2: "10", 3: "8", 4: "12"})
+
+	// The ids of the payments are still unused.
+	b.setFreeSpace(gib, 1, 2, 3)
+	b.tick(3 * 40) // until the warnings expire
+	wantResult(t, b.ask(b.leader(1), transferOf(payment(2), payment(4))), "committed committed")
+}
+
+func TestEveryParticipantAdmitsACapture(t *testing.T) {
+	b, ofHold := newBankWithHold(t, 1003)
+	b.setFreeSpace(halfOfReserve, 1, 2, 3, 4, 5, 6)
+	payment := transfer{id: 2, from: 1, to: 1001, amount: 1}.record()
+	capture := ofHold(3, ledger.KindCapture)
+
+	// C2 knows nothing of the hold.
+	for _, s := range []shard.ID{1, 2} {
+		n := b.call(b.leader(s), &wire.PrepareRequest{
+			Records: []ledger.Record{payment, capture}, Digests: []ledger.Digest{ledger.DigestOf(payment), ledger.DigestOf(capture)},
+		})
+		b.settle()
+		require.Len(t, b.replies[n], 2, s)
+		require.Equal(t, []wire.Result{dropped(0)}, b.replies[n][0].Results, s)
+		require.Equal(t, []wire.Run{{First: 1, Count: 1}}, b.replies[n][1].Voted, s)
+	}
+
+	b.tick(200) // recovery finishes it
+	b.wantBalances(map[shard.Account]string{1: "10", 1001: "10", 3: "9", 1003: "11"})
 	b.wantConsistent()
 }
 

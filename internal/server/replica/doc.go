@@ -69,5 +69,6 @@
 //   - Answering the retries of a long read with one job: scanOnce in scans.go.
 //   - Delaying a request that needs a damaged block: answerOrDelay in damage.go.
 //   - Detecting lost data between clusters: checkWitness in greet.go.
+//   - Admitting only captures and releases when disks are nearly full: admit in diskspace.go.
 //   - Refusing new accounts and holds when memory is short: admitChange in memory.go.
 package replica

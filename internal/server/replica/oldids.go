@@ -102,9 +102,7 @@ func (r *Replica) acceptWithOld(request transferRequest, cmd *ledger.Command, ag
 		}
 	}
 	later.proposed = len(now.waiters) > 0
-	if later.proposed && !r.hasDiskSpace(request.call) {
-		return
-	}
+	now.refuseForDiskSpace(false)
 	now.propose()
 	r.lookUpOld(later, len(cmd.Records)*ledger.RecordSize+len(later.groups)*readBytes)
 }
@@ -238,14 +236,14 @@ func (g *oldGroup) oldRefunds() (n int) {
 }
 
 // admitGroup admits the first group of a request, with the checks whose result may have changed
-// during its wait. If they fail, it refuses all groups.
+// during its wait. If the log has no capacity, it refuses all groups.
 func (r *Replica) admitGroup(q *oldRequest) {
 	g := q.groups[0]
 	prepares := 0
 	if q.kind == ledger.CmdPrepare {
 		prepares = len(g.items)
 	}
-	if c := q.refusable(); len(g.items) > 0 && !(r.hasCapacity(c, prepares) && r.hasDiskSpace(c)) {
+	if len(g.items) > 0 && !r.hasCapacity(q.refusable(), prepares) {
 		r.refuseWaiting(q)
 		return
 	}
@@ -254,6 +252,7 @@ func (r *Replica) admitGroup(q *oldRequest) {
 	for _, it := range g.items {
 		a.add(it.transferItem)
 	}
+	a.refuseForDiskSpace(len(q.groups) == 0 && !q.proposed)
 	if p := a.propose(); p != nil {
 		invariant.Sometimes("replica: proposed an item that had waited for a lookup")
 		p.oldRefunds += g.oldRefunds()

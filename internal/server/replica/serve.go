@@ -160,16 +160,6 @@ func (r *Replica) hasCapacity(c call, prepares int) bool {
 	return false
 }
 
-// hasDiskSpace replies BUSY and returns false while the disk of a server that the majority depends
-// on is nearly full. Reads and commands that finish transfers skip this check.
-func (r *Replica) hasDiskSpace(c call) bool {
-	full := r.Group.OutOfSpace()
-	if full != "" {
-		r.busy(c, full)
-	}
-	return full == ""
-}
-
 // logLagging reports whether the log has a backlog that is both large and old. A brief stall of the
 // disk does not count.
 func (r *Replica) logLagging() bool {

@@ -28,9 +28,8 @@ func (r *Replica) acceptTransfers(c call, cmd ledger.Command, again bool) {
 	for it := range itemsOf(&cmd) {
 		a.add(it)
 	}
-	if len(a.waiters) > 0 && r.hasDiskSpace(c) {
-		a.propose()
-	}
+	a.refuseForDiskSpace(true)
+	a.propose()
 }
 
 // answeredAtOnce answers a transfer without a log entry if it can, and reports whether it did. A
