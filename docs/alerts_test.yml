@@ -48,6 +48,7 @@ tests:
       - {eval_time: 2h, alertname: RaftbankReplicaBehind}
       - {eval_time: 13m, alertname: RaftbankReplicaBehind}
       - {eval_time: 2h, alertname: RaftbankDiskFillsUp}
+      - {eval_time: 2h, alertname: RaftbankDiskFullSoon}
       - {eval_time: 2h, alertname: RaftbankMemoryFillsUp}
       - {eval_time: 2h, alertname: RaftbankRevocationsFillUp}
       - {eval_time: 2h, alertname: RaftbankSlowDisk}
@@ -119,6 +120,28 @@ tests:
           - exp_labels: {severity: page, instance: a, shard: C1}
             exp_annotations:
               summary: "The client server at a cannot reach server 2, the leader of C1, so its requests for that cluster fail. Check the network between them, or restart that server so that another one leads."
+
+  # The disks of 100 GB reject transfers at 2.1 GB, and that of 10 GB at 0.5 GB.
+  - name: disks that are full within a day, and others
+    interval: 5m
+    input_series:
+      # It loses 0.6 GB an hour, so it has a day left after 5.75 hours.
+      - {series: 'raftbank_server_disk_free_bytes{server="1"}', values: "20000000000-50000000x96"}
+      - {series: 'raftbank_server_disk_size_bytes{server="1"}', values: "100000000000x96"}
+      # It loses space faster, but has more than 20%.
+      - {series: 'raftbank_server_disk_free_bytes{server="2"}', values: "60000000000-300000000x96"}
+      - {series: 'raftbank_server_disk_size_bytes{server="2"}', values: "100000000000x96"}
+      # It is low, but steady.
+      - {series: 'raftbank_server_disk_free_bytes{server="3"}', values: "600000000x96"}
+      - {series: 'raftbank_server_disk_size_bytes{server="3"}', values: "10000000000x96"}
+    alert_rule_test:
+      - {eval_time: 5h30m, alertname: RaftbankDiskFullSoon}
+      - eval_time: 6h40m
+        alertname: RaftbankDiskFullSoon
+        exp_alerts:
+          - exp_labels: {severity: page, server: 1}
+            exp_annotations:
+              summary: "The disk of server 1 has 16% free space, and will be too full for new transfers within a day. Enlarge the disk, or replace the server with one that has a larger disk."
 
   - name: an unhealthy server
     interval: 15s

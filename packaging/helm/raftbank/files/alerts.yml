@@ -94,6 +94,16 @@ groups:
         annotations:
           summary: "The disk of server {{ $labels.server }} has only {{ $value | humanizePercentage }} free space. Free up space or enlarge the disk: new transfers are rejected below 5%."
 
+      # clamp_max gives the reserve, below which new transfers are rejected.
+      - alert: RaftbankDiskFullSoon
+        expr: >
+          raftbank_server_disk_free_bytes / raftbank_server_disk_size_bytes < 0.2
+          and predict_linear(raftbank_server_disk_free_bytes[6h], 86400) < clamp_max(raftbank_server_disk_size_bytes / 20, 2 ^ 31)
+        for: 10m
+        labels: {severity: page}
+        annotations:
+          summary: "The disk of server {{ $labels.server }} has {{ $value | humanizePercentage }} free space, and will be too full for new transfers within a day. Enlarge the disk, or replace the server with one that has a larger disk."
+
       - alert: RaftbankRepairStuck
         expr: raftbank_server_history_repairing_blocks > 0
         for: 2m
