@@ -42,7 +42,13 @@ func newLocalNetwork(t *testing.T) (n *network, port string) {
 // startBank runs raftbank start without standard input and waits for its banner.
 func (n *network) startBank(flags ...string) *started {
 	n.t.Helper()
-	s := &started{n: n, cmd: n.command(append([]string{"start"}, flags...)...), lines: make(chan string, 1000)}
+	return n.awaitBanner(n.command(append([]string{"start"}, flags...)...))
+}
+
+// awaitBanner is startBank for a prepared command.
+func (n *network) awaitBanner(cmd *exec.Cmd) *started {
+	n.t.Helper()
+	s := &started{n: n, cmd: cmd, lines: make(chan string, 1000)}
 	r, w, err := os.Pipe()
 	if err != nil {
 		n.t.Fatal(err)

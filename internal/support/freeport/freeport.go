@@ -37,6 +37,22 @@ func Take(n int) ([]int, error) {
 	return ports, nil
 }
 
+// TakeRange is like Take, but for n consecutive ports. It returns the lowest.
+func TakeRange(n int) (int, error) {
+	var err error
+	for range 1000 {
+		lowest := first + rand.IntN(end-first-n)
+		err = nil
+		for port := lowest; port < lowest+n && err == nil; port++ {
+			err = reserve(fmt.Sprintf("127.0.0.1:%d", port))
+		}
+		if err == nil {
+			return lowest, nil
+		}
+	}
+	return 0, fmt.Errorf("no %d consecutive free ports between %d and %d: %w", n, first, end-1, err)
+}
+
 // reserve binds the UDP port of the same number, which serves as a lock between processes and leaves
 // the TCP port to the caller.
 func reserve(address string) error {

@@ -38,6 +38,7 @@ type startArgs struct {
 	Port       int
 	TLS        tlsArgs
 	SignOn     signOnArgs
+	Metrics    string
 	LogLevel   string
 	LogFormat  string
 	RequestLog requestLogArgs
@@ -49,6 +50,7 @@ type startArgs struct {
 
 	certificate *clientserver.Certificate // loaded from TLS; nil: none was given
 	requests    *requestlog.Log           // opened from RequestLog; nil: it is off
+	metrics     *metricsPorts             // parsed from Metrics; nil: they are off
 	unsaved     bool                      // Clusters, FirstPort, Empty or Decimals has changed the configuration
 	otherFlags  string                    // the command line's flags except for the ports, for advice
 }
@@ -116,6 +118,7 @@ func NewStartCmd(a *app.App) *cobra.Command {
 	f.IntVar(&s.Port, "port", clientserver.DefaultPort, "serve HTTP on port `N`")
 	f.IntVar(&firstPort, "first-port", 0, "run the servers on consecutive ports from `N`, and save that in bank.toml (default: as in the configuration, normally 9001)")
 	f.BoolVar(&s.TLS.PlainHTTP, "plain-http", false, plainHTTPUsage)
+	f.StringVar(&s.Metrics, "metrics", "", startMetricsUsage)
 	allowFounding = addFoundingFlag(f)
 	s.TLS.addCertificateFlags(f)
 	s.SignOn.addFlags(f)
@@ -174,7 +177,7 @@ func runStart(ctx context.Context, a *app.App, s startArgs) error {
 	defer s.requests.Close()
 	servers, err := supervisor.NewBank(supervisor.BankOptions{
 		Topology: a.Topology, ConfigPath: a.ConfigPath, DataDir: s.DataDir, LogLevel: s.LogLevel, Env: serverEnv,
-		Log: serverLog, Notef: a.Notef, Warnf: a.Tellf,
+		Flags: s.metrics.serverFlags, Log: serverLog, Notef: a.Notef, Warnf: a.Tellf,
 		Reload:    watchConfig(cmp.Or(a.ConfigPath, deploy.OwnConfig(s.DataDir))),
 		Cancelled: func(ctx context.Context, c shard.Cluster) bool { return bankLacksCluster(ctx, a, access, c) },
 	})
@@ -245,6 +248,9 @@ func configureStart(a *app.App, s *startArgs) (err error) {
 		s.unsaved = true
 	}
 	if err = chooseFirstPort(a, s); err != nil {
+		return err
+	}
+	if s.metrics, err = parseMetricsPorts(s.Metrics, s.Port, a.Topology); err != nil {
 		return err
 	}
 	return chooseDecimals(a, s)
@@ -331,9 +337,14 @@ func checkPorts(a *app.App, s startArgs) error {
 			_ = l.Close()
 		}
 	}()
+	var required []shard.ServerID // the servers without which the start fails
 	for _, server := range a.Topology.Servers() {
+		_, cluster, _ := a.Topology.Server(server.ID)
+		if cluster.Parent == 0 {
+			required = append(required, server.ID)
+		}
 		l, err := net.Listen("tcp", server.Addr)
-		if _, cluster, _ := a.Topology.Server(server.ID); err != nil && cluster.Parent != 0 {
+		if err != nil && cluster.Parent != 0 {
 			continue // its split may only be planned, and cancelling it needs the bank. The server reports the error
 		} else if platform.IsAddrInUse(err) {
 			return serverPortTaken(a, s, server)
@@ -349,7 +360,10 @@ func checkPorts(a *app.App, s startArgs) error {
 	} else if err != nil {
 		return exit.Usagef("cannot serve HTTP: %v", err).Hint("--listen takes an address of this machine, without a port")
 	}
-	return l.Close()
+	held = append(held, l)
+	metrics, err := s.metrics.listen(required)
+	held = append(held, metrics...)
+	return err
 }
 
 // serveStarted serves HTTP and keeps the servers running until ctx ends or a cluster is lost.
@@ -373,7 +387,7 @@ func serveStarted(ctx context.Context, a *app.App, s startArgs, access *bankAcce
 	}
 }
 
-// serveStartedHTTP opens the HTTP port with a fresh token of its own.
+// serveStartedHTTP opens the HTTP port with a fresh token of its own, and the port of its metrics.
 func serveStartedHTTP(a *app.App, s startArgs, access *bankAccess) (stop func(), err error) {
 	latest := access.renewing(time.Now)
 	token, err := latest()
@@ -386,6 +400,15 @@ func serveStartedHTTP(a *app.App, s startArgs, access *bankAccess) (stop func(),
 	}
 	port.Outages = a.Err
 	port.SignOn = s.SignOn.build(a.Err)
-	_, stop, err = serveClient(a, port)
-	return stop, err
+	server, stopHTTP, err := serveClient(a, port)
+	if err != nil || s.metrics == nil {
+		return stopHTTP, err
+	}
+	_, stopMetrics, err := service.ServeMetrics(s.metrics.addr(0), server.Registry, server.Ready)
+	if err != nil {
+		stopHTTP()
+		return nil, err
+	}
+	a.Notef("Metrics on %s", s.metrics)
+	return func() { stopMetrics(); stopHTTP() }, nil
 }

@@ -41,6 +41,8 @@ type BankOptions struct {
 	DataDir    string // has one subdirectory per server
 	LogLevel   string
 	Env        []string // further variables of the servers
+	// Flags returns further flags of one server.
+	Flags func(shard.ServerID) []string
 	// Log receives the servers' logs. It must be safe for concurrent use.
 	Log io.Writer
 	// Notef reports progress, and Warnf reports servers that were restarted or stay down.
@@ -88,8 +90,9 @@ func NewBank(o BankOptions) (*Bank, error) {
 		Args: func(n int) []string {
 			b.mu.Lock()
 			defer b.mu.Unlock()
-			return []string{"server", strconv.Itoa(n), "--config=" + b.o.ConfigPath, "--data-dir=" + b.serverDir(n),
+			args := []string{"server", strconv.Itoa(n), "--config=" + b.o.ConfigPath, "--data-dir=" + b.serverDir(n),
 				"--log-level=" + o.LogLevel, "--output=jsonl", "--exit-with-stdin"}
+			return append(args, o.Flags(shard.ServerID(n))...)
 		},
 		Output: func(n int) (stdout, stderr io.Writer) {
 			b.mu.Lock()
