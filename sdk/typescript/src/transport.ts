@@ -143,7 +143,7 @@ export class Transport {
     const headers: http.OutgoingHttpHeaders = {
       accept: request.accept,
       "accept-encoding": "identity",
-      "user-agent": "raftbank-typescript",
+      "user-agent": "raftbank-typescript (reads Raftbank-Unready)",
     };
     if (request.body !== undefined) headers["content-type"] = JSON_TYPE;
     if (this.#server.token) headers.authorization = `Bearer ${this.#server.token}`;

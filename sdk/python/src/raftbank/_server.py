@@ -47,7 +47,7 @@ class Server:
             ("Host", self._authority),
             ("Accept", request.accept),
             ("Accept-Encoding", "identity"),
-            ("User-Agent", "raftbank-python"),
+            ("User-Agent", "raftbank-python (reads Raftbank-Unready)"),
         ]
         if request.body is not None:
             headers.append(("Content-Type", JSON))
