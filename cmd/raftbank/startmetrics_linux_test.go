@@ -71,6 +71,16 @@ func TestStartServesMetrics(t *testing.T) {
 	s.stop(syscall.SIGTERM, 0)
 }
 
+// The variable is meant for other commands, and would open ports that need no token.
+func TestStartIgnoresTheVariableOfMetrics(t *testing.T) {
+	n, port := newLocalNetwork(t)
+	start := n.command("start", "--port", port)
+	start.Env = append(start.Env, "RAFTBANK_METRICS="+metricsAddrs(t)[0])
+	s := n.awaitBanner(start)
+	require.NotContains(t, s.output, "Metrics on")
+	s.stop(syscall.SIGTERM, 0)
+}
+
 // The rules are those of docs/alerts.yml, without their waiting times.
 func TestPrometheusWatchesStart(t *testing.T) {
 	if *prometheusPath == "" {

@@ -119,6 +119,7 @@ func NewStartCmd(a *app.App) *cobra.Command {
 	f.IntVar(&firstPort, "first-port", 0, "run the servers on consecutive ports from `N`, and save that in bank.toml (default: as in the configuration, normally 9001)")
 	f.BoolVar(&s.TLS.PlainHTTP, "plain-http", false, plainHTTPUsage)
 	f.StringVar(&s.Metrics, "metrics", "", startMetricsUsage)
+	f.Lookup("metrics").Annotations = map[string][]string{app.NoVariable: nil} // RAFTBANK_METRICS is for the other services
 	allowFounding = addFoundingFlag(f)
 	s.TLS.addCertificateFlags(f)
 	s.SignOn.addFlags(f)
