@@ -6,7 +6,7 @@
 #     - job_name: raftbank
 #       static_configs: [{targets: ["a.example:9101", "b.example:9102", "c.example:9103"]}]
 #
-# alerts_test.yml shows when each alert fires. Run .ci/alerts to check both files.
+# In the repository, lab/alerts/alerts_test.yml shows when each alert fires, and .ci/alerts checks both files.
 # A test keeps docs/alerts.yml and the copy in the Helm chart identical.
 groups:
   - name: raftbank

@@ -57,7 +57,7 @@ gzip -9n "$share/doc/raftbank/licences"
 gzip -9n <CHANGELOG.md >"$share/doc/raftbank/CHANGELOG.md.gz"
 # The pages keep their folders, so that the links between them work. A link that leaves docs becomes
 # the path of its target.
-find docs -type f ! -name '.*' ! -name '*_test.yml' | while read -r file; do
+find docs -type f ! -name '.*' | while read -r file; do
   installed=$share/doc/raftbank/${file#docs/}
   install -D -m 644 "$file" "$installed"
   depth=$(printf %s "$file" | tr -cd / | wc -c)

@@ -125,8 +125,8 @@ func TestMetricsMatchTheDocsAndShowFaults(t *testing.T) {
 	})
 
 	// By now, the server has shown every metric that the docs name.
-	for _, page := range []string{"alerts.yml", "alerts_test.yml", "reference/metrics.md"} {
-		text, err := os.ReadFile("../../../docs/" + page)
+	for _, page := range []string{"docs/alerts.yml", "lab/alerts/alerts_test.yml", "docs/reference/metrics.md"} {
+		text, err := os.ReadFile("../../../" + page)
 		require.NoError(t, err)
 		named := regexp.MustCompile(`raftbank_server_[a-z_]+`).FindAllString(string(text), -1)
 		require.GreaterOrEqual(t, len(named), 8, "metrics in %s", page)

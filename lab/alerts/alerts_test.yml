@@ -1,5 +1,5 @@
-# Unit tests for alerts.yml. Run them with: promtool test rules alerts_test.yml
-rule_files: [alerts.yml]
+# Unit tests for docs/alerts.yml. Run them with .ci/alerts.
+rule_files: [../../docs/alerts.yml]
 evaluation_interval: 30s
 tests:
   - name: a payment between clusters counts once in the share
