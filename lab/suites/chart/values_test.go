@@ -4,6 +4,7 @@ package chart
 
 import (
 	"fmt"
+	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
@@ -23,7 +24,15 @@ func TestLint(t *testing.T) {
 }
 
 func TestValuesInTheGuideRender(t *testing.T) {
-	blocks := regexp.MustCompile("(?s)```yaml\n(.*?)```").FindAllStringSubmatch(readFile(t, chartDir+"/README.md"), -1)
+	pages, err := filepath.Glob("../../../docs/operate/kubernetes-*.md")
+	require.NoError(t, err)
+	require.NotEmpty(t, pages)
+	guide := readFile(t, chartDir+"/README.md")
+	for _, page := range pages {
+		guide += readFile(t, page)
+	}
+
+	blocks := regexp.MustCompile("(?s)```yaml\n(.*?)```").FindAllStringSubmatch(guide, -1)
 	if len(blocks) == 0 {
 		t.Fatal("the guide has no values")
 	}

@@ -25,17 +25,27 @@ type operator struct {
 }
 
 func newOperator(t *testing.T, env ...string) *operator {
-	o := &operator{t: t, dir: t.TempDir(), env: append(os.Environ(), env...), blocks: map[string][]string{}}
-	guide, err := os.ReadFile(chartDir + "/README.md")
+	return &operator{t: t, dir: t.TempDir(), env: append(os.Environ(), env...), blocks: guideBlocks(t)}
+}
+
+// guideBlocks returns the shell blocks of the chart's guide by heading. The guide is the chart's
+// README and the pages on Kubernetes in docs/operate.
+func guideBlocks(t *testing.T) map[string][]string {
+	pages, err := filepath.Glob("../../../docs/operate/kubernetes-*.md")
 	must(t, err)
+	blocks := map[string][]string{}
 	shellBlock := regexp.MustCompile("(?s)```sh\n(.*?)```")
-	for section := range strings.SplitSeq(string(guide), "\n## ") {
-		heading, _, _ := strings.Cut(section, "\n")
-		for _, block := range shellBlock.FindAllStringSubmatch(section, -1) {
-			o.blocks[heading] = append(o.blocks[heading], block[1])
+	for _, page := range append(pages, chartDir+"/README.md") {
+		text, err := os.ReadFile(page)
+		must(t, err)
+		for section := range strings.SplitSeq(string(text), "\n## ") {
+			heading, _, _ := strings.Cut(section, "\n")
+			for _, block := range shellBlock.FindAllStringSubmatch(section, -1) {
+				blocks[heading] = append(blocks[heading], block[1])
+			}
 		}
 	}
-	return o
+	return blocks
 }
 
 // follow runs the next block under a heading of the guide, and returns its output.

@@ -378,7 +378,8 @@ func (s *site) giveNext() {
 }
 
 // blocksByTitle reads the commands of the pages in docs/operate, and checks that order has exactly
-// their titles. It leaves out install.md, whose commands TestDebianPackage and TestImage run.
+// their titles. It leaves out install.md, whose commands TestDebianPackage and TestImage run, and
+// the pages on Kubernetes, which lab/suites/kube runs.
 func blocksByTitle(t *testing.T) map[string][]string {
 	t.Helper()
 	pages, err := filepath.Glob("../../../docs/operate/*.md")
@@ -388,7 +389,8 @@ func blocksByTitle(t *testing.T) map[string][]string {
 	commands := map[string][]string{}
 	pageOf := map[string]string{}
 	for _, name := range pages {
-		if filepath.Base(name) == "install.md" {
+		base := filepath.Base(name)
+		if base == "install.md" || strings.HasPrefix(base, "kubernetes-") {
 			continue
 		}
 		page, err := os.ReadFile(name)

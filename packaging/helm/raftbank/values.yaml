@@ -46,7 +46,8 @@ decimals: {}
 # priorityClassName, serviceAccountName, volumes and volumeMounts.
 
 servers:
-  # The volume of each server. To change these values, see "Enlarging the volumes" in README.md.
+  # The volume of each server. To change these values, see "Enlarging the volumes" in
+  # docs/operate/kubernetes-maintenance.md.
   volume:
     size: 20Gi
     # The default is the default StorageClass.
@@ -122,7 +123,8 @@ backup:
     limits: {memory: 2Gi}
 
 # A CronJob that verifies the newest backup, and removes old backups and erased text. For a bucket,
-# prune and restore default to the S3 settings of backup; see "Access to the bucket" in README.md.
+# prune and restore default to the S3 settings of backup; see "Access to the bucket" in
+# docs/operate/kubernetes-backups.md.
 prune:
   # Enables it: a cron schedule in UTC, such as "0 3 * * *".
   schedule: ""
