@@ -3,6 +3,10 @@ package ledger
 // The memory that parts of the state take, in bytes. Each is at least about twice the live data.
 // That allows for garbage, for the accounts that change while a checkpoint waits for the disk, and
 // for the second state that a server loads to check a fetched checkpoint.
+//
+// On one Linux server with a million accounts whose names have 20 characters, each took 200 bytes
+// of live data, and about 450 of peak resident memory, including the rest of the server. The
+// sizing rule in docs/operate/capacity.md comes from these averages.
 const (
 	accountBytes  = 280 // every account
 	indexedBytes  = 200 // in addition for one that was opened, without its name

@@ -95,7 +95,8 @@ func stateLimit(memoryBytes uint64) uint64 { return memoryBytes / 2 }
 // if the default fits. Prepared transfers pile up while another cluster is down, and must not make
 // this cluster run out of memory.
 func preparedLimit(limit uint64) int {
-	// A plain prepared transfer takes up to 1.7 KiB. The rest is for accounts and caches.
+	// A plain prepared transfer takes 700 bytes of live data, and up to 1.7 KiB with garbage and
+	// checkpoints, measured on Linux with a million of them. The rest is for accounts and caches.
 	const bytesEach = 4 << 10
 	if limit/bytesEach >= 1_000_000 {
 		return 0

@@ -5,7 +5,8 @@ const (
 	// Options.FilterBudget. It is what the filter needs when the first tier is full.
 	DefaultFilterBytes = 128 << 20
 	// neededBytesPerID is the limit at which each tier lets about 1 in 400 new ids through. With half
-	// as much it is 1 in 20, and payments are noticeably slower.
+	// as much it is 1 in 20, and payments are noticeably slower. With a third as much, a third of the
+	// new ids need a read, which costs about as much CPU time as applying 100 transfers.
 	neededBytesPerID = 2
 )
 
