@@ -38,7 +38,8 @@
 //
 // A text is indexed under the words that it contains. A search ignores how letters are grouped into
 // words ("OBrien" finds "O'Brien"), so it looks up every grouping that could match (pattern.go,
-// spelling.go).
+// spelling.go). That takes up to 36 lookups for a number of 8 digits, and 253 for 22. A lookup reads
+// one or two blocks per span.
 //
 // Every key begins with the number of a span, which is a range of 2^22 rows. A finished span is
 // compacted once, and rewritten only when text in it is erased. In the table below, each field of a
