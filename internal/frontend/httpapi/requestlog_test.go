@@ -66,7 +66,7 @@ func TestLogHasDurationAndTraceID(t *testing.T) {
 		for _, traceparent := range []string{exampleTraceparent, "00-secret"} {
 			r := request("PUT", "/v1/transfers/a", "", "traceparent: "+traceparent)
 			l, _ := a.beginLog(httptest.NewRecorder(), r, client.Holder{})
-			time.Sleep(1500 * time.Millisecond)
+			<-time.After(1500 * time.Millisecond)
 			l.WriteHeader(http.StatusOK)
 			l.end()
 		}
