@@ -285,3 +285,17 @@ func TestVerifyOfAnIdleProgramSurvivesHungConnections(t *testing.T) {
 		require.NoError(t, err)
 	})
 }
+
+func TestBackupNamesTheTokenWhileAServerIsDown(t *testing.T) {
+	withBank(t, 1, func(t *testing.T, b *bank) {
+		stolen, claims := b.newToken(keys.Operate)
+		require.NoError(t, b.operator.RevokeToken(t.Context(), claims.ID, claims.Until))
+		pass(time.Second)
+		b.crash(b.serversOf(1)[2])
+
+		c := b.connect(namedClientNode, clienthook.Hook{}, client.Options{Token: stolen})
+		defer c.Close()
+		_, err := c.Backup(t.Context(), t.TempDir(), client.BackupOptions{})
+		require.ErrorIs(t, err, client.ErrUnauthorised)
+	})
+}

@@ -1,6 +1,7 @@
 package backups
 
 import (
+	"cmp"
 	"context"
 	"encoding/hex"
 	"fmt"
@@ -117,16 +118,17 @@ func shardsOf(audits []api.ShardAudit, topology *shard.Topology) (shards []backu
 func (c Copier) bankID(ctx context.Context) (string, error) {
 	ctx, cancel := context.WithTimeout(ctx, serverTimeout)
 	defer cancel()
-	var last error
+	var last, refused error
 	for _, s := range c.Latest().Topology.Servers() {
 		hello, err := c.Hello(ctx, s)
 		if err != nil {
 			last = err
+			refused = cmp.Or(refused, conn.TokenRefusal(err))
 			continue
 		}
 		return hex.EncodeToString(hello.Bank[:]), nil
 	}
-	if refused := conn.TokenRefusal(last); refused != nil {
+	if refused != nil {
 		return "", conn.Unauthorised(refused.Error(), phaseBackup)
 	}
 	return "", &api.Error{Code: api.CodeUnavailable, Phase: phaseBackup, Message: fmt.Sprintf("no server answers: %v", last), Retryable: true}
