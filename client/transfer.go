@@ -163,6 +163,9 @@ func (c *Client) fillResult(res *Result, r *session.Result) {
 	res.Account, res.Available, res.Shard, res.Detail = Account(r.Account), Amount(r.Available), int(r.Shard), r.Detail
 	res.reused = r.Reused
 	res.FailedFast = r.FailedFast
+	if r.Busy != "" {
+		res.why = timedOutText + ", and " + r.Busy
+	}
 	if r.Awaited != 0 {
 		res.why = "the available funds are not known, because an unfinished transfer waits for " + r.Awaited.String()
 	}

@@ -21,6 +21,8 @@ const refusedUntilUpgrade = ", which is possible only after an upgrade: run " + 
 // cancelledHoldText is the reason of a hold whose id was cancelled.
 const cancelledHoldText = "the hold was cancelled before it was placed"
 
+const timedOutText = "the transfer timed out before every shard had voted"
+
 // When formats Already for a message. It returns "" if this call decided the transfer.
 func (r *Result) When() string {
 	if r.Already.IsZero() {
@@ -167,7 +169,7 @@ func (r *Result) reason(account func(Account) string, amount func(Amount) string
 	case ReasonCancelled:
 		return "the transfer was cancelled before every shard had voted"
 	case ReasonTimedOut:
-		return "the transfer timed out before every shard had voted"
+		return timedOutText
 	}
 	return strings.ReplaceAll(string(r.Reason), "_", " ")
 }

@@ -109,3 +109,14 @@ func TestHoldsAreCapturedOnFullDisks(t *testing.T) {
 		})
 	}
 }
+
+// The other cluster has voted, so the payment is aborted instead of unavailable.
+func TestAbortedPaymentNamesTheFullDisk(t *testing.T) {
+	withBank(t, 2, func(t *testing.T, b *bank) {
+		b.setFreeSpace(mostOfReserve, 2)
+		r := b.fronts[0].pay(1, 2)
+		requireStatus(t, http.StatusUnprocessableEntity, r)
+		require.Contains(t, r.Detail, "C2 is unavailable")
+		require.Contains(t, r.Detail, "free on its disk")
+	})
+}

@@ -65,6 +65,17 @@ func (e *Engine) blameTransfer(t *transfer) (shard.ID, route.Cause, string) {
 	return e.blameCluster(id)
 }
 
+// explainBusy returns why a participant refuses transfers as BUSY, or "" if none does.
+func (e *Engine) explainBusy(t *transfer) string {
+	for _, id := range t.coord.Participants() {
+		if c := e.cluster(id); c != nil && c.route.Busy() {
+			_, _, why := e.blameCluster(id)
+			return why
+		}
+	}
+	return ""
+}
+
 // blameAny chooses among clusters that have not answered, preferring one with a known problem.
 func (e *Engine) blameAny(silent []*cluster) (shard.ID, route.Cause, string) {
 	for _, c := range silent {

@@ -103,6 +103,7 @@ type Result struct {
 	Detail     string           // if unavailable or unknown: the explanation for the user
 	LinkError  string           // with CauseUnreachable: why the last connection ended, if there was one
 	Awaited    shard.ID         // with ReasonTimedOut: the silent cluster on which the funds depended, or 0
+	Busy       string           // with ReasonTimedOut: why a participant refuses transfers, or ""
 	FailedFast bool             // of a transfer: it did not wait for Shard, because of Options.FailFast
 	NotFound   bool             // of Resolve: every shard answered, and none knows the id
 	Reused     bool             // with ReasonIDConflict: the other payment is on shards that take no part in this one
