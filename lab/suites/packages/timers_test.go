@@ -100,7 +100,7 @@ func newUnattended(t *testing.T) *unattended {
 	require.NoError(t, err)
 	m.authority, err = daemon.Authority(key)
 	require.NoError(t, err)
-	identity, err := age.GenerateX25519Identity()
+	identity, err := age.GenerateHybridIdentity()
 	require.NoError(t, err)
 	bucket, err := os.ReadFile("testdata/bucket.py")
 	require.NoError(t, err)
