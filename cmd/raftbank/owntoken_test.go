@@ -68,7 +68,7 @@ func TestOwnTokenOfAClientServer(t *testing.T) {
 	await(get, "/v1/accounts/1", "200 OK")
 
 	n.want(0, []string{"token", "revoke", "http"}, "revoked")
-	const refusal = "the bank refuses this client server's own token http"
+	const refusal = "the bank refuses this service's own token http"
 	await(get, "/readyz", "503 Service Unavailable")
 	await(get, "/v1/accounts/1", refusal)
 	await(log, "the log", refusal)

@@ -56,7 +56,7 @@ func (o *OwnToken) Ready() error {
 	}
 	name, _ := o.Credential.Describe()
 	return &client.Error{Code: client.CodeUnavailable, Retryable: true, Phase: "token",
-		Message: fmt.Sprintf("the bank refuses this client server's own token %s, which its operator must replace: %v", name, err)}
+		Message: fmt.Sprintf("the bank refuses this service's own token %s, which its operator must replace: %v", name, err)}
 }
 
 // VerifyCaller checks a caller's token. While the client server's own token is refused, it cannot

@@ -25,7 +25,7 @@ func newRenewCmd(a *app.App) *cobra.Command {
 	var list string
 	cmd := a.NewCommand("renew FILE...", "Renew the tokens in files, if the bank still accepts them",
 		"Each token that is past half of its lifetime is replaced by one with the same name, rights, limits and lifetime, and a new id. "+
-			"The file is replaced atomically, and keeps its owner, group and mode. The old token stays valid until it expires.\n\n"+
+			"The file, which cannot be a symbolic link, is replaced atomically, and keeps its owner, group and mode. The old token stays valid until it expires.\n\n"+
 			"The command needs the key file, and a leader in every cluster. Without them it renews nothing; a missing leader gives exit code 4. "+
 			"A revoked or expired token is never renewed: the command goes on with the other files, and exits with 6.",
 		func(ctx context.Context, files []string) error {
