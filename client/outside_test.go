@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"raftbank/internal/frontend/tempbank"
+	"raftbank/lab/fixtures/skip"
 )
 
 // servers has the addresses of the bank that the examples use. TestMain sets it.
@@ -33,6 +34,7 @@ func TestMain(m *testing.M) {
 // TestExamplesCompileOutside compiles the examples in a separate module, which cannot import
 // internal packages.
 func TestExamplesCompileOutside(t *testing.T) {
+	skip.Slow(t)
 	if testing.Short() {
 		t.Skip("runs go vet")
 	}

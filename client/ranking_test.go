@@ -16,6 +16,7 @@ import (
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
 	"raftbank/internal/serverapi/query"
+	"raftbank/lab/fixtures/skip"
 )
 
 // newRankedBank has 60 owners with balances from -5 to 5, so there are many ties on each cluster.
@@ -119,6 +120,7 @@ func TestRankingEqualsTheSortedList(t *testing.T) {
 
 // The splits come before, between and after the slices of the cluster that splits.
 func TestSplitDuringARanking(t *testing.T) {
+	skip.Slow(t)
 	for replies := 1; replies <= 4; replies++ {
 		synctest.Test(t, func(t *testing.T) {
 			b := newRankedBank(t, ledger.MaxAccountsScanned)

@@ -15,11 +15,13 @@ import (
 
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
+	"raftbank/lab/fixtures/skip"
 )
 
 // TestSplitsChangeNoAnswer compares a bank that splits three times with one that never does. The
 // splits happen in the middle of calls, while transfers are prepared and lists are being read.
 func TestSplitsChangeNoAnswer(t *testing.T) {
+	skip.Slow(t)
 	for seed, parents := range [][]shard.ID{{1, 3, 2}, {1, 1, 3}} {
 		if seed > 0 && testing.Short() {
 			break

@@ -26,7 +26,7 @@ jobs:
           - name: static
             stages: gofmt scripts python javascript generated vet lint
           - name: tests
-            stages: demo test speed
+            stages: demo test slow speed
           - name: simulator
             stages: seeds sim planted
           - name: processes
@@ -80,6 +80,8 @@ jobs:
           check-latest: true
       - run: go run ./cmd/raftbank demo
       - run: go test -short ./...
+        env:
+          SLOW_TESTS: "1"
       - run: go test -tags laptop -timeout 20m ./lab/suites/laptop
 
   vulnerabilities:

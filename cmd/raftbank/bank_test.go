@@ -296,6 +296,7 @@ func testUnreadLog(t *testing.T, leave func(*os.File)) {
 // TestClientWithAnotherConfigurationIsRefused guards against wrong answers: with other account
 // ranges, a client could read a balance of 0 for an account that has money.
 func TestClientWithAnotherConfigurationIsRefused(t *testing.T) {
+	skip.Slow(t)
 	n := newNetwork(t)
 	n.useLoopback()
 	n.startAll()
@@ -369,6 +370,7 @@ func TestRetryIsShownAsAlreadyCommitted(t *testing.T) {
 // TestProtectedBankEnforcesTokensAcrossKeyRotation checks that commands need a token with the
 // proper rights, and then rotates the key of the running bank.
 func TestProtectedBankEnforcesTokensAcrossKeyRotation(t *testing.T) {
+	skip.Slow(t)
 	n := newNetwork(t)
 	n.useLoopback()
 	n.want(0, []string{"init"}, "raftbank token create admin --rights accounts,operate > admin.token")

@@ -16,6 +16,7 @@ import (
 	"raftbank/internal/network/keys"
 	"raftbank/internal/support/freeport"
 	"raftbank/lab/fixtures/process"
+	"raftbank/lab/fixtures/skip"
 )
 
 // serveHTTP starts a client server with the current token on every interface, waits until it is
@@ -76,6 +77,7 @@ func (n *network) curlPinned(pins, token, addr string) string {
 // TestProtectedBankRequiresTokensOverHTTP checks tokens over HTTPS and plain HTTP. It also checks
 // that callers can verify the client server's certificate with the bank's key.
 func TestProtectedBankRequiresTokensOverHTTP(t *testing.T) {
+	skip.Slow(t)
 	n := newNetwork(t)
 	n.useLoopback()
 	n.want(0, []string{"init"}, "Created")

@@ -9,10 +9,12 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/frontend/report"
+	"raftbank/lab/fixtures/skip"
 )
 
 // TestKeyChangeAnnouncesTheNewPin follows a caller that pins the bank's key through a rotation.
 func TestKeyChangeAnnouncesTheNewPin(t *testing.T) {
+	skip.Slow(t)
 	if _, err := exec.LookPath("curl"); err != nil {
 		t.Skip("needs curl")
 	}

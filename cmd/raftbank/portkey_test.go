@@ -14,11 +14,13 @@ import (
 	"raftbank/internal/support/freeport"
 	"raftbank/lab/fixtures/certs"
 	"raftbank/lab/fixtures/process"
+	"raftbank/lab/fixtures/skip"
 )
 
 // TestClientServerWithTheKeyOfAnEarlierBank restores a bank, and gives client servers the new token
 // but the old key file.
 func TestClientServerWithTheKeyOfAnEarlierBank(t *testing.T) {
+	skip.Slow(t)
 	n := newNetwork(t)
 	must := func(err error) {
 		t.Helper()

@@ -6,6 +6,8 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+
+	"raftbank/lab/fixtures/skip"
 )
 
 func TestTemporaryBankHasDecimals(t *testing.T) {
@@ -28,6 +30,7 @@ func TestTemporaryBankHasDecimals(t *testing.T) {
 
 // The configuration can be edited, so only the bank knows what its amounts mean.
 func TestStartComparesDecimalsWithTheBank(t *testing.T) {
+	skip.Slow(t)
 	n, port := newLocalNetwork(t)
 	path := filepath.Join(n.dir, n.config)
 	clusters, err := os.ReadFile(path)

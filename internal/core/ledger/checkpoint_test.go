@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/core/shard"
+	"raftbank/lab/fixtures/skip"
 )
 
 // wideMap returns a map in which C1's accounts fill several pages of a checkpoint.
@@ -96,6 +97,7 @@ func restoreFrom(t failer, s *State, rows uint64, c Saved) *State {
 // The checkpoints are taken in steps while entries are applied. Restoring any of them and applying
 // the later entries must give a byte-identical state, and the same statements.
 func TestCheckpointAndLaterEntriesGiveTheSameState(t *testing.T) {
+	skip.Slow(t)
 	for seed := range uint64(30) {
 		if testing.Short() && seed > 1 {
 			break
@@ -152,6 +154,7 @@ func TestCheckpointAndLaterEntriesGiveTheSameState(t *testing.T) {
 // TestRestoreRejectsDamagedCheckpoints damages each byte of a checkpoint in turn. It also tries a
 // history that is too short, and the wrong shard.
 func TestRestoreRejectsDamagedCheckpoints(t *testing.T) {
+	skip.Slow(t)
 	if testing.Short() {
 		t.Skip("exhaustive")
 	}

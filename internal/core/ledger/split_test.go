@@ -13,6 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/core/shard"
+	"raftbank/lab/fixtures/skip"
 )
 
 // twins sends the same requests to a bank that splits and to one that never does.
@@ -295,6 +296,7 @@ func (b *twins) compare() {
 // shard may split twice, and a child may split too. Every account must equal the same account in a
 // bank that never split.
 func TestSplitBankEqualsWholeBank(t *testing.T) {
+	skip.Slow(t)
 	seeds := uint64(100)
 	if testing.Short() {
 		seeds = 25

@@ -12,6 +12,7 @@ import (
 
 	"raftbank/client"
 	"raftbank/internal/client/clienthook"
+	"raftbank/lab/fixtures/skip"
 )
 
 // TestNoAllocationPerTransfer counts the allocations of a whole bank and its client in this process:
@@ -26,6 +27,7 @@ import (
 // Such noise only adds to the count, while a real regression shows in every round, so the test
 // passes with the first round that is within the bounds.
 func TestNoAllocationPerTransfer(t *testing.T) {
+	skip.Slow(t)
 	if underRace {
 		t.Skip("a hundred times slower, so that heartbeats and turns without work count more than transfers")
 	}

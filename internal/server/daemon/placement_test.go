@@ -20,6 +20,7 @@ import (
 	"raftbank/internal/serverapi"
 	"raftbank/internal/storage/datadir"
 	"raftbank/internal/support/freeport"
+	"raftbank/lab/fixtures/skip"
 )
 
 // grow asks the leader of C1 to perform one step of a split.
@@ -138,6 +139,7 @@ func TestSplitWithoutReconfiguring(t *testing.T) {
 // TestSplitOfAProtectedBank splits while the servers sign with different keys of a rotation, and
 // then finishes the rotation.
 func TestSplitOfAProtectedBank(t *testing.T) {
+	skip.Slow(t)
 	t.Parallel()
 	c := newBank(t, bankSize{clusters: 2, replicas: 1})
 	keyFile := filepath.Join(c.dir, keyFileName)

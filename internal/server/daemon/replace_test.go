@@ -14,6 +14,7 @@ import (
 	"raftbank/internal/core/wire"
 	"raftbank/internal/server/raftgroup"
 	"raftbank/internal/serverapi"
+	"raftbank/lab/fixtures/skip"
 )
 
 // replaceStep asks the other running servers to take the next step of replacing server id. It
@@ -74,6 +75,7 @@ func (c *cluster) runReplacement(id shard.ServerID) (phases []string) {
 // catches up from the log, and the second needs a checkpoint because the logs have been compacted.
 // The resulting cluster must survive a full restart and the loss of its leader.
 func TestAllFoundingServersCanBeReplaced(t *testing.T) {
+	skip.Slow(t)
 	t.Parallel()
 	c := newCluster(t)
 	c.storage, c.silentAfter = Storage{SegmentSize: 128 << 10, CheckpointSize: 128 << 10, MaxLogSize: 1}, 200*time.Millisecond

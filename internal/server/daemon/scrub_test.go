@@ -21,6 +21,7 @@ import (
 	"raftbank/internal/core/wire"
 	"raftbank/internal/serverapi"
 	"raftbank/internal/support/platform"
+	"raftbank/lab/fixtures/skip"
 )
 
 // outcome is the result of running check storage after a bit was flipped.
@@ -164,6 +165,7 @@ func (c *cluster) eraseText(load int) {
 }
 
 func TestDamageToAnyKindOfFileIsHarmlessRepairedOrReported(t *testing.T) {
+	skip.Slow(t)
 	t.Parallel()
 	c, next := newScrubbedCluster(t, ScrubPace{})
 	c.wipe(3)
@@ -214,6 +216,7 @@ func (c *cluster) damageAndRestart(id shard.ServerID, files []string) outcome {
 // The scrub never pauses in this test, so it overlaps with checkpoints, log and table compactions,
 // and server replacements.
 func TestTwoServersWithDamagedIndexesServeAndAreReplaced(t *testing.T) {
+	skip.Slow(t)
 	t.Parallel()
 	c, next := newScrubbedCluster(t, ScrubPace{BytesPerSecond: 160 << 20})
 	leader := c.transfer(payment{id: 2, amount: 10})

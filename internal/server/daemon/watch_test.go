@@ -9,12 +9,14 @@ import (
 
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
+	"raftbank/lab/fixtures/skip"
 )
 
 // TestVanishedFilesStopTheServer moves or swaps the files of a running server. The server must
 // exit, or it would acknowledge writes to files that a restart will not find. It must start again
 // once the files are back.
 func TestVanishedFilesStopTheServer(t *testing.T) {
+	skip.Slow(t)
 	t.Parallel()
 	c := newCluster(t)
 	for id := c.topology.Clusters[0].Servers[0].ID; id <= 3; id++ {

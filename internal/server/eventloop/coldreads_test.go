@@ -13,6 +13,7 @@ import (
 	"raftbank/internal/core/wire"
 	"raftbank/internal/serverapi"
 	"raftbank/internal/serverapi/query"
+	"raftbank/lab/fixtures/skip"
 )
 
 func strong[A, R any](kind query.Kind[A, R], args A) *wire.QueryRequest {
@@ -157,6 +158,7 @@ func TestStatementShowsOneMoment(t *testing.T) {
 }
 
 func TestAnswersLackTextErasedMeanwhile(t *testing.T) {
+	skip.Slow(t)
 	for name, m := range map[string]wire.Message{
 		"statement": strong(query.Statement, query.StatementArgs{Account: 1}),
 		"period":    strong(query.Period, query.PeriodArgs{StatementArgs: query.StatementArgs{Account: 1}, Period: query.Between(0, 2)}),

@@ -17,6 +17,7 @@ import (
 	"raftbank/internal/server/raftgroup"
 	"raftbank/internal/storage/datadir"
 	"raftbank/internal/storage/store"
+	"raftbank/lab/fixtures/skip"
 )
 
 // lastIsSplit reports whether a server's log ends with a SPLIT.
@@ -125,6 +126,7 @@ func TestLearnersFetchACheckpointAndShowProgress(t *testing.T) {
 // TestCrashAtEveryStep cuts the power of some servers after each step of one of them, from the
 // proposal of SPLIT until the handover has ended.
 func TestCrashAtEveryStep(t *testing.T) {
+	skip.Slow(t)
 	for _, c := range []struct {
 		name              string
 		parents, children int

@@ -20,6 +20,7 @@ import (
 	"raftbank/internal/storage/backup"
 	"raftbank/internal/storage/datadir"
 	"raftbank/internal/storage/raftlog"
+	"raftbank/lab/fixtures/skip"
 )
 
 // grownBank has the logs of a bank whose C1 (accounts 1-1000) was split into C1 and C3. Each
@@ -198,6 +199,7 @@ func wantPaid(t *testing.T, dir string, r Restored, content bankContent) {
 }
 
 func TestSurvivorsOfASplit(t *testing.T) {
+	skip.Slow(t)
 	if testing.Short() {
 		t.Skip("writes many data directories")
 	}

@@ -13,6 +13,7 @@ import (
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/storage/datadir"
 	"raftbank/internal/storage/raftlog"
+	"raftbank/lab/fixtures/skip"
 )
 
 // replicaRun drives the log, store and checkpointer of one replica together, as a server does. Its
@@ -200,6 +201,7 @@ func crashAndRecover(t *testing.T, d crashPoint, did map[string]int) (died bool)
 // it appends, takes checkpoints, compacts its log and reuses segments. Each restart must find every
 // synced entry, and reach the state of a ledger that never crashed.
 func TestCrashAtEveryStep(t *testing.T) {
+	skip.Slow(t)
 	if testing.Short() {
 		t.Skip("exhaustive")
 	}

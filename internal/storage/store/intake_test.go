@@ -13,6 +13,7 @@ import (
 	"raftbank/internal/core/wire"
 	"raftbank/internal/storage/datadir"
 	"raftbank/internal/storage/raftlog"
+	"raftbank/lab/fixtures/skip"
 )
 
 // fetchRun is a replica that fetches the checkpoints of another one.
@@ -230,6 +231,7 @@ func (r *fetchRun) peekProgress() (uint64, bool) {
 // are damaged and the source takes newer checkpoints. The replica must restart with either its old
 // state or the complete new one, and end up equal to a replica that never fell behind.
 func TestFetchCrashAtEveryStep(t *testing.T) {
+	skip.Slow(t)
 	if testing.Short() {
 		t.Skip("exhaustive")
 	}

@@ -13,6 +13,7 @@ import (
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/storage/datadir"
+	"raftbank/lab/fixtures/skip"
 )
 
 // storeRun applies random entries both to a store and to a reference ledger in memory.
@@ -210,6 +211,7 @@ func (r *storeRun) checkIDs() {
 // The same random workload runs on Pebble and on the in-memory table, with crashes in between. Both
 // must reach the state of a ledger that never crashed.
 func TestBothTablesRecoverTheReferenceState(t *testing.T) {
+	skip.Slow(t)
 	if testing.Short() {
 		t.Skip("exhaustive")
 	}

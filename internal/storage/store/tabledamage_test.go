@@ -17,6 +17,7 @@ import (
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/storage/datadir"
 	"raftbank/internal/storage/raftlog"
+	"raftbank/lab/fixtures/skip"
 )
 
 // tableDamageStride is the distance in bytes between the positions that TestDamagedTable damages.
@@ -249,6 +250,7 @@ func (d *damagedState) cuts(file string) {
 // recover everything that was acknowledged, or fail with an error that says what is damaged and
 // what to do. None of Pebble's goroutines may panic.
 func TestDamagedTable(t *testing.T) {
+	skip.Slow(t)
 	if testing.Short() {
 		t.Skip("exhaustive")
 	}

@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"raftbank/lab/fixtures/skip"
 )
 
 // omission says that some outputs deliberately lack some fields. All but why are regular
@@ -36,6 +38,7 @@ func TestMain(m *testing.M) {
 }
 
 func TestEveryFieldReachesEveryOutput(t *testing.T) {
+	skip.Slow(t)
 	t.Setenv("TZ", "UTC") // commands check that it agrees with time.Local
 	b := startBank(t)
 	operations := slices.Concat(b.operate("within a cluster", 0), b.operate("across clusters", 1))

@@ -18,6 +18,7 @@ import (
 	"raftbank/internal/frontend/loadtest"
 	"raftbank/internal/support/freeport"
 	"raftbank/lab/fixtures/clitest"
+	"raftbank/lab/fixtures/skip"
 )
 
 // read returns the body of the answer to a GET.
@@ -46,6 +47,7 @@ type customerBank struct {
 }
 
 func TestFindingCustomersAndOrders(t *testing.T) {
+	skip.Slow(t)
 	if testing.Short() {
 		t.Skip("starts real servers")
 	}

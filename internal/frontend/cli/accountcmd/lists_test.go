@@ -24,6 +24,7 @@ import (
 	"raftbank/internal/frontend/loadtest"
 	"raftbank/internal/support/freeport"
 	"raftbank/lab/fixtures/clitest"
+	"raftbank/lab/fixtures/skip"
 )
 
 // The sizes of the lists in listBank. Each is more than a page and more than any default limit.
@@ -163,6 +164,7 @@ func (b *listBank) fromRoute(t *testing.T, route, format string) string {
 // TestEveryListExportsCompletely compares the CSV and the workbook of each list on the command line
 // and in HTTP.
 func TestEveryListExportsCompletely(t *testing.T) {
+	skip.Slow(t)
 	if testing.Short() {
 		t.Skip("starts real servers")
 	}

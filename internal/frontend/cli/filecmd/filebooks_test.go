@@ -15,6 +15,7 @@ import (
 	"raftbank/internal/frontend/cli/app"
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/lab/fixtures/clitest"
+	"raftbank/lab/fixtures/skip"
 )
 
 var bookEntries = flag.Int("book-entries", 200, "how many entries TestCorrectedImportEqualsHledger generates")
@@ -74,6 +75,7 @@ func (m monthEnds) add(t *testing.T, key, debit, credit string) {
 }
 
 func TestCorrectedImportEqualsHledger(t *testing.T) {
+	skip.Slow(t)
 	if _, err := exec.LookPath("hledger"); err != nil || testing.Short() {
 		t.Skip("needs hledger, and starts real servers")
 	}

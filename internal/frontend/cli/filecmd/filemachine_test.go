@@ -20,12 +20,14 @@ import (
 	"raftbank/internal/frontend/cli/app"
 	"raftbank/internal/frontend/cli/shell"
 	"raftbank/lab/fixtures/clitest"
+	"raftbank/lab/fixtures/skip"
 )
 
 // TestNoLineIsPaidTwiceUnasked checks the rule of package payrun: a line is paid again only if the
 // user asked for that. A simulated clerk runs, interrupts, edits and overlaps files at random, and
 // follows printed commands in any order. Set RAFTBANK_FILE_SEEDS to run more seeds.
 func TestNoLineIsPaidTwiceUnasked(t *testing.T) {
+	skip.Slow(t)
 	c := clitest.NewBank(t)
 	for seed := range fileSeeds(16) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {

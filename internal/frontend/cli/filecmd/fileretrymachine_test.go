@@ -21,6 +21,7 @@ import (
 	"raftbank/internal/frontend/cli/app"
 	"raftbank/internal/frontend/cli/shell"
 	"raftbank/lab/fixtures/clitest"
+	"raftbank/lab/fixtures/skip"
 )
 
 // TestNoRetryIsPaidTwice is TestNoLineIsPaidTwiceUnasked for a clerk who never asks for a second
@@ -28,6 +29,7 @@ import (
 // batch, and meets outages. Every other seed starts from what release 0.7.0 leaves behind. The test
 // also checks the reverse: no line is reported as committed unless it was paid.
 func TestNoRetryIsPaidTwice(t *testing.T) {
+	skip.Slow(t)
 	c := clitest.NewBank(t)
 	for seed := range fileSeeds(6) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {

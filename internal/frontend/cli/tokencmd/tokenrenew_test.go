@@ -24,6 +24,7 @@ import (
 	"raftbank/internal/server/daemon"
 	"raftbank/internal/support/freeport"
 	"raftbank/lab/fixtures/clitest"
+	"raftbank/lab/fixtures/skip"
 )
 
 // protectedBank has two clusters, each of one real server.
@@ -206,6 +207,7 @@ func TestNameRevokedDuringARenewalCoversTheNewToken(t *testing.T) {
 }
 
 func TestRenewalNeedsTheRevocationsOfEveryCluster(t *testing.T) {
+	skip.Slow(t)
 	b := newProtectedBank(t)
 	old := aged("http", 46)
 	file := b.save(old)
@@ -234,6 +236,7 @@ func TestRenewalNeedsTheRevocationsOfEveryCluster(t *testing.T) {
 }
 
 func TestRenewalDuringAKeyChange(t *testing.T) {
+	skip.Slow(t)
 	b := newProtectedBank(t)
 	step := func() {
 		_, err := daemon.ChangeKey(t.Context(), b.key, b.topology)
