@@ -81,8 +81,8 @@ type TrialSums struct {
 	ClosingCredit string `json:"closing_credit"`
 }
 
-// TrialBalance returns the trial balance of a period. The servers add up their whole histories for it,
-// while payments continue, and store the sums for later reports with the same Groups.
+// TrialBalance returns the trial balance of a period. The servers add up any history for which they
+// have no sums, while payments continue, and store the sums for later reports with the same Groups.
 // The same period and KnownAt always give the same amounts.
 //
 // Errors: ErrClosed; *Error: usage, unavailable; a violation if debits and credits differ.

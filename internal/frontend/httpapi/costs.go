@@ -16,7 +16,7 @@ type limiters struct {
 	reads     *limiter // read-only requests; the rest of the request quota is reserved for writes
 	readers   *limiter // event readers, each of which polls every cluster
 	audits    *limiter
-	reports   *limiter // reports, for which every cluster adds up its whole history
+	reports   *limiter // reports, for which every cluster may add up its whole history
 	lists     *limiter // memory of list responses until they are sent, by listBytes
 	uploads   *limiter // memory of batch bodies, by batchCost
 	running   *limiter // bodies of the batches in progress, which take many times their size

@@ -78,14 +78,14 @@ type journalRequest struct {
 	Limit int    `query:"limit" default:"100" minimum:"1" maximum:"1000" doc:"The maximum number of payments per page."`
 }
 
-// reportRoutes adds the reports. Reports that add up the whole history count against the limiter
-// named running.
+// reportRoutes adds the reports. Reports that may add up the whole history count against the
+// limiter named running.
 func (b books) reportRoutes(api huma.API, running *limiter) {
 	page := func(id, path, summary, description string) huma.Operation {
 		return huma.Operation{OperationID: id, Method: http.MethodGet, Path: path, Summary: summary, Description: description, Middlewares: huma.Middlewares{readsHistory}}
 	}
 	sums := func(id, path, summary, description string) huma.Operation {
-		op := page(id, path, summary, description+" The servers add up their whole history for it, which can take a minute in a large bank.")
+		op := page(id, path, summary, description+" It can take minutes in a large bank if the servers have no stored sums for it, as with new group patterns.")
 		op.Middlewares = append(op.Middlewares, running.middleware)
 		return op
 	}

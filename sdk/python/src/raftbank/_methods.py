@@ -885,8 +885,8 @@ class Methods(ABC):
         """Get the balance sheet (GET /v1/books/balance-sheet).
 
         Returns, per currency, the assets, liabilities and equity at the end of the day 'to'. The
-        first day does not change it. The servers add up their whole history for it, which can take
-        a minute in a large bank.
+        first day does not change it. It can take minutes in a large bank if the servers have no
+        stored sums for it, as with new group patterns.
 
         Args:
             from_: The first day, by effective date. The default is the beginning.
@@ -1139,8 +1139,9 @@ class Methods(ABC):
     ) -> t.IncomeStatement:
         """Get the income statement (GET /v1/books/income-statement).
 
-        Returns, per currency, the revenue and the expenses of a period. Groups do not change it.
-        The servers add up their whole history for it, which can take a minute in a large bank.
+        Returns, per currency, the revenue and the expenses of a period. Groups do not change it. It
+        can take minutes in a large bank if the servers have no stored sums for it, as with new
+        group patterns.
 
         Args:
             from_: The first day, by effective date. The default is the beginning.
@@ -1340,8 +1341,8 @@ class Methods(ABC):
         """Get the trial balance (GET /v1/books/trial-balance).
 
         Returns, per currency, the opening balance, debits, credits and closing balance of each
-        company account and of each group of customers. The servers add up their whole history for
-        it, which can take a minute in a large bank.
+        company account and of each group of customers. It can take minutes in a large bank if the
+        servers have no stored sums for it, as with new group patterns.
 
         Args:
             from_: The first day, by effective date. The default is the beginning.
