@@ -10,8 +10,8 @@ import (
 	"raftbank/internal/support/platform"
 )
 
-// A workingCopy stands in for a data directory on a read-only file system. It is in the directory
-// for temporary files.
+// A workingCopy is a writable copy of a data directory that is on a read-only file system. It is in
+// the directory for temporary files.
 type workingCopy struct {
 	path string
 	lock io.Closer // of the original, whose server may see it through another mount
