@@ -14,6 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/core/shard"
+	"raftbank/lab/fixtures/skip"
 )
 
 // modelPosting is one side of a part, as a plain list of payments has it. Debits are positive.
@@ -38,6 +39,7 @@ type booksModel struct {
 // TestReportsMatchAListOfPayments compares reports with a list, across a change of daylight
 // saving time, two splits and a close, with scans that need many pages.
 func TestReportsMatchAListOfPayments(t *testing.T) {
+	skip.Slow(t)
 	for seed := range uint64(3) {
 		withBooks(t, func(t *testing.T, n *network, c *Client) {
 			m := &booksModel{t: t, n: n, c: c, random: rand.New(rand.NewPCG(seed, 1)), now: booksStart}

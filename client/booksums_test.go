@@ -18,11 +18,13 @@ import (
 	"raftbank/internal/serverapi/query"
 	"raftbank/internal/storage/datadir"
 	"raftbank/internal/storage/sumstore"
+	"raftbank/lab/fixtures/skip"
 )
 
 // TestCachedSumsEqualTheFullScan asks each shard for random reports and past balances while its
 // history grows, with one cache and one store throughout, and compares them with scans of every row.
 func TestCachedSumsEqualTheFullScan(t *testing.T) {
+	skip.Slow(t)
 	for seed := range uint64(2) {
 		withBooks(t, func(t *testing.T, n *network, c *Client) {
 			m := &booksModel{t: t, n: n, c: c, random: rand.New(rand.NewPCG(seed, 2)), now: booksStart}

@@ -13,11 +13,13 @@ import (
 
 	"raftbank/internal/network/keys"
 	"raftbank/lab/fixtures/process"
+	"raftbank/lab/fixtures/skip"
 )
 
 // TestOwnTokenOfAClientServer takes a client server through the warning about its token, the
 // token's revocation, and its replacement without a restart.
 func TestOwnTokenOfAClientServer(t *testing.T) {
+	skip.Slow(t)
 	n := newNetwork(t)
 	n.useLoopback()
 	n.want(0, []string{"init"}, "")

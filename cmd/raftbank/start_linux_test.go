@@ -18,6 +18,7 @@ import (
 
 	"raftbank/internal/support/freeport"
 	"raftbank/lab/fixtures/process"
+	"raftbank/lab/fixtures/skip"
 )
 
 // started is a running raftbank start.
@@ -188,6 +189,7 @@ func TestStartKeepsItsData(t *testing.T) {
 }
 
 func TestStartBeyondLoopbackIsProtected(t *testing.T) {
+	skip.Slow(t)
 	n, port := newLocalNetwork(t)
 	s := n.startBank("--port", port, "--listen", "0.0.0.0", "--data-dir", "my bank")
 	file := filepath.Join(n.dir, "my bank", "admin.token")

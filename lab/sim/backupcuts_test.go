@@ -1,10 +1,15 @@
 package sim
 
-import "testing"
+import (
+	"testing"
+
+	"raftbank/lab/fixtures/skip"
+)
 
 // Runs with frequent backups must pass all checks, and must fill a shard's list of cuts, so that
 // the rule for dropping cuts is tested.
 func TestSeedsWithFrequentBackups(t *testing.T) {
+	skip.Slow(t)
 	totals := Counts{}
 	for seed := range uint64(2) {
 		r := Run(Options{Seed: seed, DurationMs: 3 * shortMs, Splits: seed == 1, Faults: []string{string(faultBackups), "stop"}}, nil)

@@ -6,10 +6,12 @@ import (
 	"raftbank/internal/client/session"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/txn"
+	"raftbank/lab/fixtures/skip"
 )
 
 // Runs with Options.Cards must pass all checks, and must exercise each of the main card features.
 func TestSeedsWithCardsAdjustClearAndMeetCaps(t *testing.T) {
+	skip.Slow(t)
 	totals := Counts{}
 	for seed := range uint64(3) {
 		r := Run(Options{Seed: seed, DurationMs: shortMs, Splits: seed == 2, Cards: true}, nil)

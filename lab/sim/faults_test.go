@@ -4,6 +4,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"raftbank/lab/fixtures/skip"
 )
 
 func TestSkippedFaultsAreNotCounted(t *testing.T) {
@@ -31,6 +33,7 @@ func TestSkippedFaultsAreNotCounted(t *testing.T) {
 }
 
 func TestEveryStrikeIsCountedWhenItTakesEffect(t *testing.T) {
+	skip.Slow(t)
 	if testing.Short() {
 		t.Skip("starts a bank for each kind of fault")
 	}

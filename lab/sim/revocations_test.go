@@ -3,12 +3,15 @@ package sim
 import (
 	"flag"
 	"testing"
+
+	"raftbank/lab/fixtures/skip"
 )
 
 var keySeeds = flag.Uint64("key-seeds", 3, "how many seeds TestSeedsWithKeyChanges runs")
 
 // No checker may fail while token keys rotate and servers restart with outdated key files.
 func TestSeedsWithKeyChanges(t *testing.T) {
+	skip.Slow(t)
 	var faults []string
 	for _, f := range []fault{faultKeyFiles, faultKill, faultPower, faultShardKill, faultBankKill, faultIsolate, faultDuplicate} {
 		faults = append(faults, string(f))

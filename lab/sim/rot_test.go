@@ -1,10 +1,15 @@
 package sim
 
-import "testing"
+import (
+	"testing"
+
+	"raftbank/lab/fixtures/skip"
+)
 
 // No checker may fail while the history is damaged, even on all replicas of a shard at once. This
 // is a smoke test: CI runs more and longer seeds with raftlab sim.
 func TestSeedsWithRot(t *testing.T) {
+	skip.Slow(t)
 	totals := Counts{}
 	damagedAll := func() bool { return totals["rot"]["all replicas damaged at once"] > 0 }
 	// Any change of timing changes what a seed does, so try up to 30 seeds until all replicas of a

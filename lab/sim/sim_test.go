@@ -8,6 +8,8 @@ import (
 	"runtime/debug"
 	"strings"
 	"testing"
+
+	"raftbank/lab/fixtures/skip"
 )
 
 // shortMs is a length of the safety phase that keeps these tests fast.
@@ -40,6 +42,7 @@ func TestSeeds(t *testing.T) {
 }
 
 func TestSeedsWithSplits(t *testing.T) {
+	skip.Slow(t)
 	totals := Counts{}
 	for seed := range uint64(4) {
 		o := Options{Seed: seed, DurationMs: shortMs, Splits: true}
@@ -58,6 +61,7 @@ func TestSeedsWithSplits(t *testing.T) {
 }
 
 func TestSeedsWithIDCheck(t *testing.T) {
+	skip.Slow(t)
 	totals := Counts{}
 	for seed := range uint64(3) {
 		r := Run(Options{Seed: seed, DurationMs: shortMs, Shards: 3, Splits: seed == 2, IDCheck: true}, nil)
@@ -86,6 +90,7 @@ func TestSeedsWithPacking(t *testing.T) {
 }
 
 func TestSeedsWithBooks(t *testing.T) {
+	skip.Slow(t)
 	totals := Counts{}
 	for seed := range uint64(3) {
 		r := Run(Options{Seed: seed, DurationMs: shortMs, Splits: seed == 2, Books: true}, nil)

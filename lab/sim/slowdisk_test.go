@@ -3,6 +3,8 @@ package sim
 import (
 	"flag"
 	"testing"
+
+	"raftbank/lab/fixtures/skip"
 )
 
 var slowDiskHandoversWanted = flag.Int("slow-disk-handovers", 2, "after how many handovers TestSeedsWithSlowDisks ends")
@@ -10,6 +12,7 @@ var slowDiskHandoversWanted = flag.Int("slow-disk-handovers", 2, "after how many
 // No checker may fail while leaders hand over, either because of a slow disk or to a preferred
 // leader. Seeds run until both kinds of handover have happened.
 func TestSeedsWithSlowDisks(t *testing.T) {
+	skip.Slow(t)
 	faults := []string{string(faultSlowDisk), string(faultKill), string(faultReset), string(faultDuplicate)}
 	want := *slowDiskHandoversWanted
 	totals := Counts{}

@@ -1,9 +1,14 @@
 package sim
 
-import "testing"
+import (
+	"testing"
+
+	"raftbank/lab/fixtures/skip"
+)
 
 // No checker may fail when the background jobs that answer queries about the past are slow.
 func TestSeedsWithSlowJobs(t *testing.T) {
+	skip.Slow(t)
 	faults := []string{string(faultSlowJobs), string(faultStrand), string(faultReset)}
 	totals := Counts{}
 	for seed, left := uint64(0), 2; left > 0; seed++ {

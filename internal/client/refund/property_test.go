@@ -11,6 +11,7 @@ import (
 
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
+	"raftbank/lab/fixtures/skip"
 )
 
 // forPayments calls check with random payments of 1 to 16 parts. A failure names its seed.
@@ -125,6 +126,7 @@ func manual(p *Payment, rng *rand.Rand) Request {
 }
 
 func TestRefundIsRefusedOrReturnsWhatWasAsked(t *testing.T) {
+	skip.Slow(t)
 	forPayments(t, func(p *Payment, rng *rand.Rand, fail func(string, ...any)) {
 		for range 6 {
 			if q := manual(p, rng); rng.IntN(3) == 0 && slices.ContainsFunc(q.Amounts, positive) {
@@ -180,6 +182,7 @@ func TestOrderOfPartsDoesNotMatter(t *testing.T) {
 
 // TestProportionalRefunds refunds each payment in random steps until its sources have everything back.
 func TestProportionalRefunds(t *testing.T) {
+	skip.Slow(t)
 	forPayments(t, func(p *Payment, rng *rand.Rand, fail func(string, ...any)) {
 		whole := p.Summary().Whole.Big()
 		for q, ok := proportional(p, rng); ok; q, ok = proportional(p, rng) {

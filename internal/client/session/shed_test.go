@@ -10,6 +10,7 @@ import (
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/txn"
 	"raftbank/internal/core/wire"
+	"raftbank/lab/fixtures/skip"
 )
 
 // shedBatch is the number of transfers per batch in these tests.
@@ -91,6 +92,7 @@ func (s *slowServer) tick(tick uint64) {
 // must stay bounded, transfers that wait too long must end as unavailable, and the others must
 // commit quickly. Under a lighter load, every transfer must commit.
 func TestOverloadIsShed(t *testing.T) {
+	skip.Slow(t)
 	if testing.Short() {
 		t.Skip("simulates a long overload")
 	}
@@ -127,6 +129,7 @@ func TestOverloadIsShed(t *testing.T) {
 // wide at first, so a queue builds up. Once that has drained, accepted transfers must commit
 // quickly, and the server must stay at least 90% busy.
 func TestLatencyStaysLowUnderOverload(t *testing.T) {
+	skip.Slow(t)
 	if testing.Short() {
 		t.Skip("simulates a long overload")
 	}

@@ -16,6 +16,7 @@ import (
 
 	"raftbank/client"
 	"raftbank/internal/core/shard"
+	"raftbank/lab/fixtures/skip"
 )
 
 // brokenStatement is a bank that goes down after the first page of a statement.
@@ -62,6 +63,7 @@ func statementOf(t *testing.T, n int) *testBank {
 const annsStatement = "/v1/accounts/ann:eur/entries"
 
 func TestExportIsWholeAndOldestFirst(t *testing.T) {
+	skip.Slow(t)
 	const payments = 6000 // more than a spool keeps in memory
 	t.Setenv("TMPDIR", t.TempDir())
 	api, w := newAPI(statementOf(t, payments)), httptest.NewRecorder()

@@ -7,6 +7,8 @@ import (
 	"math/rand/v2"
 	"strings"
 	"testing"
+
+	"raftbank/lab/fixtures/skip"
 )
 
 var customerSeeds = flag.Uint64("customers", 16, "how many customers try to get around a freeze and a cap")
@@ -234,6 +236,7 @@ func (c *customer) actFrozen(requests int) {
 }
 
 func TestOwnTokenGetsAroundNoFreezeOrCap(t *testing.T) {
+	skip.Slow(t)
 	t.Parallel()
 	m := newMarketplace(t)
 	for _, account := range []string{

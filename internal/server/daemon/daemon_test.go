@@ -32,6 +32,7 @@ import (
 	"raftbank/internal/server/raftgroup"
 	"raftbank/internal/storage/datadir"
 	"raftbank/internal/support/freeport"
+	"raftbank/lab/fixtures/skip"
 )
 
 // wait is the timeout for everything that a test waits for. Only a failing test reaches it.
@@ -308,6 +309,7 @@ func (c *cluster) waitFor(what string, ok func() (bool, string)) {
 // A client prepares a transfer on only one of its two shards and then disappears. That shard's
 // leader must contact the other shard directly, and both must abort the transfer.
 func TestAbandonedTransferIsAbortedByRecovery(t *testing.T) {
+	skip.Slow(t)
 	t.Parallel()
 	c := newBank(t, bankSize{clusters: 2, replicas: 1})
 	c.start(1)
@@ -361,6 +363,7 @@ func TestEmptiedDirectoryIsRefused(t *testing.T) {
 }
 
 func TestForcedBootstrapExcludesAbsentServers(t *testing.T) {
+	skip.Slow(t)
 	t.Parallel()
 	c := newCluster(t)
 	c.force = true

@@ -144,6 +144,7 @@ func TestAllFoundingServersCanBeReplaced(t *testing.T) {
 // Two of five servers are wiped. While one is being replaced, replacing the other is refused. It
 // succeeds afterwards.
 func TestReplacementsRunOneAtATime(t *testing.T) {
+	skip.Slow(t)
 	t.Parallel()
 	c := newBank(t, bankSize{clusters: 1, replicas: 5})
 	for _, s := range c.topology.Clusters[0].Servers {

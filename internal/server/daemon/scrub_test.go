@@ -247,6 +247,7 @@ func TestTwoServersWithDamagedIndexesServeAndAreReplaced(t *testing.T) {
 }
 
 func TestLeaderMeetsDamageInTheCheckpointThatItSends(t *testing.T) {
+	skip.Slow(t)
 	t.Parallel()
 	c, _ := newScrubbedCluster(t, ScrubPace{})
 	leader := c.transfer(payment{id: 2, amount: 10})

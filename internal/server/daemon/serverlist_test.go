@@ -10,9 +10,11 @@ import (
 	"raftbank/internal/core/shard"
 	"raftbank/internal/server/raftgroup"
 	"raftbank/internal/storage/datadir"
+	"raftbank/lab/fixtures/skip"
 )
 
 func TestServerWithAnotherListOfServersDoesNotStart(t *testing.T) {
+	skip.Slow(t)
 	t.Parallel()
 	c := newBank(t, bankSize{clusters: 2, replicas: 5})
 

@@ -11,6 +11,7 @@ import (
 
 	"raftbank/internal/core/shard"
 	"raftbank/internal/server/raftgroup"
+	"raftbank/lab/fixtures/skip"
 )
 
 var additionStride = flag.Int("addition-stride", 13, "crash an addition of servers at every Nth step")
@@ -115,6 +116,7 @@ func TestAddServersThenReplaceAndSplit(t *testing.T) {
 
 // Each run cuts the power of one server, or of all, after another step of that server's event loop.
 func TestCrashAtEveryStepOfAnAddition(t *testing.T) {
+	skip.Slow(t)
 	for _, c := range []struct {
 		from   int
 		victim shard.ServerID // 0: the leader

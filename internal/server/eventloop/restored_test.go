@@ -18,6 +18,7 @@ import (
 	"raftbank/internal/storage/datadir"
 	"raftbank/internal/storage/raftlog"
 	"raftbank/internal/storage/store"
+	"raftbank/lab/fixtures/skip"
 )
 
 // restoredSite has two clusters of three servers that were restored one by one.
@@ -210,6 +211,7 @@ func TestEmptyServerFoundsNoClusterBesideWaitingOnes(t *testing.T) {
 // Every mix of two backups runs with lost messages and power cuts after any step. A server must
 // serve if and only if its backup has a majority in both clusters.
 func TestMixedRestoresUnderFaults(t *testing.T) {
+	skip.Slow(t)
 	for mix := range uint64(32) { // the other half is symmetric
 		backups := fmt.Sprintf("%06b", mix)
 		t.Run(backups, func(t *testing.T) {

@@ -492,6 +492,7 @@ func TestEmptiedChildIsRefusedAfterSplit(t *testing.T) {
 
 // Servers of a child and a grandchild are replaced, from the log of the founding cluster or from a checkpoint.
 func TestSplitAgainAndReplace(t *testing.T) {
+	skip.Slow(t)
 	if testing.Short() {
 		t.Skip("splits three times and replaces six servers, twice")
 	}

@@ -13,6 +13,7 @@ import (
 	"go.etcd.io/raft/v3/raftpb"
 
 	"raftbank/internal/storage/datadir"
+	"raftbank/lab/fixtures/skip"
 )
 
 // compactionRun applies random appends, trims and compactions to a log, and keeps all of its
@@ -117,6 +118,7 @@ func (r *compactionRun) check() {
 // The log is trimmed, compacted, crashed and reopened at random. Every entry from FirstIndex on
 // must be readable, and that range must include all entries after the checkpoint.
 func TestCompactionKeepsEntriesAfterTheCheckpoint(t *testing.T) {
+	skip.Slow(t)
 	for seed := range uint64(15) {
 		if testing.Short() && seed > 1 {
 			break

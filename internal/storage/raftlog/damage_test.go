@@ -14,6 +14,7 @@ import (
 	"go.etcd.io/raft/v3/raftpb"
 
 	"raftbank/internal/storage/datadir"
+	"raftbank/lab/fixtures/skip"
 )
 
 // damageRecords is the number of records in the logs of the exhaustive tests. The default is enough
@@ -112,6 +113,7 @@ func sameContent(a, b *scanner) bool {
 
 // TestEveryBitFlip flips every bit of all records, one at a time.
 func TestEveryBitFlip(t *testing.T) {
+	skip.Slow(t)
 	d := newDamageLog(t, *damageRecords)
 	var cuts, refusals int
 	for seg, raw := range d.raws {

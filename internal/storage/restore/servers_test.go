@@ -19,6 +19,7 @@ import (
 	"raftbank/internal/storage/datadir"
 	"raftbank/internal/storage/store"
 	"raftbank/internal/support/platform"
+	"raftbank/lab/fixtures/skip"
 )
 
 // smallStorage fills a history file with 62 rows, and writes ids to the table in runs of 32.
@@ -77,6 +78,7 @@ func scatteredPayments(n int) (records []ledger.Record) {
 func historyOf(s *ledger.State) string { return string(s.RawRows(0, int(s.RowCount()))) }
 
 func TestEveryRestoredServerHasTheHistoryAndItsIndexes(t *testing.T) {
+	skip.Slow(t)
 	if testing.Short() {
 		t.Skip("writes many data directories")
 	}

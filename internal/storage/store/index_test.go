@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/core/ledger"
+	"raftbank/lab/fixtures/skip"
 )
 
 // idKinds has a generator for each pattern of ids that clients use. Each returns the nth id.
@@ -72,6 +73,7 @@ func TestSortIDs(t *testing.T) {
 // not be found before it is added, and must be found at its position ever after. The index may
 // write no more keys than it has ids.
 func TestIndexKeepsEveryID(t *testing.T) {
+	skip.Slow(t)
 	for name, draw := range idKinds {
 		for _, onDisk := range []bool{false, true} {
 			rng := rand.New(rand.NewPCG(3, 4))
@@ -137,6 +139,7 @@ func (c *countingTable) Ingest(r Run) error {
 // TestIDGroupsKeepTheLatestPosition ingests runs whose groups of ids overlap. Every id must be
 // found at the position that was written last, and a truncated group must be an error.
 func TestIDGroupsKeepTheLatestPosition(t *testing.T) {
+	skip.Slow(t)
 	rng := rand.New(rand.NewPCG(5, 6))
 	table := NewMemoryTable()
 	want := map[ledger.TransferID]uint64{}

@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/storage/datadir"
+	"raftbank/lab/fixtures/skip"
 )
 
 // newFetchRun returns an empty replica whose source has a checkpoint and at least nine blocks of
@@ -84,6 +85,7 @@ func rowsKept(r *fetchRun) uint64 {
 // A replica on Pebble is killed at each step of removing a partial fetch. The files that remain
 // must be either ignored or intact, so that the next fetch succeeds.
 func TestKillAtEveryStepOfDroppingAFetch(t *testing.T) {
+	skip.Slow(t)
 	if testing.Short() {
 		t.Skip("exhaustive")
 	}

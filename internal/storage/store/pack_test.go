@@ -15,6 +15,7 @@ import (
 
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/storage/datadir"
+	"raftbank/lab/fixtures/skip"
 )
 
 const (
@@ -193,6 +194,7 @@ func TestErasedTextIsInNoFile(t *testing.T) {
 // The process dies at every file operation, and then again at an operation of the next start. The
 // crash keeps none, half or all of what was not synced.
 func TestCrashAtEveryStepOfPacking(t *testing.T) {
+	skip.Slow(t)
 	for at := 1; ; at++ {
 		for _, percent := range []int{0, 50, 100}[unlessRace(0, 2):] {
 			mem := vfs.NewCrashableMem()

@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/storage/raftlog"
+	"raftbank/lab/fixtures/skip"
 )
 
 var crashEvery = flag.Int("crash-every", unlessRace(41, 97), "test a crash at every Nth file operation of Pebble")
@@ -67,6 +68,7 @@ func (c *crashImages) stop(t *testing.T, atLeast int) {
 // operations. Each restart must find the last durable checkpoint or a later one, and reach the
 // state of a ledger that never crashed.
 func TestCrashInPebble(t *testing.T) {
+	skip.Slow(t)
 	if testing.Short() {
 		t.Skip("exhaustive")
 	}

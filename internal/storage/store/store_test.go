@@ -254,6 +254,7 @@ func TestBothTablesRecoverTheReferenceState(t *testing.T) {
 // then be equal. After a crash, Pebble must contain all flushed batches and a prefix of the later
 // ones.
 func TestTableMetamorphic(t *testing.T) {
+	skip.Slow(t)
 	if testing.Short() {
 		t.Skip("exhaustive")
 	}

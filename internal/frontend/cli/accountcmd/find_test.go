@@ -18,6 +18,7 @@ import (
 	"raftbank/internal/frontend/loadtest"
 	"raftbank/internal/support/freeport"
 	"raftbank/lab/fixtures/clitest"
+	"raftbank/lab/fixtures/skip"
 )
 
 // searchBank is a bank of three real clusters behind the HTTP API. A token is the name of its owner,
@@ -216,6 +217,7 @@ func TestSearchAndTotals(t *testing.T) {
 }
 
 func TestASilentClusterIsNamed(t *testing.T) {
+	skip.Slow(t)
 	if testing.Short() {
 		t.Skip("waits for a cluster that does not answer")
 	}

@@ -21,11 +21,13 @@ import (
 	"raftbank/lab/fixtures/clitest"
 	"raftbank/lab/fixtures/process"
 	"raftbank/lab/fixtures/sessiontest"
+	"raftbank/lab/fixtures/skip"
 )
 
 // TestBackup takes backups of a small bank and restores the first one. It then creates a third bank
 // from the restored bank's data directories.
 func TestBackup(t *testing.T) {
+	skip.Slow(t)
 	if testing.Short() {
 		t.Skip("waits for timers")
 	}

@@ -21,6 +21,7 @@ import (
 	"raftbank/lab/fixtures/clitest"
 	"raftbank/lab/fixtures/process"
 	"raftbank/lab/fixtures/sessiontest"
+	"raftbank/lab/fixtures/skip"
 )
 
 // generation is a running bank of two clusters: an original, or one that was restored.
@@ -137,6 +138,7 @@ func (g generation) statementCursor(o client.HistoryOptions) string {
 // Event positions and statement cursors from before a backup stay valid in the restored bank. Later
 // positions make the reader resume from the backup, and later cursors are refused.
 func TestPositionsAcrossRestores(t *testing.T) {
+	skip.Slow(t)
 	// Bank a makes payments before and after its backup.
 	a := newGeneration(t)
 	early := a.pay(1, "a1")

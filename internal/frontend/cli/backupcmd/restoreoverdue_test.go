@@ -14,6 +14,7 @@ import (
 	"raftbank/internal/frontend/cli/backupcmd"
 	"raftbank/internal/frontend/report"
 	"raftbank/lab/fixtures/clitest"
+	"raftbank/lab/fixtures/skip"
 )
 
 // newOverdueBank returns a bank in which eva:eur has 100.00. It was restored itself, so it accepts
@@ -41,6 +42,7 @@ func (g generation) holdUntil(payer string, units uint64, end time.Time) string 
 // A restore brings back a hold of 60.00 that had ended before a payout of "all". Sending the payout
 // again then pays only 40.00. To pay the original 100.00, the operator must release the hold first.
 func TestResentPayoutAfterAnOverdueHold(t *testing.T) {
+	skip.Slow(t)
 	g := newOverdueBank(t)
 	key := g.holdUntil("eva:eur", 60_00, time.Now().Add(-time.Minute))
 	backups := g.backUp()

@@ -12,6 +12,7 @@ import (
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/frontend/cli/payrun"
 	"raftbank/lab/fixtures/clitest"
+	"raftbank/lab/fixtures/skip"
 )
 
 // fileStep is a command to run on a file. paid is the balance, in cents, that bob:eur must have
@@ -141,6 +142,7 @@ func TestFilePartlyPaidWithoutItsColumns(t *testing.T) {
 // A large file is processed in windows of payrun.WindowLines lines. Lines keep their order across
 // windows, and nothing is sent if the last window has an invalid line.
 func TestFileOfSeveralWindows(t *testing.T) {
+	skip.Slow(t)
 	text := strings.Repeat("1,2,10\n2,1,10\n", payrun.WindowLines/2+3)
 	b := clitest.NewMemBank(t)
 	if code, _, errs := clitest.Run(b, text+"1,2,0.5\n", nil, "file-transfer", "-", "--batch", "x"); code != exit.Usage || len(b.Sent) > 0 {

@@ -20,6 +20,7 @@ import (
 	"raftbank/internal/frontend/cli/app"
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/lab/fixtures/clitest"
+	"raftbank/lab/fixtures/skip"
 )
 
 // drawLines generates a payment file with few accounts, so that many lines depend on each other.
@@ -34,6 +35,7 @@ func drawLines(t *rapid.T) string {
 
 // The scheduler has the same outcomes and balances as running the lines one by one.
 func TestConcurrentFileRunMatchesSequentialRun(t *testing.T) {
+	skip.Slow(t)
 	rapid.Check(t, func(t *rapid.T) {
 		file := drawLines(t)
 		concurrency := rapid.IntRange(2, 32).Draw(t, "concurrency")

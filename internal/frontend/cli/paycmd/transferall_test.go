@@ -10,9 +10,11 @@ import (
 	"raftbank/client"
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/lab/fixtures/clitest"
+	"raftbank/lab/fixtures/skip"
 )
 
 func TestTransferAll(t *testing.T) {
+	skip.Slow(t)
 	c, topology := clitest.TwoClusters(t)
 	for _, step := range []struct {
 		line string
