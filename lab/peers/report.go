@@ -19,8 +19,8 @@ import (
 
 // The commit and the version of the release that the report compares with.
 const (
-	lastRelease = "605af3629463f90bf3d3257169022165f0f61016"
-	lastVersion = "0.8.0"
+	lastRelease = "751f3a9616c2db5d37985b18a6ad8c92c35f0c16"
+	lastVersion = "0.9.0"
 )
 
 // clusterCounts are the sizes of bank for which the comparisons are made.
