@@ -33,7 +33,7 @@ upgrade:
 	$(GO) test -tags upgrade -count=1 -timeout 0 -v ./lab/suites/upgrade $(UPGRADE)
 
 compat:
-	$(GO) test -tags compat -count=1 -timeout 40m ./lab/suites/compat
+	$(GO) test -tags compat -count=1 -timeout 70m ./lab/suites/compat
 
 # Adds a release to the compatibility suite: make compat-record COMMIT=1a2b3c4
 compat-record:

@@ -82,8 +82,11 @@ func newSDKs(name, source string) sdks {
 	}
 }
 
+// installBound is long because an installation can share the CPU with dozens of a parallel test's processes.
+const installBound = 3 * bound
+
 func newVenv(venv string, packages ...string) ([]string, error) {
-	w := workspace{env: toolsEnv(venv)}
+	w := workspace{env: toolsEnv(venv), timeout: installBound}
 	if _, err := w.try(context.Background(), "python3", "-m", "venv", filepath.Join(tools, venv)); err != nil {
 		return nil, err
 	}
@@ -103,6 +106,6 @@ func buildTypeScript(name, source string) (workspace, error) {
 		npm ci --ignore-scripts --no-audit --no-fund --prefer-offline
 		npm run build -- --noCheck
 		node_modules/.bin/tsc -p driver --noCheck`
-	_, err := workspace{}.try(context.Background(), "sh", "-ec", script, "sh", w.dir, source)
+	_, err := workspace{timeout: installBound}.try(context.Background(), "sh", "-ec", script, "sh", w.dir, source)
 	return w, err
 }
