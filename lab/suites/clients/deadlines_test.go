@@ -43,8 +43,8 @@ func proxyFaults() []fault {
 	}
 }
 
+// This test is not parallel, because the dozens of processes of TestSDKInHosts would starve the drivers that it times.
 func TestSDKCallsEndByTheirDeadlines(t *testing.T) {
-	t.Parallel()
 	b := &sdkBank{bank: startBank(t, builtProgram(t))}
 	python := func(mode string) func(*testing.T) *driver {
 		return func(t *testing.T) *driver { return currentSDKs.pythonDriver(t, mode) }
