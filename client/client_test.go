@@ -223,6 +223,20 @@ func TestClusterThatIsDownIsReportedAsUnavailable(t *testing.T) {
 	})
 }
 
+// A read from one server connects only to that server. Here it is a follower, which names the leader.
+func TestLeaderIsReachedAtOnceAfterAReadFromAFollower(t *testing.T) {
+	inBubble(t, Options{}, func(t *testing.T, _ *network, c *Client) {
+		follower, err := c.BalanceAt(t.Context(), 2, 1)
+		require.NoError(t, err)
+		require.Equal(t, "follower", follower.Role)
+
+		began := time.Now()
+		_, err = c.Balance(t.Context(), 1)
+		require.NoError(t, err)
+		require.Zero(t, time.Since(began))
+	})
+}
+
 func TestUnknownAndResolve(t *testing.T) {
 	inBubble(t, Options{}, func(t *testing.T, n *network, c *Client) {
 		mustTransfer(t, c, 2, 12, 1) // everything is connected

@@ -74,6 +74,16 @@ func TestRequestsWaitBrieflyForTheLeadersConnection(t *testing.T) {
 	require.Same(t, s[1], c.Target(2+connectWaitTicks))
 }
 
+func TestHintDoesNotShortenTheBackOff(t *testing.T) {
+	c, s := threeServers(1)
+	s[2].Down(1, CauseOther, "refused")
+	s[1].Refused(1, &wire.Reply{Status: wire.StatusNotLeader, Leader: 2})
+
+	require.Empty(t, c.DialLeader(nil, 2))
+	require.Same(t, s[1], c.Target(2))
+	require.Equal(t, []shard.ServerID{2}, c.DialLeader(nil, 3))
+}
+
 func TestSuspectedServerIsTheLastChoice(t *testing.T) {
 	c, s := threeServers(1)
 	s[1].Served()

@@ -42,6 +42,7 @@ func (e *Engine) flushCluster(c *cluster) {
 		c.health.doubt(e.now)
 	}
 	c.lane.Trim()
+	e.out.Connects = c.route.DialLeader(e.out.Connects, e.now)
 	to := c.route.Target(e.now)
 	if to == nil || c.route.Paused(e.now) {
 		c.ready = slices.DeleteFunc(c.ready, (*item).done)
