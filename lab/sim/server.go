@@ -121,9 +121,9 @@ type process struct {
 type arrived struct {
 	inbox []input
 	// tickDue queues at most one tick, so the ticks missed during a pause are dropped.
-	tickDue      bool
-	saved        bool // a checkpoint job has finished
-	finishedJobs []*replica.Job
+	tickDue         bool
+	saved           bool // a checkpoint job has finished
+	finishedWorkers []*replica.Worker
 }
 
 func newServer(w *world, id shard.ServerID, s shard.ID, config *shard.Topology) *server {
@@ -330,10 +330,10 @@ func (s *server) deliverInputs() error {
 			return err
 		}
 	}
-	for _, job := range s.finishedJobs {
-		s.eventLoop.Worked(job)
+	for _, w := range s.finishedWorkers {
+		s.eventLoop.Worked(w)
 	}
-	s.finishedJobs = nil
+	s.finishedWorkers = nil
 	if s.bootstrapper != nil {
 		s.watchProbeReplies(inputs)
 	}
@@ -390,7 +390,7 @@ func (s *server) carryOut(step *eventloop.Step) error {
 			return datadir.Explain(datadir.ErrDamaged, "%s", s.eventLoop.Repairs().Text)
 		}
 		s.waiting = true
-		if step.Busy || len(s.inbox) > 0 || s.tickDue || s.saved || len(s.finishedJobs) > 0 {
+		if step.Busy || len(s.inbox) > 0 || s.tickDue || s.saved || len(s.finishedWorkers) > 0 {
 			s.wake()
 		}
 	case eventloop.Send:
@@ -406,7 +406,7 @@ func (s *server) carryOut(step *eventloop.Step) error {
 	case eventloop.Prepare:
 		s.prepareSegment(step.Segment)
 	case eventloop.Work:
-		s.runJob(step.Job)
+		s.runWorker(step.Worker)
 	case eventloop.Opened:
 		return s.checkOpenedLog()
 	case eventloop.Serve:
@@ -530,12 +530,12 @@ func (s *server) save(job *store.Job) {
 	})
 }
 
-// runJob runs a background job after a delay, during which the replica may apply further entries.
-func (s *server) runJob(job *replica.Job) {
+// runWorker runs a worker after a delay, during which the replica may apply further entries.
+func (s *server) runWorker(w *replica.Worker) {
 	s.after(s.jobUs(), func() {
-		job.TimeIsUp = func() bool { return s.rng.chance(0.3) }
-		job.Run()
-		s.finishedJobs = append(s.finishedJobs, job)
+		w.TimeIsUp = func() bool { return s.rng.chance(0.3) }
+		w.Run()
+		s.finishedWorkers = append(s.finishedWorkers, w)
 		s.wake()
 	})
 }

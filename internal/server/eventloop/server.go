@@ -43,10 +43,10 @@ const (
 	Install
 	// Stop notifies the host that the server has shut down cleanly.
 	Stop
-	// Work asks the host to run Step.Job on another goroutine, and then to pass it to Worked.
+	// Work asks the host to run Step.Worker on another goroutine, and then to pass it to Worked.
 	Work
 	// Unloaded notifies the host that Replica is nil until the history is repaired. Opened and
-	// Serve follow after the repair. The host must still deliver the results of running jobs.
+	// Serve follow after the repair. The host must still deliver the results of running workers.
 	Unloaded
 )
 
@@ -58,7 +58,7 @@ type Step struct {
 	Output     *replica.Output
 	Checkpoint *store.Job
 	Segment    raftlog.Task
-	Job        *replica.Job
+	Worker     *replica.Worker
 }
 
 // Options configure a Server.

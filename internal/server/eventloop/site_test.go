@@ -78,7 +78,7 @@ type node struct {
 	installs       int
 	aheadNs        int64 // how far the server's clock is ahead
 	reads          diskReads
-	held           []*replica.Job
+	held           []*replica.Worker
 }
 
 // siteOptions describes the first cluster of a site.
@@ -221,11 +221,11 @@ func (s *site) runSteps(n *node) {
 			step.Segment.Run()
 		case Work:
 			if s.holdJobs {
-				n.held = append(n.held, step.Job)
+				n.held = append(n.held, step.Worker)
 				break
 			}
-			n.work(step.Job)
-			n.server.Worked(step.Job)
+			n.work(step.Worker)
+			n.server.Worked(step.Worker)
 		case Install:
 			n.installs++
 		}
@@ -242,7 +242,7 @@ func (s *site) runSteps(n *node) {
 	}
 }
 
-func (n *node) work(j *replica.Job) {
+func (n *node) work(j *replica.Worker) {
 	n.reads.working = true
 	j.Run()
 	n.reads.working = false

@@ -196,27 +196,27 @@ func (s *Server) prepareSegment() (Step, error) {
 	return Step{Do: Prepare, Segment: segment}, nil
 }
 
-// Worked takes the completed job of a Work step. It may be called only during a Wait step.
-func (s *Server) Worked(j *replica.Job) {
+// Worked takes the completed worker of a Work step. It may be called only during a Wait step.
+func (s *Server) Worked(w *replica.Worker) {
 	if stall := s.repairs.stall; stall != nil {
-		stall.jobs--
+		stall.workers--
 		return
 	}
 	defer s.stallOnPanic()
-	s.replica.JobDone(j)
+	s.replica.WorkerDone(w)
 }
 
-// finishTurn ends an iteration of the main loop. It starts the replica's background jobs, and then
+// finishTurn ends an iteration of the main loop. It starts the replica's workers, and then
 // installs a fetched checkpoint, stops, or waits for input.
 func (s *Server) finishTurn() (Step, error) {
-	if !s.fetched { // otherwise new jobs could delay the installation indefinitely
-		if job := s.replica.NextJob(); job != nil {
+	if !s.fetched { // otherwise new workers could delay the installation indefinitely
+		if w := s.replica.NextWorker(); w != nil {
 			s.next = (*Server).finishTurn
-			return Step{Do: Work, Job: job}, nil
+			return Step{Do: Work, Worker: w}, nil
 		}
 	}
-	// The files must stay open while a checkpoint is saved or a job reads them.
-	if s.fetched && s.saving == nil && s.replica.RunningJobs() == 0 {
+	// The files must stay open while a checkpoint is saved or a worker reads them.
+	if s.fetched && s.saving == nil && s.replica.RunningWorkers() == 0 {
 		s.fetched = false
 		if s.replica.Group.StillBehind() {
 			s.next = (*Server).install

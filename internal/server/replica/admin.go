@@ -82,7 +82,7 @@ func (r *Replica) admin(c call, m *wire.AdminRequest) {
 		return
 	}
 	if scan, ok := v.(*view.Scan); ok {
-		r.shortScan([]call{c}, m, scan)
+		r.queueScan(origin{calls: []call{c}, request: m}, scan, 0)
 		return
 	}
 	r.answerAdmin(c, m, v, err)

@@ -18,7 +18,7 @@ const auditTimeoutTicks = 10
 const maxCollects = 16
 
 // auditScan is the query kind under which the scans for COLLECT run. No real query has this kind,
-// so these scans get their own lane (see jobs.go) and do not wait behind the caller's other scans.
+// so their jobs have an owner of their own, and do not wait behind the caller's other scans.
 const auditScan wire.QueryKind = 0
 
 // auditTimer measures how long this leader has seen its shard withhold replies for one audit.

@@ -159,10 +159,10 @@ func (b *bank) settle() {
 					require.NoError(b.t, b.logs[s].Append(out.HardState, out.Entries, out.Sync))
 				}
 				b.take(s, r.Persisted())
-				runShortReads(r)
+				runPages(r)
 				runAuditScans(r)
 				if !b.holdPages {
-					runPages(r)
+					runPools(r, eventPool)
 				}
 				r = b.replicas[s]
 			}
@@ -182,11 +182,20 @@ func (b *bank) settle() {
 	b.t.Fatal("the bank never becomes idle")
 }
 
-// runShortReads runs the jobs of the pools.
-func runShortReads(r *Replica) {
-	for j := r.nextBatch(); j != nil; j = r.nextBatch() {
-		j.Run()
-		r.JobDone(j)
+// runPages runs the jobs that read a few ids or one page.
+func runPages(r *Replica) { runPools(r, idCheckPool, oldIDPool, lookupPool, pagePool) }
+
+// runPools runs workers until none of some pools can start one.
+func runPools(r *Replica, ids ...poolID) {
+	for ran := true; ran; {
+		ran = false
+		for _, id := range ids {
+			if w := r.startWorker(id); w != nil {
+				w.Run()
+				r.WorkerDone(w)
+				ran = true
+			}
+		}
 	}
 }
 

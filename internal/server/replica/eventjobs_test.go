@@ -3,7 +3,6 @@ package replica
 import (
 	"bytes"
 	"fmt"
-	"slices"
 	"strings"
 	"testing"
 
@@ -16,18 +15,6 @@ import (
 	"raftbank/internal/serverapi/query"
 )
 
-// runPages runs jobs until no page of events can start.
-func runPages(r *Replica) {
-	ready := func(j *Job) bool {
-		return j.lane.buildsPages() && r.jobs.mayStart(j.lane) && !r.jobs.pageWaits(j, r.options.Unsent)
-	}
-	for slices.ContainsFunc(r.jobs.queued, ready) {
-		j := r.NextJob()
-		j.Run()
-		r.JobDone(j)
-	}
-}
-
 // builtPage asks the first shard for its events and builds the page. finish returns the reply.
 func (b *bank) builtPage() (finish func() *wire.Reply) {
 	b.t.Helper()
@@ -35,11 +22,11 @@ func (b *bank) builtPage() (finish func() *wire.Reply) {
 	r := b.replicas[b.leader(1)]
 	n := b.call(b.leader(1), eventPage("0"))
 	b.tick(1)
-	job := r.NextJob()
+	job := r.NextWorker()
 	require.NotNil(b.t, job, "no job builds the page")
 	job.Run()
 	return func() *wire.Reply {
-		r.JobDone(job)
+		r.WorkerDone(job)
 		b.tick(1)
 		return b.onlyReply(n)
 	}
@@ -56,13 +43,13 @@ func TestPageWaitsForNoScan(t *testing.T) {
 		b.call(b.leader(1), &wire.QueryRequest{Kind: query.PastAccounts.Number, Accounts: []shard.Account{1 + i}, Text: "0"})
 		b.settle()
 	}
-	for r.NextJob() != nil {
+	for r.NextWorker() != nil {
 	}
 
 	// A page of events is still built, and returns its quota.
 	reply := b.builtPage()()
 	require.Equal(t, wire.StatusOK, reply.Status, reply.Text)
-	require.Equal(t, maxQueuedPages, r.jobs.pages.Free())
+	require.Equal(t, poolBytes, r.jobs.pools[eventPool].quota.Free())
 }
 
 func TestPollNeedsNoJob(t *testing.T) {
@@ -81,7 +68,7 @@ func TestPageWaitsForItsConnection(t *testing.T) {
 	b.tick(1)
 	for _, unsent := range []int{maxUnsentBytes + 1, 0} {
 		r.options.Unsent = func(uint64) int { return unsent }
-		started := r.NextJob() != nil
+		started := r.NextWorker() != nil
 		require.Equal(t, unsent == 0, started, "with %d bytes unsent", unsent)
 	}
 }

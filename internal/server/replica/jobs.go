@@ -6,144 +6,151 @@ import (
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/wire"
 	"raftbank/internal/server/view"
+	"raftbank/internal/support/invariant"
 	"raftbank/internal/support/quota"
 )
 
-// Limits of the work outside the event loop.
+// jobTimeoutTicks is how long a client's job stays queued: 10 s, the default deadline of a report.
+// Clients do not report that they have given up, so the job is dropped with BUSY. A client that is
+// still waiting then retries.
+const jobTimeoutTicks = 200
+
+// jobState is where a job is. The package comment describes the transitions.
+type jobState uint8
+
 const (
-	// MaxRunningJobs is how many jobs run at once, apart from pages of events and short reads:
-	// maxSharedJobs, and one that stores sums for reports (summing.go).
-	MaxRunningJobs = maxSharedJobs + 1
-	maxSharedJobs  = 2
-	// maxQueuedScans is the quota of scans that wait or run. One token holder can use half of it.
-	maxQueuedScans = 128
+	jobNew jobState = iota
+	jobQueued
+	jobTaken
+	jobEnded
 )
 
-// Job is work that runs outside the event loop, on a snapshot of the history.
-type Job struct {
-	// TimeIsUp may be set before Run. A job of several short reads calls it after each, and leaves
-	// the others to a later job once it returns true.
-	TimeIsUp func() bool
+// job is work that runs outside the event loop, on a snapshot of the history.
+type job struct {
+	run  func(*ledger.Archive)
+	done func() // called in the event loop afterwards
+	// origin has the requests that get BUSY if the job is dropped. It is zero in the server's own
+	// jobs, and in those of old payments (oldids.go).
+	origin
+	owner owner
+	// items is the number of lines, ids or accounts that it reads. A job that cannot know this
+	// beforehand gets the items of its pool.
+	items  int
+	urgent bool // puts it before all jobs that are not urgent
 
-	run     func(*ledger.Archive)
-	done    func()          // called in the event loop afterwards
-	archive *ledger.Archive // nil until it starts
-	lane    lane
-	damage  Damage
+	state    jobState
+	queuedAt uint64 // tick
+	bytes    int    // charged to its pool's quota until it ends
+	// round orders the queue. It grows with the items of the owner's earlier jobs, so owners get
+	// equal shares however much each has queued.
+	round   int
 	failure error // the damage that has interrupted run
 	dropped bool  // its result is no longer needed
 
-	// These fields are zero in the server's own jobs.
-	calls    []call       // copies of one request, from one connection
-	request  wire.Message // of a short scan, unless that continues a long one
-	key      scanKey      // zero unless retries may share the job
-	applied  uint64       // index of the state from which the scan starts
-	queuedAt uint64       // tick
+	key     copyKey // zero unless copies of its query may share it
+	applied uint64  // index of the state from which its query's handler has created it
 }
 
-// lane groups the jobs that run one after the other, so that one caller's scans cannot occupy all
-// goroutines. The jobs of Background share the zero lane.
-type lane struct {
+// owner is the party that has a share of a pool. The kind is set only in the pool of scans, where a
+// token's report must not delay its other queries.
+type owner struct {
 	holder quota.Holder
 	kind   wire.QueryKind
-	sums   bool // the background sums, which have their own goroutine and so delay no other job
-	pooled bool // short reads, which a pool schedules instead
 }
 
-// shared reports whether the lane's jobs count against maxSharedJobs.
-func (l lane) shared() bool { return !l.sums && !l.pooled && !l.buildsPages() }
+func (j *job) move(from, to jobState) {
+	if j.state != from {
+		invariant.Fail("a job goes to state %d from %d, not from %d", to, from, j.state)
+	}
+	j.state = to
+}
 
-// Run does the work, on any goroutine. It ends early at a damaged block of the history. Any other
-// failed read panics, as it does in the event loop.
-func (j *Job) Run() { j.failure = tryRead(j.damage, func() { j.run(j.archive) }) }
+func (j *job) before(other *job) bool {
+	if j.urgent || other.urgent {
+		return !other.urgent
+	}
+	return j.round < other.round
+}
 
-// Archive returns the snapshot that the job reads.
-func (j *Job) Archive() *ledger.Archive { return j.archive }
-
-// jobs holds the jobs that wait and those that run.
+// jobs has the pools, and the caches that jobs fill.
 type jobs struct {
-	queued, running []*Job
-	scans, pages    *quota.Quota
-	pools           [poolCount]pool
-	statements      view.StatementCache
-	sums            *view.SumCache
-	summing         summing
+	pools      [poolCount]pool
+	statements view.StatementCache
+	sums       *view.SumCache
+	summing    summing
 }
 
 func (q *jobs) init() {
 	q.sums = view.NewSumCache()
-	q.scans = quota.New(maxQueuedScans)
-	q.pages = quota.New(maxQueuedPages)
 	for i := range q.pools {
-		q.pools[i].quota = quota.New(poolBytes)
+		q.pools[i] = pool{poolLimits: limitsOfPools[i], quota: quota.New(poolBytes)}
 	}
 }
 
-// all returns the jobs and the short reads that wait or run.
-func (q *jobs) all() []*Job {
-	all := slices.Concat(q.running, q.queued)
+// all returns the jobs that are queued or taken.
+func (q *jobs) all() (all []*job) {
 	for i := range q.pools {
-		for _, s := range slices.Concat(q.pools[i].started, q.pools[i].queued) {
-			all = append(all, s.Job)
-		}
+		all = append(all, q.pools[i].all()...)
 	}
 	return all
 }
 
-func (q *jobs) add(j *Job) { q.queued = append(q.queued, j) }
-
-// mayStart reports whether a lane has no running job, and a goroutine is available for it.
-func (q *jobs) mayStart(l lane) bool {
-	shared := 0
-	for _, j := range q.running {
-		if j.lane == l {
-			return false
-		}
-		if j.lane.shared() {
-			shared++
-		}
-	}
-	return !l.shared() || shared < maxSharedJobs
-}
-
-// Background queues work of the server itself. run is called on another goroutine, and done in the
+// Background queues a job of the server itself. run is called on another goroutine, and done in the
 // event loop afterwards. Neither is called if Retire comes before the job starts, and done is not
 // called after Abandon. A damaged block may interrupt run.
 func (r *Replica) Background(run func(*ledger.Archive), done func()) {
-	r.jobs.add(&Job{run: run, done: done})
+	r.jobs.pools[upkeepPool].add(0, &job{run: run, done: done})
 }
 
-// NextJob returns a job that may start now, or nil. The caller runs it and then calls JobDone.
-func (r *Replica) NextJob() *Job {
-	q := &r.jobs
-	if j := r.nextBatch(); j != nil {
-		q.running = append(q.running, j)
-		return j
+// drop removes the queued jobs that match, and returns their calls.
+func (q *jobs) drop(match func(*job) bool) (calls []call) {
+	for i := range q.pools {
+		calls = append(calls, q.pools[i].drop(match)...)
 	}
-	for i, j := range q.queued {
-		if q.mayStart(j.lane) && !q.pageWaits(j, r.options.Unsent) {
-			q.queued, q.running = slices.Delete(q.queued, i, i+1), append(q.running, j)
-			j.archive = r.state.Archive()
-			j.damage = r.options.Damage
-			return j
+	return slices.Compact(calls) // the jobs of one request are usually adjacent
+}
+
+// disown takes the calls that match away from their jobs, and returns them. A job that a worker has
+// taken still runs, but sends no reply.
+func (q *jobs) disown(match func(call) bool) (calls []call) {
+	for _, j := range q.all() {
+		if len(j.calls) > 0 && match(j.calls[0]) {
+			calls = append(calls, j.calls...)
+			j.calls = nil
+			j.dropped = true
 		}
 	}
-	return nil
+	q.drop(func(j *job) bool { return j.dropped })
+	return calls
 }
 
-// JobDone completes a job that has run. Its reply is sent in the next turn.
-func (r *Replica) JobDone(j *Job) {
-	r.jobs.running = slices.DeleteFunc(r.jobs.running, func(other *Job) bool { return other == j })
-	j.done()
-}
+// close drops the jobs of a connection that has ended.
+func (q *jobs) close(conn uint64) { q.disown(func(c call) bool { return c.conn == conn }) }
 
-// RunningJobs returns how many jobs have started and are not done. They read the history's files.
-func (r *Replica) RunningJobs() int { return len(r.jobs.running) }
+// overdue returns the calls that have waited long enough for a keepalive.
+func (q *jobs) overdue(now uint64) (calls []call) {
+	for _, j := range q.all() {
+		if now-j.queuedAt >= keepaliveTicks {
+			calls = append(calls, j.calls...)
+		}
+	}
+	return calls
+}
 
 // dropJobs discards all queued jobs, and replies BUSY to their clients.
 func (r *Replica) dropJobs() {
-	for _, c := range r.jobs.dropScans(func(*Job) bool { return true }) {
+	for _, c := range r.jobs.drop(func(*job) bool { return true }) {
 		r.busy(c, "the server is installing a checkpoint")
 	}
-	r.jobs.queued = nil
+}
+
+// expireJobs removes the queued jobs that are no longer needed, and rejects those that a client has
+// awaited for jobTimeoutTicks.
+func (r *Replica) expireJobs() {
+	expired := func(j *job) bool {
+		return j.dropped || len(j.calls) > 0 && r.Group.Now()-j.queuedAt >= jobTimeoutTicks
+	}
+	for _, c := range r.jobs.drop(expired) {
+		r.busy(c, "the query has waited too long behind other scans of the history")
+	}
 }

@@ -28,28 +28,28 @@ func TestScansAreSharedAmongCallers(t *testing.T) {
 
 	// Two scans start, only one of them for connection 1. Its requests beyond half of the queue are
 	// refused.
-	first, second := a.r.NextJob(), a.r.NextJob()
-	require.Equal(t, uint64(1), first.calls[0].conn)
-	require.NotEqual(t, uint64(1), second.calls[0].conn)
-	require.Nil(t, a.r.NextJob())
+	first, second := a.r.NextWorker(), a.r.NextWorker()
+	require.Equal(t, uint64(1), first.jobs[0].calls[0].conn)
+	require.NotEqual(t, uint64(1), second.jobs[0].calls[0].conn)
+	require.Nil(t, a.r.NextWorker())
 	require.Equal(t, 80-maxQueuedScans/2, a.refused[1])
 	require.Empty(t, a.ok)
 
 	// Connection 1 closes. The other two are answered, and the whole quota is free again.
 	a.r.CloseConn(1)
-	for _, j := range []*Job{first, second} {
+	for _, j := range []*Worker{first, second} {
 		j.Run()
-		a.r.JobDone(j)
+		a.r.WorkerDone(j)
 	}
-	third := a.r.NextJob()
+	third := a.r.NextWorker()
 	third.Run()
-	a.r.JobDone(third)
+	a.r.WorkerDone(third)
 	a.turn()
 	require.Zero(t, a.ok[1])
 	require.Equal(t, 1, a.ok[2])
 	require.Equal(t, 1, a.ok[3])
-	require.Nil(t, a.r.NextJob())
-	require.Equal(t, maxQueuedScans, a.r.jobs.scans.Free())
+	require.Nil(t, a.r.NextWorker())
+	require.Equal(t, poolBytes, a.r.jobs.pools[scanPool].quota.Free())
 }
 
 // A scan that a split overtakes would report that an account which has moved did not exist.
@@ -59,9 +59,9 @@ func TestScanDoesNotCrossASplit(t *testing.T) {
 	n := b.call(leader, &wire.QueryRequest{Kind: query.PastAccounts.Number, Accounts: []shard.Account{600}, Text: "0"})
 	b.tick(1)
 	b.split(1)
-	job := b.replicas[leader].NextJob()
+	job := b.replicas[leader].NextWorker()
 	job.Run()
-	b.replicas[leader].JobDone(job)
+	b.replicas[leader].WorkerDone(job)
 	b.tick(1)
 	b.wantWrongShard("the scan", b.onlyReply(n), 2)
 }

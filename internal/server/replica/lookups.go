@@ -8,8 +8,8 @@ import (
 	"raftbank/internal/support/invariant"
 )
 
-// idsPerRead is how many old ids one short read looks up. Each takes two or three reads of the disk.
-const idsPerRead = 4
+// idsPerJob is how many old ids one job looks up. Each takes two or three reads of the disk.
+const idsPerJob = 4
 
 // tooManyReads is the text of BUSY if a pool's quota is used up.
 const tooManyReads = "too many reads of the history are queued"
@@ -32,14 +32,14 @@ func (r *Replica) afterLookups(c call, m wire.Message, old []ledger.TransferID, 
 		return
 	}
 	all := r.state.Prefetch()
-	var reads []*shortRead
+	var lookups []*job
 	missing := 0
-	for ids := range slices.Chunk(old, idsPerRead) {
+	for ids := range slices.Chunk(old, idsPerJob) {
 		part := r.state.Prefetch()
 		for _, id := range ids {
 			part.ID(id)
 		}
-		j := &Job{calls: []call{c}, queuedAt: r.Group.Now(), run: part.Run}
+		j := &job{origin: origin{calls: []call{c}}, items: len(ids), queuedAt: r.Group.Now(), run: part.Run}
 		j.done = func() {
 			all.Merge(part) // after damage it has less, and serve meets the same block
 			missing--
@@ -48,24 +48,27 @@ func (r *Replica) afterLookups(c call, m wire.Message, old []ledger.TransferID, 
 				r.answerOrDelay(c, func() { r.state.WithPrefetched(all, serve) })
 			}
 		}
-		reads = append(reads, &shortRead{Job: j, items: len(ids)})
+		lookups = append(lookups, j)
 		missing++
 	}
 	p := &r.jobs.pools[oldIDPool]
 	if isLookup(m) {
 		p = &r.jobs.pools[idCheckPool]
 	}
-	if !r.queueLookups(p, c, wire.MemoryOf(m), reads) {
+	if !r.queueLookups(p, c, wire.MemoryOf(m), lookups) {
 		r.busy(c, tooManyReads)
 	}
 }
 
-// queueLookups queues the reads of a request, and reports whether the quota allows them. A request
-// with a single read is urgent, because a client server sends the payments of all its callers with
+// queueLookups queues the jobs of a request, and reports whether the quota allows them. A request
+// with a single job is urgent, because a client server sends the payments of all its callers with
 // one token, and they must not wait for one caller's batch.
-func (r *Replica) queueLookups(p *pool, c call, requestBytes int, reads []*shortRead) bool {
-	reads[0].urgent = len(reads) == 1
-	if !p.add(r.queries.holder(c.conn), requestBytes, reads...) {
+func (r *Replica) queueLookups(p *pool, c call, requestBytes int, lookups []*job) bool {
+	for _, j := range lookups {
+		j.owner = owner{holder: r.queries.holder(c.conn)}
+		j.urgent = len(lookups) == 1
+	}
+	if !p.add(requestBytes, lookups...) {
 		r.throttled(c.conn, scansQuota)
 		return false
 	}

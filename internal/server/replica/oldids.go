@@ -47,11 +47,11 @@ type oldRequest struct {
 	proposed bool
 }
 
-// oldGroup is the items that wait for one short read.
+// oldGroup is the items that wait for one job.
 type oldGroup struct {
 	items   []waitingItem
-	fetched *ledger.Prefetch // nil once the read has ended
-	job     *Job
+	fetched *ledger.Prefetch // nil once the job has ended
+	job     *job
 }
 
 type waitingItem struct {
@@ -104,7 +104,7 @@ func (r *Replica) acceptWithOld(request transferRequest, cmd *ledger.Command, ag
 	later.proposed = len(now.waiters) > 0
 	now.refuseForDiskSpace(false)
 	now.propose()
-	r.lookUpOld(later, len(cmd.Records)*ledger.RecordSize+len(later.groups)*readBytes)
+	r.lookUpOld(later, len(cmd.Records)*ledger.RecordSize+len(later.groups)*jobBytes)
 }
 
 // waitingCustomers has the customers' accounts that the waiting items of a request name.
@@ -124,7 +124,7 @@ func (w waitingCustomers) anyOf(op ledger.Operation) bool {
 
 // add appends an item to the last group, or to a new one.
 func (q *oldRequest) add(state *ledger.State, it transferItem, a age) {
-	if n := len(q.groups); n == 0 || a != (age{}) && q.groups[n-1].fetched.Len() >= idsPerRead {
+	if n := len(q.groups); n == 0 || a != (age{}) && q.groups[n-1].fetched.Len() >= idsPerJob {
 		q.groups = append(q.groups, &oldGroup{fetched: state.Prefetch()})
 	}
 	g := q.groups[len(q.groups)-1]
@@ -138,18 +138,18 @@ func (q *oldRequest) add(state *ledger.State, it transferItem, a age) {
 	}
 }
 
-// lookUpOld queues the reads of a request. Their jobs have no calls, because a job that is dropped
-// replies BUSY.
+// lookUpOld queues the jobs of a request. They have no calls, because a job that is dropped replies
+// BUSY.
 func (r *Replica) lookUpOld(q *oldRequest, bytes int) {
-	reads := make([]*shortRead, len(q.groups))
+	lookups := make([]*job, len(q.groups))
 	for i, g := range q.groups {
-		g.job = &Job{run: g.fetched.Run, done: func() { r.answerFinal(q, g) }}
-		reads[i] = &shortRead{Job: g.job, items: g.fetched.Len()}
+		g.job = &job{items: g.fetched.Len(), run: g.fetched.Run, done: func() { r.answerFinal(q, g) }}
+		lookups[i] = g.job
 	}
 	if r.lead.old.memory.Take(q.holder, bytes) {
 		q.bytes = bytes
 	}
-	if q.bytes == 0 || !r.queueLookups(&r.jobs.pools[oldIDPool], q.call, 0, reads) {
+	if q.bytes == 0 || !r.queueLookups(&r.jobs.pools[oldIDPool], q.call, 0, lookups) {
 		r.busy(q.refusable(), tooManyReads)
 		r.refuseWaiting(q)
 		return
@@ -157,7 +157,7 @@ func (r *Replica) lookUpOld(q *oldRequest, bytes int) {
 	r.lead.old.waiting = append(r.lead.old.waiting, q)
 }
 
-// answerFinal answers the items of a group whose ids have a final outcome, after its read.
+// answerFinal answers the items of a group whose ids have a final outcome, after its job.
 func (r *Replica) answerFinal(q *oldRequest, g *oldGroup) {
 	if g.job.dropped {
 		return
@@ -193,7 +193,7 @@ func (r *Replica) answeredAsFinal(q *oldRequest, it transferItem) bool {
 	return final
 }
 
-// admitWaiting admits the items whose reads have ended. A request that gets a turn moves to the
+// admitWaiting admits the items whose jobs have ended. A request that gets a turn moves to the
 // back, so that requests share the pace of old refunds.
 func (r *Replica) admitWaiting() {
 	old := &r.lead.old
@@ -217,7 +217,7 @@ func (r *Replica) admitWaiting() {
 	old.waiting = append(old.waiting, served...)
 }
 
-// isReady reports whether a group waits neither for its read nor for earlier old refunds.
+// isReady reports whether a group waits neither for its job nor for earlier old refunds.
 func (r *Replica) isReady(g *oldGroup) bool {
 	limit := maxOldRefunds
 	if r.Group.Distant() { // most of them are then in the network, and not waiting for a disk
@@ -281,7 +281,7 @@ func (r *Replica) refuseWaiting(q *oldRequest) {
 	r.lead.old.end(q)
 }
 
-// end discards what is left of a request. The next tick removes its reads from the pool.
+// end discards what is left of a request. The next tick removes its jobs from the pool.
 func (o *oldRequests) end(q *oldRequest) {
 	for _, g := range q.groups {
 		g.job.dropped = true

@@ -75,6 +75,11 @@ func (r *Replica) Identify(conn uint64, token string) { r.queries.tokens[conn] =
 
 func (q *queries) holder(conn uint64) quota.Holder { return quota.HolderOf(q.tokens[conn], conn) }
 
+// connected reports whether a connection that has sent a query is still open.
+func (q *queries) connected(conn uint64) bool {
+	return slices.ContainsFunc(q.classes[:], func(c rotation) bool { return c.all[conn] != nil })
+}
+
 // ready reports whether a turn would answer a query.
 func (q *queries) ready() bool {
 	for i := range q.classes {

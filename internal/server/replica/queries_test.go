@@ -39,7 +39,7 @@ func (a *asker) turn() (bytes int) {
 	if len(first.Entries) > 0 || first.HardState != nil {
 		require.NoError(a.b.t, a.b.logs[a.r.options.Server].Append(first.HardState, first.Entries, first.Sync))
 	}
-	runShortReads(a.r)
+	runPages(a.r)
 	for _, s := range append(first.Sends, a.r.Persisted().Sends...) {
 		reply, ok := s.Message.(*wire.Reply)
 		switch {

@@ -126,14 +126,7 @@ func (q *pendingQuery) answer() {
 	case view.AfterCount:
 		q.r.answerAfterCount(q.call, q.request.Kind, result)
 	case *view.Scan:
-		switch {
-		case result.Items > 0:
-			q.r.shortScan([]call{q.call}, q.request, result)
-		case q.request.Kind == query.Events.Number: // no shared job, which would send all its long replies at once
-			q.r.scan(q.call, q.request.Kind, result)
-		default:
-			q.r.scanOnce(q.call, q.request, result, q.unsettled)
-		}
+		q.r.queueScan(origin{calls: []call{q.call}, kind: q.request.Kind, request: q.request, unsettled: q.unsettled}, result, 0)
 	default:
 		q.r.answerWith(q.call, result, nil)
 	}

@@ -122,7 +122,7 @@ func (r *Replica) answerAfterCount(c call, kind wire.QueryKind, answer view.Afte
 		}
 		v := answer(r.view(), count)
 		if s, ok := v.(*view.Scan); ok {
-			r.scan(c, kind, s)
+			r.queueScan(origin{calls: []call{c}, kind: kind}, s, 0)
 			return
 		}
 		r.answerWith(c, v, nil)

@@ -17,11 +17,11 @@ import (
 
 // runAuditScans runs jobs until no audit waits for one. Other tests run their jobs themselves.
 func runAuditScans(r *Replica) {
-	forAudit := func(j *Job) bool { return len(j.calls) > 0 && j.lane.kind == auditScan }
-	for slices.ContainsFunc(r.jobs.queued, forAudit) {
-		j := r.NextJob()
+	forAudit := func(j *job) bool { return j.kind == auditScan }
+	for slices.ContainsFunc(r.jobs.pools[scanPool].queued, forAudit) {
+		j := r.startWorker(scanPool)
 		j.Run()
-		r.JobDone(j)
+		r.WorkerDone(j)
 	}
 }
 
@@ -66,7 +66,7 @@ func TestAccountsAreCountedInSlices(t *testing.T) {
 
 	// Two are then answered, and two continue as scans.
 	require.Equal(t, 2, a.ok[1])
-	require.Len(t, r.jobs.queued, 2)
+	require.Len(t, r.jobs.pools[scanPool].queued, 2)
 }
 
 // Payments before and during the count neither void an admitted audit nor change its result.

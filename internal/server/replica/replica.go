@@ -222,7 +222,7 @@ func (r *Replica) Tick() {
 		r.greet()
 	}
 	r.expireWaits()
-	r.expireScans()
+	r.expireJobs()
 	r.lead.old.retry()
 	r.jobs.summing.tick(r)
 	r.serveFinalWaits()

@@ -31,15 +31,15 @@ func (s scanner) statement(a shard.Account) uint64 {
 	return n
 }
 
-// finish runs a job, and then all queued ones. It returns their number.
-func (s scanner) finish(j *Job) (n int) {
-	for ; j != nil; j = s.r.NextJob() {
+// finish runs a worker, and then all queued jobs. It returns the number of jobs.
+func (s scanner) finish(j *Worker) (n int) {
+	for ; j != nil; j = s.r.NextWorker() {
 		j.Run()
-		s.r.JobDone(j)
-		n++
+		s.r.WorkerDone(j)
+		n += j.ran
 	}
 	s.settle()
-	require.Equal(s.t, maxQueuedScans, s.r.jobs.scans.Free())
+	require.Equal(s.t, poolBytes, s.r.jobs.pools[scanPool].quota.Free())
 	return n
 }
 
@@ -56,7 +56,7 @@ func TestKeepalivesDuringAScan(t *testing.T) {
 
 	// The client gets keepalives while its scan is queued, and while it runs.
 	require.Equal(t, 10, s.keepalivesIn(10*keepaliveTicks))
-	job := s.r.NextJob()
+	job := s.r.NextWorker()
 	require.Equal(t, 10, s.keepalivesIn(10*keepaliveTicks))
 
 	// They end with the answer.
@@ -77,7 +77,7 @@ func TestPartitionedLeaderSendsNoKeepalives(t *testing.T) {
 func TestCopiesOfAQueryShareAScan(t *testing.T) {
 	s := newScanner(t)
 	want := map[uint64]string{s.statement(1): "10"}
-	running := s.r.NextJob()
+	running := s.r.NextWorker()
 	want[s.statement(1)] = "10"
 	wantResult(t, s.transfer(transfer{id: 1, from: 1, to: 2, amount: 1}.record()), "committed")
 
@@ -100,7 +100,7 @@ func TestScansOfAClosedConnectionAreDropped(t *testing.T) {
 
 	// One scan runs, one is queued, and one is not admitted yet.
 	first := s.statement(1)
-	running := s.r.NextJob()
+	running := s.r.NextWorker()
 	s.statement(2)
 	s.cut[s.r.options.Server] = true
 	s.call(s.r.options.Server, &wire.QueryRequest{Kind: query.PastAccounts.Number, Strong: true, Accounts: []shard.Account{3}, Text: "0"})
@@ -122,11 +122,11 @@ func TestScansOfAClosedConnectionAreDropped(t *testing.T) {
 func TestQueuedScansExpire(t *testing.T) {
 	s := newScanner(t)
 	first := s.statement(1)
-	running := s.r.NextJob()
+	running := s.r.NextWorker()
 	second := s.statement(2)
 
 	// The running scan outlasts the timeout, but the queued one never runs.
-	s.tick(scanTimeoutTicks)
+	s.tick(jobTimeoutTicks)
 	n := s.finish(running)
 	require.Equal(t, 1, n)
 	require.Equal(t, wire.StatusOK, s.onlyReply(first).Status)

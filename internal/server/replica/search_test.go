@@ -43,9 +43,9 @@ func askIndex[T any](b *bank, kind wire.QueryKind, query any) (answer T) {
 	n := b.call(b.leader(1), &wire.QueryRequest{Kind: kind, Strong: true, Text: string(view.Encode(query))})
 	b.settle()
 	b.tick(totalsTimeoutTicks + giveUpEveryTicks)
-	for j := r.NextJob(); j != nil; j = r.NextJob() {
+	for j := r.NextWorker(); j != nil; j = r.NextWorker() {
 		j.Run()
-		r.JobDone(j)
+		r.WorkerDone(j)
 	}
 	b.tick(1)
 	require.NoError(b.t, json.Unmarshal(b.onlyReply(n).Body, &answer), "%+v", b.onlyReply(n))

@@ -37,22 +37,22 @@ func (s *summing) tick(r *Replica) {
 	written := r.state.RowCount() - s.startRows
 	resting := s.pauseTicks > 0 && written > 0 && written < v.BlockRows()/2
 	// A running trial balance is probably reading the same block.
-	if resting || slices.ContainsFunc(r.jobs.running, isTrialBalance) {
+	if resting || slices.ContainsFunc(r.jobs.pools[scanPool].running, runsTrialBalance) {
 		return
 	}
-	if job := s.warmer.Next(&v, r.options.Zones); job != nil {
-		s.start(r, job)
+	if sum := s.warmer.Next(&v, r.options.Zones); sum != nil {
+		s.start(r, sum)
 	}
 }
 
-func (s *summing) start(r *Replica, job *view.SumJob) {
+func (s *summing) start(r *Replica, sum *view.SumJob) {
 	s.active = true
 	s.startRows = r.state.RowCount()
 	s.pauseTicks = sumPauseFactor
-	r.jobs.add(&Job{lane: lane{sums: true}, run: job.Run, done: func() {
+	r.jobs.pools[sumPool].add(0, &job{run: sum.Run, done: func() {
 		s.active = false
-		s.warmer.Done(job)
+		s.warmer.Done(sum)
 	}})
 }
 
-func isTrialBalance(j *Job) bool { return j.lane.kind == query.TrialBalance.Number }
+func runsTrialBalance(w *Worker) bool { return w.jobs[0].kind == query.TrialBalance.Number }

@@ -33,7 +33,7 @@ func newSummingScanner(t *testing.T) scanner {
 func (s scanner) jobsIn(ticks int) (n int) {
 	for range ticks {
 		s.tick(1)
-		n += s.finish(s.r.NextJob())
+		n += s.finish(s.r.NextWorker())
 	}
 	return n
 }
@@ -65,7 +65,7 @@ func TestBackgroundSumsDelayNoOtherJob(t *testing.T) {
 	s.r.Background(func(*ledger.Archive) {}, func() {})
 	s.statement(1)
 	for i := range 3 {
-		require.NotNil(t, s.r.NextJob(), "only %d jobs run", i)
+		require.NotNil(t, s.r.NextWorker(), "only %d jobs run", i)
 	}
 }
 
@@ -75,7 +75,7 @@ func TestBackgroundSumsDoNotCrossASplit(t *testing.T) {
 
 	// A job runs before the split, and is completed only after it.
 	s.tick(1)
-	job := s.r.NextJob()
+	job := s.r.NextWorker()
 	job.Run()
 	s.split(1)
 	firstBlock := func() []byte {
@@ -91,7 +91,7 @@ func TestBackgroundSumsDoNotCrossASplit(t *testing.T) {
 	s.r.options.SumStore = nil
 	want := firstBlock()
 	s.r.options.SumStore = store
-	s.r.JobDone(job)
+	s.r.WorkerDone(job)
 	require.Equal(t, string(want), string(firstBlock()))
 	require.NotZero(t, s.jobsIn(30), "nothing is added up after the split")
 }
