@@ -183,7 +183,7 @@ func (b *bank) settle() {
 }
 
 // runPages runs the jobs that read a few ids or one page.
-func runPages(r *Replica) { runPools(r, idCheckPool, oldIDPool, lookupPool, pagePool) }
+func runPages(r *Replica) { runPools(r, idCheckPool, oldIDPool, lookupPool, pagePool, longPagePool) }
 
 // runPools runs workers until none of some pools can start one.
 func runPools(r *Replica, ids ...poolID) {

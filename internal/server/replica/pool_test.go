@@ -6,6 +6,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/wire"
+	"raftbank/internal/serverapi/query"
 	"raftbank/internal/support/quota"
 )
 
@@ -129,4 +131,26 @@ func TestOneTokenLeavesAWorkerForOtherSearches(t *testing.T) {
 	p.add(searchPool, 1, func() *job { return p.read("other", 2, 0) })
 	p.r.Background(func(*ledger.Archive) {}, func() {})
 	require.Len(t, p.startAll(), 2)
+}
+
+func TestShortPageDoesNotWaitForLongOnes(t *testing.T) {
+	b := newBank(t).boot()
+	r := b.replicas[b.leader(1)]
+	ask := func(conn uint64, lines uint32) {
+		r.StepClient(conn, &wire.QueryRequest{Header: wire.Header{Request: 1, Shard: 1, Placement: 1}, Kind: query.Statement.Number, Account: 1, Limit: lines})
+		r.Turn(0)
+		r.Persisted()
+	}
+
+	// Long pages occupy every worker that they can get, and never end.
+	for range 16 {
+		ask(1, 1000)
+	}
+	for r.NextWorker() != nil {
+	}
+
+	ask(2, 20)
+	w := r.NextWorker()
+	require.NotNil(t, w)
+	require.Equal(t, uint64(2), w.jobs[0].calls[0].conn)
 }

@@ -15,16 +15,19 @@ const (
 	oldIDPool
 	// lookupPool has queries for a few items, such as the hold of a capture or the payment of a refund.
 	lookupPool
-	pagePool   // statements and other lists
-	eventPool  // pages of events
-	searchPool // searches and totals, which use the index
-	scanPool   // periods, reports and other queries that read a range of the history
-	upkeepPool // the server's own jobs: indexing, scrubbing and repair
-	sumPool    // the stored sums for reports (summing.go)
+	pagePool     // statements and other lists of up to shortPageItems
+	longPagePool // longer ones, which cannot be interrupted and take long on a cold disk
+	eventPool    // pages of events
+	searchPool   // searches and totals, which use the index
+	scanPool     // periods, reports and other queries that read a range of the history
+	upkeepPool   // the server's own jobs: indexing, scrubbing and repair
+	sumPool      // the stored sums for reports (summing.go)
 	poolCount
 )
 
 const (
+	// shortPageItems is the length of the longest page in pagePool.
+	shortPageItems = 64
 	// checkBacklog is the number of waiting ids above which id checks get most of the disk.
 	checkBacklog = 64
 	// workerItems is the number of items at which a worker takes no further jobs. It bounds the work
@@ -56,15 +59,16 @@ type poolLimits struct {
 }
 
 var limitsOfPools = [poolCount]poolLimits{
-	idCheckPool: {workers: 8, besideChecks: 8}, // they seldom need the disk
-	oldIDPool:   {workers: 3, besideChecks: 1},
-	lookupPool:  {workers: 3, besideChecks: 1},
-	pagePool:    {workers: 3, besideChecks: 1},
-	eventPool:   {workers: 2, besideChecks: 2, perOwner: 1, jobItems: workerItems, minJobBytes: poolBytes / maxQueuedEventPages},
-	searchPool:  {workers: 3, besideChecks: 1, perOwner: 2, jobItems: workerItems / 8},
-	scanPool:    {workers: 2, besideChecks: 2, perOwner: 1, jobItems: workerItems / 8, minJobBytes: poolBytes / maxQueuedScans},
-	upkeepPool:  {workers: 1, besideChecks: 1, jobItems: workerItems},
-	sumPool:     {workers: 1, besideChecks: 1, jobItems: workerItems},
+	idCheckPool:  {workers: 8, besideChecks: 8}, // they seldom need the disk
+	oldIDPool:    {workers: 3, besideChecks: 1},
+	lookupPool:   {workers: 3, besideChecks: 1},
+	pagePool:     {workers: 3, besideChecks: 1},
+	longPagePool: {workers: 2, besideChecks: 1},
+	eventPool:    {workers: 2, besideChecks: 2, perOwner: 1, jobItems: workerItems, minJobBytes: poolBytes / maxQueuedEventPages},
+	searchPool:   {workers: 3, besideChecks: 1, perOwner: 2, jobItems: workerItems / 8},
+	scanPool:     {workers: 2, besideChecks: 2, perOwner: 1, jobItems: workerItems / 8, minJobBytes: poolBytes / maxQueuedScans},
+	upkeepPool:   {workers: 1, besideChecks: 1, jobItems: workerItems},
+	sumPool:      {workers: 1, besideChecks: 1, jobItems: workerItems},
 }
 
 // MaxWorkers returns how many workers a replica runs at once.
@@ -78,6 +82,8 @@ func MaxWorkers() (n int) {
 // poolOf returns the pool for a job of a query. items is as in view.Scan.
 func poolOf(kind wire.QueryKind, items int) poolID {
 	switch {
+	case items > shortPageItems:
+		return longPagePool
 	case items > idsPerJob:
 		return pagePool
 	case items > 0:
