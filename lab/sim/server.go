@@ -320,6 +320,7 @@ func (s *server) deliverInputs() error {
 	if s.tickDue {
 		s.tickDue = false
 		s.measureDisk()
+		s.reportLoopTime()
 		if err := s.eventLoop.Tick(); err != nil {
 			return err
 		}

@@ -16,3 +16,13 @@ func (s *server) jobUs() int64 {
 	s.w.countFault(faultSlowJobs)
 	return max(0, s.w.capAtFaultsEnd(s.w.now+s.rng.between(500*millisecond, 4*second))-s.w.now)
 }
+
+// reportLoopTime draws how much of the last tick the event loop has worked. Leaders thus alternate
+// between lending time to lists and keeping them to their allowance.
+func (s *server) reportLoopTime() {
+	const tickNs = 50e6
+	if r := s.eventLoop.Replica(); r != nil {
+		workedNs := s.rng.between(0, tickNs)
+		r.AddLoopTime(workedNs, tickNs-workedNs)
+	}
+}

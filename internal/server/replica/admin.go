@@ -46,7 +46,6 @@ func (r *Replica) answerWith(c call, v any, err error) {
 		r.answers.status(c, wire.StatusBadRequest, err.Error())
 		return
 	}
-	r.queries.chargeLines(c.conn, v)
 	r.answers.ok(c).Body = view.Encode(v)
 }
 

@@ -17,13 +17,15 @@ type grant struct {
 // still available to a holder that sends each query only after the previous reply.
 type allowance struct {
 	left  int                  // for all holders together; negative while in debt
+	most  int                  // the most that may be left, from the current tick's grant
 	share int                  // the most that one holder may use, from the current tick's grant
 	used  map[quota.Holder]int // work that ticks have not repaid; has no zero values
 }
 
 // renew adds the grant of a new tick.
 func (a *allowance) renew(g grant) {
-	a.left = min(a.left+g.total, max(g.total, g.saved))
+	a.most = max(g.total, g.saved)
+	a.left = min(a.left+g.total, a.most)
 	for holder := range a.used { // order does not matter
 		a.used[holder] -= a.share
 		if a.used[holder] <= 0 {
@@ -39,4 +41,14 @@ func (a *allowance) permits(h quota.Holder) bool { return a.left > 0 && a.used[h
 func (a *allowance) charge(h quota.Holder, work int) {
 	a.left -= work
 	a.used[h] += work
+}
+
+// refund returns a part of an earlier charge. Ticks may have repaid that since, so it never leaves
+// more than a tick would.
+func (a *allowance) refund(h quota.Holder, work int) {
+	a.left = min(a.left+work, a.most)
+	a.used[h] -= work
+	if a.used[h] <= 0 {
+		delete(a.used, h)
+	}
 }

@@ -11,7 +11,6 @@ import (
 	"raftbank/internal/core/wire"
 	"raftbank/internal/server/view"
 	"raftbank/internal/serverapi"
-	"raftbank/internal/serverapi/query"
 )
 
 // One token keeps long reads of every kind queued on many connections. A second token pays 40,000
@@ -29,7 +28,7 @@ func TestGreedyReaderDoesNotStarveOthers(t *testing.T) {
 	// The greedy token queues three kinds of long reads on each of 50 connections.
 	for conn := uint64(100); conn < 150; conn++ {
 		r.Identify(conn, "greedy")
-		for _, m := range []wire.Message{eventPage("0"), rowPage("0"), &wire.QueryRequest{Kind: query.Accounts.Number}} {
+		for _, m := range []wire.Message{eventPage("0"), rowPage("0"), fullStatement()} {
 			b.nextCall++
 			*wire.HeaderOf(m) = wire.Header{Request: b.nextCall, Shard: 1, Placement: 1}
 			r.StepClient(conn, m)

@@ -70,6 +70,7 @@ type bank struct {
 	drop     func(envelope) bool
 	installs []shard.ServerID // servers that have fetched a checkpoint
 
+	afterTurn func(Output)             // sees the output of each Turn; may be nil
 	holdPages bool                     // the test runs the jobs of event pages itself
 	aheadNs   map[shard.ServerID]int64 // added to the time of single servers
 }
@@ -154,6 +155,9 @@ func (b *bank) settle() {
 			for r != nil && r.HasWork() {
 				moved = true
 				out := r.Turn(b.clockNs + b.aheadNs[s] + int64(r.Group.Now()))
+				if b.afterTurn != nil {
+					b.afterTurn(out)
+				}
 				b.take(s, out)
 				if out.HardState != nil || len(out.Entries) > 0 {
 					require.NoError(b.t, b.logs[s].Append(out.HardState, out.Entries, out.Sync))

@@ -3,7 +3,6 @@ package replica
 import (
 	"raftbank/internal/core/wire"
 	"raftbank/internal/server/view"
-	"raftbank/internal/serverapi/query"
 )
 
 // Time for queries. Work is measured in estimated microseconds of the event loop.
@@ -12,9 +11,10 @@ const (
 	turnWork = 500
 	// cheapWork is the most that a cheap query costs. Cheap queries have no limit per tick.
 	cheapWork = 40
-	// Reads get the time that writes leave. An idle replica gives them quietWork per tick, which is
-	// half of the tick. Each log entry subtracts entryWork and each written row writtenRowWork,
-	// down to a minimum of busyWork. That is reached at about 200 entries or 50,000 rows a second.
+	// Reads are guaranteed some time, and may borrow more (spare.go). An idle replica guarantees
+	// quietWork per tick, which is half of the tick. Each log entry subtracts entryWork and each
+	// written row writtenRowWork, down to a minimum of busyWork. That is reached at about 200 entries
+	// or 50,000 rows a second.
 	quietWork      = 25_000
 	busyWork       = 5_000
 	entryWork      = 2_000
@@ -62,7 +62,7 @@ func (l *load) grants() [queryClasses]grant {
 
 // Quotas, which package quota divides among the token holders.
 const (
-	// queuedBytes is the memory of the queries that wait for a turn.
+	// queuedBytes is the memory of the expensive queries that wait for a turn, and again of all others.
 	queuedBytes = 16 << 20
 	// maxCancels is how many unknown ids a shard cancels in cancelTicks, which is one second. The
 	// limit is needed because each id becomes a permanent row at no cost to its sender.
@@ -73,31 +73,29 @@ const (
 // Flow control of one connection.
 const (
 	// maxExpensive is how many queries can wait in each of the classes eventQuery, rowQuery and
-	// expensiveQuery. Further ones get BUSY, except for statements: a client server sends those of all
+	// expensiveQuery. Further ones get BUSY. Lists do not count: a client server sends those of all
 	// its readers, and a refusal would also pause its payments.
 	maxExpensive = 64
 	// The connection's queries are paused while more than maxUnsentBytes of its replies are unsent.
 	maxUnsentBytes = 256 << 10
 )
 
-// classOf returns the class that a query is charged to.
-func (r *Replica) classOf(m wire.Message) queryClass {
-	if q, ok := m.(*wire.InquireRequest); ok && q.Poison {
-		return poisonQuery
+// costOf returns the estimated work of a query, and the class that it is charged to.
+func (r *Replica) costOf(m wire.Message) cost {
+	if m, ok := m.(*wire.InquireRequest); ok && m.Poison {
+		return cost{work: baseWork + poisonedWork*len(m.Items), class: poisonQuery}
 	}
-	if q, ok := m.(*wire.StatusRequest); ok && q.IsLookup() {
-		return idQuery
+	if m, ok := m.(*wire.StatusRequest); ok && m.IsLookup() {
+		return cost{work: baseWork + len(m.IDs)/unknownIDsWork, class: idQuery}
 	}
-	if r.workOf(m) <= cheapWork {
-		return cheapQuery
+	var c cost
+	if query, ok := m.(*wire.QueryRequest); ok {
+		c = rowFor(query.Kind).cost(r, query)
+	} else {
+		c = cost{work: r.workOf(m), class: expensiveQuery}
 	}
-	if q, ok := m.(*wire.QueryRequest); ok {
-		return rowFor(q.Kind).cost(r, q).class
+	if c.work <= cheapWork {
+		c.class = cheapQuery
 	}
-	return expensiveQuery
-}
-
-func isStatement(m wire.Message) bool {
-	q, ok := m.(*wire.QueryRequest)
-	return ok && q.Kind == query.Statement.Number
+	return c
 }

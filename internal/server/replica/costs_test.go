@@ -26,7 +26,7 @@ func (w workload) rates(r *Replica, m wire.Message, tokens int) []float64 {
 	const warmUp, seconds = 5 * ticksPerSecond, 20
 	var l load
 	a := allowance{used: map[quota.Holder]int{}}
-	class, work := r.classOf(m), r.workOf(m)
+	class, work := r.costOf(m).class, r.costOf(m).work
 	rates := make([]float64, tokens)
 	for tick := range warmUp + seconds*ticksPerSecond {
 		entries := tick * w.perSecond / ticksPerSecond / w.batch
@@ -86,7 +86,7 @@ func TestReadersOfTheHistoryOutrunAnyLoad(t *testing.T) {
 }
 
 // Under a light load of payments, each kind of read is as fast as on an idle server. Under any
-// load, it keeps a useful minimum rate.
+// load, full pages keep a useful minimum rate.
 func TestRatesOfReads(t *testing.T) {
 	b := newBank(t).boot()
 	b.addRows(4000)
@@ -98,8 +98,8 @@ func TestRatesOfReads(t *testing.T) {
 	}{
 		{"events", eventPage("0"), 45},
 		{"backup", rowPage("0"), 25},
-		{"statement", &wire.QueryRequest{Kind: query.Statement.Number, Limit: 50}, 1500},
-		{"period", &wire.QueryRequest{Kind: query.Period.Number}, 350},
+		{"statement", &wire.QueryRequest{Kind: query.Statement.Number, Limit: 50}, 450},
+		{"period", &wire.QueryRequest{Kind: query.Period.Number}, 90},
 		{"accounts", &wire.QueryRequest{Kind: query.Accounts.Number}, 90},
 		{"holds", &wire.QueryRequest{Kind: query.Holds.Number}, 90},
 		{"balances", &wire.BalanceRequest{Accounts: make([]shard.Account, 1000)}, 45},
@@ -128,7 +128,7 @@ func TestRatesOfReads(t *testing.T) {
 }
 
 func TestStatementsAreChargedByTheirLines(t *testing.T) {
-	for account, want := range map[shard.Account]int{1: 6, 3: 19} { // full pages, and empty ones
+	for account, want := range map[shard.Account]int{1: 5, 3: 30} { // full pages, and empty ones
 		b := newBank(t).boot()
 		b.addRows(300)
 		b.makeBusy()

@@ -92,13 +92,7 @@ func (r *Replica) Abandon(text string) Output {
 	for _, j := range r.jobs.all() {
 		calls = append(calls, j.calls...)
 	}
-	for _, class := range r.queries.classes {
-		for _, b := range class.order {
-			for _, m := range b.queries {
-				calls = append(calls, call{conn: b.conn, request: wire.HeaderOf(m).Request})
-			}
-		}
-	}
+	calls = append(calls, r.queries.drop(func(*queuedQuery) bool { return true })...)
 	out := Output{Events: r.out.Events, Fatal: r.out.Fatal, Alarm: r.out.Alarm}
 	answered := map[call]bool{{}: true}
 	for _, c := range calls {

@@ -21,43 +21,25 @@ const (
 	eventRowWork   = 2   // a row that is searched for events, including its share of their JSON
 	compactWork    = 1   // like eventRowWork, for serverapi.CompactEvents
 	identityWork   = 1   // an account's number, name and currency, with their JSON
-	lineWork       = 1   // a line of a statement
+	lineWork       = 1   // an item that is left to a job, such as a line of a statement
 	cutRowsWork    = 10  // rows of an audit's cut that are scanned in a microsecond
 	filterWork     = 20  // accounts that are checked against a filter in a microsecond
 	placesWork     = 5   // accounts whose metadata is located, and later confirmed, in a microsecond
 	rawRowsWork    = 3   // raw rows that are returned in a microsecond
 
 	unknownIDsWork = 3 // ids of a lookup that are ruled out in a microsecond
-	foundLineWork  = 3 // a line that a statement returns, which is charged afterwards
 	foundIDWork    = 4 // an id that a lookup finds, which is charged afterwards
 
+	replyBytesWork   = 48  // bytes of a page that are found and encoded in a microsecond
 	jsonBytesWork    = 64  // bytes of a search that are decoded in a microsecond
 	periodBytesWork  = 16  // bytes of a query for totals that are decoded and answered in a microsecond
 	encodedBytesWork = 512 // bytes of the chart that are returned in a microsecond
 	settledWork      = 4   // prepared transfers that are queued for settling in a microsecond
 )
 
-// chargeLines charges for the lines of a long statement once they are known. An estimate from the
-// limit alone would charge the many accounts with few lines for full pages.
-func (q *queries) chargeLines(conn uint64, answer any) {
-	if page, ok := answer.(view.Page); ok && jsonWork+lineWork*page.Lines > cheapWork {
-		q.classes[expensiveQuery].allowance.charge(q.holder(conn), foundLineWork*page.Lines)
-	}
-}
-
-// workOf estimates the work of a query, in microseconds of the event loop.
+// workOf estimates the work of a request that costOf has no rule for.
 func (r *Replica) workOf(m wire.Message) int {
 	switch m := m.(type) {
-	case *wire.InquireRequest:
-		if m.Poison {
-			return baseWork + poisonedWork*len(m.Items)
-		}
-	case *wire.StatusRequest:
-		if m.IsLookup() {
-			return baseWork + len(m.IDs)/unknownIDsWork
-		}
-	case *wire.QueryRequest:
-		return rowFor(m.Kind).cost(r, m).work
 	case *wire.AuditRequest:
 		if m.Step == wire.AuditCollect { // counts have their own rate limit (recount.go)
 			return jsonWork

@@ -25,48 +25,32 @@ const (
 )
 
 // queries holds the clients' queries until a turn has time for them. A request of a few bytes can
-// ask for thousands of rows, so queries are charged by their estimated work (estimates.go), not by
-// their number. Transfers, PREPAREs and FINISHes never wait here.
+// ask for thousands of rows, so queries are charged by their work (estimates.go), not by their
+// number. Transfers, PREPAREs and FINISHes never wait here.
 type queries struct {
-	classes   [queryClasses]rotation
-	memory    *quota.Quota      // bytes of the waiting queries
+	classes   [queryClasses]*rotation
 	tokens    map[uint64]string // token name by connection; empty if the bank requires no tokens
 	load      load
+	spare     spareTime
 	throttles throttles
 }
 
-// rotation serves the connections that have queries of one class in round-robin order.
-type rotation struct {
-	all   map[uint64]*backlog // by connection; an entry stays until its connection closes
-	order []*backlog          // the backlogs that are not empty; the first is served next
-	// allowance is nil for cheap queries, which have no limit per tick.
-	allowance *allowance
-	// stalled is set when none of the waiting connections can be served. The next tick or query
-	// clears it.
-	stalled bool
-}
-
-// backlog holds one connection's queries of one class.
-type backlog struct {
-	conn    uint64
-	holder  quota.Holder
-	queries []wire.Message
-	delayed int // how many queries at the front have already been counted as throttled
-}
-
 func (q *queries) init(state *ledger.State) {
-	q.memory, q.tokens = quota.New(queuedBytes), map[uint64]string{}
+	q.tokens = map[uint64]string{}
 	q.throttles = newThrottles()
 	q.load.applied, _ = state.Applied()
 	q.load.rowCount = state.RowCount()
+	memory := quota.New(queuedBytes)
 	for i, g := range q.load.grants() {
-		c := &q.classes[i]
-		c.all = map[uint64]*backlog{}
+		c := &rotation{all: map[uint64]*backlog{}, memory: memory}
 		if queryClass(i) != cheapQuery {
 			c.allowance = &allowance{left: g.saved, used: map[quota.Holder]int{}}
 			c.allowance.renew(g)
 		}
+		q.classes[i] = c
 	}
+	// Any number of lists can wait, so they must not take the memory of id checks.
+	q.classes[expensiveQuery].memory = quota.New(queuedBytes)
 }
 
 // Identify records the name of a connection's token, so that all connections with that name share
@@ -77,30 +61,52 @@ func (q *queries) holder(conn uint64) quota.Holder { return quota.HolderOf(q.tok
 
 // connected reports whether a connection that has sent a query is still open.
 func (q *queries) connected(conn uint64) bool {
-	return slices.ContainsFunc(q.classes[:], func(c rotation) bool { return c.all[conn] != nil })
+	return slices.ContainsFunc(q.classes[:], func(c *rotation) bool { return c.all[conn] != nil })
 }
 
 // ready reports whether a turn would answer a query.
 func (q *queries) ready() bool {
-	for i := range q.classes {
-		if c := &q.classes[i]; len(c.order) > 0 && !c.stalled {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(q.classes[:], func(c *rotation) bool { return len(c.order) > 0 && !c.stalled })
 }
 
-// renewAllowances starts a tick for each class.
-func (r *Replica) renewAllowances() {
+// conns returns the connections that have queued queries, possibly with duplicates.
+func (q *queries) conns() (conns []uint64) {
+	for _, c := range q.classes {
+		for _, b := range c.order {
+			conns = append(conns, b.conn)
+		}
+	}
+	return conns
+}
+
+// drop removes the queued queries that match, and returns their calls.
+func (q *queries) drop(match func(*queuedQuery) bool) (calls []call) {
+	for _, c := range q.classes {
+		calls = append(calls, c.drop(match)...)
+	}
+	return calls
+}
+
+// close drops the queries of a connection that has ended.
+func (q *queries) close(conn uint64) {
+	delete(q.tokens, conn)
+	for _, c := range q.classes {
+		c.close(conn)
+	}
+}
+
+// tickQueries counts the queries that the last tick has delayed, and renews the allowances.
+func (r *Replica) tickQueries() {
 	q := &r.queries
+	lend := r.mayLend()
 	for i, g := range q.load.grants() {
-		c := &q.classes[i]
+		c := q.classes[i]
 		c.stalled = false
 		if c.allowance == nil {
 			continue
 		}
 		for _, b := range c.order {
-			for ; b.delayed < len(b.queries) && !c.allowance.permits(b.holder); b.delayed++ {
+			for ; b.delayed < len(b.queries) && !c.mayServe(b.queries[0], lend); b.delayed++ {
 				r.throttled(b.conn, queryClass(i).quota())
 			}
 		}
@@ -108,95 +114,17 @@ func (r *Replica) renewAllowances() {
 	}
 	applied, _ := r.state.Applied()
 	q.load.tick(applied, r.state.RowCount())
-}
-
-// conns returns the connections that have queued queries, possibly with duplicates.
-func (q *queries) conns() (conns []uint64) {
-	for i := range q.classes {
-		for _, b := range q.classes[i].order {
-			conns = append(conns, b.conn)
+	if now := r.Group.Now(); now > jobTimeoutTicks {
+		for _, c := range q.classes[expensiveQuery].expire(now - jobTimeoutTicks) {
+			r.busy(c, "the query has waited too long behind others")
 		}
 	}
-	return conns
-}
-
-// close drops the queries of a connection that has ended.
-func (q *queries) close(conn uint64) {
-	delete(q.tokens, conn)
-	for i := range q.classes {
-		c := &q.classes[i]
-		if b := c.all[conn]; b != nil {
-			for _, m := range b.queries {
-				q.memory.Release(b.holder, wire.MemoryOf(m))
-			}
-			delete(c.all, conn)
-			c.order = slices.DeleteFunc(c.order, func(other *backlog) bool { return other == b })
-		}
-	}
-}
-
-// add appends a query to its connection's backlog. A new connection goes to the front of the
-// rotation, unless its holder already has queries waiting.
-func (c *rotation) add(conn uint64, holder quota.Holder, m wire.Message) {
-	b, position := c.all[conn], len(c.order)
-	if b == nil {
-		b = &backlog{conn: conn, holder: holder}
-		c.all[conn] = b
-		if !slices.ContainsFunc(c.order, func(other *backlog) bool { return other.holder == holder }) {
-			position = 0
-		}
-	}
-	if len(b.queries) == 0 {
-		c.order = slices.Insert(c.order, position, b)
-	}
-	b.queries = append(b.queries, m)
-	c.stalled = false
-}
-
-// next removes and returns a query of the first connection that has allowance left and is reading
-// its replies. It returns nil if there is none. unsent may be nil.
-func (c *rotation) next(unsent func(conn uint64) int) (b *backlog, m wire.Message) {
-	if c.allowance != nil && c.allowance.left <= 0 {
-		c.stalled = true
-		return nil, nil
-	}
-	for range c.order {
-		b, c.order = c.order[0], c.order[1:]
-		spent := c.allowance != nil && !c.allowance.permits(b.holder)
-		if spent || unsent != nil && unsent(b.conn) > maxUnsentBytes {
-			c.order = append(c.order, b)
-			continue
-		}
-		m, b.queries = b.queries[0], b.queries[1:]
-		b.delayed = max(b.delayed-1, 0)
-		if len(b.queries) > 0 {
-			c.order = append(c.order, b)
-		}
-		return b, m
-	}
-	c.stalled = true
-	return nil, nil
-}
-
-// yield moves all connections of a holder to the back of the rotation, so that a holder is served
-// once per round however many connections it has.
-func (c *rotation) yield(holder quota.Holder) {
-	var own []*backlog
-	others := c.order[:0]
-	for _, b := range c.order {
-		if b.holder == holder {
-			own = append(own, b)
-		} else {
-			others = append(others, b)
-		}
-	}
-	c.order = append(others, own...)
 }
 
 // enqueue queues a query for answerQueries, or rejects it if it is too large or too many are
 // queued.
 func (r *Replica) enqueue(conn uint64, m wire.Message) {
-	q, c := &r.queries, call{conn: conn, request: wire.HeaderOf(m).Request}
+	c := call{conn: conn, request: wire.HeaderOf(m).Request}
 	bound := wire.MaxQueryItems
 	if wire.TypeOf(m) == wire.TypeCancel {
 		bound = wire.MaxCancels
@@ -205,15 +133,41 @@ func (r *Replica) enqueue(conn uint64, m wire.Message) {
 		r.answers.status(c, wire.StatusBadRequest, fmt.Sprintf("%d ids or accounts in one request: at most %d", n, bound))
 		return
 	}
-	class, holder := r.classOf(m), q.holder(conn)
-	switch b := q.classes[class].all[conn]; {
-	case class >= eventQuery && b != nil && len(b.queries) >= maxExpensive && !isStatement(m):
-		r.refuse(c, class.quota(), fmt.Sprintf("too many expensive queries from this connection: %d are queued", maxExpensive))
-	case !q.memory.Take(holder, wire.MemoryOf(m)):
-		r.refuse(c, queuedQuota, "too many queries are queued")
-	default:
-		q.classes[class].add(conn, holder, m)
+	class := r.costOf(m).class
+	q := &queuedQuery{
+		message: m, backlog: r.queries.classes[class].backlogOf(conn, r.queries.holder(conn)), arrivedAt: r.Group.Now(),
+		list: class == expensiveQuery && wire.TypeOf(m) == wire.TypeQuery,
 	}
+	switch {
+	case class >= eventQuery && !q.list && q.backlog.others >= maxExpensive:
+		r.refuse(c, class.quota(), fmt.Sprintf("too many expensive queries from this connection: %d are queued", maxExpensive))
+	case !q.reserve():
+		r.refuse(c, queuedQuota, "too many queries are queued")
+	case q.isStrong():
+		r.awaitReadIndex(q)
+	default:
+		q.add()
+	}
+}
+
+// isStrong reports whether q is a wire.QueryRequest that needs a read index. Requests of other
+// types ask for theirs when they are served.
+func (q *queuedQuery) isStrong() bool {
+	m, ok := q.message.(*wire.QueryRequest)
+	return ok && m.Strong
+}
+
+// awaitReadIndex adds a strong query to its backlog once its read index is applied. Its handler can
+// then run in the turn that admits it, so that turn knows what it has cost. In the opposite order,
+// a turn would have to run all queries that were admitted during a round trip to the followers.
+func (r *Replica) awaitReadIndex(q *queuedQuery) {
+	c := q.call()
+	if !r.admit(c, q.message) || !r.initialized(c) || !r.leading(c) || !r.canQueueRead(c) {
+		q.release()
+		return
+	}
+	r.queue.releaseFinishes()
+	r.reads.addRead(read{call: c, serve: q.add, dropped: q.release})
 }
 
 // refuse replies BUSY and pauses the connection until the next tick, because a client that does not
@@ -225,27 +179,43 @@ func (r *Replica) refuse(c call, quota, why string) {
 	r.out.Pause = append(r.out.Pause, c.conn)
 }
 
-// answerQueries answers queries until this turn's allowances are used up.
-func (r *Replica) answerQueries() {
-	q := &r.queries
-	for i := range q.classes {
-		c := &q.classes[i]
-		for left := turnWork; left > 0; {
-			b, m := c.next(r.options.Unsent)
-			if m == nil {
+// turnBudget is the work that each class has done in the current turn.
+type turnBudget [queryClasses]int
+
+// answerQueries answers queries until each class has used its part of the turn.
+func (r *Replica) answerQueries(used *turnBudget) {
+	for class, c := range r.queries.classes {
+		for len(c.order) > 0 && !c.stalled && used[class] < turnWork {
+			lend := r.mayLend()
+			q := c.next(lend, r.options.Unsent)
+			if q == nil {
 				break
 			}
-			if !isLookup(m) {
-				r.queue.releaseFinishes()
-			}
-			work := r.workOf(m)
-			left -= work
-			if c.allowance != nil {
-				c.allowance.charge(b.holder, work)
-				c.yield(b.holder) // cheap queries skip this, because a round of them takes only a few turns
-			}
-			q.memory.Release(b.holder, wire.MemoryOf(m))
-			r.answerOrDelay(call{conn: b.conn, request: wire.HeaderOf(m).Request}, func() { r.serve(b.conn, m) })
+			work := r.serveQueued(q, lend && q.list)
+			used[class] += work
+			r.queries.spare.queryWork += work
 		}
 	}
+}
+
+// serveQueued serves a query whose turn has come, and returns the work that this has taken in the
+// event loop. A query that borrows its time leaves the allowance to those that cannot.
+func (r *Replica) serveQueued(q *queuedQuery, borrows bool) int {
+	b, m := q.backlog, q.message
+	if !isLookup(m) {
+		r.queue.releaseFinishes()
+	}
+	bill := &bill{cost: r.costOf(m)}
+	if b.rotation.allowance != nil {
+		b.rotation.yield(b.holder) // cheap queries skip this, because a round of them takes only a few turns
+		if !borrows {
+			bill.chargeTo(b)
+		}
+	}
+	if borrows {
+		invariant.Sometimes("replica: a list borrowed spare time")
+	}
+	bill.loopWork = bill.work
+	r.answerOrDelay(q.call(), func() { r.serve(b.conn, m, bill) })
+	return bill.loopWork
 }

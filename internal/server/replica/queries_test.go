@@ -263,7 +263,7 @@ func TestConnectionsOfATokenShareItsTurns(t *testing.T) {
 		a.r.CloseConn(conn)
 	}
 	q := &a.r.queries
-	require.Equal(t, queuedBytes, q.memory.Free())
+	require.Equal(t, queuedBytes, q.classes[expensiveQuery].memory.Free())
 	require.Empty(t, q.tokens)
 }
 

@@ -7,15 +7,24 @@ import (
 	"raftbank/internal/serverapi/query"
 )
 
-// cost has the estimated work of a query in the event loop, not including its scan or count. Unless
-// the query is cheap, that work is charged to class.
+// cost has the estimated work of a query, which is charged to class.
 type cost struct {
 	work  int
 	class queryClass
+	// pageWork is the part of work that assumes a full page, or a visit to every account that the
+	// query may examine. The query pays only for what it uses of that (bill.go).
+	pageWork int
 }
 
 // readCost returns the cost of an ordinary read that does the given work and answers in JSON.
-func readCost(work int) cost { return cost{jsonWork + work, expensiveQuery} }
+func readCost(work int) cost { return cost{work: jsonWork + work, class: expensiveQuery} }
+
+// listCost is like readCost, for a read that may need all of pageWork in addition.
+func listCost(work, pageWork int) cost {
+	c := readCost(work + pageWork)
+	c.pageWork = pageWork
+	return c
+}
 
 // fixedCost is for a query that makes a few lookups in the loop, whatever its arguments are.
 func fixedCost[A any](*Replica, A) cost { return readCost(4 * lookupWork) }
@@ -23,13 +32,16 @@ func fixedCost[A any](*Replica, A) cost { return readCost(4 * lookupWork) }
 // byIDCost does not depend on the number of refunds, because counting them would read the disk.
 func byIDCost(*Replica, query.ByID) cost { return readCost(prefetchWork) }
 
-func pageCost(_ *Replica, a query.AccountPage) cost { return readCost(rowsWork * view.Lines(a.Limit)) }
+func pageCost(_ *Replica, a query.AccountPage) cost { return listCost(0, rowsWork*view.Lines(a.Limit)) }
 
-// statementCost is not only work in the event loop, where any page takes about 25 us. Its job takes 15 us
-// for each line, of which lineWork and foundLineWork charge a quarter. That keeps long pages from
-// taking the processors of a busy cluster. Short pages are limited only by the workers of their pool.
+// statementCost is not only work in the event loop, where any page takes about 25 us. Its job takes
+// 15 us for each line, of which a quarter is charged. That keeps long pages from taking the
+// processors of a busy cluster. Short pages are cheap, and limited only by the workers of their pool.
 func statementCost(_ *Replica, a query.StatementArgs) cost {
-	return readCost(lineWork * view.Lines(a.Limit))
+	if short := readCost(lineWork * view.Lines(a.Limit)); short.work <= cheapWork {
+		return short
+	}
+	return listCost(0, rowsWork*view.Lines(a.Limit))
 }
 
 func periodCost(r *Replica, a query.PeriodArgs) cost { return statementCost(r, a.StatementArgs) }
@@ -39,13 +51,13 @@ func periodCost(r *Replica, a query.PeriodArgs) cost { return statementCost(r, a
 func eventsCost(r *Replica, a query.EventsArgs) cost {
 	_, rows, _ := view.EventRows(r.state, a)
 	if a.Encoding == serverapi.CompactEvents {
-		return cost{jsonWork + compactWork*rows, eventQuery}
+		return cost{work: jsonWork + compactWork*rows, class: eventQuery}
 	}
-	return cost{jsonWork + eventRowWork*rows, eventQuery}
+	return cost{work: jsonWork + eventRowWork*rows, class: eventQuery}
 }
 
 func rowsCost(_ *Replica, a query.RowsArgs) cost {
-	return cost{baseWork + int(min(a.Limit, view.MaxRawRows))/rawRowsWork, rowQuery}
+	return cost{work: baseWork + int(min(a.Limit, view.MaxRawRows))/rawRowsWork, class: rowQuery}
 }
 
 // accountsCost gives lookups by name or number their own class, because payments wait for them.
@@ -55,20 +67,20 @@ func accountsCost(r *Replica, a query.AccountsArgs) cost {
 	case named > 0 && o.Metadata:
 		return readCost(rowsWork * named)
 	case named > 0 && o.Identity:
-		return cost{jsonWork + identityWork*named, nameQuery}
+		return cost{work: jsonWork + identityWork*named, class: nameQuery}
 	case named > 0: // clients of earlier releases look up names without Identity
-		return cost{jsonWork + rowsWork*named, nameQuery}
+		return cost{work: jsonWork + rowsWork*named, class: nameQuery}
 	case a.Currency != 0 || o.ByState || o.Overdrawn:
-		return readCost(rowsWork*view.Lines(a.Limit) + min(r.state.Customers(), ledger.MaxAccountsScanned)/filterWork)
+		return listCost(0, rowsWork*view.Lines(a.Limit)+min(r.state.Customers(), ledger.MaxAccountsScanned)/filterWork)
 	}
-	return readCost(rowsWork * view.Lines(a.Limit))
+	return listCost(0, rowsWork*view.Lines(a.Limit))
 }
 
 func holdsCost(r *Replica, a query.HoldsArgs) cost {
 	if a.ID.IsZero() {
 		return pageCost(r, a.AccountPage)
 	}
-	return readCost(rowsWork * max(1, view.Adjustments(a)))
+	return listCost(0, rowsWork*max(1, view.Adjustments(a)))
 }
 
 func closingCost(r *Replica, a query.ClosingArgs) cost {
@@ -89,7 +101,7 @@ func pastAccountsCost(_ *Replica, a query.PastAccountsArgs) cost {
 }
 
 func searchCost(_ *Replica, a query.SearchArgs) cost {
-	return readCost(len(a.Query)/jsonBytesWork + lookupWork*view.Lines(a.Limit))
+	return listCost(len(a.Query)/jsonBytesWork, lookupWork*view.Lines(a.Limit))
 }
 
 // totalsCost includes encoding the answer, which grows with the number of periods in the request.
@@ -99,12 +111,12 @@ func totalsCost(r *Replica, a query.TotalsArgs) cost {
 
 func accountSearchCost(r *Replica, a query.AccountSearchArgs) cost {
 	scanned := min(r.state.Customers(), ledger.MaxAccountsScanned)
-	return readCost(len(a.Query)/jsonBytesWork + rowsWork*view.Lines(a.Limit) + scanned/placesWork)
+	return listCost(len(a.Query)/jsonBytesWork+scanned/placesWork, rowsWork*view.Lines(a.Limit))
 }
 
 func rankingCost(r *Replica, a query.RankingArgs) cost {
 	scanned := min(r.state.Customers(), ledger.MaxAccountsScanned)
-	return readCost(len(a.Query)/jsonBytesWork + rowsWork*view.Lines(a.Limit) + scanned/filterWork)
+	return listCost(len(a.Query)/jsonBytesWork, rowsWork*view.Lines(a.Limit)+scanned/filterWork)
 }
 
 func chartCost(r *Replica, _ query.AtTime) cost {
@@ -117,7 +129,7 @@ func chartCost(r *Replica, _ query.AtTime) cost {
 }
 
 func reportCost(_ *Replica, a query.ReportArgs) cost {
-	return cost{reportWork + len(a.Query)/jsonBytesWork, expensiveQuery}
+	return cost{work: reportWork + len(a.Query)/jsonBytesWork, class: expensiveQuery}
 }
 
 func datedCost(r *Replica, a query.DatedArgs) cost {

@@ -16,7 +16,8 @@ const continuedBytes = 1024
 // origin is the request that a job answers. If the request needs several jobs in a row, each passes
 // it on to the next.
 type origin struct {
-	calls   []call // copies of the request, from one connection
+	calls   []call  // copies of the request, from one connection
+	bills   []*bill // of the calls that are a wire.QueryRequest
 	kind    wire.QueryKind
 	request wire.Message // nil if the job follows a count of all accounts
 	// unsettled is as in view.View.
@@ -65,6 +66,7 @@ func (r *Replica) queueScan(o origin, s *view.Scan, keptBytes int) {
 		r.setScan(j, s)
 	case shared != nil && p.addCopy(shared):
 		shared.calls = append(shared.calls, o.calls...)
+		shared.bills = append(shared.bills, o.bills...)
 		if shared.state == jobQueued {
 			r.setScan(shared, s)
 		}
@@ -146,6 +148,9 @@ func (r *Replica) conclude(o origin, v any, err error) {
 		body := r.answers.ok(o.calls[0]).Body // encoded only once
 		for _, c := range o.calls[1:] {
 			r.answers.ok(c).Body = body
+		}
+		for _, bill := range o.bills {
+			bill.refund(body)
 		}
 	}
 }

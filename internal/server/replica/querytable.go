@@ -90,17 +90,17 @@ func rowFor(kind wire.QueryKind) queryRow {
 func HandleQuery(v *view.View, m *wire.QueryRequest) (any, error) { return rowFor(m.Kind).handle(v, m) }
 
 // query serves a QueryRequest. A stale query is answered immediately from the applied state. A
-// strong one first waits for a read index, and then for whatever its row of queryTable requires.
-func (r *Replica) query(c call, m *wire.QueryRequest) {
-	q := &pendingQuery{r: r, call: c, request: m, row: rowFor(m.Kind)}
+// strong one has its read index already, and first waits for whatever its row of queryTable requires.
+func (r *Replica) query(c call, m *wire.QueryRequest, bill *bill) {
+	q := &pendingQuery{r: r, call: c, request: m, row: rowFor(m.Kind), bill: bill}
 	switch {
 	case !r.initialized(c):
 	case isFoundingQuery(m):
 		r.answerFounding(c, m)
 	case !m.Strong:
 		q.answer()
-	case r.leading(c) && r.canQueueRead(c):
-		r.reads.add(c, func() { q.row.wait(q) })
+	case r.leading(c):
+		q.row.wait(q)
 	}
 }
 
@@ -110,6 +110,7 @@ type pendingQuery struct {
 	call      call
 	request   *wire.QueryRequest
 	row       queryRow
+	bill      *bill
 	unsettled bool // as in view.View
 }
 
@@ -126,8 +127,14 @@ func (q *pendingQuery) answer() {
 	case view.AfterCount:
 		q.r.answerAfterCount(q.call, q.request.Kind, result)
 	case *view.Scan:
-		q.r.queueScan(origin{calls: []call{q.call}, kind: q.request.Kind, request: q.request, unsettled: q.unsettled}, result, 0)
+		q.bill.ranHandler(now.Visited, lineWork*result.Items)
+		q.r.queueScan(origin{
+			calls: []call{q.call}, bills: []*bill{q.bill}, kind: q.request.Kind, request: q.request, unsettled: q.unsettled,
+		}, result, 0)
 	default:
 		q.r.answerWith(q.call, result, nil)
+		body := q.r.answers.ok(q.call).Body
+		q.bill.ranHandler(now.Visited, replyWork(body))
+		q.bill.refund(body)
 	}
 }

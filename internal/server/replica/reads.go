@@ -16,6 +16,8 @@ import (
 type read struct {
 	call  call // zero for the replica's own reads
 	serve func()
+	// dropped is called instead of serve if the read is discarded. It may be nil.
+	dropped func()
 	// unversioned is set if the read is served even if the placement table changes while it waits.
 	unversioned bool
 }
@@ -34,21 +36,29 @@ type reads struct {
 }
 
 // add queues a read. serve is called once the read's index has been applied.
-func (q *reads) add(c call, serve func()) {
-	q.unissued = append(q.unissued, read{call: c, serve: serve})
-	q.waiting++
-}
+func (q *reads) add(c call, serve func()) { q.addRead(read{call: c, serve: serve}) }
 
 // addUnversioned is like add, for a read that does not depend on the placement table.
 func (q *reads) addUnversioned(c call, serve func()) {
-	q.add(c, serve)
-	q.unissued[len(q.unissued)-1].unversioned = true
+	q.addRead(read{call: c, serve: serve, unversioned: true})
+}
+
+func (q *reads) addRead(op read) {
+	q.unissued = append(q.unissued, op)
+	q.waiting++
+}
+
+func (op *read) discard() {
+	if op.dropped != nil {
+		op.dropped()
+	}
 }
 
 // dropVersioned discards the reads that depend on the placement table, and returns their requests.
 func (q *reads) dropVersioned() (calls []call) {
 	versioned := func(op read) bool {
 		if !op.unversioned {
+			op.discard()
 			calls = append(calls, op.call)
 		}
 		return !op.unversioned
@@ -65,6 +75,7 @@ func (q *reads) dropVersioned() (calls []call) {
 func (q *reads) drop() (calls []call) {
 	for _, b := range append(q.batches, readBatch{reads: q.unissued}) {
 		for _, op := range b.reads {
+			op.discard()
 			if op.call != (call{}) {
 				calls = append(calls, op.call)
 			}

@@ -200,7 +200,7 @@ func New(o Options) (*Replica, error) {
 // Tick advances all timers by one tick.
 func (r *Replica) Tick() {
 	r.Group.Tick()
-	r.renewAllowances()
+	r.tickQueries()
 	if r.Group.Alarm() != "" {
 		r.syncLeadership()
 		return
@@ -252,12 +252,14 @@ func (r *Replica) Turn(nowNs int64) Output {
 	r.syncLeadership()
 	r.drainParticipant()
 	r.admitWaiting()
-	r.answerQueries()
+	var used turnBudget
+	r.answerQueries(&used)
 	r.propose()
 	r.issueReads()
 	r.Group.Turn(r.apply)
 	r.serveFinalWaits()
 	r.serveReads()
+	r.answerQueries(&used) // those whose read index has just been confirmed need not wait for the write
 	return r.takeOutput()
 }
 

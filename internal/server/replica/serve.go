@@ -43,7 +43,7 @@ func (r *Replica) StepPeer(from shard.ServerID, m wire.Message) {
 func (r *Replica) StepClient(conn uint64, m wire.Message) {
 	switch m.(type) {
 	case *wire.TransferRequest, *wire.PrepareRequest, *wire.FinishRequest, *wire.ChangeRequest, *wire.TableRequest:
-		r.serve(conn, m)
+		r.serve(conn, m, nil)
 	case *wire.InquireRequest, *wire.StatusRequest, *wire.CancelRequest, *wire.BalanceRequest, *wire.AuditRequest,
 		*wire.QueryRequest, *wire.AdminRequest:
 		r.enqueue(conn, m)
@@ -53,7 +53,8 @@ func (r *Replica) StepClient(conn uint64, m wire.Message) {
 }
 
 // serve makes the checks that all client requests share, and dispatches a request by its type.
-func (r *Replica) serve(conn uint64, m wire.Message) {
+// bill is nil unless the request was queued.
+func (r *Replica) serve(conn uint64, m wire.Message, bill *bill) {
 	c := call{conn: conn, request: wire.HeaderOf(m).Request}
 	if m, ok := m.(*wire.AdminRequest); ok {
 		r.admin(c, m) // served in every state, whichever shard it names
@@ -86,7 +87,7 @@ func (r *Replica) serve(conn uint64, m wire.Message) {
 	case *wire.AuditRequest:
 		r.audit(c, m)
 	case *wire.QueryRequest:
-		r.query(c, m)
+		r.query(c, m, bill)
 	case *wire.TableRequest:
 		r.serveTable(c, m)
 	default:

@@ -110,7 +110,7 @@ func (v *View) listed(m query.AccountsArgs) (list []ledger.Named, next string) {
 	if len(m.Names)+len(m.Accounts) > 0 {
 		return v.named(m), ""
 	}
-	return v.State.Filter(m.Prefix, m.Cursor, Lines(m.Limit), accountFilter(m.AccountList))
+	return v.State.Filter(m.Prefix, m.Cursor, Lines(m.Limit), v.countingFilter(m.AccountList))
 }
 
 // identities returns the immutable fields of the accounts that a request gives by name or number.
@@ -148,6 +148,15 @@ func accountFilter(m query.AccountList) func(*ledger.Account) bool {
 			return false
 		}
 		return (m.Currency == 0 || a.Currency == m.Currency) && (!o.ByState || a.State == o.State)
+	}
+}
+
+// countingFilter is like accountFilter, and counts its calls in Visited.
+func (v *View) countingFilter(m query.AccountList) func(*ledger.Account) bool {
+	keep := accountFilter(m)
+	return func(a *ledger.Account) bool {
+		v.Visited++
+		return keep(a)
 	}
 }
 

@@ -18,7 +18,7 @@ func (v *View) Ranking(m query.RankingArgs) (*serverapi.Accounts, error) {
 	}
 	ranking := ledger.Ranking{
 		Prefix: q.Prefix, After: m.Cursor, Limit: Lines(m.Limit), Descending: q.Descending,
-		Keep: accountFilter(m.AccountList),
+		Keep: v.countingFilter(m.AccountList),
 	}
 	best, next := ranking.Slice(v.State)
 	out := &serverapi.Accounts{Accounts: make([]serverapi.Account, len(best)), Next: next}

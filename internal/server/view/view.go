@@ -54,6 +54,8 @@ type View struct {
 	// Unsettled says that the leader has not learned the outcomes of its prepared transfers,
 	// because there were too many or the other shards did not answer in time.
 	Unsettled bool
+	// Visited is increased by a handler for each account that it checks against a filter.
+	Visited int
 }
 
 // Encode returns an answer as the body of a reply. That is JSON, unless v is already encoded.

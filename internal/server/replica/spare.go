@@ -1,0 +1,47 @@
+package replica
+
+const (
+	// maxSpareUs bounds spareTime.us in both directions. A change of the load therefore takes effect
+	// within about two ticks, and one slow turn is forgotten as quickly.
+	maxSpareUs = 100_000
+	// maxWaitsToLend is the number of reads that may wait for other shards while lists still borrow.
+	// Such reads do their work when the wait ends, possibly all in one turn.
+	maxWaitsToLend = 128
+)
+
+// spareTime measures whether writes leave the event loop time. While they do, a leader lends that
+// time to lists, which are then limited only by turnWork and by the workers of their pools.
+type spareTime struct {
+	// us is the recent time that writes have left, minus the time that they have taken. It is
+	// positive if they take less than half.
+	us int64
+	// queryWork is the work of the queries that were served since the last report. The rest of the
+	// loop's work counts as that of writes, so on a machine that is slower than the estimates, lists
+	// stop borrowing before they saturate the loop.
+	queryWork int
+}
+
+func (s *spareTime) add(workedUs, waitedUs int64) {
+	writesUs := max(workedUs-int64(s.queryWork), 0)
+	leftUs := waitedUs + workedUs - writesUs
+	s.us = min(max(s.us+leftUs-writesUs, -maxSpareUs), maxSpareUs)
+	s.queryWork = 0
+}
+
+// AddLoopTime reports how long the event loop has worked, and how long it has waited, since the last
+// call. A wait for a sync of the log counts as waiting, because it takes no processor. A replica that
+// gets no reports lends no time.
+func (r *Replica) AddLoopTime(workedNs, waitedNs int64) {
+	lent := r.mayLend()
+	r.queries.spare.add(workedNs/1e3, waitedNs/1e3)
+	if !lent && r.mayLend() {
+		r.queries.classes[expensiveQuery].stalled = false
+	}
+}
+
+// mayLend reports whether lists may borrow time now. A follower lends none, because nothing tells it
+// whether the leader is waiting for it.
+func (r *Replica) mayLend() bool {
+	waits := r.settling.count[settleRead] + len(r.lead.finalWaits)
+	return r.queries.spare.us > 0 && r.lead.participant != nil && waits < maxWaitsToLend
+}

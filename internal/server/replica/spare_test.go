@@ -1,0 +1,204 @@
+package replica
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/core/wire"
+	"raftbank/internal/serverapi/query"
+)
+
+const tickNs = tickMs * 1e6
+
+// fullStatement asks for a page that is full after addRows.
+func fullStatement() *wire.QueryRequest {
+	return &wire.QueryRequest{Kind: query.Statement.Number, Account: 1}
+}
+
+// busyBank returns a bank whose first leader guarantees lists only busyWork in each tick.
+func busyBank(t *testing.T) (*bank, *Replica) {
+	b := newBank(t).boot()
+	b.addRows(300)
+	b.makeBusy()
+	return b, b.replicas[b.leader(1)]
+}
+
+// answeredWithoutATick sends copies of a query, and returns how many are answered before the next
+// tick.
+func (b *bank) answeredWithoutATick(s shard.ServerID, copies int, m wire.Message) int {
+	var requests []uint64
+	for range copies {
+		requests = append(requests, b.call(s, b.copied(m)))
+	}
+	b.settle()
+	answered := 0
+	for _, n := range requests {
+		if replies := b.replies[n]; len(replies) == 1 && replies[0].Status == wire.StatusOK {
+			answered++
+		}
+	}
+	return answered
+}
+
+func TestListsPayOnlyForWhatTheyFind(t *testing.T) {
+	for name, m := range map[string]*wire.QueryRequest{
+		"accounts":             {Kind: query.Accounts.Number, Text: "ana:"},
+		"accounts in currency": {Kind: query.Accounts.Number, Text: "ana:", Currency: shard.CurrencyOf("EUR")},
+		"holds":                {Kind: query.Holds.Number, Account: 3},
+		"incoming holds":       {Kind: query.HoldsFor.Number, Account: 3},
+		"changes":              {Kind: query.AccountChanges.Number, Account: 3},
+		"statement":            {Kind: query.Statement.Number, Account: 3},
+	} {
+		t.Run(name, func(t *testing.T) {
+			b, _ := busyBank(t)
+			m.Strong = true
+			// The allowance is enough for five full pages.
+			require.Equal(t, 100, b.answeredWithoutATick(b.leader(1), 100, m))
+		})
+	}
+}
+
+func TestListsBorrowOnlyTheTimeThatWritesLeave(t *testing.T) {
+	for name, c := range map[string]struct {
+		workedNs int64
+		want     int
+	}{
+		"writes take a fifth of the time": {workedNs: tickNs / 5, want: 200},
+		"writes take most of the time":    {workedNs: tickNs * 4 / 5, want: 5},
+	} {
+		t.Run(name, func(t *testing.T) {
+			b, r := busyBank(t)
+			r.AddLoopTime(c.workedNs, tickNs-c.workedNs)
+			require.Equal(t, c.want, b.answeredWithoutATick(b.leader(1), 200, fullStatement()))
+		})
+	}
+}
+
+func TestWaitingListsContinueAsSoonAsThereIsTime(t *testing.T) {
+	b, r := busyBank(t)
+	b.answeredWithoutATick(b.leader(1), 20, fullStatement())
+	require.False(t, r.HasWork())
+
+	r.AddLoopTime(0, tickNs)
+	require.True(t, r.HasWork())
+}
+
+func TestTimeOfQueriesDoesNotCountAsThatOfWrites(t *testing.T) {
+	b, r := busyBank(t)
+	r.AddLoopTime(0, 1e6)
+	b.answeredWithoutATick(b.leader(1), 200, fullStatement())
+
+	// The loop has not waited at all, but it has worked only on those queries.
+	r.AddLoopTime(tickNs, 0)
+	require.True(t, r.mayLend())
+}
+
+func TestFollowersAndAdminRequestsDoNotBorrow(t *testing.T) {
+	b, r := busyBank(t)
+	follower := b.leader(1)%3 + 1
+	r.AddLoopTime(0, tickNs)
+	b.replicas[follower].AddLoopTime(0, tickNs)
+	require.Less(t, b.answeredWithoutATick(follower, 60, fullStatement()), 30)
+	require.Less(t, b.answeredWithoutATick(b.leader(1), 60, &wire.AdminRequest{Kind: wire.AdminStatus}), 30)
+}
+
+func TestBorrowingLeavesTheAllowanceToAdminRequests(t *testing.T) {
+	b, r := busyBank(t)
+	r.AddLoopTime(0, tickNs)
+	b.answeredWithoutATick(b.leader(1), 200, fullStatement())
+	require.Equal(t, 1, b.answeredWithoutATick(b.leader(1), 1, &wire.AdminRequest{Kind: wire.AdminStatus}))
+}
+
+// Thousands of strong lists share one read index, but not one turn.
+func TestStrongListsAreSpreadOverTurns(t *testing.T) {
+	b, r := busyBank(t)
+	r.AddLoopTime(0, tickNs)
+	const lists = 5000
+	for range lists {
+		b.call(b.leader(1), &wire.QueryRequest{Kind: query.Holds.Number, Strong: true, Account: 3})
+	}
+	answered, mostInATurn := 0, 0
+	b.afterTurn = func(out Output) {
+		replies := 0
+		for _, s := range out.Sends {
+			if s.Server == 0 {
+				replies++
+			}
+		}
+		answered += replies
+		mostInATurn = max(mostInATurn, replies)
+	}
+	b.settle()
+	require.Equal(t, lists, answered)
+	require.LessOrEqual(t, mostInATurn, turnWork/jsonWork+1)
+}
+
+func TestListsStopBorrowingWhileManyReadsWaitForOtherShards(t *testing.T) {
+	b, r := busyBank(t)
+	b.dropInquiries()
+	b.prepare(1, transfer{id: 1, from: 3, to: 1003, amount: 1}.record())
+	r.AddLoopTime(0, tickNs)
+	b.answeredWithoutATick(b.leader(1), 1000, &wire.QueryRequest{Kind: query.Statement.Number, Strong: true, Account: 3})
+	require.GreaterOrEqual(t, r.settling.count[settleRead], maxWaitsToLend)
+	require.LessOrEqual(t, r.settling.count[settleRead], maxWaitsToLend+5)
+}
+
+func TestQueuedStrongQueriesEndWithTheLeadership(t *testing.T) {
+	b, r := busyBank(t)
+	old, m := b.leader(1), fullStatement()
+	m.Strong = true
+
+	// Most of these have their read index, and wait for time. The last one waits for its read index.
+	b.answeredWithoutATick(old, 20, m)
+	queued := b.nextCall
+	unconfirmed := b.call(old, b.copied(m))
+	r.stepDown()
+	b.settle()
+	require.Equal(t, wire.StatusNotLeader, b.onlyReply(queued).Status)
+	require.Equal(t, wire.StatusNotLeader, b.onlyReply(unconfirmed).Status)
+	require.Equal(t, queuedBytes, r.queries.classes[expensiveQuery].memory.Free())
+}
+
+// A client server sends the lists of all its readers on the connection that also has its payments.
+func TestManyListsWaitAndDoNotPauseTheirConnection(t *testing.T) {
+	b, r := busyBank(t)
+	a := newAsker(b, b.leader(1))
+	a.ask(1, 1000, &wire.QueryRequest{Kind: query.Holds.Number, Account: 3})
+	a.ask(1, 1, &wire.AdminRequest{Kind: wire.AdminStatus})
+	require.Empty(t, r.out.Pause)
+	for range 20 {
+		r.Tick()
+		for r.queries.ready() {
+			a.turn()
+		}
+	}
+	require.Equal(t, 1001, a.ok[1])
+}
+
+func TestListsCannotTakeTheMemoryOfIDChecks(t *testing.T) {
+	b, r := busyBank(t)
+	a := newAsker(b, b.leader(1))
+	m := fullStatement()
+	m.Text = string(make([]byte, 32<<10))
+	a.ask(1, 400, m)
+	require.NotEmpty(t, r.out.Pause, "the lists have not filled their quota")
+
+	r.out.Pause = nil
+	a.ask(1, 1, wire.NewLookup(wire.Header{}, make([]ledger.TransferID, wire.MaxQueryItems)))
+	require.Empty(t, r.out.Pause)
+}
+
+// Clients do not report that they have given up, so a backlog must not outlast its callers for long.
+func TestQueuedListsExpire(t *testing.T) {
+	b, r := busyBank(t)
+	r.options.Unsent = func(uint64) int { return maxUnsentBytes + 1 }
+	n := b.call(b.leader(1), fullStatement())
+	b.tick(jobTimeoutTicks)
+	require.Empty(t, b.replies[n])
+
+	b.tick(1)
+	require.Equal(t, wire.StatusBusy, b.onlyReply(n).Status)
+}
