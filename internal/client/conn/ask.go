@@ -70,7 +70,8 @@ func decode(r *session.Result, v any, phase string) error {
 // Query sends a query to the leader of shard s as a strong read or, if server is not 0, to that
 // server as a stale read. Errors: ErrClosed, *api.Error.
 func Query[T any](ctx context.Context, v *View, s shard.ID, server shard.ServerID, q query.Request[T]) (T, error) {
-	call := session.Call{Shard: s, Server: server, Build: func(h wire.Header) wire.Message { return q.Message(h, server == 0) }}
+	call := session.Call{Shard: s, Server: server, Window: q.Window()}
+	call.Build = func(h wire.Header) wire.Message { return q.Message(h, server == 0) }
 	if server != 0 {
 		call.Ticks = SurveyTicks
 		call.Stale = true

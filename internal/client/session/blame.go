@@ -19,6 +19,8 @@ func (e *Engine) blame(o *op) (shard.ID, route.Cause, string) {
 		return s.Shard(), cause, detail
 	case o.kind == opCall && o.call.awaits != nil && !e.cluster(o.call.Shard).health.down:
 		return o.call.awaits.id, route.CauseOther, e.explainWait(o.call.Shard, o.call.awaits)
+	case o.kind == opCall && e.awaitsPlace(o):
+		return o.call.Shard, route.CauseOther, fmt.Sprintf("%s is slow, and other lists of this client are waiting for it", o.call.Shard)
 	case o.kind == opCall:
 		return e.blameCluster(o.call.Shard)
 	case o.kind == opResolve:

@@ -7,6 +7,7 @@ import (
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
+	"raftbank/internal/serverapi/query"
 )
 
 // Call is one request whose reply is returned to the caller unchanged.
@@ -22,10 +23,13 @@ type Call struct {
 	// the call suits any version. If the engine has or learns a newer table, the call ends with
 	// Result.Outdated.
 	Version shard.Version
+	// Window is set for a list, which may have to wait for a place (lists.go). It is ignored with Server.
+	Window query.Window
 	// Build returns the request with the given header. It is called again for every retry.
 	Build func(wire.Header) wire.Message
 
-	awaits *cluster // the silent cluster for which the latest copy was refused, or nil
+	deadlineTick uint64
+	awaits       *cluster // the silent cluster for which the latest copy was refused, or nil
 }
 
 // Call sends one request to a shard's leader or to a specific server.
@@ -34,6 +38,7 @@ func (e *Engine) Call(c Call) OpID {
 	if c.LongDeadline {
 		ticks = max(ticks, e.o.AuditTicks)
 	}
+	c.deadlineTick = e.now + ticks
 	return e.beginOp(&op{kind: opCall, call: &c}, ticks)
 }
 
@@ -73,6 +78,9 @@ func (e *Engine) startCall(o *op) {
 	if it.cluster == nil || e.callFailsFast(it) {
 		e.fail(o)
 		return
+	}
+	if it.server == nil {
+		it.window = it.cluster.lists.windowFor(o.call.Window)
 	}
 	e.enqueue(it)
 }

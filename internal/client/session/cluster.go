@@ -16,6 +16,7 @@ type cluster struct {
 	health health
 
 	lane     *lane.Lane[*item] // single-shard transfers, sent as the window allows
+	lists    lists             // calls with a window, sent as that allows
 	ready    []*item           // all other items, sent with the next flush
 	finishes lane.Finishes
 	lookups  lookups
@@ -28,7 +29,9 @@ type cluster struct {
 }
 
 // hasWork reports whether anything waits to be sent.
-func (c *cluster) hasWork() bool { return c.lane.Queued()+len(c.ready)+c.finishes.Len() > 0 }
+func (c *cluster) hasWork() bool {
+	return c.lane.Queued()+len(c.ready)+c.finishes.Len() > 0 || c.lists.anyWaiting()
+}
 
 // cluster returns a cluster by id, or nil if there is none.
 func (e *Engine) cluster(id shard.ID) *cluster {
@@ -103,6 +106,10 @@ func (e *Engine) connect() {
 // server is silent, the engine probes another replica to find the leader. The request stays open,
 // so a late reply counts.
 func (e *Engine) unanswered(r *request) {
+	if !r.awaited() && e.keepsPlace(r) {
+		e.arm(e.o.AnswerTicks, timerRequest, r.id)
+		return
+	}
 	if !r.awaited() {
 		e.forget(r)
 		// Callers that always give up early must not keep an outage from being noticed.
@@ -116,6 +123,7 @@ func (e *Engine) unanswered(r *request) {
 		return
 	}
 	e.expand(r)
+	r.freePlace()
 	if !r.silent {
 		r.silent = true
 		r.server.Suspect(e.now + 2*e.o.AnswerTicks)

@@ -240,6 +240,9 @@ func (e *Engine) complete(o *op, r Result) {
 	default:
 		c.probing = false
 		c.noteLevel(o, r.Reply)
+		if r.Reply != nil {
+			c.lists.addTrip(e.now - o.startTick)
+		}
 	}
 }
 

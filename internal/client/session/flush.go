@@ -46,9 +46,11 @@ func (e *Engine) flushCluster(c *cluster) {
 	to := c.route.Target(e.now)
 	if to == nil || c.route.Paused(e.now) {
 		c.ready = slices.DeleteFunc(c.ready, (*item).done)
+		c.lists.trim()
 		return
 	}
 	stalled := e.isStalled(c) || c.delivery != nil
+	e.measureTrip(c)
 	groups := e.takeReady(c, stalled)
 	sent := !stalled && e.sendTransfers(c, to)
 	for i, group := range groups {
@@ -66,7 +68,7 @@ func (e *Engine) flushCluster(c *cluster) {
 	}
 }
 
-// takeReady removes the items that may be sent now from c.ready, and groups them by kind.
+// takeReady removes the items that may be sent now from their queues, and groups them by kind.
 func (e *Engine) takeReady(c *cluster, stalled bool) (groups [itemKinds][]*item) {
 	ready := c.ready
 	c.ready = nil // the gate may queue a probe
@@ -89,6 +91,9 @@ func (e *Engine) takeReady(c *cluster, stalled bool) (groups [itemKinds][]*item)
 	}
 	clear(ready[len(kept):])
 	c.ready = append(kept, c.ready...)
+	if c.delivery == nil {
+		groups[itemCall] = c.lists.take(groups[itemCall])
+	}
 	return groups
 }
 

@@ -55,6 +55,7 @@ type item struct {
 	transfer *transfer // with itemTransfer, itemPrepare and itemInquire
 	cluster  *cluster
 	server   *route.Server // with a call to a specific server
+	window   *window       // with a call that is a list
 	kind     itemKind
 	reason   ledger.Reason
 	refusals uint8 // refusals so far by a busy server, or by one that lacks the table
@@ -107,6 +108,8 @@ func (e *Engine) requeue(it *item) {
 		e.direct = append(e.direct, it)
 	case it.kind == itemTransfer:
 		it.cluster.lane.Push(it)
+	case it.window != nil:
+		it.window.waiting = append(it.window.waiting, it)
 	default:
 		it.cluster.ready = append(it.cluster.ready, it)
 	}

@@ -21,8 +21,9 @@ type request struct {
 	bulk   *bulk
 	finish *lane.Finish
 
-	open     int // items without an answer
-	inWindow int // transfers that count against the lane's window
+	open     int     // items without an answer
+	inWindow int     // transfers that count against the lane's window
+	window   *window // in which it has a place, or nil
 	sentTick uint64
 	version  shard.Version // of the table by which it was routed
 	kind     itemKind
@@ -52,8 +53,9 @@ func (r *request) take(n uint32) *item {
 	return it
 }
 
-// release stops counting the request against its lane's window.
+// release stops counting the request against the window of its lane or its list.
 func (r *request) release() {
+	r.freePlace()
 	r.cluster.lane.Release(r.inWindow)
 	r.inWindow = 0
 }
@@ -67,6 +69,8 @@ func (e *Engine) track(r *request) wire.Header {
 	case itemTransfer:
 		r.inWindow = r.open
 		r.cluster.lane.Sent(r.inWindow)
+	case itemCall:
+		r.takePlace()
 	case itemFinish:
 		e.finishing++
 	}

@@ -15,7 +15,7 @@ const (
 	oldIDPool
 	// lookupPool has queries for a few items, such as the hold of a capture or the payment of a refund.
 	lookupPool
-	pagePool     // statements and other lists of up to shortPageItems
+	pagePool     // statements and other lists of up to query.ShortPageLines
 	longPagePool // longer ones, which cannot be interrupted and take long on a cold disk
 	eventPool    // pages of events
 	searchPool   // searches and totals, which use the index
@@ -26,8 +26,6 @@ const (
 )
 
 const (
-	// shortPageItems is the length of the longest page in pagePool.
-	shortPageItems = 64
 	// checkBacklog is the number of waiting ids above which id checks get most of the disk.
 	checkBacklog = 64
 	// workerItems is the number of items at which a worker takes no further jobs. It bounds the work
@@ -82,7 +80,7 @@ func MaxWorkers() (n int) {
 // poolOf returns the pool for a job of a query. items is as in view.Scan.
 func poolOf(kind wire.QueryKind, items int) poolID {
 	switch {
-	case items > shortPageItems:
+	case items > query.ShortPageLines:
 		return longPagePool
 	case items > idsPerJob:
 		return pagePool
