@@ -8,15 +8,27 @@ import "raftbank/internal/core/shard"
 type Archive struct {
 	// rows has only the fields that Renew sets. Methods that need more must not be called.
 	rows State
-	// Pause, if set, is called between the chunks of a report's read, which can take seconds. It
-	// may sleep.
-	Pause func()
+	// OnPause is what Pause calls. It may be nil.
+	OnPause func()
 }
 
-func (a *Archive) pause() {
-	if a.Pause != nil {
+// Pause may sleep, to leave the processor to payments. Work that can take more than a millisecond
+// must call it often, and while it holds no lock.
+func (a *Archive) Pause() {
+	if a.OnPause != nil {
+		a.OnPause()
+	}
+}
+
+// pauseRows is how many consecutive rows are read between two calls of Pause.
+const pauseRows = 128
+
+// readInOrder is Read for a caller that goes through a range of rows.
+func (a *Archive) readInOrder(position uint64, r *Row) {
+	if position%pauseRows == 0 {
 		a.Pause()
 	}
+	a.Read(position, r)
 }
 
 // Archive returns the rows that exist now. If the history is not a DiskHistory, the archive shares

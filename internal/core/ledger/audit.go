@@ -295,7 +295,7 @@ func (a *Archive) Snapshot(c Cut, count *Count) Snapshot {
 	later := totals{}
 	var r Row
 	for i := c.Rows; i < count.Rows; i++ {
-		a.Read(i, &r)
+		a.readInOrder(i, &r)
 		committed := r.State == Committed && (r.Kind == RowIntra || r.Kind == RowCommit)
 		if !committed || r.Record.kind() == KindText || r.Record.isLink() {
 			continue

@@ -55,7 +55,7 @@ func (a *Archive) payments(rows RowRange, merge bool, visit func(*Booked) bool) 
 	var head RowHead
 	var b Booked
 	for next = rows.From; next < rows.To; {
-		a.pause()
+		a.Pause()
 		// The extra rows complete the last operation that begins in this chunk.
 		first, end := next, min(next+bookedChunk, rows.To)
 		raw = a.Raw(raw[:0], first, int(min(end+maxOperationRows, a.Len())-first))
@@ -210,9 +210,7 @@ func (a *Archive) AccountPayments(at *Cursor, limit ChainLimit, visit func(*Acco
 	var sides []Side
 	for last := uint64(0); at.Row > limit.StopRow && spent < limit.Budget; {
 		cost := readCost(last, at.Row)
-		if spent%bookedChunk < cost {
-			a.pause()
-		}
+		a.Pause()
 		spent, last = spent+cost, at.Row
 		before, ok := a.rows.rowOf(at.Account, at.Row, &p.Link)
 		r := &p.Link

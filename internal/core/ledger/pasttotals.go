@@ -72,7 +72,7 @@ func (a *Archive) Subtract(t *Tally, atNs int64, rows RowRange, budget int) (nex
 	first, from := uint64(0), max(rows.From, a.RowsUntil(atNs))
 	routed := false
 	for next = from; next < rows.To; next++ {
-		a.Read(next, &r)
+		a.readInOrder(next, &r)
 		if !r.Continuation {
 			if next-from >= uint64(budget) || len(t.Untimed) == maxUntimed {
 				return next

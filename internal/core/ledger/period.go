@@ -274,6 +274,7 @@ func (a *Archive) CompletePeriod(t *Timeline, lines []StatementLine) {
 	oldest, known := settings(&lines[len(lines)-1])
 	var then PastSettings
 	for i := range lines {
+		a.Pause()
 		l := &lines[i]
 		now.Sums = l.After.Sums
 		l.After = now

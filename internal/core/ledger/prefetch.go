@@ -148,6 +148,7 @@ func (p *Prefetch) Run(a *Archive) {
 	s.settings = recordedSettings{settings, p.settings}
 	s.actors.read = nil // the rows of a cached actor would not be recorded
 	for _, read := range p.reads {
+		a.Pause()
 		read(s)
 	}
 }

@@ -55,6 +55,7 @@ type link struct {
 
 // readLink reads the row of an account whose position plus 1 is at. Errors: ErrCursor.
 func (a *Archive) readLink(account shard.Account, at uint64, l *link) error {
+	a.Pause()
 	var ok bool
 	if l.before, ok = a.rows.rowOf(account, at, &l.row); !ok {
 		return fmt.Errorf("%w: row %d of %s does not belong to account %s", ErrCursor, at-1, a.Shard(), account)

@@ -144,10 +144,11 @@ func (v Settings) ApplyTo(a *Account) {
 
 // usePastSettings gives each line of a statement the settings at its row. The lines must be newest
 // first.
-func (s *State) usePastSettings(t *Timeline, lines []StatementLine) {
+func (s *State) usePastSettings(t *Timeline, lines []StatementLine, pause func()) {
 	var then PastSettings
 	known := false
 	for i := range lines {
+		pause()
 		l := &lines[i]
 		if !known || then.Since > l.Row.Position {
 			if then, known = s.settingsBefore(t, l.Row.Position); !known {

@@ -145,17 +145,17 @@ func (s *State) Statement(a shard.Account, c shard.Currency, from *Cursor, n int
 	if !ok {
 		return nil, nil, nil
 	}
-	return s.statement(&t, from, n)
+	return s.statement(&t, from, n, func() {})
 }
 
 // Statement is State.Statement at the moment of a Timeline, which must be no newer than a.
 func (a *Archive) Statement(t *Timeline, from *Cursor, n int) (lines []StatementLine, next *Cursor, err error) {
-	return a.rows.statement(t, from, n)
+	return a.rows.statement(t, from, n, a.Pause)
 }
 
-func (s *State) statement(t *Timeline, from *Cursor, n int) (lines []StatementLine, next *Cursor, err error) {
-	lines, next, err = s.statementLines(t, from, n)
-	s.usePastSettings(t, lines)
+func (s *State) statement(t *Timeline, from *Cursor, n int, pause func()) (lines []StatementLine, next *Cursor, err error) {
+	lines, next, err = s.statementLines(t, from, n, pause)
+	s.usePastSettings(t, lines, pause)
 	return lines, next, err
 }
 
@@ -163,7 +163,7 @@ func (s *State) statement(t *Timeline, from *Cursor, n int) (lines []StatementLi
 const usualLines = 50
 
 // statementLines is statement with the account's current settings in every line.
-func (s *State) statementLines(t *Timeline, from *Cursor, n int) (lines []StatementLine, next *Cursor, err error) {
+func (s *State) statementLines(t *Timeline, from *Cursor, n int, pause func()) (lines []StatementLine, next *Cursor, err error) {
 	a, account := t.number, t.account
 	at := Cursor{Account: a, Currency: account.Currency, Row: t.lastRow, Sums: account.Sums}
 	if from != nil {
@@ -176,6 +176,7 @@ func (s *State) statementLines(t *Timeline, from *Cursor, n int) (lines []Statem
 	lines = make([]StatementLine, 0, min(n, usualLines))
 	var l StatementLine // outside the loop, because reading a row moves it to the heap
 	for at.Row > 0 && len(lines) < n {
+		pause()
 		row := at.Row
 		l = StatementLine{After: account}
 		l.After.Sums = at.Sums

@@ -125,6 +125,31 @@ func TestQueriesReadTheDiskOutsideTheLoop(t *testing.T) {
 	require.Equal(t, query.Numbers(), slices.Compact(kinds))
 }
 
+// On a single processor, a payment waits for a job until that pauses.
+func TestLongJobsPause(t *testing.T) {
+	// A short page does not pause, and reads up to two blocks for each item.
+	const mostReads = 2 * coldItems
+	s := newColdSite(t)
+	s.makePastFinal()
+	for _, q := range s.queries() {
+		if m, ok := q.request.(*wire.QueryRequest); ok && m.Kind == query.Events.Number {
+			continue // their rate is guaranteed
+		}
+		s.tick(10) // renews the time for queries
+		t.Run(q.name, func(t *testing.T) {
+			require.Equal(t, wire.StatusOK, s.request(q.request).Status)
+			require.LessOrEqual(t, s.lead.reads.mostUnpaused, mostReads)
+		})
+	}
+}
+
+// The metadata of many accounts shares a block, so this search takes long without reading much.
+func TestSearchOfAccountsPausesBetweenAccounts(t *testing.T) {
+	s := newColdSite(t)
+	s.request(strong(query.AccountSearch, query.AccountSearchArgs{Query: `{"text":"missing"}`}))
+	require.GreaterOrEqual(t, s.lead.reads.pauses, coldItems)
+}
+
 func TestAnswersInMemoryNeedNoJob(t *testing.T) {
 	s := newColdSite(t)
 	s.holdJobs = true

@@ -22,11 +22,16 @@ import (
 type diskReads struct {
 	inLoop, inJobs int
 	working        bool // a job is running
+	// sincePause counts the reads of a worker since it began or paused, and mostUnpaused is its maximum.
+	sincePause, mostUnpaused int
+	pauses                   int
 }
 
 func (d *diskReads) count() {
 	if d.working {
 		d.inJobs++
+		d.sincePause++
+		d.mostUnpaused = max(d.mostUnpaused, d.sincePause)
 	} else {
 		d.inLoop++
 	}

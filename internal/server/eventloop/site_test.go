@@ -244,6 +244,11 @@ func (s *site) runSteps(n *node) {
 
 func (n *node) work(j *replica.Worker) {
 	n.reads.working = true
+	n.reads.sincePause = 0
+	j.Pause = func() {
+		n.reads.sincePause = 0
+		n.reads.pauses++
+	}
 	j.Run()
 	n.reads.working = false
 }

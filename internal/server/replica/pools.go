@@ -54,6 +54,9 @@ type poolLimits struct {
 	jobItems int
 	// minJobBytes is the least that a job is charged.
 	minJobBytes int
+	// long marks jobs that can take more than a few milliseconds, and so pause for payments. Pages of
+	// events do not, because their rate is guaranteed.
+	long bool
 }
 
 var limitsOfPools = [poolCount]poolLimits{
@@ -61,12 +64,12 @@ var limitsOfPools = [poolCount]poolLimits{
 	oldIDPool:    {workers: 3, besideChecks: 1},
 	lookupPool:   {workers: 3, besideChecks: 1},
 	pagePool:     {workers: 3, besideChecks: 1},
-	longPagePool: {workers: 2, besideChecks: 1},
+	longPagePool: {workers: 2, besideChecks: 1, long: true},
 	eventPool:    {workers: 2, besideChecks: 2, perOwner: 1, jobItems: workerItems, minJobBytes: poolBytes / maxQueuedEventPages},
-	searchPool:   {workers: 3, besideChecks: 1, perOwner: 2, jobItems: workerItems / 8},
-	scanPool:     {workers: 2, besideChecks: 2, perOwner: 1, jobItems: workerItems / 8, minJobBytes: poolBytes / maxQueuedScans},
-	upkeepPool:   {workers: 1, besideChecks: 1, jobItems: workerItems},
-	sumPool:      {workers: 1, besideChecks: 1, jobItems: workerItems},
+	searchPool:   {workers: 3, besideChecks: 1, perOwner: 2, jobItems: workerItems / 8, long: true},
+	scanPool:     {workers: 2, besideChecks: 2, perOwner: 1, jobItems: workerItems / 8, minJobBytes: poolBytes / maxQueuedScans, long: true},
+	upkeepPool:   {workers: 1, besideChecks: 1, jobItems: workerItems, long: true},
+	sumPool:      {workers: 1, besideChecks: 1, jobItems: workerItems, long: true},
 }
 
 // MaxWorkers returns how many workers a replica runs at once.

@@ -9,6 +9,8 @@ type Worker struct {
 	// later worker once it returns true. On a slow disk, no answer then waits for many reads after
 	// its own.
 	TimeIsUp func() bool
+	// Pause may be set before Run. Long jobs call it often, as ledger.Archive.Pause.
+	Pause func()
 
 	pool    *pool
 	jobs    []*job // not empty
@@ -20,6 +22,9 @@ type Worker struct {
 // Run does the work, on any goroutine. A job ends early at a damaged block of the history. Any
 // other failed read panics, as it does in the event loop.
 func (w *Worker) Run() {
+	if w.pool.long {
+		w.archive.OnPause = w.Pause
+	}
 	for _, j := range w.jobs {
 		j.failure = tryRead(w.damage, func() { j.run(w.archive) })
 		w.ran++
@@ -28,9 +33,6 @@ func (w *Worker) Run() {
 		}
 	}
 }
-
-// Archive returns the snapshot that the worker reads.
-func (w *Worker) Archive() *ledger.Archive { return w.archive }
 
 // NextWorker returns a worker that may start now, or nil. The caller runs it and then calls
 // WorkerDone.

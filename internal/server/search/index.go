@@ -103,7 +103,10 @@ func (x *Index) Update(a *ledger.Archive) {
 		if more, blocked := x.step(a, false); !more || blocked != nil {
 			return
 		}
-		runtime.Gosched() // on a single processor, the event loop would otherwise wait for preemption
+		runtime.Gosched()       // on a single processor, the event loop would otherwise wait for preemption
+		if x.Indexed() >= due { // before that, the index must keep up with any load
+			a.Pause()
+		}
 	}
 }
 
@@ -116,6 +119,7 @@ func (x *Index) catchUp(a *ledger.Archive) {
 		}
 		if blocked == nil {
 			runtime.Gosched()
+			a.Pause()
 			continue
 		}
 		select {

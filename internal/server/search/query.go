@@ -46,6 +46,7 @@ func (x *Index) Search(a *ledger.Archive, q *serverapi.SearchQuery, named []uint
 		if from = set.seek(from, floor); from == 0 {
 			break
 		}
+		a.Pause()
 		if match, ok := m.match(a, from-1); ok {
 			out.Found = append(out.Found, match)
 		}

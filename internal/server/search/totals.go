@@ -50,6 +50,7 @@ func (x *Index) Totals(a *ledger.Archive, q *serverapi.TotalsQuery) *serverapi.P
 	// A payment is never dated after the row that commits it, so rows written before the first
 	// period can be skipped.
 	for value := range s.stored(totalsName(series), firstRowSince(a, q.Bounds[0])) {
+		a.Pause()
 		decodeTallies(series, value, add)
 	}
 	out := &serverapi.PaymentTotals{Behind: s.rows < a.Len() || s.err != nil, ByType: q.Types != nil}

@@ -54,6 +54,7 @@ func (v *View) SearchAccounts(m query.AccountSearchArgs) (*Scan, error) {
 func (s *accountSearch) read(a *ledger.Archive) {
 	var found, bytes int
 	for i := 0; i < len(s.places) && found <= Lines(s.request.Limit) && bytes < maxMetadataBytes; i++ {
+		a.Pause()
 		text := a.MetadataAt(&s.places[i])
 		s.matched, bytes = append(s.matched, s.matchesText(text)), bytes+len(text)
 		if s.matched[i] {

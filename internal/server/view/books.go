@@ -98,7 +98,7 @@ func (v *View) Group(m query.ReportArgs) (*Scan, error) {
 		return nil, err
 	}
 	names := v.State.SortedNames()
-	return scanOnly(func(*ledger.Archive) (*serverapi.GroupPage, error) { return groupPage(names.From, q), nil }), nil
+	return scanOnly(func(a *ledger.Archive) (*serverapi.GroupPage, error) { return groupPage(names.From, q, a.Pause), nil }), nil
 }
 
 // Journal returns a scan for a page of the journal.

@@ -78,7 +78,7 @@ func TestWarmerReadsNoBlockTwice(t *testing.T) {
 func TestWarmerSkipsADamagedBlock(t *testing.T) {
 	b := newSummedBank(t)
 	j, a := b.next(), b.State.Archive()
-	a.Pause = func() { panic("damaged") }
+	a.OnPause = func() { panic("damaged") }
 	func() {
 		defer func() { _ = recover() }()
 		j.Run(a)

@@ -33,7 +33,7 @@ func (v *View) Datastore(q *serverapi.DatastoreQuery) (any, error) {
 	}
 	page := v.newDatastorePage(q, account)
 	erasures := v.State.WatchErasures()
-	return &Scan{Items: MaxScanned / rowsPerItem, Run: page.read, Answer: func(*View) (any, error) {
+	return &Scan{Items: MaxScanned/rowsPerItem + page.limit, Run: page.read, Answer: func(*View) (any, error) {
 		return page.without(erasures), nil
 	}}, nil
 }
@@ -85,6 +85,7 @@ func (d *datastorePage) read(a *ledger.Archive) {
 		from := hi - min(hi-lo, uint64(d.limit))
 		rows := a.Rows(from, int(hi-from))
 		for i := len(rows) - 1; i >= 0; i-- {
+			a.Pause()
 			d.addRow(a, &rows[i])
 		}
 		d.Total, d.FirstIndex = hi-lo, a.Rows(lo, 1)[0].Index
@@ -119,6 +120,7 @@ func (d *datastorePage) findAccountRows(a *ledger.Archive, lo uint64) {
 		from := end - min(end-stop, page)
 		rows := a.Rows(from, int(end-from))
 		for i := len(rows) - 1; i >= 0; i-- {
+			a.Pause()
 			if len(d.Entries) == d.limit {
 				d.Next = rows[i].Position + 1
 				return

@@ -76,6 +76,7 @@ func (f relatedFinder) lookUp(a *ledger.Archive, q *ledger.Subjects, first uint6
 		if i == relatedRows {
 			return found, row
 		}
+		a.Pause()
 		found = q.FindAt(found, a, row)
 	}
 	return found, next
@@ -85,6 +86,7 @@ func (f relatedFinder) lookUp(a *ledger.Archive, q *ledger.Subjects, first uint6
 func (f relatedFinder) scan(a *ledger.Archive, q *ledger.Subjects, first uint64) (found []ledger.Related, next uint64) {
 	var rows []byte
 	for next = first; next < a.Len() && next-first < f.budget && len(found) < relatedRows; {
+		a.Pause()
 		from := next
 		rows = a.Raw(rows[:0], from, int(min(relatedRows, a.Len()-from)))
 		found, next = q.Find(found, rows, from)

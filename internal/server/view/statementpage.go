@@ -47,6 +47,7 @@ func (p *statementPage) setLines(a *ledger.Archive, lines []ledger.StatementLine
 	p.lines = lines
 	p.out.Lines = make([]serverapi.HistoryLine, len(lines))
 	for i := range lines {
+		a.Pause()
 		p.out.Lines[i] = historyLine(a, &lines[i])
 	}
 }

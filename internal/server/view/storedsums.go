@@ -73,9 +73,7 @@ func (s storedSums) loadOwn(a *ledger.Archive, rows ledger.RowRange, span *ledge
 	if raw == nil {
 		return nil
 	}
-	if a.Pause != nil {
-		a.Pause()
-	}
+	a.Pause()
 	raw, bound := bytes.CutPrefix(raw, s.binding(a, rows))
 	if !bound {
 		invariant.Sometimes("view: stored sums belong to other rows, patterns or placement")
