@@ -183,6 +183,12 @@ groups:
         annotations:
           summary: "Server {{ $labels.server }} answered nothing for {{ $value | humanizeDuration }}. Check its log, its disk and its CPU."
 
+      - alert: RaftbankReadStalled
+        expr: raftbank_server_stalled_read_seconds > 0
+        labels: {severity: ticket}
+        annotations:
+          summary: "A read of the disk of server {{ $labels.server }} has stalled for {{ $value | humanizeDuration }}. If the server still leads, statements, captures and refunds may fail. Check its disk."
+
       - alert: RaftbankClockOff
         expr: abs(raftbank_server_clock_ahead_seconds) > 1
         for: 5m

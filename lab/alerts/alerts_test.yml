@@ -82,6 +82,8 @@ tests:
     input_series:
       - {series: 'raftbank_server_longest_turn_seconds{server="1"}', values: "12x80"}
       - {series: 'raftbank_server_longest_turn_seconds{server="2"}', values: "0.3x80"}
+      - {series: 'raftbank_server_stalled_read_seconds{server="1"}', values: "0x80"}
+      - {series: 'raftbank_server_stalled_read_seconds{server="2"}', values: "7x80"}
       - {series: 'raftbank_client_ready{instance="a"}', values: "0x80"}
       - {series: 'raftbank_client_ready{instance="b"}', values: "1x80"}
       - {series: 'raftbank_client_response_seconds_count{instance="a", route="PUT /v1/transfers/{id}", status="503"}', values: "0+1x80"}
@@ -95,6 +97,12 @@ tests:
           - exp_labels: {severity: ticket, server: 1}
             exp_annotations:
               summary: "Server 1 answered nothing for 12s. Check its log, its disk and its CPU."
+      - eval_time: 15s
+        alertname: RaftbankReadStalled
+        exp_alerts:
+          - exp_labels: {severity: ticket, server: 2}
+            exp_annotations:
+              summary: "A read of the disk of server 2 has stalled for 7s. If the server still leads, statements, captures and refunds may fail. Check its disk."
       - eval_time: 2m
         alertname: RaftbankClientNotReady
         exp_alerts:

@@ -533,7 +533,10 @@ func (s *server) save(job *store.Job) {
 
 // runWorker runs a worker after a delay, during which the replica may apply further entries.
 func (s *server) runWorker(w *replica.Worker) {
-	s.after(s.jobUs(), func() {
+	us := s.jobUs()
+	read := s.beginHungRead(us)
+	s.after(us, func() {
+		read.End()
 		w.TimeIsUp = func() bool { return s.rng.chance(0.3) }
 		w.Run()
 		s.finishedWorkers = append(s.finishedWorkers, w)

@@ -1,6 +1,10 @@
 package sim
 
-import "slices"
+import (
+	"slices"
+
+	"raftbank/internal/storage/store"
+)
 
 // A replica runs long scans of its history, such as those for a past balance, as background jobs on
 // a snapshot. While a job runs, the replica applies further entries, and the client may retry its
@@ -15,6 +19,16 @@ func (s *server) jobUs() int64 {
 	}
 	s.w.countFault(faultSlowJobs)
 	return max(0, s.w.capAtFaultsEnd(s.w.now+s.rng.between(500*millisecond, 4*second))-s.w.now)
+}
+
+// beginHungRead lets half of the jobs that take over a second spend that time in a single read, so
+// that a leader may hand over. It returns nil for the others.
+func (s *server) beginHungRead(jobUs int64) *store.Reads {
+	if jobUs <= second || !slices.Contains(s.w.o.Faults, string(faultSlowJobs)) || s.rng.chance(0.5) {
+		return nil
+	}
+	s.w.count("bank", "hung reads", 1)
+	return s.eventLoop.Store().Reads().Begin()
 }
 
 // reportLoopTime draws how much of the last tick the event loop has worked. Leaders thus alternate

@@ -25,5 +25,8 @@ func TestSeedsWithSlowJobs(t *testing.T) {
 	if totals["fault"][string(faultSlowJobs)] == 0 || len(totals["past"]) == 0 {
 		t.Error("no job was slow, or no read of the past was answered")
 	}
+	if totals["bank"]["hung reads"] == 0 {
+		t.Error("no read hung")
+	}
 	t.Log(totals["fault"], totals["past"])
 }

@@ -56,11 +56,12 @@ type bank struct {
 
 // A server is one server's disk, and its process if it is running.
 type server struct {
-	disk     *vfs.MemFS
-	syncTime atomic.Int64 // of its log, as a time.Duration
-	readTime atomic.Int64 // of its history
-	monitor  *daemon.Monitor
-	stop     context.CancelFunc
+	disk      *vfs.MemFS
+	syncTime  atomic.Int64 // of its log, as a time.Duration
+	readTime  atomic.Int64 // of its history
+	badOffset atomic.Int64 // see setBadOffset
+	monitor   *daemon.Monitor
+	stop      context.CancelFunc
 }
 
 // newBank starts a bank, and returns when it is idle and every connection is open. It must be called
@@ -144,7 +145,7 @@ func (b *bank) start(node memnet.Node) {
 		Logger:  slog.New(slog.DiscardHandler),
 		Storage: daemon.Storage{SegmentSize: 1 << 18, CheckpointSize: 1 << 16, IndexWindow: 1 << 10, FilterBytes: 1 << 20},
 	}
-	disk, port := slowDisk{s.disk, &s.syncTime, &s.readTime}, b.network.Start(node)
+	disk, port := slowDisk{s.disk, &s.syncTime, &s.readTime, &s.badOffset}, b.network.Start(node)
 	b.processes.Go(func() {
 		err := daemon.RunOn(ctx, options, disk, port)
 		if ctx.Err() == nil {

@@ -14,7 +14,7 @@ import (
 // history.
 type slowDisk struct {
 	vfs.FS
-	syncTime, readTime *atomic.Int64
+	syncTime, readTime, badOffset *atomic.Int64
 }
 
 func (d slowDisk) OpenReadWrite(name string, category vfs.DiskWriteCategory, options ...vfs.OpenOption) (vfs.File, error) {
@@ -29,7 +29,7 @@ func (d slowDisk) Create(name string, category vfs.DiskWriteCategory) (vfs.File,
 
 func (d slowDisk) slowed(name string, f vfs.File) vfs.File {
 	if f != nil && strings.Contains(name, "/history-") {
-		return slowHistory{f, d.readTime}
+		return slowHistory{f, d.readTime, d.badOffset}
 	}
 	if f == nil || !strings.HasPrefix(name, dataDir+"/log") {
 		return f
@@ -58,10 +58,17 @@ func (b *bank) setSyncTime(d time.Duration, nodes ...memnet.Node) {
 
 type slowHistory struct {
 	vfs.File
-	readTime *atomic.Int64
+	readTime, badOffset *atomic.Int64
 }
 
 func (f slowHistory) ReadAt(b []byte, offset int64) (int, error) {
+	isBad := func() bool {
+		bad := f.badOffset.Load()
+		return bad > 0 && offset <= bad && bad < offset+int64(len(b))
+	}
+	for end := time.Now().Add(time.Minute); isBad() && time.Now().Before(end); {
+		pass(retryPause)
+	}
 	if d := f.readTime.Load(); d > 0 {
 		pass(time.Duration(d))
 	}
@@ -72,5 +79,13 @@ func (f slowHistory) ReadAt(b []byte, offset int64) (int, error) {
 func (b *bank) setReadTime(d time.Duration, nodes ...memnet.Node) {
 	for _, node := range nodes {
 		b.servers[node].readTime.Store(int64(d))
+	}
+}
+
+// setBadOffset makes the block at an offset of the history take a minute to read on some servers. The
+// offset 0 ends that, also for the reads in progress.
+func (b *bank) setBadOffset(offset int64, nodes ...memnet.Node) {
+	for _, node := range nodes {
+		b.servers[node].badOffset.Store(offset)
 	}
 }

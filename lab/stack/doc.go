@@ -17,6 +17,6 @@
 //     leader the client server can reach. That holds while the fault lasts.
 //   - A client server that has reached no leader for 10 s is unready, and any other is ready.
 //
-// Read first: TestSeeds in seeds_test.go. halffailed_test.go and slowreads_test.go have the tests of
-// single faults.
+// Read first: TestSeeds in seeds_test.go. halffailed_test.go, slowreads_test.go and
+// hungread_test.go have the tests of single faults.
 package stack

@@ -93,6 +93,10 @@ var faults = []fault{
 		b.setReadTime(time.Duration(5+random.IntN(6))*time.Millisecond, b.serversOf(b.clusters()...)...)
 		return damage{stopReaders: pick(random, b.fronts[:]).keepReading()}
 	}},
+	{"a read hangs", func(b *bank, random *rand.Rand) damage {
+		b.setBadOffset(b.ageWithBadBlock(), b.leader(1))
+		return damage{stopReaders: pick(random, b.fronts[:]).keepRetryingBadBlock()}
+	}},
 }
 
 // repair ends a fault. Connections that hang stay so, because the product must have replaced them.
@@ -100,6 +104,7 @@ func (b *bank) repair(d damage) {
 	b.network.Heal()
 	b.setSyncTime(0, b.serversOf(b.clusters()...)...)
 	b.setReadTime(0, b.serversOf(b.clusters()...)...)
+	b.setBadOffset(0, b.serversOf(b.clusters()...)...)
 	if d.stopReaders != nil {
 		d.stopReaders()
 	}

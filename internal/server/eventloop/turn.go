@@ -82,6 +82,7 @@ func (s *Server) Tick() error {
 		return nil
 	}
 	s.replica.Group.SetRepairing(s.Repairs().Repairing > 0)
+	s.replica.Group.SetLongestRead(s.store.Reads().LongestTicks())
 	s.replica.Tick()
 	s.store.Tick()
 	s.tickScrub()

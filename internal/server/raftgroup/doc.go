@@ -69,6 +69,7 @@
 //   - Extending Raft's timeouts on slow machines: stride in patience.go.
 //   - Deciding whether a server is fit to lead: FitToLead in fitness.go.
 //   - Deciding when a slow leader hands over: compareDisks in fitness.go.
+//   - Handing over while a read of the disk hangs: yieldIfReadHangs in hungread.go.
 //   - Choosing a leader for each cluster, to spread the leaders over the machines: PreferredLeader
 //     in spread.go.
 //   - Handing over to the preferred leader: YieldTo in spread.go.

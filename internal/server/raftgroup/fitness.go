@@ -28,8 +28,8 @@ const (
 	confirmSyncs = 5
 	// retryYieldTicks is the pause between attempts, because a failed one delays payments: 30 s.
 	retryYieldTicks = 600
-	// retryDamagedTicks is the pause on a damaged server. It is shorter, because a replacement may
-	// be waiting for a leader that can supply it: 5 s.
+	// retryDamagedTicks is the pause on a damaged server, or while a read hangs. It is shorter, because
+	// callers or a replacement may be waiting for a leader that can serve them: 5 s.
 	retryDamagedTicks = 100
 	// restTicks is how long a server is not fit after it has handed over: 10 minutes.
 	restTicks = 12_000
@@ -41,6 +41,7 @@ const (
 // fitness is what a replica knows about which servers should lead.
 type fitness struct {
 	syncs     syncTimes
+	hungRead  hungRead
 	repairing bool                         // see SetRepairing
 	damaged   bool                         // see SetDamaged
 	reports   map[shard.ServerID]fitReport // of followers
@@ -63,7 +64,8 @@ type fitReport struct {
 func (g *Group) selfFit() bool {
 	f := &g.fitness
 	current := g.disk.lastApplied().Index+maxFitLag >= g.commit()
-	return current && !g.LogInDoubt() && !f.damaged && !f.syncs.slow && g.now >= f.restUntil && g.OwnAlarm() == ""
+	diskWorks := !f.damaged && !f.syncs.slow && !f.hungRead.open
+	return current && !g.LogInDoubt() && diskWorks && g.now >= f.restUntil && g.OwnAlarm() == ""
 }
 
 // addFitReport adds this server's report to a heartbeat response. It uses RejectHint, which Raft
@@ -141,6 +143,7 @@ func (g *Group) tickFitness() {
 	f := &g.fitness
 	f.syncs.expire(g.now)
 	g.yieldIfDamaged()
+	g.yieldIfReadHangs()
 	if f.outpaced < confirmSyncs {
 		return
 	}
@@ -176,16 +179,25 @@ func (g *Group) SetRepairing(repairing bool) { g.fitness.repairing = repairing }
 func (g *Group) SetDamaged(damaged bool) { g.fitness.damaged = damaged }
 
 func (g *Group) yieldIfDamaged() {
+	if g.fitness.damaged {
+		g.yieldToFitFollower("handing over leadership to a server without damage")
+	}
+}
+
+// yieldToFitFollower starts a handover and logs the event, unless it is too early for another attempt
+// or no follower is fit. It reports whether it did. This server must not be fit itself.
+func (g *Group) yieldToFitFollower(event string) bool {
 	f := &g.fitness
-	if !f.damaged || g.now < f.retryAt || g.node.BasicStatus().LeadTransferee != raft.None {
-		return
+	if g.now < f.retryAt || g.node.BasicStatus().LeadTransferee != raft.None {
+		return false
 	}
 	for _, id := range g.members.current.Voters {
 		if g.FitToLead(ServerOf(id)) {
 			f.retryAt = g.now + retryDamagedTicks
-			g.out.Event(LevelWarn, "handing over leadership to a server without damage", "to", uint64(ServerOf(id)))
+			g.out.Event(LevelWarn, event, "to", uint64(ServerOf(id)))
 			g.node.TransferLeader(id)
-			return
+			return true
 		}
 	}
+	return false
 }

@@ -125,6 +125,7 @@ func (r *Replica) status() *serverapi.ServerStatus {
 	s.StateLimitBytes = r.options.Limits.StateBytes
 	s.Revocations = r.state.RevocationsInUse(r.tokenKeys())
 	s.SlowSyncMs, s.StalledSyncMs = r.Group.SlowSyncs()
+	s.StalledReadMs = int64(r.Group.StalledReadTicks()) * tickMs
 	_, s.DecimalsRecorded = r.state.Decimals()
 	configured, _, _ := r.options.Topology.Server(r.options.Server)
 	s.Addr = configured.Addr

@@ -154,3 +154,14 @@ func (r *Replica) expireJobs() {
 		r.busy(c, "the query has waited too long behind other scans of the history")
 	}
 }
+
+// rejectBehindHungRead replies BUSY to all clients that wait for jobs, if a read hangs. A server that
+// steps down calls it, so that they retry at the new leader.
+func (r *Replica) rejectBehindHungRead() {
+	if !r.Group.ReadHangs() {
+		return
+	}
+	for _, c := range r.jobs.disown(func(call) bool { return true }) {
+		r.busy(c, "a read of the server's disk has stalled")
+	}
+}

@@ -107,6 +107,7 @@ func (r *Replica) stepDown() {
 		r.answers.status(c, wire.StatusLost, "")
 	}
 	r.rejectNotLeader()
+	r.rejectBehindHungRead()
 	for _, c := range append(r.settling.drop(), r.queries.drop((*queuedQuery).isStrong)...) {
 		r.answers.status(c, wire.StatusNotLeader, "")
 	}

@@ -28,6 +28,7 @@ type Metrics struct {
 	StateBytes, StateLimitBytes uint64
 	TimeAheadNs, ClockJumpNs    int64
 	Revocations                 int
+	StalledReadMs               int64
 }
 
 // OutcomeCount is the number of transfers and holds with one outcome that this replica has applied
@@ -51,6 +52,7 @@ func (r *Replica) Metrics() *Metrics {
 	}
 	f.StateBytes, f.StateLimitBytes = r.state.Footprint().Total(), r.options.Limits.StateBytes
 	f.Revocations = r.state.RevocationsInUse(r.tokenKeys())
+	f.StalledReadMs = int64(r.Group.StalledReadTicks()) * tickMs
 	f.Throttled = maps.Clone(r.queries.throttles.counts)
 	f.Applied, _ = r.state.Applied()
 	f.Queued, f.Bytes = r.queue.size()

@@ -78,7 +78,9 @@ func (h *History) damagedBlock(n uint64, cause error) error {
 
 // readAt fills b from the file of block n. Missing bytes and unreadable sectors are damage.
 func (h *History) readAt(f io.ReaderAt, n uint64, b []byte, offset int64) error {
+	read := h.reads.Begin()
 	got, err := f.ReadAt(b, offset)
+	read.End()
 	switch {
 	case got == len(b):
 		return nil

@@ -69,6 +69,7 @@ type History struct {
 	// damage is shared with readers. They update it while they hold rewriting, so what they found
 	// before a repair is never recorded after it.
 	damage *damageSet
+	reads  *ReadWatch // shared with readers; may be nil
 	// openErasure is the position of an erase row whose text EraseText has not erased yet, or 0.
 	openErasure uint64
 	start       *startReads // nil in a reader

@@ -46,7 +46,7 @@ func (h *History) Renew(old ledger.History) {
 func (h *History) reader() *History {
 	return &History{
 		fs: h.fs, path: h.path, dir: h.dir, seed: h.seed, fileBlocks: h.fileBlocks, rewriting: h.rewriting, files: slices.Clone(h.files),
-		damage: h.damage,
+		damage: h.damage, reads: h.reads,
 	}
 }
 

@@ -95,6 +95,7 @@ type Store struct {
 	state      *ledger.State
 	writeBack  writeBack
 	packer     packer
+	reads      ReadWatch
 	last       Checkpoint // the last durable checkpoint
 	head       []byte     // of the checkpoint that Open read; State releases it
 
@@ -134,7 +135,7 @@ func openTables(d *datadir.Dir, generation uint64, o Options) (*Store, error) {
 	}
 	open := o.Table
 	if open == nil {
-		open = func(path string) (Table, error) { return OpenPebble(d.FS(), path, o.Pebble) }
+		open = func(path string) (Table, error) { return OpenPebble(watchedFS{d.FS(), &s.reads}, path, o.Pebble) }
 	}
 	var err error
 	s.table, err = open(d.FS().PathJoin(s.path, indexName))
@@ -170,6 +171,7 @@ func (s *Store) openParts(end historyEnd, ids indexState, o Options) (err error)
 	if s.history, err = openHistory(s.dir, s.path, end, o); err != nil {
 		return err
 	}
+	s.history.reads = &s.reads
 	s.packer = newPacker(s.history, o)
 	s.ids = ids
 	s.history.start.durable(ids.indexed)
@@ -320,6 +322,7 @@ func (s *Store) Last() Checkpoint { return s.last }
 // that the index of account settings lacks. It must not be called before State. The last two tasks
 // wait for damaged blocks to be repaired. Health reports their other failures.
 func (s *Store) Tick() {
+	s.reads.tick()
 	s.tickFilter()
 	s.settings.tick(s.history.damage)
 	s.packer.tick()
