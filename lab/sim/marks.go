@@ -36,6 +36,7 @@ var marks = []string{
 	"refund: used up the id after a refusal",
 	"replica: a deferred refund fitted after settling",
 	"replica: a leader lacks what a follower knows as committed",
+	"replica: a query borrowed spare time",
 	"replica: a strong read left out what was undecided and is posted by now",
 	"replica: an audit waits for another one",
 	"replica: another shard knows an entry that this one has lost",

@@ -13,6 +13,7 @@ import (
 // apply applies a committed entry to the ledger. If this leader proposed the entry, apply also
 // answers the requests that wait for it.
 func (r *Replica) apply(e raftgroup.Entry) {
+	r.queries.spare.wrote = true
 	entry := &r.scratch.entry
 	if err := entry.Decode(e.Data); err != nil {
 		if errors.Is(err, ledger.ErrFormat) { // the error names the version that wrote the entry, and the remedy

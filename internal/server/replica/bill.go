@@ -6,7 +6,8 @@ import "raftbank/internal/support/invariant"
 // page. Once its reply is known, it gets back what it has not used.
 type bill struct {
 	cost
-	payer *backlog // nil if the query is cheap or has borrowed its time, and after the refund
+	borrowed bool     // it uses spare time
+	payer    *backlog // nil if the query is cheap or has borrowed its time, and after the refund
 	// loopWork is what the query has taken of the turn that admitted it. It is the whole estimate
 	// unless the handler has run in that turn.
 	loopWork int

@@ -36,6 +36,7 @@ type job struct {
 	// items is the number of lines, ids or accounts that it reads. A job that cannot know this
 	// beforehand gets the items of its pool.
 	items  int
+	pauses bool // it calls Worker.Pause
 	urgent bool // puts it before all jobs that are not urgent
 
 	state    jobState

@@ -27,6 +27,7 @@ type pool struct {
 func (p *pool) add(requestBytes int, jobs ...*job) bool {
 	total := 0
 	for _, j := range jobs {
+		j.pauses = j.pauses || p.long
 		j.items = cmp.Or(j.items, p.jobItems)
 		j.bytes = max(requestBytes+jobBytes+itemBytes*j.items, p.minJobBytes)
 		total += j.bytes

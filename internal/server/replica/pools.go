@@ -54,8 +54,8 @@ type poolLimits struct {
 	jobItems int
 	// minJobBytes is the least that a job is charged.
 	minJobBytes int
-	// long marks jobs that can take more than a few milliseconds, and so pause for payments. Pages of
-	// events do not, because their rate is guaranteed.
+	// long marks jobs that can take more than a few milliseconds, and so pause for payments. A page
+	// of events does so only beyond its guaranteed rate.
 	long bool
 }
 

@@ -134,12 +134,10 @@ func (r *Replica) enqueue(conn uint64, m wire.Message) {
 		return
 	}
 	class := r.costOf(m).class
-	q := &queuedQuery{
-		message: m, backlog: r.queries.classes[class].backlogOf(conn, r.queries.holder(conn)), arrivedAt: r.Group.Now(),
-		list: class == expensiveQuery && wire.TypeOf(m) == wire.TypeQuery,
-	}
+	backlog := r.queries.classes[class].backlogOf(conn, r.queries.holder(conn))
+	q := &queuedQuery{message: m, backlog: backlog, arrivedAt: r.Group.Now(), class: class}
 	switch {
-	case class >= eventQuery && !q.list && q.backlog.others >= maxExpensive:
+	case class >= eventQuery && !q.isList() && backlog.others >= maxExpensive:
 		r.refuse(c, class.quota(), fmt.Sprintf("too many expensive queries from this connection: %d are queued", maxExpensive))
 	case !q.reserve():
 		r.refuse(c, queuedQuota, "too many queries are queued")
@@ -191,7 +189,7 @@ func (r *Replica) answerQueries(used *turnBudget) {
 			if q == nil {
 				break
 			}
-			work := r.serveQueued(q, lend && q.list)
+			work := r.serveQueued(q, lend && q.borrows())
 			used[class] += work
 			r.queries.spare.queryWork += work
 		}
@@ -199,13 +197,13 @@ func (r *Replica) answerQueries(used *turnBudget) {
 }
 
 // serveQueued serves a query whose turn has come, and returns the work that this has taken in the
-// event loop. A query that borrows its time leaves the allowance to those that cannot.
+// event loop.
 func (r *Replica) serveQueued(q *queuedQuery, borrows bool) int {
 	b, m := q.backlog, q.message
 	if !isLookup(m) {
 		r.queue.releaseFinishes()
 	}
-	bill := &bill{cost: r.costOf(m)}
+	bill := &bill{cost: r.costOf(m), borrowed: borrows}
 	if b.rotation.allowance != nil {
 		b.rotation.yield(b.holder) // cheap queries skip this, because a round of them takes only a few turns
 		if !borrows {
@@ -213,7 +211,7 @@ func (r *Replica) serveQueued(q *queuedQuery, borrows bool) int {
 		}
 	}
 	if borrows {
-		invariant.Sometimes("replica: a list borrowed spare time")
+		invariant.Sometimes("replica: a query borrowed spare time")
 	}
 	bill.loopWork = bill.work
 	r.answerOrDelay(q.call(), func() { r.serve(b.conn, m, bill) })

@@ -51,6 +51,9 @@ func (r *Replica) queueScan(o origin, s *view.Scan, keptBytes int) {
 	}
 	id := poolOf(o.kind, s.Items)
 	j := &job{origin: o, owner: owner{holder: r.queries.holder(conn)}, items: s.Items, queuedAt: r.Group.Now()}
+	if id == eventPool {
+		j.pauses = o.bills[0].borrowed
+	}
 	if id == scanPool {
 		j.owner.kind = o.kind
 	}

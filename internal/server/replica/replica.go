@@ -257,6 +257,9 @@ func (r *Replica) Turn(nowNs int64) Output {
 	r.propose()
 	r.issueReads()
 	r.Group.Turn(r.apply)
+	if len(r.out.Entries) > 0 {
+		r.queries.spare.wrote = true
+	}
 	r.serveFinalWaits()
 	r.serveReads()
 	r.answerQueries(&used) // those whose read index has just been confirmed need not wait for the write

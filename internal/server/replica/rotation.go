@@ -39,8 +39,23 @@ type queuedQuery struct {
 	message   wire.Message
 	backlog   *backlog
 	arrivedAt uint64 // tick
-	// list marks a wire.QueryRequest of the class expensiveQuery. Only a list may borrow time.
-	list bool
+	class     queryClass
+}
+
+// isList reports whether q is a wire.QueryRequest of the class expensiveQuery.
+func (q *queuedQuery) isList() bool {
+	return q.class == expensiveQuery && wire.TypeOf(q.message) == wire.TypeQuery
+}
+
+// mayBorrow reports whether q may use spare time (spare.go).
+func (q *queuedQuery) mayBorrow() bool { return q.isList() || q.class == eventQuery }
+
+// borrows reports whether q uses spare time if there is some. A list always does, which leaves the
+// allowance to the requests that cannot borrow. A page of events first uses its allowance, because
+// its job then need not pause.
+func (q *queuedQuery) borrows() bool {
+	b := q.backlog
+	return q.isList() || q.mayBorrow() && !b.rotation.allowance.permits(b.holder)
 }
 
 func (q *queuedQuery) call() call {
@@ -53,7 +68,7 @@ func (q *queuedQuery) reserve() bool {
 	if !b.rotation.memory.Take(b.holder, wire.MemoryOf(q.message)) {
 		return false
 	}
-	if !q.list {
+	if !q.isList() {
 		b.others++
 	}
 	return true
@@ -63,7 +78,7 @@ func (q *queuedQuery) reserve() bool {
 func (q *queuedQuery) release() {
 	b := q.backlog
 	b.rotation.memory.Release(b.holder, wire.MemoryOf(q.message))
-	if !q.list {
+	if !q.isList() {
 		b.others--
 		invariant.Check(b.others >= 0, "a query is released once")
 	}
@@ -111,9 +126,9 @@ func (b *backlog) pop() *queuedQuery {
 	return q
 }
 
-// mayServe reports whether there is time for a query. lend says that lists may borrow.
+// mayServe reports whether there is time for a query. lend says that there is spare time.
 func (c *rotation) mayServe(q *queuedQuery, lend bool) bool {
-	return c.allowance == nil || lend && q.list || c.allowance.permits(q.backlog.holder)
+	return c.allowance == nil || lend && q.mayBorrow() || c.allowance.permits(q.backlog.holder)
 }
 
 // next removes and returns a query of the first connection that may be served and is reading its

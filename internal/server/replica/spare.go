@@ -10,21 +10,25 @@ const (
 )
 
 // spareTime measures whether writes leave the event loop time. While they do, a leader lends that
-// time to lists, which are then limited only by turnWork and by the workers of their pools.
+// time to lists and pages of events, which are then limited only by turnWork and by their workers.
 type spareTime struct {
 	// us is the recent time that writes have left, minus the time that they have taken. It is
 	// positive if they take less than half.
 	us int64
-	// queryWork is the work of the queries that were served since the last report. The rest of the
-	// loop's work counts as that of writes, so on a machine that is slower than the estimates, lists
-	// stop borrowing before they saturate the loop.
+	// wrote is set if an entry was written or applied since the last report. All work then counts as
+	// that of writes, except queryWork, which is that of the queries served since.
+	wrote     bool
 	queryWork int
 }
 
 func (s *spareTime) add(workedUs, waitedUs int64) {
-	writesUs := max(workedUs-int64(s.queryWork), 0)
+	var writesUs int64
+	if s.wrote {
+		writesUs = max(workedUs-int64(s.queryWork), 0)
+	}
 	leftUs := waitedUs + workedUs - writesUs
 	s.us = min(max(s.us+leftUs-writesUs, -maxSpareUs), maxSpareUs)
+	s.wrote = false
 	s.queryWork = 0
 }
 
@@ -36,10 +40,11 @@ func (r *Replica) AddLoopTime(workedNs, waitedNs int64) {
 	r.queries.spare.add(workedNs/1e3, waitedNs/1e3)
 	if !lent && r.mayLend() {
 		r.queries.classes[expensiveQuery].stalled = false
+		r.queries.classes[eventQuery].stalled = false
 	}
 }
 
-// mayLend reports whether lists may borrow time now. A follower lends none, because nothing tells it
+// mayLend reports whether queries may borrow time now. A follower lends none, because nothing tells it
 // whether the leader is waiting for it.
 func (r *Replica) mayLend() bool {
 	waits := r.settling.count[settleRead] + len(r.lead.finalWaits)

@@ -89,11 +89,28 @@ func TestWaitingListsContinueAsSoonAsThereIsTime(t *testing.T) {
 func TestTimeOfQueriesDoesNotCountAsThatOfWrites(t *testing.T) {
 	b, r := busyBank(t)
 	r.AddLoopTime(0, 1e6)
-	b.answeredWithoutATick(b.leader(1), 200, fullStatement())
 
-	// The loop has not waited at all, but it has worked only on those queries.
+	// The loop never waits, but has written nothing.
 	r.AddLoopTime(tickNs, 0)
 	require.True(t, r.mayLend())
+
+	// It makes a payment, and spends most of the time on queries.
+	b.transfer(transfer{id: 9, from: 3, to: 4, amount: 1}.record())
+	b.answeredWithoutATick(b.leader(1), 400, fullStatement())
+	r.AddLoopTime(3*tickNs, 0)
+	require.True(t, r.mayLend())
+}
+
+func TestEventsPauseOnlyBeyondTheirAllowance(t *testing.T) {
+	b, r := busyBank(t)
+	b.holdPages = true
+	r.AddLoopTime(0, tickNs)
+	const pages = 60
+	b.answeredWithoutATick(b.leader(1), pages, eventPage("0"))
+	queued := r.jobs.pools[eventPool].queued
+	require.Len(t, queued, pages)
+	require.False(t, queued[0].pauses)
+	require.True(t, queued[pages-1].pauses)
 }
 
 func TestFollowersAndAdminRequestsDoNotBorrow(t *testing.T) {

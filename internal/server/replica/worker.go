@@ -22,10 +22,11 @@ type Worker struct {
 // Run does the work, on any goroutine. A job ends early at a damaged block of the history. Any
 // other failed read panics, as it does in the event loop.
 func (w *Worker) Run() {
-	if w.pool.long {
-		w.archive.OnPause = w.Pause
-	}
 	for _, j := range w.jobs {
+		w.archive.OnPause = nil
+		if j.pauses {
+			w.archive.OnPause = w.Pause
+		}
 		j.failure = tryRead(w.damage, func() { j.run(w.archive) })
 		w.ran++
 		if w.TimeIsUp != nil && w.TimeIsUp() {

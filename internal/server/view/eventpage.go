@@ -73,7 +73,7 @@ func newEventPage(s *ledger.State, m query.EventsArgs, first uint64, rows int) *
 }
 
 // build reads the page's rows until it is full.
-func (p *eventPage) build(history eventSource) {
+func (p *eventPage) build(history eventSource, pause func()) {
 	rows := int(p.head.Next - p.first)
 	p.drafts = make([]eventDraft, 0, rows/RowsPerEvent)
 	p.entries = make([]byte, 0, rows*usualRowBytes)
@@ -92,6 +92,7 @@ func (p *eventPage) build(history eventSource) {
 			p.drafts = append(p.drafts, eventDraft{row: position})
 			p.unbuilt = append(p.unbuilt, row)
 		default:
+			pause()
 			p.draft(history, &row)
 		}
 	}

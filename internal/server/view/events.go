@@ -49,10 +49,10 @@ func (v *View) Events(m query.EventsArgs) (any, error) {
 		return nil, fmt.Errorf("row %q does not exist in the history", m.Cursor)
 	}
 	page := newEventPage(v.State, m, first, n)
-	if n <= inlineRows && v.State.InMemory(func() { page.build(v.State) }) {
+	if n <= inlineRows && v.State.InMemory(func() { page.build(v.State, func() {}) }) {
 		return page.finish(v)
 	}
-	return &Scan{Run: func(a *ledger.Archive) { page.build(a) }, Answer: page.finish}, nil
+	return &Scan{Run: func(a *ledger.Archive) { page.build(a, a.Pause) }, Answer: page.finish}, nil
 }
 
 // eventSource is a ledger.State or a ledger.Archive.
