@@ -32,6 +32,31 @@
 // A request can have many items, such as the transfers of a batch. A result answers one item. A
 // status such as BUSY or LOST answers all items that have no result yet.
 //
+// # The way of a query
+//
+// A query is any request of a client that is not served at once, as transfers are. It takes these
+// steps, and can end with a refusal at each:
+//
+//  1. enqueue gives it a class by its estimated work, and charges its memory (queries.go).
+//  2. A strong wire.QueryRequest waits for its read index (reads.go).
+//  3. It waits in its connection's backlog until a turn has time for it (rotation.go). That time is
+//     charged to its class's allowance (costs.go), or borrowed from spare time (spare.go).
+//  4. A strong one may wait for other shards (querywaits.go).
+//  5. Its handler runs in the event loop (querytable.go), and returns the answer or a view.Scan.
+//  6. A Scan becomes a job, whose result is the answer or another Scan (queryjobs.go).
+//  7. The reply is sent, and the allowance gets back what the query has not used (bill.go).
+//
+// # The states of a job
+//
+// A job is work that runs outside the event loop. It waits in the pool for its kind (pools.go), until
+// a Worker takes it together with some others. The caller runs each worker on a goroutine.
+//
+//	new     to queued  pool.add has charged it to the pool's quota
+//	queued  to taken   NextWorker has given it to a worker
+//	taken   to queued  the worker's time was up before it began the job
+//	taken   to ended   WorkerDone has called its done function
+//	queued  to ended   it has expired, or is no longer needed; its calls get BUSY
+//
 // # Where to start
 //
 // Start with Replica.Turn in replica.go. Then follow a transfer through StepClient in serve.go,
@@ -51,7 +76,6 @@
 //   - grow.go, handover.go: planning a split, and how the parent's leader carries it out
 //   - audit.go, auditpace.go: the steps of an audit, and the rate limit on audits
 //   - querytable.go: the cost and handler of each kind of query; package query says how to add one
-//   - queries.go, allowance.go, costs.go: how clients share the time and memory for queries
 //
 // # Where to find things
 //
@@ -63,10 +87,10 @@
 //   - Running the steps of an audit: audit in audit.go.
 //   - Adding up all accounts in slices: step in recount.go, and beforeEdit in
 //     internal/core/accounts/walk.go.
-//   - Running long reads outside the event loop: NextJob in jobs.go.
-//   - Sharing a few workers among short reads of the disk: nextBatch in pool.go.
+//   - Deciding whether a leader lends time to reads: mayLend in spare.go.
+//   - Sharing a few workers among tokens: take in pool.go.
 //   - Looking up the old ids of an id check or an inquiry: afterLookups in lookups.go.
-//   - Answering the retries of a long read with one job: scanOnce in scans.go.
+//   - Answering the retries of a long read with one job: jobToShare in queryjobs.go.
 //   - Delaying a request that needs a damaged block: answerOrDelay in damage.go.
 //   - Detecting lost data between clusters: checkWitness in greet.go.
 //   - Admitting only captures and releases when disks are nearly full: admit in diskspace.go.

@@ -3,15 +3,15 @@ package view
 import "raftbank/internal/core/ledger"
 
 // Scan is what a handler returns in place of an answer if the query has to read more than the event
-// loop has time for.
+// loop has time for. The replica runs it as a job.
 type Scan struct {
 	// Run does the reading, on another goroutine. It must be bounded, and must not touch the State.
 	Run func(*ledger.Archive)
 	// Answer is called in the event loop after Run, and returns the answer. The State may have
 	// advanced since the query arrived. It returns another *Scan if it needs further rows.
 	Answer func(*View) (any, error)
-	// Items is not 0 for a short scan, which reads a few blocks for each of that many lines, ids or
-	// accounts. A long scan is bounded only by View.ScanBudget.
+	// Items is the number of lines, ids or accounts for each of which it reads a few blocks. It is 0 if
+	// the scan reads a range of the history, which only View.ScanBudget bounds.
 	Items int
 }
 
