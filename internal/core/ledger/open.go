@@ -248,3 +248,21 @@ func (s *State) Filter(prefix, after string, n int, keep func(*Account) bool) (l
 	}
 	return list, ""
 }
+
+// ListWithPrepared returns those accounts of List on which a transfer is prepared.
+func (s *State) ListWithPrepared(prefix, after string, n int) (numbers []shard.Account) {
+	n = min(n, MaxAccountsScanned)
+	for name, slot := range s.accounts.NamesFrom(max(prefix, after)) {
+		if n == 0 || !strings.HasPrefix(name, prefix) {
+			break
+		}
+		if name == after {
+			continue
+		}
+		n--
+		if s.accounts.At(slot).Prepared.Head != 0 {
+			numbers = append(numbers, s.accounts.Number(slot))
+		}
+	}
+	return numbers
+}

@@ -14,7 +14,7 @@ var queryTable = byKind(
 	serves(query.Statement, statementCost, awaitStatement, (*view.View).Statement),
 	serves(query.Transfer, byIDCost, noWait, view.Prefetching(view.WantTransfer, (*view.View).TransferByID)),
 	serves(query.Events, eventsCost, noWait, (*view.View).Events),
-	serves(query.Accounts, accountsCost, noWait, view.Prefetching(view.WantMetadata, (*view.View).Accounts)),
+	serves(query.Accounts, accountsCost, awaitOwnerList, view.Prefetching(view.WantMetadata, (*view.View).Accounts)),
 	serves(query.Holds, holdsCost, awaitForcedCaptures, view.Prefetching(view.WantHolds, (*view.View).Holds)),
 	serves(query.Closing, closingCost, noWait, view.Prefetching(view.WantClosing, (*view.View).Closing)),
 	serves(query.Rows, rowsCost, noWait, (*view.View).Rows),

@@ -9,7 +9,7 @@ import (
 
 // This file defines what each strong query waits for after its read index. An answer must include
 // every acknowledged transfer, and such a transfer may still be prepared on this shard
-// (docs/internals/protocol/reads.md). Only the first page of a list waits.
+// (docs/internals/protocol/reads.md). Only the first page of a statement or a report waits.
 
 func noWait[A any](q *pendingQuery, _ A) { q.answer() }
 

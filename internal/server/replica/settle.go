@@ -124,6 +124,11 @@ func (r *Replica) settlePrepared(c call, accounts []shard.Account, answer func(*
 	if !r.canSettle(c) {
 		return
 	}
+	r.settleForRead(c, r.preparedOn(accounts), answer)
+}
+
+// preparedOn returns the transfers that are prepared on any of the accounts, each once.
+func (r *Replica) preparedOn(accounts []shard.Account) []ledger.TransferID {
 	accounts = slices.Clone(accounts)
 	slices.Sort(accounts)
 	var prepared []ledger.TransferID
@@ -131,8 +136,7 @@ func (r *Replica) settlePrepared(c call, accounts []shard.Account, answer func(*
 		prepared = append(prepared, r.state.PreparedOn(a)...)
 	}
 	slices.SortFunc(prepared, func(a, b ledger.TransferID) int { return bytes.Compare(a[:], b[:]) })
-	prepared = slices.Compact(prepared) // a transfer may touch two of the accounts
-	r.settleForRead(c, prepared, answer)
+	return slices.Compact(prepared) // a transfer may touch two of the accounts
 }
 
 // canSettle replies BUSY and returns false if reads are waiting for too many transfers.
