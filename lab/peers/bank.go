@@ -212,7 +212,7 @@ func (s *sitting) startClientServer(ctx context.Context, b *bank) error {
 	return nil
 }
 
-// awaitHTTP waits until a client server is ready.
+// awaitHTTP waits until an HTTP server is ready.
 func awaitHTTP(ctx context.Context, url string) error {
 	_, err := process.Await(startBound, "the HTTP server is ready", func() (bool, string) {
 		_, err := request(ctx, http.MethodGet, url+"/readyz", "")

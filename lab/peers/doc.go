@@ -11,7 +11,9 @@
 // The files age_*.go have the steps that report_age.go runs on banks of different ages.
 // The files reads_*.go have a bank with a known history, its readers, and its throttled disks. On
 // those, report_cold.go measures payments beside readers, and report_coldids.go the id check; both
-// need root and cgroup v1. report_reads.go measures reads from memory.
+// need root and cgroup v1. report_reads.go measures reads from memory, against PostgreSQL
+// alone and behind the HTTP service of postgres_service.go. report_everyday.go adds the requests of
+// an application's screens, beside payments.
 //
 // Fairness: every system runs with the same durability (what is acknowledged has been synced to disk, by
 // a majority where it is replicated), alone on the machine, with the settings that its users take for

@@ -41,6 +41,7 @@ func main() {
 		etcdmain.Main(append([]string{"etcd"}, os.Args[2:]...))
 		return
 	}
+	serveIfAsked()
 	o, command := &options{}, run
 	flag.StringVar(&o.postgres, "postgres", "", "directory of PostgreSQL's programs (default: looked for)")
 	flag.Uint64Var(&o.accounts, "accounts", 3000, "accounts of every system")

@@ -319,7 +319,12 @@ func (p *postgres) serve(ctx context.Context, data string, settings ...string) e
 
 // connect opens a connection to the n-th server.
 func (p *postgres) connect(ctx context.Context, n int) (*pgx.Conn, error) {
-	return pgx.Connect(ctx, fmt.Sprintf("host=%s port=%d user=%s dbname=postgres", p.dir, p.ports[n], postgresUser))
+	return pgx.Connect(ctx, p.source(n))
+}
+
+// source returns the connection string of the n-th server.
+func (p *postgres) source(n int) string {
+	return fmt.Sprintf("host=%s port=%d user=%s dbname=postgres", p.dir, p.ports[n], postgresUser)
 }
 
 func (p *postgres) settings() string { return p.text }

@@ -3,10 +3,15 @@ package main
 import (
 	"context"
 	"fmt"
+	"os"
+	"path/filepath"
 	"syscall"
 	"time"
 
 	"github.com/jackc/pgx/v5"
+
+	"raftbank/internal/support/freeport"
+	"raftbank/lab/fixtures/process"
 )
 
 // The reads of warmReads. Like raftbank's answers, their rows name the other accounts. Unlike
@@ -21,26 +26,45 @@ const (
   WHERE shop = $1 ORDER BY paid_at DESC LIMIT 50`
 )
 
-// startWarmPostgres starts the fair PostgreSQL with the same history as the banks. To save time, it
-// builds the indexes after the rows, and leaves out the search index, which no read uses.
-func (s *sitting) startWarmPostgres(ctx context.Context) (*warmSystem, error) {
+// startWarmPostgres starts the fair PostgreSQL with the same history as the banks, and returns two
+// ways to read it. To save time, it builds the indexes after the rows, and leaves out the search
+// index, which no read uses.
+func (s *sitting) startWarmPostgres(ctx context.Context) (service, direct *warmSystem, err error) {
 	s.logf("filling PostgreSQL")
 	h := s.history()
 	o := *s.o
 	o.customers = h.customers
 	started, stop, err := start(ctx, &o, s.dir, topology(&o, 1), pgSync)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	p := started.(*postgres)
-	w := &warmSystem{name: "Fair " + p.version(), system: &system{pids: pids(p.servers), caughtUp: p.awaitStandbys}}
 	s.cleanups = append(s.cleanups, func() {
-		_ = w.signal(syscall.SIGCONT) // it may have exited
+		_ = p.system().signal(syscall.SIGCONT) // it may have exited
 		stop()
 	})
 	if err := p.copyHistory(ctx, h); err != nil {
-		return nil, fmt.Errorf("fill PostgreSQL: %w", err)
+		return nil, nil, fmt.Errorf("fill PostgreSQL: %w", err)
 	}
+	old := h.sample()
+	direct, err = s.connectReaders(ctx, p, old)
+	if err != nil {
+		return nil, nil, err
+	}
+	service, err = s.startService(ctx, p, old)
+	if err != nil {
+		return nil, nil, err
+	}
+	_, _, err = service.suspend(ctx) // with the servers, which both share
+	return service, direct, err
+}
+
+func (p *postgres) system() *system {
+	return &system{pids: pids(p.servers), caughtUp: p.awaitStandbys}
+}
+
+// connectReaders gives each reader a connection to PostgreSQL.
+func (s *sitting) connectReaders(ctx context.Context, p *postgres, old *sample) (*warmSystem, error) {
 	idle := make(chan *pgx.Conn, warmReaders)
 	for range warmReaders {
 		c, err := p.connect(ctx, 0)
@@ -50,14 +74,39 @@ func (s *sitting) startWarmPostgres(ctx context.Context) (*warmSystem, error) {
 		s.cleanups = append(s.cleanups, func() { _ = c.Close(ctx) }) // it has only read
 		idle <- c
 	}
-	old := h.sample()
+	w := &warmSystem{name: "Fair " + p.version() + ", directly", system: p.system()}
 	w.read = func(ctx context.Context, r warmRead) error {
 		c := <-idle
 		defer func() { idle <- c }()
 		return p.read(ctx, c, r.query, r.key(old))
 	}
-	_, _, err = w.suspend(ctx)
-	return w, err
+	return w, nil
+}
+
+// startService runs serveReads in a process of its own, as raftbank's client server is one.
+func (s *sitting) startService(ctx context.Context, p *postgres, old *sample) (*warmSystem, error) {
+	program, err := os.Executable()
+	if err != nil {
+		return nil, err
+	}
+	ports, err := freeport.Take(1)
+	if err != nil {
+		return nil, err
+	}
+	addr := fmt.Sprintf("127.0.0.1:%d", ports[0])
+	server, err := process.Start(program, filepath.Join(p.dir, "service.log"), nil, serviceArg, addr, p.source(0))
+	if err != nil {
+		return nil, err
+	}
+	s.cleanups = append(s.cleanups, server.Kill)
+	caller := newHTTPCaller("http://" + addr)
+	if err := awaitHTTP(ctx, caller.baseURL); err != nil {
+		return nil, fmt.Errorf("%w\n%s", err, server.Log())
+	}
+	w := &warmSystem{name: "Fair " + p.version() + " behind a service", system: p.system()}
+	w.pids = append(w.pids, server.Pid())
+	w.read = func(ctx context.Context, r warmRead) error { return caller.get(ctx, r.servicePath, r.key(old)) }
+	return w, nil
 }
 
 // copyHistory inserts payments without changing balances, and loads them into the shared buffers.

@@ -26,9 +26,9 @@ const (
 // application makes an application's requests to a bank's client server. It is safe for concurrent use.
 type application struct {
 	*bank
+	httpCaller
 	old   *sample
 	taken atomic.Int64 // payments that nextOld has returned
-	http  *http.Client
 	payer loadtest.Payer
 }
 
@@ -37,19 +37,29 @@ func newApplication(ctx context.Context, b *bank, old *sample) (*application, er
 	if err != nil {
 		return nil, err
 	}
+	return &application{bank: b, httpCaller: newHTTPCaller(b.url), old: old, payer: session.(loadtest.Payer)}, nil
+}
+
+// httpCaller makes requests to one HTTP server. It is safe for concurrent use.
+type httpCaller struct {
+	baseURL string
+	client  *http.Client
+}
+
+func newHTTPCaller(baseURL string) httpCaller {
 	transport := &http.Transport{MaxIdleConnsPerHost: shopCallers, DisableCompression: true}
-	return &application{bank: b, old: old, http: &http.Client{Transport: transport, Timeout: time.Minute}, payer: session.(loadtest.Payer)}, nil
+	return httpCaller{baseURL: baseURL, client: &http.Client{Transport: transport, Timeout: time.Minute}}
 }
 
 // send makes a request. It discards a successful response, because decoding it would take CPU time
-// from the bank.
-func (a *application) send(ctx context.Context, method, path, body string) error {
-	r, err := http.NewRequestWithContext(ctx, method, a.url+path, strings.NewReader(body))
+// from the server.
+func (c httpCaller) send(ctx context.Context, method, path, body string) error {
+	r, err := http.NewRequestWithContext(ctx, method, c.baseURL+path, strings.NewReader(body))
 	if err != nil {
 		return err
 	}
 	r.Header.Set("Content-Type", "application/json")
-	response, err := a.http.Do(r)
+	response, err := c.client.Do(r)
 	if err != nil {
 		return err
 	}
@@ -62,8 +72,8 @@ func (a *application) send(ctx context.Context, method, path, body string) error
 	return err
 }
 
-func (a *application) get(ctx context.Context, path, key string) error {
-	return a.send(ctx, http.MethodGet, fmt.Sprintf(path, key), "")
+func (c httpCaller) get(ctx context.Context, path, key string) error {
+	return c.send(ctx, http.MethodGet, fmt.Sprintf(path, key), "")
 }
 
 func (a *application) readShortPage(ctx context.Context) error {

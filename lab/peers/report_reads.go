@@ -1,13 +1,16 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
+	"math"
 	"os"
 	"slices"
 	"syscall"
+	"time"
 
 	"golang.org/x/sync/errgroup"
 )
@@ -17,22 +20,22 @@ const (
 	warmRounds  = 3 // into which a phase is divided, so that the systems take turns
 )
 
-// warmRead is a kind of read, over HTTP and in SQL.
+// warmRead is a kind of read: from raftbank, from the service in front of PostgreSQL, and in SQL.
 type warmRead struct {
-	name        string
-	key         func(*sample) string
-	path, query string
+	name                     string
+	key                      func(*sample) string
+	path, servicePath, query string
 }
 
 var warmReads = []warmRead{
-	{"A balance", (*sample).customer, balancePath, balanceQuery},
-	{"A payment by id", (*sample).id, paymentPath, paymentQuery},
-	{"A customer's last 20 lines", (*sample).customer, statementPath + "20", customerQuery},
-	{"A shop's last 50 lines", (*sample).shop, statementPath + "50", shopQuery},
+	{"A balance", (*sample).customer, balancePath, balancePath, balanceQuery},
+	{"A payment by id", (*sample).id, paymentPath, paymentPath, paymentQuery},
+	{"A customer's last 20 lines", (*sample).customer, statementPath + "20", customerPath, customerQuery},
+	{"A shop's last 50 lines", (*sample).shop, statementPath + "50", shopPath, shopQuery},
 }
 
 // warmSystem is a suspended system that has a history. Its processes are three servers, and then
-// any client server.
+// any HTTP server.
 type warmSystem struct {
 	*system
 	name     string
@@ -40,14 +43,20 @@ type warmSystem struct {
 	read     func(context.Context, warmRead) error
 }
 
+// warmBank is a version of raftbank as a warmSystem.
+type warmBank struct {
+	*warmSystem
+	app *application
+}
+
 // warmRun adds up the rounds of one kind of read on one system.
 type warmRun struct {
 	callers
-	serversUs, clientServerUs float64
+	serversUs, httpServerUs float64
 }
 
 func (r *warmRun) perRead(us float64) float64 { return us / float64(r.done) }
-func (r *warmRun) totalUs() float64           { return r.perRead(r.serversUs + r.clientServerUs) }
+func (r *warmRun) totalUs() float64           { return r.perRead(r.serversUs + r.httpServerUs) }
 
 // warm compares reads of a history that is in memory, with the last release and with PostgreSQL.
 func (s *sitting) warm(ctx context.Context) error {
@@ -55,20 +64,32 @@ func (s *sitting) warm(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	var banks []*warmBank
 	var systems []*warmSystem
 	for _, v := range versions {
 		b, err := s.startWarmBank(ctx, v)
 		if err != nil {
 			return err
 		}
-		systems = append(systems, b)
+		banks = append(banks, b)
+		systems = append(systems, b.warmSystem)
 	}
-	peer, errPeer := s.startWarmPostgres(ctx) // the versions can be compared without it
+	service, direct, errPeer := s.startWarmPostgres(ctx) // the versions can be compared without it
 	if errPeer == nil {
-		systems = append(systems, peer)
+		systems = append(systems, service, direct)
 	}
+	if err := s.compareReads(ctx, systems, service); err != nil {
+		return err
+	}
+	// This comes last, because it adds to the banks' histories.
+	return errors.Join(s.everyday(ctx, banks), errPeer)
+}
+
+// compareReads prints the table of warmReads. The first system is the last release. service is
+// another of them, or nil.
+func (s *sitting) compareReads(ctx context.Context, systems []*warmSystem, service *warmSystem) error {
 	t := newTable(fmt.Sprintf("History in memory, %d readers", warmReaders), "Read", "System", ">Per second (failed)",
-		">CPU time per read in us (servers + client server)", ">CPU time against "+lastVersion)
+		">Rate against the service", ">CPU time per read in us (servers + HTTP server)", ">CPU time against "+lastVersion)
 	defer s.print(t)
 	for _, read := range warmReads {
 		runs := make([]warmRun, len(systems))
@@ -79,19 +100,23 @@ func (s *sitting) warm(ctx context.Context) error {
 				}
 			}
 		}
+		serviceRate := math.NaN()
+		if i := slices.Index(systems, service); i >= 0 {
+			serviceRate = runs[i].rate()
+		}
 		for i, w := range systems {
 			r := &runs[i]
-			cpu := number(r.perRead(r.serversUs)) + " + " + number(r.perRead(r.clientServerUs))
-			s.addRow(t, read.name, w.name, r.cell(), cpu, fmt.Sprintf("%.2f", r.totalUs()/runs[0].totalUs()))
+			cpu := number(r.perRead(r.serversUs)) + " + " + number(r.perRead(r.httpServerUs))
+			s.addRow(t, read.name, w.name, r.cell(), quotient(r.rate(), serviceRate), cpu, quotient(r.totalUs(), runs[0].totalUs()))
 			if r.failed > 0 {
 				s.fail(fmt.Errorf("%s, %s: %w", read.name, w.name, r.firstFailure))
 			}
 		}
 	}
-	return errPeer
+	return nil
 }
 
-func (s *sitting) startWarmBank(ctx context.Context, v build) (*warmSystem, error) {
+func (s *sitting) startWarmBank(ctx context.Context, v build) (*warmBank, error) {
 	a, err := s.startCopy(ctx, v, s.history())
 	if err != nil {
 		return nil, err
@@ -111,11 +136,22 @@ func (s *sitting) startWarmBank(ctx context.Context, v build) (*warmSystem, erro
 		w.dataDirs = append(w.dataDirs, a.servers.DataDir(n))
 	}
 	_, _, err = w.suspend(ctx)
-	return w, err
+	return &warmBank{warmSystem: w, app: a}, err
 }
 
 // warmRound resumes a system for one round of reads, and adds them to a run.
 func (s *sitting) warmRound(ctx context.Context, w *warmSystem, read warmRead, run *warmRun) error {
+	run.count = warmReaders
+	run.request = func(ctx context.Context) error { return w.read(ctx, read) }
+	return w.round(ctx, func() error {
+		run.measure(ctx, w.system, s.o.warmup, s.reads.phase/warmRounds)
+		return nil
+	})
+}
+
+// round resumes the system for a task, with its history in the page cache. The task must leave
+// little background work, because round does not wait for any.
+func (w *warmSystem) round(ctx context.Context, task func() error) error {
 	for _, dir := range w.dataDirs { // in every round, because servers drop their history from the cache
 		if err := eachStateFile(dir, readThrough); err != nil {
 			return err
@@ -124,21 +160,26 @@ func (s *sitting) warmRound(ctx context.Context, w *warmSystem, read warmRead, r
 	if err := w.resume(ctx); err != nil {
 		return err
 	}
-	run.count = warmReaders
-	run.request = func(ctx context.Context) error { return w.read(ctx, read) }
-	warmUp := callers{count: run.count, request: run.request}
-	warmUp.run(ctx, s.o.warmup)
+	err := task()
+	return errors.Join(err, w.signal(syscall.SIGSTOP), ctx.Err())
+}
 
-	before := w.cpuTimes()
-	run.run(ctx, s.reads.phase/warmRounds)
-	for i, us := range w.cpuTimes() {
+// measure runs the callers on a system, and adds its CPU time. Of the warm-up, only failures count.
+func (r *warmRun) measure(ctx context.Context, on *system, warmUp, d time.Duration) {
+	early := callers{count: r.count, request: r.request}
+	early.run(ctx, warmUp)
+	r.failed += early.failed
+	r.firstFailure = cmp.Or(r.firstFailure, early.firstFailure)
+
+	before := on.cpuTimes()
+	r.run(ctx, d)
+	for i, us := range on.cpuTimes() {
 		if i < replicas {
-			run.serversUs += us - before[i]
+			r.serversUs += us - before[i]
 		} else {
-			run.clientServerUs += us - before[i]
+			r.httpServerUs += us - before[i]
 		}
 	}
-	return errors.Join(w.signal(syscall.SIGSTOP), ctx.Err()) // reads leave no work to wait for
 }
 
 func readThrough(f *os.File) error {

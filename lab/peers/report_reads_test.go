@@ -21,21 +21,43 @@ func readSitting(t *testing.T) *sitting {
 	return s
 }
 
-// onlyTable returns the table of a section that has returned err.
-func onlyTable(t *testing.T, s *sitting, err error) *table {
+// TestMain lets a section start the test program as the service in front of PostgreSQL.
+func TestMain(m *testing.M) {
+	serveIfAsked()
+	m.Run()
+}
+
+// tablesOf returns the tables of a section that has returned err.
+func tablesOf(t *testing.T, s *sitting, err error) []*table {
 	if errors.Is(err, errNoThrottle) || errors.Is(err, errNotHere) {
 		t.Skip(err)
 	}
 	require.NoError(t, err)
 	require.Empty(t, s.Failures)
-	require.Len(t, s.Tables, 1)
-	return s.Tables[0]
+	return s.Tables
+}
+
+// onlyTable is tablesOf for a section with one table.
+func onlyTable(t *testing.T, s *sitting, err error) *table {
+	tables := tablesOf(t, s, err)
+	require.Len(t, tables, 1)
+	return tables[0]
 }
 
 func TestReadsSection(t *testing.T) {
 	s := readSitting(t)
-	got := onlyTable(t, s, s.warm(t.Context()))
-	require.Len(t, got.Rows, 3*len(warmReads))
+	tables := tablesOf(t, s, s.warm(t.Context()))
+	require.Len(t, tables, 2)
+
+	// Two versions are compared with PostgreSQL, behind the service and directly.
+	require.Len(t, tables[0].Rows, 4*len(warmReads))
+	require.Len(t, tables[1].Rows, 2*len(everydayReads))
+	for _, got := range tables {
+		for _, row := range got.Rows {
+			require.Len(t, row, len(got.Header))
+			require.NotContains(t, row, noFigure)
+		}
+	}
 }
 
 func TestColdSection(t *testing.T) {

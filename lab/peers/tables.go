@@ -63,6 +63,14 @@ func number(v float64) string {
 	return bench.FigureText(v)
 }
 
+// quotient prints a divided by b, with two decimals.
+func quotient(a, b float64) string {
+	if number(a/b) == noFigure {
+		return noFigure
+	}
+	return fmt.Sprintf("%.2f", a/b)
+}
+
 // figure picks one figure from a run.
 type figure func(*result) float64
 
@@ -96,6 +104,14 @@ func (c *contender) overall(rate figure) float64 {
 func (c *contender) rate() float64     { return c.overall((*result).rate) }
 func (c *contender) serverUs() float64 { return c.mean((*result).serverUs, (*result).payments) }
 
+// failed returns the number of payments that did not commit, in all runs.
+func (c *contender) failed() (n int) {
+	for _, r := range c.Runs {
+		n += r.failed()
+	}
+	return n
+}
+
 // ratio divides a figure of a by that of b in each round, and prints the median and the range.
 func ratio(a, b *contender, f figure) string {
 	var ratios []float64
@@ -112,13 +128,9 @@ func ratio(a, b *contender, f figure) string {
 func rateTable(title string, contenders ...*contender) *table {
 	t := newTable(title, "System and load", ">Per second", ">p50, ms", ">p99, ms", ">CPU time per payment in us (servers + client)", ">Not committed")
 	for _, c := range contenders {
-		failed := 0
-		for _, r := range c.Runs {
-			failed += r.failed()
-		}
 		p99Us := c.median((*result).p99Us)
 		clientUs := c.mean(func(r *result) float64 { return measured(r.Bench.CPUUsPerTransfer.Client) }, (*result).payments)
-		t.add(c.Name, number(c.rate()), number(c.median((*result).p50Us)/1000), number(p99Us/1000), number(c.serverUs())+" + "+number(clientUs), fmt.Sprint(failed))
+		t.add(c.Name, number(c.rate()), number(c.median((*result).p50Us)/1000), number(p99Us/1000), number(c.serverUs())+" + "+number(clientUs), fmt.Sprint(c.failed()))
 	}
 	return t
 }
