@@ -1,6 +1,5 @@
-// Command speedgate counts what a payment, a statement and a balance cost, and fails if that has
-// risen since a baseline commit. It counts instead of timing, so a busy machine does not change the
-// result.
+// Command speedgate counts what payments and common reads cost, and fails if that has risen since a
+// baseline commit. It counts instead of timing, so a busy machine does not change the result.
 //
 // A count runs two processes of this program under cachegrind: one with a real server for each
 // cluster, and the Go client. The client sends one batch at a time over loopback. Both run on

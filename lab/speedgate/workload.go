@@ -44,9 +44,10 @@ var workloads = []workload{
 	// No tick comes during a batch, so its reads must fit into what a server allows in one tick.
 	{name: "statement", batchSize: 5, batches: 20, warmUps: 2, clusters: 1, reads: true, prepare: prepareStatements},
 	{name: "balance", batchSize: 100, batches: 10, warmUps: 1, clusters: 1, reads: true, prepare: prepareBalances},
+	{name: "home", batchSize: 1, batches: 100, warmUps: 5, clusters: 1, reads: true, prepare: prepareHomeScreens},
 }
 
-const workloadNames = "shop, cross, plain, idle, statement or balance"
+const workloadNames = "shop, cross, plain, idle, statement, balance or home"
 
 const (
 	// batchTime passes on the replica's clock after each batch.
