@@ -52,6 +52,10 @@ type AccountQuery struct {
 // one call examines at most 131,072 accounts per cluster. With those filters, a page that is not the
 // last can be short or empty.
 //
+// A list of one owner waits up to 0.5 s for unfinished transfers between clusters on its accounts,
+// and then shows them as pending. Lists of several owners, and those with Sort, Text or Metadata,
+// do not wait, so they can briefly lack a committed transfer.
+//
 // With q.Sort, it examines all accounts and returns the first q.Limit in that order, without further
 // pages. A ranking is not a snapshot: each balance is read once, at some moment during the call, so
 // money that moves meanwhile can appear in two accounts or in none.
@@ -71,6 +75,12 @@ func (c *Client) listAccounts(ctx context.Context, q AccountQuery) (infos []Acco
 	if q.isPast() {
 		return c.accountsAt(ctx, q)
 	}
+	return c.listByName(ctx, q, true)
+}
+
+// listByName is Accounts for the current accounts in the order of their names. Without details, it
+// is only a lookup: servers leave out the metadata, and do not wait for unfinished transfers.
+func (c *Client) listByName(ctx context.Context, q AccountQuery, details bool) (infos []AccountInfo, next string, err error) {
 	if err := q.resume(); err != nil {
 		return nil, "", err
 	}
@@ -78,6 +88,7 @@ func (c *Client) listAccounts(ctx context.Context, q AccountQuery) (infos []Acco
 	if err != nil {
 		return nil, "", err
 	}
+	request.Options.Metadata = details
 	clusters := c.clustersWith(&q)
 	names, ok := q.names()
 	if !ok {

@@ -244,13 +244,16 @@ func (c *Client) ownerAccounts(ctx context.Context, owner string, limit int) (nu
 	return numbers, err
 }
 
-// ownerInfos returns an owner's accounts. It stops once it has more than limit.
+// ownerInfos looks up an owner's accounts, without their metadata. It stops once it has more than
+// limit.
 func (c *Client) ownerInfos(ctx context.Context, owner string, limit int) (all []AccountInfo, err error) {
 	if !shard.IsOwner(owner) {
 		return nil, badQuery("invalid owner %.100q: an owner is the part of an account's name before the first colon", owner)
 	}
 	for q := (AccountQuery{Owner: owner}); ; {
-		infos, next, err := c.Accounts(ctx, q)
+		infos, next, err := pageWithCurrentTable(c, func(c *Client) ([]AccountInfo, string, error) {
+			return c.listByName(ctx, q, false)
+		})
 		all = append(all, infos...)
 		q.After = next
 		if err != nil || next == "" || len(all) > limit {
