@@ -1829,6 +1829,9 @@ class ServerStatus(TypedDict):
     slow_sync_ms: NotRequired[int]
     # The unfinished split, as this server knows it.
     split: NotRequired[SplitStatus]
+    # If a read of the history or the id index has stalled within the last two minutes, its
+    # duration in milliseconds.
+    stalled_read_ms: NotRequired[int]
     # If a write to the log has stalled within the last minute, its duration in milliseconds.
     stalled_sync_ms: NotRequired[int]
     # An estimate of the memory that the cluster's accounts and holds take.

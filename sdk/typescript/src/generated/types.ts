@@ -1789,6 +1789,11 @@ interface components {
             split?: components["schemas"]["SplitStatus"];
             /**
              * Format: int64
+             * @description If a read of the history or the id index has stalled within the last two minutes, its duration in milliseconds.
+             */
+            stalled_read_ms?: number;
+            /**
+             * Format: int64
              * @description If a write to the log has stalled within the last minute, its duration in milliseconds.
              */
             stalled_sync_ms?: number;
