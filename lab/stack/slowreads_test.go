@@ -168,3 +168,42 @@ func TestManyOldRefundsCommitInTime(t *testing.T) {
 		callers.Wait()
 	})
 }
+
+func TestShortStatementsDoNotWaitForLongOnes(t *testing.T) {
+	for name, c := range map[string]struct {
+		callers  int
+		patience time.Duration
+	}{
+		"sixteen callers read long pages": {callers: 16, patience: time.Minute},
+		"twenty callers a second hang up": {callers: 2, patience: 100 * time.Millisecond},
+	} {
+		t.Run(name, func(t *testing.T) {
+			withBank(t, 1, func(t *testing.T, b *bank) {
+				b.age(400)
+				b.setReadTime(3*time.Millisecond, b.serversOf(1)...)
+				ctx, cancel := context.WithCancel(t.Context())
+				var readers sync.WaitGroup
+				defer readers.Wait()
+				defer cancel()
+				for range c.callers {
+					readers.Go(func() {
+						for ctx.Err() == nil {
+							once, stop := context.WithTimeout(ctx, c.patience)
+							_, _ = b.fronts[0].client.History(once, oldAccount, client.HistoryOptions{Limit: 1000})
+							stop()
+						}
+					})
+				}
+
+				// Callers of the same client server and token get their pages in time.
+				short := request{token: b.admin, method: "GET", path: fmt.Sprintf("/v1/accounts/%d/entries?limit=20", oldAccount)}
+				for range 8 {
+					pass(time.Second)
+					r := b.fronts[0].send(short)
+					requireStatus(t, http.StatusOK, r)
+					require.Less(t, r.took, 500*time.Millisecond)
+				}
+			})
+		})
+	}
+}
