@@ -64,6 +64,9 @@ func (l *load) grants() [queryClasses]grant {
 const (
 	// queuedBytes is the memory of the expensive queries that wait for a turn, and again of all others.
 	queuedBytes = 16 << 20
+	// listBytes is charged for each list in addition to its request. One token can then queue about
+	// 13,000, which is three times the readers of a client server.
+	listBytes = 512
 	// maxCancels is how many unknown ids a shard cancels in cancelTicks, which is one second. The
 	// limit is needed because each id becomes a permanent row at no cost to its sender.
 	maxCancels  = 1000

@@ -128,7 +128,7 @@ func TestRatesOfReads(t *testing.T) {
 }
 
 func TestStatementsAreChargedByTheirLines(t *testing.T) {
-	for account, want := range map[shard.Account]int{1: 5, 3: 30} { // full pages, and empty ones
+	for account, want := range map[shard.Account]int{1: 5, 3: 19} { // full pages, and empty ones
 		b := newBank(t).boot()
 		b.addRows(300)
 		b.makeBusy()

@@ -28,6 +28,7 @@ const (
 	rawRowsWork    = 3   // raw rows that are returned in a microsecond
 
 	unknownIDsWork = 3 // ids of a lookup that are ruled out in a microsecond
+	foundLineWork  = 3 // a line that a statement returns, in addition to lineWork
 	foundIDWork    = 4 // an id that a lookup finds, which is charged afterwards
 
 	replyBytesWork   = 48  // bytes of a page that are found and encoded in a microsecond

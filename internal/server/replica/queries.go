@@ -162,6 +162,9 @@ func (r *Replica) awaitReadIndex(q *queuedQuery) {
 	c := q.call()
 	if !r.admit(c, q.message) || !r.initialized(c) || !r.leading(c) || !r.canQueueRead(c) {
 		q.release()
+		if q.class != cheapQuery && q.backlog.countRejection(r.Group.Now()) > maxExpensive {
+			r.out.Pause = append(r.out.Pause, c.conn) // no allowance has slowed it down
+		}
 		return
 	}
 	r.queue.releaseFinishes()

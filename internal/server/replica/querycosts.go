@@ -19,10 +19,11 @@ type cost struct {
 // readCost returns the cost of an ordinary read that does the given work and answers in JSON.
 func readCost(work int) cost { return cost{work: jsonWork + work, class: expensiveQuery} }
 
-// listCost is like readCost, for a read that may need all of pageWork in addition.
+// listCost is like readCost, for a read that may need all of pageWork in addition. Even an
+// empty list costs cheapWork, because its request and its reply take time too.
 func listCost(work, pageWork int) cost {
 	c := readCost(work + pageWork)
-	c.pageWork = pageWork
+	c.pageWork = min(pageWork, max(c.work-cheapWork, 0))
 	return c
 }
 
@@ -38,10 +39,11 @@ func pageCost(_ *Replica, a query.AccountPage) cost { return listCost(0, rowsWor
 // 15 us for each line, of which a quarter is charged. That keeps long pages from taking the
 // processors of a busy cluster. Short pages are cheap, and limited only by the workers of their pool.
 func statementCost(_ *Replica, a query.StatementArgs) cost {
-	if short := readCost(lineWork * view.Lines(a.Limit)); short.work <= cheapWork {
+	lines := view.Lines(a.Limit)
+	if short := readCost(lineWork * lines); short.work <= cheapWork {
 		return short
 	}
-	return listCost(0, rowsWork*view.Lines(a.Limit))
+	return listCost(lineWork*lines, foundLineWork*lines)
 }
 
 func periodCost(r *Replica, a query.PeriodArgs) cost { return statementCost(r, a.StatementArgs) }
@@ -100,8 +102,9 @@ func pastAccountsCost(_ *Replica, a query.PastAccountsArgs) cost {
 	return readCost(rowsWork * len(a.Accounts))
 }
 
+// searchCost has no pageWork, because a search that finds little can take as long as any other.
 func searchCost(_ *Replica, a query.SearchArgs) cost {
-	return listCost(len(a.Query)/jsonBytesWork, lookupWork*view.Lines(a.Limit))
+	return readCost(len(a.Query)/jsonBytesWork + lookupWork*view.Lines(a.Limit))
 }
 
 // totalsCost includes encoding the answer, which grows with the number of periods in the request.

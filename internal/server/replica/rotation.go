@@ -30,8 +30,11 @@ type backlog struct {
 	delayed  int // how many queries at the front have already been counted as throttled
 	// others counts the queries that are not lists, including those that await their read index.
 	others int
-	used   bool // a query has been added
-	closed bool
+	// rejected counts the strong queries that were rejected on arrival in the tick rejectedAt.
+	rejected   int
+	rejectedAt uint64
+	used       bool // a query has been added
+	closed     bool
 }
 
 // queuedQuery is a query that has arrived, and has not been served yet.
@@ -62,10 +65,17 @@ func (q *queuedQuery) call() call {
 	return call{conn: q.backlog.conn, request: wire.HeaderOf(q.message).Request}
 }
 
+func (q *queuedQuery) bytes() int {
+	if q.isList() {
+		return wire.MemoryOf(q.message) + listBytes
+	}
+	return wire.MemoryOf(q.message)
+}
+
 // reserve charges a query to its holder's memory, and reports whether the quota allows that.
 func (q *queuedQuery) reserve() bool {
 	b := q.backlog
-	if !b.rotation.memory.Take(b.holder, wire.MemoryOf(q.message)) {
+	if !b.rotation.memory.Take(b.holder, q.bytes()) {
 		return false
 	}
 	if !q.isList() {
@@ -77,7 +87,7 @@ func (q *queuedQuery) reserve() bool {
 // release undoes reserve.
 func (q *queuedQuery) release() {
 	b := q.backlog
-	b.rotation.memory.Release(b.holder, wire.MemoryOf(q.message))
+	b.rotation.memory.Release(b.holder, q.bytes())
 	if !q.isList() {
 		b.others--
 		invariant.Check(b.others >= 0, "a query is released once")
@@ -114,6 +124,16 @@ func (q *queuedQuery) add() {
 	b.queries = append(b.queries, q)
 	b.used = true
 	c.stalled = false
+}
+
+// countRejection returns how many queries have been rejected in this tick, including one more.
+func (b *backlog) countRejection(now uint64) int {
+	if b.rejectedAt != now {
+		b.rejectedAt = now
+		b.rejected = 0
+	}
+	b.rejected++
+	return b.rejected
 }
 
 // pop removes and releases the first query. The caller must keep rotation.order up to date.

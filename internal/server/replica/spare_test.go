@@ -50,7 +50,6 @@ func TestListsPayOnlyForWhatTheyFind(t *testing.T) {
 		"holds":                {Kind: query.Holds.Number, Account: 3},
 		"incoming holds":       {Kind: query.HoldsFor.Number, Account: 3},
 		"changes":              {Kind: query.AccountChanges.Number, Account: 3},
-		"statement":            {Kind: query.Statement.Number, Account: 3},
 	} {
 		t.Run(name, func(t *testing.T) {
 			b, _ := busyBank(t)
@@ -193,6 +192,20 @@ func TestManyListsWaitAndDoNotPauseTheirConnection(t *testing.T) {
 		}
 	}
 	require.Equal(t, 1001, a.ok[1])
+}
+
+func TestFollowerSlowsDownAFloodOfStrongLists(t *testing.T) {
+	b, _ := busyBank(t)
+	a := newAsker(b, b.leader(1)%3+1)
+	m := &wire.QueryRequest{Kind: query.Holds.Number, Strong: true, Account: 3}
+
+	// A client that has not heard of the new leader yet gets its answers at once.
+	a.ask(1, maxExpensive, m)
+	require.Len(t, a.r.answers.order, maxExpensive)
+	require.Empty(t, a.r.out.Pause)
+
+	a.ask(1, 1, m)
+	require.Equal(t, []uint64{1}, a.r.out.Pause)
 }
 
 func TestListsCannotTakeTheMemoryOfIDChecks(t *testing.T) {

@@ -23,6 +23,8 @@ import (
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
 	"raftbank/internal/frontend/report"
+	"raftbank/internal/serverapi"
+	"raftbank/internal/serverapi/query"
 )
 
 var siegeFor = flag.Duration("siege", 1500*time.Millisecond, "how long each attack of TestSiege lasts; from 5s on with the full bounds")
@@ -47,6 +49,7 @@ var attacks = []attack{
 	{"lists of 1024 accounts and ids", 1, volleys(10, reads(wire.MaxQueryItems), func(h wire.Header, random *rand.Rand) wire.Message {
 		return &wire.StatusRequest{Header: h, IDs: randomIDs(random, wire.MaxQueryItems)}
 	})},
+	{"2000 strong lists every 100 ms", 1, volleys(500, list(query.Statement.Number), list(query.Holds.Number), list(query.Accounts.Number), search)},
 	{"1100 idle connections", 1100, func(ctx context.Context, _ net.Conn, _ wire.Header, _ *rand.Rand) { <-ctx.Done() }},
 	{"connections that come and go", 1, func(ctx context.Context, nc net.Conn, _ wire.Header, _ *rand.Rand) {
 		for ctx.Err() == nil {
@@ -93,6 +96,22 @@ func reads(n int) question {
 		}
 		return m
 	}
+}
+
+// list asks the leader for a full page of one kind.
+func list(kind wire.QueryKind) question {
+	return func(h wire.Header, random *rand.Rand) wire.Message {
+		m := &wire.QueryRequest{Header: h, Kind: kind, Strong: true}
+		if kind != query.Accounts.Number {
+			m.Account = shard.Account(1000*int(h.Shard-1) + 1 + random.Intn(1000))
+		}
+		return m
+	}
+}
+
+func search(h wire.Header, random *rand.Rand) wire.Message {
+	q := serverapi.SearchQuery{Account: uint64(1000*int(h.Shard-1) + 1 + random.Intn(1000))}
+	return query.Search.With(query.SearchArgs{Query: query.Encode(q)}).Message(h, true)
 }
 
 func randomIDs(random *rand.Rand, n int) []ledger.TransferID {
