@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"raftbank/internal/client/conn"
+	"raftbank/internal/client/refundpages"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/txn"
@@ -136,11 +137,17 @@ func (c *Client) otherPayments(r *TransferRecord) (others []TransferRecord) {
 // linearizable read from the leader. If the request fails, the state is "unknown". Errors:
 // ErrClosed, *Error.
 func (c *Client) askTransfer(ctx context.Context, s shard.ID, server shard.ServerID, id ID) (ShardTransfer, error) {
-	t, err := conn.Query(ctx, c.view, s, server, query.Transfer.With(query.ByID{ID: ledger.TransferID(id)}))
-	if err != nil {
-		t = unanswered(s)
+	args := query.ByID{ID: ledger.TransferID(id), Encoding: serverapi.Compact}
+	pages := refundpages.Of(ctx)
+	if pages != nil && server == 0 {
+		args.WithRefunds = 1
 	}
-	return t, err
+	found, err := conn.Query(ctx, c.view, s, server, query.Transfer.With(args))
+	if err != nil {
+		return unanswered(s), err
+	}
+	pages.Keep(c.refundPageKey(s, id), found.Refunds)
+	return found.ShardTransfer, nil
 }
 
 // unanswered is the placeholder for a shard that has not answered.

@@ -10,6 +10,7 @@ import (
 
 	"raftbank/internal/client/conn"
 	"raftbank/internal/client/refund"
+	"raftbank/internal/client/refundpages"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/serverapi"
@@ -146,6 +147,19 @@ func refundsRequest(payment ID) query.Request[serverapi.Refunds] {
 	return query.Refunds.With(query.ByID{ID: ledger.TransferID(payment)})
 }
 
+// askRefunds returns what a cluster knows about a payment's refunds. It sends no query if the same
+// request has received that with its lookup of the payment.
+func (c *Client) askRefunds(ctx context.Context, s shard.ID, payment ID) (serverapi.Refunds, error) {
+	if page := refundpages.Of(ctx).Find(c.refundPageKey(s, payment)); page != nil {
+		return *page, nil
+	}
+	return conn.Query(ctx, c.view, s, 0, refundsRequest(payment))
+}
+
+func (c *Client) refundPageKey(s shard.ID, payment ID) refundpages.Key {
+	return refundpages.Key{Payment: ledger.TransferID(payment), Shard: s, Table: c.routes.Version()}
+}
+
 // findPayment returns the one payment that matches q, with the sums of its visible parts.
 // Errors: as those of Refunds.
 func (c *Client) findPayment(ctx context.Context, q RefundQuery) (*payment, error) {
@@ -213,7 +227,7 @@ func (c *Client) refundPages(ctx context.Context, q RefundQuery) (pages []server
 	case q.Payment.IsZero():
 		return nil, &Error{Code: CodeUsage, Phase: "route", Message: "the payment's id is zero"}
 	case customer:
-		page, err := conn.Query(ctx, c.view, home, 0, refundsRequest(q.Payment))
+		page, err := c.askRefunds(ctx, home, q.Payment)
 		pages, errs = []serverapi.Refunds{page}, []error{err}
 	default:
 		pages, errs = conn.QueryAll(ctx, c.view, c.holdWait, func(int) query.Request[serverapi.Refunds] { return refundsRequest(q.Payment) },
@@ -284,7 +298,7 @@ func (c *Client) addUpRefunds(ctx context.Context, p *payment, pages []serverapi
 		}
 		at := slices.IndexFunc(pages, func(page serverapi.Refunds) bool { return shard.ID(page.Shard) == p.keepers[i] })
 		if at < 0 {
-			page, err := conn.Query(ctx, c.view, p.keepers[i], 0, refundsRequest(ID(p.ID)))
+			page, err := c.askRefunds(ctx, p.keepers[i], ID(p.ID))
 			if err != nil {
 				return orNeedsUpgrade(err)
 			}

@@ -71,10 +71,7 @@ func TestDeclinedHoldsAreListed(t *testing.T) {
 
 		// An answer that does not confirm the filter is refused.
 		b.set(func() {
-			b.editReply = func(_ shard.ServerID, r *wire.Reply) error {
-				r.Body = bytes.ReplaceAll(r.Body, []byte(`,"declined":true`), nil)
-				return nil
-			}
+			b.editReply = withoutSearchField(`,"declined":true`)
 		})
 		_, err := c.SearchHolds(ctx, ofPayer)
 		require.ErrorIs(t, err, ErrRefused, "a server that ignores the filter")
@@ -180,12 +177,20 @@ func TestDeclinedTransfersAreListed(t *testing.T) {
 
 		// An answer that does not confirm the filter is refused.
 		b.set(func() { // as release 0.5.0 answers
-			b.editReply = func(_ shard.ServerID, r *wire.Reply) error {
-				r.Body = bytes.ReplaceAll(r.Body, []byte(`,"declined_transfers":true`), nil)
-				return nil
-			}
+			b.editReply = withoutSearchField(`,"declined_transfers":true`)
 		})
 		_, err := c.Search(ctx, SearchQuery{Declined: true, Account: 11})
 		require.ErrorIs(t, err, ErrRefused, "a server that lists only declined holds")
 	})
+}
+
+// withoutSearchField imitates an old server, which answers a search in JSON that lacks a field.
+func withoutSearchField(field string) func(shard.ServerID, *wire.Reply) error {
+	return func(_ shard.ServerID, r *wire.Reply) error {
+		var page serverapi.SearchPage
+		if page.UnmarshalBinary(r.Body) == nil && page.Bank != "" {
+			r.Body = bytes.ReplaceAll(page.Encode(""), []byte(field), nil)
+		}
+		return nil
+	}
 }

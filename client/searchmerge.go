@@ -157,7 +157,8 @@ func (c *Client) readStarved(ctx context.Context, streams []*searchStream, q ser
 
 func (c *Client) readStream(ctx context.Context, s *searchStream, q serverapi.SearchQuery, owner string) error {
 	q.Before = s.before
-	page, err := askIndex(ctx, c, s.shard, query.Search.With(query.SearchArgs{Query: query.Encode(q), Limit: uint32(q.Limit)}))
+	args := query.SearchArgs{Query: query.Encode(q), Limit: uint32(q.Limit), Encoding: serverapi.Compact}
+	page, err := askIndex(ctx, c, s.shard, query.Search.With(args))
 	if err != nil {
 		return err
 	}

@@ -29,6 +29,7 @@ type market struct {
 	*Bank
 	t      *testing.T
 	client *client.Client
+	served *sessiontest.Bank
 }
 
 func newMarket(t *testing.T, o client.Options) market {
@@ -38,7 +39,7 @@ func newMarket(t *testing.T, o client.Options) market {
 	c, err := client.OpenWith(clienthook.With(t.Context(), clienthook.Hook{Topology: served.Topology, HoldWait: time.Minute}), "", o)
 	require.NoError(t, err)
 	t.Cleanup(func() { _ = c.Close() })
-	m := market{New(c, nil), t, c}
+	m := market{New(c, nil), t, c, served}
 	m.open("ann:eur", "bob:eur", "carl:eur", "dora:eur")
 	m.pay(operator, "top-up", "@world ann:eur 20000")
 	return m

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"raftbank/client"
+	"raftbank/internal/client/refundpages"
 )
 
 // Step is one row that a cluster has written about a transfer.
@@ -29,6 +30,7 @@ func (b *Bank) Payment(ctx context.Context, who Caller, id string) (Payment, err
 	if err := who.need(rightRead); err != nil {
 		return Payment{}, err
 	}
+	ctx = refundpages.Collect(ctx)
 	t, err := b.gateway(who).ReadTransfer(ctx, id)
 	if err != nil {
 		return Payment{}, err

@@ -20,6 +20,15 @@ type History struct {
 	Next       string        `json:"next,omitempty"` // the cursor of the next page; empty on the last page
 }
 
+// Lookup is what one shard has recorded under an id.
+type Lookup struct {
+	ShardTransfer
+	// Refunds is what a query for the payment's refunds would answer. It is set only on request,
+	// and only if the payment has committed on this shard and has no refunds here, not even prepared
+	// ones. That query then has nothing to settle. Servers up to 0.9.0 never set it.
+	Refunds *Refunds `json:"refunds,omitempty"`
+}
+
 // StateMoved is the state of an id, and the outcome of a row, whose vote or hold a split gave to
 // another shard.
 const StateMoved = "moved"

@@ -22,6 +22,9 @@ func setAll(v reflect.Value, next *int) {
 		for i := range v.NumField() {
 			setAll(v.Field(i), next)
 		}
+	case v.Kind() == reflect.Pointer:
+		v.Set(reflect.New(v.Type().Elem()))
+		setAll(v.Elem(), next)
 	case v.Kind() == reflect.Slice:
 		v.Set(reflect.MakeSlice(v.Type(), 2, 2))
 		fallthrough
@@ -36,6 +39,10 @@ func samplePage(c EventEncoding) (Events, []byte) {
 	var full Event
 	setAll(reflect.ValueOf(&full).Elem(), new(int))
 	full.Type, full.EndedBy = "", ""
+	full.HoldInfo = nil
+	full.Account = nil
+	full.Erased = nil
+	full.Adjustment = nil
 	full.SetPayment(full.Payment)
 	page := Events{Bank: "ab", Next: 9, More: true, Entries: []Event{
 		full, {Capture: true}, {Payment: Payment{Forced: true}}, {Payment: Payment{Text: "\xff"}}, {Type: EventHoldEnded, HoldInfo: &Hold{ID: "h"}},

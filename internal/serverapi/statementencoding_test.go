@@ -38,7 +38,7 @@ func requireSameAsJSON(t *testing.T, p *Period) {
 	}
 }
 
-// requireAllSet fails for a field of a type that setAll skips, such as a pointer or a map.
+// requireAllSet fails for a field of a type that setAll skips, such as a map.
 func requireAllSet(t *testing.T, v reflect.Value, path string) {
 	t.Helper()
 	require.False(t, v.IsZero(), "setAll does not set %s", path)
@@ -47,6 +47,8 @@ func requireAllSet(t *testing.T, v reflect.Value, path string) {
 		for i := range v.NumField() {
 			requireAllSet(t, v.Field(i), path+"."+v.Type().Field(i).Name)
 		}
+	case reflect.Pointer:
+		requireAllSet(t, v.Elem(), path)
 	case reflect.Slice:
 		requireAllSet(t, v.Index(0), path)
 	}

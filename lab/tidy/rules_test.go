@@ -76,7 +76,7 @@ var layers = map[string]layer{
 	"internal/server/search":    {Own: own("storage/datadir", "storage/scrub", "support/codec", "support/mix", "serverapi", "core/shard", "core/ledger", "server/view")},
 	"internal/server/trace":     {Own: own("text/human", "core/shard", "core/ledger", "core/wire", "server/eventloop", "server/raftgroup", "server/replica")},
 	"internal/server/daemon":    {Own: own("support/platform", "server/trace", "serverapi/zone", "storage/scrub", "support/requestlog", "server/search", "support/quota", "text/iso4217", "core/shard", "core/ledger", "core/txn", "core/wire", "serverapi", "server/raftgroup", "server/replica", "storage/datadir", "storage/raftlog", "storage/store", "server/eventloop", "network/transport", "network/keys")},
-	"client":                    {Own: append(own("text/cmdline", "support/missingnames", "serverapi/errcode", "serverapi/query", "serverapi/zone", "client/admin", "client/audit", "client/backups", "client/chart", "client/clienthook", "client/conn", "client/decimals", "client/forecast", "client/inspect", "client/pastaudit", "client/refund", "client/route", "client/session", "serverapi", "core/ledger", "core/shard", "core/txn", "core/wire", "network/keys", "network/transport", "storage/backup"), "api")},
+	"client":                    {Own: append(own("text/cmdline", "support/missingnames", "serverapi/errcode", "serverapi/query", "serverapi/zone", "client/admin", "client/audit", "client/backups", "client/chart", "client/clienthook", "client/conn", "client/decimals", "client/forecast", "client/inspect", "client/pastaudit", "client/refund", "client/refundpages", "client/route", "client/session", "serverapi", "core/ledger", "core/shard", "core/txn", "core/wire", "network/keys", "network/transport", "storage/backup"), "api")},
 	"internal/client/conn":      {Own: append(own("serverapi/query", "support/invariant", "core/shard", "core/ledger", "core/txn", "core/wire", "client/clienthook", "client/route", "client/session", "network/keys", "network/resolver", "network/transport", "text/excerpt"), "api")},
 	"internal/client/inspect":   {Own: append(own("client/conn", "serverapi", "core/shard", "core/wire"), "api")},
 	"internal/client/audit":     {Own: append(own("serverapi/query", "client/conn", "client/session", "serverapi", "core/ledger", "core/shard", "core/wire"), "api")},
@@ -87,7 +87,7 @@ var layers = map[string]layer{
 	// Access to the client's internals for tests, the demo and the command line.
 	"internal/client/clienthook": {Own: own("core/shard", "core/ledger", "core/txn", "core/wire", "serverapi", "network/resolver", "network/transport")},
 	// The rules of payments, between the frontends and the public client.
-	"internal/bank": {Own: append(own("support/missingnames", "core/shard"), "client")},
+	"internal/bank": {Own: append(own("support/missingnames", "client/refundpages", "core/shard"), "client")},
 	// The bank over HTTP, through the public client.
 	"internal/frontend/httpapi": {Own: append(own("support/platform", "support/missingnames", "serverapi/errcode", "support/requestlog", "bank", "frontend/lists", "text/workbook", "support/quota", "text/csvtable", "text/human", "text/spool", "text/safetext", "text/excerpt", "text/textenc"), "client")},
 
@@ -101,6 +101,7 @@ var layers = map[string]layer{
 	"internal/support/platform":     {},
 	"internal/support/requestlog":   {Own: own("support/platform")},
 	"internal/support/missingnames": {},
+	"internal/client/refundpages":   {Own: own("core/ledger", "core/shard", "serverapi")},
 	"internal/support/quota":        {Pure: true},
 	"internal/text/excerpt":         {Pure: true},
 	"internal/text/safetext":        {Pure: true},

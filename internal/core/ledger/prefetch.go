@@ -74,6 +74,11 @@ func (p *Prefetch) Refunds(payment TransferID) {
 	}
 }
 
+// RefundCount wants a payment, and brings what State.RefundCount reads into the cache of the index.
+func (p *Prefetch) RefundCount(payment TransferID) {
+	p.lookUp(payment, func(s *State, _ *Row) { s.RefundCount(payment) })
+}
+
 // Hold wants an open, ended or declined hold, and up to n of its adjustments.
 func (p *Prefetch) Hold(id TransferID, n int) {
 	h, _ := p.state.Hold(id)

@@ -95,6 +95,31 @@ func TestQueryShowsAcknowledgedRefunds(t *testing.T) {
 	require.Empty(t, other.Refunds)
 }
 
+// A lookup settles nothing, so it may report on the refunds only if none can have been acknowledged.
+func TestLookupIncludesRefundsOnlyIfNothingIsUnsettled(t *testing.T) {
+	b := newBank(t).boot()
+	lookUp := func(withRefunds uint32) *serverapi.Refunds {
+		args := query.ByID{ID: id(1), WithRefunds: withRefunds, Encoding: serverapi.Compact}
+		reply := b.ask(b.leader(1), query.Transfer.With(args).Message(wire.Header{}, true))
+		var found serverapi.Lookup
+		require.NoError(t, found.UnmarshalBinary(reply.Body))
+		return found.Refunds
+	}
+
+	b.acknowledge(paymentToRefund())
+	require.Nil(t, lookUp(1), "the payment is prepared")
+
+	// The query for the refunds finishes the payment.
+	var want serverapi.Refunds
+	reply := b.ask(b.leader(1), &wire.QueryRequest{Kind: query.Refunds.Number, Strong: true, ID: id(1)})
+	require.NoError(t, json.Unmarshal(reply.Body, &want))
+	require.Equal(t, &want, lookUp(1))
+	require.Nil(t, lookUp(0), "they were not requested")
+
+	b.acknowledge(refundOf(t, 2, 3))
+	require.Nil(t, lookUp(1), "a refund is prepared")
+}
+
 func TestBatchOfRefundsIsPaced(t *testing.T) {
 	b := newBank(t).boot()
 	payment := ledger.Operation{transfer{id: 1, from: 3, to: 4, amount: 10}.record()}

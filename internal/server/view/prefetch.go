@@ -32,7 +32,13 @@ func Prefetching[A, H any](want func(*View, *ledger.Prefetch, A), handle func(*V
 }
 
 // WantTransfer says what View.TransferByID reads.
-func WantTransfer(_ *View, p *ledger.Prefetch, m query.ByID) { p.ID(m.ID) }
+func WantTransfer(_ *View, p *ledger.Prefetch, m query.ByID) {
+	if m.WithRefunds != 0 {
+		p.RefundCount(m.ID)
+		return
+	}
+	p.ID(m.ID)
+}
 
 // WantRefunds says what View.Refunds reads.
 func WantRefunds(_ *View, p *ledger.Prefetch, m query.ByID) { p.Refunds(m.ID) }

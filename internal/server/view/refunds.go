@@ -11,14 +11,19 @@ import (
 // legs, and each has one keeper, the shard that tracks its refunds. For the legs that this shard
 // keeps, the answer also has the amount that can still be refunded.
 func (v *View) Refunds(m query.ByID) (*serverapi.Refunds, error) {
+	return v.refundsPage(m.ID, v.State.RefundsOf), nil
+}
+
+// refundsPage is Refunds with another source of the payment's refunds.
+func (v *View) refundsPage(id ledger.TransferID, refundsOf func(ledger.TransferID) []ledger.StoredRefund) *serverapi.Refunds {
 	here := v.State.Shard()
-	o, _ := v.State.Lookup(m.ID)
+	o, _ := v.State.Lookup(id)
 	out := &serverapi.Refunds{
 		Shard: int(here), Freshness: v.freshness(v.Strong), Level: v.State.Marks().Level, State: o.State.String(),
 		Legs: []serverapi.RefundLeg{}, Refunds: []serverapi.Refund{},
 	}
 	if !o.HasRecord {
-		return out, nil
+		return out
 	}
 	payment := o.Operation()
 	refundable := payment.Refundable()
@@ -38,7 +43,7 @@ func (v *View) Refunds(m query.ByID) (*serverapi.Refunds, error) {
 		out.Participants = append(out.Participants, int(s))
 	}
 	var refunded, pending [ledger.MaxParts]ledger.Amount
-	for _, r := range v.State.RefundsOf(m.ID) {
+	for _, r := range refundsOf(id) {
 		sums := &refunded
 		if r.Row.State == ledger.Prepared {
 			sums = &pending
@@ -66,7 +71,7 @@ func (v *View) Refunds(m query.ByID) (*serverapi.Refunds, error) {
 		}
 		out.Legs = append(out.Legs, leg)
 	}
-	return out, nil
+	return out
 }
 
 // legNumbers returns which parts of the original payment a refund pays back, numbered from 1.

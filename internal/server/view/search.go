@@ -89,7 +89,9 @@ func (v *View) Search(m query.SearchArgs) (*Scan, error) {
 	return &Scan{
 		Run: func(a *ledger.Archive) { matches = index.Search(a, &q, named, oldestPrepared) },
 		Answer: func(v *View) (any, error) {
-			return v.prefetching(matches.want, func(v *View) (any, error) { return v.searchPage(&q, &matches), nil })
+			return v.prefetching(matches.want, func(v *View) (any, error) {
+				return encoded(v.searchPage(&q, &matches).Encode(m.Encoding)), nil
+			})
 		},
 	}, nil
 }

@@ -116,8 +116,13 @@ func (v *View) freshness(strong bool) serverapi.Freshness {
 }
 
 // TransferByID is the query handler for Transfer.
-func (v *View) TransferByID(m query.ByID) (*serverapi.ShardTransfer, error) {
-	return v.Transfer(m.ID, v.Strong), nil
+func (v *View) TransferByID(m query.ByID) (any, error) {
+	l := serverapi.Lookup{ShardTransfer: *v.Transfer(m.ID, v.Strong)}
+	committed := l.State == ledger.Committed.String()
+	if m.WithRefunds != 0 && committed && v.State.RefundCount(m.ID) == 0 {
+		l.Refunds = v.refundsPage(m.ID, func(ledger.TransferID) []ledger.StoredRefund { return nil })
+	}
+	return encoded(l.Encode(m.Encoding)), nil
 }
 
 // Transfer returns what the shard has recorded under an id.

@@ -10,7 +10,7 @@ import (
 // The kinds of query. Their numbers are wire format.
 var (
 	Statement      = declare[StatementArgs, serverapi.History](1, Quick)
-	Transfer       = declare[ByID, serverapi.ShardTransfer](2, Quick)
+	Transfer       = declare[ByID, serverapi.Lookup](2, Quick)
 	Events         = declare[EventsArgs, serverapi.Events](3, Quick)
 	Accounts       = declare[AccountsArgs, serverapi.Accounts](4, Quick)
 	Holds          = declare[HoldsArgs, serverapi.Holds](5, Quick)
@@ -42,13 +42,18 @@ var (
 )
 
 // RawRows has ledger.RowSize bytes for each row. All other answers are JSON, unless the request
-// asks for serverapi.CompactEvents or serverapi.CompactStatement.
+// has an Encoding.
 type RawRows []byte
 
 // The arguments. Each travels in the field of wire.QueryRequest that has its name, or that its tag
 // names. Unless noted, a Cursor is empty or the Next of an answer, and a Limit of 0 is a full page.
 type (
-	ByID struct{ ID ledger.TransferID }
+	// ByID names a payment. Only Transfer uses the other arguments, and servers up to 0.9.0 ignore them.
+	ByID struct {
+		ID          ledger.TransferID
+		WithRefunds uint32             `in:"Limit"` // 1 asks for serverapi.Lookup.Refunds
+		Encoding    serverapi.Encoding `in:"Names"`
+	}
 
 	AtTime struct {
 		At Time `in:"Text"` // the leader waits briefly for it to be final
@@ -134,6 +139,8 @@ type (
 	SearchArgs struct {
 		Query JSON[serverapi.SearchQuery] `in:"Text"`
 		Limit uint32
+		// Encoding is ignored by servers up to 0.9.0. The answer shows which one it has.
+		Encoding serverapi.Encoding `in:"Names"`
 	}
 	TotalsArgs struct {
 		Query JSON[serverapi.TotalsQuery] `in:"Text"`

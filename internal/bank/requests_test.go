@@ -1,0 +1,72 @@
+package bank
+
+import (
+	"sync/atomic"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"raftbank/client"
+	"raftbank/internal/core/wire"
+	"raftbank/internal/serverapi/query"
+)
+
+// countQueries returns the number of queries of a kind that the servers receive from now on.
+func (m market) countQueries(kind wire.QueryKind) *atomic.Int64 {
+	count := new(atomic.Int64)
+	m.served.Intercept(func(request wire.Message) {
+		if q, ok := request.(*wire.QueryRequest); ok && q.Kind == kind {
+			count.Add(1)
+		}
+	})
+	return count
+}
+
+// imitateOldServers removes from all requests what servers up to 0.9.0 ignore.
+func (m market) imitateOldServers() {
+	m.served.Intercept(func(request wire.Message) {
+		if q, ok := request.(*wire.QueryRequest); ok && q.Kind == query.Transfer.Number {
+			q.Limit = 0
+			q.Names = nil
+		}
+	})
+}
+
+func TestLookupOfAPaymentIncludesItsRefunds(t *testing.T) {
+	for name, c := range map[string]struct {
+		who      Caller
+		parts    []string
+		refunded bool
+		queries  int // for refunds
+	}{
+		"one part":         {who: operator, parts: []string{"ann:eur bob:eur 100"}},
+		"several clusters": {who: operator, parts: []string{"ann:eur bob:eur 100", "ann:eur carl:eur 50", "ann:eur dora:eur 20", "ann:eur @fees 5"}},
+		"an owner's parts": {who: owner("bob"), parts: []string{"ann:eur bob:eur 100", "ann:eur carl:eur 50"}},
+		"a refund":         {who: operator, parts: []string{"ann:eur @fees 100"}, refunded: true, queries: 1},
+	} {
+		t.Run(name, func(t *testing.T) {
+			m := newMarket(t, client.Options{})
+			key := m.pay(operator, "order", c.parts...).Key.String()
+			if c.refunded {
+				id, err := operator.TransferID("back")
+				require.NoError(t, err)
+				_, err = m.Refund(t.Context(), operator, RefundOrder{ID: id, Payment: "order", Amount: Amount{Units: client.Units(30)}})
+				require.NoError(t, err)
+			}
+
+			// Old servers are asked for the refunds separately, which also finishes the payment.
+			m.imitateOldServers()
+			_, err := m.Payment(t.Context(), operator, key)
+			require.NoError(t, err)
+			want, err := m.Payment(t.Context(), c.who, key)
+			require.NoError(t, err)
+			require.NotEmpty(t, want.Refundable)
+
+			queries := m.countQueries(query.Refunds.Number)
+			got, err := m.Payment(t.Context(), c.who, key)
+			require.NoError(t, err)
+			require.Equal(t, want, got)
+			require.EqualValues(t, c.queries, queries.Load())
+		})
+	}
+}
