@@ -9,6 +9,7 @@ import (
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
+	"raftbank/internal/serverapi"
 )
 
 // AccountBalance is an account's balances and settings, as read from one server.
@@ -84,6 +85,37 @@ type Balance struct {
 // Errors: ErrClosed, ErrNoAccount, ErrUnavailable.
 func (c *Client) Balance(ctx context.Context, a Account) (AccountBalance, error) {
 	return withCurrentTable(c, func(c *Client) (AccountBalance, error) { return c.leaderBalance(ctx, a, c.balance) })
+}
+
+// BalanceWithMetadata is Balance, but also returns the account's metadata, or nil if it has none.
+// The metadata is at least as new as the balance.
+//
+// Errors: ErrClosed, ErrNoAccount, ErrUnavailable.
+func (c *Client) BalanceWithMetadata(ctx context.Context, a Account) (AccountBalance, *Metadata, error) {
+	var text string
+	var included bool
+	b, err := withCurrentTable(c, func(c *Client) (AccountBalance, error) {
+		return c.leaderBalance(ctx, a, func(ctx context.Context, q session.Call, a Account) (AccountBalance, error) {
+			q.Build = func(h wire.Header) wire.Message { return wire.NewBalanceWithMetadata(h, shard.Account(a)) }
+			r, err := c.view.Ask(ctx, q, "read")
+			if err != nil {
+				return AccountBalance{Account: a}, err
+			}
+			text, included = r.Reply.Metadata()
+			return balanceIn(r, a)
+		})
+	})
+	switch {
+	case err != nil || b.Version == 0:
+		return b, nil, err
+	case included:
+		return b, serverapi.ParseMetadata(text), nil
+	}
+	infos, err := c.Describe(ctx, a) // the server runs 0.9.0 or earlier
+	if len(infos) == 0 {
+		return b, nil, err
+	}
+	return b, infos[0].Metadata, nil
 }
 
 // balanceReader reads an account from the leader of a call's shard.
@@ -164,7 +196,12 @@ func (c *Client) balance(ctx context.Context, q session.Call, a Account) (Accoun
 	if err != nil {
 		return AccountBalance{Account: a}, err
 	}
-	if len(r.Reply.Balances) != 1 || r.Reply.Balances[0].Account != shard.Account(a) {
+	return balanceIn(r, a)
+}
+
+// balanceIn returns the first account of a reply, which must be a.
+func balanceIn(r *session.Result, a Account) (AccountBalance, error) {
+	if len(r.Reply.Balances) == 0 || r.Reply.Balances[0].Account != shard.Account(a) {
 		return AccountBalance{Account: a}, &Error{
 			Code: CodeInternal, Phase: "read", Message: "server " + r.Server.String() + " returned a different account than the one requested",
 		}

@@ -29,6 +29,9 @@ func (m market) imitateOldServers() {
 			q.Limit = 0
 			q.Names = nil
 		}
+		if read, ok := request.(*wire.BalanceRequest); ok && read.WantsMetadata() {
+			read.Accounts[1]-- // to them it is any account that does not exist
+		}
 	})
 }
 
@@ -67,6 +70,38 @@ func TestLookupOfAPaymentIncludesItsRefunds(t *testing.T) {
 			require.NoError(t, err)
 			require.Equal(t, want, got)
 			require.EqualValues(t, c.queries, queries.Load())
+		})
+	}
+}
+
+func TestBalanceIncludesTheMetadata(t *testing.T) {
+	metadata := &client.Metadata{"email": "eve@example.org"}
+	limit := new(client.Units(500))
+	for name, o := range map[string]client.Opening{
+		"neither":           {},
+		"metadata":          {Metadata: metadata},
+		"a maximum balance": {MaxBalance: limit},
+		"both":              {Metadata: metadata, MaxBalance: limit},
+	} {
+		t.Run(name, func(t *testing.T) {
+			m := newMarket(t, client.Options{})
+			o.Name = "eve:eur"
+			o.Currency = "EUR"
+			account, err := m.client.OpenAccount(t.Context(), o)
+			require.NoError(t, err)
+
+			// Old servers are asked for the metadata separately.
+			m.imitateOldServers()
+			want, err := m.Accounts(operator).Get(t.Context(), account)
+			require.NoError(t, err)
+			require.Equal(t, o.Metadata, want.Metadata)
+			require.Equal(t, o.MaxBalance != nil, want.MaxBalance == "500")
+
+			queries := m.countQueries(query.Accounts.Number)
+			got, err := m.Accounts(operator).Get(t.Context(), account)
+			require.NoError(t, err)
+			require.Equal(t, want, got)
+			require.Zero(t, queries.Load())
 		})
 	}
 }

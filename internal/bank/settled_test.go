@@ -54,12 +54,12 @@ type briefOutage struct {
 	over    bool
 }
 
-func (c *briefOutage) Balance(ctx context.Context, a client.Account) (client.AccountBalance, error) {
+func (c *briefOutage) BalanceWithMetadata(ctx context.Context, a client.Account) (client.AccountBalance, *client.Metadata, error) {
 	if c.over {
-		return c.Client.Balance(ctx, a)
+		return c.Client.BalanceWithMetadata(ctx, a)
 	}
 	c.over = true
-	return client.AccountBalance{}, &client.Error{Code: client.CodeUnavailable, Shard: c.cluster}
+	return client.AccountBalance{}, nil, &client.Error{Code: client.CodeUnavailable, Shard: c.cluster}
 }
 
 func TestBalanceAfterAnOutageComesFromAStrongRead(t *testing.T) {

@@ -1,6 +1,24 @@
 package serverapi
 
-import "raftbank/api"
+import (
+	"encoding/json"
+
+	"raftbank/api"
+)
+
+// ParseMetadata parses the JSON object that clients store as metadata, and returns nil if there is
+// none. The ledger accepts any text, so other text is returned under the key "text". An error would
+// make a whole list of accounts unreadable because of one account.
+func ParseMetadata(text string) *api.Metadata {
+	if text == "" {
+		return nil
+	}
+	var metadata *api.Metadata
+	if json.Unmarshal([]byte(text), &metadata) != nil {
+		return &api.Metadata{"text": string([]rune(text))} // like JSON, it replaces invalid UTF-8
+	}
+	return metadata
+}
 
 // AccountChange is one version of an account's settings. Version 0 is the opening.
 type AccountChange struct {

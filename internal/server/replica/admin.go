@@ -46,6 +46,10 @@ func (r *Replica) answerWith(c call, v any, err error) {
 		r.answers.status(c, wire.StatusBadRequest, err.Error())
 		return
 	}
+	if read, ok := v.(accountView); ok { // from answerWithMetadata
+		r.answerView(c, read)
+		return
+	}
 	r.answers.ok(c).Body = view.Encode(v)
 }
 

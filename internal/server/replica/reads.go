@@ -127,7 +127,7 @@ func (r *Replica) serveReads() {
 // accountView is the result of a balance read: some accounts as of one applied index.
 type accountView struct {
 	balances []wire.Balance
-	caps     []byte // see wire.AppendCap
+	body     []byte // see wire.AppendCap and wire.AppendMetadata
 	applied  uint64
 	first    map[shard.Account]int // position of each account's first mention; strong reads only
 	holds    ledger.LinkedHolds    // strong reads only
@@ -148,9 +148,15 @@ func (r *Replica) balances(c call, m *wire.BalanceRequest) {
 		r.answerView(c, r.viewOf(m.Accounts))
 		return
 	}
-	if r.leading(c) && r.canQueueRead(c) {
-		r.reads.add(c, func() { r.readAccounts(c, m.Accounts) })
+	if !r.leading(c) || !r.canQueueRead(c) {
+		return
 	}
+	if m.WantsMetadata() {
+		answer := func(r *Replica, c call, read accountView) { r.answerWithMetadata(c, m, read) }
+		r.reads.add(c, func() { r.readAccounts(c, m.Accounts[:1], answer) })
+		return
+	}
+	r.reads.add(c, func() { r.readAccounts(c, m.Accounts, (*Replica).answerView) })
 }
 
 // readAccounts serves a strong read whose read index has been applied
@@ -166,7 +172,7 @@ func (r *Replica) balances(c call, m *wire.BalanceRequest) {
 // posted since. One reply from another shard can tell several waiting reads that the transfer is
 // undecided. One of them, with a later read index, may already have returned balances without the
 // transfer. If this read included it, the two reads would disagree on the order of transfers.
-func (r *Replica) readAccounts(c call, accounts []shard.Account) {
+func (r *Replica) readAccounts(c call, accounts []shard.Account, answer func(*Replica, call, accountView)) {
 	view := r.viewOf(accounts)
 	view.first = make(map[shard.Account]int, len(accounts))
 	for i, a := range accounts {
@@ -183,7 +189,7 @@ func (r *Replica) readAccounts(c call, accounts []shard.Account) {
 		for i, a := range accounts { // a request may name an account more than once
 			view.balances[i] = view.balances[view.first[a]]
 		}
-		r.answerView(c, view)
+		answer(r, c, view)
 	})
 }
 
@@ -218,7 +224,7 @@ func (r *Replica) answerView(c call, v accountView) {
 	reply.Applied = v.applied
 	reply.Term = s.Term
 	reply.Role = uint8(s.Role)
-	reply.Body = v.caps
+	reply.Body = v.body
 }
 
 func (r *Replica) viewOf(accounts []shard.Account) accountView {
@@ -231,7 +237,7 @@ func (r *Replica) viewOf(accounts []shard.Account) accountView {
 			Sums: acc.Sums, CreditLine: acc.CreditLine,
 		}
 		if acc.Capped {
-			v.caps = wire.AppendCap(v.caps, i, r.state.CapOf(a))
+			v.body = wire.AppendCap(v.body, i, r.state.CapOf(a))
 		}
 	}
 	return v

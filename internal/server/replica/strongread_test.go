@@ -82,6 +82,19 @@ func TestStrongReadShowsTheStateAtItsReadIndex(t *testing.T) {
 	}
 }
 
+func TestStrongReadWithMetadataSettlesItsAccount(t *testing.T) {
+	b := newBank(t).boot()
+	settings := ledger.Settings{Account: 3, SetsMetadata: true, Metadata: `{"a":"b"}`}
+	b.ask(b.leader(1), &wire.ChangeRequest{Changes: []ledger.Change{settings.Change()}})
+	b.acknowledge(ledger.Operation{transfer{id: 1, from: 1003, to: 3, amount: 5}.record()})
+
+	r := b.ask(b.leader(1), wire.NewBalanceWithMetadata(wire.Header{}, 3))
+	wantRead(t, r, sums{credits: 15})
+	text, included := r.Metadata()
+	require.True(t, included)
+	require.Equal(t, settings.Metadata, text)
+}
+
 // A read must leave out a transfer that it found undecided, even if that transfer is posted before
 // the read ends. A read with a later read index has already been answered without it.
 func TestStrongReadKeepsWhatItFoundUndecided(t *testing.T) {

@@ -160,18 +160,18 @@ func (v *View) countingFilter(m query.AccountList) func(*ledger.Account) bool {
 	}
 }
 
-// metadataOf parses the JSON object that clients store as metadata. The ledger accepts any text, so
-// other text is returned under the key "text". An error would make a whole list of accounts
-// unreadable because of one account.
-func metadataOf(text string) *api.Metadata {
-	if text == "" {
-		return nil
-	}
-	metadata, err := Decode[api.Metadata]([]byte(text))
-	if err != nil {
-		metadata = api.Metadata{"text": text}
-	}
-	return &metadata
+func metadataOf(text string) *api.Metadata { return serverapi.ParseMetadata(text) }
+
+// WithMetadata returns what build makes of the stored metadata of a customer's account, or a Scan
+// that produces it later.
+func (v *View) WithMetadata(a shard.Account, build func(text string) any) any {
+	answer, _ := v.prefetching(func(p *ledger.Prefetch) { p.Metadata(a) }, func(v *View) (any, error) {
+		if !v.hasAccount(a) { // a split has moved it
+			return build(""), nil
+		}
+		return build(v.State.MetadataOf(&ledger.Named{Number: a})), nil
+	})
+	return answer
 }
 
 // AccountChanges returns a page of the versions of an account, newest first.
