@@ -75,6 +75,9 @@ type History struct {
 	start       *startReads // nil in a reader
 
 	extents, run []byte // buffers of loadPacked
+	// extentCache is shared with the snapshots, and only they use it.
+	extentCache *extentCache
+	isSnapshot  bool
 }
 
 // cachedBlock is a verified block.
@@ -121,7 +124,7 @@ func openHistory(d *datadir.Dir, path string, end historyEnd, o Options) (*Histo
 	h := &History{
 		fs: d.FS(), path: path, dir: d, seed: d.Identity().Seed(), rows: end.rows, fileBlocks: max(1, uint64(o.HistoryBytes)/historyBlock),
 		cache: make([]cachedBlock, max(1, o.CacheBytes/historyBlock)), buf: make([]byte, historyBlock),
-		rewriting: new(sync.RWMutex), damage: new(damageSet), start: new(startReads),
+		rewriting: new(sync.RWMutex), damage: new(damageSet), start: new(startReads), extentCache: new(extentCache),
 	}
 	if uint64(len(end.tail)) != end.rows%blockRows*ledger.RowSize {
 		return nil, datadir.Damaged(path, "has a last block of %d bytes, which does not match its %d rows", len(end.tail), end.rows)
@@ -349,7 +352,7 @@ func (h *History) block(n uint64) []byte {
 			c.data = make([]byte, historyBlock)
 		}
 		c.next = 0
-		if err := h.load(n, c.data); err != nil {
+		if err := h.loadBlock(n, c.data); err != nil {
 			panic(&datadir.ReadError{Err: err})
 		}
 		c.next = n + 1
@@ -358,6 +361,14 @@ func (h *History) block(n uint64) []byte {
 		h.start.recent.add(n)
 	}
 	return c.data
+}
+
+// loadBlock is load for a single block.
+func (h *History) loadBlock(n uint64, block []byte) error {
+	if h.isSnapshot && h.loadByCachedExtent(n, block) {
+		return nil
+	}
+	return h.load(n, block)
 }
 
 // load reads and verifies enough blocks to fill data, beginning with block n. They must all be in

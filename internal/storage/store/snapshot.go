@@ -22,6 +22,8 @@ func (h *History) Snapshot() ledger.History {
 	r.rewrites = h.rewrites
 	r.buf = slices.Clone(h.buf)
 	r.cache = make([]cachedBlock, snapshotBlocks)
+	r.extentCache = h.extentCache
+	r.isSnapshot = true
 	return snapshot{r}
 }
 
