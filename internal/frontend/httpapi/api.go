@@ -110,7 +110,7 @@ func New(o Options) *API {
 	config.CreateHooks = nil                     // the default hooks add $schema to every response
 	config.DocsPath, config.SchemasPath = "", "" // huma's page loads from the internet; see documentation.go
 	config.OpenAPIPath = ""
-	config.Formats = map[string]huma.Format{"application/json": format, "json": format, mergePatchKey: mergePatchFormat}
+	setFormats(&config)
 	config.RejectUnknownQueryParameters = true
 	config.AllowAdditionalPropertiesByDefault = true // responses may gain fields; request types opt out with a tag
 	api := huma.NewAPI(config, humago.NewAdapter(a, ""))

@@ -140,7 +140,7 @@ func (b *batch) run(ctx context.Context, pay batchPayer) (*bytes.Buffer, error) 
 		}
 		countInBatch(logged, line.Problem)
 		out.WriteString(before)
-		if err := format.Marshal(out, &line); err != nil {
+		if err := appendJSON(out, &line); err != nil {
 			return nil, err
 		}
 		before = b.form.separator

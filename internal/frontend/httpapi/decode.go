@@ -9,7 +9,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/danielgtaylor/huma/v2"
 	strict "github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
 
@@ -151,24 +150,6 @@ func noNull(text []byte) error {
 }
 
 var kindNames = map[jsontext.Kind]string{'[': "an array", '{': "an object", '0': "a number", '"': "a string", 't': "true", 'f': "false", 'n': "null"}
-
-// format is how bodies are read and written.
-var format = huma.Format{
-	Marshal: func(w io.Writer, v any) error {
-		e := newEncoder(lossyWriter{w})
-		e.SetEscapeHTML(false)
-		return e.Encode(v)
-	},
-	Unmarshal: decodeBody,
-}
-
-// lossyWriter ignores write errors. They mean that the caller has disconnected, and huma would panic.
-type lossyWriter struct{ to io.Writer }
-
-func (w lossyWriter) Write(p []byte) (int, error) {
-	_, _ = w.to.Write(p)
-	return len(p), nil
-}
 
 // checkParts validates the parts of a transfer without contacting the bank.
 func checkParts(parts []bank.Part) error {

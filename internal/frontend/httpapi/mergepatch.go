@@ -15,11 +15,9 @@ import (
 
 const (
 	mergePatchContentType = "application/merge-patch+json"
-	// mergePatchKey selects mergePatchFormat. The library reads every type that ends in +json as JSON.
+	// mergePatchKey selects decodeMergePatch. The library reads every type that ends in +json as JSON.
 	mergePatchKey = "application/x-raftbank-merge-patch"
 )
-
-var mergePatchFormat = huma.Format{Marshal: format.Marshal, Unmarshal: decodeMergePatch}
 
 // selectMergePatch is the middleware of a route that accepts a JSON merge patch (RFC 7396).
 func selectMergePatch(c huma.Context, next func(huma.Context)) {
