@@ -95,26 +95,43 @@ func (c *Client) listByName(ctx context.Context, q AccountQuery, details bool) (
 		return nil, "", nil
 	}
 	request.Prefix = names.prefix
-	if names.bareOwner && q.After < q.Owner {
-		page, err := c.askFiltered(ctx, clusters[0], &q, query.AccountsArgs{Names: []string{q.Owner}, AccountList: query.AccountList{Options: request.Options}})
-		if err != nil {
-			return nil, "", err
-		}
-		if infos = q.keep(page.Accounts); len(infos) == q.Limit {
-			return infos, q.cursorAt(q.Owner), nil
-		}
-	}
+	withBareOwner := names.bareOwner && q.After < q.Owner
 	for range maxListRounds {
 		request.Limit = uint32(q.Limit - len(infos))
 		page, err := c.mergedPage(ctx, clusters, &q, request)
+		if err == nil && withBareOwner && !page.NoBareOwner {
+			err = c.addBareOwner(ctx, &q, request, &page)
+		}
 		if err != nil {
 			return nil, "", err
 		}
+		withBareOwner = false
 		if infos, request.Cursor = append(infos, q.keep(page.Accounts)...), page.Next; page.Next == "" || len(infos) == q.Limit {
 			break
 		}
 	}
 	return infos, q.cursorAt(request.Cursor), nil
+}
+
+// addBareOwner begins the first page of an owner with the account whose name is the owner alone, if
+// there is one and it matches.
+func (c *Client) addBareOwner(ctx context.Context, q *AccountQuery, list query.AccountsArgs, page *serverapi.Accounts) error {
+	request := query.AccountsArgs{Names: []string{q.Owner}, AccountList: query.AccountList{Options: list.Options}}
+	bare, err := c.askFiltered(ctx, c.homeOf(q.Owner), q, request)
+	if err != nil {
+		return err
+	}
+	page.Accounts = append(q.keep(bare.Accounts), page.Accounts...)
+	limitPage(page, int(list.Limit))
+	return nil
+}
+
+// limitPage moves the accounts after the first n to the next page.
+func limitPage(page *serverapi.Accounts, n int) {
+	if len(page.Accounts) > n {
+		page.Accounts = page.Accounts[:n]
+		page.Next = page.Accounts[n-1].Name
+	}
 }
 
 // nameSet has the names that the Owner and the Prefix of a query both select.
@@ -185,14 +202,13 @@ func (c *Client) mergedPage(ctx context.Context, clusters []shard.ID, q *Account
 	}
 	for _, page := range pages {
 		merged.Accounts = append(merged.Accounts, page.Accounts...)
+		merged.NoBareOwner = page.NoBareOwner // an owner has only one cluster
 		if page.Next != "" && (merged.Next == "" || page.Next < merged.Next) {
 			merged.Next = page.Next
 		}
 	}
 	merged.Accounts = slices.DeleteFunc(merged.Accounts, func(a AccountInfo) bool { return merged.Next != "" && a.Name > merged.Next })
 	slices.SortFunc(merged.Accounts, func(a, b AccountInfo) int { return strings.Compare(a.Name, b.Name) })
-	if n := int(request.Limit); len(merged.Accounts) > n {
-		merged.Accounts, merged.Next = merged.Accounts[:n], merged.Accounts[n-1].Name
-	}
+	limitPage(&merged, int(request.Limit))
 	return merged, nil
 }

@@ -105,3 +105,28 @@ func TestBalanceIncludesTheMetadata(t *testing.T) {
 		})
 	}
 }
+
+func TestListOfAnOwnerTakesOneQuery(t *testing.T) {
+	m := newMarket(t, client.Options{})
+	m.open("ann:savings", "bob", "bob:savings")
+	list := func(q client.AccountQuery) (names []string, next string) {
+		infos, next, err := m.Accounts(operator).List(t.Context(), q)
+		require.NoError(t, err)
+		for _, info := range infos {
+			names = append(names, info.Name)
+		}
+		return names, next
+	}
+
+	queries := m.countQueries(query.Accounts.Number)
+	names, _ := list(client.AccountQuery{Owner: "ann"})
+	require.Equal(t, []string{"ann:eur", "ann:savings"}, names)
+	require.EqualValues(t, 1, queries.Load())
+
+	// An account whose name is the owner alone comes first, and counts towards the limit.
+	names, next := list(client.AccountQuery{Owner: "bob", Limit: 2})
+	require.Equal(t, []string{"bob", "bob:eur"}, names)
+	names, next = list(client.AccountQuery{After: next})
+	require.Equal(t, []string{"bob:savings"}, names)
+	require.Empty(t, next)
+}

@@ -90,6 +90,9 @@ type Accounts struct {
 	// NextRank is set together with Next in the list of balances at an audit (query.Closing). It is
 	// the same position expressed as a ledger.ClosingRank, which stays valid after a split.
 	NextRank uint64 `json:"next_rank,omitempty"`
+	// NoBareOwner, in a list with the prefix "owner:", confirms that no account has the name "owner".
+	// Servers up to 0.9.0 never set it.
+	NoBareOwner bool `json:"no_bare_owner,omitempty"`
 }
 
 // Identity has the fields of an Account that never change.

@@ -39,8 +39,8 @@ func awaitOwnerList(q *pendingQuery, a query.AccountsArgs) {
 // awaitedAccounts returns the accounts whose prepared transfers a query waits for, or none if the
 // query is not part of an owner's list.
 //
-// A client lists an owner with two queries: one for the name that is the owner alone, and one for
-// the prefix "owner:". Both ask for metadata, which a lookup of names never does.
+// A client lists an owner with a query for the prefix "owner:", and if necessary one for the name
+// that is the owner alone. Both ask for metadata, which a lookup of names never does.
 func awaitedAccounts(s *ledger.State, a query.AccountsArgs) []shard.Account {
 	o := a.Options
 	switch {

@@ -95,6 +95,10 @@ func (v *View) Accounts(m query.AccountsArgs) (any, error) {
 	}
 	list, next := v.listed(m)
 	out := &serverapi.Accounts{Accounts: []serverapi.Account{}, Next: next}
+	if owner, whole := strings.CutSuffix(m.Prefix, ":"); whole {
+		_, exists := v.State.Find(owner)
+		out.NoBareOwner = !exists
+	}
 	for i := range list {
 		a := accountOf(&list[i])
 		if m.Options.Metadata {
