@@ -258,6 +258,7 @@ func (c *Client) changeAccount(ctx context.Context, a Account, v Settings) error
 
 // askAccounts queries a cluster's leader for accounts, and caches their names and currencies.
 func (c *Client) askAccounts(ctx context.Context, s shard.ID, q query.AccountsArgs) (*serverapi.Accounts, error) {
+	q.Options.Compact = true
 	page, err := conn.Query(ctx, c.view, s, 0, query.Accounts.With(q))
 	if err != nil {
 		return nil, err

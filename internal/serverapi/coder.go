@@ -3,6 +3,8 @@ package serverapi
 import (
 	"encoding/binary"
 	"encoding/json"
+	"maps"
+	"slices"
 
 	"raftbank/api"
 	"raftbank/internal/support/codec"
@@ -107,6 +109,27 @@ func (c *coder) ids(all ...*api.ID) {
 		default:
 			c.out = append(c.out, id[:]...)
 		}
+	}
+}
+
+// metadata codes the pairs as a nullable list, in the order of their keys.
+func (c *coder) metadata(m **api.Metadata) {
+	if !c.has((*m).Map() != nil) {
+		return
+	}
+	if c.in == nil {
+		c.out = appendNumbers(c.out, uint64(len(**m)))
+		for _, key := range slices.Sorted(maps.Keys(**m)) {
+			c.out = appendText(c.out, key)
+			c.out = appendText(c.out, (**m)[key])
+		}
+		return
+	}
+	*m = &api.Metadata{}
+	for range readCount(c.in) {
+		var key, value string
+		c.texts(&key, &value)
+		(**m)[key] = value
 	}
 }
 

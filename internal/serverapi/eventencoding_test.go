@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"reflect"
 	"testing"
+
+	"raftbank/api"
 )
 
 // setAll gives every field a value of its own, except pointers.
@@ -22,6 +24,8 @@ func setAll(v reflect.Value, next *int) {
 		for i := range v.NumField() {
 			setAll(v.Field(i), next)
 		}
+	case v.Type() == reflect.TypeFor[api.Metadata]():
+		v.Set(reflect.ValueOf(api.Metadata{"a": "b", "c": "d"}))
 	case v.Kind() == reflect.Pointer:
 		v.Set(reflect.New(v.Type().Elem()))
 		setAll(v.Elem(), next)

@@ -15,7 +15,15 @@ func (l *Lookup) UnmarshalBinary(body []byte) error { return decodeAnswer(body, 
 func (p *SearchPage) Encode(e Encoding) []byte { return encodeAnswer(e, p, searchPageLayout) }
 
 // UnmarshalBinary reads a page in either encoding.
-func (p *SearchPage) UnmarshalBinary(body []byte) error { return decodeAnswer(body, p, searchPageLayout) }
+func (p *SearchPage) UnmarshalBinary(body []byte) error {
+	return decodeAnswer(body, p, searchPageLayout)
+}
+
+// Encode returns the body of the reply.
+func (a *Accounts) Encode(e Encoding) []byte { return encodeAnswer(e, a, accountsLayout) }
+
+// UnmarshalBinary reads a page in either encoding.
+func (a *Accounts) UnmarshalBinary(body []byte) error { return decodeAnswer(body, a, accountsLayout) }
 
 func lookupLayout(c *coder, l *Lookup) {
 	freshnessLayout(c, &l.Freshness)
@@ -122,4 +130,19 @@ func refusalLayout(c *coder, r *Refusal) {
 	number(c, &r.Account)
 	c.texts((*string)(&r.Reason), &r.Available)
 	list(c, &r.Before, number)
+}
+
+func accountsLayout(c *coder, a *Accounts) {
+	number(c, &a.NextRank)
+	c.texts(&a.Next)
+	c.flags(&a.NoBareOwner)
+	nullableList(c, &a.Accounts, accountLayout)
+}
+
+func accountLayout(c *coder, a *Account) {
+	number(c, &a.Version)
+	c.texts(&a.Account, &a.Name, &a.Currency, (*string)(&a.State), &a.Balance, &a.Available, &a.Held,
+		&a.PendingIn, &a.PendingOut, &a.CreditLine, &a.MaxBalance)
+	c.flags(&a.Provisional)
+	c.metadata(&a.Metadata)
 }

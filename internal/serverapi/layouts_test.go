@@ -10,6 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"raftbank/api"
 	"raftbank/internal/support/codec"
 )
 
@@ -31,7 +32,7 @@ func filled(a compactAnswer) compactAnswer {
 
 // forEachAnswer runs a test with a full answer of each type.
 func forEachAnswer(t *testing.T, test func(*testing.T, compactAnswer)) {
-	for _, a := range []compactAnswer{new(Lookup), new(SearchPage)} {
+	for _, a := range []compactAnswer{new(Lookup), new(SearchPage), new(Accounts)} {
 		t.Run(reflect.TypeOf(a).Elem().Name(), func(t *testing.T) { test(t, filled(a)) })
 	}
 }
@@ -84,6 +85,8 @@ func TestAnswerEncodingsAgree(t *testing.T) {
 		"empty legs":      &Lookup{Refunds: &Refunds{Legs: []RefundLeg{}, Refunds: []Refund{}}},
 		"nil hits":        &SearchPage{},
 		"empty hits":      &SearchPage{Hits: []SearchHit{}},
+		"nil accounts":    &Accounts{},
+		"metadata":        &Accounts{Accounts: []Account{{}, {Metadata: new(api.Metadata)}, {Metadata: &api.Metadata{}}, {Metadata: &api.Metadata{"\xfe": "\xff"}}}},
 		"zero hit":        &SearchPage{Hits: []SearchHit{{}, {Refusal: &Refusal{}}}},
 	} {
 		t.Run(name, func(t *testing.T) { requireDecodesAsJSON(t, a) })
@@ -102,6 +105,7 @@ func TestAnswersAreJSONByDefault(t *testing.T) {
 func TestCompactAnswersKeepTheirLayout(t *testing.T) {
 	want := map[string]string{
 		"Lookup":     "5f0581e7b7030173",
+		"Accounts":   "4e67038357f7bb8f",
 		"SearchPage": "b20fe9a7f172ff51",
 	}
 	forEachAnswer(t, func(t *testing.T, a compactAnswer) {
@@ -143,3 +147,5 @@ func fuzzAnswer(f *testing.F, a compactAnswer) {
 func FuzzLookup(f *testing.F) { fuzzAnswer(f, new(Lookup)) }
 
 func FuzzSearchPage(f *testing.F) { fuzzAnswer(f, new(SearchPage)) }
+
+func FuzzAccounts(f *testing.F) { fuzzAnswer(f, new(Accounts)) }

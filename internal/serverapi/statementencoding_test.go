@@ -38,7 +38,7 @@ func requireSameAsJSON(t *testing.T, p *Period) {
 	}
 }
 
-// requireAllSet fails for a field of a type that setAll skips, such as a map.
+// requireAllSet fails for a field of a type that setAll skips, such as a float.
 func requireAllSet(t *testing.T, v reflect.Value, path string) {
 	t.Helper()
 	require.False(t, v.IsZero(), "setAll does not set %s", path)

@@ -17,6 +17,9 @@ type AccountOptions struct {
 	State    ledger.AccountState
 	// Overdrawn lists only the accounts with a negative balance. Servers of level 3 ignore it.
 	Overdrawn bool
+	// Compact asks for the encoding serverapi.Compact. It has no effect with Identity, or on
+	// servers up to 0.9.0.
+	Compact bool
 }
 
 // Bits of encoded AccountOptions. The lowest byte is the state.
@@ -25,6 +28,7 @@ const (
 	optionMetadata  = 1 << 9
 	optionIdentity  = 1 << 10
 	optionOverdrawn = 1 << 11
+	optionCompact   = 1 << 12
 )
 
 // Encode returns the value for QueryRequest.Account.
@@ -42,6 +46,9 @@ func (o AccountOptions) Encode() shard.Account {
 	if o.Overdrawn {
 		bits |= optionOverdrawn
 	}
+	if o.Compact {
+		bits |= optionCompact
+	}
 	return bits
 }
 
@@ -50,6 +57,6 @@ func (m *QueryRequest) AccountOptions() AccountOptions {
 	return AccountOptions{
 		Metadata: m.Account&optionMetadata != 0, Identity: m.Account&optionIdentity != 0,
 		ByState: m.Account&optionByState != 0, State: ledger.AccountState(m.Account),
-		Overdrawn: m.Account&optionOverdrawn != 0,
+		Overdrawn: m.Account&optionOverdrawn != 0, Compact: m.Account&optionCompact != 0,
 	}
 }

@@ -106,6 +106,9 @@ func (v *View) Accounts(m query.AccountsArgs) (any, error) {
 		}
 		out.Accounts = append(out.Accounts, a)
 	}
+	if m.Options.Compact {
+		return encoded(out.Encode(serverapi.Compact)), nil
+	}
 	return out, nil
 }
 

@@ -42,7 +42,7 @@ var (
 )
 
 // RawRows has ledger.RowSize bytes for each row. All other answers are JSON, unless the request
-// has an Encoding.
+// asks for another encoding.
 type RawRows []byte
 
 // The arguments. Each travels in the field of wire.QueryRequest that has its name, or that its tag

@@ -31,6 +31,12 @@ func TestStatementsAskForTheirEncodingInNames(t *testing.T) {
 	pin(t, Period, PeriodArgs{args, Between(1, 2)}, wire.QueryRequest{Kind: 53, Names: names, Text: "1 2"})
 }
 
+// Servers up to 0.9.0 ignore this bit.
+func TestAccountsAskForTheirEncodingInTheOptions(t *testing.T) {
+	list := AccountList{Options: wire.AccountOptions{Compact: true}}
+	pin(t, Accounts, AccountsArgs{AccountList: list}, wire.QueryRequest{Kind: 4, Account: 4096})
+}
+
 // Released clients and servers rely on these numbers and fields.
 func TestEveryKindKeepsItsRequest(t *testing.T) {
 	type m = wire.QueryRequest
