@@ -1,6 +1,9 @@
 package replica
 
 const (
+	// headroom is how much idle time is kept for each unit of time that writes take. A payment needs
+	// more processor time outside the leader's loop than in it, often on the same machine.
+	headroom = 2
 	// maxSpareUs bounds spareTime.us in both directions. A change of the load therefore takes effect
 	// within about two ticks, and one slow turn is forgotten as quickly.
 	maxSpareUs = 100_000
@@ -12,8 +15,9 @@ const (
 // spareTime measures whether writes leave the event loop time. While they do, a leader lends that
 // time to lists and pages of events, which are then limited only by turnWork and by their workers.
 type spareTime struct {
-	// us is the recent time that writes have left, minus the time that they have taken. It is
-	// positive if they take less than half.
+	// us is the recent time that the loop has waited, minus headroom times the time that it has worked
+	// on writes. Lending goes on while it is positive. Reads can thus fill the loop of an idle leader,
+	// and borrow less as writes grow, until those take a third of the time.
 	us int64
 	// wrote is set if an entry was written or applied since the last report. All work then counts as
 	// that of writes, except queryWork, which is that of the queries served since.
@@ -26,8 +30,7 @@ func (s *spareTime) add(workedUs, waitedUs int64) {
 	if s.wrote {
 		writesUs = max(workedUs-int64(s.queryWork), 0)
 	}
-	leftUs := waitedUs + workedUs - writesUs
-	s.us = min(max(s.us+leftUs-writesUs, -maxSpareUs), maxSpareUs)
+	s.us = min(max(s.us+waitedUs-headroom*writesUs, -maxSpareUs), maxSpareUs)
 	s.wrote = false
 	s.queryWork = 0
 }
