@@ -55,6 +55,7 @@ func (s *coldSite) queries() []coldQuery {
 		{name: "statement with holds", request: strong(query.Statement, query.StatementArgs{Account: 5}), each: "hold_ended"},
 		{name: "period", request: strong(query.Period, query.PeriodArgs{StatementArgs: query.StatementArgs{Account: 1}, Period: query.Between(0, 2)}), each: "private"},
 		{name: "payment", request: strong(query.Transfer, query.ByID{ID: paid})},
+		{name: "payment with its refunds", request: strong(query.Transfer, query.ByID{ID: paid, WithRefunds: 1}), loopReads: 1},
 		{name: "capture", request: strong(query.Transfer, query.ByID{ID: coldID(coldCapture, 7)})},
 		{name: "refunds", request: strong(query.Refunds, query.ByID{ID: refundedPayment().ID()}), each: "refund_of", loopReads: 1},
 		{name: "payer's holds", request: strong(query.Holds, query.HoldsArgs{AccountPage: query.AccountPage{Account: 5}}), each: "private"},
@@ -148,6 +149,24 @@ func TestSearchOfAccountsPausesBetweenAccounts(t *testing.T) {
 	s := newColdSite(t)
 	s.request(strong(query.AccountSearch, query.AccountSearchArgs{Query: `{"text":"missing"}`}))
 	require.GreaterOrEqual(t, s.lead.reads.pauses, coldItems)
+}
+
+func TestBalanceReadsItsMetadataOutsideTheLoop(t *testing.T) {
+	s := newColdSite(t)
+	text, included := s.request(wire.NewBalanceWithMetadata(wire.Header{}, s.named[3])).Metadata()
+	require.True(t, included)
+	require.Contains(t, text, "private")
+	require.Zero(t, s.lead.reads.inLoop)
+	require.NotZero(t, s.lead.reads.inJobs)
+
+	// Metadata that is erased while its job runs is not returned.
+	s.holdJobs = true
+	s.request(wire.NewBalanceWithMetadata(wire.Header{}, s.named[4]))
+	s.runHeld()
+	s.change(ledger.Settings{Account: s.named[4], Version: 1, SetsMetadata: true}.Change())
+	s.finishHeld()
+	require.Len(t, s.reply.Balances, 1)
+	require.NotContains(t, string(s.reply.Body), "private")
 }
 
 func TestAnswersInMemoryNeedNoJob(t *testing.T) {

@@ -20,6 +20,7 @@ type pooledReads struct {
 func newPooledReads() *pooledReads {
 	r := &Replica{state: ledger.New(1)}
 	r.jobs.init()
+	r.queries.init(r.state)
 	return &pooledReads{r: r}
 }
 

@@ -98,7 +98,6 @@ func (q *queries) close(conn uint64) {
 // tickQueries counts the queries that the last tick has delayed, and renews the allowances.
 func (r *Replica) tickQueries() {
 	q := &r.queries
-	lend := r.mayLend()
 	for i, g := range q.load.grants() {
 		c := q.classes[i]
 		c.stalled = false
@@ -106,7 +105,7 @@ func (r *Replica) tickQueries() {
 			continue
 		}
 		for _, b := range c.order {
-			for ; b.delayed < len(b.queries) && !c.mayServe(b.queries[0], lend); b.delayed++ {
+			for ; b.delayed < len(b.queries) && !c.mayServe(b.queries[0], r.lendsTo); b.delayed++ {
 				r.throttled(b.conn, queryClass(i).quota())
 			}
 		}
@@ -187,12 +186,11 @@ type turnBudget [queryClasses]int
 func (r *Replica) answerQueries(used *turnBudget) {
 	for class, c := range r.queries.classes {
 		for len(c.order) > 0 && !c.stalled && used[class] < turnWork {
-			lend := r.mayLend()
-			q := c.next(lend, r.options.Unsent)
+			q := c.next(r.lendsTo, r.options.Unsent)
 			if q == nil {
 				break
 			}
-			work := r.serveQueued(q, lend && q.borrows())
+			work := r.serveQueued(q)
 			used[class] += work
 			r.queries.spare.queryWork += work
 		}
@@ -201,19 +199,19 @@ func (r *Replica) answerQueries(used *turnBudget) {
 
 // serveQueued serves a query whose turn has come, and returns the work that this has taken in the
 // event loop.
-func (r *Replica) serveQueued(q *queuedQuery, borrows bool) int {
+func (r *Replica) serveQueued(q *queuedQuery) int {
 	b, m := q.backlog, q.message
 	if !isLookup(m) {
 		r.queue.releaseFinishes()
 	}
-	bill := &bill{cost: r.costOf(m), borrowed: borrows}
+	bill := &bill{cost: r.costOf(m), borrowed: r.borrows(q)}
 	if b.rotation.allowance != nil {
 		b.rotation.yield(b.holder) // cheap queries skip this, because a round of them takes only a few turns
-		if !borrows {
+		if !bill.borrowed {
 			bill.chargeTo(b)
 		}
 	}
-	if borrows {
+	if bill.borrowed {
 		invariant.Sometimes("replica: a query borrowed spare time")
 	}
 	bill.loopWork = bill.work

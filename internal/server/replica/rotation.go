@@ -50,17 +50,6 @@ func (q *queuedQuery) isList() bool {
 	return q.class == expensiveQuery && wire.TypeOf(q.message) == wire.TypeQuery
 }
 
-// mayBorrow reports whether q may use spare time (spare.go).
-func (q *queuedQuery) mayBorrow() bool { return q.isList() || q.class == eventQuery }
-
-// borrows reports whether q uses spare time if there is some. A list always does, which leaves the
-// allowance to the requests that cannot borrow. A page of events first uses its allowance, because
-// its job then need not pause.
-func (q *queuedQuery) borrows() bool {
-	b := q.backlog
-	return q.isList() || q.mayBorrow() && !b.rotation.allowance.permits(b.holder)
-}
-
 func (q *queuedQuery) call() call {
 	return call{conn: q.backlog.conn, request: wire.HeaderOf(q.message).Request}
 }
@@ -146,18 +135,18 @@ func (b *backlog) pop() *queuedQuery {
 	return q
 }
 
-// mayServe reports whether there is time for a query. lend says that there is spare time.
-func (c *rotation) mayServe(q *queuedQuery, lend bool) bool {
-	return c.allowance == nil || lend && q.mayBorrow() || c.allowance.permits(q.backlog.holder)
+// mayServe reports whether there is time for a query. lends is Replica.lendsTo.
+func (c *rotation) mayServe(q *queuedQuery, lends func(*queuedQuery) bool) bool {
+	return c.allowance == nil || c.allowance.permits(q.backlog.holder) || lends(q)
 }
 
 // next removes and returns a query of the first connection that may be served and is reading its
 // replies. It returns nil if there is none. unsent may be nil.
-func (c *rotation) next(lend bool, unsent func(conn uint64) int) *queuedQuery {
+func (c *rotation) next(lends func(*queuedQuery) bool, unsent func(conn uint64) int) *queuedQuery {
 	for range c.order {
 		b := c.order[0]
 		c.order = c.order[1:]
-		if !c.mayServe(b.queries[0], lend) || unsent != nil && unsent(b.conn) > maxUnsentBytes {
+		if !c.mayServe(b.queries[0], lends) || unsent != nil && unsent(b.conn) > maxUnsentBytes {
 			c.order = append(c.order, b)
 			continue
 		}

@@ -104,12 +104,32 @@ func TestEventsPauseOnlyBeyondTheirAllowance(t *testing.T) {
 	b, r := busyBank(t)
 	b.holdPages = true
 	r.AddLoopTime(0, tickNs)
-	const pages = 60
+	const pages = 30
 	b.answeredWithoutATick(b.leader(1), pages, eventPage("0"))
 	queued := r.jobs.pools[eventPool].queued
 	require.Len(t, queued, pages)
 	require.False(t, queued[0].pauses)
 	require.True(t, queued[pages-1].pauses)
+}
+
+func TestTokenWithManyJobsStopsBorrowing(t *testing.T) {
+	b, r := busyBank(t)
+	r.AddLoopTime(0, tickNs)
+	a := newAsker(b, b.leader(1))
+	a.ask(1, 500, fullStatement())
+	for r.queries.ready() { // no worker runs meanwhile
+		r.Turn(0)
+		r.Persisted()
+	}
+	require.Less(t, len(r.jobs.pools[longPagePool].queued), 70)
+	require.True(t, r.mayLend(), "other tokens cannot borrow")
+
+	// The token borrows again as its jobs end.
+	runPages(r)
+	for r.HasWork() {
+		a.turn()
+	}
+	require.Equal(t, 500, a.ok[1])
 }
 
 func TestFollowersAndAdminRequestsDoNotBorrow(t *testing.T) {

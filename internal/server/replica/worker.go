@@ -66,7 +66,10 @@ func (r *Replica) startWorker(id poolID) *Worker {
 }
 
 // WorkerDone completes the jobs of a worker that has run. Their replies are sent in the next turn.
-func (r *Replica) WorkerDone(w *Worker) { w.pool.finish(w) }
+func (r *Replica) WorkerDone(w *Worker) {
+	w.pool.finish(w)
+	r.queries.resumeBorrowers()
+}
 
 // RunningWorkers returns how many workers have started and are not done. They read the history's
 // files.

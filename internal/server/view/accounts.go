@@ -102,7 +102,7 @@ func (v *View) Accounts(m query.AccountsArgs) (any, error) {
 	for i := range list {
 		a := accountOf(&list[i])
 		if m.Options.Metadata {
-			a.Metadata = metadataOf(v.State.MetadataOf(&list[i]))
+			a.Metadata = serverapi.ParseMetadata(v.State.MetadataOf(&list[i]))
 		}
 		out.Accounts = append(out.Accounts, a)
 	}
@@ -166,8 +166,6 @@ func (v *View) countingFilter(m query.AccountList) func(*ledger.Account) bool {
 		return keep(a)
 	}
 }
-
-func metadataOf(text string) *api.Metadata { return serverapi.ParseMetadata(text) }
 
 // WithMetadata returns what build makes of the stored metadata of a customer's account, or a Scan
 // that produces it later.

@@ -64,7 +64,7 @@ func (s *accountSearch) read(a *ledger.Archive) {
 }
 
 func (s *accountSearch) matchesText(text string) bool {
-	metadata := metadataOf(text)
+	metadata := serverapi.ParseMetadata(text)
 	return metadata != nil && s.matches(*metadata)
 }
 
@@ -100,7 +100,7 @@ func (s *accountSearch) answer(v *View) (any, error) {
 					return out, nil
 				}
 				a := accountOf(&n)
-				a.Metadata = metadataOf(text)
+				a.Metadata = serverapi.ParseMetadata(text)
 				out.Accounts = append(out.Accounts, a)
 			}
 		}

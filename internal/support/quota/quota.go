@@ -32,6 +32,9 @@ func (q *Quota) Size() int { return q.size }
 // Free returns the unused amount. It is negative if Charge has overdrawn the quota.
 func (q *Quota) Free() int { return q.size - q.used }
 
+// Held returns the amount that is charged to h.
+func (q *Quota) Held(h Holder) int { return q.held[h] }
+
 // Take charges cost to h if the package's rule allows it, and reports whether it did.
 func (q *Quota) Take(h Holder, cost int) bool {
 	if q.held[h]+cost > q.Free() {
