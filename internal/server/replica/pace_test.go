@@ -8,6 +8,8 @@ import (
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
+	"raftbank/internal/serverapi"
+	"raftbank/internal/serverapi/query"
 )
 
 // decided prepares a payment of 4 to account 3, and returns its FINISH.
@@ -130,4 +132,15 @@ func TestProposalRefusedDuringAHandoverFreesItsMemory(t *testing.T) {
 	r := b.ask(leader.options.Server, &wire.ChangeRequest{Changes: openings(leader, 1)})
 	require.Equal(t, wire.StatusNotLeader, r.Status)
 	require.Zero(t, leader.queue.growth)
+}
+
+// A client sends the FINISH of its last payment behind its next query.
+func TestStrongQueryReleasesAFinishThatArrivesInTheSameTurn(t *testing.T) {
+	b := newBank(t).boot()
+	finish := b.decided()
+	n := b.call(b.leader(1), &wire.QueryRequest{Kind: query.Accounts.Number, Strong: true, Accounts: []shard.Account{3}})
+	b.call(b.leader(1), finish)
+	b.settle()
+	page := decodeBody[serverapi.Accounts](t, b.onlyReply(n))
+	require.Equal(t, "14", page.Accounts[0].Balance)
 }

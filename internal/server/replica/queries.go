@@ -33,6 +33,8 @@ type queries struct {
 	load      load
 	spare     spareTime
 	throttles throttles
+	// strongArrived is set if a strong query has arrived since the last turn.
+	strongArrived bool
 }
 
 func (q *queries) init(state *ledger.State) {
@@ -166,7 +168,7 @@ func (r *Replica) awaitReadIndex(q *queuedQuery) {
 		}
 		return
 	}
-	r.queue.releaseFinishes()
+	r.queries.strongArrived = true
 	r.reads.addRead(read{call: c, serve: q.add, dropped: q.release})
 }
 
@@ -184,6 +186,12 @@ type turnBudget [queryClasses]int
 
 // answerQueries answers queries until each class has used its part of the turn.
 func (r *Replica) answerQueries(used *turnBudget) {
+	// A client sends a FINISH behind its next query. If that is proposed before the query's read index
+	// is requested, even a list that settles nothing usually shows the client's last payment.
+	if r.queries.strongArrived {
+		r.queries.strongArrived = false
+		r.queue.releaseFinishes()
+	}
 	for class, c := range r.queries.classes {
 		for len(c.order) > 0 && !c.stalled && used[class] < turnWork {
 			q := c.next(r.lendsTo, r.options.Unsent)
