@@ -5,7 +5,6 @@ import (
 	"context"
 	"log/slog"
 	"runtime"
-	"sync"
 	"sync/atomic"
 	"time"
 
@@ -57,7 +56,7 @@ type Index struct {
 	offered  atomic.Uint64 // length of the history at the last Update
 	diskFull atomic.Bool
 
-	mu sync.Mutex // guards the following
+	mu lock // guards the following
 	// db is nil while the database is being opened or replaced. The segments are then nil too.
 	db       *database
 	verified bool          // the history has the last row that db was built from
@@ -73,6 +72,7 @@ func Open(o Options) *Index {
 	o.MemoryBytes = cmp.Or(o.MemoryBytes, DefaultMemoryBytes)
 	ctx, stop := context.WithCancel(context.Background())
 	x := &Index{options: o, stop: stop, stopped: make(chan struct{}), wake: make(chan struct{}, 1), changed: make(chan struct{})}
+	x.mu = newLock()
 	x.opened = x.changed
 	go x.run(ctx)
 	return x
