@@ -13,8 +13,9 @@ const (
 	extentPages = 4096
 )
 
-// extentCache lets the snapshots of a history read a block of a packed file with one system call.
-// It is direct-mapped, and any goroutine may use it.
+// extentCache lets a history and its snapshots read a block of a packed file with one system call.
+// It is direct-mapped, and any goroutine may use it. If only jobs used it, the event loop would go to
+// the disk for the extent of a block that a job has just read for it.
 //
 // Its extents are only hints, so erasures and repairs need not update it: an outdated extent fails
 // the block's checksum, and the block is then read without the cache.

@@ -58,3 +58,17 @@ func TestCachedExtentDoesNotHideDamage(t *testing.T) {
 	err := tryReading(func() { snapshotRow(r.h, 0) })
 	require.True(t, isHistoryDamage(err), "%v", err)
 }
+
+// A job reads a refund's payment first, so that apply finds it in the page cache. That has no
+// extent which the job took from the cache.
+func TestApplyReadsNoExtentThatASnapshotHasCached(t *testing.T) {
+	r := newPackRun(t, vfs.NewMem())
+	r.packAll()
+	snapshotRow(r.h, packFileRows)
+	clear(r.h.cache)
+	file := &countedFile{File: r.h.files[1].packed}
+	r.h.files[1].packed = file
+
+	r.h.Raw(nil, packFileRows, 1)
+	require.Equal(t, 1, file.reads)
+}

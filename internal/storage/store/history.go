@@ -75,9 +75,8 @@ type History struct {
 	start       *startReads // nil in a reader
 
 	extents, run []byte // buffers of loadPacked
-	// extentCache is shared with the snapshots, and only they use it.
+	// extentCache is shared with the snapshots. It is nil in other readers, which check the disk.
 	extentCache *extentCache
-	isSnapshot  bool
 }
 
 // cachedBlock is a verified block.
@@ -365,7 +364,7 @@ func (h *History) block(n uint64) []byte {
 
 // loadBlock is load for a single block.
 func (h *History) loadBlock(n uint64, block []byte) error {
-	if h.isSnapshot && h.loadByCachedExtent(n, block) {
+	if h.extentCache != nil && h.loadByCachedExtent(n, block) {
 		return nil
 	}
 	return h.load(n, block)

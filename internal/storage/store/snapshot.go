@@ -23,7 +23,6 @@ func (h *History) Snapshot() ledger.History {
 	r.buf = slices.Clone(h.buf)
 	r.cache = make([]cachedBlock, snapshotBlocks)
 	r.extentCache = h.extentCache
-	r.isSnapshot = true
 	return snapshot{r}
 }
 
