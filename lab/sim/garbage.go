@@ -60,11 +60,14 @@ func (l *workload) floodWithQueries() {
 	}
 	h := l.w.header(l.rng.Uint64(), s.shard)
 	l.w.hashEvent('c', uint64(s.id), h.Request, nil)
-	kind := pick(l.rng, []wire.QueryKind{query.Statement.Number, query.Holds.Number}) // only the second is refused
+	kind, limit := query.Statement.Number, uint32(50)
+	if pick(l.rng, []bool{false, true}) { // lists wait, but too many requests for rows are refused
+		kind, limit = query.Rows.Number, 1000
+	}
 	for range 100 {
 		h.Request++
 		s.receive(input{Conn: liarConn, Message: &wire.QueryRequest{
-			Header: h, Kind: kind, Strong: l.rng.chance(0.5), Account: pick(l.rng, l.accounts), Limit: 50,
+			Header: h, Kind: kind, Strong: l.rng.chance(0.5), Account: pick(l.rng, l.accounts), Limit: limit,
 		}})
 	}
 }
