@@ -56,6 +56,11 @@ func (e *Engine) blameTransfer(t *transfer) (shard.ID, route.Cause, string) {
 	if t.check.phase == checkLooking {
 		return participants[0], route.CauseOther, "the other clusters have not yet said whether the id is in use"
 	}
+	for _, id := range participants {
+		if t.coord.Cross() && !t.coord.MayBeApplied() && t.needsNewerSign(e.cluster(id).health.aliveTick) {
+			return e.blameCluster(id)
+		}
+	}
 	if c := e.cluster(participants[0]); c.lane.Full() && !t.coord.MayBeApplied() {
 		waiting := c.lane.InFlight() + c.lane.Queued()
 		return c.id, route.CauseOverloaded, fmt.Sprintf("%s is slow, and %d transfers of this client are waiting for it", c.id, waiting)

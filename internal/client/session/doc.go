@@ -42,6 +42,7 @@
 // # Where to find things
 //
 //   - Refusing an id that has paid on other clusters: isOtherPayment in idcheck.go.
+//   - Reserving nothing for a cluster that cannot vote: delays in gate.go.
 //   - Limiting the lists in flight: take in lists.go.
 //   - Deciding that a cluster is down: watchHealth in health.go.
 //   - Deciding that a client can use no cluster: Readiness in readiness.go.

@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"raftbank/internal/client/route"
-	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
 	"raftbank/internal/serverapi/query"
 )
@@ -95,39 +94,6 @@ func (e *Engine) takeReady(c *cluster, stalled bool) (groups [itemKinds][]*item)
 		groups[itemCall] = c.lists.take(groups[itemCall])
 	}
 	return groups
-}
-
-// prepareGate decides which PREPAREs must wait during one flush of a cluster. It caches its last
-// decision, whose inputs do not change during the flush.
-type prepareGate struct {
-	e            *Engine
-	participants []shard.ID
-	closed       bool
-}
-
-// delays reports whether a PREPARE should wait because a participant may be unable to vote, and
-// probes the participants that have no known leader. Only a transfer of which no copy has been sent
-// waits. It reserves no money while it waits, and can still be reported as definitely not applied.
-func (g *prepareGate) delays(it *item) bool {
-	if it.kind != itemPrepare || it.transfer.coord.MayBeApplied() {
-		return false
-	}
-	if participants := it.transfer.coord.Participants(); !slices.Equal(participants, g.participants) {
-		g.participants, g.closed = participants, false
-		for _, id := range participants {
-			c := g.e.cluster(id)
-			if c.route.Doubtful() {
-				g.e.probe(c)
-			}
-			g.closed = g.closed || !g.e.canServe(c)
-		}
-	}
-	return g.closed || g.e.awaitsLevel(it.transfer)
-}
-
-// canServe reports whether a cluster is connected and believed to have a leader.
-func (e *Engine) canServe(c *cluster) bool {
-	return !c.route.Doubtful() && c.route.Target(e.now) != nil
 }
 
 // sendTransfers sends as many single-shard transfers as the lane allows, and reports whether there
