@@ -14,7 +14,7 @@ import (
 const KindRefused = "refused"
 
 // Recorder counts the transfers of a session: outcomes per kind, latencies, and the time in which
-// at least one transfer was in flight. It is safe for concurrent use.
+// at least one answered transfer was in flight. It is safe for concurrent use.
 type Recorder struct {
 	// Now is the clock. Set before the first use.
 	Now func() time.Time
@@ -68,7 +68,9 @@ func (r *Recorder) PassOn(res client.Result) {
 func (r *Recorder) count(res client.Result) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if res.Kind != "" { // an unsent transfer adds no busy time
+	// Throughput counts only the transfers that servers have answered, so only those add busy time.
+	answered := res.Outcome == client.Committed || res.Outcome == client.Aborted
+	if res.Kind != "" && answered {
 		end := r.Now()
 		begin := end.Add(-res.Latency)
 		if begin.Before(r.until) {

@@ -54,3 +54,23 @@ func TestRecorderCountsByKindAndOutcome(t *testing.T) {
 	require.Zero(t, p.Total.Committed)
 	require.Zero(t, p.BusyMs)
 }
+
+func TestUnansweredTransfersDoNotLowerTheThroughput(t *testing.T) {
+	now := time.UnixMilli(1000)
+	r := &Recorder{Now: func() time.Time { return now }}
+	r.Reset()
+	observe := func(outcome client.Outcome, latency time.Duration) {
+		now = now.Add(latency)
+		r.Observe(client.Result{Kind: client.Cross, Outcome: outcome, Latency: latency})
+	}
+
+	// Two transfers wait for servers that do not run yet. Two later ones take 10 ms each.
+	observe(client.Unavailable, 3*time.Second)
+	observe(client.Unknown, 4*time.Second)
+	observe(client.Committed, 10*time.Millisecond)
+	observe(client.Aborted, 10*time.Millisecond)
+
+	p := r.Performance()
+	require.Equal(t, int64(20), p.BusyMs)
+	require.InDelta(t, 100, p.Total.TPS, 0.001)
+}
