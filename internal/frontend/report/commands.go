@@ -101,7 +101,8 @@ type FileTransfer struct {
 	Error       *client.Error     `json:"error,omitempty"`
 
 	Reading
-	QueryLines int `json:"query_lines,omitempty"` // skipped balance queries of a course file
+	QueryLines int      `json:"query_lines,omitempty"`      // skipped balance queries of a course file
+	Unfinished []string `json:"unfinished_lines,omitempty"` // the first 1,000 that are unavailable or unknown
 	// With --dry-run.
 	DryRun  bool              `json:"dry_run,omitempty"`
 	Preview []PlannedTransfer `json:"preview,omitempty"` // the first ten lines of a dry run

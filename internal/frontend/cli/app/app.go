@@ -44,6 +44,10 @@ type App struct {
 	Files    string          // directory of the demo's payment files; "" outside the demo
 	InShell  bool            // hints use shell syntax: "Resolve ID", not "raftbank resolve ID"
 
+	// CourseBatches has the batches whose server failures the demo has carried out. It is nil outside
+	// the demo.
+	CourseBatches map[string]bool
+
 	// RunCommand runs a command line on an App, and returns its exit code. The shell calls it with a
 	// copy of this App.
 	RunCommand func(ctx context.Context, a *App, args []string) int

@@ -10,6 +10,20 @@ import (
 	"raftbank/internal/frontend/payfile"
 )
 
+// beginSteps decides whether the steps of a course file kill servers. If a run that resumes a batch
+// did, the lines that a failure has stopped would be stopped again.
+func (r *fileRun) beginSteps() {
+	if r.app.Faults == nil || r.file.ServerLines == 0 {
+		return
+	}
+	// The bank has no record of a run in which every line failed, so the demo keeps its own.
+	r.spares = r.v.AlreadyCommitted+r.v.AlreadyAborted > 0 || r.app.CourseBatches[r.v.Batch]
+	r.app.CourseBatches[r.v.Batch] = true
+	if r.spares {
+		r.app.Notef("this run resumes batch %s, so it kills no server, and balances include its earlier runs", r.v.Batch)
+	}
+}
+
 // runStep carries out a step of a course file.
 func (r *fileRun) runStep(ctx context.Context, line int, s *payfile.Step) {
 	r.changeServers(ctx, line, s)
@@ -33,6 +47,9 @@ func (r *fileRun) runStep(ctx context.Context, line int, s *payfile.Step) {
 func (r *fileRun) changeServers(ctx context.Context, line int, s *payfile.Step) {
 	f := r.app.Faults
 	back, gone := []int{s.Returns}, []int{s.Fails}
+	if r.spares && s.Returns != 0 && f.DownSince(s.Returns).IsZero() { // this run has not killed it
+		back = nil
+	}
 	if s.Live != nil {
 		for _, c := range r.app.Client.Topology().Clusters {
 			dead, _ := f.Servers(c.Shard, supervisor.Dead) // the cluster exists
@@ -51,6 +68,9 @@ func (r *fileRun) changeServers(ctx context.Context, line int, s *payfile.Step) 
 				r.app.Notef("%s:%d: %v", r.args.File, line, err)
 			}
 		}
+	}
+	if r.spares {
+		gone = nil
 	}
 	for i, n := range append(back, gone...) {
 		if n != 0 {

@@ -115,11 +115,17 @@ func (r *fileRun) paidLines() []string {
 	return append(own, totalLines(r.app, "paid by all runs", r.v.BatchPaid, "transfer")...)
 }
 
-// text prints the summary in the table format, with the first refused lines.
+// text prints the summary in the table format.
 func (r *fileRun) text(w io.Writer) {
 	for _, line := range r.summaryLines() {
 		_, _ = fmt.Fprintln(w, "  "+line)
 	}
+	r.refusedTable(w)
+	r.unfinishedTable(w)
+}
+
+// refusedTable lists the first refused lines, and says how to retry them.
+func (r *fileRun) refusedTable(w io.Writer) {
 	var rows [][]string
 	for _, p := range r.result.FirstRefused {
 		why := human.Words(string(p.Outcome.Reason))
@@ -141,7 +147,7 @@ func (r *fileRun) text(w io.Writer) {
 			cmdline.Local.Explain(r.RejectedCommand()))
 	default:
 		command := r.app.Command("file-transfer %s%s", cmdline.Word(r.args.File), r.flags())
-		if r.args.Batch != "" || r.args.Again || r.args.GlobalIDs {
+		if r.args.Batch != "" || r.args.Again || r.args.GlobalIDs || r.unfinishedCount() > 0 {
 			command = r.resumeCommand()
 		}
 		what := "to write them to a file for a retry"
@@ -172,6 +178,7 @@ func (r *fileRun) rows(w io.Writer, refused int) {
 	for _, line := range r.summaryLines() {
 		a.Notef("%s", line)
 	}
+	r.tellUnfinished()
 	if refused == 0 {
 		return
 	}
@@ -201,12 +208,13 @@ func (r *fileRun) ending() error {
 		e = exit.Errorf(exit.CodeInterrupted, "interrupted after %d of %d lines; resuming applies nothing twice", answered, r.v.Total).
 			Hint("to resume, run: %s", r.resumeCommand())
 	case v.Unknown > 0:
-		e = exit.Errorf(client.CodeUnknown, "%s unknown", human.Plural(v.Unknown, "outcome")).Hint("to finish the batch without paying anything twice, run: %s", r.resumeCommand())
+		e = exit.Errorf(client.CodeUnknown, "%s unknown", human.Plural(v.Unknown, "outcome"))
+		r.adviseResuming(e, "to finish the batch without paying anything twice")
 	case r.result.Denied != nil:
 		return exit.Wrap(&client.Error{Code: r.result.Denied.Code, Message: r.result.Denied.Message, Hint: r.result.Denied.Hint})
 	case v.Unavailable > 0:
-		e = exit.Errorf(client.CodeUnavailable, "%s not applied by this run: no server answered", human.Plural(v.Unavailable, "transfer")).
-			Hint("to retry, run: %s", r.resumeCommand())
+		e = exit.Errorf(client.CodeUnavailable, "%s not applied by this run: no server answered", human.Plural(v.Unavailable, "transfer"))
+		r.adviseResuming(e, "to retry")
 	case r.args.FailOnAbort && refused > 0:
 		return exit.Errorf(client.CodeRefused, "%s aborted", human.Plural(refused, "transfer"))
 	default:

@@ -64,8 +64,8 @@ func NewFileTransferCmd(a *app.App) *cobra.Command {
 			"A refused transfer stays refused within its batch. Use --rejected to write the refused transfers to a "+
 			"file that you can fix and run. Its column retry_id identifies each line, which is then paid once, under any batch name and in any position.\n\n"+
 			"Course files with the columns Set Number, Transactions and Live Servers are also accepted. In the demo's "+
-			"shell, servers fail (F(n3)) and recover (R(n3)) as the file specifies, and balance queries are answered. Elsewhere, only the "+
-			"transfers run. Balances are not reset between sets.\n\n"+
+			"shell, servers fail (F(n3)) and recover (R(n3)) as the file specifies, and balance queries are answered. A run that resumes a batch kills no server. "+
+			"Elsewhere, only the transfers run. Balances are not reset between sets.\n\n"+
 			"Exit codes, in order of precedence: 2 the file is invalid or was refused, and nothing was sent; 130 "+
 			"interrupted; 5 an outcome is unknown; 6 the token does not permit some lines (nothing is sent); 4 a "+
 			"transfer was unavailable; 3 a transfer was aborted (only with --fail-on-abort); otherwise 0.",
@@ -108,6 +108,8 @@ type fileRun struct {
 	rec    *tally.Recorder     // counts this file's transfers
 	v      report.FileTransfer // the summary so far
 	result payrun.Result
+	// spares is set if the run resumes a course file, and so kills no server.
+	spares bool
 
 	warnings fileWarnings
 }
@@ -117,6 +119,7 @@ func (r *fileRun) Tellf(format string, args ...any)            { r.app.Tellf(for
 func (r *fileRun) Progress(text string)                        { r.app.Progress(text) }
 func (r *fileRun) Places(code client.Currency) (int, error)    { return r.app.Places(code) }
 func (r *fileRun) Money(n string, code client.Currency) string { return r.app.Money(n, code) }
+func (r *fileRun) RestartAdvice(clusters ...int) string        { return r.app.RestartAdvice(clusters...) }
 
 func (r *fileRun) Describe(result client.Result, names bool) report.Transfer {
 	if names {
@@ -176,6 +179,7 @@ func runFileTransfer(ctx context.Context, a *app.App, f fileTransferArgs) error 
 	if err != nil {
 		return r.nothingSent(err)
 	}
+	r.beginSteps()
 	began := a.Now()
 	err = run.Send(ctx, began)
 	return r.finish(run, a.Now().Sub(began), err)
@@ -188,7 +192,7 @@ func (r *fileRun) options() payrun.Options {
 		Topology: a.Topology, Now: a.Now, Caller: tokenHolder(a, r.bank), Name: f.File, Batch: r.v.Batch,
 		BatchGiven: f.Batch != "", Again: f.Again, PayerGiven: f.From != "", DecimalMarkGiven: f.DecimalMark != "",
 		DryRun: f.DryRun, GlobalIDs: f.GlobalIDs, EarlierIDs: f.EarlierIDs, Unchanged: f.Unchanged, Unordered: f.Unordered,
-		Concurrency: f.Concurrency, Rejected: f.Rejected, Demo: a.Faults != nil,
+		Concurrency: f.Concurrency, Rejected: f.Rejected, Demo: a.Faults != nil, InShell: a.InShell,
 	}
 	o.Clusters = func() int { return len(r.bank.Topology().Clusters) }
 	o.OwnName, _ = ownName(a, f.File) // a pipe has none

@@ -65,7 +65,7 @@ func (r *Run) preview(p *line) {
 	case refused != nil:
 		status = string(refused.Reason)
 		if len(r.plan.willRefuse) < maxListed {
-			r.plan.willRefuse = append(r.plan.willRefuse, r.refusedLine(p, refused.Message))
+			r.plan.willRefuse = append(r.plan.willRefuse, r.listedLine(p, refused.Message))
 		}
 	default:
 		r.plan.totals.Add(r.currency(p), p.transfer.Amount.Big())

@@ -43,7 +43,8 @@ func (r *Run) Check(ctx context.Context) error {
 		return BadLines(r.o.Name, &r.plan.bad, r.summary)
 	case r.plan.lookUpErr != nil:
 		e := exit.From(r.plan.lookUpErr)
-		if !r.o.Unchanged || e.Code != exit.Unavailable || r.idsNeedLookUp() {
+		mayGoUnchecked := r.o.Unchanged || r.o.Demo // the demo has no real money
+		if !mayGoUnchecked || e.Code != exit.Unavailable || r.idsNeedLookUp() {
 			return r.lookUpFailed(e)
 		}
 		if r.numberingsDiffer() && r.maybeMigrated(ctx) {
@@ -191,16 +192,37 @@ func (r *Run) lookUpFailed(e *exit.Error) error {
 		why = "a file with an id or retry_id column needs every cluster, even with --unchanged"
 	}
 	e.Err.Message = fmt.Sprintf("nothing was sent, because %s: %s", why, e.Err.Message)
-	// Without --batch, the user may have forgotten the name under which the file was paid.
-	if e.Code != exit.Unavailable || r.idsNeedLookUp() || !r.o.BatchGiven && !r.o.Again {
+	if e.Code != exit.Unavailable {
 		return e
 	}
-	next := fmt.Sprintf("if %s is new, or is unchanged and has run only as batch %s, you can send it anyway: %s --unchanged",
-		r.o.Name, r.batch.Name, r.resumeCommand())
+	if r.o.InShell && e.Err.Hint == "" && e.Err.Shard != 0 {
+		e.Err.Hint = r.host.RestartAdvice(e.Err.Shard)
+	}
+	next := r.uncheckedAdvice()
+	if next == "" {
+		return e
+	}
 	if e.Err.Hint != "" {
 		next = e.Err.Hint + ". Alternatively, " + next
 	}
 	return e.Hint("%s", next)
+}
+
+// uncheckedAdvice says how to send a file whose earlier runs cannot be looked up, or returns "" if that
+// should not be suggested.
+func (r *Run) uncheckedAdvice() string {
+	switch {
+	case r.idsNeedLookUp():
+		return ""
+	case r.o.BatchGiven || r.o.Again:
+		return fmt.Sprintf("if %s is new, or is unchanged and has run only as batch %s, you can send it anyway: %s --unchanged",
+			r.o.Name, r.batch.Name, r.resumeCommand())
+	case r.o.InShell && r.plan.numbered && r.o.Topology.Currency.String() == "":
+		return "if this file has never run, add --unchanged"
+	}
+	// Founding accounts with a currency can hold real money, and without --batch the user may have
+	// forgotten the name under which the file was paid.
+	return ""
 }
 
 // applyKnown records what the bank knows under a line's id. If that is a different transfer, it

@@ -34,8 +34,9 @@ type line struct {
 	refusal          *precheck.Refusal // set if the line is refused without contacting a server
 	finishedAt       time.Time         // when an earlier run got its outcome; zero if none did
 	refused          *report.Transfer
-	changed          bool // an earlier run finished another transfer under this line's id
-	refusedElsewhere bool // its bank-wide id was refused before this batch began
+	unanswered       *unanswered // set if this run has sent the line without getting an outcome
+	changed          bool        // an earlier run finished another transfer under this line's id
+	refusedElsewhere bool        // its bank-wide id was refused before this batch began
 
 	// attempt is the one under which a line with a retry id is sent. For another line that an earlier run
 	// has refused, it is as in bank.Chain. Otherwise it is zero.

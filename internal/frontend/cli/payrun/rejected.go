@@ -49,7 +49,7 @@ func (r *Run) noteRefused(ctx context.Context, window []line) error {
 			r.refused.first = append(r.refused.first, RefusedLine{p.Payment, p.refused, !p.finishedAt.IsZero()})
 		}
 		if len(r.summary.Refused) < maxListed {
-			r.summary.Refused = append(r.summary.Refused, r.refusedLine(p, p.why()))
+			r.summary.Refused = append(r.summary.Refused, r.listedLine(p, p.why()))
 		}
 		if r.rejected != nil {
 			x := r.refused.offers.make(context.WithoutCancel(ctx), p)
@@ -63,7 +63,7 @@ func (r *Run) noteRefused(ctx context.Context, window []line) error {
 	return nil
 }
 
-func (r *Run) refusedLine(p *line, why string) string {
+func (r *Run) listedLine(p *line, why string) string {
 	return fmt.Sprintf("%s:%d: %s: %s", r.o.Name, p.Line, human.Transfer(p.From, p.To, p.Amount.String()), why)
 }
 

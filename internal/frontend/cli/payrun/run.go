@@ -54,6 +54,8 @@ type Host interface {
 	AgainCommand() string
 	// RejectedCommand returns the command that runs the file of refused lines.
 	RejectedCommand() string
+	// RestartAdvice says how to bring back clusters that did not answer. It may be empty.
+	RestartAdvice(clusters ...int) string
 }
 
 // Options are the settings of a run.
@@ -69,6 +71,7 @@ type Options struct {
 	BatchGiven       bool // the user chose Batch, and so may run the file again
 	Again            bool // Batch is from UniqueName, so it has no earlier runs
 	Demo             bool // the bank is the demo's, whose tour must leave its files to the user
+	InShell          bool // the command was typed in a shell
 	PayerGiven       bool // the payer came from a flag, not from the file
 	DecimalMarkGiven bool // the decimal mark came from a flag
 
@@ -112,6 +115,8 @@ type Run struct {
 	denied    *client.Error // the last line that the token did not permit
 	rejected  *os.File      // nil without Options.Rejected
 	refused   refusedLines
+
+	unfinished Unfinished
 }
 
 // New prepares a run. The run records in summary what earlier runs did, and which lines are
@@ -154,6 +159,8 @@ type Result struct {
 	Paid, BatchPaid []report.CurrencyTotal
 	// FirstRefused has the first few of the refused lines.
 	FirstRefused []RefusedLine
+	// Unfinished has the lines that this run has sent without getting an outcome.
+	Unfinished Unfinished
 	// Denied is the error of a line that the token did not permit, or nil.
 	Denied *client.Error
 }
@@ -169,6 +176,7 @@ func (r *Run) Result() Result {
 		Paid:         r.paid.List(),
 		BatchPaid:    r.plan.batchPaid.List(),
 		FirstRefused: r.refused.first,
+		Unfinished:   r.unfinished,
 		Denied:       r.denied,
 	}
 }

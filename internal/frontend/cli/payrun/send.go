@@ -48,6 +48,7 @@ func (r *Run) Send(ctx context.Context, began time.Time) error {
 			}
 		}
 		r.sendLines(ctx, open)
+		r.noteUnfinished(window)
 		if err := r.noteRefused(ctx, window); err != nil {
 			return err
 		}
@@ -130,7 +131,10 @@ func (r *Run) record(p *line, result client.Result) {
 	}
 	t.Steps = nil // too much detail for a whole file
 	switch t.Outcome {
+	case client.Unavailable:
+		p.unanswered = unansweredOf(result)
 	case client.Unknown:
+		p.unanswered = unansweredOf(result)
 		if len(r.summary.Unknowns) < maxListed {
 			r.summary.Unknowns = append(r.summary.Unknowns, t.ID)
 		}
@@ -153,12 +157,13 @@ func (r *Run) tally(p *line, result client.Result) {
 	}
 	// After a conflict, the id's earlier outcome is that of a different transfer.
 	byOther := !result.Already.IsZero() && result.Reason != client.ReasonIDConflict
+	if byOther && r.plan.lookUpErr == nil { // otherwise the other run has probably ended long ago
+		r.meanwhile++
+	}
 	switch {
 	case byOther && committed:
-		r.meanwhile++
 		r.summary.AlreadyCommitted++
 	case byOther && result.Outcome == client.Aborted:
-		r.meanwhile++
 		r.summary.AlreadyAborted++
 	case committed:
 		r.paid.Add(r.currency(p), p.transfer.Amount.Big())

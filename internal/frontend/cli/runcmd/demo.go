@@ -117,6 +117,7 @@ func newDemo(a *app.App, bank *sandbox.Bank) *demo.Demo {
 		sandbox.Faults
 		*demo.Demo
 	}{bank, d}
+	a.CourseBatches = map[string]bool{}
 	tour := *a
 	tour.Format = output.Table
 	if a.Format.IsJSON() {
