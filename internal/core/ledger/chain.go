@@ -35,8 +35,8 @@ var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 //
 // It detects replicas that have diverged by accident. It is no evidence against tampering, which
 // signed checkpoints provide. So from LevelSafeguards on, SHA-256 covers only the XXH64 of an
-// entry's bytes: on a processor without SHA instructions, hashing all of them took an eighth of a
-// server's time.
+// entry's bytes: on a processor without SHA instructions, hashing all of them would take an eighth of
+// a server's time.
 type chain struct {
 	crc uint32
 	sum [32]byte

@@ -30,15 +30,15 @@ const (
 	LevelFirst uint32 = 0 // a shard before its first upgrade
 	LevelMarks uint32 = 1 // 0.2: backups are recorded, and text can be erased
 	LevelFacts uint32 = 2 // everything that 0.2.0 cannot read or decides differently; see docs/reference/formats.md
-	LevelNames uint32 = 3 // everything that release 718673ab cannot read or decides differently
+	LevelNames uint32 = 3 // everything that the 0.3.0 preview cannot read or decides differently
 
-	// LevelCorrections has everything that release 4514a136 cannot read or decides differently.
+	// LevelCorrections has everything that 0.3.0 cannot read or decides differently.
 	LevelCorrections uint32 = 4
-	// LevelControls has everything that release 27d0dd9a cannot read or decides differently.
+	// LevelControls has everything that 0.4.0 cannot read or decides differently.
 	LevelControls uint32 = 5
-	// LevelSafeguards has everything that release 97e20a12 cannot read or decides differently.
+	// LevelSafeguards has everything that 0.5.0 cannot read or decides differently.
 	LevelSafeguards uint32 = 6
-	// LevelBlocks has everything that releases 1d490115 and ffe1d506 cannot read or decide differently.
+	// LevelBlocks has everything that 0.6.0 and 0.7.0 cannot read or decide differently.
 	LevelBlocks uint32 = 7
 
 	Level = LevelBlocks

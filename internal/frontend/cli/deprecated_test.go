@@ -15,7 +15,7 @@ import (
 	"raftbank/lab/fixtures/clitest"
 )
 
-// sharedClient is like StaysOpen, but keeps the methods that the interface backend lacks.
+// sharedClient is like StaysOpen, but keeps the methods that app.Backend lacks.
 type sharedClient struct{ *client.Client }
 
 func (sharedClient) Close() error { return nil }

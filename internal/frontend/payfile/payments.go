@@ -29,7 +29,7 @@ type Payment struct {
 	Reference string
 	Date      string // as 2026-12-31
 	ID        string // as the file has it
-	EarlierID string // what commit 718673ab read instead, rounded or without its number format; else ""
+	EarlierID string // what the 0.3.0 preview read instead, rounded or without its number format; else ""
 	Set       string // the set number in a course file
 	Text      string // the line itself, if it has the form payer, payee, amount and no header applies
 	Others    string // the ignored cells with their headers, as text that is safe in a comment

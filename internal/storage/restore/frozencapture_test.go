@@ -8,7 +8,7 @@ import (
 	"raftbank/internal/storage/backup"
 )
 
-// Release 0.3.0 (4514a136) wrote the backup after these commands, the last of which is now refused:
+// Release 0.3.0 wrote the backup after these commands, the last of which is now refused:
 //
 //	raftbank hold ann:eur shop:eur 80 --for 7d --id h
 //	raftbank account set ann:eur --state frozen

@@ -24,9 +24,9 @@ func idWorkbook(t *testing.T, format string, ids ...any) string {
 	return data.String()
 }
 
-// An earlier release (commit 718673ab) read the ids of a workbook differently, such as 004711 as
-// 4711. The test imitates that release by paying a CSV file with those ids, and checks that the
-// workbook does not pay the same lines again.
+// The 0.3.0 preview read the ids of a workbook differently, such as 004711 as 4711. The test
+// imitates that release by paying a CSV file with those ids, and checks that the workbook does not
+// pay the same lines again.
 func TestWorkbookIDsAcrossReleases(t *testing.T) {
 	const x, y, z, rounded = "1766750400.123451", "1766750400.123452", "1766750401.123451", "1766750400.12345"
 	const doubt = "may or may not have been paid"

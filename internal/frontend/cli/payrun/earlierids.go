@@ -14,8 +14,8 @@ import (
 )
 
 // keepEarlierIDs finds the lines that were sent under another spelling of their ids, and gives them
-// that spelling again. Commit 718673ab read a workbook's 004711 as 4711, its INV-0007 as 7, and the
-// text 1766750400.123451 as 1766750400.12345.
+// that spelling again. The 0.3.0 preview read a workbook's 004711 as 4711, its INV-0007 as 7, and
+// the text 1766750400.123451 as 1766750400.12345.
 //
 // Leading zeros never distinguish two lines, so the first is certainly the same payment. In the
 // others, several ids have one earlier spelling, and the bank does not know which of them was sent.
