@@ -5,15 +5,13 @@ set -u
 
 usage() {
 	cat <<'EOF'
-usage: models/run.sh [-j JOBS] [-w] [smoke|small|full] [WORD]
+usage: models/run.sh [-j JOBS] [smoke|small|full] [WORD]
 
   smoke    the first small configuration, variant and probe of each model (as in .ci/run models)
   small    the small configurations and all variants (default, as in .ci/run full)
   full     these and the big configurations (minutes, up to 4 GB each)
   WORD     only the cases whose line contains WORD, such as cancel.pml or BYSTANDER
   -j JOBS  searches at once (default 2)
-  -w       also writes the rows of correct configurations into the table of README.md. The row of a case that was not
-           run stays, that of a case that is no more goes
 
 Prints a Markdown table. Exit codes: 0 all as expected, 1 some were not, 2 could not run.
 EOF
@@ -617,12 +615,11 @@ if [ "${1:-}" = --case ]; then # this script as xargs calls it
 	exit 0
 fi
 
-jobs=2 size=small word="" write=no
+jobs=2 size=small word=""
 while [ $# -gt 0 ]; do
 	case $1 in
 	-h | --help) usage; exit 0 ;;
 	-j) [ $# -ge 2 ] || { usage >&2; exit 2; }; jobs=$2; shift ;;
-	-w) write=yes ;;
 	smoke | small | full) size=$1 ;;
 	-*) usage >&2; exit 2 ;;
 	*) word=$1 ;;
@@ -649,23 +646,6 @@ esac | grep -F -- "$word" >"$work/cases"
 count=$(wc -l <"$work/cases")
 [ "$count" -gt 0 ] || { echo "models/run.sh: no $size case contains $word" >&2; exit 2; }
 
-# write_table puts the new rows of correct configurations into README.md, in the order of the cases.
-write_table() {
-	local readme=$here/README.md size expect model options key row
-	cases | grep -E '^[a-z]+ +pass ' | while read -r size expect model options; do
-		key="| $model | ${options:--} |"
-		if row=$(cat "$work"/[0-9]*/row "$readme" | grep -F -m1 -- "$key"); then
-			echo "${row% pass | pass |}"
-		else
-			echo "models/run.sh: $model $options has no row: not run yet" >&2
-		fi
-	done >"$work/table"
-	awk -v table="$work/table" '
-		/^\| Model \| Options \| States/ { print; getline; print; while ((getline row < table) > 0) print row; skip = 1; next }
-		skip && /^\|/ { next }
-		{ skip = 0; print }' "$readme" >"$work/readme" && cat "$work/readme" >"$readme"
-}
-
 SECONDS=0
 seq "$count" | xargs -P "$jobs" -I{} bash "$here/run.sh" --case {}
 echo "| Model | Options | States | CPU | Expected | Got |"
@@ -678,4 +658,3 @@ bad=$(find "$work" -name unexpected | wc -l)
 echo
 echo "$size: $count cases, $((count - rows + bad)) not as expected, $SECONDS s with $jobs at once, $(spin -V)"
 [ "$rows" = "$count" ] && [ "$bad" = 0 ] || exit 1
-[ "$write" = no ] || write_table
