@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"raftbank/internal/core/shard"
-	"raftbank/internal/frontend/cli/supervisor"
+	"raftbank/internal/frontend/cli/sandbox"
 	"raftbank/internal/text/human"
 )
 
@@ -14,7 +14,7 @@ import (
 func (a *App) RestartAdvice(clusters ...int) string {
 	var names []string
 	for _, n := range clusters {
-		if a.Faults == nil || a.needsRestart(shard.ID(n)) {
+		if a.Faults == nil || sandbox.NeedsRestart(a.Faults, shard.ID(n)) {
 			names = append(names, shard.ID(n).String())
 		}
 	}
@@ -25,11 +25,4 @@ func (a *App) RestartAdvice(clusters ...int) string {
 		return fmt.Sprintf("if servers of %s are down, restart them first", human.List(names))
 	}
 	return "first restart the servers: Restart " + strings.Join(names, " ")
-}
-
-// needsRestart reports whether too many servers of one of the demo's clusters are dead for a majority.
-func (a *App) needsRestart(id shard.ID) bool {
-	all, _ := a.Faults.Servers(id) // an unknown cluster has no servers
-	dead, _ := a.Faults.Servers(id, supervisor.Dead)
-	return len(dead) > 0 && 2*len(dead) >= len(all)
 }

@@ -105,6 +105,13 @@ func changeServers(ctx context.Context, f Faults, name string, args []string) (s
 	return strings.Join(texts, "\n"), nil
 }
 
+// NeedsRestart reports whether too many servers of a cluster are dead for it to have a majority.
+func NeedsRestart(f Faults, id shard.ID) bool {
+	all, _ := f.Servers(id) // an unknown cluster has no servers
+	dead, _ := f.Servers(id, supervisor.Dead)
+	return len(dead) > 0 && 2*len(dead) >= len(all)
+}
+
 // parseCluster parses the name of a cluster, such as C1.
 func parseCluster(word string) (shard.ID, bool) {
 	digits, ok := strings.CutPrefix(strings.ToLower(word), "c")
