@@ -24,11 +24,37 @@ func (r *Resolver) Dialer(dial DialFunc) DialFunc {
 		if err != nil {
 			return nil, &net.OpError{Op: "dial", Net: network, Err: err}
 		}
-		return dialAny(ctx, ips, func(ctx context.Context, ip net.IPAddr) (net.Conn, error) {
+		return dialAny(ctx, alternateFamilies(ips), func(ctx context.Context, ip net.IPAddr) (net.Conn, error) {
 			return dial(ctx, network, net.JoinHostPort(ip.String(), port))
 		})
 	}
 }
+
+// alternateFamilies returns IPv4 and IPv6 addresses in turns, and keeps the first address and the
+// order within each family (RFC 8305). An attempt has time for only a few silent addresses, and a
+// broken route silences all of one family.
+func alternateFamilies(ips []net.IPAddr) []net.IPAddr {
+	var preferred, other []net.IPAddr
+	for _, ip := range ips {
+		if isIPv4(ip) == isIPv4(ips[0]) {
+			preferred = append(preferred, ip)
+		} else {
+			other = append(other, ip)
+		}
+	}
+	ordered := make([]net.IPAddr, 0, len(ips))
+	for i := range max(len(preferred), len(other)) {
+		if i < len(preferred) {
+			ordered = append(ordered, preferred[i])
+		}
+		if i < len(other) {
+			ordered = append(ordered, other[i])
+		}
+	}
+	return ordered
+}
+
+func isIPv4(ip net.IPAddr) bool { return ip.IP.To4() != nil }
 
 // dialAny dials the first address, and the others once that has failed or has had its head start.
 // It returns one connection, or the first address's error.

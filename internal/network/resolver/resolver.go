@@ -19,7 +19,7 @@ const (
 	lookupTimeout = time.Minute
 )
 
-// A Lookup returns the addresses of a host, in the order in which to try them.
+// A Lookup returns the addresses of a host, in the order of preference.
 type Lookup func(ctx context.Context, host string) ([]net.IPAddr, error)
 
 // A Resolver looks up host names in the background, and remembers the results. It is safe for

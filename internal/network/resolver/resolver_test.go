@@ -63,10 +63,11 @@ func (n *network) lookup(ctx context.Context, name string) (ips []net.IPAddr, er
 }
 
 func connect(ctx context.Context, _, addr string) (net.Conn, error) {
+	host, _, _ := net.SplitHostPort(addr)
 	switch {
-	case strings.HasSuffix(addr, "8:1"):
+	case strings.HasSuffix(host, "8"):
 		return nil, errRefused
-	case strings.HasSuffix(addr, "9:1"):
+	case strings.HasSuffix(host, "9"):
 		<-ctx.Done()
 		return nil, ctx.Err()
 	}
@@ -137,10 +138,14 @@ func TestHostWithSeveralAddresses(t *testing.T) {
 		ips, want string
 		took      time.Duration
 	}{
-		"the first accepts": {"2001:db8::1 192.0.2.2", "[2001:db8::1]:1", 0},
-		"the first refuses": {"192.0.2.8 192.0.2.2", "192.0.2.2:1", 0},
-		"two are silent":    {"192.0.2.9 192.0.2.19 192.0.2.2", "192.0.2.2:1", 2 * headStart},
-		"none accepts":      {"192.0.2.8 192.0.2.9", errRefused.Error(), time.Second},
+		"the first accepts":    {"2001:db8::1 192.0.2.2", "[2001:db8::1]:1", 0},
+		"the first refuses":    {"192.0.2.8 192.0.2.2", "192.0.2.2:1", 0},
+		"two are silent":       {"192.0.2.9 192.0.2.19 192.0.2.2", "192.0.2.2:1", 2 * headStart},
+		"IPv6 is silent":       {"2001:db8::9 2001:db8::19 2001:db8::29 2001:db8::39 2001:db8::49 192.0.2.2", "192.0.2.2:1", headStart},
+		"IPv4 is silent":       {"192.0.2.9 192.0.2.19 192.0.2.29 192.0.2.39 192.0.2.49 2001:db8::1", "[2001:db8::1]:1", headStart},
+		"families alternate":   {"2001:db8::9 2001:db8::1 192.0.2.9 192.0.2.2", "[2001:db8::1]:1", 2 * headStart},
+		"one family is longer": {"2001:db8::8 192.0.2.8 192.0.2.18 192.0.2.2", "192.0.2.2:1", 0},
+		"none accepts":         {"192.0.2.8 192.0.2.9", errRefused.Error(), time.Second},
 	} {
 		t.Run(name, func(t *testing.T) {
 			withNetwork(t, answer{ips: c.ips}, func(t *testing.T, n *network) {
