@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/core/shard"
+	"raftbank/lab/fixtures/memnet"
 )
 
 // slowCommitLimit is how long a payment may take while disks are slow, including an election.
@@ -81,5 +82,41 @@ func TestPaymentsContinueWhileSyncsAreSlow(t *testing.T) {
 				})
 			})
 		}
+	}
+}
+
+// stall makes one sync of a follower take 3 s, and waits until it has caught up.
+func (b *bank) stall(follower memnet.Node) {
+	const stallTime = 3 * time.Second
+	b.setSyncTime(stallTime, follower)
+	payFor(b.t, b.fronts[0], time.Second)
+	b.setSyncTime(0, follower)
+	pass(stallTime)
+}
+
+func TestFailoverIsFastAfterAFollowerHasStalled(t *testing.T) {
+	// Extended timeouts take longer. Ordinary ones take up to 1.5 s, or 2.5 s with a deaf leader.
+	const failoverLimit = 3500 * time.Millisecond
+	for name, fail := range map[string]func(b *bank, leader memnet.Node){
+		"the leader crashes": (*bank).crash,
+		"the leader is deaf": func(b *bank, leader memnet.Node) {
+			for _, follower := range without(b.serversOf(1), leader) {
+				b.network.Cut(follower, leader)
+			}
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			withBank(t, 1, func(t *testing.T, b *bank) {
+				// After two stalls the follower does not campaign, so no vote can be split.
+				leader, follower := b.leader(1), b.followers(1)[0]
+				b.stall(follower)
+				b.stall(follower)
+
+				fail(b, leader)
+				r := b.fronts[0].commit(1, 1)
+				requireStatus(t, http.StatusOK, r)
+				require.Less(t, r.took, failoverLimit)
+			})
+		})
 	}
 }

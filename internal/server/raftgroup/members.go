@@ -28,6 +28,11 @@ type members struct {
 	all     []uint64 // voters and learners
 	// heard has the tick of each member's last raft message.
 	heard map[uint64]uint64
+	// answered has the tick of each member's last response to an append or a heartbeat, and
+	// leaderHeardAt that of the last append or heartbeat from any member. Unlike heard, they ignore
+	// the pre-votes that a server keeps sending while it receives nothing.
+	answered      map[uint64]uint64
+	leaderHeardAt uint64
 	// verified has the raft ids that have named the same founders in a probe reply. Their messages
 	// are accepted even if they are not in current, because this replica may not have applied the
 	// change that added them.
@@ -50,7 +55,7 @@ type members struct {
 func newMembers(c *core) *members {
 	m := &members{
 		core: c, heard: map[uint64]uint64{}, verified: map[uint64]bool{}, probed: map[shard.ServerID]bool{},
-		emptied: map[shard.ServerID]uint64{}, backed: map[uint64]uint64{},
+		emptied: map[shard.ServerID]uint64{}, backed: map[uint64]uint64{}, answered: map[uint64]uint64{},
 	}
 	now, ok := c.disk.state.Members()
 	if !ok {
@@ -108,6 +113,34 @@ func (m *members) votersHeard(ticks uint64) (heard int) {
 		}
 	}
 	return heard
+}
+
+// noteContact records a message between a leader and a follower.
+func (m *members) noteContact(msg *raftpb.Message) {
+	switch msg.GetType() {
+	case raftpb.MsgApp, raftpb.MsgHeartbeat:
+		m.leaderHeardAt = m.now
+	case raftpb.MsgAppResp, raftpb.MsgHeartbeatResp:
+		m.answered[msg.GetFrom()] = m.now
+	}
+}
+
+// majorityAnsweredAt returns the latest tick since which a majority of the voters has answered, or 0
+// if there is none. This server always counts, and the member except never does.
+func (m *members) majorityAnsweredAt(except uint64) uint64 {
+	ticks := make([]uint64, 0, 8) // with a constant capacity, it needs no allocation
+	for _, id := range m.current.Voters {
+		switch id {
+		case m.id:
+			ticks = append(ticks, m.now)
+		case except:
+			ticks = append(ticks, 0)
+		default:
+			ticks = append(ticks, m.answered[id])
+		}
+	}
+	slices.Sort(ticks)
+	return ticks[(len(ticks)-1)/2]
 }
 
 // others returns the servers of the other members. A server that is awaiting its SPLIT may not have

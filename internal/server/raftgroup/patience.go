@@ -13,9 +13,10 @@ import (
 // therefore runs Raft's clock more slowly: only every n-th tick counts, where n is called the
 // stride. Safety does not depend on that clock, because no read relies on a lease.
 //
-//   - A candidate or leader waits for the slowest voter, including itself.
+//   - A candidate or leader waits for the slowest voter that its majority needs, including itself.
 //   - A follower waits longer only if its own disk is slow. It then neither deposes a leader that is
-//     no slower, nor competes with a faster follower. Fast followers still replace a slow leader.
+//     no slower, nor competes with a faster follower. It still votes after the ordinary timeout, so
+//     a fast follower replaces a slow or dead leader (see forgetSilentLeader).
 //
 // A failed election is no measurement, so an ordinary split vote changes nothing.
 
@@ -41,7 +42,7 @@ func strideFor(waitTicks uint64) uint64 {
 	return min(max(stride, 1), maxStride)
 }
 
-// slowVoters estimates how long the slowest of the other voters takes to vote.
+// slowVoters estimates how long the other voters of a majority take to vote.
 type slowVoters struct {
 	voteTicks uint64
 	// confirmedAt is the tick at which voteTicks was last measured or halved, and syncs counts this
@@ -83,17 +84,20 @@ func (g *Group) noteCampaign(m *raftpb.Message) {
 // if it comes after its election has timed out, or after the leader has stepped down. heardAt is the
 // tick of the sender's previous frame.
 //
+// A leader has waited for a follower only while the others that answered were no majority. The
+// commit index cannot tell that, because a late follower may be the first to store a new entry.
+//
 // A peer that returns from a restart or a partition first answers a heartbeat or rejects an append,
 // so its absence is not measured.
 func (g *Group) measureVoter(m *raftpb.Message, heardAt uint64) {
 	v := &g.slowVoters
-	if m.GetTerm() != v.campaignTerm {
+	if m.GetTerm() != v.campaignTerm || !slices.Contains(g.members.current.Voters, m.GetFrom()) {
 		return
 	}
 	var waitTicks, voteTicks uint64
 	switch {
 	case m.GetType() == raftpb.MsgAppResp && !m.GetReject():
-		waitTicks = g.now - max(heardAt, v.campaignAt)
+		waitTicks = g.now - max(heardAt, v.campaignAt, g.members.majorityAnsweredAt(m.GetFrom()))
 		voteTicks = 2 * waitTicks
 	case m.GetType() == raftpb.MsgVoteResp && g.lead() == raft.None:
 		waitTicks = g.now - v.campaignAt
@@ -102,8 +106,17 @@ func (g *Group) measureVoter(m *raftpb.Message, heardAt uint64) {
 			voteTicks *= yieldFactor
 		}
 	}
-	if waitTicks > 0 && waitTicks <= maxWaitTicks && slices.Contains(g.members.current.Voters, m.GetFrom()) {
+	if waitTicks > 0 && waitTicks <= maxWaitTicks {
 		v.measured(voteTicks, g.now)
+	}
+}
+
+// forgetSilentLeader lets a follower answer a pre-vote once its leader has been silent for the
+// ordinary timeout. Raft would ignore it until the extended timeout. The follower keeps its term and
+// its vote, and the leader's next message restores it. On other roles, this has no effect.
+func (g *Group) forgetSilentLeader(m *raftpb.Message) {
+	if m.GetType() == raftpb.MsgPreVote && g.now-g.members.leaderHeardAt >= ElectionTicks {
+		_ = g.node.ForgetLeader() // it cannot fail
 	}
 }
 

@@ -100,7 +100,9 @@ func (g *Group) stepRaft(from shard.ServerID, m *wire.Raft) {
 			g.out.Fail(rolledBackError(g.options.Server, from, msg.GetTerm(), msg.GetCommit()))
 			return
 		}
+		g.members.noteContact(msg)
 		g.measureVoter(msg, heardAt)
+		g.forgetSilentLeader(msg)
 		// Step fails only for responses from non-members, which can safely be ignored.
 		_ = g.node.Step(msg)
 		g.peers.remember(msg, g.commit())
