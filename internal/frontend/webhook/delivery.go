@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"math/rand/v2"
 	"net/http"
 	"slices"
 	"sync/atomic"
@@ -15,9 +14,8 @@ import (
 )
 
 const (
-	feedWait     = 5 * time.Second // how long a read of the feed waits for an event
-	firstBackoff = time.Second
-	maxBackoff   = 5 * time.Minute
+	feedWait   = 5 * time.Second // how long a read of the feed waits for an event
+	maxBackoff = 5 * time.Minute
 	// maxFeedBackoff limits the pause after a failed read of the feed. It is lower than the limit
 	// for receivers, so that webhooks resume soon after an outage of the bank.
 	maxFeedBackoff = 10 * time.Second
@@ -36,6 +34,8 @@ type delivery struct {
 	position        string             // the saved position; "" if none has been saved yet
 	incompleteSince time.Time          // when the feed began to fail or to lack a cluster; zero: it is complete
 	waits           []client.EventWait // the waits that the last page reported; see logWaits
+	feedBackoff     backoff            // reset by a page that was read
+	postBackoff     backoff            // reset by an event that was accepted
 
 	// Also read by the goroutines that report metrics and readiness.
 	started           atomic.Bool  // a position is saved
@@ -47,31 +47,22 @@ type delivery struct {
 type retry struct {
 	message    string
 	attributes []any
-	maxBackoff time.Duration
-	atLeast    time.Duration
+	delay      time.Duration
 }
 
 // run delivers events until ctx ends. It fails only if it cannot save a position.
 func (d *delivery) run(ctx context.Context) error {
-	for backoff := firstBackoff; ; {
+	for {
 		again, err := d.sendPage(ctx)
-		switch {
-		case err != nil || ctx.Err() != nil:
+		if err != nil || ctx.Err() != nil {
 			return err
-		case again == nil:
-			if backoff > firstBackoff {
-				d.log.Info("delivery has recovered")
-			}
-			backoff = firstBackoff
+		}
+		if again == nil {
 			continue
 		}
-		// The jitter keeps endpoints with the same receiver from retrying together.
-		delay := min(backoff, again.maxBackoff)
-		delay = max(delay-rand.N(delay/4), again.atLeast)
-		backoff = min(2*backoff, maxBackoff)
-		d.log.Warn(again.message, append(again.attributes, "retry_in", delay.Round(100*time.Millisecond))...)
+		d.log.Warn(again.message, append(again.attributes, "retry_in", again.delay.Round(100*time.Millisecond))...)
 		select {
-		case <-time.After(delay):
+		case <-time.After(again.delay):
 		case <-ctx.Done():
 			return nil
 		}
@@ -96,7 +87,10 @@ func (d *delivery) sendPage(ctx context.Context) (*retry, error) {
 		if errors.Is(err, client.ErrOtherBank) {
 			err = fmt.Errorf("%w. To send all events of this bank, stop this process, set start = 'beginning' for the endpoint, and delete %s", err, d.positions.file(d.Name))
 		}
-		return &retry{message: "cannot read the event feed", attributes: []any{"err", err}, maxBackoff: maxFeedBackoff}, nil
+		return &retry{message: "cannot read the event feed", attributes: []any{"err", err}, delay: d.feedBackoff.next(maxFeedBackoff)}, nil
+	}
+	if d.feedBackoff.reset() {
+		d.log.Info("the event feed has recovered")
 	}
 	d.logWaits(page.Waiting)
 	oldest := oldestFrom(page.Events)
@@ -104,14 +98,17 @@ func (d *delivery) sendPage(ctx context.Context) (*retry, error) {
 		d.noteWaiting(oldest[i])
 		if err := d.post(ctx, event); err != nil {
 			d.failed.Add(1)
-			again := &retry{message: "cannot deliver an event", attributes: []any{"event", event.ID, "after", event.After, "err", err}, maxBackoff: maxBackoff}
+			again := &retry{message: "cannot deliver an event", attributes: []any{"event", event.ID, "after", event.After, "err", err}, delay: d.postBackoff.next(maxBackoff)}
 			if rejected, ok := errors.AsType[*rejection](err); ok {
-				again.atLeast = min(rejected.retryAfter, maxRetryAfter)
+				again.delay = max(again.delay, min(rejected.retryAfter, maxRetryAfter))
 			}
 			return again, nil
 		}
 		if err := d.advance(event.After); err != nil {
 			return nil, err
+		}
+		if d.postBackoff.reset() {
+			d.log.Info("delivery has recovered")
 		}
 		d.delivered.Add(1)
 		d.log.Debug("delivered an event", "event", event.ID)
