@@ -130,7 +130,7 @@ var layers = map[string]layer{
 	"internal/frontend/benchpage": {Own: own("frontend/report")},
 	"internal/server/memory":      {Own: own("core/shard", "server/daemon")},
 	"internal/frontend/tally":     {Own: append(own("bank", "frontend/loadtest", "frontend/report", "text/human"), "client")},
-	"internal/frontend/service":   {Own: append(own("frontend/cli/exit", "network/keys", "server/daemon", "support/buildinfo"), "client")},
+	"internal/frontend/service":   {Own: append(own("network/keys", "server/daemon", "support/buildinfo"), "client")},
 	"internal/frontend/clientserver": {Own: append(own("bank", "client/clienthook", "core/shard", "frontend/console", "frontend/httpapi", "frontend/service", "frontend/tally",
 		"network/keys", "server/memory", "support/buildinfo", "support/requestlog"), "client")},
 	"internal/frontend/cli/app": {Own: append(own("bank", "client/clienthook", "config", "core/shard", "frontend/cli/deploy", "frontend/cli/exit", "frontend/cli/output",

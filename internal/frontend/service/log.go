@@ -5,8 +5,6 @@ import (
 	"io"
 	"log/slog"
 	"strings"
-
-	"raftbank/internal/frontend/cli/exit"
 )
 
 // LogWriter turns lines for people into records of a service's log. The same code writes those lines
@@ -40,7 +38,7 @@ func levelOf(line string) (slog.Level, string) {
 func NewLogger(w io.Writer, level, format string) (*slog.Logger, error) {
 	var l slog.Level
 	if err := l.UnmarshalText([]byte(level)); err != nil {
-		return nil, exit.Usagef("--log-level must be debug, info, warn or error, got %q", level)
+		return nil, usageErrorf("--log-level must be debug, info, warn or error, got %q", level)
 	}
 	o := &slog.HandlerOptions{Level: l}
 	switch format {
@@ -49,5 +47,5 @@ func NewLogger(w io.Writer, level, format string) (*slog.Logger, error) {
 	case "json":
 		return slog.New(slog.NewJSONHandler(w, o)), nil
 	}
-	return nil, exit.Usagef("--log-format must be text or json, got %q", format)
+	return nil, usageErrorf("--log-format must be text or json, got %q", format)
 }

@@ -5,15 +5,16 @@ import (
 	"strings"
 	"testing"
 
-	"raftbank/internal/frontend/cli/exit"
+	"github.com/stretchr/testify/require"
+
+	"raftbank/client"
 )
 
 func TestNewLogger(t *testing.T) {
 	var out bytes.Buffer
 	for _, c := range []struct{ level, format string }{{"loud", "text"}, {"info", "xml"}} {
-		if _, err := NewLogger(&out, c.level, c.format); exit.From(err) == nil || exit.From(err).Code != exit.Usage {
-			t.Errorf("%+v: %v, want a usage error", c, err)
-		}
+		_, err := NewLogger(&out, c.level, c.format)
+		require.ErrorIs(t, err, &client.Error{Code: client.CodeUsage}, "%+v", c)
 	}
 	l, err := NewLogger(&out, "WARN", "json")
 	if err != nil {

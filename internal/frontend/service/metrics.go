@@ -12,7 +12,6 @@ import (
 	"github.com/prometheus/client_golang/prometheus/collectors"
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
-	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/support/buildinfo"
 )
 
@@ -50,7 +49,9 @@ func MetricsAddr(addr string, port int) string {
 func ServeMetrics(addr string, r *prometheus.Registry, ready func() error) (url string, stop func(), err error) {
 	l, err := net.Listen("tcp", addr)
 	if err != nil {
-		return "", nil, exit.Usagef("--metrics %s: %v", addr, err).Hint("give another address: --metrics HOST:PORT")
+		failure := usageErrorf("--metrics %s: %v", addr, err)
+		failure.Hint = "give another address: --metrics HOST:PORT"
+		return "", nil, failure
 	}
 	mux := http.NewServeMux()
 	mux.Handle("GET /metrics", MetricsOf(r))

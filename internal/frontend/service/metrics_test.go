@@ -7,7 +7,9 @@ import (
 	"strings"
 	"testing"
 
-	"raftbank/internal/frontend/cli/exit"
+	"github.com/stretchr/testify/require"
+
+	"raftbank/client"
 	"raftbank/internal/support/buildinfo"
 )
 
@@ -41,7 +43,6 @@ func TestServeMetrics(t *testing.T) {
 	wrong = errors.New("hears no leader")
 	get("/readyz", "hears no leader", 503)
 	get("/livez", "ok\n", 200)
-	if _, _, err := ServeMetrics(strings.Trim(strings.TrimSuffix(url, "/metrics"), "htp:/"), NewRegistry(), nil); exit.From(err) == nil || exit.From(err).Code != exit.Usage {
-		t.Errorf("port in use: got %v, want a usage error", err)
-	}
+	_, _, err = ServeMetrics(strings.Trim(strings.TrimSuffix(url, "/metrics"), "htp:/"), NewRegistry(), nil)
+	require.ErrorIs(t, err, &client.Error{Code: client.CodeUsage}, "the address is in use")
 }

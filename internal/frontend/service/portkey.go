@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"raftbank/client"
-	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/network/keys"
 )
 
@@ -42,7 +41,7 @@ func (k *PortKey) CheckStart(token string) error {
 		return nil
 	}
 	if e := k.compare(token); e != nil {
-		return exit.Usagef("%s", e.Message)
+		return usageErrorf("%s", e.Message)
 	}
 	return nil
 }
