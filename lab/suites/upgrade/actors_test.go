@@ -19,7 +19,6 @@ func TestActorsWaitForTheUpgrade(t *testing.T) {
 }
 
 func actorsWaitForTheUpgrade(t *testing.T, u *upgrade) {
-	u.must(u.unbuilt)
 	if u.oldLevel != ledger.LevelCorrections {
 		t.Fatalf("the release has format level %d; use the last one of level 4", u.oldLevel)
 	}

@@ -93,7 +93,7 @@ func releaseNamed(name string) release {
 }
 
 // fromEachRelease runs a test once for each release, on a running bank of that release whose servers
-// have these flags. If a release cannot be built, this version stands in for it.
+// have these flags. It fails if a release cannot be built.
 func fromEachRelease(t *testing.T, test func(*testing.T, *upgrade), flags ...string) {
 	fromReleases(t, releases, test, flags...)
 }
@@ -106,10 +106,8 @@ func fromReleases(t *testing.T, list []release, test func(*testing.T, *upgrade),
 			var err error
 			u.new, err = newProgram()
 			u.must(err)
-			if u.old, u.unbuilt = r.program(); u.unbuilt != nil {
-				t.Logf("NOT TESTED: the upgrade from %s, since its program is not here. This version is used instead.\n%v", r.name, u.unbuilt)
-				u.old = u.new
-			}
+			u.old, err = r.program()
+			u.must(err)
 			u.Bank, err = process.NewBank(u.old, t.TempDir(), nil)
 			u.must(err)
 			defer func() { u.must(u.Close()) }()

@@ -24,7 +24,6 @@ func blocksWaitForTheUpgrade(t *testing.T, u *upgrade) {
 		throughNoDebits  = "transfer 2 2002 1 + 2002 @sales:cafe 1 -o json --id out-"
 		mark             = "account set @sales:cafe --payout true"
 	)
-	u.must(u.unbuilt)
 	require.Equal(t, ledger.LevelSafeguards, u.oldLevel)
 	u.runOld(0, "account set 1002 --state no_credits")
 	u.runOld(0, "account set 2002 --state no_debits")

@@ -24,9 +24,8 @@ func TestRollbackOverCheckpoints(t *testing.T) {
 			var err error
 			u.new, err = newProgram()
 			u.must(err)
-			if u.old, u.unbuilt = r.program(); u.unbuilt != nil {
-				t.Skipf("NOT TESTED: the release's program is not here.\n%v", u.unbuilt)
-			}
+			u.old, err = r.program()
+			u.must(err)
 			ports, err := freeport.Take(1)
 			u.must(err)
 			u.Bank, err = process.NewBank(u.old, t.TempDir(), &shard.Topology{OpeningBalance: 1e6, Clusters: []shard.Cluster{{

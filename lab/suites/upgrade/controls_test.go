@@ -27,7 +27,6 @@ func TestControlsWaitForTheUpgrade(t *testing.T) {
 }
 
 func controlsWaitForTheUpgrade(t *testing.T, u *upgrade) {
-	u.must(u.unbuilt)
 	if u.oldLevel != ledger.LevelCorrections {
 		t.Skip("the release does not have format level 4")
 	}

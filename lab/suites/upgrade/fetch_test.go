@@ -20,9 +20,8 @@ func TestCheckpointIsCopiedBetweenVersions(t *testing.T) {
 	var err error
 	u.new, err = newProgram()
 	u.must(err)
-	if u.old, u.unbuilt = releases[len(releases)-1].program(); u.unbuilt != nil {
-		t.Skipf("NOT TESTED: the release's program is not here.\n%v", u.unbuilt)
-	}
+	u.old, err = releases[len(releases)-1].program()
+	u.must(err)
 	ports, err := freeport.Take(3)
 	u.must(err)
 	cluster := shard.Cluster{Shard: 1, Range: shard.Range{First: 1, Last: streamedAccounts}}

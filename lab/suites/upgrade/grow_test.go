@@ -18,7 +18,6 @@ import (
 func TestUpgradeThenGrow(t *testing.T) { fromEachRelease(t, upgradeThenGrow) }
 
 func upgradeThenGrow(t *testing.T, u *upgrade) {
-	u.must(u.unbuilt)
 	founders := u.All()
 	// Accounts 501 to 1000 will move.
 	for _, line := range []string{"transfer 900 1 3 --id within", "transfer 1001 900 2 --id between", "hold 901 2 4 --for 1d --id held"} {

@@ -19,7 +19,6 @@ func TestDoubtAmongOlderServers(t *testing.T) {
 }
 
 func doubtAmongOlderServers(t *testing.T, u *upgrade) {
-	u.must(u.unbuilt)
 	if u.oldLevel != ledger.LevelCorrections {
 		t.Skip("the release does not have format level 4")
 	}

@@ -20,7 +20,6 @@ import (
 func TestOldClientKeepsCommitTimes(t *testing.T) { fromEachRelease(t, oldClientKeepsCommitTimes) }
 
 func oldClientKeepsCommitTimes(_ *testing.T, u *upgrade) {
-	u.must(u.unbuilt)
 	timed := u.oldLevel >= ledger.LevelFacts
 	postedNs := u.oldClientPays(timed)
 	u.booksAreRefused()

@@ -74,9 +74,8 @@ func shopOfTheRelease(t *testing.T) *upgrade {
 	var err error
 	u.new, err = newProgram()
 	u.must(err)
-	if u.old, u.unbuilt = beforeLevel3(t).program(); u.unbuilt != nil {
-		t.Skipf("NOT TESTED: the release's program is not here.\n%v", u.unbuilt)
-	}
+	u.old, err = beforeLevel3(t).program()
+	u.must(err)
 	dir := cmp.Or(*packBank, filepath.Join(t.TempDir(), "bank"))
 	if *packBank == "" {
 		u.bench(u.old, fmt.Sprintf("--spawn --shards 1 --replicas %d --workload shop --batch 1000 --in-flight 4 --deadline 1m --transfers %d",

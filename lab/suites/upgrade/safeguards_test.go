@@ -24,7 +24,6 @@ func TestSafeguardsWaitForTheUpgrade(t *testing.T) {
 }
 
 func safeguardsWaitForTheUpgrade(t *testing.T, u *upgrade) {
-	u.must(u.unbuilt)
 	if u.oldLevel != ledger.LevelControls {
 		t.Skip("the release does not have format level 5")
 	}

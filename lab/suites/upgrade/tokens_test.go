@@ -31,7 +31,6 @@ type protectedBank struct {
 
 func TestTokensAcrossTheUpgrade(t *testing.T) {
 	fromReleases(t, []release{lastOfLevel5}, func(t *testing.T, u *upgrade) {
-		u.must(u.unbuilt)
 		u.discardData()
 		u.runOld(0, "init --data-dir "+u.DataDir(1))
 		b := &protectedBank{upgrade: u}

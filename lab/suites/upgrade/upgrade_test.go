@@ -34,7 +34,6 @@ type upgrade struct {
 	t        *testing.T
 	old, new string // programs
 	oldLevel uint32 // the highest format level of the old program
-	unbuilt  error  // why the old program is the new one, if it is
 	door     *process.Process
 }
 
