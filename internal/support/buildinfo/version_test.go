@@ -71,6 +71,10 @@ func TestVersionsSort(t *testing.T) {
 		format("0.2.1-dev", fromStamp("aaaaaaa 1899055000")),
 		format("0.3.0", fromStamp("0000001 1899055001")),
 		format("0.3.1-dev", fromStamp("0000002 1899055001")),
+		"0.9.0",
+		format("0.9.1-dev", fromStamp("0000003 1899055002")),
+		format("0.10.0", fromStamp("0000004 1899055003")),
+		format("0.10.1-dev", fromStamp("0000005 1899055004")),
 	}
 	_, noDpkg := exec.LookPath("dpkg")
 	for i, newer := range ascending {

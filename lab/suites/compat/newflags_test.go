@@ -21,11 +21,8 @@ func TestNewFlagsAreListed(t *testing.T) {
 	pages, err := filepath.Glob(filepath.Join(filepath.Dir(releasePages), "*.*.0.md"))
 	must(t, err)
 	before := recordedFlags(t, releaseOf(t, "0.2.1-dev"))
-	for _, page := range pages {
-		version := strings.TrimSuffix(filepath.Base(page), ".md")
-		if version < "0.3.0" || version[0] > '9' {
-			continue
-		}
+	for _, version := range versionsSince("0.3.0", pages) {
+		page := filepath.Join(filepath.Dir(releasePages), version+".md")
 		text, err := os.ReadFile(page)
 		must(t, err)
 		var flags []string
