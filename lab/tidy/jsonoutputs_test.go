@@ -32,7 +32,7 @@ var jsonOutputs = []jsonOutput{
 	{"history", "client.History", "`next` keeps the period, `--cluster` and `--currency`."},
 	{"find", "report.Found", "`id` is what other commands accept, and `sent_id` is present even if the id has an owner."},
 	{"totals", "report.Totals", ""},
-	{"events", "report.Events", ""},
+	{"events", "report.Events", "With `--follow`, each line is one such value. The last line has no events, and says where to continue."},
 	{"erase", "report.Erased", ""},
 	{"file-transfer", "report.FileTransfer", "With `jsonl`, each transfer is printed as by `transfer`, with its `line` and `line_id`, and the summary comes last."},
 	{"reverse --file", "report.FileReversal", "A line's `id` is that of its payment, its `amount` is what is left to pay back, and its `effective_date` is that of the reversal. " +

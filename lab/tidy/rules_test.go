@@ -137,7 +137,7 @@ var layers = map[string]layer{
 		"frontend/cli/precheck", "frontend/cli/sandbox", "frontend/cli/shell", "frontend/httpapi", "frontend/lists", "frontend/service",
 		"frontend/tally", "network/keys", "server/daemon", "support/missingnames", "support/platform", "text/cmdline", "text/excerpt",
 		"text/human", "text/safetext", "text/textenc", "text/workbook"), "client")},
-	"internal/frontend/cli/accountcmd": {Own: append(own("bank", "core/shard", "frontend/cli/app", "frontend/cli/bookstable", "frontend/cli/exit", "frontend/cli/filecmd",
+	"internal/frontend/cli/accountcmd": {Own: append(own("bank", "client/clienthook", "core/shard", "frontend/cli/app", "frontend/cli/bookstable", "frontend/cli/exit", "frontend/cli/filecmd",
 		"frontend/cli/output", "frontend/lists", "frontend/report", "text/cmdline", "text/human", "text/safetext"), "client")},
 	"internal/frontend/cli/backupcmd": {Own: append(own("client/clienthook", "config", "core/ledger", "core/shard", "frontend/backuploop", "frontend/cli/app", "frontend/cli/checkcmd",
 		"frontend/cli/deploy", "frontend/cli/exit", "frontend/cli/output", "frontend/cli/shell", "frontend/report", "frontend/service",

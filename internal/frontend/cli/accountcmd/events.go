@@ -18,26 +18,42 @@ import (
 	"raftbank/internal/frontend/report"
 )
 
+const (
+	spareEventColumns = "total refund_of id" // what a narrow table may drop or shorten
+	positionNote      = "to continue, add: --after %s"
+)
+
 // NewEventsCmd builds the command events.
 func NewEventsCmd(a *app.App) *cobra.Command {
 	var q client.EventQuery
 	var types []string
 	var limit int
+	var follow bool
 	var cmd *cobra.Command
 	cmd = a.NewCommand("events", "List what has happened since a position in the event feed",
 		"Events are listed oldest first within each cluster. The command ends when it has caught up, and prints the position "+
 			"to continue from on stderr. Positions are the same as those of GET /v1/events.\n\n"+
+			"With --follow, it then keeps printing new events, also after a failover or an outage. Ctrl-C prints the position and exits "+
+			"with code 0. Add --after now to skip the past. With -o jsonl, each line is a page of events, and the last line has the "+
+			"position. A program that reads from a pipe must store the position of the last event that it has handled, "+
+			"because it may stop before it has read all that was printed.\n\n"+
 			"A restored bank accepts the old bank's positions up to the backup. For a later one, the command exits with code 3 and "+
 			"prints the position at which to resume. Committed events are duplicates if the token's owner and the transfer's key "+
 			"are equal, and other events if the owner and the event's id are.\n\n"+
 			"By default only committed transfers are listed. The other types are hold_placed, hold_extended, hold_ended, "+
 			"hold_adjusted, account_opened, account_changed and text_erased.",
 		func(ctx context.Context, _ []string) error {
-			if a.Format != output.Table && !cmd.Flags().Changed("limit") {
-				limit = math.MaxInt
-			}
 			for _, t := range types {
 				q.Types = append(q.Types, client.EventType(t))
+			}
+			limited := cmd.Flags().Changed("limit")
+			switch {
+			case follow && limited:
+				return exit.Usagef("--follow cannot be used with --limit").Hint("to skip the past, use --after now")
+			case follow:
+				return followEvents(ctx, a, q)
+			case a.Format != output.Table && !limited:
+				limit = math.MaxInt
 			}
 			return listEvents(ctx, a, q, limit)
 		})
@@ -46,7 +62,8 @@ func NewEventsCmd(a *app.App) *cobra.Command {
 	cmd.Flags().BoolVar(&q.AllowUnnamed, "allow-unnamed", false, "show an account by number if its cluster is down, instead of stopping before its event")
 	cmd.Flags().IntVar(&limit, "limit", 100, "list at most `N` events (default: 100 in table format, otherwise all)")
 	cmd.Flag("limit").DefValue = "0" // hides the default, which the usage text explains
-	cmd.Example = "  raftbank events --types hold_placed,hold_ended"
+	cmd.Flags().BoolVarP(&follow, "follow", "f", false, "keep printing new events until interrupted")
+	cmd.Example = "  raftbank events --types hold_placed,hold_ended\n  raftbank events --follow --after now"
 	return cmd
 }
 
@@ -68,7 +85,7 @@ func listEvents(ctx context.Context, a *app.App, q client.EventQuery, limit int)
 				return err
 			}
 			if !e.Begun {
-				e.BeginWith(&v, "events", eventColumns(a).String(), "total refund_of id")
+				e.BeginWith(&v, "events", eventColumns(a).String(), spareEventColumns)
 			}
 			if len(page.Events) > limit {
 				page.Events, page.Next = page.Events[:limit], page.Events[limit-1].After
@@ -90,7 +107,7 @@ func listEvents(ctx context.Context, a *app.App, q client.EventQuery, limit int)
 			if unnamed {
 				a.Tellf("some accounts appear by number, because their cluster did not answer")
 			}
-			a.Notef("to continue, add: --after %s", v.Next)
+			a.Notef(positionNote, v.Next)
 		}
 		if limit > 0 && a.Format.IsSpreadsheet() { // the other formats are read as a feed, which continues
 			return app.CoverageError(client.Coverage{Silent: v.Silent}, "")
@@ -125,14 +142,24 @@ func printEvents(a *app.App, e *app.Export, events []bank.Event) {
 	}
 	columns := eventColumns(a)
 	for i := range events {
-		for _, row := range a.ListFormat().Event(&events[i]) {
-			if a.Format == output.Table {
-				row["detail"] = output.WithMarks(row["detail"], events[i].Transfer.Overdraw, events[i].Transfer.Forced)
-				if h := events[i].Hold; h != nil && h.EndedBy != "" && h.Rest != "0" {
-					row["detail"] += ", " + a.Decimals(h.Rest, client.Currency(h.Currency)) + " freed"
-				}
-			}
-			e.TimedRow(columns, row, events[i].Time)
+		for _, row := range eventRows(a, &events[i]) {
+			e.Row(columns.Cells(row))
 		}
 	}
+}
+
+// eventRows returns the rows of an event, in a format other than JSON.
+func eventRows(a *app.App, event *bank.Event) []lists.Row {
+	rows := a.ListFormat().Event(event)
+	if a.Format != output.Table {
+		return rows
+	}
+	for _, row := range rows {
+		row["time"] = a.TimeText(event.Time.Local())
+		row["detail"] = output.WithMarks(row["detail"], event.Transfer.Overdraw, event.Transfer.Forced)
+		if h := event.Hold; h != nil && h.EndedBy != "" && h.Rest != "0" {
+			row["detail"] += ", " + a.Decimals(h.Rest, client.Currency(h.Currency)) + " freed"
+		}
+	}
+	return rows
 }

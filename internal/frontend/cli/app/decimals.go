@@ -33,6 +33,20 @@ func (a *App) BeginCommand() {
 	a.known = &bankDecimals{token: sync.OnceValues(a.Token), byCode: map[client.Currency]decimalPlaces{}}
 }
 
+// RetryPlaces returns an error if a currency's decimal places are unknown because the bank was
+// unavailable. It forgets such failures, so that a command that keeps running asks again.
+func (a *App) RetryPlaces() (err error) {
+	a.known.mu.Lock()
+	defer a.known.mu.Unlock()
+	for code, p := range a.known.byCode {
+		if errors.Is(p.err, client.ErrUnavailable) {
+			err = p.err
+			delete(a.known.byCode, code)
+		}
+	}
+	return err
+}
+
 // decimalPlaces is a result of client.DecimalPlaces.
 type decimalPlaces struct {
 	digits int

@@ -83,6 +83,8 @@ func (a *App) checkWorkbook(cmd *cobra.Command, name string) error {
 		return exit.Usagef("-o xlsx is not available in the shell").Hint("run the command outside the shell, and redirect its output to a file")
 	case flag("watch") == "true":
 		return exit.Usagef("--watch cannot be used with -o xlsx, which writes a single workbook").Hint("use -o jsonl")
+	case flag("follow") == "true":
+		return exit.Usagef("--follow cannot be used with -o xlsx, which writes a single workbook").Hint("use -o csv")
 	case name == "audit" && flag("accounts") == "-":
 		return exit.Usagef("--accounts - writes CSV to stdout and cannot be used with -o xlsx").Hint("give --accounts a file name")
 	case IsTerminal(a.Out):
