@@ -25,7 +25,7 @@ absent() { skip "no such device"; echo ran absent; }
 rare() { unsupported "no such kernel"; echo ran rare; }
 editor() { touch edited; echo ran editor; }
 setup() { echo ran setup; }
-repeated=setup settings=${SETTINGS:-default} toolchain=${TOOLCHAIN:-go}
+repeated=setup inputs=${INPUTS:-} settings=${SETTINGS:-default} toolchain=${TOOLCHAIN:-go}
 `
 
 type repository struct {
