@@ -218,7 +218,7 @@ func (c *Client) changeAccount(ctx context.Context, a Account, v Settings) error
 	}
 	s, ok := c.routes.Shard(shard.Account(a))
 	if !ok {
-		return c.noAccount(a)
+		return c.noCustomerAccount(a, "a company account has no credit line, state or metadata")
 	}
 	metadata, err := metadataText(v.Metadata)
 	if err != nil {

@@ -124,11 +124,7 @@ type balanceReader func(context.Context, session.Call, Account) (AccountBalance,
 func (c *Client) leaderBalance(ctx context.Context, a Account, read balanceReader) (AccountBalance, error) {
 	s, ok := c.routes.Shard(shard.Account(a))
 	if !ok {
-		err := c.noAccount(a)
-		if shard.Account(a).OfBank() {
-			err.Message = "a company account has a balance for each currency: read it with Client.BankAccount"
-		}
-		return AccountBalance{Account: a}, err
+		return AccountBalance{Account: a}, c.noCustomerAccount(a, "a company account has a balance for each currency: read it with Client.BankAccount")
 	}
 	b, err := read(ctx, session.Call{Shard: s}, a)
 	b.Shard = int(s)

@@ -221,7 +221,7 @@ func (c *Client) ReleaseHoldFrom(ctx context.Context, id ID, from Account) (Hold
 // Errors: ErrClosed, ErrNoAccount, ErrUnavailable.
 func (c *Client) Holds(ctx context.Context, a Account, before uint64) (holds []HoldInfo, next uint64, err error) {
 	if _, ok := c.routes.Shard(shard.Account(a)); !ok {
-		return nil, 0, c.noAccount(a)
+		return nil, 0, c.noCustomerAccount(a, "a company account has no holds")
 	}
 	q := query.AccountPage{Account: shard.Account(a)}
 	if before > 0 {

@@ -161,9 +161,20 @@ func (a *API) patchAccount(ctx context.Context, in *struct {
 		})
 	}
 	if err != nil {
-		return nil, readProblem(err)
+		return nil, changeProblem(account, err)
 	}
 	return answerAccount(a.accountsOf(ctx).GetOrSettled(ctx, account))
+}
+
+// changeProblem is readProblem for a change of an account. A company account is refused as missing
+// or as invalid, depending on the request, and both get the same explanation.
+func changeProblem(account client.Account, err error) *Problem {
+	p := readProblem(err)
+	if account.OfBank() && (p.Status == http.StatusNotFound || p.Status == http.StatusBadRequest) {
+		p.Detail = "a company account takes every currency, has no limit, and has no settings but its type, refundable and payout; " +
+			"change those with PATCH /v1/books/accounts/{name}"
+	}
+	return p
 }
 
 func (a *API) getAccount(ctx context.Context, in *struct {
