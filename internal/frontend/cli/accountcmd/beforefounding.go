@@ -100,6 +100,9 @@ func effectivePeriod(first, last string) string {
 	if first == "" {
 		return " --effective-to " + last
 	}
+	if last == "" {
+		return " --effective-from " + first
+	}
 	return " --effective-from " + first + " --effective-to " + last
 }
 

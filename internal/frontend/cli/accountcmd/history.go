@@ -45,7 +45,7 @@ func NewHistoryCmd(a *app.App) *cobra.Command {
 			"A company account such as @fees has one statement for each currency, which covers the whole bank and lists "+
 			"the lines that moved money. Choose it with --currency if the account has several. With --cluster, the statement "+
 			"has all lines of that cluster's share instead.",
-		func(ctx context.Context, args []string) (err error) {
+		func(ctx context.Context, _ []string) (err error) {
 			if from != "" {
 				o.From, err = a.ParseStart(from)
 			}
@@ -65,7 +65,7 @@ func NewHistoryCmd(a *app.App) *cobra.Command {
 				o.Limit = allRows
 			}
 			o.Currency = client.Currency(code)
-			return runHistory(ctx, a, args[0], o, givenFlags(cmd, "from", "to", "effective-from", "effective-to", "cluster", "currency", "server", "stale", "limit", "output"))
+			return runHistory(ctx, a, cmd, o)
 		})
 	cmd.Example = "  raftbank history 17 --limit 100\n  raftbank history user-42:eur --from 2026-12-01 --to 2026-12-31 -o csv\n" +
 		"  raftbank history \"@vat\" --effective-from 2026-11-01 --effective-to 2026-11-30"
@@ -77,7 +77,7 @@ func NewHistoryCmd(a *app.App) *cobra.Command {
 	f.IntVar(&o.Server, "server", 0, "read from server `N`, and report how far behind it is")
 	f.BoolVar(&o.Posted, "posted", false, "show only the posted lines and the opening, without holds and pending transfers")
 	f.StringVar(&from, "from", "", "omit lines before `TIME`, such as 2026-12-01 or 2026-12-01T18:00:00Z")
-	f.StringVar(&to, "to", "", "omit lines after `TIME`; a date includes the whole day")
+	f.StringVar(&to, "to", "", "omit lines from `TIME` on; a date includes the whole day")
 	effectiveFlags(f, &o.Effective.From, &o.Effective.To)
 	knownAtFlag(f, &knownAt)
 	f.IntVar(&o.Cluster, "cluster", 0, "for a company account, show only its share on cluster `N`")
@@ -99,8 +99,9 @@ func givenFlags(cmd *cobra.Command, names ...string) (given string) {
 	return given
 }
 
-// runHistory prints an account's statement. flags are those for the command that prints the next page.
-func runHistory(ctx context.Context, a *app.App, word string, o client.HistoryOptions, flags string) error {
+// runHistory prints the statement of the account that cmd names.
+func runHistory(ctx context.Context, a *app.App, cmd *cobra.Command, o client.HistoryOptions) error {
+	word := cmd.Flags().Arg(0)
 	v := client.History{Account: word}
 	var err error
 	switch {
@@ -130,14 +131,14 @@ func runHistory(ctx context.Context, a *app.App, word string, o client.HistoryOp
 			code := client.Currency(v.Currency)
 			a.Notef("opening balance %s, closing balance %s", a.Money(v.OpeningBalance, code), a.Money(v.ClosingBalance, code))
 		}
-		hinted := !o.To.IsZero() && o.To.Before(a.Founded()) // see hintBeforeFounding
-		if byCommit := !o.From.IsZero() || !o.To.IsZero(); byCommit && !hinted && a.Format == output.Table && s.lines == 0 && o.Cursor == "" && err == nil {
-			a.Notef("--from and --to go by commit time; for backdated or imported payments, use --effective-from and --effective-to")
+		if err == nil && e.Err == nil {
+			s.hintAtEffectiveDates(cmd, &o)
 		}
 		if v.Provisional && !o.To.IsZero() && !a.Format.IsJSON() {
 			a.Notef(provisionalNote)
 		}
 		if e.Begun && v.Next != "" && !a.Format.IsJSON() && e.Err == nil {
+			flags := givenFlags(cmd, "from", "to", "effective-from", "effective-to", "cluster", "currency", "server", "stale", "limit", "output")
 			a.Notef("older lines: %s", a.Command("history %s --cursor %s%s", cmdline.Word(word), v.Next, flags))
 		}
 		return err
@@ -147,9 +148,11 @@ func runHistory(ctx context.Context, a *app.App, word string, o client.HistoryOp
 // statement is a statement that is being printed.
 type statement struct {
 	*app.Export
-	word  string          // the account, as the user typed it
-	head  *client.History // the first page without its lines, and with the latest cursor
-	lines int             // how many were read
+	word string          // the account, as the user typed it
+	head *client.History // the first page without its lines, and with the latest cursor
+	rows int             // how many were printed; the table has fewer rows than the statement has lines
+	// earliest is the first effective date of the posted lines, or "" if none has one.
+	earliest string
 	// shown has the ids in the table format, which shows each transfer once. It has two generations,
 	// so that it stays small; the lines of one transfer are close together.
 	shown [2]map[string]bool
@@ -158,7 +161,28 @@ type statement struct {
 // shownIDsMax is the size of one generation of statement.shown.
 const shownIDsMax = 100_000
 
-// exportStatement reads and prints pages until it has o.Limit lines.
+// hintAtEffectiveDates explains a period whose lines may not be those that the user expects: it
+// lists payments that count on earlier days, or it is empty and later payments may count in it.
+func (s *statement) hintAtEffectiveDates(cmd *cobra.Command, o *client.HistoryOptions) {
+	a := s.App
+	first := o.From.Format(time.DateOnly)
+	last := ""
+	if !o.To.IsZero() {
+		last = o.To.Add(-1).Format(time.DateOnly) // a period excludes the time at which it ends
+	}
+	switch {
+	case s.earliest != "" && s.earliest < first:
+		if line := datedStatement(cmd, first, last); line != "" {
+			a.Notef("--from goes by commit time, so this includes payments that were backdated to before %s; to go by effective date, run: %s",
+				first, a.Command("%s", line))
+		}
+	case o.To.IsZero() || o.To.Before(a.Founded()): // for the latter, see hintBeforeFounding
+	case a.Format == output.Table && s.rows == 0 && o.Cursor == "":
+		a.Notef("--from and --to go by commit time; for backdated or imported payments, use --effective-from and --effective-to")
+	}
+}
+
+// exportStatement reads and prints pages until it has o.Limit rows.
 func exportStatement(ctx context.Context, a *app.App, c app.Backend, s *statement, o client.HistoryOptions) error {
 	account, err := a.AccountOf(ctx, c, s.word)
 	if err != nil {
@@ -167,8 +191,8 @@ func exportStatement(ctx context.Context, a *app.App, c app.Backend, s *statemen
 	if !account.OfBank() && (o.Cluster != 0 || o.Currency != "") {
 		return exit.Usagef("%s is a customer account: --cluster and --currency apply only to company accounts", s.word)
 	}
-	for left := o.Limit; ; o.Cursor = s.head.Next {
-		o.Limit = min(left, client.MaxHistoryLines)
+	for wanted := o.Limit; ; o.Cursor = s.head.Next {
+		o.Limit = min(wanted-s.rows, client.MaxHistoryLines)
 		page, err := app.AccountsOf(c).Statement(ctx, account, o)
 		if !s.Begun {
 			*s.head = page.Head
@@ -183,17 +207,52 @@ func exportStatement(ctx context.Context, a *app.App, c app.Backend, s *statemen
 		for i := range page.Entries {
 			entry := &page.Entries[i]
 			entry.Counterparty = cmp.Or(lists.Counterparties(page.Name, entry.Parts), entry.Counterparty)
-			s.printLine(entry)
+			s.add(entry)
 		}
-		s.lines += len(page.Entries)
-		s.head.Next, left = page.Next, left-len(page.Entries)
-		s.head.OpeningBalance, s.head.ClosingBalance = page.OpeningBalance, page.ClosingBalance
+		s.advance(&page)
 		if page.Head.Error != nil { // the page broke off
 			return page.Head.Error
 		}
-		if page.Next == "" || left <= 0 || s.Err != nil {
+		if page.Next == "" || s.Err != nil {
 			return nil
 		}
+		if s.rows >= wanted {
+			s.skipRepeated(ctx, c, account, o)
+			return nil
+		}
+	}
+}
+
+// advance records that a page has been read.
+func (s *statement) advance(page *bank.Statement) {
+	s.head.Next = page.Next
+	s.head.OpeningBalance, s.head.ClosingBalance = page.OpeningBalance, page.ClosingBalance
+}
+
+// skipRepeated moves the cursor of a full table past the next lines, as long as their transfers are in
+// the table. The next page would otherwise begin by showing a finished transfer as reserved. The table
+// is already complete, so a failure only leaves the cursor where it is.
+func (s *statement) skipRepeated(ctx context.Context, c app.Backend, account client.Account, o client.HistoryOptions) {
+	o.Limit = 1
+	for s.App.Format == output.Table && s.head.Next != "" {
+		o.Cursor = s.head.Next
+		page, err := app.AccountsOf(c).Statement(ctx, account, o)
+		if err != nil || len(page.Entries) != 1 || !s.repeats(&page.Entries[0]) {
+			return
+		}
+		s.advance(&page)
+	}
+}
+
+// add prints a line, unless the table already has its transfer.
+func (s *statement) add(l *bank.Entry) {
+	if s.repeats(l) {
+		return
+	}
+	s.printLine(l)
+	s.rows++
+	if l.Result == client.LinePosted && l.EffectiveDate != "" {
+		s.earliest = min(cmp.Or(s.earliest, l.EffectiveDate), l.EffectiveDate)
 	}
 }
 
@@ -233,8 +292,8 @@ func (s *statement) printLine(l *bank.Entry) {
 	money := func(n string) string { return a.Decimals(n, client.Currency(s.head.Currency)) }
 	amount := money(l.Amount)
 	holdChange := holdLineText(l, strings.TrimPrefix(amount, "-"))
-	if holdChange == "" && !s.markShown(l.Key) {
-		return
+	if holdChange == "" {
+		s.markShown(l.Key)
 	}
 	with, result := l.Counterparty, l.Result
 	switch l.Result {
@@ -253,16 +312,18 @@ func (s *statement) printLine(l *bank.Entry) {
 	s.Row([]string{a.ClockText(cmp.Or(l.HistoryLine.CommitNs, l.HistoryLine.TimeNs)), l.EffectiveDate, with, amount, money(l.Balance), output.WithMarks(result, l.Overdraw, l.Forced), l.Reference, l.ID, l.Actor.String()})
 }
 
-// markShown records that the table has a transfer, and reports whether that is new.
-func (s *statement) markShown(key string) bool {
-	if key != "" && (s.shown[0][key] || s.shown[1][key]) {
-		return false
-	}
+// repeats reports whether a line is an earlier step of a transfer that the table has.
+func (s *statement) repeats(l *bank.Entry) bool {
+	changesHold := holdLineText(l, "") != ""
+	return !changesHold && l.Key != "" && (s.shown[0][l.Key] || s.shown[1][l.Key])
+}
+
+// markShown records that the table has a transfer.
+func (s *statement) markShown(key string) {
 	if len(s.shown[0])%shownIDsMax == 0 {
 		s.shown[0], s.shown[1] = map[string]bool{}, s.shown[0]
 	}
 	s.shown[0][key] = true
-	return true
 }
 
 // holdLineText says what a line did to a hold, given its amount without a sign, or returns "" for
