@@ -24,7 +24,7 @@ func NewTotalsCmd(a *app.App) *cobra.Command {
 	cmd := a.NewCommand("totals", "Show the payment volume, fees, top-ups and payouts by day",
 		"The volume is what customers paid to other customers, minus refunds. Fees are what customers paid to @fees, minus what it returned to them, top-ups came from "+
 			"@world, and payouts went to it. Exchanges do not count. With --owner, the volume is what that owner received, "+
-			"and the fees are what it paid.\n\n"+
+			"and the fees are what it paid. The table then calls the column paid \"received\".\n\n"+
 			"The command also shows what customers paid to and received from company accounts, by their present types. "+
 			"Those amounts include @world and @fees.\n\n"+
 			"Days without any of these are left out. If a cluster does not respond or its search index is being rebuilt, "+
@@ -63,7 +63,7 @@ func runTotals(ctx context.Context, a *app.App, q client.TotalsQuery, zone strin
 	v.Totals, v.Coverage = append(v.Totals, got.Totals...), got.Coverage
 	err = app.CoverageError(v.Coverage, "%s has unfinished transfers that could count, or its search index is not up to date")
 	return a.AnswerList(&v, &v.Error, err, func(w io.Writer) {
-		booksCommands{a}.printer().Totals(w, v.Totals, q.Interval)
+		booksCommands{a}.printer().Totals(w, v.Totals, &q)
 		otherAssets := func(t client.PeriodTotal) bool {
 			return cmp.Or(t.FromCompany.Asset, "0") != t.TopUps || cmp.Or(t.ToCompany.Asset, "0") != t.Payouts
 		}

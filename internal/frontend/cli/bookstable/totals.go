@@ -11,11 +11,11 @@ import (
 	"raftbank/internal/frontend/lists"
 )
 
-// Totals prints daily totals. In the table format, the amounts by type are a second table.
-func (p Printer) Totals(w io.Writer, totals []client.PeriodTotal, interval client.Interval) {
+// Totals prints the answer to a query. In the table format, the amounts by type are a second table.
+func (p Printer) Totals(w io.Writer, totals []client.PeriodTotal, q *client.TotalsQuery) {
 	var rows, byType []lists.Row
 	for i := range totals {
-		row := p.Rows.Total(&totals[i], interval)
+		row := p.Rows.Total(&totals[i], q.Interval)
 		rows = append(rows, row)
 		byType = append(byType, typeRows(&totals[i], row)...)
 	}
@@ -26,12 +26,27 @@ func (p Printer) Totals(w io.Writer, totals []client.PeriodTotal, interval clien
 	case rows == nil:
 		_, _ = fmt.Fprintln(w, "  no payments were found in this period")
 	default:
-		p.print(w, columns[:slices.Index(columns, "#to_asset")], "refunds paid payments refunded", rows)
+		p.volumeTable(w, rows, q.Owner != "")
 		if byType != nil {
 			_, _ = fmt.Fprintln(w)
 			p.print(w, strings.Fields("date currency company_accounts #from_customers #to_customers"), "", byType)
 		}
 	}
+}
+
+// volumeTable prints the totals without the amounts by type. An owner's total "paid" is what others
+// paid to it, so its table says "received". That column stays even in a narrow terminal, because it
+// shows which direction the others count.
+func (p Printer) volumeTable(w io.Writer, rows []lists.Row, ofOwner bool) {
+	all := lists.Totals.Command
+	columns := slices.Clone(all[:slices.Index(all, "#to_asset")])
+	if ofOwner {
+		columns[slices.Index(columns, "#paid")] = "#received"
+		for _, row := range rows {
+			row["received"] = row["paid"]
+		}
+	}
+	p.print(w, columns, "refunds paid payments refunded", rows)
 }
 
 // typeRows returns a row for each type of company account that paid or received money in a period.
