@@ -57,8 +57,13 @@ type SearchQuery struct {
 	// Amounts are not indexed, so Amount needs Account, Owner, From or EffectiveFrom, and pages can be
 	// empty before the last one.
 	Amount Amount
-	// Currency is that of Amount. Account or Owner can imply it; see Client.SearchCurrency.
+	// Currency is that of Amount and Net. Account or Owner can imply it; see Client.SearchCurrency.
 	Currency Currency
+	// Net must equal what Account gains or loses in Currency, as on its statement but without the
+	// sign. Without Account, it is what Owner's accounts gain or lose together. It needs one of the
+	// two, and only the parts that the caller may see count. A hold or a declined transfer matches
+	// as if it had been paid in full. Zero means any amount. Like Amount, it is not indexed.
+	Net Amount
 }
 
 // Coverage names the clusters whose payments may be missing from an answer. If both lists are
@@ -90,7 +95,7 @@ type HoldSearchPage struct {
 // Errors: ErrClosed, ErrNoHold; ErrNoPayment and ErrPaymentAmbiguous for RefundOf; ErrUnavailable
 // if no cluster responds, or if Owner's cluster does not; ErrRefused if a leader runs version
 // 0.2.0, if Actor is set and one runs 0.4.0 or earlier, or if Declined is set and one runs 0.5.0 or
-// earlier; a usage error for an invalid query or cursor; those of SearchCurrency for Amount.
+// earlier; a usage error for an invalid query or cursor; those of SearchCurrency for Amount and Net.
 func (c *Client) Search(ctx context.Context, q SearchQuery) (SearchPage, error) {
 	found, err := c.search(ctx, q, false)
 	if err != nil {

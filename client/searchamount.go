@@ -9,16 +9,16 @@ import (
 	"raftbank/internal/serverapi"
 )
 
-// Amounts have no index, and servers do not know this filter. The client reads the hits of the other
-// filters and compares what the caller may see of each.
+// Amounts have no index, and servers do not know the filters on them. The client reads the hits of
+// the other filters and compares what the caller may see of each.
 
 // amountHitsAtOnce is the least number of hits that a search by amount requests from a cluster. Most
 // of them do not match, so a small page would otherwise take a request for every few payments.
 const amountHitsAtOnce = 256
 
 // SearchCurrency returns the currency in which a search would compare an amount, so that a program can
-// convert a decimal to q.Amount. That is q.Currency, or else the currency of q.Account if that is a
-// customer's account, or else the only currency of q.Owner's accounts.
+// convert a decimal to q.Amount or q.Net. That is q.Currency, or else the currency of q.Account if
+// that is a customer's account, or else the only currency of q.Owner's accounts.
 //
 // Errors: ErrClosed, ErrNoAccount, ErrUnavailable; a usage error if no currency is given or implied,
 // if it is unknown, or if the account has another one.
@@ -111,12 +111,18 @@ func (c *Client) ownerCurrency(ctx context.Context, owner string) (Currency, err
 	return Currency(infos[0].Currency), nil
 }
 
+// byAmount reports whether the search has a filter on amounts or on net amounts.
+func (c *searchCursor) byAmount() bool { return !c.Amount.IsZero() || !c.Net.IsZero() }
+
 // checkAmount returns a usage error for a search by amount that would read the whole bank's history,
-// and for a currency without an amount.
+// for a net amount without an account or an owner, and for a currency without an amount.
 func (c *searchCursor) checkAmount() error {
-	bounded := c.Filters.Account != 0 || c.Owner != "" || c.Filters.FromNs != 0 || c.Filters.Days != nil && c.Filters.Days.From != 0
+	hasParty := c.Filters.Account != 0 || c.Owner != ""
+	bounded := hasParty || c.Filters.FromNs != 0 || c.Filters.Days != nil && c.Filters.Days.From != 0
 	switch {
-	case c.Amount.IsZero() && c.Currency != "":
+	case !c.Net.IsZero() && !hasParty:
+		return badQuery("a search by net amount needs the account or the owner whose balance changed by it")
+	case !c.byAmount() && c.Currency != "":
 		return badQuery("a search can select a currency only together with an amount")
 	case !c.Amount.IsZero() && !bounded:
 		return badQuery("a search by amount needs an account, an owner or the start of a period, because amounts are not indexed")
@@ -124,8 +130,16 @@ func (c *searchCursor) checkAmount() error {
 	return nil
 }
 
-// matchesAmount reports whether a payment or a hold passes the filter on amounts. parts must be only
-// those that the caller may see, so that neither a result nor a cursor depends on the others.
+// matchesAmounts reports whether a payment or a hold passes the filters Amount and Net. parts must be
+// only those that the caller may see, so that neither a result nor a cursor depends on the others.
+// Errors: those of owns.
+func (c *searchCursor) matchesAmounts(parts []Part, owns func(Account) (bool, error)) (bool, error) {
+	if !c.matchesAmount(parts) {
+		return false, nil
+	}
+	return c.matchesNet(parts, owns)
+}
+
 func (c *searchCursor) matchesAmount(parts []Part) bool {
 	if c.Amount.IsZero() {
 		return true

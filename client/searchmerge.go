@@ -74,37 +74,51 @@ func (c *Client) mergeHits(ctx context.Context, q SearchQuery, holds bool) (out 
 	for _, id := range slices.Sorted(maps.Keys(at.Before)) {
 		streams = append(streams, &searchStream{shard: id, before: at.Before[id]})
 	}
+	owns := c.ownership(ctx, at.Owner, filters.Accounts)
 	for end := time.Now().Add(searchPageTime); ; {
 		if slices.ContainsFunc(streams, (*searchStream).starved) {
 			if time.Now().After(end) {
 				break
 			}
 			filters.Limit = limit - len(out.hits) + 1 // one more shows whether a next page exists
-			if !at.Amount.IsZero() {
+			if at.byAmount() {
 				filters.Limit = max(filters.Limit, amountHitsAtOnce)
 			}
 			c.readStarved(ctx, streams, filters, at.Owner)
 			continue
 		}
 		newest := c.newestStream(streams)
+		if newest == nil {
+			break
+		}
 		// Other amounts are dropped only here, so that all streams go back in time together. Otherwise
 		// a cluster without a match would delay the others' matches until it had been read to its end.
-		if newest != nil && !at.matchesAmount(newest.hits[0].Parts) {
+		matches, err := at.matchesAmounts(newest.hits[0].Parts, owns)
+		if err != nil {
+			return out, err
+		}
+		if !matches {
 			newest.hits = newest.hits[1:]
 			continue
 		}
-		if newest == nil || len(out.hits) == limit {
+		if len(out.hits) == limit {
 			break
 		}
 		out.hits, newest.hits = append(out.hits, newest.hits[0]), newest.hits[1:]
 	}
+	err = out.finish(&at, streams)
+	return out, err
+}
+
+// finish sets a page's coverage and cursor from where the streams have stopped.
+func (r *searchResult) finish(at *searchCursor, streams []*searchStream) error {
 	var errs []error
 	more := false
 	for _, s := range streams {
 		if at.Bank = cmp.Or(at.Bank, s.bank); s.bank != "" && s.bank != at.Bank {
-			return out, badQuery("the cursor belongs to another bank, or to this one before it was restored: start the search again")
+			return badQuery("the cursor belongs to another bank, or to this one before it was restored: start the search again")
 		}
-		errs = append(errs, out.Coverage.add(s.shard, s.behind, s.err))
+		errs = append(errs, r.Coverage.add(s.shard, s.behind, s.err))
 		more = more || len(s.hits) > 0 || s.starved()
 		switch {
 		case len(s.hits) > 0:
@@ -115,13 +129,13 @@ func (c *Client) mergeHits(ctx context.Context, q SearchQuery, holds bool) (out 
 			at.Before[s.shard] = s.before
 		}
 	}
-	if len(streams) > 0 && len(out.Silent) == len(streams) {
-		return out, streams[0].err
+	if len(streams) > 0 && len(r.Silent) == len(streams) {
+		return streams[0].err
 	}
 	if more {
-		out.next = at.String()
+		r.next = at.String()
 	}
-	return out, cmp.Or(errs...)
+	return cmp.Or(errs...)
 }
 
 // add records whether a cluster was silent or behind. It returns err, or nil if err is
@@ -252,18 +266,29 @@ func dropHits(ctx context.Context, hits []serverapi.SearchHit, doubtful func(*se
 	return kept
 }
 
+// ownership returns a function that reports whether an account is an owner's. known has all of the
+// owner's accounts. If it is nil, the function looks up those whose numbers could be the owner's.
+func (c *Client) ownership(ctx context.Context, owner string, known []uint64) func(Account) (bool, error) {
+	series := shard.SeriesOf(owner)
+	return func(a Account) (bool, error) {
+		if known != nil || shard.Account(a).Series() != series {
+			return slices.Contains(known, uint64(a)), nil
+		}
+		name, err := c.OwnerOf(ctx, a)
+		if errors.Is(err, ErrNoAccount) { // a declined transfer can name any number
+			return false, nil
+		}
+		return name == owner, err
+	}
+}
+
 // restrictHit removes the parts that an owner may not see, and reports whether it may see the hit.
 func (c *Client) restrictHit(ctx context.Context, h *serverapi.SearchHit, q *serverapi.SearchQuery, owner string) (visible bool, err error) {
 	note, key := ParseNote(h.Text), h.ID.String()
 	sender := note.SentID(owner, key) != key
 	all := h.Parts
-	h.Parts, err = visibleParts(all, visibilityFacts{committed: h.CommitNs != 0 && !q.Declined, sender: sender}, func(a Account) (bool, error) {
-		if q.Accounts != nil || shard.Account(a).Series() != q.Series {
-			return slices.Contains(q.Accounts, uint64(a)), nil
-		}
-		name, err := c.OwnerOf(ctx, a)
-		return name == owner, err
-	})
+	facts := visibilityFacts{committed: h.CommitNs != 0 && !q.Declined, sender: sender}
+	h.Parts, err = visibleParts(all, facts, c.ownership(ctx, owner, q.Accounts))
 	if h.Refusal != nil {
 		Gateway{Bank: c, Owner: owner}.restrictRefusal(ctx, h, all)
 	}

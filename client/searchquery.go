@@ -33,8 +33,9 @@ type searchCursor struct {
 	// A search for refunds continues after LastRefund, and has no Before.
 	RefundOf   string       `json:"p,omitempty"`
 	LastRefund *refundPlace `json:"l,omitempty"`
-	// Amount and Currency are not among the Filters, because only the client applies them.
+	// Amount, Net and Currency are not among the Filters, because only the client applies them.
 	Amount   Amount   `json:"a,omitzero"`
+	Net      Amount   `json:"n,omitzero"`
 	Currency Currency `json:"c,omitempty"`
 }
 
@@ -49,19 +50,22 @@ func (c *searchCursor) inherit(splits []shard.Split) {
 	c.Splits = uint(len(splits))
 }
 
-// These begin a cursor with a filter on days, declines, an actor or an amount. Earlier versions refuse
-// such a cursor, and so cannot continue the search without its filter. Other cursors begin with "ey",
-// the encoding of {".
+// These begin a cursor with a filter on days, declines, an actor, an amount or a net amount. Earlier
+// versions refuse such a cursor, and so cannot continue the search without its filter. Other cursors
+// begin with "ey", the encoding of {".
 const (
 	daysPrefix     = "D"
 	since050Prefix = "N"
 	amountPrefix   = "A"
+	netPrefix      = "T"
 )
 
 func (c *searchCursor) String() string {
 	b, _ := json.Marshal(c) // it has only strings and numbers
 	prefix := ""
-	if !c.Amount.IsZero() {
+	if !c.Net.IsZero() {
+		prefix = netPrefix
+	} else if !c.Amount.IsZero() {
 		prefix = amountPrefix
 	} else if c.Filters.Declined || c.Filters.Actor != "" {
 		prefix = since050Prefix
@@ -72,7 +76,7 @@ func (c *searchCursor) String() string {
 }
 
 func parseSearchCursor(text string) (c searchCursor, err error) {
-	b, err := base64.RawURLEncoding.DecodeString(strings.TrimLeft(text, daysPrefix+since050Prefix+amountPrefix))
+	b, err := base64.RawURLEncoding.DecodeString(strings.TrimLeft(text, daysPrefix+since050Prefix+amountPrefix+netPrefix))
 	n := len(b) - 4
 	if err != nil || n < 0 || binary.LittleEndian.Uint32(b[n:]) != crc32.ChecksumIEEE(b[:n]) || json.Unmarshal(b[:n], &c) != nil ||
 		(len(c.Before) == 0) != (c.RefundOf != "" && c.LastRefund != nil) {
@@ -118,6 +122,7 @@ func (c *Client) startOf(ctx context.Context, q *SearchQuery, holds bool) (at se
 	at.RefundOf = cmp.Or(q.RefundOf, at.RefundOf)
 	at.Owner, at.Hold = cmp.Or(q.Owner, at.Owner), cmp.Or(q.Hold, at.Hold)
 	at.Amount = cmp.Or(q.Amount, at.Amount)
+	at.Net = cmp.Or(q.Net, at.Net)
 	at.Currency = cmp.Or(q.Currency, at.Currency)
 	at.Filters = serverapi.SearchQuery{
 		Text: cmp.Or(q.Text, kept.Text), Reference: cmp.Or(q.Reference, kept.Reference), Metadata: q.Metadata,
@@ -137,7 +142,7 @@ func (c *Client) startOf(ctx context.Context, q *SearchQuery, holds bool) (at se
 	if err := at.check(); err != nil {
 		return at, err
 	}
-	if !at.Amount.IsZero() {
+	if at.byAmount() {
 		at.Currency, err = c.amountCurrency(ctx, at.Currency, Account(at.Filters.Account), at.Owner)
 	}
 	return at, err

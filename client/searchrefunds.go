@@ -41,11 +41,16 @@ func (c *Client) searchRefunds(ctx context.Context, at *searchCursor, limit int)
 	if err != nil {
 		return out, err
 	}
+	owns := c.ownership(ctx, at.Owner, nil)
 	for _, r := range all {
+		hasAmount, err := at.matchesAmounts(r.Parts, owns)
+		if err != nil {
+			return out, err
+		}
 		h := serverapi.SearchHit{Payment: r.Payment}
 		day, _ := parseDay("", r.EffectiveDate) // a server wrote it
 		counts := days.Includes(day, placeOfRefund(&h).CommitNs)
-		matches := refundMatches(&r.Payment, &at.Filters) && at.matchesAmount(r.Parts)
+		matches := refundMatches(&r.Payment, &at.Filters) && hasAmount
 		if counts && matches && (at.LastRefund == nil || placeOfRefund(&h).compare(*at.LastRefund) < 0) {
 			out.hits = append(out.hits, h)
 		}

@@ -45,6 +45,7 @@ var parameterPatterns = map[string]string{
 	"refund":                    idForm,
 	"account":                   accountForm,
 	"amount":                    positiveForm,
+	"net":                       positiveForm,
 	"openAccount.account":       nameForm,
 	"from":                      accountForm, // unless it is a time
 	"changeCompanyAccount.name": companyForm,

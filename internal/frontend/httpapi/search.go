@@ -27,7 +27,8 @@ type SearchFilter struct {
 	Actor   string    `query:"actor" minLength:"1" maxLength:"120" doc:"Return only what has this name as its actor's by or via. Owners see no actors, so it cannot be combined with owner or with an owner's token."`
 
 	Amount   string `query:"amount" doc:"Return only what has this amount, in minor units, as one of the parts that the caller sees or as its summary's amount. A hold matches with the amount that it had when it was placed. Amounts are not indexed, so it needs account, owner, an owner's token or the start of a period, and pages can be empty before the last one."`
-	Currency string `query:"currency" pattern:"^[A-Z][A-Z0-9]{0,3}$" doc:"The currency of amount, such as EUR. It is required unless account is a customer's account, or all accounts of the owner have the same currency."`
+	Net      string `query:"net" doc:"Return only what raises or lowers the balance of account by this amount, in minor units: the amount of its statement's entry, without the sign. Without account, the changes of the owner's accounts are added up. It needs account, owner or an owner's token, and only the parts that the caller sees count. A hold or a declined transfer matches as if it had been paid in full. As with amount, pages can be empty before the last one."`
+	Currency string `query:"currency" pattern:"^[A-Z][A-Z0-9]{0,3}$" doc:"The currency of amount and net, such as EUR. It is required unless account is a customer's account, or all accounts of the owner have the same currency."`
 }
 
 type transferSearch struct {
@@ -91,15 +92,24 @@ func (in *SearchFilter) search() (bank.Search, error) {
 	s := bank.Search{AccountName: in.Account, Related: in.Related, SearchQuery: client.SearchQuery{Text: in.Text, Reference: in.Reference, Metadata: in.Metadata,
 		Owner: in.Owner, Actor: in.Actor, From: in.From, To: in.To, Limit: in.Limit, Cursor: in.After}}
 	s.Currency = client.Currency(in.Currency)
-	if in.Amount == "" {
-		return s, nil
+	var err error
+	if s.Amount, err = amountFilter("amount", in.Amount); err != nil {
+		return s, err
 	}
-	amount, err := client.ParseAmount(in.Amount)
-	if err != nil || amount.IsZero() || amount.String() != in.Amount {
-		return s, invalid("query.amount: must be a positive whole number of minor units below 2^127, such as 1250")
+	s.Net, err = amountFilter("net", in.Net)
+	return s, err
+}
+
+// amountFilter reads a query parameter that is an amount. It returns zero if the parameter is absent.
+func amountFilter(name, text string) (client.Amount, error) {
+	if text == "" {
+		return client.Amount{}, nil
 	}
-	s.Amount = amount
-	return s, nil
+	amount, err := client.ParseAmount(text)
+	if err != nil || amount.IsZero() || amount.String() != text {
+		return client.Amount{}, invalid("query.%s: must be a positive whole number of minor units below 2^127, such as 1250", name)
+	}
+	return amount, nil
 }
 
 func (a *API) searchTransfers(ctx context.Context, in *transferSearch) (*body[transfersAnswer], error) {

@@ -112,7 +112,7 @@ func testPaymentFilters(p *page) {
 
 	// The others open on request, and take the focus.
 	p.press("More filters")
-	require.Equal(p.t, "From,To,Kind,Account,Owner,Actor,Amount,Metadata,Period by", fields())
+	require.Equal(p.t, "From,To,Kind,Account,Owner,Actor,Amount,Net amount,Metadata,Period by", fields())
 	require.Equal(p.t, "true", expanded())
 	require.Equal(p.t, "kind", evaluate[string](p, "document.activeElement.name"))
 	p.fill("account", "sven:sek")
@@ -159,6 +159,13 @@ func testAmountFilter(p *page) {
 	p.visit("#/transfers?owner=sven&amount=4,800+jpy")
 	p.shows("Cushions")
 	p.lacks("Tip")
+
+	// The net amount is what the account's balance changed by, so it is not one of several parts.
+	p.visit("#/transfers?account=sven:sek&net=490")
+	p.shows("Late delivery")
+	p.lacks(longReference)
+	p.visit("#/transfers?owner=sven&amount=50+sek&net=50+jpy")
+	p.shows("must be in the same currency")
 
 	// An unclear amount is an error, and not a list of all payments.
 	p.visit("#/transfers?from=2020-01-01&amount=50")

@@ -97,6 +97,7 @@ def use_transfers(bank):
     with pytest.raises(raftbank.AlreadyCommittedError):
         bank.cancel_transfer("order")
     check_list(bank, "search_transfers", "transfers", metadata={"for": "Zoë & co"})
+    assert [t["id"] for t in bank.search_transfers(account="shop:eur", net=100)["transfers"]] == ["order"]
     declined = bank.search_transfers(account="shop:eur", declined=True)["transfers"][0]
     assert (declined["id"], declined["reason_account"]) == ("large", "shop:eur")
     check_list(bank, "list_entries", "entries", "ana:eur")

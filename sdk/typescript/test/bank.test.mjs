@@ -37,6 +37,8 @@ async function useTransfers(bank) {
   assert.equal(error.problem.refundable, 70n);
   assert.match(JSON.stringify(error), /RefusedError.*refund_exceeded/);
   assert.equal((await bank.getDatedBalance("shop:eur")).balance, 70n);
+  const { transfers } = await bank.searchTransfers({ account: "shop:eur", net: 100n });
+  assert.deepEqual(transfers.map((t) => t.id), ["order"]);
   assert.equal((await bank.cancelTransfer("unsent")).status, "aborted");
   await assert.rejects(bank.cancelTransfer(key), { name: "AlreadyCommittedError" });
 }

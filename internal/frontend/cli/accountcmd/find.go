@@ -7,7 +7,6 @@ import (
 	"slices"
 	"strings"
 	"time"
-	"unicode"
 
 	"github.com/spf13/cobra"
 
@@ -23,10 +22,10 @@ import (
 
 // findFlags are the flags of find that must be converted before they go into the query.
 type findFlags struct {
-	account, from, to, amount string
+	account, from, to         string
 	metadata                  []string
 	holds, transfers, related bool
-	hasAmount                 bool // an empty amount is an error, not a search for all amounts
+	amounts                   typedAmounts
 }
 
 // NewFindCmd builds the command find.
@@ -48,21 +47,22 @@ func NewFindCmd(a *app.App) *cobra.Command {
 			if a.ExportsAll(cmd) {
 				q.Limit = allRows
 			}
-			flags.hasAmount = cmd.Flags().Changed("amount")
+			flags.amounts = typedAmountsOf(cmd)
 			flags.holds = flags.holds || q.Declined && !flags.transfers
 			return runFind(ctx, a, q, &flags, givenFlags(cmd, "holds", "transfers", "declined", "related", "limit", "output"))
 		})
 	cmd.Args = cobra.ArbitraryArgs
 	cmd.Example = "  raftbank find 4711\n  raftbank find --metadata order=4711 --related\n  raftbank find book --account mia:eur --from 2026-12-01 -o csv\n" +
-		"  raftbank find --amount 12.50 --account mia:eur\n" +
+		"  raftbank find --amount 12.50 --account mia:eur\n  raftbank find --net 38.83 --account shop:eur\n" +
 		"  raftbank find --declined --account mia:eur\n  raftbank find --declined --transfers --account mia:eur"
 	f := cmd.Flags()
 	f.StringVar(&q.Reference, "reference", "", "only payments with these `WORDS` in their reference")
 	f.StringArrayVar(&flags.metadata, "metadata", nil, "only payments with exactly this `KEY=VALUE` in their metadata; may be repeated")
 	f.StringVar(&flags.account, "account", "", "only payments from or to this `ACCOUNT`")
 	f.StringVar(&q.Owner, "owner", "", "only what this `OWNER` sees: the payments of its accounts")
-	f.StringVar(&flags.amount, "amount", "", "only payments of this `AMOUNT`, such as 12.50, in one part or in all; needs --account, --owner, --from or --effective-from")
-	f.StringVar((*string)(&q.Currency), "currency", "", "currency `CODE` of --amount; needed unless --account is a customer's, or --owner has only one currency")
+	f.String("amount", "", "only payments of this `AMOUNT`, such as 12.50, in one part or in all; needs --account, --owner, --from or --effective-from")
+	f.String("net", "", "only payments that raise or lower the balance of --account by this `AMOUNT`, as on its statement; with only --owner, the sum of that owner's balances")
+	f.StringVar((*string)(&q.Currency), "currency", "", "currency `CODE` of --amount and --net; needed unless --account is a customer's, or --owner has only one currency")
 	f.StringVar(&q.Actor, "actor", "", "only payments made by or via the token or user with this `NAME`")
 	f.StringVar(&q.Hold, "hold", "", "only the captures of the hold with this `ID`")
 	f.StringVar(&q.RefundOf, "refund-of", "", "only the refunds of the payment with this `ID`")
@@ -79,7 +79,7 @@ func NewFindCmd(a *app.App) *cobra.Command {
 	return hintBeforeFounding(a, cmd, datedSearch)
 }
 
-// completeSearch adds the flags to a query, except for the account and the amount. Error: usage.
+// completeSearch adds the flags to a query, except for the account and the amounts. Error: usage.
 func completeSearch(a *app.App, q *client.SearchQuery, f *findFlags) (err error) {
 	if q.Limit <= 0 {
 		return exit.Usagef("--limit must be positive: %d", q.Limit)
@@ -112,10 +112,8 @@ func runFind(ctx context.Context, a *app.App, q client.SearchQuery, flags *findF
 				return err
 			}
 		}
-		if flags.hasAmount {
-			if err = setSearchAmount(ctx, a, c, &q, flags.amount); err != nil {
-				return err
-			}
+		if err = flags.amounts.addTo(ctx, a, c, &q); err != nil {
+			return err
 		}
 		wanted, printed, columns := q.Limit, 0, foundColumns(a, flags.holds, q.Declined)
 		for ; !e.Begun || v.Next != "" && printed < wanted && e.Err == nil; q.Cursor = v.Next {
@@ -144,6 +142,9 @@ func runFind(ctx context.Context, a *app.App, q client.SearchQuery, flags *findF
 			a.Notef("older results: %s", a.Command("find --cursor %s%s", v.Next, again))
 		case printed == 0 && err == nil:
 			a.Notef("nothing matches")
+			if hint := amountHint(&q, flags.holds); hint != "" {
+				a.Notef("%s", hint)
+			}
 		}
 		if q.Declined && flags.holds && a.Format == output.Table && e.Err == nil {
 			a.Notef("this lists only holds; to list declined transfers, use --declined --transfers")
@@ -153,27 +154,6 @@ func runFind(ctx context.Context, a *app.App, q client.SearchQuery, flags *findF
 		}
 		return err
 	})
-}
-
-// setSearchAmount reads a decimal amount in the currency that follows it, or that the search gives or
-// implies.
-func setSearchAmount(ctx context.Context, a *app.App, c app.Backend, q *client.SearchQuery, text string) error {
-	if words := strings.Fields(text); len(words) == 2 && unicode.IsLetter(rune(words[1][0])) {
-		code := client.Currency(strings.ToUpper(words[1]))
-		if q.Currency != "" && q.Currency != code {
-			return exit.Usagef("--amount is in %s, but --currency is %s", code, q.Currency)
-		}
-		text, q.Currency = words[0], code
-	}
-	currency, err := bank.New(c, nil).SearchCurrency(ctx, app.Operator, bank.Search{SearchQuery: *q})
-	if err != nil {
-		return err
-	}
-	q.Amount, err = a.ParseMoney(text, currency)
-	if err == nil && q.Amount.IsZero() {
-		err = exit.Usagef("invalid amount %q: must be a positive number, such as %s", text, a.Decimals("1250", currency))
-	}
-	return err
 }
 
 // warnOfUnknownOwner explains an empty result if --owner names an owner without accounts.

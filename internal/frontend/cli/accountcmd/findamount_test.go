@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/http/httptest"
+	"strings"
 	"testing"
 	"time"
 
@@ -53,6 +54,10 @@ func TestFindByAmount(t *testing.T) {
 	b.checkAmountsOverHTTP()
 	b.checkSummariesAreFound()
 	b.checkAmountsOnTheCommandLine()
+	b.checkNetOverHTTP()
+	b.checkNetOnTheCommandLine()
+	b.checkHintsAtAmounts()
+	b.checkOwnersTotalsSayReceived()
 }
 
 func (b *searchBank) checkAmountsOverHTTP() {
@@ -146,4 +151,72 @@ func (b *searchBank) checkAmountsOnTheCommandLine() {
 	b.run(2, "needs a currency", "find", "--amount", "12.50", "--owner", "mia")
 	b.run(2, "but the account is in EUR", "find", "--amount", "12", "--account", "mia:eur", "--currency", "JPY")
 	b.run(2, "needs an account, an owner or the start of a period", "find", "--amount", "12.50", "--currency", "EUR")
+}
+
+// checkNetOverHTTP searches for the order, of which the shop keeps 9.70 after a fee.
+func (b *searchBank) checkNetOverHTTP() {
+	b.expect("operator", "net=970&account=shop:eur", "order")
+	b.expect("operator", "net=970&owner=shop", "order")
+	b.expect("shop", "net=970", "order")
+	b.expect("shop", "net=1000")
+	b.expect("mia", "net=970&currency=EUR")
+	b.expectAnswers([]answerCheck{
+		{"operator", "/v1/holds?account=mia:eur&net=1250", `"room"`, `"car"`},
+		{"shop", "/v1/transfers?net=970&format=csv", "order", "lamp"},
+	})
+	for target, want := range map[string]string{
+		"/v1/transfers?owner=shop&net=-970":                            "query.net: must be a positive whole number",
+		"/v1/transfers?owner=shop&net=0":                               "query.net: must be a positive whole number",
+		"/v1/transfers?owner=mia&net=970":                              "needs a currency",
+		"/v1/transfers?from=2020-01-01T00:00:00Z&net=970&currency=EUR": "needs the account or the owner",
+	} {
+		b.do("operator", "GET", target, "", http.StatusBadRequest)
+		b.expectAnswers([]answerCheck{{"operator", target, want, `"next"`}})
+	}
+}
+
+func (b *searchBank) checkNetOnTheCommandLine() {
+	b.run(0, "order", "find", "--net", "9.70", "--account", "shop:eur")
+	b.run(0, "order", "find", "--amount", "2.50", "--net", "12.50 eur", "--owner", "mia")
+	b.run(0, "nothing matches", "find", "--net", "9.70 EUR", "--owner", "mia")
+	b.run(2, "--net is in JPY, but --amount is in EUR", "find", "--amount", "1 EUR", "--net", "1 JPY", "--owner", "mia")
+	b.run(2, "omit the sign", "find", "--net", "-12.50", "--account", "mia:eur")
+	b.run(2, "must be a positive number", "find", "--net", "", "--account", "mia:eur")
+	b.run(2, "needs the account or the owner", "find", "--net", "9.70")
+	b.run(2, "needs the account or the owner", "find", "--net", "9.70 EUR", "--from", "2020-01-01")
+}
+
+func (b *searchBank) checkHintsAtAmounts() {
+	// Each search has what follows "nothing matches" on stderr, or "" if it gets no hint.
+	for line, want := range map[string]string{
+		"--amount 9.70 --account shop:eur":               "use --net\n",
+		"--amount 9.70 --currency EUR --from 2020-01-01": "use --net with --account or --owner\n",
+		"--net 10.00 --account shop:eur":                 "use --amount\n",
+		"10.00 --account shop:eur -o table":              "if 10.00 is an amount, use --amount\n",
+		"10.00 EUR":                                      "use --amount with --account, --owner or --from\n",
+		"sofa":                                           "",
+		"--amount 9.70 --account shop:eur --holds":       "",
+	} {
+		code, out, errs := clitest.Run(clitest.StaysOpen{Backend: b.client}, "", nil, strings.Fields("find "+line)...)
+		require.Zero(b, code, errs)
+		require.NotContains(b, out, "use --", line)
+		hint, empty := strings.CutPrefix(errs, "nothing matches\n")
+		require.True(b, empty, "%s: %s", line, errs)
+		require.Contains(b, hint, want, line)
+		require.Equal(b, want == "", hint == "", "%s: %s", line, hint)
+	}
+}
+
+// checkOwnersTotalsSayReceived checks that Mia, who has only spent, is not shown as having paid 0.00.
+func (b *searchBank) checkOwnersTotalsSayReceived() {
+	header := func(args ...string) string {
+		yesterday := time.Now().AddDate(0, 0, -1).Format(time.DateOnly) // the test may run at midnight
+		out := clitest.MustRun(b.T, b.client, append([]string{"totals", "--from", yesterday}, args...)...)
+		first, _, _ := strings.Cut(out, "\n")
+		return first
+	}
+	require.Contains(b, header("--owner", "mia", "-o", "table"), "received")
+	require.NotContains(b, header("--owner", "mia", "-o", "table"), "paid")
+	require.NotContains(b, header("-o", "table"), "received")
+	require.Contains(b, header("--owner", "mia", "-o", "csv"), ",paid,")
 }

@@ -18,6 +18,7 @@ function otherFields() {
     fields.set("Actor", input("actor", { placeholder: "Token or user" }));
   }
   fields.set("Amount", input("amount", { placeholder: "12.50 EUR" }));
+  fields.set("Net amount", input("net", { placeholder: "12.20 EUR" }));
   fields.set("Metadata", input("metadata", { placeholder: "order=4711" }));
   fields.set("Period by", select("by", { "": "Commit time", effective: "Effective date" }));
   return fields;

@@ -47,22 +47,32 @@ export async function searchHolds(filters, after, signal) {
 export const inUse = (list) => list.matches(":focus-within") || (list.matches(":hover") && matchMedia("(hover: hover)").matches);
 
 /**
- * Converts the typed amount of a search to the API's parameters. Only a typed currency is sent, so that
- * the bank decides whether the other filters imply one.
+ * Converts the typed amounts of a search to the API's parameters. Only a typed currency is sent, so
+ * that the bank decides whether the other filters imply one.
  * @param {URLSearchParams} query
  * @param {AbortSignal} signal
- * @returns {Promise<{amount?: string, currency?: string}>}
+ * @returns {Promise<{amount?: string, net?: string, currency?: string}>}
  */
 async function amountFilter(query, signal) {
-  const typed = query.get("amount");
-  if (!typed) return {};
-  const { number, named } = splitMoney(typed);
+  const names = /** @type {const} */ (["amount", "net"]);
+  const given = names.flatMap((name) => {
+    const typed = query.get(name);
+    return typed ? [{ name, typed, ...splitMoney(typed) }] : [];
+  });
+  if (given.length === 0) return {};
+  const named = given.find((field) => field.named)?.named;
+  if (given.some((field) => field.named && field.named !== named)) throw invalid("the amount and the net amount must be in the same currency");
   if (named) await learnCurrency(named);
   const currency = named || await likelyCurrency(query, signal);
-  if (currency === null) throw invalid(`a search by amount needs a currency: add one, as in ${number} EUR, or select a customer's account`);
-  const amount = parseMoney(number, currency);
-  if (!amount) throw invalid(invalidAmount(typed, currency));
-  return { amount: String(amount), currency: named };
+  if (currency === null) throw invalid(`a search by amount needs a currency: add one, as in ${given[0].number} EUR, or select a customer's account`);
+  /** @type {{amount?: string, net?: string}} */
+  const amounts = {};
+  for (const { name, typed, number } of given) {
+    const amount = parseMoney(number, currency);
+    if (!amount) throw invalid(invalidAmount(typed, currency));
+    amounts[name] = String(amount);
+  }
+  return { ...amounts, currency: named };
 }
 
 /**
@@ -118,7 +128,7 @@ export async function paymentsPage(view) {
   let loaded = false;
   const refresh = async () => {
     // A search by amount can read many payments, so it is not repeated in the background.
-    if (inUse(table.element) || (loaded && query.get("amount"))) return;
+    if (inUse(table.element) || (loaded && (query.get("amount") || query.get("net")))) return;
     loaded = true;
     await list.refresh();
   };

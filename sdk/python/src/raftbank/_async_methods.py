@@ -1631,6 +1631,7 @@ class AsyncMethods(ABC):
         after: str | None = None,
         actor: str | None = None,
         amount: int | None = None,
+        net: int | None = None,
         currency: str | None = None,
         declined: bool | None = None,
     ) -> t.HoldSearchPage:
@@ -1660,8 +1661,14 @@ class AsyncMethods(ABC):
                 caller sees or as its summary's amount. A hold matches with the amount that it had
                 when it was placed. Amounts are not indexed, so it needs account, owner, an owner's
                 token or the start of a period, and pages can be empty before the last one.
-            currency: The currency of amount, such as EUR. It is required unless account is a
-                customer's account, or all accounts of the owner have the same currency.
+            net: Return only what raises or lowers the balance of account by this amount, in minor
+                units: the amount of its statement's entry, without the sign. Without account, the
+                changes of the owner's accounts are added up. It needs account, owner or an owner's
+                token, and only the parts that the caller sees count. A hold or a declined transfer
+                matches as if it had been paid in full. As with amount, pages can be empty before
+                the last one.
+            currency: The currency of amount and net, such as EUR. It is required unless account is
+                a customer's account, or all accounts of the owner have the same currency.
             declined: Return the holds that were declined, with their reasons, instead of those that
                 were placed. The filters account and owner then select the payer only, and related
                 is refused. An export has the additional column reason.
@@ -1683,6 +1690,7 @@ class AsyncMethods(ABC):
                     "after": after,
                     "actor": actor,
                     "amount": amount,
+                    "net": net,
                     "currency": currency,
                     "declined": declined,
                 },
@@ -1704,6 +1712,7 @@ class AsyncMethods(ABC):
         after: str | None = None,
         actor: str | None = None,
         amount: int | None = None,
+        net: int | None = None,
         currency: str | None = None,
         declined: bool | None = None,
     ) -> AsyncItems[t.Hold, t.HoldSearchPage]:
@@ -1732,8 +1741,14 @@ class AsyncMethods(ABC):
                 caller sees or as its summary's amount. A hold matches with the amount that it had
                 when it was placed. Amounts are not indexed, so it needs account, owner, an owner's
                 token or the start of a period, and pages can be empty before the last one.
-            currency: The currency of amount, such as EUR. It is required unless account is a
-                customer's account, or all accounts of the owner have the same currency.
+            net: Return only what raises or lowers the balance of account by this amount, in minor
+                units: the amount of its statement's entry, without the sign. Without account, the
+                changes of the owner's accounts are added up. It needs account, owner or an owner's
+                token, and only the parts that the caller sees count. A hold or a declined transfer
+                matches as if it had been paid in full. As with amount, pages can be empty before
+                the last one.
+            currency: The currency of amount and net, such as EUR. It is required unless account is
+                a customer's account, or all accounts of the owner have the same currency.
             declined: Return the holds that were declined, with their reasons, instead of those that
                 were placed. The filters account and owner then select the payer only, and related
                 is refused. An export has the additional column reason.
@@ -1754,6 +1769,7 @@ class AsyncMethods(ABC):
                 "after": after,
                 "actor": actor,
                 "amount": amount,
+                "net": net,
                 "currency": currency,
                 "declined": declined,
             },
@@ -1775,6 +1791,7 @@ class AsyncMethods(ABC):
         related: bool | None = None,
         actor: str | None = None,
         amount: int | None = None,
+        net: int | None = None,
         currency: str | None = None,
         declined: bool | None = None,
     ) -> bytes:
@@ -1802,8 +1819,14 @@ class AsyncMethods(ABC):
                 caller sees or as its summary's amount. A hold matches with the amount that it had
                 when it was placed. Amounts are not indexed, so it needs account, owner, an owner's
                 token or the start of a period, and pages can be empty before the last one.
-            currency: The currency of amount, such as EUR. It is required unless account is a
-                customer's account, or all accounts of the owner have the same currency.
+            net: Return only what raises or lowers the balance of account by this amount, in minor
+                units: the amount of its statement's entry, without the sign. Without account, the
+                changes of the owner's accounts are added up. It needs account, owner or an owner's
+                token, and only the parts that the caller sees count. A hold or a declined transfer
+                matches as if it had been paid in full. As with amount, pages can be empty before
+                the last one.
+            currency: The currency of amount and net, such as EUR. It is required unless account is
+                a customer's account, or all accounts of the owner have the same currency.
             declined: Return the holds that were declined, with their reasons, instead of those that
                 were placed. The filters account and owner then select the payer only, and related
                 is refused. An export has the additional column reason.
@@ -1825,6 +1848,7 @@ class AsyncMethods(ABC):
                     "related": related,
                     "actor": actor,
                     "amount": amount,
+                    "net": net,
                     "currency": currency,
                     "declined": declined,
                 },
@@ -2172,6 +2196,7 @@ class AsyncMethods(ABC):
         after: str | None = None,
         actor: str | None = None,
         amount: int | None = None,
+        net: int | None = None,
         currency: str | None = None,
         hold: str | None = None,
         refund_of: str | None = None,
@@ -2209,8 +2234,14 @@ class AsyncMethods(ABC):
                 caller sees or as its summary's amount. A hold matches with the amount that it had
                 when it was placed. Amounts are not indexed, so it needs account, owner, an owner's
                 token or the start of a period, and pages can be empty before the last one.
-            currency: The currency of amount, such as EUR. It is required unless account is a
-                customer's account, or all accounts of the owner have the same currency.
+            net: Return only what raises or lowers the balance of account by this amount, in minor
+                units: the amount of its statement's entry, without the sign. Without account, the
+                changes of the owner's accounts are added up. It needs account, owner or an owner's
+                token, and only the parts that the caller sees count. A hold or a declined transfer
+                matches as if it had been paid in full. As with amount, pages can be empty before
+                the last one.
+            currency: The currency of amount and net, such as EUR. It is required unless account is
+                a customer's account, or all accounts of the owner have the same currency.
             hold: The id or key of a hold. Return only its captures.
             refund_of: The id or key of a payment. Return only its refunds. It cannot be combined
                 with q, reference or hold.
@@ -2240,6 +2271,7 @@ class AsyncMethods(ABC):
                     "after": after,
                     "actor": actor,
                     "amount": amount,
+                    "net": net,
                     "currency": currency,
                     "hold": hold,
                     "refund_of": refund_of,
@@ -2265,6 +2297,7 @@ class AsyncMethods(ABC):
         after: str | None = None,
         actor: str | None = None,
         amount: int | None = None,
+        net: int | None = None,
         currency: str | None = None,
         hold: str | None = None,
         refund_of: str | None = None,
@@ -2297,8 +2330,14 @@ class AsyncMethods(ABC):
                 caller sees or as its summary's amount. A hold matches with the amount that it had
                 when it was placed. Amounts are not indexed, so it needs account, owner, an owner's
                 token or the start of a period, and pages can be empty before the last one.
-            currency: The currency of amount, such as EUR. It is required unless account is a
-                customer's account, or all accounts of the owner have the same currency.
+            net: Return only what raises or lowers the balance of account by this amount, in minor
+                units: the amount of its statement's entry, without the sign. Without account, the
+                changes of the owner's accounts are added up. It needs account, owner or an owner's
+                token, and only the parts that the caller sees count. A hold or a declined transfer
+                matches as if it had been paid in full. As with amount, pages can be empty before
+                the last one.
+            currency: The currency of amount and net, such as EUR. It is required unless account is
+                a customer's account, or all accounts of the owner have the same currency.
             hold: The id or key of a hold. Return only its captures.
             refund_of: The id or key of a payment. Return only its refunds. It cannot be combined
                 with q, reference or hold.
@@ -2327,6 +2366,7 @@ class AsyncMethods(ABC):
                 "after": after,
                 "actor": actor,
                 "amount": amount,
+                "net": net,
                 "currency": currency,
                 "hold": hold,
                 "refund_of": refund_of,
@@ -2352,6 +2392,7 @@ class AsyncMethods(ABC):
         related: bool | None = None,
         actor: str | None = None,
         amount: int | None = None,
+        net: int | None = None,
         currency: str | None = None,
         hold: str | None = None,
         refund_of: str | None = None,
@@ -2383,8 +2424,14 @@ class AsyncMethods(ABC):
                 caller sees or as its summary's amount. A hold matches with the amount that it had
                 when it was placed. Amounts are not indexed, so it needs account, owner, an owner's
                 token or the start of a period, and pages can be empty before the last one.
-            currency: The currency of amount, such as EUR. It is required unless account is a
-                customer's account, or all accounts of the owner have the same currency.
+            net: Return only what raises or lowers the balance of account by this amount, in minor
+                units: the amount of its statement's entry, without the sign. Without account, the
+                changes of the owner's accounts are added up. It needs account, owner or an owner's
+                token, and only the parts that the caller sees count. A hold or a declined transfer
+                matches as if it had been paid in full. As with amount, pages can be empty before
+                the last one.
+            currency: The currency of amount and net, such as EUR. It is required unless account is
+                a customer's account, or all accounts of the owner have the same currency.
             hold: The id or key of a hold. Return only its captures.
             refund_of: The id or key of a payment. Return only its refunds. It cannot be combined
                 with q, reference or hold.
@@ -2414,6 +2461,7 @@ class AsyncMethods(ABC):
                     "related": related,
                     "actor": actor,
                     "amount": amount,
+                    "net": net,
                     "currency": currency,
                     "hold": hold,
                     "refund_of": refund_of,

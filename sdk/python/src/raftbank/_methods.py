@@ -1613,6 +1613,7 @@ class Methods(ABC):
         after: str | None = None,
         actor: str | None = None,
         amount: int | None = None,
+        net: int | None = None,
         currency: str | None = None,
         declined: bool | None = None,
     ) -> t.HoldSearchPage:
@@ -1642,8 +1643,14 @@ class Methods(ABC):
                 caller sees or as its summary's amount. A hold matches with the amount that it had
                 when it was placed. Amounts are not indexed, so it needs account, owner, an owner's
                 token or the start of a period, and pages can be empty before the last one.
-            currency: The currency of amount, such as EUR. It is required unless account is a
-                customer's account, or all accounts of the owner have the same currency.
+            net: Return only what raises or lowers the balance of account by this amount, in minor
+                units: the amount of its statement's entry, without the sign. Without account, the
+                changes of the owner's accounts are added up. It needs account, owner or an owner's
+                token, and only the parts that the caller sees count. A hold or a declined transfer
+                matches as if it had been paid in full. As with amount, pages can be empty before
+                the last one.
+            currency: The currency of amount and net, such as EUR. It is required unless account is
+                a customer's account, or all accounts of the owner have the same currency.
             declined: Return the holds that were declined, with their reasons, instead of those that
                 were placed. The filters account and owner then select the payer only, and related
                 is refused. An export has the additional column reason.
@@ -1665,6 +1672,7 @@ class Methods(ABC):
                     "after": after,
                     "actor": actor,
                     "amount": amount,
+                    "net": net,
                     "currency": currency,
                     "declined": declined,
                 },
@@ -1686,6 +1694,7 @@ class Methods(ABC):
         after: str | None = None,
         actor: str | None = None,
         amount: int | None = None,
+        net: int | None = None,
         currency: str | None = None,
         declined: bool | None = None,
     ) -> Items[t.Hold, t.HoldSearchPage]:
@@ -1714,8 +1723,14 @@ class Methods(ABC):
                 caller sees or as its summary's amount. A hold matches with the amount that it had
                 when it was placed. Amounts are not indexed, so it needs account, owner, an owner's
                 token or the start of a period, and pages can be empty before the last one.
-            currency: The currency of amount, such as EUR. It is required unless account is a
-                customer's account, or all accounts of the owner have the same currency.
+            net: Return only what raises or lowers the balance of account by this amount, in minor
+                units: the amount of its statement's entry, without the sign. Without account, the
+                changes of the owner's accounts are added up. It needs account, owner or an owner's
+                token, and only the parts that the caller sees count. A hold or a declined transfer
+                matches as if it had been paid in full. As with amount, pages can be empty before
+                the last one.
+            currency: The currency of amount and net, such as EUR. It is required unless account is
+                a customer's account, or all accounts of the owner have the same currency.
             declined: Return the holds that were declined, with their reasons, instead of those that
                 were placed. The filters account and owner then select the payer only, and related
                 is refused. An export has the additional column reason.
@@ -1736,6 +1751,7 @@ class Methods(ABC):
                 "after": after,
                 "actor": actor,
                 "amount": amount,
+                "net": net,
                 "currency": currency,
                 "declined": declined,
             },
@@ -1757,6 +1773,7 @@ class Methods(ABC):
         related: bool | None = None,
         actor: str | None = None,
         amount: int | None = None,
+        net: int | None = None,
         currency: str | None = None,
         declined: bool | None = None,
     ) -> bytes:
@@ -1784,8 +1801,14 @@ class Methods(ABC):
                 caller sees or as its summary's amount. A hold matches with the amount that it had
                 when it was placed. Amounts are not indexed, so it needs account, owner, an owner's
                 token or the start of a period, and pages can be empty before the last one.
-            currency: The currency of amount, such as EUR. It is required unless account is a
-                customer's account, or all accounts of the owner have the same currency.
+            net: Return only what raises or lowers the balance of account by this amount, in minor
+                units: the amount of its statement's entry, without the sign. Without account, the
+                changes of the owner's accounts are added up. It needs account, owner or an owner's
+                token, and only the parts that the caller sees count. A hold or a declined transfer
+                matches as if it had been paid in full. As with amount, pages can be empty before
+                the last one.
+            currency: The currency of amount and net, such as EUR. It is required unless account is
+                a customer's account, or all accounts of the owner have the same currency.
             declined: Return the holds that were declined, with their reasons, instead of those that
                 were placed. The filters account and owner then select the payer only, and related
                 is refused. An export has the additional column reason.
@@ -1807,6 +1830,7 @@ class Methods(ABC):
                     "related": related,
                     "actor": actor,
                     "amount": amount,
+                    "net": net,
                     "currency": currency,
                     "declined": declined,
                 },
@@ -2154,6 +2178,7 @@ class Methods(ABC):
         after: str | None = None,
         actor: str | None = None,
         amount: int | None = None,
+        net: int | None = None,
         currency: str | None = None,
         hold: str | None = None,
         refund_of: str | None = None,
@@ -2191,8 +2216,14 @@ class Methods(ABC):
                 caller sees or as its summary's amount. A hold matches with the amount that it had
                 when it was placed. Amounts are not indexed, so it needs account, owner, an owner's
                 token or the start of a period, and pages can be empty before the last one.
-            currency: The currency of amount, such as EUR. It is required unless account is a
-                customer's account, or all accounts of the owner have the same currency.
+            net: Return only what raises or lowers the balance of account by this amount, in minor
+                units: the amount of its statement's entry, without the sign. Without account, the
+                changes of the owner's accounts are added up. It needs account, owner or an owner's
+                token, and only the parts that the caller sees count. A hold or a declined transfer
+                matches as if it had been paid in full. As with amount, pages can be empty before
+                the last one.
+            currency: The currency of amount and net, such as EUR. It is required unless account is
+                a customer's account, or all accounts of the owner have the same currency.
             hold: The id or key of a hold. Return only its captures.
             refund_of: The id or key of a payment. Return only its refunds. It cannot be combined
                 with q, reference or hold.
@@ -2222,6 +2253,7 @@ class Methods(ABC):
                     "after": after,
                     "actor": actor,
                     "amount": amount,
+                    "net": net,
                     "currency": currency,
                     "hold": hold,
                     "refund_of": refund_of,
@@ -2247,6 +2279,7 @@ class Methods(ABC):
         after: str | None = None,
         actor: str | None = None,
         amount: int | None = None,
+        net: int | None = None,
         currency: str | None = None,
         hold: str | None = None,
         refund_of: str | None = None,
@@ -2279,8 +2312,14 @@ class Methods(ABC):
                 caller sees or as its summary's amount. A hold matches with the amount that it had
                 when it was placed. Amounts are not indexed, so it needs account, owner, an owner's
                 token or the start of a period, and pages can be empty before the last one.
-            currency: The currency of amount, such as EUR. It is required unless account is a
-                customer's account, or all accounts of the owner have the same currency.
+            net: Return only what raises or lowers the balance of account by this amount, in minor
+                units: the amount of its statement's entry, without the sign. Without account, the
+                changes of the owner's accounts are added up. It needs account, owner or an owner's
+                token, and only the parts that the caller sees count. A hold or a declined transfer
+                matches as if it had been paid in full. As with amount, pages can be empty before
+                the last one.
+            currency: The currency of amount and net, such as EUR. It is required unless account is
+                a customer's account, or all accounts of the owner have the same currency.
             hold: The id or key of a hold. Return only its captures.
             refund_of: The id or key of a payment. Return only its refunds. It cannot be combined
                 with q, reference or hold.
@@ -2309,6 +2348,7 @@ class Methods(ABC):
                 "after": after,
                 "actor": actor,
                 "amount": amount,
+                "net": net,
                 "currency": currency,
                 "hold": hold,
                 "refund_of": refund_of,
@@ -2334,6 +2374,7 @@ class Methods(ABC):
         related: bool | None = None,
         actor: str | None = None,
         amount: int | None = None,
+        net: int | None = None,
         currency: str | None = None,
         hold: str | None = None,
         refund_of: str | None = None,
@@ -2365,8 +2406,14 @@ class Methods(ABC):
                 caller sees or as its summary's amount. A hold matches with the amount that it had
                 when it was placed. Amounts are not indexed, so it needs account, owner, an owner's
                 token or the start of a period, and pages can be empty before the last one.
-            currency: The currency of amount, such as EUR. It is required unless account is a
-                customer's account, or all accounts of the owner have the same currency.
+            net: Return only what raises or lowers the balance of account by this amount, in minor
+                units: the amount of its statement's entry, without the sign. Without account, the
+                changes of the owner's accounts are added up. It needs account, owner or an owner's
+                token, and only the parts that the caller sees count. A hold or a declined transfer
+                matches as if it had been paid in full. As with amount, pages can be empty before
+                the last one.
+            currency: The currency of amount and net, such as EUR. It is required unless account is
+                a customer's account, or all accounts of the owner have the same currency.
             hold: The id or key of a hold. Return only its captures.
             refund_of: The id or key of a payment. Return only its refunds. It cannot be combined
                 with q, reference or hold.
@@ -2396,6 +2443,7 @@ class Methods(ABC):
                     "related": related,
                     "actor": actor,
                     "amount": amount,
+                    "net": net,
                     "currency": currency,
                     "hold": hold,
                     "refund_of": refund_of,

@@ -148,7 +148,7 @@ export const shapes: Record<string, Shape> = {
   TrialBalanceTotal: {"required":["opening_debit","opening_credit","debits","credits","closing_debit","closing_credit"],"fields":{"closing_credit":[],"closing_debit":[],"credits":[],"debits":[],"opening_credit":[],"opening_debit":[]}},
   TypeChange: {"required":["time","name","previous","type"],"fields":{"actor":"Actor"}},
   TypeTotals: {"required":["asset","liability","equity","revenue","expense","unclassified"],"fields":{"asset":[],"equity":[],"expense":[],"liability":[],"revenue":[],"unclassified":[]}},
-  SearchHoldsParams: {"required":[],"fields":{"amount":[]}},
-  SearchTransfersParams: {"required":[],"fields":{"amount":[]}},
+  SearchHoldsParams: {"required":[],"fields":{"amount":[],"net":[]}},
+  SearchTransfersParams: {"required":[],"fields":{"amount":[],"net":[]}},
 };
 export const longIntegers = ["book_time_ns","backup_ns"];

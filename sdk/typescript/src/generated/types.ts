@@ -2893,7 +2893,9 @@ interface components {
             actor?: string;
             /** @description Return only what has this amount, in minor units, as one of the parts that the caller sees or as its summary's amount. A hold matches with the amount that it had when it was placed. Amounts are not indexed, so it needs account, owner, an owner's token or the start of a period, and pages can be empty before the last one. */
             amount?: (bigint);
-            /** @description The currency of amount, such as EUR. It is required unless account is a customer's account, or all accounts of the owner have the same currency. */
+            /** @description Return only what raises or lowers the balance of account by this amount, in minor units: the amount of its statement's entry, without the sign. Without account, the changes of the owner's accounts are added up. It needs account, owner or an owner's token, and only the parts that the caller sees count. A hold or a declined transfer matches as if it had been paid in full. As with amount, pages can be empty before the last one. */
+            net?: (bigint);
+            /** @description The currency of amount and net, such as EUR. It is required unless account is a customer's account, or all accounts of the owner have the same currency. */
             currency?: string;
             /** @description Return the holds that were declined, with their reasons, instead of those that were placed. The filters account and owner then select the payer only, and related is refused. An export has the additional column reason. */
             declined?: boolean;
@@ -3059,7 +3061,9 @@ interface components {
             actor?: string;
             /** @description Return only what has this amount, in minor units, as one of the parts that the caller sees or as its summary's amount. A hold matches with the amount that it had when it was placed. Amounts are not indexed, so it needs account, owner, an owner's token or the start of a period, and pages can be empty before the last one. */
             amount?: (bigint);
-            /** @description The currency of amount, such as EUR. It is required unless account is a customer's account, or all accounts of the owner have the same currency. */
+            /** @description Return only what raises or lowers the balance of account by this amount, in minor units: the amount of its statement's entry, without the sign. Without account, the changes of the owner's accounts are added up. It needs account, owner or an owner's token, and only the parts that the caller sees count. A hold or a declined transfer matches as if it had been paid in full. As with amount, pages can be empty before the last one. */
+            net?: (bigint);
+            /** @description The currency of amount and net, such as EUR. It is required unless account is a customer's account, or all accounts of the owner have the same currency. */
             currency?: string;
             /** @description The id or key of a hold. Return only its captures. */
             hold?: string;
