@@ -1,6 +1,7 @@
 package daemon
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -24,10 +25,17 @@ const askLeaderEvery = 250 * time.Millisecond
 // will do: a follower's list may be behind, and a revocation may have reached only one cluster.
 type leaderHellos map[shard.ID]*wire.HelloReply
 
-// askLeaders asks the leader of every cluster, including those that t lacks, until ctx ends.
+// A leaderSurvey collects leaderHellos.
+type leaderSurvey struct {
+	dial  func(context.Context, string, wire.Hello) (*transport.Conn, wire.HelloReply, error)
+	token string // with the right to read
+}
+
+// askLeaders asks the leader of every cluster, including those that t lacks, until ctx ends. The
+// result has every revocation that was acknowledged before the call.
 //
 // Errors: ErrNoLeader, and those of shard.Topology.Extend.
-func askLeaders(ctx context.Context, t *shard.Topology, token string) (leaderHellos, error) {
+func (l leaderSurvey) askLeaders(ctx context.Context, t *shard.Topology) (leaderHellos, error) {
 	hellos := leaderHellos{}
 	unasked := func(c shard.Cluster) bool { return hellos[c.Shard] == nil }
 	version := shard.FirstVersion // t may have a split that has not happened yet
@@ -37,7 +45,7 @@ func askLeaders(ctx context.Context, t *shard.Topology, token string) (leaderHel
 		if next < 0 {
 			return hellos, nil
 		}
-		hello, err := askLeader(ctx, clusters[next], token)
+		hello, err := l.askLeader(ctx, clusters[next])
 		if err != nil {
 			return nil, err
 		}
@@ -50,7 +58,7 @@ func askLeaders(ctx context.Context, t *shard.Topology, token string) (leaderHel
 }
 
 // askLeader asks all servers of a cluster at once, so that a silent one delays no other.
-func askLeader(ctx context.Context, c shard.Cluster, token string) (*wire.HelloReply, error) {
+func (l leaderSurvey) askLeader(ctx context.Context, c shard.Cluster) (*wire.HelloReply, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	hellos := make([]*wire.HelloReply, len(c.Servers))
@@ -58,7 +66,7 @@ func askLeader(ctx context.Context, c shard.Cluster, token string) (*wire.HelloR
 	var wg sync.WaitGroup
 	for i, s := range c.Servers {
 		wg.Go(func() {
-			if hellos[i], errs[i] = awaitLeadership(ctx, c.Shard, s, token); errs[i] == nil {
+			if hellos[i], errs[i] = l.awaitLeadership(ctx, c.Shard, s); errs[i] == nil {
 				cancel()
 			}
 		})
@@ -72,17 +80,13 @@ func askLeader(ctx context.Context, c shard.Cluster, token string) (*wire.HelloR
 	return nil, fmt.Errorf("%s: %w:\n%w", c.Shard, ErrNoLeader, errors.Join(errs...))
 }
 
-// awaitLeadership repeats the handshake with a server until it leads the cluster, or ctx ends.
-func awaitLeadership(ctx context.Context, cluster shard.ID, s shard.Server, token string) (*wire.HelloReply, error) {
+// awaitLeadership asks a server again and again until it leads the cluster, or ctx ends.
+func (l leaderSurvey) awaitLeadership(ctx context.Context, cluster shard.ID, s shard.Server) (*wire.HelloReply, error) {
 	var why error
 	for {
-		c, hello, err := transport.Dial(ctx, s.Addr, wire.Hello{Token: token})
+		hello, err := l.askServer(ctx, cluster, s)
 		if err == nil {
-			c.Close()
-			if _, partial := hello.PartialList(); !partial && hello.Shard == cluster {
-				return &hello, nil
-			}
-			err = fmt.Errorf("it does not lead %s", cluster)
+			return hello, nil
 		}
 		if why == nil || ctx.Err() == nil { // an interrupted attempt explains nothing
 			why = err
@@ -92,6 +96,67 @@ func awaitLeadership(ctx context.Context, cluster shard.ID, s shard.Server, toke
 			return nil, fmt.Errorf("server %s: %w", s.ID, why)
 		case <-time.After(askLeaderEvery):
 		}
+	}
+}
+
+// askServer returns the handshake of a server that has proved that it leads the cluster.
+//
+// A handshake alone proves nothing, because a leader that is cut off does not know at once that it
+// has been replaced. A linearizable read needs a majority, and the server publishes the revocations
+// that it has applied before it replies. So only a handshake after that read is sure to have them.
+func (l leaderSurvey) askServer(ctx context.Context, cluster shard.ID, s shard.Server) (*wire.HelloReply, error) {
+	c, hello, err := l.dialLeader(ctx, cluster, s)
+	if err != nil {
+		return nil, err
+	}
+	err = confirmLeadership(ctx, c, hello)
+	c.Close()
+	if err != nil {
+		return nil, fmt.Errorf("it cannot confirm that it still leads %s: %w", cluster, err)
+	}
+	c, hello, err = l.dialLeader(ctx, cluster, s)
+	if err != nil {
+		return nil, err
+	}
+	c.Close()
+	return hello, nil
+}
+
+// dialLeader connects to a server if it claims to lead the cluster.
+func (l leaderSurvey) dialLeader(ctx context.Context, cluster shard.ID, s shard.Server) (*transport.Conn, *wire.HelloReply, error) {
+	c, hello, err := l.dial(ctx, s.Addr, wire.Hello{Token: l.token})
+	if err != nil {
+		return nil, nil, err
+	}
+	if _, partial := hello.PartialList(); partial || hello.Shard != cluster {
+		c.Close()
+		return nil, nil, fmt.Errorf("it does not lead %s", cluster)
+	}
+	return c, &hello, nil
+}
+
+// confirmLeadership makes a linearizable read on a new connection. The read names no account, so it
+// waits for no transfer and no other cluster.
+func confirmLeadership(ctx context.Context, c *transport.Conn, hello *wire.HelloReply) error {
+	stop := context.AfterFunc(ctx, func() { c.Close() })
+	defer stop()
+	header := wire.Header{Request: 1, Shard: hello.Shard, Placement: hello.Table.Version()}
+	if err := c.Send(&wire.BalanceRequest{Header: header, Strong: true}); err != nil {
+		return err
+	}
+	for {
+		m, err := c.Receive()
+		if err != nil {
+			return cmp.Or(ctx.Err(), err)
+		}
+		reply, ok := m.(*wire.Reply)
+		if !ok || reply.Request != header.Request {
+			continue
+		}
+		if reply.Status != wire.StatusOK {
+			return errors.New(cmp.Or(reply.Text, "it has stepped down"))
+		}
+		return nil
 	}
 }
 

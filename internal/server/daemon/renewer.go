@@ -10,6 +10,7 @@ import (
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/txn"
 	"raftbank/internal/network/keys"
+	"raftbank/internal/network/transport"
 	"raftbank/internal/storage/datadir"
 )
 
@@ -52,7 +53,8 @@ func NewRenewer(ctx context.Context, keyFile, list string, t *shard.Topology) (*
 	if err != nil {
 		return nil, err
 	}
-	if r.leaders, err = askLeaders(ctx, t, own); err != nil {
+	survey := leaderSurvey{dial: transport.Dial, token: own}
+	if r.leaders, err = survey.askLeaders(ctx, t); err != nil {
 		return nil, err
 	}
 	return r, nil
