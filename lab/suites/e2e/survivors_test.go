@@ -85,7 +85,8 @@ func TestSurvivorsOnAReadOnlyMount(t *testing.T) {
 	want(t, afterMounts(t, readOnly, backUp(mount)), 2, "in use by a running server")
 	b.must(b.Kill(b.All()...))
 
-	// Both commands work, and leave no copy behind.
+	// Both commands work, also with a symbolic link, and leave no copy behind.
+	b.must(os.Symlink(b.Config, filepath.Join(b.DataDir(1), "bank.toml")))
 	want(t, afterMounts(t, readOnly, backUp(mount)), 0)
 	restore := fmt.Sprintf("%s restore %s --to %s --bank %s --config %s", binary, mount, filepath.Join(t.TempDir(), "new"), b.id(1), b.Config)
 	want(t, afterMounts(t, readOnly, restore), 0, "needs no token")
