@@ -232,6 +232,16 @@ groups:
         annotations:
           summary: "The client server at {{ $labels.instance }} cannot reach server {{ $value }}, the leader of {{ $labels.shard }}, so its requests for that cluster fail. Check the network between them, or restart that server so that another one leads."
 
+      # One election is enough, so there is no waiting time. The second half sees the payments from
+      # before the first scrape, which increase() misses.
+      - alert: RaftbankIDChecksSkipped
+        expr: >
+          increase(raftbank_client_id_checks_skipped_total[1h]) > 0
+          or (raftbank_client_id_checks_skipped_total > 0 unless last_over_time(raftbank_client_id_checks_skipped_total[1d] offset 1h))
+        labels: {severity: ticket}
+        annotations:
+          summary: "The client server at {{ $labels.instance }} has sent payments without the answer of {{ $labels.shard }} about their ids, because that cluster was down or slow. Retries are safe, but an id that was reused for another payment may have paid twice. Run raftbank check ids."
+
       - alert: RaftbankHTTPErrors
         expr: >
           sum by (instance) (rate(raftbank_client_response_seconds_count{route=~".* /v1/.*", status=~"5.."}[5m]))
