@@ -19,13 +19,13 @@ import (
 const (
 	// OverdueFile lists the overdue holds.
 	OverdueFile = "overdue-holds.csv"
-	// ExpiringFile lists the holds that become overdue during holdGracePeriod. They are not in
+	// ExpiringFile lists the holds that become overdue during HoldGracePeriod. They are not in
 	// OverdueFile, because scripts release all of its holds.
 	ExpiringFile = "expiring-holds.csv"
 )
 
 // OverdueHold is an active hold whose expiry had passed at the time of the restore. The old bank
-// may have spent its money since, but the new one keeps it held for holdGracePeriod.
+// may have spent its money since, but the new one keeps it held for HoldGracePeriod.
 type OverdueHold struct {
 	Key       string
 	From      string // the payer's name, or else its number

@@ -235,7 +235,11 @@ func (b *books) setMarks(now time.Time) error {
 
 // graceEnd returns the time before which no hold of a bank that is restored now expires.
 func (b *books) graceEnd(now time.Time) time.Time {
-	return time.Unix(0, max(now.UnixNano(), b.newest)).Add(holdGracePeriod)
+	restoredAt := time.Unix(0, max(now.UnixNano(), b.newest))
+	if b.noGrace {
+		return restoredAt
+	}
+	return restoredAt.Add(HoldGracePeriod)
 }
 
 // placeServers decides which servers the new bank has, and adds the rows that write will read for
@@ -359,6 +363,6 @@ var numbersSince = time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
 // rely on the clock.
 const clockGap = 30 * 24 * time.Hour
 
-// holdGracePeriod is how long holds stay open at least after a restore, so that callers can resend
-// their captures.
-const holdGracePeriod = 24 * time.Hour
+// HoldGracePeriod is how long holds stay open at least after a restore, so that callers can resend
+// their captures. See also Survivors.SkipHoldGrace.
+const HoldGracePeriod = 24 * time.Hour

@@ -33,7 +33,7 @@ func TestRestoreHandlesAWrongClock(t *testing.T) {
 	for range 3 { // three banks from one backup, on a machine whose clock is behind
 		require.NoError(t, b.setMarks(time.Unix(0, 0)))
 		require.GreaterOrEqual(t, b.marks.NumbersFrom, uint64(newest.Sub(numbersSince).Milliseconds()))
-		require.Equal(t, newest.Add(holdGracePeriod).Unix(), b.marks.HoldsUntil)
+		require.Equal(t, newest.Add(HoldGracePeriod).Unix(), b.marks.HoldsUntil)
 		begun[b.marks.NumbersFrom] = true
 	}
 	require.Len(t, begun, 3)
@@ -41,7 +41,7 @@ func TestRestoreHandlesAWrongClock(t *testing.T) {
 	// A correct clock is used as it is.
 	require.NoError(t, b.setMarks(newest.Add(time.Hour)))
 	require.Equal(t, uint32(7), shard.InSeries(7, b.marks.NumbersFrom+1).Series())
-	require.Equal(t, newest.Add(time.Hour+holdGracePeriod).Unix(), b.marks.HoldsUntil)
+	require.Equal(t, newest.Add(time.Hour+HoldGracePeriod).Unix(), b.marks.HoldsUntil)
 }
 
 // Amounts are stored in minor units, so restoring a currency with other decimal places would turn

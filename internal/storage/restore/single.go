@@ -36,7 +36,7 @@ func (s *Single) check(b *books, now time.Time) error {
 		return fmt.Errorf("the clusters of backup %s have no server %s", b.point.Name(), s.Server)
 	case hex.EncodeToString(s.Bank[:]) == b.point.Bank:
 		return errors.New("the key is that of the old bank: create a new one with raftbank init --key-file FILE")
-	case s.Time.After(now.Add(maxTimeLead)) || s.Time.Before(now.Add(-holdGracePeriod)):
+	case s.Time.After(now.Add(maxTimeLead)) || s.Time.Before(now.Add(-HoldGracePeriod)):
 		return fmt.Errorf("the time of the restore, %s, must be within the last 24 hours", s.Time.UTC().Format(time.RFC3339))
 	}
 	return nil

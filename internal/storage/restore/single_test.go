@@ -65,7 +65,7 @@ func TestServersRestoredSeparatelyAreIdentical(t *testing.T) {
 		require.False(t, confirmed, "%s", c.Shard)
 
 		// Holds stay open for the grace period after the given time.
-		require.Equal(t, o.Single.Time.Add(holdGracePeriod).Unix(), a.state.Marks().HoldsUntil, "%s", c.Shard)
+		require.Equal(t, o.Single.Time.Add(HoldGracePeriod).Unix(), a.state.Marks().HoldsUntil, "%s", c.Shard)
 	}
 }
 

@@ -39,6 +39,7 @@ type restoreArgs struct {
 	Point, To, Bank string
 	BookTime        restore.BookTimeChoice
 	restore.Choices
+	holdGrace   time.Duration // 0 or restore.HoldGracePeriod
 	where       storeFlags
 	singleFlags singleFlags
 	single      *restore.Single // from singleFlags
@@ -61,6 +62,9 @@ func NewRestoreCmd(a *app.App) *cobra.Command {
 			"before a split restores the clusters of that time.\n\n"+
 			"With --hosts, each of these machines gets one server of every cluster. To move a bank from \"raftbank start\" "+
 			"to them, stop it and specify its data directory. A bank that other machines can reach is always protected.\n\n"+
+			"For a planned move, stop the bank, specify the data directories of all its servers, and add --hold-grace 0s. Holds "+
+			"then expire on time, including those that were due during the move, and none are listed. This is refused for a backup, or if data "+
+			"may be lost, because resent captures need the 24 hours.\n\n"+
 			"With --only-server, each server restores its own directory from the backup, as in the Helm chart. Run it once for "+
 			"every server, with the same version, configuration and other flags, before you start any of them. Never use it to "+
 			"repair a server of a bank that has run: use \"raftbank replace\".\n\n"+
@@ -85,6 +89,9 @@ func NewRestoreCmd(a *app.App) *cobra.Command {
 			}
 			if o.BookTime != "" && o.BookTime != restore.KeepBookTime && o.BookTime != restore.DropBookTime {
 				return exit.Usagef("invalid --book-time %q: must be keep or drop", o.BookTime)
+			}
+			if o.holdGrace != 0 && o.holdGrace != restore.HoldGracePeriod {
+				return exit.Usagef("invalid --hold-grace %v: must be 0s or 24h", o.holdGrace)
 			}
 			var err error
 			if o.single, err = o.parseSingle(cmd.Flags()); err != nil {
@@ -118,7 +125,7 @@ func NewRestoreCmd(a *app.App) *cobra.Command {
 		})
 	cmd.Use, cmd.Args = "restore DIR...", cobra.MinimumNArgs(1)
 	cmd.Example = "  raftbank restore /backups/bank\n  raftbank restore /backups/bank --point 2026-12-24 --to /var/lib/raftbank\n" +
-		"  raftbank restore raftbank-data --hosts a.lan,b.lan,c.lan --to moved"
+		"  raftbank restore raftbank-data --hosts a,b,c --hold-grace 0s --to moved"
 	pointFlag(cmd, &o.Point)
 	o.where.forReading(cmd)
 	o.singleFlags.add(cmd.Flags())
@@ -127,6 +134,7 @@ func NewRestoreCmd(a *app.App) *cobra.Command {
 	cmd.Flags().StringSliceVar(&o.Hosts, "hosts", nil, "run the new bank on 1, 3 or 5 machines with these comma-separated `NAMES`; server N listens on port 9000 + N")
 	cmd.Flags().StringToIntVar(&o.Decimals, "decimals", nil, "if the old bank had not recorded decimal places, record these comma-separated `CODE=N` pairs")
 	cmd.Flags().StringVar((*string)(&o.BookTime), "book-time", "", "if the backup's book time is over a day ahead of the backup, `ACTION` is keep or drop (default: refuse)")
+	cmd.Flags().DurationVar(&o.holdGrace, "hold-grace", restore.HoldGracePeriod, "let no hold expire for `DURATION`: 24h, or 0s if you specify the data directories of all servers")
 	cmd.Annotations = map[string]string{app.NeedsNoConfig: ""}
 	return cmd
 }
@@ -146,6 +154,9 @@ func runRestore(ctx context.Context, a *app.App, store backup.Store, o restoreAr
 		if _, err := backup.Times(ctx, store); errors.Is(err, backup.ErrNone) {
 			return exit.Usagef("%s contains no backup and no server data that this user can read", dir)
 		}
+	}
+	if o.holdGrace == 0 {
+		return needsHoldGrace("a backup lacks the requests that were made after it")
 	}
 	p, err := pointToRestore(ctx, store, o.Point, a.Tellf)
 	if err != nil {
@@ -377,6 +388,11 @@ func restoreSurvivors(ctx context.Context, a *app.App, paths []string, o restore
 	defer func() { _ = left.Close() }() // they were only read
 	left.Choices = o.Choices
 	printSurvivors(a, left)
+	if o.holdGrace == 0 {
+		if err := left.SkipHoldGrace(); err != nil {
+			return needsHoldGrace(err.Error())
+		}
+	}
 	if err := confirmBank(ctx, a, left.Bank(), o.Bank, o.To); err != nil {
 		return err
 	}

@@ -64,6 +64,12 @@ func (g generation) backUp() (dir string) {
 // words.
 func (g generation) restore(backups, words string, flags ...string) generation {
 	g.Helper()
+	return g.start(g.restoreToDir(backups, words, flags...))
+}
+
+// restoreToDir is restore without the start. It returns the new bank's directory.
+func (g generation) restoreToDir(backups, words string, flags ...string) string {
+	g.Helper()
 	p, err := backupcmd.PointOf(g.Context(), backup.Dir(backups), "")
 	g.must(err)
 	topology, _, err := config.Parse([]byte(p.Configuration), "backup")
@@ -76,7 +82,17 @@ func (g generation) restore(backups, words string, flags ...string) generation {
 	file, to := filepath.Join(g.TempDir(), "bank.toml"), g.TempDir()
 	g.must(os.WriteFile(file, []byte(config.Format(topology)), 0o600))
 	g.run(0, words, append([]string{"restore", backups, "--config", file, "--to", to}, flags...)...)
-	g.Cleanup(clitest.RunServers(g.T, topology, to))
+	return to
+}
+
+// start runs the bank that restore has written to dir.
+func (g generation) start(dir string) generation {
+	g.Helper()
+	text, err := os.ReadFile(filepath.Join(dir, "bank.toml"))
+	g.must(err)
+	topology, _, err := config.Parse(text, "bank.toml")
+	g.must(err)
+	g.Cleanup(clitest.RunServers(g.T, topology, dir))
 	next := generation{g.T, clitest.OpenBank(g.T, topology)}
 	_, err = process.Await(time.Minute, "the restored bank serves", func() (bool, string) {
 		_, err := next.c.Events(g.Context(), client.Now)

@@ -5,6 +5,7 @@ import (
 	"path/filepath"
 	"strings"
 
+	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/frontend/cli/output"
 	"raftbank/internal/frontend/report"
 	"raftbank/internal/storage/restore"
@@ -13,6 +14,13 @@ import (
 
 // maxOverdueShown is how many overdue holds the text of restore lists.
 const maxOverdueShown = 10
+
+// needsHoldGrace refuses --hold-grace 0s for a source that may have lost requests.
+func needsHoldGrace(why string) error {
+	return exit.Usagef("--hold-grace 0s needs a source that has lost nothing, but %s", why).
+		Hint("nothing was created. Stop the bank and specify the data directories of all its servers, " +
+			"or omit the flag, so that holds stay open while you resend their captures")
+}
 
 // overdueList presents the overdue holds of a restored bank.
 type overdueList struct {

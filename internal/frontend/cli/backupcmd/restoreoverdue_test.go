@@ -9,10 +9,13 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/client"
 	"raftbank/internal/frontend/cli/app"
 	"raftbank/internal/frontend/cli/backupcmd"
 	"raftbank/internal/frontend/report"
+	"raftbank/internal/storage/datadir"
 	"raftbank/lab/fixtures/clitest"
 	"raftbank/lab/fixtures/skip"
 )
@@ -115,4 +118,34 @@ func TestRestoreListsOverdueHolds(t *testing.T) {
 	keyFile := filepath.Join(t.TempDir(), "new.key")
 	g.run(0, "", "init", "--key-file", keyFile)
 	restore(len(keys), "--only-server", "1", "--point", v.Point, "--new-key-file", keyFile, "--restore-time", time.Now().Format(time.RFC3339))
+}
+
+func TestRebuildWithoutHoldGrace(t *testing.T) {
+	g := newOverdueBank(t)
+	overdue := g.holdUntil("eva:eur", 60_00, time.Now().Add(-time.Minute))
+	open := g.holdUntil("eva:eur", 10_00, time.Now().Add(time.Hour))
+	backups := g.backUp()
+	stopped := g.restoreToDir(backups, "")
+	id, err := datadir.ReadIdentity(datadir.Disk(), filepath.Join(stopped, "1"))
+	require.NoError(t, err)
+	rebuild := func(to, grace string) []string {
+		return []string{"restore", stopped, "--config", filepath.Join(stopped, "bank.toml"), "--bank", fmt.Sprintf("%x", id.Bank), "--to", to, "--hold-grace", grace}
+	}
+
+	// A backup needs the grace period, and that has no other length.
+	to := filepath.Join(t.TempDir(), "new")
+	g.run(2, "a backup lacks the requests", "restore", backups, "--to", to, "--hold-grace", "0s")
+	for _, grace := range []string{"1h", "48h", "-1s"} {
+		g.run(2, "must be 0s or 24h", rebuild(to, grace)...)
+	}
+	require.NoDirExists(t, to)
+	g.run(0, "1 overdue hold,", rebuild(t.TempDir(), "24h")...)
+
+	// Without it, no hold is listed, and only the one that has not expired can be captured.
+	g.run(0, "", rebuild(to, "0s")...)
+	require.NoFileExists(t, filepath.Join(to, "overdue-holds.csv"))
+	require.NoFileExists(t, filepath.Join(to, "expiring-holds.csv"))
+	rebuilt := g.start(to)
+	rebuilt.run(3, "aborted", "hold", "capture", overdue, "60")
+	rebuilt.run(0, "", "hold", "capture", open, "10")
 }
