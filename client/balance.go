@@ -102,7 +102,7 @@ func (c *Client) BalanceWithMetadata(ctx context.Context, a Account) (AccountBal
 				return AccountBalance{Account: a}, err
 			}
 			text, included = r.Reply.Metadata()
-			return balanceIn(r, a)
+			return balanceIn(r, 0, a)
 		})
 	})
 	switch {
@@ -192,23 +192,23 @@ func (c *Client) balance(ctx context.Context, q session.Call, a Account) (Accoun
 	if err != nil {
 		return AccountBalance{Account: a}, err
 	}
-	return balanceIn(r, a)
+	return balanceIn(r, 0, a)
 }
 
-// balanceIn returns the first account of a reply, which must be a.
-func balanceIn(r *session.Result, a Account) (AccountBalance, error) {
-	if len(r.Reply.Balances) == 0 || r.Reply.Balances[0].Account != shard.Account(a) {
+// balanceIn returns the account at index i of a reply, which must be a.
+func balanceIn(r *session.Result, i int, a Account) (AccountBalance, error) {
+	if len(r.Reply.Balances) <= i || r.Reply.Balances[i].Account != shard.Account(a) {
 		return AccountBalance{Account: a}, &Error{
 			Code: CodeInternal, Phase: "read", Message: "server " + r.Server.String() + " returned a different account than the one requested",
 		}
 	}
-	w := &r.Reply.Balances[0]
+	w := &r.Reply.Balances[i]
 	sums := ledger.Account{Sums: w.Sums, CreditLine: w.CreditLine}
 	return AccountBalance{
 		Account: a, Exists: w.Exists, Currency: Currency(w.Currency.String()), State: AccountState(ledger.AccountStateName(w.State)),
 		Version: w.Version, CreditLine: Amount(w.CreditLine), Shortfall: Amount(sums.Shortfall()),
 		Balance: sums.Balance().String(), Available: Amount(sums.Spendable()), Held: Amount(w.Held),
-		In: Amount(w.CreditsPosted), Out: Amount(w.DebitsPosted), MaxBalance: r.Reply.Cap(0).String(),
+		In: Amount(w.CreditsPosted), Out: Amount(w.DebitsPosted), MaxBalance: r.Reply.Cap(i).String(),
 		PendingIn: Amount(w.CreditsPending), PendingOut: Amount(w.DebitsPending),
 		Server: int(r.Server), Role: roleText(r.Reply.Role), Term: r.Reply.Term, Applied: r.Reply.Applied,
 	}, nil
