@@ -157,8 +157,12 @@ func NewRootCmd(a *app.App) *cobra.Command {
 		runcmd.NewDemoCmd(a),
 	)
 	root.SetFlagErrorFunc(func(cmd *cobra.Command, err error) error {
-		if words := cmd.Flags().Args(); cmd == root && len(words) > 0 { // the flag belongs to the command that was meant
-			return unknownCommand(root, unmark(words[0]))
+		// After an unknown command, the flag belongs to the command that was meant.
+		switch words := unmarkAll(cmd.Flags().Args()); {
+		case len(words) > 0 && cmd == root:
+			return unknownCommand(root, words[0])
+		case len(words) > 0 && cmd.Annotations[app.OnlyGroups] != "":
+			return app.UnknownSubcommand(cmd, words)
 		}
 		message := err.Error()
 		var bad *pflag.InvalidValueError

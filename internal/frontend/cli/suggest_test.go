@@ -6,6 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"raftbank/internal/frontend/cli/app"
 	"raftbank/internal/frontend/cli/exit"
 )
 
@@ -28,11 +29,11 @@ func TestUnknownCommandsGetSuggestions(t *testing.T) {
 	}
 
 	// Every suggestion is a valid command.
-	for _, s := range synonyms {
-		cmd, rest, err := fullTree().Find(strings.Fields(s.command))
+	for _, s := range app.Synonyms {
+		cmd, rest, err := fullTree().Find(strings.Fields(s.Command))
 		cmd.InitDefaultHelpFlag()
-		require.NoError(t, err, s.command)
-		require.True(t, cmd.HasParent(), s.command)
-		require.NoError(t, cmd.ParseFlags(rest), s.command)
+		require.NoError(t, err, s.Command)
+		require.True(t, cmd.HasParent(), s.Command)
+		require.NoError(t, cmd.ParseFlags(rest), s.Command)
 	}
 }

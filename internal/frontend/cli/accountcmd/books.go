@@ -30,7 +30,7 @@ func NewBooksCmd(a *app.App) *cobra.Command {
 			"A payment counts in the books on its effective date, or else on the day of its commit in the bank's time zone.",
 		func(ctx context.Context, args []string) error {
 			if len(args) > 0 {
-				return unknownSubcommand(cmd, args[0])
+				return app.UnknownSubcommand(cmd, args)
 			}
 			return b.chart(ctx, bookstable.Printer.Chart, func(k bank.Books) (client.Chart, error) { return k.Chart(ctx) })
 		})
@@ -93,14 +93,6 @@ func (b booksCommands) change(ctx context.Context, do func(bank.Books, context.C
 		}
 	}
 	return b.chart(ctx, show, func(k bank.Books) (client.Chart, error) { return do(k, ctx, value) })
-}
-
-func unknownSubcommand(cmd *cobra.Command, word string) error {
-	var names []string
-	for _, c := range cmd.Commands() {
-		names = append(names, c.Name())
-	}
-	return exit.Usagef("%s %s: unknown command", cmd.Name(), word).Hint("available commands: %s", strings.Join(names, ", "))
 }
 
 func (b booksCommands) printer() bookstable.Printer {

@@ -8,7 +8,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/support/missingnames"
 )
 
@@ -52,16 +51,7 @@ func (a *App) NewCommand(use, short, more string, run func(ctx context.Context, 
 
 // Group builds a command that only contains subcommands.
 func Group(name, short string, commands ...*cobra.Command) *cobra.Command {
-	var there []string
-	for _, c := range commands {
-		there = append(there, fmt.Sprintf("raftbank %s %s", name, c.Name()))
-	}
-	g := &cobra.Command{Use: name, Short: short, Args: cobra.ArbitraryArgs, RunE: func(_ *cobra.Command, args []string) error {
-		if len(args) == 0 {
-			return exit.Usagef("%s needs a subcommand", name).Hint("available commands: %s", strings.Join(there, ", "))
-		}
-		return exit.Usagef("%s %s: unknown command", name, strings.Join(args, " ")).Hint("available commands: %s", strings.Join(there, ", "))
-	}}
+	g := &cobra.Command{Use: name, Short: short, Args: cobra.ArbitraryArgs, RunE: UnknownSubcommand}
 	g.Annotations = map[string]string{OnlyGroups: "true"}
 	g.AddCommand(commands...)
 	return g
