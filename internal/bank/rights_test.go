@@ -20,7 +20,7 @@ var needs = []struct {
 	requests string
 }{
 	{rightRead, false, `Account Payment Hold HoldDetails Holds IncomingHolds Statement Search SearchHolds SearchCurrency Totals EventPage AwaitEvents Sums.OfOwner Sums.OfPayments Sums.Summarize
-		Accounts.Get Accounts.GetOrSettled Accounts.Settings Accounts.Balance Accounts.At Accounts.DatedBalance Accounts.Changes Accounts.List Accounts.Statement`},
+		Accounts.Get Accounts.GetOrSettled Accounts.Settings Accounts.Balance Accounts.At Accounts.DatedBalance Accounts.Changes Accounts.List Accounts.ByName Accounts.Statement`},
 	{rightRead, true, `Trace Accounts.NameParts Books.Chart Books.TrialBalance Books.BalanceSheet Books.IncomeStatement Books.GroupAccounts Books.Journal
 		Transfers.LookUp Transfers.HasPaid Transfers.Probe Transfers.AbsentSomewhere
 		Files.FindEach Files.Solvent Files.Capped Files.Started Files.HasRetryIDs Files.Follow Files.PaidRetries Files.RetryClaim Files.StartTimes Files.Earlier Files.CheckDate Files.EarlierTerms Files.ReadLeft Files.FirstReversed Files.AwaitPosted Transfers.Note Files.Markers.Find Files.BatchesOfName.Find Files.BatchesOfPayments.Find Import.Sent Import.Check Import.CheckStates`},

@@ -64,7 +64,8 @@ type accountAnswer struct {
 
 // accountsAnswer is a page of accounts.
 type accountsAnswer struct {
-	Accounts []client.AccountInfo `json:"accounts" nullable:"false" doc:"The accounts, sorted by name unless the request has 'sort'."`
+	Accounts []client.AccountInfo `json:"accounts" nullable:"false" doc:"The accounts, sorted by name unless the request has 'sort' or 'names'."`
+	NotFound []string             `json:"not_found,omitzero" nullable:"false" doc:"Present if the request has 'names': those that no account has, or had at the time in 'at', in the order of the request. For a token that is restricted to an owner, it includes the names of all other owners."`
 	Next     string               `json:"next,omitempty" doc:"Pass it as 'after' to get the next page. It is absent on the last page. With currency, state, q or metadata, a short or empty page is not necessarily the last."`
 }
 
@@ -107,7 +108,7 @@ func (a *API) accountRoutes(api huma.API) {
 	}, reads, a.getAccount)
 	route(api, huma.Operation{
 		OperationID: "listAccounts", Method: http.MethodGet, Path: "/v1/accounts", Summary: "List accounts",
-		Description: "Lists accounts by name, or ranks those of one currency by balance. Founding accounts have no name and are not included.",
+		Description: "Lists accounts in the order of their names, ranks those of one currency by balance, or reads those in a list of names. Founding accounts have no name and are not included.",
 	}, []string{codeBusy, codeUnavailable, codeConfigurations}, a.listAccounts)
 	route(api, huma.Operation{
 		OperationID: "listEntries", Method: http.MethodGet, Path: "/v1/accounts/{account}/entries", Summary: "Get an account's statement",
@@ -212,6 +213,8 @@ func answerAccount(b bank.Account, err error) (*body[accountAnswer], error) {
 
 // accountsRequest chooses a page of accounts.
 type accountsRequest struct {
+	Names []string `query:"names" minItems:"1" maxItems:"100" doc:"Return the customers' accounts with these names, in this order: 1 to 100 different names, separated by commas. It can be combined only with at. Each balance is as fresh as that of a single account, and the request gets 503 if one is in doubt or its cluster does not answer. Without at, the list is not a snapshot."`
+
 	Owner    string `query:"owner" minLength:"1" maxLength:"64" doc:"Return only the accounts of this owner."`
 	Prefix   string `query:"prefix" minLength:"1" maxLength:"64" doc:"Return only accounts whose names start with this prefix."`
 	Currency string `query:"currency" pattern:"^[A-Z][A-Z0-9]{0,3}$" doc:"Return only accounts in this currency, such as EUR."`
@@ -225,10 +228,21 @@ type accountsRequest struct {
 	Limit     int       `query:"limit" default:"100" minimum:"1" maximum:"256" doc:"The maximum number of accounts per page."`
 }
 
+// defaultAccountsLimit is the default of accountsRequest.Limit.
+const defaultAccountsLimit = 100
+
 func (a *API) listAccounts(ctx context.Context, in *accountsRequest) (*body[accountsAnswer], error) {
-	list, next, err := a.accountsOf(ctx).List(ctx, client.AccountQuery{Owner: in.Owner, Prefix: in.Prefix, After: in.After, Limit: in.Limit, Overdrawn: in.Overdrawn,
+	q := client.AccountQuery{Owner: in.Owner, Prefix: in.Prefix, After: in.After, Limit: in.Limit, Overdrawn: in.Overdrawn,
 		Currency: client.Currency(in.Currency), State: client.AccountState(in.State), At: in.At, Text: in.Text, Metadata: (*client.Metadata)(&in.Metadata),
-		Sort: client.AccountSort(in.Sort)})
+		Sort: client.AccountSort(in.Sort)}
+	if in.Names != nil {
+		if q.Limit == defaultAccountsLimit { // generated clients send the default too
+			q.Limit = 0
+		}
+		list, notFound, err := a.accountsOf(ctx).ByName(ctx, in.Names, q)
+		return answerRead(accountsAnswer{Accounts: list, NotFound: notFound}, err)
+	}
+	list, next, err := a.accountsOf(ctx).List(ctx, q)
 	if err != nil {
 		return nil, readProblem(err)
 	}

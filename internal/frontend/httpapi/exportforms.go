@@ -24,7 +24,7 @@ type exportForm struct {
 	takesZone   bool // the route has a parameter time_zone of its own
 	feed        bool // the list begins at the parameter after, and ends when it has caught up
 	hledger     bool // the list can also be exported for hledger
-	ranks       bool // the route has a parameter sort, with which it returns only the first items
+	selects     bool // the route has the parameters sort and names, which return only some items
 	convert     pageConverter
 }
 
@@ -34,8 +34,8 @@ func (f exportForm) refused() []string {
 	if f.feed {
 		return []string{"limit", "wait"}
 	}
-	if f.ranks {
-		return []string{"limit", "after", "sort"}
+	if f.selects {
+		return []string{"limit", "after", "sort", "names"}
 	}
 	return []string{"limit", "after"}
 }
@@ -46,7 +46,7 @@ type pageConverter func(ctx context.Context, e *export, page any) (rows []lists.
 // exportForms has the lists that can be exported, by operation id.
 var exportForms = map[string]exportForm{
 	"listEntries":         {List: lists.Statement, name: "statement", pageSize: 1000, reversed: true, needsPeriod: true, convert: typed(statementRows)},
-	"listAccounts":        {List: lists.Accounts, name: "accounts", pageSize: 256, ranks: true, convert: typed(accountRows)},
+	"listAccounts":        {List: lists.Accounts, name: "accounts", pageSize: 256, selects: true, convert: typed(accountRows)},
 	"listAccountChanges":  {List: lists.Changes, name: "changes", pageSize: 256, reversed: true, convert: typed(changeRows)},
 	"searchTransfers":     {List: lists.Payments, name: "transfers", pageSize: 1000, reversed: true, convert: typed(transferRows)},
 	"searchHolds":         {List: lists.FoundHolds, name: "holds", pageSize: 1000, reversed: true, convert: typed(foundHoldRows)},

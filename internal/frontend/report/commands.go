@@ -246,6 +246,7 @@ type AccountRefusal struct {
 type Accounts struct {
 	Accounts    []client.AccountInfo `json:"accounts"`
 	Next        string               `json:"next,omitempty"`        // the name after which the next page begins
+	NotFound    []string             `json:"not_found,omitzero"`    // with --names: those that no account has
 	Provisional bool                 `json:"provisional,omitempty"` // of a company account with --at: that time is not final
 	Error       *client.Error        `json:"error,omitempty"`
 }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"math"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -95,13 +96,16 @@ func NewAccountCmd(a *app.App) *cobra.Command {
 
 	var q client.AccountQuery
 	var at string
-	var pairs []string
+	var pairs, names []string
 	var list *cobra.Command
 	list = a.NewCommand("list", "List named accounts, sorted by name or balance",
 		"Founding accounts have only a number and are not listed, and \"raftbank books\" lists the company's accounts. If there are more accounts than the limit, the "+
 			"command for the next page is printed on stderr.\n\n"+
 			"With --at, the accounts are listed with the balances, credit lines and states of that time. To get the founding "+
 			"accounts and company accounts too, run \"raftbank audit --at TIME --accounts FILE\".\n\n"+
+			"With --names, the command reads up to 100 customers' accounts, in the order given. Each balance is as fresh as that of "+
+			"\"raftbank balance\", but without --at the list is not a snapshot. Names that no account has are printed on stderr, or "+
+			"as not_found in JSON, and the exit code is still 0. It can be combined only with --at.\n\n"+
 			"With --sort, the command ranks the accounts of one --currency by balance, and equal balances by name. A ranking has "+
 			"at most 256 accounts and no further pages, and cannot be combined with --at, --metadata or --words. It is not a "+
 			"snapshot: money that moves while the balances are read can appear in two accounts or in none.",
@@ -116,12 +120,19 @@ func NewAccountCmd(a *app.App) *cobra.Command {
 					return err
 				}
 			}
+			if list.Flags().Changed("names") {
+				if !list.Flags().Changed("limit") {
+					q.Limit = 0
+				}
+				return listByName(ctx, a, names, q)
+			}
 			if a.Format != output.Table && !list.Flags().Changed("limit") && q.Sort == "" {
 				q.Limit = math.MaxInt
 			}
 			return listAccounts(ctx, a, q, givenFlags(list, "owner", "prefix", "currency", "state", "limit", "output"))
 		})
 	list.Flags().StringVar(&at, "at", "", "list the accounts as they were"+app.AtUsage)
+	list.Flags().StringArrayVar(&names, "names", nil, "list the accounts with these comma-separated `NAMES`, in this order; may be repeated")
 	list.Flags().StringVar(&q.Owner, "owner", "", "list only the accounts of `OWNER`")
 	list.Flags().StringVar(&q.Prefix, "prefix", "", "list only accounts whose names begin with `TEXT`")
 	list.Flags().StringVar((*string)(&q.Currency), "currency", "", "list only accounts in the currency `CODE`")
@@ -133,11 +144,13 @@ func NewAccountCmd(a *app.App) *cobra.Command {
 	list.Flags().StringVar(&q.After, "after", "", "start after the account `NAME`, or at the cursor printed with the previous page")
 	list.Flags().IntVar(&q.Limit, "limit", 100, "list at most `N` accounts (default: 100 in table format or with --sort, otherwise all)")
 	list.Flag("limit").DefValue = "0" // hides the default, which the usage text explains
-	list.Example = "  raftbank account list --owner user-42\n  raftbank account list --currency EUR --state frozen\n" +
+	list.Example = "  raftbank account list --owner user-42\n  raftbank account list --names ana:eur,shop:eur\n" +
+		"  raftbank account list --currency EUR --state frozen\n" +
 		"  raftbank account list --metadata crm=8841\n  raftbank account list --words mia.berg@example.com\n" +
 		"  raftbank account list --currency EUR --sort -balance --limit 10\n  raftbank account list --currency EUR --sort balance --overdrawn"
 
-	return app.Group("account", "Open, show, change, list and import accounts", open, show, newAccountSetCmd(a), list, newAccountChangesCmd(a), filecmd.NewAccountImportCmd(a))
+	return app.Group("account", "Open, show, change, list and import accounts", open, show, newAccountSetCmd(a),
+		hintBeforeFounding(a, list, datedAccounts), newAccountChangesCmd(a), filecmd.NewAccountImportCmd(a))
 }
 
 // accountReader is bank.Accounts.Get or GetOrSettled.
@@ -201,10 +214,9 @@ func listAccounts(ctx context.Context, a *app.App, q client.AccountQuery, given 
 		return exit.Usagef("--limit must be positive: %d", q.Limit)
 	}
 	var v report.Accounts
-	provisional, columns := false, lists.Accounts.Command
-	if a.Format == output.Table {
-		columns = strings.Fields(accountColumns)
-	}
+	provisional := false
+	listed := 0
+	whole := isUnfiltered(q)
 	return a.Export(ctx, &v, &v.Error, func(c app.Backend, e *app.Export) error {
 		for left, more := q.Limit, true; more && e.Err == nil; more = v.Next != "" && left > 0 {
 			// The client reduces the limit to one page. For a sorted list, it refuses a limit that
@@ -214,20 +226,12 @@ func listAccounts(ctx context.Context, a *app.App, q client.AccountQuery, given 
 			if err != nil && q.Sort != "" {
 				return err // a ranking has one page, so nothing has been printed
 			}
-			if !e.Begun {
-				e.BeginWith(&v, "accounts", columns.String(), "account credit_line max_balance")
-			}
+			printAccounts(e, &v, page)
 			if err != nil {
 				return err
 			}
-			for i := range page {
-				provisional = provisional || page[i].Provisional
-				if a.Format.IsJSON() {
-					e.Item(&page[i])
-				} else {
-					e.Row(columns.Cells(accountRow(a, &page[i])))
-				}
-			}
+			provisional = provisional || slices.ContainsFunc(page, isProvisional)
+			listed += len(page)
 			v.Next, q.After, left = next, next, left-len(page)
 		}
 		e.EndTable()
@@ -237,11 +241,40 @@ func listAccounts(ctx context.Context, a *app.App, q client.AccountQuery, given 
 		if q.Sort != "" {
 			a.Notef(rankingNote)
 		}
+		if whole && listed == 0 && !a.Format.IsJSON() && !c.Topology().Empty() {
+			a.Notef("no account has a name yet; to list the numbered accounts (%s), run: %s",
+				c.Topology().Accounts(), a.Command("audit --accounts -"))
+		}
 		if v.Next != "" && !a.Format.IsJSON() && e.Err == nil {
 			a.Notef("next page: %s", a.Command("account list%s --after %s", given, v.Next))
 		}
 		return nil
 	})
+}
+
+// isUnfiltered reports whether a query begins the list of all current accounts.
+func isUnfiltered(q client.AccountQuery) bool {
+	return len(q.Metadata.Map()) == 0 && q == client.AccountQuery{Limit: q.Limit, Metadata: q.Metadata}
+}
+
+func isProvisional(x client.AccountInfo) bool { return x.Provisional }
+
+// printAccounts prints a page of the list v, and begins the list if this is its first page.
+func printAccounts(e *app.Export, v *report.Accounts, page []client.AccountInfo) {
+	columns := lists.Accounts.Command
+	if e.App.Format == output.Table {
+		columns = strings.Fields(accountColumns)
+	}
+	if !e.Begun {
+		e.BeginWith(v, "accounts", columns.String(), "account credit_line max_balance")
+	}
+	for i := range page {
+		if e.App.Format.IsJSON() {
+			e.Item(&page[i])
+		} else {
+			e.Row(columns.Cells(accountRow(e.App, &page[i])))
+		}
+	}
 }
 
 // accountRow returns the row of an account. The table format shows only unusual states.

@@ -96,6 +96,16 @@ func datedTotals(cmd *cobra.Command, first, last string) string {
 	return "books trial-balance --from " + cmp.Or(first, last) + " --to " + last + givenFlags(cmd, "token-file", "output")
 }
 
+// datedAccounts names the list of a group, which is the only list of accounts by effective date.
+func datedAccounts(cmd *cobra.Command, _, last string) string {
+	prefix := flagText(cmd, "prefix")
+	if owner := flagText(cmd, "owner"); owner != "" && !strings.HasPrefix(prefix, owner+":") {
+		prefix = owner + ":"
+	}
+	group := cmdline.Word(prefix + "*")
+	return "books group " + group + " --group " + group + " --to " + last + givenFlags(cmd, "token-file", "output")
+}
+
 func effectivePeriod(first, last string) string {
 	if first == "" {
 		return " --effective-to " + last

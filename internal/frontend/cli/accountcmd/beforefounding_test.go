@@ -56,8 +56,10 @@ func TestPeriodBeforeTheFoundingNamesTheDatedCommand(t *testing.T) {
 		`find --metadata "note=a b"` + year:                 "find" + dated + ` --metadata "note=a b"`,
 		"find --effective-from 2021-03-01" + year:           "find --effective-from 2021-03-01",
 		"find" + year + " -- -rent":                         "find" + dated + " -- -rent",
-		"totals" + year:                                     "books trial-balance" + year,
-		"totals --to 2021-03-04 -o csv":                     "books trial-balance --from 2021-03-04 --to 2021-03-04 --output csv",
+		"account list --at 2021-12-31":                      `books group "*" --group "*" --to 2021-12-31`,
+		"account list --at 2021-12-31 --owner ana -o csv":   `books group "ana:*" --group "ana:*" --to 2021-12-31 --output csv`,
+		"totals" + year:                 "books trial-balance" + year,
+		"totals --to 2021-03-04 -o csv": "books trial-balance --from 2021-03-04 --to 2021-03-04 --output csv",
 	} {
 		out, errs := run(line)
 		require.NotContains(t, out, "12.34", line)
@@ -73,6 +75,7 @@ func TestPeriodBeforeTheFoundingNamesTheDatedCommand(t *testing.T) {
 
 	for _, line := range []string{
 		"history ana:eur --from 2021-01-01", "balance ana:eur --at 2100-01-01", "find --to 2100-01-01", "totals",
+		"account list", "account list --at 2100-01-01",
 		"history ana:eur --quiet" + year, "history ana:eur --to 1960-01-01", "find --holds" + year, "find --declined --transfers" + year,
 	} {
 		_, errs := run(line)
