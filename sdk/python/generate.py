@@ -202,8 +202,8 @@ class Operation:
             )
         if self.export:
             signature, doc, values = self.spell(self.export_arguments(), "Returns all of it as a file.")
-            call = f"cast(bytes, {wait} self._call({values}))"
-            methods.append(f"{define} export_{short}({signature}) -> bytes:\n{doc}\n    return {call}")
+            call = f"cast(Export, {wait} self._call({values}))"
+            methods.append(f"{define} export_{short}({signature}) -> Export:\n{doc}\n    return {call}")
         return methods
 
     def export_arguments(self) -> dict[str, Argument]:
@@ -274,6 +274,7 @@ from collections.abc import Sequence
 from typing import Any, Literal, cast
 
 from . import types as t
+from ._export import Export
 from ._paging import {flavor}Items
 
 class {flavor}Methods(ABC):

@@ -110,10 +110,10 @@ function addOperation(path, method, operation) {
   if (isPaged || reports.includes(name)) {
     route.exporter = `export${noun}`;
     const formats = literals(["csv", "xlsx", ...(name === "listJournal" ? ["hledger"] : [])]);
-    const paging = literals(["limit", name === "listEvents" ? "wait" : "after", ...(name === "listAccounts" ? ["sort"] : [])]);
+    const paging = literals(["limit", name === "listEvents" ? "wait" : "after", ...(name === "listAccounts" ? ["sort", "names"] : [])]);
     const filters = query.length > 0 ? `Omit<T.${params}, ${paging.join(" | ")}> & ` : "";
     const fields = `${filters}{ format?: ${formats.join(" | ")}; time_zone?: string }`;
-    declare(route.exporter, `Returns all of {@link ${name}} as a file, by default CSV.`, fields, "Promise<Uint8Array>");
+    declare(route.exporter, `Returns all of {@link ${name}} as a file, by default CSV.`, fields, "Promise<Export>");
   }
 }
 
@@ -150,6 +150,7 @@ write("types.ts", [
   ...Object.keys(schemas).map((name) => `export type ${name} = components["schemas"]["${name}"];`),
 ]);
 write("operations.ts", [
+  'import type { Export } from "../export.js";',
   'import type { CallOptions } from "../options.js";',
   'import type { Items } from "../paging.js";',
   'import type * as T from "./types.js";',

@@ -110,6 +110,16 @@ def test_truncated_or_foreign_export_is_not_returned(connect, broken):
         assert connect(f"http://127.0.0.1:{port}").export_accounts() == b"a\nb\n"
 
 
+def test_export_keeps_its_warnings(connect):
+    warnings = b"Raftbank-Provisional: true\r\nRaftbank-Names-Missing: C2, C3\r\n"
+    with serving(CSV + warnings + b"Content-Length: 2\r\n\r\na\n") as (port, _):
+        export = connect(f"http://127.0.0.1:{port}").export_accounts()
+    for file in export, pickle.loads(pickle.dumps(export)):
+        assert file == b"a\n"
+        assert file.provisional is True
+        assert file.names_missing == ["C2", "C3"]
+
+
 def test_closing_that_breaks_between_lines_is_not_returned(connect):
     line = b'{"account":"1","balance":"5","state":"open"}\n'
     chunk = b"%x\r\n%s\r\n" % (len(line), line)

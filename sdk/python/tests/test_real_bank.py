@@ -76,6 +76,11 @@ def use_accounts(bank):
     )
     assert bank.get_currency("JPY")["decimal_places"] == 0
     check_list(bank, "list_accounts", "accounts", currency="EUR")
+    page = bank.list_accounts(names=("shop:eur", "nobody", "ana:eur"))
+    assert [account["name"] for account in page["accounts"]] == ["shop:eur", "ana:eur"]
+    assert page["not_found"] == ["nobody"]
+    assert bank.export_accounts().provisional is False
+    assert bank.export_accounts(at="2100-01-01T00:00:00Z").provisional is True
     check_list(bank, "list_account_changes", "changes", "shop:eur")
 
 

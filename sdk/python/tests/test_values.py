@@ -20,6 +20,15 @@ def test_id_that_cannot_be_one_path_segment_is_refused(bank, id):
         bank.cancel_transfer(id)
 
 
+@pytest.mark.parametrize("names", [[], (), {}, "", "ana", [""], ["ana", ""], ["ana,ben"], [None], [17], {"a": "b"}])
+def test_names_that_the_query_would_change_are_refused(bank, script, names):
+    with pytest.raises(InvalidArgumentError, match="names"):
+        bank.list_accounts(names=names)
+    with pytest.raises(InvalidArgumentError, match="names"):
+        list(bank.iter_accounts(names=names))
+    assert not script.requests
+
+
 def test_path_is_escaped(bank, script):
     script.replies = [{"account": "1", "name": "a?b#%2F"}]
     bank.get_account("a?b#%2F")

@@ -12,6 +12,7 @@ export {
   UnverifiedServerError,
   WebhookVerificationError,
 } from "./errors.js";
+export type { Export } from "./export.js";
 export type * from "./generated/types.js";
 export type { BankOptions, CallOptions } from "./options.js";
 export type { Events, Items, IterEventsParams } from "./paging.js";

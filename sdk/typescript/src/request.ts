@@ -56,6 +56,7 @@ export function newRequest(operation: string, route: Route, path: unknown[], fie
   const id = names.includes("id") && typeof last === "string" ? last : undefined;
   const parameter = (name: string) => path[names.indexOf(name)];
   try {
+    if (fields.names !== undefined) checkNames(fields.names);
     const entries = Object.entries(encode(fields, route.params ?? route.body ?? "", "fields") as Fields);
     const inQuery = (name: string) => route.query?.includes(name) ?? true;
     const query = entries.filter(([name]) => inQuery(name)).flatMap(queryPairs);
@@ -85,6 +86,16 @@ function segment(name: string, value: unknown): string {
     throw new TypeError(`invalid ${name} ${inspect(value)}: must be a string without "/", and not "", "." or ".."`);
   }
   return encodeURIComponent(value);
+}
+
+// Refuses what the query would turn into other names, or into none, which lists the whole bank.
+function checkNames(names: unknown): void {
+  if (!Array.isArray(names) || names.length === 0) throw new TypeError("names must be an array of at least one name");
+  for (const name of names) {
+    if (typeof name !== "string" || name === "" || name.includes(",")) {
+      throw new TypeError(`invalid name ${inspect(name)} in names: must be a non-empty string without a comma`);
+    }
+  }
 }
 
 function queryPairs([name, value]: [string, unknown]): string[] {

@@ -1,5 +1,6 @@
 // Tells the bank's response to a request from anything else that may arrive.
 import type { IncomingHttpHeaders } from "node:http";
+import { newExport } from "./export.js";
 import type { Account, BatchResult, Currency, Problem, Transfer } from "./generated/types.js";
 import { checkFields, parse } from "./json.js";
 import { JSON_TYPE, NDJSON_TYPE, type Request } from "./request.js";
@@ -54,7 +55,7 @@ function download(request: Request, { headers, body }: Response): unknown {
   if (!headers["content-length"] && !headers["transfer-encoding"]) {
     throw new TypeError("the download has neither a length nor chunks, so it may be truncated");
   }
-  if (request.accept !== NDJSON_TYPE) return body;
+  if (request.accept !== NDJSON_TYPE) return newExport(body, headers);
   const lines = body.toString().split("\n");
   if (lines.pop() !== "") throw new TypeError("the last line is truncated");
   return lines.map((line) => parse(line, request.route.result));

@@ -16,6 +16,11 @@ async function useAccounts(bank) {
   assert.equal((await bank.changeAccount("ana:eur", { version, credit_line: 7n, max_balance: "none" })).credit_line, 7n);
   assert.deepEqual((await bank.getAccount("ana:eur")).metadata, { amount: "5" });
   assert.equal(await bank.toMinor("1.5", "KWD"), 1500n);
+  const page = await bank.listAccounts({ names: ["shop:eur", "nobody", "ana:eur"] });
+  assert.deepEqual(page.accounts.map(({ name }) => name), ["shop:eur", "ana:eur"]);
+  assert.deepEqual(page.not_found, ["nobody"]);
+  assert.equal((await bank.exportAccounts()).provisional, false);
+  assert.equal((await bank.exportAccounts({ at: inDays(1) })).provisional, true);
 }
 
 async function useBooks(bank) {

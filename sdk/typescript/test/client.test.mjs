@@ -50,6 +50,24 @@ test("invalid arguments send nothing", async (t) => {
   assert.deepEqual(requests, []);
 });
 
+test("names that the query would change send nothing", async (t) => {
+  const { bank, requests } = await serve(t);
+  for (const names of [[], {}, "", "ana", null, [""], ["ana", ""], ["ana,ben"], [undefined], [17], new Set(["ana"])]) {
+    await assert.rejects(bank.listAccounts({ names }), InvalidArgumentError, inspect(names));
+    await assert.rejects(async () => await ids(bank.iterAccounts({ names })), InvalidArgumentError, inspect(names));
+  }
+  assert.deepEqual(requests, []);
+});
+
+test("an export keeps its warnings, and still equals its bytes", async (t) => {
+  const headers = { "Content-Type": "text/csv", "Raftbank-Provisional": "true", "Raftbank-Names-Missing": "C2, C3" };
+  const { bank } = await serve(t, (response) => response.writeHead(200, headers).end("a\n"));
+  const file = await bank.exportAccounts();
+  assert.deepEqual(file, Buffer.from("a\n"));
+  assert.equal(file.provisional, true);
+  assert.deepEqual(file.names_missing, ["C2", "C3"]);
+});
+
 test("invalid settings are refused without showing the token", () => {
   for (const args of [
     ["s3cret"],

@@ -12,7 +12,8 @@ for await (const entry of bank.iterEntries("ana")) {
   await bank.hold("h", { ...accounts, amount: entry.amount, expires_at: new Date() });
 }
 await bank.transfer("t", { parts: [{ ...accounts, amount: "all" }] }, { signal: AbortSignal.timeout(1) });
-await bank.exportBooks({ format: "xlsx" });
+export const file: Uint8Array = await bank.exportBooks({ format: "xlsx" });
+export const provisional: boolean | undefined = (await bank.exportAccounts()).provisional;
 const account = await bank.getAccount("ana");
 await bank.changeAccount("ana", { version: account.version, credit_line: account.credit_line, metadata: account.metadata });
 await bank.listAccounts({ after: (await bank.listAccounts()).next });
@@ -29,6 +30,8 @@ await bank.cancelHold("h");
 await bank.getStatus({ deadlineMs: 1 });
 // @ts-expect-error Only the journal has this format.
 await bank.exportAccounts({ format: "hledger" });
+// @ts-expect-error A file could not say which names were not found.
+await bank.exportAccounts({ names: ["ana"] });
 // @ts-expect-error The version is required.
 await bank.changeAccount("ana", { state: "frozen" });
 // @ts-expect-error A required amount cannot be undefined.

@@ -19,6 +19,7 @@ from ._errors import (
     UnverifiedServerError,
     WebhookVerificationError,
 )
+from ._export import Export
 from ._paging import AsyncEvents, AsyncItems, Events, Items
 from ._webhooks import verify_webhook
 
@@ -30,6 +31,7 @@ __all__ = [
     "Bank",
     "BatchError",
     "Events",
+    "Export",
     "IncompleteError",
     "InvalidArgumentError",
     "Items",

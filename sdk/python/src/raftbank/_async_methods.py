@@ -7,6 +7,7 @@ from collections.abc import Sequence
 from typing import Any, Literal, cast
 
 from . import types as t
+from ._export import Export
 from ._paging import AsyncItems
 
 
@@ -19,6 +20,7 @@ class AsyncMethods(ABC):
     async def list_accounts(
         self,
         *,
+        names: Sequence[str] | None = None,
         owner: str | None = None,
         prefix: str | None = None,
         currency: str | None = None,
@@ -33,10 +35,14 @@ class AsyncMethods(ABC):
     ) -> t.AccountPage:
         """List accounts (GET /v1/accounts).
 
-        Lists accounts by name, or ranks those of one currency by balance. Founding accounts have no
-        name and are not included.
+        Lists accounts in the order of their names, ranks those of one currency by balance, or reads
+        those in a list of names. Founding accounts have no name and are not included.
 
         Args:
+            names: Return the customers' accounts with these names, in this order: 1 to 100
+                different names, separated by commas. It can be combined only with at. Each balance
+                is as fresh as that of a single account, and the request gets 503 if one is in doubt
+                or its cluster does not answer. Without at, the list is not a snapshot.
             owner: Return only the accounts of this owner.
             prefix: Return only accounts whose names start with this prefix.
             currency: Return only accounts in this currency, such as EUR.
@@ -61,6 +67,7 @@ class AsyncMethods(ABC):
             await self._call(
                 "list_accounts",
                 {
+                    "names": names,
                     "owner": owner,
                     "prefix": prefix,
                     "currency": currency,
@@ -79,6 +86,7 @@ class AsyncMethods(ABC):
     def iter_accounts(
         self,
         *,
+        names: Sequence[str] | None = None,
         owner: str | None = None,
         prefix: str | None = None,
         currency: str | None = None,
@@ -96,6 +104,10 @@ class AsyncMethods(ABC):
         Fetches each page when it is needed.
 
         Args:
+            names: Return the customers' accounts with these names, in this order: 1 to 100
+                different names, separated by commas. It can be combined only with at. Each balance
+                is as fresh as that of a single account, and the request gets 503 if one is in doubt
+                or its cluster does not answer. Without at, the list is not a snapshot.
             owner: Return only the accounts of this owner.
             prefix: Return only accounts whose names start with this prefix.
             currency: Return only accounts in this currency, such as EUR.
@@ -119,6 +131,7 @@ class AsyncMethods(ABC):
             self._call,
             "list_accounts",
             {
+                "names": names,
                 "owner": owner,
                 "prefix": prefix,
                 "currency": currency,
@@ -147,7 +160,7 @@ class AsyncMethods(ABC):
         metadata: dict[str, str] | None = None,
         overdrawn: bool | None = None,
         at: str | datetime.datetime | None = None,
-    ) -> bytes:
+    ) -> Export:
         """List accounts (GET /v1/accounts).
 
         Returns all of it as a file.
@@ -168,7 +181,7 @@ class AsyncMethods(ABC):
                 short or empty page is not necessarily the last.
         """
         return cast(
-            bytes,
+            Export,
             await self._call(
                 "list_accounts",
                 {
@@ -354,7 +367,7 @@ class AsyncMethods(ABC):
 
     async def export_account_changes(
         self, account: str, *, format: Literal["csv", "xlsx"] = "csv", time_zone: str | None = None
-    ) -> bytes:
+    ) -> Export:
         """List an account's changes (GET /v1/accounts/{account}/changes).
 
         Returns all of it as a file.
@@ -365,7 +378,7 @@ class AsyncMethods(ABC):
             time_zone: The zone of the file's times.
         """
         return cast(
-            bytes,
+            Export,
             await self._call("list_account_changes", {"account": account, "format": format, "time_zone": time_zone}),
         )
 
@@ -503,7 +516,7 @@ class AsyncMethods(ABC):
         effective_from: str | datetime.date | None = None,
         effective_to: str | datetime.date | None = None,
         known_at: str | datetime.datetime | None = None,
-    ) -> bytes:
+    ) -> Export:
         """Get an account's statement (GET /v1/accounts/{account}/entries).
 
         Returns all of it as a file.
@@ -528,7 +541,7 @@ class AsyncMethods(ABC):
                 payments that were committed later.
         """
         return cast(
-            bytes,
+            Export,
             await self._call(
                 "list_entries",
                 {
@@ -571,7 +584,7 @@ class AsyncMethods(ABC):
 
     async def export_holds(
         self, account: str, *, format: Literal["csv", "xlsx"] = "csv", time_zone: str | None = None
-    ) -> bytes:
+    ) -> Export:
         """List an account's holds (GET /v1/accounts/{account}/holds).
 
         Returns all of it as a file.
@@ -582,7 +595,7 @@ class AsyncMethods(ABC):
             time_zone: The zone of the file's times.
         """
         return cast(
-            bytes, await self._call("list_holds", {"account": account, "format": format, "time_zone": time_zone})
+            Export, await self._call("list_holds", {"account": account, "format": format, "time_zone": time_zone})
         )
 
     async def list_incoming_holds(
@@ -620,7 +633,7 @@ class AsyncMethods(ABC):
 
     async def export_incoming_holds(
         self, account: str, *, format: Literal["csv", "xlsx"] = "csv", time_zone: str | None = None
-    ) -> bytes:
+    ) -> Export:
         """List the holds for a payee (GET /v1/accounts/{account}/incoming-holds).
 
         Returns all of it as a file.
@@ -631,7 +644,7 @@ class AsyncMethods(ABC):
             time_zone: The zone of the file's times.
         """
         return cast(
-            bytes,
+            Export,
             await self._call("list_incoming_holds", {"account": account, "format": format, "time_zone": time_zone}),
         )
 
@@ -705,7 +718,7 @@ class AsyncMethods(ABC):
 
     async def export_past_balances(
         self, *, at: str | datetime.datetime, format: Literal["csv", "xlsx"] = "csv", time_zone: str | None = None
-    ) -> bytes:
+    ) -> Export:
         """List all balances at a past time (GET /v1/audit/balances).
 
         Returns all of it as a file.
@@ -716,7 +729,9 @@ class AsyncMethods(ABC):
             format: The type of the file.
             time_zone: The zone of the file's times.
         """
-        return cast(bytes, await self._call("list_past_balances", {"at": at, "format": format, "time_zone": time_zone}))
+        return cast(
+            Export, await self._call("list_past_balances", {"at": at, "format": format, "time_zone": time_zone})
+        )
 
     async def audit(self) -> t.Audit:
         """Run an audit (POST /v1/audits).
@@ -774,7 +789,7 @@ class AsyncMethods(ABC):
 
     async def export_closing_balances(
         self, audit: int, *, format: Literal["csv", "xlsx"] = "csv", time_zone: str | None = None
-    ) -> bytes:
+    ) -> Export:
         """List the closing balances of an audit (GET /v1/audits/{audit}/balances).
 
         Returns all of it as a file.
@@ -785,7 +800,8 @@ class AsyncMethods(ABC):
             time_zone: The zone of the file's times.
         """
         return cast(
-            bytes, await self._call("list_closing_balances", {"audit": audit, "format": format, "time_zone": time_zone})
+            Export,
+            await self._call("list_closing_balances", {"audit": audit, "format": format, "time_zone": time_zone}),
         )
 
     async def batch(self, *, transfers: Sequence[t.BatchTransfer], ordered: bool | None = None) -> t.BatchResult:
@@ -815,7 +831,7 @@ class AsyncMethods(ABC):
         """
         return cast(t.Chart, await self._call("get_books", {}))
 
-    async def export_books(self, *, format: Literal["csv", "xlsx"] = "csv", time_zone: str | None = None) -> bytes:
+    async def export_books(self, *, format: Literal["csv", "xlsx"] = "csv", time_zone: str | None = None) -> Export:
         """Get the chart of accounts (GET /v1/books).
 
         Returns all of it as a file.
@@ -824,7 +840,7 @@ class AsyncMethods(ABC):
             format: The type of the file.
             time_zone: The zone of the file's times.
         """
-        return cast(bytes, await self._call("get_books", {"format": format, "time_zone": time_zone}))
+        return cast(Export, await self._call("get_books", {"format": format, "time_zone": time_zone}))
 
     async def open_company_account(
         self, *, name: str, type: t.CompanyAccountType, payout: bool | None = None, refundable: bool | None = None
@@ -948,7 +964,7 @@ class AsyncMethods(ABC):
         year_start: str | None = None,
         subtotals: bool | None = None,
         gross: bool | None = None,
-    ) -> bytes:
+    ) -> Export:
         """Get the balance sheet (GET /v1/books/balance-sheet).
 
         Returns all of it as a file.
@@ -972,7 +988,7 @@ class AsyncMethods(ABC):
                 liabilities.
         """
         return cast(
-            bytes,
+            Export,
             await self._call(
                 "get_balance_sheet",
                 {
@@ -1107,7 +1123,7 @@ class AsyncMethods(ABC):
         known_at: str | datetime.datetime | None = None,
         groups: str | None = None,
         overdrawn: bool | None = None,
-    ) -> bytes:
+    ) -> Export:
         """List the accounts of a group (GET /v1/books/group).
 
         Returns all of it as a file.
@@ -1127,7 +1143,7 @@ class AsyncMethods(ABC):
             overdrawn: Return only the accounts that are overdrawn at the end of the period.
         """
         return cast(
-            bytes,
+            Export,
             await self._call(
                 "list_group_accounts",
                 {
@@ -1199,7 +1215,7 @@ class AsyncMethods(ABC):
         groups: str | None = None,
         year_start: str | None = None,
         subtotals: bool | None = None,
-    ) -> bytes:
+    ) -> Export:
         """Get the income statement (GET /v1/books/income-statement).
 
         Returns all of it as a file.
@@ -1221,7 +1237,7 @@ class AsyncMethods(ABC):
                 whose names begin alike.
         """
         return cast(
-            bytes,
+            Export,
             await self._call(
                 "get_income_statement",
                 {
@@ -1302,7 +1318,7 @@ class AsyncMethods(ABC):
         from_: str | datetime.date | None = None,
         to: str | datetime.date | None = None,
         known_at: str | datetime.datetime | None = None,
-    ) -> bytes:
+    ) -> Export:
         """Get the journal (GET /v1/books/journal).
 
         Returns all of it as a file.
@@ -1316,7 +1332,7 @@ class AsyncMethods(ABC):
                 amounts are as they stood then.
         """
         return cast(
-            bytes,
+            Export,
             await self._call(
                 "list_journal",
                 {"format": format, "time_zone": time_zone, "from": from_, "to": to, "known_at": known_at},
@@ -1402,7 +1418,7 @@ class AsyncMethods(ABC):
         groups: str | None = None,
         year_start: str | None = None,
         subtotals: bool | None = None,
-    ) -> bytes:
+    ) -> Export:
         """Get the trial balance (GET /v1/books/trial-balance).
 
         Returns all of it as a file.
@@ -1424,7 +1440,7 @@ class AsyncMethods(ABC):
                 whose names begin alike.
         """
         return cast(
-            bytes,
+            Export,
             await self._call(
                 "get_trial_balance",
                 {
@@ -1587,7 +1603,7 @@ class AsyncMethods(ABC):
         ]
         | None = None,
         allow_unnamed: bool | None = None,
-    ) -> bytes:
+    ) -> Export:
         """Get a page of events (GET /v1/events/page).
 
         Returns all of it as a file.
@@ -1603,7 +1619,7 @@ class AsyncMethods(ABC):
                 then has the account's number, and lists it in 'unnamed'.
         """
         return cast(
-            bytes,
+            Export,
             await self._call(
                 "list_events",
                 {
@@ -1794,7 +1810,7 @@ class AsyncMethods(ABC):
         net: int | None = None,
         currency: str | None = None,
         declined: bool | None = None,
-    ) -> bytes:
+    ) -> Export:
         """Search holds (GET /v1/holds).
 
         Returns all of it as a file.
@@ -1832,7 +1848,7 @@ class AsyncMethods(ABC):
                 is refused. An export has the additional column reason.
         """
         return cast(
-            bytes,
+            Export,
             await self._call(
                 "search_holds",
                 {
@@ -2151,7 +2167,7 @@ class AsyncMethods(ABC):
         to: str | datetime.date | None = None,
         interval: Literal["day", "hour", "15m"] | None = None,
         owner: str | None = None,
-    ) -> bytes:
+    ) -> Export:
         """Get daily totals (GET /v1/totals).
 
         Returns all of it as a file.
@@ -2167,7 +2183,7 @@ class AsyncMethods(ABC):
                 that owner.
         """
         return cast(
-            bytes,
+            Export,
             await self._call(
                 "get_totals",
                 {
@@ -2399,7 +2415,7 @@ class AsyncMethods(ABC):
         effective_from: str | datetime.date | None = None,
         effective_to: str | datetime.date | None = None,
         declined: bool | None = None,
-    ) -> bytes:
+    ) -> Export:
         """Search transfers (GET /v1/transfers).
 
         Returns all of it as a file.
@@ -2445,7 +2461,7 @@ class AsyncMethods(ABC):
                 reason and reason_account.
         """
         return cast(
-            bytes,
+            Export,
             await self._call(
                 "search_transfers",
                 {

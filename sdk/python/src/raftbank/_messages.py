@@ -52,6 +52,8 @@ class Request:
         given = {name: value for name, value in arguments.items() if value is not None and name not in names}
         query = {name: value for name, value in given.items() if name in self.route.query or not self.route.body}
         body = {name: value for name, value in given.items() if name not in query}
+        if "names" in query:
+            _check_names(query["names"])
         try:
             self.target = self.route.path.format_map({name: quote(text, ":@") for name, text in self.path.items()})
             if query:
@@ -72,6 +74,15 @@ def _batch_ids(transfers: object) -> list[str]:
     if not is_list(transfers) or not all(isinstance(t, Mapping) and isinstance(t.get("id"), str) for t in transfers):
         raise InvalidArgumentError('transfers must be a list of dicts, each with a string as its "id"')
     return [text_of(transfer["id"]) for transfer in transfers]
+
+
+def _check_names(names: object) -> None:
+    """Refuses what the query would turn into other names, or into none, which lists the whole bank."""
+    if not is_list(names) or not names:
+        raise InvalidArgumentError("names must be a list of at least one name")
+    for name in names:
+        if not isinstance(name, str) or not name or "," in name:
+            raise InvalidArgumentError(f"invalid name {name!r} in names: must be a non-empty string without a comma")
 
 
 def _media_type(operation: str, arguments: dict[str, Any]) -> str:

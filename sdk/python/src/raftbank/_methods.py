@@ -7,6 +7,7 @@ from collections.abc import Sequence
 from typing import Any, Literal, cast
 
 from . import types as t
+from ._export import Export
 from ._paging import Items
 
 
@@ -19,6 +20,7 @@ class Methods(ABC):
     def list_accounts(
         self,
         *,
+        names: Sequence[str] | None = None,
         owner: str | None = None,
         prefix: str | None = None,
         currency: str | None = None,
@@ -33,10 +35,14 @@ class Methods(ABC):
     ) -> t.AccountPage:
         """List accounts (GET /v1/accounts).
 
-        Lists accounts by name, or ranks those of one currency by balance. Founding accounts have no
-        name and are not included.
+        Lists accounts in the order of their names, ranks those of one currency by balance, or reads
+        those in a list of names. Founding accounts have no name and are not included.
 
         Args:
+            names: Return the customers' accounts with these names, in this order: 1 to 100
+                different names, separated by commas. It can be combined only with at. Each balance
+                is as fresh as that of a single account, and the request gets 503 if one is in doubt
+                or its cluster does not answer. Without at, the list is not a snapshot.
             owner: Return only the accounts of this owner.
             prefix: Return only accounts whose names start with this prefix.
             currency: Return only accounts in this currency, such as EUR.
@@ -61,6 +67,7 @@ class Methods(ABC):
             self._call(
                 "list_accounts",
                 {
+                    "names": names,
                     "owner": owner,
                     "prefix": prefix,
                     "currency": currency,
@@ -79,6 +86,7 @@ class Methods(ABC):
     def iter_accounts(
         self,
         *,
+        names: Sequence[str] | None = None,
         owner: str | None = None,
         prefix: str | None = None,
         currency: str | None = None,
@@ -96,6 +104,10 @@ class Methods(ABC):
         Fetches each page when it is needed.
 
         Args:
+            names: Return the customers' accounts with these names, in this order: 1 to 100
+                different names, separated by commas. It can be combined only with at. Each balance
+                is as fresh as that of a single account, and the request gets 503 if one is in doubt
+                or its cluster does not answer. Without at, the list is not a snapshot.
             owner: Return only the accounts of this owner.
             prefix: Return only accounts whose names start with this prefix.
             currency: Return only accounts in this currency, such as EUR.
@@ -119,6 +131,7 @@ class Methods(ABC):
             self._call,
             "list_accounts",
             {
+                "names": names,
                 "owner": owner,
                 "prefix": prefix,
                 "currency": currency,
@@ -147,7 +160,7 @@ class Methods(ABC):
         metadata: dict[str, str] | None = None,
         overdrawn: bool | None = None,
         at: str | datetime.datetime | None = None,
-    ) -> bytes:
+    ) -> Export:
         """List accounts (GET /v1/accounts).
 
         Returns all of it as a file.
@@ -168,7 +181,7 @@ class Methods(ABC):
                 short or empty page is not necessarily the last.
         """
         return cast(
-            bytes,
+            Export,
             self._call(
                 "list_accounts",
                 {
@@ -353,7 +366,7 @@ class Methods(ABC):
 
     def export_account_changes(
         self, account: str, *, format: Literal["csv", "xlsx"] = "csv", time_zone: str | None = None
-    ) -> bytes:
+    ) -> Export:
         """List an account's changes (GET /v1/accounts/{account}/changes).
 
         Returns all of it as a file.
@@ -364,7 +377,7 @@ class Methods(ABC):
             time_zone: The zone of the file's times.
         """
         return cast(
-            bytes, self._call("list_account_changes", {"account": account, "format": format, "time_zone": time_zone})
+            Export, self._call("list_account_changes", {"account": account, "format": format, "time_zone": time_zone})
         )
 
     def list_entries(
@@ -501,7 +514,7 @@ class Methods(ABC):
         effective_from: str | datetime.date | None = None,
         effective_to: str | datetime.date | None = None,
         known_at: str | datetime.datetime | None = None,
-    ) -> bytes:
+    ) -> Export:
         """Get an account's statement (GET /v1/accounts/{account}/entries).
 
         Returns all of it as a file.
@@ -526,7 +539,7 @@ class Methods(ABC):
                 payments that were committed later.
         """
         return cast(
-            bytes,
+            Export,
             self._call(
                 "list_entries",
                 {
@@ -569,7 +582,7 @@ class Methods(ABC):
 
     def export_holds(
         self, account: str, *, format: Literal["csv", "xlsx"] = "csv", time_zone: str | None = None
-    ) -> bytes:
+    ) -> Export:
         """List an account's holds (GET /v1/accounts/{account}/holds).
 
         Returns all of it as a file.
@@ -579,7 +592,7 @@ class Methods(ABC):
             format: The type of the file.
             time_zone: The zone of the file's times.
         """
-        return cast(bytes, self._call("list_holds", {"account": account, "format": format, "time_zone": time_zone}))
+        return cast(Export, self._call("list_holds", {"account": account, "format": format, "time_zone": time_zone}))
 
     def list_incoming_holds(self, account: str, *, after: str | None = None, limit: int | None = None) -> t.HoldPage:
         """List the holds for a payee (GET /v1/accounts/{account}/incoming-holds).
@@ -610,7 +623,7 @@ class Methods(ABC):
 
     def export_incoming_holds(
         self, account: str, *, format: Literal["csv", "xlsx"] = "csv", time_zone: str | None = None
-    ) -> bytes:
+    ) -> Export:
         """List the holds for a payee (GET /v1/accounts/{account}/incoming-holds).
 
         Returns all of it as a file.
@@ -621,7 +634,7 @@ class Methods(ABC):
             time_zone: The zone of the file's times.
         """
         return cast(
-            bytes, self._call("list_incoming_holds", {"account": account, "format": format, "time_zone": time_zone})
+            Export, self._call("list_incoming_holds", {"account": account, "format": format, "time_zone": time_zone})
         )
 
     def erase_account_metadata(self, account: str) -> t.Account:
@@ -692,7 +705,7 @@ class Methods(ABC):
 
     def export_past_balances(
         self, *, at: str | datetime.datetime, format: Literal["csv", "xlsx"] = "csv", time_zone: str | None = None
-    ) -> bytes:
+    ) -> Export:
         """List all balances at a past time (GET /v1/audit/balances).
 
         Returns all of it as a file.
@@ -703,7 +716,7 @@ class Methods(ABC):
             format: The type of the file.
             time_zone: The zone of the file's times.
         """
-        return cast(bytes, self._call("list_past_balances", {"at": at, "format": format, "time_zone": time_zone}))
+        return cast(Export, self._call("list_past_balances", {"at": at, "format": format, "time_zone": time_zone}))
 
     def audit(self) -> t.Audit:
         """Run an audit (POST /v1/audits).
@@ -758,7 +771,7 @@ class Methods(ABC):
 
     def export_closing_balances(
         self, audit: int, *, format: Literal["csv", "xlsx"] = "csv", time_zone: str | None = None
-    ) -> bytes:
+    ) -> Export:
         """List the closing balances of an audit (GET /v1/audits/{audit}/balances).
 
         Returns all of it as a file.
@@ -769,7 +782,7 @@ class Methods(ABC):
             time_zone: The zone of the file's times.
         """
         return cast(
-            bytes, self._call("list_closing_balances", {"audit": audit, "format": format, "time_zone": time_zone})
+            Export, self._call("list_closing_balances", {"audit": audit, "format": format, "time_zone": time_zone})
         )
 
     def batch(self, *, transfers: Sequence[t.BatchTransfer], ordered: bool | None = None) -> t.BatchResult:
@@ -799,7 +812,7 @@ class Methods(ABC):
         """
         return cast(t.Chart, self._call("get_books", {}))
 
-    def export_books(self, *, format: Literal["csv", "xlsx"] = "csv", time_zone: str | None = None) -> bytes:
+    def export_books(self, *, format: Literal["csv", "xlsx"] = "csv", time_zone: str | None = None) -> Export:
         """Get the chart of accounts (GET /v1/books).
 
         Returns all of it as a file.
@@ -808,7 +821,7 @@ class Methods(ABC):
             format: The type of the file.
             time_zone: The zone of the file's times.
         """
-        return cast(bytes, self._call("get_books", {"format": format, "time_zone": time_zone}))
+        return cast(Export, self._call("get_books", {"format": format, "time_zone": time_zone}))
 
     def open_company_account(
         self, *, name: str, type: t.CompanyAccountType, payout: bool | None = None, refundable: bool | None = None
@@ -932,7 +945,7 @@ class Methods(ABC):
         year_start: str | None = None,
         subtotals: bool | None = None,
         gross: bool | None = None,
-    ) -> bytes:
+    ) -> Export:
         """Get the balance sheet (GET /v1/books/balance-sheet).
 
         Returns all of it as a file.
@@ -956,7 +969,7 @@ class Methods(ABC):
                 liabilities.
         """
         return cast(
-            bytes,
+            Export,
             self._call(
                 "get_balance_sheet",
                 {
@@ -1091,7 +1104,7 @@ class Methods(ABC):
         known_at: str | datetime.datetime | None = None,
         groups: str | None = None,
         overdrawn: bool | None = None,
-    ) -> bytes:
+    ) -> Export:
         """List the accounts of a group (GET /v1/books/group).
 
         Returns all of it as a file.
@@ -1111,7 +1124,7 @@ class Methods(ABC):
             overdrawn: Return only the accounts that are overdrawn at the end of the period.
         """
         return cast(
-            bytes,
+            Export,
             self._call(
                 "list_group_accounts",
                 {
@@ -1183,7 +1196,7 @@ class Methods(ABC):
         groups: str | None = None,
         year_start: str | None = None,
         subtotals: bool | None = None,
-    ) -> bytes:
+    ) -> Export:
         """Get the income statement (GET /v1/books/income-statement).
 
         Returns all of it as a file.
@@ -1205,7 +1218,7 @@ class Methods(ABC):
                 whose names begin alike.
         """
         return cast(
-            bytes,
+            Export,
             self._call(
                 "get_income_statement",
                 {
@@ -1284,7 +1297,7 @@ class Methods(ABC):
         from_: str | datetime.date | None = None,
         to: str | datetime.date | None = None,
         known_at: str | datetime.datetime | None = None,
-    ) -> bytes:
+    ) -> Export:
         """Get the journal (GET /v1/books/journal).
 
         Returns all of it as a file.
@@ -1298,7 +1311,7 @@ class Methods(ABC):
                 amounts are as they stood then.
         """
         return cast(
-            bytes,
+            Export,
             self._call(
                 "list_journal",
                 {"format": format, "time_zone": time_zone, "from": from_, "to": to, "known_at": known_at},
@@ -1384,7 +1397,7 @@ class Methods(ABC):
         groups: str | None = None,
         year_start: str | None = None,
         subtotals: bool | None = None,
-    ) -> bytes:
+    ) -> Export:
         """Get the trial balance (GET /v1/books/trial-balance).
 
         Returns all of it as a file.
@@ -1406,7 +1419,7 @@ class Methods(ABC):
                 whose names begin alike.
         """
         return cast(
-            bytes,
+            Export,
             self._call(
                 "get_trial_balance",
                 {
@@ -1569,7 +1582,7 @@ class Methods(ABC):
         ]
         | None = None,
         allow_unnamed: bool | None = None,
-    ) -> bytes:
+    ) -> Export:
         """Get a page of events (GET /v1/events/page).
 
         Returns all of it as a file.
@@ -1585,7 +1598,7 @@ class Methods(ABC):
                 then has the account's number, and lists it in 'unnamed'.
         """
         return cast(
-            bytes,
+            Export,
             self._call(
                 "list_events",
                 {
@@ -1776,7 +1789,7 @@ class Methods(ABC):
         net: int | None = None,
         currency: str | None = None,
         declined: bool | None = None,
-    ) -> bytes:
+    ) -> Export:
         """Search holds (GET /v1/holds).
 
         Returns all of it as a file.
@@ -1814,7 +1827,7 @@ class Methods(ABC):
                 is refused. An export has the additional column reason.
         """
         return cast(
-            bytes,
+            Export,
             self._call(
                 "search_holds",
                 {
@@ -2133,7 +2146,7 @@ class Methods(ABC):
         to: str | datetime.date | None = None,
         interval: Literal["day", "hour", "15m"] | None = None,
         owner: str | None = None,
-    ) -> bytes:
+    ) -> Export:
         """Get daily totals (GET /v1/totals).
 
         Returns all of it as a file.
@@ -2149,7 +2162,7 @@ class Methods(ABC):
                 that owner.
         """
         return cast(
-            bytes,
+            Export,
             self._call(
                 "get_totals",
                 {
@@ -2381,7 +2394,7 @@ class Methods(ABC):
         effective_from: str | datetime.date | None = None,
         effective_to: str | datetime.date | None = None,
         declined: bool | None = None,
-    ) -> bytes:
+    ) -> Export:
         """Search transfers (GET /v1/transfers).
 
         Returns all of it as a file.
@@ -2427,7 +2440,7 @@ class Methods(ABC):
                 reason and reason_account.
         """
         return cast(
-            bytes,
+            Export,
             self._call(
                 "search_transfers",
                 {

@@ -7,6 +7,7 @@ from typing import Any, NamedTuple, cast
 
 from . import types
 from ._amounts import decode
+from ._export import new_export
 from ._messages import JSON, NDJSON, RECORDED, Request, Response
 
 # These have the name of their account, if it has one. Lists and erasures have only its number.
@@ -75,7 +76,7 @@ def _download(request: Request, response: Response) -> Any:
         return [parse(json.loads(line), request.route.response) for line in response.body.splitlines()]
     if not response.headers.get("content-type", "").startswith(request.accept):
         raise ValueError(f"the content type is not {request.accept}")
-    return response.body
+    return new_export(response.body, response.headers)
 
 
 def _check_fields(value: Any, type_name: str) -> None:

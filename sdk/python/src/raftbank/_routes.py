@@ -18,7 +18,7 @@ ROUTES = {
     "list_accounts": Route(
         "GET",
         "/v1/accounts",
-        ["owner", "prefix", "currency", "state", "q", "metadata", "overdrawn", "at", "sort", "after", "limit"],
+        ["names", "owner", "prefix", "currency", "state", "q", "metadata", "overdrawn", "at", "sort", "after", "limit"],
         "",
         "AccountPage",
     ),

@@ -1623,11 +1623,15 @@ class PeriodTotal(TypedDict):
 class AccountPage(TypedDict):
     """A page of accounts."""
 
-    # The accounts, sorted by name unless the request has 'sort'.
+    # The accounts, sorted by name unless the request has 'sort' or 'names'.
     accounts: list[AccountSummary]
     # Pass it as 'after' to get the next page. It is absent on the last page. With currency,
     # state, q or metadata, a short or empty page is not necessarily the last.
     next: NotRequired[str]
+    # Present if the request has 'names': those that no account has, or had at the time in 'at',
+    # in the order of the request. For a token that is restricted to an owner, it includes the
+    # names of all other owners.
+    not_found: NotRequired[list[str]]
 
 
 class AccountChangePage(TypedDict):

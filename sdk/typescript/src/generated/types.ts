@@ -121,10 +121,12 @@ interface components {
         };
         /** @description A page of accounts. */
         AccountPage: {
-            /** @description The accounts, sorted by name unless the request has 'sort'. */
+            /** @description The accounts, sorted by name unless the request has 'sort' or 'names'. */
             accounts: components["schemas"]["AccountSummary"][];
             /** @description Pass it as 'after' to get the next page. It is absent on the last page. With currency, state, q or metadata, a short or empty page is not necessarily the last. */
             next?: string;
+            /** @description Present if the request has 'names': those that no account has, or had at the time in 'at', in the order of the request. For a token that is restricted to an owner, it includes the names of all other owners. */
+            not_found?: string[];
         } & {
             [key: string]: unknown;
         };
@@ -2443,6 +2445,8 @@ interface components {
             [key: string]: unknown;
         };
         ListAccountsParams: {
+            /** @description Return the customers' accounts with these names, in this order: 1 to 100 different names, separated by commas. It can be combined only with at. Each balance is as fresh as that of a single account, and the request gets 503 if one is in doubt or its cluster does not answer. Without at, the list is not a snapshot. */
+            names?: string[];
             /** @description Return only the accounts of this owner. */
             owner?: string;
             /** @description Return only accounts whose names start with this prefix. */
