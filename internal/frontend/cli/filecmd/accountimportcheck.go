@@ -130,8 +130,8 @@ func (k *importCheck) checkTerms(ctx context.Context, l *bank.ImportLine, zonedT
 	if err != nil || l.Amount.IsZero() {
 		return err
 	}
+	k.dating.Add(l.Line, l.Terms.EffectiveDate, terms.EffectiveDate)
 	l.Terms = terms
-	k.dating.Add(l.Line, terms.EffectiveDate)
 	if terms.Overdraw {
 		owes := l.Opening.Name + " owes more than its credit line"
 		k.overdrawn.Add(l.Line, owes)
@@ -164,6 +164,9 @@ func (k *importCheck) refuseUnsent(ctx context.Context) error {
 func (k *importCheck) warn(ctx context.Context, warnings fileWarnings) {
 	for _, text := range k.calendar.Warnings(ctx, &k.book.Summary, k.dating) {
 		warnings.add(report.WarnDates, text)
+	}
+	if note := k.calendar.ZoneNote(k.dating); note != "" {
+		k.app.Notef("%s: %s", warnings.args.File, note)
 	}
 	if n := k.overdrawn.Count; n > 0 {
 		warnings.add(report.WarnAccounts, fmt.Sprintf("%s will be overdrawn. The first is in %v", human.Plural(n, "account"), &k.overdrawn.First[0]))

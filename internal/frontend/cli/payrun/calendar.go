@@ -115,16 +115,33 @@ func (c *Calendar) Locked(date string) error {
 }
 
 // Dating counts the lines that are about to be sent with and without an effective date.
-type Dating struct{ dated, undated, firstUndated int }
+type Dating struct {
+	dated, undated, firstUndated int
 
-// Add counts a line.
-func (d *Dating) Add(line int, date string) {
+	moved payfile.Problems // lines whose times are on another day in the bank's zone
+}
+
+// Add counts a line. written is its effective date in the file, and date is that in the bank's zone.
+func (d *Dating) Add(line int, written, date string) {
+	if date != written {
+		d.moved.Add(line, fmt.Sprintf("%s counts as %s", written, date))
+	}
 	if date != "" {
 		d.dated++
 		return
 	}
 	d.undated++
 	d.firstUndated = cmp.Or(d.firstUndated, line)
+}
+
+// ZoneNote says which lines have moved to another day, if the bank has no time zone yet and so may
+// be in UTC by oversight. Otherwise it returns "".
+func (c *Calendar) ZoneNote(d Dating) string {
+	if d.moved.Count == 0 || c.chart.TimeZoneFixed { // Terms has read the chart to move a line
+		return ""
+	}
+	return fmt.Sprintf("the bank has no time zone yet, so times are read in %s, which moves %s to another day. The first is %v. "+
+		"To choose a zone before you pay, run: raftbank books zone ZONE", c.chart.TimeZone, human.Plural(d.moved.Count, "line"), &d.moved.First[0])
 }
 
 // Warnings returns the reasons to think that the undated lines do not belong in today's books.

@@ -27,6 +27,7 @@ func (r *Run) resolveTerms(ctx context.Context, p *line) error {
 		at, _ := instant(p.EffectiveDate, p.ZonedTime)
 		p.EarlierDates += " " + p.EffectiveDate + " " + at.UTC().Format(time.DateOnly)
 	}
+	p.writtenDate = p.EffectiveDate
 	p.EffectiveDate, p.invalidTerms = terms.EffectiveDate, invalid
 	if invalid == nil {
 		p.transfer.EffectiveDate, p.transfer.Overdraw = p.EffectiveDate, p.Overdraw
@@ -51,6 +52,9 @@ func (p *line) earlierTerms(stored *client.Transfer) (terms []bank.Terms) {
 func (r *Run) warnOfDates(ctx context.Context) {
 	for _, warning := range r.calendar.Warnings(ctx, &r.file.Summary, r.plan.dating) {
 		r.host.Warnf(report.WarnDates, "%s", warning)
+	}
+	if note := r.calendar.ZoneNote(r.plan.dating); note != "" {
+		r.host.Notef("%s: %s", r.o.Name, note)
 	}
 	if n := r.plan.otherDay; n > 0 {
 		r.host.Warnf(report.WarnDates, "an earlier run read the dates differently, and paid %s with another effective date or none. "+

@@ -44,7 +44,8 @@ type line struct {
 	blank    bool // as in bank.Chain, for a line without a retry id
 	replaced bool // a retry has paid it with other content, which the line now has
 
-	invalidTerms error // why the bank would refuse the line's terms in a new transfer
+	invalidTerms error  // why the bank would refuse the line's terms in a new transfer
+	writtenDate  string // the effective date before it was converted to the bank's time zone
 }
 
 // request returns the transfer as the file states it.
@@ -212,7 +213,7 @@ func (r *Run) count(ctx context.Context, p *line) {
 		r.plan.unfinished++
 	}
 	r.plan.breakdown.Add(p.Labels, r.currency(p), p.transfer.Amount.Big())
-	r.plan.dating.Add(p.Line, p.EffectiveDate)
+	r.plan.dating.Add(p.Line, p.writtenDate, p.EffectiveDate)
 	if err := r.rights.MaySend(ctx, p.transfer.From, p.terms()); err != nil {
 		r.plan.denied.Add(p.Line, err.Error())
 	}
