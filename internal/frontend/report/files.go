@@ -38,7 +38,7 @@ type PlannedTransfer struct {
 	Reference string `json:"reference,omitempty"`
 	Date      string `json:"date,omitempty"`
 	LineID    string `json:"line_id,omitempty"`
-	Status    string `json:"status"` // new, paid_before, refused_before, or the reason why it would be refused
+	Status    string `json:"status"` // new, paid_before, refused_before, held_back, or the reason why it would be refused
 
 	EffectiveDate string `json:"effective_date,omitempty"`
 	Overdraw      bool   `json:"overdraw,omitempty"`

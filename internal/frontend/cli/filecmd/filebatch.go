@@ -80,9 +80,12 @@ func (r *fileRun) RejectedCommand() string {
 	return r.app.Command("file-transfer %s --batch %s%s", cmdline.Word(name), cmdline.Word(payrun.NextAttempt(r.v.Batch)), flags)
 }
 
-// outcomeFlags returns the flags with which another run reports refused lines as this one does. It
+// outcomeFlags returns the flags with which another run treats refused lines as this one does. It
 // gives --rejected a name that does not exist yet, unless rejected is empty.
 func (r *fileRun) outcomeFlags(rejected string) (line string) {
+	if r.args.HoldBack {
+		line += " --hold-back"
+	}
 	if r.args.FailOnAbort {
 		line += " --fail-on-abort"
 	}

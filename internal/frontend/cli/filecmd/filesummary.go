@@ -142,6 +142,7 @@ func (r *fileRun) refusedTable(w io.Writer) {
 	case r.result.Refused == 0:
 	case r.result.Comments == r.result.Refused:
 		_, _ = fmt.Fprintf(w, "  "+onlyComments+"\n", r.args.Rejected)
+	case r.result.TimedOut > 0: // the error has the next steps
 	case r.args.Rejected != "":
 		_, _ = fmt.Fprintf(w, "  Wrote %s to %s. Fix that file, then run:\n  %s\n", human.Plural(r.result.Refused, "refused line"), r.args.Rejected,
 			cmdline.Local.Explain(r.RejectedCommand()))
@@ -188,15 +189,15 @@ func (r *fileRun) rows(w io.Writer, refused int) {
 	if more := refused - refusedNamed; more > 0 {
 		a.Tellf("and %s", human.Plural(more, "more refused line"))
 	}
-	if r.args.Rejected == "" {
-		a.Tellf("Running this batch again does not retry refused transfers. To write them to a file that you can fix and run:\n  %s --rejected FILE", r.resumeCommand())
-		return
-	}
-	if r.result.Comments == refused {
+	switch {
+	case r.result.Comments == refused:
 		a.Tellf(onlyComments, r.args.Rejected)
-		return
+	case r.result.TimedOut > 0: // the error has the next steps
+	case r.args.Rejected == "":
+		a.Tellf("Running this batch again does not retry refused transfers. To write them to a file that you can fix and run:\n  %s --rejected FILE", r.resumeCommand())
+	default:
+		a.Tellf("All refused transfers were written to %s. Fix them, then run:\n  %s", r.args.Rejected, r.RejectedCommand())
 	}
-	a.Tellf("All refused transfers were written to %s. Fix them, then run:\n  %s", r.args.Rejected, r.RejectedCommand())
 }
 
 // ending returns the error that determines the run's exit code, or nil.
@@ -215,14 +216,14 @@ func (r *fileRun) ending() error {
 	case v.Unavailable > 0:
 		e = exit.Errorf(client.CodeUnavailable, "%s not applied by this run: no server answered", human.Plural(v.Unavailable, "transfer"))
 		r.adviseResuming(e, "to retry")
+	case r.result.TimedOut > 0:
+		return r.awaitRetries(refused)
 	case r.args.FailOnAbort && refused > 0:
 		return exit.Errorf(client.CodeRefused, "%s aborted", human.Plural(refused, "transfer"))
 	default:
 		return nil
 	}
-	if n := r.result.Withheld; n > 0 {
-		e.Err.Message += fmt.Sprintf("; %s not sent, to keep the order of the statements", human.Plural(n, "later line"))
-	}
+	e.Err.Message += r.withheldText()
 	e.Err.Retryable = true
 	return e
 }
@@ -251,7 +252,7 @@ func printTotals(a *app.App, w io.Writer, totals []report.CurrencyTotal, thing s
 // finishDryRun prints what a run would pay. end is the error with which that run would stop.
 func (r *fileRun) finishDryRun(wouldRefuse int, end error) error {
 	a, v := r.app, &r.v
-	if refused := wouldRefuse + v.AlreadyAborted; end == nil && r.args.FailOnAbort && refused > 0 {
+	if refused := wouldRefuse + v.AlreadyAborted; end == nil && (r.args.FailOnAbort && refused > 0 || r.result.TimedOut > 0) {
 		end = exit.Errorf(client.CodeRefused, "%s would be aborted", human.Plural(refused, "transfer"))
 	}
 	return a.Answer(v, &v.Error, end, func(w io.Writer) {
@@ -271,6 +272,9 @@ func (r *fileRun) finishDryRun(wouldRefuse int, end error) error {
 		var notes []string
 		if done := v.AlreadyCommitted + v.AlreadyAborted; done > 0 {
 			notes = append(notes, fmt.Sprintf("not in the total: %s from %s", human.Plural(done, "line"), r.earlierRuns()))
+		}
+		if n := r.result.Withheld; n > 0 {
+			notes = append(notes, fmt.Sprintf("not in the total: %s that would be held back", human.Plural(n, "line")))
 		}
 		if wouldRefuse > 0 {
 			notes = append(notes, fmt.Sprintf("not in the total: %s that would be refused", human.Plural(wouldRefuse, "line")))

@@ -35,6 +35,7 @@ type fileTransferArgs struct {
 	Unchanged   bool   // send the file even if its earlier runs cannot be looked up
 	Concurrency int    // transfers in flight
 	Unordered   bool   // do not preserve the order of lines that share an account
+	HoldBack    bool   // a line that has timed out withholds the later lines of its customers
 	FailOnAbort bool   // exit 3 if any transfer aborted
 	Rejected    string // file that receives the refused lines; "" means none
 	SkipBad     bool   // the deprecated --on-error=skip
@@ -53,7 +54,9 @@ func NewFileTransferCmd(a *app.App) *cobra.Command {
 			"The result is the same as running the lines one at a time. A line waits for the outcomes of earlier "+
 			"lines that involve the account it pays from, and continues even if one of those outcomes is unknown. "+
 			"Independent lines run in parallel. A file with several effective dates also keeps its order in each customer's statement: "+
-			"a line waits for all earlier lines of its customers, and stays unsent if one of those has no outcome.\n\n"+
+			"a line waits for all earlier lines of its customers, and stays unsent if one of those has no outcome. "+
+			"With --hold-back, any file keeps that order, and a line also waits for one that was refused as timed_out, until a retry has paid that. "+
+			"Nothing is retried automatically: the command prints the next steps.\n\n"+
 			"Running a file again under the same batch name pays nothing twice. Without --batch, a file whose name the bank has seen before is "+
 			"refused, and the command prints how to send the remaining lines or pay the whole file again. "+
 			"So is a file that was run with the same payments under a named batch or with --again. Any other repeat of the same payments within 35 days gets a warning, on which --fail-on-warning stops. "+
@@ -68,7 +71,7 @@ func NewFileTransferCmd(a *app.App) *cobra.Command {
 			"Elsewhere, only the transfers run. Balances are not reset between sets.\n\n"+
 			"Exit codes, in order of precedence: 2 the file is invalid or was refused, and nothing was sent; 130 "+
 			"interrupted; 5 an outcome is unknown; 6 the token does not permit some lines (nothing is sent); 4 a "+
-			"transfer was unavailable; 3 a transfer was aborted (only with --fail-on-abort); otherwise 0.",
+			"transfer was unavailable; 3 a transfer was aborted (only with --fail-on-abort, or with --hold-back if it timed out); otherwise 0.",
 		func(ctx context.Context, args []string) error {
 			f.File, f.SkipBad = args[0], skipsBadLines(ctx)
 			return runFileTransfer(ctx, a, f)
@@ -85,6 +88,7 @@ func NewFileTransferCmd(a *app.App) *cobra.Command {
 	flags.BoolVar(&f.Unchanged, "unchanged", false, "send the file even if a cluster cannot be checked for earlier runs; use only if the file is new, or is unchanged and has run only under this batch name")
 	flags.IntVar(&f.Concurrency, "concurrency", 256, "keep at most `N` transfers in flight, from 1 to 65536")
 	flags.BoolVar(&f.Unordered, "unordered", false, "do not preserve the order of lines that share an account")
+	flags.BoolVar(&f.HoldBack, "hold-back", false, "if a line has timed out, leave the later lines of its customers unsent until its retry has paid, and exit with code 3; use it to import a history")
 	flags.BoolVar(&f.FailOnAbort, "fail-on-abort", false, "exit with code 3 if any transfer is aborted")
 	flags.StringVar(&f.Rejected, "rejected", "", "write refused transfers and their reasons to the new `FILE`, a workbook if its name ends in .xlsx, so that you can fix and run them")
 	return cmd
@@ -168,6 +172,7 @@ func runFileTransfer(ctx context.Context, a *app.App, f fileTransferArgs) error 
 		err = r.warnings.verdict()
 	}
 	if f.DryRun {
+		r.result = run.Result()
 		return r.finishDryRun(run.Preview(), err)
 	}
 	if err == nil {
@@ -194,6 +199,7 @@ func (r *fileRun) options() payrun.Options {
 		DryRun: f.DryRun, GlobalIDs: f.GlobalIDs, EarlierIDs: f.EarlierIDs, Unchanged: f.Unchanged, Unordered: f.Unordered,
 		Concurrency: f.Concurrency, Rejected: f.Rejected, Demo: a.Faults != nil, InShell: a.InShell,
 	}
+	o.HoldBack = f.HoldBack
 	o.Clusters = func() int { return len(r.bank.Topology().Clusters) }
 	o.OwnName, _ = ownName(a, f.File) // a pipe has none
 	if a.Format == output.JSONL {
@@ -210,6 +216,9 @@ func (r *fileRun) read(ctx context.Context) (err error) {
 	a, f := r.app, r.args
 	if f.Concurrency < 1 || f.Concurrency > 1<<16 {
 		return exit.Usagef("--concurrency must be between 1 and 65536, not %d", f.Concurrency)
+	}
+	if f.HoldBack && f.Unordered {
+		return exit.Usagef("--hold-back keeps the order of the lines, so it cannot be used with --unordered; nothing was sent")
 	}
 	if f.Batch, err = r.batchName(); err != nil {
 		return err

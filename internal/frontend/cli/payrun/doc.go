@@ -13,7 +13,7 @@
 // A Reversal pays back what a run paid. It derives the same ids, and also works in windows.
 //
 // Every request goes through package bank. This package has what depends on the file: its windows,
-// its numbering, the order of sending (schedule.go and history.go), and the messages.
+// its numbering, the order of sending (schedule.go, history.go and holdback.go), and the messages.
 //
 // Read first: bank.FileBatch, which explains how lines get their ids.
 //

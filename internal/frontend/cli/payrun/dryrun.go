@@ -57,6 +57,7 @@ func (r *Run) preview(p *line) {
 			r.plan.locked++
 		}
 	}
+	held := r.holdsBack(p)
 	switch {
 	case p.refused != nil:
 		status = "refused_before"
@@ -67,6 +68,8 @@ func (r *Run) preview(p *line) {
 		if len(r.plan.willRefuse) < maxListed {
 			r.plan.willRefuse = append(r.plan.willRefuse, r.listedLine(p, refused.Message))
 		}
+	case held:
+		status = "held_back"
 	default:
 		r.plan.totals.Add(r.currency(p), p.transfer.Amount.Big())
 	}

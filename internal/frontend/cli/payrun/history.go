@@ -16,7 +16,12 @@ type history struct {
 	hasLines     bool
 	severalDates bool
 
-	// stalled has the accounts whose last line has no outcome, or was withheld.
+	stalls   // from lines that this run sends
+	holdBack holdBack
+}
+
+// stalls has the accounts whose last line may still be paid, or was withheld.
+type stalls struct {
 	stalled  map[client.Account]bool
 	withheld int
 }
@@ -31,7 +36,9 @@ func (h *history) addDate(date string) {
 }
 
 // isHistory reports whether the run keeps the order of the statements.
-func (r *Run) isHistory() bool { return r.plan.history.severalDates && !r.o.Unordered }
+func (r *Run) isHistory() bool {
+	return r.o.HoldBack || r.plan.history.severalDates && !r.o.Unordered
+}
 
 // awaitTurn waits until the earlier lines of a history's line are in the statements, including those
 // of an earlier run. If ok is false, the result is that of the line.
@@ -70,20 +77,20 @@ func (h *history) observe(j job, outcome client.Outcome) {
 }
 
 // withhold reports whether a line must stay unsent, because it could overtake an earlier one.
-func (h *history) withhold(j job) bool {
-	if !h.stalled[j.from] && !h.stalled[j.to] {
+func (s *stalls) withhold(j job) bool {
+	if !s.stalled[j.from] && !s.stalled[j.to] {
 		return false
 	}
-	h.stall(j)
-	h.withheld++
+	s.stall(j)
+	s.withheld++
 	return true
 }
 
-func (h *history) stall(j job) {
-	if h.stalled == nil {
-		h.stalled = map[client.Account]bool{}
+func (s *stalls) stall(j job) {
+	if s.stalled == nil {
+		s.stalled = map[client.Account]bool{}
 	}
-	h.stalled[j.from] = true
-	h.stalled[j.to] = true
-	delete(h.stalled, 0)
+	s.stalled[j.from] = true
+	s.stalled[j.to] = true
+	delete(s.stalled, 0)
 }

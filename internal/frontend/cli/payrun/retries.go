@@ -220,7 +220,7 @@ func (r *Run) useUpEarlier(ctx context.Context, p *line) (result client.Result, 
 // batch's other records, because a batch that has some without this one counts as an older release's.
 func (r *Run) markRetryIDs(ctx context.Context) {
 	// A user who is trying out the bank should see only transfers in datastore, and no markers.
-	trial := r.plan.numbered && (r.isCasual() || r.o.Demo) && r.o.Rejected == "" && r.file.Retries == 0
+	trial := r.plan.numbered && (r.isCasual() || r.o.Demo) && r.o.Rejected == "" && r.file.Retries == 0 && !r.o.HoldBack
 	begun := r.plan.retries.begun && r.numbering != byGlobalID || !r.marked.IsZero()
 	if trial || begun || r.plan.lookUpErr != nil || r.summary.Total == 0 {
 		return

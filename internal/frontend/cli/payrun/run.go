@@ -80,6 +80,7 @@ type Options struct {
 	EarlierIDs  bool   // a transfer under the earlier id of a line is that line's
 	Unchanged   bool   // send the file even if a cluster cannot be checked for earlier runs
 	Unordered   bool   // do not preserve the order of lines that share an account
+	HoldBack    bool   // the file is a history, in which a timed-out line withholds later ones; not with Unordered
 	Concurrency int    // transfers in flight
 	Rejected    string // the file for refused lines; "": none
 
@@ -149,9 +150,12 @@ func (r *Run) Begin(ctx context.Context) error {
 // Result is what a run has done, beyond what it records in the summary.
 type Result struct {
 	Answered int // lines that this run or an earlier one has an answer for
-	Withheld int // lines that were not sent, because an earlier one of their accounts has no outcome
+	Withheld int // lines that were not sent, because an earlier one of their accounts may still be paid
+	TimedOut int // with Options.HoldBack, the refused lines that later ones wait for
 	Refused  int // lines that this run or an earlier one refused
 	Comments int // refused lines that the rejected file has only as comments
+	// WithoutRetryID counts the rejected file's lines whose retries this file will not recognize.
+	WithoutRetryID int
 	// Meanwhile counts the lines that another run of the batch decided during this one.
 	Meanwhile int
 	// Paid has the sums of the lines that this run committed, and BatchPaid has the sums of all
@@ -167,9 +171,11 @@ type Result struct {
 
 // Result returns what the run has done so far.
 func (r *Run) Result() Result {
+	history := &r.plan.history
 	return Result{
 		Answered:     r.sent + r.plan.done,
-		Withheld:     r.plan.history.withheld,
+		Withheld:     history.withheld + history.holdBack.earlier.withheld,
+		TimedOut:     history.holdBack.timedOut,
 		Refused:      r.refused.count,
 		Comments:     r.refused.offers.held,
 		Meanwhile:    r.meanwhile,
@@ -178,6 +184,8 @@ func (r *Run) Result() Result {
 		FirstRefused: r.refused.first,
 		Unfinished:   r.unfinished,
 		Denied:       r.denied,
+
+		WithoutRetryID: r.refused.offers.withoutID,
 	}
 }
 

@@ -38,6 +38,7 @@ func (r *Run) Send(ctx context.Context, began time.Time) error {
 			}
 			switch {
 			case p.Place == 0:
+			case r.holdsBack(p):
 			case p.finishedAt.IsZero():
 				open = append(open, p)
 			default:
@@ -85,6 +86,7 @@ func (r *Run) sendLines(ctx context.Context, lines []*line) {
 		func(i int, result client.Result) {
 			if r.isHistory() {
 				history.observe(jobs[i], result.Outcome)
+				r.noteTimeout(jobs[i], result)
 			}
 			r.repeats.observe(uninterrupted, result.Outcome)
 			r.record(lines[i], result)

@@ -1,0 +1,43 @@
+package payrun
+
+import "raftbank/client"
+
+// holdBack implements Options.HoldBack. A line that has timed out is refused, but only because of an
+// outage, so its retry will pay it. Until then, the later lines of its customers must stay unsent, and
+// so must the lines that depend on those.
+//
+// Nothing is stored between runs. Each finds the refusal in the bank again, unless a retry has paid
+// the line; see applyOwn.
+type holdBack struct {
+	timedOut int // lines that have timed out, in this run or an earlier one
+
+	// earlier has the stalls from refusals of earlier runs. It is separate from the history's, because
+	// it passes over a whole window before any line of that is sent, and must stop only later lines.
+	earlier stalls
+}
+
+// holdsBack reports whether a line must wait for one that timed out in an earlier run. Call it once
+// for each line, in the order of the file.
+func (r *Run) holdsBack(p *line) bool {
+	if !r.o.HoldBack {
+		return false
+	}
+	h := &r.plan.history.holdBack
+	j := r.plan.history.job(p)
+	if p.finishedAt.IsZero() {
+		return h.earlier.withhold(j)
+	}
+	if p.refused != nil && p.refused.Reason == client.ReasonTimedOut {
+		h.timedOut++
+		h.earlier.stall(j)
+	}
+	return false
+}
+
+// noteTimeout stalls the accounts of a line that this run has sent, if it has timed out.
+func (r *Run) noteTimeout(j job, result client.Result) {
+	if r.o.HoldBack && result.Outcome == client.Aborted && result.Reason == client.ReasonTimedOut {
+		r.plan.history.holdBack.timedOut++
+		r.plan.history.stall(j)
+	}
+}
