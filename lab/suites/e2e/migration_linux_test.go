@@ -27,7 +27,7 @@ var (
 
 // BenchmarkMigration measures the step of the import guide that pays the history.
 func BenchmarkMigration(t *testing.B) {
-	old := newOldSystem(*historyLines)
+	old := newOldSystem(t, *historyLines)
 	m := newMigration(t, newEmptyBank(t, *historyClusters).Config, old.export())
 	m.measure("account import")
 	took, peakKiB := m.measure("file-transfer")

@@ -32,19 +32,13 @@ var historyLines = flag.Int("history.lines", 4000, "payments in the history of T
 // TestMigration runs the script of the import guide on a generated history. It is interrupted once, and
 // a leader dies during its second run.
 func TestMigration(t *testing.T) {
-	old := newOldSystem(*historyLines)
+	old := newOldSystem(t, *historyLines)
 	require.NotZero(t, old.overdrawn)
 	for _, clusters := range []int{1, 3} {
 		t.Run(fmt.Sprint(clusters, " clusters"), func(t *testing.T) {
 			b, m := migrateThroughFaults(t, old, clusters)
-			if b == nil { // the guide says to start over
-				b, m = migrateThroughFaults(t, old, clusters)
-			}
-			require.NotNil(t, b, "lines have timed out twice")
 
-			for _, c := range old.customers {
-				require.Equal(t, c.statement, statementOf(b, c.name), c.name)
-			}
+			wantStatements(t, b, old)
 			b.want(0, "account show c1:eur", "frozen", "500.00")
 			b.want(0, "account show c2:eur", "closed")
 			b.want(exit.Refused, "transfer @world c3:eur 1 --effective-date 2025-12-31", "period_locked")
@@ -60,8 +54,52 @@ func TestMigration(t *testing.T) {
 	}
 }
 
-// migrateThroughFaults imports into a new bank. It returns nil if the bank has refused lines as timed
-// out, which it may if a busy machine takes seconds to elect a leader.
+// TestMigrationThroughAPause stops every server of one cluster until the script has given up. The lines
+// that were in flight usually time out.
+func TestMigrationThroughAPause(t *testing.T) {
+	old := newOldSystem(t, *historyLines)
+	b := newEmptyBank(t, 3)
+	m := newMigration(t, b.Config, old.export())
+	servers := []int{4, 5, 6}
+	leader, err := b.Leader(2, 0)
+	require.NoError(t, err)
+
+	code, out := m.run(old.lines/4, func(int) {
+		for _, n := range servers {
+			b.must(b.Server(n).Signal(syscall.SIGSTOP))
+		}
+	})
+	require.Contains(t, []int{exit.Unknown, exit.Unavailable}, code, out)
+
+	// The leader returns last, or it would still vote on the payments that wait in its sockets.
+	for _, n := range servers {
+		if n != leader {
+			b.must(b.Server(n).Signal(syscall.SIGCONT))
+		}
+	}
+	_, err = b.Leader(2, leader)
+	require.NoError(t, err)
+	b.must(b.Server(leader).Signal(syscall.SIGCONT))
+	_, err = b.Settled()
+	require.NoError(t, err)
+
+	m.followGuide(code, out)
+
+	wantStatements(t, b, old)
+	require.NotEmpty(t, old.fees)
+	for month, cents := range old.fees {
+		b.want(0, "books income-statement -o json --month "+month, fmt.Sprintf(`"net_income":"%d"`, cents))
+	}
+}
+
+// wantStatements compares every customer's statement with that of the old system.
+func wantStatements(t *testing.T, b *bank, old *oldSystem) {
+	for _, c := range old.customers {
+		require.Equal(t, c.statement, statementOf(b, c.name), c.name)
+	}
+}
+
+// migrateThroughFaults imports into a new bank.
 func migrateThroughFaults(t *testing.T, old *oldSystem, clusters int) (*bank, *migration) {
 	b := newEmptyBank(t, clusters)
 	m := newMigration(t, b.Config, old.export())
@@ -77,15 +115,7 @@ func migrateThroughFaults(t *testing.T, old *oldSystem, clusters int) (*bank, *m
 		b.must(err)
 		b.must(b.Kill(leader))
 	})
-	if code == exit.Unknown || code == exit.Unavailable {
-		t.Log("the election has outlasted a deadline")
-		code, out = m.run(0, nil)
-	}
-	if strings.Contains(out, "timed_out") {
-		t.Log("lines have timed out")
-		return nil, nil
-	}
-	require.Zero(t, code, out)
+	m.followGuide(code, out) // a busy machine may take seconds to elect a leader
 	return b, m
 }
 
@@ -96,6 +126,7 @@ func TestMigrationFailsOnAMistake(t *testing.T) {
 		"Windows line ends":  {"closing.csv", "\n", "\r\n", "The import is complete"},
 		"byte order mark":    {"closing.csv", "name,", "\ufeffname,", "The import is complete"},
 		"no header":          {"maximums.csv", "name,max_balance\nshop", "store", "store:eur"},
+		"Mac line ends":      {"maximums.csv", "\nshop:eur,10000.00\n", "\rstore:eur,10000.00\r", "store:eur"},
 		"no maximums":        {"maximums.csv", "shop:eur,10000.00\n", "", "The import is complete"},
 		"unknown column":     {"accounts.csv", "credit_line", "overdraft", "--strict"},
 		"missing account":    {"accounts.csv", "shop:eur", "store:eur", "no_account"},
@@ -127,6 +158,7 @@ func TestMigrationFailsOnAMistake(t *testing.T) {
 
 var (
 	guideFile   = regexp.MustCompile("(?s)\n`(\\w+\\.csv)` has .*?```csv\n(.*?)```")
+	retryAdvice = regexp.MustCompile(`to pay the refused lines, run: (.*?)\\n`) // in a JSON string
 	guideScript = regexp.MustCompile("(?s)```bash\n(.*?)```")
 )
 
@@ -185,14 +217,39 @@ func newMigration(t testing.TB, config string, exported map[string]string) *migr
 	return m
 }
 
+// followGuide does what the guide says after a run of the script, until the import is complete.
+func (m *migration) followGuide(code int, out string) {
+	for round := 0; code != exit.OK; round++ {
+		require.Less(m.t, round, 5, out)
+		if code == exit.Refused {
+			require.Contains(m.t, out, "every refusal is timed_out")
+			retry := retryAdvice.FindStringSubmatch(out)
+			require.NotNil(m.t, retry, out)
+			m.t.Log("lines have timed out:", retry[1])
+			code, out = m.bash(0, nil, "-c", retry[1])
+			require.Zero(m.t, code, out)
+		} else {
+			require.Contains(m.t, []int{exit.Unknown, exit.Unavailable}, code, out)
+		}
+		code, out = m.run(0, nil)
+	}
+	require.Contains(m.t, out, "The import is complete")
+}
+
 // run runs the script, and returns its exit code and its output apart from committed lines. Once it has
 // reported some lines, disturb gets its process group. It cannot run far ahead, because its pipe fills up.
 func (m *migration) run(lines int, disturb func(group int)) (int, string) {
+	return m.bash(lines, disturb, "migrate.sh")
+}
+
+// bash is run with any arguments for the shell.
+func (m *migration) bash(lines int, disturb func(group int), args ...string) (int, string) {
 	ctx, cancel := context.WithTimeout(m.t.Context(), 5*runBound+time.Duration(*historyLines)*time.Millisecond)
 	defer cancel()
-	cmd := exec.CommandContext(ctx, "bash", "migrate.sh")
+	cmd := exec.CommandContext(ctx, "bash", args...)
 	cmd.Dir = m.dir
 	cmd.Env = append(process.CleanEnviron(), "PATH="+filepath.Dir(binary)+":"+os.Getenv("PATH"), "RAFTBANK_CONFIG="+m.config, "RAFTBANK_OUTPUT=jsonl")
+	cmd.Env = append(cmd.Env, "BANK_ZONE="+oldZone)
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }
 	pipe, err := cmd.StdoutPipe()
@@ -225,7 +282,7 @@ func statementOf(b *bank, account string) (lines []string) {
 	b.must(err)
 	for _, row := range slices.Backward(rows[1 : len(rows)-1]) { // without the header and the opening
 		cell := func(name string) string { return row[slices.Index(rows[0], name)] }
-		lines = append(lines, cell("id")+" "+cell("effective_date")+" "+cell("balance"))
+		lines = append(lines, cell("reference")+" "+cell("effective_date")+" "+cell("balance"))
 	}
 	return lines
 }

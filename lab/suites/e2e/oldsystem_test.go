@@ -6,7 +6,10 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"strings"
+	"testing"
 	"time"
+
+	"github.com/stretchr/testify/require"
 )
 
 // oldSystem is a generated ledger with six years of payments, from which a company migrates.
@@ -15,29 +18,35 @@ type oldSystem struct {
 	customers []*oldCustomer // the first is a shop, which is the payee of a tenth of the lines
 	history   strings.Builder
 	lines     int
-	day       time.Time
-	overdrawn int // lines that exceed a credit line
+	day       time.Time      // midnight in oldZone
+	fees      map[string]int // the cents earned in each month, such as 2020-01
+	overdrawn int            // lines that exceed a credit line
 }
+
+// oldZone is the time zone of an oldSystem's books.
+const oldZone = "America/Chicago"
 
 // oldCustomer is an account of an oldSystem. Amounts are in cents.
 type oldCustomer struct {
 	name, state         string
 	balance, creditLine int
-	statement           []string // each line's id, date and running balance, oldest first
+	statement           []string // each line's reference, date and running balance, oldest first
 }
 
 func euros(cents int) string { return fmt.Sprintf("%.2f", float64(cents)/100) }
 
 // newOldSystem generates at least the given number of payments, with about 40 for each customer.
-func newOldSystem(lines int) *oldSystem {
-	s := &oldSystem{random: rand.New(rand.NewPCG(1, 2))}
+func newOldSystem(t testing.TB, lines int) *oldSystem {
+	zone, err := time.LoadLocation(oldZone)
+	require.NoError(t, err)
+	s := &oldSystem{random: rand.New(rand.NewPCG(1, 2)), fees: map[string]int{}}
 	s.history.WriteString("id,from,to,amount,effective_date,overdraw,reference\n")
 	for i := range lines/40 + 1 {
 		s.customers = append(s.customers, &oldCustomer{name: fmt.Sprintf("c%d:eur", i), state: "open", creditLine: i % 3 * 5000})
 	}
 	const days = 6 * 365
 	for s.lines < lines {
-		s.day = time.Date(2020, 1, 1+s.lines*days/lines, 0, 0, 0, 0, time.UTC)
+		s.day = time.Date(2020, 1, 1+s.lines*days/lines, 0, 0, 0, 0, zone)
 		customer := s.anyCustomer()
 		for range 1 + s.random.IntN(3) { // several payments of one account on one day
 			s.payAtRandom(customer)
@@ -91,9 +100,13 @@ func (s *oldSystem) pay(from, to *oldCustomer, cents int) {
 		s.overdrawn++
 	}
 	date := s.day.Format(time.DateOnly)
-	fmt.Fprintf(&s.history, "%d,%s,%s,%s,%s,%s,Payment %[1]d\n", s.lines, from.name, to.name, euros(cents), date, overdraw)
+	if to.name == "@fees" {
+		s.fees[s.day.Format("2006-01")] += cents
+	}
+	evening := s.day.Add(21 * time.Hour).Format(time.RFC3339) // the next day in UTC
+	fmt.Fprintf(&s.history, "%d,%s,%s,%s,%s,%s,Payment %[1]d\n", s.lines, from.name, to.name, euros(cents), evening, overdraw)
 	for _, c := range []*oldCustomer{from, to} {
-		c.statement = append(c.statement, fmt.Sprint(s.lines, " ", date, " ", euros(c.balance)))
+		c.statement = append(c.statement, fmt.Sprint("Payment ", s.lines, " ", date, " ", euros(c.balance)))
 	}
 }
 
