@@ -104,6 +104,11 @@ func (v *visitor) followTour() {
 	require.Contains(v.t, tour, throughput)
 	require.Contains(v.t, strings.Join(demo.Run("Performance"), "\n"), throughput)
 
+	// The address of Consensus comes first, and again where the tour ends.
+	consensus := regexp.MustCompile(`http://\S+/#/consensus`).FindString(tour)
+	require.NotEmpty(v.t, consensus, tour)
+	require.Contains(v.t, tour, consensus+"\nTry:")
+
 	_, suggestions, found := strings.Cut(tour, "Try:")
 	require.True(v.t, found, tour)
 	for _, line := range regexp.MustCompile(`\s{2,}`).Split(strings.TrimSpace(suggestions), -1) {

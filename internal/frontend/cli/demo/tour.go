@@ -27,8 +27,10 @@ type Options struct {
 	History *scenes.History
 	// Marketplace says whether the console's marketplace is switched on at the start.
 	Marketplace bool
-	Out         io.Writer
-	Color       bool // headings are bold
+	// ConsoleURL is the address of the web console, without a final slash.
+	ConsoleURL string
+	Out        io.Writer
+	Color      bool // headings are bold
 	// Exec runs a line of the shell with its output on Out, and returns the exit code.
 	Exec func(ctx context.Context, line string) int
 	// LastID returns the transfer id that Exec printed last.
@@ -119,10 +121,17 @@ func (d *Demo) Tour(ctx context.Context) error {
 	d.run(ctx, "PrintDatastore C1 --limit 3", exit.OK)
 	d.heading("[7/7] Is all the money there, and do all servers agree?")
 	d.run(ctx, "Check", exit.OK)
-	d.printf("\nDone in %.1f s. Try:\n", time.Since(d.Began).Seconds())
+	d.printf("\nDone in %.1f s.\n", time.Since(d.Began).Seconds())
+	d.printf("%s\n", d.ConsensusLine()) // the first mention has scrolled away
+	d.printf("Try:\n")
 	d.printf("  Transfer 2 %[1]s 5   PrintBalance %[1]s   PrintDatastore   Performance   help\n", clusters[1].Range.First+1)
 	d.printf("  Kill 5   Restart 5   Partition C2   Heal   CrashClient 2   Grow\n")
 	return nil
+}
+
+// ConsensusLine returns a line with the address of the console's page Consensus.
+func (d *Demo) ConsensusLine() string {
+	return "Raft and two-phase commit, step by step: " + d.ConsoleURL + "/#/consensus"
 }
 
 // awaitCommits waits until all servers of the clusters have the outcomes of the transfers so far. A

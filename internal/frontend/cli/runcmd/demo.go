@@ -89,8 +89,9 @@ func runDemo(ctx context.Context, a *app.App, args demoArgs) error {
 	bank.Client = a.Client
 	d := newDemo(a, bank)
 	d.Marketplace = args.Marketplace
+	d.ConsoleURL = served.ConsoleURL()
 	defer d.ServeConsole(server.API, server.Console.Observe)()
-	announceDemo(d, args, served.ConsoleURL())
+	announceDemo(d, args)
 	if args.Acts {
 		err = d.Tour(ctx)
 	} else {
@@ -140,14 +141,14 @@ func newDemo(a *app.App, bank *sandbox.Bank) *demo.Demo {
 }
 
 // announceDemo prints where the demo's console and data are.
-func announceDemo(d *demo.Demo, args demoArgs, console string) {
+func announceDemo(d *demo.Demo, args demoArgs) {
 	fate := "removed at the end"
 	if args.DataDir != "" {
 		fate = "kept"
 	}
 	_, _ = fmt.Fprintf(d.Out, "%s: 3 clusters of 3 servers. %s accounts hold 10 each\n"+
-		"Raft and two-phase commit, step by step: %s/#/consensus\nweb console: %s\ndata in %s, %s. For other terminals:\n%s",
-		d.Bold("raftbank "+buildinfo.Version()+" demo"), human.Count(args.Accounts), console, console, d.Bank.Dir, fate,
+		"%s\nweb console: %s\ndata in %s, %s. For other terminals:\n%s",
+		d.Bold("raftbank "+buildinfo.Version()+" demo"), human.Count(args.Accounts), d.ConsensusLine(), d.ConsoleURL, d.Bank.Dir, fate,
 		cmdline.Local.Export(cmdline.Variable{Name: app.EnvName("config"), Value: d.Bank.ConfigPath}))
 }
 
