@@ -3,6 +3,7 @@
 package browser
 
 import (
+	"bytes"
 	"context"
 	"flag"
 	"fmt"
@@ -136,42 +137,78 @@ func testInDoubt(p *page, b *bank) {
 	p.lacks("A payment is in doubt")
 }
 
-// TestPictures makes the pictures of the documents from a running demo.
+// TestPictures makes the pictures of the documents from a running demo. They show how long payments
+// took, so those payments are made while the browser is idle.
 func TestPictures(t *testing.T) {
 	if *pictures == "" {
 		t.Skip("only with -pictures DIR")
 	}
-	p := browseAt(t, startDemo(t).url, "#/consensus")
-	save := func(name string, take chromedp.Action[[]byte]) {
-		p.savePicture(filepath.Join(*pictures, name+".png"), take)
-	}
-	p.press("Transfer")
-	p.tells("posts", "posts", "applies", "applies")
-	p.stepTo("posts its side")
-	p.until("scrollTo(0, 0), document.activeElement.blur(), true")
-	p.use(laptops[1])
-	save("consensus", chromedp.CaptureScreenshot())
-	p.use(laptops[0])
-	save("consensus-dark", chromedp.CaptureScreenshot())
-	p.follow("Overview")
-	p.use(screen{1400, 1400, "light"})
-	// The chart spans a minute. Waiting inside the page leaves the processor to the bank.
-	for _, percent := range []int{0, 25, 50, 75} {
-		p.do("watch the chart", chromedp.WaitReady(chromedp.CSS(".plot")), chromedp.Func(func(ctx context.Context, t *chromedp.Target) error {
-			_, err := chromedp.Poll[bool](fmt.Sprint("parseFloat(document.querySelector('.plot circle').getAttribute('cx')) > ", percent),
-				chromedp.WithPollingInterval(time.Second), chromedp.WithPollingTimeout(bound))(ctx, t)
-			return err
-		}))
-		if percent == 50 {
-			send[record](t, &bank{url: p.url}, "POST /demo/faults", `{"line":"Kill 5"}`)
-		}
-	}
-	p.shows("Server 5 is down")
-	save("overview", chromedp.CaptureScreenshot())
-	p.use(screen{1400, 1400, "dark"})
-	save("overview-dark", chromedp.CaptureScreenshot())
+	b := startDemo(t)
+	p := browseAt(t, b.url, "#/consensus")
+	pictureConsensus(p, b)
+	pictureOverview(p, b)
 	p.use(screen{1400, 900, "light"})
 	p.visit("#/transfers/web-4711:1")
 	p.shows("Capture 2", "Messages of the client")
-	save("payment", chromedp.FullScreenshot(100))
+	p.saveForDocs("payment", chromedp.FullScreenshot(100))
+}
+
+func pictureConsensus(p *page, b *bank) {
+	// The first transfer also opens the client's connections, so the picture shows the second.
+	send[record](p.t, b, "POST /demo/faults", `{"line":"Transfer 2 1002 5"}`)
+	p.tells("posts", "posts", "applies", "applies")
+	p.idle()
+	send[record](p.t, b, "POST /demo/faults", `{"line":"Transfer 1 1001 2"}`)
+	_, err := process.Await(bound, "both clusters have posted the transfer", func() (bool, string) {
+		_, scene, err := b.try("GET", "/demo/consensus", "")
+		return err == nil && bytes.Count(scene, []byte("posts its side")) >= 2, string(scene)
+	})
+	must(p.t, err)
+	p.visit("#/consensus")
+	p.tells("posts", "posts", "applies", "applies")
+	p.stepTo("posts its side")
+	p.until("scrollTo(0, 0), document.activeElement.blur(), true")
+
+	// The README shows these about 800 pixels wide, so their window is narrow.
+	for name, scheme := range map[string]string{"consensus": "light", "consensus-dark": "dark"} {
+		narrow := screen{1160, 776, scheme}
+		p.use(narrow)
+		p.do("sharpen the picture", chromedp.EmulateViewport(narrow.width, narrow.height, chromedp.EmulateScale(1.5)))
+		p.saveForDocs(name, chromedp.CaptureScreenshot())
+	}
+}
+
+func pictureOverview(p *page, b *bank) {
+	p.use(screen{1400, 1230, "light"})
+	p.idle()
+	send[record](p.t, b, "GET /demo?page=overview", "") // starts the marketplace
+	b.awaitIndex(p.t, "q=4711", 3)
+	p.follow("Overview")
+	p.awaitReadings(30)
+	send[record](p.t, b, "POST /demo/faults", `{"line":"Kill 5"}`)
+	p.awaitReadings(45)
+	p.shows("Server 5 is down")
+	p.saveForDocs("overview", chromedp.CaptureScreenshot())
+	p.use(screen{1400, 1230, "dark"})
+	p.saveForDocs("overview-dark", chromedp.CaptureScreenshot())
+}
+
+// idle goes to a page that neither polls nor draws.
+func (p *page) idle() {
+	p.visit("#/nowhere")
+	p.shows("Page not found")
+}
+
+// awaitReadings waits until the overview's chart has n readings, one for each second. Waiting inside
+// the page leaves the processor to the bank.
+func (p *page) awaitReadings(n int) {
+	p.do("watch the chart", chromedp.Func(func(ctx context.Context, t *chromedp.Target) error {
+		_, err := chromedp.Poll[bool](fmt.Sprint("document.querySelector('.plot .area')?.ariaValueMax >= ", n),
+			chromedp.WithPollingInterval(time.Second), chromedp.WithPollingTimeout(bound))(ctx, t)
+		return err
+	}))
+}
+
+func (p *page) saveForDocs(name string, take chromedp.Action[[]byte]) {
+	p.savePicture(filepath.Join(*pictures, name+".png"), take)
 }

@@ -124,6 +124,7 @@ func testInspection(p *page, _ *proxiedBank) {
 		{`<div>1,234.56789</div>`, "width: 40px; overflow: hidden", "1,234.56789 is cut off"},
 		{`<input aria-label="Amount" inputmode="decimal" value="1,234.56789">`, "width: 60px", "1,234.56789 is cut off"},
 		{`<table><tr><td class="n">1.50<tr><td class="n">0.0042</table>`, "", "0.0042 is not aligned with 1.50"},
+		{`<p><span class="dot">refund</span>bakery</p>`, "", "no space follows"},
 		{`<p>Click here</p>`, "cursor: pointer", "the Tab key does not reach"},
 		{`<a href="#/elsewhere" tabindex="-1">Elsewhere</a>`, "", "the Tab key does not reach"},
 		{`<a href="#/">Home</a>`, "outline: none", "does not show its focus"},

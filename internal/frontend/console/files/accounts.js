@@ -6,7 +6,7 @@ import { openDialog } from "./dialog.js";
 import { button, card, columns, dot, el, heading, input, labelled, select, update } from "./dom.js";
 import { invalidAmount, money, parseMoney, words } from "./format.js";
 import { may } from "./session.js";
-import { accountLink, amountCells } from "./summary.js";
+import { accountLink, amountCells, withSpace } from "./summary.js";
 import { downloadButtons, every, filterForm, metadataFilter, PagedList, showPage, timestamp } from "./view.js";
 
 /** The states of an account, with what they mean. */
@@ -105,7 +105,7 @@ const purposes = new Map([["@world", "everything outside the bank"], ["@fees", "
 /** @param {api.AccountSummary[]} accounts */
 export const accountsTable = (accounts) => el("table", {}, columns(["Account"], ["Available", "n wide"], ["Balance", "n"], ["", "code"]),
   el("tbody", {}, accounts.map(({ account, name = account, state, metadata = {}, balance, available, currency }) => el("tr", {},
-    el("td", {}, accountLink(name), el("small", {}, state !== "open" && dot(state === "closed" ? "no" : "warn", words(state)),
+    el("td", {}, accountLink(name), el("small", {}, state !== "open" && withSpace(dot(state === "closed" ? "no" : "warn", words(state))),
       Object.entries(metadata).map(([key, value]) => `${key}: ${value}`).join(", "))),
     el("td", "n wide", blocksDebits(state) ? "blocked" : available && money(available, currency)), amountCells(balance, currency)))));
 

@@ -28,8 +28,11 @@ const item = (kind, title, text, ...actions) =>
 /** @param {string} href @param {string} label */
 const linkButton = (href, label) => el("a", { class: "button", href }, label);
 
-/** @param {AbortSignal} signal */
-export function attentionCard(signal) {
+/**
+ * @param {AbortSignal} signal
+ * @param {boolean} demo looks for frozen accounts at every refresh, because the demo freezes one just after the page opens
+ */
+export function attentionCard(signal, demo) {
   const list = el("ul", "list");
   const element = card("Needs attention", null, list);
   element.classList.add("side");
@@ -59,7 +62,7 @@ export function attentionCard(signal) {
     /** @param {api.Status | undefined} latest */
     async refresh(latest) {
       status = latest;
-      if (performance.now() - frozenAt > frozenEveryMs) void readFrozen();
+      if (demo || performance.now() - frozenAt > frozenEveryMs) void readFrozen();
       doubts = await get("/console/in-doubt", { signal });
       show();
     },

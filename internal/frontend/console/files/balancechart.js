@@ -3,13 +3,16 @@
 import { asProblem, get } from "./api.js";
 import { Chart } from "./chart.js";
 import { card, dot, el, fill, loading } from "./dom.js";
-import { counted, moment, when } from "./format.js";
+import { clock, counted, day, moment, when } from "./format.js";
 
 /** How many lines the chart is drawn from. A balance for each day would cost a read of the history. */
 const maxLines = 1000;
 
 /** Pages can be short, as when most of an account's entries are about holds. */
 const maxPages = 4;
+
+/** A chart of a shorter time than this shows seconds. */
+const briefMs = 10 * 60_000;
 
 /** Precedes every entry. With a period, a statement is sorted by commit time, as its export is. */
 const earliest = "1971-01-01T00:00:00Z";
@@ -31,10 +34,17 @@ export function balanceCard(account, currency, signal) {
     drawn = true;
     element.hidden = entries.every((entry) => entry.amount === "0");
     if (element.hidden) return;
-    const points = entries.map(pointOf).reverse();
-    const end = { timeMs: Date.now(), label: when(Date.now()) };
+    const steps = entries.map(stepOf).reverse();
+    const startMs = steps[0].timeMs;
+    const endMs = Date.now();
+    const isBrief = endMs - startMs < briefMs;
+    /** @param {number} timeMs */
+    const label = (timeMs) => (isBrief ? clock(timeMs, "seconds") : when(timeMs));
+    const points = steps.map((step) => ({ ...step, label: label(step.timeMs) }));
+    const end = { timeMs: endMs, label: label(endMs) };
+    const span = isBrief ? `${day(startMs)}, ${label(startMs)} to ${end.label}` : `${moment(startMs)} to ${moment(endMs)}`;
     const lines = complete ? "Whole statement" : `Newest ${counted(points.length, "line")}`;
-    fill(period, `${lines}, from ${moment(points[0].timeMs)} to ${moment(end.timeMs)}`);
+    fill(period, `${lines}, from ${span}`);
     fill(body, new Chart({ name: "Balance", currency, shape: "steps", points, end }).element);
   };
   const refresh = async () => {
@@ -69,6 +79,6 @@ async function newestEntries(account, currency, signal) {
 }
 
 /** @param {api.Entry} entry */
-function pointOf({ time, committed_at = time, balance }) {
-  return { label: when(committed_at), amount: balance, timeMs: Date.parse(committed_at) };
+function stepOf({ time, committed_at = time, balance }) {
+  return { amount: balance, timeMs: Date.parse(committed_at) };
 }

@@ -60,7 +60,7 @@ export class Chart {
     this.#positions = horizontal(series).map((x, i) => ({ x, y: y(values[i]) }));
     update(this.#drawing,
       ticks.map((tick) => svg("path", { class: tick ? "grid" : "zero", d: `M0 ${y(Number(tick))}H100` })),
-      shape === "bars" ? bars(this.#positions, y(0)) : steps(this.#positions, y(0), !!end && end.timeMs > Date.now()));
+      shape === "bars" ? bars(this.#positions, y(0)) : steps(this.#positions, y(0)));
     update(this.#scale, tickLabels(ticks, currency).map((label, i) => {
       const element = el("span", {}, label);
       element.style.top = `${y(Number(ticks[i]))}%`;
@@ -168,10 +168,9 @@ function bars(positions, zero) {
 /**
  * @param {Position[]} positions
  * @param {number} zero its height
- * @param {boolean} live the axis reaches into the future, where the line must not
  */
-function steps(positions, zero, live) {
-  const line = `M0 ${positions[0].y}${positions.map(({ x, y }) => `H${x.toFixed(2)}V${y.toFixed(2)}`).join("")}${live ? "" : "H100"}`;
+function steps(positions, zero) {
+  const line = `M0 ${positions[0].y}${positions.map(({ x, y }) => `H${x.toFixed(2)}V${y.toFixed(2)}`).join("")}H100`;
   return [svg("path", { class: "under", d: `${line}V${zero}H0Z` }), svg("path", { class: "course", d: line })];
 }
 

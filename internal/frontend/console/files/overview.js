@@ -1,4 +1,5 @@
 // The overview: how the money has moved in the last 30 days, how the servers are, and what needs attention.
+// The demo has no such past, so its overview begins with the servers.
 
 import { openAccountDialog } from "./accounts.js";
 import { attentionCard } from "./attention.js";
@@ -20,7 +21,7 @@ export async function overviewPage(view) {
   await servers.detectDemo();
   servers.element.open = servers.demo || query.has("servers");
   const amounts = new Totals(view, servers.demo);
-  const attention = attentionCard(signal);
+  const attention = attentionCard(signal, servers.demo);
   const [top, first, body] = [el("div"), el("div", { hidden: true }), el("tbody")];
   const latest = new PagedList({
     empty: "No payments yet.",
@@ -44,7 +45,8 @@ export async function overviewPage(view) {
     for (const element of [amounts.element, lists]) element.hidden = fresh;
   };
   layOut();
-  showPage(view, "Overview", top, first, amounts.element, servers.element, lists);
+  const parts = servers.demo ? [servers.demoHeading(), servers.element, amounts.element] : [top, first, amounts.element, servers.element];
+  showPage(view, "Overview", parts, lists);
   await Promise.all([
     every(1000, signal, () => servers.refresh()),
     every(servers.demo ? 1000 : 5000, signal, () => amounts.refresh()),

@@ -1,7 +1,7 @@
 // The card with the clusters and their servers. In the demo it has buttons that inject faults.
 
 import { call, get, orNull } from "./api.js";
-import { button, dot, el, svg, update } from "./dom.js";
+import { button, dot, el, heading, svg, update } from "./dom.js";
 import { Faults } from "./faults.js";
 import { clock, counted, digits, duration } from "./format.js";
 import { answers, assess, farBehind, hasDamage, health, scrubText, serves } from "./health.js";
@@ -10,12 +10,16 @@ import { learnersRow } from "./split.js";
 
 /** @typedef {ReturnType<typeof assess>} Cluster */
 
+const salesRunning = "The sales are invented: a simulated marketplace makes them while this page is open. Kill any server, and watch them continue.";
+const salesStopped = "The simulated marketplace is stopped. Start it to watch invented sales continue while servers fail.";
+
 export class Servers {
   #summary = el("summary", {}, dot("open", "Asking the servers …"));
   #figures = el("div", "figures");
   #clusters = el("div");
   #learners = el("div");
   #marketplace = el("span");
+  #sales = el("span");
   #inside = el("div", "inside", this.#clusters, this.#learners, this.#figures);
   element = el("details", "card servers", this.#summary, this.#inside);
   demo = false;
@@ -37,19 +41,32 @@ export class Servers {
 
   async detectDemo() {
     this.demo = await isDemo(this.#signal);
-    if (!this.demo || !may("operate")) return;
+  }
+
+  /** Returns the title of the demo's overview, with the buttons that concern the whole bank. */
+  demoHeading() {
     /** @type {HTMLButtonElement} */
     const grow = button("grow", "Grow", () => this.#grow(grow), { title: "Starts three more servers and moves half of C1's accounts to them" });
-    this.#inside.prepend(el("div", "head", el("p", "soft", "This is a demo: stop any server or add a cluster, and watch payments continue."),
-      el("div", "line", this.#marketplace, grow,
-        button("crash-coordinator", "Kill a coordinator", () => this.#faults.run("CrashClient 4"), { title: "Kills a client in the middle of two-phase commit" }))));
+    const crash = button("crash-coordinator", "Kill a coordinator", () => this.#runInView("CrashClient 4"), { title: "Kills a client in the middle of two-phase commit" });
+    return heading("Demo bank", this.#sales, may("operate") && [this.#marketplace, grow, crash]);
   }
 
   /** @param {HTMLButtonElement} pressed */
   async #grow(pressed) {
     pressed.disabled = true;
-    await this.#faults.run("Grow C1");
+    await this.#runInView("Grow C1");
     pressed.disabled = false;
+  }
+
+  /**
+   * Runs a command whose button is far from the output, which is below the servers.
+   * @param {string} line
+   */
+  #runInView(line) {
+    this.element.open = true;
+    const done = this.#faults.run(line);
+    this.#faults.output.scrollIntoView({ block: "nearest" });
+    return done;
   }
 
   /** @param {boolean} on */
@@ -68,6 +85,7 @@ export class Servers {
     this.status = status;
     if (demo) {
       this.#faults.conditions = demo.servers;
+      update(this.#sales, demo.marketplace ? salesRunning : salesStopped);
       const label = `${demo.marketplace ? "Stop" : "Start"} the marketplace`;
       update(this.#marketplace, button("marketplace", label, () => this.#switchMarketplace(!demo.marketplace)));
     }

@@ -7,7 +7,7 @@ import { holdsCard } from "./holds.js";
 import { openPayDialog } from "./pay.js";
 import { inUse, searchPayments } from "./payments.js";
 import { may, session } from "./session.js";
-import { accountLink, amountCells, leadingCells, outsideKind, stateMark, summarize, titleOf, transferAddress } from "./summary.js";
+import { accountLink, amountCells, leadingCells, outsideKind, stateMark, summarize, titleOf, transferAddress, withSpace } from "./summary.js";
 import { downloadButtons, every, incomplete, PagedList, showPage } from "./view.js";
 
 /** @typedef {import("./view.js").View} View */
@@ -106,7 +106,8 @@ function leadOf(transfer) {
   const { payers, payees, currency } = summarize(transfer);
   const { net = "0", fees = "0" } = shareOf(transfer) ?? {};
   const party = isPayout(transfer) ? "" : BigInt(net) < 0n ? `to ${payees}` : `from ${payers === "@world" ? "outside the bank" : payers}`;
-  const detail = [!isRefund(transfer) && stateMark(transfer), party, BigInt(fees) > 0n && `, ${money(fees, currency)} of the fee returned`].filter(Boolean);
+  const mark = isRefund(transfer) ? null : stateMark(transfer);
+  const detail = [party ? withSpace(mark) : mark, party, BigInt(fees) > 0n && `, ${money(fees, currency)} of the fee returned`].filter(Boolean);
   return { time: transfer.committed_at, address: transferAddress(transfer), title: titleOf(transfer), detail: detail.length > 0 && detail };
 }
 

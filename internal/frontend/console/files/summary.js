@@ -133,10 +133,16 @@ export function stateMark({ status, refund_of }) {
 }
 
 /**
+ * Returns a mark that words can follow, if there is one.
+ * @param {HTMLElement | null} mark
+ */
+export const withSpace = (mark) => mark && el("span", {}, mark, " ");
+
+/**
  * Returns the mark of a payment or hold that skipped checks, if it did.
  * @param {{overdraw?: boolean | undefined, forced?: boolean | undefined}} terms
  */
-export const termsMark = ({ overdraw, forced }) => (forced || overdraw) && el("span", {}, dot("warn", forced ? "forced" : "overdraw"), " ");
+export const termsMark = ({ overdraw, forced }) => (forced || overdraw) && withSpace(dot("warn", forced ? "forced" : "overdraw"));
 
 /**
  * Returns the line below the description of a payment with an effective date.
@@ -197,7 +203,7 @@ export const amountCells = (amount, currency = "") => [el("td", "n", amount !== 
  */
 export function paymentRow(transfer, filters) {
   const { payers, payees, amount, currency } = summarize(transfer);
-  const detail = [stateMark(transfer), termsMark(transfer), `${payers} → ${payees}${fundsThen(transfer)}`, actorLinks(transfer.actor, filters)];
+  const detail = [withSpace(stateMark(transfer)), termsMark(transfer), `${payers} → ${payees}${fundsThen(transfer)}`, actorLinks(transfer.actor, filters)];
   return el("tr", {}, leadingCells({ time: transfer.committed_at ?? transfer.refused_at, address: transferAddress(transfer), title: titleOf(transfer), detail, note: effectiveNote(transfer) }),
     amountCells(amount, currency));
 }
@@ -208,7 +214,7 @@ export function paymentRow(transfer, filters) {
  */
 export function holdRow(hold, filters) {
   const { from, to, currency, status } = hold;
-  const detail = [status === "held" ? dot("open", "held") : `${holdEnd(hold)}: `, `${shortName(from, currency)} → ${shortName(to, currency)}${fundsThen(hold)}`,
+  const detail = [status === "held" ? withSpace(dot("open", "held")) : `${holdEnd(hold)}: `, `${shortName(from, currency)} → ${shortName(to, currency)}${fundsThen(hold)}`,
     actorLinks(hold.actor, { ...filters, kind: "holds" })];
   const note = status === "held" ? `Expires ${moment(hold.expires_at)}` : "";
   return el("tr", {}, leadingCells({ time: hold.placed_at ?? hold.refused_at, address: holdAddress(hold), title: holdTitle(hold), detail, note }),

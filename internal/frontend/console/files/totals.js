@@ -14,6 +14,17 @@ const maxCharts = 2;
 /** How many readings a live chart keeps. The demo has one every second. */
 const maxReadings = 600;
 
+const livePeriod = `The charts cover the time that this page has been open, up to ${maxReadings / 60} minutes.`;
+
+/**
+ * @param {string} first the date of the first bar
+ * @param {string} zone
+ */
+const dailyPeriod = (first, zone) => [
+  `${day(midnight(first))} to today, ${clock(Date.now())}, by commit time in ${zone}. `,
+  "Imported payments count on the day of their import; ", el("a", { href: "#/books" }, "the books"), " go by effective date.",
+];
+
 const meanings = {
   volume: { title: "Volume", definition: "Paid by customers to each other, less refunds." },
   fees: { title: "Fees", definition: "Paid by customers to @fees, less what came back." },
@@ -23,13 +34,13 @@ const meanings = {
 
 /** The cards of one currency. They keep their last values while a cluster is unavailable, and say so. */
 export class Totals {
+  #heading = el("div");
   #period = el("p");
   #tabs = el("nav", { class: "tabs", "aria-label": "Currency", hidden: true });
   #charts = el("div", "totals");
   #others = el("div", "totals");
   #note = el("p", { class: "note soft", role: "status" });
-  element = el("section", { class: "overview", "aria-label": "Money" },
-    el("div", "top", el("div", {}, el("h1", {}, "Last 30 days"), this.#period), this.#tabs), this.#charts, this.#others, this.#note);
+  element = el("section", { class: "overview", "aria-label": "Money" }, el("div", "top", this.#heading, this.#tabs), this.#charts, this.#others, this.#note);
   /** @type {api.Activities | undefined} */
   #activities;
   /** @type {Map<string, ChartCard>} by currency and figure */
@@ -46,6 +57,7 @@ export class Totals {
     this.#view = view;
     this.#live = live;
     this.#owed = new Owed(view.signal);
+    this.#heading.append(live ? el("h2", {}, "Running totals") : el("h1", {}, "Last 30 days"), this.#period);
   }
 
   async refresh() {
@@ -58,8 +70,7 @@ export class Totals {
     }
     const { days, currencies, silent } = this.#activities;
     const warning = incomplete(this.#activities);
-    update(this.#period, `${day(midnight(days[0]))} to today, ${clock(Date.now())}, by commit time in ${zone}. `,
-      "Imported payments count on the day of their import; ", el("a", { href: "#/books" }, "the books"), " go by effective date.");
+    update(this.#period, this.#live ? livePeriod : dailyPeriod(days[0], zone));
     update(this.#note, warning && dot("warn", warning));
     this.#showCharts(days, !warning);
     this.#showOthers();
@@ -122,7 +133,7 @@ class ChartCard {
   element;
   /** @type {Chart | undefined} */
   #chart;
-  /** @type {(import("./chart.js").Point & {timeMs: number})[]} */
+  /** @type {import("./chart.js").Point[]} */
   #readings = [];
   #title;
   #currency;
@@ -159,10 +170,7 @@ class ChartCard {
     if (complete || !this.#readings.length) {
       this.#readings = [...this.#readings, { timeMs: now, label: clock(now, "seconds"), amount: total }].slice(-maxReadings);
     }
-    const startMs = this.#readings[0].timeMs;
-    const endMs = startMs + Math.max(60_000, 1.1 * (now - startMs));
-    const end = { timeMs: endMs, label: clock(endMs, "seconds") };
-    this.#show(total, { name: `${this.#title}, live`, currency: this.#currency, shape: "steps", points: this.#readings, end });
+    this.#show(total, { name: `${this.#title}, live`, currency: this.#currency, shape: "steps", points: this.#readings });
   }
 
   /**

@@ -70,6 +70,13 @@
     });
   }
 
+  /** Finds a mark whose last word runs into the text after it, as in "refundbakery". */
+  function joinedWords() {
+    return visible(".dot")
+      .filter(({ nextSibling }) => nextSibling instanceof Text && /^[\p{L}\d@]/u.test(nextSibling.data))
+      .map((mark) => `no space follows ${quote(mark)}`);
+  }
+
   function sidewaysScrolling() {
     return [document.documentElement, ...document.querySelectorAll("dialog[open]"), ...visible(".scroll")]
       .filter((box) => box.scrollWidth > box.clientWidth + 1)
@@ -109,5 +116,5 @@
 
   /** @param {boolean} layoutOnly */
   globalThis.inspect = async (layoutOnly) =>
-    [...sidewaysScrolling(), ...brokenNumbers(), ...misalignedColumns(), ...(layoutOnly ? [] : [...keyboardObstacles(), ...await violations()])];
+    [...sidewaysScrolling(), ...brokenNumbers(), ...misalignedColumns(), ...joinedWords(), ...(layoutOnly ? [] : [...keyboardObstacles(), ...await violations()])];
 }
