@@ -74,7 +74,7 @@ func (c *Client) mergeHits(ctx context.Context, q SearchQuery, holds bool) (out 
 	for _, id := range slices.Sorted(maps.Keys(at.Before)) {
 		streams = append(streams, &searchStream{shard: id, before: at.Before[id]})
 	}
-	owns := c.ownership(ctx, at.Owner, filters.Accounts)
+	owns := c.ownership(ctx, at.Owner, &filters)
 	for end := time.Now().Add(searchPageTime); ; {
 		if slices.ContainsFunc(streams, (*searchStream).starved) {
 			if time.Now().After(end) {
@@ -266,13 +266,12 @@ func dropHits(ctx context.Context, hits []serverapi.SearchHit, doubtful func(*se
 	return kept
 }
 
-// ownership returns a function that reports whether an account is an owner's. known has all of the
-// owner's accounts. If it is nil, the function looks up those whose numbers could be the owner's.
-func (c *Client) ownership(ctx context.Context, owner string, known []uint64) func(Account) (bool, error) {
-	series := shard.SeriesOf(owner)
+// ownership returns a function that reports whether an account is an owner's. Unless q has all of
+// that owner's accounts, the function looks up those whose numbers could be the owner's.
+func (c *Client) ownership(ctx context.Context, owner string, q *serverapi.SearchQuery) func(Account) (bool, error) {
 	return func(a Account) (bool, error) {
-		if known != nil || shard.Account(a).Series() != series {
-			return slices.Contains(known, uint64(a)), nil
+		if q.Accounts != nil || shard.Account(a).Series() != q.Series {
+			return slices.Contains(q.Accounts, uint64(a)), nil
 		}
 		name, err := c.OwnerOf(ctx, a)
 		if errors.Is(err, ErrNoAccount) { // a declined transfer can name any number
@@ -288,7 +287,7 @@ func (c *Client) restrictHit(ctx context.Context, h *serverapi.SearchHit, q *ser
 	sender := note.SentID(owner, key) != key
 	all := h.Parts
 	facts := visibilityFacts{committed: h.CommitNs != 0 && !q.Declined, sender: sender}
-	h.Parts, err = visibleParts(all, facts, c.ownership(ctx, owner, q.Accounts))
+	h.Parts, err = visibleParts(all, facts, c.ownership(ctx, owner, q))
 	if h.Refusal != nil {
 		Gateway{Bank: c, Owner: owner}.restrictRefusal(ctx, h, all)
 	}

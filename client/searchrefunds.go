@@ -7,6 +7,7 @@ import (
 	"math"
 	"slices"
 
+	"raftbank/internal/core/shard"
 	"raftbank/internal/serverapi"
 )
 
@@ -41,7 +42,7 @@ func (c *Client) searchRefunds(ctx context.Context, at *searchCursor, limit int)
 	if err != nil {
 		return out, err
 	}
-	owns := c.ownership(ctx, at.Owner, nil)
+	owns := c.ownership(ctx, at.Owner, &serverapi.SearchQuery{Series: shard.SeriesOf(at.Owner)})
 	for _, r := range all {
 		hasAmount, err := at.matchesAmounts(r.Parts, owns)
 		if err != nil {
