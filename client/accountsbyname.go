@@ -75,6 +75,10 @@ func checkNames(names []string) error {
 			return badQuery("names: name %d of %d is empty", i+1, len(names))
 		case strings.HasPrefix(name, "@"):
 			return badQuery("names: %.100q is a company account, which has a balance for each currency; read it by itself", name)
+		case strings.TrimSpace(name) != name:
+			return badQuery("names: %.100q has spaces around it; separate the names only with commas", name)
+		case strings.ToLower(name) != name:
+			return badQuery("names: %.100q has capital letters; write %.100s", name, strings.ToLower(name))
 		case err != nil:
 			return badQuery("names: %v", err)
 		case slices.Contains(names[:i], name):

@@ -72,7 +72,7 @@ func TestListByNamesRefusesWhatItWouldIgnore(t *testing.T) {
 		{names: "", want: "empty"},
 		{names: ",", want: "name 1 of 2 is empty"},
 		{names: "ana:eur,", want: "name 2 of 2 is empty"},
-		{names: "ana:eur, ben:eur", want: "must begin with a letter"},
+		{names: "ana:eur, ben:eur", want: "separate the names only with commas"},
 		{names: "ana:eur,ana:eur", want: "given more than once"},
 		{names: strings.Repeat("a,", 100) + "a", want: "100"},
 		{"ana:eur", "owner", "ana", onlyAt},

@@ -40,9 +40,10 @@ class Methods(ABC):
 
         Args:
             names: Return the customers' accounts with these names, in this order: 1 to 100
-                different names, separated by commas. It can be combined only with at. Each balance
-                is as fresh as that of a single account, and the request gets 503 if one is in doubt
-                or its cluster does not answer. Without at, the list is not a snapshot.
+                different names, separated by commas. It can be combined only with at, and cannot be
+                exported. Each balance is as fresh as that of a single account, and the request gets
+                503 if one is in doubt or its cluster does not answer. Without at, the list is not a
+                snapshot.
             owner: Return only the accounts of this owner.
             prefix: Return only accounts whose names start with this prefix.
             currency: Return only accounts in this currency, such as EUR.
@@ -105,9 +106,10 @@ class Methods(ABC):
 
         Args:
             names: Return the customers' accounts with these names, in this order: 1 to 100
-                different names, separated by commas. It can be combined only with at. Each balance
-                is as fresh as that of a single account, and the request gets 503 if one is in doubt
-                or its cluster does not answer. Without at, the list is not a snapshot.
+                different names, separated by commas. It can be combined only with at, and cannot be
+                exported. Each balance is as fresh as that of a single account, and the request gets
+                503 if one is in doubt or its cluster does not answer. Without at, the list is not a
+                snapshot.
             owner: Return only the accounts of this owner.
             prefix: Return only accounts whose names start with this prefix.
             currency: Return only accounts in this currency, such as EUR.

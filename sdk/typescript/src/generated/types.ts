@@ -2445,7 +2445,7 @@ interface components {
             [key: string]: unknown;
         };
         ListAccountsParams: {
-            /** @description Return the customers' accounts with these names, in this order: 1 to 100 different names, separated by commas. It can be combined only with at. Each balance is as fresh as that of a single account, and the request gets 503 if one is in doubt or its cluster does not answer. Without at, the list is not a snapshot. */
+            /** @description Return the customers' accounts with these names, in this order: 1 to 100 different names, separated by commas. It can be combined only with at, and cannot be exported. Each balance is as fresh as that of a single account, and the request gets 503 if one is in doubt or its cluster does not answer. Without at, the list is not a snapshot. */
             names?: string[];
             /** @description Return only the accounts of this owner. */
             owner?: string;
