@@ -111,7 +111,7 @@ func TestPerformanceCountsOnlyAnswersOfServers(t *testing.T) {
 	require.Contains(t, performance(), "throughput: none, because no server has answered a transfer")
 
 	// A low rate is not rounded to zero.
-	now = now.Add(time.Second)
-	a.Recorder.Observe(client.Result{Kind: client.Intra, Outcome: client.Committed, Latency: time.Second})
+	now = now.Add(40 * time.Second)
+	a.Recorder.Observe(client.Result{Kind: client.Intra, Outcome: client.Committed, Latency: 40 * time.Second})
 	require.Contains(t, performance(), "throughput: 0.025 transfers per second (1 answered in 40")
 }
