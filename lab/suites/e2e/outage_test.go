@@ -41,13 +41,16 @@ func TestShellDuringAnOutage(t *testing.T) {
 func TestResumedCourseFileKillsNoServer(t *testing.T) {
 	t.Parallel()
 	o := outageInDemo(t)
-	file := o.file("sets.csv", "Set Number,Transactions,Live Servers\n1,\"(1, 1001, 3)\",\"[S1, S2, S3, S4, S7, S8, S9]\"\n")
+	file := o.file("sets.csv", "Set Number,Transactions,Live Servers\n1,\"(1, 1001, 3)\",\"[S1, S2, S3, S4, S7]\"\n")
 
 	first := o.run("FileTransfer " + file)
 	require.Regexp(t, `line +2 +1 -> 1001 +3 +not applied: no answer from C2`, first)
 	require.NotContains(t, first, "refused")
 
-	o.run(o.advice(first, "First restart the servers: "))
+	// C3 has no majority either, although no line has needed it.
+	restart := o.advice(first, "First restart the servers: ")
+	require.Equal(t, "Restart C2 C3", restart)
+	o.run(restart)
 	resumed := o.run(o.advice(first, "To retry, run: "))
 	require.NotContains(t, resumed, "killed")
 	require.Contains(t, resumed, "1 committed")

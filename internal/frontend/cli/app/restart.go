@@ -9,20 +9,32 @@ import (
 	"raftbank/internal/text/human"
 )
 
-// RestartAdvice says how to bring back clusters that did not answer, as a hint. The demo knows which of
-// its servers are dead, so there the result is "" if none of those clusters needs a restart.
-func (a *App) RestartAdvice(clusters ...int) string {
+// RestartAdvice says how to bring back clusters that did not answer, as a hint. It may be empty.
+func (a *App) RestartAdvice(silent ...int) string {
+	if a.Faults != nil {
+		return a.demoRestartAdvice()
+	}
+	if len(silent) == 0 {
+		return ""
+	}
 	var names []string
-	for _, n := range clusters {
-		if a.Faults == nil || sandbox.NeedsRestart(a.Faults, shard.ID(n)) {
-			names = append(names, shard.ID(n).String())
+	for _, n := range silent {
+		names = append(names, shard.ID(n).String())
+	}
+	return fmt.Sprintf("if servers of %s are down, restart them first", human.List(names))
+}
+
+// demoRestartAdvice names every cluster that needs a restart now. The demo knows them, so it does not
+// depend on which of them a failed request has needed.
+func (a *App) demoRestartAdvice() string {
+	var names []string
+	for _, c := range a.Client.Topology().Clusters {
+		if sandbox.NeedsRestart(a.Faults, c.Shard) {
+			names = append(names, c.Shard.String())
 		}
 	}
-	switch {
-	case names == nil:
+	if names == nil {
 		return ""
-	case a.Faults == nil:
-		return fmt.Sprintf("if servers of %s are down, restart them first", human.List(names))
 	}
 	return "first restart the servers: Restart " + strings.Join(names, " ")
 }

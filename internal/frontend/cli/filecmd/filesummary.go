@@ -214,7 +214,7 @@ func (r *fileRun) ending() error {
 	case r.result.Denied != nil:
 		return exit.Wrap(&client.Error{Code: r.result.Denied.Code, Message: r.result.Denied.Message, Hint: r.result.Denied.Hint})
 	case v.Unavailable > 0:
-		e = exit.Errorf(client.CodeUnavailable, "%s not applied by this run: no server answered", human.Plural(v.Unavailable, "transfer"))
+		e = exit.Errorf(client.CodeUnavailable, "%s not applied by this run", human.Plural(v.Unavailable, "transfer"))
 		r.adviseResuming(e, "to retry")
 	case r.result.TimedOut > 0:
 		return r.awaitRetries(refused)
