@@ -7,9 +7,7 @@ import (
 	"context"
 	"flag"
 	"fmt"
-	"net"
 	"path/filepath"
-	"slices"
 	"testing"
 	"time"
 
@@ -99,41 +97,16 @@ func testTimelineAcrossSplit(p *page) {
 
 // testInDoubt resolves a payment whose second cluster was unavailable.
 func testInDoubt(p *page, b *bank) {
-	// The leader stays: a client that has lost its connection to it would not start the payment.
-	cluster := send[client.Status](p.t, b, "GET /v1/status", "").Cluster(3)
-	leader := *cluster.Leader
-	followers := slices.DeleteFunc([]int{7, 8, 9}, func(n int) bool { return n == leader })
-	send[record](p.t, b, "POST /demo/faults", fmt.Sprintf(`{"line":"Kill %d"}`, followers[0]))
-
-	// Kill returns only after the leader has stepped down, so pay as soon as the last follower is dead.
-	killed := make(chan struct{})
-	go func() {
-		defer close(killed)
-		_, _, _ = b.try("POST", "/demo/faults", fmt.Sprintf(`{"line":"Kill %d"}`, followers[1])) // the wait below checks it
-	}()
-	_, err := process.Await(bound, "the last follower is dead", func() (bool, string) {
-		conn, err := net.Dial("tcp", cluster.Servers[followers[1]-7].Addr)
-		if err == nil {
-			_ = conn.Close()
-		}
-		return err != nil, ""
-	})
-	must(p.t, err)
-	sent := make(chan struct{})
-	go func() {
-		defer close(sent)
-		_, _, _ = b.try("PUT", "/v1/transfers/doubtful", `{"parts":[{"from":"50","to":"2050","amount":"1"}]}`) // the outcome is read below
-	}()
-	<-killed
+	send[record](p.t, b, "POST /demo/faults", `{"line":"Kill 7 8"}`)
+	prepareOnly(p.t, b, 2, 1050, 2050, 1)
 	p.shows("C3 is unavailable", "no majority")
 	p.shows("A payment is in doubt")
 	p.press("Resolve")
 	key := evaluate[string](p, "document.querySelector('[data-action=resolve]').dataset.key")
-	send[record](p.t, b, "POST /demo/faults", fmt.Sprintf(`{"line":"Restart %d"}`, followers[0]))
+	send[record](p.t, b, "POST /demo/faults", `{"line":"Restart 7"}`)
 	p.press("Resolve now")
 	outcome := p.until("/The payment is (aborted|committed)/.exec(probe.text())?.[1]")
 	equal(p.t, "the payment's status", b.get(p.t, "transfers/"+key).Status, outcome)
-	<-sent
 	p.lacks("A payment is in doubt")
 }
 

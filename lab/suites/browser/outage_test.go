@@ -6,9 +6,10 @@ import (
 	"fmt"
 	"net/http"
 	"path/filepath"
-	"syscall"
 	"testing"
 
+	"raftbank/client"
+	"raftbank/internal/core/shard"
 	"raftbank/lab/fixtures/process"
 )
 
@@ -28,14 +29,8 @@ func TestAccountWithATransferInDoubt(t *testing.T) {
 	})
 	must(t, err)
 	b.put(t, "transfers/before", `{"parts":[{"from":"2002","to":"2","amount":"1"}]}`)
-	for _, n := range process.ServersOf(3) {
-		must(t, servers.Server(n).Signal(syscall.SIGSTOP))
-		_, err := syscall.Wait4(servers.Server(n).Pid(), nil, syscall.WUNTRACED, nil) // until it has stopped
-		must(t, err)
-	}
-	_, _, err = b.try("PUT", "/v1/transfers/in-doubt", `{"parts":[{"from":"2001","to":"1","amount":"4"}]}`)
-	must(t, err)
 	must(t, servers.Kill(process.ServersOf(3)...))
+	prepareOnly(t, b, 1, 2001, 1, 4)
 
 	p := browse(t, b.url)
 	p.visit("#/accounts/1")
@@ -44,4 +39,11 @@ func TestAccountWithATransferInDoubt(t *testing.T) {
 	p.fill("state", "frozen")
 	p.press("Save")
 	p.shows("Changed 1.", "Frozen")
+}
+
+// prepareOnly leaves a transfer in doubt on a cluster. Its other cluster must be down.
+func prepareOnly(t *testing.T, b *bank, cluster int, from, to shard.Account, amount uint64) {
+	t.Helper()
+	leader := send[client.Status](t, b, "GET /v1/status", "").Cluster(cluster).LeadingServer()
+	must(t, process.PrepareOnly(t.Context(), leader.Addr, from, to, amount))
 }

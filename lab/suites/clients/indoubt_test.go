@@ -78,12 +78,9 @@ func TestTransferInDoubt(t *testing.T) {
 	b := startBank(t, builtProgram(t))
 	d := doubt{bank: b.anotherClientServer(t), shop: b.openOn(t, 1, "shop"), local: b.openOn(t, 1, "local"), remote: b.openOn(t, 3, "remote")}
 	b.must(t, "PUT", "/v1/transfers/before", paymentBody(d.local, d.remote, 100))
-	for _, name := range []string{d.local, d.remote} {
-		b.must(t, "GET", "/v1/accounts/"+name, "") // finishes that transfer
-	}
-	b.signal(t, syscall.SIGSTOP, process.ServersOf(3))
+	b.must(t, "GET", "/v1/accounts/"+d.local, "") // finishes that transfer
 	defer b.signal(t, syscall.SIGCONT, process.ServersOf(3))
-	_, text := b.send("PUT", "/v1/transfers/in-doubt", paymentBody(d.remote, d.shop, 500))
+	text := d.freezeDuringPayment(t, b)
 	wantJSON(t, "the payment", text, `{"code":"outcome_unknown"}`)
 	if !strings.Contains(text, "C3 ") {
 		t.Errorf("the payment does not name the cluster: %s", text)
@@ -97,6 +94,21 @@ func TestTransferInDoubt(t *testing.T) {
 	t.Run("the feed says what it waits for", d.checkFeed)
 	t.Run("statements warn of missing names", d.checkStatements)
 	t.Run("commands", d.checkCommands)
+}
+
+// freezeDuringPayment pauses C3 just before a payment through b, and returns its response. The payment
+// is sent only if C3 has answered a moment ago, so it is repeated if this machine was too slow for that.
+func (d doubt) freezeDuringPayment(t *testing.T, b bank) string {
+	var text string
+	_, err := process.Await(bound, "a payment is in flight when C3 freezes", func() (bool, string) {
+		b.signal(t, syscall.SIGCONT, process.ServersOf(3))
+		b.awaitText(t, "/v1/accounts/"+d.remote, `"balance"`)
+		b.signal(t, syscall.SIGSTOP, process.ServersOf(3))
+		_, text = b.send("PUT", "/v1/transfers/in-doubt", paymentBody(d.remote, d.shop, 500))
+		return !strings.Contains(text, `"code":"unavailable"`), text
+	})
+	check(t, err)
+	return text
 }
 
 func (d doubt) checkReads(t *testing.T) {
