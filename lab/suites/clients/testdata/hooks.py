@@ -20,6 +20,7 @@ BEYOND_THE_SCHEMA = re.compile(
             r"unknown time zone",
             r"past metadata is not kept",
             r"names: (can be combined only with|invalid account name|.* is given more than once)",
+            r"query.names: must not be empty|names: name \d+ of \d+ is empty",
             r"sorting by balance needs a currency|sorted by balance have no further|cannot be sorted by balance",
             r"refunds of a payment cannot also select",
             r"a search by (net )?amount needs|a currency only together with an amount|but the account is in",
