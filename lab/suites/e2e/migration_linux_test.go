@@ -3,13 +3,13 @@
 package e2e
 
 import (
-	"cmp"
 	"flag"
 	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -21,8 +21,8 @@ import (
 )
 
 var (
-	historyProgram  = flag.String("history.program", "", "another raftbank program, with which BenchmarkMigration imports")
-	historyClusters = flag.Int("history.clusters", 1, "clusters of the bank in BenchmarkMigration, up to 3")
+	historyUnordered = flag.Bool("history.unordered", false, "BenchmarkMigration pays the history with --unordered")
+	historyClusters  = flag.Int("history.clusters", 1, "clusters of the bank in BenchmarkMigration, up to 3")
 )
 
 // BenchmarkMigration measures the step of the import guide that pays the history.
@@ -30,7 +30,7 @@ func BenchmarkMigration(t *testing.B) {
 	old := newOldSystem(t, *historyLines)
 	m := newMigration(t, newEmptyBank(t, *historyClusters).Config, old.export())
 	m.measure("account import")
-	took, peakKiB := m.measure("file-transfer")
+	took, peakKiB := m.measure("file-transfer", fmt.Sprint("--unordered=", *historyUnordered))
 	t.ReportMetric(float64(old.lines)/took.Seconds(), "lines/s")
 	t.ReportMetric(float64(peakKiB)/1024, "MiB")
 }
@@ -39,9 +39,9 @@ var peakMemory = regexp.MustCompile(`VmHWM:\s*(\d+)`)
 
 // measure runs the script's first use of a command. It polls the peak memory, because the one that a
 // process reports at its exit includes that of its parent.
-func (m *migration) measure(command string) (took time.Duration, peakKiB int) {
+func (m *migration) measure(command string, flags ...string) (took time.Duration, peakKiB int) {
 	line := regexp.MustCompile(`raftbank (` + command + ` .*) "\$`).FindStringSubmatch(m.script)[1]
-	cmd := exec.Command(cmp.Or(*historyProgram, binary), append(strings.Fields(line), "--config", m.config)...)
+	cmd := exec.Command(binary, slices.Concat(strings.Fields(line), flags, []string{"--config", m.config})...)
 	cmd.Dir = m.dir
 	p, err := process.StartCommand(cmd, filepath.Join(m.dir, "log"))
 	require.NoError(m.t, err)
