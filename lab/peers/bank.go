@@ -28,6 +28,16 @@ const paymentDeadline = 10 * time.Second
 // replicas is the number of servers in a cluster.
 const replicas = 3
 
+// serverSet says which servers a bank has.
+type serverSet struct {
+	clusters int
+	replicas int
+	oneCore  bool // each server uses at most one core, even if the machine has more to spare
+}
+
+// replicated returns the usual servers of a number of clusters.
+func replicated(clusters int) serverSet { return serverSet{clusters: clusters, replicas: replicas} }
+
 // bank is a raftbank that lasts until the section cleans up.
 type bank struct {
 	system
@@ -40,8 +50,8 @@ type bank struct {
 func clustersText(n int) string { return human.Plural(n, "cluster") }
 
 // startBank starts a bank with the settings that raftbank bench --spawn uses, and suspends it.
-func (s *sitting) startBank(ctx context.Context, program string, clusters int) (*bank, error) {
-	b, err := s.newBank(program, clusters)
+func (s *sitting) startBank(ctx context.Context, program string, set serverSet) (*bank, error) {
+	b, err := s.newBank(program, set)
 	if err != nil {
 		return nil, err
 	}
@@ -49,8 +59,8 @@ func (s *sitting) startBank(ctx context.Context, program string, clusters int) (
 }
 
 // newBank prepares such a bank.
-func (s *sitting) newBank(program string, clusters int) (*bank, error) {
-	ports, err := freeport.Take(clusters * replicas)
+func (s *sitting) newBank(program string, set serverSet) (*bank, error) {
+	ports, err := freeport.Take(set.clusters * set.replicas)
 	if err != nil {
 		return nil, err
 	}
@@ -58,7 +68,11 @@ func (s *sitting) newBank(program string, clusters int) (*bank, error) {
 	if err != nil {
 		return nil, err
 	}
-	return s.bankIn(program, dir, loadtest.Topology(clusters, s.o.accounts, ports))
+	b, err := s.bankIn(program, dir, loadtest.Topology(set.clusters, s.o.accounts, ports))
+	if err == nil && set.oneCore {
+		b.useOneCoreEach()
+	}
+	return b, err
 }
 
 // bankIn prepares a bank in a directory, which may have its data already.
@@ -72,13 +86,15 @@ func (s *sitting) bankIn(program, dir string, t *shard.Topology) (*bank, error) 
 			s.fail(err)
 		}
 	})
-	if len(t.Servers()) > runtime.NumCPU() {
-		servers.Env = []string{"GOMAXPROCS=1"}
-	}
 	b := &bank{servers: servers}
 	b.caughtUp = b.awaitServing
+	if len(t.Servers()) > runtime.NumCPU() {
+		b.useOneCoreEach()
+	}
 	return b, nil
 }
+
+func (b *bank) useOneCoreEach() { b.servers.Env = []string{"GOMAXPROCS=1"} }
 
 // start starts the servers, and suspends them once they serve.
 func (b *bank) start(ctx context.Context) error {
@@ -129,10 +145,10 @@ func shopLoad(o *options, batch, inFlight int) loadtest.Options {
 		Cross: loadtest.AsPairsFall, Warmup: o.warmup, Duration: o.duration}
 }
 
-// startShop starts a replicated bank with the accounts of a load.
-func (s *sitting) startShop(ctx context.Context, program string, clusters int, load loadtest.Options) (*bank, error) {
-	s.logf("opening %s in %s", human.Plural(load.Customers, "customer"), clustersText(clusters))
-	b, err := s.startBank(ctx, program, clusters)
+// startShop starts a bank with the accounts of a load.
+func (s *sitting) startShop(ctx context.Context, program string, set serverSet, load loadtest.Options) (*bank, error) {
+	s.logf("opening %s in %s", human.Plural(load.Customers, "customer"), clustersText(set.clusters))
+	b, err := s.startBank(ctx, program, set)
 	if err != nil {
 		return nil, err
 	}

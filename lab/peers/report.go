@@ -39,7 +39,6 @@ var sections = []section{
 	{"failover", (*sitting).failover},
 	{"clusters", (*sitting).clusters},
 	{"capacity", (*sitting).capacity},
-	{"sustained", (*sitting).sustained},
 	{"distance", (*sitting).distance},
 	{"sdks", (*sitting).sdks},
 	{"release", (*sitting).againstRelease},
@@ -84,12 +83,12 @@ func reportFlags(o *options) func(context.Context, *options) error {
 	}
 	only := flag.String("sections", "", "only these sections, separated by commas: "+strings.Join(names, ", "))
 	payments := flag.Int("payments", 200_000, "payments of a run in the sections disk and age")
-	flag.IntVar(&o.customers, "customers", loadtest.MaxCustomers, "customers in the sections shop, sustained, sdks and large; disk, release, capacity, clusters, age, cold and reads have a tenth of them")
+	flag.IntVar(&o.customers, "customers", loadtest.MaxCustomers, "customers in the sections shop, sdks and large; disk, release, capacity, clusters, age, cold and reads have a tenth of them")
 	flag.IntVar(&o.runs, "runs", 5, "alternating runs behind each ratio")
-	flag.DurationVar(&o.duration, "duration", 3*time.Second, "measured window in the sections shop, sdks, clusters, release and distance")
+	flag.DurationVar(&o.duration, "duration", 3*time.Second, "measured window in the sections sdks, clusters, release and distance; twice and four times as long for 12 and 24 clusters")
 	flag.DurationVar(&o.warmup, "warmup", 500*time.Millisecond, "load before it")
 	flag.StringVar(&o.json, "json", "", "write the tables and all runs to this file")
-	long := flag.Duration("long", 20*time.Second, "measured window in the sections capacity and sustained")
+	long := flag.Duration("long", 20*time.Second, "measured window in the sections shop and capacity")
 	quota := flag.Int("quota", 10, "percent of a core for each server in the section capacity; 0 estimates the capacity without cgroups")
 	var large largeOptions
 	flag.IntVar(&large.earlier, "earlier", 10_000_000, "payments that the large bank has behind it")

@@ -92,7 +92,7 @@ func (b *capacityBench) startLoads(ctx context.Context, program string, clusters
 	load := shopLoad(b.o, shopBatch, shopBatchesInFlight)
 	load.Customers = max(load.Customers/10, 1)
 	load.Duration = b.long
-	bank, err := b.startShop(ctx, program, clusters, load)
+	bank, err := b.startShop(ctx, program, replicated(clusters), load)
 	if err != nil {
 		return nil, nil, err
 	}

@@ -71,15 +71,15 @@ func smallSitting(t *testing.T) *sitting {
 	}
 }
 
-func TestSustainedSection(t *testing.T) {
+func TestShopSection(t *testing.T) {
 	if testing.Short() {
-		t.Skip("starts two banks and PostgreSQL")
+		t.Skip("starts two banks and PostgreSQL twice")
 	}
 	s := smallSitting(t)
 	s.long = time.Second
 	s.dir = postgresDir(t)
 	t.Cleanup(s.cleanUp)
-	err := s.sustained(t.Context())
+	err := s.shop(t.Context())
 	if errors.Is(err, errNotHere) {
 		t.Skip(err)
 	}
@@ -87,10 +87,13 @@ func TestSustainedSection(t *testing.T) {
 		t.Fatal(err)
 	}
 	require.Empty(t, s.Failures)
-	ratios := s.Tables[0].Rows
-	require.Len(t, ratios, 2)
-	require.NotEqual(t, noFigure, ratios[0][1], "batches")
-	require.NotEqual(t, noFigure, ratios[1][1], "single payments")
+	require.Len(t, s.Tables[0].Rows, 10)
+	ratios := s.Tables[1].Rows
+	require.Len(t, ratios, 6)
+	for _, row := range ratios {
+		require.NotContains(t, row[1], noFigure, "%s, against the fair PostgreSQL", row[0])
+		require.NotContains(t, row[2], noFigure, "%s, against the minimal one", row[0])
+	}
 }
 
 func TestCapacityAndDistanceSections(t *testing.T) {

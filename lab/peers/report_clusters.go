@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"time"
 
 	"raftbank/client"
 	"raftbank/internal/frontend/loadtest"
@@ -18,8 +19,9 @@ type scaledLoad struct {
 }
 
 // clusters measures the CPU time of both workloads by number of clusters, and checks the forecast.
+// Each cluster has one server. With three, the figures would show the cost of crowding a machine.
 func (s *sitting) clusters(ctx context.Context) error {
-	return s.scale(ctx, []int{1, 2, 3, 6, 12})
+	return s.scale(ctx, []int{1, 2, 3, 6, 12, 24})
 }
 
 // scale is the section clusters for some numbers of clusters, of which the first must be 1.
@@ -29,7 +31,9 @@ func (s *sitting) scale(ctx context.Context, sizes []int) error {
 		n := float64(clusters)
 		load := shopLoad(s.o, shopBatch, int(math.Round(shopBatchesInFlight*n*n/(2*n-1))))
 		load.Customers = max(load.Customers/10, 1)
-		b, err := s.startShop(ctx, s.o.raftbank, clusters, load)
+		// A server packs its history only when a file is full. Short runs on many clusters would fill none.
+		load.Duration *= time.Duration(max(clusters/6, 1))
+		b, err := s.startShop(ctx, s.o.raftbank, serverSet{clusters: clusters, replicas: 1, oneCore: true}, load)
 		if err != nil {
 			return err
 		}
@@ -46,18 +50,17 @@ func (s *sitting) scale(ctx context.Context, sizes []int) error {
 			return err
 		}
 	}
-	// A server packs its history only when a file is full, which with 12 clusters takes several runs.
-	// If the workloads took turns on a bank, one could do all of that work for the other.
+	// If the workloads took turns on a bank, one could do all of the packing for the other.
 	s.alternate(ctx, s.o.runs, sales.loads...)
 	s.alternate(ctx, s.o.runs, shop.loads...)
 	t := newTable("CPU time by number of clusters", "Load", ">CPU time per payment in us, all servers", ">Against one cluster",
-		">Capacity, estimated from the busiest server")
+		">Client's CPU time in us", ">Capacity, estimated from the busiest server", ">Not committed")
 	forecasts := newTable("Capacity after splitting every cluster", "Load", ">Forecast", ">Estimated from the busiest server")
 	for _, l := range []*scaledLoad{shop, sales} {
 		for i, c := range l.loads {
 			l.addRow(t, c)
 			if doubled := slices.Index(sizes, 2*sizes[i]); doubled >= 0 {
-				forecasts.add(c.Name, fmt.Sprintf("%.2f", l.forecasts[i]), capacityRatio(l.loads[doubled], c))
+				forecasts.add(c.Name, fmt.Sprintf("%.2f", l.forecasts[i]), rateRatio(l.loads[doubled], c, (*result).estimatedRate))
 			}
 		}
 	}
@@ -68,13 +71,8 @@ func (s *sitting) scale(ctx context.Context, sizes []int) error {
 func (l *scaledLoad) addRow(t *table, c *contender) {
 	one := l.loads[0]
 	cpuRatio := fmt.Sprintf("%.2f; by pair %s", c.serverUs()/one.serverUs(), ratio(c, one, (*result).serverUs))
-	t.add(c.Name, number(c.serverUs()), cpuRatio, capacityRatio(c, one))
-}
-
-// capacityRatio compares the estimated capacities of two loads over all their runs, and by pair.
-func capacityRatio(a, b *contender) string {
-	rate := (*result).estimatedRate
-	return fmt.Sprintf("%.2f; by pair %s", a.overall(rate)/b.overall(rate), ratio(a, b, rate))
+	capacity := rateRatio(c, one, (*result).estimatedRate)
+	t.add(c.Name, number(c.serverUs()), cpuRatio, number(c.clientUs()), capacity, fmt.Sprint(c.failed()))
 }
 
 // add makes a first run on a bank, which warms it up and gives the forecast its sample.

@@ -114,7 +114,7 @@ func (s *sitting) diskContender(ctx context.Context, clusters int) (*contender, 
 	load := shopLoad(s.o, shopBatch, shopBatchesInFlight)
 	load.Customers = max(load.Customers/10, 1)
 	load.Transfers, load.Warmup, load.Duration = s.payments, 0, 10*time.Minute
-	b, err := s.startShop(ctx, s.o.raftbank, clusters, load)
+	b, err := s.startShop(ctx, s.o.raftbank, replicated(clusters), load)
 	if err != nil {
 		return nil, err
 	}

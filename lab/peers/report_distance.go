@@ -36,7 +36,7 @@ func (s *sitting) compareAtDistance(ctx context.Context, t *table, clusters int,
 	}
 	var pair []*contender
 	for _, v := range [][2]string{{thisVersion, s.o.raftbank}, {lastVersion, old}} {
-		b, err := s.newBank(v[1], clusters)
+		b, err := s.newBank(v[1], replicated(clusters))
 		if err != nil {
 			return err
 		}

@@ -17,7 +17,7 @@ func (s *sitting) failover(ctx context.Context) error {
 	}
 	var pair []*contender
 	for _, v := range [][2]string{{thisVersion, s.o.raftbank}, {lastVersion, old}} {
-		b, err := s.startBank(ctx, v[1], 1)
+		b, err := s.startBank(ctx, v[1], replicated(1))
 		if err != nil {
 			return err
 		}

@@ -69,7 +69,7 @@ func (s *sitting) sdks(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	one, err := s.startContenders(ctx, 1)
+	one, err := s.startContenders(ctx, 1, s.o.duration)
 	if err != nil {
 		return err
 	}
@@ -82,12 +82,12 @@ func (s *sitting) sdks(ctx context.Context) error {
 	combined := single
 	combined.combine = true
 
-	ratios := newTable("Single payments from 64 callers: ratios", "Client", "Against", ">Ratio: median (range)")
+	ratios := newTable("Single payments from 64 callers: ratios", "Client", "Against", ">Ratio of the rates")
 	var all []*contender
 	compare := func(peer *contender, own ...*contender) {
 		s.alternate(ctx, s.o.runs, slices.Insert(slices.Clone(own), 1, peer)...)
 		for _, c := range own {
-			ratios.add(c.Name, peer.Name, ratio(c, peer, (*result).rate))
+			ratios.add(c.Name, peer.Name, rateRatio(c, peer, (*result).rate))
 		}
 		all = append(append(all, own...), peer)
 	}

@@ -25,59 +25,55 @@ type pgContenders struct {
 	batches, singles *contender
 }
 
-// bankContenders are the loads on one bank. Only the first three are compared with others.
+// bankContenders are the loads on one bank.
 type bankContenders struct {
-	bank                       *bank
-	batches, cold, singlesHTTP *contender
-	batchesHTTP, singles       *contender
+	bank                              *bank
+	batches, batchesHTTP, singlesHTTP *contender
 }
 
-// shop compares raftbank with PostgreSQL, and a cold name cache with a warm one.
+// shop compares raftbank with PostgreSQL, in runs that are long enough for checkpoints.
 func (s *sitting) shop(ctx context.Context) error {
-	fair, err := s.startPostgres(ctx, "Fair PostgreSQL", pgFair, s.o.duration)
+	fair, err := s.startPostgres(ctx, "Fair PostgreSQL", pgFair, s.long)
 	if err != nil {
 		return err
 	}
-	minimal, err := s.startPostgres(ctx, "Minimal PostgreSQL", pgSync, s.o.duration)
+	minimal, err := s.startPostgres(ctx, "Minimal PostgreSQL", pgSync, s.long)
 	if err != nil {
 		return err
 	}
-	var banks []*bankContenders
-	for _, clusters := range clusterCounts {
-		b, err := s.startContenders(ctx, clusters)
-		if err != nil {
-			return err
-		}
-		banks = append(banks, b)
+	one, err := s.startContenders(ctx, 1, s.long)
+	if err != nil {
+		return err
 	}
-	one, three := banks[0], banks[1]
+	three, err := s.startContenders(ctx, 3, s.long)
+	if err != nil {
+		return err
+	}
 	// The order puts the two runs of a pair close together.
-	batches := []*contender{one.cold, one.batches, fair.batches, minimal.batches, three.batches, three.cold}
+	batches := []*contender{one.batchesHTTP, one.batches, fair.batches, minimal.batches, three.batches, three.batchesHTTP}
 	singles := []*contender{one.singlesHTTP, fair.singles, minimal.singles, three.singlesHTTP}
 	s.alternate(ctx, s.o.runs, batches...)
 	s.alternate(ctx, s.o.runs, singles...)
-	s.alternate(ctx, min(s.o.runs, 2), one.batchesHTTP, three.batchesHTTP, one.singles, three.singles)
 
-	rate := (*result).rate
-	ratios := newTable("Shop workload: ratios", "Ratio: median (range)", ">One cluster", ">Three clusters")
-	ratios.add("Batches, against the fair PostgreSQL", ratio(one.batches, fair.batches, rate), ratio(three.batches, fair.batches, rate))
-	ratios.add("Batches, against the minimal PostgreSQL", ratio(one.batches, minimal.batches, rate), ratio(three.batches, minimal.batches, rate))
-	ratios.add("64 callers over HTTP, against the fair PostgreSQL", ratio(one.singlesHTTP, fair.singles, rate), ratio(three.singlesHTTP, fair.singles, rate))
-	ratios.add("64 callers over HTTP, against the minimal PostgreSQL", ratio(one.singlesHTTP, minimal.singles, rate), ratio(three.singlesHTTP, minimal.singles, rate))
-	ratios.add("Batches, cold name cache against warm", ratio(one.cold, one.batches, rate), ratio(three.cold, three.batches, rate))
-	s.print(
-		ratios,
-		rateTable("Shop workload: batches of 1,000", one.batches, one.cold, one.batchesHTTP, three.batches, three.cold, three.batchesHTTP, fair.batches, minimal.batches),
-		rateTable("Shop workload: 64 callers", one.singles, one.singlesHTTP, three.singles, three.singlesHTTP, fair.singles, minimal.singles),
-		bankTable(one, three))
+	ratios := newTable("Shop workload: ratios", "Load", ">Against the fair PostgreSQL", ">Against the minimal one")
+	compare := func(c, fair, minimal *contender) {
+		ratios.add(c.Name, rateRatio(c, fair, (*result).rate), rateRatio(c, minimal, (*result).rate))
+	}
+	for _, b := range []*bankContenders{one, three} {
+		compare(b.batches, fair.batches, minimal.batches)
+		compare(b.batchesHTTP, fair.batches, minimal.batches)
+		compare(b.singlesHTTP, fair.singles, minimal.singles)
+	}
+	s.print(rateTable("Shop workload", slices.Concat(batches, singles)...), ratios, bankTable(one, three))
 	return errors.Join(s.postgresTable(ctx, fair, minimal), one.bank.check(ctx), three.bank.check(ctx))
 }
 
-func (s *sitting) startContenders(ctx context.Context, clusters int) (*bankContenders, error) {
-	batches, singles := shopLoad(s.o, shopBatch, shopBatchesInFlight), shopLoad(s.o, 1, shopCallers)
-	cold := batches
-	cold.NameCache = loadtest.Cold
-	b, err := s.startShop(ctx, s.o.raftbank, clusters, batches)
+func (s *sitting) startContenders(ctx context.Context, clusters int, duration time.Duration) (*bankContenders, error) {
+	batches := shopLoad(s.o, shopBatch, shopBatchesInFlight)
+	batches.Duration = duration
+	singles := shopLoad(s.o, 1, shopCallers)
+	singles.Duration = duration
+	b, err := s.startShop(ctx, s.o.raftbank, replicated(clusters), batches)
 	if err != nil {
 		return nil, err
 	}
@@ -87,9 +83,10 @@ func (s *sitting) startContenders(ctx context.Context, clusters int) (*bankConte
 	}
 	name := clustersText(clusters)
 	return &bankContenders{
-		bank: b, batches: b.contender(name+", Go client", batches, false), cold: b.contender(name+", Go client, cold name cache", cold, false),
-		batchesHTTP: b.contender(name+", HTTP", batches, true),
-		singles:     b.contender(name+", Go client", singles, false), singlesHTTP: b.contender(name+", HTTP", singles, true),
+		bank:        b,
+		batches:     b.contender(name+", batches from Go", batches, false),
+		batchesHTTP: b.contender(name+", batches over HTTP", batches, true),
+		singlesHTTP: b.contender(name+", single payments over HTTP", singles, true),
 	}, nil
 }
 
@@ -125,16 +122,16 @@ func (s *sitting) startPostgres(ctx context.Context, name, kind string, duration
 	return c, err
 }
 
-// bankTable shows that the caches were as cold and as warm as they should be, and the memory.
+// bankTable shows that the name caches were warm, and the memory.
 func bankTable(banks ...*bankContenders) *table {
-	t := newTable("Shop workload: name lookups and memory", "Bank", ">Misses when warm, %", ">Misses when cold, %", ">Peak memory of a process, MiB")
+	t := newTable("Shop workload: name lookups and memory", "Bank", ">Misses, %", ">Peak memory of a process, MiB")
 	misses := func(r *result) float64 { return 100 * measured(r.Bench.NameMissShare) }
 	for _, b := range banks {
 		var peak uint64
-		for _, r := range slices.Concat(b.batches.Runs, b.singles.Runs) {
+		for _, r := range slices.Concat(b.batches.Runs, b.singlesHTTP.Runs) {
 			peak = max(peak, r.PeakBytes)
 		}
-		t.add(clustersText(len(b.bank.servers.Topology.Clusters)), number(b.batches.median(misses)), number(b.cold.median(misses)), number(float64(peak>>20)))
+		t.add(clustersText(len(b.bank.servers.Topology.Clusters)), number(b.batches.median(misses)), number(float64(peak>>20)))
 	}
 	return t
 }
@@ -157,36 +154,4 @@ func (s *sitting) postgresTable(ctx context.Context, peers ...*pgContenders) err
 	}
 	s.print(t)
 	return nil
-}
-
-// sustained repeats two comparisons of the section shop, in runs that are long enough for checkpoints.
-func (s *sitting) sustained(ctx context.Context) error {
-	fair, err := s.startPostgres(ctx, "Fair PostgreSQL", pgFair, s.long)
-	if err != nil {
-		return err
-	}
-	batches, singles := shopLoad(s.o, shopBatch, shopBatchesInFlight), shopLoad(s.o, 1, shopCallers)
-	batches.Duration, singles.Duration = s.long, s.long
-	one, err := s.startShop(ctx, s.o.raftbank, 1, batches)
-	if err != nil {
-		return err
-	}
-	three, err := s.startShop(ctx, s.o.raftbank, 3, batches)
-	if err != nil {
-		return err
-	}
-	if err := s.serveHTTP(ctx, three, batches); err != nil {
-		return err
-	}
-	all := []*contender{
-		one.contender("1 cluster, batches", batches, false), fair.batches,
-		three.contender("3 clusters, 64 callers over HTTP", singles, true), fair.singles,
-	}
-	t := newTable("Long runs: ratios", "Load", ">Against the fair PostgreSQL: median (range)")
-	for pair := range slices.Chunk(all, 2) {
-		s.alternate(ctx, s.o.runs, pair...)
-		t.add(pair[0].Name, ratio(pair[0], pair[1], (*result).rate))
-	}
-	s.print(t, rateTable("Long runs", all...))
-	return errors.Join(s.postgresTable(ctx, fair), one.check(ctx), three.check(ctx))
 }

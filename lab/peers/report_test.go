@@ -14,6 +14,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/internal/frontend/loadtest"
 	"raftbank/internal/frontend/report"
 	"raftbank/lab/fixtures/process"
@@ -28,6 +30,19 @@ func TestDeferredWorkCounts(t *testing.T) {
 	if r.rate() != 500 || r.serverUs() != 10+r.DeferredUs/3000 {
 		t.Errorf("3 s of load and 3 s of deferred work give %g/s and %g us", r.rate(), r.serverUs())
 	}
+}
+
+func TestRatioOfTotalsCanBeOutsideTheRangeOfThePairs(t *testing.T) {
+	run := func(payments, busiestSeconds float64) *result {
+		r := runAt(payments / 2)
+		r.BusiestUs = busiestSeconds * 1e6
+		return r
+	}
+	// The pairs have equal rates, but a spends more of its time in the fast run than b.
+	a := &contender{Runs: []*result{run(600, 3), run(100, 1)}}
+	b := &contender{Runs: []*result{run(200, 1), run(100, 1)}}
+
+	require.Equal(t, "1.17; by pair 1.00 (1.00 to 1.00)", rateRatio(a, b, (*result).estimatedRate))
 }
 
 // TestReportSurvivesFailures has a section that fails, and a contender that fails in its third run.

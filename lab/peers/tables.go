@@ -104,6 +104,10 @@ func (c *contender) overall(rate figure) float64 {
 func (c *contender) rate() float64     { return c.overall((*result).rate) }
 func (c *contender) serverUs() float64 { return c.mean((*result).serverUs, (*result).payments) }
 
+func (c *contender) clientUs() float64 {
+	return c.mean(func(r *result) float64 { return measured(r.Bench.CPUUsPerTransfer.Client) }, (*result).payments)
+}
+
 // failed returns the number of payments that did not commit, in all runs.
 func (c *contender) failed() (n int) {
 	for _, r := range c.Runs {
@@ -124,13 +128,18 @@ func ratio(a, b *contender, f figure) string {
 	return fmt.Sprintf("%.2f (%.2f to %.2f)", bench.Median(ratios), slices.Min(ratios), slices.Max(ratios))
 }
 
+// rateRatio compares a rate of two contenders over all their runs, and by pair. The first figure can be
+// outside the range of the pairs, because each contender's runs count by their own size.
+func rateRatio(a, b *contender, rate figure) string {
+	return quotient(a.overall(rate), b.overall(rate)) + "; by pair " + ratio(a, b, rate)
+}
+
 // rateTable lists the absolute figures of some contenders.
 func rateTable(title string, contenders ...*contender) *table {
 	t := newTable(title, "System and load", ">Per second", ">p50, ms", ">p99, ms", ">CPU time per payment in us (servers + client)", ">Not committed")
 	for _, c := range contenders {
 		p99Us := c.median((*result).p99Us)
-		clientUs := c.mean(func(r *result) float64 { return measured(r.Bench.CPUUsPerTransfer.Client) }, (*result).payments)
-		t.add(c.Name, number(c.rate()), number(c.median((*result).p50Us)/1000), number(p99Us/1000), number(c.serverUs())+" + "+number(clientUs), fmt.Sprint(c.failed()))
+		t.add(c.Name, number(c.rate()), number(c.median((*result).p50Us)/1000), number(p99Us/1000), number(c.serverUs())+" + "+number(c.clientUs()), fmt.Sprint(c.failed()))
 	}
 	return t
 }
