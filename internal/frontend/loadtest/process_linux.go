@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"io/fs"
 	"maps"
 	"os"
 	"path/filepath"
@@ -53,8 +54,9 @@ const clockTicks = 100
 
 // process is a line of /proc/PID/stat.
 type process struct {
-	parent int
-	cpuUs  uint64 // includes children that have exited and been waited for
+	parent   int
+	ownUs    uint64 // CPU time
+	reapedUs uint64 // that of the children that have exited and been waited for
 }
 
 func parseStat(text string) (process, error) {
@@ -70,13 +72,16 @@ func parseStat(text string) (process, error) {
 		return process{}, err
 	}
 	p.parent = parent
-	for _, field := range f[11:15] { // utime, stime, cutime, cstime
+	var us [4]uint64 // utime, stime, cutime, cstime
+	for i, field := range f[11:15] {
 		n, err := strconv.ParseUint(field, 10, 64)
 		if err != nil {
 			return process{}, err
 		}
-		p.cpuUs += n * (1e6 / clockTicks)
+		us[i] = n * (1e6 / clockTicks)
 	}
+	p.ownUs = us[0] + us[1]
+	p.reapedUs = us[2] + us[3]
 	return p, nil
 }
 
@@ -84,13 +89,13 @@ func parseStat(text string) (process, error) {
 // all their descendants.
 // Errors: a process does not exist, or /proc cannot be read.
 func ProcessUsage(pids ...int) (map[string]uint64, error) {
-	tree, err := processTree(pids)
+	tree, err := processTree(os.DirFS("/proc"), pids)
 	if err != nil {
 		return nil, err
 	}
 	m := map[string]uint64{UsageCPU: 0, UsageRSS: 0, UsageDisk: 0}
 	for pid, p := range tree {
-		m[UsageCPU] += p.cpuUs
+		m[UsageCPU] += p.ownUs + p.reapedUs
 		addMemoryAndDisk(m, strconv.Itoa(pid))
 	}
 	return m, nil
@@ -99,12 +104,37 @@ func ProcessUsage(pids ...int) (map[string]uint64, error) {
 // ProcessTree returns the ids of processes and of all their descendants.
 // Errors: those of ProcessUsage.
 func ProcessTree(pids ...int) ([]int, error) {
-	tree, err := processTree(pids)
+	tree, err := processTree(os.DirFS("/proc"), pids)
 	return slices.Sorted(maps.Keys(tree)), err
 }
 
-func processTree(pids []int) (map[int]process, error) {
-	entries, err := os.ReadDir("/proc")
+// maxScans bounds the attempts of processTree, for a server whose children end all the time.
+const maxScans = 100
+
+// processTree reads processes and their descendants. If one of pids reaps a child during a scan, that
+// child's CPU time can count twice or not at all, so the scan is repeated.
+func processTree(proc fs.FS, pids []int) (map[int]process, error) {
+	for scans := 1; ; scans++ {
+		before := reapedUs(proc, pids)
+		tree, err := scanTree(proc, pids)
+		if err != nil || reapedUs(proc, pids) == before || scans == maxScans {
+			return tree, err
+		}
+	}
+}
+
+// reapedUs ignores a process that it cannot read, which scanTree reports.
+func reapedUs(proc fs.FS, pids []int) (us uint64) {
+	for _, pid := range pids {
+		stat, _ := fs.ReadFile(proc, strconv.Itoa(pid)+"/stat")
+		p, _ := parseStat(string(stat))
+		us += p.reapedUs
+	}
+	return us
+}
+
+func scanTree(proc fs.FS, pids []int) (map[int]process, error) {
+	entries, err := fs.ReadDir(proc, ".")
 	if err != nil {
 		return nil, err
 	}
@@ -114,7 +144,7 @@ func processTree(pids []int) (map[int]process, error) {
 		if err != nil {
 			continue
 		}
-		b, err := os.ReadFile(filepath.Join("/proc", e.Name(), "stat"))
+		b, err := fs.ReadFile(proc, e.Name()+"/stat")
 		if err != nil {
 			continue // it has ended meanwhile
 		}

@@ -13,7 +13,7 @@ func TestParseStat(t *testing.T) {
 	p, err := parseStat(line)
 	require.NoError(t, err)
 	require.Equal(t, 7, p.parent)
-	require.Equal(t, uint64(1_240_000), p.cpuUs)
+	require.Equal(t, uint64(1_240_000), p.ownUs+p.reapedUs)
 	for _, bad := range []string{"", "42 (x) S", strings.Replace(line, " 100 ", " much ", 1)} {
 		_, err := parseStat(bad)
 		require.Error(t, err, "%q was accepted", bad)
