@@ -30,7 +30,12 @@ func BenchmarkMigration(t *testing.B) {
 	old := newOldSystem(t, *historyLines)
 	m := newMigration(t, newEmptyBank(t, *historyClusters).Config, old.export())
 	m.measure("account import")
-	took, peakKiB := m.measure("file-transfer", fmt.Sprint("--unordered=", *historyUnordered))
+	var flags []string
+	if *historyUnordered {
+		// A few lines overtake the ones that fund them, and are refused.
+		flags = []string{"--unordered", "--fail-on-abort=false"}
+	}
+	took, peakKiB := m.measure("file-transfer", flags...)
 	t.ReportMetric(float64(old.lines)/took.Seconds(), "lines/s")
 	t.ReportMetric(float64(peakKiB)/1024, "MiB")
 }
