@@ -241,28 +241,32 @@ func TestFollowSurvivesOutages(t *testing.T) {
 // unsteadyClient fails single calls of a real client.
 type unsteadyClient struct {
 	app.Backend
-	places, events *error // the error of the next call, if it is not nil
+	places, events chan error // the errors of the next calls
 }
 
 func (c unsteadyClient) DecimalPlaces(ctx context.Context, code client.Currency) (int, error) {
-	if err := *c.places; err != nil {
-		*c.places = nil
+	select {
+	case err := <-c.places:
 		return 0, err
+	default:
+		return c.Backend.DecimalPlaces(ctx, code)
 	}
-	return c.Backend.DecimalPlaces(ctx, code)
 }
 
 func (c unsteadyClient) EventsOf(ctx context.Context, q client.EventQuery) (client.Events, error) {
-	if *c.events != nil {
-		return client.Events{}, *c.events
+	select {
+	case err := <-c.events:
+		return client.Events{}, err
+	default:
+		return c.Backend.EventsOf(ctx, q)
 	}
-	return c.Backend.EventsOf(ctx, q)
 }
 
 func TestFollowWaitsForDecimalPlaces(t *testing.T) {
 	withFollowedBank(t, func(b *followedBank) {
-		var outage error = clitest.NoServer(1)
-		b.wrap = func(c app.Backend) app.Backend { return unsteadyClient{c, &outage, new(error)} }
+		outage := make(chan error, 1)
+		outage <- clitest.NoServer(1)
+		b.wrap = func(c app.Backend) app.Backend { return unsteadyClient{Backend: c, places: outage} }
 		b.run("account open ana:eur --currency EUR")
 		b.run("transfer @world ana:eur 12.50")
 		f := b.follow("-o csv", nil)
@@ -274,10 +278,10 @@ func TestFollowWaitsForDecimalPlaces(t *testing.T) {
 
 func TestFollowEndsWithItsPositionAfterAPermanentError(t *testing.T) {
 	withFollowedBank(t, func(b *followedBank) {
-		var revoked error
-		b.wrap = func(c app.Backend) app.Backend { return unsteadyClient{c, new(error), &revoked} }
+		revoked := make(chan error, 1)
+		b.wrap = func(c app.Backend) app.Backend { return unsteadyClient{Backend: c, events: revoked} }
 		f := b.follow("-o jsonl", nil)
-		revoked = &client.Error{Code: client.CodeUnauthorised, Message: "the token was revoked"}
+		revoked <- &client.Error{Code: client.CodeUnauthorised, Message: "the token was revoked"}
 		require.Equal(b, exit.Unauthorised, <-f.code)
 
 		var last struct {
