@@ -45,11 +45,12 @@ func (b *bank) age(payments int) (old []client.Transfer) {
 	return old
 }
 
-// keepReading has eight callers read statements until stop is called.
+// keepReading has four callers read statements until stop is called. They keep both workers busy,
+// and get their answers before the deadline in whichever order the workers take them.
 func (s *clientServer) keepReading() (stop func()) {
 	ctx, cancel := context.WithCancel(context.Background())
 	var readers sync.WaitGroup
-	for range 8 {
+	for range 4 {
 		readers.Go(func() {
 			for ; ctx.Err() == nil; pass(retryPause) {
 				r := s.send(request{token: s.bank.admin, method: "GET", path: fmt.Sprintf("/v1/accounts/%d/entries?limit=100", oldAccount)})
