@@ -3,12 +3,14 @@ package client
 import (
 	"errors"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
+	"raftbank/internal/core/txn"
 	"raftbank/internal/core/wire"
 )
 
@@ -177,5 +179,22 @@ func TestRetryWithOtherText(t *testing.T) {
 				require.Len(t, tally.Committed, 1, "%q after %q, to %s", x.retry, x.first, to)
 			}
 		}
+	})
+}
+
+// The row that ends a hold has no text. A retry must be compared with the row that placed it, or the
+// client needs a further query, and reports other text if that fails.
+func TestRetryOfAnEndedHoldHasTheSameText(t *testing.T) {
+	inBubble(t, Options{}, func(t *testing.T, n *network, c *Client) {
+		n.atLevelFacts()
+		hold := Hold{ID: NewID(), From: 1, To: 2, Amount: Units(1), End: time.Date(2100, 1, 1, 0, 0, 0, 0, time.UTC), Note: Note{Reference: "Taxi"}}
+		_, err := c.PlaceHold(t.Context(), hold)
+		require.NoError(t, err)
+		_, err = c.ReleaseHold(t.Context(), hold.ID)
+		require.NoError(t, err)
+
+		retry, err := c.PlaceHold(t.Context(), hold)
+		require.NoError(t, err)
+		require.Equal(t, txn.TextSame, retry.text)
 	})
 }

@@ -43,14 +43,15 @@ func (s *State) TextAt(r *Row) shard.ID {
 }
 
 // StoredText returns this shard's copy of the operation with an id, including its text, and TextAt
-// of its newest row. The operation is nil if the id is unknown.
+// of its newest row. For a hold that has ended, they are those of the row that placed it. The
+// operation is nil if the id is unknown.
 func (s *State) StoredText(id TransferID) (op Operation, at shard.ID) {
 	position, ok := s.find(id)
 	if !ok {
 		return nil, 0
 	}
 	var r Row
-	s.history.Read(position, &r)
+	s.readOutcome(position, &r)
 	if !r.Record.Linked() {
 		return Operation{r.Record}, s.TextAt(&r)
 	}
