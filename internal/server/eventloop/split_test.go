@@ -473,6 +473,30 @@ func TestRolledBackLearnerStops(t *testing.T) {
 	s.finish()
 }
 
+// A learner never campaigns, so its old directory must find out in another way that it was replaced.
+func TestReplacedLearnerStops(t *testing.T) {
+	s := newSite(t, siteOptions{seed: 1, servers: 1})
+	s.begin(childOptions{parent: 1, servers: 3})
+	s.drop = func(_, to shard.ServerID, m wire.Message) bool { return to == 2 && carriesSplit(m) }
+	s.until("SPLIT is applied", s.isSplit)
+	n := s.nodes[2]
+	s.kill(2)
+	s.drop = nil
+	s.replace(2)
+	s.finish()
+
+	// The old directory returns. Its peers would refuse it at its start, but cannot be reached then.
+	s.nodes[2] = n
+	s.isolate(2)
+	s.start(2)
+	s.until("the learner runs", n.serves)
+	s.tick(50)
+	require.True(t, n.group().Status().Learner)
+	s.isolate()
+	s.until("the learner stops", func() bool { return n.failed != nil })
+	require.ErrorIs(t, n.failed, raftgroup.ErrReplaced)
+}
+
 func TestEmptiedChildIsRefusedAfterSplit(t *testing.T) {
 	s := newSite(t, siteOptions{seed: 1, servers: 1})
 	s.begin(childOptions{parent: 1, servers: 3})

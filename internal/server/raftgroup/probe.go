@@ -104,9 +104,10 @@ func (g *Group) probeReply(about uint64) *wire.ProbeReply {
 	}
 }
 
-// probeUnknown reacts to a message from a raft id that is not accepted. A removed member gets
-// VerdictReplaced. Any other sender gets a probe, because it may have joined through a membership
-// change that this replica has not applied yet. At most one such message is sent per tick.
+// probeUnknown reacts to a message from a raft id that is not accepted, or to one for another
+// incarnation. A removed member gets VerdictReplaced. Any other sender gets a probe, because it may
+// know of a membership change that this replica has not applied. At most one such message is sent
+// per tick.
 func (g *Group) probeUnknown(id uint64) {
 	m := g.members
 	if m.unknownAt == g.now {

@@ -64,6 +64,11 @@ func (g *Group) stepRaft(from shard.ServerID, m *wire.Raft) {
 		return
 	case m.To != g.id:
 		g.Counters["wrong_incarnation"]++
+		if g.awaitingSplit() && g.inCluster(from) {
+			// This may be the directory of a removed member. A voter learns that when it campaigns,
+			// but a learner has to ask.
+			g.probeUnknown(m.From)
+		}
 		return
 	}
 	if !g.acceptsSender(from, m.Shard, m.From) || g.alarm != "" {
