@@ -19,8 +19,8 @@ import (
 
 // The commit and the version of the release that the report compares with.
 const (
-	lastRelease = "751f3a9616c2db5d37985b18a6ad8c92c35f0c16"
-	lastVersion = "0.9.0"
+	lastRelease = "97364a0b70c1a4d3fe675b256ad54c9cf1d66cd3"
+	lastVersion = "0.10.0"
 )
 
 // clusterCounts are the sizes of bank for which the comparisons are made.
