@@ -71,7 +71,7 @@ const (
 	CauseOtherConfiguration Cause = "other_configuration" // the client's configuration is not the bank's
 	CauseUnauthorised       Cause = "unauthorised"        // the token is missing, invalid, or lacks a right
 	CauseOverloaded         Cause = "overloaded"          // a cluster is too busy to take the request in time
-	CauseOldServer          Cause = "old_server"          // a server runs release 0.1, which this client cannot talk to
+	CauseOldServer          Cause = "old_server"          // a server runs a release that is too old for this client
 	CauseOtherBank          Cause = "other_bank"          // the servers have founded a new bank; the client stays unusable
 	CauseMemoryFull         Cause = "memory_full"         // a cluster takes no new accounts or holds until it has more memory
 	CauseHoldNotPlaced      Cause = "hold_not_placed"     // an adjustment has arrived before its hold

@@ -47,9 +47,6 @@ type Growth struct {
 	Learners []LearnerStatus `json:"learners,omitempty"`
 	// Waiting says what the split is waiting for, such as "servers 10, 11 to start".
 	Waiting string `json:"waiting,omitempty"`
-	// OldClients counts connected clients that cannot follow a split, and get errors after it. It
-	// is the highest count of any server, since one client connects to several.
-	OldClients int `json:"old_clients,omitempty"`
 	// AlreadyDone says that the split was finished before the call.
 	AlreadyDone bool `json:"already_done,omitempty"`
 }

@@ -89,8 +89,6 @@ type ServerStatus struct {
 	// AwaitedServers are absent, and may have the only copy of a block that this server has discarded
 	// from its log. The cluster elects no leader until they return or are abandoned.
 	AwaitedServers []int `json:"awaited_servers,omitempty" doc:"Absent servers that may have the only copy of a block that this server has discarded from its log. The cluster waits for them."`
-	// OldClients counts the connected clients that cannot follow a split.
-	OldClients int `json:"old_clients,omitempty"`
 	// Split is the unfinished split in which the server's cluster takes part.
 	Split *SplitStatus `json:"split,omitempty"`
 
@@ -112,8 +110,6 @@ type ServerStatus struct {
 	// Revocations counts the revoked ids and names that take up space in the cluster's list. See
 	// Status.RevocationWarnings.
 	Revocations int `json:"revocations,omitempty" doc:"How many revoked token ids and names take up space in the cluster's list of at most 1,000."`
-	// OutdatedClients has at most 100 entries. Servers up to 0.5.0 report none.
-	OutdatedClients []OutdatedClient `json:"outdated_clients,omitempty" doc:"Connected client servers and other clients of release 0.5.0 or older, at most 100."`
 	// PossibleLossSinceNs is the time after which acknowledged payments of the cluster may be lost, or
 	// 0. The server reports it for 24 hours, or until it restarts. See Status.LossWarnings.
 	PossibleLossSinceNs int64 `json:"possible_loss_since_ns,omitempty" doc:"If acknowledged payments of the cluster may be lost, the time after which they were made, in nanoseconds since the Unix epoch. It is reported for 24 hours, or until the server restarts."`

@@ -24,8 +24,6 @@ type Upgrade struct {
 	// BankAccounts are the names of the company accounts in the order of their numbers, if
 	// finishing has just recorded them.
 	BankAccounts []string `json:"bank_accounts,omitempty"`
-	// OutdatedClients should be upgraded too, but do not block FinishUpgrade.
-	OutdatedClients []OutdatedClient `json:"outdated_clients,omitempty"`
 }
 
 // VersionInUse is a version of raftbank with the servers that run it.
@@ -46,7 +44,7 @@ const finishUpgrade = "raftbank upgrade finish"
 
 // Upgrade derives the progress of an upgrade from the servers' versions and format levels.
 func (s *Status) Upgrade() Upgrade {
-	u := Upgrade{Error: s.Error, OutdatedClients: s.OutdatedClients()}
+	u := Upgrade{Error: s.Error}
 	for _, cluster := range s.Shards {
 		for i := range cluster.Servers {
 			if s := &cluster.Servers[i]; s.Up {

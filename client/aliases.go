@@ -33,7 +33,6 @@ type (
 	Status          = api.Status          // the state of the whole bank
 	ShardStatus     = api.ShardStatus     // the state of one cluster
 	BrokenLink      = api.BrokenLink      // one server cannot connect to another
-	OutdatedClient  = api.OutdatedClient  // a connected program of release 0.5.0 or older
 	ServerStatus    = api.ServerStatus    // one server's view of itself
 	Capacity        = api.Capacity        // how full and how busy the clusters are
 	ClusterCapacity = api.ClusterCapacity // one cluster's part of Capacity

@@ -23,12 +23,8 @@ func ExampleClient_Grow() {
 		{Server: 11, Addr: "e.example:9011"},
 		{Server: 12, Addr: "f.example:9012"},
 	}}
-	checked, err := bank.CheckGrow(ctx, split)
-	if err != nil {
+	if _, err := bank.CheckGrow(ctx, split); err != nil {
 		log.Fatal(err)
-	}
-	if checked.OldClients > 0 {
-		log.Fatal("upgrade the old clients first: they cannot follow a split")
 	}
 	done, err := bank.Grow(ctx, split, func(g client.Growth) { log.Printf("%s %d%%", g.Stage, g.Percent) })
 	if err != nil {

@@ -17,7 +17,7 @@ import (
 )
 
 // TestVerify checks tokens while servers are down, a token is revoked, and the bank's keys change.
-// These servers refuse wire.AdminHello, as 0.7.0 does, so every list comes from a handshake.
+// These servers do not answer wire.AdminHello, so every list comes from a handshake.
 func TestVerify(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := newNetwork()

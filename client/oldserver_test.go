@@ -1,10 +1,7 @@
 package client
 
 import (
-	"encoding/binary"
-	"errors"
-	"hash/crc32"
-	"io"
+	"bufio"
 	"net"
 	"sync"
 	"testing"
@@ -13,36 +10,49 @@ import (
 
 	"raftbank/internal/client/clienthook"
 	"raftbank/internal/core/shard"
+	"raftbank/internal/core/wire"
 )
 
-// TestOldServerIsNotReportedAsDown imitates release 0.1.0, which hangs up on every frame of another
-// version, and a server that hangs up on everything.
-func TestOldServerIsNotReportedAsDown(t *testing.T) {
-	for _, old := range []bool{true, false} {
-		l, err := net.Listen("tcp", "127.0.0.1:0")
-		require.NoError(t, err)
-		var wg sync.WaitGroup
-		wg.Go(func() {
-			for nc, err := l.Accept(); err == nil; nc, err = l.Accept() {
-				frame := make([]byte, 51)
-				if _, err := io.ReadFull(nc, frame); err == nil && old && frame[0] == 43 && frame[8] == 2 {
-					body := []byte{2, 2} // version 2, HelloReply
-					sum := crc32.Checksum(body, crc32.MakeTable(crc32.Castagnoli))
-					_, _ = nc.Write(append(binary.LittleEndian.AppendUint32([]byte{2, 0, 0, 0}, sum), body...))
-				}
-				_ = nc.Close()
+// startOldServer returns the bank of one server that answers a Hello as 0.7.0 does: its nonce has no marks.
+func startOldServer(t *testing.T) *shard.Topology {
+	l, err := net.Listen("tcp", "127.0.0.1:0")
+	require.NoError(t, err)
+	bank := &shard.Topology{Clusters: []shard.Cluster{
+		{Shard: 1, Range: shard.Range{First: 1, Last: 9}, Servers: []shard.Server{{ID: 1, Addr: l.Addr().String()}}},
+	}}
+	reply := wire.Append(nil, &wire.HelloReply{Server: 1, Shard: 1, Placement: shard.FirstVersion, Topology: *bank})
+	var wg sync.WaitGroup
+	wg.Go(func() {
+		for nc, err := l.Accept(); err == nil; nc, err = l.Accept() {
+			if _, err := wire.ReadFrame(bufio.NewReader(nc)); err == nil {
+				_, _ = nc.Write(reply) // the client reports a failure
 			}
-		})
+			_ = nc.Close()
+		}
+	})
+	t.Cleanup(wg.Wait)
+	t.Cleanup(func() { _ = l.Close() })
+	return bank
+}
 
-		// Only the server that answers the old handshake is reported as old.
-		c, err := Open(clienthook.Topology(&shard.Topology{Clusters: []shard.Cluster{
-			{Shard: 1, Range: shard.Range{First: 1, Last: 9}, Servers: []shard.Server{{ID: 1, Addr: l.Addr().String()}}}}}), "")
-		require.NoError(t, err)
-		_, err = c.Datastore(t.Context(), 1, DatastoreQuery{})
-		e := (*Error)(nil)
-		require.ErrorAs(t, err, &e, "old server %t", old)
-		require.Equal(t, old, e.Cause == CauseOldServer, "old server %t", old)
-		_ = errors.Join(c.Close(), l.Close())
-		wg.Wait()
-	}
+func requireOldServer(t *testing.T, err error) {
+	t.Helper()
+	var e *Error
+	require.ErrorAs(t, err, &e)
+	require.Equal(t, CauseOldServer, e.Cause)
+	require.False(t, e.Retryable)
+	require.Contains(t, e.Hint, "upgrade all its servers")
+}
+
+func TestOldServerIsNotReportedAsDown(t *testing.T) {
+	c, err := Open(clienthook.Topology(startOldServer(t)), "")
+	require.NoError(t, err)
+	defer func() { _ = c.Close() }()
+	_, err = c.Datastore(t.Context(), 1, DatastoreQuery{})
+	requireOldServer(t, err)
+}
+
+func TestOpenReportsAnOldServer(t *testing.T) {
+	_, err := Open(t.Context(), startOldServer(t).Servers()[0].Addr)
+	requireOldServer(t, err)
 }

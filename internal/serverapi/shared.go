@@ -14,7 +14,6 @@ type (
 	InDoubtTransfer = api.InDoubtTransfer
 	BrokenLink      = api.BrokenLink
 	LearnerStatus   = api.LearnerStatus
-	OutdatedClient  = api.OutdatedClient
 	ReplaceReply    = api.ReplaceReply
 	ReplaceRequest  = api.ReplaceRequest
 	ServerDatastore = api.ServerDatastore

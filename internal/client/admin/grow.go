@@ -72,13 +72,12 @@ func (op Operator) CancelGrow(ctx context.Context) (api.Growth, error) {
 
 // growRun is one call that drives a growth.Growth.
 type growRun struct {
-	op         Operator
-	machine    *growth.Growth
-	progress   func(api.Growth)
-	onlyCheck  bool
-	cancels    bool
-	oldClients int
-	last       api.Growth
+	op        Operator
+	machine   *growth.Growth
+	progress  func(api.Growth)
+	onlyCheck bool
+	cancels   bool
+	last      api.Growth
 }
 
 func (op Operator) newGrowRun(ctx context.Context, s api.Split) (*growRun, error) {
@@ -86,14 +85,8 @@ func (op Operator) newGrowRun(ctx context.Context, s api.Split) (*growRun, error
 	if err != nil {
 		return nil, err
 	}
-	status, err := op.status(ctx)
-	run := &growRun{op: op, machine: growth.New(op.Routes, split)}
-	for _, cluster := range status.Shards {
-		for i := range cluster.Servers {
-			run.oldClients = max(run.oldClients, cluster.Servers[i].OldClients)
-		}
-	}
-	return run, err
+	_, err = op.status(ctx) // a client whose table is outdated starts over
+	return &growRun{op: op, machine: growth.New(op.Routes, split)}, err
 }
 
 // drive sends the requests of the state machine until it has finished.
@@ -192,7 +185,7 @@ func (r *growRun) send(ctx context.Context, q *growth.Request) (wait bool, err e
 
 func (r *growRun) state() api.Growth {
 	p := r.machine.Progress()
-	return api.Growth{Split: splitOf(p.Split), Stage: growStages[p.Stage], Placement: int(p.Version), OldClients: r.oldClients, AlreadyDone: p.AlreadyDone}
+	return api.Growth{Split: splitOf(p.Split), Stage: growStages[p.Stage], Placement: int(p.Version), AlreadyDone: p.AlreadyDone}
 }
 
 func (r *growRun) report(state api.Growth) {

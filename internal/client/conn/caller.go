@@ -1,10 +1,6 @@
 package conn
 
-import (
-	"context"
-
-	"raftbank/internal/core/wire"
-)
+import "context"
 
 type callerKey struct{}
 
@@ -17,12 +13,4 @@ func WithCaller(ctx context.Context, name string) context.Context {
 func callerOf(ctx context.Context) string {
 	name, _ := ctx.Value(callerKey{}).(string)
 	return name
-}
-
-// dropActors removes the callers' names from requests for a server that cannot decode them. Nothing
-// is lost, because that server's cluster is below the format level that records them.
-func dropActors(requests []wire.Message) {
-	for _, m := range requests {
-		wire.HeaderOf(m).Actors = nil
-	}
 }

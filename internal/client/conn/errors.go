@@ -69,6 +69,8 @@ func (c *Conn) Unavailable(r *session.Result, phase string) *api.Error {
 	return e
 }
 
+const oldServerHint = "stop the whole bank and upgrade all its servers, as docs/releases/README.md describes; until then, use the client of their release"
+
 // MarkSetupError adjusts e if its Cause shows that retrying cannot help: the client's token or
 // configuration is wrong, or the servers are too old or run another bank. It sets the code and the
 // hint, and clears Retryable. CodeUnknown is kept, because the outcome is still unknown.
@@ -84,7 +86,7 @@ func MarkSetupError(e *api.Error) {
 	case api.CauseOtherBank:
 		code, e.Hint = api.CodeUsage, "stop the servers, put their data directories back or restore a backup, and then restart this client"
 	case api.CauseOldServer:
-		code, e.Hint = api.CodeUsage, "migrate the servers as docs/releases/migrate-from-0.1.0.md describes, or use the client of raftbank 0.1"
+		code, e.Hint = api.CodeUsage, oldServerHint
 	default:
 		return
 	}

@@ -14,7 +14,7 @@ import (
 
 // AskHello returns a server's current keys and revocations, as wire.AdminHello describes. It asks on
 // the open connection, so it works while the server accepts no new ones. It makes a new handshake
-// only if the server refuses that request, as releases up to 0.7.0 do, or does not answer it in time.
+// only if that request fails.
 func (v *View) AskHello(ctx context.Context, s shard.Server) (*wire.HelloReply, error) {
 	r, err := v.Call(ctx, session.Call{Server: s.ID, Ticks: SurveyTicks, Build: func(h wire.Header) wire.Message {
 		return &wire.AdminRequest{Header: h, Kind: wire.AdminHello}

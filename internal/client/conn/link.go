@@ -16,12 +16,11 @@ import (
 
 // link is one connection to a server, or an attempt to make one.
 type link struct {
-	server      shard.ServerID
-	conn        Link          // nil until connected; owned by the loop once eventUp has been posted
-	table       *txn.Table    // the server's placement table in the handshake; owned like conn
-	founding    foundingCheck // owned like conn
-	readsActors bool          // owned like conn
-	replaces    *link         // the link that has hung, until the loop has switched to this one
+	server   shard.ServerID
+	conn     Link          // nil until connected; owned by the loop once eventUp has been posted
+	table    *txn.Table    // the server's placement table in the handshake; owned like conn
+	founding foundingCheck // owned like conn
+	replaces *link         // the link that has hung, until the loop has switched to this one
 }
 
 // serve is the goroutine of one link. It connects, and then posts the server's messages to the loop
@@ -63,7 +62,6 @@ func (c *Conn) connect(ctx context.Context, k *link, server shard.Server, s shar
 	}
 	k.conn = reached.link
 	k.table = &hello.Table
-	k.readsActors = hello.ReadsActors()
 	k.founding = foundingCheck{shard: s, version: hello.Table.Version()}
 	return route.CauseOther, nil
 }

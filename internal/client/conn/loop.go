@@ -253,9 +253,6 @@ func (l *loop) Dial(id shard.ServerID) *link {
 
 // Send implements session.Host.
 func (l *loop) Send(k *link, ms []wire.Message) {
-	if !k.readsActors {
-		dropActors(ms)
-	}
 	l.write(k, k.founding.filter(ms)...)
 	if len(k.founding.held) > maxHeldBytes {
 		go k.conn.Close() // its reader reports the end

@@ -205,7 +205,7 @@ func (c *Conn) askForAddresses(ctx context.Context, s shard.Server) bool {
 	if a.link.Send(&wire.AdminRequest{Header: header, Kind: wire.AdminAddresses}) != nil {
 		return true
 	}
-	m, _ := a.link.Receive() // an older server refuses the request
+	m, _ := a.link.Receive() // an error leaves no reply
 	var addresses shard.Addresses
 	if r, ok := m.(*wire.Reply); ok && r.Status == wire.StatusOK && json.Unmarshal(r.Body, &addresses) == nil {
 		c.learn(a.hello.Bank, addresses)

@@ -6,16 +6,14 @@ import (
 )
 
 // AccountOptions are the options of a query.Accounts. They are encoded in QueryRequest.Account,
-// which that query does not otherwise use. Servers of 0.2.0 ignore these options and the filter in
-// QueryRequest.Currency, so a client must also filter the answer itself.
+// which that query does not otherwise use.
 type AccountOptions struct {
 	Metadata bool // include the accounts' metadata
-	// Identity asks for serverapi.Identities instead of serverapi.Accounts. A server of an earlier release
-	// answers with the whole accounts, which have the same fields and more.
+	// Identity asks for serverapi.Identities instead of serverapi.Accounts.
 	Identity bool
 	ByState  bool // list only the accounts in State
 	State    ledger.AccountState
-	// Overdrawn lists only the accounts with a negative balance. Servers of level 3 ignore it.
+	// Overdrawn lists only the accounts with a negative balance.
 	Overdrawn bool
 	// Compact asks for the encoding serverapi.Compact. It has no effect with Identity, or on
 	// servers up to 0.9.0.

@@ -8,7 +8,7 @@ import (
 
 // SetAwaited records that the request needs the outcome of a transfer with another shard, which does
 // not answer. It goes with BUSY for a read, and with the result DEFER for a transfer. It only explains
-// the reply, and older clients ignore it.
+// the reply.
 func (m *Reply) SetAwaited(silent shard.ID) {
 	m.Body = binary.LittleEndian.AppendUint32(nil, uint32(silent))
 }

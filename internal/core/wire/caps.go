@@ -3,8 +3,7 @@ package wire
 import "raftbank/internal/core/ledger"
 
 // A reply's Body has the caps (maximum balances) of its Balances, in the same order, and ends after
-// the last account that has a cap. Older clients ignore the Body, so this needs no new frame
-// version.
+// the last account that has a cap.
 
 // AppendCap adds the cap of Balances[i] to a body. Caps must be added in ascending order of i.
 func AppendCap(body []byte, i int, c ledger.Cap) []byte {

@@ -236,7 +236,7 @@ func fill(v reflect.Value, n *uint64) {
 // A newer program must be able to send Hello, because the reply says which version to use.
 func TestHelloOfTheNextVersionIsAccepted(t *testing.T) {
 	frame := Append(nil, &Hello{Role: RoleClient, Token: "t"})
-	for version, want := range map[byte]error{Version: nil, ActorsVersion: nil, ActorsVersion + 1: nil, ActorsVersion + 2: ErrVersion, LegacyVersion: nil, LegacyVersion - 1: ErrVersion} {
+	for version, want := range map[byte]error{Version: nil, ActorsVersion: nil, ActorsVersion + 1: nil, ActorsVersion + 2: ErrVersion, BaseVersion: nil, BaseVersion - 1: ErrVersion} {
 		frame[8] = version
 		copy(frame[4:], appendU32(nil, crcOf(frame[8:])))
 		_, err := ReadFrame(bufio.NewReader(bytes.NewReader(frame)))
@@ -255,7 +255,7 @@ func TestReadFrameErrors(t *testing.T) {
 	// resealed returns a frame with an arbitrary body and a valid checksum.
 	resealed := func(version, typ byte, payload ...byte) []byte {
 		b := Append(nil, &rawMessage{Type(typ), payload})
-		if version == LegacyVersion {
+		if version == BaseVersion {
 			return b
 		}
 		b[8] = version
@@ -278,16 +278,16 @@ func TestReadFrameErrors(t *testing.T) {
 		{"an HTTP request", []byte("GET / HTTP/1.1\r\nHost: localhost\r\n\r\n"), ErrTooLarge},
 		{"next version", resealed(ActorsVersion+1, byte(TypeProof), make([]byte, 32)...), ErrVersion},
 		{"version 8 without need", resealed(Version, byte(TypeProof), make([]byte, 32)...), ErrMalformed},
-		{"a table request of version 7", resealed(LegacyVersion, byte(TypeTable), Append(nil, &TableRequest{})[HeaderBytes:]...), ErrMalformed},
-		{"unknown type", resealed(LegacyVersion, 99), ErrUnknownType},
-		{"trailing byte", resealed(LegacyVersion, byte(TypeProof), make([]byte, 33)...), ErrTrailing},
-		{"short payload", resealed(LegacyVersion, byte(TypeProof), make([]byte, 31)...), ErrTruncated},
-		{"list longer than the payload", resealed(LegacyVersion, byte(TypeStatus), append(make([]byte, 16), 0, 1, 0, 0)...), ErrTruncated},
-		{"list over the batch", resealed(LegacyVersion, byte(TypeStatus), append(make([]byte, 16), 0, 0, 1, 0)...), ErrTooLarge},
+		{"a table request of version 7", resealed(BaseVersion, byte(TypeTable), Append(nil, &TableRequest{})[HeaderBytes:]...), ErrMalformed},
+		{"unknown type", resealed(BaseVersion, 99), ErrUnknownType},
+		{"trailing byte", resealed(BaseVersion, byte(TypeProof), make([]byte, 33)...), ErrTrailing},
+		{"short payload", resealed(BaseVersion, byte(TypeProof), make([]byte, 31)...), ErrTruncated},
+		{"list longer than the payload", resealed(BaseVersion, byte(TypeStatus), append(make([]byte, 16), 0, 1, 0, 0)...), ErrTruncated},
+		{"list over the batch", resealed(BaseVersion, byte(TypeStatus), append(make([]byte, 16), 0, 0, 1, 0)...), ErrTooLarge},
 		{"empty run", repliedRuns(Run{3, 0}), ErrMalformed},
 		{"runs that overlap", repliedRuns(Run{3, 2}, Run{4, 1}), ErrMalformed},
 		{"run beyond a batch", repliedRuns(Run{MaxBatch, 1}), ErrMalformed},
-		{"boolean of 2", resealed(LegacyVersion, byte(TypeBalance), append(make([]byte, 16), 2, 0, 0, 0, 0)...), ErrMalformed},
+		{"boolean of 2", resealed(BaseVersion, byte(TypeBalance), append(make([]byte, 16), 2, 0, 0, 0, 0)...), ErrMalformed},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			_, err := ReadFrame(bufio.NewReader(bytes.NewReader(c.input)))
@@ -327,12 +327,12 @@ func FuzzDecode(f *testing.F) {
 		seeds = append(seeds, sample(typ), messages[typ].empty())
 	}
 	for _, m := range seeds {
-		f.Add(IsLegacy(m), uint8(m.kind()), Append(nil, m)[HeaderBytes:])
+		f.Add(frameVersion(m) == BaseVersion, uint8(m.kind()), Append(nil, m)[HeaderBytes:])
 	}
 	f.Fuzz(func(t *testing.T, legacy bool, typ uint8, payload []byte) {
 		version := byte(Version)
 		if legacy {
-			version = LegacyVersion
+			version = BaseVersion
 		}
 		m, err := decode(version, Type(typ), payload)
 		if err != nil {

@@ -16,7 +16,7 @@
 //
 // Version 8 appends the fields that splits need (version8.go), and version 9 appends a request's
 // actors (version9.go). A message is sent in the oldest version that can carry it. That is usually
-// version 7, which release 0.2.0 reads.
+// version 7. Which releases may connect at all is decided by their Protocol (protocol.go).
 //
 // # Invariants
 //

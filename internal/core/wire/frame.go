@@ -66,7 +66,7 @@ func appendMessage(b []byte, version byte, m Message) []byte {
 	} else {
 		b = appendValue(b, reflect.ValueOf(m).Elem())
 	}
-	if version == LegacyVersion {
+	if version == BaseVersion {
 		return b
 	}
 	b = appendFields(b, extension(m)...)
@@ -122,8 +122,8 @@ func readFrame(r *bufio.Reader, maxBytes, firstBytes int) (Message, error) {
 	if typ == TypeHello && (version == ActorsVersion || version == ActorsVersion+1) {
 		version = Version
 	}
-	if version < LegacyVersion || version > ActorsVersion {
-		return nil, fmt.Errorf("%w: %d, this build reads %d to %d", ErrVersion, version, LegacyVersion, ActorsVersion)
+	if version < BaseVersion || version > ActorsVersion {
+		return nil, fmt.Errorf("%w: %d, this build reads %d to %d", ErrVersion, version, BaseVersion, ActorsVersion)
 	}
 	return decode(version, typ, body[2:])
 }
@@ -160,7 +160,7 @@ func decode(version byte, typ Type, payload []byte) (Message, error) {
 	} else {
 		r.value(reflect.ValueOf(m).Elem())
 	}
-	if version == LegacyVersion {
+	if version == BaseVersion {
 		setLegacy(m)
 	} else {
 		r.fields(extension(m)...)

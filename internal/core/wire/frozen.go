@@ -7,10 +7,9 @@ import (
 	"raftbank/internal/core/shard"
 )
 
-// A Reply has no field for the code of a Notice. Version 0.2.0 identifies notices by the words
-// below, and sends nothing else by which they could be identified, so these words are wire format:
-// they change only with Version. This file is the only place that converts between them and a
-// code. The wording that people read is in notice.go.
+// A Reply has no field for the code of a Notice. Clients and servers identify notices by the words
+// below, so these words are wire format: they change only with Version. This file is the only place
+// that converts between them and a code. The wording that people read is in notice.go.
 const (
 	// frozenLostData begins the alarm. A replica ignores an alarm without it, and keeps serving.
 	// The file ALARM of a data directory holds the same text.

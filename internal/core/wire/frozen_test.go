@@ -6,7 +6,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// TestFrozenTexts pins the texts that version 0.2.0 sends and matches on. Never edit a text here:
+// TestFrozenTexts pins the texts that 0.10.0 sends and matches on. Never edit a text here:
 // a replica of that version would keep serving after another one has raised the alarm.
 func TestFrozenTexts(t *testing.T) {
 	for text, notice := range map[string]Notice{

@@ -9,8 +9,8 @@ import (
 // Versions of the wire format. This build reads and writes both (version8.go), as well as
 // ActorsVersion.
 const (
-	Version       = 8
-	LegacyVersion = 7 // the version of release 0.2.0, which does not support splits
+	Version     = 8
+	BaseVersion = 7 // of every message that needs nothing of a later version
 )
 
 // MaxFrameBytes is the largest frame. A receiver closes the connection if it gets a longer one.
@@ -44,12 +44,12 @@ const (
 type Hello struct {
 	Role   Role
 	Bank   txn.BankID // zero from a client
-	KeyID  txn.KeyID  // of a peer; for clients see SetLevel
+	KeyID  txn.KeyID  // of a peer; for clients see StateProtocol
 	Server shard.ServerID
-	Nonce  [16]byte // the dialler's challenge
+	Nonce  [16]byte // the dialler's challenge, and its Protocol
 	Token  string   // a client's token, which an open bank does not need; for peers see SetAddr
-	// Legacy says that the frame has LegacyVersion, which means that the dialler does not support
-	// splits. Both versions have the same layout, and servers of 0.2.0 accept both.
+	// Legacy says that the frame has BaseVersion. Such a dialler is refused, in a frame that it can
+	// read. Both versions have the same layout.
 	Legacy bool
 }
 
@@ -62,19 +62,11 @@ func (h *Hello) SetAddr(addr string) { h.Token = addr }
 func (h *Hello) Addr() string { return h.Token }
 
 // SetLogsCallers declares in a client's Hello that the client records every payment in its own
-// request log. The flag is stored in Server, which clients do not otherwise set and older servers
-// ignore.
+// request log. The flag is stored in Server, which clients do not otherwise set.
 func (h *Hello) SetLogsCallers() { h.Server = 1 }
 
 // LogsCallers reports whether a client has called SetLogsCallers.
 func (h *Hello) LogsCallers() bool { return h.Role == RoleClient && h.Server == 1 }
-
-// SetLevel states in a client's Hello the highest format level that the client supports. It is
-// stored in KeyID, which clients do not otherwise set and older servers ignore.
-func (h *Hello) SetLevel(level uint32) { h.KeyID = txn.KeyID(level) }
-
-// Level returns what a client has passed to SetLevel. It is 0 for releases up to 0.5.0.
-func (h *Hello) Level() uint32 { return uint32(h.KeyID) }
 
 // HelloReply answers Hello. Two servers also prove to each other that they have the bank's key:
 // Proof is the HMAC of the dialler's nonce, and the dialler replies with a Proof message for Nonce.
@@ -95,7 +87,7 @@ type HelloReply struct {
 	Topology shard.Topology
 	// Table has the splits that the server has applied. It is not sent with Legacy.
 	Table txn.Table
-	// Legacy says that the frame has LegacyVersion, because one of the two sides runs 0.2.0.
+	// Legacy says that the frame has BaseVersion. This build sends only refusals in that version.
 	Legacy bool
 }
 

@@ -7,8 +7,7 @@ import (
 )
 
 // SetPartialList tells a client that Revoked may lack committed revocations, and names the leader
-// that has them all, or 0. Like the flag of SetReadsActors, this is stored in Proof. Releases up to
-// 0.6.0 neither set nor read it.
+// that has them all, or 0. Like the flag of SetReadsActors, this is stored in Proof.
 func (h *HelloReply) SetPartialList(leader shard.ServerID) {
 	h.Proof[1] = 1
 	binary.LittleEndian.PutUint32(h.Proof[2:], uint32(leader))

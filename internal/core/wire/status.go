@@ -7,13 +7,13 @@ import (
 	"raftbank/internal/core/ledger"
 )
 
-// This file adds information to replies in ways that clients of release 0.2.0 tolerate.
+// This file has what some replies carry in fields that they do not otherwise use.
 
 // SetLevel adds the shard's format level to the reply to a StatusRequest.
 func (m *Reply) SetLevel(level uint32) { m.Body = binary.LittleEndian.AppendUint32(nil, level) }
 
-// Level returns the format level in the reply to a StatusRequest. Servers of 0.2.0 report none, and
-// count as ledger.LevelFirst.
+// Level returns the format level in the reply to a StatusRequest, or ledger.LevelFirst if it has
+// none.
 func (m *Reply) Level() uint32 {
 	if len(m.Body) < 4 {
 		return ledger.LevelFirst
@@ -22,14 +22,14 @@ func (m *Reply) Level() uint32 {
 }
 
 // SetDistant records in the reply to a StatusRequest that the leader has a long round trip to its
-// followers. Call it after SetLevel. Older clients ignore it.
+// followers. Call it after SetLevel.
 func (m *Reply) SetDistant() { m.Body = append(m.Body, 1) }
 
 // Distant reports whether SetDistant was called.
 func (m *Reply) Distant() bool { return len(m.Body) > 4 && m.Body[4]&1 != 0 }
 
 // SetCheckingIDs records in a keepalive that a lookup of its connection waits for the disk, because
-// the shard may have some of its ids. Older clients ignore it.
+// the shard may have some of its ids.
 func (m *Reply) SetCheckingIDs() { m.Body = []byte{1} }
 
 // CheckingIDs reports whether SetCheckingIDs was called on a keepalive.
@@ -39,7 +39,7 @@ func (m *Reply) CheckingIDs() bool { return len(m.Body) > 0 && m.Body[0]&1 != 0 
 // transfer in the reply that has no time of its own.
 func (m *Reply) SetCommitNs(ns int64) { m.Applied = uint64(ns) }
 
-// CommitNs returns what SetCommitNs has added. It is 0 from servers of 0.2.0.
+// CommitNs returns what SetCommitNs has added.
 func (m *Reply) CommitNs() int64 { return int64(m.Applied) }
 
 // HideVote makes the result of a StatusRequest say None instead of Prepared. It is for transfers
@@ -69,7 +69,7 @@ const MaxLookedUp = MaxQueryItems - 1
 const lookupMark = "\x00raftbank lookup"
 
 // NewLookup returns a STATUS for ids that the shard is not expected to know. It begins with a mark,
-// which asks that unknown ids be left out of the reply. Older servers report them as None.
+// which asks that unknown ids be left out of the reply.
 func NewLookup(h Header, ids []ledger.TransferID) *StatusRequest {
 	m := &StatusRequest{Header: h, IDs: append(make([]ledger.TransferID, 1, 1+len(ids)), ids...)}
 	copy(m.IDs[0][:], lookupMark)

@@ -8,9 +8,9 @@ import (
 )
 
 // A frame of version 8 is a frame of version 7 followed by an extension, which has what splits
-// have added to the message. A message whose extension would be empty is sent as version 7. A bank
-// that has never split therefore sends only frames that release 0.2.0 reads, and no connection has
-// to remember a version. The handshake is the exception: see Hello.Legacy.
+// have added to the message. A message whose extension would be empty is sent as version 7, and
+// 0.10.0 rejects it in any other. No connection has to remember a version. The handshake is the
+// exception: see Hello.Legacy.
 
 // frameVersion returns the oldest version that can carry m.
 func frameVersion(m Message) byte {
@@ -39,7 +39,7 @@ func frameVersion(m Message) byte {
 	if extended {
 		return Version
 	}
-	return LegacyVersion
+	return BaseVersion
 }
 
 // afterSplit reports whether a certificate has the slot with its signer's table version.
@@ -95,6 +95,3 @@ func legacyFields(t reflect.Type) int {
 	}
 	return t.NumField()
 }
-
-// IsLegacy reports whether release 0.2.0 can read the frame of m.
-func IsLegacy(m Message) bool { return frameVersion(m) == LegacyVersion }

@@ -34,13 +34,13 @@ func samples8() []Message {
 func TestGoldenVersion8(t *testing.T) {
 	var got strings.Builder
 	for _, m := range samples8() {
-		require.False(t, IsLegacy(m), "%+v is sent as version %d", m, LegacyVersion)
+		require.EqualValues(t, Version, frameVersion(m), "%+v", m)
 		fmt.Fprintf(&got, "%s\n%s", m.kind(), hex.Dump(Append(nil, m)))
 	}
 	checkGolden(t, "testdata/golden8.txt", &got)
 }
 
-// Servers of 0.2.0 accept a Hello of version 8, and read it with the layout of version 7.
+// A Hello has one layout in both versions, so a server can read that of a client which it refuses.
 func TestHelloKeepsItsLayout(t *testing.T) {
 	h := sample(TypeHello).(*Hello)
 	old := Append(nil, h)

@@ -3,8 +3,7 @@ package wire
 import "raftbank/internal/core/ledger"
 
 // A frame of version 9 is a request of version 8 followed by Header.Actors. Only a request with
-// actors has that version, and a client sends one only to a server that has announced support for
-// it. The Hello itself stays at version 8, which is the highest that servers of 0.2.0 accept.
+// actors has that version.
 
 // ActorsVersion is the frame version of a request with actors.
 const ActorsVersion = 9
@@ -12,12 +11,9 @@ const ActorsVersion = 9
 // MaxActorRuns bounds Header.Actors.
 const MaxActorRuns = 256
 
-// SetReadsActors announces to a client that the server reads ActorsVersion. The flag is stored in
-// Proof, which only peers need.
+// SetReadsActors announces to a client that the server reads ActorsVersion. Without it, a client
+// of 0.10.0 silently drops its actors. The flag is stored in Proof, which only peers need.
 func (h *HelloReply) SetReadsActors() { h.Proof[0] = ActorsVersion }
-
-// ReadsActors reports whether the reply to a client's Hello comes from SetReadsActors.
-func (h *HelloReply) ReadsActors() bool { return h.Proof[0] >= ActorsVersion }
 
 // actorsOf returns the actors of a request, or nil for any other message.
 func actorsOf(m Message) ledger.Actors {

@@ -24,7 +24,7 @@ func TestActorsInFrames(t *testing.T) {
 		actors  ledger.Actors
 		version byte // 0: the frame is refused
 	}{
-		"none":          {nil, LegacyVersion},
+		"none":          {nil, BaseVersion},
 		"some":          {by("", "ann", "", "sso:zoë"), ActorsVersion},
 		"the most":      {by(most...), ActorsVersion},
 		"too many":      {by(append(most, "bob")...), 0},

@@ -13,7 +13,7 @@ var textFields = strings.Fields(`account accounts addr after behind cannot_tell 
 	closing_through cluster code counterparty detail fee_accounts field first_account from hash hint history_damage
 	file_damage hold id index_damage kind label last_account log_damage message more_captures name next not_posted note outside_accounts payers
 	peer_host phase problems reason reason_account reference resume scrub_failure silent time_zone title to today
-	version written_by Actor.by Actor.via TransferInTransit.posted OutdatedClient.token OutdatedClient.host ServerStatus.config_error
+	version written_by Actor.by Actor.via TransferInTransit.posted ServerStatus.config_error
 	names_missing needs not_found unnamed uuid waits_for`)
 
 func TestEveryAmountIsMarkedAndNoOtherString(t *testing.T) {

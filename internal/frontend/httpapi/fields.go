@@ -299,7 +299,6 @@ var fieldRules = map[string]fieldRule{
 	"ServerStatus.accounts":          {doc: "How many customer accounts the cluster has."},
 	"ServerStatus.transfers":         {doc: "How many committed transfers the server has applied since the process started."},
 	"ServerStatus.disk_bytes":        {doc: "The size of the server's data directory."},
-	"ServerStatus.old_clients":       {doc: "How many connected clients are of version 0.2, and would be refused after a split."},
 	"ServerStatus.split":             {doc: "The unfinished split, as this server knows it."},
 
 	"Forecast.cannot_tell":                 {doc: "Why there is no estimate: the sample is too small or incomplete, or could not be read."},

@@ -101,7 +101,6 @@ var schemaNames = map[reflect.Type]struct{ name, doc string }{
 	reflect.TypeFor[client.ServerStatus]():    {"ServerStatus", "The state of one server."},
 	reflect.TypeFor[client.StorageStatus]():   {"StorageStatus", "Damage to one server's data, and the progress of its scrub."},
 	reflect.TypeFor[client.RowRange]():        {"RowRange", "Consecutive rows of a cluster's history."},
-	reflect.TypeFor[client.OutdatedClient]():  {"OutdatedClient", "A connected program of release 0.5.0 or older."},
 	reflect.TypeFor[client.BrokenLink]():      {"BrokenLink", "One server cannot connect to another."},
 	reflect.TypeFor[client.InDoubtTransfer](): {"TransferInDoubt", "A transfer between clusters that is prepared and not finished."},
 	reflect.TypeFor[clustersAnswer]():         {"ClusterList", "The load and size of all clusters."},

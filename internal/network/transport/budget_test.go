@@ -113,7 +113,7 @@ func TestPartialRequestsShareTheBudget(t *testing.T) {
 		require.NoError(t, err)
 		defer nc.Close()
 		nc.SetWriteDeadline(time.Now().Add(wait))
-		_, err = nc.Write(wire.Append(nil, &wire.Hello{Role: wire.RoleClient}))
+		_, err = nc.Write(wire.Append(nil, clientHello()))
 		require.NoError(t, err)
 
 		// While the third client sends, the server closes the connection that uses the most memory.

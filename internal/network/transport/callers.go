@@ -81,15 +81,12 @@ func (c *callers) newest(id shard.ServerID) *caller {
 	return nil
 }
 
-// hears reports whether a connection from a peer works. Releases up to 0.7.0 send no pings, so their
-// open connections are believed unless they are doubted and this server cannot reach the peer.
-func (c *callers) hears(id shard.ServerID, reached bool) bool {
+// hears reports whether a connection from a peer works.
+func (c *callers) hears(id shard.ServerID) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return slices.ContainsFunc(c.open[id], func(from *caller) bool {
-		if pinged, silent := from.pongs.state(); pinged {
-			return !silent
-		}
-		return reached || !from.doubted
+		pinged, silent := from.pongs.state()
+		return pinged && !silent
 	})
 }

@@ -70,8 +70,6 @@ type Conn struct {
 	activity   activity             // of an accepted client; decides which connection is evicted
 	token      string               // name of an accepted client's token; "" in an open bank
 	log        *clientLog           // of an accepted client; nil if the server has no request log
-	legacy     bool                 // the accepted client cannot follow a split
-	level      uint32               // what the accepted client has stated in its Hello
 	writerDone chan struct{}        // closed when the writer goroutine has exited
 	watcher    sync.WaitGroup       // the goroutine that watches a dialled connection for outages
 	pings      pinger               // of a dialled connection

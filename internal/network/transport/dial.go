@@ -10,7 +10,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/wire"
 	"raftbank/internal/network/keys"
 	"raftbank/internal/network/resolver"
@@ -39,7 +38,6 @@ func (connect Dialer) Dial(ctx context.Context, addr string, h wire.Hello) (*Con
 		return nil, wire.HelloReply{}, fmt.Errorf("%s: %w", addr, ErrHTTPPort)
 	}
 	h.Role = wire.RoleClient
-	h.SetLevel(ledger.Level)
 	// An HTTP server answers only once it has read a whole line, and its answer is needed for
 	// ErrHTTPPort. The nonce can carry the newline, because a client's nonce is not used in any
 	// proof.
@@ -55,8 +53,6 @@ func (connect Dialer) Dial(ctx context.Context, addr string, h wire.Hello) (*Con
 	greeted, err := connect.greet(ctx, addr, &h, config)
 	if isOpenBank(err) {
 		err = &RefusedError{takesNoToken}
-	} else if connect.isOldServer(ctx, addr, err) {
-		err = ErrOldServer
 	} else if connect.isHTTPPort(ctx, addr, err) {
 		err = fmt.Errorf("%s: %w", addr, ErrHTTPPort)
 	}
@@ -80,7 +76,6 @@ type greeting struct {
 func (g *greeting) newConn(maxUnsent int) *Conn {
 	c := newConn(g.nc, g.r, maxUnsent)
 	c.maxKept = keptDialledBufferBytes
-	c.pings.supported = g.reply.AnswersPings()
 	c.pings.received = g.received
 	return c
 }
@@ -115,6 +110,7 @@ func (connect Dialer) greet(ctx context.Context, addr string, h *wire.Hello, con
 }
 
 func hello(nc net.Conn, r *bufio.Reader, h *wire.Hello) (*wire.HelloReply, error) {
+	h.StateProtocol()
 	if _, err := nc.Write(wire.Append(nil, h)); err != nil {
 		return nil, err
 	}
@@ -127,6 +123,9 @@ func hello(nc net.Conn, r *bufio.Reader, h *wire.Hello) (*wire.HelloReply, error
 	}
 	if reply.Refuse != "" {
 		return nil, &RefusedError{reply.Refuse}
+	}
+	if reply.Protocol() < wire.MinProtocol {
+		return nil, ErrOldServer
 	}
 	return reply, nil
 }

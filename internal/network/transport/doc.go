@@ -12,14 +12,14 @@
 //     travel on the other server's own link, and only pongs travel back.
 //   - A client presents a token, and may then send the requests that the token's rights allow
 //     (rights.go). In an open bank, a client needs no token and may send any request.
+//   - Both sides state their wire.Protocol, and refuse one that is too old (protocol.go).
 //
 // The set of links changes with the placement table, which lists the clusters that splits have
 // added (peers.go). A server dials the servers in its configuration and in its log, and dials a
 // server of a new cluster at the address that the new server announces. A cluster that plans a
 // split ignores a new server unless it can reach that server at the planned or the configured
-// address, so a split with wrong addresses never takes effect. After a split, clients that are too
-// old to follow it are refused (placement.go). Configured addresses can change while the server
-// runs, and a server reports the peers that it cannot reach (unreached.go).
+// address, so a split with wrong addresses never takes effect. Configured addresses can change
+// while the server runs, and a server reports the peers that it cannot reach (unreached.go).
 //
 // # Writing
 //

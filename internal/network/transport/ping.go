@@ -37,9 +37,8 @@ var ErrHung = errors.New("the connection answered no ping for " + suspectAfter.S
 
 // A pinger is what the dialling side knows about the health of a connection.
 type pinger struct {
-	supported bool          // the other side has announced that it answers pings
-	received  *atomic.Int64 // bytes read from the connection; nil unless it was dialled
-	ponged    atomic.Bool   // a pong has arrived since the last check
+	received *atomic.Int64 // bytes read from the connection; nil unless it was dialled
+	ponged   atomic.Bool   // a pong has arrived since the last check
 	// silentSince is the time of the last sign of life while the connection is a suspect, and nil
 	// otherwise.
 	silentSince atomic.Pointer[time.Time]
@@ -71,12 +70,9 @@ type Redial func(ctx context.Context) (discard func())
 
 // Guard pings a dialled connection, and calls redial while it is a suspect. If the connection is
 // still silent when a replacement is ready, Guard closes it and returns true. Otherwise Guard
-// discards every replacement, and returns false once the connection is closed, or at once if the
-// other side does not answer pings. Another goroutine must keep calling Receive.
+// discards every replacement, and returns false once the connection is closed. Another goroutine
+// must keep calling Receive.
 func (c *Conn) Guard(redial Redial) (replaced bool) {
-	if !c.pings.supported {
-		return false
-	}
 	ctx, cancel := context.WithCancel(context.Background())
 	suspected := make(chan struct{})
 	var pinging sync.WaitGroup
@@ -113,13 +109,9 @@ func (c *Conn) staysSilent() bool {
 	}
 }
 
-// ping sends a ping, if the other side answers them. A ping that does not fit the queue is not
-// needed, because the queued frames get a pong too.
-func (c *Conn) ping() {
-	if c.pings.supported {
-		_ = c.Send(&wire.Ping{})
-	}
-}
+// ping sends a ping. A ping that does not fit the queue is not needed, because the queued frames get
+// a pong too.
+func (c *Conn) ping() { _ = c.Send(&wire.Ping{}) }
 
 // keepPinging pings until the connection is closed, and signals each check that finds it a suspect.
 // It counts checks rather than time, so a pause of this process is not mistaken for silence.

@@ -1,9 +1,7 @@
 package transport
 
 import (
-	"bufio"
 	"context"
-	"io"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -219,30 +217,5 @@ func TestPingsLeaveAClientIdle(t *testing.T) {
 		activity := &n.two.clients[1].activity
 		require.Zero(t, activity.rank())
 		require.GreaterOrEqual(t, time.Since(time.Unix(0, activity.last.Load())), time.Minute)
-	})
-}
-
-func TestServerThatDoesNotAnnouncePingsGetsNone(t *testing.T) {
-	defer memnet.AvoidRaceDetectorCrash()()
-	synctest.Test(t, func(t *testing.T) {
-		// The server answers the handshake as 0.7.0 does, and records what follows.
-		network := memnet.New()
-		port := network.Start(receiver)
-		following := make(chan []byte)
-		go func() {
-			nc, _ := port.Accept()
-			r := bufio.NewReader(nc)
-			_, _ = expect[*wire.Hello](r)
-			_, _ = nc.Write(wire.Append(nil, &wire.HelloReply{Server: 2, Nonce: [16]byte{1}}))
-			rest, _ := io.ReadAll(r)
-			following <- rest
-		}()
-		c, _, err := Dialer(network.Start(clientNode).Connect).Dial(t.Context(), receiver.Addr(), wire.Hello{})
-		require.NoError(t, err)
-
-		require.False(t, c.Guard(nil))
-		pass(time.Minute)
-		c.Close()
-		require.Empty(t, <-following)
 	})
 }

@@ -1,27 +1,13 @@
 package transport
 
 import (
-	"errors"
 	"fmt"
 	"slices"
 
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/txn"
-	"raftbank/internal/core/wire"
 	"raftbank/internal/support/platform"
 )
-
-// A legacy client, of release 0.2.0, routes by the bank's original placement table and cannot learn
-// a newer one. After a split, the server refuses such clients in the handshake and closes their
-// open connections.
-//
-// Rejecting individual requests would be less safe. A legacy client treats BAD_REQUEST as a
-// definite refusal by the bank, and does not compare table versions in the reply to a status or
-// check request. From a closed connection it concludes only that the outcome is unknown, and when
-// it reconnects it displays the reason for the refused Hello.
-
-// errLegacyClient is the reason that a legacy client is given.
-var errLegacyClient = errors.New("the bank has added a cluster, which clients of raftbank 0.2 cannot follow: upgrade this client")
 
 // SetPlacement gives the server its applied placement table, and the servers of a split that its
 // cluster has planned. The server dials all servers of both, and sends the table in later
@@ -37,16 +23,6 @@ func (s *Server) SetPlacement(table txn.Table, planned []shard.Server) {
 	}
 	s.peers.setLogged(logged, slices.DeleteFunc(slices.Clone(planned), func(p shard.Server) bool { return hasServer(logged, p.ID) }))
 	s.table.Store(&table)
-	if !s.hasSplit() {
-		return
-	}
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	for _, c := range s.clients {
-		if c.legacy {
-			c.fail(errLegacyClient)
-		}
-	}
 }
 
 // Reached reports whether this server's link to another is connected. If not, obstacle explains
@@ -84,34 +60,6 @@ func (s *Server) notePeerTable(t *txn.Table) {
 		}
 	}
 }
-
-func (s *Server) hasSplit() bool { return s.table.Load().Version() > shard.FirstVersion }
-
-// admitVersion reports whether the client can use the bank, which a legacy client cannot after a
-// split. It also counts the Hellos of legacy clients.
-func (s *Server) admitVersion(h *wire.Hello) bool {
-	if !h.Legacy {
-		return true
-	}
-	s.legacyHellos.Add(1)
-	return !s.hasSplit()
-}
-
-// LegacyClients returns how many connected clients cannot follow a split.
-func (s *Server) LegacyClients() (n int) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	for _, c := range s.clients {
-		if c.legacy {
-			n++
-		}
-	}
-	return n
-}
-
-// LegacyHellos returns how many times a client that cannot follow a split has tried to connect,
-// successfully or not.
-func (s *Server) LegacyHellos() uint64 { return s.legacyHellos.Load() }
 
 // ownAddr returns the address that this server announces to its peers. It returns "" for a server
 // of one of the bank's original clusters, because every configuration lists those.

@@ -4,14 +4,12 @@ import (
 	"fmt"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/txn"
 	"raftbank/internal/core/wire"
-	"raftbank/internal/network/keys"
 	"raftbank/internal/support/freeport"
 )
 
@@ -113,68 +111,16 @@ func TestLinksFollowTheLog(t *testing.T) {
 	wantDelivery(t, moved, two)
 }
 
-func dialAs(t *testing.T, s *testServer, legacy bool) (*Conn, wire.HelloReply, error) {
-	t.Helper()
-	h := wire.Hello{Legacy: legacy}
-	if underTLS {
-		h.Token = token(t, keys.New(testKeys), keys.Read, time.Hour)
-	}
-	c, reply, err := Dial(t.Context(), s.Addr(), h)
-	if err == nil {
-		t.Cleanup(func() { c.Close() })
-		require.NoError(t, c.Send(&wire.TableRequest{}))
-	}
-	return c, reply, err
-}
-
-func TestOldClientsAreDisconnectedByASplit(t *testing.T) {
-	s, table := start(t, 1, nil), tableWith(splitAt(nowhere))
-
-	// Before a split, both an old and a current client can connect.
-	old, reply, err := dialAs(t, s, true)
-	require.NoError(t, err)
-	require.True(t, reply.Legacy)
-	s.in.next(t)
-	current, reply, err := dialAs(t, s, false)
-	require.NoError(t, err)
-	require.False(t, reply.Legacy)
-	conn := s.in.next(t).conn
-
-	// A split that is only planned leaves the old client connected.
-	s.SetPlacement(txn.Table{}, table.Splits[0].Servers)
-	require.Equal(t, 1, s.LegacyClients())
-
-	// The split itself disconnects it, and it cannot return.
+func TestHandshakeHasTheTable(t *testing.T) {
+	s := start(t, 1, nil)
+	table := tableWith(splitAt(nowhere))
 	s.SetPlacement(table, nil)
-	_, err = old.Receive()
-	require.Error(t, err)
-	var refused *RefusedError
-	_, _, err = dialAs(t, s, true)
-	require.ErrorAs(t, err, &refused)
-	require.Contains(t, refused.Reason, "upgrade this client")
-	require.Equal(t, uint64(2), s.LegacyHellos())
 
-	// The current client stays connected.
-	want := &wire.Reply{Status: wire.StatusWrongShard, Table: table}
-	s.Send(Envelope{Conn: conn, Message: want})
-	got, err := current.Receive()
+	c, reply, err := Dial(t.Context(), s.Addr(), wire.Hello{})
 	require.NoError(t, err)
-	require.Equal(t, want, got)
-
-	// A new client gets the table in its handshake.
-	_, reply, err = dialAs(t, s, false)
-	require.NoError(t, err)
+	defer c.Close()
 	require.Equal(t, shard.Version(2), reply.Placement)
 	require.Equal(t, table, reply.Table)
-}
-
-func TestOldClientGetsNoTable(t *testing.T) {
-	s := start(t, 1, nil)
-	old, _, err := dialAs(t, s, true)
-	require.NoError(t, err)
-	s.Send(Envelope{Conn: s.in.next(t).conn, Message: &wire.Reply{Table: tableWith(splitAt(nowhere))}})
-	_, err = old.Receive()
-	require.Error(t, err)
 }
 
 // TestPlannedServerMustBeReached has a new server connect before the plan is logged.

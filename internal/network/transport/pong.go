@@ -66,7 +66,7 @@ func (p *ponger) pong() {
 	_ = p.conn.Send(&wire.Pong{})    // if the queue is full, its contents are a sign of life
 }
 
-// state reports whether the other side sends pings, and whether it has fallen silent since.
+// state reports whether a ping has arrived, and whether the other side has fallen silent since.
 func (p *ponger) state() (pinged, silent bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -39,7 +39,6 @@ func TestUnderTLS(t *testing.T) {
 		{"peers' messages only", TestPeerMaySendPeersMessagesOnly},
 		{"leaving during the handshake", TestLeavingDuringHandshakeIsNoWarning},
 		{"new server is answered", TestNewServerIsAnswered},
-		{"old clients end with a split", TestOldClientsAreDisconnectedByASplit},
 		{"client asks", TestClientAsksAndIsAnswered},
 		{"close sends the rest", TestCloseSendsWhatIsQueued},
 		{"client that does not read", TestClientThatDoesNotReadIsDisconnected},
@@ -88,7 +87,9 @@ func dialWithToken(t *testing.T, s *testServer, token string) (net.Conn, *bufio.
 	require.NoError(t, err)
 	t.Cleanup(func() { nc.Close() })
 	nc.SetDeadline(time.Now().Add(wait))
-	send(t, nc, &wire.Hello{Role: wire.RoleClient, Token: token})
+	h := clientHello()
+	h.Token = token
+	send(t, nc, h)
 	r := bufio.NewReader(nc)
 	m, err := wire.ReadFrame(r)
 	require.NoError(t, err)

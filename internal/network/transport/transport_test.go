@@ -330,7 +330,7 @@ func TestCloseSendsWhatIsQueued(t *testing.T) {
 }
 
 func TestProtocolViolationsCloseTheConnection(t *testing.T) {
-	hello := wire.Append(nil, &wire.Hello{Role: wire.RoleClient})
+	hello := wire.Append(nil, clientHello())
 	damaged := wire.Append(nil, &wire.StatusRequest{})
 	damaged[len(damaged)-1] ^= 1
 	for _, c := range []struct {

@@ -110,5 +110,5 @@ func (s *Server) Directions(peer shard.ServerID) (outgoing, incoming bool) {
 		c := l.conn.Load()
 		outgoing = c != nil && !c.pings.suspect()
 	}
-	return outgoing, s.peers.callers.hears(peer, outgoing)
+	return outgoing, s.peers.callers.hears(peer)
 }

@@ -36,7 +36,6 @@ type snapshot struct {
 	unindexed        uint64        // rows that the search index lacks
 	dataBytes        uint64
 	longestTurn      time.Duration
-	oldClients       int
 	learner          bool
 	stalled          string // describes the damage whose repair the server is waiting for, or is ""
 	ownAlarm         string
@@ -130,7 +129,7 @@ func (f *snapshot) serving() error {
 // snapshot copies the server's current state.
 func (l *loop) snapshot() *snapshot {
 	n := l.node
-	f := &snapshot{server: n.me.ID, disk: l.disk, dataBytes: n.diskBytes, oldClients: n.net.LegacyClients(), unreached: n.net.Unreached()}
+	f := &snapshot{server: n.me.ID, disk: l.disk, dataBytes: n.diskBytes, unreached: n.net.Unreached()}
 	if r := l.server.Replica(); r != nil {
 		f.Metrics = r.Metrics()
 		f.written = l.server.Log().Written().Bytes
@@ -165,7 +164,6 @@ func (m *Monitor) Collect(to chan<- prometheus.Metric) {
 		return
 	}
 	s.gauge("learner", "1 if the server belongs to a new cluster and the split has not happened yet.", flag(f.learner))
-	s.gauge("old_clients", "Connected clients of version 0.2, which are refused after a split.", float64(f.oldClients))
 	s.gauge("possible_loss_since_timestamp_seconds", "Unix time after which acknowledged payments may be lost, or 0. It is reported for 24 hours, or until a restart.", float64(f.lossSinceNs)/1e9)
 	s.unreached(f.unreached)
 	s.storage(f.storage)

@@ -3,7 +3,6 @@ package daemon
 import (
 	"maps"
 	"runtime"
-	"slices"
 
 	"raftbank/internal/serverapi"
 )
@@ -20,8 +19,7 @@ func (n *node) describe(s *serverapi.ServerStatus) {
 		s.ConfigError = n.o.ConfigError()
 	}
 	s.OldestPreparedMs = n.server.Replica().OldestPreparedMs()
-	s.DiskBytes, s.OldClients = n.diskBytes, n.net.LegacyClients()
-	s.OutdatedClients = n.outdatedClients()
+	s.DiskBytes = n.diskBytes
 	m, w := s.Counters, n.server.Log().Written()
 	n.addNetworkCounters(m)
 	maps.Copy(m, n.server.Store().Metrics())
@@ -30,19 +28,6 @@ func (n *node) describe(s *serverapi.ServerStatus) {
 	addProcessCounters(m)
 }
 
-// maxOutdatedClients bounds the list in a status.
-const maxOutdatedClients = 100
-
-func (n *node) outdatedClients() (all []serverapi.OutdatedClient) {
-	n.net.OutdatedClients(func(token, host string) {
-		all = append(all, serverapi.OutdatedClient{Token: token, Host: host})
-	})
-	slices.SortFunc(all, serverapi.OutdatedClient.Compare)
-	all = slices.Compact(all)
-	return all[:min(len(all), maxOutdatedClients)]
-}
-
 func (n *node) addNetworkCounters(m map[string]uint64) {
 	m["clients_dropped"], m["clients_displaced"] = n.net.Dropped(), n.net.Displaced()
-	m["old_client_connections"] = n.net.LegacyHellos()
 }

@@ -153,7 +153,6 @@ func TestDamagedRangesTakeTurns(t *testing.T) {
 	// Every range has been requested twice, in order.
 	var got []store.RowRange
 	for _, send := range x.out.Sends {
-		require.True(t, wire.IsLegacy(send.Message), "an earlier release would close the link")
 		m, _ := decode(send.Message.(*wire.Reply).Body)
 		if send.Server == 2 {
 			got = append(got, m.wanted)

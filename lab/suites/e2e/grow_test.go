@@ -29,7 +29,7 @@ func TestGrow(t *testing.T) {
 	s, err := b.NextSplit(1)
 	b.must(err)
 	grow := "grow c1 --hosts " + process.Hosts(s)
-	b.want(2, grow, "the accounts 501-1000", "Go client of raftbank 0.2.0", "--yes")
+	b.want(2, grow, "the accounts 501-1000", "--yes")
 	b.want(4, grow+" --yes --timeout 3s", "raftbank server 10 ", "is not finished")
 	b.want(0, "grow", "A split is under way")
 	b.want(3, "grow C2 --yes", "another split is under way")

@@ -190,7 +190,7 @@ func TestLimitsOfTheServerPort(t *testing.T) {
 		}
 		t.Cleanup(func() { _ = nc.Close() })
 		_ = nc.SetDeadline(time.Now().Add(runBound))
-		_, _ = nc.Write(wire.Append(nil, &wire.Hello{Role: wire.RoleClient})) // the read fails too
+		_, _ = nc.Write(wire.Append(nil, clientHello())) // the read fails too
 		if _, err := wire.ReadFrame(bufio.NewReader(nc)); err != nil {
 			t.Fatal(err)
 		}

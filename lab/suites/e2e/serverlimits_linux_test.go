@@ -119,7 +119,7 @@ func (b *bank) connect() func(wire.Message) *wire.Reply {
 			}
 		}
 	}
-	exchange(&wire.Hello{Role: wire.RoleClient})
+	exchange(clientHello())
 	return func(m wire.Message) *wire.Reply {
 		*wire.HeaderOf(m) = wire.Header{Request: 1, Shard: 1, Placement: b.Topology.Map().Version()}
 		return exchange(m).(*wire.Reply)

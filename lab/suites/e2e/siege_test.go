@@ -154,7 +154,7 @@ func enter(addr string) (net.Conn, wire.Header, error) {
 	if err != nil {
 		return nil, wire.Header{}, err
 	}
-	_, err = nc.Write(wire.Append(nil, &wire.Hello{Role: wire.RoleClient}))
+	_, err = nc.Write(wire.Append(nil, clientHello()))
 	m, readErr := wire.ReadFrame(bufio.NewReaderSize(nc, 16)) // nothing follows before the first request
 	hello, ok := m.(*wire.HelloReply)
 	if err := errors.Join(err, readErr); err != nil || !ok || hello.Refuse != "" {
@@ -233,4 +233,11 @@ func (b *bank) memory() (most int) {
 		}
 	}
 	return most
+}
+
+// clientHello returns the Hello of a current client, for tests that write frames themselves.
+func clientHello() *wire.Hello {
+	h := &wire.Hello{Role: wire.RoleClient}
+	h.StateProtocol()
+	return h
 }

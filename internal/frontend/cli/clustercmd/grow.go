@@ -45,7 +45,7 @@ func NewGrowCmd(a *app.App) *cobra.Command {
 			"appends the new cluster to the configuration file, prints the commands that start its servers, waits until they "+
 			"have copied the cluster's data, and splits. The existing servers are not restarted, and running clients find the "+
 			"new cluster by themselves. A bank that \"raftbank start\" runs needs no --hosts, and starts the servers itself.\n\n"+
-			"A split cannot be undone. Afterwards, programs built with the Go client of raftbank 0.2.0 get errors.\n\n"+
+			"A split cannot be undone.\n\n"+
 			"Once the split is planned, it happens as soon as the new servers have caught up, even if this command has ended. "+
 			"Until then, --cancel stops it. Running the command again is always safe: it resumes the split, or reports that "+
 			"it is done. To split a cluster again onto the same hosts, name the new cluster with --into.\n\n"+
@@ -245,13 +245,6 @@ func (r *growRun) confirm(ctx context.Context, after *shard.Topology, s shard.Sp
 		say = a.Tellf
 	}
 	say("%s", planText(after, s))
-	// Only the first split needs this warning: after it, old clients are already locked out.
-	if after.Version() == shard.FirstVersion+1 {
-		if v.OldClients > 0 {
-			say = a.Tellf
-		}
-		say("%s", oldClientsText(v.OldClients))
-	}
 	forecast, falls := splitForecastText(v.Forecast, s.Parent)
 	if falls {
 		say = a.Tellf

@@ -74,18 +74,6 @@ func planText(after *shard.Topology, s shard.Split) string {
 	return b.String()
 }
 
-// oldClientsText warns that the first split locks out old programs.
-func oldClientsText(connected int) string {
-	now := "None is connected now."
-	if connected == 1 {
-		now = "1 is connected now: upgrade it first."
-	} else if connected > 1 {
-		now = fmt.Sprintf("%d are connected now: upgrade them first.", connected)
-	}
-	return "Warning: after the split, programs built with the Go client of raftbank 0.2.0, including that version's commands and client server, " +
-		"get an error for every request. " + now
-}
-
 // preparedText is the result of --prepare.
 func (r *growRun) preparedText(w io.Writer, n deploy.NewServers) {
 	text := n.Instructions()

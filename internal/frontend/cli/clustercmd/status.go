@@ -37,7 +37,7 @@ func NewStatusCmd(a *app.App) *cobra.Command {
 			"ever to tolerate the loss of a machine, the wait ends once all servers are up to date.\n\n"+
 			"It also names running servers that cannot reach each other, and transfers that have been in doubt for 10 seconds. "+
 			"It reports payments that may be lost, a configuration file with which a server would not start again, damaged data, and how long ago the servers last verified all their data. "+
-			"It lists connected clients of 0.5.0 or older, and warns if a cluster lacks a revocation that others have, or if the list of revoked tokens is 80% full.\n\n"+
+			"It warns if a cluster lacks a revocation that others have, or if the list of revoked tokens is 80% full.\n\n"+
 			"The exit code is 0 even if some servers are down or no cluster has a leader. For a health check, use --wait=10s, "+
 			"which fails in both cases. The exit code is 4 if every server is down or waiting, if a running server cannot reach "+
 			"another, if transfers stay in doubt although every cluster has a leader, or if --wait times out.",
@@ -177,7 +177,7 @@ func runStatus(ctx context.Context, a *app.App) error {
 			return
 		}
 		statusRows(a, w, v)
-		for _, note := range slices.Concat(awaitNotes(v), v.LossWarnings(), v.ConfigWarnings(), v.PendingWarnings(), v.Stalls(), v.MemoryWarnings(), v.SlowDiskWarnings(), clockNotes(v), storageNotes(v), accessNotes(v)) {
+		for _, note := range slices.Concat(awaitNotes(v), v.LossWarnings(), v.ConfigWarnings(), v.PendingWarnings(), v.Stalls(), v.MemoryWarnings(), v.SlowDiskWarnings(), clockNotes(v), storageNotes(v), v.RevocationWarnings()) {
 			a.Notef("%s", note)
 		}
 		if verdict != "" && a.Format == output.Plain {
@@ -196,11 +196,6 @@ func awaitNotes(v client.Status) (notes []string) {
 		}
 	}
 	return notes
-}
-
-// accessNotes returns the notes on revocations and on clients that may not enforce them.
-func accessNotes(v client.Status) []string {
-	return slices.Concat(v.RevocationWarnings(), outdatedNotes(v.OutdatedClients()))
 }
 
 // statusRows prints one row per server.
@@ -286,7 +281,7 @@ func statusText(a *app.App, w io.Writer, v client.Status, complete bool) {
 		columns = ". . . . .index"
 	}
 	a.Grid(w, columns, "index", rows)
-	for _, note := range slices.Concat(notes, v.LossWarnings(), v.ConfigWarnings(), v.PendingWarnings(), v.Stalls(), v.MemoryWarnings(), v.SlowDiskWarnings(), clockNotes(v), splitNotes(a, v), storageNotes(v), accessNotes(v)) {
+	for _, note := range slices.Concat(notes, v.LossWarnings(), v.ConfigWarnings(), v.PendingWarnings(), v.Stalls(), v.MemoryWarnings(), v.SlowDiskWarnings(), clockNotes(v), splitNotes(a, v), storageNotes(v), v.RevocationWarnings()) {
 		_, _ = fmt.Fprintln(w, "  "+note)
 	}
 	if complete {

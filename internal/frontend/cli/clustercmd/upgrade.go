@@ -18,12 +18,13 @@ import (
 // NewUpgradeCmd builds the command upgrade.
 func NewUpgradeCmd(a *app.App) *cobra.Command {
 	cmd := a.NewCommand("upgrade", "Show server versions and the next step of an upgrade",
-		"Servers of two consecutive versions can run together, so the bank stays available during a rolling "+
-			"upgrade. The exception is raftbank 0.1: stop its servers and migrate its data with \"raftbank restore\".\n\n"+
-			"First, stop one server and start the new version on the same data directory. When \"raftbank status\" "+
+		"First replace every client of 0.8.0 or older: commands, client servers, webhooks and Go programs.\n\n"+
+			"Servers of 0.8.0 or later can run together with this version, so the bank stays available during a rolling "+
+			"upgrade. Stop an older bank for its upgrade; docs/releases/README.md has the steps.\n\n"+
+			"In a rolling upgrade, stop one server and start the new version on the same data directory. When \"raftbank status\" "+
 			"shows it as a follower, continue with the next server. Then restart the client servers, which work with "+
-			"both versions. Finally, run \"raftbank upgrade finish\". Both commands list the connected clients of 0.5.0 or older.\n\n"+
-			"Until you run \"raftbank upgrade finish\", you can roll back by starting the previous version again.",
+			"both versions. Finally, run \"raftbank upgrade finish\".\n\n"+
+			"Until you run \"raftbank upgrade finish\", you can roll back to the previous release by starting it again.",
 		func(ctx context.Context, _ []string) error { return runUpgrade(ctx, a, app.Backend.Upgrade) })
 	var decimals map[string]int
 	finish := a.NewCommand("finish", "Enable the new version's format on every cluster",
@@ -86,9 +87,6 @@ func runUpgrade(ctx context.Context, a *app.App, call func(app.Backend, context.
 			a.Notef("There is nothing to finish: these versions support the same format level")
 		default:
 			a.Notef("The upgrade is finished: every cluster uses format level %d", u.Level)
-		}
-		for _, note := range outdatedNotes(u.OutdatedClients) {
-			a.Notef("%s", note)
 		}
 	})
 }

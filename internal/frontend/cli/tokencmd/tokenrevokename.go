@@ -8,7 +8,6 @@ import (
 	"raftbank/internal/client/clienthook"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/frontend/cli/app"
-	"raftbank/internal/frontend/cli/clustercmd"
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/frontend/report"
 	"raftbank/internal/network/keys"
@@ -52,7 +51,7 @@ func (r *revoker) checkName(name string) error {
 }
 
 // revokeEverywhere revokes a name, and returns the cutoff. It then revokes each listed token of
-// that name by its id too, because older client servers understand only revocations by id.
+// that name by its id too, so that the output and this machine's list show each as revoked.
 func (r *revoker) revokeEverywhere(ctx context.Context, c app.Backend, name string) (time.Time, error) {
 	cutoff, err := c.RevokeTokensNamed(clienthook.With(ctx, clienthook.Hook{RecordsName: r.hasNoOwner(name)}), name)
 	if err != nil {
@@ -71,12 +70,7 @@ func (r *revoker) revokeEverywhere(ctx context.Context, c app.Backend, name stri
 	if err != nil {
 		r.app.Tellf("This machine has no record of a valid token named %s, so a mistyped name would go unnoticed. Names are case-sensitive", name)
 	}
-	err = r.revokeIDs(ctx, c, listed, &v)
-	status, _ := c.Status(ctx) // an empty status causes a warning too
-	if warning := clustercmd.RevokedNameWarning(status); warning != "" {
-		r.app.Tellf("%s", warning)
-	}
-	if err != nil {
+	if err := r.revokeIDs(ctx, c, listed, &v); err != nil {
 		return cutoff, err
 	}
 	return cutoff, r.printJSON(&v)
