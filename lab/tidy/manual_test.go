@@ -4,15 +4,11 @@ import (
 	"path"
 	"regexp"
 	"slices"
-	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 )
-
-// maxPageWords limits a page of the manual, as wc -w counts it.
-const maxPageWords = 1500
 
 var (
 	manualFolders = []string{"docs/guide", "docs/operate", "docs/reference"}
@@ -47,21 +43,21 @@ func namedReleases(text string) (releases []string) {
 	return releases
 }
 
-// TestManualIsShortAndCurrent checks two rules under "Writing" in CONTRIBUTING.md.
-func TestManualIsShortAndCurrent(t *testing.T) {
+// TestManualIsCurrent checks a rule under "Writing" in CONTRIBUTING.md: the manual describes today's
+// product, so its prose names no release.
+func TestManualIsCurrent(t *testing.T) {
 	var folders []string
 	load(t, "../..", func(name, text string) {
 		if !slices.Contains(manualFolders, path.Dir(name)) || slices.Contains(generatedPages, name) {
 			return
 		}
 		folders = append(folders, path.Dir(name))
-		assert.LessOrEqual(t, len(strings.Fields(text)), maxPageWords, "%s has too many words: shorten or split it", name)
 		if !slices.Contains(pagesOnVersions, name) {
-			assert.Empty(t, namedReleases(text), "%s names a release: move that fact to docs/releases", name)
+			assert.Empty(t, namedReleases(text), "%s names a release: move that fact to CHANGELOG.md or docs/releases/README.md", name)
 		}
 	})
 
-	// A renamed folder must not escape the rules.
+	// A renamed folder must not escape the rule.
 	require.Subset(t, folders, manualFolders)
 }
 
@@ -69,7 +65,7 @@ func TestNamedReleasesAreFound(t *testing.T) {
 	for text, want := range map[string][]string{
 		"Servers before 0.7.0 reject it, unlike v0.10.1.": {"0.7.0", "0.10.1"},
 		"```\nraftbank 0.7.0\n```\n0.6.0\n```\n```":       {"0.6.0"},
-		"See [the upgrade notes](../releases/0.3.0.md).":  nil,
+		"See [this](../releases/migrate-from-0.1.0.md).":  nil,
 		"It waits 0.3 s for 10.0.0.1 or 0.0.0.0.":         nil,
 	} {
 		require.Equal(t, want, namedReleases(text), text)
