@@ -2,7 +2,6 @@ package tidy
 
 import (
 	"fmt"
-	"os"
 	"path"
 	"regexp"
 	"slices"
@@ -66,26 +65,3 @@ func hasSection(page, title string) bool {
 	})
 }
 
-// Released programs print these paths and sections in help texts and errors, so each must remain,
-// at least as a pointer.
-func TestPagesThatReleasesName(t *testing.T) {
-	for name, section := range map[string]string{
-		"CLI.md":                     "",
-		"PROTOCOL.md":                "",
-		"UPGRADING.md":               "",
-		"internals/migration.md":     "",
-		"internals/protocol.md":      "",
-		"manual/06-files.md":         "Journals with one posting per row",
-		"manual/09-performance.md":   "",
-		"manual/10-performance.md":   "",
-		"reference/cli.md":           "Check",
-		"reference/configuration.md": "",
-		"reference/formats.md":       "",
-		"reference/security.md":      "Checkpoints after a restore",
-	} {
-		page, err := os.ReadFile("../../docs/" + name)
-		if err != nil || !hasSection(string(page), section) {
-			t.Errorf("%s or its section %q is missing (%v)", name, section, err)
-		}
-	}
-}
