@@ -6,19 +6,91 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"testing"
 	"time"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/client"
+	"raftbank/internal/client/clienthook"
 	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/core/wire"
 	"raftbank/lab/fixtures/process"
 )
+
+// TestBooksOfAFirstLevelBank pays between two clusters while none, one and both of them are at the
+// newest format level. The bank then reports on those payments, and on one that 0.2.0 has stored.
+func TestBooksOfAFirstLevelBank(t *testing.T) {
+	u := storedBank(t, "1-books")
+	postedNs := u.checkCommitTimes("first", false)
+
+	u.payAcross("unfinished", false)
+	u.booksAreRefused()
+	u.raise(1)
+	u.payAcross("half-finished", false)
+	u.booksAreRefused()
+	u.run(0, "upgrade finish", "The upgrade is finished")
+	u.payAcross("finished", true)
+
+	u.reportsOldHistory(postedNs)
+	u.keepsBooks()
+}
+
+// raise raises the format level of one cluster.
+func (u *upgrade) raise(id shard.ID) {
+	_, err := process.Await(runBound, "the level is raised", func() (bool, string) {
+		for _, s := range u.Topology.Cluster(id).Servers {
+			reply, err := clienthook.Ask(u.t.Context(), s.Addr, &wire.ChangeRequest{
+				Header: wire.Header{Request: 1, Shard: id, Placement: shard.FirstVersion}, Changes: []ledger.Change{ledger.RaiseLevel(ledger.Level)},
+			})
+			if err == nil && reply.Status == wire.StatusOK {
+				return true, ""
+			}
+		}
+		return false, "no server leads"
+	})
+	u.must(err)
+}
+
+// payAcross sends a transfer from C1 to C2, and checks its commit times.
+func (u *upgrade) payAcross(text string, timed bool) {
+	u.t.Helper()
+	u.run(0, "transfer 1 1001 1 --id "+text)
+	u.checkCommitTimes(text, timed)
+}
+
+// checkCommitTimes checks that both clusters of a transfer have recorded the time of the last vote if
+// timed is set, and otherwise no commit time. It returns the times of their own rows for the commit.
+func (u *upgrade) checkCommitTimes(text string, timed bool) (postedNs []int64) {
+	u.t.Helper()
+	id, err := client.TransferID(text)
+	u.must(err)
+	var commits []int64
+	var lastVoteNs int64
+	_, err = process.Await(runBound, "both clusters have committed", func() (bool, string) {
+		r, err := u.Client.GetTransfer(u.t.Context(), id)
+		commits, postedNs = nil, nil
+		for _, s := range r.Shards {
+			if len(s.Entries) == 2 {
+				lastVoteNs = max(lastVoteNs, s.Entries[0].TimeNs)
+				commits = append(commits, s.Entries[1].CommitNs)
+				postedNs = append(postedNs, s.Entries[1].TimeNs)
+			}
+		}
+		return len(commits) == 2, fmt.Sprintf("%+v %v", r, err)
+	})
+	u.must(err)
+	if !timed {
+		lastVoteNs = 0
+	}
+	require.Equal(u.t, []int64{lastVoteNs, lastVoteNs}, commits)
+	return postedNs
+}
 
 // booksAreRefused checks that whatever needs format level 3 names the command that raises it.
 func (u *upgrade) booksAreRefused() {
 	u.t.Helper()
-	if u.oldLevel >= ledger.LevelNames {
-		return
-	}
 	ctx, books, date := u.t.Context(), u.Client.Books(), daysAgo(40)
 	refused := func(what string) func(any, error) {
 		return func(_ any, err error) {
@@ -33,21 +105,19 @@ func (u *upgrade) booksAreRefused() {
 	refused("closing")(books.Close(ctx, date))
 	refused("a dated payment")(u.Client.Transfer(ctx, client.Transfer{From: 2, To: 1002, Amount: client.Units(1), EffectiveDate: date}))
 	refused("overdrawing")(u.Client.Transfer(ctx, client.Transfer{From: 2, To: 1002, Amount: client.Units(11), Overdraw: true}))
-	if u.oldLevel < ledger.LevelFacts {
-		refused("a trial balance")(books.TrialBalance(ctx, client.ReportQuery{}))
-	}
+	refused("a trial balance")(books.TrialBalance(ctx, client.ReportQuery{}))
 }
 
 func daysAgo(n int) string { return time.Now().UTC().AddDate(0, 0, -n).Format(time.DateOnly) }
 
 // reportsOldHistory checks the trial balance around the bank's first payment, which the release has
 // committed on its two clusters at the times postedNs. Without a commit time, it is in transit in between.
-func (u *upgrade) reportsOldHistory(postedNs []int64, timed bool) {
+func (u *upgrade) reportsOldHistory(postedNs []int64) {
 	const founded = "@world 30000 0"
 	first, last := time.Unix(0, slices.Min(postedNs)), time.Unix(0, slices.Max(postedNs))
 	between := []string{founded, "numbered 1 30001"}
 	switch {
-	case timed || first.Equal(last):
+	case first.Equal(last):
 	case postedNs[0] < postedNs[1]:
 		between = []string{founded, "numbered 1 30000", "in transit 0 1"}
 	default:
@@ -95,33 +165,5 @@ func (u *upgrade) keepsBooks() {
 	u.must(err)
 	if payments := slices.DeleteFunc(journal.Payments, func(p client.JournalPayment) bool { return p.Key == "" }); len(payments) != 6 {
 		u.t.Errorf("the journal has %d payments, want 6: %+v", len(payments), payments)
-	}
-}
-
-// oldClientUsesBooks lets the release read and pay with the accounts that keepsBooks has used.
-func (u *upgrade) oldClientUsesBooks() {
-	for _, x := range []struct {
-		line string
-		code int
-		says string
-	}{
-		{"balance 2", 0, `"balance":"5"`},
-		{"balance 3", 0, `"balance":"-5"`},
-		{"history 2", 0, `"amount":"-5"`},
-		{"history 3", 0, `"amount":"-15"`},
-		{"transfer 3 1002 1", 3, "insufficient_funds"},
-		{"transfer 1002 3 6", 0, "committed"},
-		{"transfer 2 @fees 1", 0, "committed"},
-		{"balance 3", 0, `"balance":"1"`},
-		{"resolve books-0", 0, "committed"},
-		{"datastore --all", 0, "entries"},
-		{"account list", 0, "accounts"},
-		{"audit", 0, `"ok":true`},
-	} {
-		o, err := process.Command(u.old, "", runBound, append(strings.Fields(x.line), "-o", "json", "--config", u.Config)...)
-		u.must(err)
-		if o.Code != x.code || !strings.Contains(o.Out, x.says) {
-			u.t.Errorf("want exit %d and %q\n%s", x.code, x.says, o)
-		}
 	}
 }

@@ -15,39 +15,29 @@ import (
 // streamedAccounts make a checkpoint of many jobs and two files.
 const streamedAccounts = 40_000
 
-// TestRollbackOverCheckpoints lets a release and this version take turns on the only server of a
+// TestRollbackOverCheckpoints lets the last release and this version take turns on the only server of a
 // bank, so that no peer can help. Each starts from a checkpoint of all accounts that the other wrote.
 func TestRollbackOverCheckpoints(t *testing.T) {
-	for _, r := range releases {
-		t.Run(r.name, func(t *testing.T) {
-			u := &upgrade{t: t}
-			var err error
-			u.new, err = newProgram()
-			u.must(err)
-			u.old, err = r.program()
-			u.must(err)
-			ports, err := freeport.Take(1)
-			u.must(err)
-			u.Bank, err = process.NewBank(u.old, t.TempDir(), &shard.Topology{OpeningBalance: 1e6, Clusters: []shard.Cluster{{
-				Shard:   1,
-				Range:   shard.Range{First: 1, Last: streamedAccounts},
-				Servers: []shard.Server{{ID: 1, Addr: fmt.Sprintf("127.0.0.1:%d", ports[0])}},
-			}}})
-			u.must(err)
-			defer func() { u.must(u.Close()) }()
-			u.Flags = []string{"--log-segment", "1", "--checkpoint-size", "1"}
-			u.must(u.Start(1))
-			u.serving(1)
-			for _, program := range []string{u.new, u.old, u.new} {
-				index := u.payUntilCheckpoint()
-				u.restartAll(program)
-				if got := u.checkpointIndex(); got < index {
-					t.Fatalf("%s starts from a checkpoint at index %d, want %d", program, got, index)
-				}
-				u.run(0, "check conservation")
-			}
-		})
+	u := lastRelease(t, oneCluster(t, 1, streamedAccounts, 1e6), "--log-segment", "1", "--checkpoint-size", "1")
+	for _, program := range []string{u.new, u.old, u.new} {
+		index := u.payUntilCheckpoint()
+		u.restartAll(program)
+		if got := u.checkpointIndex(); got < index {
+			t.Fatalf("%s starts from a checkpoint at index %d, want %d", program, got, index)
+		}
+		u.run(0, "check conservation")
 	}
+}
+
+// oneCluster returns a bank of one cluster on free ports.
+func oneCluster(t *testing.T, servers int, accounts shard.Account, opening uint64) *shard.Topology {
+	ports, err := freeport.Take(servers)
+	must(t, err)
+	cluster := shard.Cluster{Shard: 1, Range: shard.Range{First: 1, Last: accounts}}
+	for i, port := range ports {
+		cluster.Servers = append(cluster.Servers, shard.Server{ID: shard.ServerID(i + 1), Addr: fmt.Sprintf("127.0.0.1:%d", port)})
+	}
+	return &shard.Topology{OpeningBalance: opening, Clusters: []shard.Cluster{cluster}}
 }
 
 func (u *upgrade) checkpointIndex() uint64 {

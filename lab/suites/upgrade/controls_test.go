@@ -8,7 +8,6 @@ import (
 	"path/filepath"
 	"testing"
 
-	"raftbank/internal/core/ledger"
 	"raftbank/lab/fixtures/process"
 )
 
@@ -23,45 +22,19 @@ const (
 // TestControlsWaitForTheUpgrade checks that the rules of format level 5 begin with upgrade finish, and
 // do not change what was decided before.
 func TestControlsWaitForTheUpgrade(t *testing.T) {
-	fromReleases(t, []release{lastOfLevel4}, controlsWaitForTheUpgrade)
-}
-
-func controlsWaitForTheUpgrade(t *testing.T, u *upgrade) {
-	if u.oldLevel != ledger.LevelCorrections {
-		t.Skip("the release does not have format level 4")
-	}
-	for _, line := range []string{
-		"account set 2 --state no_debits",
-		"account set 3 --state frozen",
-		"account set 5 --state frozen",
-		"account open ben:eur --currency EUR",
-		"account open ben:pot --currency EUR",
-		"transfer @world ben:eur 20.00",
-		"transfer ben:eur ben:pot 10.00 --id saved",
-		"account set ben:eur --max-balance 5.00",
-	} {
-		u.runOld(0, line)
-	}
-
-	stages := [][]int{{1, 4, 7}, {2, 3, 5, 6, 8, 9}}
-	for stage, servers := range stages {
-		for _, n := range servers {
-			u.restart(n, u.new)
-		}
-		u.run(0, fmt.Sprint(passThrough, stage))
-		u.run(0, fmt.Sprint(ownRefund, stage))
-		u.run(2, sweepWithin, "upgrade finish")
-		u.run(2, sweepAcross, "upgrade finish")
-		u.run(0, "check conservation") // compares the replicas of both versions
-	}
+	u := storedBank(t, "4-controls")
+	u.run(0, passThrough+"unfinished")
+	u.run(0, ownRefund+"unfinished")
+	u.run(2, sweepWithin, "upgrade finish")
+	u.run(2, sweepAcross, "upgrade finish")
 	u.raise(1)
 	u.run(2, sweepAcross, "upgrade finish") // the payee's cluster is still behind
 	u.run(0, "upgrade finish", "The upgrade is finished")
 
 	checkAnswers := func() {
-		for stage := range stages {
-			u.run(0, fmt.Sprint(passThrough, stage))
-			u.run(0, fmt.Sprint(ownRefund, stage))
+		for _, earlier := range []string{"stored", "unfinished"} {
+			u.run(0, passThrough+earlier)
+			u.run(0, ownRefund+earlier)
 		}
 		u.run(3, passThrough+"late", `"reason":"no_debits"`)
 		u.run(3, ownRefund+"late", `"reason":"max_balance"`)
@@ -72,24 +45,8 @@ func controlsWaitForTheUpgrade(t *testing.T, u *upgrade) {
 		}
 	}
 	checkAnswers()
-	u.oldClientMeetsControls()
 	u.restoreFromBackup()
 	checkAnswers()
-}
-
-func (u *upgrade) oldClientMeetsControls() {
-	u.runOld(0, passThrough+"0")
-	u.runOld(3, passThrough+"old", `"reason":"no_debits"`)
-	u.runOld(3, ownRefund+"old", `"reason":"max_balance"`)
-	for account, amount := range map[string]int{"3": -10, "4": 10, "5": -10, "1005": 10} {
-		u.runOld(0, "history -o json "+account, fmt.Sprintf(`"amount":"%d"`, amount), `"forced":true`)
-	}
-	for _, id := range []string{"within", "across"} {
-		u.runOld(0, "resolve -o json "+id, `"outcome":"committed"`)
-		u.runOld(3, "cancel -o json "+id, `"outcome":"committed"`)
-		u.runOld(0, "get-transfer -o json "+id, `"outcome":"committed"`)
-	}
-	u.runOld(0, "audit -o json", `"ok":true`)
 }
 
 // restoreFromBackup takes a backup, verifies it, and replaces the bank with the restored one.

@@ -8,34 +8,15 @@ import (
 	"path/filepath"
 	"testing"
 
-	"raftbank/internal/core/shard"
-	"raftbank/internal/support/freeport"
 	"raftbank/lab/fixtures/process"
 )
 
 // TestCheckpointIsCopiedBetweenVersions replaces a server of a release's cluster with one of this
 // version, and then the other way round.
 func TestCheckpointIsCopiedBetweenVersions(t *testing.T) {
-	u := &upgrade{t: t}
-	var err error
-	u.new, err = newProgram()
-	u.must(err)
-	u.old, err = releases[len(releases)-1].program()
-	u.must(err)
-	ports, err := freeport.Take(3)
-	u.must(err)
-	cluster := shard.Cluster{Shard: 1, Range: shard.Range{First: 1, Last: streamedAccounts}}
-	for i, port := range ports {
-		cluster.Servers = append(cluster.Servers, shard.Server{ID: shard.ServerID(i + 1), Addr: fmt.Sprintf("127.0.0.1:%d", port)})
-	}
-	u.Bank, err = process.NewBank(u.old, t.TempDir(), &shard.Topology{OpeningBalance: 1e6, Clusters: []shard.Cluster{cluster}})
-	u.must(err)
-	defer func() { u.must(u.Close()) }()
-	u.Flags = []string{"--log-segment", "1", "--checkpoint-size", "1"}
-	u.must(u.Start(u.All()...))
-	u.serving(u.All()...)
+	u := lastRelease(t, oneCluster(t, 3, streamedAccounts, 1e6), "--log-segment", "1", "--checkpoint-size", "1")
 	for _, n := range u.All() {
-		_, err = process.Await(runBound, "the log is cut", func() (bool, string) {
+		_, err := process.Await(runBound, "the log is cut", func() (bool, string) {
 			if _, err := os.Stat(filepath.Join(u.DataDir(n), "log-0000000001.seg")); err != nil {
 				return true, ""
 			}

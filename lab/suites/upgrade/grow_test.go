@@ -5,48 +5,53 @@ package upgrade
 import (
 	"fmt"
 	"os"
-	"path/filepath"
-	"strings"
 	"testing"
 
-	"raftbank/internal/core/ledger"
+	"github.com/stretchr/testify/require"
+
 	"raftbank/lab/fixtures/process"
 )
 
-// TestUpgradeThenGrow splits a cluster whose accounts, history and holds a release has written. If
-// that release has no splits, the split is refused until the upgrade is finished.
-func TestUpgradeThenGrow(t *testing.T) { fromEachRelease(t, upgradeThenGrow) }
+// TestUpgradeThenGrow splits a cluster whose accounts, history and holds the last release has written.
+func TestUpgradeThenGrow(t *testing.T) {
+	u := lastRelease(t, nil)
+	u.runOld(0, "transfer 900 1 3 --id within")
+	u.runOld(0, "transfer 1001 900 2 --id between")
+	u.runOld(0, "hold 901 2 4 --for 1d --id held")
+	u.restartAll(u.new)
+	u.finishAndGrow(u.growCommand())
+}
 
-func upgradeThenGrow(t *testing.T, u *upgrade) {
-	founders := u.All()
-	// Accounts 501 to 1000 will move.
-	for _, line := range []string{"transfer 900 1 3 --id within", "transfer 1001 900 2 --id between", "hold 901 2 4 --for 1d --id held"} {
-		o, err := process.Command(u.old, "", runBound, append(strings.Fields(line), "--config", u.Config)...)
-		u.must(err)
-		if o.Code != 0 {
-			t.Fatal(o)
-		}
-	}
+// TestFirstLevelBankGrowsAndRefunds has the same payments from 0.2.0, which had neither splits nor
+// refunds.
+func TestFirstLevelBankGrowsAndRefunds(t *testing.T) {
+	const refund = "refund between 1 --id back"
+	u := storedBank(t, "1-payments")
+	grow := u.growCommand()
+	founding, err := os.ReadFile(u.Config)
+	require.NoError(t, err)
 
+	// Both are refused until the upgrade is finished.
+	u.run(2, refund, "raftbank upgrade finish")
+	u.run(3, grow, "upgrade finish")
+	now, err := os.ReadFile(u.Config)
+	require.NoError(t, err)
+	require.Equal(t, string(founding), string(now))
+
+	u.finishAndGrow(grow)
+	u.run(0, refund)
+	u.run(3, "refund between 2 -o json", "refund_exceeded")
+	u.run(0, "balance 1001 -o json", `"balance":"9"`)
+}
+
+// growCommand returns the command that moves accounts 501 to 1000 to a new cluster.
+func (u *upgrade) growCommand() string {
 	split, err := u.NextSplit(1)
 	u.must(err)
-	grow := fmt.Sprintf("grow C1 --yes --hosts %s --data-dir %s", process.Hosts(split), u.Dir)
-	founding, err := os.ReadFile(u.Config)
-	u.must(err)
-	if u.oldLevel < ledger.LevelFacts {
-		u.run(3, grow, "upgrade")
-	}
-	u.must(u.Kill(founders...))
-	u.Program = u.new
-	u.must(u.Start(founders...))
-	u.serving(founders...)
-	if u.oldLevel < ledger.LevelFacts {
-		u.run(3, grow, "upgrade finish")
-	}
-	if now, _ := os.ReadFile(u.Config); string(now) != string(founding) {
-		t.Fatalf("a refused split has changed %s:\n%s", filepath.Base(u.Config), now)
-	}
+	return fmt.Sprintf("grow C1 --yes --hosts %s --data-dir %s", process.Hosts(split), u.Dir)
+}
 
+func (u *upgrade) finishAndGrow(grow string) {
 	u.run(0, "upgrade finish", "The upgrade is finished")
 	u.run(0, grow+" --prepare")
 	u.must(u.Start(10, 11, 12))

@@ -2,43 +2,14 @@
 
 package upgrade
 
-import (
-	"strings"
-	"testing"
+import "testing"
 
-	"raftbank/internal/core/ledger"
-	"raftbank/lab/fixtures/process"
-)
-
-// TestFinishRecordsOffsetsOfEarlierCloses also checks that the release can still use the chart, and
-// what this version reports before the servers are upgraded.
+// TestFinishRecordsOffsetsOfEarlierCloses upgrades a bank in which 0.3.0 has closed a period.
 func TestFinishRecordsOffsetsOfEarlierCloses(t *testing.T) {
-	fromReleases(t, acrossLevels, func(t *testing.T, u *upgrade) {
-		if u.oldLevel != ledger.LevelNames {
-			t.Skip("the release does not close periods without offsets")
-		}
-		old := func(line string) {
-			o, err := process.Command(u.old, "", runBound, append(strings.Fields(line), "--config", u.Config)...)
-			u.must(err)
-			if o.Code != 0 {
-				t.Fatal(o)
-			}
-		}
-		old("books zone Europe/Berlin")
-		old("books close " + daysAgo(40))
-		old("transfer 1 @fees 1")
-		totals := "totals -o json --from " + daysAgo(2)
-		u.run(0, totals, `"payouts":"0"}`)
-		u.run(3, "books balance-sheet --gross", "are upgraded")
-
-		u.must(u.Kill(u.All()...))
-		u.Program = u.new
-		u.must(u.Start(u.All()...))
-		u.serving(u.All()...)
-		u.run(0, "upgrade finish", "The upgrade is finished")
-		u.run(0, "datastore --all -o json", "offset of the time zone")
-		u.run(0, totals, `"revenue":"1"`)
-		old("books close " + daysAgo(30))
-		old("books trial-balance")
-	})
+	u := storedBank(t, "3-closed")
+	u.run(0, "upgrade finish", "The upgrade is finished")
+	u.run(0, "datastore --all -o json", "offset of the time zone")
+	u.run(0, "totals -o json --from 2027-01-04 --to 2027-01-07", `"revenue":"1"`)
+	u.run(0, "books close 2026-12-06")
+	u.run(0, "books trial-balance")
 }

@@ -3,31 +3,22 @@
 package upgrade
 
 import (
-	"cmp"
 	"encoding/json"
 	"flag"
 	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
-	"syscall"
 	"testing"
 	"time"
 
 	"raftbank/client"
 	"raftbank/internal/client/clienthook"
-	"raftbank/internal/core/shard"
-	"raftbank/internal/support/freeport"
 	"raftbank/lab/fixtures/process"
 )
 
-var (
-	// A payment takes four or five rows, depending on the length of the benchmark's random id prefix.
-	packPayments = flag.Int("pack-payments", 700_000, "shop payments of TestUpgradeThenPack; the default fills one history file")
-	packReplicas = flag.Int("pack-replicas", 1, "servers of TestUpgradeThenPack")
-	packBank     = flag.String("pack-bank", "", "let TestUpgradeThenPack upgrade this directory of the release's "+
-		"`bench --spawn --shards 1 --workload shop --data-dir`, instead of filling one")
-)
+// A payment takes four or five rows, depending on the length of the benchmark's random id prefix.
+var packPayments = flag.Int("pack-payments", 700_000, "shop payments of TestUpgradeThenPack; the default fills one history file")
 
 // packBound is for filling a large bank, and for packing it.
 const packBound = 30 * time.Minute
@@ -35,7 +26,7 @@ const packBound = 30 * time.Minute
 // TestUpgradeThenPack upgrades a shop's bank of format level 2, which then packs its history
 // under load. Reads of the past must not change. The test logs their times and the load's latency.
 func TestUpgradeThenPack(t *testing.T) {
-	u := shopOfTheRelease(t)
+	u := unpackedShop(t)
 	reads := u.oldReads()
 	before, plainBytes := u.timeReads(reads), u.historyBytes()
 
@@ -65,44 +56,26 @@ func TestUpgradeThenPack(t *testing.T) {
 		}
 	}
 	u.run(0, "check conservation")
-	u.refusesOld(1)
+	u.run(0, "get-transfer first -o json", `"reference":"First"`)
 }
 
-// shopOfTheRelease starts a release of format level 2 on a bank of one cluster that it has filled.
-func shopOfTheRelease(t *testing.T) *upgrade {
-	u := &upgrade{t: t}
-	var err error
-	u.new, err = newProgram()
-	u.must(err)
-	u.old, err = beforeLevel3(t).program()
-	u.must(err)
-	dir := cmp.Or(*packBank, filepath.Join(t.TempDir(), "bank"))
-	if *packBank == "" {
-		u.bench(u.old, fmt.Sprintf("--spawn --shards 1 --replicas %d --workload shop --batch 1000 --in-flight 4 --deadline 1m --transfers %d",
-			*packReplicas, *packPayments), "--data-dir", dir)
-	}
-	ports, err := freeport.Take(*packReplicas)
-	u.must(err)
-	cluster := shard.Cluster{Shard: 1, Range: shard.Range{First: 1, Last: 3000}}
-	for i, port := range ports {
-		cluster.Servers = append(cluster.Servers, shard.Server{ID: shard.ServerID(i + 1), Addr: fmt.Sprintf("127.0.0.1:%d", port)})
-	}
-	u.Bank, err = process.NewBank(u.old, dir, &shard.Topology{OpeningBalance: 1e12, Clusters: []shard.Cluster{cluster}})
-	u.must(err)
-	t.Cleanup(func() { u.must(u.Close()) })
+// unpackedShop starts a bank of format level 2, and fills it with a shop's payments.
+func unpackedShop(t *testing.T) *upgrade {
+	u := newUpgrade(t, unpackLevel(t, "2-shop"), oneCluster(t, 1, 3000, 1e12))
 	// On a busy machine, a past closing takes longer than the default deadline.
 	u.must(u.Client.Close())
+	var err error
 	u.Client, err = client.OpenWith(clienthook.Topology(u.Topology), "", client.Options{Deadline: runBound})
 	u.must(err)
-	u.must(u.Start(u.All()...))
-	u.serving(u.All()...)
+	u.startAll()
+	u.bench(fmt.Sprint("--workload shop --batch 1000 --in-flight 4 --deadline 1m --transfers ", *packPayments))
 	return u
 }
 
-// bench runs a program's benchmark and returns its output.
-func (u *upgrade) bench(program, flags string, more ...string) string {
+// bench runs the benchmark against the bank, and returns its output.
+func (u *upgrade) bench(flags string) string {
 	u.t.Helper()
-	o, err := process.Command(program, "", packBound, append(strings.Fields("bench "+flags), more...)...)
+	o, err := process.Command(u.new, "", packBound, append(strings.Fields("bench "+flags), "--config", u.Config)...)
 	u.must(err)
 	if o.Code != 0 {
 		u.t.Fatal(o)
@@ -113,7 +86,7 @@ func (u *upgrade) bench(program, flags string, more ...string) string {
 // plainLoad pays between the founding accounts, which the shop's statements do not show. It returns
 // the latencies.
 func (u *upgrade) plainLoad() string {
-	lines := strings.Split(u.bench(u.new, "--rate 5000 --batch 10 --in-flight 16 --warmup 0s -o plain --duration "+pace.String(), "--config", u.Config), "\n")
+	lines := strings.Split(u.bench("--rate 5000 --batch 10 --in-flight 16 --warmup 0s -o plain --duration "+pace.String()), "\n")
 	var figures []string
 	values := strings.Fields(lines[1])
 	for i, name := range strings.Fields(lines[0]) {
@@ -122,15 +95,6 @@ func (u *upgrade) plainLoad() string {
 		}
 	}
 	return strings.Join(figures, ", ")
-}
-
-func (u *upgrade) restartAll(program string) {
-	for _, n := range u.All() {
-		u.Server(n).Stop(syscall.SIGTERM)
-	}
-	u.Program = program
-	u.must(u.Start(u.All()...))
-	u.serving(u.All()...)
 }
 
 // packing returns how many files all servers have packed, and how many they have yet to pack.

@@ -19,7 +19,6 @@ import (
 	"testing"
 	"time"
 
-	"raftbank/internal/core/ledger"
 	"raftbank/lab/fixtures/process"
 )
 
@@ -40,19 +39,14 @@ type refundRace struct {
 }
 
 // TestRefundsUnderKill sends two refunds of one payment at once through two HTTP servers, while
-// leaders and HTTP servers are killed. Half of the payments were stored by a release. Together
-// the two refunds would exceed their payment, and the shops have enough money to pay both.
-func TestRefundsUnderKill(t *testing.T) { fromEachRelease(t, refundsUnderKill) }
-
-func refundsUnderKill(t *testing.T, u *upgrade) {
-	r := &refundRace{upgrade: u}
+// leaders and HTTP servers are killed. Half of the payments were stored by the last release.
+// Together the two refunds would exceed their payment, and the shops have enough money to pay both.
+func TestRefundsUnderKill(t *testing.T) {
+	r := &refundRace{upgrade: lastRelease(t, nil)}
 	r.startGateways()
 	r.each(0, roundsAtOnce, r.openAccounts)
 	r.each(0, *refundRounds, r.pay)
 	r.run(0, "get-transfer order-0", "committed")
-	if r.oldLevel < ledger.LevelFacts {
-		r.run(2, "refund order-0 0.10", "raftbank upgrade finish")
-	}
 	for _, g := range r.gateways {
 		g.Stop(syscall.SIGTERM)
 	}

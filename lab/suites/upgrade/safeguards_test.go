@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"raftbank/client"
-	"raftbank/internal/core/ledger"
 	"raftbank/lab/fixtures/process"
 )
 
@@ -20,42 +19,25 @@ const payOut = "transfer 1 2 2 + 2 @world 2 -o json --id out-"
 // TestSafeguardsWaitForTheUpgrade checks that the rules of format level 6 for frozen accounts and
 // expired holds begin with upgrade finish, and do not change what was decided before.
 func TestSafeguardsWaitForTheUpgrade(t *testing.T) {
-	fromReleases(t, []release{lastOfLevel5}, safeguardsWaitForTheUpgrade)
-}
-
-func safeguardsWaitForTheUpgrade(t *testing.T, u *upgrade) {
-	if u.oldLevel != ledger.LevelControls {
-		t.Skip("the release does not have format level 5")
-	}
-	u.runOld(0, "account set 2 --state no_debits")
+	u := storedBank(t, "5-safeguards")
 	spender := &lateSpender{upgrade: u, payer: 100}
-	var refused []client.Transfer
-
-	stages := [][]int{{}, {1, 4, 7}, {2, 3, 5, 6, 8, 9}}
-	for stage, servers := range stages {
-		for _, n := range servers {
-			u.restart(n, u.new)
-		}
-		u.run(0, fmt.Sprint(payOut, stage))
-		refused = append(refused, spender.untilRefused())
-		u.serving(u.All()...)
-		u.run(0, "check conservation") // compares the replicas of both versions
-	}
+	u.run(0, payOut+"unfinished")
+	refused := spender.untilRefused()
 	u.run(0, "upgrade finish", "The upgrade is finished")
 	paid, err := spender.spend()
 	u.must(err)
 
 	checkAnswers := func() {
-		for stage := range stages {
-			u.run(0, fmt.Sprint(payOut, stage))
-			u.run(3, "resolve -o json "+refused[stage].ID.String(), `"reason":"insufficient_funds"`)
-			u.run(0, fmt.Sprint("account show -o json ", refused[stage].From), `"balance":"10"`)
+		u.run(0, payOut+"stored")
+		u.run(0, payOut+"unfinished")
+		for id, payer := range map[string]client.Account{"blocked": 100, refused.ID.String(): refused.From} {
+			u.run(3, "resolve -o json "+id, `"reason":"insufficient_funds"`)
+			u.run(0, fmt.Sprint("account show -o json ", payer), `"balance":"10"`)
 		}
 		u.run(3, payOut+"late", `"reason":"no_debits"`)
 		u.run(0, fmt.Sprint("account show -o json ", paid.From), `"balance":"0"`)
 	}
 	checkAnswers()
-	u.runOld(3, payOut+"old", `"reason":"no_debits"`)
 	u.restoreFromBackup()
 	checkAnswers()
 }

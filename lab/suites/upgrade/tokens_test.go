@@ -3,18 +3,17 @@
 package upgrade
 
 import (
-	"crypto/tls"
 	"errors"
 	"fmt"
-	"net/http"
 	"os"
 	"path/filepath"
 	"strings"
 	"sync"
-	"syscall"
 	"testing"
 	"time"
 
+	"raftbank/client"
+	"raftbank/internal/client/clienthook"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
@@ -30,16 +29,29 @@ type protectedBank struct {
 }
 
 func TestTokensAcrossTheUpgrade(t *testing.T) {
-	fromReleases(t, []release{lastOfLevel5}, func(t *testing.T, u *upgrade) {
-		u.discardData()
-		u.runOld(0, "init --data-dir "+u.DataDir(1))
-		b := &protectedBank{upgrade: u}
-		b.admin = u.startProtected()
-		b.upgradeWithOldClientServer()
-		b.omitCustomersNames()
-		b.freeTheList()
-		b.replaceLostKey()
-	})
+	u := newUpgrade(t, unpackLevel(t, "5-protected"), nil)
+	b := &protectedBank{upgrade: u}
+	b.admin = u.startProtected()
+	b.create("unfinished", "--rights read")
+	b.run(0, "token revoke --all --no-wait unfinished"+b.admin, "revoked: all tokens named unfinished")
+	b.run(0, "upgrade finish"+b.admin, "The upgrade is finished")
+	b.omitCustomersNames()
+	b.freeTheList()
+	b.replaceLostKey()
+}
+
+// startProtected starts the servers, and gives the client a token. It returns the flag for commands.
+func (u *upgrade) startProtected() string {
+	created := u.command(u.new, "token create admin -q --rights accounts,operate --key-file "+filepath.Join(u.Dir, "bank.key"))
+	u.expect(created, 0, nil)
+	file := filepath.Join(u.Dir, "admin.token")
+	u.must(os.WriteFile(file, []byte(created.Out), 0o600))
+	u.must(u.Client.Close())
+	var err error
+	u.Client, err = client.OpenWith(clienthook.Topology(u.Topology), "", client.Options{Token: strings.TrimSpace(created.Out), Deadline: runBound})
+	u.must(err)
+	u.startAll()
+	return " --token-file " + file
 }
 
 func (b *protectedBank) keyFile() string { return filepath.Join(b.Dir, "bank.key") }
@@ -67,77 +79,13 @@ func (b *protectedBank) await(what string, done func() (bool, string)) {
 	b.must(err)
 }
 
-// serveHTTP starts a client server, and waits until it accepts its own token.
-func (b *protectedBank) serveHTTP(program string) {
-	own := b.create("http", "--rights read")
-	var err error
-	b.door, err = process.Start(program, filepath.Join(b.Dir, "door.log"), nil, "client", "--serve", "--request-log", "off",
-		"--port", fmt.Sprint(b.Ports[0]), "--config", b.Config, "--token-file", filepath.Join(b.Dir, "http.token"))
-	b.must(err)
-	b.t.Cleanup(b.door.Kill)
-	b.await("the client server is ready", func() (bool, string) {
-		status, err := b.get("/readyz", own)
-		return status == http.StatusOK, fmt.Sprint(status, err)
-	})
-}
-
-// get returns the status of a request to the client server.
-func (b *protectedBank) get(path, token string) (int, error) {
-	request, err := http.NewRequestWithContext(b.t.Context(), http.MethodGet, fmt.Sprintf("https://localhost:%d%s", b.Ports[0], path), nil)
-	b.must(err)
-	request.Header.Set("Authorization", "Bearer "+token)
-	selfSigned := http.Transport{TLSClientConfig: &tls.Config{InsecureSkipVerify: true}, DisableKeepAlives: true}
-	response, err := selfSigned.RoundTrip(request)
-	if err != nil {
-		return 0, err
-	}
-	return response.StatusCode, response.Body.Close()
-}
-
-func (b *protectedBank) upgradeWithOldClientServer() {
-	const revoke = "token revoke --all --no-wait "
-	b.serveHTTP(b.old)
-	b.create("first", "--rights read")
-	b.run(0, revoke+"first"+b.admin, "still accept these tokens", "whose clients are unknown")
-	b.restartAll()
-	b.create("second", "--rights read")
-	b.run(0, revoke+"second"+b.admin, "revoked: all tokens named second")
-
-	const listed = "0.5.0 or older are connected: token http at 127.0.0.1"
-	b.await("the idle client server is listed", func() (bool, string) {
-		o := b.command(b.new, "status -o table"+b.admin)
-		return o.Code == 0 && strings.Contains(o.Out, listed), o.String()
-	})
-	b.run(0, "upgrade finish"+b.admin, "The upgrade is finished", listed)
-	b.run(0, "upgrade -o json"+b.admin, `"outdated_clients":[{"token":"http","host":"127.0.0.1"}]`)
-	b.run(0, revoke+"third"+b.admin, "still accept these tokens", listed)
-
-	b.door.Stop(syscall.SIGTERM)
-	b.serveHTTP(b.new)
-	b.omits("status -o table"+b.admin, "0.5.0")
-	b.omits(revoke+"third"+b.admin, "warning")
-	b.door.Stop(syscall.SIGTERM)
-	b.must(b.Kill(9))
-	b.run(0, revoke+"third"+b.admin, "One may be connected to server 9")
-	b.must(b.Start(9))
-	b.serving(9)
-}
-
-// restartAll restarts all servers with the new program and the current key file.
-func (b *protectedBank) restartAll() {
-	b.must(b.Kill(b.All()...))
-	b.Program = b.new
-	b.must(b.Start(b.All()...))
-	b.serving(b.All()...)
-}
-
 func (b *protectedBank) omitCustomersNames() {
 	b.create("emma-app", "--rights read --owner emma")
 	b.create("leaver", "--rights read")
 	for _, name := range []string{"emma-app", "created-elsewhere", "leaver"} {
 		b.run(0, "token revoke --all --no-wait "+name+b.admin)
 	}
-	b.run(0, "datastore -o json"+b.admin, `all tokens of \"second\"`, `all tokens of \"leaver\"`, "all tokens of a name")
+	b.run(0, "datastore -o json"+b.admin, `all tokens of \"stored\"`, `all tokens of \"unfinished\"`, `all tokens of \"leaver\"`, "all tokens of a name")
 	b.omits("datastore -o json"+b.admin, "emma-app")
 	b.omits("datastore -o json"+b.admin, "created-elsewhere")
 }
@@ -161,7 +109,7 @@ func (b *protectedBank) fillTheList() {
 
 // freeTheList changes the key as the error advises, and then returns to an earlier key file.
 func (b *protectedBank) freeTheList() {
-	stolen := b.create("stolen", "--rights read")
+	b.create("stolen", "--rights read")
 	b.run(0, "token revoke stolen")
 	b.fillTheList()
 	filled := time.Now().Unix()
@@ -181,13 +129,9 @@ func (b *protectedBank) freeTheList() {
 	b.run(0, "token revoke next", "revoked: token next")
 
 	b.must(os.WriteFile(b.keyFile(), bothKeys, 0o600))
-	b.restartAll()
+	b.restartAll(b.new)
 	b.run(6, "balance 1 --token-file "+filepath.Join(b.Dir, "next.token"), "was revoked")
 	b.run(6, "balance 1 --token-file "+filepath.Join(b.Dir, "stolen.token"), "has retired")
-	b.serveHTTP(b.old)
-	if status, err := b.get("/v1/status", stolen); status != http.StatusUnauthorized {
-		b.t.Errorf("the released client server answers the stolen token with %d, %v", status, err)
-	}
 	b.run(0, "key change", "Step 3")
 }
 

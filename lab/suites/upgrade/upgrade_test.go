@@ -28,44 +28,39 @@ const (
 	callers  = 8           // over the Go client, and as many over HTTP
 )
 
-// upgrade is a bank on its way from one program to the next.
+// upgrade is a bank on its way from one program or format level to the next.
 type upgrade struct {
 	*process.Bank
 	t        *testing.T
-	old, new string // programs
-	oldLevel uint32 // the highest format level of the old program
+	old, new string // programs; old is empty for a stored bank
 	door     *process.Process
 }
 
-// TestUpgrade upgrades a bank server by server while customers pay. Nobody may get another answer than yes, no, or "try again", and nothing that was
+// TestUpgrade upgrades a bank of the last release server by server while customers pay, rolls it back,
+// and upgrades it again. Every answer must be yes, no, or "try again", and nothing that was
 // acknowledged may be lost.
 func TestUpgrade(t *testing.T) {
-	fromReleases(t, acrossLevels, upgradeUnderLoad, "--log-segment", "1", "--checkpoint-size", "1")
-}
-
-func upgradeUnderLoad(t *testing.T, u *upgrade) {
-	raisesLevel := u.oldLevel < ledger.Level
+	u := lastRelease(t, nil, "--log-segment", "1", "--checkpoint-size", "1")
+	raisesLevel := u.Status().Cluster(1).Servers[0].MaxLevel < ledger.Level
 	u.openDoor(u.old)
 
 	load := u.load()
 	load.Run(1)
 	people := openCustomers(t, fmt.Sprintf("http://localhost:%d", u.Ports[0]), callers)
 	u.work()
-	// Machine by machine, as if three of them had a server of each cluster. The first server goes back once, and is upgraded again.
-	for i, n := range []int{1, 1, 1, 4, 7, 2, 5, 8, 3, 6, 9} {
-		program := u.new
-		if i == 1 {
-			program = u.old
+	for _, program := range []string{u.new, u.old, u.new} {
+		// Machine by machine, as if each of three had a server of every cluster.
+		for _, n := range []int{1, 4, 7, 2, 5, 8, 3, 6, 9} {
+			u.restart(n, program)
+			if n == 7 && program == u.new && raisesLevel {
+				u.run(3, "upgrade finish", "is still running on servers 2, 3, 5, 6, 8, 9", "Start the newer raftbank on")
+			}
 		}
-		u.restart(n, program)
-		if i == 4 && raisesLevel {
-			u.run(3, "upgrade finish", "is still running on servers 2, 3, 5, 6, 8, 9", "Start the newer raftbank on")
-		}
+		people.closed.Store(true)
+		u.door.Stop(syscall.SIGTERM)
+		u.openDoor(program)
+		people.closed.Store(false)
 	}
-	people.closed.Store(true)
-	u.door.Stop(syscall.SIGTERM)
-	u.openDoor(u.new)
-	people.closed.Store(false)
 	u.finish(raisesLevel)
 	u.work()
 	people.end()
@@ -87,6 +82,22 @@ func (u *upgrade) serving(servers ...int) {
 	u.t.Helper()
 	_, err := u.Serving(servers...)
 	u.must(err)
+}
+
+func (u *upgrade) startAll() {
+	u.t.Helper()
+	u.must(u.Start(u.All()...))
+	u.serving(u.All()...)
+}
+
+// restartAll stops all servers, and starts a program on their directories.
+func (u *upgrade) restartAll(program string) {
+	u.t.Helper()
+	for _, n := range u.All() {
+		u.Server(n).Stop(syscall.SIGTERM)
+	}
+	u.Program = program
+	u.startAll()
 }
 
 // work lets the customers go on for a while.
@@ -144,7 +155,7 @@ func (u *upgrade) load() *recorder.Recorder {
 		clients = append(clients, c)
 	}
 	opening := linear.Sums{In: ledger.Units(u.Topology.OpeningBalance)}
-	return recorder.New(u.Topology, clients, 20**pace, func(shard.Account) (linear.Sums, error) { return opening, nil })
+	return recorder.New(u.Topology, clients, 50**pace, func(shard.Account) (linear.Sums, error) { return opening, nil })
 }
 
 // restart ends a server as its operator does, and starts a program on its directory.
