@@ -16,7 +16,7 @@ type scenario struct {
 	name  string
 	given []string // requests that go directly to the bank first, as "METHOD PATH BODY"
 	alone bool     // it changes the books of the whole bank
-	after string   // the last release whose SDKs fail it, if any
+	after string   // the commit of the last release, if its SDKs fail the scenario
 
 	call          string // "METHOD ARGUMENT... FIELDS"
 	take          int    // the most items to take from an iterator, or 0 for all
@@ -194,7 +194,7 @@ func foreignResponses() []scenario {
 	const otherRefusal = `{"title":"No funds","status":422,"code":"insufficient_funds","applied":"no","retry":"new_id","id":"$h"}`
 	refusal := applied(respond(422, otherRefusal, problemHeader))
 	lost := func(name, call string, foreign fault, want, state string) scenario {
-		return scenario{name: name + " counts as lost", after: firstSDKs, given: []string{payment, hold}, call: call,
+		return scenario{name: name + " counts as lost", given: []string{payment, hold}, call: call,
 			faults: []fault{foreign, pass}, want: want, requests: 2, state: state}
 	}
 	const ownAccount = `{"result":{"name":"$b:eur"}}`
@@ -242,7 +242,7 @@ func refusals() []scenario {
 				pass(x)
 			}},
 			want: `{"result":{"increase":"5n"}}`, requests: 2, state: `accounts/$a:eur {"held":"305"}`},
-		{name: "an early adjustment can be reported at once", after: firstSDKs, call: adjust, noWaitForHold: true, faults: []fault{drop, pass},
+		{name: "an early adjustment can be reported at once", call: adjust, noWaitForHold: true, faults: []fault{drop, pass},
 			want: `{"error":"unknown","id":"$t","problem":{"code":"hold_not_placed"}}`, requests: 2, state: `accounts/$a:eur {"held":"0"}`},
 		{name: "an adjustment whose hold never arrives is unknown", call: adjust, expires: true,
 			want: unknown, requests: 1, state: `accounts/$a:eur {"held":"0"}`},
@@ -358,7 +358,6 @@ func amountSearches() []scenario {
 	}
 	for i := range all {
 		all[i].given = given
-		all[i].after = lastWithoutAmountSearch
 		all[i].state = `accounts/$b:eur {"balance":"207"}`
 	}
 	return all
@@ -372,8 +371,8 @@ func certificates() []scenario {
 		{name: "an own certificate is verified by its authority", front: serverWithCA, trustCA: true, want: committed},
 		{name: "a TLS proxy is verified by its authority", front: proxyWithCA, trustCA: true, want: committed, requests: 1},
 		{name: "a TLS proxy may reject unknown names", front: proxyWithCAAndStrictNames, trustCA: true, want: committed, requests: 1},
-		{name: "the pin passes a router that rejects unknown names", after: firstSDKs, front: routerWithStrictNames, want: committed, requests: 1},
-		{name: "the pin passes a router with a default certificate", after: firstSDKs, front: routerWithDefault, want: committed, requests: 1},
+		{name: "the pin passes a router that rejects unknown names", front: routerWithStrictNames, want: committed, requests: 1},
+		{name: "the pin passes a router with a default certificate", front: routerWithDefault, want: committed, requests: 1},
 		{name: "a retry may reach a TLS proxy instead of the bank", faults: []fault{applied(become(proxyWithCA), hangUp), pass},
 			trustCA: true, want: committed, requests: 2},
 

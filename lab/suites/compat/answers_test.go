@@ -8,31 +8,88 @@ import (
 	"maps"
 	"slices"
 	"testing"
+
+	"github.com/stretchr/testify/require"
 )
 
-// TestAnswers sends the requests of testdata/answers to a new bank of each release, upgrades that
-// bank, and sends them again. Apart from the listed exceptions, the release must answer as this
-// version does, and a replay must get its first status and change no balance.
+// answersFile is in the archive of a bank that has answered requestsFile. It holds an answeredBank.
+const answersFile = "answers.json"
+
+// answeredBank is what a bank has answered, and its balances afterwards.
+type answeredBank struct {
+	Sent     []sentRequest
+	Balances []string
+}
+
+type sentRequest struct {
+	Request string
+	Once    bool // it is not replayed
+	Answer  answer
+}
+
+// oneServerEach is the layout of the banks that answer.
+var oneServerEach = [][]int{{1}, {2}, {3}}
+
+// TestAnswers upgrades the bank in which a release has answered testdata/answers, and sends the
+// requests again. Apart from the listed exceptions, a replay must get its first status and change no
+// balance, and the last release must have answered as this version does.
 func TestAnswers(t *testing.T) {
 	t.Run("current", func(t *testing.T) {
 		t.Parallel()
-		checkDifferences(t, replay(t, current, readExchanges(t)), nil)
+		exchanges := slices.DeleteFunc(readExchanges(t), func(e exchange) bool { return e.slow && testing.Short() })
+		b := newBankOf(t, current, oneServerEach)
+		stored := b.answerAll(exchanges)
+		found := b.replay(stored)
+		found.addFirstAnswers(t, exchanges, stored.Sent)
+		checkDifferences(t, found, nil)
 	})
-	for _, r := range testedReleases(t)[1:] { // 0.1.0 has neither the HTTP API nor named accounts
+	for _, r := range releasesSince(t, release02) { // 0.1.0 has neither the HTTP API nor named accounts
 		t.Run(string(r), func(t *testing.T) {
-			old := r.build(t)
 			t.Parallel()
-			exchanges := slices.DeleteFunc(readExchanges(t), func(e exchange) bool { return r.before(t, e.since) })
-			checkDifferences(t, replay(t, old, exchanges), r.exceptedDifferences(t, exchanges))
+			b := newBankOf(t, current, oneServerEach)
+			b.unpack(r.file("answers.tar.zst"))
+			var stored answeredBank
+			b.readJSON(answersFile, &stored)
+			found := b.replay(stored)
+			if r == lastRelease(t) {
+				found.addFirstAnswers(t, r.exchanges(t), stored.Sent)
+			}
+			checkDifferences(t, found, r.exceptedDifferences(t, stored.Sent))
 		})
 	}
+}
+
+// exchanges returns the requests that the release can be sent.
+func (r release) exchanges(t *testing.T) []exchange {
+	return slices.DeleteFunc(readExchanges(t), func(e exchange) bool { return r.before(t, e.since) })
+}
+
+func (r release) recordAnswers(t *testing.T, p programs) {
+	if r == first {
+		return
+	}
+	b := newBankOf(t, p, oneServerEach)
+	b.writeJSON(answersFile, b.answerAll(r.exchanges(t)))
+	b.pack(r.file("answers.tar.zst"))
 }
 
 // differences has the details of each difference, which is written as in exceptions.txt.
 type differences map[string]string
 
-func (d differences) add(e exchange, what, details string) {
-	d[e.name()+" => "+what] = fmt.Sprintf("%s:%d: %.600s", requestsFile, e.line, details)
+func (d differences) add(request, what, details string) {
+	d[nameOf(request)+" => "+what] = fmt.Sprintf("%.600s", details)
+}
+
+// addFirstAnswers adds the answers that are not those of requestsFile.
+func (d differences) addFirstAnswers(t *testing.T, exchanges []exchange, sent []sentRequest) {
+	const stale = "record the last release's answers again"
+	require.Len(t, sent, len(exchanges), stale)
+	for i, e := range exchanges {
+		require.Equal(t, e.request, sent[i].Request, stale)
+		if got := sent[i].Answer; got.String() != e.want {
+			d.add(e.request, answered+got.String(), fmt.Sprintf("%s:%d: want %s: %s", requestsFile, e.line, e.want, got.text))
+		}
+	}
 }
 
 func checkDifferences(t *testing.T, found differences, excepted []string) {
@@ -45,44 +102,39 @@ func checkDifferences(t *testing.T, found differences, excepted []string) {
 	}
 }
 
-// replay sends requests to a new bank of some programs, and again after an upgrade to this version.
-func replay(t *testing.T, p programs, exchanges []exchange) differences {
-	if testing.Short() {
-		exchanges = slices.DeleteFunc(slices.Clone(exchanges), func(e exchange) bool { return e.slow })
-	}
-	found := differences{}
-	b := newBankOf(t, p, [][]int{{1}, {2}, {3}})
+// answerAll starts a new bank, sends it requests, and kills its servers.
+func (b *bank) answerAll(exchanges []exchange) (stored answeredBank) {
 	b.do("start")
 	b.do("serve")
-	firsts := make([]answer, len(exchanges))
-	for i, e := range exchanges {
-		firsts[i] = b.exchange(e)
-		if got := firsts[i].String(); got != e.want {
-			found.add(e, "answered "+got, "want "+e.want+": "+firsts[i].text)
-		}
+	for _, e := range exchanges {
+		stored.Sent = append(stored.Sent, sentRequest{Request: e.request, Once: e.once, Answer: b.exchange(e)})
 	}
-	before := b.balances()
-
+	stored.Balances = b.balances()
 	b.do("kill")
-	b.programs = current
+	return stored
+}
+
+// replay starts a bank that has answered requests, finishes its upgrade, and sends them again.
+func (b *bank) replay(stored answeredBank) differences {
 	b.do("start")
 	b.ask(new(any), "upgrade", "finish")
-	b = b.withClient(current.client)
-	if after := b.balances(); !slices.Equal(before, after) {
-		t.Fatalf("the upgrade has changed the balances %q to %q", before, after)
-	}
+	b.ports[0] = b.ports[len(b.ports)-1] // the client server of answerAll may still run
+	b.do("serve")
+	before := b.balances()
+	require.Equal(b.t, stored.Balances, before)
 
-	for i, e := range exchanges {
-		if e.once {
+	found := differences{}
+	for _, sent := range stored.Sent {
+		if sent.Once {
 			continue
 		}
-		again := b.exchange(e)
+		again := b.exchange(exchange{request: sent.Request, times: 1})
 		after := b.balances()
 		switch {
 		case !slices.Equal(before, after):
-			found.add(e, replayPays, fmt.Sprintf("%q became %q", missing(before, after), missing(after, before)))
-		case again.status != firsts[i].status:
-			found.add(e, "a replay gets "+again.String(), "at first "+firsts[i].String()+", now "+again.text)
+			found.add(sent.Request, replayPays, fmt.Sprintf("%q became %q", missing(before, after), missing(after, before)))
+		case again.Status != sent.Answer.Status:
+			found.add(sent.Request, "a replay gets "+again.String(), "at first "+sent.Answer.String()+", now "+again.text)
 		}
 		before = after
 	}

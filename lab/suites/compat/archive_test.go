@@ -5,6 +5,7 @@ package compat
 import (
 	"archive/tar"
 	"bytes"
+	"encoding/json"
 	"errors"
 	"io"
 	"io/fs"
@@ -73,4 +74,29 @@ func extract(t *testing.T, archive io.Reader, dir string) {
 		path := filepath.Join(dir, filepath.FromSlash(h.Name))
 		must(t, errors.Join(err, os.MkdirAll(filepath.Dir(path), 0o700), os.WriteFile(path, content, 0o600)))
 	}
+}
+
+// storedBank returns a stopped bank of this version on the data of an archive.
+func storedBank(t *testing.T, archive string) *bank {
+	b := newBank(t, current)
+	b.unpack(archive)
+	return b
+}
+
+func (b *bank) read(name string) string {
+	text, err := os.ReadFile(filepath.Join(b.dir, name))
+	must(b.t, err)
+	return string(text)
+}
+
+func (b *bank) write(name, text string) {
+	must(b.t, os.WriteFile(filepath.Join(b.dir, name), []byte(text), 0o600))
+}
+
+func (b *bank) readJSON(name string, v any) { must(b.t, json.Unmarshal([]byte(b.read(name)), v)) }
+
+func (b *bank) writeJSON(name string, v any) {
+	text, err := json.MarshalIndent(v, "", " ")
+	must(b.t, err)
+	b.write(name, string(text))
 }

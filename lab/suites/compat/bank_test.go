@@ -117,6 +117,16 @@ func (b *bank) ask(answer any, args ...string) {
 	}
 }
 
+// expect runs a command, which must end with a code and print a text.
+func (b *bank) expect(code int, text, command string) process.Output {
+	b.t.Helper()
+	o := b.run(words(command)...)
+	if o.Code != code || !strings.Contains(o.Out+o.Err, text) {
+		b.t.Fatalf("want exit %d and %q: %s", code, text, o)
+	}
+	return o
+}
+
 // background starts a process that ends with the test.
 func (b *bank) background(program string, args ...string) *process.Process {
 	p, err := process.StartCommand(b.command(context.Background(), program, args...), filepath.Join(b.t.TempDir(), "log"))
@@ -292,7 +302,7 @@ type status struct {
 }
 
 func (b *bank) status() (s status) {
-	if testing.Short() && b.token == "" {
+	if *record == "" && b.token == "" {
 		return b.statusInProcess()
 	}
 	args := []string{"status", "-o", "json"}
@@ -304,7 +314,7 @@ func (b *bank) status() (s status) {
 }
 
 // statusInProcess avoids starting a process after each step, which would take half of a script's
-// time. It does not work with servers of 0.1.0, which -short never runs.
+// time. Recording does not use it, because this client refuses the servers of old releases.
 func (b *bank) statusInProcess() (s status) {
 	topology, _, err := config.Load(b.config)
 	must(b.t, err)

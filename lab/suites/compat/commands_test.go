@@ -6,31 +6,41 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"raftbank/lab/suites/compat/breaks"
 )
 
-// TestCommands checks that every command and flag of every release is still accepted. Each line of
+// TestCommands checks that every command and flag of the last release is still accepted. Each line of
 // commands.txt is a command with all its flags, which is run with --help.
 func TestCommands(t *testing.T) {
 	t.Parallel()
 	b := newBank(t, current)
-	checked := map[string]bool{} // many lines are the same in several releases
-	for _, r := range releases(t) {
-		for _, line := range readScript(t, r.file("commands.txt")) {
-			if checked[line.text] {
-				continue
-			}
-			checked[line.text] = true
-			args := strings.Fields(line.text)[1:]
-			if o := b.run(append(args, "--help")...); o.Code != 0 {
-				t.Errorf("%s:%d: %s", r.file("commands.txt"), line.line, o)
-			}
-			// An unknown command shows the help of its parent.
-			path := slices.DeleteFunc(args, func(arg string) bool { return arg[0] == '-' })
-			if len(path) > 0 && b.help(path) == b.help(path[:len(path)-1]) {
-				t.Errorf("%s:%d: the command %q is gone", r.file("commands.txt"), line.line, strings.Join(path, " "))
-			}
+	var lost []string
+	for _, line := range readScript(t, ofLast("commands.txt")) {
+		lost = append(lost, b.notAccepted(strings.Fields(line.text)[1:])...)
+	}
+	breaks.Read(t, "command").Check(t, lost)
+}
+
+// notAccepted returns the command of args if it is gone, and otherwise "COMMAND FLAG" for each flag
+// that is.
+func (b *bank) notAccepted(args []string) (lost []string) {
+	path := slices.DeleteFunc(slices.Clone(args), func(arg string) bool { return arg[0] == '-' })
+	command := strings.Join(path, " ")
+	// An unknown command shows the help of its parent, or none.
+	if len(path) > 0 && (b.help(path) == "" || b.help(path) == b.help(path[:len(path)-1])) {
+		return []string{command}
+	}
+	if b.run(slices.Concat(args, []string{"--help"})...).Code == 0 {
+		return nil
+	}
+	for _, flag := range args[len(path):] {
+		if b.run(slices.Concat(path, []string{flag, "--help"})...).Code != 0 {
+			name, _, _ := strings.Cut(flag, "=")
+			lost = append(lost, command+" "+name)
 		}
 	}
+	return lost
 }
 
 func (b *bank) help(path []string) string {

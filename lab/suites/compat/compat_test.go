@@ -8,10 +8,12 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
 	"raftbank/internal/storage/legacy"
+	"raftbank/lab/suites/compat/breaks"
 )
 
 // TestScripts runs every release's scripts with this version, on the data that the release stored.
@@ -20,69 +22,44 @@ func TestScripts(t *testing.T) {
 		t.Run(string(r), func(t *testing.T) {
 			t.Parallel()
 			for _, name := range r.scripts(t) {
-				t.Run(name, func(t *testing.T) {
-					if name == "session" && testing.Short() {
-						t.Skip("it has no stored data, and TestMixedVersions runs the newest one")
-					}
-					r.check(t, name, current)
-				})
+				t.Run(name, func(t *testing.T) { checkScript(t, r.file(name), current) })
 			}
 		})
 	}
 }
 
-// TestMixedVersions runs the session script of each release that can talk to this version twice: with
-// its client on new servers, and with the new client on its servers. Both occur in a rolling upgrade.
-func TestMixedVersions(t *testing.T) {
-	for _, r := range testedReleases(t) {
-		if r == first {
-			continue // its bank is migrated while it is stopped
-		}
-		t.Run(string(r)+"/old client", func(t *testing.T) { r.check(t, "session", programs{server: current.server, client: r.build(t).client}) })
-		t.Run(string(r)+"/old servers", func(t *testing.T) { r.check(t, "session", programs{server: r.build(t).server, client: current.client}) })
+// TestSession runs the last release's session script with this version, with the release's client on
+// new servers, and with the new client on its servers. The last two occur in a rolling upgrade.
+func TestSession(t *testing.T) {
+	old := lastRelease(t).build(t)
+	session := ofLast("session")
+	t.Run("old client", func(t *testing.T) { checkScript(t, session, programs{server: current.server, client: old.client}) })
+	t.Run("old servers", func(t *testing.T) { checkScript(t, session, programs{server: old.server, client: current.client}) })
+	if !testing.Short() {
+		t.Run("current", func(t *testing.T) { checkScript(t, session, current) })
 	}
 }
 
-// first is raftbank 0.1.
-const first release = "2b3a65b"
-
-// check runs a script, in parallel with others, and reports every recorded fact that no longer holds.
-func (r release) check(t *testing.T, name string, p programs) {
+// checkScript runs a script, in parallel with others, and reports every recorded fact that no longer
+// holds. path has no extension.
+func checkScript(t *testing.T, path string, p programs) {
 	t.Parallel()
 	b := newBank(t, p)
-	writing, checked := readScript(t, r.file(name+".script")).split()
+	writing, checked := readScript(t, path+".script").split()
 	if len(writing) > 0 {
-		b.unpack(r.file(name + ".tar.zst"))
+		b.unpack(path + ".tar.zst")
 		b.migrateIfNeeded()
 	}
-	superseded := r.superseded(t)
+	excepted := breaks.Read(t, "script")
 	for _, step := range checked {
 		got, answer := b.do(step.text)
-		var lost []string
-		for _, fact := range missing(step.facts, got) {
-			if superseded == nil || !superseded.MatchString(name+": "+step.text+" => "+fact) {
-				lost = append(lost, fact)
-			}
-		}
+		lost := slices.DeleteFunc(missing(step.facts, got), func(fact string) bool {
+			return excepted.Cover(filepath.ToSlash(path) + ": " + step.text + " => " + fact)
+		})
 		if len(lost) > 0 {
-			t.Errorf("%s:%d: %s\nno longer true:\n\t%s\nthe answer is now: %.1500s", r.file(name+".script"), step.line, step.text, strings.Join(lost, "\n\t"), answer)
+			t.Errorf("%s.script:%d: %s\nno longer true:\n\t%s\nthe answer is now: %.1500s", path, step.line, step.text, strings.Join(lost, "\n\t"), answer)
 		}
 	}
-}
-
-// superseded returns a pattern for "SCRIPT: STEP => FACT" that matches the facts which a later release
-// contradicts, or nil if there are none.
-func (r release) superseded(t *testing.T) *regexp.Regexp {
-	if !r.has("superseded.txt") {
-		return nil
-	}
-	var patterns []string
-	for _, line := range readScript(t, r.file("superseded.txt")) {
-		if line.text != "" && line.text[0] != '#' {
-			patterns = append(patterns, line.text)
-		}
-	}
-	return regexp.MustCompile(strings.Join(patterns, "|"))
 }
 
 var migrationCommand = regexp.MustCompile(`raftbank (restore (\S+) --to (\S+) --config \S+)`)

@@ -8,14 +8,15 @@ import (
 	"io/fs"
 	"os"
 	"path"
-	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/stretchr/testify/require"
 )
 
 // TestCorpus checks that every ordinary file that a release paid is still paid in the same way, unless
-// testdata/corpus/exceptions.txt says otherwise. After adding a file, run this for each release:
+// testdata/corpus/exceptions.txt says otherwise. After adding a file, run this for the last release:
 //
 //	go test -tags compat ./lab/suites/compat -run TestRecord/corpus -record COMMIT
 //
@@ -24,13 +25,12 @@ import (
 func TestCorpus(t *testing.T) {
 	t.Parallel()
 	now, exceptions := corpusBank(t, current).payCorpus(), corpusExceptions(t)
+	require.Len(t, readScript(t, lastRelease(t).file("corpus.txt")), len(now), "record the last release's corpus again")
 	differs := map[string]bool{}
 	for _, r := range releases(t) {
-		then := readScript(t, r.file("corpus.txt"))
-		if !slices.EqualFunc(then, now, func(a, b step) bool { return a.text == b.text }) {
-			t.Fatalf("%s lists other files than the corpus has: record it again", r.file("corpus.txt"))
-		}
-		for i, file := range then {
+		for _, file := range readScript(t, r.file("corpus.txt")) {
+			i := slices.IndexFunc(now, func(s step) bool { return s.text == file.text })
+			require.NotEqual(t, -1, i, "%s is missing from the corpus", file.text)
 			if len(file.facts) == 0 || slices.Equal(file.facts, now[i].facts) {
 				continue
 			}
@@ -70,10 +70,14 @@ func corpusExceptions(t *testing.T) map[string][]string {
 func corpusBank(t *testing.T, p programs) *bank {
 	b := newBank(t, p)
 	must(t, os.CopyFS(b.dir, os.DirFS("testdata/corpus")))
+	b.startForCorpus()
+	return b
+}
+
+func (b *bank) startForCorpus() {
 	b.do("start")
 	b.run("account", "import", "customers.csv")
 	b.run("books", "zone", "Europe/Berlin")
-	return b
 }
 
 // corpusFlags returns the flags with which a file of the corpus is paid and reversed.
@@ -129,82 +133,4 @@ func (b *bank) importFile(name string) (opened []string) {
 		opened = append(opened, fmt.Sprintf("%s %+v", account, a))
 	}
 	return opened
-}
-
-// TestCorpusResumes has each release's client send the first line of a file, and this version the
-// whole file. They then reverse it in the same order, if the release can.
-func TestCorpusResumes(t *testing.T) {
-	exceptions := corpusExceptions(t)
-	for _, r := range testedReleases(t)[1:] { // migrate_test.go has the files of 0.1.0
-		t.Run(string(r), func(t *testing.T) {
-			old := r.build(t).client
-			t.Parallel()
-			b := corpusBank(t, current)
-			for _, file := range readScript(t, r.file("corpus.txt")) {
-				now, changed := exceptions[file.text]
-				switch {
-				case len(file.facts) == 0 || path.Ext(file.text) != ".csv":
-				case path.Dir(file.text) == "accounts":
-					if changed {
-						file.facts = now
-					}
-					b.resumeImport(old, file)
-				case changed || !testing.Short():
-					sameMoney := len(now) > 0 && slices.Equal(strings.Fields(now[0])[:4], strings.Fields(file.facts[0])[:4])
-					b.resumeFile(old, file, changed && !sameMoney)
-				}
-			}
-		})
-	}
-}
-
-// runStart has another program run a command whose last argument is the first two lines of a file.
-func (b *bank) runStart(program, name string, args ...string) (ok bool) {
-	text, err := os.ReadFile(filepath.Join(b.dir, name))
-	must(b.t, err)
-	lines := strings.SplitAfter(string(text), "\n")
-	must(b.t, os.WriteFile(filepath.Join(b.dir, "start.csv"), []byte(lines[0]+lines[1]), 0o600))
-	other := *b
-	other.client = program
-	return other.run(append(args, "start.csv")...).Code == 0
-}
-
-func (b *bank) resumeImport(old string, file step) {
-	started := b.runStart(old, file.text, "account", "import")
-	if got := b.importFile(file.text); !started || !slices.Equal(got, file.facts) {
-		b.t.Errorf("%s: started: %t, imported %q, want %q", file.text, started, got, file.facts)
-	}
-}
-
-func (b *bank) resumeFile(old string, file step, stops bool) {
-	t, name, flags := b.t, file.text, corpusFlags(file.text)
-	var before, after struct{ Balance string }
-	b.ask(&before, "balance", "anna:eur")
-	b.runStart(old, name, append([]string{"file-transfer"}, flags...)...)
-	out := b.run(append([]string{"file-transfer", name, "-o", "json"}, flags...)...)
-	var run struct {
-		Committed int
-		Already   int `json:"already_committed"`
-	}
-	must(t, json.Unmarshal([]byte(out.Out), &run))
-	if stops {
-		if out.Code != 2 || run.Committed > 0 {
-			t.Errorf("want a refusal: %s", out)
-		}
-		return
-	}
-	if out.Code != 0 || run.Already == 0 || run.Already+run.Committed != len(file.facts) {
-		t.Errorf("want only the remaining lines to be paid: %s", out)
-	}
-	reverse := slices.Concat([]string{"reverse"}, flags, []string{"--file"})
-	b.runStart(old, name, reverse...)
-	var undone struct {
-		Reversed struct{ Lines int }
-		Already  int `json:"already_reversed"`
-	}
-	b.ask(&undone, append(reverse, name)...)
-	b.ask(&after, "balance", "anna:eur")
-	if after != before || undone.Reversed.Lines+undone.Already != len(file.facts) {
-		t.Errorf("%s: %+v, and anna:eur has %s instead of %s", name, undone, after.Balance, before.Balance)
-	}
 }

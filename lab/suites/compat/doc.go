@@ -1,36 +1,44 @@
-// Package compat checks that this version keeps the two compatibility promises of docs/reference/formats.md
-// for every release:
+// Package compat checks that this version keeps the two compatibility promises of docs/reference/formats.md:
 //
 //	go test -tags compat ./lab/suites/compat
 //
-// With -short, it checks only the oldest and the newest release, apart from the recorded commands and
-// corpus, which cost nothing more. It builds only the newest, and runs only that one's session script.
+// It builds only the last release. With -short, it opens the data of the oldest and the newest.
 //
-// Each directory of testdata that is named by a commit holds what that release did:
+// # Stored data
 //
-//	commands.txt      its commands and flags
-//	corpus.txt        what it paid for each file of testdata/corpus; see TestCorpus
+// Each directory of testdata that is named by a commit holds what that release stored:
+//
 //	*.script          commands and HTTP requests, each followed by the facts of its answer
 //	*.tar.zst         data directories and backups that the script of the same name left behind
-//	superseded.txt    facts that a later release contradicts, with the reason
-//	*.api             the exported API of packages client, api and raftbanktest, for apidiff
-//	python.txt        the public names of an SDK, which lab/suites/clients checks; likewise typescript.txt
-//	program/          a Go program that uses them, and its output; its generated declarations.go
-//	                  names what the release added with exact types, for the compiler to check
+//	corpus.txt        what it paid for each file of testdata/corpus; see TestCorpus
+//	files.tar.zst     banks in which those files are half paid or half reversed; see TestFilesResume
+//	answers.tar.zst   a bank that has answered testdata/answers/requests.txt; see TestAnswers
+//	webhook.tar.zst   a bank and a sender's position; see TestWebhooksResume
+//	setup.tar.zst     generated configurations, a key and tokens; see setup_test.go
 //
-// Every recorded fact must still hold. Answers may have more: fields and trailing columns can be
-// added. Facts are recorded by running the release itself, and are never edited by hand. To add a
-// release, or to record one again after adding lines to its scripts:
+// Any other archive is described by the test that opens it. Add a request to requests.txt whenever a
+// change accepts or refuses something new.
+//
+// # Programs
+//
+// testdata/last holds what programs of the last release rely on. Each release replaces it:
+//
+//	session.script    a script without stored data
+//	commands.txt      its commands and flags
+//	*.api             the exported API of packages client, api and raftbanktest, for apidiff
+//	programs/         Go programs that use them, and their output
+//	python.txt        the public names of an SDK, which lab/suites/clients checks; likewise typescript.txt
+//
+// # Recording
+//
+// Every recorded fact must still hold, unless testdata/breaks.txt lists it. Answers may have more:
+// fields and trailing columns can be added. Facts are recorded by running the release itself, and are
+// never edited by hand. To add a release, or to record the last one again:
 //
 //	make compat-record COMMIT=1a2b3c4
 //
-// A new release starts with the scripts and the program of the latest one. Add to the scripts, but
-// replace what the program does with what is new, since the earlier programs keep running.
-//
-// TestAnswers needs no recording: it sends testdata/answers/requests.txt to each release, and again
-// after an upgrade. Add a request there whenever a change accepts or refuses something new.
-//
-// TestOldClientDuringSplit checks the one exception: after a split, clients of 0.2.0 get an error.
+// A new release starts with the scripts of the one before. Add what is new to them and to testdata/last,
+// and delete the patterns of breaks.txt that the tests then report as unused.
 //
 // # Scripts
 //

@@ -5,17 +5,19 @@ package compat
 import (
 	"fmt"
 	"os"
-	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
 	"testing"
+
+	"raftbank/lab/suites/compat/breaks"
 )
 
 const (
 	exceptionsFile = "testdata/answers/exceptions.txt"
-	releasePages   = "../../../docs/releases/*.md"
+	upgradePage    = "../../../docs/releases/README.md"
 
+	answered   = "answered "
 	replayPays = "a replay pays"
 )
 
@@ -40,14 +42,18 @@ func readExceptions(t *testing.T) (all []exception) {
 	return all
 }
 
-// exceptedDifferences returns the differences that the release must show for the requests that it is
-// sent. An exception's own version must show all of them, so that none can be unused.
-func (r release) exceptedDifferences(t *testing.T, sent []exchange) (all []string) {
+// exceptedDifferences returns the differences that the release must show for the requests that it was
+// sent. An exception's own version must show all of them, so that none can be unused. First answers
+// are compared only with the last release.
+func (r release) exceptedDifferences(t *testing.T, sent []sentRequest) (all []string) {
 	for _, x := range readExceptions(t) {
-		last := releaseOf(t, x.upTo)
+		upTo := releaseOf(t, x.upTo)
 		for _, d := range x.differences {
-			isSent := slices.ContainsFunc(sent, func(e exchange) bool { return strings.HasPrefix(d, e.name()+" => ") })
-			if r == last || isSent && r.before(t, last) {
+			if r != lastRelease(t) && strings.Contains(d, " => "+answered) {
+				continue
+			}
+			isSent := slices.ContainsFunc(sent, func(s sentRequest) bool { return strings.HasPrefix(d, nameOf(s.Request)+" => ") })
+			if r == upTo || isSent && r.before(t, upTo) {
 				all = append(all, d)
 			}
 		}
@@ -55,24 +61,21 @@ func (r release) exceptedDifferences(t *testing.T, sent []exchange) (all []strin
 	return all
 }
 
-// readUpgradeNotes returns the pages of all releases, including the one with the table of releases.
-func readUpgradeNotes(t *testing.T) string {
-	pages, err := filepath.Glob(releasePages)
-	must(t, err)
-	var notes strings.Builder
-	for _, page := range pages {
+// readUpgradeNotes returns the page on upgrading and the changelog.
+func readUpgradeNotes(t *testing.T) (notes string) {
+	for _, page := range []string{upgradePage, breaks.Changelog} {
 		text, err := os.ReadFile(page)
 		must(t, err)
-		notes.Write(text)
+		notes += string(text)
 	}
-	return notes.String()
+	return notes
 }
 
 // releaseOf looks up a version in the table of releases.
 func releaseOf(t *testing.T, version string) release {
 	r := release(commitOf(t, version))
 	if !slices.Contains(releases(t), r) {
-		t.Fatalf("%s have no recorded release %q", releasePages, version)
+		t.Fatalf("%s has no recorded release %q", upgradePage, version)
 	}
 	return r
 }
@@ -104,6 +107,6 @@ func TestAnswersOnTheUpgradePage(t *testing.T) {
 	slices.Sort(got)
 	slices.Sort(want)
 	if !slices.Equal(got, want) {
-		t.Errorf("%s list:\n%s\n%s lists:\n%s", releasePages, got, exceptionsFile, want)
+		t.Errorf("the upgrade notes list:\n%s\n%s lists:\n%s", got, exceptionsFile, want)
 	}
 }

@@ -56,24 +56,24 @@ func readExchanges(t *testing.T) (all []exchange) {
 	return all
 }
 
-// name returns the request without its body, or for a batch up to its first id.
-func (e exchange) name() string {
+// nameOf returns a request without its body, or for a batch up to its first id.
+func nameOf(request string) string {
 	end := " {"
-	if strings.HasPrefix(e.request, "POST batches") {
+	if strings.HasPrefix(request, "POST batches") {
 		end = ","
 	}
-	name, _, _ := strings.Cut(e.request, end)
+	name, _, _ := strings.Cut(request, end)
 	return name
 }
 
 // answer is what a program acts on.
 type answer struct {
-	status int    // or the exit code
-	reason string // the first error code of an HTTP response
+	Status int    // or the exit code
+	Reason string // the first error code of an HTTP response
 	text   string // in full
 }
 
-func (a answer) String() string { return strings.TrimSpace(fmt.Sprint(a.status, " ", a.reason)) }
+func (a answer) String() string { return strings.TrimSpace(fmt.Sprint(a.Status, " ", a.Reason)) }
 
 var errorCode = regexp.MustCompile(`"code":\s*"([a-z_]+)"`)
 
@@ -87,7 +87,7 @@ func (b *bank) exchange(e exchange) (a answer) {
 		}
 	}
 	b.await("nothing is prepared", func() (bool, string) {
-		s := b.statusInProcess()
+		s := b.status()
 		return s.all(func(leader, _ serverStatus) bool { return leader.Prepared == 0 }), fmt.Sprintf("%+v", s)
 	})
 	return a
@@ -97,7 +97,7 @@ func (b *bank) answerTo(line string) answer {
 	args := words(line)
 	if args[0] == "$" {
 		out := b.run(append(args[1:], "-o", "json")...)
-		return answer{status: out.Code, text: out.String()}
+		return answer{Status: out.Code, text: out.String()}
 	}
 	status, _, body, err := request(args[0], "http://"+b.addr(0)+"/v1/"+args[1], strings.Join(args[2:], "\n"))
 	must(b.t, err)
@@ -133,3 +133,21 @@ func TestAnswersHaveEveryReason(t *testing.T) {
 		}
 	}
 }
+
+// send makes requests of the form "STATUS METHOD PATH [BODY]" to the client server, and returns the
+// last response.
+func (b *bank) send(lines ...string) (answer string) {
+	b.t.Helper()
+	for _, line := range lines {
+		f := strings.Fields(line)
+		status, _, body, err := request(f[1], "http://"+b.addr(0)+"/v1/"+f[2], strings.Join(f[3:], " "))
+		must(b.t, err)
+		if fmt.Sprint(status) != f[0] {
+			b.t.Errorf("%s: %d %s", line, status, body)
+		}
+		answer = body
+	}
+	return answer
+}
+
+// withClient returns the same bank as another program sees it, with a client server of its own.

@@ -3,14 +3,15 @@
 package compat
 
 import (
-	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
-	"regexp"
-	"slices"
 	"strings"
 	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"raftbank/lab/suites/compat/breaks"
 )
 
 const apidiffVersion = "v0.0.0-20261211212107-2c960c75c82f"
@@ -26,9 +27,13 @@ func apidiff(t *testing.T, source, pkg string, args ...string) string {
 	return tool(t, source, "env", append(args, "raftbank/"+pkg)...)
 }
 
+// publicPackages are the packages that other modules import. apidiff does not look into the types of
+// another package, so each is compared by itself.
+var publicPackages = []string{"client", "api", "raftbanktest"}
+
 // apiFile returns the absolute path of a package's recorded API.
-func (r release) apiFile(t *testing.T, pkg string) string {
-	path, err := filepath.Abs(r.file(pkg + ".api"))
+func apiFile(t *testing.T, pkg string) string {
+	path, err := filepath.Abs(ofLast(pkg + ".api"))
 	must(t, err)
 	return path
 }
@@ -36,96 +41,43 @@ func (r release) apiFile(t *testing.T, pkg string) string {
 // TestGoAPI checks that the public packages have changed only in ways that keep programs compiling.
 func TestGoAPI(t *testing.T) {
 	t.Parallel()
-	for _, r := range testedReleases(t) {
-		if r == first {
-			continue // 8c4924e changed client.Open
-		}
-		// apidiff does not look into the types of another package, so each is compared by itself.
-		var changes string
-		for _, pkg := range publicPackages {
-			if r.has(pkg + ".api") {
-				changes += withoutMoves(apidiff(t, "../../..", pkg, "-incompatible", r.apiFile(t, pkg)))
-			}
-		}
-		if !r.has("api.api") { // the release declared these types in client, beside names that are still there
-			changes += removedName.ReplaceAllString(apidiff(t, "../../..", "api", "-incompatible", r.apiFile(t, "client")), "")
-		}
-		if changes != "" {
-			t.Errorf("incompatible with %s:\n%s", r, changes)
+	var changes []string
+	for _, pkg := range publicPackages {
+		for line := range strings.Lines(apidiff(t, "../../..", pkg, "-incompatible", apiFile(t, pkg))) {
+			changes = append(changes, pkg+" "+strings.Trim(line, "- \n"))
 		}
 	}
+	breaks.Read(t, "go").Check(t, changes)
 }
 
-var (
-	removedName = regexp.MustCompile(`(?m)^- \w+: removed$\n?`)
-	changedType = regexp.MustCompile(`^- \S+: changed from (.*) to (.*)$`)
-	typeOfAPI   = regexp.MustCompile(`raftbank/api\.(\w+)`)
-)
-
-// withoutMoves removes the one exception from a report of apidiff. If client.T has become an alias
-// of api.T, programs still compile, but apidiff objects to T and to every declaration that uses it.
-// Such a line is dropped if it shows no other difference.
-func withoutMoves(report string) (rest string) {
-	lines := strings.Split(strings.TrimSpace(report), "\n")
-	oldName := func(qualified string) string {
-		name := typeOfAPI.FindStringSubmatch(qualified)[1]
-		if slices.Contains(lines, fmt.Sprintf("- %s: changed from %s to %s", name, name, qualified)) {
-			return name
-		}
-		return qualified
-	}
-	for _, line := range lines {
-		m := changedType.FindStringSubmatch(line)
-		if line != "" && (m == nil || m[1] != typeOfAPI.ReplaceAllStringFunc(m[2], oldName)) {
-			rest += line + "\n"
-		}
-	}
-	return rest
+// goPrograms returns the directories of the recorded Go programs.
+func goPrograms(t *testing.T) []string {
+	dirs, err := filepath.Glob(ofLast("programs/*"))
+	must(t, err)
+	require.NotEmpty(t, dirs)
+	return dirs
 }
 
-func TestOnlyMovesAreExcepted(t *testing.T) {
-	const moves = `- ID: changed from ID to raftbank/api.ID
-- Transfer.ID: changed from ID to raftbank/api.ID
-- HoldID: changed from func(string) (ID, error) to func(string) (ID, error)
-`
-	const breaks = `- Hold.ID: changed from ID to *raftbank/api.ID
-- Hold.Note: changed from Note to raftbank/api.Note
-- NewID: changed from func() ID to func() (ID, error)
-- Transfer.Code: removed
-`
-	if got := withoutMoves(moves + breaks); got != breaks {
-		t.Errorf("got\n%swant\n%s", got, breaks)
-	}
-}
-
-func exists(path string) bool {
-	_, err := os.Stat(path)
-	return err == nil
-}
-
-// TestGoProgram runs each release's program against new servers: compiled with this version of package
-// client, and compiled with the release's own. The former also runs against the release's servers.
+// TestGoProgram runs programs of the last release against new servers: compiled with this version of
+// package client, and compiled with the release's own. The former also run against the release's
+// servers. With -short, only the first combination runs for all programs.
 func TestGoProgram(t *testing.T) {
-	for _, r := range testedReleases(t) {
-		if r == first {
-			continue
-		}
-		want, err := os.ReadFile(r.file("program/output.txt"))
-		must(t, err)
-		check := func(t *testing.T, binary string, servers programs) {
-			if got := runProgram(t, binary, servers); got != string(want) {
-				t.Errorf("the program prints\n%s\nwant\n%s", got, want)
+	last := lastRelease(t)
+	for _, dir := range goPrograms(t) {
+		t.Run(filepath.Base(dir), func(t *testing.T) {
+			want, err := os.ReadFile(filepath.Join(dir, "output.txt"))
+			must(t, err)
+			binary := buildProgram(t, dir, "../../..")
+			require.Equal(t, string(want), runProgram(t, binary, current))
+			if testing.Short() && filepath.Base(dir) != "payments" {
+				return
 			}
-		}
-		t.Run(string(r)+"/new client", func(t *testing.T) {
-			binary := buildProgram(t, r.file("program"), "../../..")
-			check(t, binary, current)
-			t.Run("old servers", func(t *testing.T) { check(t, binary, r.build(t)) })
-			if r.has("program/main_test.go") {
+			if _, err := os.Stat(filepath.Join(dir, "main_test.go")); err == nil {
 				tool(t, filepath.Dir(binary), "go", "test", "-vet=off", "-buildvcs=false")
 			}
+			require.Equal(t, string(want), runProgram(t, binary, last.build(t)), "with old servers")
+			require.Equal(t, string(want), runProgram(t, buildProgram(t, dir, last.source(t)), current), "with the old client")
 		})
-		t.Run(string(r)+"/old client", func(t *testing.T) { check(t, buildProgram(t, r.file("program"), r.source(t)), current) })
 	}
 }
 

@@ -4,9 +4,7 @@ package compat
 
 import (
 	"encoding/json"
-	"flag"
 	"fmt"
-	"math/rand/v2"
 	"os"
 	"path/filepath"
 	"reflect"
@@ -14,25 +12,25 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
+	"raftbank/internal/storage/datadir"
 	"raftbank/lab/fixtures/process"
 )
 
-var (
-	transfers     = flag.Int("transfers", 4000, "how many transfers TestMigration has raftbank 0.1 make")
-	checkpointMiB = flag.Int("checkpoint-size", 1000, "`MIB` of log between its checkpoints")
-)
+// busyTransfers is the number of payments in the files early.txt and late.txt of busy.tar.zst.
+const busyTransfers = 4000
 
-// TestMigration has raftbank 0.1 run a busy bank under faults, migrates it, and compares every row,
-// statement and id. By default there is no checkpoint, so every row comes from the rules in package legacy.
+// TestMigration migrates a bank in which raftbank 0.1 paid two files while servers were killed, clients
+// crashed and audits ran. Many payments were refused. The archive's books.json has what books returned
+// from that release: every row, statement and id. There is no checkpoint, so every row comes from the
+// rules in package legacy.
 func TestMigration(t *testing.T) {
-	b, flags := newBank(t, first.build(t)), fmt.Sprint(" --checkpoint-size ", *checkpointMiB)
-	b.do("start" + flags)
-	b.runPayments("early", 1, flags)
-	b.runPayments("late", 2, flags)
-	want := b.books()
-	b.do("kill")
+	t.Parallel()
+	b := storedBank(t, first.file("busy.tar.zst"))
+	var want map[string][]map[string]any
+	b.readJSON("books.json", &want)
 
-	b.programs = current
 	b.migrateIfNeeded()
 	b.do("start")
 	got, compared := b.books(), 0
@@ -50,39 +48,10 @@ func TestMigration(t *testing.T) {
 		compared += len(records)
 	}
 	t.Logf("compared %d ids, rows and statement lines", compared)
-	if compared < 3**transfers {
-		t.Errorf("too few for %d transfers", *transfers)
-	}
+	require.GreaterOrEqual(t, compared, 3*busyTransfers)
 	for _, line := range []string{"transfer 1 2 1", "transfer 11 21 1", "check conservation"} {
 		b.expect(0, "", line)
 	}
-}
-
-// runPayments sends a payment file while a server is killed and audits run. Its amounts are large, so
-// that many payments are refused or wait for prepared ones.
-func (b *bank) runPayments(batch string, seed uint64, flags string) {
-	random := rand.New(rand.NewPCG(seed, 0))
-	var file strings.Builder
-	for i := range *transfers / 2 {
-		if i%100 == 0 {
-			file.WriteString("# The next hundred\n\n")
-		}
-		// The first account of each cluster stays out of it, and so can always pay.
-		from := random.IntN(27)
-		to := (from + 1 + random.IntN(26)) % 27
-		fmt.Fprintf(&file, "%d %d %d\n", from+from/9+2, to+to/9+2, 1+random.IntN(600_000))
-	}
-	must(b.t, os.WriteFile(filepath.Join(b.dir, batch+".txt"), []byte(file.String()), 0o600))
-	sending := b.background(b.client, "file-transfer", batch+".txt", "--batch", batch, "--unordered", "--concurrency", "32")
-	for point := 2; point <= 6; point++ {
-		b.run("transfer", "2", "12", "1", "--crash-point", strconv.Itoa(point))
-		b.run("audit")
-	}
-	b.run("transfer", "3", "13", "1000000000000000000000000000000") // more than 2^96, which later releases refuse outright
-	victim := strconv.FormatUint(seed, 10)
-	b.do("kill " + victim)
-	<-sending.Ended()
-	b.do("start " + victim + flags)
 }
 
 // books returns everything that the bank has stored, as lists of JSON objects. It also sends the
@@ -94,7 +63,7 @@ func (b *bank) books() map[string][]map[string]any {
 		if o.Code != 0 {
 			b.t.Fatalf("%.2000s", o)
 		}
-		byLine := make([]map[string]any, 2**transfers)
+		byLine := make([]map[string]any, 2*busyTransfers)
 		for text := range strings.Lines(o.Out) {
 			var v map[string]any
 			must(b.t, json.Unmarshal([]byte(text), &v))
@@ -115,10 +84,8 @@ func (b *bank) books() map[string][]map[string]any {
 		}
 		b.ask(&v, "datastore", "--all", "--server", strconv.Itoa(servers[0]))
 		rows := v.Servers[0].Entries
-		delete(rows[0], "from") // the opening balances now come from @world
-		if b.programs == current {
-			rows = rows[:len(rows)-1] // legacy.Marker
-		}
+		delete(rows[0], "from")   // the opening balances now come from @world
+		rows = rows[:len(rows)-1] // legacy.Marker
 		books[fmt.Sprint("rows of server ", servers[0])] = rows
 	}
 	for account := range 10 * len(founding) {
@@ -139,20 +106,7 @@ func (b *bank) books() map[string][]map[string]any {
 }
 
 // oldBank returns a stopped bank with the stored data of raftbank 0.1, for this version.
-func oldBank(t *testing.T) *bank {
-	b := newBank(t, current)
-	b.unpack(first.file("log.tar.zst"))
-	return b
-}
-
-func (b *bank) expect(code int, text, command string) process.Output {
-	b.t.Helper()
-	o := b.run(words(command)...)
-	if o.Code != code || !strings.Contains(o.Out+o.Err, text) {
-		b.t.Fatalf("want exit %d and %q: %s", code, text, o)
-	}
-	return o
-}
+func oldBank(t *testing.T) *bank { return storedBank(t, first.file("log.tar.zst")) }
 
 func (b *bank) edit(name string, change func(string) string) {
 	if !filepath.IsAbs(name) {
@@ -214,19 +168,16 @@ func TestMigrationChecksItsInput(t *testing.T) {
 			t.Errorf("the key file is missing or open")
 		}
 	})
-	t.Run("running servers, and copies from different times", func(t *testing.T) {
-		b, old := oldBank(t), first.build(t)
-		b.server, b.client = old.server, old.client
-		b.do("start")
-		b.client = current.client
+	t.Run("a server is running", func(t *testing.T) {
+		b := oldBank(t)
+		lock, err := datadir.Lock(datadir.Disk(), filepath.Join(b.dir, "data", "4"))
+		must(t, err)
+		defer lock.Close()
 		b.expect(2, "stop all servers", migrate)
-		b.client = old.client
-		must(t, os.CopyFS(filepath.Join(b.dir, "earlier"), os.DirFS(filepath.Join(b.dir, "data", "4"))))
-		// The two cancel out, so the total is right without them.
-		b.do("$ transfer 1 11 1")
-		b.do("$ transfer 11 1 1")
-		b.do("kill")
-		b.client = current.client
+	})
+	t.Run("copies from different times", func(t *testing.T) {
+		// "earlier" is a copy of data/4 from before two transfers that cancel out, so the total is right.
+		b := storedBank(t, first.file("copies.tar.zst"))
 		b.expect(2, "copied at different times", "restore data/1 data/2 data/3 earlier data/5 --to new")
 	})
 }

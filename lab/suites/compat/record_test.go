@@ -16,41 +16,51 @@ var record = flag.String("record", "", "record what the release at this `COMMIT`
 // recordings is how often a script runs while recording. Only facts that hold every time are kept.
 const recordings = 3
 
-// TestRecord is not a check: with -record it writes a release's directory in testdata.
+// TestRecord is not a check: with -record it writes a release's directory in testdata. For the newest
+// release, it also replaces testdata/last.
 func TestRecord(t *testing.T) {
 	if *record == "" {
 		t.Skip("run it with: make compat-record COMMIT=...")
 	}
 	commit := strings.TrimSpace(tool(t, ".", "git", "rev-parse", "--verify", *record+"^{commit}"))
-	r, known := release(commit[:7]), releases(t)
+	r := release(commit[:7])
 	p := r.build(t)
-	if !slices.Contains(known, r) {
-		must(t, os.CopyFS(r.file(""), os.DirFS(known[len(known)-1].file(""))))
-		must(t, os.RemoveAll(r.file("superseded.txt")))
+	if !slices.Contains(releases(t), r) {
+		must(t, os.CopyFS(r.file(""), os.DirFS(lastRelease(t).file(""))))
 		append(readScript(t, "testdata/releases.txt"), step{text: commit}).write(t, "testdata/releases.txt")
 	}
-	t.Run("commands", func(t *testing.T) { newBank(t, p).commands(nil).write(t, r.file("commands.txt")) })
 	t.Run("corpus", func(t *testing.T) { corpusBank(t, p).payCorpus().write(t, r.file("corpus.txt")) })
+	t.Run("files", func(t *testing.T) { r.recordFiles(t, p) })
+	t.Run("answers", func(t *testing.T) { r.recordAnswers(t, p) })
+	t.Run("webhook", func(t *testing.T) { r.recordWebhook(t, p) })
+	t.Run("setup", func(t *testing.T) { r.recordSetup(t, p) })
 	for _, name := range r.scripts(t) {
-		t.Run(name, func(t *testing.T) { r.record(t, name, p) })
+		t.Run(name, func(t *testing.T) { recordScript(t, r.file(name), p) })
 	}
-	if r == first {
-		return
+	if r == lastRelease(t) {
+		t.Run("last", func(t *testing.T) { r.recordPrograms(t, p) })
 	}
+}
+
+// recordPrograms writes testdata/last.
+func (r release) recordPrograms(t *testing.T, p programs) {
+	t.Run("commands", func(t *testing.T) { newBank(t, p).commands(nil).write(t, ofLast("commands.txt")) })
+	t.Run("session", func(t *testing.T) { recordScript(t, ofLast("session"), p) })
 	t.Run("client", func(t *testing.T) {
 		for _, pkg := range publicPackages {
-			if exists(filepath.Join(r.source(t), pkg)) {
-				apidiff(t, r.source(t), pkg, "-w", r.apiFile(t, pkg))
-			}
+			apidiff(t, r.source(t), pkg, "-w", apiFile(t, pkg))
 		}
-		must(t, os.WriteFile(r.file("program/declarations.go"), r.declare(t), 0o644))
-		must(t, os.WriteFile(r.file("program/output.txt"), []byte(runProgram(t, buildProgram(t, r.file("program"), r.source(t)), p)), 0o644))
+		for _, dir := range goPrograms(t) {
+			output := runProgram(t, buildProgram(t, dir, r.source(t)), p)
+			must(t, os.WriteFile(filepath.Join(dir, "output.txt"), []byte(output), 0o644))
+		}
 	})
 }
 
-// record writes a script's archive and facts.
-func (r release) record(t *testing.T, name string, p programs) {
-	s, archive := readScript(t, r.file(name+".script")), r.file(name+".tar.zst")
+// recordScript writes a script's archive and facts. path has no extension.
+func recordScript(t *testing.T, path string, p programs) {
+	s := readScript(t, path+".script")
+	archive := path + ".tar.zst"
 	writing, checked := s.split()
 	if len(writing) > 0 {
 		b := newBank(t, p)
@@ -78,5 +88,5 @@ func (r release) record(t *testing.T, name string, p programs) {
 			}
 		})
 	}
-	s.write(t, r.file(name+".script"))
+	s.write(t, path+".script")
 }

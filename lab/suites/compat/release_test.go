@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 
 	"raftbank/lab/fixtures/process"
@@ -18,6 +19,8 @@ import (
 var (
 	scratch string   // for binaries and sources, until the tests end
 	current programs // of this working tree
+
+	building sync.Mutex // held while a release is extracted or built, which parallel tests ask for
 )
 
 func TestMain(m *testing.M) {
@@ -25,9 +28,6 @@ func TestMain(m *testing.M) {
 	if scratch, err = os.MkdirTemp("", "compat"); err == nil {
 		current.server, err = buildCurrent()
 		current.client = current.server
-	}
-	if err == nil {
-		_, err = process.Build(scratch, "raftlab") // deprecated commands look for it beside raftbank
 	}
 	code := 1
 	if err == nil {
@@ -52,6 +52,16 @@ func buildCurrent() (string, error) {
 // release is the abbreviated commit of a release.
 type release string
 
+// Releases that tests name.
+const (
+	first     release = "2b3a65b" // 0.1.0
+	release02 release = "8c4924e"
+	preview03 release = "718673a"
+	release03 release = "4514a13"
+	release05 release = "97e20a1"
+	release07 release = "ffe1d50"
+)
+
 // releases returns all releases, oldest first.
 func releases(t *testing.T) (all []release) {
 	text, err := os.ReadFile("testdata/releases.txt")
@@ -60,6 +70,20 @@ func releases(t *testing.T) (all []release) {
 		all = append(all, release(commit[:7]))
 	}
 	return all
+}
+
+// lastRelease returns the only release whose programs the tests run.
+func lastRelease(t *testing.T) release {
+	all := releases(t)
+	return all[len(all)-1]
+}
+
+// ofLast returns the path of a recording of the last release's programs.
+func ofLast(name string) string { return filepath.Join("testdata", "last", name) }
+
+// releasesSince returns the tested releases from one on.
+func releasesSince(t *testing.T, oldest release) []release {
+	return slices.DeleteFunc(testedReleases(t), func(r release) bool { return r.before(t, oldest) })
 }
 
 // testedReleases is like releases, but has only the oldest and the newest with -short, so that the
@@ -79,11 +103,6 @@ func (r release) before(t *testing.T, other release) bool {
 }
 
 func (r release) file(name string) string { return filepath.Join("testdata", string(r), name) }
-
-func (r release) has(name string) bool {
-	_, err := os.Stat(r.file(name))
-	return err == nil
-}
 
 // scripts returns the names of the release's scripts, without the extension.
 func (r release) scripts(t *testing.T) (names []string) {
@@ -111,12 +130,14 @@ func tool(t *testing.T, dir, program string, args ...string) string {
 	return string(out)
 }
 
-// source returns a directory with the release's source. With -short, it skips the test unless the
-// release is the newest. A shallow clone fetches the source, and skips the test if that fails.
+// source returns a directory with the release's source. A shallow clone fetches the source, and skips
+// the test if that fails.
 func (r release) source(t *testing.T) string {
-	if all := releases(t); testing.Short() && r != all[len(all)-1] {
-		t.Skip("-short runs this test only with the newest release")
+	if *record == "" && r != lastRelease(t) {
+		t.Fatalf("only the last release may be built: record what the test needs of %s", r)
 	}
+	building.Lock()
+	defer building.Unlock()
 	dir := filepath.Join(scratch, string(r))
 	if _, err := os.Stat(dir); err == nil {
 		return dir
@@ -135,6 +156,8 @@ func (r release) source(t *testing.T) string {
 // its directory is new.
 func (r release) build(t *testing.T) programs {
 	dir := r.source(t)
+	building.Lock()
+	defer building.Unlock()
 	binary := filepath.Join(dir, "bin", "raftbank")
 	if _, err := os.Stat(binary); err != nil {
 		tool(t, dir, "go", "build", "-buildvcs=false", process.NoDebugInfo, "-o", filepath.Dir(binary)+"/", "./cmd/raftbank")

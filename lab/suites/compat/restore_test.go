@@ -8,7 +8,6 @@ import (
 	"encoding/hex"
 	"path/filepath"
 	"testing"
-	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -17,37 +16,31 @@ import (
 	"raftbank/internal/storage/store"
 )
 
-// replayingRelease is 0.7.0, whose restore replays the history into each server. TestScripts compares
-// the answers of restored banks with those that each release has recorded.
-const replayingRelease release = "ffe1d50"
-
-// TestRestoreWritesTheStateOfAReplay restores the same servers with both programs. With --only-server,
-// nothing depends on chance or the clock, so their contents must be equal but for the format level.
+// TestRestoreWritesTheStateOfAReplay repeats restores of 0.7.0, which replayed the history into each
+// server. With --only-server, nothing depends on chance or the clock, so the contents must be equal but
+// for the format level.
+//
+// restored.tar.zst has the servers that the release restored from its other archives, and its new.key.
 func TestRestoreWritesTheStateOfAReplay(t *testing.T) {
-	old := replayingRelease.build(t)
+	const restoreTime = "2027-01-05T15:00:00Z"
 	for archive, c := range map[string]struct{ servers, flags []string }{
 		"backup": {servers: []string{"2", "4", "5"}, flags: []string{"--identity", "identity.txt"}},
 		"split":  {servers: []string{"1", "6"}},
 	} {
 		t.Run(archive, func(t *testing.T) {
-			b := newBank(t, current)
+			b := storedBank(t, release07.file(archive+".tar.zst"))
+			b.unpack(release07.file("restored.tar.zst"))
 			b.config = "" // the backup has its own
-			b.unpack(replayingRelease.file(archive + ".tar.zst"))
-			require.Zero(t, b.run("init", "--key-file", "new.key").Code)
 			var list struct{ Points []struct{ Point string } }
 			b.ask(&list, append(words("backup list backups"), c.flags...)...)
 			newest := list.Points[len(list.Points)-1].Point
-			began := time.Now().Format(time.RFC3339)
 
-			restore := func(p programs, server string) storedState {
-				b.programs = p
-				to := t.TempDir()
-				args := []string{"restore", "backups", "--only-server", server, "--point", newest, "--new-key-file", "new.key", "--restore-time", began, "--to", to}
-				b.ask(new(any), append(args, c.flags...)...)
-				return readStoredState(t, filepath.Join(to, server))
-			}
 			for _, server := range c.servers {
-				require.Equal(t, restore(old, server), restore(current, server), "server %s", server)
+				to := t.TempDir()
+				args := []string{"restore", "backups", "--only-server", server, "--point", newest, "--new-key-file", "new.key", "--restore-time", restoreTime, "--to", to}
+				b.ask(new(any), append(args, c.flags...)...)
+				want := readStoredState(t, filepath.Join(b.dir, "from-"+archive+"-"+server, server))
+				require.Equal(t, want, readStoredState(t, filepath.Join(to, server)), "server %s", server)
 			}
 		})
 	}
@@ -85,8 +78,7 @@ func readStoredState(t *testing.T, path string) storedState {
 
 // TestRestoredBankReadsItsPackedHistory restores a release's data that fills a history file.
 func TestRestoredBankReadsItsPackedHistory(t *testing.T) {
-	b := newBank(t, current)
-	b.unpack(replayingRelease.file("checkpoint.tar.zst"))
+	b := storedBank(t, release07.file("checkpoint.tar.zst"))
 	b.do(`configure 'bank_accounts = ["@tax", "@escrow"]'`)
 
 	// The restore packs the full history file of server 4.

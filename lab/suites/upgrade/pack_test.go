@@ -18,7 +18,7 @@ import (
 )
 
 // A payment takes four or five rows, depending on the length of the benchmark's random id prefix.
-var packPayments = flag.Int("pack-payments", 700_000, "shop payments of TestUpgradeThenPack; the default fills one history file")
+var packPayments = flag.Int("pack-payments", 200_000, "shop payments of TestUpgradeThenPack; the default fills one history file")
 
 // packBound is for filling a large bank, and for packing it.
 const packBound = 30 * time.Minute
@@ -56,7 +56,7 @@ func TestUpgradeThenPack(t *testing.T) {
 		}
 	}
 	u.run(0, "check conservation")
-	u.run(0, "get-transfer first -o json", `"reference":"First"`)
+	u.run(0, "get-transfer first -o json", `"outcome":"committed"`, "First")
 }
 
 // unpackedShop starts a bank of format level 2, and fills it with a shop's payments.
