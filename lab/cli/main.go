@@ -54,9 +54,6 @@ func (a *App) run(ctx context.Context, args []string) error {
 		_, err := fmt.Fprintln(a.Out, "raftlab", buildinfo.Version())
 		return err
 	}
-	if len(args) > 0 && args[0] == deprecatedCommand {
-		return a.runDeprecated(ctx, args[1:])
-	}
 	for _, c := range commands() {
 		rest, ok := after(args, strings.Fields(c.name))
 		if !ok {

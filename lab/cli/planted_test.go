@@ -9,6 +9,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/lab/sim"
 )
 
@@ -97,6 +99,14 @@ func checkRecording(t *testing.T, name string) {
 	}
 }
 
+// writeFile returns the name of a temporary file with the given text.
+func writeFile(t *testing.T, text string) string {
+	t.Helper()
+	name := filepath.Join(t.TempDir(), "file")
+	require.NoError(t, os.WriteFile(name, []byte(text), 0o600))
+	return name
+}
+
 func TestInvalidProfileNamesItsLine(t *testing.T) {
 	for _, line := range []string{"early-ack", "early-ack x", "early-ack 0", "early-ack 30 splits", "early-ack 30 --nope", "early-ack 30 --faults nope"} {
 		if _, err := readProfiles(writeFile(t, "# comment\n"+line)); err == nil || !strings.Contains(err.Error(), ":2: ") {
@@ -105,15 +115,6 @@ func TestInvalidProfileNamesItsLine(t *testing.T) {
 	}
 	if _, err := readProfiles(writeMutations(t, "profile: 30 --nope")); err == nil || !strings.Contains(err.Error(), "p.txt:3: ") {
 		t.Errorf("in a mutation file: %v; want an error at p.txt:3", err)
-	}
-}
-
-func TestReleasedFileOfSeedsIsRead(t *testing.T) {
-	known, err := readProfiles(writeFile(t, "# name\tseed\tms\ttried\tcheckers\nanchor-unchecked\t3\t10000\t2\tmodel\tdelay,kill\tsplits\tbooks\r\n"))
-	options := sim.Options{Seed: 3, DurationMs: 10_000, Faults: []string{"delay", "kill"}, Splits: true, Books: true}
-	want := map[string]profile{"anchor-unchecked": {"anchor-unchecked", 41, options}}
-	if err != nil || !reflect.DeepEqual(known, want) {
-		t.Errorf("got profiles %+v, %v; want %+v", known, err, want)
 	}
 }
 

@@ -80,7 +80,7 @@ func readProfiles(name string) (map[string]profile, error) {
 	}
 	known := map[string]profile{}
 	for i, line := range strings.Split(string(text), "\n") {
-		line = currentProfileLine(strings.TrimSpace(line))
+		line = strings.TrimSpace(line)
 		if line == "" || line[0] == '#' {
 			continue
 		}

@@ -22,7 +22,7 @@ var allowedCalls = []allowance{
 	{
 		why:   "diagnostics show what single servers have",
 		where: "cli/",
-		calls: "Client.Replicas Client.Datastore Client.GetTransferWith Client.CheckConservation Client.CheckIDs Client.CheckStorage",
+		calls: "Client.Replicas Client.Datastore Client.CheckConservation Client.CheckIDs Client.CheckStorage",
 	},
 	{
 		why:   "operating the servers moves no money",

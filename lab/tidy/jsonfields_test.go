@@ -39,7 +39,7 @@ func TestReferenceJSONFields(t *testing.T) {
 	wantPage(t, "json-fields.md", string(got), want)
 
 	for _, f := range page.files {
-		if f.test || f.dir != reportDir && f.dir != "api" || strings.HasPrefix(path.Base(f.path), "deprecated") {
+		if f.test || f.dir != reportDir && f.dir != "api" {
 			continue
 		}
 		for _, spec := range f.typeSpecs() {

@@ -23,7 +23,7 @@ var recovery = regexp.MustCompile(`raftbank (abandon|add-servers|grow|key change
 var remedies = map[string]string{
 	// A server has lost its data.
 	"run raftbank replace with its number":                "e2e.TestReplaceDamagedServer",
-	"already has a log: restore its directory":            "e2e.TestServerReplaceFlag",
+	"already has a log: restore its directory":            "e2e.TestReplaceDamagedServer",
 	"Nothing is lost while a majority":                    "daemon.TestAllFoundingServersCanBeReplaced",
 	"unmounted while the server was running":              "e2e.TestRemediesOfOneOfThreeServers e2e.TestRemediesOfASingleServer",
 	"it lacks log entries that it acknowledged":           "e2e.TestRemediesOfOneOfThreeServers",
@@ -100,7 +100,7 @@ var remedies = map[string]string{
 
 // notRemedies are the words of texts that name such a command, although nothing has failed.
 var notRemedies = []string{
-	"for example: raftbank", "Deprecated: ", "To add a cluster, use", "to see the load of each", "To see its split",
+	"for example: raftbank", "To add a cluster, use", "to see the load of each", "To see its split",
 }
 
 // helpTexts matches the functions and fields whose strings are the help of a command.

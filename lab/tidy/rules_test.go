@@ -126,11 +126,9 @@ var layers = map[string]layer{
 	"internal/frontend/lists": {Own: append(own("bank", "text/human", "text/safetext"), "client")},
 	// Load and its measurement, through the public client.
 	"internal/frontend/loadtest": {Own: append(own("core/shard", "core/ledger", "frontend/report", "client/clienthook", "support/buildinfo"), "client")},
-	// The page of the deprecated bench --report.
-	"internal/frontend/benchpage": {Own: own("frontend/report")},
-	"internal/server/memory":      {Own: own("core/shard", "server/daemon")},
-	"internal/frontend/tally":     {Own: append(own("bank", "frontend/loadtest", "frontend/report", "text/human"), "client")},
-	"internal/frontend/service":   {Own: append(own("network/keys", "server/daemon", "support/buildinfo"), "client")},
+	"internal/server/memory":     {Own: own("core/shard", "server/daemon")},
+	"internal/frontend/tally":    {Own: append(own("bank", "frontend/loadtest", "frontend/report", "text/human"), "client")},
+	"internal/frontend/service":  {Own: append(own("network/keys", "server/daemon", "support/buildinfo"), "client")},
 	"internal/frontend/clientserver": {Own: append(own("bank", "client/clienthook", "core/shard", "frontend/console", "frontend/httpapi", "frontend/service", "frontend/tally",
 		"network/keys", "server/memory", "support/buildinfo", "support/requestlog"), "client")},
 	"internal/frontend/cli/app": {Own: append(own("bank", "client/clienthook", "config", "core/shard", "frontend/cli/deploy", "frontend/cli/exit", "frontend/cli/output",
@@ -143,7 +141,7 @@ var layers = map[string]layer{
 		"frontend/cli/deploy", "frontend/cli/exit", "frontend/cli/output", "frontend/cli/shell", "frontend/report", "frontend/service",
 		"storage/agestore", "storage/backup", "storage/datadir", "storage/legacy", "storage/proof", "storage/prune", "storage/restore",
 		"storage/s3store", "support/buildinfo", "support/platform", "text/cmdline", "text/human", "text/safetext"), "client")},
-	"internal/frontend/cli/benchcmd": {Own: append(own("client/clienthook", "config", "core/shard", "frontend/benchpage", "frontend/cli/app", "frontend/cli/deploy", "frontend/cli/exit",
+	"internal/frontend/cli/benchcmd": {Own: append(own("client/clienthook", "config", "core/shard", "frontend/cli/app", "frontend/cli/deploy", "frontend/cli/exit",
 		"frontend/cli/output", "frontend/cli/sandbox", "frontend/cli/supervisor", "frontend/clientserver", "frontend/loadtest",
 		"frontend/report", "frontend/service", "frontend/tally", "network/keys", "network/resolver", "support/buildinfo", "support/freeport",
 		"support/platform", "text/human"), "client")},
@@ -235,8 +233,6 @@ var layers = map[string]layer{
 	"lab/suites/install":       {},
 	"lab/suites/fields":        {},
 	"cmd/raftlab":              {},
-
-	"lab/deprecated/linear": {},
 }
 
 // folders lists the product's folders from the bottom up. A package imports only from its own folder

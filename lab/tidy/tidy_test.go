@@ -254,7 +254,7 @@ func (t *tree) words(f *file) {
 }
 
 // commands checks that a document names, in backquotes, every command and flag of the command line,
-// including hidden ones. Files named deprecated*.go are exempt: the docs leave them out.
+// including hidden ones.
 func (t *tree) commands(document string) {
 	named := map[string]bool{}
 	for _, span := range regexp.MustCompile("`[^`\n]+`").FindAllString(document, -1) {
@@ -272,7 +272,7 @@ func (t *tree) commands(document string) {
 	}
 	flag := regexp.MustCompile(`^(String|Bool|Int|Uint|Float|Duration)[A-Za-z0-9]*(Var)?P?$`)
 	for _, f := range t.files {
-		if f.test || !strings.HasPrefix(f.dir+"/", cliDir+"/") || strings.HasPrefix(path.Base(f.path), "deprecated") {
+		if f.test || !strings.HasPrefix(f.dir+"/", cliDir+"/") {
 			continue
 		}
 		ast.Inspect(f.File, func(n ast.Node) bool {

@@ -1,5 +1,5 @@
 // Package cli builds the tree of raftbank's commands, and runs a command line on it. It also has the
-// help, completion, suggestions and deprecated names.
+// help, completion and suggestions.
 //
 // The commands are in the subpackages whose names end in cmd, and app has what they share.
 // docs/internals/architecture.md lists them. The other subpackages need no App:

@@ -33,7 +33,7 @@ var tasks = []struct{ title, names string }{
 
 // groupsOf returns the visible subcommands of cmd under their headings.
 func groupsOf(cmd *cobra.Command) (groups []commandGroup) {
-	rest := slices.DeleteFunc(slices.Clone(cmd.Commands()), func(c *cobra.Command) bool { return c.Hidden || c.Deprecated != "" })
+	rest := slices.DeleteFunc(slices.Clone(cmd.Commands()), func(c *cobra.Command) bool { return c.Hidden })
 	title := "Commands"
 	if !cmd.HasParent() {
 		title = "Other commands"
@@ -121,7 +121,7 @@ func usageLines(cmd *cobra.Command) (lines []string) {
 // flagRows describes the visible flags of a set, with their defaults.
 func flagRows(flags *pflag.FlagSet) (rows []wrap.Row) {
 	flags.VisitAll(func(f *pflag.Flag) {
-		if f.Hidden || f.Deprecated != "" {
+		if f.Hidden {
 			return
 		}
 		value, text := pflag.UnquoteUsage(f)

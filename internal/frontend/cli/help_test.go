@@ -86,7 +86,7 @@ func TestHelpGroupsCommandsByTask(t *testing.T) {
 
 func TestHelpOmitsWhatIsHidden(t *testing.T) {
 	root := fullTree()
-	root.AddCommand(&cobra.Command{Use: "secret-command", Hidden: true}, &cobra.Command{Use: "secret-old", Deprecated: "gone"})
+	root.AddCommand(&cobra.Command{Use: "secret-command", Hidden: true})
 	root.PersistentFlags().Bool("secret-flag", false, "")
 	root.PersistentFlags().Lookup("secret-flag").Hidden = true
 	if text := usagePage(root) + commandReference(root); strings.Contains(text, "secret-") {

@@ -175,7 +175,6 @@ func NewRootCmd(a *app.App) *cobra.Command {
 		}
 		return exit.Usagef("%s", unmark(message)).Hint("see: %s --help%s", cmd.CommandPath(), droppedValueNote(a, err))
 	})
-	addDeprecated(a, root)
 	prepareAll(a, root)
 	return root
 }

@@ -119,7 +119,6 @@ var rights = map[string]right{
 	"POST /demo/faults":                           operate,
 	"GET /livez":                                  open,
 	"GET /readyz":                                 open,
-	"GET /healthz":                                open,
 	"GET /metrics":                                read,
 	"GET /performance":                            read,
 	"GET /docs":                                   open,

@@ -137,7 +137,6 @@ func New(o Options) *API {
 		}
 		alive(w, r)
 	})
-	a.mux.HandleFunc("GET /healthz", alive) // deprecated: the name of /livez in version 0.1.0
 	a.loginRoutes()
 	a.consoleSumRoutes()
 	a.HandleFunc("/", a.serveUnmatched)

@@ -282,7 +282,7 @@ func TestRequestsBeyondALimitAreRefused(t *testing.T) {
 		t.Errorf("a request beyond the quota was not refused as busy: %s", text)
 	}
 	exhaust(api.limits.anonymous)
-	for _, path := range []string{"/livez", "/readyz", "/healthz"} {
+	for _, path := range []string{"/livez", "/readyz"} {
 		if status, text, _ := send(t, api, request("GET", path, "")); status != 200 {
 			t.Errorf("%s with exhausted quotas: %d %s; want 200", path, status, text)
 		}

@@ -59,7 +59,7 @@ var otherRoutes = map[string]string{
 // rights. With -rewrite, it generates the page.
 func TestReferenceRoutes(t *testing.T) {
 	doc, rows := servedDocument(t), map[string]string{}
-	undocumented := regexp.MustCompile(`^/$| /(console|demo|healthz)`) // the console's, and deprecated ones
+	undocumented := regexp.MustCompile(`^/$| /(console|demo)`) // the console's
 	pathFirst := func(pattern string) string { return pattern[strings.Index(pattern, "/"):] + " " + pattern }
 	byPath := func(a, b string) int { return strings.Compare(pathFirst(a), pathFirst(b)) }
 	for _, pattern := range slices.SortedFunc(maps.Keys(rights), byPath) {

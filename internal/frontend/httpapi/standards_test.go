@@ -159,7 +159,7 @@ func TestForbiddenChallenge(t *testing.T) {
 
 func TestNotReady(t *testing.T) {
 	api := New(Options{Bank: newBank(t), Ready: func() error { return errors.New("token http is revoked") }})
-	for path, want := range map[string]int{"/readyz": 503, "/livez": 200, "/healthz": 200} {
+	for path, want := range map[string]int{"/readyz": 503, "/livez": 200} {
 		if w := record(api, request("GET", path, "")); w.Code != want {
 			t.Errorf("%s: got %d %s, want status %d", path, w.Code, w.Body, want)
 		}

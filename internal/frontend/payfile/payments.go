@@ -200,11 +200,6 @@ func (r *paymentReader) readRow(line row, cells []cell) (err error) {
 }
 
 func (r *paymentReader) addTransfer(p *Payment) error {
-	if r.table.options.PlainOnly {
-		if !p.Founding() || !p.Integer || p.Amount.Scale != Major {
-			return errors.New("--on-error=skip sends only founding accounts and whole amounts")
-		}
-	}
 	if o := r.table.options; o.From != "" && p.From != o.From {
 		if r.table.layout == nil {
 			return fmt.Errorf("%w. If the first column is not the payer, name the columns, as in --columns to=B,amount=C", o.otherPayer(p.From))

@@ -45,8 +45,6 @@ type Options struct {
 	IsCurrency func(code string) bool
 	// Strict fills in Summary.Unnamed, and makes a Problem of a value that is in no column.
 	Strict bool
-	// PlainOnly makes a Problem of every payment that is not three integers on one line.
-	PlainOnly bool
 	// EarlierIDs makes a Problem of two payments whose ids differ, but whose EarlierIDs do not.
 	EarlierIDs bool
 	// KeepOthers fills in Payment.Others.
@@ -237,7 +235,7 @@ func openTable(ctx context.Context, in io.Reader, k *kind, o *Options, s *Summar
 		err = t.openSheet(raw)
 	} else if err = otherFormat(strings.TrimPrefix(string(head), "\ufeff")); err == nil {
 		decoded := textenc.NewReader(raw)
-		rows := &textRows{in: bufio.NewReader(decoded), singleLines: o.PlainOnly}
+		rows := &textRows{in: bufio.NewReader(decoded)}
 		t.source = func() (row, error) {
 			r, err := rows.next()
 			notUnicode = decoded.Encoding() == textenc.Windows1252

@@ -49,17 +49,16 @@ func (c cell) word() string { return strings.TrimRight(fold(c.text), ".!") }
 
 // textRows reads rows from UTF-8 text whose lines end with LF, CRLF or CR.
 type textRows struct {
-	in          *bufio.Reader
-	singleLines bool
-	line        int
-	afterCR     bool
-	buffer      []byte
+	in      *bufio.Reader
+	line    int
+	afterCR bool
+	buffer  []byte
 }
 
 func (t *textRows) next() (row, error) {
 	text, err := t.readLine()
 	r := row{line: t.line, text: text}
-	if err != nil || t.singleLines || !endsInQuotes(text, false) {
+	if err != nil || !endsInQuotes(text, false) {
 		return r, err
 	}
 	lines, size := []string{text}, len(text)

@@ -89,7 +89,6 @@ type FileTransfer struct {
 	AlreadyCommitted int             `json:"already_committed,omitempty"` // by earlier or concurrent runs of the batch
 	AlreadyAborted   int             `json:"already_aborted,omitempty"`
 
-	Skipped     int               `json:"skipped,omitempty"`      // bad lines, with the deprecated --on-error=skip
 	ServerLines int               `json:"server_lines,omitempty"` // skipped lines of a course file that fail servers
 	ElapsedMs   int64             `json:"elapsed_ms"`
 	TPS         float64           `json:"tps"`

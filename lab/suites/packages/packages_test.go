@@ -160,7 +160,6 @@ func TestDebianPackage(t *testing.T) {
 	version := m.want("dpkg-query --show --showformat '${Version}' raftbank")
 	m.want("raftbank version", "raftbank "+version+" (")
 	m.want("raftlab version", "raftlab "+version)
-	m.want("PATH=/nowhere /usr/bin/raftbank sim --seed 1 --seeds 1") // forwarded to the raftlab beside it
 	m.want("systemctl list-units --all 'raftbank*'", "0 loaded units")
 	m.want("systemd-analyze verify raftbank@1.service raftbank-client.service raftbank-webhook.service raftbank-backup.service " +
 		"raftbank-renew.service raftbank-renew.timer raftbank-prune.service raftbank-prune.timer")

@@ -122,7 +122,7 @@ func TestFilesHaveTheFormatOfTheirNames(t *testing.T) {
 		t.Errorf("the refused line reads back as:\n%s\nwant one row with %q", out, want)
 	}
 
-	for _, line := range []string{"audit --accounts X.xls", "audit --at 2026-01-01 --accounts X.json", "file-transfer " + payments + " --batch b --rejected X.ods", "bench --json X.csv"} {
+	for _, line := range []string{"audit --accounts X.xls", "audit --at 2026-01-01 --accounts X.json", "file-transfer " + payments + " --batch b --rejected X.ods"} {
 		code, text := clitest.RunLine(t, c, strings.Replace(line, "X", filepath.Join(dir, "other"), 1))
 		if code != exit.Usage || !strings.Contains(text, "a name that ends in") {
 			t.Errorf("%s: exit %d; want a usage error about the file's extension: %s", line, code, text)

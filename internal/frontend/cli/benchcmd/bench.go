@@ -166,7 +166,6 @@ func runBench(ctx context.Context, a *app.App, p benchArgs) error {
 	if result.Error != nil {
 		err = result.Error
 	}
-	keepBenchResult(ctx, result)
 	return a.Answer(result, &result.Error, err, func(w io.Writer) { benchTables(a, w, result) })
 }
 

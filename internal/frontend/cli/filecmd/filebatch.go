@@ -62,9 +62,6 @@ func (r *fileRun) flags() string {
 	if r.args.Unordered {
 		line += " --unordered"
 	}
-	if r.args.SkipBad {
-		line += " --on-error=skip"
-	}
 	return line + r.outcomeFlags(r.args.Rejected)
 }
 

@@ -38,7 +38,6 @@ type fileTransferArgs struct {
 	HoldBack    bool   // a line that has timed out withholds the later lines of its customers
 	FailOnAbort bool   // exit 3 if any transfer aborted
 	Rejected    string // file that receives the refused lines; "" means none
-	SkipBad     bool   // the deprecated --on-error=skip
 }
 
 // NewFileTransferCmd builds the command file-transfer.
@@ -73,7 +72,7 @@ func NewFileTransferCmd(a *app.App) *cobra.Command {
 			"interrupted; 5 an outcome is unknown; 6 the token does not permit some lines (nothing is sent); 4 a "+
 			"transfer was unavailable; 3 a transfer was aborted (only with --fail-on-abort, or with --hold-back if it timed out); otherwise 0.",
 		func(ctx context.Context, args []string) error {
-			f.File, f.SkipBad = args[0], skipsBadLines(ctx)
+			f.File = args[0]
 			return runFileTransfer(ctx, a, f)
 		})
 	cmd.Example = "  raftbank file-transfer payroll.xlsx --strict --dry-run\n  raftbank file-transfer transactions.txt --batch payday-7 -o json\n" +
@@ -227,7 +226,7 @@ func (r *fileRun) read(ctx context.Context) (err error) {
 		a.Tellf("new batch %s", f.Batch) // also with --quiet: only this name can continue the run
 	}
 	err = readTable(a, &f.tableArgs, func(in io.Reader, o payfile.Options) (err error) {
-		o.PlainOnly, o.EarlierIDs = f.SkipBad, f.EarlierIDs
+		o.EarlierIDs = f.EarlierIDs
 		o.KeepOthers = f.Rejected != ""
 		r.file, err = payfile.ReadPayments(ctx, in, o)
 		return err
@@ -237,9 +236,7 @@ func (r *fileRun) read(ctx context.Context) (err error) {
 	}
 	file := r.file
 	r.v.Reading = explainTable(a, &f.tableArgs, &file.Summary, "transfer")
-	if f.SkipBad {
-		r.skipLines()
-	} else if file.Problems.Count > 0 {
+	if file.Problems.Count > 0 {
 		return payrun.BadLines(f.File, &file.Problems, &r.v).Hint("fix them, or put # before lines that are not transfers")
 	}
 	if err := f.checkStrict(a, &file.Summary); err != nil {

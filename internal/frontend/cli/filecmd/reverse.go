@@ -52,7 +52,7 @@ func NewReverseCmd(a *app.App) *cobra.Command {
 			if len(args) > 0 {
 				return paycmd.RunRefund(ctx, a, args[0], []string{"all"}, o)
 			}
-			f.From, f.SkipBad = o.Payer, skipsBadLines(ctx)
+			f.From = o.Payer
 			return runFileReversal(ctx, a, f, o)
 		})
 	cmd.Example = "  raftbank reverse order-4712:1 --id order-4712:undo\n  raftbank reverse top-up-88 --overdraw --id chargeback-88\n" +
@@ -67,7 +67,6 @@ func NewReverseCmd(a *app.App) *cobra.Command {
 	fileFlags.IntVar(&f.Concurrency, "concurrency", 256, "keep at most `N` reversals in flight, from 1 to 65536")
 	f.addReadingFlags(fileFlags)
 	cmd.Flags().AddFlagSet(fileFlags)
-	AddOnError(cmd) // a file that was paid with it must be read in the same way
 
 	atMostOne := cmd.Args
 	cmd.Args = func(cmd *cobra.Command, args []string) (err error) {

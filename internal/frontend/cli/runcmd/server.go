@@ -74,7 +74,6 @@ func NewServerCmd(a *app.App) *cobra.Command {
 			return err
 		}
 		s.NoFounding = !*allowFounding
-		s.Replace, _ = f.GetBool("replace") // see addDeprecated
 		return runServer(cmd.Context(), a, s)
 	}
 	f.StringVar(&s.DataDir, "data-dir", "", "`DIR` for this server's data (default: ./raftbank-data/ID)")
