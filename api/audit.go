@@ -41,14 +41,15 @@ type ShardAudit struct {
 	AccountsByCurrency map[string]uint64 `json:"accounts_by_currency,omitempty"`
 
 	// Sums in the currency of the founding accounts. Total is Posted + In - Out, and Opened is the
-	// sum of the opening balances.
+	// sum of the opening balances. They are still sent because HTTP clients generated from the OpenAPI
+	// document of 0.10.0 require them.
 	//
 	// Deprecated: Use Totals.
-	Posted string `json:"posted" deprecated:"true"`
-	In     string `json:"in" deprecated:"true"`     // Deprecated: Use Totals.
-	Out    string `json:"out" deprecated:"true"`    // Deprecated: Use Totals.
-	Total  string `json:"total" deprecated:"true"`  // Deprecated: Use Totals.
-	Opened string `json:"opened" deprecated:"true"` // Deprecated: Use Totals.
+	Posted string `json:"posted,omitempty" deprecated:"true"`
+	In     string `json:"in,omitempty" deprecated:"true"`     // Deprecated: Use Totals.
+	Out    string `json:"out,omitempty" deprecated:"true"`    // Deprecated: Use Totals.
+	Total  string `json:"total,omitempty" deprecated:"true"`  // Deprecated: Use Totals.
+	Opened string `json:"opened,omitempty" deprecated:"true"` // Deprecated: Use Totals.
 }
 
 // Total is the sum of the balances in one currency, on one cluster or on all of them.
@@ -102,11 +103,6 @@ type ShardCheck struct {
 	HashesOK *bool         `json:"hashes_ok"` // the replicas' hashes agree; nil if they could not be compared
 	Note     string        `json:"note,omitempty"`
 	Servers  []ServerCheck `json:"servers"`
-
-	// Total is what customers hold in the currency of the founding accounts.
-	//
-	// Deprecated: Use Totals.
-	Total string `json:"total"`
 }
 
 // ServerCheck is one server's part of the conservation check.
@@ -125,15 +121,6 @@ type ServerCheck struct {
 	Hashes   []HashAt `json:"hashes"`   // at the latest log indexes that are multiples of 64
 	// Pending is as in ServerStatus.
 	Pending []int `json:"pending_servers,omitempty"`
-
-	// Total is what customers hold in the currency of the founding accounts.
-	//
-	// Deprecated: Use Totals.
-	Total string `json:"total"`
-	// Expected is the sum of the cluster's opening balances.
-	//
-	// Deprecated: Use Totals.
-	Expected string `json:"expected"`
 }
 
 // HashAt has two hashes of a replica at a log index: State covers its accounts, and Chain all

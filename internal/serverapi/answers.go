@@ -47,23 +47,6 @@ type ServerInDoubt struct {
 	Total     int               `json:"total"`
 }
 
-// ServerCheck is one server's part of the conservation check.
-type ServerCheck struct {
-	Server   int      `json:"server"`
-	Shard    int      `json:"shard"`
-	Up       bool     `json:"up"`
-	Leader   bool     `json:"leader"`
-	Term     uint64   `json:"term"`
-	Applied  uint64   `json:"applied"`
-	Commit   uint64   `json:"commit"`
-	Prepared int      `json:"prepared"`
-	Totals   []Total  `json:"totals"`   // by currency; over all clusters, Customers and Bank add up to zero
-	Negative int      `json:"negative"` // see ledger.State.Negative; anything but 0 is a violation
-	Hash     HashAt   `json:"hash"`     // at Applied
-	Hashes   []HashAt `json:"hashes"`   // at the latest log indexes that are multiples of 64
-	Pending  []int    `json:"pending_servers,omitempty"`
-}
-
 // ShardAudit is one cluster's part of an audit.
 type ShardAudit struct {
 	Shard      int     `json:"shard"`

@@ -3,7 +3,7 @@
 //
 // The client decodes the same types. A type that the client returns unchanged is declared in the
 // public package raftbank/api, and has an alias in shared.go. The client has its own versions of
-// History, ShardAudit and ServerCheck, with more fields. TestAnswersHaveTheServersFields fails if
+// History and ShardAudit, with more fields. TestAnswersHaveTheServersFields fails if
 // those lack a field of the server's type.
 //
 // In JSON, ids, accounts, amounts and balances are strings; indexes, server numbers and latencies are

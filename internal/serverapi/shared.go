@@ -10,6 +10,7 @@ type (
 	Entry           = api.Entry
 	Freshness       = api.Freshness
 	HashAt          = api.HashAt
+	ServerCheck     = api.ServerCheck
 	HistoryLine     = api.HistoryLine
 	InDoubtTransfer = api.InDoubtTransfer
 	BrokenLink      = api.BrokenLink

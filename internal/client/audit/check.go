@@ -119,7 +119,6 @@ func (au Auditor) checkPass(ctx context.Context) (*pass, error) {
 			s.check.Servers = append(s.check.Servers, v)
 		}
 		s.inspect()
-		au.addCheckSums(&s.check)
 		p.minority = p.minority || !s.hasMajority()
 		p.shards = append(p.shards, s)
 	}

@@ -1,7 +1,7 @@
 package inspect
 
-// addZeroCounters adds the counters that version 0.1.0 reported even when they were 0. Servers now
-// send a counter only after it has counted something. A nil map, of a server that is down, stays nil.
+// addZeroCounters adds the counters that a status reports even when they are 0. A server sends a
+// counter only after it has counted something. A nil map, of a server that is down, stays nil.
 func addZeroCounters(counters map[string]uint64) {
 	if counters == nil {
 		return

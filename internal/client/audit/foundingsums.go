@@ -14,7 +14,7 @@ func (au Auditor) foundingTotal(totals []api.Total) api.Total {
 	own := sums{currency: {}}
 	for _, t := range totals {
 		if t.Currency == currency {
-			_ = own.add([]api.Total{t}) // the audit and the check report an invalid total themselves
+			_ = own.add([]api.Total{t}) // the audit reports an invalid total itself
 		}
 	}
 	all, _ := own.totals()
@@ -30,7 +30,8 @@ func (au Auditor) opened(s int) string {
 	return own.Total().String()
 }
 
-// addAuditSums fills in the deprecated fields of a cluster's part of an audit.
+// addAuditSums fills in a cluster's sums in the currency of the founding accounts. Totals has the
+// same information, but HTTP clients generated from the OpenAPI document of 0.10.0 require them.
 func (au Auditor) addAuditSums(s *api.ShardAudit) {
 	t := au.foundingTotal(s.Totals)
 	s.Total = t.Customers
@@ -39,14 +40,4 @@ func (au Auditor) addAuditSums(s *api.ShardAudit) {
 	s.Opened = au.opened(s.Shard)
 	posted, _ := new(big.Int).SetString(t.Customers, 10) // foundingTotal returns numbers
 	s.Posted = posted.Sub(posted, inFlight(&t)).String()
-}
-
-// addCheckSums fills in the deprecated fields of a cluster's part of the conservation check.
-func (au Auditor) addCheckSums(s *api.ShardCheck) {
-	s.Total = au.foundingTotal(s.Totals).Customers
-	for i := range s.Servers {
-		if v := &s.Servers[i]; v.Up {
-			v.Total, v.Expected = au.foundingTotal(v.Totals).Customers, au.opened(s.Shard)
-		}
-	}
 }
