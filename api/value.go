@@ -122,6 +122,12 @@ func (a Amount) Add(b Amount) (sum Amount, ok bool) {
 	return Amount(n), ok
 }
 
+// Sub returns a-b. ok is false if b is larger than a.
+func (a Amount) Sub(b Amount) (difference Amount, ok bool) {
+	n, ok := ledger.Amount(a).Sub(ledger.Amount(b))
+	return Amount(n), ok
+}
+
 // Big returns a as a big integer, for sums.
 func (a Amount) Big() *big.Int { return ledger.Amount(a).Big() }
 

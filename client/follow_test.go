@@ -186,7 +186,7 @@ func TestOpenAfterSplits(t *testing.T) {
 			require.NoError(t, err)
 			defer c.Close()
 			require.Equal(t, Committed, tryTransfer(t, c, 10, 11, 1).Outcome, "through %s", addr)
-			require.Equal(t, shard.Version(3), c.Topology().Version(), "through %s", addr)
+			require.Equal(t, shard.Version(3), c.latest().topology.Version(), "through %s", addr)
 		})
 	}
 }

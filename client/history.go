@@ -84,9 +84,6 @@ type HistoryOptions struct {
 	// As with a period, a page can then be short and still have a Next.
 	Posted bool
 
-	// Deprecated: Set Stale and Server directly.
-	ReadOptions
-
 	period query.Interval // empty for the whole statement
 }
 
@@ -113,7 +110,6 @@ func (c *Client) History(ctx context.Context, a Account, o HistoryOptions) (Hist
 
 func (c *Client) history(ctx context.Context, a Account, o HistoryOptions) (History, error) {
 	out := History{Account: a.String(), Lines: []HistoryLine{}}
-	o = o.withDeprecated()
 	if err := o.resume(); err != nil {
 		return out, err
 	}

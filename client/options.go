@@ -37,20 +37,6 @@ type Options struct {
 	// nothing. Pause before you repeat it.
 	FailFast bool
 
-	// Topology is the bank's configuration. If it is set, OpenWith asks no server for it.
-	//
-	// Deprecated: Pass the address of a server to Open.
-	Topology *Topology
-	// CrashPoint makes the client call Crash at crash point 1 to 8 of
-	// docs/internals/protocol/invariants.md.
-	//
-	// Deprecated: Use the demo's CrashClient command.
-	CrashPoint int
-	// Crash ends the process and must not return.
-	//
-	// Deprecated: Use the demo's CrashClient command.
-	Crash func()
-
 	// credential replaces Token if it is not nil; see WithCredential.
 	credential *Credential
 	// dial replaces the network in tests.
@@ -58,10 +44,10 @@ type Options struct {
 }
 
 // connection returns the options of the connection.
-// Errors: ErrUnauthorised if Token is not a token; an error for invalid deprecated options.
+// Errors: ErrUnauthorised if Token is not a token; an error for an invalid hook.
 func (o *Options) connection(hook clienthook.Hook) (conn.Options, error) {
 	out := conn.Options{
-		Deadline: o.Deadline, MaxInFlight: o.MaxInFlight, FailFast: o.FailFast, Trace: o.Trace, Hook: o.withDeprecated(hook),
+		Deadline: o.Deadline, MaxInFlight: o.MaxInFlight, FailFast: o.FailFast, Trace: o.Trace, Hook: hook,
 		Logger: cmp.Or(o.Logger, slog.New(slog.DiscardHandler)),
 	}
 	token := keys.Clean(o.Token)
@@ -94,7 +80,7 @@ func checkHook(h *clienthook.Hook) error {
 	case h.CrashPoint < 0 || h.CrashPoint > 8:
 		return fmt.Errorf("client: crash point %d: points are 1 to 8 (point 9 is Lie)", h.CrashPoint)
 	case h.CrashPoint > 0 && h.Crash == nil:
-		return errors.New("client: Options.CrashPoint requires Options.Crash")
+		return errors.New("client: Hook.CrashPoint requires Hook.Crash")
 	case h.Topology == nil:
 		return nil
 	}

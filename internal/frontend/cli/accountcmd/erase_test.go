@@ -80,7 +80,7 @@ const (
 // plantedBank is a bank with the plantings, and all the ways to read it.
 type plantedBank struct {
 	*testing.T
-	client   *client.Client
+	client   *clitest.Client
 	api      *httpapi.API
 	names    *strings.Replacer
 	accounts []string // ANN first

@@ -25,7 +25,7 @@ import (
 // or "operator".
 type searchBank struct {
 	*testing.T
-	client *client.Client
+	client *clitest.Client
 	api    http.Handler
 }
 

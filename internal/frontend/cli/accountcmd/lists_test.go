@@ -17,7 +17,6 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/stretchr/testify/require"
 
-	"raftbank/client"
 	"raftbank/internal/frontend/cli"
 	"raftbank/internal/frontend/cli/app"
 	"raftbank/internal/frontend/httpapi"
@@ -83,7 +82,7 @@ var (
 
 // listBank is a bank of two real clusters whose lists are long.
 type listBank struct {
-	client *client.Client
+	client *clitest.Client
 	api    http.Handler
 	words  *strings.Replacer // for the placeholders of exportedList
 }

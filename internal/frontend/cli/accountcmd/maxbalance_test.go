@@ -83,7 +83,7 @@ func TestMaxBalance(t *testing.T) {
 }
 
 // topUpConcurrently sends 64 payments of 2 from both clusters to account 1, which has room for 15.
-func topUpConcurrently(t *testing.T, c *client.Client) {
+func topUpConcurrently(t *testing.T, c *clitest.Client) {
 	require.NoError(t, c.ChangeAccount(t.Context(), 1, client.Settings{State: client.AccountOpen, MaxBalance: new(client.Units(41))}))
 	var committed atomic.Int32
 	var wg sync.WaitGroup

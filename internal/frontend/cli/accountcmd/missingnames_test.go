@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"raftbank/client"
+	"raftbank/internal/client/clienthook"
 	"raftbank/lab/fixtures/clienttest"
 	"raftbank/lab/fixtures/clitest"
 )
@@ -25,7 +26,9 @@ func TestJSONReportsMissingNames(t *testing.T) {
 	require.NoError(t, err)
 
 	// C2 goes down before the commands' client has cached its names.
-	c := m.NewClient(t)
+	c, err := clitest.Open(t.Context(), clienthook.Hook{Topology: m.Topology}, m.ClientOptions())
+	require.NoError(t, err)
+	defer c.Close()
 	m.Isolate(2)
 
 	for _, x := range []struct {

@@ -21,7 +21,7 @@ import (
 )
 
 // newRankedBank has 130 accounts in euros with balances from -20 to 20, and a richer one in dollars.
-func newRankedBank(t *testing.T) *client.Client {
+func newRankedBank(t *testing.T) *clitest.Client {
 	c := clitest.NewBank(t)
 	file := "name,currency,balance,credit line\nowner-1:usd,USD,900.00,0\n"
 	for i := range 130 {
@@ -32,7 +32,7 @@ func newRankedBank(t *testing.T) *client.Client {
 }
 
 // getAs sends a request with the token of an owner, or of the whole bank.
-func getAs(c *client.Client, owner, target string) *httptest.ResponseRecorder {
+func getAs(c httpapi.Bank, owner, target string) *httptest.ResponseRecorder {
 	api := httpapi.New(httpapi.Options{Bank: c, Listen: &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1)}, Verify: func(string) (client.Holder, error) {
 		return client.Holder{Name: "app", Rights: []string{"read"}, Owner: owner, Until: time.Now().Add(time.Hour)}, nil
 	}})

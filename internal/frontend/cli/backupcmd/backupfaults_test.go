@@ -9,7 +9,6 @@ import (
 	"filippo.io/age"
 	"github.com/stretchr/testify/require"
 
-	"raftbank/client"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/frontend/cli/backupcmd"
 	"raftbank/internal/storage/backup"
@@ -20,7 +19,7 @@ import (
 // backupOperator runs commands on a small bank and one directory of backups.
 type backupOperator struct {
 	*testing.T
-	bank *client.Client
+	bank *clitest.Client
 	dir  string
 }
 

@@ -27,7 +27,7 @@ import (
 // generation is a running bank of two clusters: an original, or one that was restored.
 type generation struct {
 	*testing.T
-	c *client.Client
+	c *clitest.Client
 }
 
 func newGeneration(t *testing.T) generation {

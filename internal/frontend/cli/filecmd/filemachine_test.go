@@ -57,7 +57,7 @@ func fileSeeds(seeds int) int {
 // payee of its own, so a balance says how often the line was paid.
 type clerk struct {
 	t       *testing.T
-	bank    *client.Client
+	bank    *clitest.Client
 	random  *rand.Rand
 	dir     string
 	prefix  string // starts the names of payees and batches, because all seeds share a bank

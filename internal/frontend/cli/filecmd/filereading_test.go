@@ -8,7 +8,6 @@ import (
 	"github.com/stretchr/testify/require"
 	"github.com/xuri/excelize/v2"
 
-	"raftbank/client"
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/frontend/cli/payrun"
 	"raftbank/lab/fixtures/clitest"
@@ -23,7 +22,7 @@ type fileStep struct {
 	says, paid    string
 }
 
-func runFileSteps(t *testing.T, c *client.Client, steps []fileStep) {
+func runFileSteps(t *testing.T, c *clitest.Client, steps []fileStep) {
 	t.Helper()
 	for _, s := range steps {
 		code, out := clitest.RunLine(t, c, strings.Replace(s.command, "FILE", clitest.NewFile(t, "pay.csv", s.text), 1))
@@ -36,7 +35,7 @@ func runFileSteps(t *testing.T, c *client.Client, steps []fileStep) {
 	}
 }
 
-func bankOfAnnAndBob(t *testing.T) *client.Client {
+func bankOfAnnAndBob(t *testing.T) *clitest.Client {
 	c := clitest.NewBank(t)
 	runFileSteps(t, c, []fileStep{{"account import FILE", "Konto;Währung;Saldo\nann:eur;EUR;1.000,00\nbob:eur;EUR;0\n", 0, `2 accounts: name "Konto" (A)`, "0"}})
 	return c

@@ -19,7 +19,7 @@ func TestHoldIDOnTwoClusters(t *testing.T) {
 	served, stop := sessiontest.Serve()
 	t.Cleanup(stop)
 	hook := clienthook.Hook{Topology: served.Topology, HoldWait: time.Minute}
-	c, err := client.OpenWith(clienthook.With(t.Context(), hook), "", client.Options{})
+	c, err := clitest.Open(t.Context(), hook, client.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -19,7 +19,7 @@ func TestHoldCommandsReportTheAppliedAmounts(t *testing.T) {
 	served, stop := sessiontest.Serve()
 	t.Cleanup(stop)
 	served.RaiseTo(ledger.Level)
-	c, err := client.OpenWith(clienthook.With(t.Context(), clienthook.Hook{Topology: served.Topology, HoldWait: time.Minute}), "", client.Options{})
+	c, err := clitest.Open(t.Context(), clienthook.Hook{Topology: served.Topology, HoldWait: time.Minute}, client.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -21,7 +21,7 @@ func TestHoldFromPlacementToEnd(t *testing.T) {
 	if _, err := clienthook.Ask(t.Context(), served.Topology.Clusters[0].Servers[0].Addr, raise); err != nil {
 		t.Fatal(err)
 	}
-	c, err := client.OpenWith(clienthook.With(t.Context(), clienthook.Hook{Topology: served.Topology, HoldWait: time.Minute}), "", client.Options{})
+	c, err := clitest.Open(t.Context(), clienthook.Hook{Topology: served.Topology, HoldWait: time.Minute}, client.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -132,7 +132,7 @@ var storyExpiry = time.Date(2100, 1, 1, 0, 0, 0, 0, time.UTC)
 
 // TestEveryInterfaceHasTheSameOutcomes runs the story on a bank of its own through each interface.
 func TestEveryInterfaceHasTheSameOutcomes(t *testing.T) {
-	for name, connect := range map[string]func(*testing.T, *client.Client) storySender{"bank": throughBank, "HTTP": throughHTTP, "command line": throughCommands} {
+	for name, connect := range map[string]func(*testing.T, *clitest.Client) storySender{"bank": throughBank, "HTTP": throughHTTP, "command line": throughCommands} {
 		t.Run(name, func(t *testing.T) {
 			served, stop := sessiontest.Serve()
 			t.Cleanup(stop)
@@ -164,7 +164,7 @@ func TestEveryInterfaceHasTheSameOutcomes(t *testing.T) {
 }
 
 // balancesOf reads the accounts of the story that exist.
-func balancesOf(t *testing.T, c *client.Client) map[string]string {
+func balancesOf(t *testing.T, c *clitest.Client) map[string]string {
 	balances := map[string]string{}
 	for name := range storyBalances {
 		if account, err := c.Find(t.Context(), name); err == nil {
@@ -177,16 +177,16 @@ func balancesOf(t *testing.T, c *client.Client) map[string]string {
 
 type storySender func(storyRequest) storyAnswer
 
-func throughBank(t *testing.T, c *client.Client) storySender {
+func throughBank(t *testing.T, c *clitest.Client) storySender {
 	return func(q storyRequest) storyAnswer { return sendToBank(t, bank.New(c, nil), q) }
 }
 
-func throughHTTP(t *testing.T, c *client.Client) storySender {
+func throughHTTP(t *testing.T, c *clitest.Client) storySender {
 	api := httpapi.New(httpapi.Options{Bank: c, Listen: &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1)}})
 	return func(q storyRequest) storyAnswer { return sendOverHTTP(t, api, q) }
 }
 
-func throughCommands(t *testing.T, c *client.Client) storySender {
+func throughCommands(t *testing.T, c *clitest.Client) storySender {
 	return func(q storyRequest) storyAnswer { return sendAsCommand(t, c, q) }
 }
 
@@ -312,7 +312,7 @@ func sendOverHTTP(t *testing.T, api *httpapi.API, q storyRequest) storyAnswer {
 	return decodeStory(t, w.Body.Bytes())
 }
 
-func sendAsCommand(t *testing.T, c *client.Client, q storyRequest) storyAnswer {
+func sendAsCommand(t *testing.T, c *clitest.Client, q storyRequest) storyAnswer {
 	euros := len(q.of) != 1 || !strings.Contains("ef", q.of) // payments e and f are between numbered accounts
 	if q.verb == "pay" {
 		euros = strings.Contains(q.parts[0].From+q.parts[0].To, ":")

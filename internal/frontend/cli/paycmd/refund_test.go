@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"raftbank/client"
+	"raftbank/internal/client/clienthook"
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/lab/fixtures/clitest"
 )
@@ -16,7 +17,7 @@ func TestRefund(t *testing.T) {
 	t.Parallel()
 	_, topology := clitest.TwoClusters(t)
 	// Without the id check, one id can name two payments, as it could in earlier releases.
-	c, err := client.OpenWith(t.Context(), topology.Clusters[0].Servers[0].Addr, client.Options{SkipIDCheck: true})
+	c, err := clitest.Open(t.Context(), clienthook.Hook{Topology: topology}, client.Options{SkipIDCheck: true})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -17,7 +17,7 @@ func TestEveryUUIDComesBack(t *testing.T) {
 	served, stop := sessiontest.Serve()
 	t.Cleanup(stop)
 	served.RaiseTo(ledger.Level)
-	c, err := client.OpenWith(clienthook.With(t.Context(), clienthook.Hook{Topology: served.Topology}), "", client.Options{})
+	c, err := clitest.Open(t.Context(), clienthook.Hook{Topology: served.Topology}, client.Options{})
 	require.NoError(t, err)
 	t.Cleanup(func() { _ = c.Close() })
 	run := func(line string) string {

@@ -216,7 +216,7 @@ func TestRenewalNeedsTheRevocationsOfEveryCluster(t *testing.T) {
 	b.stop(1)
 	admin, err := daemon.ShortToken(b.key, "admin", keys.Operate)
 	require.NoError(t, err)
-	c, err := client.OpenWith(clienthook.With(t.Context(), clienthook.Hook{Topology: b.topology}), "", client.Options{Token: admin})
+	c, err := clitest.Open(t.Context(), clienthook.Hook{Topology: b.topology}, client.Options{Token: admin})
 	require.NoError(t, err)
 	require.ErrorContains(t, c.RevokeToken(t.Context(), old.ID, old.Until), "has not reached C1 and must")
 	require.NoError(t, c.Close())
