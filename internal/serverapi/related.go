@@ -4,10 +4,7 @@ import "raftbank/api"
 
 // RelatedQuery asks a shard for the operations that an erasure covers.
 type RelatedQuery struct {
-	// The search begins at row From, or at the first row that was written at SinceNs or later if that
-	// is set and comes first. Only clients up to 0.4.0 set SinceNs.
-	From    uint64 `json:"from"`
-	SinceNs int64  `json:"since_ns,omitempty"`
+	From uint64 `json:"from"` // the row at which the search begins
 
 	Account  uint64      `json:"account,omitempty"`  // the operations that name it
 	Accounts []uint64    `json:"accounts,omitempty"` // likewise; see RelatedPage.Accounts

@@ -42,18 +42,9 @@ func (m *Reply) SetCommitNs(ns int64) { m.Applied = uint64(ns) }
 // CommitNs returns what SetCommitNs has added.
 func (m *Reply) CommitNs() int64 { return int64(m.Applied) }
 
-// HideVote makes the result of a StatusRequest say None instead of Prepared. It is for transfers
-// with more than two participants. Clients of 0.2.0 may overlook some of the participants, and
-// would take the votes of the rest for a commit. With the vote hidden, they correctly see a
-// transfer that is not finished.
-func (r *Result) HideVote() {
-	if r.State == ledger.Prepared {
-		r.State = ledger.None
-	}
-}
-
-// StoredState returns the state in the result of a StatusRequest, and undoes HideVote: a shard that
-// has the records of a transfer has voted on it.
+// StoredState returns the state in the result of a StatusRequest. Servers up to 0.10.0 report None
+// instead of Prepared for a transfer with more than two participants. StoredState corrects that: a
+// shard that has the records of a transfer has voted on it.
 func (r *Result) StoredState() ledger.TransferState {
 	if r.State == ledger.None && r.Content != nil && len(r.Content.Records) > 0 {
 		return ledger.Prepared

@@ -51,15 +51,9 @@ func (w *statusWriter) WriteHeader(status int) {
 func (w *statusWriter) sendAway() {
 	w.Header().Set(unreadyHeader, "true")
 	accepted, _ := w.request.Context().Value(acceptedKey{}).(time.Time) // zero without a Server
-	if time.Since(accepted) >= minConnAge || isOldSDK(w.request) {
+	if time.Since(accepted) >= minConnAge {
 		w.Header().Set("Connection", "close") // in HTTP/2, net/http sends GOAWAY
 	}
-}
-
-// isOldSDK reports whether the caller is an SDK of 0.8.0 or older. Those leave an address only after
-// a close, for which a call with a short deadline cannot wait.
-func isOldSDK(r *http.Request) bool {
-	return r.UserAgent() == "raftbank-python" || r.UserAgent() == "raftbank-typescript"
 }
 
 // ServeHTTP implements http.Handler.

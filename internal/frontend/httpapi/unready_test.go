@@ -15,7 +15,7 @@ import (
 )
 
 // connectToUnready opens a connection to an unready client server. ask sends a request on it.
-func connectToUnready(t *testing.T) (ask func(userAgent string) *http.Response) {
+func connectToUnready(t *testing.T) (ask func() *http.Response) {
 	unready := func() error { return errors.New("no leader") }
 	s := New(Options{Bank: quiet{}, Version: "test", Listen: loopback, Ready: unready}).Server(nil)
 	l := make(pipes)
@@ -24,8 +24,8 @@ func connectToUnready(t *testing.T) (ask func(userAgent string) *http.Response) 
 	near, far := net.Pipe()
 	l <- near
 	responses := bufio.NewReader(far)
-	return func(userAgent string) *http.Response {
-		_, err := io.WriteString(far, "GET /readyz HTTP/1.1\r\nHost: localhost\r\nUser-Agent: "+userAgent+"\r\n\r\n")
+	return func() *http.Response {
+		_, err := io.WriteString(far, "GET /readyz HTTP/1.1\r\nHost: localhost\r\n\r\n")
 		require.NoError(t, err)
 		r, err := http.ReadResponse(responses, nil)
 		require.NoError(t, err)
@@ -40,22 +40,12 @@ func connectToUnready(t *testing.T) (ask func(userAgent string) *http.Response) 
 func TestUnreadyServerClosesOnlyOldConnections(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ask := connectToUnready(t)
-		const sdk = "raftbank-python (reads Raftbank-Unready)"
 
 		// A caller that retries every second keeps its connection for five attempts.
 		for range 5 {
-			require.False(t, ask(sdk).Close)
+			require.False(t, ask().Close)
 			<-time.After(time.Second)
 		}
-		require.True(t, ask(sdk).Close)
+		require.True(t, ask().Close)
 	})
-}
-
-func TestUnreadyServerClosesNewConnectionsOfOldSDKs(t *testing.T) {
-	for _, sdk := range []string{"raftbank-python", "raftbank-typescript"} {
-		synctest.Test(t, func(t *testing.T) {
-			ask := connectToUnready(t)
-			require.True(t, ask(sdk).Close, sdk)
-		})
-	}
 }

@@ -164,11 +164,6 @@ func (r *Replica) answerStatus(c call, item uint32, id ledger.TransferID, lookup
 		}
 		res = wireResult(item, stateOf(&o))
 		res.Content = wire.ContentOf(&o)
-		if o.State == ledger.Prepared {
-			if route, _ := r.state.Route(o.Operation()); len(route.Shards()) > 2 {
-				res.HideVote()
-			}
-		}
 	}
 	reply.Results = append(reply.Results, res)
 }

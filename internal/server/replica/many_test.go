@@ -146,16 +146,12 @@ func TestManyShardsWaitForTheLevel(t *testing.T) {
 	b.wantBalances(map[shard.Account]string{3: "10", 5: "10"})
 }
 
-// TestStatusShowsOldClientsNoVote: a client of 0.2.0 overlooks the middle one of three participants,
-// and would take the votes of the other two for a commit.
-func TestStatusShowsOldClientsNoVote(t *testing.T) {
+func TestStatusShowsVotesWithAnyNumberOfParticipants(t *testing.T) {
 	b := newBank(t).boot()
 	b.prepare(1, overThreeShards()...)
 	b.prepare(1, transfer{id: 2, from: 5, to: 1005, amount: 1}.record())
 	results := b.ask(b.leader(1), &wire.StatusRequest{IDs: []ledger.TransferID{id(1), id(2), id(3)}}).Results
-
-	// Each pair is the state that an old client sees, and the one that a new client sees.
-	for i, want := range [][2]ledger.TransferState{{ledger.None, ledger.Prepared}, {ledger.Prepared, ledger.Prepared}, {ledger.None, ledger.None}} {
-		require.Equal(t, want, [2]ledger.TransferState{results[i].State, results[i].StoredState()}, "transfer %d", i+1)
-	}
+	require.Equal(t, ledger.Prepared, results[0].State, "three participants")
+	require.Equal(t, ledger.Prepared, results[1].State, "two participants")
+	require.Equal(t, ledger.None, results[2].State, "an unknown id")
 }

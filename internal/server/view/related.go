@@ -3,7 +3,6 @@ package view
 import (
 	"maps"
 	"slices"
-	"sort"
 
 	"raftbank/api"
 	"raftbank/internal/core/ledger"
@@ -44,13 +43,6 @@ func (f relatedFinder) page(a *ledger.Archive, text query.JSON[serverapi.Related
 		return nil, err
 	}
 	first := min(q.From, a.Len())
-	if q.SinceNs != 0 {
-		var row ledger.Row
-		first = uint64(sort.Search(int(first), func(i int) bool {
-			a.Read(uint64(i), &row)
-			return row.TimeNs >= q.SinceNs
-		}))
-	}
 	found, next := f.lookUp(a, subjects, first)
 	if next == first {
 		found, next = f.scan(a, subjects, first)

@@ -143,6 +143,7 @@ export class Transport {
     const headers: http.OutgoingHttpHeaders = {
       accept: request.accept,
       "accept-encoding": "identity",
+      // Without the comment, a client server of 0.10.0 closes even new connections when unready.
       "user-agent": "raftbank-typescript (reads Raftbank-Unready)",
     };
     if (request.body !== undefined) headers["content-type"] = JSON_TYPE;

@@ -47,6 +47,7 @@ class Server:
             ("Host", self._authority),
             ("Accept", request.accept),
             ("Accept-Encoding", "identity"),
+            # Without the comment, a client server of 0.10.0 closes even new connections when unready.
             ("User-Agent", "raftbank-python (reads Raftbank-Unready)"),
         ]
         if request.body is not None:
