@@ -46,21 +46,15 @@ func (s RowRange) String() string {
 
 // AwaitingRepair returns the servers with damage that another replica may repair. That replica
 // could have the only intact copy, so no server of the cluster should be stopped. The list is empty
-// if no other replica could supply a repair: servers of earlier releases cannot, and have to be
-// stopped for their upgrade.
+// if the cluster has no other replica.
 func (c ShardStatus) AwaitingRepair() (servers []int) {
-	able := 0
+	if len(c.Servers) < 2 {
+		return nil
+	}
 	for i := range c.Servers {
-		s := &c.Servers[i]
-		if s.Storage != nil || !s.Up {
-			able++
-		}
-		if s.Storage != nil && s.Storage.RepairingBlocks > 0 {
+		if s := &c.Servers[i]; s.Storage != nil && s.Storage.RepairingBlocks > 0 {
 			servers = append(servers, s.Server)
 		}
-	}
-	if able < 2 {
-		return nil
 	}
 	return servers
 }
@@ -69,8 +63,7 @@ func (c ShardStatus) AwaitingRepair() (servers []int) {
 // replica has.
 func (c ShardStatus) UnsafeToRestart() (servers []int) {
 	for i := range c.Servers {
-		// Servers of 0.4.0 do not set RestartUnsafe for their id index.
-		if s := &c.Servers[i]; s.Storage != nil && (s.Storage.RestartUnsafe || s.Storage.HasDamagedFiles()) {
+		if s := &c.Servers[i]; s.Storage != nil && s.Storage.RestartUnsafe {
 			servers = append(servers, s.Server)
 		}
 	}
@@ -147,5 +140,5 @@ const (
 	StorageIntact    StorageResult = "intact"
 	StorageRepaired  StorageResult = "repaired"  // damage was found, and none remains
 	StorageDamaged   StorageResult = "damaged"   // damage remains
-	StorageUnchecked StorageResult = "unchecked" // the server is down or too old, or could not finish
+	StorageUnchecked StorageResult = "unchecked" // the server is down, or could not finish
 )

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 	"time"
 
@@ -124,7 +123,7 @@ func (r *repairRun) repair(ctx context.Context, servers []api.ServerStorageCheck
 		case err != nil && !errors.Is(err, errNoAnswer):
 			return repairError(err)
 		case e != nil && e.Code == api.CodeRefused && s.DamagedBlocks > 0:
-			t.Refusal = fmt.Errorf("%s. If it runs an earlier release, upgrade it", e.Message)
+			t.Refusal = errors.New(e.Message)
 		}
 	}
 	return nil

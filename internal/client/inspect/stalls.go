@@ -47,10 +47,10 @@ func hasRunForGrace(peer *api.ServerStatus, l api.BrokenLink) bool {
 	switch {
 	case peer.UptimeMs > 0:
 		return peer.UptimeMs >= LinkGraceMs
-	case peer.Cause == api.CauseNotServing, peer.Cause == api.CauseUnreachable, peer.Up && l.PeerHost != "":
+	case peer.Cause == api.CauseNotServing, peer.Cause == api.CauseUnreachable:
 		return l.PeerConnectedMs >= LinkGraceMs
 	}
-	return peer.Up // a release that reports no uptime; had it just started, it would have connected
+	return false
 }
 
 // longInDoubt returns the oldest transfers that have been in doubt for longInDoubtMs. It asks only

@@ -25,8 +25,6 @@ func TestOnlyLinksBetweenRunningServersAreBroken(t *testing.T) {
 		{"down", 60_000, 0, api.ServerStatus{Cause: api.CauseUnreachable}, ""},
 		{"just restarted", 60_000, 0, api.ServerStatus{Up: true, UptimeMs: 900}, ""},
 		{"still starting", 60_000, 900, api.ServerStatus{Cause: api.CauseNotServing}, ""},
-		{"an older release, just restarted", 60_000, 900, api.ServerStatus{Up: true}, ""},
-		{"an older release, cut off", 3000, 0, api.ServerStatus{Up: true, Addr: "b:9004"}, cut},
 		{"moved", 60_000, 3000, api.ServerStatus{Cause: api.CauseNotServing, Addr: "g:9004"}, cut + ". Server 4 answers at g:9004"},
 		{"moved, and in no configuration", 60_000, 3000, api.ServerStatus{Cause: api.CauseUnreachable}, cut + ". Server 4 is running, and connects from 192.0.2.7"},
 	} {

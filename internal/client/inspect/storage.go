@@ -95,8 +95,6 @@ func newServerCheck(cluster string, s *api.ServerStatus, now time.Time) *serverC
 	switch {
 	case s.Storage != nil:
 		c.last.Storage = *s.Storage
-	case s.Up:
-		c.Result, c.Note = api.StorageUnchecked, "its version of raftbank cannot check its storage: upgrade it"
 	case s.Cause != api.CauseNotServing:
 		c.Result, c.Note = api.StorageUnchecked, s.Note
 	}

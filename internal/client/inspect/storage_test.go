@@ -26,7 +26,6 @@ func TestStorageVerdict(t *testing.T) {
 	}{
 		"a long pass":          {up, replies{reading(fine), reading(fine), reading(fine), done(fine)}, api.StorageIntact},
 		"down":                 {api.ServerStatus{}, nil, api.StorageUnchecked},
-		"an earlier release":   {api.ServerStatus{Up: true}, nil, api.StorageUnchecked},
 		"starting":             {api.ServerStatus{Cause: api.CauseNotServing}, replies{nil, done(storage{})}, api.StorageIntact},
 		"stops meanwhile":      {up, replies{reading(fine), nil, nil}, api.StorageUnchecked},
 		"stops with damage":    {up, replies{reading(repairing), nil, nil}, api.StorageDamaged},

@@ -98,6 +98,6 @@ func (x *Exchange) describe(f *fetch) string {
 			silent = append(silent, peer.String())
 		}
 	}
-	return fmt.Sprintf("%s, and their repair is waiting for server %s: start it, or upgrade it if it runs an earlier release",
+	return fmt.Sprintf("%s, and their repair is waiting for server %s: start it",
 		damaged, strings.Join(silent, " or "))
 }

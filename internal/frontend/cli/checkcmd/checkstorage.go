@@ -24,8 +24,8 @@ func newCheckStorageCmd(a *app.App) *cobra.Command {
 			"It repairs damaged history from the other replicas, replaces a damaged part of the log with a checkpoint, "+
 			"rewrites damaged small files, and rebuilds a damaged search index. Servers do the same slowly in the "+
 			"background, and return to that pace if you interrupt the command. The token needs the right operate.\n\n"+
-			"Exit codes: 0 every server was checked and no damage remains, 4 a server could not be checked because it is down or "+
-			"runs an earlier release, 7 damage remains.",
+			"Exit codes: 0 every server was checked and no damage remains, 4 a server could not be checked because it is down, "+
+			"7 damage remains.",
 		func(ctx context.Context, _ []string) error {
 			c, done, err := a.Open(clienthook.Hook{})
 			if err != nil {

@@ -16,21 +16,19 @@ func TestDamageForbidsAStopOnlyIfARepairOrAStartIsAtRisk(t *testing.T) {
 	current := &client.StorageStatus{Scrubbed: true, ScrubAgeMs: 15 * 86_400_000}
 	for _, c := range []struct {
 		damaged client.StorageStatus
-		peer    *client.StorageStatus
 		mayStop bool
 		note    string
 	}{
-		{repairing, current, false, "server 1 of C1: rows 0 to 30\nNo complete scrub of server 2 for 14 days"},
-		{repairing, nil, true, "rows 0 to 30"}, // both peers await their upgrade
-		{client.StorageStatus{LostBlocks: 1, HistoryDamage: "no copy"}, current, true, "no copy"},
-		{client.StorageStatus{LostBlocks: 1, RestartUnsafe: true, HistoryDamage: "no copy"}, current, false, "no copy"},
-		{client.StorageStatus{IndexDamage: "a file"}, current, false, "raftbank replace 1"},
-		{client.StorageStatus{LogDamage: "a file"}, current, false, "Keep the server running"},
-		{client.StorageStatus{FileDamage: "the key"}, current, false, "would not start again: the key"},
+		{repairing, false, "server 1 of C1: rows 0 to 30\nNo complete scrub of server 2 for 14 days"},
+		{client.StorageStatus{LostBlocks: 1, HistoryDamage: "no copy"}, true, "no copy"},
+		{client.StorageStatus{LostBlocks: 1, RestartUnsafe: true, HistoryDamage: "no copy"}, false, "no copy"},
+		{client.StorageStatus{IndexDamage: "a file", RestartUnsafe: true}, false, "raftbank replace 1"},
+		{client.StorageStatus{LogDamage: "a file", RestartUnsafe: true}, false, "Keep the server running"},
+		{client.StorageStatus{FileDamage: "the key", RestartUnsafe: true}, false, "would not start again: the key"},
 	} {
 		v, err := onMachines(t).Status(t.Context())
 		require.NoError(t, err)
-		v.Shards[0].Servers[0].Storage, v.Shards[0].Servers[1].Storage = &c.damaged, c.peer
+		v.Shards[0].Servers[0].Storage, v.Shards[0].Servers[1].Storage = &c.damaged, current
 
 		// All three verdicts agree, and the damage is the only problem.
 		text, settled := clustercmd.Spare(v)
