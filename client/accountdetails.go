@@ -106,7 +106,7 @@ func accountChangeOf(r *serverapi.AccountChange) AccountChange {
 // ending with its opening. next is "" on the last page.
 //
 // Errors: ErrClosed, ErrNoAccount, ErrUnavailable; *Error: usage for a company account,
-// refused for an invalid After or if the cluster's leader runs version 0.2.0.
+// refused for an invalid After.
 func (c *Client) AccountChanges(ctx context.Context, a Account, q ChangesQuery) (changes []AccountChange, next string, err error) {
 	rows, err := withCurrentTable(c, func(c *Client) ([]serverapi.AccountChange, error) { return c.changeRows(ctx, a, q) })
 	if err != nil {
@@ -135,7 +135,7 @@ func (c *Client) changeRows(ctx context.Context, a Account, q ChangesQuery) ([]s
 	request := query.AccountChanges.With(query.AccountPage{Account: shard.Account(a), Cursor: q.After, Limit: uint32(min(max(q.Limit, 0), maxAccountsPage))})
 	switch page, err := conn.Query(ctx, c.view, home, 0, request); {
 	case err != nil:
-		return nil, needsLevel(err, "the list of an account's changes")
+		return nil, err
 	case page.Indexing:
 		return nil, &Error{Code: CodeUnavailable, Phase: "read", Shard: int(home), Retryable: true,
 			Message: fmt.Sprintf("the leader of %s is still indexing the changes of its accounts; try again shortly", home)}
@@ -147,8 +147,7 @@ func (c *Client) changeRows(ctx context.Context, a Account, q ChangesQuery) ([]s
 }
 
 // needsLevel rewrites a server's refusal of a well-formed request, to say that the feature needs a
-// higher format level: the server runs an earlier release, or the upgrade is not finished. It
-// returns other errors unchanged.
+// higher format level. It returns other errors unchanged.
 func needsLevel(err error, feature string) error {
 	var e *Error
 	if !errors.As(err, &e) || e.Code != CodeRefused {

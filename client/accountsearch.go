@@ -47,8 +47,7 @@ func (q *AccountQuery) resumeSearch(field string) bool {
 }
 
 // askFiltered is like askAccounts, for a page or for one name, but also applies q's filters on
-// metadata. It sends them as a separate kind of query, so that older servers refuse the request
-// instead of ignoring the filters.
+// metadata. These need a separate kind of query.
 func (c *Client) askFiltered(ctx context.Context, s shard.ID, q *AccountQuery, r query.AccountsArgs) (*serverapi.Accounts, error) {
 	search := q.search()
 	if search == nil {
@@ -60,5 +59,5 @@ func (c *Client) askFiltered(ctx context.Context, s shard.ID, q *AccountQuery, r
 	}
 	request := query.AccountSearch.With(query.AccountSearchArgs{Query: query.Encode(*search), AccountList: r.AccountList})
 	page, err := conn.Query(ctx, c.view, s, 0, request)
-	return &page, oldLeaderError(err, s, "find accounts by their metadata")
+	return &page, err
 }

@@ -123,13 +123,11 @@ func TestAnAccountThatChangesDuringASearchIsCheckedAgain(t *testing.T) {
 	})
 }
 
-// A server without an index refuses the query in the same way as one that does not know its kind.
 func TestAServerThatCannotFilterByMetadataFailsTheList(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := newIndexedBank(t)
 		b.set(func() { delete(b.bank.Search, shard.ID(2)) })
 		_, _, err := b.c.Accounts(t.Context(), AccountQuery{Text: "mia"})
 		require.ErrorIs(t, err, ErrRefused)
-		require.ErrorContains(t, err, "servers of C2 are upgraded")
 	})
 }

@@ -3,7 +3,6 @@ package client
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"sync"
@@ -89,15 +88,14 @@ func (k *chartCache) unready(shards []shard.ID, level uint32) []shard.ID {
 }
 
 // askChart makes a linearizable read of one cluster's copy. Unless finalNs is 0, the cluster first
-// waits briefly for that time to become final. A server of an earlier release yields an empty chart
-// at level 0.
+// waits briefly for that time to become final.
 func (b Books) askChart(ctx context.Context, s shard.ID, finalNs int64) (chart.Copy, error) {
 	var q query.AtTime
 	if finalNs != 0 {
 		q.At = query.At(finalNs)
 	}
 	answer, err := conn.Query(ctx, b.c.view, s, 0, query.Chart.With(q))
-	if err != nil && !errors.Is(err, ErrRefused) {
+	if err != nil {
 		return chart.Copy{}, err
 	}
 	c, err := chart.Read(s, answer, b.c.topology.BankAccounts)

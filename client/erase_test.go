@@ -82,36 +82,23 @@ func TestErasureOfAHoldFindsACaptureThatNeverReachedIt(t *testing.T) {
 	})
 }
 
-// TestErasureReadsLongHistories has operations across the ends of pages, also with leaders of an earlier
-// release, which refuse the search.
+// TestErasureReadsLongHistories has operations across the ends of pages.
 func TestErasureReadsLongHistories(t *testing.T) {
-	for _, earlier := range []bool{false, true} {
-		inIndexedBank(t, func(t *testing.T, b *indexedBank, c *Client) {
-			hold := orderAcrossClusters(t, c)
-			var ts []Transfer
-			for i := range 1500 { // three rows each
-				ts = append(ts, Transfer{From: 2, To: 3, Amount: Units(1), Note: Note{Reference: fmt.Sprintf("secret %80d", i)}})
-			}
-			must(c.TransferBatch(t.Context(), ts))
-			refusals := 0
-			b.set(func() {
-				b.editReply = func(_ shard.ServerID, r *wire.Reply) error {
-					if earlier && strings.HasPrefix(string(r.Body), `{"found"`) {
-						r.Status, r.Text, r.Body, refusals = wire.StatusBadRequest, "unknown query", nil, refusals+1
-					}
-					return nil
-				}
-			})
+	inIndexedBank(t, func(t *testing.T, b *indexedBank, c *Client) {
+		hold := orderAcrossClusters(t, c)
+		var ts []Transfer
+		for i := range 1500 { // three rows each
+			ts = append(ts, Transfer{From: 2, To: 3, Amount: Units(1), Note: Note{Reference: fmt.Sprintf("secret %80d", i)}})
+		}
+		must(c.TransferBatch(t.Context(), ts))
 
-			// The erasure covers the hold and all 1,500 transfers, and reports the unknown id.
-			done := must(c.Erase(t.Context(), Erasure{IDs: []ID{hold, {9}}, Account: 3}))
-			require.Empty(t, b.storedText())
-			require.Equal(t, 1501, done.Operations)
-			require.Equal(t, 2, done.Related)
-			require.Len(t, done.Unknown, 1)
-			require.Equal(t, refusals > 0, earlier)
-		})
-	}
+		// The erasure covers the hold and all 1,500 transfers, and reports the unknown id.
+		done := must(c.Erase(t.Context(), Erasure{IDs: []ID{hold, {9}}, Account: 3}))
+		require.Empty(t, b.storedText())
+		require.Equal(t, 1501, done.Operations)
+		require.Equal(t, 2, done.Related)
+		require.Len(t, done.Unknown, 1)
+	})
 }
 
 func TestErasureOfAStatementOrABankOwnedAccount(t *testing.T) {

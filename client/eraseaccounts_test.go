@@ -1,9 +1,7 @@
 package client
 
 import (
-	"encoding/json"
 	"fmt"
-	"math"
 	"strings"
 	"testing"
 
@@ -11,7 +9,6 @@ import (
 
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
-	"raftbank/internal/serverapi"
 )
 
 // payInACircle has each of 16 accounts pay the next, which passes on a fee that is then refunded.
@@ -30,22 +27,16 @@ func payInACircle(t *testing.T, c *Client) {
 
 func TestErasureOfManyAccountsEqualsErasingEach(t *testing.T) {
 	accounts := []Account{15, 1, 4, 5, 7, 14, 4}
-	// erase returns the remaining text and the number of searches, each of which fits one page. From
-	// search number releasedFrom on, the leaders ignore a list of accounts, as those of 0.3.0 do.
-	erase := func(releasedFrom int, erasures ...Erasure) (text string, searches int) {
+	// erase returns the remaining text and the number of searches, each of which fits one page.
+	erase := func(erasures ...Erasure) (text string, searches int) {
 		inIndexedBank(t, func(t *testing.T, b *indexedBank, c *Client) {
 			orderAcrossClusters(t, c)
 			payInACircle(t, c)
 			b.set(func() {
 				b.editReply = func(_ shard.ServerID, r *wire.Reply) error {
-					var page serverapi.RelatedPage
-					if !strings.HasPrefix(string(r.Body), `{"found"`) || json.Unmarshal(r.Body, &page) != nil {
-						return nil
+					if strings.HasPrefix(string(r.Body), `{"found"`) {
+						searches++
 					}
-					if page.Accounts > 0 && searches >= releasedFrom {
-						r.Body = must(json.Marshal(serverapi.RelatedPage{Next: page.Next, Rows: page.Rows}))
-					}
-					searches++
 					return nil
 				}
 			})
@@ -62,22 +53,17 @@ func TestErasureOfManyAccountsEqualsErasingEach(t *testing.T) {
 	for _, a := range accounts {
 		each = append(each, Erasure{Account: a})
 	}
-	want, _ := erase(math.MaxInt, each...)
+	want, _ := erase(each...)
 	require.Contains(t, want, "<paid 8>")
 	require.NotContains(t, want, "<refunded 7>")
 	require.NotContains(t, want, "secret")
 
 	// One erasure of them all leaves the same text.
-	for _, releasedFrom := range []int{math.MaxInt, 1, 0} {
-		got, searches := erase(releasedFrom, Erasure{Account: accounts[0], Accounts: accounts[1:]})
-		require.Equal(t, want, got, "search %d", releasedFrom)
+	got, searches := erase(Erasure{Account: accounts[0], Accounts: accounts[1:]})
+	require.Equal(t, want, got)
 
-		// Each of two clusters looks for the accounts, their captures, and the refunds of those
-		// captures.
-		if releasedFrom == math.MaxInt {
-			require.Equal(t, 2*3, searches)
-		}
-	}
+	// Each of two clusters looks for the accounts, their captures, and the refunds of those captures.
+	require.Equal(t, 2*3, searches)
 }
 
 func TestErasureChecksAllAccountsFirst(t *testing.T) {

@@ -5,17 +5,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"math"
 	"slices"
-	"strconv"
 	"sync"
 
 	"raftbank/internal/client/conn"
-	"raftbank/internal/client/session"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
-	"raftbank/internal/core/wire"
 	"raftbank/internal/serverapi"
 	"raftbank/internal/serverapi/query"
 )
@@ -25,8 +21,6 @@ const (
 	accountsPerPass = 1024
 	// leadsAtOnce is how many payments and holds one search looks for.
 	leadsAtOnce = 1024
-	// rawRowsAtOnce is the most rows that a server of an earlier release returns for one query.Rows.
-	rawRowsAtOnce = 4096
 )
 
 // eraser finds what an erasure covers, and erases it as it goes. It searches by accounts and ids and
@@ -140,18 +134,11 @@ func (e *eraser) onAllClusters(ctx context.Context, q historySearch) error {
 
 // search runs q over the rows that a cluster has when the call begins, and erases what it finds.
 func (e *eraser) search(ctx context.Context, cluster shard.ID, q historySearch) error {
-	read, end := e.c.relatedPage, uint64(unknownEnd)
+	end := uint64(unknownEnd)
 	for {
-		page, err := read(ctx, cluster, &q)
-		if refused, ok := errors.AsType[*Error](err); ok && refused.Code == CodeRefused { // it does not know the query
-			read = e.c.relatedInRows
-			page, err = read(ctx, cluster, &q)
-		}
+		page, err := e.c.relatedPage(ctx, cluster, &q)
 		if err != nil {
 			return unsearched(cluster, err)
-		}
-		if page.ignoredAccounts {
-			return e.searchEachAccount(ctx, cluster, q)
 		}
 		for some := range slices.Chunk(e.take(page.found), erasedAtOnce) {
 			if _, err := e.c.eraseSome(ctx, some); err != nil {
@@ -164,18 +151,6 @@ func (e *eraser) search(ctx context.Context, cluster shard.ID, q historySearch) 
 			return nil
 		}
 	}
-}
-
-// searchEachAccount continues a search on a leader that can look for only one account in a pass.
-func (e *eraser) searchEachAccount(ctx context.Context, cluster shard.ID, q historySearch) error {
-	for _, a := range slices.Sorted(maps.Keys(q.Accounts)) {
-		one := q
-		one.Accounts = map[shard.Account]bool{a: true}
-		if err := e.search(ctx, cluster, one); err != nil {
-			return err
-		}
-	}
-	return nil
 }
 
 // take notes what a cluster has found, and returns the ids that must be erased now.
@@ -205,8 +180,6 @@ func (e *eraser) take(found []ledger.Related) (erase []ID) {
 type relatedPage struct {
 	found     []ledger.Related
 	next, end uint64
-	// ignoredAccounts says that the page is incomplete, because the leader does not know lists of accounts.
-	ignoredAccounts bool
 }
 
 func (c *Client) relatedPage(ctx context.Context, cluster shard.ID, q *historySearch) (relatedPage, error) {
@@ -226,7 +199,7 @@ func (c *Client) relatedPage(ctx context.Context, cluster shard.ID, q *historySe
 		}
 	}
 	got, err := conn.Query(ctx, c.view, cluster, 0, relatedRequest(query))
-	page := relatedPage{next: got.Next, end: got.Rows, ignoredAccounts: got.Accounts < len(query.Accounts)}
+	page := relatedPage{next: got.Next, end: got.Rows}
 	for _, r := range got.Found {
 		id, invalid := ledger.ParseTransferID(r.ID)
 		err = cmp.Or(err, invalid)
@@ -239,28 +212,6 @@ func (c *Client) relatedPage(ctx context.Context, cluster shard.ID, q *historySe
 
 func relatedRequest(q serverapi.RelatedQuery) query.Request[serverapi.RelatedPage] {
 	return query.Related.With(query.RelatedArgs{Query: query.Encode(q)})
-}
-
-// relatedInRows is relatedPage for a leader of an earlier release. It fetches the rows as a backup
-// does, which needs the right operate, and searches them here.
-func (c *Client) relatedInRows(ctx context.Context, cluster shard.ID, q *historySearch) (relatedPage, error) {
-	r, err := c.view.Ask(ctx, session.Call{Shard: cluster, Build: func(h wire.Header) wire.Message {
-		return query.Rows.With(query.RowsArgs{Cursor: strconv.FormatUint(q.from, 10), Limit: rawRowsAtOnce}).Message(h, true)
-	}}, "read")
-	if errors.Is(err, ErrUnauthorised) {
-		err = &Error{Code: CodeUnavailable, Phase: "read", Shard: int(cluster), Retryable: true,
-			Message: "its leader runs an earlier release; upgrade it, or use a token that also has the right operate"}
-	}
-	if err != nil {
-		return relatedPage{}, err
-	}
-	rows := uint64(len(r.Reply.Body) / ledger.RowSize)
-	page := relatedPage{end: unknownEnd}
-	page.found, page.next = q.Find(nil, r.Reply.Body[:rows*ledger.RowSize], q.from)
-	if rows < rawRowsAtOnce {
-		page.end = page.next
-	}
-	return page, nil
 }
 
 // unsearched explains the error of a cluster that could not be searched.

@@ -1,7 +1,6 @@
 package client
 
 import (
-	"encoding/json"
 	"fmt"
 	"slices"
 	"strings"
@@ -10,9 +9,6 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/core/ledger"
-	"raftbank/internal/core/shard"
-	"raftbank/internal/core/wire"
-	"raftbank/internal/serverapi"
 )
 
 // erasureEvents returns the ids of a bank's erasure events, and their subjects in sorted order.
@@ -78,23 +74,5 @@ func TestErasureHasAnEventIfOnlyThePayersClusterHasText(t *testing.T) {
 		must(c.EraseText(t.Context(), ID{1}))
 		_, subjects := erasureEvents(t, c)
 		require.Equal(t, "transfer 1 0", subjects)
-	})
-}
-
-func TestErasureEventsAreRefusedIfALeaderWouldIgnoreThem(t *testing.T) {
-	inIndexedBank(t, func(t *testing.T, b *indexedBank, c *Client) {
-		b.set(func() {
-			b.editReply = func(_ shard.ServerID, r *wire.Reply) error {
-				var page serverapi.Events
-				if page.UnmarshalBinary(r.Body) == nil && page.Erasures {
-					page.Erasures = false
-					r.Body = must(json.Marshal(page)) // such a leader knows no other encoding
-				}
-				return nil
-			}
-		})
-		must(c.EventsOf(t.Context(), EventQuery{Types: EventTypes()}))
-		_, err := c.EventsOf(t.Context(), EventQuery{Types: AllEventTypes()})
-		wantError(t, "erasure events", err, ErrRefused)
 	})
 }

@@ -95,12 +95,6 @@ func (c *Client) askEvents(ctx context.Context, q EventQuery) (round eventPages,
 			round.silent = append(round.silent, name)
 			continue
 		}
-		if types != nil && !pages[i].Typed {
-			return round, needsLevel(&Error{Code: CodeRefused, Phase: "read", Message: "the leader of " + name + " reports only transfers"}, "events of holds and accounts")
-		}
-		if slices.Contains(q.Types, EventTextErased) && !pages[i].Erasures {
-			return round, needsLevel(&Error{Code: CodeRefused, Phase: "read", Message: "the leader of " + name + " does not report erasures"}, "events of erasures")
-		}
 		if p.bank == "" {
 			p.bank = pages[i].Bank
 		}
@@ -179,7 +173,7 @@ func (c *Client) appendEvents(ctx context.Context, earlier []Event, round *event
 			out.Waiting = append(out.Waiting, wait)
 		}
 		p.rows[i] = strconv.FormatUint(page.Next, 10)
-		out.More = out.More || page.More || !page.Typed && len(page.Entries) > 0
+		out.More = out.More || page.More
 	}
 	out.Next = p.String()
 	return out, names.fetch(ctx)

@@ -53,7 +53,6 @@ func TestClientComparesTheFoundingOnEachConnection(t *testing.T) {
 		"restored":            {foundedAt(1), ""},
 		"damaged first row":   {foundedAt(0), ""},
 		"slow to start":       {later(1), ""},
-		"release 0.2.0":       {func(r *wire.Reply) { r.Status = wire.StatusBadRequest }, ""},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			refusals = 0

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"math"
-	"slices"
 	"strings"
 	"time"
 
@@ -43,7 +42,7 @@ type History struct {
 	// OpeningBalance and ClosingBalance are set if the request has a period. The opening balance
 	// plus the amounts of all posted and opening lines equals the closing balance. OpeningBalance
 	// is set on the last page. ClosingBalance is set on every page, except for empty pages before
-	// the first line. Servers of 0.2.0 send neither.
+	// the first line.
 	OpeningBalance string `json:"opening_balance,omitempty"` // with a period, on the last page
 	ClosingBalance string `json:"closing_balance,omitempty"` // with a period
 	// Provisional says that payments can still be dated within the period, so it may get more
@@ -163,19 +162,7 @@ func (c *Client) historyOfPeriod(ctx context.Context, cluster *shard.Cluster, a 
 		toNs = unixNs(o.To)
 	}
 	period.period = query.Between(unixNs(o.From), toNs)
-	out, err := c.historyPage(ctx, cluster, a, period)
-	if !errors.Is(err, ErrRefused) {
-		return out, err
-	}
-	// The server may run 0.2.0, which does not know the query, so fall back to filtering the whole
-	// statement. That assumes lines without separate commit times. If a line has one, the server is
-	// newer and refused the query for some other reason: return that refusal, because the fallback
-	// would list the lines in the wrong order.
-	old, oldErr := c.historyBetween(ctx, cluster, a, o)
-	if slices.ContainsFunc(old.Lines, func(l HistoryLine) bool { return l.CommitNs != 0 && l.CommitNs != l.TimeNs }) {
-		return out, err
-	}
-	return old, oldErr
+	return c.historyPage(ctx, cluster, a, period)
 }
 
 // historyPage reads up to o.Limit lines, restricted to o.period if that is set. It takes and
@@ -219,56 +206,6 @@ func (c *Client) historyPage(ctx context.Context, cluster *shard.Cluster, a Acco
 
 // scanBound is how long a call keeps scanning to fill a page before it returns a short one.
 const scanBound = 2 * time.Second
-
-// historyBetween is historyOfPeriod for servers of 0.2.0, whose lines have no commit times and are
-// in the order of their times. It filters pages of the whole statement.
-func (c *Client) historyBetween(ctx context.Context, cluster *shard.Cluster, a Account, o HistoryOptions) (out History, err error) {
-	page, began := o, time.Now()
-	lines := []HistoryLine{}
-	for {
-		page.Limit = o.Limit - len(lines)
-		if len(lines) == 0 && !o.To.IsZero() {
-			page.Limit = MaxHistoryLines / 10
-		}
-		if out, err = c.historyPage(ctx, cluster, a, page); err != nil {
-			return out, err
-		}
-		all := out.Lines
-		out.Lines = lines
-		for i, l := range all {
-			at := time.Unix(0, l.TimeNs)
-			switch {
-			case at.Before(o.From): // all following lines are older still
-				out.Next = ""
-				return out, nil
-			case !o.To.IsZero() && !at.Before(o.To):
-			case len(lines) < o.Limit:
-				lines = append(lines, l)
-				out.Lines = lines
-			default: // the next page begins at line i, and only the server can make that cursor
-				page.Limit = i
-				if !out.Strong {
-					page.Server = out.Server
-				}
-				for {
-					cut, err := c.historyPage(ctx, cluster, a, page)
-					if err == nil && cut.Error != nil {
-						err = cut.Error
-					}
-					out.Next = cut.Next
-					if n := len(cut.Lines); err != nil || n == 0 || cut.Lines[n-1].Row <= all[i-1].Row {
-						return out, err
-					}
-					page.Cursor, page.Limit = cut.Next, 1 // the account has newer lines by now
-				}
-			}
-		}
-		if out.Next == "" || out.Error != nil || len(lines) == o.Limit || time.Since(began) > scanBound {
-			return out, nil
-		}
-		page.Cursor = out.Next
-	}
-}
 
 // historyCluster validates the options and returns the cluster to read from. For a company account,
 // it also fills in the default currency.

@@ -167,12 +167,6 @@ func (c *Client) ExtendHold(ctx context.Context, q Extension) (HoldInfo, error) 
 // sendExtension returns the answer of the payer's cluster. The request is repeated until it answers.
 func (c *Client) sendExtension(ctx context.Context, id ID, payer Account, end time.Time) (wire.Result, error) {
 	home, _ := c.routes.Shard(shard.Account(payer))
-	if page, err := conn.Query(ctx, c.view, home, 0, holdRequest(id)); err != nil {
-		return wire.Result{}, err
-	} else if page.TimeNs == 0 { // a server of 0.2.0 would take the new kind of record for a broken request
-		return wire.Result{}, &Error{Code: CodeRefused, Phase: "extend", ID: id.String(),
-			Message: fmt.Sprintf("%s cannot extend holds until its servers are upgraded: raftbank upgrade", home)}
-	}
 	record := ledger.Transfer{ID: ledger.TransferID(id), Debit: shard.Account(payer), UserData: uint64(end.Unix()), Kind: ledger.KindExtend}.Record()
 	r, err := c.view.Ask(ctx, session.Call{Shard: home, Build: func(h wire.Header) wire.Message {
 		return &wire.TransferRequest{Header: h, Records: []ledger.Record{record}}

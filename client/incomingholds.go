@@ -3,7 +3,6 @@ package client
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"strconv"
 	"strings"
@@ -28,8 +27,7 @@ type IncomingQuery struct {
 // on the last page. A hold that stays active while the pages are read appears exactly once. Holds
 // are stored with their payers, so every cluster must answer; a list is never silently incomplete.
 //
-// Errors: ErrClosed, ErrNoAccount, ErrUnavailable; *Error, usage, for an invalid After; ErrRefused
-// if a cluster's leader runs version 0.2.0.
+// Errors: ErrClosed, ErrNoAccount, ErrUnavailable; *Error, usage, for an invalid After.
 func (c *Client) IncomingHolds(ctx context.Context, q IncomingQuery) (holds []HoldInfo, next string, err error) {
 	return pageWithCurrentTable(c, func(c *Client) ([]HoldInfo, string, error) { return c.incomingHolds(ctx, q) })
 }
@@ -47,9 +45,6 @@ func (c *Client) incomingHolds(ctx context.Context, q IncomingQuery) (holds []Ho
 		return query.HoldsFor.With(query.AccountPage{Account: shard.Account(q.Payee), Limit: uint32(limit), Cursor: before[i]})
 	}, func(*serverapi.Holds) bool { return false })
 	if err := cmp.Or(errs...); err != nil {
-		if e := (*Error)(nil); errors.As(err, &e) && e.Code == CodeRefused { // it does not know the query
-			e.Message = "cannot list the holds for a payee until all servers are upgraded (raftbank upgrade): " + e.Message
-		}
 		return nil, "", err
 	}
 	holds = []HoldInfo{}

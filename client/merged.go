@@ -162,7 +162,7 @@ func (b Books) mergedStart(ctx context.Context, a Account, o *HistoryOptions) (a
 		return conn.Query(ctx, b.c.view, s, 0, query.Finality.With(query.AtTime{At: query.At(0)}))
 	})
 	if err := cmp.Or(errs...); err != nil {
-		return at, explainOldServer(err)
+		return at, err
 	}
 	at = mergedCursor{Account: a, FromNs: unixNs(o.From), Bounded: !o.From.IsZero() || !o.To.IsZero(), Cursors: map[shard.ID]string{}, Ended: "0", Now: "0"}
 	for _, f := range finalities {

@@ -22,12 +22,11 @@ type CustomerBalances struct {
 // CustomerBalances adds up the present balances of all customers' accounts. The amounts can be off by
 // the transfers that are under way between clusters; a gross BalanceSheet has them exactly.
 //
-// Errors: ErrClosed; *Error: unavailable, refused if a leader is too old for it.
+// Errors: ErrClosed, ErrUnavailable.
 func (b Books) CustomerBalances(ctx context.Context) (map[Currency]CustomerBalances, error) {
 	return withCurrentTable(b.c, func(c *Client) (map[Currency]CustomerBalances, error) {
 		sums, errs := conn.Gather(ctx, c.routes.Shards(), func(ctx context.Context, s shard.ID) ([]serverapi.CustomerSum, error) {
-			sums, err := conn.Query(ctx, c.view, s, 0, query.CustomerSums.With(struct{}{}))
-			return sums, overdrawnError(s, err)
+			return conn.Query(ctx, c.view, s, 0, query.CustomerSums.With(struct{}{}))
 		})
 		if err := cmp.Or(errs...); err != nil {
 			return nil, err
@@ -41,11 +40,6 @@ func (b Books) CustomerBalances(ctx context.Context) (map[Currency]CustomerBalan
 		}
 		return all, nil
 	})
-}
-
-// overdrawnError explains the refusal of a server that does not know a query.
-func overdrawnError(s shard.ID, err error) error {
-	return oldLeaderError(err, s, "add up overdrawn accounts")
 }
 
 // separateOverdrawn moves the negative closing balances from a draft's groups to separate lines.
@@ -85,7 +79,7 @@ func (b Books) debts(ctx context.Context, s shard.ID, q serverapi.ReportQuery) (
 	for {
 		page, err := askReport(ctx, b.c, s, query.Overdrawn, &q)
 		if err != nil {
-			return nil, overdrawnError(s, err)
+			return nil, err
 		}
 		for _, sum := range page.Sums {
 			found.add(sum.TrialKey, sum.Amount)

@@ -3,7 +3,6 @@ package client
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"math"
 	"slices"
@@ -44,20 +43,10 @@ func (c *Client) accountAt(ctx context.Context, a Account, at time.Time) ([]Acco
 	if _, ok := c.routes.Shard(shard.Account(a)); !ok {
 		return nil, c.noAccount(a)
 	}
-	account, err := c.infoOf(ctx, a)
-	if err != nil {
+	if _, err := c.infoOf(ctx, a); err != nil {
 		return nil, err
 	}
-	infos, err := c.rewind(ctx, []Account{a}, at)
-	if !errors.Is(err, ErrRefused) {
-		return infos, explainOldServer(err)
-	}
-	// A server of 0.2.0 has only the statement, and cannot say whether the time is final.
-	line, err := c.lineAt(ctx, a, at)
-	if err != nil || line.Result == "" {
-		return nil, err
-	}
-	return []AccountInfo{{Account: a.String(), Name: account.Name, Currency: account.Currency, Balance: line.Balance, Available: line.Available, Provisional: true}}, nil
+	return c.rewind(ctx, []Account{a}, at)
 }
 
 // BalanceThen returns the newest line that the statement had at a time, with the account's balance
@@ -76,9 +65,6 @@ func (c *Client) balanceThen(ctx context.Context, a Account, at time.Time) (Hist
 		return line, err
 	}
 	infos, err := c.rewind(ctx, []Account{a}, at)
-	if errors.Is(err, ErrRefused) { // a server of 0.2.0
-		return line, nil
-	}
 	for _, then := range infos {
 		line.Balance, line.Available, line.CreditLine, line.State = then.Balance, then.Available, then.CreditLine, string(then.State)
 		line.MaxBalance = then.MaxBalance
@@ -103,17 +89,6 @@ func (c *Client) lineAt(ctx context.Context, a Account, at time.Time) (HistoryLi
 		}
 		o.Cursor = h.Next
 	}
-}
-
-// explainOldServer explains the refusal of a query about the past. Current servers refuse no request
-// that this client sends, so it comes from one that does not know the query.
-func explainOldServer(err error) error {
-	var e *Error
-	if !errors.As(err, &e) || e.Code != CodeRefused {
-		return err
-	}
-	return &Error{Code: CodeUsage, Phase: e.Phase, Shard: e.Shard, Hint: conn.FinishUpgrade,
-		Message: fmt.Sprintf("%s cannot answer for a past time; upgrade all servers and run %q (%s)", shard.ID(e.Shard), conn.FinishUpgrade, e.Message)}
 }
 
 // rewind returns up to 256 accounts as they were at a time, in no particular order. For a company
@@ -182,13 +157,13 @@ func (b Books) balancesAt(ctx context.Context, accounts []Account, at time.Time)
 		return conn.Query(ctx, c.view, cluster.Shard, 0, query.Finality.With(query.AtTime{At: query.At(unixNs(at))}))
 	})
 	if err := cmp.Or(errs...); err != nil {
-		return PastBalances{}, explainOldServer(err)
+		return PastBalances{}, err
 	}
 	own, provisional := companySums{}, slices.ContainsFunc(finalities, func(f serverapi.Finality) bool { return !f.Final })
 	for some := range slices.Chunk(accounts, closingPage) {
 		shares, err := c.rewind(ctx, some, at)
 		if err != nil {
-			return PastBalances{}, explainOldServer(err)
+			return PastBalances{}, err
 		}
 		for _, share := range shares {
 			own.addIfCompany(share)
@@ -206,7 +181,7 @@ func (b Books) balancesAt(ctx context.Context, accounts []Account, at time.Time)
 func (c *Client) customersAt(ctx context.Context, accounts []Account, at time.Time) ([]AccountInfo, error) {
 	infos, err := c.rewind(ctx, accounts, at)
 	if err != nil {
-		return nil, explainOldServer(err)
+		return nil, err
 	}
 	if i := slices.IndexFunc(infos, func(a AccountInfo) bool { return a.State == "" }); i >= 0 {
 		home, _ := c.routes.Shard(shard.Account(infos[i].Number()))
@@ -276,8 +251,8 @@ func (c *Client) accountsAt(ctx context.Context, q AccountQuery) (infos []Accoun
 // zero, apart from what AuditAt reports as in transit. Pass "" as after for the first page, and then
 // next, until it is "". A page has up to 256 customers' accounts, and can be empty.
 //
-// Errors: ErrClosed; *Error: refused for an invalid cursor, usage for a time in the future or if a
-// server is of release 0.2.0, unavailable, also if the time is not final yet. AuditAt waits until it is.
+// Errors: ErrClosed; *Error: refused for an invalid cursor, usage for a time in the future,
+// unavailable, also if the time is not final yet. AuditAt waits until it is.
 func (c *Client) ClosingAt(ctx context.Context, at time.Time, after string) (infos []AccountInfo, next string, err error) {
 	return pageWithCurrentTable(c, func(c *Client) ([]AccountInfo, string, error) { return c.closingAt(ctx, at, after) })
 }

@@ -2,13 +2,11 @@ package client
 
 import (
 	"fmt"
-	"strings"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
 
-	"raftbank/internal/client/conn"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
@@ -114,18 +112,5 @@ func TestAuditAtNamesTheClusterThatItWaitsFor(t *testing.T) {
 		require.True(t, v.OK)
 		require.Equal(t, int64(20), v.Accounts)
 		require.Equal(t, "200", v.Totals[0].Customers)
-
-		// If the servers do not know the query, the error advises finishing the upgrade.
-		n.set(func() {
-			n.editReply = func(_ shard.ServerID, r *wire.Reply) error {
-				r.Status, r.Text, r.Body = wire.StatusBadRequest, "unknown query", nil
-				return nil
-			}
-		})
-		_, err = c.AuditAt(t.Context(), at, o)
-		e := apiError(t, err, CodeUsage)
-		require.Equal(t, conn.FinishUpgrade, e.Hint)
-		require.Equal(t, 1, e.Shard)
-		require.True(t, strings.HasPrefix(e.Message, "C1 cannot"), e.Message)
 	})
 }

@@ -117,7 +117,7 @@ func (c *Client) auditAt(ctx context.Context, at time.Time, o AuditAtOptions) (P
 			err = w.pause(ctx, wait.Shard, "its clock has not passed that time", nil)
 		}
 		if err != nil {
-			return PastAudit{At: at.UTC()}, explainOldServer(err)
+			return PastAudit{At: at.UTC()}, err
 		}
 	}
 	return pastAuditOf(c.topology, past.Result(), at), nil

@@ -55,8 +55,7 @@ type PeriodTotal struct {
 	TopUps   string `json:"top_ups"`  // received from @world
 	Payouts  string `json:"payouts"`  // paid to @world
 	// ToCompany is what customers paid to company accounts, and FromCompany what they received from
-	// them, refunds included. They count @world and @fees too, but not @fx. Both are zero values
-	// while a leader is too old for them.
+	// them, refunds included. They count @world and @fees too, but not @fx.
 	ToCompany   TypeTotals `json:"to_company,omitzero"`
 	FromCompany TypeTotals `json:"from_company,omitzero"`
 }
@@ -92,24 +91,17 @@ func (c *Client) paymentTotals(ctx context.Context, q TotalsQuery) (out PaymentT
 	totals, errs := conn.Gather(ctx, shares, func(ctx context.Context, s totalsShare) (serverapi.PaymentTotals, error) {
 		return s.read(ctx, c, serverapi.TotalsQuery{Bounds: bounds, Types: types})
 	})
-	byType := true
 	var all []serverapi.PeriodTotal
 	for i, s := range shares {
 		if err := out.Coverage.add(s.shard, totals[i].Behind, errs[i]); err != nil {
 			return out, err
 		}
 		all = append(all, totals[i].Totals...)
-		byType = byType && (totals[i].ByType || errs[i] != nil)
 	}
 	if len(shares) > 0 && len(out.Silent) == len(shares) {
 		return out, errs[0]
 	}
 	out.Totals, err = sumPeriods(all, bounds, q.Location)
-	if !byType { // the sums of only some clusters would look complete
-		for i := range out.Totals {
-			out.Totals[i].ToCompany, out.Totals[i].FromCompany = TypeTotals{}, TypeTotals{}
-		}
-	}
 	return out, err
 }
 
@@ -135,7 +127,6 @@ func (c *Client) totalsShares(ctx context.Context, owner string) (shares []total
 }
 
 func (s *totalsShare) read(ctx context.Context, c *Client, q serverapi.TotalsQuery) (sum serverapi.PaymentTotals, err error) {
-	sum.ByType = true
 	for _, accounts := range s.accounts {
 		q.Accounts = accounts
 		request := query.PaymentTotals.With(query.TotalsArgs{Query: query.Encode(q)})
@@ -143,7 +134,7 @@ func (s *totalsShare) read(ctx context.Context, c *Client, q serverapi.TotalsQue
 		if err != nil {
 			return sum, err
 		}
-		sum = serverapi.PaymentTotals{Totals: append(sum.Totals, got.Totals...), Behind: sum.Behind || got.Behind, ByType: sum.ByType && got.ByType}
+		sum = serverapi.PaymentTotals{Totals: append(sum.Totals, got.Totals...), Behind: sum.Behind || got.Behind}
 	}
 	return sum, nil
 }

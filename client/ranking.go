@@ -92,7 +92,7 @@ func (r *ranking) onCluster(ctx context.Context, s shard.ID) (best []rankedAccou
 	for {
 		slice, err := conn.Query(ctx, r.c.view, s, 0, query.Ranking.With(args))
 		if err != nil {
-			return nil, oldLeaderError(err, s, "sort accounts by balance")
+			return nil, err
 		}
 		best = r.merge(best, slice.Accounts)
 		if slice.Next == "" {

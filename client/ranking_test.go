@@ -14,8 +14,6 @@ import (
 
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
-	"raftbank/internal/core/wire"
-	"raftbank/internal/serverapi/query"
 	"raftbank/lab/fixtures/skip"
 )
 
@@ -141,23 +139,9 @@ func TestRankingIsNeverPartial(t *testing.T) {
 		b := newRankedBank(t, 0)
 		q := AccountQuery{Currency: "EUR", Sort: LowestBalanceFirst}
 
-		// The leader of C2 is too old to know the query.
-		b.set(func() {
-			b.refuse = func(to shard.ServerID, m wire.Message) string {
-				if r, ok := m.(*wire.QueryRequest); ok && r.Kind == query.Ranking.Number && to > 3 {
-					return "unknown kind of query"
-				}
-				return ""
-			}
-		})
-		got, _, err := b.c.Accounts(t.Context(), q)
-		require.Nil(t, got)
-		require.ErrorIs(t, err, ErrRefused)
-		require.ErrorContains(t, err, "servers of C2 are upgraded")
-
 		// C2 is silent.
 		b.set(func() { b.mute = map[shard.ServerID]bool{4: true, 5: true, 6: true} })
-		got, _, err = b.c.Accounts(t.Context(), q)
+		got, _, err := b.c.Accounts(t.Context(), q)
 		require.Nil(t, got)
 		require.ErrorIs(t, err, ErrUnavailable)
 	})

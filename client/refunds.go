@@ -56,7 +56,7 @@ type Refunds struct {
 // includes every refund that was reported as committed before the call.
 //
 // Errors: ErrNoPayment, ErrPaymentAmbiguous; ErrNotRefundable if the id is that of a refund or a
-// hold; ErrUnavailable; a usage error from servers of version 0.2.0; ErrClosed.
+// hold; ErrUnavailable; ErrClosed.
 func (c *Client) Refunds(ctx context.Context, q RefundQuery) (Refunds, error) {
 	return withCurrentTable(c, func(c *Client) (Refunds, error) { return c.refunds(ctx, q) })
 }
@@ -104,8 +104,8 @@ func (c *Client) visibleRefunds(ctx context.Context, p *payment) ([]*serverapi.R
 	var payments []*serverapi.Payment
 	for _, whole := range p.refunds {
 		r := whole
-		r.RefundOf = ID(p.ID) // servers up to 0.3.0 send neither this nor CommitNs
-		if r.State == string(Committed) {
+		r.RefundOf = ID(p.ID)
+		if r.State == string(Committed) { // State and TimeNs may be from another keeper; see addRefund
 			r.CommitNs = r.TimeNs
 		}
 		r.Parts, r.Legs = nil, nil
@@ -132,7 +132,7 @@ type payment struct {
 	refunds []serverapi.Refund
 
 	effectiveDate string
-	commitNs      int64 // 0 from servers up to 0.3.0
+	commitNs      int64 // 0 until a keeper has reported it
 }
 
 // identifyingAccount returns an account that selects this payment when it is passed as
@@ -233,20 +233,7 @@ func (c *Client) refundPages(ctx context.Context, q RefundQuery) (pages []server
 		pages, errs = conn.QueryAll(ctx, c.view, c.holdWait, func(int) query.Request[serverapi.Refunds] { return refundsRequest(q.Payment) },
 			func(p *serverapi.Refunds) bool { return p.State == string(Committed) })
 	}
-	for _, err := range errs {
-		if unanswered == nil {
-			unanswered = orNeedsUpgrade(err)
-		}
-	}
-	return slices.DeleteFunc(pages, func(p serverapi.Refunds) bool { return len(p.Legs) == 0 }), unanswered
-}
-
-// orNeedsUpgrade explains the error with which a server of version 0.2.0 rejects a query for refunds.
-func orNeedsUpgrade(err error) error {
-	if e := (*Error)(nil); errors.As(err, &e) && e.Code == CodeRefused && e.Reason == "" {
-		return errRefundsNeedUpgrade("refunds")
-	}
-	return err
+	return slices.DeleteFunc(pages, func(p serverapi.Refunds) bool { return len(p.Legs) == 0 }), cmp.Or(errs...)
 }
 
 // paymentIn returns the payment that a page describes, or nil if it does not match the query.
@@ -300,7 +287,7 @@ func (c *Client) addUpRefunds(ctx context.Context, p *payment, pages []serverapi
 		if at < 0 {
 			page, err := c.askRefunds(ctx, p.keepers[i], ID(p.ID))
 			if err != nil {
-				return orNeedsUpgrade(err)
+				return err
 			}
 			at, pages = len(pages), append(pages, page)
 		}

@@ -93,9 +93,8 @@ type HoldSearchPage struct {
 // respond within two seconds is left out and named in the page.
 //
 // Errors: ErrClosed, ErrNoHold; ErrNoPayment and ErrPaymentAmbiguous for RefundOf; ErrUnavailable
-// if no cluster responds, or if Owner's cluster does not; ErrRefused if a leader runs version
-// 0.2.0, if Actor is set and one runs 0.4.0 or earlier, or if Declined is set and one runs 0.5.0 or
-// earlier; a usage error for an invalid query or cursor; those of SearchCurrency for Amount and Net.
+// if no cluster responds, or if Owner's cluster does not; a usage error for an invalid query or
+// cursor; those of SearchCurrency for Amount and Net.
 func (c *Client) Search(ctx context.Context, q SearchQuery) (SearchPage, error) {
 	found, err := c.search(ctx, q, false)
 	if err != nil {
@@ -114,8 +113,6 @@ func (c *Client) Search(ctx context.Context, q SearchQuery) (SearchPage, error) 
 
 // SearchHolds is Search for holds, whether they are active or have ended. From and To refer to the
 // time when a hold was placed or declined.
-//
-// Errors: also ErrRefused for Declined if a leader runs version 0.4.0 or earlier.
 func (c *Client) SearchHolds(ctx context.Context, q SearchQuery) (HoldSearchPage, error) {
 	found, err := c.search(ctx, q, true)
 	if err != nil {

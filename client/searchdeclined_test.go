@@ -1,7 +1,6 @@
 package client
 
 import (
-	"bytes"
 	"fmt"
 	"slices"
 	"testing"
@@ -11,7 +10,6 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/core/shard"
-	"raftbank/internal/core/wire"
 	"raftbank/internal/serverapi"
 )
 
@@ -68,13 +66,6 @@ func TestDeclinedHoldsAreListed(t *testing.T) {
 		// The payer's list does not need the payee's cluster.
 		b.silence(2, true)
 		expect(ofPayer, "9000003", "9000002", "9000001")
-
-		// An answer that does not confirm the filter is refused.
-		b.set(func() {
-			b.editReply = withoutSearchField(`,"declined":true`)
-		})
-		_, err := c.SearchHolds(ctx, ofPayer)
-		require.ErrorIs(t, err, ErrRefused, "a server that ignores the filter")
 	})
 }
 
@@ -174,23 +165,5 @@ func TestDeclinedTransfersAreListed(t *testing.T) {
 			_, err := c.Search(ctx, q)
 			apiError(t, err, CodeUsage)
 		}
-
-		// An answer that does not confirm the filter is refused.
-		b.set(func() { // as release 0.5.0 answers
-			b.editReply = withoutSearchField(`,"declined_transfers":true`)
-		})
-		_, err := c.Search(ctx, SearchQuery{Declined: true, Account: 11})
-		require.ErrorIs(t, err, ErrRefused, "a server that lists only declined holds")
 	})
-}
-
-// withoutSearchField imitates an old server, which answers a search in JSON that lacks a field.
-func withoutSearchField(field string) func(shard.ServerID, *wire.Reply) error {
-	return func(_ shard.ServerID, r *wire.Reply) error {
-		var page serverapi.SearchPage
-		if page.UnmarshalBinary(r.Body) == nil && page.Bank != "" {
-			r.Body = bytes.ReplaceAll(page.Encode(""), []byte(field), nil)
-		}
-		return nil
-	}
 }

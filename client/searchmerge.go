@@ -176,18 +176,6 @@ func (c *Client) readStream(ctx context.Context, s *searchStream, q serverapi.Se
 	if err != nil {
 		return err
 	}
-	if q.DeclinedTransfers() && !page.DeclinedTransfers {
-		return &Error{Code: CodeRefused, Phase: "read", Shard: int(s.shard),
-			Message: "cannot list declined transfers until the servers of " + s.shard.String() + " are upgraded"}
-	}
-	if q.Declined && !page.Declined {
-		return &Error{Code: CodeRefused, Phase: "read", Shard: int(s.shard),
-			Message: "cannot list declined holds until the servers of " + s.shard.String() + " are upgraded"}
-	}
-	if q.Actor != "" && !page.Actor {
-		return &Error{Code: CodeRefused, Phase: "read", Shard: int(s.shard),
-			Message: "cannot search by actor until the servers of " + s.shard.String() + " are upgraded"}
-	}
 	if q.DeclinedTransfers() {
 		page.Hits = c.withoutRepeatedRefusals(ctx, page.Hits)
 	} else {
@@ -213,11 +201,7 @@ func (c *Client) readStream(ctx context.Context, s *searchStream, q serverapi.Se
 func askIndex[T any](ctx context.Context, c *Client, cluster shard.ID, request query.Request[T]) (T, error) {
 	limited, cancel := context.WithTimeout(ctx, indexWait)
 	defer cancel()
-	v, err := conn.Query(limited, c.view, cluster, 0, request)
-	if e := (*Error)(nil); errors.As(err, &e) && e.Code == CodeRefused {
-		e.Message += ". If the bank has servers of version 0.2.0, upgrade them and run raftbank upgrade finish"
-	}
-	return v, err
+	return conn.Query(limited, c.view, cluster, 0, request)
 }
 
 // completeOutcomes looks up the hits that their cluster has not finished yet. A payment is

@@ -74,9 +74,6 @@ func (f *roleFinder) typeOf(ctx context.Context, name string) client.AccountType
 // totalsByRole returns a period's payouts, and its fees net of those that were returned. The
 // built-in accounts keep their roles whatever their types.
 func totalsByRole(p *client.PeriodTotal, types map[string]client.AccountType) (payouts, fees string) {
-	if p.ToCompany == (client.TypeTotals{}) { // a leader runs an earlier release
-		return p.Payouts, p.Fees
-	}
 	payouts = p.ToCompany.Asset
 	if types["@world"] != client.Asset {
 		payouts = Plus(payouts, p.Payouts)

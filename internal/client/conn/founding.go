@@ -118,7 +118,7 @@ func (l *loop) stepFounding(k *link, reply *wire.Reply) {
 	case err != nil:
 		l.refuseHeld(k, held, wire.Reply{Status: wire.StatusNotReady, Text: err.Error()})
 		go k.conn.Close() // its reader reports the end
-	case reply.Status == wire.StatusOK, reply.Status == wire.StatusBadRequest: // release 0.2.0 lacks the query
+	case reply.Status == wire.StatusOK:
 		f.passed = true
 		l.write(k, held...)
 	default: // for example, the cluster is not founded yet; the next request asks again

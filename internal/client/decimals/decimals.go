@@ -3,7 +3,6 @@ package decimals
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"maps"
 	"sync"
@@ -218,8 +217,7 @@ func askCluster(ctx context.Context, v *conn.View, s shard.ID, strong bool) deci
 
 // add merges one answer into t. first says that it is from the first cluster.
 func (t *bankTables) add(a *decimalsAnswer, first bool) {
-	// Only a server of 0.2.0 rejects the query, and none of those runs once the upgrade is finished.
-	t.unconfirmed = t.unconfirmed || errors.Is(a.err, conn.ErrRefused) || a.err == nil && a.strong && !a.Confirmed
+	t.unconfirmed = t.unconfirmed || a.err == nil && a.strong && !a.Confirmed
 	if first && a.strong {
 		t.silent = a.err
 	}

@@ -208,7 +208,7 @@ func ForBackup(ctx context.Context, view *conn.View) (recorded map[string]int, t
 		t = *v.Topology
 		return askCluster(ctx, v, t.Clusters[0].Shard, true), nil
 	})
-	if errors.Is(a.err, conn.ErrRefused) || a.err == nil && !a.Confirmed {
+	if a.err == nil && !a.Confirmed {
 		return nil, t, nil
 	}
 	if a.err != nil {

@@ -2,7 +2,6 @@ package console
 
 import (
 	"cmp"
-	"errors"
 	"net/http"
 	"slices"
 	"strings"
@@ -17,7 +16,7 @@ import (
 // owed is the response of Owed.
 type owed struct {
 	Balances map[client.Currency]string `json:"balances"` // net
-	// Gross is absent for a past time, and while a leader runs a release that does not report it.
+	// Gross is absent for a past time.
 	Gross map[client.Currency]client.CustomerBalances `json:"gross,omitzero"`
 }
 
@@ -33,9 +32,6 @@ func (c *Console) Owed(w http.ResponseWriter, r *http.Request) {
 	out.Balances, err = c.Bank.Books().Owed(r.Context(), at)
 	if err == nil && at.IsZero() {
 		out.Gross, err = c.Bank.Books().CustomerBalances(r.Context())
-		if errors.Is(err, client.ErrRefused) {
-			err = nil
-		}
 	}
 	if err != nil {
 		unavailable(w, err)

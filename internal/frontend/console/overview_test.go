@@ -41,7 +41,6 @@ func TestOverviewMetricsDependOnTheKindOfBusiness(t *testing.T) {
 		{"credits refunded", "0", "0", sums{}, sums{Revenue: "4"}, "revenue -4"},
 		{"cards", "10", "2", sums{Asset: "80", Revenue: "2"}, sums{Asset: "90"}, "revenue 2, top_ups 90, volume 10"},
 		{"wallet that passes every top-up on", "50", "0", sums{}, sums{Asset: "50"}, "volume 50, top_ups 50"},
-		{"leader without totals by type", "0", "2", sums{}, sums{}, "fees 2"},
 		{"promotions only", "0", "0", sums{}, sums{Expense: "9"}, ""},
 	} {
 		today := period(0, "EUR", c.paid, c.fees)

@@ -261,8 +261,8 @@ var fieldRules = map[string]fieldRule{
 	"PeriodTotal.top_ups":  {doc: "What customers, or the owner, received from @world.", pattern: unsignedForm},
 	"PeriodTotal.payouts":  {doc: "What customers, or the owner, paid to @world.", pattern: unsignedForm},
 
-	"PeriodTotal.to_company":   {doc: "What customers, or the owner, paid to company accounts other than @fx. It can be absent during a rolling upgrade."},
-	"PeriodTotal.from_company": {doc: "What they received from those accounts, refunds included. It can be absent during a rolling upgrade."},
+	"PeriodTotal.to_company":   {doc: "What customers, or the owner, paid to company accounts other than @fx."},
+	"PeriodTotal.from_company": {doc: "What they received from those accounts, refunds included."},
 	"TypeTotals.asset":         {pattern: unsignedForm},
 	"TypeTotals.liability":     {pattern: unsignedForm},
 	"TypeTotals.equity":        {pattern: unsignedForm},

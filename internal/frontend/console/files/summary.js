@@ -111,10 +111,10 @@ export function titleOf(transfer, roles = transfer.summary) {
 export const holdTitle = (hold) => hold.reference ?? (isReadable(hold.id) ? hold.id : "Hold");
 
 /**
- * Says how a hold has ended. Older servers do not report that.
+ * Says how a hold has ended.
  * @param {api.Hold} hold
  */
-export const holdEnd = ({ status, ended_by, rest }) => (status === "ended" && rest === "0" && ended_by !== "released" ? "captured in full" : ended_by ?? status);
+export const holdEnd = ({ status, ended_by }) => (ended_by === "captured" ? "captured in full" : ended_by ?? status);
 
 /**
  * Reports whether a hold has ever set money aside, unlike one that was declined or cancelled.

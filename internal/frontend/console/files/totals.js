@@ -236,19 +236,15 @@ class Owed {
     this.#yesterday = { at, owed };
   }
 
-  /**
-   * An older leader reports only the net amount.
-   * @param {string} currency
-   */
+  /** @param {string} currency */
   #amounts(currency) {
-    const { balances = {}, gross } = this.#now ?? {};
-    const { owed = "0", overdrawn = "0" } = gross ? gross[currency] ?? {} : { owed: balances[currency] };
+    const { owed = "0", overdrawn = "0" } = this.#now?.gross?.[currency] ?? {};
     return { owed, overdrawn, isZero: owed === "0" && overdrawn === "0" };
   }
 
   /** Returns the currencies in which customers have balances, with the unnamed one last. */
   currencies() {
-    const codes = Object.keys(this.#now?.gross ?? this.#now?.balances ?? {}).filter((code) => !this.#amounts(code).isZero);
+    const codes = Object.keys(this.#now?.gross ?? {}).filter((code) => !this.#amounts(code).isZero);
     return codes.sort((a, b) => (a && b ? a.localeCompare(b) : b.length - a.length));
   }
 
@@ -256,14 +252,13 @@ class Owed {
   card(currency) {
     const { owed, overdrawn, isZero } = this.#amounts(currency);
     if (isZero && !this.#isStale) return false;
-    const net = !!this.#now && !this.#now.gross;
     const then = this.#yesterday?.owed?.balances;
-    const sheet = net ? "#/books/balance-sheet" : "#/books/balance-sheet?gross=true";
+    const sheet = "#/books/balance-sheet?gross=true";
     const list = currency ? `#/accounts?overdrawn=true&currency=${currency}` : sheet; // the sheet has the numbered accounts
-    return el("div", "card", el("h2", {}, el("a", { href: sheet }, "Owed to customers", net && ", net")),
+    return el("div", "card", el("h2", {}, el("a", { href: sheet }, "Owed to customers")),
       this.#now && headline(owed, currency,
         overdrawn !== "0" && el("small", {}, el("a", { href: list }, `${money(overdrawn, currency)} overdrawn`)),
         then && el("small", {}, `${money(then[currency] ?? "0", currency)} net yesterday`)),
-      this.#isStale ? dot("warn", "Not up to date") : el("p", "soft", `The sum of their ${net ? "" : "positive "}balances now.`));
+      this.#isStale ? dot("warn", "Not up to date") : el("p", "soft", "The sum of their positive balances now."));
   }
 }
