@@ -29,9 +29,6 @@ func (v *View) refundsPage(id ledger.TransferID, refundsOf func(ledger.TransferI
 	refundable := payment.Refundable()
 	stored := paymentOf(payment)
 	out.Refusal = reasonText(refundable)
-	if !payment.HasCustomer() {
-		out.Refusal = reasonText(ledger.ReasonNotRefundable)
-	}
 	out.EffectiveDate = stored.EffectiveDate
 	if o.State == ledger.Committed {
 		out.CommitNs = o.DateNs
