@@ -6,7 +6,7 @@
 // Without the build tag the package is empty. With E2E_RACE=1 in the environment the program is built with the race detector.
 //
 // TestPastAudits is small by default. To audit 100 moments, add -run PastAudits -past.moments 100
-// -past.payments 2000. With -past.release PROGRAM, a program of release 0.2.0 writes the first payments.
+// -past.payments 2000.
 // So is TestClosedBooks; for a larger run, add -run ClosedBooks -books.closes 12 -books.payments 400.
 // TestBitFlipsUnderLoad has its full size with -v -run BitFlips -flips.bits 100 -flips.payments 10000.
 // The card messages have theirs with -v -run CardMessages -cards.purchases 10000.

@@ -17,6 +17,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/client"
 	"raftbank/lab/fixtures/process"
 )
@@ -24,7 +26,6 @@ import (
 var (
 	pastMoments  = flag.Int("past.moments", 8, "how many random moments TestPastAudits audits")
 	pastPayments = flag.Int("past.payments", 400, "how many payments TestPastAudits makes before it chooses the moments, and again afterwards")
-	pastRelease  = flag.String("past.release", "", "a program of release 0.2.0 that writes the first half of the payments of TestPastAudits")
 )
 
 // skewVariable holds the error of a server's clock, in the program that buildSkewed builds.
@@ -112,16 +113,11 @@ func (l *traffic) await(b *bank, n int) {
 // clusters continue. Each closes to zero, and is identical after more payments and after a restore.
 func TestPastAudits(t *testing.T) {
 	skewed := buildSkewed(t)
-	files, err := process.NewBank(*pastRelease, t.TempDir(), nil)
+	files, err := process.NewBank(skewed, t.TempDir(), nil)
 	b := &bank{files, t}
 	b.must(err)
 	t.Cleanup(func() { b.must(b.Close()) })
-	if *pastRelease == "" {
-		b.startSkewed(skewed)
-	} else {
-		b.must(b.Start(b.All()...))
-		b.serving(b.All()...)
-	}
+	b.startSkewed(skewed)
 	var euros []client.Account
 	for i := range 6 {
 		a, err := b.Client.OpenAccount(t.Context(), client.Opening{Name: fmt.Sprintf("shop-%d:eur", i), Currency: "EUR", CreditLine: client.Units(1 << 40)})
@@ -129,27 +125,21 @@ func TestPastAudits(t *testing.T) {
 		euros = append(euros, a)
 	}
 	began, load := time.Now(), b.startTraffic(euros)
-	load.await(b, *pastPayments/2)
-	if *pastRelease != "" {
-		b.upgradeUnderLoad(skewed, time.Now())
-	}
-	load.await(b, *pastPayments/2)
+	load.await(b, *pastPayments)
 
-	audits, inTransit, span := map[time.Time]string{}, 0, time.Since(began)
+	audits, span := map[time.Time]string{}, time.Since(began)
 	for i := range *pastMoments {
 		at := began.Add(rand.N(span))
 		if i == 0 {
 			at = time.Now() // not final yet on the cluster whose clocks are behind
 		}
 		v, text := b.auditAt(at)
-		audits[at], inTransit = text, inTransit+len(v.InTransit)
+		require.Empty(t, v.InTransit)
+		audits[at] = text
 		if i%10 == 0 {
 			b.want(0, "audit -o json --at "+at.Format(time.RFC3339Nano), text)
 			b.closesAt(at, &v, euros[i/10%len(euros)])
 		}
-	}
-	if (inTransit > 0) != (*pastRelease != "") {
-		t.Errorf("%d transfers were in transit; only those of release 0.2.0 may be, and some of those must", inTransit)
 	}
 	load.await(b, *pastPayments)
 	b.auditsAre(audits, "after more payments")
@@ -170,29 +160,7 @@ func TestPastAudits(t *testing.T) {
 	b.startSkewed(skewed)
 	b.startTraffic(euros).await(b, 100)
 	b.auditsAre(audits, "after a restore")
-	t.Logf("%d moments over %s, %d payments, %d transfers in transit", len(audits), span.Round(time.Millisecond), load.committed.Load(), inTransit)
-}
-
-// upgradeUnderLoad replaces the servers of release 0.2.0, and checks what works in between.
-func (b *bank) upgradeUnderLoad(program string, at time.Time) {
-	moment := at.Format(time.RFC3339Nano)
-	b.want(2, "audit --at "+moment, "raftbank upgrade finish")
-	b.want(2, "account list --at "+moment, "raftbank upgrade finish")
-	b.want(0, "balance 1 --at "+moment)
-	const statement = "history 1 -o csv --from 2001-01-01 --to "
-	moment = at.Add(-time.Second).Format(time.RFC3339Nano) // the bank's clock lags behind this one
-	issued := b.want(0, statement+moment).Out
-	b.Program = program
-	for _, n := range b.All() {
-		b.must(b.Kill(n))
-		b.must(b.Start(n))
-		b.serving(b.All()...)
-	}
-	b.want(2, "audit --at "+moment, "raftbank upgrade finish")
-	b.want(0, "upgrade finish")
-	if now := b.want(0, statement+moment).Out; now != issued {
-		b.t.Errorf("a statement was\n%s\nand after the upgrade it is\n%s", issued, now)
-	}
+	t.Logf("%d moments over %s, %d payments", len(audits), span.Round(time.Millisecond), load.committed.Load())
 }
 
 // auditAt returns the audit of a moment, which must close to zero, and its JSON.
