@@ -33,11 +33,10 @@ type ShardAudit struct {
 	// created it.
 	InheritedRows uint64 `json:"inherited_rows,omitempty"`
 	// BookNs is the cluster's book time: the time that it gives to new rows. It is read at the cut
-	// or later. Servers of release 0.2.0 do not report it.
+	// or later.
 	BookNs int64 `json:"book_time_ns,omitempty"`
 
-	// AccountsByCurrency splits Accounts by currency; "" is the bank's unnamed currency. Servers of
-	// release 0.2.0 do not report it.
+	// AccountsByCurrency splits Accounts by currency; "" is the bank's unnamed currency.
 	AccountsByCurrency map[string]uint64 `json:"accounts_by_currency,omitempty"`
 
 	// Sums in the currency of the founding accounts. Total is Posted + In - Out, and Opened is the

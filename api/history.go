@@ -44,7 +44,7 @@ type HistoryLine struct {
 	// account had none.
 	MaxBalance string `json:"max_balance,omitempty"`
 	// CommitNs is the commit time of a posted line's transfer. TimeNs can be later: it is when this
-	// account's cluster wrote the line. Servers of 0.2.0 do not send it.
+	// account's cluster wrote the line.
 	CommitNs int64  `json:"commit_ns,omitempty"`
 	Hold     string `json:"hold,omitempty"` // for a capture or an adjustment, the id of the hold; only in the payer's statement
 	// TextAt is set if this cluster's copy of the note may differ from the authoritative copy, and
@@ -167,7 +167,7 @@ type HoldInfo struct {
 	End      int64  `json:"end"`            // the expiry, in Unix seconds
 	Row      uint64 `json:"row"`            // the history row that placed it
 	Text     string `json:"text,omitempty"` // the hold's note; decode it with client.ParseNote
-	// PlacedNs is when it was placed, in Unix nanoseconds by its cluster's time. Servers of 0.2.0 do not send it.
+	// PlacedNs is when it was placed, in Unix nanoseconds by its cluster's time.
 	PlacedNs int64 `json:"placed_ns,omitempty"`
 	// EndedBy says how it ended: "captured" (in full), "released" or "expired". It is empty while the
 	// hold is active, and in answers of servers that are older than this field.

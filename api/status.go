@@ -56,7 +56,7 @@ type ServerStatus struct {
 	Version  string `json:"version,omitempty"`
 	BackupNs int64  `json:"backup_ns,omitempty"` // the time of the bank's last backup, by the clock of the client that took it
 	Level    uint32 `json:"level,omitempty"`     // the shard's format level
-	MaxLevel uint32 `json:"max_level,omitempty"` // the highest format level that the server supports; 0 for version 0.1
+	MaxLevel uint32 `json:"max_level,omitempty"` // the highest format level that the server supports
 	// TimeAheadNs is how far the cluster's time is ahead of its servers' clocks, which happens
 	// after the cluster has taken its time from a clock that was wrong. Only leaders report it, and
 	// only above 5 s.
@@ -69,8 +69,7 @@ type ServerStatus struct {
 	// Counters since the process started.
 	Counters map[string]uint64 `json:"counters,omitempty"`
 
-	// Placement is the version of the server's placement table. Servers of 0.2.0 report neither it
-	// nor the fields below.
+	// Placement is the version of the server's placement table.
 	Placement uint32 `json:"placement_version,omitempty"`
 	Accounts  uint64 `json:"accounts,omitempty"`   // customer accounts in the cluster
 	Transfers uint64 `json:"transfers,omitempty"`  // committed transfers that the server has applied since its start
@@ -95,16 +94,15 @@ type ServerStatus struct {
 	// Pending are the servers that were added to the cluster and do not vote yet.
 	Pending []int `json:"pending_servers,omitempty" doc:"The servers that were added to the cluster and do not vote yet."`
 
-	// UptimeMs is the time since the server opened its port. Older servers report neither it nor the
-	// next two fields.
+	// UptimeMs is the time since the server opened its port.
 	UptimeMs int64 `json:"uptime_ms,omitempty" doc:"The time since the server opened its port, in milliseconds."`
 	// Unreached lists every server to which this server has no connection, including those that are
 	// down.
 	Unreached []BrokenLink `json:"unreached,omitempty" doc:"The servers to which this one has no connection, including those that are down."`
 	// OldestPreparedMs is for how long a leader has known its oldest prepared transfer.
 	OldestPreparedMs int64 `json:"oldest_prepared_ms,omitempty" doc:"How long a leader has known its oldest unfinished transfer, in milliseconds."`
-	// Storage is nil for a server of an earlier release, which neither scrubs nor repairs.
-	Storage *StorageStatus `json:"storage,omitempty" doc:"Damage to the server's data, and the progress of its scrub. Servers of earlier releases omit it."`
+	// Storage is nil for a server that is not up.
+	Storage *StorageStatus `json:"storage,omitempty" doc:"Damage to the server's data, and the progress of its scrub. Absent if the server is not up."`
 	// Label is the label in the server's configuration.
 	Label string `json:"label,omitempty" doc:"The label in the server's configuration."`
 	// Revocations counts the revoked ids and names that take up space in the cluster's list. See

@@ -169,7 +169,7 @@ func (q *AccountQuery) request() (r query.AccountsArgs, err error) {
 	return query.AccountsArgs{Prefix: q.Prefix, AccountList: list}, err
 }
 
-// keep applies the filters that older servers and lookups by name ignore.
+// keep applies the filters that lookups by name ignore.
 func (q *AccountQuery) keep(accounts []AccountInfo) []AccountInfo {
 	return slices.DeleteFunc(accounts, func(a AccountInfo) bool {
 		if q.Overdrawn && !strings.HasPrefix(a.Balance, "-") {

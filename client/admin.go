@@ -85,7 +85,7 @@ func (c *Client) Upgrade(ctx context.Context) (Upgrade, error) {
 // Every server must be running that version, and must answer. Afterwards, older versions cannot
 // read the bank's logs. The call is safe to repeat, and continues after an interruption.
 //
-// The upgrade from 0.2.0 also records the decimal places of the bank's currencies. If the
+// The upgrade to format level 2 also records the decimal places of the bank's currencies. If the
 // configurations disagree about them, nothing is changed and the usage error lists them: decide
 // with FinishUpgradeWith. The upgrade to format level 3 permanently records the list bank_accounts,
 // which must be the same for this client and every server. Level 4 records this machine's zone
@@ -120,7 +120,7 @@ func (c *Client) RevokeToken(ctx context.Context, id string, until time.Time) er
 // RevokeTokensNamed revokes all tokens of a name, wherever they were created. To allow for clock
 // skew, it covers those created before the returned cutoff, which is about a minute ahead of the
 // bank's clock. Tokens created from then on work, and another call sets a new cutoff.
-// It needs format level 5. Verify of releases up to 0.4.0 still accepts the tokens.
+// It needs format level 5.
 //
 // The name may be a customer's, so from format level 6 on the history omits it. The servers' list of
 // revocations keeps it.

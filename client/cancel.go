@@ -37,8 +37,8 @@ var missingReasons = map[Reason]ledger.Reason{
 
 // Refuse is Cancel for the id of a request that got a final refusal without being sent. If the id was
 // unused, everything that is sent under it later is refused, even after the cause has gone away. The
-// bank keeps the reasons ReasonNoAccount, ReasonNoHold and ReasonNoPayment. For any other, and until
-// an upgrade from 0.2.0 is finished, it records ReasonCancelled.
+// bank keeps the reasons ReasonNoAccount, ReasonNoHold and ReasonNoPayment. For any other, and below
+// format level 2, it records ReasonCancelled.
 //
 // Errors: as those of Cancel.
 func (c *Client) Refuse(ctx context.Context, id ID, why Reason) (Result, error) {

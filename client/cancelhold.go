@@ -49,7 +49,7 @@ func (c *Client) CancelHold(ctx context.Context, id ID, from Account) (HoldInfo,
 		return h, err
 	case results[0].Code != ledger.ResultState:
 		return h, &Error{Code: CodeUnavailable, Phase: "cancel", ID: id.String(), Retryable: true, Message: "the payer's cluster cannot cancel the hold yet"}
-	case results[0].State == ledger.Aborted && results[0].Reason != ledger.ReasonMoved: // older servers do not describe it
+	case results[0].State == ledger.Aborted && results[0].Reason != ledger.ReasonMoved: // the id is used up, but not by this payer's hold
 		h = HoldInfo{ID: id.String(), Status: HoldCancelled, Reason: string(ReasonCancelled), Amount: "0", Rest: "0", Captured: "0", Reserved: "0"}
 		return confirmUnplaced(ctx, c, h, HoldQuery{ID: id, From: from})
 	}

@@ -28,7 +28,7 @@ type closingCursor struct {
 // since, it and all its descendants continue at that rank.
 type closingMark struct {
 	last uint32
-	rank uint64 // 0 from a server of 0.2.0, which does not report it
+	rank uint64
 }
 
 // atBank reports whether only the company accounts are left.

@@ -11,8 +11,8 @@ func (c *Client) currencies() decimals.Table { return decimals.Table{View: c.vie
 // DecimalPlaces returns how many decimal places a currency has in this bank: with 2, Units(1250) is
 // 12.50. A program must call it, and check the error, before it converts a decimal amount to minor
 // units. A currency's value is recorded before its first account is opened and never changes, so
-// the client asks for it only once. Until the upgrade from 0.2.0 is finished, the value is that of
-// the client's configuration.
+// the client asks for it only once. Below format level 2, the value is that of the client's
+// configuration.
 //
 // With an error, digits is the best value known. It may be used to display an amount, but not to pay.
 //

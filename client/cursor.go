@@ -11,8 +11,8 @@ import (
 )
 
 // A cursor is the servers' position followed by the filters of the request, so that a caller who
-// passes only the cursor continues the same list. Without filters it is the position alone, which
-// is also what earlier releases returned. Filters that the next request sets take precedence.
+// passes only the cursor continues the same list. Without filters it is the position alone.
+// Filters that the next request sets take precedence.
 // Cursors grant no access: a caller could set the same filters directly.
 
 // cursorAt returns the cursor POSITION.FROM.TO.CLUSTER.CURRENCY of a statement. A position never
@@ -87,11 +87,8 @@ func parseInstant(text string) (time.Time, error) {
 }
 
 // cursorAt returns the cursor NAME,OWNER,PREFIX of a list of accounts. It appends ,CURRENCY,STATE
-// if either is set, and ,SEARCH for filters on metadata; earlier releases refuse the SEARCH field.
+// if either is set, and ,SEARCH for filters on metadata.
 // The owner and the prefix are both prefixes of the name, so the cursor stores only their lengths.
-//
-// A release that knows no such fields takes the whole cursor for a name. It still continues at the
-// right account, because a comma sorts before every character of a name.
 func (q *AccountQuery) cursorAt(name string) string {
 	switch {
 	case name == "":
@@ -109,7 +106,7 @@ func (q *AccountQuery) cursorAt(name string) string {
 	return name
 }
 
-// overdrawnMark ends the cursor of a list of overdrawn accounts. Earlier releases refuse it.
+// overdrawnMark ends the cursor of a list of overdrawn accounts.
 const overdrawnMark = ",overdrawn"
 
 func (q *AccountQuery) resumeOverdrawn() {

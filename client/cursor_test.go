@@ -23,7 +23,7 @@ func TestStatementCursorKeepsItsFilters(t *testing.T) {
 		from := time.Unix(0, all[4].TimeNs)
 		first := read(HistoryOptions{Limit: 2, From: from, To: time.Date(9999, 1, 1, 0, 0, 0, 0, time.UTC)})
 		second := read(HistoryOptions{Limit: 2, Cursor: first.Next})
-		bare := read(HistoryOptions{Limit: 2}).Next // as raftbank 0.2.0 returned it
+		bare := read(HistoryOptions{Limit: 2}).Next // a position without filters
 
 		// Each cursor leads to the remaining lines of its filter.
 		for name, x := range map[string]struct {

@@ -48,7 +48,7 @@ type EventQuery struct {
 	PageSize int
 	// Bulk reads pages of up to about 8,000 events instead of PageSize, and of at most about 2 MiB
 	// from each cluster. If PageSize is 0, a call reads up to two pages of twice that size. Set it
-	// to keep up with a busy bank. Older servers return smaller pages.
+	// to keep up with a busy bank.
 	Bulk bool
 	// Named is for a reader that looks up the names of the accounts in each event. If an event
 	// needs a name from a cluster that does not answer, that event and the later events of its own

@@ -54,7 +54,7 @@ func (g Gateway) RestoreNotes(ctx context.Context, results ...*Result) {
 			*n = *r.StoredNote
 		case r.TextDiffers:
 			*n = Note{}
-		case !r.Already.IsZero() && !n.sameText(&Note{}): // clusters do not compare the notes of refused transfers, and 0.2.0 compares none
+		case !r.Already.IsZero() && !n.sameText(&Note{}): // clusters do not compare the notes of refused transfers
 			retried = append(retried, r)
 		}
 	}

@@ -10,7 +10,6 @@ import (
 	"raftbank/lab/fixtures/sessiontest"
 )
 
-// Release 0.4.0 cannot read a backup whose configuration contains the key "label".
 func TestTheLabelIsInTheStatusButNotInBackups(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n, topology := newNetwork(), smallTopology()

@@ -114,7 +114,7 @@ type FoundTransfer struct {
 	// if there is none, or if the Owner may not know it.
 	ReasonAccount Account
 	// Available is what ReasonAccount had at that time, in minor units. It is set only for insufficient
-	// funds, and not if the Owner may not read that account or the server is older than 0.7.0.
+	// funds, and not if the Owner may not read that account.
 	Available string
 }
 
@@ -197,7 +197,7 @@ type Event struct {
 	Amount   Amount
 	Parts    []Part
 	Note     Note
-	Hold     ID // of a capture; zero for other transfers, and from servers of version 0.2
+	Hold     ID // of a capture; zero for other transfers
 	RefundOf ID // of a refund: the payment; zero for other transfers
 	// EffectiveDate and Overdraw are as in Transfer.
 	EffectiveDate string

@@ -10,7 +10,7 @@ import (
 // servers of any release and a request costs a server no more than any other page.
 
 const (
-	// postedPrefix begins the cursor of such a statement. Earlier releases refuse it.
+	// postedPrefix begins the cursor of such a statement.
 	postedPrefix = "posted."
 	// linesPerSkip is how many lines are read at once to get past those that are not posted.
 	linesPerSkip = 256

@@ -54,8 +54,7 @@ func (b Books) withTimes(ctx context.Context, days *serverapi.SearchDays) (*serv
 }
 
 // countsIn reports whether a hit passes a filter on days. The client checks every hit, because a
-// cluster cannot date a payment that it has only prepared, and a server of an earlier version ignores
-// the filter.
+// cluster cannot date a payment that it has only prepared.
 func countsIn(h *serverapi.SearchHit, days *serverapi.SearchDays) bool {
 	day, _ := parseDay("", h.EffectiveDate) // a server wrote it
 	return days.Includes(day, h.DateNs())

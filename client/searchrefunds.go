@@ -58,7 +58,7 @@ func (c *Client) searchRefunds(ctx context.Context, at *searchCursor, limit int)
 	}
 	slices.SortFunc(out.hits, func(a, b serverapi.SearchHit) int { return placeOfRefund(&b).compare(placeOfRefund(&a)) })
 	if len(out.hits) > limit {
-		// Without Before, older versions refuse the cursor instead of ignoring its filter.
+		// A list of refunds continues after LastRefund, and needs no positions in the clusters.
 		at.Before, at.LastRefund = nil, new(placeOfRefund(&out.hits[limit-1]))
 		out.hits, out.next = out.hits[:limit], at.String()
 	}

@@ -42,7 +42,7 @@ const (
 	LineCompany   = "company"    // a company account
 	LineGroup     = "group"      // customers' accounts together
 	LineCustomer  = "customer"   // one customer's account, in Books.GroupAccounts
-	LineInTransit = "in_transit" // transfers before the 0.3.0 preview, posted by only some clusters
+	LineInTransit = "in_transit" // transfers from below format level 2, posted by only some clusters
 	LineSubtotal  = "subtotal"   // repeats the amounts of the company accounts before it
 	LineOverdrawn = "overdrawn"  // a group's negative balances, in a gross balance sheet
 )

@@ -104,8 +104,7 @@ type Result struct {
 	Applied Amount
 	// TextDiffers says that the transfer is committed, but its stored reference, date or metadata
 	// differ from what this call sent. Either another call with the same id came first, or the text
-	// was erased. StoredNote is then the stored note, or nil if its cluster did not answer. Servers
-	// of 0.2.0 do not compare the texts.
+	// was erased. StoredNote is then the stored note, or nil if its cluster did not answer.
 	TextDiffers bool
 	StoredNote  *Note
 	// RefundOf is the id of the payment, if the transfer is a refund.

@@ -12,7 +12,7 @@ import (
 // alreadyTime is the format of Result.When.
 const alreadyTime = "2006-01-02 at 15:04 UTC"
 
-// needsUpgrade ends the refusals of transfers that clusters of version 0.2.0 cannot take part in.
+// needsUpgrade ends the refusals of transfers that need a higher format level.
 const needsUpgrade = ", which is possible only after an upgrade: run " + conn.FinishUpgrade + ", then send the transfer again; its id is still unused"
 
 // refusedUntilUpgrade replaces needsUpgrade in a final refusal.

@@ -13,7 +13,7 @@
  * Checked: the clusters never have different entries; all payments use the same value; the cluster of an account has the entry, so its
  *   payments need no other cluster.
  *
- * Left out: `upgrade finish`, which writes a whole table in the order of rule b; the founding currency; clients of 0.2.0.
+ * Left out: `upgrade finish`, which writes a whole table in the order of rule b; the founding currency.
  *
  * Faulty: -DBUG_OVERWRITE  a second entry replaces the first
  *         -DBUG_HOMEONLY   the entry is written to the account's cluster alone

@@ -3,7 +3,7 @@
  * NS shards take part in a transfer X that pays an account on shard 1. A second transfer Y, inside shard 1, spends that money. Shard 1
  * also has a hold that expires at MAXT. Every entry carries any time, so the clocks are skewed without a bound. Each shard starts at
  * format level 1 or 2 and may be raised at any step. Certificates never expire and anyone may relay them, so FINISH can use any that was
- * ever issued. That includes a client of 0.2.0: it relays a block unchanged, and the times are under the block's MAC.
+ * ever issued. A relay cannot change them, because the times are under the block's MAC.
  * A reader watches one moment T. With -DRESTORE the bank may be restored from a backup of any state, onto machines with any clocks.
  *
  * Rules checked:

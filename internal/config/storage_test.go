@@ -14,7 +14,6 @@ func TestExplicitFilterLimitSurvivesARewrite(t *testing.T) {
 	require.Equal(t, text, FormatStorage(storage))
 }
 
-// Release 0.7.0 refuses index_filter_mib = 0, so writing it would prevent a rollback.
 func TestAutomaticFilterLimitIsNotWritten(t *testing.T) {
 	_, storage, err := Parse([]byte("[storage]\nindex_filter_mib = 0\nmax_log_mib = 5\n"), "bank.toml")
 	require.NoError(t, err)

@@ -60,7 +60,7 @@ type ShardAudit struct {
 	// InheritedRows is how many of those rows the cluster shares with its parent, if a split
 	// created it.
 	InheritedRows uint64 `json:"inherited_rows,omitempty"`
-	// BookNs is the cluster's book time, at the cut or later. Servers of 0.2.0 do not report it.
+	// BookNs is the cluster's book time, at the cut or later.
 	BookNs int64 `json:"book_time_ns,omitempty"`
 
 	AccountsByCurrency map[string]uint64 `json:"accounts_by_currency,omitempty"`
@@ -94,7 +94,8 @@ type Identities struct {
 type Holds struct {
 	Holds []Hold `json:"holds"`
 	Next  uint64 `json:"next,omitempty"` // the next page has the holds below this row; 0 on the last page
-	// TimeNs is the time of the cluster's newest entry. Servers of 0.2.0 do not send it.
+	// TimeNs is the time of the cluster's newest entry. Clients up to 0.10.0 extend no hold
+	// without it.
 	TimeNs int64 `json:"time_ns,omitempty"`
 
 	// The following fields are set only for a query with both an id and a limit. Released clients

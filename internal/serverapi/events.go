@@ -21,7 +21,7 @@ const (
 
 // Sizes of a page of events.
 const (
-	// PageEvents is the usual number of events, and the most that servers up to 0.4.0 return.
+	// PageEvents is the usual number of events.
 	PageEvents = 1000
 	// BulkEvents is the most events that a server returns at once. A busy leader takes about
 	// 0.2 s for any query, and with smaller pages a reader would fall behind its payments.
@@ -43,10 +43,11 @@ type Events struct {
 	Bank    string  `json:"bank"`    // the bank's id, in hex
 	Next    uint64  `json:"next"`    // the row at which the next page begins
 	Entries []Event `json:"entries"` // oldest first
-	// Typed is absent from servers of 0.2.0, which ignore the requested types.
+	// Typed is always set. It exists only because clients up to 0.10.0 refuse a page without it.
 	Typed bool `json:"typed,omitempty"`
 	More  bool `json:"more,omitempty"` // the history has rows from Next on, and they can be read now
-	// Erasures is absent from servers that ignore the type EventTextErased.
+	// Erasures is always set. It exists only because clients up to 0.10.0 check it when they ask for
+	// EventTextErased.
 	Erasures bool `json:"erasures,omitempty"`
 	// First is the first row that a shard wrote itself after the split that created it, or 0 if no
 	// split did. Its parent reports the earlier rows, so a request for an earlier row starts at

@@ -8,7 +8,7 @@ import (
 	"raftbank/api"
 )
 
-// everyField is a payment with one part that has all fields of 0.3.0.
+// everyField is a payment with one part that has the basic fields.
 func everyField() Payment {
 	return Payment{
 		ID: api.ID{15: 1}, Hold: api.ID{15: 2}, RefundOf: api.ID{15: 3},

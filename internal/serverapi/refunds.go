@@ -14,7 +14,7 @@ type Refunds struct {
 	Refusal  string `json:"refusal,omitempty"`
 	RefundOf api.ID `json:"refund_of,omitzero"` // set if the id names a refund
 	Exchange bool   `json:"exchange,omitempty"` // the payment can only be reversed whole
-	// EffectiveDate and CommitNs are the payment's. Servers up to 0.3.0 send neither.
+	// EffectiveDate and CommitNs are the payment's.
 	EffectiveDate string `json:"effective_date,omitempty"`
 	CommitNs      int64  `json:"commit_ns,omitempty"`
 	// Legs are all parts of the payment, in order. It is empty if the shard does not have them.
@@ -35,7 +35,7 @@ type RefundLeg struct {
 	Left     api.Amount `json:"left,omitzero"`     // Amount less Refunded
 }
 
-// Refund is one refund of a payment. Servers up to 0.3.0 send no CommitNs, so read State and TimeNs.
+// Refund is one refund of a payment. Read its commit time from State and TimeNs.
 type Refund struct {
 	Payment
 	State  string `json:"state"`   // committed or prepared

@@ -7,7 +7,7 @@ type RelatedQuery struct {
 	From uint64 `json:"from"` // the row at which the search begins
 
 	Account  uint64      `json:"account,omitempty"`  // the operations that name it
-	Accounts []uint64    `json:"accounts,omitempty"` // likewise; see RelatedPage.Accounts
+	Accounts []uint64    `json:"accounts,omitempty"` // likewise
 	Payments []string    `json:"payments,omitempty"` // the refunds and forced captures of these ids
 	Holds    [][2]uint64 `json:"holds,omitempty"`    // the captures of these holds, each a payer and a row
 }
@@ -17,7 +17,8 @@ type RelatedPage struct {
 	Found []Related `json:"found"`
 	Next  uint64    `json:"next"` // the From of the next page
 	Rows  uint64    `json:"rows"` // of the whole history
-	// Accounts is how many of the query's Accounts were searched for. Servers of 0.3.0 ignore them all.
+	// Accounts is how many of the query's Accounts were searched for. It exists only because clients up
+	// to 0.10.0 otherwise repeat the search for each account.
 	Accounts int `json:"accounts,omitempty"`
 }
 
@@ -27,7 +28,7 @@ type Related struct {
 	Row     uint64 `json:"row"`
 	TimeNs  int64  `json:"time_ns"`
 	Payer   uint64 `json:"payer,omitempty"`
-	Hold    api.ID `json:"hold,omitzero"` // servers up to 0.4.0 leave it out
+	Hold    api.ID `json:"hold,omitzero"`
 	HasText bool   `json:"has_text,omitempty"`
 	Leads   bool   `json:"leads,omitempty"`
 }

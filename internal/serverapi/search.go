@@ -88,10 +88,10 @@ type SearchPage struct {
 	Hits   []SearchHit `json:"hits"`             // newest first
 	Next   uint64      `json:"next,omitempty"`   // the Before that continues the search; 0: it has ended
 	Behind bool        `json:"behind,omitempty"` // the index lacks rows, so hits may be missing
-	// Declined and Actor confirm those filters, which servers of 0.4.0 and earlier ignore.
-	Declined bool `json:"declined,omitempty"`
-	Actor    bool `json:"actor,omitempty"`
-	// DeclinedTransfers confirms that the hits are transfers. Servers of 0.5.0 return declined holds.
+	// Declined, Actor and DeclinedTransfers confirm those filters. They exist only because clients up
+	// to 0.10.0 refuse a page without them.
+	Declined          bool `json:"declined,omitempty"`
+	Actor             bool `json:"actor,omitempty"`
 	DeclinedTransfers bool `json:"declined_transfers,omitempty"`
 }
 
@@ -110,7 +110,7 @@ type SearchHit struct {
 type Refusal struct {
 	Reason  api.Reason  `json:"reason"`
 	Account api.Account `json:"account,omitempty"` // the account that the reason is about, if any
-	// Available is what Account had, if the reason is insufficient funds. Servers up to 0.6.0 omit it.
+	// Available is what Account had, if the reason is insufficient funds.
 	Available string `json:"available,omitempty"`
 	// Before has the participants whose accounts come earlier in the transfer. If one of them has
 	// refused it too, clients list only that refusal.
@@ -142,8 +142,10 @@ type TotalsQuery struct {
 // PaymentTotals answers a TotalsQuery.
 type PaymentTotals struct {
 	Totals []PeriodTotal `json:"totals"`
-	Behind bool          `json:"behind,omitempty"`  // the index lacks rows, or transfers are unfinished
-	ByType bool          `json:"by_type,omitempty"` // the server knows TotalsQuery.Types
+	Behind bool          `json:"behind,omitempty"` // the index lacks rows, or transfers are unfinished
+	// ByType confirms TotalsQuery.Types. It exists only because clients up to 0.10.0 otherwise drop
+	// the totals by type.
+	ByType bool `json:"by_type,omitempty"`
 }
 
 // PeriodTotal adds up the payments of one period in one currency.

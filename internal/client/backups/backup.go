@@ -53,7 +53,7 @@ func (c Copier) Backup(ctx context.Context, store backup.Store, o api.BackupOpti
 	}
 	// Each split since the cut has added one cluster that the audit does not have.
 	saved := *topology.At(topology.Version() - shard.Version(len(topology.Clusters)-len(a.Shards)))
-	saved.Label = "" // 0.4.0 rejects the label setting, and a restored copy must not pass for the original
+	saved.Label = "" // a restored copy must not pass for the original
 	p.Configuration = config.Format(&saved)
 	slices.SortFunc(a.Shards, func(x, y api.ShardAudit) int { return x.Shard - y.Shard })
 	if p.Shards, err = shardsOf(a.Shards, &topology); err != nil {

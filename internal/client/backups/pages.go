@@ -12,7 +12,7 @@ import (
 // milliseconds for any reply. The page size therefore decides whether a backup keeps up with new
 // payments.
 const (
-	minPageRows = 4096  // 512 KiB; servers of 0.3.0 return no more
+	minPageRows = 4096  // 512 KiB
 	maxPageRows = 16384 // 2 MiB
 	// pageTimeout is how long a request for a page waits.
 	pageTimeout = conn.SurveyTicks * conn.Tick

@@ -47,7 +47,7 @@ type Progress struct {
 type step uint8
 
 const (
-	checkFirst step = iota // the first shard's level: older servers know none of the other requests
+	checkFirst step = iota // the first shard's level, which must allow a split
 	readFirst              // its version and open plan
 	fetch                  // the table of g.source
 	update                 // deliver the table to the first shard

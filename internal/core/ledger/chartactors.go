@@ -17,7 +17,7 @@ func (c *ChartActors) Encode() (b []byte) {
 	return b
 }
 
-// Decode reads what Encode returned. Servers up to 0.4.0 send nothing, which means no actors.
+// Decode reads what Encode returned. Empty input means no actors.
 func (c *ChartActors) Decode(b []byte) error {
 	r := codec.NewReader(b)
 	for l := 0; l < len(c) && r.Len() > 0; l++ {

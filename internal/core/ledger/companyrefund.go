@@ -15,8 +15,7 @@ import (
 // KindCompanyRefund and name the anchor
 // (docs/internals/protocol/refunds.md, "Refunds of company parts").
 //
-// The kind is on the parts, and not on the link record, because clients up to 0.3.0 ignore the
-// link's kind. They would ask the wrong shards, and could report a committed refund as aborted.
+// The kind is stored on the parts, and not on the link record.
 
 // IsCompanyPart reports whether a part is between two company accounts.
 func (r *Record) IsCompanyPart() bool { return r.Debit().OfBank() && r.Credit().OfBank() }

@@ -11,8 +11,8 @@ type HoldLink struct {
 	ReleaseRest bool
 }
 
-// MaxForcedCaptureParts is the most parts of a forced capture. Clients of 0.3.0 count the link as a
-// part, and would find no participants for an operation with more than MaxParts.
+// MaxForcedCaptureParts is the most parts of a forced capture. Together with its link, it has at
+// most MaxParts records.
 const MaxForcedCaptureParts = MaxParts - 1
 
 // record returns the link of a forced capture with the given first part.

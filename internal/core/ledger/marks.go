@@ -143,7 +143,7 @@ func (s *State) noteBackup(r *codec.Reader) Result {
 	if v.Cut > s.marks.Backup.Cut {
 		s.marks.Backup = v
 	}
-	s.markBackupCut(v.Cut) // older clients do not send ChangeBackupCut
+	s.markBackupCut(v.Cut) // old logs have no ChangeBackupCut
 	return Result{Code: ResultChanged}
 }
 

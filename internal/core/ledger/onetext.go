@@ -13,7 +13,6 @@ import "raftbank/internal/core/shard"
 
 // ReasonOtherText is not a refusal and is never stored. A leader adds it to the YES or the commit
 // with which it answers a retry, if the authoritative text may differ from the retry's text.
-// Clients of 0.2.0 ignore it.
 const ReasonOtherText Reason = 255
 
 // TextShard returns the shard whose copy of the text is authoritative: the shard on which the first

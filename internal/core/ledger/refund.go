@@ -12,8 +12,7 @@ import (
 // mirrors one part of the payment, called a leg. A link record follows the parts and is covered by
 // the digest. It has FlagRefund, the payment's id, and a bit for each mirrored leg.
 //
-// The link is otherwise a copy of the first part with the amount 0, not a kind of its own. Clients
-// of 0.2.0 cannot route an unknown kind, and so could not resolve a refund.
+// The link is otherwise a copy of the first part with the amount 0, not a kind of its own.
 
 // IsRefundLink reports whether the record links a refund to its payment. It moves no money, and its
 // ID is the payment's.

@@ -94,7 +94,7 @@ func (s *State) RevocationsInUse(keys KeyRange) (n int) {
 }
 
 // FirstKeyText returns the text with which servers report that the keys below first are retired. No
-// Revocation.Text has this form, and earlier releases read it as an id that matches no token.
+// Revocation.Text has this form.
 func FirstKeyText(first uint32) string {
 	return firstKeyPrefix() + strconv.FormatUint(uint64(first), 10)
 }

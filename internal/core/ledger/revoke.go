@@ -80,8 +80,7 @@ func (v Revocation) MadeAt() int64 {
 }
 
 // Text returns the revocation as servers report it: either a token id, or a padded name followed by
-// its cutoff. The second form is longer than any id, so earlier releases read it as an id that
-// matches no token.
+// its cutoff. The second form is longer than any id, so the two cannot be confused.
 func (v Revocation) Text() string {
 	if v.Name == "" {
 		return v.Token

@@ -97,8 +97,7 @@ func CheckName(name string) error {
 
 func isLetter(c rune) bool { return 'a' <= c && c <= 'z' }
 
-// BeginsWithDigit reports whether a name begins with a digit. Release 0.2.0 does not accept such
-// names.
+// BeginsWithDigit reports whether a name begins with a digit. Such names need format level 2.
 func BeginsWithDigit(name string) bool { return name != "" && '0' <= name[0] && name[0] <= '9' }
 
 // IsName reports whether a word that a user typed is meant as a name rather than an account number.

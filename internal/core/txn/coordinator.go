@@ -146,8 +146,7 @@ type Explanation struct {
 	// TimeNs is when the transfer was decided, if that was before this coordinator sent it.
 	// Otherwise it is 0.
 	TimeNs int64
-	// CommitNs is the commit time of a committed transfer. It is 0 if a vote had no time, or if the
-	// server runs release 0.2.0.
+	// CommitNs is the commit time of a committed transfer. It is 0 if a vote had no time.
 	CommitNs int64
 	Text     TextCheck // set for a committed transfer
 }

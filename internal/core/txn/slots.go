@@ -10,9 +10,8 @@ import (
 
 // This file encodes the votes of a block as slots of VoteSize bytes, for frames and for the MAC.
 //
-// Each vote has one slot. If any vote has a time or a text hash, detail slots follow. A client of
-// release 0.2.0 takes those for votes on transfers that it does not know, and forwards them with
-// the block, so its FINISH remains valid. The MAC covers them, so they cannot be removed.
+// Each vote has one slot. If any vote has a time or a text hash, detail slots follow. The MAC
+// covers them, so they cannot be removed.
 //
 // A detail slot contains two runs, then detailsMark at the offset of a vote's fact, then zeros. A
 // run describes consecutive votes with the same details in three 8-byte fields: the number of

@@ -19,18 +19,12 @@ func timedVotes() []Vote {
 	return votes
 }
 
-// TestOldClientsRelayTimes passes a block through the codec of 0.2.0, which knows only votes.
-func TestOldClientsRelayTimes(t *testing.T) {
+func TestSignatureCoversTheDetailSlots(t *testing.T) {
 	ring := &KeyRing{Keys: []Key{{ID: 1}}}
 	signed := ring.Sign(1, Stamp{}, timedVotes())
 
-	// The 100 votes take two more slots, which the old codec copies as if they were votes.
-	var relayed []byte
-	for rest := appendVoteSlots(nil, signed.Votes); len(rest) > 0; {
-		var v Vote
-		v, rest, _ = DecodeVote(rest)
-		relayed = AppendVote(relayed, &v)
-	}
+	// The 100 votes take two more slots.
+	relayed := appendVoteSlots(nil, signed.Votes)
 	n := len(relayed) / VoteSize
 	require.Equal(t, 102, n)
 	require.Equal(t, voteSlots(signed.Votes), n)

@@ -35,8 +35,7 @@ const (
 )
 
 // alternatives returns the names of the rights that satisfy r. A token normally lists its implied
-// rights too. The exception is "refund": "transfer" implies it, but does not add it to the token,
-// because earlier releases would reject such a token.
+// rights too. The exception is "refund": "transfer" implies it, but does not add it to the token.
 func (r right) alternatives() []string {
 	if r == refund {
 		return []string{string(refund), string(transfer)}

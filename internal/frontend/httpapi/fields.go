@@ -292,7 +292,7 @@ var fieldRules = map[string]fieldRule{
 	"ServerStatus.clock_jump_ns":     {doc: "A jump of the server's wall clock that it has not followed yet, in nanoseconds. It is negative for a jump back."},
 	"ServerStatus.backup_ns":         {doc: "When the bank's last backup was taken, in Unix nanoseconds."},
 	"ServerStatus.level":             {doc: "The format level of the cluster's data."},
-	"ServerStatus.decimals_recorded": {doc: "True if the cluster has recorded the decimal places of its currencies. Absent until the upgrade from 0.2.0 is finished."},
+	"ServerStatus.decimals_recorded": {doc: "True if the cluster has recorded the decimal places of its currencies. Absent below format level 2."},
 	"ServerStatus.max_level":         {doc: "The highest format level that the server's program supports."},
 	"ServerStatus.counters":          {doc: "Counters since the process started, by name."},
 	"ServerStatus.placement_version": {doc: "The version of the server's placement table."},

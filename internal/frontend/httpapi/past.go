@@ -31,7 +31,7 @@ type pastAuditAnswer struct {
 	At        time.Time          `json:"at" doc:"The time, in UTC."`
 	Accounts  int64              `json:"accounts" doc:"How many customer accounts existed then."`
 	Totals    []client.PastTotal `json:"totals" nullable:"false" doc:"The totals of the whole bank, by currency."`
-	InTransit []inTransit        `json:"in_transit" nullable:"false" doc:"Transfers that only some of their clusters had posted. This happens only to those that were begun before the upgrade from 0.2.0 was finished."`
+	InTransit []inTransit        `json:"in_transit" nullable:"false" doc:"Transfers that only some of their clusters had posted. This happens only to those that were begun below format level 2."`
 	Shards    []client.PastShard `json:"shards" nullable:"false" doc:"The totals of each cluster."`
 	Error     *client.Error      `json:"error,omitempty" doc:"Present if ok is false."`
 	bank.MissingNames

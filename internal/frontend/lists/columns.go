@@ -77,8 +77,8 @@ var (
 	Lookup   = slices.Concat(Columns{">after_us"}, Timeline, strings.Fields("#refundable refund refund_of #total key effective_date overdraw currency sent_id hold reference value_date metadata forced"+actorFields+" uuid"))
 )
 
-// define returns a list with the given fields. In each interface, the columns that earlier releases
-// had come first, in their released order, and the remaining fields follow.
+// define returns a list with the given fields. In each interface, the named columns come first, in
+// an order on which scripts rely, and the remaining fields follow.
 func define(fields, command, http string) List {
 	after := func(released string) Columns {
 		columns := strings.Fields(released)

@@ -14,10 +14,8 @@
 //   - Payment.Place counts as raftbank 0.2.0 did for every file that it accepted, because transfer
 //     ids are derived from it.
 //
-// The guessing of headers is frozen. Any new word can refuse a file that an earlier release paid
-// correctly, or read it differently, so add no word or rule that chooses a column, applies a unit
-// or refuses a file. A newly found case gets a warning that names the --columns to pass. Do not put
-// it in Summary.Guess, which makes the command ask a question on a terminal.
+// A release may refuse more files than the last one, and then says so in the changelog. It must
+// never give a line another id, because a batch that is resumed would pay that line again.
 //
 // Read table.go first. It takes rows from text.go or workbook.go. top.go finds the header, and
 // sample.go looks at the form of the cells below it. roles.go works out from both what the columns

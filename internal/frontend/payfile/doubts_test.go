@@ -119,8 +119,8 @@ func TestWindows1250GetsAWarning(t *testing.T) {
 	}
 }
 
-// Version 0.2.0 paid these files correctly, so scripts may depend on them.
-func TestFilesOfTheLastReleaseAreRead(t *testing.T) {
+// Version 0.2.0 paid these files, so their batches must still be found.
+func TestFilesOfStoredBatchesAreRead(t *testing.T) {
 	long := strings.Repeat("x", 141)
 	for text, want := range map[string]string{
 		"from,to,quantity\n1,2,3":                  "",

@@ -300,8 +300,8 @@ func (r *paymentReader) readCells(line row, cells []cell) (p Payment, err error)
 	return p, nil
 }
 
-// longReference returns the error for a reference above the limit. Version 0.2.0 paid files with notes
-// of any length after the amount, so such a note is only left out, with a warning.
+// longReference returns the error for a reference above the limit. A note after the amount can have
+// any length, so such a note is only left out, with a warning.
 func (r *paymentReader) longReference(line int, err error) error {
 	l := r.table.layout
 	i := l.index[roleReference]

@@ -15,8 +15,7 @@ const (
 	Accounts Rights = 1<<2 | Transfer // also opens and changes accounts, and pays from company accounts
 	Operate  Rights = 1<<3 | Read     // also audits, and replaces servers
 	// Refund also refunds payments, but moves money in no other way. Transfer and Accounts allow
-	// refunds too, but do not include the Refund bit, because earlier releases reject a token that
-	// lists the right refund.
+	// refunds too, but do not include the Refund bit, so tokens with those rights do not list it.
 	Refund Rights = 1<<4 | Read
 	// Support also releases holds and freezes accounts. As with Refund, no other right includes it.
 	Support Rights = 1<<5 | Read

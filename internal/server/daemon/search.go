@@ -11,7 +11,7 @@ import (
 const DefaultSearchBytes = search.DefaultMemoryBytes
 
 const (
-	// searchDir is the search index's directory within the data directory. Version 0.2.0 ignores it.
+	// searchDir is the search index's directory within the data directory.
 	searchDir = "search"
 	// The index is updated once indexEveryRows rows are new, or after indexEveryTicks if any row is
 	// new. A query first indexes whatever is missing, so this delay never shows in an answer.

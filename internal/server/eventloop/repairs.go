@@ -51,8 +51,8 @@ func (r *repairs) attach(s *store.Store, founders []uint64) {
 }
 
 // tick advances the repairs. It reports whether a leader should hand over because a repair is
-// overdue, so that the waiting requests reach another replica. That helps if the peers run an
-// earlier release, which sends no copies of rows but can answer those requests.
+// overdue, so that the waiting requests reach another replica. That helps if a peer has the rows,
+// but its copies do not arrive.
 func (r *repairs) tick() (yield bool) {
 	r.exchange.Tick()
 	r.yieldTicks = max(r.yieldTicks-1, 0)

@@ -37,7 +37,7 @@ type disks struct {
 // diskWarning is a peer's report that its disk is nearly full.
 type diskWarning struct {
 	text string
-	// hasReserve is set while at least half of the reserve is free. An old server never sets it.
+	// hasReserve is set while at least half of the reserve is free.
 	hasReserve bool
 	at         uint64 // tick of arrival
 }

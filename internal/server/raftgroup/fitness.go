@@ -69,8 +69,7 @@ func (g *Group) selfFit() bool {
 }
 
 // addFitReport adds this server's report to a heartbeat response. It uses RejectHint, which Raft
-// ignores in that message, so servers of earlier releases are unaffected and never count as fit. 0
-// means not fit, and any other value is the duration of a sync plus 1.
+// ignores in that message. 0 means not fit, and any other value is the duration of a sync plus 1.
 func (g *Group) addFitReport(m *raftpb.Message) {
 	if m.GetType() != raftpb.MsgHeartbeatResp || !g.selfFit() {
 		return

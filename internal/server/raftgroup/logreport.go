@@ -13,23 +13,23 @@ import (
 )
 
 // A server in doubt (doubt.go) needs reports about its peers' logs. A report is a pre-vote request,
-// because that states the sender's durable term and last entry. Servers of earlier releases send
-// those too, whenever they have no leader.
+// because that states the sender's durable term and last entry. A server also sends one
+// unasked whenever it has no leader.
 
 // msgAskReport asks a peer to leave the term in the message's LogTerm, and to report its log.
-// Replicas never send MsgTransferLeader to each other otherwise, and earlier releases drop it.
+// Replicas never send MsgTransferLeader to each other otherwise.
 const msgAskReport = raftpb.MsgTransferLeader
 
 // logReport describes a peer's durable term and log.
 type logReport struct {
 	term uint64
 	last ledger.EntryID
-	// voters are the voters at the end of the log, or nil if the sender runs an earlier release.
+	// voters are the voters at the end of the log, or nil if the report names none.
 	voters []uint64
 	// ledTerm is the last term in which the sender's running Group was the leader, or 0.
 	ledTerm uint64
-	// intact says that the sender has lost nothing that it acknowledged (see doubt.intact). Releases
-	// up to 0.5.0 never set it. It decides only whether a possible loss is reported.
+	// intact says that the sender has lost nothing that it acknowledged (see doubt.intact). It
+	// decides only whether a possible loss is reported.
 	intact bool
 	at     uint64 // tick of arrival
 }

@@ -70,7 +70,7 @@ func accountsCost(r *Replica, a query.AccountsArgs) cost {
 		return readCost(rowsWork * named)
 	case named > 0 && o.Identity:
 		return cost{work: jsonWork + identityWork*named, class: nameQuery}
-	case named > 0: // clients of earlier releases look up names without Identity
+	case named > 0:
 		return cost{work: jsonWork + rowsWork*named, class: nameQuery}
 	case a.Currency != 0 || o.ByState || o.Overdrawn:
 		return listCost(0, rowsWork*view.Lines(a.Limit)+min(r.state.Customers(), ledger.MaxAccountsScanned)/filterWork)

@@ -18,8 +18,7 @@ const (
 	countSlice = 1 << 18
 	// After a count, the next count waits one tick for every accountsPerPauseTick accounts, so that
 	// repeated requests leave time for payments. maxCountPauseTicks caps that pause, because the
-	// check that money is conserved needs two counts in a row, and clients of earlier releases wait
-	// only a second for each.
+	// check that money is conserved needs two counts in a row.
 	accountsPerPauseTick = 1 << 15
 	maxCountPauseTicks   = 5
 	// maxCountWaiters is the quota of requests that wait for a count. One token holder can use half.

@@ -57,7 +57,7 @@ func TestPagesEndAtTheirSize(t *testing.T) {
 	require.Len(t, got, 2)
 	require.Equal(t, 800, got[0]+got[1])
 
-	// This is the largest page that version 0.5.0 requests.
+	// Up to this limit, a page ends at 2 MiB.
 	require.LessOrEqual(t, len(b.eventPage(query.EventsArgs{Cursor: "0", Limit: 8000})), 2<<20+8<<10)
 }
 

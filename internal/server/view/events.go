@@ -17,7 +17,7 @@ import (
 const RowsPerEvent = 4
 
 // eventLimit returns the number of events at which a page ends, once it has covered MaxRows rows.
-// Clients up to version 0.3.0 send no limit, so their pages cover MaxRows rows.
+// Without a limit, a page covers MaxRows rows.
 func eventLimit(m query.EventsArgs) int { return int(min(m.Limit, serverapi.BulkEvents)) }
 
 // EventRows returns the rows that a query for events covers: n rows, starting at first. ok is false

@@ -76,10 +76,9 @@ type (
 		Period Interval `in:"Text"`
 	}
 	EventsArgs struct {
-		Types  []string `in:"Names"` // default: serverapi.EventCommitted
-		Cursor string   // the first row; empty: the end of the history
-		Limit  uint32
-		// Encoding is ignored by servers up to 0.4.0. The answer shows which one it has.
+		Types    []string `in:"Names"` // default: serverapi.EventCommitted
+		Cursor   string   // the first row; empty: the end of the history
+		Limit    uint32
 		Encoding serverapi.EventEncoding `in:"Text"`
 	}
 	// AccountList selects a page of accounts in the order of their names.

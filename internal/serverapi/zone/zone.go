@@ -20,7 +20,7 @@ type Zone struct {
 // UTC after the recorded offsets.
 func Load(name string, recorded *ledger.RecordedOffsets) (z Zone, ok bool) {
 	local, err := time.LoadLocation(name)
-	if err != nil { // release 0.3.0 accepted these copies of the database
+	if err != nil { // a chart of 0.3.0 can name these copies of the database
 		local, err = time.LoadLocation(strings.TrimPrefix(strings.TrimPrefix(name, "posix/"), "right/"))
 	}
 	if err != nil {

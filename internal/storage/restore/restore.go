@@ -93,7 +93,7 @@ func Restore(ctx context.Context, o Options) (r Restored, err error) {
 			other := o.Topology.At(b.topology.Version()) // the bank may have grown since the backup
 			if err := sameBooks(b.topology, other); err != nil && b.topology.Version() > shard.FirstVersion {
 				return InputError{MismatchError{err}}
-			} else if err != nil { // 0.2.0 did not exit with a usage error for this
+			} else if err != nil {
 				return MismatchError{err}
 			}
 			b.topology = other

@@ -32,7 +32,7 @@
 //	idbucket.go    scattered ids (hashes of text, random UUIDs), many under one key, appended without a read
 //	idfilter.go    rules out the buckets for a new id; it is loaded from them and never stored
 //	idsearch.go    reads groups and buckets, on any goroutine
-//	indexstate.go  what a checkpoint records, and how the index survives an upgrade from or rollback to 0.2.0
+//	indexstate.go  what a checkpoint records, and how an index that 0.2.0 wrote is adopted
 //
 // The filter's size follows its ids and the memory that is available:
 //

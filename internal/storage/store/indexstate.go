@@ -34,9 +34,8 @@ type indexState struct {
 	groups groupState
 }
 
-// groupState describes the index to release 0.2.0, which knows groups but not buckets. Keeping it
-// correct makes a rollback safe: that release then reads the ids of all rows from position
-// groupState.indexed on out of the history again.
+// groupState describes the ids that are in groups, the only form in which 0.2.0 stored them. It is
+// part of every checkpoint, and 0.10.0 reads it after a rollback.
 type groupState struct {
 	// indexed is the position of the first row whose id may not be in a group.
 	indexed uint64
@@ -45,7 +44,7 @@ type groupState struct {
 	ranges idRanges
 }
 
-// groupsAt returns what a checkpoint with that many rows records for 0.2.0.
+// groupsAt returns the groupState of a checkpoint with that many rows.
 func (s *indexState) groupsAt(rows uint64) groupState {
 	g := groupState{indexed: min(rows, s.groups.indexed), ranges: s.groups.ranges.clone()}
 	for _, r := range s.ordered.ranges {

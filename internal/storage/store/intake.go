@@ -157,7 +157,7 @@ func (in *Intake) openNext(end historyEnd, ids indexState, o Options) error {
 }
 
 // readProgress reads PROGRESS: rows 8, groupState.indexed 8, groupState.ranges, indexState.appendTo.
-// 0.2.0 does not write the last part, and starts the download again if it finds it.
+// A file that 0.2.0 wrote lacks the last part.
 func (in *Intake) readProgress(name string) (end historyEnd, ids indexState, err error) {
 	body, err := in.store.dir.Read(name, progressMagic)
 	if err != nil {

@@ -8,7 +8,7 @@ import (
 )
 
 // newMerger returns the merge operator behind Table.Append. It has the name of Pebble's default
-// operator, because Pebble refuses to open a database under another name and 0.2.0 uses the default.
+// operator, because Pebble refuses to open a database under another name, and stored ones have it.
 // Both concatenate the values. This one reuses its buffers, and does not keep the values in order.
 func newMerger() *pebble.Merger {
 	pool := new(sync.Pool)

@@ -12,7 +12,7 @@ import (
 // scanRowsPerTick is how much history a tick searches for changes of settings: 1 MiB.
 const scanRowsPerTick = 8192
 
-// settingsPrefix begins the keys of the settings index. Earlier releases never read these keys.
+// settingsPrefix begins the keys of the settings index.
 //
 // It sorts before the ids, like every key of a checkpoint. Otherwise each checkpoint's file would span
 // all ids, and Pebble would rewrite them when it compacts that file.

@@ -15,7 +15,7 @@ import (
 	"raftbank/internal/storage/datadir"
 )
 
-// DirName is the store's directory within the data directory. Version 0.7.0 ignores it.
+// DirName is the store's directory within the data directory.
 const DirName = "sums"
 
 const (

@@ -58,7 +58,7 @@ func NewHistoryCmd(a *app.App) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			if to != "" && !o.From.Before(o.To) { // not an error, because 0.2.0 exits with 0
+			if to != "" && !o.From.Before(o.To) {
 				a.Tellf("warning: the period is empty, because --from %s is not before --to %s", from, to)
 			}
 			if a.ExportsAll(cmd) || (from != "" || o.Effective.From != "") && !cmd.Flags().Changed("limit") {

@@ -258,8 +258,8 @@ func stateOf(ctx context.Context, c app.Backend, n int) (s client.ServerStatus, 
 	return s, 0
 }
 
-// replacedText is the result line of a replacement. Plain and CSV output keep the words of version
-// 0.2.0, which scripts may match.
+// replacedText is the result line of a replacement. Plain and CSV output have fixed words, which
+// scripts may match.
 func replacedText(a *app.App, r client.ReplaceReply) string {
 	if a.Format != output.Table && r.Phase == client.ReplacePromoted {
 		return "it takes part"

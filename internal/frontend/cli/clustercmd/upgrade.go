@@ -33,7 +33,7 @@ func NewUpgradeCmd(a *app.App) *cobra.Command {
 			"Every server must be reachable and run the new version. Otherwise the command changes nothing, lists the "+
 			"servers concerned, and exits with code 3 (a server runs an older version) or 4 (a server does not "+
 			"respond). It is safe to run the command again, for example after an interruption.\n\n"+
-			"The upgrade from 0.2.0 also records the decimal places of every currency, permanently. If the [decimals] "+
+			"The upgrade to format level 2 also records the decimal places of every currency, permanently. If the [decimals] "+
 			"tables of the servers and of this command disagree, it changes nothing, lists the currencies, and exits "+
 			"with code 2. Decide them with --decimals.\n\n"+
 			"The upgrade to format level 3 records the list bank_accounts, permanently, and prints the names of the "+

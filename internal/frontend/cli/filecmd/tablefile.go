@@ -209,8 +209,8 @@ func canAsk(a *app.App, t *tableArgs) bool {
 	return t.File != "-" && app.IsTerminal(a.In) && app.IsTerminal(a.Err)
 }
 
-// seemsScripted reports whether a script may be running the command, even on a terminal. Questions that
-// 0.3.0 did not ask are then only warnings, so that its scripts do not wait for an answer.
+// seemsScripted reports whether a script may be running the command, even on a terminal. Some
+// questions are then only warnings, so that the script does not wait for an answer.
 func seemsScripted(a *app.App) bool { return a.Quiet || !app.IsTerminal(a.Screen) }
 
 // tellBadLines prints the first bad lines, unless they are part of the JSON output.

@@ -390,7 +390,7 @@ func holdTable(a *app.App, w io.Writer, holds []bank.Hold) {
 	rows := make([][]string, len(holds))
 	for i, h := range holds {
 		row := a.ListFormat().Hold(&h)
-		row["id"] = h.Key // as in earlier releases; sent_id has the sender's text id
+		row["id"] = h.Key // sent_id has the sender's text id
 		if a.Format == output.Table {
 			row["until"] = a.TimeText(h.ExpiresAt.Local())
 			if h.Status == "held" { // the usual case needs no word

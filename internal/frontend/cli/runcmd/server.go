@@ -96,8 +96,7 @@ func NewServerCmd(a *app.App) *cobra.Command {
 	return cmd
 }
 
-// addFoundingFlag defines --allow-founding. Deployments set its environment variable instead, which
-// an older release ignores after a rollback.
+// addFoundingFlag defines --allow-founding. Deployments set its environment variable instead.
 func addFoundingFlag(f *pflag.FlagSet) *bool {
 	return f.Bool("allow-founding", true, "create a new bank if there is no data; in production, set RAFTBANK_ALLOW_FOUNDING=false after the first start")
 }

@@ -13,8 +13,7 @@ import (
 // rate.
 const maxScrubMiB = 160
 
-// scrubArgs set the pace of a server's scrub. They are not keys of the configuration file, because
-// earlier releases refuse unknown keys, and would not start after a rollback.
+// scrubArgs set the pace of a server's scrub. They are not keys of the configuration file.
 type scrubArgs struct {
 	rateMiB int64
 	pause   time.Duration
