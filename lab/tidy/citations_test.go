@@ -6,7 +6,6 @@ import (
 	"regexp"
 	"slices"
 	"strings"
-	"testing"
 )
 
 const (
@@ -64,4 +63,3 @@ func hasSection(page, title string) bool {
 		return anchor == want || sectionNumber.ReplaceAllString(anchor, "") == want
 	})
 }
-
