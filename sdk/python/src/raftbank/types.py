@@ -410,15 +410,6 @@ class Money(TypedDict):
     currency: NotRequired[str]
 
 
-class OutdatedClient(TypedDict):
-    """A connected program of release 0.5.0 or older."""
-
-    # The IP address from which it has connected.
-    host: str
-    # The name of its token. An open bank has none.
-    token: NotRequired[str]
-
-
 class OwnerShare(TypedDict):
     """How a transfer changes one owner's balances, in minor units of its summary's currency."""
 
@@ -1146,21 +1137,21 @@ ClusterAudit = TypedDict(
         # How many rows the cluster's history had at that index.
         "cut_rows": int,
         # The credits in total that were in progress between clusters.
-        "in": int,
+        "in": NotRequired[int],
         # How many of cut_rows the cluster has in common with the one from which it was split.
         "inherited_rows": NotRequired[int],
         # What the cluster's founding accounts were created with.
-        "opened": int,
+        "opened": NotRequired[int],
         # The debits in total that were in progress between clusters.
-        "out": int,
+        "out": NotRequired[int],
         # The share of total that is posted to accounts.
-        "posted": int,
+        "posted": NotRequired[int],
         # The server's number.
         "server": int,
         # The cluster's number.
         "shard": int,
         # What the cluster's customers hold in the currency of the founding accounts.
-        "total": int,
+        "total": NotRequired[int],
         # The totals by currency.
         "totals": list[CurrencyTotal],
         # How many cross-cluster transfers were in progress at the time of the audit. The totals
@@ -1596,8 +1587,7 @@ class PeriodTotal(TypedDict):
     date: str
     # What customers, or the owner, paid to @fees, minus what it returned.
     fees: int
-    # What they received from those accounts, refunds included. It can be absent during a
-    # rolling upgrade.
+    # What they received from those accounts, refunds included.
     from_company: NotRequired[TypeTotals]
     # What customers paid to other customers. For an owner, what it received from them.
     paid: int
@@ -1611,8 +1601,7 @@ class PeriodTotal(TypedDict):
     refunds: int
     # The start of the period, in the requested time zone.
     start: str
-    # What customers, or the owner, paid to company accounts other than @fx. It can be absent
-    # during a rolling upgrade.
+    # What customers, or the owner, paid to company accounts other than @fx.
     to_company: NotRequired[TypeTotals]
     # What customers, or the owner, received from @world.
     top_ups: int
@@ -1784,8 +1773,8 @@ class ServerStatus(TypedDict):
     config_error: NotRequired[str]
     # Counters since the process started, by name.
     counters: NotRequired[dict[str, int]]
-    # True if the cluster has recorded the decimal places of its currencies. Absent until the
-    # upgrade from 0.2.0 is finished.
+    # True if the cluster has recorded the decimal places of its currencies. Absent below format
+    # level 2.
     decimals_recorded: NotRequired[bool]
     # The size of the server's data directory.
     disk_bytes: NotRequired[int]
@@ -1803,12 +1792,8 @@ class ServerStatus(TypedDict):
     max_level: NotRequired[int]
     # Why the server is not serving.
     note: NotRequired[str]
-    # How many connected clients are of version 0.2, and would be refused after a split.
-    old_clients: NotRequired[int]
     # How long a leader has known its oldest unfinished transfer, in milliseconds.
     oldest_prepared_ms: NotRequired[int]
-    # Connected client servers and other clients of release 0.5.0 or older, at most 100.
-    outdated_clients: NotRequired[list[OutdatedClient]]
     # The servers that were added to the cluster and do not vote yet.
     pending_servers: NotRequired[list[int]]
     # The version of the server's placement table.
@@ -1843,8 +1828,8 @@ class ServerStatus(TypedDict):
     # The value of state_bytes beyond which the server, as leader, refuses new accounts and
     # holds.
     state_limit_bytes: NotRequired[int]
-    # Damage to the server's data, and the progress of its scrub. Servers of earlier releases
-    # omit it.
+    # Damage to the server's data, and the progress of its scrub. Absent if the server is not
+    # up.
     storage: NotRequired[StorageStatus]
     # The Raft term.
     term: int
@@ -2031,7 +2016,7 @@ class PastAudit(TypedDict):
     # Present if ok is false.
     error: NotRequired[BankError]
     # Transfers that only some of their clusters had posted. This happens only to those that
-    # were begun before the upgrade from 0.2.0 was finished.
+    # were begun below format level 2.
     in_transit: list[TransferInTransit]
     # Clusters that did not respond, so that some of their accounts appear by number instead of
     # by name. It is present only at the top level of a response.

@@ -625,7 +625,7 @@ interface components {
              * @deprecated
              * @description The credits in total that were in progress between clusters.
              */
-            in: (bigint);
+            in?: (bigint);
             /**
              * Format: int64
              * @description How many of cut_rows the cluster has in common with the one from which it was split.
@@ -635,17 +635,17 @@ interface components {
              * @deprecated
              * @description What the cluster's founding accounts were created with.
              */
-            opened: (bigint);
+            opened?: (bigint);
             /**
              * @deprecated
              * @description The debits in total that were in progress between clusters.
              */
-            out: (bigint);
+            out?: (bigint);
             /**
              * @deprecated
              * @description The share of total that is posted to accounts.
              */
-            posted: (bigint);
+            posted?: (bigint);
             /**
              * Format: int64
              * @description The server's number.
@@ -660,7 +660,7 @@ interface components {
              * @deprecated
              * @description What the cluster's customers hold in the currency of the founding accounts.
              */
-            total: (bigint);
+            total?: (bigint);
             /** @description The totals by currency. */
             totals: components["schemas"]["CurrencyTotal"][];
             /**
@@ -1340,15 +1340,6 @@ interface components {
         } & {
             [key: string]: unknown;
         };
-        /** @description A connected program of release 0.5.0 or older. */
-        OutdatedClient: {
-            /** @description The IP address from which it has connected. */
-            host: string;
-            /** @description The name of its token. An open bank has none. */
-            token?: string;
-        } & {
-            [key: string]: unknown;
-        };
         /** @description How a transfer changes one owner's balances, in minor units of its summary's currency. */
         OwnerShare: {
             /** @description Like fees, but for all fee_accounts. It is absent if it equals fees. */
@@ -1378,7 +1369,7 @@ interface components {
             at: string;
             /** @description Present if ok is false. */
             error?: components["schemas"]["BankError"];
-            /** @description Transfers that only some of their clusters had posted. This happens only to those that were begun before the upgrade from 0.2.0 was finished. */
+            /** @description Transfers that only some of their clusters had posted. This happens only to those that were begun below format level 2. */
             in_transit: components["schemas"]["TransferInTransit"][];
             /** @description Clusters that did not respond, so that some of their accounts appear by number instead of by name. It is present only at the top level of a response. */
             names_missing?: string[];
@@ -1451,7 +1442,7 @@ interface components {
             date: string;
             /** @description What customers, or the owner, paid to @fees, minus what it returned. */
             fees: (bigint);
-            /** @description What they received from those accounts, refunds included. It can be absent during a rolling upgrade. */
+            /** @description What they received from those accounts, refunds included. */
             from_company?: components["schemas"]["TypeTotals"];
             /** @description What customers paid to other customers. For an owner, what it received from them. */
             paid: (bigint);
@@ -1474,7 +1465,7 @@ interface components {
              * @description The start of the period, in the requested time zone.
              */
             start: string;
-            /** @description What customers, or the owner, paid to company accounts other than @fx. It can be absent during a rolling upgrade. */
+            /** @description What customers, or the owner, paid to company accounts other than @fx. */
             to_company?: components["schemas"]["TypeTotals"];
             /** @description What customers, or the owner, received from @world. */
             top_ups: (bigint);
@@ -1706,7 +1697,7 @@ interface components {
             counters?: {
                 [key: string]: number;
             };
-            /** @description True if the cluster has recorded the decimal places of its currencies. Absent until the upgrade from 0.2.0 is finished. */
+            /** @description True if the cluster has recorded the decimal places of its currencies. Absent below format level 2. */
             decimals_recorded?: boolean;
             /**
              * Format: int64
@@ -1738,16 +1729,9 @@ interface components {
             note?: string;
             /**
              * Format: int64
-             * @description How many connected clients are of version 0.2, and would be refused after a split.
-             */
-            old_clients?: number;
-            /**
-             * Format: int64
              * @description How long a leader has known its oldest unfinished transfer, in milliseconds.
              */
             oldest_prepared_ms?: number;
-            /** @description Connected client servers and other clients of release 0.5.0 or older, at most 100. */
-            outdated_clients?: components["schemas"]["OutdatedClient"][];
             /** @description The servers that were added to the cluster and do not vote yet. */
             pending_servers?: number[];
             /**
@@ -1809,7 +1793,7 @@ interface components {
              * @description The value of state_bytes beyond which the server, as leader, refuses new accounts and holds.
              */
             state_limit_bytes?: number;
-            /** @description Damage to the server's data, and the progress of its scrub. Servers of earlier releases omit it. */
+            /** @description Damage to the server's data, and the progress of its scrub. Absent if the server is not up. */
             storage?: components["schemas"]["StorageStatus"];
             /**
              * Format: int64
@@ -3206,7 +3190,6 @@ export type Money = components["schemas"]["Money"];
 export type OpenAccountRequest = components["schemas"]["OpenAccountRequest"];
 export type OpenCompanyAccountRequest = components["schemas"]["OpenCompanyAccountRequest"];
 export type OtherPayment = components["schemas"]["OtherPayment"];
-export type OutdatedClient = components["schemas"]["OutdatedClient"];
 export type OwnerShare = components["schemas"]["OwnerShare"];
 export type PastAudit = components["schemas"]["PastAudit"];
 export type PastTotal = components["schemas"]["PastTotal"];
