@@ -30,7 +30,7 @@ jobs:
           - name: simulator
             stages: seeds sim planted
           - name: processes
-            stages: e2e compat
+            stages: e2e compat upgrade
           - name: interfaces
             stages: sdk clients postgres console
           - name: race
@@ -43,7 +43,7 @@ jobs:
     steps:
       - uses: actions/checkout@v5
         with:
-          fetch-depth: 0 # the compatibility tests build earlier releases
+          fetch-depth: 0 # the compatibility tests build the last release
           persist-credentials: false
       - name: Trust the checkout, which belongs to another user
         run: git config --system --add safe.directory '*'

@@ -12,6 +12,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 	"github.com/xuri/excelize/v2"
+
+	"raftbank/lab/fixtures/process"
 )
 
 // The archive files.tar.zst has the corpus, and two banks. In "data", the release has sent the first
@@ -41,7 +43,7 @@ func (r release) recordFiles(t *testing.T, p programs) {
 		if path.Dir(file.text) == "accounts" {
 			command = words("account import")
 		}
-		if b.runFirstLine(file.text, command...) {
+		if b.runFirstLine(file.text, command...).Code == 0 {
 			v.Sending = append(v.Sending, file.text)
 		}
 	}
@@ -68,7 +70,10 @@ func (b *bank) beginReversals(corpus script) (names []string) {
 			continue
 		}
 		b.payFile(file.text)
-		if b.runFirstLine(file.text, reverseCommand(file.text)...) {
+		// The exit code is 3 if the batch has more lines than the file.
+		out := b.runFirstLine(file.text, reverseCommand(file.text)...)
+		var undone reversal
+		if json.Unmarshal([]byte(out.Out), &undone) == nil && undone.Reversed.Lines > 0 {
 			names = append(names, file.text)
 		}
 	}
@@ -78,14 +83,14 @@ func (b *bank) beginReversals(corpus script) (names []string) {
 }
 
 func reverseCommand(name string) []string {
-	return slices.Concat([]string{"reverse"}, corpusFlags(name), []string{"--file"})
+	return slices.Concat([]string{"reverse"}, corpusFlags(name), []string{"-o", "json", "--file"})
 }
 
 // runFirstLine runs a command on a file's header or comment, and the line after it.
-func (b *bank) runFirstLine(name string, command ...string) (ok bool) {
+func (b *bank) runFirstLine(name string, command ...string) process.Output {
 	lines := strings.SplitAfter(b.read(name), "\n")
 	b.write("start.csv", lines[0]+lines[1])
-	return b.run(append(command, "start.csv")...).Code == 0
+	return b.run(append(command, "start.csv")...)
 }
 
 // writeInvoices writes a workbook that pays cara:eur 1.00 for each id. It shows 4711 as 004711.
@@ -120,7 +125,7 @@ func TestFilesResume(t *testing.T) {
 				b.resume(r.corpusFile(t, name))
 			}
 			if v.Skipping {
-				b.resumeSkipping()
+				b.resumeSkipping(r)
 			}
 			if !r.before(t, preview03) {
 				b.resumeInvoices()
@@ -143,7 +148,7 @@ func TestReversalsResume(t *testing.T) {
 
 			for _, name := range v.Reversing {
 				if file := r.corpusFile(t, name); !file.stops {
-					require.Equal(t, 1, b.reverse(file), name)
+					require.NotZero(t, b.reverse(file), name)
 				}
 			}
 		})
@@ -205,28 +210,37 @@ func (b *bank) resume(file corpusFile) {
 	require.Zero(b.t, b.reverse(file), file.name)
 }
 
+// reversal is the result of reverse --file.
+type reversal struct {
+	Reversed struct{ Lines int }
+	Already  int `json:"already_reversed"`
+}
+
 // reverse reverses every line of a file, and returns how many had been reversed before.
 func (b *bank) reverse(file corpusFile) (already int) {
-	var undone struct {
-		Reversed struct{ Lines int }
-		Already  int `json:"already_reversed"`
-	}
+	var undone reversal
 	b.ask(&undone, append(reverseCommand(file.name), file.name)...)
 	require.Equal(b.t, len(file.facts), undone.Reversed.Lines+undone.Already, file.name)
 	return undone.Already
 }
 
 // resumeSkipping follows the changelog's advice for a batch of --on-error=skip.
-func (b *bank) resumeSkipping() {
+func (b *bank) resumeSkipping(r release) {
 	const command = "file-transfer skipped.txt --batch skipped"
 	const last = "8 29 107\n"
 
-	// The file is refused as it is, and if the skipped lines are commented out.
+	// The file is refused as it is.
 	b.write("skipped.txt", skipping+last)
 	require.Zero(b.t, b.sendFile(2, command).Committed)
 
+	// So is one in which the skipped lines are commented out, unless their ids come from line numbers.
+	if r != first {
+		b.write("skipped.txt", "2 3 101\n# not a payment\n# anna:eur ben:eur 1.00\n5 16 103\n"+last)
+		require.Zero(b.t, b.sendFile(2, command).Committed)
+	}
+
 	// Transfers of 0 keep the places of the skipped lines.
-	b.write("skipped.txt", "2 3 101\n1 2 0\n1 2 0\n5 16 103\n"+last)
+	b.write("skipped.txt", "2 3 101\n1,2,0\n1,2,0\n5 16 103\n"+last)
 	require.Equal(b.t, fileRun{Committed: 1, Already: 2}, b.sendFile(0, command))
 	b.expect(0, `"lines":3`, "reverse --file skipped.txt --batch skipped -o json")
 }

@@ -34,7 +34,7 @@ func operate(bank *client.Client) {
 	fmt.Println("backup", backup.Rows > 0, backup.New == backup.Rows, backup.Noted, must(bank.Status(ctx)).Backup().IsZero())
 
 	capacity := must(bank.Capacity(ctx))
-	fmt.Println("capacity", capacity.Placement, len(capacity.Clusters), capacity.Clusters[1].Cluster, len(bank.Topology().Clusters))
+	fmt.Println("capacity", capacity.Placement, len(capacity.Clusters), capacity.Clusters[1].Cluster, len(must(bank.Status(ctx)).Shards))
 	split := client.Split{Parent: 9, Child: 4, Servers: []client.SplitServer{{6, first.Servers[0].Addr}}}
 	_, checked := bank.CheckGrow(ctx, split)
 	_, grown := bank.Grow(ctx, split, func(g client.Growth) { fmt.Println(g.Split.Parent, g.Stage) })

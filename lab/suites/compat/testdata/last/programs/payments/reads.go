@@ -28,7 +28,7 @@ func reads(bank *client.Client) {
 	at := slices.IndexFunc(statement.Lines, func(l client.HistoryLine) bool { return l.RefundOf != "" && l.Result == client.LinePosted })
 	line := statement.Lines[at]
 	fmt.Println("statement", statement.Balance, statement.Freshness.Strong, line.Amount, line.RefundOf, line.CommittedAt().IsZero())
-	record := must(bank.GetTransferWith(ctx, must(client.ParseID(line.RefundOf)), client.ReadOptions{}))
+	record := must(bank.GetTransfer(ctx, must(client.ParseID(line.RefundOf))))
 	fmt.Println("record", record.Outcome, record.Amount, len(record.Parts), record.Parts[1].To, record.Parts[1].Customer().Opened())
 
 	opened := must(bank.EventsOf(ctx, client.EventQuery{Types: []client.EventType{client.EventAccountOpened}}))
