@@ -222,6 +222,7 @@ var layers = map[string]layer{
 	"lab/suites/chaos":         {},
 	"lab/suites/upgrade":       {},
 	"lab/suites/compat":        {},
+	"lab/suites/compat/breaks": {},
 	"lab/suites/browser":       {},
 	"lab/suites/clients":       {},
 	"lab/suites/kube":          {},

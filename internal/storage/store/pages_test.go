@@ -33,7 +33,7 @@ func (r *storeRun) storedPage(number uint32) []byte {
 	return data
 }
 
-// Release 0.5.0 reads only plain pages, and a server may roll back to it until the level is raised.
+// Below format level 6, a checkpoint has only plain pages.
 func TestPagesAreCompressedOnlyAfterTheUpgrade(t *testing.T) {
 	r := runAtLevel(t, ledger.LevelControls)
 	plain := r.storedPage(0)

@@ -67,7 +67,8 @@ func extract(t *testing.T, archive io.Reader, dir string) {
 			return
 		}
 		must(t, err)
-		if h.Typeflag != tar.TypeReg {
+		// A server ignores its file "clock" after a reboot. Without it, no test depends on whether there was one.
+		if h.Typeflag != tar.TypeReg || filepath.Base(h.Name) == "clock" {
 			continue
 		}
 		content, err := io.ReadAll(r)

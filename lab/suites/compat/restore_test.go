@@ -6,13 +6,20 @@ import (
 	"bytes"
 	"encoding/binary"
 	"encoding/hex"
+	"fmt"
 	"path/filepath"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/storage/agestore"
+	"raftbank/internal/storage/backup"
 	"raftbank/internal/storage/datadir"
+	"raftbank/internal/storage/restore"
 	"raftbank/internal/storage/store"
 )
 
@@ -22,28 +29,47 @@ import (
 //
 // restored.tar.zst has the servers that the release restored from its other archives, and its new.key.
 func TestRestoreWritesTheStateOfAReplay(t *testing.T) {
-	const restoreTime = "2027-01-05T15:00:00Z"
-	for archive, c := range map[string]struct{ servers, flags []string }{
-		"backup": {servers: []string{"2", "4", "5"}, flags: []string{"--identity", "identity.txt"}},
-		"split":  {servers: []string{"1", "6"}},
+	for archive, c := range map[string]struct {
+		servers  []shard.ServerID
+		identity string
+	}{
+		"backup": {servers: []shard.ServerID{2, 4, 5}, identity: "identity.txt"},
+		"split":  {servers: []shard.ServerID{1, 6}},
 	} {
 		t.Run(archive, func(t *testing.T) {
 			b := storedBank(t, release07.file(archive+".tar.zst"))
 			b.unpack(release07.file("restored.tar.zst"))
-			b.config = "" // the backup has its own
-			var list struct{ Points []struct{ Point string } }
-			b.ask(&list, append(words("backup list backups"), c.flags...)...)
-			newest := list.Points[len(list.Points)-1].Point
-
 			for _, server := range c.servers {
-				to := t.TempDir()
-				args := []string{"restore", "backups", "--only-server", server, "--point", newest, "--new-key-file", "new.key", "--restore-time", restoreTime, "--to", to}
-				b.ask(new(any), append(args, c.flags...)...)
-				want := readStoredState(t, filepath.Join(b.dir, "from-"+archive+"-"+server, server))
-				require.Equal(t, want, readStoredState(t, filepath.Join(to, server)), "server %s", server)
+				want := readStoredState(t, filepath.Join(b.dir, fmt.Sprint("from-", archive, "-", server), server.String()))
+				require.Equal(t, want, readStoredState(t, b.restoreAsRecorded(server, c.identity)), "server %s", server)
 			}
 		})
 	}
+}
+
+// restoreAsRecorded restores one server from the newest backup, and returns its directory. It uses a
+// fake clock, because the recorded --restore-time is accepted only for a day.
+func (b *bank) restoreAsRecorded(server shard.ServerID, identity string) string {
+	began := time.Date(2027, 1, 5, 15, 0, 0, 0, time.UTC)
+	var keys agestore.Keys
+	if identity != "" {
+		keys.IdentityFile = filepath.Join(b.dir, identity)
+	}
+	from, err := agestore.Wrap(backup.Dir(filepath.Join(b.dir, "backups")), keys)
+	must(b.t, err)
+	points, err := backup.Points(b.t.Context(), from)
+	must(b.t, err)
+	ring, err := datadir.KeyFile(datadir.Disk(), filepath.Join(b.dir, "new.key"), "")
+	must(b.t, err)
+
+	o := restore.Options{From: from, Point: &points[len(points)-1], To: b.t.TempDir()}
+	o.Single = &restore.Single{Server: server, Bank: ring.Bank, Time: began}
+	synctest.Test(b.t, func(t *testing.T) {
+		<-time.After(time.Until(began))
+		_, err := restore.Restore(t.Context(), o)
+		must(t, err)
+	})
+	return filepath.Join(o.To, server.String())
 }
 
 // storedState is the replicated content of a data directory.

@@ -65,7 +65,8 @@ func (r release) recordSetup(t *testing.T, p programs) {
 		b.expect(0, "", "init --key-file bank.key")
 	}
 	for _, token := range tokens {
-		if name := token.want.Name; !r.before(t, token.since) {
+		name := token.want.Name
+		if !r.before(t, token.since) {
 			b.expect(0, "", "token create -q --days 30 --key-file bank.key "+name+" "+token.flags+" > "+name+".token")
 		}
 	}

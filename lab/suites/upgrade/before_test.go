@@ -5,6 +5,7 @@ package upgrade
 import (
 	"flag"
 	"os"
+	"path/filepath"
 	"strings"
 	"sync"
 	"testing"
@@ -69,7 +70,15 @@ func lastRelease(t *testing.T, topology *shard.Topology, flags ...string) *upgra
 
 // unpackLevel returns a directory with a bank of testdata/levels, whose README.md lists them.
 func unpackLevel(t *testing.T, name string) string {
-	return unpack(t, "testdata/levels/"+name+".tar.gz")
+	dir := unpack(t, "testdata/levels/"+name+".tar.gz")
+
+	// A server ignores these files after a reboot. Without them, no test depends on whether there was one.
+	clocks, err := filepath.Glob(filepath.Join(dir, "*", "clock"))
+	must(t, err)
+	for _, clock := range clocks {
+		must(t, os.Remove(clock))
+	}
+	return dir
 }
 
 // storedBank starts this version on the nine servers of a bank of testdata/levels.

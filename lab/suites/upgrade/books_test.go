@@ -91,7 +91,7 @@ func (u *upgrade) checkCommitTimes(text string, timed bool) (postedNs []int64) {
 // booksAreRefused checks that whatever needs format level 3 names the command that raises it.
 func (u *upgrade) booksAreRefused() {
 	u.t.Helper()
-	ctx, books, date := u.t.Context(), u.Client.Books(), daysAgo(40)
+	ctx, books, date := u.t.Context(), u.Client.Books(), beforeFounding
 	refused := func(what string) func(any, error) {
 		return func(_ any, err error) {
 			u.t.Helper()
@@ -108,7 +108,8 @@ func (u *upgrade) booksAreRefused() {
 	refused("a trial balance")(books.TrialBalance(ctx, client.ReportQuery{}))
 }
 
-func daysAgo(n int) string { return time.Now().UTC().AddDate(0, 0, -n).Format(time.DateOnly) }
+// beforeFounding is a day before the stored bank was founded.
+const beforeFounding = "2026-11-26"
 
 // reportsOldHistory checks the trial balance around the bank's first payment, which the release has
 // committed on its two clusters at the times postedNs. Without a commit time, it is in transit in between.
@@ -146,7 +147,7 @@ func (u *upgrade) trialBalanceIs(p client.Period, want ...string) {
 
 // keepsBooks gives the upgraded bank a company account, dated payments and a closed period.
 func (u *upgrade) keepsBooks() {
-	ctx, books, date := u.t.Context(), u.Client.Books(), daysAgo(40)
+	ctx, books, date := u.t.Context(), u.Client.Books(), beforeFounding
 	vat, err := books.OpenAccount(ctx, "@vat", client.Liability)
 	u.must(err)
 	for i, p := range []client.Transfer{
