@@ -42,7 +42,8 @@ type UpgradeOptions struct {
 
 const finishUpgrade = "raftbank upgrade finish"
 
-// Upgrade derives the progress of an upgrade from the servers' versions and format levels.
+// Upgrade derives the progress of an upgrade from the servers' versions and format levels. If a
+// server is too old for this client, the result's Error has the cause CauseOldServer.
 func (s *Status) Upgrade() Upgrade {
 	u := Upgrade{Error: s.Error}
 	for _, cluster := range s.Shards {
@@ -74,7 +75,11 @@ func (s *Status) Upgrade() Upgrade {
 		}
 	}
 	start := slices.Sorted(slices.Values(slices.Concat(u.Old, u.Silent)))
+	tooOld := s.oldServerError()
 	switch {
+	case tooOld != nil:
+		u.Error = tooOld
+		u.Next = tooOld.Hint
 	case len(u.Old)+len(u.Behind) == 0:
 	case len(start) == 0:
 		u.Next = finishUpgrade
@@ -88,6 +93,23 @@ func (s *Status) Upgrade() Upgrade {
 		u.Next = fmt.Sprintf("start the newer raftbank on %s%s, then: %s", shard.ServerNames(start), oneAtATime, finishUpgrade)
 	}
 	return u
+}
+
+// oldServerError names the servers that the handshake has refused as too old, or returns nil.
+func (s *Status) oldServerError() *Error {
+	var old []int
+	for _, cluster := range s.Shards {
+		for i := range cluster.Servers {
+			if cluster.Servers[i].Cause == CauseOldServer {
+				old = append(old, cluster.Servers[i].Server)
+			}
+		}
+	}
+	if old == nil {
+		return nil
+	}
+	return &Error{Code: CodeUsage, Cause: CauseOldServer, Phase: "upgrade", Hint: shard.OldServersHint,
+		Message: fmt.Sprintf("raftbank 0.7.0 or older runs on %s, and this release cannot work with it", shard.ServerNames(old))}
 }
 
 func (u *Upgrade) add(s *ServerStatus) {

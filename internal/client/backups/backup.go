@@ -131,5 +131,5 @@ func (c Copier) bankID(ctx context.Context) (string, error) {
 	if refused != nil {
 		return "", conn.Unauthorised(refused.Error(), phaseBackup)
 	}
-	return "", &api.Error{Code: api.CodeUnavailable, Phase: phaseBackup, Message: fmt.Sprintf("no server answers: %v", last), Retryable: true}
+	return "", conn.NoHandshake(last, phaseBackup)
 }

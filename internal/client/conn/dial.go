@@ -85,13 +85,7 @@ func (o *Options) discover(ctx context.Context, servers string) (*wire.HelloRepl
 	if failed == nil {
 		return nil, &api.Error{Code: api.CodeUsage, Message: "no server address given: use host:port, or a comma-separated list"}
 	}
-	err := errors.Join(failed...)
-	if errors.Is(err, transport.ErrOldServer) {
-		e := &api.Error{Cause: api.CauseOldServer, Message: err.Error(), Phase: "open"}
-		MarkSetupError(e)
-		return nil, e
-	}
-	return nil, &api.Error{Code: api.CodeUnavailable, Message: fmt.Sprintf("no server answers: %v", err), Phase: "open", Retryable: true}
+	return nil, NoHandshake(errors.Join(failed...), "open")
 }
 
 // asOpenError turns a refusal of the token into the error of Open. It returns other values unchanged.

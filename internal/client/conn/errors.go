@@ -69,7 +69,15 @@ func (c *Conn) Unavailable(r *session.Result, phase string) *api.Error {
 	return e
 }
 
-const oldServerHint = "stop the whole bank and upgrade all its servers, as docs/releases/README.md describes; until then, use the client of their release"
+// NoHandshake returns the error for a client whose handshakes with all servers have failed with cause.
+func NoHandshake(cause error, phase string) *api.Error {
+	if !errors.Is(cause, transport.ErrOldServer) {
+		return &api.Error{Code: api.CodeUnavailable, Message: fmt.Sprintf("no server answers: %v", cause), Phase: phase, Retryable: true}
+	}
+	e := &api.Error{Cause: api.CauseOldServer, Message: cause.Error(), Phase: phase}
+	MarkSetupError(e)
+	return e
+}
 
 // MarkSetupError adjusts e if its Cause shows that retrying cannot help: the client's token or
 // configuration is wrong, or the servers are too old or run another bank. It sets the code and the
@@ -86,7 +94,7 @@ func MarkSetupError(e *api.Error) {
 	case api.CauseOtherBank:
 		code, e.Hint = api.CodeUsage, "stop the servers, put their data directories back or restore a backup, and then restart this client"
 	case api.CauseOldServer:
-		code, e.Hint = api.CodeUsage, oldServerHint
+		code, e.Hint = api.CodeUsage, shard.OldServersHint
 	default:
 		return
 	}

@@ -40,7 +40,8 @@ func NewStatusCmd(a *app.App) *cobra.Command {
 			"It warns if a cluster lacks a revocation that others have, or if the list of revoked tokens is 80% full.\n\n"+
 			"The exit code is 0 even if some servers are down or no cluster has a leader. For a health check, use --wait=10s, "+
 			"which fails in both cases. The exit code is 4 if every server is down or waiting, if a running server cannot reach "+
-			"another, if transfers stay in doubt although every cluster has a leader, or if --wait times out.",
+			"another, if transfers stay in doubt although every cluster has a leader, or if --wait times out. "+
+			"It is 2 if a server is too old for this release.",
 		func(ctx context.Context, _ []string) error {
 			if wait != 0 {
 				if err := waitForSpare(ctx, a, wait); err != nil {
@@ -80,6 +81,8 @@ func waitForSpare(ctx context.Context, a *app.App, most time.Duration) error {
 			return ctx.Err()
 		case v.Error != nil && v.Error.Code == client.CodeUnauthorised:
 			return v.Error
+		case oldServerError(&v) != nil:
+			return oldServerError(&v)
 		case err == nil && v.Error == nil && settled:
 			return nil
 		default:
@@ -155,11 +158,12 @@ func runStatus(ctx context.Context, a *app.App) error {
 		err = a.NoServerAtAll(v.Error)
 	}
 	complete := err == nil && v.Error == nil // answer stores its error in v
-	if err == nil {
-		err = stallError(&v)
+	tooOld := oldServerError(&v)
+	if err == nil || tooOld != nil {
+		err = cmp.Or(tooOld, stallError(&v))
 	}
 	verdict := ""
-	if up || waiting {
+	if (up || waiting) && tooOld == nil {
 		verdict = spareText(v)
 	}
 	if complete {
@@ -184,6 +188,15 @@ func runStatus(ctx context.Context, a *app.App) error {
 			a.Notef("%s", verdict)
 		}
 	})
+}
+
+// oldServerError returns an error if some server is too old for this release. Such a server only looks
+// as if it were down, and waiting does not help.
+func oldServerError(v *client.Status) error {
+	if e := v.Upgrade().Error; e != nil && e.Cause == client.CauseOldServer {
+		return e
+	}
+	return nil
 }
 
 // awaitNotes returns the note of each server that is waiting for other servers.

@@ -57,6 +57,9 @@ func runUpgrade(ctx context.Context, a *app.App, call func(app.Backend, context.
 	if err == nil && len(u.Versions) == 0 {
 		err = a.NoServerAtAll(u.Error)
 	}
+	if u.Error != nil && u.Error.Cause == client.CauseOldServer {
+		err = u.Error
+	}
 	if len(u.Versions) == 0 && app.IsRejected(u.Error) {
 		return a.Answer(&u, &u.Error, err, nil)
 	}
