@@ -18,10 +18,10 @@ import (
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
-	"raftbank/internal/frontend/payfile"
+	"raftbank/internal/frontend/files/payfile"
+	"raftbank/internal/frontend/files/worksheet"
 	"raftbank/internal/network/keys"
 	"raftbank/internal/serverapi"
-	"raftbank/internal/text/worksheet"
 )
 
 // limitsPage returns a page of docs/reference without the commas in its numbers.

@@ -13,7 +13,7 @@ import (
 	"raftbank/internal/frontend/cli/app"
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/frontend/cli/output"
-	"raftbank/internal/frontend/payfile"
+	"raftbank/internal/frontend/files/payfile"
 )
 
 // overviewRows is how many rows of each cluster the table format shows by default, so that three

@@ -10,8 +10,8 @@ import (
 	"raftbank/client"
 	"raftbank/internal/bank"
 	"raftbank/internal/frontend/cli/app"
-	"raftbank/internal/frontend/cli/payrun"
-	"raftbank/internal/frontend/payfile"
+	"raftbank/internal/frontend/files/payfile"
+	"raftbank/internal/frontend/files/payrun"
 	"raftbank/internal/frontend/report"
 	"raftbank/internal/text/human"
 )

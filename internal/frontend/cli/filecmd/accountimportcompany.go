@@ -9,7 +9,7 @@ import (
 	"raftbank/internal/bank"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/frontend/cli/exit"
-	"raftbank/internal/frontend/payfile"
+	"raftbank/internal/frontend/files/payfile"
 	"raftbank/internal/text/cmdline"
 	"raftbank/internal/text/human"
 )

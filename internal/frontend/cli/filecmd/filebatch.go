@@ -8,7 +8,7 @@ import (
 
 	"raftbank/internal/frontend/cli/app"
 	"raftbank/internal/frontend/cli/exit"
-	"raftbank/internal/frontend/cli/payrun"
+	"raftbank/internal/frontend/files/payrun"
 	"raftbank/internal/text/cmdline"
 )
 

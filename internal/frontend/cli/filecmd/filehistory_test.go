@@ -13,7 +13,7 @@ import (
 	"raftbank/client"
 	"raftbank/internal/frontend/cli/app"
 	"raftbank/internal/frontend/cli/exit"
-	"raftbank/internal/frontend/cli/payrun"
+	"raftbank/internal/frontend/files/payrun"
 	"raftbank/lab/fixtures/clitest"
 )
 

@@ -14,7 +14,7 @@ import (
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
 	"raftbank/internal/frontend/cli/exit"
-	"raftbank/internal/frontend/cli/payrun"
+	"raftbank/internal/frontend/files/payrun"
 	"raftbank/lab/fixtures/clitest"
 	"raftbank/lab/fixtures/sessiontest"
 )

@@ -9,7 +9,7 @@ import (
 	"github.com/xuri/excelize/v2"
 
 	"raftbank/internal/frontend/cli/exit"
-	"raftbank/internal/frontend/cli/payrun"
+	"raftbank/internal/frontend/files/payrun"
 	"raftbank/lab/fixtures/clitest"
 	"raftbank/lab/fixtures/skip"
 )

@@ -7,7 +7,7 @@ import (
 	"raftbank/client"
 	"raftbank/internal/frontend/cli/app"
 	"raftbank/internal/frontend/cli/supervisor"
-	"raftbank/internal/frontend/payfile"
+	"raftbank/internal/frontend/files/payfile"
 )
 
 // beginSteps decides whether the steps of a course file kill servers. If a run that resumes a batch

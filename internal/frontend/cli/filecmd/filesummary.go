@@ -10,7 +10,7 @@ import (
 	"raftbank/internal/frontend/cli/app"
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/frontend/cli/output"
-	"raftbank/internal/frontend/cli/payrun"
+	"raftbank/internal/frontend/files/payrun"
 	"raftbank/internal/frontend/report"
 	"raftbank/internal/frontend/tally"
 	"raftbank/internal/text/cmdline"

@@ -22,7 +22,7 @@ import (
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/frontend/cli/output"
 	"raftbank/internal/frontend/cli/paycmd"
-	"raftbank/internal/frontend/cli/payrun"
+	"raftbank/internal/frontend/files/payrun"
 	"raftbank/internal/frontend/report"
 	"raftbank/internal/text/cmdline"
 	"raftbank/internal/text/human"

@@ -16,7 +16,7 @@ import (
 	"raftbank/internal/frontend/cli/app"
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/frontend/cli/precheck"
-	"raftbank/internal/frontend/payfile"
+	"raftbank/internal/frontend/files/payfile"
 	"raftbank/internal/frontend/report"
 	"raftbank/internal/support/platform"
 	"raftbank/internal/text/cmdline"

@@ -11,7 +11,7 @@ import (
 	"raftbank/internal/core/shard"
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/frontend/cli/supervisor"
-	"raftbank/internal/frontend/payfile"
+	"raftbank/internal/frontend/files/payfile"
 )
 
 // Faults injects and removes faults. A method that returns text waits until the bank has reacted,

@@ -10,7 +10,7 @@ import (
 	"strconv"
 	"strings"
 
-	"raftbank/internal/text/worksheet"
+	"raftbank/internal/frontend/files/worksheet"
 )
 
 const saveAs = "save it as .xlsx or CSV"

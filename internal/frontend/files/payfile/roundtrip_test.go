@@ -16,7 +16,7 @@ import (
 	"golang.org/x/text/encoding/unicode"
 	"pgregory.net/rapid"
 
-	"raftbank/internal/text/worksheet"
+	"raftbank/internal/frontend/files/worksheet"
 )
 
 // workbookOf returns an .xlsx file with rows on its first sheet, after edit has changed it.

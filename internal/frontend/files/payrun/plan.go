@@ -14,7 +14,7 @@ import (
 	"raftbank/internal/bank"
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/frontend/cli/precheck"
-	"raftbank/internal/frontend/payfile"
+	"raftbank/internal/frontend/files/payfile"
 	"raftbank/internal/frontend/report"
 	"raftbank/internal/text/human"
 	"raftbank/internal/text/spool"

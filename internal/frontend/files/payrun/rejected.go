@@ -11,7 +11,7 @@ import (
 
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/frontend/cli/output"
-	"raftbank/internal/frontend/payfile"
+	"raftbank/internal/frontend/files/payfile"
 	"raftbank/internal/frontend/report"
 	"raftbank/internal/text/human"
 	"raftbank/internal/text/spool"

@@ -10,7 +10,7 @@ import (
 	"raftbank/internal/bank"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/frontend/cli/exit"
-	"raftbank/internal/frontend/payfile"
+	"raftbank/internal/frontend/files/payfile"
 	"raftbank/internal/frontend/report"
 	"raftbank/internal/text/excerpt"
 	"raftbank/internal/text/human"

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"unicode"
 
-	"raftbank/internal/text/worksheet"
+	"raftbank/internal/frontend/files/worksheet"
 )
 
 // MaxLineBytes limits a row of a text file, including line breaks in quotes. Comments may be longer.

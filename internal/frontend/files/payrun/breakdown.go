@@ -4,7 +4,7 @@ import (
 	"math/big"
 
 	"raftbank/client"
-	"raftbank/internal/frontend/payfile"
+	"raftbank/internal/frontend/files/payfile"
 	"raftbank/internal/frontend/report"
 	"raftbank/internal/text/excerpt"
 )

@@ -10,7 +10,7 @@ import (
 
 	"raftbank/client"
 	"raftbank/internal/bank"
-	"raftbank/internal/frontend/payfile"
+	"raftbank/internal/frontend/files/payfile"
 	"raftbank/internal/frontend/report"
 	"raftbank/internal/text/human"
 )

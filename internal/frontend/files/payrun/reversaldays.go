@@ -5,7 +5,7 @@ import (
 	"context"
 	"fmt"
 
-	"raftbank/internal/frontend/payfile"
+	"raftbank/internal/frontend/files/payfile"
 	"raftbank/internal/frontend/report"
 	"raftbank/internal/text/human"
 )

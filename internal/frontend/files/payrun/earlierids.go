@@ -9,7 +9,7 @@ import (
 	"raftbank/client"
 	"raftbank/internal/bank"
 	"raftbank/internal/frontend/cli/exit"
-	"raftbank/internal/frontend/payfile"
+	"raftbank/internal/frontend/files/payfile"
 	"raftbank/internal/text/human"
 )
 

@@ -5,7 +5,7 @@ import (
 
 	"raftbank/client"
 	"raftbank/internal/core/shard"
-	"raftbank/internal/frontend/payfile"
+	"raftbank/internal/frontend/files/payfile"
 )
 
 // maxFirstUnfinished is the number of lines in Unfinished.First.
