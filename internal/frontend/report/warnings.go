@@ -12,7 +12,6 @@ type WarningCode string
 
 // The codes of warnings.
 const (
-	WarnEncoding         WarningCode = "encoding"
 	WarnHeader           WarningCode = "unclear_header"
 	WarnIDs              WarningCode = "ids"
 	WarnLongNotes        WarningCode = "long_notes"

@@ -167,8 +167,7 @@ func runFileTransfer(ctx context.Context, a *app.App, f fileTransferArgs) error 
 	}
 	if err = cmp.Or(run.CheckRerun(), run.CheckRights()); err == nil {
 		r.v.IgnoredValues = f.showIgnored(r.warnings, run.Breakdown(), "transfer")
-		run.Warn(ctx)
-		err = r.warnings.verdict()
+		err = cmp.Or(run.Warn(ctx), r.warnings.verdict())
 	}
 	if f.DryRun {
 		r.result = run.Result()

@@ -35,6 +35,7 @@ type tableArgs struct {
 	Sheet       string
 	DecimalMark string
 	DateOrder   string
+	Encoding    string // "": Unicode
 	From        string // the payer of every line; "": the file names the payers
 	DryRun      bool
 	Strict      bool
@@ -50,6 +51,7 @@ func (t *tableArgs) addFlags(f *pflag.FlagSet, keys string) {
 	f.BoolVar(&t.FailOnWarning, "fail-on-warning", false, "exit with code 2 before anything is sent if the file gets a warning; use it for real money")
 	f.StringVar(&t.Sheet, "sheet", "", "read the sheet with this `NAME` or number from a workbook that has several")
 	f.StringVar(&t.DecimalMark, "decimal-mark", "", "the `CHARACTER` before the cents, . or , (needed only for amounts such as 1,234)")
+	f.StringVar(&t.Encoding, "encoding", "", "the `NAME` of a text file's encoding: utf-8 (the default) or windows-1252; a byte-order mark takes precedence")
 	f.BoolVar(&t.DryRun, "dry-run", false, "check the file, show its first lines and the total per currency, and change nothing")
 }
 
@@ -61,7 +63,7 @@ func (t *tableArgs) flags() (line string) {
 		}
 		line += " --columns " + cmdline.Word(c)
 	}
-	for _, f := range [][2]string{{"from", t.From}, {"sheet", t.Sheet}, {"decimal-mark", t.DecimalMark}, {"date-order", t.DateOrder}} {
+	for _, f := range [][2]string{{"from", t.From}, {"sheet", t.Sheet}, {"decimal-mark", t.DecimalMark}, {"date-order", t.DateOrder}, {"encoding", t.Encoding}} {
 		if f[1] != "" {
 			line += " --" + f[0] + " " + cmdline.Word(f[1])
 		}
@@ -96,6 +98,13 @@ func readTable(a *app.App, t *tableArgs, read func(io.Reader, payfile.Options) e
 	}
 	if o.DateOrder != "" && o.DateOrder != payfile.DayFirst && o.DateOrder != payfile.MonthFirst {
 		return exit.Usagef("invalid --date-order %q: must be dmy or mdy", t.DateOrder)
+	}
+	switch strings.ToLower(t.Encoding) {
+	case "", "utf-8":
+	case "windows-1252":
+		o.Windows1252 = true
+	default:
+		return exit.Usagef("invalid --encoding %q: must be utf-8 or windows-1252", t.Encoding).Hint("save a file in any other encoding as UTF-8")
 	}
 	o.Progress = func(line int) { a.Progress("reading line " + human.Count(line)) }
 	in := a.In
@@ -183,7 +192,6 @@ func explainTable(a *app.App, t *tableArgs, s *payfile.Summary, thing string) (v
 		}
 	}
 	warnings := fileWarnings{a, t, &v}
-	warnings.add(report.WarnEncoding, s.EncodingWarning)
 	warnings.add(report.WarnLongNotes, s.NoteWarning)
 	warnings.add(report.WarnIDs, s.IDWarning)
 	warnings.add(report.WarnExpiry, s.ExpiryWarning)

@@ -106,19 +106,6 @@ func TestStruckRowsAndSheetNames(t *testing.T) {
 	}
 }
 
-func TestWindows1250GetsAWarning(t *testing.T) {
-	for note, want := range map[string]bool{"op\xb3ata": true, "1 234,50 z\xb3": true, "M\xe4rz, 5 m\xb3, a\xf1o": false} {
-		f, err := ReadPayments(t.Context(), strings.NewReader("from;to;amount;note\n1;2;3;"+note), Options{})
-		if err != nil {
-			t.Fatal(err)
-		}
-		f.Close()
-		if (f.EncodingWarning != "") != want {
-			t.Errorf("%q: warning %q; want a warning: %t", note, f.EncodingWarning, want)
-		}
-	}
-}
-
 // Version 0.2.0 paid these files, so their batches must still be found.
 func TestFilesOfStoredBatchesAreRead(t *testing.T) {
 	long := strings.Repeat("x", 141)

@@ -246,8 +246,3 @@ func (t *table) showsWholeUnits() bool {
 	c := t.layout.column(t.kind.money)
 	return c.stated || c.decimals
 }
-
-// centralEuropean matches what Polish and Czech words become when Windows-1250 is read as Windows-1252.
-var centralEuropean = regexp.MustCompile(`[a-ln-zA-Zó]³|\pL[¹¿¥¯]|[£¯]\pL\pL|\pLñ([^\pL]|$)|ì\pL|øí|\d ?Kè`)
-
-const saveAsUnicode = "save the file as CSV UTF-8 or .xlsx"

@@ -12,7 +12,6 @@ import (
 	"strings"
 
 	"raftbank/client"
-	"raftbank/internal/text/textenc"
 )
 
 // Limits of a table.
@@ -32,6 +31,7 @@ type Options struct {
 	Sheet       string // the workbook's sheet to read; "": the only sheet with a table
 	DecimalMark byte   // '.' or ','; 0: each amount has to show it
 	DateOrder   DateOrder
+	Windows1252 bool // a text file is in that encoding, and not in Unicode
 	// From is the payer of every payment. A file that names another payer is refused. If From is
 	// empty, the file must name the payers.
 	From string
@@ -102,8 +102,6 @@ type Column struct {
 type Summary struct {
 	Entries int // the number of payments or accounts
 	Sheet   string
-	// EncodingWarning is set if the text seems to have been decoded wrongly.
-	EncodingWarning string
 	// NoteWarning is set if notes were too long to be stored as references.
 	NoteWarning string
 	// ExpiryWarning is set if lines have expiry dates, which the bank does not enforce.
@@ -225,7 +223,6 @@ func openTable(ctx context.Context, in io.Reader, k *kind, o *Options, s *Summar
 			t.close()
 		}
 	}()
-	notUnicode := false
 	raw := bufio.NewReader(interruptible{ctx.Err, in})
 	head, err := raw.Peek(8)
 	if err != nil && !errors.Is(err, io.EOF) {
@@ -234,29 +231,13 @@ func openTable(ctx context.Context, in io.Reader, k *kind, o *Options, s *Summar
 	if strings.HasPrefix(string(head), "PK\x03\x04") {
 		err = t.openSheet(raw)
 	} else if err = otherFormat(strings.TrimPrefix(string(head), "\ufeff")); err == nil {
-		decoded := textenc.NewReader(raw)
-		rows := &textRows{in: bufio.NewReader(decoded)}
-		t.source = func() (row, error) {
-			r, err := rows.next()
-			notUnicode = decoded.Encoding() == textenc.Windows1252
-			if notUnicode && s.EncodingWarning == "" && centralEuropean.MatchString(r.text) {
-				s.EncodingWarning = fmt.Sprintf("line %d was read as Windows-1252, but looks like Windows-1250, so some letters are wrong: %s", r.line, saveAsUnicode)
-			}
-			return r, err
-		}
-		if o.Sheet != "" {
-			err = errors.New("--sheet was given, but this is a text file, not a workbook")
-		}
+		err = t.openText(raw)
 	}
 	if err != nil {
 		return nil, err
 	}
 	t.raiseHeader()
-	err = t.readHeader()
-	if p := (*Problem)(nil); errors.As(err, &p) && notUnicode {
-		p.Text += ". The file is not Unicode and was read as Windows-1252: if it has another encoding, such as Mac Roman or Windows-1250, " + saveAsUnicode
-	}
-	if err != nil {
+	if err := t.readHeader(); err != nil {
 		return nil, err
 	}
 	return t, t.checkHidden()

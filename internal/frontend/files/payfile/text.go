@@ -12,6 +12,7 @@ import (
 	"unicode"
 
 	"raftbank/internal/frontend/files/worksheet"
+	"raftbank/internal/text/textenc"
 )
 
 // MaxLineBytes limits a row of a text file, including line breaks in quotes. Comments may be longer.
@@ -46,6 +47,16 @@ func (c cell) value() string {
 
 // word returns a cell in the form in which it is compared with known words.
 func (c cell) word() string { return strings.TrimRight(fold(c.text), ".!") }
+
+// openText makes a text file the source of the rows.
+func (t *table) openText(raw io.Reader) error {
+	if t.options.Sheet != "" {
+		return errors.New("--sheet was given, but this is a text file, not a workbook")
+	}
+	rows := &textRows{in: bufio.NewReader(textenc.NewReader(raw))}
+	t.source = rows.next
+	return nil
+}
 
 // textRows reads rows from UTF-8 text whose lines end with LF, CRLF or CR.
 type textRows struct {

@@ -48,8 +48,8 @@ func (p *line) earlierTerms(stored *client.Transfer) (terms []bank.Terms) {
 	return terms
 }
 
-// warnOfDates warns if lines count in the books of another day than the file suggests.
-func (r *Run) warnOfDates(ctx context.Context) {
+// checkDates finds the lines that would count in the books of another day than the file suggests.
+func (r *Run) checkDates(ctx context.Context) error {
 	for _, warning := range r.calendar.Warnings(ctx, &r.file.Summary, r.plan.dating) {
 		r.host.Warnf(report.WarnDates, "%s", warning)
 	}
@@ -60,6 +60,7 @@ func (r *Run) warnOfDates(ctx context.Context) {
 		r.host.Warnf(report.WarnDates, "an earlier run read the dates differently, and paid %s with another effective date or none. "+
 			"To change that, reverse the file and pay it as a new batch", human.Plural(n, "line"))
 	}
+	return nil
 }
 
 // termsBeside describes the effective date and overdraw of t where they differ from other's.

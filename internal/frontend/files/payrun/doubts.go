@@ -84,8 +84,10 @@ func (r *Run) noteDoubts(ctx context.Context, p *line) {
 }
 
 // Warn reports everything that the user should check before the file is paid. Call it after Check.
-func (r *Run) Warn(ctx context.Context) {
-	r.warnOfDates(ctx)
+func (r *Run) Warn(ctx context.Context) error {
+	if err := r.checkDates(ctx); err != nil {
+		return err
+	}
 	r.warnOfRepeats()
 	d := &r.plan.doubts
 	if d.assumed.Count > 0 && d.other != "" {
@@ -103,6 +105,7 @@ func (r *Run) Warn(ctx context.Context) {
 	r.warnOfRefunds()
 	r.warnOfRefusedElsewhere(&d.elsewhere)
 	r.noteRetried()
+	return nil
 }
 
 func (r *Run) warnOfRefusedElsewhere(lines *payfile.Problems) {
