@@ -38,7 +38,14 @@ func (b FileBatch) ID(place int) client.ID {
 	return b.hash("raftbank file-transfer 1\x00", strconv.Itoa(place))
 }
 
-// KeyID returns the id of the line that has a key in its id column.
+// FileID returns the id of the line that has a key in its id column, in whichever batch. These ids
+// are separate from those of single transfers, so any text can be a key.
+func FileID(key string) client.ID {
+	sum := sha256.Sum256([]byte("raftbank file-transfer file id\x00" + key))
+	return client.ID(sum[:16])
+}
+
+// KeyID is like FileID, for a batch whose keys are its own, such as the numbers of its rows.
 func (b FileBatch) KeyID(key string) client.ID { return b.hash("raftbank file-transfer id\x00", key) }
 
 // IDColumn says what the id column of a file means. Its values are part of the ids of markers.
@@ -46,15 +53,21 @@ type IDColumn string
 
 // The meanings of an id column.
 const (
+	FileIDs   IDColumn = "file"   // unique among all files; see FileID
 	BatchIDs  IDColumn = "batch"  // unique within the batch; see KeyID
 	GlobalIDs IDColumn = "global" // bank-wide, like the id of a single transfer
-	// RetryIDs is the column of the batch's rejected files. It is independent of the other two.
+	// RetryIDs is the column of the batch's rejected files. It is independent of the others.
 	RetryIDs IDColumn = "retry"
 )
 
 // marker returns the id that is cancelled when a batch starts with an id column.
 func (b FileBatch) marker(c IDColumn) client.ID {
 	return b.hash("raftbank file-transfer numbering\x00", string(c))
+}
+
+// lengthMarker returns the id that is cancelled when a batch has a file of up to 1<<bits lines.
+func (b FileBatch) lengthMarker(bits int) client.ID {
+	return b.hash("raftbank file-transfer length\x00", strconv.Itoa(bits))
 }
 
 func (b FileBatch) hash(domain, text string) client.ID {

@@ -6,6 +6,15 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
+// A batch that is resumed under other ids pays its lines again, so these must never change.
+func TestIDsOfFilesAreFixed(t *testing.T) {
+	may := NewFileBatch("may")
+	require.Equal(t, "0CEYX3JSX56VGZJ419NGR01C0F", FileID("2026-05-ben").String())
+	require.Equal(t, "2EE3N66H24X8F56QZ7J3KH8EVZ", may.marker(FileIDs).String())
+	require.Equal(t, "4XJGZPBX6BJPHYA0K47P6HW7QW", may.lengthMarker(11).String())
+	require.Equal(t, "6E278XR5DXTD6GS8TC5EYCHZD4", undoneMarker(may.ID(1)).String())
+}
+
 func TestBatchIDs(t *testing.T) {
 	// Ids depend on the name and the line, and on nothing else.
 	named := NewFileBatch("payday")

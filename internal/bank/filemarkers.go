@@ -44,8 +44,8 @@ func (f Files) Markers(payments PaymentsDigest) FileMarkers {
 type Repeats struct {
 	Named time.Time // the first MarkNamed with the same file name
 	Paid  time.Time // the first MarkPaid of the latest day, within RepeatDays
-	// PaidLocally is like Paid, for runs that are known to have had no bank-wide ids. Releases up to
-	// 0.7.0 did not record that.
+	// PaidLocally is like Paid, for runs that are known to have had ids that no other batch shares.
+	// Releases up to 0.7.0 did not record that.
 	PaidLocally time.Time
 }
 
@@ -55,10 +55,11 @@ func (m FileMarkers) MarkNamed(ctx context.Context, file string) error {
 	return err
 }
 
-// MarkPaid records that some of the payments are paid today, and whether under bank-wide ids.
-func (m FileMarkers) MarkPaid(ctx context.Context, now time.Time, global bool) error {
+// MarkPaid records that some of the payments are paid today, and whether under ids that all
+// batches share.
+func (m FileMarkers) MarkPaid(ctx context.Context, now time.Time, shared bool) error {
 	_, err := m.transfers.Cancel(ctx, m.paid(now))
-	if err == nil && !global {
+	if err == nil && !shared {
 		_, err = m.transfers.Cancel(ctx, m.paidLocally(now))
 	}
 	return err

@@ -6,6 +6,7 @@ import (
 	"crypto/sha256"
 	"fmt"
 	"slices"
+	"time"
 
 	"raftbank/client"
 )
@@ -78,6 +79,32 @@ func (f Files) FirstReversed(ctx context.Context, payments []PaidLine) (int, err
 		}
 	}
 	return -1, err
+}
+
+// MarkUndone records that a batch is being reversed, which should stop the retries of a line that it
+// has refused. id is the line's first id, or that of position 0 for the batch as a whole.
+func (f Files) MarkUndone(ctx context.Context, id client.ID) error {
+	_, err := f.transfers().Cancel(ctx, undoneMarker(id))
+	return err
+}
+
+// UndoneAt returns when MarkUndone was called for each of some ids, or zero times.
+func (f Files) UndoneAt(ctx context.Context, ids []client.ID) ([]time.Time, error) {
+	markers := make([]client.ID, len(ids))
+	for i, id := range ids {
+		markers[i] = undoneMarker(id)
+	}
+	known, err := f.transfers().Probe(ctx, markers...)
+	times := make([]time.Time, len(known))
+	for i := range known {
+		times[i] = known[i].Result.Already
+	}
+	return times, err
+}
+
+func undoneMarker(id client.ID) client.ID {
+	sum := sha256.Sum256(fmt.Appendf(nil, "raftbank reverse --file undone\x00%s", id))
+	return client.ID(sum[:16])
 }
 
 // MayReverse returns a *ForbiddenError unless the caller may reverse a payment with some terms.

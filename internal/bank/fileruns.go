@@ -14,7 +14,8 @@ const placesAtOnce = 64
 
 // BatchList is the order in which batches have begun to pay one file. It consists of markers, as
 // FileMarkers does: a batch takes the first free place by cancelling that place's id, and a second id
-// that also depends on its name. Two batches that begin at the same moment can take the same place.
+// that also depends on its name. A third says that the batch has FileIDs. Two batches that begin at
+// the same moment can take the same place.
 //
 // Later releases must derive the same ids. Errors: those of Transfers.
 type BatchList struct {
@@ -37,50 +38,60 @@ type BatchPlace struct {
 	Listed bool
 	// Other is when the newest batch began, if that is another one. Otherwise it is zero.
 	Other time.Time
-
-	free int
+	// Batches is the length of the list.
+	Batches int
 }
 
-// Find returns a batch's place. It changes nothing.
-func (l BatchList) Find(ctx context.Context, b FileBatch) (p BatchPlace, err error) {
+// withFileIDs takes the place of a batch's name in the marker for FileIDs.
+const withFileIDs = "\x00file ids"
+
+// Find returns the place of a batch with an id column c. Two batches with FileIDs cannot pay each
+// other's lines, so neither is the Other of the other. It changes nothing.
+func (l BatchList) Find(ctx context.Context, b FileBatch, c IDColumn) (p BatchPlace, err error) {
 	for {
 		var ids []client.ID
 		for i := range placesAtOnce {
-			ids = append(ids, l.id(p.free+i, ""), l.id(p.free+i, b.Name))
+			place := p.Batches + i
+			ids = append(ids, l.id(place, ""), l.id(place, b.Name), l.id(place, withFileIDs))
 		}
 		known, err := l.transfers.Probe(ctx, ids...)
 		if err != nil {
 			return p, err
 		}
-		for ; len(known) > 0; known = known[2:] {
+		for ; len(known) > 0; known = known[3:] {
 			switch {
 			case !IsUsed(known[0]):
 				return p, nil
 			case IsUsed(known[1]):
 				p.Listed = true
 				p.Other = time.Time{}
-			default:
+			case c != FileIDs || !IsUsed(known[2]):
 				p.Other = known[0].Result.Already
 			}
-			p.free++
+			p.Batches++
 		}
 	}
 }
 
 // Add puts a batch at the end of the list, unless it is listed.
-func (l BatchList) Add(ctx context.Context, b FileBatch) error {
+func (l BatchList) Add(ctx context.Context, b FileBatch, c IDColumn) error {
 	if err := l.transfers.who.needBankWide(rightTransfer); err != nil {
 		return err
 	}
-	p, err := l.Find(ctx, b)
+	p, err := l.Find(ctx, b, c)
 	if err != nil || p.Listed {
 		return err
 	}
-	if _, err := l.transfers.Cancel(ctx, l.id(p.free, "")); err != nil {
-		return err
+	markers := []string{"", b.Name}
+	if c == FileIDs {
+		markers = append(markers, withFileIDs)
 	}
-	_, err = l.transfers.Cancel(ctx, l.id(p.free, b.Name))
-	return err
+	for _, marker := range markers {
+		if _, err := l.transfers.Cancel(ctx, l.id(p.Batches, marker)); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 func (l BatchList) id(place int, batch string) client.ID {

@@ -3,7 +3,7 @@ package bank
 import (
 	"cmp"
 	"context"
-	"errors"
+	"math/bits"
 	"slices"
 	"time"
 
@@ -29,25 +29,48 @@ func (f Files) transfers() Transfers { return f.bank.Transfers(f.who) }
 // Start records how a batch reads its id column. Call it before the first line is sent.
 func (f Files) Start(ctx context.Context, b FileBatch, c IDColumn) error {
 	_, err := f.transfers().Cancel(ctx, b.marker(c))
-	// A token that may pay but not cancel continues without the marker, which only guards against a
-	// later run with other flags.
-	if errors.Is(err, client.ErrUnauthorised) {
-		return nil
+	if err == nil && c == FileIDs {
+		// Release 0.10.0 would continue the batch under other ids. It refuses one with this marker.
+		_, err = f.transfers().Cancel(ctx, b.marker(GlobalIDs))
 	}
 	return err
 }
 
-// Started returns what Start has recorded for a batch and when, or zero values.
+// Started returns what Start has recorded for a batch, or "". The time is zero unless Start has
+// finished.
 func (f Files) Started(ctx context.Context, b FileBatch) (IDColumn, time.Time, error) {
-	markers, err := f.transfers().Probe(ctx, b.marker(BatchIDs), b.marker(GlobalIDs))
+	markers, err := f.transfers().Probe(ctx, b.marker(BatchIDs), b.marker(FileIDs), b.marker(GlobalIDs))
 	switch {
 	case err != nil:
-	case markers[0].Result.Outcome != "":
+	case IsUsed(markers[0]):
 		return BatchIDs, markers[0].Result.Already, nil
-	case markers[1].Result.Outcome != "":
-		return GlobalIDs, markers[1].Result.Already, nil
+	case IsUsed(markers[1]):
+		return FileIDs, markers[2].Result.Already, nil
+	case IsUsed(markers[2]):
+		return GlobalIDs, markers[2].Result.Already, nil
 	}
 	return "", time.Time{}, err
+}
+
+// MarkLength records how many lines a batch may send by their positions.
+func (f Files) MarkLength(ctx context.Context, b FileBatch, lines int) error {
+	_, err := f.transfers().Cancel(ctx, b.lengthMarker(bits.Len(uint(lines))))
+	return err
+}
+
+// Length returns the most lines that MarkLength has recorded, rounded up to a power of two, or 0.
+func (f Files) Length(ctx context.Context, b FileBatch) (lines int, err error) {
+	ids := make([]client.ID, 31)
+	for i := range ids {
+		ids[i] = b.lengthMarker(i)
+	}
+	markers, err := f.transfers().Probe(ctx, ids...)
+	for i := range markers {
+		if IsUsed(markers[i]) {
+			lines = 1 << i
+		}
+	}
+	return lines, err
 }
 
 // HasRetryIDs reports whether Start has recorded RetryIDs for a batch.

@@ -3,7 +3,7 @@ package report
 // FileWarning is something about a file that deserves a look, but stops the command only with
 // --fail-on-warning.
 type FileWarning struct {
-	Code    WarningCode `json:"code"` // a stable word, such as same_payments
+	Code    WarningCode `json:"code"` // a stable word, such as long_notes
 	Message string      `json:"message"`
 }
 
@@ -20,9 +20,6 @@ const (
 	WarnCurrency         WarningCode = "currency"
 	WarnDates            WarningCode = "dates"
 	WarnAccounts         WarningCode = "accounts"
-	WarnSamePayments     WarningCode = "same_payments"
-	WarnOtherBatch       WarningCode = "other_batch"
-	WarnOtherText        WarningCode = "other_text"
 	WarnMovedLines       WarningCode = "moved_lines"
 	WarnRefusedElsewhere WarningCode = "refused_elsewhere"
 	WarnUnchecked        WarningCode = "unchecked"

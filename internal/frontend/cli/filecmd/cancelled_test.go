@@ -15,7 +15,7 @@ func TestRejectedFileLeavesOutCancelledLines(t *testing.T) {
 	run := companyBank(t, false)
 	rejected := filepath.Join(t.TempDir(), "again.csv")
 	run("cancel z", "", exit.OK, "cancelled")
-	run("file-transfer FILE --global-ids --rejected "+rejected, "id,from,to,amount\nz,1,2,3\ny,1,2,99\n", exit.OK, "cancelled")
+	run("file-transfer FILE --global-ids --rejected "+rejected, "id,from,to,amount\nz,1,2,3\ny,1,2,99\n", exit.Refused, "cancelled")
 
 	// Only the cancelled line is a comment.
 	text, err := os.ReadFile(rejected)

@@ -44,8 +44,8 @@ func TestAgainIsRefusedOrIgnored(t *testing.T) {
 		code  int
 		want  string
 	}{
-		{"--again --batch may", nil, exit.Usage, "--batch names one"},
-		{"--again", map[string]string{"RAFTBANK_BATCH": "may"}, exit.Usage, "--batch names one"},
+		{"--again --batch t.csv", nil, exit.Usage, "has already finished"},
+		{"--again", map[string]string{"RAFTBANK_BATCH": "t.csv"}, exit.Usage, "has already finished"},
 		{"--again --global-ids", nil, exit.Usage, "pays each id only once"},
 		{"", map[string]string{"RAFTBANK_AGAIN": "true"}, exit.Usage, "was run before"},
 		{"--again --dry-run", nil, exit.OK, "total: 1 in 1 transfer"},
@@ -95,7 +95,7 @@ func TestNamedAccountsAreOfferedANamedBatch(t *testing.T) {
 	clitest.RunLine(t, c, "file-transfer "+file)
 	_, text := clitest.RunLine(t, c, "file-transfer "+file)
 	_, command, _ := strings.Cut(text, "To pay it again, run: raftbank ")
-	for _, want := range []string{"paid: 1.50 EUR in 1 transfer", "nothing new"} {
+	for _, want := range []string{"paid: 1.50 EUR in 1 transfer", "has already finished"} {
 		if _, text := clitest.RunLine(t, c, strings.TrimSpace(command)); !strings.Contains(text, want) {
 			t.Errorf("%s: want %q\n%s", command, want, text)
 		}
@@ -174,7 +174,7 @@ func TestRunPrintsWhatItPaid(t *testing.T) {
 	file := clitest.NewFile(t, "pay.csv", "@world,ann:eur,1000.50\n@world,ann:jpy,300\nann:eur,@world,5000\n@world,ann:eur,2\n")
 	want := regexp.MustCompile(`paid: 1,002.50 EUR in 2 transfers\n *paid: 300 JPY in 1 transfer\n`)
 	for _, format := range []string{"table", "plain", "csv", "jsonl", "json"} {
-		_, out, errs := clitest.Run(clitest.StaysOpen{Backend: c}, "", nil, "file-transfer", file, "--batch", format, "-o", format)
+		_, out, errs := clitest.Run(clitest.StaysOpen{Backend: c}, "", nil, "file-transfer", file, "--batch", format, "--again", "-o", format)
 		if want.MatchString(out) != (format == "table") || want.MatchString(errs) == (format == "table") {
 			t.Errorf("%s: stdout\n%sstderr\n%s\nwant %v on stdout for a table, and otherwise on stderr", format, out, errs, want)
 		}

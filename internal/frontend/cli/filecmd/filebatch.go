@@ -12,14 +12,14 @@ import (
 	"raftbank/internal/text/cmdline"
 )
 
+// isUnique reports whether the run begins a batch with a unique name.
+func (f *fileTransferArgs) isUnique() bool { return f.Again && f.Batch == "" }
+
 // batchName returns the name of the batch that the flags select.
 func (r *fileRun) batchName() (string, error) {
 	f := r.args
 	switch {
-	case f.Again && f.Batch != "":
-		return "", exit.Usagef("--again starts a new batch, but --batch names one; nothing was sent").
-			Hint("use --again to pay the whole file again, or --batch to continue a batch")
-	case f.Again && f.GlobalIDs:
+	case f.isUnique() && f.GlobalIDs:
 		return "", exit.Usagef("--again cannot be used with --global-ids, which pays each id only once; nothing was sent").
 			Hint("give the lines new ids")
 	case f.Batch != "":
@@ -40,9 +40,12 @@ func (r *fileRun) Command(batch string) string {
 	return r.app.Command("file-transfer %s", r.words(batch))
 }
 
-// AgainCommand returns the command that pays the same file as a new batch.
-func (r *fileRun) AgainCommand() string {
-	return r.app.Command("file-transfer %s --again%s", cmdline.Word(r.args.File), r.flags())
+// AgainCommand returns the command that pays the same file with --again. batch may be empty.
+func (r *fileRun) AgainCommand(batch string) string {
+	if batch != "" {
+		batch = " --batch " + cmdline.Word(batch)
+	}
+	return r.app.Command("file-transfer %s%s --again%s", cmdline.Word(r.args.File), batch, r.flags())
 }
 
 // words returns the file's name and the flags with which it is run again under a batch's name.
@@ -71,6 +74,9 @@ func (r *fileRun) RejectedCommand() string {
 	extension := filepath.Ext(name)
 	next := filepath.Join(filepath.Dir(name), payrun.NextAttempt(strings.TrimSuffix(filepath.Base(name), extension))+extension)
 	flags := r.args.safeguards() + r.outcomeFlags(next)
+	if r.result.TimedOut > 0 && !r.args.HoldBack.given { // the refused lines may all have one date
+		flags += " --hold-back"
+	}
 	if r.file.BooksToday { // the file has raftbank's own columns, so no other choice applies to it
 		flags = " --columns effective_date=" + flags
 	}
@@ -80,12 +86,7 @@ func (r *fileRun) RejectedCommand() string {
 // outcomeFlags returns the flags with which another run treats refused lines as this one does. It
 // gives --rejected a name that does not exist yet, unless rejected is empty.
 func (r *fileRun) outcomeFlags(rejected string) (line string) {
-	if r.args.HoldBack {
-		line += " --hold-back"
-	}
-	if r.args.FailOnAbort {
-		line += " --fail-on-abort"
-	}
+	line = r.args.HoldBack.words("--hold-back") + r.args.FailOnAbort.words("--fail-on-abort")
 	if rejected == "" {
 		return line
 	}

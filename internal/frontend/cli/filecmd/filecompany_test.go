@@ -45,7 +45,9 @@ func companyBank(t *testing.T, empty bool) func(command, text string, code int, 
 func TestFileLinesBetweenCompanyAccounts(t *testing.T) {
 	run := companyBank(t, false)
 	const head = "from,to,amount,currency\n"
-	const paid = head + "@world,@fees,100.00,CHF\n@world,@fees,7 JPY\n@world,@fees,2.50 €\n@world,@fees,5\n"
+	const paid = head + "@world,@fees,100.00,CHF\n@world,@fees,7 JPY\n@world,@fees,2.50 €\n"
+	run("file-transfer FILE", paid+"@world,@fees,5\n", 2, "would be paid in the bank's founding currency")
+	run("file-transfer FILE --dry-run", head+"@world,@fees,5\n", 0, "total: 5 in 1 transfer")
 	run("file-transfer FILE --dry-run -o json", paid, 0, `"currency":"CHF","lines":1,"amount":"10000"`)
 	run("file-transfer FILE --dry-run -o table", "from,to,Amount (CHF)\n@world,@fees,1.50\n", 0, "total: 1.50 CHF")
 	run("file-transfer FILE --dry-run -o table", "# amounts in CHF\n@world,@fees,2\n", 0, "total: 2.00 CHF")
@@ -53,7 +55,7 @@ func TestFileLinesBetweenCompanyAccounts(t *testing.T) {
 	run("file-transfer FILE", head+"@world,@fees,1 EUR,CHF\n", 2, "different currencies")
 	run("file-transfer FILE", head+"@world,@fees,1.50\n", 2, "pay.csv:2: a transfer between two company accounts needs a currency")
 	run("file-transfer FILE --batch a", paid, 0, "")
-	run("file-transfer FILE --batch a", paid, 0, "0 new, 4 already done")
+	run("file-transfer FILE --batch a", paid, 0, "0 new, 3 already done")
 	run("file-transfer FILE --batch a", strings.Replace(paid, "CHF", "USD", 1), 2, "100.00 CHF, committed")
 	run("balance @fees -o table", "", 0, "100.00")
 	run("reverse --file FILE --batch a -o table", paid, 0, "reversed: 100.00 CHF")

@@ -16,7 +16,7 @@ func (r *fileRun) withheldText() string {
 	return fmt.Sprintf("; %s not sent, to keep the order of the statements", human.Plural(r.result.Withheld, "later line"))
 }
 
-// awaitRetries returns the error of a run with --hold-back in which lines have timed out. refused
+// awaitRetries returns the error of a history in which lines have timed out. refused
 // counts the refusals for any reason.
 func (r *fileRun) awaitRetries(refused int) error {
 	reasons := "and every refusal is timed_out"
@@ -25,29 +25,29 @@ func (r *fileRun) awaitRetries(refused int) error {
 		reasons = human.Count(others) + " of them for another reason than timed_out"
 		steps = append(steps, "only timed_out holds lines back, so a retry of the other refused lines may be out of order")
 	}
-	if r.result.Withheld > 0 {
-		steps = append(steps, "without --hold-back, the later lines are sent at once, and their statements stay out of order permanently")
-	}
 	return exit.Errorf(client.CodeRefused, "%s aborted, %s%s", human.Plural(refused, "transfer"), reasons, r.withheldText()).
 		Steps(steps[0], steps[1:]...)
 }
 
 // retrySteps says how to pay the lines that have timed out, and then those that wait for them.
 func (r *fileRun) retrySteps() []string {
+	// The bank knows only of a retry from a rejected file, so any other payment needs this command.
+	passing := *r
+	passing.args.HoldBack = choice{given: true}
+	passing.args.Rejected = ""
+	byHand := "if you have paid a timed_out line in another way, delete it from the rejected file before you run that. " +
+		"Once every timed_out line is paid, send the later lines with: " + passing.resumeCommand()
 	switch {
 	case r.args.Rejected == "":
 		writing := *r
 		writing.args.Rejected = "refused.csv"
-		return []string{"to write the refused lines to a file for a retry, run: " + writing.resumeCommand()}
+		return []string{byHand, "to write the refused lines to a file for a retry, run: " + writing.resumeCommand()}
 	case r.result.Comments == r.result.Refused:
-		return []string{fmt.Sprintf("the comments in %s say why these lines cannot be retried from it", r.args.Rejected)}
+		return []string{byHand, fmt.Sprintf("the comments in %s say why these lines cannot be retried from it", r.args.Rejected)}
 	}
 	retry := "to pay the refused lines, run: " + r.RejectedCommand()
 	if r.result.WithoutRetryID == 0 {
-		return []string{retry, "then, to continue, run: " + r.resumeCommand()}
+		return []string{byHand, retry, "then, to continue, run: " + r.resumeCommand()}
 	}
-	plain := *r
-	plain.args.HoldBack = false
-	plain.args.Rejected = ""
-	return []string{retry, "this batch has no retry ids, so it will still report those lines as refused. Once they are paid, run: " + plain.resumeCommand()}
+	return []string{byHand, retry, "this batch has no retry ids, so it will still report those lines as refused. Once they are paid, run: " + passing.resumeCommand()}
 }

@@ -104,6 +104,7 @@ func TestHoldBackKeepsTheOrderThroughATimeout(t *testing.T) {
 	withIDs := "id," + regexp.MustCompile(`(?m)^.*,2020-01-0(\d),.*$`).ReplaceAllString(outageHistory, "h$1,$0")
 	for name, c := range map[string]struct{ history, command string }{
 		"by position":   {outageHistory, holdingBack},
+		"no flag":       {outageHistory, "file-transfer history.csv --batch history"},
 		"table":         {outageHistory, holdingBack + " -o table"},
 		"ids":           {withIDs, holdingBack},
 		"bank-wide ids": {withIDs, holdingBack + " --global-ids --fail-on-abort"},
@@ -116,7 +117,7 @@ func TestHoldBackKeepsTheOrderThroughATimeout(t *testing.T) {
 
 			// The run in which the line times out pays only what does not depend on it.
 			b.timeOut(1)
-			next := b.advice(c.command, "2 committed", counts, "Without --hold-back")
+			next := b.advice(c.command, "2 committed", counts)
 			require.Len(t, next, 1)
 
 			// So does a later run, which writes the line to a file.
@@ -186,9 +187,27 @@ func TestDryRunLeavesOutHeldBackLines(t *testing.T) {
 }
 
 func TestWithoutHoldBackLaterLinesPassATimeout(t *testing.T) {
+	for _, flag := range []string{"--hold-back=false", "--unordered"} {
+		b := newLateBank(t, outageHistory)
+		b.timeOut(1)
+		b.Want(exit.Refused, "file-transfer history.csv --batch history "+flag, "4 committed", "timed out", flag)
+	}
+}
+
+func TestHistoryGoesOnAfterALineWasPaidByHand(t *testing.T) {
 	b := newLateBank(t, outageHistory)
 	b.timeOut(1)
-	b.Want(exit.OK, "file-transfer history.csv --batch history", "4 committed", "timed out")
+	_, out := clitest.RunLine(t, b.Bank, "file-transfer history.csv --batch history --rejected refused.csv")
+	b.Want(exit.OK, "transfer 1 1001 2 --effective-date 2020-01-02 --reference late")
+
+	// The first command that is printed is the one for this case.
+	before, command, found := strings.Cut(out, ": raftbank ")
+	require.True(t, found, out)
+	require.Contains(t, before, "in another way")
+	command, _, _ = strings.Cut(command, "\n")
+	b.Want(exit.Refused, command, "2 committed")
+
+	b.wantWholeHistory()
 }
 
 func TestHoldBackOfABatchWithoutRetryIDs(t *testing.T) {
@@ -196,14 +215,13 @@ func TestHoldBackOfABatchWithoutRetryIDs(t *testing.T) {
 	const header, late = "from,to,amount,reference\n", "1,1001,2,late\n"
 	b := newLateBank(t, header+late)
 	b.timeOut(1)
-	b.Want(exit.OK, "file-transfer history.csv", "1 refused")
+	b.Want(exit.Refused, "file-transfer history.csv", "1 refused")
 
 	require.NoError(t, os.WriteFile("history.csv", []byte(header+late+"1001,1002,3,direct\n"), 0o600))
 	next := b.advice("file-transfer history.csv --batch history.csv --hold-back --rejected refused.csv", "no retry ids")
 	require.Len(t, next, 2)
-	for _, command := range next {
-		b.Want(exit.OK, command, "1 committed")
-	}
+	b.Want(exit.OK, next[0], "1 committed")
+	b.Want(exit.Refused, next[1], "1 committed")
 	b.wantStatement("1001", "late", "direct")
 }
 

@@ -65,7 +65,6 @@ type clerk struct {
 
 	payees  []string
 	lines   []string // the payees in the current file
-	edited  bool
 	printed []fileCommand
 	runs    int
 	// limits has, for each batch that the user has asked for, how often each line was paid before it.
@@ -77,7 +76,6 @@ type clerk struct {
 type fileCommand struct {
 	line      string
 	paysAgain bool // the user asks for another payment
-	printedBy int  // the number of the run, or 0 if it was typed
 }
 
 func (k *clerk) newPayee() string {
@@ -108,7 +106,6 @@ func (k *clerk) step() {
 
 // edit appends, inserts or removes a line.
 func (k *clerk) edit() {
-	k.edited = true
 	switch at := k.random.IntN(len(k.lines)); {
 	case k.random.IntN(2) == 0:
 		k.lines = append(k.lines, k.newPayee())
@@ -146,13 +143,13 @@ const commandKinds = 6
 // if n is 1 or 2, and otherwise with neither flag.
 func (k *clerk) typeCommand(n int) fileCommand {
 	rejected := filepath.Join(k.dir, fmt.Sprintf("%s-rejected%d.csv", k.prefix, k.runs))
-	line := fmt.Sprintf("file-transfer '%s' --from @world --strict --rejected '%s'", k.write(), rejected)
+	line := fmt.Sprintf("file-transfer '%s' --from @world --rejected '%s'", k.write(), rejected)
 	batch := fmt.Sprintf(" --batch %s-week%d", k.prefix, k.runs)
 	switch {
 	case k.exports:
 		return fileCommand{line: line + " --global-ids" + batch}
 	case n == 0:
-		return fileCommand{line: line + batch, paysAgain: true}
+		return fileCommand{line: line + batch + " --again", paysAgain: true}
 	case n < 3:
 		return fileCommand{line: line + " --again", paysAgain: true}
 	}
@@ -164,8 +161,7 @@ var (
 	printedBatch   = regexp.MustCompile(`(?m)^(?:new )?batch (\S+)$`)
 )
 
-// follow runs a command, and checks the payments that it has made. It heeds a warning only where the
-// command cannot be refused: for an edited file, and for advice that other runs have outdated.
+// follow runs a command, and checks the payments that it has made.
 func (k *clerk) follow(c fileCommand) {
 	retry := strings.Contains(strings.Fields(c.line)[1], "-rejected")
 	if retry {
@@ -175,13 +171,8 @@ func (k *clerk) follow(c fileCommand) {
 			}
 		}
 	}
-	line := strings.ReplaceAll(c.line, " --fail-on-warning", "")
-	outdated := c.printedBy != 0 && c.printedBy != k.runs
-	if !k.exports && (outdated || k.edited && !c.paysAgain) {
-		line += " --fail-on-warning"
-	}
 	before := k.paid()
-	out := k.run(line)
+	_, out := k.run(c.line)
 	var batch string
 	if m := printedBatch.FindStringSubmatch(out); m != nil {
 		batch = m[1]
@@ -202,8 +193,8 @@ func (k *clerk) follow(c fileCommand) {
 		}
 	}
 	for _, m := range printedCommand.FindAllStringSubmatch(out, -1) {
-		again := strings.Contains(m[1], "pay it again") || strings.Contains(m[1], "pay the whole file again")
-		k.printed = append(k.printed, fileCommand{m[2], again, k.runs})
+		again := strings.Contains(m[2], "--again")
+		k.printed = append(k.printed, fileCommand{m[2], again})
 		if !again && k.random.IntN(4) == 0 {
 			k.follow(k.printed[len(k.printed)-1])
 			return
@@ -211,8 +202,8 @@ func (k *clerk) follow(c fileCommand) {
 	}
 }
 
-// run returns a command's output. It interrupts some runs, and runs another export inside others.
-func (k *clerk) run(line string) string {
+// run returns a command's exit code and output. It interrupts some runs, and runs another export inside others.
+func (k *clerk) run(line string) (int, string) {
 	args, err := shell.SplitWords(line + " --concurrency 1")
 	if err != nil {
 		k.t.Fatal(err)
@@ -233,9 +224,9 @@ func (k *clerk) run(line string) string {
 	a.Connect = func(clienthook.Hook, client.Options) (app.Backend, error) { return b, nil }
 	now := time.Date(2026, 5, 1, 12, k.runs, 0, 0, time.UTC)
 	a.Now = func() time.Time { return now }
-	cli.Run(ctx, a, args)
+	code := cli.Run(ctx, a, args)
 	fmt.Fprintf(&k.log, "$ %s\n%s%s", line, &out, other)
-	return out.String() + other
+	return code, out.String() + other
 }
 
 func (k *clerk) paid() map[string]int {

@@ -48,7 +48,7 @@ func TestMergedRejectedFilesArePaid(t *testing.T) {
 	o := newOffice(t)
 	files := []string{
 		o.reject(fromShop+"--batch a", "a.csv", "id,to,amount\n1,gus:eur,5\n"),
-		o.reject(fromShop+"--batch b", "b.csv", "id,to,amount\n1,zoe:eur,7\n"),
+		o.reject(fromShop+"--batch b --again", "b.csv", "id,to,amount\n1,zoe:eur,7\n"),
 		o.reject(fromShop+"--batch c", "c.csv", "to,amount\ngus:eur,11\n"),
 	}
 	dated := o.reject("file-transfer --batch d", "d.csv", "id,from,to,amount,overdraw\n9,ana:eur,gus:eur,13,yes\n")
@@ -65,7 +65,7 @@ func TestRetriesThatMayBeOnePaymentCannotShareAnID(t *testing.T) {
 	const file = "id,to,amount\n1,gus:eur,5\n"
 	o := newOffice(t)
 	first := o.reject(fromShop+"--batch a", "pay.csv", file)
-	second := o.reject(fromShop+"--batch b", "pay.csv", file)
+	second := o.reject(fromShop+"--batch b --again", "pay.csv", file)
 
 	for name, other := range map[string]string{
 		"same line":        second,

@@ -59,7 +59,14 @@ func TestFilesKeepTheirIDsAndRecords(t *testing.T) {
 		{"reverse --file FILE --batch there --overdraw", toCarl},
 	} {
 		paths := strings.NewReplacer("FILE", clitest.NewFile(t, "pay.csv", step[1]), "REST", filepath.Join(t.TempDir(), "rest.csv"))
-		code, out := clitest.RunLine(t, c, paths.Replace(step[0]))
+		line := paths.Replace(step[0])
+		if strings.HasPrefix(line, "file-transfer") { // that release had these defaults
+			line += " --fail-on-abort=false --again"
+		}
+		if step[0] == "file-transfer FILE --batch own" {
+			beginWithOwnIDs(t, c, "own")
+		}
+		code, out := clitest.RunLine(t, c, line)
 		t.Logf("%s\n%s", step[0], out)
 		fmt.Fprintf(&got, "%s: exit %d\n%s", step[0], code, newRecords(t, served, seen, string(want)))
 	}

@@ -26,7 +26,7 @@ func (o *office) payTypo() string {
 	return rest
 }
 
-func TestRejectedFileOfAnOlderClientGetsAWarning(t *testing.T) {
+func TestRejectedFileOfAnOlderClientIsRefused(t *testing.T) {
 	o := newOffice(t)
 	o.payTypo()
 	o.want(carefully+"--batch may-again", "old.csv", olderComment+"from,to,amount\nshop:eur,ben:eur,21\n", exit.Usage, "batch may gives its refused lines a retry_id")
@@ -38,42 +38,52 @@ func TestRejectedFileWithoutRetryIDsUnderAnotherBatch(t *testing.T) {
 		"by id":       {"id,from,to,amount\n", "a,shop:eur,ana:eur,1\n", "b,shop:eur,ben:eur,2\n"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			const warning = "batch may-again has paid"
+			const refusal = "batch may-again has paid"
 			o := newOffice(t)
 			top := olderComment + c.header
 
 			// Any batch will do until the printed one has paid Ana.
 			o.want(carefully+"--dry-run", "a.csv", top+c.ana+c.ben, exit.OK)
-			o.want(carefully+"--batch may-again", "b.csv", top+c.ana+strings.Replace(c.ben, "ben:", "bne:", 1), exit.OK, "1 committed")
+			o.want(carefully+"--batch may-again", "b.csv", top+c.ana+strings.Replace(c.ben, "ben:", "bne:", 1), exit.Refused, "1 committed")
 
 			// Her line is recognized alone, and with another payee.
-			o.want(carefully, "c.csv", top+c.ana, exit.Usage, warning)
-			o.want(carefully+"--batch other", "d.csv", top+strings.Replace(c.ana, "ana:", "ben:", 1)+c.ben, exit.Usage, warning)
+			o.want(carefully, "c.csv", top+c.ana, exit.Usage, refusal)
+			o.want(carefully+"--batch other", "d.csv", top+strings.Replace(c.ana, "ana:", "ben:", 1)+c.ben, exit.Usage, refusal)
 
-			// The unpaid line alone gets no warning.
+			// The unpaid line alone is paid.
 			o.want(carefully, "e.csv", top+c.ben, exit.OK, "paid: 2.00 EUR")
 		})
 	}
 }
 
-func TestRejectedLineThatWasRefundedGetsAWarning(t *testing.T) {
-	o := newOffice(t)
-	rest := o.payTypo()
-	o.want("reverse --batch may-again --file", "rest.csv", rest, exit.OK, "reversed: 20.00 EUR", "!can still pay")
+func TestRetryThatWasRefundedDoesNotCountAsPaid(t *testing.T) {
+	const advice = "A retry_id pays only once"
+	for name, undo := range map[string]func(*office, string){
+		"with its file": func(o *office, rest string) {
+			o.want("reverse --batch may-again --file", "rest.csv", rest, exit.OK, "reversed: 20.00 EUR")
+			o.want("file-transfer --batch may-again", "rest.csv", rest, exit.Usage, advice)
+		},
+		"by itself": func(o *office, rest string) {
+			retry := bank.Attempt{First: bank.NewFileBatch("may").ID(2), Number: 1}
+			clitest.MustRun(o.t, o, "reverse", retry.ID().String())
 
-	// Repeating the command asks for no new payment, but a correction or a new batch does.
-	o.want(carefully+"--batch may-again", "rest.csv", rest, exit.OK)
-	o.want(carefully+"--batch may-again", "rest.csv", strings.ReplaceAll(rest, "ben:", "ana:"), exit.Usage, "A retry_id pays only once")
-	o.want("file-transfer --batch fixed", "rest.csv", rest, exit.OK, "then refunded", "!runs of batch fixed")
+			// Repeating the command asks for no new payment.
+			o.want("file-transfer --batch may-again", "rest.csv", rest, exit.OK)
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			o := newOffice(t)
+			rest := o.payTypo()
+			undo(o, rest)
 
-	// The warning's advice pays the line.
-	o.want(carefully, "new.csv", "from,to,amount\nshop:eur,ana:eur,20\n", exit.OK, "paid: 20.00 EUR")
-}
+			// A correction or a new batch does ask for one.
+			o.want("file-transfer --batch may-again", "rest.csv", strings.ReplaceAll(rest, "ben:", "ana:"), exit.Usage, advice)
+			o.want("file-transfer --batch fixed", "rest.csv", rest, exit.Usage, advice)
 
-func TestRejectedFileOutlivesAReversal(t *testing.T) {
-	o := newOffice(t)
-	o.reject(fromShop+"--batch may", "pay.csv", typoPayroll)
-	o.want("reverse --fail-on-warning --from shop:eur --batch may --file", "pay.csv", typoPayroll, exit.OK, "a rejected file can still pay")
+			// The advice pays the line.
+			o.want("file-transfer", "new.csv", "from,to,amount\nshop:eur,ana:eur,20\n", exit.OK, "paid: 20.00 EUR")
+		})
+	}
 }
 
 // patientBank ignores the deadlines of look-ups, so that a slow machine gets the same answers.
@@ -128,23 +138,23 @@ func TestRejectedZeroAmount(t *testing.T) {
 func TestRejectedFileWithAnAddedLine(t *testing.T) {
 	o := newOffice(t)
 	more := o.payTypo() + "shop:eur,ana:eur,3,,,,,\n"
-	o.want("file-transfer", "more.csv", more, exit.OK, "is a new payment", "paid: 3.00 EUR")
+	o.want("file-transfer", "more.csv", more, exit.Usage, "is a new payment")
+	o.want("file-transfer --batch more --again", "more.csv", more, exit.OK, "paid: 3.00 EUR")
 
 	// The added line has the protection of any other.
-	o.want("file-transfer", "more.csv", more, exit.Usage, "was run before")
-	o.want("file-transfer --batch named", "copy.csv", more, exit.OK, repeatWarning)
-	o.want("file-transfer", "copy.csv", more, exit.Usage, repeatRefusal, "!whole file")
+	o.want("file-transfer --batch named", "copy.csv", more, exit.Usage, samePayments)
+	o.want("file-transfer", "more.csv", more, exit.Usage, repeatRefusal, "!whole file")
 }
 
-func TestRejectedFilesOfTwoBatchesGetAWarning(t *testing.T) {
+func TestRejectedFilesOfTwoBatchesAreNotBothPaid(t *testing.T) {
 	const file = "to,amount\nbne:eur,2\n"
 	o := newOffice(t)
 
-	// Neither batch pays anything, so neither warns, and the line gets two retry ids.
-	first := o.reject(fromShop+"--fail-on-warning --batch a", "pay.csv", file)
-	second := o.reject(fromShop+"--fail-on-warning --batch b", "pay.csv", file)
-	o.want(carefully, "a.csv", strings.ReplaceAll(first, "bne:", "ben:"), exit.OK)
-	o.want(carefully, "b.csv", strings.ReplaceAll(second, "bne:", "ben:"), exit.Usage, repeatWarning, "ran as two batches")
+	// The line gets two retry ids.
+	first := o.reject(fromShop+"--batch a", "pay.csv", file)
+	second := o.reject(fromShop+"--batch b --again", "pay.csv", file)
+	o.want("file-transfer", "a.csv", strings.ReplaceAll(first, "bne:", "ben:"), exit.OK)
+	o.want("file-transfer", "b.csv", strings.ReplaceAll(second, "bne:", "ben:"), exit.Usage, samePayments, "ran as two batches")
 }
 
 func TestUnchangedSaysWhyItCannotSendIDs(t *testing.T) {

@@ -2,7 +2,6 @@ package filecmd_test
 
 import (
 	"context"
-	"errors"
 	"os"
 	"path/filepath"
 	"strings"
@@ -10,9 +9,13 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/client"
+	"raftbank/internal/bank"
 	"raftbank/internal/client/clienthook"
 	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
 	"raftbank/internal/frontend/cli"
 	"raftbank/internal/frontend/cli/app"
 	"raftbank/internal/frontend/cli/exit"
@@ -26,31 +29,40 @@ const (
 	payroll       = "to,amount\nana:eur,10.00\nben:eur,20.00\n"
 	payrollPaid   = "paid: 30.00 EUR in 2 transfers"
 	repeatRefusal = "was run with the same payments under a named batch on "
-	repeatWarning = "a file with the same payers, payees and amounts was paid on "
+	samePayments  = "a file with the same payers, payees and amounts"
+	usedID        = "that another batch has used"
 )
 
 // office runs commands against one bank, each from a new workstation.
 type office struct {
 	app.Backend
-	t       *testing.T
-	day     int // counted from 1 May 2026
-	demo    bool
-	cancels atomic.Int64 // retries cancel their earlier ids concurrently
-	broken  error        // if set, every cancellation fails with this error
+	t        *testing.T
+	day      int // counted from 1 May 2026
+	demo     bool
+	inShell  bool
+	currency string // of the numbered accounts, as far as the commands know
+	served   *sessiontest.Bank
+	cancels  atomic.Int64 // retries cancel their earlier ids concurrently
+	broken   error        // if set, cancellations fail with this error
+	killed   atomic.Bool  // the command can write no more markers
+	brokenID client.ID    // if set, only those of this id do
 }
 
 func newOffice(t *testing.T) *office {
 	served, stop := sessiontest.Serve()
 	t.Cleanup(stop)
 	served.RaiseTo(ledger.Level)
-	o := &office{Backend: clitest.StaysOpen{Backend: clitest.ClientOf(t, served)}, t: t}
+	o := &office{Backend: clitest.StaysOpen{Backend: clitest.ClientOf(t, served)}, t: t, served: served}
 	o.want("account import", "book.csv", "name,currency,balance\nshop:eur,EUR,1000\nana:eur,EUR,0\nben:eur,EUR,0\n", exit.OK)
 	return o
 }
 
 func (o *office) Cancel(ctx context.Context, id client.ID) (client.Result, error) {
 	o.cancels.Add(1)
-	if o.broken != nil {
+	if o.killed.Load() {
+		return client.Result{}, client.ErrClosed
+	}
+	if o.broken != nil && (o.brokenID.IsZero() || o.brokenID == id) {
 		return client.Result{}, o.broken
 	}
 	return o.Backend.Cancel(ctx, id)
@@ -66,7 +78,13 @@ func (o *office) want(command, name, text string, code int, phrases ...string) s
 	var out strings.Builder
 	a := app.New(strings.NewReader(""), &out, &out)
 	a.Getenv = func(string) string { return "" }
-	a.Connect = func(clienthook.Hook, client.Options) (app.Backend, error) { return o, nil }
+	a.Connect = func(clienthook.Hook, client.Options) (app.Backend, error) {
+		if o.currency != "" {
+			a.Topology.Currency, _ = shard.ParseCurrency(o.currency)
+		}
+		return o, nil
+	}
+	a.InShell = o.inShell
 	a.Now = func() time.Time { return time.Date(2026, 5, 1+o.day, 12, 0, 0, 0, time.UTC) }
 	if o.demo {
 		a.Faults = struct{ app.DemoControls }{}
@@ -82,6 +100,11 @@ func (o *office) want(command, name, text string, code int, phrases ...string) s
 		o.t.Errorf("%s %s: exit %d, want %d\n%s", command, name, got, code, &out)
 	}
 	return out.String()
+}
+
+// beginWithOwnIDs begins a batch as releases up to 0.10.0 did for a file with an id column.
+func beginWithOwnIDs(t *testing.T, b app.Backend, batch string) {
+	require.NoError(t, bank.New(b, nil).Files(app.Operator).Start(t.Context(), bank.NewFileBatch(batch), bank.BatchIDs))
 }
 
 const fromShop = "file-transfer --from shop:eur "
@@ -108,27 +131,31 @@ func TestForgottenBatchIsRefused(t *testing.T) {
 		}
 	}
 	o.want(fromShop+"--batch may", "pay.csv", payroll, exit.OK, "nothing new", "!warning")
-	o.want(fromShop+"--batch june", "pay.csv", payroll, exit.OK, payrollPaid, "!warning")
-	o.want(fromShop+"--again", "pay.csv", payroll, exit.OK, payrollPaid, repeatWarning)
-	o.want(fromShop+"--unchanged --dry-run", "pay.csv", payroll, exit.OK, repeatWarning)
-	o.want(fromShop+"--global-ids --dry-run", "pay.csv", "id,to,amount\na,ana:eur,10\nb,ben:eur,20\n", exit.OK, repeatWarning)
+	o.want(fromShop+"--batch june --again", "pay.csv", payroll, exit.OK, payrollPaid, "!warning")
+	o.want(fromShop+"--again", "pay.csv", payroll, exit.OK, payrollPaid, "!warning")
+	o.want(fromShop+"--unchanged --dry-run", "pay.csv", payroll, exit.Usage, samePayments)
+	o.want(fromShop+"--global-ids --dry-run", "pay.csv", "id,to,amount\na,ana:eur,10\nb,ben:eur,20\n", exit.Usage, samePayments)
+
+	// An edited file has other payments, but still has its name.
 	for _, other := range []string{"ana:eur,20\nben:eur,10", "ana:eur,100\nben:eur,20", "ana:eur,10", "ana:eur,10\nben:eur,20\nben:eur,20\nben:eur,20"} {
-		o.want(fromShop+"--dry-run", "pay.csv", "to,amount\n"+other, exit.OK, "!"+repeatWarning, "a file of this name ran under a named batch")
+		o.want(fromShop, "pay.csv", "to,amount\n"+other, exit.Usage, "!"+samePayments, "a file of this name ran under a named batch")
 	}
 }
 
-func TestSamePaymentsGetAWarning(t *testing.T) {
+func TestSamePaymentsAreRefusedFor35Days(t *testing.T) {
 	o := newOffice(t)
 	o.want(fromShop+"--again", "pay.csv", payroll, exit.OK, "!warning")
 	o.day = 36
 	o.want(fromShop+"--dry-run", "copy.csv", payroll, exit.OK, "!warning")
 	o.day = 35
-	o.want(fromShop+"--dry-run -q -o json", "copy.csv", payroll, exit.OK, repeatWarning)
+	o.want(fromShop+"--dry-run -q -o json", "copy.csv", payroll, exit.Usage, samePayments)
 	o.want(fromShop, "pay.csv", payroll, exit.Usage, repeatRefusal)
-	o.want(fromShop, "copy.csv", payroll, exit.OK, payrollPaid, repeatWarning)
+	o.want(fromShop, "copy.csv", payroll, exit.Usage, samePayments)
+
+	// A batch that has begun continues, whatever its payments now add up to.
 	o.day = 70
 	o.want(fromShop+"--batch part", "start.csv", "to,amount\nana:eur,10\n", exit.OK, "!warning")
-	o.want(fromShop+"--batch part", "start.csv", payroll, exit.OK, "1 new, 1 already done", "!"+repeatWarning)
+	o.want(fromShop+"--batch part --again", "start.csv", payroll, exit.OK, "1 new, 1 already done")
 	o.want(fromShop, "start.csv", payroll, exit.Usage, repeatRefusal)
 }
 
@@ -136,7 +163,7 @@ func TestRetryOfRefusedLines(t *testing.T) {
 	o := newOffice(t)
 	rest := filepath.Join(t.TempDir(), "rest.csv")
 	const file = "Payout ID,Name,Payee,Amount\nPO-12,\"Ek,=1+1 \"\"Nils\"\"\n#N/A in cents\",ben:eur,5.00\n"
-	o.want("file-transfer --from ana:eur --batch may --rejected "+rest, "pay.csv", file, exit.OK, "1 refused")
+	o.want("file-transfer --from ana:eur --batch may --rejected "+rest, "pay.csv", file, exit.Refused, "1 refused")
 	raw, err := os.ReadFile(rest)
 	text := string(raw)
 	if want := " [Payout ID: PO-12] [Name: Ek,'=1+1 'Nils' #N/A in cents]\nana:eur,ben:eur,5.00,"; err != nil || !strings.Contains(text, want) {
@@ -147,10 +174,12 @@ func TestRetryOfRefusedLines(t *testing.T) {
 	o.want("file-transfer", "rest.csv", text, exit.OK, "nothing new")
 }
 
-func TestFailedMarkerOnlyWarns(t *testing.T) {
+func TestRunThatCannotBeRecordedSendsNothing(t *testing.T) {
 	o := newOffice(t)
-	o.broken = errors.New("C2 did not answer")
-	o.want(fromShop+"--batch may", "pay.csv", payroll, exit.OK, payrollPaid, "cannot record this run")
+	o.broken = &client.Error{Code: client.CodeUnknown, Message: "C2 did not answer"}
+	o.want(fromShop+"--batch may", "pay.csv", payroll, exit.Unavailable, "cannot start batch may", "nothing was sent")
+	o.broken = nil
+	o.want(fromShop+"--batch may", "pay.csv", payroll, exit.OK, payrollPaid)
 }
 
 func TestNumberedAccountsNeedNoMarkers(t *testing.T) {

@@ -19,7 +19,7 @@ import (
 func (o *office) reject(command, name, text string, phrases ...string) string {
 	o.t.Helper()
 	path := filepath.Join(o.t.TempDir(), "rest.csv")
-	o.want(command+" --rejected '"+path+"'", name, text, exit.OK, phrases...)
+	o.want(command+" --rejected '"+path+"'", name, text, exit.Refused, phrases...)
 	rest, err := os.ReadFile(path)
 	require.NoError(o.t, err)
 	return string(rest)
@@ -38,7 +38,7 @@ func TestRefusedRetryIsFinalWithinItsBatch(t *testing.T) {
 
 	// Ana gets money, but continuing the batch pays nothing. Another batch would pay the line.
 	o.want(fromShop, "funds.csv", "ana:eur,50\n", exit.OK)
-	o.want(carefully+"--batch again", "rest.csv", rest, exit.OK, "nothing new: 0 committed and 1 refused")
+	o.want(carefully+"--batch again", "rest.csv", rest, exit.Refused, "nothing new: 0 committed and 1 refused")
 	o.want(carefully+"--batch other --dry-run", "rest.csv", rest, exit.OK, "total: 5.00 EUR")
 
 	// The next generation pays even under the same batch, and the older one then knows that.
@@ -52,14 +52,14 @@ func TestRetryUsesUpTheRefusedIDOnEveryCluster(t *testing.T) {
 	rest = strings.Replace(rest, "\n1,2,99", "\n1001,1002,3", 1)
 
 	// The retry is not sent while the refused id could still pay.
-	o.broken = errors.New("C3 did not answer")
-	o.want("file-transfer --batch again", "rest.csv", strings.Replace(rest, ",INV-1,", ",,", 1), exit.Unavailable, "0 committed, 1 not applied")
+	id, err := client.TransferID("INV-1")
+	require.NoError(t, err)
+	o.broken, o.brokenID = errors.New("C3 did not answer"), id
+	o.want("file-transfer --batch again", "rest.csv", rest, exit.Unavailable, "0 committed, 1 not applied")
 	o.broken = nil
 	o.want("file-transfer --batch again", "rest.csv", rest, exit.OK, "1 committed")
 
 	// Another correction arrives late under the refused id, on a cluster that took part in neither.
-	id, err := client.TransferID("INV-1")
-	require.NoError(t, err)
 	amount, err := client.ParseAmount("3")
 	require.NoError(t, err)
 	result, _ := o.Transfer(t.Context(), client.Transfer{ID: id, From: 2001, To: 2002, Amount: amount})
@@ -84,12 +84,12 @@ func TestReversalFindsRetries(t *testing.T) {
 
 	// The original file reverses both lines, and neither is paid again.
 	o.want("reverse --from shop:eur --batch may --file", "pay.csv", typoPayroll, exit.OK, "reversed: 35.00 EUR in 2 lines")
-	o.want(carefully+"--again", "rest.csv", rest, exit.Usage, "then refunded")
+	o.want(carefully+"--again", "rest.csv", rest, exit.Usage, "was refunded")
 }
 
-func TestMovedRefusalsGetAWarning(t *testing.T) {
+func TestMovedRefusalsAreNoticed(t *testing.T) {
 	const (
-		command = fromShop + "--batch may --fail-on-warning -o json"
+		command = fromShop + "--batch may -o json"
 		header  = "to,amount\n"
 		left    = "left:eur,1\n"
 		gus     = "gus:eur,2\n"
@@ -97,16 +97,16 @@ func TestMovedRefusalsGetAWarning(t *testing.T) {
 	o := newOffice(t)
 	rest := o.reject(command, "pay.csv", header+left+gus)
 
-	// An unchanged file gets no warning, but one with a deleted or an inserted line does.
-	o.want(command, "pay.csv", header+left+gus, exit.OK)
-	o.want(command, "pay.csv", header+gus, exit.Usage, "moved_lines")
-	o.want(command, "pay.csv", header+"new:eur,3\n"+left+gus, exit.Usage, "moved_lines")
+	// An unchanged file runs, but one with a deleted or an inserted line does not.
+	o.want(command, "pay.csv", header+left+gus, exit.Refused)
+	o.want(command, "pay.csv", header+gus, exit.Usage, "may have moved up")
+	o.want(command, "pay.csv", header+"new:eur,3\n"+left+gus, exit.Usage, "If lines were inserted above it")
 
 	// Swapping the lines gives Gus a second retry id. That is noticed once the first has paid.
 	swapped := o.reject(command, "pay.csv", header+gus+left)
 	o.want("account import", "gus.csv", "name,currency,balance\ngus:eur,EUR,0\n", exit.OK)
-	o.want(carefully, "rest.csv", rest, exit.OK, "paid: 2.00 EUR")
-	o.want(carefully+"-o json", "swapped.csv", swapped, exit.Usage, "moved_lines")
+	o.want(carefully, "rest.csv", rest, exit.Refused, "paid: 2.00 EUR")
+	o.want(carefully+"-o json", "swapped.csv", swapped, exit.Usage, "may be that same payment")
 }
 
 func TestRunThatStoppedBelowARefusalContinuesWithoutAWarning(t *testing.T) {
@@ -116,7 +116,7 @@ func TestRunThatStoppedBelowARefusalContinuesWithoutAWarning(t *testing.T) {
 	o.Backend = unsentTransfers{bank}
 	o.want(fromShop+"--batch may", "pay.csv", file, exit.Unavailable, "1 refused")
 	o.Backend = bank
-	o.want(fromShop+"--batch may --fail-on-warning", "pay.csv", file, exit.OK, "paid: 2.00 EUR")
+	o.want(fromShop+"--batch may --fail-on-warning", "pay.csv", file, exit.Refused, "paid: 2.00 EUR")
 }
 
 // unsentTransfers is a bank that no transfer reaches.
@@ -126,18 +126,21 @@ func (unsentTransfers) Transfer(_ context.Context, t client.Transfer) (client.Re
 	return client.Result{Transfer: t, Outcome: client.Unavailable}, client.ErrUnavailable
 }
 
-func TestOnlyAddingGlobalIDsGetsAWarning(t *testing.T) {
-	const global = fromShop + "--fail-on-warning --global-ids --batch "
+func TestAddingOrDroppingGlobalIDsPaysNothingTwice(t *testing.T) {
+	const global = fromShop + "--global-ids --batch "
 	o := newOffice(t)
 
 	// Weekly exports may have the same amounts under new ids.
 	o.want(global+"w1", "pay.csv", "id,to,amount\nA-1,ana:eur,5\n", exit.OK, "1 committed")
 	o.want(global+"w2", "pay.csv", "id,to,amount\nA-2,ana:eur,5\n", exit.OK, "1 committed")
 
-	// Dropping or adding the flag changes the ids of the same lines.
-	const file = "id,to,amount\nA-3,ana:eur,5\n"
-	o.want(fromShop+"--batch w3", "pay.csv", file, exit.OK, repeatWarning)
-	o.want(global+"w4", "pay.csv", file, exit.Usage, repeatWarning)
+	// The flag changes the ids of the same lines, which are found although the amounts differ.
+	o.want(fromShop+"--batch w3", "pay.csv", "id,to,amount\nA-2,ana:eur,6\n", exit.Usage, usedID)
+	o.want(fromShop+"--batch w3", "pay.csv", "id,to,amount\nA-3,ana:eur,6\n", exit.OK, "1 committed")
+	o.want(global+"w4", "pay.csv", "id,to,amount\nA-3,ana:eur,7\n", exit.Usage, usedID)
+
+	// A bank-wide id of other accounts says nothing about a file.
+	o.want(fromShop+"--batch w5", "pay.csv", "id,to,amount\nA-1,ben:eur,8\n", exit.OK, "1 committed")
 }
 
 func TestUncheckedRunSaysWhatItCannotDo(t *testing.T) {

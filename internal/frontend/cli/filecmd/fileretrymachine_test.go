@@ -85,6 +85,9 @@ func (k *retryClerk) begin() {
 // beginAsOldRelease leaves the records and the rejected file of 0.7.0: it has claims and no retry ids.
 func (k *retryClerk) beginAsOldRelease() {
 	marker := hashedID("raftbank file-transfer numbering\x00%s\x00retry", k.prefix)
+	if k.hasIDs && !k.exports {
+		beginWithOwnIDs(k.t, k.bank, k.prefix)
+	}
 	k.pay(&faultyBank{Backend: k.bank, skipped: marker}, k.original(k.rows)+" --batch "+k.prefix)
 	k.save(k.files[0], fmt.Sprintf("#   raftbank file-transfer FILE --batch %s-again\n%s", k.prefix, tableOfRows(k.rows[1:])))
 	if !k.exports {
@@ -145,14 +148,11 @@ func (k *retryClerk) pay(b app.Backend, command string) string {
 	return out
 }
 
-// runChecked runs a command, and returns its output. Unless the run has a warning, each line that it
-// reports as committed must have moved its money, or that of its correction.
+// runChecked runs a command, and returns its output. Each line that it reports as committed
+// must have moved its money, or that of its correction.
 func (k *retryClerk) runChecked(b app.Backend, command string) string {
 	_, out := clitest.RunLine(k.t, b, command+" --strict -o jsonl")
 	fmt.Fprintf(&k.log, "$ %s\n%s", command, out)
-	if strings.Contains(out, `"warnings":`) {
-		return out
-	}
 	words, err := shell.SplitWords(command)
 	require.NoError(k.t, err)
 	rows := strings.Split(k.read(words[1]), "\n")
@@ -266,15 +266,15 @@ func (k *retryClerk) meetOutage() {
 	}
 }
 
-// varyOriginal gives lines of the original file other ids, so that only a warning can stop the run.
+// varyOriginal gives lines of the original file other ids.
 func (k *retryClerk) varyOriginal() {
 	switch {
 	case !k.hasIDs: // an inserted line moves the last one, which is corrected
 		last := len(k.rows) - 1
 		rows := append(slices.Clone(k.rows[:last]), "@world,"+k.payees[0]+",0.02", corrections.Replace(k.rows[last]))
-		k.pay(k.bank, k.original(rows)+" --fail-on-warning --batch "+k.prefix)
+		k.pay(k.bank, k.original(rows)+" --batch "+k.prefix)
 	case !k.exports:
-		k.pay(k.bank, k.original(k.rows)+" --fail-on-warning --global-ids --batch "+k.prefix+"-global")
+		k.pay(k.bank, k.original(k.rows)+" --global-ids --batch "+k.prefix+"-global")
 	}
 }
 

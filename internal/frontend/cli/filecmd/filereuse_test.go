@@ -37,7 +37,7 @@ func TestRetriedLineDoesNotStandForOtherContent(t *testing.T) {
 	november := idHeader + "1,ana:eur,ben:eur,13.00,November\n"
 	o.want(command, "pay.csv", november, exit.Usage, "differs from what batch coaches sent", "a retry paid", "11.00 EUR", "!--rejected")
 	o.want(command, "pay.csv", idHeader+"1,ana:eur,nobody:eur,10.00,October\n", exit.Usage, "differs from what batch coaches sent")
-	o.want(command+" -o json", "pay.csv", idHeader+"1,ana:eur,ben:eur,10.00,November\n", exit.Usage, "other_text")
+	o.want(command+" -o json", "pay.csv", idHeader+"1,ana:eur,ben:eur,10.00,November\n", exit.Usage, "had another reference or date")
 
 	// Only the line that was refused reverses the retry.
 	o.want("reverse --batch coaches --file", "pay.csv", november, exit.Usage, "paid no line")
@@ -46,7 +46,7 @@ func TestRetriedLineDoesNotStandForOtherContent(t *testing.T) {
 
 func TestRetryOfAnUnstoredLineDoesNotStandForOtherContent(t *testing.T) {
 	const (
-		command = carefully + "--batch tips -o json"
+		command = "file-transfer --batch tips -o json"
 		tips    = idHeader + "1,shop:eur,gus:eur,47.00,Tips\n"
 		gusLast = "2,shop:eur,gus:eur,45.00,Tips\n"
 		moved   = idHeader + "1,shop:eur,ana:eur,12.00,Tips\n" + gusLast
@@ -63,13 +63,9 @@ func TestRetryOfAnUnstoredLineDoesNotStandForOtherContent(t *testing.T) {
 	o.want(command, "pay.csv", idHeader+"1,shop:eur,gus:eur,45.00,Tips\n", exit.OK, `"already_committed":1`)
 
 	// The ids only number the rows, and Gus has moved down. The line above him may be valid or not.
-	o.want(command, "pay.csv", moved, exit.Usage, "moved_lines")
-	o.want(command, "pay.csv", idHeader+"1,shop:eur,zoe:eur,12.00,Tips\n"+gusLast, exit.Usage, "moved_lines")
+	o.want(command, "pay.csv", moved, exit.Usage, "which is unpaid")
+	o.want(command, "pay.csv", idHeader+"1,shop:eur,zoe:eur,12.00,Tips\n"+gusLast, exit.Usage, "may be that same payment")
 	o.want("reverse --batch tips --fail-on-warning --file", "pay.csv", moved, exit.Usage, "may be another payment")
-
-	// The warning remains after a run has ignored it.
-	o.want("file-transfer --batch tips", "pay.csv", moved, exit.OK, "warning")
-	o.want(command, "pay.csv", moved, exit.Usage, "moved_lines")
 
 	o.want("reverse --batch tips --fail-on-warning --file", "pay.csv", tips, exit.OK, "reversed: 45.00 EUR")
 }
@@ -86,7 +82,7 @@ func TestLaterExportMayRepeatARetriedLine(t *testing.T) {
 	// Another invoice may have the accounts and the amount of the retry.
 	o.want(command+"june", "june.csv", typo+"INV-2,shop:eur,ben:eur,20.00,\n", exit.OK, `"committed":1`)
 
-	o.want(command+"july", "july.csv", idHeader+"INV-1,shop:eur,ana:eur,20.00,\n", exit.Usage, "moved_lines")
+	o.want(command+"july", "july.csv", idHeader+"INV-1,shop:eur,ana:eur,20.00,\n", exit.Usage, "which is unpaid")
 }
 
 func TestEditedRetryThatWasReversedIsRefused(t *testing.T) {
@@ -97,7 +93,7 @@ func TestEditedRetryThatWasReversedIsRefused(t *testing.T) {
 	}
 
 	// The first line goes to the wrong payee, and is reversed.
-	o.want("file-transfer --batch wrong", "rest.csv", correct("ana:eur"), exit.OK, "paid: 20.00 EUR")
+	o.want("file-transfer --batch wrong", "rest.csv", correct("ana:eur"), exit.Refused, "paid: 20.00 EUR")
 	o.want("reverse --batch wrong --file", "rest.csv", correct("ana:eur"), exit.OK, "reversed: 20.00 EUR")
 
 	// Its retry id cannot pay again, and the file's other line is not sent either.
@@ -106,14 +102,11 @@ func TestEditedRetryThatWasReversedIsRefused(t *testing.T) {
 		o.want("file-transfer "+flags, "rest.csv", both, exit.Usage, "without the retry_id column", "nothing was sent", "!paid by all runs")
 	}
 	o.want("file-transfer --batch right", "rest.csv", strings.Replace(correct("ana:eur"), "Rent", "Deposit", 1), exit.Usage, "nothing was sent")
-
-	// The file that paid it can be repeated.
-	o.want(carefully+"--batch wrong", "rest.csv", correct("ana:eur"), exit.OK)
 }
 
-func TestReversedBankWideIDGetsAWarningInAnotherBatch(t *testing.T) {
+func TestReversedBankWideIDDoesNotCountAsPaid(t *testing.T) {
 	const (
-		command = carefully + "--global-ids --batch "
+		command = "file-transfer --global-ids --batch "
 		ana     = idHeader + "11-ana,shop:eur,ana:eur,11.00,\n"
 		wrong   = ana + "11-ben,shop:eur,ben:eur,120.00,\n"
 		right   = ana + "11-ben-2,shop:eur,ben:eur,12.00,\n"
@@ -131,8 +124,8 @@ func TestReversedBankWideIDGetsAWarningInAnotherBatch(t *testing.T) {
 	o.want(command+"nov-2", "nov.csv", right, exit.Usage, "line 2", "was reversed")
 	o.want(command+"nov-2", "nov.csv", strings.Replace(right, "11-ana", "11-ana-2", 1), exit.OK, "paid: 23.00 EUR")
 
-	// The batch that paid it can be repeated.
-	o.want(command+"nov", "nov.csv", wrong, exit.OK, "nothing new")
+	// The batch that paid it does not report success either.
+	o.want(command+"nov", "nov.csv", wrong, exit.Usage, "was reversed")
 }
 
 func TestCorrectionInTheOriginalLeadsToARejectedFile(t *testing.T) {
@@ -144,7 +137,7 @@ func TestCorrectionInTheOriginalLeadsToARejectedFile(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			command := carefully + "--batch july" + c.flags
 			o := newOffice(t)
-			o.want(command, "pay.csv", c.file, exit.OK, "1 committed, 1 refused")
+			o.want(command, "pay.csv", c.file, exit.Refused, "1 committed, 1 refused")
 
 			out := o.want(command, "pay.csv", strings.Replace(c.file, "ana:eur", "shop:eur", 1), exit.Usage, "Restore the original lines")
 
@@ -159,10 +152,10 @@ func TestCorrectionInTheOriginalLeadsToARejectedFile(t *testing.T) {
 func TestInvalidLinesAreNotCountedAsNew(t *testing.T) {
 	const file = "to,amount\nana:eur,5\nben:eur,0\nshop:eur,1\n"
 	o := newOffice(t)
-	o.want(fromShop, "pay.csv", file, exit.OK, "1 committed, 2 refused")
+	o.want(fromShop, "pay.csv", file, exit.Refused, "1 committed, 2 refused")
 
-	o.want(fromShop+"--batch pay.csv", "pay.csv", file, exit.OK, "0 new, 1 already done, 2 invalid")
+	o.want(fromShop+"--batch pay.csv", "pay.csv", file, exit.Refused, "0 new, 1 already done, 2 invalid")
 	o.want(fromShop, "pay.csv", file, exit.Usage, "1 committed, 2 refused; nothing was sent")
 	o.reject(fromShop, "pay.csv", file, "2 refused")
-	o.want(fromShop+"--batch pay.csv", "pay.csv", file+"ben:eur,3\n", exit.OK, "1 new, 1 already done, 2 previously refused")
+	o.want(fromShop+"--batch pay.csv", "pay.csv", file+"ben:eur,3\n", exit.Refused, "1 new, 1 already done, 2 previously refused")
 }

@@ -32,7 +32,7 @@ func TestCourseFileSaysThatBalancesCarryOver(t *testing.T) {
 		"JSON":              {twoSets, "-o json", 0},
 	} {
 		t.Run(name, func(t *testing.T) {
-			args := append([]string{"file-transfer", clitest.NewFile(t, "sets.csv", x.file), "--again"}, strings.Fields(x.flags)...)
+			args := append([]string{"file-transfer", clitest.NewFile(t, "sets.csv", x.file), "--again", "--fail-on-abort=false"}, strings.Fields(x.flags)...)
 			code, out, errs := clitest.Run(c, "", nil, args...)
 
 			// The note goes to standard error only, and does not change the exit code.

@@ -218,7 +218,7 @@ func (r *fileRun) ending() error {
 		r.adviseResuming(e, "to retry")
 	case r.result.TimedOut > 0:
 		return r.awaitRetries(refused)
-	case r.args.FailOnAbort && refused > 0:
+	case r.failsOnAbort() && refused > 0:
 		return exit.Errorf(client.CodeRefused, "%s aborted", human.Plural(refused, "transfer"))
 	default:
 		return nil
@@ -226,6 +226,15 @@ func (r *fileRun) ending() error {
 	e.Err.Message += r.withheldText()
 	e.Err.Retryable = true
 	return e
+}
+
+// failsOnAbort reports whether a refused line fails the command. In a shell, refusals between numbered
+// accounts are among the results that the user wants to see.
+func (r *fileRun) failsOnAbort() bool {
+	if r.args.FailOnAbort.given {
+		return r.args.FailOnAbort.value
+	}
+	return !r.app.InShell || !r.result.Numbered
 }
 
 // totalLines describes the sum in each currency, after a label.
@@ -252,7 +261,7 @@ func printTotals(a *app.App, w io.Writer, totals []report.CurrencyTotal, thing s
 // finishDryRun prints what a run would pay. end is the error with which that run would stop.
 func (r *fileRun) finishDryRun(wouldRefuse int, end error) error {
 	a, v := r.app, &r.v
-	if refused := wouldRefuse + v.AlreadyAborted; end == nil && (r.args.FailOnAbort && refused > 0 || r.result.TimedOut > 0) {
+	if refused := wouldRefuse + v.AlreadyAborted; end == nil && (r.failsOnAbort() && refused > 0 || r.result.TimedOut > 0) {
 		end = exit.Errorf(client.CodeRefused, "%s would be aborted", human.Plural(refused, "transfer"))
 	}
 	return a.Answer(v, &v.Error, end, func(w io.Writer) {

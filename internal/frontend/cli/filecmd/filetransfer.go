@@ -31,20 +31,38 @@ type fileTransferArgs struct {
 	GlobalIDs   bool   // the id column holds bank-wide ids
 	EarlierIDs  bool   // lines count as sent under the ids that an earlier version read
 	Batch       string // "" means the file's name, if the file has not been run before
-	Again       bool   // send the whole file as a new batch with a unique name
+	Again       bool   // pay the lines even if another batch has; without Batch, under a unique name
 	Unchanged   bool   // send the file even if its earlier runs cannot be looked up
 	Concurrency int    // transfers in flight
 	Unordered   bool   // do not preserve the order of lines that share an account
-	HoldBack    bool   // a line that has timed out withholds the later lines of its customers
-	FailOnAbort bool   // exit 3 if any transfer aborted
+	HoldBack    choice // a line that has timed out withholds the later lines of its customers
+	FailOnAbort choice // exit 3 if any transfer aborted
 	Rejected    string // file that receives the refused lines; "" means none
+}
+
+// choice is a boolean flag whose default depends on the file.
+type choice struct{ value, given bool }
+
+func (c choice) isOn() bool  { return c.given && c.value }
+func (c choice) isOff() bool { return c.given && !c.value }
+
+// words returns the flag as another command must repeat it.
+func (c choice) words(flag string) string {
+	switch {
+	case c.isOn():
+		return " " + flag
+	case c.isOff():
+		return " " + flag + "=false"
+	}
+	return ""
 }
 
 // NewFileTransferCmd builds the command file-transfer.
 func NewFileTransferCmd(a *app.App) *cobra.Command {
 	var f fileTransferArgs
-	cmd := a.NewCommand("file-transfer FILE", "Run the transfers in a file",
-		"FILE is a table of transfers: CSV in any common encoding and with any common separator, or an .xlsx workbook. Use - to read "+
+	var cmd *cobra.Command
+	cmd = a.NewCommand("file-transfer FILE", "Run the transfers in a file",
+		"FILE is a table of transfers: CSV with any common separator, or an .xlsx workbook. Use - to read "+
 			"standard input, which requires --batch. The header says which columns hold the payer, the payee and the amount, and "+
 			"optionally the currency, reference, date, id, effective date and overdraw. Common words of the major European languages are understood; "+
 			"--columns settles the rest. Without a header, each line is x,y,amt or (x,y,amt) or x y amt. Accounts are names or numbers.\n\n"+
@@ -52,17 +70,13 @@ func NewFileTransferCmd(a *app.App) *cobra.Command {
 			"A line whose account does not exist is refused, and the other lines are sent. Use --dry-run to see what would be paid.\n\n"+
 			"The result is the same as running the lines one at a time. A line waits for the outcomes of earlier "+
 			"lines that involve the account it pays from, and continues even if one of those outcomes is unknown. "+
-			"Independent lines run in parallel. A file with several effective dates also keeps its order in each customer's statement: "+
-			"a line waits for all earlier lines of its customers, and stays unsent if one of those has no outcome. "+
-			"With --hold-back, any file keeps that order, and a line also waits for one that was refused as timed_out, until a retry has paid that. "+
+			"Independent lines run in parallel. A history, which is a file with several effective dates, also keeps its order in each customer's statement: "+
+			"a line stays unsent if an earlier line of its customers has no outcome, or has timed out and awaits its retry. "+
 			"Nothing is retried automatically: the command prints the next steps.\n\n"+
-			"Running a file again under the same batch name pays nothing twice. Without --batch, a file whose name the bank has seen before is "+
-			"refused, and the command prints how to send the remaining lines or pay the whole file again. "+
-			"So is a file that was run with the same payments under a named batch or with --again. Any other repeat of the same payments within 35 days gets a warning, on which --fail-on-warning stops. "+
-			"--again pays the whole file as a new batch, and prints that batch's name first. To continue such a run, pass the name to --batch. With "+
-			"--batch, you can run the file repeatedly: finished lines are skipped and lines added at the end are "+
-			"sent. If a line that was already sent has changed, nothing is sent. With an id column, lines are recognised by their ids, so they "+
-			"can also be sorted, inserted and removed.\n\n"+
+			"Every run belongs to a batch, which pays each line once. To continue a batch, pass its name to --batch: finished lines are skipped, "+
+			"and lines added at the end are sent. With an id column, lines can also be sorted, inserted and removed. "+
+			"Nothing is sent if a line that was already sent has changed, if another batch has used one of the ids, "+
+			"or if another batch has run the same payments within 35 days. To pay such a file anyway, pass --batch NAME --again with a new name.\n\n"+
 			"A refused transfer stays refused within its batch. Use --rejected to write the refused transfers to a "+
 			"file that you can fix and run. Its column retry_id identifies each line, which is then paid once, under any batch name and in any position.\n\n"+
 			"Course files with the columns Set Number, Transactions and Live Servers are also accepted. In the demo's "+
@@ -70,25 +84,27 @@ func NewFileTransferCmd(a *app.App) *cobra.Command {
 			"Elsewhere, only the transfers run. Balances are not reset between sets.\n\n"+
 			"Exit codes, in order of precedence: 2 the file is invalid or was refused, and nothing was sent; 130 "+
 			"interrupted; 5 an outcome is unknown; 6 the token does not permit some lines (nothing is sent); 4 a "+
-			"transfer was unavailable; 3 a transfer was aborted (only with --fail-on-abort, or with --hold-back if it timed out); otherwise 0.",
+			"transfer was unavailable; 3 a line was refused; 0 every line is paid. In a shell, a refusal between numbered accounts is no failure.",
 		func(ctx context.Context, args []string) error {
 			f.File = args[0]
+			f.HoldBack.given = cmd.Flag("hold-back").Changed
+			f.FailOnAbort.given = cmd.Flag("fail-on-abort").Changed
 			return runFileTransfer(ctx, a, f)
 		})
-	cmd.Example = "  raftbank file-transfer payroll.xlsx --strict --dry-run\n  raftbank file-transfer transactions.txt --batch payday-7 -o json\n" +
-		"  raftbank file-transfer transactions.txt --again\n" +
+	cmd.Example = "  raftbank file-transfer payroll.xlsx --dry-run\n  raftbank file-transfer transactions.txt --batch payday-7 -o json\n" +
+		"  raftbank file-transfer wages.csv --batch week-23 --again\n" +
 		"  raftbank file-transfer export.csv --columns from=B,to=A,amount=Net\n  raftbank file-transfer salaries.csv --from shop:eur"
 	flags := cmd.Flags()
 	f.addReadingFlags(flags)
 	flags.StringVar(&f.From, "from", "", "the `ACCOUNT` that pays every line, for a file without a payer column")
-	flags.StringVar(&f.Batch, "batch", "", "batch `NAME`; the same name resumes the file, and a new name pays it again (default: the file's name, valid for one run)")
-	flags.BoolVar(&f.Again, "again", false, "pay the whole file as a new batch with a unique name, even if it was run before")
+	flags.StringVar(&f.Batch, "batch", "", "batch `NAME`; the same name resumes the file (default: the file's name)")
+	flags.BoolVar(&f.Again, "again", false, "pay the file even if another batch has paid it or used its ids; without --batch, every run is a new batch with a unique name")
 	cmd.Flag("again").Annotations = map[string][]string{app.NoVariable: nil}
 	flags.BoolVar(&f.Unchanged, "unchanged", false, "send the file even if a cluster cannot be checked for earlier runs; use only if the file is new, or is unchanged and has run only under this batch name")
 	flags.IntVar(&f.Concurrency, "concurrency", 256, "keep at most `N` transfers in flight, from 1 to 65536")
 	flags.BoolVar(&f.Unordered, "unordered", false, "do not preserve the order of lines that share an account")
-	flags.BoolVar(&f.HoldBack, "hold-back", false, "if a line has timed out, leave the later lines of its customers unsent until its retry has paid, and exit with code 3; use it to import a history")
-	flags.BoolVar(&f.FailOnAbort, "fail-on-abort", false, "exit with code 3 if any transfer is aborted")
+	flags.BoolVar(&f.HoldBack.value, "hold-back", false, "treat any file as a history, whose lines wait for the retry of one that has timed out; with =false, they never wait for it")
+	flags.BoolVar(&f.FailOnAbort.value, "fail-on-abort", true, "exit with code 3 if a line is refused; pass =false for a file with expected refusals")
 	flags.StringVar(&f.Rejected, "rejected", "", "write refused transfers and their reasons to the new `FILE`, a workbook if its name ends in .xlsx, so that you can fix and run them")
 	return cmd
 }
@@ -98,7 +114,7 @@ func NewFileTransferCmd(a *app.App) *cobra.Command {
 func (f *fileTransferArgs) addReadingFlags(flags *pflag.FlagSet) {
 	f.addFlags(flags, "from, to, amount, currency, reference, date, id, effective_date, overdraw")
 	flags.StringVar(&f.DateOrder, "date-order", "", "the `ORDER` of day and month, dmy or mdy (needed only if no date in the file shows it)")
-	flags.BoolVar(&f.GlobalIDs, "global-ids", false, "treat the id column like transfer --id: an id is paid once in the whole bank, not once per batch")
+	flags.BoolVar(&f.GlobalIDs, "global-ids", false, "treat the id column like transfer --id: an id is paid once in the whole bank, and a line whose id is paid is skipped")
 	flags.BoolVar(&f.EarlierIDs, "earlier-ids", false, "count a workbook's line as sent if the bank has it under the rounded or unformatted id that an earlier version read")
 }
 
@@ -167,7 +183,7 @@ func runFileTransfer(ctx context.Context, a *app.App, f fileTransferArgs) error 
 	}
 	if err = cmp.Or(run.CheckRerun(), run.CheckRights()); err == nil {
 		r.v.IgnoredValues = f.showIgnored(r.warnings, run.Breakdown(), "transfer")
-		err = cmp.Or(run.Warn(ctx), r.warnings.verdict())
+		err = cmp.Or(run.Review(ctx), r.warnings.verdict())
 	}
 	if f.DryRun {
 		r.result = run.Result()
@@ -175,9 +191,6 @@ func runFileTransfer(ctx context.Context, a *app.App, f fileTransferArgs) error 
 	}
 	if err == nil {
 		err = run.Begin(ctx)
-	}
-	if err == nil { // Begin warns if it cannot record the run
-		err = r.warnings.verdict()
 	}
 	if err != nil {
 		return r.nothingSent(err)
@@ -197,7 +210,7 @@ func (r *fileRun) options() payrun.Options {
 		DryRun: f.DryRun, GlobalIDs: f.GlobalIDs, EarlierIDs: f.EarlierIDs, Unchanged: f.Unchanged, Unordered: f.Unordered,
 		Concurrency: f.Concurrency, Rejected: f.Rejected, Demo: a.Faults != nil, InShell: a.InShell,
 	}
-	o.HoldBack = f.HoldBack
+	o.HoldBack, o.PassTimeouts = f.HoldBack.isOn(), f.HoldBack.isOff()
 	o.Clusters = func() int { return len(r.bank.Topology().Clusters) }
 	o.OwnName, _ = ownName(a, f.File) // a pipe has none
 	if a.Format == output.JSONL {
@@ -215,13 +228,13 @@ func (r *fileRun) read(ctx context.Context) (err error) {
 	if f.Concurrency < 1 || f.Concurrency > 1<<16 {
 		return exit.Usagef("--concurrency must be between 1 and 65536, not %d", f.Concurrency)
 	}
-	if f.HoldBack && f.Unordered {
+	if f.HoldBack.isOn() && f.Unordered {
 		return exit.Usagef("--hold-back keeps the order of the lines, so it cannot be used with --unordered; nothing was sent")
 	}
 	if f.Batch, err = r.batchName(); err != nil {
 		return err
 	}
-	if f.Again && !f.DryRun {
+	if r.args.isUnique() && !f.DryRun {
 		a.Tellf("new batch %s", f.Batch) // also with --quiet: only this name can continue the run
 	}
 	err = readTable(a, &f.tableArgs, func(in io.Reader, o payfile.Options) (err error) {
@@ -262,7 +275,7 @@ func (r *fileRun) read(ctx context.Context) (err error) {
 			a.Notef("balances carry over from one set to the next; if your course resets them, run each set on a new bank")
 		}
 	}
-	if a.Format != output.Table && !f.Again {
+	if a.Format != output.Table && !r.args.isUnique() {
 		a.Notef("batch %s", r.v.Batch)
 	}
 	return confirmGuess(ctx, a, &f.tableArgs, &file.Summary)

@@ -83,7 +83,7 @@ func TestPayrollRunsInParallel(t *testing.T) {
 				<-arrived
 			}
 
-			code, _, errs := clitest.Run(b, file.String(), nil, "file-transfer", "-", "--batch", "x")
+			code, _, errs := clitest.Run(b, file.String(), nil, "file-transfer", "-", "--batch", "x", "--fail-on-abort=false")
 			require.Equal(t, exit.OK, code, errs)
 			require.Equal(t, x.together, b.Peak, "lines of %d in flight", x.amount)
 		})
@@ -191,15 +191,15 @@ func TestFileWithMissingAccounts(t *testing.T) {
 	}{
 		{"account open ann:eur --currency EUR", 0, ""},
 		{"file-transfer " + clitest.NewFile(t, "bad.csv", "ann:eur,@fees,1\nann:eur,99999999999999999999999,1\n"), 2, "bad.csv:2: invalid account name"},
-		{"file-transfer " + file + " --fail-on-abort", 3, "may.csv:2: ann:eur -> bob:eur: 1.50: there is no account bob:eur"},
+		{"file-transfer " + file, 3, "may.csv:2: ann:eur -> bob:eur: 1.50: there is no account bob:eur"},
 		{"balance ann:eur -o table", 0, "balance 7.00"},
-		{"file-transfer " + file + " --batch may.csv -o jsonl", 0, `"from":"ann:eur","to":"bob:eur","amount":"150"`},
+		{"file-transfer " + file + " --batch may.csv -o jsonl", 3, `"from":"ann:eur","to":"bob:eur","amount":"150"`},
 		{"account open bob:eur --currency EUR", 0, ""},
-		{"file-transfer " + file + " --batch may.csv --rejected " + rejected, 0, "2 already done, 1 previously refused"},
+		{"file-transfer " + file + " --batch may.csv --rejected " + rejected, 3, "2 already done, 1 previously refused"},
 		{"balance ann:eur -o table", 0, "balance 7.00"},
-		{"file-transfer " + rejected + " --batch may.csv-again", 0, "company account @nobody does not exist"},
-		{"file-transfer " + rejected + " --batch may.csv-again", 0, "1 already done"},
-		{"file-transfer " + file + " --batch may.csv", 0, "3 already done"},
+		{"file-transfer " + rejected + " --batch may.csv-again", 3, "company account @nobody does not exist"},
+		{"file-transfer " + rejected + " --batch may.csv-again", 3, "1 already done"},
+		{"file-transfer " + file + " --batch may.csv", 3, "3 already done"},
 		{"balance ann:eur -o table", 0, "balance 5.50"},
 		{"file-transfer " + clitest.NewFile(t, "may.csv", "@world,anne:eur,10\n") + " --batch may.csv", 2, "may.csv:1: was @world -> ann:eur"},
 	} {

@@ -17,7 +17,7 @@ func TestOverlappingExportsRetryALineOnce(t *testing.T) {
 	const export = "id,to,amount\nPO-2,nora:eur,200\n"
 	offers := func(batch string, phrases ...string) bool {
 		rest := filepath.Join(t.TempDir(), "rest.csv")
-		o.want(fromShop+"--global-ids --batch "+batch+" --rejected "+rest, batch+".csv", export, exit.OK, phrases...)
+		o.want(fromShop+"--global-ids --batch "+batch+" --rejected "+rest, batch+".csv", export, exit.Refused, phrases...)
 		text, err := os.ReadFile(rest)
 		require.NoError(t, err)
 		return strings.Contains(string(text), "\nshop:eur,nora:eur")
@@ -34,26 +34,21 @@ func TestOverlappingExportsRetryALineOnce(t *testing.T) {
 // earlier". The corrected file is also recognized as a repeat under other batch names.
 func TestCorrectedLineIsRefusedEarlier(t *testing.T) {
 	o := newOffice(t)
-	o.want(fromShop+"--batch july", "wages.csv", strings.Replace(payroll, "ben", "bne", 1), exit.OK, "there is no account bne:eur")
-	o.want(fromShop+"--batch july", "wages.csv", payroll, exit.OK, "refused earlier", "--rejected FILE", "!there is no account")
+	o.want(fromShop+"--batch july", "wages.csv", strings.Replace(payroll, "ben", "bne", 1), exit.Refused, "there is no account bne:eur")
+	o.want(fromShop+"--batch july", "wages.csv", payroll, exit.Refused, "refused earlier", "--rejected FILE", "!there is no account")
 	o.want(fromShop, "wages.csv", payroll, exit.Usage, repeatRefusal)
-	o.want(fromShop+"--fail-on-warning", "copy.csv", payroll, exit.Usage, repeatWarning)
-	o.want(fromShop+"--fail-on-warning -o json", "wages.csv", payroll+"ana:eur,1", exit.Usage, `"code":"other_batch"`, `"committed":0`)
+	o.want(fromShop+"--fail-on-warning", "copy.csv", payroll, exit.Usage, samePayments)
+	o.want(fromShop+"-o json", "wages.csv", payroll+"ana:eur,1", exit.Usage, "a file of this name ran", `"committed":0`)
 }
 
 func TestWarningsHaveCodesAndCanStopARun(t *testing.T) {
 	o := newOffice(t)
-	const rent = "to,amount,reference\nana:eur,75,Rent for "
-	o.want(fromShop+"--batch rent --fail-on-warning", "march.csv", rent+"March", exit.OK, "1 committed")
-	o.want(fromShop+"--batch rent --fail-on-warning", "march.csv", rent+"March", exit.OK, "nothing new")
 	for _, c := range []struct{ command, text, code string }{
-		{fromShop + "--batch rent", rent + "April", "other_text"},
-		{fromShop + "--batch Rent", rent + "March", "same_payments"},
-		{fromShop, "to,amount,Expiry Date\nana:eur,25,2025-03-01", "expiry"},
-		{"file-transfer", "from,to,amount\n@world,ana:eur,50\n@fees,@world,180", "currency"},
+		{"file-transfer", "from,to,amount,note\nshop:eur,ana:eur,25," + strings.Repeat("x", 200), "long_notes"},
+		{"file-transfer", "from,to,amount,currency\n1,2,3,JPY", "currency"},
 	} {
 		listed := `"code":"` + c.code + `"`
-		o.want(c.command+" -o json --dry-run", c.code+".csv", c.text, exit.OK, listed, "!effective_date=")
+		o.want(c.command+" -o json --dry-run", c.code+".csv", c.text, exit.OK, listed)
 		o.cancels.Store(0)
 		o.want(c.command+" -o json --fail-on-warning", c.code+".csv", c.text, exit.Usage, listed, `"committed":0`)
 		if o.cancels.Load() != 0 {

@@ -268,9 +268,6 @@ func (r *fileReversal) totals() []string {
 	sums("not reversed", v.NotReversed)
 	count("already reversed", v.AlreadyReversed, "line")
 	count("refused in this batch", v.Refused, "line")
-	if v.Refused > 0 {
-		texts = append(texts, "a rejected file can still pay the refused lines; delete it if they are wrong too")
-	}
 	count("not sent", v.NotSent, "line")
 	count("not in the file", v.NotInFile, "payment")
 	if v.DryRun {

@@ -67,7 +67,7 @@ func reverseSpent(b clitest.Teller) {
 	b.Want(exit.OK, "transfer @world firm:eur 100")
 	file := clitest.NewFile(b.T, "wages.csv", "from,to,amount,id\nfirm:eur,ann:eur,30,w1\nfirm:eur,bob:eur,20,w2\nfirm:eur,bob:eur,900,w3\n"+
 		"firm:eur,nobody:eur,1,w4\n@world,cy:usd,5,w5\n") + " --global-ids"
-	b.Want(exit.OK, "file-transfer "+file)
+	b.Want(exit.Refused, "file-transfer "+file)
 	b.Want(exit.OK, "refund w1 10")
 	b.Want(exit.OK, "transfer bob:eur @world 15")
 	b.Want(exit.OK, "reverse --dry-run -o table --file "+file, "2 firm:eur ann:eur 20.00 EUR to_reverse",
@@ -93,7 +93,7 @@ func reverseChain(b clitest.Teller) {
 	paid := file()
 	slices.Reverse(lines) // a file with ids may be sorted between runs
 	for batch, reversed := range map[string]string{"chain": paid, "sorted": file()} {
-		b.Want(exit.OK, "file-transfer "+paid+" --batch "+batch)
+		b.Want(exit.OK, "file-transfer "+paid+" --again --batch "+batch)
 		b.Want(exit.OK, "reverse --file "+reversed+" --batch "+batch, "reversed: 36.00 EUR in 4 lines")
 		b.Has(map[string]string{"a:eur": "0", "b:eur": "0", "c:eur": "0", "d:eur": "0"})
 	}
@@ -120,8 +120,10 @@ func reverseEdited(b clitest.Teller) {
 	b.Has(map[string]string{"11": "10", "12": "12", "13": "10"})
 	b.Want(exit.OK, "reverse --batch pay.csv --file "+longer, "has not sent 1 line", "not sent: 1 line")
 	b.Has(map[string]string{"12": "10", "14": "10"})
-	b.Want(exit.OK, "file-transfer --batch pay.csv "+longer) // the id of the last line is still unused
-	b.Has(map[string]string{"12": "10", "14": "14"})
+
+	// The batch does not go on once it is undone.
+	b.Want(exit.Usage, "file-transfer --batch pay.csv "+longer, "was reversed with its file")
+	b.Has(map[string]string{"12": "10", "14": "10"})
 }
 
 func reverseByIDs(b clitest.Teller) {
@@ -134,7 +136,7 @@ func reverseByIDs(b clitest.Teller) {
 	b.Has(map[string]string{"15": "11", "16": "10"})
 
 	// A batch that was started without the id column goes by position.
-	b.Want(exit.OK, "file-transfer --batch plain --columns ignore=id "+file)
+	b.Want(exit.OK, "file-transfer --batch plain --again --columns ignore=id "+file)
 	b.Want(exit.OK, "reverse --batch plain --file "+file, "reversed: 3 in 2 lines")
 	b.Want(exit.OK, "file-transfer --batch payer --from 7 "+b.File("to,amount\n17,3\n"))
 	b.Want(exit.OK, "reverse --batch payer --from 7 --file "+b.File("to,amount\n17,3\n"))

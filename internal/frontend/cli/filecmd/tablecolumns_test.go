@@ -86,7 +86,7 @@ func TestStrictSendsNothingUntilAllIsNamed(t *testing.T) {
 	file := b.File("from,to,amount,kind\n1,2,3,clawback\n3,4,99,bonus\n")
 	b.Want(exit.Usage, "file-transfer --strict "+file, `"kind" (D) has "clawback", "bonus"`)
 	b.Has(map[string]string{"2": "10"})
-	b.Want(exit.OK, "file-transfer --strict --columns ignore=kind "+file, "--strict --rejected FILE")
+	b.Want(exit.Refused, "file-transfer --strict --columns ignore=kind "+file, "--strict --rejected FILE")
 	b.Want(exit.Usage, "reverse --strict --file "+file, "ignore=kind")
 	b.Has(map[string]string{"2": "13"})
 }

@@ -6,6 +6,8 @@ import (
 	"testing"
 
 	"github.com/xuri/excelize/v2"
+
+	"raftbank/lab/fixtures/clitest"
 )
 
 // idWorkbook returns a workbook in which ann:eur pays bob:eur 1.00 for each id, with a number format.
@@ -33,13 +35,17 @@ func TestWorkbookIDsAcrossReleases(t *testing.T) {
 	csv := func(id string, amount int) string {
 		return fmt.Sprintf("id,from,to,amount\n%s,ann:eur,bob:eur,%d\n", id, amount)
 	}
-	c, balance := bankOfAnnAndBob(t), 0
+	var c *clitest.Client
+	var balance int
 	step := func(flags, file string, code int, says string, pays int) {
 		t.Helper()
 		balance += 100 * pays
 		runFileSteps(t, c, []fileStep{{"file-transfer FILE --batch " + flags, file, code, says, strconv.Itoa(balance)}})
 	}
 	for _, batch := range []string{"own", "global --global-ids"} {
+		c, balance = bankOfAnnAndBob(t), 0
+		beginWithOwnIDs(t, clitest.StaysOpen{Backend: c}, "own")
+
 		// Ids that differ after 15 digits are two payments.
 		step(batch, idWorkbook(t, "@", "9.0000000000000001"), 0, "", 1)
 		step(batch, idWorkbook(t, "@", "9.0000000000000002"), 0, "", 1)
@@ -68,6 +74,6 @@ func TestWorkbookIDsAcrossReleases(t *testing.T) {
 	step("other --global-ids", idWorkbook(t, "0", 2026122600000010), 0, "keep only 15 digits", 1)
 
 	// A batch that is numbered by position also recognises bank-wide ids.
-	step("places", "ann:eur,bob:eur,1\n", 0, "", 1)
+	step("places --again", "ann:eur,bob:eur,1\n", 0, "", 1)
 	step("places --global-ids", idWorkbook(t, "000000", 1, 4711), 0, "0 new, 2 already done", 0)
 }

@@ -41,9 +41,9 @@ func (r *Run) noteChanged(p *line, other, retry *client.Result) {
 	r.plan.changed.Add(p.Line, fmt.Sprintf("was %s, %s; now it is %s", was, how, human.Transfer(p.From, p.To, is)+terms))
 }
 
-// isOwn reports whether this batch may have got a result. A bank-wide id can have an older one.
+// isOwn reports whether this batch may have got a result. A shared id can have an older one.
 func (r *Run) isOwn(result *client.Result) bool {
-	return r.numbering != byGlobalID || !r.marked.IsZero() && !result.Already.Before(r.marked)
+	return !r.numbering.isShared() || !r.marked.IsZero() && !result.Already.Before(r.marked)
 }
 
 // describeStored returns a transfer of the bank in the form of a line.
@@ -91,14 +91,24 @@ func (r *Run) refuseChanged() error {
 			Hint("give new payments new ids, or omit --global-ids if the ids only number the rows")
 	}
 	restore := "restore the original lines in their original order, and add new lines at the end"
-	if r.numbering == byBatchID {
+	if r.numbering.usesColumn() {
 		restore = "restore the original lines, and give new lines new ids"
 	}
+	restore += r.skippedAdvice()
 	if r.file.Columns != nil && r.file.Sheet == "" && !r.o.PayerGiven && r.numbering == byPlace {
 		restore += ". If the file is unchanged, raftbank 0.2.0 may have paid it without regard to its header: check those payments"
 	}
 	return exit.Usagef("%s differs from what batch %s sent in %s; nothing was sent", r.o.Name, r.batch.Name, human.Plural(n, "line")).
 		Hint("%s. To %s", restore, r.payAgain())
+}
+
+// skippedAdvice is for a batch that left out invalid lines, which kept their positions. A file in which
+// those have been turned into comments does not match it.
+func (r *Run) skippedAdvice() string {
+	if !r.numberingsDiffer() || r.file.Columns != nil {
+		return ""
+	}
+	return ". If the batch ran with --on-error=skip, replace each line that it skipped with 1,2,0"
 }
 
 // refuseCorrected returns the error for a file in which only refused lines have changed. Its user wants

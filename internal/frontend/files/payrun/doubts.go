@@ -1,13 +1,15 @@
 package payrun
 
-// This file collects the warnings that depend on single lines.
+// This file collects the refusals and warnings that depend on single lines.
 
 import (
+	"cmp"
 	"context"
 	"fmt"
+	"strconv"
 
 	"raftbank/client"
-	"raftbank/internal/bank"
+	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/frontend/files/payfile"
 	"raftbank/internal/frontend/report"
 	"raftbank/internal/text/human"
@@ -17,12 +19,12 @@ import (
 // If a batch's name is reused for another period, nearly every line differs.
 const maxComparedTexts = 100
 
-// doubts are the lines of a plan that deserve a warning.
+// doubts are the lines of a plan that may not be paid as the user means them.
 type doubts struct {
 	compared  int
 	otherText payfile.Problems
 	elsewhere payfile.Problems // see line.refusedElsewhere
-	reversed  int              // the line that lookUpReversed has found, or 0
+	undone    undoneLines
 	// assumed has the lines between company accounts that name no currency, and so got the currency
 	// of the founding accounts. other is any different currency that the file uses, which makes
 	// that assumption doubtful.
@@ -31,26 +33,32 @@ type doubts struct {
 	moved   movedLines
 }
 
-// compareText notes if a paid line was stored with another reference or date. A line that a retry has
-// paid may have the text of its refusal or that of the retry.
-func (d *doubts) compareText(ctx context.Context, transfers bank.Transfers, p *line) {
-	if p.Reference+p.Date == "" || d.compared == maxComparedTexts {
-		return
-	}
-	d.compared++
-	stored, err := transfers.Note(ctx, p.firstID())
-	difference := p.textDifference(stored)
-	if err == nil && difference != "" && p.attempt.Number > 0 {
-		stored, err = transfers.Note(ctx, p.transfer.ID)
-		if stored.Reference == p.Reference && stored.Date == p.Date {
-			return
+// compareTexts notes the paid lines that were stored with another reference or date. A line that a
+// retry has paid may have the text of its refusal or that of the retry.
+func (r *Run) compareTexts(ctx context.Context, lines []*line) error {
+	d := &r.plan.doubts
+	for _, p := range lines {
+		// The bank has no original text of a blank refusal.
+		if !p.isPaid() || p.blank || p.Reference+p.Date == "" || d.compared == maxComparedTexts {
+			continue
+		}
+		d.compared++
+		stored, err := r.bank.transfers.Note(ctx, p.firstID())
+		difference := p.textDifference(stored)
+		if err == nil && difference != "" && p.attempt.Number > 0 {
+			stored, err = r.bank.transfers.Note(ctx, p.transfer.ID)
+			if stored.Reference == p.Reference && stored.Date == p.Date {
+				difference = ""
+			}
+		}
+		if err != nil {
+			return err
+		}
+		if difference != "" {
+			d.otherText.Add(p.Line, difference)
 		}
 	}
-	if err != nil { // every further request would wait as long
-		d.compared = maxComparedTexts
-	} else if difference != "" {
-		d.otherText.Add(p.Line, difference)
-	}
+	return nil
 }
 
 // textDifference describes how the line's reference or date differs from a stored one, or returns "".
@@ -65,11 +73,8 @@ func (p *line) textDifference(stored client.Note) string {
 }
 
 // noteDoubts examines a line that has been looked up.
-func (r *Run) noteDoubts(ctx context.Context, p *line) {
+func (r *Run) noteDoubts(p *line) {
 	d := &r.plan.doubts
-	if p.isPaid() && !p.isRetry() && !p.blank { // otherwise there is no original text to compare with
-		d.compareText(ctx, r.bank.transfers, p)
-	}
 	open := p.finishedAt.IsZero() && p.refusal == nil
 	founding := client.Currency(r.o.Topology.Currency.String())
 	if open && p.transfer.From.OfBank() && p.transfer.To.OfBank() && p.Amount.Currencies == "" {
@@ -83,29 +88,62 @@ func (r *Run) noteDoubts(ctx context.Context, p *line) {
 	}
 }
 
-// Warn reports everything that the user should check before the file is paid. Call it after Check.
-func (r *Run) Warn(ctx context.Context) error {
-	if err := r.checkDates(ctx); err != nil {
+// courseAccounts is the number of accounts in the bank that some course files are written for.
+const courseAccounts = 9000
+
+// noteCourseAccounts notes a line of a course file whose account is missing only from a smaller bank.
+func (r *Run) noteCourseAccounts(p *line) {
+	if p.Set == "" || p.refusal == nil || p.refusal.Reason != client.ReasonNoAccount {
+		return
+	}
+	from, _ := strconv.Atoi(p.From) // any other text is 0
+	to, _ := strconv.Atoi(p.To)
+	r.plan.needs9000 = r.plan.needs9000 || min(from, to) > 0 && max(from, to) <= courseAccounts
+}
+
+// Review refuses a file that could pay a line twice, leave one unpaid or book it wrongly. Otherwise it
+// reports what the user should know before the file is paid. Call it after CheckRerun.
+func (r *Run) Review(ctx context.Context) error {
+	err := cmp.Or(r.checkRepeats(), r.checkRetryIDs(), r.checkMoved(), r.checkText(), r.checkCurrency())
+	if err != nil {
 		return err
 	}
-	r.warnOfRepeats()
-	d := &r.plan.doubts
-	if d.assumed.Count > 0 && d.other != "" {
-		r.host.Warnf(report.WarnCurrency, "other lines are in %s, but the bank's founding currency applies to %s between company accounts. "+
-			"The first is %v. To choose, add a column named currency", d.other, human.Plural(d.assumed.Count, "line"), &d.assumed.First[0])
+	if r.plan.lookUpErr != nil {
+		r.host.Warnf(report.WarnUnchecked, "earlier runs cannot be looked up, so lines that another batch has paid would be paid again. "+
+			"This run cannot be recorded either, so the file would be paid again without a warning under any batch name but %s", r.batch.Name)
 	}
-	if d.otherText.Count > 0 {
-		r.host.Warnf(report.WarnOtherText, "batch %s has paid at least %s with another reference or date, and does not pay them now. "+
-			"New payments need a new batch name. The first is %v", r.batch.Name, human.Plural(d.otherText.Count, "line"), &d.otherText.First[0])
+	if r.plan.needs9000 {
+		r.host.Tellf("%s seems to be written for %s accounts. To get those, start a new bank with: raftbank demo --accounts %d",
+			r.o.Name, human.Count(courseAccounts), courseAccounts)
 	}
-	if text := r.movedWarning(); text != "" {
-		r.host.Warnf(report.WarnMovedLines, "%s", text)
-	}
-	r.warnOfMissingRetryIDs()
-	r.warnOfRefunds()
-	r.warnOfRefusedElsewhere(&d.elsewhere)
+	r.warnOfRefusedElsewhere(&r.plan.doubts.elsewhere)
 	r.noteRetried()
-	return nil
+	return r.checkDates(ctx)
+}
+
+// checkText refuses lines that count as paid, but may be the payments of another period.
+func (r *Run) checkText() error {
+	lines := &r.plan.doubts.otherText
+	if lines.Count == 0 {
+		return nil
+	}
+	other := "if every line is a new payment, run: " + r.newBatchCommand()
+	if r.o.GlobalIDs {
+		other = "if they are new payments, give them new ids"
+	}
+	return r.refuseRisk(exit.Usagef("at least %s would count as paid, but had another reference or date. The first is %v", human.Plural(lines.Count, "line"), &lines.First[0]).
+		Steps("if they are the same payments, restore their text, or empty it", other))
+}
+
+// checkCurrency refuses lines between company accounts that may not be in the founding currency.
+func (r *Run) checkCurrency() error {
+	d := &r.plan.doubts
+	if d.assumed.Count == 0 || d.other == "" {
+		return nil
+	}
+	return exit.Usagef("%s: %s between company accounts would be paid in the bank's founding currency, although other lines are in %s. The first is %v; nothing was sent",
+		r.o.Name, human.Plural(d.assumed.Count, "line"), d.other, &d.assumed.First[0]).
+		Hint("add a column named currency, or write it after the amount, as in 5.00 %s. For the founding currency, you can also put those lines in a file of their own", d.other)
 }
 
 func (r *Run) warnOfRefusedElsewhere(lines *payfile.Problems) {

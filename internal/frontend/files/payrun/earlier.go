@@ -12,8 +12,9 @@ import (
 	"raftbank/internal/text/human"
 )
 
-// placesAfterEnd is how many positions after the file's last line are also looked up. If the batch
-// has a transfer at such a position, lines were removed from the file, and other lines have moved.
+// placesAfterEnd is how many positions after the file's last line are looked up at least. If the batch
+// has a transfer at such a position, lines were removed from the file, and other lines have moved. A
+// batch with a longer file records its length.
 const placesAfterEnd = 1000
 
 // Check checks every line against the bank, and finds out what earlier runs of the batch did. It
@@ -29,6 +30,9 @@ func (r *Run) Check(ctx context.Context) error {
 		}
 	}
 	err = r.findPlan(ctx, number, lookUpErr)
+	if err == nil {
+		err = r.replanIfUsed(ctx)
+	}
 	if err == nil && r.plan.lookUpErr == nil && r.plan.bad.Count == 0 {
 		r.plan.lookUpErr = r.findRepeats(ctx)
 	}
@@ -45,7 +49,7 @@ func (r *Run) Check(ctx context.Context) error {
 		e := exit.From(r.plan.lookUpErr)
 		mayGoUnchecked := r.o.Unchanged || r.o.Demo // the demo has no real money
 		if !mayGoUnchecked || e.Code != exit.Unavailable || r.idsNeedLookUp() {
-			return r.lookUpFailed(e)
+			return r.lookUpFailed(ctx, e)
 		}
 		if r.numberingsDiffer() && r.maybeMigrated(ctx) {
 			r.summary.AlreadyCommitted, r.summary.AlreadyAborted = 0, 0
@@ -58,14 +62,17 @@ func (r *Run) Check(ctx context.Context) error {
 	switch {
 	case r.plan.doubtful.Count > 0:
 		return r.refuseDoubtful()
+	case r.plan.garbled.Count > 0:
+		r.summary.BadLines = ProblemLines(r.o.Name, r.plan.garbled.First)
+		return r.garbledError("; nothing was sent")
+	case r.plan.used.Count > 0:
+		return r.refuseUsed()
 	case r.file.DateDoubt != nil && r.plan.done < r.summary.Total:
 		return exit.Usagef("%s: %v. Nothing was sent", r.o.Name, r.file.DateDoubt)
 	case r.plan.badTerms.Count > 0:
 		return BadLines(r.o.Name, &r.plan.badTerms, r.summary)
 	case r.plan.changed.Count > 0:
 		return r.refuseChanged()
-	case r.plan.retries.undone.Count > 0:
-		return r.refuseUndone()
 	}
 	return nil
 }
@@ -106,9 +113,6 @@ func (r *Run) lookUp(ctx context.Context, all []*line) error {
 	if err := r.lookUpRetries(ctx, retries); err != nil {
 		return err
 	}
-	if err := r.lookUpRefunds(ctx, retries); err != nil {
-		return err
-	}
 	if err := r.keepEarlierIDs(ctx, lines); err != nil {
 		return err
 	}
@@ -133,10 +137,10 @@ func (r *Run) lookUp(ctx context.Context, all []*line) error {
 	if err := r.applyOwn(ctx, lines, known); err != nil {
 		return err
 	}
-	if err := r.lookUpReversed(ctx, lines); err != nil {
+	if err := r.findGarbledIDs(ctx, lines, known); err != nil || r.reversing {
 		return err
 	}
-	return r.lookUpOrigin(ctx, lines)
+	return cmp.Or(r.findUsedIDs(ctx, lines, known), r.findUndone(ctx, lines, retries), r.lookUpOrigin(ctx, lines), r.compareTexts(ctx, lines))
 }
 
 func transfersOf(lines []*line) []client.Transfer {
@@ -182,8 +186,12 @@ func (r *Run) lookUpGaps(ctx context.Context, numbers iter.Seq[int]) error {
 func (r *Run) idsNeedLookUp() bool { return r.file.HasIDs || r.file.Retries > 0 }
 
 // lookUpFailed returns the error for a batch whose earlier runs could not be looked up.
-func (r *Run) lookUpFailed(e *exit.Error) error {
+func (r *Run) lookUpFailed(ctx context.Context, e *exit.Error) error {
 	r.summary.AlreadyCommitted, r.summary.AlreadyAborted = 0, 0 // the counts are incomplete
+	if e.Err.Cause == client.CauseNoServer && r.noClusterAnswers(ctx) {
+		e.Err.Message += "; nothing was sent"
+		return e
+	}
 	why := fmt.Sprintf("part of batch %s may already have been paid and this cannot be checked", r.batch.Name)
 	if r.o.Again {
 		why = "a new batch starts only if every cluster answers"
@@ -208,6 +216,11 @@ func (r *Run) lookUpFailed(e *exit.Error) error {
 	return e.Hint("%s", next)
 }
 
+func (r *Run) noClusterAnswers(ctx context.Context) bool {
+	answered, _ := r.bank.transfers.AbsentSomewhere(ctx, client.NewID()) // after an error no cluster is up
+	return !answered
+}
+
 // uncheckedAdvice says how to send a file whose earlier runs cannot be looked up, or returns "" if that
 // should not be suggested.
 func (r *Run) uncheckedAdvice() string {
@@ -217,7 +230,7 @@ func (r *Run) uncheckedAdvice() string {
 	case r.o.BatchGiven || r.o.Again:
 		return fmt.Sprintf("if %s is new, or is unchanged and has run only as batch %s, you can send it anyway: %s --unchanged",
 			r.o.Name, r.batch.Name, r.resumeCommand())
-	case r.o.InShell && r.plan.numbered && r.o.Topology.Currency.String() == "":
+	case r.o.InShell && r.isPlayMoney():
 		return "if this file has never run, add --unchanged"
 	}
 	// Founding accounts with a currency can hold real money, and without --batch the user may have

@@ -21,7 +21,7 @@ import (
 // others, several ids have one earlier spelling, and the bank does not know which of them was sent.
 // Paying such a line may pay it twice, and skipping it may leave it unpaid, so the user must decide.
 func (r *Run) keepEarlierIDs(ctx context.Context, lines []*line) error {
-	if !r.o.GlobalIDs && r.numbering != byBatchID {
+	if !r.o.GlobalIDs && r.numbering != byBatchID { // that preview had no other ids
 		return nil
 	}
 	var respelled []*line
@@ -68,15 +68,6 @@ func (p *line) mayBe(stored *client.Transfer) bool {
 // earlierID returns the spelling under which a line may have been sent. A CSV file with 004711 may
 // have been saved from a workbook that was paid with 4711.
 func earlierID(p *line) string { return cmp.Or(p.EarlierID, payfile.Key(p.ID)) }
-
-// columnID returns the id that a text in the id column stands for.
-func (r *Run) columnID(text string) client.ID {
-	if !r.o.GlobalIDs {
-		return r.batch.KeyID(payfile.Key(text))
-	}
-	id, _ := client.TransferID(text) // identify has validated the line's current id
-	return id
-}
 
 // refuseDoubtful returns the error for lines that may have been sent under their earlier ids.
 func (r *Run) refuseDoubtful() error {

@@ -2,7 +2,7 @@ package payrun
 
 import "raftbank/client"
 
-// holdBack implements Options.HoldBack. A line that has timed out is refused, but only because of an
+// holdBack keeps the order of a history. A line that has timed out is refused, but only because of an
 // outage, so its retry will pay it. Until then, the later lines of its customers must stay unsent, and
 // so must the lines that depend on those.
 //
@@ -16,10 +16,13 @@ type holdBack struct {
 	earlier stalls
 }
 
+// waitsForRetries reports whether a line that has timed out withholds later ones.
+func (r *Run) waitsForRetries() bool { return r.isHistory() && !r.o.PassTimeouts }
+
 // holdsBack reports whether a line must wait for one that timed out in an earlier run. Call it once
 // for each line, in the order of the file.
 func (r *Run) holdsBack(p *line) bool {
-	if !r.o.HoldBack {
+	if !r.waitsForRetries() {
 		return false
 	}
 	h := &r.plan.history.holdBack
@@ -36,7 +39,7 @@ func (r *Run) holdsBack(p *line) bool {
 
 // noteTimeout stalls the accounts of a line that this run has sent, if it has timed out.
 func (r *Run) noteTimeout(j job, result client.Result) {
-	if r.o.HoldBack && result.Outcome == client.Aborted && result.Reason == client.ReasonTimedOut {
+	if r.waitsForRetries() && result.Outcome == client.Aborted && result.Reason == client.ReasonTimedOut {
 		r.plan.history.holdBack.timedOut++
 		r.plan.history.stall(j)
 	}

@@ -6,6 +6,9 @@ import (
 	"fmt"
 
 	"raftbank/client"
+	"raftbank/internal/bank"
+	"raftbank/internal/frontend/cli/exit"
+	"raftbank/internal/frontend/report"
 )
 
 // movedLines looks for a refused line that has moved, and so has got a second identity. That can
@@ -16,6 +19,10 @@ type movedLines struct {
 	// follower is the first new line directly below a blank refusal. If a line was inserted above,
 	// it may be the refused line itself.
 	follower int
+	// above has the payments above the follower. If the batch has run a file with just those, the
+	// follower was appended.
+	above    bank.PaymentsDigest
+	appended bool
 	// followsValid says that a line above a follower could be paid now. If none could, and the file has
 	// the same payments as before, the last run has simply stopped there.
 	followsValid bool
@@ -45,13 +52,20 @@ func (m *movedLines) addUnproven(p *line) {
 	}
 }
 
-// lookUpEdited sets movedLines.edited, if a warning depends on it.
+// lookUpEdited sets movedLines.edited and appended, if a refusal depends on them.
 func (r *Run) lookUpEdited(ctx context.Context) error {
 	m := &r.plan.doubts.moved
+	if m.follower != 0 {
+		place, err := r.bank.files.BatchesOfPayments(m.above).Find(ctx, r.batch, r.numbering.column())
+		if err != nil {
+			return err
+		}
+		m.appended = place.Listed
+	}
 	if !m.replaced {
 		return nil
 	}
-	place, err := r.bank.files.BatchesOfPayments(r.plan.digest).Find(ctx, r.batch)
+	place, err := r.bank.files.BatchesOfPayments(r.plan.digest).Find(ctx, r.batch, r.numbering.column())
 	m.edited = !place.Listed
 	return err
 }
@@ -91,38 +105,51 @@ func (m *movedLines) findFollower(lines []*line) {
 		if p.blank {
 			m.firstBlank = cmp.Or(m.firstBlank, p.Line)
 		} else if m.afterBlank && p.finishedAt.IsZero() && !p.isRetry() {
-			m.follower = cmp.Or(m.follower, p.Line)
+			if m.follower == 0 {
+				m.follower, m.above = p.Line, p.above
+			}
 			m.followsValid = m.followsValid || m.afterValid
 		}
 		m.afterBlank, m.afterValid = p.blank, !p.isInvalid()
 	}
 }
 
-// unprovenWarning returns the warning moved_lines for a line that may have been mistaken for another, or "".
-func (r *Run) unprovenWarning() string {
+// unprovenText describes a line that may have been mistaken for another, or returns "".
+func (r *Run) unprovenText() string {
 	m := &r.plan.doubts.moved
 	if m.unproven == 0 || !m.edited {
 		return ""
 	}
-	return fmt.Sprintf("line %d counts as paid, because its id or position was refused and then retried. But the retry paid something else, "+
-		"so this may be another payment, which is unpaid. Restore the original lines, and give new payments new ids or a new batch", m.unproven)
+	return fmt.Sprintf("line %d counts as paid, because its id or position was refused and then retried. "+
+		"But the retry paid something else, so this may be another payment, which is unpaid", m.unproven)
 }
 
-// movedWarning returns the warning moved_lines, or "".
-func (r *Run) movedWarning() string {
-	if text := r.unprovenWarning(); text != "" {
-		return text
-	}
-	switch m := &r.plan.doubts.moved; {
+// checkMoved refuses a file in which a refused line may have moved. If the batch has run these same
+// payments before, the last run has most likely just stopped there, so that gets only a warning.
+func (r *Run) checkMoved() error {
+	m, edited := &r.plan.doubts.moved, !r.repeats.sameAsBefore
+	text := r.unprovenText()
+	switch {
+	case text != "":
+		edited = true
 	case m.twin != 0 && (m.edited || !r.numbering.usesColumn()):
-		return fmt.Sprintf("line %d has the accounts and the amount that the retry of another line has paid. "+
-			"If lines of the original file were moved, it may be that same payment", m.twin)
-	case m.follower != 0 && (m.followsValid || !r.repeats.sameAsBefore):
-		return fmt.Sprintf("line %d is new, and follows a line that batch %s refused without storing it. "+
-			"If lines were inserted above it, check that it was not retried separately", m.follower, r.batch.Name)
+		edited = m.edited
+		text = fmt.Sprintf("line %d has the accounts and the amount that the retry of another line has paid, "+
+			"and may be that same payment if lines were moved", m.twin)
+	case m.follower != 0 && !m.appended && (m.followsValid || edited):
+		text = fmt.Sprintf("line %d is new, and follows a line that batch %s refused without storing it. "+
+			"If lines were inserted above it, it may be that line, which a rejected file can pay too", m.follower, r.batch.Name)
 	case m.firstBlank != 0 && m.refusedGap:
-		return fmt.Sprintf("batch %s refused a line beyond the end of the file, so line %d or a later one may have moved up, "+
-			"and could be retried twice. Restore the deleted lines", r.batch.Name, m.firstBlank)
+		edited = true
+		text = fmt.Sprintf("batch %s refused a line beyond the end of the file, so line %d or a later one may have moved up, "+
+			"and could be retried twice", r.batch.Name, m.firstBlank)
+	default:
+		return nil
 	}
-	return ""
+	if !edited {
+		r.host.Warnf(report.WarnMovedLines, "%s", text)
+		return nil
+	}
+	return r.refuseRisk(exit.Usagef("%s", text).
+		Hint("restore the lines that batch %s has sent, as they were. Move all other lines to a file of their own", r.batch.Name))
 }

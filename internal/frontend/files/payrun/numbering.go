@@ -26,14 +26,18 @@ const (
 	byPlace      numbering = iota // the position among the file's transfers
 	byLineNumber                  // counts comments and blank lines too; raftbank 0.1 used it
 	byBatchID                     // the id column and the batch's name
+	byFileID                      // the id column alone, among all files
 	byGlobalID                    // the id column alone, like transfer --id
 )
 
-func (n numbering) usesColumn() bool { return n == byBatchID || n == byGlobalID }
+func (n numbering) usesColumn() bool { return n == byBatchID || n.isShared() }
+
+// isShared reports whether another batch gives the same line the same id.
+func (n numbering) isShared() bool { return n == byFileID || n == byGlobalID }
 
 // column returns what the id column means, or "" if it is not used.
 func (n numbering) column() bank.IDColumn {
-	return map[numbering]bank.IDColumn{byBatchID: bank.BatchIDs, byGlobalID: bank.GlobalIDs}[n]
+	return map[numbering]bank.IDColumn{byBatchID: bank.BatchIDs, byFileID: bank.FileIDs, byGlobalID: bank.GlobalIDs}[n]
 }
 
 func (n numbering) of(p *line) int {
@@ -60,45 +64,67 @@ func (r *Run) identify(p *line) (err error) {
 		if _, notID := client.ParseID(p.ID); notID != nil {
 			t.Note.ID = p.ID
 		}
-	case byBatchID:
-		t.ID = r.batch.KeyID(payfile.Key(p.ID))
+	case byBatchID, byFileID:
+		t.ID = r.columnID(p.ID)
 	default:
 		t.ID = r.batch.ID(r.numbering.of(p))
 	}
 	return nil
 }
 
-// wantedNumbering is the numbering of a new batch.
-func (r *Run) wantedNumbering() numbering {
+// columnID returns the id that a text in the id column stands for.
+func (r *Run) columnID(text string) client.ID {
+	switch {
+	case r.o.GlobalIDs:
+		id, _ := client.TransferID(text) // identify has validated the line's current id
+		return id
+	case r.numbering == byFileID:
+		return bank.FileID(payfile.Key(text))
+	}
+	return r.batch.KeyID(payfile.Key(text))
+}
+
+// wantedNumbering is the numbering of a new batch, or of one that has recorded an id column.
+func (r *Run) wantedNumbering(started bank.IDColumn) numbering {
 	switch {
 	case r.o.GlobalIDs:
 		return byGlobalID
-	case r.file.HasIDs:
+	case !r.file.HasIDs:
+		return byPlace
+	case started == bank.BatchIDs, started == "" && r.isRejectedFile(): // its ids have been refused
 		return byBatchID
 	}
-	return byPlace
+	return byFileID
 }
 
 // chooseNumbering returns the numbering with which the batch was started, or that of a new batch.
 // lookUpErr is a failed look-up. err means that the file or the flags do not match the batch.
 func (r *Run) chooseNumbering(ctx context.Context) (n numbering, lookUpErr, err error) {
-	n = r.wantedNumbering()
 	started, at, lookUpErr := r.bank.files.Started(ctx, r.batch)
+	n = r.wantedNumbering(started)
+	if lookUpErr == nil && started == "" {
+		r.length, lookUpErr = r.bank.files.Length(ctx, r.batch)
+	}
 	switch {
 	case lookUpErr != nil:
 		return n, lookUpErr, nil
 	case started == n.column():
-		r.marked = at
+		r.started, r.marked = started, at
 		return n, nil, nil
 	case started != "":
-		how := map[bank.IDColumn]string{bank.BatchIDs: "with an id column and without --global-ids", bank.GlobalIDs: "with an id column and --global-ids"}[started]
-		return n, nil, exit.Usagef("batch %s was started %s, so its lines would now get other ids and be paid again; nothing was sent", r.batch.Name, how).
+		how := "without --global-ids"
+		if started == bank.GlobalIDs {
+			how = "--global-ids"
+		}
+		r.started = started
+		return n, nil, exit.Usagef("batch %s was started with an id column and %s, so its lines would now get other ids and be paid again; nothing was sent", r.batch.Name, how).
 			Hint("run it in the same way again. To %s", r.payAgain())
 	}
 	// raftbank 0.2.0 ignored id columns, and a user may have added one since the last run.
-	for from := 1; from <= r.file.LastLine+placesAfterEnd; from += WindowLines {
+	last := max(r.file.LastLine+placesAfterEnd, r.length)
+	for from := 1; from <= last; from += WindowLines {
 		var ids []client.ID
-		for place := from; place < from+WindowLines && place <= r.file.LastLine+placesAfterEnd; place++ {
+		for place := from; place < from+WindowLines && place <= last; place++ {
 			ids = append(ids, r.batch.ID(place))
 		}
 		known, lookUpErr := r.bank.transfers.Probe(ctx, ids...)
@@ -114,15 +140,13 @@ func (r *Run) chooseNumbering(ctx context.Context) (n numbering, lookUpErr, err 
 	return n, nil, nil
 }
 
-// markNumbering records that the batch uses its id column, before the first line is sent.
+// markNumbering records what a later run needs to find the ids of this one.
 func (r *Run) markNumbering(ctx context.Context) error {
-	if !r.numbering.usesColumn() || !r.marked.IsZero() {
-		return nil
-	}
-	if err := r.bank.files.Start(ctx, r.batch, r.numbering.column()); err != nil {
-		e := exit.Errorf(client.CodeUnavailable, "cannot start batch %s: not every cluster answers; nothing was sent", r.batch.Name)
-		e.Err.Retryable = true
-		return e.Hint("to retry, run: %s", r.resumeCommand())
+	switch lines := r.file.LastPlace; {
+	case r.numbering.usesColumn() && r.marked.IsZero():
+		return r.bank.files.Start(ctx, r.batch, r.numbering.column())
+	case r.numbering == byPlace && lines > max(placesAfterEnd, r.length) && !r.isCasual():
+		return r.bank.files.MarkLength(ctx, r.batch, lines)
 	}
 	return nil
 }

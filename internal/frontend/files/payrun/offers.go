@@ -35,7 +35,7 @@ type offers struct {
 	failed   error // the first failed request; no more are made, because each would wait as long
 
 	withID, withoutID int              // the offers so far; withoutID counts no comments
-	elsewhere         payfile.Problems // lines with heldElsewhere that Warn could not foresee
+	elsewhere         payfile.Problems // lines with heldElsewhere that Review could not foresee
 	unchecked         int              // lines with heldUnchecked
 	held              int              // lines that are only comments, for any reason
 }
@@ -86,6 +86,7 @@ func (o *offers) identify(ctx context.Context, p *line) offer {
 	case p.hasGlobalID(): // batches of either kind can share the line, so it is decided by itself
 		retried := bank.NewFileBatch(NextAttempt(r.batch.Name)).KeyID(payfile.Key(p.ID))
 		claim, o.failed = r.bank.files.RetryClaim(ctx, r.batch, p.firstID(), retried)
+	case r.numbering == byFileID: // no release has offered such a line without a retry id
 	case !o.retryIDs:
 		claim = bank.OwnClaim
 	}

@@ -8,8 +8,8 @@ import (
 
 	"raftbank/client"
 	"raftbank/internal/bank"
+	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/frontend/files/payfile"
-	"raftbank/internal/frontend/report"
 )
 
 // originFindings says how else the open lines of such a file may be paid.
@@ -69,17 +69,19 @@ func (r *Run) seemsPaidBy(ctx context.Context, other bank.FileBatch, lines []*li
 	return false, err
 }
 
-// warnOfMissingRetryIDs warns of refused lines that could be paid twice for lack of a retry id.
-func (r *Run) warnOfMissingRetryIDs() {
+// checkRetryIDs refuses lines of a rejected file that could be paid twice for lack of a retry id.
+func (r *Run) checkRetryIDs() error {
 	origin := r.file.Origin.Batch
 	switch found := r.plan.retries.origin; {
+	case r.o.Again || r.plan.open == 0:
 	case r.file.RetryWarning != "":
-		r.host.Warnf(report.WarnIDs, "%s", r.file.RetryWarning)
+		return r.refuseRisk(exit.Usagef("%s", r.file.RetryWarning))
 	case found.hasRetryIDs:
-		r.host.Warnf(report.WarnIDs, "batch %s gives its refused lines a retry_id, but this file has none, so they could be paid twice. "+
-			"An older raftbank may have written it. Use a rejected file that has them: run the original file again with its --batch and a new --rejected file", origin)
+		return r.refuseRisk(exit.Usagef("batch %s gives its refused lines a retry_id, but this file has none, so they could be paid twice", origin).
+			Hint("write a rejected file that has them: run the original file again with its --batch and a new --rejected file"))
 	case found.paid:
-		r.host.Warnf(report.WarnOtherBatch, "batch %s has paid lines of this rejected file, which batch %s would pay again. "+
-			"Run the command in the file's first lines instead", NextAttempt(origin), r.batch.Name)
+		return r.refuseRisk(exit.Usagef("batch %s has paid lines of this rejected file, which batch %s would pay again", NextAttempt(origin), r.batch.Name).
+			Hint("run the command in the file's first lines instead"))
 	}
+	return nil
 }

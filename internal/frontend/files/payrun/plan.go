@@ -44,6 +44,8 @@ type line struct {
 	blank    bool // as in bank.Chain, for a line without a retry id
 	replaced bool // a retry has paid it with other content, which the line now has
 
+	above bank.PaymentsDigest // of the lines above it; only while the plan is made
+
 	invalidTerms error  // why the bank would refuse the line's terms in a new transfer
 	writtenDate  string // the effective date before it was converted to the bank's time zone
 }
@@ -68,6 +70,8 @@ type plan struct {
 	bad        payfile.Problems
 	changed    payfile.Problems // lines whose id belongs to a different transfer
 	doubtful   payfile.Problems // lines that may have been sent under their earlier ids
+	garbled    payfile.Problems // see findGarbledIDs
+	used       payfile.Problems // see findUsedIDs
 	unmatched  int              // transfers of the batch whose ids no line has
 	removed    int              // the unmatched transfers that were not refused
 	done       int              // lines that have an outcome from an earlier run
@@ -79,6 +83,7 @@ type plan struct {
 	swapped    int              // changed lines that were sent in the opposite direction
 	otherDay   int              // lines that were paid under an earlier reading of their dates
 	corrected  bool             // a line that was refused for a missing account now has both accounts
+	needs9000  bool             // see noteCourseAccounts
 	lookUpErr  error            // why the earlier runs could not be looked up; nil if they were
 
 	doubts    doubts
@@ -135,7 +140,7 @@ func (r *Run) makePlan(ctx context.Context, number numbering, lookUpErr error) e
 	r.summary.AlreadyCommitted, r.summary.AlreadyAborted = 0, 0
 	defer r.host.Progress("")
 	var record spool.Record
-	checked, gaps := 0, gapFinder{places: r.file.LastPlace + placesAfterEnd}
+	checked, gaps := 0, gapFinder{places: max(r.file.LastPlace+placesAfterEnd, r.length)}
 	for window, err := range windows(r.fileLines, WindowLines) {
 		if err = cmp.Or(err, ctx.Err()); err != nil {
 			return err
@@ -151,6 +156,7 @@ func (r *Run) makePlan(ctx context.Context, number numbering, lookUpErr error) e
 		}
 		for _, p := range transfers {
 			// These precede the look-up, which may replace the line with its retry.
+			p.above = r.plan.digest
 			r.addToDigest(p)
 			r.plan.history.addDate(p.EffectiveDate)
 		}
@@ -160,7 +166,7 @@ func (r *Run) makePlan(ctx context.Context, number numbering, lookUpErr error) e
 		r.plan.doubts.moved.add(transfers, number)
 		for _, p := range transfers {
 			r.count(ctx, p)
-			r.noteDoubts(ctx, p)
+			r.noteDoubts(p)
 			if r.o.DryRun {
 				r.preview(p)
 			}
@@ -186,10 +192,11 @@ func (r *Run) makePlan(ctx context.Context, number numbering, lookUpErr error) e
 // count adds a line that has been looked up to the plan. A recorded outcome comes before any check
 // of the line's terms or of the token.
 func (r *Run) count(ctx context.Context, p *line) {
-	r.plan.retries.local = r.plan.retries.local || !p.hasGlobalID()
+	r.plan.retries.local = r.plan.retries.local || !p.hasSharedID()
 	if !p.Founding() {
 		r.plan.numbered = false
 	}
+	r.noteCourseAccounts(p)
 	if !p.finishedAt.IsZero() {
 		if p.refused == nil && p.transfer.EffectiveDate != p.EffectiveDate {
 			r.plan.otherDay++

@@ -4,7 +4,9 @@ package payrun
 // markers in the bank, which are cancelled ids that later runs look up; see bank.FileMarkers.
 
 import (
+	"cmp"
 	"context"
+	"fmt"
 	"time"
 
 	"raftbank/client"
@@ -28,59 +30,61 @@ func (r *Run) addToDigest(p *line) {
 	r.plan.digest.Add(p.From, p.To, p.Amount.Canonical(places), currency)
 }
 
-// repeatGuard decides which markers a run reads and writes. The zero value does neither.
+// repeatGuard has what a run has found of other batches, and the markers that it has yet to write. In
+// the zero value there is neither.
 type repeatGuard struct {
-	o       *Options
-	host    Host
 	markers bank.FileMarkers
 	began   time.Time
-	global  bool // the lines have bank-wide ids, or are retries of such lines
+	shared  bool // the lines have ids that all batches share, or are retries of such lines
 
-	found bank.Repeats // zero if the run continues a batch
-	// overtaken is when another batch began to run the file after this one had. Otherwise it is zero.
-	overtaken time.Time
-	// namesake is when another batch last ran a file of this name, if this run begins the batch that
-	// is named after the file. Otherwise it is zero.
-	namesake time.Time
-	// sameAsBefore says that the batch has run a file with the same payments.
-	sameAsBefore bool
+	// Each of these is the time of another batch, or zero.
+	named        time.Time // it ran a file with this name and these payments, under a name of its own
+	samePayments time.Time // it ran these payments within bank.RepeatDays, and this run begins a batch
+	overtaken    time.Time // it began to run the file after this batch had
+	namesake     time.Time // it ran a file of this name, and this run begins the file's default batch
 
-	lists       []bank.BatchList // the lists to which begin adds the batch
-	namedIsOwed bool             // begin must call MarkNamed
+	sameAsBefore bool // this batch has run a file with the same payments
+
+	lists       []bank.BatchList // the lists to which markRepeats adds the batch
+	namedIsOwed bool             // markRepeats must call MarkNamed
 	paidIsOwed  bool             // the run has yet to call MarkPaid
 	paidEarlier bool             // call MarkPaid even if this run pays nothing
 }
 
 // findRepeats sets up the guard for a plan whose look-ups have succeeded.
-func (r *Run) findRepeats(ctx context.Context) (err error) {
+func (r *Run) findRepeats(ctx context.Context) error {
 	o := &r.o
 	// Correcting a line changes the file's digest, so the batch has no markers for the new digest.
 	unrecorded := r.plan.corrected && r.summary.AlreadyCommitted > 0
 	finished := r.plan.done == r.summary.Total && !unrecorded
-	exempt := r.plan.numbered && (r.plan.open == 0 || o.Again || o.Demo)
+	exempt := r.isPlayMoney() && (r.plan.open == 0 || o.Again || o.Demo)
 	if finished || exempt {
 		return nil
 	}
-	r.repeats = repeatGuard{o: o, host: r.host, markers: r.bank.files.Markers(r.plan.digest), began: o.Now(), paidEarlier: unrecorded}
+	r.repeats = repeatGuard{markers: r.bank.files.Markers(r.plan.digest), began: o.Now(), paidEarlier: unrecorded}
 	g := &r.repeats
-	chosen := BatchName(o.OwnName) != r.batch.Name // the user has asked for this batch
-	g.namedIsOwed = chosen && o.OwnName != ""
+	g.shared = o.GlobalIDs || !r.plan.retries.local
+	g.namedIsOwed = r.isChosen() && o.OwnName != "" && r.numbering != byFileID
 	// A user who is trying out the bank should see only transfers in datastore, and no markers.
 	g.paidIsOwed = !r.isCasual()
-	g.global = o.GlobalIDs || !r.plan.retries.local
-	if !r.continues() {
-		if g.found, err = g.markers.Find(ctx, o.OwnName, g.began); err != nil {
-			return err
-		}
+	listed, err := r.findOtherBatches(ctx)
+	if err != nil || r.continues() || g.sameAsBefore {
+		return err
 	}
-	if o.GlobalIDs && chosen { // if both runs have bank-wide ids, those say that these are other payments
-		g.found = bank.Repeats{Paid: g.found.PaidLocally}
+	found, err := g.markers.Find(ctx, o.OwnName, g.began)
+	g.named = found.Named
+	paid := found.Paid
+	// If both batches have shared ids, those say that these are other payments. Releases that list no
+	// batches do not record which ids they had.
+	if g.shared && (listed > 0 || o.GlobalIDs && r.isChosen()) {
+		paid = found.PaidLocally
 	}
-	if r.isCasual() {
-		return nil
-	}
-	return r.findOtherBatches(ctx, chosen)
+	g.samePayments = cmp.Or(paid, g.samePayments)
+	return err
 }
+
+// isChosen reports whether the user has asked for this batch, which is not the file's default.
+func (r *Run) isChosen() bool { return BatchName(r.o.OwnName) != r.batch.Name }
 
 // continues reports whether earlier runs have finished some lines. A finished retry says nothing about
 // lines without retry ids, because any batch may have sent it.
@@ -89,73 +93,89 @@ func (r *Run) continues() bool {
 }
 
 // findOtherBatches looks up the other batches that have run the same payments, or a file of the same
-// name. The name also finds a file that was edited in between.
-func (r *Run) findOtherBatches(ctx context.Context, chosen bool) error {
+// name. The name also finds a file that was edited in between. It returns the number of the former.
+func (r *Run) findOtherBatches(ctx context.Context) (listed int, err error) {
+	if r.isCasual() {
+		return 0, nil
+	}
 	g := &r.repeats
-	lists := []bank.BatchList{r.bank.files.BatchesOfPayments(r.plan.digest)}
+	byPayments, byName := r.bank.files.BatchesOfPayments(r.plan.digest), r.bank.files.BatchesOfName(r.o.OwnName)
+	if !r.plan.doubts.moved.revived { // otherwise the next run would take these payments for the original ones
+		g.lists = append(g.lists, byPayments)
+	}
 	if r.o.OwnName != "" {
-		lists = append(lists, r.bank.files.BatchesOfName(r.o.OwnName))
+		g.lists = append(g.lists, byName)
 	}
-	g.lists = lists
-	if r.plan.doubts.moved.revived { // the next run must not take these payments for the original ones
-		g.lists = lists[1:]
+	if r.numbering == byGlobalID {
+		return 0, nil
 	}
-	if r.numbering == byGlobalID || r.onlyRetries() { // such batches share their ids
-		return nil
+	place, err := byPayments.Find(ctx, r.batch, r.numbering.column())
+	g.sameAsBefore = place.Listed
+	if err != nil || r.onlyRetries() { // any batch may send a retry
+		return place.Batches, err
 	}
-	for i, list := range lists {
-		place, err := list.Find(ctx, r.batch)
-		byName := i > 0
-		if !byName {
-			g.sameAsBefore = place.Listed
-		}
-		switch {
-		case err != nil:
-			return err
-		case place.Other.IsZero():
-		case place.Listed || r.continues():
-			g.overtaken = place.Other
-		case byName && !chosen:
-			g.namesake = place.Other
-		}
+	switch {
+	case place.Listed || r.continues():
+		g.overtaken = place.Other
+	case r.isRejectedFile(): // it has the payments of its original if all of those were refused
+	case place.Other.After(g.began.AddDate(0, 0, -bank.RepeatDays)): // it may have been killed before MarkPaid
+		g.samePayments = place.Other
 	}
-	return nil
+	named, err := byName.Find(ctx, r.batch, r.numbering.column())
+	switch {
+	case named.Listed || r.continues():
+		g.overtaken = cmp.Or(named.Other, g.overtaken)
+	case !r.isChosen():
+		g.namesake = named.Other
+	}
+	return place.Batches, err
 }
+
+// continueOther is the advice for a user who may have meant another batch. The markers do not store
+// its name, so no command can be printed. With "--batch NAME", a pasted one would begin a new batch.
+const continueOther = "to continue that run, repeat its command with the same --batch, or with the name that --again printed. " +
+	"Without either, a batch is named after its file. To check a name first, add --dry-run, which must report lines from earlier runs"
 
 // refuseNamed returns the error for a file that was run under a named batch, and now has none.
 func (r *Run) refuseNamed() error {
-	found := r.repeats.found
-	when := timeText(found.Named)
-	if found.Paid.Sub(found.Named) > time.Minute {
-		when += ", and they were last paid on " + timeText(found.Paid)
-	}
-	// The marker does not store the batch's name, so no command to continue it can be printed. If
-	// the user pasted one with "--batch NAME", it would pay the file again as a batch called NAME.
-	return exit.Usagef("%s was run with the same payments under a named batch on %s; nothing was sent", r.o.Name, when).Steps(
-		"to continue that run, repeat its command with the same --batch, or with the name that --again printed. To check a name first, add --dry-run, which must report lines from earlier runs",
-		"to "+r.payAgain())
+	return exit.Usagef("%s was run with the same payments under a named batch on %s; nothing was sent", r.o.Name, timeText(r.repeats.named)).
+		Steps(continueOther, "to "+r.payAgain())
 }
 
-// warnOfRepeats warns if another batch may have paid the lines that this run would send.
-func (r *Run) warnOfRepeats() {
+// checkRepeats refuses lines that another batch may have paid.
+func (r *Run) checkRepeats() error {
+	var e *exit.Error
 	switch g := &r.repeats; {
-	case r.plan.lookUpErr != nil:
-		r.host.Warnf(report.WarnUnchecked, "earlier runs cannot be looked up, so lines that another batch has paid would be paid again. "+
-			"This run cannot be recorded either, so the file would be paid again without a warning under any batch name but %s", r.batch.Name)
-	case !g.found.Paid.IsZero():
-		advice := ""
-		if r.onlyRetries() {
-			advice = ". It did not use these retry ids. That is expected if it was for another period, " +
-				"but these are the same payments if the original file ran as two batches, or an older raftbank ran this file"
-		}
-		r.host.Warnf(report.WarnSamePayments, "a file with the same payers, payees and amounts was paid on %s, and batch %s pays them again%s",
-			timeText(g.found.Paid), r.batch.Name, advice)
+	case r.o.Again:
+		return nil
+	case !g.samePayments.IsZero() && r.onlyRetries():
+		e = exit.Usagef("a file with the same payers, payees and amounts was paid on %s, but not under these retry ids", timeText(g.samePayments)).
+			Steps("if the original file ran as two batches, these lines have been paid, so delete this file",
+				"if they are for another period, run: "+r.newBatchCommand())
+	case !g.samePayments.IsZero():
+		e = exit.Usagef("another batch ran a file with the same payers, payees and amounts on %s", timeText(g.samePayments)).
+			Steps(continueOther, "to "+r.payAgain())
 	case !g.overtaken.IsZero() && r.plan.open > 0:
-		r.host.Warnf(report.WarnOtherBatch, "%s, so continuing batch %s may pay its remaining lines again", g.overtakenText(), r.batch.Name)
+		e = exit.Usagef("%s, and may have paid the remaining lines of batch %s", g.overtakenText(), r.batch.Name).
+			Steps("if it made other payments, and those lines are still due, run: " + r.host.AgainCommand(r.batch.Name))
 	case !g.namesake.IsZero():
-		r.host.Warnf(report.WarnOtherBatch, "a file of this name ran under a named batch on %s, and any lines that it paid are now paid again. "+
-			"To continue that batch instead, pass its name to --batch", timeText(g.namesake))
+		e = exit.Usagef("a file of this name ran under a named batch on %s, and may have paid some of these lines", timeText(g.namesake)).
+			Steps(continueOther, "to "+r.payAgain())
+	default:
+		return nil
 	}
+	return r.refuseRisk(e)
+}
+
+// refuseRisk returns the error for a run that could pay a line twice. With play money, a shell only
+// prints its message, because the user is there to try files out.
+func (r *Run) refuseRisk(e *exit.Error) error {
+	if r.o.InShell && r.isPlayMoney() {
+		r.host.Tellf("%s: %s", r.o.Name, e.Err.Message)
+		return nil
+	}
+	e.Err.Message = fmt.Sprintf("%s: %s; nothing was sent", r.o.Name, e.Err.Message)
+	return e
 }
 
 func (g *repeatGuard) overtakenText() string {
@@ -167,36 +187,33 @@ func timeText(t time.Time) string {
 	return result.When()
 }
 
-// begin writes the markers by which other batches notice this one. They precede the first line,
-// because a run that was killed is the one that is most likely to be repeated.
-func (g *repeatGuard) begin(ctx context.Context) {
-	var err error
+// markRepeats writes the markers by which other batches notice this one.
+func (r *Run) markRepeats(ctx context.Context) error {
+	g := &r.repeats
 	if g.namedIsOwed {
-		err = g.markers.MarkNamed(ctx, g.o.OwnName)
-	}
-	for _, list := range g.lists {
-		if err == nil {
-			err = list.Add(ctx, bank.NewFileBatch(g.o.Batch))
+		if err := g.markers.MarkNamed(ctx, r.o.OwnName); err != nil {
+			return err
 		}
 	}
-	g.warnIfFailed(err)
+	for _, list := range g.lists {
+		if err := list.Add(ctx, r.batch, r.numbering.column()); err != nil {
+			return err
+		}
+	}
 	if g.paidEarlier {
-		g.observe(ctx, client.Committed)
+		r.markPaid(ctx, client.Committed)
 	}
+	return nil
 }
 
-// observe writes the "paid" marker as soon as a line may have been paid. That marker makes other
-// batches warn about the same payments. If the bank refuses every line, it is not written, so a
-// retry gets no warning.
-func (g *repeatGuard) observe(ctx context.Context, outcome client.Outcome) {
-	if g.paidIsOwed && (outcome == client.Committed || outcome == client.Unknown) {
-		g.paidIsOwed = false
-		g.warnIfFailed(g.markers.MarkPaid(ctx, g.began, g.global))
+// markPaid writes the "paid" marker as soon as a line may have been paid.
+func (r *Run) markPaid(ctx context.Context, outcome client.Outcome) {
+	g := &r.repeats
+	if !g.paidIsOwed || outcome != client.Committed && outcome != client.Unknown {
+		return
 	}
-}
-
-func (g *repeatGuard) warnIfFailed(err error) {
-	if err != nil {
-		g.host.Warnf(report.WarnUnchecked, "cannot record this run, so paying the file again under another batch name may go unnoticed: %v", err)
+	g.paidIsOwed = false
+	if err := g.markers.MarkPaid(ctx, g.began, g.shared); err != nil {
+		r.host.Warnf(report.WarnUnchecked, "cannot record that this run has paid, so another batch with the same payments may go unnoticed: %v", err)
 	}
 }

@@ -1,6 +1,7 @@
 package payrun
 
 import (
+	"cmp"
 	"fmt"
 
 	"raftbank/internal/frontend/cli/exit"
@@ -13,17 +14,17 @@ import (
 // finished, because that pays nothing. Call it after Check.
 func (r *Run) CheckRerun() error {
 	open, removed, last := r.linesLeft(), r.plan.removed, r.plan.last
-	if last.IsZero() {
+	if last.IsZero() && r.numbering != byFileID { // with other ids, the same name is next month's file
 		last = r.marked
 	}
 	if removed > 0 && r.plan.open+r.summary.AlreadyAborted > 0 { // a line in the place of a refused one would count as refused
 		return r.refuseRemoved()
 	}
-	if r.onlyRetries() {
-		return nil
+	if err := cmp.Or(r.checkUndone(), r.checkFinished()); err != nil || r.onlyRetries() {
+		return err
 	}
-	exempt := r.o.BatchGiven || r.o.Again || r.o.GlobalIDs || r.o.Unchanged // at most, they get a warning
-	if !exempt && r.plan.open > 0 && !r.repeats.found.Named.IsZero() {
+	exempt := r.o.BatchGiven || r.o.Again || r.o.GlobalIDs || r.o.Unchanged
+	if !exempt && r.plan.open > 0 && !r.repeats.named.IsZero() {
 		return r.refuseNamed()
 	}
 	if r.o.BatchGiven || r.numbering == byGlobalID || r.o.Unchanged || last.IsZero() || r.o.Rejected != "" && open == 0 {
@@ -47,6 +48,20 @@ func (r *Run) CheckRerun() error {
 		"to "+r.payAgain())
 }
 
+// checkFinished refuses --again for a batch that has nothing left to send. Its user expects payments.
+func (r *Run) checkFinished() error {
+	if !r.o.Again || !r.o.BatchGiven || r.plan.done == 0 || r.linesLeft() > 0 {
+		return nil
+	}
+	e := exit.Usagef("batch %s has already finished: %s committed, %s refused; nothing was sent",
+		r.batch.Name, human.Count(r.summary.AlreadyCommitted), human.Count(r.summary.Total-r.summary.AlreadyCommitted))
+	steps := []string{"to see its result, run: " + r.resumeCommand()}
+	if !r.onlyRetries() && !r.o.GlobalIDs { // those pay once in any batch
+		steps = append(steps, "to "+r.payAgain())
+	}
+	return e.Steps(steps[0], steps[1:]...)
+}
+
 // refuseRemoved returns the error for a file that has fewer lines than its batch has sent.
 func (r *Run) refuseRemoved() error {
 	if r.onlyRetries() {
@@ -59,14 +74,15 @@ func (r *Run) refuseRemoved() error {
 	}
 	return exit.Usagef("batch %s sent %s beyond the end of %s: lines have been removed, so others would be paid again; nothing was sent",
 		r.batch.Name, human.Plural(r.plan.removed, "line"), r.o.Name).
-		Hint("restore the original lines, including refused ones, and add new lines at the end. To %s", r.payAgain())
+		Hint("restore the original lines, including refused ones, and add new lines at the end%s. To %s", r.skippedAdvice(), r.payAgain())
 }
 
-// isCasual reports whether the file has only numbered accounts and no batch name. Its user is
-// trying out the bank, and usually edits the file in order to send all of it again.
-func (r *Run) isCasual() bool {
-	return r.plan.numbered && !r.o.BatchGiven && !r.o.GlobalIDs
-}
+// isPlayMoney reports whether the file has only numbered accounts, and those have no currency.
+func (r *Run) isPlayMoney() bool { return r.plan.numbered && r.o.Topology.Currency == 0 }
+
+// isCasual reports whether the file has play money and no batch name. Its user is trying out the bank,
+// and usually edits the file in order to send all of it again.
+func (r *Run) isCasual() bool { return r.isPlayMoney() && !r.o.BatchGiven && !r.o.GlobalIDs }
 
 // refuseEdited returns the short error for a casual file that was edited after its run.
 func (r *Run) refuseEdited() error {
@@ -88,11 +104,19 @@ func (r *Run) payAgain() string {
 	return "pay the whole file again, run: " + r.newBatchCommand()
 }
 
-// newBatchCommand returns the command that pays the file as a new batch. For named accounts it
-// spells out the batch's name, so that repeating the command by mistake pays nothing twice.
+// newBatchCommand returns the command that pays the file as a new batch. For real money it spells out
+// the batch's name, so that repeating the command by mistake pays nothing twice.
 func (r *Run) newBatchCommand() string {
-	if !r.plan.numbered || r.o.GlobalIDs {
-		return r.host.Command(datedName(r.batch.Name, r.o.Now()))
+	switch {
+	case r.isPlayMoney() && !r.o.GlobalIDs:
+		return r.host.AgainCommand("")
+	case r.o.BatchGiven && r.isNew():
+		return r.host.AgainCommand(r.batch.Name)
 	}
-	return r.host.AgainCommand()
+	return r.host.AgainCommand(datedName(r.batch.Name, r.o.Now()))
+}
+
+// isNew reports whether the batch is known to have sent nothing.
+func (r *Run) isNew() bool {
+	return r.started == "" && (r.numbering.isShared() || !r.plan.retries.begun && !r.continues())
 }

@@ -11,7 +11,6 @@ import (
 	"raftbank/client"
 	"raftbank/internal/bank"
 	"raftbank/internal/frontend/files/payfile"
-	"raftbank/internal/frontend/report"
 	"raftbank/internal/text/human"
 )
 
@@ -23,10 +22,8 @@ type retryFindings struct {
 	begun    bool             // the id of some line or position of the batch is used
 	paid     int              // lines that a retry has paid
 	replaced payfile.Problems // see line.replaced
-	refunded payfile.Problems // see lookUpRefunds
-	undone   payfile.Problems // those of refunded that are edited, and of which nothing is left
 	origin   originFindings
-	local    bool // some line's chain does not begin with a bank-wide id
+	local    bool // some line's chain begins with an id that is its batch's own
 
 	correctable int // changed lines that the batch has refused, and that no retry has paid
 }
@@ -37,6 +34,9 @@ func (p *line) isRetry() bool { return !p.Retry.IsZero() }
 // onlyRetries reports whether every line has a retry id, so that no id depends on the batch.
 func (r *Run) onlyRetries() bool { return r.file.Retries > 0 && r.file.Retries == r.file.Entries }
 
+// isRejectedFile reports whether --rejected has written the file, or some of its lines.
+func (r *Run) isRejectedFile() bool { return r.file.Retries > 0 || r.file.Origin.Batch != "" }
+
 // firstID returns the id with which the line's chain begins.
 func (p *line) firstID() client.ID { return cmp.Or(p.attempt.First, p.transfer.ID) }
 
@@ -44,6 +44,11 @@ func (p *line) firstID() client.ID { return cmp.Or(p.attempt.First, p.transfer.I
 func (p *line) hasGlobalID() bool {
 	id, err := client.TransferID(p.ID)
 	return err == nil && id == p.firstID()
+}
+
+// hasSharedID reports whether the line's chain begins with an id that any batch would give it.
+func (p *line) hasSharedID() bool {
+	return p.ID != "" && (p.firstID() == bank.FileID(payfile.Key(p.ID)) || p.hasGlobalID())
 }
 
 // retryUnder makes a line with a retry id the transfer of an attempt.
@@ -218,14 +223,12 @@ func (r *Run) useUpEarlier(ctx context.Context, p *line) (result client.Result, 
 
 // markRetryIDs records that the refused lines of a new batch get retry ids. It must precede the
 // batch's other records, because a batch that has some without this one counts as an older release's.
-func (r *Run) markRetryIDs(ctx context.Context) {
+func (r *Run) markRetryIDs(ctx context.Context) error {
 	// A user who is trying out the bank should see only transfers in datastore, and no markers.
-	trial := r.plan.numbered && (r.isCasual() || r.o.Demo) && r.o.Rejected == "" && r.file.Retries == 0 && !r.o.HoldBack
-	begun := r.plan.retries.begun && r.numbering != byGlobalID || !r.marked.IsZero()
-	if trial || begun || r.plan.lookUpErr != nil || r.summary.Total == 0 {
-		return
+	trial := r.isPlayMoney() && (r.isCasual() || r.o.Demo) && r.o.Rejected == "" && r.file.Retries == 0 && !r.isHistory()
+	begun := r.plan.retries.begun && !r.numbering.isShared() || !r.marked.IsZero()
+	if trial || begun {
+		return nil
 	}
-	if err := r.bank.files.Start(ctx, r.batch, bank.RetryIDs); err != nil {
-		r.host.Warnf(report.WarnUnchecked, "cannot record the start of batch %s, so its refused lines may get no retry_id: %v", r.batch.Name, err)
-	}
+	return r.bank.files.Start(ctx, r.batch, bank.RetryIDs)
 }

@@ -10,6 +10,7 @@ import (
 
 	"raftbank/client"
 	"raftbank/internal/bank"
+	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/frontend/files/payfile"
 	"raftbank/internal/frontend/report"
 	"raftbank/internal/text/human"
@@ -44,9 +45,10 @@ type Reversal struct {
 	// a pass, and in the opposite order afterwards.
 	open     spool.Spool
 	backward bool
-	paid     int // lines that are paid as the file has them, or in doubt
-	pending  int // lines that Check found reversible
-	unsent   int // lines that a continuation of the run would send
+	refused  spool.Spool // the first ids of the lines that the batch has refused
+	paid     int         // lines that are paid as the file has them, or in doubt
+	pending  int         // lines that Check found reversible
+	unsent   int         // lines that a continuation of the run would send
 	reversed Totals
 
 	today      payfile.Problems // dated lines that cannot be reversed on their dates
@@ -61,16 +63,16 @@ func NewReversal(file *payfile.Payments, c bank.Client, host Host, summary *repo
 	lookUp := o.Options
 	lookUp.DryRun = false // the run would not keep its lines
 	summary.Batch, summary.Total, summary.DryRun = o.Batch, file.Entries, o.DryRun
-	return &Reversal{
-		run:  New(file, c, host, &report.FileTransfer{Total: file.Entries}, lookUp),
-		bank: newAccess(c, o.Observe), o: o, summary: summary, reversed: Totals{},
-	}
+	run := New(file, c, host, &report.FileTransfer{Total: file.Entries}, lookUp)
+	run.reversing = true
+	return &Reversal{run: run, bank: newAccess(c, o.Observe), o: o, summary: summary, reversed: Totals{}}
 }
 
 // Close removes the reversal's temporary files.
 func (v *Reversal) Close() {
 	v.run.Close()
 	v.open.Close()
+	v.refused.Close()
 }
 
 // payment is what the bank has recorded under the id of a line.
@@ -147,10 +149,17 @@ func (v *Reversal) records(backward bool) iter.Seq2[*spool.Fields, error] {
 // Send reverses the payments that Check has found, last line first. That undoes a chain of payments
 // if the lines were paid in the file's order. They may not have been, so lines that lack funds are
 // tried again for as long as other lines succeed. Send stops early if ctx ends, and returns an
-// error if it cannot use a temporary file. It sends nothing unless the token permits every line.
+// error if it cannot use a temporary file or write a marker. It sends nothing unless the token
+// permits every line.
 func (v *Reversal) Send(ctx context.Context) error {
 	defer v.run.host.Progress("")
-	for ctx.Err() == nil && v.denied.Count == 0 {
+	if v.denied.Count > 0 {
+		return nil
+	}
+	if err := v.markUndone(ctx); err != nil && ctx.Err() == nil {
+		return exit.Temporaryf("cannot record that batch %s is undone: %v; nothing was reversed", v.o.Batch, err)
+	}
+	for ctx.Err() == nil {
 		before := v.summary.Reversed.Lines + v.summary.AlreadyReversed
 		if err := v.pass(ctx); err != nil || v.summary.Reversed.Lines+v.summary.AlreadyReversed == before {
 			return err

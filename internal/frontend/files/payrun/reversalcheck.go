@@ -12,6 +12,7 @@ import (
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/frontend/report"
 	"raftbank/internal/text/human"
+	"raftbank/internal/text/spool"
 )
 
 // Check finds out what the run paid, and what is left of each payment. It sends nothing. It fails
@@ -34,14 +35,14 @@ func (v *Reversal) Check(ctx context.Context) error {
 		return e
 	}
 	v.warnOfOtherDays()
-	if text := v.run.unprovenWarning(); text != "" {
-		v.run.host.Warnf(report.WarnMovedLines, "%s", text)
+	if text := v.run.unprovenText(); text != "" {
+		v.run.host.Warnf(report.WarnMovedLines, "%s. This command reverses what the retry paid", text)
 	}
 	if v.early > 0 {
 		v.run.host.Warnf(report.WarnDates, "with --effective-date %s, the reversal of %s is dated before the payment", v.o.Terms.EffectiveDate, human.Plural(v.early, "line"))
 	}
 	if v.unsent > 0 {
-		v.run.host.Warnf(report.WarnUnfinished, "batch %s has not sent %s, and can still do so. If file-transfer is still running, stop it and repeat this command",
+		v.run.host.Warnf(report.WarnUnfinished, "batch %s has not sent %s. If file-transfer is still running, stop it and repeat this command",
 			v.o.Batch, human.Plural(v.unsent, "line"))
 	}
 	return nil
@@ -58,10 +59,12 @@ func (v *Reversal) findRun(ctx context.Context) error {
 	case lookUpErr != nil:
 		return lookUpErr
 	case mismatch != nil:
-		how := map[numbering]string{byPlace: "with an id column", byBatchID: "with --global-ids", byGlobalID: "without --global-ids"}[number]
+		how := map[numbering]string{byPlace: "with an id column", byFileID: "with --global-ids", byGlobalID: "without --global-ids"}[number]
 		return exit.Usagef("batch %s was sent %s", r.batch.Name, how).Hint("use the same file and flags as for file-transfer")
 	case number == byGlobalID && r.marked.IsZero(): // the ids alone do not say which run paid them
 		return exit.Usagef("the bank has no record of a batch %s with --global-ids", r.batch.Name).Hint("%s", nameTheBatch)
+	case number == byFileID && r.marked.IsZero():
+		return exit.Usagef("the bank has no record of a batch %s", r.batch.Name).Hint("%s", nameTheBatch)
 	}
 	if err := r.findPlan(ctx, number, nil); err != nil || r.plan.lookUpErr != nil {
 		return cmp.Or(err, r.plan.lookUpErr)
@@ -74,6 +77,9 @@ func (v *Reversal) findRun(ctx context.Context) error {
 		v.summary.BadLines = ProblemLines(r.o.Name, r.plan.doubtful.First)
 		return exit.Usagef("%s of %s may or may not have been paid, because an earlier version shortened such ids", human.Plural(r.plan.doubtful.Count, "line"), r.o.Name).
 			Hint("check the payees' history. If the listed lines were all sent, run: %s --earlier-ids", r.resumeCommand())
+	case r.plan.garbled.Count > 0:
+		v.summary.BadLines = ProblemLines(r.o.Name, r.plan.garbled.First)
+		return r.garbledError("")
 	}
 	v.summary.NotInFile = r.plan.removed
 	return nil
@@ -168,6 +174,10 @@ func (v *Reversal) paymentsOf(ctx context.Context, lines []*line) (payments []*p
 			payments = append(payments, v.unmatched(ctx, p, known.Other))
 		case p.refused != nil || p.attempt.Number > p.Retry.Attempt && !p.isPaid() || bank.IsUsed(known):
 			v.summary.Refused++
+			first := p.firstID()
+			if err := v.refused.Add(spool.Record(nil).Text(string(first[:]))); err != nil {
+				return nil, err
+			}
 		case p.finishedAt.IsZero():
 			v.summary.NotSent++
 			if p.refusal == nil || p.missing() {
@@ -211,7 +221,7 @@ func sameTransfer(a, b *client.Transfer) bool {
 	return a.From == b.From && a.To == b.To && a.Amount == b.Amount && len(a.And) == len(b.And) && a.EffectiveDate == b.EffectiveDate && a.Overdraw == b.Overdraw
 }
 
-// paidByOtherRuns finds the lines that the batch skipped, because their bank-wide ids or retry ids
+// paidByOtherRuns finds the lines that the batch skipped, because their shared ids or retry ids
 // had been paid before it started.
 func (v *Reversal) paidByOtherRuns(ctx context.Context, lines []*line) (map[*line]bool, error) {
 	r, foreign := v.run, map[*line]bool{}
@@ -221,8 +231,8 @@ func (v *Reversal) paidByOtherRuns(ctx context.Context, lines []*line) (map[*lin
 		case !p.isPaid():
 		case p.isRetry():
 			shared[bank.RetryIDs] = append(shared[bank.RetryIDs], p)
-		case r.numbering == byGlobalID:
-			shared[bank.GlobalIDs] = append(shared[bank.GlobalIDs], p)
+		case r.numbering.isShared():
+			shared[r.numbering.column()] = append(shared[r.numbering.column()], p)
 		case r.o.GlobalIDs:
 			foreign[p] = p.firstID() != r.batch.ID(r.numbering.of(p))
 		}

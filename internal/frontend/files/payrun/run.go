@@ -50,8 +50,8 @@ type Host interface {
 	Observe(r client.Result, requested bank.Part)
 	// Command returns the command that runs the same file under a batch name.
 	Command(batch string) string
-	// AgainCommand returns the command that runs the same file with --again.
-	AgainCommand() string
+	// AgainCommand is Command with --again. The name may be empty.
+	AgainCommand(batch string) string
 	// RejectedCommand returns the command that runs the file of refused lines.
 	RejectedCommand() string
 	// RestartAdvice says how to bring back clusters that did not answer. It may be empty.
@@ -69,20 +69,21 @@ type Options struct {
 	Batch    string      // as BatchName returns it
 
 	BatchGiven       bool // the user chose Batch, and so may run the file again
-	Again            bool // Batch is from UniqueName, so it has no earlier runs
+	Again            bool // pay the lines even if another batch has
 	Demo             bool // the bank is the demo's, whose tour must leave its files to the user
 	InShell          bool // the command was typed in a shell
 	PayerGiven       bool // the payer came from a flag, not from the file
 	DecimalMarkGiven bool // the decimal mark came from a flag
 
-	DryRun      bool
-	GlobalIDs   bool   // the id column has bank-wide ids
-	EarlierIDs  bool   // a transfer under the earlier id of a line is that line's
-	Unchanged   bool   // send the file even if a cluster cannot be checked for earlier runs
-	Unordered   bool   // do not preserve the order of lines that share an account
-	HoldBack    bool   // the file is a history, in which a timed-out line withholds later ones; not with Unordered
-	Concurrency int    // transfers in flight
-	Rejected    string // the file for refused lines; "": none
+	DryRun       bool
+	GlobalIDs    bool   // the id column has bank-wide ids
+	EarlierIDs   bool   // a transfer under the earlier id of a line is that line's
+	Unchanged    bool   // send the file even if a cluster cannot be checked for earlier runs
+	Unordered    bool   // do not preserve the order of lines that share an account
+	HoldBack     bool   // the file is a history, even without several dates; not with Unordered
+	PassTimeouts bool   // in a history, a line that has timed out withholds no later ones
+	Concurrency  int    // transfers in flight
+	Rejected     string // the file for refused lines; "": none
 
 	// OnLine, if set, receives the outcome of every line, including those of earlier runs.
 	OnLine func(*payfile.Payment, report.Transfer)
@@ -100,8 +101,11 @@ type Run struct {
 
 	batch     bank.FileBatch
 	numbering numbering
-	marked    time.Time // when the batch recorded its numbering; zero if it has not
-	alias     string    // what the file calls the bank's unnamed currency
+	started   bank.IDColumn // the numbering that the batch has recorded, if any
+	marked    time.Time     // when it did so
+	length    int           // as bank.Files.Length returns it
+	reversing bool          // the run only looks up its lines, for a Reversal
+	alias     string        // what the file calls the bank's unnamed currency
 	plan      plan
 	repeats   repeatGuard
 	calendar  *Calendar
@@ -138,22 +142,41 @@ func (r *Run) Begin(ctx context.Context) error {
 	if err := r.openRejected(); err != nil {
 		return err
 	}
-	r.markRetryIDs(ctx)
-	if err := r.markNumbering(ctx); err != nil {
-		return err
+	if err := r.mark(ctx); err != nil {
+		e := exit.From(err)
+		if e.Code == exit.Unknown { // that of a marker, not of a payment
+			e = exit.Temporaryf("not every cluster answers")
+		}
+		e.Err.Message = fmt.Sprintf("cannot start batch %s: %s; nothing was sent", r.batch.Name, e.Err.Message)
+		return e.Hint("to retry, run: %s", r.resumeCommand())
 	}
-	r.repeats.begin(ctx)
 	r.noteEarlierRuns()
 	return nil
 }
 
+// mark writes the markers by which later runs find this one. They precede the first line, because a
+// run that was killed is the one that is most likely to be repeated.
+func (r *Run) mark(ctx context.Context) error {
+	if r.plan.lookUpErr != nil || r.summary.Total == 0 {
+		return nil
+	}
+	if err := r.markRetryIDs(ctx); err != nil {
+		return err
+	}
+	if err := r.markNumbering(ctx); err != nil {
+		return err
+	}
+	return r.markRepeats(ctx)
+}
+
 // Result is what a run has done, beyond what it records in the summary.
 type Result struct {
-	Answered int // lines that this run or an earlier one has an answer for
-	Withheld int // lines that were not sent, because an earlier one of their accounts may still be paid
-	TimedOut int // with Options.HoldBack, the refused lines that later ones wait for
-	Refused  int // lines that this run or an earlier one refused
-	Comments int // refused lines that the rejected file has only as comments
+	Answered int  // lines that this run or an earlier one has an answer for
+	Withheld int  // lines that were not sent, because an earlier one of their accounts may still be paid
+	TimedOut int  // in a history, the refused lines that later ones wait for
+	Refused  int  // lines that this run or an earlier one refused
+	Comments int  // refused lines that the rejected file has only as comments
+	Numbered bool // every line is between numbered accounts
 	// WithoutRetryID counts the rejected file's lines whose retries this file will not recognize.
 	WithoutRetryID int
 	// Meanwhile counts the lines that another run of the batch decided during this one.
@@ -178,6 +201,7 @@ func (r *Run) Result() Result {
 		TimedOut:     history.holdBack.timedOut,
 		Refused:      r.refused.count,
 		Comments:     r.refused.offers.held,
+		Numbered:     r.plan.numbered,
 		Meanwhile:    r.meanwhile,
 		Paid:         r.paid.List(),
 		BatchPaid:    r.plan.batchPaid.List(),

@@ -88,7 +88,7 @@ func (r *Run) sendLines(ctx context.Context, lines []*line) {
 				history.observe(jobs[i], result.Outcome)
 				r.noteTimeout(jobs[i], result)
 			}
-			r.repeats.observe(uninterrupted, result.Outcome)
+			r.markPaid(uninterrupted, result.Outcome)
 			r.record(lines[i], result)
 		})
 }

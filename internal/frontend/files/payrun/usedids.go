@@ -1,0 +1,121 @@
+package payrun
+
+// This file finds the lines whose ids another batch has used. Such a file is most likely a corrected
+// copy, but its ids may also just number the rows, so the user must say which.
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+
+	"raftbank/client"
+	"raftbank/internal/bank"
+	"raftbank/internal/frontend/cli/exit"
+	"raftbank/internal/frontend/files/payfile"
+	"raftbank/internal/text/human"
+)
+
+// findUsedIDs examines a window's lines, once they have been looked up.
+func (r *Run) findUsedIDs(ctx context.Context, lines []*line, known []client.Known) error {
+	if !r.numbering.isShared() {
+		return nil
+	}
+	var unused, early []*line
+	for i, p := range lines {
+		use := cmp.Or(known[i].Other, &known[i].Result)
+		if !bank.IsUsed(known[i]) && p.attempt.Number > 0 { // an invalid line's look-up finds no refusal
+			use = &client.Result{Outcome: client.Aborted}
+		}
+		switch {
+		case !bank.IsUsed(known[i]) && p.attempt.Number == 0:
+			unused = append(unused, p)
+		case r.numbering == byGlobalID: // such a batch skips what others have paid
+		case r.marked.IsZero():
+			r.noteUsed(p, use)
+		case p.isPaid() && p.finishedAt.Before(r.marked):
+			early = append(early, p)
+		}
+	}
+	// The clocks of the clusters differ, so only a payment's own can show that it preceded the batch.
+	starts, err := r.bank.files.StartTimes(ctx, r.batch, bank.FileIDs, transfersOf(early))
+	if err != nil {
+		return err
+	}
+	for i, p := range early {
+		if p.finishedAt.Before(starts[i]) {
+			r.noteUsed(p, &client.Result{})
+		}
+	}
+	return r.findUsedOtherwise(ctx, unused)
+}
+
+// findUsedOtherwise finds the lines that were sent with --global-ids if this run lacks that flag, or the
+// other way round. The accounts must agree, because `transfer --id 1` says nothing about a file's row 1.
+func (r *Run) findUsedOtherwise(ctx context.Context, lines []*line) error {
+	if r.o.Again && r.o.GlobalIDs {
+		return nil
+	}
+	var ids []client.ID
+	var asked []*line
+	for _, p := range lines {
+		id, invalid := client.TransferID(p.ID)
+		if r.o.GlobalIDs {
+			id = bank.FileID(payfile.Key(p.ID))
+		}
+		if invalid == nil && p.refusal == nil {
+			ids = append(ids, id)
+			asked = append(asked, p)
+		}
+	}
+	known, err := r.bank.transfers.Probe(ctx, ids...)
+	for i, k := range known {
+		if p := asked[i]; k.Other != nil && k.Other.Transfer.From == p.transfer.From && k.Other.Transfer.To == p.transfer.To {
+			r.noteUsed(p, k.Other)
+		}
+	}
+	return err
+}
+
+// noteUsed adds a line to plan.used. use is what the bank has under its id, unless the line is paid.
+func (r *Run) noteUsed(p *line, use *client.Result) {
+	what := "is being paid"
+	switch {
+	case p.isPaid():
+		what = "was paid on " + timeText(p.finishedAt)
+	case use.Outcome == client.Committed:
+		what = "was paid on " + use.When()
+	case use.Outcome == client.Aborted:
+		what = "was refused"
+		if when := use.When(); when != "" {
+			what += " on " + when
+		}
+	}
+	r.plan.used.Add(p.Line, fmt.Sprintf("the id %s %s", human.Quote(p.ID), what))
+}
+
+// replanIfUsed makes another plan for a new batch whose ids are used, if that can continue.
+func (r *Run) replanIfUsed(ctx context.Context) error {
+	if r.numbering != byFileID || !r.marked.IsZero() || r.plan.used.Count+r.plan.garbled.Count == 0 || r.plan.lookUpErr != nil {
+		return nil
+	}
+	// A concurrent run of this batch may have used them. It has then marked the batch before.
+	number, lookUpErr, err := r.chooseNumbering(ctx)
+	switch {
+	case err != nil:
+		return err
+	case lookUpErr != nil, !r.marked.IsZero():
+		return r.findPlan(ctx, number, lookUpErr)
+	case r.o.Again && r.started == "": // the ids now depend on the batch's name, so no other batch finds them
+		return r.findPlan(ctx, byBatchID, nil)
+	}
+	return nil
+}
+
+// refuseUsed returns the error for the lines in plan.used.
+func (r *Run) refuseUsed() error {
+	r.summary.BadLines = ProblemLines(r.o.Name, r.plan.used.First)
+	return exit.Usagef("%s has %s that another batch has used; nothing was sent", r.o.Name, human.Plural(r.plan.used.Count, "id")).Steps(
+		"to continue that batch, or to write its refused lines to a --rejected file, pass its name to --batch. By default, a batch is named after its file",
+		"to pay only the other lines, delete the listed ones",
+		"if the ids only number the rows or the payees, or the lines are due again, pay the whole file again with: "+r.newBatchCommand())
+}
