@@ -1,14 +1,15 @@
 // Package payrun pays the transfers of a payment file, each at most once however often the file is
 // run.
 //
-// The rule: a line is paid a second time only if the user asked for that, with --again, a new batch
-// name of their own, or a printed command that says it pays again. Where compatibility or missing
-// knowledge forbids a refusal, the run warns before it sends anything. repeats.go and rerun.go apply
-// the rule to other batches, and the section below to refused lines.
+// The rule: a line is paid a second time only with --again. A run that cannot be sure sends nothing,
+// and prints the command that settles it. numbering.go gives the lines their ids. usedids.go finds
+// ids that another batch has used, and repeats.go files without such ids that another batch has run.
+// rerun.go and undone.go check a batch that has run before. The section below covers refused lines,
+// and docs/reference/file-batches.md lists what cannot be detected.
 //
 // Package payfile has read the file before. A run passes over it twice, one window of lines at a
 // time, so its memory does not grow with the file. Call these methods in order: Check, CheckRerun,
-// CheckRights, Warn, and then either Preview, or Begin, Send and WriteRejected.
+// CheckRights, Review, and then either Preview, or Begin, Send and WriteRejected.
 //
 // A Reversal pays back what a run paid. It derives the same ids, and also works in windows.
 //
@@ -24,7 +25,7 @@
 // is paid at most once, because:
 //
 //  1. It has one chain. The chain depends only on the first id, and not on the batch, the position or
-//     the content of a retry. Package payfile refuses a damaged or repeated retry_id, and warns of a
+//     the content of a retry. Package payfile refuses a damaged or repeated retry_id, and origin.go a
 //     missing one. The original file sends nothing but the first id.
 //  2. One id of a chain can commit. Before anything is sent under an id, every cluster has promised
 //     to apply nothing under the ids before it (useUpEarlier). Had one of those committed, that promise
@@ -42,10 +43,10 @@
 //   - Step 3 is the bank's id check. Two different corrections that share no cluster can both commit if
 //     each is sent before the other has reached the bank.
 //   - Without an id column, the first id is a position in the original file. If the bank has not stored
-//     a refused line's content, moving the line there can give it a second chain. moved.go warns where
-//     that leaves a trace.
+//     a refused line's content, moving the line there can give it a second chain. moved.go stops the
+//     run where that leaves a trace.
 //   - Releases up to 0.7.0 identified a retry by its place in the batch that NextAttempt names. A line
 //     must never be offered in both ways, so only a batch that was marked at its start (markRetryIDs)
 //     writes retry ids. For a bank-wide id, which batches share, its bank.Claim decides; see offers.go.
-//     An older client can still write a marked batch's lines without them; origin.go warns of its file.
+//     An older client can still write a marked batch's lines without them; origin.go refuses its file.
 package payrun
