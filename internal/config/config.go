@@ -66,7 +66,7 @@ func read(path string) ([]byte, error) {
 	case info.IsDir():
 		return nil, fmt.Errorf("cannot read the configuration: %s is a directory, not a TOML file", path)
 	}
-	data, err := textenc.ReadFile(path, maxFileBytes)
+	data, err := textenc.ReadTOML(path, maxFileBytes)
 	if err != nil {
 		return nil, fmt.Errorf("cannot read the configuration: %w", err)
 	}

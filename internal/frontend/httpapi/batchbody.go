@@ -55,7 +55,7 @@ func (in *batchRequest) read(memory *limiter) (text []byte, upload grant, err er
 		err = newProblem(codeTooLarge, "the request body is too large: the limit is %d bytes; split it into smaller batches", maxBatchBytes)
 	case errors.As(err, &network) && network.Timeout():
 		err = newProblem(codeSlow, "the request body did not arrive within %s; retry the request, or send smaller batches", batchReadTimeout)
-	case errors.Is(err, textenc.ErrInvalid), errors.Is(err, textenc.ErrBinary):
+	case errors.Is(err, textenc.ErrInvalid):
 		err = invalid("%v", err)
 	case err != nil:
 		err = newProblem(codeInternal, "cannot read the request body: %v", err)
@@ -76,7 +76,7 @@ func (in *batchRequest) read(memory *limiter) (text []byte, upload grant, err er
 // length starts in a small buffer.
 func readWithin(memory *limiter, r *http.Request) (text []byte, upload grant, err error) {
 	body := http.MaxBytesReader(nil, r.Body, maxBatchBytes)
-	decoded := http.MaxBytesReader(nil, io.NopCloser(textenc.NewUnicodeReader(body)), maxBatchBytes)
+	decoded := http.MaxBytesReader(nil, io.NopCloser(textenc.NewReader(body)), maxBatchBytes)
 	// Many clients read the response only after they have sent the whole body. net/http discards a
 	// short one by itself.
 	refuse := func(err error) ([]byte, grant, error) {

@@ -88,7 +88,7 @@ func (a *API) login(w http.ResponseWriter, r *http.Request) {
 		invalid("this is an open bank: it does not use tokens").write(w)
 		return
 	}
-	if err := json.NewDecoder(textenc.NewUnicodeReader(http.MaxBytesReader(w, r.Body, maxLoginBytes))).Decode(&asked); err != nil {
+	if err := json.NewDecoder(textenc.NewReader(http.MaxBytesReader(w, r.Body, maxLoginBytes))).Decode(&asked); err != nil {
 		invalid(`the request body must be {"token":"..."}: %v`, err).write(w)
 		return
 	}

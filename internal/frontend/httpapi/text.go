@@ -22,7 +22,7 @@ func decodeBody(body []byte, v any) error {
 
 // bodyText converts a request body to UTF-8.
 func bodyText(body []byte) ([]byte, error) {
-	text, err := textenc.DecodeUnicode(body)
+	text, err := textenc.Decode(body)
 	if err == nil && len(text) > maxBodyBytes {
 		err = fmt.Errorf("the request body has %d bytes as UTF-8; the limit is %d", len(text), maxBodyBytes)
 	}

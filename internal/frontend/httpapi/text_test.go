@@ -29,7 +29,8 @@ func TestEncodingsOfBodies(t *testing.T) {
 		}{
 			{unicode.UTF8BOM, route.body, ""},
 			{utf16, route.body, ""},
-			{unicode.UTF16(unicode.BigEndian, unicode.IgnoreBOM), route.body, ""},
+			{unicode.UTF16(unicode.BigEndian, unicode.UseBOM), route.body, ""},
+			{unicode.UTF16(unicode.BigEndian, unicode.IgnoreBOM), route.body, "line 1: invalid text (a NUL byte"},
 			{charmap.Windows1252, route.body, "invalid UTF-8 (byte 0xE9)"},
 			{utf16, route.body + strings.Repeat("語", route.maxBytes/3+1), "the limit is"}, // within the limit as UTF-16, but not as UTF-8
 		} {

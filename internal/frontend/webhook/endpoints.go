@@ -65,7 +65,7 @@ type endpointTable struct {
 
 // Load reads and validates a file of endpoints. The error has one line for each mistake.
 func Load(path string) ([]Endpoint, error) {
-	text, err := textenc.ReadFile(path, maxFileBytes)
+	text, err := textenc.ReadTOML(path, maxFileBytes)
 	if err != nil {
 		return nil, fmt.Errorf("cannot read the file of endpoints: %w", err)
 	}

@@ -241,7 +241,7 @@ func LooksLikeToken(text string) bool { return strings.Contains(text, header) }
 // without a byte-order mark or surrounding white space. Text that cannot be decoded is only
 // trimmed, and is refused when it is used.
 func Clean(text string) string {
-	if decoded, err := textenc.DecodeUnicode([]byte(text)); err == nil {
+	if decoded, err := textenc.Decode([]byte(text)); err == nil {
 		text = string(decoded)
 	}
 	return strings.TrimSpace(text)

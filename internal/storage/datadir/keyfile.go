@@ -146,7 +146,7 @@ func decodeKeyFile(path string, raw []byte) (*txn.KeyRing, error) {
 	bad := func(what string, args ...any) (*txn.KeyRing, error) {
 		return nil, keyFileError(path, fmt.Sprintf(what, args...), "copy it from another server of this bank")
 	}
-	raw, err := textenc.Decode(raw)
+	raw, err := textenc.DecodeTOML(raw)
 	if err != nil {
 		return bad("is corrupt (%v)", err)
 	}

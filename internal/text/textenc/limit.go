@@ -12,22 +12,30 @@ import (
 // ErrTooLong reports a file or a line that exceeds its limit. Limits count decoded bytes.
 var ErrTooLong = errors.New("too long")
 
-// ReadFile decodes a whole file as [NewReader] does. It stops reading at the limit, so the file may
-// be a pipe or a device. Errors: ErrTooLong, ErrBinary, ErrInvalid, *fs.PathError; all name the file.
-func ReadFile(path string, maxBytes int) ([]byte, error) {
+// ReadFile reads a whole file with [Decode]. It stops reading at the limit, so the file may be a
+// pipe or a device. Errors: ErrTooLong, ErrInvalid, *fs.PathError; all name the file.
+func ReadFile(path string, maxBytes int) ([]byte, error) { return readFile(path, maxBytes, Decode) }
+
+// ReadTOML is [ReadFile] with [DecodeTOML].
+func ReadTOML(path string, maxBytes int) ([]byte, error) { return readFile(path, maxBytes, DecodeTOML) }
+
+func readFile(path string, maxBytes int, decode func([]byte) ([]byte, error)) ([]byte, error) {
 	f, err := os.Open(path)
 	if err != nil {
 		return nil, err
 	}
 	defer func() { _ = f.Close() }()
-	text, err := io.ReadAll(io.LimitReader(NewReader(f), int64(maxBytes)+1))
-	switch {
-	case errors.Is(err, ErrBinary), errors.Is(err, ErrInvalid):
-		return nil, fmt.Errorf("%s: %w", path, err)
-	case err != nil:
+	maxRawBytes := 2*maxBytes + len(mark) // UTF-16 is at most twice as long
+	data, err := io.ReadAll(io.LimitReader(f, int64(maxRawBytes)+1))
+	if err != nil {
 		return nil, err
-	case len(text) > maxBytes:
+	}
+	text, err := decode(data)
+	switch {
+	case len(data) > maxRawBytes, len(text) > maxBytes:
 		return nil, fmt.Errorf("%s is %w: the limit is %d bytes", path, ErrTooLong, maxBytes)
+	case err != nil:
+		return nil, fmt.Errorf("%s: %w", path, err)
 	}
 	return text, nil
 }
@@ -47,7 +55,7 @@ func NewLines(src io.Reader, maxBytes int) *Lines {
 
 // Next returns the next line without its ending, and without the byte-order mark that concatenated
 // files have inside. It never returns a line that an error has cut short.
-// Errors: io.EOF, ErrTooLong, and those of [Reader.Read]. Do not call it again after an error.
+// Errors: io.EOF, ErrTooLong, and those of [NewReader]. Do not call it again after an error.
 func (l *Lines) Next() (string, error) {
 	var line []byte
 	l.number++
@@ -58,7 +66,7 @@ func (l *Lines) Next() (string, error) {
 		switch {
 		case skip:
 		case b == '\n', b == '\r', err == io.EOF && len(line) > 0:
-			return string(bytes.TrimPrefix(line, []byte(plain.mark))), nil
+			return string(bytes.TrimPrefix(line, []byte(mark))), nil
 		case err != nil:
 			return "", err
 		case len(line) == l.maxBytes:

@@ -33,7 +33,7 @@ func TestLines(t *testing.T) {
 
 func TestReadFileLimitsDecodedText(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "f")
-	for data, want := range map[string]error{"\xff\xfea\x00b\x00c\x00d\x00": nil, "abcde": ErrTooLong, "\x80\x80": ErrTooLong} {
+	for data, want := range map[string]error{"\xff\xfea\x00b\x00c\x00d\x00": nil, "abcde": ErrTooLong, "\xff\xfe\xac\x20\xac\x20": ErrTooLong} {
 		require.NoError(t, os.WriteFile(path, []byte(data), 0o600))
 		_, err := ReadFile(path, 4)
 		require.ErrorIs(t, err, want, "%q", data)

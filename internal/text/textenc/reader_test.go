@@ -8,47 +8,32 @@ import (
 	"unicode/utf8"
 
 	"github.com/stretchr/testify/require"
-	xencoding "golang.org/x/text/encoding"
-	"golang.org/x/text/encoding/charmap"
+	"golang.org/x/text/encoding"
 	"golang.org/x/text/encoding/unicode"
-	"golang.org/x/text/encoding/unicode/utf32"
 )
 
 func TestEncodings(t *testing.T) {
-	western := strings.Repeat("1,2,3\r\n", 20000) + "„Gruß“;« café »;5 €\n"
-	world := "from,to\nZoë,می\u200cخواهم 👩\u200d💻\n" + strings.Repeat("é€😀", 20000)
-	for _, c := range []struct {
-		name string
-		enc  xencoding.Encoding
-		text string
-	}{
-		{UTF8, unicode.UTF8, world},
-		{UTF8, unicode.UTF8BOM, world},
-		{UTF8, unicode.UTF8BOM, ""},
-		{Windows1252, charmap.Windows1252, western},
-		{Windows1252, charmap.Windows1252, strings.Repeat("é", 100000)},
-		{"UTF-16LE", unicode.UTF16(unicode.LittleEndian, unicode.UseBOM), world},
-		{"UTF-16LE", unicode.UTF16(unicode.LittleEndian, unicode.IgnoreBOM), world},
-		{"UTF-16LE", unicode.UTF16(unicode.LittleEndian, unicode.IgnoreBOM), "{}"},
-		{"UTF-16BE", unicode.UTF16(unicode.BigEndian, unicode.UseBOM), world},
-		{"UTF-16BE", unicode.UTF16(unicode.BigEndian, unicode.IgnoreBOM), world},
-		{"UTF-32LE", utf32.UTF32(utf32.LittleEndian, utf32.UseBOM), world},
-		{"UTF-32LE", utf32.UTF32(utf32.LittleEndian, utf32.IgnoreBOM), world},
-		{"UTF-32BE", utf32.UTF32(utf32.BigEndian, utf32.UseBOM), world},
-		{"UTF-32BE", utf32.UTF32(utf32.BigEndian, utf32.IgnoreBOM), world},
+	world := "from,to\r\nZoë,می\u200cخواهم 👩\u200d💻\n" + strings.Repeat("é€😀", 2000)
+	for name, enc := range map[string]encoding.Encoding{
+		"UTF-8":             unicode.UTF8,
+		"UTF-8 with a mark": unicode.UTF8BOM,
+		"UTF-16LE":          unicode.UTF16(unicode.LittleEndian, unicode.UseBOM),
+		"UTF-16BE":          unicode.UTF16(unicode.BigEndian, unicode.UseBOM),
 	} {
-		data, err := c.enc.NewEncoder().Bytes([]byte(c.text))
-		require.NoError(t, err)
-		got, err := Decode(data)
-		require.NoError(t, err, "Decode %v", c.enc)
-		require.Equal(t, c.text, string(got), "Decode %v", c.enc)
+		for _, text := range []string{world, "", "a", "é"} {
+			data, err := enc.NewEncoder().Bytes([]byte(text))
+			require.NoError(t, err)
+			got, err := Decode(data)
+			require.NoError(t, err, name)
+			require.Equal(t, text, string(got), name)
 
-		// Reads of 1,001 bytes split characters and line endings.
-		r := NewReader(iotest.DataErrReader(&chunks{data, 1001}))
-		got, err = io.ReadAll(r)
-		require.NoError(t, err, "read %v", c.enc)
-		require.Equal(t, c.text, string(got), "read %v", c.enc)
-		require.Equal(t, c.name, r.Encoding(), "read %v", c.enc)
+			// These reads split the mark, characters and line endings.
+			for _, size := range []int{1, 1001} {
+				got, err = io.ReadAll(NewReader(iotest.DataErrReader(&chunks{data, size})))
+				require.NoError(t, err, name)
+				require.Equal(t, text, string(got), name)
+			}
+		}
 	}
 }
 
@@ -67,45 +52,48 @@ func (c *chunks) Read(p []byte) (int, error) {
 }
 
 func TestRefusals(t *testing.T) {
-	for _, c := range []struct {
-		data  string
-		want  error
-		cause string
-	}{
-		{"PK\x03\x04\x14\x00\x06\x00", ErrBinary, "ZIP archive"},
-		{"%PDF-1.7\n", ErrBinary, "PDF"},
-		{"first line\r\nb\rc\nd\x00\n", ErrBinary, "line 4: "},
-		{strings.Repeat("\x00", 100), ErrBinary, "NUL"},
-		{"\ufeffa\ncaf\xe9\n", ErrInvalid, "line 2: invalid UTF-8 (byte 0xE9)"},
-		{"café \xff\n", ErrInvalid, "0xFF"},
-		{"\xff\xfea\x00\x00\xd8a\x00", ErrInvalid, "UTF-16LE (code unit 0xD800)"},
-		{"\xff\xfea\x00b", ErrInvalid, "middle of a character"},
-		{"\xff\xfe\x00\x00\x00\x00\x11\x00", ErrInvalid, "UTF-32LE"},
+	for name, c := range map[string]struct{ data, cause string }{
+		"NUL":                   {"first line\r\nb\rc\nd\x00\n", "line 4: invalid text (a NUL byte"},
+		"Windows-1252":          {"café\ncaf\xe9\n", "line 2: invalid UTF-8 (byte 0xE9)"},
+		"after a UTF-8 mark":    {"\ufeffa\ncaf\xe9\n", "line 2: invalid UTF-8 (byte 0xE9)"},
+		"late in the text":      {strings.Repeat("é\r\n", 9000) + "\xff", "line 9001: invalid UTF-8"},
+		"half of UTF-8":         {"a\xc3", "line 1: invalid UTF-8 (byte 0xC3)"},
+		"lone surrogate":        {"\xff\xfe\n\x00\x00\xd8a\x00", "line 2: invalid UTF-16"},
+		"half of UTF-16":        {"\xff\xfea\x00b", "line 1: invalid UTF-16"},
+		"UTF-16 without a mark": {"a\x00b\x00", "line 1: invalid text (a NUL byte"},
+		"UTF-32":                {"\xff\xfe\x00\x00a\x00\x00\x00", "line 1: invalid text (a NUL byte"},
 	} {
 		for _, size := range []int{1, 4096} {
 			_, err := io.ReadAll(NewReader(&chunks{[]byte(c.data), size}))
-			require.ErrorIs(t, err, c.want, "%q", c.data)
-			require.ErrorContains(t, err, c.cause, "%q", c.data)
+			require.ErrorIs(t, err, ErrInvalid, name)
+			require.ErrorContains(t, err, c.cause, name)
 		}
 	}
-	_, err := DecodeUnicode([]byte("caf\xe9"))
-	require.ErrorIs(t, err, ErrInvalid, "DecodeUnicode of Windows-1252")
 }
 
-func TestConcatenatedFiles(t *testing.T) {
-	got, err := Decode([]byte("café\ncaf\xe9\ncafé"))
+func TestReplacementCharacterIsValidUTF8(t *testing.T) {
+	got, err := io.ReadAll(NewReader(strings.NewReader("\ufeffa\ufffd")))
 	require.NoError(t, err)
-	require.Equal(t, "café\ncafé\ncafé", string(got))
+	require.Equal(t, "a\ufffd", string(got))
+}
+
+func TestOnlyCommentsOfTOMLMayHaveOtherBytes(t *testing.T) {
+	got, err := DecodeTOML([]byte("# Z\xfcrich\r\na = \"é#\" # caf\xe9"))
+	require.NoError(t, err)
+	require.Equal(t, "# Z?rich\r\na = \"é#\" # caf?", string(got))
+
+	_, err = DecodeTOML([]byte("# Z\xfcrich\na = \"caf\xe9\""))
+	require.ErrorContains(t, err, "line 2: invalid UTF-8")
 }
 
 // A program that drives the shell through a pipe sends the next line only after the answer.
 func TestLineIsReturnedWithoutReadingAhead(t *testing.T) {
-	src := strings.NewReader("a\nb\n")
-	p := make([]byte, 10)
-	n, err := NewReader(iotest.OneByteReader(src)).Read(p)
-	require.NoError(t, err)
-	require.Equal(t, "a\n", string(p[:n]))
-	require.Equal(t, 2, src.Len())
+	for _, first := range []string{"\n", "a\n", "é\n", "\ufeff\n", "\xff\xfe\n\x00"} {
+		src := strings.NewReader(first + "next")
+		_, err := NewLines(iotest.OneByteReader(src), 10).Next()
+		require.NoError(t, err, "%q", first)
+		require.Equal(t, len("next"), src.Len(), "%q", first)
+	}
 }
 
 func FuzzDecode(f *testing.F) {

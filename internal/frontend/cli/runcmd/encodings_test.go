@@ -10,15 +10,14 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/stretchr/testify/require"
 	"golang.org/x/text/encoding"
-	"golang.org/x/text/encoding/charmap"
 	"golang.org/x/text/encoding/unicode"
-	"golang.org/x/text/encoding/unicode/utf32"
 
 	"raftbank/client"
 	"raftbank/internal/frontend/cli/app"
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/frontend/cli/runcmd"
 	"raftbank/internal/frontend/service"
+	"raftbank/internal/frontend/webhook"
 	"raftbank/internal/server/daemon"
 	"raftbank/internal/storage/datadir"
 	"raftbank/lab/fixtures/clitest"
@@ -36,8 +35,7 @@ func TestSavedOnWindows(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, enc := range []encoding.Encoding{unicode.UTF8BOM, charmap.Windows1252, unicode.UTF16(unicode.LittleEndian, unicode.UseBOM),
-		unicode.UTF16(unicode.BigEndian, unicode.IgnoreBOM), utf32.UTF32(utf32.LittleEndian, utf32.UseBOM)} {
+	for _, enc := range []encoding.Encoding{unicode.UTF8BOM, unicode.UTF16(unicode.LittleEndian, unicode.UseBOM), unicode.UTF16(unicode.BigEndian, unicode.UseBOM)} {
 		saved := func(text string) string {
 			data, err := enc.NewEncoder().String(strings.ReplaceAll(text, "\n", "\r\n"))
 			if err != nil {
@@ -64,6 +62,33 @@ func TestSavedOnWindows(t *testing.T) {
 			t.Errorf("%v: token of a Go program: %v; want the token that was saved", enc, err)
 		}
 	}
+}
+
+func TestStoredFilesOpenWithOtherBytesInAComment(t *testing.T) {
+	const comment = "# Z\xfcrich\n"
+	code, out, errs := clitest.Run(nil, "", nil, "config", "--config", clitest.NewFile(t, "bank.toml", "opening_balance = 77 "+comment))
+	require.Equal(t, exit.OK, code, errs)
+	require.Contains(t, out, "opening_balance = 77")
+
+	keyFile := filepath.Join(t.TempDir(), "bank.key")
+	ring, _, err := datadir.NewKeyFile(vfs.Default, keyFile, "", false, rand.Reader)
+	require.NoError(t, err)
+	key, err := os.ReadFile(keyFile)
+	require.NoError(t, err)
+	got, err := datadir.KeyFile(vfs.Default, clitest.NewFile(t, "bank.key", comment+string(key)), "")
+	require.NoError(t, err)
+	require.Equal(t, ring.Bank, got.Bank)
+
+	endpoints := "[[endpoint]]\nname = 'shop'\nurl = 'https://shop.example/'\nsecret = 'whsec_" + strings.Repeat("A", 44) + "'\n"
+	_, err = webhook.Load(clitest.NewFile(t, "hooks.toml", comment+endpoints))
+	require.NoError(t, err)
+}
+
+func TestScriptStopsAtOtherBytes(t *testing.T) {
+	s, _, notes := scriptShell(t, "Transfer 1 2 1\nTransfer 1 2 1 --reference Caf\xe9\nTransfer 1 2 1\n")
+	require.Equal(t, exit.Usage, runcmd.RunShell(t.Context(), s, false))
+	require.Len(t, s.Client.(*clitest.MemBank).Sent, 1)
+	require.Contains(t, notes.String(), "line 2: invalid UTF-8 (byte 0xE9); save the text as UTF-8")
 }
 
 func TestScriptStopsAtLongLine(t *testing.T) {

@@ -10,6 +10,9 @@ import (
 	"slices"
 	"strings"
 	"unicode"
+	"unicode/utf8"
+
+	"golang.org/x/text/encoding/charmap"
 
 	"raftbank/internal/frontend/files/worksheet"
 	"raftbank/internal/text/textenc"
@@ -53,14 +56,42 @@ func (t *table) openText(raw io.Reader) error {
 	if t.options.Sheet != "" {
 		return errors.New("--sheet was given, but this is a text file, not a workbook")
 	}
-	rows := &textRows{in: bufio.NewReader(textenc.NewReader(raw))}
+	in := bufio.NewReader(raw)
+	head, _ := in.Peek(3) // openTable has read these bytes
+	rows := &textRows{in: in, marked: textenc.HasMark(head)}
+	rows.windows1252 = t.options.Windows1252 && !rows.marked
+	if !rows.windows1252 {
+		rows.in = bufio.NewReader(textenc.NewReader(in))
+	}
 	t.source = rows.next
 	return nil
 }
 
-// textRows reads rows from UTF-8 text whose lines end with LF, CRLF or CR.
+// fromWindows1252 decodes a line of a file that is said to be in Windows-1252. A line that is valid
+// UTF-8 stays as it is, so the flag does not garble a file in UTF-8, such as a rejected file. Ids
+// are hashed from the result, so it must not change between releases.
+func fromWindows1252(line []byte) ([]byte, error) {
+	switch {
+	case bytes.IndexByte(line, 0) >= 0:
+		return nil, errors.New("a NUL byte shows that this is not Windows-1252; save the text as UTF-8")
+	case utf8.Valid(line):
+		return line, nil
+	case commonUTF8.Match(line):
+		return nil, errors.New("the line mixes UTF-8 with another encoding; retype its accented letters and symbols")
+	}
+	return charmap.Windows1252.NewDecoder().Bytes(line)
+}
+
+// commonUTF8 matches an accented letter, a punctuation mark or an emoji in UTF-8. Other valid
+// sequences prove nothing: "ß“" in Windows-1252 is one.
+var commonUTF8 = regexp.MustCompile(`[\x{80}-\x{ff}\x{2000}-\x{2fff}\x{10000}-\x{3ffff}]`)
+
+// textRows reads rows from text whose lines end with LF, CRLF or CR.
 type textRows struct {
-	in      *bufio.Reader
+	in          *bufio.Reader
+	marked      bool // the file has a byte-order mark
+	windows1252 bool // in is not decoded yet
+
 	line    int
 	afterCR bool
 	buffer  []byte
@@ -96,6 +127,9 @@ func (t *textRows) readLine() (string, error) {
 			if errors.Is(err, io.EOF) && len(t.buffer) > 0 {
 				break
 			}
+			if errors.Is(err, textenc.ErrNotUTF8) && !t.marked {
+				err = fmt.Errorf("%w. If it is in Windows-1252, or an earlier release began its batch, pass --encoding windows-1252 instead", err)
+			}
 			return "", err
 		}
 		chunk, _ := t.in.Peek(t.in.Buffered())
@@ -126,7 +160,14 @@ func (t *textRows) readLine() (string, error) {
 			break
 		}
 	}
-	return strings.TrimPrefix(string(t.buffer), "\ufeff"), nil // concatenated files have several
+	line := t.buffer
+	if t.windows1252 {
+		var err error
+		if line, err = fromWindows1252(line); err != nil {
+			return "", &Problem{t.line, err.Error()}
+		}
+	}
+	return strings.TrimPrefix(string(line), "\ufeff"), nil // concatenated files have several
 }
 
 // endsInQuotes reports whether a line ends inside a quoted cell. open is the state at its start.
