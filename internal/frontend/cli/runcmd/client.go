@@ -45,7 +45,8 @@ func NewClientCmd(a *app.App) *cobra.Command {
 	cmd := a.NewCommand("client", "Run the HTTP API, the console and a shell for a running bank",
 		"Runs a client server. Its port serves the HTTP API (documented at /docs), the web console, /metrics and /performance. "+
 			"With --serve it does only that, until Ctrl-C or SIGTERM; without a terminal, SIGHUP reloads its token, its certificate and the servers' addresses.\n\nWithout --serve it also runs a shell, with history and completion on a "+
-			"terminal. From a pipe or file it runs one command per line, continues after a failure, and exits at the end of the input. "+
+			"terminal. From a pipe or file it runs one command per line, continues after a failure, and exits with the code of the first one. "+
+			"A refused transfer between numbered accounts is no failure. "+
 			"Comments begin with # or //.",
 		nil)
 	cmd.Example = "  raftbank client\n  raftbank client --serve --port 9100\n" + scriptExample("client --second", "examples/conflict.txt")

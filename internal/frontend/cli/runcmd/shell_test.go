@@ -53,8 +53,8 @@ Kill 3
 exit
 Transfer 1 2 1
 `)
-	if code := runcmd.RunShell(context.Background(), s, false); code != exit.OK {
-		t.Errorf("exit code %d, want 0", code)
+	if code := runcmd.RunShell(context.Background(), s, false); code != exit.Usage {
+		t.Errorf("exit code %d, want 2", code)
 	}
 	for _, want := range []string{"# first\n", "> Transfer 1 2 3\n", "> (1,2,999)\n", "> PrintBalance 1\n", "> exit\n"} {
 		if !strings.Contains(out.String(), want) {
@@ -72,6 +72,31 @@ Transfer 1 2 1
 	if p := s.Recorder.Performance(); p.Total.Committed != 1 {
 		t.Errorf("recorded: %+v; want 1 committed transfer", p.Total)
 	}
+}
+
+func TestScriptExitsWithItsFirstFailure(t *testing.T) {
+	for script, want := range map[string]int{
+		"Transfer 1 2 1": exit.OK,
+		"(1,2,999)\nTransfer 1 9999 1\nsend 1 1 1":   exit.OK,
+		"Transfer --reference ana -q 1 2 999 -ojson": exit.OK,
+		"Transfer 1 2 999 + 2 3 1":                   exit.OK,
+		"Transfer 1 2 x":                             exit.Usage,
+		"(1,2,999)\nnonsense\nexit":                  exit.Usage,
+		"nonsense\nTransfer ana:eur 2 1":             exit.Usage,
+		"Transfer ana:eur 2 1\nnonsense":             exit.Refused,
+		"Transfer ana:eur 2 1\n\xff":                 exit.Refused,
+		"Transfer 1 2 1 + 2 ana:eur 1":               exit.Refused,
+		"Transfer -q ana:eur 2 1":                    exit.Refused,
+	} {
+		s, out, notes := scriptShell(t, script+"\n")
+		require.Equal(t, want, runcmd.RunShell(t.Context(), s, false), "%s\n%s%s", script, out, notes)
+	}
+}
+
+func TestScriptInTheDemoIgnoresFailures(t *testing.T) {
+	s, _, _ := scriptShell(t, "nonsense\n")
+	s.Faults = struct{ app.DemoControls }{}
+	require.Equal(t, exit.OK, runcmd.RunShell(t.Context(), s, false))
 }
 
 func TestScriptStopsOnError(t *testing.T) {

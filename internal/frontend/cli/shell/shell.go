@@ -1,6 +1,7 @@
 package shell
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -31,6 +32,9 @@ type Shell struct {
 	Exec func(context.Context, Line) int
 	// Report prints an error and returns its exit code.
 	Report func(error) int
+	// IsFailure reports whether a line's exit code, which is not 0, becomes that of a script that
+	// continues. If it is nil, none does.
+	IsFailure func(l Line, code int) bool
 
 	Interactive bool   // In and Out are the process's terminal
 	StopOnError bool   // a script ends with the exit code of the first line that fails
@@ -39,8 +43,8 @@ type Shell struct {
 	HistoryFile string // "": the history is not saved
 }
 
-// Run runs commands until the input ends or a line says exit. It returns 0, or with StopOnError the
-// exit code of the line that failed.
+// Run runs commands until the input ends or a line says exit. A script returns the exit code of its
+// first failure; see StopOnError and IsFailure. An interactive shell returns 0.
 func (s *Shell) Run(ctx context.Context) int {
 	if s.Interactive {
 		return s.runTerminal(context.WithoutCancel(ctx))
@@ -51,23 +55,31 @@ func (s *Shell) Run(ctx context.Context) int {
 // runScript echoes and runs each line. It returns when ctx ends, even while it waits for input.
 func (s *Shell) runScript(ctx context.Context) int {
 	lines := textenc.NewLines(s.In, lineMaxBytes)
+	firstFailure := exit.OK
 	for {
 		text, err := ReadLine(ctx, lines.Next)
 		switch {
 		case ctx.Err() != nil:
 			return exit.Interrupted
 		case err == io.EOF:
-			return exit.OK
+			return firstFailure
 		case err != nil:
-			return s.Report(exit.Usagef("cannot read the script: %v. The rest of the script was not run", err))
+			code := s.Report(exit.Usagef("cannot read the script: %v. The rest of the script was not run", err))
+			return cmp.Or(firstFailure, code)
 		}
 		s.echo(text)
 		code, leave := s.RunLine(ctx, text)
-		if leave {
-			return exit.OK
-		}
-		if code != exit.OK && s.StopOnError {
+		switch {
+		case leave:
+			return firstFailure
+		case code == exit.OK:
+		case s.StopOnError:
 			return code
+		case firstFailure == exit.OK && s.IsFailure != nil:
+			line, _ := Parse(text) // RunLine has reported any error
+			if s.IsFailure(line, code) {
+				firstFailure = code
+			}
 		}
 	}
 }
