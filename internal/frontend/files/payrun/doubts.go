@@ -7,6 +7,7 @@ import (
 	"context"
 	"fmt"
 	"strconv"
+	"strings"
 
 	"raftbank/client"
 	"raftbank/internal/frontend/cli/exit"
@@ -64,6 +65,9 @@ func (r *Run) compareTexts(ctx context.Context, lines []*line) error {
 // textDifference describes how the line's reference or date differs from a stored one, or returns "".
 // Text that is absent on one side proves nothing: it may have been erased, or its column ignored.
 func (p *line) textDifference(stored client.Note) string {
+	if strings.Contains(p.EarlierDates, stored.Date) { // an earlier release read the same cell so
+		stored.Date = ""
+	}
 	for _, pair := range [][2]string{{stored.Reference, p.Reference}, {stored.Date, p.Date}} {
 		if was, is := pair[0], pair[1]; was != "" && is != "" && was != is {
 			return fmt.Sprintf("it was %s, and is now %s", human.Quote(was), human.Quote(is))
