@@ -70,7 +70,38 @@ func (k *importCheck) run(ctx context.Context) error {
 			}
 		}
 	}
-	return k.refuseUnsent(ctx)
+	if err := k.refuseUnsent(ctx); err != nil || k.book.Problems.Count > 0 {
+		return err
+	}
+	return k.checkDates(ctx)
+}
+
+// checkDates refuses balances that would count today although the file suggests another day. Those
+// that an earlier import has sent do not count, but are looked up only if that matters.
+func (k *importCheck) checkDates(ctx context.Context) error {
+	problem, err := k.calendar.Misdated(ctx, &k.book.Summary, k.dating)
+	if problem == nil {
+		return err
+	}
+	var unsent payrun.Dating
+	err = k.inBatches(ctx, func(lines []bank.ImportLine) error {
+		sent, err := k.imported.Sent(ctx, lines)
+		for i := range sent {
+			date := lines[i].Terms.EffectiveDate
+			if date != "" || !sent[i] && !lines[i].Amount.IsZero() {
+				unsent.Add(lines[i].Line, date, date)
+			}
+		}
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	problem, err = k.calendar.Misdated(ctx, &k.book.Summary, unsent)
+	if problem != nil {
+		k.book.Problems.Add(problem.Line, problem.Text)
+	}
+	return err
 }
 
 // inBatches passes the lines of a valid book to a function, importedAtOnce at a time.

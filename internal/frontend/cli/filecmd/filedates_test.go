@@ -77,7 +77,7 @@ func testReversalOnAnotherDay(b clitest.Teller) {
 	b.Open("da:eur", "db:eur")
 	b.Want(exit.OK, "transfer @world da:eur 10")
 	const first = datedHeader + "da:eur,db:eur,1,2022-03-01\n"
-	file := b.File(first+"da:eur,db:eur,2,2022-04-01\nda:eur,db:eur,3,\n") + " --batch days"
+	file := b.File(first+"da:eur,db:eur,2,2022-04-01\nda:eur,db:eur,3,2022-05-01\n") + " --batch days"
 	b.Want(exit.OK, "file-transfer "+file)
 	// Like 0.3.0, a clerk reverses a dated line today.
 	clerk := clitest.Teller{T: b.T, Bank: withRights{b.Bank}}
@@ -117,6 +117,7 @@ func testRightsOfAFile(b clitest.Teller) {
 	}
 	b.Has(map[string]string{"rb:eur": "0"})
 	b.Want(exit.Refused, "file-transfer --dry-run --fail-on-abort "+b.File("ra:eur,nobody:eur,1\n"))
+	b.Want(exit.OK, "file-transfer --batch rights "+b.File(datedHeader+"ra:eur,rb:eur,1,\n"))
 	b.Want(exit.OK, "file-transfer "+file)
 	clerk.Want(exit.OK, "file-transfer "+file+token, "2 already done")
 	clerk.Want(6, "reverse --dry-run --effective-date 2022-02-01 --file "+file+token)
@@ -141,11 +142,13 @@ func testTwoDateColumns(b clitest.Teller) {
 func testUnusedDates(b clitest.Teller) {
 	const line = "@world,@fees,1.00 EUR,"
 	for _, c := range []struct{ text, flags, warning string }{
-		{"from,to,amount,Posting Date\n" + line + "2020-03-05", "", "--columns effective_date=D"},
-		{"from,to,amount,Buchungsdatum\n" + line + "05.03.2020", "", "--columns effective_date=D"},
+		{"from,to,amount,date\n" + line + "2020-03-05", "", "--columns effective_date=D"},
+		{"from,to,amount,Datum\n" + line + "05.03.2020", "", "--columns effective_date=D"},
+		{"from,to,amount,Due date\n" + line + "2020-03-05", "", "--columns effective_date=D"},
+		{"from,to,amount,Invoice date\n" + line + "2020-03-05", "", "--columns effective_date=D"},
+		{"from,to,amount,Booking date\n" + line + "2099-03-05", "", ""},
 		{"from,to,amount,xyz\n" + line + "\n" + line + "5 Mar 2020 10:00", "", "--columns effective_date=D"},
 		{line + "2020-03-05", "", "--columns effective_date=D"},
-		{datedHeader + line + "2020-03-05\n" + line, "", "the first is line 3"},
 		{"from,to,amount,date\n" + line + "2099-03-05", "", ""},
 		{"from,to,amount,date\n" + line + "2020-03-05", "--columns effective_date=", ""},
 		{"from,to,amount,date\n" + line + "2020-03-05", "--columns effective_date=D", ""},
@@ -176,8 +179,9 @@ func testZonedDates(b clitest.Teller) {
 func testEarlierReadings(b clitest.Teller) {
 	b.Open("ea:eur")
 	const line = "@world,ea:eur,1,"
-	b.Want(exit.OK, "file-transfer --batch earlier "+b.File(datedHeader+line+"2023-11-30\n"+line+"\n"+line+"\n"))
-	file := b.File(datedHeader+line+"2023-11-30T23:00:00Z\n"+line+"2023-01-01\n"+line+"2999-01-01\n"+line+"2023-02-01\n") + " --batch earlier"
+	b.Want(exit.OK, "file-transfer --batch earlier "+b.File(datedHeader+line+"\n"+line+"\n"))
+	b.Want(exit.OK, "file-transfer --batch earlier "+b.File(datedHeader+line+"\n"+line+"\n"+line+"2023-11-30\n"))
+	file := b.File(datedHeader+line+"2023-01-01\n"+line+"2999-01-01\n"+line+"2023-11-30T23:00:00Z\n"+line+"2023-02-01\n") + " --batch earlier"
 	b.Want(exit.OK, "file-transfer "+file, "1 new, 3 already done", "paid 3 lines with another effective date")
 	b.Want(exit.OK, "reverse --file "+file, "4.00 EUR in 4 lines")
 	wantDatedBalance(b, "ea:eur", "2023-11-30", "0.00")

@@ -15,7 +15,7 @@ func TestFilesWithEffectiveDates(t *testing.T) {
 	served.RaiseLevel()
 	c := clitest.ClientOf(t, served)
 	const head = "from,to,amount,Effective date,overdraw\n"
-	const paid, late = head + "@world,bob:eur,10,31.01.2020\nann:eur,bob:eur,2,2020-02-01,yes\n", head + "@world,bob:eur,1,2020-01-15\n@world,bob:eur,3\n"
+	const paid, late = head + "@world,bob:eur,10,31.01.2020\nann:eur,bob:eur,2,2020-02-01,yes\n", head + "@world,bob:eur,1,2020-01-15\n@world,bob:eur,3,2020-02-03\n"
 	runFileSteps(t, c, []fileStep{
 		{"account import FILE", "ann:eur,EUR,0\nbob:eur,EUR,0\n", 0, "", "0"},
 		{"file-transfer FILE", paid, 2, "only after an upgrade", "0"},

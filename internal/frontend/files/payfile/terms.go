@@ -5,9 +5,11 @@ package payfile
 import (
 	"cmp"
 	"fmt"
+	"math"
 	"regexp"
 	"slices"
 	"strings"
+	"time"
 )
 
 // effectiveHeader matches the words of a header that says "effective date", perhaps with the form
@@ -18,46 +20,134 @@ var effectiveHeader = regexp.MustCompile(`^(effective ?(date|dt|day|datum)|eff (
 
 var (
 	bookingHeader = regexp.MustCompile(`^(post(ing|ed)?|booked|entry|settlement|accounting|gl|payroll|payout|check|zahl|auszahlungs) ?(date|datum|tag|on|at)\b|^(pay ?day|buchungstag)$`)
-	dateCell      = regexp.MustCompile(`^(\d{1,4}[-/. ]+(\d\d?|\pL{3,9})[-/. ]+\d{1,4}|\pL{3,9}\.? \d\d?,? \d{4}|20\d{6})($|[T, ]+\d\d?:)`)
+	// bookingDateHeader matches further headers for the day of booking.
+	bookingDateHeader = regexp.MustCompile(`^(book(ing)?|pay(ment)?|transaction|value|ledger|effective) ?(date|day|dt|time|at|on)\b|^date (posted|booked|of (booking|posting|payment))\b|` +
+		`^(booked|posted|buchung|(buchungs|zahlungs|valuta|boek(ings)?)datum|wertstellung|valuta|date comptable|fecha contable|data contabile)$`)
+	dateCell = regexp.MustCompile(`^(\d{1,4}[-/. ]+(\d\d?|\pL{3,9})[-/. ]+\d{1,4}|\pL{3,9}\.? \d\d?,? \d{4}|20\d{6})($|[T, ]+\d\d?:)`)
 )
 
 // HasTerms reports whether the payment has an effective date or may overdraw.
 func (p *Payment) HasTerms() bool { return p.EffectiveDate != "" || p.Overdraw }
 
-// effectiveDate reads a row's effective date, and its time of day if that has a zone.
+// effectiveDate reads a row's effective date, and its time of day if the cell or the header gives
+// that a zone.
 func (t *table) effectiveDate(cells []cell, line int) (date, zonedTime string, err error) {
 	i := t.layout.index[roleEffectiveDate]
-	if m := timeOfDay.FindStringSubmatch(at(cells, i).text); m != nil && m[3] != "" {
-		zonedTime = strings.ToUpper(m[1] + m[2] + " " + m[3])
+	c := at(cells, i)
+	if c.text == "" {
+		return "", "", nil
 	}
-	date, err = t.dates.read(at(cells, i), roleEffectiveDate, line)
+	if t.dates.zone == nil {
+		t.dates.zone = new(zoneOf(t.layout.columns[i].text))
+	}
+	clock, zone := clockOf(c)
+	zone = cmp.Or(zone, *t.dates.zone)
+	if clock != "" && zone != "" {
+		zonedTime = clock + " " + zone
+	}
+	date, err = t.dates.read(c, roleEffectiveDate, line)
 	return date, zonedTime, t.layout.blame(i, err)
+}
+
+// clockOf returns a cell's time of day, such as "23:00" or "9:15PM", and its zone. Each may be "".
+func clockOf(c cell) (clock, zone string) {
+	if m := timeOfDay.FindStringSubmatch(c.text); m != nil {
+		return strings.ToUpper(m[1] + m[2]), strings.ToUpper(m[3])
+	}
+	if c.shown == "" {
+		return "", ""
+	}
+	serial, ok := serialOf(c)
+	_, fraction := math.Modf(serial)
+	if !ok || fraction == 0 && !strings.Contains(c.shown, ":") {
+		return "", ""
+	}
+	const day = 24 * time.Hour
+	since := time.Duration(fraction * float64(day)).Round(time.Millisecond) // 8:00 is stored as 0.3333333333
+	return time.Time{}.Add(min(since, day-1)).Format("15:04"), ""
+}
+
+var (
+	zoneName   = regexp.MustCompile(`\b(Africa|America|Antarctica|Asia|Atlantic|Australia|Canada|Etc|Europe|Indian|Pacific|US)/[\w/+-]+`)
+	zoneOffset = regexp.MustCompile(`(?i)(?:UTC|GMT|[ (\[]) ?([-+])(\d\d?)(?:[:.]?(\d\d))?(?:$|[ )\]])`)
+	zoneUTC    = regexp.MustCompile(`(?i)\b(UTC|GMT|Zulu)\b|\(Z\)`)
+	// zoneVague matches zones that stand for several offsets: PST is also used in summer, and IST in
+	// three countries.
+	zoneVague = regexp.MustCompile(`\b([PMCE]T)\W*$|\(([A-Z]{1,3}[SD]T|[A-Z]{2}T|MSK)\)|` +
+		`(?i:\b((?:[PMCEA]|AK|AE|AC|NZ)[SD]T|[CEW]ES?T|MES?Z|[BIJK]ST|SGT|HKT)\W*$|\b(pacific|eastern|central|mountain)\b|\(([\pL ]+) time\))`)
+)
+
+// zoneOf returns the time zone that a header names, for Payment.ZonedTime, or "".
+func zoneOf(header string) string {
+	if name := zoneName.FindString(header); name != "" {
+		return name
+	}
+	words := strings.NewReplacer("_", " ", "−", "-").Replace(camelCase.ReplaceAllString(header, "$1 $2"))
+	if m := zoneOffset.FindStringSubmatch(words); m != nil {
+		return fmt.Sprintf("%s%02s:%02s", m[1], m[2], m[3])
+	}
+	if zoneUTC.MatchString(words) {
+		return "UTC"
+	}
+	if m := zoneVague.FindStringSubmatch(words); m != nil {
+		if zone := strings.Join(m[1:], ""); !strings.EqualFold(zone, "local") {
+			return zone
+		}
+	}
+	return ""
 }
 
 // readings returns the dates that a cell can mean, without drawing conclusions for other cells.
 func (d *dates) readings(c cell) string {
 	alone := dates{given: d.given, from1904: d.from1904, seen: map[DateOrder]int{}}
-	all, _ := alone.read(c, roleNone, 0)
+	all, err := alone.read(c, roleNone, 0)
+	if err != nil {
+		return d.earlierReading(c) // a check of the cell must not pass because its month is unknown
+	}
 	return all
 }
 
 // booksToday reports whether the user has said that no column has the effective dates.
 func (t *table) booksToday() bool { return slices.Contains(t.choices, choice{role: roleEffectiveDate}) }
 
-// noteUnusedDates adds an entry's cells to Summary.UnusedDates.
-func (t *table) noteUnusedDates(cells []cell) {
+// BookingDates has the last line on which each date of a column appears.
+type BookingDates map[BookingDate]int
+
+// BookingDate is a date under a header such as "Booking date" that is not the effective date.
+type BookingDate struct {
+	Letter string
+	Days   string // the days that it can mean, separated by spaces
+}
+
+// noteUnusedDates adds an entry's cells to Summary.UnusedDates and Summary.BookingDates.
+func (t *table) noteUnusedDates(cells []cell, line int) {
 	l, oldest := t.sheetColumns(), t.summary.UnusedDates
 	if t.layout != nil && l.index[roleEffectiveDate] >= 0 || t.booksToday() {
 		return
 	}
 	for i, c := range cells {
 		unused := i >= len(l.columns) || l.columns[i].isFree() && !l.columns[i].marks.expiry || l.columns[i].role == roleDate
-		if unused && (dateCell.MatchString(c.text) || c.number && formOf(c) == formText) {
-			for date := range strings.FieldsSeq(t.dates.readings(c)) {
-				oldest[columnLetter(i)] = min(cmp.Or(oldest[columnLetter(i)], date), date)
-			}
+		if !unused || !dateCell.MatchString(c.text) && !(c.number && formOf(c) == formText) {
+			continue
+		}
+		letter, days := columnLetter(i), t.dates.readings(c)
+		for day := range strings.FieldsSeq(days) {
+			oldest[letter] = min(cmp.Or(oldest[letter], day), day)
+		}
+		if days != "" && t.isBookingColumn(i) {
+			t.summary.BookingDates[BookingDate{letter, days}] = line
 		}
 	}
+}
+
+// isBookingColumn reports whether a column's header says that its dates are days of booking.
+func (t *table) isBookingColumn(i int) bool {
+	if t.dates.booking == nil {
+		for _, c := range t.sheetColumns().columns {
+			t.dates.booking = append(t.dates.booking, c.is(bookingHeader) || c.is(bookingDateHeader))
+		}
+	}
+	return i < len(t.dates.booking) && t.dates.booking[i]
 }
 
 // findRivalDates looks for a second column that could be the booking date. Beside "Pay date",
@@ -84,8 +174,14 @@ func (r *paymentReader) readTerms(p *Payment, cells []cell, line int) (err error
 	if p.EffectiveDate, p.ZonedTime, err = r.table.effectiveDate(cells, line); err != nil {
 		return err
 	}
-	if c := at(cells, r.earlierDateColumn); c.text != "" {
-		p.EarlierDates = r.dates.readings(c)
+	rival := at(cells, r.earlierDateColumn)
+	if rival.text != "" {
+		p.EarlierDates = r.dates.readings(rival)
+	}
+	for _, c := range []cell{rival, at(cells, l.index[roleEffectiveDate]), at(cells, l.index[roleDate])} {
+		if day := r.dates.earlierReading(c); day != "" {
+			p.EarlierDates += " " + day
+		}
 	}
 	if mark := at(cells, l.index[roleOverdraw]).value(); mark != "" {
 		if p.Overdraw = yesValues[fold(mark)]; !p.Overdraw && !noValue.MatchString(fold(mark)) {

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"raftbank/client"
@@ -22,12 +23,13 @@ type Calendar struct {
 	bank    access
 	chart   *client.Chart
 	zone    *time.Location
-	checked map[string]error // nil for a valid date
+	places  map[string]*time.Location // the zones that the file names
+	checked map[string]error          // nil for a valid date
 }
 
 // NewCalendar returns the calendar of a bank.
 func NewCalendar(c bank.Client) *Calendar {
-	return &Calendar{bank: newAccess(c, nil), checked: map[string]error{}}
+	return &Calendar{bank: newAccess(c, nil), places: map[string]*time.Location{}, checked: map[string]error{}}
 }
 
 // Chart returns the bank's chart as it was at the first call.
@@ -42,16 +44,42 @@ func (c *Calendar) Chart(ctx context.Context) (*client.Chart, error) {
 	return c.chart, nil
 }
 
-// instant combines a date with a payfile.Payment.ZonedTime, such as "23:30 +01:00".
-func instant(date, zonedTime string) (_ time.Time, ok bool) {
-	for _, clock := range []string{" 15:04 ", " 3:04PM "} {
-		for _, zone := range []string{"Z07:00", "Z07", "Z0700", "UTC", "GMT"} {
-			if t, err := time.Parse(time.DateOnly+clock+zone, date+" "+zonedTime); err == nil {
-				return t, true
+// instant combines a date with a payfile.Payment.ZonedTime, such as "23:30 +01:00" or
+// "9:15PM Europe/Berlin". The error is for the user.
+func (c *Calendar) instant(date, zonedTime string) (time.Time, error) {
+	clock, zone, _ := strings.Cut(zonedTime, " ")
+	place := time.UTC
+	switch {
+	case zone == "Z", zone == "UTC", zone == "GMT":
+		zone = ""
+	case zone[0] != '+' && zone[0] != '-':
+		place = c.place(zone)
+		if place == nil {
+			return time.Time{}, fmt.Errorf("the time zone %s in the effective date's header is unknown or ambiguous: replace it with a name "+
+				"such as America/Los_Angeles or an offset such as UTC-8, or delete it to book on the days as written", human.Quote(zone))
+		}
+		zone = ""
+	}
+	for _, clockForm := range []string{" 15:04", " 3:04PM"} {
+		for _, zoneForm := range []string{"", "Z07:00", "Z07", "Z0700"} {
+			at, err := time.ParseInLocation(time.DateOnly+clockForm+zoneForm, date+" "+clock+zone, place)
+			if err == nil {
+				return at, nil
 			}
 		}
 	}
-	return time.Time{}, false
+	return time.Time{}, fmt.Errorf("the effective date has the invalid time %s", zonedTime)
+}
+
+// place returns the zone with a name such as Europe/Berlin, or nil. Names such as EST do not count:
+// people use them in summer too.
+func (c *Calendar) place(name string) *time.Location {
+	place, known := c.places[name]
+	if !known && strings.Contains(name, "/") {
+		place, _ = time.LoadLocation(name) // nil after an error
+		c.places[name] = place
+	}
+	return place
 }
 
 // Terms returns a line's terms, with the effective date converted to the bank's time zone. invalid
@@ -66,9 +94,9 @@ func (c *Calendar) Terms(ctx context.Context, t bank.Terms, zonedTime string) (_
 		return t, nil, err
 	}
 	if zonedTime != "" {
-		at, ok := instant(t.EffectiveDate, zonedTime)
-		if !ok {
-			return t, fmt.Errorf("the effective date has the invalid time %s", zonedTime), nil
+		at, invalid := c.instant(t.EffectiveDate, zonedTime)
+		if invalid != nil {
+			return t, invalid, nil
 		}
 		if t.EffectiveDate, err = c.dayOf(at); err != nil {
 			return t, nil, err
@@ -144,14 +172,40 @@ func (c *Calendar) ZoneNote(d Dating) string {
 		"To choose a zone before you pay, run: raftbank books zone ZONE", c.chart.TimeZone, human.Plural(d.moved.Count, "line"), &d.moved.First[0])
 }
 
-// Warnings returns the reasons to think that the undated lines do not belong in today's books.
+// Misdated returns why the undated lines must not be booked today, or nil. d must count as undated
+// only the lines that have no outcome yet. err reports a failed request.
+func (c *Calendar) Misdated(ctx context.Context, file *payfile.Summary, d Dating) (_ *payfile.Problem, err error) {
+	if d.undated == 0 || d.dated == 0 && len(file.BookingDates) == 0 {
+		return nil, nil
+	}
+	chart, err := c.Chart(ctx)
+	if err != nil {
+		return nil, err
+	}
+	if d.dated > 0 {
+		return &payfile.Problem{Line: d.firstUndated, Text: fmt.Sprintf("the file has %s without an effective date, among others that have one: "+
+			"give each its date, or %s to book it today", human.Plural(d.undated, "line"), chart.Today)}, nil
+	}
+	var past []payfile.BookingDate
+	for date, lastLine := range file.BookingDates {
+		days := strings.Fields(date.Days)
+		if lastLine >= d.firstUndated && slices.Min(days) < chart.Today && !slices.Contains(days, chart.Today) {
+			past = append(past, date)
+		}
+	}
+	if len(past) == 0 {
+		return nil, nil
+	}
+	first := slices.MinFunc(past, func(a, b payfile.BookingDate) int {
+		return cmp.Or(cmp.Compare(file.BookingDates[a], file.BookingDates[b]), cmp.Compare(a.Letter, b.Letter))
+	})
+	return &payfile.Problem{Line: file.BookingDates[first], Text: pastDates(file, first.Letter, chart.Today)}, nil
+}
+
+// Warnings returns the columns with past dates that undated lines may belong to.
 func (c *Calendar) Warnings(ctx context.Context, file *payfile.Summary, d Dating) (warnings []string) {
 	if d.undated == 0 {
 		return nil
-	}
-	if d.dated > 0 {
-		warnings = append(warnings, fmt.Sprintf("%s without an effective date will be booked today, unlike the others; the first is line %d",
-			human.Plural(d.undated, "line"), d.firstUndated))
 	}
 	for _, letter := range slices.Sorted(maps.Keys(file.UnusedDates)) {
 		chart, err := c.Chart(ctx)
@@ -159,11 +213,15 @@ func (c *Calendar) Warnings(ctx context.Context, file *payfile.Summary, d Dating
 			break
 		}
 		if file.UnusedDates[letter] < chart.Today {
-			warnings = append(warnings, fmt.Sprintf("%s has past dates, but the lines will be booked today, %s. "+
-				"To book them on those dates, pass --columns effective_date=%s, or confirm today with --columns effective_date=", columnName(file, letter), chart.Today, letter))
+			warnings = append(warnings, pastDates(file, letter, chart.Today))
 		}
 	}
 	return warnings
+}
+
+func pastDates(file *payfile.Summary, letter, today string) string {
+	return fmt.Sprintf("%s has past dates, but the lines would be booked today, %s. "+
+		"Pass --columns effective_date= to confirm today, or --columns effective_date=%s to book them on those dates", columnName(file, letter), today, letter)
 }
 
 func columnName(file *payfile.Summary, letter string) string {

@@ -8,6 +8,7 @@ import (
 
 	"raftbank/client"
 	"raftbank/internal/bank"
+	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/frontend/report"
 	"raftbank/internal/text/human"
 )
@@ -21,10 +22,10 @@ func (p *line) terms() bank.Terms {
 // line can still be looked up.
 func (r *Run) resolveTerms(ctx context.Context, p *line) error {
 	terms, invalid, err := r.calendar.Terms(ctx, p.terms(), p.ZonedTime)
-	// An earlier run may have sent another date: 0.3.0 ignored the line's time zone, and the bank's
-	// zone is UTC until it is set.
+	// An earlier run may have sent another date: 0.3.0 ignored the line's time zone, 0.10.0 ignored
+	// the header's, and the bank's zone is UTC until it is set.
 	if p.ZonedTime != "" {
-		at, _ := instant(p.EffectiveDate, p.ZonedTime)
+		at, _ := r.calendar.instant(p.EffectiveDate, p.ZonedTime)
 		p.EarlierDates += " " + p.EffectiveDate + " " + at.UTC().Format(time.DateOnly)
 	}
 	p.writtenDate = p.EffectiveDate
@@ -50,6 +51,16 @@ func (p *line) earlierTerms(stored *client.Transfer) (terms []bank.Terms) {
 
 // checkDates finds the lines that would count in the books of another day than the file suggests.
 func (r *Run) checkDates(ctx context.Context) error {
+	// A rejected file repeats lines whose dates were accepted, perhaps by an earlier release.
+	if r.file.Origin.Batch == "" && r.file.Retries < r.file.Entries {
+		problem, err := r.calendar.Misdated(ctx, &r.file.Summary, r.plan.dating)
+		if err != nil {
+			return err
+		}
+		if problem != nil {
+			return exit.Usagef("nothing was sent: %s: %v", r.o.Name, problem)
+		}
+	}
 	for _, warning := range r.calendar.Warnings(ctx, &r.file.Summary, r.plan.dating) {
 		r.host.Warnf(report.WarnDates, "%s", warning)
 	}
