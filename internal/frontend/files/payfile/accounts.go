@@ -65,7 +65,7 @@ func ReadAccounts(ctx context.Context, in io.Reader, o Options) (*Accounts, erro
 			return err
 		}
 		f.Entries++
-		t.noteUnusedDates(cells)
+		t.noteUnusedDates(cells, r.line)
 		t.totals.add(a.Balance)
 		key := a.Name
 		if strings.HasPrefix(key, "@") { // the bank's own accounts have a balance in each currency

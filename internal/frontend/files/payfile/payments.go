@@ -37,7 +37,7 @@ type Payment struct {
 
 	EffectiveDate string // as 2026-12-31
 	ZonedTime     string // EffectiveDate's time, such as "23:00 Z" or "9:15PM +02"; "": the cell has no zone
-	EarlierDates  string // what 0.3.0 may have read as the effective date, separated by spaces
+	EarlierDates  string // what an earlier release may have read as either date, separated by spaces
 	Overdraw      bool
 	Labels        Labels
 	Retry         RetryID
@@ -165,7 +165,7 @@ func (r *paymentReader) readRow(line row, cells []cell) (err error) {
 		}
 		cells, _ = t.cellsOf(line)
 	}
-	t.noteUnusedDates(cells)
+	t.noteUnusedDates(cells, line.line)
 	p.Line = line.line
 	if p.From != "" {
 		if err := r.readRetryID(&p, line, cells); err != nil {

@@ -121,6 +121,8 @@ type Summary struct {
 	// UnusedDates has the oldest date of each column of dates, by its letter. It is empty if the header
 	// or the user has settled which column has the effective dates.
 	UnusedDates map[string]string
+	// BookingDates has the dates of those columns whose headers say that they are days of booking.
+	BookingDates BookingDates
 	// OnlyLimitGuessed says that Guess is only about a column named limit.
 	OnlyLimitGuessed bool
 	// Unnamed is set only with Options.Strict. The caller must refuse a file that has any.
@@ -208,8 +210,9 @@ func (t *table) read(ctx context.Context, entry func(r row, cells []cell) error)
 func openTable(ctx context.Context, in io.Reader, k *kind, o *Options, s *Summary) (_ *table, err error) {
 	t := &table{kind: k, options: o, summary: s, close: func() {}, hasUnits: k == accountKind}
 	s.UnusedDates = map[string]string{}
+	s.BookingDates = BookingDates{}
 	t.totals.byCurrency = map[string]*big.Int{}
-	t.dates = &dates{given: o.DateOrder, seen: map[DateOrder]int{}}
+	t.dates = &dates{given: o.DateOrder, today: o.Today, seen: map[DateOrder]int{}}
 	if o.From != "" {
 		if o.From, err = parseAccount(cell{text: o.From}); err != nil {
 			return nil, fmt.Errorf("--from: %w", err)
