@@ -30,6 +30,8 @@ type dates struct {
 	open     *Problem          // the first ambiguous date
 	openRole role              // the role of that date's column
 	zone     *string           // the zone in the effective date's header; nil until it is needed
+	lastText string            // the last argument of split
+	last     dateText          // and its result
 	booking  []bool            // for each column, the result of isBookingColumn; nil until it is needed
 }
 
@@ -75,6 +77,15 @@ type dateText struct {
 	// earlierMonth is what releases up to 0.10.0 took for the month, from earlierWord.
 	earlierMonth int
 	earlierWord  string
+}
+
+// split caches splitDate, because earlierReading follows read, and lines often share a date.
+func (d *dates) split(text string) *dateText {
+	if text != d.lastText {
+		d.lastText = text
+		d.last = splitDate(text)
+	}
+	return &d.last
 }
 
 func splitDate(text string) dateText {
@@ -135,7 +146,7 @@ func (d *dates) read(c cell, r role, line int) (string, error) {
 		}
 		return d.dayOf(math.Floor(serial)), nil
 	}
-	x := splitDate(c.text)
+	x := d.split(c.text)
 	var date string
 	switch n := x.numbers; {
 	case x.month != 0:
@@ -150,7 +161,7 @@ func (d *dates) read(c cell, r role, line int) (string, error) {
 		date = isoDate(n[2], n[0], n[1])
 	case d.given == DayFirst || strings.Contains(x.text, "."):
 		date = isoDate(n[2], n[1], n[0])
-	case r != roleNone && d.mayBeginWithYear(&x):
+	case r != roleNone && d.mayBeginWithYear(x):
 		return "", fmt.Errorf("the date %s may begin with its year: if so, write it as %s. If the year is last, or an earlier release began this batch, "+
 			"pass --date-order dmy or --date-order mdy", quote(c.text), isoDate(n[0], n[1], n[2]))
 	default:
@@ -184,7 +195,7 @@ func (d *dates) earlierReading(c cell) string {
 	if !strings.ContainsFunc(c.text, func(r rune) bool { return unicode.IsLetter(r) && r != 'T' && r != 'Z' }) {
 		return ""
 	}
-	x := splitDate(c.text)
+	x := d.split(c.text)
 	if x.earlierMonth == x.month {
 		return ""
 	}
