@@ -158,7 +158,7 @@ var layers = map[string]layer{
 		"text/cmdline", "text/human", "text/safetext"), "client")},
 	"internal/frontend/cli/runcmd": {Own: append(own("bank", "client/clienthook", "config", "core/ledger", "core/shard", "frontend/cli/app", "frontend/cli/demo",
 		"frontend/cli/deploy", "frontend/cli/exit", "frontend/cli/output", "frontend/cli/sandbox", "frontend/cli/scenes",
-		"frontend/cli/shell", "frontend/cli/supervisor", "frontend/clientserver", "frontend/files/payfile", "frontend/httpapi", "frontend/report",
+		"frontend/cli/shell", "frontend/cli/supervisor", "frontend/clientserver", "frontend/httpapi", "frontend/report",
 		"frontend/service", "frontend/sso", "frontend/tempbank", "frontend/webhook", "network/keys", "network/transport", "server/daemon",
 		"server/memory", "storage/datadir", "storage/legacy", "storage/restore", "support/buildinfo", "support/freeport",
 		"support/platform", "support/requestlog", "text/cmdline", "text/human", "text/wrap"), "client")},

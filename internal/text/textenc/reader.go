@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"regexp"
 	"unicode/utf8"
 
 	"golang.org/x/text/encoding"
@@ -38,15 +39,18 @@ func Decode(data []byte) ([]byte, error) {
 	return io.ReadAll(NewReader(bytes.NewReader(data)))
 }
 
-// DecodeTOML is [Decode], but accepts invalid UTF-8 between a # and the end of its line. A server
-// must still start with a stored file whose comments were saved in another encoding.
+// beforeComment matches a line of TOML up to a # that is in no string.
+var beforeComment = regexp.MustCompile(`^("([^"\\]|\\.)*"|'[^']*'|[^#])*`)
+
+// DecodeTOML is [Decode], but accepts invalid UTF-8 in comments. A server must still start with a
+// stored file whose comments were saved in another encoding.
 func DecodeTOML(data []byte) ([]byte, error) {
 	if isUTF16(data) {
 		return Decode(data)
 	}
 	var text []byte
 	for line := range bytes.Lines(data) {
-		settings, _, _ := bytes.Cut(line, []byte("#"))
+		settings := beforeComment.Find(line)
 		text = append(text, settings...)
 		text = append(text, bytes.ToValidUTF8(line[len(settings):], []byte("?"))...)
 	}

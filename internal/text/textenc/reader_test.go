@@ -82,7 +82,7 @@ func TestOnlyCommentsOfTOMLMayHaveOtherBytes(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, "# Z?rich\r\na = \"é#\" # caf?", string(got))
 
-	_, err = DecodeTOML([]byte("# Z\xfcrich\na = \"caf\xe9\""))
+	_, err = DecodeTOML([]byte("# Z\xfcrich\na = \"#caf\xe9\""))
 	require.ErrorContains(t, err, "line 2: invalid UTF-8")
 }
 

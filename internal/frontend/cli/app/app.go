@@ -44,6 +44,9 @@ type App struct {
 	Files    string          // directory of the demo's payment files; "" outside the demo
 	InShell  bool            // hints use shell syntax: "Resolve ID", not "raftbank resolve ID"
 
+	// ExpectRefusal tells a script that a refusal of the running command is no failure. It may be nil.
+	ExpectRefusal func()
+
 	// CourseBatches has the batches whose server failures the demo has carried out. It is nil outside
 	// the demo.
 	CourseBatches map[string]bool

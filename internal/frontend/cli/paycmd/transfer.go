@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -76,6 +77,9 @@ func NewTransferCmd(a *app.App) *cobra.Command {
 				}
 			}
 			t.From, t.To, t.Amount, t.Also = args[0], args[1], args[2], args[3:]
+			if a.ExpectRefusal != nil && isNumbered(args) {
+				a.ExpectRefusal()
+			}
 			return runTransfer(ctx, a, t)
 		})
 	cmd.Use += " [+ X Y AMT]..."
@@ -282,4 +286,15 @@ func settle(ctx context.Context, a *app.App, word string, do func(bank.Transfers
 // holdInstead returns the error for a hold's id that was given as a transfer's.
 func holdInstead(word, status string) *exit.Error {
 	return exit.Errorf(client.CodeRefused, "%s is the id of a hold, not of a transfer; the hold's status is %s", word, status).Hint("to see the hold, run: raftbank hold show %s", cmdline.Word(word))
+}
+
+// isNumbered reports whether the words X Y AMT [+ X Y AMT]... name only numbered accounts.
+func isNumbered(words []string) bool {
+	for part := range slices.Chunk(words, 4) {
+		p := payfile.Payment{From: part[0], To: part[1]}
+		if !p.Founding() {
+			return false
+		}
+	}
+	return true
 }

@@ -4,8 +4,6 @@ import (
 	"context"
 	"fmt"
 	"io"
-	"regexp"
-	"slices"
 	"strings"
 
 	"raftbank/client"
@@ -13,46 +11,25 @@ import (
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/frontend/cli/sandbox"
 	"raftbank/internal/frontend/cli/shell"
-	"raftbank/internal/frontend/files/payfile"
 )
 
 // runShell runs commands from In, and returns the shell's exit code.
 func runShell(ctx context.Context, a *app.App, stopOnError bool) int {
 	s := newShell(a)
 	s.StopOnError = stopOnError
-	if a.Faults == nil { // the demo's scripts provoke failures
-		s.IsFailure = isFailure
+	if a.Faults != nil { // the demo's scripts provoke failures
+		return s.Run(ctx)
 	}
+	// A refused transfer between numbered accounts is an expected outcome in the nine-server bank.
+	var expected bool
+	a.ExpectRefusal = func() { expected = true }
+	exec := s.Exec
+	s.Exec = func(ctx context.Context, line shell.Line) int {
+		expected = false
+		return exec(ctx, line)
+	}
+	s.IsFailure = func(code int) bool { return code != exit.Refused || !expected }
 	return s.Run(ctx)
-}
-
-var (
-	flagWord = regexp.MustCompile(`^-\D`)
-	// flagAlone matches the flags of Transfer that the next word does not belong to.
-	flagAlone = regexp.MustCompile(`^(-\w\w+|-q|--quiet|--no-color|--overdraw|.*=.*)$`)
-)
-
-// isFailure reports whether a line's exit code fails its script. A refused transfer between
-// numbered accounts does not: it is an expected outcome in the nine-server bank.
-func isFailure(line shell.Line, code int) bool {
-	if code != exit.Refused || line.Name != "Transfer" {
-		return true
-	}
-	var words []string // X Y AMT, and then + X Y AMT for each further part
-	for i := 0; i < len(line.Args); i++ {
-		switch word := line.Args[i]; {
-		case !flagWord.MatchString(word):
-			words = append(words, word)
-		case !flagAlone.MatchString(word):
-			i++ // the flag's value
-		}
-	}
-	for part := range slices.Chunk(words, 4) {
-		if len(part) < 3 || !(&payfile.Payment{From: part[0], To: part[1]}).Founding() {
-			return true
-		}
-	}
-	return false
 }
 
 // newShell returns a shell that runs the App's commands.

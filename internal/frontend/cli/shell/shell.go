@@ -34,7 +34,7 @@ type Shell struct {
 	Report func(error) int
 	// IsFailure reports whether a line's exit code, which is not 0, becomes that of a script that
 	// continues. If it is nil, none does.
-	IsFailure func(l Line, code int) bool
+	IsFailure func(code int) bool
 
 	Interactive bool   // In and Out are the process's terminal
 	StopOnError bool   // a script ends with the exit code of the first line that fails
@@ -75,11 +75,8 @@ func (s *Shell) runScript(ctx context.Context) int {
 		case code == exit.OK:
 		case s.StopOnError:
 			return code
-		case firstFailure == exit.OK && s.IsFailure != nil:
-			line, _ := Parse(text) // RunLine has reported any error
-			if s.IsFailure(line, code) {
-				firstFailure = code
-			}
+		case firstFailure == exit.OK && s.IsFailure != nil && s.IsFailure(code):
+			firstFailure = code
 		}
 	}
 }
