@@ -7,10 +7,9 @@ type Reading struct {
 	Understood  string   `json:"understood,omitempty"`   // how the columns were read
 	Ignored     []string `json:"ignored,omitempty"`      // columns and sheets
 	SkippedRows []string `json:"skipped_rows,omitempty"` // titles, totals and footers
-	Warning     string   `json:"warning,omitempty"`      // the header is unclear
 
 	IgnoredValues []IgnoredValue `json:"ignored_values,omitempty"`
-	Warnings      []FileWarning  `json:"warnings,omitempty"` // all of them, also that of the header
+	Warnings      []FileWarning  `json:"warnings,omitempty"`
 }
 
 // IgnoredValue is the sum of the lines that have one value in an ignored column, in one currency.

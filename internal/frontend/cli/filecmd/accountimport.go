@@ -101,10 +101,7 @@ func checkBook(ctx context.Context, a *app.App, t *tableArgs, k *importCheck, v 
 	if err := k.states.report(warnings, v); err != nil {
 		return err
 	}
-	if err := warnings.verdict(); err != nil {
-		return err
-	}
-	return confirmGuess(ctx, a, t, &book.Summary)
+	return warnings.verdict()
 }
 
 // printBookPreview prints the dry run of an import.

@@ -278,7 +278,7 @@ func (r *fileRun) read(ctx context.Context) (err error) {
 	if a.Format != output.Table && !r.args.isUnique() {
 		a.Notef("batch %s", r.v.Batch)
 	}
-	return confirmGuess(ctx, a, &f.tableArgs, &file.Summary)
+	return nil
 }
 
 // locate finds a payment file in the current directory, or else among the demo's example files.

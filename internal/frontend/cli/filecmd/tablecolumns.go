@@ -43,8 +43,8 @@ func (t *tableArgs) checkStrict(a *app.App, s *payfile.Summary) error {
 			continue
 		}
 		if c.Choice == "" {
-			return exit.Usagef("%s: %s gives amounts in cents or minor units, which --strict does not accept there; nothing was sent", t.File, columnName(c.Column)).
-				Hint("write full amounts or move the unit to their header, and delete that column")
+			return exit.Usagef("%s: %s gives some amounts a currency or a unit that no other column gives them, so it cannot be ignored; nothing was sent", t.File, columnName(c.Column)).
+				Hint("write each amount in its accounts' currency, put that in one column named currency, move the unit to the header of the amounts, and delete this column")
 		}
 		choices = append(choices, c.Choice)
 		if found := values[c.Letter]; found != nil && !a.Format.IsJSON() {
@@ -52,7 +52,7 @@ func (t *tableArgs) checkStrict(a *app.App, s *payfile.Summary) error {
 		}
 	}
 	if choices != nil {
-		advice = append(advice, "an ignored column stops no line, whatever it says, also in later files. Check that this is right, and add it to the command: "+columnsFlags(choices))
+		advice = append(advice, "first delete any line that must not count: an ignored column stops no line, whatever it says, also in later files. Check that this is right, and add it to the command: "+columnsFlags(choices))
 	}
 	return exit.Usagef("%s has %s that --strict needs you to name; nothing was sent", t.File, human.Plural(len(s.Unnamed), "column")).
 		Hint("%s", strings.Join(advice, ". As for the rest, "))
@@ -77,30 +77,32 @@ func columnsFlags(choices []string) string {
 }
 
 // showIgnored prints the count and the sum for each value of the ignored columns, and returns them for
-// the summary. With --strict, the user has decided about every column, so it only warns of marked lines.
-func (t *tableArgs) showIgnored(warnings fileWarnings, b payrun.Breakdown, thing string) []report.IgnoredValue {
+// the summary. With --strict, the user has decided about every column, so it shows only statuses.
+func (t *tableArgs) showIgnored(warnings fileWarnings, b payrun.Breakdown, thing string) (all []report.IgnoredValue) {
 	a := warnings.app
-	for _, c := range b.Columns() {
-		if c.Marked != "" {
-			warnings.add(report.WarnMarked, fmt.Sprintf("lines that are marked %s count too, because --columns ignores %s", human.Quote(c.Marked), columnName(c.Column)))
+	for i, c := range b.Columns() {
+		values := b.List(i)
+		if len(values) == 0 || t.Strict && !c.Status && !c.Marked {
+			continue
 		}
-	}
-	if t.Strict {
-		return nil
-	}
-	all := b.List()
-	if a.Format.IsJSON() {
-		return all
-	}
-	for i, v := range all {
-		if i == 0 || v.Column != all[i-1].Column {
-			a.Notef("%s: %s is ignored, so all of these count:", t.File, columnName(payfile.Column{Letter: v.Column, Header: v.Header}))
+		all = append(all, values...)
+		var sums []string
+		for _, v := range values {
+			value := "empty"
+			if v.Value != "" {
+				value = human.Quote(v.Value)
+			}
+			sums = append(sums, fmt.Sprintf("%s: %s in %s", value, a.Money(v.Amount, client.Currency(v.Currency)), human.Plural(v.Lines, thing)))
 		}
-		value := "empty"
-		if v.Value != "" {
-			value = human.Quote(v.Value)
+		if c.Marked {
+			warnings.add(report.WarnMarked, fmt.Sprintf("--columns ignores %s, so all of these count: %s. Delete the lines that must not count",
+				columnName(c.Column), strings.Join(sums, "; ")))
+		} else if !a.Format.IsJSON() {
+			a.Notef("%s: %s is ignored, so all of these count:", t.File, columnName(c.Column))
+			for _, sum := range sums {
+				a.Notef("  %s", sum)
+			}
 		}
-		a.Notef("  %s: %s in %s", value, a.Money(v.Amount, client.Currency(v.Currency)), human.Plural(v.Lines, thing))
 	}
 	return all
 }

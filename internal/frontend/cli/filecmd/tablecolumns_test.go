@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/require"
 	"golang.org/x/text/encoding"
 	"golang.org/x/text/encoding/charmap"
 	"golang.org/x/text/encoding/unicode"
@@ -57,7 +58,7 @@ func TestStrictSuggestsColumnsThatKeepTheReading(t *testing.T) {
 		{pay, "a:eur,b:eur,1.50,rent", "from=A,to=B,amount=C,ignore=D"},
 		{pay, "(1,2,3)\n4 5 6", "from=A,to=B,amount=C"},
 		{load, "c:eur,EUR,1.50,5.00", "name=A,currency=B,balance=C,credit_line=D"},
-		{load, "name,currency,balance,limit\nc:eur,EUR,1.50,5.00", "credit_line=limit"},
+		{load, "name,currency,balance,overdraft\nc:eur,EUR,1.50,5.00", "credit_line=overdraft"},
 		{load, clitest.MustRun(t, b.Bank, "account", "list", "-o", "csv"), ""},
 	} {
 		_, asked := dryRuns(b, c[0], c[1])
@@ -91,10 +92,55 @@ func TestStrictSendsNothingUntilAllIsNamed(t *testing.T) {
 	b.Has(map[string]string{"2": "13"})
 }
 
-func TestIgnoredStatusStillWarns(t *testing.T) {
-	b := clitest.Teller{T: t, Bank: clitest.NewBank(t)}
-	file := b.File("from,to,amount,Status\n1,2,3,approved\n3,4,5,Cancelled\n")
-	b.Want(exit.OK, "file-transfer -q --dry-run --strict --columns ignore=Status "+file, `lines that are marked "Cancelled" count too`)
+func TestStrictNeverAdvisesIgnoringAnotherCurrency(t *testing.T) {
+	const header = "recipientId,name,sourceCurrency,targetCurrency,amountCurrency,amount,paymentReference\n"
+	o := newOffice(t)
+	const pay = fromShop + "--strict --fail-on-warning --batch a "
+	for _, file := range []string{
+		header + "ana:eur,Ana,EUR,EUR,target,1.00,May\nben:eur,Ben,EUR,PHP,target,120.00,May\n",
+		"to,amount,paid in,billed in\nana:eur,120.00,EUR,USD\n",
+		"to,amount,Business unit,paid in\nana:eur,120.00,Sales,USD\n",
+		"to,amount_minor,asset\nana:eur,12000,USD/2\n",
+	} {
+		o.want(pay, "p.csv", file, exit.Usage, "cannot be ignored", "!ignore=")
+	}
+
+	// With one currency, the advice pays the file.
+	file := header + "ana:eur,Ana,EUR,EUR,target,120.00,May\n"
+	advice := suggestedColumns.FindString(o.want(pay, "p.csv", file, exit.Usage))
+	o.want(pay+advice, "p.csv", file, exit.OK)
+	require.Contains(t, clitest.MustRun(t, o, "balance", "ana:eur", "-o", "json"), `"balance":"12000"`)
+}
+
+func TestEveryValueOfAnIgnoredStatusIsNamed(t *testing.T) {
+	for header, failed := range map[string]string{"Status": "FAILED", "State": "REVERTED"} {
+		o := newOffice(t)
+		rest := "ana:eur,10.00,COMPLETED\nana:eur,20.00,COMPLETED\n"
+		top := "to,amount," + header + "\n"
+		file := top + "ben:eur,500.00," + failed + "\n" + rest
+		const pay = fromShop + "--strict --batch h "
+
+		// The refusal lists the values, and advises deleting lines before ignoring the column.
+		out := o.want(pay, "p.csv", file, exit.Usage, `"`+failed+`" in 1 line, "COMPLETED" in 2 lines`, "--columns ignore=C")
+		require.Less(t, strings.Index(out, "delete the lines"), strings.Index(out, "ignore="))
+
+		// The warning has the sums, also with --quiet.
+		o.want(pay+"-q --fail-on-warning --columns ignore=C", "p.csv", file, exit.Usage,
+			`"`+failed+`": 500.00 EUR in 1 transfer`, `"COMPLETED": 30.00 EUR in 2 transfers`)
+
+		// Following the advice pays only the completed lines.
+		o.want(pay+"--columns ignore=C", "p.csv", top+rest, exit.OK)
+		require.Contains(t, clitest.MustRun(t, o, "balance", "ana:eur", "-o", "json"), `"balance":"3000"`)
+		require.Contains(t, clitest.MustRun(t, o, "balance", "ben:eur", "-o", "json"), `"balance":"0"`)
+	}
+}
+
+func TestStrictShowsAStatusWithManyValues(t *testing.T) {
+	file := "to,amount,Status\n"
+	for i := range 12 {
+		file += fmt.Sprintf("ana:eur,1.50,Z%d\n", i)
+	}
+	newOffice(t).want(fromShop+"--strict --columns ignore=C --dry-run", "p.csv", file, exit.OK, `"Z11": 1.50 EUR in 1 transfer`)
 }
 
 func TestIgnoredValuesAreAddedUp(t *testing.T) {

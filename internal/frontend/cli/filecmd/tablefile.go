@@ -86,7 +86,6 @@ func (t *tableArgs) safeguards() (line string) {
 func readTable(a *app.App, t *tableArgs, read func(io.Reader, payfile.Options) error) error {
 	o := payfile.Options{Columns: t.Columns, Sheet: t.Sheet, From: t.From, Unitless: a.Topology.Currency == 0, DateOrder: payfile.DateOrder(t.DateOrder)}
 	o.IsCurrency = func(code string) bool { return code == a.Topology.Currency.String() || a.IsCurrency(code) }
-	o.CanConfirm = canAsk(a, t)
 	o.Strict = t.Strict
 	o.Today = a.Now().Format(time.DateOnly)
 	switch t.DecimalMark {
@@ -149,8 +148,8 @@ func tokenHolder(a *app.App, c app.Backend) bank.Caller {
 	return app.Operator
 }
 
-// explainTable says how a file was understood. The warning about an unclear header is printed in
-// every format, even with --quiet.
+// explainTable says how a file was understood. Warnings are printed in every format, even with
+// --quiet.
 func explainTable(a *app.App, t *tableArgs, s *payfile.Summary, thing string) (v report.Reading) {
 	file := t.File
 	var used []string
@@ -187,6 +186,9 @@ func explainTable(a *app.App, t *tableArgs, s *payfile.Summary, thing string) (v
 		if v.Understood != "" {
 			a.Notef("%s: %s", file, v.Understood)
 		}
+		if s.HeaderNote != "" {
+			a.Notef("%s: %s", file, s.HeaderNote)
+		}
 		for _, p := range s.Skipped {
 			a.Notef("%s:%d: skipped %s", file, p.Line, p.Text)
 		}
@@ -194,23 +196,8 @@ func explainTable(a *app.App, t *tableArgs, s *payfile.Summary, thing string) (v
 	warnings := fileWarnings{a, t, &v}
 	warnings.add(report.WarnLongNotes, s.NoteWarning)
 	warnings.add(report.WarnIDs, s.IDWarning)
-	warnings.add(report.WarnExpiry, s.ExpiryWarning)
-	warnings.add(report.WarnMarked, s.MarkWarning)
-	warnings.add(report.WarnHeader, s.Guess)
-	warnings.add(report.WarnHeader, s.UnitWarning)
-	v.Warning = s.Guess
+	warnings.add(report.WarnAccounts, s.ExpiryWarning)
 	return v
-}
-
-// confirmGuess asks a user at a terminal whether an unclear header was read correctly.
-func confirmGuess(ctx context.Context, a *app.App, t *tableArgs, s *payfile.Summary) error {
-	if s.Guess == "" || t.DryRun || t.FailOnWarning || !canAsk(a, t) || s.OnlyLimitGuessed && seemsScripted(a) {
-		return nil
-	}
-	if !a.AskYes(ctx, "Is that correct?") {
-		return exit.Usagef("the columns of %s were not confirmed; nothing was sent", t.File).Hint("name them with --columns")
-	}
-	return nil
 }
 
 func canAsk(a *app.App, t *tableArgs) bool {

@@ -9,13 +9,16 @@ import (
 func TestStrictOffersOnlyUnitsWhileTheUnitIsInDoubt(t *testing.T) {
 	o := newOffice(t)
 	const pay, file = fromShop + "--strict --fail-on-warning ", "to,Amount (base units)\nana:eur,250\n"
-	o.want(pay, "p.csv", file, exit.Usage, "amount_minor=Amount (base units)", "amount_whole=Amount (base units)", "!amount=")
+	o.want(pay, "p.csv", file, exit.Usage, "amount_minor=B", "amount_whole=B", "!amount=")
 
 	// Naming the column is not enough, but stating its unit is.
 	o.want(pay+"--columns amount=B", "p.csv", file, exit.Usage, "amount_minor=B")
 	o.want(pay+"--columns amount_minor=B --dry-run", "p.csv", file, exit.OK, " 2.50 EUR")
 }
 
-func TestLockedPayrollIsPaidWithAWarning(t *testing.T) {
-	newOffice(t).want(fromShop+"-o json", "p.csv", "to,amount,Locked\nana:eur,2.50,yes\n", exit.OK, "marked_lines", "--columns ignore=C")
+func TestLockedPayrollNeedsAConfirmation(t *testing.T) {
+	const file = "to,amount,Locked\nana:eur,2.50,yes\n"
+	o := newOffice(t)
+	o.want(fromShop, "p.csv", file, exit.Usage, "--columns ignore=C")
+	o.want(fromShop+"--columns ignore=C --dry-run", "p.csv", file, exit.OK, "total: 2.50 EUR")
 }

@@ -123,6 +123,9 @@ func (t *table) readAccount(cells []cell, line int) (a Account, err error) {
 	l := t.layout
 	get := func(r role) cell { return at(cells, l.index[r]) }
 	a = Account{Line: line, Type: get(roleType).word()}
+	if l.doubt != nil {
+		return a, l.doubt
+	}
 	if l.header == nil && len(cells) < 3 && len(t.choices) == 0 {
 		return a, fmt.Errorf("the line has %d fields: expected name, currency and balance, optionally followed by credit line and state. "+
 			"For names and balances that give their currency, pass --columns name=A,balance=B", len(cells))
@@ -175,8 +178,8 @@ func (t *table) readLimit(cells []cell, r role, a *Account) (Amount, error) {
 	case err != nil:
 		return limit, err
 	case r == roleCreditLine && t.layout.otherLimit && strings.Trim(limit.Number, "0.") != "":
-		err = fmt.Errorf("the header does not clearly mean a credit line, which the account could spend: leave the column out with --columns ignore=%s, "+
-			"or choose --columns credit_line=%[1]s for an overdraft or --columns max_balance=%[1]s for a maximum balance", columnLetter(column))
+		err = fmt.Errorf("the header does not clearly mean a credit line, which the account could spend: choose --columns credit_line=%s "+
+			"for an overdraft or --columns max_balance=%[1]s for a maximum balance, or leave the column out with --columns ignore=%[1]s", columnLetter(column))
 	case limit.Negative():
 		err = fmt.Errorf("the %s must not be negative", r)
 	case limit.Scale == Major && a.Balance.Scale != Major && strings.Trim(limit.Number, "0.") != "":

@@ -9,15 +9,21 @@ import (
 )
 
 // maxCategoryValues is the maximum number of distinct non-empty values in a Category.
-const maxCategoryValues = 10
+// A status may have maxStatusValues, which is what a byte of Labels can count.
+const (
+	maxCategoryValues = 10
+	maxStatusValues   = 255
+)
 
 // Category is an ignored column with few different values.
 type Category struct {
 	Column
 	Values []string // always "" first, and then the values in the order of the file
-	// Marked is a value such as "cancelled", for which the file would be refused if Options.Columns did not
-	// name the column.
-	Marked string
+	// Status is set if the header names the status or the result of a payment.
+	Status bool
+	// Marked is set if Options.Columns ignores the column, and a value such as "cancelled" would
+	// otherwise refuse the file.
+	Marked bool
 
 	index   int // the index of the column
 	skipped bool
@@ -43,7 +49,7 @@ func (c *Category) add(value string) byte {
 	if i := slices.Index(c.Values, value); i >= 0 {
 		return byte(i)
 	}
-	if len(c.Values) > maxCategoryValues {
+	if len(c.Values) > maxStatusValues || len(c.Values) > maxCategoryValues && !c.Status && !c.Marked {
 		c.skipped, c.Values = true, nil
 		return 0
 	}
@@ -68,7 +74,7 @@ func (t *table) labelsOf(cells []cell) Labels {
 		known := len(category.Values)
 		if n := category.add(cmp.Or(c.shown, c.text)); n > 0 {
 			if int(n) == known && t.isOverriddenMark(i, c) {
-				category.Marked = category.Values[n]
+				category.Marked = true
 			}
 			labels = append(labels, make([]byte, i-len(labels))...)
 			labels = append(labels, n)
@@ -81,15 +87,17 @@ func (t *table) isOverriddenMark(i int, c cell) bool {
 	if t.layout == nil || i >= len(t.layout.columns) {
 		return false
 	}
-	col := t.layout.columns[i] // a copy, because judge may change it
-	return col.chosen && t.judge(&col, c.word()) == stop
+	col := &t.layout.columns[i]
+	return col.chosen && t.judge(col, c.word()) == stop
 }
 
 func (t *table) newCategory(i int) Category {
 	c := Category{Column: Column{Letter: columnLetter(i)}, Values: []string{""}, index: i}
 	columns := t.sheetColumns().columns
 	if i < len(columns) {
+		m := columns[i].marks
 		c.Header = columns[i].text
+		c.Status = m.status && !m.maybePlace || m.result
 		c.skipped = columns[i].role != roleNone || t.isExported(columns[i].heading)
 	} else {
 		c.skipped = columns[len(columns)-1].role == roleReference && t.hides == nil // in a text file, extra cells continue the reference

@@ -137,27 +137,6 @@ func (l *layout) checkVAT() error {
 	return nil
 }
 
-// checkGuessedMoney refuses to take a column for the amount or balance by its position alone if a
-// header suggests that this is the wrong column.
-func (l *layout) checkGuessedMoney(k *kind) error {
-	i := l.index[k.money]
-	c := l.columns[i]
-	payable := l.where(column.looksPayable)
-	if slices.ContainsFunc(payable, func(j int) bool { return j != i }) {
-		return fmt.Errorf("no header clearly names the %s: choose it with %s", k.money, l.offer(k.money, payable))
-	}
-	if len(l.columns) == 3 && c.is(quantityHeader) {
-		return nil // a ledger of points or hours; no other column could be the amount
-	}
-	known := c.has(dateWord|idWord|numberWord|accountWord|nameWord|referenceWord|noteWord|stateWord) || k == paymentKind && c.has(otherWord) ||
-		c.is(invoiceHeader) || c.is(documentHeader)
-	if known && !c.looksPayable() && !c.has(amountWord) {
-		return fmt.Errorf("no header names the %s, and %s seems to be something else: give the column of money the header %q, or choose it with --columns %[3]s=COLUMN",
-			k.money, l.label(i), roleKeys[k.money])
-	}
-	return nil
-}
-
 // checkDebts refuses a column of balances whose header says that they are owed.
 func (l *layout) checkDebts() error {
 	if debts := l.where(func(h column) bool { return h.has(balanceWord|amountWord) && h.is(debtHeader) && !h.has(limitWord) }); debts != nil {
@@ -172,13 +151,11 @@ func (l *layout) checkDebts() error {
 	return nil
 }
 
-// checkBalanceSign refuses to read balances from a column whose positive numbers may be debts.
-func (l *layout) checkBalanceSign() error {
-	c := l.column(roleBalance)
-	if c.chosen || !c.due && !c.is(debtHeader) && !c.is(owedHeader) {
-		return nil
-	}
-	i := l.index[roleBalance]
+// mayBeOwed reports whether the positive numbers under a header may be debts.
+func (h heading) mayBeOwed() bool { return h.due || h.is(debtHeader) || h.is(owedHeader) }
+
+// owed is the error for balances in column i that may be debts.
+func (l *layout) owed(i int) error {
 	return fmt.Errorf("%s may hold debts, but a positive balance is money that the account can spend: "+
 		"put all balances in one column named balance, and write debts with a minus. If this column already has those signs, pass %s",
 		l.label(i), l.flagFor(roleBalance, i))
@@ -196,6 +173,7 @@ func (t *table) checkIgnored(line int, cells []cell) error {
 		if !col.isFree() {
 			continue
 		}
+		col.marks.count(c)
 		err := cmp.Or(t.checkMark(line, i, cells), t.checkExpiry(i, cells), t.checkParty(i, cells))
 		if err == nil && !col.blamed {
 			err = cmp.Or(t.checkNumber(i, cells), t.checkMoney(i, c), t.checkSign(i, c))
@@ -260,7 +238,9 @@ func (t *table) checkParty(i int, cells []cell) error {
 	other, err := parseAccount(at(cells, i))
 	// Without a colon, a word is taken for an account only in a file whose accounts look the same.
 	isName := strings.Contains(other, ":") || !strings.Contains(used, ":") && !allDigits(used) && !allDigits(other) && !l.columns[i].has(nameWord)
-	if err != nil || !isName || strings.EqualFold(other, used) || l.index[r] >= 0 && l.columns[l.index[r]].chosen {
+	// To choose between two headers that name the party settles it. To name an unknown one does not.
+	named, _ := paymentRole(l.column(r).heading, "")
+	if err != nil || !isName || strings.EqualFold(other, used) || l.column(r).chosen && named == r {
 		return nil
 	}
 	return fmt.Errorf("%s could be the %s instead of %s: put the right account in one column, or pass --columns ignore=%s", other, r, used, columnLetter(i))

@@ -14,7 +14,7 @@ func TestAmbiguousFilesAreRefused(t *testing.T) {
 	for _, c := range [][2]string{
 		{"from;to;Beleg;Bruttobetrag\na:x;b:x;881;7,50", `--columns amount=D for "Bruttobetrag"`},
 		{"from;to;Staff no;Gross\na:x;b:x;881;7,50", `--columns amount=D for "Gross"`},
-		{"from;to;Invoice\na:x;b:x;881", "seems to be something else"},
+		{"from;to;Invoice\na:x;b:x;881", "no header clearly names the amount"},
 		{"from;to;Net;VAT;Gross\na:x;b:x;10;2;12", `with --columns amount=E for "Gross", or --columns amount=C for "Net"`},
 		{"from;to;Montant HT;Montant TTC\na:x;b:x;10;12", `with --columns amount_whole=D (or amount_minor=D if 250 means 2.50) for "Montant TTC", or`},
 		{"from;to;Amount;VAT;Total\na:x;b:x;10;2;12", `with --columns amount=E for "Total", or`},
@@ -69,7 +69,6 @@ func TestRemarksAndOtherColumnsAreRead(t *testing.T) {
 		want string
 	}{
 		{"from;to;Brutto;Steuer;Netto\na:x;b:x;9;1,50;7,50", Options{}, one},
-		{"from;to;Gross amount\na:x;b:x;7,50", Options{}, one + "; guess"},
 		{"from;to;amount;VAT\na:x;b:x;7,50;1,20", Options{}, one},
 		{"from;to;Net;VAT;Gross\na:x;b:x;6;1,50;7,50", Options{Columns: []string{"amount=E"}}, one},
 		{"from;to;amount;S/H\na:x;b:x;7,50;S", Options{Columns: []string{"ignore=D"}}, one},

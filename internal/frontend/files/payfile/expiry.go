@@ -1,7 +1,7 @@
 package payfile
 
-// This file checks the expiry dates of an account file, such as those of gift cards. The bank has
-// no such date, so an expired balance would become money that can be spent.
+// This file checks the expiry dates, such as those of gift cards. The bank has no such
+// date, so an expired balance would become money that can be spent.
 
 import (
 	"cmp"
@@ -40,8 +40,8 @@ func (d *dates) lastDays(c cell) []string {
 	return nil
 }
 
-// checkExpiry refuses an open account that has expired according to the ignored column i. For any
-// other expiry of an account, and for an expired payment, it sets Summary.ExpiryWarning.
+// checkExpiry refuses a payment or an open account that has expired according to the ignored column
+// i. For any other expiry of an account, it sets Summary.ExpiryWarning.
 func (t *table) checkExpiry(i int, cells []cell) error {
 	l, c := t.layout, at(cells, i)
 	switch {
@@ -52,18 +52,15 @@ func (t *table) checkExpiry(i int, cells []cell) error {
 	}
 	isPast := func(day string) bool { return day < t.options.Today }
 	expired := slices.ContainsFunc(t.dates.lastDays(c), isPast) || yesValues[c.word()] && strings.Contains(l.columns[i].words, "expired")
-	if t.kind == paymentKind {
-		if expired && t.summary.ExpiryWarning == "" {
-			t.summary.ExpiryWarning = fmt.Sprintf("%s says that a line has expired (%s), but it is paid like the others, and the money never expires. "+
-				"Delete such lines, or confirm them with --columns ignore=%s", l.label(i), quote(cmp.Or(c.shown, c.text)), columnLetter(i))
-		}
-		return nil
+	if expired && t.kind == paymentKind {
+		return fmt.Errorf("the line has expired (%s), but the money that it pays would not: delete the line. "+
+			"To pay every line, or to resume or reverse a batch that has sent it, pass --columns ignore=%s", quote(cmp.Or(c.shown, c.text)), columnLetter(i))
 	}
 	if expired {
 		return fmt.Errorf("the account has expired (%s), but its balance could be spent: delete the line, or write frozen in a column named state. "+
 			"To import every line as it is, pass --columns ignore=%s", quote(cmp.Or(c.shown, c.text)), columnLetter(i))
 	}
-	if t.summary.ExpiryWarning == "" {
+	if t.kind == accountKind && t.summary.ExpiryWarning == "" {
 		t.summary.ExpiryWarning = fmt.Sprintf("%s is ignored: nothing will enforce these expiry dates, so the balances can still be spent afterwards. "+
 			"To confirm this, pass --columns ignore=%s", l.label(i), columnLetter(i))
 	}

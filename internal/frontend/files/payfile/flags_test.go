@@ -1,32 +1,23 @@
 package payfile
 
-import (
-	"testing"
+import "testing"
 
-	"github.com/stretchr/testify/require"
-)
-
-func TestWeakFlagIsPaidWithAWarning(t *testing.T) {
+func TestLockedOrExpiredLineNeedsAConfirmation(t *testing.T) {
 	for _, c := range []struct{ header, first, second string }{
 		{"Locked", "no", "yes"},
-		{"is_locked", "0", "1"},
 		{"Locked on", "", "2026-10-31"},
 		{"Redeemable", "yes", "no"},
 		{"Spendable", "yes", ""},
+		{"Expires on", "2026-05-10", "2026-05-09"},
+		{"State", "COMPLETED", "REVERTED"},
 	} {
-		file := "from,to,amount," + c.header + "\na:x,b:x,1.50," + c.first + "\na:x,c:x,2.50," + c.second
+		o := Options{Today: "2026-05-10"}
+		file := "from,to,amount," + c.header + "\na:x,b:x,1.50," + c.first + "\na:x,c:x,2.50,*"
+		wantEach(t, o, file, c.second, "refused: bad line 3")
+		wantEach(t, o, file, c.second, "refused: --columns ignore=D")
 
-		// Both lines count. A guess would make the command ask a question, so there is none.
-		s := summaryOf(t, Options{}, file)
-		require.Equal(t, 2, s.Entries, c.header)
-		require.Contains(t, s.MarkWarning, "line 3", c.header)
-		require.Contains(t, s.MarkWarning, "--columns ignore=D", c.header)
-		require.Empty(t, s.Guess, c.header)
-
-		// Following the advice leaves no warning.
-		s = summaryOf(t, choosing("ignore=D"), file)
-		require.Empty(t, s.MarkWarning, c.header)
-		require.Empty(t, s.Categories()[0].Marked, c.header)
+		o.Columns = []string{"ignore=D"}
+		wantEach(t, o, file, c.second, "a:x>b:x 1.50; a:x>c:x 2.50")
 	}
 }
 

@@ -71,18 +71,18 @@ type column struct {
 	heading
 	content
 	role      role
-	chosen    bool   // the user has named it in --columns
-	stated    bool   // the user has given its unit
-	guess     bool   // its role follows from its position, its cells or a header that is only partly known
-	used      bool   // it has a value in some row
-	blamed    bool   // a problem has been reported for the whole column
-	explained bool   // the amount is calculated from it, or it is the currency of such a column
-	doubt     string // why ignoring it deserves a warning
+	chosen    bool // the user has named it in --columns
+	stated    bool // the user has given its unit
+	unclear   bool // its header is only partly known, and does not suffice for its role
+	used      bool // it has a value in some row
+	blamed    bool // a problem has been reported for the whole column
+	explained bool // the amount is calculated from it, or it is the currency of such a column
 	meaning   meaning
 	marks     marks
 
 	directions directions
 	cellUnit   unit // the unit that its cells gave to an amount, including any scale
+	addsUnit   bool // some line has a unit only from this column, and not from layout.unitColumn
 	detail     bool // it says "payout" or "salary", but holds something other than the amount
 
 	maybeSetting bool // it has the header of a setting, and only 0 and 1, but the sample has only customers
@@ -90,13 +90,14 @@ type column struct {
 
 // layout says what the columns of a table are.
 type layout struct {
-	columns   []column
-	index     [roleCount]int // the column with each role; -1: none
-	separator byte
-	header    []cell // nil: the table has none
-	subheader int    // the line of the header's second row; 0: none
-	sampled   int    // the number of rows in the sample
-	doubt     error  // a doubt about who pays whom, for the user to confirm
+	columns    []column
+	index      [roleCount]int // the column with each role; -1: none
+	separator  byte
+	header     []cell // nil: the table has none
+	subheader  int    // the line of the header's second row; 0: none
+	sampled    int    // the number of rows in the sample
+	doubt      error  // why the header is unclear; see checkDoubt
+	unitColumn int    // the column of currencies, or else the first that gave a unit; -1: none
 
 	otherLimit bool // the column of credit lines may limit something else, so it must hold only zeros
 }
@@ -124,14 +125,9 @@ func (l *layout) column(r role) *column {
 
 func (l *layout) assign(i int, r role) { l.columns[i].role, l.index[r] = r, i }
 
-func (l *layout) guess(i int, r role) {
-	l.assign(i, r)
-	l.columns[i].guess = l.header != nil
-}
-
 func (l *layout) unassign(r role) {
 	if i := l.index[r]; i >= 0 {
-		l.columns[i].role, l.columns[i].guess, l.index[r] = roleNone, false, -1
+		l.columns[i].role, l.columns[i].unclear, l.index[r] = roleNone, false, -1
 	}
 }
 
@@ -172,8 +168,9 @@ func (t *table) newLayout(header []cell, width int, sample [][]cell) (*layout, e
 		return nil, err
 	}
 	l.otherLimit = !l.column(roleCreditLine).grantsCredit()
-	if err := l.checkBalanceSign(); err != nil {
-		return nil, err
+	l.unitColumn = l.index[roleCurrency]
+	if c := l.column(roleBalance); !c.chosen && c.mayBeOwed() {
+		return nil, l.owed(l.index[roleBalance])
 	}
 	for i, c := range l.columns {
 		if c.role.isMoney() && c.has(multiplierWord) {
@@ -296,8 +293,7 @@ func parseChoices(k *kind, entries []string) (choices []choice, err error) {
 }
 
 // describe fills in what the summary says about the columns.
-func (l *layout) describe(k *kind, choices []choice, s *Summary) {
-	var guessed, readings, fix, units, doubts []string
+func (l *layout) describe(k *kind, s *Summary) {
 	for _, r := range slices.Concat(k.roles, settingRoles, []role{roleRetryID}) {
 		i := l.index[r]
 		if i < 0 || l.header == nil && !l.columns[i].chosen && !l.columns[i].used {
@@ -312,46 +308,10 @@ func (l *layout) describe(k *kind, choices []choice, s *Summary) {
 			c.Unit = l.columns[i].unit.String()
 		}
 		s.Columns = append(s.Columns, c)
-		if l.columns[i].guess {
-			guessed, readings = append(guessed, r.String()), append(readings, l.label(i)+" is read as the "+r.String())
-		}
-		switch {
-		case l.columns[i].stated: // the advice must not drop the unit that the user has given
-			fix = append(fix, l.statedChoice(i))
-		case l.columns[i].guess && r.isMoney() && l.columns[i].mayCountSubunits():
-			units = append(units, " "+l.flagFor(r, i))
-		case l.columns[i].guess || slices.Contains(k.roles[:3], r):
-			fix = append(fix, roleKeys[r]+"="+c.Letter)
-		}
 	}
 	for i, c := range l.columns {
 		if c.role == roleNone && (c.used || c.text != "") {
 			s.Ignored = append(s.Ignored, Column{Letter: columnLetter(i), Header: c.text})
 		}
-		if c.doubt != "" {
-			doubts = append(doubts, fmt.Sprintf("%s %s. To confirm this, pass --columns ignore=%s", l.label(i), c.doubt, columnLetter(i)))
-		}
 	}
-	if doubt := l.limitDoubt(); doubt != "" {
-		doubts = append(doubts, doubt)
-	}
-	reading := strings.Join(readings, " and ")
-	if k == paymentKind {
-		payer := "the account of --from"
-		if l.index[roleFrom] >= 0 {
-			payer = l.label(l.index[roleFrom])
-		}
-		reading = fmt.Sprintf("%s pays %s the amount in %s", payer, l.label(l.index[roleTo]), l.label(l.index[roleAmount]))
-	}
-	switch {
-	case l.index[k.money] < 0 && !slices.Contains(choices, choice{role: roleBalance}):
-		doubts = append(doubts, "no column holds balances, so every account opens with 0. To confirm this, pass --columns balance=")
-	case l.doubt != nil:
-		doubts = append(doubts, fmt.Sprintf("%v. As the file is read now, %s", l.doubt, reading))
-	case guessed != nil:
-		doubts = append(doubts, fmt.Sprintf("the header does not clearly name the %s, so %s. To confirm or change this, pass --columns %s",
-			strings.Join(guessed, " or the "), reading, strings.Join(fix, ",")+strings.Join(units, "")))
-	}
-	s.Guess = strings.Join(doubts, "; ")
-	s.OnlyLimitGuessed = s.Guess != "" && s.Guess == l.limitDoubt()
 }

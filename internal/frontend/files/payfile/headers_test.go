@@ -20,16 +20,13 @@ func TestFailedAttemptsAreRefused(t *testing.T) {
 }
 
 func TestIgnoredIDs(t *testing.T) {
-	const repeated = `these values are repeated: "7" in line 4, "b" in line 5. To`
 	for _, c := range []struct {
 		header, values string
 		columns        []string
 		warning, offer string
 	}{
-		{"Payout ID", "007 b 7 b", nil, repeated, "id=Payout ID"},
-		{"external_id", "007 b 7 b", nil, repeated, "id=external_id"},
+		{"external_id", "a - - N/A N/A", nil, "by their position. To", "id=external_id"},
 		{"Idempotency key", "a b", nil, "by their position. To", "id=Idempotency key"},
-		{"External ID", "a a a a a a a a", nil, `"a" in line 7, and 2 more`, "id=External ID"},
 		{"Employee ID", "a a", nil, "", "ignore=Employee ID"},
 		{"Payout ID", "a a", []string{"id="}, "", "ignore=Payout ID"},
 		{"Payout ID", "a a", []string{"ignore=D"}, "", ""},
@@ -54,6 +51,45 @@ func TestIgnoredIDs(t *testing.T) {
 	}
 }
 
+func TestRepeatedValueOfIgnoredIDsIsRefused(t *testing.T) {
+	const file = "from,to,amount,*\na:x,b:x,1.50,007\na:x,c:x,2.50,7"
+	wantEach(t, Options{}, file, "Payout ID|external_id", "refused: line 2 has the same value")
+	wantChoice(t, Options{}, [][]string{{strings.Replace(file, "*", "Payout ID", 1), "a:x>b:x 1.50; a:x>c:x 2.50"}})
+}
+
+func TestHeaderMayBeginWithANumberSign(t *testing.T) {
+	const lines = "\n1,b:x,1250"
+	chosen := Options{From: "a:x", Columns: []string{"to=B", "amount=C"}}
+	wantChoice(t, Options{From: "a:x"}, [][]string{
+		{"#,Creator,Net (cents)" + lines, "a:x>b:x 1250 cents"},
+		{"#;Employee;Salary\n1;b:x;12,50", "a:x>b:x 12.50"},
+	})
+	wantEach(t, chosen, "*,Creator,Earnings,Status\n1,b:x,12.50,paid", "#|No", "refused: the line is marked")
+
+	// The refusal names the edit that reads the line as a comment.
+	wantEach(t, Options{}, "*"+lines, "#,Creator,Net (cents)", "refused: begin it with //")
+	wantEach(t, Options{}, "*"+lines, "//#,Creator,Net (cents)|# November payouts|#\tNovember payouts|# paid by Ann, Bob, and Cy|#,,|#,1,2,3", "1>b:x 1250")
+
+	// Its ids need a confirmation, because a stored batch may lack them.
+	const withIDs = "#,Creator,Net,ID\n1,b:x,12.50,*"
+	wantEach(t, chosen, withIDs, "k1", "refused: --columns id=D")
+	wantChoice(t, chosen, [][]string{{withIDs, "a:x>b:x 12.50 *"}})
+}
+
+func TestEmptyFileDiffersFromEmptyTable(t *testing.T) {
+	for text, empty := range map[string]bool{
+		"": true, "\n \n,,\n": true, "# nothing today\n": true, "November payouts\n": true,
+		"from,to,amount\n": false, "Employee,Salary\n": false, "Name,Account,Amount\n": false,
+		"Set Number,Transactions,Live Servers\n": false, "1,2,3\n": false, "1,F(n3),\n": false,
+		"# 1 transfer from a.csv was refused in batch a.\n": false,
+	} {
+		f, err := ReadPayments(t.Context(), strings.NewReader(text), Options{From: "1"})
+		require.NoError(t, err, "%q", text)
+		f.Close()
+		require.Equal(t, empty, f.Empty, "%q", text)
+	}
+}
+
 func TestHeadersOfTwoColumns(t *testing.T) {
 	const opened = "a:x 2.50 0 open"
 	for _, c := range []struct{ text, columns, want string }{
@@ -74,10 +110,10 @@ func TestHeadersOfTwoColumns(t *testing.T) {
 	}
 	from := Options{From: "a:x"}
 	const file = "Payee,*\nb:x,2.50"
-	wantEach(t, from, file, "Amount this period|Amount for the month|Salary this month|Betrag im Monat|Monatsbetrag", "a:x>b:x 2.50; guess")
+	wantEach(t, from, file, "Amount this period|Amount for the month|Salary this month|Betrag im Monat|Monatsbetrag", "refused: choose it with --columns amount=B")
 	wantEach(t, from, file, "Amount last month|Salary month|Salary per year|Gross amount", "refused: line 1: no header clearly names the amount: choose it with --columns amount=B")
 	wantEach(t, from, "Payee,Amount for the month,*\nb:x,9.00,2.50", "Amount", "a:x>b:x 2.50")
-	wantEach(t, from, "Payee,Amount for the month,*\nb:x,9.00,2.50", "Weekly amount", "a:x>b:x 2.50; guess")
+	wantEach(t, from, "Payee,Amount for the month,*\nb:x,9.00,2.50", "Weekly amount", "refused: , or --columns amount=C")
 }
 
 // Markers are derived from these texts, so they must not change between releases.

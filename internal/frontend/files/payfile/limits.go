@@ -1,7 +1,6 @@
 package payfile
 
 import (
-	"fmt"
 	"regexp"
 	"slices"
 	"strings"
@@ -13,9 +12,7 @@ var (
 	capHeader = regexp.MustCompile(`^((balance|wallet|account)? ?cap|balance ?(max|maximum|ceiling)|max(imum)? (wallet|account) balance|` +
 		`(hochst|hoechst|maximal)(saldo|guthaben)|solde maxim(um|al)|saldo (maximo|massimo))( in)?( units)?$`)
 
-	limitHeader     = regexp.MustCompile(`limie?t`)
 	overdraftHeader = regexp.MustCompile(`[ck]red(ie?|y)t|overdraft|dispo|berziehung|decouvert|descubierto|fido|scoperto`)
-	bareLimitHeader = regexp.MustCompile(`^(limit|limite|limiet|rahmen)( (in|en|amount|units))*$`)
 	// creditWords may accompany a word for a limit in the header of a credit line. Any other word, as in
 	// "Daily credit limit" or "Overdraft used", may change its meaning.
 	creditWords = setOf("credit credito kredit line ligne linea of de di in en amount units account customer current total max maximum facility " +
@@ -31,21 +28,9 @@ func (h heading) namesMaxBalance() bool {
 
 // grantsCredit reports whether a column that was taken for the credit line may be used as one.
 func (c column) grantsCredit() bool {
-	if c.chosen || c.text == "" || bareLimitHeader.MatchString(c.bare) {
+	if c.chosen || c.text == "" {
 		return true
 	}
 	isOther := func(w string) bool { return !creditWords[w] && vocabulary[w] != limitWord }
 	return c.has(limitWord) && c.is(overdraftHeader) && !slices.ContainsFunc(strings.Fields(c.bare), isOther)
-}
-
-// limitDoubt returns a warning if the column of credit lines may be meant as maximum balances, or "".
-func (l *layout) limitDoubt() string {
-	c := l.column(roleCreditLine)
-	if c.chosen || !c.grantsCredit() || !limitHeader.MatchString(c.words) || overdraftHeader.MatchString(c.words) {
-		return ""
-	}
-	i := l.index[roleCreditLine]
-	return fmt.Sprintf("%s is read as the credit line, which allows an overdraft of that amount. "+
-		"To cap the balance instead, pass --columns max_balance=%s. To confirm the overdraft, pass --columns credit_line=%[2]s",
-		l.label(i), columnLetter(i))
 }

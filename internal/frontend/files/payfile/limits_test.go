@@ -7,22 +7,22 @@ import (
 )
 
 func TestCreditLinesAndMaximumBalancesAreToldApart(t *testing.T) {
-	const credit, capped = `credit "50", maximum "", warning ""`, `credit "0", maximum "50", warning ""`
+	const credit, capped = `credit "50", maximum ""`, `credit "0", maximum "50"`
 	for _, c := range []struct{ headers, value, columns, want string }{
-		{"limit|Limit (EUR)|Limite", "50", "", `credit "50", maximum ""`},
-		{"limit|Limit (EUR)|Limite", "50", "", "overdraft of that amount. To cap the balance instead, pass --columns max_balance=D"},
+		{"limit|Limit (EUR)|Limite", "50", "", "credit_line=D for an overdraft or --columns max_balance=D"},
+		{"limit", "0", "", `credit "0", maximum ""`},
 		{"credit_line|Credit limit|Overdraft limit|Kreditlimit|Dispo", "50", "", credit},
 		{"Approved overdraft|Line of credit|Limite de crédit|Découvert autorisé|CREDITLIMIT|Überziehungsrahmen|Credit line (EUR)", "50", "", `credit "50"`},
 		{"Daily limit|Balance limit|wallet_limit|Transfer limit|Daily credit limit|Overdraft used|Credit", "50", "", "does not clearly mean a credit line"},
 		{"Daily limit", "50", "balance=C", "does not clearly mean a credit line"},
 		{"Daily limit", "50", "credit_line=D", credit},
-		{"Daily limit", "50", "ignore=D", `credit "0", maximum "", warning ""`},
-		{"Daily limit|Credit", "0.00", "", `credit "0.00", maximum "", warning ""`},
+		{"Daily limit", "50", "ignore=D", `credit "0", maximum ""`},
+		{"Daily limit|Credit", "0.00", "", `credit "0.00", maximum ""`},
 		{"limit", "50", "credit_line=D", credit},
 		{"limit", "50", "max_balance=D", capped},
 		{"cap|Cap (EUR)|Cap in EUR|balance_cap|walletCap|Max. bal.|MAX_BALANCE|BALANCE MAX|Höchstsaldo", "50", "", capped},
 		{"ceiling|max|daily cap|CAP", "50", "", "credit_line=D for an overdraft or --columns max_balance=D"},
-		{"cap|max_balance", "None", "", `credit "0", maximum "", warning ""`},
+		{"cap|max_balance", "None", "", `credit "0", maximum ""`},
 		{"cap", "0", "", `maximum "0"`},
 		{"cap", "unlimited", "", "0 or more, or none"},
 		{"cap", "-1", "", "0 or more, or none"},
@@ -48,7 +48,7 @@ func limitsRead(t *testing.T, header, value, columns string) string {
 		if err != nil {
 			t.Fatal(err)
 		}
-		got += fmt.Sprintf("credit %q, maximum %q, warning %q", a.CreditLine.Number, a.MaxBalance.Number, f.Guess)
+		got += fmt.Sprintf("credit %q, maximum %q", a.CreditLine.Number, a.MaxBalance.Number)
 	}
 	return got
 }

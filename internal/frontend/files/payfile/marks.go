@@ -8,6 +8,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"raftbank/internal/text/human"
 )
 
 const cancelledWords = `storniert|storno|cancell?ed|void|voided|annulee?|annullat[oa]|(anul|cancel)ad[oa]|geannuleerd|anulowan[oyae]|stornovano|makulerad`
@@ -24,7 +26,7 @@ var (
 		`reversed|returned|refunded|blocked|hold|stopped|(aus)?(be|ge)zahlt|uberwiesen|ausgefuhrt|erledigt|abgelehnt|geloscht|\w*sperr(e|t|kennzeichen)|zuruckgestellt|` +
 		`(pay|regl|rejet|bloqu)ee?|pago|(pagad|abonad|devuelt|rechazad|pagat|eseguit|revocat|rifiutat)[oa]|betaald|voldaan|afgewezen|(za|o|wy)placon[oyae])$`)
 	// failureWord says that an attempt to pay the line has failed, in its status or result.
-	failureWord  = regexp.MustCompile(`^(failed|error|returned|reversed|refunded)$`)
+	failureWord  = regexp.MustCompile(`^(failed|error|returned|reversed|reverted|refunded)$`)
 	resultHeader = regexp.MustCompile(`^((last|payment|payout|transfer|transaction|txn|processing) )?(result|outcome)s?( code)?$`)
 	// goWord says that a line may be paid, in a status or as the header of a flag.
 	goWord = regexp.MustCompile(`^(approved|approval|authori[sz]ed|released|confirmed|verified|valid|active|ok|pay|freigegeben|freigabe|genehmigt|gepruft|aktiv|zahlen|` +
@@ -39,9 +41,6 @@ var (
 	enabledWords  = setOf("enabled activated usable redeemable spendable aktiviert freigeschaltet habilitado habilitada abilitato ingeschakeld")
 	disabledWords = setOf("disabled deactivated inactive suspended locked deaktiviert inaktiv desactive inactif deshabilitado inactivo disabilitato")
 	accountNouns  = setOf("account card gift giftcard wallet voucher")
-	// weakFlags need not speak against a payment: a payroll is locked once it is final, and a bonus
-	// may not be redeemable for cash.
-	weakFlags = setOf("locked redeemable spendable")
 	// flagFillers are dropped from the header of a flag: "already paid", "bezahlt am", "paid (y/n)".
 	flagFillers = setOf("is ist already bereits deja ya gia on am le el il op em date flag y j n yes no ja nein oui non")
 	yesValues   = setOf("yes y x true 1 ja j wahr oui vrai si sim verdadero vero waar tak prawda ano ✓ ✔")
@@ -61,7 +60,6 @@ const (
 	unclear verdict = iota
 	proceed
 	stop
-	warn // the line counts, with a warning
 )
 
 // marks says whether a column's header names a status or a yes/no flag, and tracks the values that
@@ -69,7 +67,6 @@ const (
 type marks struct {
 	flag       verdict // what "yes" in this column means for its line
 	onlyFlag   bool    // the header has no other meaning, so any value but "no" counts as "yes"
-	weak       bool    // the header is one of weakFlags, in a payment file
 	disabling  bool    // the header ends in one of disabledWords
 	status     bool    // it is the status of the payment, as opposed to a marital status
 	maybePlace bool    // the header could also be part of an address
@@ -82,8 +79,30 @@ type marks struct {
 	lastVerdict verdict
 	seen        bool
 	differ      bool
-	proceeds    bool    // some line is known to be payable
-	unclear     Problem // the first line not known to be payable, with its value
+	proceeds    bool         // some line is known to be payable
+	unclear     Problem      // the first line not known to be payable, with its value
+	stopped     int          // the first line that was refused for its value; 0: none
+	values      []valueCount // in the order of the file
+}
+
+// valueCount is the number of lines that have one value.
+type valueCount struct {
+	text  string
+	lines int
+}
+
+// count notes a cell, unless the column already has more values than a message can list.
+func (m *marks) count(c cell) {
+	if len(m.values) > maxCategoryValues {
+		return
+	}
+	text := cmp.Or(c.shown, c.text)
+	i := slices.IndexFunc(m.values, func(v valueCount) bool { return v.text == text })
+	if i < 0 {
+		i = len(m.values)
+		m.values = append(m.values, valueCount{text: text})
+	}
+	m.values[i].lines++
 }
 
 func (t *table) marksOf(h heading) (m marks) {
@@ -115,7 +134,6 @@ func (t *table) marksOf(h heading) (m marks) {
 	case goWord.MatchString(last) && len(words) == 1:
 		m.flag = proceed
 	}
-	m.weak = t.kind == paymentKind && len(words) == 1 && weakFlags[last]
 	m.onlyFlag = len(words) == 1 && last != "payee" && last != "pago" // also "payée" and "payment"
 	return m
 }
@@ -158,14 +176,11 @@ func (t *table) judge(c *column, value string) verdict {
 		return proceed
 	case m.flag == stop && !noValue.MatchString(value) && statusOf(value) != proceed && (m.onlyFlag || yesValues[value]),
 		m.flag == proceed && value != "" && (noValue.MatchString(value) || statusOf(value) == stop):
-		if m.weak && statusOf(value) != stop {
-			return warn
-		}
 		return stop
 	case m.flag == proceed && yesValues[value]:
 		return proceed
 	case t.kind == accountKind && t.layout.index[roleState] < 0 && stateOf(value) != "" && stateOf(value) != stateOf(""):
-		c.doubt = "could be the state of the accounts, and is not applied without --columns state=COLUMN"
+		return stop
 	}
 	return unclear
 }
@@ -180,9 +195,8 @@ func (t *table) checkMark(line, i int, cells []cell) error {
 	}
 	switch text := cmp.Or(c.shown, c.text); {
 	case m.lastVerdict == stop, t.saysEnded(i, cells):
-		return fmt.Errorf("the line is marked %s: %s", quote(text), t.markFix(i))
-	case m.lastVerdict == warn:
-		t.warnOfMark(i, Problem{line, text})
+		m.stopped = cmp.Or(m.stopped, line)
+		return fmt.Errorf("the line is marked %s", quote(text))
 	case m.lastVerdict == proceed:
 		m.proceeds = true
 	case m.unclear.Line == 0 && (m.status && value != "" || m.flag == proceed && value == ""):
@@ -191,33 +205,39 @@ func (t *table) checkMark(line, i int, cells []cell) error {
 	return nil
 }
 
-// warnOfMark sets Summary.MarkWarning for the first line that a weak flag in column i puts in doubt.
-func (t *table) warnOfMark(i int, value Problem) {
-	if t.summary.MarkWarning == "" {
-		t.summary.MarkWarning = fmt.Sprintf("%s has %s in line %d, but such lines are paid like the others. Delete them, or confirm them with --columns ignore=%s",
-			t.layout.label(i), quote(value.Text), value.Line, columnLetter(i))
-	}
-}
-
-// checkMixedMarks reports a status or an approval that differs between lines, unless all of them are
-// known to be payable.
-func (t *table) checkMixedMarks() {
+// finishMarks reports a status or an approval that differs between lines, unless all of them are
+// known to be payable. It gives the advice for a column once, at its first refused line, because
+// only now are all the values known that ignoring it would let through.
+func (t *table) finishMarks() {
+	problems := &t.summary.Problems
 	for i, c := range t.layout.columns {
 		m := c.marks
-		mixed := m.unclear.Line > 0 && (m.proceeds || m.differ && m.status && !m.maybePlace)
-		switch {
-		case mixed && m.weak:
-			t.warnOfMark(i, m.unclear)
-		case mixed:
-			t.summary.Problems.Add(m.unclear.Line, fmt.Sprintf("%s: the lines differ in this column, and it is unclear whether a line with %s counts: %s",
-				t.layout.label(i), quote(m.unclear.Text), t.markFix(i)))
+		if m.unclear.Line > 0 && (m.proceeds || m.differ && m.status && (!m.maybePlace || m.stopped > 0)) {
+			problems.Add(m.unclear.Line, fmt.Sprintf("%s: the lines differ in this column, and it is unclear whether a line with %s counts",
+				t.layout.label(i), quote(m.unclear.Text)))
+			m.stopped = cmp.Or(m.stopped, m.unclear.Line)
+		}
+		first := slices.IndexFunc(problems.First, func(p Problem) bool {
+			return p.Line == m.stopped && strings.HasPrefix(p.Text, t.layout.label(i))
+		})
+		if first >= 0 {
+			problems.First[first].Text += ": " + t.markFix(i)
 		}
 	}
 }
 
 func (t *table) markFix(i int) string {
 	if t.kind == accountKind {
-		return fmt.Sprintf("write open, frozen or closed in a column named state, then pass --columns ignore=%s. If this is that column, pass --columns state=%[1]s", columnLetter(i))
+		return fmt.Sprintf("if this column has the states, pass --columns state=%s. "+
+			"Otherwise write open, frozen or closed in a column named state, then pass --columns ignore=%[1]s", columnLetter(i))
 	}
-	return "delete it if it is not to be paid. To pay every line, or to import them as history, pass --columns ignore=" + columnLetter(i)
+	var all []string
+	for _, v := range t.layout.columns[i].marks.values {
+		all = append(all, fmt.Sprintf("%s in %s", quote(v.text), human.Plural(v.lines, "line")))
+	}
+	if len(all) > maxCategoryValues {
+		all = []string{"many different values"}
+	}
+	return fmt.Sprintf("delete the lines that are not to be paid. The column has %s. Only if all of these are to be paid, pass --columns ignore=%s",
+		strings.Join(all, ", "), columnLetter(i))
 }

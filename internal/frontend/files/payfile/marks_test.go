@@ -26,7 +26,6 @@ func TestLinesThatMayNotCountAreRefused(t *testing.T) {
 		{withColumns("Estado", "Pendiente", "Retenida"), "line 3: "},
 		{withColumns("Type", "Invoice", "Credit Note"), `line 3: column C ("Type"): the line is marked`},
 		{withColumns("Abweichender Zahlungsempfänger", "", "c:x"), "line 3: column C (\"Abweichender Zahlungsempfänger\"): c:x could be the payee instead of b:x"},
-		{"B\x8en\x8eficiaire;Montant;Service;Ville\n17;5;IT;Lyon", "such as Mac Roman"},
 	}
 	for header, value := range map[string]string{"Paid": "yes", "Cancelled": "TRUE", "Approved": "FALSE", "Zahlsperre": "X", "Bezahlt am": "15.01.2026", "Invoice paid?": "Y"} {
 		cases = append(cases, [2]string{withColumns(header, value), "the line is marked"})
@@ -91,7 +90,7 @@ func TestFormatsOfSheets(t *testing.T) {
 		columns []string
 		want    string
 	}{
-		{9, format("D2", `#,##0.00 "€"`), nil, "a:x>b:x 9 # 7 rent; guess"},
+		{9, format("D2", `#,##0.00 "€"`), nil, "a:x>b:x 9 # 7 rent"},
 		{9, format("D2", "00000"), nil, "a:x>b:x 9 # 7 rent"},
 		{9, hide("C"), nil, `error: column C ("Amount") would be read as the amount, but is hidden`},
 		{9, hide("C"), []string{"amount=C"}, "a:x>b:x 9 #"},

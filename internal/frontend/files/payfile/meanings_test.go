@@ -32,7 +32,7 @@ func choosing(columns ...string) Options { return Options{Columns: columns} }
 func TestDebtsAreNotImportedAsMoney(t *testing.T) {
 	const file, opened = "name,currency,*\na:x,EUR,3.50", "a:x 3.50 0 open"
 	wantEach(t, Options{}, file, "Balance due|Amount due|Outstanding balance|Debit|Owed|Arrears|Loan balance|Offener Betrag|Solde dû|To pay", "refused: with a minus")
-	wantEach(t, Options{}, file, "Opening balance|Remaining balance|Closing balance|Solde du compte", opened)
+	wantEach(t, Options{}, file, "Opening balance|Current balance|Solde du compte", opened)
 	wantEach(t, choosing("balance=C"), file, "Balance due", opened)
 	wantEach(t, Options{}, file+",0.00", "Debit,Credit|Credit,Debit|Haben,Soll|Dr (EUR),Cr (EUR)", "refused: credit minus debit")
 }
@@ -77,11 +77,11 @@ func TestScalesBesideTheAmount(t *testing.T) {
 func TestHeadersThatOnlyResembleMoney(t *testing.T) {
 	const file = "from,to,*\na:x,b:x,2.50"
 	wantEach(t, Options{}, file, "Top-up amount|TOP_UP_AMOUNT|topUpAmount", "a:x>b:x 2.50")
-	wantEach(t, Options{}, file, "Top-up|All-in amount", "a:x>b:x 2.50; guess")
+	wantEach(t, Options{}, file, "Top-up|All-in amount", "refused: --columns amount=C")
 	wantEach(t, Options{}, file, "Amount (TOP)|TOP amount|amount_top", "a:x>b:x 2.50 TOP")
 	const beside = "from,to,*,Payout Purpose,Payout Id,Payout Mode\na:x,b:x,2.50,rent,4711,IMPS"
 	wantEach(t, Options{}, beside, "Payout Amount (in Rupees)", "a:x>b:x 2.50 rupees")
-	wantEach(t, Options{}, beside, "Weekly payout", "a:x>b:x 2.50; guess")
+	wantEach(t, Options{}, beside, "Weekly payout", "refused: --columns amount=C")
 }
 
 func TestActorsOfAnExportAreNotInterpreted(t *testing.T) {

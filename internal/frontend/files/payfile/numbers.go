@@ -53,13 +53,13 @@ func (t *table) classifyNumbers(l *layout) {
 			if c.explained && c.role == roleCurrency {
 				l.unassign(roleCurrency)
 			}
-		case amount.chosen || !c.isFree() || c.form == formText:
+		case !c.isFree() || c.form == formText:
 		case (c.due || saysOnly(unpaidHeader) || l.hasInvoices() && vocabulary[c.words] == balanceWord) && !amount.isFinal():
 			c.meaning = unpaidPart
 		case saysOnly(depositHeader) && !amount.isFinal() && !afterSum:
 			c.meaning = deposit
 		case c.is(unitsHeader) && amount.isPrice() && !afterSum,
-			c.is(quantityHeader) && amount.guess && !amount.looksPayable() && c.words != "hours" && c.words != "stunden":
+			c.is(quantityHeader) && amount.chosen && !amount.looksPayable() && c.words != "hours" && c.words != "stunden":
 			c.meaning = quantity
 		case slices.Contains(before, i):
 			c.explained = amount.finality() > c.finality() || amount.looksPayable() && !c.isNet() && !c.isFinal()
@@ -74,14 +74,14 @@ func (t *table) checkNumber(i int, cells []cell) error {
 	if c.meaning == 0 || !isNumber(at(cells, i).text) && !(c.has(balanceWord) && c.form.isNumber()) {
 		return nil
 	}
-	const fix = "put what is due in a column named amount, or pay the file as it is with "
+	fix := "put what is due in the column of amounts. To pay that column as it is, pass --columns ignore=" + columnLetter(i)
 	switch value, due := t.options.magnitude(at(cells, i)), t.options.magnitude(at(cells, money)); {
 	case c.meaning == unpaidPart && value < due && at(cells, i).text != "1": // a 1 is taken for a yes/no flag
-		return fmt.Errorf("this is less than %s, and could be what is left to pay: choose with %s", l.label(money), l.offer(roleAmount, []int{i, money}))
+		return fmt.Errorf("this is less than %s, and could be what is left to pay: choose it with %s, or %s", l.label(money), l.flagFor(roleAmount, i), fix)
 	case c.meaning == deposit && value > 0 && value <= due:
-		return fmt.Errorf("this part of %s may have been paid already: %s", l.label(money), fix+l.flagFor(roleAmount, money))
+		return fmt.Errorf("this part of %s may have been paid already: %s", l.label(money), fix)
 	case c.meaning == quantity && value != 0 && value != 1:
-		return fmt.Errorf("this could be a quantity, and %s the price of one unit: %s", l.label(money), fix+l.flagFor(roleAmount, money))
+		return fmt.Errorf("this could be a quantity, and %s the price of one unit: %s", l.label(money), fix)
 	}
 	return nil
 }

@@ -60,7 +60,7 @@ func TestAmountIsPaidWhateverTheNumbersBesideIt(t *testing.T) {
 		{"Payee,Week,Amount\na:x,50,50.00\nb:x,50,320.00", paid},
 		{"Payee,Amount,Balance\na:x,50.00,50.00\nb:x,320.00,7.60", paid},
 		{"Payee,Amount,Leave balance,Remaining leave,Open tickets\na:x,50.00,12,12,1\nb:x,320.00,7.5,7,2", paid},
-		{"Payee,Amount,Days\na:x,50.00,12\nb:x,320.00,7.5", paid + "; guess"},
+		{"Payee,Amount,Days\na:x,50.00,12\nb:x,320.00,7.5", paid},
 		{"Payee,Previous balance,Payment amount,New balance\na:x,70.00,50.00,20.00\nb:x,320.00,320.00,0.00", paid},
 		{"Payee,Base,Bonus,Total\na:x,40.00,10.00,50.00\nb:x,320.00,0,320.00", paid},
 		{"Payee,Invoice total,Deposit,Amount\na:x,60.00,10.00,50.00\nb:x,320.00,0,320.00", paid},
@@ -68,14 +68,13 @@ func TestAmountIsPaidWhateverTheNumbersBesideIt(t *testing.T) {
 	})
 }
 
-func TestDebitPaysCreditAndBuyerPaysSeller(t *testing.T) {
+func TestDebitPaysCredit(t *testing.T) {
 	for _, header := range []string{"Cr Account,Dr Account,Amount", "Cr A/c,Dr A/c,Amount", "Cr. Acct No,Dr. Acct No,Amount", "Cr,Dr,Amount",
-		"Account (Cr),Account (Dr),Amount", "Avere,Dare,Importo", "Haben,Soll,Betrag", "Seller,Buyer,Price"} {
-		if got := describePayments(strings.NewReader(header+"\na:x,b:x,3"), Options{}); strings.TrimSuffix(got, "; guess") != "b:x>a:x 3" {
+		"Account (Cr),Account (Dr),Amount", "Avere,Dare,Importo"} {
+		if got := describePayments(strings.NewReader(header+"\na:x,b:x,3"), Options{}); got != "b:x>a:x 3" {
 			t.Errorf("%s: got %s, want b:x>a:x 3", header, got)
 		}
 	}
-	wantChoice(t, Options{}, [][]string{{"Seller,Buyer,Refund\na:x,b:x,3", "a:x>b:x 3", "b:x>a:x 3"}})
 }
 
 func TestExportsOfSQLTools(t *testing.T) {

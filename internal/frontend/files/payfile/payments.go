@@ -123,7 +123,7 @@ func ReadPayments(ctx context.Context, in io.Reader, o Options) (*Payments, erro
 	defer r.retries.firsts.close()
 	r.retries.unclaimed = t.unclaimedRetryColumn()
 	r.ignored.column = t.likelyIDColumn()
-	defer r.ignored.close()
+	defer r.ignored.keys.close()
 	if err = t.read(ctx, r.readRow); err == nil {
 		err = errors.Join(r.finish(), r.checkRetryIDs())
 	}
@@ -206,6 +206,9 @@ func (r *paymentReader) addTransfer(p *Payment) error {
 		}
 		return o.otherPayer(p.From)
 	}
+	if err := r.table.layout.checkDoubt(p); err != nil {
+		return err
+	}
 	r.table.hasUnits = r.table.hasUnits || !p.Integer || !p.Founding()
 	r.Entries++
 	p.Place = r.Entries + r.Problems.Count
@@ -257,9 +260,6 @@ func (r *paymentReader) readCells(line row, cells []cell) (p Payment, err error)
 		payer = cell{text: r.table.options.From}
 	}
 	if p.From, err = parseAccount(payer); err != nil {
-		if i := l.index[roleFrom]; l.columns[i].guess {
-			err = fmt.Errorf("%w; %s and --columns ignore=%s", err, passFrom, columnLetter(i))
-		}
 		return p, l.blame(l.index[roleFrom], err)
 	}
 	if p.To, err = parseAccount(get(roleTo)); err != nil {
@@ -341,7 +341,7 @@ func (r *paymentReader) finish() (err error) {
 		}
 	}
 	if r.ignored.column >= 0 {
-		r.IDWarning, err = r.ignored.warning(l)
+		err = r.ignored.check(l, &r.Summary)
 	}
 	if !r.HasIDs {
 		return err

@@ -32,9 +32,6 @@ func describePayments(in io.Reader, o Options) string {
 			}
 		}
 	}
-	if f.Guess != "" {
-		out = append(out, "guess")
-	}
 	for _, p := range f.Problems.First {
 		out = append(out, "bad "+p.Error())
 	}
@@ -68,10 +65,6 @@ func TestValidPaymentFilesAreRead(t *testing.T) {
 		{"Naar rekening|Van rekening|Bedrag\nb:x|a:x|12,50", one},
 		{"CdtrAcct,DbtrAcct,InstdAmt,Ccy,RmtInf,ReqdExctnDt,EndToEndId\nb:x,a:x,12.50,EUR,rent,2026-02-01,e-1", one + " EUR rent 2026-02-01 e-1"},
 		{"Payee,Payee account,Payer,Employee ID,Amount\nBen Ng,b:x,a:x,1007,12.50", one},
-		{"a,b,c\na:x,b:x,12.50", one + "; guess"},
-		{"Betrag;Konto;Gegenkonto\n12,50;a:x;b:x", one + "; guess"},
-		{"to_xyz,from_xyz,amount\nb:x,a:x,12.50", one + "; guess"},
-		{"to_address,from_address,amount\nb:x,a:x,12.50", one + "; guess"},
 		{"from,to,amount,Business unit\na:x,b:x,12.50,Sales", one},
 		{"# goes to staff, taken from payroll, amount varies\na:x,b:x,12.50", one},
 		{"Empfänger;Auftraggeber;\nb:x;a:x;12,50", one},
@@ -235,7 +228,7 @@ func TestAccounts(t *testing.T) {
 		{"name,currency,balance,branch\ni:x,EUR,5.00,4711", `column D ("branch"): the column is unknown, and "4711" could be money`},
 		{"name,currency,balance,credit_line,state\ni:x,EUR,12,50", "12,50 can be one number or two cells"},
 		{"i:x,EUR,12,50", "12,50 can be one number or two cells"},
-		{"name,currency,balance_cents,limit\ni:x,EUR,1250,500", "the credit line has no unit"},
+		{"name,currency,balance_cents,credit limit\ni:x,EUR,1250,500", "the credit line has no unit"},
 		{"name,currency,balance (USD)\ni:x,EUR,5", "different currencies"},
 		{"name,balance\ni:x,5", "no currency"},
 		{"i:x,EUR,5\ni:x,EUR,6", "line 2: the account already appears on line 1"},

@@ -9,13 +9,13 @@ import (
 	"strconv"
 	"strings"
 	"unicode"
+	"unicode/utf8"
 )
 
 // remarks is what titles, footers, comments and totals have said so far.
 type remarks struct {
 	title        unit     // the currencies of titles and of the sheet's name
 	scale        *Problem // set if a title, the sheet's name, a footer or a total mentions cents or thousands
-	scaleInName  *Problem // like scale, for a subunit that may begin a name: "Wages in Lipa City"
 	comment      unit     // the currencies of the last comment that has any; they apply below it
 	commentUsed  bool
 	commentScale *Problem
@@ -58,7 +58,6 @@ func (s spans) apply(line int, a Amount) Amount {
 }
 
 // mentions returns the currencies that a text mentions, and a problem if it mentions cents or thousands.
-// A subunit that may begin a name goes to t.remarks.scaleInName instead.
 func (t *table) mentions(line int, what, text string) (all unit, scale *Problem) {
 	problem := func(word string) *Problem {
 		return &Problem{line, fmt.Sprintf("the %s mentions %s, but the header of the amounts does not: "+
@@ -70,8 +69,7 @@ func (t *table) mentions(line int, what, text string) (all unit, scale *Problem)
 		subunit := subunitWords[fold(word)] && strings.Contains(fold(text), "in "+fold(word))
 		switch {
 		case subunit && nameWords[fold(word)] && (i == 0 || fold(words[i-1]) != "in"): // "Berlin Penny"
-		case subunit && t.options.isInName(words, i) && !aboutAmounts.MatchString(fold(text)):
-			t.remarks.scaleInName = problem(word)
+		case t.options.isInName(words, i) && !aboutAmounts.MatchString(fold(text)):
 		case u.isScaled() || subunit || len(word) > 3 && vocabulary[fold(word)] == multiplierWord:
 			scale = problem(word)
 		case !strings.Contains(text, ":"+word):
@@ -79,6 +77,36 @@ func (t *table) mentions(line int, what, text string) (all unit, scale *Problem)
 		}
 	}
 	return all, scale
+}
+
+var (
+	// scaleNames are the words for a scale, other than nameWords, that are also common in names.
+	scaleNames = setOf("thousand million mills miles minor cent pence")
+	// beforeNames are followed by a person or a place. "In" and "of" are also followed by a unit.
+	beforeNames = setOf("to for from at near by")
+)
+
+// isInName reports whether word i is a word for a scale that is part of a proper name, as in
+// "to Thousand Oaks", "for General Mills" and "in Lipa City", but not "in Thousand Naira".
+func (o *Options) isInName(words []string, i int) bool {
+	isProper := func(j int) bool {
+		if j < 0 || j >= len(words) {
+			return false
+		}
+		first, size := utf8.DecodeRuneInString(words[j])
+		rest := words[j][size:]
+		return unicode.IsUpper(first) && rest == strings.ToLower(rest) && (j == i || o.readHeading(words[j]).has(unknownWord))
+	}
+	word := fold(words[i])
+	if !scaleNames[word] && !nameWords[word] || !isProper(i) {
+		return false
+	}
+	start := i
+	for isProper(start-1) && !beforeNames[fold(words[start-1])] {
+		start--
+	}
+	afterPreposition := start > 0 && beforeNames[fold(words[start-1])]
+	return isProper(i+1) && (i == 0 || nameWords[word]) || afterPreposition && (start < i || isProper(i+1))
 }
 
 // currenciesIn returns the currencies in a text that is known to describe the table. It records any
@@ -229,20 +257,15 @@ func (t *table) finishRemarks() {
 	if m.scale == nil && (t.hasUnits || !t.options.Unitless) {
 		m.scale = m.commentScale
 	}
-	if m.scale == nil && !t.showsWholeUnits() {
-		m.scale = m.scaleInName
+	if m.scale == nil || !t.totals.unscaled {
+		return
 	}
-	if m.scale != nil && t.totals.unscaled {
-		t.summary.Problems.Add(m.scale.Line, m.scale.Text)
+	l, text := t.layout, m.scale.Text
+	if l != nil && l.column(t.kind.money).stated {
+		return
 	}
-}
-
-// showsWholeUnits reports whether the user or decimal places say that amounts without a scale are
-// in whole units.
-func (t *table) showsWholeUnits() bool {
-	if t.layout == nil {
-		return false
+	if l != nil && l.index[t.kind.money] >= 0 {
+		text += ". If the word is no unit, pass --columns " + unitChoices(t.kind.money, columnLetter(l.index[t.kind.money])).Whole
 	}
-	c := t.layout.column(t.kind.money)
-	return c.stated || c.decimals
+	t.summary.Problems.Add(m.scale.Line, text)
 }

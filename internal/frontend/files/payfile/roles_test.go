@@ -5,10 +5,12 @@ import (
 	"fmt"
 	"io"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/require"
 	"github.com/xuri/excelize/v2"
 )
 
@@ -28,9 +30,6 @@ func imported(in io.Reader, o Options) string {
 	for a := range f.All() {
 		out = append(out, fmt.Sprint(a.Name, " ", a.Balance, " ", a.CreditLine, " ", a.State))
 	}
-	if strings.Contains(f.Guess, "could be the state") {
-		out = append(out, f.Guess)
-	}
 	return strings.Join(out, "; ")
 }
 
@@ -45,45 +44,76 @@ func wantRead(t *testing.T, o Options, cases [][2]string) {
 
 var offered = regexp.MustCompile(`--columns (\w+=[A-Z](,\w+=[A-Z])*)`)
 
-// wantChoice checks that each file is refused, and what it pays with each --columns value that the
-// refusal offers, in their order.
+// follow reads a file with each --columns that its refusal offers, and so on until it is accepted. It
+// returns the different results in the order of the advice.
+func follow(t *testing.T, o Options, file string) (results []string) {
+	t.Helper()
+	got := describePayments(strings.NewReader(file), o)
+	advice := offered.FindAllStringSubmatch(got, -1)
+	if advice == nil {
+		return []string{got}
+	}
+	require.Less(t, len(o.Columns), 8, "the advice does not settle %q: %s", file, got)
+	for _, m := range advice {
+		with := o
+		with.Columns = slices.Concat(o.Columns, strings.Split(m[1], ","))
+		for _, result := range follow(t, with, file) {
+			if !slices.Contains(results, result) {
+				results = append(results, result)
+			}
+		}
+	}
+	return results
+}
+
+// wantChoice checks what each file pays once the advice of its refusals has been followed.
 func wantChoice(t *testing.T, o Options, cases [][]string) {
 	t.Helper()
 	for _, c := range cases {
-		refusal := describePayments(strings.NewReader(c[0]), o)
-		var got []string
-		for _, m := range offered.FindAllStringSubmatch(refusal, -1) {
-			with := o
-			with.Columns = strings.Split(m[1], ",")
-			got = append(got, strings.TrimSuffix(describePayments(strings.NewReader(c[0]), with), "; guess"))
-		}
-		if fmt.Sprintf("%q", got) != fmt.Sprintf("%q", c[1:]) {
-			t.Errorf("%q: %s\n got %q\nwant %q", c[0], refusal, got, c[1:])
-		}
+		require.Equal(t, c[1:], follow(t, o, c[0]), "%q", c[0])
 	}
 }
 
-func TestGuessDoesNotReverseTheColumns(t *testing.T) {
+func TestUnclearPayerIsRefused(t *testing.T) {
+	for _, header := range []string{"Driver,Fleet,Amount", "a,b,c", "merchant,customer,refund", "employee,employer,salary",
+		"Seller,Buyer,Price", "Haben,Soll,Betrag", "to_address,from_address,amount", "Account 1,Account 2,Amount"} {
+		wantChoice(t, Options{}, [][]string{{header + "\na:x,b:x,3", "a:x>b:x 3", "b:x>a:x 3"}})
+	}
 	wantChoice(t, Options{}, [][]string{
 		{"merchant,customer,refund\n1,2,3", "1>2 3", "2>1 3"},
-		{"vendor,platform,fee\na:x,b:x,3", "a:x>b:x 3", "b:x>a:x 3"},
-		{"employee,employer,repayment\na:x,b:x,3", "a:x>b:x 3", "b:x>a:x 3"},
-		{"merchant,customer,payout\na:x,b:x,3", "a:x>b:x 3", "b:x>a:x 3"},
-		{"vendor,platform,to pay\na:x,b:x,3", "a:x>b:x 3", "b:x>a:x 3"},
-		{"customer,employer,amount\na:x,b:x,3", "a:x>b:x 3", "b:x>a:x 3"},
-		{"employee,employer,salary overpayment\na:x,b:x,3", "a:x>b:x 3", "b:x>a:x 3"},
-		{"Date,Account 1,Account 2,Amount\n,a:x,b:x,3", "a:x>b:x 3", "b:x>a:x 3"},
+		{"Date,Account 1,Account 2,Amount\n,1,2,3", "1>2 3", "2>1 3"},
 		{"Name,Account,Other account,Amount\nAnna,a:x,b:x,3", "a:x>b:x 3", "b:x>a:x 3"},
 	})
-	wantRead(t, Options{}, [][2]string{
-		{"employee,employer,salary\na:x,b:x,3", "b:x>a:x 3; guess"},
-		{"Mitarbeiter;Firma;Nettolohn\na:x;b:x;3", "b:x>a:x 3; guess"},
-		{"seller,platform,payout\n1,2,3", "2>1 3; guess"},
-		{"payee,account,amount\na:x,b:x,3", "b:x>a:x 3; guess"},
-		{"Account 1,Account 2,Amount\n1,2,3", "1>2 3; guess"},
-		{"customer,merchant,refund\n1,2,3", "1>2 3; guess"},
-	})
-	wantRead(t, Options{CanConfirm: true}, [][2]string{{"merchant,customer,refund\n1,2,3", "2>1 3; guess"}})
+	wantEach(t, Options{}, "payee,*,amount\na:x,b:x,3", "account|Fleet", "refused: --columns from=B")
+}
+
+func TestNumberedAccountsInTheUsualOrderAreNoGuess(t *testing.T) {
+	wantEach(t, Options{}, "*\n1,2,3", "x,y,amt|a,b,c|Driver,Fleet,Amount|customer,merchant,refund|Account 1,Account 2,Amount", "1>2 3")
+	wantEach(t, Options{}, "x,y,amt\n*", "(1,2,3)|1 2 3", "1>2 3")
+
+	// A named account is refused, also where the sample does not show it.
+	wantEach(t, Options{}, "x,y,amt\n"+strings.Repeat("1,2,3\n", sampleRows)+"*", "a:x,b:x,3|(a:x,b:x,3)", "refused: does not say who pays")
+}
+
+func TestNamingOneColumnKeepsTheChecksOfTheOthers(t *testing.T) {
+	o := Options{From: "a:x", Columns: []string{"to=A", "amount=B"}}
+	wantEach(t, o, "Payee,Cost,*\nb:x,100.00,30.00", "Deposit|Open balance", "refused: --columns ignore=C")
+	wantEach(t, o, "Driver,Amount,Alternative payee\nb:x,1.00,*", "c:x", "refused: could be the payee")
+}
+
+// The accounts are in the column that identifies the recipient.
+func TestPayoutTemplatesNeedOnlyThePayer(t *testing.T) {
+	for _, c := range []struct{ name, file string }{
+		{"PayPal", "Email/Phone,Amount,Currency code,Reference ID (optional),Note to recipient,Recipient wallet,Social Feed Privacy (optional)\na:x,12.50,EUR,may,,PayPal,"},
+		{"PayPal, short", "Recipient,Amount,Currency code,Reference ID\na:x,12.50,EUR,may"},
+		{"Wise", "recipientId,name,sourceCurrency,targetCurrency,amountCurrency,amount,paymentReference\na:x,Ana Example,EUR,EUR,target,12.50,may"},
+		{"Wise, by name", "name,recipientEmail,paymentReference,receiverType,amountCurrency,amount,sourceCurrency,targetCurrency\na:x,a@example.org,may,PERSON,source,12.50,EUR,EUR"},
+		{"Revolut", "Name,Recipient type,IBAN,BIC,Recipient bank country,Currency,Amount,Payment reference\nAna Example,Individual,a:x,REVOLT21,LT,EUR,12.50,may"},
+		{"Payoneer", "Recipient Email,Amount,Currency,Description\na:x,12.50,EUR,may"},
+		{"Payoneer, by id", "Payee ID,Amount,Currency,Internal Payment ID,Description\na:x,12.50,EUR,p1,may"},
+	} {
+		require.Equal(t, "shop:eur>a:x 12.50 EUR may", describePayments(strings.NewReader(c.file), fromShop), c.name)
+	}
 }
 
 func TestNumberOfAPayeeIsNotTakenForItsAccount(t *testing.T) {
@@ -100,9 +130,7 @@ func TestNumberOfAPayeeIsNotTakenForItsAccount(t *testing.T) {
 		{"Payee,Amount,Account\n17,5,4400", "1>17 5"},
 	})
 	wantRead(t, Options{}, [][2]string{{"payer_id,payee_id,amount,account\n1,2,5,costs:eur", "1>2 5"}})
-	if got := describePayments(strings.NewReader("Payee ID,Account Number,Amount\n17,1005,5"), Options{}); !strings.Contains(got, "--from ACCOUNT and --columns to=B") {
-		t.Errorf("without a payer: %s; want the advice to pass --from and --columns to=B", got)
-	}
+	wantEach(t, Options{}, "Payee ID,Account Number,Amount\n17,1005,*", "5", "refused: --from ACCOUNT")
 }
 
 func TestAmountBesideAnOpenBalanceOrQuantityIsRefused(t *testing.T) {
@@ -127,13 +155,13 @@ func TestAmountBesideAnOpenBalanceOrQuantityIsRefused(t *testing.T) {
 
 func TestStateOrCreditLineUnderAnUnknownHeaderIsNotDropped(t *testing.T) {
 	for text, want := range map[string]string{
-		"name,currency,balance,credit_line,flag\nz:x,EUR,1.00,5.00,frozen": "z:x 1.00 5.00 frozen",
-		"name,currency,balance,flag\ny:x,EUR,1,\nz:x,EUR,1,no_debits":      `z:x 1 0 open; column D ("flag") could be the state`,
+		"name,currency,balance,credit_line,flag\nz:x,EUR,1.00,5.00,frozen": "--columns state=E",
+		"name,currency,balance,flag\ny:x,EUR,1,\nz:x,EUR,1,no_debits":      "--columns state=D",
 		"name;currency;balance;line\nz:x;EUR;1;500":                        "--columns credit_line=D",
 		"name;currency;balance;account floor\nz:x;EUR;1;500.00":            "--columns credit_line=D",
 		"name;currency;balance;bank credit\nz:x;EUR;1;500":                 "--columns credit_line=D",
 		"name,currency,balance,credit_line,team\nz:x,EUR,1,0,sales":        "z:x 1 0 open",
-		"Name,Handle,Currency,Balance\nZoe Ott,z:x,EUR,1":                  "z:x 1 0 open",
+		"Name,Account,Currency,Balance\nZoe Ott,z:x,EUR,1":                 "z:x 1 0 open",
 		",name,currency,balance\n0,z:x,EUR,1":                              "z:x 1 0 open",
 	} {
 		if got := imported(strings.NewReader(text), Options{}); !strings.Contains(got, want) {
@@ -146,10 +174,10 @@ func TestAccountsWithoutBalancesOpenWithZero(t *testing.T) {
 	for text, want := range map[string]string{
 		"Name,Account,Currency,Credit limit,Signed on\nZoe Ott,z:x,EUR,50,2026-12-01": "z:x 0 50 open",
 		"user_id,account_name,currency,state\n88,z:x,eur,frozen":                      "z:x 0 0 frozen",
-		"First name,Last name,Ledger account,Currency\nZoe,Ott,z:x,EUR":               "z:x 0 0 open",
+		"First name,Last name,Account name,Currency\nZoe,Ott,z:x,EUR":                 "z:x 0 0 open",
 		"name,currency\nz:x,EUR":                                   "z:x 0 0 open",
 		"name,currency,state,available\nz:x,EUR,open,5":            "error: ",
-		"name,currency,state,funds\ny:x,EUR,open,\nz:x,EUR,open,5": "bad line 2",
+		"name,currency,state,funds\ny:x,EUR,open,\nz:x,EUR,open,5": "error: line 1: no header clearly names the balance",
 		"name,currency,state\n17,EUR,open":                         "bad line 2: a founding account",
 		"name,currency,state\nx:x,EUR,open\ny:x,EUR,open\nZoe,,":   "bad line 4",
 	} {
@@ -171,22 +199,21 @@ func TestAccountBesideANameIsPaid(t *testing.T) {
 	wantRead(t, fromShop, [][2]string{
 		{"Name,Account,Amount\nAnna Weber,a:x,12.50", paid},
 		{"Payee Name,Account Number,Amount,Details\nAnna Weber,a:x,12.50,", paid},
-		{"Payee Name,Account Number,Amount\nAnna Weber,1005,12.50", "shop:eur>1005 12.50; guess"},
 		{"name,recipientEmail,receiverType,amountCurrency,amount,IBAN\na:x,a@example.org,PERSON,source,12.50,DE89370400440532013000", paid},
 		{"recipientId,name,account,amount\n5f2c1a7e-0b1d,Anna Weber,a:x,12.50", paid},
 		{"Name,Our account,Account,Amount\nAnna Weber,shop:eur,a:x,12.50", paid},
-		{"Wer;Wohin;Team;Betrag\nAnna Weber;a:x;IT;12,50", paid + "; guess"},
 		{"Employer,Employee,Account,Amount\nShop Ltd,Anna Weber,a:x,12.50", paid},
 		{"Anna Weber,a:x,12.50", paid},
-		{"Payer,Account,Payee,Amount\nOther Ltd,other:x,a:x,5", "guess; bad line 2: the file names the payer other:x, but --from gives shop:eur: correct one of them"},
 		{"ID,Name,Account,Amount\n17,Anna,a:x,12.50\n17,Anna,a:x,12.50", paid + " 17; " + paid + ` 17; bad line 3: column A ("ID"): line 2 has the same id: ` +
 			"give each line an id of its own, or leave the column out with --columns id="},
 	})
-	wantRead(t, Options{}, [][2]string{{"Payee,Account,Payer,Account,Amount\nAnna,a:x,Shop,shop:eur,12.50", paid + "; guess"}})
+
 	wantChoice(t, fromShop, [][]string{
 		{"Name,Account,Cost account,Amount\nAnna,a:x,costs:x,12.50", paid, "shop:eur>costs:x 12.50"},
 		{"Name,Login,Tag,Amount\nAnna,anna,team:x,5", "shop:eur>anna 5", "shop:eur>team:x 5"},
 		{"Name;Account;Balance\nAnna Weber;a:x;12,50", paid},
+		{"Wer;Wohin;Team;Betrag\nAnna Weber;a:x;IT;12,50", paid},
+		{"Payee Name,Account Number,Amount\nAnna Weber,1005,12.50", "shop:eur>1005 12.50"},
 		{"Account;Hours\na:x;12,50", paid},
 		{"Name;Account;Amount\nAnna;4400;5\nBen;4400;6", "shop:eur>4400 5; shop:eur>4400 6"},
 		{"Name,Login,Amount\nAnna Weber,anna,5", "shop:eur>anna 5"},
@@ -216,7 +243,7 @@ func TestTemplatesAndCalculationsAreRead(t *testing.T) {
 		{"Payee,Invoice currency,Invoice amount,Rate,Amount EUR\na:x,USD,13.75,1.1,12.50", paid + " EUR"},
 	})
 	wantChoice(t, fromShop, [][]string{
-		{"Payee,Deposit,Rest,Total\na:x,2.50,10.00,12.50", paid},
+		{"Payee,Deposit,Rest,Total\na:x,2.50,10.00,12.50", "shop:eur>a:x 10.00", paid},
 	})
 }
 

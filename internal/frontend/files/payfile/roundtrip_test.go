@@ -96,7 +96,7 @@ func TestRoundTrip(t *testing.T) {
 		f, err := ReadPayments(t.Context(), in, Options{})
 		require.NoError(t, err, text)
 		require.Zero(t, f.Problems.Count, "%v in %q", f.Problems.First, text)
-		require.Empty(t, f.Guess, text)
+
 		require.Equal(t, len(want), f.Entries, text)
 		defer f.Close()
 		for p := range f.All() {

@@ -233,7 +233,7 @@ func (t *table) isSplitNumber(cells []cell, i int) bool {
 }
 
 // checkMoney refuses a number in the ignored column i if the headers leave open that it is the money
-// that the user means. Beside a clear amount, decimals under an unknown header only get a warning.
+// that the user means. Beside a clear amount, numbers under an unknown header are ignored.
 func (t *table) checkMoney(i int, value cell) error {
 	l := t.layout
 	c, money := &l.columns[i], l.column(t.kind.money)
@@ -242,18 +242,16 @@ func (t *table) checkMoney(i int, value cell) error {
 	}
 	decimal, refuse := !allDigits(value.text) || showsMoney(value), false
 	switch {
-	case !decimal && l.numbersRows(i) && !money.guess && !c.looksPayable():
+	case !decimal && l.numbersRows(i) && !c.looksPayable():
 	case c.namesOtherThing(): // in a file of accounts, a credit line can hide under such a header too
 		refuse = t.kind == accountKind && (c.words == "line" || c.has(payeeHint) && !c.has(idWord|numberWord|accountWord) ||
 			!c.has(otherWord|dateWord) && formOf(value) == formDecimal && !strings.ContainsAny(value.text, " -"))
 	case t.kind == paymentKind && c.has(balanceWord|limitWord|otherWord|payerWord|payeeWord):
-	case t.kind == accountKind || money.guess || c.text == "" || c.due:
+	case t.kind == accountKind || c.text == "" || c.due:
 		refuse = true
 	case money.due && money.has(amountHint) && !c.has(amountWord): // "Net à payer" includes the other columns of a payroll
 	case c.has(amountWord | amountHint), c.isPrice() && !money.has(amountWord), decimal && (c.isGross() || c.isNet() || !c.has(unknownWord)):
 		refuse = true
-	case decimal:
-		c.doubt = "could be money, and is not paid"
 	}
 	if !refuse {
 		return nil
@@ -282,6 +280,7 @@ func (t *table) amount(cells []cell, r role) (Amount, error) {
 		return a, l.blame(i, err)
 	}
 	a = a.with(l.column(r).unit)
+	own := a
 	for j, c := range cells {
 		col := column{}
 		if j < len(l.columns) {
@@ -292,28 +291,36 @@ func (t *table) amount(cells []cell, r role) (Amount, error) {
 		case col.role == roleCurrency || col.role == roleNone && col.has(currencyWord):
 			u, ok := t.options.unitsOf(strings.TrimSuffix(width.Fold.String(c.text), "."))
 			// "Unit" and "Business unit" may well be something else.
-			if !ok && col.role == roleCurrency && (col.chosen || col.guess || !col.has(unknownWord) && !unitHeaders[fold(col.text)]) {
+			if !ok && col.role == roleCurrency && (col.chosen || !col.has(unknownWord) && !unitHeaders[fold(col.text)]) {
 				return a, l.blame(j, fmt.Errorf("unknown currency %s: must be an ISO 4217 code or be defined under [decimals] in the configuration", quote(c.text)))
 			}
 			a = a.with(u)
-			l.noteUnit(j, u)
-		case col.role == roleNone:
+			t.noteUnit(cells, j, u, own)
+		case col.role == roleNone && (!col.has(nameWord) || col.is(assetHeader)): // Sterling is also a person
 			u := t.options.unitInNote(c.text, col.text == "")
 			a = a.with(u)
-			l.noteUnit(j, u)
-		case col.role == roleReference:
-			a = a.with(unit{currencies: t.options.unitInNote(c.text, false).currencies})
+			t.noteUnit(cells, j, u, own)
 		}
 	}
 	a, err = t.checkScales(cells, a)
 	return t.withTitle(a), err
 }
 
-// noteUnit records that a cell of column i gave a unit to an amount.
-func (l *layout) noteUnit(i int, u unit) {
-	if i < len(l.columns) && (u.isScaled() || l.columns[i].cellUnit == unit{}) {
-		l.columns[i].cellUnit = u
+// noteUnit records that the cell of column i gave a unit to an amount. own is that amount with only
+// the units of its cell and its header.
+func (t *table) noteUnit(cells []cell, i int, u unit, own Amount) {
+	l := t.layout
+	if i >= len(l.columns) || u == (unit{}) {
+		return
 	}
+	if l.unitColumn < 0 && !slices.Contains(t.choices, choice{role: roleCurrency}) {
+		l.unitColumn = i
+	}
+	named, _ := t.options.unitsOf(at(cells, l.unitColumn).text)
+	own = own.with(named)
+	c := &l.columns[i]
+	c.cellUnit = u
+	c.addsUnit = c.addsUnit || own.with(u) != own
 }
 
 // unitInNote returns the unit that a cell of free text consists of, if any. anyCode also admits rare

@@ -33,11 +33,15 @@ func (t *table) checkScales(cells []cell, a Amount) (Amount, error) {
 			continue
 		}
 		if code, places := col.assetOf(c); code != "" && a.hasPlaces(places, client.Currency(code)) {
+			col.addsUnit = col.addsUnit || a.with(unit{currencies: code}) != a
 			a = a.with(unit{currencies: code})
 		} else if code != "" || t.contradictsScale(col, c, a) {
-			return a, l.blame(i, fmt.Errorf("%s gives a scale that is not applied, so %s may be the wrong amount: write full amounts, or give minor units "+
-				"the header %s_minor, and put the plain code in a column named currency. To take the numbers as they are, pass --columns ignore=%s",
-				quote(c.text), a, roleKeys[t.kind.money], columnLetter(i)))
+			err := fmt.Errorf("%s gives a scale that is not applied, so %s may be the wrong amount: write full amounts, or give minor units "+
+				"the header %s_minor, and put the plain code in a column named currency", quote(c.text), a, roleKeys[t.kind.money])
+			if code == "" && !strings.ContainsAny(c.text, " _") && col.role != roleCurrency { // the cell has no currency to check
+				err = fmt.Errorf("%w. To take the numbers as they are, pass --columns ignore=%s", err, columnLetter(i))
+			}
+			return a, l.blame(i, err)
 		}
 	}
 	return a, nil

@@ -21,8 +21,8 @@ var (
 type Unnamed struct {
 	Column
 	// Choice is the entry of Options.Columns that confirms how the column is read, or that uses it if
-	// it seems to hold the payments' ids. It is "" for a column of scales beside the currency, since
-	// ignoring that would change the amounts.
+	// it seems to hold the payments' ids. It is "" for a column that gives a currency or a scale
+	// that no other column gives, since ignoring it would skip a check or change the amounts.
 	Choice string
 	// Units is set instead of Choice for a column of money whose unit is in doubt.
 	Units *UnitChoices
@@ -52,7 +52,6 @@ func (t *table) isNamed(c *column) bool {
 // unnamedColumns returns the columns that Options.Strict refuses. Call it after the last row.
 func (t *table) unnamedColumns() (all []Unnamed) {
 	l := t.layout
-	hasCurrency := l.index[roleCurrency] >= 0 || slices.Contains(t.choices, choice{role: roleCurrency})
 	for i := range l.columns {
 		c := &l.columns[i]
 		if t.isNamed(c) {
@@ -62,8 +61,8 @@ func (t *table) unnamedColumns() (all []Unnamed) {
 		switch givesUnit := c.cellUnit != (unit{}); {
 		case r == roleCurrency && c.used && !givesUnit, r == roleCreditLine && l.otherLimit: // "Business unit", "Daily limit"
 			r = roleNone
-		case r == roleNone && givesUnit && !hasCurrency:
-			r, hasCurrency = roleCurrency, true
+		case i == l.unitColumn:
+			r = roleCurrency
 		case c.used && i == t.likelyIDColumn():
 			r = roleID
 		}
@@ -74,7 +73,7 @@ func (t *table) unnamedColumns() (all []Unnamed) {
 		switch {
 		case r.isMoney() && c.mayCountSubunits():
 			u.Units = new(unitChoices(r, l.choiceName(i)))
-		case r != roleNone || !c.cellUnit.isScaled() || c.cellUnit.scale == l.column(t.kind.money).unit.scale:
+		case r != roleNone || !c.addsUnit:
 			u.Choice = roleKeys[r] + "=" + l.choiceName(i)
 		}
 		all = append(all, u)

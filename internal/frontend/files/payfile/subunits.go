@@ -43,35 +43,20 @@ func (l *layout) state(i int, scale Scale) error {
 // unitIsOpen reports whether a column has money whose unit neither its header nor the user settles.
 func (c *column) unitIsOpen() bool { return c.role.isMoney() && !c.stated && !c.unit.isScaled() }
 
-// subunits returns the positions of the words of a header that name a subunit.
-func (h heading) subunits() (found []int) {
+// namesSubunit reports whether a word of a header is the name of a subunit.
+func (h heading) namesSubunit() bool {
 	words := strings.Fields(h.words)
-	for i, word := range words {
-		if subunitWords[word] || shortSubunits[word] && i > 0 && i == len(words)-1 {
-			found = append(found, i)
-		}
-	}
-	return found
+	return slices.ContainsFunc(words, func(w string) bool { return subunitWords[w] }) || len(words) > 1 && shortSubunits[words[len(words)-1]]
 }
 
-// isUnknownAt reports whether there is a word at position i, and it has no known meaning.
-func (o *Options) isUnknownAt(words []string, i int) bool {
-	return i >= 0 && i < len(words) && o.readHeading(words[i]).has(unknownWord)
-}
-
-// isInName reports whether the subunit at position i seems to be part of a longer name.
-func (o *Options) isInName(words []string, i int) bool {
-	return nameWords[fold(words[i])] && (o.isUnknownAt(words, i-1) || o.isUnknownAt(words, i+1))
-}
-
-// checkSubunits refuses a column of money whose header names a subunit that is not applied. It
-// takes both a name and decimal places to lift the refusal, as in "Amount (Penny Market)" above
-// 2.50, because a spreadsheet also saves 250 kobo as 250.00.
+// checkSubunits refuses a column of money whose header may name a subunit that is not applied.
+// Decimal places do not lift that, because a spreadsheet also saves 250 kobo as 250.00.
 func (t *table) checkSubunits(l *layout) error {
 	for i := range l.columns {
 		c := &l.columns[i]
-		isUnit := func(word int) bool { return !c.decimals || !t.options.isInName(strings.Fields(c.words), word) }
-		if c.unitIsOpen() && slices.ContainsFunc(c.subunits(), isUnit) {
+		m := bracketed.FindStringSubmatch(c.text)
+		endsInUnit := m != nil && t.options.readHeading(m[1]).has(unknownWord) && c.form == formInteger
+		if c.unitIsOpen() && (c.mentionsSubunit() || endsInUnit) {
 			return fmt.Errorf("%s seems to be in a subunit of its currency. %s", l.label(i), l.offerUnits(i))
 		}
 	}
@@ -80,39 +65,17 @@ func (t *table) checkSubunits(l *layout) error {
 
 // mentionsSubunit reports whether a header names a subunit, or describes one above whole numbers.
 func (c *column) mentionsSubunit() bool {
-	return c.subunits() != nil || c.is(baseUnits) && !c.fraction
+	return c.namesSubunit() || c.is(baseUnits) && !c.fraction
 }
 
 // mayCountSubunits reports whether the unit is in doubt if the column is read as money. No message
-// may offer a plain amount=COLUMN for such a column, because that can also silence unitWarning.
+// may offer a plain amount=COLUMN for such a column, because that would read it as whole units.
 func (c *column) mayCountSubunits() bool {
 	if c.stated || c.unit.isScaled() {
 		return false
 	}
 	ownHeader := c.role == roleMaxBalance && c.key() == roleKeys[roleMaxBalance] // the vocabulary lacks "max"
 	return c.mentionsSubunit() || c.has(unknownWord) && !ownHeader && c.form.isNumber() && !c.decimals
-}
-
-// unitWarning returns a warning about the columns of money that could be in a subunit, or else "".
-func (t *table) unitWarning() string {
-	l := t.layout
-	var warnings []string
-	for i := range l.columns {
-		c := &l.columns[i]
-		if !c.unitIsOpen() {
-			continue
-		}
-		m := bracketed.FindStringSubmatch(c.text)
-		endsInUnit := m != nil && t.options.readHeading(m[1]).has(unknownWord) && c.form == formInteger
-		unconfirmed := c.guess || t.options.Strict && !c.chosen
-		switch {
-		case c.mentionsSubunit(), t.remarks.scaleInName != nil && c.role == t.kind.money && c.decimals:
-			warnings = append(warnings, fmt.Sprintf("the file may name a subunit for %s, which is read as whole units. %s", l.label(i), l.offerUnits(i)))
-		case c.mayCountSubunits() && (unconfirmed || endsInUnit):
-			warnings = append(warnings, fmt.Sprintf("%s has an unknown word and only whole numbers, which are read as whole units. %s", l.label(i), l.offerUnits(i)))
-		}
-	}
-	return strings.Join(warnings, "; ")
 }
 
 // UnitChoices are the two entries of Options.Columns that state the unit of a column of money.
@@ -138,13 +101,4 @@ func (l *layout) flagFor(r role, i int) string {
 		return fmt.Sprintf("--columns %s (or %s if 250 means 2.50)", units.Whole, units.Minor)
 	}
 	return fmt.Sprintf("--columns %s=%s", roleKeys[r], columnLetter(i))
-}
-
-// statedChoice returns the entry of Options.Columns that has stated the unit of column i.
-func (l *layout) statedChoice(i int) string {
-	units := unitChoices(l.columns[i].role, columnLetter(i))
-	if l.columns[i].unit.isScaled() {
-		return units.Minor
-	}
-	return units.Whole
 }

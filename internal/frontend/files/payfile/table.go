@@ -35,9 +35,6 @@ type Options struct {
 	// From is the payer of every payment. A file that names another payer is refused. If From is
 	// empty, the file must name the payers.
 	From string
-	// CanConfirm says that the user will be asked about Summary.Guess. Otherwise a guess that could
-	// reverse the payments is an error.
-	CanConfirm bool
 	// Unitless says that the founding accounts have no named currency, so that a comment may call their
 	// unit anything.
 	Unitless bool
@@ -101,21 +98,21 @@ type Column struct {
 // Summary says how a file was understood.
 type Summary struct {
 	Entries int // the number of payments or accounts
-	Sheet   string
+	// Empty is set if the file has no header, no entry and no step of a course file. Titles and
+	// comments do not count, except those of a rejected file.
+	Empty bool
+	Sheet string
+	// HeaderNote is set if the header could be taken for a comment, and says how to make it one.
+	HeaderNote string
 	// NoteWarning is set if notes were too long to be stored as references.
 	NoteWarning string
-	// ExpiryWarning is set if lines have expiry dates, which the bank does not enforce.
+	// ExpiryWarning is set if accounts have expiry dates, which the bank does not enforce.
 	ExpiryWarning string
-	// MarkWarning is set if a flag such as "Locked" may say that some lines are not to be paid.
-	MarkWarning string
-	// UnitWarning is set if a header may give a unit that is not known.
-	UnitWarning string
 	// IDWarning is set if a sheet may not store an id as it was meant, or if ids seem to be ignored.
 	IDWarning   string
 	OtherSheets []string // sheets that have content and were not read
 	Columns     []Column // nil: the file has no header, and is read by position
 	Ignored     []Column
-	Guess       string    // a warning if the header leaves a column's role open; else ""
 	Skipped     []Problem // the first titles, totals and footers
 	Problems    Problems
 	// UnusedDates has the oldest date of each column of dates, by its letter. It is empty if the header
@@ -123,8 +120,6 @@ type Summary struct {
 	UnusedDates map[string]string
 	// BookingDates has the dates of those columns whose headers say that they are days of booking.
 	BookingDates BookingDates
-	// OnlyLimitGuessed says that Guess is only about a column named limit.
-	OnlyLimitGuessed bool
 	// Unnamed is set only with Options.Strict. The caller must refuse a file that has any.
 	Unnamed []Unnamed
 
@@ -191,14 +186,15 @@ func (t *table) read(ctx context.Context, entry func(r row, cells []cell) error)
 		}
 	}
 	t.finishRemarks()
+	hasHeader := t.courseHeader != nil || t.layout != nil && t.layout.header != nil
+	t.summary.Empty = !hasHeader && !t.started && t.remarks.origin.Batch == "" && !t.remarks.retryNotice
 	if t.layout != nil {
-		t.checkMixedMarks()
+		t.finishMarks()
 		t.layout.checkMixedDirections(&t.summary.Problems)
 		if p := t.dates.open; p != nil && len(t.dates.seen) != 1 { // no other date shows the order
 			t.summary.Problems.Add(p.Line, t.layout.label(t.layout.index[t.dates.openRole])+": "+p.Text)
 		}
-		t.layout.describe(t.kind, t.choices, t.summary)
-		t.summary.UnitWarning = t.unitWarning()
+		t.layout.describe(t.kind, t.summary)
 		if t.options.Strict {
 			t.summary.Unnamed = t.unnamedColumns()
 		}
@@ -299,10 +295,8 @@ func (t *table) hidesRow(r row) bool {
 	switch {
 	case knownError.MatchString(text), len(cells) >= 3 && anyError.MatchString(first) && hasDigit(text):
 		return true
-	case t.layout == nil && !t.started && t.namesColumns(cells):
-		l, err := t.newLayout(cells, len(cells), nil)
-		return err == nil && !slices.ContainsFunc(l.columns, func(c column) bool { return c.guess }) &&
-			(!l.positional(t.kind) || l.columns[2].unit.isScaled()) // otherwise such a header would change nothing
+	case t.layout == nil && !t.started:
+		return t.isClearHeader(cells) || t.isNumberedHeader(cells)
 	case t.layout == nil:
 		return false
 	}
@@ -311,6 +305,26 @@ func (t *table) hidesRow(r row) bool {
 		return false
 	}
 	return !strings.HasPrefix(text, "# ") || allDigits(strings.TrimLeft(first, "# ")) || t.hasAccounts(cells) && isNumber(at(cells, t.layout.index[t.kind.money]).text)
+}
+
+// isClearHeader reports whether a comment names its columns, and so would change how lines are read.
+func (t *table) isClearHeader(cells []cell) bool {
+	if !t.namesColumns(cells) {
+		return false
+	}
+	l, err := t.newLayout(cells, len(cells), nil)
+	return err == nil && l.doubt == nil && (!l.positional(t.kind) || l.columns[2].unit.isScaled())
+}
+
+// isNumberedHeader reports whether cells are a header whose first column is "#". A tab after the #
+// of a comment gives only two cells.
+func (t *table) isNumberedHeader(cells []cell) bool {
+	cells = withoutEmpty(cells)
+	if len(cells) < 2 || cells[0].text != "#" || slices.ContainsFunc(cells, isValue) {
+		return false
+	}
+	named, _ := t.kind.classify(t.options.readHeading(cells[1].text), "")
+	return len(cells) > 2 || named == t.kind.money && t.options.From != "" && len(t.choices) > 0
 }
 
 func (u unit) isScaled() bool { return u.scale != Major }

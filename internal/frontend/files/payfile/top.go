@@ -177,7 +177,11 @@ func (t *table) readHeader() error {
 		return nil
 	}
 	first := top[max(index, titles)]
-	if err := t.setLayout(top[:titles], first, header); err != nil {
+	err = t.setLayout(top[:titles], first, header)
+	if index >= 0 && commentAt(clean(first.text)) && !t.isClearHeader(header) {
+		err = t.explainNumberedHeader(first.line, err)
+	}
+	if err != nil {
 		return &Problem{first.line, err.Error()}
 	}
 	for _, r := range t.comments {
@@ -186,6 +190,21 @@ func (t *table) readHeader() error {
 		}
 	}
 	slices.SortFunc(t.queue, func(a, b row) int { return a.line - b.line })
+	return nil
+}
+
+// explainNumberedHeader handles an unclear header that begins with "#", given the error of its
+// layout. Releases up to 0.10.0 took it for a comment, so a stored batch may have been read without
+// it. Its column of ids would give the lines of that batch other ids, and must be confirmed.
+func (t *table) explainNumberedHeader(line int, err error) error {
+	const asComment = "If this line is a comment, or to resume or reverse a batch that skipped it as one, begin it with //"
+	if l := t.layout; err == nil && l.index[roleID] >= 0 && !l.column(roleID).chosen {
+		err = fmt.Errorf("confirm that %s identifies the lines with --columns id=%s", l.label(l.index[roleID]), columnLetter(l.index[roleID]))
+	}
+	if err != nil {
+		return fmt.Errorf("%w. %s", err, asComment)
+	}
+	t.summary.HeaderNote = fmt.Sprintf("line %d is the header. %s", line, asComment)
 	return nil
 }
 

@@ -235,7 +235,7 @@ func senseOf(word string, u *unit) sense {
 
 // Ranks say how well a header fits a role.
 const (
-	rankGuess   = 1 // the user is warned
+	rankUnclear = 1 // not enough for the payer, the payee or the money
 	rankPartial = 2
 	rankLikely  = 3
 	rankSure    = 4
@@ -262,7 +262,7 @@ func paymentRole(h heading, sample string) (role, int) {
 		if known {
 			return r
 		}
-		return rankGuess
+		return rankUnclear
 	}
 	side := func(word, hint sense) int {
 		switch {
@@ -279,12 +279,12 @@ func paymentRole(h heading, sample string) (role, int) {
 	case h.words == "overdraw":
 		return roleOverdraw, rankSure
 	case h.isMonthlyAmount():
-		return roleAmount, rankGuess
+		return roleAmount, rankUnclear
 	case h.has(otherWord) && !h.has(accountWord), h.has(balanceWord | limitWord | stateWord):
 		// A header such as "Payee bank" is used only if there is no better column, and then only
 		// for the party that it names.
 		if h.has(payer) != h.has(payee) && !h.has(amountWord|amountHint) {
-			return map[bool]role{true: roleFrom, false: roleTo}[h.has(payer)], rankGuess
+			return map[bool]role{true: roleFrom, false: roleTo}[h.has(payer)], rankUnclear
 		}
 	case h.has(dateWord) && known, fold(h.text) == "valuta" && hasDigit(sample):
 		return roleDate, rankSure
@@ -307,9 +307,9 @@ func paymentRole(h heading, sample string) (role, int) {
 	case h.has(payee):
 		return roleTo, side(payeeWord, payeeHint)
 	case h.has(payerParty) && !h.has(idWord|numberWord):
-		return roleFrom, rankGuess
+		return roleFrom, rankUnclear
 	case h.has(payeeParty) && !h.has(idWord|numberWord):
-		return roleTo, rankGuess
+		return roleTo, rankUnclear
 	case h.has(payerSmall) && only(payerSmall|accountWord):
 		return roleFrom, rankPartial
 	case h.has(payeeSmall) && only(payeeSmall|accountWord):
@@ -326,7 +326,7 @@ func paymentRole(h heading, sample string) (role, int) {
 func accountRole(h heading, sample string) (role, int) {
 	rank := rankSure
 	if h.has(unknownWord) {
-		rank = rankGuess
+		rank = rankUnclear
 	}
 	switch {
 	case h.is(effectiveHeader):

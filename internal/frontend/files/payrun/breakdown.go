@@ -38,13 +38,12 @@ func (b Breakdown) Add(labels payfile.Labels, code client.Currency, amount *big.
 	}
 }
 
-// List returns the totals by column, value and currency.
-func (b Breakdown) List() (all []report.IgnoredValue) {
-	for i, c := range b.columns {
-		for j, value := range c.Values {
-			for _, total := range b.totals[i][j].List() {
-				all = append(all, report.IgnoredValue{Column: c.Letter, Header: c.Header, Value: excerpt.Message(value), CurrencyTotal: total})
-			}
+// List returns the totals of one of Columns, by value and currency.
+func (b Breakdown) List(column int) (all []report.IgnoredValue) {
+	c := b.columns[column]
+	for i, value := range c.Values {
+		for _, total := range b.totals[column][i].List() {
+			all = append(all, report.IgnoredValue{Column: c.Letter, Header: c.Header, Value: excerpt.Message(value), CurrencyTotal: total})
 		}
 	}
 	return all
