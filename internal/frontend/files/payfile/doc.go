@@ -9,8 +9,8 @@
 // Invariants:
 //
 //   - Every row is an entry, a Problem, a comment, blank, or listed in Summary.Skipped.
-//   - A value or a header with two readings is a Problem.
-//     Nothing is guessed from how likely a reading is.
+//   - A value or a header with two readings is refused. Nothing is guessed from how likely a
+//     reading is.
 //   - Headers and kinds of cells choose the columns. The size of a number never does.
 //   - Payment.Place counts as raftbank 0.2.0 did for every file that it accepted, because transfer
 //     ids are derived from it.
@@ -20,10 +20,10 @@
 //
 // Read table.go first. It takes rows from text.go or workbook.go. top.go finds the header, and
 // sample.go looks at the form of the cells below it. roles.go works out from both what the columns
-// mean, with the vocabulary in words.go, and unclear.go refuses what stays open.
-// row.go checks the shape of each row, and doubts.go, numbers.go,
-// marks.go, endings.go, expiry.go, ignoredids.go, directions.go and scales.go check the ignored
-// columns. strict.go and categories.go cover the words that those do not know. payments.go and
-// accounts.go turn rows into entries; freeform.go handles lines that have no header, including
-// course files. rejected.go writes the rows of rejected files, and reads them after a sort.
+// mean, with the vocabulary in words.go, and unclear.go refuses what stays open. row.go checks the
+// shape of each row, and doubts.go, numbers.go, marks.go, endings.go, expiry.go, ignoredids.go,
+// directions.go and scales.go check the ignored columns. strict.go and categories.go cover the
+// words that those do not know. payments.go and accounts.go turn rows into entries; freeform.go
+// handles lines that have no header, including course files. rejected.go writes the rows of
+// rejected files, and reads them after a sort.
 package payfile

@@ -179,7 +179,7 @@ func (t *table) judge(c *column, value string) verdict {
 		return stop
 	case m.flag == proceed && yesValues[value]:
 		return proceed
-	case t.kind == accountKind && t.layout.index[roleState] < 0 && stateOf(value) != "" && stateOf(value) != stateOf(""):
+	case t.kind == accountKind && !c.chosen && t.layout.index[roleState] < 0 && stateOf(value) != "" && stateOf(value) != stateOf(""):
 		return stop
 	}
 	return unclear

@@ -36,7 +36,8 @@ func (l *layout) numbersBefore(i int) []int {
 }
 
 // classifyNumbers marks the columns from which the amount is calculated, and the columns that
-// suggest that another amount is due: an unpaid part, a deposit or a quantity.
+// suggest that another amount is due: an unpaid part, a deposit or a quantity. Naming the amount in
+// --columns does not turn this off, because an error about another column may have advised that.
 func (t *table) classifyNumbers(l *layout) {
 	amount, before := l.column(roleAmount), l.numbersBefore(l.index[roleAmount])
 	afterSum := slices.ContainsFunc(before, func(i int) bool { return l.columns[i].looksPayable() })

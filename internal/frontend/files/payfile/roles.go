@@ -233,8 +233,9 @@ func (t *table) assignAccounts(l *layout, r role) error {
 	if holdsPeople && !c.constant { // different people do not share an account
 		found = slices.DeleteFunc(found, func(j int) bool { return l.columns[j].constant })
 	}
+	sole := len(found) == 1 && l.columns[found[0]].form == formName && !l.columns[found[0]].has(unknownWord)
 	switch {
-	case len(found) == 1 && l.namesAccounts(found[0], t.kind) && (i < 0 || holdsPeople || found[0] == i):
+	case sole && (holdsPeople || found[0] == i || i < 0 && !t.mayDescribe(l, found[0])):
 		l.assign(found[0], r)
 	case len(found) == 0 && holdsPeople && !c.unclear:
 		l.assign(i, r) // each line reports why its cell is no account
@@ -244,12 +245,21 @@ func (t *table) assignAccounts(l *layout, r role) error {
 	return nil
 }
 
-// namesAccounts reports whether column i has account names, and nothing suggests that they only
-// describe the line.
-func (l *layout) namesAccounts(i int, k *kind) bool {
-	money := l.index[k.money]
-	isRival := func(j int) bool { return j < money && money < i }
-	return l.columns[i].form == formName && !l.columns[i].has(unknownWord) && !slices.ContainsFunc(l.where(column.couldBeAccounts), isRival)
+// mayDescribe reports whether the accounts in column i may only describe the line, because another
+// column has as good a claim.
+func (t *table) mayDescribe(l *layout, i int) bool {
+	c, money := l.columns[i], l.index[t.kind.money]
+	for _, j := range l.where(column.isFree) {
+		other := l.columns[j]
+		switch {
+		case j == i, other.constant && other.first == t.options.From:
+		case other.form == formName && !c.has(accountWord):
+			return true
+		case other.couldBeAccounts() && j < money && (money < i || !c.isSpare() || c.text == "" && l.header != nil):
+			return true
+		}
+	}
+	return false
 }
 
 // checkPayer refuses a payer that no clear header names. With --from the header need not be clear,
@@ -297,7 +307,9 @@ func (t *table) assignMoney(l *layout) error {
 	return cmp.Or(l.notNamed(r, found), t.noColumn(r))
 }
 
-func (c column) couldBeAccounts() bool { return c.isSpare() && c.form.isAccount() }
+func (c column) couldBeAccounts() bool {
+	return c.isSpare() && c.form.isAccount() && !c.has(currencyWord)
+}
 
 func (c column) couldBeMoney() bool {
 	return c.isFree() && (c.looksPayable() || c.form.isNumber() && c.isSpare())

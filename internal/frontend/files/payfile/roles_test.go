@@ -104,10 +104,11 @@ func TestNamingOneColumnKeepsTheChecksOfTheOthers(t *testing.T) {
 // The accounts are in the column that identifies the recipient.
 func TestPayoutTemplatesNeedOnlyThePayer(t *testing.T) {
 	for _, c := range []struct{ name, file string }{
-		{"PayPal", "Email/Phone,Amount,Currency code,Reference ID (optional),Note to recipient,Recipient wallet,Social Feed Privacy (optional)\na:x,12.50,EUR,may,,PayPal,"},
+		{"PayPal", "Email/Phone,Amount,Currency code,Reference ID (optional),Note to recipient,Recipient wallet,Social Feed Privacy (optional)\na:x,12.50,EUR,r1,may,PayPal,"},
 		{"PayPal, short", "Recipient,Amount,Currency code,Reference ID\na:x,12.50,EUR,may"},
 		{"Wise", "recipientId,name,sourceCurrency,targetCurrency,amountCurrency,amount,paymentReference\na:x,Ana Example,EUR,EUR,target,12.50,may"},
 		{"Wise, by name", "name,recipientEmail,paymentReference,receiverType,amountCurrency,amount,sourceCurrency,targetCurrency\na:x,a@example.org,may,PERSON,source,12.50,EUR,EUR"},
+		{"Wise, by IBAN", "name,recipientEmail,paymentReference,receiverType,amountCurrency,amount,sourceCurrency,IBAN\nAna Example,,may,PERSON,source,12.50,EUR,a:x"},
 		{"Revolut", "Name,Recipient type,IBAN,BIC,Recipient bank country,Currency,Amount,Payment reference\nAna Example,Individual,a:x,REVOLT21,LT,EUR,12.50,may"},
 		{"Payoneer", "Recipient Email,Amount,Currency,Description\na:x,12.50,EUR,may"},
 		{"Payoneer, by id", "Payee ID,Amount,Currency,Internal Payment ID,Description\na:x,12.50,EUR,p1,may"},
@@ -210,6 +211,7 @@ func TestAccountBesideANameIsPaid(t *testing.T) {
 
 	wantChoice(t, fromShop, [][]string{
 		{"Name,Account,Cost account,Amount\nAnna,a:x,costs:x,12.50", paid, "shop:eur>costs:x 12.50"},
+		{"Employer,Payer,Customer,Amount\ncosts:x,shop:eur,a:x,12.50", "shop:eur>costs:x 12.50", paid},
 		{"Name,Login,Tag,Amount\nAnna,anna,team:x,5", "shop:eur>anna 5", "shop:eur>team:x 5"},
 		{"Name;Account;Balance\nAnna Weber;a:x;12,50", paid},
 		{"Wer;Wohin;Team;Betrag\nAnna Weber;a:x;IT;12,50", paid},
