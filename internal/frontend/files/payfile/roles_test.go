@@ -171,6 +171,18 @@ func TestStateOrCreditLineUnderAnUnknownHeaderIsNotDropped(t *testing.T) {
 	}
 }
 
+func TestAdviceSettlesAnUnclearAccountFile(t *testing.T) {
+	for _, c := range []struct{ file, columns, want string }{
+		{"name,currency,balance,flag\nz:x,EUR,1,frozen", "state=D", "z:x 1 0 frozen"},
+		{"name,currency,balance,limit\nz:x,EUR,1,50", "credit_line=D", "z:x 1 50 open"},
+		{"name,currency,Remaining balance\nz:x,EUR,1.50", "balance=C", "z:x 1.50 0 open"},
+		{"Name,Handle,Currency,Balance\nZoe Ott,z:x,EUR,1", "name=B", "z:x 1 0 open"},
+	} {
+		require.Equal(t, "--columns "+c.columns, offered.FindString(imported(strings.NewReader(c.file), Options{})), c.file)
+		require.Equal(t, c.want, imported(strings.NewReader(c.file), choosing(c.columns)), c.file)
+	}
+}
+
 func TestAccountsWithoutBalancesOpenWithZero(t *testing.T) {
 	for text, want := range map[string]string{
 		"Name,Account,Currency,Credit limit,Signed on\nZoe Ott,z:x,EUR,50,2026-12-01": "z:x 0 50 open",
