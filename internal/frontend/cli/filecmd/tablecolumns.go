@@ -35,13 +35,8 @@ func (t *tableArgs) checkStrict(a *app.App, s *payfile.Summary) error {
 			values[c.Letter] = append(values[c.Letter], human.Quote(value))
 		}
 	}
-	var choices, advice []string
+	var choices []string
 	for _, c := range s.Unnamed {
-		if c.Units != nil {
-			quoted := payfile.UnitChoices{Minor: cmdline.Word(c.Units.Minor), Whole: cmdline.Word(c.Units.Whole)}
-			advice = append(advice, fmt.Sprintf("state the unit of %s: %s", columnName(c.Column), quoted.Advice()))
-			continue
-		}
 		if c.Choice == "" {
 			return exit.Usagef("%s: %s gives some amounts a currency or a unit that no other column gives them, so it cannot be ignored; nothing was sent", t.File, columnName(c.Column)).
 				Hint("write each amount in its accounts' currency, put that in one column named currency, move the unit to the header of the amounts, and delete this column")
@@ -51,11 +46,9 @@ func (t *tableArgs) checkStrict(a *app.App, s *payfile.Summary) error {
 			a.Tellf("%s: %s has %s", t.File, columnName(c.Column), strings.Join(found, ", "))
 		}
 	}
-	if choices != nil {
-		advice = append(advice, "first delete any line that must not count: an ignored column stops no line, whatever it says, also in later files. Check that this is right, and add it to the command: "+columnsFlags(choices))
-	}
 	return exit.Usagef("%s has %s that --strict needs you to name; nothing was sent", t.File, human.Plural(len(s.Unnamed), "column")).
-		Hint("%s", strings.Join(advice, ". As for the rest, "))
+		Hint("first delete any line that must not count: an ignored column stops no line, whatever it says, also in later files. "+
+			"Check that this is right, and add it to the command: %s", columnsFlags(choices))
 }
 
 // columnsFlags returns entries of --columns as a user types them. It repeats the flag for a wide table,

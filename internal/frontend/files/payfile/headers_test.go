@@ -113,7 +113,7 @@ func TestHeadersOfTwoColumns(t *testing.T) {
 	wantEach(t, from, file, "Amount this period|Amount for the month|Salary this month|Betrag im Monat|Monatsbetrag", "refused: choose it with --columns amount=B")
 	wantEach(t, from, file, "Amount last month|Salary month|Salary per year|Gross amount", "refused: line 1: no header clearly names the amount: choose it with --columns amount=B")
 	wantEach(t, from, "Payee,Amount for the month,*\nb:x,9.00,2.50", "Amount", "a:x>b:x 2.50")
-	wantEach(t, from, "Payee,Amount for the month,*\nb:x,9.00,2.50", "Weekly amount", "refused: , or --columns amount=C")
+	wantEach(t, from, "Payee,Amount for the month,*\nb:x,9.00,2.50", "Weekly amount", `refused: --columns amount=C for "Weekly amount"`)
 }
 
 // Markers are derived from these texts, so they must not change between releases.

@@ -265,7 +265,7 @@ func (t *table) finishRemarks() {
 		return
 	}
 	if l != nil && l.index[t.kind.money] >= 0 {
-		text += ". If the word is no unit, pass --columns " + unitChoices(t.kind.money, columnLetter(l.index[t.kind.money])).Whole
+		text += fmt.Sprintf(". If the word is no unit, pass --columns %s_whole=%s", roleKeys[t.kind.money], columnLetter(l.index[t.kind.money]))
 	}
 	t.summary.Problems.Add(m.scale.Line, text)
 }

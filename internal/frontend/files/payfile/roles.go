@@ -148,8 +148,6 @@ func (t *table) assignByHeader(l *layout, r role) error {
 			score += 40
 		}
 		switch {
-		case r == roleAmount && c.isMonthlyAmount(): // only if no other header names the amount
-			score--
 		case r == roleName && c.form == formName && rank > rankUnclear:
 			score += 8
 		case r.isAccount() && c.form == formName:
@@ -315,14 +313,10 @@ func (c column) couldBeMoney() bool {
 	return c.isFree() && (c.looksPayable() || c.form.isNumber() && c.isSpare())
 }
 
-// numbersAccounts reports whether a column has the header of account numbers in raftbank's exports.
-func (c column) numbersAccounts() bool { return c.key() == "account" }
-
+// couldBeBalance is false for "account", which has the numbers of accounts in raftbank's exports.
 func (c column) couldBeBalance() bool {
-	if c.numbersAccounts() {
-		return false
-	}
-	return c.isFree() && (c.looksPayable() || c.has(balanceWord) || c.form != formText && isNumber(c.first) && !c.isCounter() && !c.has(idWord|dateWord))
+	isSum := c.form != formText && isNumber(c.first) && !c.isCounter() && !c.has(idWord|dateWord)
+	return c.isFree() && c.key() != "account" && (c.looksPayable() || c.has(balanceWord) || isSum)
 }
 
 // isSpare reports whether a column has no role, and its header does not rule out a required one.

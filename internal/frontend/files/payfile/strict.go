@@ -24,8 +24,6 @@ type Unnamed struct {
 	// it seems to hold the payments' ids. It is "" for a column that gives a currency or a scale
 	// that no other column gives, since ignoring it would skip a check or change the amounts.
 	Choice string
-	// Units is set instead of Choice for a column of money whose unit is in doubt.
-	Units *UnitChoices
 }
 
 // key returns a header in the spelling of raftbank's own: "Credit line" is credit_line.
@@ -70,10 +68,7 @@ func (t *table) unnamedColumns() (all []Unnamed) {
 		if r != roleNone {
 			u.Role = r.String()
 		}
-		switch {
-		case r.isMoney() && c.mayCountSubunits():
-			u.Units = new(unitChoices(r, l.choiceName(i)))
-		case r != roleNone || !c.addsUnit:
+		if r != roleNone || !c.addsUnit {
 			u.Choice = roleKeys[r] + "=" + l.choiceName(i)
 		}
 		all = append(all, u)

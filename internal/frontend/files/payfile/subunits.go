@@ -40,9 +40,6 @@ func (l *layout) state(i int, scale Scale) error {
 	return nil
 }
 
-// unitIsOpen reports whether a column has money whose unit neither its header nor the user settles.
-func (c *column) unitIsOpen() bool { return c.role.isMoney() && !c.stated && !c.unit.isScaled() }
-
 // namesSubunit reports whether a word of a header is the name of a subunit.
 func (h heading) namesSubunit() bool {
 	words := strings.Fields(h.words)
@@ -56,8 +53,10 @@ func (t *table) checkSubunits(l *layout) error {
 		c := &l.columns[i]
 		m := bracketed.FindStringSubmatch(c.text)
 		endsInUnit := m != nil && t.options.readHeading(m[1]).has(unknownWord) && c.form == formInteger
-		if c.unitIsOpen() && (c.mentionsSubunit() || endsInUnit) {
-			return fmt.Errorf("%s seems to be in a subunit of its currency. %s", l.label(i), l.offerUnits(i))
+		isOpen := c.role.isMoney() && !c.stated && !c.unit.isScaled()
+		if isOpen && (c.mentionsSubunit() || endsInUnit) {
+			return fmt.Errorf("%s seems to be in a subunit of its currency. State its unit: --columns %s_minor=%s if 250 means 2.50, "+
+				"or --columns %[2]s_whole=%[3]s if it means 250.00", l.label(i), roleKeys[c.role], columnLetter(i))
 		}
 	}
 	return nil
@@ -74,31 +73,13 @@ func (c *column) mayCountSubunits() bool {
 	if c.stated || c.unit.isScaled() {
 		return false
 	}
-	ownHeader := c.role == roleMaxBalance && c.key() == roleKeys[roleMaxBalance] // the vocabulary lacks "max"
-	return c.mentionsSubunit() || c.has(unknownWord) && !ownHeader && c.form.isNumber() && !c.decimals
-}
-
-// UnitChoices are the two entries of Options.Columns that state the unit of a column of money.
-type UnitChoices struct{ Minor, Whole string }
-
-func unitChoices(r role, column string) UnitChoices {
-	return UnitChoices{Minor: roleKeys[r] + "_minor=" + column, Whole: roleKeys[r] + "_whole=" + column}
-}
-
-// Advice returns the flags for both units, with what each means.
-func (u UnitChoices) Advice() string {
-	return fmt.Sprintf("--columns %s if 250 means 2.50, or --columns %s if it means 250.00", u.Minor, u.Whole)
-}
-
-func (l *layout) offerUnits(i int) string {
-	return "State its unit: " + unitChoices(l.columns[i].role, columnLetter(i)).Advice()
+	return c.mentionsSubunit() || c.has(unknownWord) && c.form.isNumber() && !c.decimals
 }
 
 // flagFor returns the flag that gives column i the role r, or one for each unit if that is in doubt.
 func (l *layout) flagFor(r role, i int) string {
 	if r.isMoney() && l.columns[i].mayCountSubunits() {
-		units := unitChoices(r, columnLetter(i))
-		return fmt.Sprintf("--columns %s (or %s if 250 means 2.50)", units.Whole, units.Minor)
+		return fmt.Sprintf("--columns %s_whole=%s (or %[1]s_minor=%[2]s if 250 means 2.50)", roleKeys[r], columnLetter(i))
 	}
 	return fmt.Sprintf("--columns %s=%s", roleKeys[r], columnLetter(i))
 }

@@ -241,18 +241,6 @@ const (
 	rankSure    = 4
 )
 
-var monthPhrase = regexp.MustCompile(`\b(for|of|in|per|this|current|im|fur|pro|diesen)( (the|this|current|den|diesen))? (month|monat)\b|\bmonats`)
-
-// isMonthlyAmount reports whether a header names the amount, and mentions a month only as its
-// period. "Amount for the month" does, but "Salary month" holds months.
-func (h heading) isMonthlyAmount() bool {
-	if !h.has(otherWord) || !h.is(monthPhrase) {
-		return false
-	}
-	rest := (&Options{}).readHeading(monthPhrase.ReplaceAllString(h.words, " "))
-	return rest.has(amountWord|amountHint) && !rest.has(otherWord|dateWord|balanceWord|limitWord|stateWord)
-}
-
 // paymentRole returns the role that a header of a payment file names, and its rank, or 0.
 func paymentRole(h heading, sample string) (role, int) {
 	const payer, payee = payerWord | payerHint, payeeWord | payeeHint
@@ -278,8 +266,6 @@ func paymentRole(h heading, sample string) (role, int) {
 		return roleEffectiveDate, rankSure
 	case h.words == "overdraw":
 		return roleOverdraw, rankSure
-	case h.isMonthlyAmount():
-		return roleAmount, rankUnclear
 	case h.has(otherWord) && !h.has(accountWord), h.has(balanceWord | limitWord | stateWord):
 		// A header such as "Payee bank" is used only if there is no better column, and then only
 		// for the party that it names.
