@@ -84,7 +84,10 @@ func (f Files) FirstReversed(ctx context.Context, payments []PaidLine) (int, err
 // MarkUndone records that a batch is being reversed, which should stop the retries of a line that it
 // has refused. id is the line's first id, or that of position 0 for the batch as a whole.
 func (f Files) MarkUndone(ctx context.Context, id client.ID) error {
-	_, err := f.transfers().Cancel(ctx, undoneMarker(id))
+	if err := f.who.needBankWide(rightRefund); err != nil {
+		return err
+	}
+	_, err := f.bank.client.Cancel(ctx, undoneMarker(id))
 	return err
 }
 

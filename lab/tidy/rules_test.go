@@ -95,7 +95,7 @@ var layers = map[string]layer{
 
 	"internal/text/iso4217": {},
 	// Tables of payments and accounts, and the temporary storage that they are read into.
-	"internal/frontend/files/payfile": {Own: append(own("core/shard", "text/safetext", "text/spool", "text/textenc", "frontend/files/worksheet"), "client")},
+	"internal/frontend/files/payfile": {Own: append(own("core/shard", "text/human", "text/safetext", "text/spool", "text/textenc", "frontend/files/worksheet"), "client")},
 	"internal/text/spool":             {},
 
 	"internal/support/platform":         {},

@@ -12,10 +12,8 @@ type WarningCode string
 
 // The codes of warnings.
 const (
-	WarnHeader           WarningCode = "unclear_header"
 	WarnIDs              WarningCode = "ids"
 	WarnLongNotes        WarningCode = "long_notes"
-	WarnExpiry           WarningCode = "expiry"
 	WarnMarked           WarningCode = "marked_lines"
 	WarnCurrency         WarningCode = "currency"
 	WarnDates            WarningCode = "dates"

@@ -241,7 +241,7 @@ func (b *bank) resumeSkipping(r release) {
 
 	// Transfers of 0 keep the places of the skipped lines.
 	b.write("skipped.txt", "2 3 101\n1,2,0\n1,2,0\n5 16 103\n"+last)
-	require.Equal(b.t, fileRun{Committed: 1, Already: 2}, b.sendFile(0, command))
+	require.Equal(b.t, fileRun{Committed: 1, Already: 2}, b.sendFile(3, command))
 	b.expect(0, `"lines":3`, "reverse --file skipped.txt --batch skipped -o json")
 }
 

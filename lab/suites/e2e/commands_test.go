@@ -134,7 +134,7 @@ func TestTwoClientsRunTheSameFile(t *testing.T) {
 	both.Wait()
 	b.conserved()
 	for i := range moved { // again under the old name: nothing moves
-		v := decode[report.FileTransfer](t, b.want(0, fmt.Sprintf("file-transfer %s --batch client-%d -o json", path, i)))
+		v := decode[report.FileTransfer](t, b.want(0, fmt.Sprintf("file-transfer %s --batch client-%d --fail-on-abort=false -o json", path, i)))
 		if v.Committed != 0 || v.AlreadyCommitted != moved[i] {
 			t.Errorf("%d lines were committed, and again: %+v", moved[i], v)
 		}
@@ -156,7 +156,7 @@ func TestFileAgain(t *testing.T) {
 	run(0, may+"5,6,1\n", "--batch may", "1 new, 2 already done")
 	run(2, "2001,2002,4\n2003,4,2\n5,6,1\n", "--batch may", ":1: was 2001 -> 2002: 3, committed on ", "nothing was sent")
 	rejected := filepath.Join(b.Dir, "rejected.txt")
-	run(0, "1,2,3\n11,12,15 # rent\n", "--batch june --rejected "+rejected, ":2: 11 -> 12: 15: account 11 has 10 available, 15 requested")
+	run(3, "1,2,3\n11,12,15 # rent\n", "--batch june --rejected "+rejected, ":2: 11 -> 12: 15: account 11 has 10 available, 15 requested")
 	b.want(0, "transfer 14 11 8")
 	b.want(0, "file-transfer "+rejected+" --batch june-again", "1 line")
 	b.want(0, "balance 12 -o json", `"balance":"25"`)

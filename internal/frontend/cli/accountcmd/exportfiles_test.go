@@ -115,7 +115,7 @@ func TestFilesHaveTheFormatOfTheirNames(t *testing.T) {
 
 	rejected := filepath.Join(dir, "rejected.xlsx")
 	payments := clitest.NewFile(t, "pay.csv", "from,to,amount,reference,id\nann:eur,bob:eur,1.00,paid,a\nann:eur,bob:eur,1234.50,\"-5, or \"\"more\"\"\",007\n")
-	clitest.MustRun(t, c, "file-transfer", payments, "--rejected", rejected)
+	clitest.MustRun(t, c, "file-transfer", payments, "--rejected", rejected, "--fail-on-abort=false")
 	sheetOf(t, contentOf(t, rejected))
 	const want = "\tann:eur\tbob:eur\t1234.50\tEUR\t-5,_or_\"more\"\t-\t007\t"
 	if out := clitest.MustRun(t, c, "file-transfer", rejected, "--dry-run", "-o", "plain"); strings.Count(out, "\n") != 2 || !strings.Contains(out, want) {

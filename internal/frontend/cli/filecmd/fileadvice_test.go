@@ -250,6 +250,14 @@ func TestRefusedLinesFailTheCommand(t *testing.T) {
 	require.Contains(t, d.pay("a.csv", broke, "--batch a --fail-on-abort=false", exit.OK), "--fail-on-abort=false --rejected")
 }
 
+func TestFileWithoutEvenAHeaderIsRefused(t *testing.T) {
+	d := newDesk(t)
+	for _, text := range []string{"", "\ufeff\r\n", "# May\n"} {
+		d.pay("pay.csv", text, "", exit.Usage)
+	}
+	d.pay("pay.csv", "to,amount\n", "", exit.OK)
+}
+
 func TestNextMonthUnderTheSameBatchIsRefused(t *testing.T) {
 	const rent = "to,amount,reference\nana:eur,75,"
 	d := newDesk(t)

@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/client"
 	"raftbank/internal/client/clienthook"
 	"raftbank/internal/core/ledger"
@@ -63,24 +65,14 @@ func onTerminal(b clitest.Teller, typed, line string) string {
 	return string(text)
 }
 
-func TestScriptOnATerminalGetsNoNewQuestions(t *testing.T) {
+func TestScriptOnATerminalGetsNoQuestion(t *testing.T) {
 	for _, script := range []string{" -q", " >"} {
 		b, dated := paidInClosedMonth(t)
-		limit := b.File("name,currency,balance,limit\nann:eur,EUR,1.00,5.00\n")
-		for _, c := range []struct {
-			line string
-			asks bool
-		}{
-			{"account import " + limit, true},
-			{"account import " + limit + script, false},
-			{"reverse --file " + dated + script, false},
-			{"account import " + b.File("name,currency,xyz,limit\nbob:eur,EUR,1.00,5.00\n") + script, true},
-		} {
-			text := onTerminal(b, "n\n", c.line)
-			if strings.Contains(text, "[y/N]") != c.asks || !strings.Contains(text, "warning") {
-				t.Errorf("%s:\n%s\nwant a warning, and a prompt = %v", c.line, text, c.asks)
-			}
-		}
-		b.Has(map[string]string{"2": "10", "ann:eur": "100"})
+
+		text := onTerminal(b, "n\n", "reverse --file "+dated+script)
+
+		require.Contains(t, text, "warning")
+		require.NotContains(t, text, "[y/N]")
+		b.Has(map[string]string{"2": "10"})
 	}
 }

@@ -54,7 +54,7 @@ func TestFilesAreReadByTheirHeaders(t *testing.T) {
 		{"file-transfer FILE --batch b", "from;to;amount\nann:eur;bob:eur;1.000\n", 2, `pay.csv:2: column C ("amount"): invalid amount "1.000"`, "1300"},
 		{"file-transfer FILE --batch b -q -o json", "x,y,amt\nann:eur,bob:eur,1\n", 2, "--columns from=A,to=B", "1300"},
 		{"file-transfer FILE --batch b --columns from=A,to=B", "x,y,amt\nann:eur,bob:eur,1\n", 0, "", "1400"},
-		{"file-transfer FILE --batch c --rejected " + rest, "to;amount_cents;from;note\nbob:eur;100;cy:eur;\"=a;b\"\n", 0, "no account cy:eur", "1400"},
+		{"file-transfer FILE --batch c --rejected " + rest, "to;amount_cents;from;note\nbob:eur;100;cy:eur;\"=a;b\"\n", 3, "no account cy:eur", "1400"},
 		{"account import FILE --dry-run", "cy:eur,EUR,5\n", 0, "total: 5.00 EUR in 1 account", "1400"},
 		{"account import FILE", "cy:eur,EUR,5\n", 0, "accounts deposits elapsed_ms 1 1", "1400"},
 		{"file-transfer " + rest, "", 0, "1 transfer", "1500"},
@@ -77,7 +77,7 @@ func TestPayerFromTheCommandLine(t *testing.T) {
 	const file = "payee;amount\nbob:eur;2,00\n"
 	runFileSteps(t, bankOfAnnAndBob(t), []fileStep{
 		{"file-transfer FILE", file, 2, "--from ACCOUNT", "0"},
-		{"file-transfer FILE --from ann:eur --dry-run -o table", file + "bob:eur;0,00\n", 0, "1 line that would be refused", "0"},
+		{"file-transfer FILE --from ann:eur --dry-run -o table", file + "bob:eur;0,00\n", 3, "1 line that would be refused", "0"},
 		{"file-transfer FILE --from ann:eur", file, 0, "", "200"},
 		{"file-transfer FILE --from ann:eur", file + "bob:eur;1\n", 2, "--batch pay.csv --from ann:eur", "200"},
 		{"file-transfer FILE --from @world --batch pay.csv", file, 2, "differs from what batch pay.csv sent", "200"},
@@ -105,23 +105,22 @@ func TestAnotherSheetNeedsItsOwnBatch(t *testing.T) {
 	})
 }
 
-// An id column identifies a line within its batch, even if the lines are reordered. With
+// An id column identifies a line among all files, even if the lines are reordered. With
 // --global-ids, it identifies the line in the whole bank.
 func TestIDColumn(t *testing.T) {
 	const header, one, two = "id,from,to,amount\n", "1,ann:eur,bob:eur,1\n", "2,ann:eur,bob:eur,2\n"
 	runFileSteps(t, bankOfAnnAndBob(t), []fileStep{
 		{"file-transfer FILE --batch jan", header + one, 0, "", "100"},
 		{"file-transfer FILE --batch jan", header + two + one, 0, "1 new, 1 already done", "300"},
-		{"file-transfer FILE --batch feb", header + one + two, 0, "", "600"},
+		{"file-transfer FILE --batch feb", header + one + two, 2, usedID, "300"},
+		{"file-transfer FILE --batch feb --again", header + one + two, 0, "", "600"},
 		{"file-transfer FILE --batch jan", header + "1,ann:eur,bob:eur,9\n", 2, "differs from what batch jan sent", "600"},
 		{"file-transfer FILE --batch jan --columns id=", header + one, 2, "was started with an id column", "600"},
 		{"file-transfer FILE --batch jan --global-ids", header + one, 2, "was started with an id column", "600"},
 		{"transfer ann:eur bob:eur 1 --id 1", "", 0, "", "700"},
-		{"file-transfer FILE --batch mar --global-ids", header + one + two, 0, "1 new, 1 already done", "900"},
+		{"file-transfer FILE --batch mar --again --global-ids", header + one + two, 0, "1 new, 1 already done", "900"},
 		{"file-transfer FILE --batch apr --global-ids", header + one + two, 0, "0 new, 2 already done", "900"},
-		{"file-transfer FILE", header + one, 2, "under a named batch", "900"},
-		{"file-transfer FILE", header + two, 0, "", "1100"},
-		{"file-transfer FILE", header + "3,ann:eur,bob:eur,3\n", 2, "was run before", "1100"},
+		{"file-transfer FILE", header + one, 2, usedID, "900"},
 	})
 }
 

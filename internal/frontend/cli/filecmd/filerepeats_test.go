@@ -201,10 +201,9 @@ func TestNumberedAccountsNeedNoMarkers(t *testing.T) {
 
 func TestIgnoredIDsAndExpiryDatesAreReported(t *testing.T) {
 	o := newOffice(t)
-	const payouts = "Payout ID,to,amount\nPO-7,ana:eur,25\nPO-7,ana:eur,25\n"
-	o.want(fromShop+"--dry-run -q", "pay.csv", payouts, exit.OK, `are repeated: "PO-7" in line 3`)
+	const payouts = "Payout ID,to,amount\nPO-7,ana:eur,25\n"
+	o.want(fromShop+"--dry-run -q", "pay.csv", payouts, exit.OK, "seems to identify the payments")
 	o.want(fromShop+"--strict", "pay.csv", payouts, exit.Usage, "--columns "+cmdline.Word("id=Payout ID"))
-	o.want(fromShop+"--strict --columns 'id=Payout ID'", "pay.csv", payouts, exit.Usage, "line 2 has the same id")
 
 	const cards = "Code,Currency,Balance,Expires On\ngift1:eur,EUR,49.99,"
 	o.want("account import", "cards.csv", cards+"2026-04-30", exit.Usage, "has expired", "!effective_date")

@@ -35,9 +35,9 @@ func TestFilesWithEffectiveDates(t *testing.T) {
 	rest := filepath.Join(t.TempDir(), "rest.xlsx")
 	runFileSteps(t, c, []fileStep{
 		{"file-transfer FILE --batch a", paid, 0, "0 new, 2 already done", "1200"},
-		{"file-transfer FILE --batch b --dry-run -o table", late, 0, "the books are closed through 2020-01-31", "1200"},
-		{"file-transfer FILE --batch b --fail-on-abort --rejected " + rest, late, 3, "closed", "1500"},
-		{"file-transfer " + rest + " --dry-run -o json", "", 0, `"status":"period_locked","effective_date":"2020-01-15"`, "1500"},
+		{"file-transfer FILE --batch b --dry-run -o table", late, 3, "the books are closed through 2020-01-31", "1200"},
+		{"file-transfer FILE --batch b --rejected " + rest, late, 3, "closed", "1500"},
+		{"file-transfer " + rest + " --dry-run -o json", "", 3, `"status":"period_locked","effective_date":"2020-01-15"`, "1500"},
 		{"reverse --file FILE --batch a", paid, 0, "", "300"},
 	})
 }

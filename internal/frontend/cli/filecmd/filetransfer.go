@@ -251,6 +251,10 @@ func (r *fileRun) read(ctx context.Context) (err error) {
 	if file.Problems.Count > 0 {
 		return payrun.BadLines(f.File, &file.Problems, &r.v).Hint("fix them, or put # before lines that are not transfers")
 	}
+	if file.Empty {
+		return exit.Usagef("%s has no transfers, and no header; nothing was sent", f.File).
+			Hint("check the export. If there is nothing to pay, a file with only its header succeeds")
+	}
 	if err := f.checkStrict(a, &file.Summary); err != nil {
 		return err
 	}

@@ -178,7 +178,7 @@ func TestFilesSavedInOtherWaysReadAlike(t *testing.T) {
 				if err != nil {
 					t.Fatal(err)
 				}
-				got, asked := dryRuns(b, command, saved)
+				got, asked := dryRuns(b, command+" --encoding windows-1252", saved) // a byte-order mark overrides it
 				if got != want || !strings.Contains(asked, "ignore=Région") {
 					t.Errorf("%q needs %s, and reads as\n%swant\n%s", saved, asked, got, want)
 				}

@@ -47,8 +47,8 @@ type tableArgs struct {
 func (t *tableArgs) addFlags(f *pflag.FlagSet, keys string) {
 	f.StringSliceVar(&t.Columns, "columns", nil, "`KEY=COLUMN` pairs that say what the columns are; KEY is "+keys+" or ignore, and COLUMN is a header, a letter, a number, or empty for none. "+
 		"To state the unit of money, add _minor or _whole to its KEY")
-	f.BoolVar(&t.Strict, "strict", false, "refuse the file unless every column has one of raftbank's own headers or is named in --columns; use it for real money")
-	f.BoolVar(&t.FailOnWarning, "fail-on-warning", false, "exit with code 2 before anything is sent if the file gets a warning; use it for real money")
+	f.BoolVar(&t.Strict, "strict", false, "refuse the file unless every column has one of raftbank's own headers or is named in --columns")
+	f.BoolVar(&t.FailOnWarning, "fail-on-warning", false, "exit with code 2 before anything is sent if the file gets a warning")
 	f.StringVar(&t.Sheet, "sheet", "", "read the sheet with this `NAME` or number from a workbook that has several")
 	f.StringVar(&t.DecimalMark, "decimal-mark", "", "the `CHARACTER` before the cents, . or , (needed only for amounts such as 1,234)")
 	f.StringVar(&t.Encoding, "encoding", "", "the `NAME` of a text file's encoding: utf-8 (the default) or windows-1252; a byte-order mark takes precedence")

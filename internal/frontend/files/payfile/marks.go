@@ -213,13 +213,13 @@ func (t *table) finishMarks() {
 	for i, c := range t.layout.columns {
 		m := c.marks
 		if m.unclear.Line > 0 && (m.proceeds || m.differ && m.status && (!m.maybePlace || m.stopped > 0)) {
-			problems.Add(m.unclear.Line, fmt.Sprintf("%s: the lines differ in this column, and it is unclear whether a line with %s counts",
-				t.layout.label(i), quote(m.unclear.Text)))
-			m.stopped = cmp.Or(m.stopped, m.unclear.Line)
+			text := fmt.Sprintf("%s: the lines differ in this column, and it is unclear whether a line with %s counts", t.layout.label(i), quote(m.unclear.Text))
+			if m.stopped == 0 {
+				text += ": " + t.markFix(i)
+			}
+			problems.Add(m.unclear.Line, text)
 		}
-		first := slices.IndexFunc(problems.First, func(p Problem) bool {
-			return p.Line == m.stopped && strings.HasPrefix(p.Text, t.layout.label(i))
-		})
+		first := slices.IndexFunc(problems.First, func(p Problem) bool { return p.Line == m.stopped })
 		if first >= 0 {
 			problems.First[first].Text += ": " + t.markFix(i)
 		}

@@ -58,7 +58,7 @@ func TestValidPaymentFilesAreRead(t *testing.T) {
 		{"# from,to,amount\na:x,b:x,12.50", one},
 		{"creditor,debtor,amount\nb:x,a:x,12.50", one},
 		{"Empfänger;Auftraggeber;Betrag\nb:x;a:x;12,50", one},
-		{"Empf\xe4ngerkonto;Auftraggeberkonto;\xdcberweisungsbetrag\nb:x;a:x;12,50 \x80", one + " €"},
+		{"Empfängerkonto;Auftraggeberkonto;Überweisungsbetrag\nb:x;a:x;12,50 €", one + " €"},
 		{"Bénéficiaire;Compte à débiter;Montant\nb:x;a:x;12,50", one},
 		{"Importe;Cuenta de destino;Cuenta de origen\n12,50;b:x;a:x", one},
 		{"A;Da;Importo\nb:x;a:x;12,50", one},

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 	"time"
+	"unicode/utf8"
 
 	"github.com/stretchr/testify/require"
 	"github.com/xuri/excelize/v2"
@@ -93,7 +94,7 @@ func TestRoundTrip(t *testing.T) {
 
 		// Every payment is read back, without a problem or a guess.
 		text := in.String()
-		f, err := ReadPayments(t.Context(), in, Options{})
+		f, err := ReadPayments(t.Context(), in, Options{Windows1252: !utf8.ValidString(text)})
 		require.NoError(t, err, text)
 		require.Zero(t, f.Problems.Count, "%v in %q", f.Problems.First, text)
 

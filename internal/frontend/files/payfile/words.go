@@ -46,7 +46,7 @@ const (
 
 // vocabulary has the words of English, German, French, Spanish, Italian, Portuguese, Dutch, Polish,
 // Czech and the Nordic languages, and the element names of ISO 20022, in lower case without accents.
-// It is frozen, like the other lists of words; see the package documentation.
+// Adding a word can change how a begun batch is read; see the package documentation.
 var vocabulary = byWord(map[sense]string{
 	payerWord | fillerWord: "payer", // also as in "à payer"
 	payerWord: `from payor sender debtor dbtr remitter originator ordering orderer drawer debited
