@@ -45,6 +45,13 @@ func FileID(key string) client.ID {
 	return client.ID(sum[:16])
 }
 
+// SeenMarker returns the id that is cancelled when a key is first sent under a KeyID. FileID itself
+// must stay unused, because an unfinished batch may still need it.
+func SeenMarker(key string) client.ID {
+	sum := sha256.Sum256([]byte("raftbank file-transfer seen id\x00" + key))
+	return client.ID(sum[:16])
+}
+
 // KeyID is like FileID, for a batch whose keys are its own, such as the numbers of its rows.
 func (b FileBatch) KeyID(key string) client.ID { return b.hash("raftbank file-transfer id\x00", key) }
 

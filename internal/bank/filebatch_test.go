@@ -9,6 +9,7 @@ import (
 // A batch that is resumed under other ids pays its lines again, so these must never change.
 func TestIDsOfFilesAreFixed(t *testing.T) {
 	may := NewFileBatch("may")
+	require.Equal(t, "79CZFKG0T5WBZV8B98ENE01WGR", SeenMarker("103").String())
 	require.Equal(t, "0CEYX3JSX56VGZJ419NGR01C0F", FileID("2026-05-ben").String())
 	require.Equal(t, "2EE3N66H24X8F56QZ7J3KH8EVZ", may.marker(FileIDs).String())
 	require.Equal(t, "4XJGZPBX6BJPHYA0K47P6HW7QW", may.lengthMarker(11).String())

@@ -79,7 +79,9 @@ func (b *bank) addr(n int) string { return "127.0.0.1:" + strconv.Itoa(b.ports[n
 
 func (b *bank) command(ctx context.Context, program string, args ...string) *exec.Cmd {
 	cmd := exec.CommandContext(ctx, program, args...)
-	cmd.Dir, cmd.Env = b.dir, append(process.CleanEnviron(), "RAFTBANK_CONFIG="+b.config)
+	cmd.Dir = b.dir
+	// The recorded files have expected refusals, for which the changelog gives this upgrade step.
+	cmd.Env = append(process.CleanEnviron(), "RAFTBANK_CONFIG="+b.config, "RAFTBANK_FAIL_ON_ABORT=false")
 	return cmd
 }
 

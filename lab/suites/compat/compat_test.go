@@ -51,8 +51,13 @@ func checkScript(t *testing.T, path string, p programs) {
 		b.migrateIfNeeded()
 	}
 	excepted := breaks.Read(t, "script")
+	again := breaks.Read(t, "again")
 	for _, step := range checked {
-		got, answer := b.do(step.text)
+		command := step.text
+		if p.client == current.client && again.Cover(command) {
+			command = strings.Replace(command, " --batch ", " --again --batch ", 1)
+		}
+		got, answer := b.do(command)
 		lost := slices.DeleteFunc(missing(step.facts, got), func(fact string) bool {
 			return excepted.Cover(filepath.ToSlash(path) + ": " + step.text + " => " + fact)
 		})

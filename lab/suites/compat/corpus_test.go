@@ -104,7 +104,11 @@ func (b *bank) payCorpus() (all script) {
 }
 
 func (b *bank) payFile(name string) (paid []string) {
-	out := b.run(append([]string{"file-transfer", name, "-o", "jsonl"}, corpusFlags(name)...)...)
+	command := append([]string{"file-transfer", name, "-o", "jsonl"}, corpusFlags(name)...)
+	if b.client == current.client { // many files have the same payments
+		command = append(command, "--again")
+	}
+	out := b.run(command...)
 	for line := range strings.Lines(out.Out) {
 		var p struct {
 			Outcome, From, To, Amount, Currency string

@@ -49,7 +49,8 @@ func (r release) exceptedDifferences(t *testing.T, sent []sentRequest) (all []st
 	for _, x := range readExceptions(t) {
 		upTo := releaseOf(t, x.upTo)
 		for _, d := range x.differences {
-			if r != lastRelease(t) && strings.Contains(d, " => "+answered) {
+			d, since, limited := strings.Cut(d, " # since ")
+			if limited && r.before(t, releaseOf(t, since)) || r != lastRelease(t) && strings.Contains(d, " => "+answered) {
 				continue
 			}
 			isSent := slices.ContainsFunc(sent, func(s sentRequest) bool { return strings.HasPrefix(d, nameOf(s.Request)+" => ") })

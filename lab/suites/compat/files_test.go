@@ -159,7 +159,15 @@ func TestReversalsResume(t *testing.T) {
 type corpusFile struct {
 	name  string
 	facts []string
-	stops bool // this version would move other money, so it must refuse to continue
+	stops bool   // this version would move other money, so it must refuse to continue
+	flags string // give the release's reading, which this version does not choose by itself
+}
+
+// advisedFlags are what the refusals of some files advise, for a batch of the last release.
+var advisedFlags = map[string]string{
+	"payments/seller-buyer.csv": "--columns from=C,to=B,amount=D",
+	"payments/haben-soll.csv":   "--columns from=B,to=A",
+	"payments/posting-date.csv": "--columns effective_date=",
 }
 
 func (r release) corpusFile(t *testing.T, name string) corpusFile {
@@ -169,6 +177,8 @@ func (r release) corpusFile(t *testing.T, name string) corpusFile {
 	now, changed := corpusExceptions(t)[name]
 	switch {
 	case !changed:
+	case r == lastRelease(t) && advisedFlags[name] != "":
+		file.flags = advisedFlags[name]
 	case path.Dir(name) == "accounts":
 		file.facts = now
 	case len(now) == 0:
@@ -199,10 +209,14 @@ func (b *bank) resume(file corpusFile) {
 		require.Equal(b.t, file.facts, b.importFile(file.name), file.name)
 		return
 	}
-	command := "file-transfer " + file.name + " " + strings.Join(corpusFlags(file.name), " ")
+	command := "file-transfer " + file.name + " " + strings.Join(corpusFlags(file.name), " ") + " " + file.flags
 	if file.stops {
 		require.Zero(b.t, b.sendFile(2, command).Committed, file.name)
 		return
+	}
+	// Many files have the same first line, so another batch may seem to have overtaken this one.
+	if strings.Contains(b.run(words(command+" --dry-run")...).Err, "--again") {
+		command += " --again"
 	}
 	run := b.sendFile(0, command)
 	require.NotZero(b.t, run.Already, file.name)
@@ -219,7 +233,7 @@ type reversal struct {
 // reverse reverses every line of a file, and returns how many had been reversed before.
 func (b *bank) reverse(file corpusFile) (already int) {
 	var undone reversal
-	b.ask(&undone, append(reverseCommand(file.name), file.name)...)
+	b.ask(&undone, slices.Concat(reverseCommand(file.name), []string{file.name}, strings.Fields(file.flags))...)
 	require.Equal(b.t, len(file.facts), undone.Reversed.Lines+undone.Already, file.name)
 	return undone.Already
 }
@@ -241,7 +255,7 @@ func (b *bank) resumeSkipping(r release) {
 
 	// Transfers of 0 keep the places of the skipped lines.
 	b.write("skipped.txt", "2 3 101\n1,2,0\n1,2,0\n5 16 103\n"+last)
-	require.Equal(b.t, fileRun{Committed: 1, Already: 2}, b.sendFile(3, command))
+	require.Equal(b.t, fileRun{Committed: 1, Already: 2}, b.sendFile(0, command))
 	b.expect(0, `"lines":3`, "reverse --file skipped.txt --batch skipped -o json")
 }
 

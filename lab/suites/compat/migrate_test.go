@@ -203,6 +203,6 @@ func TestFileOfMigratedBank(t *testing.T) {
 	b.edit("payroll.txt", replacing("// Two equal lines are two payments.\n", ""))
 	b.expect(2, "its ids depend on line numbers", again)
 
-	b.expect(0, `"committed":6,`, "file-transfer payroll.txt --batch new -o json")
+	b.expect(0, `"committed":6,`, "file-transfer payroll.txt --batch new --again -o json")
 	b.expect(0, `"committed":0,`, "file-transfer payroll.txt --batch new -o json")
 }

@@ -15,14 +15,13 @@ func TestRefusedLinesOfAnOlderBatchArePaidOnce(t *testing.T) {
 	b := storedBank(t, release07.file("rejected.tar.zst"))
 	b.do("start")
 	run := func(command string) string { return b.expect(0, "", command).Out }
-	refuse := func(command string) { b.expect(3, "", command) }
 	b.write("w2.csv", b.read("w1.csv")+"INV-2,@world,otto:eur,7\n")
 
 	// This program offers the same lines without retry ids. A new export offers only its own line.
-	refuse("file-transfer oct.csv --batch oct --rejected oct-new.csv")
-	refuse("file-transfer sep.csv --batch sep --rejected sep-new.csv")
-	refuse("file-transfer w1.csv --batch w1 --global-ids --rejected w1-new.csv")
-	refuse("file-transfer w2.csv --batch w2 --global-ids --rejected w2-new.csv")
+	run("file-transfer oct.csv --batch oct --rejected oct-new.csv")
+	run("file-transfer sep.csv --batch sep --rejected sep-new.csv")
+	run("file-transfer w1.csv --batch w1 --global-ids --rejected w1-new.csv")
+	run("file-transfer w2.csv --batch w2 --global-ids --rejected w2-new.csv")
 	require.Contains(t, b.read("oct-new.csv"), "\n@world,gus:eur,7,,,,\n")
 	require.Contains(t, b.read("w1-new.csv"), "\n@world,nell:eur,7,,,,INV-1\n")
 	require.Contains(t, b.read("w2-new.csv"), "\n# @world,nell:eur,7,,,,INV-1, ")

@@ -138,6 +138,84 @@ func TestAgainKeepsUnusedIDsForAllFiles(t *testing.T) {
 	require.Contains(t, d.pay("other.csv", "id,to,amount\n2026-05-ben,ben:eur,21\n", "", exit.Usage), usedID)
 }
 
+func TestNewIDOfABatchWithItsOwnIDsCountsAsUsed(t *testing.T) {
+	const header, veteran, newcomer = "id,to,amount\n", "101,ana:eur,5\n", "103,ben:eur,9\n"
+	d := newDesk(t)
+	d.pay("may.csv", header+veteran, "", exit.OK)
+	d.pay("june.csv", header+veteran+newcomer, "--batch june --again", exit.OK)
+
+	require.Contains(t, d.pay("rest.csv", header+newcomer, "", exit.Usage), `the id "103" was sent on`)
+}
+
+func TestReversedIDIsNotCalledPaid(t *testing.T) {
+	d := newDesk(t)
+	d.pay("wrong.csv", "id,to,amount\nK-1,ana:eur,100\n", "", exit.OK)
+	d.Want(exit.OK, "reverse --file wrong.csv --from shop:eur")
+
+	refusal := d.pay("right.csv", "id,to,amount\nK-1,ana:eur,10\n", "", exit.Usage)
+
+	require.Contains(t, refusal, "2 was reversed")
+	require.NotContains(t, refusal, "delete the listed ones")
+}
+
+func TestPayoutIDIdentifiesTheLines(t *testing.T) {
+	typo, fixed := "Payout "+mayPayoutTypo, "Payout "+mayPayout
+	d := newDesk(t)
+	d.pay("q.csv", typo, "", exit.Refused)
+	require.Contains(t, d.pay("q2.csv", fixed, "", exit.Usage), usedID)
+
+	// A batch that was begun without that column continues by position.
+	d = newDesk(t)
+	d.pay("q.csv", "Payout id,to,amount\n2026-05-ana,ana:eur,10\n", "--batch may --columns ignore=A", exit.OK)
+	d.pay("q.csv", fixed, "--batch may", exit.OK)
+	d.wantPaid(10, 20)
+}
+
+func TestRepeatedRunWithRefusalsFirstOffersARejectedFile(t *testing.T) {
+	d := newDesk(t)
+	d.pay("pay.csv", typoPayroll, "", exit.Refused)
+	d.Open("bne:eur")
+
+	out := d.pay("pay.csv", typoPayroll, "", exit.Usage)
+	_, out = clitest.RunLine(t, d.Bank, strings.Replace(d.advised(out, ""), "FILE", "rest.csv", 1))
+	d.Want(exit.OK, d.advised(out, ""))
+
+	d.Has(map[string]string{"ana:eur": "1000", "bne:eur": "2000"})
+}
+
+func TestPrintedCommandsKeepTheTokenFile(t *testing.T) {
+	d := newDesk(t)
+	d.Bank = withRights{d.Bank}
+	d.save("token", "read,transfer")
+	out := d.pay("pay.csv", typoPayroll, "--token-file token --rejected rest.csv", exit.Refused)
+	require.Contains(t, d.advised(out, ""), "--token-file token")
+}
+
+func TestEditedFileIsNotBlamedOnAnOldRelease(t *testing.T) {
+	d := newDesk(t)
+	d.save("pay.csv", "from,to,amount\nshop:eur,ana:eur,1\n")
+	d.Want(exit.OK, "file-transfer pay.csv --batch may")
+	d.save("pay.csv", "from,to,amount\nshop:eur,ana:eur,2\n")
+	code, out := clitest.RunLine(t, d.Bank, "file-transfer pay.csv --batch may")
+	require.Equal(t, exit.Usage, code)
+	require.NotContains(t, out, "0.2.0")
+}
+
+func TestRefusalsNameTheFlagThatSettlesThem(t *testing.T) {
+	d := newDesk(t)
+	d.save("staff.csv", "Personalnr.;Name;Konto;Betrag\n1;Ana;ana:eur;1,00\n")
+	d.Want(exit.Usage, "file-transfer staff.csv", "--from ACCOUNT")
+	d.Want(exit.OK, fromShop+"staff.csv")
+
+	const total = "to;amount\nana:eur;12,5\nben:eur;1.300\nSumme;1.312,50\n"
+	require.Contains(t, d.pay("total.csv", total, "", exit.Usage), "--decimal-mark")
+	d.pay("total.csv", total, "--decimal-mark , --dry-run", exit.OK)
+
+	require.Contains(t, d.pay("hash.csv", "id,to,amount\n#1002,ben:eur,2\n", "", exit.Usage), "in quotes")
+	d.pay("hash.csv", "id,to,amount\n\"#1002\",ben:eur,2\n", "", exit.OK)
+	d.wantPaid(1, 2)
+}
+
 func TestAppendedLineMayNotHaveAnOlderID(t *testing.T) {
 	const june = "id,to,amount\n2026-06-ana,ana:eur,1\n"
 	d := newDesk(t)

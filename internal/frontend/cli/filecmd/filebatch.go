@@ -83,10 +83,13 @@ func (r *fileRun) RejectedCommand() string {
 	return r.app.Command("file-transfer %s --batch %s%s", cmdline.Word(name), cmdline.Word(payrun.NextAttempt(r.v.Batch)), flags)
 }
 
-// outcomeFlags returns the flags with which another run treats refused lines as this one does. It
-// gives --rejected a name that does not exist yet, unless rejected is empty.
+// outcomeFlags returns the flags with which another run pays and treats refused lines as this one does.
+// It gives --rejected a name that does not exist yet, unless rejected is empty.
 func (r *fileRun) outcomeFlags(rejected string) (line string) {
 	line = r.args.HoldBack.words("--hold-back") + r.args.FailOnAbort.words("--fail-on-abort")
+	if a := r.app; a.TokenFile != "" && !a.InShell && a.TokenFile != a.Getenv(app.EnvName("token-file")) {
+		line += " --token-file " + cmdline.Word(a.TokenFile)
+	}
 	if rejected == "" {
 		return line
 	}

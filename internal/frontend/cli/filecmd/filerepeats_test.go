@@ -166,7 +166,7 @@ func TestRetryOfRefusedLines(t *testing.T) {
 	o.want("file-transfer --from ana:eur --batch may --rejected "+rest, "pay.csv", file, exit.Refused, "1 refused")
 	raw, err := os.ReadFile(rest)
 	text := string(raw)
-	if want := " [Payout ID: PO-12] [Name: Ek,'=1+1 'Nils' #N/A in cents]\nana:eur,ben:eur,5.00,"; err != nil || !strings.Contains(text, want) {
+	if want := " [Name: Ek,'=1+1 'Nils' #N/A in cents]\nana:eur,ben:eur,5.00,"; err != nil || !strings.Contains(text, want) {
 		t.Errorf("%v: want %q in\n%s", err, want, text)
 	}
 	o.want(fromShop, "funds.csv", "ana:eur,50\n", exit.OK)
@@ -201,9 +201,9 @@ func TestNumberedAccountsNeedNoMarkers(t *testing.T) {
 
 func TestIgnoredIDsAndExpiryDatesAreReported(t *testing.T) {
 	o := newOffice(t)
-	const payouts = "Payout ID,to,amount\nPO-7,ana:eur,25\n"
+	const payouts = "Payout No,to,amount\nPO-7,ana:eur,25\n"
 	o.want(fromShop+"--dry-run -q", "pay.csv", payouts, exit.OK, "seems to identify the payments")
-	o.want(fromShop+"--strict", "pay.csv", payouts, exit.Usage, "--columns "+cmdline.Word("id=Payout ID"))
+	o.want(fromShop+"--strict", "pay.csv", payouts, exit.Usage, "--columns "+cmdline.Word("id=Payout No"))
 
 	const cards = "Code,Currency,Balance,Expires On\ngift1:eur,EUR,49.99,"
 	o.want("account import", "cards.csv", cards+"2026-04-30", exit.Usage, "has expired", "!effective_date")

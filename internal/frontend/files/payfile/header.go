@@ -167,6 +167,7 @@ func (t *table) newLayout(header []cell, width int, sample [][]cell) (*layout, e
 	if err := t.assignRoles(l, settled); err != nil {
 		return nil, err
 	}
+	t.assignLikelyIDs(l, sample)
 	l.otherLimit = !l.column(roleCreditLine).grantsCredit()
 	l.unitColumn = l.index[roleCurrency]
 	if c := l.column(roleBalance); !c.chosen && c.mayBeOwed() {

@@ -25,8 +25,8 @@ func TestIgnoredIDs(t *testing.T) {
 		columns        []string
 		warning, offer string
 	}{
-		{"external_id", "a - - N/A N/A", nil, "by their position. To", "id=external_id"},
-		{"Idempotency key", "a b", nil, "by their position. To", "id=Idempotency key"},
+		{"external_id", "a - - N/A N/A", nil, "would be paid again. To", "id=external_id"},
+		{"Payment No", "a b", nil, "would be paid again. To", "id=Payment No"},
 		{"Employee ID", "a a", nil, "", "ignore=Employee ID"},
 		{"Payout ID", "a a", []string{"id="}, "", "ignore=Payout ID"},
 		{"Payout ID", "a a", []string{"ignore=D"}, "", ""},
@@ -53,8 +53,8 @@ func TestIgnoredIDs(t *testing.T) {
 
 func TestRepeatedValueOfIgnoredIDsIsRefused(t *testing.T) {
 	const file = "from,to,amount,*\na:x,b:x,1.50,007\na:x,c:x,2.50,7"
-	wantEach(t, Options{}, file, "Payout ID|external_id", "refused: line 2 has the same value")
-	wantChoice(t, Options{}, [][]string{{strings.Replace(file, "*", "Payout ID", 1), "a:x>b:x 1.50; a:x>c:x 2.50"}})
+	wantEach(t, Options{}, file, "Payout ID|external_id|Payout No", "refused: may be the same payment")
+	wantChoice(t, Options{}, [][]string{{strings.Replace(file, "*", "Payout No", 1), "a:x>b:x 1.50; a:x>c:x 2.50"}})
 }
 
 func TestHeaderMayBeginWithANumberSign(t *testing.T) {

@@ -1,8 +1,7 @@
 package payfile
 
-// This file finds a column such as "Payout ID", which seems to identify the payments but is
-// ignored. The column is used only if the user asks for it, because a batch that was started
-// without it could be paid again.
+// This file finds a column such as "Payout ID", which identifies the payments. If it may only number
+// the rows or has empty cells, it is ignored, and checked for repeated values.
 
 import (
 	"fmt"
@@ -16,13 +15,27 @@ var paymentIDHeader = regexp.MustCompile(`^((external|ext|unique|client|sender) 
 	`(item )?(id|uuid|identifier|key|no|nr|number|nummer)$`)
 
 // likelyIDColumn returns the ignored column that seems to identify the payments, or -1.
-func (t *table) likelyIDColumn() int {
-	l := t.layout
+func (t *table) likelyIDColumn(l *layout) int {
 	if t.kind != paymentKind || l == nil || l.index[roleID] >= 0 || slices.Contains(t.choices, choice{role: roleID}) {
 		return -1
 	}
 	return slices.IndexFunc(l.columns, func(c column) bool { return c.isFree() && c.is(paymentIDHeader) })
 }
+
+// counterHeader matches the headers of paymentIDHeader that may stand above row numbers.
+var counterHeader = regexp.MustCompile(`(no|nr|number|nummer)$`)
+
+// assignLikelyIDs makes a column such as "Payout ID" the id. A batch that was begun without it
+// continues by position; see package payrun.
+func (t *table) assignLikelyIDs(l *layout, sample [][]cell) {
+	i := t.likelyIDColumn(l)
+	isEmpty := func(cells []cell) bool { return !isID(at(cells, i)) }
+	if i >= 0 && !l.columns[i].is(counterHeader) && !slices.ContainsFunc(sample, isEmpty) {
+		l.assign(i, roleID)
+	}
+}
+
+func isID(c cell) bool { return c.value() != "" && !noValue.MatchString(c.word()) }
 
 // ignoredIDs collects the values of the column that likelyIDColumn returns.
 type ignoredIDs struct {
@@ -33,7 +46,7 @@ type ignoredIDs struct {
 
 func (x *ignoredIDs) add(cells []cell, line int) error {
 	c := at(cells, x.column)
-	if c.value() == "" || noValue.MatchString(c.word()) {
+	if !isID(c) {
 		return nil
 	}
 	x.used = true
@@ -53,8 +66,8 @@ func (x *ignoredIDs) check(l *layout, s *Summary) error {
 			"If all such lines are due, or to resume or reverse a batch that has sent them, pass --columns ignore=%s", label, first, letter))
 	})
 	if s.Problems.Count == before {
-		s.IDWarning = fmt.Sprintf("%s seems to identify the payments, but is ignored, so lines are recognized by their position. "+
-			"To recognize them by these ids, start each batch with --columns id=%s. To confirm positions, pass --columns ignore=%[2]s", label, letter)
+		s.IDWarning = fmt.Sprintf("%s seems to identify the payments, but is ignored, so a corrected copy of this file would be paid again. "+
+			"To recognize lines by these ids, start each batch with --columns id=%s. To confirm positions, pass --columns ignore=%[2]s", label, letter)
 	}
 	return err
 }

@@ -80,7 +80,7 @@ func TestHeadersThatOnlyResembleMoney(t *testing.T) {
 	wantEach(t, Options{}, file, "Top-up|All-in amount", "refused: --columns amount=C")
 	wantEach(t, Options{}, file, "Amount (TOP)|TOP amount|amount_top", "a:x>b:x 2.50 TOP")
 	const beside = "from,to,*,Payout Purpose,Payout Id,Payout Mode\na:x,b:x,2.50,rent,4711,IMPS"
-	wantEach(t, Options{}, beside, "Payout Amount (in Rupees)", "a:x>b:x 2.50 rupees")
+	wantEach(t, Options{}, beside, "Payout Amount (in Rupees)", "a:x>b:x 2.50 rupees 4711")
 	wantEach(t, Options{}, beside, "Weekly payout", "refused: --columns amount=C")
 }
 

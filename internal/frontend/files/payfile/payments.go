@@ -122,7 +122,7 @@ func ReadPayments(ctx context.Context, in io.Reader, o Options) (*Payments, erro
 	defer r.ids.close()
 	defer r.retries.firsts.close()
 	r.retries.unclaimed = t.unclaimedRetryColumn()
-	r.ignored.column = t.likelyIDColumn()
+	r.ignored.column = t.likelyIDColumn(t.layout)
 	defer r.ignored.keys.close()
 	if err = t.read(ctx, r.readRow); err == nil {
 		err = errors.Join(r.finish(), r.checkRetryIDs())
@@ -346,18 +346,18 @@ func (r *paymentReader) finish() (err error) {
 	if !r.HasIDs {
 		return err
 	}
-	const otherwise = "give each line an id of its own, or leave the column out with --columns id="
 	label := l.label(l.index[roleID])
 	for _, p := range r.withoutID.First {
-		r.Problems.Add(p.Line, label+": the id is empty: "+otherwise)
+		r.Problems.Add(p.Line, label+": the id is empty: give each line an id of its own, or leave the column out with --columns id=")
 	}
 	r.Problems.Count += r.withoutID.Count - len(r.withoutID.First)
 	return r.ids.repeats(func(line, first int) {
+		fix := "delete one of the two, or change an id if both are due"
 		if r.Retries == 0 {
-			r.Problems.Add(line, fmt.Sprintf("%s: line %d has the same id: %s", label, first, otherwise))
-		} else if !r.Problems.has(line) { // a retry has several keys
-			r.Problems.Add(line, fmt.Sprintf("%s: line %d has the same id, and may be the same payment: "+
-				"delete one of the two, or change an id if both are due", label, first))
+			fix += ". If the column does not identify payments, leave it out with --columns id="
+		}
+		if r.Retries == 0 || !r.Problems.has(line) { // a retry has several keys
+			r.Problems.Add(line, fmt.Sprintf("%s: line %d has the same id, and may be the same payment: %s", label, first, fix))
 		}
 	})
 }

@@ -41,7 +41,7 @@ func (t *table) prepare(r row) (cells []cell, skip bool, err error) {
 		if err := spreadsheetError(first); err != nil {
 			return nil, false, l.blame(0, err)
 		}
-		return nil, false, fmt.Errorf("%s can be a value or the start of a comment: remove the # if the line counts, or begin the line with // if it does not", quote(first))
+		return nil, false, fmt.Errorf("%s can be a value or the start of a comment: put the cell in quotes if the line counts, or begin the line with // if it does not", quote(first))
 	}
 	if t.readUnits(cells) {
 		return nil, true, nil
@@ -336,6 +336,7 @@ type totals struct {
 	byCurrency     map[string]*big.Int
 	entries        int
 	unscaled       bool // some amount is not in cents or minor units
+	unsure         bool // some amount may have a thousands separator instead of a decimal point
 	lastTotal      int  // the line of the latest row of totals
 	entriesAtTotal int
 	scratch        big.Int
@@ -354,6 +355,7 @@ func (s *totals) add(a Amount) {
 	n := s.value(a)
 	s.entries++
 	s.unscaled = s.unscaled || a.Scale == Major
+	s.unsure = s.unsure || a.Unsure
 	s.all.Add(&s.all, n)
 	s.sinceLast.Add(&s.sinceLast, n)
 	if s.byCurrency[a.Currencies] == nil && len(s.byCurrency) < 1000 {
@@ -378,8 +380,11 @@ func (s *totals) check(a Amount, where string) error {
 		}
 	}
 	sum := new(big.Rat).SetFrac(&s.all, big.NewInt(1e18)).FloatString(totalDecimals)
-	return fmt.Errorf("the total is %s, but the lines %s it add up to %s: correct the lines or the total, or delete this row",
-		a.Number, where, strings.TrimSuffix(strings.TrimRight(sum, "0"), "."))
+	fix := "correct the lines or the total, or delete this row"
+	if s.unsure {
+		fix = "pass --decimal-mark if an amount such as 1.300 has a thousands separator. Otherwise " + fix
+	}
+	return fmt.Errorf("the total is %s, but the lines %s it add up to %s: %s", a.Number, where, strings.TrimSuffix(strings.TrimRight(sum, "0"), "."), fix)
 }
 
 // isTotalLabel reports whether a cell says "Total", "Summe:" or "Grand total".

@@ -61,7 +61,7 @@ func (t *table) unnamedColumns() (all []Unnamed) {
 			r = roleNone
 		case i == l.unitColumn:
 			r = roleCurrency
-		case c.used && i == t.likelyIDColumn():
+		case c.used && i == t.likelyIDColumn(l):
 			r = roleID
 		}
 		u := Unnamed{Column: Column{Letter: columnLetter(i), Header: c.text}}

@@ -53,6 +53,8 @@ func (t *table) unclearPayer(l *layout) error {
 		found = found[:2] // the third is the amount
 	}
 	switch {
+	case l.index[roleTo] < 0 && len(found) == 2 && l.columns[found[0]].form != l.columns[found[1]].form: // one may be an employee number
+		return fmt.Errorf("%s. Otherwise %w", passFrom, l.whoPays(found[0], found[1]))
 	case l.index[roleTo] < 0 && len(found) == 2:
 		return l.whoPays(found[0], found[1])
 	case l.index[roleTo] >= 0 && len(found) > 0, len(found) > 2:

@@ -69,7 +69,7 @@ func (r *Run) directionHint() string {
 }
 
 // refuseChanged returns the error for lines whose ids belong to other transfers.
-func (r *Run) refuseChanged() error {
+func (r *Run) refuseChanged(ctx context.Context) error {
 	n := r.plan.changed.Count
 	r.summary.BadLines = ProblemLines(r.o.Name, r.plan.changed.First)
 	if r.onlyRetries() {
@@ -95,7 +95,8 @@ func (r *Run) refuseChanged() error {
 		restore = "restore the original lines, and give new lines new ids"
 	}
 	restore += r.skippedAdvice()
-	if r.file.Columns != nil && r.file.Sheet == "" && !r.o.PayerGiven && r.numbering == byPlace {
+	recent, _ := r.bank.files.HasRetryIDs(ctx, r.batch) // after an error, the advice is only longer
+	if !recent && r.file.Columns != nil && r.file.Sheet == "" && !r.o.PayerGiven && r.numbering == byPlace {
 		restore += ". If the file is unchanged, raftbank 0.2.0 may have paid it without regard to its header: check those payments"
 	}
 	return exit.Usagef("%s differs from what batch %s sent in %s; nothing was sent", r.o.Name, r.batch.Name, human.Plural(n, "line")).

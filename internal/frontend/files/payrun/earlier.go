@@ -72,7 +72,7 @@ func (r *Run) Check(ctx context.Context) error {
 	case r.plan.badTerms.Count > 0:
 		return BadLines(r.o.Name, &r.plan.badTerms, r.summary)
 	case r.plan.changed.Count > 0:
-		return r.refuseChanged()
+		return r.refuseChanged(ctx)
 	}
 	return nil
 }

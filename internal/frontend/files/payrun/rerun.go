@@ -36,6 +36,11 @@ func (r *Run) CheckRerun() error {
 	if refused := r.summary.Total - committed - open; refused > 0 {
 		text += fmt.Sprintf(", %s refused", human.Count(refused))
 	}
+	if open == 0 && committed < r.summary.Total && !r.isCasual() {
+		return exit.Usagef("%s; nothing was sent", text).Steps(
+			"to write the refused lines to a file for a retry, run: "+r.resumeCommand()+" --rejected FILE",
+			"to "+r.payAgain())
+	}
 	if open == 0 {
 		return exit.Usagef("%s; nothing was sent", text).Steps("to pay it again, run: " + r.newBatchCommand())
 	}

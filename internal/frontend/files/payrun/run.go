@@ -142,7 +142,9 @@ func (r *Run) Begin(ctx context.Context) error {
 	if err := r.openRejected(); err != nil {
 		return err
 	}
-	if err := r.mark(ctx); err != nil {
+	if err := r.mark(ctx); ctx.Err() != nil {
+		return exit.Errorf(exit.CodeInterrupted, "interrupted while starting batch %s; nothing was sent", r.batch.Name).Hint("to resume, run: %s", r.resumeCommand())
+	} else if err != nil {
 		e := exit.From(err)
 		if e.Code == exit.Unknown { // that of a marker, not of a payment
 			e = exit.Temporaryf("not every cluster answers")
@@ -166,7 +168,10 @@ func (r *Run) mark(ctx context.Context) error {
 	if err := r.markNumbering(ctx); err != nil {
 		return err
 	}
-	return r.markRepeats(ctx)
+	if err := r.markRepeats(ctx); err != nil {
+		return err
+	}
+	return r.markSeen(ctx)
 }
 
 // Result is what a run has done, beyond what it records in the summary.

@@ -57,18 +57,23 @@ func (r *Run) findUndone(ctx context.Context, lines, retries []*line) error {
 // findReversed notes a line that was undone with its file. Other refunds do not count: an export may
 // well list a payment that was refunded later.
 func (r *Run) findReversed(ctx context.Context, lines []*line) error {
-	found := &r.plan.doubts.undone
-	if found.reversed != 0 {
-		return nil
-	}
 	paid := slices.DeleteFunc(lines, func(p *line) bool { return !p.isPaid() })
 	payments := make([]bank.PaidLine, len(paid))
 	for i, p := range paid {
 		payments[i] = p.payment()
 	}
+	return r.noteReversed(ctx, paid, payments)
+}
+
+// noteReversed is findReversed for the payments under the ids of some lines.
+func (r *Run) noteReversed(ctx context.Context, lines []*line, payments []bank.PaidLine) error {
+	found := &r.plan.doubts.undone
+	if found.reversed != 0 {
+		return nil
+	}
 	i, err := r.bank.files.FirstReversed(ctx, payments)
 	if i >= 0 {
-		found.reversed = paid[i].Line
+		found.reversed = lines[i].Line
 	}
 	return err
 }
@@ -145,15 +150,18 @@ func (v *Reversal) markUndone(ctx context.Context) error {
 	if v.summary.Refused == 0 {
 		return nil
 	}
-	group, ctx := errgroup.WithContext(ctx)
-	group.SetLimit(v.o.Concurrency)
-	group.Go(func() error { return v.bank.files.MarkUndone(ctx, v.run.batch.ID(0)) })
+	ids := []client.ID{v.run.batch.ID(0)}
 	for fields, err := range v.refused.All() {
-		if err != nil || ctx.Err() != nil {
-			return errors.Join(err, group.Wait())
+		if err != nil {
+			return err
 		}
-		first := client.ID(fields.Bytes())
-		group.Go(func() error { return v.bank.files.MarkUndone(ctx, first) })
+		ids = append(ids, client.ID(fields.Bytes()))
+		if len(ids) == WindowLines {
+			if err := v.run.markEach(ctx, ids, v.bank.files.MarkUndone); err != nil {
+				return err
+			}
+			ids = ids[:0]
+		}
 	}
-	return group.Wait()
+	return v.run.markEach(ctx, ids, v.bank.files.MarkUndone)
 }

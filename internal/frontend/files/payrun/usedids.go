@@ -8,6 +8,8 @@ import (
 	"context"
 	"fmt"
 
+	"golang.org/x/sync/errgroup"
+
 	"raftbank/client"
 	"raftbank/internal/bank"
 	"raftbank/internal/frontend/cli/exit"
@@ -20,7 +22,8 @@ func (r *Run) findUsedIDs(ctx context.Context, lines []*line, known []client.Kno
 	if !r.numbering.isShared() {
 		return nil
 	}
-	var unused, early []*line
+	var unused, early, paid []*line
+	var payments []bank.PaidLine
 	for i, p := range lines {
 		use := cmp.Or(known[i].Other, &known[i].Result)
 		if !bank.IsUsed(known[i]) && p.attempt.Number > 0 { // an invalid line's look-up finds no refusal
@@ -32,9 +35,16 @@ func (r *Run) findUsedIDs(ctx context.Context, lines []*line, known []client.Kno
 		case r.numbering == byGlobalID: // such a batch skips what others have paid
 		case r.marked.IsZero():
 			r.noteUsed(p, use)
+			if t := &use.Transfer; use.Outcome == client.Committed {
+				paid = append(paid, p)
+				payments = append(payments, bank.PaidLine{Key: t.ID, From: t.From, To: t.To, Left: t.Amount})
+			}
 		case p.isPaid() && p.finishedAt.Before(r.marked):
 			early = append(early, p)
 		}
+	}
+	if err := r.noteReversed(ctx, paid, payments); err != nil {
+		return err
 	}
 	// The clocks of the clusters differ, so only a payment's own can show that it preceded the batch.
 	starts, err := r.bank.files.StartTimes(ctx, r.batch, bank.FileIDs, transfersOf(early))
@@ -46,7 +56,76 @@ func (r *Run) findUsedIDs(ctx context.Context, lines []*line, known []client.Kno
 			r.noteUsed(p, &client.Result{})
 		}
 	}
-	return r.findUsedOtherwise(ctx, unused)
+	return cmp.Or(r.findUsedOtherwise(ctx, unused), r.findSeen(ctx, unused))
+}
+
+// findSeen finds the lines of a new batch whose ids a batch with ids of its own has sent.
+func (r *Run) findSeen(ctx context.Context, lines []*line) error {
+	if r.numbering != byFileID || !r.marked.IsZero() {
+		return nil
+	}
+	ids := make([]client.ID, len(lines))
+	for i, p := range lines {
+		ids[i] = bank.SeenMarker(payfile.Key(p.ID))
+	}
+	markers, err := r.bank.transfers.Probe(ctx, ids...)
+	for i := range markers {
+		if bank.IsUsed(markers[i]) {
+			r.plan.used.Add(lines[i].Line, fmt.Sprintf("the id %s was sent on %s", human.Quote(lines[i].ID), markers[i].Result.When()))
+		}
+	}
+	return err
+}
+
+// markSeen records the ids that only this batch has, if it has ids of its own. Without that, a later
+// batch would take them for new.
+func (r *Run) markSeen(ctx context.Context) error {
+	if r.numbering != byBatchID || r.isRejectedFile() {
+		return nil
+	}
+	for window, err := range windows(spooled(&r.plan.lines), WindowLines) {
+		if err != nil {
+			return err
+		}
+		var ids, missing []client.ID
+		for i := range window {
+			if key := payfile.Key(window[i].ID); window[i].finishedAt.IsZero() {
+				ids = append(ids, bank.FileID(key), bank.SeenMarker(key))
+			}
+		}
+		known, err := r.bank.transfers.Probe(ctx, ids...)
+		for i := 0; i < len(known); i += 2 {
+			if !bank.IsUsed(known[i]) && !bank.IsUsed(known[i+1]) {
+				missing = append(missing, ids[i+1])
+			}
+		}
+		if err := cmp.Or(err, r.markEach(ctx, missing, r.cancel)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (r *Run) cancel(ctx context.Context, id client.ID) error {
+	_, err := r.bank.transfers.Cancel(ctx, id)
+	return err
+}
+
+// markersAtOnce is few enough that no marker waits long for the bank's quota on cancellations.
+const markersAtOnce = 32
+
+// markEach writes a marker for each of some ids.
+func (r *Run) markEach(ctx context.Context, ids []client.ID, mark func(context.Context, client.ID) error) error {
+	defer r.host.Progress("")
+	group, ctx := errgroup.WithContext(ctx)
+	group.SetLimit(markersAtOnce)
+	for i, id := range ids {
+		if i%1000 == 999 {
+			r.host.Progress(fmt.Sprintf("recorded %s of %s", human.Count(i+1), human.Plural(len(ids), "id")))
+		}
+		group.Go(func() error { return mark(ctx, id) })
+	}
+	return group.Wait()
 }
 
 // findUsedOtherwise finds the lines that were sent with --global-ids if this run lacks that flag, or the
@@ -105,7 +184,7 @@ func (r *Run) replanIfUsed(ctx context.Context) error {
 		return err
 	case lookUpErr != nil, !r.marked.IsZero():
 		return r.findPlan(ctx, number, lookUpErr)
-	case r.o.Again && r.started == "": // the ids now depend on the batch's name, so no other batch finds them
+	case r.o.Again && r.started == "":
 		return r.findPlan(ctx, byBatchID, nil)
 	}
 	return nil
@@ -114,8 +193,12 @@ func (r *Run) replanIfUsed(ctx context.Context) error {
 // refuseUsed returns the error for the lines in plan.used.
 func (r *Run) refuseUsed() error {
 	r.summary.BadLines = ProblemLines(r.o.Name, r.plan.used.First)
+	others := "to pay only the other lines, delete the listed ones"
+	if line := r.plan.doubts.undone.reversed; line != 0 {
+		others = fmt.Sprintf("line %d was reversed, and later lines may have been too. Delete only the lines that are still paid, and give the others new ids", line)
+	}
 	return exit.Usagef("%s has %s that another batch has used; nothing was sent", r.o.Name, human.Plural(r.plan.used.Count, "id")).Steps(
 		"to continue that batch, or to write its refused lines to a --rejected file, pass its name to --batch. By default, a batch is named after its file",
-		"to pay only the other lines, delete the listed ones",
+		others,
 		"if the ids only number the rows or the payees, or the lines are due again, pay the whole file again with: "+r.newBatchCommand())
 }
