@@ -53,8 +53,8 @@ func TestIgnoredIDs(t *testing.T) {
 
 func TestRepeatedValueOfIgnoredIDsIsRefused(t *testing.T) {
 	const file = "from,to,amount,*\na:x,b:x,1.50,007\na:x,c:x,2.50,7"
-	wantEach(t, Options{}, file, "Payout ID|external_id|Payout No", "refused: may be the same payment")
-	wantChoice(t, Options{}, [][]string{{strings.Replace(file, "*", "Payout No", 1), "a:x>b:x 1.50; a:x>c:x 2.50"}})
+	wantEach(t, Options{}, file, "Payout ID|external_id|Payment No", "refused: may be the same payment")
+	wantChoice(t, Options{}, [][]string{{strings.Replace(file, "*", "Payment No", 1), "a:x>b:x 1.50; a:x>c:x 2.50"}})
 }
 
 func TestHeaderMayBeginWithANumberSign(t *testing.T) {

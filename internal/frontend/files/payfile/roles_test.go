@@ -217,8 +217,8 @@ func TestAccountBesideANameIsPaid(t *testing.T) {
 		{"Name,Our account,Account,Amount\nAnna Weber,shop:eur,a:x,12.50", paid},
 		{"Employer,Employee,Account,Amount\nShop Ltd,Anna Weber,a:x,12.50", paid},
 		{"Anna Weber,a:x,12.50", paid},
-		{"ID,Name,Account,Amount\n17,Anna,a:x,12.50\n17,Anna,a:x,12.50", paid + " 17; " + paid + ` 17; bad line 3: column A ("ID"): line 2 has the same id: ` +
-			"give each line an id of its own, or leave the column out with --columns id="},
+		{"ID,Name,Account,Amount\n17,Anna,a:x,12.50\n17,Anna,a:x,12.50", paid + " 17; " + paid + ` 17; bad line 3: column A ("ID"): line 2 has the same id, and may be the same payment: ` +
+			"delete one of the two, or change an id if both are due. If the column does not identify payments, leave it out with --columns id="},
 	})
 
 	wantChoice(t, fromShop, [][]string{

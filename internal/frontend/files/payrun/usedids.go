@@ -8,8 +8,6 @@ import (
 	"context"
 	"fmt"
 
-	"golang.org/x/sync/errgroup"
-
 	"raftbank/client"
 	"raftbank/internal/bank"
 	"raftbank/internal/frontend/cli/exit"
@@ -109,23 +107,6 @@ func (r *Run) markSeen(ctx context.Context) error {
 func (r *Run) cancel(ctx context.Context, id client.ID) error {
 	_, err := r.bank.transfers.Cancel(ctx, id)
 	return err
-}
-
-// markersAtOnce is few enough that no marker waits long for the bank's quota on cancellations.
-const markersAtOnce = 32
-
-// markEach writes a marker for each of some ids.
-func (r *Run) markEach(ctx context.Context, ids []client.ID, mark func(context.Context, client.ID) error) error {
-	defer r.host.Progress("")
-	group, ctx := errgroup.WithContext(ctx)
-	group.SetLimit(markersAtOnce)
-	for i, id := range ids {
-		if i%1000 == 999 {
-			r.host.Progress(fmt.Sprintf("recorded %s of %s", human.Count(i+1), human.Plural(len(ids), "id")))
-		}
-		group.Go(func() error { return mark(ctx, id) })
-	}
-	return group.Wait()
 }
 
 // findUsedOtherwise finds the lines that were sent with --global-ids if this run lacks that flag, or the
