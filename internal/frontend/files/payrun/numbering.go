@@ -145,7 +145,7 @@ func (r *Run) markNumbering(ctx context.Context) error {
 	switch lines := r.file.LastPlace; {
 	case r.numbering.usesColumn() && r.marked.IsZero():
 		return r.bank.files.Start(ctx, r.batch, r.numbering.column())
-	case r.numbering == byPlace && lines > max(placesAfterEnd, r.length) && !r.isCasual():
+	case r.numbering == byPlace && lines > max(placesAfterEnd, r.length) && r.plan.open > 0 && !r.isCasual():
 		return r.bank.files.MarkLength(ctx, r.batch, lines)
 	}
 	return nil

@@ -142,9 +142,11 @@ func (r *Run) Begin(ctx context.Context) error {
 	if err := r.openRejected(); err != nil {
 		return err
 	}
-	if err := r.mark(ctx); ctx.Err() != nil {
+	err := r.mark(ctx)
+	if ctx.Err() != nil {
 		return exit.Errorf(exit.CodeInterrupted, "interrupted while starting batch %s; nothing was sent", r.batch.Name).Hint("to resume, run: %s", r.resumeCommand())
-	} else if err != nil {
+	}
+	if err != nil {
 		e := exit.From(err)
 		if e.Code == exit.Unknown { // that of a marker, not of a payment
 			e = exit.Temporaryf("not every cluster answers")
