@@ -128,7 +128,7 @@ func TestMigrationFailsOnAMistake(t *testing.T) {
 		"no header":          {"maximums.csv", "name,max_balance\nshop", "store", "store:eur"},
 		"Mac line ends":      {"maximums.csv", "\nshop:eur,10000.00\n", "\rstore:eur,10000.00\r", "store:eur"},
 		"no maximums":        {"maximums.csv", "shop:eur,10000.00\n", "", "The import is complete"},
-		"unknown column":     {"accounts.csv", "credit_line", "overdraft", "--strict"},
+		"unknown column":     {"accounts.csv", "credit_line", "allowance", "--columns credit_line="},
 		"missing account":    {"accounts.csv", "shop:eur", "store:eur", "no_account"},
 		"unmarked overdraft": {"history.csv", "yes", "", "insufficient_funds"},
 		"missing date":       {"history.csv", "2025-03-31", "", "without an effective date"},
@@ -158,7 +158,7 @@ func TestMigrationFailsOnAMistake(t *testing.T) {
 
 var (
 	guideFile   = regexp.MustCompile("(?s)\n`(\\w+\\.csv)` has .*?```csv\n(.*?)```")
-	retryAdvice = regexp.MustCompile(`to pay the refused lines, run: (.*?)\\n`) // in a JSON string
+	retryAdvice = regexp.MustCompile(`To pay the refused lines, run: (.*?)\\n`) // in a JSON string
 	guideScript = regexp.MustCompile("(?s)```bash\n(.*?)```")
 )
 

@@ -89,7 +89,8 @@ func (k *retryClerk) beginAsOldRelease() {
 		beginWithOwnIDs(k.t, k.bank, k.prefix)
 	}
 	k.pay(&faultyBank{Backend: k.bank, skipped: marker}, k.original(k.rows)+" --batch "+k.prefix)
-	k.save(k.files[0], fmt.Sprintf("#   raftbank file-transfer FILE --batch %s-again\n%s", k.prefix, tableOfRows(k.rows[1:])))
+	const comments = "# 4 transfers from pay.csv, refused in batch %s.\n#   raftbank file-transfer FILE --batch %[1]s-again\n"
+	k.save(k.files[0], fmt.Sprintf(comments, k.prefix)+tableOfRows(k.rows[1:]))
 	if !k.exports {
 		return
 	}
