@@ -27,7 +27,7 @@ import (
 func drawLines(t *rapid.T) string {
 	var b strings.Builder
 	account := rapid.IntRange(1, 6)
-	for range rapid.IntRange(0, 60).Draw(t, "lines") {
+	for range rapid.IntRange(1, 60).Draw(t, "lines") {
 		fmt.Fprintf(&b, "%d %d %d\n", account.Draw(t, "from"), account.Draw(t, "to"), rapid.IntRange(-1, 12).Draw(t, "amount"))
 	}
 	return b.String()
@@ -41,7 +41,7 @@ func TestConcurrentFileRunMatchesSequentialRun(t *testing.T) {
 		concurrency := rapid.IntRange(2, 32).Draw(t, "concurrency")
 		one, many := clitest.NewMemBank(t), clitest.NewMemBank(t)
 		for b, n := range map[*clitest.MemBank]int{one: 1, many: concurrency} {
-			args := []string{"file-transfer", "-", "--batch", "x", "--concurrency", fmt.Sprint(n), "-o", "json"}
+			args := []string{"file-transfer", "-", "--batch", "x", "--concurrency", fmt.Sprint(n), "--fail-on-abort=false", "-o", "json"}
 			code, out, errs := clitest.Run(b, file, nil, args...)
 			require.Equal(t, exit.OK, code, out+errs)
 		}

@@ -33,7 +33,8 @@ func (r *Run) findUsedIDs(ctx context.Context, lines []*line, known []client.Kno
 		case r.numbering == byGlobalID: // such a batch skips what others have paid
 		case r.marked.IsZero():
 			r.noteUsed(p, use)
-			if t := &use.Transfer; use.Outcome == client.Committed {
+			if use.Outcome == client.Committed {
+				t := &use.Transfer
 				paid = append(paid, p)
 				payments = append(payments, bank.PaidLine{Key: t.ID, From: t.From, To: t.To, Left: t.Amount})
 			}
@@ -87,7 +88,8 @@ func (r *Run) markSeen(ctx context.Context) error {
 		}
 		var ids, missing []client.ID
 		for i := range window {
-			if key := payfile.Key(window[i].ID); window[i].finishedAt.IsZero() {
+			if window[i].finishedAt.IsZero() {
+				key := payfile.Key(window[i].ID)
 				ids = append(ids, bank.FileID(key), bank.SeenMarker(key))
 			}
 		}
