@@ -42,7 +42,7 @@ type batch struct {
 	c       *Client
 	records []ledger.Record    // one per transfer, with its id; shared with the engine
 	ops     []ledger.Operation // used instead of records if a transfer may have several records
-	origins []session.Origin   // where each id came from; nil if none needs the id check
+	origins []session.Origin   // where each id came from; nil if all are generated
 	ended   []bool             // the transfer has its outcome
 	results []*Result          // nil for TransferMany; each starts with only Transfer set
 	tally   Tally              // used if results is nil
@@ -62,7 +62,7 @@ func (c *Client) TransferBatch(ctx context.Context, ts []Transfer) ([]Result, er
 	if slices.ContainsFunc(ts, func(t Transfer) bool { return !t.plain() }) {
 		return c.transferMixed(ctx, ts)
 	}
-	b := c.newBatch(ts)
+	b := c.newBatch(ctx, ts)
 	results := make([]Result, len(ts))
 	b.results = make([]*Result, len(ts))
 	for i := range results {
@@ -94,7 +94,7 @@ func (c *Client) TransferMany(ctx context.Context, ts []Transfer) (Tally, error)
 		results, err := c.transferMixed(ctx, ts)
 		return tallyOf(results), err
 	}
-	b := c.newBatch(ts)
+	b := c.newBatch(ctx, ts)
 	if err := b.do(ctx); err != nil {
 		return Tally{}, err
 	}
@@ -149,15 +149,16 @@ func (b *batch) operation(at int) ledger.Operation {
 	return b.records[at : at+1]
 }
 
-func (c *Client) newBatch(ts []Transfer) *batch {
+func (c *Client) newBatch(ctx context.Context, ts []Transfer) *batch {
 	b := &batch{c: c, records: make([]ledger.Record, len(ts)), ended: make([]bool, len(ts))}
+	given := c.originOf(ctx, false)
 	for i := range ts {
 		b.records[i] = c.recordOf(&ts[i], ledger.KindTransfer)
-		if c.originOf(ts[i].ID.IsZero()) == session.Chosen {
+		if !ts[i].ID.IsZero() {
 			if b.origins == nil {
 				b.origins = make([]session.Origin, len(ts))
 			}
-			b.origins[i] = session.Chosen
+			b.origins[i] = given
 		}
 	}
 	drawIDs(b.records)

@@ -1,6 +1,9 @@
 package client
 
 import (
+	"context"
+
+	"raftbank/internal/client/clienthook"
 	"raftbank/internal/client/conn"
 	"raftbank/internal/client/session"
 	"raftbank/internal/core/ledger"
@@ -11,7 +14,7 @@ import (
 type call struct {
 	conn.Call
 	drawn   bool             // the client generated the id
-	checked bool             // the id needs no id check, although the caller chose it
+	checked bool             // the id needs neither the id check nor a ticket
 	origin  session.Origin   // passed to the engine; see originOf
 	pin     shard.Version    // if not 0, see session.Engine.Pin
 	record  [1]ledger.Record // backs Op if the transfer has a single record
@@ -29,12 +32,13 @@ func newCall() *call {
 	return k
 }
 
-// originOf returns the origin of an id, which tells the engine whether to run the id check: asking
-// the clusters that take no part in a payment whether they have another payment under its id. A
-// generated id cannot be in use elsewhere, so it needs no check.
-func (s *shared) originOf(drawn bool) session.Origin {
-	if drawn || s.o.SkipIDCheck {
+// originOf returns the origin of an id, which tells the engine how to keep it from paying twice.
+func (s *shared) originOf(ctx context.Context, drawn bool) session.Origin {
+	switch {
+	case drawn:
 		return session.Generated
+	case s.o.SkipIDCheck || clienthook.SkipsIDCheck(ctx):
+		return session.Unchecked
 	}
 	return session.Chosen
 }

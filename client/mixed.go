@@ -92,7 +92,7 @@ func (c *Client) transferChunk(ctx context.Context, results []Result, places []i
 			continue
 		}
 		b.ops, sent, drawn = append(b.ops, op), append(sent, res), append(drawn, draws)
-		b.origins = append(b.origins, c.originOf(draws))
+		b.origins = append(b.origins, c.originOf(ctx, draws))
 	}
 	b.ended, b.results = make([]bool, len(sent)), sent
 	if err := b.do(ctx); err != nil {

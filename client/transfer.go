@@ -63,7 +63,10 @@ func (c *Client) submit(ctx context.Context, t *Transfer, kind ledger.Kind, res 
 // the caller must not use it afterwards.
 func (c *Client) execute(ctx context.Context, k *call, t *Transfer, res *Result) error {
 	op, drawn := k.Op, k.drawn
-	k.origin = c.originOf(drawn || k.checked)
+	k.origin = session.Unchecked
+	if !k.checked {
+		k.origin = c.originOf(ctx, drawn)
+	}
 	r, err := c.view.Do(ctx, &k.Call)
 	if err != nil {
 		res.Transfer, res.err = *t, err

@@ -15,11 +15,12 @@ import (
 // (docs/internals/protocol/controls.md, "Transferring everything available").
 func (c *Client) transferAll(ctx context.Context, t *Transfer, res *Result) error {
 	start, drawn := time.Now(), t.ID.IsZero()
+	request := *t
 	if drawn {
-		t.ID = NewID()
+		request.ID = NewID() // submit generates the real one, which then needs no id check
 	}
-	if err := c.runWithCurrentTable(func(c *Client) error { return c.checkAll(ctx, t) }); err != nil {
-		return failUnsent(res, t, err)
+	if err := c.runWithCurrentTable(func(c *Client) error { return c.checkAll(ctx, &request) }); err != nil {
+		return failUnsent(res, &request, err)
 	}
 	err := c.submit(ctx, t, ledger.KindTransfer, res)
 	if err == nil { // the amount is fixed, which does not yet mean that it has moved

@@ -45,9 +45,6 @@ type Hook struct {
 	// Health, if not nil, is called when the client's view of a cluster changes. unreachedLeader is
 	// not 0 if the cluster has a leader that the client cannot reach. It must not block.
 	Health func(s shard.ID, down bool, unreachedLeader shard.ServerID)
-	// SkippedIDChecks, if not nil, is called with the number of payments that were sent without a
-	// cluster's answer to the id check since the last call. It must not block.
-	SkippedIDChecks func(s shard.ID, payments int)
 	// NoSteps asks the command line for a client without Options.Trace, which saves CPU time when
 	// many transfers are sent and their steps are not shown.
 	NoSteps bool
@@ -75,3 +72,13 @@ func Of(ctx context.Context) Hook {
 	h, _ := ctx.Value(key{}).(Hook)
 	return h
 }
+
+type skipKey struct{}
+
+// SkippingIDCheck returns a context whose payments are sent as with client.Options.SkipIDCheck.
+func SkippingIDCheck(ctx context.Context) context.Context {
+	return context.WithValue(ctx, skipKey{}, true)
+}
+
+// SkipsIDCheck reports whether a context comes from SkippingIDCheck.
+func SkipsIDCheck(ctx context.Context) bool { return ctx.Value(skipKey{}) != nil }

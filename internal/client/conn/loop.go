@@ -105,9 +105,6 @@ func (l *loop) run() {
 		l.publish()
 		l.publishOutages()
 		l.publishReadiness(ticked)
-		if report := l.c.Options.Hook.SkippedIDChecks; report != nil {
-			l.driver.ReportSkippedChecks(report)
-		}
 		l.driver.Flush()
 		if others, transfers := l.others.admit(), l.transfers.admit(); others || transfers {
 			l.c.wakeLoop() // the next turn sends them

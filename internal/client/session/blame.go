@@ -45,8 +45,8 @@ func (e *Engine) blameTransfer(t *transfer) (shard.ID, route.Cause, string) {
 	if !t.admitted {
 		return participants[0], route.CauseOverloaded, fmt.Sprintf("this client has reached its limit of %d transfers in flight", e.inFlight)
 	}
-	if t.check.phase == checkQueued {
-		return participants[0], route.CauseOther, "an earlier transfer with the same id has not ended yet"
+	if t.check.phase == checkLooking && t.check.silent != 0 {
+		return e.blameCheck(e.cluster(t.check.silent))
 	}
 	for _, id := range participants {
 		if c := e.cluster(id); c.route.Busy() || !e.canServe(c) {
@@ -70,6 +70,15 @@ func (e *Engine) blameTransfer(t *transfer) (shard.ID, route.Cause, string) {
 		id = participants[0]
 	}
 	return e.blameCluster(id)
+}
+
+// blameCheck explains the end of a transfer whose id check has waited for a cluster.
+func (e *Engine) blameCheck(silent *cluster) (shard.ID, route.Cause, string) {
+	id, cause, detail := e.blameCluster(silent.id)
+	if e.isWorking(silent) && !silent.route.Rejects() {
+		cause, detail = route.CauseOther, fmt.Sprintf("%s has not answered in time", id)
+	}
+	return id, cause, "cannot check whether the id is in use: " + detail
 }
 
 // explainBusy returns why a participant refuses transfers as BUSY, or "" if none does.

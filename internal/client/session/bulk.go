@@ -87,6 +87,12 @@ func (e *Engine) sendBulk(c *cluster, b *bulk) {
 	e.inFlight += len(b.records)
 	m := &wire.TransferRequest{Header: e.track(b.request), Records: b.records}
 	m.Actors.Set(0, ledger.Actor{By: b.op.caller})
+	for i := range b.records {
+		m.Tickets.Set(i, e.ticketFor(&idCheck{origin: b.op.origin(b.place(i))}, c))
+		if b.op.origins == nil { // they are all alike
+			break
+		}
+	}
 	e.out.send(to.ID(), m)
 }
 

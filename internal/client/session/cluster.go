@@ -12,6 +12,7 @@ import (
 // cluster is the engine's work for one cluster.
 type cluster struct {
 	id     shard.ID
+	index  int // in Engine.clusters
 	route  *route.Cluster
 	health health
 
@@ -20,6 +21,7 @@ type cluster struct {
 	ready    []*item           // all other items, sent with the next flush
 	finishes lane.Finishes
 	lookups  lookups
+	ticket   wire.Ticket // the last that its leader has sent, or wire.InvalidTicket
 
 	addedTick uint64 // when the engine learned of the cluster
 	delivery  *op    // the call that sends the engine's table to a shard that is behind
@@ -77,7 +79,6 @@ func (e *Engine) ConnFailed(id shard.ServerID, cause route.Cause, reason string)
 		e.failCall(it)
 		return true
 	})
-	e.failLookups(e.cluster(s.Shard()))
 }
 
 // requestLost handles a request whose reply can no longer arrive. It may have been applied.
@@ -164,9 +165,9 @@ func (e *Engine) heard(s *route.Server, reply *wire.Reply) {
 	c := e.cluster(s.Shard())
 	if keepalive := reply.Request == 0; keepalive && reply.Leader == s.ID() {
 		c.health.markAlive(e.now)
-		if reply.CheckingIDs() {
-			c.lookups.checkingTick = e.now
-		}
+	}
+	if reply.Ticket != (wire.Ticket{}) {
+		c.ticket = reply.Ticket
 	}
 	c.stalled = slices.DeleteFunc(c.stalled, func(r *request) bool {
 		if r.server == s {

@@ -24,7 +24,8 @@
 //   - A transfer is retried only with the same id and content, so it is applied at most once.
 //   - A transfer ends as unavailable only if every copy that was handed to a connection was
 //     certainly refused without effect (docs/internals/protocol/outcome.md).
-//   - A transfer with a chosen id is sent only after the id check (idcheck.go).
+//   - A transfer with a chosen id is sent only after the id check, with the tickets from before its
+//     lookups (idcheck.go, lookups.go).
 //   - An audit has a result only if every shard confirmed that it stayed paused until all had
 //     paused (docs/internals/protocol/audits.md).
 //   - The engine routes only by tables that servers have sent. A newer table reroutes the transfers

@@ -5,7 +5,6 @@ import (
 
 	"raftbank/internal/client/lane"
 	"raftbank/internal/client/route"
-	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/txn"
 )
@@ -58,7 +57,6 @@ type Engine struct {
 	inFlight int       // admitted transfers and other operations
 	waiting  []pending // queued because of MaxInFlight, oldest first
 	load     *lane.Load
-	claims   map[ledger.TransferID]claim // by chosen id
 	wave     wave
 
 	requests  Table[*request]
@@ -121,7 +119,7 @@ type op struct {
 	// ownCallTo is the called cluster if the call is the engine's own: a probe, a lookup, or the
 	// delivery of a table.
 	ownCallTo *cluster
-	lookup    lookup  // set if it is a lookup
+	lookup    *lookup // set if it is a lookup
 	items     []*item // every item that was queued, except those of transfers
 }
 
@@ -131,7 +129,7 @@ func New(o Options) *Engine {
 	founding := o.Topology.Founding()
 	e := &Engine{
 		o: o, tables: tables{topology: founding, placement: founding.Map()}, servers: map[shard.ServerID]*route.Server{},
-		now: 1, load: lane.NewLoad(o.DeadlineTicks), timers: map[uint64][]timer{}, claims: map[ledger.TransferID]claim{},
+		now: 1, load: lane.NewLoad(o.DeadlineTicks), timers: map[uint64][]timer{},
 	}
 	e.addClusters()
 	return e
@@ -143,6 +141,7 @@ func (e *Engine) Tick() {
 	e.load.Tick(e.now, e.inFlight+len(e.waiting))
 	e.fireTimers()
 	e.requeueDelayed()
+	e.wave.retryPostponed()
 	e.watchHealth()
 	e.crashTick()
 }
@@ -239,6 +238,7 @@ func (e *Engine) complete(o *op, r Result) {
 		e.delivered(c, r.Reply)
 	default:
 		c.probing = false
+		e.wave.retryPostponed()
 		c.noteLevel(o, r.Reply)
 		if r.Reply != nil {
 			c.lists.addTrip(e.now - o.startTick)

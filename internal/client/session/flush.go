@@ -144,7 +144,7 @@ func splitRequests(kind itemKind, items []*item, size int) iter.Seq[[]*item] {
 // sendItems sends items of one cluster in one request.
 func (e *Engine) sendItems(to *route.Server, kind itemKind, items []*item) {
 	r := &request{kind: kind, cluster: items[0].cluster, server: to, items: items, open: len(items)}
-	m := r.message(e.track(r))
+	m := r.message(e.track(r), e.ticketsOf(r))
 	if wire.Attributed(m) {
 		wire.HeaderOf(m).Actors = actorsOf(items)
 	}

@@ -62,7 +62,7 @@ func (t *transfer) needsNewerSign(aliveTick uint64) bool {
 }
 
 // probeQuiet probes the participants whose last sign of a leader is too old for a transfer. It raises
-// no doubt: a cluster that is merely idle must keep its part in the id check.
+// no doubt, because the cluster may merely be idle.
 func (e *Engine) probeQuiet(t *transfer) {
 	for _, id := range t.coord.Participants() {
 		if c := e.cluster(id); t.needsNewerSign(c.health.aliveTick) {

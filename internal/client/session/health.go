@@ -21,8 +21,8 @@ const (
 //  1. Doubt begins when the client needs the cluster and knows no leader that answers. The engine
 //     probes it from then on, even without traffic, so the later stages never rest on old evidence.
 //     After Watch, it needs every cluster once a second (readiness.go).
-//  2. After AnswerTicks, or once a lookup of the id check has failed, the cluster is down. The id
-//     check skips it, reads that can do without it stop waiting, and errors name it first.
+//  2. After AnswerTicks, the cluster is down. The id check waits for it without sending lookups,
+//     reads that can do without it stop waiting, and errors name it first.
 //  3. After DeadlineTicks, new operations that need it fail at once, if Options.FailFast is set.
 //     If that is true of all clusters, the client is unready.
 //
@@ -39,11 +39,6 @@ func (h *health) doubt(now uint64) {
 	if h.doubtTick == 0 {
 		h.doubtTick = now
 	}
-}
-
-func (h *health) markDown(now uint64) {
-	h.doubt(now)
-	h.down = true
 }
 
 func (h *health) markAlive(now uint64) {

@@ -56,6 +56,8 @@ func (e *Engine) addClusters() {
 	for i := len(e.clusters); i < len(e.topology.Clusters); i++ {
 		config := &e.topology.Clusters[i]
 		c := &cluster{id: config.Shard, route: route.New(config), lane: lane.New[*item](e.load, e.o.MaxInFlight), addedTick: e.now}
+		c.index = i
+		c.ticket = wire.InvalidTicket()
 		e.clusters = append(e.clusters, c)
 		for _, s := range c.route.Servers() {
 			e.servers[s.ID()] = s

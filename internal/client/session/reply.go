@@ -132,6 +132,14 @@ const deferTicks = wire.DeferMs/10 + 50
 // onVote passes a shard's answer to the transfer's coordinator.
 func (e *Engine) onVote(r *request, it *item, res *wire.Result, votes *voteFinder) {
 	t, from := it.transfer, it.cluster.id
+	if res.IsStale() && r.kind.carriesTransfers() {
+		t.coord.Refused()
+		e.stepOf(t, Step{Actor: from, Text: "asked for a new ticket"})
+		if it.requestKind() == r.kind {
+			e.onStaleTicket(it)
+		}
+		return
+	}
 	a := answerIn(res)
 	if t.coord.Cross() {
 		a.Vote, a.Block = votes.find(from, t.coord.Operation().ID(), t.coord.Digest())
@@ -165,6 +173,9 @@ func (e *Engine) onVote(r *request, it *item, res *wire.Result, votes *voteFinde
 		e.retryLater(it, route.ElectionTicks) // the shard did not vote
 	default:
 		it.closed = true
+	}
+	if !t.over && res.Code == ledger.ResultState && res.State != ledger.None && r.version == e.placement.Version() {
+		e.exempt(t)
 	}
 }
 

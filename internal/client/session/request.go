@@ -101,11 +101,22 @@ func (e *Engine) resend(r *request) {
 	}
 }
 
+// ticketsOf returns the tickets of a request's items.
+func (e *Engine) ticketsOf(r *request) (tickets wire.Tickets) {
+	if !r.kind.carriesTransfers() || len(e.clusters) == 1 {
+		return nil
+	}
+	for i, it := range r.items {
+		tickets.Set(i, e.ticketFor(&it.transfer.check, r.cluster))
+	}
+	return tickets
+}
+
 // message builds the message for the request's items.
-func (r *request) message(h wire.Header) wire.Message {
+func (r *request) message(h wire.Header, tickets wire.Tickets) wire.Message {
 	switch r.kind {
 	case itemTransfer:
-		m := &wire.TransferRequest{Header: h, Records: make([]ledger.Record, 0, r.records())}
+		m := &wire.TransferRequest{Header: h, Tickets: tickets, Records: make([]ledger.Record, 0, r.records())}
 		for _, it := range r.items {
 			c := &it.transfer.coord
 			m.Records = append(m.Records, c.Operation()...)
@@ -114,7 +125,7 @@ func (r *request) message(h wire.Header) wire.Message {
 		return m
 	case itemPrepare:
 		m := &wire.PrepareRequest{
-			Header: h, Records: make([]ledger.Record, 0, r.records()),
+			Header: h, Tickets: tickets, Records: make([]ledger.Record, 0, r.records()),
 			Digests: make([]ledger.Digest, len(r.items)),
 		}
 		for i, it := range r.items {

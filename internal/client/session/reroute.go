@@ -60,7 +60,8 @@ func (e *Engine) rerouteTransfer(t *transfer, old shard.Map) {
 	records := t.coord.Operation()
 	before, _ := ledger.Route(old, records)
 	routing, _ := ledger.Route(e.placement, records)
-	if routing == before && t.check.origin == Generated {
+	if routing == before && t.check.origin != Chosen {
+		t.check.exempt = false
 		return
 	}
 	if !t.admitted {

@@ -167,6 +167,9 @@ func oneIf(b bool) int {
 	return 0
 }
 
+// Single reports whether the table has only one shard.
+func (m *Map) Single() bool { return len(m.rows) == 1 }
+
 // First returns the first shard of the table. It has the lowest id, and no split changes it.
 func (m Map) First() ID { return m.rows[0].shard }
 

@@ -14,9 +14,10 @@
 // string or a list is preceded by its length in 4 bytes, and an optional value by a boolean. Four
 // messages have hand-written encodings that differ slightly (packed.go).
 //
-// Version 8 appends the fields that splits need (version8.go), and version 9 appends a request's
-// actors (version9.go). A message is sent in the oldest version that can carry it. That is usually
-// version 7. Which releases may connect at all is decided by their Protocol (protocol.go).
+// Version 8 appends the fields that splits need (version8.go), version 9 a request's actors
+// (version9.go), and version 10 the tickets of the id check (ticket.go). A message is sent in the
+// oldest version that can carry it. Which releases may connect at all, and which get tickets, is
+// decided by their Protocol (protocol.go).
 //
 // # Invariants
 //

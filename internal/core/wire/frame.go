@@ -48,10 +48,14 @@ var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
 // Append appends the frame of m to b. It does not enforce MaxFrameBytes: the caller must check the
 // length before it sends the frame, as package transport does.
-func Append(b []byte, m Message) []byte {
+func Append(b []byte, m Message) []byte { return AppendFor(b, m, CurrentProtocol) }
+
+// AppendFor is Append for a receiver of the given protocol. It leaves out the tickets if the receiver
+// cannot read them.
+func AppendFor(b []byte, m Message, receiver Protocol) []byte {
 	start := len(b)
 	b = append(b, make([]byte, prefixBytes)...)
-	version := frameVersion(m)
+	version := frameVersion(m, receiver)
 	b = appendMessage(append(b, version, byte(m.kind())), version, m)
 	body := b[start+prefixBytes:]
 	binary.LittleEndian.PutUint32(b[start:], uint32(len(body)))
@@ -70,8 +74,11 @@ func appendMessage(b []byte, version byte, m Message) []byte {
 		return b
 	}
 	b = appendFields(b, extension(m)...)
-	if version == ActorsVersion {
-		b = actorsOf(m).AppendTo(b)
+	if h := HeaderOf(m); h != nil && version >= ActorsVersion {
+		b = h.Actors.AppendTo(b)
+	}
+	if version == TicketsVersion {
+		b = appendTickets(b, m)
 	}
 	return b
 }
@@ -119,11 +126,11 @@ func readFrame(r *bufio.Reader, maxBytes, firstBytes int) (Message, error) {
 	// Accept a Hello of a slightly newer version. The dialler learns from the reply which version
 	// to use (docs/internals/formats/changing.md).
 	version, typ := body[0], Type(body[1])
-	if typ == TypeHello && (version == ActorsVersion || version == ActorsVersion+1) {
+	if typ == TypeHello && (version == ActorsVersion || version == TicketsVersion) {
 		version = Version
 	}
-	if version < BaseVersion || version > ActorsVersion {
-		return nil, fmt.Errorf("%w: %d, this build reads %d to %d", ErrVersion, version, BaseVersion, ActorsVersion)
+	if version < BaseVersion || version > TicketsVersion {
+		return nil, fmt.Errorf("%w: %d, this build reads %d to %d", ErrVersion, version, BaseVersion, TicketsVersion)
 	}
 	return decode(version, typ, body[2:])
 }
@@ -165,13 +172,16 @@ func decode(version byte, typ Type, payload []byte) (Message, error) {
 	} else {
 		r.fields(extension(m)...)
 	}
-	if h := HeaderOf(m); h != nil && version == ActorsVersion {
+	if h := HeaderOf(m); h != nil && version >= ActorsVersion {
 		h.Actors = ledger.ReadActors(&r.Reader, MaxActorRuns)
+	}
+	if version == TicketsVersion {
+		r.tickets(m)
 	}
 	if err := r.End(); err != nil {
 		return nil, fmt.Errorf("%s message: %w", typ, err)
 	}
-	if want := frameVersion(m); version != want {
+	if want := frameVersion(m, CurrentProtocol); version != want {
 		return nil, fmt.Errorf("%s message: %w: frame version %d, want %d", typ, ErrMalformed, version, want)
 	}
 	return m, nil

@@ -7,7 +7,7 @@ import (
 )
 
 // Versions of the wire format. This build reads and writes both (version8.go), as well as
-// ActorsVersion.
+// ActorsVersion and TicketsVersion.
 const (
 	Version     = 8
 	BaseVersion = 7 // of every message that needs nothing of a later version
@@ -268,6 +268,7 @@ type TransferRequest struct {
 	// when its entry is applied.
 	Again   bool
 	Records []ledger.Record
+	Tickets Tickets
 	// Restricted is not sent. The receiving server sets it if the sender's token may debit a
 	// company account only in a refund, and only if the chart marks the account as refundable.
 	Restricted bool
@@ -280,6 +281,7 @@ type PrepareRequest struct {
 	Again   bool
 	Records []ledger.Record
 	Digests []ledger.Digest
+	Tickets Tickets
 	// Restricted is as in TransferRequest.
 	Restricted bool
 	// DigestsMatch is not sent. CheckDigests sets it on the server that receives the request.
@@ -318,6 +320,9 @@ type InquireRequest struct {
 type StatusRequest struct {
 	Header
 	IDs []ledger.TransferID
+	// ReadOnly is not sent. The receiving server sets it if the sender's token cannot pay. Its lookups
+	// then leave no marks, with which it could delay the payments of others.
+	ReadOnly bool
 }
 
 // CancelRequest writes wildcard tombstones for ids that no shard knows.
@@ -504,4 +509,6 @@ type Reply struct {
 	// Table is the shard's placement table, for a caller that has a different version. The founding
 	// table has no splits, and is not sent.
 	Table txn.Table
+	// Ticket is the present ticket of a leader that replies to a client, if the bank has several shards.
+	Ticket Ticket
 }

@@ -2,16 +2,17 @@ package wire
 
 // A Protocol numbers what a program does on a connection. Both sides state theirs in the handshake,
 // and each refuses a lower one than MinProtocol. A release raises CurrentProtocol if a later one may
-// need to tell it from its predecessors. Unlike a frame version, this says nothing about encodings.
+// need to tell it from its predecessors.
 type Protocol uint8
 
 // Protocols.
 const (
-	protocolUpTo07 Protocol = 0 // releases up to 0.7.0, which state no number
-	protocolUpTo10 Protocol = 1 // 0.8.0 to 0.10.0, which state none either
+	protocolUpTo07  Protocol = 0 // releases up to 0.7.0, which state no number
+	protocolUpTo10  Protocol = 1 // 0.8.0 to 0.10.0, which state none either
+	protocolTickets Protocol = 2 // reads TicketsVersion
 
-	CurrentProtocol Protocol = 2
-	MinProtocol              = protocolUpTo10
+	CurrentProtocol = protocolTickets
+	MinProtocol     = protocolUpTo10
 )
 
 // The number is in the nonce, after protocolMark, because 0.10.0 rejects a handshake with further

@@ -76,6 +76,9 @@ func blockItems(blocks []txn.Block) int {
 // MemoryOf estimates how many bytes a decoded message occupies while it is queued.
 func MemoryOf(m Message) int {
 	n := 128 + itemBytes*(Items(m)+len(actorsOf(m))) + actorsOf(m).Bytes()
+	if ts := ticketsOf(m); ts != nil {
+		n += 24 * len(*ts)
+	}
 	switch m := m.(type) {
 	case *Raft:
 		for _, part := range m.Messages {

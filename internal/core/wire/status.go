@@ -29,7 +29,7 @@ func (m *Reply) SetDistant() { m.Body = append(m.Body, 1) }
 func (m *Reply) Distant() bool { return len(m.Body) > 4 && m.Body[4]&1 != 0 }
 
 // SetCheckingIDs records in a keepalive that a lookup of its connection waits for the disk, because
-// the shard may have some of its ids.
+// the shard may have some of its ids. A client of 0.10.0 would otherwise skip that lookup.
 func (m *Reply) SetCheckingIDs() { m.Body = []byte{1} }
 
 // CheckingIDs reports whether SetCheckingIDs was called on a keepalive.

@@ -9,11 +9,13 @@ import (
 
 // A frame of version 8 is a frame of version 7 followed by an extension, which has what splits
 // have added to the message. A message whose extension would be empty is sent as version 7, and
-// 0.10.0 rejects it in any other. No connection has to remember a version. The handshake is the
-// exception: see Hello.Legacy.
+// 0.10.0 rejects it in any other. The handshake is the exception: see Hello.Legacy.
 
-// frameVersion returns the oldest version that can carry m.
-func frameVersion(m Message) byte {
+// frameVersion returns the oldest version that can carry what the receiver reads of m.
+func frameVersion(m Message, receiver Protocol) byte {
+	if receiver >= protocolTickets && hasTicket(m) {
+		return TicketsVersion
+	}
 	if len(actorsOf(m)) > 0 {
 		return ActorsVersion
 	}
@@ -85,8 +87,10 @@ func legacyFields(t reflect.Type) int {
 	case reflect.TypeFor[Hello](), reflect.TypeFor[Greet](), reflect.TypeFor[GreetReply](), reflect.TypeFor[Header]():
 		return t.NumField() - 1
 	case reflect.TypeFor[PrepareRequest](): // Restricted and DigestsMatch are never sent
-		return t.NumField() - 2
+		return t.NumField() - 3
 	case reflect.TypeFor[TransferRequest](): // Restricted is never sent
+		return t.NumField() - 2
+	case reflect.TypeFor[StatusRequest](): // ReadOnly is never sent
 		return t.NumField() - 1
 	case reflect.TypeFor[shard.Cluster](): // a HelloReply has only founding clusters, which have no Parent; Added is never sent
 		return t.NumField() - 2

@@ -9,7 +9,6 @@ import (
 // clusterMetrics exports a client server's view of each cluster's health.
 type clusterMetrics struct {
 	down, unreachedLeader *prometheus.GaugeVec
-	skippedChecks         *prometheus.CounterVec
 }
 
 func newClusterMetrics(registry prometheus.Registerer, t *shard.Topology) clusterMetrics {
@@ -22,15 +21,10 @@ func newClusterMetrics(registry prometheus.Registerer, t *shard.Topology) cluste
 			Name: "raftbank_client_unreached_leader",
 			Help: "The number of the cluster's leader if the client server reaches only its followers, otherwise 0.",
 		}, []string{"shard"}),
-		skippedChecks: prometheus.NewCounterVec(prometheus.CounterOpts{
-			Name: "raftbank_client_id_checks_skipped_total",
-			Help: "Payments that were sent without the cluster's answer on whether it has paid their id, because it was down or slow.",
-		}, []string{"shard"}),
 	}
-	registry.MustRegister(m.down, m.unreachedLeader, m.skippedChecks)
+	registry.MustRegister(m.down, m.unreachedLeader)
 	for i := range t.Clusters {
 		m.set(t.Clusters[i].Shard, false, 0)
-		m.countSkippedChecks(t.Clusters[i].Shard, 0)
 	}
 	return m
 }
@@ -43,9 +37,4 @@ func (m clusterMetrics) set(s shard.ID, down bool, unreachedLeader shard.ServerI
 	}
 	m.down.WithLabelValues(s.String()).Set(value)
 	m.unreachedLeader.WithLabelValues(s.String()).Set(float64(unreachedLeader))
-}
-
-// countSkippedChecks is a clienthook.Hook.SkippedIDChecks.
-func (m clusterMetrics) countSkippedChecks(s shard.ID, payments int) {
-	m.skippedChecks.WithLabelValues(s.String()).Add(float64(payments))
 }

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"raftbank/client"
+	"raftbank/internal/core/shard"
 )
 
 // logReadinessEvery is how often a client server looks for a change of its readiness to log.
@@ -70,4 +71,34 @@ func logChange(log io.Writer, was, now *client.Error) {
 	case now == nil && was != nil:
 		_, _ = fmt.Fprintln(log, "This client server reaches the bank again")
 	}
+}
+
+// checksWait reports whether payments wait for the id check, because a cluster is down for this client
+// server. That leaves it ready: if the cluster is down for all of them, a load balancer would have none
+// left for reads and holds.
+func (s *Server) checksWait() bool { return !s.options.SkipIDCheck && s.outages.any() }
+
+// outages has the clusters that are down.
+type outages struct {
+	mu   sync.Mutex
+	down map[shard.ID]bool // guarded by mu
+}
+
+func (o *outages) set(id shard.ID, down bool) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	if !down {
+		delete(o.down, id)
+		return
+	}
+	if o.down == nil {
+		o.down = map[shard.ID]bool{}
+	}
+	o.down[id] = true
+}
+
+func (o *outages) any() bool {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	return len(o.down) > 0
 }

@@ -17,6 +17,7 @@ import (
 	"raftbank/client"
 	"raftbank/internal/bank"
 	"raftbank/internal/client/clienthook"
+	"raftbank/internal/core/shard"
 	"raftbank/internal/frontend/console"
 	"raftbank/internal/frontend/httpapi"
 	"raftbank/internal/frontend/service"
@@ -47,6 +48,7 @@ type Server struct {
 
 	options Options
 	bank    Bank
+	outages outages
 	token   *service.OwnToken // nil: the bank is open
 	stops   []func()          // Close calls them in reverse order
 }
@@ -92,7 +94,10 @@ func (s *Server) connect() (err error) {
 	clusters := newClusterMetrics(s.Registry, o.Topology)
 	hook := clienthook.Hook{
 		Topology: o.Topology, Addresses: o.Addresses, LogsCallers: o.Requests != nil,
-		Health: clusters.set, SkippedIDChecks: clusters.countSkippedChecks,
+		Health: func(id shard.ID, down bool, unreachedLeader shard.ServerID) {
+			clusters.set(id, down, unreachedLeader)
+			s.outages.set(id, down)
+		},
 	}
 	options := s.ClientOptions
 	options.Trace = o.Trace
@@ -128,7 +133,7 @@ func (s *Server) handler(addr net.Addr) *httpapi.API {
 		metrics.observe(r)
 	}
 	options := httpapi.Options{
-		Bank: s.bank, Version: buildinfo.Version(), Listen: addr, Ready: s.Ready,
+		Bank: s.bank, Version: buildinfo.Version(), Listen: addr, Ready: s.Ready, ChecksWait: s.checksWait,
 		Observe: s.Recorder.ObserveRequest, Requests: s.options.Requests, Responded: metrics.responded,
 		Throttled: func(quota string) func() { return metrics.throttled.WithLabelValues(quota).Inc },
 	}

@@ -60,6 +60,9 @@ type Options struct {
 	// Ready returns why this client server cannot serve although others might. While it fails, each
 	// 503 closes its connection, so that the caller's retry can go elsewhere. nil: it always can.
 	Ready func() error
+	// ChecksWait reports whether id checks wait for a cluster that this client server cannot reach. It
+	// is ready then, but each 503 is treated as if it were not. nil: they never do.
+	ChecksWait func() bool
 	// Requests gets a line for every changing request, export and sign-in. nil: there is no request log.
 	Requests *requestlog.Log
 }
@@ -80,6 +83,7 @@ type API struct {
 
 	responded func(route string, status int, took time.Duration) // may be nil
 	ready     func() error
+	sendsAway func() bool // another client server may be able to serve what this one fails
 	bulk      bulkStreams
 }
 
@@ -94,6 +98,7 @@ func New(o Options) *API {
 	if a.ready == nil {
 		a.ready = func() error { return nil }
 	}
+	a.sendsAway = func() bool { return a.ready() != nil || o.ChecksWait != nil && o.ChecksWait() }
 	if o.Throttled != nil {
 		a.limits.countThrottled(o.Throttled)
 	}

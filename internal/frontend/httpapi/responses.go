@@ -13,8 +13,9 @@ const otherRoute = "other"
 // statusCallerGone is counted, as in nginx, for a request that fails after its caller has hung up.
 const statusCallerGone = 499
 
-// unreadyHeader marks the failures of an unready client server. It lets a caller whose connections
-// never reach minConnAge choose another address for the next one.
+// unreadyHeader marks the failures of a client server that is unready, or whose id checks wait for a
+// cluster. It lets a caller whose connections never reach minConnAge choose another address for the
+// next one.
 const unreadyHeader = "Raftbank-Unready"
 
 // minConnAge is how long an unready client server keeps a connection. If the whole bank is down,
@@ -24,13 +25,13 @@ const minConnAge = 5 * time.Second
 // acceptedKey is the context key of the time at which a request's connection was accepted.
 type acceptedKey struct{}
 
-// statusWriter remembers the status of a response. If an unready client server fails a request, it
-// also says so, and closes the connection unless that is new, so that the retry can go elsewhere.
+// statusWriter remembers the status of a response. If a retry should go to another client server,
+// it also says so, and closes the connection unless that is new.
 type statusWriter struct {
 	http.ResponseWriter
-	status  int
-	ready   func() error
-	request *http.Request
+	status    int
+	sendsAway func() bool
+	request   *http.Request
 }
 
 // Unwrap is for http.ResponseController.
@@ -42,7 +43,7 @@ func (w *statusWriter) WriteHeader(status int) {
 		w.status = status
 	}
 	isBatch := w.request.Pattern == "POST /v1/batches" // its failures are in a 200
-	if (status == http.StatusServiceUnavailable || isBatch) && w.ready() != nil {
+	if (status == http.StatusServiceUnavailable || isBatch) && w.sendsAway() {
 		w.sendAway()
 	}
 	w.ResponseWriter.WriteHeader(status)
@@ -59,7 +60,7 @@ func (w *statusWriter) sendAway() {
 // ServeHTTP implements http.Handler.
 func (a *API) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	began := time.Now()
-	response := &statusWriter{ResponseWriter: w, ready: a.ready, request: r}
+	response := &statusWriter{ResponseWriter: w, sendsAway: a.sendsAway, request: r}
 	status := http.StatusInternalServerError // if the handler panics, as it does to abort a download
 	defer func() {
 		if r.Context().Err() != nil && status >= http.StatusInternalServerError {

@@ -232,7 +232,8 @@ func rightFor(held keys.Rights, m wire.Message) (need keys.Rights, what string, 
 }
 
 // Restrict marks the payments of a token that may debit company accounts only through refunds. The
-// replica completes the check, because only it knows which company accounts are refundable.
+// replica completes the check, because only it knows which company accounts are refundable. It also
+// marks the lookups of a token that cannot pay.
 func Restrict(held keys.Rights, m wire.Message) {
 	restricted := held.Allow(keys.Refund) && !held.Allow(keys.Accounts)
 	switch m := m.(type) {
@@ -240,6 +241,8 @@ func Restrict(held keys.Rights, m wire.Message) {
 		m.Restricted = restricted
 	case *wire.PrepareRequest:
 		m.Restricted = restricted
+	case *wire.StatusRequest:
+		m.ReadOnly = !held.Allow(orRefund(held, keys.Transfer))
 	}
 }
 

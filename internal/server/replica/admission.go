@@ -5,15 +5,17 @@ import (
 	"slices"
 
 	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/wire"
 )
 
 // transferRequest is what the items of a TRANSFER or a PREPARE have in common.
 type transferRequest struct {
-	call   call
-	kind   ledger.CommandKind
-	actors ledger.Actors
-	again  bool // the client may have sent the request before
-	split  bool // as in waiter
+	call    call
+	kind    ledger.CommandKind
+	actors  ledger.Actors
+	tickets wire.Tickets
+	again   bool // the client may have sent the request before
+	split   bool // as in waiter
 }
 
 // transferItem is one operation of a TRANSFER or a PREPARE.
@@ -60,6 +62,10 @@ func (a *admission) add(it transferItem) {
 	r, op := a.r, it.op
 	w := oneWaiter(a.call, it.number)
 	if r.answeredAtOnce(op, it.digest, w, a.again) {
+		return
+	}
+	w.tickets = a.tickets
+	if w.tickets != nil && r.refusedAsStale(op, &w) {
 		return
 	}
 	if a.damaged && r.delayItem(w, func() { r.state.PrereadOperation(op) }) {

@@ -214,9 +214,13 @@ func (r *Replica) flushAnswers() {
 	clear(a.closed)
 }
 
-// reply puts m into the output, with a hint about the leader. It bypasses withholding.
+// reply puts m into the output, with a hint about the leader and its ticket. It bypasses
+// withholding.
 func (r *Replica) reply(c call, m *wire.Reply) {
 	m.Leader = r.Group.Leader()
+	if c.server == 0 {
+		m.Ticket = r.ticket()
+	}
 	if m.Status == wire.StatusWrongShard {
 		m.Table = r.table
 	}

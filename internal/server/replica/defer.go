@@ -88,6 +88,9 @@ func (r *Replica) dropDeferral(d *deferral, silent shard.ID) {
 // lets the ledger refuse it even if transfers are prepared. Otherwise the ledger may have to defer
 // it again: newer transfers may have reserved the money since, and their outcomes are needed too.
 func (r *Replica) proposeAgain(d *deferral, s *txn.Settlement) {
+	if r.refusedAsStale(d.op, &d.waiter) { // no lookup has waited for it while it was deferred
+		return
+	}
 	c := ledger.Command{Kind: ledger.CmdTransfer, Records: d.op, Digests: d.digest}
 	c.Actors.Set(0, d.actor)
 	if d.digest != nil {

@@ -124,15 +124,22 @@ func (r *Replica) poison(c call, m *wire.InquireRequest, open []int) {
 
 // lookUpOutcomes serves a StatusRequest with a linearizable read.
 func (r *Replica) lookUpOutcomes(c call, m *wire.StatusRequest) {
-	if r.leading(c) && r.canQueueRead(c) {
-		r.reads.add(c, func() {
-			if !r.initialized(c) { // the format level is not known before GENESIS
-				return
-			}
-			maybe := r.state.Screen(m.IDs)
-			r.afterLookups(c, m, r.oldAmong(m.IDs, maybe), func() { r.answerStatuses(c, m, maybe) })
-		})
+	if !r.leading(c) || !r.canQueueRead(c) {
+		return
 	}
+	read := func() {
+		maybe := r.state.Screen(m.IDs)
+		r.afterLookups(c, m, r.oldAmong(m.IDs, maybe), func() { r.answerStatuses(c, m, maybe) })
+	}
+	r.reads.add(c, func() {
+		switch {
+		case !r.initialized(c): // the format level is not known before GENESIS
+		case m.IsLookup() && !m.ReadOnly:
+			r.markLookup(c, m.IDs[1:], read)
+		default:
+			read()
+		}
+	})
 }
 
 // answerStatuses answers a StatusRequest. maybe is the result of Screen at its read index.

@@ -30,6 +30,7 @@ type leadership struct {
 	finalWaits []finalWait
 	refunds    refundPace
 	old        oldRequests
+	marks      marks
 	// handoverStep is the most recent proposal of advanceHandover, which proposes one step at a
 	// time.
 	handoverStep *proposal
@@ -66,6 +67,7 @@ func (r *Replica) becomeLeader() {
 		}),
 		ungreeted: map[shard.ID]bool{},
 		old:       oldRequests{memory: quota.New(oldBytes)},
+		marks:     newMarks(),
 	}
 	for _, id := range r.directory.Shards() {
 		if id != r.options.Shard {

@@ -23,6 +23,8 @@ type waiter struct {
 	// participants are those that a poisoning inquiry has named for the item. They are needed to
 	// certify its result.
 	participants []shard.ID
+	// tickets are those of the request, which a deferred item needs again.
+	tickets wire.Tickets
 	// deferrals counts how often the item has been deferred.
 	deferrals uint8
 	// split is set if other items of the request may be in other proposals (oldids.go).
@@ -54,6 +56,8 @@ type proposal struct {
 	// clocks is the request for fresh clock readings that the proposal has waited for, or nil (see
 	// freshtime.go). Once it is set, the proposal takes no more commands.
 	clocks *raftgroup.ReadIndex
+	// ids caches operationIDs. A new command clears it.
+	ids *hashTable
 }
 
 // queue holds a leader's proposals until they are applied. A leader's own entries are applied in
@@ -105,6 +109,7 @@ func (q *queue) add(c ledger.Command, waiters []waiter, bytes int) {
 	if c.Kind != ledger.CmdFinish && c.Kind != ledger.CmdFinishVotes {
 		p.awaitsWrite = false
 	}
+	p.ids = nil
 	p.bytes += bytes
 	p.waiters = append(p.waiters, waiters...)
 	if c.Kind == ledger.CmdPrepare {

@@ -22,10 +22,11 @@ type read struct {
 	unversioned bool
 }
 
-// readBatch is a group of reads that share one read index.
+// readBatch is a group of reads that wait either for one read index or for one proposal.
 type readBatch struct {
 	reads []read
 	index *raftgroup.ReadIndex
+	after *proposal
 }
 
 // reads holds a leader's pending linearizable reads.
@@ -41,6 +42,13 @@ func (q *reads) add(c call, serve func()) { q.addRead(read{call: c, serve: serve
 // addUnversioned is like add, for a read that does not depend on the placement table.
 func (q *reads) addUnversioned(c call, serve func()) {
 	q.addRead(read{call: c, serve: serve, unversioned: true})
+}
+
+// addAfter queues a read whose index is applied already. serve is called once the proposal has been
+// applied or refused.
+func (q *reads) addAfter(p *proposal, c call, serve func()) {
+	q.batches = append(q.batches, readBatch{reads: []read{{call: c, serve: serve}}, after: p})
+	q.waiting++
 }
 
 func (q *reads) addRead(op read) {
@@ -108,12 +116,20 @@ func (r *Replica) issueReads() {
 	}
 }
 
-// serveReads answers every batch whose read index is applied.
+// isDue reports whether what a batch waits for has been applied.
+func (r *Replica) isDue(b *readBatch) bool {
+	if b.after != nil {
+		return !slices.Contains(r.queue.proposed, b.after) && !slices.Contains(r.queue.open, b.after)
+	}
+	return r.Group.ReadIndexApplied(b.index)
+}
+
+// serveReads answers every batch that is due.
 func (r *Replica) serveReads() {
 	batches := r.reads.batches
 	r.reads.batches = nil
 	for _, b := range batches {
-		if !r.Group.ReadIndexApplied(b.index) {
+		if !r.isDue(&b) {
 			r.reads.batches = append(r.reads.batches, b)
 			continue
 		}

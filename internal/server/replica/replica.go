@@ -159,7 +159,8 @@ type scratch struct {
 	entry   ledger.Entry // the entry that was applied last
 	encoded []byte       // the entry that was proposed last
 	actors  txn.ActorHasher
-	items   []int // number of items in each command of entry
+	items   []int    // number of items in each command of entry
+	hashes  []uint64 // of the ids of a lookup
 }
 
 // New returns a replica that starts from Options.State. Its first turns apply the committed entries
@@ -207,6 +208,7 @@ func (r *Replica) Tick() {
 	}
 	if r.lead.participant != nil {
 		r.lead.participant.Tick()
+		r.lead.marks.expire(r.Group.Now())
 	}
 	r.audits.observe(r.Group.Now(), r.state.Withholding() != 0)
 	r.queue.releaseFinishes()

@@ -66,11 +66,11 @@ func (r *Replica) serve(conn uint64, m wire.Message, bill *bill) {
 	switch m := m.(type) {
 	case *wire.TransferRequest:
 		if !m.Restricted || r.mayDebit(c, m.Records) {
-			r.acceptTransfers(c, ledger.Command{Kind: ledger.CmdTransfer, Records: m.Records, Actors: m.Actors}, m.Again)
+			r.acceptTransfers(c, ledger.Command{Kind: ledger.CmdTransfer, Records: m.Records, Actors: m.Actors}, m.Tickets, m.Again)
 		}
 	case *wire.PrepareRequest:
 		if r.digestsMatch(c, m) && (!m.Restricted || r.mayDebit(c, m.Records)) {
-			r.acceptTransfers(c, ledger.Command{Kind: ledger.CmdPrepare, Records: m.Records, Digests: m.Digests, Actors: m.Actors}, m.Again)
+			r.acceptTransfers(c, ledger.Command{Kind: ledger.CmdPrepare, Records: m.Records, Digests: m.Digests, Actors: m.Actors}, m.Tickets, m.Again)
 		}
 	case *wire.FinishRequest:
 		r.finish(c, m)

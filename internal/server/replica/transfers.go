@@ -11,14 +11,14 @@ import (
 // acceptTransfers serves a batch of single-shard transfers or of PREPAREs. It answers immediately
 // the items that need no log entry or cannot have one yet, and queues the others as one command.
 // again is set if the client may have sent the request before.
-func (r *Replica) acceptTransfers(c call, cmd ledger.Command, again bool) {
+func (r *Replica) acceptTransfers(c call, cmd ledger.Command, tickets wire.Tickets, again bool) {
 	if !r.leading(c) || !r.acceptable(c, &cmd) || !r.hasCapacity(c, len(cmd.Digests)) {
 		return
 	}
 	items := cmd.Items()
 	r.Group.Counters[cmd.Kind.String()+"s"] += uint64(items)
 	r.queries.load.accepted += items
-	request := transferRequest{call: c, kind: cmd.Kind, actors: cmd.Actors, again: again}
+	request := transferRequest{call: c, kind: cmd.Kind, actors: cmd.Actors, tickets: tickets, again: again}
 	if ages := r.agesOf(cmd.Records, items); ages != nil {
 		r.acceptWithOld(request, &cmd, ages)
 		return

@@ -237,6 +237,9 @@ func (r *growRun) split(ctx context.Context, request deploy.SplitRequest) error 
 	return a.Answer(&v, &v.Error, nil, func(w io.Writer) { r.grownText(w, &v) })
 }
 
+// needsEveryCluster is the price of the id check. It is news to the owner of a bank of one cluster.
+const needsEveryCluster = "After the split, a payment with your own id needs every cluster: it waits while any of them has no majority."
+
 // confirm says what will happen, and asks whether to go ahead.
 func (r *growRun) confirm(ctx context.Context, after *shard.Topology, s shard.Split, v *report.Grow) error {
 	a := r.app
@@ -245,6 +248,11 @@ func (r *growRun) confirm(ctx context.Context, after *shard.Topology, s shard.Sp
 		say = a.Tellf
 	}
 	say("%s", planText(after, s))
+	if len(after.Clusters) == 2 {
+		a.Tellf("%s", needsEveryCluster)
+	} else {
+		say("%s", needsEveryCluster)
+	}
 	forecast, falls := splitForecastText(v.Forecast, s.Parent)
 	if falls {
 		say = a.Tellf

@@ -74,7 +74,7 @@ func (l *load) work(ctx context.Context, from, to shard.Cluster) {
 			return
 		case <-time.After(loadPause):
 		}
-		t := client.Transfer{ID: client.NewID(), From: pick(from.Range), To: pick(to.Range), Amount: client.Units(1)}
+		t := client.Transfer{From: pick(from.Range), To: pick(to.Range), Amount: client.Units(1)}
 		if t.From == t.To {
 			continue
 		}
@@ -83,6 +83,7 @@ func (l *load) work(ctx context.Context, from, to shard.Cluster) {
 		if errors.Is(err, client.ErrClosed) {
 			return
 		}
+		t.ID = r.Transfer.ID
 		l.d.Observe(r)
 		l.d.History.Ignore(t.ID.String())
 		if r.Outcome == client.Committed || r.Outcome == client.Aborted {

@@ -80,7 +80,8 @@ func runDemo(ctx context.Context, a *app.App, args demoArgs) error {
 		return err
 	}
 	a.Files, a.Topology = bank.Dir, bank.Topology()
-	served := clientserver.Options{Host: "127.0.0.1", Port: port, Certificate: certificate, Trace: true}
+	// The demo has no real money, and shows payments going on while a cluster is down.
+	served := clientserver.Options{Host: "127.0.0.1", Port: port, Certificate: certificate, Trace: true, SkipIDCheck: true}
 	server, stop, err := serveClient(a, served)
 	if err != nil {
 		return err

@@ -38,10 +38,8 @@
 // chain has committed is reported, and reversed, as the payment that was made. For that it must be the
 // refused line or its correction; see applyRetried.
 //
-// The argument has three limits:
+// The argument has two limits:
 //
-//   - Step 3 is the bank's id check. Two different corrections that share no cluster can both commit if
-//     each is sent before the other has reached the bank.
 //   - Without an id column, the first id is a position in the original file. If the bank has not stored
 //     a refused line's content, moving the line there can give it a second chain. moved.go stops the
 //     run where that leaves a trace.

@@ -7,6 +7,7 @@ import (
 
 	"raftbank/client"
 	"raftbank/internal/bank"
+	"raftbank/internal/client/clienthook"
 	"raftbank/internal/frontend/report"
 	"raftbank/internal/text/human"
 )
@@ -18,6 +19,9 @@ import (
 func (r *Run) Send(ctx context.Context, began time.Time) error {
 	defer r.host.Progress("")
 	r.began = began
+	if r.o.Unchanged && !r.idsNeedLookUp() { // its user vouches that each id has only ever had this content
+		ctx = clienthook.SkippingIDCheck(ctx)
+	}
 	unreported := r.summary.AlreadyAborted
 	for window, err := range windows(spooled(&r.plan.lines), max(WindowLines, r.o.Concurrency)) {
 		if err != nil {
