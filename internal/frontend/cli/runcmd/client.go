@@ -39,6 +39,10 @@ type clientArgs struct {
 	LogFormat   string
 }
 
+// skipIDCheckUsage describes --skip-id-check.
+const skipIDCheckUsage = "for an application that never reuses an id: do not look up a payment's id on the other clusters. " +
+	"Payments then go on while another cluster is down, and a reused id can pay twice"
+
 // NewClientCmd builds the command client.
 func NewClientCmd(a *app.App) *cobra.Command {
 	var c clientArgs
@@ -63,7 +67,7 @@ func NewClientCmd(a *app.App) *cobra.Command {
 	c.Requests.addFlags(f, "stderr with --serve, otherwise off")
 	f.StringVar(&c.LogLevel, "log-level", "info", "with --serve, log `LEVEL`: debug, info, warn or error")
 	f.StringVar(&c.LogFormat, "log-format", "", "with --serve, log `FORMAT`: text or json (default: plain lines on a terminal, otherwise text)")
-	f.BoolVar(&c.SkipIDCheck, "skip-id-check", false, "do not look up a payment's id on the other clusters; a reused id can then pay twice")
+	f.BoolVar(&c.SkipIDCheck, "skip-id-check", false, skipIDCheckUsage)
 	f.BoolVar(&c.StopOnError, "stop-on-error", false, "stop a script at the first line that fails, and exit with its code")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		switch given := f.Changed("port"); {

@@ -33,20 +33,21 @@ import (
 
 // startArgs are the arguments of start.
 type startArgs struct {
-	DataDir    string // holds bank.key and one subdirectory per server
-	Listen     string
-	Port       int
-	TLS        tlsArgs
-	SignOn     signOnArgs
-	Metrics    string
-	LogLevel   string
-	LogFormat  string
-	RequestLog requestLogArgs
-	NoFounding bool
-	Clusters   *int  // nil: as in the configuration
-	FirstPort  *int  // nil: as in the configuration
-	Empty      *bool // nil: as in the configuration
-	Decimals   []shard.Decimals
+	DataDir     string // holds bank.key and one subdirectory per server
+	Listen      string
+	Port        int
+	TLS         tlsArgs
+	SignOn      signOnArgs
+	Metrics     string
+	LogLevel    string
+	LogFormat   string
+	RequestLog  requestLogArgs
+	NoFounding  bool
+	Clusters    *int  // nil: as in the configuration
+	FirstPort   *int  // nil: as in the configuration
+	Empty       *bool // nil: as in the configuration
+	Decimals    []shard.Decimals
+	SkipIDCheck bool
 
 	certificate *clientserver.Certificate // loaded from TLS; nil: none was given
 	requests    *requestlog.Log           // opened from RequestLog; nil: it is off
@@ -79,7 +80,7 @@ func NewStartCmd(a *app.App) *cobra.Command {
 			"An existing open bank is never served beyond loopback.\n\n"+
 			"--temporary runs a new, open bank for tests: in memory, on free loopback ports, with one server per cluster, all in this process. "+
 			"Once payments work, it prints one line of JSON with url (the HTTP address), servers (for the Go client) and config (a file for --config). "+
-			"SIGINT, SIGTERM or SIGHUP stops the bank and discards it. Of this command's flags, only --clusters, --decimals, --empty and --log-level apply: "+
+			"SIGINT, SIGTERM or SIGHUP stops the bank and discards it. Of this command's flags, only --clusters, --decimals, --empty, --log-level and --skip-id-check apply: "+
 			"the others and --config are refused, and their environment variables are ignored.",
 		func(ctx context.Context, _ []string) error {
 			if cmd.Flags().Changed("clusters") {
@@ -118,6 +119,7 @@ func NewStartCmd(a *app.App) *cobra.Command {
 	f.IntVar(&s.Port, "port", clientserver.DefaultPort, "serve HTTP on port `N`")
 	f.IntVar(&firstPort, "first-port", 0, "run the servers on consecutive ports from `N`, and save that in bank.toml (default: as in the configuration, normally 9001)")
 	f.BoolVar(&s.TLS.PlainHTTP, "plain-http", false, plainHTTPUsage)
+	f.BoolVar(&s.SkipIDCheck, "skip-id-check", false, skipIDCheckUsage)
 	f.StringVar(&s.Metrics, "metrics", "", startMetricsUsage)
 	f.Lookup("metrics").Annotations = map[string][]string{app.NoVariable: nil} // RAFTBANK_METRICS is for the other services
 	allowFounding = addFoundingFlag(f)
@@ -399,6 +401,7 @@ func serveStartedHTTP(a *app.App, s startArgs, access *bankAccess) (stop func(),
 	if !s.TLS.PlainHTTP {
 		port.Authority = access.authority
 	}
+	port.SkipIDCheck = s.SkipIDCheck
 	port.Outages = a.Err
 	port.SignOn = s.SignOn.build(a.Err)
 	server, stopHTTP, err := serveClient(a, port)

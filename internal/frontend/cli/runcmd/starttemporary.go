@@ -25,7 +25,7 @@ type temporaryReport struct {
 }
 
 // temporaryFlags are the flags that start --temporary accepts.
-var temporaryFlags = []string{"temporary", "clusters", "decimals", "empty", "log-level", "output", "quiet", "no-color"}
+var temporaryFlags = []string{"temporary", "clusters", "decimals", "empty", "log-level", "skip-id-check", "output", "quiet", "no-color"}
 
 // runTemporary runs a bank in memory until ctx ends. given are the flags on the command line.
 func runTemporary(ctx context.Context, a *app.App, s startArgs, given []string) error {
@@ -43,7 +43,7 @@ func runTemporary(ctx context.Context, a *app.App, s startArgs, given []string) 
 	} else if err != nil {
 		return err
 	}
-	err = serveTemporary(ctx, a, bank)
+	err = serveTemporary(ctx, a, s, bank)
 	return cmp.Or(bank.Close(), err)
 }
 
@@ -66,9 +66,9 @@ func temporaryOptions(a *app.App, s startArgs, given []string) (tempbank.Options
 }
 
 // serveTemporary serves HTTP and announces the bank. It returns when ctx ends or a server fails.
-func serveTemporary(ctx context.Context, a *app.App, bank *tempbank.Bank) error {
+func serveTemporary(ctx context.Context, a *app.App, s startArgs, bank *tempbank.Bank) error {
 	a.ConfigPath, a.Topology = "", bank.Topology
-	server, stop, err := serveClient(a, clientserver.Options{Host: "127.0.0.1"})
+	server, stop, err := serveClient(a, clientserver.Options{Host: "127.0.0.1", SkipIDCheck: s.SkipIDCheck})
 	if err != nil {
 		return err
 	}
