@@ -97,6 +97,12 @@ func TestTemporaryBankIsReachable(t *testing.T) {
 	}
 }
 
+func TestEmptyTemporaryBankHasThreeClusters(t *testing.T) {
+	t.Parallel()
+	b := startTemporary(t, t.TempDir(), "--empty")
+	require.Len(t, strings.Split(b.Servers, ","), 3)
+}
+
 func TestTemporaryBankLeavesNothing(t *testing.T) {
 	t.Parallel()
 	for _, s := range []syscall.Signal{syscall.SIGINT, syscall.SIGTERM, syscall.SIGHUP} {

@@ -83,7 +83,7 @@ func NewRootCmd(a *app.App) *cobra.Command {
 		Use:   "raftbank",
 		Short: "A replicated, sharded ledger for accounts and payments",
 		Long: "raftbank is a replicated, sharded ledger for accounts and payments. For example:\n\n" +
-			"  raftbank start --empty --clusters 1\n" +
+			"  raftbank start --empty\n" +
 			"  # then, in a second terminal:\n" +
 			"  raftbank account open ana:eur --currency EUR\n" +
 			"  raftbank transfer \"@world\" ana:eur 50.00 --id deposit-1\n" +

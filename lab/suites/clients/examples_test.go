@@ -31,7 +31,7 @@ func runReadme(t *testing.T, w workspace, arguments string) string {
 		t.Fatal(err)
 	}
 	unindented := strings.ReplaceAll(string(readme), "\n    ", "\n")
-	_, rest, _ := strings.Cut(unindented, "raftbank start --empty --clusters 1 &\n")
+	_, rest, _ := strings.Cut(unindented, "raftbank start --empty &\n")
 	commands, _, found := strings.Cut(rest, "\nkill %1")
 	if !found {
 		t.Fatal("the README does not start and stop a bank")

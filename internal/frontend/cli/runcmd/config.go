@@ -10,18 +10,28 @@ import (
 	"raftbank/client"
 	"raftbank/internal/config"
 	"raftbank/internal/frontend/cli/app"
+	"raftbank/internal/frontend/cli/deploy"
 	"raftbank/internal/frontend/report"
 )
 
 // NewConfigCmd builds the command config.
 func NewConfigCmd(a *app.App) *cobra.Command {
 	var empty bool
-	var firstPort int
+	var clusters, firstPort int
 	var cmd *cobra.Command
 	cmd = a.NewCommand("config", "Print the effective configuration, as TOML that --config reads", "", func(context.Context, []string) error {
-		if empty && !a.Topology.Empty() {
+		becomesEmpty := empty && !a.Topology.Empty()
+		if becomesEmpty {
 			a.Topology = a.Topology.Founding()
-			a.Topology.MakeEmpty()
+		}
+		clustersGiven := cmd.Flags().Changed("clusters")
+		if clustersGiven {
+			if err := setLocalClusters(a, clusters); err != nil {
+				return err
+			}
+		}
+		if becomesEmpty {
+			makeEmpty(a, deploy.DefaultDataDir, clustersGiven)
 		}
 		if cmd.Flags().Changed("first-port") {
 			if err := movePorts(a, firstPort); err != nil {
@@ -38,7 +48,8 @@ func NewConfigCmd(a *app.App) *cobra.Command {
 		}
 		return nil
 	})
-	cmd.Flags().BoolVar(&empty, "empty", false, "print it for a new bank without numbered accounts and play money")
+	cmd.Flags().BoolVar(&empty, "empty", false, "print it for a new bank for real money, without numbered accounts and play money")
+	cmd.Flags().IntVar(&clusters, "clusters", 0, "print it with `N` clusters of 3 servers "+clustersDefault)
 	cmd.Flags().IntVar(&firstPort, "first-port", 0, "print it with the servers on consecutive ports from `N`")
 	return cmd
 }

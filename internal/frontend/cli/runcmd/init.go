@@ -23,6 +23,9 @@ import (
 	"raftbank/internal/text/wrap"
 )
 
+// defaultOut is the default of init --out.
+const defaultOut = "raftbank-machines"
+
 // initArgs are the arguments of init. KeyFile and DataDir locate the key file as they do for a
 // server.
 type initArgs struct {
@@ -43,7 +46,7 @@ func NewInitCmd(a *app.App) *cobra.Command {
 		"Run it once, on one machine, and follow the steps that it prints. It never overwrites existing files.\n\n"+
 			"With --hosts, or a configuration that names several machines, it creates a directory with bank.toml, bank.key and systemd units. "+
 			"Each machine gets a copy. With --hosts, each machine runs one server of every cluster, so the bank survives the loss of one "+
-			"machine out of three, or two out of five. Otherwise init creates only the key file.\n\n"+
+			"machine out of three, or two out of five. Otherwise init creates only the key file, and with --empty a bank.toml next to the data directories.\n\n"+
 			"A bank that listens only on loopback needs no init: its first server creates the key, and clients need no token.",
 		func(context.Context, []string) error {
 			if cmd.Flags().Changed("clusters") && i.Clusters < 1 {
@@ -51,13 +54,13 @@ func NewInitCmd(a *app.App) *cobra.Command {
 			}
 			return runInit(a, i)
 		})
-	cmd.Example = "  raftbank init --empty --clusters 1 --hosts a.example,b.example,c.example\n  raftbank init --config bank.toml"
+	cmd.Example = "  raftbank init --empty --hosts a.example,b.example,c.example\n  raftbank init --config bank.toml"
 	f := cmd.Flags()
 	f.StringSliceVar(&i.Hosts, "hosts", nil, "comma-separated `NAMES` or addresses of 1, 3 or 5 machines; server N listens on port 9000 + N, and all other settings of --config are kept")
-	f.IntVar(&i.Clusters, "clusters", 0, "with --hosts, create `N` clusters of 1,000 accounts each (default: as in the configuration, normally 3)")
+	f.IntVar(&i.Clusters, "clusters", 0, "with --hosts or --empty, create `N` clusters "+clustersDefault)
 	f.BoolVar(&i.Empty, "empty", false, emptyUsage)
 	f.StringVar(&i.Label, "label", "", "`TEXT` that the console and status show for this bank, such as staging")
-	f.StringVar(&i.Out, "out", "", "new or empty `DIR` for the files that each machine needs (default: raftbank-machines)")
+	f.StringVar(&i.Out, "out", "", "new or empty `DIR` for the files that each machine needs (default: "+defaultOut+")")
 	f.StringVar(&i.KeyFile, "key-file", "", "create only the key, in this `FILE` (default: bank.key next to the data directories)")
 	f.StringVar(&i.DataDir, "data-dir", "", "data `DIR` of one server; those of the others are next to it (default: ./raftbank-data/ID)")
 	f.BoolVar(&i.LostKey, "lost-key", false, "create a new key for the existing data directories after every copy of the key was lost; stop all servers first")
@@ -70,35 +73,22 @@ func runInit(a *app.App, i initArgs) (err error) {
 		a.Topology = a.Topology.Founding() // a new bank has not split
 	}
 	wasEmpty := a.Topology.Empty()
-	keyAlone := i.KeyFile != "" || i.DataDir != "" || i.LostKey
-	switch {
-	case len(i.Hosts) > 0 && keyAlone:
-		return exit.Usagef("--hosts creates a new directory and cannot be used with --key-file, --data-dir or --lost-key")
-	case len(i.Hosts) > 0:
-		if a.Topology, err = deploy.Place(a.Topology, i.Hosts, i.Clusters); err != nil {
-			return err
-		}
-	case i.Clusters != 0:
-		return exit.Usagef("--clusters needs --hosts")
-	case i.Empty && i.LostKey:
-		return exit.Usagef("--empty applies only to a new bank and cannot be used with --lost-key")
-	}
-	if i.Empty && !a.Topology.Empty() || wasEmpty && i.Clusters != 0 {
-		a.Topology.MakeEmpty()
+	if err := i.shapeBank(a); err != nil {
+		return err
 	}
 	if err := checkNewBank(a); err != nil && !i.LostKey {
 		return err
 	}
-	note := i.clustersNote(len(a.Topology.Clusters), a.ConfigPath)
+	note := i.clustersNote(a.Topology, a.ConfigPath)
 	var v report.Init
-	machines := len(i.Hosts) > 0 || !keyAlone && len(deploy.Machines(a.Topology)) > 1
+	machines := len(i.Hosts) > 0 || !i.keyAlone() && len(deploy.Machines(a.Topology)) > 1
 	if !machines && i.Out != "" {
 		return exit.Usagef("--out applies only to a bank on several machines: name them with --hosts").Hint("to put the key elsewhere, use --key-file FILE")
 	}
 	if err := setLabel(a.Topology, i.Label, machines || i.Empty && !wasEmpty); err != nil {
 		return err
 	}
-	i.Out = cmp.Or(i.Out, "raftbank-machines")
+	i.Out = cmp.Or(i.Out, defaultOut)
 	switch {
 	case machines:
 		v, err = deploy.Write(i.Out, a.Topology, a.Storage)
@@ -127,10 +117,71 @@ func runInit(a *app.App, i initArgs) (err error) {
 	return err
 }
 
+// keyAlone reports whether the flags rule out a directory of files for several machines.
+func (i initArgs) keyAlone() bool { return i.KeyFile != "" || i.DataDir != "" || i.LostKey }
+
+// shapeBank applies --hosts, --clusters and --empty to the loaded configuration.
+func (i initArgs) shapeBank(a *app.App) error {
+	switch {
+	case len(i.Hosts) > 0 && i.keyAlone():
+		return exit.Usagef("--hosts creates a new directory and cannot be used with --key-file, --data-dir or --lost-key")
+	case len(i.Hosts) > 0:
+		return i.placeOnHosts(a)
+	case i.Empty && i.LostKey:
+		return exit.Usagef("--empty applies only to a new bank and cannot be used with --lost-key")
+	case i.Clusters != 0 && !i.Empty:
+		return exit.Usagef("--clusters needs --hosts or --empty")
+	case i.Clusters != 0:
+		if err := setLocalClusters(a, i.Clusters); err != nil {
+			return err
+		}
+	}
+	if i.Empty && !a.Topology.Empty() {
+		makeEmpty(a, filepath.Dir(i.serverDir("ID")), i.Clusters != 0)
+	}
+	return nil
+}
+
+// placeOnHosts is shapeBank for a command line with --hosts.
+func (i initArgs) placeOnHosts(a *app.App) (err error) {
+	if len(i.Hosts) > 3 && len(i.Hosts)%3 == 0 && a.ConfigPath == "" {
+		return i.ambiguousHosts()
+	}
+	if i.Empty && !a.Topology.Empty() {
+		makeEmpty(a, cmp.Or(i.Out, defaultOut), i.Clusters != 0)
+	}
+	empty := a.Topology.Empty()
+	if a.Topology, err = deploy.Place(a.Topology, i.Hosts, i.Clusters); err != nil {
+		return err
+	}
+	if empty && i.Clusters != 0 {
+		a.Topology.MakeEmpty() // Place has given the new clusters numbered accounts
+	}
+	return nil
+}
+
+// ambiguousHosts returns the error for 6, 9 or more hosts, which could be meant for one large
+// cluster, or for several clusters with three machines each.
+func (i initArgs) ambiguousHosts() error {
+	empty := ""
+	if i.Empty {
+		empty = " --empty"
+	}
+	clusters := len(i.Hosts) / 3
+	return exit.Usagef("--hosts names %d machines: give 3 or 5, because each machine runs one server of every cluster", len(i.Hosts)).Steps(
+		fmt.Sprintf("for %d clusters with three machines each, print a configuration:", clusters),
+		fmt.Sprintf("  raftbank config%s --clusters %d > machines.toml", empty, clusters),
+		"then replace each 127.0.0.1 in that file with the name of a machine, and run:",
+		"  raftbank init --config machines.toml")
+}
+
 // clustersNote returns a note that several clusters on the same machines are slower than one. It
-// returns "" for a single cluster, if the user gave --clusters, or if a lost key is being replaced.
-func (i initArgs) clustersNote(clusters int, config string) string {
-	if i.Clusters != 0 || i.LostKey || clusters == 1 {
+// returns "" for a single cluster, if each server has its own machine, if the user gave --clusters,
+// or if a lost key is being replaced.
+func (i initArgs) clustersNote(t *shard.Topology, config string) string {
+	clusters := len(t.Clusters)
+	ownMachines := len(deploy.Machines(t)) == len(t.Servers())
+	if i.Clusters != 0 || i.LostKey || clusters == 1 || ownMachines {
 		return ""
 	}
 	source := "the default"
@@ -167,7 +218,7 @@ func setLabel(t *shard.Topology, label string, writesConfig bool) error {
 func makeEmptyBank(a *app.App, i initArgs) (report.Init, error) {
 	dataDir := filepath.Dir(i.serverDir("ID"))
 	a.ConfigPath = deploy.OwnConfig(dataDir)
-	if deploy.Exists(a.ConfigPath) || hasData(a.Topology, dataDir) {
+	if deploy.Exists(a.ConfigPath) || hasData(a.Topology, dataDir) || hasData(shard.DefaultTopology(), dataDir) {
 		return report.Init{}, exit.Usagef("--empty applies only to a new bank, but %s already contains one, or its configuration", dataDir).
 			Hint("choose another directory with --data-dir DIR/1")
 	}

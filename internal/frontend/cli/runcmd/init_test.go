@@ -139,7 +139,7 @@ func TestInitRefusesInvalidHosts(t *testing.T) {
 		"--hosts=-oProxyCommand=x,b,c":    "is not a valid host name",
 		"--hosts=a,b,c --clusters=2000":   "--clusters 2000: must be between 1 and 1024",
 		"--hosts=a,b,c --key-file=k":      "cannot be used with --key-file",
-		"--clusters=3":                    "--clusters needs --hosts",
+		"--clusters=3":                    "--clusters needs --hosts or --empty",
 		"":                                "--out applies only to a bank on several machines",
 		"--hosts=a,b,c --config=no.toml ": "no.toml",
 	} {

@@ -6,12 +6,51 @@ import (
 	"strings"
 
 	"raftbank/internal/frontend/cli/app"
+	"raftbank/internal/frontend/cli/deploy"
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/storage/legacy"
 	"raftbank/internal/storage/restore"
 	"raftbank/internal/support/platform"
 	"raftbank/internal/text/cmdline"
+	"raftbank/internal/text/human"
 )
+
+const (
+	// emptyUsage describes --empty.
+	emptyUsage = "create a new bank for real money, without numbered accounts and play money"
+	// clustersDefault ends the description of --clusters.
+	clustersDefault = "(default: as in the configuration; without one, 1 with --empty and otherwise 3)"
+)
+
+// makeEmpty applies --empty of start, init and config to the loaded configuration. The bank gets
+// one cluster, unless --clusters, a configuration file or the data in dataDir calls for more.
+//
+// Only data of the default bank's last cluster counts. A script that prints its configuration at
+// every start must also get the same one once its single cluster has data, or has been split.
+func makeEmpty(a *app.App, dataDir string, clustersGiven bool) {
+	last := a.Topology.Clusters[len(a.Topology.Clusters)-1]
+	if !clustersGiven && a.ConfigPath == "" && !anyHasData(last.Servers, dataDir) {
+		a.Topology = deploy.LocalBank(1)
+	}
+	a.Topology.MakeEmpty()
+}
+
+// setLocalClusters applies --clusters of config, and of init without --hosts. A configuration file
+// must agree with it, because only the default bank has addresses for any number of servers.
+func setLocalClusters(a *app.App, clusters int) error {
+	if a.ConfigPath == "" {
+		if err := checkLocalClusters(clusters); err != nil {
+			return err
+		}
+		a.Topology = deploy.LocalBank(clusters)
+	}
+	if !matchesClusters(a.Topology, clusters) {
+		has := human.Plural(len(a.Topology.Clusters), "cluster")
+		return exit.Usagef("--clusters %d contradicts the configuration %s, which has %s", clusters, a.ConfigPath, has).
+			Hint("omit --clusters, or run this command in another directory, without --config and %s", app.EnvName("config"))
+	}
+	return nil
+}
 
 // checkNewBank refuses a configuration that a new bank must not be created with. It is not applied
 // to existing banks, which keep the currency that they were created with.

@@ -72,13 +72,15 @@ func NewStartCmd(a *app.App) *cobra.Command {
 			"nine servers on ports 9001-9009. All of its servers must be on this machine.\n\n"+
 			"--clusters chooses the size of a new bank, and saves it in bank.toml. On one machine, a single cluster is the fastest "+
 			"and takes the least disk, and \"raftbank grow\" can add clusters later.\n\n"+
-			"By default, a new bank has numbered accounts with play money. --empty creates one without them, for real books. This cannot be changed later.\n\n"+
+			"By default, a new bank has numbered accounts with play money. --empty creates one without them, for real money. This cannot be changed later. "+
+			"Such a bank has one cluster, unless --clusters or a configuration gives it more.\n\n"+
 			"--decimals gives a new bank a custom currency, or other decimal places than ISO 4217, and saves them in bank.toml. "+
 			"It never changes an existing bank or a configuration file, and is refused if it contradicts them.\n\n"+
 			"On a loopback address, a new bank is open: requests need no token. With any other --listen address, a new bank is "+
 			"protected: it uses TLS and requires tokens, and the first token is written to admin.token in the data directory. "+
 			"An existing open bank is never served beyond loopback.\n\n"+
 			"--temporary runs a new, open bank for tests: in memory, on free loopback ports, with one server per cluster, all in this process. "+
+			"It has three clusters by default, also with --empty. "+
 			"Once payments work, it prints one line of JSON with url (the HTTP address), servers (for the Go client) and config (a file for --config). "+
 			"SIGINT, SIGTERM or SIGHUP stops the bank and discards it. Of this command's flags, only --clusters, --decimals, --empty, --log-level and --skip-id-check apply: "+
 			"the others and --config are refused, and their environment variables are ignored.",
@@ -106,12 +108,12 @@ func NewStartCmd(a *app.App) *cobra.Command {
 		cmd.Flags().Visit(func(f *pflag.Flag) { given = append(given, f.Name) })
 		s.otherFlags = flagsExceptPorts(cmd.Flags())
 	}
-	cmd.Example = "  raftbank start\n  raftbank start --empty --clusters 1\n  raftbank start --data-dir /srv/bank --port 8080\n  raftbank start --listen 0.0.0.0\n  raftbank start --temporary --empty\n  raftbank start --temporary --decimals USD=9 --decimals PTS=0"
+	cmd.Example = "  raftbank start\n  raftbank start --empty\n  raftbank start --data-dir /srv/bank --port 8080\n  raftbank start --listen 0.0.0.0\n  raftbank start --temporary --empty\n  raftbank start --temporary --decimals USD=9 --decimals PTS=0"
 	// The default configuration depends on --data-dir.
 	cmd.Annotations = map[string]string{app.NeedsNoConfig: ""}
 	f := cmd.Flags()
 	f.StringVar(&s.DataDir, "data-dir", deploy.DefaultDataDir, "`DIR` for the bank's key and one subdirectory per server")
-	f.IntVar(&clusters, "clusters", 0, "create a new bank with `N` clusters of 3 servers and 1,000 accounts each (default: as in the configuration, normally 3)")
+	f.IntVar(&clusters, "clusters", 0, "create a new bank with `N` clusters of 3 servers "+clustersDefault)
 	f.BoolVar(&empty, "empty", false, emptyUsage)
 	decimals = addDecimalsFlag(f)
 	f.BoolVar(&temporary, "temporary", false, "run a bank for tests, in memory and on free ports, and print its addresses as JSON")
@@ -245,7 +247,7 @@ func configureStart(a *app.App, s *startArgs) (err error) {
 		}
 	}
 	if s.Empty != nil && *s.Empty != a.Topology.Empty() {
-		if err = chooseEmpty(a, s.DataDir); err != nil {
+		if err = chooseEmpty(a, s.DataDir, s.Clusters != nil); err != nil {
 			return err
 		}
 		s.unsaved = true

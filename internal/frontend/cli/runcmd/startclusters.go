@@ -13,14 +13,14 @@ import (
 	"raftbank/internal/text/human"
 )
 
-// maxStartClusters bounds start --clusters, so that a typing error does not start thousands of
-// processes on one machine.
-const maxStartClusters = 16
+// maxLocalClusters bounds --clusters for a bank on one machine, so that a typing error does not
+// start thousands of processes.
+const maxLocalClusters = 16
 
-// checkStartClusters checks the value of start --clusters.
-func checkStartClusters(clusters int) error {
-	if clusters < 1 || clusters > maxStartClusters {
-		return exit.Usagef("--clusters must be between 1 and %d, got %d", maxStartClusters, clusters)
+// checkLocalClusters checks the value of --clusters for a bank on one machine.
+func checkLocalClusters(clusters int) error {
+	if clusters < 1 || clusters > maxLocalClusters {
+		return exit.Usagef("--clusters must be between 1 and %d, got %d", maxLocalClusters, clusters)
 	}
 	return nil
 }
@@ -28,16 +28,14 @@ func checkStartClusters(clusters int) error {
 // chooseClusters applies --clusters to the loaded configuration. It reports whether the
 // configuration has changed, and so must be saved with saveClusters.
 func chooseClusters(a *app.App, clusters int, dataDir string) (changed bool, err error) {
-	if err := checkStartClusters(clusters); err != nil {
+	if err := checkLocalClusters(clusters); err != nil {
 		return false, err
 	}
-	// The command line that created a bank stays valid after the bank has grown.
-	have := len(a.Topology.Clusters)
-	if clusters == have || clusters == len(a.Topology.Founding().Clusters) {
+	if matchesClusters(a.Topology, clusters) {
 		return false, nil
 	}
 	const existing = "omit --clusters to start this bank, or create another with --data-dir DIR. To add a cluster, use: raftbank grow"
-	switch has := human.Plural(have, "cluster"); {
+	switch has := human.Plural(len(a.Topology.Clusters), "cluster"); {
 	case a.ConfigPath == deploy.OwnConfig(dataDir):
 		return false, exit.Usagef("--clusters %d contradicts the bank in %s, which has %s", clusters, dataDir, has).Hint(existing)
 	case a.ConfigPath != "":
@@ -50,12 +48,15 @@ func chooseClusters(a *app.App, clusters int, dataDir string) (changed bool, err
 	return true, nil
 }
 
-// emptyUsage describes --empty.
-const emptyUsage = "create a new bank without numbered accounts and play money"
+// matchesClusters reports whether --clusters agrees with a bank. The command line that created a
+// bank stays valid after the bank has grown.
+func matchesClusters(t *shard.Topology, clusters int) bool {
+	return clusters == len(t.Clusters) || clusters == len(t.Founding().Clusters)
+}
 
 // chooseEmpty applies an --empty that differs from the loaded configuration, which must then be saved
 // with saveClusters.
-func chooseEmpty(a *app.App, dataDir string) error {
+func chooseEmpty(a *app.App, dataDir string, clustersGiven bool) error {
 	flag, has := "--empty", "has the accounts "+a.Topology.Accounts()
 	if a.Topology.Empty() {
 		flag, has = "--empty=false", "has no numbered accounts"
@@ -70,13 +71,18 @@ func chooseEmpty(a *app.App, dataDir string) error {
 	case hasData(a.Topology, dataDir):
 		return exit.Usagef("--empty applies only to a new bank, but %s already contains one", dataDir).Hint(existing)
 	}
-	a.Topology.MakeEmpty()
+	makeEmpty(a, dataDir, clustersGiven)
 	return nil
 }
 
 // hasData reports whether a server of the bank has files in the data directory.
 func hasData(t *shard.Topology, dataDir string) bool {
-	return slices.ContainsFunc(t.Servers(), func(s shard.Server) bool { return !isEmptyDir(filepath.Join(dataDir, s.ID.String())) })
+	return anyHasData(t.Servers(), dataDir)
+}
+
+// anyHasData reports whether one of the servers has files in the data directory.
+func anyHasData(servers []shard.Server, dataDir string) bool {
+	return slices.ContainsFunc(servers, func(s shard.Server) bool { return !isEmptyDir(filepath.Join(dataDir, s.ID.String())) })
 }
 
 // saveClusters writes the configuration to the data directory, for the servers and the next start.

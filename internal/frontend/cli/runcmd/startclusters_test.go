@@ -129,6 +129,44 @@ func TestStartEmpty(t *testing.T) {
 	}
 }
 
+// --empty gives one cluster only to a bank that has neither a configuration nor data.
+func TestStartEmptyChoosesItsClusters(t *testing.T) {
+	three := deploy.LocalBank(3)
+	three.MakeEmpty()
+	saved := t.TempDir()
+	require.NoError(t, os.WriteFile(deploy.OwnConfig(saved), []byte(config.Format(three)), 0o600))
+	for _, c := range []struct {
+		name, dataDir, config string
+		clusters              *int
+		want                  int
+	}{
+		{name: "a new bank", dataDir: t.TempDir(), want: 1},
+		{name: "three on request", dataDir: t.TempDir(), clusters: new(3), want: 3},
+		{name: "two on request", dataDir: t.TempDir(), clusters: new(2), want: 2},
+		{name: "an existing bank", dataDir: saved, want: 3},
+		{name: "a given configuration", dataDir: t.TempDir(), config: deploy.OwnConfig(saved), want: 3},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			a := app.New(nil, io.Discard, io.Discard)
+			a.ConfigPath = c.config
+			s := startArgs{DataDir: c.dataDir, Port: clientserver.DefaultPort, LogLevel: "warn", Empty: new(true), Clusters: c.clusters}
+			require.NoError(t, configureStart(a, &s))
+			require.True(t, a.Topology.Empty())
+			require.Len(t, a.Topology.Clusters, c.want)
+		})
+	}
+}
+
+// A new bank of one cluster must not be founded beside the data of another cluster.
+func TestStartEmptyRefusesDataWithoutAConfiguration(t *testing.T) {
+	for _, server := range shard.DefaultTopology().Servers() {
+		s := startArgs{DataDir: t.TempDir(), Port: clientserver.DefaultPort, LogLevel: "warn", Empty: new(true)}
+		require.NoError(t, os.MkdirAll(filepath.Join(s.DataDir, server.ID.String(), "search"), 0o700))
+		err := configureStart(app.New(nil, io.Discard, io.Discard), &s)
+		require.ErrorContains(t, err, "applies only to a new bank", "data of server %s", server.ID)
+	}
+}
+
 func TestInitEmpty(t *testing.T) {
 	dir := t.TempDir()
 	machines, local := filepath.Join(dir, "machines"), filepath.Join(dir, "local")

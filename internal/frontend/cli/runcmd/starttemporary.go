@@ -62,7 +62,7 @@ func temporaryOptions(a *app.App, s startArgs, given []string) (tempbank.Options
 	if s.Clusters != nil {
 		o.Clusters = *s.Clusters
 	}
-	return o, checkStartClusters(o.Clusters)
+	return o, checkLocalClusters(o.Clusters)
 }
 
 // serveTemporary serves HTTP and announces the bank. It returns when ctx ends or a server fails.
