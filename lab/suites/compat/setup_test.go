@@ -24,7 +24,7 @@ var configurations = []struct {
 	{first, "config > default.toml", "default.toml", configured{servers: 9, opening: 10, firstAddr: "127.0.0.1:9001", lastAccount: 3000}},
 	{release02, "init --hosts a.example,b.example,c.example --clusters 2 --out hosts", "hosts/bank.toml",
 		configured{servers: 6, opening: 10, firstAddr: "a.example:9001", lastAccount: 2000}},
-	{release03, "config --empty > empty.toml", "empty.toml", configured{servers: 9, firstAddr: "127.0.0.1:9001", lastAccount: placeholders + 3}},
+	{release03, "config --empty --config default.toml > empty.toml", "empty.toml", configured{servers: 9, firstAddr: "127.0.0.1:9001", lastAccount: placeholders + 3}},
 	{release05, "init --hosts a.example,b.example,c.example --clusters 1 --empty --label staging --out staging", "staging/bank.toml",
 		configured{servers: 3, firstAddr: "a.example:9001", lastAccount: placeholders + 1, label: "staging"}},
 }
