@@ -9,6 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"raftbank/internal/client/clienthook"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
@@ -65,6 +66,8 @@ func TestFailFastDoesNotWaitForAClusterThatIsDown(t *testing.T) {
 				across := Transfer{ID: ID{1}, From: 1, To: 11, Amount: Units(10)}
 				_, err := c.Transfer(ctx, across)
 				wantBlamesC2(t, "a transfer", err)
+				_, err = c.Transfer(ctx, Transfer{ID: ID{2}, From: 2, To: 3, Amount: Units(1)})
+				wantBlamesC2(t, "the id check", err)
 				_, err = c.Balance(ctx, 11)
 				wantBlamesC2(t, "a read", err)
 				_, err = c.FindAll(ctx, "a:eur", "b:eur", "c:eur", "d:eur", "e:eur", "f:eur")
@@ -77,10 +80,11 @@ func TestFailFastDoesNotWaitForAClusterThatIsDown(t *testing.T) {
 				require.Equal(t, 2, r.Shard)
 
 				// Whatever needs only C1 still works.
-				results, _ := c.TransferBatch(ctx, []Transfer{{From: 12, To: 13, Amount: Units(1)}, {ID: ID{2}, From: 2, To: 3, Amount: Units(1)}})
+				results, _ := c.TransferBatch(ctx, []Transfer{{From: 12, To: 13, Amount: Units(1)}, {From: 2, To: 3, Amount: Units(1)}})
 				require.True(t, results[0].FailedFast)
 				require.Equal(t, Committed, results[1].Outcome)
-				must(c.Resolve(ctx, ID{2}))
+				must(c.Resolve(ctx, results[1].Transfer.ID))
+				must(c.Transfer(ctx, results[1].Transfer)) // a retry, whose id is now the caller's
 				page := must(c.Events(ctx, ""))
 				require.Len(t, page.Events, 1)
 				require.Len(t, page.Silent, 1)
@@ -204,4 +208,24 @@ func TestUnreachableLeaderIsNamed(t *testing.T) {
 			})
 		})
 	}
+}
+
+// Only a payment with the caller's id needs a cluster that takes no part in it.
+func TestWhatTheIDCheckLetsThroughAnOutage(t *testing.T) {
+	inBubble(t, Options{FailFast: true}, func(t *testing.T, n *network, c *Client) {
+		n.set(n.bank.UseTickets)
+		ctx := t.Context()
+		takeOutC2(t, n, c, outagesOfC2["killed"])
+
+		// Holds are placed and released, but a capture waits.
+		must(c.PlaceHold(ctx, Hold{ID: ID{1}, From: 1, To: 2, Amount: Units(3)}))
+		_, err := c.CaptureHold(ctx, Capture{ID: ID{2}, Hold: ID{1}, From: 1, Amount: Units(1)})
+		wantBlamesC2(t, "a capture", err)
+		must(c.ReleaseHoldFrom(ctx, ID{1}, 1))
+
+		// Generated ids pay, and so does a caller that skips the check.
+		must(c.Transfer(ctx, Transfer{From: 3, To: 4, All: true}))
+		must(c.Transfer(clienthook.SkippingIDCheck(ctx), Transfer{ID: ID{3}, From: 5, To: 6, Amount: Units(1)}))
+		must(c.TransferBatch(clienthook.SkippingIDCheck(ctx), []Transfer{{ID: ID{4}, From: 5, To: 6, Amount: Units(1)}}))
+	})
 }

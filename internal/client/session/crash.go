@@ -74,6 +74,9 @@ func (c *crash) dropsReply(now uint64, r *request, reply *wire.Reply) bool {
 	if reply.Status != wire.StatusOK || (r.kind != itemPrepare && r.kind != itemTransfer) {
 		return c.reached
 	}
+	if slices.ContainsFunc(reply.Results, func(r wire.Result) bool { return r.IsStale() }) {
+		return c.reached // the request has not reached the log yet
+	}
 	if c.since == 0 {
 		c.since = now
 	}

@@ -5,6 +5,7 @@ import (
 
 	"raftbank/internal/client/lane"
 	"raftbank/internal/client/route"
+	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/txn"
 )
@@ -131,6 +132,7 @@ func New(o Options) *Engine {
 		o: o, tables: tables{topology: founding, placement: founding.Map()}, servers: map[shard.ServerID]*route.Server{},
 		now: 1, load: lane.NewLoad(o.DeadlineTicks), timers: map[uint64][]timer{},
 	}
+	e.wave.repeating = map[ledger.TransferID]*transfer{}
 	e.addClusters()
 	return e
 }

@@ -64,6 +64,8 @@ type wave struct {
 	queued    []queuedRound
 	postponed []queuedRound // tried again after the next tick or probe
 	passed    []round       // rounds that have all their answers, and wait for the wave to end
+	// repeating has, by id, the first transfer whose ticket was stale, until it is over.
+	repeating map[ledger.TransferID]*transfer
 }
 
 // retryPostponed queues the postponed rounds again, ahead of the newer ones.
@@ -136,7 +138,7 @@ func (e *Engine) beginRounds() {
 	for _, q := range w.queued {
 		switch {
 		case !q.waits():
-		case e.now < q.tick || e.awaitsOutage(q.round) || e.awaitsTickets(q):
+		case e.now < q.tick || e.awaitsOutage(q.round) || e.awaitsRival(q.transfer) || e.awaitsTickets(q):
 			w.postponed = append(w.postponed, q)
 		default:
 			e.beginRound(q.round, current)

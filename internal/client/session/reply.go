@@ -134,7 +134,7 @@ func (e *Engine) onVote(r *request, it *item, res *wire.Result, votes *voteFinde
 	t, from := it.transfer, it.cluster.id
 	if res.IsStale() && r.kind.carriesTransfers() {
 		t.coord.Refused()
-		e.stepOf(t, Step{Actor: from, Text: "asked for a new ticket"})
+		e.stepOf(t, Step{Actor: from, Text: "no vote: the ticket is stale"})
 		if it.requestKind() == r.kind {
 			e.onStaleTicket(it)
 		}

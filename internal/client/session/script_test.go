@@ -68,6 +68,15 @@ func newWorld(t *testing.T, o Options) *world {
 	}
 }
 
+// useTickets makes the bank check tickets, and gives the engine a current one of every shard.
+func (w *world) useTickets() {
+	w.bank.UseTickets()
+	for _, c := range w.e.clusters {
+		c.ticket = w.bank.Ticket(c.id)
+		c.health.markAlive(w.e.now)
+	}
+}
+
 // warm makes an engine assume that every shard is serving.
 func warm(e *Engine) *Engine {
 	for _, c := range e.clusters {
@@ -258,6 +267,9 @@ func (w *world) answer(servers ...shard.ServerID) {
 		if a.r.Status != wire.StatusOK {
 			fmt.Fprintf(&w.out, "<- %s %s\n", a.from, statusText(a.r))
 		}
+		if slices.ContainsFunc(a.r.Results, func(r wire.Result) bool { return r.IsStale() }) {
+			fmt.Fprintf(&w.out, "<- %s stale\n", a.from)
+		}
 		w.e.StepReply(a.from, a.r)
 	}
 	w.replies = left
@@ -319,6 +331,8 @@ func (w *world) connect(ids ...shard.ServerID) {
 //
 //	new                      create an engine and a bank
 //	new cold                 the same, but no shard is assumed to be serving
+//	new tickets              the same, and the bank checks tickets
+//	new failfast             set Options.FailFast
 //	new trace crash=2        set Options.Trace and CrashPoint; inflight=N sets MaxInFlight
 //	restart                  replace the engine, as after a crash of the client
 //	up 1 4                   connect servers 1 and 4; "all" names every server
@@ -330,6 +344,7 @@ func (w *world) connect(ids ...shard.ServerID) {
 //
 //	transfer a 1 11 3        pay 3 from account 1 to account 11, under the generated id a
 //	pay p a 1 11 3           the same as operation p, under the caller's chosen id a
+//	unchecked p a 1 11 3     the same without the id check
 //	multi a 1:11:2 1:6:3     send a transfer with several parts, each FROM:TO:AMOUNT
 //	batch x a:1:2:1 b:3:4:1  send a batch x of transfers, each ID:FROM:TO:AMOUNT
 //	resolve a                resolve the id a
@@ -366,6 +381,7 @@ func (w *world) connect(ids ...shard.ServerID) {
 //	prepare a 4 1 11 3       a late PREPARE of 3 from account 1 to account 11
 //	poison a 4 1 11 3        an inquiry that poisons that transfer
 //	finish a 4               a FINISH with unsigned blocks
+//	lookup a 4               another client's LOOKUP
 //	rawcancel a 4            a CANCEL, without looking the id up first
 func TestScripts(t *testing.T) {
 	datadriven.Walk(t, "testdata", func(t *testing.T, path string) {
@@ -378,6 +394,9 @@ func TestScripts(t *testing.T) {
 				}
 				if f[0] == "new" {
 					w = newWorld(t, optionsOf(f[1:]))
+					if slices.Contains(f, "tickets") {
+						w.useTickets()
+					}
 					if slices.Contains(f, "cold") {
 						w.e = New(w.e.o)
 					}
@@ -406,6 +425,8 @@ func optionsOf(args []string) Options {
 		switch {
 		case a == "trace":
 			o.Trace = true
+		case a == "failfast":
+			o.FailFast = true
 		case strings.HasPrefix(a, "crash="):
 			o.CrashPoint, _ = strconv.Atoi(a[len("crash="):])
 		case strings.HasPrefix(a, "inflight="):
@@ -497,8 +518,9 @@ func (w *world) submit(cmd string, args []string) {
 	case "transfer":
 		op := w.e.Transfer(ledger.Operation{record(w.id(name), number(args[1]), number(args[2]), number(args[3]))}, Generated)
 		w.ops[op] = name
-	case "pay":
-		w.ops[w.e.Transfer(ledger.Operation{record(w.id(args[1]), number(args[2]), number(args[3]), number(args[4]))}, Chosen)] = name
+	case "pay", "unchecked":
+		origin := map[string]Origin{"pay": Chosen, "unchecked": Unchecked}[cmd]
+		w.ops[w.e.Transfer(ledger.Operation{record(w.id(args[1]), number(args[2]), number(args[3]), number(args[4]))}, origin)] = name
 	case "batch":
 		var records []ledger.Record
 		for _, arg := range args[1:] {
@@ -541,6 +563,10 @@ func (w *world) submit(cmd string, args []string) {
 			}})
 		}
 		w.bank.Handle(to, m)
+	case "lookup":
+		to := w.servers(args[1:])[0]
+		_, c, _ := w.bank.Topology.Server(to)
+		w.bank.Handle(to, wire.NewLookup(wire.Header{Shard: c.Shard, Placement: w.bank.State(c.Shard).Version()}, []ledger.TransferID{w.id(name)}))
 	case "rawcancel":
 		to := w.servers(args[1:])[0]
 		_, c, _ := w.bank.Topology.Server(to)

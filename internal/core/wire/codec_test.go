@@ -98,7 +98,8 @@ func always(m Message) func(*rapid.T) Message {
 // would not survive a round trip.
 func leftZero(f reflect.StructField) bool {
 	return f.Type == reflect.TypeFor[[][][]byte]() || f.Name == "Parent" || f.Name == "Added" || f.Name == "Restricted" || f.Name == "DigestsMatch" ||
-		f.Name == "Label" || f.Name == "Actors" // version9_test.go tests these fields
+		f.Name == "ReadOnly" || f.Name == "Label" ||
+		f.Name == "Actors" || f.Name == "Tickets" || f.Name == "Ticket" // version9_test.go and ticket_test.go test these fields
 }
 
 // isDetail reports whether a field is one that votes of 0.2.0 lack. The golden frames omit these.
@@ -236,7 +237,7 @@ func fill(v reflect.Value, n *uint64) {
 // A newer program must be able to send Hello, because the reply says which version to use.
 func TestHelloOfTheNextVersionIsAccepted(t *testing.T) {
 	frame := Append(nil, &Hello{Role: RoleClient, Token: "t"})
-	for version, want := range map[byte]error{Version: nil, ActorsVersion: nil, ActorsVersion + 1: nil, ActorsVersion + 2: ErrVersion, BaseVersion: nil, BaseVersion - 1: ErrVersion} {
+	for version, want := range map[byte]error{Version: nil, ActorsVersion: nil, TicketsVersion: nil, TicketsVersion + 1: ErrVersion, BaseVersion: nil, BaseVersion - 1: ErrVersion} {
 		frame[8] = version
 		copy(frame[4:], appendU32(nil, crcOf(frame[8:])))
 		_, err := ReadFrame(bufio.NewReader(bytes.NewReader(frame)))
@@ -276,7 +277,7 @@ func TestReadFrameErrors(t *testing.T) {
 		{"length over the bound", change(3, 0xff), ErrTooLarge},
 		{"length of one", append([]byte{1, 0, 0, 0}, good[4:]...), ErrTruncated},
 		{"an HTTP request", []byte("GET / HTTP/1.1\r\nHost: localhost\r\n\r\n"), ErrTooLarge},
-		{"next version", resealed(ActorsVersion+1, byte(TypeProof), make([]byte, 32)...), ErrVersion},
+		{"next version", resealed(TicketsVersion+1, byte(TypeProof), make([]byte, 32)...), ErrVersion},
 		{"version 8 without need", resealed(Version, byte(TypeProof), make([]byte, 32)...), ErrMalformed},
 		{"a table request of version 7", resealed(BaseVersion, byte(TypeTable), Append(nil, &TableRequest{})[HeaderBytes:]...), ErrMalformed},
 		{"unknown type", resealed(BaseVersion, 99), ErrUnknownType},
@@ -322,18 +323,16 @@ func crcOf(b []byte) uint32 { return crc32.Checksum(b, castagnoli) }
 
 // FuzzDecode checks that every accepted payload is the canonical encoding of its message.
 func FuzzDecode(f *testing.F) {
-	seeds := samples8()
+	seeds, _ := samples10()
+	seeds = append(seeds, samples8()...)
 	for _, typ := range everyType {
 		seeds = append(seeds, sample(typ), messages[typ].empty())
 	}
 	for _, m := range seeds {
-		f.Add(frameVersion(m) == BaseVersion, uint8(m.kind()), Append(nil, m)[HeaderBytes:])
+		f.Add(frameVersion(m, CurrentProtocol)-BaseVersion, uint8(m.kind()), Append(nil, m)[HeaderBytes:])
 	}
-	f.Fuzz(func(t *testing.T, legacy bool, typ uint8, payload []byte) {
-		version := byte(Version)
-		if legacy {
-			version = BaseVersion
-		}
+	f.Fuzz(func(t *testing.T, newer, typ uint8, payload []byte) {
+		version := BaseVersion + newer%(TicketsVersion-BaseVersion+1)
 		m, err := decode(version, Type(typ), payload)
 		if err != nil {
 			return

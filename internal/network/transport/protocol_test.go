@@ -134,3 +134,33 @@ func TestBothSidesStateTheirProtocol(t *testing.T) {
 	start(t, 2, func(o *Options) { o.Peers = []shard.Server{{ID: 1, Addr: addr}} })
 	require.Equal(t, wire.CurrentProtocol, (<-hellos).Protocol())
 }
+
+// A client of 0.10.0 would close the connection at a frame with a ticket.
+func TestOnlyCurrentClientsGetTickets(t *testing.T) {
+	ticket := wire.Ticket{Term: 7, Count: 1}
+	for name, c := range map[string]struct {
+		hello []byte
+		want  wire.Ticket
+	}{
+		"current": {wire.Append(nil, clientHello()), ticket},
+		"0.10.0":  {recorded(t, "0.10.0", "client"), wire.Ticket{}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := start(t, 1, nil)
+			nc, err := net.Dial("tcp", s.Addr())
+			require.NoError(t, err)
+			defer nc.Close()
+			_, err = nc.Write(wire.Append(c.hello, &wire.StatusRequest{}))
+			require.NoError(t, err)
+			r := bufio.NewReader(nc)
+			_, err = expect[*wire.HelloReply](r)
+			require.NoError(t, err)
+
+			s.Send(Envelope{Conn: s.in.next(t).conn, Message: &wire.Reply{Ticket: ticket}})
+
+			reply, err := expect[*wire.Reply](r)
+			require.NoError(t, err)
+			require.Equal(t, c.want, reply.Ticket)
+		})
+	}
+}

@@ -152,6 +152,9 @@ func TestEveryRequestNeedsItsRight(t *testing.T) {
 				if prepare, ok := m.(*wire.PrepareRequest); ok {
 					prepare.CheckDigests() // sets DigestsMatch, as the transport does
 				}
+				if status, ok := m.(*wire.StatusRequest); ok {
+					status.ReadOnly = right == keys.Read || right == keys.Operate
+				}
 				require.Equal(t, m, s.in.next(t).m, "%s", right)
 				continue
 			}
