@@ -332,17 +332,44 @@ small fail decimals.pml -DBUG_OVERWRITE
 small fail decimals.pml -DBUG_HOMEONLY
 small fail decimals.pml -DBUG_OPENFIRST
 small fail decimals.pml -DBUG_STALE
-small pass idcheck.pml
-small pass idcheck.pml -DSILENT
+small pass idcheck.pml -DNF=2 -DROUNDS=2 -DLATE
+small pass idcheck.pml -DGENERATED -DNF=2 -DLATE
+small pass idcheck.pml -DTWO -DDISTINCT -DNF=0
+small pass idcheck.pml -DSPLIT -DGENERATED -DDISTINCT -DROUNDS=0
+small pass idcheck.pml -DSPLIT_ONE
 small pass idcheck.pml -DTWICE
-small fail idcheck.pml -DBUG_LOCAL
-small fail idcheck.pml -DBUG_UNORDERED
-small fail idcheck.pml -DBUG_TOMBSTONE
-small fail idcheck.pml -DBUG_UNASKED
+full  pass idcheck.pml -DNR=3
+full  pass idcheck.pml -DTWO -DNF=0
+full  pass idcheck.pml -DTWO -DDISTINCT
+full  pass idcheck.pml -DTWO -DSHARED
+full  pass idcheck.pml -DTWO -DTWICE
+full  pass idcheck.pml -DTWO -DGENERATED -DDISTINCT -DLATE
+full  pass idcheck.pml -DTWO -DNR=3 -DDISTINCT -DNF=0 -DROUNDS=0
+full  pass idcheck.pml -DSPLIT -DNF=0
+full  pass idcheck.pml -DSPLIT -DDISTINCT -DROUNDS=0
+full  pass idcheck.pml -DTWO -DSHARED -DSPLIT -DDISTINCT -DNF=0 -DROUNDS=0
+full  pass idcheck.pml -DTWO -DSHARED -DSPLIT -DMOVED=1 -DDISTINCT -DNF=0 -DROUNDS=0
+small fail idcheck.pml -DNF=0 -DBUG_SKIP
+small fail idcheck.pml -DNF=0 -DBUG_NOMARK
+small fail idcheck.pml -DNF=0 -DBUG_LATEMARK
+small fail idcheck.pml -DBUG_NOTERM
+small fail idcheck.pml -DBUG_NOFLOOR
+small fail idcheck.pml -DNF=0 -DBUG_INFLIGHT
+small fail idcheck.pml -DNF=0 -DBUG_DEFER
+small fail idcheck.pml -DNF=0 -DBUG_NEWTICKET
+small fail idcheck.pml -DGENERATED -DNF=0 -DBUG_REVEALED
+small fail idcheck.pml -DSPLIT -DGENERATED -DDISTINCT -DNF=0 -DROUNDS=0 -DBUG_OLDTABLE
+small fail idcheck.pml -DTWICE -DBUG_LOCAL
+small fail idcheck.pml -DNF=0 -DBUG_TOMBSTONE
+small fail idcheck.pml -DTWO -DDISTINCT -DNF=0 -DBUG_NOVOTE
+small fail idcheck.pml -DNF=0 -DBUG_NOTICKET
+small fail idcheck.pml -DNF=0 -DBUG_UNRECORDED
 small reach idcheck.pml -DREACH1
-small reach idcheck.pml -DSILENT -DREACH2
-small reach idcheck.pml -DREACH3
+small reach idcheck.pml -DREACH2
+small reach idcheck.pml -DTWICE -DREACH3
 small reach idcheck.pml -DREACH4
+small reach idcheck.pml -DTWO -DDISTINCT -DNF=0 -DREACH5
+small reach idcheck.pml -DTWO -DDISTINCT -DNF=0 -DREACH6
 small pass cuts.pml
 small fail cuts.pml -DBUG_OLDEST
 small fail cuts.pml -DBUG_NOROOM
