@@ -69,7 +69,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: page, shard: C1}
             exp_annotations:
-              summary: "C1 has no leader, so its accounts are unavailable. Run raftbank status to see which servers are down, and start them."
+              summary: "C1 has no leader, so its accounts are unavailable, and payments with a caller's id wait on all clusters. Run raftbank status to see which servers are down, and start them."
       - eval_time: 90s
         alertname: RaftbankServerDown
         exp_alerts:
@@ -127,32 +127,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: page, instance: a, shard: C1}
             exp_annotations:
-              summary: "The client server at a cannot reach server 2, the leader of C1, so its requests for that cluster fail. Check the network between them, or restart that server so that another one leads."
-
-  - name: id checks are skipped during one election, and before the first scrape of a client server
-    interval: 1m
-    input_series:
-      - {series: 'raftbank_client_id_checks_skipped_total{instance="a", shard="C1"}', values: "0x200"}
-      # The client server restarts in the third hour, which resets its counter.
-      - {series: 'raftbank_client_id_checks_skipped_total{instance="a", shard="C2"}', values: "0x9 5x140 0x49"}
-      - {series: 'raftbank_client_id_checks_skipped_total{instance="b", shard="C1"}', values: "_x80 3x120"}
-    alert_rule_test:
-      - {eval_time: 9m, alertname: RaftbankIDChecksSkipped}
-      - eval_time: 10m
-        alertname: RaftbankIDChecksSkipped
-        exp_alerts:
-          - exp_labels: {severity: ticket, instance: a, shard: C2}
-            exp_annotations:
-              summary: "The client server at a has sent payments without the answer of C2 about their ids, because that cluster was down or slow. Retries are safe, but an id that was reused for another payment may have paid twice. Run raftbank check ids."
-      - {eval_time: 75m, alertname: RaftbankIDChecksSkipped}
-      - eval_time: 85m
-        alertname: RaftbankIDChecksSkipped
-        exp_alerts:
-          - exp_labels: {severity: ticket, instance: b, shard: C1}
-            exp_annotations:
-              summary: "The client server at b has sent payments without the answer of C1 about their ids, because that cluster was down or slow. Retries are safe, but an id that was reused for another payment may have paid twice. Run raftbank check ids."
-      - {eval_time: 145m, alertname: RaftbankIDChecksSkipped}
-      - {eval_time: 160m, alertname: RaftbankIDChecksSkipped}
+              summary: "The client server at a cannot reach server 2, the leader of C1, so its requests for that cluster fail, and so do its payments on the others unless it has --skip-id-check. Check the network between them, or restart that server so that another one leads."
 
   # The disks of 100 GB reject transfers at 2.1 GB, and that of 10 GB at 0.5 GB.
   - name: disks that are full within a day, and others

@@ -24,7 +24,7 @@ groups:
         for: 30s
         labels: {severity: page}
         annotations:
-          summary: "{{ $labels.shard }} has no leader, so its accounts are unavailable. Run raftbank status to see which servers are down, and start them."
+          summary: "{{ $labels.shard }} has no leader, so its accounts are unavailable, and payments with a caller's id wait on all clusters. Run raftbank status to see which servers are down, and start them."
 
       - alert: RaftbankServerDown
         expr: up{job="raftbank"} == 0
@@ -230,17 +230,7 @@ groups:
         for: 1m
         labels: {severity: page}
         annotations:
-          summary: "The client server at {{ $labels.instance }} cannot reach server {{ $value }}, the leader of {{ $labels.shard }}, so its requests for that cluster fail. Check the network between them, or restart that server so that another one leads."
-
-      # One election is enough, so there is no waiting time. The second half sees the payments from
-      # before the first scrape, which increase() misses.
-      - alert: RaftbankIDChecksSkipped
-        expr: >
-          increase(raftbank_client_id_checks_skipped_total[1h]) > 0
-          or (raftbank_client_id_checks_skipped_total > 0 unless last_over_time(raftbank_client_id_checks_skipped_total[1d] offset 1h))
-        labels: {severity: ticket}
-        annotations:
-          summary: "The client server at {{ $labels.instance }} has sent payments without the answer of {{ $labels.shard }} about their ids, because that cluster was down or slow. Retries are safe, but an id that was reused for another payment may have paid twice. Run raftbank check ids."
+          summary: "The client server at {{ $labels.instance }} cannot reach server {{ $value }}, the leader of {{ $labels.shard }}, so its requests for that cluster fail, and so do its payments on the others unless it has --skip-id-check. Check the network between them, or restart that server so that another one leads."
 
       - alert: RaftbankHTTPErrors
         expr: >
