@@ -27,9 +27,9 @@ type Options struct {
 	Trace       bool         // record Result.Steps
 	Token       string       // from "raftbank token create"; required unless the bank is open
 	Logger      *slog.Logger // by default, logs are discarded
-	// SkipIDCheck sends a payment with the caller's own id without first asking the other clusters
-	// whether they have a payment under it. That saves work in a bank with very many clusters, but an
-	// id that is reused for other accounts can then pay twice.
+	// SkipIDCheck is for a program that never reuses an id. It sends a payment with the caller's own id
+	// without first asking the other clusters whether they have a payment under it. Such payments then
+	// continue while another cluster is down, but an id that is reused for other accounts can pay twice.
 	SkipIDCheck bool
 	// FailFast keeps one cluster's outage from occupying all of a program's workers. Once a cluster has
 	// been silent or without a leader for a whole Deadline, calls that need it return ErrUnavailable

@@ -34,7 +34,7 @@ type TransferRecord struct {
 	Forced        bool   `json:"forced,omitempty"` // it was sent with force
 	Actor         Actor  `json:"actor,omitzero"`
 	// Others are further payments that have committed under this id, which is then ambiguous.
-	// docs/guide/retries.md says when that can happen.
+	// Only an earlier release, or a client with Options.SkipIDCheck, can have caused that.
 	Others []TransferRecord `json:"others,omitempty"`
 
 	cause Account // see findCause

@@ -22,6 +22,7 @@ import (
 //
 // If ctx ends first, the error is ErrUnknownOutcome, or ErrUnavailable if the transfer was
 // definitely not applied. After either, retry with the same id, which Result.Transfer.ID has.
+// A transfer with the caller's own id needs every cluster; see Options.SkipIDCheck.
 //
 // Errors: for a refusal, both ErrRefused and the error of its reason, such as ErrInsufficientFunds;
 // ErrUnavailable, ErrUnknownOutcome, ErrClosed, a usage error.

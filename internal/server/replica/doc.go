@@ -20,6 +20,8 @@
 //   - Certificates are verified before a command is proposed, never when it is applied.
 //   - While the shard withholds replies for an audit, the replica sends no reply that could depend
 //     on an entry after the audit's BARRIER.
+//   - A payment with a ticket enters a proposal only if its id has not been looked up since that
+//     ticket, and a lookup waits for the proposals that have one of its ids.
 //   - Every queue is bounded, by a field of Limits or by a constant next to its use. A request that
 //     would exceed a bound is rejected with BUSY and has no effect.
 //
@@ -67,6 +69,7 @@
 //   - freshtime.go: proposals that wait for the followers' clocks, because a hold may have expired
 //   - defer.go: transfers that lack funds while other transfers are prepared on their account
 //   - oldids.go: transfers that wait while their ids are looked up on disk
+//   - idcheck.go, marks.go: the tickets and marks that keep an id from paying on two shards
 //   - reads.go: strong (linearizable) reads
 //   - settle.go: requests that wait until other shards have reported on prepared transfers
 //   - recover.go: finishing cross-shard transfers, including those whose client has gone silent

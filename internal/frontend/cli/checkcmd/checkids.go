@@ -18,9 +18,9 @@ import (
 
 func newCheckIDsCmd(a *app.App) *cobra.Command {
 	return a.NewCommand("ids", "List the ids under which more than one payment has committed",
-		"An id can pay twice if it is used for payments on different clusters at the same moment through different clients, while the "+
-			"first payment's clusters do not answer, or through a client that does not check ids. No money is lost or created by that, so "+
-			"the list is a warning. The check reads the whole history while payments continue, which takes long on a large bank.\n\n"+
+		"An id can have paid twice on different clusters under an earlier release, or through a client with --skip-id-check. "+
+			"No money is lost or created by that, so the list is a warning. The check reads the whole history while payments "+
+			"continue, which takes long on a large bank.\n\n"+
 			"Exit codes: 0 the check is complete, whether or not it lists ids, 4 a cluster did not answer.",
 		func(ctx context.Context, _ []string) error {
 			v, err := app.Ask(ctx, a, func(c app.Backend) (client.IDCheck, error) { return c.CheckIDs(ctx) })
