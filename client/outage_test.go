@@ -218,7 +218,7 @@ func TestWhatTheIDCheckLetsThroughAnOutage(t *testing.T) {
 		takeOutC2(t, n, c, outagesOfC2["killed"])
 
 		// Holds are placed and released, but a capture waits.
-		must(c.PlaceHold(ctx, Hold{ID: ID{1}, From: 1, To: 2, Amount: Units(3)}))
+		must(c.PlaceHold(ctx, Hold{ID: ID{1}, From: 1, To: 2, Amount: Units(3), End: time.Now().AddDate(30, 0, 0)}))
 		_, err := c.CaptureHold(ctx, Capture{ID: ID{2}, Hold: ID{1}, From: 1, Amount: Units(1)})
 		wantBlamesC2(t, "a capture", err)
 		must(c.ReleaseHoldFrom(ctx, ID{1}, 1))

@@ -5,7 +5,7 @@ package tidy
 var allowedCalls = []allowance{
 	{
 		why:   "connecting, and finding out who the caller is",
-		calls: "client.OpenWith clienthook.With clienthook.Topology clienthook.Health clienthook.SkippedIDChecks Client.Close Client.Verify client.ActingFor",
+		calls: "client.OpenWith clienthook.With clienthook.Topology clienthook.Health Client.Close Client.Verify client.ActingFor",
 	},
 	{
 		why:   "formatting: names and currencies never change",
@@ -59,6 +59,11 @@ var allowedCalls = []allowance{
 		why:   "the sandbox injects faults into its own bank",
 		where: "cli/sandbox/",
 		calls: "client.Open Client.Balance Client.Transfer Client.GetTransfer Client.Resolve clienthook.Ask clienthook.Fault clienthook.Lie clienthook.SendLatePrepare",
+	},
+	{
+		why:   "the user of --unchanged vouches for the ids of the lines",
+		where: "files/payrun/",
+		calls: "clienthook.SkippingIDCheck",
 	},
 	{
 		why:   "a crash point ends the process in the middle of a transfer",

@@ -173,7 +173,7 @@ var layers = map[string]layer{
 	"internal/frontend/cli/bookstable": {Own: append(own("frontend/cli/output", "frontend/lists", "text/human"), "client")},
 	"internal/frontend/cli/shell":      {Own: own("frontend/cli/exit", "text/safetext", "text/textenc", "text/wrap")},
 	"internal/frontend/cli/precheck":   {Own: append(own("core/shard", "frontend/report"), "client")},
-	"internal/frontend/files/payrun":   {Own: append(own("serverapi/errcode", "bank", "core/shard", "text/workbook", "frontend/cli/output", "frontend/cli/exit", "frontend/cli/precheck", "frontend/report", "storage/legacy", "text/excerpt", "text/human", "frontend/files/payfile", "text/safetext", "text/spool"), "client")},
+	"internal/frontend/files/payrun":   {Own: append(own("serverapi/errcode", "bank", "client/clienthook", "core/shard", "text/workbook", "frontend/cli/output", "frontend/cli/exit", "frontend/cli/precheck", "frontend/report", "storage/legacy", "text/excerpt", "text/human", "frontend/files/payfile", "text/safetext", "text/spool"), "client")},
 	"internal/frontend/cli/deploy":     {Own: append(own("text/cmdline", "core/shard", "frontend/cli/exit", "frontend/report", "server/daemon", "storage/datadir", "support/platform", "config", "text/human"), "client")},
 	"internal/frontend/cli/supervisor": {Own: append(own("support/platform", "core/shard", "frontend/cli/exit"), "client")},
 	"internal/frontend/cli/scenes":     {Own: own("core/shard", "server/trace", "text/human")},

@@ -52,23 +52,23 @@ func (r *Result) StoredState() ledger.TransferState {
 	return r.State
 }
 
-// MaxLookedUp is the most ids in one lookup. One further item is taken by lookupMark.
+// MaxLookedUp is the most ids in one lookup. One further item is taken by lookupTag.
 const MaxLookedUp = MaxQueryItems - 1
 
-// lookupMark is the first id of a lookup. It is not the zero id, because a released client sends
+// lookupTag is the first id of a lookup. It is not the zero id, because a released client sends
 // that for a transfer without an id, and needs a result for every id.
-const lookupMark = "\x00raftbank lookup"
+const lookupTag = "\x00raftbank lookup"
 
-// NewLookup returns a STATUS for ids that the shard is not expected to know. It begins with a mark,
+// NewLookup returns a STATUS for ids that the shard is not expected to know. It begins with a tag,
 // which asks that unknown ids be left out of the reply.
 func NewLookup(h Header, ids []ledger.TransferID) *StatusRequest {
 	m := &StatusRequest{Header: h, IDs: append(make([]ledger.TransferID, 1, 1+len(ids)), ids...)}
-	copy(m.IDs[0][:], lookupMark)
+	copy(m.IDs[0][:], lookupTag)
 	return m
 }
 
 // IsLookup reports whether the request comes from NewLookup.
-func (m *StatusRequest) IsLookup() bool { return len(m.IDs) > 1 && string(m.IDs[0][:]) == lookupMark }
+func (m *StatusRequest) IsLookup() bool { return len(m.IDs) > 1 && string(m.IDs[0][:]) == lookupTag }
 
 // Payment returns the payment in the result of a StatusRequest, whatever its state. It returns nil
 // for an unknown id, a tombstone, and a hold, whether the hold is open or has ended.

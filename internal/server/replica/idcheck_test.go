@@ -117,6 +117,7 @@ func (b *bank) proposeBehindLookups(lookups ...*wire.StatusRequest) (calls []uin
 	record := payOnC1.record()
 	b.drop = func(l envelope) bool { return bytes.Contains(wire.Append(nil, l.m), record[:]) }
 	b.settle()
+	b.tick(2) // these heartbeats travel without the entry
 	return calls
 }
 

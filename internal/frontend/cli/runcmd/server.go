@@ -274,7 +274,7 @@ func serverFailure(me shard.Server, err error) error {
 	case daemon.Gone(err):
 		return exit.Errorf(client.CodeInternal, "%s", text).Hint("acknowledged transfers are stored on a majority of the servers; the cluster continues if a majority is running")
 	case daemon.Lost(err):
-		return exit.Errorf(client.CodeInternal, "%s", text).Hint("the data of the other servers is unchanged, and the other clusters continue")
+		return exit.Errorf(client.CodeInternal, "%s", text).Hint("the data of the other servers is unchanged")
 	case daemon.Refused(err):
 		return exit.Errorf(client.CodeInternal, "%s", text).
 			Hint("this server has not voted or acknowledged anything; its cluster continues without it if a majority is running")
