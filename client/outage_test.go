@@ -214,6 +214,7 @@ func TestUnreachableLeaderIsNamed(t *testing.T) {
 func TestWhatTheIDCheckLetsThroughAnOutage(t *testing.T) {
 	inBubble(t, Options{FailFast: true}, func(t *testing.T, n *network, c *Client) {
 		n.set(n.bank.UseTickets)
+		n.set(func() { n.bank.RaiseTo(ledger.Level) })
 		ctx := t.Context()
 		takeOutC2(t, n, c, outagesOfC2["killed"])
 

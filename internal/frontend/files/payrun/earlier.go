@@ -47,8 +47,7 @@ func (r *Run) Check(ctx context.Context) error {
 		return BadLines(r.o.Name, &r.plan.bad, r.summary)
 	case r.plan.lookUpErr != nil:
 		e := exit.From(r.plan.lookUpErr)
-		mayGoUnchecked := r.o.Unchanged || r.o.Demo // the demo has no real money
-		if !mayGoUnchecked || e.Code != exit.Unavailable || r.idsNeedLookUp() {
+		if !r.mayGoUnchecked() || e.Code != exit.Unavailable {
 			return r.lookUpFailed(ctx, e)
 		}
 		if r.numberingsDiffer() && r.maybeMigrated(ctx) {
@@ -184,6 +183,11 @@ func (r *Run) lookUpGaps(ctx context.Context, numbers iter.Seq[int]) error {
 
 // idsNeedLookUp reports whether the ids of the lines depend on answers of the bank.
 func (r *Run) idsNeedLookUp() bool { return r.file.HasIDs || r.file.Retries > 0 }
+
+// mayGoUnchecked reports whether the lines may be sent without the answer of every cluster. The user
+// of Options.Unchanged vouches that each id has only ever had this content, and the demo has no real
+// money.
+func (r *Run) mayGoUnchecked() bool { return (r.o.Unchanged || r.o.Demo) && !r.idsNeedLookUp() }
 
 // lookUpFailed returns the error for a batch whose earlier runs could not be looked up.
 func (r *Run) lookUpFailed(ctx context.Context, e *exit.Error) error {

@@ -19,7 +19,7 @@ import (
 func (r *Run) Send(ctx context.Context, began time.Time) error {
 	defer r.host.Progress("")
 	r.began = began
-	if r.o.Unchanged && !r.idsNeedLookUp() { // its user vouches that each id has only ever had this content
+	if r.mayGoUnchecked() {
 		ctx = clienthook.SkippingIDCheck(ctx)
 	}
 	unreported := r.summary.AlreadyAborted
