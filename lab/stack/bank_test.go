@@ -46,8 +46,10 @@ type bank struct {
 	network   *memnet.Network
 	topology  *shard.Topology
 	authority *keys.Authority
-	admin     string // a token with all rights
+	admin     string     // a token with all rights
+	keyDisk   *vfs.MemFS // has only the key file
 	servers   map[memnet.Node]*server
+	distance  atomic.Int64 // a time.Duration; see setDistance
 	fronts    [2]*clientServer
 	operator  *client.Client // no fault separates it from a running server
 	captured  chan struct{}  // customers signal each capture that is acknowledged, if a fault waits for one
@@ -74,17 +76,12 @@ func newBank(t *testing.T, clusters int) *bank {
 	t.Cleanup(b.close)
 
 	// Every server gets a copy of one key file.
-	disk := vfs.NewCrashableMem()
-	ring, _, err := datadir.NewKeyFile(disk, keyFile, "", false, crand.Reader)
+	b.keyDisk = vfs.NewCrashableMem()
+	ring, _, err := datadir.NewKeyFile(b.keyDisk, keyFile, "", false, crand.Reader)
 	require.NoError(t, err)
 	b.authority = keys.New(ring)
 	b.admin, _ = b.newToken(keys.Accounts | keys.Operate)
-	everything := vfs.CrashCloneCfg{UnsyncedDataPercent: 100, RNG: rand.New(rand.NewPCG(0, 0))}
-	for _, node := range b.serversOf(b.clusters()...) {
-		b.servers[node] = &server{disk: disk.CrashClone(everything)}
-		b.start(node)
-		pass(time.Millisecond) // real servers do not tick at the same instant
-	}
+	b.install(b.serversOf(b.clusters()...)...)
 	pass(settleTime)
 
 	b.operator = b.connect(operatorNode, clienthook.Hook{}, client.Options{Token: b.admin})
@@ -94,6 +91,16 @@ func newBank(t *testing.T, clusters int) *bank {
 	}
 	pass(time.Second)
 	return b
+}
+
+// install starts new servers.
+func (b *bank) install(nodes ...memnet.Node) {
+	everything := vfs.CrashCloneCfg{UnsyncedDataPercent: 100, RNG: rand.New(rand.NewPCG(0, 0))}
+	for _, node := range nodes {
+		b.servers[node] = &server{disk: b.keyDisk.CrashClone(everything)}
+		b.start(node)
+		pass(time.Millisecond) // real servers do not tick at the same instant
+	}
 }
 
 // settleTime is enough for servers to start, elect leaders and dial each other.
@@ -128,7 +135,7 @@ func (b *bank) newToken(rights keys.Rights) (string, keys.Token) {
 // connect opens a client on a node of the network.
 func (b *bank) connect(node memnet.Node, hook clienthook.Hook, o client.Options) *client.Client {
 	hook.Topology = b.topology
-	hook.Connect = b.network.Start(node).Connect
+	hook.Connect = b.newPort(node).Connect
 	c, err := client.OpenWith(clienthook.With(context.Background(), hook), "", o)
 	require.NoError(b.t, err)
 	return c
@@ -145,7 +152,7 @@ func (b *bank) start(node memnet.Node) {
 		Logger:  slog.New(slog.DiscardHandler),
 		Storage: daemon.Storage{SegmentSize: 1 << 18, CheckpointSize: 1 << 16, IndexWindow: 1 << 10, FilterBytes: 1 << 20},
 	}
-	disk, port := slowDisk{s.disk, &s.syncTime, &s.readTime, &s.badOffset}, b.network.Start(node)
+	disk, port := slowDisk{s.disk, &s.syncTime, &s.readTime, &s.badOffset}, b.newPort(node)
 	b.processes.Go(func() {
 		err := daemon.RunOn(ctx, options, disk, port)
 		if ctx.Err() == nil {

@@ -26,11 +26,13 @@ type clientServer struct {
 	process atomic.Pointer[clientserver.Server]
 	client  *client.Client // of the process; nil once it is killed
 	lastID  atomic.Int64
+
+	skipsIDCheck bool // the next process starts with --skip-id-check
 }
 
 // start starts a process with empty caches.
 func (s *clientServer) start() {
-	options := clientserver.Options{Topology: s.bank.topology, Token: s.bank.admin, Log: io.Discard}
+	options := clientserver.Options{Topology: s.bank.topology, Token: s.bank.admin, Log: io.Discard, SkipIDCheck: s.skipsIDCheck}
 	options.Connect = func(hook clienthook.Hook, o client.Options) (clientserver.Bank, error) {
 		s.client = s.bank.connect(s.node, hook, o)
 		return s.client, nil
@@ -67,13 +69,15 @@ func (s *clientServer) metric(name string, cluster shard.ID) int {
 	return 0
 }
 
-func (s *clientServer) skippedChecks(cluster shard.ID) int {
-	return s.metric("raftbank_client_id_checks_skipped_total", cluster)
-}
-
 func (s *clientServer) restart() {
 	s.kill()
 	s.start()
+}
+
+// setSkipIDCheck restarts the process with or without --skip-id-check.
+func (s *clientServer) setSkipIDCheck(skip bool) {
+	s.skipsIDCheck = skip
+	s.restart()
 }
 
 // A request is an HTTP request to any client server.
@@ -86,13 +90,15 @@ type response struct {
 	Code        string   `json:"code"`
 	Detail      string   `json:"detail"`
 	Applied     string   `json:"applied"`
+	Retry       string   `json:"retry"`
 	Balance     string   `json:"balance"`
 	Provisional bool     `json:"provisional"`
 	Problems    []string `json:"problems"`
 
-	status int
-	closes bool // it ends its connection
-	took   time.Duration
+	status  int
+	closes  bool // it ends its connection
+	unready bool // it has the header Raftbank-Unready
+	took    time.Duration
 }
 
 func (r response) String() string { return fmt.Sprintf("%d %s %s", r.status, r.Code, r.Detail) }
@@ -105,6 +111,7 @@ func (s *clientServer) send(q request) response {
 	recorded, began := httptest.NewRecorder(), time.Now()
 	s.process.Load().API.ServeHTTP(recorded, sent)
 	r := response{status: recorded.Code, closes: recorded.Header().Get("Connection") == "close", took: time.Since(began)}
+	r.unready = recorded.Header().Get("Raftbank-Unready") != ""
 	_ = json.Unmarshal(recorded.Body.Bytes(), &r) // /readyz answers "ok"
 	return r
 }

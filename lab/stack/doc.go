@@ -14,9 +14,10 @@
 //   - An outcome never changes.
 //   - From 10 s after a successful revocation, the token never pays.
 //   - A payment commits within 10 s if each cluster that it needs has a connected majority whose
-//     leader the client server can reach. That holds while the fault lasts.
+//     leader the client server can reach. That holds while the fault lasts. A payment needs every
+//     cluster, unless its client server skips the id check.
 //   - A client server that has reached no leader for 10 s is unready, and any other is ready.
 //
 // Read first: TestSeeds in seeds_test.go. halffailed_test.go, slowreads_test.go and
-// hungread_test.go have the tests of single faults.
+// hungread_test.go have the tests of single faults, and idcheck_test.go those of the id check.
 package stack

@@ -36,7 +36,7 @@ var faults = []fault{
 			b.crash(node)
 		}
 		b.fronts[0].restart()
-		b.fronts[1].restart()
+		b.fronts[1].setSkipIDCheck(true) // as an operator may, to keep paying
 		return damage{crashed: crashed, down: []shard.ID{cluster}}
 	}},
 	{"a client server restarts", func(b *bank, random *rand.Rand) damage {
@@ -110,6 +110,11 @@ func (b *bank) repair(d damage) {
 	}
 	for _, node := range d.crashed {
 		b.start(node)
+	}
+	for _, front := range b.fronts {
+		if front.skipsIDCheck {
+			front.setSkipIDCheck(false)
+		}
 	}
 }
 

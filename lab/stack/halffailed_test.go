@@ -151,10 +151,10 @@ func TestElectionAndOneClusterDownLeaveAClientServerReady(t *testing.T) {
 			pass(100 * time.Millisecond)
 		}
 
-		// Another client server could do no better, so the caller keeps its connection.
+		// C2 may be down only for this client server, so a retry should go to another one.
 		r := front.pay(2, 2)
 		requireStatus(t, http.StatusServiceUnavailable, r)
-		require.False(t, r.closes)
+		require.True(t, r.closes)
 	})
 }
 
@@ -232,23 +232,6 @@ func TestNewClientServerWaitsForTheListOfEveryCluster(t *testing.T) {
 		r := front.send(request{token: b.admin, method: "GET", path: "/v1/accounts/1001"})
 		requireStatus(t, http.StatusOK, r)
 		require.Less(t, r.took, 1100*time.Millisecond)
-	})
-}
-
-func TestSkippedIDChecksAreCounted(t *testing.T) {
-	withBank(t, 2, func(t *testing.T, b *bank) {
-		front := b.fronts[0]
-		payFor(t, front, 2*time.Second)
-		require.Zero(t, front.skippedChecks(2))
-
-		// The first payment waits for C2 in vain, and the others do not ask.
-		for _, node := range b.serversOf(2) {
-			b.network.Cut(node, front.node)
-		}
-		for range 3 {
-			requireStatus(t, http.StatusOK, front.pay(1, 1))
-		}
-		require.EqualValues(t, 3, front.skippedChecks(2))
 	})
 }
 

@@ -45,18 +45,28 @@ func getRoutes(t *testing.T) (routes []string) {
 }
 
 // throttled returns how many requests the quotas of all servers have delayed or refused.
-func (b *bank) throttled() (n int) {
+func (b *bank) throttled() int { return b.counter("raftbank_server_throttled_total", "") }
+
+// counter returns the sum of a metric over all servers. Unless label is empty, it includes only the
+// series that have a label with that value.
+func (b *bank) counter(name, label string) (n int) {
 	for _, s := range b.servers {
 		registry := prometheus.NewRegistry()
 		require.NoError(b.t, registry.Register(s.monitor))
 		families, err := registry.Gather()
 		require.NoError(b.t, err)
 		for _, family := range families {
-			if family.GetName() != "raftbank_server_throttled_total" {
+			if family.GetName() != name {
 				continue
 			}
 			for _, m := range family.Metric {
-				n += int(m.GetCounter().GetValue())
+				matches := label == ""
+				for _, pair := range m.Label {
+					matches = matches || pair.GetValue() == label
+				}
+				if matches {
+					n += int(m.GetCounter().GetValue())
+				}
 			}
 		}
 	}

@@ -101,7 +101,8 @@ func runSeed(t *testing.T, seed uint64) {
 }
 
 // checkService keeps paying between all clusters and through all client servers that a fault spares,
-// for faultTime. It then checks which client servers are ready.
+// for faultTime. While a cluster is down, only a client server that skips the id check may pay. It
+// then checks which client servers are ready.
 func (b *bank) checkService(d damage) {
 	end := time.Now().Add(faultTime)
 	working := without(b.clusters(), d.down...)
@@ -112,6 +113,10 @@ func (b *bank) checkService(d damage) {
 	var payers sync.WaitGroup
 	for _, front := range spared {
 		for _, from := range working {
+			if len(d.down) > 0 && !front.skipsIDCheck {
+				payers.Go(func() { front.keepFailing(from, end) })
+				continue
+			}
 			payers.Go(func() { front.keepPaying(from, working, end) })
 		}
 	}
@@ -136,6 +141,15 @@ func (s *clientServer) keepPaying(from shard.ID, payees []shard.ID, end time.Tim
 		assert.Equal(s.bank.t, http.StatusOK, r.status, "from %s to %s through client server %d: %v", from, to, s.node, r)
 		assert.LessOrEqual(s.bank.t, r.took, commitLimit, "from %s to %s through client server %d", from, to, s.node)
 		pass(time.Second)
+	}
+}
+
+// keepFailing checks that payments within a cluster are unavailable, and may be retried.
+func (s *clientServer) keepFailing(cluster shard.ID, end time.Time) {
+	for ; time.Now().Before(end); pass(time.Second) {
+		r := s.pay(cluster, cluster)
+		assert.Equal(s.bank.t, "unavailable", r.Code, "within %s through client server %d: %v", cluster, s.node, r)
+		assert.Equal(s.bank.t, "same_id", r.Retry, "within %s through client server %d: %v", cluster, s.node, r)
 	}
 }
 

@@ -119,7 +119,6 @@ func TestReusedIDsAreRefusedOnASlowDisk(t *testing.T) {
 		for _, r := range results {
 			require.ErrorIs(t, r.Err(), client.ErrIDConflict)
 		}
-		require.Zero(t, front.skippedChecks(1))
 	})
 }
 
@@ -143,7 +142,6 @@ func TestIDCheckThatOutlastsTheDeadlinePaysNothing(t *testing.T) {
 		for _, r := range results {
 			require.Equal(t, client.Unavailable, r.Outcome)
 		}
-		require.Zero(t, front.skippedChecks(1))
 	})
 }
 
