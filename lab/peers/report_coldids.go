@@ -2,12 +2,8 @@ package main
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"math/rand/v2"
-	"net/http"
-	"regexp"
-	"strconv"
 	"strings"
 	"sync/atomic"
 	"time"
@@ -33,11 +29,11 @@ var reuseRows = []struct {
 }
 
 // coldIDs reuses old ids in three clusters whose disks are saturated by readers. All payments go
-// through the client server, which counts the id checks that it skips.
+// through the client server.
 func (s *sitting) coldIDs(ctx context.Context) error {
 	const fewestCustomers = 100 // so that every cluster has two
 	h := history{clusters: 3, customers: max(s.history().customers/10, fewestCustomers), payments: s.reads.history / 10}
-	t := s.newColdTable(coldClusters.title, ">Statements per second (failed)", ">Skipped id checks", ">Reused ids: refused", ">Paid twice", ">No outcome")
+	t := s.newColdTable(coldClusters.title, ">Statements per second (failed)", ">Reused ids: refused", ">Paid twice", ">No outcome")
 	return s.onEachVersion(t, func(v build) error {
 		b, err := s.startCold(ctx, v, h, coldClusters)
 		if err != nil {
@@ -48,10 +44,6 @@ func (s *sitting) coldIDs(ctx context.Context) error {
 			customers[b.home(name)] = append(customers[b.home(name)], name)
 		}
 		for _, row := range reuseRows {
-			before, err := b.skippedIDChecks(ctx)
-			if err != nil {
-				return err
-			}
 			r := &idReuser{application: b.application, customers: customers, batch: row.batch}
 			readers := b.clusterReaders(customers)
 			reusers := &callers{count: row.callers, interval: row.interval, request: r.reuse}
@@ -59,11 +51,7 @@ func (s *sitting) coldIDs(ctx context.Context) error {
 			if err != nil {
 				return fmt.Errorf("%s: %w", row.name, err)
 			}
-			after, err := b.skippedIDChecks(ctx)
-			if err != nil {
-				return err
-			}
-			cells = append(cells, joinCells(readers), fmt.Sprint(after-before))
+			cells = append(cells, joinCells(readers))
 			cells = append(cells, r.cells()...)
 			s.addRow(t, append([]string{fmt.Sprintf("%d readers per cluster, and %s", readersPerCluster, row.name), v.name}, cells...)...)
 		}
@@ -85,28 +73,6 @@ func joinCells(all []*callers) string {
 		cells = append(cells, c.cell())
 	}
 	return strings.Join(cells, "; ")
-}
-
-var skippedMetric = regexp.MustCompile(`(?m)^raftbank_client_id_checks_skipped_total\S* (\S+)$`)
-
-// skippedIDChecks returns the client server's count so far, over all clusters.
-func (b *bank) skippedIDChecks(ctx context.Context) (sum float64, err error) {
-	body, err := request(ctx, http.MethodGet, b.url+"/metrics", "")
-	if err != nil {
-		return 0, err
-	}
-	matches := skippedMetric.FindAllStringSubmatch(string(body), -1)
-	if len(matches) == 0 {
-		return 0, errors.New("the client server's metrics lack the skipped id checks")
-	}
-	for _, match := range matches {
-		n, err := strconv.ParseFloat(match[1], 64)
-		if err != nil {
-			return 0, err
-		}
-		sum += n
-	}
-	return sum, nil
 }
 
 // idReuser sends new payments under old ids. Each has no cluster in common with the old payment, so
