@@ -63,7 +63,7 @@ func (p *scheduledPayment) avoids(down shard.ID) bool {
 }
 
 func startApplication(t *testing.T) *application {
-	a := &application{bank: startBank(t, builtProgram(t)), rng: rand.New(rand.NewPCG(1, 1)), events: map[string]int{}}
+	a := &application{bank: startBank(t, builtProgram(t), "--skip-id-check"), rng: rand.New(rand.NewPCG(1, 1)), events: map[string]int{}}
 	a.drivers = map[string]*driver{"python": currentSDKs.pythonDriver(t, "async"), "typescript": currentSDKs.typescriptDriver(t)}
 	for i := range 30 {
 		cluster := shard.ID(i%3 + 1)

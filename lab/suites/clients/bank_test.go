@@ -24,7 +24,8 @@ type bank struct {
 	token string // with all rights
 }
 
-func startBank(t *testing.T, program string) bank {
+// startBank passes the flags to the client server.
+func startBank(t *testing.T, program string, flags ...string) bank {
 	t.Helper()
 	b, err := process.NewBank(program, t.TempDir(), nil)
 	if err != nil {
@@ -48,8 +49,8 @@ func startBank(t *testing.T, program string) bank {
 	if err := b.Start(b.All()...); err != nil {
 		t.Fatal(err)
 	}
-	server, err := process.Start(program, filepath.Join(b.Dir, "client.log"), nil,
-		"client", "--serve", "--plain-http", "--config", b.Config, "--token-file", tokenFile, "--port", fmt.Sprint(b.Ports[0]))
+	args := []string{"client", "--serve", "--plain-http", "--config", b.Config, "--token-file", tokenFile, "--port", fmt.Sprint(b.Ports[0])}
+	server, err := process.Start(program, filepath.Join(b.Dir, "client.log"), nil, append(args, flags...)...)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -214,9 +214,11 @@ func (b *sdkBank) payFromAll(t *testing.T, drivers []*driver) {
 	}
 }
 
-// payDuringOutage combines payments of all three clusters while the third is down.
+// payDuringOutage combines payments of all three clusters while the third is down. They go
+// through a client server that skips the id check.
 func (b *sdkBank) payDuringOutage(t *testing.T, drivers map[string]*driver) {
 	r := b.newRun(t, scenario{})
+	unchecked := b.anotherClientServer(t, "--skip-id-check")
 	check(t, b.Kill(process.ServersOf(3)...))
 	isCommitted := func(report string) bool { return strings.Contains(report, `"`+string(client.Committed)+`"`) }
 	for language, d := range drivers {
@@ -229,7 +231,7 @@ func (b *sdkBank) payDuringOutage(t *testing.T, drivers map[string]*driver) {
 			}
 			// The deadline is shorter than the client server's wait for the third cluster. A busy
 			// machine can miss it.
-			c := call{URL: b.url, Token: b.token, DeadlineMs: 4000, Combine: true}
+			c := call{URL: unchecked.url, Token: b.token, DeadlineMs: 4000, Combine: true}
 			_, err := process.Await(bound/5, "only the payment of the third cluster fails", func() (bool, string) {
 				reports := d.payTogether(t, c, calls)
 				wantJSON(t, "the SDK", reports[2], `{"error":"unknown"}`)

@@ -22,6 +22,7 @@
 //
 // TestSDKDuringOutages takes out each cluster while an application runs; see -timed-outages.
 // TestTransferInDoubt checks what each interface says about an account that waits for such a cluster.
+// In TestSDKLeavesAClientServerThatLacksACluster, a cluster is down for only one client server.
 //
 // TestSDKInHosts runs a shop in real web servers and pools, and compares each of its answers with
 // the ledger. With -short, it uses fewer hosts and payments.

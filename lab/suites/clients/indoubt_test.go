@@ -44,10 +44,10 @@ func (b bank) signal(t *testing.T, s syscall.Signal, servers []int) {
 }
 
 // anotherClientServer returns the bank behind a client server that has cached no name.
-func (b bank) anotherClientServer(t *testing.T) bank {
+func (b bank) anotherClientServer(t *testing.T, flags ...string) bank {
 	port := freePort(t)
-	server, err := process.Start(b.Program, filepath.Join(b.Dir, port+".log"), []string{"RAFTBANK_TOKEN=" + b.token},
-		"client", "--serve", "--plain-http", "--config", b.Config, "--port", port)
+	args := append([]string{"client", "--serve", "--plain-http", "--config", b.Config, "--port", port}, flags...)
+	server, err := process.Start(b.Program, filepath.Join(b.Dir, port+".log"), []string{"RAFTBANK_TOKEN=" + b.token}, args...)
 	check(t, err)
 	t.Cleanup(server.Kill)
 	b.url = "http://127.0.0.1:" + port
@@ -74,9 +74,10 @@ type doubt struct {
 	shop, local, remote string // local is on C1, and has paid remote, on C3
 }
 
+// The client servers skip the id check, so that payments on the other clusters go on.
 func TestTransferInDoubt(t *testing.T) {
-	b := startBank(t, builtProgram(t))
-	d := doubt{bank: b.anotherClientServer(t), shop: b.openOn(t, 1, "shop"), local: b.openOn(t, 1, "local"), remote: b.openOn(t, 3, "remote")}
+	b := startBank(t, builtProgram(t), "--skip-id-check")
+	d := doubt{bank: b.anotherClientServer(t, "--skip-id-check"), shop: b.openOn(t, 1, "shop"), local: b.openOn(t, 1, "local"), remote: b.openOn(t, 3, "remote")}
 	b.must(t, "PUT", "/v1/transfers/before", paymentBody(d.local, d.remote, 100))
 	b.must(t, "GET", "/v1/accounts/"+d.local, "") // finishes that transfer
 	defer b.signal(t, syscall.SIGCONT, process.ServersOf(3))

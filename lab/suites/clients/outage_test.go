@@ -28,8 +28,8 @@ type outage struct {
 
 var outages = []outage{{"killed", 3, false}, {"frozen", 3, true}, {"one server left", 2, false}}
 
-// TestSDKDuringOutages checks that an application keeps serving the other clusters' customers. It
-// counts answers, and only prints times.
+// TestSDKDuringOutages checks that an application keeps serving the other clusters' customers, if
+// its client server skips the id check. It counts answers, and only prints times.
 func TestSDKDuringOutages(t *testing.T) {
 	app := startApplication(t)
 	var reading sync.WaitGroup
