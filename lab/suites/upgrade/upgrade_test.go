@@ -39,6 +39,10 @@ type upgrade struct {
 // TestUpgrade upgrades a bank of the last release server by server while customers pay, rolls it back,
 // and upgrades it again. Every answer must be yes, no, or "try again", and nothing that was
 // acknowledged may be lost.
+//
+// All payments have ids of their callers, on three clusters. The Go clients are of this version, and
+// the client server changes its version after the servers, so clients of both releases meet servers
+// of both. The Go clients never retry a failure, so a restart may only delay their payments.
 func TestUpgrade(t *testing.T) {
 	u := lastRelease(t, nil, "--log-segment", "1", "--checkpoint-size", "1")
 	raisesLevel := u.Status().Cluster(1).Servers[0].MaxLevel < ledger.Level
@@ -200,7 +204,7 @@ func (u *upgrade) compare(load *recorder.Recorder) {
 		u.t.Error(text)
 	}
 	for outcome := range v.Outcomes {
-		if strings.HasPrefix(outcome, string(client.Unknown)) {
+		if strings.HasPrefix(outcome, string(client.Unknown)) || strings.HasPrefix(outcome, string(client.Unavailable)) {
 			u.t.Errorf("%d transfers were answered with %q", v.Outcomes[outcome], outcome)
 		}
 	}
