@@ -186,7 +186,7 @@ func (n *cardNetwork) authorization(hold ledger.Transfer) cardMessage {
 	// The shard chooses the amount, so the stored row differs from the request. Such a hold is
 	// therefore not registered as a content.
 	return func(c *clientProc) {
-		n.track(c, c.driver.Transfer(op, session.Generated), &submission{kind: askHold, id: hold.ID, answered: func(r *session.Result) {
+		n.track(c, c.driver.Transfer(op, n.originOf(op)), &submission{kind: askHold, id: hold.ID, answered: func(r *session.Result) {
 			n.w.check.cards.reportedAmountIsRight(op, r)
 			if r.Decision == txn.DecidedAborted {
 				n.w.check.final.noteRefusal(op, c.name())

@@ -336,13 +336,13 @@ func (k *checker) followRows(t *shardTruth) {
 		if rows[i].Continuation || slices.Contains(rowsWithoutOutcome, rows[i].Kind) {
 			continue
 		}
+		k.notePayment(t, &rows[i]) // before noteSweep marks the content as sent directly
 		k.noteSweep(t, &rows[i])
 		k.rowTimesAreRight(t, &rows[i])
 		k.holdDoesNotExpireEarly(t, &rows[i])
 		k.postedOnce(t, &rows[i])
 		k.actors.checkRow(k.w, t, &rows[i])
 		k.final.follow(t, &rows[i])
-		k.notePayment(t, &rows[i])
 		if _, known := t.voted[rows[i].Record.ID()]; !known {
 			t.voted[rows[i].Record.ID()] = rows[i].Index
 		}

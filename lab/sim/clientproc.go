@@ -35,7 +35,6 @@ type clientProc struct {
 	readsAt    int64     // when a slow reader resumes reading
 	crashPoint int       // where the current process is to crash, or 0
 	operator   *operator // nil for a client of the workload
-	ids        *idWatch  // watches the id checks of the current process
 	caller     string    // the caller on whose behalf the next operation is sent
 }
 
@@ -70,7 +69,7 @@ func (c *clientProc) start(crashPoint int) {
 	// Like the HTTP API's client, half of the clients do not wait for a cluster that stays down.
 	failFast := c.operator == nil && c.id%2 == 0
 	c.driver = session.NewDriver(session.Options{Topology: c.w.founding, CrashPoint: crashPoint, Trace: c.w.traceOut != nil, FailFast: failFast}, c)
-	c.flushDue, c.busy, c.ids = false, 0, newIDWatch(c)
+	c.flushDue, c.busy = false, 0
 	c.chooseCaller()
 	c.w.tracef(c.name(), "starts, crash point %d", crashPoint)
 	c.after(c.rng.between(0, clientTickUs), c.tick)
@@ -98,14 +97,12 @@ func (c *clientProc) scheduleFlush() {
 func (c *clientProc) flush() {
 	c.flushDue = false
 	c.driver.Flush()
-	c.ids.checkFlush()
 }
 
 // ask registers an operation that the driver has begun, so that its outcomes are passed to
 // deliverOutcome.
 func (c *clientProc) ask(op session.OpID, subs ...*submission) {
 	c.driver.Await(op, len(subs), (*awaitedOp)(&subs))
-	c.ids.noteBegun(subs)
 	c.w.check.actors.noteSubmissions(c, subs)
 	c.chooseCaller()
 	c.busy++
@@ -140,7 +137,6 @@ func (c *clientProc) Send(k *conn, ms []wire.Message) {
 		case *wire.InquireRequest:
 			c.w.check.cards.forcedIsNotPoisoned(c.name(), m)
 		}
-		c.ids.noteSent(m)
 		c.w.net.request(k, m)
 	}
 }
@@ -177,7 +173,7 @@ func (c *clientProc) deliverOutcome(a *awaitedOp, place uint32, r *session.Resul
 	if last {
 		c.busy--
 	}
-	c.ids.noteEnded(sub, r)
+	c.w.check.reuseRefusalIsJustified(sub, c.name(), r)
 	c.w.load.handleResult(c, sub, r)
 }
 
@@ -230,13 +226,11 @@ func (c *clientProc) connected(k *conn) {
 }
 
 func (c *clientProc) down(k *conn, why string) {
-	c.ids.noteInterruption(k.server.shard)
 	c.driver.Down(k.server.id, k, route.CauseOther, why)
 	c.scheduleFlush()
 }
 
 func (c *clientProc) receive(k *conn, m wire.Message) {
-	c.ids.noteReceived(k.server.shard, m)
 	c.driver.Receive(k.server.id, k, m)
 	c.scheduleFlush()
 }

@@ -28,8 +28,7 @@ type Options struct {
 	Checkers []string
 	// Splits lets operators add shards while the bank runs.
 	Splits bool
-	// IDCheck makes clients reuse more ids, and ask the other shards whether an id is in use before
-	// they send a payment (reuse.go).
+	// IDCheck makes clients run the id check, and reuse more ids (reuse.go). No id may then pay twice.
 	IDCheck bool
 	// Pack lets servers pack (compress) their full history files, and keeps those files small.
 	Pack bool

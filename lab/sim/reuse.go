@@ -1,28 +1,43 @@
 package sim
 
 import (
+	"slices"
+
 	"raftbank/internal/client/session"
 	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/core/txn"
 )
 
 // A shard accepts only one content under an id, but knows only the ids that were sent to it. If an
 // application uses one id for a payment within shard 1 and for another within shard 2, both could
 // commit. The client therefore makes an id check: before it sends a payment whose id the caller has
-// chosen, it looks the id up on the shards that do not take part (docs/internals/protocol/ids.md).
+// chosen, it looks the id up on the shards that do not take part. Each lookup leaves a mark, and a
+// leader refuses a payment whose ticket is older than a mark (docs/internals/protocol/ids.md).
 //
-// This file reuses ids on purpose, and checkids.go checks the outcomes.
+// This file reuses ids on purpose, and checkids.go checks the outcomes. The payments that share an
+// id are called rivals. Start with reuseID.
 
 // reuseShare is the share of the clients' operations that reuse an id, with Options.IDCheck.
-const reuseShare = 0.15
+const reuseShare = 0.2
 
-// originOf returns session.Chosen if the client should check an operation's id for reuse. Like
-// package client, it skips the check for holds, and for a sweep whose amount the payer's shard has
-// already filled in.
+// originOf returns the origin that package client gives to the id of an operation. Holds, their
+// changes and the second round of a sweep are never checked.
+//
+// With Options.IDCheck, the caller has chosen every id except those of reuseGeneratedID. Without
+// it, the clients act as with client.Options.SkipIDCheck: the first use of an id counts as
+// generated, and a retry or another content is unchecked.
 func (l *workload) originOf(op ledger.Operation) session.Origin {
-	if !l.w.o.IDCheck || !isPayment(op) || !op.Same(op.Request()) {
+	known := l.byID[op.ID()]
+	switch {
+	case !isPayment(op) || !op.Same(op.Request()):
+		return session.Unchecked
+	case l.w.o.IDCheck:
+		return session.Chosen
+	case len(known) == 1 && known[0].submissions == 1 && known[0].op.Same(op):
 		return session.Generated
 	}
-	return session.Chosen
+	return session.Unchecked
 }
 
 func isPayment(op ledger.Operation) bool {
@@ -30,45 +45,190 @@ func isPayment(op ledger.Operation) bool {
 }
 
 // reuseID imitates an application that uses one id for different payments. It reports whether it
-// sent or scheduled any.
+// has used the client's turn.
 func (l *workload) reuseID(c *clientProc) bool {
-	rng := l.reuseRng
-	if !l.w.o.IDCheck || !rng.chance(reuseShare) {
+	if !l.w.o.IDCheck || !l.reuseRng.chance(reuseShare) {
 		return false
 	}
-	if known := l.recent(1); len(known) > 0 && rng.chance(0.5) { // reuse the id of a recent operation
-		l.submit(c, l.drawLocal(known[0].ID))
-		if rng.chance(0.3) && isPayment(known[0].op) && !l.w.check.belowLevel(known[0]) {
-			l.soon(c, second, func() { l.submit(c, known[0]) }) // must still get its first outcome
-		}
+	if l.reuseDuringOutage(c) {
 		return true
 	}
-	id := l.newID()
-	rivals := []*content{l.drawLocal(id), l.drawLocal(id), l.draw(id)}
-	if rng.chance(0.3) {
-		rivals = append(rivals, rivals[0])
-	}
-	switch n := rng.IntN(4); n {
-	case 0:
-		l.submitAll(c, rivals)
-	default: // at about the same time, mostly through one client
-		for _, k := range rivals {
-			through := c
-			if n == 1 {
-				through = pick(rng, l.w.clients)
-			}
-			l.soon(through, pick(rng, []int64{0, 5, 100})*millisecond, func() { l.submit(through, k) })
-		}
+	switch n := l.reuseRng.IntN(100); {
+	case n < 25:
+		l.reuseRecentID(c)
+	case n < 30:
+		id := l.newID()
+		first := l.drawLocal(id)
+		l.submitAll(c, []*content{first, l.drawLocal(id), l.draw(id), first})
+	case n < 65:
+		l.raceForID(c)
+	case n < 80:
+		l.raceWithDeferral(c)
+	default:
+		l.reuseGeneratedID(c)
 	}
 	return true
 }
+
+// reuseRecentID sends a rival of a recent operation. Sometimes it then retries that operation,
+// which must still get its first outcome.
+func (l *workload) reuseRecentID(c *clientProc) {
+	for _, k := range l.recent(1) {
+		l.sendRival(c, k.ID)
+		if l.reuseRng.chance(0.3) && isPayment(k.op) && !l.w.check.belowLevel(k) {
+			l.soon(c, second, func() { l.submit(c, k) })
+		}
+	}
+}
+
+// reuseDuringOutage may act while a shard has no leader, and reports whether it did. It retries
+// recent payments, and sends rivals of those that the shard has committed.
+func (l *workload) reuseDuringOutage(c *clientProc) bool {
+	silent := pick(l.reuseRng, l.w.topology.Clusters).Shard
+	if slices.ContainsFunc(l.w.serversOf(silent), func(s *server) bool { return s.up && s.leads && !s.paused }) {
+		return false
+	}
+	acted := false
+	for _, k := range l.recent(3) {
+		if k.told != txn.DecidedCommitted || !isPayment(k.op) {
+			continue
+		}
+		acted = true
+		l.w.count("id check", "ids used again during an outage", 1)
+		if slices.Contains(k.participants, silent) {
+			l.sendRival(c, k.ID)
+		} else {
+			l.submit(c, k)
+		}
+	}
+	return acted
+}
+
+// raceForID sends rivals at about the same time, mostly through different clients. Sometimes the
+// first rival's leader is cut off meanwhile, so that its marks are lost.
+func (l *workload) raceForID(c *clientProc) {
+	rng := l.reuseRng
+	first := l.drawLocal(l.newID())
+	withinUs := pick(rng, []int64{0, 1, 3, 10}) * l.hopUs()
+	l.soon(c, withinUs, func() { l.submit(c, first) })
+	for range rng.between(1, 3) {
+		other := pick(rng, l.w.clients)
+		l.soon(other, withinUs, func() { l.sendRival(other, first.ID) })
+	}
+	if slices.Contains(l.w.plan.faults, faultStrand) && rng.chance(0.1) {
+		l.soon(c, withinUs+4*l.hopUs(), func() { l.w.nemesis.strandSoon(first.participants[0]) })
+	}
+}
+
+// raceWithDeferral sends a rival while the first payment is deferred, and thus in no proposal. An
+// abandoned transfer reserves all the money of the first payer, and frees it when it is aborted.
+func (l *workload) raceWithDeferral(c *clientProc) {
+	rng := l.reuseRng
+	home := pick(rng, withAccounts(l.w.topology))
+	from, all := l.richest(home.Shard)
+	if all.IsZero() {
+		return
+	}
+	blocker := l.content(ledger.Transfer{ID: l.newID(), Debit: from, Credit: pick(rng, l.accounts), Amount: all}.Record())
+	if len(blocker.participants) != 2 {
+		return
+	}
+	l.sendPrepare(blocker, home.Shard)
+	c.after(20*millisecond+l.hopUs(), func() {
+		if l.w.faultsStopped {
+			return
+		}
+		first := l.localTransfer(l.newID(), from, home.Range)
+		l.submit(c, first)
+		other := pick(rng, l.w.clients)
+		l.soon(other, 20*l.hopUs(), func() { l.sendRival(other, first.ID) })
+		l.soon(c, 30*l.hopUs(), func() { l.resolveOrCancel(c, askCancel, blocker.ID) })
+	})
+}
+
+// reuseGeneratedID sends a batch of payments with generated ids. The caller learns an id with its
+// result, and sends a rival unless the payment has committed. Usually it abandons the call, and the
+// client then continues the payments without it.
+func (l *workload) reuseGeneratedID(c *clientProc) {
+	rng := l.reuseRng
+	var subs []*submission
+	var records []ledger.Record
+	for range pick(rng, []int{1, 1, 3}) {
+		k := pick(rng, []func(ledger.TransferID) *content{l.drawLocal, l.drawLocal, l.draw})(l.newID())
+		k.secret = true
+		k.submissions++
+		s := &submission{kind: askTransfer, content: k, id: k.ID, client: c.id, start: l.w.now}
+		s.answered = func(r *session.Result) { l.revealID(k, r) }
+		l.w.tracef(c.name(), "with a generated id: %s", s.name())
+		subs = append(subs, s)
+		records = append(records, k.op...)
+	}
+	op := c.driver.TransferBatch(records, nil)
+	c.ask(op, subs...)
+	if rng.chance(0.8) {
+		l.soon(c, pick(rng, []int64{1, 1, 4, 20})*l.hopUs(), func() {
+			c.driver.Abandon(op)
+			c.scheduleFlush()
+		})
+	}
+}
+
+// revealID handles the result of a payment with a generated id.
+func (l *workload) revealID(k *content, r *session.Result) {
+	k.secret = false
+	if r.Decision == txn.DecidedCommitted {
+		return
+	}
+	l.w.count("id check", "generated ids reused after the outcome "+r.Decision.String(), 1)
+	other := pick(l.reuseRng, l.w.clients)
+	l.soon(other, 0, func() { l.sendRival(other, k.ID) })
+}
+
+// sendRival sends a new payment under an id: a sweep, a refund, a transfer with any participants,
+// or, most often, a transfer within one cluster.
+func (l *workload) sendRival(c *clientProc, id ledger.TransferID) {
+	switch n := l.reuseRng.IntN(100); {
+	case n < 15 && l.sendNewSweep(c, id):
+		l.w.count("id check", "sweeps as rivals", 1)
+	case n < 30 && l.sendRivalRefund(c, id):
+		l.w.count("id check", "refunds as rivals", 1)
+	case n >= 75:
+		l.submit(c, l.drawAny(id))
+	default:
+		l.submit(c, l.drawLocal(id))
+	}
+}
+
+// sendRivalRefund tries to refund some of a committed payment under an id, and reports whether it
+// has sent the refund.
+func (l *workload) sendRivalRefund(c *clientProc, id ledger.TransferID) bool {
+	payment := l.drawPayment()
+	if payment.told != txn.DecidedCommitted || payment.ID == id || l.w.check.belowLevel(payment) {
+		return false
+	}
+	op, reason := ledger.NewRefund(id, payment.op, l.partialAmounts(payment))
+	if reason != ledger.ReasonNone {
+		return false
+	}
+	l.submitRefund(c, l.content(op...))
+	return true
+}
+
+// hopUs returns the time that a message and a sync of the log may take without faults.
+func (l *workload) hopUs() int64 { return l.w.plan.delayMaxUs + l.w.plan.fsyncUs }
 
 // drawLocal makes a transfer within one random cluster, or out of it if the cluster has only one
 // account. Two such transfers often share no shard, so only the clients' id check can notice that
 // they have the same id.
 func (l *workload) drawLocal(id ledger.TransferID) *content {
 	r := pick(l.reuseRng, withAccounts(l.w.topology)).Range
-	t := ledger.Transfer{ID: id, Debit: l.accountIn(r), Credit: l.accountIn(r), Amount: ledger.Units(1)}
+	return l.localTransfer(id, l.accountIn(r), r)
+}
+
+// localTransfer makes a transfer of one unit to another account of the payer's range r, or to any
+// account if r has no other.
+func (l *workload) localTransfer(id ledger.TransferID, from shard.Account, r shard.Range) *content {
+	t := ledger.Transfer{ID: id, Debit: from, Credit: from, Amount: ledger.Units(1)}
 	for t.Credit == t.Debit {
 		t.Credit = l.accountIn(r)
 		if r.Len() == 1 {
@@ -76,4 +236,25 @@ func (l *workload) drawLocal(id ledger.TransferID) *content {
 		}
 	}
 	return l.content(t.Record())
+}
+
+// submitRivalContents submits one payment within each shard of an idle bank, all under one id and
+// at the same moment, and returns them. Each could be paid alone.
+func (l *workload) submitRivalContents() (rivals []*content) {
+	if !l.w.o.IDCheck || l.w.nemesis.hadSlowLeader() {
+		return nil
+	}
+	id := l.newID()
+	for i, cluster := range withAccounts(l.w.topology) {
+		c := l.w.clients[i%len(l.w.clients)]
+		from, left := l.richest(cluster.Shard)
+		if !c.up || left.IsZero() || cluster.Range.Len() < 2 {
+			continue
+		}
+		c.disarm() // the client must not crash during the race
+		k := l.localTransfer(id, from, cluster.Range)
+		rivals = append(rivals, k)
+		l.submit(c, k)
+	}
+	return rivals
 }

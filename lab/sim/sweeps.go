@@ -34,15 +34,26 @@ func (l *workload) drawSweep(c *clientProc) bool {
 		return false
 	}
 	rng := k.sweepRng
-	t := ledger.Transfer{ID: l.newID(), All: true}
+	id := l.newID()
 	if n := len(k.sweeps); n > 0 && rng.chance(0.4) {
 		recent := k.sweeps[n-1-rng.IntN(min(n, 3))]
 		if rng.chance(0.8) {
 			l.sendSweep(c, recent)
 			return true
 		}
-		t.ID = recent.request.ID() // the same id with other accounts
+		id = recent.request.ID() // the same id with other accounts
 	}
+	return l.sendNewSweep(c, id)
+}
+
+// sendNewSweep may send a sweep between two random named accounts, and reports whether it did.
+func (l *workload) sendNewSweep(c *clientProc, id ledger.TransferID) bool {
+	k := &l.clerks
+	if len(k.accounts) < 2 {
+		return false
+	}
+	rng := k.sweepRng
+	t := ledger.Transfer{ID: id, All: true}
 	from, to := pick(rng, k.accounts), pick(rng, k.accounts)
 	for try := 0; try < 4 && (to.Currency != from.Currency || to.Number == from.Number); try++ {
 		to = pick(rng, k.accounts)

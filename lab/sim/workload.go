@@ -131,6 +131,7 @@ type content struct {
 	abortedAt    int64
 	submissions  int  // number of submissions of this content
 	sentDirectly bool // it may also have reached a shard without a submission
+	secret       bool // its id is generated, and no caller has learned it yet
 	// createdAt is when the content was created, which is no later than its first submission.
 	createdAt int64
 	// told is the first definite outcome that was reported. toldBy names the client that received
@@ -227,12 +228,15 @@ func (l *workload) scheduleNext(c *clientProc) {
 	})
 }
 
-// recent draws up to n of the 24 newest contents, possibly with repeats.
+// recent draws up to n of the 24 newest contents, possibly with repeats. It leaves out those whose
+// id is secret.
 func (l *workload) recent(n int) []*content {
 	var out []*content
 	for range min(n, len(l.order)) {
 		back := l.rng.IntN(min(len(l.order), 24))
-		out = append(out, l.order[len(l.order)-1-back])
+		if k := l.order[len(l.order)-1-back]; !k.secret {
+			out = append(out, k)
+		}
 	}
 	return out
 }

@@ -90,7 +90,7 @@ func (l *workload) checkLastTransfer(s *submission, r *session.Result) {
 // awaitedShards returns the shards that can delay k, a transfer of sendLastTransfers. These are k's
 // participants and, because k may be deferred, the participants of the transfers that pay into k's
 // payer. With Options.IDCheck, any shard can delay k: the client first asks every shard whether the
-// id is in use, and waits for up to half of the deadline.
+// id is in use, and waits for all answers.
 func (l *workload) awaitedShards(k *content) []shard.ID {
 	awaited := slices.Clone(k.participants)
 	for _, other := range l.last.sent {

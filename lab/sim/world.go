@@ -239,7 +239,7 @@ func (w *world) runLivenessPhase() {
 		w.fail(CheckProgress, "the bank has not settled after all transfers were resolved: %s", w.check.unsettled())
 	}
 	// Let requests compete: first reversals (full refunds) of one payment, then transfers of the
-	// same money. In each race, one request must win.
+	// same money, then payments under the same id. In each race, one request must win.
 	reversals := w.load.submitRivalReversals()
 	if !w.until(w.now+settleUs, w.check.settled) {
 		w.fail(CheckProgress, "the bank has not settled after competing reversals: %s", w.check.unsettled())
@@ -250,6 +250,11 @@ func (w *world) runLivenessPhase() {
 		w.fail(CheckProgress, "the bank has not settled after transfers competed for the same money: %s", w.check.unsettled())
 	}
 	w.check.oneRivalIsPaid(race)
+	contents := w.load.submitRivalContents()
+	if !w.until(w.now+settleUs, w.check.settled) {
+		w.fail(CheckProgress, "the bank has not settled after payments competed for the same id: %s", w.check.unsettled())
+	}
+	w.check.oneContentIsPaid(contents)
 	// The bank must still carry out new transfers.
 	w.load.sendLastTransfers()
 	if !w.until(w.now+lastUs, w.load.lastEnded) {
