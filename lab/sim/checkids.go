@@ -5,6 +5,7 @@ import (
 
 	"raftbank/internal/client/session"
 	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
 	"raftbank/internal/core/txn"
 )
 
@@ -68,7 +69,7 @@ func (k *checker) idPaysOnce(t *shardTruth, p *payment) {
 }
 
 // reuseRefusalIsJustified checks that an id is refused as reused only if a shard has accepted
-// another payment under it.
+// another payment under it. A participant must have recorded the refusal, or a retry could commit.
 func (k *checker) reuseRefusalIsJustified(s *submission, by string, r *session.Result) {
 	if !r.Reused {
 		return
@@ -77,6 +78,10 @@ func (k *checker) reuseRefusalIsJustified(s *submission, by string, r *session.R
 	isOther := func(p *payment) bool { return !p.op.Request().Same(r.Operation.Request()) }
 	if !slices.ContainsFunc(k.payments[s.id], isOther) {
 		k.w.fail(CheckIDs, "%s was told that the id of %s is in use, but no shard has accepted another payment under it", by, s.name())
+	}
+	hasAborted := func(id shard.ID) bool { return k.truth(id).stateOf(s.content) == ledger.Aborted }
+	if s.content != nil && !slices.ContainsFunc(s.content.participants, hasAborted) {
+		k.w.fail(CheckIDs, "%s was told that the id of %s is in use, but no participant has aborted it", by, s.name())
 	}
 }
 

@@ -70,8 +70,10 @@ func TestSeedsWithIDCheck(t *testing.T) {
 			t.Errorf("seed %d: %s at %d ms: %s\nrepeat: %s --trace", seed, v.Check, v.AtMs, v.Text, r.Repeat)
 		}
 	}
-	if totals["id check"]["refused as reused"] == 0 {
-		t.Errorf("no reused id was refused: %+v", totals)
+	for _, what := range []string{"refused as reused", "generated ids reused after the outcome unknown", "races on an idle bank"} {
+		if totals["id check"][what] == 0 {
+			t.Errorf("the count %q is 0: %+v", what, totals["id check"])
+		}
 	}
 }
 
