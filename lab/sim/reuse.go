@@ -60,6 +60,8 @@ func (l *workload) reuseID(c *clientProc) bool {
 		id := l.newID()
 		first := l.drawLocal(id)
 		l.submitAll(c, []*content{first, l.drawLocal(id), l.draw(id), first})
+	case n < 35 && slices.Contains(l.w.plan.faults, faultStrand):
+		l.raceWithElection(c)
 	case n < 65:
 		l.raceForID(c)
 	case n < 80:
@@ -104,8 +106,7 @@ func (l *workload) reuseDuringOutage(c *clientProc) bool {
 	return acted
 }
 
-// raceForID sends rivals at about the same time, mostly through different clients. Sometimes the
-// first rival's leader is cut off meanwhile, so that its marks are lost.
+// raceForID sends rivals at about the same time, mostly through different clients.
 func (l *workload) raceForID(c *clientProc) {
 	rng := l.reuseRng
 	first := l.drawLocal(l.newID())
@@ -115,34 +116,42 @@ func (l *workload) raceForID(c *clientProc) {
 		other := pick(rng, l.w.clients)
 		l.soon(other, withinUs, func() { l.sendRival(other, first.ID) })
 	}
-	if slices.Contains(l.w.plan.faults, faultStrand) && rng.chance(0.1) {
-		l.soon(c, withinUs+4*l.hopUs(), func() { l.w.nemesis.strandSoon(first.participants[0]) })
-	}
 }
 
-// raceWithDeferral sends a rival while the first payment is deferred, and thus in no proposal. An
-// abandoned transfer reserves all the money of the first payer, and frees it when it is aborted.
+// raceWithElection cuts off the leader to which a payment is about to be sent. The rival's lookup
+// may then reach the next leader before the payment does, whose ticket is from the old term.
+func (l *workload) raceWithElection(c *clientProc) {
+	first := l.drawLocal(l.newID())
+	l.w.nemesis.strandSoon(first.participants[0])
+	l.submit(c, first)
+	other := pick(l.reuseRng, l.w.clients)
+	l.soon(other, second, func() { l.sendRival(other, first.ID) })
+}
+
+// raceWithDeferral sends a rival while the first payment is deferred, and thus in no proposal. That
+// payment needs a credit on which both shards have voted yes, and which no client finishes.
 func (l *workload) raceWithDeferral(c *clientProc) {
 	rng := l.reuseRng
-	home := pick(rng, withAccounts(l.w.topology))
-	from, all := l.richest(home.Shard)
-	if all.IsZero() {
+	home := pick(rng, withAccounts(l.w.topology)).Range
+	payer := l.accountIn(home)
+	funder, funds := l.richest(pick(rng, withAccounts(l.w.topology)).Shard)
+	if funds.IsZero() || l.w.home(funder) == l.w.home(payer) {
 		return
 	}
-	blocker := l.content(ledger.Transfer{ID: l.newID(), Debit: from, Credit: pick(rng, l.accounts), Amount: all}.Record())
-	if len(blocker.participants) != 2 {
-		return
+	credit := l.content(ledger.Transfer{ID: l.newID(), Debit: funder, Credit: payer, Amount: ledger.Units(1)}.Record())
+	for _, id := range credit.participants {
+		l.sendPrepare(credit, id)
 	}
-	l.sendPrepare(blocker, home.Shard)
-	c.after(20*millisecond+l.hopUs(), func() {
+	c.after(20*millisecond+l.hopUs(), func() { // sendPrepare takes up to 20 ms
 		if l.w.faultsStopped {
 			return
 		}
-		first := l.localTransfer(l.newID(), from, home.Range)
-		l.submit(c, first)
+		account, _ := l.w.check.truth(l.w.home(payer)).state.Account(payer)
+		t := l.localTransfer(l.newID(), payer, home)
+		t.Amount = account.Spendable().WideAdd(credit.Amount)
+		l.submit(c, l.content(t.Record()))
 		other := pick(rng, l.w.clients)
-		l.soon(other, 20*l.hopUs(), func() { l.sendRival(other, first.ID) })
-		l.soon(c, 30*l.hopUs(), func() { l.resolveOrCancel(c, askCancel, blocker.ID) })
+		l.soon(other, 6*l.hopUs(), func() { l.sendRival(other, t.ID) })
 	})
 }
 
@@ -222,12 +231,12 @@ func (l *workload) hopUs() int64 { return l.w.plan.delayMaxUs + l.w.plan.fsyncUs
 // they have the same id.
 func (l *workload) drawLocal(id ledger.TransferID) *content {
 	r := pick(l.reuseRng, withAccounts(l.w.topology)).Range
-	return l.localTransfer(id, l.accountIn(r), r)
+	return l.content(l.localTransfer(id, l.accountIn(r), r).Record())
 }
 
 // localTransfer makes a transfer of one unit to another account of the payer's range r, or to any
 // account if r has no other.
-func (l *workload) localTransfer(id ledger.TransferID, from shard.Account, r shard.Range) *content {
+func (l *workload) localTransfer(id ledger.TransferID, from shard.Account, r shard.Range) ledger.Transfer {
 	t := ledger.Transfer{ID: id, Debit: from, Credit: from, Amount: ledger.Units(1)}
 	for t.Credit == t.Debit {
 		t.Credit = l.accountIn(r)
@@ -235,7 +244,7 @@ func (l *workload) localTransfer(id ledger.TransferID, from shard.Account, r sha
 			t.Credit = pick(l.reuseRng, l.accounts)
 		}
 	}
-	return l.content(t.Record())
+	return t
 }
 
 // submitRivalContents submits one payment within each shard of an idle bank, all under one id and
@@ -252,7 +261,7 @@ func (l *workload) submitRivalContents() (rivals []*content) {
 			continue
 		}
 		c.disarm() // the client must not crash during the race
-		k := l.localTransfer(id, from, cluster.Range)
+		k := l.content(l.localTransfer(id, from, cluster.Range).Record())
 		rivals = append(rivals, k)
 		l.submit(c, k)
 	}

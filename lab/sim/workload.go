@@ -211,6 +211,9 @@ func (l *workload) begin(c *clientProc) {
 			}
 		}
 	}
+	if l.w.o.IDCheck && !l.w.faultsStopped {
+		l.reuseGeneratedID(c) // while the client has no tickets yet
+	}
 	l.scheduleNext(c)
 }
 
