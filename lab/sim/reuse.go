@@ -247,10 +247,14 @@ func (l *workload) localTransfer(id ledger.TransferID, from shard.Account, r sha
 	return t
 }
 
+// raceHopUs is the longest hopUs at which several rounds of the id check fit into a client's
+// deadline. Only scenarios have slower networks.
+const raceHopUs = 50 * millisecond
+
 // submitRivalContents submits one payment within each shard of an idle bank, all under one id and
 // at the same moment, and returns them. Each could be paid alone.
 func (l *workload) submitRivalContents() (rivals []*content) {
-	if !l.w.o.IDCheck || l.w.nemesis.hadSlowLeader() {
+	if !l.w.o.IDCheck || l.w.nemesis.hadSlowLeader() || l.hopUs() > raceHopUs {
 		return nil
 	}
 	id := l.newID()

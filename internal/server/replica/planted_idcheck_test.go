@@ -2,8 +2,8 @@ package replica
 
 import "testing"
 
-// A lookup waits only for the proposals that it has found. It would miss a payment that was proposed
-// during that wait, so its marks must already refuse one.
+// A lookup waits only for the proposals that it has found. It would miss a payment that was
+// proposed during that wait, so its marks must already refuse one.
 func TestWaitingLookupHasMarkedItsIDs(t *testing.T) {
 	b := newBank(t).boot()
 	ticket := b.ticketOfC1()
