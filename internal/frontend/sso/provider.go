@@ -33,6 +33,8 @@ func newProvider(o Options) provider {
 func newTransport(lookup resolver.Lookup) http.RoundTripper {
 	t := http.DefaultTransport.(*http.Transport).Clone()
 	t.DialContext = resolver.New(lookup).Dialer(t.DialContext)
+	// Without a ping, every fetch would reuse an HTTP/2 connection that has gone silent.
+	t.HTTP2 = &http.HTTP2Config{SendPingTimeout: fetchTimeout, PingTimeout: fetchTimeout}
 	return t
 }
 

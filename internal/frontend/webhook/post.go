@@ -22,7 +22,12 @@ const (
 
 // newTransport returns a transport that ignores HTTP_PROXY and its relatives.
 func newTransport() *http.Transport {
-	return &http.Transport{ForceAttemptHTTP2: true, IdleConnTimeout: time.Minute, MaxResponseHeaderBytes: maxResponseBytes, DisableCompression: true}
+	return &http.Transport{
+		ForceAttemptHTTP2: true, IdleConnTimeout: time.Minute, MaxResponseHeaderBytes: maxResponseBytes, DisableCompression: true,
+		// A request that times out closes an HTTP/1.1 connection, but only its stream of an HTTP/2
+		// connection. The ping closes a silent one before the next attempt.
+		HTTP2: &http.HTTP2Config{SendPingTimeout: requestTimeout / 2, PingTimeout: requestTimeout / 2},
+	}
 }
 
 // rejection is a response other than 2xx.

@@ -58,7 +58,15 @@ type machine struct {
 // Open returns the store at s3://BUCKET or s3://BUCKET/PREFIX. It sends no request. Errors never
 // quote credentials.
 func Open(location string, o Options) (*Store, error) {
-	return machine{&credentials.IAM{Client: &http.Client{Timeout: roleTimeout}}, newTransport}.open(location, o)
+	return machine{&credentials.IAM{Client: newRoleClient()}, newTransport}.open(location, o)
+}
+
+// newRoleClient returns the client that fetches the credentials of the machine's role.
+func newRoleClient() *http.Client {
+	t := http.DefaultTransport.(*http.Transport).Clone()
+	// Without a ping, every retry would reuse an HTTP/2 connection that has gone silent.
+	t.HTTP2 = &http.HTTP2Config{SendPingTimeout: roleTimeout, PingTimeout: roleTimeout}
+	return &http.Client{Transport: t, Timeout: roleTimeout}
 }
 
 func (m machine) open(location string, o Options) (*Store, error) {
@@ -130,6 +138,7 @@ func addAuthorities(pool *x509.CertPool, file string) (*x509.CertPool, error) {
 }
 
 // newTransport returns a transport whose requests may take any time, as long as they make progress.
+// It uses only HTTP/1.1, because it has a dialer of its own.
 func newTransport(secure bool, caBundle string) (http.RoundTripper, error) {
 	t, err := minio.DefaultTransport(secure)
 	if err != nil {
