@@ -5,7 +5,9 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
@@ -16,12 +18,39 @@ import (
 // sectorBytes is how much a disk writes either completely or not at all.
 const sectorBytes = 512
 
+const positionSuffix = ".position"
+
 // positions is a locked directory with one file per endpoint, NAME.position. The file is one line
 // of text, the 'after' of the event feed, so that an operator can change it.
 type positions struct {
 	fs   vfs.FS
 	dir  string
 	lock io.Closer
+}
+
+// FindDir returns the directory for the positions of a file of endpoints. A relative dir starts at
+// that file's directory, because a sender that does not find its positions skips events. It starts
+// at the working directory if it exists there, unless only the other one has positions, and if the
+// endpoints come from a pipe.
+func FindDir(endpointsFile, dir string) string {
+	info, err := os.Stat(endpointsFile)
+	if filepath.IsAbs(dir) || err != nil || !info.Mode().IsRegular() {
+		return dir
+	}
+	beside := filepath.Join(filepath.Dir(endpointsFile), dir)
+	here, err := os.Stat(dir)
+	switch {
+	case err != nil || !here.IsDir():
+		return beside
+	case hasPositions(beside) && !hasPositions(dir):
+		return beside
+	}
+	return dir
+}
+
+func hasPositions(dir string) bool {
+	entries, _ := os.ReadDir(dir) // Open reports a directory that it cannot use
+	return slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return strings.HasSuffix(e.Name(), positionSuffix) })
 }
 
 func openPositions(fsys vfs.FS, dir string) (*positions, error) {
@@ -41,7 +70,7 @@ func openPositions(fsys vfs.FS, dir string) (*positions, error) {
 	return &positions{fsys, dir, lock}, nil
 }
 
-func (p *positions) file(endpoint string) string { return filepath.Join(p.dir, endpoint+".position") }
+func (p *positions) file(endpoint string) string { return filepath.Join(p.dir, endpoint+positionSuffix) }
 
 // load returns an endpoint's position, or "" if none was saved.
 func (p *positions) load(endpoint string) (string, error) {

@@ -4,6 +4,8 @@ import (
 	"log/slog"
 	"math/rand/v2"
 	"net/http"
+	"os"
+	"path/filepath"
 	"strconv"
 	"testing"
 
@@ -56,4 +58,32 @@ func TestPowerFailureRepeatsAtMostOneEvent(t *testing.T) {
 	require.Nil(t, again)
 	require.Equal(t, events, accepted)
 	require.LessOrEqual(t, syncs, events+3)
+}
+
+func TestFindDir(t *testing.T) {
+	beside := filepath.Join("etc", "data")
+	for name, x := range map[string]struct {
+		files []string
+		want  string
+	}{
+		"a first start":                {nil, beside},
+		"a directory made for it":      {[]string{"data/LOCK"}, "data"},
+		"positions in both":            {[]string{"data/a.position", "etc/data/a.position"}, "data"},
+		"a namesake without positions": {[]string{"data/notes", "etc/data/a.position"}, beside},
+		"a file of that name":          {[]string{"data"}, beside},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Chdir(t.TempDir())
+			for _, file := range append(x.files, "etc/webhooks.toml") {
+				require.NoError(t, os.MkdirAll(filepath.Dir(file), 0o700))
+				require.NoError(t, os.WriteFile(file, nil, 0o600))
+			}
+			require.Equal(t, x.want, FindDir("etc/webhooks.toml", "data"))
+		})
+	}
+
+	// An absolute directory stays, and nothing is stored beside a device or a pipe.
+	absolute := filepath.Join(t.TempDir(), "data")
+	require.Equal(t, absolute, FindDir("doc.go", absolute))
+	require.Equal(t, "data", FindDir(os.DevNull, "data"))
 }

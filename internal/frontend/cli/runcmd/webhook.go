@@ -42,7 +42,7 @@ func NewWebhookCmd(a *app.App) *cobra.Command {
 		func(ctx context.Context, args []string) error { return runWebhook(ctx, a, args[0], w) })
 	cmd.Example = "  raftbank webhook webhooks.toml --check\n  raftbank webhook webhooks.toml --data-dir /srv/webhook --metrics 127.0.0.1"
 	f := cmd.Flags()
-	f.StringVar(&w.DataDir, "data-dir", "raftbank-webhook", "`DIR` in which each endpoint's position is saved")
+	f.StringVar(&w.DataDir, "data-dir", "raftbank-webhook", "`DIR` in which each endpoint's position is saved; a relative one starts at FILE's directory, unless it exists in the working directory")
 	f.BoolVar(&w.Check, "check", false, "only check FILE, and send nothing")
 	f.StringVar(&w.Metrics, "metrics", "", fmt.Sprintf(
 		"serve /metrics, /livez and /readyz on `ADDR` over plain HTTP, without a token; give HOST:PORT, or only HOST to use port %d (default: off)", webhookMetricsPort))
@@ -76,7 +76,8 @@ func runWebhook(ctx context.Context, a *app.App, file string, w webhookArgs) err
 		return err
 	}
 	defer c.Close()
-	sender, err := webhook.Open(webhook.Options{Endpoints: endpoints, Dir: w.DataDir, Log: log,
+	dir := webhook.FindDir(file, w.DataDir)
+	sender, err := webhook.Open(webhook.Options{Endpoints: endpoints, Dir: dir, Log: log,
 		Feed: webhook.FeedOf(bank.New(c, nil))})
 	if err != nil {
 		return exit.Usagef("--data-dir: %v", err)
@@ -97,7 +98,7 @@ func runWebhook(ctx context.Context, a *app.App, file string, w webhookArgs) err
 		defer stop()
 		log.Info("serving metrics", "url", url)
 	}
-	log.Info("sending events", "endpoints", len(endpoints), "data_dir", w.DataDir)
+	log.Info("sending events", "endpoints", len(endpoints), "data_dir", dir)
 	a.TellSystemd()
 	return sender.Run(ctx)
 }
