@@ -69,7 +69,7 @@ func TestOwnTokenOfAClientServer(t *testing.T) {
 	await(get, "/metrics", metric)
 	await(get, "/v1/accounts/1", "200 OK")
 
-	n.want(0, []string{"token", "revoke", "http"}, "revoked")
+	n.want(0, []string{"token", "revoke", "http", "--no-wait"}, "revoked")
 	const refusal = "the bank refuses this service's own token http"
 	await(get, "/readyz", "503 Service Unavailable")
 	await(get, "/v1/accounts/1", refusal)

@@ -50,7 +50,7 @@ var jsonOutputs = []jsonOutput{
 	{"config", "report.Config", ""},
 	{"token create", "report.Token", "With `--save-to`, nothing is printed. Neither does `token renew` print anything."},
 	{"token list, revoke", "report.Tokens", "A token that was created elsewhere and is revoked by its id has only `id` and `state`. " +
-		"`revoke --all` lists the tokens that this machine knows."},
+		"Revoking a name lists the tokens that this machine knows."},
 	{"key change", "report.KeyChange", ""},
 	{"in-doubt", "api.InDoubt", ""},
 	{"status", "api.Status", "A server's `version` is that of its program. [Metrics](metrics.md#counters) explains the `counters`."},

@@ -213,7 +213,7 @@ type Token struct {
 // Tokens lists tokens that were created on the machine with the key file.
 type Tokens struct {
 	Tokens []Token `json:"tokens"`
-	// Cutoff is set by token revoke --all: the name's tokens that are created before it are revoked.
+	// Cutoff is set when a name is revoked: the name's tokens that are created before it are revoked.
 	Cutoff string `json:"cutoff,omitempty"`
 }
 

@@ -83,7 +83,6 @@ func TestRevokeName(t *testing.T) {
 	}
 
 	b.token("bob")
-	b.want(0, "token revoke bob"+withKey, "cannot know", "--all")
 	connected := open(remote)
 	_, err = connected.Balance(t.Context(), 1)
 	b.must(err)
@@ -100,7 +99,7 @@ func TestRevokeName(t *testing.T) {
 	b.want(2, "token revoke --all "+remote+withKey, "needs a name")
 	b.want(2, "token revoke --all b*b"+withKey, "invalid token name")
 	b.want(0, "token revoke token-revoke --all --no-wait"+withKey, "mistyped")
-	b.want(0, "token revoke bob --all --no-wait"+withKey, "all tokens named bob")
+	b.want(0, "token revoke bob --no-wait"+withKey, "all tokens named bob")
 
 	b.want(6, "balance 1"+asRemote, "like all tokens named bob")
 	if _, err := connected.Balance(t.Context(), 1); !errors.Is(err, client.ErrUnauthorised) {

@@ -26,7 +26,7 @@ var restarts = flag.Int("restarts", 3, "how often TestRevokedTokenThroughRestart
 func TestRevokedTokenThroughRestarts(t *testing.T) {
 	b := newProtectedBank(t)
 	revoked, valid := b.token("former"), b.token("current")
-	b.want(0, "token revoke former --key-file "+b.keyFile)
+	b.want(0, "token revoke "+revoked+" --key-file "+b.keyFile)
 	port := b.freePort()
 	url := fmt.Sprintf("http://127.0.0.1:%d/v1/", port)
 	gateway := b.serve(port, "", "--plain-http")

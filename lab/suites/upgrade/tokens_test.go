@@ -109,8 +109,7 @@ func (b *protectedBank) fillTheList() {
 
 // freeTheList changes the key as the error advises, and then returns to an earlier key file.
 func (b *protectedBank) freeTheList() {
-	b.create("stolen", "--rights read")
-	b.run(0, "token revoke stolen")
+	b.run(0, "token revoke "+b.create("stolen", "--rights read"))
 	b.fillTheList()
 	filled := time.Now().Unix()
 	b.run(0, "status -o table"+b.admin, "has 1000 of at most 1000 entries")
@@ -125,8 +124,7 @@ func (b *protectedBank) freeTheList() {
 	b.run(0, "key change", "Step 3")
 	b.admin = b.startProtected()
 	b.omits("status -o table"+b.admin, "revoked tokens")
-	b.create("next", "--rights read")
-	b.run(0, "token revoke next", "revoked: token next")
+	b.run(0, "token revoke "+b.create("next", "--rights read"), "revoked: token next")
 
 	b.must(os.WriteFile(b.keyFile(), bothKeys, 0o600))
 	b.restartAll(b.new)

@@ -43,7 +43,7 @@ func TestTokensWithAKeyInAReadOnlyDirectory(t *testing.T) {
 	require.Empty(t, out)
 
 	// A list in another directory works without a warning.
-	for _, line := range []string{"create shop --rights=read", "revoke shop", "list"} {
+	for _, line := range []string{"create shop --rights=read", "revoke shop --no-wait", "list"} {
 		code, out, errs = token(append(strings.Fields(line), "--token-list", list)...)
 		require.Equal(t, exit.OK, code, "%s: %s", line, errs)
 		require.NotContains(t, errs, "warning", line)

@@ -18,6 +18,7 @@ import (
 	"raftbank/internal/frontend/service"
 	"raftbank/internal/network/keys"
 	"raftbank/internal/server/daemon"
+	"raftbank/internal/text/human"
 )
 
 // tokenID matches the random ids that token create generates.
@@ -28,33 +29,31 @@ func newRevokeCmd(a *app.App) *cobra.Command {
 	var list string
 	var all, noWait bool
 	cmd := a.NewCommand("revoke NAME|ID|TOKEN", "Revoke a token before it expires",
-		"You can revoke a token from any machine by giving its id or the token itself. You need the key file, or a token that has the \"operate\" right. "+
-			"A name alone revokes only the valid tokens that raftbank token list shows under it on this machine.\n\n"+
-			"With --all, a name revokes its tokens wherever they were created. To allow for clock skew, that includes tokens created in the next minute. "+
+		"You can revoke a token from any machine by giving its id or the token itself. You need the key file, or a token that has the \"operate\" right.\n\n"+
+			"A name revokes its tokens wherever they were created or renewed. To allow for clock skew, that includes tokens created in the next minute. "+
 			"The revocation takes effect at once, and the command then waits until new tokens of that name work.\n\n"+
-			"A name may identify a customer, so the history leaves it out if raftbank token list shows no token of that name, or shows one that has an owner. "+
-			"However, every name that you revoke with --all stays in the servers' list of revocations for at least 400 days, or until a key change frees its entry. "+
+			"A name needs --all if raftbank token list shows no token of that name, or shows one that has an owner. "+
+			"Without --all, the command then revokes only the listed tokens, and exits with 2. "+
+			"Such a name may identify a customer, so the history leaves it out. However, every revoked name stays in the servers' list of revocations for at least 400 days, or until a key change frees its entry. "+
 			"An erasure does not remove it. "+
 			"To keep a customer's name out of that list, revoke the tokens by id.\n\n"+
 			"Every cluster records the revocation in its log. Servers refuse the token from then on, and client servers within 10 seconds. "+
 			"If a cluster cannot be reached, the command names it and exits with 4; run it again.",
 		func(ctx context.Context, args []string) error {
-			if noWait && !all {
-				return exit.Usagef("--no-wait needs --all")
-			}
 			r, err := newRevoker(a, keyFile(), list)
 			if err != nil {
 				return err
 			}
 			ctx = r.forOperator(ctx)
-			if all {
-				return r.revokeName(ctx, keys.Clean(args[0]), !noWait)
+			arg := keys.Clean(args[0])
+			if all || r.hasNoOwner(arg) {
+				return r.revokeName(ctx, arg, !noWait)
 			}
-			return r.revoke(ctx, keys.Clean(args[0]))
+			return r.revoke(ctx, arg)
 		})
-	cmd.Example = "  raftbank token revoke shop --all\n  raftbank token revoke \"$(cat shop.token)\" --token-file admin.token"
-	cmd.Flags().BoolVar(&all, "all", false, "revoke all tokens of the name, including those created on other machines")
-	cmd.Flags().BoolVar(&noWait, "no-wait", false, "with --all, do not wait until new tokens of the name work")
+	cmd.Example = "  raftbank token revoke shop\n  raftbank token revoke \"$(cat shop.token)\" --token-file admin.token"
+	cmd.Flags().BoolVar(&all, "all", false, "revoke all tokens of the name, even if this machine does not list it, or lists it with an owner")
+	cmd.Flags().BoolVar(&noWait, "no-wait", false, "do not wait until new tokens of a revoked name work")
 	// These flags ignore their environment variables, which may be set for other commands.
 	for _, name := range []string{"all", "no-wait"} {
 		cmd.Flag(name).Annotations = map[string][]string{app.NoVariable: nil}
@@ -141,6 +140,8 @@ func (r *revoker) find(arg string) ([]keys.Token, error) {
 		Hint("if it was created on another machine, give its id or the token itself, or revoke all tokens of its name with --all")
 }
 
+// revoke revokes a token, an id, or the listed tokens of an owner's name. For a name it then fails,
+// because other machines may have created more.
 func (r *revoker) revoke(ctx context.Context, arg string) error {
 	tokens, err := r.find(arg)
 	if err != nil {
@@ -156,7 +157,8 @@ func (r *revoker) revoke(ctx context.Context, arg string) error {
 		return err
 	}
 	if tokens[0].Name == arg {
-		r.app.Tellf("This machine cannot know whether tokens named %s were also created elsewhere. Any such tokens still work; to revoke them, repeat the command with --all", arg)
+		return exit.Usagef("revoked %s named %s, but any that were created or renewed on another machine still work", human.Plural(len(tokens), "listed token"), arg).
+			Hint("to revoke those too, repeat the command with --all. The servers then keep this owner's token name for 400 days; to avoid that, revoke each token by its id")
 	}
 	return r.printJSON(&v)
 }

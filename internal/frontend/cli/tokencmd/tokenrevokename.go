@@ -1,10 +1,14 @@
 package tokencmd
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
+	"slices"
 	"time"
 
+	"raftbank/client"
 	"raftbank/internal/client/clienthook"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/frontend/cli/app"
@@ -18,7 +22,7 @@ import (
 // of its tokens that are created before the cutoff.
 const cutoffAhead = ledger.CutoffAheadSeconds * time.Second
 
-// revokeName implements token revoke --all.
+// revokeName revokes all tokens of a name, wherever they were created.
 func (r *revoker) revokeName(ctx context.Context, name string, wait bool) error {
 	if err := r.checkName(name); err != nil {
 		return err
@@ -53,7 +57,11 @@ func (r *revoker) checkName(name string) error {
 // revokeEverywhere revokes a name, and returns the cutoff. It then revokes each listed token of
 // that name by its id too, so that the output and this machine's list show each as revoked.
 func (r *revoker) revokeEverywhere(ctx context.Context, c app.Backend, name string) (time.Time, error) {
+	listed, _ := r.find(name) // the list may have no valid token of the name
 	cutoff, err := c.RevokeTokensNamed(clienthook.With(ctx, clienthook.Hook{RecordsName: r.hasNoOwner(name)}), name)
+	if errors.Is(err, client.ErrRefused) { // a bank at an old format level can still revoke ids
+		err = cmp.Or(r.revokeIDs(ctx, c, listed, &report.Tokens{}), err)
+	}
 	if err != nil {
 		return cutoff, exit.From(err)
 	}
@@ -66,9 +74,8 @@ func (r *revoker) revokeEverywhere(ctx context.Context, c app.Backend, name stri
 			r.app.Tellf("warning: the tokens were revoked, but this machine has no record of that: %v", err)
 		}
 	}
-	listed, err := r.find(name)
-	if err != nil {
-		r.app.Tellf("This machine has no record of a valid token named %s, so a mistyped name would go unnoticed. Names are case-sensitive", name)
+	if !slices.ContainsFunc(r.created, func(t daemon.TokenNote) bool { return t.Name == name }) {
+		r.app.Tellf("This machine has no record of a token named %s, so a mistyped name would go unnoticed. Names are case-sensitive", name)
 	}
 	if err := r.revokeIDs(ctx, c, listed, &v); err != nil {
 		return cutoff, err
