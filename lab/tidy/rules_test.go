@@ -163,7 +163,7 @@ var layers = map[string]layer{
 		"server/memory", "storage/datadir", "storage/legacy", "storage/restore", "support/buildinfo", "support/freeport",
 		"support/platform", "support/requestlog", "text/cmdline", "text/human", "text/wrap"), "client")},
 	"internal/frontend/cli/tokencmd": {Own: append(own("client/clienthook", "core/ledger", "frontend/cli/app", "frontend/cli/clustercmd", "frontend/cli/exit", "frontend/report",
-		"frontend/service", "network/keys", "server/daemon", "storage/datadir", "text/cmdline", "text/human", "text/textenc"), "client")},
+		"frontend/service", "network/keys", "server/daemon", "storage/datadir", "support/platform", "text/cmdline", "text/human", "text/textenc"), "client")},
 	"internal/frontend/cli": {Own: append(own("config", "frontend/cli/accountcmd", "frontend/cli/app", "frontend/cli/backupcmd", "frontend/cli/benchcmd",
 		"frontend/cli/checkcmd", "frontend/cli/clustercmd", "frontend/cli/deploy", "frontend/cli/exit", "frontend/cli/filecmd",
 		"frontend/cli/output", "frontend/cli/paycmd", "frontend/cli/runcmd", "frontend/cli/shell", "frontend/cli/tokencmd",

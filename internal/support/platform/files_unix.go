@@ -17,6 +17,25 @@ func isBusy(error) bool { return false }
 // creates.
 func KeepNewFilesPrivate() { syscall.Umask(0o077) }
 
+// MakePrivate takes all access to a regular file from users other than its owner. It leaves a file
+// as it is if that is shared with only a chosen group, which is any but the process's own. It also
+// leaves terminals, pipes and devices as they are.
+func MakePrivate(f *os.File) error {
+	info, err := f.Stat()
+	if err != nil {
+		return err
+	}
+	mode := info.Mode()
+	if !mode.IsRegular() || mode&0o077 == 0 {
+		return nil
+	}
+	group := info.Sys().(*syscall.Stat_t).Gid
+	if mode&0o007 == 0 && int(group) != os.Getegid() {
+		return nil
+	}
+	return f.Chmod(mode &^ 0o077)
+}
+
 // LockedByOther locks a file until it is closed, and reports whether another process has the lock.
 // It reports false on a file system without locks.
 func LockedByOther(f *os.File) bool {

@@ -20,6 +20,9 @@ func isBusy(err error) bool {
 // KeepNewFilesPrivate does nothing: a new file gets the permissions of its directory.
 func KeepNewFilesPrivate() {}
 
+// MakePrivate does nothing: a file has the permissions of its directory.
+func MakePrivate(*os.File) error { return nil }
+
 // LockedByOther locks a file until it is closed, and reports whether another process has the lock.
 // It reports false on a file system without locks.
 func LockedByOther(f *os.File) bool {

@@ -6,9 +6,6 @@ import "raftbank/internal/text/cmdline"
 // default locations.
 func FirstSteps(system cmdline.System, keyFile, config, token string) string {
 	text := "\nClients need a token. Create the first one on this machine:\n"
-	if system != cmdline.Windows {
-		text += "  umask 077\n"
-	}
 	text += "  raftbank token create admin --rights accounts,operate"
 	if keyFile != "" {
 		text += " --key-file " + system.Word(keyFile)

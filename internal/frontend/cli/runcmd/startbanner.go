@@ -110,7 +110,7 @@ func tokenCommand(system cmdline.System, keyFile string) string {
 	if system == cmdline.Windows {
 		return create + " " + rest
 	}
-	return "(umask 077; " + create + " \\\n    " + rest + ")"
+	return create + " \\\n    " + rest
 }
 
 // commandExamples writes the first steps as raftbank commands that end in flags. They replace the

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"os"
 	"strings"
 	"time"
 
@@ -17,6 +18,7 @@ import (
 	"raftbank/internal/frontend/service"
 	"raftbank/internal/network/keys"
 	"raftbank/internal/server/daemon"
+	"raftbank/internal/support/platform"
 	"raftbank/internal/text/cmdline"
 	"raftbank/internal/text/human"
 )
@@ -33,8 +35,8 @@ func newTokenCreateCmd(a *app.App) *cobra.Command {
 	var payer payerFlags
 	var keyFile func() string
 	create := a.NewCommand("create NAME", "Create a token with the bank's key file",
-		"The token is printed on standard output. Anyone who has it can use its rights until it expires, so keep it in a file that others cannot "+
-			"read. Commands take it from --token-file FILE or the variable RAFTBANK_TOKEN, and Go programs from client.Options.\n\n"+
+		"The token is printed on standard output. Anyone who has it can use its rights until it expires, so keep it secret. "+
+			"On Unix, a file to which you redirect it gets mode 600. Commands take it from --token-file FILE or the variable RAFTBANK_TOKEN, and Go programs from client.Options.\n\n"+
 			"The history records NAME with every change that the token makes, and no erasure removes it. A token with an owner is recorded as \"owner\" instead.\n\n"+
 			"The rights are:\n\n- read: read accounts, statements, transfers and status, and the company's reports\n"+
 			"- refund: read, and refund payments, also what revenue and tax accounts received; it never pays from @world, @fx, an asset account, an account without a type or one that is set to not refundable\n"+
@@ -54,6 +56,7 @@ func newTokenCreateCmd(a *app.App) *cobra.Command {
 			if err != nil {
 				return err
 			}
+			protectOutput(a)
 			if !a.Format.IsJSON() {
 				noteToken(a, t)
 				_, err := fmt.Fprintln(a.Out, text)
@@ -62,7 +65,7 @@ func newTokenCreateCmd(a *app.App) *cobra.Command {
 			return a.Print(&report.Token{Token: text, Name: t.Name, Rights: t.Rights.Names(), Owner: t.Owner, ID: t.ID, PaysFrom: t.PaysFrom, UpTo: t.UpTo,
 				From: t.From.Format(time.RFC3339), Until: t.Until.Format(time.RFC3339)})
 		})
-	create.Example = "  # on Unix, so that only you can read the file\n  umask 077\n  raftbank token create shop --rights transfer > shop.token\n  raftbank balance 5 --token-file shop.token"
+	create.Example = "  raftbank token create shop --rights transfer > shop.token\n  raftbank balance 5 --token-file shop.token"
 	create.Flags().StringSliceVar(&rights, "rights", nil, "comma-separated `RIGHTS`: read, refund, support, transfer, accounts, operate (required without --pays-from)")
 	create.Flags().StringVar(&owner, "owner", "", "limit the token to HTTP and to the accounts of `OWNER` (user-42 owns user-42:eur); only with the rights read and transfer")
 	create.Flags().IntVar(&days, "days", 90, "the token expires after `N` days, at most 400")
@@ -134,6 +137,18 @@ func createToken(a *app.App, o daemon.TokenOptions) (string, keys.Token, error) 
 		a.Tellf("All earlier tokens named %s were revoked. This one works from %s", t.Name, works.Format(time.RFC3339))
 	}
 	return text, t, nil
+}
+
+// protectOutput keeps other users from reading the file to which standard output is redirected. A
+// failure is only a warning, because the shell has already emptied that file.
+func protectOutput(a *app.App) {
+	out, ok := a.Screen.(*os.File)
+	if !ok {
+		return
+	}
+	if err := platform.MakePrivate(out); err != nil {
+		a.Tellf("warning: other users may be able to read the token's file, so run chmod 600 on it: %v", err)
+	}
 }
 
 // noteToken describes a new token without revealing it.
