@@ -7,6 +7,7 @@ import (
 	"raftbank/client"
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/frontend/cli/shell"
+	"raftbank/internal/network/keys"
 	"raftbank/internal/text/cmdline"
 	"raftbank/internal/text/excerpt"
 	"raftbank/internal/text/safetext"
@@ -60,21 +61,23 @@ func (a *App) Advise(e *client.Error) {
 }
 
 // localCommands rewrites the commands in a text so that the user can paste them. In a shell,
-// "raftbank resolve ID" becomes "Resolve ID". Elsewhere, commands get --config if they need it.
+// "raftbank resolve ID" becomes "Resolve ID". Elsewhere, commands get --config and --token-file if
+// they need them.
 func (a *App) localCommands(text string) string {
 	const program = "raftbank "
-	flag := a.configFlag(text)
-	if !strings.Contains(text, program) || !a.InShell && flag == "" {
+	config := a.configFlag(text)
+	flags := config + a.tokenFlag(text)
+	if !strings.Contains(text, program) || !a.InShell && flags == "" {
 		return text
 	}
 	for name, inShell := range shell.Names {
 		if a.InShell {
 			text = strings.ReplaceAll(text, program+name, inShell)
 		} else {
-			text = strings.ReplaceAll(text, program+name, program+flag+name)
+			text = strings.ReplaceAll(text, program+name, program+flags+name)
 		}
 	}
-	return strings.ReplaceAll(text, program+"server", program+flag+"server")
+	return strings.ReplaceAll(text, program+"server", program+config+"server")
 }
 
 // configFlag returns the flag that the commands in a text need to reach this bank, followed by a
@@ -86,13 +89,23 @@ func (a *App) configFlag(text string) string {
 	return "--config " + cmdline.Word(a.ConfigPath) + " "
 }
 
+// tokenFlag is like configFlag for --token-file. It never returns a token that was given in place
+// of its file.
+func (a *App) tokenFlag(text string) string {
+	file := a.TokenFile
+	if file == "" || file == a.Getenv(EnvName("token-file")) || strings.Contains(text, "--token-file") || keys.LooksLikeToken(file) {
+		return ""
+	}
+	return "--token-file " + cmdline.Word(file) + " "
+}
+
 // Command formats a suggested command, with the same adjustments as localCommands.
 func (a *App) Command(format string, args ...any) string {
 	line := fmt.Sprintf(format, args...)
 	if a.InShell {
 		return a.localCommands("raftbank " + line)
 	}
-	return "raftbank " + a.configFlag(line) + line
+	return "raftbank " + a.configFlag(line) + a.tokenFlag(line) + line
 }
 
 // IsRejected reports whether the servers refuse this client's token or configuration. They then

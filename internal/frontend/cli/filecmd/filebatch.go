@@ -87,9 +87,6 @@ func (r *fileRun) RejectedCommand() string {
 // It gives --rejected a name that does not exist yet, unless rejected is empty.
 func (r *fileRun) outcomeFlags(rejected string) (line string) {
 	line = r.args.HoldBack.words("--hold-back") + r.args.FailOnAbort.words("--fail-on-abort")
-	if a := r.app; a.TokenFile != "" && !a.InShell && a.TokenFile != a.Getenv(app.EnvName("token-file")) {
-		line += " --token-file " + cmdline.Word(a.TokenFile)
-	}
 	if rejected == "" {
 		return line
 	}

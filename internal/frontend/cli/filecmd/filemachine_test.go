@@ -157,7 +157,7 @@ func (k *clerk) typeCommand(n int) fileCommand {
 }
 
 var (
-	printedCommand = regexp.MustCompile(`(?m)^(.*)raftbank (file-transfer .*)$`)
+	printedCommand = regexp.MustCompile(`(?m)^(.*)raftbank ((?:--token-file \S+ )?file-transfer .*)$`)
 	printedBatch   = regexp.MustCompile(`(?m)^(?:new )?batch (\S+)$`)
 )
 
