@@ -3,6 +3,7 @@
 package install
 
 import (
+	"encoding/json"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -13,7 +14,7 @@ import (
 // it from git without building it.
 func TestReleaseOfTheNpmPackageHasNoInstallScript(t *testing.T) {
 	if testing.Short() {
-		t.Skip("compiles the package three times")
+		t.Skip("compiles the package several times")
 	}
 	t.Parallel()
 	u := newOrigin(t).with("npm_config_audit=false", "npm_config_update_notifier=false", "npm_config_prefer_offline=true")
@@ -25,7 +26,10 @@ func TestReleaseOfTheNpmPackageHasNoInstallScript(t *testing.T) {
 	u.run(clone, `cp -R "$HOST/raftbank.git/sdk/typescript/." .; git init -q; git add -A; git commit -q -m sdk`)
 
 	u.parallel("from a file", func(u user) {
-		u.run(clone, "npm ci --ignore-scripts; npm pack")
+		// npm passes its flags on to the npm commands in the package's scripts.
+		require.Contains(u.t, u.run(clone, "npm pack --dry-run --json 2>/dev/null"), "dist/index.js")
+		packed := u.run(clone, "npm pack --json 2>/dev/null")
+		require.True(u.t, json.Valid([]byte(packed)), packed)
 		require.Empty(u.t, u.run(clone, "git diff"), "packing must leave the clone as it was")
 
 		app := u.t.TempDir()
