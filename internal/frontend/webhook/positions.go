@@ -70,7 +70,9 @@ func openPositions(fsys vfs.FS, dir string) (*positions, error) {
 	return &positions{fsys, dir, lock}, nil
 }
 
-func (p *positions) file(endpoint string) string { return filepath.Join(p.dir, endpoint+positionSuffix) }
+func (p *positions) file(endpoint string) string {
+	return filepath.Join(p.dir, endpoint+positionSuffix)
+}
 
 // load returns an endpoint's position, or "" if none was saved.
 func (p *positions) load(endpoint string) (string, error) {
