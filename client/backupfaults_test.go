@@ -32,6 +32,8 @@ func newWriteOnlyStore(t *testing.T) *writeOnlyStore {
 func (s *writeOnlyStore) Unencrypted() backup.Store { return s }
 func (s *writeOnlyStore) Recipients() []string      { return []string{s.key} }
 
+func (s *writeOnlyStore) CountRecipients(context.Context, string) (int, error) { return 1, nil }
+
 func (s *writeOnlyStore) List(ctx context.Context) ([]string, error) {
 	names, err := s.Dir.List(ctx)
 	names = slices.DeleteFunc(names, func(name string) bool { return name == s.unlisted })

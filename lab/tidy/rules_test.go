@@ -65,7 +65,7 @@ var layers = map[string]layer{
 	"internal/storage/s3store":   {Own: own("storage/backup", "support/platform")},
 	"internal/storage/restore":   {Own: own("support/invariant", "support/platform", "text/human", "text/iso4217", "text/spool", "serverapi", "core/shard", "core/ledger", "config", "storage/backup", "storage/datadir", "storage/raftlog", "storage/store", "storage/legacy")},
 	"internal/storage/proof":     {Own: own("serverapi", "text/iso4217", "core/shard", "core/ledger", "config", "storage/backup")},
-	"internal/storage/prune":     {Own: own("core/ledger", "storage/backup", "storage/proof", "storage/restore")},
+	"internal/storage/prune":     {Own: own("core/ledger", "core/shard", "storage/backup", "storage/proof", "storage/restore")},
 	"internal/storage/legacy":    {Own: own("support/codec", "core/shard", "core/ledger", "storage/datadir", "storage/raftlog", "storage/store")},
 	"internal/network/keys":      {Own: own("text/cmdline", "core/txn", "text/textenc")},
 	"internal/network/resolver":  {},

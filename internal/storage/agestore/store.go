@@ -165,6 +165,20 @@ func (s *encrypted) Remove(ctx context.Context, name string) error {
 // Recipients implements backup.Encrypted.
 func (s *encrypted) Recipients() []string { return s.keys }
 
+// CountRecipients implements backup.Encrypted.
+func (s *encrypted) CountRecipients(ctx context.Context, name string) (int, error) {
+	f, err := s.Store.Open(ctx, name+suffix)
+	if err != nil {
+		return 0, err
+	}
+	defer func() { _ = f.Close() }() // it was only read
+	header, err := age.ExtractHeader(f)
+	if err != nil {
+		return 0, fmt.Errorf("cannot decrypt %s in %s: %w", name+suffix, s, err)
+	}
+	return bytes.Count(header, []byte("\n-> ")), nil // each recipient has one stanza
+}
+
 // Unencrypted implements backup.Encrypted.
 func (s *encrypted) Unencrypted() backup.Store { return s.Store }
 

@@ -13,6 +13,8 @@ type Encrypted interface {
 	Unencrypted() Store
 	// Recipients returns the public keys for which it writes, sorted and without duplicates.
 	Recipients() []string
+	// CountRecipients returns for how many keys a file is encrypted.
+	CountRecipients(ctx context.Context, name string) (int, error)
 }
 
 // Unencrypted returns the store for the files that are never encrypted.
@@ -55,13 +57,16 @@ func (r Recipients) Known() Recipients { return r.Without(nil) }
 // shownKeyLength is the length of a classic age key. Post-quantum keys have about 2,000 characters.
 const shownKeyLength = 62
 
+// ShownKey returns as much of a public key as messages show.
+func ShownKey(key string) string { return key[:min(len(key), shownKeyLength)] }
+
 // String says which keys a restore needs.
 func (r Recipients) String() string {
 	var sets []string
 	for _, set := range r {
 		var keys []string
 		for _, key := range set {
-			keys = append(keys, fmt.Sprintf("%.*q", shownKeyLength, key))
+			keys = append(keys, fmt.Sprintf("%q", ShownKey(key)))
 		}
 		if keys == nil {
 			keys = []string{"the recipients that were not recorded"}

@@ -15,6 +15,8 @@ import (
 type Options struct {
 	Rule Rule
 	Now  time.Time
+	// Drop names the recipients that may lose their access to the store.
+	Drop []string
 	// DryRun makes all checks and returns the result, but changes nothing.
 	DryRun bool
 	// Progress, if not nil, returns the callback that receives the progress of a stage.
@@ -51,16 +53,23 @@ var ErrUnsound = errors.New("nothing was pruned")
 
 // Run prunes a store. points must be the result of backup.Points for that store. Unless it is a dry
 // run, call both backup.Points and Run within Exclusively. After an error, the result counts what
-// was completed, and another run continues the work. Errors: ErrUnsound; any error of the store or
-// of ctx.
+// was completed, and another run continues the work. Errors: LeftOutError; ErrUnsound; any error of
+// the store or of ctx.
 func Run(ctx context.Context, store backup.Store, points []backup.Point, o Options) (Result, error) {
 	newest := &points[len(points)-1]
 	result := Result{Newest: newest.Name(), Kept: len(points), Removed: []string{}}
+	if err := checkRecipients(ctx, store, points, o.Drop); err != nil {
+		return result, err
+	}
 	w, names, err := inspect(ctx, store, points, &o)
 	if err != nil {
 		return result, fmt.Errorf("%w: %w", ErrUnsound, err)
 	}
 	result.FilesBefore, result.FilesAfter = len(w.files), len(w.files)
+	// The inspection takes long, and a backup may have added a recipient meanwhile.
+	if err := checkRecipients(ctx, store, points, o.Drop); err != nil {
+		return result, err
+	}
 	if !o.DryRun {
 		if err := w.prepare(ctx); err != nil {
 			return result, err
@@ -128,7 +137,7 @@ func inspect(ctx context.Context, store backup.Store, points []backup.Point, o *
 	if w.rows, err = backup.ListRows(ctx, store); err != nil {
 		return nil, nil, err
 	}
-	w.survey, err = newSurvey(ctx, store, w.rows, newest, o.stage("finding erased text"))
+	w.survey, err = newSurvey(ctx, store, w.rows, o.Rule.kept(points, o.Now), o.stage("finding erased text"))
 	return w, names, err
 }
 

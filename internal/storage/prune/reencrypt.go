@@ -31,11 +31,7 @@ func newReencrypter(ctx context.Context, store backup.Store, dryRun bool) (*reen
 		return e, nil
 	}
 	head, err := backup.ReadHead(ctx, store)
-	for _, key := range slices.Concat(head.Recipients...) {
-		if !slices.Contains(e.keys, key) && !slices.Contains(e.dropped, key) {
-			e.dropped = append(e.dropped, key)
-		}
-	}
+	e.dropped = formerRecipients(head.Recipients, e.keys)
 	if len(head.Recipients.Without(e.keys)) == 0 {
 		e.keys = nil
 	}

@@ -1,6 +1,7 @@
 package prune
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"testing"
@@ -20,6 +21,8 @@ type labeled struct {
 
 func (l labeled) Unencrypted() backup.Store { return l.memory }
 func (labeled) Recipients() []string        { return []string{"new"} }
+
+func (labeled) CountRecipients(context.Context, string) (int, error) { return 1, nil }
 
 // encryptedForOld returns a bank's backups, and calls changed after each change to them.
 func encryptedForOld(b *bank, changed func(labeled) error) labeled {
@@ -59,13 +62,13 @@ func TestHeadListsEveryKeyWhereverAPruneIsInterrupted(t *testing.T) {
 			left--
 			return map[bool]error{true: errors.New("killed")}[left == 0]
 		})
-		_, err := run(s, Options{})
+		_, err := run(s, Options{Drop: []string{"old"}})
 		killed = err != nil
 
 		// Wherever it was killed, the head lists every key, and a repeat completes the change.
 		left, s.dead = 0, nil
 		s.recorded(t)
-		again := must(run(s, Options{}))
+		again := must(run(s, Options{Drop: []string{"old"}}))
 		require.Equal(t, "[[new]]", s.recorded(t), "killed after %d changes and repeated", steps)
 		if !killed {
 			require.Zero(t, again.Reencrypted, "killed after %d changes and repeated", steps)
@@ -81,6 +84,6 @@ func TestHeadKeepsTheKeyOfAServiceThatWritesDuringAPrune(t *testing.T) {
 		l.files[p.FileName()] = []byte("a later backup")
 		return nil
 	})
-	must(run(s, Options{}))
+	must(run(s, Options{Drop: []string{"old"}}))
 	require.Equal(t, "[[new] [old]]", s.recorded(t))
 }

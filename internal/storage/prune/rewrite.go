@@ -110,6 +110,7 @@ func (w *rewriter) write(ctx context.Context, f backup.File) (unconfirmed bool, 
 		for row := range slices.Chunk(raw, ledger.RowSize) {
 			if w.isErased(f.Shard, position) {
 				blank(row)
+				copy(ledger.MetadataIn(row), w.metadata.kept[w.id(f.Shard, position)])
 			}
 			position++
 		}

@@ -2,6 +2,7 @@ package prune
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"raftbank/internal/storage/backup"
@@ -17,6 +18,15 @@ type Rule struct {
 	// Hourly keeps the last backup of each of the newest n hours that have a backup. The other
 	// fields do the same for their periods. Periods are in UTC.
 	Hourly, Daily, Weekly, Monthly, Yearly uint
+}
+
+// kept returns the points that the rule keeps, the oldest first. The newest is always among them.
+func (r Rule) kept(points []backup.Point, now time.Time) []backup.Point {
+	expired := map[string]bool{}
+	for _, p := range r.expired(points, now) {
+		expired[p.Name()] = true
+	}
+	return slices.DeleteFunc(slices.Clone(points), func(p backup.Point) bool { return expired[p.Name()] })
 }
 
 // expired returns the points that the rule does not keep. Both lists have the oldest first.

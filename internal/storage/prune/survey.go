@@ -25,19 +25,28 @@ func (b *bitset) add(n uint64) {
 	(*b)[n/64] |= 1 << (n % 64)
 }
 
+func (b bitset) remove(n uint64) {
+	if b.has(n) {
+		b[n/64] &^= 1 << (n % 64)
+	}
+}
+
 func (b bitset) has(n uint64) bool { return n/64 < uint64(len(b)) && b[n/64]>>(n%64)&1 == 1 }
 
 // survey is what the files of the newest backup contain.
 type survey struct {
 	newest *backup.Point
 	files  []backup.File     // in the order of backup.Rows.Files
-	text   map[string]bitset // by file: the rows with erasable text, counted from its first row
+	text   map[string]bitset // by file: the rows with text that an erasure changes, counted from its first row
 	erased map[int]bitset    // by the cluster that wrote them: the rows that an erasure names
+
+	metadata metadataSurvey
 }
 
-// newSurvey reads every file that has rows of the newest backup.
-func newSurvey(ctx context.Context, store backup.Store, rows *backup.Rows, newest *backup.Point, progress func(done, of uint64)) (*survey, error) {
-	s := &survey{newest: newest, text: map[string]bitset{}, erased: map[int]bitset{}}
+// newSurvey reads every file that has rows of the newest backup, the last of those that are kept.
+func newSurvey(ctx context.Context, store backup.Store, rows *backup.Rows, kept []backup.Point, progress func(done, of uint64)) (*survey, error) {
+	newest := &kept[len(kept)-1]
+	s := &survey{newest: newest, text: map[string]bitset{}, erased: map[int]bitset{}, metadata: newMetadataSurvey(kept)}
 	s.files = slices.DeleteFunc(rows.Files(), func(f backup.File) bool {
 		cluster := newest.Shard(f.Shard)
 		return cluster == nil || f.From >= cluster.Rows
@@ -53,7 +62,7 @@ func newSurvey(ctx context.Context, store backup.Store, rows *backup.Rows, newes
 		done += f.To - f.From
 		progress(done, of)
 	}
-	return s, nil
+	return s, s.keepUnchangedMetadata(ctx, store)
 }
 
 func (s *survey) read(ctx context.Context, f backup.File, rows backup.RowReader) error {
@@ -67,6 +76,9 @@ func (s *survey) read(ctx context.Context, f backup.File, rows backup.RowReader)
 				if erased < position && position < end {
 					s.markErased(f.Shard, erased)
 				}
+			}
+			if position < end {
+				s.noteMetadata(f, position, row)
 			}
 			if blank(row) {
 				text.add(position - f.From)
@@ -89,6 +101,10 @@ func (s *survey) author(shard int, position uint64) int {
 		cluster = s.newest.Shard(cluster.Parent)
 	}
 	return cluster.Shard
+}
+
+func (s *survey) id(shard int, position uint64) rowID {
+	return rowID{s.author(shard, position), position}
 }
 
 // markErased records that a row's text was erased. A parent and its child share one stored copy of

@@ -84,7 +84,7 @@ func TestChangedRecipientsWarnUntilAPruneReencrypts(t *testing.T) {
 	backUp(a, changed+", and backups share their files, so "+needed)
 	o.run(2, needed, "backup", "verify", o.dir, o.identity(secretA))
 	o.run(0, "", "restore", o.dir, o.identity(secretA), "--point", strings.TrimSuffix(filepath.Base(first[0]), ".json.age"), "--to", t.TempDir())
-	o.run(0, `warning: after this prune, these former recipients cannot read the backups: ["`+b, "backup", "prune", o.dir, o.identity(secretA, secretB), "--recipient", a)
+	o.run(0, "", "backup", "prune", o.dir, o.identity(secretA, secretB), "--recipient", a, "--drop-recipient", b)
 	backUp(a, "")
 	o.run(0, "", "backup", "verify", o.dir, o.identity(secretA))
 
@@ -95,6 +95,70 @@ func TestChangedRecipientsWarnUntilAPruneReencrypts(t *testing.T) {
 	o.run(0, "6 more files re-encrypted", prune...)
 	backUp(a+","+spare+","+a, "")
 	o.run(0, "", "backup", "verify", o.dir, o.identity(secretSpare))
+}
+
+func TestPruneDropsOnlyTheRecipientsThatAreNamed(t *testing.T) {
+	o := newBackupOperator(t)
+	a, secretA := o.newKey()
+	b, secretB := o.newKey()
+	backUp := []string{"backup", o.dir, "--recipient", a + "," + b}
+	prune := func(flags ...string) []string {
+		return append([]string{"backup", "prune", o.dir, o.identity(secretA), "--keep-last=1", "--recipient", a}, flags...)
+	}
+	o.run(0, "", backUp...)
+	o.run(0, "", "transfer", "1", "2", "1")
+	o.run(0, "", backUp...)
+
+	// A prune that leaves out a key changes nothing, also if it drops another one.
+	before, err := os.ReadDir(o.dir)
+	require.NoError(t, err)
+	o.run(2, "--drop-recipient "+b, prune()...)
+	o.run(2, "--drop-recipient "+b, prune("--dry-run")...)
+	o.run(2, "--drop-recipient "+b, prune("--drop-recipient", a)...)
+	after, err := os.ReadDir(o.dir)
+	require.NoError(t, err)
+	require.Equal(t, before, after)
+	o.run(0, "", "backup", "verify", o.dir, o.identity(secretB))
+
+	// With every recipient, both keys go on working.
+	o.run(0, "", prune("--recipient", b)...)
+	o.run(0, "", "backup", "verify", o.dir, o.identity(secretB))
+
+	// The named key is dropped, and the same command can run again every day.
+	o.run(0, `"dropped_recipients":["`+b, prune("--drop-recipient", b, "-o", "jsonl")...)
+	o.run(2, "not encrypted for any key", "backup", "verify", o.dir, o.identity(secretB))
+	o.run(0, "", prune("--drop-recipient", b)...)
+}
+
+func TestPruneCountsTheRecipientsThatAreNotRecorded(t *testing.T) {
+	o := newBackupOperator(t)
+	a, secretA := o.newKey()
+	b, _ := o.newKey()
+	prune := []string{"backup", "prune", o.dir, o.identity(secretA), "--recipient", a}
+	o.run(0, "", "backup", o.dir, "--recipient", a+","+b)
+	require.NoError(t, os.Remove(filepath.Join(o.dir, backup.HeadName)))
+
+	// The files still show that they have two recipients.
+	o.run(2, "--drop-recipient unknown", prune...)
+	o.run(0, "", append(prune, "--recipient", b, "--dry-run")...)
+	o.run(0, "", append(prune, "--drop-recipient", b, "--dry-run")...)
+	o.run(0, "", append(prune, "--drop-recipient", "unknown")...)
+	o.run(0, "", prune...)
+}
+
+func TestOlderBackupKeepsUnchangedMetadataAfterAPrune(t *testing.T) {
+	g := newGeneration(t)
+	g.run(0, "", "account", "open", "eva:eur", "--currency", "EUR", "--metadata", "crm=c-17", "--metadata", "tier=silver")
+	backups := g.backUp()
+	first, err := backupcmd.PointOf(t.Context(), backup.Dir(backups), "")
+	require.NoError(t, err)
+	g.run(0, "", "account", "set", "eva:eur", "--metadata", "crm=c-17", "--metadata", "tier=gold")
+	g.run(0, "", "backup", backups)
+	g.run(0, "", "backup", "prune", backups)
+
+	// The first backup has lost only the value that was replaced.
+	restored := g.restore(backups, "", "--point", first.Name())
+	restored.run(0, `"metadata":{"crm":"c-17"}`, "account", "list", "--owner", "eva", "-o", "jsonl")
 }
 
 func TestBackupServiceExitsOnSettingsThatCannotWork(t *testing.T) {

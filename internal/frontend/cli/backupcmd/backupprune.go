@@ -7,6 +7,7 @@ import (
 	"io"
 	"regexp"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -20,6 +21,7 @@ import (
 	"raftbank/internal/storage/prune"
 	"raftbank/internal/storage/restore"
 	"raftbank/internal/storage/s3store"
+	"raftbank/internal/text/cmdline"
 	"raftbank/internal/text/human"
 )
 
@@ -30,10 +32,11 @@ func newPruneCmd(a *app.App) *cobra.Command {
 	cmd := a.NewCommand("prune DIR", "Remove old backups and erased text, and merge small files",
 		"Keeps the newest backup and each one that any --keep flag selects. Without such a flag, it keeps all of them. "+
 			"Hours, days, weeks, months and years are in UTC, and only those that have a backup count.\n\n"+
-			"Text that was erased or replaced before the newest backup is removed from every backup that is kept.\n\n"+
+			"Text that was erased or replaced before the newest backup is removed from every backup that is kept. "+
+			"Of an account's metadata, older backups keep the keys whose values have not changed.\n\n"+
 			"It can run while backups are taken, and can be interrupted and repeated. A second prune is refused while one runs. "+
-			"No running bank is needed. An encrypted location needs --identity and every --recipient: afterwards, all files are "+
-			"encrypted for exactly those recipients. To change keys, put an old and a new secret key in the identity file.\n\n"+
+			"No running bank is needed. An encrypted location needs --identity and every --recipient. To change keys, "+
+			"put an old and a new secret key in the identity file, and name the old public key in --drop-recipient.\n\n"+
 			"Exit code 7 means that nothing was changed because the newest "+
 			"backup is damaged or incomplete, or does not continue the others.",
 		where.with(a, func(ctx context.Context, store backup.Store) (err error) {
@@ -51,6 +54,7 @@ func newPruneCmd(a *app.App) *cobra.Command {
 	flags.UintVar(&o.Rule.Weekly, "keep-weekly", 0, "keep the last backup of each of the last `N` weeks")
 	flags.UintVar(&o.Rule.Monthly, "keep-monthly", 0, "keep the last backup of each of the last `N` months")
 	flags.UintVar(&o.Rule.Yearly, "keep-yearly", 0, "keep the last backup of each of the last `N` years")
+	flags.StringSliceVar(&o.Drop, "drop-recipient", nil, "let the age public `KEY` lose its access to all backups; may be repeated")
 	flags.BoolVar(&o.DryRun, "dry-run", false, "check the backups and report what would be done, but change nothing")
 	cmd.Example = "  raftbank backup prune /backups/bank --keep-within 2d --keep-daily 30\n" +
 		"  raftbank backup prune /backups/bank --keep-daily 30 --keep-monthly 12"
@@ -107,12 +111,13 @@ func pruneBackups(ctx context.Context, a *app.App, store backup.Store, o prune.O
 		a.Tellf("waiting up to 2 minutes to see whether another prune is running. If it was killed, delete %q from the location to continue now", lock)
 	})
 	a.Progress("")
-	if len(v.DroppedRecipients) > 0 {
-		a.Tellf("warning: after this prune, these former recipients cannot read the backups: %.62q", v.DroppedRecipients)
-	}
+	var leftOut prune.LeftOutError
 	switch denied := accessError(err); {
 	case errors.As(err, new(*exit.Error)):
 		return err
+	case errors.As(err, &leftOut):
+		err = exit.Usagef("%v", err).
+			Hint("nothing was changed. Add --recipient for each key that you want to keep, or else add --drop-recipient %s", cmdline.Word(strings.Join(leftOut.Keys, ",")))
 	case errors.Is(err, prune.ErrBusy):
 		err = exit.Errorf(client.CodeUnavailable, "%v on %s, so nothing was changed", err, store).Hint("run the command again when it has finished")
 	case denied != nil:
