@@ -380,7 +380,8 @@ type Restored struct {
 	To         string        `json:"to"`
 	ElapsedMs  int64         `json:"elapsed_ms"`
 	Overdue    []OverdueHold `json:"overdue_holds"`
-	Expiring   []OverdueHold `json:"expiring_holds"` // their expiry is within the bank's first 24 hours
+	Expiring   []OverdueHold `json:"expiring_holds"`        // their expiry is within the bank's first 24 hours
+	Marked     []string      `json:"marked_dirs,omitempty"` // the old data directories that now refuse to start
 	Error      *client.Error `json:"error,omitempty"`
 }
 

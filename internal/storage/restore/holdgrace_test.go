@@ -28,7 +28,7 @@ func TestHoldGraceIsSkippedOnlyIfNothingIsLost(t *testing.T) {
 		l, err := OpenSurvivors(paths, b.grown)
 		require.NoError(t, err)
 		defer l.Close()
-		return l.SkipHoldGrace()
+		return l.CheckLossless()
 	}
 	require.NoError(t, skipGrace(b.whole(1), b.whole(2), b.whole(3)))
 	require.ErrorContains(t, skipGrace(b.upTo(1, "handover"), b.upTo(2, "old table")), "missing or unusable")

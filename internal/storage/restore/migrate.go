@@ -58,6 +58,7 @@ func Migrate(ctx context.Context, o MigrateOptions) (r Restored, err error) {
 				return old.Rows(ctx, shard.ID(id), from, to, each)
 			},
 		}
+		b.noGrace = !o.HoldGrace      // a majority has every acknowledged request
 		if o.Topology.Currency == 0 { // 0.1 knew only the unnamed currency, in whole units
 			b.point.Decimals = map[string]int{"": 0}
 		}

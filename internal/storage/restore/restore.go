@@ -51,6 +51,8 @@ type Choices struct {
 	// Hosts, if not empty, replaces the configured addresses. Each host gets one server of every
 	// cluster.
 	Hosts []string
+	// HoldGrace gives the new bank HoldGracePeriod even if its source has lost nothing.
+	HoldGrace bool
 }
 
 // Restored describes the new bank.
@@ -67,7 +69,10 @@ type Restored struct {
 	// ResendFrom is the earliest time at which a cluster's surviving data ends. It is zero if the
 	// source is an ordinary backup, or has lost nothing.
 	ResendFrom time.Time
-	// Warnings lists doubtful values in the backup that the new bank has adopted.
+	// Marked are the old data directories on which servers now refuse to start.
+	Marked []string
+	// Warnings lists doubtful values in the backup that the new bank has adopted, and the directories
+	// that could not be marked.
 	Warnings []Warning
 	// Overdue are the holds that OverdueFile lists, in the order of their expiry.
 	Overdue []OverdueHold
@@ -363,6 +368,6 @@ var numbersSince = time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
 // rely on the clock.
 const clockGap = 30 * 24 * time.Hour
 
-// HoldGracePeriod is how long holds stay open at least after a restore, so that callers can resend
-// their captures. See also Survivors.SkipHoldGrace.
+// HoldGracePeriod is how long holds stay open at least after a restore that may have lost requests,
+// so that callers can resend their captures.
 const HoldGracePeriod = 24 * time.Hour

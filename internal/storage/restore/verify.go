@@ -49,7 +49,7 @@ type books struct {
 	single     *Single          // nil: all servers are written
 	decimals   []shard.Decimals // the table that the new bank records
 	overdue    overdueHolds
-	noGrace    bool // see Survivors.SkipHoldGrace
+	noGrace    bool // holds expire on time, without HoldGracePeriod
 
 	// onCommit, if not nil, is called once for each committed transfer of the bank. The replays of
 	// different clusters call it concurrently.

@@ -6,7 +6,6 @@ import (
 	"io"
 
 	"raftbank/internal/frontend/cli/app"
-	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/frontend/report"
 	"raftbank/internal/storage/legacy"
 	"raftbank/internal/storage/restore"
@@ -16,9 +15,6 @@ import (
 // migrate creates a bank from the data directories of raftbank 0.1. If some servers' directories are
 // missing, the user confirms with the bank's id.
 func migrate(ctx context.Context, a *app.App, paths []string, o restoreArgs) error {
-	if o.holdGrace == 0 {
-		return exit.Usagef("--hold-grace 0s does not apply to the data of raftbank 0.1").Hint("nothing was created; omit the flag")
-	}
 	to, bank := o.To, o.Bank
 	if err := a.LoadConfig(); err != nil {
 		return err

@@ -39,7 +39,7 @@ type restoreArgs struct {
 	Point, To, Bank string
 	BookTime        restore.BookTimeChoice
 	restore.Choices
-	holdGrace   time.Duration // 0 or restore.HoldGracePeriod
+	noGrace     bool // --hold-grace 0s was given
 	where       storeFlags
 	singleFlags singleFlags
 	single      *restore.Single // from singleFlags
@@ -48,6 +48,7 @@ type restoreArgs struct {
 // NewRestoreCmd builds the command restore.
 func NewRestoreCmd(a *app.App) *cobra.Command {
 	var o restoreArgs
+	var holdGrace time.Duration
 	var cmd *cobra.Command
 	cmd = a.NewCommand("restore DIR", "Create a new bank from a backup or from data directories",
 		"Writes a key, a configuration and a data directory for each server, and prints how to start them. The "+
@@ -62,9 +63,9 @@ func NewRestoreCmd(a *app.App) *cobra.Command {
 			"before a split restores the clusters of that time.\n\n"+
 			"With --hosts, each of these machines gets one server of every cluster. To move a bank from \"raftbank start\" "+
 			"to them, stop it and specify its data directory. A bank that other machines can reach is always protected.\n\n"+
-			"For a planned move, stop the bank, specify the data directories of all its servers, and add --hold-grace 0s. Holds "+
-			"then expire on time, including those that were due during the move, and none are listed. This is refused for a backup, or if data "+
-			"may be lost, because resent captures need the 24 hours.\n\n"+
+			"For a planned move, stop the bank and specify the data directories of all its servers. Nothing is lost, so holds "+
+			"expire on time. With --hosts, servers refuse to start on those directories afterwards. If they are old copies of a bank that "+
+			"has run since, add --hold-grace 24h.\n\n"+
 			"With --only-server, each server restores its own directory from the backup, as in the Helm chart. Run it once for "+
 			"every server, with the same version, configuration and other flags, before you start any of them. Never use it to "+
 			"repair a server of a bank that has run: use \"raftbank replace\".\n\n"+
@@ -90,9 +91,11 @@ func NewRestoreCmd(a *app.App) *cobra.Command {
 			if o.BookTime != "" && o.BookTime != restore.KeepBookTime && o.BookTime != restore.DropBookTime {
 				return exit.Usagef("invalid --book-time %q: must be keep or drop", o.BookTime)
 			}
-			if o.holdGrace != 0 && o.holdGrace != restore.HoldGracePeriod {
-				return exit.Usagef("invalid --hold-grace %v: must be 0s or 24h", o.holdGrace)
+			if holdGrace != 0 && holdGrace != restore.HoldGracePeriod {
+				return exit.Usagef("invalid --hold-grace %v: must be 0s or 24h", holdGrace)
 			}
+			o.HoldGrace = holdGrace != 0
+			o.noGrace = holdGrace == 0 && cmd.Flags().Changed("hold-grace")
 			var err error
 			if o.single, err = o.parseSingle(cmd.Flags()); err != nil {
 				return err
@@ -125,7 +128,7 @@ func NewRestoreCmd(a *app.App) *cobra.Command {
 		})
 	cmd.Use, cmd.Args = "restore DIR...", cobra.MinimumNArgs(1)
 	cmd.Example = "  raftbank restore /backups/bank\n  raftbank restore /backups/bank --point 2026-12-24 --to /var/lib/raftbank\n" +
-		"  raftbank restore raftbank-data --hosts a,b,c --hold-grace 0s --to moved"
+		"  raftbank restore raftbank-data --hosts a,b,c --to moved"
 	pointFlag(cmd, &o.Point)
 	o.where.forReading(cmd)
 	o.singleFlags.add(cmd.Flags())
@@ -134,7 +137,7 @@ func NewRestoreCmd(a *app.App) *cobra.Command {
 	cmd.Flags().StringSliceVar(&o.Hosts, "hosts", nil, "run the new bank on 1, 3 or 5 machines with these comma-separated `NAMES`; server N listens on port 9000 + N")
 	cmd.Flags().StringToIntVar(&o.Decimals, "decimals", nil, "if the old bank had not recorded decimal places, record these comma-separated `CODE=N` pairs")
 	cmd.Flags().StringVar((*string)(&o.BookTime), "book-time", "", "if the backup's book time is over a day ahead of the backup, `ACTION` is keep or drop (default: refuse)")
-	cmd.Flags().DurationVar(&o.holdGrace, "hold-grace", restore.HoldGracePeriod, "let no hold expire for `DURATION`: 24h, or 0s if you specify the data directories of all servers")
+	cmd.Flags().DurationVar(&holdGrace, "hold-grace", 0, "let no hold expire for `DURATION`, which is 24h or 0s (default: 0s if nothing is lost, and otherwise 24h)")
 	cmd.Annotations = map[string]string{app.NeedsNoConfig: ""}
 	return cmd
 }
@@ -155,7 +158,7 @@ func runRestore(ctx context.Context, a *app.App, store backup.Store, o restoreAr
 			return exit.Usagef("%s contains no backup and no server data that this user can read", dir)
 		}
 	}
-	if o.holdGrace == 0 {
+	if o.noGrace {
 		return needsHoldGrace("a backup lacks the requests that were made after it")
 	}
 	p, err := pointToRestore(ctx, store, o.Point, a.Tellf)
@@ -209,6 +212,7 @@ func makeBank(a *app.App, v report.Restored, notes newBankNotes, write func() (r
 	a.Progress("")
 	v.Bank, v.ElapsedMs = r.Bank, a.Now().Sub(began).Milliseconds()
 	v.Closed = r.Closed
+	v.Marked = r.Marked
 	// An unattended job that restores one server prints all overdue holds to its log, because the
 	// file that lists them stays on that server's volume.
 	overdue := overdueList{holds: r.Overdue, dir: v.To, whole: notes.single != nil && !app.IsTerminal(a.Screen) && !app.IsTerminal(a.Err)}
@@ -266,6 +270,7 @@ func makeBank(a *app.App, v report.Restored, notes newBankNotes, write func() (r
 		b.WriteString(closedText(r.Closed))
 		b.WriteString(overdue.text(a.Style()))
 		b.WriteString(expiringText(r.Expiring, v.To))
+		b.WriteString(movedText(r.Marked))
 		if notes.more != nil {
 			notes.more(&b)
 		}
@@ -388,10 +393,8 @@ func restoreSurvivors(ctx context.Context, a *app.App, paths []string, o restore
 	defer func() { _ = left.Close() }() // they were only read
 	left.Choices = o.Choices
 	printSurvivors(a, left)
-	if o.holdGrace == 0 {
-		if err := left.SkipHoldGrace(); err != nil {
-			return needsHoldGrace(err.Error())
-		}
+	if err := left.CheckLossless(); err != nil && o.noGrace {
+		return needsHoldGrace(err.Error())
 	}
 	if err := confirmBank(ctx, a, left.Bank(), o.Bank, o.To); err != nil {
 		return err
@@ -478,11 +481,16 @@ func printSurvivors(a *app.App, left *restore.Survivors) {
 			say("  The data of %s ends %s before that of the newest cluster. Anything it accepted after that is lost, except cross-cluster transfers", c.Shard, human.Duration(short))
 		}
 	}
-	if !left.Complete() {
+	switch loss := left.CheckLossless(); {
+	case !left.Complete():
 		say("Anything that was stored only on the servers not included is lost.")
-	} else if len(left.Hosts) > 0 {
-		say("No server's directory is missing, so nothing is lost. Do not start the old bank again once the new one runs.")
-	} else {
+	case left.Moved():
+		say("This data was moved before, and lacks any requests that the moved bank has taken. To resend those, restore with --hold-grace 24h.")
+	case loss != nil:
+		say("No server's directory is missing, but requests may be lost: %v.", loss)
+	case len(left.Hosts) > 0:
+		say("No server's directory is missing, so nothing is lost.")
+	default:
 		say("No server's directory is missing, and the data needs no migration. Servers can run on it as it is.")
 	}
 }

@@ -128,24 +128,35 @@ func TestRebuildWithoutHoldGrace(t *testing.T) {
 	stopped := g.restoreToDir(backups, "")
 	id, err := datadir.ReadIdentity(datadir.Disk(), filepath.Join(stopped, "1"))
 	require.NoError(t, err)
-	rebuild := func(to, grace string) []string {
-		return []string{"restore", stopped, "--config", filepath.Join(stopped, "bank.toml"), "--bank", fmt.Sprintf("%x", id.Bank), "--to", to, "--hold-grace", grace}
+	rebuild := func(to string, flags ...string) []string {
+		return append([]string{"restore", stopped, "--config", filepath.Join(stopped, "bank.toml"), "--bank", fmt.Sprintf("%x", id.Bank), "--to", to}, flags...)
 	}
 
 	// A backup needs the grace period, and that has no other length.
 	to := filepath.Join(t.TempDir(), "new")
 	g.run(2, "a backup lacks the requests", "restore", backups, "--to", to, "--hold-grace", "0s")
 	for _, grace := range []string{"1h", "48h", "-1s"} {
-		g.run(2, "must be 0s or 24h", rebuild(to, grace)...)
+		g.run(2, "must be 0s or 24h", rebuild(to, "--hold-grace", grace)...)
 	}
 	require.NoDirExists(t, to)
-	g.run(0, "1 overdue hold,", rebuild(t.TempDir(), "24h")...)
+	g.run(0, "1 overdue hold,", rebuild(t.TempDir(), "--hold-grace", "24h")...)
+	g.run(0, "", rebuild(t.TempDir(), "--hold-grace", "0s")...)
 
-	// Without it, no hold is listed, and only the one that has not expired can be captured.
-	g.run(0, "", rebuild(to, "0s")...)
+	// By default, no hold is listed, and only the one that has not expired can be captured.
+	g.run(0, "", rebuild(to)...)
 	require.NoFileExists(t, filepath.Join(to, "overdue-holds.csv"))
 	require.NoFileExists(t, filepath.Join(to, "expiring-holds.csv"))
 	rebuilt := g.start(to)
 	rebuilt.run(3, "aborted", "hold", "capture", overdue, "60")
 	rebuilt.run(0, "", "hold", "capture", open, "10")
+
+	// If a server's directory is missing, the default is the grace period.
+	three := g.TempDir()
+	g.run(0, "", "restore", backups, "--hosts", "127.0.0.1,127.0.0.2,127.0.0.3", "--to", three)
+	require.NoError(t, os.RemoveAll(filepath.Join(three, "2")))
+	id, err = datadir.ReadIdentity(datadir.Disk(), filepath.Join(three, "1"))
+	require.NoError(t, err)
+	stopped = three
+	g.run(2, "missing or unusable", rebuild(t.TempDir(), "--hold-grace", "0s")...)
+	g.run(0, "1 overdue hold,", rebuild(t.TempDir())...)
 }

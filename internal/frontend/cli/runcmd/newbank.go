@@ -8,6 +8,7 @@ import (
 	"raftbank/internal/frontend/cli/app"
 	"raftbank/internal/frontend/cli/deploy"
 	"raftbank/internal/frontend/cli/exit"
+	"raftbank/internal/storage/datadir"
 	"raftbank/internal/storage/legacy"
 	"raftbank/internal/storage/restore"
 	"raftbank/internal/support/platform"
@@ -69,13 +70,18 @@ func isEmptyDir(path string) bool {
 	return len(entries) == 0
 }
 
-// refuseOldData returns an error if a server's data directory must be migrated first, or belongs to an
-// unfinished restore. It runs before the server opens anything, so the directory stays as it is.
+// refuseOldData returns an error if a server's data directory must be migrated first, or belongs to
+// an unfinished restore or to a bank that has moved. It runs before the server opens anything, so
+// the directory stays as it is.
 func refuseOldData(a *app.App, dataDir string) error {
 	bank := filepath.Dir(filepath.Clean(dataDir))
 	if unfinished := restore.Unfinished(bank); unfinished != "" { // a server would found a new bank here
 		return exit.Usagef("a restore or migration into %s has not finished", bank).
 			Hint("if it is no longer running, delete its unfinished output, %s, and run it again", unfinished)
+	}
+	if datadir.IsMoved(datadir.Disk(), dataDir) {
+		return exit.Usagef("the bank in data directory %s has moved: it would pay out the same money as the bank that was restored from it", dataDir).
+			Hint("use the new bank. To go back before it has taken a payment, stop it, and delete the file %s in each old data directory", datadir.MovedName)
 	}
 	if !legacy.Wrote(dataDir) {
 		return nil
