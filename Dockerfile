@@ -8,7 +8,6 @@
 #   docker run --rm -it --network host raftbank demo
 # Run one server, from a directory with the files that "raftbank init --hosts" created (server N listens on port 9000 + N):
 #   docker run -d --restart always --network host --user "$(id -u)" -v "$PWD:/data" raftbank server 1 --config bank.toml --key-file bank.key
-# Once the bank exists, recreate its containers with -e RAFTBANK_ALLOW_FOUNDING=false, so that a missing volume cannot become an empty bank.
 FROM golang:1.26 AS build
 # Needed only if the context has no .git directory: --build-arg COMMIT="$(packaging/commit.sh)"
 ARG COMMIT

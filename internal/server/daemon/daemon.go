@@ -57,8 +57,7 @@ type Options struct {
 	Trace bool
 	// ForceBootstrap founds the cluster without waiting for servers that do not answer.
 	ForceBootstrap bool
-	// NoFounding lets a server with an empty directory join a cluster, but never found one.
-	NoFounding bool
+	Founding       Founding
 	// SpreadLeaders lets this server hand leadership to its cluster's preferred leader.
 	SpreadLeaders bool
 	// Replace lets a server with an empty directory wait until its cluster admits it as a new
@@ -179,7 +178,7 @@ func (n *node) run(ctx context.Context, fs vfs.FS, firstTicks time.Duration) (er
 func (n *node) serverOptions(ctx context.Context) eventloop.Options {
 	m := n.o.Storage
 	return eventloop.Options{
-		Dir: n.dir, Force: n.o.ForceBootstrap, NoFounding: n.o.NoFounding, Replace: n.o.Replace, Random: randomUint64(),
+		Dir: n.dir, Force: n.o.ForceBootstrap, NoFounding: !n.mayFound(), Replace: n.o.Replace, Random: randomUint64(),
 		Clock: eventloop.ClockOptions{OffsetNs: n.clock.load()},
 		Store: store.Options{
 			Pebble: store.PebbleOptions{CacheBytes: m.IndexBytes}, Window: m.IndexWindow, FilterBytes: m.FilterBytes, CacheBytes: m.HistoryBytes,

@@ -233,7 +233,7 @@ func (s *Server) Waiting() wire.Notice {
 	}
 	if servers := s.bootstrapper.NotFounding(); len(servers) > 0 {
 		return say("found no data on any server of %s, and server %s may not found a new bank: put the data directories back, "+
-			"or run raftbank restore. For a bank that is new, see RAFTBANK_ALLOW_FOUNDING in docs/operate/deploy.md and added_server in docs/reference/configuration.md", cluster, servers[0])
+			"or run raftbank restore. For an empty bank, start all servers with --allow-founding: see docs/operate/deploy.md, and added_server in docs/reference/configuration.md", cluster, servers[0])
 	}
 	if clusters := s.bootstrapper.WaitingForClusters(); len(clusters) > 0 {
 		return say("is waiting for %s: %s is new, and starts once they confirm that they have no record of it", strings.Join(namesOf(clusters), ", "), cluster)

@@ -12,17 +12,19 @@
 //	UNCONFIRMED          the server was restored separately, and waits for the others. Body: the backup's name
 //	RESTORED             the same file, renamed once they have confirmed that backup; it may be deleted
 //	ALARM                the cluster has lost data, and serves nothing. Body: a text
+//	MOVED                text: the bank continues elsewhere, and no server starts here
 //	log-*.seg, DOUBT     package raftlog
 //	CURRENT, state*      package store
 //	search/              package search; it may be deleted
 //	sums/                package sumstore; it may be deleted
 //	../bank.key          TOML: the bank's id and its keys, the same file on every server
+//	../joined-BANK-N     text, next to the key file: server N has been a member of this protected bank
 //	*.tmp                incomplete; the next Open removes it
 //
 // # The header
 //
-// The files of this package, except LOCK and bank.key, consist of just this header. Log segments
-// and history files begin with it. Numbers are little endian, and sizes are in bytes:
+// The files of this package, except LOCK and the text files, consist of just this header. Log
+// segments and history files begin with it. Numbers are little endian, and sizes are in bytes:
 //
 //	 8  magic, different for each kind of file: RBANKIDT, RBANKMEM, ...
 //	 4  version of the format: 1

@@ -107,8 +107,6 @@ func bankInOneContainer(m *machine, start, tokens, recreate string) {
 func serverPerContainer(m *machine) {
 	t := m.t
 	run := onPage(t, "containers.md", `(?s)\n\$ (docker run .*?)\n`+"```")
-	forbid := onPage(t, "containers.md", "recreate the containers with `(.*?)`")
-	rerun := strings.Replace(run, "docker run", "docker run "+forbid, 1)
 	// start runs a command as if the user nobody had typed it with sudo, and returns the container.
 	start := func(command string, server int) string {
 		command = strings.Replace(command, "server 1", fmt.Sprint("server ", server), 1)
@@ -137,7 +135,7 @@ func serverPerContainer(m *machine) {
 	require.Equal(t, "0\n0\n0", m.want("docker inspect --format '{{.State.ExitCode}}' "+all))
 	m.want("docker rm " + all)
 	for server := 1; server <= 3; server++ {
-		start(rerun, server)
+		start(run, server)
 	}
 	m.want(raftbank+"status --wait"+access, "may be stopped now: yes")
 	m.want(raftbank+"balance ana:eur"+access, "50.00")

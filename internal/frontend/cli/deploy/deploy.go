@@ -237,7 +237,6 @@ func Instructions(b *strings.Builder, t *shard.Topology, v *report.Init, out str
 		fmt.Fprintln(b, "  "+m.StartCommand())
 	}
 	fmt.Fprintf(b, "Without systemd, run this on %s in the directory with these files: %s\n", machines[0].Host, start(machines[0]))
-	b.WriteString("Without systemd, also set RAFTBANK_ALLOW_FOUNDING=false for all later starts, so that servers without data cannot found an empty bank.\n")
 }
 
 // bankFiles returns the words that name bank.key and bank.toml in a directory. The shells of Windows

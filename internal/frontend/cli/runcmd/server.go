@@ -61,7 +61,7 @@ func NewServerCmd(a *app.App) *cobra.Command {
 	var scrub scrubArgs
 	scrub.addFlags(f)
 	historyFileKiB := f.Uint16("history-file-size", 0, "size of a new history's files in `KIB`, so that a test has packed ones")
-	allowFounding := addFoundingFlag(f)
+	founding := addFoundingFlag(f)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		s.ID, s.Port = args[0], strings.Join(args[1:], "")
 		effective, err := effectiveStorage(a, f, storage)
@@ -73,7 +73,7 @@ func NewServerCmd(a *app.App) *cobra.Command {
 		if s.Storage.Scrub, err = scrub.pace(); err != nil {
 			return err
 		}
-		s.NoFounding = !*allowFounding
+		s.Founding = founding()
 		return runServer(cmd.Context(), a, s)
 	}
 	f.StringVar(&s.DataDir, "data-dir", "", "`DIR` for this server's data (default: ./raftbank-data/ID)")
@@ -94,11 +94,6 @@ func NewServerCmd(a *app.App) *cobra.Command {
 		_ = f.MarkHidden(name) // it is defined above
 	}
 	return cmd
-}
-
-// addFoundingFlag defines --allow-founding. Deployments set its environment variable instead.
-func addFoundingFlag(f *pflag.FlagSet) *bool {
-	return f.Bool("allow-founding", true, "create a new bank if there is no data; in production, set RAFTBANK_ALLOW_FOUNDING=false after the first start")
 }
 
 // addStorageFlags defines a flag for each storage setting.

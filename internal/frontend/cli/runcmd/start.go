@@ -26,6 +26,7 @@ import (
 	"raftbank/internal/frontend/cli/supervisor"
 	"raftbank/internal/frontend/clientserver"
 	"raftbank/internal/frontend/service"
+	"raftbank/internal/server/daemon"
 	"raftbank/internal/storage/datadir"
 	"raftbank/internal/support/platform"
 	"raftbank/internal/support/requestlog"
@@ -42,7 +43,7 @@ type startArgs struct {
 	LogLevel    string
 	LogFormat   string
 	RequestLog  requestLogArgs
-	NoFounding  bool
+	Founding    daemon.Founding
 	Clusters    *int  // nil: as in the configuration
 	FirstPort   *int  // nil: as in the configuration
 	Empty       *bool // nil: as in the configuration
@@ -61,7 +62,7 @@ func NewStartCmd(a *app.App) *cobra.Command {
 	var s startArgs
 	var clusters, firstPort int
 	var empty, temporary bool
-	var allowFounding *bool
+	var founding func() daemon.Founding
 	var decimals *decimalsFlag
 	var given []string // flags on the command line, as opposed to the environment
 	var cmd *cobra.Command
@@ -101,7 +102,7 @@ func NewStartCmd(a *app.App) *cobra.Command {
 			if temporary {
 				return runTemporary(ctx, a, s, given)
 			}
-			s.NoFounding = !*allowFounding
+			s.Founding = founding()
 			return runStart(ctx, a, s)
 		})
 	cmd.PreRun = func(*cobra.Command, []string) { // before the environment is applied
@@ -124,7 +125,7 @@ func NewStartCmd(a *app.App) *cobra.Command {
 	f.BoolVar(&s.SkipIDCheck, "skip-id-check", false, skipIDCheckUsage)
 	f.StringVar(&s.Metrics, "metrics", "", startMetricsUsage)
 	f.Lookup("metrics").Annotations = map[string][]string{app.NoVariable: nil} // RAFTBANK_METRICS is for the other services
-	allowFounding = addFoundingFlag(f)
+	founding = addFoundingFlag(f)
 	s.TLS.addCertificateFlags(f)
 	s.SignOn.addFlags(f)
 	s.RequestLog.addFlags(f, requestlog.FileName+" in the data directory")
@@ -138,9 +139,8 @@ func runStart(ctx context.Context, a *app.App, s startArgs) error {
 	if err := configureStart(a, &s); err != nil {
 		return err
 	}
-	if s.NoFounding && !hasData(a.Topology, s.DataDir) {
-		return exit.Usagef("%s has no data, and %s or --allow-founding forbids a new bank", s.DataDir, app.EnvName("allow-founding")).
-			Hint("check --data-dir and its volume. If the data is lost, run: raftbank restore")
+	if err := refuseNewBank(a.Topology, s); err != nil {
+		return err
 	}
 	// The servers would refuse too, but by then this process would have written to the directory.
 	for _, server := range a.Topology.Servers() {
@@ -157,6 +157,9 @@ func runStart(ctx context.Context, a *app.App, s startArgs) error {
 	if err != nil {
 		return err
 	}
+	if err := refuseLostCluster(a.Topology, s, access); err != nil {
+		return err
+	}
 	if err := s.SignOn.checkBank(access.authority != nil); err != nil {
 		return err
 	}
@@ -168,6 +171,9 @@ func runStart(ctx context.Context, a *app.App, s startArgs) error {
 	stderr := a.Err
 	a.BecomeService(s.LogFormat)
 	serverLog, serverEnv := a.Err, s.RequestLog.serverEnv()
+	if s.Founding == daemon.FoundAlways {
+		serverEnv = append(serverEnv, app.EnvName(foundingFlag)+"=true")
+	}
 	if s.LogFormat != "" {
 		_, stopLog, err := a.StartLog("info", s.LogFormat)
 		if err != nil {

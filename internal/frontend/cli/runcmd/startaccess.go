@@ -30,8 +30,9 @@ const (
 // bankAccess says how the bank that start runs admits its clients.
 type bankAccess struct {
 	keyFile   string
-	isNew     bool            // the directory had no key before this start
+	isNew     bool            // no server had data before this start
 	authority *keys.Authority // nil: the bank is open
+	bank      [16]byte        // the id of a protected bank
 }
 
 // prepareAccess reads the bank's key. For a new bank that other machines can reach, it creates the
@@ -44,9 +45,9 @@ func prepareAccess(a *app.App, s startArgs) (*bankAccess, error) {
 		}
 	}
 	first := filepath.Join(s.DataDir, a.Topology.Servers()[0].ID.String())
-	access := &bankAccess{keyFile: daemon.KeyFileOf(first)}
+	access := &bankAccess{keyFile: daemon.KeyFileOf(first), isNew: !anyWasMember(a.Topology.Servers(), s.DataDir)}
 	ring, err := datadir.KeyFile(datadir.Disk(), access.keyFile, "")
-	if access.isNew = daemon.NoKey(err); access.isNew {
+	if daemon.NoKey(err) {
 		if err := checkNewBank(a); err != nil {
 			return nil, err
 		}
@@ -60,6 +61,7 @@ func prepareAccess(a *app.App, s startArgs) (*bankAccess, error) {
 		return nil, keyFailure(a, err, err.Error(), initArgs{DataDir: first})
 	case !ring.Open:
 		access.authority = keys.New(ring)
+		access.bank = ring.Bank
 	case exposed != "":
 		return nil, exit.Usagef("cannot listen on %s: the bank in %s is open, so anyone who reaches it could move money without a token", exposed, s.DataDir).
 			Hint("to protect this bank, delete the line \"open = true\" from %s and start again. For a new protected bank, use another --data-dir", access.keyFile)
