@@ -11,6 +11,7 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -52,6 +53,15 @@ func TestMigration(t *testing.T) {
 	for _, line := range []string{"transfer 1 2 1", "transfer 11 21 1", "check conservation"} {
 		b.expect(0, "", line)
 	}
+
+	// A migration loses nothing, so holds expire on time.
+	b.expect(0, "", "hold 2 1 1 --for 2s")
+	_, err := process.Await(time.Minute, "the hold expires", func() (bool, string) {
+		var account struct{ Held string }
+		b.ask(&account, "balance", "2")
+		return account.Held == "0", account.Held
+	})
+	require.NoError(t, err)
 }
 
 // books returns everything that the bank has stored, as lists of JSON objects. It also sends the
