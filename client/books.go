@@ -151,8 +151,9 @@ func (c *Chart) Named(name string) (a CompanyAccount, ok bool) {
 }
 
 // SetTimeZone sets the bank's time zone, such as Europe/Berlin. The zone decides on which day a
-// payment without an effective date counts, and applies to earlier payments too. The default is
-// UTC. The zone can be set once, before the first Close.
+// payment without an effective date counts, and applies to earlier payments too. Until it is
+// set, days are those of UTC. It can be set only once, and the first Close requires it. A former
+// name, such as Canada/Pacific, is refused with the current one.
 //
 // Errors: ErrClosed; *Error: usage, ErrOtherSettings, unavailable.
 func (b Books) SetTimeZone(ctx context.Context, name string) (Chart, error) {
@@ -170,7 +171,7 @@ func (b Books) SetTimeZone(ctx context.Context, name string) (Chart, error) {
 // change, even if the reader has other time zone data or an account gets another type. Close waits
 // up to DefaultAuditWait for transfers in progress. Closing a day that is closed changes nothing.
 //
-// Errors: ErrClosed; *Error: usage, unavailable.
+// Errors: ErrClosed; *Error: usage, also before SetTimeZone; unavailable.
 func (b Books) Close(ctx context.Context, through string) (Chart, error) {
 	day, err := parseDay("date", through)
 	if err != nil || day == 0 {
@@ -211,6 +212,10 @@ func (b Books) run(ctx context.Context, u *chart.Update) (Chart, error) {
 			switch step, err = u.Next(copies); {
 			case err != nil:
 				return Chart{}, updateError(err, u.Entry, chart.Longest(copies).Chart)
+			case u.Entry.Kind == ledger.ChartLock && !chart.Longest(copies).Chart.ZoneFixed:
+				// The ledger would accept the lock, and make UTC permanent.
+				return Chart{}, badBooks("cannot close the books before the bank's time zone is set, because it decides where a day ends. " +
+					"Set it first, for example to America/Chicago or UTC, with PUT /v1/books/time-zone or: raftbank books zone ZONE")
 			case step.Done():
 				out := b.chartOf(copies[0])
 				out.Unchanged = unchanged

@@ -110,6 +110,7 @@ func TestClosedPeriodRefusesDatedPayments(t *testing.T) {
 		ok[Result](t)(c.Transfer(ctx, early))
 
 		// A day can be closed only after it has ended.
+		ok[Chart](t)(c.Books().SetTimeZone(ctx, "UTC"))
 		_, err := c.Books().Close(ctx, "2031-03-27")
 		wantMessage(t, err, CodeUsage, "before it has ended")
 		chart := ok[Chart](t)(c.Books().Close(ctx, "2031-02-28"))

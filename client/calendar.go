@@ -10,6 +10,7 @@ import (
 	"raftbank/internal/client/chart"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/serverapi/zone"
+	"raftbank/internal/text/zonename"
 )
 
 // badBooks is a usage error of a request about the company's books.
@@ -37,10 +38,13 @@ func dateOf(day ledger.Day) string { return api.DateOf(day) }
 
 // ianaName matches the names of the IANA database. A machine's zone directory also has files such as
 // localtime, posixrules and right/UTC, which other machines lack or read differently.
-var ianaName = regexp.MustCompile(`^((Africa|America|Antarctica|Arctic|Asia|Atlantic|Australia|Brazil|Canada|Chile|Etc|Europe|Indian|Mexico|Pacific|US)/([A-Z][\w-]*/)?)?[A-Z][\w+-]*$`)
+var ianaName = regexp.MustCompile(`^((Africa|America|Antarctica|Arctic|Asia|Atlantic|Australia|Etc|Europe|Indian|Pacific)/([A-Z][\w-]*/)?)?[A-Z][\w+-]*$`)
 
 // checkZoneName checks the name of a zone that a bank is to get. Error: usage.
 func checkZoneName(name string) error {
+	if current := zonename.Current(name); current != name {
+		return badBooks("%s is a former name, whose rules many machines do not update: use %s, or the zone of your own city", name, current)
+	}
 	if ianaName.MatchString(name) && name != "Local" && name != "Factory" {
 		if _, err := time.LoadLocation(name); err == nil {
 			return nil

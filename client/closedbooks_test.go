@@ -58,6 +58,7 @@ func TestReportsUseTheTypesOfTheirClose(t *testing.T) {
 		}
 
 		// January closes with the account as an expense, and February with it as an asset.
+		ok[Chart](t)(books.SetTimeZone(ctx, "UTC"))
 		beforeClose := n.advance(time.Hour)
 		ok[CompanyAccount](t)(books.SetType(ctx, hosting.Name, Expense))
 		ok[Chart](t)(books.Close(ctx, "2031-01-31"))
@@ -135,5 +136,33 @@ func TestNewZoneNeedsAnIANAName(t *testing.T) {
 			_, err := c.Books().SetTimeZone(t.Context(), name)
 			wantMessage(t, err, CodeUsage, "IANA")
 		}
+	})
+}
+
+func TestBankThatClosedWithoutAZoneClosesAgain(t *testing.T) {
+	withBooks(t, func(t *testing.T, n *network, c *Client) {
+		// A client of an earlier release has closed January without setting a zone.
+		day := ok[ledger.Day](t)(parseDay("", "2031-01-31"))
+		n.addToChart(ledger.ChartEntry{Kind: ledger.ChartLock, Day: day}, ledger.ChartEntry{Kind: ledger.ChartConfirm})
+
+		// February closes in UTC too.
+		chart := ok[Chart](t)(c.Books().Close(t.Context(), "2031-02-28"))
+		require.Equal(t, "2031-02-28", chart.ClosedThrough)
+		require.Equal(t, "UTC", chart.TimeZone)
+	})
+}
+
+func TestFormerZoneNameWorksOnlyIfItIsStored(t *testing.T) {
+	withBooks(t, func(t *testing.T, n *network, c *Client) {
+		// A bank cannot get the name.
+		_, err := c.Books().SetTimeZone(t.Context(), "Canada/Pacific")
+		wantMessage(t, err, CodeUsage, "use America/Vancouver")
+
+		// A bank that has it can set it at every start, and close.
+		n.addToChart(ledger.ChartEntry{Kind: ledger.ChartZone, Text: "Canada/Pacific"})
+		again := ok[Chart](t)(c.Books().SetTimeZone(t.Context(), "Canada/Pacific"))
+		require.True(t, again.Unchanged)
+		closed := ok[Chart](t)(c.Books().Close(t.Context(), "2031-02-28"))
+		require.Equal(t, "Canada/Pacific", closed.TimeZone)
 	})
 }

@@ -126,6 +126,7 @@ var finalRefusals = []struct {
 	}},
 	{ReasonPeriodLocked, func(s scene) (func() error, func()) {
 		const day = "1999-12-01"
+		s.must(s.c.Books().SetTimeZone(s.t.Context(), "UTC"))
 		s.must(s.c.Books().Close(s.t.Context(), day))
 		late := Transfer{ID: s.id, From: 1, To: 2, Amount: Units(1), EffectiveDate: day}
 		return func() error { return errorOf(s.c.Transfer(s.t.Context(), late)) }, func() { s.must(s.c.Books().Reopen(s.t.Context(), day)) }

@@ -117,6 +117,7 @@ def test_payments_that_the_bank_refused_are_booked_by_a_later_run(books, monkeyp
         bank.close_period(through="2026-01-10")
         booking.book(bank, payments)
 
+    books.bank.set_time_zone(time_zone="UTC")
     monkeypatch.setattr(booking, "BATCH_SIZE", 3)
     with monkeypatch.context() as patch:
         patch.setattr(import_books, "book", close_first)

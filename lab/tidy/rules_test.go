@@ -53,7 +53,7 @@ var layers = map[string]layer{
 	"internal/client/lane":      {Pure: true, Own: own("core/txn", "core/wire")},
 	"internal/client/session":   {Pure: true, Own: own("serverapi/query", "support/invariant", "client/route", "client/lane", "core/shard", "core/ledger", "core/txn", "core/wire")},
 
-	"internal/serverapi/zone":    {Own: own("core/ledger")},
+	"internal/serverapi/zone":    {Own: own("text/zonename", "core/ledger")},
 	"internal/config":            {Own: own("core/shard", "text/textenc")},
 	"internal/storage/datadir":   {Own: own("support/platform", "text/textenc", "core/shard", "core/txn")},
 	"internal/storage/raftlog":   {Own: own("storage/scrub", "support/codec", "support/invariant", "storage/datadir")},
@@ -76,7 +76,7 @@ var layers = map[string]layer{
 	"internal/server/search":    {Own: own("storage/datadir", "storage/scrub", "support/codec", "support/mix", "serverapi", "core/shard", "core/ledger", "server/view")},
 	"internal/server/trace":     {Own: own("text/human", "core/shard", "core/ledger", "core/wire", "server/eventloop", "server/raftgroup", "server/replica")},
 	"internal/server/daemon":    {Own: own("support/platform", "server/trace", "serverapi/zone", "storage/scrub", "support/requestlog", "server/search", "support/quota", "text/iso4217", "core/shard", "core/ledger", "core/txn", "core/wire", "serverapi", "server/raftgroup", "server/replica", "storage/datadir", "storage/raftlog", "storage/store", "server/eventloop", "network/transport", "network/keys")},
-	"client":                    {Own: append(own("text/cmdline", "support/missingnames", "serverapi/errcode", "serverapi/query", "serverapi/zone", "client/admin", "client/audit", "client/backups", "client/chart", "client/clienthook", "client/conn", "client/decimals", "client/forecast", "client/inspect", "client/pastaudit", "client/refund", "client/refundpages", "client/route", "client/session", "serverapi", "core/ledger", "core/shard", "core/txn", "core/wire", "network/keys", "network/transport", "storage/backup"), "api")},
+	"client":                    {Own: append(own("text/zonename", "text/cmdline", "support/missingnames", "serverapi/errcode", "serverapi/query", "serverapi/zone", "client/admin", "client/audit", "client/backups", "client/chart", "client/clienthook", "client/conn", "client/decimals", "client/forecast", "client/inspect", "client/pastaudit", "client/refund", "client/refundpages", "client/route", "client/session", "serverapi", "core/ledger", "core/shard", "core/txn", "core/wire", "network/keys", "network/transport", "storage/backup"), "api")},
 	"internal/client/conn":      {Own: append(own("serverapi/query", "support/invariant", "core/shard", "core/ledger", "core/txn", "core/wire", "client/clienthook", "client/route", "client/session", "network/keys", "network/resolver", "network/transport", "text/excerpt"), "api")},
 	"internal/client/inspect":   {Own: append(own("client/conn", "serverapi", "core/shard", "core/wire"), "api")},
 	"internal/client/audit":     {Own: append(own("serverapi/query", "client/conn", "client/session", "serverapi", "core/ledger", "core/shard", "core/wire"), "api")},
@@ -89,11 +89,12 @@ var layers = map[string]layer{
 	// The rules of payments, between the frontends and the public client.
 	"internal/bank": {Own: append(own("support/missingnames", "client/refundpages", "core/shard"), "client")},
 	// The bank over HTTP, through the public client.
-	"internal/frontend/httpapi": {Own: append(own("support/platform", "support/missingnames", "serverapi/errcode", "support/requestlog", "bank", "frontend/lists", "text/workbook", "support/quota", "text/csvtable", "text/human", "text/spool", "text/safetext", "text/excerpt", "text/textenc"), "client")},
+	"internal/frontend/httpapi": {Own: append(own("text/zonename", "support/platform", "support/missingnames", "serverapi/errcode", "support/requestlog", "bank", "frontend/lists", "text/workbook", "support/quota", "text/csvtable", "text/human", "text/spool", "text/safetext", "text/excerpt", "text/textenc"), "client")},
 
 	"internal/server/restorepoint": {Pure: true, Own: own("support/codec", "core/shard", "core/ledger", "core/wire", "server/raftgroup")},
 
-	"internal/text/iso4217": {},
+	"internal/text/iso4217":  {},
+	"internal/text/zonename": {},
 	// Tables of payments and accounts, and the temporary storage that they are read into.
 	"internal/frontend/files/payfile": {Own: append(own("core/shard", "text/human", "text/safetext", "text/spool", "text/textenc", "frontend/files/worksheet"), "client")},
 	"internal/text/spool":             {},
@@ -119,13 +120,13 @@ var layers = map[string]layer{
 	"internal/frontend/tempbank": {Own: append(own("client/clienthook", "core/shard", "server/daemon", "storage/datadir", "support/buildinfo"), "client")},
 	"raftbanktest":               {Own: append(own("core/shard", "frontend/httpapi", "frontend/tempbank", "support/buildinfo"), "client")},
 	// The web console.
-	"internal/frontend/console": {Own: []string{"client", "internal/bank"}},
+	"internal/frontend/console": {Own: []string{"client", "internal/bank", "internal/text/zonename"}},
 	// The JSON output of commands, where package client has no type for it.
 	"internal/frontend/report": {Own: append(own("bank", "serverapi", "storage/restore", "storage/proof"), "client")},
 	// The columns and rows that the command line and HTTP export.
 	"internal/frontend/lists": {Own: append(own("bank", "text/human", "text/safetext"), "client")},
 	// Load and its measurement, through the public client.
-	"internal/frontend/loadtest": {Own: append(own("core/shard", "core/ledger", "frontend/report", "client/clienthook", "support/buildinfo"), "client")},
+	"internal/frontend/loadtest": {Own: append(own("core/txn", "core/shard", "core/ledger", "frontend/report", "client/clienthook", "support/buildinfo"), "client")},
 	"internal/server/memory":     {Own: own("core/shard", "server/daemon")},
 	"internal/frontend/tally":    {Own: append(own("bank", "frontend/loadtest", "frontend/report", "text/human"), "client")},
 	"internal/frontend/service":  {Own: append(own("network/keys", "server/daemon", "support/buildinfo"), "client")},
@@ -135,7 +136,7 @@ var layers = map[string]layer{
 		"frontend/cli/precheck", "frontend/cli/sandbox", "frontend/cli/shell", "frontend/httpapi", "frontend/lists", "frontend/service",
 		"frontend/tally", "network/keys", "server/daemon", "support/missingnames", "support/platform", "text/cmdline", "text/excerpt",
 		"text/human", "text/safetext", "text/textenc", "text/workbook"), "client")},
-	"internal/frontend/cli/accountcmd": {Own: append(own("bank", "client/clienthook", "core/shard", "frontend/cli/app", "frontend/cli/bookstable", "frontend/cli/exit", "frontend/cli/filecmd",
+	"internal/frontend/cli/accountcmd": {Own: append(own("text/zonename", "bank", "client/clienthook", "core/shard", "frontend/cli/app", "frontend/cli/bookstable", "frontend/cli/exit", "frontend/cli/filecmd",
 		"frontend/cli/output", "frontend/lists", "frontend/report", "text/cmdline", "text/human", "text/safetext"), "client")},
 	"internal/frontend/cli/backupcmd": {Own: append(own("client/clienthook", "config", "core/ledger", "core/shard", "frontend/backuploop", "frontend/cli/app", "frontend/cli/checkcmd",
 		"frontend/cli/deploy", "frontend/cli/exit", "frontend/cli/output", "frontend/cli/shell", "frontend/report", "frontend/service",
@@ -156,7 +157,7 @@ var layers = map[string]layer{
 	"internal/frontend/cli/paycmd": {Own: append(own("bank", "client/clienthook", "core/shard", "frontend/cli/app", "frontend/cli/exit", "frontend/cli/output",
 		"frontend/cli/precheck", "frontend/lists", "frontend/files/payfile", "frontend/report", "serverapi/errcode", "support/platform",
 		"text/cmdline", "text/human", "text/safetext"), "client")},
-	"internal/frontend/cli/runcmd": {Own: append(own("bank", "client/clienthook", "config", "core/ledger", "core/shard", "frontend/cli/app", "frontend/cli/demo",
+	"internal/frontend/cli/runcmd": {Own: append(own("text/iso4217", "bank", "client/clienthook", "config", "core/ledger", "core/shard", "frontend/cli/app", "frontend/cli/demo",
 		"frontend/cli/deploy", "frontend/cli/exit", "frontend/cli/output", "frontend/cli/sandbox", "frontend/cli/scenes",
 		"frontend/cli/shell", "frontend/cli/supervisor", "frontend/clientserver", "frontend/httpapi", "frontend/report",
 		"frontend/service", "frontend/sso", "frontend/tempbank", "frontend/webhook", "network/keys", "network/transport", "server/daemon",
@@ -167,13 +168,13 @@ var layers = map[string]layer{
 	"internal/frontend/cli": {Own: append(own("config", "frontend/cli/accountcmd", "frontend/cli/app", "frontend/cli/backupcmd", "frontend/cli/benchcmd",
 		"frontend/cli/checkcmd", "frontend/cli/clustercmd", "frontend/cli/deploy", "frontend/cli/exit", "frontend/cli/filecmd",
 		"frontend/cli/output", "frontend/cli/paycmd", "frontend/cli/runcmd", "frontend/cli/shell", "frontend/cli/tokencmd",
-		"frontend/report", "frontend/service", "support/buildinfo", "support/platform", "text/human", "text/wrap"), "client")},
+		"frontend/report", "frontend/service", "support/buildinfo", "support/platform", "text/cmdline", "text/human", "text/wrap"), "client")},
 	"internal/frontend/cli/exit":       {Own: []string{"client"}},
 	"internal/frontend/cli/output":     {Own: own("frontend/cli/exit", "text/csvtable", "text/human", "text/safetext", "text/workbook")},
 	"internal/frontend/cli/bookstable": {Own: append(own("frontend/cli/output", "frontend/lists", "text/human"), "client")},
 	"internal/frontend/cli/shell":      {Own: own("frontend/cli/exit", "text/safetext", "text/textenc", "text/wrap")},
 	"internal/frontend/cli/precheck":   {Own: append(own("core/shard", "frontend/report"), "client")},
-	"internal/frontend/files/payrun":   {Own: append(own("serverapi/errcode", "bank", "client/clienthook", "core/shard", "text/workbook", "frontend/cli/output", "frontend/cli/exit", "frontend/cli/precheck", "frontend/report", "storage/legacy", "text/excerpt", "text/human", "frontend/files/payfile", "text/safetext", "text/spool"), "client")},
+	"internal/frontend/files/payrun":   {Own: append(own("text/zonename", "serverapi/errcode", "bank", "client/clienthook", "core/shard", "text/workbook", "frontend/cli/output", "frontend/cli/exit", "frontend/cli/precheck", "frontend/report", "storage/legacy", "text/excerpt", "text/human", "frontend/files/payfile", "text/safetext", "text/spool"), "client")},
 	"internal/frontend/cli/deploy":     {Own: append(own("text/cmdline", "core/shard", "frontend/cli/exit", "frontend/report", "server/daemon", "storage/datadir", "support/platform", "config", "text/human"), "client")},
 	"internal/frontend/cli/supervisor": {Own: append(own("support/platform", "core/shard", "frontend/cli/exit"), "client")},
 	"internal/frontend/cli/scenes":     {Own: own("core/shard", "server/trace", "text/human")},

@@ -67,6 +67,7 @@ def test_hold_lasts_until_its_charge_has_committed(db, bank):
 def test_usage_is_booked_or_listed(db, bank):
     send_all(db, bank)
     bank.change_account(WALLET, version=0, state="frozen")
+    bank.set_time_zone(time_zone="UTC")
     bank.close_period(through=LAST)
     for order, day in [("frozen", LATER), ("closed", LAST), ("future", date(2100, 1, 1))]:
         metering.charge(db, order, WALLET, 10, model="small", day=day)

@@ -9,6 +9,7 @@ import (
 
 	"raftbank/client"
 	"raftbank/internal/bank"
+	"raftbank/internal/text/zonename"
 )
 
 // This file computes every amount that the overview shows, so that the page needs no arithmetic.
@@ -99,7 +100,7 @@ func (name figureName) in(p *client.PeriodTotal) string {
 // Activity responds with the totals of the last activityDays days in the parameter time_zone. It
 // reads only the servers' totals by quarter hour, and no payment or account.
 func (c *Console) Activity(w http.ResponseWriter, r *http.Request) {
-	zone, err := time.LoadLocation(r.URL.Query().Get("time_zone"))
+	zone, err := zonename.Load(r.URL.Query().Get("time_zone"))
 	if err != nil {
 		invalidParameter(w, "time_zone must be an IANA name, such as Europe/Berlin")
 		return

@@ -75,11 +75,11 @@ func (b books) chartRoutes(api huma.API) {
 		"Send at least one of type, refundable and payout. The type says where reports show the account. Closed periods keep the type that it had at their close. Reports and journals that end later use the new type for all earlier payments too, which can change the retained earnings that they bring forward. No balance changes."),
 		append([]string{codeNoAccount}, problems...), onBooks(b, changeCompanyAccount))
 	route(api, change("setTimeZone", http.MethodPut, "/v1/books/time-zone", "Set the bank's time zone",
-		"A payment without an effective date counts on the day of its commit in this zone, which is UTC until it is set. It can be set once, before the first close."),
+		"A payment without an effective date counts on the day of its commit in this zone, which is UTC until it is set. It can be set only once."),
 		problems, onBooks(b, setTimeZone))
 	route(api, change("closePeriod", http.MethodPost, "/v1/books/close", "Close a period",
 		"Locks the books through a day: a payment with an effective date up to it is refused with period_locked. "+
-			"The request waits for the transfers that are under way, and the period's amounts are then final. Closing a closed day changes nothing."),
+			"The request waits for the transfers that are under way, and the period's amounts are then final. Closing a closed day changes nothing. The bank's time zone must be set first."),
 		problems, onBooks(b, closePeriod))
 	route(api, change("reopenPeriod", http.MethodPost, "/v1/books/reopen", "Reopen a period",
 		"Unlocks a day and all later ones. The reopening is recorded in the chart's changes."),

@@ -62,6 +62,8 @@ func TestChartAndLock(t *testing.T) {
 	c.want("platform", "PATCH /v1/books/accounts/@tax", `{"type":"asset"}`, 404, "account_not_found")
 	c.want("platform", "PATCH /v1/books/accounts/@vat", `{"type":"asset"}`, 200, `"type":"asset"`, `"refundable":false`)
 	c.want("clerk", "GET /v1/accounts/@vat", "", 200, `"name":"@vat"`, `"EUR":"190"`)
+	c.want("platform", "POST /v1/books/close", `{"through":"`+sold+`"}`, 400, "PUT /v1/books/time-zone")
+	c.want("platform", "PUT /v1/books/time-zone", `{"time_zone":"Europe/Kiev"}`, 400, "use Europe/Kyiv")
 	c.want("platform", "PUT /v1/books/time-zone", `{"time_zone":"Mars/Olympus"}`, 400, "unknown time zone")
 	c.want("platform", "PUT /v1/books/time-zone", `{"time_zone":"Europe/Berlin"}`, 200, `"time_zone":"Europe/Berlin"`)
 	c.want("platform", "PUT /v1/books/time-zone", `{"time_zone":"Asia/Tokyo"}`, 409, "other_settings")

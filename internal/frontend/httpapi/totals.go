@@ -9,6 +9,7 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"raftbank/client"
+	"raftbank/internal/text/zonename"
 )
 
 type totalsRequest struct {
@@ -36,7 +37,7 @@ func (a *API) totalsRoute(api huma.API) {
 
 // timeZone returns the zone that the parameter time_zone names. Without a name it is UTC.
 func timeZone(name string) (*time.Location, *Problem) {
-	zone, err := time.LoadLocation(name)
+	zone, err := zonename.Load(name)
 	if err != nil || name == "Local" {
 		return nil, invalid("query.time_zone: unknown time zone %.100q; use an IANA name such as Europe/Berlin", name)
 	}

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"raftbank/internal/core/ledger"
+	"raftbank/internal/text/zonename"
 )
 
 // Zone is the bank's time zone. For closed periods it uses the UTC offsets that were recorded at
@@ -19,9 +20,9 @@ type Zone struct {
 // Load returns the zone with a name. If this machine does not know it, ok is false, and the zone is
 // UTC after the recorded offsets.
 func Load(name string, recorded *ledger.RecordedOffsets) (z Zone, ok bool) {
-	local, err := time.LoadLocation(name)
+	local, err := zonename.Load(name)
 	if err != nil { // a chart of 0.3.0 can name these copies of the database
-		local, err = time.LoadLocation(strings.TrimPrefix(strings.TrimPrefix(name, "posix/"), "right/"))
+		local, err = zonename.Load(strings.TrimPrefix(strings.TrimPrefix(name, "posix/"), "right/"))
 	}
 	if err != nil {
 		local = time.UTC

@@ -46,7 +46,7 @@ func startSDKBank(t *testing.T) *sdkBank {
 	b := &sdkBank{bank: startBank(t, builtProgram(t))}
 	b.fronts, b.caFile = startFronts(t, b.bank)
 	b.readToken = b.createToken(t, "--rights", "read")
-	b.must(t, "PUT", "/v1/books/time-zone", `{"time_zone":"Europe/Paris"}`) // impossible after the first close
+	b.must(t, "PUT", "/v1/books/time-zone", `{"time_zone":"Europe/Paris"}`) // the first close needs it
 	return b
 }
 

@@ -47,7 +47,9 @@ func newRightsBank(t *testing.T) *rightsBank {
 	}
 	b.revenue, b.vat, b.cash = open("@revenue", client.Revenue), open("@vat", client.Liability), open("@bank", client.Asset)
 	b.yesterday, b.closed = time.Now().UTC().AddDate(0, 0, -1).Format(time.DateOnly), time.Now().UTC().AddDate(0, 0, -9).Format(time.DateOnly)
-	_, err := b.accounts.Books().Close(ctx, b.closed)
+	_, err := b.accounts.Books().SetTimeZone(ctx, "UTC")
+	b.must(err)
+	_, err = b.accounts.Books().Close(ctx, b.closed)
 	b.must(err)
 	for _, name := range []string{"@world", "@fx", "@bank", "@untyped"} {
 		to, err := b.accounts.Find(ctx, name)

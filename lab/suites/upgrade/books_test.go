@@ -158,6 +158,8 @@ func (u *upgrade) keepsBooks() {
 		_, err := u.Client.Transfer(ctx, p)
 		u.must(err)
 	}
+	_, err = books.SetTimeZone(ctx, "UTC")
+	u.must(err)
 	_, err = books.Close(ctx, date)
 	u.must(err)
 	u.trialBalanceIs(client.Period{To: date}, "@vat 0 2", "numbered 5 3")

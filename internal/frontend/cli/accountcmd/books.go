@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"io"
 	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
 
@@ -40,7 +39,7 @@ func NewBooksCmd(a *app.App) *cobra.Command {
 	cmd.AddCommand(
 		a.NewCommand("zone ZONE", "Set the bank's time zone",
 			"ZONE is an IANA name such as Europe/Berlin. It decides on which day a payment without an effective date counts, "+
-				"also for earlier payments. The default is UTC. It can be set only once, and only before the first close. "+
+				"also for earlier payments. Until it is set, days are those of UTC. It can be set only once. "+
 				"It needs the right accounts.",
 			func(ctx context.Context, args []string) error {
 				return b.change(ctx, bank.Books.SetTimeZone, args[0], "the time zone")
@@ -62,7 +61,7 @@ func (b booksCommands) closeCommand() *cobra.Command {
 	cmd := b.app.NewCommand("close [DATE]", "Lock the books through a day",
 		"From now on, a payment with an effective date up to DATE is refused with period_locked. DATE must have ended in "+
 			"the bank's time zone. The command waits for transfers that are under way; when it succeeds, the amounts of "+
-			"the period are final. If no time zone is set, the first close fixes it as UTC, permanently.\n\n"+
+			"the period are final. The first close requires \"raftbank books zone\".\n\n"+
 			"It needs the right accounts, and every cluster. If it is interrupted, run it again.",
 		func(ctx context.Context, args []string) (err error) {
 			var through string
@@ -78,27 +77,11 @@ func (b booksCommands) closeCommand() *cobra.Command {
 					return err
 				}
 			}
-			return b.change(ctx, b.closeThrough, through, "closed")
+			return b.change(ctx, bank.Books.Close, through, "closed")
 		})
 	cmd.Example = "  raftbank books close 2026-11-30\n  raftbank books close --month 2026-11"
 	cmd.Flags().StringVar(&month, "month", "", "close through the last day of this `MONTH`, such as 2026-11")
 	return cmd
-}
-
-// zoneNoteWait bounds the read for the note of closeThrough, which must not double the wait for a bank
-// that is down.
-const zoneNoteWait = 2 * time.Second
-
-// closeThrough closes the books, and first says if that fixes the time zone. A caller that cannot read
-// the chart gets no note, but may still close.
-func (b booksCommands) closeThrough(k bank.Books, ctx context.Context, through string) (client.Chart, error) {
-	briefly, cancel := context.WithTimeout(ctx, zoneNoteWait)
-	defer cancel()
-	chart, err := k.Chart(briefly)
-	if err == nil && !chart.TimeZoneFixed {
-		b.app.Notef("no time zone is set, so the first close fixes the bank's time zone as %s, permanently", chart.TimeZone)
-	}
-	return k.Close(ctx, through)
 }
 
 // change calls do to set the time zone or move the period lock, and then prints both settings. If

@@ -3,28 +3,21 @@ package accountcmd_test
 import (
 	"testing"
 
-	"github.com/stretchr/testify/require"
-
-	"raftbank/internal/frontend/cli/app"
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/lab/fixtures/clitest"
 )
 
-// closeBooks closes a period, and returns the command's notes.
-func closeBooks(t *testing.T, bank app.Backend, through string) string {
-	code, _, notes := clitest.Run(clitest.StaysOpen{Backend: bank}, "", nil, "books", "close", through)
-	require.Equal(t, exit.OK, code, notes)
-	return notes
-}
+func TestFirstCloseNeedsATimeZone(t *testing.T) {
+	b := clitest.Teller{T: t, Bank: clitest.BooksBank(t)}
 
-func TestFirstCloseSaysThatItFixesTheZone(t *testing.T) {
-	bank := clitest.BooksBank(t)
-	require.Contains(t, closeBooks(t, bank, "2025-10-31"), "the first close fixes the bank's time zone as UTC")
-	require.Empty(t, closeBooks(t, bank, "2025-11-30"))
-}
+	// The close is refused, also without notes, and leaves the zone open.
+	b.Want(exit.Usage, "books close 2025-10-31 -q", "raftbank books zone ZONE")
+	b.Want(exit.OK, "books -o json", `"time_zone_fixed":false`, `"changes":[]`)
 
-func TestCloseHasNoNoteOnAChosenZone(t *testing.T) {
-	bank := clitest.BooksBank(t)
-	clitest.MustRun(t, bank, "books", "zone", "UTC")
-	require.Empty(t, closeBooks(t, bank, "2025-10-31"))
+	// A former name is refused with the current one.
+	b.Want(exit.Usage, "books zone US/Central", "use America/Chicago")
+
+	// With a zone, the same close works.
+	b.Want(exit.OK, "books zone America/Chicago")
+	b.Want(exit.OK, "books close 2025-10-31 -o json", `"time_zone":"America/Chicago"`, `"closed_through":"2025-10-31"`)
 }

@@ -15,6 +15,7 @@ import (
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/frontend/cli/output"
 	"raftbank/internal/frontend/report"
+	"raftbank/internal/text/zonename"
 )
 
 // NewTotalsCmd builds the command totals.
@@ -44,7 +45,7 @@ func runTotals(ctx context.Context, a *app.App, q client.TotalsQuery, zone strin
 	v := report.Totals{Totals: []client.PeriodTotal{}}
 	q.Location = time.Local
 	if zone != "" {
-		if q.Location, err = time.LoadLocation(zone); err != nil {
+		if q.Location, err = zonename.Load(zone); err != nil {
 			return a.Answer(&v, &v.Error, exit.Usagef("--time-zone: unknown time zone %q; use an IANA name such as Europe/Berlin", zone), nil)
 		}
 	} else if err = app.CheckLocalZone(a.Getenv("TZ"), time.Local); err != nil {

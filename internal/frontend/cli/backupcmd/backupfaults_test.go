@@ -175,6 +175,7 @@ func TestBackupServiceExitsOnSettingsThatCannotWork(t *testing.T) {
 
 func TestRestoreReportsTheClosedDateAndAChangedBackup(t *testing.T) {
 	o := newBackupOperator(t)
+	o.run(0, "", "books", "zone", "UTC")
 	o.run(0, "", "books", "close", "2025-10-31")
 	o.run(0, "", "backup", o.dir)
 	o.run(0, "", "books", "close", "2025-11-30")

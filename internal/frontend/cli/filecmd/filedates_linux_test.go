@@ -26,6 +26,7 @@ func paidInClosedMonth(t *testing.T) (clitest.Teller, string) {
 	b := clitest.Teller{T: t, Bank: clitest.ClientOf(t, served)}
 	file := b.File(datedHeader + "1,2,3,2020-01-15\n")
 	b.Want(exit.OK, "file-transfer "+file)
+	b.Want(exit.OK, "books zone UTC")
 	b.Want(exit.OK, "books close 2020-01-31")
 	return b, file
 }

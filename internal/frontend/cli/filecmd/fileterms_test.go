@@ -29,6 +29,7 @@ func TestFilesWithEffectiveDates(t *testing.T) {
 		{"file-transfer FILE --batch a", head + "@world,bob:eur,10,30.01.2020\n", 2, "10.00 EUR with the effective date 2020-01-30", "1200"},
 		{"file-transfer FILE --batch a --columns effective_date=", paid, 2, "without an effective date", "1200"},
 	})
+	clitest.MustRun(t, c, "books", "zone", "UTC")
 	if _, err := c.Books().Close(t.Context(), "2020-01-31"); err != nil {
 		t.Fatal(err)
 	}

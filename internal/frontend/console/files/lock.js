@@ -23,7 +23,10 @@ export const lockState = ({ closed_through, closing_through }) => [
  */
 export const lockButtons = (current) => [
   may("operate") && (current().closed_through ?? current().closing_through) && button("reopen", "Reopen", () => { openReopenDialog(current()); }),
-  may("accounts") && button("close-period", "Close a period", () => { openCloseDialog(current()); }),
+  may("accounts") && button("close-period", "Close a period", () => {
+    if (current().time_zone_fixed) openCloseDialog(current());
+    else openZoneDialog("A period can be closed only after the bank's time zone is set. ");
+  }),
 ];
 
 /** @param {api.Chart} chart */
@@ -32,10 +35,10 @@ export const lockCards = ({ changes, type_changes, time_zone, time_zone_fixed })
     ? el("p", "soft", "No period has been closed yet. Closing one makes its amounts final.")
     : el("table", {}, columns(["When"], ["What"]), el("tbody", {}, [...changes].reverse().map((change) => el("tr", {}, el("td", "when", moment(change.time)),
       el("td", {}, change.action === "closed" ? dot("", `Closed through ${date(change.date)}`) : dot("warn", `Reopened from ${date(change.date)}`), byActor(change.actor))))))),
-  card("Time zone", may("accounts") && !time_zone_fixed && button("set-zone", "Set time zone", openZoneDialog),
+  card("Time zone", may("accounts") && !time_zone_fixed && button("set-zone", "Set time zone", () => { openZoneDialog(); }),
     el("p", {}, time_zone),
     el("p", "soft", "A payment without an effective date counts on the day of its commit in this zone. ",
-      time_zone_fixed ? "The zone can no longer be changed." : "You can set it once, before the first close.")),
+      time_zone_fixed ? "The zone can no longer be changed." : "Set it before the first close. You can set it only once.")),
   type_changes && card("Changes of type", null, el("table", {}, columns(["When"], ["What"]), el("tbody", {}, [...type_changes].reverse().map((change) =>
     el("tr", {}, el("td", "when", moment(change.time)), el("td", {}, `${change.name} from ${change.previous} to ${change.type}`, byActor(change.actor))))))));
 
@@ -53,12 +56,12 @@ function confirming(submit, label, field) {
 }
 
 /** @param {api.Chart} chart */
-function openCloseDialog({ today, closing_through, time_zone, time_zone_fixed }) {
+function openCloseDialog({ today, closing_through }) {
   const through = input("through", { type: "date", required: true, value: closing_through ?? periodOf(today, 1, 1).to });
   openDialog({
     title: "Close the books?",
     intro: "Payments dated on this day or earlier are refused from now on, and the amounts of those days become final. Reopening needs the right operate.",
-    body: [labelled("Last day to close", through), !time_zone_fixed && el("p", {}, dot("warn", `The first close fixes the bank's time zone as ${time_zone}.`))],
+    body: labelled("Last day to close", through),
     submit: confirming(button("confirm-close-period", "", null), "Close through", through),
     async run({ signal, say }) {
       say("Waiting for the transfers that are under way …");
@@ -84,11 +87,12 @@ function openReopenDialog({ closed_through, closing_through, today }) {
   });
 }
 
-function openZoneDialog() {
+/** @param {string} [why] what has opened the dialog, if not its own button */
+function openZoneDialog(why = "") {
   const zone = input("time_zone", { required: true, list: "zones", value: Intl.DateTimeFormat().resolvedOptions().timeZone });
   openDialog({
     title: "Set the time zone?",
-    intro: "It also applies to earlier payments, and cannot be changed afterwards.",
+    intro: `${why}It also applies to earlier payments, and cannot be changed afterwards.`,
     body: [labelled("Time zone", zone), el("datalist", { id: "zones" }, Intl.supportedValuesOf("timeZone").map((value) => el("option", { value })))],
     submit: button("confirm-set-zone", "Set permanently", null),
     async run({ signal }) {

@@ -15,6 +15,7 @@ import (
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/frontend/files/payfile"
 	"raftbank/internal/text/human"
+	"raftbank/internal/text/zonename"
 )
 
 // Calendar compares the dates of a file with the bank's books. It queries the bank on first use,
@@ -76,7 +77,7 @@ func (c *Calendar) instant(date, zonedTime string) (time.Time, error) {
 func (c *Calendar) place(name string) *time.Location {
 	place, known := c.places[name]
 	if !known && strings.Contains(name, "/") {
-		place, _ = time.LoadLocation(name) // nil after an error
+		place, _ = zonename.Load(name) // nil after an error
 		c.places[name] = place
 	}
 	return place
@@ -112,7 +113,7 @@ func (c *Calendar) Terms(ctx context.Context, t bank.Terms, zonedTime string) (_
 // dayOf returns the day of a moment in the bank's zone. Chart must have succeeded before.
 func (c *Calendar) dayOf(at time.Time) (day string, err error) {
 	if c.zone == nil {
-		if c.zone, err = time.LoadLocation(c.chart.TimeZone); err != nil {
+		if c.zone, err = zonename.Load(c.chart.TimeZone); err != nil {
 			return "", exit.Usagef("this machine does not know the bank's time zone %s: install its time zone data", c.chart.TimeZone)
 		}
 	}
