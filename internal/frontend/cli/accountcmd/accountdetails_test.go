@@ -18,8 +18,8 @@ func TestAccountDetailsAndEvents(t *testing.T) {
 	}{
 		{"account open ann:eur --currency EUR --metadata crm=42 -o table", 0, "crm=42", ""},
 		{"account open bob:usd --currency USD", 0, "bob:usd", ""},
-		{"account set ann:eur --metadata tier=gold --state no_debits -o json", 0, `"metadata":{"tier":"gold"}`, "crm"},
-		{"account set ann:eur --metadata a=b --clear-metadata", 2, "cannot be combined", ""},
+		{"account set ann:eur --metadata tier=gold --clear-metadata --state no_debits -o json", 0, `"metadata":{"tier":"gold"}`, "crm"},
+		{"account set ann:eur --merge-metadata a=b --clear-metadata", 2, "cannot be combined", ""},
 		{"account list --state no_debits -o json", 0, "gold", "bob"},
 		{"account list --currency USD", 0, "bob:usd", "ann"},
 		{"account list --state asleep", 2, "invalid account state", ""},

@@ -2,6 +2,10 @@ package accountcmd
 
 import (
 	"context"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -30,7 +34,8 @@ func newAccountSetCmd(a *app.App) *cobra.Command {
 			"The state determines what the account allows: open (everything), no_debits (no outgoing payments), "+
 			"no_credits (no incoming payments), frozen (neither) or closed. An account can be closed only when its "+
 			"balance is zero and nothing is held or pending. Closing is permanent. A token with the right support can only add blocks.\n\n"+
-			"--metadata replaces all of the account's metadata, and --clear-metadata removes it. --merge-metadata and "+
+			"--metadata gives all of the account's metadata. It is refused if the account has another key, unless --clear-metadata "+
+			"erases the present metadata first. --merge-metadata and "+
 			"--remove-metadata change single keys and keep the others, also those that another caller sets at the same time. "+
 			"Values that are replaced or removed are permanently erased.\n\n"+
 			"A company account has only --type, --refundable and --payout. Closed periods keep the type that it had at their close. Reports and journals that end later use the new type for all earlier payments too, which can change the retained earnings that they bring forward.",
@@ -45,7 +50,7 @@ func newAccountSetCmd(a *app.App) *cobra.Command {
 	cmd.Flags().StringVar(&f.state, "state", "", "new `STATE`: open, no_debits, no_credits, frozen or closed")
 	cmd.Flags().StringVar(&f.creditLine, "credit-line", "", "let the balance go below zero by up to `AMT`")
 	cmd.Flags().Var(&f.maxBalance, "max-balance", maxBalanceUsage)
-	app.MetadataVar(cmd.Flags(), &f.replace, "metadata", "replace the metadata with these comma-separated `KEY=VALUE` pairs")
+	app.MetadataVar(cmd.Flags(), &f.replace, "metadata", "set all of the metadata, as comma-separated `KEY=VALUE` pairs")
 	app.MetadataVar(cmd.Flags(), &f.merge, "merge-metadata", "set these comma-separated `KEY=VALUE` pairs, and keep the other keys")
 	cmd.Flags().StringSliceVar(&f.remove, "remove-metadata", nil, "erase these comma-separated `KEYS` of the metadata")
 	cmd.Flags().BoolVar(&f.clear, "clear-metadata", false, "erase the metadata")
@@ -60,15 +65,14 @@ func newAccountSetCmd(a *app.App) *cobra.Command {
 
 // patch returns the change without its amounts, which depend on the account's currency.
 func (f *accountSetFlags) patch() (client.AccountPatch, error) {
-	p := client.AccountPatch{ClearMetadata: f.clear || f.replace != nil, RemoveMetadata: f.remove, SetMetadata: f.merge}
+	p := client.AccountPatch{ClearMetadata: f.clear, RemoveMetadata: f.remove, SetMetadata: f.merge}
 	p.RemoveMaxBalance = f.maxBalance == noMaxBalance
 	merges := f.merge != nil || len(f.remove) > 0
+	replaces := f.clear || f.replace != nil
 	switch {
-	case f.clear && f.replace != nil:
-		return p, exit.Usagef("--metadata and --clear-metadata cannot be combined")
-	case p.ClearMetadata && merges:
+	case replaces && merges:
 		return p, exit.Usagef("--merge-metadata and --remove-metadata cannot be combined with --metadata or --clear-metadata")
-	case f.state == "" && f.creditLine == "" && f.maxBalance == "" && !p.ClearMetadata && !merges:
+	case f.state == "" && f.creditLine == "" && f.maxBalance == "" && !replaces && !merges:
 		return p, exit.Usagef("nothing to change: specify --state, --credit-line, --max-balance or --metadata")
 	case f.replace != nil:
 		p.SetMetadata = f.replace
@@ -102,9 +106,32 @@ func setAccount(ctx context.Context, a *app.App, word string, f *accountSetFlags
 		if err == nil {
 			p.MaxBalance, err = f.maxBalance.amount(a, now.Currency)
 		}
+		if err == nil && f.replace != nil && !f.clear {
+			err = refuseDroppedKeys(ctx, c, account, f.replace)
+		}
 		if err != nil {
 			return account, err
 		}
 		return account, app.AccountsOf(c).Patch(ctx, account, p)
 	})
+}
+
+// refuseDroppedKeys returns a usage error if an account has a key that the new metadata lacks. The
+// change itself merges, so it also keeps a key that is added after this check.
+func refuseDroppedKeys(ctx context.Context, c app.Backend, account client.Account, metadata map[string]string) error {
+	now, err := app.AccountsOf(c).GetOrSettled(ctx, account)
+	if err != nil {
+		return err
+	}
+	var dropped []string
+	for _, key := range slices.Sorted(maps.Keys(now.Metadata.Map())) {
+		if _, kept := metadata[key]; !kept {
+			dropped = append(dropped, strconv.Quote(key))
+		}
+	}
+	if dropped == nil {
+		return nil
+	}
+	return exit.Usagef("--metadata would permanently erase %s; nothing was changed", strings.Join(dropped, ", ")).
+		Hint("to keep the other keys, use --merge-metadata instead. To erase them, add --clear-metadata")
 }
