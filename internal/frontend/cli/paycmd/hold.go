@@ -36,7 +36,7 @@ func NewHoldCmd(a *app.App) *cobra.Command {
 			"When the hold expires, whatever has not been captured becomes available again.\n\n"+
 			"Exactly one of --for and --until is required. An account can have up to 1,024 active holds. Repeating "+
 			"the command with the same --id does not place a second hold, and an id that another hold has is refused, "+
-			"even if only the duration differs.\n\n"+
+			"even if only the duration differs. If the hold has ended since, the outcome is ended, with exit code 0.\n\n"+
 			"Use \"raftbank hold capture ID AMT\" to pay from the hold, \"raftbank hold release ID\" to end it early, "+
 			"and \"raftbank hold extend ID\" to make it last longer. "+
 			"Exit codes are the same as for \"raftbank transfer\".",
@@ -188,7 +188,14 @@ func placeHold(ctx context.Context, a *app.App, args []string, word string, o ba
 		return printUnsent(a, v, h.Result, unsent(err, word, "hold show"))
 	}
 	v = PaymentOf(ctx, a, c, *h.Result, word)
-	if h.Result.Outcome != client.Committed || a.Format != output.Table {
+	if h.Result.Outcome != client.Committed {
+		return printTransfer(a, v)
+	}
+	if a.Format != output.Table {
+		if h.Status == "ended" { // "committed" would mean that the money is still held
+			v.Outcome = client.Outcome(h.Status)
+			v.Detail = "this hold was placed earlier and has ended; nothing is held"
+		}
 		return printTransfer(a, v)
 	}
 	// The hold may have been extended, or have ended, since the first request.

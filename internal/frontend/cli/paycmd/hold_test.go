@@ -6,6 +6,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/client"
 	"raftbank/internal/client/clienthook"
 	"raftbank/internal/frontend/cli/exit"
@@ -67,5 +69,23 @@ func TestFailedReleaseAfterCaptureReportsThePayment(t *testing.T) {
 	code, out, errs := clitest.Run(c, "", nil, "hold", "capture", "booking", "3", "--release-rest")
 	if code != exit.Unknown || !strings.Contains(errs, "the payment is committed") {
 		t.Errorf("exit %d; want an unknown outcome that says that the payment is committed\n%s%s", code, out, errs)
+	}
+}
+
+func TestRepeatedHoldSaysThatItHasEnded(t *testing.T) {
+	b := clitest.Teller{T: t, Bank: clitest.BooksBank(t)}
+	const place = "hold ana:wallet bob:wallet 1 --until 2200-01-01 --id room -q -o "
+
+	// While the hold is active, a repetition gets the first outcome.
+	b.Want(exit.OK, place+"plain", "committed")
+	b.Want(exit.OK, place+"plain", "committed")
+
+	// After its release, every format says that it has ended.
+	b.Want(exit.OK, "hold release room")
+	for _, format := range []string{"plain", "csv", "json", "table"} {
+		code, text := clitest.RunLine(t, b.Bank, place+format)
+		require.Equal(t, exit.OK, code, text)
+		require.Contains(t, text, "ended", format)
+		require.NotContains(t, text, `"outcome":"committed"`, format)
 	}
 }
