@@ -211,14 +211,16 @@ var neverEmpty = []string{"id", "batch", "owner", "account", "at", "from", "to",
 
 // prepare reads the environment, the output format and the configuration.
 func prepare(a *app.App, cmd *cobra.Command) error {
-	inherited := termsFromEnvironment(cmd, a.Getenv)
+	inherited, err := checkEnvironment(cmd, a.Getenv)
+	if err != nil {
+		return err
+	}
 	if err := a.ApplyEnv(cmd.Flags()); err != nil {
 		return err
 	}
 	for _, warning := range inherited {
 		a.Tellf("%s", warning)
 	}
-	var err error
 	cmd.Flags().Visit(func(f *pflag.Flag) {
 		if f.Value.String() == "" && slices.Contains(neverEmpty, f.Name) {
 			err = exit.Usagef("--%s is empty", f.Name)

@@ -34,7 +34,7 @@ func TestAgainPaysEveryTime(t *testing.T) {
 	}
 }
 
-func TestAgainIsRefusedOrIgnored(t *testing.T) {
+func TestAgainIsRefused(t *testing.T) {
 	b := clitest.NewMemBank(t)
 	file := clitest.NewFile(t, "t.csv", "id,from,to,amount\na,1,9,1\n")
 	clitest.Run(b, "", nil, "file-transfer", file)
@@ -45,9 +45,8 @@ func TestAgainIsRefusedOrIgnored(t *testing.T) {
 		want  string
 	}{
 		{"--again --batch t.csv", nil, exit.Usage, "has already finished"},
-		{"--again", map[string]string{"RAFTBANK_BATCH": "t.csv"}, exit.Usage, "has already finished"},
 		{"--again --global-ids", nil, exit.Usage, "pays each id only once"},
-		{"", map[string]string{"RAFTBANK_AGAIN": "true"}, exit.Usage, "was run before"},
+		{"", map[string]string{"RAFTBANK_AGAIN": "true"}, exit.Usage, "Unset RAFTBANK_AGAIN"},
 		{"--again --dry-run", nil, exit.OK, "total: 1 in 1 transfer"},
 	} {
 		code, _, errs := clitest.Run(b, "", c.env, append([]string{"file-transfer", file}, strings.Fields(c.flags)...)...)

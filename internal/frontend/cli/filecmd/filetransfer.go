@@ -99,7 +99,6 @@ func NewFileTransferCmd(a *app.App) *cobra.Command {
 	flags.StringVar(&f.From, "from", "", "the `ACCOUNT` that pays every line, for a file without a payer column")
 	flags.StringVar(&f.Batch, "batch", "", "batch `NAME`; the same name resumes the file (default: the file's name)")
 	flags.BoolVar(&f.Again, "again", false, "pay the file even if another batch has paid it or used its ids; without --batch, every run is a new batch with a unique name")
-	cmd.Flag("again").Annotations = map[string][]string{app.NoVariable: nil}
 	flags.BoolVar(&f.Unchanged, "unchanged", false, "send a file without ids even if a cluster cannot be checked for earlier runs, and skip the id check; use only if the file is new, or is unchanged and has run only under this batch name")
 	flags.IntVar(&f.Concurrency, "concurrency", 256, "keep at most `N` transfers in flight, from 1 to 65536")
 	flags.BoolVar(&f.Unordered, "unordered", false, "do not preserve the order of lines that share an account")

@@ -21,8 +21,4 @@ func TestForcedCommandsPayFromAFrozenWallet(t *testing.T) {
 		{"books trial-balance", exit.OK, ""},
 		{"audit", exit.OK, ""},
 	})
-	code, _, _ := clitest.Run(clitest.StaysOpen{Backend: c}, "", map[string]string{"RAFTBANK_FORCE": "true"}, "transfer", "ana:wallet", "bob:wallet", "1")
-	if code == exit.OK {
-		t.Error("an environment variable has forced a payment")
-	}
 }

@@ -5,7 +5,6 @@ import (
 
 	"raftbank/client"
 	"raftbank/internal/bank"
-	"raftbank/internal/frontend/cli/app"
 	"raftbank/internal/frontend/cli/output"
 	"raftbank/internal/text/cmdline"
 )
@@ -16,8 +15,6 @@ func effectiveDateFlag(f *pflag.FlagSet, date *string) {
 
 func forceFlag(f *pflag.FlagSet, force *bool) {
 	f.BoolVar(force, "force", false, "skip the checks of funds, freezes and maximum balances; needs the right accounts")
-	// RAFTBANK_FORCE belongs to "raftbank replace", and must not force every payment.
-	f.Lookup("force").Annotations = map[string][]string{app.NoVariable: nil}
 }
 
 // termsFlags adds --effective-date, --overdraw and --force.
