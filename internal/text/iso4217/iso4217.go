@@ -37,6 +37,10 @@ func Digits(code string) (digits int, ok bool) {
 // Withdrawn reports whether a code is that of a currency that is no longer issued, such as DEM.
 func Withdrawn(code string) bool { return in(withdrawnWithCents, code) || in(withdrawnWhole, code) }
 
+// Guessed reports whether the number that Digits returns is not from the current ISO 4217, which
+// lacks the withdrawn currencies and gives metals and units of account no minor unit.
+func Guessed(code string) bool { return Withdrawn(code) || in(special, code) && code != "CNH" }
+
 // in reports whether a code is in a list of three-letter codes.
 func in(list, code string) bool {
 	return len(code) == 3 && !strings.ContainsAny(code, " \t\n") && strings.Contains(list, code)

@@ -121,3 +121,26 @@ func TestNewBankNeedsKnownCurrency(t *testing.T) {
 	code, _, errs = clitest.Run(nil, "", nil, "init", "--key-file", filepath.Join(dir, "bank.key"), "--config", config)
 	require.Equal(t, exit.OK, code, errs)
 }
+
+func TestNewBankMustStateUncertainDecimalPlaces(t *testing.T) {
+	for _, code := range []string{"VES", "XAU", "BEF"} {
+		dir := t.TempDir()
+		key := filepath.Join(dir, "bank.key")
+		config := clitest.NewFile(t, "bank.toml", "currency = \""+code+"\"\n")
+
+		// No bank is created.
+		exitCode, _, errs := clitest.Run(nil, "", nil, "init", "--key-file", key, "--config", config)
+		require.Equal(t, exit.Usage, exitCode, errs)
+		require.Contains(t, errs, code+" = 2 under [decimals]")
+		require.True(t, runcmd.IsEmptyDir(dir))
+
+		// The configuration of an existing bank still loads.
+		exitCode, _, errs = clitest.Run(clitest.NewMemBank(t), "", nil, "status", "--config", config)
+		require.Equal(t, exit.OK, exitCode, errs)
+
+		// With the advised line, a bank is created.
+		stated := clitest.NewFile(t, "bank.toml", "currency = \""+code+"\"\n[decimals]\n"+code+" = 2\n")
+		exitCode, _, errs = clitest.Run(nil, "", nil, "init", "--key-file", key, "--config", stated)
+		require.Equal(t, exit.OK, exitCode, errs)
+	}
+}

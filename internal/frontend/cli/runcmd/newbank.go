@@ -5,6 +5,7 @@ import (
 	"path/filepath"
 	"strings"
 
+	"raftbank/internal/core/shard"
 	"raftbank/internal/frontend/cli/app"
 	"raftbank/internal/frontend/cli/deploy"
 	"raftbank/internal/frontend/cli/exit"
@@ -14,6 +15,7 @@ import (
 	"raftbank/internal/support/platform"
 	"raftbank/internal/text/cmdline"
 	"raftbank/internal/text/human"
+	"raftbank/internal/text/iso4217"
 )
 
 const (
@@ -57,11 +59,20 @@ func setLocalClusters(a *app.App, clusters int) error {
 // to existing banks, which keep the currency that they were created with.
 func checkNewBank(a *app.App) error {
 	code := a.Topology.Currency.String()
-	if code == "" || a.IsConfiguredCurrency(code) {
+	_, stated := shard.DigitsByCode(a.Topology.Decimals)[code]
+	_, wholeUnits := shard.DigitsByCode(a.Topology.AllDecimals())[code] // for the sake of existing banks
+	digits, standard := iso4217.Digits(code)
+	switch {
+	case code == "" || stated:
 		return nil
+	case !standard:
+		return exit.Usagef("%s: unknown currency %q; the currency cannot be changed after the bank is created", a.ConfigPath, code).
+			Hint("use an ISO 4217 code such as EUR, or define your own currency with a line such as %s = 2 under [decimals]", code)
+	case wholeUnits || iso4217.Guessed(code):
+		return exit.Usagef("%s: a new bank in %s must state its decimal places, which cannot be changed later", a.ConfigPath, code).
+			Hint("for a new bank, add a line such as %s = %d under [decimals]", code, digits)
 	}
-	return exit.Usagef("%s: unknown currency %q; the currency cannot be changed after the bank is created", a.ConfigPath, code).
-		Hint("use an ISO 4217 code such as EUR, or define your own currency with a line such as %s = 2 under [decimals]", code)
+	return nil
 }
 
 // isEmptyDir reports whether a directory is missing or has no contents.

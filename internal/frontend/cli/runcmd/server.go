@@ -86,6 +86,8 @@ func NewServerCmd(a *app.App) *cobra.Command {
 	f.StringVar(&s.Metrics, "metrics", "", service.MetricsUsage)
 	f.BoolVar(&s.AllowFaults, "allow-faults", false, "let clients inject network faults into this server; for the demo and tests only")
 	f.BoolVar(&s.ForceBootstrap, "force-bootstrap", false, "create a new cluster even if some of its servers do not answer; if one of those has data, this can lose an existing bank")
+	// A forgotten variable is ignored, because a refusal would keep a healthy server from restarting.
+	f.Lookup("force-bootstrap").Annotations = map[string][]string{app.NoVariable: nil}
 	f.BoolVar(&s.ExitWithStdin, "exit-with-stdin", false, "exit when standard input closes")
 	f.BoolVar(&s.Trace, "record-events", false, "record messages and writes for the demo's console")
 	f.StringVar(&s.CPUProfile, "cpu-profile", "", "write a CPU profile of the whole run to this file")
@@ -162,11 +164,14 @@ func runServer(ctx context.Context, a *app.App, s serverArgs) error {
 	if err := refuseOldData(a, s.DataDir); err != nil {
 		return err
 	}
-	if err := checkNewBank(a); err != nil && isEmptyDir(s.DataDir) {
-		if !deploy.Exists(cmp.Or(s.KeyFile, daemon.KeyFileOf(s.DataDir))) {
-			return err
+	if err := checkNewBank(a); err != nil {
+		s.Founding = daemon.FoundNever // it can still run in an existing bank, or join one as a replacement
+		if isEmptyDir(s.DataDir) {
+			if !deploy.Exists(cmp.Or(s.KeyFile, daemon.KeyFileOf(s.DataDir))) {
+				return err
+			}
+			s.Logger.Warn(err.Error())
 		}
-		s.Logger.Warn(err.Error()) // the server may be a replacement in an existing bank
 	}
 	if s.KeyFile != "" {
 		keys.DataDir = s.DataDir // hints cannot derive it from the key file's location

@@ -44,13 +44,13 @@ func prepareAccess(a *app.App, s startArgs) (*bankAccess, error) {
 			exposed = fmt.Sprintf("%q", m.Host)
 		}
 	}
+	if err := checkNewBank(a); err != nil && !hasData(a.Topology, s.DataDir) {
+		return nil, err
+	}
 	first := filepath.Join(s.DataDir, a.Topology.Servers()[0].ID.String())
 	access := &bankAccess{keyFile: daemon.KeyFileOf(first), isNew: !anyWasMember(a.Topology.Servers(), s.DataDir)}
 	ring, err := datadir.KeyFile(datadir.Disk(), access.keyFile, "")
 	if daemon.NoKey(err) {
-		if err := checkNewBank(a); err != nil {
-			return nil, err
-		}
 		if exposed == "" {
 			return access, nil
 		}
