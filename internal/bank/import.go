@@ -90,6 +90,16 @@ func (m *Import) Permitted() error { return m.who.needBankWide(rightAccounts) }
 
 // Sent reports for each line whether an import has sent its opening balance.
 func (m *Import) Sent(ctx context.Context, lines []ImportLine) ([]bool, error) {
+	known, err := m.probe(ctx, lines)
+	sent := make([]bool, len(known))
+	for i := range known {
+		sent[i] = IsUsed(known[i])
+	}
+	return sent, err
+}
+
+// probe returns what the bank has under the id of each line's opening balance.
+func (m *Import) probe(ctx context.Context, lines []ImportLine) ([]client.Known, error) {
 	keys := make([]client.ID, len(lines))
 	for i := range lines {
 		t, err := lines[i].deposit()
@@ -98,12 +108,7 @@ func (m *Import) Sent(ctx context.Context, lines []ImportLine) ([]bool, error) {
 		}
 		keys[i] = t.ID
 	}
-	known, err := New(m.client, nil).Transfers(m.who).Probe(ctx, keys...)
-	sent := make([]bool, len(known))
-	for i := range known {
-		sent[i] = IsUsed(known[i])
-	}
-	return sent, err
+	return New(m.client, nil).Transfers(m.who).Probe(ctx, keys...)
 }
 
 // Add imports some lines together, and sets their Account.

@@ -2,6 +2,7 @@ package bank
 
 import (
 	"context"
+	"slices"
 
 	"raftbank/client"
 )
@@ -52,6 +53,34 @@ func (m *Import) Check(ctx context.Context, lines []ImportLine) (paid int, err e
 		}
 	}
 	return paid, err
+}
+
+// CheckZeros compares the lines that have no amount with what the bank has recorded, and sends
+// nothing. Such a line contradicts an opening balance that was imported and not reversed.
+// Errors: *ImportError for the first line that does; *ForbiddenError; those of the client.
+func (m *Import) CheckZeros(ctx context.Context, lines []ImportLine) error {
+	zeros := slices.DeleteFunc(slices.Clone(lines), func(l ImportLine) bool { return !l.Amount.IsZero() })
+	known, err := m.probe(ctx, zeros)
+	if err != nil {
+		return err
+	}
+	for i, k := range known {
+		if k.Other == nil || k.Other.Outcome != client.Committed {
+			continue
+		}
+		if k.Other.Transfer.Currency != zeros[i].Opening.Currency {
+			continue // opening the account reports that
+		}
+		refunds, err := m.client.Refunds(ctx, client.RefundQuery{Payment: k.Other.Transfer.ID})
+		if err != nil {
+			return err
+		}
+		if refunds.Refunded[0] != refunds.Parts[0].Amount {
+			conflict := client.Result{Transfer: k.Other.Transfer, Reason: client.ReasonIDConflict}
+			return &ImportError{ImportLine: zeros[i], Refusal: &conflict, Earlier: k.Other}
+		}
+	}
+	return nil
 }
 
 // existing returns the lines whose accounts exist, with their Account set.

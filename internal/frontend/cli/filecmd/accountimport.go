@@ -228,7 +228,10 @@ func correctionAdvice(a *app.App, e *bank.ImportError) string {
 	if e.Account.OfBank() && code != "" {
 		flags += " --currency " + string(code)
 	}
-	steps := []string{a.Command("transfer %s %s %s --id %s:corrected%s", from, to, a.Decimals(e.Amount.String(), code), key, flags)}
+	var steps []string
+	if !e.Amount.IsZero() {
+		steps = append(steps, a.Command("transfer %s %s %s --id %s:corrected%s", from, to, a.Decimals(e.Amount.String(), code), key, flags))
+	}
 	old := &e.Earlier.Transfer
 	if e.Earlier.Outcome == client.Committed {
 		steps = append(steps, a.Command("reverse %s%s", key, paycmd.TermsWords(bank.Terms{EffectiveDate: old.EffectiveDate})))

@@ -138,6 +138,11 @@ func (k *importCheck) compare(ctx context.Context, warnings fileWarnings) error 
 		if err := k.checkStates(ctx, lines); err != nil {
 			return err
 		}
+		if k.book.HasBalances {
+			if err := k.imported.CheckZeros(ctx, lines); err != nil {
+				return err
+			}
+		}
 		paid, err := k.imported.Check(ctx, slices.DeleteFunc(lines, func(l bank.ImportLine) bool { return l.Amount.IsZero() }))
 		earlier += paid
 		return err

@@ -4,6 +4,8 @@ import (
 	"regexp"
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/lab/fixtures/clitest"
 )
@@ -89,8 +91,41 @@ func TestImportSaysHowToCorrectABalance(t *testing.T) {
 
 func TestChangeOfTypeExplainsClosedPeriods(t *testing.T) {
 	b := clitest.Teller{T: t, Bank: clitest.BooksBank(t)}
+	b.Want(exit.OK, "books zone UTC")
 	b.Want(exit.OK, "books close 2025-12-31")
 	b.Want(exit.OK, "account set @rent --type asset", "end by 2025-12-31", "retained earnings", `account set "@rent" --type expense`)
 	b.Want(exit.OK, "books journal --to 2025-12-31 -o hledger", "expenses:rent")
 	b.Want(exit.OK, "books journal -o hledger", "assets:rent")
+}
+
+func TestImportRefusesACorrectionToZero(t *testing.T) {
+	for name, wrong := range map[string]string{"ida:eur": "120.00", "owing:eur": "-120.00", "@vat": "120.00"} {
+		t.Run(name, func(t *testing.T) {
+			b := clitest.Teller{T: t, Bank: clitest.BooksBank(t)}
+			line := "name,currency,effective_date,balance\n" + name + ",EUR,2025-01-01,"
+			first, zero := "account import "+b.File(line+wrong+"\n"), "account import "+b.File(line+"0\n")
+			b.Want(exit.OK, first)
+
+			// The correction is refused, but a file that states no balance is not.
+			b.Want(exit.Refused, zero+" --dry-run", "already imported")
+			b.Want(exit.OK, first+" --columns balance=,ignore=D")
+
+			// The one printed command takes the deposit back on its own date.
+			advice := adviceOf(b, exit.Refused, zero)
+			require.Len(t, advice, 1)
+			b.Want(exit.OK, advice[0])
+			b.Want(exit.OK, "balance "+name+" --effective-date 2025-01-01 -o json", `"balance":"0"`)
+
+			// The corrected file then agrees with the bank.
+			b.Want(exit.OK, zero)
+		})
+	}
+}
+
+func TestImportRefusesACorrectionToTheFoundingBalance(t *testing.T) {
+	b := clitest.Teller{T: t, Bank: clitest.BooksBank(t)}
+	b.Want(exit.OK, "account import "+b.File("name,balance\n3,25\n"))
+
+	// The account was founded with 10, so this line has nothing to pay in.
+	b.Want(exit.Refused, "account import "+b.File("name,balance\n3,10\n"), "already imported")
 }

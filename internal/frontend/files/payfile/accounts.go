@@ -33,6 +33,8 @@ type Account struct {
 // Accounts is a file of accounts that has been read.
 type Accounts struct {
 	Summary
+	HasBalances bool // false for a list of accounts without that column, whose balances read as 0
+
 	entries spool.Spool
 	dates   *dates
 }
@@ -65,6 +67,7 @@ func ReadAccounts(ctx context.Context, in io.Reader, o Options) (*Accounts, erro
 			return err
 		}
 		f.Entries++
+		f.HasBalances = t.layout.index[roleBalance] >= 0
 		t.noteUnusedDates(cells, r.line)
 		t.totals.add(a.Balance)
 		key := a.Name
