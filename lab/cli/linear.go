@@ -11,6 +11,7 @@ import (
 	"raftbank/internal/client/clienthook"
 	"raftbank/internal/config"
 	"raftbank/internal/core/shard"
+	"raftbank/internal/frontend/loadtest"
 	"raftbank/lab/linear"
 	"raftbank/lab/recorder"
 )
@@ -19,8 +20,8 @@ func linearCommand() command {
 	return command{name: "linearizability", about: "Check that a running bank is linearizable",
 		more: "Several clients transfer money between the first few accounts of each cluster\n" +
 			"and read their balances. For each account, the command then searches for one\n" +
-			"order of the operations that explains all replies. It moves real money, and no\n" +
-			"other client may use these accounts during the run.\n\n" +
+			"order of the operations that explains all replies. No other client may use these\n" +
+			"accounts during the run. It refuses a bank in real use, as raftbank bench does.\n\n" +
 			"Exit codes: 0 linearizable, 4 no transfer committed, 7 a violation was found.",
 		define: func(a *App, f *flag.FlagSet) func(context.Context, []string) error {
 			file := f.String("config", "", "configuration `FILE` of the bank (default: 3 clusters of 3 servers on ports 9001-9009)")
@@ -35,9 +36,29 @@ func linearCommand() command {
 				if *clients < 1 || *length <= 0 {
 					return usageError("invalid --clients %d or --duration %s: both must be positive", *clients, *length)
 				}
+				if err := refuseRealBank(ctx, topology); err != nil {
+					return err
+				}
 				return a.linearizability(ctx, topology, *clients, *length, *page)
 			}
 		}}
+}
+
+// refuseRealBank returns a usage error if a running bank seems to keep real books.
+func refuseRealBank(ctx context.Context, t *shard.Topology) error {
+	bank, err := loadtest.OpenBank(t, "", loadtest.Options{}, 0)
+	if err != nil {
+		return err
+	}
+	defer bank.Close()
+	sign, err := bank.RealUse(ctx)
+	if err != nil {
+		return failure(exitUnavailable, "%v", err).hint("Check the bank with: raftbank status")
+	}
+	if sign != "" {
+		return usageError("this bank has %s, so it may keep real books: start a new bank for the check", sign)
+	}
+	return nil
 }
 
 func (a *App) linearizability(ctx context.Context, t *shard.Topology, n int, length time.Duration, page string) error {

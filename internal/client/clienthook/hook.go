@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"raftbank/internal/core/shard"
+	"raftbank/internal/core/txn"
 	"raftbank/internal/network/resolver"
 	"raftbank/internal/network/transport"
 )
@@ -19,6 +20,8 @@ type Hook struct {
 	// FoundedNs, if not nil, is kept at the earliest founding time of the clusters that the client has
 	// reached. It stays 0 until a server has reported one.
 	FoundedNs *atomic.Int64
+	// Bank, if not nil, is kept at the bank id of the server that the client has reached last.
+	Bank *atomic.Pointer[txn.BankID]
 	// Addresses, if not nil, has the servers' current addresses, which replace those of Topology.
 	Addresses *atomic.Pointer[shard.Addresses]
 	// ConfiguredOnly keeps the client from dialling addresses that it learns from servers. Tests set

@@ -160,6 +160,9 @@ func (c *Conn) learnFrom(a *attempt) {
 
 // learn records addresses for the servers that the client knows. It may change the map.
 func (c *Conn) learn(bank txn.BankID, addresses shard.Addresses) {
+	if latest := c.Options.Hook.Bank; latest != nil {
+		latest.Store(&bank)
+	}
 	known, open := c.Latest().Topology.Addresses(), c.Options.Claims == nil
 	maps.DeleteFunc(addresses, func(id shard.ServerID, addr string) bool { return known[id] == "" || open && !isLoopback(addr) })
 	c.book.learn(bank, addresses)

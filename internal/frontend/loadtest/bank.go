@@ -13,6 +13,7 @@ import (
 	"raftbank/client"
 	"raftbank/internal/client/clienthook"
 	"raftbank/internal/core/shard"
+	"raftbank/internal/core/txn"
 )
 
 // Bank is a running raftbank as a Target.
@@ -24,6 +25,7 @@ type Bank struct {
 	o        Options
 	control  *client.Client                  // for status queries and checks; it carries no load
 	latest   *atomic.Pointer[shard.Topology] // what control has learned from the servers
+	id       *atomic.Pointer[txn.BankID]     // likewise
 	misses   *atomic.Uint64                  // names that the load's clients did not find in their caches
 
 	opener             *client.Client // the client that OpenShop has used, or nil
@@ -45,12 +47,12 @@ const statusTries = 8
 // token.
 // Errors: those of client.Open.
 func OpenBank(t *shard.Topology, token string, o Options, deadline time.Duration) (*Bank, error) {
-	hook := clienthook.Hook{Topology: t, Latest: new(atomic.Pointer[shard.Topology])}
+	hook := clienthook.Hook{Topology: t, Latest: new(atomic.Pointer[shard.Topology]), Bank: new(atomic.Pointer[txn.BankID])}
 	control, err := client.OpenWith(clienthook.With(context.Background(), hook), "", client.Options{Token: token, Deadline: deadline})
 	if err != nil {
 		return nil, err
 	}
-	return &Bank{topology: t, clusters: t.Clusters, token: token, deadline: deadline, o: o, control: control, latest: hook.Latest, misses: new(atomic.Uint64)}, nil
+	return &Bank{topology: t, clusters: t.Clusters, token: token, deadline: deadline, o: o, control: control, latest: hook.Latest, id: hook.Bank, misses: new(atomic.Uint64)}, nil
 }
 
 // With returns the same bank as a target for another load, which must have the same customers. The

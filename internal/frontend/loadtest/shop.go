@@ -36,6 +36,8 @@ const (
 	MaxCustomers     = 1_000_000
 	FeeAccount       = "@fees"
 
+	customerPrefix   = "bench-user-"
+	shopPrefix       = "bench-shop-"
 	customersPerShop = 100
 	// One customer in customersPerBusy is busy, and the busy customers make busyPercent of the
 	// payments.
@@ -74,13 +76,13 @@ func ShopAccounts(o Options) (customers, shops []string) {
 	return customers, shops
 }
 
-func customerName(i int) string { return "bench-user-" + strconv.Itoa(i+1) + ":eur" }
+func customerName(i int) string { return customerPrefix + strconv.Itoa(i+1) + ":eur" }
 
 func (o *Options) shopName(i int) string {
 	if o.Workload == Sales {
 		return "@sales:bench-shop-" + strconv.Itoa(i+1)
 	}
-	return "bench-shop-" + strconv.Itoa(i+1) + ":eur"
+	return shopPrefix + strconv.Itoa(i+1) + ":eur"
 }
 
 // home returns the shard of a named account.

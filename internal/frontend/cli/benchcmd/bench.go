@@ -36,6 +36,7 @@ type benchArgs struct {
 	Deadline time.Duration
 	Spawn    bool
 	Bank     benchBankArgs
+	BankID   string // of a running bank that may be loaded although it is in real use
 	Profile  string // directory for CPU profiles; "" disables them
 	HTTP     bool   // through a client server in this process
 	Restart  bool   // kill and restart the servers after the load
@@ -54,7 +55,8 @@ type benchBankArgs struct {
 func NewBenchCmd(a *app.App) *cobra.Command {
 	p := benchArgs{Load: loadtest.Options{Clients: 1, Batch: 1, InFlight: 1, Cross: loadtest.AsPairsFall, Warmup: 2 * time.Second, Duration: 10 * time.Second}}
 	cmd := a.NewCommand("bench", "Measure throughput and latency under load",
-		"Without --spawn, the benchmark runs against the configured bank and moves real money between its founding accounts. "+
+		"Without --spawn, the benchmark books its transfers in the configured bank, permanently. It refuses a bank that has a founding "+
+			"currency or named accounts other than its own, unless --bank gives that bank's id. "+
 			"With --spawn, it starts a temporary bank on free ports and stops it at the end.\n\n"+
 			"The plain workload sends transfers without text. The shop workload sends what an application would: a customer pays a shop and a fee, "+
 			"with named accounts, a text id and a reference. It first opens the accounts bench-user-N:eur and bench-shop-N:eur, "+
@@ -73,12 +75,14 @@ func NewBenchCmd(a *app.App) *cobra.Command {
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		for _, name := range []string{"shards", "replicas", "accounts", "server-procs", "http", "restart"} {
 			if !p.Spawn && cmd.Flags().Changed(name) {
-				return exit.Usagef("--%s needs --spawn; without --spawn the benchmark moves real money in the running bank", name)
+				return exit.Usagef("--%s needs --spawn", name)
 			}
 		}
 		switch {
 		case p.Load.Workload == loadtest.Sales && !p.Spawn:
 			return exit.Usagef("--workload sales needs --spawn, because it would use up the company accounts of the running bank")
+		case p.Spawn && p.BankID != "":
+			return exit.Usagef("--bank cannot be combined with --spawn")
 		case p.HTTP && !p.Load.Workload.Named():
 			return exit.Usagef("--http needs --workload shop, sales or cards")
 		case p.Restart && p.Profile != "":
@@ -107,6 +111,7 @@ func NewBenchCmd(a *app.App) *cobra.Command {
 	f := cmd.Flags()
 	loadFlags(f, &p)
 	f.BoolVar(&p.Spawn, "spawn", false, "start a temporary bank and measure it instead of the running one")
+	f.StringVar(&p.BankID, "bank", "", "without --spawn: confirm with its `ID` that a bank in real use may get made-up payments")
 	bankFlags(f, &p.Bank)
 	f.BoolVar(&p.HTTP, "http", false, "with --spawn and --workload shop, sales or cards: use the HTTP API instead of the Go client")
 	f.BoolVar(&p.Restart, "restart", false, "with --spawn: after the load, kill all servers and measure the time until the bank serves again")
@@ -236,6 +241,9 @@ func measure(ctx context.Context, a *app.App, p benchArgs, t *shard.Topology, ow
 		if err := p.Load.Validate(t); err != nil {
 			return nil, exit.Usagef("%v", err)
 		}
+		if err := refuseRealBank(ctx, bank, p.BankID); err != nil {
+			return nil, err
+		}
 	}
 	bank.Processes, bank.Dirs = own.PIDs(), own.DataDirs()
 	target, stop, err := benchTarget(ctx, a, p, t, bank)
@@ -271,6 +279,24 @@ func measure(ctx context.Context, a *app.App, p benchArgs, t *shard.Topology, ow
 	}
 	benchCheck(ctx, a, bank.Check, &result, own.Died)
 	return &result, nil
+}
+
+// refuseRealBank returns a usage error if a running bank seems to keep real books, unless confirmed is
+// its id.
+func refuseRealBank(ctx context.Context, bank *loadtest.Bank, confirmed string) error {
+	sign, err := bank.RealUse(ctx)
+	switch {
+	case err != nil:
+		return err
+	case confirmed == bank.ID() && confirmed != "":
+		return nil
+	case confirmed != "":
+		return exit.Usagef("--bank %s is not the id of the running bank; nothing was sent", confirmed).Hint("check the configuration, or omit --bank")
+	case sign != "":
+		return exit.Usagef("this bank has %s, so it may keep real books; nothing was sent", sign).
+			Hint("to measure a temporary bank, add --spawn. To book made-up payments in this one permanently, add --bank %s", bank.ID())
+	}
+	return nil
 }
 
 // benchProgress shows the progress of a run.

@@ -70,6 +70,9 @@ func New(keep string, t *shard.Topology) (b *Bank, end func(), err error) {
 		err = os.MkdirAll(dir, 0o700)
 	}
 	b = &Bank{Dir: dir, ConfigPath: filepath.Join(dir, "bank.toml")}
+	if err == nil && hasOtherBank(dir, t) {
+		return nil, remove, exit.Usagef("%s has the data of another bank, which must not get made-up payments", dir).Hint("choose a new directory with --data-dir DIR")
+	}
 	if err == nil {
 		t, err = withEarlierSplits(t, b.ConfigPath)
 	}
@@ -84,6 +87,16 @@ func New(keep string, t *shard.Topology) (b *Bank, end func(), err error) {
 	b.Processes = &supervisor.Supervisor{Executable: executable, Args: b.serverArgs, Env: supervisor.EnvironWithout(os.Environ(), "RAFTBANK_"), LogDir: dir}
 	b.running = b.Processes.Running
 	return b, func() { b.Processes.StopAll(); remove() }, err
+}
+
+// hasOtherBank reports whether a directory has a server's data that no sandbox has written. Only a
+// sandbox keeps the server's log beside it.
+func hasOtherBank(dir string, t *shard.Topology) bool {
+	return slices.ContainsFunc(t.Servers(), func(s shard.Server) bool {
+		data, _ := os.ReadDir(filepath.Join(dir, s.ID.String())) // a missing directory has no data
+		_, err := os.Stat(supervisor.LogPath(dir, int(s.ID)))
+		return len(data) > 0 && err != nil
+	})
 }
 
 // loopbackAddr matches the only part of the configuration that differs between runs.

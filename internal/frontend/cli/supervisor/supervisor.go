@@ -83,7 +83,7 @@ func (s *Supervisor) Start(n int) error {
 	if s.Output != nil {
 		cmd.Stdout, cmd.Stderr = s.Output(n)
 	} else {
-		log, err := os.OpenFile(s.logPath(n), os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
+		log, err := os.OpenFile(LogPath(s.LogDir, n), os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
 		if err != nil {
 			return fmt.Errorf("log of server %d: %w", n, err)
 		}
@@ -244,13 +244,14 @@ func (s *Supervisor) StopAll() {
 	}
 }
 
-func (s *Supervisor) logPath(n int) string {
-	return filepath.Join(s.LogDir, fmt.Sprintf("server-%d.log", n))
+// LogPath returns the file that has the output of server n, if dir is the LogDir.
+func LogPath(dir string, n int) string {
+	return filepath.Join(dir, fmt.Sprintf("server-%d.log", n))
 }
 
 // LogTail returns the last lines of server n's log file.
 func (s *Supervisor) LogTail(n, lines int) string {
-	b, err := os.ReadFile(s.logPath(n))
+	b, err := os.ReadFile(LogPath(s.LogDir, n))
 	if err != nil {
 		return err.Error()
 	}
