@@ -1012,8 +1012,9 @@ class AsyncMethods(ABC):
 
         Locks the books through a day: a payment with an effective date up to it is refused with
         period_locked. The request waits for the transfers that are under way, and the period's
-        amounts are then final. Closing a closed day changes nothing. Every cluster must be
-        available. After an error, repeat the request to complete the change.
+        amounts are then final. Closing a closed day changes nothing. The bank's time zone must be
+        set first. Every cluster must be available. After an error, repeat the request to complete
+        the change.
 
         Args:
             through: The last day to close. It must have ended in the bank's time zone.
@@ -1356,8 +1357,8 @@ class AsyncMethods(ABC):
         """Set the bank's time zone (PUT /v1/books/time-zone).
 
         A payment without an effective date counts on the day of its commit in this zone, which is
-        UTC until it is set. It can be set once, before the first close. Every cluster must be
-        available. After an error, repeat the request to complete the change.
+        UTC until it is set. It can be set only once. Every cluster must be available. After an
+        error, repeat the request to complete the change.
 
         Args:
             time_zone: An IANA time zone name.
