@@ -95,7 +95,7 @@ func checkBook(ctx context.Context, a *app.App, t *tableArgs, k *importCheck, v 
 	if err := k.checkCompanyLimit(ctx, t.File); err != nil {
 		return err
 	}
-	if err := k.compare(ctx, warnings); err != nil {
+	if err := k.compare(ctx, warnings.args.File); err != nil {
 		return importError(a, err)
 	}
 	if err := k.states.report(warnings, v); err != nil {

@@ -3,7 +3,6 @@ package filecmd
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 
@@ -131,8 +130,7 @@ func (k *importCheck) inBatches(ctx context.Context, do func([]bank.ImportLine) 
 
 // compare checks a valid book against earlier imports and the accounts' states.
 // Errors: those of bank.Import.Check.
-func (k *importCheck) compare(ctx context.Context, warnings fileWarnings) error {
-	file := warnings.args.File
+func (k *importCheck) compare(ctx context.Context, file string) error {
 	earlier := 0
 	err := k.inBatches(ctx, func(lines []bank.ImportLine) error {
 		if err := k.checkStates(ctx, lines); err != nil {
@@ -147,12 +145,10 @@ func (k *importCheck) compare(ctx context.Context, warnings fileWarnings) error 
 		earlier += paid
 		return err
 	})
-	switch {
-	case errors.Is(err, client.ErrUnavailable): // the import may not need that cluster, and checks again
-		warnings.add(report.WarnUnchecked, fmt.Sprintf("it was not compared with earlier imports: %v", err))
-	case err != nil:
+	if err != nil {
 		return err
-	case earlier > 0:
+	}
+	if earlier > 0 {
 		k.app.Tellf("%s: skipping %s that an earlier import paid in. A reversed balance is not imported again; pay it in with raftbank transfer",
 			file, human.Plural(earlier, "balance"))
 	}

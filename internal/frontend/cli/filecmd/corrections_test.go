@@ -3,6 +3,7 @@ package filecmd_test
 import (
 	"regexp"
 	"testing"
+	"testing/synctest"
 
 	"github.com/stretchr/testify/require"
 
@@ -128,4 +129,13 @@ func TestImportRefusesACorrectionToTheFoundingBalance(t *testing.T) {
 
 	// The account was founded with 10, so this line has nothing to pay in.
 	b.Want(exit.Refused, "account import "+b.File("name,balance\n3,10\n"), "already imported")
+}
+
+func TestImportThatCannotBeComparedFails(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		b := clitest.Teller{T: t, Bank: clitest.NewMemBank(t, clitest.Minority)}
+
+		// The line has nothing to pay in, but may contradict a deposit that only C1 knows of.
+		b.Want(exit.Unavailable, "account import "+b.File("name,balance\n1003,10\n"), "C1")
+	})
 }
