@@ -24,6 +24,9 @@ type Error struct {
 	Account   Account `json:"-"` // the account that caused the refusal
 	Available Amount  `json:"-"` // the available funds at that moment; with ErrRefundExceeded, what is left to refund
 	Asked     Amount  `json:"-"`
+
+	// StoredReference is, with CodeReferenceDiffers, the reference with which the id has paid.
+	StoredReference string `json:"-"`
 }
 
 // Codes of an Error.
@@ -35,6 +38,9 @@ const (
 	CodeUnauthorised = "unauthorised" // the token is missing, invalid or lacks a right; nothing was applied
 	CodeViolation    = "violation"    // a check proved that one of the bank's invariants is broken
 	CodeInternal     = "internal"
+
+	// CodeReferenceDiffers means that the id has paid, but with another reference. It is not a refusal.
+	CodeReferenceDiffers = "reference_differs"
 )
 
 // Error returns Message.

@@ -89,6 +89,8 @@ const (
 	CodeUnauthorised = api.CodeUnauthorised
 	CodeViolation    = api.CodeViolation
 	CodeInternal     = api.CodeInternal
+
+	CodeReferenceDiffers = api.CodeReferenceDiffers
 )
 
 // Reasons for which a transfer is aborted, which package api explains.

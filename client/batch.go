@@ -51,7 +51,8 @@ type batch struct {
 // TransferBatch sends several transfers in one call, waits until all have ended, and returns their
 // results in the same order. The transfers are independent: each has its own outcome and Latency,
 // as with Transfer, and they are applied in no particular order. A batch saves the caller a
-// goroutine per transfer, but records no Steps. It may have any size; see Options.MaxInFlight.
+// goroutine per transfer, but records no Steps. It may have any size; see Options.MaxInFlight. An id
+// that has paid with another reference is no error here, and only sets Result.TextDiffers.
 //
 // If ctx ends, the unfinished transfers get the outcome Unknown, or Unavailable if they were
 // definitely not applied.

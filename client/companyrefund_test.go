@@ -85,7 +85,8 @@ func TestCompanyRefundIsFoundOnItsKeeper(t *testing.T) {
 
 		// A retry with another text finds the stored refund.
 		q.Note.Reference = "second"
-		retry := must(c.Refund(t.Context(), q))
+		retry, err := c.Refund(t.Context(), q)
+		require.ErrorIs(t, err, ErrReferenceDiffers)
 		require.True(t, retry.TextDiffers)
 		require.Equal(t, "first", retry.StoredNote.Reference)
 

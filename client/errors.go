@@ -7,9 +7,9 @@ import (
 	"raftbank/internal/client/conn"
 )
 
-// Errors to test for with errors.Is. For a transfer, every error except ErrUnknownOutcome means
-// that this call moved no money. An earlier call with the same id may have: if a retry after
-// ErrUnknownOutcome fails with ErrUnavailable, the outcome is still unknown.
+// Errors to test for with errors.Is. For a transfer, every error except ErrUnknownOutcome and
+// ErrReferenceDiffers means that this call moved no money. An earlier call with the same id may have:
+// if a retry after ErrUnknownOutcome fails with ErrUnavailable, the outcome is still unknown.
 var (
 	// ErrClosed means that the client has been closed.
 	ErrClosed = conn.ErrClosed
@@ -17,6 +17,10 @@ var (
 	ErrNotFound = errors.New("no shard has a record of this transfer")
 	// ErrCommitted means that the transfer has committed, so it is too late to cancel it.
 	ErrCommitted = errors.New("too late to cancel: the transfer is committed")
+	// ErrReferenceDiffers means that the id has paid once, with Error.StoredReference instead of the
+	// reference of this call. The Result describes that payment. If the call was a retry, it is paid.
+	// Only a different payment, such as the next month's rent, needs a new id.
+	ErrReferenceDiffers error = &Error{Code: CodeReferenceDiffers, Message: "the id has paid with another reference"}
 
 	// ErrUnknownOutcome means that the client did not learn the outcome in time. Send the same
 	// transfer again, or call Resolve with Error.ID.

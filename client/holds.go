@@ -154,6 +154,7 @@ type Capture struct {
 func (c *Client) CaptureHold(ctx context.Context, q Capture) (res Result, err error) {
 	if q.Force || q.ReleaseRest {
 		err = q.sendForced(ctx, c, &res)
+		err = res.checkReference(err)
 		return res, err
 	}
 	h, ok := c.accounts.hold(q.Hold, q.From)
@@ -176,6 +177,7 @@ func (c *Client) CaptureHold(ctx context.Context, q Capture) (res Result, err er
 		res.why = c.explainNoHold(ctx, q.Hold, h.from, 0)
 		err = res.Err()
 	}
+	err = res.checkReference(err)
 	return res, err
 }
 

@@ -90,6 +90,7 @@ func (c *Client) Refund(ctx context.Context, q Refund) (res Result, err error) {
 		}
 	}
 	res.RefundOf, res.Latency = q.Payment, time.Since(start)
+	err = res.checkReference(err)
 	return res, err
 }
 

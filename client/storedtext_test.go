@@ -90,7 +90,7 @@ func TestAllReadersSeeTheSameText(t *testing.T) {
 
 		// The other sender's result has both texts.
 		r, err = c.Transfer(t.Context(), retry)
-		require.NoError(t, err)
+		require.ErrorIs(t, err, ErrReferenceDiffers)
 		require.True(t, r.TextDiffers)
 		require.Equal(t, "payer's", r.StoredNote.Reference)
 		require.Equal(t, "payee's", r.Transfer.Note.Reference)
@@ -167,8 +167,15 @@ func TestRetryWithOtherText(t *testing.T) {
 				one, err := c.Transfer(t.Context(), sent)
 				batch, batchErr := c.TransferBatch(t.Context(), []Transfer{sent})
 				tally, tallyErr := c.TransferMany(t.Context(), []Transfer{sent})
-				require.NoError(t, errors.Join(err, batchErr, tallyErr))
+				require.NoError(t, errors.Join(batchErr, tallyErr))
 				differs := x.first != x.retry
+
+				// Only the single call fails, and only if there are two references.
+				if differs && x.first != "" && x.retry != "" {
+					require.ErrorIs(t, err, ErrReferenceDiffers)
+				} else {
+					require.NoError(t, err, "%q after %q, to %s", x.retry, x.first, to)
+				}
 				for _, r := range []Result{one, batch[0]} {
 					require.Equal(t, differs, r.TextDiffers, "%q after %q, to %s", x.retry, x.first, to)
 					if differs {
@@ -179,6 +186,67 @@ func TestRetryWithOtherText(t *testing.T) {
 				require.Len(t, tally.Committed, 1, "%q after %q, to %s", x.retry, x.first, to)
 			}
 		}
+	})
+}
+
+func TestEveryPaymentReportsAnotherReference(t *testing.T) {
+	inBubble(t, Options{}, func(t *testing.T, n *network, c *Client) {
+		n.atLevelFacts()
+		ctx := t.Context()
+		hold := Hold{ID: NewID(), From: 1, To: 11, Amount: Units(3), End: time.Date(2100, 1, 1, 0, 0, 0, 0, time.UTC)}
+		must(c.PlaceHold(ctx, hold))
+		payment := must(c.Transfer(ctx, withReference(NewID(), ""))).Transfer.ID
+		for name, send := range map[string]func(ID, Note) (Result, error){
+			"transfer": func(id ID, note Note) (Result, error) {
+				return c.Transfer(ctx, Transfer{ID: id, From: 2, To: 3, Amount: Units(1), Note: note})
+			},
+			"transfer of all": func(id ID, note Note) (Result, error) {
+				return c.Transfer(ctx, Transfer{ID: id, From: 4, To: 14, All: true, Note: note})
+			},
+			"capture": func(id ID, note Note) (Result, error) {
+				return c.CaptureHold(ctx, Capture{ID: id, Hold: hold.ID, Amount: Units(1), Note: note})
+			},
+			"forced capture": func(id ID, note Note) (Result, error) {
+				return c.CaptureHold(ctx, Capture{ID: id, Hold: hold.ID, From: 1, To: 11, Amount: Units(1), Force: true, Note: note})
+			},
+			"refund": func(id ID, note Note) (Result, error) {
+				return c.Reverse(ctx, Refund{ID: id, Payment: payment, Note: note})
+			},
+		} {
+			id := NewID()
+			must(send(id, Note{Reference: "January"}))
+
+			// The error says that the id has paid. It is no refusal, which would ask for a new id.
+			r, err := send(id, Note{Reference: "February"})
+			require.ErrorIs(t, err, ErrReferenceDiffers, name)
+			require.NotErrorIs(t, err, ErrRefused, name)
+			require.Equal(t, "January", err.(*Error).StoredReference, name)
+			require.Equal(t, Committed, r.Outcome, name)
+
+			// A retry with the stored reference succeeds, whatever its other text.
+			r, err = send(id, Note{Reference: "January", Date: "2026-02-01", Metadata: map[string]string{"try": "2"}})
+			require.NoError(t, err, name)
+			require.True(t, r.TextDiffers, name)
+
+			// So does any retry after an erasure.
+			must(c.EraseText(ctx, id))
+			r, err = send(id, Note{Reference: "February"})
+			require.NoError(t, err, name)
+			require.True(t, r.TextDiffers, name)
+		}
+	})
+}
+
+func TestInvalidUTF8IsTheSameReference(t *testing.T) {
+	inBubble(t, Options{}, func(t *testing.T, n *network, c *Client) {
+		n.atLevelFacts()
+		sent := withReference(NewID(), "Gr\xfc\xdfe")
+		must(c.Transfer(t.Context(), sent))
+
+		// Another date makes the client compare the reference with its stored form.
+		sent.Note.Date = "2026-02-01"
+		_, err := c.Transfer(t.Context(), sent)
+		require.NoError(t, err)
 	})
 }
 

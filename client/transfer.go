@@ -17,21 +17,22 @@ import (
 )
 
 // Transfer sends one transfer and waits for its outcome. The error is nil if and only if the
-// transfer has committed. The Result describes the outcome in either case, unless the client is
-// closed or the request is invalid.
+// transfer has committed, except for ErrReferenceDiffers. The Result describes the outcome in either
+// case, unless the client is closed or the request is invalid.
 //
 // If ctx ends first, the error is ErrUnknownOutcome, or ErrUnavailable if the transfer was
 // definitely not applied. After either, retry with the same id, which Result.Transfer.ID has.
 // A transfer with the caller's own id needs every cluster; see Options.SkipIDCheck.
 //
 // Errors: for a refusal, both ErrRefused and the error of its reason, such as ErrInsufficientFunds;
-// ErrUnavailable, ErrUnknownOutcome, ErrClosed, a usage error.
+// ErrReferenceDiffers, ErrUnavailable, ErrUnknownOutcome, ErrClosed, a usage error.
 func (c *Client) Transfer(ctx context.Context, t Transfer) (res Result, err error) {
 	if t.All {
 		err = c.transferAll(ctx, &t, &res)
 	} else {
 		err = c.submit(ctx, &t, ledger.KindTransfer, &res)
 	}
+	err = res.checkReference(err)
 	return res, err
 }
 

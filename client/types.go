@@ -104,7 +104,8 @@ type Result struct {
 	Applied Amount
 	// TextDiffers says that the transfer is committed, but its stored reference, date or metadata
 	// differ from what this call sent. Either another call with the same id came first, or the text
-	// was erased. StoredNote is then the stored note, or nil if its cluster did not answer.
+	// was erased. StoredNote is then the stored note, or nil if its cluster did not answer. See also
+	// ErrReferenceDiffers.
 	TextDiffers bool
 	StoredNote  *Note
 	// RefundOf is the id of the payment, if the transfer is a refund.

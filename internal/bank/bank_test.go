@@ -179,12 +179,12 @@ func TestRefusalForAMissingAccountIsFinal(t *testing.T) {
 func TestRetryGetsTheStoredNote(t *testing.T) {
 	m := newMarket(t, client.Options{})
 	o := order(operator, "rent", "ann:eur bob:eur 5")
-	for _, reference := range []string{"May", "June"} {
-		o.Note.Reference = reference
+	for _, month := range []string{"May", "June"} {
+		o.Note.Metadata = map[string]string{"month": month}
 		p, err := m.Pay(t.Context(), operator, o)
-		require.NoError(t, err, "sent with %s", reference)
-		require.Equal(t, "May", p.Reference, "sent with %s", reference)
-		require.Equal(t, reference != "May", p.TextDiffers, "sent with %s", reference)
+		require.NoError(t, err, "sent with %s", month)
+		require.Equal(t, "May", p.Metadata["month"], "sent with %s", month)
+		require.Equal(t, month != "May", p.TextDiffers, "sent with %s", month)
 	}
 }
 

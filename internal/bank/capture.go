@@ -24,8 +24,8 @@ type CaptureOrder struct {
 	Force bool
 }
 
-// Capture pays from a hold. If the payment is committed and there is an error, only the release of
-// the rest has failed.
+// Capture pays from a hold. If the payment is committed and there is an error other than
+// client.ErrReferenceDiffers, only the release of the rest has failed.
 // Errors: those of Pay, ReleaseHold and client.Client.CaptureHold. If there is no such hold, the
 // error is ErrNoHold, and a *HoldNotFoundError only if money has moved under the capture's id.
 func (b *Bank) Capture(ctx context.Context, who Caller, o CaptureOrder) (Payment, error) {
@@ -91,7 +91,7 @@ func (b *Bank) sendCapture(ctx context.Context, who Caller, o *CaptureOrder, q c
 		r, err = b.confirmRefusal(ctx, who, r)
 	}
 	var parts []Part
-	if err == nil {
+	if r.Outcome == client.Committed {
 		b.gateway(who).RestoreNotes(ctx, &r)
 		first := client.Part{From: q.From, To: q.To, Amount: q.Amount, Currency: r.Transfer.Currency}
 		parts = slices.Concat(b.namedParts(ctx, []client.Part{first}), o.Parts)

@@ -155,6 +155,9 @@ func (f Files) attempt(ctx context.Context, p *PaidLine, order RefundOrder) (cli
 		order.ID = p.reversalID()
 		answer, err := f.bank.Refund(ctx, f.who, order)
 		result := *cmp.Or(answer.Result, &client.Result{})
+		if result.Outcome == client.Committed { // also if another run has reversed it with another reference
+			return result, nil
+		}
 		if result.Outcome != client.Aborted {
 			return result, err
 		}

@@ -25,7 +25,7 @@ func (o *Order) Check() error {
 }
 
 // Pay carries out an order. The payment has the parts as the order names them. The error is nil if
-// and only if it has committed.
+// and only if it has committed, except for client.ErrReferenceDiffers.
 // Errors: those of client.Client.Transfer and client.Client.Find; *ForbiddenError; *RetriedError.
 func (b *Bank) Pay(ctx context.Context, who Caller, o Order) (Payment, error) {
 	if err := who.mayOrder(); err != nil {
@@ -44,7 +44,7 @@ func (b *Bank) Pay(ctx context.Context, who Caller, o Order) (Payment, error) {
 	if doubtful {
 		r, err = b.confirmRefusal(ctx, who, r)
 	}
-	if err == nil {
+	if r.Outcome == client.Committed {
 		b.gateway(who).RestoreNotes(ctx, &r)
 	} else {
 		err = b.paidRetriesOf(ctx, who, &r).Explain(o.ID.Key, b.named(ctx, err))

@@ -56,7 +56,8 @@ type RefundSummary struct {
 	SentID string `json:"-"` // see Caller.VisibleSentID
 }
 
-// Refund carries out a refund. The error is nil if and only if it has committed.
+// Refund carries out a refund. The error is nil if and only if it has committed, except for
+// client.ErrReferenceDiffers.
 // Errors: those of client.Gateway.Refund; *ForbiddenError.
 func (b *Bank) Refund(ctx context.Context, who Caller, o RefundOrder) (Payment, error) {
 	if err := who.need(rightRefund); err != nil {
@@ -69,7 +70,7 @@ func (b *Bank) Refund(ctx context.Context, who Caller, o RefundOrder) (Payment, 
 	r, err := b.gateway(who).Refund(ctx, b.client, o.Payment, q)
 	var parts []Part
 	switch {
-	case err == nil:
+	case r.Outcome == client.Committed:
 		b.gateway(who).RestoreNotes(ctx, &r)
 		parts = b.namedParts(ctx, appendParts(nil, &r.Transfer))
 	case errors.Is(err, client.ErrNotPayee):

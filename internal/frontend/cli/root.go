@@ -92,7 +92,7 @@ func NewRootCmd(a *app.App) *cobra.Command {
 			"Most flags can also be set by an environment variable: --data-dir is RAFTBANK_DATA_DIR. " +
 			"For the exceptions, see docs/reference/configuration.md.\n\n" +
 			"Exit codes: 0 success, 1 internal error, 2 invalid usage, 3 refused by the ledger, 4 unavailable, " +
-			"5 outcome unknown, 6 not authorised, 7 a check found a violation, 130 interrupted.",
+			"5 outcome unknown, 6 not authorised, 7 a check found a violation, 8 the id has paid with another reference, 130 interrupted.",
 		Version:       buildinfo.Version(),
 		SilenceErrors: true, SilenceUsage: true,
 		SuggestionsMinimumDistance: 2,

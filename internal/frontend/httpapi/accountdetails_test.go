@@ -140,13 +140,19 @@ func TestRetryWithOtherText(t *testing.T) {
 	const parts = `"parts":[{"from":"1","to":"1001","amount":"1"}]`
 	const hold = `PUT /v1/holds/h {"from":"1","to":"1001","amount":"2","expires_at":"2999-01-01T00:00:00Z",`
 	for _, start := range []string{
-		`PUT /v1/transfers/a {` + parts + `,`, hold, `PUT /v1/holds/h/captures/c {"amount":"1",`,
+		`PUT /v1/transfers/a {` + parts + `,`, hold, `PUT /v1/holds/h/captures/c {"amount":"1",`, `PUT /v1/transfers/a/refunds/r {"all":true,`,
 	} {
 		for range 2 {
 			expect(t, api, start+`"reference":"first"}`, 200, "first", "!text_differs")
-			expect(t, api, start+`"reference":"second"}`, 200, "first", `"text_differs":true`, "!second")
+			expect(t, api, start+`"reference":"first","date":"2026-02-01"}`, 200, `"text_differs":true`, "!2026-02-01")
+			if start == hold {
+				expect(t, api, start+`"reference":"second"}`, 200, "first", `"text_differs":true`, "!second")
+			} else {
+				expect(t, api, start+`"reference":"second"}`, 409, `"code":"reference_differs"`, `"applied":"yes"`, `"retry":"no"`, `"stored_reference":"first"`)
+			}
 		}
 	}
+	expect(t, api, `POST /v1/batches {"transfers":[{"id":"a","reference":"second",`+parts+`}]}`, 200, "first", `"text_differs":true`, "!problem")
 	expect(t, api, `POST /v1/batches {"transfers":[{"id":"a",`+parts+`}]}`, 200, "first", `"text_differs":true`)
 	expect(t, api, "GET /v1/accounts/1/entries", 200, `"hold":"`, "!text_at")
 }

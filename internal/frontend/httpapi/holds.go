@@ -71,7 +71,7 @@ func (a *API) holdRoutes(api huma.API) {
 	capture.OperationID, capture.Method, capture.Path, capture.Summary = "capture", http.MethodPut, "/v1/holds/{id}/captures/{capture}", "Capture a hold"
 	capture.Description = "Pays all or part of the held amount. A hold can be captured several times, and ends when nothing is left. A token with an owner can capture only holds of which that owner is the payee. " +
 		"A capture is a transfer, so GET /v1/transfers/{capture} returns it."
-	route(api, capture, append(refusals(), codeNoHold, codeHoldAmbiguous, codeIDConflict, codeTooLarge, codeMediaType, codeSlow, codeBusy, codeUnavailable, codeConfigurations, codeOutcomeUnknown), withMissingNames(a.putCapture))
+	route(api, capture, append(refusals(), codeNoHold, codeHoldAmbiguous, codeIDConflict, codeReferenceDiffers, codeTooLarge, codeMediaType, codeSlow, codeBusy, codeUnavailable, codeConfigurations, codeOutcomeUnknown), withMissingNames(a.putCapture))
 	route(api, huma.Operation{
 		OperationID: "releaseHold", Method: http.MethodPut, Path: "/v1/holds/{id}/release", Summary: "Release a hold",
 		Description: "Ends the hold and makes the uncaptured amount available to the payer again. It waits for captures that are in progress.",

@@ -34,6 +34,7 @@ const (
 	codeMethod           = "method_not_allowed"
 	codeSlow             = "request_too_slow"
 	codeCommitted        = "committed"
+	codeReferenceDiffers = "reference_differs"
 	codeOtherBank        = "other_bank"
 	codePrecondition     = "precondition_failed"
 	codeTooLarge         = "request_too_large"
@@ -65,6 +66,8 @@ type Problem struct {
 	Account    string `json:"account,omitempty" doc:"The account that caused the refusal."`
 	Available  string `json:"available,omitempty" doc:"With insufficient_funds, the amount that the account had available when the transfer was refused."`
 	Refundable string `json:"refundable,omitempty" doc:"With refund_exceeded, what is left to refund: to the payer, or of the part that the detail names if the request has amounts."`
+
+	StoredReference string `json:"stored_reference,omitempty" doc:"With reference_differs, the reference with which the id has paid."`
 
 	Resume string `json:"resume,omitempty" doc:"With other_bank, if this bank was restored from the position's bank: the position from which to continue without missing an event."`
 
@@ -112,6 +115,7 @@ func problemOf(err error) *Problem {
 		return newProblem(codeInternal, "%v", err)
 	}
 	p = newProblem(codeOf(e), "%s", e.Message)
+	p.StoredReference = e.StoredReference
 	if e.Detail != "" && (e.Code == client.CodeUnavailable || e.Code == client.CodeUsage) {
 		p.Detail = excerpt.Message(e.Detail) // omits "not applied": an earlier attempt may have been applied
 	}
@@ -164,6 +168,8 @@ func codeOf(e *client.Error) string {
 		return codeInvalid
 	case client.CodeUnauthorised:
 		return codeForbidden // the bank rejected this server's own token, not the caller's
+	case client.CodeReferenceDiffers:
+		return codeReferenceDiffers
 	case client.CodeViolation:
 		return codeMoneyIsMissing
 	case client.CodeRefused:

@@ -44,7 +44,7 @@ func (a *API) refundRoute(api huma.API) {
 			"such as a fee, requires the right accounts, or the right refund if that account is refundable and has not passed money on, in this payment, to one that is not. " +
 			"Refunding a part between two company accounts requires accounts. A refund is a transfer, so GET /v1/transfers/{refund} returns it.",
 		SkipValidateBody: true, MaxBodyBytes: maxBodyBytes, BodyReadTimeout: bodyReadTimeout,
-	}, append(refusals(), codePaymentAmbiguous, codeAmountAmbiguous, codeIDConflict, codeTooLarge, codeMediaType, codeSlow, codeBusy, codeUnavailable, codeConfigurations, codeOutcomeUnknown), withMissingNames(a.putRefund))
+	}, append(refusals(), codePaymentAmbiguous, codeAmountAmbiguous, codeIDConflict, codeReferenceDiffers, codeTooLarge, codeMediaType, codeSlow, codeBusy, codeUnavailable, codeConfigurations, codeOutcomeUnknown), withMissingNames(a.putRefund))
 }
 
 func (a *API) putRefund(ctx context.Context, in *refundRequest) (*body[bank.Payment], error) {

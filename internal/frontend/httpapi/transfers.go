@@ -31,7 +31,7 @@ func (a *API) transferRoutes(api huma.API) {
 		Description: "Moves money between accounts atomically. If the outcome is unknown, retry the same request with the same id: the money moves at most once.",
 		// decode validates the body more strictly than huma would.
 		SkipValidateBody: true, MaxBodyBytes: maxBodyBytes, BodyReadTimeout: bodyReadTimeout,
-	}, append(refusals(), codeIDConflict, codeTooLarge, codeMediaType, codeSlow, codeBusy, codeUnavailable, codeConfigurations, codeOutcomeUnknown), a.putTransfer)
+	}, append(refusals(), codeIDConflict, codeReferenceDiffers, codeTooLarge, codeMediaType, codeSlow, codeBusy, codeUnavailable, codeConfigurations, codeOutcomeUnknown), a.putTransfer)
 	route(api, huma.Operation{
 		OperationID: "getTransfer", Method: http.MethodGet, Path: "/v1/transfers/{id}", Summary: "Get a transfer",
 		Description: "Queries every cluster for the transfer's outcome. 404 means that no cluster has seen the id yet, but a request in flight can still commit. " +

@@ -18,7 +18,7 @@ const (
 // Values of Row.Applied.
 const (
 	AppliedNo      = "no"      // it has not moved money, and never will
-	AppliedYes     = "yes"     // it is too late to stop it
+	AppliedYes     = "yes"     // the id has moved money
 	AppliedUnknown = "unknown" // this request or an earlier copy may have been applied
 )
 
@@ -106,6 +106,7 @@ var table = map[string]Row{
 	"payment_ambiguous":      {RecordedNo, AppliedUnknown, RetryNo, 409, "More than one payment has this id"},
 	"amount_ambiguous":       {RecordedNo, AppliedUnknown, RetryNo, 409, "The amount of the refund has several readings"},
 	"committed":              {RecordedNo, AppliedYes, RetryNo, 409, "The transfer has already committed"},
+	"reference_differs":      {RecordedNo, AppliedYes, RetryNo, 409, "The id has already paid with another reference"},
 	"hold_not_placed":        {RecordedNo, AppliedUnknown, RetrySame, 409, "The hold has not been placed yet"},
 	"other_settings":         {RecordedNo, AppliedNo, RetryNo, 409, "The existing settings or their version are different"},
 	"not_empty":              {RecordedNo, AppliedNo, RetryNo, 409, "The account is not empty"},

@@ -1,5 +1,6 @@
 """Tests against temporary banks, which need the program raftbank."""
 
+import asyncio
 import datetime
 import re
 import subprocess
@@ -172,6 +173,23 @@ def test_every_method_works_and_returns_its_declared_type(connect):
         for use in use_accounts, use_transfers, use_holds, use_books, use_events, use_audits, use_erasures:
             use(bank)
     assert bank.called == {name for name in vars(Methods) if not name.startswith("_")}
+
+
+@pytest.mark.parametrize("combine", [False, True])
+def test_id_with_another_reference_has_already_committed(raftbank_bank, combine):
+    async def pay_rents(reference):
+        async with raftbank.AsyncBank(raftbank_bank.url, combine_transfers=combine) as bank:
+            calls = [bank.transfer(id, parts=parts("1", "2", 1), reference=reference) for id in ("ana", "ben")]
+            return await asyncio.gather(*calls, return_exceptions=True)
+
+    asyncio.run(pay_rents("January"))
+    for error in asyncio.run(pay_rents("February")):
+        assert isinstance(error, raftbank.AlreadyCommittedError)
+        assert error.code == "reference_differs"
+        assert error.problem["stored_reference"] == "January"
+
+    # A retry may leave the reference out.
+    assert [paid["text_differs"] for paid in asyncio.run(pay_rents(None))] == [True, True]
 
 
 def test_response_is_recognized_for_every_form_of_id(raftbank_bank):

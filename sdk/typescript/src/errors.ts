@@ -49,7 +49,7 @@ export class UnknownOutcomeError extends RaftbankError {
   override name = "UnknownOutcomeError";
 }
 
-/** The transfer cannot be cancelled, because the money has moved. */
+/** The id has paid: a cancellation came too late, or the payment has another reference. */
 export class AlreadyCommittedError extends RaftbankError {
   override name = "AlreadyCommittedError";
 }

@@ -108,6 +108,26 @@ test("every operation, iterator and export works", async (t) => {
   assert.deepEqual(unused, []);
 });
 
+test("an id with another reference has already committed", async (t) => {
+  const server = await temporaryBank({ clusters: 1 });
+  t.after(() => server.close());
+  for (const combineTransfers of [false, true]) {
+    const bank = new Bank(server.url, { combineTransfers });
+    t.after(() => bank.close());
+    const payRents = (reference) =>
+      Promise.all(["ana", "ben"].map((id) => bank.transfer(id, { ...pay("1", "2", 1n), reference }).catch((error) => error)));
+    await payRents("January");
+    for (const error of await payRents("February")) {
+      assert.equal(error.name, "AlreadyCommittedError");
+      assert.equal(error.code, "reference_differs");
+      assert.equal(error.problem.stored_reference, "January");
+    }
+
+    // A retry may leave the reference out.
+    for (const paid of await payRents(undefined)) assert.equal(paid.text_differs, true);
+  }
+});
+
 function runModule(input) {
   const env = { ...process.env, NODE_TEST_CONTEXT: undefined, FORCE_COLOR: undefined };
   return execFileSync(process.execPath, ["--input-type=module"], { input, env, encoding: "utf8", timeout: 300_000 });

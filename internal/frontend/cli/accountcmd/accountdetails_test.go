@@ -24,7 +24,7 @@ func TestAccountDetailsAndEvents(t *testing.T) {
 		{"account list --currency USD", 0, "bob:usd", "ann"},
 		{"account list --state asleep", 2, "invalid account state", ""},
 		{"transfer @world ann:eur 5 --id top-up --reference hello", 0, "committed", ""},
-		{"transfer @world ann:eur 5 --id top-up --reference other", 0, `which is kept: reference "hello"`, ""},
+		{"transfer @world ann:eur 5 --id top-up --metadata try=2", 0, `which is kept: reference "hello"`, ""},
 		{"transfer @world ann:eur 5 --id top-up -o json", 0, `"text_differs":true`, ""},
 		{"transfer @world ann:eur 5 --id top-up --reference hello", 0, "committed", "warning"},
 		{"events", 0, "committed @world ann:eur 5.00 EUR hello top-up", "account_"},

@@ -11,15 +11,16 @@ import (
 
 // Exit codes of every command.
 const (
-	OK           = 0
-	Internal     = 1   // a bug, or a failure of this machine
-	Usage        = 2   // invalid input or configuration
-	Refused      = 3   // refused by the ledger
-	Unavailable  = 4   // definitely not applied
-	Unknown      = 5   // the outcome is unknown
-	Unauthorised = 6   // the token does not permit it
-	Violation    = 7   // a check found a violation
-	Interrupted  = 130 // by the user
+	OK               = 0
+	Internal         = 1   // a bug, or a failure of this machine
+	Usage            = 2   // invalid input or configuration
+	Refused          = 3   // refused by the ledger
+	Unavailable      = 4   // definitely not applied
+	Unknown          = 5   // the outcome is unknown
+	Unauthorised     = 6   // the token does not permit it
+	Violation        = 7   // a check found a violation
+	ReferenceDiffers = 8   // the id has paid, but with another reference
+	Interrupted      = 130 // by the user
 )
 
 // CodeInterrupted is the error code of an interrupted command. No client call returns it.
@@ -29,7 +30,7 @@ const CodeInterrupted = "interrupted"
 var codes = map[string]int{
 	client.CodeInternal: Internal, client.CodeUsage: Usage, client.CodeRefused: Refused,
 	client.CodeUnavailable: Unavailable, client.CodeUnknown: Unknown, client.CodeViolation: Violation,
-	client.CodeUnauthorised: Unauthorised, CodeInterrupted: Interrupted,
+	client.CodeUnauthorised: Unauthorised, client.CodeReferenceDiffers: ReferenceDiffers, CodeInterrupted: Interrupted,
 }
 
 // Error is the failure of a command, with its exit code.

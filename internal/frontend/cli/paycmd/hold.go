@@ -263,7 +263,8 @@ func captureHold(ctx context.Context, a *app.App, args []string, o captureOption
 	if !wasSent(p.Result) {
 		return printUnsent(a, v, p.Result, unsent(err, o.id, "resolve"))
 	}
-	if err := printTransfer(a, PaymentOf(ctx, a, c, *p.Result, o.id)); err != nil {
+	v = withOtherReference(PaymentOf(ctx, a, c, *p.Result, o.id), err)
+	if err := printTransfer(a, v); err != nil {
 		return err
 	}
 	// An error at this point means that the capture committed, but releasing the remainder failed.

@@ -2,6 +2,7 @@ package paycmd
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"io"
 	"strings"
@@ -59,6 +60,15 @@ func TransferOf(r client.Result) report.Transfer {
 	return t
 }
 
+// withOtherReference adds err to the report of a committed transfer, if it is
+// client.ErrReferenceDiffers.
+func withOtherReference(t report.Transfer, err error) report.Transfer {
+	if errors.Is(err, client.ErrReferenceDiffers) {
+		t.Error = exit.From(err).Err
+	}
+	return t
+}
+
 // printTransfer writes one outcome and returns the error that goes with it.
 func printTransfer(a *app.App, t report.Transfer) error {
 	var end *exit.Error
@@ -96,7 +106,7 @@ func printTransfer(a *app.App, t report.Transfer) error {
 
 // warnOtherText says that the text of a retry was not stored.
 func warnOtherText(a *app.App, t *report.Transfer) {
-	if !t.TextDiffers || a.Format.IsJSON() {
+	if !t.TextDiffers || t.Error != nil || a.Format.IsJSON() {
 		return
 	}
 	const warning = "warning: this id already has another reference, date or metadata, which is kept"

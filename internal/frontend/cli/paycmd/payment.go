@@ -82,7 +82,8 @@ func runPayment(ctx context.Context, a *app.App, t transferArgs) error {
 	if !wasSent(p.Result) {
 		return printUnsent(a, v, p.Result, unsent(err, t.ID, "resolve"))
 	}
-	return printTransfer(a, withRetry(PaymentOf(ctx, a, c, *p.Result, t.ID), err))
+	v = withRetry(PaymentOf(ctx, a, c, *p.Result, t.ID), err)
+	return printTransfer(a, withOtherReference(v, err))
 }
 
 // typedParts parses the parts of a payment. Each part is four words, such as "+ ann:eur @fees

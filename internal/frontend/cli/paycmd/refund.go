@@ -105,7 +105,7 @@ func RunRefund(ctx context.Context, a *app.App, payment string, amounts []string
 	defer a.TellWaiting(ctx, c)()
 	p, err := bank.New(c, a.Recorder.ObserveRequest).Refund(ctx, app.Operator, q)
 	if wasSent(p.Result) {
-		v = PaymentOf(ctx, a, c, *p.Result, o.id)
+		v = withOtherReference(PaymentOf(ctx, a, c, *p.Result, o.id), err)
 		v.NotRefunded = reportParts(p.NotRefunded)
 		v.CompanyAmounts = p.CompanyAmounts
 		v.DatedBeforePayment = p.DatedBeforePayment

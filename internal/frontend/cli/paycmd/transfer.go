@@ -56,7 +56,7 @@ func NewTransferCmd(a *app.App) *cobra.Command {
 			"A different transfer with an id that has paid is aborted with id_conflict. A refused request never commits, "+
 			"but only \"raftbank cancel ID\" blocks its id for every other transfer.\n\n"+
 			"Exit codes: 0 committed; 3 aborted; 4 unavailable (this attempt was definitely not applied); 5 outcome "+
-			"unknown. After an unknown outcome, repeat the command with the same --id, or run \"raftbank resolve ID\".",
+			"unknown; 8 the id has already paid with another --reference. After an unknown outcome, repeat the command with the same --id, or run \"raftbank resolve ID\".",
 		func(ctx context.Context, args []string) error {
 			words := strings.FieldsFunc(args[0], func(c rune) bool { return strings.ContainsRune("(), ", c) })
 			if len(args) == 1 && len(words) == 3 && isAll(words[2]) {

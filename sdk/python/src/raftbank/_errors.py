@@ -46,7 +46,7 @@ class UnknownOutcomeError(RaftbankError):
 
 
 class AlreadyCommittedError(RaftbankError):
-    """The transfer cannot be cancelled, because the money has moved."""
+    """The id has paid: a cancellation came too late, or the payment has another reference."""
 
 
 class UnavailableError(RaftbankError):
