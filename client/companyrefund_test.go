@@ -60,9 +60,11 @@ func TestReversalWithCompanyPartsUndoesAnyPayment(t *testing.T) {
 
 			// A second reversal succeeds only if the first has left company parts.
 			q.CompanyParts = rng.IntN(3) > 0
+			q.LeaveCompanyParts = !q.CompanyParts
 			q.ID = NewID()
 			res := must(c.Reverse(ctx, q))
-			q.CompanyParts, q.ID = true, NewID()
+			q.CompanyParts, q.LeaveCompanyParts = true, false
+			q.ID = NewID()
 			_, err := c.Reverse(ctx, q)
 			if res.NotRefunded != nil {
 				require.NoError(t, err)
@@ -73,6 +75,41 @@ func TestReversalWithCompanyPartsUndoesAnyPayment(t *testing.T) {
 			// Together they restore every balance.
 			require.Equal(t, before, nonZeroBalances(t, c, customers), "%+v", payment)
 		}
+	})
+}
+
+func TestReversalAsksAboutCompanyParts(t *testing.T) {
+	withBooks(t, func(t *testing.T, _ *network, c *Client) {
+		ctx := t.Context()
+		sale := func() Refund {
+			return Refund{ID: NewID(), Payment: pay(t, c, ID{}, testPart{from: 11, to: Fees, amount: 3}, testPart{from: Fees, to: World, amount: 1})}
+		}
+
+		// Without a choice, nothing is refunded and the id stays unused.
+		q := sale()
+		_, err := c.Reverse(ctx, q)
+		require.ErrorIs(t, err, ErrAmountAmbiguous)
+		q.CompanyParts = true
+		require.Len(t, must(c.Reverse(ctx, q)).Transfer.And, 1)
+
+		// A refund that has left the part gets its stored answer, even if its retry makes no choice.
+		q = sale()
+		q.LeaveCompanyParts = true
+		first := must(c.Reverse(ctx, q))
+		require.Len(t, first.NotRefunded, 1)
+		q.LeaveCompanyParts = false
+		require.Equal(t, first.CommittedAt, must(c.Reverse(ctx, q)).CommittedAt)
+
+		// So does a cancelled one.
+		q = sale()
+		must(c.Cancel(ctx, q.ID))
+		_, err = c.Reverse(ctx, q)
+		require.ErrorIs(t, err, ErrCancelled)
+
+		// There is nothing to choose once the company part has been refunded.
+		must(c.Refund(ctx, Refund{Payment: q.Payment, Amounts: units(0, 1)}))
+		_, err = c.Reverse(ctx, Refund{Payment: q.Payment})
+		require.NoError(t, err)
 	})
 }
 

@@ -44,10 +44,13 @@ type Refund struct {
 	EffectiveDate string
 	Overdraw      bool
 	Force         bool
-	// CompanyParts also refunds the parts between two company accounts, which Amount, Total and All
+	// CompanyParts also refunds the parts between two company accounts, which Amount and Total
 	// otherwise leave out. It is not needed with Amounts, or if the payment has no other parts.
 	// Refunding such a part requires the right accounts.
 	CompanyParts bool
+	// LeaveCompanyParts lets All leave those parts. If All would leave one, a caller with the right
+	// accounts must set this field or CompanyParts, or gets ErrAmountAmbiguous.
+	LeaveCompanyParts bool
 	// Restricted is for programs that execute the request of a caller without the right "accounts".
 	// The refund then fails with ErrNeedsAccounts if it includes a part between two company
 	// accounts. It also fails if it pays from a company account that is not refundable, or that
@@ -120,6 +123,8 @@ func (q *Refund) check() error {
 		return badRefund("a refund needs exactly one of a positive amount, a positive total, amounts by part, and all")
 	case q.Amounts != nil && !slices.ContainsFunc(q.Amounts, func(a Amount) bool { return !a.IsZero() }):
 		return badRefund("at least one of the amounts must be positive")
+	case q.CompanyParts && q.LeaveCompanyParts:
+		return badRefund("a refund cannot have both CompanyParts and LeaveCompanyParts")
 	case q.CompanyParts && q.Owner != "":
 		return badRefund("an owner cannot refund the parts between company accounts")
 	}

@@ -125,6 +125,8 @@ func (r *refundCall) read(ctx context.Context, query RefundQuery) (err error) {
 	}
 	q := refund.Request{ID: ledger.TransferID(r.q.ID), Amount: ledger.Amount(r.q.Amount), Total: ledger.Amount(r.q.Total), All: r.q.All, Sole: r.drawn, Terms: r.terms}
 	q.CompanyParts = r.q.CompanyParts
+	mayChoose := !r.q.Restricted && !r.lacksAccounts() && r.q.Owner == ""
+	q.Undecided = mayChoose && !r.q.CompanyParts && !r.q.LeaveCompanyParts
 	for _, a := range r.q.Amounts {
 		q.Amounts = append(q.Amounts, ledger.Amount(a))
 	}

@@ -320,6 +320,7 @@ func (w *twins) drain() {
 func (w *twins) refund() {
 	id, note := w.nextID()
 	q := Refund{ID: id, Payment: oneOf(w, w.payments[:min(len(w.payments), 12)]), Note: note, CompanyParts: len(w.ids)%3 > 0}
+	q.LeaveCompanyParts = !q.CompanyParts
 	if q.All = w.random.IntN(4) == 0; !q.All {
 		q.Amount = Units(1 + w.random.Uint64N(40))
 	}

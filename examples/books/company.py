@@ -76,11 +76,18 @@ class Company:
         self.bank.refund(payment_id, f"refund-{case}", amount=cents, effective_date=day)
 
     def reverse(self, payment_id: str, day: date | None) -> None:
-        self.bank.refund(payment_id, f"undo-{payment_id}", all=True, effective_date=day)
+        self.bank.refund(payment_id, f"undo-{payment_id}", all=True, company_parts=True, effective_date=day)
 
     def charge_back(self, top_up_id: str, day: date | None) -> None:
         """The card's issuer has taken the money already, whether or not the wallet still has it."""
-        self.bank.refund(top_up_id, f"chargeback-{top_up_id}", all=True, overdraw=True, effective_date=day)
+        self.bank.refund(
+            top_up_id,
+            f"chargeback-{top_up_id}",
+            all=True,
+            company_parts=False,  # the processor keeps its fee
+            overdraw=True,
+            effective_date=day,
+        )
 
     def close(self, through: date) -> None:
         self.bank.close_period(through=through)

@@ -23,7 +23,7 @@ type RefundOrder struct {
 	Amounts []Amount
 	Note    client.Note
 	Terms
-	CompanyParts bool
+	CompanyParts *bool // nil if the caller has not chosen
 }
 
 // Refunds is what has been refunded of a payment.
@@ -97,7 +97,11 @@ func (b *Bank) refundOf(ctx context.Context, who Caller, o *RefundOrder) (q clie
 	if err := b.checkTerms(ctx, who, o.ID, o.Terms); err != nil {
 		return q, err
 	}
-	q.CompanyParts, q.Restricted = o.CompanyParts, !who.has(rightAccounts)
+	if o.CompanyParts != nil {
+		q.CompanyParts = *o.CompanyParts
+		q.LeaveCompanyParts = !*o.CompanyParts
+	}
+	q.Restricted = !who.has(rightAccounts)
 	q.Allow = func(from client.Account) error { return b.mayRefund(ctx, who, from) }
 	if o.From != "" {
 		if q.From, err = b.find(ctx, o.From); isNoAccount(err) { // the same answer whether or not the account exists

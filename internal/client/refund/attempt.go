@@ -140,15 +140,18 @@ func (a *Attempt) Looked(m shard.Map, answers []wire.Result) {
 	case a.stage == exclude:
 		a.stage, a.pin = send, m.Version()
 	default:
-		a.begin(m)
+		a.begin(m, step.Look, answers)
 	}
 }
 
-// begin computes this copy's own amounts.
-func (a *Attempt) begin(m shard.Map) {
+// begin computes this copy's own amounts. answers are parallel to asked.
+func (a *Attempt) begin(m shard.Map, asked []shard.ID, answers []wire.Result) {
 	amounts, fits, err := a.plan.amounts()
 	if err == nil {
 		err = a.mayBegin(amounts)
+	}
+	if err == nil {
+		err = a.plan.checkDecided(m, asked, answers)
 	}
 	if err != nil {
 		a.stage, a.err = done, err

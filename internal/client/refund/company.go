@@ -6,6 +6,7 @@ import (
 
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
+	"raftbank/internal/core/wire"
 )
 
 // ambiguity is ErrAmbiguous with another explanation.
@@ -34,6 +35,22 @@ func (plan *Plan) CheckAmbiguity() error {
 		return ambiguity("this payment moved money in a circle" + byPart)
 	}
 	return nil
+}
+
+// checkDecided returns ErrAmbiguous if a request with All would refund something and leave optional
+// parts, although its caller has not chosen that. It is only for a request that the bank does not
+// have yet, because a retry must get its stored outcome. answers are parallel to asked.
+func (plan *Plan) checkDecided(m shard.Map, asked []shard.ID, answers []wire.Result) error {
+	if !plan.request.All || !plan.request.Undecided || len(plan.Omitted()) == 0 {
+		return nil
+	}
+	open := slices.DeleteFunc(slices.Clone(plan.scope), func(i int) bool { return plan.payment.Parts[i].left().IsZero() })
+	hasTombstone := func(s shard.ID) bool { return answers[slices.Index(asked, s)].StoredState() == ledger.Aborted }
+	if len(open) == 0 || slices.ContainsFunc(plan.shards(m, open...), hasTombstone) {
+		return nil // the bank refuses it
+	}
+	return ambiguity("the payment has parts between company accounts, such as a tax; " +
+		"set company_parts to true to refund them too, or to false (LeaveCompanyParts in Go) to leave them")
 }
 
 // payOptionalPart reports whether an account of a source pays both an optional part and another one.

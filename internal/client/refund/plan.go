@@ -22,6 +22,9 @@ type Request struct {
 	Sole    bool // the id was just generated, so there is no other copy of the request
 	// CompanyParts includes the optional parts. They do not change what Amount and Total mean.
 	CompanyParts bool
+	// Undecided means that the caller may refund the optional parts, but has not said whether it wants
+	// to. A new request with All then fails with ErrAmbiguous, if it would leave any of them.
+	Undecided bool
 }
 
 // Errors of NewPlan and Attempt.Err. None of them uses up the request's id.

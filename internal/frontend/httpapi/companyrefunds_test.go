@@ -22,6 +22,10 @@ func TestCompanyPartsAreRefundedOnRequest(t *testing.T) {
 	m.want("platform", "GET /v1/transfers/sale", "", 200,
 		`"refunded":["1190","200"]`, `"refundable":["10710","0"]`, `"refundable_with_company_parts":["10710","1700"]`)
 	m.want("ann", "GET /v1/transfers/"+keyOf("sale"), "", 200, "!@world", "!company_parts")
+	for _, body := range []string{`{"all":true}`, `{"amount":"all"}`} {
+		m.want("platform", refund+"c", body, 409, "amount_ambiguous", "set company_parts")
+	}
+	m.want("platform", refund+"c", `{"all":true,"company_parts":false}`, 200, "not_refunded", `"amount":"1700"`)
 	m.want("platform", refund+"c", `{"all":true}`, 200, "not_refunded", `"amount":"1700"`)
 	m.want("platform", refund+"c", `{"all":true,"company_parts":true}`, 409)
 	m.want("platform", refund+"d", `{"all":true}`, 422, "use company_parts")
@@ -47,6 +51,14 @@ func TestCompanyPartsRequireTheAccountsRight(t *testing.T) {
 	// An earlier release allowed this refund, so its retry must not be refused.
 	m.want("platform", refund+"b", `{"amount":"10"}`, 200)
 	m.want("support", refund+"b", `{"amount":"10"}`, 200)
+}
+
+func TestCallerWithoutAccountsHasNoChoiceOfCompanyParts(t *testing.T) {
+	m := newMarketplace(t)
+	refund := m.payInEuros("sale", "ann:eur bob:eur 50", "@fees @world 1")
+	m.want("support", refund+"a", `{"all":true}`, 200, "not_refunded")
+	m.payInEuros("other", "ann:eur bob:eur 50", "@fees @world 1")
+	m.want("bob", "PUT /v1/transfers/"+keyOf("other")+"/refunds/a", `{"all":true}`, 200)
 }
 
 func TestCompanyAmountsCompleteARefund(t *testing.T) {

@@ -17,7 +17,7 @@ type refundOrder struct {
 	Amount    *bank.Amount      `json:"amount,omitempty" maxLength:"39" example:"1250" doc:"What the owner who paid gets back, in minor units. Every other part, such as a fee, is refunded in proportion. If several owners paid, it is what the payer of the first part gets back, and is refused as amount_ambiguous unless that payer paid the most and no part between company accounts goes back. The value all refunds everything that is left, like the field all."`
 	Total     *client.Amount    `json:"total,omitempty" maxLength:"39" doc:"What all owners who paid get back together, in minor units. It is divided among them in proportion."`
 	Amounts   []client.Amount   `json:"amounts,omitempty" minItems:"1" maxItems:"16" doc:"The amount to refund of each part, in the order of the payment's parts. A 0 leaves that part out."`
-	All       bool              `json:"all,omitempty" doc:"If true, refunds what is left of every part, except those that need company_parts."`
+	All       bool              `json:"all,omitempty" doc:"If true, refunds what is left of every part. For the parts between two company accounts, see company_parts."`
 	Reference string            `json:"reference,omitempty" maxLength:"140"`
 	Date      string            `json:"date,omitempty" pattern:"^([0-9]{4}-[0-9]{2}-[0-9]{2})?$"`
 	Metadata  map[string]string `json:"metadata,omitempty"`
@@ -25,7 +25,7 @@ type refundOrder struct {
 	EffectiveDate string `json:"effective_date,omitempty"`
 	Overdraw      bool   `json:"overdraw,omitempty"`
 	Force         bool   `json:"force,omitempty"`
-	CompanyParts  bool   `json:"company_parts,omitempty" doc:"If true, the parts between two company accounts are refunded too, which requires the right accounts. It is not needed with amounts, or if the payment has no other parts."`
+	CompanyParts  *bool  `json:"company_parts,omitempty" doc:"If true, the parts between two company accounts are refunded too, which requires the right accounts. With that right, all is refused as amount_ambiguous if it would leave such a part, unless this is false. It is not needed with amounts, or if the payment has no other parts."`
 }
 
 // refundRequest is a request to refund a payment.

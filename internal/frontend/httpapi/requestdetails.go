@@ -157,7 +157,7 @@ func (b *refundOrder) describe(d details) {
 	}
 	d.parts("parts", parts)
 	d.Flag("all", b.All)
-	d.Flag("company_parts", b.CompanyParts)
+	d.Flag("company_parts", b.CompanyParts != nil && *b.CompanyParts)
 	d.terms(b.EffectiveDate, b.Overdraw, b.Force)
 }
 

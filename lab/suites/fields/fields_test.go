@@ -17,7 +17,7 @@ type omission struct{ fields, in, except, why string }
 
 var omissions = []omission{
 	{`Refund.(Owner|Allow)|HoldSeconds`, unsent, ``, "they are not data of the sender"},
-	{`Refund.(CompanyParts|Restricted)`, `.`, ``, "outputs have the resulting parts"},
+	{`Refund.(CompanyParts|LeaveCompanyParts|Restricted)`, `.`, ``, "outputs have the resulting parts"},
 	{`\.All|Hold.UpTo|Hold.For`, `.`, ``, "outputs have the resulting amount or expiry"},
 	{`UserData|\.Code`, `.`, `GetTransfer|get-transfer {key} json`, "only Go can set them; metadata serves all interfaces"},
 	{`Note.ID`, `GET /v1/\w+/{key}`, ``, "the response repeats the id or key that was asked for"},

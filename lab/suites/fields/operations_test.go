@@ -84,6 +84,7 @@ func (b *bank) operate(where string, cluster int) (all []*operation) {
 		r.Amount, r.Amounts = size.Amount, size.Amounts
 		r.Total, r.All = size.Total, size.All
 		r.Owner = ""
+		r.LeaveCompanyParts = false
 		must(c.Refund(ctx, r))
 		var parts []client.Part
 		for i, p := range of.parts {

@@ -192,6 +192,15 @@ def test_id_with_another_reference_has_already_committed(raftbank_bank, combine)
     assert [paid["text_differs"] for paid in asyncio.run(pay_rents(None))] == [True, True]
 
 
+def test_reversal_asks_about_company_parts(raftbank_bank):
+    bank = raftbank_bank
+    bank.transfer("sale", parts=parts("1", "@fees", 3) + parts("@fees", "@world", 1))
+    with pytest.raises(raftbank.RaftbankError, match="set company_parts") as raised:
+        bank.refund("sale", "undo", all=True)
+    assert raised.value.code == "amount_ambiguous"
+    assert bank.refund("sale", "undo", all=True, company_parts=False)["not_refunded"]
+
+
 def test_response_is_recognized_for_every_form_of_id(raftbank_bank):
     bank = raftbank_bank
     expiry = datetime.datetime.now(datetime.UTC) + datetime.timedelta(hours=1)

@@ -44,6 +44,10 @@ async function useTransfers(bank) {
   assert.equal((await bank.getDatedBalance("shop:eur")).balance, 70n);
   const { transfers } = await bank.searchTransfers({ account: "shop:eur", net: 100n });
   assert.deepEqual(transfers.map((t) => t.id), ["order"]);
+  const tax = { from: "@fees", to: "@world", amount: 1n, currency: "EUR" };
+  await bank.transfer("taxed", { parts: [{ from: "ana:eur", to: "@fees", amount: 3n }, tax] });
+  await assert.rejects(bank.refund("taxed", "undo", { all: true }), { code: "amount_ambiguous" });
+  assert.deepEqual((await bank.refund("taxed", "undo", { all: true, company_parts: false })).not_refunded, [tax]);
   assert.equal((await bank.cancelTransfer("unsent")).status, "aborted");
   await assert.rejects(bank.cancelTransfer(key), { name: "AlreadyCommittedError" });
 }

@@ -35,7 +35,8 @@ func TestAdviceAboutCompanyPartsIsSafeToFollow(t *testing.T) {
 	}
 	b.Want(exit.OK, "get-transfer s1 -o json", `"refunded":["1191190","190190"]`)
 	b.Want(exit.OK, "refund s1 0.01", "No share of them is due")
-	b.Want(exit.OK, adviceOf(b, exit.OK, "reverse s1")[0])
+	b.Want(exit.Refused, "reverse s1", "Add --company-parts")
+	b.Want(exit.OK, "reverse s1 --company-parts")
 	b.Want(exit.OK, "get-transfer s1 -o json", `"refunded":["11900000","1900000"]`)
 }
 

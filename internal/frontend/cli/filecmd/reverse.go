@@ -34,8 +34,8 @@ func NewReverseCmd(a *app.App) *cobra.Command {
 	var o paycmd.RefundOptions
 	var f fileTransferArgs
 	cmd := a.NewCommand("reverse [PAYMENT]", "Pay back what is left of a payment, or of a file",
-		"Refunds everything that earlier refunds have left of each part of PAYMENT. Parts between two company accounts need "+
-			"--company-parts, unless the payment has no others. Repeating the command with the same "+
+		"Refunds everything that earlier refunds have left of each part of PAYMENT. If it has parts between two company accounts beside others, "+
+			"choose with --company-parts or --company-parts=false whether they go back too. Repeating the command with the same "+
 			"--id reports what it paid back the first time. If nothing is left, it is refused. "+
 			"Exit codes are the same as for \"raftbank transfer\".\n\n"+
 			"With --file instead of PAYMENT, it reverses every payment of one run of \"raftbank file-transfer\". Give the file as it "+

@@ -52,9 +52,10 @@ var story = []struct{ request, outcome string }{
 	{"pay float @world shop:eur 1000", "@world shop:eur 1000"},
 	{"refund b3 b 500", "shop:eur ann:eur 500 + @fees shop:eur 50 = 500"},
 
-	// A part between company accounts is not paid back, and the answer says so.
+	// A part between company accounts needs a choice with all. An amount leaves it, and says so.
 	{"pay tax ann:eur @fees 100 + @fees @world 19", "ann:eur @fees 100 + @fees @world 19 = 100"},
-	{"refund tax1 tax all", "@fees ann:eur 100 but not @fees @world 19"},
+	{"refund tax1 tax all", "amount_ambiguous"},
+	{"refund tax1 tax 100", "@fees ann:eur 100 but not @fees @world 19"},
 
 	// An ambiguous amount is refused, and its id stays unused.
 	{"pay c promo:eur shop:eur 500 + ann:eur shop:eur 9500", "promo:eur shop:eur 500 + ann:eur shop:eur 9500 = 10000"},

@@ -141,7 +141,6 @@ func printUnsent(a *app.App, v report.Transfer, r *client.Result, err error) err
 	case errors.Is(err, client.ErrPaymentAmbiguous):
 		e = e.Hint("add --from ACCOUNT")
 	case errors.Is(err, client.ErrAmountAmbiguous): // like the two errors above, it leaves the id unused
-		e = e.Hint("for a total, add --total")
 	case e.Err.Code == client.CodeUnavailable:
 		v.Outcome = client.Unavailable
 	case r != nil && r.Outcome == client.Aborted:

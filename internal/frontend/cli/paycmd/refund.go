@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"raftbank/client"
 	"raftbank/internal/bank"
@@ -27,14 +28,16 @@ type RefundOptions struct {
 	Terms     bank.Terms
 	total     bool // --total, which reverse does not have
 
-	companyParts bool
+	companyParts     bool
+	companyPartsFlag *pflag.Flag
 }
 
 // AddTo defines the options as flags of a command.
 func (o *RefundOptions) AddTo(cmd *cobra.Command) {
 	cmd.Flags().StringVar(&o.id, "id", "", "`ID` of the refund; reuse it to retry safely (default: a generated id)")
 	cmd.Flags().StringVar(&o.Payer, "from", "", "the payer's `ACCOUNT`, or the payee's if a company account paid; needed only if several payments have the id")
-	cmd.Flags().BoolVar(&o.companyParts, "company-parts", false, "also pay back the parts between two company accounts; not needed if the payment has no other parts")
+	cmd.Flags().BoolVar(&o.companyParts, "company-parts", false, "also pay back the parts between two company accounts; --company-parts=false leaves them")
+	o.companyPartsFlag = cmd.Flag("company-parts")
 	noteFlags(cmd.Flags(), &o.Note)
 	termsFlags(cmd.Flags(), &o.Terms)
 }
@@ -51,8 +54,8 @@ func NewRefundCmd(a *app.App) *cobra.Command {
 			"and the refund must not include a part between company accounts.\n\n"+
 			"To choose the amounts yourself, give one for each part, with 0 for a part "+
 			"that is not refunded. A payment in several currencies can only be refunded whole. "+
-			"By default, parts between two company accounts are not refunded. To refund them, add --company-parts or give an amount for each part. "+
-			"A payment that has only such parts needs neither.\n\n"+
+			"Parts between two company accounts are refunded only with --company-parts or an amount for each part, or if the payment has no others. "+
+			"With the right accounts, \"all\" leaves them only with --company-parts=false.\n\n"+
 			"A refund is a transfer with its own id. Repeating it with the same --id returns the first outcome, and the "+
 			"same id with another amount is refused.\n\n"+
 			"Exit codes are the same as for \"raftbank transfer\".",
@@ -77,7 +80,10 @@ func NewRefundCmd(a *app.App) *cobra.Command {
 
 // RunRefund carries out one refund and prints its outcome.
 func RunRefund(ctx context.Context, a *app.App, payment string, amounts []string, o RefundOptions) error {
-	v, q := report.Transfer{ID: o.id}, bank.RefundOrder{From: o.Payer, Note: o.Note, Terms: o.Terms, CompanyParts: o.companyParts}
+	v, q := report.Transfer{ID: o.id}, bank.RefundOrder{From: o.Payer, Note: o.Note, Terms: o.Terms}
+	if o.companyPartsFlag.Changed {
+		q.CompanyParts = &o.companyParts
+	}
 	var key client.ID
 	var err error
 	if q.ID, err = a.AttemptID("transfer", o.id); err == nil {
@@ -110,7 +116,7 @@ func RunRefund(ctx context.Context, a *app.App, payment string, amounts []string
 		v.CompanyAmounts = p.CompanyAmounts
 		v.DatedBeforePayment = p.DatedBeforePayment
 		err = printTransfer(a, v)
-		if v.NotRefunded != nil && !a.Format.IsJSON() {
+		if v.NotRefunded != nil && q.CompanyParts == nil && !a.Format.IsJSON() {
 			a.Tellf("warning: without --company-parts, a refund leaves out the parts between the company accounts: %s. %s",
 				strings.Join(partTexts(a, v.NotRefunded), ", "), o.companyAdvice(a, payment, p.Result))
 		}
@@ -122,11 +128,24 @@ func RunRefund(ctx context.Context, a *app.App, payment string, amounts []string
 	if errors.Is(err, client.ErrRefused) {
 		tellRetry(ctx, a, c, key)
 	}
+	if errors.Is(err, client.ErrAmountAmbiguous) {
+		err = ambiguousAmount(err, q.Amount.All || q.Total.All)
+	}
 	v.RefundOf = q.Payment
 	if o.id != "" {
 		v.ID, v.SentID = q.ID.Key.String(), sentID(o.id, q.ID.Key)
 	}
 	return printUnsent(a, v, p.Result, unsent(err, o.id, "resolve"))
+}
+
+// ambiguousAmount names the flag that settles client.ErrAmountAmbiguous.
+func ambiguousAmount(err error, all bool) error {
+	e := exit.From(err)
+	if !all {
+		return e.Hint("for a total, add --total")
+	}
+	e.Err.Message = "the payment has parts between company accounts, such as a tax, so nothing was refunded"
+	return e.Hint("add --company-parts to refund them too, or --company-parts=false to leave them")
 }
 
 // companyAdvice returns the advice for a refund that left out the payment's company parts, which

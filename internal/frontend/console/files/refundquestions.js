@@ -27,8 +27,9 @@ export function companyQuestion(changed) {
     },
     /** Returns the field company_parts of the request. Throws a Problem if the user has not answered. */
     read() {
-      if (element.contains(answer) && !answer.value) throw invalid("Choose whether the parts between company accounts are refunded too.");
-      return included() || undefined;
+      if (!element.contains(answer)) return undefined;
+      if (!answer.value) throw invalid("Choose whether the parts between company accounts are refunded too.");
+      return included();
     },
   };
 }
