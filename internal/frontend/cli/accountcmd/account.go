@@ -51,7 +51,7 @@ func NewAccountCmd(a *app.App) *cobra.Command {
 			"--refundable false and --payout true also apply to an account that exists already, and only \"account set\" undoes them.",
 		func(ctx context.Context, args []string) error {
 			if meansCompany(open, args[0]) {
-				return companyAccounts{a}.change(open, args[0], bank.Books.OpenAccountWith)
+				return companyAccounts{a}.change(open, args[0], companyAccounts{a}.open)
 			}
 			return accountDo(ctx, a, args[0], bank.Accounts.GetOrSettled, func(c app.Backend) (client.Account, error) {
 				o := client.Opening{Name: args[0], Currency: client.Currency(currency), Metadata: metadataFlag(metadata)}
@@ -76,7 +76,7 @@ func NewAccountCmd(a *app.App) *cobra.Command {
 				return account, err
 			})
 		})
-	open.Example = "  raftbank account open user-42:eur --currency EUR\n  raftbank account open \"@vat\" --type liability"
+	open.Example = "  raftbank account open user-42:eur --currency EUR\n  raftbank account open \"@vat\" --type liability --refundable true"
 	open.Flags().String("type", "", typeUsage)
 	addSettingFlags(open)
 	open.Flags().StringVar(&currency, "currency", "", "currency `CODE`, such as EUR; required unless the configuration sets a currency")

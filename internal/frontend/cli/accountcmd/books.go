@@ -26,7 +26,7 @@ func NewBooksCmd(a *app.App) *cobra.Command {
 	var cmd *cobra.Command
 	cmd = a.NewCommand("books", "Show the company's accounts and reports, and close periods",
 		"Without a subcommand, it lists the company's accounts with their types, the bank's time zone, and the closed "+
-			"period. To add an account, run: raftbank account open \"@vat\" --type liability\n\n"+
+			"period. To add an account, run: raftbank account open \"@vat\" --type liability --refundable true\n\n"+
 			"A payment counts in the books on its effective date, or else on the day of its commit in the bank's time zone.",
 		func(ctx context.Context, args []string) error {
 			if len(args) > 0 {

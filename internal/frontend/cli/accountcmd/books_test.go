@@ -75,7 +75,7 @@ func TestBooksReports(t *testing.T) {
 func TestCompanyAccountsAndPeriods(t *testing.T) {
 	c := clitest.BooksBank(t)
 	clitest.RunSteps(t, c, []clitest.Step{
-		{"account open @vat --type liability", exit.OK, ""},
+		{"account open @vat --type liability --refundable true", exit.OK, ""},
 		{"account open @vat --type asset", exit.Refused, `raftbank account set "@vat" --type asset`},
 		{"account open @new", exit.Usage, "--type is required"},
 		{"account open @new --type asset --currency EUR", exit.Usage, "--currency does not apply"},

@@ -47,7 +47,7 @@ func TestTotalsCountCompanyAccountsByType(t *testing.T) {
 	}
 	clitest.RunSteps(t, c, []clitest.Step{
 		{"account open @bank --type asset", exit.OK, ""},
-		{"account open @scheme --type liability", exit.OK, ""},
+		{"account open @scheme --type liability --refundable true", exit.OK, ""},
 		{"transfer @bank bob:wallet 100", exit.OK, ""},
 		{"transfer bob:wallet @scheme 60 + bob:wallet @fees 1 + bob:wallet @fx 2 + ana:wallet @scheme 5", exit.OK, ""},
 		{totals + "-o csv", exit.OK, ",1.00,1200.00,0.00,0.00,1300.00,84.00,0.00,0.00,0.00,101.00,0.00,0.00,0.00,0.00,0.00"},

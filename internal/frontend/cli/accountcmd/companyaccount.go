@@ -38,7 +38,7 @@ func addSettingFlags(cmd *cobra.Command) {
 		cmd.Flags().String(name, "", usage+"; `VALUE` is true or false")
 		cmd.Flag(name).Annotations = map[string][]string{app.NoVariable: nil}
 	}
-	add("refundable", "whether the right refund may pay from a company account")
+	add("refundable", "whether the right refund may pay from a company account; required when it becomes a liability")
 	add("payout", "whether money other than taxes leaves the company through a company account, so that a no_debits account cannot pay it as a fee")
 }
 
@@ -102,22 +102,52 @@ func (k companyAccounts) change(cmd *cobra.Command, name string, do func(bank.Bo
 	return k.print(account, err)
 }
 
-// set is bank.Books.ChangeAccount, with a warning about what a new type does to closed periods.
+// errRefundableNeeded refuses to make an account a liability without --refundable. No default is
+// right for both a tax and a clearing account.
+func errRefundableNeeded(name string) error {
+	return exit.Usagef("%s would become a liability, which needs --refundable true or false", name).
+		Hint("add --refundable false if money other than taxes leaves the company through it, as with payouts, because a refund " +
+			"could return what has been paid out. Add --refundable true if the right refund may pay from it, as with VAT")
+}
+
+// open is bank.Books.OpenAccountWith, but opens a new liability only with --refundable.
+func (k companyAccounts) open(books bank.Books, ctx context.Context, name string, s client.CompanySettings) (client.CompanyAccount, error) {
+	if s.Type == client.Liability && s.Refundable == nil {
+		chart, err := books.Chart(ctx)
+		if err != nil {
+			return client.CompanyAccount{}, err
+		}
+		if _, exists := chart.Named(name); !exists {
+			return client.CompanyAccount{}, errRefundableNeeded(name)
+		}
+	}
+	return books.OpenAccountWith(ctx, name, s)
+}
+
+// set is bank.Books.ChangeAccount, but makes an account a liability only with --refundable. It warns
+// about what a new type does to closed periods.
 func (k companyAccounts) set(books bank.Books, ctx context.Context, name string, s client.CompanySettings) (client.CompanyAccount, error) {
 	chart, err := books.Chart(ctx)
 	if err != nil {
 		return client.CompanyAccount{}, err
 	}
-	old, _ := chart.Named(name)
+	old, exists := chart.Named(name)
+	if exists && old.Type != client.Liability && s.Type == client.Liability && s.Refundable == nil {
+		return client.CompanyAccount{}, errRefundableNeeded(name)
+	}
 	account, err := books.ChangeAccount(ctx, name, s)
 	switch t := s.Type; {
 	case err != nil || chart.ClosedThrough == "" || t == "" || old.Type == t:
 	case old.Type == client.Unclassified:
 		k.app.Tellf("warning: %s had no type, so the reports of the periods closed through %s now show it as %s too", name, chart.ClosedThrough, t)
 	default:
+		undo := k.app.Command("account set %s --type %s", cmdline.Word(name), old.Type)
+		if old.Type == client.Liability {
+			undo += " --refundable " + strconv.FormatBool(old.Refundable)
+		}
 		k.app.Tellf("warning: reports and journals that end by %s keep the type that %s had at their close. Those that end later show all its payments as %s, "+
 			"also the closed ones, which can change the retained earnings that they bring forward. To change only the future, use a new account and run: %s",
-			chart.ClosedThrough, name, t, k.app.Command("account set %s --type %s", cmdline.Word(name), old.Type))
+			chart.ClosedThrough, name, t, undo)
 	}
 	return account, err
 }

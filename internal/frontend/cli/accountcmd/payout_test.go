@@ -15,7 +15,7 @@ func TestPayoutFlag(t *testing.T) {
 	b.Want(exit.Usage, "account set ana:wallet --payout true", "--payout applies only to company accounts")
 
 	// An opening sets the mark, and never removes it.
-	b.Want(exit.OK, "account open @sales:cafe --type liability --payout true -o table", "type liability, payout account")
+	b.Want(exit.OK, "account open @sales:cafe --type liability --refundable true --payout true -o table", "type liability, payout account")
 	b.Want(exit.OK, "account open @sales:cafe --type liability -o json", `"payout":true`)
 	b.Want(exit.Refused, "account open @sales:cafe --type liability --payout false", `account set "@sales:cafe" --payout false`)
 	b.Want(exit.OK, "account show @sales:cafe -o csv", "refundable,payout")

@@ -54,7 +54,7 @@ func TestImportOnlyRestrictsAnExistingCompanyAccount(t *testing.T) {
 
 func TestExportedChartIsImported(t *testing.T) {
 	old := clitest.Teller{T: t, Bank: clitest.NewMemBank(t)}
-	for _, account := range []string{"@bank --type asset", "@vat --type liability", "@shop --type liability --payout true",
+	for _, account := range []string{"@bank --type asset", "@vat --type liability --refundable true", "@shop --type liability --refundable true --payout true",
 		"@network --type expense --refundable false", "@tips --type revenue --refundable false"} {
 		old.Want(exit.OK, "account open "+account)
 	}
@@ -65,7 +65,7 @@ func TestExportedChartIsImported(t *testing.T) {
 		require.Equal(t, exported, clitest.MustRun(t, b.Bank, "books", "-o", "csv"))
 
 		// What followed from the type has not become a setting.
-		b.Want(exit.OK, "account set @bank --type liability")
+		b.Want(exit.OK, "account set @bank --type liability --refundable true")
 		require.Equal(t, "payout=false refundable=true", importedSettings(b, "@bank"))
 	}
 }
@@ -103,7 +103,7 @@ func TestImportStillReadsPayoutsOfMoney(t *testing.T) {
 
 func TestImportChecksTheLimitOnCompanyAccountsFirst(t *testing.T) {
 	b := clitest.Teller{T: t, Bank: clitest.NewMemBank(t)}
-	b.Want(exit.OK, "account open @vat --type liability")
+	b.Want(exit.OK, "account open @vat --type liability --refundable true")
 	command := func(newNames int) string {
 		var file strings.Builder
 		file.WriteString("name,type,currency,balance\n@vat,liability,EUR,0\n@fees,revenue,EUR,0\n")

@@ -1,6 +1,6 @@
 // The chart of accounts, and the dialogs that open a company account and change its settings.
 
-import { call } from "./api.js";
+import { call, invalid } from "./api.js";
 import { openDialog } from "./dialog.js";
 import { button, card, columns, el, input, labelled, select } from "./dom.js";
 import { capital } from "./format.js";
@@ -28,7 +28,7 @@ const settings = {
 
 /** @param {api.Chart} chart */
 export const chartCard = ({ accounts }) => card("Company accounts",
-  may("accounts") && button("open-company-account", "Open an account", openCompanyAccountDialog, { class: "main" }),
+  may("accounts") && button("open-company-account", "Open an account", () => { openCompanyAccountDialog(accounts); }, { class: "main" }),
   el("p", "soft lead", "Each takes every currency and has no limit. Its type says where reports show it. Customers' accounts are liabilities."),
   el("table", {}, columns(["Account"], ["Type"], ["Refundable"], ["Payout"]), el("tbody", {}, accounts.map(({ name, type, refundable, payout }) => el("tr", {},
     el("td", {}, accountLink(name)), el("td", "whole", typeCell(name, type)),
@@ -65,22 +65,41 @@ function typeField(selected) {
 /** @param {HTMLSelectElement} field from typeField */
 const chosenType = (field) => /** @type {keyof typeof types} */ (field.value);
 
-function openCompanyAccountDialog() {
+/** Returns the question whether an account is refundable. One that becomes a liability needs an answer. */
+function refundableQuestion() {
+  const answer = select("refundable", { "": "Not chosen", yes: "Yes, as for VAT or revenue", no: "No, as for payouts" });
+  return {
+    element: labelled("Refundable: the right refund can pay from it", answer),
+    /**
+     * Returns the field refundable of the request. Throws a Problem if a needed answer is missing.
+     * @param {string} type
+     * @param {string} [current] the account's type, if it exists
+     */
+    read(type, current) {
+      if (answer.value) return answer.value === "yes";
+      if (type !== "liability" || current === "liability") return undefined;
+      throw invalid("Choose whether this liability is refundable. Choose No if money other than taxes leaves the company through it, because a refund could return what has been paid out.");
+    },
+  };
+}
+
+/** @param {api.Chart["accounts"]} existing */
+function openCompanyAccountDialog(existing) {
   const name = input("name", { required: true, placeholder: "@vat or @revenue:usage" });
   const type = typeField("");
-  const notRefundable = input("not_refundable", { type: "checkbox" });
+  const question = refundableQuestion();
   const takesPayouts = input("payout", { type: "checkbox" });
   openDialog({
     title: "Open a company account",
     intro: "Its name begins with @. It cannot be renamed or removed later.",
     body: [
-      labelled("Name", name), labelled("Type", type),
-      el("label", "check", notRefundable, "Not refundable: the right refund cannot pay from it"),
+      labelled("Name", name), labelled("Type", type), question.element,
       el("label", "check", takesPayouts, "Payout account: an account with no debits cannot pay it as a fee"),
     ],
     submit: button("confirm-open-company-account", "Open", null),
     async run({ signal }) {
-      const refundable = notRefundable.checked ? false : undefined;
+      const current = existing.find((account) => account.name === name.value.trim());
+      const refundable = question.read(type.value, current?.type);
       const payout = takesPayouts.checked ? true : undefined;
       const opened = await call("POST", "/v1/books/accounts", { body: { name: name.value.trim(), type: chosenType(type), refundable, payout }, signal });
       return ["Opened ", accountLink(opened.name), "."];
@@ -94,13 +113,15 @@ function openCompanyAccountDialog() {
  */
 function openTypeDialog(name, current) {
   const type = typeField(current);
+  const question = refundableQuestion();
   openDialog({
     title: `Set type of ${name}`,
     intro: "No balance changes. The account moves to another section of the reports. Closed periods keep the type that it had at their close. Reports and journals that end later use the new type for all earlier payments too, which can change the retained earnings that they bring forward.",
-    body: labelled("Type", type),
+    body: [labelled("Type", type), question.element],
     submit: button("confirm-set-type", "Save", null),
     async run({ signal }) {
-      const changed = await call("PATCH", "/v1/books/accounts/{name}", { path: { name }, body: { type: chosenType(type) }, signal });
+      const body = { type: chosenType(type), refundable: question.read(type.value, current) };
+      const changed = await call("PATCH", "/v1/books/accounts/{name}", { path: { name }, body, signal });
       return `${changed.name} has the type ${changed.type}.`;
     },
   });
