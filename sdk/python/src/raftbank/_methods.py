@@ -2577,7 +2577,8 @@ class Methods(ABC):
                 refusal other than cancelled.
             from_: The payer's account, or the payee's if a company account paid. It is required
                 only if several payments have this id.
-            all: If true, refunds what is left of every part, except those that need company_parts.
+            all: If true, refunds what is left of every part. For the parts between two company
+                accounts, see company_parts.
             amount: What the owner who paid gets back, in minor units. Every other part, such as a
                 fee, is refunded in proportion. If several owners paid, it is what the payer of the
                 first part gets back, and is refused as amount_ambiguous unless that payer paid the
@@ -2586,8 +2587,9 @@ class Methods(ABC):
             amounts: The amount to refund of each part, in the order of the payment's parts. A 0
                 leaves that part out.
             company_parts: If true, the parts between two company accounts are refunded too, which
-                requires the right accounts. It is not needed with amounts, or if the payment has no
-                other parts.
+                requires the right accounts. With that right, all is refused as amount_ambiguous if
+                it would leave such a part, unless this is false. It is not needed with amounts, or
+                if the payment has no other parts.
             date: The value date, as YYYY-MM-DD. It is stored but does not affect when the money
                 moves.
             effective_date: The day in whose books the payment counts, as YYYY-MM-DD. Funds are

@@ -121,6 +121,7 @@ ProblemCode = Literal[
     "payment_ambiguous",
     "period_locked",
     "precondition_failed",
+    "reference_differs",
     "refund_exceeded",
     "request_too_large",
     "request_too_slow",
@@ -840,7 +841,8 @@ class OpenAccountRequest(TypedDict):
 class RefundRequest(TypedDict):
     """A refund of a payment. It has exactly one of amount, total, amounts and all."""
 
-    # If true, refunds what is left of every part, except those that need company_parts.
+    # If true, refunds what is left of every part. For the parts between two company accounts,
+    # see company_parts.
     all: NotRequired[bool]
     # What the owner who paid gets back, in minor units. Every other part, such as a fee, is
     # refunded in proportion. If several owners paid, it is what the payer of the first part
@@ -852,7 +854,9 @@ class RefundRequest(TypedDict):
     # part out.
     amounts: NotRequired[list[int]]
     # If true, the parts between two company accounts are refunded too, which requires the right
-    # accounts. It is not needed with amounts, or if the payment has no other parts.
+    # accounts. With that right, all is refused as amount_ambiguous if it would leave such a
+    # part, unless this is false. It is not needed with amounts, or if the payment has no other
+    # parts.
     company_parts: NotRequired[bool]
     # The value date, as YYYY-MM-DD. It is stored but does not affect when the money moves.
     date: NotRequired[str]
@@ -942,10 +946,10 @@ class Problem(TypedDict):
     # method_not_allowed, no_account, no_credits, no_debits, no_hold, no_payment, no_such_path,
     # not_acceptable, not_empty, not_refundable, other_bank, other_settings, outcome_unknown,
     # overflow, partial_exchange, payers_apart, payment_ambiguous, period_locked,
-    # precondition_failed, refund_exceeded, request_too_large, request_too_slow, same_account,
-    # timed_out, too_many_refunds, too_many_requests, too_many_shards, transfer_not_found,
-    # unauthorized, unavailable, unsupported_media_type, violation. Later versions may add
-    # values.
+    # precondition_failed, reference_differs, refund_exceeded, request_too_large,
+    # request_too_slow, same_account, timed_out, too_many_refunds, too_many_requests,
+    # too_many_shards, transfer_not_found, unauthorized, unavailable, unsupported_media_type,
+    # violation. Later versions may add values.
     code: str
     # A description of this occurrence, for people. The wording can change.
     detail: NotRequired[str]
@@ -963,6 +967,8 @@ class Problem(TypedDict):
     retry: ProblemRetry
     # The HTTP status code.
     status: int
+    # With reference_differs, the reference with which the id has paid.
+    stored_reference: NotRequired[str]
     # A short description of the code. The wording can change.
     title: str
 

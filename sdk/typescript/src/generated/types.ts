@@ -1495,7 +1495,7 @@ interface components {
             applied: components["schemas"]["ProblemApplied"];
             /** @description With insufficient_funds, the amount that the account had available when the transfer was refused. */
             available?: (bigint);
-            /** @description Identifies the error. Codes never change. Known values (ProblemCode): account_closed, account_not_found, amount_ambiguous, audit_not_found, bad_amount, bad_currency, bad_parts, bad_refund, cancelled, committed, configurations_differ, currency_not_found, forbidden, full, headers_too_large, hold_ambiguous, hold_exceeded, hold_not_found, hold_not_placed, id_conflict, insufficient_funds, internal, invalid_request, max_balance, method_not_allowed, no_account, no_credits, no_debits, no_hold, no_payment, no_such_path, not_acceptable, not_empty, not_refundable, other_bank, other_settings, outcome_unknown, overflow, partial_exchange, payers_apart, payment_ambiguous, period_locked, precondition_failed, refund_exceeded, request_too_large, request_too_slow, same_account, timed_out, too_many_refunds, too_many_requests, too_many_shards, transfer_not_found, unauthorized, unavailable, unsupported_media_type, violation. Later versions may add values. */
+            /** @description Identifies the error. Codes never change. Known values (ProblemCode): account_closed, account_not_found, amount_ambiguous, audit_not_found, bad_amount, bad_currency, bad_parts, bad_refund, cancelled, committed, configurations_differ, currency_not_found, forbidden, full, headers_too_large, hold_ambiguous, hold_exceeded, hold_not_found, hold_not_placed, id_conflict, insufficient_funds, internal, invalid_request, max_balance, method_not_allowed, no_account, no_credits, no_debits, no_hold, no_payment, no_such_path, not_acceptable, not_empty, not_refundable, other_bank, other_settings, outcome_unknown, overflow, partial_exchange, payers_apart, payment_ambiguous, period_locked, precondition_failed, reference_differs, refund_exceeded, request_too_large, request_too_slow, same_account, timed_out, too_many_refunds, too_many_requests, too_many_shards, transfer_not_found, unauthorized, unavailable, unsupported_media_type, violation. Later versions may add values. */
             code: (ProblemCode | (string & {}));
             /** @description A description of this occurrence, for people. The wording can change. */
             detail?: string;
@@ -1512,6 +1512,8 @@ interface components {
              * @description The HTTP status code.
              */
             status: number;
+            /** @description With reference_differs, the reference with which the id has paid. */
+            stored_reference?: string;
             /** @description A short description of the code. The wording can change. */
             title: string;
         } & {
@@ -1526,7 +1528,7 @@ interface components {
          * @description Identifies an error.
          * @enum {string}
          */
-        ProblemCode: "account_closed" | "account_not_found" | "amount_ambiguous" | "audit_not_found" | "bad_amount" | "bad_currency" | "bad_parts" | "bad_refund" | "cancelled" | "committed" | "configurations_differ" | "currency_not_found" | "forbidden" | "full" | "headers_too_large" | "hold_ambiguous" | "hold_exceeded" | "hold_not_found" | "hold_not_placed" | "id_conflict" | "insufficient_funds" | "internal" | "invalid_request" | "max_balance" | "method_not_allowed" | "no_account" | "no_credits" | "no_debits" | "no_hold" | "no_payment" | "no_such_path" | "not_acceptable" | "not_empty" | "not_refundable" | "other_bank" | "other_settings" | "outcome_unknown" | "overflow" | "partial_exchange" | "payers_apart" | "payment_ambiguous" | "period_locked" | "precondition_failed" | "refund_exceeded" | "request_too_large" | "request_too_slow" | "same_account" | "timed_out" | "too_many_refunds" | "too_many_requests" | "too_many_shards" | "transfer_not_found" | "unauthorized" | "unavailable" | "unsupported_media_type" | "violation";
+        ProblemCode: "account_closed" | "account_not_found" | "amount_ambiguous" | "audit_not_found" | "bad_amount" | "bad_currency" | "bad_parts" | "bad_refund" | "cancelled" | "committed" | "configurations_differ" | "currency_not_found" | "forbidden" | "full" | "headers_too_large" | "hold_ambiguous" | "hold_exceeded" | "hold_not_found" | "hold_not_placed" | "id_conflict" | "insufficient_funds" | "internal" | "invalid_request" | "max_balance" | "method_not_allowed" | "no_account" | "no_credits" | "no_debits" | "no_hold" | "no_payment" | "no_such_path" | "not_acceptable" | "not_empty" | "not_refundable" | "other_bank" | "other_settings" | "outcome_unknown" | "overflow" | "partial_exchange" | "payers_apart" | "payment_ambiguous" | "period_locked" | "precondition_failed" | "reference_differs" | "refund_exceeded" | "request_too_large" | "request_too_slow" | "same_account" | "timed_out" | "too_many_refunds" | "too_many_requests" | "too_many_shards" | "transfer_not_found" | "unauthorized" | "unavailable" | "unsupported_media_type" | "violation";
         /**
          * @description What to do after an error.
          * @enum {string}
@@ -1547,7 +1549,7 @@ interface components {
         };
         /** @description A refund of a payment. It has exactly one of amount, total, amounts and all. */
         RefundRequest: {
-            /** @description If true, refunds what is left of every part, except those that need company_parts. */
+            /** @description If true, refunds what is left of every part. For the parts between two company accounts, see company_parts. */
             all?: boolean;
             /**
              * @description What the owner who paid gets back, in minor units. Every other part, such as a fee, is refunded in proportion. If several owners paid, it is what the payer of the first part gets back, and is refused as amount_ambiguous unless that payer paid the most and no part between company accounts goes back. The value all refunds everything that is left, like the field all.
@@ -1556,7 +1558,7 @@ interface components {
             amount?: (bigint | "all");
             /** @description The amount to refund of each part, in the order of the payment's parts. A 0 leaves that part out. */
             amounts?: (bigint)[];
-            /** @description If true, the parts between two company accounts are refunded too, which requires the right accounts. It is not needed with amounts, or if the payment has no other parts. */
+            /** @description If true, the parts between two company accounts are refunded too, which requires the right accounts. With that right, all is refused as amount_ambiguous if it would leave such a part, unless this is false. It is not needed with amounts, or if the payment has no other parts. */
             company_parts?: boolean;
             /** @description The value date, as YYYY-MM-DD. It is stored but does not affect when the money moves. */
             date?: string;
@@ -3088,7 +3090,7 @@ interface components {
             reference?: string;
         };
         RefundParams: {
-            /** @description If true, refunds what is left of every part, except those that need company_parts. */
+            /** @description If true, refunds what is left of every part. For the parts between two company accounts, see company_parts. */
             all?: boolean;
             /**
              * @description What the owner who paid gets back, in minor units. Every other part, such as a fee, is refunded in proportion. If several owners paid, it is what the payer of the first part gets back, and is refused as amount_ambiguous unless that payer paid the most and no part between company accounts goes back. The value all refunds everything that is left, like the field all.
@@ -3097,7 +3099,7 @@ interface components {
             amount?: (bigint | "all");
             /** @description The amount to refund of each part, in the order of the payment's parts. A 0 leaves that part out. */
             amounts?: (bigint)[];
-            /** @description If true, the parts between two company accounts are refunded too, which requires the right accounts. It is not needed with amounts, or if the payment has no other parts. */
+            /** @description If true, the parts between two company accounts are refunded too, which requires the right accounts. With that right, all is refused as amount_ambiguous if it would leave such a part, unless this is false. It is not needed with amounts, or if the payment has no other parts. */
             company_parts?: boolean;
             /** @description The value date, as YYYY-MM-DD. It is stored but does not affect when the money moves. */
             date?: string;
