@@ -52,10 +52,14 @@ func checkScript(t *testing.T, path string, p programs) {
 	}
 	excepted := breaks.Read(t, "script")
 	again := breaks.Read(t, "again")
+	refundable := breaks.Read(t, "refundable")
 	for _, step := range checked {
 		command := step.text
 		if p.client == current.client && again.Cover(command) {
 			command = strings.Replace(command, " --batch ", " --again --batch ", 1)
+		}
+		if p.client == current.client && refundable.Cover(command) {
+			command = strings.Replace(command, " --type liability", " --type liability --refundable true", 1)
 		}
 		got, answer := b.do(command)
 		lost := slices.DeleteFunc(missing(step.facts, got), func(fact string) bool {

@@ -70,7 +70,7 @@ func gateway(bank *client.Client) {
 	fmt.Println("cancel", errors.Is(err, client.ErrCommitted), must(buyer.Cancel(ctx, "order-3")).Reason)
 
 	order.Note.Reference = "Globe"
-	retry := must(bank.Transfer(ctx, order))
+	retry, _ := bank.Transfer(ctx, order) // another reference is an error, but the result is the same
 	buyer.RestoreNotes(ctx, &retry)
 	fmt.Println("retry", retry.Outcome, retry.TextDiffers, retry.StoredNote.Reference, retry.Transfer.Note.Reference, !retry.Already.IsZero())
 
